@@ -9,8 +9,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/musterdb/muster/cluster/backup"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/tabular"
@@ -18,6 +20,8 @@ import (
 
 func (c *Cluster) backUp(through int, store string) backup.Summary {
 	c.t.Helper()
+	// A single node takes no virtual time, and an erasure in a backup's own millisecond counts as later than it.
+	time.Sleep(time.Millisecond)
 	done, err := c.Node(through).BackupToStore(c.t.Context(), store, false)
 	if err != nil {
 		c.t.Fatal(err)
@@ -82,89 +86,90 @@ func (c *Cluster) exportHash(through int) (out string) {
 // TestFault36RestoreIntoAnotherCluster backs up four nodes with three voters, and restores into one node and into five voters.
 func TestFault36RestoreIntoAnotherCluster(t *testing.T) {
 	if testing.Short() {
-		t.Skip("it waits for elections")
+		t.Skip("it takes several seconds")
 	}
 	t.Parallel()
-	contacts := 2000
-	if os.Getenv("MUSTER_CHAOS") != "" {
-		contacts = 1_000_000
-	}
-	c, store, folder := Start(t, Options{Nodes: 4, OnDisk: true}), t.TempDir(), t.TempDir()
-	c.createLiveShop(16)
-	c.Ask(0, "shop", "CREATE EVENT buy (amount INT)")
-	begin, transitions := c.subscribe(0, node.SubscribeOptions{}).Position(), newTally(t, "the writer")
-	transitions.fillFeeds(c, 0, 150)
-	c.loadCustomers(contacts)
-	c.Ask(1, "shop", "CREATE STATIC SEGMENT chosen AS tag < 't5'")
-	want := c.exportHash(2)
-	// Hash marks and housekeeping follow the writes for some seconds. Each changes the first blob of an image, which here is all of it.
-	first := c.backUp(3, store)
-	c.Await("a backup of the same data does not write it again", func(node.Status) bool {
-		next := c.backUp(1, store)
-		t.Logf("%s the backups wrote %d and %d of %d bytes", want, first.Added, next.Added, first.Bytes)
-		return next.Added <= first.Added/2
-	})
+	fixture.InVirtualTime(t, func(t *testing.T) {
+		contacts := 2000
+		if os.Getenv("MUSTER_CHAOS") != "" {
+			contacts = 1_000_000
+		}
+		c, store, folder := Start(t, Options{Nodes: 4, OnDisk: true}), t.TempDir(), t.TempDir()
+		c.createLiveShop(16)
+		c.Ask(0, "shop", "CREATE EVENT buy (amount INT)")
+		begin, transitions := c.subscribe(0, node.SubscribeOptions{}).Position(), newTally(t, "the writer")
+		transitions.fillFeeds(c, 0, 150)
+		c.loadCustomers(contacts)
+		c.Ask(1, "shop", "CREATE STATIC SEGMENT chosen AS tag < 't5'")
+		want := c.exportHash(2)
+		// Hash marks and housekeeping follow the writes for some seconds. Each changes the first blob of an image, which here is all of it.
+		first := c.backUp(3, store)
+		c.Await("a backup of the same data does not write it again", func(node.Status) bool {
+			next := c.backUp(1, store)
+			t.Logf("%s the backups wrote %d and %d of %d bytes", want, first.Added, next.Added, first.Bytes)
+			return next.Added <= first.Added/2
+		})
 
-	c.Ask(0, "", "CREATE BASE busy")
-	stop := inBackground(t, func(context.Context) { c.Try(0, "busy", "UPSERT CONTACT 'c' SET n = 1") })
-	c.Kill(2) // the backup waits for the elections
-	last := c.backUp(3, store)
-	if err := c.Node(1).Backup(t.Context(), folder); err != nil {
-		t.Fatal(err)
-	}
-	stop()
-	c.KillAll()
-	for nodes, dir := range map[int]string{1: folder, 5: restore(t, store, last.ID)} {
-		r := startOn(t, dir, nodes, 5)
-		if nodes > 1 {
-			r.Stop(0)
+		c.Ask(0, "", "CREATE BASE busy")
+		stop := inBackground(t, func(context.Context) { c.Try(0, "busy", "UPSERT CONTACT 'c' SET n = 1") })
+		c.Kill(2) // the backup waits for the elections
+		last := c.backUp(3, store)
+		if err := c.Node(1).Backup(t.Context(), folder); err != nil {
+			t.Fatal(err)
 		}
-		if got := r.exportHash(nodes - 1); got != want {
-			t.Errorf("%d nodes have %s", nodes, got)
+		stop()
+		c.KillAll()
+		for nodes, dir := range map[int]string{1: folder, 5: restore(t, store, last.ID)} {
+			r := startOn(t, dir, nodes, 5)
+			if nodes > 1 {
+				r.Stop(0)
+			}
+			if got := r.exportHash(nodes - 1); got != want {
+				t.Errorf("%d nodes have %s", nodes, got)
+			}
+			newTally(t, "a watch from before the backup").drain(r.subscribe(nodes-1, node.SubscribeOptions{From: &begin})).await(transitions, false)
+			r.Ask(nodes-1, "shop", "UPSERT CONTACT 'new' SET brand_new = 1")
+			r.KillAll()
 		}
-		newTally(t, "a watch from before the backup").drain(r.subscribe(nodes-1, node.SubscribeOptions{From: &begin})).await(transitions, false)
-		r.Ask(nodes-1, "shop", "UPSERT CONTACT 'new' SET brand_new = 1")
-		r.KillAll()
-	}
+	})
 }
 
 // TestErasedContactsStayErased restores backups from before and between erasures.
 func TestErasedContactsStayErased(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it takes several seconds")
-	}
 	t.Parallel()
-	c, store := Start(t, Options{Nodes: 2, OnDisk: true}), filepath.Join(t.TempDir(), "store")
-	c.createLiveShop(4)
-	for _, id := range []string{"secret-erased", "secret-deleted", "secret-offline", "returning", "kept"} {
-		c.Ask(0, "shop", fmt.Sprintf("UPSERT CONTACT '%s' SET n = 1, tag = '%[1]s'", id))
-	}
-	c.Ask(0, "shop", "DELETE CONTACT 'secret-deleted'")
-	before := c.backUp(1, store) // not the catalog's leader
-	c.Ask(0, "shop", "DELETE CONTACT 'returning' NOW")
-	c.Ask(0, "shop", "UPSERT CONTACT 'returning' SET n = 1")
-	between := c.backUp(1, store)
-	os.Rename(store, store+".away")
-	c.Ask(0, "shop", "DELETE CONTACT 'secret-offline' NOW")
-	os.Rename(store+".away", store)
-	c.Ask(0, "shop", "DELETE CONTACT 'secret-deleted' NOW")
-	c.Ask(0, "shop", "DELETE CONTACT 'secret-erased' NOW")
-	c.KillAll()
+	fixture.InVirtualTime(t, func(t *testing.T) {
+		c, store := Start(t, Options{Nodes: 2, OnDisk: true}), filepath.Join(t.TempDir(), "store")
+		c.createLiveShop(4)
+		for _, id := range []string{"secret-erased", "secret-deleted", "secret-offline", "returning", "kept"} {
+			c.Ask(0, "shop", fmt.Sprintf("UPSERT CONTACT '%s' SET n = 1, tag = '%[1]s'", id))
+		}
+		c.Ask(0, "shop", "DELETE CONTACT 'secret-deleted'")
+		before := c.backUp(1, store) // not the catalog's leader
+		c.Ask(0, "shop", "DELETE CONTACT 'returning' NOW")
+		c.Ask(0, "shop", "UPSERT CONTACT 'returning' SET n = 1")
+		between := c.backUp(1, store)
+		os.Rename(store, store+".away")
+		c.Ask(0, "shop", "DELETE CONTACT 'secret-offline' NOW")
+		os.Rename(store+".away", store)
+		c.Ask(0, "shop", "DELETE CONTACT 'secret-deleted' NOW")
+		c.Ask(0, "shop", "DELETE CONTACT 'secret-erased' NOW")
+		c.KillAll()
 
-	const members = "SELECT id FROM contacts WHERE n = 1 ORDER BY id"
-	dir := restore(t, store, before.ID)
-	if len(filesHolding(dir, "secret-")) == 0 {
-		t.Fatal("the test cannot see ids in files")
-	}
-	r := startOn(t, dir, 1, 0)
-	r.want(0, members, "kept")
-	if found := slices.Concat(filesHolding(dir, "secret-"), filesHolding(filepath.Join(store, "erasures"), "secret-")); len(found) > 0 {
-		t.Errorf("erased ids are in %v", found)
-	}
-	r.Ask(0, "shop", "UPSERT CONTACT 'secret-erased' SET n = 1")
-	r.Ask(0, "shop", "DELETE CONTACT 'kept' NOW") // a copy for a trial does not touch the store
-	startOn(t, restore(t, store, between.ID), 1, 0).want(0, members, "kept\nreturning")
-	r.Stop(0)
-	r.Restart(0)
-	startOn(t, restore(t, store, r.backUp(0, store).ID), 1, 0).want(0, members, "secret-erased")
+		const members = "SELECT id FROM contacts WHERE n = 1 ORDER BY id"
+		dir := restore(t, store, before.ID)
+		if len(filesHolding(dir, "secret-")) == 0 {
+			t.Fatal("the test cannot see ids in files")
+		}
+		r := startOn(t, dir, 1, 0)
+		r.want(0, members, "kept")
+		if found := slices.Concat(filesHolding(dir, "secret-"), filesHolding(filepath.Join(store, "erasures"), "secret-")); len(found) > 0 {
+			t.Errorf("erased ids are in %v", found)
+		}
+		r.Ask(0, "shop", "UPSERT CONTACT 'secret-erased' SET n = 1")
+		r.Ask(0, "shop", "DELETE CONTACT 'kept' NOW") // a copy for a trial does not touch the store
+		startOn(t, restore(t, store, between.ID), 1, 0).want(0, members, "kept\nreturning")
+		r.Stop(0)
+		r.Restart(0)
+		startOn(t, restore(t, store, r.backUp(0, store).ID), 1, 0).want(0, members, "secret-erased")
+	})
 }

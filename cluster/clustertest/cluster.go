@@ -227,16 +227,26 @@ func (c *Cluster) Kill(i int) {
 	c.stop(ctx, i)
 }
 
-// Crash is Kill as kill -9 does it: the folder keeps nothing that the node writes while it stops. It needs virtual time, in
-// which all of the node's goroutines can be brought to rest. Only one goroutine may call it at a time.
-func (c *Cluster) Crash(i int) {
+// Crash is Kill as kill -9 does it: the folders keep nothing that the nodes write while they stop. disconnect is called at the
+// moment of the crash, to cut them off from their clients.
+//
+// It needs virtual time, in which all goroutines can be brought to rest. Only one goroutine may call it at a time.
+func (c *Cluster) Crash(nodes []int, disconnect func()) {
 	c.t.Helper()
-	atCrash := c.Dir(i) + ".crashed"
+	atCrash := func(i int) string { return c.Dir(i) + ".crashed" }
 	synctest.Wait()
-	c.must(os.CopyFS(atCrash, os.DirFS(c.Dir(i))))
-	c.Kill(i)
-	c.must(os.RemoveAll(c.Dir(i)))
-	c.must(os.Rename(atCrash, c.Dir(i)))
+	for _, i := range nodes {
+		c.must(os.CopyFS(atCrash(i), os.DirFS(c.Dir(i))))
+	}
+	for _, i := range nodes {
+		c.Isolate(i)
+	}
+	disconnect()
+	for _, i := range nodes {
+		c.Kill(i)
+		c.must(os.RemoveAll(c.Dir(i)))
+		c.must(os.Rename(atCrash(i), c.Dir(i)))
+	}
 }
 
 // KillAll kills all nodes at once.

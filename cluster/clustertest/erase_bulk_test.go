@@ -5,21 +5,23 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 )
 
 func TestErasureByConditionDeletesWhileANodeIsAway(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it waits for elections")
-	}
-	c := startShop(t, Options{Nodes: 3})
-	c.wantWrites(time.Now(), "some", 0)
-	c.Kill(2)
-	c.wantWrites(time.Now(), "more", 0)
-	for i, left := range []string{"49", "48"} {
-		_, err := c.Try(0, "shop", fmt.Sprintf("DELETE FROM contacts WHERE id = 'c%d' NOW", i))
-		if err == nil || !strings.Contains(err.Error(), "not yet erased") {
-			t.Errorf("the erasure ends with %v", err)
+	t.Parallel()
+	fixture.InVirtualTime(t, func(t *testing.T) {
+		c := startShop(t, Options{Nodes: 3})
+		c.wantWrites(time.Now(), "some", 0)
+		c.Kill(2)
+		c.wantWrites(time.Now(), "more", 0)
+		for i, left := range []string{"49", "48"} {
+			_, err := c.Try(0, "shop", fmt.Sprintf("DELETE FROM contacts WHERE id = 'c%d' NOW", i))
+			if err == nil || !strings.Contains(err.Error(), "not yet erased") {
+				t.Errorf("the erasure ends with %v", err)
+			}
+			c.want(0, "COUNT", left)
 		}
-		c.want(0, "COUNT", left)
-	}
+	})
 }

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/engine/tabular"
 )
@@ -36,19 +37,25 @@ func writeAtOnce(t *testing.T, c *Cluster, turns int, meanwhile func(turn int)) 
 }
 
 func TestGatheredWritesOutliveALeader(t *testing.T) {
-	c := startShop(t, Options{Nodes: 3})
-	events := writeAtOnce(t, c, 8, func(turn int) {
-		if turn == 4 {
-			c.Kill(1)
-		}
+	t.Parallel()
+	fixture.InVirtualTime(t, func(t *testing.T) {
+		c := startShop(t, Options{Nodes: 3})
+		events := writeAtOnce(t, c, 8, func(turn int) {
+			if turn == 4 {
+				c.Kill(1)
+			}
+		})
+		c.want(2, "SELECT count(*) FROM seen", fmt.Sprint(events))
 	})
-	c.want(2, "SELECT count(*) FROM seen", fmt.Sprint(events))
 }
 
 // Each contact has exactly one event for the time of one write, also if others share that write's entry.
 func TestGatheredWritesAreStepsOfTheirOwn(t *testing.T) {
-	c := startShop(t, Options{Nodes: 1})
-	c.Ask(0, "shop", "CREATE LIVE SEGMENT once AS count(seen) = 1")
-	writeAtOnce(t, c, 8, func(int) {})
-	c.want(0, "COUNT ENTERED SEGMENT once WITHIN 1d", "80")
+	t.Parallel()
+	fixture.InVirtualTime(t, func(t *testing.T) {
+		c := startShop(t, Options{Nodes: 1})
+		c.Ask(0, "shop", "CREATE LIVE SEGMENT once AS count(seen) = 1")
+		writeAtOnce(t, c, 8, func(int) {})
+		c.want(0, "COUNT ENTERED SEGMENT once WITHIN 1d", "80")
+	})
 }

@@ -38,88 +38,91 @@ func startListed(t *testing.T, nodes int, configure func(*node.Config)) *Cluster
 
 // TestOperationsCrossNodes asks a node that does not lead the catalog, and ends an operation under another leader than it began with.
 func TestOperationsCrossNodes(t *testing.T) {
-	c := startListed(t, 3, func(*node.Config) {})
-	leader := c.Leader("meta")
-	at := (leader + 1) % 3
-	n := c.Node(at)
-	sch := c.Schema(at, "shop")
-	seg, _ := sch.Segment("s")
-	list, _ := sch.Table("l", true)
-	sub, err := n.Subscribe(t.Context(), sch, node.SubscribeOptions{Segments: []schema.SegmentID{seg.ID}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer sub.Close()
-	for _, step := range [][2]string{
-		{"CREATE OR REPLACE LIST l (0, 1, 2) WITH (dry_run)", "trigger t would get 2 transitions (2 entered)"},
-		{"CREATE OR REPLACE LIST l (0, 1, 2) WITH (triggers = false)", "2 transitions (2 entered) kept from trigger t"},
-		{"CREATE OR REPLACE STATIC SEGMENT p AS n > 0 WITH (dry_run)", "trigger t would get 1 transition (1 left)"},
-		{"CREATE OR REPLACE STATIC SEGMENT p AS n > 0", "trigger t gets 1 transition (1 left)"},
-		{"ALTER LIST l REMOVE 2", "2 values"},
-	} {
-		if got := c.Ask(at, "shop", step[0]); !strings.Contains(got, step[1]) {
-			t.Errorf("%s: %s", step[0], got)
-		}
-	}
-
-	load := live.Operation{ID: 7, Cause: transition.Load, Silent: true}
-	if _, err := n.ChangeRows(node.WithOperation(t.Context(), load), sch.Base, list.ID, &tables.Change{Rows: []tables.Row{{Key: "3"}}}); err != nil {
-		t.Fatal(err)
-	}
-	c.Kill(leader)
-	c.Ask(at, "shop", "ALTER LIST l REMOVE 1")
-	c.Ask(at, "shop", "UPSERT CONTACT 'c9' SET n = 1")
-	if moved, err := n.CloseOperation(t.Context(), sch, load.ID); err != nil || moved[seg.ID].Entered != 1 {
-		t.Errorf("the load has moved %v: %v", moved, err)
-	}
-
-	want := []string{"c0 false definition false", "c1 false write false", "c1 true definition true", "c2 false write false", "c2 true definition true", "c3 true load true"}
-	var got []string
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	for len(got) < len(want) {
-		batch, err := sub.Next(ctx, 100)
+	t.Parallel()
+	fixture.InVirtualTime(t, func(t *testing.T) {
+		c := startListed(t, 3, func(*node.Config) {})
+		leader := c.Leader("meta")
+		at := (leader + 1) % 3
+		n := c.Node(at)
+		sch := c.Schema(at, "shop")
+		seg, _ := sch.Segment("s")
+		list, _ := sch.Table("l", true)
+		sub, err := n.Subscribe(t.Context(), sch, node.SubscribeOptions{Segments: []schema.SegmentID{seg.ID}})
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, tr := range batch {
-			got = append(got, fmt.Sprint(tr.Contact, " ", tr.Entered, tr.Cause, tr.Silent))
+		defer sub.Close()
+		for _, step := range [][2]string{
+			{"CREATE OR REPLACE LIST l (0, 1, 2) WITH (dry_run)", "trigger t would get 2 transitions (2 entered)"},
+			{"CREATE OR REPLACE LIST l (0, 1, 2) WITH (triggers = false)", "2 transitions (2 entered) kept from trigger t"},
+			{"CREATE OR REPLACE STATIC SEGMENT p AS n > 0 WITH (dry_run)", "trigger t would get 1 transition (1 left)"},
+			{"CREATE OR REPLACE STATIC SEGMENT p AS n > 0", "trigger t gets 1 transition (1 left)"},
+			{"ALTER LIST l REMOVE 2", "2 values"},
+		} {
+			if got := c.Ask(at, "shop", step[0]); !strings.Contains(got, step[1]) {
+				t.Errorf("%s: %s", step[0], got)
+			}
 		}
-	}
-	if slices.Sort(got); !slices.Equal(got, want) {
-		t.Errorf("\n got %q\nwant %q", got, want)
-	}
+
+		load := live.Operation{ID: 7, Cause: transition.Load, Silent: true}
+		if _, err := n.ChangeRows(node.WithOperation(t.Context(), load), sch.Base, list.ID, &tables.Change{Rows: []tables.Row{{Key: "3"}}}); err != nil {
+			t.Fatal(err)
+		}
+		c.Kill(leader)
+		c.Ask(at, "shop", "ALTER LIST l REMOVE 1")
+		c.Ask(at, "shop", "UPSERT CONTACT 'c9' SET n = 1")
+		if moved, err := n.CloseOperation(t.Context(), sch, load.ID); err != nil || moved[seg.ID].Entered != 1 {
+			t.Errorf("the load has moved %v: %v", moved, err)
+		}
+
+		want := []string{"c0 false definition false", "c1 false write false", "c1 true definition true", "c2 false write false", "c2 true definition true", "c3 true load true"}
+		var got []string
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		for len(got) < len(want) {
+			batch, err := sub.Next(ctx, 100)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, tr := range batch {
+				got = append(got, fmt.Sprint(tr.Contact, " ", tr.Entered, tr.Cause, tr.Silent))
+			}
+		}
+		if slices.Sort(got); !slices.Equal(got, want) {
+			t.Errorf("\n got %q\nwant %q", got, want)
+		}
+	})
 }
 
 func TestChangedRowsSayIfAGroupWasNotTold(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it waits for a leader that does not come")
-	}
-	c := startListed(t, 5, func(cfg *node.Config) { cfg.Cluster.LeaderWait = 3 * time.Second })
-	at := c.Leader("meta")
-	sch := c.Schema(at, "shop")
-	groups := c.Settle().Groups
-	voters := func(g node.GroupStatus) (all []int) {
-		for _, r := range g.Replicas {
-			if r.Voter {
-				all = append(all, numberOf(r.Node))
+	t.Parallel()
+	fixture.InVirtualTime(t, func(t *testing.T) {
+		c := startListed(t, 5, func(cfg *node.Config) { cfg.Cluster.LeaderWait = 3 * time.Second })
+		at := c.Leader("meta")
+		sch := c.Schema(at, "shop")
+		groups := c.Settle().Groups
+		voters := func(g node.GroupStatus) (all []int) {
+			for _, r := range g.Replicas {
+				if r.Voter {
+					all = append(all, numberOf(r.Node))
+				}
+			}
+			return all
+		}
+		ofCatalog := voters(groups[len(groups)-1])
+		var down []int // two voters of a data group, without which the catalog keeps its leader
+		for _, g := range groups[sch.Options.First:][:sch.Options.Spread] {
+			others := slices.DeleteFunc(voters(g), func(i int) bool { return i == at })
+			if len(others) >= 2 && (!slices.Contains(ofCatalog, others[0]) || !slices.Contains(ofCatalog, others[1])) {
+				down = others[:2]
 			}
 		}
-		return all
-	}
-	ofCatalog := voters(groups[len(groups)-1])
-	var down []int // two voters of a data group, without which the catalog keeps its leader
-	for _, g := range groups[sch.Options.First:][:sch.Options.Spread] {
-		others := slices.DeleteFunc(voters(g), func(i int) bool { return i == at })
-		if len(others) >= 2 && (!slices.Contains(ofCatalog, others[0]) || !slices.Contains(ofCatalog, others[1])) {
-			down = others[:2]
+		for _, i := range down {
+			c.Kill(i)
 		}
-	}
-	for _, i := range down {
-		c.Kill(i)
-	}
-	_, err := c.Try(at, "shop", "ALTER LIST l ADD 5")
-	if known, ok := errors.AsType[*diag.Error](err); !ok || known.Reason != diag.OutcomeUnknown || !strings.Contains(known.Msg, "not all groups could be told") {
-		t.Errorf("with a group down: %v", err)
-	}
+		_, err := c.Try(at, "shop", "ALTER LIST l ADD 5")
+		if known, ok := errors.AsType[*diag.Error](err); !ok || known.Reason != diag.OutcomeUnknown || !strings.Contains(known.Msg, "not all groups could be told") {
+			t.Errorf("with a group down: %v", err)
+		}
+	})
 }

@@ -244,80 +244,84 @@ func nodeWithout(st node.Status, group node.GroupStatus) string {
 // and replicas move.
 func TestTransitionsSurviveFaults(t *testing.T) {
 	t.Parallel()
-	seed := testseed.Draw(t)
-	rng, rounds := rand.New(rand.NewPCG(seed, 0)), 1
-	if os.Getenv("MUSTER_CHAOS") != "" {
-		rounds = 10
-	}
-	receiver, url, guard, repeated := startReceiver(t)
-	c := Start(t, Options{Nodes: 4, OnDisk: true, Configure: func(_ int, cfg *node.Config) { cfg.TriggerGuard = guard }})
-	c.createLiveShop(16)
-	c.Ask(3, "shop", "CREATE TRIGGER hook ON SEGMENT big POST '"+url+"' WITH (fields = (tag))")
-	begin := c.subscribe(1, node.SubscribeOptions{}).Position()
-	all := []*tally{receiver, c.watchSteadily("the watch", 0, node.SubscribeOptions{}, 7), c.watchRoaming("the roaming watch", begin, 100)}
-	want := newTally(t, "the writer")
-	for i := range 100 {
-		want.flip(c, 0, fmt.Sprint("c", i))
-	}
-	const writers = 4
-	var stops []func()
-	for w := range writers {
-		contacts := rand.New(rand.NewPCG(seed, uint64(w)))
-		stops = append(stops, inBackground(t, func(context.Context) {
-			want.flip(c, 0, fmt.Sprint("c", writers*contacts.IntN(40)+w))
-			time.Sleep(5 * time.Millisecond)
-		}))
-	}
-	listings := []*tally{c.watchRoaming("the roaming listing", c.subscribe(2, node.SubscribeOptions{Start: true}).Position(), 20)}
-	for i, kind := range rng.Perm(4 * rounds) {
-		if i%rounds == 0 {
-			listings = append(listings, c.watchSteadily(fmt.Sprint("listing ", i), 0, node.SubscribeOptions{Start: true}, 1))
+	fixture.InVirtualTime(t, func(t *testing.T) {
+		seed := testseed.Draw(t)
+		rng, rounds := rand.New(rand.NewPCG(seed, 0)), 1
+		if os.Getenv("MUSTER_CHAOS") != "" {
+			rounds = 10
 		}
-		time.Sleep(300 * time.Millisecond) // for writes between the faults
-		c.disturb(rng, kind%4)
-	}
-	c.Settle()
-	for _, stop := range stops {
-		stop()
-	}
-	for _, y := range append(all, newTally(t, "a late watch").drain(c.subscribe(3, node.SubscribeOptions{From: &begin}))) {
-		y.await(want, false)
-	}
-	for _, y := range listings {
-		y.await(want, true)
-	}
-	c.want(1, "COUNT n = 1", fmt.Sprint(len(want.snapshot(true))))
-	shown := c.Ask((c.Leader("meta")+1)%4, "shop", "SHOW TRIGGERS")
-	if t.Logf("%.30s; %d were sent again", shown, repeated.Load()); !strings.HasPrefix(shown, "hook big ") {
-		t.Errorf("SHOW TRIGGERS: %s", shown)
-	}
+		receiver, url, guard, repeated := startReceiver(t)
+		c := Start(t, Options{Nodes: 4, OnDisk: true, Configure: func(_ int, cfg *node.Config) { cfg.TriggerGuard = guard }})
+		c.createLiveShop(16)
+		c.Ask(3, "shop", "CREATE TRIGGER hook ON SEGMENT big POST '"+url+"' WITH (fields = (tag))")
+		begin := c.subscribe(1, node.SubscribeOptions{}).Position()
+		all := []*tally{receiver, c.watchSteadily("the watch", 0, node.SubscribeOptions{}, 7), c.watchRoaming("the roaming watch", begin, 100)}
+		want := newTally(t, "the writer")
+		for i := range 100 {
+			want.flip(c, 0, fmt.Sprint("c", i))
+		}
+		const writers = 4
+		var stops []func()
+		for w := range writers {
+			contacts := rand.New(rand.NewPCG(seed, uint64(w)))
+			stops = append(stops, inBackground(t, func(context.Context) {
+				want.flip(c, 0, fmt.Sprint("c", writers*contacts.IntN(40)+w))
+				time.Sleep(5 * time.Millisecond)
+			}))
+		}
+		listings := []*tally{c.watchRoaming("the roaming listing", c.subscribe(2, node.SubscribeOptions{Start: true}).Position(), 20)}
+		for i, kind := range rng.Perm(4 * rounds) {
+			if i%rounds == 0 {
+				listings = append(listings, c.watchSteadily(fmt.Sprint("listing ", i), 0, node.SubscribeOptions{Start: true}, 1))
+			}
+			time.Sleep(300 * time.Millisecond) // for writes between the faults
+			c.disturb(rng, kind%4)
+		}
+		c.Settle()
+		for _, stop := range stops {
+			stop()
+		}
+		for _, y := range append(all, newTally(t, "a late watch").drain(c.subscribe(3, node.SubscribeOptions{From: &begin}))) {
+			y.await(want, false)
+		}
+		for _, y := range listings {
+			y.await(want, true)
+		}
+		c.want(1, "COUNT n = 1", fmt.Sprint(len(want.snapshot(true))))
+		shown := c.Ask((c.Leader("meta")+1)%4, "shop", "SHOW TRIGGERS")
+		if t.Logf("%.30s; %d were sent again", shown, repeated.Load()); !strings.HasPrefix(shown, "hook big ") {
+			t.Errorf("SHOW TRIGGERS: %s", shown)
+		}
+	})
 }
 
 // TestHandOverRepeatsNothing: a leader that hands the catalog over saves how far its triggers are.
 func TestHandOverRepeatsNothing(t *testing.T) {
 	t.Parallel()
-	receiver, url, guard, repeated := startReceiver(t)
-	c := Start(t, Options{Nodes: 3, Configure: func(_ int, cfg *node.Config) { cfg.TriggerGuard = guard }})
-	c.createLiveShop(1)
-	c.Ask(0, "shop", "CREATE TRIGGER hook ON SEGMENT big POST '"+url+"' WITH (fields = (tag))")
-	want := newTally(t, "the writer")
-	transferTo := func(i int) func() {
-		return func() { c.Operate(node.Operation{Op: "transfer", Group: "meta", Node: Name(i)}) }
-	}
-	catalogTerm := func() int64 { return int64(c.Settle().Groups[schema.Groups].Term) }
-	steps, firstTerm := []func(){func() {}, transferTo(1), transferTo(2), func() { c.Stop(2) }}, catalogTerm()
-	for i, handOver := range steps {
-		handOver()
-		c.Settle()
-		want.flip(c, 0, "ann")
-		c.Await("it is delivered", func(node.Status) bool {
-			return strings.HasPrefix(c.Ask(0, "shop", "SHOW TRIGGERS"), fmt.Sprintf("hook big active %d ", i+1))
-		})
-	}
-	receiver.await(want, false)
-	// On a busy machine a leader may also be deposed. It cannot save, so its last transition may come again.
-	unplanned := catalogTerm() - firstTerm - int64(len(steps)-1)
-	if t.Logf("%d elections were not planned", unplanned); repeated.Load() > max(0, unplanned) {
-		t.Errorf("%d transitions were sent again", repeated.Load())
-	}
+	fixture.InVirtualTime(t, func(t *testing.T) {
+		receiver, url, guard, repeated := startReceiver(t)
+		c := Start(t, Options{Nodes: 3, Configure: func(_ int, cfg *node.Config) { cfg.TriggerGuard = guard }})
+		c.createLiveShop(1)
+		c.Ask(0, "shop", "CREATE TRIGGER hook ON SEGMENT big POST '"+url+"' WITH (fields = (tag))")
+		want := newTally(t, "the writer")
+		transferTo := func(i int) func() {
+			return func() { c.Operate(node.Operation{Op: "transfer", Group: "meta", Node: Name(i)}) }
+		}
+		catalogTerm := func() int64 { return int64(c.Settle().Groups[schema.Groups].Term) }
+		steps, firstTerm := []func(){func() {}, transferTo(1), transferTo(2), func() { c.Stop(2) }}, catalogTerm()
+		for i, handOver := range steps {
+			handOver()
+			c.Settle()
+			want.flip(c, 0, "ann")
+			c.Await("it is delivered", func(node.Status) bool {
+				return strings.HasPrefix(c.Ask(0, "shop", "SHOW TRIGGERS"), fmt.Sprintf("hook big active %d ", i+1))
+			})
+		}
+		receiver.await(want, false)
+		// On a busy machine a leader may also be deposed. It cannot save, so its last transition may come again.
+		unplanned := catalogTerm() - firstTerm - int64(len(steps)-1)
+		if t.Logf("%d elections were not planned", unplanned); repeated.Load() > max(0, unplanned) {
+			t.Errorf("%d transitions were sent again", repeated.Load())
+		}
+	})
 }
