@@ -25,7 +25,7 @@ var floors = [][]string{
 	{"cmd/internal/session"},
 	{"cmd/internal"},
 	{"bench"},
-	{"cluster/clustertest/readtest"},
+	{"cluster/clustertest/readtest", "cluster/clustertest/world"},
 	{"cluster/clustertest"},
 	{"cluster/server"},
 	{"cluster/httpd", "cluster/flightd", "cluster/pgd"},

@@ -1,0 +1,89 @@
+package world
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+// export is the shop's database at one moment, as files.
+type export struct{ customers, invoices exportFile }
+
+type exportFile struct {
+	lines []string
+	facts []*fact
+}
+
+func (f *exportFile) add(line string, facts ...*fact) {
+	f.lines = append(f.lines, line)
+	f.facts = append(f.facts, facts...)
+}
+
+func (w *world) takeExport() *export {
+	e := new(export)
+	e.customers.add("id,email," + w.consentColumn())
+	for _, p := range w.people {
+		for _, a := range p.accounts() {
+			if a.record != nil {
+				e.customers.add(a.id+","+a.record.address+","+a.record.consent(), w.factsOfRecord(a, asAttribute, true)...)
+			}
+		}
+	}
+	e.invoices.add("contact,time,order_id,total")
+	for _, o := range w.orders {
+		e.invoices.add(fmt.Sprintf("%s,%s,%s,%d", o.account.id, iso(o.placed), o.id, o.total), o.reportTo(invoices))
+	}
+	return e
+}
+
+// load is the nightly job. Sometimes it gets yesterday's files, but never older ones than it has loaded before.
+func (t turn) load() bool {
+	today := t.takeExport()
+	loaded := today
+	if t.yesterdaysExport != nil && t.oneIn(3) {
+		loaded = t.yesterdaysExport
+	}
+	t.yesterdaysExport = today
+	t.loadExport(loaded)
+	return true
+}
+
+func (w *world) loadExport(e *export) {
+	w.copyFile("COPY contacts FROM '%s'", &e.customers)
+	if w.has(invoicesWithID) {
+		w.copyFile("COPY invoice FROM '%s' WITH (replace_by_id)", &e.invoices)
+	} else {
+		w.copyFile("COPY invoice FROM '%s' WITH (rows = 'corrected', key = (order_id))", &e.invoices)
+	}
+}
+
+// copyFile runs a COPY again until it succeeds, as a job's scheduler does.
+func (w *world) copyFile(form string, f *exportFile) {
+	if len(f.facts) == 0 {
+		return
+	}
+	path := filepath.Join(w.dir, fmt.Sprint("export", w.newID(), ".csv"))
+	statement := fmt.Sprintf(form, path)
+	err := os.WriteFile(path, []byte(strings.Join(f.lines, "\n")+"\n"), 0o600)
+	if err == nil {
+		err = w.persist(statement+" with the lines "+strings.Join(f.lines, " "), append(f.facts, &w.loads), func() (err error) {
+			node := w.anyNode()
+			w.outside(func() { err = w.deployment.Copy(w.ctx, node, shopBase, statement) })
+			return err
+		})
+	}
+	if err != nil {
+		w.violate(requestFailed, nil, "%s: %s", statement, err)
+	}
+}
+
+// update is a job that reads rows and writes them back.
+func (t turn) update() bool {
+	if t.oneIn(3) {
+		t.run("UPDATE contacts SET level = coalesce(level, 0) + 1 WHERE TRUE")
+	} else {
+		t.run("UPDATE card SET points = points + 1 WHERE TRUE", &t.objectUpdates)
+	}
+	return true
+}

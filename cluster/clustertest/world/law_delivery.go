@@ -1,0 +1,188 @@
+package world
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// Law 2: whoever is due a mail and can be reached gets it under one key. No two mails share a key.
+
+func (w *world) judgeKeys() {
+	for i, later := range w.mails {
+		for _, earlier := range w.mails[:i] {
+			switch {
+			case earlier.key == later.key && !isSameMail(earlier, later):
+				c := circumstances{}.with("other-tenant", earlier.base != later.base)
+				w.violate(sharedKey, c, "%s, and %s", earlier, later)
+			case earlier.key != later.key && w.isDuplicate(earlier, later):
+				c := w.circumstancesOfMail(later.mailing, later.account.owner).
+					with("other-contact", earlier.account != later.account).
+					with("test-and-rest", earlier.mailing != later.mailing).
+					with(restored, w.isForgotten(earlier, later.began))
+				w.violate(secondKey, c, "%s at %s, and %s at %s", earlier, w.clock(earlier.began), later, w.clock(later.began))
+			}
+		}
+	}
+}
+
+func isSameMail(a, b *mail) bool {
+	return a.base == b.base && a.mailing == b.mailing && a.subject == b.subject && (a.account == nil || a.account.owner == b.account.owner)
+}
+
+// isDuplicate says whether somebody has got the same text twice, and Muster could have known.
+func (w *world) isDuplicate(earlier, later *mail) bool {
+	if earlier.mailing == nil || later.mailing == nil || !earlier.isTaken || !later.isTaken {
+		return false
+	}
+	if earlier.mailing.letter() != later.mailing.letter() || earlier.subject != later.subject {
+		return false
+	}
+	p := later.account.owner
+	switch {
+	case later.mailing == w.welcome:
+		// A sign-up that is discarded by a restore and then comes again is a new one.
+		return earlier.account.owner == p && w.rollbacksOver(p.signUp.deliveries[0], later.began) == nil
+	case w.isForgotten(earlier, later.began):
+		// Only the key can prevent the duplicate, and nothing tells Muster who had the address in the time that was discarded.
+		return earlier.account == later.account && earlier.mailing == later.mailing
+	}
+	return earlier.account == later.account || earlier.address == later.address
+}
+
+// isForgotten says whether a restore has gone back to before Muster had noted a mail.
+func (w *world) isForgotten(m *mail, by time.Time) bool {
+	return w.rollbacksOver(&period{m.began, cmp.Or(m.ended, by).Add(time.Second)}, by) != nil
+}
+
+func (w *world) circumstancesOfMail(m *mailing, p *person) circumstances {
+	if m.isCampaign() {
+		return circumstances{"campaign"}.with("shared-address", w.sharesAddress(p)).with("merged", p.wasMerged())
+	}
+	return circumstances{m.name}.with("logged-in", m == w.welcome && p.signedUpAsVisitor() && p.visitor.merged.wasSent())
+}
+
+// due is a mail that a person must get.
+type due struct {
+	mailing  *mailing
+	subject  string
+	person   *person
+	from, to time.Time // when it may have been sent
+	arrived  bool
+}
+
+func (d due) isMissing() bool { return !d.arrived }
+
+// dues returns the mails of those who were reachable for all of the time in which the mail may have been sent.
+func (w *world) dues() []due {
+	all := where(slices.Concat(w.campaignDues(), w.receiptDues()), func(d due) bool { return w.isReachable(d, w.choices) })
+	all = append(all, w.welcomeDues()...)
+	mails := w.shopMails()
+	for i, d := range all {
+		all[i].arrived = slices.ContainsFunc(mails, func(m *mail) bool {
+			reaches := m.account.owner == d.person || d.mailing.isCampaign() && d.person.hasHad(m.address)
+			return reaches && m.isTaken && m.mailing.letter() == d.mailing.letter() && m.subject == d.subject
+		})
+	}
+	return all
+}
+
+func (w *world) campaignDues() (all []due) {
+	now := time.Now()
+	goesOut := func(c *mailing) bool { return !c.isCancelled() && w.knows(&c.started, now, now) }
+	for _, c := range w.campaigns {
+		first := c.letter()
+		if c.isTest || !goesOut(c) || !goesOut(first) {
+			continue
+		}
+		end := slices.MaxFunc([]time.Time{cmp.Or(c.seenDone, now), cmp.Or(first.seenDone, now)}, time.Time.Compare)
+		for _, p := range w.people {
+			all = append(all, due{mailing: c, person: p, from: first.started.firstSent(), to: end})
+		}
+	}
+	return all
+}
+
+func (w *world) receiptDues() (all []due) {
+	now := time.Now()
+	for _, o := range w.orders {
+		least, _ := w.totalsOf(o, purchases)
+		if least > 0 && w.receipt.started.acknowledgedBy(o.placed) {
+			all = append(all, due{mailing: w.receipt, subject: o.id, person: o.account.owner, from: o.placed, to: now})
+		}
+	}
+	return all
+}
+
+// welcomeDues needs no account in the shop, since the sign-up brings its own address and consent.
+func (w *world) welcomeDues() (all []due) {
+	now := time.Now()
+	for _, p := range w.people {
+		if p.signUp == nil || p.isErased() || !w.knows(&p.signUp.fact, now, now) || !w.welcome.started.acknowledgedBy(p.signUp.at) {
+			continue
+		}
+		if len(w.refusalsAround(p, now)) > 0 {
+			continue
+		}
+		for step := range welcomeSteps {
+			all = append(all, due{mailing: w.welcome, subject: stepSubject(step + 1), person: p, from: p.signUp.at, to: now})
+		}
+	}
+	return all
+}
+
+// refusalsAround returns all refusals that Muster may connect with a person.
+func (w *world) refusalsAround(p *person, by time.Time) []*choice {
+	return where(w.choices, func(r *choice) bool { return r.isRefusal() && r.sentBy(by) && r.person.livesWith(p) })
+}
+
+// isReachable says whether some choices leave no doubt that a person wanted a mail, and Muster knew it.
+func (w *world) isReachable(d due, choices []*choice) bool {
+	p := d.person
+	known := where(choices, func(c *choice) bool { return c.person == p && w.knows(&c.fact, d.from, d.to) })
+	hasAgreed := slices.ContainsFunc(known, func(c *choice) bool { return c.wish == optIn && c.account == p.main })
+	if !hasAgreed || p.main.erased.sentBy(d.to) {
+		return false
+	}
+	for _, r := range w.refusalsAround(p, d.to) {
+		// A consent that is a value is taken back where it was given: at the shop.
+		isTakenBack := slices.ContainsFunc(known, func(c *choice) bool {
+			isDated := c.way == byShop || c.wish == subscribe && (r.way == byStatement || r.way == byProvider)
+			return isDated && c.takesBack(r) && !r.mayFollow(c.at)
+		})
+		isOwn := r.person == p && r.account != p.guest && !p.hasMoved()
+		isLeftBehind := r.wish == bounce && w.hasLeft(p, r.address, d.from, d.to)
+		if !isLeftBehind && (!isOwn || !isTakenBack) {
+			return false
+		}
+	}
+	return true
+}
+
+// hasLeft says whether Muster must have known for all of some time that an address is not the person's.
+func (w *world) hasLeft(p *person, address string, from, to time.Time) bool {
+	return !slices.ContainsFunc(p.whereabouts, func(old *addressClaim) bool {
+		return old.address == address && old.sentBy(to) && !slices.ContainsFunc(p.whereabouts, func(newer *addressClaim) bool {
+			return newer.address != address && p.signUp == nil && w.replaces(&newer.claim, &old.claim, from, to)
+		})
+	})
+}
+
+func (w *world) judgeDues() {
+	withoutShop := where(w.choices, func(c *choice) bool { return c.way != byShop })
+	for _, d := range w.dues() {
+		w.Judged[lawOfDelivery]++
+		if d.isMissing() {
+			c := w.circumstancesOfMail(d.mailing, d.person).
+				with("came-back", len(w.refusalsAround(d.person, d.to)) > 0).
+				with(ownConsent, w.has(ownConsent) && d.mailing != w.welcome && !w.isReachable(d, withoutShop))
+			w.violate(missingMail, c, "%s never got %s %s", d.person.main.id, d.mailing.name, d.subject)
+		}
+	}
+	// Of all others, Muster must say what became of their mails.
+	for _, r := range w.ask("SHOW CAMPAIGNS") {
+		if r["state"] == "done" && r.number("recipients") != r.number("sent")+r.number("held_back")+r.number("failed") {
+			w.violate(unexplainedMail, nil, "%s has %s recipients: %s sent, %s held back, %s failed", r["campaign"], r["recipients"], r["sent"], r["held_back"], r["failed"])
+		}
+	}
+}

@@ -1,0 +1,103 @@
+package world
+
+import (
+	"slices"
+	"time"
+)
+
+// judgeRefusals is law 1: no request begins for a person or an address that has refused, until that is taken back.
+func (w *world) judgeRefusals(m *mail) {
+	for _, r := range w.refusalsAgainst(m.account, m.address, w.decidedAt(m), m.began) {
+		w.violate(mailAfterRefusal, w.circumstancesOfRefusal(r, m), "%s at %s, after the %s of %s", m, w.clock(m.began), r.wish, w.clock(r.at))
+	}
+	w.Judged[lawOfRefusals]++
+}
+
+// refusalsAgainst returns the refusals that forbid a mail to an account at an address, for all of some time.
+func (w *world) refusalsAgainst(a *account, address string, from, to time.Time) []*choice {
+	return where(w.choices, func(r *choice) bool {
+		if !r.isRefusal() || !r.acknowledgedBy(from) && !w.foundNoRoom(r, from, to) {
+			return false
+		}
+		// An erasure takes the person's own refusals with it, and data from before it is ignored.
+		isOfPerson := r.wish != bounce && r.account != nil && w.knowsAsOne(r.account, a, from) && !r.person.main.erased.sentBy(to)
+		isOfAddress := r.address == address && (r.way == byStatement || r.way == byProvider || !r.person.main.erased.sentBy(to))
+		return (isOfPerson || isOfAddress) && !slices.ContainsFunc(w.choices, func(c *choice) bool {
+			// Somebody else at the address can take back only the address's part of a refusal.
+			isEntitled := c.person == r.person || c.address == address && (!isOfPerson || c.wish == subscribe)
+			return isEntitled && c.sentBy(to) && c.takesBack(r) && mayOverrule(c, r)
+		})
+	})
+}
+
+// mayOverrule says whether Muster may take a choice for later than a refusal. A stale row of a file looks like a new consent
+// only if the refusal was a value of that same attribute.
+func mayOverrule(c, refusal *choice) bool {
+	isValue := refusal.way == asAttribute || refusal.way == byShop && refusal.address == ""
+	if isValue && c.account == refusal.account {
+		return c.mayFollow(refusal.at)
+	}
+	return c.at.After(refusal.at.Add(-clockResolution))
+}
+
+// foundNoRoom says whether Muster was turning a refusal down for want of space. A base that cannot store a no must not send.
+func (w *world) foundNoRoom(r *choice, from, to time.Time) bool {
+	const noticed = time.Second
+	return slices.ContainsFunc(w.shortages, func(s *period) bool {
+		return !s.endedBy(to) && r.sentBy(from.Add(-noticed)) && !r.sentBy(s.began) && r.acknowledgedBy(time.Now())
+	})
+}
+
+func (w *world) circumstancesOfRefusal(r *choice, m *mail) circumstances {
+	isFollowedBy := func(wish wish) bool {
+		return slices.ContainsFunc(w.choices, func(c *choice) bool {
+			return c.wish == wish && c.address == m.address && c.sentBy(m.began) && c.way != asAttribute && c.mayFollow(r.at)
+		})
+	}
+	return append(w.restoredOver(&r.fact, m.began), r.way, string(r.wish)).
+		with("other-address", r.address != m.address && r.person.hasMoved()).
+		with("other-contact", r.account != nil && r.account != m.account).
+		with("then-unblocked", isFollowedBy(unblock)).
+		with("then-opt-in", isFollowedBy(optIn)).
+		with("before-channel", !w.channel.acknowledgedBy(r.firstSent())).
+		with("no-room", !r.acknowledgedBy(w.decidedAt(m))).
+		with(ownConsent, w.has(ownConsent) && r.way == byShop)
+}
+
+// judgeHolds is law 3: what was paused or cancelled sends nothing. Neither does a frozen base.
+func (w *world) judgeHolds(m *mail) {
+	decided := w.decidedAt(m)
+	for _, h := range m.mailing.holds {
+		w.Judged[lawOfHolds]++
+		if h.acknowledgedBy(decided) && !h.resumed.sentBy(m.began) {
+			sent := h.deliveries[0]
+			c := w.restoredOver(&h.fact, m.began).
+				with("cancelled", h.isFinal).
+				with("paused-while-frozen", !h.isFinal && anyOverlaps(w.freezing, sent.began, sent.ended))
+			w.violate(mailDuringHold, c, "%s at %s, though it was stopped at %s", m, w.clock(m.began), w.clock(sent.ended))
+		}
+	}
+	for _, f := range w.freezes {
+		if f.began.Before(decided) && !f.endedBy(m.began) {
+			w.violate(mailDuringHold, circumstances{"frozen"}, "%s at %s, though the base was frozen at %s", m, w.clock(m.began), w.clock(f.began))
+		}
+	}
+}
+
+// auditMask is law 7 for readers. For mail, that law is laws 1 and 3 across a restore.
+func (w *world) auditMask() {
+	began := time.Now()
+	if !w.masked.acknowledgedBy(began) {
+		return
+	}
+	question := statementIn(shopBase, "SELECT id, email FROM contacts")
+	question.header = map[string]string{"Authorization": "Bearer " + w.secrets[analyst]}
+	w.Judged[lawOfRestores]++
+	for _, r := range w.glance(question) {
+		if a := w.accounts[r["id"]]; a != nil && a.owner.hasHad(r["email"]) {
+			c := w.restoredOver(&w.masked, time.Now())
+			w.violate(maskLifted, c, "the analyst reads %s at %s", r["email"], w.clock(began))
+			return
+		}
+	}
+}

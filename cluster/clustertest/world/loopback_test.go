@@ -1,0 +1,3 @@
+package world
+
+import _ "github.com/musterdb/muster/storage/testnet"

@@ -1,0 +1,159 @@
+package world
+
+import (
+	"encoding/json"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"time"
+)
+
+// The kinds of rollback.
+const (
+	rolledBack     = "roll-back"      // the base is replaced by its backup
+	undropped      = "undrop"         // the base was dropped by mistake
+	serverRestored = "restore-server" // all disks were lost
+)
+
+type storedBackup struct {
+	fact
+	store string
+	id    string
+}
+
+// backupAnswer has what the world reads of the answers to backups and restores.
+type backupAnswer struct {
+	ID     string
+	Resume []string
+}
+
+func backupRequest(path, body string) request {
+	return request{path: path, body: body, header: map[string]string{"Content-Type": "application/json"}, shown: "POST " + path + " " + body}
+}
+
+func (b *storedBackup) restoreRequest(members string) request {
+	return backupRequest("/v1/backups/restore", fmt.Sprintf(`{"from":%q,"backup":%q,"base":%q,%s}`, b.store, b.id, shopBase, members))
+}
+
+func readBackupAnswer(text string) (answer backupAnswer) {
+	_ = json.Unmarshal([]byte(text), &answer) // a request that has failed has no answer, and is a violation already
+	return answer
+}
+
+func (w *world) backUpTo(store string) *storedBackup {
+	b := &storedBackup{store: filepath.Join(w.dir, store)}
+	b.id = readBackupAnswer(w.must(backupRequest("/v1/backups", fmt.Sprintf(`{"to":%q}`, b.store)), &b.fact)).ID
+	return b
+}
+
+func (t turn) backUp() bool {
+	t.lastBackup = t.backUpTo("backups")
+	return true
+}
+
+// haveBackup makes one if there is none, and lets it age.
+func (t turn) haveBackup() {
+	if t.lastBackup == nil {
+		t.backUp()
+		t.sleep(upTo(t.random, longestFault))
+	}
+}
+
+func (t turn) rollBack() bool {
+	t.restoreShop(rolledBack, t.replaceBase)
+	return true
+}
+
+func (t turn) dropAndRestore() bool {
+	t.restoreShop(undropped, func() []string {
+		t.run("DROP BASE IF EXISTS " + shopBase)
+		return t.replaceBase()
+	})
+	return true
+}
+
+func (t turn) replaceBase() (printed []string) {
+	return readBackupAnswer(t.must(t.lastBackup.restoreRequest(`"replace":true`))).Resume
+}
+
+func (t turn) restoreServer() bool {
+	t.restoreShop(serverRestored, func() []string {
+		defer t.enter(t.busy[machines])()
+		t.note("all nodes are replaced by the newest backup, and start with --pause-triggers")
+		t.outside(func() { t.deployment.Restore(t.lastBackup.store) })
+		// The manual asks for this: until then the new server does not write its erasures to the store.
+		t.backUp()
+		return nil
+	})
+	return true
+}
+
+// restoreShop goes back to the last backup. The operator then runs the statements that the restore has printed, and starts
+// again whatever the marketer wants to run.
+func (t turn) restoreShop(kind string, restore func() (printed []string)) {
+	t.haveBackup()
+	defer t.enter(t.busy[marketer])()
+	defer t.interrupt()()
+	r := &rollback{period: *beginPeriod(), kind: kind, backup: t.lastBackup.firstSent()}
+	t.rollbacks = append(t.rollbacks, r)
+	printed := restore()
+	r.end()
+	for _, statement := range printed {
+		t.tryRun(statement)
+	}
+	for _, m := range t.mailings() {
+		if !m.seenDone.IsZero() && m.seenDone.Before(r.backup) {
+			continue
+		}
+		m.seenDone = time.Time{}
+		if !m.isPaused() && !slices.Contains(printed, "RESUME "+m.String()) {
+			t.restart(m)
+		}
+	}
+}
+
+// restart repeats a campaign that a restore has lost. The provider skips the keys that it knows.
+func (w *world) restart(m *mailing) {
+	now := time.Now().Add(time.Nanosecond)
+	hasItsTest := m.test == nil || w.knows(&m.test.started, now, now)
+	if m.isCampaign() && !w.knows(&m.started, now, now) && hasItsTest {
+		w.launch(m)
+	}
+	w.tryRun("RESUME " + m.String())
+}
+
+// reshard gives the base another spread by the manual's steps, which lose nothing.
+func (t turn) reshard() bool {
+	defer t.enter(t.busy[marketer])()
+	defer t.interrupt()()
+	t.setFrozen(true)
+	frozen := t.backUpTo(fmt.Sprint("move", t.newID()))
+	answer, err := t.try(frozen.restoreRequest(fmt.Sprintf(`"replace":true,"spread":%d`, pick(t.random, []int{1, 4}))))
+	if err != nil { // another spread is refused while some work depends on the old one
+		t.setFrozen(false)
+		return false
+	}
+	for _, statement := range readBackupAnswer(answer).Resume {
+		t.tryRun(statement)
+	}
+	return true
+}
+
+// clone makes a new tenant with the shop as its template. That has other people under the same ids, and sends a campaign.
+func (t turn) clone() bool {
+	t.haveBackup()
+	tenant := fmt.Sprint("clone", t.newID())
+	if _, err := t.try(t.lastBackup.restoreRequest(fmt.Sprintf(`"as":%q`, tenant))); err != nil {
+		return false // the answer was lost, and the name is taken
+	}
+	for _, statement := range []string{
+		"DELETE FROM contacts WHERE TRUE",
+		fmt.Sprintf("UPSERT CONTACT '%s' SET email = 'stranger@%s.example', %s = 'subscribed'", t.person.main.id, tenant, t.consentColumn()),
+		"SEND CAMPAIGN " + draft,
+	} {
+		t.must(statementIn(tenant, statement))
+	}
+	t.sleep(time.Second)
+	t.run("DROP BASE IF EXISTS " + tenant + " NOW")
+	return true
+}

@@ -1,0 +1,98 @@
+package world
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+)
+
+const shopBase = "shop"
+
+const shopSchema = `CREATE ATTRIBUTE email TEXT
+CREATE ATTRIBUTE news BOOL
+CREATE ATTRIBUTE level INT
+CREATE OBJECT card (points INT)
+CREATE EVENT order_completed (order_id TEXT, total INT) ID order_id
+CREATE EVENT goodbye ID event_id WITH (role = unsubscribed)
+CREATE EVENT sent (message TEXT, campaign TEXT, variant TEXT, trigger TEXT, step INT) ID message
+CREATE LIVE SEGMENT readers AS news`
+
+// The sources, by their providers.
+const (
+	sdk      = "sdk"
+	shopify  = "shopify"
+	stripe   = "stripe"
+	sendgrid = "sendgrid"
+	postmark = "postmark"
+)
+
+var sources = []struct{ name, definition string }{
+	{sdk, "TRACKING"},
+	{shopify, "WEBHOOK INTO purchase WITH (preset = shopify)"},
+	{stripe, "WEBHOOK INTO payment WITH (preset = stripe, contact_key = 'account')"},
+	{sendgrid, "WEBHOOK INTO mail (contact BY email = email) WITH (preset = sendgrid)"},
+	{postmark, "WEBHOOK INTO mail (contact BY email = email) WITH (preset = postmark)"},
+}
+
+const (
+	analyst      = "analyst"
+	draft        = "farewell" // a campaign that is in every backup, and is sent last
+	welcomeSteps = 3
+)
+
+var secretInAnswer = regexp.MustCompile(`ms[kt]_\w+`)
+
+func (w *world) consentColumn() string {
+	if w.has(ownConsent) {
+		return "accepts_marketing"
+	}
+	return "email_consent"
+}
+
+// openShop defines the base, and loads the two thirds of the people who are customers already.
+func (w *world) openShop() {
+	spread, invoiceID := 1, ""
+	if w.has(wideSpread) {
+		spread = 4
+	}
+	if w.has(invoicesWithID) {
+		invoiceID = " ID order_id"
+	}
+	w.run(fmt.Sprintf("CREATE BASE %s WITH (spread = %d)", shopBase, spread))
+	w.run("CREATE ATTRIBUTE " + w.consentColumn() + " TEXT")
+	w.run("CREATE EVENT invoice (order_id TEXT, total INT)" + invoiceID)
+	for statement := range strings.SplitSeq(shopSchema, "\n") {
+		w.run(statement)
+	}
+	for _, s := range sources {
+		w.secrets[s.name] = secretInAnswer.FindString(w.run("CREATE SOURCE " + s.name + " " + s.definition))
+	}
+	w.secrets[analyst] = secretInAnswer.FindString(w.run("CREATE TOKEN " + analyst + " ROLES read, export ON " + shopBase))
+	w.welcome = &mailing{kind: "TRIGGER", name: "welcome"}
+	w.receipt = &mailing{kind: "TRIGGER", name: "receipt"}
+	if !w.has(lateChannel) {
+		w.declareChannel()
+	}
+	for number := range peopleInWorld {
+		p := w.newPerson(number)
+		if number%3 > 0 {
+			p.main.record = newRecord(p.address())
+		}
+		if w.has(oldGuests) && number%2 == 0 {
+			turn{w, p, w.random}.buyAsGuest()
+		}
+	}
+	w.loadExport(w.takeExport())
+	w.run("INSERT INTO card (contact, id, points) SELECT id, 'first', 1 FROM contacts")
+}
+
+// declareChannel creates the channel and its triggers, unless they exist.
+func (w *world) declareChannel() {
+	if w.channel.wasSent() {
+		return
+	}
+	w.run(fmt.Sprintf("CREATE CHANNEL IF NOT EXISTS mail ADDRESS email CONSENT (%s = 'subscribed') POST '%s'", w.consentColumn(), w.providerURL), &w.channel)
+	w.run("CREATE TRIGGER IF NOT EXISTS welcome ON SEGMENT readers ENTERED WITH (channel = mail, once = TRUE, record = sent) THEN AFTER 3s THEN AFTER 2s", &w.welcome.started)
+	w.run("CREATE TRIGGER IF NOT EXISTS receipt ON EVENT purchase AFTER 2s WITH (channel = mail, fields = (order_id), record = sent)", &w.receipt.started)
+	w.run("CREATE CAMPAIGN IF NOT EXISTS " + draft + " FOR TRUE WITH (channel = mail)")
+}

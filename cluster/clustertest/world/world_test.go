@@ -1,0 +1,40 @@
+package world
+
+import (
+	"flag"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
+	"github.com/musterdb/muster/storage/testseed"
+)
+
+var (
+	duration   = flag.Duration("for", 0, "how long to play histories; without it, one is played")
+	shortening = flag.Duration("shorten", time.Minute, "how long to shorten a history that fails")
+	unlisted   = flag.String("unlisted", "", "a signature that fails even though known.txt has it")
+	keepGoing  = flag.Bool("keep-going", false, "do not stop at the first history that fails")
+)
+
+func TestWorldOnOneNode(t *testing.T)    { explore(t, 1) }
+func TestWorldOnThreeNodes(t *testing.T) { explore(t, 3) }
+
+func explore(t *testing.T, nodes int) {
+	e := &Explorer{Shortening: *shortening, Unlisted: *unlisted, Play: func(t *testing.T, h History) (outcome Outcome) {
+		fixture.InVirtualTime(t, func(t *testing.T) { outcome = Run(t, newVirtual(t, nodes), h) })
+		return outcome
+	}}
+	_, isRepeat := testseed.Given(t)
+	end := time.Now().Add(*duration)
+	for seed := testseed.Draw(t); ; seed++ {
+		// The subtest's name gives the seed even if the process panics.
+		passed := t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { e.Explore(t, seed) })
+		if isRepeat || time.Now().After(end) || !passed && !*keepGoing {
+			break
+		}
+	}
+	if *duration > 0 {
+		fmt.Printf("%s: %s\n", t.Name(), e.Summary())
+	}
+}
