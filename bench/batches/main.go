@@ -14,7 +14,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/musterdb/muster/bench/internal/served"
+	"github.com/musterdb/muster/cluster/clustertest/served"
 )
 
 const (

@@ -115,6 +115,25 @@ func (c *cluster) form(nodes int) {
 	c.settle()
 }
 
+// restoreFolders kills all nodes, and gives them new folders with the newest backup of a store.
+func (c *cluster) restoreFolders(store string) {
+	plan := filepath.Join(c.t.TempDir(), "plan.json")
+	var members []string
+	for _, p := range c.nodes {
+		p.kill()
+		p.data += "-restored"
+		members = append(members, p.name+"="+c.address(p))
+	}
+	if len(members) == 1 {
+		c.nodes[0].admin("backup", "restore", "--from", store, "--data", c.nodes[0].data)
+	} else {
+		c.nodes[0].admin("backup", "plan", "--from", store, "--plan", plan, "--node", strings.Join(members, ","))
+		for _, p := range c.nodes {
+			p.admin("backup", "restore", "--from", store, "--plan", plan, "--name", p.name, "--data", p.data)
+		}
+	}
+}
+
 func (c *cluster) serving() []*process { return c.others(nil) }
 
 // anyNode is for the goroutine of the test.

@@ -104,7 +104,7 @@ func TestFault16PauseLeader(t *testing.T) {
 		victim := w.named(w.settle().Groups[w.random.IntN(17)].Leader)
 		survivor := w.others(victim)[0]
 		w.sendAll(victim, requestTimeout, w.allReads()) // opens the connections in which the reads will wait
-		w.interrupt(survivor, func() { victim.signal(syscall.SIGSTOP) })
+		w.interrupt(survivor, func() { victim.Signal(syscall.SIGSTOP) })
 		paused := time.Now()
 		w.awaitWrites(survivor)
 		within(t, "all groups took writes", paused, 6*time.Second)
@@ -114,7 +114,7 @@ func TestFault16PauseLeader(t *testing.T) {
 		}
 		w.clients.Go(func() { w.sendAll(victim, requestTimeout, w.allReads()) })
 		time.Sleep(200 * time.Millisecond)
-		victim.signal(syscall.SIGCONT)
+		victim.Signal(syscall.SIGCONT)
 		time.Sleep(300 * time.Millisecond)
 		w.network.heal()
 	}

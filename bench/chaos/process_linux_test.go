@@ -15,6 +15,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/musterdb/muster/cluster/clustertest/served"
 )
 
 // Each node has a loopback address of its own, so nobody takes its ports while it is down.
@@ -40,10 +42,9 @@ type process struct {
 	remote string // its URL
 	client *http.Client
 
-	cmd     *exec.Cmd
-	exited  chan struct{}
-	pid     atomic.Int64
-	serving atomic.Bool // clients go to it, as behind a load balancer that asks /readyz
+	*served.Process // of its last start
+	pid             atomic.Int64
+	serving         atomic.Bool // clients go to it, as behind a load balancer that asks /readyz
 }
 
 func (p *process) url() string { return cmp.Or(p.remote, "http://"+p.host+httpPort) }
@@ -77,14 +78,16 @@ func (p *process) admin(args ...string) string {
 func (p *process) launch() {
 	log, err := os.OpenFile(p.log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	must(p.t, err)
-	defer log.Close()
 	cmd := p.command(context.Background(), append([]string{"serve", "--data", p.data, "--http", p.host + httpPort}, p.flags...)...)
 	cmd.Stdout, cmd.Stderr = log, log
-	must(p.t, cmd.Start())
-	exited := make(chan struct{})
-	go func() { cmd.Wait(); close(exited) }()
-	p.cmd, p.exited = cmd, exited
-	p.pid.Store(int64(cmd.Process.Pid))
+	started, err := served.Launch(cmd)
+	must(p.t, err)
+	go func() {
+		<-started.Exited()
+		log.Close()
+	}()
+	p.Process = started
+	p.pid.Store(int64(started.PID()))
 }
 
 // start starts nodes side by side and waits until they are ready.
@@ -104,38 +107,29 @@ func start(nodes ...*process) {
 	}
 }
 
-func (p *process) alive() bool {
-	select {
-	case <-p.exited:
-		return false
-	default:
-		return p.cmd != nil
-	}
-}
-
-func (p *process) signal(s syscall.Signal) { p.cmd.Process.Signal(s) }
+func (p *process) alive() bool { return p.Process != nil && p.IsRunning() }
 
 func (p *process) kill() {
 	if p.serving.Swap(false) && !p.alive() {
-		p.t.Errorf("%s has ended by itself: %v", p.name, p.cmd.ProcessState)
+		p.t.Errorf("%s has ended by itself: %v", p.name, p.Wait())
 	}
 	if p.alive() {
-		p.signal(syscall.SIGKILL)
-		<-p.exited
+		p.Kill()
 	}
 }
 
 // stop ends the process as a service manager does. Clients are not warned.
 func (p *process) stop() {
-	p.signal(syscall.SIGTERM)
+	p.Signal(syscall.SIGTERM)
 	select {
-	case <-p.exited:
+	case <-p.Exited():
 	case <-time.After(90 * time.Second):
-		p.signal(syscall.SIGQUIT) // for the stacks in its log
-		<-p.exited
+		p.Signal(syscall.SIGQUIT) // for the stacks in its log
+		<-p.Exited()
 	}
-	if p.serving.Store(false); !p.cmd.ProcessState.Success() {
-		p.t.Fatalf("%s stopped with %v", p.name, p.cmd.ProcessState)
+	p.serving.Store(false)
+	if p.Wait() != nil {
+		p.t.Fatalf("%s stopped with %v", p.name, p.Wait())
 	}
 }
 

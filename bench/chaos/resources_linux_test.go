@@ -64,8 +64,8 @@ func TestFault09FullDisk(t *testing.T) {
 	// Without a single free byte it can write no image when it stops. The others go on without it.
 	small.serving.Store(false)
 	leave(0)
-	small.signal(syscall.SIGTERM)
-	<-small.exited
+	small.Signal(syscall.SIGTERM)
+	<-small.Exited()
 	w.awaitWrites(w.nodes[1])
 	empty()
 	start(small)

@@ -259,7 +259,7 @@ func (y *shopYear) loseEverything() {
 	y.awaitMails()
 	y.noteDelayed()
 	y.club.settle()
-	store, plan := filepath.Join(y.c.dir, "backups"), filepath.Join(y.c.dir, "plan.json")
+	store := filepath.Join(y.c.dir, "backups")
 	y.untilTaken("the backup", func(p *process) error {
 		_, err := p.run("admin", "backup", "--to", store)
 		return err
@@ -272,20 +272,7 @@ func (y *shopYear) loseEverything() {
 	y.send("lost", withoutOffers)
 	y.club.sendAtOnce("club_lost")
 	y.awaitMails()
-	var members []string
-	for _, p := range y.c.nodes {
-		p.kill()
-		p.data += "-restored"
-		members = append(members, p.name+"="+y.c.address(p))
-	}
-	if len(members) == 1 {
-		y.c.nodes[0].admin("backup", "restore", "--from", store, "--data", y.c.nodes[0].data)
-	} else {
-		y.c.nodes[0].admin("backup", "plan", "--from", store, "--plan", plan, "--node", strings.Join(members, ","))
-		for _, p := range y.c.nodes {
-			p.admin("backup", "restore", "--from", store, "--plan", plan, "--name", p.name, "--data", p.data)
-		}
-	}
+	y.c.restoreFolders(store)
 	start(y.c.nodes...)
 	y.send("lost", withoutOffers)
 	y.club.sendAtOnce("club_lost")

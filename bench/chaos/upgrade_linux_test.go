@@ -54,7 +54,7 @@ func (w *workload) wantNoStart(p *process, binary string) {
 	p.binary = binary
 	p.launch()
 	select {
-	case <-p.exited:
+	case <-p.Exited():
 	case <-time.After(slack(10 * time.Second)):
 		w.t.Fatal("the old release runs on a finalized folder")
 	}

@@ -1,8 +1,6 @@
 package main
 
 import (
-	"bufio"
-	"cmp"
 	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
@@ -15,11 +13,13 @@ import (
 	"regexp"
 	"strings"
 	"sync/atomic"
+
+	"github.com/musterdb/muster/cluster/clustertest/served"
 )
 
 // server is a process of muster serve.
 type server struct {
-	process              *exec.Cmd
+	process              *served.Server
 	url                  string
 	httpAddr, flightAddr string
 	tls                  *tls.Config  // nil without
@@ -40,29 +40,22 @@ func (r *run) startServers() (err error) {
 	trust.RootCAs.AppendCertsFromPEM(ca)
 	flags := []string{"--certs", certs, "--tls", "--login", "--admin-token-file", tokenFile}
 	r.plain, r.secure, r.split = &server{}, &server{tls: trust, admin: admin}, &server{tls: trust, admin: admin}
-	return errors.Join(r.start(r.plain, "plain"), r.start(r.secure, "secure", flags...), r.start(r.split, "split", append(flags, "--flight", "127.0.0.1:0")...))
+	return errors.Join(r.start(r.plain), r.start(r.secure, flags...), r.start(r.split, append(flags, "--flight", "127.0.0.1:0")...))
 }
 
-var announcement = regexp.MustCompile(`(serves|is at) ([a-z+]+://([0-9.:]+))`)
+var flightAnnouncement = regexp.MustCompile(`is at [a-z+]+://([0-9.:]+)`)
 
-func (r *run) start(s *server, name string, flags ...string) error {
-	process := exec.Command(r.binary, append([]string{"serve", "--data", filepath.Join(r.dir, name), "--http", "127.0.0.1:0", "--log", "error"}, flags...)...)
-	log, err := process.StderrPipe()
-	if err = errors.Join(err, process.Start()); err != nil {
+func (r *run) start(s *server, flags ...string) (err error) {
+	s.process, err = served.Start(r.binary, flags...)
+	if err != nil {
 		return err
 	}
-	s.process = process
-	for lines, last := bufio.NewScanner(log), ""; s.url == ""; last = lines.Text() {
-		if !lines.Scan() {
-			return fmt.Errorf("the server ended: %s", last)
-		}
-		if m := announcement.FindStringSubmatch(lines.Text()); m != nil {
-			if s.flightAddr = cmp.Or(s.flightAddr, m[3]); m[1] == "serves" {
-				s.url, s.httpAddr = m[2], m[3]
-			}
-		}
+	s.url = s.process.URL
+	_, s.httpAddr, _ = strings.Cut(s.url, "://")
+	s.flightAddr = s.httpAddr
+	if own := flightAnnouncement.FindStringSubmatch(s.process.Log()); own != nil {
+		s.flightAddr = own[1]
 	}
-	go io.Copy(os.Stderr, log) //nolint:errcheck // ends with the process
 	if s.admin == "" {
 		return nil
 	}
@@ -75,14 +68,13 @@ func (s *server) stop() error {
 	if s == nil || s.process == nil {
 		return nil
 	}
-	defer s.process.Wait() //nolint:errcheck // it was killed
-	return s.process.Process.Kill()
+	return s.process.Stop()
 }
 
 // residentMiB is 0 on a system without /proc.
 func (s *server) residentMiB() int {
 	var size, pages int
-	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/statm", s.process.Process.Pid))
+	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/statm", s.process.PID()))
 	_, _ = fmt.Sscan(string(text), &size, &pages)
 	return pages * os.Getpagesize() >> 20
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bufio"
 	"context"
 	"fmt"
 	"io"
@@ -10,11 +9,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kfake"
+
+	"github.com/musterdb/muster/cluster/clustertest/served"
 )
 
 // scenarioTimeout ends a scenario whose server hangs.
@@ -27,7 +27,7 @@ type instance struct {
 	scenario scenario
 	program  string
 	dir      string
-	server   *exec.Cmd
+	server   *served.Process
 	address  string // on loopback
 
 	endpoint *httptest.Server // of received
@@ -37,8 +37,6 @@ type instance struct {
 	produced  int    // records
 	sourceKey string // of the source that was created last
 }
-
-var announcement = regexp.MustCompile(`http://(127\.0\.0\.1:\d+)`)
 
 func start(program string, s scenario) (*instance, error) {
 	dir, err := os.MkdirTemp("", "muster-previous-")
@@ -76,30 +74,18 @@ func (in *instance) serve() (err error) {
 		in.endpoint = httptest.NewServer(&in.received)
 		args = append(args, "--trigger-hosts", in.endpoint.Listener.Addr().String())
 	}
-	in.server = in.command(append(args, "--http", "127.0.0.1:0")...)
-	log, err := in.server.StderrPipe()
+	in.server, err = served.Serve(in.command(append(args, "--http", "127.0.0.1:0")...))
 	if err != nil {
 		return err
 	}
-	if err := in.server.Start(); err != nil {
-		return err
-	}
-	last := ""
-	for lines := bufio.NewScanner(log); lines.Scan(); {
-		last = lines.Text()
-		if m := announcement.FindStringSubmatch(last); m != nil {
-			in.address = m[1]
-			go io.Copy(io.Discard, log) //nolint:errcheck // ends with the process
-			return nil
-		}
-	}
-	return fmt.Errorf("%s ended before it served: %s", in.program, last)
+	in.address = strings.TrimPrefix(in.server.URL, "http://")
+	return nil
 }
 
 func (in *instance) stop() {
 	in.cancel()
 	if in.server != nil {
-		_ = in.server.Wait() // it was killed
+		in.server.Kill()
 	}
 	if in.broker != nil {
 		in.broker.Close()

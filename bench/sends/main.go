@@ -16,7 +16,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/musterdb/muster/bench/internal/served"
+	"github.com/musterdb/muster/cluster/clustertest/served"
 )
 
 const (

@@ -22,7 +22,7 @@ func TestAccessOutlivesARestart(t *testing.T) {
 	p := startProcess(t, data)
 	run := func(code int, token, text string) string {
 		t.Helper()
-		return muster(t, code, "query", "--url", p.url, "--token="+token, "--base", "shop", "--format", "csv", "-c", text)
+		return muster(t, code, "query", "--url", p.URL, "--token="+token, "--base", "shop", "--format", "csv", "-c", text)
 	}
 	tokens := regexp.MustCompile(`mst_\w+`).FindAllString(run(exitOK, "", `CREATE BASE shop;
 		CREATE TOKEN loader ROLES ingest ON shop; CREATE TOKEN reader ROLES read ON shop; CREATE USER u PASSWORD 'correct horse'`), -1)
@@ -32,8 +32,8 @@ func TestAccessOutlivesARestart(t *testing.T) {
 	run(exitOK, "", "ALTER ATTRIBUTE email PERSONAL; DROP TOKEN loader")
 
 	for _, signal := range []os.Signal{os.Kill, syscall.SIGTERM} {
-		p.cmd.Process.Signal(signal)
-		p.cmd.Wait()
+		p.Signal(signal)
+		p.Wait()
 		p = startProcess(t, data)
 		mustSay(t, run(exitOK, reader, "SELECT id, email, age FROM contacts"), "c1,,35")
 		mustSay(t, run(exitFailed, loader, "SHOW BASES"), "are wrong")

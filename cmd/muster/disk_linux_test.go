@@ -32,8 +32,8 @@ func TestServerOnAFullVolume(t *testing.T) {
 		}
 	})
 	p := startProcess(t, filepath.Join(mounted, "data"))
-	s := p.shop(t, dir)
-	muster(t, exitOK, "query", "--url", p.url, "-c", "CREATE BASE shop; CREATE BASE extra")
+	s := shopOn(t, dir, p)
+	muster(t, exitOK, "query", "--url", p.URL, "-c", "CREATE BASE shop; CREATE BASE extra")
 	s.run(exitOK, "CREATE ATTRIBUTE n INT; CREATE ATTRIBUTE spare INT; CREATE EVENT seen (n INT); UPSERT CONTACT 'a' SET n = 1; UPSERT CONTACT 'b' SET n = 2")
 	fill(t, filepath.Join(mounted, "filler"), filepath.Join(mounted), 100<<20)
 	time.Sleep(200 * time.Millisecond) // a measurement serves for 100 ms
@@ -43,7 +43,7 @@ func TestServerOnAFullVolume(t *testing.T) {
 	} {
 		mustSay(t, s.run(exitFailed, refused), "almost full", "free some space", "reads and deletes still work")
 	}
-	resp, err := http.Post(p.url+"/v1/bases/shop/contacts", "text/csv", strings.NewReader("id,n\nd,4\n"))
+	resp, err := http.Post(p.URL+"/v1/bases/shop/contacts", "text/csv", strings.NewReader("id,n\nd,4\n"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,11 +66,11 @@ func TestServerOnAFullVolume(t *testing.T) {
 	s.run(exitOK, "UPSERT CONTACT 'c' SET n = 3")
 	s.run(exitOK, fmt.Sprintf("COPY contacts FROM '%s'", file))
 	s.is("COUNT", "102")
-	p.kill(t)
+	p.Kill()
 	p = startProcess(t, filepath.Join(mounted, "data"))
-	s.url = p.url
+	s.url = p.URL
 	s.is("COUNT", "102")
-	p.kill(t)
+	p.Kill()
 }
 
 // fill writes a file until the volume has fewer than some bytes below the server's watermark.

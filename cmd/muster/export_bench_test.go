@@ -20,6 +20,7 @@ import (
 
 	"github.com/musterdb/muster/bench"
 	"github.com/musterdb/muster/cluster/client"
+	"github.com/musterdb/muster/cluster/clustertest/served"
 )
 
 // BenchmarkExport has clients read all contacts from a server in a process of its own, which serves the base that
@@ -49,20 +50,20 @@ func BenchmarkExport(b *testing.B) {
 			name += " fixed"
 		}
 		b.Run(name, func(b *testing.B) {
-			rows, err := countContacts(b, server.url)
+			rows, err := countContacts(b, server.URL)
 			if err != nil {
 				b.Fatal(err)
 			}
 			var took []time.Duration
-			cpu := server.cpu()
+			cpu := cpuOf(server)
 			for b.Loop() {
-				t, err := c.read(b.Context(), server.url+"/v1/query?base="+bench.Base+"&format="+c.format, c.text)
+				t, err := c.read(b.Context(), server.URL+"/v1/query?base="+bench.Base+"&format="+c.format, c.text)
 				if err != nil {
 					b.Fatal(err)
 				}
 				took = append(took, t)
 			}
-			b.ReportMetric(float64(server.cpu()-cpu)/float64(rows)/float64(len(took)), "server-ns/row")
+			b.ReportMetric(float64(cpuOf(server)-cpu)/float64(rows)/float64(len(took)), "server-ns/row")
 			slices.Sort(took)
 			b.ReportMetric(float64(rows)/took[len(took)/2].Seconds()/1e6, "Mrows/s")
 		})
@@ -206,9 +207,9 @@ func readRecords(ctx context.Context, address, text string) (time.Duration, erro
 	return time.Since(begin), r.Err()
 }
 
-// cpu returns what the process has used so far, where the system says it in /proc; else 0.
-func (p *process) cpu() time.Duration {
-	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.cmd.Process.Pid))
+// cpuOf returns what the process has used so far, where the system says it in /proc; else 0.
+func cpuOf(p *served.Process) time.Duration {
+	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.PID()))
 	fields := strings.Fields(string(text))
 	if len(fields) < 15 {
 		return 0

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/musterdb/muster/cluster/clustertest/served"
 	"github.com/musterdb/muster/storage/testseed"
 )
 
@@ -32,8 +33,8 @@ func TestKillDuringLoad(t *testing.T) {
 	total := writeEvents(t, file, lines, contacts)
 	data := filepath.Join(dir, "data")
 	p := startProcess(t, data)
-	muster(t, exitOK, "query", "--url", p.url, "-c", "CREATE BASE shop")
-	muster(t, exitOK, "query", "--url", p.url, "--base", "shop", "-c", "CREATE EVENT buy (amount INT)")
+	muster(t, exitOK, "query", "--url", p.URL, "-c", "CREATE BASE shop")
+	muster(t, exitOK, "query", "--url", p.URL, "--base", "shop", "-c", "CREATE EVENT buy (amount INT)")
 	copyStatement := fmt.Sprintf("COPY buy FROM '%s' (contact = contact, time = time, amount = amount)", file)
 	for round := 0; ; round++ {
 		finished := loadAndKill(t, p, copyStatement, round < rounds, time.Duration(50+r.IntN(700))*time.Millisecond)
@@ -45,7 +46,7 @@ func TestKillDuringLoad(t *testing.T) {
 	}
 	check := func(question, want string) {
 		t.Helper()
-		out := muster(t, exitOK, "query", "--url", p.url, "--base", "shop", "--format", "csv", "-c", question)
+		out := muster(t, exitOK, "query", "--url", p.URL, "--base", "shop", "--format", "csv", "-c", question)
 		if got := strings.Split(strings.TrimSpace(out), "\n")[1]; got != want {
 			t.Errorf("%s = %s, want %s", question, got, want)
 		}
@@ -53,7 +54,7 @@ func TestKillDuringLoad(t *testing.T) {
 	check("SELECT id, count(buy), sum(buy.amount) FROM contacts WHERE id = 'c7'", total["c7"])
 	check("COUNT", fmt.Sprint(contacts))
 	check(fmt.Sprintf("COUNT count(buy) = %d", lines/contacts), fmt.Sprint(contacts))
-	again := muster(t, exitOK, "query", "--url", p.url, "--base", "shop", "-c", copyStatement)
+	again := muster(t, exitOK, "query", "--url", p.URL, "--base", "shop", "-c", copyStatement)
 	if !strings.Contains(again, "0 new, 300,000 already in") {
 		t.Errorf("a finished load that is run again does not find its rows:\n%s", again)
 	}
@@ -61,7 +62,7 @@ func TestKillDuringLoad(t *testing.T) {
 
 // loadAndKill runs the load and, if kill is set, kills the server after a while. It reports whether the
 // load finished.
-func loadAndKill(t *testing.T, p *process, statement string, kill bool, after time.Duration) bool {
+func loadAndKill(t *testing.T, p *served.Process, statement string, kill bool, after time.Duration) bool {
 	t.Helper()
 	type end struct {
 		code int
@@ -70,12 +71,12 @@ func loadAndKill(t *testing.T, p *process, statement string, kill bool, after ti
 	done := make(chan end, 1)
 	go func() {
 		var out bytes.Buffer
-		code := run(context.Background(), []string{"query", "--url", p.url, "--base", "shop", "-c", statement}, streams{out: &out, err: &out})
+		code := run(context.Background(), []string{"query", "--url", p.URL, "--base", "shop", "-c", statement}, streams{out: &out, err: &out})
 		done <- end{code, out.String()}
 	}()
 	if kill {
 		time.Sleep(after)
-		p.kill(t)
+		p.Kill()
 	}
 	e := <-done
 	if e.code != exitOK && !kill {

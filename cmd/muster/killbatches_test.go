@@ -24,7 +24,7 @@ func TestKillDuringSmallBatches(t *testing.T) {
 	const clients, rows = 16, 10
 	data := filepath.Join(t.TempDir(), "data")
 	p := startProcess(t, data)
-	muster(t, exitOK, "query", "--url", p.url, "-c", "CREATE BASE shop; USE shop; CREATE EVENT seen (batch INT)")
+	muster(t, exitOK, "query", "--url", p.URL, "-c", "CREATE BASE shop; USE shop; CREATE EVENT seen (batch INT)")
 	killAt := 100 + rand.New(rand.NewPCG(testseed.Draw(t), 0)).Int64N(200)
 
 	var next atomic.Int64
@@ -44,7 +44,7 @@ func TestKillDuringSmallBatches(t *testing.T) {
 				for i := range rows {
 					fmt.Fprintf(&body, `{"contact":"c%d","time":"2026-01-01T00:00:00Z","batch":%d}`+"\n", batch+int64(i), batch)
 				}
-				res, err := http.Post(p.url+"/v1/bases/shop/events/seen", "application/x-ndjson", strings.NewReader(body.String()))
+				res, err := http.Post(p.URL+"/v1/bases/shop/events/seen", "application/x-ndjson", strings.NewReader(body.String()))
 				if err != nil {
 					return
 				}
@@ -59,15 +59,15 @@ func TestKillDuringSmallBatches(t *testing.T) {
 		})
 	}
 	<-enough
-	p.kill(t)
+	p.Kill()
 	all.Wait()
 	if next.Load() < killAt {
 		t.Fatalf("the clients ended after %d batches", next.Load())
 	}
 
 	p = startProcess(t, data)
-	defer p.kill(t)
-	stored := muster(t, exitOK, "query", "--url", p.url, "--base", "shop", "--format", "csv", "-c",
+	defer p.Kill()
+	stored := muster(t, exitOK, "query", "--url", p.URL, "--base", "shop", "--format", "csv", "-c",
 		"SELECT batch, count(*), count(DISTINCT contact) FROM seen GROUP BY 1")
 	for _, line := range strings.Split(stored, "\n") {
 		if cells := strings.Split(line, ","); len(cells) == 3 && cells[0] != "batch" {

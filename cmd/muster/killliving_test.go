@@ -21,6 +21,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/musterdb/muster/cluster/clustertest/served"
 	"github.com/musterdb/muster/storage/testseed"
 )
 
@@ -39,7 +40,7 @@ type killRun struct {
 	*testing.T
 	rand     *rand.Rand
 	dir      string
-	server   *process
+	server   *served.Process
 	target   atomic.Pointer[url.URL] // of the server, nil while it is down
 	url      string                  // of a proxy, which keeps its port when the server gets another
 	receiver *receiverProcess
@@ -127,7 +128,7 @@ func startKillRun(t *testing.T, r *rand.Rand) *killRun {
 
 func (k *killRun) startServer() {
 	k.server = startProcess(k.T, k.dir)
-	target, _ := url.Parse(k.server.url)
+	target, _ := url.Parse(k.server.URL)
 	k.target.Store(target)
 }
 
@@ -191,7 +192,7 @@ func (k *killRun) writeAndKill(round int) {
 		switch k.kills[victims[i]]++; victims[i] {
 		case "server":
 			k.target.Store(nil)
-			k.server.kill(k.T)
+			k.server.Kill()
 			k.startServer()
 		case "watcher":
 			k.watcher.restart()

@@ -30,8 +30,8 @@ func TestKillDuringTypeChange(t *testing.T) {
 	dir := t.TempDir()
 	data := filepath.Join(dir, "data")
 	p := startProcess(t, data)
-	muster(t, exitOK, "query", "--url", p.url, "-c", "CREATE BASE shop; USE shop; CREATE ATTRIBUTE n INT; CREATE EVENT seen (n INT)")
-	s := p.shop(t, dir)
+	muster(t, exitOK, "query", "--url", p.URL, "-c", "CREATE BASE shop; USE shop; CREATE ATTRIBUTE n INT; CREATE EVENT seen (n INT)")
+	s := shopOn(t, dir, p)
 	path := s.file("in.csv", contactsCSV(contacts))
 	s.run(exitOK, fmt.Sprintf("COPY contacts FROM '%s' (id = id, n = n)", path))
 	s.run(exitOK, fmt.Sprintf("COPY seen FROM '%s' (contact = id, time = '2026-01-01', n = n)", path))
@@ -48,13 +48,13 @@ func TestKillDuringTypeChange(t *testing.T) {
 		ended := make(chan struct{})
 		go func() {
 			defer close(ended)
-			_ = run(context.Background(), []string{"query", "--url", p.url, "--base", "shop", "-c", statement}, streams{out: io.Discard, err: io.Discard})
+			_ = run(context.Background(), []string{"query", "--url", p.URL, "--base", "shop", "-c", statement}, streams{out: io.Discard, err: io.Discard})
 		}()
 		time.Sleep(time.Duration(r.Int64N(int64(took))))
-		p.kill(t)
+		p.Kill()
 		<-ended
 		p = startProcess(t, data)
-		s.url = p.url
+		s.url = p.URL
 		check := func(when string) {
 			t.Helper()
 			for from, question := range totals {
@@ -76,5 +76,5 @@ func TestKillDuringTypeChange(t *testing.T) {
 		check("after the change")
 	}
 	t.Logf("the killed changes had to be %v; one takes %v", were, took)
-	p.kill(t)
+	p.Kill()
 }

@@ -32,12 +32,12 @@ func TestKillDuringWrites(t *testing.T) {
 	dir := t.TempDir()
 	data := filepath.Join(dir, "data")
 	p := startProcess(t, data)
-	s := p.shop(t, dir)
-	muster(t, exitOK, "query", "--url", p.url, "-c", "CREATE BASE shop; USE shop; CREATE EVENT seen (n INT)")
+	s := shopOn(t, dir, p)
+	muster(t, exitOK, "query", "--url", p.URL, "-c", "CREATE BASE shop; USE shop; CREATE EVENT seen (n INT)")
 	path := s.file("in.csv", contactsCSV(contacts))
 	must := func(statement string) {
 		t.Helper()
-		muster(t, exitOK, "query", "--url", p.url, "--base", "shop", "-c", statement)
+		muster(t, exitOK, "query", "--url", p.URL, "--base", "shop", "-c", statement)
 	}
 	must(fmt.Sprintf("COPY contacts FROM '%s'", path))
 	must(fmt.Sprintf("COPY seen FROM '%s' (contact = id, time = '2026-01-01', n = n)", path))
@@ -56,15 +56,15 @@ func TestKillDuringWrites(t *testing.T) {
 		ended := make(chan struct{})
 		go func() {
 			defer close(ended)
-			_ = run(context.Background(), []string{"query", "--url", p.url, "--base", "shop", "-c", k.statement}, streams{out: io.Discard, err: io.Discard})
+			_ = run(context.Background(), []string{"query", "--url", p.URL, "--base", "shop", "-c", k.statement}, streams{out: io.Discard, err: io.Discard})
 		}()
 		time.Sleep(time.Duration(r.IntN(250)) * time.Millisecond)
-		p.kill(t)
+		p.Kill()
 		<-ended
 		p = startProcess(t, data)
-		s.url = p.url
+		s.url = p.URL
 		s.is("COUNT told = "+fmt.Sprint(round), "1")
-		segments := muster(t, exitOK, "query", "--url", p.url, "--base", "shop", "--format", "csv", "-c", "SHOW SEGMENTS")
+		segments := muster(t, exitOK, "query", "--url", p.URL, "--base", "shop", "--format", "csv", "-c", "SHOW SEGMENTS")
 		if strings.Contains(segments, "filled") {
 			t.Fatalf("round %d, %s: a segment is left over\n%s", round, k.statement, segments)
 		}
@@ -72,11 +72,11 @@ func TestKillDuringWrites(t *testing.T) {
 			t.Fatalf("round %d, %s: the segment is not whole\n%s", round, k.statement, segments)
 		}
 		var again bytes.Buffer
-		if code := run(context.Background(), []string{"query", "--url", p.url, "--base", "shop", "-c", k.statement}, streams{out: &again, err: &again}); code != exitOK && !strings.Contains(again.String(), "there is no segment st") {
+		if code := run(context.Background(), []string{"query", "--url", p.URL, "--base", "shop", "-c", k.statement}, streams{out: &again, err: &again}); code != exitOK && !strings.Contains(again.String(), "there is no segment st") {
 			t.Fatalf("round %d, %s again: %s", round, k.statement, again.String())
 		}
 		s.is(k.question, k.answer)
 		must("UPDATE contacts SET told = NULL WHERE told = -1")
 	}
-	p.kill(t)
+	p.Kill()
 }

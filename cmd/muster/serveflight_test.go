@@ -94,19 +94,19 @@ func TestFlightIngestSurvivesKill(t *testing.T) {
 	}
 	dir := t.TempDir()
 	p := startProcess(t, dir)
-	muster(t, exitOK, "query", "--url", p.url, "-c", "CREATE BASE shop")
+	muster(t, exitOK, "query", "--url", p.URL, "-c", "CREATE BASE shop")
 	b := array.NewRecordBuilder(memory.DefaultAllocator, arrow.NewSchema([]arrow.Field{{Name: "id", Type: arrow.BinaryTypes.String}}, nil))
 	for i := range 100_000 {
 		b.Field(0).(*array.StringBuilder).Append(strconv.Itoa(i))
 	}
 	rows, _ := array.NewRecordReader(b.Schema(), []arrow.Record{b.NewRecord()})
-	_, err := overFlight(t, p.url, insecure.NewCredentials()).ExecuteIngest(t.Context(), rows, &flightsql.ExecuteIngestOpts{
+	_, err := overFlight(t, p.URL, insecure.NewCredentials()).ExecuteIngest(t.Context(), rows, &flightsql.ExecuteIngestOpts{
 		Catalog: new("shop"), Table: "contacts", TableDefinitionOptions: &flightsql.TableDefinitionOptions{
 			IfNotExist: flightsql.TableDefinitionOptionsTableNotExistOptionFail, IfExists: flightsql.TableDefinitionOptionsTableExistsOptionAppend,
 		},
 	})
-	if p.kill(t); err != nil {
+	if p.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	mustSay(t, muster(t, exitOK, "query", "--url", startProcess(t, dir).url, "--base", "shop", "--format", "csv", "-c", "COUNT"), "100000")
+	mustSay(t, muster(t, exitOK, "query", "--url", startProcess(t, dir).URL, "--base", "shop", "--format", "csv", "-c", "COUNT"), "100000")
 }

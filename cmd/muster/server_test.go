@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bufio"
 	"context"
 	"fmt"
 	"io"
@@ -10,7 +9,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"sync"
 	"testing"
 	"time"
@@ -18,6 +16,7 @@ import (
 	"github.com/musterdb/muster/bench/shop"
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
+	"github.com/musterdb/muster/cluster/clustertest/served"
 	"github.com/musterdb/muster/cluster/httpd"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cmd/internal/render"
@@ -92,59 +91,29 @@ var binary = sync.OnceValues(func() (string, error) {
 	return path, nil
 })
 
-// process is a server in a process of its own.
-type process struct {
-	cmd *exec.Cmd
-	url string
-}
-
-var servesAt = regexp.MustCompile(`serves (http://\S+)`)
-
-// startProcess starts a server over a data folder and waits until it serves.
-func startProcess(t testing.TB, dir string) *process {
+// serveCommand returns muster serve on a free port.
+func serveCommand(t testing.TB, args ...string) *exec.Cmd {
 	t.Helper()
 	path, err := binary()
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.Command(path, "serve", "--data", dir, "--http", "127.0.0.1:0", "--log", "warn")
-	stderr, err := cmd.StderrPipe()
+	return exec.Command(path, append([]string{"serve", "--http", "127.0.0.1:0"}, args...)...)
+}
+
+// serveWith starts a server in a process of its own, and waits until it serves.
+func serveWith(t testing.TB, args ...string) *served.Process {
+	t.Helper()
+	p, err := served.Serve(serveCommand(t, args...))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
-	urls := make(chan string, 1)
-	var said []string
-	go func() {
-		lines := bufio.NewScanner(stderr)
-		for lines.Scan() {
-			said = append(said, lines.Text())
-			if m := servesAt.FindStringSubmatch(lines.Text()); m != nil {
-				urls <- m[1]
-			}
-		}
-		close(urls)
-	}()
-	select {
-	case url, ok := <-urls:
-		if !ok {
-			t.Fatalf("the server ended at its start: %q", said)
-		}
-		return &process{cmd, url}
-	case <-time.After(60 * time.Second):
-		t.Fatal("the server does not serve after a minute")
-		return nil
-	}
+	t.Cleanup(p.Kill)
+	return p
 }
 
-// kill ends the process as a power cut of the process would: no handler runs.
-func (p *process) kill(t *testing.T) {
+// startProcess is serveWith over a data folder.
+func startProcess(t testing.TB, dir string) *served.Process {
 	t.Helper()
-	if err := p.cmd.Process.Kill(); err != nil {
-		t.Fatal(err)
-	}
-	_ = p.cmd.Wait()
+	return serveWith(t, "--data", dir, "--log", "warn")
 }

@@ -1,13 +1,10 @@
 package main
 
 import (
-	"bufio"
-	"io"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -66,28 +63,10 @@ type tlsProcess struct {
 }
 
 func startTLSProcess(t *testing.T, more ...string) tlsProcess {
-	path, err := binary()
-	if err != nil {
-		t.Fatal(err)
-	}
 	dir := t.TempDir()
 	muster(t, exitOK, "admin", "certs", "--dir", dir)
-	cmd := exec.Command(path, append([]string{"serve", "--ephemeral", "--http", "127.0.0.1:0", "--certs", dir, "--tls", "--login"}, more...)...)
-	stderr, _ := cmd.StderrPipe()
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { cmd.Process.Kill(); cmd.Wait() })
-	said, started := "", regexp.MustCompile(`(mst_\w+).*serves (https://\S+)`)
-	for lines := bufio.NewScanner(stderr); lines.Scan(); {
-		said += lines.Text()
-		if m := started.FindStringSubmatch(said); m != nil {
-			go io.Copy(io.Discard, stderr)
-			return tlsProcess{m[2], filepath.Join(dir, "ca.crt"), m[1], said}
-		}
-	}
-	t.Fatalf("the server ended at its start: %s", said)
-	return tlsProcess{}
+	p := serveWith(t, append([]string{"--ephemeral", "--certs", dir, "--tls", "--login"}, more...)...)
+	return tlsProcess{p.URL, filepath.Join(dir, "ca.crt"), regexp.MustCompile(`mst_\w+`).FindString(p.Log()), p.Log()}
 }
 
 func TestLoginAndProfile(t *testing.T) {

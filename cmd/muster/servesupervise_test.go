@@ -1,33 +1,30 @@
 package main
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/musterdb/muster/cluster/clustertest/served"
 )
 
 // supervised is a process of serve whose service manager is the test.
 type supervised struct {
+	*served.Process
 	t      *testing.T
-	cmd    *exec.Cmd
 	socket net.PacketConn
-	log    *bufio.Scanner
 }
 
 func startSupervised(t *testing.T, args ...string) *supervised {
-	path, err := binary()
-	if err != nil {
-		t.Fatal(err)
-	}
+	cmd := serveCommand(t, args...)
 	dir, err := os.MkdirTemp("", "notify") // the path of t.TempDir can be too long for a socket
 	if err != nil {
 		t.Fatal(err)
@@ -38,15 +35,16 @@ func startSupervised(t *testing.T, args ...string) *supervised {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute) // only a test that fails waits for this
+	t.Cleanup(cancel)
 	context.AfterFunc(ctx, func() { socket.Close() })
-	cmd := exec.CommandContext(ctx, path, append([]string{"serve", "--http", "127.0.0.1:0"}, args...)...)
 	cmd.Env = []string{"NOTIFY_SOCKET=" + socket.LocalAddr().String()}
-	stderr, _ := cmd.StderrPipe()
-	if err := cmd.Start(); err != nil {
+	process, err := served.Launch(cmd)
+	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { cancel(); cmd.Wait() })
-	return &supervised{t, cmd, socket, bufio.NewScanner(stderr)}
+	context.AfterFunc(ctx, process.Kill)
+	t.Cleanup(process.Kill)
+	return &supervised{process, t, socket}
 }
 
 // reports holds that the next message that is more than a status begins with a text.
@@ -66,18 +64,16 @@ func (p *supervised) reports(want string) {
 // logs returns the log up to the next line that has a text.
 func (p *supervised) logs(text string) (said string) {
 	p.t.Helper()
-	for p.log.Scan() {
-		if said += p.log.Text() + "\n"; strings.Contains(p.log.Text(), text) {
-			return said
-		}
+	said, err := p.AwaitLine(regexp.MustCompile(regexp.QuoteMeta(text)))
+	if err != nil {
+		p.t.Fatal(err)
 	}
-	p.t.Fatalf("the log has ended without %q:\n%s", text, said)
-	return ""
+	return said
 }
 
 func (p *supervised) reload() string {
 	p.t.Helper()
-	p.cmd.Process.Signal(syscall.SIGHUP)
+	p.Signal(syscall.SIGHUP)
 	p.reports("RELOADING=1")
 	p.reports("READY=1")
 	return p.logs("reloaded")
@@ -85,7 +81,7 @@ func (p *supervised) reload() string {
 
 func (p *supervised) endsWell() {
 	p.t.Helper()
-	if err := p.cmd.Wait(); err != nil {
+	if err := p.Wait(); err != nil {
 		p.t.Errorf("the server ended with %v", err)
 	}
 }
@@ -125,7 +121,7 @@ func TestReload(t *testing.T) {
 	muster(t, exitOK, "admin", "certs", "--dir", certs)
 	mustSay(t, p.reload(), `"msg":"reloaded","changed":"log from info to error, slow from 1ns to 0s"`)
 
-	p.cmd.Process.Signal(syscall.SIGTERM)
+	p.Signal(syscall.SIGTERM)
 	p.reports("STOPPING=1")
 	p.endsWell()
 }
@@ -141,7 +137,7 @@ func TestStartOfAWaitingNodeEnds(t *testing.T) {
 	p := startSupervised(t, "--data", filepath.Join(dir, "data"), "--certs", dir, "--peer", "127.0.0.1:0", "--standby")
 	p.reports("READY=1\nSTATUS=waiting to join a cluster")
 	mustSay(t, p.reload(), `"msg":"reloaded"`)
-	p.cmd.Process.Signal(syscall.SIGTERM)
+	p.Signal(syscall.SIGTERM)
 	p.logs("stopped while it waited")
 	p.endsWell()
 }

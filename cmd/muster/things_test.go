@@ -97,11 +97,11 @@ func TestKillDuringThings(t *testing.T) {
 	dir := t.TempDir()
 	data := filepath.Join(dir, "data")
 	p := startProcess(t, data)
-	s := p.shop(t, dir)
-	muster(t, exitOK, "query", "--url", p.url, "-c", "CREATE BASE shop; USE shop; CREATE OBJECT pet (n INT); CREATE LOOKUP store (n INT) KEY store_id; CREATE LIST told ('x')")
+	s := shopOn(t, dir, p)
+	muster(t, exitOK, "query", "--url", p.URL, "-c", "CREATE BASE shop; USE shop; CREATE OBJECT pet (n INT); CREATE LOOKUP store (n INT) KEY store_id; CREATE LIST told ('x')")
 	must := func(statement string) {
 		t.Helper()
-		muster(t, exitOK, "query", "--url", p.url, "--base", "shop", "-c", statement)
+		muster(t, exitOK, "query", "--url", p.URL, "--base", "shop", "-c", statement)
 	}
 	var b strings.Builder
 	b.WriteString("k,n\n")
@@ -121,21 +121,21 @@ func TestKillDuringThings(t *testing.T) {
 		ended := make(chan struct{})
 		go func() {
 			defer close(ended)
-			_ = run(context.Background(), []string{"query", "--url", p.url, "--base", "shop", "-c", k.statement}, streams{out: io.Discard, err: io.Discard})
+			_ = run(context.Background(), []string{"query", "--url", p.URL, "--base", "shop", "-c", k.statement}, streams{out: io.Discard, err: io.Discard})
 		}()
 		time.Sleep(time.Duration(r.IntN(300)) * time.Millisecond)
-		p.kill(t)
+		p.Kill()
 		<-ended
 		p = startProcess(t, data)
-		s.url = p.url
+		s.url = p.URL
 		s.is(fmt.Sprintf("COUNT HAS pet[id = '%s']", told), "1")
 		must(fmt.Sprintf("DELETE OBJECT pet '%s' FOR 'told'; DELETE LOOKUP store '%[1]s'", told))
-		lists := muster(t, exitOK, "query", "--url", p.url, "--base", "shop", "--format", "csv", "-c", "SHOW LISTS")
+		lists := muster(t, exitOK, "query", "--url", p.URL, "--base", "shop", "--format", "csv", "-c", "SHOW LISTS")
 		if strings.Contains(lists, "filled") || !strings.Contains(lists, "told,complete,1,") && !strings.Contains(lists, fmt.Sprintf("told,complete,%d,", rows)) {
 			t.Fatalf("round %d, %s: a list is left over or not whole\n%s", round, k.statement, lists)
 		}
 		var again bytes.Buffer
-		if code := run(context.Background(), []string{"query", "--url", p.url, "--base", "shop", "-c", k.statement}, streams{out: &again, err: &again}); code != exitOK && !strings.Contains(again.String(), "loaded before") {
+		if code := run(context.Background(), []string{"query", "--url", p.URL, "--base", "shop", "-c", k.statement}, streams{out: &again, err: &again}); code != exitOK && !strings.Contains(again.String(), "loaded before") {
 			t.Fatalf("round %d, %s again: %s", round, k.statement, again.String())
 		}
 		if k.answer != "" {
@@ -144,7 +144,7 @@ func TestKillDuringThings(t *testing.T) {
 			t.Fatalf("round %d: %s", round, out)
 		}
 	}
-	p.kill(t)
+	p.Kill()
 }
 
 func TestShellListsEveryTable(t *testing.T) {

@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/musterdb/muster/cluster/clustertest/served"
 )
 
 // TestQueryWatchesAcrossRestarts: muster query goes on by itself after the server was stopped and after it was killed.
@@ -20,12 +22,12 @@ func TestQueryWatchesAcrossRestarts(t *testing.T) {
 		t.Skip("SKIPPED: -short: kills processes")
 	}
 	dir := t.TempDir()
-	var server atomic.Pointer[process]
+	var server atomic.Pointer[served.Process]
 	server.Store(startProcess(t, dir))
-	write := func(statements string) { server.Load().shop(t, dir).run(exitOK, statements) }
+	write := func(statements string) { shopOn(t, dir, server.Load()).run(exitOK, statements) }
 	write("CREATE BASE shop; UPSERT CONTACT 'anna' SET ltv = 900; CREATE LIVE SEGMENT vip AS ltv > 500")
 	front := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) { // each start has another port
-		to, _ := url.Parse(server.Load().url)
+		to, _ := url.Parse(server.Load().URL)
 		body, _ := io.ReadAll(r.In.Body)
 		r.Out.Body = io.NopCloser(strings.NewReader(string(body)))
 		r.SetURL(to)
@@ -53,11 +55,11 @@ func TestQueryWatchesAcrossRestarts(t *testing.T) {
 	write("UPSERT CONTACT 'anna' SET ltv = 1")
 	expect("vip,anna,left,false,")
 
-	server.Load().cmd.Process.Signal(syscall.SIGTERM)
-	server.Load().cmd.Wait()
+	server.Load().Signal(syscall.SIGTERM)
+	server.Load().Wait()
 	server.Store(startProcess(t, dir))
 	write("UPSERT CONTACT 'ben' SET ltv = 600")
-	server.Load().kill(t)
+	server.Load().Kill()
 	server.Store(startProcess(t, dir))
 	write("DELETE CONTACT 'ben'")
 	expect("vip,ben,entered,false,")
@@ -67,5 +69,5 @@ func TestQueryWatchesAcrossRestarts(t *testing.T) {
 		t.Fatalf("after Ctrl-C: %q, exit code %d", lines.Text(), exit)
 	}
 	mustSay(t, notes.String(), "the server is stopping", "to go on: WATCH SEGMENT vip FROM '")
-	mustSay(t, server.Load().shop(t, dir).run(exitUsage, "WATCH SEGMENT vip", "-o", t.TempDir()+"/x.csv"), "has no end")
+	mustSay(t, shopOn(t, dir, server.Load()).run(exitUsage, "WATCH SEGMENT vip", "-o", t.TempDir()+"/x.csv"), "has no end")
 }

@@ -1,8 +1,6 @@
-// Package served runs muster serve as a process on loopback, for benchmarks that read its processor time from /proc.
 package served
 
 import (
-	"bufio"
 	"bytes"
 	"errors"
 	"fmt"
@@ -10,21 +8,17 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
 )
 
-// Server is a process of muster serve, with a data folder of its own.
+// Server is a benchmark's process of muster serve, with a data folder of its own.
 type Server struct {
-	process *exec.Cmd
-	Dir     string
-	URL     string
-	client  *http.Client
+	*Process
+	Dir    string
+	client *http.Client
 }
-
-var announcement = regexp.MustCompile(`serves (http://[0-9.:]+)`)
 
 // Start starts a server, and returns when it serves.
 func Start(program string, options ...string) (*Server, error) {
@@ -32,31 +26,18 @@ func Start(program string, options ...string) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Server{Dir: dir, client: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 1024}}}
-	s.process = exec.Command(program, append([]string{"serve", "--data", dir, "--http", "127.0.0.1:0", "--log", "error"}, options...)...)
-	log, err := s.process.StderrPipe()
-	if err == nil {
-		err = s.process.Start()
-	}
+	cmd := exec.Command(program, append([]string{"serve", "--data", dir, "--http", "127.0.0.1:0", "--log", "error"}, options...)...)
+	cmd.Stderr = os.Stderr
+	process, err := Serve(cmd)
 	if err != nil {
 		return nil, errors.Join(err, os.RemoveAll(dir))
 	}
-	last := ""
-	for lines := bufio.NewScanner(log); lines.Scan(); {
-		last = lines.Text()
-		if m := announcement.FindStringSubmatch(last); m != nil {
-			s.URL = m[1]
-			go io.Copy(os.Stderr, log) //nolint:errcheck // ends with the process
-			return s, nil
-		}
-	}
-	return nil, errors.Join(fmt.Errorf("%s ended: %s", program, last), s.Stop())
+	return &Server{Process: process, Dir: dir, client: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 1024}}}, nil
 }
 
 // Stop kills the server and removes its folder.
 func (s *Server) Stop() error {
-	_ = s.process.Process.Kill() // it may have ended
-	_ = s.process.Wait()
+	s.Kill()
 	return os.RemoveAll(s.Dir)
 }
 
@@ -79,10 +60,10 @@ func (s *Server) Query(base, statement string) (string, error) {
 	return s.Post("/v1/query?format=csv&base="+base, "text/plain", []byte(statement))
 }
 
-// ProcessorTime returns what the server has computed so far, in the kernel and outside of it.
+// ProcessorTime returns what the server has computed so far, in the kernel and outside of it. It needs /proc.
 func (s *Server) ProcessorTime() (time.Duration, error) {
 	const tick = 10 * time.Millisecond
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", s.process.Process.Pid))
+	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", s.PID()))
 	if err != nil {
 		return 0, err
 	}
