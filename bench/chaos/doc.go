@@ -11,6 +11,7 @@
 //	MUSTER_CHAOS_SLACK=3     three times the time bounds, for a busy machine
 //	MUSTER_KILL_GUARDS=100   so many rounds of kills under triggers with guards
 //	MUSTER_SHOP_WEEKS=52     the shop's year with so many weeks, also on three nodes
+//	MUSTER_WORLD_HISTORIES=5 so many histories of the simulation, on one node and on three
 //	MUSTER_SOAK_CLUSTER=1h   everything at once for so long, in search of leaks
 //	MUSTER_HANDBOOK=1        the operators' handbook and an upgrade by it, in network namespaces; as root
 //	MUSTER_ALERTS=1          the rules for Prometheus, on the metrics of real faults
