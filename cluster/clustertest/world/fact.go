@@ -39,13 +39,13 @@ func (f *fact) acknowledgedBy(t time.Time) bool {
 type rollback struct {
 	period
 	kind   string
-	backup time.Time // when that began
+	backup *period
 }
 
 // rollbacksOver returns the kinds of the restores, up to some time, that may have discarded what happened in a period.
 func (w *world) rollbacksOver(p *period, until time.Time) (kinds []string) {
 	for _, r := range w.rollbacks {
-		if !r.began.After(until) && !p.endedBy(r.backup) && !r.endedBy(p.began) {
+		if !r.began.After(until) && !p.endedBy(r.backup.began) && !r.endedBy(p.began) {
 			kinds = append(kinds, r.kind)
 		}
 	}

@@ -61,7 +61,7 @@ func (w *world) circumstancesOfMerge(a *account) circumstances {
 	boughtAgain := slices.ContainsFunc(w.orders, func(o *order) bool {
 		return o.isOfGuest && o.account.owner.guest == a && a.merged.sentBy(o.placed)
 	})
-	return w.racesOf(&a.merged).with("bought-after-merge", boughtAgain)
+	return w.racesOf(&a.merged).with("bought-after-merge", boughtAgain).with(halfMerged, w.isHalfMerged(a.owner))
 }
 
 // totalsOf returns the latest total of an order that an event type must have, and the latest that it may have. 0 is none.

@@ -99,6 +99,17 @@ func (w *world) knowsAsOne(a, b *account, t time.Time) bool {
 	return a == b || a.owner == b.owner && isMain(a) && isMain(b)
 }
 
+// halfMerged is the circumstance that isHalfMerged tests.
+const halfMerged = "half-merged"
+
+// isHalfMerged says whether a restore has gone back into the middle of a person's MERGE, which nobody has repeated.
+func (w *world) isHalfMerged(p *person) bool {
+	merge, now := &p.guest.merged, time.Now()
+	return !w.knows(merge, now, now) && slices.ContainsFunc(w.rollbacks, func(r *rollback) bool {
+		return anyOverlaps(merge.deliveries, r.backup.began, r.backup.ended)
+	})
+}
+
 func (p *person) reportAddress(address string, at time.Time, undated bool) *fact {
 	c := &addressClaim{claim{at: at, undated: undated}, address}
 	p.whereabouts = append(p.whereabouts, c)

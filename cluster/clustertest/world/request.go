@@ -15,7 +15,7 @@ import (
 
 const (
 	// patience is how long Muster may stay unavailable. Every fault ends within seconds.
-	patience       = 5 * time.Minute
+	patience       = 3 * time.Minute
 	requestTimeout = time.Minute
 	retryPause     = 300 * time.Millisecond
 )
@@ -196,7 +196,9 @@ func (w *world) note(line string) (amend func(format string, args ...any)) {
 	}
 	index := len(w.Transcript)
 	w.Transcript = append(w.Transcript, fmt.Sprintf("%8s  %s", w.clock(time.Now()), strings.ReplaceAll(line, w.dir+"/", "")))
-	return func(format string, args ...any) { w.Transcript[index] += "  -- " + fmt.Sprintf(format, args...) }
+	return func(format string, args ...any) {
+		w.Transcript[index] += "  -- " + strings.ReplaceAll(fmt.Sprintf(format, args...), "\n", " ")
+	}
 }
 
 func iso(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") }

@@ -94,7 +94,7 @@ func (t turn) restoreShop(kind string, restore func() (printed []string)) {
 	t.haveBackup()
 	defer t.enter(t.busy[marketer])()
 	defer t.interrupt()()
-	r := &rollback{period: *beginPeriod(), kind: kind, backup: t.lastBackup.firstSent()}
+	r := &rollback{period: *beginPeriod(), kind: kind, backup: t.lastBackup.deliveries[0]}
 	t.rollbacks = append(t.rollbacks, r)
 	printed := restore()
 	r.end()
@@ -102,7 +102,7 @@ func (t turn) restoreShop(kind string, restore func() (printed []string)) {
 		t.tryRun(statement)
 	}
 	for _, m := range t.mailings() {
-		if !m.seenDone.IsZero() && m.seenDone.Before(r.backup) {
+		if !m.seenDone.IsZero() && m.seenDone.Before(r.backup.began) {
 			continue
 		}
 		m.seenDone = time.Time{}

@@ -208,7 +208,7 @@ func (w *world) finish() {
 			calm = 0
 		}
 		if time.Since(began) > patience {
-			w.violate(neverAtRest, nil, "%s", reason)
+			w.violate(neverAtRest, circumstances{}.with(halfMerged, slices.ContainsFunc(w.people, w.isHalfMerged)), "%s", reason)
 			return
 		}
 	}

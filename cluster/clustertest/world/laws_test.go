@@ -1,0 +1,68 @@
+package world
+
+import (
+	"io"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
+	"github.com/musterdb/muster/storage/testseed"
+)
+
+// forgetful is a Muster that acknowledges some requests without carrying them out.
+type forgetful struct {
+	*virtual
+	forgets *regexp.Regexp
+}
+
+func (f forgetful) Client() *http.Client { return &http.Client{Transport: f} }
+
+func (f forgetful) RoundTrip(r *http.Request) (*http.Response, error) {
+	copied, _ := r.GetBody()
+	if body, _ := io.ReadAll(copied); f.forgets.Match(body) {
+		return &http.Response{StatusCode: http.StatusOK, Body: http.NoBody}, nil
+	}
+	return f.client.Transport.RoundTrip(r)
+}
+
+// scripted returns a history in which one customer takes some steps, well apart.
+func scripted(seed uint64, script string) History {
+	h := History{Seed: seed}
+	for i, name := range strings.Fields(script) {
+		index := slices.IndexFunc(actions, func(a action) bool { return a.name == name })
+		h.steps = append(h.steps, step{action: &actions[index], person: 1, at: time.Duration(i+1) * 3 * time.Second, seed: seed + uint64(i)})
+	}
+	return h
+}
+
+// TestEveryLawCanFail also shows that known.txt excuses none of these plain faults.
+func TestEveryLawCanFail(t *testing.T) {
+	for _, c := range []struct {
+		want            symptom
+		script, forgets string
+	}{
+		{mailAfterRefusal, "refuse-at-support", "^UNSUBSCRIBE"},
+		{missingMail, "sign-up", `"news":true`},
+		{mailDuringHold, "pause sign-up buy correct-order mask", "^PAUSE"},
+		{erasedIsBack, "erase", "^DELETE CONTACT"},
+		{mergedIsBack, "buy-as-guest load merge", "^MERGE"},
+		{wrongOrder, "buy correct-order correct-order", `"created_at":"[^"]*:04Z".*"updated_at":"[^"]*:10Z"`},
+		{wrongReport, "", "^REPORT"},
+		{maskLifted, "mask", "PERSONAL$"},
+	} {
+		t.Run(c.want.name, func(t *testing.T) {
+			h := scripted(testseed.Draw(t), c.script)
+			fixture.InVirtualTime(t, func(t *testing.T) {
+				outcome := Run(t, forgetful{newVirtual(t, 1), regexp.MustCompile(c.forgets)}, h)
+				failures := where(outcome.Violations, new(Explorer).fails)
+				if !slices.ContainsFunc(failures, func(v Violation) bool { return v.symptom == c.want }) {
+					t.Errorf("the failures are %q, after\n%s", failures, strings.Join(outcome.Transcript, "\n"))
+				}
+			})
+		})
+	}
+}
