@@ -16,6 +16,7 @@ import (
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/client"
 	"github.com/musterdb/muster/cluster/clustertest"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/httpd"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/protocol/consistency"
@@ -88,34 +89,36 @@ func impatient(_ int, cfg *node.Config) { cfg.Cluster.LeaderWait = 3 * time.Seco
 // TestLevelsOnACutOffNode: each level answers from a stale replica exactly when it may.
 func TestLevelsOnACutOffNode(t *testing.T) {
 	if testing.Short() {
-		t.Skip("it waits for elections")
+		t.Skip("it takes several seconds")
 	}
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{Nodes: 3, Configure: impatient})
-	cut, other, local := c.Service(2), c.Service(0), consistency.Demand{Level: consistency.Local}
-	c.Ask(0, "", "CREATE BASE shop")
-	before := eventually(t, other, "UPSERT CONTACT 'a' SET n = 1")
-	askAt(t, cut, consistency.Demand{Level: consistency.Session, Token: before}, "COUNT")
-	c.Isolate(2)
-	written := eventually(t, other, "UPSERT CONTACT 'b' SET n = 1")
-	read := eventually(t, other, "COUNT")
-	written[schema.Groups], read[schema.Groups] = 0, 0 // the data groups' indexes must do it
-	var wg sync.WaitGroup
-	for d, answers := range map[consistency.Demand]bool{
-		{}: false, local: true,
-		{Level: consistency.Bounded, MaxAge: time.Hour}: true, {Level: consistency.Bounded, MaxAge: time.Millisecond}: false,
-		{Level: consistency.Session, Token: before}: true, {Level: consistency.Session, Token: written}: false, {Level: consistency.Session, Token: read}: false,
-	} {
-		wg.Go(func() {
-			if got, _ := askAt(t, cut, d, "COUNT"); answers && got.String() != "1" || !answers && enginetest.CodeOf(got.err) != diag.Unavailable {
-				t.Errorf("%+v: %s", d, got)
-			}
-		})
-	}
-	if got, _ := askAt(t, cut, local, "UPDATE contacts SET n = 2 WHERE id = 'b'"); got.err == nil {
-		t.Errorf("an UPDATE has read a stale replica: %s", got)
-	}
-	wg.Wait()
+	fixture.InVirtualTime(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Nodes: 3, Configure: impatient})
+		cut, other, local := c.Service(2), c.Service(0), consistency.Demand{Level: consistency.Local}
+		c.Ask(0, "", "CREATE BASE shop")
+		before := eventually(t, other, "UPSERT CONTACT 'a' SET n = 1")
+		askAt(t, cut, consistency.Demand{Level: consistency.Session, Token: before}, "COUNT")
+		c.Isolate(2)
+		written := eventually(t, other, "UPSERT CONTACT 'b' SET n = 1")
+		read := eventually(t, other, "COUNT")
+		written[schema.Groups], read[schema.Groups] = 0, 0 // the data groups' indexes must do it
+		var wg sync.WaitGroup
+		for d, answers := range map[consistency.Demand]bool{
+			{}: false, local: true,
+			{Level: consistency.Bounded, MaxAge: time.Hour}: true, {Level: consistency.Bounded, MaxAge: time.Millisecond}: false,
+			{Level: consistency.Session, Token: before}: true, {Level: consistency.Session, Token: written}: false, {Level: consistency.Session, Token: read}: false,
+		} {
+			wg.Go(func() {
+				if got, _ := askAt(t, cut, d, "COUNT"); answers && got.String() != "1" || !answers && enginetest.CodeOf(got.err) != diag.Unavailable {
+					t.Errorf("%+v: %s", d, got)
+				}
+			})
+		}
+		if got, _ := askAt(t, cut, local, "UPDATE contacts SET n = 2 WHERE id = 'b'"); got.err == nil {
+			t.Errorf("an UPDATE has read a stale replica: %s", got)
+		}
+		wg.Wait()
+	})
 }
 
 // weakReadsFollowSchema: a static segment that the catalog has published is whole, though followers learn late what is committed.
@@ -150,49 +153,51 @@ func majorityOfDataGroup(t *testing.T, groups []node.GroupStatus) [2]int {
 // TestMissingGroup loses two of five nodes: the catalog has a quorum and some data groups have none.
 func TestMissingGroup(t *testing.T) {
 	if testing.Short() {
-		t.Skip("it waits for elections")
+		t.Skip("it takes several seconds")
 	}
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{Nodes: 5, Configure: impatient})
-	c.Ask(0, "", "CREATE BASE shop")
-	for i := range 40 {
-		c.Ask(0, "shop", fmt.Sprintf("UPSERT CONTACT 'c%d' SET n = 1", i))
-	}
-	groups := c.Settle().Groups
-	for i := range 5 { // every replica has every write
-		askAt(t, c.Service(i), consistency.Demand{Level: consistency.Bounded, MaxAge: 1}, "COUNT")
-	}
-	lost := majorityOfDataGroup(t, groups)
-	c.Kill(lost[0])
-	c.Kill(lost[1])
-	missing := map[string]bool{}
-	for _, g := range groups[:schema.Groups] {
-		missing[g.Name] = holds(g, lost[0]) && holds(g, lost[1])
-	}
-	c.Await("the other groups have leaders", func(st node.Status) bool {
-		return !slices.ContainsFunc(st.Groups, func(g node.GroupStatus) bool { return (g.Leader == "") != missing[g.Name] })
-	})
-	s := c.Service(c.Running()[0])
-	var wg sync.WaitGroup
-	for _, text := range []string{
-		"COUNT", "SELECT id FROM contacts", "SELECT n, count(*) FROM contacts GROUP BY n", "COUNT IN TOP 5 BY n", "EXPLAIN COUNT",
-		"SHOW BASES", "SHOW STORAGE", "SHOW EVENTS", "DESCRIBE contacts", "UPDATE contacts SET n = 2 WHERE TRUE",
-	} {
-		wg.Go(func() {
-			got := new(result).of(t.Context(), s, shop(text))
-			if got.err == nil || len(got.rows) > 0 || !missing[regexp.MustCompile(`d\d\d`).FindString(got.String())] {
-				t.Errorf("%s: %s; missing: %v", text, got, missing)
-			}
-		})
-	}
-	for i := range 40 {
-		id := fmt.Sprint("c", i)
-		if !missing[groups[change.GroupOf([]byte(id), 16)].Name] {
-			eventually(t, s, "SHOW CONTACT '"+id+"'")
+	fixture.InVirtualTime(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Nodes: 5, Configure: impatient})
+		c.Ask(0, "", "CREATE BASE shop")
+		for i := range 40 {
+			c.Ask(0, "shop", fmt.Sprintf("UPSERT CONTACT 'c%d' SET n = 1", i))
 		}
-	}
-	wg.Wait()
-	if got, _ := askAt(t, s, consistency.Demand{Level: consistency.Local}, "COUNT n = 1"); got.String() != "40" {
-		t.Errorf("a local read: %s", got)
-	}
+		groups := c.Settle().Groups
+		for i := range 5 { // every replica has every write
+			askAt(t, c.Service(i), consistency.Demand{Level: consistency.Bounded, MaxAge: 1}, "COUNT")
+		}
+		lost := majorityOfDataGroup(t, groups)
+		c.Kill(lost[0])
+		c.Kill(lost[1])
+		missing := map[string]bool{}
+		for _, g := range groups[:schema.Groups] {
+			missing[g.Name] = holds(g, lost[0]) && holds(g, lost[1])
+		}
+		c.Await("the other groups have leaders", func(st node.Status) bool {
+			return !slices.ContainsFunc(st.Groups, func(g node.GroupStatus) bool { return (g.Leader == "") != missing[g.Name] })
+		})
+		s := c.Service(c.Running()[0])
+		var wg sync.WaitGroup
+		for _, text := range []string{
+			"COUNT", "SELECT id FROM contacts", "SELECT n, count(*) FROM contacts GROUP BY n", "COUNT IN TOP 5 BY n", "EXPLAIN COUNT",
+			"SHOW BASES", "SHOW STORAGE", "SHOW EVENTS", "DESCRIBE contacts", "UPDATE contacts SET n = 2 WHERE TRUE",
+		} {
+			wg.Go(func() {
+				got := new(result).of(t.Context(), s, shop(text))
+				if got.err == nil || len(got.rows) > 0 || !missing[regexp.MustCompile(`d\d\d`).FindString(got.String())] {
+					t.Errorf("%s: %s; missing: %v", text, got, missing)
+				}
+			})
+		}
+		for i := range 40 {
+			id := fmt.Sprint("c", i)
+			if !missing[groups[change.GroupOf([]byte(id), 16)].Name] {
+				eventually(t, s, "SHOW CONTACT '"+id+"'")
+			}
+		}
+		wg.Wait()
+		if got, _ := askAt(t, s, consistency.Demand{Level: consistency.Local}, "COUNT n = 1"); got.String() != "40" {
+			t.Errorf("a local read: %s", got)
+		}
+	})
 }
