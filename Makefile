@@ -252,7 +252,7 @@ soak-cluster:     ## three nodes do everything at once; their memory, disk, file
 	MUSTER_SOAK_CLUSTER=$(or $(FOR),1h) $(GO) test -count=1 -timeout 0 -v -run 'TestSoakLevelsOff$$' ./bench/chaos
 
 ##@ Faults
-.PHONY: chaos simulate chaos-feeds chaos-disks chaos-sick kill-living kill-guards kill-identity
+.PHONY: chaos simulate simulate-world simulate-processes chaos-feeds chaos-disks chaos-sick kill-living kill-guards kill-identity
 
 chaos:            ## every fault test of the cluster with all its rounds; SCALE=0.2 takes a fifth of the rounds on real processes
 	MUSTER_CHAOS=1 MUSTER_CHAOS_SCALE=$(SCALE) $(GO) test -p 1 -parallel 3 -count=1 -timeout 1h -v -run '^TestFault[0-9]' \
@@ -260,6 +260,14 @@ chaos:            ## every fault test of the cluster with all its rounds; SCALE=
 
 simulate:         ## the faults of a group of three in virtual time, at full size; some minutes
 	MUSTER_CHAOS=1 $(GO) test -count=1 -timeout 30m -run 'TestFault[0-9]|TestFailoverTime' ./cluster/replica
+
+# The nodes' files are kept in memory where that is possible, since most of the time would go into syncing them.
+simulate-world:   ## drawn histories of a shop against seven laws, in virtual time, for five minutes or FOR=1h; NODES=One or Three; ARGS
+	@dir=$$(mktemp -d /dev/shm/muster.XXXXXX 2>/dev/null || mktemp -d) && trap 'rm -rf "$$dir"' EXIT && cd cluster/clustertest/world && \
+	$(GO) test -vet=off -count=1 -timeout 0 -parallel 2 -exec "env GOGC=400 TMPDIR=$$dir" -run 'TestWorldOn$(NODES)' -for $(or $(FOR),5m) $(ARGS)
+
+simulate-processes: ## the same world on real servers, with HISTORIES=5 on one node and on three; a minute or two each
+	MUSTER_WORLD_HISTORIES=$(or $(HISTORIES),5) $(GO) test -count=1 -timeout 0 -v -run TestWorldOfProcesses ./bench/chaos
 
 chaos-feeds:      ## 5,000 cuts, a restore of a million contacts, and watches, a trigger and schema changes through faults; some minutes
 	MUSTER_CHAOS=1 $(GO) test -count=1 -timeout 30m -p 1 -parallel 1 -run 'TestFault(29|36)|TestTransitionsSurviveFaults|TestSchemaChangesThroughFailures' ./cluster/node ./cluster/clustertest

@@ -78,12 +78,14 @@ func (w *world) copyFile(form string, f *exportFile) {
 	}
 }
 
-// update is a job that reads rows and writes them back.
+// update is a job of several statements that read rows and write them back.
 func (t turn) update() bool {
-	if t.oneIn(3) {
-		t.run("UPDATE contacts SET level = coalesce(level, 0) + 1 WHERE TRUE")
-	} else {
-		t.run("UPDATE card SET points = points + 1 WHERE TRUE", &t.objectUpdates)
+	for range 1 + t.random.IntN(6) {
+		if t.oneIn(4) {
+			t.run("UPDATE contacts SET level = coalesce(level, 0) + 1 WHERE TRUE")
+		} else {
+			t.run("UPDATE card SET points = points + 1 WHERE TRUE", &t.objectUpdates)
+		}
 	}
 	return true
 }

@@ -32,7 +32,7 @@ func isSameMail(a, b *mail) bool {
 
 // isDuplicate says whether somebody has got the same text twice, and Muster could have known.
 func (w *world) isDuplicate(earlier, later *mail) bool {
-	if earlier.mailing == nil || later.mailing == nil || !earlier.isTaken || !later.isTaken {
+	if earlier.mailing == nil || later.mailing == nil || !earlier.isSent || !later.isSent {
 		return false
 	}
 	if earlier.mailing.letter() != later.mailing.letter() || earlier.subject != later.subject {
@@ -57,7 +57,11 @@ func (w *world) isForgotten(m *mail, by time.Time) bool {
 
 func (w *world) circumstancesOfMail(m *mailing, p *person) circumstances {
 	if m.isCampaign() {
-		return circumstances{"campaign"}.with("shared-address", w.sharesAddress(p)).with("merged", p.wasMerged())
+		hasHousemate := len(where(w.people, p.livesWith)) > 1
+		return circumstances{"campaign"}.
+			with("shared-address", hasHousemate).
+			with("second-account", p.guest.record != nil || p.signedUpAsVisitor()).
+			with("merged", p.wasMerged())
 	}
 	return circumstances{m.name}.with("logged-in", m == w.welcome && p.signedUpAsVisitor() && p.visitor.merged.wasSent())
 }
@@ -174,6 +178,7 @@ func (w *world) judgeDues() {
 		w.Judged[lawOfDelivery]++
 		if d.isMissing() {
 			c := w.circumstancesOfMail(d.mailing, d.person).
+				with(halfMerged, w.isHalfMerged(d.person)).
 				with("came-back", len(w.refusalsAround(d.person, d.to)) > 0).
 				with(ownConsent, w.has(ownConsent) && d.mailing != w.welcome && !w.isReachable(d, withoutShop))
 			w.violate(missingMail, c, "%s never got %s %s", d.person.main.id, d.mailing.name, d.subject)

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 )
@@ -18,6 +19,8 @@ type mail struct {
 	subject string
 	// isTaken is false if the provider has turned the request down. isConfirmed is true if it has also answered 200.
 	isTaken, isConfirmed bool
+	// isSent is true if the provider has taken it, and had not taken its key before.
+	isSent bool
 
 	// These are nil for the mail of a clone.
 	mailing *mailing
@@ -76,6 +79,7 @@ func (w *world) receiveMail(response http.ResponseWriter, r *http.Request) {
 	mails := w.readMails(&body)
 	for _, m := range mails {
 		m.isTaken = status != http.StatusServiceUnavailable
+		m.isSent = m.isTaken && !slices.ContainsFunc(w.mails, func(earlier *mail) bool { return earlier.isTaken && earlier.key == m.key })
 		w.note(fmt.Sprintf("    mail %s, answered %d", m, status))
 	}
 	w.mails = append(w.mails, mails...)

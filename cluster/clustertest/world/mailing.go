@@ -78,7 +78,15 @@ func (w *world) launch(c *mailing) {
 	w.run("SEND "+c.String(), &c.started)
 }
 
+// hasJustSent keeps a history from spending most of its time on campaigns that all meet the same state.
+func (w *world) hasJustSent() bool {
+	return slices.ContainsFunc(w.campaigns, func(c *mailing) bool { return !c.started.sentBy(time.Now().Add(-3 * time.Second)) })
+}
+
 func (t turn) send() bool {
+	if t.hasJustSent() {
+		return false
+	}
 	t.launch(t.newCampaign("TRUE", ""))
 	return true
 }

@@ -88,11 +88,6 @@ func (p *person) browsesAs() *account {
 
 func (p *person) signedUpAsVisitor() bool { return p.signUp != nil && p.signUp.account == p.visitor }
 
-// sharesAddress says whether another account, of anybody, has had an address of the person's main one.
-func (w *world) sharesAddress(p *person) bool {
-	return p.guest.record != nil || p.signedUpAsVisitor() || len(where(w.people, p.livesWith)) > 1
-}
-
 // knowsAsOne says whether Muster must have known at some time that two accounts are one person.
 func (w *world) knowsAsOne(a, b *account, t time.Time) bool {
 	isMain := func(a *account) bool { return a == a.owner.main || w.knows(&a.merged, t, t) }

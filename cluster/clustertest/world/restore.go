@@ -83,6 +83,8 @@ func (t turn) restoreServer() bool {
 		t.outside(func() { t.deployment.Restore(t.lastBackup.store) })
 		// The manual asks for this: until then the new server does not write its erasures to the store.
 		t.backUp()
+		// Each node pauses all triggers when it begins to serve, which would undo an early RESUME.
+		t.sleep(2*time.Second + t.deployment.Transit())
 		return nil
 	})
 	return true

@@ -21,6 +21,7 @@ func TestWorldOnOneNode(t *testing.T)    { explore(t, 1) }
 func TestWorldOnThreeNodes(t *testing.T) { explore(t, 3) }
 
 func explore(t *testing.T, nodes int) {
+	t.Parallel()
 	e := &Explorer{Shortening: *shortening, Unlisted: *unlisted, Play: func(t *testing.T, h History) (outcome Outcome) {
 		fixture.InVirtualTime(t, func(t *testing.T) { outcome = Run(t, newVirtual(t, nodes), h) })
 		return outcome
@@ -28,7 +29,9 @@ func explore(t *testing.T, nodes int) {
 	_, isRepeat := testseed.Given(t)
 	end := time.Now().Add(*duration)
 	for seed := testseed.Draw(t); ; seed++ {
-		// The subtest's name gives the seed even if the process panics.
+		if *duration > 0 { // a panic of a node ends the process, with the test's log unwritten
+			fmt.Printf("%s: seed %d\n", t.Name(), seed)
+		}
 		passed := t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { e.Explore(t, seed) })
 		if isRepeat || time.Now().After(end) || !passed && !*keepGoing {
 			break
