@@ -205,6 +205,9 @@ func (s *Shard) ApplyEvents(list []*change.Change, stamp int64) []change.Result 
 	}
 	all := &change.Change{Parts: make([]change.Part, 0, len(list))}
 	for _, ch := range list {
+		if s.st.Overtaken(ch) {
+			return nil
+		}
 		setStamp(ch, stamp)
 		all.Parts = append(all.Parts, ch.Parts...)
 	}
@@ -237,6 +240,9 @@ func setStamp(ch *change.Change, stamp int64) {
 		}
 	}
 }
+
+// Horizon is storage.Shard.Horizon.
+func (s *Shard) Horizon() int64 { return s.st.Horizon() }
 
 // SchemaVersion returns the version of the schema that the shard knows, 0 before the first.
 func (s *Shard) SchemaVersion() uint64 {

@@ -195,6 +195,7 @@ func (s *Shard) read(r *section.Reader, in io.Reader) error {
 			return err
 		}
 	}
+	s.loadLastMark()
 	if err := s.checkCreated(r); err != nil {
 		return err
 	}

@@ -59,4 +59,5 @@ func (all keyedWatermarks) commit(s *Shard, _ *change.Result) {
 	for _, m := range all {
 		s.watermarks.raiseKeyed(m)
 	}
+	s.loadLastMark()
 }

@@ -64,7 +64,13 @@ func (s *Shard) Prepare(ch *change.Change) (*Prepared, error) {
 
 // PrepareFew is Prepare that refuses events as soon as the contacts that they bring along are more than most.
 func (s *Shard) PrepareFew(ch *change.Change, most int) (*Prepared, error) {
+	if s.Overtaken(ch) {
+		return nil, ErrOvertaken
+	}
 	p := s.begin(most)
+	if ch.Header.Leaves != 0 {
+		p.leaveMarks(ch)
+	}
 	return p.prepare(p.current(ch.Parts))
 }
 
@@ -186,6 +192,9 @@ func (p *Prepared) commitOrder() {
 	}
 	for _, m := range p.raised.log {
 		p.s.watermarks.raise(m)
+	}
+	if p.rewritten != nil || len(p.raised.log) > 0 {
+		p.s.loadLastMark()
 	}
 }
 

@@ -1,6 +1,8 @@
 package storage
 
 import (
+	"sync/atomic"
+
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/slab"
@@ -20,6 +22,8 @@ type Shard struct {
 	created []created // contacts that the change at hand creates; memory for the next one's
 
 	records bool // RecordEffects
+
+	lastMark atomic.Int64 // derived from the watermarks (marks.go)
 }
 
 // New returns an empty shard with a base's schema. All shards of a process share an Allocator.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
+	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
@@ -35,7 +36,12 @@ type insertion struct {
 
 	values [][]schema.Value // by row and column
 	rows   []keyedRow       // one for each of values
+
+	retries int // of createOrCompute
 }
+
+// maxConflictRetries ends an INSERT whose rows keep missing, as those of a merged contact may at its target.
+const maxConflictRetries = 16
 
 func (x *execution) boundInsert(stmt *ast.Insert, sch *schema.Schema, opt bind.Options) (*insertion, error) {
 	p, err := write.Insert(stmt, sch, opt)
@@ -69,6 +75,9 @@ func (x *execution) insert(ctx context.Context, stmt *ast.Insert) error {
 	in, err := x.boundInsert(stmt, sch, x.bindOptions(sch))
 	if err != nil {
 		return err
+	}
+	if in.query != nil {
+		ctx = identity.Of(x.node, sch).Resolving(ctx, identity.FillGaps)
 	}
 	if err := in.evaluate(ctx); err != nil {
 		return err
@@ -263,6 +272,9 @@ func (in *insertion) createOrCompute(ctx context.Context) ([]keyedRow, error) {
 	if err := in.checkDistinctKeys(); err != nil {
 		return nil, err
 	}
+	if in.query == nil {
+		ctx = identity.Of(in.node, t.Schema).Updating(ctx)
+	}
 	// The keys are read first. A row that appears after that is then not created, which is noticed.
 	exists, err := in.storedKeys(ctx, t, in.rows)
 	if err != nil {
@@ -281,7 +293,8 @@ func (in *insertion) createOrCompute(ctx context.Context) ([]keyedRow, error) {
 	switch overtaken := done.Skipped+done.Missing > 0; {
 	case err != nil:
 		return nil, err
-	case overtaken && rowsChanged(&done.Result) == 0:
+	case overtaken && rowsChanged(&done.Result) == 0 && in.retries < maxConflictRetries:
+		in.retries++
 		return in.createOrCompute(ctx)
 	case overtaken:
 		return nil, concurrentWrite()

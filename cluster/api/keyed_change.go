@@ -6,6 +6,7 @@ import (
 	"reflect"
 
 	"github.com/musterdb/muster/cluster/api/internal/policy"
+	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
@@ -56,6 +57,7 @@ func conditionalHandler[S ast.Stmt, Plan any](rule policy.Rule, bindScan func(*e
 		if err != nil {
 			return err
 		}
+		ctx = identity.Of(x.node, sch).Updating(ctx)
 		if c == nil {
 			return scan(x, ctx, stmt)
 		}

@@ -41,19 +41,9 @@ func (s *Session) Merge(ctx context.Context, base, source, target string) (merge
 		if err := cmp.Or(err, CheckContactID(source), CheckContactID(target)); err != nil {
 			return merge.Result{}, err
 		}
-		res, err := s.mergeFenced(ctx, sch, source, target)
+		res, err := merge.Contacts(ctx, s.node, identity.Of(s.node, sch), sch, source, target)
 		return res, s.userError(ctx, Request{}, err)
 	})
-}
-
-// mergeFenced merges a contact while no source writes to it.
-func (s *Service) mergeFenced(ctx context.Context, sch *schema.Schema, from, into string) (merge.Result, error) {
-	lift, err := s.sources.FenceContact(ctx, sch.Base, from)
-	if err != nil {
-		return merge.Result{}, err
-	}
-	defer lift()
-	return merge.Contacts(ctx, s.node, identity.Of(s.node, sch), sch, from, into)
 }
 
 // mergeContact runs MERGE CONTACT.
@@ -75,7 +65,7 @@ func (x *execution) mergeContact(ctx context.Context, stmt *ast.MergeContact) er
 			cancel()
 		}
 	})()
-	res, err := x.mergeFenced(lasting, sch, from, into)
+	res, err := merge.Contacts(lasting, x.node, identity.Of(x.node, sch), sch, from, into)
 	x.written.Add(mergeChanges(res))
 	switch {
 	case err != nil:

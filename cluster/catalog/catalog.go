@@ -18,6 +18,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/catalog/placement"
@@ -194,11 +195,12 @@ type state struct {
 
 // Catalog is the meta group's state machine. All methods are safe for concurrent use.
 type Catalog struct {
-	mu         sync.RWMutex
-	st         state
-	revision   uint64           // see Revision
-	byProducer map[uint64]*Load // the loads of st
-	traceBytes int              // of these
+	mu          sync.RWMutex
+	st          state
+	revision    uint64           // see Revision
+	byProducer  map[uint64]*Load // the loads of st
+	traceBytes  int              // of these
+	endedMerges atomic.Uint64    // no part of the state
 	// rows are those of the tables of each base. The inner maps are never changed, only replaced.
 	rows map[schema.BaseID]map[schema.TableID]*tables.Table
 	// baseOfKey has the hashes of the keys of all sources.

@@ -65,6 +65,7 @@ func (c *Catalog) changeMerge(index uint64, in *Command) (Result, error) {
 		return Result{}, diag.New(diag.Conflict, diag.Span{}, "another request merges the contact at the same time")
 	case in.Op == OpEndMerge:
 		delete(c.st.Merges, ch.Source)
+		c.endedMerges.Add(1)
 	case in.Op == OpNoteMergeCopies:
 		m.Copies = slices.Concat(m.Copies, ch.Events)
 		c.st.Merges[ch.Source] = m
@@ -91,3 +92,19 @@ func (c *Catalog) beginMerge(source string, m Merge) (Result, error) {
 	c.st.Merges[source] = m
 	return Result{Merge: m}, nil
 }
+
+// MergeTargets returns the Target of each unfinished merge of a base.
+func (c *Catalog) MergeTargets(base schema.BaseID) map[string]bool {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	targets := map[string]bool{}
+	for _, m := range c.st.Merges {
+		if m.Base == base {
+			targets[m.Target] = true
+		}
+	}
+	return targets
+}
+
+// EndedMerges counts the merges whose ends this process has applied.
+func (c *Catalog) EndedMerges() uint64 { return c.endedMerges.Load() }

@@ -87,6 +87,9 @@ const VersionOfRestores = 11
 // VersionOfKeyTypes is the first version of the cluster under which a look-up stores the type of its key.
 const VersionOfKeyTypes = 12
 
+// VersionOfHorizons is the first version of the cluster whose shards know change.Header.
+const VersionOfHorizons = 12
+
 // VersionOfTimeSpellings is the first version of the cluster whose statements read times as files do.
 const VersionOfTimeSpellings = 12
 

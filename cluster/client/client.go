@@ -322,6 +322,8 @@ type Block struct {
 	Change   []byte
 	Silent   bool // no trigger sends the transitions of its load
 	Replaces bool // the change may remove events
+	// Horizon is what the server has told of merges and erasures when the load began. It may be zero.
+	Horizon [schema.Groups]int64
 }
 
 // Written is what a block did.
@@ -334,6 +336,7 @@ type Written struct {
 	Repeated   uint64 `json:"repeated"` // rows that were in by an earlier sending of the block
 	Missing    uint64 `json:"missing"`  // rows of contacts that do not exist and were not to be created
 	Skipped    uint64 `json:"skipped"`  // rows of contacts that exist and were only to be created
+	Erased     uint64 `json:"erased"`   // rows of contacts that were erased during the load
 	Rejected   uint64 `json:"rejected"` // rows that only the server could tell not to fit
 	Errors     []struct {
 		Reason string `json:"reason"`
@@ -350,6 +353,7 @@ func (w *Written) Add(by *Written) {
 	w.Repeated += by.Repeated
 	w.Missing += by.Missing
 	w.Skipped += by.Skipped
+	w.Erased += by.Erased
 	w.Rejected += by.Rejected
 	w.Errors = append(w.Errors, by.Errors...)
 }
@@ -388,6 +392,10 @@ func (c *Client) sendChange(ctx context.Context, base string, b Block, which str
 	}
 	if b.Replaces {
 		path += "&replaces=true"
+	}
+	if b.Horizon != [schema.Groups]int64{} {
+		horizon, _ := json.Marshal(b.Horizon) // numbers
+		path += "&horizon=" + url.QueryEscape(string(horizon))
 	}
 	r := newRequest(http.MethodPost, path, "application/vnd.muster.change", nil)
 	r.pieces = &pieces{all: body}

@@ -3,6 +3,7 @@ package httpd
 import (
 	"cmp"
 	"encoding/binary"
+	"encoding/json"
 	"errors"
 	"io"
 	"mime"
@@ -274,6 +275,10 @@ func (s *server) block(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	block := intake.Block{Producer: producer, Number: number, Schema: version, Change: body, Silent: effects.Silent, Replaces: replaces}
+	if q.Has("horizon") && json.Unmarshal([]byte(q.Get("horizon")), &block.Horizon) != nil {
+		fail(w, diag.New(diag.Invalid, diag.Span{}, "the horizon of a block is a JSON array of integers"))
+		return
+	}
 	if lookup != "" {
 		res, err := s.session(r).LoadRows(r.Context(), r.PathValue("base"), lookup, block)
 		answerJSON(w, res, err)

@@ -62,6 +62,7 @@ var parameters = map[string]string{
 	"block":           "For COPY: the number of the block.",
 	writeKeyParam:     "For tracking SDKs: the key of the source, unless Authorization has it.",
 	"blocks":          "For COPY: the body has several blocks.",
+	"horizon":         "For COPY: which merges and erasures the ids in the blocks reflect.",
 	"replaces":        "For COPY: the blocks may remove events.",
 	"schema":          "For COPY: the version of the schema.",
 	idempotencyHeader: "The write takes effect once, however often it is sent with this key.",
@@ -126,7 +127,7 @@ func statementAnswer() content {
 func batchRoute(path, name, of string, handle func(*server, http.ResponseWriter, *http.Request)) route {
 	return route{
 		pattern: "POST /v1/bases/{base}/" + path, name: name, summary: "Store a batch of " + of, handle: handle, bulk: true,
-		params: slices.Concat([]string{idempotencyHeader, batchHeader}, whoseParams, effectParams, tabular.DialectOptions(), []string{"load", "block", "blocks", "schema", "replaces"}),
+		params: slices.Concat([]string{idempotencyHeader, batchHeader}, whoseParams, effectParams, tabular.DialectOptions(), []string{"load", "block", "blocks", "schema", "replaces", "horizon"}),
 		body:   rowsBody, answer: anyOf{intake.Result{}, []intake.Result{}}, others: map[int]any{http.StatusUnprocessableEntity: intake.Result{}},
 	}
 }

@@ -13,6 +13,7 @@
 //   - An alias names the current id of its person, because a merge updates all aliases of its source. Readers still follow chains, since
 //     that update comes last and can be cut off.
 //   - A contact that exists is itself. A statement may create one under a former id; only what is older than the merge then follows it.
+//   - A row that was resolved before a merge or an erasure never lands under the old id after it (resolver.go).
 //   - An alias that a deletion takes away is retired first: it routes nothing any more, but a later erasure still finds it (deletion.go).
 //   - An erasure removes the aliases last, so it can be repeated after any failure. Only keyed hashes remain: tombstones, suppressions and the
 //     ledger of backups.

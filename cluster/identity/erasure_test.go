@@ -120,7 +120,7 @@ func TestErasureLeavesOnlyKeyedHashes(t *testing.T) {
 	before := s.backUp()
 	s.do("DELETE CONTACT 'new' NOW", "DELETE CONTACT 'second' NOW")
 	for _, s := range []*shop{s, s.restore(before), s.restore(s.backUp())} {
-		filter, err := s.registry(0).Filter(t.Context())
+		pasts, err := s.registry(0).Pasts(t.Context(), []string{"old", "new", "second"})
 		s.must(err)
 		for _, id := range []string{"old", "new", "second", "deleted"} {
 			unkeyed := change.TombstoneKey([]byte(id))
@@ -128,7 +128,7 @@ func TestErasureLeavesOnlyKeyedHashes(t *testing.T) {
 			s.wantGone(string(binary.LittleEndian.AppendUint64(nil, unkeyed)))
 			erased, err := s.registry(0).WereErased(t.Context(), []identity.Ref{{ID: id, Earliest: 1}})
 			s.must(err)
-			if !erased[0] || id != "deleted" && !filter.MayHavePast([]byte(id)) {
+			if !erased[0] || id != "deleted" && !pasts[id].Deletion.Lasting {
 				t.Errorf("the tombstone of %q is not found", id)
 			}
 		}

@@ -1,17 +1,13 @@
 package identity
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"maps"
 	"slices"
 
-	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/internal/systembase"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/storage/change"
-	"github.com/musterdb/muster/storage/schema"
 )
 
 // An export keeps the rows of people who have since been merged or erased here. These are the rules by which a COPY gives them to the right
@@ -38,9 +34,12 @@ func (r Registry) Pasts(ctx context.Context, ids []string) (map[string]Past, err
 		}
 		pasts[id] = past
 	}
-	// Every write refuses a suppressed id, and says so.
 	suppressions := r.node.Catalog().Suppressions(r.base.Base)
-	maps.DeleteFunc(pasts, func(id string, _ Past) bool { return suppressions.Has("id", []byte(id)) })
+	for id := range pasts {
+		if suppressions.Has("id", []byte(id)) {
+			pasts[id] = Past{Suppressed: true}
+		}
+	}
 	return pasts, nil
 }
 
@@ -86,8 +85,18 @@ func (p Past) AsOf(ms int64) Past {
 	return p
 }
 
-// ContactOfEvent returns who gets an event of the id at a time in ms, or "" if it is that of an erased person.
+// ContactOfEvent returns who gets an event of the id at a time in ms, or "" if it is that of an erased person. An exporting system never
+// learns of a merge, so its newer events follow it too, until a contact has the id again.
 func (p Past) ContactOfEvent(id string, ms int64) string {
+	contact := p.holderAt(id, ms)
+	if contact == id && !p.Exists && len(p.Merges) > 0 && p.Deletion.At < p.Merges[0].At {
+		return p.Merges[0].Into
+	}
+	return contact
+}
+
+// holderAt returns the contact of the person who had the id at a time in ms, or "" if that person was erased.
+func (p Past) holderAt(id string, ms int64) string {
 	if p.Deletion.Lasting && ms <= p.Deletion.At {
 		return ""
 	}
@@ -104,7 +113,7 @@ func (p Past) ContactOfRecord(id string, createdAt int64) string {
 	case p.Exists:
 		return id
 	case createdAt != 0:
-		return p.ContactOfEvent(id, createdAt)
+		return p.holderAt(id, createdAt)
 	case len(p.Merges) > 0:
 		return cmp.Or(p.Owner, p.Merges[0].Into)
 	case p.Deletion.Lasting:
@@ -113,62 +122,11 @@ func (p Past) ContactOfRecord(id string, createdAt int64) string {
 	return id
 }
 
-// Filter spares a long load the question for the Pasts of most ids. It is a Bloom filter with one hash function.
-type Filter struct {
-	Bits []uint64 // nil if no id has a past, apart from visitors and leads
-	// HashKeys are those under which ids were added. The shards of a base have the same one, unless its first erasures have raced.
-	HashKeys []change.HashKey
-}
-
-// filterBits leaves one false hit in 40 ids at 100,000 merges and erasures.
-const filterBits = 1 << 23
-
-func (f *Filter) add(key uint64, under change.HashKey) {
-	if !slices.Contains(f.HashKeys, under) {
-		f.HashKeys = append(f.HashKeys, under)
+// HasPasts is false if no id of the base has a past.
+func (r Registry) HasPasts(ctx context.Context) (bool, error) {
+	if system, err := r.systemBase(ctx); err != nil || system != nil {
+		return true, err
 	}
-	if f.Bits == nil {
-		f.Bits = make([]uint64, filterBits/64)
-	}
-	f.Bits[key%filterBits/64] |= 1 << (key % 64)
-}
-
-// MayHavePast is false only for ids that had none when the filter was made.
-func (f *Filter) MayHavePast(id []byte) bool {
-	// There may be more devices than contacts, and few files name any. So the filter leaves them out.
-	if bytes.HasPrefix(id, []byte(catalog.VisitorPrefix)) || bytes.HasPrefix(id, []byte(leadPrefix)) {
-		return true
-	}
-	if len(f.Bits) != filterBits/64 {
-		return false
-	}
-	hash := change.TombstoneKey(id)
-	return slices.ContainsFunc(f.HashKeys, func(under change.HashKey) bool {
-		key := under.Apply(hash)
-		return f.Bits[key%filterBits/64]>>(key%64)&1 != 0
-	})
-}
-
-// Filter returns the filter of the base.
-func (r Registry) Filter(ctx context.Context) (*Filter, error) {
-	f := &Filter{}
 	erased, err := r.node.ErasedKeys(ctx, r.base)
-	if err != nil {
-		return nil, err
-	}
-	for _, shard := range erased {
-		for _, key := range shard.Keys {
-			f.add(key, shard.HashKey)
-		}
-	}
-	system, err := r.systemBase(ctx)
-	if err != nil || system == nil {
-		return f, err
-	}
-	const formerIDs = "SELECT id FROM contacts WHERE owner IS NOT NULL AND NOT id STARTS WITH $1 AND NOT id STARTS WITH $2"
-	prefixes := []schema.Value{textValue(catalog.VisitorPrefix), textValue(reservedPrefix)}
-	return f, systembase.QueryEach(ctx, r.node, system, formerIDs, prefixes, func(values []schema.Value) error {
-		f.add(change.TombstoneKey([]byte(values[0].S)), change.HashKey{})
-		return nil
-	})
+	return slices.ContainsFunc(erased, func(shard node.ErasedKeys) bool { return len(shard.Keys) > 0 }), err
 }

@@ -110,7 +110,10 @@ func (r Registry) RecordMissing(ctx context.Context, from string, m Merge) error
 	if err != nil || deletions[from].Lasting {
 		return err
 	}
-	return r.RecordMerge(ctx, from, m)
+	if err := r.RecordMerge(ctx, from, m); err != nil {
+		return err
+	}
+	return r.Mark(ctx, from, change.MergedAway)
 }
 
 // linkOf returns the part that gives a visitor or a lead to a contact, and leaves the rest of its alias as logins have made it.
@@ -218,5 +221,9 @@ func (r Registry) Current(ctx context.Context, ids []string) ([]string, error) {
 
 // contactIDs returns those of some texts whose rows in the system base are about the contact with that id.
 func contactIDs(ids []string) []string {
-	return slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return id == "" || isReserved(id) })
+	isOther := func(id string) bool { return id == "" || isReserved(id) }
+	if !slices.ContainsFunc(ids, isOther) {
+		return slices.Clip(ids)
+	}
+	return slices.DeleteFunc(slices.Clone(ids), isOther)
 }

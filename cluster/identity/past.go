@@ -17,16 +17,12 @@ type Past struct {
 	Deletion node.Deletion
 	Exists   bool   // a contact has the id now
 	Owner    string // of a visitor or a lead, who gets what is newer than the merge
+	// Suppressed says that every write refuses the id. Only Pasts sets it, and then nothing else.
+	Suppressed bool
 }
 
 // ListOf returns the ids of a part in the form that a Registry takes.
-func ListOf(ids *change.Strings) []string {
-	list := make([]string, ids.Len())
-	for i := range list {
-		list[i] = string(ids.At(i))
-	}
-	return list
-}
+func ListOf(ids *change.Strings) []string { return ids.AppendTo(nil) }
 
 // Merged returns the past of those ids that were merged away.
 func (r Registry) Merged(ctx context.Context, ids []string) (map[string]Past, error) {

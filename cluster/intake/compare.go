@@ -8,11 +8,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/exec/match"
-	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
@@ -29,7 +27,8 @@ func (w *Writer) Compare(ctx context.Context, base string, q *diff.Question) (*d
 	defer memory.Close()
 	c := &comparison{node: w.node, sch: sch, question: q, allow: blockBudget(memory)}
 	defer c.close()
-	if q.Kind == diff.AskPasts || q.Kind == diff.AskFilter {
+	switch q.Kind {
+	case diff.AskHorizon, diff.AskFilter, diff.AskPasts, diff.AskTargets:
 		return c.identities(ctx)
 	}
 	if err := c.prepare(); err != nil {
@@ -249,34 +248,6 @@ func (c *comparison) totals(ctx context.Context) (*diff.Answer, error) {
 	return all, err
 }
 
-// identities answers from the record of identities.
-func (c *comparison) identities(ctx context.Context) (*diff.Answer, error) {
-	registry := identity.Of(c.node, c.sch)
-	if !registry.Complete() {
-		return &diff.Answer{Withheld: true}, nil
-	}
-	if c.question.Kind == diff.AskFilter {
-		filter, err := registry.Filter(ctx)
-		if err != nil {
-			return nil, err
-		}
-		return &diff.Answer{Filter: *filter}, nil
-	}
-	if len(c.question.Blocks) != 1 {
-		return nil, badQuestion("it has %d blocks, not one", len(c.question.Blocks))
-	}
-	part, err := c.decodePart(c.question.Blocks[0])
-	if err != nil {
-		return nil, err
-	}
-	ids, ok := part.(*change.Delete)
-	if !ok || ids.IDs.Len() > tabular.BatchRows {
-		return nil, badQuestion("its block is no list of at most %d ids", tabular.BatchRows)
-	}
-	pasts, err := registry.Pasts(ctx, identity.ListOf(&ids.IDs))
-	return &diff.Answer{Pasts: pasts}, err
-}
-
 // page lists one shard after the other.
 func (c *comparison) page(ctx context.Context) (*diff.Answer, error) {
 	cursor, spread := c.question.Cursor, c.sch.Options.Spread
@@ -289,7 +260,10 @@ func (c *comparison) page(ctx context.Context) (*diff.Answer, error) {
 		answer.NextShard, answer.Next = cursor.Shard+1, match.Cursor{}
 		answer.More = answer.NextShard < spread
 	}
-	return answer, err
+	if err != nil {
+		return nil, err
+	}
+	return answer, c.spareTargets(ctx, &answer.Page)
 }
 
 func (c *comparison) candidates(ctx context.Context) (*diff.Answer, error) {
@@ -307,7 +281,7 @@ func (c *comparison) candidates(ctx context.Context) (*diff.Answer, error) {
 		all.Details.Insert(&answers[shard].Details, rowsOf[shard], c.rows)
 		all.Shown = append(all.Shown, answers[shard].Shown...)
 	}
-	return all, nil
+	return all, c.followMerges(ctx, all)
 }
 
 func (c *comparison) effects(ctx context.Context) (*diff.Answer, error) {

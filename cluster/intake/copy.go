@@ -36,7 +36,9 @@ func (in *upload) beginCopy(ctx context.Context, req *Request) (done func(), _ e
 		return nil, err
 	}
 	options, err := diff.OptionsOf(in.stmt, sch, in.dialect.Zone, in.options(sch))
-	in.oldIDs = diff.NewOldIDs(in.stmt, &options, c.Ask)
+	if err == nil {
+		in.oldIDs, err = diff.BeginOldIDs(ctx, in.stmt, sch, &options, c.Ask)
+	}
 	// Later parts must know the rows of one that is not compared.
 	isRemembered := c.Parts != nil && req.Event
 	in.storesAll = c.Again || options.AllNew()
@@ -48,7 +50,7 @@ func (in *upload) beginCopy(ctx context.Context, req *Request) (done func(), _ e
 		in.compared.Close()
 		memory.Close()
 	}
-	cfg := diff.Config{Stmt: in.stmt, Options: options, Ask: c.Ask, DryRun: req.Effects.DryRun, Memory: memory, Parts: c.Parts, Reworded: c.Reworded}
+	cfg := diff.Config{Stmt: in.stmt, Options: options, Ask: in.oldIDs.Asking(c.Ask), DryRun: req.Effects.DryRun, Memory: memory, Parts: c.Parts, Reworded: c.Reworded}
 	if cfg.Reworded == nil {
 		cfg.Reworded = print.Options
 	}

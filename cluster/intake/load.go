@@ -10,6 +10,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/engine/reserve"
@@ -126,6 +127,8 @@ type Block struct {
 	Change   []byte
 	Silent   bool // no trigger sends the transitions of its load
 	Replaces bool // it may remove events
+	// Horizon is that of its load. Without one, the rows are stored under their ids whatever has happened to those.
+	Horizon node.Horizon
 }
 
 // LoadBlocks takes blocks of one load, in the order of their numbers. Sending them again changes nothing. After an
@@ -142,6 +145,7 @@ func (w *Writer) LoadBlocks(ctx context.Context, base string, blocks []Block) ([
 	}
 	if len(blocks) > 0 {
 		ctx = w.withLoad(ctx, sch, blocks[0])
+		ctx = identity.Of(w.node, sch).ResolvedAt(ctx, blocks[0].Horizon, identity.FillGaps)
 	}
 	all, errs := make([]node.Block, len(blocks)), make([]error, len(blocks))
 	for i := range all {
@@ -167,7 +171,7 @@ func (w *Writer) LoadBlocks(ctx context.Context, base string, blocks []Block) ([
 		w.wrote(res.Result, len(res.Rejected))
 		in := &upload{total: &Result{
 			Created: res.Created, Updated: res.Updated, Events: res.Events, Duplicates: res.Duplicates, Objects: res.Objects, Repeated: res.Repeated, Missing: res.Missing,
-			Skipped: res.Skipped, Removed: res.Removed,
+			Skipped: res.Skipped, Removed: res.Removed, Erased: int64(res.Erased),
 			Table: tableOf(sch, all[i].Change),
 		}}
 		in.refused(res.Rejected)

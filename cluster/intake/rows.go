@@ -80,7 +80,7 @@ type Result struct {
 	Skipped    uint64     `json:"skipped,omitempty"`  // rows of contacts that exist and were only to be created
 	Removed    uint64     `json:"removed,omitempty"`  // events that a COPY has replaced or removed
 	Filtered   int64      `json:"filtered,omitempty"` // rows that the WHERE of a COPY has left out
-	Erased     int64      `json:"-"`                  // rows of erased contacts that a COPY has left out
+	Erased     int64      `json:"erased,omitempty"`   // rows of erased contacts that were left out
 	Rejected   int64      `json:"rejected"`
 	Errors     []RowError `json:"errors,omitempty"` // of the first rejected rows
 
@@ -110,6 +110,10 @@ func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
 		return nil, err
 	}
 	defer endCopy()
+	ctx, err = in.resolving(ctx, &req)
+	if err != nil {
+		return nil, err
+	}
 	r, done, err := w.ReadRows(req.Body, req.Options)
 	if err != nil {
 		return nil, Unreadable(err)
@@ -291,7 +295,7 @@ func (in *upload) batch(ctx context.Context, b *tabular.Batch, number uint64) er
 	if err := in.rejectSuppressed(ctx, b, &res); err != nil {
 		return err
 	}
-	erased, err := in.oldIDs.Follow(ctx, b, &res, diff.Now)
+	erased, err := in.oldIDs.Follow(ctx, b, &res)
 	if err != nil {
 		return err
 	}
@@ -366,6 +370,7 @@ func (in *upload) stored(done node.Written) {
 	in.total.Missing += done.Missing
 	in.total.Skipped += done.Skipped
 	in.total.Removed += done.Removed
+	in.total.Erased += int64(done.Erased)
 }
 
 func (in *upload) count(rows int64, rejected []tabular.RowError) {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/client"
 	"github.com/musterdb/muster/cluster/intake/diff"
+	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
@@ -150,6 +151,7 @@ func isCutOff(load *client.Load) bool { return !load.Done && len(load.Hashes) > 
 func (l *loader) begin(ctx context.Context, sch *schema.Schema) (err error) {
 	if l.cutOff != nil && !l.restarts {
 		l.session = l.cutOff
+		l.oldIDs.Pin(node.ProducerTime(l.session.Producer))
 		if extent := l.extentOfCutOff(); extent != nil {
 			return l.beginComparison(ctx, sch, extent)
 		}
@@ -168,6 +170,7 @@ func (l *loader) begin(ctx context.Context, sch *schema.Schema) (err error) {
 		}
 	}
 	if l.isPositional() {
+		l.oldIDs.Pin(0)
 		l.session, err = l.openAnew(ctx, l.statementKey())
 	} else {
 		l.session, err = l.openCompared(ctx)
@@ -219,7 +222,7 @@ func (l *loader) beginComparison(ctx context.Context, sch *schema.Schema, extent
 		return nil
 	}
 	l.comparison, err = diff.Begin(ctx, diff.Config{
-		Stmt: l.Stmt, Options: l.replace, Ask: l.ask, DryRun: l.dryRun, AfterCutOff: l.afterCutOff, Extent: extent, Memory: l.file.limits.Account,
+		Stmt: l.Stmt, Options: l.replace, Ask: l.oldIDs.Asking(l.ask), DryRun: l.dryRun, AfterCutOff: l.afterCutOff, Extent: extent, Memory: l.file.limits.Account,
 		CanRestart: !l.dryRun && !l.file.isStream() && extent == nil, Reworded: l.reworded, FileOf: fileOf(l.reader),
 	}, sch)
 	if err == nil && l.findsContactsOfEvents() && !l.dryRun && l.session.Traceable {
@@ -246,7 +249,7 @@ func (l *loader) ask(ctx context.Context, q *diff.Question) (answer *diff.Answer
 	})
 	refusal, _ := errors.AsType[*client.ServerError](err)
 	switch {
-	case q.Kind == diff.AskPasts && (isUnknownRoute(err) || refusal != nil && refusal.Status == http.StatusBadRequest): // an older server
+	case (q.Kind == diff.AskPasts || q.Kind == diff.AskHorizon) && (isUnknownRoute(err) || refusal != nil && refusal.Status == http.StatusBadRequest): // an older server
 		return &diff.Answer{Withheld: true}, nil
 	case !isUnknownRoute(err):
 		return answer, err

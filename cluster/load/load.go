@@ -245,7 +245,10 @@ func (l *loader) open(ctx context.Context) (err error) {
 	if l.replace, err = diff.OptionsOf(l.Stmt, sch, opt.Dialect.Zone, l.bindOptions()); err != nil {
 		return err
 	}
-	l.oldIDs = diff.NewOldIDs(l.Stmt, &l.replace, l.ask)
+	l.oldIDs, err = diff.BeginOldIDs(ctx, l.Stmt, sch, &l.replace, l.ask)
+	if err != nil {
+		return err
+	}
 	if err := l.prepareEffects(ctx, opt); err != nil {
 		return err
 	}
@@ -672,7 +675,7 @@ func (l *loader) wire(b block, change []byte) client.Block {
 	l.operation.wrote.Store(true)
 	return client.Block{
 		Target: b.target, Producer: l.session.Producer, Number: b.number, Schema: b.schema, Change: change,
-		Silent: l.operation.running.Silent, Replaces: l.replace.Replaces(),
+		Silent: l.operation.running.Silent, Replaces: l.replace.Replaces(), Horizon: l.oldIDs.Horizon(),
 	}
 }
 

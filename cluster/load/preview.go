@@ -99,7 +99,7 @@ func (l *loader) previewNoRows(ctx context.Context) error {
 // draftRest counts what becomes of all rows, from the first batch on.
 func (l *loader) draftRest(ctx context.Context, b *tabular.Batch, res ingest.Result) error {
 	for ctx.Err() == nil {
-		erased, err := l.oldIDs.Follow(ctx, b, &res, diff.Now)
+		erased, err := l.oldIDs.Follow(ctx, b, &res)
 		if err != nil {
 			return err
 		}

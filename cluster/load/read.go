@@ -13,7 +13,6 @@ import (
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/cluster/intake/rowhash"
-	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
@@ -109,7 +108,7 @@ func (l *loader) prepare(ctx context.Context, batch *tabular.Batch) (next block,
 		return next, false, l.badRow(mapped.Rejected[0], batch.First)
 	}
 	unread := len(mapped.Rejected)
-	if _, err := l.oldIDs.Follow(ctx, batch, &mapped, l.idsAsOf()); err != nil {
+	if _, err := l.oldIDs.Follow(ctx, batch, &mapped); err != nil {
 		return next, false, err
 	}
 	part := mapped.Part
@@ -153,15 +152,6 @@ func (l *loader) prepare(ctx context.Context, batch *tabular.Batch) (next block,
 		next.parts = l.mapping.deal(&change.Change{Parts: []change.Part{part}})
 	}
 	return next, false, nil
-}
-
-// idsAsOf returns up to when merges and erasures count for the next block, in ms. Some groups may have a block that an earlier run has
-// announced, so its rows must go where they went then.
-func (l *loader) idsAsOf() int64 {
-	if l.mapped < uint64(len(l.session.Hashes)) {
-		return node.ProducerTime(l.session.Producer)
-	}
-	return diff.Now
 }
 
 // finishComparison hands out what the comparison has held back and finds necessary.

@@ -79,8 +79,9 @@ func (r *Report) add(w *client.Written) {
 	r.written.Repeated += w.Repeated
 	r.written.Missing += w.Missing
 	r.written.Skipped += w.Skipped
+	r.written.Erased += w.Erased
 	r.good -= int64(w.Rejected) // which the block counts as good
-	r.stored -= int64(w.Rejected + w.Duplicates)
+	r.stored -= int64(w.Rejected + w.Duplicates + w.Erased)
 	for i := range w.Rejected {
 		text := "other reasons"
 		if i < uint64(len(w.Errors)) {
@@ -194,6 +195,9 @@ func (r *Report) outcomes() (said []string) {
 	}
 	if n := r.written.Missing; n > 0 {
 		said = append(said, counted(int64(n), "row")+" named no contact and changed nothing")
+	}
+	if n := r.written.Erased; n > 0 {
+		said = append(said, counted(int64(n), "row")+" left out for an erasure during the load")
 	}
 	if n := r.written.Duplicates; n > 0 {
 		said = append(said, phrase.Thousands(int64(n))+" events were in already by their id")

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/live"
-	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/storage/change"
@@ -119,7 +118,7 @@ func (w *blockWriter) writeAll(ctx context.Context, blocks []Block, part func(bl
 			}
 			w.done[b].Rejected = append(w.done[b].Rejected, suppressed...)
 			from := len(w.buf)
-			w.buf = blocks[b].appendPayload(w.buf, w.sch.Base, p)
+			w.buf = blocks[b].appendPayload(w.buf, w.sch.Base, headerOf(ctx, w.n, w.group, w.sch, p, blocks[b].Batch), p)
 			next := w.n.proposal(w.sch, p, w.buf[from:], blocks[b].Batch.part(i))
 			if err := w.add(ctx, asPart(op, next), piece{b, change.RowCount(p)}); err != nil {
 				return err
@@ -131,13 +130,14 @@ func (w *blockWriter) writeAll(ctx context.Context, blocks []Block, part func(bl
 
 // appendPayload is fsm.EncodeData of a piece of the block. A part that a group gets as it came is not encoded anew, unless
 // its sender wrote it longer than it has to be.
-func (b *Block) appendPayload(dst []byte, base schema.BaseID, piece *change.Change) []byte {
+func (b *Block) appendPayload(dst []byte, base schema.BaseID, header change.Header, piece *change.Change) []byte {
+	dst = header.Append(binary.LittleEndian.AppendUint32(dst, uint32(base)))
 	if len(piece.Parts) == 1 && len(b.Parts) == len(b.Change.Parts) {
 		if i := slices.Index(b.Change.Parts, piece.Parts[0]); i >= 0 && len(b.Parts[i]) <= maxChangeBytes {
-			return change.AppendPart(binary.LittleEndian.AppendUint32(dst, uint32(base)), b.Parts[i])
+			return change.AppendPart(dst, b.Parts[i])
 		}
 	}
-	return fsm.EncodeData(dst, base, piece)
+	return change.Encode(dst, piece)
 }
 
 // add puts a piece into the next entry. If it does not fit, that entry is written first.

@@ -66,12 +66,12 @@ func TestPayloadAsItCame(t *testing.T) {
 	}}
 	b := Block{Change: whole, Parts: [][]byte{[]byte("first"), []byte("second")}}
 	second := &change.Change{Parts: whole.Parts[1:]}
-	if got := string(b.appendPayload(nil, 7, second)); got != "\x07\x00\x00\x00"+string(change.AppendPart(nil, []byte("second"))) {
+	if got := string(b.appendPayload(nil, 7, change.Header{}, second)); got != "\x07\x00\x00\x00"+string(change.AppendPart(nil, []byte("second"))) {
 		t.Errorf("a whole part became %q", got)
 	}
 	b.Parts[1] = make([]byte, maxChangeBytes+1)
 	for _, piece := range []*change.Change{whole, change.Cut(whole, 2)[0], second} {
-		if got, want := b.appendPayload(nil, 7, piece), fsm.EncodeData(nil, 7, piece); !bytes.Equal(got, want) {
+		if got, want := b.appendPayload(nil, 7, change.Header{}, piece), fsm.EncodeData(nil, 7, piece); !bytes.Equal(got, want) {
 			t.Errorf("%+v became %x, want %x", piece, got, want)
 		}
 	}

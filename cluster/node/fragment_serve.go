@@ -31,6 +31,7 @@ func (n *Node) serveReads() {
 	deletionsInspection.serve(n)
 	erasedKeysInspection.serve(n)
 	erasedInspection.serve(n)
+	marksInspection.serve(n)
 	recentIDsInspection.serve(n)
 	holdersInspection.serve(n)
 	stayingInspection.serve(n)

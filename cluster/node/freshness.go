@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
@@ -24,6 +25,8 @@ import (
 type confirmations struct {
 	mu sync.Mutex
 	of [metaGroup + 1]confirmation
+	// merges has the catalog's EndedMerges from before the last read index that RecentHorizon has taken.
+	merges [schema.Groups]atomic.Uint64
 }
 
 type confirmation struct {

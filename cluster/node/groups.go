@@ -26,6 +26,9 @@ func groupsOfContacts[ID string | []byte](ids []ID, sch *schema.Schema) (some []
 		if g := groupOfContact([]byte(id), sch); !slices.Contains(some, g) {
 			some = append(some, g)
 		}
+		if len(some) == sch.Options.Spread {
+			break
+		}
 	}
 	slices.Sort(some)
 	return some

@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"
@@ -30,11 +31,13 @@ func (in inspected) eachContact(ids []string, f func(i int, view *storage.View, 
 
 // eachID calls f for the index of each id that belongs to a shard of the fragment, under the read latch of that shard.
 func (in inspected) eachID(ids []string, f func(i int, view *storage.View)) error {
-	// The ids are sorted by group first, so that each latch is taken once.
-	var byGroup [schema.Groups][]int
-	for i, id := range ids {
+	// The ids are chained by group first, so that each latch is taken once. A link is an index + 1.
+	var first [schema.Groups]int32
+	next := make([]int32, len(ids))
+	for i, id := range slices.Backward(ids) {
 		home := groupOfContact([]byte(id), in.schema)
-		byGroup[home] = append(byGroup[home], i)
+		next[i] = first[home]
+		first[home] = int32(i + 1)
 	}
 	for _, g := range in.groups {
 		shard := g.sm.Shard(in.schema.Base)
@@ -42,8 +45,8 @@ func (in inspected) eachID(ids []string, f func(i int, view *storage.View)) erro
 			continue
 		}
 		err := shard.Read(func(view *storage.View) error {
-			for _, i := range byGroup[g.id] {
-				f(i, view)
+			for link := first[g.id]; link != 0; link = next[link-1] {
+				f(int(link-1), view)
 			}
 			return nil
 		})

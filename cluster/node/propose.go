@@ -9,8 +9,10 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -25,6 +27,7 @@ import (
 //  3. The leader checks its capacity, makes sure that the shard has the schema, proposes the commands, and responds when they are
 //     committed and applied (writeHere).
 //  4. The coordinator retries a request that reached no leader, or whose outcome is unknown, until an election would have ended.
+//  5. If a merge or an erasure has overtaken the request, the coordinator resolves its rows again (overtaken.go).
 //
 // Invariants:
 //
@@ -52,7 +55,8 @@ type writeRequest struct {
 	Commands []replica.Proposal
 	// Rows is the schema under which the commands write rows. It is zero for other commands.
 	Rows schemaRef
-	// OneEntry makes the commands one entry of the log, of which nothing after a refusal takes effect.
+	// OneEntry makes the commands one entry of the log, of which nothing after a refusal takes effect. From
+	// catalog.VersionOfHorizons on they may be too long for that, and then become one entry after another.
 	OneEntry bool
 	IfHeld   bool // a group without a shard of the base is left alone
 	Converts bool // the commands begin a change of types, so rows that are in flight come first
@@ -121,6 +125,13 @@ func (n *Node) beginWrite(w *groupWrite) {
 // sendWrite sends a write until a leader answers it, and ends it.
 func (n *Node) sendWrite(ctx context.Context, w *groupWrite) {
 	defer n.endWrite(ctx, w)
+	w.sendToLeader(ctx, n)
+	if w.answer.isOvertaken() {
+		resolveAgain(ctx, n, w)
+	}
+}
+
+func (w *groupWrite) sendToLeader(ctx context.Context, n *Node) {
 	w.err = n.retryWrite(ctx, w.Group, w.Request.Again, func(again bool) (err error) {
 		if w.tried {
 			w.tried = false
@@ -166,12 +177,15 @@ func (n *Node) writeHere(ctx context.Context, g *dataGroup, req writeRequest) (a
 		return a, err
 	}
 	defer leave()
+	if g.hasErasedRows(&req) {
+		return writeAnswer{Refusal: errOvertaken}, nil
+	}
 	if req.Converts { // rows must wait for it, also if its sender has gone
 		ctx = context.WithoutCancel(ctx)
 	}
 	var results []replica.Result
 	if req.OneEntry {
-		results, err = g.ProposeList(ctx, req.Commands)
+		results, err = proposeInOrder(ctx, g, req.Commands)
 	} else {
 		results, err = proposeEach(ctx, g, req.Commands)
 	}
@@ -186,7 +200,7 @@ func (n *Node) tryWriteHere(id groupID, req *writeRequest, then func(writeAnswer
 	if g == nil || !n.leads(g.Group) || len(req.Commands) > 1 && !req.OneEntry {
 		return false
 	}
-	if n.member.CheckCapacity(g.id, g.Group, req.Commands) != nil || n.checkQuota(req) != nil {
+	if n.member.CheckCapacity(g.id, g.Group, req.Commands) != nil || n.checkQuota(req) != nil || g.hasErasedRows(req) {
 		return false
 	}
 	gate := n.tryEnterRows(g, req.Rows)
@@ -242,6 +256,9 @@ func stateMachineRefusal(err error) *diag.Error {
 	if known, ok := errors.AsType[*diag.Error](err); ok {
 		return known
 	}
+	if errors.Is(err, storage.ErrOvertaken) {
+		return errOvertaken
+	}
 	return diag.New(diag.Internal, diag.Span{}, "%v", err)
 }
 
@@ -282,6 +299,23 @@ func (n *Node) enter(ctx context.Context, g *dataGroup, req *writeRequest) (leav
 		err = n.activeScans.pinShards(req.Base)
 	}
 	return func() {}, err
+}
+
+// proposeInOrder makes as few entries of the commands as they fit into, and stops at the first refusal.
+func proposeInOrder(ctx context.Context, g *dataGroup, commands []replica.Proposal) ([]replica.Result, error) {
+	fitting := 0
+	for size := 0; fitting < len(commands); fitting++ {
+		size += len(commands[fitting].Payload) + command.ListOverhead
+		if size > command.MaxPayload && fitting > 0 {
+			break
+		}
+	}
+	results, err := g.ProposeList(ctx, commands[:fitting])
+	if err != nil || fitting == len(commands) || results[len(results)-1].Err != nil {
+		return results, err
+	}
+	rest, err := proposeInOrder(ctx, g, commands[fitting:])
+	return append(results, rest...), err
 }
 
 // proposeEach makes an entry of each command. Those before and after one that fails may be durable, and their results are returned.

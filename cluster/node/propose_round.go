@@ -238,6 +238,7 @@ func (s *sharedWrite) distribute() {
 		switch {
 		case !s.tried: // a bundle left it without an answer
 			part.Request.Again = s.Request.Again
+		case len(s.parts) > 1 && len(outcomes) == 0 && s.answer.isOvertaken(): // only some parts are, so each is sent by itself
 		case len(s.parts) == 1 || len(outcomes) == 0 || s.err != nil: // what happened, happened to all
 			part.tried = true
 			part.err = s.err

@@ -31,7 +31,8 @@ type foundScalars struct {
 var scalarsInspection = inspection[scalarsRequest, foundScalars]{"scalars", readScalars}
 
 func readScalars(_ context.Context, in inspected, q scalarsRequest) (found foundScalars, err error) {
-	found.Values = make([]Scalar, 0, len(q.IDs)*len(q.Attrs))
+	const usualFinds = 256 // a load asks for thousands of ids, and finds next to none
+	found.Values = make([]Scalar, 0, min(len(q.IDs), usualFinds)*len(q.Attrs))
 	var buf column.TextBuffer
 	err = in.eachContact(q.IDs, func(i int, view *storage.View, row uint32) {
 		found.Indexes = append(found.Indexes, i)

@@ -31,6 +31,7 @@ type Audience struct {
 // meanwhile goes to the target.
 func (n *Node) TrackAudience(ctx context.Context, sch *schema.Schema, a Audience) (Written, error) {
 	s := &sendRun{Audience: a, n: n, schema: sch}
+	ctx = WithHorizon(ctx, sch, RecentHorizon(ctx, n, sch), nil)
 	total, err := s.writeAudience(ctx)
 	// These come last, so that a target who is in the audience too gets its own values.
 	for i := 0; i < len(s.redirected) && err == nil; i++ {

@@ -135,7 +135,7 @@ func (n *Node) withoutSuppressed(ctx context.Context, sch *schema.Schema, ch *ch
 // contact that has the value already is another person than the erased one, so its rows pass. So do rows that only remove something.
 func (n *Node) SuppressedRows(ctx context.Context, sch *schema.Schema, part change.Part) (map[int]string, error) {
 	known := n.cat.Suppressions(sch.Base)
-	if known.Len() == 0 || !addsData(part) {
+	if known.Len() == 0 || !change.AddsData(part) {
 		return nil, nil
 	}
 	suppressed := rowsOfSuppressedIDs(known, part)

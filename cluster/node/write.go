@@ -34,6 +34,8 @@ type Batch struct {
 	Whole bool
 	// Critical lets the batch pass when the disk is nearly full, because a deletion depends on it.
 	Critical bool
+	// Leaves is change.Header.Leaves. It is ignored before catalog.VersionOfHorizons.
+	Leaves change.Mark
 
 	notBefore int64 // the earliest stamp of its commands, ms
 }
@@ -195,6 +197,7 @@ func (n *Node) encodeParts(ctx context.Context, w *encodedWrite, groups []groupI
 			w.short = w.short || change.RowCount(part) < fsm.BulkRows
 		}
 		first := len(w.commands)
+		header := headerOf(ctx, n, groups[i], sch, part, batch)
 		for k := range pieces {
 			// Rows are removed after the cut: a retry must be cut into the same commands, whatever has been suppressed meanwhile.
 			piece, suppressed, err := n.withoutSuppressed(ctx, sch, pieces[k])
@@ -203,7 +206,7 @@ func (n *Node) encodeParts(ctx context.Context, w *encodedWrite, groups []groupI
 			}
 			piece = erased.takeFrom(piece, &w.leftOut)
 			w.leftOut.Rejected = append(w.leftOut.Rejected, suppressed...)
-			*buf = fsm.EncodeData((*buf)[:0], sch.Base, piece)
+			*buf = fsm.EncodeData((*buf)[:0], sch.Base, &change.Change{Parts: piece.Parts, Header: header})
 			cmd := n.proposal(sch, piece, w.keep(*buf), batch.part(k))
 			cmd.NotBefore = notBefore
 			cmd.Critical = cmd.Critical || batch.Critical
@@ -214,7 +217,9 @@ func (n *Node) encodeParts(ctx context.Context, w *encodedWrite, groups []groupI
 			nothing := fsm.EncodeData(nil, sch.Base, &change.Change{})
 			w.addCommand(replica.Proposal{Kind: KindData, Payload: nothing, SchemaVersion: sch.Version, Producer: batch.claim()}, 0)
 		}
-		w.addPart(groups[i], writeRequest{Base: sch.Base, Rows: refOf(sch), Commands: slices.Clip(w.commands[first:])})
+		commands := slices.Clip(w.commands[first:])
+		inOrder := header.Horizon != 0 && len(commands) > 1
+		w.addPart(groups[i], writeRequest{Base: sch.Base, Rows: refOf(sch), Commands: commands, OneEntry: inOrder})
 	}
 	return nil
 }
@@ -382,15 +387,4 @@ func (n *Node) proposal(sch *schema.Schema, ch *change.Change, payload []byte, p
 }
 
 // onlyFrees says whether a change only frees space; such changes pass when the disk is nearly full.
-func onlyFrees(ch *change.Change) bool { return !slices.ContainsFunc(ch.Parts, addsData) }
-
-// addsData says whether a part stores values, and may create contacts.
-func addsData(p change.Part) bool {
-	switch p := p.(type) {
-	case *change.Upsert, *change.Track:
-		return true
-	case *change.Objects:
-		return !p.Delete
-	}
-	return false
-}
+func onlyFrees(ch *change.Change) bool { return !slices.ContainsFunc(ch.Parts, change.AddsData) }

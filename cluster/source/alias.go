@@ -113,6 +113,15 @@ func (w *Writer) Identify(ctx context.Context, src *catalog.Source, senders []Se
 	if err != nil {
 		return Identified{}, err
 	}
+	var users []*string
+	for i := range states {
+		if v := &states[i]; v.anonymous && v.owner != "" {
+			users = append(users, &v.owner, &v.former)
+		}
+	}
+	if err := w.followUsers(ctx, base, users); err != nil {
+		return Identified{}, err
+	}
 	who := Identified{Contacts: make([]string, len(senders)), Reasons: map[int]string{}}
 	if attribute := src.Options[OptionAddress]; attribute != "" {
 		who.addresses = &addressLinks{Writer: w, src: src, base: base, systemBase: systemBase, attribute: attribute, senders: senders}
@@ -430,8 +439,20 @@ const maxConcurrentMerges = 16
 // mergeLinked merges the visitors that have a merge target. failed is nil, or has the error of each visitor's merge by its index.
 func (w *Writer) mergeLinked(ctx context.Context, base, systemBase *schema.Schema, visitors []string) (failed []error, err error) {
 	targets := make([]string, len(visitors))
-	err = w.node.Scalars(ctx, systemBase, visitors, []schema.AttrID{attrMergeTarget}, func(i int, v []node.Scalar) { targets[i] = v[0].S })
-	if err != nil || cmp.Or(targets...) == "" {
+	var users []*string
+	loggedIn := map[string]int64{}
+	err = w.node.Scalars(ctx, systemBase, visitors, []schema.AttrID{attrMergeTarget, attrLinked}, func(i int, v []node.Scalar) {
+		if v[0].S != "" {
+			targets[i] = v[0].S
+			users = append(users, &targets[i])
+			loggedIn[targets[i]] = max(loggedIn[targets[i]], cmp.Or(v[1].I, Untimed))
+		}
+	})
+	if err != nil || users == nil {
+		return nil, err
+	}
+	ctx = identity.Of(w.node, base).Resolving(ctx, identity.NewestWins)
+	if err := cmp.Or(w.eraseLateLinks(ctx, base, loggedIn), w.followUsers(ctx, base, users)); err != nil {
 		return nil, err
 	}
 	exist, err := w.node.Known(ctx, base, visitors)

@@ -35,6 +35,6 @@
 //   - A message that is older than the deletion of a contact does not bring it back: not as a row, not as an alias, and not as a parked
 //     message. The shards enforce this for rows. For the system base this package checks the tombstones itself (see
 //     cluster/identity). A message without a time looks new, and is stopped only by its id or by a suppression.
-//   - A write takes effect wholly before or wholly after a MERGE CONTACT of one of its contacts (merge_fence.go).
+//   - A row whose contact is merged or erased after step 1 goes to the target, or is dropped ([Writer.Resolving]).
 //   - A write key may be public, so tracking merges only visitors and leads, and never two users.
 package source

@@ -2,10 +2,12 @@ package source
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"time"
 
 	"github.com/musterdb/muster/cluster/identity"
+	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -22,7 +24,22 @@ func (w *Writer) FinishErasures(ctx context.Context, sch *schema.Schema) error {
 	if err != nil {
 		return err
 	}
-	for round := range slices.Chunk(unfinished, write.MaxDeletedIDs) {
+	return w.eraseDeleted(ctx, sch, unfinished)
+}
+
+// eraseLateLinks repeats the erasure of users to whom a login has linked a device while they were erased. Merging the visitor would bring
+// them back. loggedIn has the time of each user's newest login, in ms.
+func (w *Writer) eraseLateLinks(ctx context.Context, sch *schema.Schema, loggedIn map[string]int64) error {
+	erased, err := w.node.Deletions(ctx, sch, slices.Collect(maps.Keys(loggedIn)))
+	if err != nil {
+		return err
+	}
+	maps.DeleteFunc(erased, func(id string, d node.Deletion) bool { return !d.Lasting || d.Returned || loggedIn[id] > d.At })
+	return w.eraseDeleted(ctx, sch, slices.Sorted(maps.Keys(erased)))
+}
+
+func (w *Writer) eraseDeleted(ctx context.Context, sch *schema.Schema, ids []string) error {
+	for round := range slices.Chunk(ids, write.MaxDeletedIDs) {
 		forgotten, err := w.Forget(ctx, sch, round, w.node.TombstoneOf(sch, true))
 		if err != nil {
 			return err

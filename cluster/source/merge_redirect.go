@@ -3,6 +3,7 @@ package source
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/identity"
@@ -14,16 +15,20 @@ import (
 // history. So a retry is recognised there as a duplicate, and does not create a second contact with, say, a consent that has since been
 // withdrawn. A newer message creates the old id again, as any other write does.
 
+// Resolving returns the context under which some messages find their contacts and are written.
+func (w *Writer) Resolving(ctx context.Context, src *catalog.Source) context.Context {
+	base, _, err := w.schemasOf(src)
+	if err != nil { // the write reports it
+		return ctx
+	}
+	return identity.Of(w.node, base).Resolving(ctx, identity.NewestWins)
+}
+
 // FollowMerges redirects each message that is older than the merge of its user to the merge target. It changes senders and rows in place,
 // and may be called again for a retry.
 func (w *Writer) FollowMerges(ctx context.Context, src *catalog.Source, senders []Sender, rows []Row) error {
 	var users []string
-	fenced := fencedIn(ctx)
 	for _, s := range senders {
-		// A login links its device before any row is written, so it must stop at the fence here.
-		if err := fenced.check(s.User); err != nil {
-			return err
-		}
 		// A message without a time counts as new, and is never redirected.
 		if s.User != "" && s.Earliest != Untimed && (users == nil || s.User != users[len(users)-1]) {
 			users = append(users, s.User)
@@ -86,29 +91,16 @@ func (m *mapping) redirect(p mappedPart, merged map[string]identity.Past) {
 	})
 }
 
-// oldestWriteTime loses against every other write, so a row with it only fills attributes that its contact never had.
-const oldestWriteTime = 1
-
-// keepMergedValues keeps redirected rows from undoing what their merge has decided. A redirected value counts only if it is newer than
-// those of both contacts. The shard compares it with the target's, and this compares it with the source's.
-func keepMergedValues(sch *schema.Schema, part change.Part, mergeOf func(row int) *identity.Merge) {
-	upsert, ok := part.(*change.Upsert)
-	if !ok {
-		return
+// followUsers replaces the ids of merged users that aliases still name. A merge moves the aliases last, and a login may write one after it.
+func (w *Writer) followUsers(ctx context.Context, base *schema.Schema, named []*string) error {
+	named = slices.DeleteFunc(named, func(id *string) bool { return *id == "" || identity.IsAnonymous(*id) })
+	ids := make([]string, len(named))
+	for i, id := range named {
+		ids[i] = *id
 	}
-	for row, time := range upsert.Messages.Times {
-		merge := mergeOf(row)
-		if merge == nil {
-			continue
-		}
-		if merge.Overruled == nil { // the source's write times are not known
-			upsert.Messages.Times[row] = oldestWriteTime
-		}
-		for i := range upsert.Cols {
-			attr, _ := sch.AttrByID(schema.AttrID(upsert.Cols[i].ID))
-			if time <= merge.Overruled[attr.Name] {
-				upsert.SetOp(i, row, change.OpSkip)
-			}
-		}
+	current, err := identity.Of(w.node, base).Current(ctx, ids)
+	for i, id := range current {
+		*named[i] = id
 	}
+	return err
 }

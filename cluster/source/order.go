@@ -9,6 +9,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -59,7 +60,7 @@ func (m *mapping) messagesOf(p mappedPart) change.Messages {
 			messages.Earliest[i]++
 		}
 		if r.isGuess {
-			messages.Times[i] = oldestWriteTime
+			messages.Times[i] = identity.OldestWriteTime
 		}
 	}
 	messages.IDs = m.recordIDs(p)

@@ -71,15 +71,8 @@ func (w *Writer) WriteRecords(ctx context.Context, src *catalog.Source, b Block)
 }
 
 // writeBlock returns the mapping with which it has written a block.
-func (w *Writer) writeBlock(ctx context.Context, src *catalog.Source, b *Block) (m *mapping, err error) {
-	err = w.Attempt(ctx, src, func(ctx context.Context) (err error) {
-		m, err = w.writeUnderNewestSchema(ctx, src, b)
-		return err
-	})
-	return m, err
-}
-
-func (w *Writer) writeUnderNewestSchema(ctx context.Context, src *catalog.Source, b *Block) (*mapping, error) {
+func (w *Writer) writeBlock(ctx context.Context, src *catalog.Source, b *Block) (*mapping, error) {
+	ctx = w.Resolving(ctx, src)
 	for {
 		m, err := w.newMapping(src, b)
 		if err != nil {
@@ -174,7 +167,7 @@ func (m *mapping) write(ctx context.Context) error {
 	for _, p := range m.parts {
 		m.keepTimes(p)
 		m.attachMessageInfo(m.src, p.Part, m.messagesOf(p))
-		keepMergedValues(m.sch, p.Part, func(i int) *identity.Merge { return p.rows[i].merge })
+		identity.KeepMergedValues(m.sch, p.Part, func(i int) *identity.Merge { return p.rows[i].merge })
 		parts = append(parts, p.Part)
 	}
 	parts = append(parts, m.corrections...)
@@ -185,9 +178,6 @@ func (m *mapping) write(ctx context.Context) error {
 	if moved != nil {
 		m.markObjectDeletion(m.src, moved)
 		parts = append(parts, moved)
-	}
-	if err := fencedIn(ctx).checkParts(parts); err != nil {
-		return err
 	}
 	// The change is complete and none of it is written. Kafka logs its intent here, so that it can replay the block after a crash.
 	if m.block.Ready != nil {

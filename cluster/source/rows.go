@@ -98,9 +98,6 @@ func (w *Writer) WriteRows(ctx context.Context, src *catalog.Source, m Messages)
 	for _, t := range p.tables {
 		d.parts = append(d.parts, p.parts(t)...)
 	}
-	if err := fencedIn(ctx).checkParts(d.parts); err != nil {
-		return err
-	}
 	// Only now is it known which messages have lost a value.
 	for _, i := range slices.Sorted(maps.Keys(p.reasons)) {
 		parked := m.Parked(i)
@@ -418,7 +415,7 @@ func (p *rowPlanner) part(ev *schema.EventType, rows []*Row) change.Part {
 	if ev == nil {
 		part := &change.Upsert{IDs: ids, Cols: values.Columns()}
 		p.attachMessageInfo(p.src, part, change.Messages{Times: times, Earliest: earliest, IDs: hashes})
-		keepMergedValues(p.sch, part, func(i int) *identity.Merge { return rows[i].merge })
+		identity.KeepMergedValues(p.sch, part, func(i int) *identity.Merge { return rows[i].merge })
 		return part
 	}
 	part := &change.Track{Event: ev.ID, IDs: ids, Props: values.Columns(), Times: times, EventIDs: hashes}

@@ -48,17 +48,15 @@ type Writer struct {
 	lastPurgePeriod atomic.Int64 // the time of the last Tend, divided by purgeTextsEvery
 	keepingOrder    sync.Map     // the ids of the bases for which KeepOrder has succeeded on this node
 	entityLocks     entity.Locks
-	fences          *fences
 	unfinished      unfinishedRequests
 	memory          requestMemory
 }
 
 // New returns the writer of a node. The caller must run its Upkeep.
 func New(n *node.Node, cfg Config) *Writer {
-	w := &Writer{node: n, cfg: cfg, fences: newFences(), memory: newRequestMemory(cfg.Memory)}
+	w := &Writer{node: n, cfg: cfg, memory: newRequestMemory(cfg.Memory)}
 	w.lastPurgePeriod.Store(w.Now() / purgeTextsEvery.Milliseconds())
 	countsBroadcast.Serve(n, func(_ context.Context, base schema.BaseID) (map[uint64]Counts, error) { return w.ownCounts(base), nil })
-	w.serveFences()
 	return w
 }
 

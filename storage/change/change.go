@@ -16,6 +16,8 @@ import (
 // Change is one write to one shard: parts in order, applied all or none.
 type Change struct {
 	Parts []Part
+	// Header is for one shard, so Split and Cut do not hand it on.
+	Header Header
 }
 
 // Part is one of *Schema, *Upsert, *Track, *Objects, *Delete, *DeleteEvents, *DropBase, *Maintain, *Forget, *Tombstones, *KeepOrder
@@ -61,6 +63,16 @@ func (s *Strings) Len() int { return max(0, len(s.Off)-1) }
 
 // At returns text i; it aliases Bytes.
 func (s *Strings) At(i int) []byte { return s.Bytes[s.Off[i]:s.Off[i+1]] }
+
+// AppendTo appends all texts to a list. They share one copy of Bytes.
+func (s *Strings) AppendTo(list []string) []string {
+	all := string(s.Bytes)
+	list = slices.Grow(list, s.Len())
+	for i := range s.Len() {
+		list = append(list, all[s.Off[i]:s.Off[i+1]])
+	}
+	return list
+}
 
 // Append adds a text.
 func (s *Strings) Append(text []byte) {

@@ -45,6 +45,7 @@ func DecodeParts(m *Memory, b []byte, allow func(bytes int) error) (*Change, [][
 
 // decode is DecodeIn; it hands the bytes of each part to took, unless that is nil.
 func decode(m *Memory, b []byte, allow func(bytes int) error, took func(part []byte)) (*Change, error) {
+	header, b := CutHeader(b)
 	d := newDecoder(b)
 	d.mem, d.allow = m, allow
 	if d.version = d.byte(); d.err == nil && d.version > Version {
@@ -55,6 +56,7 @@ func decode(m *Memory, b []byte, allow func(bytes int) error, took func(part []b
 	}
 	decoded := m.newChange()
 	ch := &decoded.Change
+	ch.Header = header
 	for n := d.count(maxParts, "parts"); n > 0 && d.allowed(int(unsafe.Sizeof(Track{}))); n-- {
 		from := d.b
 		decoded.add(d.part())
@@ -73,7 +75,8 @@ func decode(m *Memory, b []byte, allow func(bytes int) error, took func(part []b
 
 // OnlyEvents says whether an encoded change has one part, which adds events.
 func OnlyEvents(b []byte) bool {
-	return len(b) > 2 && b[1] == 1 && (b[2] == kindTrack || b[2] == kindTrackIDs || b[2] == kindTrackExisting)
+	header, b := CutHeader(b)
+	return header.Leaves == 0 && len(b) > 2 && b[1] == 1 && (b[2] == kindTrack || b[2] == kindTrackIDs || b[2] == kindTrackExisting)
 }
 
 // decoder reads bytes; after the first error it returns zeroes.

@@ -47,7 +47,7 @@ const (
 
 // Encode appends the bytes of a valid change to dst. Equal changes have equal bytes.
 func Encode(dst []byte, ch *Change) []byte {
-	e := encoder{append(dst, Version)}
+	e := encoder{append(ch.Header.Append(dst), Version)}
 	e.uint(uint64(len(ch.Parts)))
 	for _, p := range ch.Parts {
 		e.part(p)

@@ -3,9 +3,9 @@ package diff
 import (
 	"context"
 	"math"
-	"slices"
 
 	"github.com/musterdb/muster/cluster/identity"
+	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/tabular"
@@ -16,39 +16,90 @@ import (
 
 // The kinds of questions that the record of identities answers, and no shard.
 const (
-	AskPasts  match.Kind = "pasts"  // Pasts: of the ids in the question's one block, which is a Delete
-	AskFilter match.Kind = "filter" // Filter
+	AskPasts   match.Kind = "pasts"   // Pasts: of the ids in the question's one block, which is a Delete
+	AskHorizon match.Kind = "horizon" // Horizon, Clock and NoPasts
+	AskTargets match.Kind = "targets" // Targets: among the ids of such a block, since the question's Horizon
+	AskFilter  match.Kind = "filter"  // Filter; only clients before data format 16 ask it
 )
 
 // OldIDs gives the rows of a COPY whose contacts were merged away to the merge targets, and rejects those of erased contacts. That comes
 // before the comparison, which then finds the events where the merge has put them. It also applies to rows that are not compared. A nil
 // OldIDs changes nothing.
+//
+// What happens after it has asked is left to the shards. For that, all blocks and questions of the COPY have its Horizon.
 type OldIDs struct {
 	ask      Ask
 	target   string
-	batches  int
-	filter   *identity.Filter // nil until it is asked for
-	off      bool             // the server keeps no record
-	followed int64            // rows
-	fills    bool             // they are rows of contacts
+	horizon  node.Horizon
+	began    int64 // by the server's clock, ms; 0 if it has not told
+	asOf     int64 // later merges and erasures are left to the shards, ms
+	off      bool  // no id had a past at the horizon, or the server keeps no record
+	followed int64 // rows
+	fills    bool  // they are rows of contacts
 }
 
-// NewOldIDs returns nil for a statement with the option reuse_ids.
-func NewOldIDs(stmt *ast.CopyFrom, options *Options, ask Ask) *OldIDs {
-	if options.reuseIDs {
-		return nil
+// BeginOldIDs must precede whatever a COPY asks about contacts. It returns nil for a look-up, and with the option reuse_ids.
+func BeginOldIDs(ctx context.Context, stmt *ast.CopyFrom, sch *schema.Schema, options *Options, ask Ask) (*OldIDs, error) {
+	if _, isLookup := sch.Table(stmt.Target.Name, false); isLookup || options.reuseIDs {
+		return nil, nil
 	}
-	return &OldIDs{ask: ask, target: stmt.Target.Name}
+	answer, err := ask(ctx, &Question{Kind: AskHorizon, Target: stmt.Target.Name})
+	if err != nil {
+		return nil, err
+	}
+	return &OldIDs{ask: ask, target: stmt.Target.Name, horizon: answer.Horizon, began: answer.Clock, asOf: math.MaxInt64, off: answer.NoPasts}, nil
 }
 
-// Now stands for the present where Follow takes a time.
-const Now = math.MaxInt64
+// Horizon returns the horizon of the COPY, which is zero if o is nil.
+func (o *OldIDs) Horizon() node.Horizon {
+	if o == nil {
+		return node.Horizon{}
+	}
+	return o.horizon
+}
+
+// Asking returns an Ask that adds the horizon to each question.
+func (o *OldIDs) Asking(ask Ask) Ask {
+	return func(ctx context.Context, q *Question) (*Answer, error) {
+		q.Horizon = o.Horizon()
+		return ask(ctx, q)
+	}
+}
+
+// Pin is for a load that goes on by position. Some groups may have a block of an earlier run, so each run must give its rows the same
+// ids: those of when the first began. That time is in ms, and 0 in the first run.
+func (o *OldIDs) Pin(firstRun int64) {
+	switch {
+	case o == nil:
+	case firstRun != 0:
+		o.asOf = firstRun
+		o.horizon = o.horizon.NotAfter(firstRun)
+	case o.horizon != node.Horizon{}:
+		o.asOf = o.began
+	}
+}
+
+// Targets returns those of at most a batch of contacts into which others were merged during the COPY.
+func (o *OldIDs) Targets(ctx context.Context, contacts []string) (map[string]bool, error) {
+	if o.Horizon() == (node.Horizon{}) {
+		return nil, nil
+	}
+	var ids change.Strings
+	for _, id := range contacts {
+		ids.AppendString(id)
+	}
+	answer, err := o.Asking(o.ask)(ctx, idsQuestion(AskTargets, o.target, ids))
+	if err != nil {
+		return nil, err
+	}
+	return answer.Targets, nil
+}
 
 // ReasonErased is why Follow rejects a row.
 const ReasonErased = "the contact was erased, and the row is not newer than that; the option reuse_ids stores such rows"
 
-// Follow changes a mapped batch by the merges and erasures up to a time in ms, and returns how many rows it has rejected.
-func (o *OldIDs) Follow(ctx context.Context, batch *tabular.Batch, mapped *ingest.Result, asOf int64) (rejected int, _ error) {
+// Follow changes a mapped batch by the merges and erasures, and returns how many rows it has rejected.
+func (o *OldIDs) Follow(ctx context.Context, batch *tabular.Batch, mapped *ingest.Result) (rejected int, _ error) {
 	if o == nil || o.off || mapped.Part == nil {
 		return 0, nil
 	}
@@ -65,8 +116,11 @@ func (o *OldIDs) Follow(ctx context.Context, batch *tabular.Batch, mapped *inges
 		if !has {
 			return id
 		}
-		contact := contactOfRow(past.AsOf(asOf), mapped.Part, row, string(id))
+		contact := contactOfRow(past.AsOf(o.asOf), mapped.Part, row, string(id))
 		switch {
+		case past.Suppressed && o.asOf == math.MaxInt64: // a suppression has no time, so a pinned load leaves it to the server
+			reasons[row] = node.SuppressedReason("id")
+			return id
 		case contact == string(id), contact == "" && contacts != nil && contacts.Existing: // the latter creates nobody anyway
 			return id
 		case contact == "":
@@ -78,7 +132,7 @@ func (o *OldIDs) Follow(ctx context.Context, batch *tabular.Batch, mapped *inges
 	})
 	o.followed += int64(len(followed))
 	if contacts != nil {
-		fillOnly(contacts, followed)
+		identity.FillOnly(contacts, followed)
 	}
 	mapped.Reject(batch, reasons)
 	return len(reasons), nil
@@ -99,52 +153,15 @@ func contactOfRow(past identity.Past, part change.Part, row int, id string) stri
 	return past.ContactOfRecord(id, createdAt)
 }
 
-// fillOnly has some rows set only the attributes that are null, as their merge did. Otherwise the order of two rows would decide which
-// of them overwrites the other.
-func fillOnly(contacts *change.Upsert, rows []int) {
-	for i := range contacts.Cols {
-		c := &contacts.Cols[i]
-		c.Ops = slices.Clone(c.Ops) // columns may share them
-		for _, row := range rows {
-			switch {
-			case c.Op(row) == change.OpNull, c.ID == uint32(schema.AttrCreatedAt):
-				contacts.SetOp(i, row, change.OpSkip)
-			case c.Op(row) == change.OpSet:
-				contacts.SetOp(i, row, change.OpFill)
-			}
-		}
-	}
-}
-
-// unfilteredBatches is how many batches ask about all their ids. The filter costs a scan of the record, which a small file does not repay.
-const unfilteredBatches = 1
-
 func (o *OldIDs) pastsOf(ctx context.Context, part change.Part) (map[string]identity.Past, error) {
-	o.batches++
-	if o.filter == nil && o.batches > unfilteredBatches {
-		answer, err := o.ask(ctx, &Question{Kind: AskFilter, Target: o.target})
-		if err != nil {
-			return nil, err
-		}
-		o.filter = &answer.Filter
-	}
-	doubtful := &change.Delete{}
-	ids := change.ContactIDs(part)
-	codes := change.ContactCodes(part)
-	for i := range change.PartRowCount(part) {
-		at := i
-		if codes != nil { // a dictionary may have ids that no row has
-			at = int(codes[i])
-		}
-		id := ids.At(at)
-		if o.filter == nil || o.filter.MayHavePast(id) {
-			doubtful.IDs.Append(id)
+	ids := *change.ContactIDs(part)
+	if change.ContactCodes(part) != nil { // a dictionary may have ids that no row has
+		ids = change.Strings{}
+		for _, id := range change.Contacts(part) {
+			ids.Append(id)
 		}
 	}
-	if doubtful.IDs.Len() == 0 {
-		return nil, nil
-	}
-	answer, err := o.ask(ctx, pastsQuestion(o.target, doubtful))
+	answer, err := o.ask(ctx, idsQuestion(AskPasts, o.target, ids))
 	if err != nil {
 		return nil, err
 	}
@@ -152,8 +169,8 @@ func (o *OldIDs) pastsOf(ctx context.Context, part change.Part) (map[string]iden
 	return answer.Pasts, nil
 }
 
-func pastsQuestion(target string, ids *change.Delete) *Question {
-	return &Question{Kind: AskPasts, Target: target, Blocks: []Block{{Change: encode(nil, ids)}}}
+func idsQuestion(kind match.Kind, target string, ids change.Strings) *Question {
+	return &Question{Kind: kind, Target: target, Blocks: []Block{{Change: encode(nil, &change.Delete{IDs: ids})}}}
 }
 
 // Notes returns what the answer of the COPY says of the rows that have followed a merge.

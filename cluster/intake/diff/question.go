@@ -8,8 +8,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
+	"slices"
 
 	"github.com/musterdb/muster/cluster/identity"
+	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -39,6 +42,9 @@ type Question struct {
 	Cursor Cursor         `json:"cursor"`
 
 	EventIDs []uint64 `json:"event_ids,omitempty"`
+
+	// Horizon is that of the COPY. The rows are compared where later merges have put their events.
+	Horizon node.Horizon `json:"horizon,omitzero"`
 }
 
 // Column is a match.Column by its name.
@@ -94,8 +100,24 @@ type Answer struct {
 	CutOff    bool // with the extent: the newest load into the type has not finished
 	Withheld  bool // with effects or Show: the caller may not read, so there are none. With pasts: the server keeps none
 
-	Pasts  map[string]identity.Past
-	Filter identity.Filter
+	Pasts   map[string]identity.Past
+	Horizon node.Horizon
+	Clock   int64 // read after Horizon, ms
+	NoPasts bool  // no id had a past at Horizon
+	Targets map[string]bool
+	Filter  Filter
+}
+
+// Filter is a Bloom filter of the ids for whose pasts a client before data format 16 asks.
+type Filter struct {
+	Bits     []uint64
+	HashKeys []change.HashKey
+}
+
+// FullFilter returns the filter that has all ids.
+func FullFilter() Filter {
+	const words = 1 << 17 // those clients take any other size for an empty filter
+	return Filter{Bits: slices.Repeat([]uint64{math.MaxUint64}, words), HashKeys: []change.HashKey{{}}}
 }
 
 // Reads says whether the answer shows values or contacts, and not only whether a row is stored.

@@ -48,7 +48,7 @@ func (e *events) mergeTargetsOf(ctx context.Context, remnants []ingest.Remnant) 
 	if named.IDs.Len() == 0 {
 		return nil, nil
 	}
-	answer, err := e.Ask(ctx, pastsQuestion(e.Stmt.Target.Name, named))
+	answer, err := e.Ask(ctx, idsQuestion(AskPasts, e.Stmt.Target.Name, named.IDs))
 	if err != nil {
 		return nil, err
 	}

@@ -44,7 +44,7 @@ func store(ctx context.Context, w *source.Writer, src *catalog.Source, r *Reques
 	// Finish runs the merges. They come last, so that they cannot use up the time that is needed to make the messages durable.
 	request := w.BeginRequest(src)
 	defer request.Finish(ctx)
-	writeBatch := func(ctx context.Context) error { return m.write(ctx, w, src, request, resending) }
+	writeBatch := func() error { return m.write(w.Resolving(ctx, src), w, src, request, resending) }
 	for i, raw := range r.messages {
 		m.add(raw)
 		isLast := i+1 == len(r.messages)
@@ -55,7 +55,7 @@ func store(ctx context.Context, w *source.Writer, src *catalog.Source, r *Reques
 		if !isLast {
 			request.Hold()
 		}
-		if err := source.Patiently(ctx, func() error { return w.Attempt(ctx, src, writeBatch) }); err != nil {
+		if err := source.Patiently(ctx, writeBatch); err != nil {
 			return err
 		}
 		m.reset()

@@ -62,6 +62,12 @@ func (m *merger) copyEvents(ctx context.Context, newestFirst []eval.ContactEvent
 	slices.Reverse(newestFirst)
 	last, fresh := m.byJournal(newestFirst, m.journal.Rounds)
 	resumed := len(m.journal.Rounds) > 0
+	if resumed {
+		m.inSource = map[uint64]bool{}
+		for i := range newestFirst {
+			m.inSource[m.fingerprint(&newestFirst[i])] = true
+		}
+	}
 	// A round is in the journal before it is written, so the last one may be missing from the target. It is written again under its
 	// number, and the shard drops it if it has it. All earlier rounds have arrived.
 	if len(last) > 0 {
@@ -105,20 +111,33 @@ func (m *merger) writeRound(ctx context.Context, events []eval.ContactEvent, res
 	return err
 }
 
-// eventIdentity is what stays of an event through its corrections: its serial, or else its id. It is zero if the event has neither.
+// eventIdentity is what stays of an event through its corrections: its serial, its id, or the declared key of its type. It is zero if
+// the event has none of these.
 type eventIdentity struct {
-	event      schema.EventID
-	serial, id uint64
+	event           schema.EventID
+	serial, id, key uint64
 }
 
 func (m *merger) identityOf(e *eval.ContactEvent) eventIdentity {
 	if e.Serial != 0 {
 		return eventIdentity{event: e.Event, serial: e.Serial}
 	}
-	if typ, _ := m.sch.EventByID(e.Event); e.ID != 0 && typ.HasID && m.identities.Complete() {
+	typ, _ := m.sch.EventByID(e.Event)
+	if e.ID != 0 && typ.HasID && m.identities.Complete() {
 		return eventIdentity{event: e.Event, id: e.ID}
 	}
-	return eventIdentity{}
+	if len(typ.Copy.Key) == 0 || !m.identities.KnowsMarks() {
+		return eventIdentity{}
+	}
+	var key uint64
+	if slices.Contains(typ.Copy.Key, "time") {
+		key = plainFingerprint(e)
+	}
+	values := slices.DeleteFunc(slices.Clone(e.Props), func(p eval.ContactProp) bool { return !slices.Contains(typ.Copy.Key, p.Name) })
+	if key == 0 && len(values) == 0 {
+		return eventIdentity{}
+	}
+	return eventIdentity{event: e.Event, key: hashValues(key, values...)}
 }
 
 // corrections returns the parts by which events replace their earlier copies in the target, and the other events.
@@ -130,6 +149,8 @@ func (m *merger) corrections(ctx context.Context, events []eval.ContactEvent) (p
 		}
 	}
 	wasCopied := setOf(m.journal.Rounds[:len(m.journal.Rounds)-1]...)
+	// A change of types alters the fingerprints. No shard drops the second copy of an event with a key, so that replaces the first.
+	isCopiedAgain := setOf(m.journal.Rounds[len(m.journal.Rounds)-1])
 	removals := map[eventIdentity]change.Part{}
 	for event := range ids {
 		copies, err := m.store.EventsByID(ctx, m.sch, m.target, event, ids[event])
@@ -138,7 +159,10 @@ func (m *merger) corrections(ctx context.Context, events []eval.ContactEvent) (p
 		}
 		for i, c := range copies.Events {
 			// An event with the same id may also be the target's own, which stays.
-			if identity := m.identityOf(&c); identity.serial != 0 || identity.id != 0 && wasCopied[m.fingerprint(&c)] {
+			identity := m.identityOf(&c)
+			f := m.fingerprint(&c)
+			isOutdated := wasCopied[f] && !m.inSource[f] || isCopiedAgain[f] && !wasCopied[f]
+			if identity.serial != 0 || identity.id != 0 && wasCopied[f] || identity.key != 0 && isOutdated {
 				removals[identity] = &change.DeleteEvents{Event: event, IDs: oneID(m.target), Times: []int64{c.Time}, Hashes: copies.Hashes[i : i+1]}
 			}
 		}

@@ -11,8 +11,9 @@
 //  4. Copy the mails that the guards of triggers count, and hand the target what waits for triggers on events.
 //  5. Copy the events in rounds. Each round is entered in the journal, and then written as a batch that takes effect once (copy.go).
 //  6. Keep a no of the source on each channel (refusals.go), and enter the merge in the record of identities (record.go).
-//  7. Delete the source if its hash is unchanged. If it was written to meanwhile, begin another pass.
-//  8. End the operation, remove the journal, and give the target the source's aliases.
+//  7. Delete the source if its hash is unchanged. If it was written to meanwhile, begin another pass. The deletion marks the id, so that
+//     its shard refuses the rows that are still on their way.
+//  8. Mark the target, end the operation, remove the journal, and give the target the source's aliases.
 //
 // Invariants:
 //
@@ -86,6 +87,7 @@ type merger struct {
 	source, target string
 	newestWins     bool
 	journal        catalog.Merge
+	inSource       map[uint64]bool // the fingerprints of the source's events, once the merge is resumed
 	result         Result
 }
 
@@ -123,7 +125,10 @@ func (m *merger) run(ctx context.Context) (Result, error) {
 	// A missing source is done with, unless it has a journal: then an earlier call has deleted it, and failed before its last step.
 	_, exists, err := m.read(ctx, m.source, 0)
 	if err == nil && !exists && !m.store.Catalog().Merging(m.key(m.source)) {
-		return Result{}, m.recordMissing(ctx)
+		exists, err = m.recordMissing(ctx)
+		if err != nil || !exists {
+			return Result{}, err
+		}
 	}
 	for range maxPasses {
 		err = m.pass(ctx)
@@ -239,7 +244,11 @@ func (m *merger) read(ctx context.Context, id string, events int) (eval.Contact,
 }
 
 func (m *merger) deleteSource(ctx context.Context, ifHash uint64) (node.Written, error) {
-	return m.writeUnder(ctx, 0, m.batch("delete", 0), &change.Delete{IDs: oneID(m.source), IfHash: ifHash})
+	batch := m.batch("delete", 0)
+	if !m.isVisitorsLogin() {
+		batch.Leaves = change.MergedAway
+	}
+	return m.writeUnder(ctx, 0, batch, &change.Delete{IDs: oneID(m.source), IfHash: ifHash})
 }
 
 // write changes the target.
@@ -253,7 +262,7 @@ func (m *merger) operation() uint64 {
 	// A restore changes the keys, but not the ids of open operations. So the id is made of the hashes behind the keys.
 	var target [16]byte
 	_, _ = hex.Decode(target[:], []byte(m.journal.Target)) // key has made it
-	return xxh3.HashString(fmt.Sprintf("merge/%x/%x", m.hashOf(m.source), m.sch.Scoped(target))) | 1
+	return xxh3.HashString(fmt.Sprintf("merge/%x/%x", identity.JournalHash(m.sch, m.source), m.sch.Scoped(target))) | 1
 }
 
 func (m *merger) writeUnder(ctx context.Context, operation uint64, batch node.Batch, parts ...change.Part) (node.Written, error) {
@@ -287,6 +296,11 @@ func (m *merger) end(ctx context.Context) error {
 	if m.journal.Target == m.key(m.target) {
 		target = []string{m.target}
 	}
+	if target != nil && !m.isVisitorsLogin() {
+		if err := m.identities.Mark(ctx, m.target, change.MergedInto); err != nil {
+			return err
+		}
+	}
 	if _, err := m.store.EndOperation(ctx, m.sch, m.operation(), target...); err != nil {
 		return err
 	}
@@ -302,19 +316,11 @@ func (m *merger) removeJournal(ctx context.Context) error {
 	return nil
 }
 
-// key names a contact in the catalog, which must not keep the id of one who is erased.
-func (m *merger) key(id string) string {
-	hash := m.sch.Scoped(m.hashOf(id))
-	return hex.EncodeToString(hash[:])
-}
-
-func (m *merger) hashOf(id string) [16]byte {
-	return xxh3.HashString128(fmt.Sprintf("%d/%s", m.sch.OriginID(), id)).Bytes()
-}
+func (m *merger) key(id string) string { return identity.JournalKey(m.sch, id) }
 
 // batch returns the id under which a shard deduplicates one write of the merge.
 func (m *merger) batch(step string, round int) node.Batch {
-	name := fmt.Sprintf("merge/%x/%d/%s", m.hashOf(m.source), m.journal.ID, step)
+	name := fmt.Sprintf("merge/%x/%d/%s", identity.JournalHash(m.sch, m.source), m.journal.ID, step)
 	return node.Batch{Producer: m.sch.Scoped(xxh3.HashString128(name).Bytes()), Seq: uint64(round), Purpose: command.ForMerge}
 }
 

@@ -1,7 +1,9 @@
 package merge
 
 import (
+	"cmp"
 	"context"
+	"errors"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/identity"
@@ -42,18 +44,27 @@ func (m *merger) recordIdentity(ctx context.Context, source *eval.Contact) error
 }
 
 // recordMissing ends the merge of a source that does not exist. An earlier call may have failed before it had moved the aliases.
-func (m *merger) recordMissing(ctx context.Context) error {
-	if !m.isLogin() {
-		if err := m.identities.RecordMissing(ctx, m.source, m.newRecord()); err != nil {
-			return err
-		}
+// It says whether the source's first rows have arrived meanwhile, before its id was marked.
+func (m *merger) recordMissing(ctx context.Context) (exists bool, _ error) {
+	if m.isLogin() {
+		return false, m.moveAliases(ctx)
 	}
-	return m.moveAliases(ctx)
+	if err := m.identities.RecordMissing(ctx, m.source, m.newRecord()); err != nil {
+		return false, err
+	}
+	_, exists, err := m.read(ctx, m.source, 0)
+	if exists || errors.Is(err, errStale) {
+		return true, nil
+	}
+	return false, cmp.Or(err, m.moveAliases(ctx))
 }
 
+// isVisitorsLogin says whether the merge is of the frequent kind. It needs no scan for aliases, since nothing is linked to a visitor, and
+// no marks, since sources repeat it until nothing is left.
+func (m *merger) isVisitorsLogin() bool { return m.isLogin() && catalog.IsVisitor(m.source) }
+
 func (m *merger) moveAliases(ctx context.Context) error {
-	// Logins are frequent, and link nothing to a visitor. So they are spared the scan.
-	if m.isLogin() && catalog.IsVisitor(m.source) {
+	if m.isVisitorsLogin() {
 		return nil
 	}
 	return m.identities.MoveAliases(ctx, m.source)

@@ -58,6 +58,14 @@ func AsPart(op live.Operation, data []byte) []byte {
 	return append(live.AppendOperation(part, op), data[4:]...)
 }
 
+// ChangeOffset returns where the encoded change begins in the payload of a command of the kinds KindData and KindPart.
+func ChangeOffset(kind uint8) int {
+	if kind == KindPart {
+		return 4 + live.OperationBytes
+	}
+	return 4
+}
+
 // memories recycles the buffers into which changes are decoded. Nothing refers to a change once it is applied.
 var memories = sync.Pool{New: func() any { return new(change.Memory) }}
 

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/source"
 	"github.com/musterdb/muster/cluster/source/tracking"
 )
 
@@ -17,12 +19,9 @@ const (
 	scansByID  = "CREATE SOURCE s WEBHOOK INTO scan (contact = who, time = now(), no = no)"
 	scansByKey = "CREATE SOURCE s WEBHOOK INTO scan (contact BY email = who, time = now(), no = no)"
 	allScans   = "SELECT id, count(scan) FROM contacts ORDER BY id"
-
-	// headStart is given to something that must wait. A slow machine can hide a fault by it, but cannot fail a test.
-	headStart = 200 * time.Millisecond
 )
 
-func TestMergeWaitsForAWriteThatHasFoundItsContact(t *testing.T) {
+func TestARecordFollowsAMergeAfterItHasFoundItsContact(t *testing.T) {
 	for name, c := range map[string]struct {
 		nodes      int
 		who        string
@@ -36,25 +35,13 @@ func TestMergeWaitsForAWriteThatHasFoundItsContact(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := startNodes(t, c.nodes, append([]string{createScan, addClient}, c.statements...)...)
-			merged := make(chan error, 1)
 			b := f.block(early, fmt.Sprintf(`{"who":%q,"no":1}`, c.who))
 			b.Ready = func(uint64) error {
-				go func() {
-					_, err := f.cluster.Try(c.nodes-1, "shop", mergeGuest)
-					merged <- err
-				}()
-				for len(merged) == 0 && !f.writer.HasFences() {
-					time.Sleep(time.Millisecond)
-				}
-				time.Sleep(headStart)
-				return nil
+				_, err := f.cluster.Try(c.nodes-1, "shop", mergeGuest)
+				return err
 			}
 			f.must(f.writer.WriteRecords(f.Context(), f.source(), b))
-			f.must(<-merged)
 			f.want(allScans, "client 1")
-			if f.writer.HasFences() {
-				t.Error("the merge has left its fence")
-			}
 		})
 	}
 }
@@ -68,39 +55,33 @@ func (f *fixture) track(ctx context.Context, members string) error {
 	return tracking.Store(ctx, f.writer, f.source(), request, f.writer.Now())
 }
 
-// duringMerge checks that a write waits for the merge of the guest, and that one for the client does not.
-func (f *fixture) duringMerge(write func(who string) error) {
-	f.Helper()
-	lift, err := f.writer.FenceContact(f.Context(), f.source().Base, "guest")
-	f.must(err)
-	written := make(chan error, 1)
-	go func() { written <- write("guest") }()
-	f.must(write("client"))
-	time.Sleep(headStart)
-	f.want(allScans, "client 1", "guest 0")
-	f.ask(mergeGuest)
-	lift()
-	f.must(<-written)
-	f.want(allScans, "client 2")
+// Such a record has no time, so no tombstone stops it.
+func TestARecordIsDroppedForAnErasureAfterItHasFoundItsContact(t *testing.T) {
+	f := start(t, addClient, addGuest, "CREATE SOURCE s WEBHOOK INTO contacts (id BY email = who, n = n)")
+	b := f.block(0, `{"who":"guest@example.com","n":1}`, `{"who":"client@example.com","n":2}`)
+	b.Ready = func(uint64) error {
+		f.ask("DELETE CONTACT 'guest' NOW")
+		f.ask("UPSERT CONTACT 'guest' SET n = 0")
+		return nil
+	}
+	f.must(f.writer.WriteRecords(f.Context(), f.source(), b))
+	f.want("SELECT id, n FROM contacts ORDER BY id", "client 2", "guest 0")
 }
 
-func TestRecordWaitsForTheMergeOfItsContact(t *testing.T) {
-	f := start(t, createScan, addClient, addGuest, scansByID)
-	f.duringMerge(func(who string) error {
-		return f.writer.WriteRecords(f.Context(), f.source(), f.block(early, fmt.Sprintf(`{"who":%q,"no":1}`, who)))
-	})
-}
-
-func TestTrackingWaitsForTheMergeOfItsContact(t *testing.T) {
-	for _, key := range []string{"userId", "anonymousId"} {
-		t.Run(key, func(t *testing.T) {
+// A login that has not seen the merge or the erasure of its user links its device to the old id.
+func TestALateLinkBringsNobodyBack(t *testing.T) {
+	for statement, want := range map[string]string{mergeGuest: "client 2", "DELETE CONTACT 'guest' NOW": "client 0"} {
+		t.Run(statement, func(t *testing.T) {
 			f := start(t, createScan, addClient, addGuest, "CREATE SOURCE s TRACKING")
-			for _, who := range []string{"guest", "client"} {
-				f.must(f.track(f.Context(), fmt.Sprintf(`"type":"identify","userId":%q,"anonymousId":%[1]q`, who)))
-			}
-			f.duringMerge(func(who string) error {
-				return f.track(f.Context(), fmt.Sprintf(`"type":"track","event":"scan",%q:%q`, key, who))
-			})
+			const scan = `"type":"track","event":"scan","anonymousId":"phone","properties":{"no":%d}`
+			f.must(f.track(f.Context(), fmt.Sprintf(scan, 1)))
+			f.ask(statement)
+			login := source.Sender{User: "guest", Visitor: catalog.VisitorPrefix + "phone", Time: early, Earliest: source.Untimed}
+			who, err := f.writer.Identify(f.Context(), f.source(), []source.Sender{login})
+			f.must(err)
+			f.must(f.writer.Settle(f.Context(), f.source(), who.Unsure))
+			f.must(f.track(f.Context(), fmt.Sprintf(scan, 2)))
+			f.want(allScans, want)
 		})
 	}
 }

@@ -1,0 +1,116 @@
+package intake
+
+import (
+	"context"
+
+	"github.com/musterdb/muster/cluster/identity"
+	"github.com/musterdb/muster/cluster/intake/diff"
+	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/engine/exec/match"
+	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/storage/change"
+)
+
+// What merges and erasures mean for the questions of a COPY.
+
+// identities answers from the record of identities.
+func (c *comparison) identities(ctx context.Context) (_ *diff.Answer, err error) {
+	registry := identity.Of(c.node, c.sch)
+	q := c.question
+	switch {
+	case !registry.Complete():
+		return &diff.Answer{Withheld: true}, nil
+	case q.Kind == diff.AskHorizon, q.Kind == diff.AskFilter:
+		return c.horizon(ctx, registry)
+	case len(q.Blocks) != 1:
+		return nil, badQuestion("it has %d blocks, not one", len(q.Blocks))
+	}
+	part, err := c.decodePart(q.Blocks[0])
+	if err != nil {
+		return nil, err
+	}
+	list, ok := part.(*change.Delete)
+	if !ok || list.IDs.Len() > tabular.BatchRows {
+		return nil, badQuestion("its block is no list of at most %d ids", tabular.BatchRows)
+	}
+	answer := &diff.Answer{}
+	if q.Kind == diff.AskTargets {
+		answer.Targets, err = registry.TargetsSince(ctx, q.Horizon, identity.ListOf(&list.IDs))
+	} else {
+		answer.Pasts, err = registry.Pasts(ctx, identity.ListOf(&list.IDs))
+	}
+	return answer, err
+}
+
+func (c *comparison) horizon(ctx context.Context, registry identity.Registry) (*diff.Answer, error) {
+	horizon, err := node.ReadHorizon(ctx, c.node, c.sch)
+	if err != nil {
+		return nil, err
+	}
+	hasPasts, err := registry.HasPasts(ctx)
+	answer := &diff.Answer{Horizon: horizon, Clock: c.node.Clock(c.sch), NoPasts: !hasPasts}
+	if hasPasts && c.question.Kind == diff.AskFilter {
+		answer.Filter = diff.FullFilter()
+	}
+	return answer, err
+}
+
+// followMerges asks again for the rows without a candidate whose contacts were merged during the COPY. They would seem new otherwise.
+func (c *comparison) followMerges(ctx context.Context, all *diff.Answer) error {
+	now, err := node.ReadHorizon(ctx, c.node, c.sch)
+	if err != nil || now == c.question.Horizon {
+		return err
+	}
+	var ids []string
+	for _, part := range c.parts {
+		ids = change.ContactIDs(part).AppendTo(ids)
+	}
+	merged, err := identity.Of(c.node, c.sch).MergedSince(ctx, c.question.Horizon, ids)
+	if err != nil || len(merged) == 0 {
+		return err
+	}
+	again := &comparison{node: c.node, sch: c.sch, question: new(*c.question), spec: c.spec}
+	defer again.close()
+	again.question.Horizon = now
+	var rows []uint32
+	first := 0
+	for _, part := range c.parts {
+		var picked []uint32
+		for row, id := range change.Contacts(part) {
+			if merged[string(id)].Merges != nil && all.Candidates.Group[first+row] == match.NoGroup {
+				picked = append(picked, uint32(row))
+				rows = append(rows, uint32(first+row))
+			}
+		}
+		first += change.PartRowCount(part)
+		if picked != nil {
+			moved := change.Pick(part, picked)
+			change.Reassign(moved, func(_ int, id []byte) []byte { return []byte(merged[string(id)].Merges[0].Into) })
+			again.parts = append(again.parts, moved)
+		}
+	}
+	again.rows = len(rows)
+	found, err := again.candidates(ctx)
+	if err != nil {
+		return err
+	}
+	all.Candidates.Insert(&found.Candidates, rows)
+	all.Details.Insert(&found.Details, rows, c.rows)
+	return nil
+}
+
+// spareTargets takes the events of those contacts out of a listing into which others were merged during the COPY.
+func (c *comparison) spareTargets(ctx context.Context, page *change.DeleteEvents) error {
+	targets, err := identity.Of(c.node, c.sch).TargetsSince(ctx, c.question.Horizon, identity.ListOf(&page.IDs))
+	if err != nil || len(targets) == 0 {
+		return err
+	}
+	var rows []uint32
+	for row, id := range change.Contacts(page) {
+		if !targets[string(id)] {
+			rows = append(rows, uint32(row))
+		}
+	}
+	*page = *change.Pick(page, rows).(*change.DeleteEvents)
+	return nil
+}

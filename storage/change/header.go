@@ -1,0 +1,53 @@
+package change
+
+import (
+	"encoding/binary"
+)
+
+// Header orders a change against the merges and erasures of its contacts. Programs before data format 16 know only the zero value.
+type Header struct {
+	// Horizon, unless 0, is the shard's horizon from before the rows were given to their contacts. The shard refuses the change if one of
+	// those has since been merged away or erased.
+	Horizon int64
+	// Leaves is the mark that each contact of its Deletes and Upserts gets, whether or not it exists.
+	Leaves Mark
+}
+
+// Mark says what has happened to an id. A shard numbers its marks in rising order, and its horizon is one more than the last number.
+type Mark uint8
+
+// The marks. Several can be combined into a set.
+const (
+	MergedAway Mark = 1 << iota
+	Erased
+	MergedInto
+
+	// Departed is the set of marks after which an id no longer names the same person.
+	Departed = MergedAway | Erased
+)
+
+// HorizonAt returns the least number of a mark that is stamped at an instant in ms, or later.
+func HorizonAt(ms int64) int64 { return ms << 10 }
+
+// headerTag stands in the place of the Version, which follows the header.
+const headerTag = 0x80
+
+// Append appends the bytes that precede those of a change without a header.
+func (h Header) Append(dst []byte) []byte {
+	if h == (Header{}) {
+		return dst
+	}
+	return binary.AppendVarint(append(dst, headerTag, byte(h.Leaves)), h.Horizon)
+}
+
+// CutHeader splits an encoded change. A damaged header stays in rest, where Decode refuses it.
+func CutHeader(b []byte) (_ Header, rest []byte) {
+	if len(b) < 2 || b[0] != headerTag {
+		return Header{}, b
+	}
+	horizon, n := binary.Varint(b[2:])
+	if n <= 0 {
+		return Header{}, b
+	}
+	return Header{Horizon: horizon, Leaves: Mark(b[1])}, b[2+n:]
+}
