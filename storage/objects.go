@@ -37,6 +37,14 @@ func (p *Prepared) objects(part int, c *change.Objects) error {
 		all.Props = late.cols
 		c = late.fitting(&all).(*change.Objects)
 	}
+	rowOf := late.rowOf
+	orphans := 0
+	if c.If == change.MustExist {
+		kept := p.ofExistingContacts(c)
+		orphans = c.Rows() - len(kept)
+		rowOf = func(i int) int { return late.rowOf(int(kept[i])) }
+		c = change.Pick(c, kept).(*change.Objects)
+	}
 	t, err := p.targets(&c.IDs)
 	if err != nil {
 		return err
@@ -47,13 +55,28 @@ func (p *Prepared) objects(part int, c *change.Objects) error {
 		st.done.Stored = c.Rows()
 		return nil
 	}
-	st.done, err = p.tx.PutObjects(&tile.Objects{Event: c.Event, Rows: spread(t.rows, c.Codes), IDs: &c.Objects, Props: p.keptProps(ev, c.Props)})
+	st.done, err = p.tx.PutObjects(&tile.Objects{Event: c.Event, Rows: spread(t.rows, c.Codes), IDs: &c.Objects, Props: p.keptProps(ev, c.Props), If: c.If})
+	st.done.Missing += orphans
 	st.rejected = late.reasons()
 	for _, i := range st.done.Rejected {
-		st.rejected = append(st.rejected, change.Rejection{Part: part, Row: late.rowOf(i),
+		st.rejected = append(st.rejected, change.Rejection{Part: part, Row: rowOf(i),
 			Reason: fmt.Sprintf("the contact has %d objects of the type %q already, the most that one may have", schema.MaxObjects, ev.Name)})
 	}
+	for _, i := range st.done.Misfits {
+		st.rejected = append(st.rejected, change.Rejection{Part: part, Row: rowOf(i), Reason: fmt.Sprintf("a sum or a set does not fit its property of %q", ev.Name)})
+	}
 	return err
+}
+
+// ofExistingContacts returns the rows of a part whose contacts exist.
+func (p *Prepared) ofExistingContacts(c *change.Objects) (rows []uint32) {
+	for row, id := range change.Contacts(c) {
+		k := keyOf(id)
+		if _, exists := p.resolve(&k); exists {
+			rows = append(rows, uint32(row))
+		}
+	}
+	return rows
 }
 
 // spread returns the row of each element.
@@ -107,5 +130,6 @@ func (st *objectsStep) commit(s *Shard, r *change.Result) {
 	r.Objects += uint64(st.done.Stored)
 	r.Removed += uint64(st.done.Removed)
 	r.Missing += uint64(st.done.Missing)
+	r.Skipped += uint64(st.done.Skipped)
 	r.Rejected = slices.Concat(r.Rejected, st.rejected)
 }

@@ -185,10 +185,10 @@ func (in *insertion) completeEvent(at diag.Span, row *keyedRow, values []schema.
 // create stores the rows whose keys are new, and returns them.
 func (in *insertion) create(ctx context.Context) (created []keyedRow, err error) {
 	t := in.bound.Target
-	// The shards skip known contacts and events, but only count them.
+	// A table skips the rows that it has, but only counts them.
 	countSuffices := len(in.rows) == 1 || in.conflict != nil && in.returning == nil
 	taken := map[rowKey]bool{}
-	if t.UniqueKey() != nil && (!countSuffices || !t.IsContacts() && !t.HasEvents()) {
+	if t.UniqueKey() != nil && (!countSuffices || !writesConditionally(in.node, t)) {
 		taken, err = in.storedKeys(ctx, t, in.rows)
 		if err != nil {
 			return nil, err
@@ -240,10 +240,11 @@ func (in *insertion) checkDistinctKeys() error {
 // createOrOverwrite runs a DO UPDATE that reads no stored values.
 func (in *insertion) createOrOverwrite(ctx context.Context) ([]keyedRow, error) {
 	t := in.bound.Target
-	// A contact is sent both ways, and its shard takes the one that applies.
+	// A row is sent both ways, and its table takes the one that applies.
+	bothWays := writesConditionally(in.node, t)
 	var exists map[rowKey]bool
 	err := in.checkDistinctKeys()
-	if err == nil && !t.IsContacts() {
+	if err == nil && !bothWays {
 		exists, err = in.storedKeys(ctx, t, in.rows)
 	}
 	if err != nil {
@@ -255,7 +256,7 @@ func (in *insertion) createOrOverwrite(ctx context.Context) ([]keyedRow, error) 
 		if err := cmp.Or(err, in.holdCells(updated)); err != nil {
 			return nil, err
 		}
-		if t.IsContacts() || exists[row.key] {
+		if bothWays || exists[row.key] {
 			w.updated = append(w.updated, updated)
 		}
 		if !exists[row.key] {

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/exec/answer"
@@ -121,6 +123,7 @@ func (x *execution) valueOf(t *write.Target, column write.TargetColumn, e plan.E
 func (x *execution) updatedRow(t *write.Target, key rowKey, sets []write.KeyedSet, values []schema.Value) (row keyedRow, err error) {
 	row.key = key
 	keyColumns := t.Key()
+	conditional := writesConditionally(x.node, t)
 	for i, set := range sets {
 		c := cell{column: &sets[i].Column, op: change.OpSet}
 		if set.Constant != nil {
@@ -138,10 +141,11 @@ func (x *execution) updatedRow(t *write.Target, key rowKey, sets []write.KeyedSe
 			continue
 		case set.Edit != write.OpSet && c.value.Null():
 			continue
-		case set.Edit != write.OpSet && t.IsContacts():
+		case set.Edit != write.OpSet && (t.IsContacts() || conditional && (set.Edit == write.OpAdd || !values[set.Old].Null())):
 			c.op = operations[set.Edit]
 		case set.Edit != write.OpSet:
-			c.value, err = x.converted(t, set.Column, editedSet(values[set.Old].Set, set.Edit, c.value.Set))
+			edited, _ := operations[set.Edit].Edit(schema.Value{Kind: schema.KindSet, Set: values[set.Old].Set}, c.value)
+			c.value, err = x.converted(t, set.Column, edited)
 			if err != nil {
 				return row, err
 			}
@@ -149,7 +153,10 @@ func (x *execution) updatedRow(t *write.Target, key rowKey, sets []write.KeyedSe
 			continue
 		case c.value.Null():
 			c.op = change.OpNull
-		case set.Adds:
+		case set.Adds && conditional && c.value.Kind == schema.KindFloat:
+			c.op = change.OpAdd
+			c.value.F = values[set.Item+1].F
+		case set.Adds && conditional:
 			c.op = change.OpAdd
 			c.value.I -= values[set.Item+1].I
 		}
@@ -158,14 +165,10 @@ func (x *execution) updatedRow(t *write.Target, key rowKey, sets []write.KeyedSe
 	return row, nil
 }
 
-// editedSet returns a SET with some elements added or removed. Shards do that themselves only for contacts.
-func editedSet(old []string, edit write.SetOp, elements []string) schema.Value {
-	set := slices.DeleteFunc(slices.Clone(old), func(s string) bool { return slices.Contains(elements, s) })
-	if edit == write.OpAdd {
-		set = append(set, elements...)
-	}
-	slices.Sort(set)
-	return schema.Value{Kind: schema.KindSet, Set: set}
+// writesConditionally says whether a table decides itself which rows exist, and adds to their values. Until all nodes are upgraded, a
+// statement on objects or a look-up goes by what it has read.
+func writesConditionally(n *node.Node, t *write.Target) bool {
+	return t.IsContacts() || t.HasEvents() || n.Catalog().ClusterVersion() >= catalog.VersionOfConditions
 }
 
 // rowWrites are written as one batch, which is atomic only within a group. Contacts and events are deleted by a condition instead.
@@ -179,11 +182,14 @@ func (x *execution) writeRows(ctx context.Context, t *write.Target, w rowWrites)
 	}
 	// Some groups may take their rows even if the write fails, so the statement must not be bound and run again.
 	x.status.rowsChanged.Add(int64(len(all)))
-	var parts []change.Part
-	switch {
-	case t.Lookup != nil:
-		changed, err := x.node.ChangeRows(ctx, t.Schema.Base, t.Lookup.ID, &tables.Change{Delete: len(w.deleted) > 0, Rows: lookupRows(all)})
-		done.Result = change.Result{Created: changed.Created, Updated: changed.Updated, Deleted: changed.Deleted}
+	// The update comes first, so that it does not reach the rows which this batch creates.
+	batches := []rowBatch{{rows: w.updated, onlyIf: change.MustExist}, {rows: w.created, onlyIf: change.MustBeNew}}
+	if len(w.deleted) > 0 || !writesConditionally(x.node, t) {
+		batches = []rowBatch{{rows: all, deletes: len(w.deleted) > 0}}
+	}
+	if t.Lookup != nil {
+		changed, err := x.node.ChangeRows(ctx, t.Schema.Base, t.Lookup.ID, lookupChange(batches))
+		done.Result = change.Result{Created: changed.Created, Updated: changed.Updated, Deleted: changed.Deleted, Missing: changed.Missing, Skipped: changed.Skipped}
 		x.written.Add(&done.Result)
 		for _, row := range w.created {
 			if warning, widens := write.WidensKey(t.Lookup, row.key[0]); widens && err == nil {
@@ -192,17 +198,11 @@ func (x *execution) writeRows(ctx context.Context, t *write.Target, w rowWrites)
 			}
 		}
 		return done, err
-	case t.HasEvents():
-		parts = append(parts, trackOf(t.Event, all))
-	case t.Event != nil:
-		parts = append(parts, &change.Objects{Event: t.Event.ID, Delete: len(w.deleted) > 0, IDs: keyColumn(all, 0), Objects: keyColumn(all, 1), Props: cellColumns(all)})
-	default:
-		// The update comes first, so that it does not reach the contacts which this batch creates.
-		if len(w.updated) > 0 {
-			parts = append(parts, &change.Upsert{IDs: keyColumn(w.updated, 0), Cols: cellColumns(w.updated), Existing: true})
-		}
-		if len(w.created) > 0 {
-			parts = append(parts, &change.Upsert{IDs: keyColumn(w.created, 0), Cols: cellColumns(w.created), OnlyNew: true})
+	}
+	var parts []change.Part
+	for _, b := range batches {
+		if len(b.rows) > 0 {
+			parts = append(parts, b.part(t))
 		}
 	}
 	done, err = x.node.Write(ctx, t.Schema, &change.Change{Parts: parts}, node.Batch{})
@@ -211,6 +211,23 @@ func (x *execution) writeRows(ctx context.Context, t *write.Target, w rowWrites)
 		err = diag.New(diag.Invalid, diag.Span{}, "a row was rejected: %s", done.Rejected[0].Reason).WithHint("leave such rows out")
 	}
 	return done, err
+}
+
+// rowBatch is rows of any table that are written under one condition.
+type rowBatch struct {
+	rows    []keyedRow
+	onlyIf  change.Condition
+	deletes bool
+}
+
+func (b rowBatch) part(t *write.Target) change.Part {
+	switch {
+	case t.HasEvents():
+		return trackOf(t.Event, b.rows)
+	case t.Event != nil:
+		return &change.Objects{Event: t.Event.ID, If: b.onlyIf, Delete: b.deletes, IDs: keyColumn(b.rows, 0), Objects: keyColumn(b.rows, 1), Props: cellColumns(b.rows)}
+	}
+	return &change.Upsert{IDs: keyColumn(b.rows, 0), Cols: cellColumns(b.rows), Existing: b.onlyIf == change.MustExist, OnlyNew: b.onlyIf == change.MustBeNew}
 }
 
 func keyColumn(rows []keyedRow, i int) (texts change.Strings) {
@@ -243,13 +260,18 @@ func trackOf(event *schema.EventType, rows []keyedRow) *change.Track {
 	return part
 }
 
-func lookupRows(rows []keyedRow) []tables.Row {
-	out := make([]tables.Row, len(rows))
-	for i, row := range rows {
-		out[i].Key = row.key[0]
-		for _, c := range row.cells {
-			out[i].Cells = append(out[i].Cells, tables.Cell{Column: int(c.column.ID), Value: c.value})
+func lookupChange(batches []rowBatch) *tables.Change {
+	ch := &tables.Change{Delete: batches[0].deletes, Extended: batches[0].onlyIf != change.Always}
+	for _, b := range batches {
+		for _, row := range b.rows {
+			out := tables.Row{Key: row.key[0], If: b.onlyIf}
+			for _, c := range row.cells {
+				out.Cells = append(out.Cells, tables.Cell{Column: int(c.column.ID), Value: c.value, Edit: c.op})
+			}
+			ch.Rows = append(ch.Rows, out)
 		}
 	}
-	return out
+	// The update and the creation of one key stand together, so that a long change is hardly ever cut between them.
+	slices.SortStableFunc(ch.Rows, func(a, b tables.Row) int { return cmp.Compare(a.Key, b.Key) })
+	return ch
 }

@@ -269,6 +269,8 @@ func misfit(err error) error {
 	switch {
 	case errors.As(err, new(tables.TooManyError)):
 		return diag.New(diag.Limit, diag.Span{}, "%v", err).WithHint("a look-up or list holds what is shared by many events; keep what belongs to contacts as attributes or objects")
+	case errors.Is(err, tables.ErrOverflow):
+		return diag.New(diag.Overflow, diag.Span{}, "%v", err).WithHint("correct that row, or create the look-up with a wider type")
 	case errors.As(err, &long):
 		return diag.New(diag.Limit, diag.Span{}, "%v", err)
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/cluster/auth"
+	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -90,6 +91,9 @@ const VersionOfKeyTypes = 12
 // VersionOfHorizons is the first version of the cluster whose shards know change.Header.
 const VersionOfHorizons = 12
 
+// VersionOfConditions is the first version of the cluster under which writes of objects and look-ups have conditions and increments.
+const VersionOfConditions = 12
+
 // VersionOfTimeSpellings is the first version of the cluster whose statements read times as files do.
 const VersionOfTimeSpellings = 12
 
@@ -155,6 +159,8 @@ func (c *Command) NeedsVersion() uint64 {
 	switch {
 	case c.Table != nil && c.Table.Table != nil && c.Table.Table.KeyKind != schema.KindNull:
 		return VersionOfKeyTypes
+	case c.Table != nil && tables.IsExtended(c.Table.Rows):
+		return VersionOfConditions
 	case c.storesText(hasNewTimeSpelling):
 		return VersionOfTimeSpellings
 	case c.Restore != nil, c.Schema != nil && c.Schema.Options.Frozen:

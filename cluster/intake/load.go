@@ -318,6 +318,9 @@ func (w *Writer) checkBlock(sch *schema.Schema, ch *change.Change, replaces bool
 			if p.Delete {
 				return errors.New("a block removes objects")
 			}
+			if p.If != change.Always {
+				return errors.New("a block stores objects without a condition")
+			}
 		case *change.DeleteEvents:
 			if ev, ok := sch.EventByID(p.Event); !replaces || ok && ev.Object {
 				return errors.New("a block holds rows, and removes events only in a load that replaces some")

@@ -30,7 +30,7 @@ type liveRows struct {
 // write with the new rows. Within an operation with an ID they do so only once CloseOperation returns, because each propagation copies
 // the whole table.
 //
-// It changes a few thousand rows at a time. After an error the earlier ones are done, as the result says. Sending them again is harmless.
+// It changes a few thousand rows at a time. After an error the earlier ones are done, as the result says.
 func (n *Node) ChangeRows(ctx context.Context, base schema.BaseID, id schema.TableID, ch *tables.Change) (tables.Done, error) {
 	pieces := splitRows(ch)
 	sch := n.cat.BaseByID(base)
@@ -66,6 +66,7 @@ func changeEach(ctx context.Context, base schema.BaseID, id schema.TableID, piec
 		total.Created += res.Rows.Created
 		total.Updated += res.Rows.Updated
 		total.Deleted += res.Rows.Deleted
+		total.Skipped += res.Rows.Skipped
 		total.Missing += res.Rows.Missing
 	}
 	return total, nil
@@ -91,7 +92,7 @@ func (n *Node) changeAndPropagate(ctx context.Context, base schema.BaseID, id sc
 
 func errNotPropagated(cause error) error {
 	return diag.New(diag.Unavailable, diag.Span{}, "the change is made, but not all groups could be told, so their live segments may still go by what was before (%s)", refusal(cause).Msg).
-		WithHint("send the change again, which does no harm; the groups also get it by themselves when they are back").Because(diag.OutcomeUnknown)
+		WithHint("send the change again, which does no harm unless it adds to a value; the groups also get it by themselves when they are back").Because(diag.OutcomeUnknown)
 }
 
 // proposeLiveRows is proposeCatalog for rows that live segments read, under the operation of the context.
@@ -134,13 +135,13 @@ func splitRows(ch *tables.Change) []*tables.Change {
 	for i := range ch.Rows {
 		s := ch.Rows[i].Size()
 		if i > from && (size+s > maxRowBytes || i-from == maxRowsOfCommand) {
-			out = append(out, &tables.Change{Delete: ch.Delete, Rows: ch.Rows[from:i]})
+			out = append(out, &tables.Change{Delete: ch.Delete, Extended: ch.Extended, Rows: ch.Rows[from:i]})
 			from, size = i, 0
 		}
 		size += s
 	}
 	if from < len(ch.Rows) {
-		out = append(out, &tables.Change{Delete: ch.Delete, Rows: ch.Rows[from:]})
+		out = append(out, &tables.Change{Delete: ch.Delete, Extended: ch.Extended, Rows: ch.Rows[from:]})
 	}
 	return out
 }

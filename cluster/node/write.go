@@ -81,7 +81,10 @@ func (n *Node) checkKnown(ch *change.Change) error {
 func versionOfPart(part change.Part) uint64 {
 	u, isUpsert := part.(*change.Upsert)
 	t, isTrack := part.(*change.Track)
+	o, isObjects := part.(*change.Objects)
 	switch {
+	case isObjects && o.If != change.Always:
+		return catalog.VersionOfConditions
 	case change.HasAuthorships(part):
 		return catalog.VersionOfIdentity
 	case isTrack && t.NeedsSerials():

@@ -23,6 +23,7 @@ type KeyedSet struct {
 	Constant plan.Expr
 	Item     int // if Constant is nil
 	// Adds marks n = n + x. The next item has the old n, and the shard adds the difference, so concurrent statements lose nothing.
+	// The differences of FLOATs are not exact, so there the next item has the signed x itself.
 	Adds bool
 	// Edit is OpAdd or OpRemove if the value has elements for a SET to gain or lose. The item Old then has the stored SET.
 	Edit SetOp
@@ -49,13 +50,19 @@ func (t *Target) Update(set []ast.Assign, joined *ast.Source, where ast.Expr) (*
 			s.Constant, err = t.constant(column, a.X)
 		case t.isIncrement(column, a.X):
 			sum := *ast.Bare(a.X).(*ast.Binary)
-			if t.binder.dialect == ast.Muster && t.isConstant(sum.Y) { // which counts from 0
+			if t.IsContacts() && t.binder.dialect == ast.Muster && t.isConstant(sum.Y) { // which counts from 0
 				zero := &ast.Literal{Kind: ast.LitInt, Text: "0", At: sum.OpAt}
 				sum.X = &ast.Call{Fn: ast.Ident{Name: "coalesce", At: sum.OpAt}, Args: []ast.Expr{sum.X, zero}, At: sum.X.Span()}
 			}
-			s.Adds = column.Type.Kind != schema.KindFloat // whose differences are not exact
+			s.Adds = true
 			s.Item = addItem(out.Rows, t.binder.selectedFor(column.Type, &sum))
-			addItem(out.Rows, sum.X)
+			next := sum.X
+			if column.Type.Kind == schema.KindFloat {
+				signed := sum
+				signed.X = &ast.Binary{Op: ast.OpSub, OpAt: sum.OpAt, X: sum.X, Y: sum.X}
+				next = &signed
+			}
+			addItem(out.Rows, next)
 		default:
 			s.Item = addItem(out.Rows, t.binder.selectedFor(column.Type, a.X))
 		}
@@ -116,11 +123,23 @@ func readsRows(x ast.Expr) (reads bool) {
 	return reads
 }
 
-// isIncrement says whether an expression adds to a number of the contact, or takes from it.
+// isIncrement says whether an expression adds to a number of the row, or takes from it.
 func (t *Target) isIncrement(column TargetColumn, x ast.Expr) bool {
 	sum, ok := ast.Bare(x).(*ast.Binary)
 	adds := ok && (sum.Op == ast.OpAdd || sum.Op == ast.OpSub)
-	return adds && t.IsContacts() && column.Type.Numeric() && t.isColumn(column.Name, sum.X)
+	return adds && column.Type.Numeric() && t.isColumn(column.Name, withoutZeroDefault(sum.X))
+}
+
+// withoutZeroDefault returns the n of coalesce(n, 0), and any other expression as it is.
+func withoutZeroDefault(x ast.Expr) ast.Expr {
+	call, ok := ast.Bare(x).(*ast.Call)
+	if !ok || call.Fn.Name != "coalesce" || len(call.Args) != 2 {
+		return x
+	}
+	if zero, ok := call.Args[1].(*ast.Literal); ok && zero.Kind == ast.LitInt && zero.Text == "0" {
+		return call.Args[0]
+	}
+	return x
 }
 
 // isColumn says whether an expression names a column of the table, however it is qualified.

@@ -266,8 +266,9 @@ type Objects struct {
 	IDs      Strings  // contact ids
 	Codes    []uint32 // if not nil, row i's contact is IDs.At(Codes[i])
 	Objects  Strings  // the object's id of each row
-	Props    []Column // without the property schema.ObjectID; Ops are OpSkip, OpSet and OpNull
+	Props    []Column // without the property schema.ObjectID; Ops are OpSkip, OpSet, OpNull, and with MustExist OpAdd and OpRemove
 	Messages Messages
+	If       Condition // on each row's object; not with Delete
 }
 
 // Rows returns the number of objects.

@@ -130,14 +130,14 @@ func checkTrack(t *Track) error {
 	if t.EventIDs != nil && len(t.EventIDs) != n {
 		return fmt.Errorf("%d event ids for %d events", len(t.EventIDs), n)
 	}
-	return checkProperties(t.Props, n)
+	return checkProperties(t.Props, n, false)
 }
 
 // checkProperties looks at the properties of n events or objects.
-func checkProperties(props []Column, n int) error {
+func checkProperties(props []Column, n int, mayEdit bool) error {
 	for i := range props {
 		for _, op := range props[i].Ops {
-			if op > OpNull {
+			if op > OpNull && (!mayEdit || !op.Edits()) {
 				return fmt.Errorf("property %d: a property can be set or null only", props[i].ID)
 			}
 		}
@@ -158,7 +158,7 @@ func checkObjects(o *Objects) error {
 	if err := checkContacts(o.Codes, o.IDs.Len(), o.Rows()); err != nil {
 		return err
 	}
-	return checkProperties(o.Props, o.Rows())
+	return checkProperties(o.Props, o.Rows(), o.If == MustExist)
 }
 
 func checkDeleteEvents(d *DeleteEvents) error {

@@ -261,6 +261,8 @@ func (d *decoder) part() Part {
 		return d.deleteEvents()
 	case kindObjects:
 		return d.objects(false)
+	case kindObjectsIf:
+		return d.conditionalObjects()
 	case kindDeleteObjects:
 		return d.objects(true)
 	case kindMaintain:

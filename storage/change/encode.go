@@ -43,6 +43,7 @@ const (
 	kindPositions     // the positions of the part that follows
 	kindCorrects      // the Track that follows has Corrects
 	kindSetHashKey
+	kindObjectsIf // an Objects with If
 )
 
 // Encode appends the bytes of a valid change to dst. Equal changes have equal bytes.
@@ -215,9 +216,13 @@ func (e *encoder) deleteEvents(d *DeleteEvents) {
 }
 
 func (e *encoder) objects(o *Objects) {
-	if o.Delete {
+	switch {
+	case o.Delete:
 		e.byte(kindDeleteObjects)
-	} else {
+	case o.If != Always:
+		e.byte(kindObjectsIf)
+		e.byte(byte(o.If))
+	default:
 		e.byte(kindObjects)
 	}
 	e.int(o.Stamp)

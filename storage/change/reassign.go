@@ -69,6 +69,8 @@ func NeedsExisting(p Part) bool {
 		return p.Existing
 	case *Track:
 		return p.Existing
+	case *Objects:
+		return p.If == MustExist
 	}
 	return false
 }

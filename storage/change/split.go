@@ -325,7 +325,7 @@ func pickValues(m *Memory, p Part, rows []uint32) Part {
 		d.IDs, d.Codes = pickTexts(m, &p.IDs, p.Codes, rows)
 		return d
 	case *Objects:
-		o := &Objects{Stamp: p.Stamp, Event: p.Event, Delete: p.Delete, Objects: pickStrings(m, &p.Objects, rows)}
+		o := &Objects{Stamp: p.Stamp, Event: p.Event, Delete: p.Delete, If: p.If, Objects: pickStrings(m, &p.Objects, rows)}
 		if !p.Delete {
 			o.Props = pickColumns(m, p.Props, rows)
 		}

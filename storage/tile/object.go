@@ -7,6 +7,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -60,13 +61,16 @@ type Objects struct {
 	Rows   []uint32        // shard row of each object's contact
 	IDs    *change.Strings // of the objects
 	Props  []change.Column // as long as Rows, without schema.ObjectID; nil with Delete
+	If     change.Condition
 }
 
 // ObjectCounts is what became of Objects.
 type ObjectCounts struct {
 	Stored   int   // elements that created or changed an object, or left it as it was
 	Removed  int   // objects
-	Missing  int   // elements of Delete that found no object
+	Missing  int   // elements of Delete or change.MustExist that found no object
+	Skipped  int   // elements of change.MustBeNew that found one
+	Misfits  []int // elements with a sum or a union that does not fit its property
 	Rejected []int // elements whose contact would have more than schema.MaxObjects objects of the type
 }
 
@@ -288,6 +292,17 @@ func (p *objectPut) loadBlock(h *header, entries []int) {
 func (p *objectPut) apply(elements []uint32, of []int) {
 	for k, e := range elements {
 		x := &p.entries[of[k]]
+		switch {
+		case p.o.If == change.MustExist && !x.there:
+			p.done.Missing++
+			continue
+		case p.o.If == change.MustBeNew && x.there:
+			p.done.Skipped++
+			continue
+		case p.o.If == change.MustExist && !p.editsFit(int(e), of[k]):
+			p.done.Misfits = append(p.done.Misfits, int(e))
+			continue
+		}
 		if !x.there {
 			row := uint16(x.row)
 			if p.counts[row] >= schema.MaxObjects {
@@ -313,11 +328,38 @@ func (p *objectPut) cell(col, element, at int) bool {
 	v, ok := int64(0), uint8(0)
 	if from.set(element) {
 		v, ok = from.v[element], 1
+	} else if edited, _ := p.edited(col, element, at); !edited.Null() {
+		prop := &p.info.props[from.slot]
+		v, ok = column.Cell(edited, prop.texts, prop.sets), 1
 	}
 	if into.v[at] == v && into.ok[at] == ok {
 		return false
 	}
 	into.v[at], into.ok[at] = v, ok
+	return true
+}
+
+// edited returns what an element's OpAdd or OpRemove makes of an entry's value. It is null for any other operation.
+func (p *objectPut) edited(col, element, at int) (_ schema.Value, fits bool) {
+	from := &p.o.Props[col]
+	if !from.Op(element).Edits() {
+		return schema.Value{}, true
+	}
+	var stored schema.Value
+	if slot := p.cols[col].slot; p.final[slot].set(at) {
+		prop := &p.info.props[slot]
+		cells := column.Cells{Type: prop.typ, Texts: prop.texts, Sets: prop.sets}
+		stored = cells.Value(p.final[slot].v[at])
+	}
+	return from.Op(element).Edit(stored, from.Value(element))
+}
+
+func (p *objectPut) editsFit(element, at int) bool {
+	for col := range p.cols {
+		if _, fits := p.edited(col, element, at); !fits {
+			return false
+		}
+	}
 	return true
 }
 

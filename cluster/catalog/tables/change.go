@@ -2,9 +2,11 @@ package tables
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 
 	"github.com/musterdb/muster/engine/exec/lookup"
+	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -18,18 +20,22 @@ const MaxChangeRows = 8192
 type Change struct {
 	Delete bool
 	Rows   []Row
+	// Extended gives the bytes the conditions of rows, and the edits and scales of cells. It needs data format 16, and excludes Delete.
+	Extended bool
 }
 
 // Row is one row of a Change: columns without a cell stay as they are, in a new row null.
 type Row struct {
 	Key   string
 	Cells []Cell // none with Delete
+	If    change.Condition
 }
 
-// Cell is the value of one column, of its kind and, as the bytes leave it out, its scale; a null Value stores null.
+// Cell is the value of one column, of its type; a null Value stores null.
 type Cell struct {
 	Column int
 	Value  schema.Value
+	Edit   change.Op // OpAdd or OpRemove make Value an operand
 }
 
 // Done is what a change did.
@@ -37,7 +43,8 @@ type Done struct {
 	Created uint64 // rows
 	Updated uint64 // rows of the change whose key was there
 	Deleted uint64
-	Missing uint64 // rows to remove that were not there
+	Missing uint64 // rows to remove or to change that were not there
+	Skipped uint64 // rows to create that were there
 }
 
 // Encode returns the bytes of a change.
@@ -45,16 +52,48 @@ func (c *Change) Encode() []byte {
 	b := []byte{0}
 	if c.Delete {
 		b[0] = 1
+	} else if c.Extended {
+		b[0] = 2
 	}
 	b = binary.AppendUvarint(b, uint64(len(c.Rows)))
 	for i := range c.Rows {
 		b = c.Rows[i].append(b)
+		if IsExtended(b) {
+			b = c.Rows[i].appendExtension(b)
+		}
 	}
 	return b
 }
 
 // Removes says whether the bytes are those of a change that removes rows.
 func Removes(b []byte) bool { return len(b) > 0 && b[0] == 1 }
+
+// IsExtended says whether the bytes are those of a change that is Extended.
+func IsExtended(b []byte) bool { return len(b) > 0 && b[0] == 2 }
+
+func (r *Row) appendExtension(b []byte) []byte {
+	b = append(b, byte(r.If))
+	for i := range r.Cells {
+		b = append(b, byte(r.Cells[i].Edit), r.Cells[i].Value.Scale)
+	}
+	return b
+}
+
+func (r *reader) extension(of *Row) {
+	b := r.take(1 + 2*len(of.Cells))
+	if r.err != nil {
+		return
+	}
+	of.If = change.Condition(b[0])
+	for i := range of.Cells {
+		c := &of.Cells[i]
+		c.Edit = change.Op(b[1+2*i])
+		c.Value.Scale = b[2+2*i]
+		if !c.Value.Null() && !c.Value.Type().Storable() {
+			r.fail("a value of kind %d and scale %d", c.Value.Kind, c.Value.Scale)
+		}
+	}
+}
 
 func (r *Row) append(b []byte) []byte {
 	b = binary.AppendUvarint(appendText(b, r.Key), uint64(len(r.Cells)))
@@ -65,8 +104,8 @@ func (r *Row) append(b []byte) []byte {
 	return b
 }
 
-// Size returns how many bytes the row takes in a change.
-func (r *Row) Size() int { return len(r.append(nil)) }
+// Size returns how many bytes the row takes in a change at most.
+func (r *Row) Size() int { return len(r.appendExtension(r.append(nil))) }
 
 // Decode reads the bytes of a change, all of them, which the change aliases.
 func Decode(b []byte) (*Change, error) {
@@ -76,6 +115,8 @@ func Decode(b []byte) (*Change, error) {
 	case "\x00":
 	case "\x01":
 		c.Delete = true
+	case "\x02":
+		c.Extended = true
 	default:
 		rd.fail("flag %q", flag)
 	}
@@ -85,6 +126,9 @@ func Decode(b []byte) (*Change, error) {
 	}
 	for ; n > 0 && rd.err == nil; n-- {
 		c.Rows = append(c.Rows, rd.changed())
+		if c.Extended {
+			rd.extension(&c.Rows[len(c.Rows)-1])
+		}
 	}
 	if rd.err == nil && rd.at < len(rd.b) {
 		rd.fail("%d bytes too many", len(rd.b)-rd.at)
@@ -103,7 +147,7 @@ func (r *reader) changed() Row {
 		if column >= schema.MaxProps {
 			r.fail("column %d", column)
 		}
-		out.Cells = append(out.Cells, Cell{int(column), r.cell()})
+		out.Cells = append(out.Cells, Cell{Column: int(column), Value: r.cell()})
 	}
 	return out
 }
@@ -161,7 +205,9 @@ func (c *Change) writes(columns int) []bool {
 	}
 	for _, r := range c.Rows {
 		for _, cell := range r.Cells {
-			written[cell.Column] = true
+			if cell.Column < columns { // the cells of a row whose condition has failed were not checked
+				written[cell.Column] = true
+			}
 		}
 	}
 	return written
@@ -179,6 +225,16 @@ func (t *Table) apply(e *Edit, c *Change, r *Row, done *Done) error {
 		}
 		return nil
 	}
+	if r.If != change.Always {
+		switch _, exists := e.rows.get(r.Key); {
+		case r.If == change.MustExist && !exists:
+			done.Missing++
+			return nil
+		case r.If == change.MustBeNew && exists:
+			done.Skipped++
+			return nil
+		}
+	}
 	stored, err := t.merged(e.rows, r)
 	if err != nil {
 		return err
@@ -194,7 +250,7 @@ func (t *Table) apply(e *Edit, c *Change, r *Row, done *Done) error {
 // merged returns a row as it is after its change.
 func (t *Table) merged(now Rows, r *Row) (row, error) {
 	cells := make([]schema.Value, len(t.types))
-	if len(r.Cells) < len(t.types) {
+	if len(r.Cells) < len(t.types) || r.If == change.MustExist {
 		if old, ok := now.get(r.Key); ok {
 			old.readCells(cells, t.types)
 		}
@@ -207,13 +263,30 @@ func (t *Table) merged(now Rows, r *Row) (row, error) {
 		if err := checkCell(&c.Value, t.types[c.Column]); err != nil {
 			return "", fmt.Errorf("column %d: %w", c.Column, err)
 		}
-		cells[c.Column] = c.Value
+		v, fits := c.appliedTo(cells[c.Column])
+		if !fits {
+			return "", fmt.Errorf("the row %q: %w", r.Key, ErrOverflow)
+		}
+		cells[c.Column] = v
 	}
 	out := newRow(r.Key, cells)
 	if len(out) > schema.MaxTableRow {
 		return "", TooLongError{r.Key, len(out)}
 	}
 	return out, nil
+}
+
+// ErrOverflow is wrapped by the error of a value that its column cannot hold.
+var ErrOverflow = errors.New("a value does not fit the type of its column")
+
+func (c *Cell) appliedTo(stored schema.Value) (_ schema.Value, fits bool) {
+	switch {
+	case !c.Edit.Edits():
+		return c.Value, true
+	case c.Value.Kind != schema.KindSet && !c.Value.Type().Numeric():
+		return stored, false
+	}
+	return c.Edit.Edit(stored, c.Value)
 }
 
 // WithVersion returns the same rows under another version.

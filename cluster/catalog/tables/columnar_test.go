@@ -24,7 +24,7 @@ func changed(t *testing.T, tab *Table, c Change) *Table {
 func TestChangeKeepsOnlyWhatItLeavesRight(t *testing.T) {
 	integer := schema.Column{Type: schema.Type{Kind: schema.KindInt}}
 	set := func(key string, n int64) Change {
-		return Change{Rows: []Row{{Key: key, Cells: []Cell{{1, schema.Value{Kind: schema.KindInt, I: n}}}}}}
+		return Change{Rows: []Row{{Key: key, Cells: []Cell{{Column: 1, Value: schema.Value{Kind: schema.KindInt, I: n}}}}}}
 	}
 	tab := changed(t, New([]schema.Column{integer, integer}, 1), set("7", 10))
 	index, untouched := tab.Columnar().Index(manyKeys), tab.Columnar().Column(0, manyKeys)

@@ -15,7 +15,7 @@ func TestFormerStatesAreFreed(t *testing.T) {
 	tab := New(columns[:1], 0)
 	round := func() {
 		for i := range rows { // one by one, as UPSERT LOOKUP does
-			cell := Cell{0, schema.Value{Kind: schema.KindText, S: "Porto"}}
+			cell := Cell{Column: 0, Value: schema.Value{Kind: schema.KindText, S: "Porto"}}
 			next, _, err := tab.Apply(&Change{Rows: []Row{{Key: fmt.Sprint("s", i), Cells: []Cell{cell}}}}, tab.Version()+1)
 			if err != nil {
 				t.Fatal(err)

@@ -32,9 +32,9 @@ func (w Word) Row(key int64) Row {
 		refused.I = 1
 	}
 	return Row{Key: strconv.FormatInt(key, 10), Cells: []Cell{
-		{schema.RefusedColumn, refused},
-		{schema.RefusalReasonColumn, schema.Value{Kind: schema.KindText, S: w.Reason}},
-		{schema.RefusalTimeColumn, schema.Value{Kind: schema.KindTimestamp, I: w.Time}},
+		{Column: schema.RefusedColumn, Value: refused},
+		{Column: schema.RefusalReasonColumn, Value: schema.Value{Kind: schema.KindText, S: w.Reason}},
+		{Column: schema.RefusalTimeColumn, Value: schema.Value{Kind: schema.KindTimestamp, I: w.Time}},
 	}}
 }
 

@@ -63,7 +63,7 @@ func drawn(r *rand.Rand, m model, rows, keys int) *Change {
 		for i, col := range columns {
 			if r.IntN(3) > 0 {
 				cells[i] = value(r, col.Type)
-				row.Cells = append(row.Cells, Cell{i, cells[i]})
+				row.Cells = append(row.Cells, Cell{Column: i, Value: cells[i]})
 			}
 		}
 		m[row.Key] = cells
@@ -190,13 +190,13 @@ func TestRefused(t *testing.T) {
 	}
 	text := func(n int) schema.Value { return schema.Value{Kind: schema.KindText, S: strings.Repeat("x", n)} }
 	for want, r := range map[string]Row{
-		"has no column 8":     {Key: "a", Cells: []Cell{{8, schema.Value{}}}},
-		"TEXT is no INT":      {Key: "a", Cells: []Cell{{1, text(1)}}},
-		"at most 65536":       {Key: "a", Cells: []Cell{{0, text(schema.MaxTableRow)}}},
+		"has no column 8":     {Key: "a", Cells: []Cell{{Column: 8, Value: schema.Value{}}}},
+		"TEXT is no INT":      {Key: "a", Cells: []Cell{{Column: 1, Value: text(1)}}},
+		"at most 65536":       {Key: "a", Cells: []Cell{{Column: 0, Value: text(schema.MaxTableRow)}}},
 		"a key: a text":       {Key: strings.Repeat("x", MaxKeyBytes+1)},
 		"a key: a text is no": {Key: "\xff"},
-		"not sorted":          {Key: "a", Cells: []Cell{{4, schema.Value{Kind: schema.KindSet, Set: []string{"b", "a"}}}}},
-		"2 is not a BOOL":     {Key: "a", Cells: []Cell{{6, schema.Value{Kind: schema.KindBool, I: 2}}}},
+		"not sorted":          {Key: "a", Cells: []Cell{{Column: 4, Value: schema.Value{Kind: schema.KindSet, Set: []string{"b", "a"}}}}},
+		"2 is not a BOOL":     {Key: "a", Cells: []Cell{{Column: 6, Value: schema.Value{Kind: schema.KindBool, I: 2}}}},
 	} {
 		if next, _, err := tab.Apply(&Change{Rows: []Row{{Key: "b"}, r}}, 3); err == nil || next != nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("want %q, got %v", want, err)
@@ -359,13 +359,13 @@ func BenchmarkUpsert(b *testing.B) {
 	for from := 0; from < 1_000_000; from += 4096 {
 		c := &Change{}
 		for i := from; i < min(from+4096, 1_000_000); i++ {
-			c.Rows = append(c.Rows, Row{Key: fmt.Sprint("store", i), Cells: []Cell{{0, schema.Value{Kind: schema.KindText, S: "Porto"}}, {1, schema.Value{Kind: schema.KindInt, I: int64(i)}}}})
+			c.Rows = append(c.Rows, Row{Key: fmt.Sprint("store", i), Cells: []Cell{{Column: 0, Value: schema.Value{Kind: schema.KindText, S: "Porto"}}, {Column: 1, Value: schema.Value{Kind: schema.KindInt, I: int64(i)}}}})
 		}
 		tab, _, _ = tab.Apply(c, 2)
 	}
 	b.Run("one", func(b *testing.B) {
 		for i := range b.N {
-			c := &Change{Rows: []Row{{Key: fmt.Sprint("store", i*7919%1_000_000), Cells: []Cell{{1, schema.Value{Kind: schema.KindInt, I: int64(i)}}}}}}
+			c := &Change{Rows: []Row{{Key: fmt.Sprint("store", i*7919%1_000_000), Cells: []Cell{{Column: 1, Value: schema.Value{Kind: schema.KindInt, I: int64(i)}}}}}}
 			tab, _, _ = tab.Apply(c, uint64(i))
 		}
 	})

@@ -1,0 +1,82 @@
+package api
+
+import (
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/musterdb/muster/cluster/intake"
+	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/parse"
+)
+
+// Each UPDATE reads its rows, is overtaken by other statements, and only then writes.
+func TestUpdateCreatesNothingAndLosesNoIncrement(t *testing.T) {
+	t.Parallel()
+	const columns = "(n INT, d DECIMAL(2), f FLOAT, tags SET)"
+	for table, c := range map[string]struct{ create, keys, values, remove string }{
+		"card":    {"CREATE OBJECT card " + columns, "contact, id", "k, k", "DELETE CONTACT '2' NOW\nDELETE OBJECT card '3' FOR '3'"},
+		"product": {"CREATE LOOKUP product " + columns + " KEY sku", "sku", "k", "DELETE FROM product WHERE sku != '1'"},
+	} {
+		s := openService(t)
+		manyContacts(t, s, 1)
+		mustDo(t, s, c.create)
+		mustDo(t, s, fmt.Sprintf("INSERT INTO %s (%s, d, f) SELECT %s, 1.25, 0.5 FROM (SELECT i::text AS k FROM generate_series(1, 3) g(i)) x", table, c.keys, c.values))
+		update := "UPDATE " + table + " SET n = coalesce(n, 0) + 1, d = d - 0.5, f = f - 2, tags = array_append(tags, '%s') WHERE TRUE"
+		stmt, _ := parse.Statement(fmt.Sprintf(update, "slow"))
+		sch, _ := s.node.Schema("shop")
+		x := &execution{Session: s, status: &runningStatement{}}
+		x.planning, x.planMemory, _ = x.reserveForPlan(t.Context(), "shop", update, parsedTokenBytes)
+		t.Cleanup(x.planMemory.close)
+		slow, err := x.boundKeyedChange(stmt, sch, x.bindOptions(sch))
+		if err != nil {
+			t.Fatal(err)
+		}
+		rows, err := x.findRows(t.Context(), slow.target, slow.find, slow.sets)
+		if err != nil {
+			t.Fatal(err)
+		}
+		converse(t, s, c.remove+"\n"+fmt.Sprintf(update, "quick"))
+		taken := keyedRow{key: rowKey{"1", "1"}}
+		done, err := x.writeRows(t.Context(), slow.target, rowWrites{updated: rows, created: []keyedRow{taken}})
+		if err != nil || done.Missing != 2 || done.Skipped != 1 {
+			t.Errorf("%s: the write gives %+v, %v", table, done, err)
+		}
+		converse(t, s, "SELECT n, d, f, tags HAS ALL ('quick', 'slow') FROM "+table+" => 2 | 0.25 | -3.5 | true\nCOUNT id = '2' => 0")
+
+		mustDo(t, s, "UPDATE "+table+" SET n = 9223372036854775807 WHERE TRUE")
+		if _, err := x.writeRows(t.Context(), slow.target, rowWrites{updated: rows}); err == nil || !strings.Contains(err.Error(), "does not fit") {
+			t.Errorf("%s: a sum that is too large gives %v", table, err)
+		}
+	}
+}
+
+// slowBody calls a function before it gives its first byte.
+type slowBody struct {
+	rows   *strings.Reader
+	before func()
+}
+
+func (b slowBody) Read(p []byte) (int, error) {
+	b.before()
+	return b.rows.Read(p)
+}
+
+func TestABatchFollowsWhatHappensWhileItIsRead(t *testing.T) {
+	t.Parallel()
+	for name, req := range map[string]intake.Request{"plain": {}, "keyed": {BatchKey: "k"}, "COPY": {Bulk: true, Copy: &intake.Copy{}}} {
+		s := openService(t)
+		manyContacts(t, s, 3)
+		req.Base, req.Target, req.Event = "shop", "scan", true
+		req.Options.Format = tabular.CSV
+		req.Body = slowBody{
+			strings.NewReader("contact,time\nc0,2020-01-01\nc1,2020-01-02\nc2,2020-01-03\n"),
+			sync.OnceFunc(func() { converse(t, s, "MERGE CONTACT 'c0' INTO 'c1'\nDELETE CONTACT 'c2' NOW") }),
+		}
+		if res, err := s.Ingest(t.Context(), req); err != nil || res.Events != 2 || res.Erased != 1 {
+			t.Errorf("%s: the batch gives %+v, %v", name, res, err)
+		}
+		converse(t, s, "SELECT id, count(scan) FROM contacts => c1 | 2")
+	}
+}
