@@ -75,7 +75,30 @@ func (x *execution) deleteObject(ctx context.Context, b objects.Base, stmt *ast.
 }
 
 func (x *execution) upsertLookup(ctx context.Context, b objects.Base, stmt *ast.UpsertLookup) error {
+	widening := widening{target: stmt.Lookup.Name, set: stmt.Set}
 	done, err := x.objects.UpsertLookup(ctx, b, stmt, x.warnOf)
+	for err != nil {
+		sch, failed := x.schema()
+		if failed != nil {
+			return failed
+		}
+		if t, ok := sch.Table(widening.target, false); !ok || !t.Inferred {
+			break
+		}
+		widened, failed := widening.widen(ctx, x, sch, func(a ast.Assign) error {
+			one := &ast.UpsertLookup{Lookup: stmt.Lookup, Key: stmt.Key, Set: []ast.Assign{a}}
+			p, err := write.UpsertLookup(one, sch, x.optionsFor(sch, one))
+			if err == nil {
+				_, err = objects.Constant(sch, x.clock, p.Sets[0].Value)
+			}
+			return err
+		})
+		if !widened {
+			err = cmp.Or(failed, err)
+			break
+		}
+		done, err = x.objects.UpsertLookup(ctx, b, stmt, x.warnOf)
+	}
 	x.written.Add(&change.Result{Created: done.Created, Updated: done.Updated, Deleted: done.Deleted})
 	return x.confirm(err, "%s", rowsText(done))
 }

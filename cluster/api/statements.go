@@ -45,7 +45,7 @@ func statementTable() []tableRow {
 		writeHandler(upsert, unlessWidened(write.Upsert, upsertValues), (*execution).upsert),
 		writeHandler(upsert, unlessWidened(write.UpsertObject, objectValues), withBase((*execution).upsertObject)),
 		handler[*ast.Insert]{ruleBy: ruleOfInsert, check: permits((*execution).boundInsert), run: (*execution).insert, checkAtPrepare: true},
-		writeHandler(upsert, write.UpsertLookup, withBase((*execution).upsertLookup)),
+		writeHandler(upsert, unlessWidened(write.UpsertLookup, lookupValues), withBase((*execution).upsertLookup)),
 		writeHandler(policy.Base("TRACK", auth.Ingest), unlessWidened(write.Track, trackValues), (*execution).track),
 		handler[*ast.TrackContacts]{rule: policy.Base("TRACK FOR contacts", auth.Ingest|auth.Read), check: permits((*execution).boundSend), run: (*execution).send, checkAtPrepare: true},
 		writeHandler(policy.Base("DELETE OBJECT", auth.Ingest), write.DeleteObject, withBase((*execution).deleteObject)),

@@ -16,7 +16,7 @@ import (
 // widening is the schema evolution of one write statement. If a value does not fit the inferred type of its attribute or property, that
 // column gets a wider type, as it does in a load.
 type widening struct {
-	target string // contacts, an event type or a type of objects
+	target string // contacts, an event type, a type of objects or a look-up
 	set    []ast.Assign
 	rounds int // calls of widen so far
 }
@@ -88,6 +88,11 @@ func trackValues(stmt *ast.Track) (*ast.Track, string, *[]ast.Assign) {
 func objectValues(stmt *ast.UpsertObject) (*ast.UpsertObject, string, *[]ast.Assign) {
 	copied := *stmt
 	return &copied, stmt.Object.Name, &copied.Set
+}
+
+func lookupValues(stmt *ast.UpsertLookup) (*ast.UpsertLookup, string, *[]ast.Assign) {
+	copied := *stmt
+	return &copied, stmt.Lookup.Name, &copied.Set
 }
 
 // unlessWidened wraps a binder for use as a check. A check changes no schema, so it ignores the values for which running the statement

@@ -7,6 +7,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
@@ -64,7 +65,7 @@ func TablesOf(sch *schema.Schema, rows map[schema.TableID]*tables.Table) Tables 
 // Table returns the rows of a look-up or list, none if there is none with the id.
 func (t Tables) Table(id schema.TableID) *tables.Table {
 	if rows := t.rows[id]; rows != nil {
-		return rows
+		return t.asInSchema(id, rows)
 	}
 	return tables.New(nil, 0)
 }
@@ -72,9 +73,27 @@ func (t Tables) Table(id schema.TableID) *tables.Table {
 // Lookup returns the rows of a look-up (bind.Tables).
 func (t Tables) Lookup(id schema.TableID) plan.LookupRows {
 	if rows := t.rows[id]; rows != nil {
-		return rows
+		return t.asInSchema(id, rows)
 	}
 	return nil
+}
+
+// asInSchema returns the rows of a table in the types of t's schema, which may be a draft, or from just before a look-up has widened.
+func (t Tables) asInSchema(id schema.TableID, rows *tables.Table) *tables.Table {
+	i := tableAt(t.sch, id)
+	if i < 0 || !t.sch.Tables[i].Inferred || rows.HasTypes(t.sch.Tables[i].Columns) {
+		return rows
+	}
+	converted, _ := rows.Converted(t.sch.Tables[i].Columns, zoneOf(t.sch), rows.Version())
+	return converted
+}
+
+func zoneOf(s *schema.Schema) *calendar.Zone {
+	zone, err := bind.Zone(s)
+	if err != nil { // a base's zone was checked
+		return calendar.UTC
+	}
+	return zone
 }
 
 // List returns the values of a list (bind.Tables).
@@ -118,7 +137,7 @@ func (c *Catalog) changeTable(index uint64, in *Command) (Result, error) {
 	return Result{Schema: c.replaceSchema(next)}, nil
 }
 
-// putTable stores a new table, whose id is the next to be given, or gives one that is there another name.
+// putTable stores a new table, whose id is the next to be given, or gives one that is there another name or wider columns.
 func putTable(s *schema.Schema, rows map[schema.TableID]*tables.Table, t *schema.Table, index uint64) error {
 	if t == nil || t.Name == "" {
 		return diag.New(diag.Internal, diag.Span{}, "a look-up or a list needs a name")
@@ -131,6 +150,15 @@ func putTable(s *schema.Schema, rows map[schema.TableID]*tables.Table, t *schema
 		return addTable(s, rows, t, index)
 	}
 	old := &s.Tables[i]
+	if old.Inferred && !slices.Equal(old.Columns, t.Columns) {
+		converted, err := rows[t.ID].Converted(t.Columns, zoneOf(s), index)
+		if err != nil {
+			return misfit(err)
+		}
+		old.Columns = t.Columns
+		rows[t.ID] = converted
+		return nil
+	}
 	if old.Key != t.Key || !slices.Equal(old.Columns, t.Columns) || old.Building != t.Building {
 		return diag.New(diag.Internal, diag.Span{}, "the %s %q is changed in more than its name", tableKind(old), old.Name)
 	}
@@ -242,8 +270,14 @@ func (c *Catalog) changeRows(index uint64, in *Command) (Result, error) {
 		return Result{}, NoTable()
 	}
 	apply := t.Apply
-	if i := tableAt(sch, in.Table.ID); i >= 0 && sch.Tables[i].Refusals {
+	switch i := tableAt(sch, in.Table.ID); {
+	case i < 0:
+	case sch.Tables[i].Refusals:
 		apply = t.ApplyWords
+	case sch.Tables[i].Inferred && ch.Extended:
+		if err := ch.Convert(sch.Tables[i].Columns, zoneOf(sch)); err != nil {
+			return Result{}, misfit(err)
+		}
 	}
 	next, done, err := apply(ch, index)
 	if err != nil {

@@ -91,7 +91,8 @@ const VersionOfKeyTypes = 12
 // VersionOfHorizons is the first version of the cluster whose shards know change.Header.
 const VersionOfHorizons = 12
 
-// VersionOfConditions is the first version of the cluster under which writes of objects and look-ups have conditions and increments.
+// VersionOfConditions is the first version of the cluster under which writes of objects and look-ups have conditions and increments,
+// and look-ups can be inferred.
 const VersionOfConditions = 12
 
 // VersionOfTimeSpellings is the first version of the cluster whose statements read times as files do.
@@ -159,7 +160,7 @@ func (c *Command) NeedsVersion() uint64 {
 	switch {
 	case c.Table != nil && c.Table.Table != nil && c.Table.Table.KeyKind != schema.KindNull:
 		return VersionOfKeyTypes
-	case c.Table != nil && tables.IsExtended(c.Table.Rows):
+	case c.Table != nil && (tables.IsExtended(c.Table.Rows) || c.Table.Table != nil && c.Table.Table.Inferred):
 		return VersionOfConditions
 	case c.storesText(hasNewTimeSpelling):
 		return VersionOfTimeSpellings

@@ -38,7 +38,7 @@ func (l *loader) withLookup(sch *schema.Schema, key *ast.Option) (*schema.Schema
 		return sch, nil
 	}
 	l.newLookup = &schema.Table{ID: write.NextTable(sch), Name: name, Key: key.Value}
-	// The columns of a look-up cannot widen later, so a pipe too is decided from all its rows.
+	// An older server cannot widen the columns later, so a pipe too is decided from all its rows.
 	return write.DraftLookup(sch, *l.newLookup), l.file.keep()
 }
 
@@ -50,11 +50,15 @@ func (l *loader) createLookup(ctx context.Context, fields []write.Field) (*schem
 	}
 	key := print.Name(ast.Ident{Name: l.newLookup.Key})
 	create := fmt.Sprintf("CREATE LOOKUP %s (%s) KEY %s", print.Name(l.Stmt.Target), strings.Join(columns, ", "), key)
-	answer, err := l.Client.Query(ctx, l.Base, create, "csv")
+	answer, err := l.Client.Query(ctx, l.Base, create+" WITH (inferred)", "csv")
+	if isRefusal(err) { // it may be from before data format 16; any other refusal comes again
+		answer, err = l.Client.Query(ctx, l.Base, create, "csv")
+	}
 	if err != nil {
 		return nil, err
 	}
 	_ = answer.Body.Close()
+	l.mapping.fit = l.fit
 	return l.Client.Schema(ctx, l.Base)
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/query/diag"
 )
 
@@ -63,4 +64,33 @@ func TestMappingAsksLookup(t *testing.T) {
 	s.says(load, "1 row in, 1 rejected", "1 left out by WHERE")
 	s.says(load, "0 rows in, 1 rejected") // now the key is an INT
 	s.is("SELECT contact, time::DATE, kind, cost FROM mailed", "a,2026-01-05,A,1.50")
+}
+
+func TestAnInferredLookupWidens(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, "TRACK buy FOR 'a' (sku = 'x')", "TRACK buy FOR 'b' (sku = 'y')", "CREATE LOOKUP fixed (price INT) KEY code")
+	s.file("first.csv", "sku,price,size\nx,10,40\n")
+	s.file("second.csv", "sku,price,size,brand\ny,9.99,XL,acme\n")
+	s.file("words.csv", "sku,price\nz,free\n")
+	s.says("COPY p FROM '@/first.csv' WITH (lookup_key = sku)", "1 row in")
+	s.ask("CREATE LIVE SEGMENT dear AS DID buy[p.price >= 10]")
+	before, _ := s.node.Schema("shop")
+	s.says("COPY p FROM '@/second.csv' WITH (dry_run)", "0 rejected")
+	s.says("COPY p FROM '@/second.csv' WITH (lookup_key = sku)", "1 row in", "brand")
+	s.is("SELECT sku, round(price, 2), size, brand FROM p ORDER BY sku", "x,10.00,40,\ny,9.99,XL,acme")
+	s.is("SELECT id FROM contacts WHERE IN SEGMENT dear", "a")
+	s.says("COPY p FROM '@/words.csv'", "error:", "dear uses it")
+	s.says("COPY fixed FROM '@/second.csv' (code = sku, price = price)", "error:", "does not fit")
+
+	// A reader and a writer that have bound their statements before the types widened.
+	lookup, _ := before.Table("p", false)
+	ten := s.node.Tables(before).Table(lookup.ID).Value("x", 0)
+	late := &tables.Change{Extended: true, Rows: []tables.Row{{Key: "y", Cells: []tables.Cell{{Value: ten}}}}}
+	if _, err := s.node.ChangeRows(t.Context(), before.Base, lookup.ID, late); err != nil || ten.I != 10 {
+		t.Fatal(ten, err)
+	}
+	s.is("COUNT IN SEGMENT dear", "2")
+	s.ask("UPSERT LOOKUP p 'x' (price = 1.005)")
+	s.ask("UPDATE p SET price = price + 0.5 WHERE TRUE")
+	s.is("SELECT round(price, 3) FROM p ORDER BY sku", "1.505\n10.500")
 }

@@ -101,10 +101,8 @@ func newFields(p *write.MappingPlan) (out []write.Field) {
 	for _, a := range p.NewAttrs {
 		out = append(out, write.Field{Name: a.Name, Type: a.Type})
 	}
-	if p.NewTable {
-		for _, c := range p.Table.Columns {
-			out = append(out, write.Field{Name: c.Name, Type: c.Type})
-		}
+	for _, c := range p.NewColumns {
+		out = append(out, write.Field{Name: c.Name, Type: c.Type})
 	}
 	for _, f := range p.NewProps {
 		out = append(out, write.Field{Name: f.Name, Type: f.Type})
@@ -122,10 +120,7 @@ func (im *Import) isNew(p *write.MappingPlan, name string) bool {
 
 // lacks says whether a mapping sets a name that the base does not have yet.
 func (im *Import) lacks(p *write.MappingPlan, name string) bool {
-	if p.Table != nil {
-		return im.outline.NewTable && name != "" && name != p.Table.Key
-	}
-	if name == "" || name == "time" && p.Event != nil {
+	if name == "" || name == "time" && p.Event != nil || p.Table != nil && name == p.Table.Key {
 		return false
 	}
 	_, has := im.sch.TypeOf(im.cfg.Stmt.Target.Name, name)
@@ -279,11 +274,11 @@ func (im *Import) grow(misfits []misfit) (grew bool) {
 // way says how a name would take a value that does not fit it. Holds is the type of its family that would.
 func (im *Import) way(d *decision, name string, holds schema.Type) string {
 	target := im.cfg.Stmt.Target.Name
-	have, _ := d.draft.TypeOf(target, name)
+	have, isColumn := d.draft.TypeOf(target, name)
 	if holds == have {
 		holds = d.stays[name]
 	}
-	if d.plan.Table != nil || !holds.Storable() {
+	if d.plan.Table != nil && (!d.plan.Table.Inferred || !isColumn) || !holds.Storable() {
 		return ""
 	}
 	alter := "; " + write.Retype(d.draft, target, name, holds) + " would take it"

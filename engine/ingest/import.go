@@ -283,9 +283,6 @@ func (im *Import) fit(ctx context.Context) error {
 		was, _ := im.sch.TypeOf(target, f.Name)
 		had := !im.lacks(d.plan, f.Name)
 		is, _ := sch.TypeOf(target, f.Name)
-		if d.plan.Table != nil { // it is created with exactly these columns, or not at all
-			is = f.Type
-		}
 		switch {
 		case !had && is.Storable():
 			im.told.made = append(im.told.made, Typed{f.Name, is, im.reasonOf(d.plan, f.Name)})

@@ -148,8 +148,9 @@ type Result struct {
 // LookupRows are rows of a look-up: a key for each, and the values of the columns that are mapped, each with the
 // column's index as its ID.
 type LookupRows struct {
-	Keys    change.Strings
-	Columns []change.Column
+	Keys     change.Strings
+	Columns  []change.Column
+	Inferred bool // the types may widen before the rows arrive
 }
 
 // Map turns a batch into a part of a change or, for a look-up, into rows, valid as long as the batch is. The batch's own
@@ -333,7 +334,7 @@ func (t *table) result(cols []change.Column) Result {
 	}
 	if t.m.plan.Table != nil {
 		rows := t.picked(&change.Upsert{IDs: t.keys.Texts, Cols: cols}).(*change.Upsert)
-		res.Lookup = &LookupRows{rows.IDs, rows.Cols}
+		res.Lookup = &LookupRows{rows.IDs, rows.Cols, t.m.plan.Table.Inferred}
 		return res
 	}
 	res.Part = t.picked(t.part(cols))

@@ -73,7 +73,7 @@ func (t *table) misfit(c *cell, holds schema.Type, reason string, row int, v sca
 		cell := fmt.Sprintf("%s in line %d", scalar.Quote(string(v.Append(nil))), t.b.Line[row])
 		t.misfits = append(t.misfits, misfit{field, cell})
 	}
-	if t.m.way == nil || c.id == 0 || strings.Contains(reason, " = '") {
+	if t.m.way == nil || c.id == 0 && t.m.plan.Table == nil || strings.Contains(reason, " = '") {
 		return reason
 	}
 	return reason + t.m.way(c.name, holds)

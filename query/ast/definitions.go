@@ -23,7 +23,8 @@ var RoleOptions = []string{OptionRole, OptionRoleBy, OptionCampaignBy, OptionAmo
 
 // The options of [AlterOptions], by what it names. CREATE takes them too.
 var (
-	DescriptionOptions = []string{OptionDescription, OptionLabels}                                  // a segment or a waterfall
+	DescriptionOptions = []string{OptionDescription, OptionLabels} // a segment or a waterfall
+	LookupOptions      = []string{OptionInferred}
 	AttributeOptions   = []string{OptionDisplayName, OptionInferred}                                // an attribute or a property
 	EventOptions       = append([]string{OptionDisplayName, OptionRows, OptionKey}, RoleOptions...) // an event type or a type of objects
 )

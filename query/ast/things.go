@@ -21,6 +21,8 @@ type CreateLookup struct {
 
 	Replace  bool
 	Affinity *Affinity `ast:"optional"`
+
+	Options []Option `ast:"optional"` // LookupOptions
 }
 
 // CreateList is CREATE [OR REPLACE] LIST name (value, …) | FROM 'file'.

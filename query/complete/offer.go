@@ -423,6 +423,9 @@ func (o *offers) names(f *frame) {
 		case slotDescriptionOptions:
 			o.fileOptions(ast.DescriptionOptions)
 			return
+		case slotLookupOptions:
+			o.fileOptions(ast.LookupOptions)
+			return
 		case slotAttributeOptions:
 			o.fileOptions(ast.AttributeOptions)
 			return

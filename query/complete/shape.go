@@ -43,6 +43,7 @@ const (
 	slotSegmentOptions
 	slotDescriptionOptions
 	slotAttributeOptions
+	slotLookupOptions
 	slotEventOptions
 	slotDuration
 	slotDescribe
@@ -133,6 +134,7 @@ var hookSlots = map[string]slot{
 	"optionsHook":  slotOptions, "fileOptionsHook": slotFileOptions, "sourceOptionsHook": slotFileOptions,
 	"triggerOptionsHook": slotTriggerOptions, "watchOptionsHook": slotWatchOptions, "definitionOptionsHook": slotDefinitionOptions,
 	"segmentOptionsHook": slotSegmentOptions, "descriptionOptionsHook": slotDescriptionOptions,
+	"lookupOptionsHook":    slotLookupOptions,
 	"attributeOptionsHook": slotAttributeOptions, "eventOptionsHook": slotEventOptions, "valueOptionsHook": slotDefinitionOptions,
 	"campaignName": slotNew, "campaignOptionsHook": slotCampaignOptions, "campaignUnsetHook": slotCampaignOptions, "campaignVersionHook": slotNew,
 	"sendOptionsHook": slotSendOptions, "reportOptionsHook": slotReportOptions, "liftOptionsHook": slotNew,

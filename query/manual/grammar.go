@@ -28,7 +28,7 @@ var narrowed = map[string]string{
 	"trackContactsStatement":  `"TRACK" name "FOR" "contacts" "WHERE" condition "ID" value ("(" assigns? ")")? "AGAIN"?`,
 	"alterPrincipalStatement": `"ALTER" (("TOKEN" | "USER") name "WITH" "(" principalOptions ")" | "USER" name "PASSWORD" value ("WITH" "(" principalOptions ")")?)`,
 	"copyFromStatement":       `"COPY" (name "FROM" text ("," text)* ("(" mapping ")")? | "contacts" "FROM" text ("," text)* "(" contactsMapping ")") ("WHERE" condition)? ("WITH" "(" fileOptions ")")? ("ON" "ERROR" "SKIP" ("REJECTS" "TO" text)?)? "AGAIN"?`,
-	"createLookupStatement":   `"CREATE" ("LOOKUP" ifNotExists name "(" fields ")" "KEY" name | ("OR" "REPLACE" "LOOKUP" | "LOOKUP" ifNotExists) name "KEY" name "AS" affinityStatement)`,
+	"createLookupStatement":   `"CREATE" ("LOOKUP" ifNotExists name "(" fields ")" "KEY" name ("WITH" lookupOptions)? | ("OR" "REPLACE" "LOOKUP" | "LOOKUP" ifNotExists) name "KEY" name "AS" affinityStatement)`,
 	"createSourceStatement": `"CREATE" ("OR" "REPLACE" "SOURCE" | "SOURCE" ifNotExists) name` +
 		` ("TRACKING" | ("WEBHOOK" | "FROM" value) "INTO" (name ("(" mapping ")")? | "contacts" "(" contactsMapping ")") ("WHERE" condition)?)` +
 		` ("WITH" "(" settings ")")?`,

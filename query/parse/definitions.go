@@ -44,6 +44,7 @@ func versionsForm(verb string) *form {
 type (
 	descriptionOptionsHook struct{ L []ast.Option }
 	attributeOptionsHook   struct{ L []ast.Option }
+	lookupOptionsHook      struct{ L []ast.Option }
 	valueOptionsHook       struct{ L []ast.Option }
 	eventOptionsHook       struct{ L []ast.Option }
 )
@@ -54,6 +55,10 @@ func (h *descriptionOptionsHook) Parse(toks *lexer.PeekingLexer) error {
 
 func (h *attributeOptionsHook) Parse(toks *lexer.PeekingLexer) error {
 	return read(toks, &h.L, func(p *parser) ([]ast.Option, error) { return p.bracketedOptions(ast.AttributeOptions) })
+}
+
+func (h *lookupOptionsHook) Parse(toks *lexer.PeekingLexer) error {
+	return read(toks, &h.L, func(p *parser) ([]ast.Option, error) { return p.bracketedOptions(ast.LookupOptions) })
 }
 
 func (h *valueOptionsHook) Parse(toks *lexer.PeekingLexer) error {

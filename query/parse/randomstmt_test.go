@@ -348,6 +348,7 @@ func (g *generator) described() ast.Stmt {
 		&ast.AlterOptions{Kind: ast.KindAttribute, Name: g.ident(), Options: some(ast.AttributeOptions)},
 		&ast.AlterOptions{Kind: event, Name: g.ident(), Options: some(ast.EventOptions)},
 		&ast.AlterOptions{Kind: event, Name: g.ident(), Property: g.identPtr(), Options: some(ast.AttributeOptions)},
+		&ast.CreateLookup{Name: g.ident(), Fields: g.fields(0), Key: g.ident(), Options: some(ast.LookupOptions)},
 		&ast.CreateAttribute{Name: g.ident(), Type: g.typeName(), Options: some(ast.AttributeOptions)},
 		&ast.CreateEvent{Name: g.ident(), Options: some(ast.EventOptions)},
 		&ast.CreateObject{Name: g.ident(), Options: some(ast.EventOptions)},

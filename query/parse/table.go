@@ -40,12 +40,13 @@ func (s *createObjectStmt) node() (ast.Stmt, error) {
 }
 
 type createLookupStmt struct {
-	Replace  bool            `parser:"'CREATE' @( 'OR' 'REPLACE' )?"`
-	If       ifNotExistsHook `parser:"'LOOKUP' @@"`
-	Name     lookupName      `parser:"@@"`
-	Fields   *fieldsHook     `parser:"( '(' ( ')' | @@ ')' ) )?"`
-	Key      propertyName    `parser:"'KEY' @@"`
-	Affinity *affinityStmt   `parser:"( 'AS' @@ )?"`
+	Replace  bool              `parser:"'CREATE' @( 'OR' 'REPLACE' )?"`
+	If       ifNotExistsHook   `parser:"'LOOKUP' @@"`
+	Name     lookupName        `parser:"@@"`
+	Fields   *fieldsHook       `parser:"( '(' ( ')' | @@ ')' ) )?"`
+	Key      propertyName      `parser:"'KEY' @@"`
+	Affinity *affinityStmt     `parser:"( 'AS' @@"`
+	Options  lookupOptionsHook `parser:"| 'WITH' @@ )?"`
 }
 
 func (s *createLookupStmt) node() (ast.Stmt, error) {
@@ -54,7 +55,7 @@ func (s *createLookupStmt) node() (ast.Stmt, error) {
 			hint("what the look-up holds would be lost: DROP it and CREATE it anew")
 	}
 	return &ast.CreateLookup{Name: s.Name.Ident, IfNotExists: s.If.written(), Fields: s.Fields.list(), Key: s.Key.Ident,
-		Replace: s.Replace, Affinity: s.Affinity.affinity()}, s.If.conflict(s.Replace)
+		Replace: s.Replace, Affinity: s.Affinity.affinity(), Options: s.Options.L}, s.If.conflict(s.Replace)
 }
 
 func lookupForm(words string) *form {

@@ -43,6 +43,7 @@ func (p *printer) createLookup(s *ast.CreateLookup) {
 	p.created("LOOKUP ", s.IfNotExists, s.Name)
 	p.optionalFields(s.Fields)
 	p.named(" KEY ", s.Key)
+	p.withOptions(s.Options)
 	if s.Affinity != nil {
 		p.WriteString(" AS ")
 		p.affinity(s.Affinity)

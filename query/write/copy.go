@@ -53,7 +53,7 @@ func (m *mapper) assignColumn(n ast.Name, o typing.Operand) (err error) {
 		m.out.Key, err = m.Assigned(name, schema.Type{Kind: schema.KindText}, o)
 		return err
 	}
-	if m.out.NewTable {
+	if m.out.NewTable || takesColumns(m.sch, t) && columnAt(t, ast.Dotted(n.Parts)) < 0 {
 		typ, known, err := m.inferMapped(n, o)
 		if err != nil || !known {
 			return err
@@ -61,6 +61,7 @@ func (m *mapper) assignColumn(n ast.Name, o typing.Operand) (err error) {
 		if err := addTypedColumn(t, ast.Ident{Name: ast.Dotted(n.Parts), At: n.Span()}, typ); err != nil {
 			return err
 		}
+		m.out.NewColumns = append(m.out.NewColumns, t.Columns[len(t.Columns)-1])
 	}
 	i, err := lookupColumn(t, n, "")
 	var unknown *diag.Error

@@ -16,7 +16,7 @@ type Field = field.Field
 
 // Fit returns the schema with a place for the fields of rows that go to a target: contacts, an event type, a type of
 // objects or a look-up. Names that are not there are made, of an inferred type, and so is an event type; all of them
-// or none. The columns of a look-up are declared, each of them.
+// or none. Only an inferred look-up gets new columns.
 func Fit(sch *schema.Schema, target string, fields []Field) (*schema.Schema, error) {
 	m := mapper{binder: &binder{sch: sch}, stmt: &ast.CopyFrom{Target: ast.Ident{Name: target}}, out: &MappingPlan{}}
 	if err := m.table(); err != nil {
@@ -24,7 +24,7 @@ func Fit(sch *schema.Schema, target string, fields []Field) (*schema.Schema, err
 	}
 	switch {
 	case m.out.Table != nil:
-		return sch, nil
+		return fitLookup(sch, m.out.Table, fields)
 	case m.out.Event == nil:
 		return fitAttributes(sch, fields)
 	}

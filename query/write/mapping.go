@@ -43,8 +43,9 @@ type MappingPlan struct {
 
 	Whose
 
-	NewAttrs []schema.Attribute
-	NewProps []schema.Property
+	NewAttrs   []schema.Attribute
+	NewProps   []schema.Property
+	NewColumns []schema.Column // the last ones of Table, which the base lacks
 
 	Whole   bool      // the statement takes all columns: a row with a value that has no place is rejected
 	Renamed []Renamed // columns that go to a name in other letters
@@ -179,10 +180,9 @@ func (m *mapper) table() error {
 		m.out.Event = ev
 		return nil
 	case isTable:
-		m.out.Table = table
-		if len(table.Columns) == 0 {
-			m.out.Table, m.out.NewTable = new(*table), true
-		}
+		m.out.Table = new(*table)
+		m.out.Table.Columns = slices.Clip(table.Columns)
+		m.out.NewTable = len(table.Columns) == 0
 		return nil
 	}
 	return m.unknownTable(n)

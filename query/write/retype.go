@@ -140,6 +140,10 @@ func usersOf(sch *schema.Schema, c schema.Conversion) []*schema.Segment {
 	if c.Event == 0 {
 		direct = attributeUsers(sch, schema.AttrID(c.From))
 	}
+	return withUsersOfValues(sch, direct)
+}
+
+func withUsersOfValues(sch *schema.Schema, direct []*schema.Segment) []*schema.Segment {
 	all := slices.Clip(direct)
 	for _, d := range direct {
 		if d.Value {

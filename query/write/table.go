@@ -73,7 +73,7 @@ func CreateLookup(s *ast.CreateLookup, sch *schema.Schema, opt bind.Options) (*s
 		return nil, diag.New(diag.Invalid, s.Name.At, "a look-up without columns says nothing").
 			WithHint("write CREATE LOOKUP %s (city TEXT) KEY %s; for a list of values there is CREATE LIST", phrase.Name(out.Name), phrase.Name(out.Key))
 	}
-	return out, nil
+	return out, setFieldOptions(new(string), &out.Inferred, "", s.Options)
 }
 
 func addColumn(t *schema.Table, f ast.Field) error {

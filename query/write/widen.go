@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/phrase"
@@ -13,6 +14,9 @@ import (
 // Widen returns the schema with changes of types begun for the inferred attributes or properties of a target that do not
 // hold a field, but for those that Stays names a reason for. The base's groups have to carry the changes out.
 func Widen(sch *schema.Schema, target string, fields []Field, opt bind.Options) *schema.Schema {
+	if t, ok := inferredLookup(sch, target); ok {
+		return widenLookup(sch, *t, fields, opt)
+	}
 	seen := make(map[string]schema.Type, len(fields)) // a name that occurs twice has the type that holds both
 	for _, f := range fields {
 		seen[f.Name] = schema.Widen(seen[f.Name], f.Type)
@@ -33,6 +37,10 @@ func Widen(sch *schema.Schema, target string, fields []Field, opt bind.Options) 
 // Stays says why the inferred type of a target's name does not widen for values of a type, and with which statement it
 // would take them. It is empty if the type widens, holds them already, or is declared.
 func Stays(sch *schema.Schema, target string, f Field, opt bind.Options) string {
+	if t, ok := inferredLookup(sch, target); ok {
+		_, why := widerLookup(sch, *t, f, opt)
+		return why
+	}
 	if w, ok := widening(sch, target, f.Name, f.Type); ok {
 		if why := w.stays(sch, opt); why != "" {
 			return fmt.Sprintf("%s stays %s, because %s", phrase.Name(f.Name), w.have, why)
@@ -43,6 +51,9 @@ func Stays(sch *schema.Schema, target string, f Field, opt bind.Options) string 
 
 // Retype returns the statement that gives a target's name another type.
 func Retype(sch *schema.Schema, target, name string, t schema.Type) string {
+	if _, ok := inferredLookup(sch, target); ok {
+		return fmt.Sprintf("a new look-up with (%s %s)", phrase.Name(name), t)
+	}
 	owner := "ATTRIBUTE"
 	if ev, ok := sch.Event(target); ok && ev.Object {
 		owner = "OBJECT " + phrase.Name(target)
@@ -76,24 +87,23 @@ func widening(sch *schema.Schema, target, name string, seen schema.Type) (w wide
 
 func isWords(t schema.Type) bool { return t.Kind == schema.KindText || t.Kind == schema.KindSet }
 
-// stays says why the change is not made. No write changes what a segment means: only more decimals leave every comparison
-// and every sum as it was.
 func (w *wider) stays(sch *schema.Schema, opt bind.Options) string {
-	if sch.Options.KeepKinds && isWords(w.Type) {
+	return whyTypeStays(sch, w.Type, usersOf(sch, w.Conversion), func() *schema.Schema { return converted(sch, w.Conversion) }, opt)
+}
+
+// whyTypeStays says why a column with some users does not get a wider type. No write changes what a segment means: only more decimals
+// leave every comparison and every sum as it was.
+func whyTypeStays(sch *schema.Schema, to schema.Type, users []*schema.Segment, after func() *schema.Schema, opt bind.Options) string {
+	if sch.Options.KeepKinds && isWords(to) {
 		return "the base has widen_to_text = false"
 	}
-	by := usersOf(sch, w.Conversion)
-	if w.Type.Kind == schema.KindDecimal {
-		if by = slices.DeleteFunc(by, func(g *schema.Segment) bool { return !printsNumbers(g) }); len(by) == 0 {
-			if b := brokenBy(sch, w.Conversion, opt); b != nil {
-				by = append(by, b.segment)
-			}
+	after = sync.OnceValue(after)
+	for _, g := range users {
+		if to.Kind != schema.KindDecimal || printsNumbers(g) || bind.Valid(g, after(), opt) != nil && bind.Valid(g, sch, opt) == nil {
+			return fmt.Sprintf("the %s %s uses it", segmentWord(g), phrase.Name(g.Name))
 		}
 	}
-	if len(by) > 0 {
-		return fmt.Sprintf("the %s %s uses it", segmentWord(by[0]), phrase.Name(by[0].Name))
-	}
-	if name := triggerBrokenBy(sch, w.Conversion, opt); name != "" {
+	if name := bind.BrokenTrigger(sch, after, opt); name != "" {
 		return fmt.Sprintf("the trigger %s computes a field of it", phrase.Name(name))
 	}
 	return ""
@@ -102,9 +112,14 @@ func (w *wider) stays(sch *schema.Schema, opt bind.Options) string {
 // printsNumbers says whether a segment may make a text of a number, which then has more decimals. It looks at the canonical
 // text, in which there are only these ways to write that.
 func printsNumbers(g *schema.Segment) bool {
+	text := wholeText(g)
+	return slices.ContainsFunc([]string{"concat(", " || ", " AS TEXT)", " AS KEY)", " AS SET)"}, func(way string) bool { return strings.Contains(text, way) })
+}
+
+func wholeText(g *schema.Segment) string {
 	text := g.Text
 	for _, part := range g.Parts {
 		text += " " + part.Text
 	}
-	return slices.ContainsFunc([]string{"concat(", " || ", " AS TEXT)", " AS KEY)", " AS SET)"}, func(way string) bool { return strings.Contains(text, way) })
+	return text
 }

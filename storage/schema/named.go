@@ -11,6 +11,14 @@ func (s *Schema) TypeOf(target, name string) (Type, bool) {
 		p, ok := ev.Prop(name)
 		return p.Type, ok
 	}
+	if t, ok := s.Table(target, false); ok && target != "contacts" {
+		for _, c := range t.Columns {
+			if c.Name == name {
+				return c.Type, true
+			}
+		}
+		return Type{}, false
+	}
 	a, ok := s.Attr(name)
 	return a.Type, ok
 }

@@ -19,6 +19,8 @@ type Table struct {
 	// KeyKind is the type that statements see of a look-up's key: KindInt or KindText. The rows hold every key as a text.
 	// It is KindNull until a property has the key's name, and in data formats before 16.
 	KeyKind Kind `json:",omitempty"`
+	// Inferred lets writes widen the types of a look-up's columns, and loads add columns.
+	Inferred bool `json:",omitempty"`
 }
 
 // Column is a column of a look-up.

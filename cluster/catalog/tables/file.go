@@ -7,7 +7,7 @@ import (
 
 // FromFile returns the change that stores rows of a look-up that were read from a file.
 func FromFile(in *ingest.LookupRows) *Change {
-	ch := &Change{Rows: make([]Row, in.Keys.Len())}
+	ch := &Change{Rows: make([]Row, in.Keys.Len()), Extended: in.Inferred}
 	for i := range ch.Rows {
 		ch.Rows[i].Key = string(in.Keys.At(i))
 		for c := range in.Columns {

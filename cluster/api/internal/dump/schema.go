@@ -85,7 +85,8 @@ func (s *script) tables() {
 		default:
 			s.comment("Its rows are data, and are not here.")
 			columns := list(s.declaredColumns(t), func(c schema.Column) string { return name(c.Name) + " " + c.Type.String() })
-			s.statement("CREATE LOOKUP ", name(t.Name), " ", columns, " KEY ", name(t.Key))
+			with := fieldOptions("", t.Inferred)
+			s.statement("CREATE LOOKUP ", name(t.Name), " ", columns, " KEY ", name(t.Key), with.clause())
 		}
 	}
 }

@@ -98,7 +98,7 @@ func (k *Keeper) UpsertLookup(ctx context.Context, b Base, stmt *ast.UpsertLooku
 		}
 		row.Cells = append(row.Cells, tables.Cell{Column: set.Column, Value: v})
 	}
-	done, err := k.node.ChangeRows(ctx, sch.Base, p.Table.ID, &tables.Change{Rows: []tables.Row{row}})
+	done, err := k.node.ChangeRows(ctx, sch.Base, p.Table.ID, &tables.Change{Rows: []tables.Row{row}, Extended: p.Table.Inferred})
 	if warning, widens := write.WidensKey(&p.Table, p.Key); widens && err == nil {
 		warn(warning)
 	}

@@ -1,0 +1,68 @@
+package tables
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// HasTypes says whether the rows are stored in the types of some columns.
+func (t *Table) HasTypes(columns []schema.Column) bool {
+	return slices.EqualFunc(t.types, columns, func(typ schema.Type, c schema.Column) bool { return typ == c.Type })
+}
+
+// Converted returns the rows in the types of some columns, which may be more or fewer. A value that does not fit becomes null, and
+// is also an error.
+func (t *Table) Converted(columns []schema.Column, zone *calendar.Zone, version uint64) (_ *Table, misfit error) {
+	next := New(columns, version)
+	e := next.rows.Edit()
+	cells := make([]schema.Value, max(len(columns), len(t.types)))
+	t.rows.each(func(r row) bool {
+		r.readCells(cells, t.types)
+		for i, typ := range next.types {
+			if err := convert(&cells[i], typ, zone, r.key()); err != nil {
+				misfit = err
+			}
+		}
+		converted := newRow(r.key(), cells[:len(columns)])
+		if len(converted) > schema.MaxTableRow {
+			misfit = TooLongError{r.key(), len(converted)}
+		}
+		e.put(converted)
+		return true
+	})
+	next.rows = e.Done()
+	return next, misfit
+}
+
+// Convert gives the cells of an Extended change the types that their columns have by now.
+func (c *Change) Convert(columns []schema.Column, zone *calendar.Zone) error {
+	for _, r := range c.Rows {
+		for i := range r.Cells {
+			cell := &r.Cells[i]
+			if cell.Column >= len(columns) { // Apply refuses it
+				continue
+			}
+			if err := convert(&cell.Value, columns[cell.Column].Type, zone, r.Key); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func convert(v *schema.Value, to schema.Type, zone *calendar.Zone, key string) error {
+	if v.Null() || v.Type() == to {
+		return nil
+	}
+	converted, fits := scalar.Convert(*v, to, zone, false)
+	if !fits {
+		*v = schema.Value{}
+		return fmt.Errorf("the row %q: %w, %v", key, ErrOverflow, to)
+	}
+	*v = converted
+	return nil
+}
