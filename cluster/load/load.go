@@ -50,12 +50,12 @@ type Config struct {
 	// Draw, if not nil, writes the tables in the report of a dry run.
 	Draw func(w io.Writer, names []string, cells [][]string) error
 
-	missing *missingContacts // nil without delete_missing
+	missing *missingRows // nil without delete_missing
 }
 
 // Copy carries out COPY … FROM. The report says what is in even if an error ended the load.
 func Copy(ctx context.Context, cfg Config) (*Report, error) {
-	missing, err := beginMissingContacts(ctx, cfg)
+	missing, err := beginMissingRows(ctx, cfg)
 	if err != nil {
 		return nil, cfg.placed(err)
 	}

@@ -2,6 +2,7 @@ package load
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"os"
 	"slices"
@@ -12,47 +13,119 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/cluster/client"
+	"github.com/musterdb/muster/cluster/intake/diff"
+	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/print"
 	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
 )
 
-// missingContacts is the option delete_missing: it deletes the contacts that the source lacks, after the whole source is in.
-type missingContacts struct {
+// missingRows is the option delete_missing: it deletes the contacts, objects or rows of a look-up that the source lacks, after the whole source is in.
+type missingRows struct {
 	Config
 	options options
 	option  *ast.Option
 	limit   int64
+	table   mirroredTable
+	oldIDs  *diff.OldIDs // of the load
 
-	// The ids of the base are read before the source. A contact that appears after that may be newer than the source, and stays.
+	// The stored keys are read before the source. A row that appears after that may be newer than the source, and stays.
 	stored     *os.File
 	storedSize int64
 
-	named      []uint64 // the hashes of the source's ids; a collision only spares a contact
+	named      []uint64 // the hashes of the source's keys; a collision only spares a row
 	unreadRows bool     // some rows were rejected, so their ids are not known
 }
 
-// beginMissingContacts returns nil for a COPY without the option.
-func beginMissingContacts(ctx context.Context, cfg Config) (_ *missingContacts, err error) {
-	m := &missingContacts{Config: cfg, option: optionOf(cfg.Stmt, ast.OptionDeleteMissing)}
+// mirroredTable says how statements name the rows of a target.
+type mirroredTable struct {
+	noun string
+	name string
+	// first and second are the parts of a key, and whole is one text that has both. All are expressions.
+	first, second, whole string
+}
+
+func mirroredTableOf(sch *schema.Schema, target ast.Ident) (_ mirroredTable, ok bool) {
+	name := print.Name(ast.Ident{Name: target.Name})
+	if target.Name == bind.ContactsTable {
+		return mirroredTable{noun: "contact", name: target.Name, first: "id"}, true
+	}
+	if ev, ok := sch.Event(target.Name); ok {
+		const whole = "concat(length(contact), ':', contact, id)"
+		return mirroredTable{noun: "object", name: name, first: "contact", second: "id", whole: whole}, ev.Object
+	}
+	if t, ok := sch.Table(target.Name, false); ok {
+		return mirroredTable{noun: "row", name: name, first: "CAST(" + print.Name(ast.Ident{Name: t.Key}) + " AS TEXT)"}, true
+	}
+	return mirroredTable{}, false
+}
+
+func (t *mirroredTable) selection() string {
+	if t.second == "" {
+		return fmt.Sprintf("SELECT %s FROM %s", t.first, t.name)
+	}
+	return fmt.Sprintf("SELECT %s, %s, %s FROM %s", t.first, t.second, t.whole, t.name)
+}
+
+// storedKey is a row of the selection.
+type storedKey struct{ first, whole string }
+
+func (t *mirroredTable) deletion(base string, keys []storedKey) client.Statement {
+	s := client.Statement{Base: base, Text: fmt.Sprintf("DELETE FROM %s WHERE %s IN $ids", t.name, t.first), Params: map[string]any{"ids": firstsOf(keys)}}
+	if t.second != "" {
+		var wholes []string
+		for _, key := range keys {
+			wholes = append(wholes, key.whole)
+		}
+		s.Text += " AND " + t.whole + " IN $wholes"
+		s.Params["wholes"] = wholes
+	}
+	return s
+}
+
+func firstsOf(keys []storedKey) (firsts []string) {
+	for _, key := range keys {
+		firsts = append(firsts, key.first)
+	}
+	return firsts
+}
+
+// beginMissingRows returns nil for a COPY without the option, and for one that creates its look-up.
+func beginMissingRows(ctx context.Context, cfg Config) (_ *missingRows, err error) {
+	m := &missingRows{Config: cfg, option: optionOf(cfg.Stmt, ast.OptionDeleteMissing)}
 	if m.option == nil {
 		return nil, nil
 	}
 	if err := m.readOptions(); err != nil {
 		return nil, err
 	}
-	checked, err := cfg.Client.Check(ctx, cfg.Base, "DELETE FROM contacts WHERE FALSE")
+	sch, err := cfg.Client.Schema(ctx, cfg.Base)
+	if err != nil {
+		return nil, err
+	}
+	table, ok := mirroredTableOf(sch, cfg.Stmt.Target)
+	switch {
+	case !ok && m.options.lookupKey != nil:
+		return nil, nil
+	case !ok || m.Stmt.By != nil:
+		return nil, m.refusal("delete_missing takes contacts with their ids, objects, or the rows of a look-up").
+			WithHint("events that a source lacks are removed by replace_since")
+	}
+	m.table = table
+	checked, err := cfg.Client.Check(ctx, cfg.Base, "DELETE FROM "+table.name+" WHERE FALSE")
 	if err != nil {
 		return nil, err
 	}
 	if checked.Error != nil {
 		return nil, m.refusal("delete_missing cannot run: %s", checked.Error.Message)
 	}
-	ids, err := cfg.Client.Query(ctx, cfg.Base, "SELECT id FROM contacts", "arrow")
+	ids, err := cfg.Client.Query(ctx, cfg.Base, table.selection(), "arrow")
 	if isRefusal(err) {
-		return nil, m.refusal("delete_missing cannot read the ids of all contacts: %s", messageOf(err))
+		return nil, m.refusal("delete_missing cannot read the ids of all %ss: %s", table.noun, messageOf(err))
 	}
 	if err != nil {
 		return nil, err
@@ -62,21 +135,19 @@ func beginMissingContacts(ctx context.Context, cfg Config) (_ *missingContacts, 
 	return m, err
 }
 
-func (m *missingContacts) refusal(format string, args ...any) *diag.Error {
+func (m *missingRows) refusal(format string, args ...any) *diag.Error {
 	return diag.New(diag.Invalid, m.option.At, format, args...)
 }
 
-func (m *missingContacts) readOptions() (err error) {
+func (m *missingRows) readOptions() (err error) {
 	m.limit, err = strconv.ParseInt(m.option.Value, 10, 64)
 	if err != nil || m.limit < 0 {
-		return m.refusal("delete_missing is the largest number of contacts that may be deleted").WithHint("write delete_missing = 1000")
+		return m.refusal("delete_missing is the largest number of rows that may be deleted").WithHint("write delete_missing = 1000")
 	}
 	m.options, err = readOptions(m.Stmt.Options)
 	switch {
 	case err != nil:
 		return err
-	case m.Stmt.Target.Name != bind.ContactsTable || m.Stmt.By != nil:
-		return m.refusal("delete_missing takes contacts with their ids").WithHint("events that a source lacks are removed by replace_since")
 	case m.Stmt.Where != nil:
 		return m.refusal("it is not clear whether delete_missing is to delete those whom WHERE leaves out").WithHint("filter the rows in the source, or run a DELETE FROM afterwards")
 	case m.options.Silent:
@@ -85,87 +156,114 @@ func (m *missingContacts) readOptions() (err error) {
 	return nil
 }
 
-// note takes the rows of a batch, once they have followed their merges. m and rows may be nil.
-func (m *missingContacts) note(rows change.Part, unread int) {
+// note takes the rows of a batch, once they have followed their merges. m may be nil.
+func (m *missingRows) note(mapped *ingest.Result, unread int, oldIDs *diff.OldIDs) {
 	if m == nil {
 		return
 	}
 	m.unreadRows = m.unreadRows || unread > 0
-	if contacts, ok := rows.(*change.Upsert); ok {
-		for i := range contacts.IDs.Len() {
-			m.named = append(m.named, xxh3.Hash(contacts.IDs.At(i)))
+	m.oldIDs = oldIDs
+	switch rows := mapped.Part.(type) {
+	case *change.Upsert:
+		m.noteKeys(&rows.IDs)
+	case *change.Objects:
+		for row, contact := range change.Contacts(rows) {
+			m.named = append(m.named, xxh3.HashSeed(rows.Objects.At(row), xxh3.Hash(contact)))
 		}
+	}
+	if mapped.Lookup != nil {
+		m.noteKeys(&mapped.Lookup.Keys)
 	}
 }
 
-// finish deletes all missing contacts, or none if they are too many.
-func (m *missingContacts) finish(ctx context.Context, report *Report) error {
+func (m *missingRows) noteKeys(keys *change.Strings) {
+	for i := range keys.Len() {
+		m.named = append(m.named, xxh3.Hash(keys.At(i)))
+	}
+}
+
+// finish deletes all missing rows, or none if they are too many.
+func (m *missingRows) finish(ctx context.Context, report *Report) error {
 	if m.unreadRows {
-		return m.refusal("no contact was deleted, because the rejected rows may name any of them").WithHint("correct these rows in the source")
+		return m.refusal("no %s was deleted, because the rejected rows may name any of them", m.table.noun).WithHint("correct these rows in the source")
 	}
 	slices.Sort(m.named)
 	var missing, deleted int64
-	err := m.eachBatch(func(ids []string) error {
-		missing += int64(len(ids))
+	err := m.eachBatch(ctx, func(keys []storedKey) error {
+		missing += int64(len(keys))
 		return nil
 	})
 	switch {
 	case err != nil:
 		return err
 	case missing > m.limit:
-		return m.refusal("the source lacks %s, and at most %s may be deleted, so none was", counted(missing, "contact"), phrase.Thousands(m.limit)).
+		return m.refusal("the source lacks %s, and at most %s may be deleted, so none was", counted(missing, m.table.noun), phrase.Thousands(m.limit)).
 			WithHint("if the source is complete, run the statement once with delete_missing = %d", missing)
 	case missing > 0 && len(m.named) == 0 && !m.options.allowEmpty:
-		return m.refusal("the source has no rows, so no contact was deleted").WithHint("add allow_empty if all are to go")
+		return m.refusal("the source has no rows, so no %s was deleted", m.table.noun).WithHint("add allow_empty if all are to go")
 	case m.options.DryRun:
-		report.preview += "\n" + counted(missing, "contact") + " that the source lacks would be deleted"
+		report.preview += "\n" + counted(missing, m.table.noun) + " that the source lacks would be deleted"
 		return nil
 	}
-	err = m.eachBatch(func(ids []string) error {
-		deletion := client.Statement{Base: m.Base, Text: "DELETE FROM contacts WHERE id IN $ids", Params: map[string]any{"ids": ids}}
-		answer, err := m.Client.Ask(ctx, deletion, "json")
+	err = m.eachBatch(ctx, func(keys []storedKey) error {
+		answer, err := m.Client.Ask(ctx, m.table.deletion(m.Base, keys), "json")
 		if err != nil {
 			return err
 		}
-		deleted += int64(len(ids))
+		deleted += int64(len(keys))
 		return answer.Body.Close()
 	})
-	report.note(counted(deleted, "contact") + " deleted that the source lacks")
+	report.note(counted(deleted, m.table.noun) + " deleted that the source lacks")
 	return err
 }
 
-// eachBatch hands out the missing ids.
-func (m *missingContacts) eachBatch(use func(ids []string) error) error {
+// eachBatch hands out the missing keys.
+func (m *missingRows) eachBatch(ctx context.Context, use func([]storedKey) error) error {
 	const batchIDs = 1000
 	records, err := ipc.NewReader(io.NewSectionReader(m.stored, 0, m.storedSize))
 	if err != nil {
 		return err
 	}
 	defer records.Release()
-	var batch []string
+	var batch []storedKey
 	for records.Next() {
-		ids := records.Record().Column(0)
-		for i := range ids.Len() {
-			id := ids.ValueStr(i)
-			if _, isNamed := slices.BinarySearch(m.named, xxh3.HashString(id)); isNamed {
+		columns := records.Record().Columns()
+		for i := range columns[0].Len() {
+			key := storedKey{first: columns[0].ValueStr(i)}
+			hash := xxh3.HashString(key.first)
+			if m.table.second != "" {
+				hash = xxh3.HashStringSeed(columns[1].ValueStr(i), hash)
+				key.whole = columns[2].ValueStr(i)
+			}
+			if _, isNamed := slices.BinarySearch(m.named, hash); isNamed {
 				continue
 			}
 			if len(batch) == batchIDs {
-				if err := use(batch); err != nil {
+				if err := m.withoutTargets(ctx, batch, use); err != nil {
 					return err
 				}
 				batch = nil
 			}
-			batch = append(batch, strings.Clone(id))
+			batch = append(batch, storedKey{strings.Clone(key.first), strings.Clone(key.whole)})
 		}
 	}
 	if records.Err() != nil || len(batch) == 0 {
 		return records.Err()
 	}
-	return use(batch)
+	return m.withoutTargets(ctx, batch, use)
 }
 
-func (m *missingContacts) close() {
+// withoutTargets hands out some keys, except those of contacts into which others were merged during the load.
+func (m *missingRows) withoutTargets(ctx context.Context, keys []storedKey, use func([]storedKey) error) error {
+	targets, err := m.oldIDs.Targets(ctx, firstsOf(keys))
+	keys = slices.DeleteFunc(keys, func(key storedKey) bool { return targets[key.first] })
+	if err != nil || len(keys) == 0 {
+		return err
+	}
+	return use(keys)
+}
+
+func (m *missingRows) close() {
 	if m != nil {
 		_ = m.stored.Close()
 	}

@@ -47,3 +47,31 @@ func TestDeleteMissingInSeveralBatches(t *testing.T) {
 	s.says("COPY contacts FROM '@/few.csv' WITH (delete_missing = 2499)", "2,499 contacts deleted")
 	s.is("SELECT id FROM contacts", "7")
 }
+
+func TestDeleteMissingMirrorsEveryKindOfTable(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, "CREATE OBJECT card", "TRACK buy FOR '1' (sku = 1)")
+	for _, c := range []struct{ table, key, stays, goes, options string }{
+		{"contacts", "id", "1", "2", ""},
+		{"card", "contact,id", "a,bc", "ab,c", ""},
+		{"product", "sku", "1", "2", ", lookup_key = sku"},
+	} {
+		load := "COPY " + c.table + " FROM '@/all.csv' WITH (json = 'prefs', delete_missing = 1" + c.options + ")"
+		const both, one = `,"{""x"":1,""y"":2}"` + "\n", `,"{""x"":1}"` + "\n"
+		s.file("all.csv", c.key+",prefs\n"+c.stays+both+c.goes+both)
+		s.says(load, "2 rows in")
+		s.file("all.csv", c.key+",prefs\n"+c.stays+one)
+		s.says(load, "1 updated", "deleted that the source lacks")
+		s.is("SELECT "+c.key+`, "prefs.x", "prefs.y" FROM `+c.table, c.stays+",1,")
+	}
+	s.says("COPY buy FROM '@/all.csv' WITH (delete_missing = 1)", "error:", "takes contacts")
+}
+
+func TestDeleteMissingSparesTheTargetOfAMergeBesideIt(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, fivePeople)
+	s.file("all.csv", "id,n\na,1\n")
+	s.before(firstBlock, "MERGE CONTACT 'a' INTO 'b'")
+	s.says("COPY contacts FROM '@/all.csv' WITH (delete_missing = 9)", "3 contacts deleted")
+	s.is("SELECT id, n FROM contacts", "b,1")
+}

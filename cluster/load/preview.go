@@ -99,11 +99,12 @@ func (l *loader) previewNoRows(ctx context.Context) error {
 // draftRest counts what becomes of all rows, from the first batch on.
 func (l *loader) draftRest(ctx context.Context, b *tabular.Batch, res ingest.Result) error {
 	for ctx.Err() == nil {
+		l.missing.clearAbsentKeys(&res, l.mapping.rows)
 		erased, err := l.oldIDs.Follow(ctx, b, &res)
 		if err != nil {
 			return err
 		}
-		l.missing.note(res.Part, len(res.Rejected)-erased)
+		l.missing.note(&res, len(res.Rejected)-erased, l.oldIDs)
 		suppressed, err := l.rejectSuppressed(ctx, b, &res)
 		if err != nil {
 			return err

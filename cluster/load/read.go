@@ -107,12 +107,13 @@ func (l *loader) prepare(ctx context.Context, batch *tabular.Batch) (next block,
 	if len(mapped.Rejected) > 0 && !l.Stmt.SkipBad {
 		return next, false, l.badRow(mapped.Rejected[0], batch.First)
 	}
+	l.missing.clearAbsentKeys(&mapped, l.mapping.rows)
 	unread := len(mapped.Rejected)
 	if _, err := l.oldIDs.Follow(ctx, batch, &mapped); err != nil {
 		return next, false, err
 	}
 	part := mapped.Part
-	l.missing.note(part, unread)
+	l.missing.note(&mapped, unread, l.oldIDs)
 	suppressed, err := l.rejectSuppressed(ctx, batch, &mapped)
 	if err != nil {
 		return next, false, err

@@ -56,7 +56,7 @@ type Load struct {
 func Begin(ctx context.Context, cfg Config, sch *schema.Schema) (*Load, error) {
 	memory := newBudget(cfg.Memory)
 	if !HasEvents(sch, cfg.Stmt.Target.Name) {
-		return &Load{records: &records{Config: cfg, memory: memory}}, nil
+		return &Load{records: &records{Config: cfg, memory: memory, attrs: sch.Attrs}}, nil
 	}
 	e := &events{Config: cfg, memory: memory, rejected: newRejectedRows()}
 	return &Load{events: e}, e.begin(ctx, sch)

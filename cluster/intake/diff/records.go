@@ -1,6 +1,7 @@
 package diff
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -11,12 +12,14 @@ import (
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // records is a load of contacts, objects or rows of a look-up.
 type records struct {
 	Config
 	memory *reserve.Budget
+	attrs  []schema.Attribute // when the load began
 	tally  Tally
 	off    bool // the remaining rows are not compared
 
@@ -72,11 +75,30 @@ func (r *records) question(part change.Part, plan *write.MappingPlan) *Question 
 	r.scratch = encode(r.scratch[:0], part)
 	q := &Question{Kind: match.AskEffects, Target: r.Stmt.Target.Name, Blocks: []Block{{Change: r.scratch}}}
 	names := namesOf(plan)
+	r.addUnmapped(names, plan)
 	for i, c := range change.Columns(part) {
 		q.Columns = append(q.Columns, Column{Name: names[c.ID], Type: c.Type})
 		q.Blocks[0].Columns = append(q.Blocks[0].Columns, i)
 	}
 	return q
+}
+
+// addUnmapped adds the names of the target's other columns, which delete_missing may clear.
+func (r *records) addUnmapped(names map[uint32]string, plan *write.MappingPlan) {
+	switch {
+	case plan.Table != nil:
+		for i, c := range plan.Table.Columns {
+			names[uint32(i)] = c.Name
+		}
+	case plan.Event != nil:
+		for _, p := range plan.Event.Props {
+			names[uint32(p.ID)] = p.Name
+		}
+	default:
+		for _, a := range r.attrs {
+			names[uint32(a.ID)] = cmp.Or(names[uint32(a.ID)], a.Name)
+		}
+	}
 }
 
 // count adds the effects of a part's rows to the tally, and returns the rows that must be written.
