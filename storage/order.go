@@ -179,8 +179,9 @@ func (o *orderedRows) rememberMessages() {
 		}
 		id := messageIDText(o.part.Messages.IDs[i])
 		hasID := o.part.Messages.IDs[i] != 0
-		o.repeated[i] = hasID && remembers(known, id)
-		if !hasID || o.repeated[i] {
+		isKnown := hasID && remembers(known, id)
+		o.repeated[i] = isKnown && !o.part.Messages.MayRepeat
+		if !hasID || isKnown {
 			col.Texts.Append(nil)
 			continue
 		}

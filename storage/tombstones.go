@@ -54,6 +54,22 @@ func (v *View) Erased(contact []byte, earliest int64, message uint64) bool {
 	return message != 0 && known
 }
 
+// ErasedRow says whether the shard drops a row of a part with Messages.Earliest. The view must be the shard's own.
+func (v *View) ErasedRow(part change.Part, row int) bool {
+	contact, earliest, id := change.MessageAt(part, row)
+	return v.ErasedMessage(contact, earliest, id, change.PositionAt(part, row), change.MessagesOf(part).MayRepeat)
+}
+
+// ErasedMessage is Erased with its exceptions. One is FollowsDeletion. The other is a message that may repeat, of a person who has come
+// back: the same opt-out must count again.
+func (v *View) ErasedMessage(contact []byte, earliest int64, id uint64, position int64, mayRepeat bool) bool {
+	if !v.Erased(contact, earliest, id) || v.FollowsDeletion(contact, position) {
+		return false
+	}
+	_, exists := v.Lookup(contact)
+	return !mayRepeat || !exists || v.Erased(contact, earliest, 0)
+}
+
 // FollowsDeletion says whether a message comes after its contact's deletion in the stream that deleted it. It then counts even if
 // it is Erased by its time. That never holds against an erasure. The view must be the shard's own.
 func (v *View) FollowsDeletion(contact []byte, position int64) bool {
@@ -116,8 +132,7 @@ func (p *Prepared) withoutErased(part change.Part) change.Part {
 		return part
 	}
 	return change.Filter(part, func(row int) bool {
-		contact, earliest, id := change.MessageAt(part, row)
-		erased := p.s.Erased(contact, earliest, id) && !p.s.FollowsDeletion(contact, change.PositionAt(part, row))
+		erased := p.s.ErasedRow(part, row)
 		if erased {
 			p.dropped.Erased++
 		}

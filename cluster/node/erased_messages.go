@@ -15,16 +15,17 @@ import (
 
 // Message is what a tombstone is compared with.
 type Message struct {
-	Contact  string
-	Earliest int64  // as change.Messages.Earliest
-	ID       uint64 // of its row; 0 is none
-	Position int64  // as change.Messages.Positions; 0 is none
+	Contact   string
+	Earliest  int64  // as change.Messages.Earliest
+	ID        uint64 // of its row; 0 is none
+	Position  int64  // as change.Messages.Positions; 0 is none
+	MayRepeat bool   // as change.Messages.MayRepeat
 }
 
 // messageAt returns the message of a row of a part that canBeErased.
 func messageAt(part change.Part, row int) Message {
 	contact, earliest, id := change.MessageAt(part, row)
-	return Message{string(contact), earliest, id, change.PositionAt(part, row)}
+	return Message{string(contact), earliest, id, change.PositionAt(part, row), change.MessagesOf(part).MayRepeat}
 }
 
 // ErasedMessages is a set of messages that their shards would drop.
@@ -35,7 +36,7 @@ var erasedInspection = inspection[[]Message, []int]{"erased messages", readErase
 // readErased returns the indexes of the messages that are erased.
 func readErased(_ context.Context, in inspected, messages []Message) (erased []int, _ error) {
 	err := in.eachID(contactsOfMessages(messages), func(i int, view *storage.View) {
-		if m := messages[i]; view.Erased([]byte(m.Contact), m.Earliest, m.ID) && !view.FollowsDeletion([]byte(m.Contact), m.Position) {
+		if m := messages[i]; view.ErasedMessage([]byte(m.Contact), m.Earliest, m.ID, m.Position, m.MayRepeat) {
 			erased = append(erased, i)
 		}
 	})
@@ -105,8 +106,7 @@ func (n *Node) erasedHere(group groupID, sch *schema.Schema, ch *change.Change) 
 			return nil
 		}
 		eachMessage(ch, func(part change.Part, row int) {
-			contact, earliest, id := change.MessageAt(part, row)
-			if view.Erased(contact, earliest, id) && !view.FollowsDeletion(contact, change.PositionAt(part, row)) {
+			if view.ErasedRow(part, row) {
 				erased = append(erased, messageAt(part, row))
 			}
 		})

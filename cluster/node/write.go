@@ -85,6 +85,8 @@ func versionOfPart(part change.Part) uint64 {
 	switch {
 	case isObjects && o.If != change.Always:
 		return catalog.VersionOfConditions
+	case isUpsert && u.Messages.MayRepeat:
+		return catalog.VersionOfHorizons
 	case change.HasAuthorships(part):
 		return catalog.VersionOfIdentity
 	case isTrack && t.NeedsSerials():

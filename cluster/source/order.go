@@ -63,7 +63,7 @@ func (m *mapping) messagesOf(p mappedPart) change.Messages {
 			messages.Times[i] = identity.OldestWriteTime
 		}
 	}
-	messages.IDs = m.recordIDs(p)
+	messages.IDs, messages.MayRepeat = m.recordIDs(p)
 	messages.Positions = positionsOf(p.rows)
 	messages.Resent = messages.Positions != nil && m.block.Resending != nil
 	if _, isContacts := p.Part.(*change.Upsert); isContacts && m.spec.provider != nil && m.node.NeedVersion(catalog.VersionOfIdentity) == nil {
@@ -103,23 +103,24 @@ func positionsOf(rows []row) (positions []int64) {
 }
 
 // recordIDs returns deduplication ids for webhook records that write attributes, or nil. Times alone do not detect a retry: its time may
-// equal that of a later record, or lie in the future. A record without a time gets no id, because the same text may rightly come twice: on,
-// off, on.
-func (m *mapping) recordIDs(p mappedPart) []uint64 {
+// equal that of a later record, or lie in the future. Without times the same text may rightly come twice: on, off, on. The ids then
+// drop nothing, but let an erasure know the records that its contact had.
+func (m *mapping) recordIDs(p mappedPart) (_ []uint64, mayRepeat bool) {
 	_, isContacts := p.Part.(*change.Upsert)
 	hasTimes := m.spec.time != nil || m.spec.provider != nil
-	if !isContacts || !hasTimes || m.src.Kind != catalog.Webhook || m.src.Options[optionOrder] == orderByArrival {
-		return nil
+	mayRepeat = !hasTimes || m.src.Options[optionOrder] == orderByArrival
+	if !isContacts || m.src.Kind != catalog.Webhook || mayRepeat && !identity.Of(m.node, m.sch).KnowsMarks() {
+		return nil, false
 	}
 	// After the mapping has changed, the same record writes other values, and is not a duplicate.
 	list := xxh3.HashString(m.src.Mapping)
 	ids := make([]uint64, len(p.rows))
 	for i, r := range p.rows {
-		if r.time != 0 {
+		if r.time != 0 || mayRepeat {
 			ids[i] = xxh3.HashSeed(withoutOrigin(p.records[r.record]), list+uint64(r.time)+uint64(r.element)) | 1
 		}
 	}
-	return ids
+	return ids, mayRepeat
 }
 
 // markObjectDeletion marks a deletion of objects as a message. Unmarked, it would count as a statement made now, and a later record with an

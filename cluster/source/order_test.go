@@ -72,3 +72,19 @@ func TestAResentRecordDoesNotUndoItsSuccessor(t *testing.T) {
 	f.want("SELECT n, m FROM contacts", "unfit 2")
 	f.want("SHOW PARKED OF SOURCE s")
 }
+
+func TestAnErasureKnowsRecordsWithoutATime(t *testing.T) {
+	f := start(t, "CREATE SOURCE s WEBHOOK INTO contacts (id = who, n = n)")
+	const on, off = `{"who":"y","n":1}`, `{"who":"y","n":0}`
+	for _, record := range []string{on, off, on} {
+		f.write(0, record)
+	}
+	f.want("SELECT n FROM contacts", "1")
+	f.ask("DELETE CONTACT 'y' NOW")
+	f.write(0, on, off)
+	f.want("COUNT", "0")
+	f.write(0, `{"who":"y","n":2}`)
+	f.want("SELECT n FROM contacts", "2")
+	f.write(0, off) // an opt-out of the person who has come back
+	f.want("SELECT n FROM contacts", "0")
+}

@@ -23,6 +23,8 @@ type Messages struct {
 	// Resent says that the rows of a Track take the place of the stored events that have their contacts, times and event ids, and
 	// that those of an Upsert may come after later ones of their stream.
 	Resent bool
+	// MayRepeat has a row of an Upsert count even if its contact remembers its id. The ids then serve only an erasure.
+	MayRepeat bool
 }
 
 // Any says whether the rows come from messages.
@@ -101,7 +103,7 @@ func NeedsOrder(p Part) bool {
 func (m *Messages) pick(mem *Memory, rows []uint32) Messages {
 	return Messages{
 		Times: pickSlice(mem, m.Times, rows), Earliest: pickSlice(mem, m.Earliest, rows), IDs: pickSlice(mem, m.IDs, rows),
-		Positions: pickSlice(mem, m.Positions, rows), Resent: m.Resent,
+		Positions: pickSlice(mem, m.Positions, rows), Resent: m.Resent, MayRepeat: m.MayRepeat,
 	}
 }
 
@@ -119,6 +121,9 @@ func (m *Messages) check(rows int) error {
 	return nil
 }
 
+// repeatableIDs takes the place of the flag for IDs if the messages MayRepeat. It needs data format 16.
+const repeatableIDs = 2
+
 // messages writes what stands before a part whose rows come from messages.
 func (e *encoder) messages(m *Messages, rows int) {
 	e.positions(m.Positions)
@@ -126,7 +131,11 @@ func (e *encoder) messages(m *Messages, rows int) {
 	e.uint(uint64(rows))
 	e.optionalInts(m.Times)
 	e.optionalInts(m.Earliest)
-	e.bool(m.IDs != nil)
+	if m.IDs != nil && m.MayRepeat {
+		e.byte(repeatableIDs)
+	} else {
+		e.bool(m.IDs != nil)
+	}
 	e.hashes(m.IDs)
 	e.bool(m.Resent)
 }
@@ -143,8 +152,10 @@ func (d *decoder) partOfMessages() Part {
 	var m Messages
 	m.Times = d.optionalInts(rows)
 	m.Earliest = d.optionalInts(rows)
-	if d.bool() {
+	ids := d.byteBelow(repeatableIDs+1, "kind of ids")
+	if ids != 0 {
 		m.IDs = d.hashes(rows)
+		m.MayRepeat = ids == repeatableIDs && rows > 0
 	}
 	m.Resent = d.bool()
 	if len(d.b) > 0 && (d.b[0] == kindMessages || d.b[0] == kindPositions) { // or a few bytes could nest without end
