@@ -8,6 +8,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/parse"
 )
 
@@ -16,7 +17,7 @@ func TestUpdateCreatesNothingAndLosesNoIncrement(t *testing.T) {
 	t.Parallel()
 	const columns = "(n INT, d DECIMAL(2), f FLOAT, tags SET)"
 	for table, c := range map[string]struct{ create, keys, values, remove string }{
-		"card":    {"CREATE OBJECT card " + columns, "contact, id", "k, k", "DELETE CONTACT '2' NOW\nDELETE OBJECT card '3' FOR '3'"},
+		"card":    {"CREATE OBJECT card " + columns, "contact, id", "k, k AS id", "DELETE CONTACT '2' NOW\nDELETE OBJECT card '3' FOR '3'"},
 		"product": {"CREATE LOOKUP product " + columns + " KEY sku", "sku", "k", "DELETE FROM product WHERE sku != '1'"},
 	} {
 		s := openService(t)
@@ -24,9 +25,9 @@ func TestUpdateCreatesNothingAndLosesNoIncrement(t *testing.T) {
 		mustDo(t, s, c.create)
 		mustDo(t, s, fmt.Sprintf("INSERT INTO %s (%s, d, f) SELECT %s, 1.25, 0.5 FROM (SELECT i::text AS k FROM generate_series(1, 3) g(i)) x", table, c.keys, c.values))
 		update := "UPDATE " + table + " SET n = coalesce(n, 0) + 1, d = d - 0.5, f = f - 2, tags = array_append(tags, '%s') WHERE TRUE"
-		stmt, _ := parse.Statement(fmt.Sprintf(update, "slow"))
+		stmt, dialect, _ := parse.StatementIn(fmt.Sprintf(update, "slow"), ast.PostgreSQL)
 		sch, _ := s.node.Schema("shop")
-		x := &execution{Session: s, status: &runningStatement{}}
+		x := &execution{Session: s, status: &runningStatement{}, tree: &parsed{stmt: stmt, dialect: dialect}}
 		x.planning, x.planMemory, _ = x.reserveForPlan(t.Context(), "shop", update, parsedTokenBytes)
 		t.Cleanup(x.planMemory.close)
 		slow, err := x.boundKeyedChange(stmt, sch, x.bindOptions(sch))
@@ -37,7 +38,10 @@ func TestUpdateCreatesNothingAndLosesNoIncrement(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		converse(t, s, c.remove+"\n"+fmt.Sprintf(update, "quick"))
+		converse(t, s, c.remove)
+		if _, err := s.Query(t.Context(), Request{Base: "shop", Text: fmt.Sprintf(update, "quick"), Dialect: dialect}, noAnswer{}); err != nil {
+			t.Fatal(err)
+		}
 		taken := keyedRow{key: rowKey{"1", "1"}}
 		done, err := x.writeRows(t.Context(), slow.target, rowWrites{updated: rows, created: []keyedRow{taken}})
 		if err != nil || done.Missing != 2 || done.Skipped != 1 {
