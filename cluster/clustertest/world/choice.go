@@ -3,6 +3,7 @@ package world
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -89,7 +90,16 @@ func (t turn) refuseAtSupport() bool {
 		return true
 	}
 	c.account = t.person.main
-	return t.tryRun(fmt.Sprintf("UNSUBSCRIBE CONTACT '%s' FROM mail AT '%s'", c.account.id, iso(c.at)), &c.fact)
+	if t.tryRun(fmt.Sprintf("UNSUBSCRIBE CONTACT '%s' FROM mail AT '%s'", c.account.id, iso(c.at)), &c.fact) {
+		return true
+	}
+	hasAddress := slices.ContainsFunc(t.choices, func(earlier *choice) bool {
+		return earlier.account == c.account && earlier.wish == optIn && t.knows(&earlier.fact, c.at, time.Now())
+	})
+	if hasAddress {
+		t.violate(requestFailed, nil, "the unsubscribe of %s is rejected", c.account.id)
+	}
+	return false
 }
 
 // refuseAtProvider reacts to any earlier mail, or to one that another system has sent.

@@ -32,6 +32,9 @@ type sighting struct {
 // Explore plays the history of a seed. A violation that known.txt does not list fails the test.
 func (e *Explorer) Explore(t *testing.T, seed uint64) {
 	t.Helper()
+	if e.Unlisted != "" && !slices.Contains(knownSignatures(), e.Unlisted) {
+		t.Fatalf("known.txt has no signature %q", e.Unlisted)
+	}
 	h := Draw(seed)
 	outcome := e.Play(t, h)
 	e.count(seed, outcome)
@@ -39,6 +42,8 @@ func (e *Explorer) Explore(t *testing.T, seed uint64) {
 	if len(failures) == 0 {
 		return
 	}
+	// A shorter history may end the process, so this cannot wait for the test's log.
+	fmt.Printf("seed %d fails, and is being shortened: %s\n", seed, failures[0])
 	isAlike := func(v Violation) bool { return v.symptom == failures[0].symptom && e.fails(v) }
 	deadline := time.Now().Add(e.Shortening)
 	h = shorten(h, func(shorter History) bool {
@@ -126,6 +131,11 @@ func (e *Explorer) unmetPairs() string {
 		features = append(features, a.name)
 	}
 	var lines strings.Builder
+	hasHappened := func(feature string) bool { return e.met[[2]string{feature, feature}] }
+	if absent := slices.DeleteFunc(slices.Clone(features), hasHappened); len(absent) > 0 {
+		fmt.Fprintf(&lines, ", besides those of what never happened: %s", strings.Join(absent, " "))
+	}
+	features = where(features, hasHappened)
 	unmet := 0
 	for i, a := range features {
 		strangers := where(features[:i], func(b string) bool { return !e.met[[2]string{a, b}] })

@@ -58,7 +58,7 @@ func TestFeaturesMeetOnlyWhenClose(t *testing.T) {
 	e.count(1, Outcome{happenings: []happening{at("erase", 10), at("kill", 12), at("merge", 60)}})
 	_, strangers, _ := strings.Cut(e.Summary(), "\n  kill:")
 	strangers, _, _ = strings.Cut(strangers, "\n")
-	if !strings.Contains(strangers, " merge ") || strings.Contains(strangers, " erase ") {
+	if strangers != " merge" {
 		t.Errorf("kill has never met%s", strangers)
 	}
 }

@@ -1,6 +1,7 @@
 package world
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -33,6 +34,11 @@ func (f *fact) sentBy(t time.Time) bool { return f.wasSent() && !f.firstSent().A
 
 func (f *fact) acknowledgedBy(t time.Time) bool {
 	return slices.ContainsFunc(f.deliveries, func(d *period) bool { return d.endedBy(t) })
+}
+
+// racedWith says whether requests of two facts were under way at the same time.
+func (f *fact) racedWith(other *fact) bool {
+	return slices.ContainsFunc(f.deliveries, func(d *period) bool { return anyOverlaps(other.deliveries, d.began, cmp.Or(d.ended, time.Now())) })
 }
 
 // rollback is a restore in the place of the shop. The operator accepts that it discards ordinary writes.

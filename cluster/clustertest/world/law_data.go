@@ -10,9 +10,14 @@ func (w *world) auditErasures() {
 	if !slices.ContainsFunc(w.people, (*person).isErased) {
 		return
 	}
-	began := time.Now()
-	w.Judged[lawOfIdentity]++
-	for _, r := range w.glance(statementIn(shopBase, "SELECT id FROM contacts")) {
+	w.judgeErasures(time.Now(), w.glance(statementIn(shopBase, allContacts)))
+}
+
+const allContacts = "SELECT id FROM contacts"
+
+// judgeErasures judges the answer to a question that began at some time.
+func (w *world) judgeErasures(began time.Time, contacts []row) {
+	for _, r := range contacts {
 		if a := w.accounts[r["id"]]; a != nil && a.erased.acknowledgedBy(began) {
 			w.violate(erasedIsBack, w.circumstancesOfErasure(a), "%s exists at %s", a.id, w.clock(began))
 		}
@@ -26,22 +31,18 @@ func (w *world) judgeMailToErased(m *mail) {
 }
 
 func (w *world) circumstancesOfErasure(a *account) circumstances {
-	return slices.Concat(w.racesOf(&a.erased), w.restoredOver(&a.erased, time.Now())).with("merged", a.owner.wasMerged())
+	return slices.Concat(w.racesOf(&a.erased), w.circumstancesOfMerge(a), w.restoredOver(&a.erased, time.Now())).with("merged", a.owner.wasMerged())
 }
 
 // racesOf names the jobs that were running during an erasure or a merge.
-func (w *world) racesOf(f *fact) (c circumstances) {
-	for _, d := range f.deliveries {
-		c = c.with("during-load", anyOverlaps(w.loads.deliveries, d.began, d.ended)).
-			with("during-update", anyOverlaps(w.objectUpdates.deliveries, d.began, d.ended))
-	}
-	return c
+func (w *world) racesOf(f *fact) circumstances {
+	return circumstances{}.with("during-load", f.racedWith(&w.loads)).with("during-update", f.racedWith(&w.objectUpdates))
 }
 
 // splitAccounts returns those that were merged, and are contacts all the same.
 func (w *world) splitAccounts() (split []*account) {
 	now := time.Now()
-	for _, r := range w.ask("SELECT id FROM contacts") {
+	for _, r := range w.ask(allContacts) {
 		if a := w.accounts[r["id"]]; a != nil && w.knows(&a.merged, now, now) && !a.owner.isErased() {
 			split = append(split, a)
 		}
@@ -51,7 +52,7 @@ func (w *world) splitAccounts() (split []*account) {
 
 // judgeMerges is law 4 for merges.
 func (w *world) judgeMerges() {
-	w.Judged[lawOfIdentity] += len(where(w.people, (*person).wasMerged))
+	w.Judged[lawOfIdentity] += len(where(w.people, func(p *person) bool { return p.wasMerged() || p.isErased() }))
 	for _, a := range w.splitAccounts() {
 		w.violate(mergedIsBack, w.circumstancesOfMerge(a), "%s exists beside %s", a.id, a.owner.main.id)
 	}
@@ -111,8 +112,18 @@ func (w *world) judgeOrder(o *order, event string, stored []row) {
 	case len(stored) == 1:
 		total := stored[0].number("total")
 		holder := w.accounts[stored[0]["contact"]]
-		if total < least || total > most || holder == nil || holder.owner != o.account.owner {
+		if total < least || total > most || holder == nil || !w.mayHold(holder, o, event) {
 			w.violate(wrongOrder, c, "order %s of %s is stored as %v, and not with %d to %d", o.id, o.account.id, stored, least, most)
 		}
 	}
+}
+
+// mayHold says whether an order may be stored with an account. That of a guest must follow the shop to the main account.
+func (w *world) mayHold(holder *account, o *order, event string) bool {
+	now := time.Now()
+	p := o.account.owner
+	isWithMain := slices.ContainsFunc(o.reports, func(r *orderReport) bool {
+		return r.event == event && r.account == p.main && w.knows(&r.fact, now, now)
+	})
+	return holder.owner == p && (holder != p.guest || !isWithMain)
 }

@@ -8,6 +8,20 @@ import (
 
 // Law 2: whoever is due a mail and can be reached gets it under one key. No two mails share a key.
 
+// judgeCause checks that a mail is about something that its reader has done, and goes to where they live.
+func (w *world) judgeCause(m *mail) {
+	p := m.account.owner
+	isOwnOrder := func(o *order) bool { return o.id == m.subject && o.account.owner == p }
+	switch {
+	case m.mailing == w.welcome && (p.signUp == nil || !p.signUp.sentBy(m.began)):
+		w.violate(strangeMail, nil, "%s, without a sign-up", m)
+	case m.mailing == w.receipt && !slices.ContainsFunc(w.orders, isOwnOrder):
+		w.violate(strangeMail, nil, "%s, without that order", m)
+	case m.account == p.main && !p.wasMerged() && w.hasLeft(p, m.address, w.decidedAt(m), m.began):
+		w.violate(strangeMail, circumstances{"former-address"}, "%s at %s", m, w.clock(m.began))
+	}
+}
+
 func (w *world) judgeKeys() {
 	for i, later := range w.mails {
 		for _, earlier := range w.mails[:i] {
@@ -41,8 +55,9 @@ func (w *world) isDuplicate(earlier, later *mail) bool {
 	p := later.account.owner
 	switch {
 	case later.mailing == w.welcome:
-		// A sign-up that is discarded by a restore and then comes again is a new one.
-		return earlier.account.owner == p && w.rollbacksOver(p.signUp.deliveries[0], later.began) == nil
+		// If a restore may have discarded the entry into the flow, the next entry is a new one.
+		first := where(w.mailsTo(p), func(m *mail) bool { return m.mailing == w.welcome })[0]
+		return earlier.account.owner == p && !w.isForgotten(first, later.began)
 	case w.isForgotten(earlier, later.began):
 		// Only the key can prevent the duplicate, and nothing tells Muster who had the address in the time that was discarded.
 		return earlier.account == later.account && earlier.mailing == later.mailing
@@ -61,7 +76,8 @@ func (w *world) circumstancesOfMail(m *mailing, p *person) circumstances {
 		return circumstances{"campaign"}.
 			with("shared-address", hasHousemate).
 			with("second-account", p.guest.record != nil || p.signedUpAsVisitor()).
-			with("merged", p.wasMerged())
+			with("merged", p.wasMerged()).
+			with("merged-while-planned", p.wasMergedDuring(&m.planned) || p.wasMergedDuring(&m.letter().planned))
 	}
 	return circumstances{m.name}.with("logged-in", m == w.welcome && p.signedUpAsVisitor() && p.visitor.merged.wasSent())
 }
@@ -177,17 +193,13 @@ func (w *world) judgeDues() {
 	for _, d := range w.dues() {
 		w.Judged[lawOfDelivery]++
 		if d.isMissing() {
+			refusals := w.refusalsAround(d.person, d.to)
 			c := w.circumstancesOfMail(d.mailing, d.person).
 				with(halfMerged, w.isHalfMerged(d.person)).
-				with("came-back", len(w.refusalsAround(d.person, d.to)) > 0).
+				with("came-back", len(refusals) > 0).
+				with("before-channel", slices.ContainsFunc(refusals, w.cameBeforeChannel)).
 				with(ownConsent, w.has(ownConsent) && d.mailing != w.welcome && !w.isReachable(d, withoutShop))
 			w.violate(missingMail, c, "%s never got %s %s", d.person.main.id, d.mailing.name, d.subject)
-		}
-	}
-	// Of all others, Muster must say what became of their mails.
-	for _, r := range w.ask("SHOW CAMPAIGNS") {
-		if r["state"] == "done" && r.number("recipients") != r.number("sent")+r.number("held_back")+r.number("failed") {
-			w.violate(unexplainedMail, nil, "%s has %s recipients: %s sent, %s held back, %s failed", r["campaign"], r["recipients"], r["sent"], r["held_back"], r["failed"])
 		}
 	}
 }

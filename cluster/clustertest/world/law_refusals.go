@@ -11,6 +11,9 @@ func (w *world) judgeRefusals(m *mail) {
 		w.violate(mailAfterRefusal, w.circumstancesOfRefusal(r, m), "%s at %s, after the %s of %s", m, w.clock(m.began), r.wish, w.clock(r.at))
 	}
 	w.Judged[lawOfRefusals]++
+	if len(w.rollbacks) > 0 && w.rollbacks[0].endedBy(m.began) {
+		w.Judged[lawOfRestores]++
+	}
 }
 
 // refusalsAgainst returns the refusals that forbid a mail to an account at an address, for all of some time.
@@ -48,6 +51,8 @@ func (w *world) foundNoRoom(r *choice, from, to time.Time) bool {
 	})
 }
 
+func (w *world) cameBeforeChannel(c *choice) bool { return !w.channel.acknowledgedBy(c.firstSent()) }
+
 func (w *world) circumstancesOfRefusal(r *choice, m *mail) circumstances {
 	isFollowedBy := func(wish wish) bool {
 		return slices.ContainsFunc(w.choices, func(c *choice) bool {
@@ -55,11 +60,11 @@ func (w *world) circumstancesOfRefusal(r *choice, m *mail) circumstances {
 		})
 	}
 	return append(w.restoredOver(&r.fact, m.began), r.way, string(r.wish)).
-		with("other-address", r.address != m.address && r.person.hasMoved()).
+		with("other-address", r.address != m.address && r.person.hasMoved() && r.person.firstMove.Before(m.began)).
 		with("other-contact", r.account != nil && r.account != m.account).
 		with("then-unblocked", isFollowedBy(unblock)).
 		with("then-opt-in", isFollowedBy(optIn)).
-		with("before-channel", !w.channel.acknowledgedBy(r.firstSent())).
+		with("before-channel", w.cameBeforeChannel(r)).
 		with("no-room", !r.acknowledgedBy(w.decidedAt(m))).
 		with(ownConsent, w.has(ownConsent) && r.way == byShop)
 }
@@ -90,14 +95,18 @@ func (w *world) auditMask() {
 	if !w.masked.acknowledgedBy(began) {
 		return
 	}
-	question := statementIn(shopBase, "SELECT id, email FROM contacts")
-	question.header = map[string]string{"Authorization": "Bearer " + w.secrets[analyst]}
-	w.Judged[lawOfRestores]++
-	for _, r := range w.glance(question) {
+	for _, r := range w.glance(w.analystsQuestion()) {
 		if a := w.accounts[r["id"]]; a != nil && a.owner.hasHad(r["email"]) {
 			c := w.restoredOver(&w.masked, time.Now())
 			w.violate(maskLifted, c, "the analyst reads %s at %s", r["email"], w.clock(began))
 			return
 		}
 	}
+}
+
+func (w *world) analystsQuestion() request {
+	question := statementIn(shopBase, "SELECT id, email FROM contacts")
+	question.header = map[string]string{"Authorization": "Bearer " + w.secrets[analyst]}
+	question.shown = ""
+	return question
 }

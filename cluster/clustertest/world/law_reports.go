@@ -68,12 +68,35 @@ func (w *world) judgeReport(m *mailing, report row, recorded []row) {
 	if !isRight || report.number("sent") != len(contacts) {
 		w.violate(wrongReport, nil, "%s has %d mails to %d contacts, and reports %q to %q", m.name, len(recorded), len(contacts), report["mails"], report["sent"])
 	}
+	if m.isCampaign() {
+		w.judgeRevenue(m, report.number("revenue"), contacts)
+	}
 	least, most := w.opensOf(m)
 	if opened := report.number("opened"); opened < least || opened > most {
 		w.violate(wrongReport, circumstances{"opens"}, "%s reports %d opens, and not %d to %d", m.name, opened, least, most)
 	}
 	if m == w.welcome && len(recorded) > 0 {
 		w.judgeSteps(most, report.number("revenue"))
+	}
+}
+
+// judgeRevenue demands the purchases that clearly followed a campaign's mail, and allows all of its recorded recipients.
+func (w *world) judgeRevenue(campaign *mailing, revenue int, recipients map[string]bool) {
+	var least, most int
+	for _, o := range w.orders {
+		if !recipients[o.account.id] {
+			continue
+		}
+		certain, possible := w.totalsOf(o, purchases)
+		most += possible
+		mails := where(w.mailsTo(o.account.owner), func(m *mail) bool { return m.mailing == campaign })
+		mayBeLater := func(m *mail) bool { return !m.endedBy(o.placed.Add(-clockResolution - w.deployment.Transit())) }
+		if slices.ContainsFunc(mails, w.mustBeRecorded) && !slices.ContainsFunc(mails, mayBeLater) && !anyOverlaps(w.interruptions, mails[0].began, o.placed) {
+			least += certain
+		}
+	}
+	if revenue < least || revenue > most {
+		w.violate(wrongReport, circumstances{"revenue"}, "%s reports a revenue of %d, and not %d to %d", campaign.name, revenue, least, most)
 	}
 }
 

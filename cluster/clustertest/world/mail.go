@@ -31,7 +31,7 @@ func stepSubject(step int) string { return fmt.Sprint("step ", step) }
 
 func (m *mail) String() string {
 	if m.mailing == nil {
-		return fmt.Sprintf("a mail of %s to <%s>, key %.6s", m.base, m.address, m.key)
+		return fmt.Sprintf("%s of %s to <%s>, key %.6s", draft, m.base, m.address, m.key)
 	}
 	return fmt.Sprintf("%s to %s <%s>, key %.6s", strings.TrimSpace(m.mailing.name+" "+m.subject), m.account.id, m.address, m.key)
 }

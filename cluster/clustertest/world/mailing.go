@@ -17,6 +17,7 @@ type mailing struct {
 	delay      time.Duration // no mail is due earlier than this after the SEND
 	isTest     bool          // it goes to a part of its audience
 	test       *mailing      // if it goes to the rest of that test's audience
+	planned    fact          // by SEND, and again by a change of its time
 	seenDone   time.Time
 }
 
@@ -75,7 +76,7 @@ func (t turn) newCampaign(audience, options string) *mailing {
 
 func (w *world) launch(c *mailing) {
 	w.run("CREATE CAMPAIGN IF NOT EXISTS " + c.name + " " + c.definition)
-	w.run("SEND "+c.String(), &c.started)
+	w.run("SEND "+c.String(), &c.started, &c.planned)
 }
 
 // hasJustSent keeps a history from spending most of its time on campaigns that all meet the same state.
@@ -131,7 +132,14 @@ func (t turn) cancel() bool {
 
 func (w *world) stop(m *mailing, verb string, h *hold) bool {
 	m.holds = append(m.holds, h)
-	return w.tryRun(verb+" "+m.String(), &h.fact)
+	if w.tryRun(verb+" "+m.String(), &h.fact) {
+		return true
+	}
+	isUnderWay := func(r row) bool { return r["campaign"] == m.name && r.number("waiting") > 0 }
+	if !m.isCampaign() || slices.ContainsFunc(w.ask("SHOW CAMPAIGNS"), isUnderWay) {
+		w.violate(requestFailed, nil, "%s %s is rejected, though mails may follow", verb, m)
+	}
+	return false
 }
 
 func (w *world) resume(m *mailing) { w.tryRun("RESUME "+m.String(), &m.holds[len(m.holds)-1].resumed) }
@@ -143,7 +151,7 @@ func (t turn) alter() bool {
 	case m.isCampaign():
 		m.delay = 0
 		defer t.interrupt()()
-		return t.tryRun(fmt.Sprintf("ALTER %s SET (at = now() + %ds)", m, t.random.IntN(4)))
+		return t.tryRun(fmt.Sprintf("ALTER %s SET (at = now() + %ds)", m, t.random.IntN(4)), &m.planned)
 	case t.oneIn(3):
 		t.run("ALTER EVENT invoice total TYPE DECIMAL(2)")
 	default:

@@ -28,12 +28,13 @@ type order struct {
 // orderReport is one state of an order on its way to one event type.
 type orderReport struct {
 	fact
-	event string
-	total int
+	event   string
+	account *account
+	total   int
 }
 
 func (o *order) reportTo(event string) *fact {
-	r := &orderReport{event: event, total: o.total}
+	r := &orderReport{event: event, account: o.account, total: o.total}
 	o.reports = append(o.reports, r)
 	return &r.fact
 }

@@ -1,6 +1,7 @@
 package world
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -16,6 +17,7 @@ type person struct {
 	// whereabouts are the reports of their address.
 	whereabouts []*addressClaim
 
+	firstMove  time.Time
 	isLoggedIn bool
 	signUp     *choice // for the welcome series
 }
@@ -72,6 +74,10 @@ func (p *person) isCustomer() bool     { return p.main.record != nil }
 func (p *person) isErased() bool       { return p.main.erased.wasSent() }
 func (p *person) hasMoved() bool       { return len(p.addresses) > 1 }
 func (p *person) wasMerged() bool      { return p.guest.merged.wasSent() || p.visitor.merged.wasSent() }
+
+func (p *person) wasMergedDuring(f *fact) bool {
+	return p.guest.merged.racedWith(f) || p.visitor.merged.racedWith(f)
+}
 
 func (p *person) hasHad(address string) bool { return slices.Contains(p.addresses, address) }
 
@@ -156,6 +162,7 @@ func (t turn) moveTo(address string) bool {
 	if !p.isCustomer() || p.hasHad(address) {
 		return false
 	}
+	p.firstMove = cmp.Or(p.firstMove, time.Now())
 	p.addresses = append(p.addresses, address)
 	p.main.record.address = address
 	p.main.record.movedAt = time.Now()

@@ -130,15 +130,30 @@ func (t turn) reshard() bool {
 	defer t.interrupt()()
 	t.setFrozen(true)
 	frozen := t.backUpTo(fmt.Sprint("move", t.newID()))
+	// With its id, a request that is repeated would replace the base once more, and discard the writes in between.
+	frozen.id = ""
 	answer, err := t.try(frozen.restoreRequest(fmt.Sprintf(`"replace":true,"spread":%d`, pick(t.random, []int{1, 4}))))
-	if err != nil { // another spread is refused while some work depends on the old one
+	// Either the spread was refused, or the answer was lost and everything is paused.
+	if err != nil {
 		t.setFrozen(false)
+		t.resumeAll()
 		return false
 	}
 	for _, statement := range readBackupAnswer(answer).Resume {
 		t.tryRun(statement)
 	}
 	return true
+}
+
+func (w *world) resumeAll() {
+	for _, s := range sources {
+		w.run("RESUME SOURCE " + s.name)
+	}
+	for _, m := range unfinished(w.mailings()) {
+		if !m.isPaused() {
+			w.tryRun("RESUME " + m.String())
+		}
+	}
 }
 
 // clone makes a new tenant with the shop as its template. That has other people under the same ids, and sends a campaign.

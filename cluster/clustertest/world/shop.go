@@ -84,6 +84,8 @@ func (w *world) openShop() {
 	}
 	w.loadExport(w.takeExport())
 	w.run("INSERT INTO card (contact, id, points) SELECT id, 'first', 1 FROM contacts")
+	// If this failed without a mask, its failure with one would prove nothing.
+	w.must(w.analystsQuestion())
 }
 
 // declareChannel creates the channel and its triggers, unless they exist.

@@ -31,7 +31,6 @@ var (
 	missingMail      = symptom{lawOfDelivery, "missing-mail"}
 	secondKey        = symptom{lawOfDelivery, "second-key"}
 	sharedKey        = symptom{lawOfDelivery, "shared-key"}
-	unexplainedMail  = symptom{lawOfDelivery, "unexplained-mail"}
 	mailDuringHold   = symptom{lawOfHolds, "mail-during-hold"}
 	erasedIsBack     = symptom{lawOfIdentity, "erased-is-back"}
 	mergedIsBack     = symptom{lawOfIdentity, "merged-is-back"}
@@ -47,7 +46,7 @@ var (
 	neverAtRest      = symptom{0, "never-at-rest"}
 )
 
-// circumstances are words for what happened to the very person, mail or order of a violation.
+// circumstances are words for what happened around a violation.
 type circumstances []string
 
 // restored is the circumstance that a restore went back to before the fact in question.

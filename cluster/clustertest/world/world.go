@@ -2,7 +2,9 @@ package world
 
 import (
 	"context"
+	"fmt"
 	"math/rand/v2"
+	"runtime/debug"
 	"slices"
 	"sync"
 	"testing"
@@ -109,6 +111,15 @@ func (w *world) newID() int {
 	return w.lastID
 }
 
+// longestHistory is far beyond the patience of all requests.
+const longestHistory = 30 * time.Minute
+
+// hang ends the process with the stacks of all goroutines.
+func hang(h History) {
+	debug.SetTraceback("all")
+	panic(fmt.Sprintf("MUSTER_SEED=%d: the history has not ended after %s", h.Seed, longestHistory))
+}
+
 // Run plays a history on a deployment that has not been opened yet.
 func Run(t testing.TB, d Deployment, h History) Outcome {
 	w := &world{
@@ -118,6 +129,7 @@ func Run(t testing.TB, d Deployment, h History) Outcome {
 	for r := range w.busy {
 		w.busy[r] = make(queue, 1)
 	}
+	defer time.AfterFunc(longestHistory, func() { hang(h) }).Stop()
 	w.providerURL = d.Open(w.receiveMail)
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -218,7 +230,8 @@ func (w *world) finish() {
 func (w *world) pendingWork() string {
 	for _, r := range w.ask("SHOW CAMPAIGNS") {
 		isOver := slices.Contains([]string{"draft", "done", "cancelled"}, r["state"])
-		if !isOver && !w.mailingNamed(r["campaign"]).isCancelled() {
+		staysPaused := r["state"] == "paused" && w.mailingNamed(r["campaign"]).isCancelled() // a restore has undone its CANCEL
+		if !isOver && !staysPaused {
 			return "campaign " + r["campaign"] + " is " + r["state"] + " " + r["last_error"]
 		}
 	}
@@ -257,11 +270,13 @@ func (w *world) startAudits() (stop func()) {
 func (w *world) judge() {
 	for _, m := range w.shopMails() {
 		w.judgeRefusals(m)
+		w.judgeCause(m)
 		w.judgeHolds(m)
 		w.judgeMailToErased(m)
 	}
 	w.judgeKeys()
 	w.judgeDues()
+	w.judgeErasures(time.Now(), w.ask(allContacts))
 	w.judgeMerges()
 	w.judgeOrders()
 	w.judgeReports()
