@@ -3,6 +3,8 @@ package world
 import (
 	"flag"
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -14,6 +16,7 @@ var (
 	duration   = flag.Duration("for", 0, "how long to play histories; without it, one is played")
 	shortening = flag.Duration("shorten", time.Minute, "how long to shorten a history that fails")
 	unlisted   = flag.String("unlisted", "", "a signature that fails even though known.txt has it")
+	wanted     = flag.String("with", "", "features, such as 'erase load': seeds whose histories lack one are skipped")
 	keepGoing  = flag.Bool("keep-going", false, "do not stop at the first history that fails")
 )
 
@@ -29,6 +32,9 @@ func explore(t *testing.T, nodes int) {
 	_, isRepeat := testseed.Given(t)
 	end := time.Now().Add(*duration)
 	for seed := testseed.Draw(t); ; seed++ {
+		if !isRepeat {
+			seed = nextWanted(t, seed)
+		}
 		if *duration > 0 { // a panic of a node ends the process, with the test's log unwritten
 			fmt.Printf("%s: seed %d\n", t.Name(), seed)
 		}
@@ -40,4 +46,19 @@ func explore(t *testing.T, nodes int) {
 	if *duration > 0 {
 		fmt.Printf("%s: %s\n", t.Name(), e.Summary())
 	}
+}
+
+// nextWanted returns the first seed from one on whose history has all wanted features.
+func nextWanted(t *testing.T, first uint64) uint64 {
+	for seed := first; seed < first+100_000; seed++ {
+		h := Draw(seed)
+		lacks := func(feature string) bool {
+			return !slices.Contains(h.settings, feature) && !slices.ContainsFunc(h.steps, func(s step) bool { return s.action.name == feature })
+		}
+		if !slices.ContainsFunc(strings.Fields(*wanted), lacks) {
+			return seed
+		}
+	}
+	t.Fatalf("no history has %q; history.go lists the features", *wanted)
+	return 0
 }
