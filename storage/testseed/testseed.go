@@ -8,6 +8,8 @@
 //
 // With neither, as in the long targets and a bare `go test`, each run draws new seeds. Both are read while a test runs, so
 // Go's cache of test results knows them.
+//
+// A third variable, MUSTER_QUICK, decides how many rounds and cases a test tries: see Quick.
 package testseed
 
 import (
@@ -27,7 +29,18 @@ func Draw(t testing.TB) uint64 {
 	return Or(t, seed)
 }
 
-// Or returns MUSTER_SEED, or else the usual seed of a test that takes the same each time, and logs it.
+// Several returns n consecutive seeds, of which Draw gives the first.
+func Several(t testing.TB, n int) []uint64 {
+	t.Helper()
+	first := Draw(t)
+	seeds := make([]uint64, n)
+	for i := range seeds {
+		seeds[i] = first + uint64(i)
+	}
+	return seeds
+}
+
+// Or returns MUSTER_SEED, or else the usual seed, and logs it. It is for a test whose expected figures were recorded with that seed.
 func Or(t testing.TB, usual uint64) uint64 {
 	t.Helper()
 	seed, given := Given(t)
