@@ -122,10 +122,29 @@ func TestCrashWhileSegmentIsMade(t *testing.T) {
 	}
 }
 
+// A start skips the part of a segment that was never written. It must still see a sector that arrived beyond that part.
+func TestTornWriteBeyondAHole(t *testing.T) {
+	t.Parallel()
+	const n = 3
+	dir := filled(t, n, Limits{})
+	path, whole := lastSegment(t, dir)
+	end := scanSegment(whole, 1).end
+	writeFile(t, path, whole[:end])
+	patch(t, path, int64(len(whole))-1, 0xff)
+	j, err := recoverDir(t, dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantN(t, j, n)
+	if !allZero(readFile(t, path)[end:]) {
+		t.Error("the torn write is still in the file")
+	}
+}
+
 func TestTornTail(t *testing.T) {
 	t.Parallel()
 	const n = 12
-	dir := filled(t, n, Limits{})
+	dir := filled(t, n, Limits{SegmentSize: 64 << 10})
 	path, whole := lastSegment(t, dir)
 	end := scanSegment(whole, 1).end
 	begin := lastBatchBegin(whole)

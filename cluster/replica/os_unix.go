@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"syscall"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // A lock that is held is tried again for a while: a process that this one is starting holds every lock of
@@ -40,6 +42,16 @@ func lockDir(dir string) (io.Closer, error) {
 	}
 	f.Close()
 	return nil, err
+}
+
+// finalHole returns the offset from which a file was never written, if that is its only hole. The end of a file counts as one.
+func finalHole(f *os.File) (offset int64, found bool) {
+	offset, err := f.Seek(0, unix.SEEK_HOLE)
+	if err != nil {
+		return 0, false
+	}
+	_, err = f.Seek(offset, unix.SEEK_DATA)
+	return offset, errors.Is(err, syscall.ENXIO)
 }
 
 // freeBytes returns what an unprivileged process may still write on dir's volume.

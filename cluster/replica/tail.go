@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -58,6 +59,9 @@ func repairTail(cfg Config, dir string, meta types.MetaStore) error {
 	}
 	last := state.Segments[len(state.Segments)-1]
 	path := filepath.Join(dir, segment.FileName(last))
+	if endsCleanly(path, last) {
+		return nil
+	}
 	data, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil // recorded but not yet created; raft-wal creates it
@@ -88,6 +92,30 @@ func repairTail(cfg Config, dir string, meta types.MetaStore) error {
 		return completeSeal(meta, state, tail)
 	}
 	return nil
+}
+
+// endsCleanly says whether a segment has its size, is not sealed, and holds nothing but whole batches. It does not read the
+// preallocated rest, which is most of a small database. Any doubt is a no, so a repair never relies on the file system's holes.
+func endsCleanly(path string, info types.SegmentInfo) bool {
+	f, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	stat, err := f.Stat()
+	if err != nil || stat.Size() < int64(info.SizeLimit) {
+		return false
+	}
+	written, found := finalHole(f)
+	if !found {
+		return false
+	}
+	data := make([]byte, written)
+	if _, err := f.ReadAt(data, 0); err != nil {
+		return false
+	}
+	tail := scanSegment(data, info.BaseIndex)
+	return tail.indexStart == 0 && allZero(data[tail.end:])
 }
 
 // checkList finds the list of segments missing, which raft-wal would begin anew.
@@ -161,12 +189,7 @@ func clearFrom(path string, data []byte, end int64) error {
 }
 
 func allZero(b []byte) bool {
-	for _, c := range b {
-		if c != 0 {
-			return false
-		}
-	}
-	return true
+	return bytes.Count(b, []byte{0}) == len(b)
 }
 
 // tailScan is what a walk over an unsealed segment found.
@@ -195,7 +218,7 @@ func scanSegment(data []byte, base uint64) tailScan {
 		from = b.end
 		at = b.end
 	}
-	if s.end < int64(len(data)) && hasBatchAfter(data, s.end, base+s.entries) {
+	if !allZero(data[s.end:]) && hasBatchAfter(data, s.end, base+s.entries) {
 		s.damagedAt = s.end
 	}
 	return s
@@ -255,7 +278,7 @@ func hasBatchAfter(data []byte, bad int64, next uint64) bool {
 	return false
 }
 
-// dropCachedTail is called after the recovery, which has read the whole last segment.
+// dropCachedTail is called after the recovery, which may have read the whole last segment.
 func (l *logStore) dropCachedTail() {
 	if l.files == nil {
 		return
