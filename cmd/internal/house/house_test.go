@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -152,9 +153,20 @@ type file struct {
 	syntax    *ast.File
 }
 
-// sources parses every Go file of the module.
+// sources returns every Go file of the module. The tests share the trees, and must not change them.
 func sources(t *testing.T) []file {
 	t.Helper()
+	all, err := parseModule()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(all) < 20 {
+		t.Fatalf("only %d Go files were found: the test does not look at the tree", len(all))
+	}
+	return all
+}
+
+var parseModule = sync.OnceValues(func() ([]file, error) {
 	root := filepath.Join("..", "..", "..")
 	var all []file
 	fset := token.NewFileSet()
@@ -177,14 +189,8 @@ func sources(t *testing.T) []file {
 		all = append(all, file{filepath.ToSlash(filepath.Dir(rel)), filepath.ToSlash(rel), strings.HasSuffix(name, "_test.go"), syntax})
 		return nil
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if len(all) < 20 {
-		t.Fatalf("only %d Go files were found: the test does not look at the tree", len(all))
-	}
-	return all
-}
+	return all, err
+})
 
 // isModule says whether a folder is a Go module of its own.
 func isModule(dir string) bool {
