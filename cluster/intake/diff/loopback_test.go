@@ -1,3 +1,3 @@
-package diff
+package diff_test
 
 import _ "github.com/musterdb/muster/storage/testnet"

@@ -1,3 +1,3 @@
-package merge
+package merge_test
 
 import _ "github.com/musterdb/muster/storage/testnet"
