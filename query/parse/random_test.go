@@ -3,7 +3,6 @@ package parse
 import (
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"reflect"
 	"strings"
 	"testing"
@@ -17,13 +16,9 @@ import (
 // TestRandomTrees prints random trees of every kind of node and parses the text: it must be the same tree but
 // for brackets, and its own text must hold the law of printing to the letter.
 func TestRandomTrees(t *testing.T) {
-	seed, cases := uint64(1), 5_000
-	if testing.Verbose() && os.Getenv("MUSTER_COMMIT_SEED") == "" {
-		seed, cases = rand.Uint64(), 100_000
-	}
-	seed = testseed.Or(t, seed)
+	seed := testseed.Draw(t)
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, 3)), made: map[reflect.Type]int{}}
-	for range cases {
+	for range 5_000 {
 		s := g.stmt()
 		text := print.Stmt(s)
 		again, err := Statement(text)
@@ -62,6 +57,27 @@ func TestNamesThatLookLikeClauses(t *testing.T) {
 			t.Fatal(render(err))
 		}
 		law(t, s)
+	}
+}
+
+// A tree from JSON does not say which names were quoted, so the printer must know where one would be read as a keyword.
+func TestFirstColumnIsQuotedWhereItWouldBeAKeyword(t *testing.T) {
+	for _, text := range []string{
+		`DELETE FROM visit WHERE first RETURNING "since", *`,
+		`UPDATE contacts SET a = 1 WHERE LAST RETURNING "before" - 1 IS NULL`,
+		`DELETE FROM visit WHERE at_last RETURNING since`,
+		`SELECT "distinct" NOT IN LIST l FROM contacts`,
+		`SELECT "distinct" NOT LIKE 'a' AND b FROM contacts`,
+		`SELECT "distinct" NOT BETWEEN 1 AND 2 FROM contacts`,
+		`SELECT distinct IN (1, 2) FROM contacts`,
+	} {
+		s, err := Statement(text)
+		if err != nil {
+			t.Fatal(render(err))
+		}
+		if got := print.Stmt(withoutBrackets(s)); got != text {
+			t.Errorf("%s is printed as %s", text, got)
+		}
 	}
 }
 

@@ -43,6 +43,7 @@ func (p *printer) joinedTo(word string, tables *ast.Source) {
 
 func (p *printer) returning(r *ast.Returning) {
 	if r != nil {
+		p.guardReturned(r.Items)
 		p.WriteString(" RETURNING ")
 		list(p, r.Items, p.item)
 	}

@@ -44,6 +44,8 @@ func (p *printer) rowsAndGroups(s *ast.Select) {
 		p.WriteString(") ")
 	} else if s.Distinct {
 		p.distinct(s.Items)
+	} else {
+		p.guardSelected(s.Items)
 	}
 	list(p, s.Items, p.item)
 	asOf := s.AsOf
