@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"strconv"
 	"testing"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestCanonical: an id is kept as a number exactly if strconv writes that number as it stands.
@@ -17,7 +19,7 @@ func TestCanonical(t *testing.T) {
 			t.Errorf("%q: %d, %v; want %d, %v", id, got, ok, want, isNum)
 		}
 	}
-	r := rand.New(rand.NewPCG(1, 2))
+	r := rand.New(rand.NewPCG(testseed.Draw(t), 2))
 	for digits := range 21 {
 		for range 200 {
 			id := make([]byte, digits)

@@ -6,11 +6,12 @@ import (
 
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/slab"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestSlotsHoldAnyRow puts ever greater rows into one sub-table, so that they take the bits of the tags, and removes some.
 func TestSlotsHoldAnyRow(t *testing.T) {
-	r := rand.New(rand.NewPCG(1, 0))
+	r := rand.New(rand.NewPCG(testseed.Draw(t), 0))
 	x := &keyIndex{arena: slab.NewArena(slab.New())}
 	s := x.newSub(0, 96)
 	x.dir = []*subTable{s}
@@ -34,7 +35,7 @@ func TestSlotsHoldAnyRow(t *testing.T) {
 
 func TestIndexStaysSmall(t *testing.T) {
 	sch := benchSchema(1)
-	s, r := New(slab.New(), sch), rand.New(rand.NewPCG(1, 0))
+	s, r := New(slab.New(), sch), rand.New(rand.NewPCG(testseed.Draw(t), 0))
 	defer s.Free()
 	const batch = 5000
 	for from := 0; from < 100_000; from += batch {
@@ -50,7 +51,7 @@ func TestLookupAllPassesOverEqualTags(t *testing.T) {
 	sch := benchSchema(1)
 	s := New(slab.New(), sch)
 	defer s.Free()
-	batch := benchBatch(sch, rand.New(rand.NewPCG(1, 0)), 0, 5)
+	batch := benchBatch(sch, rand.New(rand.NewPCG(testseed.Draw(t), 0)), 0, 5)
 	mustApply(t, s, batch)
 	x, keys := newKeyIndex(s.arena), make([]key, 5)
 	defer x.free()

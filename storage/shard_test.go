@@ -248,7 +248,7 @@ func TestRefusals(t *testing.T) {
 // TestDropAttribute: values and memory of attributes and static segments go.
 func TestDropAttribute(t *testing.T) {
 	s := New(slab.New(), testSchema())
-	w := &world{t: t, r: rand.New(rand.NewPCG(1, 1)), s: s, model: map[string]*contact{}, ids: 3000, clock: 1}
+	w := &world{t: t, r: rand.New(rand.NewPCG(testseed.Draw(t), 1)), s: s, model: map[string]*contact{}, ids: 3000, clock: 1}
 	w.apply(w.upsert(3000, false), w.upsert(3000, false), w.upsert(3000, false))
 	pin := s.Pin()
 	then := cloneModel(w.model)
@@ -425,7 +425,7 @@ func TestSmallShards(t *testing.T) {
 		t.Skip("measures slabs")
 	}
 	alloc := slab.New()
-	r := rand.New(rand.NewPCG(1, 1))
+	r := rand.New(rand.NewPCG(testseed.Draw(t), 1))
 	const n = 1000
 	for range n {
 		s := New(alloc, testSchema())

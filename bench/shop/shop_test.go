@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/apache/arrow/go/v17/arrow/array"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 var clock = time.Date(2026, 11, 22, 12, 0, 0, 0, time.UTC)
@@ -79,7 +81,7 @@ func checkTimes(t *testing.T, h *history, x *contact, from int) {
 
 func TestNowIsNow(t *testing.T) {
 	c := Config{Seed: 1, Contacts: 1000, Clock: clock}
-	r := rand.New(rand.NewPCG(1, 2))
+	r := rand.New(rand.NewPCG(testseed.Draw(t), 2))
 	seen := 0
 	for turn := range 50 {
 		for _, table := range c.Now(r, clock, 5, turn) {

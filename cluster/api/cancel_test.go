@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestCancelAtEveryStage cancels statements of many rows at any moment: a segment is there whole or not at all,
@@ -15,7 +17,7 @@ func TestCancelAtEveryStage(t *testing.T) {
 	s := openService(t)
 	manyContacts(t, s, 3_000)
 	mustDo(t, s, "CREATE EVENT seen (k INT)")
-	const seed = 20261123
+	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	before := runtime.NumGoroutine()
 	whole := 0

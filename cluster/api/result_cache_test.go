@@ -12,6 +12,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // dashboard is what is asked again and again.
@@ -142,9 +143,10 @@ func TestLeavesUnderLoad(t *testing.T) {
 			w := newTwins(t, leaves)
 			stop := make(chan struct{})
 			var wg sync.WaitGroup
-			loop := func(seed uint64, f func(r *rand.Rand)) {
+			seed := testseed.Draw(t)
+			loop := func(stream uint64, f func(r *rand.Rand)) {
 				wg.Go(func() {
-					for r := rand.New(rand.NewPCG(1, seed)); ; {
+					for r := rand.New(rand.NewPCG(seed, stream)); ; {
 						select {
 						case <-stop:
 							return
@@ -157,7 +159,7 @@ func TestLeavesUnderLoad(t *testing.T) {
 				})
 			}
 			for writer := range 3 {
-				w.load(rand.New(rand.NewPCG(2, uint64(writer))), writer)
+				w.load(rand.New(rand.NewPCG(seed+1, uint64(writer))), writer)
 				loop(uint64(writer), func(r *rand.Rand) {
 					if r.IntN(100) == 0 {
 						w.load(r, writer)
@@ -173,7 +175,7 @@ func TestLeavesUnderLoad(t *testing.T) {
 					}
 				})
 			}
-			r := rand.New(rand.NewPCG(1, 99))
+			r := rand.New(rand.NewPCG(seed, 99))
 			used := func() bool {
 				got := w.kept.CacheStats()
 				return got.Kept > 0 && got.Updated > 0 && got.Made > 0 && (got.Evicted > 0 || leaves > 1<<20)

@@ -21,6 +21,7 @@ import (
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // keepSink keeps an answer as text.
@@ -79,6 +80,7 @@ func expected(err error) bool {
 // TestStorm asks, writes, loads, changes schemas, drops and makes bases and writes images, all at once.
 // Nothing may panic, race, or end in an error that is no user's.
 func TestStorm(t *testing.T) {
+	seed := testseed.Draw(t)
 	s := serve(t, node.Config{Dir: t.TempDir(), Leaves: 64 << 10})
 	for _, base := range []string{"a", "b"} {
 		must(t, s, "", "CREATE BASE "+base+" WITH (spread = 4)")
@@ -87,9 +89,9 @@ func TestStorm(t *testing.T) {
 	var wg sync.WaitGroup
 	var done atomic.Int64
 	loop := func(f func(r *rand.Rand) error) {
-		seed := uint64(done.Add(1))
+		stream := uint64(done.Add(1))
 		wg.Go(func() {
-			r := rand.New(rand.NewPCG(1, seed))
+			r := rand.New(rand.NewPCG(seed, stream))
 			for {
 				select {
 				case <-stop:

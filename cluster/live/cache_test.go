@@ -13,7 +13,7 @@ import (
 
 // crowdWithEvents has contacts with so many events of each type on average, in the last 20 days.
 func crowdWithEvents(t *testing.T, contacts, eventTypes, each int) crowd {
-	seed := testseed.Or(t, 0)
+	seed := testseed.Draw(t)
 	c := crowd{newBase(t, 20_000*day, 1, 32<<20), rand.New(rand.NewPCG(seed, 0))}
 	c.publish(numberedSchema(eventTypes))
 	for eventType := range eventTypes {
@@ -47,7 +47,7 @@ func TestWarmingGivesWayToACommand(t *testing.T) {
 
 func TestNarrowPinSparesWritersOfOtherTypes(t *testing.T) {
 	const contacts = 30_000 // enough for lifetime columns that are changed in place
-	c := crowd{newBase(t, 20_000*day, 1, 0), rand.New(rand.NewPCG(1, 0))}
+	c := crowd{newBase(t, 20_000*day, 1, 0), rand.New(rand.NewPCG(testseed.Draw(t), 0))}
 	c.publish(numberedSchema(2))
 	c.track(0, 3*contacts, 0, contacts, day, c.now)
 	c.track(1, 3*contacts, 0, contacts, day, c.now)

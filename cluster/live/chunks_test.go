@@ -92,7 +92,7 @@ func TestSeveralChunks(t *testing.T) {
 		t.Skip("SKIPPED: -short: writes 140,000 contacts")
 	}
 	const contacts, chunk, eventTypes = 140_000, 1 << 16, 70
-	seed := testseed.Or(t, 0)
+	seed := testseed.Draw(t)
 	c := crowd{newBase(t, time.Date(2026, 3, 28, 21, 0, 0, 0, time.UTC).UnixMilli(), 1, 32<<20), rand.New(rand.NewPCG(seed, 0))}
 	sch := numberedSchema(eventTypes)
 	sch.Events[1].Keep = 5 * time.Hour

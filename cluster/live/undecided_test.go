@@ -149,7 +149,7 @@ func TestAFilterThatFailsIsNotNo(t *testing.T) {
 }
 
 func TestIndexedPairsAgreeWithStatements(t *testing.T) {
-	c := newPairs(t, testseed.Or(t, 0))
+	c := newPairs(t, testseed.Draw(t))
 	for i, condition := range []string{
 		"DID SEQUENCE (e0 THEN e1[n < e0.n])", "DID SEQUENCE (e0 THEN e1[e0.n * 0.9 >= n] WITHIN 5m)", "DID SEQUENCE (e1 THEN e0[k = e1.k AND n > e1.n])",
 		"DID SEQUENCE (e0 THEN NOT e1[n >= e0.n] WITHIN 1m THEN e1[k <> e0.k AND n <= e0.n])", "DID SEQUENCE (e0 THEN e1[n + 0 = e0.n])",

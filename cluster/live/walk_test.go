@@ -37,18 +37,16 @@ func setting(t *testing.T, name string) (n uint64, given bool) {
 func pick[T any](rng *rand.Rand, from ...T) T { return from[rng.IntN(len(from))] }
 
 // TestWalk holds live segments to the oracle on random walks. A step is one write, a move of the clock, or a change of the
-// schema. It takes the same seeds each time. MUSTER_STEPS takes so many steps with new seeds, and
-// MUSTER_SEED repeats one walk.
+// schema. MUSTER_STEPS takes so many steps, and MUSTER_SEED repeats one walk.
 func TestWalk(t *testing.T) {
-	first, alone := testseed.Given(t)
+	first := testseed.Draw(t)
+	_, alone := testseed.Given(t)
 	steps, long := setting(t, "MUSTER_STEPS")
 	if !long {
 		steps = 8_000
 		if testing.Short() {
 			steps = 2_000
 		}
-	} else if !alone {
-		first = testseed.Draw(t)
 	}
 	defer debug.SetGCPercent(debug.SetGCPercent(800)) // the heap is tiny
 	var sum struct{ steps, compared, byRecord, dues, transitions, byTime, files, failures int }

@@ -8,11 +8,13 @@ import (
 	"strings"
 	"testing"
 	"testing/iotest"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestCSVLines counts records, in pieces of any length, as encoding/csv does.
 func TestCSVLines(t *testing.T) {
-	rng := rand.New(rand.NewPCG(1, 1))
+	rng := rand.New(rand.NewPCG(testseed.Draw(t), 1))
 	fields := []string{"a", "", `"`, "two\nlines", "x,y", `""`, "\n"}
 	for range 200 {
 		var b bytes.Buffer

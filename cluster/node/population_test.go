@@ -17,6 +17,7 @@ import (
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 func bound(t *testing.T, n *Node, sch *schema.Schema, text string) *plan.Query {
@@ -96,13 +97,14 @@ func withSegment(t *testing.T, n *Node, base, name, condition string) *schema.Sc
 
 // TestPopulationUnderWrites asks while contacts come, go and change: what has to hold of one state holds.
 func TestPopulationUnderWrites(t *testing.T) {
+	seed := testseed.Draw(t)
 	n := open(t, Config{Clock: func() int64 { return 1_000_000 }})
 	sch := groupedBase(t, n, 4)
 	var done atomic.Bool
 	var writers sync.WaitGroup
 	for w := range 2 {
 		writers.Go(func() {
-			rng := rand.New(rand.NewPCG(9, uint64(w)))
+			rng := rand.New(rand.NewPCG(seed, uint64(w)))
 			for !done.Load() {
 				up := &change.Upsert{Cols: []change.Column{{ID: uint32(sch.Attrs[2].ID), Type: sch.Attrs[2].Type}}}
 				del := &change.Delete{}

@@ -16,6 +16,7 @@ import (
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // pinnedRun returns the base of a random run.
@@ -84,7 +85,7 @@ var relativeForms = []string{
 
 func TestBoundariesKeepTheMembers(t *testing.T) {
 	compared := make([]int, len(relativeForms))
-	for seed := range uint64(3) {
+	for _, seed := range testseed.Several(t, 3) {
 		run := random.Whole(seed, []int{2, 24, 70}[seed%3])
 		s, other := pinnedRun(t, run, 4), pinnedRun(t, run, 1)
 		clock := max(run.Clock(), s.newest)

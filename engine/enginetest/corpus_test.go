@@ -13,6 +13,7 @@ import (
 	"github.com/musterdb/muster/engine/enginetest"
 	"github.com/musterdb/muster/engine/oracle"
 	"github.com/musterdb/muster/engine/oracle/script"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestCorpusOnMany asks the corpus' statements of many contacts made by shuffling its hand-made ones: each takes
@@ -23,7 +24,7 @@ func TestCorpusOnMany(t *testing.T) {
 	if n, err := strconv.Atoi(os.Getenv("MUSTER_CORPUS")); err == nil {
 		contacts = n
 	}
-	seed, _ := firstSeed(t)
+	seed := testseed.Draw(t)
 	text, err := os.ReadFile("../testdata/corpus.seg")
 	if err != nil {
 		t.Fatal(err)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/musterdb/muster/engine/enginetest"
 	"github.com/musterdb/muster/engine/oracle"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // record plays the writes of a scenario into a base that keeps its log.
@@ -151,8 +152,7 @@ func same(t *testing.T, what string, want, got state) {
 // TestReadersBesideAWriter asks shards and pins while their log is applied: a pin answers the same twice,
 // and the race detector looks on.
 func TestReadersBesideAWriter(t *testing.T) {
-	seed, _ := firstSeed(t)
-	t.Logf("seed %d", seed)
+	seed := testseed.Draw(t)
 	sc := newScenario(seed, 30)
 	from, err := sc.record(4)
 	if err != nil {

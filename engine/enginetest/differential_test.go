@@ -12,16 +12,10 @@ import (
 	"github.com/musterdb/muster/storage/testseed"
 )
 
-// firstSeed is MUSTER_SEED; without it a short run takes the same seeds each time, so that it never fails by
-// chance, and a long one new ones.
+// firstSeed draws a seed, and says whether it is MUSTER_SEED, after which a test tries no other.
 func firstSeed(t testing.TB) (seed uint64, given bool) {
-	if seed, given = testseed.Given(t); given {
-		return seed, true
-	}
-	if os.Getenv("MUSTER_SOAK") == "1" || os.Getenv("MUSTER_SELECTS") != "" {
-		return testseed.Draw(t), false
-	}
-	return 1, false
+	_, given = testseed.Given(t)
+	return testseed.Draw(t), given
 }
 
 // budget is how long a random test goes on: with MUSTER_SOAK=1 four hundred times as long, so that those of

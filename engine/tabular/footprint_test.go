@@ -20,6 +20,7 @@ import (
 	pq "github.com/apache/arrow/go/v17/parquet/schema"
 
 	"github.com/musterdb/muster/engine/tabular/guard"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // smallMemory lets a reader hold 4 MiB. Each file of swelling stands for 16 MiB at least.
@@ -208,7 +209,7 @@ func TestLongFilesNeedNoMoreMemory(t *testing.T) {
 		different = append(different, fmt.Sprint(text, i))
 	}
 	var stream bytes.Buffer
-	rec := randomRecord(rand.New(rand.NewSource(1)), 1024)
+	rec := randomRecord(rand.New(rand.NewSource(int64(testseed.Draw(t)))), 1024)
 	w := ipc.NewWriter(&stream, ipc.WithSchema(rec.Schema()))
 	for range batches * BatchRows / 1024 {
 		if err := w.Write(rec); err != nil {

@@ -193,7 +193,7 @@ func TestBitFlips(t *testing.T) {
 
 // TestTruncated reads every prefix of a file.
 func TestTruncated(t *testing.T) {
-	rec := randomRecord(rand.New(rand.NewSource(1)), 20)
+	rec := randomRecord(rand.New(rand.NewSource(int64(testseed.Draw(t)))), 20)
 	for _, f := range []Format{Arrow, ArrowFile, Parquet} {
 		data := encoded(t, f, rec)
 		for n := 0; n < len(data); n += 1 + n/200 {
@@ -208,7 +208,7 @@ func TestTruncated(t *testing.T) {
 
 // TestLyingLengths holds files whose lengths claim gigabytes.
 func TestLyingLengths(t *testing.T) {
-	rec := randomRecord(rand.New(rand.NewSource(1)), 20)
+	rec := randomRecord(rand.New(rand.NewSource(int64(testseed.Draw(t)))), 20)
 	// The second has metadata on its fields.
 	for _, stream := range [][]byte{nested(t, 10), encoded(t, Arrow, rec)} {
 		meta := int(stream[4]) | int(stream[5])<<8
@@ -260,7 +260,7 @@ func pyarrow(t *testing.T) string {
 func TestPyArrow(t *testing.T) {
 	python := pyarrow(t)
 	dir := t.TempDir()
-	rec := randomRecord(rand.New(rand.NewSource(7)), 20_000)
+	rec := randomRecord(rand.New(rand.NewSource(int64(testseed.Draw(t)))), 20_000)
 	writeFile(t, filepath.Join(dir, "in.parquet"), rec)
 	writeFile(t, filepath.Join(dir, "in.arrow"), rec)
 	script := `

@@ -7,6 +7,7 @@ import (
 
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestPlainNumbers holds the short way for plain numbers to the general one.
@@ -55,7 +56,7 @@ func TestEvidenceInAnyOrder(t *testing.T) {
 		e.add(&c, len(column), nil, nil)
 		return e.Finding()
 	}
-	r := rand.New(rand.NewPCG(27, 1))
+	r := rand.New(rand.NewPCG(testseed.Draw(t), 1))
 	for range 3000 {
 		column := make([]string, 2+r.IntN(3))
 		for i, first := 0, r.IntN(len(cells)); i < len(column); i++ {
@@ -72,7 +73,7 @@ func TestEvidenceInAnyOrder(t *testing.T) {
 // TestPlainInstants holds the short way for times to the general one, on right texts and on damaged ones.
 func TestPlainInstants(t *testing.T) {
 	berlin, _ := calendar.Load("Europe/Berlin")
-	r, taken := rand.New(rand.NewPCG(27, 2)), 0
+	r, taken := rand.New(rand.NewPCG(testseed.Draw(t), 2)), 0
 	for range 20_000 {
 		text := []byte([]string{"2024-02-29T23:59:59Z", "2026-03-29 02:30:00", "2026-10-25T02:30:00", "0001-12-31 10:00:00Z"}[r.IntN(4)])
 		for range r.IntN(3) {

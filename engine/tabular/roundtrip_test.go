@@ -285,7 +285,7 @@ func (f *failing) Write(b []byte) (int, error) {
 }
 
 func TestWriteErrors(t *testing.T) {
-	rec := randomRecord(rand.New(rand.NewSource(1)), 5000)
+	rec := randomRecord(rand.New(rand.NewSource(int64(testseed.Draw(t)))), 5000)
 	for _, f := range []Format{CSV, NDJSON, Arrow, ArrowFile, Parquet} {
 		w, err := NewWriter(&failing{n: 1000}, f, rec.Schema())
 		if err == nil {
@@ -306,7 +306,7 @@ func TestFileIsWholeOrNothing(t *testing.T) {
 	if err := os.WriteFile(path, []byte("old"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	rec := randomRecord(rand.New(rand.NewSource(1)), 100)
+	rec := randomRecord(rand.New(rand.NewSource(int64(testseed.Draw(t)))), 100)
 	f, err := Create(path, Auto, rec.Schema())
 	if err != nil {
 		t.Fatal(err)

@@ -7,12 +7,14 @@ import (
 
 	"github.com/apache/arrow/go/v17/parquet"
 	"github.com/apache/arrow/go/v17/parquet/file"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestParquetMetadata holds what readers of other makes go by: the root is no list, no row group is empty, and only bounds
 // that hold are written. The library's of unsigned numbers, which KEY columns are, do not.
 func TestParquetMetadata(t *testing.T) {
-	rec := randomRecord(rand.New(rand.NewSource(1)), 100)
+	rec := randomRecord(rand.New(rand.NewSource(int64(testseed.Draw(t)))), 100)
 	var out bytes.Buffer
 	w, err := NewWriter(&out, Parquet, rec.Schema())
 	if err != nil {

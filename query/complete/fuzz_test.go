@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/query/lex"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // FuzzComplete checks that every text and cursor has an answer of the right form.
@@ -107,7 +108,7 @@ func TestEverywhere(t *testing.T) {
 
 // TestBroken completes in statements with pieces cut out and put elsewhere.
 func TestBroken(t *testing.T) {
-	const seed = 7
+	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 1))
 	all := statements(t)
 	for range 3000 {

@@ -184,10 +184,9 @@ var beyondGrammar = []string{
 var twoWindows = regexp.MustCompile(`WITHIN \S+ BEFORE \S+ AGO`)
 
 // TestGrammarIsTheParsers derives random statements from the published grammar and parses them: none may be a
-// syntax error. What means nothing (two columns of a group, a step of no use) is the binder's business. MUSTER_SEED
-// asks others.
+// syntax error. What means nothing (two columns of a group, a step of no use) is the binder's business.
 func TestGrammarIsTheParsers(t *testing.T) {
-	seed := testseed.Or(t, 1)
+	seed := testseed.Draw(t)
 	d := &deriver{rules: rules(t, Grammar()), rng: rand.New(rand.NewPCG(seed, 1)), used: map[string]bool{}}
 	const statements = 30_000
 	failed, excused := 0, 0

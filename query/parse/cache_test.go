@@ -72,7 +72,7 @@ var textsWithTranslatedConstants = []string{
 }
 
 func TestCachedShapeEqualsFreshParse(t *testing.T) {
-	r := rand.New(rand.NewPCG(testseed.Or(t, 1), 4))
+	r := rand.New(rand.NewPCG(testseed.Draw(t), 4))
 	g := &generator{Rand: r, made: map[reflect.Type]int{}}
 	texts := append(samples(t), slices.Repeat(textsWithTranslatedConstants, 40)...)
 	for range 300 {

@@ -65,11 +65,7 @@ func checkStatement(t *testing.T, text string) {
 // TestShuffled parses statements put together at random from the words of the samples: neighbours
 // swapped, dropped, doubled and taken from elsewhere.
 func TestShuffled(t *testing.T) {
-	seed := rand.Uint64()
-	if !testing.Verbose() || os.Getenv("MUSTER_COMMIT_SEED") != "" {
-		seed = 1
-	}
-	seed = testseed.Or(t, seed)
+	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 2))
 	texts := samples(t)
 	var parsed int

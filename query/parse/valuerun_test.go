@@ -8,16 +8,18 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // Each value of a long list must be what it is alone, and know where it stands.
 func TestLongListsHaveTheValuesOfShortOnes(t *testing.T) {
+	seed := testseed.Draw(t)
 	plain := []string{"7", "007", "'a'", "''", "'it''s, (so)'", "'é'", "99999999999999999999"}
 	others := []string{"-1", "1.5", "1 + 2", "'a' || 'b'", "$1", "3 days", "3d", "1e3", "NULL"}
 	commas := []string{",", ", ", ",\n  "}
 	oddCommas := []string{" /* ', */ ,\n", ", -- 1, 2\n", " ,", ",\t"}
 	for length := 1; length < 200; length++ {
-		random := rand.New(rand.NewPCG(1, uint64(length)))
+		random := rand.New(rand.NewPCG(seed, uint64(length)))
 		text := "x NOT in ("
 		var want []ast.Expr
 		for i := range length {

@@ -10,12 +10,13 @@ import (
 	"github.com/musterdb/muster/query/period"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestOwnEnds holds that a window counted from a date of the contact means what it means when the date is written: for
 // events, for an instant and for a day.
 func TestOwnEnds(t *testing.T) {
-	const seed = 20260722
+	seed := testseed.Draw(t)
 	rng := rand.New(rand.NewPCG(seed, 1))
 	zone, err := calendar.Load("Europe/Warsaw")
 	if err != nil {

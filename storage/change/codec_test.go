@@ -238,7 +238,7 @@ func hasSchema(ch *Change) bool {
 
 // TestParts: what DecodeParts returns of a part is what Encode writes of it.
 func TestParts(t *testing.T) {
-	r := rand.New(rand.NewPCG(3, 4))
+	r := rand.New(rand.NewPCG(testseed.Draw(t), 4))
 	for range 200 {
 		whole := Encode(nil, random(r))
 		ch, parts, err := DecodeParts(nil, whole, nil)

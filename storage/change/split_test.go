@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // describe returns each row of a change as one line, so that changes can be compared whatever their
@@ -85,8 +86,9 @@ func randomChange(r *rand.Rand, rows int) *Change {
 
 // TestSplitKeepsEveryRowInOrder: what the shards get together is the change, each row once, in order.
 func TestSplitKeepsEveryRowInOrder(t *testing.T) {
+	seed := testseed.Draw(t)
 	for _, rows := range []int{0, 1, 2, 63, 64, 65, 1000} {
-		r := rand.New(rand.NewPCG(1, uint64(rows)))
+		r := rand.New(rand.NewPCG(seed, uint64(rows)))
 		ch := randomChange(r, rows)
 		shard := func(id []byte) int { return int(id[len(id)-1]) % 4 }
 		want := map[int][]string{}
@@ -109,7 +111,7 @@ func TestSplitKeepsEveryRowInOrder(t *testing.T) {
 }
 
 func TestCutKeepsEveryRowInOrder(t *testing.T) {
-	ch := &Change{Parts: randomChange(rand.New(rand.NewPCG(2, 2)), 101).Parts[:1]}
+	ch := &Change{Parts: randomChange(rand.New(rand.NewPCG(testseed.Draw(t), 2)), 101).Parts[:1]}
 	for _, n := range []int{1, 2, 3, 8, 200} {
 		var got []string
 		for _, piece := range Cut(ch, n) {
@@ -123,11 +125,12 @@ func TestCutKeepsEveryRowInOrder(t *testing.T) {
 
 // TestMemory holds that changes are the same whether their arrays are in a Memory, which is used again and again, or not.
 func TestEachShardEncodesWhatSplitDoes(t *testing.T) {
+	seed := testseed.Draw(t)
 	const shards = 4
 	shard := func(id []byte) int { return int(id[len(id)-1]) % shards }
 	var m Memory
 	for _, rows := range []int{1, 2, 65, 1000} {
-		r := rand.New(rand.NewPCG(2, uint64(rows)))
+		r := rand.New(rand.NewPCG(seed, uint64(rows)))
 		ch := &Change{}
 		for len(ch.Parts) < min(300, 3000/rows) { // also more than one byte counts
 			ch.Parts = append(ch.Parts, randomChange(r, rows).Parts...)
@@ -146,7 +149,7 @@ func TestEachShardEncodesWhatSplitDoes(t *testing.T) {
 }
 
 func TestMemory(t *testing.T) {
-	r := rand.New(rand.NewPCG(1, 9))
+	r := rand.New(rand.NewPCG(testseed.Draw(t), 9))
 	var m Memory
 	for round := range 40 {
 		m.Reset()

@@ -166,9 +166,10 @@ func newAttrModel(t *testing.T, kind schema.Kind, rows int) *attrModel {
 
 // TestAttrChunk fills and empties a chunk, so that it changes its layout both ways, under pins and through images.
 func TestAttrChunk(t *testing.T) {
+	seed := testseed.Draw(t)
 	for _, kind := range attrKinds {
 		t.Run(kind.name, func(t *testing.T) {
-			m := newAttrModel(t, kind.value(rand.New(rand.NewPCG(0, 0))).Kind, 0)
+			m := newAttrModel(t, kind.value(rand.New(rand.NewPCG(seed, 0))).Kind, 0)
 			m.rows = 1000 + m.r.IntN(1000)
 			if kind.name == "plain" {
 				m.dict.closed = true

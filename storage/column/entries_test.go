@@ -10,11 +10,12 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/section"
 	"github.com/musterdb/muster/storage/slab"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestTextsOfAllLengths: texts that are copied together with others and those that are not, over several pages.
 func TestTextsOfAllLengths(t *testing.T) {
-	r := rand.New(rand.NewPCG(1, 2))
+	r := rand.New(rand.NewPCG(testseed.Draw(t), 2))
 	a := slab.NewArena(slab.New())
 	c := NewPlain(a)
 	texts := make([]string, 9000)

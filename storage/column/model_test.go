@@ -488,7 +488,7 @@ func TestFullDictionary(t *testing.T) {
 		t.Fatalf("a full dictionary took a text: %v, %d", next.Enc(), f.dict.Len())
 	}
 	few := newFixture(f.typ)
-	r := rand.New(rand.NewPCG(1, 1))
+	r := rand.New(rand.NewPCG(1, 1)) // the expected number of entries is that of this seed
 	for i := range 60_000 {
 		few.dict.SetRows(i)
 		few.c.SetText(i, fmt.Append(nil, r.IntN(5000)))
@@ -500,7 +500,7 @@ func TestFullDictionary(t *testing.T) {
 
 func TestSetGarbageIsCompacted(t *testing.T) {
 	f := newFixture(schema.Type{Kind: schema.KindSet})
-	r := rand.New(rand.NewPCG(1, 2))
+	r := rand.New(rand.NewPCG(testseed.Draw(t), 2))
 	for i := range 200_000 {
 		f.put(i%1000, cell{ok: true, set: genSet(r, f.dict)})
 	}

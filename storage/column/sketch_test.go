@@ -8,12 +8,13 @@ import (
 
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/slab"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestSketch holds the bytes of a sketch to the values they stand for: after it was made, after values were stored
 // and taken away, in a copy, and after an encoding that drops it.
 func TestSketch(t *testing.T) {
-	rng := rand.New(rand.NewPCG(1, 7))
+	rng := rand.New(rand.NewPCG(testseed.Draw(t), 7))
 	for name, c := range map[string]struct {
 		typ   schema.Type
 		value func() int64
@@ -108,7 +109,7 @@ func checkSketch(t *testing.T, rng *rand.Rand, c *Chunk) {
 
 // TestCodeAll holds the bytes of many values to those of each, also where marks are close together.
 func TestCodeAll(t *testing.T) {
-	rng := rand.New(rand.NewPCG(3, 5))
+	rng := rand.New(rand.NewPCG(testseed.Draw(t), 5))
 	for bits := 1; bits <= 64; bits += 3 {
 		for _, skew := range []float64{1, 3, 20} {
 			s := sketch{codes: make([]uint8, 5000), marks: make([]uint64, marksLen)}

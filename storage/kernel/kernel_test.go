@@ -276,7 +276,7 @@ func testInBits(t *testing.T, rng *rand.Rand, n, off int) {
 func TestWords(t *testing.T) { eachVersion(t, testWords) }
 
 func testWords(t *testing.T) {
-	rng := rand.New(rand.NewPCG(1, 3))
+	rng := rand.New(rand.NewPCG(testseed.Draw(t), 3))
 	for _, n := range lengths {
 		x, y := randomWords(rng, n), randomWords(rng, n)
 		bit := func(w []uint64) func(int) bool { return func(i int) bool { return w[i>>6]>>(i&63)&1 == 1 } }

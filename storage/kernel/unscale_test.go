@@ -4,10 +4,12 @@ import (
 	"math"
 	"math/rand/v2"
 	"testing"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 func TestUnscale(t *testing.T) {
-	rng := rand.New(rand.NewPCG(1, 1))
+	rng := rand.New(rand.NewPCG(testseed.Draw(t), 1))
 	for _, v := range versions {
 		for _, n := range lengths {
 			x := random(rng, n+1, []uint32{0, 1<<31 - 1, 1 << 31, math.MaxUint32}, func(r uint64) uint32 { return uint32(r) })[1:]

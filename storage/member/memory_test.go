@@ -8,6 +8,7 @@ import (
 	"github.com/musterdb/muster/storage/bitmap"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/slab"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestMemory holds what segments of 0.1 to 10 % of the contacts take, as many to each doubling of the size, added at one
@@ -15,7 +16,7 @@ import (
 func TestMemory(t *testing.T) {
 	const lists, contacts, most = 200, 10_000_000, 470_000
 	a := slab.NewArena(slab.New())
-	r := rand.New(rand.NewPCG(1, 1))
+	r := rand.New(rand.NewPCG(testseed.Draw(t), 1))
 	for i := range lists {
 		share := 0.001 * math.Pow(100, (float64(i)+0.5)/lists)
 		rows := make([]uint64, bitmap.Words)

@@ -5,6 +5,8 @@ import (
 	"sync"
 	"testing"
 	"unsafe"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 func TestClasses(t *testing.T) {
@@ -31,7 +33,7 @@ func TestClasses(t *testing.T) {
 // TestRandom allocates and frees at random and checks that live memory is zero at first, aligned, never
 // shared, and all given back in the end.
 func TestRandom(t *testing.T) {
-	const seed = 7
+	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	a := New()
 	type block struct {

@@ -5,11 +5,13 @@ import (
 	"math/rand/v2"
 	"reflect"
 	"testing"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestCensus holds that the lifetime columns of a tile that is read whole are those that adding up its events gives.
 func TestCensus(t *testing.T) {
-	r := rand.New(rand.NewPCG(1, 2))
+	r := rand.New(rand.NewPCG(testseed.Draw(t), 2))
 	for _, n := range []int{1, 63, 1023, denseAt - 1, denseAt, 200_000} {
 		for _, step := range []int64{1000, 1} {
 			for _, rows := range []int{1, 300, chunkRows} {

@@ -40,6 +40,7 @@ func encodedBytes(t *Tile) (n int64) {
 // years, with one property each, in random order and in order of time: headers must stay small, and once the tiles are tidied up they take less than 1.3 times what
 // their events do in an image.
 func TestHeaderShare(t *testing.T) {
+	seed := testseed.Draw(t)
 	const types, events = 300, 655_000
 	for _, ordered := range []bool{false, true} {
 		w := newWorld(t, testseed.Draw(t))
@@ -49,7 +50,7 @@ func TestHeaderShare(t *testing.T) {
 				{ID: 16, Type: schema.Type{Kind: schema.KindDecimal, Scale: 2}}}})
 		}
 		w.do(func(tx *Tx) { w.setSchema(tx) })
-		rng := rand.New(rand.NewPCG(1, 1))
+		rng := rand.New(rand.NewPCG(seed, 1))
 		const each = 100
 		span := 1095 * day
 		for from := 0; from < events/types; from += each {

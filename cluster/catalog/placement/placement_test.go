@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // model is a cluster in which raft does what the steps say. A replica needs a few rounds to catch up.
@@ -168,7 +170,7 @@ func TestNodeThatDiesWhileJoiningCanBeRemoved(t *testing.T) {
 // TestRandomOperations: whatever an operator does, and whenever one node fails meanwhile, every group keeps a quorum and ends with
 // three voters.
 func TestRandomOperations(t *testing.T) {
-	for seed := range uint64(40) {
+	for _, seed := range testseed.Several(t, 40) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			m := newModel(t, seed, 3, 4)
 			for range 8 {

@@ -30,12 +30,11 @@ func TestDifferential(t *testing.T) {
 		t.Skip("it takes several seconds")
 	}
 	t.Parallel()
-	scripts, seed := "corpus", uint64(1)
+	scripts, seed := "corpus", testseed.Draw(t)
 	long, _ := time.ParseDuration(os.Getenv("MUSTER_CLUSTER_TIME"))
 	if long > 0 {
-		scripts, seed = "*", uint64(time.Now().Unix())
+		scripts = "*"
 	}
-	seed = testseed.Or(t, seed)
 	d := &differential{pair: startPair(t)}
 	stop := d.keepMoving(seed)
 	defer stop()

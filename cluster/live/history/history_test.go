@@ -13,6 +13,7 @@ import (
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 const (
@@ -111,7 +112,7 @@ func (m *model) shard() Shard {
 
 func TestRowsAgainstModel(t *testing.T) {
 	answered, refused := 0, 0
-	for seed := range uint64(24) {
+	for _, seed := range testseed.Several(t, 24) {
 		m, cache := newModel(t, seed, []int64{0, 2000}[seed%2]), &Cache{budget: []int64{0, 1, 8000}[seed%3]}
 		for range 200 {
 			for range []int{0, 1, 3, 3, 3, 3, 3, 150}[m.IntN(8)] {
@@ -153,7 +154,7 @@ func TestAskingAgainKeepsNothingTwice(t *testing.T) {
 }
 
 func TestTotalsCountOnce(t *testing.T) {
-	for seed := range uint64(8) {
+	for _, seed := range testseed.Several(t, 8) {
 		m := newModel(t, seed, 2000)
 		for round := range 30 {
 			if round == 20 { // the segment ends, and begins again with nobody

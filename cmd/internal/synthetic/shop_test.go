@@ -15,6 +15,7 @@ import (
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cmd/internal/render"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // firstCell takes an answer of one value.
@@ -40,7 +41,7 @@ func TestLivePurchasesRaiseTheTotals(t *testing.T) {
 	if err := run(t.Context(), svc, "demo", []string{"UPDATE contacts SET orders = 3, ltv = 100, loyalty = 'bronze' WHERE TRUE"}); err != nil {
 		t.Fatal(err)
 	}
-	r := rand.New(rand.NewPCG(1, 2))
+	r := rand.New(rand.NewPCG(testseed.Draw(t), 2))
 	for turn := range 3 {
 		if err := happen(t.Context(), svc, "demo", cfg.Now(r, now, 300, turn)); err != nil {
 			t.Fatal(err)

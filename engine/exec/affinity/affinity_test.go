@@ -53,7 +53,7 @@ func newShop(t *testing.T, contacts int) *shop {
 	if err := s.SetSchema(sch); err != nil {
 		t.Fatal(err)
 	}
-	r := rand.New(rand.NewPCG(testseed.Or(t, 1), 0))
+	r := rand.New(rand.NewPCG(testseed.Draw(t), 0))
 	for range 12 * contacts {
 		contact, invoice, sku := fmt.Sprint("c", r.IntN(contacts)), fmt.Sprint("i", r.IntN(2)), fmt.Sprint("p", r.IntN(1+r.IntN(1+r.IntN(200))))
 		kind := r.IntN(2)

@@ -3,11 +3,13 @@ package aggregate
 import (
 	"math/rand/v2"
 	"testing"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestCodesOfBits holds the codes against the bits, one by one.
 func TestCodesOfBits(t *testing.T) {
-	rng := rand.New(rand.NewPCG(1, 1))
+	rng := rand.New(rand.NewPCG(testseed.Draw(t), 1))
 	for _, n := range []int{0, 1, 63, 64, 65, 1023, 1025} {
 		for conditions := 1; conditions <= 8; conditions++ {
 			var masks [][]uint64

@@ -16,6 +16,7 @@ import (
 	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 func decimalOf(scale uint8) plan.Type {
@@ -130,18 +131,19 @@ func rowsOf(t testing.TB, table *Table) map[string]string {
 // TestMerge: a table that is joined, or sent and merged in pieces, is the table that added all rows; a
 // list of values longer than a piece travels in several rows.
 func TestMerge(t *testing.T) {
+	seed := testseed.Draw(t)
 	q := everyTotal()
 	const budget = 64 << 20
 	all, merged, joined := New(q, budget), New(q, budget), New(q, budget)
 	for part := range 3 {
-		fill(t, all, rand.New(rand.NewPCG(1, uint64(part))), 30_000, 3)
+		fill(t, all, rand.New(rand.NewPCG(seed, uint64(part))), 30_000, 3)
 		one := New(q, budget)
-		fill(t, one, rand.New(rand.NewPCG(1, uint64(part))), 30_000, 3)
+		fill(t, one, rand.New(rand.NewPCG(seed, uint64(part))), 30_000, 3)
 		if err := joined.MergeTable(one); err != nil {
 			t.Fatal(err)
 		}
 		one = New(q, budget)
-		fill(t, one, rand.New(rand.NewPCG(1, uint64(part))), 30_000, 3)
+		fill(t, one, rand.New(rand.NewPCG(seed, uint64(part))), 30_000, 3)
 		rows := int64(0)
 		err := one.Send(func(r arrow.Record) error {
 			rows += r.NumRows()
@@ -219,7 +221,7 @@ func appendMedian(b *array.StructBuilder, words []int64, key []byte, n []uint64)
 
 // TestCodes holds the loops over codes against one row at a time.
 func TestCodes(t *testing.T) {
-	rng := rand.New(rand.NewPCG(3, 3))
+	rng := rand.New(rand.NewPCG(testseed.Draw(t), 3))
 	for _, n := range []int{0, 1, 63, 64, 65, 1023, 1024, 1025, 65535, 65536, 65537} {
 		small, large, values := make([]uint8, n), make([]uint16, n), make([]uint16, n)
 		mask, most := make([]uint64, (n+63)/64), make([]uint64, (n+63)/64)

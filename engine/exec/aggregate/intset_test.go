@@ -10,10 +10,12 @@ import (
 
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestNumbers holds sets against a map, while what numbers lie below grows, and takes them out in pieces.
 func TestNumbers(t *testing.T) {
+	seed := testseed.Draw(t)
 	for name, most := range map[string]func(i int) uint64{
 		"words":   func(int) uint64 { return math.MaxUint64 },
 		"few":     func(int) uint64 { return 300 },
@@ -21,7 +23,7 @@ func TestNumbers(t *testing.T) {
 		"leaping": func(i int) uint64 { return uint64(1 + i/100*1_000_000) }, // bits become a table
 	} {
 		t.Run(name, func(t *testing.T) {
-			rng := rand.New(rand.NewPCG(1, 1))
+			rng := rand.New(rand.NewPCG(seed, 1))
 			var s intSet
 			want := map[uint64]bool{}
 			for i := range 5000 {

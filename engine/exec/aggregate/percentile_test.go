@@ -18,11 +18,12 @@ import (
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestBag holds a bag against a sorted slice, at sizes round those at which it is put in order.
 func TestBag(t *testing.T) {
-	rng := rand.New(rand.NewPCG(5, 5))
+	rng := rand.New(rand.NewPCG(testseed.Draw(t), 5))
 	var scratch []valueCount
 	for _, n := range []int{1, 2, 63, 64, 65, 255, 256, 257, 512, 1023, 1024, 1025, 65535, 65536, 65537} {
 		for _, different := range []int64{1, 3, 300, 3000, 1 << 40, math.MaxInt64} {
@@ -85,10 +86,11 @@ func medianCases(t *testing.T) map[string]medianCase {
 // TestMedian holds medians of every kind of values, added to one table and merged from several in any order,
 // against a sorted slice.
 func TestMedian(t *testing.T) {
+	seed := testseed.Draw(t)
 	for name, c := range medianCases(t) {
 		for _, n := range []int{0, 1, 2, 63, 64, 65, 1023, 1024, 1025, 9000} {
 			t.Run(fmt.Sprint(name, n), func(t *testing.T) {
-				rng := rand.New(rand.NewPCG(7, uint64(n)))
+				rng := rand.New(rand.NewPCG(seed, uint64(n)))
 				q := &plan.Query{Grouped: true, Totals: []plan.Total{{Fn: plan.TotalMedian, Percent: 50, X: &plan.Attr{ID: schema.FirstAttrID, T: c.of}, T: c.of}}}
 				const budget = 64 << 20
 				tables := []*Table{New(q, budget), New(q, budget), New(q, budget), New(q, budget)}

@@ -15,6 +15,7 @@ import (
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/slab"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // reached is the condition "the contact's time has come": row i is in the answer if times[i] is at or before at.
@@ -73,7 +74,7 @@ func TestEdgesAreExact(t *testing.T) {
 		r.times[i] = 1_000_000 + int64(i/2)*700
 	}
 	l := set.Find(&Predicate{Key: "reached", Edges: []Edge{{}}})
-	rng := rand.New(rand.NewPCG(1, 1))
+	rng := rand.New(rand.NewPCG(testseed.Draw(t), 1))
 	kept := 0
 	for range 20_000 {
 		if r.at = r.times[rng.IntN(len(r.times))] + []int64{-1, 0, 1, -350, -1000, 350, 1000}[rng.IntN(7)]; rng.IntN(3) > 0 {

@@ -13,6 +13,7 @@ import (
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/slab"
+	"github.com/musterdb/muster/storage/testseed"
 	"github.com/musterdb/muster/storage/tile"
 )
 
@@ -20,7 +21,7 @@ import (
 // all units.
 func TestSetByDenseLife(t *testing.T) {
 	const n, now, day = 50_001, 1_700_000_000_000, 86_400_000
-	r := rand.New(rand.NewPCG(1, 0))
+	r := rand.New(rand.NewPCG(testseed.Draw(t), 0))
 	for _, step := range []int64{1000, 1} {
 		for _, older := range []int64{20 * day, 900 * day} {
 			batch, last := &tile.Batch{Event: 1}, map[int]int64{}

@@ -7,11 +7,12 @@ import (
 
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestWithinIsOf holds what is prepared for a contact with many events against looking at each of them.
 func TestWithinIsOf(t *testing.T) {
-	r := rand.New(rand.NewPCG(1, 2))
+	r := rand.New(rand.NewPCG(testseed.Draw(t), 2))
 	values := map[schema.Kind]func() schema.Value{
 		schema.KindInt:   func() schema.Value { return schema.Value{I: int64(r.IntN(200)-100) << (r.IntN(2) * 55)} },
 		schema.KindFloat: func() schema.Value { return schema.Value{F: r.NormFloat64() * float64(int64(1)<<r.IntN(60))} },

@@ -236,12 +236,13 @@ func check(t *testing.T, name string, rec arrow.Record, want []string) {
 
 // TestFull cuts strides where the batch is full: by rows, by the bytes of texts and by those of builders.
 func TestFull(t *testing.T) {
-	rng := rand.New(rand.NewPCG(1, 1))
+	seed := testseed.Draw(t)
+	rng := rand.New(rand.NewPCG(seed, 1))
 	alloc := slab.New()
 	for _, s := range shapes {
 		c := s.fill(rng, slab.NewArena(alloc), 3000, true)
 		b := New(oneColumn(arrowType(s.kind)), 777, 1000)
-		rows := chosen(rand.New(rand.NewPCG(2, 2)), 3000)
+		rows := chosen(rand.New(rand.NewPCG(seed, 2)), 3000)
 		var want []string
 		for len(rows) > 0 {
 			stride := rows[:min(len(rows), Stride)]
@@ -296,11 +297,12 @@ func TestExpect(t *testing.T) {
 
 // TestOwnMemory changes the columns after the copy.
 func TestOwnMemory(t *testing.T) {
-	rng := rand.New(rand.NewPCG(1, 1))
+	seed := testseed.Draw(t)
+	rng := rand.New(rand.NewPCG(seed, 1))
 	alloc := slab.New()
 	for _, s := range shapes {
 		c := s.fill(rng, slab.NewArena(alloc), 500, false)
-		rows := chosen(rand.New(rand.NewPCG(2, 2)), 500)
+		rows := chosen(rand.New(rand.NewPCG(seed, 2)), 500)
 		var want []string
 		for _, row := range rows {
 			want = append(want, slow(c, int(row)))

@@ -22,6 +22,7 @@ import (
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/slab"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // groupedBy answers a grouped statement over one shard, row by row if slow.
@@ -85,7 +86,7 @@ func TestDense(t *testing.T) {
 
 // TestDenseIsTaken names statements that must not be grouped row by row.
 func TestDenseIsTaken(t *testing.T) {
-	_, s := evaltest.NewModel(t, rand.New(rand.NewPCG(1, 1)), 3000)
+	_, s := evaltest.NewModel(t, rand.New(rand.NewPCG(testseed.Draw(t), 1)), 3000)
 	month := func(x plan.Expr) plan.Expr {
 		return &plan.Call{Fn: plan.FnDateTrunc, Args: []plan.Expr{evaltest.Const(evaltest.TextValue("month")), x}, T: x.Type()}
 	}
@@ -128,7 +129,7 @@ func TestPieces(t *testing.T) {
 	units := []calendar.Unit{
 		calendar.UnitMinute, calendar.UnitHour, calendar.UnitDay, calendar.UnitWeek, calendar.UnitMonth, calendar.UnitQuarter, calendar.UnitYear,
 	}
-	rng := rand.New(rand.NewPCG(1, 1))
+	rng := rand.New(rand.NewPCG(testseed.Draw(t), 1))
 	for _, name := range []string{"UTC", "Europe/Warsaw", "America/St_Johns", "Australia/Lord_Howe", "Pacific/Apia", "-03:30"} {
 		zone, err := calendar.Load(name)
 		if err != nil {
@@ -160,7 +161,7 @@ func TestPieces(t *testing.T) {
 // TestTimeOfEvents groups the events of blocks that span much and little by every unit and part of their time,
 // with totals by contact and of properties.
 func TestTimeOfEvents(t *testing.T) {
-	rng := rand.New(rand.NewPCG(2, 2))
+	rng := rand.New(rand.NewPCG(testseed.Draw(t), 2))
 	_, s := evaltest.NewModel(t, rng, 1500)
 	calls := []plan.Expr{}
 	for _, unit := range calendar.UnitNames() {
@@ -194,7 +195,7 @@ func TestTimeOfEvents(t *testing.T) {
 
 // TestSumsAreHandedOver: an accumulator whose sums may leave 64 bits hands them over and begins anew.
 func TestSumsAreHandedOver(t *testing.T) {
-	_, s := evaltest.NewModel(t, rand.New(rand.NewPCG(2, 2)), 1500)
+	_, s := evaltest.NewModel(t, rand.New(rand.NewPCG(testseed.Draw(t), 2)), 1500)
 	q := &plan.Query{
 		Clock: evaltest.Clock, From: evaltest.EventBuy, Grouped: true, Limit: -1, Group: []plan.Expr{evaltest.Prop("cat")},
 		Totals: []plan.Total{{Fn: plan.TotalSum, X: evaltest.Prop("amount"), T: evaltest.Prop("amount").T}},

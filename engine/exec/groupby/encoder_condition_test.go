@@ -13,6 +13,7 @@ import (
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // byConditions groups by conditions, those that are never unknown and others, or by sets of rows.
@@ -126,7 +127,7 @@ func rowsWhere(t *testing.T, v *storage.View, where plan.Expr) uint64 {
 
 // TestSetsTwice refuses what the engine cannot count.
 func TestSetsTwice(t *testing.T) {
-	_, s := evaltest.NewModel(t, rand.New(rand.NewPCG(1, 1)), 10)
+	_, s := evaltest.NewModel(t, rand.New(rand.NewPCG(testseed.Draw(t), 1)), 10)
 	sets := &plan.InSets{Conds: []plan.Expr{evaltest.Attr(evaltest.AttrBool)}}
 	q := &plan.Query{Clock: evaltest.Clock, Zone: "Europe/Warsaw", Grouped: true, Group: []plan.Expr{sets, sets}, Limit: -1}
 	if _, err := Compile(q, s.Schema(), &s.View, nil, nil); err == nil {
@@ -137,7 +138,7 @@ func TestSetsTwice(t *testing.T) {
 // TestConditionsAreBits holds that a condition has two codes, however many values its column has: eight of them
 // would else be too many combinations to be counted but row by row.
 func TestConditionsAreBits(t *testing.T) {
-	rng := rand.New(rand.NewPCG(1, 2))
+	rng := rand.New(rand.NewPCG(testseed.Draw(t), 2))
 	_, s := evaltest.NewModel(t, rng, 5000)
 	q := &plan.Query{Clock: evaltest.Clock, Zone: "Europe/Warsaw", Grouped: true, Limit: -1}
 	for i := range 8 {

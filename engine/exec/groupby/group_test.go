@@ -22,6 +22,7 @@ import (
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // modelGroup is one group of the model: every value of every row.
@@ -478,7 +479,8 @@ func TestGroups(t *testing.T) {
 
 // TestGroupLimits: what a statement holds is bounded, and the message says what it was.
 func TestGroupLimits(t *testing.T) {
-	_, s := evaltest.NewModel(t, rand.New(rand.NewPCG(1, 1)), 3000)
+	seed := testseed.Draw(t)
+	_, s := evaltest.NewModel(t, rand.New(rand.NewPCG(seed, 1)), 3000)
 	byID := &plan.Query{Clock: evaltest.Clock, Grouped: true, Group: []plan.Expr{evaltest.Attr(schema.AttrIDOf)}, Limit: -1}
 	distinct := &plan.Query{
 		Clock: evaltest.Clock, Grouped: true, Limit: -1,
@@ -488,7 +490,7 @@ func TestGroupLimits(t *testing.T) {
 		Clock: evaltest.Clock, Grouped: true, Limit: -1,
 		Totals: []plan.Total{{Fn: plan.TotalMedian, Percent: 50, X: evaltest.Attr(evaltest.AttrUnique), T: evaltest.Attr(evaltest.AttrUnique).T}},
 	}
-	rng := rand.New(rand.NewPCG(1, 2))
+	rng := rand.New(rand.NewPCG(seed, 2))
 	for name, q := range map[string]*plan.Query{
 		"too many groups": byID, "count(DISTINCT …) over too many values": distinct, "median(…) over too many values": median,
 	} {
@@ -517,15 +519,16 @@ func TestGroupLimits(t *testing.T) {
 
 // TestGroupOverflow: a sum is exact in more than its type has, and OVERFLOW only if the total does not fit.
 func TestGroupOverflow(t *testing.T) {
-	m, s := evaltest.NewModel(t, rand.New(rand.NewPCG(1, 1)), 200)
+	const seed = 1 // of a base whose sum overflows
+	m, s := evaltest.NewModel(t, rand.New(rand.NewPCG(seed, 1)), 200)
 	sum := []plan.Total{{Fn: plan.TotalSum, X: evaltest.Attr(evaltest.AttrWide), T: plan.Of(schema.KindInt)}}
 	q := &plan.Query{Clock: evaltest.Clock, Grouped: true, Limit: -1, Totals: sum, Visible: 1}
 	ref := &plan.TotalRef{T: plan.Of(schema.KindInt)}
 	q.Items = []plan.Item{{Name: "sum", X: ref}}
-	_, err := grouped(t, rand.New(rand.NewPCG(1, 2)), q, []*storage.Shard{s}, answer.DefaultBudget)
+	_, err := grouped(t, rand.New(rand.NewPCG(seed, 2)), q, []*storage.Shard{s}, answer.DefaultBudget)
 	evaltest.WantCode(t, err, diag.Overflow)
 	q.Items = []plan.Item{{Name: "big", X: &plan.Cmp{Op: plan.Gt, X: ref, Y: evaltest.Const(evaltest.IntValue(schema.KindInt, 0))}}}
-	got, err := grouped(t, rand.New(rand.NewPCG(1, 2)), q, []*storage.Shard{s}, answer.DefaultBudget)
+	got, err := grouped(t, rand.New(rand.NewPCG(seed, 2)), q, []*storage.Shard{s}, answer.DefaultBudget)
 	if want := groupsOf(t, q, []*evaltest.Model{m}); err != nil || !slices.Equal(got, want) {
 		t.Fatalf("got %v (%v), want %v", got, err, want)
 	}

@@ -6,10 +6,12 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 func TestRunsAreSortedStably(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 1))
+	random := rand.New(rand.NewPCG(testseed.Draw(t), 1))
 	byWord := func(a, b entry) int { return cmp.Compare(a.word, b.word) }
 	for runs := 1; runs <= maxRuns+2; runs++ {
 		var entries []entry

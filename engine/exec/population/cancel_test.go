@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // patience is a context that ends when it was looked at a number of times.
@@ -27,7 +28,7 @@ func (p *patience) Err() error {
 
 // TestCanceled cancels at every look at the context.
 func TestCanceled(t *testing.T) {
-	rng := rand.New(rand.NewPCG(8, 8))
+	rng := rand.New(rand.NewPCG(testseed.Draw(t), 8))
 	w := newWorld(t, rng, 400, 4)
 	rank := plan.Ranked{By: attr(aText)}
 	relatives := []plan.Relative{

@@ -11,6 +11,7 @@ import (
 
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // inShares runs f for each of some shares at once, and returns the bytes that they sent. A share may have no shard.
@@ -70,7 +71,7 @@ func TestSummariesOfShares(t *testing.T) {
 
 // TestTrafficOfRanks: shares send counters and few contacts, also where half of all contacts tie.
 func TestTrafficOfRanks(t *testing.T) {
-	w := newWorld(t, rand.New(rand.NewPCG(1, 0)), 30_000, 4)
+	w := newWorld(t, rand.New(rand.NewPCG(testseed.Draw(t), 0)), 30_000, 4)
 	for _, by := range []schema.AttrID{aDec, aOK} {
 		sent, err := w.inShares(2, func(ctx context.Context, _ int, base Base) error {
 			r := newRun(ctx, base, queryOf(&plan.Top{Ranked: plan.Ranked{By: attr(by)}, N: value(schema.KindInt, 5000)}))

@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // ratOf returns the exact value of a number.
@@ -106,7 +107,7 @@ func TestOverall(t *testing.T) {
 
 // TestRoots rounds roots once: of squares, of the middles between two FLOATs, and of what lies beside them.
 func TestRoots(t *testing.T) {
-	rng := rand.New(rand.NewPCG(3, 3))
+	rng := rand.New(rand.NewPCG(testseed.Draw(t), 3))
 	tiny := new(big.Rat).SetFrac(big.NewInt(1), new(big.Int).Lsh(big.NewInt(1), 3000))
 	for range 500 {
 		f := math.Ldexp(1+rng.Float64(), rng.IntN(200)-100)
@@ -137,7 +138,7 @@ func TestRoots(t *testing.T) {
 
 // TestInfiniteFloats deviates from no mean.
 func TestInfiniteFloats(t *testing.T) {
-	rng := rand.New(rand.NewPCG(4, 4))
+	rng := rand.New(rand.NewPCG(testseed.Draw(t), 4))
 	w := newWorld(t, rng, 50, 4)
 	w.contacts[7].attrs[aFloat] = schema.Value{Kind: schema.KindFloat, F: math.Inf(1)}
 	w.spread(t, rng, 4)

@@ -13,6 +13,7 @@ import (
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 func TestSame(t *testing.T) {
@@ -132,7 +133,7 @@ func wantSame(fn plan.SameFn, null bool, total, fit int) string {
 
 // TestBudget says so where there is not enough memory, whatever is asked.
 func TestBudget(t *testing.T) {
-	rng := rand.New(rand.NewPCG(5, 5))
+	rng := rand.New(rand.NewPCG(testseed.Draw(t), 5))
 	w := newWorld(t, rng, 2000, 4)
 	among := plan.Ranked{By: attr(aWide)}
 	for name, x := range map[string]plan.Relative{
@@ -153,7 +154,7 @@ func TestBudget(t *testing.T) {
 
 // TestInOrder lets a relative refer to those before it, and gives each its own memory.
 func TestInOrder(t *testing.T) {
-	rng := rand.New(rand.NewPCG(6, 6))
+	rng := rand.New(rand.NewPCG(testseed.Draw(t), 6))
 	w := newWorld(t, rng, 1000, 4)
 	top := &plan.Top{Ranked: plan.Ranked{By: attr(aDec)}, N: value(schema.KindInt, 100)}
 	ref := &plan.RelRef{T: plan.Of(schema.KindBool)}

@@ -13,6 +13,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/internal/evaltest"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestGatherPieces holds rows copied in pieces of random size, each into a batch of its own that may be
@@ -93,7 +94,7 @@ func TestBitCursor(t *testing.T) {
 
 // TestSelectOwnsItsRows changes the shard after the rows were handed out.
 func TestSelectOwnsItsRows(t *testing.T) {
-	rng := rand.New(rand.NewPCG(7, 7))
+	rng := rand.New(rand.NewPCG(testseed.Draw(t), 7))
 	m, s := evaltest.NewModelOf(t, rng, 300, "A")
 	q := &plan.Query{Clock: evaltest.Clock, Limit: -1}
 	for i := range evaltest.AttrTypes {

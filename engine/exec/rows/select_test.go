@@ -18,6 +18,7 @@ import (
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // modelRow of an answer: its cells as text, and the cells and id that order it.
@@ -225,7 +226,7 @@ func checkSelect(t *testing.T, q *plan.Query, got []string, want []answerRow) {
 
 // TestSelectBatches asks for long texts, which must be cut into records of at most 2 MiB.
 func TestSelectBatches(t *testing.T) {
-	m, s := evaltest.NewModel(t, rand.New(rand.NewPCG(1, 1)), 3000)
+	m, s := evaltest.NewModel(t, rand.New(rand.NewPCG(testseed.Draw(t), 1)), 3000)
 	long := strings.Repeat("x", 4000)
 	x := &plan.Case{Else: evaltest.Const(evaltest.TextValue(long)), T: plan.Of(schema.KindText)}
 	q := &plan.Query{Clock: evaltest.Clock, Items: []plan.Item{{Name: "x", X: x}}, Visible: 1, Limit: -1}
@@ -248,7 +249,7 @@ func TestSelectBatches(t *testing.T) {
 
 // TestSelectErrors: a sort beyond the budget and a canceled statement are told as such.
 func TestSelectErrors(t *testing.T) {
-	_, s := evaltest.NewModel(t, rand.New(rand.NewPCG(1, 1)), 2000)
+	_, s := evaltest.NewModel(t, rand.New(rand.NewPCG(testseed.Draw(t), 1)), 2000)
 	q := &plan.Query{
 		Clock: evaltest.Clock, Items: []plan.Item{{Name: "id", X: evaltest.Attr(schema.AttrIDOf)}}, Visible: 1, Limit: -1,
 		Order: []plan.Order{{Item: 0}},
@@ -270,7 +271,7 @@ func TestSelectErrors(t *testing.T) {
 
 // TestMergerBudget: records held back are bounded.
 func TestMergerBudget(t *testing.T) {
-	_, s := evaltest.NewModel(t, rand.New(rand.NewPCG(1, 1)), 500)
+	_, s := evaltest.NewModel(t, rand.New(rand.NewPCG(testseed.Draw(t), 1)), 500)
 	q := &plan.Query{Clock: evaltest.Clock, Items: []plan.Item{{Name: "id", X: evaltest.Attr(schema.AttrIDOf)}}, Visible: 1, Limit: -1}
 	p, err := Compile(q, s.Schema(), &s.View, nil, nil)
 	if err != nil {
@@ -284,7 +285,7 @@ func TestMergerBudget(t *testing.T) {
 
 // TestTies orders by a constant: contact ids decide, bytewise.
 func TestTies(t *testing.T) {
-	rng := rand.New(rand.NewPCG(3, 3))
+	rng := rand.New(rand.NewPCG(testseed.Draw(t), 3))
 	m, s := evaltest.NewModel(t, rng, 300)
 	q := &plan.Query{
 		Clock: evaltest.Clock, Limit: 50, Visible: 1, Order: []plan.Order{{Item: 1}},

@@ -5,11 +5,14 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 func TestSortsStop(t *testing.T) {
+	seed := testseed.Draw(t)
 	for name, sort := range map[string]func(<-chan struct{}, []int, func(a, b int) int) bool{"Sort": Sort[int], "SortStable": SortStable[int]} {
-		numbers := rand.New(rand.NewPCG(1, 2)).Perm(10 * short)
+		numbers := rand.New(rand.NewPCG(seed, 2)).Perm(10 * short)
 		done, comparisons := make(chan struct{}), 0
 		if s := slices.Clone(numbers); !sort(done, s, cmp.Compare[int]) || !slices.IsSorted(s) {
 			t.Errorf("%s does not sort while its statement runs", name)

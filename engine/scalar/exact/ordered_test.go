@@ -5,11 +5,13 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestOrderedWords holds the words of random numbers of all forms against Cmp, near ones above all.
 func TestOrderedWords(t *testing.T) {
-	rng := rand.New(rand.NewPCG(1, 2))
+	rng := rand.New(rand.NewPCG(testseed.Draw(t), 2))
 	number := func() Number {
 		n := Int128{Hi: rng.Int64() >> rng.IntN(64), Lo: rng.Uint64() >> rng.IntN(64)}
 		if rng.IntN(2) == 0 {

@@ -81,7 +81,7 @@ func TestFloatSumAgainstBig(t *testing.T) {
 }
 
 func TestFloatSumCases(t *testing.T) {
-	r := rand.New(rand.NewSource(1))
+	r := rand.New(rand.NewSource(int64(testseed.Draw(t))))
 	for _, terms := range [][]float64{
 		{}, {0}, {math.Copysign(0, -1)}, {5e-324}, {-5e-324}, {5e-324, 5e-324}, {1, 1e100, 1, -1e100},
 		{math.MaxFloat64, math.MaxFloat64, -math.MaxFloat64}, {math.MaxFloat64, math.Ldexp(1, 970)},

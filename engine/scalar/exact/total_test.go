@@ -7,6 +7,8 @@ import (
 	"math/big"
 	"math/rand/v2"
 	"testing"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // randomTerm returns integers, decimals and quotients, small and near the ends of 128 bits.
@@ -33,7 +35,7 @@ func randomTerm(rng *rand.Rand) Number {
 
 // TestSum holds sums, split and merged by way of their bytes, against math/big.
 func TestSum(t *testing.T) {
-	rng := rand.New(rand.NewPCG(5, 6))
+	rng := rand.New(rand.NewPCG(testseed.Draw(t), 6))
 	for range 2000 {
 		want := new(big.Rat)
 		parts := make([]Sum, 1+rng.IntN(3))
@@ -103,7 +105,7 @@ func TestSumLeaves128(t *testing.T) {
 
 // TestCanonical: equal numbers have equal bytes, others differ, and both are read back.
 func TestCanonical(t *testing.T) {
-	rng := rand.New(rand.NewPCG(7, 8))
+	rng := rand.New(rand.NewPCG(testseed.Draw(t), 8))
 	numbers := make([]Number, 400)
 	for i := range numbers {
 		numbers[i] = randomTerm(rng)

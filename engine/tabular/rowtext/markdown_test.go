@@ -13,6 +13,8 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/apache/arrow/go/v17/arrow/decimal128"
 	"github.com/apache/arrow/go/v17/arrow/memory"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 func markdown(t *testing.T, recs ...arrow.Record) string {
@@ -57,7 +59,7 @@ var cellOf = regexp.MustCompile(`\| ((?:\\.|[^\\|])*) `)
 
 // TestMarkdownReadsBack undoes the escapes of random tables, which are longer than what is held back.
 func TestMarkdownReadsBack(t *testing.T) {
-	rng := rand.New(rand.NewPCG(3, 3))
+	rng := rand.New(rand.NewPCG(testseed.Draw(t), 3))
 	for _, rows := range []int{0, 1, layoutRows - 1, layoutRows, layoutRows + 1, 2500} {
 		rec := random(rng, rows)
 		got := strings.Split(strings.TrimSuffix(markdown(t, rec.NewSlice(0, int64(rows/3)), rec.NewSlice(int64(rows/3), int64(rows))), "\n"), "\n")

@@ -66,7 +66,7 @@ func firstDifference(got, want string) string {
 
 // TestArrays joins rows to a document that the JSON library reads.
 func TestArrays(t *testing.T) {
-	rec := random(rand.New(rand.NewPCG(1, 1)), 100)
+	rec := random(rand.New(rand.NewPCG(testseed.Draw(t), 1)), 100)
 	var rows [][]any
 	if err := json.Unmarshal([]byte("["+encoded(t, Arrays, rec)[1:]+"]"), &rows); err != nil {
 		t.Fatal(err)

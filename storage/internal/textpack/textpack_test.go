@@ -61,7 +61,7 @@ func TestSizes(t *testing.T) {
 		"uuid": 16.1, "upper uuid": 16.1, "prefixed hex": 12.1, "odd hex": 8.1, "base 64": 17.1, "octal": 3.1,
 		"url": 22, "sentence": 11, "mixed": 20, "uuid with strangers": 50, "bytes of one length": 11.1, "bytes": 162,
 	}
-	rng := rand.New(rand.NewPCG(testseed.Or(t, 1), 0))
+	rng := rand.New(rand.NewPCG(testseed.Draw(t), 0))
 	for _, shape := range allShapes {
 		texts, present := some(rng, shape, 1)
 		size := float64(len(Pack(texts, present, aligned))) / Texts

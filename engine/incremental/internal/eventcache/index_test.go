@@ -18,6 +18,7 @@ import (
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/slab"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 const contacts, days = 100, 20
@@ -183,7 +184,7 @@ func (m *model) step() {
 }
 
 func TestRecordsUnderChangingLayouts(t *testing.T) {
-	for seed := range uint64(5) {
+	for _, seed := range testseed.Several(t, 5) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			m := newModel(t, seed)
 			for range 3000 {

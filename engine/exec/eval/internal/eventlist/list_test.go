@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/engine/internal/sequence"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 const (
@@ -48,7 +49,7 @@ func between(times []int64, from, to int64) []int64 {
 
 func TestProbesOfAReusedList(t *testing.T) {
 	var l List
-	for seed := range uint64(3) {
+	for _, seed := range testseed.Several(t, 3) {
 		for row, times := range fill(&l, seed) {
 			for _, time := range times {
 				if l.MayHave([]uint16{uint16(row)}, []uint32{0}, []uint64{uint64(time)}) != 1 {
