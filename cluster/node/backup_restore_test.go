@@ -1,4 +1,4 @@
-package backups_test
+package node_test
 
 import (
 	"os"
@@ -11,7 +11,6 @@ import (
 	"github.com/musterdb/muster/cluster/clustertest"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/node/internal/backups"
-	_ "github.com/musterdb/muster/storage/testnet"
 )
 
 // database is a node with a store of backups.
