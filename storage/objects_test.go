@@ -254,7 +254,7 @@ func TestObjects(t *testing.T) {
 	seed := testseed.Draw(t)
 	for run, size := range []struct{ rows, contacts, ids, steps int }{{3, 4, 3, 300}, {65, 40, 5, 120}, {1025, 3000, 6, 25}, {4000, 300, 40, 12}} {
 		z := newZoo(t, seed+uint64(run))
-		for range size.steps {
+		for range testseed.Rounds(size.steps) {
 			z.step(size.rows, size.contacts, size.ids)
 		}
 		z.check(&z.s.View)

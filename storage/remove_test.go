@@ -319,7 +319,7 @@ func (d *diary) thereAndBack() *Shard {
 // with few rows and with many, pins and images in between.
 func TestDeleteEvents(t *testing.T) {
 	seed := testseed.Draw(t)
-	for i := range uint64(12) {
+	for i := range uint64(testseed.Rounds(12)) {
 		d := newDiary(t, seed+i, 40)
 		for range 40 {
 			d.step(d.r.IntN(steps), 60, d.r.IntN(2) == 0)

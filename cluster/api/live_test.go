@@ -12,6 +12,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // The derivation is held against the oracle in cluster/live. These tests are about what the node brings to it.
@@ -161,6 +162,7 @@ func TestEraseNowReachesBoundaries(t *testing.T) {
 
 // TestLiveSegmentsWithManyPairs: the list of members and the transitions agree with statements on a contact with half a million pairs.
 func TestLiveSegmentsWithManyPairs(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	s := newRecordedShop(t, node.Config{}, "TRACK buy FOR 'busy' (amount = 1)", "TRACK buy FOR 'calm' (amount = 1)",
 		"CREATE LIVE SEGMENT steps AS DID NOT SEQUENCE (buy AS a THEN buy[amount < a.amount - 5000])",

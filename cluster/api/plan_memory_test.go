@@ -9,6 +9,7 @@ import (
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/parse"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 func manyValues(rows int) string {
@@ -16,6 +17,7 @@ func manyValues(rows int) string {
 }
 
 func TestTreesAndPlansReserveMemory(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	f := newClocked(t)
 	f.withMemory(24<<20, 3)

@@ -12,6 +12,7 @@ import (
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 func shopToJoin(t *testing.T) *Session {
@@ -171,6 +172,7 @@ func TestOperatorsStayWithinTheirMemory(t *testing.T) {
 }
 
 func TestJoinBeyondTheMemoryOfTheNode(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	n := fixture.Node(t, node.Config{Memory: 40 << 20, Resident: func() int64 { return 20 << 20 }})
 	s := New(n, Config{}).Local()

@@ -15,6 +15,7 @@ import (
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // answers is a sink that keeps an answer as text, a row a line with cells between bars.
@@ -182,6 +183,7 @@ func TestShortened(t *testing.T) {
 }
 
 func TestPreparedStatementsAreForgotten(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	s := openService(t)
 	var ids []string

@@ -10,6 +10,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/webhook"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 const memberForm = "method = 'PUT', path = '/members/{contact}', body = '{contact}', left_method = 'DELETE', left_body = ''"
@@ -44,7 +45,7 @@ func newJudged(t *testing.T, options string, members int, failing string, status
 }
 
 func TestBadMemberDoesNotStopTheOthers(t *testing.T) {
-	for _, status := range []int{http.StatusForbidden, http.StatusGone, http.StatusInternalServerError} {
+	for _, status := range testseed.Sample(t, []int{http.StatusForbidden, http.StatusGone, http.StatusInternalServerError}) {
 		for _, guards := range []string{"", ", after = 0s"} {
 			t.Run(fmt.Sprint(status, guards), func(t *testing.T) {
 				f := newJudged(t, memberForm+guards, 10, "member3", status)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/intake"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // withMemory restarts the server with a limit, of which it uses what the result says, and gives it contacts with a rising score.
@@ -42,6 +43,7 @@ func (f *clocked) storageOf(trigger string) int {
 }
 
 func TestWaitingTransitionsStayWithinTheirMemory(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	const limit, pool, page = 16 << 20, 1 << 20, 210_000
 	f := newClocked(t)

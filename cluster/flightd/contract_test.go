@@ -28,6 +28,7 @@ import (
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // The contract of every way in. Each way of contract_ways_test.go is held to each promise here, for each kind of table that it writes.
@@ -119,7 +120,7 @@ func (c *contract) within(t *testing.T, name string, test func()) {
 
 func TestContract(t *testing.T) {
 	c := newContract(t)
-	for _, way := range waysIn() {
+	for _, way := range testseed.Sample(t, waysIn()) {
 		for _, into := range way.tables {
 			c.within(t, way.name+"/"+string(into), func() {
 				c.way, c.table = way, into

@@ -17,6 +17,7 @@ import (
 	"github.com/musterdb/muster/cluster/httpd"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/webhook"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // The matrix of roles, requests and frontends. What is expected comes from the table in docs/reference/access.md, not from the code.
@@ -164,7 +165,7 @@ func TestMatrix(t *testing.T) {
 	m.local("CREATE BASE " + foreignBase)
 
 	rights := documentedRights(t)
-	for i, h := range holders() {
+	for i, h := range testseed.Sample(t, holders()) {
 		for k, way := range m.ways() {
 			// Without make matrix the ways take turns, so that each combination and each way is still there.
 			if os.Getenv("MUSTER_MATRIX") != "" || (i+i/len(m.ways()))%len(m.ways()) == k {

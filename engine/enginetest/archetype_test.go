@@ -24,6 +24,7 @@ func some(seed uint64, list []int) []int {
 
 // TestChunkEdges has one row less than a chunk, a full one, and one more, some of them deleted and reused.
 func TestChunkEdges(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	seed := testseed.Draw(t)
 	for i, n := range some(seed, []int{schema.ChunkRows - 1, schema.ChunkRows, schema.ChunkRows + 1}) {
 		run := random.New(seed+uint64(i), random.Size{Contacts: 4, Writes: 80, Large: 3})
@@ -66,6 +67,7 @@ func crowd(run *random.Run, r *rand.Rand, n int) []random.Op {
 
 // TestCountsAtCounterWidths has one contact with 255 … 65,537 events in an hour.
 func TestCountsAtCounterWidths(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	seed := testseed.Draw(t)
 	for i, n := range append(some(seed, []int{254, 255, 256, 65534, 65535}), 65536) {
 		run, et := looseRun(seed + uint64(i))

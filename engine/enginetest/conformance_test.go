@@ -2,14 +2,17 @@ package enginetest_test
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/musterdb/muster/engine/enginetest"
 	"github.com/musterdb/muster/engine/oracle"
 	"github.com/musterdb/muster/engine/oracle/script"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // restarting asks from shards that have just been through an image.
@@ -38,7 +41,9 @@ const notYet = "not yet in this version"
 
 // hold runs a script against every form of the engine.
 func hold(t *testing.T, file, text string) {
-	for name, system := range systems() {
+	all := systems()
+	for _, name := range testseed.Sample(t, slices.Sorted(maps.Keys(all))) {
+		system := all[name]
 		t.Run(file+"/"+name, func(t *testing.T) {
 			t.Parallel()
 			var bases []*enginetest.Base

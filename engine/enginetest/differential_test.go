@@ -24,7 +24,7 @@ func budget(short time.Duration) time.Duration {
 	if os.Getenv("MUSTER_SOAK") == "1" {
 		return 400 * short
 	}
-	return short
+	return time.Duration(testseed.Rounds(int(short)))
 }
 
 const statementsPerBase = 150

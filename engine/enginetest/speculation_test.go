@@ -91,6 +91,7 @@ func (w *textWorld) groupsMade(statement string) int {
 
 // TestSpeculation holds the shortcuts of large dictionaries to the oracle, on data that suits them and on data made to mislead them.
 func TestSpeculation(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	for spread, sessions := range map[int]int{1: 4500, 4: 6000} {
 		w := newVisits(t, spread, sessions)
 		const (

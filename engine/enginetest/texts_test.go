@@ -88,6 +88,7 @@ func (w *textWorld) ask(key string) {
 
 // TestPackedTexts holds the engine to the oracle on texts of every layout, while events expire, are deleted and are erased.
 func TestPackedTexts(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	w := &textWorld{t: t, rng: rand.New(rand.NewPCG(testseed.Draw(t), 0)), oracle: &script.Oracle{}, base: enginetest.New(1, 300), now: 1_800_000_000_000}
 	defer w.base.Close()
 	sch := schema.New(1, "shop", schema.BaseOptions{})

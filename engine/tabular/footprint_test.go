@@ -175,6 +175,7 @@ func (p *pool) Reserve(bytes int64) error {
 func (p *pool) Release(bytes int64) { p.left += bytes }
 
 func TestFewBytesStandForMany(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	for name, data := range swelling(t) {
 		if _, err := countRows(data, Options{MaxMemory: smallMemory}); !errors.Is(err, ErrTooLarge) {
 			t.Errorf("%s, %d bytes: %v", name, len(data), err)

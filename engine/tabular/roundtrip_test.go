@@ -196,7 +196,7 @@ func batchCells(t *testing.T, b *Batch, i int, typ schema.Type) []string {
 func TestRoundTrip(t *testing.T) {
 	seed := int64(testseed.Draw(t))
 	dir := t.TempDir()
-	for _, rows := range []int{0, 1, 8191, 8193} {
+	for _, rows := range testseed.Sample(t, []int{0, 1, 8191, 8193}) {
 		rec := randomRecord(rand.New(rand.NewSource(seed)), rows)
 		want := cellsOf(rec)
 		var typed, sets [][]uint64

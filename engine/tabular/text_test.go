@@ -14,6 +14,7 @@ import (
 
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // dump reads a stream and prints a line per row and per error.
@@ -152,6 +153,7 @@ func TestNDJSON(t *testing.T) {
 }
 
 func TestTooManyKeys(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	var in strings.Builder
 	for i := range 5000 {
 		fmt.Fprintf(&in, "{\"k%d\":1}\n", i)

@@ -188,7 +188,7 @@ var twoWindows = regexp.MustCompile(`WITHIN \S+ BEFORE \S+ AGO`)
 func TestGrammarIsTheParsers(t *testing.T) {
 	seed := testseed.Draw(t)
 	d := &deriver{rules: rules(t, Grammar()), rng: rand.New(rand.NewPCG(seed, 1)), used: map[string]bool{}}
-	const statements = 30_000
+	statements := testseed.Rounds(30_000)
 	failed, excused := 0, 0
 	for range statements {
 		text := strings.Join(d.production("statement", nil), " ")
@@ -219,7 +219,7 @@ func TestGrammarIsTheParsers(t *testing.T) {
 		t.Errorf("%d statements break a rule that the grammar does not state", excused)
 	}
 	for name := range d.rules {
-		if !d.used[name] && failed == 0 {
+		if !d.used[name] && failed == 0 && !testseed.Quick() {
 			t.Errorf("no statement uses %s", name)
 		}
 	}

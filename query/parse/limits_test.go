@@ -9,6 +9,7 @@ import (
 
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/print"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // processorTime returns what the process has used so far. Other programs on the machine do not make it grow, as they do wall time.
@@ -93,7 +94,7 @@ func TestLimits(t *testing.T) {
 		{"more days than fit", "COUNT a WITHIN 99999999999999d", "is too long"},
 		{"a large count", "COUNT DID a AT LEAST 99999999999999999999 TIMES", "too large to count"},
 	}
-	for _, c := range cases {
+	for _, c := range testseed.Sample(t, cases) {
 		t.Run(c.name, func(t *testing.T) {
 			err := parseInLinearTime(t, c.text)
 			var d *diag.Error

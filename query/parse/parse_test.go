@@ -7,6 +7,7 @@ import (
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/print"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 func TestScript(t *testing.T) {
@@ -108,7 +109,7 @@ func TestNames(t *testing.T) {
 		"DESCRIBE %s", "DESCRIBE EVENT %s", "DESCRIBE %s.%[1]s", "EXPLAIN COUNT %s = 1", "UPSERT CONTACT 'c' SET %s = 1, x = %[1]s + 1", "TRACK %s FOR 'c' (%[1]s = 1)", "COPY %s FROM 'f' (%[1]s = x)",
 	}
 	for _, form := range forms {
-		for _, name := range names {
+		for _, name := range testseed.Sample(t, names) {
 			text := fmt.Sprintf(form, name)
 			s, err := Statement(text)
 			if err != nil {

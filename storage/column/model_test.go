@@ -253,7 +253,7 @@ var kinds = []schema.Type{{Kind: schema.KindBool}, {Kind: schema.KindInt}, {Kind
 func TestModel(t *testing.T) {
 	seed := testseed.Draw(t)
 	for _, typ := range kinds {
-		for _, n := range []int{1, 63, 64, 65, 1025, 17_000} {
+		for _, n := range testseed.Sample(t, []int{1, 63, 64, 65, 1025, 17_000}) {
 			t.Run(fmt.Sprint(typ, n), func(t *testing.T) {
 				r := rand.New(rand.NewPCG(seed, uint64(n)))
 				f := newFixture(typ)

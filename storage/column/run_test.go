@@ -18,7 +18,7 @@ func TestAppendRun(t *testing.T) {
 	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	kinds := []schema.Kind{schema.KindInt, schema.KindBool, schema.KindTimestamp, schema.KindDate, schema.KindText, schema.KindFloat, schema.KindSet}
-	for round := range 60 {
+	for round := range testseed.Rounds(60) {
 		typ := schema.Type{Kind: kinds[round%len(kinds)]}
 		a := slab.NewArena(slab.New())
 		dict := NewDict(a)

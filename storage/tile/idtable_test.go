@@ -186,7 +186,7 @@ func (w *idWorld) check() {
 // were given up and from an image.
 func TestIDsCountOnce(t *testing.T) {
 	seed := testseed.Draw(t)
-	for i := range uint64(20) {
+	for i := range uint64(testseed.Rounds(20)) {
 		w := newIDWorld(t, seed+i)
 		for range 60 {
 			w.step()

@@ -79,7 +79,7 @@ func TestImageRoundTrip(t *testing.T) {
 // from an image.
 func TestSizes(t *testing.T) {
 	seed := testseed.Draw(t)
-	for _, n := range []int{0, 1, 2, 63, 64, 65, 255, 256, 511, 512, 513, 767, 768, 769, 65535, 65536, 65537} {
+	for _, n := range testseed.Sample(t, []int{0, 1, 2, 63, 64, 65, 255, 256, 511, 512, 513, 767, 768, 769, 65535, 65536, 65537}) {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
 			w := newWorld(t, seed)
 			if n > 60_000 {
@@ -283,7 +283,7 @@ func TestReadMutations(t *testing.T) {
 		w.do(func(tx *Tx) { w.append(tx, e, w.batch(e, 20, 100, w.times())) })
 	}
 	good := sections(image(t, &w.s.View))
-	for range 400 {
+	for range testseed.Rounds(400) {
 		bad := slices.Clone(good)
 		for range 1 + w.rng.IntN(3) {
 			bad[w.rng.IntN(len(bad))] = byte(w.rng.Uint32())

@@ -27,7 +27,7 @@ func (w *world) times() func() int64 {
 
 func TestModel(t *testing.T) {
 	seed := testseed.Draw(t)
-	worlds := uint64(4)
+	worlds := uint64(testseed.Rounds(4))
 	if n, err := strconv.Atoi(os.Getenv("TILE_WORLDS")); err == nil {
 		worlds = uint64(n)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // matchingIDs returns the ids for which a program's bits are set, and holds its count against them.
@@ -87,7 +88,7 @@ func TestRandomPlans(t *testing.T) {
 			rng := evaltest.Rand(t)
 			m, s := evaltest.NewModel(t, rng, size.rows)
 			p := evaltest.Planner{Rand: rng}
-			for range size.plans {
+			for range testseed.Rounds(size.plans) {
 				leaf := p.AnyLeaf
 				if size.rows > 2000 {
 					leaf = p.ContactLeaf

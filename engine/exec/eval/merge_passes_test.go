@@ -16,6 +16,7 @@ import (
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/slab"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // tick is the grid of busyShard's times and of the bounds that are asked, so that events meet each other and the ends of bounds.
@@ -105,7 +106,7 @@ func TestPasses(t *testing.T) {
 	asked, left := 0, 0
 	for _, contacts := range []int{60, 60, 60, 60, 60, 60, 60, 60, 1500} { // the last has many blocks
 		s := busyShard(t, rng, contacts)
-		for range 250 - contacts/12 {
+		for range testseed.Rounds(250 - contacts/12) {
 			x := randomPasses(rng)
 			where := oneOf[plan.Expr](rng, x, &plan.Not{X: x})
 			maxProbeLength, mergePartition = 256, 1<<20

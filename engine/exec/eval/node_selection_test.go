@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestFewRows holds conditions that hang on a rare event, which are asked of few rows, against the same asked row by
@@ -19,7 +20,7 @@ func TestFewRows(t *testing.T) {
 	if !testing.Short() {
 		sizes = append(sizes, 65535, 65536, 65537)
 	}
-	for _, n := range sizes {
+	for _, n := range testseed.Sample(t, sizes) {
 		t.Run(strconv.Itoa(n), func(t *testing.T) {
 			rng := evaltest.Rand(t)
 			m, s := evaltest.NewModel(t, rng, n)
@@ -145,7 +146,7 @@ func TestAnchored(t *testing.T) {
 		}
 		return &plan.Arith{Op: op, X: evaltest.Attr(a), Y: ms(by), T: plan.Of(schema.KindTimestamp)}
 	}
-	for range 150 {
+	for range testseed.Rounds(150) {
 		a := []schema.AttrID{evaltest.AttrTime, evaltest.AttrSecs, schema.AttrCreatedAt}[rng.IntN(3)]
 		own := &plan.Ends{From: at(a, rng.Int64N(60)*evaltest.Day-30*evaltest.Day), To: at(a, rng.Int64N(60)*evaltest.Day)}
 		switch rng.IntN(4) {

@@ -13,6 +13,7 @@ import (
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/slab"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestEveryLeaf holds each form of condition, plain and negated, over every attribute and property.
@@ -22,14 +23,14 @@ func TestEveryLeaf(t *testing.T) {
 	for _, n := range []int{65, 1300} {
 		m, s := evaltest.NewModel(t, rng, n)
 		for id := schema.FirstAttrID; id <= evaltest.AttrNever; id++ {
-			for range 25 {
+			for range testseed.Rounds(25) {
 				x := p.Column(evaltest.Attr(id))
 				compareAnswers(t, m, &s.View, x)
 				compareAnswers(t, m, &s.View, not(x))
 			}
 		}
 		for _, name := range evaltest.PropNames {
-			for range 15 {
+			for range testseed.Rounds(15) {
 				x := p.Column(evaltest.Prop(name))
 				for _, filter := range []plan.Expr{x, not(x)} {
 					sel := &plan.Selector{Events: []schema.EventID{evaltest.EventBuy, evaltest.EventView}, Filter: filter}

@@ -19,6 +19,7 @@ import (
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 func bound(text string) (*plan.Query, error) {
@@ -37,7 +38,7 @@ func TestValues(t *testing.T) {
 	if os.Getenv("MUSTER_LONG") != "" {
 		rounds = 30
 	}
-	for _, size := range sizes {
+	for _, size := range testseed.Sample(t, sizes) {
 		t.Run(strconv.Itoa(size.rows), func(t *testing.T) {
 			rng := evaltest.Rand(t)
 			m, s := evaltest.NewModel(t, rng, size.rows)

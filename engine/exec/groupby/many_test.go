@@ -17,6 +17,7 @@ import (
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // urlShards returns shards of so many contacts whose purchases have URLs as their categories. Some URLs are frequent and in all
@@ -62,7 +63,7 @@ func TestManyGroups(t *testing.T) {
 	for i := range maxAccumulators + 1 {
 		manyTotals += fmt.Sprintf(", sum(qty + %d), count(DISTINCT qty - %[1]d)", i)
 	}
-	for _, statement := range []string{
+	for _, statement := range testseed.Sample(t, []string{
 		"SELECT cat, count(*) FROM buy GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT 700",
 		"SELECT cat, min(qty), max(amount) FROM buy GROUP BY 1 ORDER BY 1 DESC LIMIT 9",
 		"SELECT cat, ok, sum(amount) FROM buy GROUP BY 1, 2",
@@ -94,7 +95,7 @@ func TestManyGroups(t *testing.T) {
 		"SELECT contact, cat, sum(amount) FROM buy GROUP BY 1, 2 ORDER BY 2 DESC LIMIT 20",
 		"SELECT contact, length(cat), count(*) FROM buy GROUP BY contact, cat ORDER BY 3 DESC LIMIT 20",
 		"SELECT qty, upper(cat), contact, count(*) FROM buy GROUP BY 1, 2, 3 HAVING qty > 1 ORDER BY 2 LIMIT 50",
-	} {
+	}) {
 		q := bound(t, statement)
 		want := groupsOf(t, q, models)
 		for range 2 { // the shards meet in other tables each time
@@ -113,7 +114,7 @@ func TestManyGroups(t *testing.T) {
 func TestGroupsByContactsOfAnyIDs(t *testing.T) {
 	rng := evaltest.Rand(t)
 	const manyPurchases = 3000 // so that three shards have enough groups to be sorted in packed words
-	for _, prefixes := range [][]string{{"1", "9", "25"}, {"B", "1", "9"}, {"1", "9", "B"}, {"1", "900000000000000"}} {
+	for _, prefixes := range testseed.Sample(t, [][]string{{"1", "9", "25"}, {"B", "1", "9"}, {"1", "9", "B"}, {"1", "900000000000000"}}) {
 		var models []*evaltest.Model
 		var shards []*storage.Shard
 		for _, prefix := range prefixes {

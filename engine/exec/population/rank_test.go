@@ -89,7 +89,7 @@ var small = []limits{{1, 1, 4, 2}, {2, 5, 6, 2}, {40, 300, 8, 3}, {7, 9, 16, 4},
 func worlds(t *testing.T, f func(t *testing.T, rng *rand.Rand, w *world, l limits)) {
 	seed := testseed.Draw(t)
 	for i, n := range []int{0, 1, 63, 64, 65, 300, 1025} {
-		for _, spread := range []int{1, 4, 16} {
+		for _, spread := range testseed.Sample(t, []int{1, 4, 16}) {
 			t.Run(fmt.Sprint(n, " in ", spread), func(t *testing.T) {
 				rng := rand.New(rand.NewPCG(seed+uint64(n), uint64(spread)))
 				w := newWorld(t, rng, n, spread)

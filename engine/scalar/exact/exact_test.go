@@ -80,7 +80,7 @@ func TestInt128AgainstBig(t *testing.T) {
 	}
 	seed := int64(testseed.Draw(t))
 	r := rand.New(rand.NewSource(seed))
-	for range 100_000 {
+	for range testseed.Rounds(100_000) {
 		checkInts(t, randomInt(r), randomInt(r))
 	}
 }
@@ -163,7 +163,7 @@ func fitsRatio(v *big.Rat) bool {
 func TestNumbersAgainstBig(t *testing.T) {
 	seed := int64(testseed.Draw(t))
 	r := rand.New(rand.NewSource(seed))
-	for range 50_000 {
+	for range testseed.Rounds(50_000) {
 		x, y := randomNumber(r), randomNumber(r)
 		checkNumbers(t, x, y)
 		checkFloat64(t, x)
