@@ -1,6 +1,6 @@
 version: "2"
 run:
-  timeout: 20m
+  timeout: 1h # in the gate it runs only while a core is idle
 issues:
   max-same-issues: 0
   max-issues-per-linter: 0

@@ -25,8 +25,14 @@ VULNDB   ?= https://vuln.go.dev
 # Tests of servers wait for timers and disks more than half of their time, so even two cores run four packages at once.
 TEST_JOBS ?= $(shell test "$$(getconf _NPROCESSORS_ONLN)" -lt 4 && echo 4)
 
-# One set of flags for all builds, so that what one command has compiled serves the next.
-export GOFLAGS := -trimpath $(filter-out -trimpath,$(shell $(GO) env GOFLAGS))
+# One set of flags for all builds, so that what one command has compiled serves the next; .ci/run has the same.
+# The program is static and stripped, so neither it nor the tests need cgo or DWARF.
+BUILD_FLAGS := -trimpath -gcflags=all=-dwarf=false
+export GOFLAGS := $(BUILD_FLAGS) $(filter-out $(BUILD_FLAGS),$(shell $(GO) env GOFLAGS))
+export CGO_ENABLED := 0
+race modules bench-peers: export CGO_ENABLED := 1
+# The compiler and the linker would spend a quarter of their time collecting garbage. This changes nothing in their output.
+RARE_GC := '-toolexec=env GOGC=off GOMEMLIMIT=1500MiB'
 
 ##@ Build
 .PHONY: build demo help site generate zones clean
@@ -34,7 +40,7 @@ export GOFLAGS := -trimpath $(filter-out -trimpath,$(shell $(GO) env GOFLAGS))
 build:            ## builds ./muster, static and stripped; includes the web console if that can be built
 	@$(MAKE) -s console 2>/dev/null || echo "The web console is left out: it needs Node 20 or newer and npm's registry; make console says what is missing."
 	@test -e muster || echo "compiling Muster; the first time takes some minutes"
-	CGO_ENABLED=0 $(GO) build -ldflags='-s -w -X main.commit=$(COMMIT)$(if $(AS_VERSION), -X main.version=$(AS_VERSION))' -o '$(PROGRAM)' ./cmd/muster
+	$(GO) build -ldflags='-s -w -X main.commit=$(COMMIT)$(if $(AS_VERSION), -X main.version=$(AS_VERSION))' -o '$(PROGRAM)' ./cmd/muster
 
 demo: build       ## builds Muster and opens a shell on a sample shop; without a terminal, runs five queries
 	./muster demo
@@ -77,8 +83,11 @@ test_files = $$(git ls-files '*_test.go' ':!*/testdata/*' $(foreach m,$(shell gi
 # The short targets give a commit the same verdict each time. The long ones draw new seeds, and so find new faults.
 test test-promises test-kills test-rest ratios: export MUSTER_COMMIT_SEED ?= $(shell sh .ci/seed)
 
-test:             ## runs the short tests: fewer random rounds, and no kills, process faults, benchmarks, tmux or SQLite
-	$(GO) test -short -vet=off -timeout 30m $(addprefix -p ,$(TEST_JOBS)) $(TEST_FLAGS) $(PKGS)
+# go test would also compile the packages that have no tests, such as the generator of assembly with its large library.
+test: export MUSTER_QUICK ?= 1
+test:             ## runs the short tests: no kills, process faults, benchmarks, tmux or SQLite; MUSTER_QUICK=0 for as many rounds as the gate has
+	@tested=$$($(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' $(PKGS)) && \
+	GOGC=300 $(GO) test $(RARE_GC) -short -vet=off -timeout 30m $(addprefix -p ,$(TEST_JOBS)) $(TEST_FLAGS) $$tested
 
 test-promises:    ## the long tests of the gate: those that promises.md marks CI, the manual's examples, and the commit's slice of the others
 	@long=$$($(GO) run ./cmd/internal/house/gate choose $(MUSTER_COMMIT_SEED) $(test_files)) && \
@@ -94,7 +103,7 @@ test-thorough: test-rest ## all slices of the long tests, and the chosen ones wi
 test-long:        ## runs all tests at full size
 	$(GO) test -tags sqlite -vet=off -timeout 30m $(PKGS)
 
-test-rest:        ## only the tests that `make test` leaves out or shortens, at their full size
+test-rest:        ## only the tests that -short leaves out or shortens, at their full size
 	@long=$$($(GO) run ./cmd/internal/house/gate long $(test_files)) && \
 	$(GO) test -tags sqlite -vet=off -timeout 30m $$long
 
@@ -105,7 +114,7 @@ invariants:       ## the tests with invariant checks: heap slabs, poison, valid(
 	$(GO) test -tags invariants,sqlite -timeout 30m $(PKGS)
 
 ratios:           ## fails if a query takes too long beside plain Go over as many bytes, in the same run
-	MUSTER_RATIOS=1 $(GO) test ./cmd/muster -count=1 -run TestRatios -v
+	MUSTER_RATIOS=1 $(GO) test ./cmd/muster -vet=off -count=1 -run TestRatios -v
 
 test-clients:     ## the clients for Python, TypeScript and Go: linters, cases against a server, and their page; needs Python and Node; PARTS=lint
 	.ci/small-clients $(PARTS)
@@ -137,7 +146,7 @@ tidy:             ## fails if go.mod and go.sum are not what `go mod tidy` makes
 		if [ -z "$$out" ]; then echo "SKIPPED: go.mod was not compared, see above"; else echo "$$out"; echo "run: go mod tidy"; exit 1; fi; fi
 
 modules:          ## fails if a module under bench/ would not build, without compiling its libraries
-	MUSTER_MODULES=1 $(GO) test -count=1 -run TestOtherModules ./cmd/internal/house
+	MUSTER_MODULES=1 $(GO) test -vet=off -count=1 -timeout 1h -run TestOtherModules ./cmd/internal/house
 
 fresh: generate   ## fails if generated files were not fresh
 	@git diff --exit-code --stat
@@ -149,7 +158,7 @@ apidiff:          ## fails if a package of docs/reference/go-packages.md would b
 
 previous-release: ## fails if any of RELEASED stores or answers otherwise than this tree, unless the difference is listed; OLD, NEW, ARGS
 	$(if $(and $(OLD),$(word 2,$(RELEASED))),$(error OLD is the program of one release; name it with RELEASED=COMMIT))
-	@dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && $(if $(NEW),,$(GO) build -o "$$dir/new" ./cmd/muster &&) status=0 && \
+	@dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && $(if $(NEW),,$(GO) build -ldflags='-s -w' -o "$$dir/new" ./cmd/muster &&) status=0 && \
 	for release in $(RELEASED); do \
 		echo "comparing with $$release" && source="$$dir/$$release" && mkdir "$$source" && \
 		git archive -o "$$source.tar" $$release && tar -xf "$$source.tar" -C "$$source" && $(if $(OLD),,$(GO) build -C "$$source" -o old ./cmd/muster &&) \
@@ -208,7 +217,6 @@ screenshot: console-program ## docs/how-to/console.png, the builder on the demo
 console-generate: console-program $(WEB)/node_modules/.package-lock.json ## the types of the API and of the tree, for your editor
 	cd $(WEB) && MUSTER_BIN=$(CURDIR)/bin/muster npm run --silent generate
 
-# Compiled as the Go tests are, unlike ./muster, so that it shares their cache.
 console-program: console ## bin/muster with the console, for its tests
 	$(GO) build -ldflags='-s -w' -o bin/muster ./cmd/muster
 

@@ -23,7 +23,7 @@ func (s testSet) arguments() string {
 	return fmt.Sprintf("-run ^(%s)$ %s", strings.Join(names, "|"), strings.Join(slices.Compact(dirs), " "))
 }
 
-// findLong returns the tests of some files that `make test` leaves out or shortens: those that ask testing.Short or twin.NeedSQLite,
+// findLong returns the tests of some files that -short leaves out or shortens: those that ask testing.Short or twin.NeedSQLite,
 // themselves or through helpers of their package.
 func findLong(files []string) (testSet, error) {
 	packages := map[string]callers{}
