@@ -24,10 +24,11 @@ type clocked struct {
 }
 
 func newClocked(t *testing.T) *clocked {
-	f := &clocked{triggered: newTriggered(t)}
+	f := new(clocked)
+	f.now.Store(time.Now().UnixMilli())
+	f.triggered = newTriggeredWithClock(t, f.now.Load)
 	f.now.Store(time.Date(time.Now().Year()+2, time.July, 1, 12, 0, 0, 0, time.UTC).UnixMilli())
-	f.cfg.Clock, f.entered = f.now.Load, strings.Replace(f.post, "POST", "ENTERED POST", 1)
-	f.restart()
+	f.entered = strings.Replace(f.post, "POST", "ENTERED POST", 1)
 	return f
 }
 

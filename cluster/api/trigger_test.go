@@ -35,10 +35,12 @@ type triggered struct {
 	keys     []string // of all transitions that were received
 }
 
-func newTriggered(t *testing.T) *triggered {
+func newTriggered(t *testing.T) *triggered { return newTriggeredWithClock(t, nil) }
+
+func newTriggeredWithClock(t *testing.T, clock func() int64) *triggered {
 	f := &triggered{T: t}
 	receiver := fixture.NewReceiver(t, f.ServeHTTP)
-	f.cfg, f.post = node.Config{Dir: t.TempDir(), TriggerGuard: receiver.Guard}, " ON SEGMENT adult POST '"+receiver.URL+"/token'"
+	f.cfg, f.post = node.Config{Dir: t.TempDir(), TriggerGuard: receiver.Guard, Clock: clock}, " ON SEGMENT adult POST '"+receiver.URL+"/token'"
 	f.open()
 	t.Cleanup(f.close)
 	f.do("CREATE BASE shop WITH (spread = 4); UPSERT CONTACT 'old' SET age = 70, score = 1; CREATE LIVE SEGMENT adult AS age >= 18")

@@ -162,7 +162,8 @@ func (c *Cluster) TryRestart(i int) error {
 		cfg.TriggerGuard = c.opt.Receiver.Guard
 	}
 	if c.opt.OnDisk {
-		cfg.Dir, cfg.Limits.SegmentSize = c.Dir(i), 256<<10
+		cfg = fixture.WithSmallFiles(cfg)
+		cfg.Dir = c.Dir(i)
 	}
 	if os.Getenv("MUSTER_TEST_LOG") != "" {
 		cfg.Logger = slog.New(slog.NewTextHandler(os.Stderr, nil)).With("on", Name(i))
