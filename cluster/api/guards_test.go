@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/incremental/transition"
@@ -259,22 +260,24 @@ func TestParkedOfADeletedContactHasNoFields(t *testing.T) {
 }
 
 func TestMergeAwaitsAnOpenAttempt(t *testing.T) {
-	f := newClocked(t)
-	asked := make(chan struct{})
-	signal := sync.OnceFunc(func() { close(asked) })
-	slow := func(contact string) bool {
-		if contact == "visitor" {
-			signal()
-			time.Sleep(300 * time.Millisecond) // a merge that does not wait ends meanwhile
+	fixture.InVirtualTime(t, func(t *testing.T) {
+		f := newClocked(t)
+		asked := make(chan struct{})
+		signal := sync.OnceFunc(func() { close(asked) })
+		slow := func(contact string) bool {
+			if contact == "visitor" {
+				signal()
+				time.Sleep(300 * time.Millisecond) // a merge that does not wait ends meanwhile
+			}
+			return contact == "visitor"
 		}
-		return contact == "visitor"
-	}
-	f.busy.Store(&slow)
-	f.do("CREATE TRIGGER t" + f.entered + " WITH (once = TRUE)")
-	f.set(20, "visitor")
-	<-asked
-	f.do("MERGE CONTACT 'visitor' INTO 'customer'")
-	f.gets(1, "customer:entered")
+		f.busy.Store(&slow)
+		f.do("CREATE TRIGGER t" + f.entered + " WITH (once = TRUE)")
+		f.set(20, "visitor")
+		<-asked
+		f.do("MERGE CONTACT 'visitor' INTO 'customer'")
+		f.gets(1, "customer:entered")
+	})
 }
 
 func TestErasureEmptiesLedgers(t *testing.T) {

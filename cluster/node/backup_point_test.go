@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/clustertest"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -98,49 +99,53 @@ func TestFault29CutIsCausal(t *testing.T) {
 
 // TestFault29CutIsGivenUp: a leader does not vouch for a cut when writes may have passed it.
 func TestFault29CutIsGivenUp(t *testing.T) {
-	c := clustertest.Start(t, clustertest.Options{Nodes: 3})
-	ring := ringOfContacts(c)
-	givenUp := func(why string, limit time.Duration, meanwhile func(leader int, release func())) {
-		leader := c.Leader("d00")
-		if c.Node(leader).PinAfter(t.Context(), limit, func(release func()) { meanwhile(leader, release) }) == nil {
-			t.Errorf("the cut counts although %s", why)
+	fixture.InVirtualTime(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Nodes: 3})
+		ring := ringOfContacts(c)
+		givenUp := func(why string, limit time.Duration, meanwhile func(leader int, release func())) {
+			leader := c.Leader("d00")
+			if c.Node(leader).PinAfter(t.Context(), limit, func(release func()) { meanwhile(leader, release) }) == nil {
+				t.Errorf("the cut counts although %s", why)
+			}
 		}
-	}
-	givenUp("its hold ran out", 50*time.Millisecond, func(leader int, _ func()) {
-		c.Ask(leader, "shop", fmt.Sprintf("UPSERT CONTACT '%s' SET n = 1", ring[0]))
+		givenUp("its hold ran out", 50*time.Millisecond, func(leader int, _ func()) {
+			c.Ask(leader, "shop", fmt.Sprintf("UPSERT CONTACT '%s' SET n = 1", ring[0]))
+		})
+		givenUp("another node has led meanwhile", time.Hour, func(leader int, release func()) {
+			release()
+			for _, to := range []int{(leader + 1) % 3, leader} {
+				c.Operate(node.Operation{Op: "transfer", Group: "d00", Node: clustertest.Name(to)})
+				c.Settle()
+			}
+		})
+		givenUp("its leader is cut off", time.Hour, func(leader int, _ func()) { c.Isolate(leader) })
 	})
-	givenUp("another node has led meanwhile", time.Hour, func(leader int, release func()) {
-		release()
-		for _, to := range []int{(leader + 1) % 3, leader} {
-			c.Operate(node.Operation{Op: "transfer", Group: "d00", Node: clustertest.Name(to)})
-			c.Settle()
-		}
-	})
-	givenUp("its leader is cut off", time.Hour, func(leader int, _ func()) { c.Isolate(leader) })
 }
 
 // TestCutAndFailures: the copy of a cut fails with a node that is sending its share, and outlives a change of leader and a drop.
 func TestCutAndFailures(t *testing.T) {
-	c := clustertest.Start(t, clustertest.Options{Nodes: 3})
-	ringOfContacts(c)
-	for i := range 200 { // more than a stream buffers
-		c.Ask(0, "shop", fmt.Sprintf("UPSERT CONTACT 'large%d' SET note = '%s'", i, strings.Repeat(rand.Text(), 2000)))
-	}
-	images, err := c.Node(0).CopyCut(t.Context(), func(group string) {
-		if c.Node(2) != nil && c.Leader(group) == 2 {
-			c.Stop(2)
+	fixture.InVirtualTime(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Nodes: 3})
+		ringOfContacts(c)
+		for i := range 200 { // more than a stream buffers
+			c.Ask(0, "shop", fmt.Sprintf("UPSERT CONTACT 'large%d' SET note = '%s'", i, strings.Repeat(rand.Text(), 2000)))
+		}
+		images, err := c.Node(0).CopyCut(t.Context(), func(group string) {
+			if c.Node(2) != nil && c.Leader(group) == 2 {
+				c.Stop(2)
+			}
+		})
+		if !strings.Contains(fmt.Sprint(err), "node n3") {
+			t.Errorf("without a node: %d images, %v", images, err)
+		}
+		c.Settle()
+		disturb := sync.OnceFunc(func() {
+			c.Operate(node.Operation{Op: "transfer", Group: "d15", Node: clustertest.Name(1 - c.Leader("d15"))})
+			c.Ask(0, "", "DROP BASE shop")
+			c.Settle()
+		})
+		if images, err = c.Node(0).CopyCut(t.Context(), func(string) { disturb() }); err != nil || images != schema.Groups+1 {
+			t.Errorf("%d images, %v", images, err)
 		}
 	})
-	if !strings.Contains(fmt.Sprint(err), "node n3") {
-		t.Errorf("without a node: %d images, %v", images, err)
-	}
-	c.Settle()
-	disturb := sync.OnceFunc(func() {
-		c.Operate(node.Operation{Op: "transfer", Group: "d15", Node: clustertest.Name(1 - c.Leader("d15"))})
-		c.Ask(0, "", "DROP BASE shop")
-		c.Settle()
-	})
-	if images, err = c.Node(0).CopyCut(t.Context(), func(string) { disturb() }); err != nil || images != schema.Groups+1 {
-		t.Errorf("%d images, %v", images, err)
-	}
 }

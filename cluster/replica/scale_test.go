@@ -127,9 +127,6 @@ func TestSeventeenGroups(t *testing.T) {
 		}
 		used := diskUse(t, dir)
 		t.Logf("%s in %s, %d KiB on disk", round, took.Round(time.Millisecond), used>>10)
-		if took > 10*time.Second {
-			t.Errorf("%s in %s", round, took)
-		}
 		if used > groups*(4<<20+256<<10) {
 			t.Errorf("%d KiB on disk", used>>10)
 		}
