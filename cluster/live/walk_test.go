@@ -48,10 +48,19 @@ func TestWalk(t *testing.T) {
 			steps = 2_000
 		}
 	}
+	if !alone && !testseed.Quick() {
+		first -= first % surveyEvery // so that a survey and a sparse base are among the walks
+	}
+	wanted := testseed.Rounds(int(steps))
 	defer debug.SetGCPercent(debug.SetGCPercent(800)) // the heap is tiny
 	var sum struct{ steps, compared, byRecord, dues, transitions, byTime, files, failures int }
+	// Walks differ widely in what they show, so a dull beginning is made up for by more of them.
+	showsEnough := func() bool {
+		return sum.byTime >= wanted/25 && sum.compared >= wanted/4 && (sum.files > 0 || testing.Short()) && sum.byRecord > 0 && sum.dues > 0
+	}
+	const spareSteps = 20_000
 	corpus, seed := readCorpus(t), first
-	for ; sum.steps < int(steps) && sum.failures < 8; seed++ {
+	for ; (sum.steps < wanted || !showsEnough() && sum.steps < wanted+spareSteps) && sum.failures < 8; seed++ {
 		passed := t.Run("MUSTER_SEED="+strconv.FormatUint(seed, 10), func(t *testing.T) {
 			w := newWalk(t, seed, corpus)
 			if seed%surveyEvery == 0 {
@@ -75,7 +84,7 @@ func TestWalk(t *testing.T) {
 		}
 	}
 	t.Logf("seeds %d to %d: %+v", first, seed-1, sum)
-	if sum.byTime < sum.steps/25 || sum.compared < sum.steps/4 || sum.files == 0 && !testing.Short() || sum.byRecord == 0 || sum.dues == 0 {
+	if !showsEnough() {
 		t.Error("too little has moved by time alone, or was compared")
 	}
 }
