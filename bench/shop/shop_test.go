@@ -14,6 +14,7 @@ import (
 var clock = time.Date(2026, 11, 22, 12, 0, 0, 0, time.UTC)
 
 func TestSameArgumentsSameShop(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	digest := func(c Config) uint64 {
 		h := fnv.New64a()
 		for chunk := range c.Chunks() {

@@ -12,11 +12,13 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestBackupWhileWriting takes backups while contacts, attributes and events come in one after the other. Each backup opens
 // as it is and holds all that was answered before it began, and nothing without what came before.
 func TestBackupWhileWriting(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	n, s := reopen(t, nil, damageConfig(t.TempDir()))
 	mustAsk(t, s, "", "CREATE BASE shop")
 	mustDo(t, s, "CREATE EVENT buy (n INT)")

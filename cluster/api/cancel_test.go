@@ -14,6 +14,7 @@ import (
 // TestCancelAtEveryStage cancels statements of many rows at any moment: a segment is there whole or not at all,
 // no shard stays pinned, and no goroutine is left. What ended is what it says.
 func TestCancelAtEveryStage(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	s := openService(t)
 	manyContacts(t, s, 3_000)
 	mustDo(t, s, "CREATE EVENT seen (k INT)")

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // numbered joins n copies of a format, in which each # is the number of the copy.
@@ -84,6 +85,7 @@ func costShop(tb testing.TB) *Session {
 }
 
 func TestMemoryGrowsAsTheText(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	const few, times = 128, 8
 	s := costShop(t)
 	for i, pattern := range growingStatements {

@@ -23,6 +23,7 @@ import (
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // secretOfParameter is in the value of every parameter that runScript gives.
@@ -223,6 +224,7 @@ func TestDefinitionsForgetNothing(t *testing.T) {
 }
 
 func TestDefinitionsOfALongList(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	original, empty := openService(t), openService(t)
 	values := make([]string, 1100)

@@ -15,6 +15,7 @@ import (
 	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // recorder follows the transitions of live segments of a recordedShop.
@@ -200,6 +201,7 @@ func TestAnUploadIsOneStep(t *testing.T) {
 }
 
 func TestAnUploadThatFailsEndsItsStep(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	s := newRecordedShop(t, node.Config{}, winback)
 	r := s.record("winback")

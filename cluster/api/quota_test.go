@@ -12,6 +12,7 @@ import (
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 func TestKeysAreCountedForEachBase(t *testing.T) {
@@ -52,6 +53,7 @@ func TestOneCallerCannotTakeAllWatches(t *testing.T) {
 }
 
 func TestOneCallerCannotPushOutPreparedStatements(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	root := openService(t)
 	root.prepared.byID.maxEntries, root.prepared.byID.maxBytes = 10, 5<<20
 	quiet, greedy := withToken(t, root, "q ROLES read ON shop"), withToken(t, root, "g ROLES read ON shop")
@@ -96,6 +98,7 @@ func (h *heapSink) Record(rec arrow.Record) error {
 }
 
 func TestWideRowsStayWithinTheirMemory(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	n := fixture.Node(t, node.Config{Memory: 100 << 20, Resident: func() int64 { return 20 << 20 }})
 	root := New(n, Config{}).Local()
 	mustDo(t, root, "CREATE BASE shop WITH (spread = 1)")

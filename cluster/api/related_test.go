@@ -11,10 +11,12 @@ import (
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestRowsOfAContactWithManyEvents would look at 10^10 pairs, for minutes, if a row were compared with each event.
 func TestRowsOfAContactWithManyEvents(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	s := openService(t)
 	mustDo(t, s, "CREATE EVENT tick (n INT, pair INT)")

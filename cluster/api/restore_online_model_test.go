@@ -148,6 +148,7 @@ func (f *twinShops) awaitEqualDeliveries(keysUntil int64) {
 }
 
 func TestRestoredBaseGoesOnLikeItsOriginal(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	f := &twinShops{newRestoring(t), rand.New(rand.NewPCG(testseed.Draw(t), 0)), &mailbox{mails: map[string]map[string]receivedMail{"shop": {}}}}
 	receiver := fixture.NewReceiver(t, f.box.ServeHTTP)
 	f.cfg.TriggerGuard, _ = webhook.NewGuard([]string{receiver.Address})

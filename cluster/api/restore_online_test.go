@@ -18,6 +18,7 @@ import (
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // restoring is newChanneled with a store of backups.
@@ -363,6 +364,7 @@ func TestRestoredListingGoesOn(t *testing.T) {
 }
 
 func TestRestoredBaseKnowsWhatItsFeedsHaveDropped(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	f := newRestoring(t)
 	f.cfg.FeedBytes = 4096
 	f.restart()
@@ -389,6 +391,7 @@ func TestRestoredBaseKnowsWhatItsFeedsHaveDropped(t *testing.T) {
 }
 
 func TestRestoredBaseHasWhatExceedsOneCommand(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	f := newRestoring(t)
 	f.do("CREATE LOOKUP product (name TEXT) KEY sku")
 	long := strings.Repeat("x", 30_000)

@@ -9,6 +9,7 @@ import (
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // opens says how many conditions are left to statements for a contact.
@@ -73,6 +74,7 @@ func TestSegmentsOfContacts(t *testing.T) {
 
 // TestSegmentsOfContactBeyondTheCompiledConditions: what these cannot tell, a statement does.
 func TestSegmentsOfContactBeyondTheCompiledConditions(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	s := newRecordedShop(t, node.Config{}, "CREATE SEGMENT buyers AS DID buy AT LEAST 600 TIMES",
 		"CREATE SEGMENT pairs AS DID buy WITHOUT buy[amount > buy.amount + 1000000]", "CREATE SEGMENT now AS created_at IN (now(), now() - 1d)")

@@ -26,6 +26,7 @@ import (
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // platform is a server with the tenants a and b, which share their groups.
@@ -242,6 +243,7 @@ func bulkyRows() string {
 }
 
 func TestQuotaOfABase(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	p := newPlatform(t)
 	p.run("a", "CREATE LIST cities ('Ulm')")
 	p.run("", "ALTER BASE a WITH (quota = 8MB)")
@@ -281,6 +283,7 @@ func TestQuotaOfABase(t *testing.T) {
 }
 
 func TestOptOutPassesWhileAnotherTenantFillsTheServer(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	p := newPlatform(t)
 	awaitRefusal := func(write func() error) {
 		t.Helper()

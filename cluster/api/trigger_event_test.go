@@ -294,6 +294,7 @@ func (f *mailing) awaitWaiting(want int) {
 }
 
 func TestDueEventsPassThoseThatWaitOnDisk(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	const events, limit, bound = 4000, 1 << 30, 700_000
 	f := newMailing(t)
 	resident := f.withMemory(limit, 1)

@@ -16,6 +16,8 @@ import (
 
 	"github.com/johannesboyne/gofakes3"
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 const testSalt = Salt("SALT")
@@ -108,6 +110,7 @@ func mustBackup(t *testing.T, s *Store, content []byte) *Manifest {
 }
 
 func TestOnlyChangesAreWritten(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	inBothStores(t, func(t *testing.T, s *Store) {
 		mustBackup(t, s, nil)
 		mustBackup(t, s, make([]byte, maxBlobBytes+1))

@@ -21,6 +21,7 @@ import (
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 func (c *Cluster) want(i int, statement, want string) {
@@ -128,6 +129,7 @@ func (c *Cluster) track(through, contacts int) {
 // TestSchemaChangesThroughFailures: changes of a schema through two nodes take effect once each, and changes of a type lose none of
 // the writes beside them, while the catalog's leader keeps failing.
 func TestSchemaChangesThroughFailures(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	fixture.InVirtualTime(t, func(t *testing.T) {
 		c := startShop(t, Options{Nodes: 3, OnDisk: true})

@@ -15,6 +15,7 @@ import (
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // batch writes 50 contacts, which reach all groups, with a column that the base may not have yet.
@@ -196,6 +197,7 @@ func TestFullNodeIsNeededForTheMajority(t *testing.T) {
 
 // TestDeletesReachANodeThatIsFullOfData: else it would never have room again.
 func TestDeletesReachANodeThatIsFullOfData(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	fixture.InVirtualTime(t, func(t *testing.T) {
 		var resident [3]atomic.Int64

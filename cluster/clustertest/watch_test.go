@@ -243,6 +243,7 @@ func nodeWithout(st node.Status, group node.GroupStatus) string {
 // TestTransitionsSurviveFaults: watchers and a trigger get each transition once and in order, while nodes stop and die, leaders change
 // and replicas move.
 func TestTransitionsSurviveFaults(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	fixture.InVirtualTime(t, func(t *testing.T) {
 		seed := testseed.Draw(t)

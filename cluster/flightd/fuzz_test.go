@@ -24,6 +24,7 @@ import (
 	"google.golang.org/protobuf/types/known/anypb"
 
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // script is a stream whose client has sent messages, each behind its length, and takes any answer.
@@ -105,7 +106,7 @@ func TestFlippedBits(t *testing.T) {
 	for _, wire := range d.uploads() {
 		d.must(d.play(t, impl, "DoPut", wire))
 	}
-	for _, wire := range d.uploads() {
+	for _, wire := range testseed.Sample(t, d.uploads()) {
 		for bit := 0; bit < 8*len(wire); bit += 43 {
 			damaged := slices.Clone(wire)
 			damaged[bit/8] ^= 1 << (bit % 8)

@@ -14,6 +14,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/memory"
 
 	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 var appendMode = &flightsql.TableDefinitionOptions{
@@ -72,6 +73,7 @@ func (d *frontend) generation(value string) arrow.Record {
 
 // Batches are written while the next are read: in their order, across a change of type, and all of them before the answer.
 func TestLongIngest(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	d := newFrontend(t, false, Config{})
 	d.want("1", d.ingest("contacts", appendMode, d.record("id", textType, `["a"]`, "n", intType, "[0]")))
 	var records []arrow.Record

@@ -29,6 +29,7 @@ import (
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/listener"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // longContacts is a batch of 12 MB, three times what a gRPC client takes at once.
@@ -175,6 +176,7 @@ func TestKeepalivePings(t *testing.T) {
 }
 
 func TestBatchesGrow(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	const contacts = 400_000
 	d := newFrontend(t, false, Config{})
 	b := array.NewRecordBuilder(memory.DefaultAllocator, arrow.NewSchema([]arrow.Field{{Name: "id", Type: textType}}, nil))

@@ -142,6 +142,7 @@ func (d *frontend) mangled(contentType string, body []byte, r *rand.Rand) {
 
 // TestHostileStatements holds that texts made to break a parser are errors.
 func TestHostileStatements(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	d := openFrontend(t)
 	for name, c := range map[string]struct {
 		text   string

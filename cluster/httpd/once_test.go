@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/intake"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // visits returns a body with an event for each text of contact,n.
@@ -93,6 +94,7 @@ func TestAnnouncedBodyTooLarge(t *testing.T) {
 }
 
 func TestChunkedBodyTooLarge(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	d := openFrontend(t)
 	d.must("shop", "CREATE EVENT visit (note TEXT)")
 	body := "contact,time,note\n" + strings.Repeat("c,2026-01-01,\n", 9000) + strings.Repeat("c,2026-01-01,"+strings.Repeat("x", 1<<19)+"\n", 129)

@@ -18,6 +18,7 @@ import (
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // frontendWithMemory serves the base shop on a node that has so many bytes free, whatever the process takes.
@@ -46,6 +47,7 @@ func sameText(t *testing.T, column, text string, rows int) []byte {
 }
 
 func TestRowsReserveWhatTheyUnpackTo(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	d := frontendWithMemory(t, 64<<20)
 	const stream = "application/vnd.apache.arrow.stream"
 	for path, column := range map[string]string{contactsPath: "id", "/v1/bases/shop/lists/some": "value", "/v1/bases/shop/segments/some": "id"} {
@@ -86,6 +88,7 @@ func TestBlocksReserveWhatTheyUnpackTo(t *testing.T) {
 }
 
 func TestBlocksOfOneRequestShareOneLimit(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	d := openFrontend(t)
 	d.must("shop", "CREATE EVENT visit")
 	d.sendBlocks(maxBlocks).wants(t, http.StatusRequestEntityTooLarge, "LIMIT", "more than 512 MiB")

@@ -3,6 +3,8 @@ package httpd
 import (
 	"strings"
 	"testing"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestTypesOfRows holds which types names get that nobody declared: those of all values of the batch.
@@ -128,6 +130,7 @@ func TestNothingMadeForNothing(t *testing.T) {
 
 // TestHopelessBody holds that a body of bad rows is given up early, and one with some bad rows is not.
 func TestHopelessBody(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	d := openFrontend(t)
 	d.must("shop", "CREATE ATTRIBUTE n INT")

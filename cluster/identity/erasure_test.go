@@ -8,6 +8,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 func TestErasureReachesEveryID(t *testing.T) {
@@ -17,7 +18,7 @@ func TestErasureReachesEveryID(t *testing.T) {
 		"after two deletions": {"DELETE CONTACT 'secret-u'", "UPSERT CONTACT 'secret-u' SET n = 1", "DELETE CONTACT 'secret-u'"},
 	}
 	for name, deletion := range deletions {
-		for _, hasSource := range []bool{false, true} {
+		for _, hasSource := range testseed.Sample(t, []bool{false, true}) {
 			t.Run(fmt.Sprint(name, ", source ", hasSource), func(t *testing.T) {
 				s := newShop(t, 1, "UPSERT CONTACT 'other' SET n = 1")
 				for _, id := range []string{"secret-1", "secret-2", "secret-3", "anon:secret-d"} {

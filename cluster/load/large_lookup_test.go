@@ -4,10 +4,13 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestLargeLookupAnswersAsCopiedColumns asks each question through a look-up, and of events that have its columns as properties.
 func TestLargeLookupAnswersAsCopiedColumns(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	for _, keyFormat := range []string{"%d", "%d000000007", "sku-%d"} {
 		s := newShop(t)
 		var products, lines strings.Builder

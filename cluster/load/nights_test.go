@@ -44,7 +44,7 @@ func TestNights(t *testing.T) {
 	seed := testseed.Draw(t)
 	nights := 25
 	if testing.Short() {
-		nights = 8
+		nights = testseed.Rounds(8)
 	}
 	for kind, create := range []string{"CREATE EVENT buy (amount INT)", "CREATE EVENT buy (amount INT)", "CREATE EVENT buy (no INT, amount INT) ID no"} {
 		t.Run(fmt.Sprint(kind), func(t *testing.T) {

@@ -10,10 +10,12 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/client"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestDemoHasLiveSegments runs the WATCH that the demo suggests: somebody enters within half a minute.
 func TestDemoHasLiveSegments(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	banner, notes := io.Pipe()
 	go func() {
 		run(t.Context(), []string{"demo", "--serve", "--contacts", "2000", "--http", "127.0.0.1:0"}, streams{out: io.Discard, err: notes})

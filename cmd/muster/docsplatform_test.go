@@ -18,6 +18,7 @@ import (
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // provider stands for the mail and SMS providers of run-a-platform.md.
@@ -63,6 +64,7 @@ func (p *provider) recipients(path string) []string {
 
 // TestDocsPlatform runs run-a-platform.md under a clock that <!-- later: 25h --> moves on, and checks what the providers get.
 func TestDocsPlatform(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	if _, err := exec.LookPath("python3"); err != nil {
 		t.Skip("SKIPPED: there is no python3 here to run the page with")
 	}

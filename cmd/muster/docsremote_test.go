@@ -10,11 +10,14 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestDocsServeOtherMachines runs the page's blocks on loopback, where --tls --login require what another address would.
 // A block "sh server" takes the place of the server before it.
 func TestDocsServeOtherMachines(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	path, err := binary()
 	if err != nil {
 		t.Fatal(err)

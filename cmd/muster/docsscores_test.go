@@ -64,6 +64,7 @@ func (c customer) scores() (alive, purchases, orderValue float64) {
 
 // TestDocsScoresFollowTheModels runs churn-and-lifetime-value.md, and then scores random customers with its named values.
 func TestDocsScoresFollowTheModels(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	const name = "../../docs/how-to/churn-and-lifetime-value.md"
 	p := &page{t: t, url: testServer(t), dir: t.TempDir()}
 	p.runFile(name, p.run)

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/engine/oracle/twin"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // retailFile is the UCI Online Retail file beside the repository: 541,909 real order lines.
@@ -243,6 +244,7 @@ COPY purchase FROM '%[1]s' (contact = CustomerID, time = InvoiceDate, amount = Q
 
 // TestRetailAgainstSQLite loads the file as a user would and compares every answer with SQLite's.
 func TestRetailAgainstSQLite(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	twin.NeedSQLite(t)
 	path := retailFile(t)
 	url := testServer(t)

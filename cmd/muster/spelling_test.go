@@ -101,7 +101,7 @@ func (s *spelling) load(b *backBase, text, list string, post bool, options ...st
 func TestAnySpellingGivesOneBase(t *testing.T) {
 	seed := testseed.Draw(t)
 	server := testServer(t)
-	for round := range 48 {
+	for round := range testseed.Rounds(48) {
 		t.Run(fmt.Sprint(round), func(t *testing.T) {
 			t.Parallel()
 			r := rand.New(rand.NewPCG(seed, uint64(round)))

@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // try carries out statements and returns what was printed, and whether they succeeded.
@@ -39,7 +41,7 @@ func TestValuesAsMeant(t *testing.T) {
 		t.Fatal(err)
 	}
 	url := testServer(t)
-	for i, c := range strings.Split(string(script), "\n== ")[1:] {
+	for i, c := range testseed.Sample(t, strings.Split(string(script), "\n== ")[1:]) {
 		title, steps, _ := strings.Cut(c, "\n")
 		t.Run(title, func(t *testing.T) {
 			t.Parallel()

@@ -84,6 +84,7 @@ var relativeForms = []string{
 }
 
 func TestBoundariesKeepTheMembers(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	compared := make([]int, len(relativeForms))
 	for _, seed := range testseed.Several(t, 3) {
 		run := random.Whole(seed, []int{2, 24, 70}[seed%3])

@@ -20,6 +20,7 @@ import (
 // attributes, events and objects from any of them, times moved by a little or a lot. The engine must answer as the
 // oracle does. MUSTER_CORPUS says how many contacts each segment gets; the seed is printed.
 func TestCorpusOnMany(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	contacts := 150
 	if n, err := strconv.Atoi(os.Getenv("MUSTER_CORPUS")); err == nil {
 		contacts = n

@@ -150,6 +150,7 @@ func TestSpeculation(t *testing.T) {
 
 // TestSpeculationOfPages has a few pages that stand far out among many URLs, which are packed.
 func TestSpeculationOfPages(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	const visits = 24_000
 	w := newVisits(t, 4, 0)
 	for i := range visits {

@@ -7,6 +7,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write testdata/vectors.txt anew")
@@ -14,6 +16,7 @@ var rewrite = flag.Bool("rewrite", false, "write testdata/vectors.txt anew")
 // TestFault32HashVectors holds every architecture to the same hashes of states and answers, since replicas on different machines
 // compare the first and clients the second. `make arm64` runs it under qemu.
 func TestFault32HashVectors(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	const file = "testdata/vectors.txt"
 	var got strings.Builder
 	for seed := range uint64(24) {

@@ -203,6 +203,7 @@ func TestBuffersAndPagesCount(t *testing.T) {
 }
 
 func TestLongFilesNeedNoMoreMemory(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	const batches = 24
 	text := strings.Repeat("a", 64)
 	var different []string

@@ -189,6 +189,7 @@ func utf16Of(text string, mark, big bool) []byte {
 
 // TestLongJSONValue holds that one value takes bounded memory, and that the rows behind it come in.
 func TestLongJSONValue(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	var got string
 	var err error
 	n := allocated(func() {

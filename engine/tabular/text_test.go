@@ -188,6 +188,7 @@ func allocated(f func()) uint64 {
 }
 
 func TestLineOf100MB(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	for _, c := range []struct {
 		f                Format
 		head, tail, want string
@@ -299,6 +300,7 @@ func TestOpenErrors(t *testing.T) {
 const retail = "../../../shared/data/online-retail.csv.gz"
 
 func TestRetail(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	if _, err := os.Stat(retail); err != nil {
 		t.Skipf("%s is not there", retail)
 	}

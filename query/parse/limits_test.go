@@ -110,6 +110,7 @@ func TestLimits(t *testing.T) {
 
 // TestAtLimits sends what is just allowed.
 func TestAtLimits(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	rep := strings.Repeat
 	cases := map[string]string{
 		"4 MiB":                "COUNT a" + rep(" ", 4<<20-7),

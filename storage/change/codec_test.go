@@ -208,7 +208,7 @@ func randomSchema(r *rand.Rand) *schema.Schema {
 func TestRoundTrip(t *testing.T) {
 	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 0))
-	for i := range 2000 {
+	for i := range testseed.Rounds(2000) {
 		ch := random(r)
 		if err := Validate(ch); err != nil {
 			t.Fatalf("seed %d change %d: generator: %v", seed, i, err)
@@ -271,7 +271,7 @@ func TestDamage(t *testing.T) {
 				t.Fatalf("seed %d: %v does not wrap ErrBytes", seed, err)
 			}
 		}
-		for range 300 {
+		for range testseed.Rounds(300) {
 			c := append([]byte(nil), b...)
 			c[r.IntN(len(c))] ^= 1 << r.IntN(8)
 			if ch, err := Decode(c); err == nil {

@@ -40,6 +40,7 @@ func encodedBytes(t *Tile) (n int64) {
 // years, with one property each, in random order and in order of time: headers must stay small, and once the tiles are tidied up they take less than 1.3 times what
 // their events do in an image.
 func TestHeaderShare(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	seed := testseed.Draw(t)
 	const types, events = 300, 655_000
 	for _, ordered := range []bool{false, true} {

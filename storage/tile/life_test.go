@@ -12,6 +12,7 @@ import (
 // TestLifeDense drives lifetime columns from listed to dense, through all widths of counts and from whole
 // seconds to milliseconds, beside pins, sweeps and retention.
 func TestLifeDense(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	w := newWorld(t, testseed.Draw(t))
 	e := &w.sc.Events[0]
 	const at = int64(1_700_000_000_000)
@@ -70,6 +71,7 @@ func TestLifeDense(t *testing.T) {
 
 // TestLifeOfOlderRows has rows of dense columns fall behind the units, come back, and arrive with old events.
 func TestLifeOfOlderRows(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	seed := testseed.Draw(t)
 	w, r := newWorld(t, seed), rand.New(rand.NewPCG(seed, 1))
 	e := &w.sc.Events[0]

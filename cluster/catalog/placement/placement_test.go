@@ -170,7 +170,7 @@ func TestNodeThatDiesWhileJoiningCanBeRemoved(t *testing.T) {
 // TestRandomOperations: whatever an operator does, and whenever one node fails meanwhile, every group keeps a quorum and ends with
 // three voters.
 func TestRandomOperations(t *testing.T) {
-	for _, seed := range testseed.Several(t, 40) {
+	for _, seed := range testseed.Several(t, testseed.Rounds(40)) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			m := newModel(t, seed, 3, 4)
 			for range 8 {

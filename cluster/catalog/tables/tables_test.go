@@ -124,7 +124,7 @@ func TestModel(t *testing.T) {
 		r := rand.New(rand.NewPCG(seed, uint64(run)))
 		tab, m := New(columns, 1), model{}
 		old, was := tab, maps.Clone(m)
-		for step := range size.steps {
+		for step := range testseed.Rounds(size.steps) {
 			what := fmt.Sprintf("seed %d run %d step %d", seed, run, step)
 			if r.IntN(3) == 0 {
 				old, was = tab, maps.Clone(m)

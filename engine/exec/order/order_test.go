@@ -20,6 +20,7 @@ import (
 	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // kinds are those of the columns of a test's rows. A last column numbers the rows.
@@ -168,7 +169,7 @@ func TestOrder(t *testing.T) {
 func TestBound(t *testing.T) {
 	rng := evaltest.Rand(t)
 	text, number := slices.Index(kinds, schema.KindText), slices.Index(kinds, schema.KindTimestamp)
-	for round := range 100 {
+	for round := range testseed.Rounds(100) {
 		const limit = 10
 		desc := round%2 == 0
 		rows, bound := randomRows(rng, 3*(limit-1)), &order.Bound{}

@@ -14,7 +14,7 @@ import (
 func TestWordsAreSortedStably(t *testing.T) {
 	rng := rand.New(rand.NewPCG(testseed.Draw(t), 1))
 	sizes := []int{fewestInPairs - 1, fewestInPairs, 700, 3000, mostInPairs, mostInPairs + 1}
-	for round := range 120 {
+	for round := range testseed.Rounds(120) {
 		masks := []uint64{math.MaxUint64 >> rng.IntN(64), 0x0f0f0f0f0f0f0f0f >> rng.IntN(60), rng.Uint64() & rng.Uint64() & rng.Uint64()}
 		mask, base := masks[rng.IntN(3)]<<rng.IntN(8), rng.Uint64()
 		entries := make([]entry, sizes[round%len(sizes)])

@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // located returns a Regexp that uses its locator from the first text on.
@@ -38,7 +40,7 @@ func TestRegexpAgreesWithPackageRegexp(t *testing.T) {
 	r := random(t)
 	templates := map[string]string{"": "", `<\0>`: "<${0}>", `$1\\\x\`: `$$1\\x\`, `[\1,\2,\3,\4,\9]`: "[${1},${2},${3},${4},${9}]"}
 	letters := []string{"a", "b", "a", "b", " ", "\n", "é", "\u212a", "k", "@", "\xff", "\xe2\x82"}
-	for round := range 1500 {
+	for round := range testseed.Rounds(1500) {
 		pattern, longest := randomGroups(r, 1+r.IntN(5)), r.IntN(2) == 0
 		re, want := located(t, pattern, longest), regexp.MustCompile(pattern)
 		if longest {

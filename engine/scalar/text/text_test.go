@@ -40,7 +40,7 @@ func randomText(r *rand.Rand, longest int) string {
 
 func TestFunctionsAgreeWithPackageStrings(t *testing.T) {
 	r := random(t)
-	for range 20000 {
+	for range testseed.Rounds(20000) {
 		s, short, other := randomText(r, 30), randomText(r, 2), randomText(r, 3)
 		b := []byte(s)
 		same := func(name string, got []byte, ok bool, want string, wantOK bool) {

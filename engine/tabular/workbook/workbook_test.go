@@ -291,7 +291,7 @@ func TestDamagedParts(t *testing.T) {
 		parts[f.Name], err = io.ReadAll(rc)
 		must(t, err)
 	}
-	for range 400 {
+	for range testseed.Rounds(400) {
 		var out bytes.Buffer
 		z := zip.NewWriter(&out)
 		for _, f := range in.File {
