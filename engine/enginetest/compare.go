@@ -32,6 +32,8 @@ func Judge(o *script.Oracle, statement string, clockMS int64, got oracle.Answer,
 	switch w, g := CodeOf(wantErr), CodeOf(gotErr); {
 	case w == diag.Overflow && (g == "" || g == diag.Overflow), g == diag.NotYet, w == "" && g == diag.Overflow && divides(statement):
 		return Skipped, nil
+	case w == "" && g == diag.Overflow && overflowsInADroppedGroup(o, statement, clockMS):
+		return Skipped, nil
 	case (w == "") != (g == ""), strings.HasPrefix(string(g), "no code"):
 		return Differed, fmt.Errorf("want error %q (%v), got %q (%v)", w, wantErr, g, gotErr) //nolint:errorlint // a report; one of the two may be nil
 	case wantErr != nil:
@@ -54,6 +56,19 @@ func Judge(o *script.Oracle, statement string, clockMS int64, got oracle.Answer,
 // the oracle.
 func divides(statement string) bool {
 	return strings.Contains(statement, "/") || strings.Contains(statement, "avg(")
+}
+
+// overflowsInADroppedGroup says whether the oracle overflows too once HAVING is left out. It computes an aggregate only for the
+// groups that remain, while the engine may compute it for all (rule 4.8).
+func overflowsInADroppedGroup(o *script.Oracle, statement string, clockMS int64) bool {
+	stmt, err := o.Flat(statement)
+	s, isSelect := stmt.(*ast.Select)
+	if err != nil || !isSelect || s.Having == nil {
+		return false
+	}
+	s.Having = nil
+	_, err = o.DB.Eval(s, clockMS)
+	return CodeOf(err) == diag.Overflow
 }
 
 // CodeOf returns the code of an error of the language, "" for none.
