@@ -16,6 +16,7 @@ import (
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 func (c *Cluster) backUp(through int, store string) backup.Summary {
@@ -136,6 +137,7 @@ func TestFault36RestoreIntoAnotherCluster(t *testing.T) {
 
 // TestErasedContactsStayErased restores backups from before and between erasures.
 func TestErasedContactsStayErased(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	fixture.InVirtualTime(t, func(t *testing.T) {
 		c, store := Start(t, Options{Nodes: 2, OnDisk: true}), filepath.Join(t.TempDir(), "store")

@@ -15,6 +15,7 @@ import (
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 func alarmWith(st node.Status, text string) bool {
@@ -95,6 +96,7 @@ func ledgerOf(t *testing.T, location, id string) (backup.Ledger, error) {
 }
 
 func TestScheduleSurvivesItsNode(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	fixture.InVirtualTime(t, func(t *testing.T) {
 		store := filepath.Join(t.TempDir(), "store")

@@ -14,10 +14,12 @@ import (
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestCampaignOutlivesItsLeader: the node that sends is killed in the middle, and each statement goes through another node.
 func TestCampaignOutlivesItsLeader(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	fixture.InVirtualTime(t, func(t *testing.T) {
 		const addresses = 20

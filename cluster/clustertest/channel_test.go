@@ -7,10 +7,12 @@ import (
 
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestChannelAndFlowOutlastACrash: a refusal through any node stops the next step, also after all nodes were killed.
 func TestChannelAndFlowOutlastACrash(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	fixture.InVirtualTime(t, func(t *testing.T) {
 		receiver := fixture.NewReceiver(t, nil)

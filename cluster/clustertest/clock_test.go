@@ -9,12 +9,14 @@ import (
 
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestFault23WrongClock: the clock of one machine drifts, leaps ahead and steps back. Every node still counts each event
 // at once in a short window, none expires early, a write that follows a read is not dated before what was read,
 // and there is an alarm.
 func TestFault23WrongClock(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	fixture.InVirtualTime(t, func(t *testing.T) {
 		const contacts = 12 // some are in groups that the wrong node leads

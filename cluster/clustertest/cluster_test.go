@@ -286,6 +286,7 @@ func TestNineNodes(t *testing.T) {
 
 // TestMissingGroupIsNamed: a group without a quorum fails reads and writes by its name. Writes that wait for it are bounded.
 func TestMissingGroupIsNamed(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	fixture.InVirtualTime(t, func(t *testing.T) {
 		c := startShop(t, Options{Nodes: 2, Configure: func(_ int, cfg *node.Config) { cfg.Cluster.LeaderWait = 3 * time.Second }})
@@ -339,6 +340,7 @@ func TestRightsHoldOnEveryNode(t *testing.T) {
 
 // TestRecoveryFromSeveralFolders: of four nodes none has all groups, and any three have every acknowledged write.
 func TestRecoveryFromSeveralFolders(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	fixture.InVirtualTime(t, func(t *testing.T) {
 		c := startShop(t, Options{Nodes: 4, OnDisk: true})

@@ -7,9 +7,11 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 func TestErasureByConditionDeletesWhileANodeIsAway(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	fixture.InVirtualTime(t, func(t *testing.T) {
 		c := startShop(t, Options{Nodes: 3})

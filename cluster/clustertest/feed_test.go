@@ -16,6 +16,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // filesHolding returns the files below a directory that have a text.
@@ -185,6 +186,7 @@ func TestListingWithLargeFields(t *testing.T) {
 // TestWatchWithoutMajority: a leader that is cut off neither claims to have caught up nor judges a position, and the watch ends with
 // the name of a group.
 func TestWatchWithoutMajority(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	fixture.InVirtualTime(t, func(t *testing.T) {
 		c := Start(t, Options{Nodes: 3, Configure: func(_ int, cfg *node.Config) { cfg.Cluster.LeaderWait = 3 * time.Second }})

@@ -10,10 +10,12 @@ import (
 
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestTriggerAfterAPausedStart: one node's option pauses the triggers of the cluster, and fields come from the nodes that have the contacts.
 func TestTriggerAfterAPausedStart(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	fixture.InVirtualTime(t, func(t *testing.T) {
 		bodies := make(chan string, 100)

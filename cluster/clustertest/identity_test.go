@@ -17,6 +17,7 @@ import (
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // startOnDisk returns three nodes with the base shop. What *edit is at a start may change the node's configuration.
@@ -105,6 +106,7 @@ func TestEmptyVolume(t *testing.T) {
 
 // TestRecoveredNodeIgnoresItsOldCluster: the operator has given that one up, so a node of it that comes back stops nothing.
 func TestRecoveredNodeIgnoresItsOldCluster(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	fixture.InVirtualTime(t, func(t *testing.T) {
 		c := startShop(t, Options{Nodes: 2, OnDisk: true, Configure: func(i int, cfg *node.Config) {

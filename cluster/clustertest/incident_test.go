@@ -13,6 +13,7 @@ import (
 	"github.com/musterdb/muster/cluster/internal/telemetry"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/transport/certs"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 type sharedLog struct {
@@ -43,6 +44,7 @@ func (l *sharedLog) await(t *testing.T, pattern string) {
 
 // TestLogExplainsALostQuorum reads the log of a node that has joined.
 func TestLogExplainsALostQuorum(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	fixture.InVirtualTime(t, func(t *testing.T) {
 		var log sharedLog

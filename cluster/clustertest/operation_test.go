@@ -16,6 +16,7 @@ import (
 	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // startListed returns a cluster with the contacts c0 to c9, and a trigger on those whose n is in a list.
@@ -95,6 +96,7 @@ func TestOperationsCrossNodes(t *testing.T) {
 }
 
 func TestChangedRowsSayIfAGroupWasNotTold(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	fixture.InVirtualTime(t, func(t *testing.T) {
 		c := startListed(t, 5, func(cfg *node.Config) { cfg.Cluster.LeaderWait = 3 * time.Second })

@@ -96,6 +96,7 @@ func TestCutLink(t *testing.T) {
 
 // TestNodeThatCannotDialIsNotReady: the others still bring it their entries and heartbeats, but it reaches no leader.
 func TestNodeThatCannotDialIsNotReady(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	fixture.InVirtualTime(t, func(t *testing.T) {
 		c := startShop(t, Options{Nodes: 3, Configure: func(_ int, cfg *node.Config) { cfg.Cluster.LeaderWait = fixture.Patience }})
@@ -138,6 +139,7 @@ func (c *Cluster) awaitRefusal(i int, reason diag.Reason) {
 
 // TestFullDisk: one full disk stops no write, two do, and each node comes back by itself.
 func TestFullDisk(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	fixture.InVirtualTime(t, func(t *testing.T) {
 		var used [3]atomic.Uint64 // MiB of 4,096
@@ -181,6 +183,7 @@ func TestFullDisk(t *testing.T) {
 
 // TestFullNodeIsNeededForTheMajority: it comes back when another node dies, so that reads and deletes go on.
 func TestFullNodeIsNeededForTheMajority(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	fixture.InVirtualTime(t, func(t *testing.T) {
 		var resident [3]atomic.Int64

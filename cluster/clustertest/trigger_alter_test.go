@@ -9,10 +9,12 @@ import (
 
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestAlterTriggerThroughEveryNode: each node tests the trigger, and counts what a change would release in the groups of all.
 func TestAlterTriggerThroughEveryNode(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	fixture.InVirtualTime(t, func(t *testing.T) {
 		requests := make(chan string, 100)

@@ -10,10 +10,12 @@ import (
 
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestEventTriggersOutliveTheirSender kills the node that sends while a request waits for its answer.
 func TestEventTriggersOutliveTheirSender(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	fixture.InVirtualTime(t, func(t *testing.T) {
 		var mu sync.Mutex
