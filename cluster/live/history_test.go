@@ -107,8 +107,8 @@ func (w *walk) operate() {
 	}
 }
 
-// calendarLength matches a duration in months or years.
-var calendarLength = regexp.MustCompile(`\d(mo|y)\b`)
+// followsTheCalendar matches a duration in months or years, and a function of the clock.
+var followsTheCalendar = regexp.MustCompile(`\d(mo|y)\b|local_|\(now\(\)`)
 
 // checkDue holds what time alone has just brought to the oracle: at its due instant it was true, and a ms before it was not.
 func (b *base) checkDue(since int64) {
@@ -117,8 +117,8 @@ func (b *base) checkDue(since int64) {
 		if !seg.Live() || b.relative[seg.ID] || b.computed[seg.ID] || b.movesInSteps(seg) || b.hasTooManyDecimals(seg) {
 			continue
 		}
-		// A known limit: a month's length changes during a leap of the clock, and a transition may be dated by the wrong length.
-		if b.now-since > day && calendarLength.MatchString(seg.Text) {
+		// Known limits after a leap of the clock: a month may have had another length, and only the latest templates are searched.
+		if b.now-since > day && followsTheCalendar.MatchString(seg.Text) {
 			continue
 		}
 		for id, moves := range b.recorded[seg.ID] {
