@@ -48,15 +48,19 @@ func openBucket(location string) (*bucket, error) {
 	if err != nil {
 		return nil, err
 	}
-	endpoint, err := url.Parse(cmp.Or(os.Getenv("AWS_ENDPOINT_URL"), "https://s3.amazonaws.com"))
+	variable := "AWS_ENDPOINT_URL_S3"
+	if os.Getenv(variable) == "" {
+		variable = "AWS_ENDPOINT_URL"
+	}
+	endpoint, err := url.Parse(cmp.Or(os.Getenv(variable), "https://s3.amazonaws.com"))
 	if err != nil || endpoint.Scheme != "http" && endpoint.Scheme != "https" || strings.Trim(endpoint.Path, "/") != "" {
-		return nil, errors.New("AWS_ENDPOINT_URL must be a scheme and a host, such as https://s3.example.com")
+		return nil, errors.New(variable + " must be a scheme and a host, such as https://s3.example.com")
 	}
 	client, err := minio.New(endpoint.Host, &minio.Options{Creds: keys, Secure: endpoint.Scheme == "https", Region: os.Getenv("AWS_REGION"), MaxRetries: 3})
 	if err != nil {
-		return nil, fmt.Errorf("AWS_ENDPOINT_URL: %w", err)
+		return nil, fmt.Errorf("%s: %w", variable, err)
 	}
-	if os.Getenv("AWS_ENDPOINT_URL") != "" { // else the library calls another host of Amazon's than the one that was named
+	if os.Getenv(variable) != "" { // else the library calls another host of Amazon's than the one that was named
 		client.SetS3EnableDualstack(strings.Contains(endpoint.Host, ".dualstack."))
 	}
 	return &bucket{client, u.Host, strings.TrimPrefix(strings.Trim(u.Path, "/")+"/", "/"), usualPace}, nil
