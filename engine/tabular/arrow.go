@@ -223,6 +223,7 @@ func (c *Column) pop(row int) {
 		c.Floats = c.Floats[:row]
 	default:
 		c.Ints = c.Ints[:row]
+		c.own = c.own[:min(row, len(c.own))]
 	}
 }
 

@@ -48,6 +48,9 @@ func (c *arrowColumn) describe(f arrow.Field) {
 		c.decimal(t.Scale, decimal256At)
 	case *arrow.StringType, *arrow.LargeStringType, *arrow.StringViewType, *arrow.BinaryType, *arrow.LargeBinaryType, *arrow.BinaryViewType:
 		kind(schema.KindText, readText)
+		if key == numeralType {
+			c.numerals(f)
+		}
 	case *arrow.FixedSizeBinaryType:
 		kind(schema.KindText, readText)
 		if name, _ := f.Metadata.GetValue(ipc.ExtensionTypeKeyName); name == "arrow.uuid" && t.ByteWidth == uuidBytes {
@@ -151,15 +154,6 @@ func decimal256At(a arrow.Array, i int) (exact.Int128, bool) {
 	return exact.FromBig(a.(*array.Decimal256).Value(i).BigInt())
 }
 
-// addDecimal adds a number to a DECIMAL column.
-func addDecimal(col *Column, row int, x exact.Number) string {
-	cell, why := decimalCell(x, col.Type)
-	if why == "" {
-		col.int(row, cell)
-	}
-	return why
-}
-
 // decimalCell returns the cell of a number in a column of a DECIMAL, or why it has no place there.
 func decimalCell(x exact.Number, t schema.Type) (cell int64, reason string) {
 	cell, ok := x.Fits(t.Scale)
@@ -244,6 +238,9 @@ func (c *arrowColumn) list(t arrow.ListLikeType) {
 func (c *Column) element(of *Column, narrow bool) (reason string) {
 	if of.Type.Kind == schema.KindText {
 		return addSetText(c, of.Texts.At(0))
+	}
+	if of.hasOwn(0) {
+		return addSetText(c, scalar.AppendText(nil, of.own[0].value()))
 	}
 	if narrow {
 		return addSetText(c, strconv.AppendFloat(nil, of.Floats[0], 'f', -1, 32))

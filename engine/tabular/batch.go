@@ -63,6 +63,12 @@ type Column struct {
 	quotedMarkers rowSet // of a CSV column: NULL or its like in quotes
 	fractions     rowSet // of a workbook: numbers with decimals, as opposed to texts that look so
 
+	unscaled bool      // a DECIMAL whose file declares no usable scale
+	own      []ownCell // by row, up to the last that has one; see OpenScale
+
+	inFiles bool // of the head of a Chain: some file has the column
+	inPath  bool // it is a Partition
+
 	uncounted int // bytes of texts that were read for it, and that the reader's footprint does not have yet
 }
 
@@ -185,6 +191,7 @@ func (c *Column) reset() {
 	c.Valid, c.Absent = c.Valid[:0], c.Absent[:0]
 	c.quotedMarkers = c.quotedMarkers[:0]
 	c.fractions = c.fractions[:0]
+	c.own = c.own[:0]
 	c.Ints, c.Floats, c.SetOff, c.Kinds = c.Ints[:0], c.Floats[:0], c.SetOff[:0], c.Kinds[:0]
 	c.Texts.Off, c.Texts.Bytes = c.Texts.Off[:0], c.Texts.Bytes[:0]
 	c.Codes, c.Dict.Off, c.Dict.Bytes = c.Codes[:0], c.Dict.Off[:0], c.Dict.Bytes[:0]
@@ -253,6 +260,7 @@ func (b *Batch) takeOut(from, n int, bad badRows) {
 		old := *c
 		old.Valid, old.Ints, old.Floats, old.SetOff = slices.Clone(c.Valid), slices.Clone(c.Ints), slices.Clone(c.Floats), slices.Clone(c.SetOff)
 		old.Texts = change.Strings{Off: slices.Clone(c.Texts.Off), Bytes: slices.Clone(c.Texts.Bytes)}
+		old.own = slices.Clone(c.own)
 		c.Codes = c.Codes[:0]
 		for row := from + n - 1; row >= from; row-- {
 			c.pop(row)
@@ -285,6 +293,8 @@ func (c *Column) copyCell(row int, from *Column, i int) {
 		c.endSet()
 	case c.Type.Kind == schema.KindFloat:
 		c.float(row, from.Floats[i])
+	case from.hasOwn(i):
+		c.addOwn(row, from.own[i].value())
 	default:
 		c.int(row, from.Ints[i])
 	}

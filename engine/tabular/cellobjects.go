@@ -77,7 +77,7 @@ func (o *cellObjects) addColumns(b *Batch) error {
 		case holds:
 			at = -1
 		case !known:
-			like := Column{Name: c.Name, Type: c.Type, Untyped: c.Untyped, Local: c.Local, Unsupported: c.Unsupported, Form: c.Form}
+			like := Column{Name: c.Name, Type: c.Type, Untyped: c.Untyped, Local: c.Local, Unsupported: c.Unsupported, Form: c.Form, unscaled: c.unscaled}
 			if c.Kinds != nil {
 				like.Kinds = []CellKind{}
 			}

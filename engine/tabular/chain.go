@@ -24,8 +24,9 @@ type Chain struct {
 	opt   Options
 	size  int64 // bytes of all files
 
-	heads []Column // the columns of all files so far, without rows
-	batch Batch
+	heads      []Column // the columns of all files so far, without rows
+	batch      Batch
+	partitions map[string]Partition // by name
 
 	current   *Reader // nil between two files
 	doneSize  int64   // bytes of the files before it
@@ -55,11 +56,19 @@ func OpenChain(paths []string, opt Options) (*Chain, error) { return OpenChainWi
 
 // OpenChainWith is OpenChain for files that another function opens.
 func OpenChainWith(open func(string, Options) (*Reader, error), paths []string, opt Options) (*Chain, error) {
-	c := &Chain{paths: paths, open: open, opt: opt, batch: Batch{names: map[string]int{}}}
+	c := &Chain{open: open, opt: opt, batch: Batch{names: map[string]int{}}}
 	for _, path := range paths {
-		if err := c.peek(path); err != nil {
+		err := c.peek(path)
+		switch {
+		case errors.Is(err, errEmpty): // a worker that had no rows still writes a compressed part
+		case err != nil:
 			return nil, &FileError{path, err}
+		default:
+			c.paths = append(c.paths, path)
 		}
+	}
+	if len(c.paths) == 0 && len(paths) > 0 {
+		return nil, &FileError{paths[0], errEmpty}
 	}
 	return c, nil
 }
@@ -84,11 +93,12 @@ func (c *Chain) peek(path string) error {
 	}
 	for i := range b.Columns {
 		head, column := c.headOf(&b.Columns[i]), &b.Columns[i]
+		head.inFiles = head.inFiles || column.Kinds == nil || column.Filled
 		if head.Untyped == column.Untyped && head.Type == column.Type && head.Local == column.Local {
 			continue
 		}
 		// The files disagree, as when pandas has made floats of one part. The survey then finds one type for the texts of all.
-		*head = Column{Name: head.Name, Untyped: true, Form: c.opt.Dialect.form()}
+		*head = Column{Name: head.Name, Untyped: true, Form: c.opt.Dialect.form(), inFiles: true}
 	}
 	return nil
 }
@@ -209,7 +219,10 @@ func (c *Chain) align(b *Batch) error {
 	for i := range c.heads {
 		head := &c.heads[i]
 		column, has := b.Column(head.Name)
+		value, inPath := c.partitions[head.Name].Values[c.paths[len(c.firstRows)-1]]
 		switch {
+		case inPath && (!has || column.Kinds != nil && !column.Filled):
+			column = constantColumn(*head, value, b.Rows)
 		case !has:
 			column = absentColumn(*head, b.Rows)
 		case head.Untyped && !column.Untyped:

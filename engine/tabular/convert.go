@@ -62,7 +62,7 @@ func Convert(c *Column, rows int, id uint32, t schema.Type, zone *calendar.Zone)
 func (cv *converter) shares() bool {
 	in, t := cv.in, cv.out.Type
 	switch {
-	case in.Unsupported != "" || in.Local || in.Kinds != nil || len(in.Absent) > 0:
+	case in.Unsupported != "" || in.Local || in.Kinds != nil || len(in.Absent) > 0 || len(in.own) > 0:
 		return false
 	case in.Untyped:
 		return t.Kind == schema.KindText
@@ -357,6 +357,8 @@ func (c *Column) value(i int, zone *calendar.Zone) schema.Value {
 		return scalar.NewSet(v.Set).Value
 	case v.Kind == schema.KindFloat:
 		v.F = c.Floats[i]
+	case c.hasOwn(i):
+		return c.own[i].value()
 	case c.Local:
 		v.I = c.Form.zoneOr(zone).Instant(c.Ints[i])
 	default:

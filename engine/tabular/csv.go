@@ -110,7 +110,7 @@ func (c *csvReader) number(columns int) {
 func (c *csvReader) readHeader() error {
 	row, err := c.row()
 	if errors.Is(err, io.EOF) {
-		return &Problem{"the file is empty", "its first line must name the columns; save or fetch it once more"}
+		return errEmpty
 	}
 	if err != nil {
 		return err

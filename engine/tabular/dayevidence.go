@@ -37,7 +37,7 @@ func yearFirst(text string) bool { return len(text) >= 10 && text[4] == '-' && t
 // cell takes in a cell and says whether it is a date.
 func (d *dayEvidence) cell(e *Evidence, text string) bool {
 	if yearFirst(text) && e.form.Dates == nil {
-		if e.use.Declared {
+		if e.use.Declared && !e.use.Computed {
 			return true // it shows no order, and no type is asked for
 		}
 		if _, plain := plainInstant(text, calendar.UTC); plain {

@@ -13,13 +13,14 @@ import (
 // concludes does not depend on the order of the cells; only the examples in messages do. A family that some cell is not of is
 // not looked for again, unless the column is read as one: a column of names costs nothing after its first row.
 type Evidence struct {
-	name  string
-	form  Form        // that the dialect gives
-	use   Use         // that the Survey was told
-	typed schema.Type // of a file that has types
-	json  bool
-	now   int64 // ms; 0 is not known
-	begun bool
+	name   string
+	form   Form        // that the dialect gives
+	use    Use         // that the Survey was told
+	typed  schema.Type // of a file that has types
+	json   bool
+	now    int64 // ms; 0 is not known
+	begun  bool
+	inPath bool // its spelling says nothing of that of the files
 
 	all    family // that every cell so far is of, words for no value aside
 	seen   int64  // cells that hold a value
@@ -34,6 +35,7 @@ type Evidence struct {
 
 	quotedMarkers bool // a CSV has a null marker in quotes
 	misfits       misfits
+	longestScale  uint8 // of a column with an open scale
 
 	numbers numberEvidence
 	days    dayEvidence
@@ -94,6 +96,9 @@ func (e *Evidence) add(c *Column, rows int, lines []int64, rejected []bool) {
 	}
 	if !c.Untyped && c.Type.Kind != schema.KindText {
 		e.misfits.noteTyped(c, rows, lines)
+		if c.OpenScale() {
+			e.addScales(c, rows)
+		}
 		return
 	}
 	e.quotedMarkers = e.quotedMarkers || len(c.quotedMarkers) > 0
@@ -143,6 +148,7 @@ func trimBlanks(text []byte) []byte {
 
 func (e *Evidence) begin(c *Column) {
 	e.begun, e.name, e.json, e.all = true, c.Name, c.Kinds != nil, asAny
+	e.inPath = c.inPath
 	if !c.Untyped {
 		e.typed = c.Type
 	}

@@ -26,6 +26,7 @@ type Use struct {
 	Faithful bool        // it should widen and cannot: a number that would lose its spelling is refused
 	Required bool        // a row is rejected if its cell is empty, or no time where one is read: its other cells say nothing
 	Declared bool        // no type is asked of the column, only its form
+	Computed bool        // an expression reads it, and needs its type even if it is Declared
 
 	reads  family      // all that it is read as
 	typed  family      // those of them that are the type of a value, and not only its former type
@@ -104,6 +105,9 @@ func (s *Survey) Enough() bool {
 func (s *Survey) Findings() []Finding {
 	file := habits{delimiter: s.Delimiter}
 	for _, e := range s.columns {
+		if e.inPath {
+			continue
+		}
 		is := e.all | e.use.reads
 		if n := &e.numbers; is&asNumber != 0 && (e.use.reads&asNumber != 0 || n.zeros.text == "" && n.twin.text == "") {
 			file.marks |= n.marks
