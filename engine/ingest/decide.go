@@ -35,6 +35,9 @@ func (im *Import) decide() (*decision, error) {
 	}
 	im.expect()
 	d := &decision{columns: im.columns, draft: im.sch, plan: im.outline, made: im.outline.NewEvent || im.outline.NewTable, causes: map[string]string{}}
+	if err := im.typeColumns(d); err != nil {
+		return nil, err
+	}
 	if err := im.draftNames(d); err != nil {
 		return nil, err
 	}
@@ -58,7 +61,7 @@ func (im *Import) decide() (*decision, error) {
 		return nil, err
 	}
 	way := func(name string, holds schema.Type) string { return im.way(d, name, holds) }
-	d.mapper, err = newMapper(d.plan, im.cfg.Options(im.sch).Clock, zone, rules{forms, im.cfg.Dialect.ExactIDs, im.cfg.Rounds, way})
+	d.mapper, err = newMapper(d.plan, im.cfg.Options(im.sch).Clock, zone, rules{forms, im.cfg.Dialect.ExactIDs, im.hasIntegerKeys(d.plan, found), im.cfg.Rounds, way})
 	return d, err
 }
 
@@ -77,14 +80,6 @@ func (im *Import) bind(d *decision) (err error) {
 func (im *Import) draftNames(d *decision) (err error) {
 	if len(newFields(d.plan)) == 0 && !d.made {
 		return nil
-	}
-	d.columns = slices.Clone(d.columns)
-	for i, f := range im.survey.Findings() {
-		d.columns[i].Infer = f.Type
-		d.columns[i].Empty = d.columns[i].Empty || !f.Type.Storable() && f.Reason != ""
-	}
-	if err = im.bind(d); err != nil {
-		return err
 	}
 	d.fields = newFields(d.plan)
 	if d.plan.NewTable {
@@ -134,6 +129,7 @@ func (im *Import) uses(p *write.MappingPlan, d *decision) []tabular.Use {
 		isNew := im.isNew(p, t.name)
 		for _, i := range t.columns {
 			uses[i].Inferred = uses[i].Inferred || t.inferred || isNew
+			uses[i].Computed = uses[i].Computed || isComputed(t)
 		}
 		if d == nil && im.lacks(p, t.name) {
 			continue // its type is not known yet
@@ -225,6 +221,10 @@ func (im *Import) wider(d *decision, t *target, found []tabular.Finding) schema.
 	column, grown := t.typ, im.grown[t.name]
 	if i, direct := directColumn(t.x); direct {
 		column = found[i].Beside(t.typ)
+	}
+	// A cast would cut off the time of day.
+	if i, direct := directColumn(t.x); direct && d.columns[i].Type.Kind == schema.KindTimestamp {
+		grown = column
 	}
 	// Numbers and times widen once a value does not fit, for 12.00 fits an INT. They widen for the whole column then.
 	if k := column.Kind; k != schema.KindText && k != schema.KindSet && schema.Widen(t.typ, grown) == t.typ {

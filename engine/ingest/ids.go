@@ -2,7 +2,9 @@ package ingest
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"unicode/utf8"
 
@@ -16,6 +18,9 @@ import (
 func (t *table) mendIDs() {
 	t.checkUnrounded(t.m.key)
 	t.checkUnrounded(t.m.event)
+	if t.m.integerKeys {
+		t.mendKeys()
+	}
 	if t.ids == nil || t.m.plan.ByText || !t.someToMend() {
 		return
 	}
@@ -41,6 +46,35 @@ func (t *table) mendIDs() {
 		}
 	}
 	t.ids.Texts = plain
+}
+
+// spelledInteger matches numbers such as 123.0 and 1,001. One with leading zeros is a code.
+var spelledInteger = regexp.MustCompile(`^ *-?(0|[1-9]\d*)([., ]\d+)* *$`)
+
+// mendKeys writes the keys of a look-up that are whole numbers as plain digits, by which an INT property joins them.
+func (t *table) mendKeys() {
+	var plain change.Strings
+	for i := range t.b.Rows {
+		key := t.keys.Text(i)
+		if bytes.ContainsAny(key, "., ") && spelledInteger.Match(key) {
+			key = t.integerKey(i, key)
+		}
+		plain.Append(key)
+	}
+	t.keys.Texts = plain
+}
+
+func (t *table) integerKey(row int, cell []byte) []byte {
+	from := &t.b.Columns[t.m.key.column]
+	number, err := from.Form.Read(string(cell), from.IsNumber(row) || from.Type.Numeric(), schema.Type{Kind: schema.KindInt}, t.m.env.Zone)
+	if errors.Is(err, tabular.ErrTwoReadings) {
+		t.reject(row, from.Name, err.Error())
+	}
+	if err != nil || number.Null() {
+		return cell
+	}
+	t.mended[integerKeys].add(cell)
+	return number.Append(nil)
 }
 
 func (t *table) someToMend() bool {

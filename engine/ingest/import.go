@@ -40,15 +40,16 @@ type Import struct {
 	cfg Config
 	sch *schema.Schema // of the base
 
-	survey   tabular.Survey
-	surveyed bool          // the whole file
-	columns  []bind.Column // that were seen
-	shape    int           // of the batch that showed them
-	crowd    crowd
-	outline  *write.MappingPlan // of columns under sch; nil if either has changed
-	cached   *cachedOutline     // has outline; nil if the cache has not
-	expects  bool               // the survey was told of outline
-	last     boundMapping       // the mapping whose targets were last needed
+	survey     tabular.Survey
+	surveyed   bool          // the whole file
+	columns    []bind.Column // that were seen
+	shape      int           // of the batch that showed them
+	crowd      crowd
+	openScales bool               // see tabular.Column.OpenScale
+	outline    *write.MappingPlan // of columns under sch; nil if either has changed
+	cached     *cachedOutline     // has outline; nil if the cache has not
+	expects    bool               // the survey was told of outline
+	last       boundMapping       // the mapping whose targets were last needed
 
 	decision *decision              // nil if it is to be made anew
 	found    []tabular.Finding      // by which the batches so far were read
@@ -112,12 +113,10 @@ func (im *Import) unread(b *tabular.Batch) bool {
 
 // needsSurvey says whether a cell may change how others are read.
 func (im *Import) needsSurvey() bool {
-	return slices.ContainsFunc(im.columns, func(c bind.Column) bool { return c.Keyed }) ||
+	return im.openScales || slices.ContainsFunc(im.columns, func(c bind.Column) bool { return c.Keyed }) ||
 		slices.ContainsFunc(im.allTargets(im.outline), func(t target) bool {
 			isText := func(i int) bool { return im.columns[i].Text }
-			_, direct := directColumn(t.x)
-			// The types that the cells show make a new name, and say which words an expression gets as null.
-			asksTypes := im.isNew(im.outline, t.name) || t.inferred && !direct
+			asksTypes := im.isNew(im.outline, t.name) || isComputed(t) || im.outline.Table != nil
 			return len(t.readings) > 0 || t.form.Was.Storable() || asksTypes && slices.ContainsFunc(t.columns, isText)
 		})
 }
@@ -152,9 +151,14 @@ func (im *Import) outlineOf(b *tabular.Batch) error {
 			im.columns[i] = FileColumn(&b.Columns[i])
 			im.columns[i].Refused = im.crowd.refusal(i)
 			im.columns[i].OnlyNamed = im.cfg.OnlyNamed != nil && im.cfg.OnlyNamed(b.Columns[i].Name)
+			im.openScales = im.openScales || b.Columns[i].OpenScale()
 		}
 	}
-	return im.sketch()
+	err := im.sketch()
+	if known, ok := errors.AsType[*diag.Error](err); ok && known.Code == diag.Type {
+		return im.sketchTyped(b)
+	}
+	return err
 }
 
 // sketch binds the outline, unless it is bound.

@@ -37,9 +37,10 @@ type Mapper struct {
 
 // rules are what an Import has decided beside the plan.
 type rules struct {
-	forms    []*tabular.Form // of the columns
-	exactIDs bool
-	rounds   bool // see Config.Rounds
+	forms       []*tabular.Form // of the columns
+	exactIDs    bool
+	integerKeys bool // of a look-up
+	rounds      bool // see Config.Rounds
 	// way returns what to add to the reason of a value that does not fit a name, and that a type would hold; may be nil.
 	way func(name string, holds schema.Type) string
 }

@@ -15,7 +15,7 @@ type plainDecision struct {
 
 // mayBePlain says whether a batch is all that the import gets, and nothing but its cells can say how they are read.
 func (im *Import) mayBePlain(b *tabular.Batch) bool {
-	return im.cached != nil && b.First == 1 && b.Source < tabular.BatchRows && im.cfg.Dialect.LeavesCellsOpen()
+	return im.cached != nil && im.outline.Table == nil && b.First == 1 && b.Source < tabular.BatchRows && im.cfg.Dialect.LeavesCellsOpen()
 }
 
 func allPlain(uses []tabular.Use, b *tabular.Batch) bool {

@@ -104,6 +104,7 @@ const (
 	blankIDs = iota
 	decimalIDs
 	groupedIDs
+	integerKeys
 	respeltTexts
 )
 
@@ -111,6 +112,7 @@ var repairNotes = [...]struct{ noun, says string }{
 	blankIDs:     {"id", "the blanks round %s such as %s were left out; ids = 'exact' takes them as they are written"},
 	decimalIDs:   {"id", "the decimals of %s such as %s were left out; ids = 'exact' takes them as they are written"},
 	groupedIDs:   {"id", "the marks in %s such as %s were kept; if they stand between thousands, these are other contacts than those without them"},
+	integerKeys:  {"key", "the spelling of %s such as %s became that of a plain integer; ids = 'exact' takes them as they are written"},
 	respeltTexts: {"text", "the spelling of %s such as %s became that of the values from before the column was a TEXT; ALTER … TYPE TEXT ends that"},
 }
 

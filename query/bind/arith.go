@@ -23,6 +23,8 @@ func (b *binder) arith(x *ast.Binary) (plan.Expr, error) {
 		return nil, err
 	}
 
+	typeCells(b, &l, isTimeType)
+	typeCells(b, &r, isTimeType)
 	// In a subtraction, a quoted literal opposite a time is read as a time.
 	if typing.IsTime(l.E) && typing.IsText(r.E) && x.Op == ast.OpSub {
 		err = b.coerce(&r, l.E.Type())
@@ -64,6 +66,7 @@ func (b *binder) monthArith(x *ast.Binary) (e plan.Expr, ok bool, err error) {
 	if err != nil {
 		return nil, true, err
 	}
+	typeCells(b, &o, isTimeType)
 	if typing.IsText(o.E) {
 		err = b.coerce(&o, plan.Of(schema.KindTimestamp))
 	}

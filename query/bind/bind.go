@@ -273,10 +273,12 @@ func (b *binder) condition(x ast.Expr) (plan.Expr, error) {
 	if plan.Nothing(e) {
 		return typing.Unknown(), nil
 	}
-	if e.Type().Kind != schema.KindBool {
+	o := operand{X: x, E: e}
+	typeCellsAs(b, &o, schema.KindBool)
+	if o.E.Type().Kind != schema.KindBool {
 		return nil, b.notAConditionError(x, e)
 	}
-	return e, nil
+	return o.E, nil
 }
 
 // negated returns NOT e if not is set, and otherwise e.

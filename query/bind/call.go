@@ -186,6 +186,9 @@ func (b *binder) arguments(x *ast.Call, f typing.Function, args []operand) (plan
 	case typing.AnyValues:
 		if f.Fn != plan.FnCoalesce { // least and greatest compare as < does
 			b.keys.besideNumbers(args)
+			if err := typeComparedCells(b, args, true); err != nil {
+				return plan.Type{}, err
+			}
 		}
 		t, err := b.unify(args, "the arguments of "+x.Fn.Name)
 		if err == nil && f.Fn != plan.FnCoalesce && !typing.Ordered(t.Kind) {
@@ -223,12 +226,14 @@ func (b *binder) oneArgument(x *ast.Call, f typing.Function, o *operand) (plan.T
 				return result, err
 			}
 		}
+		typeCells(b, o, isTimeType)
 		want = schema.KindTimestamp
 		if f.Takes == typing.ATime && o.E.Type().Kind == schema.KindDate {
 			want = schema.KindDate
 		}
 	case typing.ASet:
 		want = schema.KindSet
+		typeCellsAs(b, o, want)
 	default:
 		b.keys.toText(o)
 		if f.Fn != plan.FnLength && f.Fn != plan.FnLocalHour {
@@ -466,6 +471,7 @@ func (b *binder) has(x *ast.Has) (plan.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
+	typeCellsAs(b, &set, schema.KindSet)
 	if set.E.Type().Kind != schema.KindSet {
 		return nil, hasTypeError(set, x)
 	}

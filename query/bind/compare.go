@@ -69,6 +69,7 @@ func (b *binder) coerceToNumber(o *operand) {
 	if isFileText(b, o.E) {
 		o.E = &plan.Cast{X: o.E, T: typing.AnyNumber, Must: true}
 	}
+	typeCells(b, o, schema.Type.Numeric)
 }
 
 // unify coerces operands to a common type, and returns it. in describes their position, for errors.
@@ -90,6 +91,9 @@ func (b *binder) unify(operands []operand, in string) (plan.Type, error) {
 
 // unifyComparison coerces the two sides of a comparison to a common type.
 func (b *binder) unifyComparison(operands []operand, op ast.Op) (plan.Type, error) {
+	if err := typeComparedCells(b, operands, op != ast.OpEq && op != ast.OpNe); err != nil {
+		return plan.Type{}, err
+	}
 	b.unquote(&operands[0], &operands[1])
 	b.keys.coerceComparison(operands, op)
 	for i := range 2 {
@@ -315,8 +319,9 @@ func (b *binder) inValues(left operand, values []ast.Expr) (*plan.In, []plan.Exp
 	out := &plan.In{X: left.E, Values: make([]schema.Value, 0, len(values))}
 	var others []plan.Expr
 	var floats *plan.In // the FLOATs among the values, for which a DECIMAL on the left is rounded
+	holdsTimes := isTimeType(cellTextsOf(b, left).reads)
 	for _, v := range values {
-		if c, ok := plainTextLiteral(left.E, v); ok {
+		if c, ok := plainTextLiteral(left.E, v); ok && !holdsTimes {
 			out.Values = append(out.Values, c)
 			continue
 		}

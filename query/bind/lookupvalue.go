@@ -36,6 +36,10 @@ func (b *binder) lookupValue(x *ast.LookupValue) (plan.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
+	// COPY has read the look-up's own keys in the same way.
+	if t, ok := b.sch.Table(x.Lookup.Name, false); ok && t.KeyKind == schema.KindInt && cellTextsOf(b, key).shown.Kind == schema.KindInt {
+		key.E = &plan.Cast{X: key.E, T: plan.Of(schema.KindInt)}
+	}
 	look.Key = key.E
 	switch key.E.Type().Kind {
 	case schema.KindText, schema.KindInt, schema.KindKey:

@@ -110,13 +110,14 @@ func (b *binder) inWindow(x *ast.InWindow) (plan.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
+	o := operand{X: x.X, E: e}
 	if typing.IsText(e) || isFileText(b, e) {
-		o := operand{X: x.X, E: e}
 		if err := b.coerce(&o, plan.Of(schema.KindTimestamp)); err != nil {
 			return nil, err
 		}
-		e = o.E
 	}
+	typeCells(b, &o, isTimeType)
+	e = o.E
 	kind := e.Type().Kind
 	if kind != schema.KindDate && kind != schema.KindTimestamp {
 		return nil, b.windowTypeError(x, e.Type())

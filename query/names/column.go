@@ -2,6 +2,7 @@ package names
 
 import (
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
@@ -27,6 +28,11 @@ type Column struct {
 
 	OnlyObjects bool // every value so far is an array of JSON objects
 	OnlyNamed   bool // * does not take it
+
+	// Reads is the type of the values that a column of texts stands for: that of the name that it is stored under, or else Infer.
+	// Comparisons use it. The zero Type leaves them texts.
+	Reads schema.Type
+	Zone  *calendar.Zone // of its times that name none; nil: that of the base
 }
 
 // column binds a name of a file's header. The plan's property id is the column's index.

@@ -15,14 +15,13 @@ import (
 
 // assignObject maps an expression to the contact, the id or a property of objects.
 func (m *mapper) assignObject(n ast.Name, o typing.Operand) (err error) {
-	text := schema.Type{Kind: schema.KindText}
 	ev := m.out.Event
 	switch name := ast.Dotted(n.Parts); {
 	case name == names.Contact:
-		m.out.Contact, err = m.Assigned(name, text, o)
+		m.out.Contact, err = m.assignedID(name, o)
 		return err
 	case name == schema.ObjectID:
-		m.out.Key, err = m.Assigned(name, text, o)
+		m.out.Key, err = m.assignedID(name, o)
 		return err
 	case slices.Contains(reservedProps, name):
 		return diag.New(diag.Invalid, n.Span(), "an object has no %s", name).
@@ -50,7 +49,7 @@ func (m *mapper) sameNames() string {
 func (m *mapper) assignColumn(n ast.Name, o typing.Operand) (err error) {
 	t := m.out.Table
 	if name := ast.Dotted(n.Parts); name == t.Key {
-		m.out.Key, err = m.Assigned(name, schema.Type{Kind: schema.KindText}, o)
+		m.out.Key, err = m.assignedID(name, o)
 		return err
 	}
 	if m.out.NewTable || takesColumns(m.sch, t) && columnAt(t, ast.Dotted(n.Parts)) < 0 {
@@ -75,7 +74,7 @@ func (m *mapper) assignColumn(n ast.Name, o typing.Operand) (err error) {
 	if err != nil {
 		return err
 	}
-	x, err := m.Assigned(t.Columns[i].Name, t.Columns[i].Type, o)
+	x, err := m.assignedValue(t.Columns[i].Name, t.Columns[i].Type, t.Inferred, o)
 	m.out.Columns = append(m.out.Columns, MappedColumn{i, x})
 	return err
 }

@@ -2,6 +2,7 @@ package write
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -128,7 +129,11 @@ func mapping(m *mapper, sch *schema.Schema) (*MappingPlan, error) {
 	if s.Where != nil {
 		m.out.Where, err = m.Condition(s.Where)
 		if err != nil {
-			return nil, err
+			asText, isValid := m.overTexts(s.Where, err)
+			if !isValid || asText.E.Type().Kind != schema.KindBool {
+				return nil, err
+			}
+			m.out.Where = asText.E
 		}
 	}
 	return m.out, m.required()
@@ -234,7 +239,11 @@ func (m *mapper) leaveOut(name, why string) {
 func (m *mapper) assign(a ast.Assign) error {
 	o, err := m.Operand(a.X)
 	if err != nil {
-		return err
+		asText, isValid := m.overTexts(a.X, err)
+		if !isValid {
+			return err
+		}
+		o = asText
 	}
 	switch {
 	case m.out.Table != nil:
@@ -255,7 +264,42 @@ func (m *mapper) assign(a ast.Assign) error {
 	return m.assignAttr(a.Name, o)
 }
 
-// assignedID binds the id of a contact. A column of FLOATs may be one: pandas makes it of whole numbers once one is missing.
+// overTexts binds an expression that the types of its columns have made fail, as they do substr(greatest(a, b), 1, 7).
+func (m *mapper) overTexts(x ast.Expr, failure error) (_ typing.Operand, isValid bool) {
+	if known, ok := errors.AsType[*diag.Error](failure); !ok || known.SQLState == diag.InvalidDatetimeFormat {
+		return typing.Operand{}, false
+	}
+	columns := slices.Clone(m.columns)
+	for i := range columns {
+		columns[i].Reads = schema.Type{}
+	}
+	v, err := bind.OverColumns(columns, m.sch, m.opt)
+	if err != nil {
+		return typing.Operand{}, false
+	}
+	o, err := v.Operand(x)
+	return o, err == nil
+}
+
+// assignedValue binds the value of a name. An inferred type takes a column of any other type, for which it then widens.
+func (m *mapper) assignedValue(name string, t schema.Type, inferred bool, o typing.Operand) (plan.Expr, error) {
+	x, err := m.Assigned(name, t, o)
+	if err == nil {
+		return x, nil
+	}
+	if column, ok := o.E.(*plan.Prop); ok && inferred && column.T.Storable() {
+		wider := Field{Name: name, Type: schema.Widen(t, column.T.Type)}
+		if wider.Type == t || Stays(m.sch, m.stmt.Target.Name, wider, m.opt) == "" {
+			return &plan.Cast{X: column, T: plan.Type{Type: t}, Must: true}, nil
+		}
+	}
+	if asText, isValid := m.overTexts(o.X, err); isValid {
+		return m.Assigned(name, t, asText)
+	}
+	return nil, err
+}
+
+// assignedID binds the id of a contact or an object, or the key of a look-up. A column of FLOATs may be one: pandas makes it of whole numbers once one is missing.
 func (m *mapper) assignedID(name string, o typing.Operand) (plan.Expr, error) {
 	if column, ok := o.E.(*plan.Prop); ok && column.T.Kind == schema.KindFloat {
 		return &plan.Cast{X: column, T: plan.Of(schema.KindText), Must: true}, nil
@@ -275,7 +319,7 @@ func (m *mapper) assignAttr(n ast.Name, o typing.Operand) error {
 		}
 		m.out.NewAttrs = append(m.out.NewAttrs, attr)
 	}
-	x, err := m.Assigned(attr.Name, attr.Type, o)
+	x, err := m.assignedValue(attr.Name, attr.Type, attr.Inferred, o)
 	m.out.Attrs = append(m.out.Attrs, MappedAttr{attr, x})
 	return err
 }
@@ -310,7 +354,7 @@ func (m *mapper) assignProp(p schema.Property, isNew bool, n ast.Name, o typing.
 		}
 		m.out.NewProps = append(m.out.NewProps, p)
 	}
-	x, err := m.Assigned(p.Name, p.Type, o)
+	x, err := m.assignedValue(p.Name, p.Type, p.Inferred, o)
 	m.out.Props = append(m.out.Props, MappedProp{p, x})
 	return err
 }

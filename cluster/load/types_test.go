@@ -1,0 +1,143 @@
+package load
+
+import (
+	"bytes"
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/apache/arrow/go/v17/arrow/array"
+	"github.com/apache/arrow/go/v17/arrow/ipc"
+	"github.com/apache/arrow/go/v17/arrow/memory"
+	"github.com/apache/arrow/go/v17/parquet/pqarrow"
+)
+
+func TestExpressionsSeeTheTypesOfColumns(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.file("o.csv", `contact;time;shipped;total;refunded;flag;zip;seen;tags
+a;29.11.2025;03.12.2025;100;20,5;yes;01234;2025-12-01T08:00:00Z;[x, y]
+b;15.12.2025;n/a;50;0;no;9;2025-12-01T13:00:00Z;[y, z]
+c;16.12.2025;17.12.2025;7;7,00;no;10;2025-12-01T13:00:00+02:00;
+`)
+	for where, want := range map[string]string{
+		"time >= '2025-12-01'":                                  "b c",
+		"time BETWEEN '2025-11-01' AND '2025-12-15'":            "a b",
+		"time IN ('2025-11-29', '2025-12-16')":                  "a c",
+		"shipped > time":                                        "a c",
+		"shipped - time > 2d":                                   "a",
+		"coalesce(nullif(shipped, 'n/a'), time) < '2025-12-16'": "a b",
+		"seen >= '2025-12-01 12:00'":                            "b",
+		"time >= '2025-12-15' WITH (timezone = 'Asia/Tokyo')":   "b c",
+		"refunded < total":                                      "a b",
+		"refunded = total":                                      "c",
+		"total > '9'":                                           "a b",
+		"coalesce(refunded, total) > 5":                         "a c",
+		"NOT flag":                                              "b c",
+		"tags HAS 'z'":                                          "b",
+
+		// These ask about texts.
+		"time LIKE '%.12.%' AND refunded < total":    "b",
+		"time = '29.11.2025'":                        "a",
+		"seen > '2025-12'":                           "a b c",
+		"refunded = '7,00'":                          "c",
+		"flag = 'yes'":                               "a",
+		"zip < '2'":                                  "a c",
+		"substr(greatest(seen, seen), 12, 2) = '08'": "a",
+	} {
+		t.Log(where)
+		s.ask("DROP EVENT IF EXISTS buy")
+		s.says(copyBuy + " (contact = contact, time = time) WHERE " + where)
+		s.is("SELECT contact FROM buy ORDER BY 1", strings.ReplaceAll(want, " ", "\n"))
+	}
+	s.says(copyBuy+" WHERE time >= '01.12.2025'", "error:", "is not a date")
+
+	s.ask("CREATE ATTRIBUTE last TEXT")
+	for range 2 { // into new names, and into those that exist
+		s.says("COPY contacts FROM '@/o.csv' (id = contact, most = greatest(total, refunded), first = least(time, shipped), last = greatest(seen, seen))")
+		s.is("SELECT most, first, last FROM contacts WHERE id = 'a'", "100.00,2025-11-29,2025-12-01T08:00:00Z")
+	}
+	s.ask("CREATE EVENT coded (total TEXT)")
+	s.says("COPY coded FROM '@/o.csv' WHERE total < '2'")
+	s.is("SELECT contact FROM coded", "a")
+}
+
+// typedFile writes rows of JSON with the columns id and x, as Parquet or Arrow.
+func (s *shop) typedFile(name string, x arrow.DataType, rows string) {
+	s.t.Helper()
+	columns := arrow.NewSchema([]arrow.Field{{Name: "id", Type: arrow.BinaryTypes.String}, {Name: "x", Type: x, Nullable: true}}, nil)
+	record, _, err := array.RecordFromJSON(memory.DefaultAllocator, columns, strings.NewReader("["+rows+"]"))
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	var file bytes.Buffer
+	if strings.HasSuffix(name, ".parquet") {
+		err = pqarrow.WriteTable(array.NewTableFromRecords(columns, []arrow.Record{record}), &file, 1<<20, nil, pqarrow.DefaultWriterProps())
+	} else {
+		w := ipc.NewWriter(&file, ipc.WithSchema(columns))
+		err = errors.Join(w.Write(record), w.Close())
+	}
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	s.file(name, file.String())
+}
+
+func TestWideDecimalsTakeTheScaleOfTheirValues(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, "CREATE ATTRIBUTE price DECIMAL(2)")
+	wide := &arrow.Decimal128Type{Precision: 38, Scale: 18}
+	for _, format := range []string{"parquet", "arrows"} {
+		for _, c := range []struct{ last, list, want string }{
+			{"12.5", "price = x", "12.50"},
+			{"12.5", "price = x * 2", "25.00"},
+			{"-1234567.125", "x = x", "-1234567.125"},
+			{"12.00048828125", "x = x", "12.00048828125"},
+			{"1.5", "x = x", "1.500000000000000000"},
+		} {
+			s.ask("DROP ATTRIBUTE IF EXISTS x")
+			s.typedFile("d."+format, wide, strings.Repeat(`{"id":"a","x":"0.25"},`, 3)+`{"id":"n"},{"id":"b","x":"`+c.last+`"}`)
+			s.says("COPY contacts FROM '@/d." + format + "' (id = id, " + c.list + ")")
+			s.is("SELECT "+strings.Fields(c.list)[0]+" FROM contacts WHERE id = 'b'", c.want)
+		}
+	}
+}
+
+func TestTypedColumnWidensAnInferredType(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, "CREATE ATTRIBUTE day DATE")
+	const load, all = "COPY contacts FROM '@/d.arrows'", "SELECT x FROM contacts ORDER BY id"
+	s.typedFile("d.arrows", arrow.FixedWidthTypes.Date32, `{"id":"a","x":"2026-01-05"}`)
+	s.says(load)
+	s.says("COPY p FROM '@/d.arrows' WITH (lookup_key = id)")
+	s.typedFile("d.arrows", arrow.FixedWidthTypes.Timestamp_ms, `{"id":"b","x":"2026-01-06T10:00:00Z"}`)
+	s.says(load+" (id = id, day = x)", "error:", "day is DATE")
+	s.says("COPY p FROM '@/d.arrows'", "is TIMESTAMP now")
+	s.says(load, "x is TIMESTAMP now")
+	s.is(all, "2026-01-05T00:00:00Z\n2026-01-06T10:00:00Z")
+	s.typedFile("d.arrows", arrow.FixedWidthTypes.Boolean, `{"id":"a","x":true}`)
+	s.says(load, "x is TEXT now")
+	s.is(all, "true\n2026-01-06T10:00:00Z")
+}
+
+func TestLookupKeyIsReadAsItsProperty(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, "TRACK buy FOR 'a' (sku = 123, version = '1.0')", "TRACK buy FOR 'b' (sku = 1001)")
+	const joined = "COUNT DID buy[p.id = 'x']"
+	s.typedFile("p.parquet", arrow.PrimitiveTypes.Float64, `{"id":"x","x":123}`)
+	s.says("COPY p FROM '@/p.parquet' (*, sku = x) WITH (lookup_key = sku)")
+	s.is(joined, "1")
+	s.file("p.csv", "sku,id\n123.0,x\n\"1,001\",x\n")
+	s.says("COPY p FROM '@/p.csv'", "plain integer")
+	s.is(joined, "2")
+	s.says("COPY contacts FROM '@/p.csv' (id = 'c', found = p[sku].id)")
+	s.is("COUNT found = 'x'", "1")
+	s.file("p.csv", "sku,id\n007,x\n 123,y\n")
+	s.says("COPY p FROM '@/p.csv'")
+	s.is("SELECT sku FROM p ORDER BY 1", "007\n1001\n123")
+
+	s.file("v.csv", "version,name\n1.0,first\n")
+	s.says("COPY v FROM '@/v.csv' WITH (lookup_key = version)")
+	s.is("COUNT DID buy[v.name = 'first']", "1")
+}
