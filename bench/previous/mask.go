@@ -5,6 +5,8 @@ import (
 	"strings"
 )
 
+const proposalText = `what the rows are to the stored events was inferred; [^(]*\(rows = '\w+'\)`
+
 var (
 	// perRun matches what no two runs share.
 	perRun = regexp.MustCompile(strings.Join([]string{
@@ -16,6 +18,8 @@ var (
 		`[0-9][0-9.,]* ([nµm]?s|rows a second)\b`, // of EXPLAIN ANALYZE
 		`(process,[a-z ]+|\bbytes,),\d+`,          // memory
 	}, "|"))
+	// proposal matches the declaration that nearly every repeated load proposes. To list it as intended would hide all other notes.
+	proposal = regexp.MustCompile(`(?m)^ *` + proposalText + `\n|,"` + proposalText + `"|"` + proposalText + `",|^"rows":"\w+"\n`)
 	// clockTime matches a time of day with parts of a second. Examples write none, so it comes from the clock.
 	clockTime = regexp.MustCompile(`\d\d:\d\d:\d\d\.\d+`)
 	// demoTime matches any time of day. The history of the demo ends at the second in which its server starts.
@@ -25,6 +29,7 @@ var (
 // mask returns a text without what differs between two runs of one program.
 func (in *instance) mask(text string) string {
 	text = strings.ReplaceAll(text, in.dir, "…")
+	text = proposal.ReplaceAllString(text, "")
 	return in.maskClock(perRun.ReplaceAllString(text, "…"))
 }
 

@@ -87,7 +87,7 @@ func TestCopyComparesWithWhatIsStored(t *testing.T) {
 func copyNights(c *client) {
 	const into, rows = "COPY buy (contact, time, n) FROM STDIN ", "a\t2026-01-01\t1\na\t2026-01-01\t1\nb\t2026-01-02\t2\n"
 	c.copyIn(into, rows, "COPY 3 Z:I")
-	c.copyIn(into, "c\t2026-01-03\t3\n"+rows, "NOTICE(1 new, 3 already in) COPY 1 Z:I")
+	c.copyIn(into, "c\t2026-01-03\t3\n"+rows, "NOTICE(1 new, 3 already in) NOTICE(what the rows are… COPY 1 Z:I")
 	c.copyIn(into+"(ROWS repeat)", "b\t2026-01-02\t9\n", "NOTICE(0 new, 0 already in, 1 differs) NOTICE(line 1 differs… COPY 0 Z:I")
 	c.copyIn(into+"(REPLACE_SINCE '2026-01-02', DRY_RUN, ALLOW_REMOVAL)", "b\t2026-01-02\t9\nb\t2026-01-02\tx\n",
 		"NOTICE(0 new, 0 already in, 1 replaced, 1 stored event removed) NOTICE(column n: … NOTICE(nothing was written; 1 of 2 rows would be rejected) COPY 0 Z:I")
@@ -116,7 +116,7 @@ func TestCopyOfATableInParts(t *testing.T) {
 		c.copyIn(into+"CSV", "b,2025-02-01,7,p\n", "COPY 1 Z:T")
 	}
 	c.script("COMMIT", "COMMIT Z:I")
-	c.copyIn(into+"CSV", "b,2025-02-01,7,p\n", "NOTICE(0 new, 1 already in) COPY 0 Z:I")
+	c.copyIn(into+"CSV", "b,2025-02-01,7,p\n", "NOTICE(0 new, 1 already in) NOTICE(what the rows are… COPY 0 Z:I")
 
 	c.copyIn(into+"CSV WHERE no > 7", "c,2025-03-01,8,p\nd,2025-03-01,1,p\n", "NOTICE(1 row left out by WHERE) COPY 1 Z:I")
 	c.copyIn(into+"CSV", "c,2025-03-01,8,q\n", "ERROR:22023@0(it is not clear… Z:I")

@@ -236,17 +236,9 @@ func (p *pass) spillAnswer(q *Question, numbers []int, found *match.Answer) erro
 			return err
 		}
 		track := part.(*change.Track)
-		if q.ByKey {
-			p.cells = cellsOf(p.cells, &spec, comparedRows(track, block.Columns), p.Options.zone)
-		}
+		identityOf := p.identitiesOf(&spec, track, block.Columns)
 		for i, ms := range track.Times {
-			next := entry{contact: xxh3.Hash(track.Contact(i)), time: ms, place: placeOf(numbers[b], i), answer: p.answers, kind: rowByID}
-			switch {
-			case q.ByKey:
-				next.at = spec.KeyOf(p.cells[i*spec.Width():], ms)
-			case q.ByID && track.EventIDs != nil:
-				next.at = track.EventIDs[i]
-			}
+			next := entry{contact: xxh3.Hash(track.Contact(i)), at: identityOf(i), time: ms, place: placeOf(numbers[b], i), answer: p.answers, kind: rowByID}
 			if err := p.spillRow(&next, found, row, spilled); err != nil {
 				return err
 			}

@@ -13,8 +13,8 @@ import (
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
-	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -48,11 +48,13 @@ type events struct {
 	rejected    rejectedRows // only if a range is replaced
 	held        held
 	repeats     repeatFinder
+	overlap     fileOverlap
 
 	passes         []*pass         // the first begins while the file is read
 	profiled       *profile        // nil until it is needed
 	labels         match.ColumnSet // the constants that have turned out to be batch labels
 	possibleLabels match.ColumnSet // those for which the evidence falls short
+	unclearLabels  match.ColumnSet // those about which the load asks
 	listing
 	tally Tally
 }
@@ -80,7 +82,7 @@ func (e *events) begin(ctx context.Context, sch *schema.Schema) error {
 		return err
 	}
 	e.stored = answer.Extent
-	e.afterCutOff = answer.CutOff || e.AfterCutOff
+	e.afterCutOff = answer.CutOff && !e.InsideRun || e.AfterCutOff
 	e.part = e.Parts.into(typeOfBase{sch.Base, event.ID}, e.stored)
 	// An id or a key means the same event in whichever part, and a range is listed as it is now.
 	if e.part != nil && !e.hasID && len(e.Options.key) == 0 && e.Options.replaceRange.Empty() {
@@ -98,9 +100,6 @@ func (e *events) close() {
 	e.memory.Lease.Release()
 }
 
-// isIdentified says whether the held rows find their events by an ID or a key.
-func (e *events) isIdentified() bool { return len(e.Options.key) > 0 || e.hasID && e.hasIDs }
-
 // add returns the rows of a batch if they need no comparison, and otherwise holds them back.
 func (e *events) add(ctx context.Context, batch *tabular.Batch, mapped *ingest.Result, plan *write.MappingPlan) (change.Part, error) {
 	track, ok := mapped.Part.(*change.Track)
@@ -112,6 +111,9 @@ func (e *events) add(ctx context.Context, batch *tabular.Batch, mapped *ingest.R
 
 	// Only the comparison finds the rows that repeat a key. In a dry run no shard tells which repeat an id either.
 	byID, byKey := e.hasID && track.EventIDs != nil, len(e.Options.key) > 0
+	if e.FileOf != nil && !byID && !byKey {
+		e.sampleFile(track, &block)
+	}
 	mustHold := !e.stored.Empty() || e.Options.Replaces() || byKey || byID && e.DryRun
 	if e.Options.AllNew() || !mustHold {
 		if byID && e.tally.firstRepeat == "" {
@@ -185,27 +187,6 @@ func (e *events) where(at place) (string, error) {
 	return e.lineOf(e.held.blocks[at.block()].firstRow, lines[at.row()]), nil
 }
 
-// checkKeys refuses rows that the key cannot identify. All such rows of a contact would be taken for one event.
-func (e *events) checkKeys(track *change.Track, block *heldBlock, lines []int64) error {
-	for _, name := range e.Options.key {
-		if name != "time" && !slices.ContainsFunc(e.columns, func(c Column) bool { return c.Name == name }) {
-			return diag.New(diag.Invalid, diag.Span{}, "the key has %s, which the rows do not fill; nothing was changed", phrase.Name(name)).
-				WithHint("a key names properties of %s as they are stored; key = () loads without one", phrase.Name(e.Stmt.Target.Name))
-		}
-	}
-	if slices.Contains(e.Options.key, "time") {
-		return nil
-	}
-	key := slices.DeleteFunc(comparedRows(track, block.columns).Props, func(c change.Column) bool { return !e.columns[c.ID].Key || e.columns[c.ID].Scope })
-	for row, line := range lines {
-		if len(key) > 0 && !slices.ContainsFunc(key, func(c change.Column) bool { return c.Op(row).Sets() }) {
-			return diag.New(diag.Invalid, diag.Span{}, "%s has no value for the key %s; nothing was changed", e.lineOf(block.firstRow, line), phrase.List(e.Options.key)).
-				WithHint("give it one, add time to the key, or leave such rows out with WHERE")
-		}
-	}
-	return nil
-}
-
 // hold keeps the rows that may have candidates apart from the others. With anyTime all may, as an id is stored under any time.
 func (e *events) hold(block heldBlock, track *change.Track, lines []int64, anyTime bool) error {
 	e.hasIDs = e.hasIDs || slices.ContainsFunc(track.EventIDs, func(id uint64) bool { return id != 0 })
@@ -263,7 +244,7 @@ func (e *events) columnsOf(track *change.Track, plan *write.MappingPlan) []int {
 // column returns the index of a property among the compared ones, or NotCompared.
 func (e *events) column(name string, typ schema.Type) int {
 	from := originOf(e.Stmt, name)
-	if from == fromLoad {
+	if from == fromLoad || e.isPartition(name) && !e.comparesPartition(name) {
 		if !slices.Contains(e.ignored, name) {
 			e.ignored = append(e.ignored, name)
 		}
@@ -278,12 +259,24 @@ func (e *events) column(name string, typ schema.Type) int {
 	return i
 }
 
+func (e *events) isPartition(name string) bool { return slices.Contains(e.Partitions, name) }
+
+// comparesPartition is true only where a difference cannot double an event. A path may name the day of the export, and earlier releases
+// stored events without its columns.
+func (e *events) comparesPartition(name string) bool {
+	return slices.Contains(e.Options.key, name) || e.Options.Replaces() && e.Options.rows != ast.RowsOverlap
+}
+
 func (e *events) finish(ctx context.Context, write Write, leftOut LeftOut) error {
 	o := &e.Options
 	if e.inRange == 0 && !o.replaceRange.Empty() && !o.allowEmpty {
 		return diag.New(diag.Invalid, diag.Span{}, "no row of the file that fits lies in the range, so all events of the range would be removed; nothing was changed").
 			WithHint("if that is meant, add the option allow_empty")
 	}
+	if err := e.spareLooseStart(ctx); err != nil {
+		return err
+	}
+	e.noteOverlappingFiles()
 	p, err := e.compare(ctx)
 	if err != nil {
 		return err

@@ -3,6 +3,7 @@ package diff
 import (
 	"bytes"
 	"context"
+	"regexp"
 	"time"
 
 	"github.com/musterdb/muster/engine/exec/match"
@@ -18,18 +19,17 @@ import (
 // setExportColumnsAside compares again without such columns, and goes on with that pass if it clearly shows a repeat.
 func (j *judgement) setExportColumnsAside(ctx context.Context) error {
 	conflicts := j.conflicts(anyPattern)
+	isRepeat, err := j.setLoaderColumnsAside(ctx, conflicts.count)
+	if isRepeat || err != nil {
+		return err
+	}
 	aside, labels := j.exportColumns(conflicts.count)
 	if aside == 0 {
 		return nil
 	}
-	without := *j
-	without.pass = j.newPass()
-	without.lead, without.aside, without.whole = j.lead, aside, j.verdicts
-	if err := without.run(ctx); err != nil {
+	without, err := j.without(ctx, aside)
+	if err != nil {
 		return err
-	}
-	if aside&j.scopeColumns() != 0 {
-		without.storedInSpan += j.unlabelledInSpan
 	}
 	gained := without.sameValues() - j.sameValues()
 	if labels != 0 { // with another label and another instant, a row is another event
@@ -47,7 +47,7 @@ func (j *judgement) setExportColumnsAside(ctx context.Context) error {
 	// Rows that follow round times and bring another column are what deliveries are to sends.
 	follows := without.delays.From > 0 && 2*without.equalRounded.count > gained
 	if labels == 0 && !follows && (hasValues || hasOwnInstants) && spansTime && isNoAccident && isWhole {
-		*j = without
+		*j = *without
 		return nil
 	}
 	// A few such rows in a file that is otherwise equal are judged as conflicts are.
@@ -59,6 +59,65 @@ func (j *judgement) setExportColumnsAside(ctx context.Context) error {
 	}
 	return nil
 }
+
+// without returns the judgement of a pass that does not compare some columns.
+func (j *judgement) without(ctx context.Context, aside match.ColumnSet) (*judgement, error) {
+	without := *j
+	without.pass = j.newPass()
+	without.lead, without.aside, without.whole = j.lead, aside, j.verdicts
+	if aside&j.scopeColumns() != 0 {
+		without.storedInSpan += j.unlabelledInSpan
+	}
+	return &without, without.run(ctx)
+}
+
+// setLoaderColumnsAside does so for the id that an extraction tool draws for each row, and for the stamp of its run. Invoices have such
+// numbers too, so this changes nothing unless the other values repeat the stored events.
+func (j *judgement) setLoaderColumnsAside(ctx context.Context, conflicts int64) (isRepeat bool, _ error) {
+	rowIDs, stamps := j.loaderColumns(conflicts)
+	aside := rowIDs | stamps
+	hasBoth := rowIDs != 0 && stamps != 0
+	goesOn := aside&j.file.varying != 0 && j.goesOn() && j.moments > 1
+	if !hasBoth && !goesOn || !j.spansTime() || !j.covers(j.pairs) {
+		return false, nil
+	}
+	without, err := j.without(ctx, aside)
+	if err != nil {
+		return false, err
+	}
+	gained := without.equal.count - j.equal.count
+	hasOwnInstants := j.file.identifies(0) && j.lastConflict%zoneStep != 0
+	agreeBeyondChance := gained >= manyPairs && 2*j.file.chanceOfEqual(j.file.agreeing(aside)) < 1
+	keepNumbers := j.file.unique&^aside != 0 && most(gained, conflicts)
+	isRepeat = keepNumbers || nearlyAll(gained, conflicts) && (j.file.singlesOut(aside) || hasBoth && (hasOwnInstants || agreeBeyondChance))
+	if isRepeat {
+		*j = *without
+	}
+	return isRepeat, nil
+}
+
+// loaderColumns returns those that differ in all conflicts, and have a text of their own in each row or may stamp a run.
+func (j *judgement) loaderColumns(conflicts int64) (rowIDs, stamps match.ColumnSet) {
+	for c := range min(len(j.columns), match.LastBit) {
+		if conflicts == 0 || j.columns[c].Scope || j.conflicts(func(how pattern) bool { return how.differing.Has(c) }).count < conflicts {
+			continue
+		}
+		value := j.file.firstValues[c]
+		text := scalar.AppendText(nil, value)
+		switch {
+		case value.Kind == schema.KindTimestamp && value.I >= j.lastConflict, unixTime.Match(text):
+			stamps |= match.SetOf(c)
+		case value.Kind == schema.KindText && j.file.unique.Has(c):
+			rowIDs |= match.SetOf(c)
+		case !j.file.varying.Has(c) && value.Kind != schema.KindDecimal && bytes.ContainsAny(text, "0123456789"):
+			stamps |= match.SetOf(c)
+		}
+	}
+	return rowIDs, stamps
+}
+
+// unixTime matches the seconds or milliseconds of a recent instant.
+var unixTime = regexp.MustCompile(`^(1[5-9]|2\d)\d{8}(\d{3}|\.\d+)?$`)
 
 // exportColumns returns the columns in which most conflicts differ, and that may tell of the export. labels are those of them that
 // may as well name a campaign, a status or an invoice.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/engine/exec/match"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 )
 
@@ -14,7 +15,7 @@ import (
 // the scope, and is compared as a column of the file is.
 //
 // Only a load that declares a range, a key or its rows has labels, and a constant that is a part of the key is never one.
-// To take a source for a batch loses events, so in doubt a constant names a source, and a note says so.
+// To take a source for a batch loses events, and the opposite doubles them. So a load asks where the rows fit both readings.
 
 // labelSearch counts the pairs of a pass whose scope lacks some constants.
 type labelSearch struct {
@@ -22,18 +23,20 @@ type labelSearch struct {
 	file       *profile
 	candidates match.ColumnSet // those constants
 	key        match.ColumnSet // the columns of the file that are in the key
+	numbers    match.ColumnSet // the numeric columns of the file
 	timeInKey  bool
 	pairs      map[match.ColumnSet]crossPairs // by the candidates in which they differ
 }
 
 // crossPairs counts the pairs of a row and an event with other constants.
 type crossPairs struct {
-	all         int64
-	latest      int64 // the time of the last row, in ms
-	sameInstant int64 // only these are evidence: a refund has the key and the values of its sale
-	timeOfDay   int64 // that instant is too exact to be shared by chance
-	equal       int64 // they have the same instant and values
-	corrected   int64 // they have the same instant, and the same key or identifying values
+	all          int64
+	latest       int64 // the time of the last row, in ms
+	sameInstant  int64 // only these are evidence: a refund has the key and the values of its sale
+	timeOfDay    int64 // that instant is too exact to be shared by chance
+	equal        int64 // they have the same instant and values
+	otherNumbers int64 // they differ in an amount or a quantity
+	corrected    int64 // they have the same instant, and the same key or identifying values
 }
 
 // withoutBatchLabels returns the first pass, or if the statement has labels a new one whose scope lacks them.
@@ -44,6 +47,9 @@ func (e *events) withoutBatchLabels(ctx context.Context, first *pass) (*pass, er
 	labels, err := e.findBatchLabels(ctx)
 	if err != nil {
 		return nil, err
+	}
+	if labels == 0 && e.unclearLabels != 0 {
+		return nil, e.askAboutLabel()
 	}
 	if labels == 0 {
 		e.notePossibleLabels()
@@ -66,7 +72,7 @@ func (e *events) notePossibleLabels() {
 	for c, column := range e.columns {
 		if column.Scope && e.possibleLabels.Has(c) {
 			e.tally.note("the rows resemble stored events with another value of " + phrase.Name(column.Name) +
-				", which counts as the name of a source, so both are kept; if it labels a batch, leave it out or write loaded = now() in its place; " +
+				", which counts as the name of a source, so both are kept; " + adviceForBatch + "; " +
 				adviceForSource(column.Name))
 		}
 	}
@@ -117,6 +123,11 @@ func (e *events) labelsAmong(ctx context.Context, candidates match.ColumnSet) (_
 		events: e, candidates: candidates, key: e.keyColumns() &^ e.scopeColumns(), timeInKey: slices.Contains(e.Options.key, "time"),
 		pairs: map[match.ColumnSet]crossPairs{},
 	}
+	for c, column := range e.columns {
+		if column.Type.Numeric() && !column.Scope {
+			s.numbers |= match.SetOf(c)
+		}
+	}
 	s.file, err = e.profile(ctx)
 	if err != nil {
 		return 0, err
@@ -144,14 +155,44 @@ func (e *events) labelsAmong(ctx context.Context, candidates match.ColumnSet) (_
 	if err != nil {
 		return 0, err
 	}
-	if s.repeatsOtherBatch(pairs, others, later) {
-		return labels, nil
+	own, err := e.count(ctx, e.Options.scope, match.Always)
+	if err != nil {
+		return 0, err
 	}
-	if 2*pairs.all >= min(others, e.overlapping) {
+	isKnownSource := own.Count > 0 && !e.afterCutOff
+	repeats := s.repeatsOtherBatch(pairs, others, later)
+	// The fees of orders repeat their numbers and times too, but never their amounts.
+	mayBeFurtherEvents := hardlyAny(pairs.equal, pairs.all) && (isKnownSource || nearlyAll(pairs.otherNumbers, pairs.all))
+	switch {
+	case repeats && !mayBeFurtherEvents:
+		return labels, nil
+	case repeats, !isKnownSource && s.mayRepeatOtherBatch(pairs, others):
+		e.unclearLabels |= labels
+	case 2*pairs.all >= min(others, e.overlapping):
 		e.possibleLabels |= labels
 	}
 	return 0, nil
 }
+
+// mayRepeatOtherBatch says whether half of what the file overlaps is stored with its instants and identities. Campaigns of one instant
+// share their audience, so such a file must replace all of it, value for value.
+func (s *labelSearch) mayRepeatOtherBatch(pairs crossPairs, others int64) bool {
+	if !s.keyIdentifies() && !s.spansTime() {
+		return s.Options.Replaces() && s.file.varying != 0 && pairs.equal >= others
+	}
+	repeated := pairs.equal + pairs.corrected
+	hasIdentity := s.keyIdentifies() || s.file.singlesOut(s.scopeColumns())
+	return hasIdentity && repeated > 0 && 2*repeated >= min(others, s.overlapping)
+}
+
+// askAboutLabel has a way to say either meaning.
+func (e *events) askAboutLabel() error {
+	name := e.columns[slices.Collect(e.unclearLabels.All())[0]].Name
+	return unclear{diag.New(diag.Invalid, diag.Span{}, "the rows resemble stored events with another value of %s, and it is not clear "+
+		"whether they are the same events; nothing was changed", phrase.Name(name)).WithHint("%s; %s", adviceForBatch, adviceForSource(name))}
+}
+
+const adviceForBatch = "if it labels a batch, leave it out or write loaded = now() in its place"
 
 func (s *labelSearch) add(row, event *entry) {
 	constants := row.differing & s.candidates
@@ -164,6 +205,9 @@ func (s *labelSearch) add(row, event *entry) {
 	}
 	pairs := s.pairs[constants]
 	pairs.all++
+	if row.differing&s.numbers&^s.file.counters != 0 {
+		pairs.otherNumbers++
+	}
 	pairs.latest = max(pairs.latest, row.time)
 	if row.time == event.time {
 		pairs.sameInstant++

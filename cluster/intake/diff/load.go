@@ -24,6 +24,12 @@ type Config struct {
 	DryRun  bool // nothing is written, so only the comparison can count
 	// AfterCutOff says that this run has taken the place of one that was cut off, which the catalog then no longer shows.
 	AfterCutOff bool
+	// InsideRun says that this dry run is a part of a load, whose record in the catalog looks like one that was cut off.
+	InsideRun bool
+	// Partitions names the properties that are filled from the paths of the files.
+	Partitions []string
+	// StartsLoosely says that the source has computed the start of the range to replace by its own clock and zone.
+	StartsLoosely bool
 	// Extent is that of an earlier run which this one goes on with, and whose rows all lay outside of it. It may be nil.
 	Extent *match.Span
 	Memory reserve.Account // may be nil
@@ -90,7 +96,7 @@ func (l *Load) MayRefuse() bool {
 	if l == nil || l.events == nil || l.events.stored.Empty() {
 		return false
 	}
-	return l.events.Options.rows == "" || l.events.Options.Replaces()
+	return l.events.Options.rows == "" || l.events.Options.Replaces() || len(l.events.Options.scope.columns) > 0
 }
 
 // FollowsCutOff says whether an earlier load into the type was cut off. The rows must be events.

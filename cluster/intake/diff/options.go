@@ -2,6 +2,7 @@ package diff
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 
 	"github.com/musterdb/muster/engine/exec/match"
@@ -31,6 +32,23 @@ type Options struct {
 
 // Replaces says whether the load may remove stored events.
 func (o *Options) Replaces() bool { return o.correctsIdentified() || !o.replaceRange.Empty() }
+
+// Bounds returns those of replace_since and replace_before that a statement has, in this order. They are written in the zone in which
+// the load reads times, so they also hold for a column that has none.
+func Bounds(stmt *ast.CopyFrom, sch *schema.Schema, zone *calendar.Zone, with bind.Options) (bounds []string, _ error) {
+	for _, name := range []string{ast.OptionReplaceSince, ast.OptionReplaceBefore} {
+		i := slices.IndexFunc(stmt.Options, func(o ast.Option) bool { return o.Key.Name == name })
+		if i < 0 {
+			continue
+		}
+		ms, err := constants{sch, with, zone}.instant(&stmt.Options[i])
+		if err != nil {
+			return nil, err
+		}
+		bounds = append(bounds, string(zone.AppendISO(nil, ms)))
+	}
+	return bounds, nil
+}
 
 // AllNew says whether all rows are declared to be new events.
 func (o *Options) AllNew() bool { return o.rows == ast.RowsNew }

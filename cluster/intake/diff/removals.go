@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/musterdb/muster/engine/exec/match"
+	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/schema"
@@ -11,6 +12,24 @@ import (
 
 // fewEvents is how many may well have been cancelled, wherever they lie.
 const fewEvents = 5
+
+// spareLooseStart keeps the events between the start of the range and the first row, as far as two clocks and zones can disagree. The
+// source may never have been asked for them, and no later range would bring them back.
+func (e *events) spareLooseStart(ctx context.Context) error {
+	const mostSkew = 2 * calendar.Day
+	replaced := &e.Options.replaceRange
+	if !e.StartsLoosely || e.Options.allowRemoval || e.inRange == 0 || e.span.From <= replaced.From {
+		return nil
+	}
+	spared := match.Span{From: replaced.From, To: min(e.span.From, replaced.From+mostSkew)}
+	replaced.From = spared.To
+	stored, err := e.count(ctx, e.Options.scope, spared)
+	if err == nil && stored.Count > 0 {
+		e.tally.note(counted(stored.Count, "stored event before the first row was", "stored events before the first row were") +
+			" kept, because the query may begin later than replace_since; write $1 for its bound")
+	}
+	return err
+}
 
 // checkRemovals counts the events that the file lacks, and refuses to remove them if it may lack them by accident.
 func (p *pass) checkRemovals(ctx context.Context) error {
@@ -61,7 +80,7 @@ func (p *pass) columnOfSource(ctx context.Context, listed int64) (string, error)
 	for c, column := range p.columns {
 		kind := file.firstValues[c].Kind
 		mayName := kind == schema.KindText || kind == schema.KindInt && p.heldRows > 1
-		if column.Scope || p.labels.Has(c) || file.varying.Has(c) || !mayName {
+		if column.Scope || p.labels.Has(c) || p.isPartition(column.Name) || file.varying.Has(c) || !mayName {
 			continue
 		}
 		alike, err := p.count(ctx, p.Options.scope.with(column.Name, file.firstValues[c]), p.Options.replaceRange)

@@ -12,6 +12,8 @@ type Tally struct {
 	protocol.Compared
 	// Counted says that the numbers are worth telling. They are not after a first load, whose rows are all new.
 	Counted bool
+	// Rows is the value of that option under which an undeclared load has the same outcome; empty if there is none.
+	Rows string
 
 	events      bool
 	dryRun      bool

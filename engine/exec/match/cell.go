@@ -156,9 +156,16 @@ func (s *Spec) FillCells(cells []uint64, part *change.Track, zone *calendar.Zone
 	}
 }
 
-// KeyOf returns the hash of the key of a row.
-func (s *Spec) KeyOf(cells []uint64, ms int64) uint64 {
-	digest := s.keySeed(ms)
+// IdentityOf returns what identifies a row within its contact: the hash of its key, or else its event id; 0 if it has neither. Only a
+// key needs the row's cells.
+func (s *Spec) IdentityOf(part *change.Track, row int, cells []uint64) uint64 {
+	if !s.ByKey && s.ByID && part.EventIDs != nil {
+		return part.EventIDs[row]
+	}
+	if !s.ByKey {
+		return 0
+	}
+	digest := s.keySeed(part.Times[row])
 	for c, col := range s.Columns {
 		if col.Key {
 			digest = Fold(digest, cells[c])

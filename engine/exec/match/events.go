@@ -88,12 +88,7 @@ func (s Shard) events(q *Question, contacts []uint32) (_ Answer, err error) {
 	if m.rows, err = m.cellsOfRows(q.Events); err != nil {
 		return Answer{}, err
 	}
-	if spec.ByKey {
-		err = m.findByKey(contacts)
-	} else {
-		err = m.findHits(q.Events, contacts)
-	}
-	if err != nil {
+	if err := m.findHits(q.Events, contacts); err != nil {
 		return Answer{}, err
 	}
 	if m.stored, err = m.cells(spec); err != nil {
@@ -140,17 +135,19 @@ func eachRow(parts []*change.Track, f func(row int, part *change.Track, i int)) 
 
 // findHits gives each row its key, and finds the stored events of the keys.
 func (m *matcher) findHits(parts []*change.Track, contacts []uint32) error {
-	if m.spec.ByID {
-		ids := newKeyTable(0, len(contacts))
+	if m.spec.ByID || m.spec.ByKey {
+		identities := newKeyTable(0, len(contacts))
 		eachRow(parts, func(row int, part *change.Track, i int) {
-			if contacts[row] != NoContact && part.EventIDs != nil && part.EventIDs[i] != 0 {
-				m.keyOfRow[row] = ids.add(key{contacts[row], part.EventIDs[i]})
+			identity := m.spec.IdentityOf(part, i, m.rows.of(row))
+			if contacts[row] != NoContact && (identity != 0 || m.spec.ByKey) {
+				m.keyOfRow[row] = identities.add(key{contacts[row], identity})
 			}
 		})
-		if err := m.byID(ids); err != nil {
+		m.idKeys = identities.end()
+		m.keys = m.idKeys
+		if err := m.byIdentity(identities, m.spec); err != nil || m.spec.ByKey {
 			return err
 		}
-		m.idKeys = ids.end()
 	}
 	found := make([]bool, m.idKeys)
 	for _, h := range m.hits {
@@ -167,20 +164,6 @@ func (m *matcher) findHits(parts []*change.Track, contacts []uint32) error {
 	}
 	m.keys = minutes.end()
 	return m.byMinute(minutes, m.spec.ByID)
-}
-
-// findByKey is findHits under Lookup.ByKey.
-func (m *matcher) findByKey(contacts []uint32) error {
-	keys := newKeyTable(0, len(contacts))
-	for row, contact := range contacts {
-		if contact != NoContact {
-			digest := m.spec.KeyOf(m.rows.of(row), m.timeOfRow[row])
-			m.keyOfRow[row] = keys.add(key{contact, digest})
-		}
-	}
-	m.keys = keys.end()
-	m.idKeys = m.keys
-	return m.byKey(keys, m.spec)
 }
 
 // cellsOfRows returns the cells of all rows. A column that a part lacks is null.

@@ -29,7 +29,7 @@ type Question struct {
 	Scope []schema.Value
 	// Show asks for the values of the event that is most similar to the first row.
 	Show bool
-	// EventIDs are hashes of ids that are looked for under any contact.
+	// EventIDs are hashes of ids, or with Spec.ByKey of keys, that are looked for under any contact.
 	EventIDs []uint64
 
 	Events   []*change.Track
@@ -89,7 +89,7 @@ func (s Shard) Answer(q *Question, contacts []uint32) (a Answer, err error) {
 	switch {
 	case q.Kind == AskExtent:
 		a.Extent = s.extent(event)
-		a.StoredIDs = s.storedIDs(event, q.EventIDs)
+		a.StoredIDs = s.storedIDs(q)
 	case q.Kind == AskCount:
 		a.Count, a.Unlabelled = s.count(q)
 	case q.Kind == AskList:

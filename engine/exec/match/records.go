@@ -53,7 +53,7 @@ func (s Shard) objects(spec *Spec, part *change.Objects, contacts []uint32) ([]E
 			keyOfRow[i] = ids.add(key{row, xxh3.Hash(part.Objects.At(i))})
 		}
 	}
-	if err := objects.byID(ids); err != nil {
+	if err := objects.byIdentity(ids, spec); err != nil {
 		return nil, err
 	}
 	stored, err := objects.cells(spec)

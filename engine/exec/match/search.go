@@ -79,30 +79,86 @@ type search struct {
 	hits   []hit
 }
 
-// byID finds the events that have some ids. An id says nothing of its event's time, so this reads the ids of whole tiles.
-func (s *search) byID(sought *keyTable) error {
-	// Ids are hashes, so a few of their bits rule out nearly all events before the map is asked.
-	const filterBits = 1 << 20
-	filter := make([]uint64, filterBits/64)
-	chunks := map[int]bool{}
-	for _, k := range sought.keys {
-		filter[k.at%filterBits/64] |= 1 << (k.at % 64)
-		chunks[int(k.row/schema.ChunkRows)] = true
+// identifier reads what identifies events within their contact: the hash of the key under Spec.ByKey, and otherwise the event id.
+type identifier struct {
+	Shard
+	spec    *Spec
+	memory  column.Chunk
+	digests []uint64
+}
+
+// of returns the identities of some events of a block, by their indexes in it. They are valid until the next call. It returns nil for
+// a block without any.
+func (id *identifier) of(block tile.Block, indexes []uint32) []uint64 {
+	if !id.spec.ByKey {
+		return block.IDs()
 	}
-	for chunk := range chunks {
-		t := s.View.Tile(s.event, chunk)
-		if t == nil {
+	size := len(block.Rows())
+	id.digests = slices.Grow(id.digests[:0], size)[:size]
+	for _, i := range indexes {
+		id.digests[i] = id.spec.keySeed(block.Time(int(i)))
+	}
+	for _, col := range id.spec.Columns {
+		if !col.Key || len(indexes) == 0 {
 			continue
 		}
-		for _, block := range t.Blocks() {
-			before := len(s.hits)
+		h := id.spec.hasher(col, id.Zone)
+		values := id.property(id.spec.Event, block, col.ID, &id.memory)
+		for _, i := range indexes {
+			id.digests[i] = Fold(id.digests[i], h.ofStored(values, int(i)))
+		}
+	}
+	return id.digests
+}
+
+// byIdentity finds the events that have some ids or keys. These say nothing of an event's time, so it reads whole tiles, unless
+// Lookup.Within narrows them.
+func (s *search) byIdentity(sought *keyTable, spec *Spec) error {
+	within := Always
+	if spec.ByKey {
+		within = spec.Within
+	}
+	// Identities are hashes, so a few of their bits rule out nearly all events before the table is asked.
+	const filterBits = 1 << 20
+	filter := make([]uint64, filterBits/64)
+	asked := make([]*[schema.ChunkRows / 64]uint64, s.View.Events.Chunks(s.event)) // the contacts, by chunk
+	for _, k := range sought.keys {
+		filter[k.at%filterBits/64] |= 1 << (k.at % 64)
+		chunk, row := int(k.row/schema.ChunkRows), uint16(k.row)
+		if chunk >= len(asked) {
+			continue
+		}
+		if asked[chunk] == nil {
+			asked[chunk] = new([schema.ChunkRows / 64]uint64)
+		}
+		asked[chunk][row/64] |= 1 << (row % 64)
+	}
+	reader := identifier{Shard: s.Shard, spec: spec}
+	var indexes []uint32
+	for chunk, contacts := range asked {
+		t := s.View.Tile(s.event, chunk)
+		if t == nil || contacts == nil {
+			continue
+		}
+		for _, block := range t.Blocks()[t.From(within.From):] {
+			if block.MinTime() >= within.To {
+				break
+			}
 			rows := block.Rows()
-			for i, id := range block.IDs() {
-				if filter[id%filterBits/64]>>(id%64)&1 == 0 {
+			indexes = indexes[:0]
+			for i, row := range rows {
+				if contacts[row/64]>>(row%64)&1 == 1 && (within == Always || within.Has(block.Time(i))) {
+					indexes = append(indexes, uint32(i))
+				}
+			}
+			identities := reader.of(block, indexes)
+			before := len(s.hits)
+			for _, i := range indexes {
+				if identities == nil || filter[identities[i]%filterBits/64]>>(identities[i]%64)&1 == 0 {
 					continue
 				}
-				if number, ok := sought.find(key{shardRow(chunk, rows[i]), id}); ok {
-					s.hits = append(s.hits, hit{number, int32(i), block.Time(i), block})
+				if number, ok := sought.find(key{shardRow(chunk, rows[i]), identities[i]}); ok {
+					s.hits = append(s.hits, hit{number, int32(i), block.Time(int(i)), block})
 				}
 			}
 			if err := s.Memory.Take((len(s.hits) - before) * hitBytes); err != nil {
@@ -111,48 +167,6 @@ func (s *search) byID(sought *keyTable) error {
 		}
 	}
 	return nil
-}
-
-// byKey finds the events that have some keys. It reads the columns of the key for all events of their contacts in Lookup.Within.
-func (s *search) byKey(sought *keyTable, spec *Spec) (err error) {
-	asked := make([]uint64, s.View.Events.Chunks(s.event)*schema.ChunkRows/64)
-	for _, k := range sought.keys {
-		if int(k.row/64) < len(asked) {
-			asked[k.row/64] |= 1 << (k.row % 64)
-		}
-	}
-	var memory column.Chunk
-	var digests []uint64
-	s.eachIn(s.event, spec.Within, Cursor{}, func(chunk int, block tile.Block, indexes []uint32) bool {
-		rows := block.Rows()
-		indexes = slices.DeleteFunc(indexes, func(i uint32) bool {
-			row := shardRow(chunk, rows[i])
-			return asked[row/64]>>(row%64)&1 == 0
-		})
-		digests = digests[:0]
-		for _, i := range indexes {
-			digests = append(digests, spec.keySeed(block.Time(int(i))))
-		}
-		for _, col := range spec.Columns {
-			if !col.Key || len(indexes) == 0 {
-				continue
-			}
-			h := spec.hasher(col, s.Zone)
-			values := s.property(s.event, block, col.ID, &memory)
-			for n, i := range indexes {
-				digests[n] = Fold(digests[n], h.ofStored(values, int(i)))
-			}
-		}
-		before := len(s.hits)
-		for n, i := range indexes {
-			if number, ok := sought.find(key{shardRow(chunk, rows[i]), digests[n]}); ok {
-				s.hits = append(s.hits, hit{number, int32(i), block.Time(int(i)), block})
-			}
-		}
-		err = s.Memory.Take((len(s.hits) - before) * hitBytes)
-		return err == nil
-	})
-	return err
 }
 
 // property returns the values of a property in a block, in memory; nil if all are null.

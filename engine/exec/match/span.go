@@ -77,8 +77,9 @@ func (s Shard) count(q *Question) (count, unlabelled int64) {
 	return count, unlabelled
 }
 
-// storedIDs returns those of some ids that an event has, each once.
-func (s Shard) storedIDs(event schema.EventID, ids []uint64) (stored []uint64) {
+// storedIDs returns those of a question's identities that an event of its scope has, each once.
+func (s Shard) storedIDs(q *Question) (stored []uint64) {
+	ids := q.EventIDs
 	if len(ids) == 0 {
 		return nil
 	}
@@ -86,8 +87,10 @@ func (s Shard) storedIDs(event schema.EventID, ids []uint64) (stored []uint64) {
 	for _, id := range ids {
 		wanted[id] = true
 	}
-	s.eachIn(event, Always, Cursor{}, func(_ int, block tile.Block, indexes []uint32) bool {
-		ofBlock := block.IDs()
+	reader := identifier{Shard: s, spec: &q.Spec}
+	s.eachIn(q.Spec.Event, Always, Cursor{}, func(_ int, block tile.Block, indexes []uint32) bool {
+		indexes = s.inScope(q, block, indexes, true)
+		ofBlock := reader.of(block, indexes)
 		for _, i := range indexes {
 			if ofBlock != nil && wanted[ofBlock[i]] {
 				stored = append(stored, ofBlock[i])

@@ -1,0 +1,134 @@
+package diff
+
+import (
+	"context"
+	"slices"
+
+	"github.com/musterdb/muster/engine/exec/match"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/storage/change"
+)
+
+// The identity of an event is its key if the load has one, and otherwise its ID. Both are one hash (match.Spec.IdentityOf), and all
+// later steps treat them alike.
+//
+// An identity counts within its contact, since many contacts may have an event of one campaign. So an order that has moved to another
+// customer looks new. Only the user can tell the two cases apart, and is told of them.
+
+// isIdentified says whether the held rows find their events by an ID or a key.
+func (e *events) isIdentified() bool { return len(e.Options.key) > 0 || e.hasID && e.hasIDs }
+
+// identitiesOf returns the identity of each row, or 0. columns is as in a Block.
+func (p *pass) identitiesOf(spec *match.Spec, track *change.Track, columns []int) func(row int) uint64 {
+	width := 0
+	if spec.ByKey {
+		width = spec.Width()
+		p.cells = cellsOf(p.cells, spec, comparedRows(track, columns), p.Options.zone)
+	}
+	return func(row int) uint64 { return spec.IdentityOf(track, row, p.cells[row*width:]) }
+}
+
+// checkKeys refuses rows that the key cannot identify. All such rows of a contact would be taken for one event.
+func (e *events) checkKeys(track *change.Track, block *heldBlock, lines []int64) error {
+	for _, name := range e.Options.key {
+		if name != "time" && !slices.ContainsFunc(e.columns, func(c Column) bool { return c.Name == name }) {
+			return diag.New(diag.Invalid, diag.Span{}, "the key has %s, which the rows do not fill; nothing was changed", phrase.Name(name)).
+				WithHint("a key names properties of %s as they are stored; key = () loads without one", phrase.Name(e.Stmt.Target.Name))
+		}
+	}
+	if slices.Contains(e.Options.key, "time") {
+		return nil
+	}
+	key := slices.DeleteFunc(comparedRows(track, block.columns).Props, func(c change.Column) bool { return !e.columns[c.ID].Key || e.columns[c.ID].Scope })
+	for row, line := range lines {
+		if len(key) > 0 && !slices.ContainsFunc(key, func(c change.Column) bool { return c.Op(row).Sets() }) {
+			return diag.New(diag.Invalid, diag.Span{}, "%s has no value for the key %s; nothing was changed", e.lineOf(block.firstRow, line), phrase.List(e.Options.key)).
+				WithHint("give it one, add time to the key, or leave such rows out with WHERE")
+		}
+	}
+	return nil
+}
+
+// maxSharedIDs bounds the rows that are looked for, which takes one scan of the stored ids.
+const maxSharedIDs = 1 << 16
+
+// noteSharedIDs counts the new rows whose ids are stored under other contacts.
+func (p *pass) noteSharedIDs(ctx context.Context) error {
+	// A replaced range removes the old event by itself. A key with the time, such as that of daily totals, is meant to be shared.
+	spec := p.question().Spec()
+	if !p.isIdentified() || spec.TimeInKey || p.stored.Empty() || !p.Options.replaceRange.Empty() {
+		return nil
+	}
+	ids, places, err := p.idsOfNewRows(&spec)
+	if err != nil || len(ids) == 0 {
+		return err
+	}
+	answer, err := p.Ask(ctx, p.questionAboutOwners(ids))
+	if err != nil || len(answer.StoredIDs) == 0 {
+		return err
+	}
+	slices.Sort(answer.StoredIDs)
+	var shared []place
+	for i, id := range ids {
+		if _, found := slices.BinarySearch(answer.StoredIDs, id); found {
+			shared = append(shared, places[i])
+		}
+	}
+	if len(shared) == 0 {
+		return nil
+	}
+	one, many := "an id", "ids"
+	if spec.ByKey {
+		one, many = "a key", "keys"
+	}
+	text := counted(int64(len(shared)), "new row has "+one, "new rows have "+many)
+	if len(ids) == maxSharedIDs {
+		text = "at least " + text
+	}
+	where, err := p.where(shared[0])
+	p.tally.note(text + " that another contact has, first " + where +
+		"; " + many + " count within a contact, so if these events have changed their owner, remove the old ones by loading the file with replace_since")
+	return err
+}
+
+// questionAboutOwners asks which of some identities any contact has. Each source has keys of its own, while IDs are common to all.
+func (p *pass) questionAboutOwners(ids []uint64) *Question {
+	q := &Question{Kind: match.AskExtent, Target: p.Stmt.Target.Name, EventIDs: ids}
+	if p.Options.HasKey() {
+		key := slices.DeleteFunc(slices.Clone(p.columns), func(c Column) bool { return !c.Key })
+		q.ByKey = true
+		q.Scope = p.Options.scope.values
+		q.Columns = slices.Concat(p.Options.scope.columns, key)
+	}
+	return q
+}
+
+// idsOfNewRows returns the ids of the first new rows that may be stored events. Unless rows are corrections, they have kept their times.
+func (p *pass) idsOfNewRows(spec *match.Spec) (ids []uint64, places []place, _ error) {
+	mayBeStored := p.stored
+	if p.Options.correctsIdentified() {
+		mayBeStored = match.Always
+	}
+	for block := 0; block < len(p.held.blocks) && len(ids) < maxSharedIDs; block++ {
+		if span := p.held.blocks[block].span; span.From >= mayBeStored.To || span.To <= mayBeStored.From {
+			continue
+		}
+		rows := p.verdicts.rowsWith(block, unpaired)
+		if len(rows) == 0 {
+			continue
+		}
+		track, err := p.held.track(block)
+		if err != nil {
+			return nil, nil, err
+		}
+		identityOf := p.identitiesOf(spec, track, p.held.blocks[block].columns)
+		for _, row := range rows {
+			if id := identityOf(int(row)); id != 0 && mayBeStored.Has(track.Times[row]) && len(ids) < maxSharedIDs {
+				ids = append(ids, id)
+				places = append(places, placeOf(block, int(row)))
+			}
+		}
+	}
+	return ids, places, nil
+}
