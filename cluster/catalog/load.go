@@ -67,6 +67,8 @@ type LoadChange struct {
 	Done     bool          `json:"done,omitempty"`
 	Content  uint64        `json:"content,omitempty"` // with Done
 	Trace    []byte        `json:"trace,omitempty"`   // advance: takes the place of the load's, unless it is empty
+	// Holds, with Done, leaves it to the client to end the load as an operation. It is not logged.
+	Holds bool `json:"-"`
 	// Next makes an advance begin another run of the load, from block 0 and with the trace that it has, if any. From, In and Done are then what
 	// the sender saw, and must be so still. A client sends any number but 0; its node puts the run's producer there.
 	Next uint64 `json:"next,omitempty"`

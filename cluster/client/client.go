@@ -283,11 +283,16 @@ type Advance struct {
 	Done     bool     `json:"done"`
 	Content  uint64   `json:"content,omitempty"` // with Done: of the whole file
 	Trace    []byte   `json:"trace,omitempty"`   // what is to be kept with the load, if it is Traceable
+	Holds    bool     `json:"-"`                 // with Done: its transitions wait for EndLoad
 }
 
 // AdvanceLoad records how far a load has come. Blocks are announced before they are sent.
 func (c *Client) AdvanceLoad(ctx context.Context, base string, by *Advance) error {
-	r := loadStep(base, "/loads/advance", by)
+	route := "/loads/advance"
+	if by.Holds { // not in the body, so that an earlier release ignores it
+		route += "?holds=true"
+	}
+	r := loadStep(base, route, by)
 	err := c.decodePatiently(ctx, r, &Load{})
 	if said, ok := errors.AsType[*ServerError](err); !ok || said.Status != http.StatusConflict || !r.resent {
 		return err

@@ -227,6 +227,7 @@ func (s *server) advanceLoad(w http.ResponseWriter, r *http.Request) {
 	if !readJSON(w, r, &in) {
 		return
 	}
+	in.Holds = queryOf(r).Get("holds") == "true"
 	load, err := s.session(r).AdvanceLoad(r.Context(), r.PathValue("base"), &in)
 	if err != nil {
 		fail(w, err)

@@ -17,6 +17,7 @@ import (
 func init() {
 	parameters[ast.OptionTriggers] = "false: no trigger sends the transitions that the request causes. With either value the answer counts them."
 	parameters[ast.OptionDryRun] = "true: change nothing, and answer what triggers would get."
+	parameters["holds"] = "For COPY: true if the transitions of a finished load are to wait for further loads."
 	parameters["target"] = "For COPY: contacts, or the type or look-up that the rows are of."
 	register(
 		route{pattern: "POST /v1/bases/{base}/loads/keep", name: "keepLoad", summary: "For COPY: say that a load goes on", handle: (*server).keepLoad,

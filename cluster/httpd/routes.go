@@ -168,7 +168,7 @@ func init() {
 		route{pattern: "POST /v1/bases/{base}/loads", name: "openLoad", summary: "For COPY: begin a load, or go on with it", handle: (*server).openLoad,
 			body: openLoadRequest{}, answer: catalog.Load{}},
 		route{pattern: "POST /v1/bases/{base}/loads/advance", name: "advanceLoad", summary: "For COPY: record the progress of a load", handle: (*server).advanceLoad,
-			body: catalog.LoadChange{}, answer: catalog.Load{}},
+			params: []string{"holds"}, body: catalog.LoadChange{}, answer: catalog.Load{}},
 		route{pattern: "GET /healthz", name: "health", summary: "Say that the process answers", handle: (*server).health, public: true,
 			answer: health{}},
 		route{pattern: "GET /readyz", name: "ready", summary: "Say whether the server serves", handle: (*server).ready, public: true,

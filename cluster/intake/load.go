@@ -113,7 +113,7 @@ func (w *Writer) AdvanceLoad(ctx context.Context, base string, to *catalog.LoadC
 	if err == nil && (l.Done || l.Producer != to.Producer) {
 		w.finders.End(ctx, to.Producer)
 	}
-	if err == nil && l.Done { // clients of earlier releases do not end it themselves
+	if err == nil && l.Done && !to.Holds { // clients of earlier releases do not end it themselves
 		_, err = w.node.CloseOperation(ctx, sch, Running{Key: l.Key}.Operation(sch.OriginID()).ID)
 	}
 	return l, err

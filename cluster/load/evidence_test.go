@@ -8,6 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/zeebo/xxh3"
+
+	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -64,6 +67,18 @@ func TestWhatAFileIs(t *testing.T) {
 		return rowsOf("contact,time,plan", 72, func(i int) string { return f("c%d,2026-01-%02d %02d:00,p%[1]d", i%3, day, i/3) })
 	}
 	orders := numberedAt(200, instant)
+	drawn := func(run, i int) string { return f("r%x", xxh3.HashString(f("%d/%d", run, i))) }
+	dlt := func(run int) func(int) any {
+		return func(i int) any { return f("%s,176700000%d.123456", drawn(run, i), run) }
+	}
+	extracted := func(from int, event func(i int) string) string {
+		return rowsOf("contact,time,value,raw_id,extracted_at,meta", 60, func(i int) string {
+			return f("%s,%s,%s,sync %d", event(from+i), drawn(from, i), stamp(instant(1000+from+i/7)), from)
+		})
+	}
+	view := func(i int) string { return f("c%d,%s,/home", i%9, stamp(instant(i))) }
+	total := func(i int) string { return f("c%d,2023-11-%02d,%d", i%20, 1+i/20, i%7) }
+	otherTotal := func(i int) string { return total(i) + "1" }
 
 	s := newShop(t)
 	for _, c := range []struct {
@@ -90,6 +105,11 @@ func TestWhatAFileIs(t *testing.T) {
 		{"a job that gains a constant", []string{numberedAt(100, instant), orders + "|(*, store = 'B')"}, 200},
 		{"statuses that move on", []string{window(0, "status", status), window(30, "status", status)}, 90},
 		{"the name of the run", []string{window(0, "run", always("run-1")), window(20, "run", always("run-2"))}, 80},
+		{"a loader's columns", []string{window(0, "row,load", dlt(1)), window(20, "row,load", dlt(2)), window(20, "row,load", dlt(3))}, 80},
+		{"a loader's cursor repeats one row", []string{window(0, "row,load", dlt(1)), window(59, "row,load", dlt(2))}, 119},
+		{"extracted views", []string{extracted(0, view), extracted(20, view)}, 80},
+		{"extracted totals", []string{extracted(0, total), extracted(20, total)}, 80},
+		{"extracted totals of another meter", []string{extracted(0, total), extracted(20, otherTotal)}, 120},
 		{"an age", []string{window(0, "age", func(i int) any { return i / 7 }), window(20, "age", func(i int) any { return 50 + i/7 })}, 80},
 		{"rounded seconds", []string{numberedAt(500, precise), numberedAt(510, func(i int) time.Time { return precise(i).Round(time.Second) })}, 510},
 		{"rounded minutes first", []string{numberedAt(190, func(i int) time.Time { return instant(i).Round(time.Minute) }), orders}, 200},
@@ -334,4 +354,53 @@ func TestFloatsThatAnEarlierReleaseWidenedAreIn(t *testing.T) {
 	s.says(copyBuy, "0 new, 1 already in")
 	s.says(copyBuy+" WITH (rows = 'corrected')", "1 replaced")
 	s.is("COUNT DID buy[price = 1.99]", "1")
+}
+
+func TestPartThatWidensATypeLoads(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	const rows = tabular.BatchRows + 8
+	for part := range 2 {
+		s.file("o.csv", rowsOf("contact,time,n", rows, func(i int) string {
+			n := fmt.Sprint(part + 2*i)
+			if i%100 < 2 {
+				n = "-1"
+			} else if part == 1 && i == rows-1 {
+				n += ".5"
+			}
+			return fmt.Sprintf("c%d,%s,%s", i/10, stamp(instant(i/10)), n)
+		}))
+		s.says(copyBuy)
+	}
+	s.is("SELECT count(*) FROM buy", fmt.Sprint(2*rows))
+}
+
+func TestUndeclaredLoadProposesItsDeclaration(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, createBuy)
+	const declaration = "ALTER EVENT buy WITH (rows = 'repeat')"
+	s.file("o.csv", head+orders(0, 20))
+	s.says(copyBuy)
+	s.says(copyBuy, declaration)
+	if got := s.upload(copyBuy+" WITH (dry_run)", head+orders(10, 30)).Rows; got != ast.RowsRepeat {
+		t.Errorf("a dry run proposes %q", got)
+	}
+	s.ask(declaration)
+	if report, err := s.copy(t.Context(), copyBuy); err != nil || strings.Contains(report.String(), "ALTER") {
+		t.Errorf("%v, %v", report, err)
+	}
+}
+
+func TestOrderOfAnotherContactIsNamed(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	for _, identity := range []string{"ID no", "WITH (key = (no))", "WITH (key = (store, no))"} {
+		s.ask("DROP EVENT IF EXISTS buy")
+		s.ask("CREATE EVENT buy (no INT, store TEXT) " + identity)
+		const load = copyBuy + " (*, store = 'A') WITH (rows = 'corrected')"
+		s.file("o.csv", "contact,time,no\nguest,2026-01-05,1\n")
+		s.says(load)
+		s.file("o.csv", "contact,time,no\nann,2026-01-05,2\nann,2026-01-05,1\n")
+		s.says(load, "1 new row has", "that another contact has, first line 3")
+	}
 }

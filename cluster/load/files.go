@@ -14,9 +14,8 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
-// filesOf returns the files that a COPY names by a list, folders or patterns. It returns nil for the name of one file, which is for
-// openFile to find or to miss.
-func filesOf(stmt *ast.CopyFrom) (paths []string, _ error) {
+// findFiles lists the files that a COPY names by a list, folders or patterns. The name of one file is for openFile to find or to miss.
+func (in *input) findFiles(stmt *ast.CopyFrom) error {
 	seen := map[string]bool{}
 	for _, name := range stmt.Files() {
 		info, err := os.Stat(name.Text)
@@ -24,29 +23,30 @@ func filesOf(stmt *ast.CopyFrom) (paths []string, _ error) {
 		found := []string{name.Text}
 		switch {
 		case isPattern || err == nil && info.IsDir():
-			if found, err = expand(name, isPattern, stmt.RejectsTo); err != nil {
-				return nil, err
+			found, err = in.expand(name, isPattern, stmt.RejectsTo)
+			if err != nil {
+				return err
 			}
 		case len(stmt.MoreFiles) == 0:
-			return nil, nil
+			return nil
 		case err != nil:
-			return nil, unopened(name, err)
+			return unopened(name, err)
 		case !info.Mode().IsRegular():
-			return nil, diag.New(diag.Invalid, name.At, "%s is a pipe, which cannot be one of several files", name.Text).WithHint("write its rows to a file first")
+			return diag.New(diag.Invalid, name.At, "%s is a pipe, which cannot be one of several files", name.Text).WithHint("write its rows to a file first")
 		}
 		for _, path := range found {
 			resolved, err := filepath.EvalSymlinks(absolute(path))
 			if err != nil {
-				return nil, unreadable(name, err)
+				return unreadable(name, err)
 			}
 			if seen[resolved] {
-				return nil, diag.New(diag.Invalid, name.At, "the file %s is named twice, so its rows would be loaded twice", path).WithHint("name each file once")
+				return diag.New(diag.Invalid, name.At, "the file %s is named twice, so its rows would be loaded twice", path).WithHint("name each file once")
 			}
 			seen[resolved] = true
 		}
-		paths = append(paths, found...)
+		in.parts = append(in.parts, found...)
 	}
-	return paths, nil
+	return nil
 }
 
 func absolute(path string) string {
@@ -57,10 +57,12 @@ func absolute(path string) string {
 }
 
 // expand returns the files of a folder or a pattern, without the list of rejected rows, which may be nil.
-func expand(name *ast.Literal, isPattern bool, rejects *ast.Literal) (paths []string, err error) {
+func (in *input) expand(name *ast.Literal, isPattern bool, rejects *ast.Literal) (paths []string, err error) {
 	roots := []string{name.Text}
+	folder := name.Text
 	if isPattern {
-		if roots, err = matching(name.Text); err != nil || strings.Contains(name.Text, "**") {
+		folder, roots, err = matching(name.Text)
+		if err != nil || strings.Contains(name.Text, "**") {
 			return nil, diag.New(diag.Invalid, name.At, "%s is neither a file nor a pattern", name.Text).
 				WithHint("a pattern has *, ? or [a-z] within names; a folder stands for all files below it")
 		}
@@ -79,7 +81,25 @@ func expand(name *ast.Literal, isPattern bool, rejects *ast.Literal) (paths []st
 			WithHint("paths are relative to %s, where this client runs; names that begin with . or _ are passed over", absolute("."))
 	}
 	sortParts(paths)
-	return paths, nil
+	for i := 0; i < len(paths) && err == nil; i++ {
+		err = in.addMatch(paths[i], absolute(folder), absolute(paths[i]), hasTableLog)
+	}
+	return paths, err
+}
+
+func hasTableLog(dir string) bool {
+	for _, log := range logFolders {
+		entries, err := os.ReadDir(filepath.Join(dir, log))
+		if err == nil && isHidden(log) {
+			return true
+		}
+		for _, entry := range entries {
+			if _, isLog := tableOfLog(log + "/" + entry.Name()); isLog {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 func sortParts(paths []string) {
@@ -88,8 +108,8 @@ func sortParts(paths []string) {
 	})
 }
 
-// matching returns the paths that a pattern stands for. Folders that exist are taken as they are written, such as data[prod].
-func matching(pattern string) ([]string, error) {
+// matching returns the paths that a pattern stands for below its folder. Folders that exist are taken as they are written, such as data[prod].
+func matching(pattern string) (folder string, paths []string, _ error) {
 	folder, rest := filepath.Dir(pattern), filepath.Base(pattern)
 	for folder != filepath.Dir(folder) {
 		if _, err := os.Stat(folder); err == nil {
@@ -105,7 +125,7 @@ func matching(pattern string) ([]string, error) {
 	for i := range paths {
 		paths[i] = filepath.Join(folder, paths[i])
 	}
-	return paths, err
+	return folder, paths, err
 }
 
 // appendFiles appends a file that has bytes, or all such below a folder. The system ends a circle of links with an error.

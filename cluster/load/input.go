@@ -8,6 +8,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/intake/valuelist"
+	"github.com/musterdb/muster/cluster/load/internal/pgsource"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
@@ -20,8 +21,12 @@ type input struct {
 	copy  *os.File // has no name, so nothing is left of it however the program ends
 	size  int64    // of copy
 
-	query   string                       // whose result copy has as an Arrow stream
-	objects map[string]backup.Downloaded // where in copy the parts of a bucket are
+	query    string                       // whose result copy has as an Arrow stream
+	database pgsource.Result              // of query
+	objects  map[string]backup.Downloaded // where in copy the parts of a bucket are
+
+	partitions  []tabular.Partition
+	onlyInPaths []tabular.Partition // those that no file has; known once the input was opened
 
 	uploaded bool            // copy came from a client, and name is no path on this machine
 	limits   tabular.Options // of reading copy
@@ -113,6 +118,13 @@ func (in *input) openAll(opt tabular.Options) (rowReader, error) {
 	chain, err := tabular.OpenChainWith(in.openPart, in.parts, opt)
 	if err != nil {
 		return nil, unreadable(in.name, err)
+	}
+	in.onlyInPaths = nil
+	for _, p := range in.partitions {
+		isNew := chain.AddPartition(p)
+		if isNew {
+			in.onlyInPaths = append(in.onlyInPaths, p)
+		}
 	}
 	return chain, nil
 }

@@ -51,35 +51,65 @@ type Config struct {
 	Draw func(w io.Writer, names []string, cells [][]string) error
 
 	missing *missingRows // nil without delete_missing
+	began   int64        // ms; 0 of an upload
+	step    *step        // nil unless the load is one of several that are one change
 }
 
 // Copy carries out COPY … FROM. The report says what is in even if an error ended the load.
 func Copy(ctx context.Context, cfg Config) (*Report, error) {
-	missing, err := beginMissingRows(ctx, cfg)
-	if err != nil {
-		return nil, cfg.placed(err)
+	job := &copyJob{Config: cfg}
+	defer job.close()
+	if err := job.fetch(ctx); err != nil {
+		return nil, err
 	}
-	defer missing.close()
-	file, err := inputOf(ctx, cfg.Stmt, cfg.Progress)
-	if err != nil {
-		cfg.Progress.Done()
-		return nil, cfg.placed(err)
+	return job.store(ctx)
+}
+
+// copyJob is a COPY with its input.
+type copyJob struct {
+	Config
+	file *input // nil until it is fetched
+}
+
+// fetch finds the files or reads the source, unless that is done. It changes nothing.
+func (j *copyJob) fetch(ctx context.Context) (err error) {
+	if j.file != nil {
+		return nil
 	}
-	defer file.close()
+	j.began = time.Now().UnixMilli()
+	j.missing, err = beginMissingRows(ctx, j.Config)
+	if err != nil {
+		return j.placed(err)
+	}
+	j.file, err = inputOf(ctx, j.Config)
+	if err != nil {
+		j.Progress.Done()
+		return j.placed(err)
+	}
 	// From here on nothing knows the password.
-	cfg.Stmt = new(*cfg.Stmt)
-	cfg.Stmt.File = file.name
-	cfg.missing = missing
+	j.Stmt = new(*j.Stmt)
+	j.Stmt.File = j.file.name
+	return nil
+}
+
+func (j *copyJob) store(ctx context.Context) (*Report, error) {
 	report := newReport()
-	report.files = len(file.parts)
-	err = copyInput(ctx, cfg, file, report)
-	if err == nil && missing != nil {
-		err = cfg.placed(missing.finish(ctx, report))
+	report.files = len(j.file.parts)
+	err := copyInput(ctx, j.Config, j.file, report)
+	if err == nil && j.missing != nil {
+		err = j.placed(j.missing.finish(ctx, report))
 	}
 	if err != nil && report.empty() {
 		return nil, err
 	}
 	return report, err
+}
+
+func (j *copyJob) close() {
+	j.missing.close()
+	if j.file != nil {
+		j.file.close()
+	}
 }
 
 func copyInput(ctx context.Context, cfg Config, file *input, report *Report) error {
@@ -156,10 +186,11 @@ type loader struct {
 	uncounted   string // why it does not, if that is to be said
 	trial       *trial // nil unless this is the run that counts
 
-	file      *input
-	hasEvents bool         // the rows are events
-	replace   diff.Options // what the statement says of stored events
-	hasSought bool         // the run has asked for the contacts of a block
+	file       *input
+	partitions []string     // the names that * fills from the paths
+	hasEvents  bool         // the rows are events
+	replace    diff.Options // what the statement says of stored events
+	hasSought  bool         // the run has asked for the contacts of a block
 
 	// These say how the run relates to earlier ones (begin.go).
 	cutOff      *client.Load // a positional load of this file that was cut off; nil if there is none
@@ -217,6 +248,13 @@ func (cfg Config) bindOptions() bind.Options {
 	return bind.Options{Clock: time.Now().UnixMilli(), Params: cfg.Params}
 }
 
+// optionsAtStart gives a range the same bounds in the source and in each run, even across midnight.
+func (cfg Config) optionsAtStart() bind.Options {
+	opt := cfg.bindOptions()
+	opt.Clock = cmp.Or(cfg.began, opt.Clock)
+	return opt
+}
+
 func (cfg Config) placed(err error) error {
 	var known *diag.Error
 	if errors.As(err, &known) && known.Text == "" && known.Span != (diag.Span{}) {
@@ -242,7 +280,7 @@ func (l *loader) open(ctx context.Context) (err error) {
 		return err
 	}
 	l.hasEvents = diff.HasEvents(sch, l.Stmt.Target.Name)
-	if l.replace, err = diff.OptionsOf(l.Stmt, sch, opt.Dialect.Zone, l.bindOptions()); err != nil {
+	if l.replace, err = diff.OptionsOf(l.Stmt, sch, opt.Dialect.Zone, l.optionsAtStart()); err != nil {
 		return err
 	}
 	l.oldIDs, err = diff.BeginOldIDs(ctx, l.Stmt, sch, &l.replace, l.ask)
@@ -272,6 +310,7 @@ func (l *loader) open(ctx context.Context) (err error) {
 	if l.newLookup != nil {
 		l.mapping.fit = l.createLookup
 	}
+	l.placePartitions(ctx, sch)
 	if l.dryRun && l.trial == nil {
 		return l.beginComparison(ctx, sch, nil)
 	}
@@ -426,6 +465,10 @@ func (l *loader) run(ctx context.Context) error {
 	}
 	if failed == nil {
 		l.notice()
+		if l.step != nil {
+			l.step.hold(ctx, l.operation)
+			return l.advance(ctx, nil, true)
+		}
 		var unended error
 		l.report.triggers, unended = l.operation.end(ctx) // first, for only then are they counted
 		return cmp.Or(l.advance(ctx, nil, true), unended)
@@ -451,6 +494,7 @@ func (l *loader) run(ctx context.Context) error {
 func (l *loader) notice() {
 	l.repeated.tell(l.report)
 	l.widening.tell(l.report)
+	l.noteZones()
 	for _, name := range l.reader.Unfilled(l.mapping.options.Keys) {
 		l.report.notes = append(l.report.notes, "no row of the file has a value for "+phrase.Name(name))
 	}
@@ -577,7 +621,7 @@ func (l *loader) advance(ctx context.Context, hashes []uint64, done bool) (err e
 	}
 	err = l.Client.AdvanceLoad(ctx, l.Base, &client.Advance{
 		Key: l.session.Key, Producer: l.session.Producer, From: l.announced, Hashes: hashes,
-		In: in.blocks, Rows: in.rows, Rejected: in.rejected, Done: done, Content: content, Trace: l.trace,
+		In: in.blocks, Rows: in.rows, Rejected: in.rejected, Done: done, Content: content, Trace: l.trace, Holds: done && l.step != nil,
 	})
 	if err == nil {
 		l.announced += uint64(len(hashes))

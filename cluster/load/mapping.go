@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net/url"
+	"slices"
 	"sync"
 
 	"github.com/musterdb/muster/engine/ingest"
@@ -27,6 +28,7 @@ type mapping struct {
 	sizes   [maxSenders]int // of the parts of the block before
 	memory  change.Memory   // of a group's rows, until they are encoded
 
+	unplaced []string                    // columns of the paths that * leaves out
 	surveyed bool                        // the file was looked through, if it can be read twice
 	settled  func(context.Context) error // waits until all blocks before are in
 	find     ingest.Find
@@ -37,7 +39,8 @@ func newMapping(sch *schema.Schema, stmt *ast.CopyFrom, opt options, file *input
 	m := &mapping{stmt: stmt, options: opt, file: file, reader: r}
 	m.rows = ingest.NewImport(ingest.Config{
 		Stmt: stmt, Dialect: opt.Dialect, Delimiter: r.Delimiter(), Skips: stmt.SkipBad,
-		Options: func(*schema.Schema) bind.Options { return with() },
+		OnlyNamed: func(column string) bool { return slices.Contains(m.unplaced, column) },
+		Options:   func(*schema.Schema) bind.Options { return with() },
 		Fit: func(ctx context.Context, fields []write.Field) (*schema.Schema, error) {
 			if err := m.settled(ctx); err != nil { // earlier blocks hold values of the types that were
 				return nil, err

@@ -68,13 +68,16 @@ func (o *operation) end(ctx context.Context) (*protocol.Triggers, error) {
 // endAfter ends the operation of a load that has failed for its own sake or was interrupted. After trouble with the server it stays
 // open, because the statement is to be run again.
 func (o *operation) endAfter(ctx context.Context, failure error, report *Report) {
-	own := errors.As(failure, new(*diag.Error)) || errors.As(failure, new(*fs.PathError)) || errors.Is(failure, context.Canceled)
-	if !o.wrote.Load() || !own && !isRefusal(failure) {
+	if !o.wrote.Load() || !isOwnFailure(failure) {
 		return
 	}
 	ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), endWithin)
 	defer stop()
 	report.triggers, _ = o.end(ctx) // else the server ends it after a minute
+}
+
+func isOwnFailure(err error) bool {
+	return errors.As(err, new(*diag.Error)) || errors.As(err, new(*fs.PathError)) || errors.Is(err, context.Canceled) || isRefusal(err)
 }
 
 // isUnknownRoute says whether the server is of a release that does not know a request.

@@ -166,3 +166,31 @@ func TestFilesReplaceSegmentsAndLists(t *testing.T) {
 	s.says("CREATE OR REPLACE STATIC SEGMENT p FROM '@/in.csv'")
 	s.posts("b/definition")
 }
+
+func TestConsecutiveLoadsAreOneStep(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, createBuy, "CREATE LIVE SEGMENT winback AS NEVER DID buy")
+	s.ask("CREATE TRIGGER mail ON SEGMENT winback ENTERED POST '" + s.receiver + "'")
+	script := func(texts ...string) (said string) {
+		var all []Config
+		for _, text := range texts {
+			all = append(all, Config{Client: s.client, Base: "shop", Stmt: s.statement(text).(*ast.CopyFrom)})
+		}
+		err := CopyAll(t.Context(), all, func() Progress { return silent{} }, func(r *Report) { said += r.String() })
+		return fmt.Sprint(said, err)
+	}
+	for night, second := range []string{copyBuy, copyBuy + " WITH (triggers = false)"} {
+		s.file("c.csv", fmt.Sprintf("id\nbuyer%d\nidle%[1]d\n", night))
+		s.file("o.csv", fmt.Sprintf("contact,time\nbuyer%d,2026-01-05\n", night))
+		if said := script("COPY contacts FROM '@/c.csv'", second); !strings.Contains(said, "trigger mail gets 1 transition (1 entered)") {
+			t.Error(said)
+		}
+		s.posts(fmt.Sprintf("idle%d/load", night))
+	}
+
+	s.file("c.csv", "id\nlate\n")
+	script("COPY contacts FROM '@/c.csv'", "COPY buy FROM 'postgresql://127.0.0.1/a@b' WITH (query = 'SELECT 1')")
+	s.is("COUNT id = 'late'", "0")
+	script("COPY contacts FROM '@/c.csv'", "COPY buy FROM '@/missing.csv'")
+	s.is(entered, "idle0\nidle1\nlate")
+}

@@ -74,7 +74,7 @@ func (l *loader) rehearse(ctx context.Context) error {
 	dry := newLoader(l.Config, l.file, newReport(), l.operation)
 	dry.isRehearsal = true
 	dry.Progress = silent{}
-	dry.afterCutOff = l.afterCutOff
+	dry.afterCutOff = l.comparison.FollowsCutOff()
 	err := dry.load(ctx)
 	stopsAtRow := dry.report.rejected() > dry.report.suppressed && !l.Stmt.SkipBad
 	if errors.Is(err, diff.ErrUnclear) && !stopsAtRow {

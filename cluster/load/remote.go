@@ -1,17 +1,26 @@
 package load
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/musterdb/muster/cluster/backup"
+	"github.com/musterdb/muster/cluster/client"
+	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/cluster/load/internal/pgsource"
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // A database or a bucket is read to its end into a temporary file before the load begins. So a source that fails halfway changes nothing,
@@ -31,7 +40,8 @@ func optionOf(stmt *ast.CopyFrom, name string) *ast.Option {
 }
 
 // inputOf finds the files of a COPY, or fetches its rows. The input's name has no password.
-func inputOf(ctx context.Context, stmt *ast.CopyFrom, progress Progress) (_ *input, err error) {
+func inputOf(ctx context.Context, cfg Config) (_ *input, err error) {
+	stmt := cfg.Stmt
 	name, query := stmt.File, optionOf(stmt, ast.OptionQuery)
 	switch {
 	case len(stmt.MoreFiles) > 0 && slices.ContainsFunc(stmt.Files(), isRemote):
@@ -40,15 +50,15 @@ func inputOf(ctx context.Context, stmt *ast.CopyFrom, progress Progress) (_ *inp
 		return nil, diag.New(diag.Invalid, name.At, "the option query and a connection string go together").
 			WithHint("write FROM 'postgresql://USER@HOST/DATABASE' WITH (query = 'SELECT * FROM customers')")
 	case !isRemote(name):
-		parts, err := filesOf(stmt)
-		return &input{name: name, parts: parts}, err
+		in := &input{name: name}
+		return in, in.findFiles(stmt)
 	}
 	in := &input{name: &ast.Literal{Kind: ast.LitText, Text: diag.MaskPasswords(name.Text), At: name.At}}
 	in.copy, err = temporaryFile()
 	switch {
 	case err != nil:
 	case query != nil:
-		err = in.fetchQuery(ctx, name.Text, query.Value, progress)
+		err = in.fetchQuery(ctx, cfg, query.Value)
 	default:
 		err = in.fetchObjects(ctx)
 	}
@@ -59,21 +69,68 @@ func inputOf(ctx context.Context, stmt *ast.CopyFrom, progress Progress) (_ *inp
 	if ctx.Err() != nil {
 		return nil, diag.New(diag.Canceled, diag.Span{}, "the load was interrupted; nothing was changed")
 	}
+	if errors.As(err, new(*diag.Error)) || errors.As(err, new(*client.ServerError)) || isUnreachable(err) {
+		return nil, err
+	}
 	return nil, diag.New(diag.Invalid, name.At, "the source cannot be read, and nothing was changed: %v", err)
 }
 
-func (in *input) fetchQuery(ctx context.Context, location, query string, progress Progress) error {
-	scratch, err := temporaryFile()
+func (in *input) fetchQuery(ctx context.Context, cfg Config, text string) error {
+	bounds, err := boundsOf(ctx, cfg)
 	if err != nil {
 		return err
 	}
-	defer scratch.Close()
-	in.query = query
-	if err := pgsource.Export(ctx, location, query, in.copy, scratch, func(rows int64) { progress.Update(rows, 0, 0) }); err != nil {
+	deletes := len(bounds) > 0 || optionOf(cfg.Stmt, ast.OptionDeleteMissing) != nil
+	query := pgsource.Query{Location: cfg.Stmt.File.Text, Text: text, Bounds: bounds, Complete: deletes}
+	in.query = text
+	in.database, err = pgsource.Export(ctx, query, in.copy, func(rows int64) { cfg.Progress.Update(rows, 0, 0) })
+	if err != nil {
 		return err
 	}
 	in.size, err = in.copy.Seek(0, io.SeekCurrent)
 	return err
+}
+
+func boundsOf(ctx context.Context, cfg Config) ([]string, error) {
+	opt, err := readOptions(cfg.Stmt.Options)
+	if err != nil || opt.ofEvents == nil || cfg.Base == "" {
+		return nil, err
+	}
+	sch, err := cfg.Client.Schema(ctx, cfg.Base)
+	if err != nil {
+		return nil, err
+	}
+	zone, err := bind.Zone(sch)
+	if err != nil {
+		return nil, err
+	}
+	return diff.Bounds(cfg.Stmt, sch, cmp.Or(opt.Dialect.Zone, zone), cfg.optionsAtStart())
+}
+
+// startsLoosely says whether the statement and its query each compute the start of a range.
+func (l *loader) startsLoosely() bool {
+	since := optionOf(l.Stmt, ast.OptionReplaceSince)
+	return l.file.query != "" && !l.file.database.HasBounds && since != nil && since.X != nil
+}
+
+// noteZones tells of timestamps that the database would have read as other instants.
+func (l *loader) noteZones() {
+	database, sch := l.file.database, l.mapping.rows.Schema()
+	for _, column := range database.LocalTimes {
+		if l.mapping.rows.UsesBaseZone(column) && !sameClocks(database.Zone, sch) {
+			l.report.note(fmt.Sprintf("column %s has no time zone, and was read in that of the base; the database has %s, and if the times do too, say timezone = %s",
+				phrase.Name(column), database.Zone, phrase.Text(database.Zone)))
+		}
+	}
+}
+
+// sameClocks compares a zone with that of a base in summer and in winter, because one zone has several names.
+func sameClocks(name string, sch *schema.Schema) bool {
+	zone, unknown := calendar.OfBase(name)
+	base, err := bind.Zone(sch)
+	now := time.Now().UnixMilli()
+	earlier := now - 182*calendar.Day
+	return unknown == nil && err == nil && zone.Offset(now) == base.Offset(now) && zone.Offset(earlier) == base.Offset(earlier)
 }
 
 func (in *input) fetchObjects(ctx context.Context) error {
@@ -85,7 +142,22 @@ func (in *input) fetchObjects(ctx context.Context) error {
 		return errors.New("a pattern has *, ? or [a-z] within names; a folder stands for all files below it")
 	}
 	prefix := pattern[:strings.IndexAny(pattern+"*", "*?[")]
-	objects, err := backup.Download(ctx, bucket, prefix, func(key string) bool { return namesObject(pattern, key) }, in.copy)
+	folder := pattern
+	if prefix != pattern {
+		folder = path.Dir(prefix)
+	}
+	tables := map[string]bool{}
+	noteTable := func(key string) bool {
+		if table, isLog := tableOfLog(key); isLog {
+			tables[table] = true
+		}
+		return false
+	}
+	// A table's log may lie beside the prefix, where the keys need not allow listing.
+	for _, log := range logFolders {
+		_, _ = backup.Download(ctx, bucket, path.Join(tableFolder(folder), log)+"/", noteTable, in.copy)
+	}
+	objects, err := backup.Download(ctx, bucket, prefix, func(key string) bool { return noteTable(key) || namesObject(pattern, key) }, in.copy)
 	if err != nil {
 		return err
 	}
@@ -95,6 +167,11 @@ func (in *input) fetchObjects(ctx context.Context) error {
 	in.objects = map[string]backup.Downloaded{}
 	for _, o := range objects {
 		name := bucketScheme + bucket + "/" + o.Key
+		if o.Key != pattern {
+			if err := in.addMatch(name, folder, o.Key, func(dir string) bool { return tables[dir] }); err != nil {
+				return err
+			}
+		}
 		in.objects[name] = o
 		in.parts = append(in.parts, name)
 	}

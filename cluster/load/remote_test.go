@@ -22,6 +22,7 @@ func TestFilesUnderAPrefixAreOneLoad(t *testing.T) {
 	err := store.CreateBucket("exports")
 	for key, text := range map[string]string{
 		"day/part-2.csv": "id,plan\na,free\nb,free\n", "day/part-10.csv": "id,plan\na,pro\n", "day/_SUCCESS": "done", "day/_tmp/x.csv": "id\nhidden\n",
+		"out/plan=gone/0.csv": "id\nb\n", "lake/t/_delta_log/0.json": "{}", "lake/t/k=1/p.csv": "id\nold\n",
 		"day2/a.csv": "id\nother\n", "day2/denied.csv": "id\na\n",
 	} {
 		_, failed := store.PutObject("exports", key, map[string]string{"Last-Modified": "Mon, 05 Jan 2026 10:00:00 GMT"}, strings.NewReader(text), int64(len(text)), nil)
@@ -35,7 +36,7 @@ func TestFilesUnderAPrefixAreOneLoad(t *testing.T) {
 	routes.HandleFunc("/exports/day2/denied.csv", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) })
 	bucket := httptest.NewServer(routes)
 	defer bucket.Close()
-	for name, value := range map[string]string{"AWS_ENDPOINT_URL": bucket.URL, "AWS_ACCESS_KEY_ID": "key", "AWS_SECRET_ACCESS_KEY": "secret", "AWS_SESSION_TOKEN": "", "MUSTER_S3_CREDENTIALS": ""} {
+	for name, value := range map[string]string{"AWS_ENDPOINT_URL": "no URL", "AWS_ENDPOINT_URL_S3": bucket.URL, "AWS_ACCESS_KEY_ID": "key", "AWS_SECRET_ACCESS_KEY": "secret", "AWS_SESSION_TOKEN": "", "MUSTER_S3_CREDENTIALS": ""} {
 		t.Setenv(name, value)
 	}
 	s := newShop(t)
@@ -46,6 +47,11 @@ func TestFilesUnderAPrefixAreOneLoad(t *testing.T) {
 	s.says("COPY contacts FROM 's3://exports/day2/' WITH (delete_missing = 9)", "error:", "nothing was changed")
 	s.says("COPY contacts FROM 's3://exports/da' WITH (delete_missing = 9, allow_empty)", "error:", "no such file")
 	s.is("SELECT id, plan FROM contacts ORDER BY id", "a,pro\nb,free")
+	for _, prefix := range []string{"lake", "lake/t/", "lake/t/k=1/p*"} {
+		s.says("COPY contacts FROM 's3://exports/"+prefix+"'", "error:", "export its current rows")
+	}
+	s.says("COPY contacts FROM 's3://exports/out/'")
+	s.is("SELECT id, plan FROM contacts ORDER BY id", "a,pro\nb,gone")
 }
 
 func TestNoPasswordIsShown(t *testing.T) {

@@ -145,7 +145,7 @@ func (s *shop) file(name, text string) string {
 		_ = z.Close()
 	}
 	path := filepath.Join(s.dir, name)
-	if err := os.WriteFile(path, content.Bytes(), 0o600); err != nil {
+	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, content.Bytes(), 0o600)); err != nil {
 		s.t.Fatal(err)
 	}
 	return path

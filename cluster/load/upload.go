@@ -84,6 +84,9 @@ func (u *Upload) Copy(ctx context.Context, cfg Config, limits tabular.Options) (
 		FileColumns: r.fileColumns, Columns: r.columns, Stored: r.stored, Created: r.written.Created, Rejected: r.rejected(), Filtered: r.filtered,
 		Notes: slices.Concat(r.outcomes(), r.lines(), r.foreseen), Rejections: listed(r.rejections), Triggers: cmp.Or(r.triggers, r.wouldGet),
 	}
+	if r.tally != nil && r.preview != "" {
+		out.Rows = r.tally.Rows
+	}
 	if r.tally != nil && r.tally.Counted {
 		out.Compared = &r.tally.Compared
 	} else if repeated := int64(r.written.Duplicates); repeated > 0 {

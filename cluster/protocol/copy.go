@@ -24,6 +24,8 @@ type Copied struct {
 	Triggers *Triggers      `json:"triggers,omitempty"`
 	Sample   [][]string     `json:"sample,omitempty"` // the first rows as the file has them, if only these were asked for
 	Choices  []CopyChoice   `json:"choices,omitempty"`
+	// Rows is the value of the option rows that declares what a dry run has inferred.
+	Rows string `json:"rows,omitempty"`
 }
 
 // CopyChoice is an option of COPY that a message proposes.

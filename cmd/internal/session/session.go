@@ -44,12 +44,23 @@ type Session struct {
 	zoneOf string
 }
 
-// Script carries out the statements of a text in order and stops at the first that fails.
+// Script carries out the statements of a text in order and stops at the first that fails. Consecutive loads are one change for live
+// segments.
 func (s *Session) Script(ctx context.Context, text string) error {
 	if err := s.checkParameters(text); err != nil {
 		return err
 	}
+	var loads []load.Config
 	for part := range parse.Script(text) {
+		if stmt, isLoad := part.Stmt.(*ast.CopyFrom); isLoad && part.Err == nil {
+			findFiles(stmt)
+			loads = append(loads, load.Config{Text: part.Text, Stmt: stmt})
+			continue
+		}
+		if err := s.copyFrom(ctx, loads...); err != nil {
+			return err
+		}
+		loads = nil
 		if part.Err != nil {
 			return NamingDialect(part.Text, part.Err)
 		}
@@ -57,7 +68,7 @@ func (s *Session) Script(ctx context.Context, text string) error {
 			return err
 		}
 	}
-	return nil
+	return s.copyFrom(ctx, loads...)
 }
 
 // checkParameters refuses a script whose definitions lack values, before it has made a part of them.
@@ -99,7 +110,7 @@ func (s *Session) Statement(ctx context.Context, text string, stmt ast.Stmt) err
 	case *ast.Watch:
 		return s.watch(ctx, text, stmt)
 	case *ast.CopyFrom:
-		return s.copyFrom(ctx, text, stmt)
+		return s.copyFrom(ctx, load.Config{Text: text, Stmt: stmt})
 	case *ast.CopyTo:
 		return s.copyTo(ctx, text, stmt)
 	case *ast.CreateSegment:
@@ -281,24 +292,26 @@ func (s *Session) keepZone(sch *schema.Schema) *calendar.Zone {
 	return zone
 }
 
-func (s *Session) copyFrom(ctx context.Context, text string, stmt *ast.CopyFrom) error {
-	params := map[string]schema.Value{}
-	for name, value := range s.params(stmt) {
-		encoded, err := json.Marshal(value)
-		if err != nil {
-			return err
+// copyFrom carries out loads of which only the statements are filled in.
+func (s *Session) copyFrom(ctx context.Context, loads ...load.Config) error {
+	for i, cfg := range loads {
+		params := map[string]schema.Value{}
+		for name, value := range s.params(cfg.Stmt) {
+			encoded, err := json.Marshal(value)
+			if err != nil {
+				return err
+			}
+			params[name], err = protocol.ParamValue(name, encoded)
+			if err != nil {
+				return err
+			}
 		}
-		if params[name], err = protocol.ParamValue(name, encoded); err != nil {
-			return err
+		loads[i] = load.Config{
+			Client: s.Client, Base: s.Base, Text: cfg.Text, Stmt: cfg.Stmt, Params: params, Draw: render.Texts,
 		}
 	}
-	report, err := load.Copy(ctx, load.Config{
-		Client: s.Client, Base: s.Base, Text: text, Stmt: stmt, Params: params, Progress: render.NewProgress(s.Notes, s.Terminal), Draw: render.Texts,
-	})
-	if report != nil {
-		fmt.Fprintln(s.Notes, report)
-	}
-	return err
+	newProgress := func() load.Progress { return render.NewProgress(s.Notes, s.Terminal) }
+	return load.CopyAll(ctx, loads, newProgress, func(report *load.Report) { fmt.Fprintln(s.Notes, report) })
 }
 
 func (s *Session) copyTo(ctx context.Context, text string, stmt *ast.CopyTo) error {

@@ -5,15 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"math/big"
-	"strconv"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
-	"github.com/apache/arrow/go/v17/arrow/decimal128"
-	"github.com/apache/arrow/go/v17/arrow/memory"
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/parse"
 )
 
@@ -37,23 +34,17 @@ const (
 	valueBytes   = 16     // that a value takes in a record, beside its text
 	epochDays    = 10_957 // from 1970 to 2000, from which PostgreSQL counts
 	epochMS      = epochDays * 86_400_000
-	maxScale     = 9 // leaves a DECIMAL nine digits before the point
-	maxDigits    = 38
 )
 
 // column converts the values of one column. Times and floats travel in the binary format, which no setting of the database changes.
 type column struct {
-	name   string
-	typ    arrow.DataType
+	arrow.Field
 	format int16
 	add    func(b array.Builder, value []byte) error
-
-	scaleIsOpen  bool // a numeric without a declared scale, which is kept as text until all rows are read
-	longestScale int
 }
 
 func newColumn(f pgconn.FieldDescription, isArray bool) *column {
-	c := &column{name: f.Name, typ: arrow.BinaryTypes.Binary, add: addText}
+	c := &column{Field: arrow.Field{Name: f.Name, Type: arrow.BinaryTypes.Binary, Nullable: true}, add: addText}
 	switch f.DataTypeOID {
 	case boolOID:
 		c.fixed(arrow.FixedWidthTypes.Boolean, func(b array.Builder, n int64) { b.(*array.BooleanBuilder).Append(n != 0) })
@@ -77,7 +68,7 @@ func newColumn(f pgconn.FieldDescription, isArray bool) *column {
 		c.numeric(f.TypeModifier)
 	}
 	if isArray {
-		c.typ = arrow.ListOf(arrow.BinaryTypes.String)
+		c.Type = arrow.ListOf(arrow.BinaryTypes.String)
 		c.add = addArray
 	}
 	return c
@@ -93,7 +84,7 @@ func (c *column) appendTo(b array.Builder, value []byte) error {
 
 // fixed reads values that are big-endian integers, or the bits of a float.
 func (c *column) fixed(t arrow.DataType, add func(array.Builder, int64)) {
-	c.typ = t
+	c.Type = t
 	c.format = binaryFormat
 	c.add = func(b array.Builder, value []byte) error {
 		if len(value) == 0 || len(value) > 8 {
@@ -132,69 +123,19 @@ func addArray(b array.Builder, value []byte) error {
 	return nil
 }
 
+// numeric leaves the digits to the reader of the stream, which has the one rule for the scales of decimals.
 func (c *column) numeric(modifier int32) {
 	const header, scaleMask = 4, 0xffff
-	if scale := int(modifier-header) & scaleMask; modifier >= header && scale <= maxScale {
-		c.setScale(scale)
-		return
+	scale := -1
+	if modifier >= header {
+		scale = int(modifier-header) & scaleMask
 	}
-	c.scaleIsOpen = true
-	c.add = func(b array.Builder, value []byte) error {
-		_, decimals, _ := bytes.Cut(value, []byte("."))
-		if len(decimals) > maxScale {
-			decimals = bytes.TrimRight(decimals, "0")
-		}
-		c.longestScale = max(c.longestScale, len(decimals))
-		return addText(b, value)
-	}
-}
-
-// setScale makes the column a DECIMAL, or a FLOAT for the many decimals of a quotient.
-func (c *column) setScale(scale int) {
-	if scale > maxScale {
-		c.typ = arrow.PrimitiveTypes.Float64
-		c.add = func(b array.Builder, value []byte) error { return b.AppendValueFromString(string(value)) }
-		return
-	}
-	c.typ = &arrow.Decimal128Type{Precision: maxDigits, Scale: int32(scale)}
-	var digits []byte
+	c.Field = tabular.NumeralField(c.Name, scale)
 	c.add = func(b array.Builder, value []byte) error {
 		if string(value) == "NaN" {
 			b.AppendNull()
 			return nil
 		}
-		whole, decimals, _ := bytes.Cut(value, []byte("."))
-		digits = append(append(digits[:0], whole...), decimals...)
-		for len(digits) < len(whole)+scale {
-			digits = append(digits, '0')
-		}
-		n, err := parseDigits(digits[:len(whole)+scale]) // only zeros are cut off
-		b.(*array.Decimal128Builder).Append(n)
-		return err
+		return addText(b, value)
 	}
-}
-
-func parseDigits(digits []byte) (decimal128.Num, error) {
-	if n, err := strconv.ParseInt(string(digits), 10, 64); err == nil {
-		return decimal128.FromI64(n), nil
-	}
-	n, ok := new(big.Int).SetString(string(digits), 10)
-	if !ok || len(digits) > maxDigits {
-		return decimal128.Num{}, fmt.Errorf("the number is infinite, or has more than %d digits; select x::float8, or x::text", maxDigits)
-	}
-	return decimal128.FromBigInt(n), nil
-}
-
-func (c *column) parseAll(texts *array.Binary) (arrow.Array, error) {
-	b := array.NewBuilder(memory.DefaultAllocator, c.typ)
-	for i := range texts.Len() {
-		var value []byte
-		if texts.IsValid(i) {
-			value = texts.Value(i)
-		}
-		if err := c.appendTo(b, value); err != nil {
-			return nil, err
-		}
-	}
-	return b.NewArray(), nil
 }

@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -33,57 +32,86 @@ func IsURL(text string) bool {
 	return strings.HasPrefix(text, "postgresql://") || strings.HasPrefix(text, "postgres://")
 }
 
-// Export runs a query in a read-only transaction and writes its rows. It needs scratch only for a numeric without a declared scale. No
-// error has the password.
-func Export(ctx context.Context, location, query string, to io.Writer, scratch io.ReadWriteSeeker, progress func(rows int64)) error {
-	conn, err := connect(ctx, location)
+// Query is what is read from a database.
+type Query struct {
+	Location string
+	Text     string
+	Bounds   []string // the values of $1 and $2, as far as the text has them
+	// Complete says that the load deletes what the result lacks. Row-level security then fails the query instead of hiding rows.
+	Complete bool
+}
+
+// Result is what the stream of rows does not show.
+type Result struct {
+	Zone       string   // of the session
+	LocalTimes []string // the columns of timestamps without a zone
+	HasBounds  bool
+}
+
+// Export runs a query in a read-only transaction and writes its rows. No error has the password.
+func Export(ctx context.Context, q Query, to io.Writer, progress func(rows int64)) (Result, error) {
+	cfg, err := configOf(q.Location)
 	if err != nil {
-		return err
+		return Result{}, err
+	}
+	conn, err := pgconn.ConnectConfig(ctx, cfg)
+	if err != nil {
+		return Result{}, err
 	}
 	defer func() { _ = conn.Close(ctx) }()
-	columns, err := describe(ctx, conn, query)
-	if err != nil {
-		return err
+	q.Complete = q.Complete && cfg.RuntimeParams["row_security"] == ""
+	result, err := q.export(ctx, conn, to, progress)
+	if refusal, ok := errors.AsType[*pgconn.PgError](err); ok && q.Complete && refusal.Routine == "check_enable_rls" {
+		err = fmt.Errorf("%w; the load would delete the hidden rows: read as a user with BYPASSRLS, or add row_security=on to the URL if that is meant", err)
 	}
-	formats := make([]int16, len(columns))
-	scaleIsOpen := false
-	for i, c := range columns {
-		formats[i] = c.format
-		scaleIsOpen = scaleIsOpen || c.scaleIsOpen
-	}
-	result := conn.ExecPrepared(ctx, "", nil, nil, formats)
-	if !scaleIsOpen {
-		return writeRows(result, columns, to, progress)
-	}
-	if err := writeRows(result, columns, scratch, progress); err != nil {
-		return err
-	}
-	return settleScales(columns, scratch, to)
+	return result, err
 }
 
-func connect(ctx context.Context, location string) (*pgconn.PgConn, error) {
-	// The parsers' errors quote the text. A password with an unescaped / or ? would be read, and shown, as a host and a database.
-	errMalformed := errors.New("the connection string is not valid, or a file that it names cannot be read; " +
-		"write postgresql://USER@HOST:PORT/DATABASE, with %XX for special characters")
-	_, rest, _ := strings.Cut(location, "://")
-	if end := strings.IndexAny(rest, "/?#"); end >= 0 && strings.Contains(rest[end:], "@") || strings.Count(rest, "@") > 1 {
-		return nil, errMalformed
-	}
-	cfg, err := pgconn.ParseConfig(location)
+func (q Query) export(ctx context.Context, conn *pgconn.PgConn, to io.Writer, progress func(rows int64)) (Result, error) {
+	isArray, err := q.begin(ctx, conn)
 	if err != nil {
-		return nil, errMalformed
+		return Result{}, err
 	}
-	cfg.ConnectTimeout = cmp.Or(cfg.ConnectTimeout, connectTimeout)
-	cfg.RuntimeParams["client_encoding"] = "UTF8"
-	cfg.RuntimeParams["application_name"] = cmp.Or(cfg.RuntimeParams["application_name"], "muster")
-	return pgconn.ConnectConfig(ctx, cfg)
+	prepared, err := conn.Prepare(ctx, "", q.Text, nil)
+	switch {
+	case err != nil:
+		return Result{}, err
+	case len(prepared.Fields) == 0:
+		return Result{}, errors.New("the query has no columns")
+	case len(prepared.ParamOIDs) > len(q.Bounds):
+		return Result{}, fmt.Errorf("$%d has no value; the parameters of a query are the statement's replace_since and replace_before", len(prepared.ParamOIDs))
+	}
+	var bounds [][]byte
+	for i := range prepared.ParamOIDs {
+		bounds = append(bounds, []byte(q.Bounds[i]))
+	}
+	result := Result{Zone: conn.ParameterStatus("TimeZone"), HasBounds: len(bounds) > 0}
+	var columns []*column
+	var formats []int16
+	for _, f := range prepared.Fields {
+		c := newColumn(f, isArray[strconv.Itoa(int(f.DataTypeOID))])
+		columns = append(columns, c)
+		formats = append(formats, c.format)
+		if f.DataTypeOID == timestampOID {
+			result.LocalTimes = append(result.LocalTimes, f.Name)
+		}
+	}
+	return result, writeRows(conn.ExecPrepared(ctx, "", bounds, nil, formats), columns, to, progress)
 }
 
-// describe prepares the query as the unnamed statement, and returns its columns.
-func describe(ctx context.Context, conn *pgconn.PgConn, query string) ([]*column, error) {
-	results, err := conn.Exec(ctx, "BEGIN READ ONLY; SELECT oid FROM pg_catalog.pg_type WHERE typcategory = 'A'").ReadAll()
-	if err != nil {
-		return nil, err
+// begin opens the transaction, and returns the numbers of the types that are arrays.
+func (q Query) begin(ctx context.Context, conn *pgconn.PgConn) (map[string]bool, error) {
+	begin := "BEGIN READ ONLY; "
+	if q.Complete {
+		begin += "SET LOCAL row_security = off; "
+	}
+	results, err := conn.Exec(ctx, begin+"SELECT oid FROM pg_catalog.pg_type WHERE typcategory = 'A'").ReadAll()
+	const undefinedObject = "42704"
+	if refusal, ok := errors.AsType[*pgconn.PgError](err); ok && q.Complete && refusal.Code == undefinedObject {
+		// Other servers of the protocol, such as Muster itself, have no such setting.
+		q.Complete = false
+		_ = conn.Exec(ctx, "ROLLBACK").Close() // the next statement meets any trouble
+		return q.begin(ctx, conn)
 	}
 	isArray := map[string]bool{}
 	for _, result := range results {
@@ -91,24 +119,13 @@ func describe(ctx context.Context, conn *pgconn.PgConn, query string) ([]*column
 			isArray[string(bytes.Join(row, nil))] = true
 		}
 	}
-	prepared, err := conn.Prepare(ctx, "", query, nil)
-	if err != nil {
-		return nil, err
-	}
-	if len(prepared.Fields) == 0 {
-		return nil, errors.New("the query has no columns")
-	}
-	var columns []*column
-	for _, f := range prepared.Fields {
-		columns = append(columns, newColumn(f, isArray[strconv.Itoa(int(f.DataTypeOID))]))
-	}
-	return columns, nil
+	return isArray, err
 }
 
 func schemaOf(columns []*column) *arrow.Schema {
 	fields := make([]arrow.Field, len(columns))
 	for i, c := range columns {
-		fields[i] = arrow.Field{Name: c.name, Type: c.typ, Nullable: true}
+		fields[i] = c.Field
 	}
 	return arrow.NewSchema(fields, nil)
 }
@@ -126,7 +143,7 @@ func writeRows(result *pgconn.ResultReader, columns []*column, to io.Writer, pro
 		}
 		for i, value := range values {
 			if err := columns[i].appendTo(b.Field(i), value); err != nil {
-				return fmt.Errorf("row %d, column %s: %w", rows, columns[i].name, err)
+				return fmt.Errorf("row %d, column %s: %w", rows, columns[i].Name, err)
 			}
 			size += valueBytes + len(value)
 		}
@@ -143,38 +160,4 @@ func writeRows(result *pgconn.ResultReader, columns []*column, to io.Writer, pro
 		return err
 	}
 	return cmp.Or(w.Write(b.NewRecord()), w.Close())
-}
-
-// settleScales copies a stream, and gives the numerics that it has as texts the scale of their longest value.
-func settleScales(columns []*column, from io.ReadSeeker, to io.Writer) error {
-	if _, err := from.Seek(0, io.SeekStart); err != nil {
-		return err
-	}
-	r, err := ipc.NewReader(from)
-	if err != nil {
-		return err
-	}
-	for _, c := range columns {
-		if c.scaleIsOpen {
-			c.setScale(c.longestScale)
-		}
-	}
-	settled := schemaOf(columns)
-	w := ipc.NewWriter(to, ipc.WithSchema(settled))
-	for r.Next() {
-		arrays := slices.Clone(r.Record().Columns())
-		for i, c := range columns {
-			if !c.scaleIsOpen {
-				continue
-			}
-			arrays[i], err = c.parseAll(arrays[i].(*array.Binary))
-			if err != nil {
-				return fmt.Errorf("column %s: %w", c.name, err)
-			}
-		}
-		if err := w.Write(array.NewRecord(settled, arrays, r.Record().NumRows())); err != nil {
-			return err
-		}
-	}
-	return cmp.Or(r.Err(), w.Close())
 }

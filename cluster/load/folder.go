@@ -1,0 +1,143 @@
+package load
+
+import (
+	"context"
+	"net/url"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/musterdb/muster/engine/ingest"
+	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Local folders and buckets share these rules, which are those of Hive, Spark, DuckDB and pyarrow.
+
+// logFolders are where Delta Lake, Hudi and Iceberg record which files of a table are current.
+var logFolders = []string{"_delta_log", ".hoodie", "metadata"}
+
+var logFile = regexp.MustCompile(`(^|/)(_delta_log/|\.hoodie/|metadata/[^/]*\.metadata\.json)`)
+
+// tableOfLog returns the folder of the table whose log has a file.
+func tableOfLog(file string) (table string, isLog bool) {
+	at := logFile.FindStringIndex(file)
+	if at == nil {
+		return "", false
+	}
+	return path.Clean(file[:at[0]]), true
+}
+
+// tableFolder climbs out of partitions, and out of Iceberg's folder of data.
+func tableFolder(dir string) string {
+	dir = path.Clean(dir)
+	for strings.Contains(path.Base(dir), "=") || path.Base(dir) == "data" {
+		dir = path.Dir(dir)
+	}
+	return dir
+}
+
+// addMatch reads the path of a file that was found below a folder. part is its name among the input's parts.
+func (in *input) addMatch(part, folder, file string, hasLog func(dir string) bool) error {
+	for dir, top := file, tableFolder(folder); dir != top && dir != path.Dir(dir); {
+		dir = path.Dir(dir)
+		if hasLog(dir) {
+			return diag.New(diag.Invalid, in.name.At, "%s is a table of Delta Lake, Iceberg or Hudi, whose files also hold deleted and replaced rows; nothing was changed", dir).
+				WithHint("export its current rows to Parquet with a tool that reads the table's log, such as DuckDB or Spark, and load those")
+		}
+	}
+	for dir := range strings.SplitSeq(strings.TrimPrefix(path.Dir(file), path.Clean(folder)), "/") {
+		name, value, isPartition := strings.Cut(dir, "=")
+		if !isPartition || name == "" {
+			continue
+		}
+		if value == "__HIVE_DEFAULT_PARTITION__" || value == "NULL" {
+			value = ""
+		}
+		in.partition(unescaped(name)).Values[part] = unescaped(value)
+	}
+	return nil
+}
+
+func unescaped(text string) string {
+	if plain, err := url.PathUnescape(text); err == nil && utf8.ValidString(plain) {
+		return plain
+	}
+	return strings.ToValidUTF8(text, "\uFFFD")
+}
+
+func (in *input) partition(name string) tabular.Partition {
+	if i := slices.IndexFunc(in.partitions, func(p tabular.Partition) bool { return p.Name == name }); i >= 0 {
+		return in.partitions[i]
+	}
+	added := tabular.Partition{Name: name, Values: map[string]string{}}
+	in.partitions = append(in.partitions, added)
+	return added
+}
+
+// placePartitions decides which columns of the paths * takes. One that the target has no place for is left out, so that the name of a
+// folder never fails a load.
+func (l *loader) placePartitions(ctx context.Context, sch *schema.Schema) {
+	if len(l.Stmt.Map) > 0 && !l.Stmt.Star {
+		return
+	}
+	for _, p := range l.file.onlyInPaths {
+		if assigned(p.Name, l.Stmt) != nil || slices.Contains(columnsIn(l.Stmt.Map), p.Name) {
+			continue
+		}
+		name, why := l.tryPartition(ctx, sch, p)
+		if why == "" {
+			l.partitions = append(l.partitions, name)
+			continue
+		}
+		l.mapping.unplaced = append(l.mapping.unplaced, p.Name)
+		l.report.note("left out: " + phrase.Name(p.Name) + " of the paths; " + why)
+	}
+}
+
+// tryPartition drafts a row for each value. It returns the name that they go to, or why they have no place.
+func (l *loader) tryPartition(ctx context.Context, sch *schema.Schema, p tabular.Partition) (name, why string) {
+	keys := []string{"contact", "id"} // of objects
+	lookup, isLookup := sch.Table(l.Stmt.Target.Name, false)
+	switch {
+	case isLookup:
+		keys = []string{lookup.Key}
+	case l.hasEvents:
+		keys = []string{"contact", "time"}
+	case l.Stmt.Target.Name == bind.ContactsTable:
+		keys = []string{"id"}
+	}
+	if l.hasEvents && p.Name == "event_id" {
+		return "", "all rows of a file would have one id"
+	}
+	stmt := &ast.CopyFrom{Target: l.Stmt.Target, File: l.Stmt.File, Star: true}
+	for _, key := range keys {
+		filler := &ast.Call{Fn: ast.Ident{Name: "row_number"}}
+		if key == p.Name {
+			return key, ""
+		}
+		if key == "time" && l.hasEvents {
+			filler.Fn.Name = "now"
+		}
+		stmt.Map = append(stmt.Map, ast.Assign{Name: ast.Name{Parts: []ast.Ident{{Name: key}}}, X: filler})
+	}
+	options := func(*schema.Schema) bind.Options { return bind.Options{Clock: time.Now().UnixMilli()} }
+	rows := ingest.NewImport(ingest.Config{Stmt: stmt, Dialect: l.mapping.options.Dialect, Options: options}, sch)
+	drafted, err := rows.Draft(ctx, p.Batch())
+	switch {
+	case err != nil:
+		return "", messageOf(err)
+	case len(drafted.Rejected) > 0:
+		return "", drafted.Rejected[0].Reason
+	case len(rows.Plan().Renamed) > 0:
+		return rows.Plan().Renamed[0].Name, ""
+	}
+	return p.Name, ""
+}

@@ -1,0 +1,59 @@
+package load
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestPathsHaveColumns(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, "UPSERT CONTACT 'a' SET ok = TRUE", "UPSERT CONTACT 'b' SET city = 'Rome'", "CREATE ATTRIBUTE month DATE")
+	s.file("run=7/ok=false/city=New%20York/month=x/plan=path/p.csv", "id,Plan\na,pro\n")
+	s.file("run=7/ok=true/city=__HIVE_DEFAULT_PARTITION__/p.json", `{"id":"b"}`)
+	s.file("run=7/empty.csv.gz", "")
+	for _, source := range []string{"'@/run=7'", "'@/run=7/*'", "'@/run=7' WHERE NOT ok"} {
+		s.says("COPY contacts FROM "+source, "left out: month of the paths")
+		s.is("SELECT id, ok, city, Plan FROM contacts ORDER BY id", "a,false,New York,pro\nb,true,,")
+	}
+	if defined := s.ask("SHOW DEFINITIONS"); strings.Contains(defined, "run") {
+		t.Errorf("the folder that was named has become a column:\n%s", defined)
+	}
+	s.file("e/time=2026-01-05/p.json", `{"contact":"a"}`)
+	s.says("COPY buy FROM '@/e' WHERE time > '2026-01-01'", "1 row in")
+
+	s.ask("DROP BASE shop")
+	s.ask("CREATE BASE shop WITH (schema = 'strict')")
+	s.says("COPY contacts FROM '@/run=*/ok=true'", "1 row in", "left out: run of the paths")
+}
+
+func TestPathsDoubleNoEvent(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.file("d/dt=2026-01-05/p.csv", head+orders(0, 20))
+	s.file("e/dt=2026-01-06/p.csv", head+orders(0, 30))
+	for options, labelled := range map[string]string{"triggers": "10", "rows = 'overlap'": "10", "rows = 'corrected', key = (n)": "30", replacesAll: "30"} {
+		s.ask("DROP EVENT IF EXISTS buy")
+		for _, source := range []string{"d/dt=2026-01-05", "d", "e"} {
+			s.says("COPY buy FROM '@/" + source + "' WITH (" + options + ")")
+		}
+		s.is("SELECT count(*), count(dt) FROM buy", "30,"+labelled)
+	}
+	s.says("COPY twice FROM '@/d', '@/e' WITH (rows = 'overlap')", "50 rows in", "20 rows equal rows of an earlier file")
+	s.says("COPY once FROM '@/d', '@/e' WITH (key = (n))", "30 rows in")
+}
+
+func TestTableWithALogIsRefused(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	for i, log := range []string{"_delta_log/0.json", ".hoodie/hoodie.properties", "metadata/v1.metadata.json"} {
+		lake := fmt.Sprint("lake", i)
+		s.file(lake+"/t/"+log, "{}")
+		s.file(lake+"/t/data/k=1/p.csv", "id\na\n")
+		for _, source := range []string{"", "/t", "/t/data/k=1", "/t/*/*/*.csv"} {
+			s.says("COPY contacts FROM '@/"+lake+source+"'", "error:", "export its current rows")
+		}
+	}
+	s.is("COUNT", "0")
+	s.says("COPY contacts FROM '@/lake0/t/data/k=1/p.csv'", "1 row in")
+}

@@ -1,0 +1,3 @@
+package pgsource
+
+import _ "github.com/musterdb/muster/storage/testnet"
