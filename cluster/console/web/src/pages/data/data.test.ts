@@ -25,6 +25,9 @@ test('a plan becomes a statement in which every name and value is quoted', () =>
     `COPY "a b" FROM 'it''s.csv' (*, contact BY email = "E""mail", time = "when") ` +
       `WITH (null = 'n''a', header = false, triggers = 'false) AGAIN', dry_run) ON ERROR SKIP`,
   );
+  const events = { ...contacts, event: 'buy' };
+  expect(copyStatement('a.csv', events, empty, { rows: 'repeat' })).toContain("WITH (rows = 'repeat')");
+  expect(copyStatement('a.csv', events, empty, { rows: 'repeat', again: true })).not.toContain('rows');
   expect(copyStatement('a.csv', { ...contacts, time: 'left over' }, empty, {})).toBe(`COPY contacts FROM 'a.csv' (*, id = nr)`);
 });
 

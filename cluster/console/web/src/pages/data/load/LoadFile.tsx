@@ -145,8 +145,8 @@ function ChosenFile({ file, plan: given, schema, onChoose }: Chosen & { schema: 
           file={file}
           sample={sample}
           schema={schema}
-          statementOf={(manner) => copyStatement(file.name, previewed.plan, schema, manner)}
-          onLoad={(manner) => begin(previewed.plan, manner)}
+          statementOf={(manner) => copyStatement(file.name, previewed.plan, schema, { ...manner, rows: previewed.result.rows })}
+          onLoad={(manner) => begin(previewed.plan, { ...manner, rows: previewed.result.rows })}
           onChange={planning.setPlan}
           onAnswer={planning.answer}
         />

@@ -1,6 +1,6 @@
 // The COPY that does what a plan says.
 import { quoteName, quoteText, type Schema } from '../../../api';
-import { comparingOptions, isOfReading, optionText, type Option } from './options';
+import { comparingOptions, isOfReading, optionText, withOption, type Option } from './options';
 import { addsToLists, canCreate, fieldsOf, hasOption, isNumber, overwrites, rowsTypeOf, taggingOf } from './plan';
 import type { Field, Formula, Operand, Plan } from './plan';
 
@@ -63,11 +63,14 @@ export interface Manner {
   again?: boolean;
   /** No trigger sends what the rows cause. */
   silent?: boolean;
+  /** What the preview has found the rows to be to the stored events. */
+  rows?: string;
 }
 
 function statementOf(target: string, fileName: string, mapping: string[], given: Option[], manner: Manner): string {
+  const declared = manner.rows ? withOption(given, { name: 'rows', value: manner.rows }) : given;
   // AGAIN compares nothing, whatever was said of the rows before.
-  const kept = given.filter(({ name }) => !(manner.again && name in comparingOptions));
+  const kept = declared.filter(({ name }) => !(manner.again && name in comparingOptions));
   const options = [...kept.map(optionText), ...(manner.silent ? ['triggers = false'] : []), ...(manner.dryRun ? ['dry_run'] : [])];
   return [
     `COPY ${quoteName(target)} FROM ${quoteText(fileName)}`,
