@@ -5,8 +5,6 @@ import (
 
 	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/engine/ingest"
-	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/print"
 	"github.com/musterdb/muster/storage/change"
@@ -59,14 +57,6 @@ func (in *upload) beginCopy(ctx context.Context, req *Request) (done func(), _ e
 		done()
 	}
 	return done, err
-}
-
-// compare leaves only those rows in a mapped batch that are to be written now.
-func (in *upload) compare(ctx context.Context, b *tabular.Batch, res *ingest.Result) (err error) {
-	if in.compared != nil {
-		res.Part, err = in.compared.Add(ctx, b, res, in.rows.Plan())
-	}
-	return err
 }
 
 // finishCopy writes what the comparison has held back, once all other rows are written.

@@ -292,22 +292,19 @@ func (in *upload) batch(ctx context.Context, b *tabular.Batch, number uint64) er
 	if err != nil {
 		return err
 	}
-	if err := in.rejectSuppressed(ctx, b, &res); err != nil {
-		return err
-	}
-	erased, err := in.oldIDs.Follow(ctx, b, &res)
+	stages := diff.Stages{OldIDs: in.oldIDs, Suppressed: in.findSuppressed, Comparison: in.compared}
+	staged, err := stages.Run(ctx, b, &res, in.rows.Plan())
 	if err != nil {
 		return err
 	}
-	if err := in.compare(ctx, b, &res); err != nil {
-		return err
-	}
+	res.Part = staged.Write
 	if err := in.write(ctx, b, &res, number); err != nil {
 		return err
 	}
 	// A rejected row fails a COPY of PostgreSQL's protocol, and an erasure must not make every later night fail.
+	withErased := len(res.Rejected)
 	res.Rejected = slices.DeleteFunc(res.Rejected, func(row tabular.RowError) bool { return row.Reason == diff.ReasonErased })
-	in.total.Erased += int64(erased)
+	in.total.Erased += int64(withErased - len(res.Rejected))
 	in.count(int64(b.Source), res.Rejected)
 	in.total.Filtered += int64(len(res.Filtered))
 	return nil

@@ -7,7 +7,6 @@ import (
 
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/protocol"
-	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
@@ -16,17 +15,13 @@ import (
 
 // Every write refuses suppressed rows, but by then nobody knows which rows of the sender they were. So they are looked for first.
 
-// rejectSuppressed moves the suppressed rows of a mapped batch to its rejected ones.
-func (in *upload) rejectSuppressed(ctx context.Context, b *tabular.Batch, res *ingest.Result) error {
-	if res.Part == nil {
-		return nil
-	}
-	rows, err := in.node.SuppressedRows(ctx, in.sch, res.Part)
+// findSuppressed is diff.Stages.Suppressed in the server.
+func (in *upload) findSuppressed(ctx context.Context, part change.Part) (map[int]string, error) {
+	rows, err := in.node.SuppressedRows(ctx, in.sch, part)
 	for row, attribute := range rows {
 		rows[row] = node.SuppressedReason(attribute)
 	}
-	res.Reject(b, rows)
-	return err
+	return rows, err
 }
 
 // FindSuppressed is the same for a block that a client has mapped.

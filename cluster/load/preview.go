@@ -99,26 +99,12 @@ func (l *loader) previewNoRows(ctx context.Context) error {
 // draftRest counts what becomes of all rows, from the first batch on.
 func (l *loader) draftRest(ctx context.Context, b *tabular.Batch, res ingest.Result) error {
 	for ctx.Err() == nil {
-		l.missing.clearAbsentKeys(&res, l.mapping.rows)
-		erased, err := l.oldIDs.Follow(ctx, b, &res)
+		counts := block{source: int64(b.Source)}
+		_, err := l.stage(ctx, b, &res, &counts)
 		if err != nil {
 			return err
 		}
-		l.missing.note(&res, len(res.Rejected)-erased, l.oldIDs)
-		suppressed, err := l.rejectSuppressed(ctx, b, &res)
-		if err != nil {
-			return err
-		}
-		l.report.suppressed += int64(erased + suppressed)
-		l.repeated.add(res.Lookup)
-		counts := block{source: int64(b.Source), good: int64(res.Rows), stored: int64(res.Rows), filtered: int64(len(res.Filtered)), rejected: res.Rejected}
-		if l.comparison != nil {
-			heldBefore := l.comparison.Held()
-			if _, err := l.comparison.Add(ctx, b, &res, l.mapping.rows.Plan()); err != nil {
-				return err
-			}
-			counts.stored -= l.comparison.Held() - heldBefore
-		}
+		l.report.suppressed += int64(res.Refused)
 		l.report.count(counts)
 		done, total := l.reader.Progress()
 		l.Progress.Update(l.report.read, done, total)

@@ -13,6 +13,7 @@ import (
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/cluster/intake/rowhash"
+	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
@@ -107,38 +108,17 @@ func (l *loader) prepare(ctx context.Context, batch *tabular.Batch) (next block,
 	if len(mapped.Rejected) > 0 && !l.Stmt.SkipBad {
 		return next, false, l.badRow(mapped.Rejected[0], batch.First)
 	}
-	l.missing.clearAbsentKeys(&mapped, l.mapping.rows)
-	unread := len(mapped.Rejected)
-	if _, err := l.oldIDs.Follow(ctx, batch, &mapped); err != nil {
-		return next, false, err
-	}
-	part := mapped.Part
-	l.missing.note(&mapped, unread, l.oldIDs)
-	suppressed, err := l.rejectSuppressed(ctx, batch, &mapped)
+	staged, err := l.stage(ctx, batch, &mapped, &next)
 	if err != nil {
 		return next, false, err
 	}
-	next.good, next.stored, next.rejected = int64(mapped.Rows), int64(mapped.Rows), mapped.Rejected
-	next.filtered = int64(len(mapped.Filtered))
-
-	if l.isPositional() { // its blocks are the same whatever is suppressed between two runs
-		next.suppressedSent = suppressed
-	} else {
-		part = mapped.Part
+	part := staged.Write
+	if l.isPositional() { // its blocks must be the same in every run, whatever is stored or suppressed by then
+		part = staged.Resolved.Part
+		next.suppressedSent = staged.Suppressed
 	}
-	if l.comparison != nil {
-		heldBefore := l.comparison.Held()
-		needed, err := l.comparison.Add(ctx, batch, &mapped, l.mapping.rows.Plan())
-		if err != nil {
-			return next, false, err
-		}
-		next.stored -= l.comparison.Held() - heldBefore
-		if next.stored < next.good { // the block is no longer that of the file, so no run can go on after it
-			next.hash = ^next.hash
-		}
-		if !l.isPositional() { // whose blocks must be the same in every run
-			part = needed
-		}
+	if staged.Held > 0 { // the block is no longer that of the file, so no run can go on after it
+		next.hash = ^next.hash
 	}
 	if mapped.Rows == 0 {
 		return next, false, nil
@@ -146,13 +126,27 @@ func (l *loader) prepare(ctx context.Context, batch *tabular.Batch) (next block,
 	next.target, next.schema = targetOf(l.mapping.rows.Plan()), l.mapping.rows.Schema().Version
 	switch {
 	case mapped.Lookup != nil:
-		l.repeated.add(mapped.Lookup)
 		l.widening.add(mapped.Lookup)
 		next.parts = [][]byte{tables.FromFile(mapped.Lookup).Encode()}
 	case part != nil:
 		next.parts = l.mapping.deal(&change.Change{Parts: []change.Part{part}})
 	}
 	return next, false, nil
+}
+
+// stage takes a mapped batch of a load or a dry run through diff.Stages, and counts its rows in a block.
+func (l *loader) stage(ctx context.Context, batch *tabular.Batch, mapped *ingest.Result, counts *block) (diff.Staged, error) {
+	l.missing.clearAbsentKeys(mapped, l.mapping.rows)
+	unread := len(mapped.Rejected)
+	stages := diff.Stages{OldIDs: l.oldIDs, Suppressed: l.findSuppressed, Comparison: l.comparison}
+	staged, err := stages.Run(ctx, batch, mapped, l.mapping.rows.Plan())
+	l.missing.note(&staged.Resolved, unread, l.oldIDs)
+	l.repeated.add(mapped.Lookup)
+	counts.good = int64(mapped.Rows)
+	counts.stored = counts.good - staged.Held
+	counts.filtered = int64(len(mapped.Filtered))
+	counts.rejected = mapped.Rejected
+	return staged, err
 }
 
 // finishComparison hands out what the comparison has held back and finds necessary.

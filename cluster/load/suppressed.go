@@ -7,8 +7,6 @@ import (
 	"github.com/musterdb/muster/cluster/client"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/protocol"
-	"github.com/musterdb/muster/engine/ingest"
-	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -16,32 +14,31 @@ import (
 // The server refuses suppressed rows, but does not know their lines. A run that lists its rejected rows, or writes nothing, asks for
 // them block by block. Other runs only count them, and save the requests.
 
-// rejectSuppressed moves the suppressed rows of a mapped batch to its rejected ones, and returns how many there are.
-func (l *loader) rejectSuppressed(ctx context.Context, batch *tabular.Batch, mapped *ingest.Result) (int, error) {
+// findSuppressed is diff.Stages.Suppressed in a client.
+func (l *loader) findSuppressed(ctx context.Context, part change.Part) (map[int]string, error) {
 	listsRows := l.dryRun || l.Stmt.RejectsTo != nil || l.file.uploaded
-	if !listsRows || mapped.Part == nil {
-		return 0, nil
+	if !listsRows {
+		return nil, nil
 	}
 	if l.suppressions == nil {
 		first, err := l.Client.FindSuppressed(ctx, l.Base, protocol.SuppressionQuestion{})
 		if err != nil && !isUnknownRoute(err) { // a server without the route has no suppressions
-			return 0, err
+			return nil, err
 		}
 		l.suppressions = &first
 	}
 	if len(l.suppressions.Attributes) == 0 {
-		return 0, nil
+		return nil, nil
 	}
-	answer, err := l.Client.FindSuppressed(ctx, l.Base, l.questionAbout(mapped.Part))
+	answer, err := l.Client.FindSuppressed(ctx, l.Base, l.questionAbout(part))
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
 	reasons := map[int]string{}
 	for _, row := range answer.Rows {
 		reasons[row.Index] = row.Reason
 	}
-	mapped.Reject(batch, reasons)
-	return len(reasons), nil
+	return reasons, nil
 }
 
 func (l *loader) questionAbout(part change.Part) protocol.SuppressionQuestion {
