@@ -12,7 +12,6 @@ import (
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/intake/valuelist"
-	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/phrase"
@@ -43,46 +42,23 @@ type ListResult = objects.ListResult
 // long, is an error. Rows without a value are counted and left out.
 func (s *Session) FillList(ctx context.Context, req ListRequest) (objects.ListResult, error) {
 	rule := policy.OfDefinition(policy.Base("CREATE LIST", auth.Define), req.Effects).Into(req.List)
-	return guarded(ctx, s, rule, req.Base, func(ctx context.Context) (objects.ListResult, error) {
-		return s.fillList(ctx, req)
-	})
+	upload := columnUpload{req.Base, "CREATE LIST " + req.List, "value", req.Body, req.Options, req.Interrupt}
+	return guarded(ctx, s, rule, req.Base, func(ctx context.Context) (ListResult, error) { return runUpload(ctx, s, upload, req, s.fillList) })
 }
 
-// fillList is FillList after the check of the roles.
-func (s *Session) fillList(ctx context.Context, req ListRequest) (objects.ListResult, error) {
+func (s *Session) fillList(ctx context.Context, req ListRequest, r *tabular.Reader, q *runningStatement) (ListResult, error) {
 	stmt := &ast.CreateList{Name: ast.Ident{Name: req.List}, Replace: req.Replace}
-	// The upload is registered as a statement, so that SHOW QUERIES lists it and KILL can end it.
-	described := Request{Base: req.Base, Text: "CREATE LIST " + req.List + " FROM rows"}
-	ctx, q := s.running.register(ctx, s, described)
-	defer s.running.unregister(q)
-	defer interruptOnCancel(ctx, req.Interrupt)()
-	r, done, err := s.readValues(req.Body, "value", req.Options)
-	if err != nil {
-		return objects.ListResult{}, s.userError(ctx, described, readError(ctx, err))
-	}
-	defer done()
 	rows := &listRows{Session: s, req: req, status: q}
 	op, err := s.beginFilling(req.Base, req.Effects)
 	if err != nil {
-		return objects.ListResult{}, s.userError(ctx, described, err)
+		return ListResult{}, err
 	}
 	res, err := op.makeList(ctx, req.List, func(ctx context.Context, k *objects.Keeper) (ListResult, error) {
 		return k.FillList(ctx, objects.Base{Name: req.Base}, stmt, func(put func([]string) error) error { return rows.readAll(ctx, r, put) })
 	})
 	res.Rejected = rows.rejected
 	res.Header = rows.header
-	return res, s.userError(ctx, described, err)
-}
-
-// beginFilling begins the operation of a request that makes a list or a static segment of rows. An operation counts the transitions that
-// its writes cause; see operation.go.
-func (s *Session) beginFilling(base string, effects write.Effects) (*operation, error) {
-	sch, err := s.node.Schema(base)
-	if err != nil {
-		return nil, err
-	}
-	const newID = 0 // the operation draws its own
-	return s.beginOperation(sch, newID, transition.Definition, effects)
+	return res, err
 }
 
 // makeList calls fill with the keeper and the context of the operation, and then ends the operation.

@@ -67,7 +67,7 @@ func TestLeftoverIsDropped(t *testing.T) {
 		t.Fatal(err)
 	}
 	says(t, s, "CREATE STATIC SEGMENT list ('c1')", "CONFLICT: the segment list is being filled by another statement")
-	s.builds.set(segmentKey{b.sch.Base, b.seg.ID}, false)
+	s.builds.End(segmentKey{b.sch.Base, b.seg.ID})
 	says(t, s, "CREATE STATIC SEGMENT list ('c1')", "segment list created with 1 member")
 	if sch, _ := s.Schema("shop"); len(sch.Segments) != 1 {
 		t.Errorf("%d segments", len(sch.Segments))

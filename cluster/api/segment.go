@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"sync"
 	"time"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 
+	"github.com/musterdb/muster/cluster/api/internal/objects"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/engine/incremental/transition"
@@ -30,34 +30,9 @@ import (
 //
 // After a failure it is dropped. What a crash leaves is dropped by the next CREATE of its name, or by the next start.
 
-// activeBuilds has the static segments that this process is filling. A segment that is marked as Building and is not among them
-// was left by a request that could not clean up.
-type activeBuilds struct {
-	mu  sync.Mutex
-	all map[segmentKey]bool
-}
-
 type segmentKey struct {
 	base schema.BaseID
 	id   schema.SegmentID
-}
-
-func (f *activeBuilds) set(k segmentKey, on bool) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if f.all == nil {
-		f.all = map[segmentKey]bool{}
-	}
-	f.all[k] = on
-	if !on {
-		delete(f.all, k)
-	}
-}
-
-func (f *activeBuilds) has(k segmentKey) bool {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return f.all[k]
 }
 
 // createSegment runs CREATE SEGMENT.
@@ -165,8 +140,8 @@ type segmentBuilder struct {
 	*Session
 	stmt   *ast.CreateSegment
 	op     *operation
-	builds *activeBuilds  // the service's, or in a dry run one of its own
-	sch    *schema.Schema // under which the base is read; it has the segment, unless this is a dry run
+	builds *objects.Builds[segmentKey] // the service's, or in a dry run one of its own
+	sch    *schema.Schema              // under which the base is read; it has the segment, unless this is a dry run
 	seg    schema.Segment
 	clock  int64
 	fill   func() (node.Written, error)
@@ -176,7 +151,7 @@ type segmentBuilder struct {
 func (o *operation) beginStatic(ctx context.Context, stmt *ast.CreateSegment, params map[string]schema.Value) (*segmentBuilder, error) {
 	b := &segmentBuilder{Session: o.session, stmt: stmt, op: o, builds: &o.session.builds}
 	if o.effects.DryRun {
-		b.builds = &activeBuilds{}
+		b.builds = &objects.Builds[segmentKey]{}
 	}
 	if err := b.begin(ctx, stmt, params); err != nil {
 		_, err = o.end(ctx, err)
@@ -209,14 +184,14 @@ func (b *segmentBuilder) begin(ctx context.Context, stmt *ast.CreateSegment, par
 		seg.Author = b.author()
 		// The build is registered before the schema shows it, or another statement would drop it as a leftover. This function runs again
 		// after a conflict, so the former attempt's key is removed first.
-		b.builds.set(key, false)
+		b.builds.End(key)
 		b.seg = *seg
 		key = segmentKey{now.Base, seg.ID}
-		b.builds.set(key, true)
+		b.builds.Begin(key)
 		return withSegment(now, seg), nil
 	})
 	if err != nil {
-		b.builds.set(key, false)
+		b.builds.End(key)
 	}
 	return err
 }
@@ -233,7 +208,7 @@ func (b *segmentBuilder) dropLeftover(ctx context.Context, name ast.Ident) error
 		if !seg.Building || seg.Name != name.Name {
 			continue
 		}
-		if b.builds.has(segmentKey{sch.Base, seg.ID}) {
+		if b.builds.Has(segmentKey{sch.Base, seg.ID}) {
 			return diag.New(diag.Conflict, name.At, "the segment %s is being filled by another statement", phrase.Name(name.Name)).
 				WithHint("let it finish, or end it: SHOW QUERIES, KILL")
 		}
@@ -255,7 +230,7 @@ func (b *segmentBuilder) finish(ctx context.Context) (SegmentResult, error) {
 // publish fills the segment and makes it visible. After a failure it drops the segment.
 func (b *segmentBuilder) publish(ctx context.Context) (SegmentResult, error) {
 	key := segmentKey{b.sch.Base, b.seg.ID}
-	defer b.builds.set(key, false)
+	defer b.builds.End(key)
 	old, replaced := b.sch.Segment(b.seg.Name)
 	done, err := b.fill()
 	// Contacts who were in the old segment too keep the time at which they were added.

@@ -8,12 +8,9 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/api/internal/policy"
-	"github.com/musterdb/muster/cluster/intake"
-	"github.com/musterdb/muster/cluster/intake/valuelist"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
-	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/write"
@@ -40,25 +37,17 @@ type SegmentRequest struct {
 // FillSegment creates a static segment from rows, atomically: after an error there is no new segment. A row that cannot be read is an
 // error. Rows without an id are counted and left out.
 func (s *Session) FillSegment(ctx context.Context, req SegmentRequest) (SegmentResult, error) {
-	stmt := &ast.CreateSegment{Name: ast.Ident{Name: req.Segment}, Replace: req.Replace, Kind: ast.SegmentStatic, IDs: []ast.Expr{}}
-	described := Request{Base: req.Base, Text: "CREATE STATIC SEGMENT " + req.Segment + " FROM rows"}
-	return guarded(ctx, s, policy.OfDefinition(ruleOf(stmt), req.Effects).Into(req.Segment), req.Base, func(ctx context.Context) (SegmentResult, error) {
-		// The upload is registered as a statement, so that SHOW QUERIES lists it and KILL can end it.
-		ctx, q := s.running.register(ctx, s, described)
-		defer s.running.unregister(q)
-		defer interruptOnCancel(ctx, req.Interrupt)()
-		res, err := s.fillSegment(ctx, req, stmt, q)
-		return res, s.userError(ctx, described, err)
-	})
+	rule := policy.OfDefinition(ruleOf(req.statement()), req.Effects).Into(req.Segment)
+	upload := columnUpload{req.Base, "CREATE STATIC SEGMENT " + req.Segment, cmp.Or(req.By, "id"), req.Body, req.Options, req.Interrupt}
+	return guarded(ctx, s, rule, req.Base, func(ctx context.Context) (SegmentResult, error) { return runUpload(ctx, s, upload, req, s.fillSegment) })
 }
 
-// fillSegment is FillSegment after the check of the roles.
-func (s *Session) fillSegment(ctx context.Context, req SegmentRequest, stmt *ast.CreateSegment, q *runningStatement) (SegmentResult, error) {
-	r, done, err := s.readValues(req.Body, cmp.Or(req.By, "id"), req.Options)
-	if err != nil {
-		return SegmentResult{}, readError(ctx, err)
-	}
-	defer done()
+func (req *SegmentRequest) statement() *ast.CreateSegment {
+	return &ast.CreateSegment{Name: ast.Ident{Name: req.Segment}, Replace: req.Replace, Kind: ast.SegmentStatic, IDs: []ast.Expr{}}
+}
+
+func (s *Session) fillSegment(ctx context.Context, req SegmentRequest, r *tabular.Reader, q *runningStatement) (SegmentResult, error) {
+	stmt := req.statement()
 	// This request does not pass admit, so the mask is checked here: it must not replace a hidden segment.
 	sch, err := s.node.Schema(req.Base)
 	if err == nil {
@@ -85,31 +74,6 @@ func (s *Session) fillSegment(ctx context.Context, req SegmentRequest, stmt *ast
 	res.Rejected = rows.rejected
 	res.FirstUnknown = rows.examples
 	return res, err
-}
-
-// readValues is ReadRows for the rows of a segment or a list, of which one column is read.
-func (s *Session) readValues(body io.Reader, column string, opt tabular.Options) (r *tabular.Reader, done func(), err error) {
-	body, err = valuelist.CheckStart(body)
-	if err != nil {
-		return nil, nil, err
-	}
-	opt.Only = []string{column}
-	opt.OnlyAndFirst = true
-	return s.intake.ReadRows(body, opt)
-}
-
-// noRowsError refuses to empty a segment or a list. A download that failed has no rows either.
-func noRowsError(kind, name, has string) error {
-	return diag.New(diag.Invalid, diag.Span{}, "there are no rows, so the %s %s keeps its %s", kind, phrase.Name(name), has).
-		WithHint("a first line is the name of the column unless header = false; to empty the %s write WITH (allow_empty), or ?allow_empty=true in a request", kind)
-}
-
-// readError returns the error for rows that cannot be read. If ctx has ended, that is the real cause.
-func readError(ctx context.Context, err error) error {
-	if ended := ctx.Err(); ended != nil {
-		return ended
-	}
-	return intake.Unreadable(err)
 }
 
 // memberRows turns rows into members.
@@ -231,37 +195,6 @@ func (m *memberRows) batch(ctx context.Context, b *tabular.Batch) (unknown uint6
 	}
 	more, err := m.addAmbiguous(ctx, loose)
 	return unknown + missing + more, err
-}
-
-// textsOf returns the cells of a column as texts. A row that cannot be read is an error: an atomic upload must not silently lose some of
-// its rows.
-func textsOf(b *tabular.Batch, col *tabular.Column) (*change.Column, error) {
-	if len(b.RowErrors) > 0 {
-		return nil, badRowError(b.RowErrors[0])
-	}
-	if col == nil { // rows without any column
-		return &change.Column{Ops: make([]change.Op, b.Rows)}, nil
-	}
-	cells, bad := tabular.Convert(col, b.Rows, 0, schema.Type{Kind: schema.KindText}, calendar.UTC)
-	if len(bad) > 0 {
-		return nil, badRowError(tabular.RowError{Row: b.Row[bad[0].Row], Line: b.Line[bad[0].Row], Reason: bad[0].Reason})
-	}
-	return &cells, nil
-}
-
-// badRowError refuses a whole upload because of one row.
-func badRowError(bad tabular.RowError) error {
-	return diag.New(diag.Invalid, diag.Span{}, "%s cannot be read: %s; nothing was made or replaced", bad.Where(), bad.Reason).
-		WithHint("fix the row and send all of them again")
-}
-
-// checkSomeAccepted refuses an upload whose rows were all rejected. It is probably the wrong file.
-func checkSomeAccepted(read, rejected int64, what string) error {
-	if read == 0 || rejected < read {
-		return nil
-	}
-	return diag.New(diag.Invalid, diag.Span{}, "none of the %d rows has %s; nothing was made or replaced", read, what).
-		WithHint("send rows that have one")
 }
 
 func (m *memberRows) noColumn() error {

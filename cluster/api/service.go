@@ -61,7 +61,7 @@ type Service struct {
 	prepared         *preparedCache
 	parseCache       *parseCache
 	planCache        *planCache
-	builds           activeBuilds
+	builds           objects.Builds[segmentKey]
 	frequent         frequentValueCache
 	objects          *objects.Keeper
 	intake           *intake.Writer

@@ -29,7 +29,7 @@ import (
 // Keeper runs the statements. Its methods are safe for concurrent use. Errors are *diag.Error without the statement's text.
 type Keeper struct {
 	node   node.Store
-	builds activeBuilds
+	builds Builds[tableKey]
 }
 
 // New returns a keeper that writes to a node, or to the store of a dry run.

@@ -2,7 +2,6 @@ package objects
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog/tables"
@@ -15,34 +14,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// activeBuilds has the tables that this process is filling. A table that is marked as Building and is not among them was left by a request
-// that could not clean up.
-type activeBuilds struct {
-	mu  sync.Mutex
-	all map[tableKey]bool
-}
-
 type tableKey struct {
 	base schema.BaseID
 	id   schema.TableID
-}
-
-func (f *activeBuilds) set(k tableKey, on bool) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if f.all == nil {
-		f.all = map[tableKey]bool{}
-	}
-	f.all[k] = on
-	if !on {
-		delete(f.all, k)
-	}
-}
-
-func (f *activeBuilds) has(k tableKey) bool {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return f.all[k]
 }
 
 // ListResult is what became of a list.
@@ -86,7 +60,7 @@ func (k *Keeper) FillList(ctx context.Context, b Base, stmt *ast.CreateList, fil
 	if err != nil {
 		return ListResult{}, err
 	}
-	defer k.builds.set(key, false)
+	defer k.builds.End(key)
 	res := ListResult{List: stmt.Name.Name, Replaced: replaced}
 	err = fill(func(values []string) error {
 		done, err := k.node.ChangeRows(ctx, key.base, key.id, rowsOf(values, false))
@@ -137,13 +111,13 @@ func (k *Keeper) beginTable(ctx context.Context, b Base, name ast.Ident, table f
 		_, replaced = now.Table(name.Name, t.List())
 		// The build is registered before the schema shows it, or another statement would drop it as a leftover. This function runs again
 		// after a conflict, so the former attempt's key is removed first.
-		k.builds.set(key, false)
+		k.builds.End(key)
 		key = tableKey{now.Base, t.ID}
-		k.builds.set(key, true)
+		k.builds.Begin(key)
 		return withTable(now, t), nil
 	})
 	if err != nil {
-		k.builds.set(key, false)
+		k.builds.End(key)
 	}
 	return key, replaced, err
 }
@@ -160,7 +134,7 @@ func (k *Keeper) dropLeftover(ctx context.Context, b Base, name ast.Ident) error
 		if !t.Building || t.Name != name.Name {
 			continue
 		}
-		if k.builds.has(tableKey{sch.Base, t.ID}) {
+		if k.builds.Has(tableKey{sch.Base, t.ID}) {
 			return diag.New(diag.Conflict, name.At, "the %s %s is being filled by another statement", map[bool]string{true: "list", false: "look-up"}[t.List()], phrase.Name(name.Name)).
 				WithHint("let it finish, or end it: SHOW QUERIES, KILL")
 		}

@@ -34,7 +34,7 @@ func (k *Keeper) FillLookup(ctx context.Context, b Base, stmt *ast.CreateLookup,
 	if err != nil {
 		return false, err
 	}
-	defer k.builds.set(key, false)
+	defer k.builds.End(key)
 	if len(rows) > 0 {
 		_, err = k.node.ChangeRows(ctx, key.base, key.id, &tables.Change{Rows: rows})
 	}
