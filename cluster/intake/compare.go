@@ -241,6 +241,8 @@ func (c *comparison) totals(ctx context.Context) (*diff.Answer, error) {
 	all.Detailed = allDetailed(answers)
 	for i := range answers {
 		all.StoredIDs = append(all.StoredIDs, answers[i].StoredIDs...)
+		all.StoredTimes = append(all.StoredTimes, answers[i].StoredTimes...)
+		all.SampledIDs = append(all.SampledIDs, answers[i].SampledIDs...)
 		all.Unlabelled += answers[i].Unlabelled
 		all.Extent = all.Extent.Union(answers[i].Extent)
 		all.Count += answers[i].Count

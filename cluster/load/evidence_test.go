@@ -391,7 +391,7 @@ func TestUndeclaredLoadProposesItsDeclaration(t *testing.T) {
 	}
 }
 
-func TestOrderOfAnotherContactIsNamed(t *testing.T) {
+func TestOrderThatHasMovedIsNotDoubled(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	for _, identity := range []string{"ID no", "WITH (key = (no))", "WITH (key = (store, no))"} {
@@ -401,6 +401,11 @@ func TestOrderOfAnotherContactIsNamed(t *testing.T) {
 		s.file("o.csv", "contact,time,no\nguest,2026-01-05,1\n")
 		s.says(load)
 		s.file("o.csv", "contact,time,no\nann,2026-01-05,2\nann,2026-01-05,1\n")
-		s.says(load, "1 new row has", "that another contact has, first line 3")
+		s.asks(load, "1 new row has", "that another contact has, first line 3")
+		s.says(strings.Replace(load, "corrected", "repeat", 1), "2 rows in", "that another contact has, first line 3")
+
+		// Now the base shows that these numbers count within a contact.
+		s.file("o.csv", "contact,time,no\nbob,2026-01-05,2\n")
+		s.says(load, "1 new")
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 
+	"github.com/zeebo/xxh3"
+
 	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
@@ -15,6 +17,7 @@ import (
 //
 // An identity counts within its contact, since many contacts may have an event of one campaign. So an order that has moved to another
 // customer looks new. Only the user can tell the two cases apart, and is told of them.
+// A load of corrections asks before it stores such an order twice.
 
 // isIdentified says whether the held rows find their events by an ID or a key.
 func (e *events) isIdentified() bool { return len(e.Options.key) > 0 || e.hasID && e.hasIDs }
@@ -55,9 +58,9 @@ const maxSharedIDs = 1 << 16
 
 // noteSharedIDs counts the new rows whose ids are stored under other contacts.
 func (p *pass) noteSharedIDs(ctx context.Context) error {
-	// A replaced range removes the old event by itself. A key with the time, such as that of daily totals, is meant to be shared.
+	// A key with the time, such as that of daily totals, is meant to be shared.
 	spec := p.question().Spec()
-	if !p.isIdentified() || spec.TimeInKey || p.stored.Empty() || !p.Options.replaceRange.Empty() {
+	if !p.isIdentified() || spec.TimeInKey || p.stored.Empty() {
 		return nil
 	}
 	ids, places, err := p.idsOfNewRows(&spec)
@@ -66,6 +69,9 @@ func (p *pass) noteSharedIDs(ctx context.Context) error {
 	}
 	answer, err := p.Ask(ctx, p.questionAboutOwners(ids))
 	if err != nil || len(answer.StoredIDs) == 0 {
+		return err
+	}
+	if err := p.refuseMovedEvents(&spec, answer); err != nil {
 		return err
 	}
 	slices.Sort(answer.StoredIDs)
@@ -94,7 +100,7 @@ func (p *pass) noteSharedIDs(ctx context.Context) error {
 
 // questionAboutOwners asks which of some identities any contact has. Each source has keys of its own, while IDs are common to all.
 func (p *pass) questionAboutOwners(ids []uint64) *Question {
-	q := &Question{Kind: match.AskExtent, Target: p.Stmt.Target.Name, EventIDs: ids}
+	q := &Question{Kind: match.AskExtent, Target: p.Stmt.Target.Name, EventIDs: ids, Hashes: p.Options.correctsIdentified()}
 	if p.Options.HasKey() {
 		key := slices.DeleteFunc(slices.Clone(p.columns), func(c Column) bool { return !c.Key })
 		q.ByKey = true
@@ -124,6 +130,9 @@ func (p *pass) idsOfNewRows(spec *match.Spec) (ids []uint64, places []place, _ e
 		}
 		identityOf := p.identitiesOf(spec, track, p.held.blocks[block].columns)
 		for _, row := range rows {
+			if p.Options.replaceRange.Has(track.Times[row]) { // the range removes the old event by itself
+				continue
+			}
 			if id := identityOf(int(row)); id != 0 && mayBeStored.Has(track.Times[row]) && len(ids) < maxSharedIDs {
 				ids = append(ids, id)
 				places = append(places, placeOf(block, int(row)))
@@ -132,3 +141,53 @@ func (p *pass) idsOfNewRows(spec *match.Spec) (ids []uint64, places []place, _ e
 	}
 	return ids, places, nil
 }
+
+// refuseMovedEvents asks about a new row that has the identity and the time of another contact's event, unless the file or the base
+// shows that contacts share identities. Among many that are not shared, the time may have changed too.
+func (p *pass) refuseMovedEvents(spec *match.Spec, stored *Answer) error {
+	sampled := int64(len(stored.SampledIDs))
+	distinct := int64(len(slices.Compact(slices.Sorted(slices.Values(stored.SampledIDs)))))
+	if len(stored.StoredTimes) != len(stored.StoredIDs) || !nearlyAll(distinct, sampled) {
+		return nil
+	}
+	timesOf := map[uint64][]int64{}
+	for i, id := range stored.StoredIDs {
+		timesOf[id] = append(timesOf[id], stored.StoredTimes[i])
+	}
+	var moved occurrences
+	owners := map[uint64]uint64{}
+	for block := range p.held.blocks {
+		track, err := p.held.track(block)
+		if err != nil {
+			return err
+		}
+		identityOf := p.identitiesOf(spec, track, p.held.blocks[block].columns)
+		for row, ms := range track.Times {
+			id, contact := identityOf(row), xxh3.Hash(track.Contact(row))
+			times := timesOf[id]
+			if owner, isKnown := owners[id]; isKnown && owner != contact || len(times) > 1 {
+				return nil
+			}
+			if id != 0 && len(owners) < maxSharedIDs || times != nil {
+				owners[id] = contact
+			}
+			if times != nil && !p.Options.replaceRange.Has(times[0]) && (times[0] == ms || distinct >= manyIdentities) {
+				moved.add(1, &entry{place: placeOf(block, row)})
+			}
+		}
+	}
+	if moved.count == 0 {
+		return nil
+	}
+	where, err := p.where(moved.first.place)
+	if err != nil {
+		return err
+	}
+	return unclear{diag.New(diag.Invalid, diag.Span{}, "%s an id or a key that another contact has, first %s; nothing was changed",
+		counted(moved.count, "new row has", "new rows have"), where).
+		WithHint("if such an event has changed its owner, delete the old one, merge the two contacts, or replace its time with replace_since; " +
+			"if it is another event, load the file once with rows = 'repeat' and without replace_by_id")}
+}
+
+// manyIdentities is more than the lines of an order or the instalments of one contact.
+const manyIdentities = 100

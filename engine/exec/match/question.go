@@ -55,6 +55,10 @@ type Answer struct {
 	Unlabelled int64          // events that are out of the scope only because they have no value
 	Shown      []schema.Value // by column
 	StoredIDs  []uint64       // since data format 14
+
+	// These come with StoredIDs since data format 16, and only for a question with Spec.Hashes.
+	StoredTimes []int64
+	SampledIDs  []uint64
 }
 
 // Add adds the rows of a part to a question.
@@ -89,7 +93,7 @@ func (s Shard) Answer(q *Question, contacts []uint32) (a Answer, err error) {
 	switch {
 	case q.Kind == AskExtent:
 		a.Extent = s.extent(event)
-		a.StoredIDs = s.storedIDs(q)
+		s.findIdentities(q, &a)
 	case q.Kind == AskCount:
 		a.Count, a.Unlabelled = s.count(q)
 	case q.Kind == AskList:

@@ -77,29 +77,42 @@ func (s Shard) count(q *Question) (count, unlabelled int64) {
 	return count, unlabelled
 }
 
-// storedIDs returns those of a question's identities that an event of its scope has, each once.
-func (s Shard) storedIDs(q *Question) (stored []uint64) {
-	ids := q.EventIDs
-	if len(ids) == 0 {
-		return nil
+// identitySample is how many identities a shard shows, by which a load sees whether contacts share them.
+const identitySample = 256
+
+// findIdentities answers which of a question's identities the events of its scope have.
+func (s Shard) findIdentities(q *Question, a *Answer) {
+	if len(q.EventIDs) == 0 {
+		return
 	}
-	wanted := make(map[uint64]bool, len(ids))
-	for _, id := range ids {
-		wanted[id] = true
+	const enough = 2 // to show that an identity is shared
+	wanted := make(map[uint64]int, len(q.EventIDs))
+	for _, id := range q.EventIDs {
+		wanted[id] = enough
 	}
 	reader := identifier{Shard: s, spec: &q.Spec}
 	s.eachIn(q.Spec.Event, Always, Cursor{}, func(_ int, block tile.Block, indexes []uint32) bool {
 		indexes = s.inScope(q, block, indexes, true)
 		ofBlock := reader.of(block, indexes)
 		for _, i := range indexes {
-			if ofBlock != nil && wanted[ofBlock[i]] {
-				stored = append(stored, ofBlock[i])
-				delete(wanted, ofBlock[i])
+			if ofBlock == nil || ofBlock[i] == 0 {
+				continue
+			}
+			id := ofBlock[i]
+			if len(a.SampledIDs) < identitySample {
+				a.SampledIDs = append(a.SampledIDs, id)
+			}
+			if wanted[id] > 0 {
+				wanted[id]--
+				a.StoredIDs = append(a.StoredIDs, id)
+				a.StoredTimes = append(a.StoredTimes, block.Time(int(i)))
 			}
 		}
-		return len(wanted) > 0
+		return true
 	})
-	return stored
+	if !q.Spec.Hashes { // which needs the right to read
+		a.StoredTimes, a.SampledIDs = nil, nil
+	}
 }
 
 // inScope filters some events of a block in place. It keeps those that have each value of the scope, or with orNull none.
