@@ -41,7 +41,7 @@ func scripted(seed uint64, script string) History {
 
 // TestEveryLawCanFail also shows that known.txt excuses none of these plain faults.
 func TestEveryLawCanFail(t *testing.T) {
-	for _, c := range []struct {
+	for _, c := range testseed.Sample(t, []struct {
 		want            symptom
 		script, forgets string
 	}{
@@ -53,7 +53,7 @@ func TestEveryLawCanFail(t *testing.T) {
 		{wrongOrder, "buy correct-order correct-order", `"created_at":"[^"]*:04Z".*"updated_at":"[^"]*:10Z"`},
 		{wrongReport, "", "^REPORT"},
 		{maskLifted, "mask", "PERSONAL$"},
-	} {
+	}) {
 		t.Run(c.want.name, func(t *testing.T) {
 			h := scripted(testseed.Draw(t), c.script)
 			fixture.InVirtualTime(t, func(t *testing.T) {

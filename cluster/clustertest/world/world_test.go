@@ -20,8 +20,12 @@ var (
 	keepGoing  = flag.Bool("keep-going", false, "do not stop at the first history that fails")
 )
 
-func TestWorldOnOneNode(t *testing.T)    { explore(t, 1) }
-func TestWorldOnThreeNodes(t *testing.T) { explore(t, 3) }
+func TestWorldOnOneNode(t *testing.T) { explore(t, 1) }
+
+func TestWorldOnThreeNodes(t *testing.T) {
+	testseed.SkipIfQuick(t)
+	explore(t, 3)
+}
 
 func explore(t *testing.T, nodes int) {
 	t.Parallel()
