@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/storage/change"
 )
@@ -88,11 +89,45 @@ func (p Past) AsOf(ms int64) Past {
 // ContactOfEvent returns who gets an event of the id at a time in ms, or "" if it is that of an erased person. An exporting system never
 // learns of a merge, so its newer events follow it too, until a contact has the id again.
 func (p Past) ContactOfEvent(id string, ms int64) string {
-	contact := p.holderAt(id, ms)
-	if contact == id && !p.Exists && len(p.Merges) > 0 && p.Deletion.At < p.Merges[0].At {
+	if p.ExtendsMerge(id, ms) {
 		return p.Merges[0].Into
 	}
-	return contact
+	return p.holderAt(id, ms)
+}
+
+// ExtendsMerge says whether an event follows a merge only because no contact has the id yet.
+func (p Past) ExtendsMerge(id string, ms int64) bool {
+	return p.holderAt(id, ms) == id && !p.Exists && len(p.Merges) > 0 && p.Deletion.At < p.Merges[0].At
+}
+
+// ExtendMerges raises Merge.LastEvent of some former ids, unless a contact has such an id again.
+func (r Registry) ExtendMerges(ctx context.Context, lastEvents map[string]int64) error {
+	pasts, err := r.Merged(ctx, slices.Collect(maps.Keys(lastEvents)))
+	if err != nil {
+		return err
+	}
+	// Only one cell of existing rows is written, because merges and erasures go on meanwhile.
+	part := &change.Upsert{Existing: true}
+	var values change.Rows
+	for id, past := range pasts {
+		if !past.ExtendsMerge(id, lastEvents[id]) {
+			continue
+		}
+		merge := past.Merges[0]
+		merge.LastEvent = max(merge.LastEvent, lastEvents[id])
+		part.IDs.AppendString(id)
+		values.Begin()
+		putText(&values, catalog.AnnexDetail, merge.row(id).detail)
+	}
+	if part.IDs.Len() == 0 {
+		return nil
+	}
+	part.Cols = values.Columns()
+	system, err := r.writableSystemBase(ctx)
+	if err != nil || system == nil {
+		return err
+	}
+	return r.write(ctx, system, node.Batch{}, part)
 }
 
 // holderAt returns the contact of the person who had the id at a time in ms, or "" if that person was erased.

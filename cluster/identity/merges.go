@@ -20,7 +20,7 @@ type Merge struct {
 	// Redirects says that the messages of sources from before At go to the target. It is false for a changed primary key: the topic has
 	// delivered all records of the old row, and any further one is about a new row, however old its time is.
 	Redirects bool `json:"-"`
-	// LastEvent is the time of the newest event that the merge has moved, which may lie after At.
+	// LastEvent is the time of the newest event that the merge has moved or a COPY has redirected, which may lie after At.
 	LastEvent int64 `json:"last_event,omitempty"`
 	// Overruled has the write times of those of the source's attributes that were newer than the target's, and lost all the same. A
 	// message that is no newer must not win now. It is nil for a merge before data format 14, of which that is not known.

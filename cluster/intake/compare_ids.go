@@ -22,6 +22,10 @@ func (c *comparison) identities(ctx context.Context) (_ *diff.Answer, err error)
 		return &diff.Answer{Withheld: true}, nil
 	case q.Kind == diff.AskHorizon, q.Kind == diff.AskFilter:
 		return c.horizon(ctx, registry)
+	case len(q.LastEvents) > tabular.BatchRows:
+		return nil, badQuestion("it has more than %d ids", tabular.BatchRows)
+	case q.Kind == diff.AskExtend:
+		return &diff.Answer{}, registry.ExtendMerges(ctx, q.LastEvents)
 	case len(q.Blocks) != 1:
 		return nil, badQuestion("it has %d blocks, not one", len(q.Blocks))
 	}

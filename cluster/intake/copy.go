@@ -35,7 +35,7 @@ func (in *upload) beginCopy(ctx context.Context, req *Request) (done func(), _ e
 	}
 	options, err := diff.OptionsOf(in.stmt, sch, in.dialect.Zone, in.options(sch))
 	if err == nil {
-		in.oldIDs, err = diff.BeginOldIDs(ctx, in.stmt, sch, &options, c.Ask)
+		in.oldIDs, err = diff.BeginOldIDs(ctx, in.stmt, sch, &options, c.Ask, req.Effects.DryRun)
 	}
 	// Later parts must know the rows of one that is not compared.
 	isRemembered := c.Parts != nil && req.Event

@@ -283,7 +283,7 @@ func (l *loader) open(ctx context.Context) (err error) {
 	if l.replace, err = diff.OptionsOf(l.Stmt, sch, opt.Dialect.Zone, l.optionsAtStart()); err != nil {
 		return err
 	}
-	l.oldIDs, err = diff.BeginOldIDs(ctx, l.Stmt, sch, &l.replace, l.ask)
+	l.oldIDs, err = diff.BeginOldIDs(ctx, l.Stmt, sch, &l.replace, l.ask, opt.DryRun || l.isRehearsal)
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package load
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -67,4 +68,21 @@ func TestIDsOfOtherContactsAreCounted(t *testing.T) {
 	s.says("COPY e FROM '@/o.csv' WITH (replace_by_id)", "2 new rows have ids that another contact has")
 	s.says("COPY e FROM '@/o.csv' WITH (replace_since = '2026-01-01')")
 	s.is("SELECT contact FROM e ORDER BY no, contact", "a\na\nb\nc\nb")
+}
+
+func TestRedirectedOrderStaysWhenItsIDReturns(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, "UPSERT CONTACT 'a' SET n = 1", "UPSERT CONTACT 'b' SET n = 1", "MERGE CONTACT 'b' INTO 'a'")
+	s.later.Add(time.Hour.Milliseconds())
+	order := func(no int) string {
+		return fmt.Sprintf("b,%s,%d\n", time.Now().Add(time.Duration(no)*time.Minute).UTC().Format(time.RFC3339), no)
+	}
+	first, second := "contact,time,no\n"+order(1), order(2)
+	s.file("o.csv", first)
+	s.says(copyBuy + " WITH (rows = 'repeat')")
+	s.file("o.csv", first+second)
+	s.says(copyBuy + " WITH (rows = 'repeat', dry_run)")
+	s.ask("TRACK visit FOR 'b'")
+	s.says(copyBuy + " WITH (rows = 'repeat')")
+	s.is("SELECT contact, no FROM buy ORDER BY no", "a,1\nb,2")
 }

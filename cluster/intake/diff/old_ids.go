@@ -19,6 +19,7 @@ const (
 	AskPasts   match.Kind = "pasts"   // Pasts: of the ids in the question's one block, which is a Delete
 	AskHorizon match.Kind = "horizon" // Horizon, Clock and NoPasts
 	AskTargets match.Kind = "targets" // Targets: among the ids of such a block, since the question's Horizon
+	AskExtend  match.Kind = "extend"  // nothing; the server records the question's LastEvents
 	AskFilter  match.Kind = "filter"  // Filter; only clients before data format 16 ask it
 )
 
@@ -35,11 +36,12 @@ type OldIDs struct {
 	asOf     int64 // later merges and erasures are left to the shards, ms
 	off      bool  // no id had a past at the horizon, or the server keeps no record
 	followed int64 // rows
-	fills    bool  // they are rows of contacts
+	dryRun   bool
+	fills    bool // they are rows of contacts
 }
 
 // BeginOldIDs must precede whatever a COPY asks about contacts. It returns nil for a look-up, and with the option reuse_ids.
-func BeginOldIDs(ctx context.Context, stmt *ast.CopyFrom, sch *schema.Schema, options *Options, ask Ask) (*OldIDs, error) {
+func BeginOldIDs(ctx context.Context, stmt *ast.CopyFrom, sch *schema.Schema, options *Options, ask Ask, dryRun bool) (*OldIDs, error) {
 	if _, isLookup := sch.Table(stmt.Target.Name, false); isLookup || options.reuseIDs {
 		return nil, nil
 	}
@@ -47,7 +49,7 @@ func BeginOldIDs(ctx context.Context, stmt *ast.CopyFrom, sch *schema.Schema, op
 	if err != nil {
 		return nil, err
 	}
-	return &OldIDs{ask: ask, target: stmt.Target.Name, horizon: answer.Horizon, began: answer.Clock, asOf: math.MaxInt64, off: answer.NoPasts}, nil
+	return &OldIDs{ask: ask, target: stmt.Target.Name, horizon: answer.Horizon, began: answer.Clock, asOf: math.MaxInt64, off: answer.NoPasts, dryRun: dryRun}, nil
 }
 
 // Horizon returns the horizon of the COPY, which is zero if o is nil.
@@ -107,6 +109,9 @@ func (o *OldIDs) Follow(ctx context.Context, batch *tabular.Batch, mapped *inges
 	if err != nil || len(pasts) == 0 {
 		return 0, err
 	}
+	if err := o.extendMerges(ctx, mapped.Part, pasts); err != nil {
+		return 0, err
+	}
 	contacts, _ := mapped.Part.(*change.Upsert)
 	o.fills = contacts != nil
 	reasons := map[int]string{}
@@ -136,6 +141,27 @@ func (o *OldIDs) Follow(ctx context.Context, batch *tabular.Batch, mapped *inges
 	}
 	mapped.Reject(batch, reasons)
 	return len(reasons), nil
+}
+
+// extendMerges records that events which are newer than a merge go to its target. The next load must find them there, even if a
+// contact has the old id again by then.
+func (o *OldIDs) extendMerges(ctx context.Context, part change.Part, pasts map[string]identity.Past) error {
+	track, hasEvents := part.(*change.Track)
+	if !hasEvents || o.dryRun || o.horizon == (node.Horizon{}) {
+		return nil
+	}
+	lastEvents := map[string]int64{}
+	for row, ms := range track.Times {
+		id := string(track.Contact(row))
+		if past, has := pasts[id]; has && past.AsOf(o.asOf).ExtendsMerge(id, ms) {
+			lastEvents[id] = max(lastEvents[id], ms)
+		}
+	}
+	if len(lastEvents) == 0 {
+		return nil
+	}
+	_, err := o.ask(ctx, &Question{Kind: AskExtend, Target: o.target, LastEvents: lastEvents})
+	return err
 }
 
 func contactOfRow(past identity.Past, part change.Part, row int, id string) string {

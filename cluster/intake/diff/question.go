@@ -43,6 +43,9 @@ type Question struct {
 
 	EventIDs []uint64 `json:"event_ids,omitempty"`
 
+	// LastEvents has, by former ids, the time in ms of the newest event that the COPY gives to the merge target.
+	LastEvents map[string]int64 `json:"last_events,omitempty"`
+
 	// Horizon is that of the COPY. The rows are compared where later merges have put their events.
 	Horizon node.Horizon `json:"horizon,omitzero"`
 }
