@@ -117,6 +117,9 @@ func (l *loader) tryPartition(ctx context.Context, sch *schema.Schema, p tabular
 	if l.hasEvents && p.Name == "event_id" {
 		return "", "all rows of a file would have one id"
 	}
+	if l.Stmt.Target.Name == bind.ContactsTable && strings.EqualFold(p.Name, "created_at") {
+		return "", "it may be the day of the export, which would bring erased and merged contacts back"
+	}
 	stmt := &ast.CopyFrom{Target: l.Stmt.Target, File: l.Stmt.File, Star: true}
 	for _, key := range keys {
 		filler := &ast.Call{Fn: ast.Ident{Name: "row_number"}}

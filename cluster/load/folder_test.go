@@ -2,8 +2,11 @@ package load
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 )
 
 func TestPathsHaveColumns(t *testing.T) {
@@ -56,4 +59,17 @@ func TestTableWithALogIsRefused(t *testing.T) {
 	}
 	s.is("COUNT", "0")
 	s.says("COPY contacts FROM '@/lake0/t/data/k=1/p.csv'", "1 row in")
+}
+
+func TestFolderNameBringsNobodyBack(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, "UPSERT CONTACT 'b' SET n = 1", "DELETE CONTACT 'b' NOW")
+	s.later.Add((72 * time.Hour).Milliseconds())
+	folder := "out/created_at=" + time.Now().AddDate(0, 0, 2).Format(time.DateOnly)
+	if err := os.MkdirAll(filepath.Join(s.dir, folder), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	s.file(folder+"/0.csv", "id,n\na,1\nb,1\n")
+	s.says("COPY contacts FROM '@/out'", "day of the export")
+	s.is("SELECT id FROM contacts", "a")
 }

@@ -32,7 +32,7 @@ c;16.12.2025;17.12.2025;7;7,00;no;10;2025-12-01T13:00:00+02:00;
 		"time >= '2025-12-15' WITH (timezone = 'Asia/Tokyo')":   "b c",
 		"refunded < total":                                      "a b",
 		"refunded = total":                                      "c",
-		"total > '9'":                                           "a b",
+		"total > 9":                                             "a b",
 		"coalesce(refunded, total) > 5":                         "a c",
 		"NOT flag":                                              "b c",
 		"tags HAS 'z'":                                          "b",
@@ -43,6 +43,7 @@ c;16.12.2025;17.12.2025;7;7,00;no;10;2025-12-01T13:00:00+02:00;
 		"seen > '2025-12'":                           "a b c",
 		"refunded = '7,00'":                          "c",
 		"flag = 'yes'":                               "a",
+		"total BETWEEN '1' AND '6'":                  "a b",
 		"zip < '2'":                                  "a c",
 		"substr(greatest(seen, seen), 12, 2) = '08'": "a",
 	} {
@@ -140,4 +141,9 @@ func TestLookupKeyIsReadAsItsProperty(t *testing.T) {
 	s.file("v.csv", "version,name\n1.0,first\n")
 	s.says("COPY v FROM '@/v.csv' WITH (lookup_key = version)")
 	s.is("COUNT DID buy[v.name = 'first']", "1")
+
+	// Without a property, nothing says that these keys are numbers.
+	s.file("w.csv", "code,name\n100.200.300,x\n")
+	s.says("COPY w FROM '@/w.csv' WITH (lookup_key = code)")
+	s.is("SELECT code FROM w", "100.200.300")
 }

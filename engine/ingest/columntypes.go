@@ -1,7 +1,6 @@
 package ingest
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/musterdb/muster/engine/tabular"
@@ -23,7 +22,7 @@ func (im *Import) typeColumns(d *decision) error {
 		i, direct := directColumn(t.x)
 		switch {
 		case !direct, t.x == im.outline.Where, t.x == im.outline.EventID, im.lacks(im.outline, t.name):
-		case t.x == im.outline.Key && im.hasIntegerKeys(im.outline, found):
+		case t.x == im.outline.Key && im.hasIntegerKeys(im.outline):
 		case t.inferred:
 			d.columns[i].Reads = found[i].Beside(t.typ)
 		default:
@@ -65,13 +64,12 @@ func (im *Import) sketchTyped(b *tabular.Batch) error {
 }
 
 // hasIntegerKeys says whether the keys of a look-up are read as an INT property would read them.
-func (im *Import) hasIntegerKeys(p *write.MappingPlan, found []tabular.Finding) bool {
-	i, direct := directColumn(p.Key)
+func (im *Import) hasIntegerKeys(p *write.MappingPlan) bool {
+	_, direct := directColumn(p.Key)
 	if p.Table == nil || !direct {
 		return false
 	}
-	kind := cmp.Or(im.sch.KeyKindFor(p.Table.Key), p.Table.KeyKind, found[i].Type.Kind)
-	return kind == schema.KindInt || p.Table.KeyKind == schema.KindInt
+	return im.sch.KeyKindFor(p.Table.Key) == schema.KindInt || p.Table.KeyKind == schema.KindInt
 }
 
 // UsesBaseZone says whether the mapping reads a column for whose times neither an option nor its name gives a zone.

@@ -61,7 +61,7 @@ func (im *Import) decide() (*decision, error) {
 		return nil, err
 	}
 	way := func(name string, holds schema.Type) string { return im.way(d, name, holds) }
-	d.mapper, err = newMapper(d.plan, im.cfg.Options(im.sch).Clock, zone, rules{forms, im.cfg.Dialect.ExactIDs, im.hasIntegerKeys(d.plan, found), im.cfg.Rounds, way})
+	d.mapper, err = newMapper(d.plan, im.cfg.Options(im.sch).Clock, zone, rules{forms, im.cfg.Dialect.ExactIDs, im.hasIntegerKeys(d.plan), im.cfg.Rounds, way})
 	return d, err
 }
 

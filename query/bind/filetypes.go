@@ -122,12 +122,9 @@ func typeComparedCells(b *binder, operands []operand, ordered bool) error {
 		}
 	}
 	for _, text := range cells.constants {
+		// A number in quotes is a text, as in version = '1.10' or zip >= '8'.
 		if !isTimeType(to) {
-			// version = '1.10' asks for a spelling.
-			if !ordered || !typing.IsNumber(text) {
-				return nil
-			}
-			continue
+			return nil
 		}
 		_, _, err := cells.zone.ParseInstant(text)
 		switch {
@@ -156,8 +153,6 @@ func (c *cellTexts) castAll(b *binder, operands []operand, to schema.Type) (err 
 		case o.E.Type().Kind != schema.KindText, hasType && isFileText(b, o.E):
 		case !isConstant || constant.Value.Null():
 			c.cast(o, to)
-		case to.Numeric():
-			o.E, err = constantAs(*o, constant.Value.S, typing.AnyNumber)
 		case to.Kind == schema.KindTimestamp:
 			var ms int64
 			ms, _, err = c.zone.ParseInstant(constant.Value.S)
