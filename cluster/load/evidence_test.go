@@ -398,14 +398,24 @@ func TestOrderThatHasMovedIsNotDoubled(t *testing.T) {
 		s.ask("DROP EVENT IF EXISTS buy")
 		s.ask("CREATE EVENT buy (no INT, store TEXT) " + identity)
 		const load = copyBuy + " (*, store = 'A') WITH (rows = 'corrected')"
-		s.file("o.csv", "contact,time,no\nguest,2026-01-05,1\n")
+		s.file("o.csv", "contact,time,no\nguest,2026-01-05T09:00:07,1\n")
 		s.says(load)
-		s.file("o.csv", "contact,time,no\nann,2026-01-05,2\nann,2026-01-05,1\n")
+		s.file("o.csv", "contact,time,no\nann,2026-01-05T09:00:07,2\nann,2026-01-05T09:00:07,1\n")
 		s.asks(load, "1 new row has", "that another contact has, first line 3")
 		s.says(strings.Replace(load, "corrected", "repeat", 1), "2 rows in", "that another contact has, first line 3")
 
 		// Now the base shows that these numbers count within a contact.
-		s.file("o.csv", "contact,time,no\nbob,2026-01-05,2\n")
+		s.file("o.csv", "contact,time,no\nbob,2026-01-05T09:00:07,2\n")
 		s.says(load, "1 new")
 	}
+}
+
+func TestPeopleMayShareAKeyOnOneDay(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	for _, contact := range []string{"ann", "bob"} {
+		s.file("o.csv", "contact,time,course\n"+contact+",2026-01-05,go\n")
+		s.says(copyBuy + " WITH (rows = 'corrected', key = (course))")
+	}
+	s.is("COUNT DID buy", "2")
 }

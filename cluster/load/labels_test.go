@@ -8,7 +8,6 @@ import (
 )
 
 const (
-	mustAsk     = "whether they are the same events"
 	replacesAll = "replace_since = '2020-01-01'"
 	byKey       = "rows = 'corrected', key = (no)"
 )
@@ -22,15 +21,15 @@ func TestConstantNamesABatchOrASource(t *testing.T) {
 		{"events without values", "", "a,05 b,06", "a,05 b,06 c,07", replacesAll, "two,3"},
 		{"a key", ",no", "a,05,1", "a,05,1", byKey, "two,1"},
 		{"a key alone", ",no", "a,05,1", "a,05,1", "key = (no)", "one,1"},
-		{"a corrected amount and a new order", ",no,eur", "a,05,1,10 b,05,2,7", "a,05,1,20 c,06,3,5", byKey, mustAsk},
+		{"a corrected amount and a new order", ",no,eur", "a,05,1,10 b,05,2,7", "a,05,1,20 c,06,3,5", byKey, "one,1 two,2"},
 		{"a corrected amount and an equal order", ",no,eur", "a,05,1,10 b,05,2,7", "a,05,1,20 b,05,2,7", byKey, "two,2"},
 		{"a corrected time", ",no", "a,05,1 b,05,2 c,05,3", "a,06,1 b,05,2 c,05,3", byKey, "two,3"},
 		{"an overlap", ",no", "a,05,1 b,06,2", "b,06,2 c,07,3", "rows = 'overlap'", "one,2 two,1"},
 
-		{"a fee", ",no,eur", "a,05,1,10 b,05,2,7", "a,05,1,20", byKey, mustAsk},
+		{"a fee", ",no,eur", "a,05,1,10 b,05,2,7", "a,05,1,20", byKey, "one,2 two,1"},
 		{"a refund", ",no,eur", "a,05,1,10", "a,06,1,10", byKey, "one,1 two,1"},
-		{"stores with one equal sale", ",no", "a,05,1 b,06,2", "a,05,1 c,06,3", replacesAll, mustAsk},
-		{"stores that number alike", ",no,eur", "a,05,1,10 b,06,2,7", "a,05,1,20 b,06,2,8", replacesAll, mustAsk},
+		{"stores with one equal sale", ",no", "a,05,1 b,06,2", "a,05,1 c,06,3", replacesAll, "one,2 two,2"},
+		{"stores that number alike", ",no,eur", "a,05,1,10 b,06,2,7", "a,05,1,20 b,06,2,8", replacesAll, "one,2 two,2"},
 		{"stores that share a key", ",no,eur", "a,05,1,10", "a,06,1,20", byKey, "one,1 two,1"},
 		{"stores that share a key and a day", ",no,eur", "a,05,1,1 b,05,2,2 c,05,3,3", "a,05,1,4 c,05,2,5 d,05,3,6", byKey, "one,3 two,3"},
 		{"stores in the key", ",no", "a,05,1", "a,05,1", "rows = 'corrected', key = (tag, no)", "one,1 two,1"},
@@ -45,10 +44,6 @@ func TestConstantNamesABatchOrASource(t *testing.T) {
 			s.file("o.csv", asLines.Replace("contact,time"+c.columns+" "+c.first))
 			s.says(copyBuy + " (*, tag = 'one')")
 			s.file("o.csv", asLines.Replace("contact,time"+c.columns+" "+c.second))
-			if c.want == mustAsk {
-				s.asks(copyBuy+" (*, tag = 'two') WITH ("+c.options+")", mustAsk)
-				return
-			}
 			s.says(copyBuy + " (*, tag = 'two') WITH (" + c.options + ")")
 			s.is("SELECT tag, count(*) FROM buy GROUP BY 1 ORDER BY 1", asLines.Replace(c.want))
 		})
@@ -86,31 +81,27 @@ func TestBatchLabelNeedsStrongEvidence(t *testing.T) {
 		{"campaigns, replaced", "email", rows(0, 100, mail), rows(10, 110, mail), replacesAll, source, "100\n100"},
 		{"campaigns, overlapping", "email", rows(0, 100, mail), rows(10, 110, mail), "rows = 'overlap'", source, "100\n100"},
 		{"campaigns, repeated", "email", rows(0, 100, mail), rows(10, 110, mail), "rows = 'repeat'", source, "100\n100"},
-		{"campaigns with one audience", "email", rows(0, 100, mail), rows(0, 100, mail), replacesAll, mustAsk, "100\n100"},
+		{"campaigns with one audience", "email", rows(0, 100, mail), rows(0, 100, mail), replacesAll, source, "100\n100"},
 		{"campaigns in the key", "email", rows(0, 100, mail), rows(10, 110, mail), replacesAll + ", key = (tag, email)", "100 new", "100\n100"},
 		{"refunds", "no,eur", rows(0, 50, sale), rows(0, 3, refund), byKey, source, "50\n3"},
-		{"shipping", "no,eur", rows(0, 50, sale), rows(0, 50, shipping), byKey, mustAsk, "50\n50"},
-		{"shipping that is exported later", "no,eur", rows(0, 50, sale), rows(0, 52, shipping), byKey, mustAsk, "50\n52"},
-		{"goods after some shipping", "no,eur", rows(0, 25, someShipping), rows(0, 50, sale), replacesAll, mustAsk, "25\n50"},
-		{"shipping that goes on", "no,eur", rows(0, 40, sale), rows(0, 59, shipping), byKey, mustAsk, "40\n59"},
+		{"shipping", "no,eur", rows(0, 50, sale), rows(0, 50, shipping), byKey, source, "50\n50"},
+		{"shipping that is exported later", "no,eur", rows(0, 50, sale), rows(0, 52, shipping), byKey, source, "50\n52"},
+		{"goods after some shipping", "no,eur", rows(0, 25, someShipping), rows(0, 50, sale), replacesAll, source, "25\n50"},
+		{"shipping that goes on", "no,eur", rows(0, 40, sale), rows(0, 59, shipping), byKey, source, "40\n59"},
 		{"another meter", "qty", rows(0, 120, usage), rows(0, 160, otherUsage), replacesAll, source, "120\n160"},
 		{"restated days", "qty", rows(0, 120, usage), rows(0, 160, restated), replacesAll, label, "160"},
 		{"an overlap", "no,eur", rows(0, 30, sale), rows(10, 50, sale), "rows = 'overlap'", label, "30\n20"},
 
 		// These may be batches, but two sources would look the same.
-		{"one of two orders kept", "no,eur", twoOrders, "a,2026-01-05,1,10\nc,2026-01-07,3,30", replacesAll, mustAsk, "2\n2"},
-		{"all amounts changed", "no,eur", twoOrders, "a,2026-01-05,1,11\nb,2026-01-06,2,21", replacesAll, mustAsk, "2\n2"},
-		{"one day again", "qty", rows(0, 100, oneDay), rows(0, 100, oneDay), replacesAll, mustAsk, "100\n100"},
+		{"one of two orders kept", "no,eur", twoOrders, "a,2026-01-05,1,10\nc,2026-01-07,3,30", replacesAll, source, "2\n2"},
+		{"all amounts changed", "no,eur", twoOrders, "a,2026-01-05,1,11\nb,2026-01-06,2,21", replacesAll, source, "2\n2"},
+		{"one day again", "qty", rows(0, 100, oneDay), rows(0, 100, oneDay), replacesAll, source, "100\n100"},
 	} {
 		s.ask("DROP EVENT IF EXISTS buy")
 		s.file("o.csv", "contact,time,"+c.columns+"\n"+c.first)
 		s.says(copyBuy + " (*, tag = 'A') WITH (" + c.options + ")")
 		s.file("o.csv", "contact,time,"+c.columns+"\n"+c.second)
 		t.Log(c.name)
-		if c.note == mustAsk {
-			s.asks(copyBuy+" (*, tag = 'B') WITH ("+c.options+")", mustAsk)
-			c.options, c.note = "rows = 'corrected', key = (tag, "+c.columns+")", "0 already in"
-		}
 		report, err := s.copy(t.Context(), copyBuy+" (*, tag = 'B') WITH ("+c.options+")")
 		said := fmt.Sprintf("%+v", report)
 		if err != nil || !strings.Contains(said, c.note) || strings.Contains(said, "WITH ("+c.options+")") {
@@ -158,14 +149,5 @@ func TestNightsUnderBatchLabels(t *testing.T) {
 			}
 		}
 		s.is("SELECT count(*), count(DISTINCT no) FROM buy GROUP BY store", fmt.Sprintf("%d,%[1]d\n%[1]d,%[1]d", c.want))
-	}
-}
-
-func TestSourceThatIsStoredDoesNotAsk(t *testing.T) {
-	t.Parallel()
-	s := newShop(t, "TRACK buy FOR 'z' AT '2025-01-01' (tag = 'fee')")
-	for _, load := range [][2]string{{"goods", "10"}, {"fee", "2"}} {
-		s.file("o.csv", "contact,time,no,eur\na,2026-01-05,1,"+load[1])
-		s.says(copyBuy+" (*, tag = '"+load[0]+"') WITH ("+byKey+")", "1 new")
 	}
 }

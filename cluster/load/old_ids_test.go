@@ -64,10 +64,9 @@ func TestIDsOfOtherContactsAreCounted(t *testing.T) {
 	s.says("COPY e FROM '@/o.csv'")
 	s.file("o.csv", "contact,time,no\na,2026-01-05,1\nb,2026-01-05,2\nc,2026-01-07,3\nb,2026-01-05,4\n")
 	s.says("COPY e FROM '@/o.csv' WITH (dry_run)", "1 new row has an id that another contact has, first line 3")
-	s.file("o.csv", "contact,time,no\na,2026-01-05,2\nb,2026-01-05,2\nc,2026-01-07,3\nb,2026-01-05,4\na,2026-01-05,1\n")
 	s.says("COPY e FROM '@/o.csv' WITH (replace_by_id)", "2 new rows have ids that another contact has")
 	s.says("COPY e FROM '@/o.csv' WITH (replace_since = '2026-01-01')")
-	s.is("SELECT contact FROM e ORDER BY no, contact", "a\na\nb\nc\nb")
+	s.is("SELECT contact FROM e ORDER BY no", "a\nb\nc\nb")
 }
 
 func TestRedirectedOrderStaysWhenItsIDReturns(t *testing.T) {

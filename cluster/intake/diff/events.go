@@ -54,7 +54,6 @@ type events struct {
 	profiled       *profile        // nil until it is needed
 	labels         match.ColumnSet // the constants that have turned out to be batch labels
 	possibleLabels match.ColumnSet // those for which the evidence falls short
-	unclearLabels  match.ColumnSet // those about which the load asks
 	listing
 	tally Tally
 }

@@ -143,7 +143,7 @@ func (p *pass) idsOfNewRows(spec *match.Spec) (ids []uint64, places []place, _ e
 }
 
 // refuseMovedEvents asks about a new row that has the identity and the time of another contact's event, unless the file or the base
-// shows that contacts share identities. Among many that are not shared, the time may have changed too.
+// shows that contacts share identities. A date or a round time is no evidence: two people may take one course on one day.
 func (p *pass) refuseMovedEvents(spec *match.Spec, stored *Answer) error {
 	sampled := int64(len(stored.SampledIDs))
 	distinct := int64(len(slices.Compact(slices.Sorted(slices.Values(stored.SampledIDs)))))
@@ -171,7 +171,7 @@ func (p *pass) refuseMovedEvents(spec *match.Spec, stored *Answer) error {
 			if id != 0 && len(owners) < maxSharedIDs || times != nil {
 				owners[id] = contact
 			}
-			if times != nil && !p.Options.replaceRange.Has(times[0]) && (times[0] == ms || distinct >= manyIdentities) {
+			if times != nil && !p.Options.replaceRange.Has(times[0]) && times[0] == ms && ms%zoneStep != 0 {
 				moved.add(1, &entry{place: placeOf(block, row)})
 			}
 		}
@@ -188,6 +188,3 @@ func (p *pass) refuseMovedEvents(spec *match.Spec, stored *Answer) error {
 		WithHint("if such an event has changed its owner, delete the old one, merge the two contacts, or replace its time with replace_since; " +
 			"if it is another event, load the file once with rows = 'repeat' and without replace_by_id")}
 }
-
-// manyIdentities is more than the lines of an order or the instalments of one contact.
-const manyIdentities = 100

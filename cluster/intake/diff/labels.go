@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/engine/exec/match"
-	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 )
 
@@ -15,7 +14,7 @@ import (
 // the scope, and is compared as a column of the file is.
 //
 // Only a load that declares a range, a key or its rows has labels, and a constant that is a part of the key is never one.
-// To take a source for a batch loses events, and the opposite doubles them. So a load asks where the rows fit both readings.
+// To take a source for a batch loses events, so in doubt a constant names a source, and a note says so.
 
 // labelSearch counts the pairs of a pass whose scope lacks some constants.
 type labelSearch struct {
@@ -47,9 +46,6 @@ func (e *events) withoutBatchLabels(ctx context.Context, first *pass) (*pass, er
 	labels, err := e.findBatchLabels(ctx)
 	if err != nil {
 		return nil, err
-	}
-	if labels == 0 && e.unclearLabels != 0 {
-		return nil, e.askAboutLabel()
 	}
 	if labels == 0 {
 		e.notePossibleLabels()
@@ -162,34 +158,14 @@ func (e *events) labelsAmong(ctx context.Context, candidates match.ColumnSet) (_
 	isKnownSource := own.Count > 0 && !e.afterCutOff
 	repeats := s.repeatsOtherBatch(pairs, others, later)
 	// The fees of orders repeat their numbers and times too, but never their amounts.
-	mayBeFurtherEvents := hardlyAny(pairs.equal, pairs.all) && (isKnownSource || nearlyAll(pairs.otherNumbers, pairs.all))
+	mayBeFurtherEvents := hardlyAny(pairs.equal, pairs.all) && (isKnownSource || pairs.all > 1 && nearlyAll(pairs.otherNumbers, pairs.all))
 	switch {
 	case repeats && !mayBeFurtherEvents:
 		return labels, nil
-	case repeats, !isKnownSource && s.mayRepeatOtherBatch(pairs, others):
-		e.unclearLabels |= labels
-	case 2*pairs.all >= min(others, e.overlapping):
+	case repeats, 2*pairs.all >= min(others, e.overlapping):
 		e.possibleLabels |= labels
 	}
 	return 0, nil
-}
-
-// mayRepeatOtherBatch says whether half of what the file overlaps is stored with its instants and identities. Campaigns of one instant
-// share their audience, so such a file must replace all of it, value for value.
-func (s *labelSearch) mayRepeatOtherBatch(pairs crossPairs, others int64) bool {
-	if !s.keyIdentifies() && !s.spansTime() {
-		return s.Options.Replaces() && s.file.varying != 0 && pairs.equal >= others
-	}
-	repeated := pairs.equal + pairs.corrected
-	hasIdentity := s.keyIdentifies() || s.file.singlesOut(s.scopeColumns())
-	return hasIdentity && repeated > 0 && 2*repeated >= min(others, s.overlapping)
-}
-
-// askAboutLabel has a way to say either meaning.
-func (e *events) askAboutLabel() error {
-	name := e.columns[slices.Collect(e.unclearLabels.All())[0]].Name
-	return unclear{diag.New(diag.Invalid, diag.Span{}, "the rows resemble stored events with another value of %s, and it is not clear "+
-		"whether they are the same events; nothing was changed", phrase.Name(name)).WithHint("%s; %s", adviceForBatch, adviceForSource(name))}
 }
 
 const adviceForBatch = "if it labels a batch, leave it out or write loaded = now() in its place"

@@ -125,10 +125,6 @@ func TestDeclaredLoadsAgainstModel(t *testing.T) {
 			for i := range rows {
 				rows[i] = event{r.IntN(3), 1 + r.IntN(4), r.IntN(2 + round), r.IntN(3)}
 			}
-			// These show that the numbers count within a contact. Otherwise a correction may ask whether an order has moved.
-			for i := 0; round == 0 && i < 8; i++ {
-				rows = slices.Insert(rows, 0, event{contact: 10 + i, day: 1, no: 99})
-			}
 			if c.uniqueIDs {
 				rows = firstWins(nil, rows)
 			}
