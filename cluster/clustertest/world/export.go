@@ -50,32 +50,43 @@ func (t turn) load() bool {
 }
 
 func (w *world) loadExport(e *export) {
-	w.copyFile("COPY contacts FROM '%s'", &e.customers)
+	options := "rows = 'corrected', key = (order_id)"
 	if w.has(invoicesWithID) {
-		w.copyFile("COPY invoice FROM '%s' WITH (replace_by_id)", &e.invoices)
-	} else {
-		w.copyFile("COPY invoice FROM '%s' WITH (rows = 'corrected', key = (order_id))", &e.invoices)
+		options = "replace_by_id"
+	}
+	err := w.copyFile("COPY contacts FROM '%s'", &e.customers)
+	if err == nil {
+		err = w.copyFile("COPY invoice FROM '%s' WITH ("+options+")", &e.invoices)
+	}
+	// Law 5 lets Muster refuse an order that has passed to another account. The operator follows the refusal's advice.
+	if isRefusedLoad(err) {
+		err = w.copyFile("COPY invoice FROM '%s' WITH ("+options+", replace_since = '2020-01-01', allow_removal)", &e.invoices)
+	}
+	if err != nil {
+		w.violate(requestFailed, nil, "the nightly job: %s", err)
 	}
 }
 
+func isRefusedLoad(err error) bool {
+	return err != nil && strings.Contains(err.Error(), "has changed its owner")
+}
+
 // copyFile runs a COPY again until it succeeds, as a job's scheduler does.
-func (w *world) copyFile(form string, f *exportFile) {
+func (w *world) copyFile(form string, f *exportFile) error {
 	if len(f.facts) == 0 {
-		return
+		return nil
 	}
 	path := filepath.Join(w.dir, fmt.Sprint("export", w.newID(), ".csv"))
+	if err := os.WriteFile(path, []byte(strings.Join(f.lines, "\n")+"\n"), 0o600); err != nil {
+		return err
+	}
 	statement := fmt.Sprintf(form, path)
-	err := os.WriteFile(path, []byte(strings.Join(f.lines, "\n")+"\n"), 0o600)
-	if err == nil {
-		err = w.persist(statement+" with the lines "+strings.Join(f.lines, " "), append(f.facts, &w.loads), func() (err error) {
-			node := w.anyNode()
-			w.outside(func() { err = w.deployment.Copy(w.ctx, node, shopBase, statement) })
-			return err
-		})
-	}
-	if err != nil {
-		w.violate(requestFailed, nil, "%s: %s", statement, err)
-	}
+	defer begin(&w.loads.deliveries)()
+	return w.persist(statement+" with the lines "+strings.Join(f.lines, " "), f.facts, func() (err error) {
+		node := w.anyNode()
+		w.outside(func() { err = w.deployment.Copy(w.ctx, node, shopBase, statement) })
+		return err
+	})
 }
 
 // update is a job of several statements that read rows and write them back.

@@ -110,7 +110,7 @@ func (w *world) persist(shown string, facts []*fact, attempt func() error) error
 func (w *world) isWorthRepeating(err error, firstAttempt, latestAttempt time.Time) bool {
 	answer, wasAnswered := errors.AsType[*failure](err)
 	if !wasAnswered || answer.status >= http.StatusTooManyRequests {
-		return true
+		return !isRefusedLoad(err)
 	}
 	// From a DROP BASE until its restore, neither the base nor its keys exist.
 	if slices.ContainsFunc(w.rollbacks, func(r *rollback) bool { return r.overlaps(latestAttempt.Add(-time.Second), time.Now()) }) {
