@@ -430,6 +430,7 @@ func sameForCaller(t *testing.T, r *rand.Rand, first, second *Session) {
 }
 
 func TestRandomSelectsTellNothingOfMaskedValues(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	seed := testseed.Draw(t)
 	var callers []*Session

@@ -173,6 +173,7 @@ func TestBackupOfOneBaseHasNoOther(t *testing.T) {
 }
 
 func TestErasuresHoldThroughOnlineRestores(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	f := newRestoring(t)
 	f.do("CREATE TRIGGER t ON EVENT open AFTER 1h" + f.to)
 	for _, id := range []string{"secret-1", "secret-2", "secret-former", "returns"} {

@@ -147,6 +147,7 @@ func TestScheduleSurvivesItsNode(t *testing.T) {
 }
 
 func TestOneBaseIsRestored(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	fixture.InVirtualTime(t, func(t *testing.T) {
 		c, location, dir := Start(t, Options{Nodes: 1}), t.TempDir(), t.TempDir()

@@ -62,6 +62,7 @@ func (c *Cluster) wipe(i int) { c.copyFolder(c.t.TempDir(), c.Dir(i)) }
 
 // TestEmptyVolume: a member that comes back empty is no second database, and can take its own place.
 func TestEmptyVolume(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	fixture.InVirtualTime(t, func(t *testing.T) {
 		var edit func(int, *node.Config)
@@ -126,6 +127,7 @@ func TestRecoveredNodeIgnoresItsOldCluster(t *testing.T) {
 
 // TestClonedDisk: a copy of a member's folder does not run beside that member.
 func TestClonedDisk(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	fixture.InVirtualTime(t, func(t *testing.T) {
 		var edit func(int, *node.Config)
@@ -172,6 +174,7 @@ func (w *logWatch) Write(line []byte) (int, error) {
 
 // TestAllNodesMove: with new addresses for all, one address in Join brings the cluster together. The nodes get zones meanwhile.
 func TestAllNodesMove(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	fixture.InVirtualTime(t, func(t *testing.T) {
 		var edit func(int, *node.Config)

@@ -117,6 +117,7 @@ func TestSuppressionOutlastsRenames(t *testing.T) {
 }
 
 func TestErasureLeavesOnlyKeyedHashes(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	s := newShop(t, 1, "CREATE SOURCE site TRACKING", "UPSERT CONTACT 'old' SET n = 1", "MERGE CONTACT 'old' INTO 'new'", "DELETE CONTACT 'deleted'")
 	before := s.backUp()
 	s.do("DELETE CONTACT 'new' NOW", "DELETE CONTACT 'second' NOW")

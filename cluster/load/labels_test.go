@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 const (
@@ -51,6 +53,7 @@ func TestConstantNamesABatchOrASource(t *testing.T) {
 }
 
 func TestBatchLabelNeedsStrongEvidence(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	s := newShop(t)
 	rows := func(from, to int, row func(int) string) string {
@@ -119,6 +122,7 @@ func TestBatchLabelNeedsStrongEvidence(t *testing.T) {
 
 // Two stores have the same customers at the same times. Each night brings new orders, ships those of the night before, and cancels one.
 func TestNightsUnderBatchLabels(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	s := newShop(t)
 	const nights, perNight = 5, 10

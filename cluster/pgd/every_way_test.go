@@ -31,6 +31,7 @@ const fullRun = 10_000
 
 // A statement has one answer, whichever way it runs. With -postgresql, that is also PostgreSQL's.
 func TestEveryWayHasOneAnswer(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	seed := testseed.Draw(t)
 	defer debug.SetGCPercent(debug.SetGCPercent(800)) // the heap is tiny
 	counts := newTally()

@@ -18,10 +18,12 @@ import (
 	"github.com/musterdb/muster/cluster/clustertest"
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestBackupToBucket runs the commands against a bucket on loopback.
 func TestBackupToBucket(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	bucket := s3mem.New()
 	bucket.CreateBucket("backups")
 	s3 := httptest.NewServer(gofakes3.New(bucket).Server())

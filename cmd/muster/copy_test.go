@@ -16,6 +16,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // shopBase is a server with a base and a folder that the tests of COPY work in.
@@ -287,6 +289,7 @@ func TestCopyCutOff(t *testing.T) {
 // TestCopyCutOffTogether loses the answer to a request that holds several blocks, as far as they are ready: every row
 // counts once all the same.
 func TestCopyCutOffTogether(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	s := newShop(t)
 	s.run(exitOK, "CREATE EVENT seen (n INT)")

@@ -54,6 +54,7 @@ func bound(t *testing.T, statement string) *plan.Query {
 
 // TestManyGroups holds statements with thousands of groups, of large dictionaries and of several chunks, against the model.
 func TestManyGroups(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	rng := evaltest.Rand(t)
 	models, shards := urlShards(t, rng, kernel.Rows+9000, 900)
 	if p, err := Compile(bound(t, "SELECT cat FROM buy GROUP BY 1"), shards[1].Schema(), &shards[1].View, nil, nil); err != nil || p.Dense() {

@@ -15,6 +15,7 @@ import (
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/query/relational"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // tables has two with repeated keys, null keys, and keys that the other lacks.
@@ -126,6 +127,7 @@ func TestFailureAtEveryStep(t *testing.T) {
 }
 
 func TestOperatorsThatKeepRowsStayWithinTheBudget(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	const many = ", many(n) AS (SELECT * FROM generate_series(1, 300000)) "
 	cfg := Config{Budget: 2 << 20}
 	for _, statement := range []string{
