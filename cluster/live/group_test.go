@@ -27,6 +27,7 @@ type group struct {
 	under      live.Operation             // of the writes to come
 	open       map[uint64]map[string]bool // operations, with the contacts that they have written to
 	recorded   map[schema.SegmentID]map[string][]recordedMove
+	revived    []schema.SegmentID // those that were live, ceased to be, and are live again
 
 	identities map[identity]bool // of the transitions with an epoch
 
@@ -146,6 +147,9 @@ func (g *group) update(sch *schema.Schema, to *live.Definitions) {
 		case seg.Live() && before[seg.ID] != nil:
 			g.members[seg.ID] = before[seg.ID]
 		case seg.Live():
+			if g.recorded[seg.ID] != nil {
+				g.revived = append(g.revived, seg.ID)
+			}
 			g.members[seg.ID], g.recorded[seg.ID] = g.snapshot(g.leader, seg.ID), map[string][]recordedMove{}
 			maps.DeleteFunc(g.identities, func(id identity, _ bool) bool { return id.move.Segment() == seg.ID })
 		}

@@ -71,7 +71,8 @@ func (b *base) compareWithRecord(seg *schema.Segment, q *question) {
 			return // it was replaced by one whose members also depend on its REFRESH
 		}
 	}
-	if len(b.open) > 0 || b.wentBack {
+	// A walk's segments all claim to be live since the first millisecond, so the history of an earlier life is not cut off.
+	if len(b.open) > 0 || b.wentBack || slices.Contains(b.revived, about.ID) {
 		return
 	}
 	members := map[string]bool{}
