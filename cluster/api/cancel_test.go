@@ -39,7 +39,7 @@ func TestCancelAtEveryStage(t *testing.T) {
 			t.Fatalf("round %d leaves\n%s", round, got)
 		}
 	}
-	t.Logf("seed %d, %d statements of 750 came to their end", uint64(seed), whole)
+	t.Logf("seed %d, %d statements of 750 came to their end", seed, whole)
 	if got := mustDo(t, s, "SHOW STORAGE"); !strings.Contains(got, "kept by pins |  | 0") {
 		t.Errorf("pins are left:\n%s", got)
 	}
