@@ -39,9 +39,20 @@ func (b *binder) asText(e plan.Expr) plan.Expr {
 		return plan.NamedISOText.Call(text, e)
 	}
 	if isDecimalQuotient(e) { // it is written as it is shown, and not as a fraction
-		e = typing.Rounded(e)
+		e = withAllDecimals(typing.Rounded(e))
 	}
 	return &plan.Cast{X: e, T: text}
+}
+
+// withAllDecimals adds a zero that has the decimals of a number's type. Rounding alone leaves a quotient without decimals if its
+// denominator is 1, and only some ways to compute it reduce it to that.
+func withAllDecimals(number plan.Expr) plan.Expr {
+	t := number.Type()
+	if t.Scale > schema.MaxScale {
+		return number
+	}
+	zero := &plan.Const{Value: schema.Value{Kind: schema.KindDecimal, Scale: t.Scale}, T: t}
+	return &plan.Arith{Op: plan.Add, X: number, Y: zero, T: t}
 }
 
 // OlderTimes explains to the user how a definition differs if HasOlderTimes is true.

@@ -192,3 +192,22 @@ func TestWindowsWithinWindows(t *testing.T) {
 		t.Errorf("compiling 8 levels allocates %v times, and 16 levels %v times", shallow, deep)
 	}
 }
+
+func TestQuotientAsTextHasItsDecimals(t *testing.T) {
+	q, err := bound("SELECT concat(4 / 1, ' ', 4 / 2, ' ', 4 / 3) FROM contacts")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, s := evaltest.NewModel(t, evaltest.Rand(t), 1)
+	b, err := NewBuilder(q, s.Schema(), &s.View, nil, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	byRow, err := b.Expr(q.Items[0].X)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := byRow.Scalar.Value(scalar.NoRow{}); err != nil || got.S != "4.000000 2.000000 1.333333" {
+		t.Errorf("the text is %q, %v", got.S, err)
+	}
+}
