@@ -15,6 +15,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from threading import Thread
+from typing import ClassVar
 
 from harness import MUSTER, ROOT, Server, serve
 from postgres import Settings, environment, postgresql, psql
@@ -129,7 +130,7 @@ def nights(setup: Setup, script: str) -> None:
 class Mailbox(BaseHTTPRequestHandler):
     """Collects what triggers post, as "path contact"."""
 
-    mails: list[str] = []
+    mails: ClassVar[list[str]] = []
 
     def do_POST(self) -> None:
         body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
