@@ -51,11 +51,11 @@ func feeds(src *catalog.Source, channel string) bool {
 
 // storeRefusals comes before the source's WHERE, which chooses the events that are worth keeping.
 func (w *presetWrite) storeRefusals(ctx context.Context) error {
-	return w.storeWords(ctx, w.those(func(msg *providerMessage) bool { return msg.Word.Refuses() }))
+	return w.storeWords(ctx, w.those(func(msg *providerMessage) bool { return slices.ContainsFunc(msg.Choices, preset.Choice.Refuses) }))
 }
 
 func (w *presetWrite) storeSubscriptions(ctx context.Context) error {
-	return w.storeWords(ctx, w.those(func(msg *providerMessage) bool { return msg.Word.Subscribes() && msg.Notice == "" }))
+	return w.storeWords(ctx, w.those(func(msg *providerMessage) bool { return len(msg.Choices) > 0 && msg.Notice == "" }))
 }
 
 func (w *presetWrite) storeWords(ctx context.Context, messages []*providerMessage) error {
@@ -73,7 +73,9 @@ func (w *presetWrite) storeWords(ctx context.Context, messages []*providerMessag
 		}
 		words := newWords{stored: w.node.Tables(sch).Table(t.ID), clock: w.block.Clock}
 		for _, msg := range messages {
-			msg.wordIsStored = words.add(msg.Email, msg.Word)
+			for _, choice := range msg.Choices {
+				msg.wordIsStored = words.add(choice)
+			}
 		}
 		if err := words.store(ctx, w.node, sch.Base, t.ID); err != nil {
 			return err
@@ -90,8 +92,8 @@ type newWords struct {
 }
 
 // add returns false if there is no address or no word.
-func (n *newWords) add(address string, said preset.Word) bool {
-	key, ok := scalar.AddressKey(address)
+func (n *newWords) add(said preset.Choice) bool {
+	key, ok := scalar.AddressKey(said.Address)
 	if !ok || said.Reason == "" {
 		return false
 	}
@@ -141,7 +143,7 @@ func (w *Writer) AdoptRefusals(ctx context.Context, sch *schema.Schema, ch *sche
 
 func (w *Writer) selectMailWords(event string, ch *schema.Segment, sch *schema.Schema, opt bind.Options) (*plan.Query, error) {
 	stmt, err := parse.Statement(fmt.Sprintf("SELECT concat(contact.%s, ''), concat(kind, ''), concat(reason, ''), coalesce(permanent, FALSE), time FROM %s WHERE kind IN ('%s')",
-		lex.Quote(ch.Address, '"'), lex.Quote(event, '"'), strings.Join(preset.KindsWithWords, "', '")))
+		lex.Quote(ch.Address, '"'), lex.Quote(event, '"'), strings.Join(preset.KindsWithChoices, "', '")))
 	if err != nil {
 		return nil, err
 	}
@@ -154,7 +156,8 @@ func (n *newWords) addMailWords(rec arrow.Record) error {
 	permanent, times := rec.Column(3).(*array.Boolean), rec.Column(4).(*array.Timestamp)
 	for i := range addresses.Len() {
 		if strings.Contains(addresses.Value(i), "@") { // a bounce says nothing about a phone number
-			n.add(addresses.Value(i), preset.WordOfMail(strings.Clone(kinds.Value(i)), reasons.Value(i), permanent.Value(i), int64(times.Value(i))))
+			reason := preset.ReasonOfMail(strings.Clone(kinds.Value(i)), reasons.Value(i), permanent.Value(i))
+			n.add(preset.Choice{Address: addresses.Value(i), Reason: reason, Time: int64(times.Value(i))})
 		}
 	}
 	return nil

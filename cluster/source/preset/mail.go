@@ -54,6 +54,10 @@ type mailEvent struct {
 	reason         string // the provider's own word for a failure. Its free texts are left out, since they repeat the address
 	machine        bool
 	permanent      bool
+
+	// These are for the choice alone, and are not stored with the event.
+	impliedTopic string // stands in for an empty topic
+	byStaff      bool   // it is not the recipient who has resubscribed
 }
 
 func (t *translation) addMail(e *mailEvent, id ...string) {
@@ -66,26 +70,41 @@ func (t *translation) addMail(e *mailEvent, id ...string) {
 		"topic": e.topic, "reason": e.reason, "machine": e.machine, "permanent": e.permanent,
 	}, id...)
 	m.IsBounce = e.permanent
-	m.Word = WordOfMail(e.kind, e.reason, e.permanent, milliseconds(e.time))
-	if m.Word.Refuses() {
+	m.Choices = e.choices()
+	if slices.ContainsFunc(m.Choices, Choice.Refuses) {
 		m.Refusal = row
 	}
 }
 
-// KindsWithWords are those for which WordOfMail may say something.
-var KindsWithWords = []string{unsubscribed, complained, suppressed, resubscribed, bounced}
+// choices returns the choice that the event reports, if any.
+func (e *mailEvent) choices() []Choice {
+	c := Choice{Address: e.email, Reason: ReasonOfMail(e.kind, e.reason, e.permanent), Topic: cmp.Or(e.topic, e.impliedTopic), Time: milliseconds(e.time)}
+	switch {
+	case c.Reason == "":
+		return nil
+	case c.Reason == Complained, c.Reason == Bounced:
+		c.Topic = ""
+	case c.Reason == Subscribed && e.byStaff:
+		c.Reason = Unblocked
+	}
+	return []Choice{c}
+}
 
-// WordOfMail returns what a mail event with some properties says about its address.
-func WordOfMail(kind, reason string, permanent bool, at int64) Word {
+// KindsWithChoices are those for which ReasonOfMail may return a reason.
+var KindsWithChoices = []string{unsubscribed, complained, suppressed, resubscribed, bounced}
+
+// ReasonOfMail returns the reason of the choice in a mail event with some properties, or "". A suppression repeats the choice that has
+// caused it.
+func ReasonOfMail(kind, reason string, permanent bool) string {
 	switch {
 	case kind == resubscribed:
-		return Word{subscribed, at}
+		return Subscribed
 	case kind == suppressed:
-		return Word{cmp.Or(suppressionCause(reason), suppressed), at}
+		return cmp.Or(suppressionCause(reason), Suppressed)
 	case kind == unsubscribed, kind == complained, kind == bounced && permanent:
-		return Word{kind, at}
+		return kind
 	}
-	return Word{}
+	return ""
 }
 
 // suppressionCause returns the kind of event for which a provider has listed an address, by its own word for that, or "".
@@ -149,8 +168,12 @@ func sendGrid(t *translation, r value) error {
 			e.kind = suppressed
 			e.reason = reason
 		}
+		if strings.EqualFold(e.reason, "Group Unsubscribe") {
+			e.impliedTopic = r.at("asm_group_id").text()
+		}
 	case "group_unsubscribe", "group_resubscribe":
 		e.topic = r.at("asm_group_id").text()
+		e.impliedTopic = unnamedTopic
 	}
 	if id := r.at("sg_event_id").text(); id != "" {
 		t.addMail(&e, id)
@@ -216,7 +239,7 @@ func postmark(t *translation, r value) error {
 	e := mailEvent{
 		contact: r.at("Metadata", t.contactKey()).text(), email: firstText(r.at("Recipient"), r.at("Email")), time: value{at}.instant(),
 		kind: postmarkKinds[recordType], message: r.at("MessageID").text(), campaign: firstText(r.at("Metadata", campaignKey), r.at("Tag")),
-		url: r.at("OriginalLink").text(),
+		url: r.at("OriginalLink").text(), impliedTopic: cmp.Or(r.at("MessageStream").text(), unnamedTopic),
 	}
 	switch recordType {
 	case "Bounce":
@@ -234,6 +257,7 @@ func postmark(t *translation, r value) error {
 		switch {
 		case !r.at("SuppressSending").isTrue():
 			e.kind = resubscribed
+			e.byStaff = r.at("Origin").text() != "Recipient"
 		case e.reason == "HardBounce", e.reason == "SpamComplaint": // that has a record of its own
 			e.kind = suppressed
 		case r.at("Origin").text() == "Customer", r.at("Origin").text() == "Admin": // the recipient has done nothing

@@ -14,7 +14,7 @@ func mailchimp(t *translation, r value) error {
 	at, _ := time.Parse(time.DateTime, firedAt) // in UTC; a record without one has the time of its arrival
 	e := mailEvent{
 		email: r.at("data[email]").text(), time: at, campaign: r.at("data[campaign_id]").text(), topic: r.at("data[list_id]").text(),
-		reason: r.at("data[reason]").text(),
+		reason: r.at("data[reason]").text(), impliedTopic: unnamedTopic,
 	}
 	switch action := r.at("data[action]").text(); {
 	case event == "subscribe":

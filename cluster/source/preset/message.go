@@ -23,27 +23,13 @@ type Message struct {
 	Refusal *Row
 	// IsBounce says that the refusal is the fate of one mail, and is for the others only if it is not known whose that was.
 	IsBounce bool
-	// Word is what the message says about mailing the address Email, for channels.
-	Word Word
+	// Choices are what the message says about mailing the person.
+	Choices []Choice
 	// Notice is what an operator must do, since a webhook may not. The record is parked under its contact with this reason.
 	Notice string
 	// MergedIntoPrevious says that the provider has merged this customer into that of the message before.
 	MergedIntoPrevious bool
 }
-
-// Word says that an address refuses mail, or takes it again. The zero value says nothing.
-type Word struct {
-	Reason string
-	Time   int64 // ms; 0 if the provider does not say
-}
-
-const subscribed = "subscribed"
-
-// Refuses says whether the word is a refusal.
-func (w Word) Refuses() bool { return w.Reason != "" && w.Reason != subscribed }
-
-// Subscribes says whether the word lifts a refusal.
-func (w Word) Subscribes() bool { return w.Reason == subscribed }
 
 // Person is how a message names its contact. Each text may be empty.
 type Person struct {

@@ -85,7 +85,7 @@ var records = []struct{ preset, record, want string }{
 	{"postmark", `{"RecordType":"SubscriptionChange","SuppressSending":true,"SuppressionReason":"HardBounce"}`, "0 0 kind=suppressed reason=HardBounce"},
 	{"postmark", `{"RecordType":"SubscriptionChange","SuppressSending":false,"SuppressionReason":null}`, "0 0 kind=resubscribed"},
 
-	{"ses", ofSES("Bounce", secondBounces), ""},
+	{"ses", ofSES("Bounce", secondBounces), "0 2000 email=cc@x kind=bounced permanent=true"},
 	{"ses", ofSES("Bounce", `"bounce":{"bounceType":"Transient","bouncedRecipients":[{"emailAddress":"cc@x"},{"emailAddress":"a@x"}]}`), "0 1000 contact=c email=A@x kind=bounced"},
 	{"ses", strings.Replace(ofSES("Bounce", secondBounces), `"cc@x",`, "", 1), "0 2000 contact=c email=A@x kind=bounced permanent=true"},
 	{"ses", ofSES("Delivery", `"delivery":{"recipients":["cc@x"]}`), ""},
@@ -139,7 +139,7 @@ func TestRecordsOfProviders(t *testing.T) {
 }
 
 func TestOtherWaysToTheContact(t *testing.T) {
-	if got := brief("ses", ofSES("Bounce", secondBounces), Options{ByEmail: true}); got != "0 2000 email=cc@x kind=bounced permanent=true" {
+	if got := brief("ses", ofSES("Delivery", `"delivery":{"recipients":["cc@x"]}`), Options{ByEmail: true}); got != "0 1000 email=cc@x kind=delivered" {
 		t.Errorf("the second recipient is %s", got)
 	}
 	if got := brief("stripe", ofStripe("customer.updated", `"metadata":{"user":"u"}`, ""), Options{ContactKey: "user"}); got != "4 2001 contact=u" {

@@ -1,7 +1,9 @@
 package preset
 
 import (
+	"cmp"
 	"net/mail"
+	"regexp"
 	"strings"
 )
 
@@ -58,7 +60,7 @@ func ses(t *translation, r value) error {
 			address := bareAddress(firstText(recipient.at("emailAddress"), recipient))
 			if strings.EqualFold(address, e.email) {
 				t.addMail(&e, id)
-			} else if t.ByEmail {
+			} else if t.ByEmail || len(e.choices()) > 0 { // a refusal needs no contact
 				other := e
 				other.contact, other.email = "", address
 				t.addMail(&other, id, address)
@@ -68,15 +70,28 @@ func ses(t *translation, r value) error {
 	return nil
 }
 
-// sesAddressee returns the first address in To, or else the first that the mail went to.
+// sesAddressee returns the only recipient of a mail, or else the first address in To, or else the first recipient.
 func sesAddressee(message value) string {
-	return bareAddress(firstText(message.at("commonHeaders", "to").first(), message.at("destination").first()))
+	destinations := message.at("destination")
+	first := bareAddress(destinations.first().text())
+	to := bareAddress(message.at("commonHeaders", "to").first().text())
+	isOnlyRecipient := len(destinations.items()) == 1 && !strings.EqualFold(first, to) // To may name a list, or the sender
+	if isOnlyRecipient || !strings.Contains(to, "@") {
+		return cmp.Or(first, to)
+	}
+	return to
 }
+
+var bracketedAddress = regexp.MustCompile(`<([^<>\s]+@[^<>\s]+)>`)
 
 // bareAddress returns the first address of a header, without the name before it.
 func bareAddress(header string) string {
 	if all, err := mail.ParseAddressList(header); err == nil && len(all) > 0 {
 		return all[0].Address
+	}
+	// The name may be malformed, or in a character set that net/mail lacks.
+	if match := bracketedAddress.FindStringSubmatch(header); match != nil {
+		return match[1]
 	}
 	return header
 }
@@ -97,7 +112,8 @@ func sesSubscription(t *translation, e mailEvent, details value, id string) {
 	}
 	isOut := func(status value) bool { return status.at("subscriptionStatus").text() == "OptOut" }
 	before, now := details.at("oldTopicPreferences"), details.at("newTopicPreferences")
-	change("", before.at("unsubscribeAll").isTrue(), now.at("unsubscribeAll").isTrue())
+	wasOutOfAll, isOutOfAll := before.at("unsubscribeAll").isTrue(), now.at("unsubscribeAll").isTrue()
+	change("", wasOutOfAll, isOutOfAll)
 	wasOut := map[string]bool{}
 	for _, status := range before.at("topicSubscriptionStatus").items() {
 		wasOut[status.at("topicName").text()] = isOut(status)
@@ -105,5 +121,10 @@ func sesSubscription(t *translation, e mailEvent, details value, id string) {
 	for _, status := range now.at("topicSubscriptionStatus").items() {
 		topic := status.at("topicName").text()
 		change(topic, wasOut[topic], isOut(status))
+		// The opt-in to everything must not lift the topics that the person stays out of.
+		if wasOutOfAll && !isOutOfAll && wasOut[topic] && isOut(status) {
+			optIn := t.messages[0]
+			optIn.Choices = append(optIn.Choices, Choice{Address: e.email, Reason: Unsubscribed, Topic: topic, Time: milliseconds(e.time)})
+		}
 	}
 }

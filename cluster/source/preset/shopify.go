@@ -54,7 +54,6 @@ func shopifyBuyer(r value) Person {
 
 func shopify(t *translation, r value) error {
 	triggeredAt := shopifyHeader(r, shopifyTriggeredAt)
-	consent := r.at("email_marketing_consent")
 	switch shopifyHeader(r, shopifyTopic).text() {
 	case "":
 		return notOf("Shopify", "header X-Shopify-Topic")
@@ -63,13 +62,17 @@ func shopify(t *translation, r value) error {
 	case "checkouts/create", "checkouts/update":
 		return shopifyCheckout(t, r)
 	case "customers/create", "customers/update":
-		shopifyCustomer(t, shopifyPerson(r.at("id"), r.at("email")), firstInstant(triggeredAt, r.at("updated_at")), consent, keys{
+		shopifyCustomer(t, shopifyPerson(r.at("id"), r.at("email")), firstInstant(triggeredAt, r.at("updated_at")), r, keys{
 			KeyEmail: r.at("email"), "first_name": r.at("first_name"), "last_name": r.at("last_name"), "phone": r.at("phone"),
 			"country": r.at("default_address", "country_code"),
 		})
 	case "customers_email_marketing_consent/update":
 		email := r.at("email_address")
-		shopifyCustomer(t, shopifyPerson(r.at("customer_id"), email), firstInstant(triggeredAt, consent.at("consent_updated_at")), consent, keys{KeyEmail: email})
+		at := firstInstant(triggeredAt, r.at("email_marketing_consent", "consent_updated_at"))
+		shopifyCustomer(t, shopifyPerson(r.at("customer_id"), email), at, r, keys{KeyEmail: email})
+	case "customers_marketing_consent/update":
+		at := firstInstant(triggeredAt, r.at("sms_marketing_consent", "consent_updated_at"))
+		shopifyCustomer(t, shopifyPerson(value{firstText(r.at("customer_id"), r.at("id"))}), at, r, keys{"phone": r.at("phone")})
 	case "customers/delete":
 		shopifyNotice(t, r, NoticeOfDeletion)
 	case "customers/redact":
@@ -82,13 +85,13 @@ func shopify(t *translation, r value) error {
 	return nil
 }
 
-func shopifyCustomer(t *translation, who Person, at time.Time, consent value, row keys) {
+func shopifyCustomer(t *translation, who Person, at time.Time, r value, row keys) {
+	consent := r.at("email_marketing_consent")
 	m := t.begin(Message{Person: who, Version: milliseconds(at)})
 	row[KeyContact] = who.Contact
 	m.Profile = profileOf(&shopifyTargets[shopifyCustomers], row)
 	row["email_consent"] = consent.at("state")
 	t.add(shopifyCustomers, at, row)
-	// Every record of a customer repeats the consent, so only its own time makes it a later word than a refusal elsewhere.
 	given := milliseconds(consent.at("consent_updated_at").instant())
 	state := consent.at("state").text()
 	field := ProfileField{Name: "email_consent", Value: state + "/" + strconv.FormatInt(given, 10)}
@@ -98,12 +101,20 @@ func shopifyCustomer(t *translation, who Person, at time.Time, consent value, ro
 	if consent.at("state").raw != absent {
 		m.Profile = append(m.Profile, field)
 	}
-	switch {
-	case state == subscribed && given != 0:
-		m.Word = Word{subscribed, given}
-	case state == unsubscribed:
-		m.Word = Word{unsubscribed, cmp.Or(given, m.Version)}
+	if state == unsubscribed {
 		m.Refusal = new(t.encode(shopifyCustomers, at, keys{"email_consent": unsubscribed}))
+	}
+	addShopifyChoice(m, consent, Choice{Address: who.Email})
+	addShopifyChoice(m, r.at("sms_marketing_consent"), Choice{Address: r.at("phone").text(), IsPhone: true})
+}
+
+// addShopifyChoice completes a choice from a consent. Every record of a customer repeats that, so an opt-in counts only with its own time.
+func addShopifyChoice(m *Message, consent value, c Choice) {
+	given := milliseconds(consent.at("consent_updated_at").instant())
+	c.Reason = strings.ToLower(consent.at("state").text())
+	c.Time = cmp.Or(given, m.Version)
+	if c.Reason == Unsubscribed || c.Reason == Subscribed && given != 0 {
+		m.Choices = append(m.Choices, c)
 	}
 }
 
