@@ -3,6 +3,7 @@ package load
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -62,6 +63,25 @@ c;16.12.2025;17.12.2025;7;7,00;no;10;2025-12-01T13:00:00+02:00;
 	s.ask("CREATE EVENT coded (total TEXT)")
 	s.says("COPY coded FROM '@/o.csv' WHERE total < '2'")
 	s.is("SELECT contact FROM coded", "a")
+}
+
+func TestComparisonOfTextsIsReported(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.file("o.csv", "id,day,early,late,n,m\na,29.11.2025,soon,29.11.2025,100,20\nb,15.12.2025,15.12.2025,15.12.2025,5,1\nc,16.12.2025,16.12.2025,soon,5,?x\n")
+	const load = "COPY contacts FROM '@/o.csv' (id = id) WHERE "
+	s.says(load+"CAST(late AS DATE) >= '2025-12-01' ON ERROR SKIP", "1 row in", "1 rejected")
+	s.is("SELECT id FROM contacts", "b")
+	for where, column := range map[string]string{
+		"late >= '2025-12-01'": "late", "early BETWEEN '2025-12-01' AND '2025-12-31'": "early", "late IN ('2025-12-15', '2025-12-16')": "late",
+		"trim(day) >= '2025-12-01'": "day", "m < n": "m", "greatest(day, late) != ''": "late",
+		"day >= '2025-12-01'": "", "late != 'soon'": "", "id < 'c'": "",
+	} {
+		report, err := s.copy(t.Context(), load+where)
+		if err != nil || strings.Contains(fmt.Sprint(report), column+" was compared as text") != (column != "") {
+			t.Errorf("%s: %v, %v", where, report, err)
+		}
+	}
 }
 
 // typedFile writes rows of JSON with the columns id and x, as Parquet or Arrow.

@@ -61,6 +61,7 @@ func (im *Import) Report() Report {
 	for i := range im.found {
 		r.Notes = append(r.Notes, im.found[i].Notes()...)
 	}
+	r.Notes = append(r.Notes, im.notesOnTextComparisons()...)
 	r.Notes = append(r.Notes, im.told.mended.notes()...)
 	r.Notes = append(r.Notes, im.told.nullWords.notes()...)
 	return r
