@@ -71,6 +71,9 @@ func TestWhatAFileIs(t *testing.T) {
 	dlt := func(run int) func(int) any {
 		return func(i int) any { return f("%s,176700000%d.123456", drawn(run, i), run) }
 	}
+	invoice := func(run int) func(int) any {
+		return func(i int) any { return f("INV-%d,%s", 100*run+i, stamp(instant(1000*run))) }
+	}
 	extracted := func(from int, event func(i int) string) string {
 		return rowsOf("contact,time,value,raw_id,extracted_at,meta", 60, func(i int) string {
 			return f("%s,%s,%s,sync %d", event(from+i), drawn(from, i), stamp(instant(1000+from+i/7)), from)
@@ -115,6 +118,8 @@ func TestWhatAFileIs(t *testing.T) {
 		{"rounded minutes first", []string{numberedAt(190, func(i int) time.Time { return instant(i).Round(time.Minute) }), orders}, 200},
 
 		{"invoices with numbers of their own", []string{window(0, "doc", lineNumber), window(0, "doc", func(i int) any { return 5001 + i })}, asks},
+		{"invoices with a time of issue", []string{window(0, "doc,issued", invoice(1)), window(0, "doc,issued", invoice(2))}, asks},
+		{"invoices that go on", []string{window(0, "doc,issued", invoice(1)), window(20, "doc,issued", invoice(2))}, asks},
 		{"a second instalment", []string{window(0, "due", always("2024-02-01")), window(0, "due", always("2024-03-01"))}, asks},
 		{"every amount has changed", []string{
 			"contact,time,eur\na,2026-01-05,10.10\nb,2026-01-06,17.10", "contact,time,eur\na,2026-01-05,10.35\nb,2026-01-06,17.35\nc,2026-01-07,1.00",

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"regexp"
+	"slices"
 	"time"
 
 	"github.com/musterdb/muster/engine/exec/match"
@@ -81,6 +82,14 @@ func (j *judgement) setLoaderColumnsAside(ctx context.Context, conflicts int64) 
 	if !hasBoth && !goesOn || !j.spansTime() || !j.covers(j.pairs) {
 		return false, nil
 	}
+	isSerial, err := j.hasSerialNumbers(rowIDs)
+	if err != nil {
+		return false, err
+	}
+	// A serial number with a date of issue is that of a document.
+	if isSerial && (!goesOn || !j.namesRun(stamps)) {
+		return false, nil
+	}
 	without, err := j.without(ctx, aside)
 	if err != nil {
 		return false, err
@@ -105,16 +114,57 @@ func (j *judgement) loaderColumns(conflicts int64) (rowIDs, stamps match.ColumnS
 		value := j.file.firstValues[c]
 		text := scalar.AppendText(nil, value)
 		switch {
-		case value.Kind == schema.KindTimestamp && value.I >= j.lastConflict, unixTime.Match(text):
+		case value.Kind == schema.KindTimestamp && value.I >= j.lastConflict, unixTime.Match(text) && !j.file.counters.Has(c):
 			stamps |= match.SetOf(c)
 		case value.Kind == schema.KindText && j.file.unique.Has(c):
 			rowIDs |= match.SetOf(c)
-		case !j.file.varying.Has(c) && value.Kind != schema.KindDecimal && bytes.ContainsAny(text, "0123456789"):
+		case !j.file.varying.Has(c) && value.Kind != schema.KindDecimal && bytes.ContainsAny(text, digits):
 			stamps |= match.SetOf(c)
 		}
 	}
 	return rowIDs, stamps
 }
+
+// namesRun says whether one of some stamps is neither a date nor a time.
+func (j *judgement) namesRun(stamps match.ColumnSet) bool {
+	for c := range stamps.All() {
+		if kind := j.columns[c].Type.Kind; kind != schema.KindDate && kind != schema.KindTimestamp {
+			return true
+		}
+	}
+	return false
+}
+
+// hasSerialNumbers says whether one of some columns has texts that mostly differ in their digits alone. Ids that are drawn do not.
+func (j *judgement) hasSerialNumbers(columns match.ColumnSet) (bool, error) {
+	const sampled = 32
+	series := map[uint32][]string{}
+	for number, rows := 0, 0; number < len(j.held.blocks) && rows < sampled; number++ {
+		track, err := j.held.track(number)
+		if err != nil {
+			return false, err
+		}
+		rows += track.Rows()
+		for _, column := range comparedRows(track, j.held.blocks[number].columns).Props {
+			for row := range min(track.Rows(), sampled) {
+				if columns.Has(int(column.ID)) && column.Op(row).Sets() {
+					series[column.ID] = append(series[column.ID], digitRuns.ReplaceAllString(column.Value(row).S, "0"))
+				}
+			}
+		}
+	}
+	for _, texts := range series {
+		slices.Sort(texts)
+		if !most(int64(len(slices.Compact(texts))), int64(len(texts))) {
+			return true, nil
+		}
+	}
+	return false, nil
+}
+
+const digits = "0123456789"
+
+var digitRuns = regexp.MustCompile(`\d+`)
 
 // unixTime matches the seconds or milliseconds of a recent instant.
 var unixTime = regexp.MustCompile(`^(1[5-9]|2\d)\d{8}(\d{3}|\.\d+)?$`)
@@ -146,7 +196,7 @@ func (j *judgement) tellsOfExport(c int, differing int64) bool {
 	case isAdded && !j.columns[c].Scope && (differing >= manyPairs || j.file.varying.Has(c)):
 		return true
 	case j.goesOnAfterConflicts(): // the number or the date of the run, in any spelling
-		return isAdded || value.Kind != schema.KindDecimal && bytes.ContainsAny(scalar.AppendText(nil, value), "0123456789")
+		return isAdded || value.Kind != schema.KindDecimal && bytes.ContainsAny(scalar.AppendText(nil, value), digits)
 	case value.Kind == schema.KindDate:
 		return j.mayBeTimeOfExport(value.I * calendar.Day)
 	}
