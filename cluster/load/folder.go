@@ -2,6 +2,7 @@ package load
 
 import (
 	"context"
+	"maps"
 	"net/url"
 	"path"
 	"regexp"
@@ -10,6 +11,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
@@ -94,12 +96,21 @@ func (l *loader) placePartitions(ctx context.Context, sch *schema.Schema) {
 		}
 		name, why := l.tryPartition(ctx, sch, p)
 		if why == "" {
-			l.partitions = append(l.partitions, name)
+			l.partitions = append(l.partitions, diff.Partition{Name: name, Value: l.commonValue(p)})
 			continue
 		}
 		l.mapping.unplaced = append(l.mapping.unplaced, p.Name)
 		l.report.note("left out: " + phrase.Name(p.Name) + " of the paths; " + why)
 	}
+}
+
+// commonValue returns the value that the paths of all files have, or nothing.
+func (l *loader) commonValue(p tabular.Partition) string {
+	values := slices.Compact(slices.Collect(maps.Values(p.Values)))
+	if len(values) != 1 || len(p.Values) < len(l.file.parts) {
+		return ""
+	}
+	return values[0]
 }
 
 // tryPartition drafts a row for each value. It returns the name that they go to, or why they have no place.

@@ -46,6 +46,27 @@ func TestPathsDoubleNoEvent(t *testing.T) {
 	s.says("COPY once FROM '@/d', '@/e' WITH (key = (n))", "30 rows in")
 }
 
+func TestFolderNamesASourceOrAnExport(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.file("a/campaign=spring/p.csv", "contact,time\na,2026-01-05\nb,2026-01-05\n")
+	s.file("b/campaign=sale/p.csv", "contact,time\na,2026-01-05\nc,2026-01-05\n")
+	s.file("c/export=full/p.csv", head+orders(0, 20))
+	s.file("d/export=delta/p.csv", head+orders(18, 20))
+	for _, rows := range []string{"auto", "overlap", "corrected"} {
+		load := func(folder string) string { return "COPY buy FROM '@/" + folder + "' WITH (rows = '" + rows + "')" }
+		s.ask("DROP EVENT IF EXISTS buy")
+		for _, folder := range []string{"a", "b", "b", "c"} {
+			s.says(load(folder))
+		}
+		s.says(load("d"), "0 new", "whatever their export")
+		s.is("SELECT count(*) FROM buy GROUP BY campaign ORDER BY 1", "2\n2\n20")
+		s.ask("DELETE FROM buy WHERE export IS NULL")
+		s.says(load("c"), "0 new")
+		s.says(load("d"), "0 new", "whatever their export")
+	}
+}
+
 func TestTableWithALogIsRefused(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)

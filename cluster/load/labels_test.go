@@ -21,8 +21,8 @@ func TestConstantNamesABatchOrASource(t *testing.T) {
 		{"a replaced event", ",no", "a,05,1", "a,05,1", replacesAll, "two,1"},
 		{"a cancelled order", ",no", "a,05,1 b,06,2 c,07,3", "a,05,1 c,07,3 d,08,4", replacesAll, "two,3"},
 		{"events without values", "", "a,05 b,06", "a,05 b,06 c,07", replacesAll, "two,3"},
-		{"a key", ",no", "a,05,1", "a,05,1", byKey, "two,1"},
-		{"a key alone", ",no", "a,05,1", "a,05,1", "key = (no)", "one,1"},
+		{"a key", ",no", "a,05,1", "a,05,1 b,06,2", byKey, "two,2"},
+		{"a key alone", ",no", "a,05,1", "a,05,1 b,06,2", "key = (no)", "one,1 two,1"},
 		{"a corrected amount and a new order", ",no,eur", "a,05,1,10 b,05,2,7", "a,05,1,20 c,06,3,5", byKey, "one,1 two,2"},
 		{"a corrected amount and an equal order", ",no,eur", "a,05,1,10 b,05,2,7", "a,05,1,20 b,05,2,7", byKey, "two,2"},
 		{"a corrected time", ",no", "a,05,1 b,05,2 c,05,3", "a,06,1 b,05,2 c,05,3", byKey, "two,3"},
@@ -49,6 +49,44 @@ func TestConstantNamesABatchOrASource(t *testing.T) {
 			s.says(copyBuy + " (*, tag = 'two') WITH (" + c.options + ")")
 			s.is("SELECT tag, count(*) FROM buy GROUP BY 1 ORDER BY 1", asLines.Replace(c.want))
 		})
+	}
+}
+
+func TestSecondStateOfTheSameRowsIsNoBatch(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	load := func(state, options string) string {
+		return copyBuy + " (*, state = '" + state + "') WITH (" + options + ")"
+	}
+	const keyed = "rows = 'corrected', key = (n)"
+	for _, rows := range []string{"auto", "overlap", "corrected"} {
+		options := "rows = '" + rows + "'"
+		s.ask("DROP EVENT IF EXISTS buy")
+		s.file("o.csv", head+orders(0, 12))
+		s.says(load("ordered", options))
+		s.asks(load("paid", keyed), "key = (state, …)")
+		s.says(load("paid", options), "both are kept")
+		s.says(load("shipped", options), "both are kept")
+	}
+	// Once a value has events, neither a key nor a range takes it for a batch.
+	for night, options := range []string{keyed, replacesAll} {
+		s.file("o.csv", head+orders(0, 40+60*night))
+		s.says(load("ordered", options))
+		s.says(load("paid", options))
+	}
+	s.is("SELECT count(*) FROM buy GROUP BY state ORDER BY state", "100\n100\n12")
+}
+
+func TestUndeclaredNightsUnderBatchLabels(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.file("o.csv", head+orders(0, 20))
+	s.says(copyBuy + " (*, batch = 'mon')")
+	s.says(copyBuy+" (*, batch = 'tue') WITH (dry_run)", "both are kept", "ALTER EVENT buy WITH (rows = 'overlap')")
+	s.file("o.csv", head+orders(10, 30))
+	for _, batch := range []string{"tue", "tue", "wed"} {
+		s.says(copyBuy+" (*, batch = '"+batch+"')", "the label of a batch", "ALTER EVENT buy WITH (rows = 'repeat')")
+		s.is("SELECT count(*) FROM buy", "30")
 	}
 }
 

@@ -187,10 +187,10 @@ type loader struct {
 	trial       *trial // nil unless this is the run that counts
 
 	file       *input
-	partitions []string     // the names that * fills from the paths
-	hasEvents  bool         // the rows are events
-	replace    diff.Options // what the statement says of stored events
-	hasSought  bool         // the run has asked for the contacts of a block
+	partitions []diff.Partition // the names that * fills from the paths
+	hasEvents  bool             // the rows are events
+	replace    diff.Options     // what the statement says of stored events
+	hasSought  bool             // the run has asked for the contacts of a block
 
 	// These say how the run relates to earlier ones (begin.go).
 	cutOff      *client.Load // a positional load of this file that was cut off; nil if there is none

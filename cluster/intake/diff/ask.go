@@ -136,7 +136,7 @@ func (p *pass) askUpTo(ctx context.Context, end int) error {
 	q, rows := p.question(), 0
 	q.Lead = p.lead
 	for c := range q.Columns {
-		q.Columns[c].Aside = p.aside.Has(c)
+		q.Columns[c].Aside = p.aside.Has(c) || p.ignoresLabel(c)
 		if p.search != nil && p.search.candidates.Has(c) {
 			q.Columns[c].Scope = false
 		}

@@ -95,12 +95,10 @@ func (e *events) sideBySide(ctx context.Context, pair *entry) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	track, err := e.held.track(pair.place.block())
+	row, block, err := e.rowOf(pair)
 	if err != nil {
 		return "", err
 	}
-	row := change.Pick(track, []uint32{uint32(pair.place.row())}).(*change.Track)
-	block := Block{Columns: e.held.blocks[pair.place.block()].columns, Change: encode(nil, row)}
 	values := make([]schema.Value, len(e.columns))
 	for _, column := range block.Compared(row.Props) {
 		if column.Op(0).Sets() {
@@ -108,10 +106,7 @@ func (e *events) sideBySide(ctx context.Context, pair *entry) (string, error) {
 		}
 	}
 
-	q := e.question()
-	q.Blocks, q.Show = []Block{block}, true
-	q.Lookup = match.Lookup{ByKey: true, Within: match.Span{From: pair.time, To: pair.time + 1}}
-	answer, err := e.Ask(ctx, q)
+	answer, err := e.showEvent(ctx, pair, 0)
 	if err != nil {
 		return "", err
 	}
@@ -123,6 +118,30 @@ func (e *events) sideBySide(ctx context.Context, pair *entry) (string, error) {
 	const stored = "stored"
 	width := max(utf8.RuneCountInString(where), len(stored)) + 1
 	return fmt.Sprintf("\n  %-*s %s\n  %-*s %s", width, where+":", e.describe(contact, row.Times[0], values, pair.differing), width, stored+":", event), nil
+}
+
+func (e *events) rowOf(pair *entry) (*change.Track, Block, error) {
+	track, err := e.held.track(pair.place.block())
+	if err != nil {
+		return nil, Block{}, err
+	}
+	row := change.Pick(track, []uint32{uint32(pair.place.row())}).(*change.Track)
+	return row, Block{Columns: e.held.blocks[pair.place.block()].columns, Change: encode(nil, row)}, nil
+}
+
+// showEvent asks for the values of a pair's event, which may have others for the unscoped constants.
+func (e *events) showEvent(ctx context.Context, pair *entry, unscoped match.ColumnSet) (*Answer, error) {
+	_, block, err := e.rowOf(pair)
+	if err != nil {
+		return nil, err
+	}
+	q := e.question()
+	for c := range unscoped.All() {
+		q.Columns[c].Scope = false
+	}
+	q.Blocks, q.Show = []Block{block}, true
+	q.Lookup = match.Lookup{ByKey: true, Within: match.Span{From: pair.time, To: pair.time + 1}}
+	return e.Ask(ctx, q)
 }
 
 // describe writes an event on one line. Of many columns it has the first ones, and some more that differ.

@@ -13,7 +13,6 @@ import (
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/engine/tabular"
-	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
@@ -71,6 +70,9 @@ func (e *events) begin(ctx context.Context, sch *schema.Schema) error {
 	}
 	if event.Keep > 0 {
 		e.keptSince = time.Now().Add(-event.Keep).UnixMilli()
+	}
+	if err := e.scopePartitions(ctx, event); err != nil {
+		return err
 	}
 	if e.Extent != nil {
 		e.stored = *e.Extent
@@ -243,7 +245,10 @@ func (e *events) columnsOf(track *change.Track, plan *write.MappingPlan) []int {
 // column returns the index of a property among the compared ones, or NotCompared.
 func (e *events) column(name string, typ schema.Type) int {
 	from := originOf(e.Stmt, name)
-	if from == fromLoad || e.isPartition(name) && !e.comparesPartition(name) {
+	if e.isPartition(name) {
+		from = e.originOfPartition(name)
+	}
+	if from == fromLoad {
 		if !slices.Contains(e.ignored, name) {
 			e.ignored = append(e.ignored, name)
 		}
@@ -256,14 +261,6 @@ func (e *events) column(name string, typ schema.Type) int {
 	}
 	e.columns[i].Type = typ
 	return i
-}
-
-func (e *events) isPartition(name string) bool { return slices.Contains(e.Partitions, name) }
-
-// comparesPartition is true only where a difference cannot double an event. A path may name the day of the export, and earlier releases
-// stored events without its columns.
-func (e *events) comparesPartition(name string) bool {
-	return slices.Contains(e.Options.key, name) || e.Options.Replaces() && e.Options.rows != ast.RowsOverlap
 }
 
 func (e *events) finish(ctx context.Context, write Write, leftOut LeftOut) error {

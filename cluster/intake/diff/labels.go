@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/engine/exec/match"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 )
 
@@ -13,7 +14,7 @@ import (
 // written alike, but only a batch repeats the events that are stored under another value. Such a constant is a batch label. It leaves
 // the scope, and is compared as a column of the file is.
 //
-// Only a load that declares a range, a key or its rows has labels, and a constant that is a part of the key is never one.
+// A constant that is a part of the key is never a label.
 // To take a source for a batch loses events, so in doubt a constant names a source, and a note says so.
 
 // labelSearch counts the pairs of a pass whose scope lacks some constants.
@@ -30,6 +31,7 @@ type labelSearch struct {
 // crossPairs counts the pairs of a row and an event with other constants.
 type crossPairs struct {
 	all          int64
+	example      entry // an equal pair
 	latest       int64 // the time of the last row, in ms
 	sameInstant  int64 // only these are evidence: a refund has the key and the values of its sale
 	timeOfDay    int64 // that instant is too exact to be shared by chance
@@ -40,7 +42,7 @@ type crossPairs struct {
 
 // withoutBatchLabels returns the first pass, or if the statement has labels a new one whose scope lacks them.
 func (e *events) withoutBatchLabels(ctx context.Context, first *pass) (*pass, error) {
-	if !e.Options.isDeclared() && !e.Options.HasKey() || first.undetailed || !first.metOtherConstants() {
+	if first.undetailed || !first.mayHaveLabels() {
 		return first, nil
 	}
 	labels, err := e.findBatchLabels(ctx)
@@ -56,6 +58,9 @@ func (e *events) withoutBatchLabels(ctx context.Context, first *pass) (*pass, er
 	for c := range e.columns {
 		if column := &e.columns[c]; column.Scope && labels.Has(c) {
 			column.Scope = false
+			if e.isPartition(column.Name) {
+				continue
+			}
 			e.tally.note("the rows repeat stored events with another value of " + phrase.Name(column.Name) +
 				", so it counts as the label of a batch; " + adviceForSource(column.Name))
 		}
@@ -66,7 +71,7 @@ func (e *events) withoutBatchLabels(ctx context.Context, first *pass) (*pass, er
 
 func (e *events) notePossibleLabels() {
 	for c, column := range e.columns {
-		if column.Scope && e.possibleLabels.Has(c) {
+		if column.Scope && e.possibleLabels.Has(c) && !e.isPartition(column.Name) {
 			e.tally.note("the rows resemble stored events with another value of " + phrase.Name(column.Name) +
 				", which counts as the name of a source, so both are kept; " + adviceForBatch + "; " +
 				adviceForSource(column.Name))
@@ -78,8 +83,16 @@ func adviceForSource(constant string) string {
 	return "if it names a source, write key = (" + phrase.Name(constant) + ", …) with the columns that identify an event"
 }
 
-// metOtherConstants says whether a row has the minute, the key or the id of an event outside the scope.
-func (p *pass) metOtherConstants() bool {
+// ignoresLabel says whether a column is a label that is not compared at all, so that the rest of the file is judged as without it.
+func (e *events) ignoresLabel(c int) bool {
+	return e.labels.Has(c) && !e.Options.Replaces() && (e.Options.saysNothing() || e.isPartition(e.columns[c].Name))
+}
+
+// mayHaveLabels says whether enough rows have the minute, the key or the id of an event outside the scope.
+func (p *pass) mayHaveLabels() bool {
+	if p.Options.saysNothing() && p.scopeColumns()&p.partitionColumns() == 0 {
+		return !p.Options.Replaces() && !hardlyAny(p.outOfScope, p.overlapping)
+	}
 	for c := range p.scopeColumns().All() {
 		if p.added[c] < 0 {
 			return true
@@ -159,13 +172,82 @@ func (e *events) labelsAmong(ctx context.Context, candidates match.ColumnSet) (_
 	repeats := s.repeatsOtherBatch(pairs, others, later)
 	// The fees of orders repeat their numbers and times too, but never their amounts.
 	mayBeFurtherEvents := hardlyAny(pairs.equal, pairs.all) && (isKnownSource || pairs.all > 1 && nearlyAll(pairs.otherNumbers, pairs.all))
+	isBatch := repeats && !mayBeFurtherEvents
 	switch {
-	case repeats && !mayBeFurtherEvents:
-		return labels, nil
-	case repeats, 2*pairs.all >= min(others, e.overlapping):
+	case labels&^e.partitionColumns() == 0:
+		isBatch = repeats || s.mayRepeatOtherFolder(pairs, others)
+	case isBatch:
+		isBatch, err = s.isLaterExport(ctx, labels, later, own.Count)
+	}
+	if isBatch || err != nil {
+		return labels, err
+	}
+	if repeats || 2*pairs.all >= min(others, e.overlapping) {
 		e.possibleLabels |= labels
 	}
 	return 0, nil
+}
+
+// isLaterExport tells a batch from a second state of the same things, such as 'paid' after 'ordered'. Both repeat the stored events.
+// later counts the rows after the last pair, and own the events that have the statement's values.
+func (s *labelSearch) isLaterExport(ctx context.Context, labels match.ColumnSet, later, own int64) (bool, error) {
+	o, pairs := &s.Options, s.pairs[labels]
+	hasIdentity := s.file.singlesOut(s.scopeColumns()) || most(pairs.timeOfDay, pairs.all)
+	if o.saysNothing() && (!hasIdentity || hardlyAny(pairs.equal, pairs.all)) {
+		return false, nil
+	}
+	fromLastPair, err := s.countRowsAfter(pairs.latest - 1)
+	if err != nil {
+		return false, err
+	}
+	// All orders go on after the paid ones too, but also lie between them.
+	fillsGaps := !nearlyAll(pairs.all+own, s.heldRows-fromLastPair)
+	hasKeyOrRange := o.HasKey() || !o.replaceRange.Empty()
+	if later > 0 && (hasKeyOrRange || !fillsGaps) {
+		return true, nil
+	}
+
+	several, err := s.repeatsSeveralBatches(ctx, labels)
+	switch {
+	case several || err != nil:
+		return several, err
+	case !hasKeyOrRange, own > 0 && !s.afterCutOff:
+		return false, nil
+	case o.replaceRange.Empty() && pairs.equal == pairs.all && own == 0:
+		return false, s.askAboutConstant(labels)
+	}
+	return true, nil
+}
+
+// repeatsSeveralBatches says whether the equal rows have their events under more than one value, as those of a quiet night do.
+func (s *labelSearch) repeatsSeveralBatches(ctx context.Context, labels match.ColumnSet) (bool, error) {
+	pairs := s.pairs[labels]
+	if pairs.equal < 2 {
+		return false, nil
+	}
+	stored, err := s.showEvent(ctx, &pairs.example, labels)
+	if err != nil || len(stored.Shown) < len(s.columns) {
+		return false, err
+	}
+	batch := s.scopeWithout(labels)
+	for c := range labels.All() {
+		batch = batch.with(s.columns[c].Name, stored.Shown[c])
+	}
+	ofBatch, err := s.count(ctx, batch, s.span)
+	if err != nil {
+		return false, err
+	}
+	others, err := s.countOthers(ctx, labels)
+	// Where each event is stored in several states, many are left that no row has taken.
+	return ofBatch.Count < pairs.equal && nearlyAll(pairs.all, others), err
+}
+
+// askAboutConstant is for a key that says that the rows are the stored events, beside a constant that says that they are not.
+func (s *labelSearch) askAboutConstant(labels match.ColumnSet) error {
+	name := s.columns[slices.Collect(labels.All())[0]].Name
+	return unclear{diag.New(diag.Invalid, diag.Span{}, "%s stored events in all but %s, which is no part of the key; nothing was changed",
+		counted(s.pairs[labels].equal, "row equals", "rows equal"), phrase.Name(name)).
+		WithHint("%s; %s", adviceForSource(name), adviceForBatch)}
 }
 
 const adviceForBatch = "if it labels a batch, leave it out or write loaded = now() in its place"
@@ -176,7 +258,7 @@ func (s *labelSearch) add(row, event *entry) {
 		return
 	}
 	// A range declares nothing about the rows outside of it, so a few of those are no evidence.
-	if o := &s.Options; o.rows == "" && !o.HasKey() && !o.replaceRange.Has(row.time) && s.heldRows < manyPairs {
+	if o := &s.Options; o.rows == "" && !o.HasKey() && !o.replaceRange.Empty() && !o.replaceRange.Has(row.time) && s.heldRows < manyPairs {
 		return
 	}
 	pairs := s.pairs[constants]
@@ -193,6 +275,7 @@ func (s *labelSearch) add(row, event *entry) {
 		switch {
 		case row.differing == constants:
 			pairs.equal++
+			pairs.example = *row
 		case s.keyIdentifies(), s.file.singlesOut(row.differing | s.scopeColumns()):
 			pairs.corrected++
 		}

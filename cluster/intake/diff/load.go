@@ -26,8 +26,8 @@ type Config struct {
 	AfterCutOff bool
 	// InsideRun says that this dry run is a part of a load, whose record in the catalog looks like one that was cut off.
 	InsideRun bool
-	// Partitions names the properties that are filled from the paths of the files.
-	Partitions []string
+	// Partitions are the properties that are filled from the paths of the files.
+	Partitions []Partition
 	// StartsLoosely says that the source has computed the start of the range to replace by its own clock and zone.
 	StartsLoosely bool
 	// Extent is that of an earlier run which this one goes on with, and whose rows all lay outside of it. It may be nil.

@@ -62,6 +62,9 @@ func (o *Options) correctsIdentified() bool { return o.replaceByID || o.rows == 
 // isDeclared says whether somebody has said what a shared contact and time means.
 func (o *Options) isDeclared() bool { return o.rows != "" || !o.replaceRange.Empty() }
 
+// saysNothing is true of a load without rows, a range and a key.
+func (o *Options) saysNothing() bool { return !o.isDeclared() && !o.HasKey() }
+
 // OptionsOf reads the options of a statement, and refuses those that do not fit its target. Times without a zone are in the
 // file's, or if that is nil in the base's.
 func OptionsOf(stmt *ast.CopyFrom, sch *schema.Schema, fileZone *calendar.Zone, with bind.Options) (o Options, err error) {

@@ -64,6 +64,7 @@ func (p *pass) settle(r ruling) (err error) {
 		t.note(counted(p.expired, "row is", "rows are") + " older than KEEP allows; no statement sees such events, and every load finds them new")
 	}
 	err = cmp.Or(p.noteOtherEvents(otherEvents, r), p.noteLeftOut(leftOut))
+	p.noteIgnoredPartitions()
 	p.proposeDeclaration(r, otherEvents.count)
 	return err
 }
@@ -81,7 +82,7 @@ func (p *pass) proposeDeclaration(r ruling, otherEvents int64) {
 	case otherEvents > p.tally.Differing, met == 0:
 		rows = ast.RowsOverlap
 	}
-	if met > 0 {
+	if met+p.outOfScope > 0 {
 		p.tally.note(fmt.Sprintf("what the rows are to the stored events was inferred; to declare it, run ALTER EVENT %s WITH (rows = '%s')",
 			phrase.Name(p.Stmt.Target.Name), rows))
 	}

@@ -31,6 +31,10 @@ func (s scope) with(name string, value schema.Value) scope {
 	return scope{append(slices.Clip(s.columns), column), append(slices.Clip(s.values), value)}
 }
 
+func (s scope) has(name string) bool {
+	return slices.ContainsFunc(s.columns, func(c Column) bool { return c.Name == name })
+}
+
 // question counts or lists the events of the scope in a span.
 func (s scope) question(kind match.Kind, target string, span match.Span) *Question {
 	return &Question{Kind: kind, Target: target, Span: span, Columns: s.columns, Scope: s.values}

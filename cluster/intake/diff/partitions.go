@@ -1,0 +1,86 @@
+package diff
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/musterdb/muster/engine/exec/match"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// A folder may name a source, as campaign=spring does, or an export, as dt=2026-01-05 does. Earlier releases stored events without the
+// columns of their paths, and no load may double because of them. So in doubt a folder names an export, and a note says so.
+
+// Partition is a property that is filled from the paths of the files.
+type Partition struct {
+	Name  string
+	Value string // empty unless all files have the same
+}
+
+func (e *events) isPartition(name string) bool {
+	return slices.ContainsFunc(e.Partitions, func(p Partition) bool { return p.Name == name })
+}
+
+func (e *events) partitionColumns() (set match.ColumnSet) {
+	for c, column := range e.columns {
+		if e.isPartition(column.Name) {
+			set |= match.SetOf(c)
+		}
+	}
+	return set
+}
+
+// scopePartitions makes a constant of each folder that cannot be a date or the number of a run, if all stored events have its column.
+func (e *events) scopePartitions(ctx context.Context, event *schema.EventType) error {
+	if e.hasID || e.Options.HasKey() || !e.Options.replaceRange.Empty() || e.Options.AllNew() {
+		return nil
+	}
+	for _, p := range e.Partitions {
+		prop, _ := event.Prop(p.Name)
+		if prop.Type.Kind != schema.KindText || p.Value == "" || strings.ContainsAny(p.Value, digits) {
+			continue
+		}
+		scoped := e.Options.scope.with(p.Name, schema.Value{Kind: schema.KindText, S: p.Value})
+		stored, err := e.count(ctx, scoped, match.Always)
+		if err != nil {
+			return err
+		}
+		if stored.Unlabelled == 0 {
+			e.Options.scope = scoped
+		}
+	}
+	return nil
+}
+
+// originOfPartition has a folder that is no constant compared only where a difference cannot double an event.
+func (e *events) originOfPartition(name string) origin {
+	o := &e.Options
+	switch {
+	case o.scope.has(name):
+		return fromConstant
+	case slices.Contains(o.key, name), o.Replaces() && o.rows != ast.RowsOverlap:
+		return fromFile
+	}
+	return fromLoad
+}
+
+// mayRepeatOtherFolder says whether the rows mirror the events of other folders, or share with any of them what identifies it.
+func (s *labelSearch) mayRepeatOtherFolder(pairs crossPairs, others int64) bool {
+	isIdentified := pairs.corrected > 0 || pairs.equal > 0 && s.file.singlesOut(s.scopeColumns())
+	return nearlyAll(pairs.all, others) || isIdentified || most(pairs.timeOfDay, pairs.all)
+}
+
+func (p *pass) noteIgnoredPartitions() {
+	if p.isIdentified() || p.tally.AlreadyIn+p.tally.Differing+p.tally.Replaced == 0 {
+		return
+	}
+	for _, partition := range p.Partitions {
+		if !p.Options.scope.has(partition.Name) {
+			p.tally.note("rows were matched with stored events whatever their " + phrase.Name(partition.Name) +
+				", since a folder may name an export; " + adviceForSource(partition.Name))
+		}
+	}
+}
