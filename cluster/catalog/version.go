@@ -88,6 +88,9 @@ const VersionOfRestores = 11
 // VersionOfKeyTypes is the first version of the cluster under which a look-up stores the type of its key.
 const VersionOfKeyTypes = 12
 
+// VersionOfMailLife is the first version of the cluster under which the recipient of a mail is checked before the mail counts.
+const VersionOfMailLife = 12
+
 // VersionOfHorizons is the first version of the cluster whose shards know change.Header.
 const VersionOfHorizons = 12
 

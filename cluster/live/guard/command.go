@@ -116,7 +116,7 @@ func (s *Step) Encode() []byte {
 	encodeKeys(e, s.Retry)
 	e.Uint(uint64(s.Take))
 	// Without the last five parts, the bytes are those that older programs read.
-	barred := len(s.Barred) + len(s.BarredIfSkipped)
+	barred := len(s.Barred) + len(s.Verdicts)
 	ofEvents := s.Early || len(s.Unmet)+len(s.Missing)+len(s.Values)+barred > 0
 	if len(s.Overtaken) > 0 || ofEvents {
 		encodeKeys(e, s.Overtaken)
@@ -132,8 +132,8 @@ func (s *Step) Encode() []byte {
 	if barred > 0 {
 		encodeBarred(e, s.Barred)
 	}
-	if len(s.BarredIfSkipped) > 0 {
-		encodeBarred(e, s.BarredIfSkipped)
+	if len(s.Verdicts) > 0 {
+		encodeBarred(e, s.Verdicts)
 	}
 	return e.B
 }
@@ -168,7 +168,7 @@ func decodeStep(d *section.Decoder) (*Step, error) {
 		s.Barred = decodeBarred(d)
 	}
 	if d.Left() > 0 {
-		s.BarredIfSkipped = decodeBarred(d)
+		s.Verdicts = decodeBarred(d)
 	}
 	return s, d.Err()
 }

@@ -26,13 +26,13 @@ type offerRound struct {
 	deferred []*item         // they return to the heap when the step ends
 	open     map[uint32]bool // caches openOnChannel; nil until it is needed
 	values   string          // of Step.Values, those of the item at hand
-	barred   map[Key]Reason  // Step.BarredIfSkipped
+	barred   map[Key]Reason  // Step.Verdicts
 }
 
 // offer carries out the Retry and the Take of a step.
 func (c applier) offer(q *queue, s *Step) {
 	o := &offerRound{applier: c, rows: map[uint32]bool{}, barred: map[Key]Reason{}}
-	for _, b := range s.BarredIfSkipped {
+	for _, b := range s.Verdicts {
 		o.barred[b.Key] = b.Reason
 	}
 	for i, key := range s.Retry {
@@ -100,6 +100,12 @@ func (o *offerRound) examine(q *queue, it *item) bool {
 		until = o.now + outcomeWait
 	}
 	uncertain := earlier != nil && earlier.uncertain
+	if reason == none && q.ChecksFirst {
+		reason = o.barred[it.Key]
+	}
+	if reason == HeldOut && !uncertain {
+		o.recordHeldOut(q, it, o.values)
+	}
 	if reason == none {
 		// The mail counts from the offer on, so that no other trigger of the channel can use the same place under the cap.
 		q.detach(it)

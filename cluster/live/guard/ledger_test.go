@@ -279,3 +279,20 @@ func TestDeletionBeforeTheLedgerIsKnownByItsTransition(t *testing.T) {
 		t.Errorf("got %+v; want both entries offered, and only the first marked as of a deleted contact", r)
 	}
 }
+
+func TestABarredMailCountsAtNoMoment(t *testing.T) {
+	settings := Settings{Rules: Rules{Once: true}, Identity: true, ChecksFirst: true}
+	for _, diesAfterVerdict := range []bool{false, true} {
+		f := &fixture{T: t}
+		arrivals := f.arrival(0, Wanted)
+		key := arrivals[0].Key
+		f.do(Step{Sender: 1, Open: &Opening{Settings: settings}, Arrivals: arrivals, Take: 1})
+		if diesAfterVerdict {
+			f.do(Step{Sender: 1, Retry: []Key{key}, Verdicts: []Barred{{key, Refusal}}})
+		}
+		f.do(Step{Sender: 2, Open: &Opening{Previous: 1, Settings: settings}, Retry: []Key{key}, Verdicts: []Barred{{key, Refusal}}})
+		if past, held := f.PastOf(0), f.List(1, now); past != nil || held[0].Reason != Refusal {
+			t.Errorf("the contact has the mails %+v, and %+v is held; want only a refusal", past, held)
+		}
+	}
+}

@@ -59,9 +59,9 @@ type Step struct {
 	// Values is nil, or has for each of Retry the properties that its mail is recorded with (eventref.EncodeValues). It needs
 	// Settings.Identity.
 	Values []string
-	// BarredIfSkipped are those of Retry that the check of their recipients would stop. Only what SKIP BEFORE gives up is judged by it,
-	// since that is never offered. It needs Settings.ChecksSkipped.
-	BarredIfSkipped []Barred
+	// Verdicts are those of Retry whose recipients the sender's check has barred. The ledger's own reasons come first. Without
+	// Settings.ChecksFirst they judge only what SKIP BEFORE gives up, and need Settings.ChecksSkipped.
+	Verdicts []Barred
 }
 
 // PageAt returns the Step.Page of the listed members that are saved with a position, under a Settings.Epoch. It is never 0.
@@ -102,10 +102,12 @@ type Settings struct {
 	Identity bool `json:"identity,omitempty"`
 	// ChecksSkipped says that the sender checks recipients, and that there is a Skip. It needs catalog.VersionOfChannels.
 	ChecksSkipped bool `json:"checks_skipped,omitempty"`
+	// ChecksFirst says that the sender checks recipients before each offer. It needs catalog.VersionOfMailLife.
+	ChecksFirst bool `json:"checks_first,omitempty"`
 }
 
 // nominates says whether the sender must judge an item before the ledger does.
-func (s *Settings) nominates() bool { return s.Rules.OnEvent || s.ChecksSkipped }
+func (s *Settings) nominates() bool { return s.Rules.OnEvent || s.ChecksSkipped || s.ChecksFirst }
 
 // Report is what a sender needs to know of a ledger after a step.
 type Report struct {

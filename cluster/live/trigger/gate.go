@@ -34,6 +34,7 @@ type gate struct {
 
 	spelledZones  bool // guard.Settings.SpelledZones, as the ledgers were told
 	identity      bool // likewise
+	mailLife      bool // the cluster had catalog.VersionOfMailLife then
 	loggedBacklog bool // see noteBacklog
 
 	scan *scan // of a trigger on events, while memory is short
@@ -81,6 +82,7 @@ func (s *sender) openGate(ctx context.Context) (_ *gate, err error) {
 	g := &gate{sender: s, rules: t.Rules(), id: rand.Uint64() | 1, burst: t.Guarding.Burst, offered: map[offerID]offer{}, deleted: map[guard.Key]bool{}}
 	g.spelledZones = g.maySpellZones()
 	g.identity = g.mayKeepIdentity()
+	g.mailLife = g.hasMailLife()
 	g.ledgers, err = s.host.Ledgers(t)
 	if err != nil {
 		return nil, err
@@ -110,7 +112,7 @@ func (s *sender) openGate(ctx context.Context) (_ *gate, err error) {
 			Settings: guard.Settings{
 				Rules: g.rules, Segment: t.Segment, OmitsEntered: !t.Entered, OmitsLeft: !t.Left, SpelledZones: g.spelledZones, Epoch: t.Rewound,
 				Skip: t.Skip, SkipEnd: t.SkipEnd(shard), EvenExpiry: g.catalog.ClusterVersion() >= catalog.VersionOfAlterTrigger, Identity: g.identity,
-				ChecksSkipped: g.checksSkipped(),
+				ChecksSkipped: g.checksSkipped(), ChecksFirst: g.checksFirst(),
 			},
 		}
 		if g.rules.Record != "" {
@@ -133,6 +135,8 @@ func (g *gate) maySpellZones() bool {
 }
 
 func (g *gate) mayKeepIdentity() bool { return g.catalog.ClusterVersion() >= catalog.VersionOfIdentity }
+
+func (g *gate) hasMailLife() bool { return g.catalog.ClusterVersion() >= catalog.VersionOfMailLife }
 
 // close tells the ledgers that their unsettled offers were never posted.
 func (g *gate) close(ctx context.Context) {

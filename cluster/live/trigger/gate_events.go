@@ -138,7 +138,7 @@ func (g *gate) retrySteps(ctx context.Context, part []catalog.Transition) (shard
 			}
 		}
 	}
-	return steps, g.checkSkipped(ctx, steps, part)
+	return steps, g.addVerdicts(ctx, steps, part)
 }
 
 // noteHeldBack shows in the status that a value could not be computed. The trigger is not failing for that.

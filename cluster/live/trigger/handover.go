@@ -10,9 +10,13 @@ import (
 	"github.com/musterdb/muster/cluster/live/guard"
 )
 
-// A flow or a trigger on a declared channel checks each recipient directly before each attempt, after the ledger's offer. An offer that fails the
-// check is taken back, so it counts as no mail. The refusals are read last of all, from the catalog in memory. Its leader runs the
-// senders, so it has every refusal that was acknowledged.
+// A flow or a trigger on a declared channel checks each recipient before each offer, since an offer counts as a mail if its sender dies.
+// The offer takes a write to the log, so the channel can still veto it directly before the request. The refusals are read last of all,
+// from the catalog in memory. Its leader runs the senders, so it has every refusal that was acknowledged.
+//
+// Before catalog.VersionOfMailLife, the whole check takes the place of the veto.
+
+func (g *gate) checksFirst() bool { return g.mailLife && g.checksRecipients() }
 
 func (s *sender) checksRecipients() bool {
 	return s.trigger.OnDeclaredChannel() || s.trigger.Guards.IsFlow()
@@ -20,20 +24,21 @@ func (s *sender) checksRecipients() bool {
 
 func (s *sender) checksSkipped() bool { return s.checksRecipients() && s.trigger.Skip.Before != 0 }
 
-// checkSkipped adds to some steps which recipients are barred, among those whose mails SKIP BEFORE may count as sent.
-func (g *gate) checkSkipped(ctx context.Context, steps shardSteps, part []catalog.Transition) error {
-	if !g.checksSkipped() {
+// addVerdicts adds to some steps which recipients are barred.
+func (g *gate) addVerdicts(ctx context.Context, steps shardSteps, part []catalog.Transition) error {
+	if !g.checksFirst() && !g.checksSkipped() {
 		return nil
 	}
-	part = slices.DeleteFunc(slices.Clone(part), func(tr catalog.Transition) bool { return !tr.Guarded || tr.Due >= g.trigger.Skip.Before })
+	part = slices.DeleteFunc(slices.Clone(part), func(tr catalog.Transition) bool { return !tr.Guarded })
 	if len(part) == 0 {
 		return nil
 	}
 	recipients, err := g.host.Recipients(ctx, g.trigger, part)
 	for i, r := range recipients {
 		if why := g.whyBarred(r); why != 0 {
+			g.noteUnchecked(r)
 			step := steps.of(g.ledgers.ShardOf(part[i].Contact))
-			step.BarredIfSkipped = append(step.BarredIfSkipped, guard.Barred{Key: ledgerKey(&part[i]), Reason: why})
+			step.Verdicts = append(step.Verdicts, guard.Barred{Key: ledgerKey(&part[i]), Reason: why})
 		}
 	}
 	return err
@@ -114,7 +119,11 @@ func (g *gate) checkRecipients(ctx context.Context, b *batch, part []catalog.Tra
 
 // readRecipients returns the recipient of each transition, and notes their addresses.
 func (s *sender) readRecipients(ctx context.Context, part []catalog.Transition) ([]Recipient, error) {
-	recipients, err := s.host.Recipients(ctx, s.trigger, part)
+	check := s.host.Reachable
+	if s.gate != nil && !s.gate.checksFirst() {
+		check = s.host.Recipients
+	}
+	recipients, err := check(ctx, s.trigger, part)
 	s.addresses = make(map[string]string, len(recipients))
 	for i := range recipients {
 		s.addresses[part[i].Contact] = recipients[i].Address
@@ -143,9 +152,7 @@ func (g *gate) holdBarred(ctx context.Context, b *batch, part []catalog.Transiti
 			theirs = append(theirs, recipients[i])
 			continue
 		}
-		if why == guard.Failed {
-			g.noteHeldBack("a mail", "its recipient could not be checked: "+recipients[i].Error)
-		}
+		g.noteUnchecked(recipients[i])
 		b.withdrawn = append(b.withdrawn, tr.Key)
 		if !tr.Guarded { // it was parked before the trigger had guards
 			g.unsaved.Skipped++
@@ -157,4 +164,10 @@ func (g *gate) holdBarred(ctx context.Context, b *batch, part []catalog.Transiti
 	}
 	_, err = g.exchange(ctx, steps)
 	return free, theirs, err
+}
+
+func (g *gate) noteUnchecked(r Recipient) {
+	if r.Barred == guard.Failed {
+		g.noteHeldBack("a mail", "its recipient could not be checked: "+r.Error)
+	}
 }

@@ -29,6 +29,8 @@ type Host interface {
 	// Recipients says for each of some transitions whether a trigger may hand it over now, but for the refusals of addresses. It sees
 	// all writes that were acknowledged before the call.
 	Recipients(ctx context.Context, t *catalog.Trigger, part []catalog.Transition) ([]Recipient, error)
+	// Reachable is Recipients for the channel alone.
+	Reachable(ctx context.Context, t *catalog.Trigger, part []catalog.Transition) ([]Recipient, error)
 	// MailedAddresses calls use with the scalar.AddressKey of each contact who has a trigger's campaign on its channel, perhaps twice.
 	MailedAddresses(ctx context.Context, t *catalog.Trigger, use func(address int64)) error
 	// Events returns what evaluates the expressions of a trigger on events.

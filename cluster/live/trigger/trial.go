@@ -9,7 +9,6 @@ import (
 	"github.com/musterdb/muster/cluster/broker"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/eventref"
-	"github.com/musterdb/muster/cluster/live/guard"
 	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/query/phrase"
@@ -72,7 +71,7 @@ func (s *sender) checkTested(ctx context.Context, contact string) error {
 	if err != nil {
 		return err
 	}
-	if why := s.whyBarred(found[0]); why != 0 && why != guard.HeldOut {
+	if why := s.whyBarred(found[0]); why != 0 {
 		return UnfitError{errors.New("its channel holds this contact back, for the reason " + why.String())}
 	}
 	return nil

@@ -446,3 +446,7 @@ func TestSkippedIsCountedAndLogged(t *testing.T) {
 func (*fixture) MailedAddresses(context.Context, *catalog.Trigger, func(int64)) error { return nil }
 
 func (s *sliceStream) Sleep(ctx context.Context, _ int64) error { return s.Wait(ctx) }
+
+func (*fixture) Reachable(context.Context, *catalog.Trigger, []catalog.Transition) ([]Recipient, error) {
+	return nil, nil
+}

@@ -438,3 +438,7 @@ func (w *world) merge(source, target *person) {
 func (*world) MailedAddresses(context.Context, *catalog.Trigger, func(int64)) error { return nil }
 
 func (w *worldOf) Sleep(ctx context.Context, _ int64) error { return w.Wait(ctx) }
+
+func (*world) Reachable(context.Context, *catalog.Trigger, []catalog.Transition) ([]Recipient, error) {
+	return nil, nil
+}

@@ -33,6 +33,12 @@ func (h senderHost) Recipients(ctx context.Context, t *catalog.Trigger, part []c
 	return recipients, nil
 }
 
+// Reachable implements trigger.Host.
+func (h senderHost) Reachable(ctx context.Context, t *catalog.Trigger, part []catalog.Transition) ([]trigger.Recipient, error) {
+	recipients := make([]trigger.Recipient, len(part))
+	return recipients, h.checkChannel(ctx, t, part, recipients)
+}
+
 // barUnless bars a recipient unless the last of some values is true.
 func barUnless(r *trigger.Recipient, v fields.Values, why guard.Reason) {
 	if failure := cmp.Or(v.Errors...); failure != "" {
