@@ -51,20 +51,32 @@ func (v *View) MarksSince(horizon int64, id []byte, among change.Mark) (found ch
 	return found
 }
 
-// HasMarked says whether a change stores data for a contact that has got one of some marks since the change's horizon.
+// HasMarked says whether a change stores data for a contact that has got one of some marks since the change's horizon, or
+// removes events that a merge has taken away.
 func (v *View) HasMarked(ch *change.Change, among change.Mark) bool {
 	among = v.MarksSince(ch.Header.Horizon, nil, among)
 	for _, part := range ch.Parts {
-		if among == 0 || !change.AddsData(part) {
+		relevant := among & overtakingMarks(part)
+		if relevant == 0 {
 			continue
 		}
 		for id := range contactsOf(part) {
-			if v.MarksSince(ch.Header.Horizon, id, among) != 0 {
+			if v.MarksSince(ch.Header.Horizon, id, relevant) != 0 {
 				return true
 			}
 		}
 	}
 	return false
+}
+
+func overtakingMarks(part change.Part) change.Mark {
+	if change.AddsData(part) {
+		return ^change.Mark(0)
+	}
+	if _, removes := part.(*change.DeleteEvents); removes {
+		return change.MergedAway
+	}
+	return 0
 }
 
 // Overtaken says whether Prepare would return ErrOvertaken.

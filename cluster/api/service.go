@@ -11,6 +11,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/api/audit"
 	"github.com/musterdb/muster/cluster/api/internal/campaign"
+	"github.com/musterdb/muster/cluster/api/internal/merge"
 	"github.com/musterdb/muster/cluster/api/internal/objects"
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
@@ -96,6 +97,7 @@ func New(n *node.Node, cfg Config) *Service {
 	s.traffic.ListServerFailures()
 	s.campaigns = &campaign.Keeper{Node: n, Host: campaignHost{s}, Logger: cfg.Logger}
 	n.GoWhileLeadingCatalog(s.campaigns.Run)
+	n.GoWhileLeadingCatalog(func(ctx context.Context) { merge.FinishAbandoned(ctx, n, cfg.Logger) })
 	// This comes last, since calls of other nodes may arrive at once.
 	s.serveOtherNodes()
 	return s

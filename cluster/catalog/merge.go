@@ -29,8 +29,10 @@ type Merge struct {
 	Target string        `json:"target"`
 	// Rounds are the events that were copied together. The last round may not have arrived.
 	Rounds [][]uint64 `json:"rounds,omitempty"`
-	// Copies are the values and objects that the target has from the source, or is about to get.
+	// Copies are the values and objects that the target has from the source, or is about to get, and notes about entries of Rounds.
 	Copies []uint64 `json:"copies,omitempty"`
+	// Resumable says that the server finishes the merge if its caller does not. It needs VersionOfHorizons.
+	Resumable bool `json:"resumable,omitempty"`
 }
 
 // MergeChange changes the journal of a source. To extend or end it, ID and Rounds must be those that it has.
@@ -40,6 +42,8 @@ type MergeChange struct {
 	ID     uint64   `json:"id,omitempty"` // OpBeginMerge: that of a new journal
 	Rounds int      `json:"rounds,omitempty"`
 	Events []uint64 `json:"events,omitempty"` // OpExtendMerge: of the next round. OpNoteMergeCopies: the copies
+
+	Resumable bool `json:"resumable,omitempty"` // OpBeginMerge
 }
 
 // Merging says whether a source has a journal.
@@ -60,7 +64,7 @@ func (c *Catalog) changeMerge(index uint64, in *Command) (Result, error) {
 	case in.Op == OpBeginMerge && known:
 		return Result{Merge: m}, nil
 	case in.Op == OpBeginMerge:
-		return c.beginMerge(ch.Source, Merge{ID: ch.ID, Index: index, Base: in.Base, Target: ch.Target})
+		return c.beginMerge(ch.Source, Merge{ID: ch.ID, Index: index, Base: in.Base, Target: ch.Target, Resumable: ch.Resumable})
 	case !known || m.ID != ch.ID || len(m.Rounds) != ch.Rounds:
 		return Result{}, diag.New(diag.Conflict, diag.Span{}, "another request merges the contact at the same time")
 	case in.Op == OpEndMerge:
@@ -93,17 +97,11 @@ func (c *Catalog) beginMerge(source string, m Merge) (Result, error) {
 	return Result{Merge: m}, nil
 }
 
-// MergeTargets returns the Target of each unfinished merge of a base.
-func (c *Catalog) MergeTargets(base schema.BaseID) map[string]bool {
+// Merges returns the journals of all bases, by source.
+func (c *Catalog) Merges() map[string]Merge {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
-	targets := map[string]bool{}
-	for _, m := range c.st.Merges {
-		if m.Base == base {
-			targets[m.Target] = true
-		}
-	}
-	return targets
+	return maps.Clone(c.st.Merges)
 }
 
 // EndedMerges counts the merges whose ends this process has applied.

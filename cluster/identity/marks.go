@@ -53,23 +53,29 @@ func (r Registry) MergedSince(ctx context.Context, h node.Horizon, ids []string)
 	return r.Merged(ctx, slices.Collect(maps.Keys(marks)))
 }
 
-// TargetsSince returns those ids into which a merge has run at any time since a horizon. A load must remove nothing of theirs, because its
-// source may have it under the other id.
-func (r Registry) TargetsSince(ctx context.Context, h node.Horizon, ids []string) (map[string]bool, error) {
+// InMergeSince returns those ids that have taken part in a merge at any time since a horizon. A load must remove nothing of theirs,
+// because it may have seen an event at both contacts, or its own source may have it under the other id.
+func (r Registry) InMergeSince(ctx context.Context, h node.Horizon, ids []string) (map[string]bool, error) {
 	if h == (node.Horizon{}) {
 		return nil, nil
 	}
-	// A merge marks its target before it removes its journal, so the journals are read first.
+	// A merge marks its contacts before it removes its journal, so the journals are read first.
 	if err := r.node.SyncCatalog(ctx); err != nil {
 		return nil, err
 	}
-	unfinished := r.node.Catalog().MergeTargets(r.base.Base)
-	marks, err := node.MarksSince(ctx, r.node, r.base, h, ids, change.MergedInto)
-	targets := map[string]bool{}
-	for _, id := range ids {
-		if marks[id] != 0 || len(unfinished) > 0 && unfinished[JournalKey(r.base, id)] {
-			targets[id] = true
+	unfinished := map[string]bool{}
+	for source, journal := range r.node.Catalog().Merges() {
+		if journal.Base == r.base.Base {
+			unfinished[source] = true
+			unfinished[journal.Target] = true
 		}
 	}
-	return targets, err
+	marks, err := node.MarksSince(ctx, r.node, r.base, h, ids, change.MergedInto|change.MergedAway)
+	merging := map[string]bool{}
+	for _, id := range ids {
+		if marks[id] != 0 || len(unfinished) > 0 && unfinished[JournalKey(r.base, id)] {
+			merging[id] = true
+		}
+	}
+	return merging, err
 }

@@ -265,7 +265,7 @@ func (c *comparison) page(ctx context.Context) (*diff.Answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	return answer, c.spareTargets(ctx, &answer.Page)
+	return answer, c.spareMerged(ctx, &answer.Page)
 }
 
 func (c *comparison) candidates(ctx context.Context) (*diff.Answer, error) {

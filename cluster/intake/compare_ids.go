@@ -39,7 +39,7 @@ func (c *comparison) identities(ctx context.Context) (_ *diff.Answer, err error)
 	}
 	answer := &diff.Answer{}
 	if q.Kind == diff.AskTargets {
-		answer.Targets, err = registry.TargetsSince(ctx, q.Horizon, identity.ListOf(&list.IDs))
+		answer.Targets, err = registry.InMergeSince(ctx, q.Horizon, identity.ListOf(&list.IDs))
 	} else {
 		answer.Pasts, err = registry.Pasts(ctx, identity.ListOf(&list.IDs))
 	}
@@ -103,15 +103,15 @@ func (c *comparison) followMerges(ctx context.Context, all *diff.Answer) error {
 	return nil
 }
 
-// spareTargets takes the events of those contacts out of a listing into which others were merged during the COPY.
-func (c *comparison) spareTargets(ctx context.Context, page *change.DeleteEvents) error {
-	targets, err := identity.Of(c.node, c.sch).TargetsSince(ctx, c.question.Horizon, identity.ListOf(&page.IDs))
-	if err != nil || len(targets) == 0 {
+// spareMerged takes the events of those contacts out of a listing that have taken part in a merge during the COPY.
+func (c *comparison) spareMerged(ctx context.Context, page *change.DeleteEvents) error {
+	merged, err := identity.Of(c.node, c.sch).InMergeSince(ctx, c.question.Horizon, identity.ListOf(&page.IDs))
+	if err != nil || len(merged) == 0 {
 		return err
 	}
 	var rows []uint32
 	for row, id := range change.Contacts(page) {
-		if !targets[string(id)] {
+		if !merged[string(id)] {
 			rows = append(rows, uint32(row))
 		}
 	}

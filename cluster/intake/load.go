@@ -326,8 +326,8 @@ func (w *Writer) checkBlock(sch *schema.Schema, ch *change.Change, replaces bool
 				return errors.New("a block holds rows, and removes events only in a load that replaces some")
 			}
 		case *change.Track:
-			if p.NeedsSerials() {
-				return errors.New("a block has no hidden properties, and names each event that it replaces")
+			if p.Corrects && !replaces || slices.ContainsFunc(p.Props, change.IsHidden) {
+				return errors.New("a block has no hidden properties, and corrects events only in a load that replaces some")
 			}
 			for _, t := range p.Times {
 				if t < 0 || t > latest {

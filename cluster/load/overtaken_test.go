@@ -75,6 +75,29 @@ func TestAMergeAtAnyStepOfACorrectionKeepsEachOrderOnce(t *testing.T) {
 	}
 }
 
+func TestAnOrderThatMovesToTheTargetOfAMergeIsStoredOnce(t *testing.T) {
+	t.Parallel()
+	for _, identity := range []string{"WITH (key = (no))", "ID no"} {
+		for _, total := range []string{"10", "11"} {
+			for _, step := range []string{`"kind":"events"`, `"kind":"list"`, firstBlock} {
+				t.Run(identity+total+step, func(t *testing.T) {
+					s := newShop(t, fivePeople, "CREATE EVENT bill (no TEXT, total INT) "+identity)
+					s.file("old.csv", "contact,time,no,total\na,2026-01-05,x,10\nc,2026-01-06,y,20\n")
+					s.file("new.csv", "contact,time,no,total\nb,2026-01-05,x,"+total+"\nc,2026-01-06,y,20\n")
+					s.says("COPY bill FROM '@/old.csv'", "2 rows in")
+					s.before(step, "MERGE CONTACT 'a' INTO 'b'")
+					const nightly = "COPY bill FROM '@/new.csv' WITH (replace_since = '2026-01-01', allow_removal)"
+					_, err := s.copy(t.Context(), nightly)
+					if err != nil && strings.Contains(err.Error(), "took part in a merge") {
+						s.says(nightly, "0 new")
+					}
+					s.is("SELECT contact, total FROM bill ORDER BY no", "b,"+total+"\nc,20")
+				})
+			}
+		}
+	}
+}
+
 func TestNewerEventsOfAFileFollowAMerge(t *testing.T) {
 	t.Parallel()
 	s := newShop(t, fivePeople, "MERGE CONTACT 'a' INTO 'b'", "MERGE CONTACT 'c' INTO 'b'", "UPSERT CONTACT 'c'")

@@ -161,8 +161,8 @@ func (o *overtakenWrite) resolve(ctx context.Context, byLog bool) error {
 			return err
 		}
 		changes[i] = ch
-		for _, part := range ch.Parts {
-			if change.AddsData(part) {
+		for k, part := range ch.Parts {
+			if o.followsContact(ch.Parts[k:]) {
 				q.IDs = change.ContactIDs(part).AppendTo(q.IDs)
 			}
 		}
@@ -188,7 +188,7 @@ func (o *overtakenWrite) resolve(ctx context.Context, byLog bool) error {
 
 // takeOutDeparted takes the rows of marked ids out of a change, and adds what has become of them to done.
 func (o *overtakenWrite) takeOutDeparted(ctx context.Context, ch *change.Change, marks map[string]change.Mark, from command.Producer, done *change.Result) error {
-	departed := rowsByContact(ch, marks)
+	departed := o.rowsByContact(ch, marks)
 	for _, id := range slices.Sorted(maps.Keys(departed)) {
 		if marks[id]&change.Erased != 0 {
 			CountErased(done, departed[id])
@@ -205,7 +205,7 @@ func (o *overtakenWrite) takeOutDeparted(ctx context.Context, ch *change.Change,
 	}
 	var kept []change.Part
 	for i, part := range ch.Parts {
-		if followsContact(ch.Parts[i:]) {
+		if o.followsContact(ch.Parts[i:]) {
 			var rows []uint32
 			for row, id := range change.Contacts(part) {
 				if departed[string(id)] == nil {
@@ -223,18 +223,22 @@ func (o *overtakenWrite) takeOutDeparted(ctx context.Context, ch *change.Change,
 	return nil
 }
 
-// followsContact says whether the first of some parts goes where its contacts went. A removal does so only as half of a correction:
-// what the target has may be its own.
-func followsContact(parts []change.Part) bool {
+// followsContact says whether the first of some parts goes where its contacts went. A removal of events with IDs does so only as half
+// of a correction: the merge may have dropped the event in favour of the target's own.
+func (o *overtakenWrite) followsContact(parts []change.Part) bool {
 	removal, removes := parts[0].(*change.DeleteEvents)
-	return change.AddsData(parts[0]) || removes && len(parts) > 1 && removal.IsReplacedBy(parts[1])
+	if !removes {
+		return change.AddsData(parts[0])
+	}
+	typ, known := o.schema.EventByID(removal.Event)
+	return known && !typ.HasID || len(parts) > 1 && removal.IsReplacedBy(parts[1])
 }
 
 // rowsByContact returns copies of the rows that each marked id has in a change.
-func rowsByContact(ch *change.Change, marks map[string]change.Mark) map[string]*change.Change {
+func (o *overtakenWrite) rowsByContact(ch *change.Change, marks map[string]change.Mark) map[string]*change.Change {
 	byContact := map[string]*change.Change{}
 	for i, part := range ch.Parts {
-		if !followsContact(ch.Parts[i:]) {
+		if !o.followsContact(ch.Parts[i:]) {
 			continue
 		}
 		rows := map[string][]uint32{}

@@ -288,6 +288,9 @@ func (e *events) finish(ctx context.Context, write Write, leftOut LeftOut) error
 	if err := p.noteSharedIDs(ctx); err != nil {
 		return err
 	}
+	if err := p.checkMerges(ctx); err != nil {
+		return err
+	}
 	isAllNew := e.heldRows > 0 && e.tally.New == e.heldRows && !o.Replaces()
 	if isAllNew && e.CanRestart && (p.pairs > 0 && !o.isDeclared() || e.Stmt.By != nil) {
 		return ErrAllNew

@@ -64,6 +64,9 @@ func (o *OldIDs) Horizon() node.Horizon {
 func (o *OldIDs) Asking(ask Ask) Ask {
 	return func(ctx context.Context, q *Question) (*Answer, error) {
 		q.Horizon = o.Horizon()
+		if q.Kind == AskTargets && q.Horizon == (node.Horizon{}) {
+			return &Answer{Withheld: true}, nil
+		}
 		return ask(ctx, q)
 	}
 }
@@ -81,7 +84,7 @@ func (o *OldIDs) Pin(firstRun int64) {
 	}
 }
 
-// Targets returns those of at most a batch of contacts into which others were merged during the COPY.
+// Targets returns those of at most a batch of contacts that have taken part in a merge during the COPY.
 func (o *OldIDs) Targets(ctx context.Context, contacts []string) (map[string]bool, error) {
 	if o.Horizon() == (node.Horizon{}) {
 		return nil, nil

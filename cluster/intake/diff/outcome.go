@@ -176,6 +176,7 @@ func (p *pass) writeRows(ctx context.Context, write Write, leftOut LeftOut) (err
 			return err
 		}
 		ch := &change.Change{Parts: replacement(track, victims)}
+		track.Corrects = track.EventIDs != nil && p.mayMoveByID()
 		switch len(added) {
 		case 0:
 		case track.Rows():

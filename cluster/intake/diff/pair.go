@@ -29,6 +29,8 @@ type pass struct {
 	unequal *spill
 	claims  *spill // see listing; nil unless a range is replaced
 
+	knowsMerges bool // the server has answered checkMerges
+
 	ofGroup []entry // memory for the stored events of one group
 }
 

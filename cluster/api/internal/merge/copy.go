@@ -3,11 +3,7 @@ package merge
 import (
 	"cmp"
 	"context"
-	"encoding/binary"
-	"fmt"
 	"slices"
-
-	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/node"
@@ -57,24 +53,26 @@ func (m *merger) copyProfile(ctx context.Context, source *eval.Contact) error {
 	return err
 }
 
-// copyEvents copies the source's events that are not known to have reached the target.
+// copyEvents copies the source's events that are not known to have reached the target, and withdraws the copies of those that it has lost.
 func (m *merger) copyEvents(ctx context.Context, newestFirst []eval.ContactEvent) error {
 	slices.Reverse(newestFirst)
-	last, fresh := m.byJournal(newestFirst, m.journal.Rounds)
-	resumed := len(m.journal.Rounds) > 0
-	if resumed {
-		m.inSource = map[uint64]bool{}
-		for i := range newestFirst {
-			m.inSource[m.fingerprint(&newestFirst[i])] = true
-		}
+	m.followsValues = m.identities.KnowsMarks()
+	todo, err := m.reconcile(ctx, newestFirst)
+	if err != nil {
+		return err
 	}
+	resumed := len(m.journal.Rounds) > 0
 	// A round is in the journal before it is written, so the last one may be missing from the target. It is written again under its
 	// number, and the shard drops it if it has it. All earlier rounds have arrived.
-	if len(last) > 0 {
-		if err := m.writeRound(ctx, last, resumed); err != nil {
+	if resumed {
+		if err := m.writeRound(ctx, todo.lastRound, resumed); err != nil {
 			return err
 		}
 	}
+	if err := m.withdraw(ctx, todo.outdated); err != nil {
+		return err
+	}
+	fresh := todo.fresh
 	for len(fresh) > 0 {
 		n := min(len(fresh), roundEvents)
 		for n > 1 && change.Size(&change.Change{Parts: m.parts(fresh[:n])}) > roundBytes {
@@ -107,15 +105,20 @@ func (m *merger) writeRound(ctx context.Context, events []eval.ContactEvent, res
 			return staleIfConflict(err)
 		}
 	}
-	_, err := m.write(ctx, m.batch("events", len(m.journal.Rounds)), append(parts, m.parts(events)...)...)
+	parts = append(parts, m.parts(events)...)
+	if len(parts) == 0 { // the round still takes its number, so that an earlier attempt cannot arrive late
+		parts = append(parts, &change.Upsert{IDs: oneID(m.target), Existing: true})
+	}
+	_, err := m.write(ctx, m.lastRound(), parts...)
 	return err
 }
 
-// eventIdentity is what stays of an event through its corrections: its serial, its id, or the declared key of its type. It is zero if
-// the event has none of these.
+func (m *merger) lastRound() node.Batch { return m.batch("events", len(m.journal.Rounds)) }
+
+// eventIdentity is what stays of an event through its corrections: its serial or its id. It is zero if the event has neither.
 type eventIdentity struct {
-	event           schema.EventID
-	serial, id, key uint64
+	event      schema.EventID
+	serial, id uint64
 }
 
 func (m *merger) identityOf(e *eval.ContactEvent) eventIdentity {
@@ -126,18 +129,7 @@ func (m *merger) identityOf(e *eval.ContactEvent) eventIdentity {
 	if e.ID != 0 && typ.HasID && m.identities.Complete() {
 		return eventIdentity{event: e.Event, id: e.ID}
 	}
-	if len(typ.Copy.Key) == 0 || !m.identities.KnowsMarks() {
-		return eventIdentity{}
-	}
-	var key uint64
-	if slices.Contains(typ.Copy.Key, "time") {
-		key = plainFingerprint(e)
-	}
-	values := slices.DeleteFunc(slices.Clone(e.Props), func(p eval.ContactProp) bool { return !slices.Contains(typ.Copy.Key, p.Name) })
-	if key == 0 && len(values) == 0 {
-		return eventIdentity{}
-	}
-	return eventIdentity{event: e.Event, key: hashValues(key, values...)}
+	return eventIdentity{}
 }
 
 // corrections returns the parts by which events replace their earlier copies in the target, and the other events.
@@ -149,8 +141,6 @@ func (m *merger) corrections(ctx context.Context, events []eval.ContactEvent) (p
 		}
 	}
 	wasCopied := setOf(m.journal.Rounds[:len(m.journal.Rounds)-1]...)
-	// A change of types alters the fingerprints. No shard drops the second copy of an event with a key, so that replaces the first.
-	isCopiedAgain := setOf(m.journal.Rounds[len(m.journal.Rounds)-1])
 	removals := map[eventIdentity]change.Part{}
 	for event := range ids {
 		copies, err := m.store.EventsByID(ctx, m.sch, m.target, event, ids[event])
@@ -160,10 +150,8 @@ func (m *merger) corrections(ctx context.Context, events []eval.ContactEvent) (p
 		for i, c := range copies.Events {
 			// An event with the same id may also be the target's own, which stays.
 			identity := m.identityOf(&c)
-			f := m.fingerprint(&c)
-			isOutdated := wasCopied[f] && !m.inSource[f] || isCopiedAgain[f] && !wasCopied[f]
-			if identity.serial != 0 || identity.id != 0 && wasCopied[f] || identity.key != 0 && isOutdated {
-				removals[identity] = &change.DeleteEvents{Event: event, IDs: oneID(m.target), Times: []int64{c.Time}, Hashes: copies.Hashes[i : i+1]}
+			if identity.serial != 0 || identity.id != 0 && wasCopied[m.fingerprint(&c)] {
+				removals[identity] = m.removalOf(&c, copies.Hashes[i])
 			}
 		}
 	}
@@ -177,62 +165,8 @@ func (m *merger) corrections(ctx context.Context, events []eval.ContactEvent) (p
 	return parts, others, nil
 }
 
-// fingerprint stands for an event in the journal. That of an event with an identity changes with each correction, so that it is copied again.
-func (m *merger) fingerprint(e *eval.ContactEvent) uint64 {
-	identity := m.identityOf(e)
-	if identity == (eventIdentity{}) {
-		return plainFingerprint(e)
-	}
-	return hashValues(plainFingerprint(e)^identity.serial^identity.id, e.Props...)
-}
-
-func hashValues(hash uint64, values ...eval.ContactProp) uint64 {
-	for _, p := range values {
-		v := p.Value
-		hash = xxh3.HashSeed(fmt.Appendf(nil, "%q %d %g %q %q", p.Name, v.I, v.F, v.S, slices.Sorted(slices.Values(v.Set))), hash)
-	}
-	return hash
-}
-
-// plainFingerprint is made of an event's type and time. It leaves the properties out, because their types may change between two calls.
-// Events with the same fingerprint keep their order of arrival, which tells them apart.
-func plainFingerprint(e *eval.ContactEvent) uint64 {
-	return xxh3.HashSeed(binary.LittleEndian.AppendUint64(nil, uint64(e.Time)), uint64(e.Event))
-}
-
-// byJournal returns the events of the journal's last round, and those that are in no round. All lists are oldest first.
-func (m *merger) byJournal(events []eval.ContactEvent, rounds [][]uint64) (last, fresh []eval.ContactEvent) {
-	roundsOf := map[uint64][]int{}
-	for i, round := range rounds {
-		for _, f := range round {
-			roundsOf[f] = append(roundsOf[f], i)
-		}
-	}
-	spare := map[uint64]int{} // entries, less the events that have their fingerprint
-	for f, rounds := range roundsOf {
-		spare[f] = len(rounds)
-	}
-	for i := range events {
-		spare[m.fingerprint(&events[i])]--
-	}
-	for _, e := range events {
-		f := m.fingerprint(&e)
-		// An upgrade may have given the event its identity after it was copied.
-		if plain := plainFingerprint(&e); len(roundsOf[f]) == 0 && spare[plain] > 0 {
-			spare[plain]--
-			f = plain
-		}
-		if len(roundsOf[f]) == 0 {
-			fresh = append(fresh, e)
-			continue
-		}
-		if roundsOf[f][0] == len(rounds)-1 {
-			last = append(last, e)
-		}
-		// Each entry of the journal accounts for one event, in case that several have the same fingerprint.
-		roundsOf[f] = roundsOf[f][1:]
-	}
-	return last, fresh
+func (m *merger) removalOf(e *eval.ContactEvent, contentHash uint64) change.Part {
+	return &change.DeleteEvents{Event: e.Event, IDs: oneID(m.target), Times: []int64{e.Time}, Hashes: []uint64{contentHash}}
 }
 
 // parts returns the changes that add events or objects to the target, one for each type.

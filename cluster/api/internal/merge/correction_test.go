@@ -80,22 +80,27 @@ func TestChangesOfTheSourceAtEveryPoint(t *testing.T) {
 	}
 }
 
-func TestADeclaredKeyKeepsEachEventOnceAtEveryPoint(t *testing.T) {
+func TestCopiesOfEventsFollowTheSourceAtEveryPoint(t *testing.T) {
 	s := newShop(t, "")
 	for _, edit := range []string{
 		"DELETE FROM bill@ WHERE contact = 'anon@' AND no = 1; TRACK bill@ FOR 'anon@' AT '2026-01-02' (no = 1, total = 11)",
 		"DELETE FROM bill@ WHERE contact = 'anon@' AND no = 1; TRACK bill@ FOR 'anon@' AT '2026-01-03' (no = 1, total = 11)",
+		`TRACK bill@ FOR 'known@' AT '2026-01-02' (no = 1, total = 10); DELETE FROM bill@ WHERE contact = 'anon@' AND no = 1;
+			TRACK bill@ FOR 'anon@' AT '2026-01-02' (no = 3, total = 1)`,
 		"ALTER EVENT bill@ total TYPE DECIMAL(2); TRACK bill@ FOR 'known@' (no = 3, total = 1)",
 	} {
 		for point := 0; !t.Failed(); point++ {
 			s.pair++
-			s.ask(`CREATE EVENT bill@ (no INT, total INT) WITH (key = (no));
+			s.ask(`CREATE EVENT bill@ (no INT, total INT);
 				TRACK bill@ FOR 'anon@' AT '2026-01-02' (no = 1, total = 10); TRACK bill@ FOR 'anon@' AT '2026-01-02' (no = 2, total = 20)`)
 			_, _ = s.merge(&disturbed{Node: s.node, left: point, do: crash}, "anon@", "known@")
 			if s.ask("COUNT id = 'anon@'") == "0" {
 				break
 			}
 			s.ask(edit)
+			for again := 0; s.ask("COUNT id = 'anon@'") == "1" && again < 50; again++ {
+				_, _ = s.merge(&disturbed{Node: s.node, left: again, do: crash}, "anon@", "known@")
+			}
 			s.mustMerge()
 			s.is("SELECT sum(total) = 31 FROM bill@", "true")
 		}

@@ -1,6 +1,6 @@
 // Package merge merges one contact, the source, into another, the target. The two may lie in different Raft groups, which share no
 // transaction. So a merge keeps a journal in the catalog, and every step is idempotent: any node can finish a merge, and several can
-// work on it at once. cluster/api checks the caller's access.
+// work on it at once. The catalog's leader finishes those that nobody else does (abandoned.go). cluster/api checks the caller's access.
 //
 // One pass takes these steps:
 //
@@ -10,6 +10,7 @@
 //     attribute wins (attributes.go). Copies of an earlier pass follow the source (outdated.go).
 //  4. Copy the mails that the guards of triggers count, and hand the target what waits for triggers on events.
 //  5. Copy the events in rounds. Each round is entered in the journal, and then written as a batch that takes effect once (copy.go).
+//     Copies of an earlier pass follow the source here too (reconcile.go).
 //  6. Keep a no of the source on each channel (refusals.go), and enter the merge in the record of identities (record.go).
 //  7. Delete the source if its hash is unchanged. If it was written to meanwhile, begin another pass. The deletion marks the id, so that
 //     its shard refuses the rows that are still on their way.
@@ -53,6 +54,8 @@ import (
 const (
 	maxEvents = 100_000 // of a source: they are in memory together, and each takes 8 bytes of the journal
 	maxPasses = 32
+
+	noContactsHash = 2 // theirs are odd
 )
 
 // Store is what a merge needs of a node. Contact must see every write that was answered before it.
@@ -87,7 +90,8 @@ type merger struct {
 	source, target string
 	newestWins     bool
 	journal        catalog.Merge
-	inSource       map[uint64]bool // the fingerprints of the source's events, once the merge is resumed
+	followsValues  bool   // all nodes know the fingerprints that have the values of events
+	resumes        uint64 // the ID of the only journal that the call may work on, or 0
 	result         Result
 }
 
@@ -124,7 +128,7 @@ func (m *merger) run(ctx context.Context) (Result, error) {
 	consistency.Of(ctx).Raise()
 	// A missing source is done with, unless it has a journal: then an earlier call has deleted it, and failed before its last step.
 	_, exists, err := m.read(ctx, m.source, 0)
-	if err == nil && !exists && !m.store.Catalog().Merging(m.key(m.source)) {
+	if err == nil && !exists && m.resumes == 0 && !m.store.Catalog().Merging(m.key(m.source)) {
 		exists, err = m.recordMissing(ctx)
 		if err != nil || !exists {
 			return Result{}, err
@@ -154,8 +158,7 @@ func Unfinished(c *catalog.Catalog, sch *schema.Schema, source string) bool {
 
 // pass takes the steps of the package comment, from where the journal stands.
 func (m *merger) pass(ctx context.Context) (err error) {
-	begin := &catalog.MergeChange{Source: m.key(m.source), Target: m.key(m.target), ID: rand.Uint64()}
-	m.journal, err = m.store.ChangeMerge(ctx, m.sch.Base, catalog.OpBeginMerge, begin)
+	m.journal, err = m.openJournal(ctx)
 	if err != nil {
 		return err
 	}
@@ -204,6 +207,16 @@ func (m *merger) pass(ctx context.Context) (err error) {
 	return m.end(ctx)
 }
 
+// openJournal returns the source's journal, which is new unless an earlier call has left one.
+func (m *merger) openJournal(ctx context.Context) (catalog.Merge, error) {
+	if m.resumes != 0 {
+		return m.abandonedJournal(ctx)
+	}
+	begin := &catalog.MergeChange{Source: m.key(m.source), Target: m.key(m.target), ID: rand.Uint64()}
+	begin.Resumable = !m.newestWins && m.identities.KnowsMarks()
+	return m.store.ChangeMerge(ctx, m.sch.Base, catalog.OpBeginMerge, begin)
+}
+
 func typesOf(events []eval.ContactEvent) map[schema.EventID]bool {
 	types := map[schema.EventID]bool{}
 	for i := range events {
@@ -216,7 +229,6 @@ func typesOf(events []eval.ContactEvent) map[schema.EventID]bool {
 func (m *merger) checkJournal(ctx context.Context) error {
 	// Only the source's group knows that. So send the journal's deletion with a hash that no contact has. If the real deletion has taken
 	// effect, the group drops this one as a repetition, and reports success. Otherwise it reports a conflict.
-	const noContactsHash = 2 // theirs are odd
 	switch _, err := m.deleteSource(ctx, noContactsHash); {
 	case err == nil:
 		// The journal is left over from a finished merge. End that one, and begin again with a new journal.

@@ -7,7 +7,6 @@ import (
 
 	"github.com/zeebo/xxh3"
 
-	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -73,13 +72,7 @@ func (m *merger) noteCopies(ctx context.Context, source, target *eval.Contact) (
 		}
 	}
 	slices.Sort(copies)
-	const copiesPerCommand = 4096
-	for some := range slices.Chunk(copies, copiesPerCommand) {
-		if err := m.record(ctx, catalog.OpNoteMergeCopies, some); err != nil {
-			return nil, err
-		}
-	}
-	return outdated, nil
+	return outdated, m.note(ctx, copies)
 }
 
 func setOf(lists ...[]uint64) map[uint64]bool {

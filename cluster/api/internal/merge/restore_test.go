@@ -3,6 +3,7 @@ package merge_test
 import (
 	"testing"
 
+	"github.com/musterdb/muster/cluster/api/internal/merge"
 	"github.com/musterdb/muster/cluster/node"
 )
 
@@ -40,4 +41,32 @@ func TestUnfinishedMergesGoOnAfterARestore(t *testing.T) {
 			s.is("SELECT ENTERED SEGMENT halfway WITHIN 1h, ENTERED SEGMENT whole WITHIN 1h FROM contacts WHERE id = 'known@'", "false true")
 		}
 	}
+}
+
+func TestAbandonedMergesAreFinishedFromTheirJournals(t *testing.T) {
+	s := newShop(t, "")
+	for point, finished := 1, false; !finished; point++ {
+		s.nextPair()
+		d := &disturbed{Node: s.node, left: point, do: crash}
+		s.merge(d, "anon@", "known@")
+		finished = d.left >= 0
+	}
+	s.reshard(4)
+	sch, _ := s.node.Schema("shop")
+	journals := s.node.Catalog().Merges()
+	resumeAll := func() {
+		for source, journal := range journals {
+			_ = merge.Resume(t.Context(), s.node, sch, source, journal)
+		}
+	}
+	resumeAll()
+	if left := s.node.Catalog().Merges(); len(left) > 0 {
+		t.Errorf("%d of %d journals are left", len(left), len(journals))
+	}
+	for ; s.pair > 0; s.pair-- {
+		s.isMerged(0)
+	}
+	s.ask("UPSERT CONTACT 'anon1'")
+	resumeAll()
+	s.is("COUNT id = 'anon1'", "1")
 }
