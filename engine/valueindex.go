@@ -11,9 +11,10 @@ import (
 
 // valueIndexes are those that a shard has been asked by. Each is made when it is first needed, and kept while its attribute is there.
 type valueIndexes struct {
-	mu     sync.Mutex // is taken before the shard's latch
-	byAttr map[schema.AttrID]*storage.ValueIndex
-	bytes  atomic.Int64
+	mu        sync.Mutex // is taken before the shard's latch
+	byAttr    map[schema.AttrID]*storage.ValueIndex
+	byAddress map[string]*recipientIndex // by the text of the address's plan
+	bytes     atomic.Int64
 }
 
 // Holder is a contact that has a value.
@@ -28,13 +29,7 @@ func (s *Shard) Holders(attr schema.AttrID, values []string) (holders []Holder, 
 	s.indexes.mu.Lock()
 	defer s.indexes.mu.Unlock()
 	index := s.indexes.of(attr)
-	for chunk, more := 0, true; more && err == nil; {
-		err = s.Read(func(v *storage.View) error {
-			chunk, more = index.Refresh(v, chunk)
-			return nil
-		})
-	}
-	if err != nil {
+	if err := s.refreshIndex(&index.RowIndex); err != nil {
 		return nil, false, err
 	}
 	complete = true
@@ -47,6 +42,17 @@ func (s *Shard) Holders(attr schema.AttrID, values []string) (holders []Holder, 
 		return nil
 	})
 	return holders, complete, err
+}
+
+// refreshIndex takes the latch for one chunk at a time.
+func (s *Shard) refreshIndex(index *storage.RowIndex) (err error) {
+	for chunk, more := 0, true; more && err == nil; {
+		err = s.Read(func(v *storage.View) error {
+			chunk, more = index.Refresh(v, chunk)
+			return nil
+		})
+	}
+	return err
 }
 
 func (x *valueIndexes) of(attr schema.AttrID) *storage.ValueIndex {
@@ -67,6 +73,9 @@ func (x *valueIndexes) settle(sch *schema.Schema) {
 	})
 	total := int64(0)
 	for _, index := range x.byAttr {
+		total += index.Bytes()
+	}
+	for _, index := range x.byAddress {
 		total += index.Bytes()
 	}
 	x.bytes.Store(total)

@@ -30,6 +30,9 @@ type Snapshot struct {
 	release  func()
 	compiled map[schema.SegmentID]compiled
 
+	// among has, by chunk, the only rows that a sweep evaluates. nil stands for all.
+	among map[int][]uint64
+
 	undecided *undecided
 	censuses  map[schema.SegmentID]census
 }
@@ -80,11 +83,19 @@ func (s *Snapshot) evaluate(ctx context.Context, id schema.SegmentID, chunk int)
 	out := chunkMembers{certain: make([]uint64, kernel.Words(s.view.ChunkLen(chunk)))}
 	switch p := s.program(seg); {
 	case p.unbindable:
-		out.undecided = slices.Clone(s.view.Live(chunk)[:len(out.certain)])
+		out.undecided = slices.Clone(s.rowsOf(chunk)[:len(out.certain)])
 	case (p.Program == nil || p.Bits(ctx, chunk, out.certain) != nil) && ctx.Err() == nil:
 		return s.evaluateByRows(pos, chunk)
 	}
 	return out
+}
+
+// rowsOf returns the bits of the rows of a chunk that are evaluated.
+func (s *Snapshot) rowsOf(chunk int) []uint64 {
+	if s.among != nil {
+		return s.among[chunk]
+	}
+	return s.view.Live(chunk)
 }
 
 // compiled is how a snapshot evaluates a segment.
@@ -109,7 +120,7 @@ func (s *Snapshot) program(seg *Segment) compiled {
 		budgeted := false // eval has a larger budget, and would disagree with steps that give up
 		plan.Walk(q.Where, func(x plan.Expr) { budgeted = budgeted || triesPairs(x) })
 		p.unbindable = q.Where == unbindable && seg.Derivation >= DerivationOfCauses
-		if !budgeted {
+		if !budgeted && s.among == nil {
 			known := s.precomputeHistory(q)
 			p.Program, _ = eval.CompileWithRelatives(q, sch, s.view, known)
 		}
@@ -130,7 +141,7 @@ func (s *Snapshot) evaluateByRows(pos, chunk int) chunkMembers {
 	index := eventcache.New(s.alloc, s.view)
 	defer index.Free()
 	index.Use(net.layout, s.clock)
-	rows := kernel.AppendRowsFrom(nil, s.view.Live(chunk)[:words], uint32(chunk)<<16)
+	rows := kernel.AppendRowsFrom(nil, s.rowsOf(chunk)[:words], uint32(chunk)<<16)
 	index.Load(rows)
 	here := newShardContext(net, s.view, index, s.logs)
 	b := here.batch()

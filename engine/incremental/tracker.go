@@ -9,6 +9,7 @@ import (
 	"github.com/musterdb/muster/engine/incremental/internal/rowset"
 	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/storage"
+	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/slab"
 )
@@ -145,7 +146,27 @@ func (t *Tracker) snapshot(view *storage.View, clock int64) *Snapshot {
 
 // Redefine switches to other rules. before is a pin of the shard from before it got their schema. New and dropped segments
 // have no transitions.
-func (t *Tracker) Redefine(rules *Rules, before *storage.View) {
+func (t *Tracker) Redefine(rules *Rules, before *storage.View) { t.redefine(rules, before, nil) }
+
+// RedefineFor is Redefine for rules that have the same members as before, except perhaps at some rows, which must be alive.
+func (t *Tracker) RedefineFor(rules *Rules, before *storage.View, rows []uint32) {
+	// A sweep replaces all undecided members of a chunk.
+	if len(t.undecided.kept) > 0 {
+		t.Redefine(rules, before)
+		return
+	}
+	among := map[int][]uint64{}
+	for _, row := range rows {
+		chunk := int(row >> 16)
+		if among[chunk] == nil {
+			among[chunk] = make([]uint64, kernel.RowWords)
+		}
+		among[chunk][row&0xffff>>6] |= 1 << (row & 63)
+	}
+	t.redefine(rules, before, among)
+}
+
+func (t *Tracker) redefine(rules *Rules, before *storage.View, among map[int][]uint64) {
 	old := t.program
 	was := t.snapshot(before, t.clock)
 	t.use(rules.at(t.clock))
@@ -158,7 +179,13 @@ func (t *Tracker) Redefine(rules *Rules, before *storage.View) {
 	r := &t.recorder
 	r.before = old.rules
 	r.sweeps = true
-	t.sweepAll(changed, was, t.snapshot(t.view, t.clock))
+	is := t.snapshot(t.view, t.clock)
+	if among != nil {
+		was.among = among
+		was.compiled = nil
+		is.among = among
+	}
+	t.sweepAll(changed, was, is)
 	t.record()
 	r.sweeps = false
 	confirmed := slices.DeleteFunc(t.held.Unconfirmed(), rules.isRelative)
@@ -172,7 +199,9 @@ func (t *Tracker) Redefine(rules *Rules, before *storage.View) {
 
 func (t *Tracker) sweepAll(segments []schema.SegmentID, before, after *Snapshot) {
 	for chunk := 0; chunk < t.view.Chunks() && len(segments) > 0; chunk++ {
-		sweep(chunk, segments, before, after, t.step.sink)
+		if after.rowsOf(chunk) != nil {
+			sweep(chunk, segments, before, after, t.step.sink)
+		}
 	}
 }
 

@@ -1,6 +1,10 @@
 package scalar
 
 import (
+	"bytes"
+	"strconv"
+	"strings"
+
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/engine/scalar/text"
@@ -20,4 +24,86 @@ func addressKey(a []Value) (Value, error) {
 		return Value{}, nil
 	}
 	return intValue(key), nil
+}
+
+// Medium is what the form of an address says about it. The values are stored.
+type Medium uint8
+
+// The media.
+const (
+	OtherMedium Medium = iota
+	Email
+	Phone
+)
+
+// Address is all that a table of refusals knows of an address. A blank one is zero.
+type Address struct {
+	Key     int64 // AddressKey, of a phone number without its separators
+	Spelled int64 // AddressKey, under which data formats before 16 have its refusal
+	Medium  Medium
+}
+
+// AddressOf reads an address.
+func AddressOf(address []byte) Address {
+	spelled, ok := AddressKey(address)
+	if !ok {
+		return Address{}
+	}
+	if bytes.IndexByte(address, '@') >= 0 {
+		return Address{spelled, spelled, Email}
+	}
+	var room [32]byte
+	number, isPhone := appendPhoneNumber(room[:0], text.Trim(address))
+	if !isPhone {
+		return Address{spelled, spelled, OtherMedium}
+	}
+	key, _ := AddressKey(number)
+	return Address{key, spelled, Phone}
+}
+
+// appendPhoneNumber appends the plus and the digits of a phone number to an empty slice.
+func appendPhoneNumber(dst, address []byte) (_ []byte, isPhone bool) {
+	const fewestDigits, mostDigits = 7, 17 // E.164 has up to 15, and 00 may stand for the plus
+	digits := 0
+	for _, r := range string(address) {
+		switch {
+		case r >= '0' && r <= '9' && digits < mostDigits:
+			digits++
+			dst = append(dst, byte(r))
+		case r == '+' && len(dst) == 0:
+			dst = append(dst, '+')
+		case !strings.ContainsRune(" -./()\u00a0", r):
+			return nil, false
+		}
+	}
+	return dst, digits >= fewestDigits
+}
+
+// PersonKey returns the hash under which a channel knows a contact. It is negative, unlike any AddressKey, and must never change either.
+func PersonKey(id []byte) int64 { return -1 - int64(xxh3.Hash(id)>>2) }
+
+// Recipient is a person at an address.
+type Recipient struct {
+	Person  int64
+	Address Address
+}
+
+// RecipientOf returns the recipient of a contact.
+func RecipientOf(id, address string) Recipient {
+	return Recipient{PersonKey(text.Bytes(id)), AddressOf(text.Bytes(address))}
+}
+
+// recipientKey computes plan.NamedRecipient.
+func recipientKey(a []Value) (Value, error) {
+	if strings.TrimSpace(a[1].S) == "" {
+		return Value{}, nil
+	}
+	return Text(strconv.FormatInt(PersonKey(text.Bytes(a[0].S)), 10) + " " + a[1].S), nil
+}
+
+// ParseRecipient reads a result of plan.NamedRecipient.
+func ParseRecipient(key string) Recipient {
+	digits, address, _ := strings.Cut(key, " ")
+	person, _ := strconv.ParseInt(digits, 10, 64)
+	return Recipient{person, AddressOf(text.Bytes(address))}
 }

@@ -100,6 +100,7 @@ var namedFunctions = map[plan.Named]function{
 	plan.NamedFloatText:   func(a []Value) (Value, error) { return Text(string(AppendSQLFloat(nil, a[0].Num.Float64()))), nil },
 	plan.NamedFraction:    func(a []Value) (Value, error) { return Text(string(a[0].Num.AppendCanonical(nil))), nil },
 	plan.NamedAddressKey:  addressKey,
+	plan.NamedRecipient:   recipientKey,
 	plan.NamedAge:         age,
 	plan.NamedNumeric:     numeric(15), // the digits that a FLOAT always has right
 	plan.NamedReal:        nearestReal,

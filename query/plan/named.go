@@ -12,6 +12,8 @@ const (
 	NamedFail Named = "fail"
 	// NamedAddressKey (text) is the INT under which a channel knows an address, or null if the text is blank.
 	NamedAddressKey Named = "address_key"
+	// NamedRecipient (id, address) is the TEXT by which a table of refusals is asked about both, or null if the address is blank.
+	NamedRecipient Named = "recipient"
 	// NamedTry (x) is x, or null where x fails or does not fit into a column.
 	NamedTry Named = "try"
 	// NamedFraction (x) is a TEXT with the canonical bytes of an exact number, in which a quotient leaves a shard without rounding.

@@ -8,8 +8,8 @@ import (
 // named values are, with the consent as its Text. So what it reads cannot be dropped, masks cover it, and live segments follow it. Its
 // receiver has secrets, and is in the catalog only.
 //
-// Its refusals are the rows of a table that no statement can name. A row has the latest word about one address, under the address's hash.
-// So it needs no contact, and outlasts an erasure without keeping the address.
+// Its refusals are the rows of a table that no statement can name. A row has the choices about one address or of one person, under a
+// hash. So it needs no contact, and outlasts an erasure without keeping the address. cluster/catalog/tables has the rules.
 
 // Limits of channels.
 const (
@@ -22,6 +22,12 @@ const (
 	RefusedColumn = iota // false once the address has subscribed again
 	RefusalReasonColumn
 	RefusalTimeColumn
+)
+
+// The computed columns of a table of refusals, which are read with the key plan.NamedRecipient.
+const (
+	RecipientRefusedColumn      = -2 // BOOL: a refusal stands against the person or the address
+	RecipientUnsubscribedColumn = -3 // TIMESTAMP: of the latest unsubscribe or complaint that stands
 )
 
 // NewRefusals returns the table for the refusals of a channel.

@@ -34,6 +34,7 @@ type Table struct {
 	types   []schema.Type
 	index   *lazy[Index]
 	columns []*lazy[Column]
+	keySet  lazy[KeySet]
 }
 
 // New returns the table of a source whose columns have some types. It reads nothing yet.
@@ -75,6 +76,9 @@ func (t *Table) Type(column int) schema.Type { return t.types[column] }
 func (t *Table) Bytes() (total int64) {
 	if index := t.index.built.Load(); index != nil {
 		total = index.bytes()
+	}
+	if set := t.keySet.built.Load(); set != nil {
+		total += int64(len(set.slots)) * keySetBytesPerSlot
 	}
 	for _, column := range t.columns {
 		if built := column.built.Load(); built != nil {

@@ -343,6 +343,8 @@ func (c *compiler) loop(x plan.Expr) operation {
 		return c.cast(x)
 	case *plan.Call:
 		return c.call(x)
+	case *plan.Look:
+		return c.refused(x)
 	}
 	return nil
 }

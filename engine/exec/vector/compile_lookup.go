@@ -24,7 +24,7 @@ func ReadsLargeLookup(x plan.Expr) bool {
 }
 
 func hasColumns(x *plan.Look) bool {
-	return x.Key.Type().Kind != schema.KindSet && lookup.Of(x.Rows) != nil
+	return x.Key.Type().Kind != schema.KindSet && x.Column >= lookup.KeyColumn && lookup.Of(x.Rows) != nil
 }
 
 // LargeLookupRow returns one of the columns that an expression reads, if it depends on one row of a large look-up alone, and else nil.
