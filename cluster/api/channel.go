@@ -9,6 +9,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/api/internal/describe"
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/consent"
 	"github.com/musterdb/muster/cluster/live/guard"
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/cluster/webhook"
@@ -137,14 +138,13 @@ func (x *execution) putChannel(ctx context.Context, bound func(*schema.Schema) (
 		return x.to.Message(x.channelAnswer(c, sch))
 	}
 	// The table and the marks come first. If the statement ends here, they do no harm.
-	sch, err = x.node.ChangeSchema(ctx, sch.Name, func(now *schema.Schema) (*schema.Schema, error) {
-		return write.WithRefusals(c.stmt.Name, now, x.node.Clock(now)), nil
-	})
-	if err != nil {
-		return err
-	}
-	if err := x.adoptRefusals(ctx, sch, c); err != nil {
-		return err
+	record := consent.Of(x.node, sch)
+	old, isDeclared := sch.Channel(c.definition.Name)
+	isRedefined := !isDeclared || old.Address != c.definition.Address || old.Text != c.definition.Text
+	if isRedefined {
+		if err := record.BeforeDefinition(ctx, c.definition); err != nil {
+			return err
+		}
 	}
 	sch, err = x.markGuardValues(ctx, sch, &c.channel.TriggerDefinition)
 	if err != nil {
@@ -164,6 +164,9 @@ func (x *execution) putChannel(ctx context.Context, bound func(*schema.Schema) (
 		return c.definition, c.channel, nil
 	})
 	got, err := op.end(ctx, err)
+	if err == nil && isRedefined {
+		err = record.AfterDefinition(ctx, c.definition)
+	}
 	if err != nil {
 		return err
 	}
@@ -172,18 +175,6 @@ func (x *execution) putChannel(ctx context.Context, bound func(*schema.Schema) (
 		answer += "; its secret" + protocol.SecretFollows + c.channel.Secret
 	}
 	return x.to.Message(answer)
-}
-
-// adoptRefusals gives a new channel the refusals that sources have stored as events. They write later ones into its table themselves.
-func (x *execution) adoptRefusals(ctx context.Context, sch *schema.Schema, c *channelChange) error {
-	if c.old != nil {
-		return nil
-	}
-	unread, err := x.sources.AdoptRefusals(ctx, sch, c.definition)
-	if len(unread) > 0 {
-		x.warnOf("earlier refusals in " + phrase.List(unread) + " could not be read, since a property of the preset has changed; UNSUBSCRIBE CONTACTS WHERE (…) adds them")
-	}
-	return err
 }
 
 // channelAnswer says what a statement has done, and names the triggers that the channel governs.

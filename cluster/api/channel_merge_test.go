@@ -22,6 +22,7 @@ func TestMergeKeepsANo(t *testing.T) {
 		"the own reason stays":  {"ok", saidNo + "; UNSUBSCRIBE CONTACT 'into#' FROM mail AT now() - 1d", "true | unsubscribed"},
 
 		"an unknown consent":   {"coalesce(ok, FALSE)", "UPSERT CONTACT 'from#' SET ok = NULL", reachable},
+		"never asked":          {"state = 'in'", "UPSERT CONTACT 'from#' SET state = 'not_subscribed'; UPSERT CONTACT 'into#' SET state = 'in'", reachable},
 		"a missing event":      {"DID answer", "TRACK answer FOR 'into#'", reachable},
 		"a later event":        {"last(answer).given", "TRACK answer FOR 'from#' AT now() - 1d (given = FALSE); TRACK answer FOR 'into#' (given = TRUE)", reachable},
 		"a later subscription": {"ok", refused + "; SUBSCRIBE CONTACT 'into#' TO mail", reachable},

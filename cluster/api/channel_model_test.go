@@ -13,29 +13,46 @@ import (
 // reachModel is what docs/reference/channels.md says of REACHABLE BY.
 type reachModel struct {
 	contacts map[string]modelContact
-	words    map[int]modelWord // by address
+	choices  []*modelChoice
 }
 
 type modelContact struct {
-	address int // 0 is blank
+	address int
 	consent string
 }
 
-type modelWord struct {
-	refuses  bool
+type modelChoice struct {
+	reason   string
 	hoursAgo int
+	address  int
+	by       string   // empty if it names only the address
+	persons  []string // with whom it stays
 }
 
-func (m *reachModel) say(address int, word modelWord) {
-	old, known := m.words[address]
-	if !known || word.hoursAgo < old.hoursAgo || word.hoursAgo == old.hoursAgo && word.refuses {
-		m.words[address] = word
+func (m *reachModel) say(c *modelChoice) {
+	for id, holder := range m.contacts {
+		isHolder := holder.address == c.address && (c.by == "" || c.reason == "subscribed")
+		if (isHolder || id == c.by) && c.reason != "bounced" {
+			c.persons = append(c.persons, id)
+		}
 	}
+	m.choices = append(m.choices, c)
+}
+
+func (m *reachModel) isLifted(refusal *modelChoice, address int, person string) bool {
+	return slices.ContainsFunc(m.choices, func(c *modelChoice) bool {
+		return c.reason == "subscribed" && c.hoursAgo < refusal.hoursAgo && (c.address == address || slices.Contains(c.persons, person))
+	})
 }
 
 func (m *reachModel) reachable() (ids []string) {
 	for id, c := range m.contacts {
-		if c.address != 0 && c.consent == "TRUE" && !m.words[c.address].refuses {
+		refuses := slices.ContainsFunc(m.choices, func(r *modelChoice) bool {
+			ofPerson := slices.Contains(r.persons, id) && !m.isLifted(r, 0, id)
+			ofAddress := r.address == c.address && !m.isLifted(r, r.address, r.by)
+			return r.reason != "subscribed" && (ofPerson || ofAddress)
+		})
+		if c.consent == "TRUE" && !refuses {
 			ids = append(ids, id)
 		}
 	}
@@ -43,47 +60,74 @@ func (m *reachModel) reachable() (ids []string) {
 	return ids
 }
 
-// spelledAddress writes an address with random capitals and blanks.
+// spelledAddress writes an address with random capitals, blanks and separators.
 func spelledAddress(r *rand.Rand, address int) string {
 	blanks := []string{"", "", " ", "\t", "\r\n", "\u00a0"}
 	text := fmt.Sprint([]string{"ann", "żółć", "юля"}[address%3], address, "@x.example")
 	switch {
-	case address == 0:
-		text = ""
+	case address%4 == 0:
+		text = fmt.Sprintf([]string{"+486001002%02d", "+48 600 100 2%02d", "(+48) 600-100-2%02d"}[r.IntN(3)], address)
 	case r.IntN(2) == 0:
 		text = strings.ToUpper(text)
 	}
 	return "'" + blanks[r.IntN(len(blanks))] + text + blanks[r.IntN(len(blanks))] + "'"
 }
 
-// change makes a random one, and returns its statement. Words are at most a few hours older than hoursAgo.
+const modelContacts, modelAddresses = 20, 12
+
+// change makes a random one, and returns its statement. Choices are at most a few hours older than hoursAgo.
 func (m *reachModel) change(r *rand.Rand, hoursAgo int) string {
-	id, address := fmt.Sprint("c", r.IntN(20)), r.IntN(8)
-	word := modelWord{refuses: r.IntN(2) == 0, hoursAgo: hoursAgo + r.IntN(3)}
-	form := map[bool]string{true: "UNSUBSCRIBE %s FROM", false: "SUBSCRIBE %s TO"}[word.refuses] + " mail AT now() - %dh"
-	switch r.IntN(8) {
-	case 0:
-		delete(m.contacts, id)
-		return "DELETE CONTACT '" + id + "'"
-	case 1, 2:
-		m.say(address, word)
-		return fmt.Sprintf(form, "ADDRESS "+spelledAddress(r, address), word.hoursAgo)
-	case 3:
-		m.say(m.contacts[id].address, word)
-		return fmt.Sprintf(form, "CONTACTS WHERE (id = '"+id+"')", word.hoursAgo)
+	id := fmt.Sprint("c", r.IntN(modelContacts))
+	if r.IntN(2) == 0 {
+		return m.upsert(r, id)
 	}
-	m.contacts[id] = modelContact{address, []string{"TRUE", "TRUE", "TRUE", "FALSE", "NULL"}[r.IntN(5)]}
-	return fmt.Sprintf("UPSERT CONTACT '%s' SET email = %s, ok = %s", id, spelledAddress(r, address), m.contacts[id].consent)
+	reasons := []string{"unsubscribed", "complained", "bounced", "subscribed", "subscribed", "subscribed", "subscribed"}
+	c := &modelChoice{reason: reasons[r.IntN(len(reasons))], hoursAgo: hoursAgo + r.IntN(3), address: 1 + r.IntN(modelAddresses)}
+	whom := "ADDRESS " + spelledAddress(r, c.address)
+	if r.IntN(2) == 0 {
+		whom = fmt.Sprintf([]string{"CONTACT '%s'", "CONTACTS WHERE (id = '%s')"}[r.IntN(2)], id)
+		c.address = m.contacts[id].address
+		if c.reason != "bounced" {
+			c.by = id
+		}
+	}
+	m.say(c)
+	form := map[bool]string{false: "UNSUBSCRIBE %s FROM", true: "SUBSCRIBE %s TO"}[c.reason == "subscribed"]
+	return fmt.Sprintf(form+" mail AT now() - %dh REASON '%s'", whom, c.hoursAgo, c.reason)
+}
+
+func (m *reachModel) upsert(r *rand.Rand, id string) string {
+	c := modelContact{1 + r.IntN(modelAddresses), []string{"TRUE", "TRUE", "TRUE", "NULL"}[r.IntN(4)]}
+	m.contacts[id] = c
+	return fmt.Sprintf("UPSERT CONTACT '%s' SET email = %s, ok = %s", id, spelledAddress(r, c.address), c.consent)
+}
+
+// transitionsTo returns those from one list of members to another.
+func transitionsTo(is, was []string) (all []string) {
+	for _, id := range slices.Concat(is, was) {
+		if !slices.Contains(was, id) {
+			all = append(all, id+":entered")
+		} else if !slices.Contains(is, id) {
+			all = append(all, id+":left")
+		}
+	}
+	return all
 }
 
 func TestReachableAgreesWithAModel(t *testing.T) {
 	const steps = 300
 	f := newMailing(t)
-	f.do("DELETE CONTACT 'old'; CREATE ATTRIBUTE email TEXT; CREATE ATTRIBUTE ok BOOL; CREATE CHANNEL mail ADDRESS email CONSENT (ok)")
-	f.do("CREATE LIVE SEGMENT reached AS REACHABLE BY mail")
+	f.do("DELETE CONTACT 'old'; CREATE ATTRIBUTE email TEXT; CREATE ATTRIBUTE ok BOOL; CREATE ATTRIBUTE small AS lower(email)")
 	r := rand.New(rand.NewPCG(testseed.Draw(t), 0))
-	m := &reachModel{contacts: map[string]modelContact{}, words: map[int]modelWord{}}
+	m := &reachModel{contacts: map[string]modelContact{}}
+	for i := range modelContacts {
+		f.do(m.upsert(r, fmt.Sprint("c", i)))
+	}
+	f.do("CREATE CHANNEL mail ADDRESS " + []string{"email", "small"}[r.IntN(2)] + " CONSENT (ok)")
+	f.do("CREATE LIVE SEGMENT reached AS REACHABLE BY mail; CREATE TRIGGER t ON SEGMENT reached" + f.to + "; PAUSE TRIGGER t")
+	var transitions []string
 	for step := range steps {
+		before := m.reachable()
 		statement := m.change(r, (steps-step)/20)
 		f.do(statement)
 		if step == steps/2 {
@@ -96,5 +140,9 @@ func TestReachableAgreesWithAModel(t *testing.T) {
 			}
 		}
 		f.answers("COUNT NOT REACHABLE BY mail", fmt.Sprint(len(m.contacts)-len(want)))
+		transitions = append(transitions, transitionsTo(want, before)...)
 	}
+	slices.Sort(transitions)
+	f.do("RESUME TRIGGER t")
+	f.gets(len(transitions), transitions...)
 }

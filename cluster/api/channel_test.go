@@ -109,6 +109,7 @@ func TestChannelIsCheckedAgainForRetriesAndParkedMails(t *testing.T) {
 	f.do("RESEND PARKED OF TRIGGER t")
 	f.shows("consent 1, refusal 1")
 	f.gets(0)
+	f.do("UPSERT CONTACT 'a' SET ok = TRUE")
 	f.says("TEST TRIGGER t FOR 'twin' WITH (dry_run)", `"channel":"mail"`, `"address":"ŻABA@X.example"`)
 }
 

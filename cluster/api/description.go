@@ -2,8 +2,11 @@ package api
 
 import (
 	"context"
+	"slices"
+	"strings"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/consent"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/phrase"
@@ -18,7 +21,16 @@ func (x *execution) alterOptions(ctx context.Context, stmt *ast.AlterOptions) er
 	edit := func(stmt *ast.AlterOptions, now *schema.Schema) (*schema.Schema, error) {
 		return write.AlterOptions(stmt, now, x.bindOptions(now))
 	}
-	return editSchema(ctx, x, stmt, edit, kindName(stmt.Kind)+" "+stmt.Name.Name+" changed")
+	sch, err := changeSchema(ctx, x, stmt, edit)
+	changesRoles := slices.ContainsFunc(stmt.Options, func(o ast.Option) bool { return slices.Contains(ast.RoleOptions, strings.ToLower(o.Key.Name)) })
+	if err == nil && stmt.Kind == ast.KindEvent && changesRoles {
+		var found bool
+		found, err = consent.Of(x.node, sch).StoreEvents(ctx, stmt.Name.Name)
+		if found {
+			x.warnOf("the stored events with the role unsubscribed are refusals now; SUBSCRIBE lifts them, and another role does not")
+		}
+	}
+	return x.confirm(err, "%s %s changed", kindName(stmt.Kind), stmt.Name.Name)
 }
 
 // author returns the name that a new version of a segment records. It is empty while the cluster cannot store one, so that segments

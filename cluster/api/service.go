@@ -16,6 +16,7 @@ import (
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/intake"
+	"github.com/musterdb/muster/cluster/internal/consent"
 	"github.com/musterdb/muster/cluster/internal/telemetry"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/protocol"
@@ -96,8 +97,13 @@ func New(n *node.Node, cfg Config) *Service {
 	s.sources = s.newSources()
 	s.traffic.ListServerFailures()
 	s.campaigns = &campaign.Keeper{Node: n, Host: campaignHost{s}, Logger: cfg.Logger}
+	node.ObserveWrites(n, consent.Observer{Node: n})
 	n.GoWhileLeadingCatalog(s.campaigns.Run)
 	n.GoWhileLeadingCatalog(func(ctx context.Context) { merge.FinishAbandoned(ctx, n, cfg.Logger) })
+	n.GoWhileLeadingCatalog(func(ctx context.Context) {
+		consent.UpgradeAll(ctx, n, cfg.Logger)
+		<-ctx.Done() // or it would be called again in the same term
+	})
 	// This comes last, since calls of other nodes may arrive at once.
 	s.serveOtherNodes()
 	return s

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"github.com/musterdb/muster/cluster/api/internal/describe"
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/cluster/internal/consent"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
@@ -21,9 +23,6 @@ import (
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
 )
-
-// wordsAtOnce bounds the rows that UNSUBSCRIBE and SUBSCRIBE hold in memory.
-const wordsAtOnce = 1 << 17
 
 // subscription runs UNSUBSCRIBE and SUBSCRIBE. Its answer has no address, since the caller may not be allowed to see one.
 func (x *execution) subscription(ctx context.Context, stmt *ast.Subscription) error {
@@ -35,19 +34,15 @@ func (x *execution) subscription(ctx context.Context, stmt *ast.Subscription) er
 	if err != nil {
 		return err
 	}
+	if texts, _ := write.ListValues(stmt.Addresses, x.bindOptions(sch)); len(texts) > 0 && consent.IsDumped(texts[0]) {
+		err := consent.Of(x.node, sch).Import(ctx, stmt.Channel.Name, texts)
+		return x.confirm(err, "%s of refusals imported", phrase.Counted(uint64(len(texts)), "row"))
+	}
 	s, err := write.Subscription(stmt, sch, x.bindOptions(sch))
 	if err != nil {
 		return err
 	}
-	// The words so far decide the time of this one.
-	if err := x.node.SyncCatalog(ctx); err != nil {
-		return err
-	}
-	table := sch.Refusals(s.Channel.Name)
-	batch := &wordBatch{
-		word: tables.Word{Refused: !stmt.Subscribe, Reason: s.Reason, Time: s.Time}, isLatest: stmt.Time == nil,
-		stored: x.node.Tables(sch).Table(table),
-	}
+	batch := newChoiceBatch(stmt, s)
 	switch {
 	case stmt.Contact != nil:
 		err = x.addAddressOfContact(ctx, batch, stmt, s, sch)
@@ -59,61 +54,84 @@ func (x *execution) subscription(ctx context.Context, stmt *ast.Subscription) er
 	if err != nil {
 		return err
 	}
-	slices.Sort(batch.keys)
-	keys := slices.Compact(batch.keys)
-	for some := range slices.Chunk(keys, wordsAtOnce) {
-		if _, err := x.node.ChangeRows(ctx, sch.Base, table, batch.change(some)); err != nil {
-			return err
-		}
+	outcome, err := batch.store(ctx, consent.Of(x.node, sch))
+	if err != nil {
+		return err
 	}
-	return x.to.Message(batch.answer(stmt, s.Channel.Name, len(keys)))
+	// The number would let the caller test a guess of an address.
+	if p := x.policy(sch); outcome.Unmatched > 0 && p.Roles.Has(auth.Read) && !p.Mask.Segment(s.Channel.ID) {
+		x.warnOf(fmt.Sprintf("%d of the addresses matched no contact; the choice applies to whoever gets them later", outcome.Unmatched))
+	}
+	return x.to.Message(batch.answer(stmt, s.Channel.Name, outcome.Overruled))
 }
 
-// wordBatch is one word about many addresses.
-type wordBatch struct {
-	word     tables.Word
-	isLatest bool // it has no time of its own, and comes after all stored words whatever the clocks say
-	stored   *tables.Table
-
-	keys      []int64
-	blank     int // contacts or texts without an address
-	overruled int // addresses whose stored word says the opposite, and stays
+// choiceBatch is one choice for many addresses.
+type choiceBatch struct {
+	common   consent.Report
+	subjects []choiceSubject
+	blank    int // contacts or texts without an address
 }
 
-func (b *wordBatch) add(address string) {
-	if key, ok := scalar.AddressKey(address); ok {
-		b.keys = append(b.keys, key)
-	} else {
+type choiceSubject struct {
+	contact string // empty if the statement names addresses
+	address scalar.Address
+}
+
+func newChoiceBatch(stmt *ast.Subscription, s *write.BoundSubscription) *choiceBatch {
+	choice := tables.Choice{Kind: tables.KindOfRefusal(s.Reason), Reason: s.Reason, Time: s.Time}
+	if stmt.Subscribe {
+		choice.Kind = tables.Subscribe
+	}
+	return &choiceBatch{common: consent.Report{Choice: choice, IsLatest: stmt.Time == nil, Channels: []string{s.Channel.Name}}}
+}
+
+func (b *choiceBatch) add(contact, address string) {
+	subject := choiceSubject{contact, scalar.AddressOf([]byte(address))}
+	if subject.address.Key == 0 {
 		b.blank++
 	}
-}
-
-func (b *wordBatch) change(keys []int64) *tables.Change {
-	ch := &tables.Change{}
-	for _, key := range keys {
-		word := b.word
-		old, known := b.stored.WordOfKey(key)
-		switch {
-		case !known, old.Refused == word.Refused, word.Supersedes(old):
-		case b.isLatest:
-			word.Time = old.Time + 1
-		default:
-			b.overruled++
-		}
-		ch.Rows = append(ch.Rows, word.Row(key))
+	if subject.address.Key != 0 || !b.common.IsOfAddress() {
+		b.subjects = append(b.subjects, subject)
 	}
-	return ch
 }
 
-func (b *wordBatch) answer(stmt *ast.Subscription, channel string, addresses int) string {
+func (b *choiceBatch) store(ctx context.Context, record consent.Record) (total consent.Outcome, _ error) {
+	// Sorted, the contacts of an address come together, and it is counted once.
+	slices.SortFunc(b.subjects, func(x, y choiceSubject) int { return cmp.Compare(x.address.Key, y.address.Key) })
+	for some := range slices.Chunk(b.subjects, consent.ReportsAtOnce) {
+		reports := make([]consent.Report, len(some))
+		for i, subject := range some {
+			reports[i] = b.common
+			reports[i].Contact = subject.contact
+			reports[i].At = subject.address
+		}
+		outcome, err := record.Store(ctx, reports)
+		if err != nil {
+			return total, err
+		}
+		total.Overruled += outcome.Overruled
+		total.Unmatched += outcome.Unmatched
+	}
+	return total, nil
+}
+
+func (b *choiceBatch) answer(stmt *ast.Subscription, channel string, overruled int) string {
+	addresses := 0
+	var last int64
+	for _, subject := range b.subjects {
+		if subject.address.Key != last {
+			addresses++
+			last = subject.address.Key
+		}
+	}
 	verb, preposition := stmt.Words()
 	noun := "addresses"
-	if addresses-b.overruled == 1 {
+	if addresses-overruled == 1 {
 		noun = "address"
 	}
-	answer := fmt.Sprintf("%d %s %s %s", addresses-b.overruled, noun, strings.ToLower(verb+"d "+preposition), channel)
-	if b.overruled > 0 {
-		answer += fmt.Sprintf("; %d left as before, because of a later word", b.overruled)
+	answer := fmt.Sprintf("%d %s %s %s", addresses-overruled, noun, strings.ToLower(verb+"d "+preposition), channel)
+	if overruled > 0 {
+		answer += fmt.Sprintf("; %d left as before, because of a later word", overruled)
 	}
 	if b.blank > 0 {
 		answer += fmt.Sprintf("; %d without an address", b.blank)
@@ -122,7 +140,7 @@ func (b *wordBatch) answer(stmt *ast.Subscription, channel string, addresses int
 }
 
 // addWrittenAddresses reads each address as the channel's attribute would: an INT has lost the + and the zeros before a telephone number.
-func (x *execution) addWrittenAddresses(batch *wordBatch, s *write.BoundSubscription, sch *schema.Schema) error {
+func (x *execution) addWrittenAddresses(batch *choiceBatch, s *write.BoundSubscription, sch *schema.Schema) error {
 	opt := x.bindOptions(sch)
 	opt.Params = nil
 	stored, err := bind.Fields([]ast.Item{{X: &ast.Name{Parts: []ast.Ident{{Name: s.Channel.Address, Quoted: true}}}}}, sch, opt)
@@ -139,7 +157,7 @@ func (x *execution) addWrittenAddresses(batch *wordBatch, s *write.BoundSubscrip
 				unfit++
 			}
 		}
-		batch.add(address)
+		batch.add("", address)
 	}
 	if unfit > 0 {
 		x.warnOf(fmt.Sprintf("the addresses of the channel are whole numbers, so %s can match no contact; write only the digits", phrase.Counted(unfit, "text")))
@@ -147,7 +165,7 @@ func (x *execution) addWrittenAddresses(batch *wordBatch, s *write.BoundSubscrip
 	return nil
 }
 
-func (x *execution) addAddressOfContact(ctx context.Context, batch *wordBatch, stmt *ast.Subscription, s *write.BoundSubscription, sch *schema.Schema) error {
+func (x *execution) addAddressOfContact(ctx context.Context, batch *choiceBatch, stmt *ast.Subscription, s *write.BoundSubscription, sch *schema.Schema) error {
 	id, err := describe.CurrentContact(ctx, x.node, sch, s.Contact, stmt.Contact.Span())
 	if err != nil {
 		return err
@@ -157,32 +175,33 @@ func (x *execution) addAddressOfContact(ctx context.Context, batch *wordBatch, s
 		return err
 	}
 	if address == "" {
-		return diag.New(diag.Invalid, stmt.Contact.Span(), "the contact has no %s, and a refusal belongs to an address", phrase.Name(s.Channel.Address)).
-			WithHint("name the address instead: ADDRESS 'address'")
+		return diag.New(diag.Invalid, stmt.Contact.Span(), "the contact has no %s", phrase.Name(s.Channel.Address)).
+			WithHint("name the address instead: ADDRESS 'address'; or for the person alone, CONTACTS WHERE (id = %s)", phrase.Text(s.Contact))
 	}
 	p := x.policy(sch)
 	if stmt.Subscribe && !consents && p.Roles.Has(auth.Read) && !p.Mask.Segment(s.Channel.ID) {
 		x.warnOf("the contact is still not reachable, because the channel's consent does not hold: " + s.Channel.Text)
 	}
-	batch.add(address)
+	batch.add(id, address)
 	return nil
 }
 
-func (x *execution) addAddressesWhere(ctx context.Context, batch *wordBatch, where ast.Expr, ch *schema.Segment, sch *schema.Schema) error {
+func (x *execution) addAddressesWhere(ctx context.Context, batch *choiceBatch, where ast.Expr, ch *schema.Segment, sch *schema.Schema) error {
 	opt := x.bindOptions(sch)
 	where, err := bind.Inline(where, sch, opt)
 	if err != nil {
 		return err
 	}
 	opt.Params = nil
-	q, err := x.plan(&ast.Select{Items: []ast.Item{{X: bind.ChannelAddress(ch)}}, From: ast.Ident{Name: bind.ContactsTable}, Where: where}, sch, opt)
+	items := []ast.Item{{X: &ast.Name{Parts: []ast.Ident{{Name: "id"}}}}, {X: bind.ChannelAddress(ch)}}
+	q, err := x.plan(&ast.Select{Items: items, From: ast.Ident{Name: bind.ContactsTable}, Where: where}, sch, opt)
 	if err != nil {
 		return err
 	}
 	return x.node.Select(ctx, q, sch, func(rec arrow.Record) error {
-		addresses := rec.Column(0).(*array.String)
+		ids, addresses := rec.Column(0).(*array.String), rec.Column(1).(*array.String)
 		for i := range addresses.Len() {
-			batch.add(addresses.Value(i))
+			batch.add(strings.Clone(ids.Value(i)), addresses.Value(i))
 		}
 		return nil
 	})

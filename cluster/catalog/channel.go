@@ -5,6 +5,8 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/schema"
@@ -16,6 +18,9 @@ import (
 
 // VersionOfChannels is the first version of the cluster with declared channels, refusals and flows.
 const VersionOfChannels = 10
+
+// VersionOfChoices is the first version of the cluster in which a row of refusals has several choices, and may be that of a person.
+const VersionOfChoices = 12
 
 // Channel is what a declared channel gives to its triggers. Of a definition it has only the receiver, if any, and in Guards the hours, the
 // zone, the cap and the rate. One that was handed out is never changed, only replaced.
@@ -31,16 +36,20 @@ func (c *Catalog) Channel(base schema.BaseID, name string) *Channel {
 	return c.st.Channels[base][name]
 }
 
-// Refuses says whether the latest word about an address on a channel is a refusal.
+// Refuses says whether a refusal stands against an address on a channel.
 func (c *Catalog) Refuses(base schema.BaseID, channel, address string) bool {
+	return len(c.Standing(base, channel, "", address).Refusals()) > 0
+}
+
+// Standing returns what a declared channel has recorded about a contact and its address.
+func (c *Catalog) Standing(base schema.BaseID, channel, contact, address string) tables.Standing {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	ch := c.st.Channels[base][channel]
 	if ch == nil {
-		return false
+		return tables.Standing{}
 	}
-	word, _ := c.rows[base][ch.Refusals].LatestWord(address)
-	return word.Refused
+	return c.rows[base][ch.Refusals].Standing(scalar.RecipientOf(contact, address))
 }
 
 // Govern returns the definition of a trigger as it is in effect on the channel. ch may be nil.

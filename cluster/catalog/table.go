@@ -29,6 +29,7 @@ type Tables struct {
 	catalog          *Catalog
 	exactBesideFloat bool
 	beforeIdentity   bool
+	beforeChoices    bool
 }
 
 // Tables returns the rows of a base's look-ups and lists as they are now.
@@ -39,8 +40,11 @@ func (c *Catalog) Tables(sch *schema.Schema) Tables {
 }
 
 func (c *Catalog) tablesOf(sch *schema.Schema) Tables {
-	return Tables{c.rows[sch.Base], sch, c, c.st.Cluster < VersionOfRounding, c.st.Cluster < VersionOfIdentity}
+	return Tables{c.rows[sch.Base], sch, c, c.st.Cluster < VersionOfRounding, c.st.Cluster < VersionOfIdentity, c.st.Cluster < VersionOfChoices}
 }
+
+// OnlyAddressesRefuse says that the tables are of a moment before VersionOfChoices.
+func (t Tables) OnlyAddressesRefuse() bool { return t.beforeChoices }
 
 // OnlyTextElements says that the tables are of a moment before VersionOfIdentity, from which on HAS takes an INT.
 func (t Tables) OnlyTextElements() bool { return t.beforeIdentity }

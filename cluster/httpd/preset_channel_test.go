@@ -1,11 +1,11 @@
 package httpd
 
 import (
-	"cmp"
 	"fmt"
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 )
 
 const mailChannel = "CREATE CHANNEL mail ADDRESS email CONSENT (TRUE)"
@@ -53,10 +53,10 @@ func TestPresetsFeedChannels(t *testing.T) {
 		// No contact has the address yet.
 		address := fmt.Sprintf("n%d@example.com", i)
 		p.deliver(c.source, strings.ReplaceAll(c.body, "WHO", address))
-		p.must("shop", "UPSERT CONTACT 'u1' SET email = '"+address+"'")
+		p.must("shop", fmt.Sprintf("UPSERT CONTACT 'n%d' SET email = '%s'", i, address))
 		refusals, parked := p.must("shop", "SHOW REFUSALS OF CHANNEL mail"), p.must("shop", "SHOW PARKED OF SOURCE "+c.source)
 		refuses := c.reason != ""
-		if strings.Contains(refusals, address) != refuses || !strings.Contains(refusals, c.reason) || refuses && strings.Contains(parked, address) {
+		if strings.Contains(refusals, address+","+c.reason) != refuses || refuses && strings.Contains(parked, address) {
 			t.Errorf("%s gives %s, and parks %s; want %q", c.body, refusals, parked, c.reason)
 		}
 	}
@@ -67,19 +67,46 @@ func TestPresetsFeedChannels(t *testing.T) {
 	}
 }
 
-func TestPresetsLatestWordWins(t *testing.T) {
+func TestPresetsLiftOnlyWhatTheyMay(t *testing.T) {
 	p := withProviders(t, "grid WEBHOOK INTO mail (contact BY email = email) WHERE kind != 'complained' WITH (preset = sendgrid)",
+		"mark WEBHOOK INTO mail (contact BY email = email) WITH (preset = postmark)",
 		"shop WEBHOOK INTO purchase (contact BY email = email) WITH (preset = shopify)")
-	p.deliver("grid", sendGridEvent(1, `"event":"bounce"`))
-	p.must("shop", mailChannel)
-	p.hasWord("bounced")
-	p.deliver("grid", "["+sendGridEvent(3, `"event":"group_resubscribe"`)+","+sendGridEvent(2, `"event":"group_unsubscribe"`)+"]")
-	p.hasWord("false,subscribed")
-	p.deliver("grid", sendGridEvent(5, `"event":"spamreport"`))
-	for second, want := range []string{4: "complained", 6: "false,subscribed"} {
-		p.shopify(10, "customers/update", fmt.Sprintf(`"id":7,"email":"a@example.com","email_marketing_consent":{"state":"subscribed","consent_updated_at":%d}`, firstSecond+second))
-		p.hasWord(cmp.Or(want, "complained"))
+	shop := func(second int, state string) {
+		consent := fmt.Sprintf(`{"state":%q,"consent_updated_at":%d}`, state, firstSecond+second)
+		p.shopify(second, "customers/update", `"id":7,"email":"a@example.com","email_marketing_consent":`+consent)
 	}
+	staff := func(second int, suppresses bool) {
+		const form = `{"RecordType":"SubscriptionChange","Recipient":"a@example.com","MessageStream":"s","Origin":"Customer","SuppressSending":%t,"ChangedAt":%q}`
+		p.deliver("mark", fmt.Sprintf(form, suppresses, time.Unix(int64(firstSecond+second), 0).Format(time.RFC3339)))
+	}
+	group := func(second int, event string, id int) {
+		p.deliver("grid", sendGridEvent(second, fmt.Sprintf(`"event":"group_%s","asm_group_id":%d`, event, id)))
+	}
+	shop(1, "unsubscribed")
+	p.must("shop", mailChannel)
+	staff(2, false)
+	group(2, "resubscribe", 1)
+	p.hasWord("true,unsubscribed")
+	staff(3, true)
+	shop(4, "subscribed")
+	p.hasWord("true,suppressed")
+	staff(5, false)
+	p.hasWord("false,unblocked")
+
+	group(8, "resubscribe", 2)
+	group(6, "unsubscribe", 1)
+	group(7, "unsubscribe", 2)
+	p.hasWord(",grid,1")
+	group(9, "resubscribe", 1)
+	p.hasWord("false,subscribed")
+
+	// The complaint names a former address, and says nothing about text messages.
+	p.must("shop", "UPSERT CONTACT 'u1' SET mobile = '+48600100200'")
+	p.must("shop", "CREATE CHANNEL sms ADDRESS mobile CONSENT (TRUE)")
+	p.deliver("grid", fmt.Sprintf(`{"email":"former@example.com","contact_id":"u1","event":"spamreport","timestamp":%d}`, firstSecond+10))
+	shop(11, "subscribed")
+	p.hasWord("a@example.com,false,true,true,complained")
+	p.hasWord("48600100200,true")
 }
 
 func TestPresetsImplyRoles(t *testing.T) {

@@ -186,3 +186,6 @@ func (r Registry) write(ctx context.Context, sch *schema.Schema, batch node.Batc
 	}
 	return err
 }
+
+// Node returns the node that the registry reads and writes through.
+func (r Registry) Node() *node.Node { return r.node }

@@ -28,7 +28,7 @@ func (w *Writer) Compare(ctx context.Context, base string, q *diff.Question) (*d
 	c := &comparison{node: w.node, sch: sch, question: q, allow: blockBudget(memory)}
 	defer c.close()
 	switch q.Kind {
-	case diff.AskHorizon, diff.AskFilter, diff.AskPasts, diff.AskTargets, diff.AskExtend:
+	case diff.AskHorizon, diff.AskFilter, diff.AskPasts, diff.AskTargets, diff.AskExtend, diff.AskConsent:
 		return c.identities(ctx)
 	}
 	if err := c.prepare(); err != nil {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/intake/diff"
+	"github.com/musterdb/muster/cluster/internal/consent"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/engine/tabular"
@@ -32,6 +33,9 @@ func (c *comparison) identities(ctx context.Context) (_ *diff.Answer, err error)
 	part, err := c.decodePart(q.Blocks[0])
 	if err != nil {
 		return nil, err
+	}
+	if rows, ok := part.(*change.Upsert); ok && q.Kind == diff.AskConsent {
+		return &diff.Answer{}, consent.Of(c.node, c.sch).StoreFormerRows(ctx, rows)
 	}
 	list, ok := part.(*change.Delete)
 	if !ok || list.IDs.Len() > tabular.BatchRows {

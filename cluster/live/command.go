@@ -1,7 +1,6 @@
 package live
 
 import (
-	"bytes"
 	"fmt"
 	"maps"
 	"math"
@@ -94,7 +93,7 @@ func appendDifference(e *section.Encoder, from, to *Definitions) {
 	for _, k := range changed.keys() {
 		e.Byte(byte(k.kind))
 		e.Uint(uint64(k.id))
-		e.Bytes(changed[k].bytes)
+		e.Bytes(changed[k].encodeAfter(from.items[k]))
 	}
 }
 
@@ -123,7 +122,7 @@ func (c *Cache) readDifference(d *section.Decoder, from *Definitions) (*Definiti
 				delete(all, k)
 				continue
 			}
-			all[k], err = decodeItem(k.kind, bytes.Clone(encoded))
+			all[k], err = decodeAfter(all[k], k.kind, encoded)
 			if err != nil {
 				return nil, err
 			}

@@ -140,7 +140,7 @@ func collect(src *Source, older items, derivation int) (all items, err error) {
 	}
 	for _, t := range sch.Tables {
 		if k := (key{tableKind, uint32(t.ID)}); usedTables[t.ID] {
-			all[k], err = tableItem(t, src.Tables.Table(t.ID), older[k])
+			all[k], err = tableItem(t, src.Tables.Table(t.ID), older[k], t.Refusals && !src.Tables.OnlyAddressesRefuse())
 			if err != nil {
 				return nil, err
 			}

@@ -35,7 +35,7 @@ const (
 
 func compareKeys(a, b key) int { return cmp.Or(cmp.Compare(a.kind, b.kind), cmp.Compare(a.id, b.id)) }
 
-// item is a part of Definitions that travels through the log whole when it changes. It is immutable.
+// item is a part of Definitions that travels through the log when it changes: whole, or as a patch (refusals.go). It is immutable.
 type item struct {
 	bytes []byte
 	hash  uint64
@@ -45,6 +45,7 @@ type item struct {
 	segment    *schema.Segment
 	table      *schema.Table
 	rows       *tables.Table
+	digest     uint64 // of the rows, if they travel as patches
 	boundaries *boundary.Set
 }
 
@@ -98,15 +99,21 @@ func itemOf(of kind, value any, older *item) (*item, error) {
 }
 
 // tableItem is itemOf for a table, whose rows are shared with the catalog.
-func tableItem(t schema.Table, rows *tables.Table, older *item) (*item, error) {
+func tableItem(t schema.Table, rows *tables.Table, older *item, patched bool) (*item, error) {
 	// No stored condition reads the key as a column, so its type must not make a live segment look redefined.
 	t.KeyKind = schema.KindNull
 	var encoded bytes.Buffer
+	if patched {
+		encoded.WriteByte(patchMark)
+	}
 	if err := json.NewEncoder(&encoded).Encode(t); err != nil {
 		return nil, err
 	}
 	if older != nil && older.rows.Version() == rows.Version() && bytes.HasPrefix(older.bytes, encoded.Bytes()) {
 		return older, nil
+	}
+	if patched {
+		return patchBase(encoded.Bytes(), &t, older).withRows(rows), nil
 	}
 	if _, err := rows.WriteTo(&encoded); err != nil {
 		return nil, err

@@ -329,7 +329,11 @@ func (s *Shard) define(to *Definitions, before *storage.View, clock int64) {
 		s.tracker = incremental.NewTracker(s.cfg.Alloc, s.data.OwnView(), to.rules, clock, epochSink{s})
 		s.data.Observe(observer{s})
 	default:
-		s.tracker.Redefine(to.rules, before)
+		if rows, known := s.rowsToRedefine(to); known {
+			s.tracker.RedefineFor(to.rules, before, rows)
+		} else {
+			s.tracker.Redefine(to.rules, before)
+		}
 	}
 	s.definitions.Store(to)
 	s.hadBoundaries.Store(s.HadBoundaries() || len(to.Relative()) > 0)

@@ -85,3 +85,23 @@ func TestRedirectedOrderStaysWhenItsIDReturns(t *testing.T) {
 	s.says(copyBuy + " WITH (rows = 'repeat')")
 	s.is("SELECT contact, no FROM buy ORDER BY no", "a,1\nb,2")
 }
+
+func TestARowUnderAMergedIDCanWithdrawConsent(t *testing.T) {
+	s := newShop(t)
+	night := func(consent, reachable string) {
+		t.Helper()
+		s.file("c.csv", "id,email,ok\n1,x@example.com,true\n2,y@example.com,"+consent+"\n3,z@example.com,true\n")
+		s.says("COPY contacts FROM '@/c.csv' AGAIN")
+		s.ask("CREATE CHANNEL IF NOT EXISTS mail ADDRESS email CONSENT (ok)")
+		s.is("COUNT REACHABLE BY mail", reachable)
+	}
+	night("true", "3")
+	s.ask("MERGE CONTACT '2' INTO '1'")
+	s.ask("MERGE CONTACT '3' INTO '1'")
+	night("", "1")
+	night("false", "0")
+	night("true", "1")
+	night("false", "0")
+	s.ask("SUBSCRIBE CONTACT '1' TO mail")
+	night("false", "1")
+}

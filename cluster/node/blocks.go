@@ -30,11 +30,17 @@ type Block struct {
 // log entries as they fit into. A group stops at the first block that it refuses, so sending the blocks again completes them.
 // Beside an error it returns what is known to be done.
 func (n *Node) WriteBlocks(ctx context.Context, sch *schema.Schema, blocks []Block) ([]Written, error) {
+	var parts []change.Part
 	for b := range blocks {
 		if err := n.checkKnown(blocks[b].Change); err != nil {
 			return nil, err
 		}
+		parts = append(parts, blocks[b].Change.Parts...)
 	}
+	return observed(ctx, n, sch, parts, true, func() ([]Written, error) { return writeBlocks(ctx, n, sch, blocks) })
+}
+
+func writeBlocks(ctx context.Context, n *Node, sch *schema.Schema, blocks []Block) ([]Written, error) {
 	// Split all blocks by group, on all cores.
 	spread := sch.Options.Spread
 	parts := make([][]*change.Change, len(blocks)) // by block and group

@@ -79,6 +79,11 @@ type Person struct {
 
 // ErasePerson is EraseNow for a person who has had several ids.
 func (n *Node) ErasePerson(ctx context.Context, sch *schema.Schema, p Person) error {
+	if o := n.observer.Load(); o != nil && len(p.IDs) > 0 {
+		if err := (*o).BeforeErasure(ctx, sch, p.IDs); err != nil {
+			return err
+		}
+	}
 	e := erasure{Schema: refOf(sch), IDs: p.IDs, Reused: p.Reused, InSystemBase: p.InSystemBase, SystemRows: p.SystemRows}
 	if _, err := eraseCall.Call(ctx, n.router, e); err != nil {
 		return n.explainReplaced(ctx, sch, refusal(err))

@@ -62,14 +62,14 @@ func (n *Node) computeList(
 		values, err := compute(checked, sch, q, func(ctx context.Context, q *plan.Query, emit func(arrow.Record) error) error {
 			return n.Select(ctx, q, sch, emit)
 		})
-		if !errors.Is(err, ErrClockBehind) && !n.outdated(ctx, sch, err) {
+		if !errors.Is(err, ErrClockBehind) && !IsOutdated(ctx, n, sch, err) {
 			return values, err
 		}
 	}
 }
 
-// outdated says whether a plan failed because its schema is no longer the newest.
-func (n *Node) outdated(ctx context.Context, sch *schema.Schema, err error) bool {
+// IsOutdated says whether a plan failed because its schema is no longer the newest.
+func IsOutdated(ctx context.Context, n *Node, sch *schema.Schema, err error) bool {
 	if known, ok := errors.AsType[*diag.Error](err); !ok || known.Code != diag.Conflict {
 		return false
 	}

@@ -34,6 +34,7 @@ func (n *Node) serveReads() {
 	marksInspection.serve(n)
 	recentIDsInspection.serve(n)
 	holdersInspection.serve(n)
+	addressesInspection.serve(n)
 	stayingInspection.serve(n)
 	statsInspection.serve(n)
 	usageInspection.serve(n)

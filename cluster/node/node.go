@@ -152,6 +152,9 @@ type Node struct {
 	delivery    *delivery.Manager
 	backups     *backups.Keeper
 	restorer    *backups.Restorer
+
+	observer  atomic.Pointer[WriteObserver]
+	upgrading baseLocks // see LockUpgrade
 }
 
 // Open recovers the node's groups, all at once. A node that is alone returns when they serve. A member of a cluster does not wait

@@ -51,6 +51,10 @@ func (n *Node) Write(ctx context.Context, sch *schema.Schema, ch *change.Change,
 	if sch.Options.Frozen && change.RowCount(ch) > 0 {
 		return Written{}, catalog.ErrFrozen
 	}
+	return observed(ctx, n, sch, ch.Parts, false, func() (Written, error) { return writeAllGroups(ctx, n, sch, ch, batch) })
+}
+
+func writeAllGroups(ctx context.Context, n *Node, sch *schema.Schema, ch *change.Change, batch Batch) (Written, error) {
 	if n.network != nil {
 		defer n.limiters.writes.Add(change.RowCount(ch))()
 	}
@@ -162,11 +166,13 @@ func sum(results []Written) Written {
 
 // writeGroup is Write for a change that is all for one group.
 func (n *Node) writeGroup(ctx context.Context, id groupID, sch *schema.Schema, ch *change.Change, batch Batch) (Written, error) {
-	w := newEncodedWrite()
-	if err := n.encodeParts(ctx, w, []groupID{id}, sch, []*change.Change{ch}, batch); err != nil {
-		return w.leftOut, err
-	}
-	return n.sendEncoded(ctx, w, false)
+	return observed(ctx, n, sch, ch.Parts, false, func() (Written, error) {
+		w := newEncodedWrite()
+		if err := n.encodeParts(ctx, w, []groupID{id}, sch, []*change.Change{ch}, batch); err != nil {
+			return w.leftOut, err
+		}
+		return n.sendEncoded(ctx, w, false)
+	})
 }
 
 // encodeParts gives w the commands for each group's part, which may be nil, as many as its size needs. It may change parts. All

@@ -343,7 +343,7 @@ func (w *presetWrite) giveUp(msg *providerMessage) {
 	switch {
 	case msg.OnlyOfEntity:
 		w.await(msg, awaitsCharge(msg.Entity.ID))
-	case msg.wordIsStored && !w.HasCustomers(): // it needs no contact to take effect
+	case msg.choiceIsStored && !w.HasCustomers(): // it needs no contact to take effect
 		msg.drop(&w.counts.Unmatched)
 	case !msg.addsRows():
 		msg.drop(&w.counts.Skipped)

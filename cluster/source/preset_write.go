@@ -7,6 +7,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/identity"
+	"github.com/musterdb/muster/cluster/internal/consent"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/source/entity"
@@ -26,6 +27,7 @@ type presetWrite struct {
 	remembers bool
 	entities  *entity.Batch
 	messages  []*providerMessage // those that are still to be stored
+	choosing  []*providerMessage // those with choices, even if they are done
 }
 
 // providerMessage is a message on its way into the base.
@@ -39,7 +41,7 @@ type providerMessage struct {
 	firstID            string  // the id that its contact had before any merges
 	mergedInto         *providerMessage
 	alsoRefusing       []string // the contacts that get its Refusal
-	wordIsStored       bool     // a channel has its Word
+	choiceIsStored     bool     // a channel has its choices
 	isDone             bool     // it was parked or dropped
 }
 
@@ -67,9 +69,10 @@ func (m *mapping) writePreset(ctx context.Context) error {
 		return err
 	}
 	w.translate()
+	ctx = consent.WithEventsRecorded(ctx)
 	steps := []func(context.Context) error{
-		w.storeRefusals, w.applyWhere, w.storeSubscriptions, w.recall, w.lookUp, w.followCustomers, w.spreadRefusals, w.createStrangers,
-		w.reportSplits, w.mergeCustomers, w.parkHomeless, w.mapMessages,
+		w.collectRefusals, w.applyWhere, w.collectSubscriptions, w.recall, w.lookUp, w.followCustomers, w.spreadRefusals, w.createStrangers,
+		w.reportSplits, w.mergeCustomers, w.storeChoices, w.parkHomeless, w.mapMessages,
 	}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {

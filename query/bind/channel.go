@@ -33,7 +33,7 @@ func ChannelAddress(ch *schema.Segment) ast.Expr {
 	return &ast.Call{Fn: ast.Ident{Name: "concat"}, Args: []ast.Expr{address, &ast.Literal{Kind: ast.LitText}}}
 }
 
-// reachable binds REACHABLE BY: the contact has an address and has consented, and the address has not opted out.
+// reachable binds REACHABLE BY: the contact has an address and has consented, and no refusal stands.
 func (b *binder) reachable(x *ast.Reachable) (plan.Expr, error) {
 	if b.scope.Kind == names.OfFile || b.scope.Kind == names.OfConstant {
 		return nil, diag.New(diag.Invalid, x.At, "whether a contact is reachable cannot be asked here")
@@ -59,6 +59,10 @@ func (b *binder) reachable(x *ast.Reachable) (plan.Expr, error) {
 	case b.selectors > selectorsBefore && b.scope.Kind == names.OfEvent && !b.scope.Table:
 		return nil, diag.New(diag.Invalid, x.At, "inside […] a condition is about one event, and the channel %s asks for others", phrase.Name(ch.Name)).
 			WithHint("put REACHABLE BY outside the brackets and join it with AND")
+	}
+	if !onlyAddressesRefuse(b.tables) {
+		refused := recipientColumn(ch, address, schema.RecipientRefusedColumn, schema.KindBool, b.sch, b.tables)
+		return &plan.And{Terms: []plan.Expr{consent, &plan.IsTrue{X: &plan.Not{X: refused}}}}, nil
 	}
 	refused := RefusalOf(ch, address, schema.RefusedColumn, b.sch, b.tables)
 	// Bind the address again: passes rewrite plans in place, so a node must not be shared.
@@ -89,7 +93,49 @@ func (b *binder) address(ch *schema.Segment) (e plan.Expr, err error) {
 	return e, err
 }
 
-// RefusalOf returns a column of the latest refusal record for an address, or null if there is none.
+// onlyAddressesRefuse says whether some node may be from before data format 16, and so knows no plan.NamedRecipient.
+func onlyAddressesRefuse(tables Tables) bool {
+	format, ok := tables.(interface{ OnlyAddressesRefuse() bool })
+	return ok && format.OnlyAddressesRefuse()
+}
+
+// recipientColumn returns a computed column of a channel's refusals for the row's contact. It is null if the address is blank.
+func recipientColumn(ch *schema.Segment, address plan.Expr, column int, kind schema.Kind, sch *schema.Schema, tables Tables) plan.Expr {
+	text := plan.Of(schema.KindText)
+	key := plan.NamedRecipient.Call(text, &plan.Attr{ID: schema.AttrIDOf, T: text}, address)
+	look := &plan.Look{Key: key, Lookup: sch.Refusals(ch.Name), Column: column, T: plan.Of(kind)}
+	if tables != nil {
+		look.Rows = tables.Lookup(look.Lookup)
+	}
+	return look
+}
+
+// UnsubscribedAt returns the time of the latest unsubscribe or complaint that stands against a contact on a channel, or null.
+func UnsubscribedAt(ch *schema.Segment, sch *schema.Schema, opt Options) (plan.Expr, error) {
+	// No node may stand in two places of a plan, so each column has an address of its own.
+	var addresses [3]plan.Expr
+	for i := range addresses {
+		q, err := Fields([]ast.Item{{X: ChannelAddress(ch)}}, sch, opt)
+		if err != nil {
+			return nil, err
+		}
+		addresses[i] = q.Items[0].X
+	}
+	stands := recipientColumn(ch, addresses[0], schema.RecipientRefusedColumn, schema.KindBool, sch, opt.Tables)
+	since := recipientColumn(ch, addresses[1], schema.RecipientUnsubscribedColumn, schema.KindTimestamp, sch, opt.Tables)
+	if onlyAddressesRefuse(opt.Tables) {
+		stored := func(column int) plan.Expr { return RefusalOf(ch, addresses[column], column, sch, opt.Tables) }
+		noReaction := &plan.In{X: stored(schema.RefusalReasonColumn)}
+		for _, reason := range []string{"bounced", "merged", "suppressed"} {
+			noReaction.Values = append(noReaction.Values, plan.TextConst(reason).Value)
+		}
+		stands = &plan.And{Terms: []plan.Expr{stored(schema.RefusedColumn), &plan.Not{X: noReaction}}}
+		since = stored(schema.RefusalTimeColumn)
+	}
+	return &plan.Case{Whens: []plan.When{{Cond: stands, Then: since}}, Else: &plan.Const{T: since.Type()}, T: since.Type()}, nil
+}
+
+// RefusalOf returns a stored column of the row of an address among a channel's refusals, or null if there is none.
 func RefusalOf(ch *schema.Segment, address plan.Expr, column int, sch *schema.Schema, tables Tables) plan.Expr {
 	t := schema.NewRefusals(sch.Refusals(ch.Name), ch.Name, 0)
 	look := &plan.Look{Key: plan.NamedAddressKey.Call(plan.Of(schema.KindInt), address), Lookup: t.ID, Column: column, T: plan.Type{Type: t.Columns[column].Type}}

@@ -174,17 +174,13 @@ func (e TooLongError) Error() string {
 // Apply returns the state after a change, whose version is given, and what the change did. After an error, which is
 // a TooManyError, a TooLongError or says that the change does not fit the table, nothing is done.
 func (t *Table) Apply(c *Change, version uint64) (*Table, Done, error) {
-	return t.applyUpTo(schema.MaxTableRows, c, version)
-}
-
-func (t *Table) applyUpTo(maxRows int, c *Change, version uint64) (*Table, Done, error) {
 	e := t.rows.Edit()
 	var done Done
 	for i := range c.Rows {
 		if err := t.apply(e, c, &c.Rows[i], &done); err != nil {
 			return nil, Done{}, err
 		}
-		if e.rows.n > maxRows {
+		if e.rows.n > schema.MaxTableRows {
 			return nil, Done{}, TooManyError{}
 		}
 	}

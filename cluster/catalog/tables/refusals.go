@@ -2,103 +2,146 @@ package tables
 
 import (
 	"errors"
+	"iter"
+	"slices"
 	"strconv"
 
+	"github.com/musterdb/muster/engine/exec/lookup"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Word is what was said about an address on a channel: that it refuses mail, or takes it again. It is a row of schema.NewRefusals.
-type Word struct {
-	Refused bool
-	Reason  string
-	Time    int64 // ms
-}
+// Reading and changing a table of refusals. Its keys are those of scalar.Recipient.
 
-// The reasons of refusals that are no reaction to a mail.
-const (
-	ReasonBounced    = "bounced"
-	ReasonSuppressed = "suppressed"
-	ReasonMerged     = "merged" // a merge has dropped a false consent
-)
-
-// IsOfDeadAddress says whether the word tells nothing about the wish of the address's owner.
-func (w Word) IsOfDeadAddress() bool { return w.Reason == ReasonBounced }
-
-// Row returns the word about the address with a key (scalar.AddressKey).
-func (w Word) Row(key int64) Row {
-	refused := schema.Value{Kind: schema.KindBool}
-	if w.Refused {
-		refused.I = 1
+func (t *Table) choicesIn(rows Rows, key int64) storedChoices {
+	var room [20]byte
+	r, ok := rows.get(string(strconv.AppendInt(room[:0], key, 10)))
+	if !ok {
+		return storedChoices{Choices: Choices{OfPerson: key < 0}}
 	}
-	return Row{Key: strconv.FormatInt(key, 10), Cells: []Cell{
-		{Column: schema.RefusedColumn, Value: refused},
-		{Column: schema.RefusalReasonColumn, Value: schema.Value{Kind: schema.KindText, S: w.Reason}},
-		{Column: schema.RefusalTimeColumn, Value: schema.Value{Kind: schema.KindTimestamp, I: w.Time}},
-	}}
+	return readChoices(key, func(column int) schema.Value { return r.cell(column, t.types[column]) })
 }
 
-// Supersedes says whether a word takes the place of another. At equal times a refusal wins, so the order of arrival does not matter.
-func (w Word) Supersedes(old Word) bool {
-	return w.Time > old.Time || w.Time == old.Time && w.Refused && !old.Refused
-}
-
-func wordOf(column func(int) schema.Value) Word {
-	return Word{Refused: column(schema.RefusedColumn).I != 0, Reason: column(schema.RefusalReasonColumn).S, Time: column(schema.RefusalTimeColumn).I}
-}
-
-// LatestWord returns the latest word about an address, and whether there has been any.
-func (t *Table) LatestWord(address string) (Word, bool) {
-	key, _ := scalar.AddressKey(address)
-	return t.WordOfKey(key)
-}
-
-// WordOfKey is LatestWord by the key of an address.
-func (t *Table) WordOfKey(key int64) (Word, bool) {
-	return t.wordAt(strconv.FormatInt(key, 10))
-}
-
-func (t *Table) wordAt(key string) (Word, bool) {
-	r, ok := t.rows.get(key)
-	return wordOf(func(column int) schema.Value { return t.cell(r, ok, column) }), ok
-}
-
-// CountRefused returns how many addresses refuse mail.
-func (t *Table) CountRefused() (n int64) {
-	t.Scan(schema.RefusedColumn, func(v schema.Value) { n += v.I })
+func keyOfRefusals(key string) int64 {
+	n, _ := strconv.ParseInt(key, 10, 64) // refusalRow has made it
 	return n
 }
 
-// ApplyWords is Apply for a table of refusals. It leaves out the rows for whose addresses there is a later word.
+// Choices returns those about an address, or of a person.
+func (t *Table) Choices(key int64) Choices { return t.choicesIn(t.rows, key).Choices }
+
+// AllChoices yields all rows, in an order that depends on their keys alone.
+func (t *Table) AllChoices() iter.Seq2[int64, Choices] {
+	return func(yield func(int64, Choices) bool) {
+		t.EachRow(func(values []schema.Value) bool {
+			key := keyOfRefusals(values[0].S)
+			return yield(key, readChoices(key, func(column int) schema.Value { return values[1+column] }).Choices)
+		})
+	}
+}
+
+// Standing returns the choices that concern a recipient.
+func (t *Table) Standing(r scalar.Recipient) Standing {
+	s := Standing{Person: t.Choices(r.Person), Address: t.Choices(r.Address.Spelled), Medium: r.Address.Medium}
+	if r.Address.Key == r.Address.Spelled {
+		return s
+	}
+	// A plain row matches only its own spelling, or the replay of an old log would derive other transitions.
+	if number := t.choicesIn(t.rows, r.Address.Key); !number.isPlain {
+		s.Address = number.With(s.Address.All...)
+	}
+	return s
+}
+
+// Refuses says whether any refusal stands against a recipient.
+func (t *Table) Refuses(r scalar.Recipient) bool { return len(t.Standing(r).Refusals()) > 0 }
+
+// recipientValue returns a computed column.
+func (t *Table) recipientValue(r scalar.Recipient, column int) (v schema.Value) {
+	refusals := t.Standing(r).Refusals()
+	if column == schema.RecipientRefusedColumn {
+		return schema.Value{Kind: schema.KindBool, I: int64(min(1, len(refusals)))}
+	}
+	for _, c := range refusals {
+		if c.Kind == Unsubscribe && c.Reason != ReasonMerged || c.Kind == Complaint {
+			v = schema.Value{Kind: schema.KindTimestamp, I: max(v.I, c.Time)}
+		}
+	}
+	return v
+}
+
+// RefusedKeys returns the keys of the rows in which a refusal stands. It is nil in the same cases as lookup.Table.Index.
+func (t *Table) RefusedKeys(d lookup.Demand) *lookup.KeySet {
+	return t.columnar.KeySet(d, func(yield func(int64) bool) {
+		t.rows.each(func(r row) bool {
+			return t.cell(r, true, schema.RefusedColumn).I == 0 || yield(keyOfRefusals(r.key()))
+		})
+	})
+}
+
+// CountRefused returns how many addresses refuse mail, other than by the consent of their contacts.
+func (t *Table) CountRefused() (n int64) {
+	for _, cs := range t.AllChoices() {
+		if !cs.OfPerson && (Standing{Address: cs}).Deciding(false).Refuses() {
+			n++
+		}
+	}
+	return n
+}
+
+// ApplyWords is Apply for a table of refusals. It adds the choices of each row to the stored ones.
 func (t *Table) ApplyWords(c *Change, version uint64) (*Table, Done, error) {
-	var later Change
-	latest := map[string]Word{}
-	for _, r := range c.Rows {
-		if c.Delete || len(r.Cells) != len(t.types) {
+	e := t.rows.Edit()
+	var done Done
+	for i := range c.Rows {
+		if c.Delete || len(c.Rows[i].Cells) != len(t.types) {
 			return nil, Done{}, errors.New("a row of refusals must have all its columns")
 		}
-		word := wordOf(func(column int) schema.Value { return r.Cells[column].Value })
-		old, known := latest[r.Key]
-		if !known {
-			old, known = t.wordAt(r.Key)
+		if err := t.addChoices(e, &c.Rows[i], &done); err != nil {
+			return nil, Done{}, err
 		}
-		if !known || word.Supersedes(old) {
-			latest[r.Key] = word
-			later.Rows = append(later.Rows, r)
+		if e.rows.n > schema.MaxRefusalRows {
+			return nil, Done{}, TooManyError{}
 		}
 	}
-	if len(later.Rows) == 0 { // the version stays, and with it all that was computed from the table
-		return t, Done{}, nil
+	if done == (Done{}) { // the version stays, and with it all that was computed from the table
+		return t, done, nil
 	}
-	return t.applyUpTo(schema.MaxRefusalRows, &later, version)
+	return t.withRows(e.Done(), version), done, nil
+}
+
+func (t *Table) addChoices(e *Edit, r *Row, done *Done) error {
+	key := keyOfRefusals(r.Key)
+	added := readChoices(key, func(column int) schema.Value { return r.Cells[column].Value })
+	old := t.choicesIn(e.rows, key)
+	// Between plain rows the latest choice wins, as it does on the nodes of an older release.
+	if added.isPlain && (old.isPlain || old.All == nil) {
+		if old.isPlain && !isLaterWord(added.All[0], old.All[0]) {
+			return nil
+		}
+		return t.apply(e, &Change{}, r, done)
+	}
+	switch joined := old.With(added.All...); {
+	case !old.isPlain && slices.Equal(joined.All, old.All):
+		return nil
+	case len(joined.All) == 0:
+		return t.apply(e, &Change{Delete: true}, r, done)
+	default:
+		return t.apply(e, &Change{}, new(joined.Row(key)), done)
+	}
+}
+
+func isLaterWord(c, old Choice) bool {
+	return c.Time > old.Time || c.Time == old.Time && c.Refuses() && !old.Refuses()
 }
 
 // Words returns all rows of a table of refusals, for ApplyWords of another.
 func (t *Table) Words() *Change {
 	words := &Change{}
 	t.EachRow(func(values []schema.Value) bool {
-		key, _ := strconv.ParseInt(values[0].S, 10, 64) // Word.Row has made it
-		words.Rows = append(words.Rows, wordOf(func(column int) schema.Value { return values[1+column] }).Row(key))
+		cells := values[1:]
+		refused := cells[schema.RefusedColumn].I != 0
+		words.Rows = append(words.Rows, refusalRow(keyOfRefusals(values[0].S), refused, cells[schema.RefusalReasonColumn].S, cells[schema.RefusalTimeColumn].I))
 		return true
 	})
 	return words

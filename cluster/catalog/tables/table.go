@@ -39,6 +39,13 @@ func New(columns []schema.Column, version uint64) *Table {
 	return t
 }
 
+// withRows returns another state of the table, which shares no columns with it.
+func (t *Table) withRows(rows Rows, version uint64) *Table {
+	next := &Table{rows: rows, types: t.types, version: version}
+	next.columnar = lookup.New(next, t.types)
+	return next
+}
+
 // Version tells one state of a table from all others.
 func (t *Table) Version() uint64 { return t.version }
 
@@ -47,6 +54,9 @@ func (t *Table) Len() int { return t.rows.n }
 
 // Value returns the value of a column in the row with a key; null where there is no such row.
 func (t *Table) Value(key string, column int) schema.Value {
+	if column <= schema.RecipientRefusedColumn {
+		return t.recipientValue(scalar.ParseRecipient(key), column)
+	}
 	r, ok := t.rows.get(key)
 	return t.cell(r, ok, column)
 }

@@ -16,7 +16,7 @@ const (
 	bounce      wish = "bounce"    // is about the address alone
 	optIn       wish = "opt-in"    // takes an unsubscribe back
 	subscribe   wish = "subscribe" // the person has asked the support, which takes every refusal back
-	unblock     wish = "unblock"   // the provider's staff take a bounce back
+	unblock     wish = "unblock"   // by the staff of a provider that has reported no bounce
 )
 
 // The ways by which a choice reaches Muster.
@@ -45,7 +45,7 @@ func (c *choice) isRefusal() bool {
 
 // takesBack says whether this choice can undo a refusal, if it comes later and is about the same person or address.
 func (c *choice) takesBack(refusal *choice) bool {
-	return c.wish == subscribe || c.wish == optIn && refusal.wish == unsubscribe || c.wish == unblock && refusal.wish == bounce
+	return c.wish == subscribe || c.wish == optIn && refusal.wish == unsubscribe
 }
 
 // noteChoice notes a choice that the turn's person makes now.

@@ -26,8 +26,8 @@ func (w *world) refusalsAgainst(a *account, address string, from, to time.Time) 
 		isOfPerson := r.wish != bounce && r.account != nil && w.knowsAsOne(r.account, a, from) && !r.person.main.erased.sentBy(to)
 		isOfAddress := r.address == address && (r.way == byStatement || r.way == byProvider || !r.person.main.erased.sentBy(to))
 		return (isOfPerson || isOfAddress) && !slices.ContainsFunc(w.choices, func(c *choice) bool {
-			// Somebody else at the address can take back only the address's part of a refusal.
-			isEntitled := c.person == r.person || c.address == address && (!isOfPerson || c.wish == subscribe)
+			// Somebody else at the address can take back only a refusal that names nobody.
+			isEntitled := c.person == r.person || c.address == address && (r.account == nil || r.person.isErased() || c.wish == subscribe)
 			return isEntitled && c.sentBy(to) && c.takesBack(r) && mayOverrule(c, r)
 		})
 	})

@@ -20,6 +20,7 @@ const (
 	AskHorizon match.Kind = "horizon" // Horizon, Clock and NoPasts
 	AskTargets match.Kind = "targets" // Targets: among the ids of such a block, since the question's Horizon
 	AskExtend  match.Kind = "extend"  // nothing; the server records the question's LastEvents
+	AskConsent match.Kind = "consent" // nothing; the server records the consents in the question's block of contacts with merged ids
 	AskFilter  match.Kind = "filter"  // Filter; only clients before data format 16 ask it
 )
 
@@ -119,6 +120,7 @@ func (o *OldIDs) Follow(ctx context.Context, batch *tabular.Batch, mapped *inges
 	o.fills = contacts != nil
 	reasons := map[int]string{}
 	var followed []int
+	var formerIDs change.Strings
 	change.Reassign(mapped.Part, func(row int, id []byte) []byte {
 		past, has := pasts[string(id)]
 		if !has {
@@ -136,14 +138,33 @@ func (o *OldIDs) Follow(ctx context.Context, batch *tabular.Batch, mapped *inges
 			return id
 		}
 		followed = append(followed, row)
+		formerIDs.Append(id)
 		return []byte(contact)
 	})
 	o.followed += int64(len(followed))
 	if contacts != nil {
+		if err := o.tellConsents(ctx, contacts, followed, formerIDs); err != nil {
+			return 0, err
+		}
 		identity.FillOnly(contacts, followed)
 	}
 	mapped.Reject(batch, reasons)
 	return len(reasons), nil
+}
+
+// tellConsents sends some rows under the ids that the file has for them. They overwrite nothing, but can withdraw a consent.
+func (o *OldIDs) tellConsents(ctx context.Context, contacts *change.Upsert, followed []int, formerIDs change.Strings) error {
+	if len(followed) == 0 || o.dryRun || o.horizon == (node.Horizon{}) {
+		return nil
+	}
+	rows := make([]uint32, len(followed))
+	for i, row := range followed {
+		rows[i] = uint32(row)
+	}
+	former := *change.Pick(contacts, rows).(*change.Upsert)
+	former.IDs = formerIDs
+	_, err := o.ask(ctx, &Question{Kind: AskConsent, Target: o.target, Blocks: []Block{{Change: encode(nil, &former)}}})
+	return err
 }
 
 // extendMerges records that events which are newer than a merge go to its target. The next load must find them there, even if a

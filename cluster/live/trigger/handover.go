@@ -133,7 +133,7 @@ func (s *sender) readRecipients(ctx context.Context, part []catalog.Transition) 
 
 // whyBarred returns why a recipient must not get a mail now, or 0.
 func (s *sender) whyBarred(r Recipient) guard.Reason {
-	if r.Address != "" && s.catalog.Refuses(s.trigger.Base, s.trigger.Guards.Channel, r.Address) {
+	if r.Address != "" && s.catalog.Standing(s.trigger.Base, s.trigger.Guards.Channel, r.Contact, r.Address).Deciding(r.Barred != guard.NoConsent).Refuses() {
 		return guard.Refusal
 	}
 	return r.Barred

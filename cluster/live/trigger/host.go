@@ -88,6 +88,7 @@ type Mail struct {
 
 // Recipient is a contact at the moment of handing over.
 type Recipient struct {
+	Contact string       // set together with Address
 	Address string       // on the trigger's channel
 	Barred  guard.Reason // 0 if the mail may go
 	Error   string       // why, if that is guard.Failed

@@ -13,6 +13,7 @@ import (
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
@@ -30,7 +31,7 @@ var (
 	}
 	reachColumns = []column{
 		{"channel", textColumn}, {"address", textColumn}, {"reachable", boolColumn}, {"consent", boolColumn}, {"refused", boolColumn},
-		{"reason", textColumn}, {"since", timeColumn},
+		{"reason", textColumn}, {"since", timeColumn}, {"origin", textColumn}, {"topic", textColumn},
 	}
 	refusalColumns = []column{{"contact", textColumn}, {"address", textColumn}, {"reason", textColumn}, {"since", timeColumn}}
 )
@@ -117,8 +118,11 @@ func (x *Statement) showReach(ctx context.Context, contact ast.Expr, sch *schema
 		if err != nil {
 			return err
 		}
-		word, _ := x.Node.Tables(sch).Table(sch.Refusals(ch.Name)).LatestWord(address)
-		rows = append(rows, []any{ch.Name, orNil(address), address != "" && consents && !word.Refused, consents, word.Refused, orNil(word.Reason), instantOrNil(word.Time)})
+		choice := x.Node.Catalog().Standing(sch.Base, ch.Name, id, address).Deciding(consents)
+		rows = append(rows, []any{
+			ch.Name, orNil(address), address != "" && consents && !choice.Refuses(), consents, choice.Refuses(),
+			orNil(choice.Reason), instantOrNil(choice.Time), orNil(choice.Origin), cellIf(choice.Origin != "", orNil(choice.Topic)),
+		})
 	}
 	return x.table(reachColumns, rows...)
 }
@@ -151,7 +155,7 @@ func AddressAndConsent(ctx context.Context, n *node.Node, sch *schema.Schema, ch
 	return strings.TrimSpace(found[0].Values[0].S), found[0].Values[1].I != 0, nil
 }
 
-// showRefusals lists the contacts whose addresses refuse. The table has only hashes, so it cannot list an address that no contact has.
+// showRefusals lists the contacts against whom a refusal stands. The table has only hashes, so it cannot list an address that no contact has.
 func (x *Statement) showRefusals(ctx context.Context, stmt *ast.ShowRefusals) error {
 	sch, err := x.Schema()
 	if err != nil {
@@ -161,9 +165,13 @@ func (x *Statement) showRefusals(ctx context.Context, stmt *ast.ShowRefusals) er
 	if err != nil {
 		return err
 	}
-	words := x.Node.Tables(sch).Table(sch.Refusals(ch.Name))
+	items, err := bind.AddressAndConsent(ch)
+	if err != nil {
+		return err
+	}
+	table := x.Node.Tables(sch).Table(sch.Refusals(ch.Name))
 	q, err := x.Bind(&ast.Select{
-		Items: []ast.Item{{X: &ast.Name{Parts: []ast.Ident{{Name: "id"}}}}, {X: bind.ChannelAddress(ch)}}, From: ast.Ident{Name: bind.ContactsTable},
+		Items: append([]ast.Item{{X: &ast.Name{Parts: []ast.Ident{{Name: "id"}}}}}, items...), From: ast.Ident{Name: bind.ContactsTable},
 		Where: &ast.Unary{Op: ast.OpNot, X: &ast.Reachable{Channel: stmt.Channel}},
 	}, sch, x.options(sch))
 	if err != nil {
@@ -175,10 +183,12 @@ func (x *Statement) showRefusals(ctx context.Context, stmt *ast.ShowRefusals) er
 	}
 	return x.Node.Select(ctx, q, sch, func(rec arrow.Record) error {
 		ids, addresses := rec.Column(0).(*array.String), rec.Column(1).(*array.String)
+		consents := rec.Column(2).(*array.Boolean)
 		var rows [][]any
 		for i := range ids.Len() {
-			if word, _ := words.LatestWord(addresses.Value(i)); word.Refused {
-				rows = append(rows, []any{ids.Value(i), addresses.Value(i), word.Reason, arrow.Timestamp(word.Time)})
+			standing := table.Standing(scalar.RecipientOf(ids.Value(i), addresses.Value(i)))
+			if choice := standing.Deciding(consents.IsValid(i) && consents.Value(i)); choice.Refuses() {
+				rows = append(rows, []any{ids.Value(i), addresses.Value(i), choice.Reason, arrow.Timestamp(choice.Time)})
 			}
 		}
 		return x.record(columns, rows)

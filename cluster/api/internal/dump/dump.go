@@ -4,7 +4,8 @@
 //
 //   - A statement comes after all that it names.
 //   - No statement has a secret. A parameter stands in its place, so a script that is run without it fails.
-//   - The statements of a base that was made from them are the same, byte for byte. So they have nothing of data, ids or times.
+//   - The statements of a base that was made from them are the same, byte for byte. So they have nothing of data, ids or times,
+//     except for refusals.
 //
 // TestDefinitionsForgetNothing in cluster/api fails for a stored field, a CREATE or an option that is missing here.
 package dump
@@ -41,6 +42,7 @@ func Statements(d catalog.Definitions, opt Options) iter.Seq[string] {
 		s.attributes()
 		s.eventTypes()
 		s.tables()
+		s.choices()
 		s.segments()
 		s.triggers()
 		s.campaigns()

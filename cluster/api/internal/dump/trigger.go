@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/consent"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -31,10 +32,21 @@ type ChannelText func(definition *schema.Segment, ch *catalog.Channel, secret fu
 
 func (s *script) channel(definition *schema.Segment) {
 	ch := s.Channels[definition.Name]
-	s.comment("Its refusals are data, and are not here. SHOW REFUSALS lists them; load them before anything is sent.")
 	text := s.ChannelText(definition, ch, s.secretsOf("channel", definition.Name))
 	s.noteNewSecret(&ch.TriggerDefinition)
 	s.statement(text)
+}
+
+// choices writes the refusals of channels, and what has lifted any.
+func (s *script) choices() {
+	warned := false
+	for table, rows := range consent.Dump(s.Schema, s.Tables) {
+		if !warned {
+			s.Warn("the script has the base's refusals, by hashes of addresses and ids; delete its UNSUBSCRIBE lines if it is a template for other people")
+			warned = true
+		}
+		s.statement("UNSUBSCRIBE ADDRESS '", strings.Join(rows, "', '"), "' FROM ", name(table))
+	}
 }
 
 // secretsOf returns what writes the secrets of a receiver as parameters. A URL is one even if it has no secret. So a copy of the base posts

@@ -26,6 +26,7 @@
 package merge
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -36,17 +37,15 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/identity"
+	"github.com/musterdb/muster/cluster/internal/consent"
 	"github.com/musterdb/muster/cluster/live"
-	"github.com/musterdb/muster/cluster/live/fields"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/protocol/consistency"
 	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/query/diag"
-	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -67,9 +66,6 @@ type Store interface {
 	EventsByID(ctx context.Context, sch *schema.Schema, contact string, event schema.EventID, ids []uint64) (eval.IdentifiedEvents, error)
 	Write(ctx context.Context, sch *schema.Schema, ch *change.Change, batch node.Batch) (node.Written, error)
 	ChangeMerge(ctx context.Context, base schema.BaseID, op catalog.Op, ch *catalog.MergeChange) (catalog.Merge, error)
-	Clock(sch *schema.Schema) int64
-	ComputeFields(ctx context.Context, base schema.BaseID, contacts []string, list func(*schema.Schema) (*plan.Query, error)) ([]fields.Values, error)
-	ChangeRows(ctx context.Context, base schema.BaseID, id schema.TableID, ch *tables.Change) (tables.Done, error)
 	EndOperation(ctx context.Context, sch *schema.Schema, id uint64, contacts ...string) (live.Moved, error)
 }
 
@@ -126,6 +122,7 @@ func (m *merger) run(ctx context.Context) (Result, error) {
 	}
 	// All reads are linearizable. A stale source would lack events that the journal has.
 	consistency.Of(ctx).Raise()
+	ctx = consent.WithEventsRecorded(ctx)
 	// A missing source is done with, unless it has a journal: then an earlier call has deleted it, and failed before its last step.
 	_, exists, err := m.read(ctx, m.source, 0)
 	if err == nil && !exists && m.resumes == 0 && !m.store.Catalog().Merging(m.key(m.source)) {
@@ -137,7 +134,7 @@ func (m *merger) run(ctx context.Context) (Result, error) {
 	for range maxPasses {
 		err = m.pass(ctx)
 		if err == nil {
-			return m.result, m.moveAliases(ctx)
+			return m.result, cmp.Or(m.choices().EndMerge(ctx, m.source, m.target), m.moveAliases(ctx))
 		}
 		if !errors.Is(err, errStale) {
 			return m.result, err
@@ -188,7 +185,7 @@ func (m *merger) pass(ctx context.Context) (err error) {
 	if err := m.copyEvents(ctx, source.Events); err != nil {
 		return err
 	}
-	if err := m.carryRefusals(ctx, &source); err != nil {
+	if err := m.carryChoices(ctx, &source); err != nil {
 		return err
 	}
 	if err := m.recordIdentity(ctx, &source); err != nil {

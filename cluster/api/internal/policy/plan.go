@@ -152,12 +152,21 @@ func onlyCounts(t plan.Total) bool {
 	return t.Fn == plan.TotalRows || (t.Fn == plan.TotalDistinct || t.Fn == plan.TotalCount) && isID(t.X)
 }
 
-// usesIDs says whether a plan uses the ids of contacts for anything but counting them.
-func usesIDs(q *plan.Query) (uses bool) {
+// usesIDs says whether a plan uses the ids of contacts for anything but counting them, and finding their refusals.
+func usesIDs(q *plan.Query) bool {
 	rest := *q
 	rest.Totals = slices.DeleteFunc(slices.Clone(q.Totals), onlyCounts)
-	plan.Visit(&rest, func(x plan.Expr) { uses = uses || isID(x) })
-	return uses
+	ids := 0
+	plan.Visit(&rest, func(x plan.Expr) {
+		if isID(x) {
+			ids++
+		}
+		// The key of this column has the id once, and no statement can compare it with anything.
+		if look, ok := x.(*plan.Look); ok && look.Column <= schema.RecipientRefusedColumn {
+			ids--
+		}
+	})
+	return ids > 0
 }
 
 // dropSmallGroups adds to HAVING that a group has at least the minimum of contacts.

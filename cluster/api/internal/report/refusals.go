@@ -6,8 +6,6 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/api/internal/campaign"
-	"github.com/musterdb/muster/cluster/catalog/tables"
-	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/phrase"
@@ -69,20 +67,14 @@ func (r *reporter) refusedAfter(m mailing, ch *schema.Segment) (plan.Expr, error
 	if err != nil {
 		return nil, err
 	}
-	// No node may stand in two places of a plan, so each column has an address of its own.
-	var word []plan.Expr
-	for _, column := range []int{schema.RefusedColumn, schema.RefusalReasonColumn, schema.RefusalTimeColumn, schema.RefusalTimeColumn} {
-		address, err := bind.Fields([]ast.Item{{X: bind.ChannelAddress(ch)}}, r.Schema, r.WithoutParameters())
+	// No node may stand in two places of a plan.
+	var terms []plan.Expr
+	for i, op := range []plan.CmpOp{plan.Ge, plan.Le} {
+		since, err := bind.UnsubscribedAt(ch, r.Schema, r.WithoutParameters())
 		if err != nil {
 			return nil, campaign.Unplaced(err)
 		}
-		word = append(word, bind.RefusalOf(ch, address.Items[0].X, column, r.Schema, r.Options.Tables))
+		terms = append(terms, &plan.Cmp{Op: op, X: since, Y: bounds.Items[i].X})
 	}
-	noReaction := &plan.In{X: word[1]}
-	for _, reason := range []string{tables.ReasonBounced, tables.ReasonMerged, tables.ReasonSuppressed} {
-		noReaction.Values = append(noReaction.Values, schema.Value{Kind: schema.KindText, S: reason})
-	}
-	return &plan.And{Terms: []plan.Expr{
-		word[0], &plan.Not{X: noReaction}, &plan.Cmp{Op: plan.Ge, X: word[2], Y: bounds.Items[0].X}, &plan.Cmp{Op: plan.Le, X: word[3], Y: bounds.Items[1].X},
-	}}, nil
+	return &plan.And{Terms: terms}, nil
 }

@@ -63,6 +63,7 @@ func (h senderHost) checkChannel(ctx context.Context, t *catalog.Trigger, part [
 	})
 	for i, v := range all {
 		r := &recipients[i]
+		r.Contact = part[i].Contact
 		r.Address = strings.TrimSpace(v.Values[0].S)
 		barUnless(r, v, guard.NoConsent)
 		if r.Address == "" && v.Errors == nil {

@@ -1,0 +1,100 @@
+package api
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestANoHolds(t *testing.T) {
+	f := newMailing(t)
+	const (
+		channel = "CREATE CHANNEL mail ADDRESS email CONSENT (ok);"
+		moves   = "UPSERT CONTACT 'a' SET email = 'new@x';"
+		refuses = "UNSUBSCRIBE CONTACT 'a' FROM mail;"
+		saysNo  = "UPSERT CONTACT 'a' SET ok = FALSE;"
+		saysYes = "UPSERT CONTACT 'a' SET ok = TRUE;"
+		bye     = "CREATE EVENT bye (campaign TEXT) WITH (role = unsubscribed);"
+		arrives = "UPSERT CONTACT 'c' SET email = 'c@x', ok = TRUE;"
+	)
+	// At first a, twin and b consent, and the first two share an address.
+	for name, c := range map[string]struct{ history, reachable string }{
+		"a new address":              {channel + refuses + moves, "b"},
+		"the housemate moves out":    {channel + refuses + "UPSERT CONTACT 'twin' SET email = 'new@x'", "b twin"},
+		"refused by the address":     {channel + "UNSUBSCRIBE ADDRESS 'a@x' FROM mail;" + moves, "b"},
+		"a corrected bounce":         {channel + "UNSUBSCRIBE CONTACT 'a' FROM mail REASON 'bounced';" + moves, "a b"},
+		"a bounce after a no":        {channel + refuses + "UNSUBSCRIBE CONTACT 'a' FROM mail REASON 'bounced'; MERGE CONTACT 'a' INTO 'b'", ""},
+		"back at the new address":    {channel + refuses + moves + "SUBSCRIBE ADDRESS 'new@x' TO mail", "a b twin"},
+		"before the contact":         {channel + "UNSUBSCRIBE ADDRESS 'c@x' FROM mail;" + arrives + "UPSERT CONTACT 'c' SET email = 'd@x'", "a b twin"},
+		"another definition":         {channel + refuses + "CREATE ATTRIBUTE long AS concat(email, '.example'); ALTER CHANNEL mail ADDRESS long", "b"},
+		"a consent lifts no refusal": {channel + refuses + saysNo + saysYes, "b"},
+		"an erasure":                 {channel + refuses + "DELETE CONTACT 'a' NOW;" + moves + saysYes, "a b"},
+
+		"a withdrawal":            {channel + saysNo, "b"},
+		"by an UPDATE":            {channel + "UPDATE contacts SET ok = NOT ok WHERE id = 'a'", "b"},
+		"before the channel":      {saysNo + channel, "b"},
+		"before the housemate":    {channel + "UPSERT CONTACT 'd' SET email = 'c@x', ok = FALSE;" + arrives, "a b twin"},
+		"taken back":              {channel + saysNo + saysYes, "a b twin"},
+		"never asked":             {channel + "UPSERT CONTACT 'a' SET ok = NULL", "b twin"},
+		"repeated after support":  {channel + saysNo + "SUBSCRIBE CONTACT 'twin' TO mail;" + saysNo, "b twin"},
+		"of another consent":      {channel + saysNo + "ALTER CHANNEL mail CONSENT (TRUE)", "a b twin"},
+		"an expiry":               {"UPDATE contacts SET since = now() WHERE TRUE; CREATE CHANNEL mail ADDRESS email CONSENT (since > now() - 9d); UPSERT CONTACT 'a' SET since = now() - 10d", "b twin"},
+		"taken back after merges": {channel + saysNo + "MERGE CONTACT 'a' INTO 'c'; UPSERT CONTACT 'c' SET ok = TRUE", "b c twin"},
+
+		"an event":             {channel + bye + "TRACK bye FOR 'a';" + moves, "b"},
+		"an early event":       {bye + "TRACK bye FOR 'a'; TRACK bye FOR 'c';" + channel + arrives, "b"},
+		"a role that is later": {channel + "CREATE EVENT e (k TEXT); TRACK e FOR 'a' (k = 'in'); TRACK e FOR 'b' (k = 'out'); ALTER EVENT e WITH (role_by = k, role = 'unsubscribed: out')", "a twin"},
+		"back after an event":  {channel + bye + "TRACK bye FOR 'a'; SUBSCRIBE CONTACT 'a' TO mail; MERGE CONTACT 'a' INTO 'b'", "b twin"},
+		"of another channel": {channel + bye + "CREATE CHANNEL push ADDRESS id CONSENT (TRUE)" + f.to +
+			"; CREATE CAMPAIGN x FOR TRUE WITH (channel = push); TRACK bye FOR 'a' (campaign = 'x')", "a b twin"},
+	} {
+		f.do("DROP BASE shop; CREATE BASE shop WITH (spread = 4)")
+		f.do("UPSERT CONTACT 'a' SET email = 'a@x', ok = TRUE; UPSERT CONTACT 'twin' SET email = 'A@x', ok = TRUE; UPSERT CONTACT 'b' SET email = 'b@x', ok = TRUE")
+		for statement := range strings.SplitSeq(strings.TrimSuffix(c.history, ";"), ";") {
+			f.do(statement)
+		}
+		if got := strings.Join(strings.Fields(f.do("SELECT id FROM contacts WHERE REACHABLE BY mail ORDER BY id")), " "); got != c.reachable {
+			t.Errorf("%s: %q are reachable; want %q", name, got, c.reachable)
+		}
+	}
+}
+
+func TestRefusalsAreInDumps(t *testing.T) {
+	f := newMailing(t)
+	f.do("UPSERT CONTACT 'a' SET email = 'a@x'; CREATE EVENT bye WITH (role = unsubscribed); TRACK bye FOR 'b'; CREATE CHANNEL mail ADDRESS email CONSENT (TRUE)")
+	f.do("UNSUBSCRIBE CONTACT 'a' FROM mail")
+	f.warns("UNSUBSCRIBE ADDRESS 'c@x' FROM mail", "1 of the addresses matched no contact")
+	script := f.do("SHOW DEFINITIONS")
+	f.do("DROP BASE shop; " + strings.NewReplacer("USE shop;\n", "", ";\n", "; ").Replace(strings.TrimSpace(script)))
+	if again := f.do("SHOW DEFINITIONS"); again != script || strings.Contains(script, "@") {
+		t.Errorf("the script\n%s\nmakes a base with\n%s", script, again)
+	}
+	f.do("INSERT INTO contacts (id, email) VALUES ('a', 'new@x'), ('b', 'b@x'), ('c', 'c@x'), ('d', 'd@x'); CREATE CHANNEL push ADDRESS id CONSENT (TRUE)")
+	f.reaches("d")
+	f.answers("SELECT id FROM contacts WHERE NOT REACHABLE BY push", "b")
+	f.refuses("UNSUBSCRIBE ADDRESS 'muster-choices:1:AAAA' FROM mail", "not a row of refusals")
+}
+
+func TestRefusalsAreUpgradedWithoutAMail(t *testing.T) {
+	f := newMailing(t)
+	f.cfg.Dir = t.TempDir()
+	f.cfg.ManualFinalize = true
+	if err := os.WriteFile(filepath.Join(f.cfg.Dir, "muster.json"), []byte(`{"product": "muster", "format": 15}`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	f.restart()
+	f.do("CREATE BASE shop; CREATE EVENT bye WITH (role = unsubscribed); CREATE ATTRIBUTE email TEXT; CREATE CHANNEL mail ADDRESS email CONSENT (TRUE)")
+	f.do("INSERT INTO contacts (id, email) VALUES ('a', 'a@x'), ('b', 'b@x'), ('d', 'd@x'), ('e', 'e@x')")
+	f.do("UNSUBSCRIBE ADDRESS 'a@x', '+48600100200' FROM mail; TRACK bye FOR 'b'; UPSERT CONTACT 'b' SET email = 'moved@x'")
+	f.do("UPSERT CONTACT 'c' SET email = '+48 600 100 200'")
+	f.do("TRACK bye FOR 'e'; SUBSCRIBE CONTACT 'e' TO mail; CREATE LIVE SEGMENT reached AS REACHABLE BY mail; CREATE TRIGGER t ON SEGMENT reached" + f.to)
+	f.reaches("b", "c", "d", "e")
+
+	f.cfg.ManualFinalize = false
+	f.restart()
+	f.do("UPSERT CONTACT 'a' SET email = 'new@x'")
+	f.reaches("d", "e")
+	f.do("UNSUBSCRIBE CONTACT 'd' FROM mail")
+	f.gets(1, "d:left")
+}

@@ -1,0 +1,239 @@
+package tables
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/musterdb/muster/engine/scalar"
+)
+
+// The rules of refusals. A row of a channel's table has the dated choices about one address, or of one person. Which refusals stand
+// follows from that set alone, so choices may arrive twice and in any order, and two records are joined by their union.
+
+// ChoiceKind is what a choice says. The values are stored.
+type ChoiceKind uint8
+
+// The kinds of choices. The first four are refusals.
+const (
+	Unsubscribe ChoiceKind = iota + 1
+	Complaint
+	Block      // a bounce, or a provider's block
+	Withdrawal // the attributes of the consent say no
+	Subscribe  // the statement
+	OptIn      // the person's own, as a provider reports it
+	Unblock
+	Consent // the attributes of the consent say yes
+	Erasure // is not stored, but takes its person out of a row
+)
+
+// The reasons that have a meaning.
+const (
+	ReasonBounced    = "bounced"
+	ReasonSuppressed = "suppressed"
+	ReasonComplained = "complained"
+	ReasonWithdrawn  = "withdrawn"
+	ReasonMerged     = "merged" // a withdrawal under a former id, which the contact's own attributes do not show
+)
+
+// KindOfRefusal returns the kind that a reason stands for.
+func KindOfRefusal(reason string) ChoiceKind {
+	switch reason {
+	case ReasonBounced, ReasonSuppressed:
+		return Block
+	case ReasonComplained:
+		return Complaint
+	}
+	return Unsubscribe
+}
+
+// anySource is the origin of a block from before data format 16.
+const anySource = "?"
+
+// Choice is a dated refusal, or the end of one.
+type Choice struct {
+	Kind   ChoiceKind
+	Time   int64 // ms
+	Reason string
+	Origin string // the source that has reported it, if any
+	// Topic is the provider's group or audience; empty for all. That of a withdrawal identifies the consent's definition.
+	Topic string
+	// Person is the scalar.PersonKey of the id under which it was made; 0 if only the address is known.
+	Person int64
+
+	// These are kept only in the row of a person. Address is 0 while none is known.
+	Address int64
+	Medium  scalar.Medium
+}
+
+// Refuses says whether the choice is a refusal.
+func (c Choice) Refuses() bool { return c.Kind >= Unsubscribe && c.Kind <= Withdrawal }
+
+// IsOfAddress says whether the choice tells nothing about anybody's wish.
+func (c Choice) IsOfAddress() bool { return c.Kind == Block || c.Kind == Unblock }
+
+// IsConsentValue says whether the choice only repeats the attributes of some contact.
+func (c Choice) IsConsentValue() bool {
+	return c.Kind == Consent || c.Kind == Withdrawal && c.Reason != ReasonMerged
+}
+
+// Covers says whether a person's choice applies to an address. A mail provider knows nothing about text messages.
+func (c Choice) Covers(medium scalar.Medium) bool { return c.Origin == "" || c.Medium == medium }
+
+// lifts says whether a choice ends a refusal in the same row. In the row of a person, all ids are that person's.
+func (c Choice) lifts(refusal Choice, inRowOfPerson bool) bool {
+	if c.Time <= refusal.Time {
+		return false
+	}
+	isOwn := c.Person == refusal.Person || inRowOfPerson && c.Person != 0
+	isSameTopic := c.Origin == refusal.Origin && c.Topic == refusal.Topic
+	switch {
+	case c.Kind == Subscribe:
+		return c.Person == 0 || isOwn
+	case c.Kind == Consent:
+		return refusal.Kind == Withdrawal && c.Person == refusal.Person
+	case c.Kind == Unblock && refusal.Kind == Block:
+		return isSameTopic || refusal.Topic == "" && (refusal.Origin == c.Origin || refusal.Origin == anySource)
+	case c.Kind != OptIn, refusal.Kind == Complaint:
+		return false
+	case refusal.Kind == Block:
+		return isSameTopic
+	}
+	return (isOwn || refusal.Person == 0) && (c.Topic == "" || isSameTopic)
+}
+
+// replaces says whether a choice makes another needless: it says the same, no earlier.
+func (c Choice) replaces(other Choice) bool {
+	isSameAddress := c.Address == other.Address && c.Medium == other.Medium
+	addsAddress := other.Address == 0 && c.Address != 0 && other.Covers(c.Medium)
+	return c.Kind == other.Kind && c.Person == other.Person && c.Origin == other.Origin && c.Topic == other.Topic &&
+		(isSameAddress || addsAddress) && c.Time >= other.Time
+}
+
+// Choices is the content of a row. It is never changed in place.
+type Choices struct {
+	OfPerson bool
+	All      []Choice // the latest first
+}
+
+// Lifter returns the choice that has ended a refusal for the addresses of a medium.
+func (cs Choices) Lifter(refusal Choice, medium scalar.Medium) (Choice, bool) {
+	for _, c := range cs.All {
+		if (!cs.OfPerson || c.Covers(medium)) && c.lifts(refusal, cs.OfPerson) {
+			return c, true
+		}
+	}
+	return Choice{}, false
+}
+
+// Standing returns the refusals that nothing has lifted for the addresses of a medium.
+func (cs Choices) Standing(medium scalar.Medium) (standing []Choice) {
+	for _, c := range cs.All {
+		if !c.Refuses() || cs.OfPerson && (c.IsOfAddress() || !c.Covers(medium)) {
+			continue
+		}
+		if _, lifted := cs.Lifter(c, medium); !lifted {
+			standing = append(standing, c)
+		}
+	}
+	return standing
+}
+
+// standingAnywhere is Standing for all media. It may have a refusal more than once.
+func (cs Choices) standingAnywhere() []Choice {
+	if !cs.OfPerson {
+		return cs.Standing(scalar.OtherMedium)
+	}
+	return slices.Concat(cs.Standing(scalar.OtherMedium), cs.Standing(scalar.Email), cs.Standing(scalar.Phone))
+}
+
+// With returns the choices with some more.
+func (cs Choices) With(more ...Choice) Choices {
+	for _, c := range more {
+		if !cs.OfPerson {
+			c.Address = 0
+			c.Medium = scalar.OtherMedium
+		}
+		switch {
+		case c.Kind == Erasure:
+			cs = cs.without(c.Person)
+		case !slices.ContainsFunc(cs.All, func(stored Choice) bool { return stored.replaces(c) }):
+			cs.All = append(slices.DeleteFunc(slices.Clone(cs.All), c.replaces), c)
+			slices.SortFunc(cs.All, latestFirst)
+			cs = cs.bounded()
+		}
+	}
+	return cs
+}
+
+func latestFirst(a, b Choice) int {
+	return cmp.Or(cmp.Compare(b.Time, a.Time), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Person, b.Person), cmp.Compare(a.Address, b.Address),
+		cmp.Compare(a.Medium, b.Medium), cmp.Compare(a.Origin, b.Origin), cmp.Compare(a.Topic, b.Topic))
+}
+
+// without returns what the erasure of a person leaves: their standing refusals and opt-ins, as those of the address.
+func (cs Choices) without(person int64) Choices {
+	left := Choices{OfPerson: cs.OfPerson}
+	if cs.OfPerson {
+		return left
+	}
+	standing := cs.standingAnywhere()
+	for _, c := range cs.All {
+		switch {
+		case c.Person != person:
+			left = left.With(c)
+		case c.Kind == OptIn, slices.Contains(standing, c):
+			c.Person = 0
+			left = left.With(c)
+		}
+	}
+	return left
+}
+
+// maxChoices bounds a row, such as that of a placeholder which thousands of contacts have as their address.
+const maxChoices = 64
+
+// bounded makes room in a full row, and lifts nothing by that. It first forgets all that does not stand. If that is not enough, the
+// oldest refusals become one that only SUBSCRIBE lifts.
+func (cs Choices) bounded() Choices {
+	if len(cs.All) <= maxChoices {
+		return cs
+	}
+	standing := cs.standingAnywhere()
+	cs.All = slices.DeleteFunc(cs.All, func(c Choice) bool { return !slices.Contains(standing, c) })
+	if len(cs.All) > maxChoices {
+		latestOfOldest := cs.All[maxChoices-1]
+		cs.All = append(cs.All[:maxChoices-1], Choice{Kind: Complaint, Time: latestOfOldest.Time, Reason: latestOfOldest.Reason})
+	}
+	return cs
+}
+
+// Standing is all that a channel has recorded about a recipient.
+type Standing struct {
+	Person, Address Choices
+	Medium          scalar.Medium
+}
+
+// Refusals returns those that stand.
+func (s Standing) Refusals() []Choice {
+	return append(s.Address.Standing(s.Medium), s.Person.Standing(s.Medium)...)
+}
+
+// Deciding returns the refusal that is the hardest to lift, or else the latest choice that lifts any, or the zero Choice. For a contact
+// without consent, withdrawals are left out, since they would only say so again.
+func (s Standing) Deciding(consents bool) Choice {
+	refusals := slices.DeleteFunc(s.Refusals(), func(c Choice) bool { return !consents && c.IsConsentValue() })
+	if len(refusals) > 0 {
+		rank := func(c Choice) int {
+			return slices.Index([]ChoiceKind{Complaint, Unsubscribe, Block, Withdrawal}, c.Kind)
+		}
+		return slices.MinFunc(refusals, func(a, b Choice) int { return cmp.Or(rank(a)-rank(b), latestFirst(a, b)) })
+	}
+	var latest Choice
+	for i, c := range slices.Concat(s.Address.All, s.Person.All) {
+		applies := i < len(s.Address.All) || c.Covers(s.Medium)
+		if applies && !c.Refuses() && !c.IsConsentValue() && c.Time > latest.Time {
+			latest = c
+		}
+	}
+	return latest
+}

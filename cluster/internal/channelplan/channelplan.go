@@ -1,0 +1,218 @@
+// Package channelplan binds what the record of choices needs of a channel's definition: a contact's address, and whether the attributes of
+// its consent say yes, no, or nothing. It reads no data.
+package channelplan
+
+import (
+	"slices"
+
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/parse"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Address is the address of a contact on a channel.
+type Address struct {
+	Text plan.Expr
+	Env  scalar.Env
+	// IsStored says that only a write of the contact's attributes changes it, so that it can be indexed.
+	IsStored bool
+}
+
+// BindAddress binds the address of a channel, which need not be declared yet.
+func BindAddress(ch *schema.Segment, sch *schema.Schema, opt bind.Options) (Address, error) {
+	zone, err := bind.Zone(sch)
+	env := scalar.Env{Clock: opt.Clock, Zone: zone}
+	if attr, ok := sch.Attr(ch.Address); err != nil || ok && attr.Type.Kind == schema.KindText {
+		return Address{&plan.Attr{ID: attr.ID, T: plan.Of(schema.KindText)}, env, true}, err
+	}
+	now, later, err := bindTwice(bind.ChannelAddress(ch), sch, opt)
+	if err != nil {
+		return Address{}, err
+	}
+	return Address{orNull(now), env, isStored(now, later)}, nil
+}
+
+// Consent is what the data of a contact says. If both conditions are false, the contact was never asked. Neither is ever null.
+type Consent struct{ Yes, No plan.Expr }
+
+// Dropped is the data that a merge does not give to its target.
+type Dropped struct {
+	Attrs   []schema.AttrID
+	Objects []schema.EventID
+}
+
+// BindConsent binds the terms of a channel's consent that only a write of attributes changes. The others, such as DID subscribe or an
+// expiry, become true and false without anybody saying so.
+func BindConsent(ch *schema.Segment, address Address, sch *schema.Schema, opt bind.Options) (Consent, error) {
+	now, later, err := bindTerms(ch, sch, opt)
+	var yes, no []plan.Expr
+	for _, term := range now {
+		// A node must not stand twice in a plan, so the two conditions take their terms from the two bindings.
+		i := slices.IndexFunc(later, func(other plan.Expr) bool { return isStored(term, other) })
+		answers := answersIn(term, address)
+		if i >= 0 && len(answers) > 0 {
+			yes = append(yes, later[i])
+			later = slices.Delete(later, i, i+1)
+			no = append(no, allOf(&plan.Not{X: term}, anyAnswered(answers)))
+		}
+	}
+	return Consent{isTrue(allOf(yes...)), isTrue(anyOf(no...))}, err
+}
+
+// BindDroppedConsent is BindConsent for a merge. Yes is the whole consent. No says that a term is false which reads something dropped.
+func BindDroppedConsent(ch *schema.Segment, address Address, dropped Dropped, sch *schema.Schema, opt bind.Options) (Consent, error) {
+	yes, _, err := bindTerms(ch, sch, opt)
+	if err != nil {
+		return Consent{}, err
+	}
+	terms, _, err := bindTerms(ch, sch, opt)
+	var no []plan.Expr
+	for _, term := range terms {
+		answers := slices.DeleteFunc(answersIn(term, address), func(a plan.Attr) bool { return !slices.Contains(dropped.Attrs, a.ID) })
+		no = append(no, allOf(&plan.Not{X: term}, anyOf(anyAnswered(answers), truth(readsObjects(term, dropped.Objects)))))
+	}
+	return Consent{isTrue(allOf(yes...)), isTrue(anyOf(no...))}, err
+}
+
+// neverAsked are the texts that are no answer, besides null. The words are those that the preset for Shopify stores.
+var neverAsked = []string{"", "not_subscribed", "pending"}
+
+func anyAnswered(attrs []plan.Attr) plan.Expr {
+	var terms []plan.Expr
+	for _, attr := range attrs {
+		var unanswered plan.Expr = &plan.IsNull{X: &attr}
+		if attr.T.Kind == schema.KindText {
+			among := &plan.In{X: &plan.Call{Fn: plan.FnLower, Args: []plan.Expr{&attr}, T: attr.T}}
+			for _, text := range neverAsked {
+				among.Values = append(among.Values, plan.TextConst(text).Value)
+			}
+			unanswered = among
+		}
+		terms = append(terms, &plan.Not{X: unanswered})
+	}
+	return anyOf(terms...)
+}
+
+// answersIn returns the attributes of a term that can hold an answer. Another address is not a no.
+func answersIn(term plan.Expr, address Address) []plan.Attr {
+	ofAddress := Attributes(address.Text)
+	return slices.DeleteFunc(Attributes(term), func(a plan.Attr) bool {
+		return a.ID == schema.AttrIDOf || a.ID == schema.AttrCreatedAt || slices.Contains(ofAddress, a)
+	})
+}
+
+// Attributes returns those that an expression reads.
+func Attributes(x plan.Expr) (attrs []plan.Attr) {
+	plan.Walk(x, func(part plan.Expr) {
+		if attr, ok := part.(*plan.Attr); ok && !slices.Contains(attrs, *attr) {
+			attrs = append(attrs, *attr)
+		}
+	})
+	return attrs
+}
+
+func readsObjects(x plan.Expr, objects []schema.EventID) (reads bool) {
+	plan.Walk(x, func(part plan.Expr) {
+		plan.Selections(part, func(s *plan.Selector, _ *plan.Window) { reads = reads || slices.Contains(objects, s.Events[0]) })
+	})
+	return reads
+}
+
+func bindTerms(ch *schema.Segment, sch *schema.Schema, opt bind.Options) (now, later []plan.Expr, _ error) {
+	condition, err := parse.Condition(ch.Text)
+	if err != nil {
+		return nil, nil, err
+	}
+	first, second, err := bindTwice(condition, sch, opt)
+	return appendTerms(nil, first), appendTerms(nil, second), err
+}
+
+// appendTerms appends the terms of a conjunction, and those of the segments in it.
+func appendTerms(terms []plan.Expr, x plan.Expr) []plan.Expr {
+	switch x := x.(type) {
+	case nil:
+		return terms
+	case *plan.IsTrue:
+		return appendTerms(terms, x.X)
+	case *plan.And:
+		for _, term := range x.Terms {
+			terms = appendTerms(terms, term)
+		}
+		return terms
+	}
+	return append(terms, x)
+}
+
+// bindTwice binds an expression now, and at a clock of which every field differs. The binder folds the clock into constants.
+func bindTwice(x ast.Expr, sch *schema.Schema, opt bind.Options) (now, later plan.Expr, _ error) {
+	first, err := bind.Fields([]ast.Item{{X: x}}, sch, opt)
+	if err != nil {
+		return nil, nil, err
+	}
+	opt.Clock += 500*calendar.Day + calendar.Day/7
+	second, err := bind.Fields([]ast.Item{{X: x}}, sch, opt)
+	if err != nil {
+		return nil, nil, err
+	}
+	return first.Items[0].X, second.Items[0].X, nil
+}
+
+// isStored says whether the two results of bindTwice depend on a contact's attributes alone.
+func isStored(now, later plan.Expr) bool {
+	stored := true
+	plan.Walk(now, func(part plan.Expr) {
+		switch part := part.(type) {
+		case *plan.Attr, *plan.Const, *plan.And, *plan.Or, *plan.Not, *plan.Cmp, *plan.IsNull, *plan.IsTrue, *plan.IsDistinct, *plan.Case,
+			*plan.Cast, *plan.Arith, *plan.Neg, *plan.Match, *plan.SetHas, *plan.SetCmp, *plan.SetHolds:
+		case *plan.In:
+			stored = stored && part.List == 0
+		case *plan.Call:
+			stored = stored && part.Fn != plan.FnYearsSince && part.Fn != plan.FnLocalHour
+		default:
+			stored = false
+		}
+	})
+	return stored && plan.String(now) == plan.String(later)
+}
+
+// orNull keeps one contact's values from failing a read of many.
+func orNull(x plan.Expr) plan.Expr {
+	mayFail := false
+	plan.Walk(x, func(part plan.Expr) {
+		switch part.(type) {
+		case *plan.Cast, *plan.Arith, *plan.Neg, *plan.Agg:
+			mayFail = true
+		}
+	})
+	if mayFail {
+		return plan.NamedTry.Call(x.Type(), x)
+	}
+	return x
+}
+
+func isTrue(x plan.Expr) plan.Expr { return &plan.IsTrue{X: orNull(x)} }
+
+func truth(holds bool) plan.Expr {
+	if holds {
+		return plan.IntConst(schema.KindBool, 1)
+	}
+	return plan.IntConst(schema.KindBool, 0)
+}
+
+func allOf(terms ...plan.Expr) plan.Expr {
+	if len(terms) < 2 {
+		return append(terms, truth(true))[0]
+	}
+	return &plan.And{Terms: terms}
+}
+
+func anyOf(terms ...plan.Expr) plan.Expr {
+	if len(terms) < 2 {
+		return append(terms, truth(false))[0]
+	}
+	return &plan.Or{Terms: terms}
+}

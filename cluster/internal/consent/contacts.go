@@ -1,0 +1,184 @@
+package consent
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/apache/arrow/go/v17/arrow/array"
+
+	"github.com/musterdb/muster/cluster/internal/channelplan"
+	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/cluster/protocol/consistency"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Reading the addresses and consents of contacts.
+
+// answer is what the data of a contact says to a channel.
+type answer uint8
+
+const (
+	neverAsked answer = iota
+	yes
+	no
+)
+
+func answerOf(isYes, isNo bool) answer {
+	switch {
+	case isNo:
+		return no
+	case isYes:
+		return yes
+	}
+	return neverAsked
+}
+
+// contact is what a channel sees of one. That of an id which nobody has is zero.
+type contact struct {
+	scalar.Recipient
+	answer answer
+}
+
+func (c contact) exists() bool { return c.Person != 0 }
+
+// channel is the definition of a channel, bound.
+type channel struct {
+	Record
+	definition *schema.Segment
+	dropped    *channelplan.Dropped // nil outside of a merge
+
+	boundTo *schema.Schema
+	address channelplan.Address
+	consent channelplan.Consent
+}
+
+// declared returns the channel of a table, or nil if that has none.
+func (r Record) declared(name string) (*channel, error) {
+	definition, ok := r.schema().Channel(name)
+	if !ok || name == commonTable {
+		return nil, nil
+	}
+	ch := &channel{Record: r, definition: definition}
+	return ch, ch.bind()
+}
+
+func (ch *channel) bind() (err error) {
+	sch := ch.schema()
+	opt := bind.Options{Clock: ch.node.Clock(sch), Tables: ch.node.Tables(sch)}
+	ch.boundTo = sch
+	ch.address, err = channelplan.BindAddress(ch.definition, sch, opt)
+	switch {
+	case err != nil:
+	case ch.dropped != nil:
+		ch.consent, err = channelplan.BindDroppedConsent(ch.definition, ch.address, *ch.dropped, sch, opt)
+	default:
+		ch.consent, err = channelplan.BindConsent(ch.definition, ch.address, sch, opt)
+	}
+	return err
+}
+
+// read returns the contacts with some ids, by their scalar.PersonKey. A nil channel finds none.
+func (ch *channel) read(ctx context.Context, ids []string) (map[int64]contact, error) {
+	if ch == nil || len(ids) == 0 {
+		return nil, nil
+	}
+	among := &plan.In{X: idOfContact(), Values: make([]schema.Value, len(ids))}
+	for i, id := range ids {
+		among.Values[i] = schema.Value{Kind: schema.KindText, S: id}
+	}
+	var where plan.Expr = among
+	if len(ids) == 1 { // in this form only the contact's own group is queried
+		where = &plan.Cmp{Op: plan.Eq, X: idOfContact(), Y: plan.TextConst(ids[0])}
+	}
+	found := make(map[int64]contact, len(ids))
+	return found, ch.scan(ctx, where, func(_ string, c contact) { found[c.Person] = c })
+}
+
+func idOfContact() plan.Expr { return &plan.Attr{ID: schema.AttrIDOf, T: plan.Of(schema.KindText)} }
+
+func personKey(id string) int64 { return scalar.PersonKey([]byte(id)) }
+
+// scan visits the contacts that meet a condition, or with nil all. The id is valid during the call.
+func (ch *channel) scan(ctx context.Context, where plan.Expr, visit func(id string, c contact)) error {
+	ctx = linearizable(ctx)
+	for {
+		sch := ch.boundTo
+		q, err := bind.Rows(bind.ContactsTable, nil, sch, bind.Options{Clock: ch.address.Env.Clock})
+		if err != nil {
+			return err
+		}
+		q.Items = append(q.Items, plan.Item{X: ch.address.Text}, plan.Item{X: ch.consent.Yes}, plan.Item{X: ch.consent.No})
+		q.Visible = len(q.Items)
+		q.Where = where
+		begun := false
+		err = ch.node.Select(ctx, q, sch, func(rec arrow.Record) error {
+			begun = true
+			visitRows(rec, visit)
+			return nil
+		})
+		if begun || !node.IsOutdated(ctx, ch.node, sch, err) || ch.schema() == sch {
+			return err
+		}
+		if err := ch.bind(); err != nil {
+			return err
+		}
+	}
+}
+
+func visitRows(rec arrow.Record, visit func(id string, c contact)) {
+	ids, addresses := rec.Column(0).(*array.String), rec.Column(1).(*array.String)
+	isYes, isNo := rec.Column(2).(*array.Boolean), rec.Column(3).(*array.Boolean)
+	for i := range ids.Len() {
+		id := ids.Value(i)
+		visit(id, contact{scalar.RecipientOf(id, addresses.Value(i)), answerOf(isYes.Value(i), isNo.Value(i))})
+	}
+}
+
+// linearizable has reads see every acknowledged write, whatever the request allows.
+func linearizable(ctx context.Context) context.Context {
+	ctx, _ = consistency.With(ctx, consistency.Demand{})
+	return ctx
+}
+
+// holders returns the ids of the contacts that have some addresses, by the keys of these. A nil channel finds none.
+func (ch *channel) holders(ctx context.Context, keys []int64) (map[int64][]string, error) {
+	keys = slices.DeleteFunc(keys, func(key int64) bool { return key == 0 })
+	if ch == nil || len(keys) == 0 {
+		return nil, nil
+	}
+	slices.Sort(keys)
+	keys = slices.Compact(keys)
+	if ch.address.IsStored && ch.hasPersons() {
+		return node.HoldersOfAddresses(linearizable(ctx), ch.node, ch.schema(), ch.definition.Address, keys)
+	}
+	found := map[int64][]string{}
+	return found, ch.scan(ctx, nil, func(id string, c contact) {
+		if _, sought := slices.BinarySearch(keys, c.Address.Key); sought {
+			found[c.Address.Key] = append(found[c.Address.Key], strings.Clone(id))
+		}
+	})
+}
+
+// readHolders is holders with what the channel sees of them. It leaves out the addresses with fewer than so many.
+func (ch *channel) readHolders(ctx context.Context, keys []int64, fewest int) (_ map[int64][]contact, ids []string, _ error) {
+	holders, err := ch.holders(ctx, keys)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, some := range holders {
+		if len(some) >= fewest {
+			ids = append(ids, some...)
+		}
+	}
+	contacts, err := ch.read(ctx, ids)
+	byAddress := map[int64][]contact{}
+	for _, c := range contacts {
+		byAddress[c.Address.Key] = append(byAddress[c.Address.Key], c)
+	}
+	return byAddress, ids, err
+}

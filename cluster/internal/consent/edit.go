@@ -1,0 +1,121 @@
+package consent
+
+import (
+	"slices"
+
+	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/engine/scalar"
+)
+
+// edit collects the changes of one table. Its reads see them.
+type edit struct {
+	name    string
+	stored  *tables.Table
+	changed map[int64]tables.Choices
+	clock   int64
+	// bySpelling says that some node may look for a phone number only as it is spelled.
+	bySpelling bool
+}
+
+func (e *edit) choices(key int64) tables.Choices {
+	if choices, ok := e.changed[key]; ok {
+		return choices
+	}
+	return e.stored.Choices(key)
+}
+
+func (e *edit) standing(r scalar.Recipient) tables.Standing {
+	s := tables.Standing{Person: e.choices(r.Person), Address: e.choices(r.Address.Key), Medium: r.Address.Medium}
+	if r.Address.Spelled != r.Address.Key {
+		s.Address = s.Address.With(e.choices(r.Address.Spelled).All...)
+	}
+	return s
+}
+
+// add stores choices in one row. The key 0 is that of a blank address, and of no person.
+func (e *edit) add(key int64, more ...tables.Choice) {
+	old := e.choices(key)
+	next := old.With(more...)
+	if key == 0 || slices.Equal(next.All, old.All) {
+		return
+	}
+	e.changed[key] = next
+	if next.OfPerson {
+		e.liftAtAddresses(next)
+	}
+}
+
+// liftAtAddresses ends each refusal that a person has taken back at its address too. The address may be a former one, and its row does
+// not know which ids are the same person.
+func (e *edit) liftAtAddresses(ofPerson tables.Choices) {
+	for _, refusal := range ofPerson.All {
+		if !refusal.Refuses() || refusal.Person == 0 {
+			continue
+		}
+		if lifter, lifted := ofPerson.Lifter(refusal, refusal.Medium); lifted {
+			lifter.Person = refusal.Person
+			e.add(refusal.Address, lifter)
+		}
+	}
+}
+
+// record stores a choice under the address and the person of a recipient. Either may be missing.
+func (e *edit) record(c tables.Choice, r scalar.Recipient) {
+	if r.Address.Key != 0 {
+		c.Address = r.Address.Key
+		c.Medium = r.Address.Medium
+	}
+	e.add(r.Address.Key, c)
+	if e.bySpelling || e.choices(r.Address.Spelled).All != nil {
+		e.add(r.Address.Spelled, c)
+	}
+	// A block waits with the person only until a channel says what their address is.
+	if !c.IsOfAddress() || c.Address == 0 {
+		e.add(r.Person, c)
+	}
+}
+
+// asLatest dates a choice so that it overrules those of some recipients, whatever the clocks say. A refusal wins at equal times.
+func (e *edit) asLatest(c tables.Choice, recipients ...scalar.Recipient) tables.Choice {
+	c.Time = e.clock
+	for _, r := range recipients {
+		s := e.standing(r)
+		for _, old := range slices.Concat(s.Address.All, s.Person.All) {
+			switch {
+			case old.Refuses() == c.Refuses():
+			case c.Refuses():
+				c.Time = max(c.Time, old.Time)
+			default:
+				c.Time = max(c.Time, old.Time+1)
+			}
+		}
+	}
+	return c
+}
+
+// link completes the choices from when only the address of a recipient was known, or only the person.
+func (e *edit) link(r scalar.Recipient) {
+	s := e.standing(r)
+	for _, c := range s.Person.All {
+		if c.Address == 0 && c.Covers(r.Address.Medium) {
+			e.record(c, r)
+		}
+	}
+	for _, c := range s.Address.Standing(s.Medium) {
+		if c.Person == 0 && c.Kind != tables.Withdrawal {
+			e.record(c, r)
+		}
+	}
+	for _, c := range s.Address.All {
+		if c.Kind == tables.Subscribe && c.Person == 0 && s.Person.All != nil {
+			e.record(c, r)
+		}
+	}
+}
+
+// readdress gives a person's standing refusals to the address that a merge or another definition has given them.
+func (e *edit) readdress(r scalar.Recipient) {
+	for _, c := range e.choices(r.Person).Standing(r.Address.Medium) {
+		e.record(c, r)
+	}
+}

@@ -1,0 +1,136 @@
+package consent
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/cluster/identity"
+	"github.com/musterdb/muster/cluster/internal/channelplan"
+	"github.com/musterdb/muster/engine/scalar"
+)
+
+// What merges and erasures do to the choices of a person.
+
+// Merge gives the choices of a contact to its merge target, while both exist. It returns on how many channels the target refuses by
+// that. The source keeps its row, because a restore may bring it back.
+func (r Record) Merge(ctx context.Context, source, target string, dropped channelplan.Dropped) (refusing uint64, _ error) {
+	if err := r.upgradeChannels(ctx); err != nil {
+		return 0, err
+	}
+	err := r.editAll(ctx, func(e *edit) error {
+		ch, err := r.declared(e.name)
+		if err != nil || ch == nil {
+			e.carry(source, target)
+			return err
+		}
+		refuses, err := ch.merge(ctx, e, source, target, dropped)
+		if refuses {
+			refusing++
+		}
+		return err
+	})
+	return refusing, err
+}
+
+func (e *edit) carry(source, target string) {
+	e.add(personKey(target), e.choices(personKey(source)).All...)
+}
+
+// merge returns whether the target refuses now, and has not before.
+func (ch *channel) merge(ctx context.Context, e *edit, sourceID, targetID string, dropped channelplan.Dropped) (bool, error) {
+	both, err := ch.read(ctx, []string{sourceID, targetID})
+	if err != nil {
+		return false, err
+	}
+	source, target := both[personKey(sourceID)], both[personKey(targetID)]
+	isOverruled, err := ch.overrules(ctx, sourceID, targetID, dropped)
+	if err != nil {
+		return false, err
+	}
+	hasRefused := e.standing(target.Recipient).Deciding(false).Refuses()
+	e.link(source.Recipient)
+	e.carry(sourceID, targetID)
+	switch {
+	case isOverruled:
+		e.withdrawAs(source.Person, target.Recipient, tables.ReasonMerged)
+	case source.answer != no, !ch.hasPersons():
+	case target.answer == yes: // at a login, the later message has decided
+		if e.recordedAnswer(target.Person, source.Person) == no {
+			e.consentAs(source.Person, target.Person, "")
+		}
+	case e.recordedAnswer(target.Person, source.Person) != no: // later rows under the source's id then only repeat it
+		e.withdrawAs(source.Person, target.Recipient, tables.ReasonWithdrawn)
+	}
+	e.readdress(target.Recipient)
+	return !hasRefused && e.standing(target.Recipient).Deciding(false).Refuses(), nil
+}
+
+// overrules says whether the target consents only because the merge drops the source's no.
+func (ch *channel) overrules(ctx context.Context, source, target string, dropped channelplan.Dropped) (bool, error) {
+	if len(dropped.Attrs)+len(dropped.Objects) == 0 {
+		return false, nil
+	}
+	ofDropped := &channel{Record: ch.Record, definition: ch.definition, dropped: &dropped}
+	if err := ofDropped.bind(); err != nil {
+		return false, err
+	}
+	both, err := ofDropped.read(ctx, []string{source, target})
+	return both[personKey(source)].answer == no && both[personKey(target)].answer == yes, err
+}
+
+// EndMerge copies the choices that the source of a merge has made before it was deleted.
+func (r Record) EndMerge(ctx context.Context, source, target string) error {
+	return r.editAll(ctx, func(e *edit) error {
+		e.carry(source, target)
+		return nil
+	})
+}
+
+// followMerges copies the choices of those contacts that were merged while these were stored.
+func (r Record) followMerges(ctx context.Context, ids []string) error {
+	if len(ids) == 0 {
+		return nil
+	}
+	slices.Sort(ids)
+	ids = slices.Compact(ids)
+	current, err := identity.Of(r.node, r.schema()).Current(linearizable(ctx), ids)
+	for i := range current {
+		if current[i] != ids[i] {
+			err = cmp.Or(err, r.EndMerge(ctx, ids[i], current[i]))
+		}
+	}
+	return err
+}
+
+// erase deletes the rows of some persons, and leaves their refusals to their addresses.
+func (r Record) erase(ctx context.Context, ids [][]byte) error {
+	if err := r.node.SyncCatalog(ctx); err != nil {
+		return err
+	}
+	erasure := func(key, person int64) tables.Row {
+		return tables.Choices{All: []tables.Choice{{Kind: tables.Erasure, Person: person}}}.Row(key)
+	}
+	for _, name := range tableNames(r.schema()) {
+		table := r.table(name)
+		var rows []tables.Row
+		for _, id := range ids {
+			person := scalar.PersonKey(id)
+			choices := table.Choices(person).All
+			for _, c := range choices {
+				if c.Address != 0 && c.Person != 0 {
+					rows = append(rows, erasure(c.Address, c.Person))
+				}
+			}
+			// This row goes last, since a repeated erasure finds the others by it.
+			if choices != nil {
+				rows = append(rows, erasure(person, person))
+			}
+		}
+		if err := r.store(ctx, name, rows); err != nil {
+			return err
+		}
+	}
+	return nil
+}

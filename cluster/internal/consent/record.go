@@ -1,0 +1,108 @@
+package consent
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// commonTable names the table of the choices for all channels. No channel has a capital in its name.
+const commonTable = "All channels"
+
+// Record is the choices of one base.
+type Record struct {
+	node *node.Node
+	base *schema.Schema
+}
+
+// Of returns the record of a base.
+func Of(n *node.Node, sch *schema.Schema) Record { return Record{n, sch} }
+
+// schema returns the newest schema that this node has.
+func (r Record) schema() *schema.Schema {
+	return cmp.Or(r.node.Catalog().BaseByID(r.base.Base), r.base)
+}
+
+func (r Record) hasPersons() bool {
+	return r.node.Catalog().ClusterVersion() >= catalog.VersionOfChoices
+}
+
+// tableNames returns the names of the record's tables, the common one first. A table outlasts its channel.
+func tableNames(sch *schema.Schema) (names []string) {
+	for i := range sch.Tables {
+		switch t := &sch.Tables[i]; {
+		case !t.Refusals:
+		case t.Name == commonTable:
+			names = slices.Insert(names, 0, t.Name)
+		default:
+			names = append(names, t.Name)
+		}
+	}
+	return names
+}
+
+func (r Record) table(name string) *tables.Table {
+	sch := r.schema()
+	return r.node.Tables(sch).Table(sch.Refusals(name))
+}
+
+func (r Record) createTable(ctx context.Context, name string) error {
+	if r.schema().Refusals(name) != 0 {
+		return nil
+	}
+	_, err := r.node.ChangeSchema(ctx, r.schema().Name, func(now *schema.Schema) (*schema.Schema, error) {
+		if now.Refusals(name) != 0 {
+			return now, nil
+		}
+		next := now.Clone()
+		id := catalog.NextTable(now)
+		next.Tables = append(next.Tables, schema.NewRefusals(id, name, r.node.Clock(now)))
+		next.NextTable = id + 1
+		return next, nil
+	})
+	return err
+}
+
+// editAll changes each table in turn, including those that are created meanwhile.
+func (r Record) editAll(ctx context.Context, apply func(*edit) error) error {
+	for i := 0; i < len(tableNames(r.schema())); i++ {
+		if err := r.edit(ctx, tableNames(r.schema())[i], apply); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// edit changes one table.
+func (r Record) edit(ctx context.Context, name string, apply func(*edit) error) error {
+	hasPersons := r.hasPersons()
+	e := &edit{name: name, stored: r.table(name), changed: map[int64]tables.Choices{}, clock: r.node.Clock(r.base), bySpelling: !hasPersons}
+	if err := apply(e); err != nil {
+		return err
+	}
+	var rows []tables.Row
+	for _, key := range slices.Sorted(maps.Keys(e.changed)) {
+		switch choices := e.changed[key]; {
+		case hasPersons:
+			rows = append(rows, choices.Row(key))
+		case !choices.OfPerson:
+			rows = append(rows, choices.PlainRow(key))
+		}
+	}
+	return r.store(ctx, name, rows)
+}
+
+func (r Record) store(ctx context.Context, table string, rows []tables.Row) error {
+	if len(rows) == 0 {
+		return nil
+	}
+	// A refusal does not wait for the end of the load or the merge that has brought it.
+	_, err := r.node.ChangeRows(node.OutsideOperation(ctx), r.base.Base, r.schema().Refusals(table), &tables.Change{Rows: rows})
+	return err
+}

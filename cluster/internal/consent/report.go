@@ -1,0 +1,236 @@
+package consent
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strconv"
+
+	"github.com/zeebo/xxh3"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/cluster/identity"
+	"github.com/musterdb/muster/cluster/source/preset"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/calendar"
+)
+
+// Report is a choice as a statement, a provider or an event tells it.
+type Report struct {
+	// Choice needs no Person and no Address. Its Medium counts if it has an Origin.
+	tables.Choice
+	// IsLatest says that it has no time, and overrules what is stored.
+	IsLatest bool
+	Channels []string // nil for all, including later ones
+
+	// At is its address. If that is blank, it is the one that Contact has on each channel.
+	At scalar.Address
+	// Contact is who has made it. If that is not known, it stays with all who have the address.
+	Contact string
+	// Others are further contacts with whom it stays.
+	Others []string
+}
+
+// Outcome counts the addresses of some reports for one channel.
+type Outcome struct {
+	Overruled int // a later choice says the opposite
+	Unmatched int // no contact has them
+}
+
+// ReportsAtOnce bounds the ids of one read, and the rows of one edit.
+const ReportsAtOnce = 1 << 17
+
+// Store records some reports, which it may change.
+func (r Record) Store(ctx context.Context, reports []Report) (total Outcome, _ error) {
+	if len(reports) == 0 {
+		return total, nil
+	}
+	// The stored choices decide the times of these, and a channel may just have been declared through another node.
+	if err := cmp.Or(r.node.SyncCatalog(ctx), r.Upgrade(ctx)); err != nil {
+		return total, err
+	}
+	for some := range slices.Chunk(reports, ReportsAtOnce) {
+		if err := r.resolve(ctx, some); err != nil {
+			return total, err
+		}
+		var concerned []string
+		err := r.editAll(ctx, func(e *edit) error {
+			ids, err := r.addReports(ctx, e, some, &total)
+			concerned = append(concerned, ids...)
+			return err
+		})
+		if err != nil {
+			return total, err
+		}
+		if err := r.followMerges(ctx, concerned); err != nil {
+			return total, err
+		}
+	}
+	return total, nil
+}
+
+func contactsOf(reports []Report) (ids []string) {
+	for i := range reports {
+		if id := reports[i].Contact; id != "" {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
+// resolve gives reports the current ids of their contacts, and takes those of erased ones out.
+func (r Record) resolve(ctx context.Context, reports []Report) error {
+	ctx = linearizable(ctx)
+	ids := contactsOf(reports)
+	if len(ids) == 0 {
+		return nil
+	}
+	current, err := identity.Of(r.node, r.schema()).Current(ctx, ids)
+	if err != nil {
+		return err
+	}
+	deletions, err := r.node.Deletions(ctx, r.schema(), current)
+	for i := range reports {
+		report := &reports[i]
+		if report.Contact == "" {
+			continue
+		}
+		report.Contact = current[0]
+		current = current[1:]
+		if d := deletions[report.Contact]; d.Lasting && !d.Returned {
+			report.Contact = ""
+		}
+	}
+	return err
+}
+
+// addReports adds those of some reports that are for the table of an edit. It returns the ids of their contacts.
+func (r Record) addReports(ctx context.Context, e *edit, all []Report, outcome *Outcome) (ids []string, _ error) {
+	reports := slices.DeleteFunc(slices.Clone(all), func(report Report) bool { return !report.isFor(e.name) })
+	ch, err := r.declared(e.name)
+	if err != nil {
+		return nil, err
+	}
+	ids = contactsOf(reports)
+	named, err := ch.read(ctx, ids)
+	if err != nil {
+		return nil, err
+	}
+	var keys []int64
+	for i := range reports {
+		report := &reports[i]
+		if own := named[personKey(report.Contact)].Address; report.At.Key == 0 && report.Covers(own.Medium) {
+			report.At = own
+		}
+		// Without an index, only a statement is worth a scan of the base.
+		if report.isForHolders() && (report.Origin == "" || !e.bySpelling) {
+			keys = append(keys, report.At.Key)
+		}
+	}
+	holders, idsOfHolders, err := ch.readHolders(ctx, keys, 1)
+	if err != nil {
+		return nil, err
+	}
+	counted := map[int64]bool{0: true}
+	for i := range reports {
+		report := &reports[i]
+		e.addReport(report, holders[report.At.Key])
+		ids = append(ids, report.Others...)
+		if !counted[report.At.Key] {
+			counted[report.At.Key] = true
+			outcome.count(e, report, len(holders[report.At.Key]))
+		}
+	}
+	return append(ids, idsOfHolders...), nil
+}
+
+func (r *Report) isFor(table string) bool {
+	return r.Channels == nil || slices.Contains(r.Channels, table)
+}
+
+// isForHolders says whether a report is about all contacts that have its address.
+func (r *Report) isForHolders() bool { return r.Contact == "" || r.Kind == tables.Subscribe }
+
+func (o *Outcome) count(e *edit, report *Report, holders int) {
+	refuses := e.standing(scalar.Recipient{Address: report.At}).Deciding(false).Refuses()
+	if refuses != report.Refuses() {
+		o.Overruled++
+	}
+	if report.Contact == "" && holders == 0 {
+		o.Unmatched++
+	}
+}
+
+func (e *edit) addReport(report *Report, holders []contact) {
+	recipients := []scalar.Recipient{{Address: report.At}}
+	if report.Contact != "" {
+		recipients[0].Person = personKey(report.Contact)
+	}
+	for _, id := range report.Others {
+		recipients = append(recipients, scalar.Recipient{Person: personKey(id), Address: report.At})
+	}
+	for i := 0; i < len(holders) && report.isForHolders(); i++ {
+		recipients = append(recipients, holders[i].Recipient)
+	}
+
+	c := report.Choice
+	c.Origin = shortened(c.Origin)
+	c.Topic = shortened(c.Topic)
+	// A choice from the future would outlast those that really come later.
+	c.Time = min(c.Time, e.clock)
+	switch {
+	case c.Kind == tables.Subscribe, c.IsOfAddress():
+	case c.Kind == tables.OptIn && report.Contact == "" && len(holders) == 1:
+		c.Person = holders[0].Person
+	default:
+		c.Person = recipients[0].Person
+	}
+	if report.IsLatest {
+		c = e.asLatest(c, recipients...)
+	} else if c.Refuses() && c.Origin != "" {
+		c = e.asLatestInSecond(c, recipients[0])
+	}
+	for _, r := range recipients {
+		e.record(c, r)
+	}
+}
+
+// asLatestInSecond dates a provider's refusal. Most give whole seconds, so it may have followed a subscription in its second.
+func (e *edit) asLatestInSecond(refusal tables.Choice, r scalar.Recipient) tables.Choice {
+	second := refusal.Time
+	s := e.standing(r)
+	for _, old := range slices.Concat(s.Address.All, s.Person.All) {
+		if !old.Refuses() && old.Kind != tables.Consent && old.Time-old.Time%calendar.Second == second {
+			refusal.Time = max(refusal.Time, old.Time)
+		}
+	}
+	return refusal
+}
+
+// shortened replaces a text that is too long for a choice by its hash.
+func shortened(text string) string {
+	if len(text) <= tables.MaxChoiceText {
+		return text
+	}
+	return strconv.FormatUint(xxh3.HashString(text), 36)
+}
+
+// FromProvider returns the report of a choice that a source with a preset has got, as yet without a contact.
+func FromProvider(src *catalog.Source, c preset.Choice) Report {
+	report := Report{At: scalar.AddressOf([]byte(c.Address))}
+	report.Choice = tables.Choice{Kind: tables.KindOfRefusal(c.Reason), Reason: c.Reason, Origin: src.Name, Topic: c.Topic, Time: c.Time, Medium: scalar.Email}
+	switch c.Reason {
+	case preset.Subscribed:
+		report.Kind = tables.OptIn
+	case preset.Unblocked:
+		report.Kind = tables.Unblock
+	}
+	// The option names the channel of the provider's mails.
+	if c.IsPhone {
+		report.Medium = scalar.Phone
+	} else if channel := src.Options["channel"]; channel != "" {
+		report.Channels = []string{channel}
+	}
+	return report
+}

@@ -1,0 +1,112 @@
+package consent
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"maps"
+	"strconv"
+	"time"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/engine/incremental/transition"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// A base from before data format 16 has the refusals of addresses, and events. The upgrade finds the persons and the choices in these.
+// It only adds to the record, so it may be repeated, and several nodes may do it at once. A new base takes the same way.
+
+// upgradedKey is a row of the common table that says that the upgrade has ended.
+const upgradedKey = -1
+
+// Upgrade completes the record, unless that is done or the cluster's version does not allow it yet.
+func (r Record) Upgrade(ctx context.Context) error {
+	if r.isUpgraded() || !r.hasPersons() {
+		return nil
+	}
+	unlock := node.LockUpgrade(r.node, r.base.Base)
+	defer unlock()
+	if err := cmp.Or(r.node.SyncCatalog(ctx), r.createTable(ctx, commonTable)); err != nil || r.isUpgraded() {
+		return err
+	}
+	// Nobody has done anything to leave a segment, so no trigger fires.
+	ctx = node.WithOperation(ctx, live.Operation{Cause: transition.Definition, Silent: true})
+	names := tableNames(r.schema())
+	for _, name := range names {
+		definition, _ := r.schema().Channel(name)
+		if err := r.completeTable(ctx, name, definition, len(names) == 1); err != nil {
+			return err
+		}
+	}
+	return r.edit(ctx, commonTable, func(e *edit) error {
+		e.add(upgradedKey, tables.Choice{Kind: tables.Consent})
+		return nil
+	})
+}
+
+func (r Record) isUpgraded() bool { return r.table(commonTable).Has(strconv.Itoa(upgradedKey)) }
+
+// upgradeChannels is Upgrade for a base with channels. Any other can wait for its first choice.
+func (r Record) upgradeChannels(ctx context.Context) error {
+	if len(r.base.Channels) == 0 {
+		return nil
+	}
+	return r.Upgrade(ctx)
+}
+
+// completeTable adds the stored events to a table, and links its choices by a definition, which may be nil. isAlone says that no table
+// has got the bounces when they came, with their addresses.
+func (r Record) completeTable(ctx context.Context, name string, definition *schema.Segment, isAlone bool) (err error) {
+	var reports []Report
+	types := r.schema().Events
+	for i := range types {
+		if events := r.choiceEventsOf(&types[i]); events != nil {
+			events.isUpgrade = true
+			events.isAlone = isAlone
+			reports, err = events.appendStored(ctx, reports)
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return r.edit(ctx, name, func(e *edit) error {
+		maps.Insert(e.changed, e.stored.AllChoices()) // written again, they get today's form
+		for i := range reports {
+			if reports[i].isFor(name) {
+				e.addReport(&reports[i], nil)
+			}
+		}
+		if definition == nil {
+			return nil
+		}
+		return r.linkAll(ctx, e, definition, nil)
+	})
+}
+
+// UpgradeAll upgrades the bases with channels as soon as the cluster's version allows it. One that is restored later is upgraded by its
+// first write.
+func UpgradeAll(ctx context.Context, n *node.Node, log *slog.Logger) {
+	const firstPause, longestPause = time.Second, time.Minute
+	for pause := firstPause; ; {
+		isAllowed := n.Catalog().ClusterVersion() >= catalog.VersionOfChoices
+		var failure error
+		for _, sch := range n.Catalog().Bases() {
+			failure = cmp.Or(failure, Of(n, sch).upgradeChannels(ctx))
+		}
+		if isAllowed && failure == nil || ctx.Err() != nil {
+			return
+		}
+		if failure != nil {
+			log.Warn("the refusals of a base are not upgraded yet, and will be tried again", "error", failure)
+			pause = min(2*pause, longestPause)
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(pause):
+		}
+	}
+}

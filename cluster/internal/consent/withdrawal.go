@@ -1,0 +1,156 @@
+package consent
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strconv"
+
+	"github.com/zeebo/xxh3"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/cluster/identity"
+	"github.com/musterdb/muster/cluster/internal/channelplan"
+	"github.com/musterdb/muster/cluster/source/preset"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// A no in the attributes of a consent. The consent itself keeps mail from that contact. The record needs the no only where that is not
+// enough: if it was a yes, which a restore would bring back, if another contact has the address, and under a former id.
+
+// consentTopic identifies the definition under which a withdrawal was read.
+func consentTopic(definition *schema.Segment) string {
+	return strconv.FormatUint(xxh3.HashString(definition.Text)>>32, 36)
+}
+
+// byTarget is the topic of a consent that a merge's target gives for its former ids. Their own rows may go on saying no.
+const byTarget = "target"
+
+// recordedAnswer returns what the attributes under an id have last said, by the row of its person.
+func (e *edit) recordedAnswer(person, id int64) answer {
+	for _, c := range e.choices(person).All {
+		switch {
+		case c.Person != id:
+		case c.Kind == tables.Withdrawal:
+			return no
+		case c.Kind == tables.Consent && c.Topic != byTarget:
+			return yes
+		}
+	}
+	return neverAsked
+}
+
+// withdraw records the no of a contact, unless that only repeats a choice. isNew says that the contact had consented until now.
+func (ch *channel) withdraw(e *edit, r scalar.Recipient, isNew bool) {
+	recorded := e.recordedAnswer(r.Person, r.Person)
+	if recorded == no && !isNew {
+		return
+	}
+	// A shop writes its opt-outs into the consent too, and they have better dates.
+	known := e.choices(r.Person).All
+	if isNew || recorded == yes {
+		known = e.choices(r.Person).Standing(r.Address.Medium)
+	}
+	if slices.ContainsFunc(known, func(c tables.Choice) bool {
+		return c.Kind == tables.Unsubscribe && ch.isShop(c.Origin) && c.Covers(r.Address.Medium)
+	}) {
+		return
+	}
+	e.record(e.asLatest(tables.Choice{Kind: tables.Withdrawal, Reason: tables.ReasonWithdrawn, Topic: consentTopic(ch.definition), Person: r.Person}, r), r)
+}
+
+func (r Record) isShop(origin string) bool {
+	return origin != "" && slices.ContainsFunc(r.node.Catalog().Sources(r.base.Base), func(src *catalog.Source) bool {
+		p := preset.Named(src.Options["preset"])
+		return src.Name == origin && p != nil && p.HasCustomers()
+	})
+}
+
+// withdrawAs records a no under a former id of a recipient.
+func (e *edit) withdrawAs(formerID int64, r scalar.Recipient, reason string) tables.Choice {
+	c := e.asLatest(tables.Choice{Kind: tables.Withdrawal, Reason: reason, Person: formerID}, r)
+	e.record(c, r)
+	return c
+}
+
+// consentAs records a yes under one id of a person, which lifts the withdrawals under that id.
+func (e *edit) consentAs(id, person int64, topic string) {
+	e.add(person, e.asLatest(tables.Choice{Kind: tables.Consent, Topic: topic, Person: id}, scalar.Recipient{Person: person}))
+}
+
+// consent records the yes of a contact, if that lifts anything. isNew says that it has not consented until now, and then the yes is
+// later than the withdrawals under its former ids too.
+func (e *edit) consent(r scalar.Recipient, isNew bool) {
+	if e.recordedAnswer(r.Person, r.Person) == no {
+		e.consentAs(r.Person, r.Person, "")
+	}
+	if !isNew {
+		return
+	}
+	for _, c := range e.choices(r.Person).Standing(r.Address.Medium) {
+		if c.Kind == tables.Withdrawal {
+			e.consentAs(c.Person, r.Person, byTarget)
+		}
+	}
+}
+
+// withdrawAt records the noes of those who have some addresses, where these have at least so many holders.
+func (ch *channel) withdrawAt(ctx context.Context, e *edit, keys []int64, fewest int) error {
+	holders, _, err := ch.readHolders(ctx, keys, fewest)
+	for _, some := range holders {
+		for _, c := range some {
+			if c.answer == no {
+				ch.withdraw(e, c.Recipient, false)
+			}
+		}
+	}
+	return err
+}
+
+// StoreFormerRows records the consents in rows under the ids of merged contacts, which only fill the gaps of their targets.
+func (r Record) StoreFormerRows(ctx context.Context, rows *change.Upsert) error {
+	if err := cmp.Or(r.node.SyncCatalog(ctx), r.upgradeChannels(ctx)); err != nil {
+		return err
+	}
+	channels, err := r.channels()
+	for _, ch := range channels {
+		err = cmp.Or(err, ch.storeFormerRows(ctx, rowsThatWrite([]change.Part{rows}, channelplan.Attributes(ch.consent.No))))
+	}
+	return err
+}
+
+func (ch *channel) storeFormerRows(ctx context.Context, rows []writtenRow) error {
+	if len(rows) == 0 {
+		return nil
+	}
+	reader, err := ch.newRowReader()
+	if err != nil {
+		return err
+	}
+	current, err := identity.Of(ch.node, ch.schema()).Current(linearizable(ctx), idsOf(rows))
+	if err != nil {
+		return err
+	}
+	targets, err := ch.read(ctx, current)
+	if err != nil {
+		return err
+	}
+	return ch.edit(ctx, ch.definition.Name, func(e *edit) error {
+		for i, row := range rows {
+			written := reader.read(row)
+			target := targets[personKey(current[i])]
+			switch recorded := e.recordedAnswer(target.Person, written.Person); {
+			case !target.exists(), target.Person == written.Person:
+			case written.answer == no && recorded != no:
+				c := e.withdrawAs(written.Person, target.Recipient, tables.ReasonMerged)
+				e.record(c, scalar.Recipient{Person: target.Person, Address: written.Address})
+			case written.answer == yes && recorded == no:
+				e.consentAs(written.Person, target.Person, "")
+			}
+		}
+		return nil
+	})
+}
