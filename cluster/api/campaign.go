@@ -189,7 +189,7 @@ func (x *execution) controlCampaign(ctx context.Context, stmt *ast.ControlCampai
 func (x *execution) stopCampaign(ctx context.Context, c storedCampaign, cancel bool) (err error) {
 	ch := campaign.ChangeOf(c.Campaign)
 	ch.Control = catalog.OpPauseTrigger
-	maySend := slices.ContainsFunc(c.triggers, func(t *catalog.Trigger) bool { return !t.Paused })
+	maySend := slices.ContainsFunc(c.triggers, func(t *catalog.Trigger) bool { return !t.IsStopped() })
 	message := "campaign %s paused"
 	switch {
 	case c.State == catalog.CampaignCancelled, c.Ended() && len(c.triggers) == 0:

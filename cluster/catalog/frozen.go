@@ -8,18 +8,50 @@ import (
 )
 
 // A frozen base is read-only, so that a backup of it stays complete until the base has moved. The catalog refuses changes of its
-// definitions and pauses its triggers and sources. Its shards refuse rows once they have the frozen schema.
+// definitions and pauses its sources. Its shards refuse rows once they have the frozen schema, and its senders are on hold.
 
 // ErrFrozen refuses a change of a frozen base.
 var ErrFrozen = diag.New(diag.Unavailable, diag.Span{}, "the base is frozen, so it takes no changes").
 	WithHint("try again later; an administrator thaws it with ALTER BASE … WITH (frozen = false)").Because(diag.Frozen)
 
-// PausedByFreeze is the Reason of the triggers and sources that a thaw resumes.
+// PausedByFreeze is the Reason of the sources that a thaw resumes. They are paused ahead of the freeze, so that consumers can finish
+// their blocks. Triggers have this reason only before VersionOfHolds.
 const PausedByFreeze = "the base is frozen; ALTER BASE … WITH (frozen = false) thaws it"
 
 // opsWhileFrozen record what has happened before the freeze, or concern the base as a whole.
 var opsWhileFrozen = []Op{
 	OpAdvanceTrigger, OpAdvanceSource, OpEndMerge, OpSetStalls, OpEraseTransitions, OpDropVersions, OpDropBase, OpRenameBase, OpAdoptBase,
+}
+
+// Stops says whether the command is a PAUSE or a CANCEL.
+func (c *Command) Stops() bool {
+	if ch := c.Campaign; ch != nil {
+		return ch.Control == OpPauseTrigger && len(ch.Triggers) == 0
+	}
+	return c.Op == OpPauseTrigger || c.Op == OpPauseSource
+}
+
+// IsStopped says whether the trigger is paused, and would stay so after a thaw.
+func (t *Trigger) IsStopped() bool { return t.Paused && t.Reason != PausedByFreeze }
+
+// IsStopped says whether the source is paused, and would stay so after a thaw.
+func (s *Source) IsStopped() bool { return s.Paused && s.Reason != PausedByFreeze }
+
+// migrateFrozenTriggers ends the pauses that freezes have written before VersionOfHolds.
+func (c *Catalog) migrateFrozenTriggers() {
+	for base, all := range c.st.Triggers {
+		for i, t := range all {
+			if t.Reason != PausedByFreeze {
+				continue
+			}
+			next := *t
+			next.Paused = false
+			next.Reason = ""
+			next.Revision++
+			all[i] = &next
+			c.signalRevised(base)
+		}
+	}
 }
 
 // refuseFrozen returns ErrFrozen for a command that would change a frozen base.
@@ -35,6 +67,7 @@ func (c *Catalog) refuseFrozen(in *Command) error {
 	switch {
 	case sch == nil || !sch.Options.Frozen:
 	case slices.Contains(opsWhileFrozen, in.Op):
+	case in.Stops() && c.ClusterVersion() >= VersionOfHolds:
 	case in.Erasure != nil && len(in.Erasure.Begun) == 0:
 	case in.Suppression != nil && in.Suppression.Key != "": // a restore repeats them
 	case in.Op == OpSetSchema && in.Schema != nil && in.Schema.Options != sch.Options: // ALTER BASE
@@ -60,9 +93,11 @@ func (c *Catalog) followFrozen(sch *schema.Schema) {
 	}
 	for i, t := range c.st.Triggers[sch.Base] {
 		next := *t
-		follow(&next.Paused, &next.Reason)
-		next.Resend = false
-		next.Revision++
+		if c.st.Cluster < VersionOfHolds {
+			follow(&next.Paused, &next.Reason)
+			next.Resend = false
+		}
+		next.Revision++ // its sender saves its position, and the next one asks whether the base may send
 		c.st.Triggers[sch.Base][i] = &next
 	}
 	for i, s := range c.st.Sources[sch.Base] {

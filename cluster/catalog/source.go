@@ -239,6 +239,15 @@ func (c *Catalog) changeSource(index uint64, in *Command) error {
 		return nil
 	}
 	next := *all[i]
+	if in.Op == OpPauseSource && c.st.Cluster >= VersionOfHolds {
+		// A user's pause outlasts a freeze, whichever comes first.
+		if next.IsStopped() && ch.Reason == PausedByFreeze {
+			return nil
+		}
+		if next.Reason == PausedByFreeze {
+			next.Reason = ""
+		}
+	}
 	if err := next.revise(in.Op, ch); err != nil {
 		return err
 	}

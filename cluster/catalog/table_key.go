@@ -80,6 +80,9 @@ func (c *Catalog) raiseCluster(version uint64) {
 	if version >= VersionOfKeyTypes {
 		c.migrateKeyTypes()
 	}
+	if version >= VersionOfHolds {
+		c.migrateFrozenTriggers()
+	}
 	c.st.Cluster = max(c.st.Cluster, version)
 }
 

@@ -101,6 +101,9 @@ const VersionOfConditions = 12
 // VersionOfTimeSpellings is the first version of the cluster whose statements read times as files do.
 const VersionOfTimeSpellings = 12
 
+// VersionOfHolds is the first version of the cluster under which a freeze leaves the pauses of triggers alone, and takes PAUSE and CANCEL.
+const VersionOfHolds = 12
+
 // VersionOfOrder is the first version of the cluster with the order of messages, tombstones and suppressions.
 const VersionOfOrder = 6
 

@@ -54,9 +54,9 @@ func HealthOf(t *catalog.Trigger, st trigger.Status, liveLag time.Duration, stal
 		h.Error = stalled.Error
 		h.ErrorAt = time.UnixMilli(stalled.Since)
 	}
-	if t.Paused {
+	if t.Paused || st.Hold != "" {
 		h.State = "paused"
-		h.Error = cmp.Or(t.Reason, h.Error)
+		h.Error = cmp.Or(t.Reason, st.Hold, h.Error)
 	} else if st.Failing {
 		h.State = "retrying"
 	}
@@ -76,6 +76,11 @@ func (u *maintenance) findLocalAlarms(before map[uint64]time.Time) map[uint64]ti
 		failing[t.ID] = cmp.Or(before[t.ID], time.Now())
 		if sch := n.cat.BaseByID(t.Base); sch != nil && time.Since(failing[t.ID]) >= failingAlarmAfter {
 			alarms = append(alarms, fmt.Sprintf("%s cannot deliver: %s", triggerOfBase(t, sch), n.delivery.LocalStatus(t).Error))
+		}
+	}
+	for base, why := range n.delivery.Holds() {
+		if sch := n.cat.BaseByID(base); sch != nil {
+			alarms = append(alarms, fmt.Sprintf("the base %s sends nothing, because it could not store an opt-out: %s", phrase.Name(sch.Name), why))
 		}
 	}
 	for _, g := range n.locals() {

@@ -101,6 +101,9 @@ func (n *Node) frees(cmd *catalogCommand) bool {
 	if cmd.Op == catalog.OpDropVersions || cmd.Op == catalog.OpAddIdentities || cmd.Op == catalog.OpNoteErasure { // each is a step of an erasure
 		return true
 	}
+	if cmd.Stops() || storesRefusals(n.cat.BaseByID(cmd.Base), cmd.Table) {
+		return true
+	}
 	if cmd.Schema != nil && cmd.Op != catalog.OpExtend {
 		now, ok := n.cat.Base(cmd.Schema.Name)
 		if !ok {
@@ -115,7 +118,7 @@ func (n *Node) frees(cmd *catalogCommand) bool {
 		return cmd.Op != catalog.OpPutTrigger && (p == nil || len(p.Outbox) == 0)
 	}
 	if cmd.Source != nil { // a source can be stopped, and a leaked key replaced, while the disk is full
-		return cmd.Op == catalog.OpPauseSource || cmd.Op == catalog.OpDropSource || cmd.Op == catalog.OpRotateKey
+		return cmd.Op == catalog.OpDropSource || cmd.Op == catalog.OpRotateKey
 	}
 	if cmd.Op == catalog.OpSetPlacement || cmd.Op == catalog.OpRaiseCluster { // a full node must be able to give its groups away
 		return true
@@ -124,4 +127,13 @@ func (n *Node) frees(cmd *catalogCommand) bool {
 		return tables.Removes(cmd.Table.Rows)
 	}
 	return cmd.Op == catalog.OpDropBase || cmd.Op == catalog.OpAbortRestore || cmd.Op == catalog.OpDropSegment || cmd.Op == catalog.OpDropTable
+}
+
+// storesRefusals says whether a change creates or writes a table of refusals. Both arguments may be nil.
+func storesRefusals(sch *schema.Schema, ch *catalog.TableChange) bool {
+	if sch == nil || ch == nil {
+		return false
+	}
+	t := cmp.Or(ch.Table, tableByID(sch, ch.ID))
+	return t != nil && t.Refusals
 }

@@ -18,8 +18,8 @@ import (
 // A quota keeps one tenant from filling the server. It counts the memory of a base's shards, of its system base, and of its look-ups and
 // lists. Leaders check it before they propose, since replicas need not agree on bytes. Deletes always pass.
 //
-// A small write may be an opt-out, and refusing that leads to a wrong mail. So small writes have a grace beyond the quota, and a reserve
-// when another tenant has filled the server.
+// Small writes have a grace beyond the quota, and a reserve when another tenant has filled the server. No mail depends on these: a
+// base without room sends none (room.go).
 
 const (
 	// smallWriteBytes is the encoded size up to which a command is small.

@@ -13,6 +13,7 @@ import (
 
 // openDelivery makes the part that delivers triggers, which registers its calls.
 func (n *Node) openDelivery() {
+	handleGroup(n, estimateUsageCall, host{n}.estimateUsageHere)
 	n.delivery = delivery.New(delivery.Config{
 		Member:        n.member,
 		Marker:        &n.marker,

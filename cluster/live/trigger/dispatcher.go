@@ -26,6 +26,7 @@ type Dispatcher struct {
 	openings chan struct{} // a token for each sender in proveNewest
 
 	failing deadline.Queue[schema.BaseID] // the bases in which a trigger may be failing
+	holds   sync.Map                      // the baseHold of each *worker that is on hold
 
 	mu    sync.Mutex
 	bases map[schema.BaseID]baseSenders // that have triggers
@@ -137,8 +138,9 @@ func (d *Dispatcher) follow(ctx context.Context, base schema.BaseID, running *sy
 // work runs the senders of one revision. When one fails, it backs off and starts another from the catalog's saved state.
 func (d *Dispatcher) work(ctx context.Context, t *catalog.Trigger, w *worker) {
 	for failures := 0; ctx.Err() == nil; failures++ {
+		d.awaitRelease(ctx, t, w)
 		t = d.current(t)
-		if t == nil {
+		if t == nil || ctx.Err() != nil {
 			return
 		}
 		s := &sender{Dispatcher: d, trigger: asSent(t), status: w.status, timers: w.timers, requests: w.requests}
@@ -147,7 +149,7 @@ func (d *Dispatcher) work(ctx context.Context, t *catalog.Trigger, w *worker) {
 		if err == nil || ctx.Err() != nil || d.current(t) == nil {
 			return
 		}
-		if errors.Is(err, errUpgraded) {
+		if errors.Is(err, errUpgraded) || errors.Is(err, errOnHold) {
 			continue
 		}
 		s.noteFailure(err)
@@ -181,6 +183,8 @@ type Status struct {
 	ShortOfMemory bool
 	// Backlog says that it leaves transitions in the feeds, for that reason or because enough of them wait.
 	Backlog bool
+	// Hold says why the trigger's base may not send. It is empty if it may.
+	Hold string
 
 	revision uint64    // the senders of earlier ones have ended
 	caughtUp time.Time // all that the feeds had by then is delivered or parked
@@ -215,9 +219,11 @@ func (s *status) update(change func(*Status)) {
 func (d *Dispatcher) Status(t *catalog.Trigger) (st Status) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if w := d.bases[t.Base].workers[t.ID]; w != nil {
+	w := d.bases[t.Base].workers[t.ID]
+	if w != nil {
 		w.status.update(func(s *Status) { st = *s })
 	}
+	st.Hold = d.shownHold(t, w)
 	st.Delivered = max(st.Delivered, t.Delivered)
 	st.forgetBrake(t) // the next sender may not have begun
 	return st
@@ -240,7 +246,9 @@ func (d *Dispatcher) Failing() (failing []*catalog.Trigger) {
 // those that are paused or failing. An erasure calls it.
 func (d *Dispatcher) Drain(ctx context.Context, base schema.BaseID) {
 	begin := time.Now()
-	d.await(ctx, base, func(t *catalog.Trigger, st Status) bool { return t.Paused || st.Failing || st.caughtUp.After(begin) })
+	d.await(ctx, base, func(t *catalog.Trigger, st Status) bool {
+		return t.Paused || st.Hold != "" || st.Failing || st.caughtUp.After(begin)
+	})
 }
 
 func (d *Dispatcher) await(ctx context.Context, base schema.BaseID, done func(*catalog.Trigger, Status) bool) {

@@ -273,6 +273,9 @@ func (g *gate) awaitAllowance(ctx context.Context, transitions int) error {
 		if err := wait.For(ctx, time.Duration(min(grows-now, time.Minute.Milliseconds()))*time.Millisecond); err != nil {
 			return err
 		}
+		if err := g.awaitTurn(ctx); err != nil { // a hold may have begun meanwhile
+			return err
+		}
 	}
 }
 

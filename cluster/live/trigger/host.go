@@ -37,6 +37,8 @@ type Host interface {
 	Events(t *catalog.Trigger) Events
 	// Producer returns a producer for the topic of a trigger that writes to Kafka.
 	Producer(t *catalog.Trigger) (Producer, error)
+	// CheckRoom returns an error while a base refuses writes for want of disk, memory or quota.
+	CheckRoom(ctx context.Context, base schema.BaseID) error
 	// Memory returns how many bytes the smallest node may use, 0 without a limit, and whether some node is running out of memory.
 	Memory() (limit int64, low bool)
 }

@@ -315,6 +315,9 @@ func (s *sender) awaitTurn(ctx context.Context) error {
 			return err
 		}
 	}
+	if s.holdOf(ctx, s.trigger.Base) != "" {
+		return errOnHold
+	}
 	if s.current(s.trigger) == nil { // PAUSE has answered, perhaps before ctx ends
 		return catalog.ErrRevised
 	}

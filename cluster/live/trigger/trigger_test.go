@@ -450,3 +450,5 @@ func (s *sliceStream) Sleep(ctx context.Context, _ int64) error { return s.Wait(
 func (*fixture) Reachable(context.Context, *catalog.Trigger, []catalog.Transition) ([]Recipient, error) {
 	return nil, nil
 }
+
+func (*fixture) CheckRoom(context.Context, schema.BaseID) error { return nil }

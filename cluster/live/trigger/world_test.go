@@ -442,3 +442,5 @@ func (w *worldOf) Sleep(ctx context.Context, _ int64) error { return w.Wait(ctx)
 func (*world) Reachable(context.Context, *catalog.Trigger, []catalog.Transition) ([]Recipient, error) {
 	return nil, nil
 }
+
+func (*world) CheckRoom(context.Context, schema.BaseID) error { return nil }

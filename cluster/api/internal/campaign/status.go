@@ -24,7 +24,9 @@ func StatusOf(c *catalog.Campaign, triggers []*catalog.Trigger, senders map[uint
 	parked, failure := parkedIn(triggers)
 	s.Failed += parked
 	var followUps, parkedFollowUps int64
+	var hold string
 	for _, t := range triggers {
+		hold = cmp.Or(hold, senders[t.ID].Hold)
 		delivered := int64(max(t.Delivered, senders[t.ID].Delivered))
 		s.Error = cmp.Or(strings.ReplaceAll(strings.Split(t.Reason, ", and RESUME TRIGGER")[0], "RESUME TRIGGER", "RESUME CAMPAIGN"), s.Error, senders[t.ID].Error)
 		if t.Campaign.Fallback {
@@ -48,6 +50,9 @@ func StatusOf(c *catalog.Campaign, triggers []*catalog.Trigger, senders map[uint
 	switch {
 	case IsPaused(triggers):
 		s.State = "paused"
+	case hold != "":
+		s.State = "paused"
+		s.Error = hold
 	case c.State != catalog.CampaignActive:
 	case s.Sent == 0 && clock < s.FirstDue-1: // the clock of a plan is a millisecond ahead
 		s.State = "scheduled"

@@ -36,6 +36,8 @@ type Host interface {
 	Clock(sch *schema.Schema) int64
 	// NewestSchema returns the current schema of the base of an older one.
 	NewestSchema(sch *schema.Schema) *schema.Schema
+	// CheckRoom returns an error while a base refuses writes for want of disk, memory or quota.
+	CheckRoom(ctx context.Context, base schema.BaseID) error
 	// DataReplica returns the node's replica of a data group, the zero value if it has none.
 	DataReplica(id rpc.GroupID) fsm.Replica
 

@@ -34,6 +34,11 @@ func (d *Manager) SaveProgress(ctx context.Context, base schema.BaseID, p *catal
 	return d.host.ProposeCatalogAsLeader(ctx, cmd)
 }
 
+// CheckRoom implements trigger.Host.
+func (h senderHost) CheckRoom(ctx context.Context, base schema.BaseID) error {
+	return h.d.host.CheckRoom(ctx, base)
+}
+
 // Open subscribes to a trigger's segment.
 func (h senderHost) Open(ctx context.Context, t *catalog.Trigger) (trigger.Stream, error) {
 	sch := h.d.cat.BaseByID(t.Base)

@@ -47,3 +47,6 @@ func (d *Manager) StatusOfAll(ctx context.Context) (map[uint64]trigger.Status, e
 
 // Failing returns the triggers that this node fails to deliver. Calls must not overlap.
 func (d *Manager) Failing() []*catalog.Trigger { return d.senders.Failing() }
+
+// Holds returns the bases whose senders on this node are on hold, each with the reason.
+func (d *Manager) Holds() map[schema.BaseID]string { return d.senders.Holds() }

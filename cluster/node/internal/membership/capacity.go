@@ -268,6 +268,53 @@ func (n *Member) CheckCapacity(id groupID, g *replica.Group, commands []replica.
 	return cm.othersShortage(t, id, g)
 }
 
+// CheckRoom returns an error if one of some groups refuses writes for want of disk or memory. It goes by the nodes' reports, so this
+// node needs no replica of them.
+func (n *Member) CheckRoom(groups []groupID) error {
+	own := n.capacity.measure().Short
+	t := n.cat.Placement()
+	switch {
+	case t != nil && n.marker.InCluster():
+	case own.Memory:
+		return admission.FullError("the server")
+	case own.Disk:
+		return errors.New("the disk of the server is almost full, so writes are refused")
+	default:
+		return nil
+	}
+	for _, id := range groups {
+		if err := n.capacity.checkVoters(t, id, own); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkVoters returns the refusal of a voter that is short, if the others that are up are no majority.
+func (cm *capacityMonitor) checkVoters(t *placement.Table, id groupID, own shortage) (refusal error) {
+	voters, withCapacity := 0, 0
+	for _, r := range t.Groups[id].Replicas {
+		if r.Role != placement.Voter {
+			continue
+		}
+		voters++
+		short, up := own, true
+		if r.Node != cm.node.id {
+			short = cm.capacityOf(r.Node).Short
+			up = cm.node.health.reports.get(r.Node).up
+		}
+		if short.any() {
+			refusal = short.refusal(t.NameOf(r.Node))
+		} else if up {
+			withCapacity++
+		}
+	}
+	if withCapacity > voters/2 {
+		return nil
+	}
+	return refusal
+}
+
 // MemoryExhausted says whether some node has no memory left even for the smallest write.
 func (n *Member) MemoryExhausted() bool {
 	for node := range n.members() {
