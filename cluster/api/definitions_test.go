@@ -127,7 +127,7 @@ var noDefinitions = strings.Fields(`
 	Campaign.Base Campaign.Version Campaign.Revision Campaign.Error Campaign.CreatedAt Campaign.SentAt Campaign.EndedAt Campaign.Plan Campaign.PlanClock
 	Campaign.MostRecipients Campaign.Counts TriggerDefinition.Campaign
 
-	BaseOptions.Frozen BaseOptions.Lineage Trigger.KeyID Trigger.KeyBase Campaign.KeyBase
+	BaseOptions.Frozen BaseOptions.Lineage Trigger.KeyID Trigger.KeyBase Campaign.KeyBase Trigger.KeyScopes Campaign.KeyTenant
 `)
 
 // fieldComparison compares stored definitions field by field, and notes which fields have a value anywhere.
@@ -215,7 +215,7 @@ func TestDefinitionsForgetNothing(t *testing.T) {
 		}
 	}
 	state, _ := reflect.TypeFor[catalog.Catalog]().FieldByName("st")
-	known := strings.Fields("Bases Triggers Channels Campaigns Sources  Cluster NextBase Loads Merges Operations Backups Placement Suppressions Versions Stalls Principals Unpurged Erasing Created Restoring")
+	known := strings.Fields("Bases Triggers Channels Campaigns Sources  Cluster NextBase Loads Merges Operations Backups Placement Suppressions Versions Stalls Principals Unpurged Erasing Created Restoring Tenants Protections")
 	for field := range state.Type.Fields() {
 		if !slices.Contains(known, field.Name) {
 			t.Errorf("the catalog has %s: if those are definitions, add them to catalog.Definitions; then list the name here", field.Name)

@@ -286,11 +286,11 @@ func TestReplacingKeepsUnsubscribesAndCredentials(t *testing.T) {
 	f.do("DELETE FROM contacts WHERE ok")
 	key := cat.Source(shop(), "web").Key
 	done := f.restore(node.OnlineRestore{Replace: true})
-	if text := fmt.Sprint(done); !strings.Contains(text, "leaked has no key") || !strings.Contains(text, "SKIP BEFORE") || len(done.Resume) != 3 {
+	if text := fmt.Sprint(done); !strings.Contains(text, "leaked has no key") || !strings.Contains(text, "SKIP BEFORE") || len(done.Resume) != 2 {
 		t.Error(text)
 	}
 	f.reaches("a", "twin")
-	f.answers("CREATE CHANNEL news ADDRESS email CONSENT (ok); SELECT id FROM contacts WHERE REACHABLE BY news", "b")
+	f.answers("SELECT id FROM contacts WHERE REACHABLE BY news", "b")
 	f.says("SHOW USAGE", "7340032")
 	if src := cat.SourceWithKey(key, 0); src == nil || src.Base != shop() || cat.SourceWithKey(firstKey, 0) != nil || cat.SourceWithKey(leakedKey, 0) != nil {
 		t.Error("the keys of sources are not those of before the restore")

@@ -95,6 +95,8 @@ func (s *Store) Verify(ctx context.Context, m *Manifest) error {
 	if err := s.Read(ctx, m.Files, func(File, io.Reader) error { return nil }); err != nil {
 		return err
 	}
-	_, err := s.Ledger(ctx, m.Salt)
-	return err
+	if _, err := s.Ledger(ctx, m.Salt); err != nil {
+		return err
+	}
+	return s.verifyProtections(ctx, m.Salt)
 }

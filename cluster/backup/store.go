@@ -7,6 +7,7 @@
 //	blobs/xx/SHA256        a piece of an image or of a feed's file, compressed; backups share them
 //	backups/ID             the manifest; it is written last, so a backup exists if and only if its manifest does
 //	erasures/SALT/SHA256   entries of the ledger of erased contacts; they belong to no backup and are never dropped
+//	protections/SALT/…     what else no restore may undo, by tenant (protections.go)
 //	writers/ID             a node or a cluster that writes here
 //	locks/KIND/RANDOM      a backup or a pruning is under way
 //

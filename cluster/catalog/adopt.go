@@ -28,6 +28,9 @@ func (c *Catalog) adoptBase(in *Command) (Result, error) {
 	}
 	now := c.baseByID(in.Base)
 	next := c.withResolvedKeys(adopted(now, in.Schema))
+	if now != nil && c.st.Cluster >= VersionOfProtections {
+		next.Options.Lineage = now.Options.Lineage // shards do not know it
+	}
 	if now != nil {
 		c.removeBase(now.Name)
 	}

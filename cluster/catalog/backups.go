@@ -69,6 +69,9 @@ type StoreState struct {
 	Needs   int        `json:"needs,omitempty"`
 	Problem string     `json:"problem,omitempty"`
 	Last    BackupMade `json:"last,omitzero"`
+	// Protected is the Sequence up to which it has the protections. Unprotected says why it has failed to get later ones.
+	Protected   int64  `json:"protected,omitempty"`
+	Unprotected string `json:"unprotected,omitempty"`
 }
 
 // BackupMade describes a backup that succeeded.
@@ -89,6 +92,10 @@ func (s StoreState) With(news StoreState) StoreState {
 	}
 	if s.Has = max(s.Has, news.Has); !s.Lacks() {
 		s.Needs, s.Problem = 0, ""
+	}
+	if news.Protected > s.Protected || news.Protected == s.Protected && news.Unprotected != "" {
+		s.Protected = news.Protected
+		s.Unprotected = news.Unprotected
 	}
 	s.Last = cmp.Or(news.Last, s.Last)
 	return s
@@ -131,6 +138,7 @@ func (c *Catalog) KeepOnly(name string) (*schema.Schema, error) {
 	}
 	c.st.Restoring = nil
 	c.st.Backups = Backups{}
+	c.st.Protections.Pending = nil
 	c.st.Unpurged = nil // nothing of the others reaches its disk
 	return kept, nil
 }

@@ -60,8 +60,9 @@ type Campaign struct {
 	// MostRecipients is how many the review allows for; nil without a review.
 	MostRecipients *int64         `json:"most_recipients,omitempty"`
 	Counts         CampaignCounts `json:"counts,omitzero"`
-	// KeyBase is that of its triggers. The catalog sets it.
-	KeyBase schema.BaseID `json:"key_base,omitempty"`
+	// KeyTenant, or else KeyBase, is in the keys of its mails. The catalog sets them.
+	KeyTenant TenantID      `json:"key_tenant,omitempty"`
+	KeyBase   schema.BaseID `json:"key_base,omitempty"`
 }
 
 // CampaignCounts are those of the moment at which a campaign was last planned, or lost its triggers.
@@ -173,11 +174,12 @@ func (c *Catalog) changeCampaign(index uint64, in *Command) error {
 	case ch.Next != nil && ch.Next.State == CampaignDraft && ch.Next.Missing(s) != "":
 		return ErrStale
 	}
-	keyBase := s.Options.Lineage.Ledger
+	var old *Campaign
 	if i >= 0 {
-		keyBase = all[i].KeyBase
+		old = all[i]
 	}
-	triggers, err := c.withCampaignTriggers(index, s, ch, keyBase)
+	keys := c.keysOfCampaign(s, old, ch)
+	triggers, err := c.withCampaignTriggers(index, s, ch, keys)
 	if err != nil {
 		return err
 	}
@@ -186,7 +188,8 @@ func (c *Catalog) changeCampaign(index uint64, in *Command) error {
 	}
 	if ch.Next != nil {
 		ch.Next.Revision = index
-		ch.Next.KeyBase = keyBase
+		ch.Next.KeyBase = keys.base
+		ch.Next.KeyTenant = keys.tenant
 	}
 	switch {
 	case ch.Next == nil:
@@ -214,14 +217,17 @@ func (c *Catalog) signalCampaignsChanged() {
 const siblingShift = 50
 
 // withCampaignTriggers returns a copy of a base's triggers that has the new ones of a change.
-func (c *Catalog) withCampaignTriggers(index uint64, s *schema.Schema, ch *CampaignChange, keyBase schema.BaseID) ([]*Trigger, error) {
+func (c *Catalog) withCampaignTriggers(index uint64, s *schema.Schema, ch *CampaignChange, keys campaignKeys) ([]*Trigger, error) {
 	all := slices.Clone(c.st.Triggers[s.Base])
 	if len(ch.Triggers) == 0 {
 		return all, nil
 	}
 	for n, put := range ch.Triggers {
 		t := &Trigger{ID: index | uint64(n)<<siblingShift, Base: s.Base, Name: put.Name, TriggerDefinition: *put.Definition, Position: put.Position}
-		t.KeyBase = keyBase
+		t.KeyBase = keys.base
+		if keys.tenant != "" {
+			t.KeyScopes = []KeyScope{{Tenant: keys.tenant}}
+		}
 		if err := c.followChannel(t); err != nil {
 			return nil, err
 		}

@@ -80,7 +80,7 @@ const (
 
 var ops = slices.Concat([]Op{
 	OpSetPlacement, OpAddToBackups, OpChangePrincipal, OpBeginMerge, OpExtendMerge, OpEndMerge, OpRotateSecret, OpSetStalls, OpChangeStore,
-	OpChangeSuppressions, OpDropVersions, OpAddIdentities, OpNoteMergeCopies, OpChangeCampaign, OpNoteErasure,
+	OpChangeSuppressions, OpDropVersions, OpAddIdentities, OpNoteMergeCopies, OpChangeCampaign, OpNoteErasure, OpKeepProtection,
 }, firstOps, sourceOps, restoreOps)
 
 // commandVersion is the newest version of a Command that this program knows. It rises where the fields stay and their
@@ -130,6 +130,10 @@ type Command struct {
 	Erasure *ErasureChange `json:"erasure,omitempty"`
 	// Restore is for the restoreOps.
 	Restore *RestoreChange `json:"restore,omitempty"`
+	// Tenant is for OpCreateBase.
+	Tenant TenantID `json:"tenant,omitempty"`
+	// Protection is for OpKeepProtection.
+	Protection *Protection `json:"protection,omitempty"`
 
 	stamp int64 // of its entry in the log
 }
@@ -187,6 +191,10 @@ type state struct {
 	Unpurged []DroppedBase              `json:"unpurged,omitempty"`
 	Erasing  map[schema.BaseID][]string `json:"erasing,omitempty"`
 	Created  map[schema.BaseID]int64    `json:"created,omitempty"`
+	// Tenants has the bases with a random id.
+	Tenants map[schema.BaseID]TenantID `json:"tenants,omitempty"`
+	// Protections are those on their way to the stores of backups.
+	Protections ProtectionLog `json:"protections,omitzero"`
 	// Restoring has the bases that are being restored.
 	Restoring map[schema.BaseID]*Restoring `json:"restoring,omitempty"`
 	// Principals are the tokens and users.
@@ -334,8 +342,10 @@ func (c *Catalog) apply(index uint64, in *Command) (Result, error) {
 	c.revision++
 	c.applied = index
 	before := c.st.Bases[in.Name]
+	logChanges := c.watchProtections(in)
 	res, err := c.applyLocked(index, in)
 	if err == nil {
+		logChanges()
 		c.noteOperation(in)
 		c.outdateDrafts(index, before)
 	}
@@ -390,7 +400,10 @@ func (c *Catalog) applyLocked(index uint64, in *Command) (Result, error) {
 		return Result{}, nil
 	case OpChangeStore:
 		c.st.Backups.change(in.Store)
+		c.trimProtections()
 		return Result{}, nil
+	case OpKeepProtection:
+		return Result{}, c.keepProtection(index, in)
 	case OpSetPlacement:
 		return Result{}, c.setPlacement(in.Placement)
 	case OpBeginRestore, OpStageRestore, OpInstallRestore, OpPublishRestore, OpAbortRestore:
@@ -424,6 +437,9 @@ func (c *Catalog) createBase(in *Command) (Result, error) {
 	}
 	s := schema.New(c.st.NextBase, in.Name, *in.Options)
 	c.st.NextBase++
+	if in.Tenant != "" {
+		setEntry(&c.st.Tenants, s.Base, in.Tenant)
+	}
 	c.addBase(s)
 	if c.st.Cluster >= VersionOfTenants {
 		setEntry(&c.st.Created, s.Base, in.stamp)
@@ -452,6 +468,9 @@ func (c *Catalog) dropBase(in *Command) (Result, error) {
 		return Result{}, c.noBase(in.Name)
 	}
 	c.noteDropped(s, false)
+	if len(in.Backups.Ledger) > 0 {
+		c.logErasedTenant(in.stamp, s)
+	}
 	c.st.Backups.Ledger = append(c.st.Backups.Ledger, in.Backups.Ledger...)
 	c.forgetBase(s)
 	return Result{Schema: s}, nil
@@ -462,6 +481,7 @@ func (c *Catalog) forgetBase(s *schema.Schema) {
 	c.removeBase(s.Name)
 	delete(c.st.Erasing, s.Base)
 	delete(c.st.Created, s.Base)
+	delete(c.st.Tenants, s.Base)
 	delete(c.rows, s.Base)
 	maps.DeleteFunc(c.st.Merges, func(_ string, m Merge) bool { return m.Base == s.Base })
 	delete(c.st.Triggers, s.Base)

@@ -19,6 +19,7 @@ func (c *Catalog) SnapshotOf(bases []uint32) (replica.Image, error) {
 	defer c.mu.RUnlock()
 	part := c.emptyLike()
 	part.st.Backups = Backups{Salt: c.st.Backups.Salt, Ledger: c.st.Backups.Ledger}
+	part.st.Protections.Sequence = c.st.Protections.Sequence
 	for _, base := range bases {
 		part.addShare(c.shareOf(schema.BaseID(base)))
 	}

@@ -28,6 +28,7 @@ type baseState struct {
 	Suppressions *Suppressions       `json:"suppressions,omitempty"`
 	Versions     *segmentVersions    `json:"versions,omitempty"`
 	Created      int64               `json:"created,omitempty"`
+	Tenant       TenantID            `json:"tenant,omitempty"`
 
 	changed uint64 // see replica.Part
 }
@@ -68,8 +69,12 @@ func (st *state) split() (bases map[schema.BaseID]*baseState, rest state) {
 	for base, at := range st.Created {
 		of(base).Created = at
 	}
+	for base, id := range st.Tenants {
+		of(base).Tenant = id
+	}
 
 	rest = *st
+	rest.Tenants = nil
 	rest.Created = nil
 	rest.Bases = map[string]*schema.Schema{}
 	rest.Loads = map[string]*Load{}
@@ -105,6 +110,9 @@ func (st *state) join(b *baseState) {
 	}
 	if b.Suppressions != nil {
 		setEntry(&st.Suppressions, b.Base, b.Suppressions)
+	}
+	if b.Tenant != "" {
+		setEntry(&st.Tenants, b.Base, b.Tenant)
 	}
 	if b.Created != 0 {
 		setEntry(&st.Created, b.Base, b.Created)

@@ -31,6 +31,8 @@ type RestoreChange struct {
 	FrozenAt uint64 `json:"frozen_at,omitempty"`
 	// LedgerBytes is how much of the ledger of erasures was repeated. The command fails with ErrStale if there is more.
 	LedgerBytes int `json:"ledger_bytes,omitempty"`
+	// Defined is the same for ProtectionLog.Defined.
+	Defined int64 `json:"defined,omitempty"`
 }
 
 // Restoring is a restore that is under way. One that was handed out is never changed, only replaced.
@@ -140,7 +142,7 @@ func (c *Catalog) publishRestore(index uint64, in *Command) error {
 	switch {
 	case hidden == nil:
 		return ErrRestoreAborted
-	case len(c.st.Backups.Ledger) != in.Restore.LedgerBytes:
+	case len(c.st.Backups.Ledger) != in.Restore.LedgerBytes, c.st.Protections.Defined != in.Restore.Defined:
 		return ErrStale
 	case c.st.Bases[in.NewName] != old || c.successor(hidden.LedgerID()) != old:
 		return diag.New(diag.Conflict, diag.Span{}, "the base %q was created, renamed or restored by somebody else meanwhile", in.NewName).

@@ -14,6 +14,9 @@ func (c *Catalog) inherit(index uint64, old, sch *schema.Schema) error {
 		return err
 	}
 	sch.Version = max(sch.Version, old.Version+1) // clients know schemas by name and version
+	if c.st.Cluster >= VersionOfProtections {
+		sch.NextAttr = max(sch.NextAttr, old.NextAttr) // masks know attributes by their ids
+	}
 	sch.Options.Quota = old.Options.Quota
 	c.st.Principals.MoveGrants(index, old.Base, sch.Base)
 	c.inheritSourceCredentials(old.Base, sch.Base)
@@ -21,24 +24,15 @@ func (c *Catalog) inherit(index uint64, old, sch *schema.Schema) error {
 	return nil
 }
 
-// inheritRefusals goes by tables, not by channels: a table outlasts its channel.
-func (c *Catalog) inheritRefusals(index uint64, old, sch *schema.Schema) (err error) {
+// inheritRefusals covers those that came while the restore ran, so that a stream of them cannot keep it from ending.
+func (c *Catalog) inheritRefusals(index uint64, old, sch *schema.Schema) error {
 	rows := maps.Collect(maps.All(c.rows[sch.Base]))
 	for _, t := range old.Tables {
 		if !t.Refusals {
 			continue
 		}
-		words := c.rows[old.Base][t.ID].Words()
-		t.ID = sch.Refusals(t.Name)
-		if t.ID == 0 {
-			t.ID = NextTable(sch)
-			if err := addTable(sch, rows, &t, index); err != nil {
-				return err
-			}
-		}
-		rows[t.ID], _, err = rows[t.ID].ApplyWords(words, index)
-		if err != nil {
-			return misfit(err)
+		if err := mergeRefusals(sch, rows, t, c.rows[old.Base][t.ID].Words(), index); err != nil {
+			return err
 		}
 	}
 	c.rows[sch.Base] = rows

@@ -292,6 +292,9 @@ func (c *Catalog) changeRows(index uint64, in *Command) (Result, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.rows[in.Base] = all
+	if i := tableAt(sch, in.Table.ID); i >= 0 && sch.Tables[i].Refusals && next != t {
+		c.logProtections(in.stamp, sch, Protection{Subject: Subject{Kind: RefusalsSubject, Name: sch.Tables[i].Name}, Rows: [][]byte{in.Table.Rows}})
+	}
 	if widened := c.withResolvedKeys(sch); widened != sch {
 		c.replaceSchema(widened)
 		c.revision++

@@ -93,6 +93,8 @@ type Trigger struct {
 	// KeyID and KeyBase, unless they are 0, take the place of ID and Base in idempotency keys, which a restore must not change.
 	KeyID   uint64        `json:"key_id,omitempty"`
 	KeyBase schema.BaseID `json:"key_base,omitempty"`
+	// KeyScopes has the tenant in which it was created, and one more for each copy since.
+	KeyScopes []KeyScope `json:"key_scopes,omitempty"`
 }
 
 // IDInKeys returns the id with which the trigger was created.
@@ -278,6 +280,9 @@ func (c *Catalog) addTrigger(index uint64, s *schema.Schema, ch *TriggerChange) 
 		return ErrStale
 	}
 	t := &Trigger{ID: index, Base: s.Base, Name: ch.Name, TriggerDefinition: *ch.Definition, Position: ch.Position, Paused: ch.Paused}
+	if c.st.Cluster >= VersionOfProtections {
+		t.KeyScopes = []KeyScope{{Tenant: c.tenant(s)}}
+	}
 	if err := c.followChannel(t); err != nil {
 		return err
 	}

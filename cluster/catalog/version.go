@@ -104,6 +104,10 @@ const VersionOfTimeSpellings = 12
 // VersionOfHolds is the first version of the cluster under which a freeze leaves the pauses of triggers alone, and takes PAUSE and CANCEL.
 const VersionOfHolds = 12
 
+// VersionOfProtections is the first version of the cluster under which tenants have random ids, and the stores of backups get their
+// protections.
+const VersionOfProtections = 12
+
 // VersionOfOrder is the first version of the cluster with the order of messages, tombstones and suppressions.
 const VersionOfOrder = 6
 
@@ -164,6 +168,8 @@ const VersionOfCopyDefaults = 9
 // NeedsVersion returns the first version of the cluster whose programs know the command.
 func (c *Command) NeedsVersion() uint64 {
 	switch {
+	case c.Tenant != "", c.Protection != nil:
+		return VersionOfProtections
 	case c.Table != nil && c.Table.Table != nil && c.Table.Table.KeyKind != schema.KindNull:
 		return VersionOfKeyTypes
 	case c.Table != nil && (tables.IsExtended(c.Table.Rows) || c.Table.Table != nil && c.Table.Table.Inferred):

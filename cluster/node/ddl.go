@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	cryptorand "crypto/rand"
 	"errors"
 	"math/rand/v2"
 
@@ -22,7 +23,9 @@ const kindCatalog = catalog.KindCatalog
 // CreateBase makes a base, in the groups that have the fewest.
 func (n *Node) CreateBase(ctx context.Context, name string, opt schema.BaseOptions) (*schema.Schema, error) {
 	opt.First = leastLoadedGroups(n.cat.GroupShares(), opt.Spread)
-	res, err := n.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpCreateBase, Name: name, Options: &opt})
+	tenant, lineage := n.cat.NewTenant(cryptorand.Reader)
+	opt.Lineage = lineage
+	res, err := n.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpCreateBase, Name: name, Options: &opt, Tenant: tenant})
 	return res.Schema, err
 }
 

@@ -31,7 +31,7 @@ func (n *Node) proposeCatalog(ctx context.Context, cmd *catalogCommand) (catalog
 		return catalogResult{}, err
 	}
 	var res asJSON[catalogResult]
-	err = n.onceInCatalog(ctx, func(producer command.Producer) (err error) {
+	err = n.onceInCatalog(ctx, cmd.Base, func(producer command.Producer) (err error) {
 		p.Producer = producer
 		res, err = catalogWriteCall.CallOnce(ctx, n.router, p)
 		return err
@@ -39,8 +39,9 @@ func (n *Node) proposeCatalog(ctx context.Context, cmd *catalogCommand) (catalog
 	return res.value, err
 }
 
-// onceInCatalog repeats an attempt at the catalog's leader under one producer, and then catches up with that leader.
-func (n *Node) onceInCatalog(ctx context.Context, attempt func(command.Producer) error) error {
+// onceInCatalog repeats an attempt at the catalog's leader under one producer, and then catches up with that leader. If the command
+// has changed a protection of its base, the stores of backups get that before the caller is answered.
+func (n *Node) onceInCatalog(ctx context.Context, base schema.BaseID, attempt func(command.Producer) error) error {
 	session := n.acquireSession(metaGroup)
 	defer n.releaseSession(metaGroup, session)
 	producer := session.next()
@@ -55,6 +56,9 @@ func (n *Node) onceInCatalog(ctx context.Context, attempt func(command.Producer)
 		_ = n.SyncCatalog(ctx) // the outcome stands, and the next request catches up or says why it cannot
 	}
 	noteIndex(ctx, metaGroup, n.meta.Applied())
+	if err == nil {
+		n.backups.AwaitProtections(ctx, base)
+	}
 	return err
 }
 
@@ -101,7 +105,7 @@ func (n *Node) frees(cmd *catalogCommand) bool {
 	if cmd.Op == catalog.OpDropVersions || cmd.Op == catalog.OpAddIdentities || cmd.Op == catalog.OpNoteErasure { // each is a step of an erasure
 		return true
 	}
-	if cmd.Stops() || storesRefusals(n.cat.BaseByID(cmd.Base), cmd.Table) {
+	if cmd.Stops() || cmd.Op == catalog.OpKeepProtection || storesRefusals(n.cat.BaseByID(cmd.Base), cmd.Table) {
 		return true
 	}
 	if cmd.Schema != nil && cmd.Op != catalog.OpExtend {

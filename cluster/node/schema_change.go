@@ -101,7 +101,7 @@ func (sc *schemaChanger) changeBy(ctx context.Context, now *schema.Schema, cmd *
 func (sc *schemaChanger) requestChange(ctx context.Context, req schemaChange) (*schema.Schema, error) {
 	var a schemaChanged
 	// Every attempt after the first may find its own change committed by an earlier leader.
-	err := sc.node.onceInCatalog(ctx, func(producer command.Producer) (err error) {
+	err := sc.node.onceInCatalog(ctx, req.From.Base, func(producer command.Producer) (err error) {
 		req.Command.Producer = producer
 		a, err = changeSchemaCall.CallOnce(ctx, sc.node.router, req)
 		req.Again = true

@@ -106,7 +106,7 @@ func (n *Node) proposeLiveRows(ctx context.Context, cmd *catalogCommand) (_ cata
 		return catalogResult{}, err
 	}
 	var res asJSON[catalogResult]
-	err = n.onceInCatalog(ctx, func(producer command.Producer) (err error) {
+	err = n.onceInCatalog(ctx, cmd.Base, func(producer command.Producer) (err error) {
 		req.Command.Producer = producer
 		res, err = liveRowsCall.CallOnce(ctx, n.router, req)
 		return err

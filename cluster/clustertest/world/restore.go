@@ -103,6 +103,8 @@ func (t turn) restoreShop(kind string, restore func() (printed []string)) {
 	for _, statement := range printed {
 		t.tryRun(statement)
 	}
+	// A restore that is repeated after a lost answer finds the sources paused, and prints nothing for them.
+	t.resumeSources()
 	for _, m := range t.mailings() {
 		if !m.seenDone.IsZero() && m.seenDone.Before(r.backup.began) {
 			continue
@@ -145,10 +147,14 @@ func (t turn) reshard() bool {
 	return true
 }
 
-func (w *world) resumeAll() {
+func (w *world) resumeSources() {
 	for _, s := range sources {
 		w.run("RESUME SOURCE " + s.name)
 	}
+}
+
+func (w *world) resumeAll() {
+	w.resumeSources()
 	for _, m := range unfinished(w.mailings()) {
 		if !m.isPaused() {
 			w.tryRun("RESUME " + m.String())

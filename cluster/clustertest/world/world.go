@@ -230,8 +230,7 @@ func (w *world) finish() {
 func (w *world) pendingWork() string {
 	for _, r := range w.ask("SHOW CAMPAIGNS") {
 		isOver := slices.Contains([]string{"draft", "done", "cancelled"}, r["state"])
-		staysPaused := r["state"] == "paused" && w.mailingNamed(r["campaign"]).isCancelled() // a restore has undone its CANCEL
-		if !isOver && !staysPaused {
+		if !isOver {
 			return "campaign " + r["campaign"] + " is " + r["state"] + " " + r["last_error"]
 		}
 	}

@@ -22,7 +22,11 @@ import (
 
 // campaignKey returns the key of a campaign's mail, which is the same under every plan and trigger.
 func campaignKey(t *catalog.Trigger, contact string) string {
-	return digest(fmt.Appendf(nil, "campaign %d %q %t %s", cmp.Or(t.KeyBase, t.Base), t.Campaign.Name, t.Campaign.Fallback, contact))
+	owner := string(t.TenantInKeys(0))
+	if owner == "" {
+		owner = fmt.Sprint(cmp.Or(t.KeyBase, t.Base))
+	}
+	return digest(fmt.Appendf(nil, "campaign %s %q %t %s", owner, t.Campaign.Name, t.Campaign.Fallback, contact))
 }
 
 // asSent returns a trigger as its sender must treat it.

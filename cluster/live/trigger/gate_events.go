@@ -26,9 +26,9 @@ func eventKey(t *catalog.Trigger, tr *Transition) string {
 		return campaignKey(t, tr.Contact)
 	}
 	if id, unique := tr.Event.UniqueID(); unique {
-		return digest(fmt.Appendf(nil, "event %d %q %x %s", t.IDInKeys(), t.Name, id, cmp.Or(tr.Event.Origin(), tr.Contact)))
+		return digest(fmt.Appendf(keyPrefix(t, tr), "event %d %q %x %s", t.IDInKeys(), t.Name, id, cmp.Or(tr.Event.Origin(), tr.Contact)))
 	}
-	return digest(fmt.Appendf(nil, "%d %d %d  %s", t.IDInKeys(), tr.numberInKey(), tr.At, tr.Contact))
+	return digest(fmt.Appendf(keyPrefix(t, tr), "%d %d %d  %s", t.IDInKeys(), tr.numberInKey(), tr.At, tr.Contact))
 }
 
 // LedgerKeyOfEvent returns the key that a trigger gives an event of the feed when it reads it.

@@ -208,7 +208,7 @@ func keyOf(t *catalog.Trigger, tr *Transition) string {
 	// A restored backup derives what time has caused once more, later and under other numbers. So these keys have neither the number
 	// nor the instant of recording. The name tells triggers apart that got the same id in the original and in its copy.
 	if tr.Epoch != 0 {
-		return digest(fmt.Appendf(nil, "due %d %q %d %d %t %s", t.IDInKeys(), t.Name, tr.Epoch, tr.Due, tr.Entered, tr.Contact))
+		return digest(fmt.Appendf(keyPrefix(t, tr), "due %d %q %d %d %t %s", t.IDInKeys(), t.Name, tr.Epoch, tr.Due, tr.Entered, tr.Contact))
 	}
 	// Each FROM START gives the members new keys, so that the receiver does not drop them.
 	var listing string
@@ -216,8 +216,11 @@ func keyOf(t *catalog.Trigger, tr *Transition) string {
 		listing = fmt.Sprint(t.Rewound, tr.After) // a contact that is deleted and made again may be listed twice
 	}
 	// The instant is in the key because a restored backup gives the same numbers to other transitions.
-	return digest(fmt.Appendf(nil, "%d %d %d %s %s", t.IDInKeys(), tr.numberInKey(), tr.At, listing, tr.Contact))
+	return digest(fmt.Appendf(keyPrefix(t, tr), "%d %d %d %s %s", t.IDInKeys(), tr.numberInKey(), tr.At, listing, tr.Contact))
 }
+
+// keyPrefix keeps the keys of tenants apart. The rest of a key is made of counters and names, which repeat in copies and in other clusters.
+func keyPrefix(t *catalog.Trigger, tr *Transition) []byte { return []byte(t.TenantInKeys(tr.At)) }
 
 // numberInKey returns the number under which the transition was first recorded.
 func (tr *Transition) numberInKey() uint64 { return tr.Number + uint64(tr.KeyOffset) }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/cluster/node/internal/datadir"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
@@ -26,6 +27,8 @@ type Keeper struct {
 
 	// These count the backups of this node since its start.
 	succeeded, failed, prunesFailed, running atomic.Int64
+
+	sending wait.Mutex // held while protections go to the stores that are well
 
 	marked sync.Map // by location: the cluster whose id this node has left there
 	parts  sync.Map // by location: the *backup.Parts of this node's last backup
@@ -130,6 +133,10 @@ func (k *Keeper) BackupToStore(ctx context.Context, job StoreBackup) (done backu
 		k.sendErasures(ctx, ledgerTimeout, func(s catalog.BackupStore) bool { return s.Location == job.Location && s.Lacks() }))
 	if unrecorded != nil {
 		k.cfg.Logger.Warn("the backup is whole, but metrics and alarms do not know of it", "store", job.Location, "err", unrecorded)
+	}
+	k.sendProtections(ctx, func(s catalog.BackupStore) bool { return s.Location == job.Location })
+	if err := compactProtections(ctx, store, backup.Salt(k.cat.Backups().Salt)); err != nil {
+		k.cfg.Logger.Warn("the backup is whole, but the ledger of unsubscribes could not be compacted", "store", job.Location, "err", err)
 	}
 	return done, nil
 }

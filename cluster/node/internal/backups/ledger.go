@@ -20,6 +20,8 @@ const (
 	ledgerName = "erasures"
 	// ledgerSaltName stands beside it if the folder has only a part of the database, and so not its salt.
 	ledgerSaltName = "erasures-salt"
+	// protectionsName stands beside it if bases have got protections after the backup.
+	protectionsName = "protections"
 )
 
 func (n *localNode) addToBackups(ctx context.Context, more catalog.Backups) error {
@@ -65,6 +67,7 @@ func (k *Keeper) DropErased(ctx context.Context, sch *schema.Schema) (dropped bo
 	if err := k.host.ProposeCatalog(ctx, cmd); err != nil {
 		return false, err
 	}
+	k.sendProtections(ctx, isWell)
 	return true, k.sendErasures(ctx, ledgerTimeout, func(catalog.BackupStore) bool { return true })
 }
 

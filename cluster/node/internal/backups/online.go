@@ -19,8 +19,8 @@ import (
 //  1. Reserve new ids in the catalog.
 //  2. Read the base's shards one by one, and fill new ones through the logs of their groups (online_shards.go).
 //  3. Install its definitions under a hidden name.
-//  4. Repeat the erasures since the backup (replay.go).
-//  5. Publish it under its name, in the place of the base that it replaces. If more was erased meanwhile, go back to step 4.
+//  4. Repeat the erasures and the protections since the backup (replay.go, protections_replay.go).
+//  5. Publish it under its name, in the place of the base that it replaces. If more have come meanwhile, go back to step 4.
 //
 // Step 5 is one command, and nothing is visible before it. What a failure leaves behind is dropped and purged (online_abort.go).
 
@@ -37,15 +37,12 @@ type OnlineRestore struct {
 	Replace bool
 }
 
-// asksForCopy says that the new base is a separate one, whatever has become of the original.
-func (job OnlineRestore) asksForCopy() bool { return job.As != job.Base && !job.Replace }
-
 // RestoredBase is the result of an OnlineRestore.
 type RestoredBase struct {
 	Backup string
 	Base   string
 	Spread int
-	// Resume has the statements that start the triggers, campaigns and sources which were running in the backup.
+	// Resume has the statements that start the triggers, campaigns and sources which ran in the backup, and were not stopped since.
 	Resume   []string
 	Warnings []string
 }
@@ -60,6 +57,7 @@ type onlineRestore struct {
 	replaces     schema.BaseID  // 0, or that of original
 	rebased      *catalog.Catalog
 	target       *schema.Schema // as rebased has it
+	protector    *protector
 }
 
 // publishAttempts is how often a restore catches up with the erasures that came meanwhile.
@@ -100,7 +98,8 @@ func (o *onlineRestore) run(ctx context.Context) error {
 	if err := cmp.Or(o.findOriginal(), o.checkSpread(), o.checkStillFrozen()); err != nil {
 		return err
 	}
-	begun, err := o.host.BeginRestore(context.WithoutCancel(ctx), o.options())
+	newTenant, lineage := o.identity()
+	begun, err := o.host.BeginRestore(context.WithoutCancel(ctx), o.options(lineage))
 	if err != nil {
 		return err
 	}
@@ -111,6 +110,8 @@ func (o *onlineRestore) run(ctx context.Context) error {
 	}
 	o.rebased = o.source.cat.Rebased(o.source.base, begun)
 	o.target = o.rebased.BaseByID(begun.Base)
+	o.protector = o.newProtector(begun.Base)
+	o.assignTenant(newTenant)
 	if o.sameDatabase && o.job.asksForCopy() { // the original needs its keys, even if it is restored only later
 		o.rebased.DropSourceKeys(begun.Base)
 	}
@@ -150,28 +151,6 @@ func (o *onlineRestore) openBackup(ctx context.Context) error {
 	return o.source.findBase(ctx, o.job.Base)
 }
 
-// findOriginal goes by ids, never by the name, and checks that the new name is free or may be taken.
-func (o *onlineRestore) findOriginal() error {
-	from := o.source.base
-	o.sameDatabase = string(o.source.from.Salt) == o.cat.Backups().Salt
-	if sch := o.cat.Successor(from.LedgerID()); o.sameDatabase && sch != nil && o.cat.CreatedAt(sch.Base) == o.source.cat.CreatedAt(from.Base) {
-		o.original = sch
-	}
-	named, taken := o.cat.Base(o.job.As)
-	switch {
-	case !taken:
-	case !o.job.Replace:
-		return diag.New(diag.Exists, diag.Span{}, "there is already a base %q", o.job.As).
-			WithHint("--as restores a copy beside it; --replace drops it, with all that was written since the backup")
-	case o.original == nil || o.original.Base != named.Base:
-		return diag.New(diag.Conflict, diag.Span{}, "the base %q is not the one that the backup %s has, so it is not replaced", o.job.As, o.source.from.ID).
-			WithHint("its erasures and unsubscribes could not be kept; drop or rename it first, or choose another name with --as")
-	default:
-		o.replaces = named.Base
-	}
-	return nil
-}
-
 // checkStillFrozen keeps a reshard that is repeated after a lost answer, or after a thaw, from discarding the writes since. Whoever
 // means to go back names the backup.
 func (o *onlineRestore) checkStillFrozen() error {
@@ -183,30 +162,13 @@ func (o *onlineRestore) checkStillFrozen() error {
 }
 
 // options returns those of the new base.
-func (o *onlineRestore) options() schema.BaseOptions {
-	from := o.source.base
-	options := from.Options
+func (o *onlineRestore) options(lineage schema.Lineage) schema.BaseOptions {
+	options := o.source.base.Options
 	options.Spread = cmp.Or(o.job.Spread, options.Spread)
 	options.Frozen = false
-	options.Lineage = schema.Lineage{Origin: from.OriginID()}
-	// A base that takes the place of its original, or of one that was dropped, goes on with its erasures. Those of a copy are its own,
-	// or DROP BASE … NOW of the copy would erase the original from all its backups.
-	wasDropped := o.sameDatabase && from.LedgerID() < o.cat.NextBase() && o.cat.Successor(from.LedgerID()) == nil
-	if o.replaces != 0 {
-		options.Lineage.Ledger = from.LedgerID()
-		options.Lineage.SystemLedger = systemLedgerID(o.cat, o.original)
-	} else if wasDropped && !o.job.asksForCopy() {
-		options.Lineage.Ledger = from.LedgerID()
-		options.Lineage.SystemLedger = systemLedgerID(o.source.cat, from)
-	}
+	options.Lineage = lineage
+	options.Lineage.Origin = o.source.base.OriginID()
 	return options
-}
-
-func systemLedgerID(cat *catalog.Catalog, sch *schema.Schema) schema.BaseID {
-	if system := cat.Annex(sch.Base); system != nil {
-		return system.LedgerID()
-	}
-	return sch.Options.Lineage.SystemLedger
 }
 
 func (o *onlineRestore) propose(ctx context.Context, op catalog.Op, ch catalog.RestoreChange) error {
@@ -242,6 +204,9 @@ func (o *onlineRestore) publish(ctx context.Context) error {
 	if o.replaces != 0 && o.isComplete() {
 		change.FrozenAt = o.original.Version
 	}
+	if err := o.keepStoredProtections(ctx); err != nil {
+		return err
+	}
 	seen := 0
 	for range publishAttempts {
 		own := o.cat.Backups().Ledger
@@ -256,12 +221,16 @@ func (o *onlineRestore) publish(ctx context.Context) error {
 			return err
 		}
 		change.LedgerBytes = seen
+		change.Defined = o.cat.ProtectionLog().Defined // before the protections are read
+		if err := o.protector.keep(ctx, o.presentProtections()); err != nil {
+			return err
+		}
 		if err := o.propose(ctx, catalog.OpPublishRestore, change); !errors.Is(err, catalog.ErrStale) {
 			return err
 		}
 		later = nil
 	}
-	return diag.New(diag.Conflict, diag.Span{}, "contacts are being erased faster than the restore can follow").
+	return diag.New(diag.Conflict, diag.Span{}, "contacts are being erased, or triggers paused, faster than the restore can follow").
 		WithHint("nothing was changed; freeze the base, or wait until the erasures have ended")
 }
 

@@ -3,6 +3,7 @@ package backups
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/watch"
@@ -14,6 +15,7 @@ func (o *onlineRestore) result() RestoredBase {
 	done := RestoredBase{Backup: o.source.from.ID, Base: o.job.As, Spread: o.target.Options.Spread}
 	o.describeTriggers(&done)
 	o.describeSources(&done)
+	done.Warnings = append(done.Warnings, o.protector.notes...)
 	if o.original != nil && o.replaces == 0 {
 		done.warn("this is a copy of %s: erasures and unsubscribes there do not reach it, and its triggers would mail the same people", phrase.Name(o.original.Name))
 	}
@@ -35,17 +37,22 @@ func (o *onlineRestore) isComplete() bool {
 	return o.source.base.Options.Frozen && (o.original == nil || o.original.Version == o.source.base.Version)
 }
 
-func wasRunning(paused bool, reason string) bool { return !paused || reason == catalog.PausedByFreeze }
+// offerResume is for something that ran in the backup.
+func (o *onlineRestore) offerResume(done *RestoredBase, subject catalog.Subject) {
+	statement := "RESUME " + strings.ToUpper(string(subject.Kind)) + " " + phrase.WholeName(subject.Name)
+	if o.protector.stopped[subject] != "" {
+		o.protector.noteStopped(subject)
+	} else if !slices.Contains(done.Resume, statement) {
+		done.Resume = append(done.Resume, statement)
+	}
+}
 
 func (o *onlineRestore) describeTriggers(done *RestoredBase) {
 	triggers := o.source.cat.Triggers(o.source.base.Base)
+	inBackup := catalog.BySubject(o.source.cat.Protections(o.source.base.Base))
 	for _, t := range triggers {
-		statement := "RESUME TRIGGER " + phrase.WholeName(t.Name)
-		if t.Campaign != nil {
-			statement = "RESUME CAMPAIGN " + phrase.WholeName(t.Campaign.Name)
-		}
-		if wasRunning(t.Paused, t.Reason) && !slices.Contains(done.Resume, statement) {
-			done.Resume = append(done.Resume, statement)
+		if subject := senderOf(o.source.cat, t); !inBackup[subject].Paused {
+			o.offerResume(done, subject)
 		}
 		if position, err := watch.ParsePosition(t.Position); err == nil && position.Listing() && !o.isComplete() {
 			done.warn("the trigger %s was listing its members, and would send the rest under new keys; RESUME … FROM NOW leaves them out", phrase.Name(t.Name))
@@ -58,8 +65,8 @@ func (o *onlineRestore) describeTriggers(done *RestoredBase) {
 
 func (o *onlineRestore) describeSources(done *RestoredBase) {
 	for _, s := range o.source.cat.Sources(o.source.base.Base) {
-		if wasRunning(s.Paused, s.Reason) {
-			done.Resume = append(done.Resume, "RESUME SOURCE "+phrase.WholeName(s.Name))
+		if !s.IsStopped() {
+			o.offerResume(done, s.Subject())
 		}
 		if now := o.cat.SourceByID(o.target.Base, s.ID); now != nil && now.Key == "" && now.Kind != catalog.Kafka {
 			done.warn("the source %s has no key; ROTATE KEY OF SOURCE gives it one", phrase.Name(s.Name))

@@ -104,6 +104,9 @@ func (r *restoration) write(ctx context.Context, dir string) error {
 	if r.from.Base != "" {
 		return fmt.Errorf("the backup %s has only the base %q, which makes no data folder; start a server, and restore it with --base instead of --data", r.from.ID, r.from.Base)
 	}
+	if err := r.addProtections(ctx); err != nil {
+		return err
+	}
 	folder, err := newFolderWriter(dir)
 	if err != nil {
 		return err
@@ -124,6 +127,36 @@ func (r *restoration) write(ctx context.Context, dir string) error {
 	if err != nil {
 		return fmt.Errorf("the backup %s was not restored: %w; delete %s before you try again", r.from.ID, err, dir)
 	}
+	return nil
+}
+
+// addProtections gives the folder those that its bases got after the backup.
+func (r *restoration) addProtections(ctx context.Context) error {
+	tenants, err := r.store.ProtectedTenants(ctx, r.from.Salt)
+	if err != nil || len(tenants) == 0 {
+		return err
+	}
+	opened := *r // a catalog that nothing changes is copied as it is
+	if err := opened.openCatalog(ctx); err != nil {
+		return err
+	}
+	var all []catalog.Protection
+	for _, sch := range opened.cat.Bases() {
+		tenant := string(opened.cat.Tenant(sch))
+		if tenants[tenant] == 0 || catalog.IsHidden(sch.Name) {
+			continue
+		}
+		objects, err := r.store.Protections(ctx, r.from.Salt, tenant)
+		if err != nil {
+			return err
+		}
+		later, err := protectionsAfter(opened.cat, sch, objects)
+		if err != nil {
+			return err
+		}
+		all = append(all, later...)
+	}
+	r.extra[protectionsName] = encodeProtections(all)
 	return nil
 }
 

@@ -1,12 +1,14 @@
 package backups
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -98,6 +100,9 @@ func (rs *Restorer) completeAlone(ctx context.Context) error {
 	if err == nil {
 		err = rs.replayErasures(ctx, stored)
 	}
+	if err == nil {
+		err = rs.replayProtections(ctx, stored)
+	}
 	if err != nil {
 		return err
 	}
@@ -180,6 +185,7 @@ func (rs *Restorer) completeCluster(ctx context.Context) error {
 			return fmt.Errorf("%s does not answer: %w", m.Name, err)
 		}
 		all.Entries = append(all.Entries, stored.Entries.Without(all.Entries)...)
+		all.Protections = slices.CompactFunc(append(all.Protections, stored.Protections...), bytes.Equal)
 		all.ForeignSalt = max(all.ForeignSalt, stored.ForeignSalt)
 	}
 	rs.problem.Store(nil)
@@ -190,6 +196,9 @@ func (rs *Restorer) completeCluster(ctx context.Context) error {
 	}
 	if err == nil {
 		err = rs.replayErasures(ctx, all)
+	}
+	if err == nil {
+		err = rs.replayProtections(ctx, all)
 	}
 	if err == nil {
 		// This one change of the catalog lets all nodes serve.
@@ -207,7 +216,8 @@ func (rs *Restorer) completeCluster(ctx context.Context) error {
 // storedLedger is the ledger of a store, as a restored folder has it.
 type storedLedger struct {
 	Entries     backup.Ledger
-	ForeignSalt string // see ledgerSaltName
+	ForeignSalt string   // see ledgerSaltName
+	Protections [][]byte // for decodeProtections
 }
 
 // readLedger returns nothing of a folder that `muster backup` wrote, which has no ledger.
@@ -220,15 +230,19 @@ func (rs *Restorer) readLedger() (stored storedLedger, _ error) {
 	if err == nil && rs.has(ledgerSaltName) {
 		salt, err = os.ReadFile(rs.path(ledgerSaltName))
 	}
+	if err == nil && rs.has(protectionsName) {
+		stored.Protections = make([][]byte, 1)
+		stored.Protections[0], err = os.ReadFile(rs.path(protectionsName))
+	}
 	if err != nil {
 		return stored, fmt.Errorf("the contacts that were erased after the backup cannot be found: %w; restore it again", err)
 	}
-	return storedLedger{entries, string(salt)}, nil
+	return storedLedger{entries, string(salt), stored.Protections}, nil
 }
 
 // removeFiles ends the restore of this folder. The ledger goes first: it must never be there without its salt.
 func (rs *Restorer) removeFiles() error {
-	for _, name := range []string{ledgerName, ledgerSaltName, restoredName} {
+	for _, name := range []string{ledgerName, ledgerSaltName, protectionsName, restoredName} {
 		if err := errors.Join(os.RemoveAll(rs.path(name)), durable.Sync(rs.cfg.Dir)); err != nil {
 			return err
 		}

@@ -91,7 +91,7 @@ func (k *Keeper) canBackUp() bool {
 
 // Start starts the loops that tend the stores and keep the schedule.
 func (k *Keeper) Start() {
-
+	k.host.Every(sendProtectionsEvery, k.sendLeftProtections)
 	k.host.Every(maintainEvery, func() { k.maintainStores(k.cfg.Running) })
 	if s := k.cfg.Schedule; s.Location != "" {
 		k.cfg.Logger.Info("backups are scheduled", "store", s.Location, "every", s.Every, "encrypted", !k.cfg.Recipients.IsZero())

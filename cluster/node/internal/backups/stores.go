@@ -39,6 +39,8 @@ const (
 type ledgerRequest struct {
 	Writer, Location string
 	From, To         int
+	// Protections, if there are any, are written instead.
+	Protections []byte
 }
 
 func (k *Keeper) serveStores() {
@@ -59,7 +61,7 @@ func (k *Keeper) serveStores() {
 		}
 		for _, s := range k.stores() {
 			if size := len(k.cat.Backups().Ledger); s.Node == k.id && s.Has < size {
-				err = errors.Join(err, k.writeLedgerHere(ctx, ledgerRequest{s.Node, s.Location, s.Has, size}))
+				err = errors.Join(err, k.writeLedgerHere(ctx, ledgerRequest{Writer: s.Node, Location: s.Location, From: s.Has, To: size}))
 			}
 		}
 		return none{}, err
@@ -115,7 +117,7 @@ func (k *Keeper) sendErasures(ctx context.Context, limit time.Duration, chosen f
 		}
 		wg.Go(func() {
 			update := catalog.StoreState{Has: size}
-			err := k.sendLedger(ctx, limit, ledgerRequest{s.Node, s.Location, s.Has, size}, k.member.NodesNotDown())
+			err := k.sendLedger(ctx, limit, ledgerRequest{Writer: s.Node, Location: s.Location, From: s.Has, To: size}, k.member.NodesNotDown())
 			switch {
 			case err == nil && s.Lacks():
 				k.cfg.Logger.Info("the erasures have reached a store of backups", "store", s.Location)
@@ -200,7 +202,7 @@ func (k *Keeper) callWriteLedger(ctx context.Context, node string, q ledgerReque
 
 func (k *Keeper) writeLedgerHere(ctx context.Context, q ledgerRequest) error {
 	// The bytes come from this node's own catalog, which may lag behind the caller's.
-	if len(k.cat.Backups().Ledger) < q.To {
+	if known := k.cat.Backups(); len(known.Ledger) < q.To || known.Salt == "" {
 		if err := k.host.SyncCatalog(ctx); err != nil {
 			return err
 		}
@@ -217,6 +219,9 @@ func (k *Keeper) writeLedgerHere(ctx context.Context, q ledgerRequest) error {
 		err = k.checkMayWrite(ctx, store, q)
 	} else if cluster, _ := k.marked.Load(q.Location); cluster != k.marker.ClusterID() {
 		err = k.markStore(ctx, store, q.Location)
+	}
+	if err == nil && q.Protections != nil {
+		return writeProtections(ctx, store, backup.Salt(known.Salt), q.Protections)
 	}
 	if err != nil || q.From == q.To {
 		return err
@@ -263,6 +268,7 @@ func (k *Keeper) maintainStores(ctx context.Context) {
 		}
 	}
 	if k.router.Leads(k.host.Replica(metaGroup)) {
+		k.sendProtections(ctx, func(s catalog.BackupStore) bool { return !isWell(s) })
 		// A restored copy has more of the ledger than it knows its original's stores to have. Until it erases, that is no alarm.
 		_ = k.sendErasures(ctx, maintainEvery, func(s catalog.BackupStore) bool {
 			return k.isOwnNode(s.Node) || s.Lacks() || !k.catalogHasStoreStates()
@@ -289,6 +295,13 @@ func (k *Keeper) Alarms() (alarms []string) {
 			named[s.Location] = true
 			alarms = append(alarms, fmt.Sprintf("erasures have not reached the backups in %s, so a restore from there brings contacts back (%s); "+
 				"make a backup there, or if that store is gone: muster admin backup forget --store %[1]s", s.Location, s.Problem))
+		}
+	}
+	for _, s := range k.stores() {
+		if k.lacksProtections(s) && !named[s.Location] {
+			named[s.Location] = true
+			alarms = append(alarms, fmt.Sprintf("unsubscribes, masks or pauses have not reached the backups in %s, so a restore from there undoes them (%s); "+
+				"make a backup there, or if that store is gone: muster admin backup forget --store %[1]s", s.Location, s.Unprotected))
 		}
 	}
 	return append(alarms, k.scheduleAlarms()...)
@@ -329,7 +342,7 @@ func (k *Keeper) ForgetStore(ctx context.Context, location string) error {
 			known = append(known, s.Location)
 		}
 		// A store that can still be written to has backups that could bring contacts back, so it is not forgotten.
-		if s.Location != location || k.sendLedger(ctx, ledgerTimeout, ledgerRequest{s.Node, s.Location, s.Has, max(s.Has, s.Needs)}, k.member.NodesNotDown()) == nil {
+		if s.Location != location || k.sendLedger(ctx, ledgerTimeout, ledgerRequest{Writer: s.Node, Location: s.Location, From: s.Has, To: max(s.Has, s.Needs)}, k.member.NodesNotDown()) == nil {
 			continue
 		}
 		s.StoreState = catalog.StoreState{}

@@ -1,0 +1,143 @@
+package catalog
+
+import (
+	"cmp"
+	"maps"
+	"reflect"
+	"slices"
+	"sort"
+
+	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// ProtectionLog is the queue of protections on their way to the stores of backups. It begins with the first backup.
+type ProtectionLog struct {
+	// Sequence is that of the last protection. It rises with each, and is at least the time in µs, so that it also rises across the
+	// restore of an older catalog.
+	Sequence int64 `json:"sequence,omitempty"`
+	// Defined is the Sequence of the last one that was not of refusals.
+	Defined int64 `json:"defined,omitempty"`
+	// Pending are those that some store lacks, in order. Elements are never changed.
+	Pending []Protection `json:"pending,omitempty"`
+}
+
+// ProtectionLog returns the present state of the log.
+func (c *Catalog) ProtectionLog() ProtectionLog {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	return c.st.Protections
+}
+
+// After returns the pending protections after a sequence number.
+func (l ProtectionLog) After(sequence int64) []Protection {
+	return l.Pending[sort.Search(len(l.Pending), func(i int) bool { return l.Pending[i].Sequence > sequence }):]
+}
+
+func (c *Catalog) logsProtections() bool {
+	return c.st.Cluster >= VersionOfProtections && c.st.Backups.Salt != ""
+}
+
+// logProtections takes nil for a base that is gone.
+func (c *Catalog) logProtections(stamp int64, sch *schema.Schema, changes ...Protection) {
+	if !c.logsProtections() || sch == nil || IsHidden(sch.Name) {
+		return
+	}
+	log := &c.st.Protections
+	for _, p := range changes {
+		log.Sequence = max(log.Sequence+1, stamp*1000)
+		if p.Kind != RefusalsSubject {
+			log.Defined = log.Sequence
+		}
+		p.Tenant = c.tenant(sch)
+		p.Sequence = log.Sequence
+		log.Pending = append(log.Pending, p)
+	}
+	c.trimProtections()
+}
+
+// trimProtections forgets what all stores have.
+func (c *Catalog) trimProtections() {
+	log := &c.st.Protections
+	everywhere := log.Sequence
+	for _, s := range c.st.Backups.Stores {
+		everywhere = min(everywhere, s.Protected)
+	}
+	log.Pending = log.After(everywhere)
+	if len(log.Pending) == 0 {
+		log.Pending = nil
+	}
+}
+
+// protectingOps may change a protection other than refusals.
+var protectingOps = []Op{
+	OpSetSchema, OpExtend, OpPutSegment, OpDropSegment, OpChangeCampaign, OpPublishRestore,
+	OpPutTrigger, OpDropTrigger, OpPauseTrigger, OpResumeTrigger, OpPutSource, OpDropSource, OpPauseSource, OpResumeSource,
+}
+
+func (c *Command) mayProtect() bool {
+	pausesItself := c.Trigger != nil && c.Trigger.Progress != nil && c.Trigger.Progress.Pause != "" || c.Source != nil && c.Source.Reason != ""
+	return pausesItself || slices.Contains(protectingOps, c.Op)
+}
+
+// watchProtections is called before a command is applied, and its result if that has succeeded. Comparing the two states needs no
+// operation to report what it has touched.
+func (c *Catalog) watchProtections(in *Command) (logChanges func()) {
+	if in.Op == OpRaiseCluster && !c.logsProtections() {
+		return func() { c.logAllProtections(in.stamp) }
+	}
+	if !c.logsProtections() || !in.mayProtect() {
+		return func() {}
+	}
+	base := in.Base
+	if in.Schema != nil {
+		base = in.Schema.Base
+	}
+	before := c.protections(base)
+	if in.Restore != nil {
+		before = c.protections(in.Restore.Replaces)
+	}
+	return func() { c.logProtections(in.stamp, c.baseByID(base), changesBetween(before, c.protections(base))...) }
+}
+
+// changesBetween leaves out the new subjects that protect nothing.
+func changesBetween(before, after []Protection) []Protection {
+	changes := DroppedBetween(before, after)
+	earlier := BySubject(before)
+	for _, p := range after {
+		old := earlier[p.Subject]
+		old.Subject = p.Subject
+		if !reflect.DeepEqual(old, p) {
+			changes = append(changes, p)
+		}
+	}
+	return changes
+}
+
+// logAllProtections begins the log of a database whose backups are older than VersionOfProtections.
+func (c *Catalog) logAllProtections(stamp int64) {
+	if !c.logsProtections() {
+		return
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.st.Bases)) {
+		sch := c.st.Bases[name]
+		c.logProtections(stamp, sch, changesBetween(nil, c.protections(sch.Base))...)
+		for _, t := range sch.Tables {
+			if !t.Refusals {
+				continue
+			}
+			rows := c.rows[sch.Base][t.ID].Words().Rows
+			slices.SortStableFunc(rows, func(a, b tables.Row) int { return cmp.Compare(a.Key, b.Key) }) // all replicas must log the same
+			for _, piece := range encodeRows(rows) {
+				c.logProtections(stamp, sch, Protection{Subject: Subject{Kind: RefusalsSubject, Name: t.Name}, Rows: [][]byte{piece}})
+			}
+		}
+	}
+}
+
+func (c *Catalog) logErasedTenant(stamp int64, sch *schema.Schema) {
+	erased := c.tenant(sch)
+	log := &c.st.Protections
+	log.Pending = slices.DeleteFunc(slices.Clone(log.Pending), func(p Protection) bool { return p.Tenant == erased })
+	c.logProtections(stamp, sch, Protection{Subject: Subject{Kind: ErasedTenantSubject}})
+}

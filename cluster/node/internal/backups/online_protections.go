@@ -1,0 +1,61 @@
+package backups
+
+import (
+	"context"
+
+	"github.com/musterdb/muster/cluster/backup"
+	"github.com/musterdb/muster/cluster/catalog"
+)
+
+// keepStoredProtections applies those that the ledger has of the backup's tenant.
+func (o *onlineRestore) keepStoredProtections(ctx context.Context) error {
+	tenant := o.sourceTenant()
+	var objects [][]byte
+	if o.sameDatabase {
+		// The catalog comes first, since it forgets a protection once the stores have it.
+		objects = append(objects, encodeProtections(byTenant(o.cat.ProtectionLog().Pending)[tenant]))
+		objects = append(objects, o.protectionsElsewhere(ctx)...)
+	}
+	stored, err := o.source.store.Protections(ctx, o.source.from.Salt, string(tenant))
+	if err != nil {
+		return err
+	}
+	later, err := protectionsAfter(o.source.cat, o.source.base, append(objects, stored...))
+	if err != nil {
+		return err
+	}
+	return o.protector.keep(ctx, append(later, o.presentProtections()...))
+}
+
+// protectionsElsewhere reads the database's stores, if the backup is in none of them: a copy of a store lacks what came later.
+func (o *onlineRestore) protectionsElsewhere(ctx context.Context) (objects [][]byte) {
+	locations := map[string]bool{}
+	for _, s := range o.cat.Backups().Stores {
+		locations[s.Location] = true
+	}
+	if locations[o.job.Location] {
+		return nil
+	}
+	for location := range locations {
+		var some [][]byte
+		store, err := backup.Open(ctx, location)
+		if err == nil {
+			some, err = store.Protections(ctx, o.source.from.Salt, string(o.sourceTenant()))
+		}
+		if err != nil && o.replaces == 0 {
+			o.protector.note("the unsubscribes that only %s has are not kept: %v", location, err)
+		}
+		objects = append(objects, some...)
+	}
+	return objects
+}
+
+// presentProtections returns those that the tenant has here and now, but for its refusals.
+func (o *onlineRestore) presentProtections() []catalog.Protection {
+	// During an upgrade a protection can only stop a restore, and a copy takes none away.
+	if o.original == nil || o.replaces == 0 && o.cat.ClusterVersion() < catalog.VersionOfProtections {
+		return nil
+	}
+	present := o.cat.Protections(o.original.Base)
+	return append(catalog.DroppedBetween(o.source.cat.Protections(o.source.base.Base), present), present...)
+}

@@ -1,0 +1,89 @@
+package backups
+
+import (
+	"context"
+	"errors"
+	"reflect"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/parse"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// keepChannel gives a channel its later definition. If that needs something which the backup lacks, the channel is closed: nobody
+// consents until the operator defines it again.
+func (pr *protector) keepChannel(ctx context.Context, sch *schema.Schema, p catalog.Protection) error {
+	if p.Dropped || p.Channel == nil || pr.closed[p.Name] || pr.hasChannel(sch, p) {
+		return nil
+	}
+	if pr.cat.ClusterVersion() < catalog.VersionOfProtections {
+		return pr.propose(ctx, p) // it names the channel
+	}
+	for _, t := range write.WithRefusals(ast.Ident{Name: p.Name}, sch, 0).Tables[len(sch.Tables):] {
+		if err := pr.propose(ctx, catalog.Protection{Subject: catalog.Subject{Kind: catalog.RefusalsSubject, Name: t.Name}}); err != nil {
+			return err
+		}
+	}
+	err := pr.putChannel(ctx, p, p.Definition.Address, p.Definition.Text, *p.Channel)
+	if err == nil {
+		pr.note("the channel %s stays as it was defined after the backup", phrase.Name(p.Name))
+		return nil
+	}
+	misfit, explained := errors.AsType[*diag.Error](err)
+	if !explained || misfit.Code == diag.Unavailable {
+		return err
+	}
+	pr.closed[p.Name] = true
+	pr.note("the channel %s reaches nobody, because its later definition does not fit the backup (%s); add what it needs, and define it again with its options: ADDRESS %s CONSENT (%s)",
+		phrase.Name(p.Name), misfit.Msg, phrase.WholeName(p.Definition.Address), p.Definition.Text)
+	return pr.closeChannel(ctx, sch, p)
+}
+
+// hasChannel says whether the base has the channel as a protection defines it.
+func (pr *protector) hasChannel(sch *schema.Schema, p catalog.Protection) bool {
+	old, declared := sch.Channel(p.Name)
+	settings := pr.cat.Channel(pr.base, p.Name)
+	if !declared || settings == nil {
+		return false
+	}
+	return old.Address == p.Definition.Address && old.Text == p.Definition.Text && reflect.DeepEqual(settings.TriggerDefinition, p.Channel.TriggerDefinition)
+}
+
+func (pr *protector) closeChannel(ctx context.Context, sch *schema.Schema, p catalog.Protection) error {
+	const nobody = "FALSE"
+	old, declared := sch.Channel(p.Name)
+	if settings := pr.cat.Channel(pr.base, p.Name); declared && settings != nil {
+		return pr.putChannel(ctx, p, old.Address, nobody, *settings)
+	}
+	settings := *p.Channel
+	settings.Guards = nil // they may read what the backup lacks
+	if pr.putChannel(ctx, p, p.Definition.Address, nobody, settings) == nil {
+		return nil
+	}
+	return pr.putChannel(ctx, p, "id", nobody, settings) // every base has this one
+}
+
+// putChannel binds a channel to the restored base, and stores it.
+func (pr *protector) putChannel(ctx context.Context, p catalog.Protection, address, consent string, settings catalog.Channel) error {
+	sch := pr.cat.BaseByID(pr.base)
+	if sch == nil {
+		return catalog.ErrRestoreAborted
+	}
+	condition, err := parse.Condition(consent)
+	if err != nil {
+		return err
+	}
+	stmt := &ast.CreateChannel{Name: ast.Ident{Name: p.Name}, Replace: true, Address: ast.Name{Parts: []ast.Ident{{Name: address, Quoted: true}}}, Consent: condition}
+	p.Definition, err = write.CreateChannel(stmt, sch, bind.Options{Clock: pr.host.Clock(sch), Tables: pr.cat.Tables(sch)})
+	if err != nil {
+		return err
+	}
+	settings.Refusals = sch.Refusals(p.Name)
+	p.Channel = &settings
+	return pr.propose(ctx, p)
+}

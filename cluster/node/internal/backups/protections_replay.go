@@ -1,0 +1,226 @@
+package backups
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// protector gives a restored base the protections that its tenant got after the backup. Every kind of restore uses it, before anybody
+// sees the base. It may be run again, and never lifts a mask or ends a pause.
+type protector struct {
+	*Restorer
+	base schema.BaseID
+	// notes tell the operator where the base differs from its backup.
+	notes []string
+	// closed has the channels whose later definitions do not fit the backup.
+	closed map[string]bool
+	// stopped has the triggers, campaigns and sources that are not to be resumed, each with the reason.
+	stopped map[catalog.Subject]string
+}
+
+func (rs *Restorer) newProtector(base schema.BaseID) *protector {
+	return &protector{Restorer: rs, base: base, closed: map[string]bool{}, stopped: map[catalog.Subject]string{}}
+}
+
+// replayProtections is for the restore of a data folder.
+func (rs *Restorer) replayProtections(ctx context.Context, stored storedLedger) error {
+	all, err := decodeProtections(stored.Protections...)
+	if err != nil || len(all) == 0 {
+		return err
+	}
+	if rs.cat.ClusterVersion() < catalog.VersionOfProtections { // the database had finished its upgrade since the backup
+		if err := rs.member.Finalize(ctx); err != nil {
+			return err
+		}
+	}
+	later := byTenant(all)
+	for _, sch := range rs.cat.Bases() {
+		own := later[rs.cat.Tenant(sch)]
+		if len(own) == 0 || catalog.IsHidden(sch.Name) {
+			continue
+		}
+		pr := rs.newProtector(sch.Base)
+		if err := pr.keep(ctx, own); err != nil {
+			return fmt.Errorf("repeat the unsubscribes, masks and pauses that base %s got after the backup: %w", sch.Name, err)
+		}
+		for _, note := range pr.notes {
+			rs.cfg.Logger.Warn(note, "base", sch.Name)
+		}
+		if err := rs.host.CatchUpLive(ctx, rs.cat.BaseByID(sch.Base)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// keep takes protections in their order.
+func (pr *protector) keep(ctx context.Context, later []catalog.Protection) error {
+	later = catalog.MergeProtections(later)
+	// Channels need tables and attributes, and may read earlier channels.
+	steps := []struct {
+		kind catalog.SubjectKind
+		keep func(context.Context, *schema.Schema, catalog.Protection) error
+	}{
+		{catalog.RefusalsSubject, pr.keepRefusals},
+		{catalog.AttributeSubject, pr.keepMask},
+		{catalog.ChannelSubject, pr.keepChannel},
+	}
+	slices.SortStableFunc(later, func(a, b catalog.Protection) int { return cmp.Compare(creationOrder(a), creationOrder(b)) })
+	for _, step := range steps {
+		for _, p := range later {
+			if p.Kind != step.kind {
+				continue
+			}
+			sch := pr.cat.BaseByID(pr.base)
+			if sch == nil {
+				return catalog.ErrRestoreAborted
+			}
+			if err := step.keep(ctx, sch, p); err != nil {
+				return err
+			}
+		}
+	}
+	return pr.keepStops(ctx, catalog.BySubject(later))
+}
+
+func creationOrder(p catalog.Protection) uint64 {
+	if p.Definition != nil {
+		return uint64(p.Definition.ID)
+	}
+	return p.ID
+}
+
+func (pr *protector) propose(ctx context.Context, p catalog.Protection) error {
+	if pr.cat.ClusterVersion() < catalog.VersionOfProtections {
+		return diag.New(diag.Conflict, diag.Span{}, "the restore would undo a later change of the %s %s", p.Kind, phrase.Name(p.Name)).
+			WithHint("nothing was changed; finalize the upgrade of the cluster, after which a restore keeps such changes")
+	}
+	return pr.host.ProposeCatalog(ctx, &catalog.Command{Op: catalog.OpKeepProtection, Base: pr.base, Protection: &p})
+}
+
+func (pr *protector) note(format string, args ...any) {
+	if text := fmt.Sprintf(format, args...); !slices.Contains(pr.notes, text) {
+		pr.notes = append(pr.notes, text)
+	}
+}
+
+func (pr *protector) keepRefusals(ctx context.Context, _ *schema.Schema, p catalog.Protection) error {
+	for piece := range slices.Chunk(p.Rows, 1) {
+		p.Rows = piece
+		if err := pr.propose(ctx, p); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// keepMask masks the same attribute under its old name, and whatever has its present name. If nothing has, it adds the attribute, or
+// the next write would add it without a mask.
+func (pr *protector) keepMask(ctx context.Context, sch *schema.Schema, p catalog.Protection) error {
+	if p.Mask == nil {
+		return nil
+	}
+	var unmasked []schema.Attribute
+	isMissing := !p.Dropped && !sch.Readable(p.Mask.Name)
+	for _, a := range sch.Attrs {
+		isSame := catalog.SubjectOfAttribute(sch, a.ID) == p.Subject
+		isMissing = isMissing && !isSame
+		if !a.Personal && (isSame || a.Name == p.Mask.Name && !p.Dropped) {
+			unmasked = append(unmasked, a)
+		}
+	}
+	if isMissing {
+		unmasked = append(unmasked, *p.Mask)
+	}
+	for _, a := range unmasked {
+		p.Name = a.Name
+		p.Mask = &a
+		if err := pr.propose(ctx, p); err != nil {
+			return err
+		}
+		pr.note("the attribute %s stays PERSONAL, which it became after the backup", phrase.Name(a.Name))
+	}
+	return nil
+}
+
+// keepStops keeps the pauses and cancellations, and pauses what could mail people whom it no longer did.
+func (pr *protector) keepStops(ctx context.Context, later map[catalog.Subject]catalog.Protection) error {
+	for _, t := range pr.cat.Triggers(pr.base) {
+		subject := senderOf(pr.cat, t)
+		channel := t.Rules().Channel
+		why := whyStopped(later[subject])
+		if checkedBy := later[subject].CheckedBy; checkedBy != "" && checkedBy != channel {
+			why = "was put on the channel " + phrase.Name(checkedBy) + " after the backup"
+		} else if pr.closed[channel] {
+			why = "is on the channel " + phrase.Name(channel)
+		}
+		if err := pr.pause(ctx, subject, t.IsStopped(), why); err != nil {
+			return err
+		}
+	}
+	for _, s := range pr.cat.Sources(pr.base) {
+		if err := pr.pause(ctx, s.Subject(), s.IsStopped(), whyStopped(later[s.Subject()])); err != nil {
+			return err
+		}
+	}
+	for _, c := range pr.cat.Campaigns(pr.base) {
+		switch p := later[c.Subject()]; {
+		case p.Ended == "" || p.Ended == c.State:
+		case p.Ended == catalog.CampaignDone: // a server that is restored finishes it again, under the same keys
+			pr.stopped[p.Subject] = "has ended since the backup"
+		default:
+			if err := pr.propose(ctx, p); err != nil {
+				return err
+			}
+			pr.stopped[p.Subject] = whyStopped(p)
+			pr.noteStopped(p.Subject)
+		}
+	}
+	return nil
+}
+
+// senderOf returns a trigger's campaign, or else the trigger.
+func senderOf(cat *catalog.Catalog, t *catalog.Trigger) catalog.Subject {
+	if t.Campaign != nil {
+		if c, _ := cat.Campaign(t.Base, t.Campaign.Name); c != nil {
+			return c.Subject()
+		}
+	}
+	return t.Subject()
+}
+
+func whyStopped(p catalog.Protection) string {
+	switch {
+	case p.Ended == catalog.CampaignCancelled:
+		return "was cancelled after the backup"
+	case p.Dropped:
+		return "was dropped after the backup"
+	case p.Paused:
+		return "was paused after the backup"
+	}
+	return ""
+}
+
+// pause does nothing without a reason.
+func (pr *protector) pause(ctx context.Context, subject catalog.Subject, isPaused bool, why string) error {
+	if why == "" {
+		return nil
+	}
+	pr.stopped[subject] = why
+	if isPaused {
+		return nil
+	}
+	pr.noteStopped(subject)
+	return pr.propose(ctx, catalog.Protection{Subject: subject, Paused: true})
+}
+
+func (pr *protector) noteStopped(subject catalog.Subject) {
+	pr.note("the %s %s is not resumed, because it %s", subject.Kind, phrase.Name(subject.Name), pr.stopped[subject])
+}
