@@ -54,6 +54,8 @@ type dataGroup struct {
 	gates  gates
 	claims openClaims
 
+	hasLosses bool // its start, with Config.Recover, has given something up
+
 	due             *shardQueues
 	latestLiveClock int64 // of its shards, as the loop of ticks has seen them
 }
@@ -106,6 +108,16 @@ func (n *Node) openGroups() error {
 		}
 	}
 	wg.Wait()
+	// Only now does the catalog know the names of the bases.
+	for id := range metaGroup {
+		errs[id] = withDamagedBase(n.cat, errs[id])
+	}
+	for _, g := range n.locals() {
+		for _, loss := range lossesOf(n.cat, g) {
+			n.cfg.Logger.Error("recovered with losses", "lost", loss)
+			n.losses.add(loss)
+		}
+	}
 	return errors.Join(errs[:]...)
 }
 
@@ -123,9 +135,15 @@ func (n *Node) openData(id groupID) error {
 	due := new(shardQueues)
 	cfg.Changed = func(base schema.BaseID, hasLive bool) { n.shardChanged(due, base, hasLive) }
 	sm := fsm.New(cfg)
-	g, err := replica.Open(n.groupConfig(id, sm))
+	config := n.groupConfig(id, sm)
+	hasLosses := false
+	config.Lost = func(what string) {
+		hasLosses = true
+		n.losses.add(what)
+	}
+	g, err := replica.Open(config)
 	if err == nil {
-		n.data[id].Store(&dataGroup{Group: g, id: id, sm: sm, due: due})
+		n.data[id].Store(&dataGroup{Group: g, id: id, sm: sm, due: due, hasLosses: hasLosses})
 		return nil
 	}
 	sm.Close()
@@ -149,6 +167,7 @@ func (n *Node) groupConfig(id groupID, sm replica.StateMachine) replica.Config {
 	return replica.Config{
 		Dir: n.groupDir(id), Name: id.String(), NodeID: n.replicaID(id), Peers: n.peers, Alone: alone, Join: !alone,
 		Reached: n.reachedBefore[datadir.ReachedKey(id.String(), n.replicaID(id))], Recover: n.cfg.Recover, Lost: n.losses.add,
+		MirrorParts:  id == metaGroup,
 		StateMachine: sm, Logger: n.cfg.Logger, Clock: n.cfg.Clock, ClockSetBack: n.clockSetBack,
 		Disk: n.disk, Fatal: n.cfg.Fatal, Loading: n.loading, SnapshotGate: n.imageGate, Limits: n.cfg.Limits, Behaviours: n.cfg.behaviours,
 		Abstains:  func() bool { return n.member.Abstains(id) },

@@ -54,15 +54,15 @@ func (n *Node) admitWrite(g *dataGroup, req *writeRequest) error {
 // hasReserve says whether a base is not the one that has filled the server: it keeps to a quota, or another is larger.
 func (n *Node) hasReserve(base schema.BaseID) bool {
 	_, largestBase := n.measureMemory()
-	own, largest := n.tenantOf(base), n.tenantOf(largestBase)
+	own, largest := tenantIn(n.cat, base), tenantIn(n.cat, largestBase)
 	return own != nil && (own.Options.Quota != 0 || largest != nil && largest.Base != own.Base)
 }
 
-// tenantOf returns the schema of a base, or for a system base that of its owner. It is nil for a base that was dropped.
-func (n *Node) tenantOf(base schema.BaseID) *schema.Schema {
-	sch := n.cat.BaseByID(base)
+// tenantIn returns the schema of a base, or for a system base that of its owner. It is nil for a base that was dropped.
+func tenantIn(cat *catalog.Catalog, base schema.BaseID) *schema.Schema {
+	sch := cat.BaseByID(base)
 	if sch != nil && catalog.IsAnnex(sch.Name) {
-		return n.cat.BaseByID(catalog.AnnexOf(sch.Name))
+		return cat.BaseByID(catalog.AnnexOf(sch.Name))
 	}
 	return sch
 }
@@ -89,7 +89,7 @@ func (r *writeReserve) take(base schema.BaseID, bytes int64, now time.Duration) 
 }
 
 func (n *Node) checkQuota(req *writeRequest) error {
-	sch := n.tenantOf(req.Base)
+	sch := tenantIn(n.cat, req.Base)
 	if sch == nil || sch.Options.Quota == 0 || !slices.ContainsFunc(req.Commands, func(p replica.Proposal) bool { return !p.Critical }) {
 		return nil
 	}

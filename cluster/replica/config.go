@@ -112,6 +112,9 @@ type Config struct {
 	// Peers it needs Alone: a member must not forget what it has acknowledged.
 	Recover bool
 	Lost    func(what string)
+	// MirrorParts gives each part its second copy at once where an image replaces all older ones. It is for a state machine that is no
+	// Salvager.
+	MirrorParts bool
 	// Disk guards the volume Dir lies on; groups of one data directory share
 	// it. Nil means no guard.
 	Disk *DiskGuard

@@ -45,6 +45,7 @@ var (
 type DamageError struct {
 	Group  string
 	File   string // path of the damaged file
+	Part   string // the name of the Part that File holds, if it holds one
 	Offset int64  // byte offset in File, -1 if unknown
 	Index  uint64 // log index or image index concerned, 0 if unknown
 	What   string // what was found

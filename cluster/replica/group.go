@@ -186,6 +186,7 @@ func (g *Group) openFiles() (err error) {
 	}
 	g.images = newImageStore(g.cfg.Name, disk, g.cfg.Limits.SnapshotRate)
 	g.images.parts = newPartFiles(g.cfg.Dir, g.cfg.Logger)
+	g.images.mirrorsAlone = g.cfg.MirrorParts
 	if g.cfg.wrapImages != nil {
 		g.images.fs = g.cfg.wrapImages(disk)
 	}

@@ -20,6 +20,9 @@ type imageReader struct {
 	part      *partReader  // nil while the state file is read
 	err       error        // final
 	buffer    []byte       // see partReader
+
+	// standIns are read in the place of the parts with these names, and are used up by that.
+	standIns map[string][]byte
 }
 
 func (s *imageStore) read(id string, m *manifest) (_ *imageReader, err error) {
@@ -63,6 +66,9 @@ func (r *imageReader) Read(p []byte) (n int, _ error) {
 
 func (r *imageReader) readOneFile(p []byte) (int, error) {
 	if r.part == nil && len(r.parts) > 0 && r.parts[0].Offset == r.offset {
+		if _, isGivenUp := r.standIns[r.parts[0].Name]; isGivenUp {
+			return r.readStandIn(p), nil
+		}
 		r.part = &partReader{files: r.files, part: r.parts[0], held: r.held, buffer: r.buffer}
 		r.parts = r.parts[1:]
 	}
@@ -82,6 +88,16 @@ func (r *imageReader) readOneFile(p []byte) (int, error) {
 	n, err := r.state.Read(p)
 	r.offset += uint64(n)
 	return n, err
+}
+
+func (r *imageReader) readStandIn(p []byte) int {
+	name := r.parts[0].Name
+	n := copy(p, r.standIns[name])
+	r.standIns[name] = r.standIns[name][n:]
+	if len(r.standIns[name]) == 0 {
+		r.parts = r.parts[1:]
+	}
+	return n
 }
 
 // Close implements io.Closer. It may be called twice.

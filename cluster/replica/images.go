@@ -30,7 +30,8 @@ type imageStore struct {
 	paced atomic.Bool // whether Create paces
 	stop  chan struct{}
 
-	parts *partFiles // nil if images are stored as one file
+	parts        *partFiles // nil if images are stored as one file
+	mirrorsAlone bool       // see Config.MirrorParts
 	// current is the image that the state was restored from or last written to; nil if there is none.
 	current atomic.Pointer[currentImage]
 
@@ -101,6 +102,9 @@ func (s *imageStore) write(m *machine, opt imageOptions) error {
 	}
 	if err == nil {
 		err = state.Persist(sink)
+	}
+	if err == nil && opt.alone && s.mirrorsAlone && sink.parts != nil {
+		err = sink.parts.mirror(sink.meta.parts)
 	}
 	if err != nil {
 		return errors.Join(err, sink.Cancel())

@@ -32,7 +32,7 @@ func (s *imageStore) sharingFor(state *pinned, opt imageOptions) sharing {
 	if current == nil || opt.afresh {
 		return sharing{}
 	}
-	how := sharing{with: current.manifest, mirrors: !opt.alone, verifies: opt.alone && !current.alone}
+	how := sharing{with: current.manifest, mirrors: !opt.alone || s.mirrorsAlone, verifies: opt.alone && !current.alone}
 	// After an upgrade every part is encoded again, which spares later starts the conversion.
 	if current.version == state.version {
 		how.unchangedBelow = current.fsmIndex + 1
@@ -138,6 +138,30 @@ func (s *partSink) missingCopies(p storedPart) (missing []string) {
 		return nil
 	}
 	return missing
+}
+
+// mirror copies the file of each part that has only one.
+func (s *partSink) mirror(parts []storedPart) (err error) {
+	if err := s.syncFiles(); err != nil {
+		return err
+	}
+	s.mirrors = true
+	s.present, err = s.files.list()
+	if err != nil {
+		return err
+	}
+	for _, p := range parts {
+		for _, name := range s.missingCopies(p) {
+			s.frame.reset()
+			if err := s.files.copyTo(s.frame, p); err != nil {
+				return err
+			}
+			if err := s.commitFile(name); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // has says whether the previous image has a part, and its file is whole.

@@ -92,13 +92,14 @@ func (g *Group) wantsImage(lastWrite int64) bool {
 // it may be several times as large as the data. After a purge it also wants one, which gives the parts their second copies.
 func (g *Group) wantsImageAtRest(lastWrite int64) bool {
 	rest := g.cfg.Limits.SnapshotInterval.Milliseconds()
+	// This waits for no quiet, which a group of many tenants may never have.
+	if current := g.images.current.Load(); current != nil && current.alone && len(current.parts) > 0 {
+		return g.monotonic()-g.lastImage.Load() >= rest
+	}
 	if g.log.files == nil || g.monotonic()-max(lastWrite, g.lastImage.Load(), g.logMeasured) < rest {
 		return false
 	}
 	g.logMeasured = g.monotonic()
-	if current := g.images.current.Load(); current != nil && current.alone && len(current.parts) > 0 {
-		return true
-	}
 	return g.log.diskBytes() > 2*int64(g.log.files.size.Load())+g.Stats().ImageBytes/8
 }
 

@@ -26,6 +26,8 @@ type recovery struct {
 	damaged     []string // images that were passed over, newest first
 	firstDamage error    // of the first of them
 
+	standIns map[string][]byte // see imageReader
+
 	// latest and previous are the last two configurations, applied or not.
 	latest, previous *membership
 }
@@ -132,6 +134,7 @@ func (r *recovery) tryImage(id string) error {
 		return r.imageDamage(id, stateName, -1, err)
 	}
 	defer func() { _ = state.Close() }() // it was only read
+	state.standIns = r.standIns
 	if err := r.images.restore(r.fsm, state, *m); err != nil {
 		if errors.Is(err, command.ErrVersion) {
 			return r.newerImage(id, err)
@@ -146,6 +149,7 @@ func (r *recovery) tryImage(id string) error {
 		}
 		if part, ok := errors.AsType[*partError](state.err); ok {
 			damage.File = part.path
+			damage.Part = state.part.part.Name
 		}
 		return damage
 	}

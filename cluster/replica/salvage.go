@@ -32,6 +32,9 @@ func (g *Group) recover(r *recovery) (empty bool, err error) {
 	if err == nil {
 		err = r.readLog()
 	}
+	if sm, able := r.fsm.sm.(Salvager); able && g.cfg.Recover && err != nil && errors.Is(err, r.firstDamage) {
+		err = r.salvageParts(sm)
+	}
 	if err == nil {
 		err = g.restoreTerm(r)
 	}

@@ -220,7 +220,7 @@ func noEOF(err error) error {
 // damaged.
 func (m *Machine) Restore(r io.Reader) error {
 	fresh := New(m.cfg)
-	images, err := fresh.read(r, func(schema.BaseID) bool { return true })
+	images, err := fresh.read(r, func(base schema.BaseID) bool { return !m.skips(base) })
 	var received bool
 	if err == nil {
 		received, err = m.readAttachments(r)
@@ -228,6 +228,9 @@ func (m *Machine) Restore(r io.Reader) error {
 	}
 	if err == nil {
 		err = fresh.takeFeeds(m, images, received)
+	}
+	if err == nil && m.salvaging {
+		err = m.removeLostFeeds()
 	}
 	if err != nil {
 		fresh.Close()

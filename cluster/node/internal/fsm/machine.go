@@ -121,6 +121,10 @@ type Machine struct {
 	lives map[schema.BaseID]*live.Shard
 
 	changed map[schema.BaseID]lastChange // for Apply, Snapshot and Restore, which never overlap
+
+	// These change only while the group starts (salvage.go).
+	lost      []schema.BaseID
+	salvaging bool
 }
 
 // New returns a machine without shards.
@@ -365,14 +369,14 @@ func (m *Machine) drop(base schema.BaseID) {
 	}
 }
 
-// ensure returns the shard of a base, made if there is none, or nil if the base was dropped.
+// ensure returns the shard of a base, made if there is none, or nil if the base was dropped or is being given up.
 func (m *Machine) ensure(base schema.BaseID) *engine.Shard {
 	if s := m.Shard(base); s != nil {
 		return s
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.dropped[base] {
+	if m.dropped[base] || m.skips(base) {
 		return nil
 	}
 	s := engine.NewShard(m.cfg.Alloc)

@@ -1,0 +1,53 @@
+package fsm
+
+import (
+	"encoding/binary"
+	"errors"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// A shard is lost with either of its two parts of an image. The later commands of its base are left out too, since they build on it.
+
+var _ replica.Salvager = (*Machine)(nil)
+
+// BaseOfPart returns the base that a part of a group's image belongs to, or 0.
+func BaseOfPart(part string) schema.BaseID {
+	kind, digits, _ := strings.Cut(part, "-")
+	base, err := strconv.ParseUint(digits, 10, 32)
+	if err != nil || kind != "shard" && kind != "live" {
+		return 0
+	}
+	return schema.BaseID(base)
+}
+
+// GiveUp implements replica.Salvager. The stand-in is an entry without pieces.
+func (m *Machine) GiveUp(part string) []byte {
+	base := BaseOfPart(part)
+	m.salvaging = true
+	if !m.skips(base) {
+		m.lost = append(m.lost, base)
+	}
+	return append(binary.LittleEndian.AppendUint32(nil, uint32(base)), 0, 0, 0, 0)
+}
+
+// EndSalvage implements replica.Salvager.
+func (m *Machine) EndSalvage() { m.salvaging = false }
+
+// Lost returns the bases whose shards the start has given up.
+func (m *Machine) Lost() []schema.BaseID { return m.lost }
+
+func (m *Machine) skips(base schema.BaseID) bool { return m.salvaging && slices.Contains(m.lost, base) }
+
+// removeLostFeeds deletes transitions that no erasure would find any more.
+func (m *Machine) removeLostFeeds() (err error) {
+	for _, base := range m.lost {
+		err = errors.Join(err, os.RemoveAll(feedDir(m.cfg.Live.Feed.Dir, base)))
+	}
+	return err
+}
