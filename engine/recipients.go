@@ -7,6 +7,7 @@ import (
 	"github.com/musterdb/muster/engine/scalar/text"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"
+	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -15,8 +16,8 @@ import (
 // recipientIndex has the contacts by the keys of their addresses, or by their scalar.PersonKey.
 type recipientIndex struct {
 	*storage.RowIndex
-	address *scalar.Expr // nil for persons
-	row     attributeRow
+	reader *AttributeReader // nil for persons
+	id     []byte
 }
 
 // maxRecipientIndexes bounds those that former definitions of channels leave behind.
@@ -25,20 +26,8 @@ const maxRecipientIndexes = 16
 // FindRecipients calls found, under the shard's latch, for each contact whose address has one of some keys (scalar.AddressOf). The address
 // must depend on attributes alone. If it is nil, the keys are those of persons. complete is as for Holders.
 func (s *Shard) FindRecipients(address plan.Expr, env scalar.Env, keys []int64, found func(key int64, v *storage.View, row uint32)) (complete bool, err error) {
-	if len(keys) == 0 {
-		return true, nil
-	}
-	s.indexes.mu.Lock()
-	defer s.indexes.mu.Unlock()
-	index, err := s.indexes.ofRecipients(address, env)
-	if err != nil {
-		return false, err
-	}
-	if err := s.refreshIndex(index.RowIndex); err != nil {
-		return false, err
-	}
 	complete = true
-	err = s.Read(func(v *storage.View) error {
+	err = s.readRecipients(address, env, keys, func(index *recipientIndex, v *storage.View) {
 		for _, key := range keys {
 			complete = index.Candidates(uint32(key), func(row uint32) {
 				if index.has(v, row, key) {
@@ -46,10 +35,37 @@ func (s *Shard) FindRecipients(address plan.Expr, env scalar.Env, keys []int64, 
 				}
 			}) && complete
 		}
+	})
+	return complete, err
+}
+
+// CountRecipients adds to counts at least as many as FindRecipients would find for each key. It reads only the index.
+func (s *Shard) CountRecipients(address plan.Expr, env scalar.Env, keys []int64, counts []int32) error {
+	return s.readRecipients(address, env, keys, func(index *recipientIndex, _ *storage.View) {
+		for i, key := range keys {
+			index.Candidates(uint32(key), func(uint32) { counts[i]++ })
+		}
+	})
+}
+
+func (s *Shard) readRecipients(address plan.Expr, env scalar.Env, keys []int64, read func(*recipientIndex, *storage.View)) error {
+	if len(keys) == 0 {
+		return nil
+	}
+	s.indexes.mu.Lock()
+	defer s.indexes.mu.Unlock()
+	index, err := s.indexes.ofRecipients(address, env)
+	if err != nil {
+		return err
+	}
+	if err := s.refreshIndex(index.RowIndex); err != nil {
+		return err
+	}
+	return s.Read(func(v *storage.View) error {
+		read(index, v)
 		s.indexes.settle(v.Schema())
 		return nil
 	})
-	return complete, err
 }
 
 func (x *valueIndexes) ofRecipients(address plan.Expr, env scalar.Env) (index *recipientIndex, err error) {
@@ -68,7 +84,7 @@ func (x *valueIndexes) ofRecipients(address plan.Expr, env scalar.Env) (index *r
 				attrs = append(attrs, attr.ID)
 			}
 		})
-		index.address, err = scalar.Compile(address, env)
+		index.reader, err = NewAttributeReader(address, env)
 		if err != nil {
 			return nil, err
 		}
@@ -101,17 +117,46 @@ func (x *recipientIndex) has(v *storage.View, row uint32, key int64) bool {
 
 // keysOf returns the keys of a contact. 0 is none, as of an address that cannot be computed.
 func (x *recipientIndex) keysOf(v *storage.View, row uint32) [2]int64 {
-	x.row.view = v
-	x.row.row = row
-	if x.address == nil {
-		return [2]int64{scalar.PersonKey(x.row.ID())}
+	if x.reader == nil {
+		x.id = v.AppendID(x.id[:0], row)
+		return [2]int64{scalar.PersonKey(x.id)}
 	}
-	value, err := x.address.Value(&x.row)
-	if err != nil {
-		return [2]int64{}
-	}
-	address := scalar.AddressOf(text.Bytes(value.S))
+	address := x.reader.Address(v, row)
 	return [2]int64{address.Key, address.Spelled}
+}
+
+// AttributeReader evaluates an expression of attributes for single contacts. It is used by one goroutine at a time.
+type AttributeReader struct {
+	expr *scalar.Expr
+	attr *plan.Attr // the expression, if it is only that
+	row  attributeRow
+	buf  column.TextBuffer
+}
+
+// NewAttributeReader compiles an expression.
+func NewAttributeReader(x plan.Expr, env scalar.Env) (*AttributeReader, error) {
+	expr, err := scalar.Compile(x, env)
+	attr, _ := x.(*plan.Attr)
+	return &AttributeReader{expr: expr, attr: attr}, err
+}
+
+// IsTrue tests a condition. One that cannot be computed is not true.
+func (r *AttributeReader) IsTrue(v *storage.View, row uint32) bool {
+	r.row.view, r.row.row = v, row
+	truth, err := r.expr.Test(&r.row)
+	return err == nil && truth == scalar.True
+}
+
+// Address reads a TEXT as an address. One that cannot be computed is blank.
+func (r *AttributeReader) Address(v *storage.View, row uint32) scalar.Address {
+	if r.attr != nil {
+		if c, place := v.Cell(r.attr.ID, row); c != nil {
+			return scalar.AddressOf(c.TextIn(&r.buf, place))
+		}
+	}
+	r.row.view, r.row.row = v, row
+	value, _ := r.expr.Value(&r.row)
+	return scalar.AddressOf(text.Bytes(value.S))
 }
 
 // attributeRow is a stored contact without its events.

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"math"
 	"slices"
 
 	"github.com/musterdb/muster/storage/schema"
@@ -23,6 +24,33 @@ type journal struct {
 	ring []uint64 // commit << 16 | row; as many as a power of two
 	n    uint64   // entries ever written
 	lost uint64   // rows touched up to this commit may be missing
+	// stamps has the low bits of the commit that last touched each row, however many there were. It is nil until a RowIndex asks, which a
+	// load would otherwise make read whole chunks again after each of its blocks.
+	stamps      *[schema.ChunkRows]uint16
+	stampsSince uint64
+}
+
+func (j *journal) stamp(commit uint64, row uint32) {
+	if j.stamps != nil {
+		j.stamps[uint16(row)] = uint16(commit)
+	}
+}
+
+// stampedSince is since by the stamps, which it begins to keep if need be. They miss what touchAll has done.
+func (j *journal) stampedSince(commit, now uint64, rows []uint64) bool {
+	if j.stamps == nil {
+		j.stamps = new([schema.ChunkRows]uint16)
+		j.stampsSince = now
+	}
+	if commit < j.stampsSince || now-commit > math.MaxUint16 {
+		return false
+	}
+	for row, stamp := range j.stamps[:64*len(rows)] {
+		if stamp-uint16(commit)-1 < uint16(now-commit) {
+			rows[row>>6] |= 1 << (row & 63)
+		}
+	}
+	return true
 }
 
 // note adds a row of a chunk that has so many rows.
@@ -101,7 +129,9 @@ func markAt(at []uint64, c int) uint64 {
 // touch notes that the commit at hand changes something of a row.
 func (s *Shard) touch(row uint32) {
 	c := int(row >> 16)
-	s.journal(c).note(s.commit, uint16(row), min(s.rows-c*schema.ChunkRows, schema.ChunkRows))
+	j := s.journal(c)
+	j.stamp(s.commit, row)
+	j.note(s.commit, uint16(row), min(s.rows-c*schema.ChunkRows, schema.ChunkRows))
 }
 
 // touchRows is touch of each row. Rows of one chunk that follow each other, and are more than its journal holds, are not noted.
@@ -112,7 +142,11 @@ func (s *Shard) touchRows(rows []uint32) {
 			n++
 		}
 		if n > schema.ChunkRows/journalShare {
-			s.journal(int(chunk)).forget(s.commit)
+			j := s.journal(int(chunk))
+			j.forget(s.commit)
+			for i := 0; i < n && j.stamps != nil; i++ {
+				j.stamp(s.commit, rows[i])
+			}
 		} else {
 			for _, row := range rows[:n] {
 				s.touch(row)

@@ -9,8 +9,8 @@ import (
 // RowIndex finds the contacts of a shard by hashes that are computed from their attributes.
 //
 // It is no part of the shard's state, and writes do not maintain it. Its reader brings it up to date from the shard's journal, a chunk
-// at a time. So it may have entries of values that are gone, and each hit must be compared with the stored value. It is used by one
-// goroutine at a time, with views of one shard.
+// at a time. So it may have entries of values that are gone, and each hit must be compared with the stored value. All indexes of a shard
+// are used by one goroutine at a time, with views of that shard.
 type RowIndex struct {
 	attrs        []schema.AttrID
 	appendHashes func(dst []uint32, v *View, row uint32) []uint32
@@ -50,7 +50,7 @@ func (x *RowIndex) Refresh(v *View, c int) (next int, more bool) {
 func (x *RowIndex) readChunk(v *View, c int) {
 	live := v.Live(c)
 	rows := make([]uint64, len(live))
-	if x.read[c] == 0 || !v.Touched(c, x.read[c]-1, rows) {
+	if x.read[c] == 0 || !v.touchedInBulk(c, x.read[c]-1, rows) {
 		rows = live
 	}
 	var hashes []uint32
@@ -64,6 +64,12 @@ func (x *RowIndex) readChunk(v *View, c int) {
 		}
 	}
 	x.read[c] = v.commit + 1
+}
+
+// touchedInBulk is Touched for attributes, and for any number of rows of a large chunk.
+func (v *View) touchedInBulk(c int, since uint64, rows []uint64) bool {
+	const fewRows = 4096 // reading them all is not worth the memory of stamps
+	return v.Touched(c, since, rows) || v.ChunkLen(c) > fewRows && c < len(v.journals) && v.journals[c].stampedSince(since, v.commit, rows)
 }
 
 // maxEqualEntries is how many contacts with one value the index holds at most. Whoever asks needs to know only that there are

@@ -1,10 +1,13 @@
 package api
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/musterdb/muster/cluster/intake"
 )
 
 func TestANoHolds(t *testing.T) {
@@ -97,4 +100,26 @@ func TestRefusalsAreUpgradedWithoutAMail(t *testing.T) {
 	f.reaches("d", "e")
 	f.do("UNSUBSCRIBE CONTACT 'd' FROM mail")
 	f.gets(1, "d:left")
+}
+
+// Batches of this size overflow the journal from which the shards refresh their index of addresses.
+func TestSharedAddressesAreFoundInLargeBatches(t *testing.T) {
+	const batches, rows = 6, 3000
+	f := newMailing(t)
+	f.do("DROP BASE shop; CREATE BASE shop WITH (spread = 1); UPSERT CONTACT 'a' SET email = '', ok = TRUE; CREATE CHANNEL mail ADDRESS email CONSENT (ok)")
+	for batch := range batches {
+		var body strings.Builder
+		for i := range rows {
+			// The second half of the batches moves the contacts of the first. One in a hundred says no for the next contact's address.
+			n, saysNo := batch*rows+i, i%100 == 0
+			if saysNo {
+				n++
+			}
+			fmt.Fprintf(&body, `{"id": "c%d-%d", "email": "Person%d@example.com", "ok": %t}`+"\n", batch%(batches/2), i, n, !saysNo)
+		}
+		if _, err := f.s.Ingest(t.Context(), intake.Request{Base: "shop", Target: "contacts", Body: strings.NewReader(body.String())}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	f.answers("COUNT REACHABLE BY mail", fmt.Sprint(batches/2*rows*98/100))
 }

@@ -3,12 +3,8 @@ package node
 import (
 	"context"
 
-	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/internal/channelplan"
 	"github.com/musterdb/muster/cluster/live"
-	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
-	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -56,47 +52,4 @@ func OutsideOperation(ctx context.Context) context.Context {
 func LockUpgrade(n *Node, base schema.BaseID) (unlock func()) {
 	n.upgrading.Lock(base)
 	return func() { n.upgrading.Unlock(base) }
-}
-
-type addressesRequest struct {
-	Address string // the name of an attribute or a named value
-	Keys    []int64
-}
-
-// foundAddresses has a key and an id for each contact.
-type foundAddresses struct {
-	Keys []int64
-	IDs  []string
-}
-
-var addressesInspection = inspection[addressesRequest, foundAddresses]{"addresses", readAddresses}
-
-func readAddresses(_ context.Context, in inspected, q addressesRequest) (found foundAddresses, _ error) {
-	sch := in.n.newest(in.schema)
-	address, err := channelplan.BindAddress(&schema.Segment{Address: q.Address}, sch, bind.Options{Clock: in.n.Clock(sch), Tables: in.n.Tables(sch)})
-	if err == nil && !address.IsStored {
-		err = catalog.ErrStale
-	}
-	for _, g := range in.groups {
-		if shard := g.sm.Shard(sch.Base); shard != nil && err == nil {
-			_, err = shard.FindRecipients(address.Text, address.Env, q.Keys, func(key int64, v *storage.View, row uint32) {
-				found.Keys = append(found.Keys, key)
-				found.IDs = append(found.IDs, string(v.ID(row)))
-			})
-		}
-	}
-	return found, err
-}
-
-// HoldersOfAddresses returns the ids of the contacts by the keys of their addresses, which an attribute or a named value of attributes has.
-// Each shard keeps an index from then on, with at most 64 holders of an address. It needs catalog.VersionOfChoices.
-func HoldersOfAddresses(ctx context.Context, n *Node, sch *schema.Schema, address string, keys []int64) (map[int64][]string, error) {
-	fragments, err := addressesInspection.read(ctx, n, groupsOfBase(sch), sch, addressesRequest{address, keys})
-	holders := make(map[int64][]string, len(keys))
-	for _, found := range fragments {
-		for i, key := range found.Keys {
-			holders[key] = append(holders[key], found.IDs[i])
-		}
-	}
-	return holders, err
 }

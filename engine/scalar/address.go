@@ -2,6 +2,7 @@ package scalar
 
 import (
 	"bytes"
+	endian "encoding/binary"
 	"strconv"
 	"strings"
 
@@ -45,6 +46,10 @@ type Address struct {
 
 // AddressOf reads an address.
 func AddressOf(address []byte) Address {
+	if isTidy(address) && bytes.IndexByte(address, '@') >= 0 {
+		key := int64(xxh3.Hash(address) >> 1)
+		return Address{key, key, Email}
+	}
 	spelled, ok := AddressKey(address)
 	if !ok {
 		return Address{}
@@ -59,6 +64,21 @@ func AddressOf(address []byte) Address {
 	}
 	key, _ := AddressKey(number)
 	return Address{key, spelled, Phone}
+}
+
+// isTidy says whether an address of at least 8 bytes is ASCII, without capitals and without blanks at its ends. Most are.
+func isTidy(address []byte) bool {
+	const ones, highBits = 0x0101010101010101, 0x8080808080808080
+	last := len(address) - 8
+	if last < 0 || address[0] <= ' ' || address[last+7] <= ' ' {
+		return false
+	}
+	var untidy uint64
+	for at := 0; at < len(address); at += 8 {
+		word := endian.LittleEndian.Uint64(address[min(at, last):])
+		untidy |= word | (word+ones*(0x80-'A'))&^(word+ones*(0x7f-'Z'))
+	}
+	return untidy&highBits == 0
 }
 
 // appendPhoneNumber appends the plus and the digits of a phone number to an empty slice.

@@ -5,6 +5,7 @@ import (
 	"iter"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/musterdb/muster/engine/exec/lookup"
 	"github.com/musterdb/muster/engine/scalar"
@@ -14,6 +15,9 @@ import (
 // Reading and changing a table of refusals. Its keys are those of scalar.Recipient.
 
 func (t *Table) choicesIn(rows Rows, key int64) storedChoices {
+	if rows.n == 0 {
+		return storedChoices{Choices: Choices{OfPerson: key < 0}}
+	}
 	var room [20]byte
 	r, ok := rows.get(string(strconv.AppendInt(room[:0], key, 10)))
 	if !ok {
@@ -80,13 +84,18 @@ func (t *Table) RefusedKeys(d lookup.Demand) *lookup.KeySet {
 }
 
 // CountRefused returns how many addresses refuse mail, other than by the consent of their contacts.
-func (t *Table) CountRefused() (n int64) {
-	for _, cs := range t.AllChoices() {
-		if !cs.OfPerson && (Standing{Address: cs}).Deciding(false).Refuses() {
-			n++
-		}
-	}
-	return n
+func (t *Table) CountRefused() int64 {
+	t.refusedCounted.Do(func() {
+		t.rows.each(func(r row) bool {
+			column := func(column int) schema.Value { return t.cell(r, true, column) }
+			isOfAddress := !strings.HasPrefix(r.key(), "-")
+			if isOfAddress && column(schema.RefusedColumn).I != 0 && (Standing{Address: readChoices(0, column).Choices}).Deciding(false).Refuses() {
+				t.refused++
+			}
+			return true
+		})
+	})
+	return t.refused
 }
 
 // ApplyWords is Apply for a table of refusals. It adds the choices of each row to the stored ones.

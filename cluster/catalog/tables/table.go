@@ -26,6 +26,9 @@ type Table struct {
 	gapsFound sync.Once // see Gaps
 	fullest   int
 	gaps      []string
+
+	refusedCounted sync.Once // see CountRefused
+	refused        int64
 }
 
 // New returns an empty table with columns of some types. Its version is where it was made in the log, as that of

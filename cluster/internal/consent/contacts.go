@@ -82,21 +82,32 @@ func (ch *channel) bind() (err error) {
 	return err
 }
 
-// read returns the contacts with some ids, by their scalar.PersonKey. A nil channel finds none.
-func (ch *channel) read(ctx context.Context, ids []string) (map[int64]contact, error) {
+// isIndexed says whether the shards can read single contacts without a query.
+func (ch *channel) isIndexed() bool {
+	return ch.address.IsStored && ch.dropped == nil && ch.hasPersons()
+}
+
+// read returns the contact of each of some ids. A nil channel finds none.
+func (ch *channel) read(ctx context.Context, ids []string) ([]contact, error) {
+	contacts := make([]contact, len(ids))
 	if ch == nil || len(ids) == 0 {
-		return nil, nil
+		return contacts, nil
+	}
+	if ch.isIndexed() {
+		return contacts, node.ReadRecipients(linearizable(ctx), ch.node, ch.schema(), ch.definition, ids, func(r node.Recipient) {
+			contacts[r.Index] = contact{scalar.Recipient{Person: personKey(ids[r.Index]), Address: r.Address}, answerOf(r.Yes, r.No)}
+		})
 	}
 	among := &plan.In{X: idOfContact(), Values: make([]schema.Value, len(ids))}
 	for i, id := range ids {
 		among.Values[i] = schema.Value{Kind: schema.KindText, S: id}
 	}
-	var where plan.Expr = among
-	if len(ids) == 1 { // in this form only the contact's own group is queried
-		where = &plan.Cmp{Op: plan.Eq, X: idOfContact(), Y: plan.TextConst(ids[0])}
-	}
 	found := make(map[int64]contact, len(ids))
-	return found, ch.scan(ctx, where, func(_ string, c contact) { found[c.Person] = c })
+	err := ch.scan(ctx, among, func(_ string, c contact) { found[c.Person] = c })
+	for i, id := range ids {
+		contacts[i] = found[personKey(id)]
+	}
+	return contacts, err
 }
 
 func idOfContact() plan.Expr { return &plan.Attr{ID: schema.AttrIDOf, T: plan.Of(schema.KindText)} }
@@ -145,16 +156,15 @@ func linearizable(ctx context.Context) context.Context {
 	return ctx
 }
 
-// holders returns the ids of the contacts that have some addresses, by the keys of these. A nil channel finds none.
+// holders returns the ids of the contacts that have some addresses, by the keys of these.
 func (ch *channel) holders(ctx context.Context, keys []int64) (map[int64][]string, error) {
-	keys = slices.DeleteFunc(keys, func(key int64) bool { return key == 0 })
-	if ch == nil || len(keys) == 0 {
+	if len(keys) == 0 {
 		return nil, nil
 	}
 	slices.Sort(keys)
 	keys = slices.Compact(keys)
-	if ch.address.IsStored && ch.hasPersons() {
-		return node.HoldersOfAddresses(linearizable(ctx), ch.node, ch.schema(), ch.definition.Address, keys)
+	if ch.isIndexed() {
+		return node.HoldersOfAddresses(linearizable(ctx), ch.node, ch.schema(), ch.definition, keys)
 	}
 	found := map[int64][]string{}
 	return found, ch.scan(ctx, nil, func(id string, c contact) {
@@ -164,8 +174,19 @@ func (ch *channel) holders(ctx context.Context, keys []int64) (map[int64][]strin
 	})
 }
 
-// readHolders is holders with what the channel sees of them. It leaves out the addresses with fewer than so many.
-func (ch *channel) readHolders(ctx context.Context, keys []int64, fewest int) (_ map[int64][]contact, ids []string, _ error) {
+// readHolders is holders with what the channel sees of them. It leaves out the addresses with fewer than so many. A nil channel
+// finds none.
+func (ch *channel) readHolders(ctx context.Context, keys []int64, fewest int) (_ map[int64][]contact, ids []string, err error) {
+	keys = slices.DeleteFunc(keys, func(key int64) bool { return key == 0 })
+	if ch == nil || len(keys) == 0 {
+		return nil, nil, nil
+	}
+	if fewest > 1 && ch.isIndexed() {
+		keys, err = node.MaybeShared(linearizable(ctx), ch.node, ch.schema(), ch.definition, keys)
+		if err != nil {
+			return nil, nil, err
+		}
+	}
 	holders, err := ch.holders(ctx, keys)
 	if err != nil {
 		return nil, nil, err
@@ -178,7 +199,9 @@ func (ch *channel) readHolders(ctx context.Context, keys []int64, fewest int) (_
 	contacts, err := ch.read(ctx, ids)
 	byAddress := map[int64][]contact{}
 	for _, c := range contacts {
-		byAddress[c.Address.Key] = append(byAddress[c.Address.Key], c)
+		if c.Address.Key != 0 {
+			byAddress[c.Address.Key] = append(byAddress[c.Address.Key], c)
+		}
 	}
 	return byAddress, ids, err
 }

@@ -44,7 +44,7 @@ func (ch *channel) merge(ctx context.Context, e *edit, sourceID, targetID string
 	if err != nil {
 		return false, err
 	}
-	source, target := both[personKey(sourceID)], both[personKey(targetID)]
+	source, target := both[0], both[1]
 	isOverruled, err := ch.overrules(ctx, sourceID, targetID, dropped)
 	if err != nil {
 		return false, err
@@ -77,7 +77,7 @@ func (ch *channel) overrules(ctx context.Context, source, target string, dropped
 		return false, err
 	}
 	both, err := ofDropped.read(ctx, []string{source, target})
-	return both[personKey(source)].answer == no && both[personKey(target)].answer == yes, err
+	return both[0].answer == no && both[1].answer == yes, err
 }
 
 // EndMerge copies the choices that the source of a merge has made before it was deleted.

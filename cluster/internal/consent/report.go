@@ -120,8 +120,11 @@ func (r Record) addReports(ctx context.Context, e *edit, all []Report, outcome *
 	var keys []int64
 	for i := range reports {
 		report := &reports[i]
-		if own := named[personKey(report.Contact)].Address; report.At.Key == 0 && report.Covers(own.Medium) {
-			report.At = own
+		if report.Contact != "" {
+			if own := named[0].Address; report.At.Key == 0 && report.Covers(own.Medium) {
+				report.At = own
+			}
+			named = named[1:]
 		}
 		// Without an index, only a statement is worth a scan of the base.
 		if report.isForHolders() && (report.Origin == "" || !e.bySpelling) {

@@ -31,6 +31,16 @@ func (w writtenRow) writesAny(attrs []plan.Attr) bool {
 	return false
 }
 
+func (w writtenRow) setsAll(attrs []plan.Attr) bool {
+	set := 0
+	for i := range w.part.Cols {
+		if c := &w.part.Cols[i]; slices.Contains(attrs, plan.Attr{ID: schema.AttrID(c.ID), T: plan.Type{Type: c.Type}}) && c.Op(w.row) == change.OpSet {
+			set++
+		}
+	}
+	return set == len(attrs)
+}
+
 // rowsThatWrite returns the rows of some parts that write any of some attributes.
 func rowsThatWrite(parts []change.Part, attrs []plan.Attr) (rows []writtenRow) {
 	for _, part := range parts {
@@ -44,6 +54,9 @@ func rowsThatWrite(parts []change.Part, attrs []plan.Attr) (rows []writtenRow) {
 				row.id = strconv.FormatInt(upsert.IntegerIDs[i], 10)
 			default:
 				row.id = string(upsert.IDs.At(i))
+			}
+			if rows == nil {
+				rows = make([]writtenRow, 0, change.RowCount(&change.Change{Parts: parts}))
 			}
 			rows = append(rows, row)
 		}
@@ -64,20 +77,16 @@ type rowReader struct {
 	scalar.NoRow
 	writtenRow
 	address, isYes, isNo *scalar.Expr // address is nil unless it is stored
-	types                map[schema.AttrID]schema.Type
+	ofAddress, ofConsent []plan.Attr
 }
 
 func (ch *channel) newRowReader() (*rowReader, error) {
-	r := &rowReader{}
+	r := &rowReader{ofAddress: channelplan.Attributes(ch.address.Text), ofConsent: channelplan.Attributes(ch.consent.No)}
 	var errs [3]error
 	r.isYes, errs[0] = scalar.Compile(ch.consent.Yes, ch.address.Env)
 	r.isNo, errs[1] = scalar.Compile(ch.consent.No, ch.address.Env)
 	if ch.address.IsStored {
 		r.address, errs[2] = scalar.Compile(ch.address.Text, ch.address.Env)
-	}
-	r.types = map[schema.AttrID]schema.Type{}
-	for _, attr := range ch.attributes() {
-		r.types[attr.ID] = attr.T.Type
 	}
 	return r, cmp.Or(errs[:]...)
 }
@@ -89,14 +98,24 @@ func (ch *channel) attributes() []plan.Attr {
 
 func (r *rowReader) read(row writtenRow) contact {
 	r.writtenRow = row
-	return contact{scalar.RecipientOf(row.id, r.value(r.address).S), answerOf(r.value(r.isYes).I != 0, r.value(r.isNo).I != 0)}
+	var address scalar.Value
+	if r.address != nil {
+		address, _ = r.address.Value(r) // what cannot be computed is blank
+	}
+	isYes := r.holds(r.isYes)
+	return contact{scalar.RecipientOf(row.id, address.S), answerOf(isYes, !isYes && r.holds(r.isNo))}
 }
 
-func (r *rowReader) value(x *scalar.Expr) (v scalar.Value) {
-	if x != nil {
-		v, _ = x.Value(r) // what cannot be computed says nothing
-	}
-	return v
+func (r *rowReader) holds(x *scalar.Expr) bool {
+	truth, err := x.Test(r)
+	return err == nil && truth == scalar.True
+}
+
+// keeps says whether the row that was read last leaves a contact as it was, whether it takes effect or not.
+func (r *rowReader) keeps(was, written contact) bool {
+	keepsAddress := r.address != nil && written.Address == was.Address && r.setsAll(r.ofAddress) || !r.writesAny(r.ofAddress)
+	keepsAnswer := written.answer == was.answer && r.setsAll(r.ofConsent) || !r.writesAny(r.ofConsent)
+	return was.exists() && keepsAddress && keepsAnswer
 }
 
 func (r *rowReader) ID() []byte { return []byte(r.id) }
@@ -106,7 +125,12 @@ func (r *rowReader) Attr(id schema.AttrID) schema.Value {
 		return schema.Value{Kind: schema.KindText, S: r.id}
 	}
 	for i := range r.part.Cols {
-		if c := &r.part.Cols[i]; c.ID == uint32(id) && c.Type == r.types[id] {
+		c := &r.part.Cols[i]
+		if c.ID != uint32(id) {
+			continue
+		}
+		// A column of another type is the shard's to convert or to refuse.
+		if attr := (plan.Attr{ID: id, T: plan.Type{Type: c.Type}}); slices.Contains(r.ofAddress, attr) || slices.Contains(r.ofConsent, attr) {
 			return c.Stored(r.row)
 		}
 	}

@@ -47,6 +47,7 @@ func (e *edit) recordedAnswer(person, id int64) answer {
 func (ch *channel) withdraw(e *edit, r scalar.Recipient, isNew bool) {
 	recorded := e.recordedAnswer(r.Person, r.Person)
 	if recorded == no && !isNew {
+		e.readdress(r)
 		return
 	}
 	// A shop writes its opt-outs into the consent too, and they have better dates.
@@ -141,7 +142,7 @@ func (ch *channel) storeFormerRows(ctx context.Context, rows []writtenRow) error
 	return ch.edit(ctx, ch.definition.Name, func(e *edit) error {
 		for i, row := range rows {
 			written := reader.read(row)
-			target := targets[personKey(current[i])]
+			target := targets[i]
 			switch recorded := e.recordedAnswer(target.Person, written.Person); {
 			case !target.exists(), target.Person == written.Person:
 			case written.answer == no && recorded != no:

@@ -46,26 +46,40 @@ func (c *compiler) refused(x *plan.Look) operation {
 }
 
 func (b *batch) refused(table refusals, ids, addresses *Vector) *Vector {
-	valid := b.known(addresses)
-	refused := zeros[uint64](b.Scratch, kernel.Words(b.n))
-	keys := table.RefusedKeys(lookup.Demand{Keys: kernel.Count(valid), Account: reserve.From(b.ctx)})
 	idCodes, addressCodes := b.Ints(ids), b.Ints(addresses)
+	addressAt := func(i int) scalar.Address {
+		return scalar.AddressOf(addresses.Dict.Text(int(addressCodes[i]), &b.spare[0]))
+	}
+	personAt := func(i int) int64 { return scalar.PersonKey(ids.Dict.Text(int(idCodes[i]), &b.spare[0])) }
+	words := kernel.Words(b.n)
+	valid, respelled := zeros[uint64](b.Scratch, words), zeros[uint64](b.Scratch, words)
+	keys, spelled := zeros[int64](b.Scratch, b.n), zeros[int64](b.Scratch, b.n)
 	for i := range scan.RowsOf(b.known(addresses)) {
-		address := scalar.AddressOf(addresses.Dict.Text(int(addressCodes[i]), &b.spare[0]))
-		isAsSpelled := address.Key == address.Spelled
-		switch {
-		case address.Key == 0:
-			valid[i>>6] &^= 1 << (i & 63)
-		case keys != nil && isAsSpelled && keys.Has(address.Key):
-			refused[i>>6] |= 1 << (i & 63)
-		default:
-			// The choices are read only where the rows do not decide by themselves.
-			person := scalar.PersonKey(ids.Dict.Text(int(idCodes[i]), &b.spare[1]))
-			mayRefuse := keys == nil || keys.Has(person) || !isAsSpelled && (keys.Has(address.Key) || keys.Has(address.Spelled))
-			if mayRefuse && table.Refuses(scalar.Recipient{Person: person, Address: address}) {
-				refused[i>>6] |= 1 << (i & 63)
-			}
+		address := addressAt(i)
+		keys[i], spelled[i] = address.Key, address.Spelled
+		valid[i>>6] |= kernel.Bit(address.Key != 0) << (i & 63)
+		respelled[i>>6] |= kernel.Bit(address.Key != address.Spelled) << (i & 63)
+	}
+
+	// The row of an address decides by itself, unless the address has two. The choices are read only for the other hits.
+	refused, doubtful := zeros[uint64](b.Scratch, words), b.copyOfRows(b.n, valid)
+	if set := table.RefusedKeys(lookup.Demand{Keys: kernel.Count(valid), Account: reserve.From(b.ctx)}); set != nil {
+		hits := zeros[uint64](b.Scratch, words)
+		set.Mark(hits, keys)
+		copy(refused, hits)
+		kernel.AndNot(refused, respelled)
+		kernel.AndNot(doubtful, refused)
+		if kernel.Count(respelled) > 0 {
+			set.Mark(hits, spelled)
 		}
+		for i := range scan.RowsOf(doubtful) {
+			keys[i] = personAt(i)
+		}
+		set.Mark(hits, keys)
+		kernel.And(doubtful, hits)
+	}
+	for i := range scan.RowsOf(doubtful) {
+		refused[i>>6] |= kernel.Bit(table.Refuses(scalar.Recipient{Person: personAt(i), Address: addressAt(i)})) << (i & 63)
 	}
 	return b.OfBits(b.n, refused, valid)
 }

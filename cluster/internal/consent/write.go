@@ -1,0 +1,125 @@
+package consent
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/internal/channelplan"
+)
+
+// consentWrite follows the rows of one write that set the address or the consent of a channel. Only the shard knows which of them take
+// effect, so their contacts are read before and after.
+type consentWrite struct {
+	*channel
+	rows   []writtenRow
+	before []contact // by row
+	open   []int     // the rows that may change their contacts
+}
+
+// begin runs before the write. isLoad says that no trigger fires before the write is acknowledged.
+func (w *consentWrite) begin(ctx context.Context, isLoad bool) error {
+	reader, err := w.newRowReader()
+	if err != nil {
+		return err
+	}
+	w.before, err = w.read(ctx, idsOf(w.rows))
+	if err != nil {
+		return err
+	}
+	return w.edit(ctx, w.definition.Name, func(e *edit) error {
+		var newAddresses []int64
+		for i, row := range w.rows {
+			was, written := w.before[i], reader.read(row)
+			if reader.keeps(was, written) {
+				continue
+			}
+			w.open = append(w.open, i)
+			// If the write is cut off, this note tells its retry that the no is a withdrawal.
+			if was.answer == yes && written.answer == no && e.recordedAnswer(was.Person, was.Person) == neverAsked {
+				e.consentAs(was.Person, was.Person, "")
+			}
+			if !isLoad && reader.ofConsent != nil && written.Address.Key != was.Address.Key {
+				newAddresses = append(newAddresses, written.Address.Key)
+			}
+		}
+		// The write may fire a trigger at once, which must find the no of whoever has the address already.
+		return w.withdrawAt(ctx, e, newAddresses, 1)
+	})
+}
+
+// readAfter returns the contact of each row, once the write is done.
+func (w *consentWrite) readAfter(ctx context.Context) ([]contact, error) {
+	if w.open == nil {
+		return w.before, nil
+	}
+	ids := make([]string, len(w.open))
+	for k, i := range w.open {
+		ids[k] = w.rows[i].id
+	}
+	found, err := w.read(ctx, ids)
+	after := found
+	if len(found) < len(w.rows) {
+		// A contact may have several rows, of which only some change it.
+		changed := make(map[int64]contact, len(found))
+		after = slices.Clone(w.before)
+		for k, i := range w.open {
+			after[i] = found[k]
+			changed[found[k].Person] = found[k]
+		}
+		for i := range after {
+			after[i] = cmp.Or(changed[after[i].Person], after[i])
+		}
+	}
+	// A yes must find the withdrawal that another node has recorded.
+	return after, cmp.Or(err, w.node.SyncCatalog(ctx))
+}
+
+// end runs after the write.
+func (w *consentWrite) end(ctx context.Context) error {
+	after, err := w.readAfter(ctx)
+	if err != nil {
+		return err
+	}
+	var departed []writtenRow
+	var recorded []string
+	ofConsent := channelplan.Attributes(w.consent.No)
+	err = w.edit(ctx, w.definition.Name, func(e *edit) error {
+		var maybeShared []int64
+		for i, row := range w.rows {
+			was, is := w.before[i], after[i]
+			if !is.exists() {
+				departed = append(departed, row)
+				continue
+			}
+			w.follow(e, was, is, row.writesAny(ofConsent))
+			if len(ofConsent) > 0 && (is.answer == no || is.Address.Key != was.Address.Key) {
+				maybeShared = append(maybeShared, is.Address.Key)
+			}
+			if e.changed[is.Person].All != nil {
+				recorded = append(recorded, row.id)
+			}
+		}
+		return w.withdrawAt(ctx, e, maybeShared, 2)
+	})
+	if err != nil {
+		return err
+	}
+	// The rows of messages follow a merge as values, and are then a write of their own.
+	departed = slices.DeleteFunc(departed, func(row writtenRow) bool { return row.part.Messages.Times != nil || row.part.Existing })
+	return cmp.Or(w.followMerges(ctx, recorded), w.storeFormerRows(ctx, departed))
+}
+
+// follow records what a write has done to one contact.
+func (w *consentWrite) follow(e *edit, was, is contact, writesConsent bool) {
+	if was.Address.Key == 0 {
+		e.link(is.Recipient)
+	}
+	switch {
+	case !writesConsent:
+	case is.answer == yes:
+		e.consent(is.Recipient, was.answer != yes)
+	case is.answer == no && (was.answer == yes || e.recordedAnswer(is.Person, is.Person) == yes):
+		w.withdraw(e, is.Recipient, was.answer == yes)
+	}
+}
