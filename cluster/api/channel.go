@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/cluster/api/internal/describe"
+	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/internal/consent"
 	"github.com/musterdb/muster/cluster/live/guard"
@@ -132,6 +133,9 @@ func (x *execution) putChannel(ctx context.Context, bound func(*schema.Schema) (
 	c, err := bound(sch)
 	if err != nil {
 		return err
+	}
+	for _, apart := range sourcesApartFrom(c.definition, sch, x.node.Catalog(), x.policy(sch).Roles.Has(auth.Read)) {
+		x.addWarning(apart)
 	}
 	x.warnOfUnknownZones(ctx, sch, &c.channel.TriggerDefinition)
 	if c.stmt.DryRun {

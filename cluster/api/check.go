@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"slices"
 
 	"github.com/musterdb/muster/cluster/api/internal/describe"
 	"github.com/musterdb/muster/cluster/auth"
@@ -67,7 +68,7 @@ func (s *Session) check(ctx context.Context, req Request, stmt ast.Stmt, canonic
 	// Only a statement that passed the access checks is linted, since warnings name parts of the schema.
 	if c.Err == nil {
 		t := &parsed{stmt: stmt}
-		c.Warnings = x.lint(t).Warnings
+		c.Warnings = slices.Concat(x.lint(t).Warnings, x.foreseen)
 		c.Flat = x.flat(t)
 	}
 	return c

@@ -122,7 +122,7 @@ var noDefinitions = strings.Fields(`
 	TriggerDefinition.Segment TriggerDefinition.Secret Channel.Refusals Trigger.Replacements
 
 	Source.ID Source.Base Source.Revision Source.Reason Source.Key Source.OldKeys Source.Claimed Source.Nested Source.Moves Source.Position Source.From
-	SourceDefinition.Others
+	SourceDefinition.Others SourceDefinition.Attributes
 
 	Campaign.Base Campaign.Version Campaign.Revision Campaign.Error Campaign.CreatedAt Campaign.SentAt Campaign.EndedAt Campaign.Plan Campaign.PlanClock
 	Campaign.MostRecipients Campaign.Counts TriggerDefinition.Campaign

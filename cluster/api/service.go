@@ -328,6 +328,7 @@ type execution struct {
 	widened  []string         // notices about widened column types
 	told     protocol.Effects // the numbers in the message
 	warnings []diag.Warning
-	zero     bool         // the answer is a COUNT of 0
-	equals   []lint.Equal // the texts that the statement compares with, which are looked up if it finds nothing
+	foreseen []diag.Warning // those that a statement would get, found while it is only checked
+	zero     bool           // the answer is a COUNT of 0
+	equals   []lint.Equal   // the texts that the statement compares with, which are looked up if it finds nothing
 }

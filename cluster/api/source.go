@@ -40,9 +40,11 @@ func (x *execution) boundSource(stmt *ast.CreateSource, sch *schema.Schema, opt 
 	if err == nil && d.Kind == catalog.Kafka {
 		err = x.checkTopic(d.URL, d.Options, d.Secrets, stmt.URL, stmt.Settings)
 	}
-	// Finding contacts by an attribute reads that attribute, so the creator's policy must allow it.
-	if err == nil && d.FindsBy != "" {
-		err = finder.New(x.node).Check(finder.Question{Base: sch.Name, By: d.FindsBy, Permit: x.permit})
+	// Finding contacts by an attribute reads that attribute, so the creator's policy must allow it. A preset may be about to create it.
+	if err == nil {
+		if _, exists := sch.Attr(d.FindsBy); exists {
+			err = finder.New(x.node).Check(finder.Question{Base: sch.Name, By: d.FindsBy, Permit: x.permit})
+		}
 	}
 	if err != nil {
 		return nil, nil, err
@@ -67,9 +69,12 @@ func (x *execution) boundSource(stmt *ast.CreateSource, sch *schema.Schema, opt 
 }
 
 func checkCreateSource(x *execution, stmt *ast.CreateSource, sch *schema.Schema, opt bind.Options) error {
-	_, old, err := x.boundSource(stmt, sch, opt)
+	ch, old, err := x.boundSource(stmt, sch, opt)
 	if old != nil && stmt.IfNotExists {
 		return nil
+	}
+	if err == nil {
+		x.foreseen = channelsApartFrom(ch, old, sch, x.policy(sch).Mask)
 	}
 	return err
 }
@@ -94,6 +99,9 @@ func (x *execution) createSource(ctx context.Context, stmt *ast.CreateSource) er
 	}
 	if warning != "" {
 		x.warnOf(warning)
+	}
+	for _, apart := range channelsApartFrom(ch, old, sch, x.policy(sch).Mask) {
+		x.addWarning(apart)
 	}
 	did := "replaced"
 	if old == nil {

@@ -58,6 +58,8 @@ type SourceDefinition struct {
 	FindsBy string `json:"finds_by,omitempty"`
 	// Others are the event types and types of objects that a preset writes into beside Target.
 	Others []string `json:"others,omitempty"`
+	// Attributes are those in the list of a preset with customers.
+	Attributes []string `json:"attributes,omitempty"`
 	// Options and Lists are the options that were given, by their names. Secrets are those whose values are never shown.
 	Options map[string]string   `json:"options,omitempty"`
 	Lists   map[string][]string `json:"lists,omitempty"`
@@ -78,6 +80,9 @@ var firstOptions = []string{
 
 // NeedsVersion returns the first version of the cluster whose programs read all of the definition. Older ones would ignore the rest.
 func (d *SourceDefinition) NeedsVersion() uint64 {
+	if len(d.Attributes) > 0 {
+		return VersionOfListedAttributes
+	}
 	given := slices.Concat(slices.Collect(maps.Keys(d.Options)), slices.Collect(maps.Keys(d.Lists)), slices.Collect(maps.Keys(d.Secrets)))
 	hasNewOption := slices.ContainsFunc(given, func(name string) bool { return !slices.Contains(firstOptions, name) })
 	if hasNewOption || d.Where != "" || d.FindsBy != "" || strings.Contains(d.Mapping, RecordPrefix) {
@@ -352,9 +357,9 @@ func (c *Catalog) keepSources(now, next *schema.Schema) error {
 		if err := s.keepLookupAttribute(now, next); err != nil {
 			return err
 		}
-		for _, field := range s.Mapped { // the next record would make the name again, with another type and not PERSONAL
-			if lost(NameIn(s.Target, field)) {
-				return diag.New(diag.Conflict, diag.Span{}, "the source %q writes %s", s.Name, field).
+		for _, name := range s.mappedNames() { // the next record would make the name again, with another type and not PERSONAL
+			if lost(name) {
+				return diag.New(diag.Conflict, diag.Span{}, "the source %q writes %s", s.Name, name.Field).
 					WithHint("pause the source, and change its list with CREATE OR REPLACE SOURCE first")
 			}
 		}
@@ -367,6 +372,16 @@ func (c *Catalog) keepSources(now, next *schema.Schema) error {
 		}
 	}
 	return nil
+}
+
+func (s *Source) mappedNames() (names []SchemaName) {
+	for _, field := range s.Mapped {
+		names = append(names, NameIn(s.Target, field))
+	}
+	for _, attribute := range s.Attributes {
+		names = append(names, SchemaName{Field: attribute})
+	}
+	return names
 }
 
 // keepLookupAttribute refuses a schema in which the source could no longer find contacts by the attribute of BY, or of the option address.

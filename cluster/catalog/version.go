@@ -91,6 +91,9 @@ const VersionOfKeyTypes = 12
 // VersionOfMailLife is the first version of the cluster under which the recipient of a mail is checked before the mail counts.
 const VersionOfMailLife = 12
 
+// VersionOfListedAttributes is the first version of the cluster whose nodes know SourceDefinition.Attributes.
+const VersionOfListedAttributes = 12
+
 // VersionOfHorizons is the first version of the cluster whose shards know change.Header.
 const VersionOfHorizons = 12
 

@@ -141,6 +141,13 @@ func Define(stmt *ast.CreateSource, sch *schema.Schema, opt bind.Options) (*cata
 	}
 	if spec.provider != nil {
 		d.Others = spec.provider.otherTargets(sch)
+		for _, a := range spec.provider.listed {
+			d.Attributes = append(d.Attributes, ast.Dotted(a.Name.Parts))
+		}
+		sch, err = spec.provider.withTargets(sch)
+		if err != nil {
+			return nil, err
+		}
 	}
 	return d, cmp.Or(spec.check(sch, opt), spec.checkOrigin(d.Kind), checkTarget(stmt, d, sch))
 }

@@ -121,6 +121,7 @@ func (w *presetWrite) keepChangedFields(ctx context.Context) ([]*profileReport, 
 	if err != nil {
 		return nil, err
 	}
+	attributes := w.attributes(w.sch)
 	byMessage := map[*providerMessage]*profileReport{}
 	for _, r := range reports {
 		byMessage[r.msg] = r
@@ -130,7 +131,7 @@ func (w *presetWrite) keepChangedFields(ctx context.Context) ([]*profileReport, 
 		for i, mapped := range p.rows {
 			r := byMessage[mapped.provided.message]
 			if isContacts && r != nil && mapped.contact == r.msg.firstID { // a refusal also has rows for other contacts
-				r.restrict(w.sch, upsert, i, addresses)
+				r.restrict(w.sch, attributes, upsert, i, addresses)
 			}
 		}
 	}
@@ -141,7 +142,7 @@ func (w *presetWrite) profileReports() (reports []*profileReport) {
 	for _, msg := range w.those(func(msg *providerMessage) bool { return msg.Customer != "" && msg.Owner != "" && len(msg.Rows) > 0 }) {
 		fields := msg.Profile
 		// An order that finds its customer's contact shows which address the shop has.
-		if fields == nil && !msg.Incidental && w.findsByAddress() && w.src.FindsBy == preset.KeyEmail && msg.lookup.text != "" {
+		if fields == nil && !msg.Incidental && w.findsByAddress() && msg.lookup.text != "" {
 			fields = []preset.ProfileField{{Name: preset.KeyEmail, Value: msg.Email, Change: preset.Unchanged}}
 		}
 		if fields != nil {
@@ -152,19 +153,31 @@ func (w *presetWrite) profileReports() (reports []*profileReport) {
 	return reports
 }
 
-// restrict gives each field of the report's row its operation.
-func (r *profileReport) restrict(sch *schema.Schema, upsert *change.Upsert, row int, addresses map[contactAttribute]string) {
-	for _, field := range r.fields {
-		attr, exists := sch.Attr(field.Name)
-		column := slices.IndexFunc(upsert.Cols, func(c change.Column) bool { return c.ID == uint32(attr.ID) })
-		if !exists || column < 0 {
+// fieldOf returns the field that an attribute follows, if the report has it.
+func (r *profileReport) fieldOf(a customerAttribute) (preset.ProfileField, bool) {
+	if i := slices.IndexFunc(r.fields, func(f preset.ProfileField) bool { return f.Name == a.field }); i >= 0 {
+		return r.fields[i], true
+	}
+	return preset.ProfileField{}, false
+}
+
+// restrict gives each attribute of the report's row its operation.
+func (r *profileReport) restrict(sch *schema.Schema, attributes []customerAttribute, upsert *change.Upsert, row int, addresses map[contactAttribute]string) {
+	for _, a := range attributes {
+		field, isReported := r.fieldOf(a)
+		column := a.column(sch, upsert)
+		if !isReported || column < 0 {
 			continue
 		}
 		op := r.opOf(field)
+		// An attribute of the user's own may hold a no that is later than the first yes that the provider is seen to repeat.
+		if op == change.OpSet && field.IsOld && a.name != field.Name && r.known[field.Name].Former == 0 {
+			op = change.OpFill
+		}
 		switch {
 		case op == change.OpFill && upsert.Cols[column].Op(row) == change.OpSet:
 			upsert.SetOp(column, row, change.OpFill)
-		case op != change.OpSet, !r.replacesAddress(field, addresses[contactAttribute{r.msg.Owner, field.Name}]):
+		case op != change.OpSet, !r.replacesAddress(field, addresses[contactAttribute{r.msg.Owner, a.name}]):
 			upsert.SetOp(column, row, change.OpSkip)
 		}
 	}
@@ -177,20 +190,22 @@ type contactAttribute struct{ contact, name string }
 func (w *presetWrite) ownAddresses(ctx context.Context, reports []*profileReport) (map[contactAttribute]string, error) {
 	const idsPerQuery = 1000
 	owners := map[string][]schema.Value{} // by attribute
+	attributes := w.attributes(w.sch)
 	for _, r := range reports {
 		hasComputedID := w.src.FindsBy == "" && w.options.ContactKey == "" && r.msg.Owner == r.msg.firstID
 		isProvidersContact := hasComputedID || r.msg.Owner == r.msg.Customer
-		for _, field := range r.fields {
-			attr, _ := w.sch.Attr(field.Name)
+		for _, a := range attributes {
+			field, _ := r.fieldOf(a)
+			attr, _ := w.sch.Attr(a.name)
 			if field.ForBilling && !isProvidersContact && attr.Type.Kind == schema.KindText && r.opOf(field) == change.OpSet {
-				owners[field.Name] = append(owners[field.Name], textValue(r.msg.Owner))
+				owners[a.name] = append(owners[a.name], textValue(r.msg.Owner))
 			}
 		}
 	}
 	addresses := map[contactAttribute]string{}
 	for name, ids := range owners {
 		for page := range slices.Chunk(ids, idsPerQuery) {
-			rows, err := w.queryBase(ctx, w.sch, "SELECT id, "+name+" FROM contacts WHERE id IN "+systembase.Placeholders(0, len(page)), page...)
+			rows, err := w.queryBase(ctx, w.sch, "SELECT id, "+quotedName(name)+" FROM contacts WHERE id IN "+systembase.Placeholders(0, len(page)), page...)
 			if err != nil {
 				return nil, unreadable(err) // no record is to blame
 			}

@@ -71,8 +71,8 @@ func (m *mapping) writePreset(ctx context.Context) error {
 	w.translate()
 	ctx = consent.WithEventsRecorded(ctx)
 	steps := []func(context.Context) error{
-		w.collectRefusals, w.applyWhere, w.collectSubscriptions, w.recall, w.lookUp, w.followCustomers, w.spreadRefusals, w.createStrangers,
-		w.reportSplits, w.mergeCustomers, w.storeChoices, w.parkHomeless, w.mapMessages,
+		w.followMoves, w.collectRefusals, w.applyWhere, w.collectSubscriptions, w.recall, w.lookUp, w.followCustomers, w.spreadRefusals,
+		w.createStrangers, w.reportSplits, w.mergeCustomers, w.storeChoices, w.parkHomeless, w.mapMessages,
 	}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {
@@ -84,6 +84,7 @@ func (m *mapping) writePreset(ctx context.Context) error {
 		return nil
 	}
 	w.entities.Schema = m.sch
+	w.skipAbsentFields()
 	profiles, err := w.keepChangedFields(ctx)
 	if err != nil {
 		return err

@@ -18,7 +18,8 @@ import (
 
 // A preset (package preset) translates the webhooks of one provider, such as Stripe, into flat records for several targets. This file
 // generates a mapping for each target, which assigns the keys of those records to columns of the same names. The source's own mapping
-// overrides assignments of the first target. The contacts are found before, once for each message (preset_contact.go).
+// overrides assignments of the first target, or of the customers (preset_attributes.go). The contacts are found before,
+// once for each message (preset_contact.go).
 
 // provider is a preset with the mappings that were generated for it.
 type provider struct {
@@ -27,8 +28,9 @@ type provider struct {
 	names   []string // by target
 	specs   []*Spec  // by target
 
-	contactKeys []string // that the source's expression for the contact reads
-	hasFallback bool     // that expression provides for missing keys itself, as coalesce(contact, 'guest') does
+	listed      []ast.Assign // the attributes in the list of a source with customers
+	contactKeys []string     // that the source's expression for the contact reads
+	hasFallback bool         // that expression provides for missing keys itself, as coalesce(contact, 'guest') does
 }
 
 // applyPreset generates the mappings of a preset from a spec that has only the source's own.
@@ -37,9 +39,12 @@ func (s *Spec) applyPreset(p *preset.Preset, contactKey string) {
 	s.dialect.Decimal = '.'
 	s.provider = &provider{Preset: p, contactKeys: keysIn(contact), hasFallback: isFallback(contact)}
 	s.provider.options = preset.Options{ContactKey: contactKey, ByEmail: slices.Contains(keysIn(contact), preset.KeyEmail)}
-	for i, target := range p.Targets {
+	if p.HasCustomers() {
+		s.provider.listed = listedAttributes(own)
+	}
+	for _, target := range p.Targets {
 		stmt := &ast.CopyFrom{Target: ast.Ident{Name: target.NameBeside(own.Target.Name)}, By: own.By}
-		if i == 0 {
+		if !p.HasCustomers() {
 			stmt.Map = slices.Clone(own.Map)
 		}
 		assign := func(name string, x ast.Expr) {
@@ -74,6 +79,13 @@ func isFallback(x ast.Expr) bool {
 // specOf returns the mapping for the rows of a target. Its contact is a placeholder.
 func (p *provider) specOf(target int, sch *schema.Schema, mayAdd bool) *Spec {
 	whole := p.specs[target]
+	if p.Targets[target].Kind == preset.Contacts {
+		stmt := asText(textLiteral("any"))
+		for _, a := range p.attributes(sch) {
+			stmt.Map = append(stmt.Map, ast.Assign{Name: nameOf(a.name), X: a.value})
+		}
+		return &Spec{stmt: stmt, dialect: whole.dialect}
+	}
 	stmt := &ast.CopyFrom{Target: whole.stmt.Target, Map: slices.Clone(whole.stmt.Map)}
 	stmt.Map[stmt.ContactAt()].X = textLiteral("any")
 	for _, f := range p.Targets[target].Fields {
@@ -158,12 +170,18 @@ func checkListOfPreset(stmt *ast.CreateSource, p *preset.Preset) error {
 	known := []string{preset.KeyContact, preset.KeyEmail}
 	filtersRows := slices.ContainsFunc(keysIn(stmt.Where), func(key string) bool { return key != preset.KeyTest })
 	keys := keysOf(list)
-	if len(p.Targets) == 1 {
+	switch {
+	case !p.HasCustomers():
 		keys = append(keys, keysIn(stmt.Where)...)
 		known = append(known, keysOfTarget(&p.Targets[0])...)
-	} else if filtersRows || len(list.Map) > 1 || len(list.Map) == 1 && list.ContactAt() < 0 {
-		return diag.New(diag.Invalid, list.Target.At, "this preset writes into several targets, so it has no WHERE except on test, and its list has only the contact").
+	case filtersRows:
+		return diag.New(diag.Invalid, list.Target.At, "this preset writes into several targets, so it has no WHERE except on test").
 			WithHint("write WHERE test = FALSE, or a source without a preset")
+	default:
+		if err := checkListedAttributes(list, p.Customers()); err != nil {
+			return err
+		}
+		keys = keysIn((&Spec{stmt: list}).contact())
 	}
 	for _, key := range keys {
 		if !slices.Contains(known, key) {
@@ -175,7 +193,7 @@ func checkListOfPreset(stmt *ast.CreateSource, p *preset.Preset) error {
 
 func presetWritesAttributes(d *catalog.SourceDefinition) bool {
 	p := preset.Named(d.Options[optionPreset])
-	return p != nil && slices.ContainsFunc(p.Targets, func(t preset.Target) bool { return t.Kind == preset.Contacts })
+	return p != nil && p.HasCustomers()
 }
 
 // TakesForms says whether the provider of a source posts forms.
@@ -193,8 +211,7 @@ func SignatureOf(src *catalog.Source) (scheme *signature.Scheme, secret string) 
 // from a first value.
 func (p *provider) withTargets(sch *schema.Schema) (_ *schema.Schema, err error) {
 	for i, target := range p.Targets {
-		spec := p.specs[i]
-		name := spec.stmt.Target.Name
+		name := p.names[i]
 		ev, exists := sch.Event(name)
 		switch {
 		case p.leavesOut(i, sch):
@@ -211,14 +228,7 @@ func (p *provider) withTargets(sch *schema.Schema) (_ *schema.Schema, err error)
 				return nil, err
 			}
 		}
-		var fields []write.Field
-		for _, f := range target.Fields {
-			// Skip a column that the source's own mapping computes, since its value may have another type.
-			if key, direct := spec.assigned(f.Name).(*ast.Name); direct && ast.Dotted(key.Parts) == f.Name && takesField(sch, name, f, true) {
-				fields = append(fields, write.Field{Name: f.Name, Type: f.Type})
-			}
-		}
-		sch, err = write.Fit(sch, name, fields)
+		sch, err = write.Fit(sch, name, p.fieldsToCreate(i, sch))
 		if err != nil {
 			return nil, err
 		}
@@ -230,12 +240,28 @@ func (p *provider) withTargets(sch *schema.Schema) (_ *schema.Schema, err error)
 	return sch, nil
 }
 
-// check fails if the generated mappings would not fit the base once the targets are created.
-func (p *provider) check(sch *schema.Schema, opt bind.Options) error {
-	sch, err := p.withTargets(sch)
-	if err == nil {
-		err = p.specs[0].check(sch, opt) // with the source's contact and WHERE
+// fieldsToCreate leaves out the columns that the source's own mapping computes, since their values may have other types.
+func (p *provider) fieldsToCreate(target int, sch *schema.Schema) (fields []write.Field) {
+	if p.Targets[target].Kind == preset.Contacts {
+		for _, a := range p.attributes(sch) {
+			if _, direct := a.value.(*ast.Name); direct {
+				fields = append(fields, write.Field{Name: a.name, Type: textType})
+			}
+		}
+		return fields
 	}
+	for _, f := range p.Targets[target].Fields {
+		key, direct := p.specs[target].assigned(f.Name).(*ast.Name)
+		if direct && ast.Dotted(key.Parts) == f.Name && takesField(sch, p.names[target], f, true) {
+			fields = append(fields, write.Field{Name: f.Name, Type: f.Type})
+		}
+	}
+	return fields
+}
+
+// check fails if the generated mappings would not fit the base, which has the targets.
+func (p *provider) check(sch *schema.Schema, opt bind.Options) error {
+	err := p.specs[0].check(sch, opt) // with the source's contact and WHERE
 	for i := 1; err == nil && i < len(p.specs); i++ {
 		if !p.leavesOut(i, sch) {
 			err = p.specOf(i, sch, true).check(sch, opt)

@@ -42,6 +42,12 @@ const NoTable Reason = "NO_TABLE"
 // NotOnePlan is a reason of an error of binding: the statement may be legal, but shards cannot answer it as one plan.
 const NotOnePlan Reason = "NOT_ONE_PLAN"
 
+// The reasons of warnings whose hints are statements.
+const (
+	ConsentApart  Reason = "CONSENT_APART"   // it makes a source write the consent that a channel reads
+	ConsentToCopy Reason = "CONSENT_TO_COPY" // it copies the consents that the source has written elsewhere
+)
+
 // Status is how an error is called by each protocol.
 type Status struct {
 	HTTP     int

@@ -95,7 +95,7 @@ func (d due) isMissing() bool { return !d.arrived }
 
 // dues returns the mails of those who were reachable for all of the time in which the mail may have been sent.
 func (w *world) dues() []due {
-	all := where(slices.Concat(w.campaignDues(), w.receiptDues()), func(d due) bool { return w.isReachable(d, w.choices) })
+	all := where(slices.Concat(w.campaignDues(), w.receiptDues()), w.isReachable)
 	all = append(all, w.welcomeDues()...)
 	mails := w.shopMails()
 	for i, d := range all {
@@ -156,10 +156,10 @@ func (w *world) refusalsAround(p *person, by time.Time) []*choice {
 	return where(w.choices, func(r *choice) bool { return r.isRefusal() && r.sentBy(by) && r.person.livesWith(p) })
 }
 
-// isReachable says whether some choices leave no doubt that a person wanted a mail, and Muster knew it.
-func (w *world) isReachable(d due, choices []*choice) bool {
+// isReachable says whether the choices leave no doubt that a person wanted a mail, and Muster knew it.
+func (w *world) isReachable(d due) bool {
 	p := d.person
-	known := where(choices, func(c *choice) bool { return c.person == p && w.knows(&c.fact, d.from, d.to) })
+	known := where(w.choices, func(c *choice) bool { return c.person == p && w.knows(&c.fact, d.from, d.to) })
 	hasAgreed := slices.ContainsFunc(known, func(c *choice) bool { return c.wish == optIn && c.account == p.main })
 	if !hasAgreed || p.main.erased.sentBy(d.to) {
 		return false
@@ -168,7 +168,9 @@ func (w *world) isReachable(d due, choices []*choice) bool {
 		// A consent that is a value is taken back where it was given: at the shop.
 		isTakenBack := slices.ContainsFunc(known, func(c *choice) bool {
 			isDated := c.way == byShop || c.wish == subscribe && (r.way == byStatement || r.way == byProvider)
-			return isDated && c.takesBack(r) && !r.mayFollow(c.at)
+			// Joining a shop and a channel only fills the consent. It cannot tell whether a no there is older than the shop's yes.
+			isApart := c.way == byShop && w.has(ownConsent) && !w.welcome.started.acknowledgedBy(c.at)
+			return isDated && !isApart && c.takesBack(r) && !r.mayFollow(c.at)
 		})
 		isOwn := r.person == p && r.account != p.guest && !p.hasMoved()
 		isLeftBehind := r.wish == bounce && w.hasLeft(p, r.address, d.from, d.to)
@@ -189,7 +191,6 @@ func (w *world) hasLeft(p *person, address string, from, to time.Time) bool {
 }
 
 func (w *world) judgeDues() {
-	withoutShop := where(w.choices, func(c *choice) bool { return c.way != byShop })
 	for _, d := range w.dues() {
 		w.Judged[lawOfDelivery]++
 		if d.isMissing() {
@@ -198,7 +199,7 @@ func (w *world) judgeDues() {
 				with(halfMerged, w.isHalfMerged(d.person)).
 				with("came-back", len(refusals) > 0).
 				with("before-channel", slices.ContainsFunc(refusals, w.cameBeforeChannel)).
-				with(ownConsent, w.has(ownConsent) && d.mailing != w.welcome && !w.isReachable(d, withoutShop))
+				with(ownConsent, w.has(ownConsent))
 			w.violate(missingMail, c, "%s never got %s %s", d.person.main.id, d.mailing.name, d.subject)
 		}
 	}

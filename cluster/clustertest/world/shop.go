@@ -1,6 +1,7 @@
 package world
 
 import (
+	"encoding/json"
 	"fmt"
 	"regexp"
 	"strings"
@@ -88,12 +89,24 @@ func (w *world) openShop() {
 	w.must(w.analystsQuestion())
 }
 
+// joinConsent runs the statements that Muster proposes for the channel. It asks again, since the answer to CREATE may have been lost.
+func (w *world) joinConsent() {
+	var answer struct{ Warnings []struct{ Hint string } }
+	if err := json.Unmarshal([]byte(w.run("ALTER CHANNEL mail ADDRESS email WITH (dry_run)")), &answer); err != nil {
+		w.violate(requestFailed, nil, "the dry run of the channel: %v", err)
+	}
+	for _, warning := range answer.Warnings {
+		w.run(warning.Hint)
+	}
+}
+
 // declareChannel creates the channel and its triggers, unless they exist.
 func (w *world) declareChannel() {
 	if w.channel.wasSent() {
 		return
 	}
 	w.run(fmt.Sprintf("CREATE CHANNEL IF NOT EXISTS mail ADDRESS email CONSENT (%s = 'subscribed') POST '%s'", w.consentColumn(), w.providerURL), &w.channel)
+	w.joinConsent()
 	w.run("CREATE TRIGGER IF NOT EXISTS welcome ON SEGMENT readers ENTERED WITH (channel = mail, once = TRUE, record = sent) THEN AFTER 3s THEN AFTER 2s", &w.welcome.started)
 	w.run("CREATE TRIGGER IF NOT EXISTS receipt ON EVENT purchase AFTER 2s WITH (channel = mail, fields = (order_id), record = sent)", &w.receipt.started)
 	w.run("CREATE CAMPAIGN IF NOT EXISTS " + draft + " FOR TRUE WITH (channel = mail)")

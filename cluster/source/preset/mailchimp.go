@@ -12,6 +12,11 @@ func mailchimp(t *translation, r value) error {
 	}
 	firedAt := r.at("fired_at").text()
 	at, _ := time.Parse(time.DateTime, firedAt) // in UTC; a record without one has the time of its arrival
+	moved := Person{Email: r.at("data[new_email]").text(), FormerEmail: r.at("data[old_email]").text()}
+	if event == "upemail" && moved.Email != "" && moved.FormerEmail != "" {
+		t.begin(Message{Person: moved, Version: milliseconds(at)})
+		return nil
+	}
 	e := mailEvent{
 		email: r.at("data[email]").text(), time: at, campaign: r.at("data[campaign_id]").text(), topic: r.at("data[list_id]").text(),
 		reason: r.at("data[reason]").text(), impliedTopic: unnamedTopic,

@@ -39,14 +39,27 @@ type Preset struct {
 	NeedsEarlier bool
 	// PostsForms says that a request has one record as a form, and no JSON.
 	PostsForms bool
+	// ReportsMoves says that a mail provider reports the change of an address, as a message with FormerEmail and no rows.
+	ReportsMoves bool
+	// Consents are those that the provider keeps for its customers.
+	Consents []Consent
 
 	translate func(t *translation, record value) error
 }
 
 // HasCustomers says whether the provider has its own ids of people, as a shop has and a mail provider has not.
-func (p *Preset) HasCustomers() bool {
-	return slices.ContainsFunc(p.Targets, func(t Target) bool { return t.Kind == Contacts })
+func (p *Preset) HasCustomers() bool { return p.Customers() != nil }
+
+// Customers returns the target for the contacts, or nil.
+func (p *Preset) Customers() *Target {
+	if i := slices.IndexFunc(p.Targets, func(t Target) bool { return t.Kind == Contacts }); i >= 0 {
+		return &p.Targets[i]
+	}
+	return nil
 }
+
+// Consent names two fields of a customer. State may be Subscribed, Unsubscribed, or a word that is no choice.
+type Consent struct{ Address, State string }
 
 // TargetKind says what the rows of a target are.
 type TargetKind uint8
@@ -97,6 +110,8 @@ type Field struct {
 	Type schema.Type
 	// Optional says that a base need not have it, since sources were made before the preset wrote it.
 	Optional bool
+	// OnlyListed says that a customer's field is written only where the source's list reads it.
+	OnlyListed bool
 }
 
 // NameBeside returns the target's full name in a source that was created with INTO own.
@@ -138,8 +153,8 @@ var presets = map[string]*Preset{
 	"mailgun":   {Targets: mailTargets, HasMetadata: true, translate: mailgun},
 	"postmark":  {Targets: mailTargets, HasMetadata: true, translate: postmark},
 	"ses":       {Targets: mailTargets, HasMetadata: true, translate: ses, Envelope: "sns"},
-	"mailchimp": {Targets: mailTargets, PostsForms: true, translate: mailchimp},
-	"shopify":   {Targets: shopifyTargets, translate: shopify, Headers: []string{shopifyTopic, shopifyTriggeredAt}},
+	"mailchimp": {Targets: mailTargets, PostsForms: true, ReportsMoves: true, translate: mailchimp},
+	"shopify":   {Targets: shopifyTargets, translate: shopify, Consents: []Consent{shopifyEmail, shopifySMS}, Headers: []string{shopifyTopic, shopifyTriggeredAt}},
 	"stripe":    {Targets: stripeTargets, HasMetadata: true, NeedsEarlier: true, translate: stripe},
 }
 

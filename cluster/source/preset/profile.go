@@ -5,6 +5,8 @@ type ProfileField struct {
 	Name   string
 	Value  string // is only compared with that of other records
 	Change Change
+	// IsOld says that the value is from long before the record, so another writer may know better.
+	IsOld bool
 	// ForBilling says that the value is an address for receipts, which need not be the one at which the person is reached.
 	ForBilling bool
 	Former     string // what such an address was changed from, if the record says so

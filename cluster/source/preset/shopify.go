@@ -25,6 +25,11 @@ const (
 	shopifyCheckouts
 )
 
+var (
+	shopifyEmail = Consent{Address: KeyEmail, State: "email_consent"}
+	shopifySMS   = Consent{Address: "phone", State: "sms_consent"}
+)
+
 var shopifyTargets = []Target{
 	shopifyOrders: {EntityKey: "order_id", Coverage: TheOnly, Meaning: boughtFor("total"), Fields: slices.Concat(
 		fields(textType, "order_id", "order_name", "currency", "coupon", "channel"), fields(moneyType, "total", "subtotal", "discount", "tax"), fields(boolType, "test"),
@@ -37,8 +42,10 @@ var shopifyTargets = []Target{
 		fields(textType, "order_id", "currency"), fields(moneyType, "amount"), optionalTest,
 	)},
 	shopifyCancellations: {Name: "_cancellations", EntityKey: "order_id", Coverage: TheOnly, Fields: slices.Concat(fields(textType, "order_id", "reason"), optionalTest)},
-	shopifyCustomers:     {Kind: Contacts, Name: "contacts", Fields: fields(textType, KeyEmail, "first_name", "last_name", "phone", "country", "email_consent")},
-	shopifyCheckouts:     {Name: "_checkouts", Optional: true, Fields: slices.Concat(fields(textType, "currency", "title"), fields(moneyType, "total"))},
+	shopifyCustomers: {Kind: Contacts, Name: "contacts", Fields: append(
+		fields(textType, KeyEmail, "first_name", "last_name", "phone", "country", shopifyEmail.State), Field{Name: shopifySMS.State, Type: textType, OnlyListed: true},
+	)},
+	shopifyCheckouts: {Name: "_checkouts", Optional: true, Fields: slices.Concat(fields(textType, "currency", "title"), fields(moneyType, "total"))},
 }
 
 func shopifyHeader(r value, name string) value { return r.at("_record", "headers."+name) }
@@ -86,36 +93,43 @@ func shopify(t *translation, r value) error {
 }
 
 func shopifyCustomer(t *translation, who Person, at time.Time, r value, row keys) {
-	consent := r.at("email_marketing_consent")
+	email, sms := r.at("email_marketing_consent"), r.at("sms_marketing_consent")
 	m := t.begin(Message{Person: who, Version: milliseconds(at)})
 	row[KeyContact] = who.Contact
 	m.Profile = profileOf(&shopifyTargets[shopifyCustomers], row)
-	row["email_consent"] = consent.at("state")
+	row[shopifyEmail.State] = email.at("state")
+	row[shopifySMS.State] = sms.at("state")
 	t.add(shopifyCustomers, at, row)
-	given := milliseconds(consent.at("consent_updated_at").instant())
-	state := consent.at("state").text()
-	field := ProfileField{Name: "email_consent", Value: state + "/" + strconv.FormatInt(given, 10)}
-	if state == unsubscribed { // a refusal counts however often it is repeated
-		field.Change = Changed
+	if email.at("state").text() == Unsubscribed {
+		m.Refusal = new(t.encode(shopifyCustomers, at, keys{shopifyEmail.State: Unsubscribed}))
 	}
-	if consent.at("state").raw != absent {
-		m.Profile = append(m.Profile, field)
-	}
-	if state == unsubscribed {
-		m.Refusal = new(t.encode(shopifyCustomers, at, keys{"email_consent": unsubscribed}))
-	}
-	addShopifyChoice(m, consent, Choice{Address: who.Email})
-	addShopifyChoice(m, r.at("sms_marketing_consent"), Choice{Address: r.at("phone").text(), IsPhone: true})
+	addShopifyConsent(m, shopifyEmail.State, email, Choice{Address: who.Email})
+	addShopifyConsent(m, shopifySMS.State, sms, Choice{Address: r.at("phone").text(), IsPhone: true})
 }
 
-// addShopifyChoice completes a choice from a consent. Every record of a customer repeats that, so an opt-in counts only with its own time.
-func addShopifyChoice(m *Message, consent value, c Choice) {
+// repeatedAfter is the age from which an opt-in cannot be what a record was sent for.
+const repeatedAfter = 24 * time.Hour
+
+// addShopifyConsent adds a consent to the profile, and completes its choice. Every record of a customer repeats the consent, so an opt-in
+// counts only with its own time.
+func addShopifyConsent(m *Message, name string, consent value, c Choice) {
+	state := consent.at("state")
+	if state.raw == absent {
+		return
+	}
 	given := milliseconds(consent.at("consent_updated_at").instant())
-	c.Reason = strings.ToLower(consent.at("state").text())
+	field := ProfileField{Name: name, Value: state.text() + "/" + strconv.FormatInt(given, 10)}
+	c.Reason = strings.ToLower(state.text())
 	c.Time = cmp.Or(given, m.Version)
-	if c.Reason == Unsubscribed || c.Reason == Subscribed && given != 0 {
+	switch {
+	case c.Reason == Unsubscribed:
+		field.Change = Changed // a refusal counts however often it is repeated
+		m.Choices = append(m.Choices, c)
+	case c.Reason == Subscribed && given != 0:
+		field.IsOld = m.Version-given > repeatedAfter.Milliseconds()
 		m.Choices = append(m.Choices, c)
 	}
+	m.Profile = append(m.Profile, field)
 }
 
 func shopifyNotice(t *translation, r value, notice string) {

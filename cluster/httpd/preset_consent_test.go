@@ -1,0 +1,132 @@
+package httpd
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// proposed runs a statement, and returns those that its warnings propose.
+func (p *providers) proposed(statement string) (statements []string) {
+	p.t.Helper()
+	r := p.ask("shop", statement, "json")
+	if r.status != 200 {
+		p.t.Fatalf("%s: %s", statement, r.body)
+	}
+	for _, warning := range r.head.Values("Muster-Warning") {
+		statements = append(statements, warning[strings.LastIndex(warning, "; ")+2:])
+	}
+	return statements
+}
+
+func (p *providers) chooses(second, id int, address, state string, chosenAt int) {
+	p.t.Helper()
+	const customer = `"id":%d,"email":%q,"email_marketing_consent":{"state":%q,"consent_updated_at":%d}`
+	p.shopify(second, "customers/update", fmt.Sprintf(customer, id, address, state, firstSecond+chosenAt))
+}
+
+func TestShopFollowsItsExport(t *testing.T) {
+	const day = 24 * 60 * 60
+	p := withProviders(t)
+	p.must("shop", "DELETE CONTACT 'u1'")
+	p.must("shop", "DROP ATTRIBUTE email")
+	p.must("shop", `CREATE ATTRIBUTE "Email" TEXT`)
+	p.must("shop", `CREATE ATTRIBUTE "Accepts Mail" BOOL`)
+	p.must("shop", `INSERT INTO contacts (id, "Email", "Accepts Mail", created_at) VALUES
+		('1', 'a@x.example', TRUE, '2020-01-01'), ('2', 'b@x.example', FALSE, '2020-01-01'),
+		('4', 'd@x.example', TRUE, '2020-01-01'), ('5', 'e@x.example', FALSE, '2020-01-01')`)
+	p.create(`shop WEBHOOK INTO purchase (contact BY "Email" = email) WITH (preset = shopify, unmatched = create)`)
+	p.create(`pay WEBHOOK INTO payment (contact BY "Email" = email, name = NULL) WITH (preset = stripe)`)
+	p.chooses(1, 6, "early@x.example", "subscribed", 1)
+	for _, statement := range p.proposed(`CREATE CHANNEL mail ADDRESS "Email" CONSENT ("Accepts Mail")`) {
+		if again := p.proposed(statement); again != nil {
+			t.Errorf("%s is followed by %q", statement, again)
+		}
+	}
+	p.chooses(2, 1, "new@x.example", "unsubscribed", 2)
+	p.chooses(2, 2, "b@x.example", "subscribed", 2)
+	p.chooses(2, 3, "c@x.example", "subscribed", 2)
+	p.chooses(2, 4, "d@x.example", "not_subscribed", 2)
+	p.chooses(2, 5, "e@x.example", "subscribed", -2*day)
+	p.shopify(3, "customers/update", `"id":3,"email":"moved@x.example"`)
+	p.stripe(4, "customer.created", `"id":"cus_1","email":"b@x.example","name":"Bo"`)
+	p.chooses(5, 2, "b2@x.example", "subscribed", 2)
+	p.stripeUpdate(6, `"email":"bills@x.example"`, `"email":"b@x.example"`)
+	p.is(`SELECT id, "Email", "Accepts Mail", REACHABLE BY mail FROM contacts ORDER BY id`, `1,new@x.example,false,false
+2,b2@x.example,true,true
+3,moved@x.example,true,true
+4,d@x.example,true,true
+5,e@x.example,false,false
+6,early@x.example,true,true`)
+	p.wantParked("shop", 0)
+	p.must("shop", "DROP CHANNEL mail")
+	for _, refused := range []string{
+		"SELECT email FROM contacts", "SELECT name FROM contacts", `DROP ATTRIBUTE "Accepts Mail"`,
+		"CREATE SOURCE s WEBHOOK INTO purchase (x = concat(first_name, last_name)) WITH (preset = shopify)",
+		"CREATE SOURCE s WEBHOOK INTO purchase (id = email) WITH (preset = shopify)",
+		"CREATE SOURCE s WEBHOOK INTO purchase (contact BY emial = email) WITH (preset = shopify)",
+	} {
+		if r := p.ask("shop", refused, "csv"); r.status/100 != 4 {
+			t.Errorf("%s: %d %s", refused, r.status, r.body)
+		}
+	}
+	p.must("shop", "CREATE SOURCE first WEBHOOK INTO purchase (contact BY email = email) WITH (preset = shopify, unmatched = create)")
+}
+
+func TestJoiningStatements(t *testing.T) {
+	const source = "CREATE OR REPLACE SOURCE shop WEBHOOK INTO purchase WITH (preset = shopify, secret = 'hidden')"
+	p := withProviders(t)
+	p.must("shop", `UPSERT CONTACT 'u1' SET ok = TRUE, banned = FALSE, state = 'in', flag = 1, token = 't', "E-Mail" = 'a'`)
+	p.must("shop", source)
+	p.must("shop", "CREATE SEGMENT agreed AS email_consent = 'subscribed'")
+	entry := func(attribute, field, yes, no string) string {
+		return fmt.Sprintf("%s = CASE WHEN %[2]s = 'subscribed' THEN %[3]s WHEN %[2]s = 'unsubscribed' THEN %[4]s END", attribute, field, yes, no)
+	}
+	for channel, list := range map[string]string{
+		"email CONSENT (TRUE)":                         "",
+		"email CONSENT (IN SEGMENT agreed AND ok)":     "",
+		"token CONSENT (ok)":                           "",
+		"email CONSENT (country = 'DE' AND ok)":        entry("ok", "email_consent", "TRUE", "FALSE"),
+		"email CONSENT (banned IS NULL OR NOT banned)": entry("banned", "email_consent", "FALSE", "TRUE"),
+		"email CONSENT (state IN ('in', 'yes'))":       entry("state", "email_consent", "'in'", "'unsubscribed'"),
+		"email CONSENT (ok AND flag = 1)":              entry("the_consent", "email_consent", "TRUE", "FALSE"),
+		"phone CONSENT (flag = 1)":                     entry("flag", "sms_consent", "1", "0"),
+		`"E-Mail" CONSENT (IN SEGMENT agreed)`:         `"E-Mail" = email`,
+	} {
+		p.must("shop", "CREATE OR REPLACE CHANNEL c ADDRESS "+channel)
+		got := p.proposed(source)
+		want := "CREATE OR REPLACE SOURCE shop WEBHOOK INTO purchase (" + list + ") WITH (preset = 'shopify', secret = $secret, signature = 'shopify')"
+		switch {
+		case list == "" && got == nil:
+		case !slices.Contains(got, want):
+			t.Errorf("%s proposes %q; want the list %q", channel, got, list)
+		case !strings.HasPrefix(list, "the_consent") && p.proposed(strings.Replace(want, "$secret", "'hidden'", 1)) != nil:
+			t.Errorf("%s is still apart", channel)
+		}
+	}
+}
+
+func TestShopsConsentToTextMessages(t *testing.T) {
+	p := withProviders(t, "shop WEBHOOK INTO purchase (contact BY email = email, texts = sms_consent) WITH (preset = shopify)")
+	p.must("shop", mailChannel)
+	p.must("shop", "CREATE CHANNEL sms ADDRESS phone CONSENT (TRUE)")
+	p.chooses(1, 7, "a@example.com", "subscribed", 1)
+	p.shopify(2, "customers_marketing_consent/update", fmt.Sprintf(`"id":7,"phone":"+4712345678","sms_marketing_consent":{"state":"unsubscribed","consent_updated_at":%d}`, firstSecond+2))
+	p.is("SELECT texts, email_consent, REACHABLE BY mail, REACHABLE BY sms FROM contacts", "unsubscribed,subscribed,true,false")
+}
+
+func TestMailchimpsNewAddressSpeaksForTheOld(t *testing.T) {
+	p := withProviders(t, "chimp WEBHOOK INTO mail (contact BY email = email) WITH (preset = mailchimp)")
+	p.must("shop", mailChannel)
+	for second, step := range []struct{ form, reachable string }{
+		{"upemail&data[old_email]=A@example.com&data[new_email]=b@example.com", "true"},
+		{"upemail&data[old_email]=b@example.com&data[new_email]=c@example.com", "true"},
+		{"cleaned&data[email]=b@example.com", "true"},
+		{"unsubscribe&data[email]=c@example.com", "false"},
+		{"subscribe&data[email]=c@example.com", "true"},
+	} {
+		p.deliver("chimp", fmt.Sprintf("type=%s&data[list_id]=l&fired_at=2024-03-26+21:40:0%d", step.form, second))
+		p.is("SELECT REACHABLE BY mail FROM contacts", step.reachable)
+	}
+}
