@@ -70,6 +70,43 @@ test('a shop is refused until its secret is saved, and then finds its customers 
   expect((await base.schema()).attributes.filter(({ personal }) => personal).map(({ name }) => name)).toEqual(['email', 'phone']);
 });
 
+for (const isChannelFirst of [true, false]) {
+  test(`a shop writes the consent of its export, with the channel ${isChannelFirst ? 'first' : 'second'}`, async ({ page }) => {
+    const name = `sources_export_${isChannelFirst}`;
+    const channel = 'CREATE CHANNEL mail ADDRESS "Email" CONSENT ("Accepts (Email) Marketing")';
+    const base = await createBase(name, `UPSERT CONTACT '1' SET "Email" = 'a@mail.example', "Accepts (Email) Marketing" = TRUE`);
+    if (isChannelFirst) await base.query(channel);
+    await page.goto(`/#/data/sources/new/shopify?base=${name}`);
+    await field(page, 'Name').fill(name);
+    await button(page, 'Create the source').click();
+    const address = await shown(page, 'Address');
+    await page.getByLabel('Signing secret').fill('secret');
+    await button(page, 'Save the secret').click();
+    await expect(page.getByText('Only messages that Shopify has signed are taken')).toBeVisible();
+    const subscribe = async (id: number) => {
+      const consent = { state: 'subscribed', consent_updated_at: new Date() };
+      const body = JSON.stringify({ id, email: `${id}@mail.example`, email_marketing_consent: consent });
+      const signature = createHmac('sha256', 'secret').update(body).digest('base64');
+      expect(await post(address, body, { 'X-Shopify-Topic': 'customers/create', 'X-Shopify-Hmac-Sha256': signature })).toBe(200);
+    };
+    await subscribe(2);
+    if (!isChannelFirst) {
+      await base.query(channel);
+      await page.goto(`/#/home?base=${name}`);
+      await page.getByRole('link', { name: 'Go to the sources' }).click();
+      await expect(page.getByText('are not reached')).toBeVisible();
+      await button(page, 'Edit').click();
+      await page.getByText('Write the shop’s consent into “Accepts (Email) Marketing”,').click();
+      await page.getByLabel('Signing secret').fill('secret');
+      await button(page, 'Save').click();
+      await expect(page.getByRole('dialog')).toBeHidden();
+      await expect(page.getByText('are not reached')).toBeHidden();
+    }
+    await subscribe(3);
+    expect((await base.query('COUNT REACHABLE BY mail')).rows).toEqual([['3']]);
+  });
+}
+
 test('a site and any other tool are connected, and a lost key is replaced', { tag: '@slow' }, async ({ page }) => {
   const base = await createBase('sources_own');
   await page.goto('/#/data/sources/new/tracking?base=sources_own');

@@ -15,6 +15,7 @@ import { useUnsaved } from '../../mail/unsaved';
 import { Button, Card, Checkbox, ContactsLink, ErrorNote, Loaded, Page, Select, TextField } from '../../ui';
 import { formatNumber, href, navigate, useNames, useRoute, type Option } from '../../ui';
 import { useSegmentOptions } from '../../ui/segments';
+import { ConsentApart } from '../data/sources/joining';
 import { audienceOf, everybody, openDraft, problemsOf, saving, type Draft } from './draft';
 import { TimingFields } from './TimingFields';
 import { VariantFields } from './VariantFields';
@@ -26,6 +27,7 @@ export function Editor({ name }: { name?: string }) {
   return (
     <Page title={name === undefined ? 'New campaign' : `Edit ${name}`} parent={{ label: 'Campaigns', href: href(['campaigns']) }}>
       <ConsentQuestion />
+      <ConsentApart hasLink />
       {opened.data && channels.data ? (
         <Form {...opened.data} channels={channels.data} />
       ) : (

@@ -10,6 +10,7 @@ import { useResultColumns } from '../../mail/numbers';
 import { StateBadge } from '../../mail/StateBadge';
 import { Button, Card, Empty, ErrorNote, LinkButton, Loaded, Page, Plain, Select, Table, TextField } from '../../ui';
 import { download, formatCount, formatTime, href } from '../../ui';
+import { ConsentApart } from '../data/sources/joining';
 
 const rateOf = (column: string) => (row: Row) => Number(row[column]) / Number(row.sent);
 
@@ -58,6 +59,7 @@ export function List() {
   return (
     <Page title="Campaigns" description="What each mailing brought. Open one to see whether it worked." actions={actions}>
       <Channels />
+      <ConsentApart hasLink />
       <Card statement={statement}>
         {all.length > 0 && <Campaigns all={all} statement={statement} />}
         <Loaded remote={{ ...report, error: stored.error ?? earlier.error ?? report.error }}>

@@ -6,6 +6,7 @@ import { ResultFigures, useResultColumns } from '../../mail/numbers';
 import { StateBadge } from '../../mail/StateBadge';
 import { triggerLink } from '../../mail/triggers';
 import { Card, Loaded, Plain, Table, href } from '../../ui';
+import { ConsentApart } from '../data/sources/joining';
 
 const rowsAtMost = 4;
 
@@ -35,6 +36,7 @@ export function Mail({ days }: { days: string }) {
   return (
     <Card title="Mail and revenue" aside={<a href={href(['campaigns'])}>All campaigns</a>} statement={statement}>
       <ConsentQuestion />
+      <ConsentApart hasLink />
       <Loaded remote={report}>{(answer) => content(records(answer))}</Loaded>
       {underWay.map(({ name, state }) => (
         <div key={name} className="row">

@@ -3,6 +3,7 @@ import { quoteName, quoteText } from '../../../api';
 import { AssignEvents } from '../../../mail/AssignEvents';
 import { Channels } from '../../../mail/Channels';
 import { Button, Card, ContactsLink, ErrorNote, Notice, Plain, formatCount } from '../../../ui';
+import { ConsentApart } from '../sources/joining';
 import type { Copied } from './copy';
 import { FurtherLoad } from './FurtherLoad';
 import { NextSteps } from './NextSteps';
@@ -90,6 +91,7 @@ export function Ended({ file, load, onGoOn, onBack, onChoose }: Props) {
         </div>
       </Card>
       {isDone && job.plan.event === null && <Channels />}
+      {isDone && <ConsentApart hasLink />}
       {isDone && !waitingOrders && <NextSteps event={job.plan.event} file={file} />}
     </>
   );

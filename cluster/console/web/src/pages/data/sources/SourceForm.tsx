@@ -1,8 +1,9 @@
 import { useState } from 'react';
-import { quoteName, useAccess, useAction, useClient, useRefresh, type Schema } from '../../../api';
+import { quoteName, useAccess, useAction, useClient, useRefresh, useRemote, type Schema } from '../../../api';
 import { Unchecked } from '../../../mail/Channels';
-import { CodeOnly, FormDialog, Statement, TextField } from '../../../ui';
+import { Checkbox, CodeOnly, FormDialog, Plain, Statement, TextField } from '../../../ui';
 import { sourceStatement, takenFor, type Definition } from './definition';
+import { joiningOf } from './joining';
 import { PresetFields, TrackingFields, WebhookFields, byAddress, useFindable } from './SourceFields';
 
 interface Props {
@@ -28,13 +29,19 @@ export function SourceForm({ initial, isNew, schema, onSaved, onClose }: Props) 
   const [isContactOpen, setContactOpen] = useState(hasChoice && provider.lacksAddresses === true);
 
   const definition = { ...edited, name: edited.name.trim(), into: edited.into.trim(), isSigned: initial.isSigned || secret.trim() !== '' };
-  const statement = sourceStatement(definition, isNew);
+  const [joins, setJoins] = useState(isNew);
+  const proposal = useRemote(sourceStatement(definition, false), (asked, signal) => joiningOf(asked, definition, signal));
+  const joining = joins ? proposal.data : undefined;
+  const statement = sourceStatement({ ...definition, mapping: joining?.mapping ?? definition.mapping }, isNew);
   const isLacking = (wanted: string) => !schema.attributes.some(({ name }) => name === wanted);
-  const masked = isNew && mayMask && schema.mode !== 'strict' ? (provider.personal ?? []).filter(isLacking) : [];
+  // A shop keeps the address in the attribute by which it finds contacts.
+  const written = (provider.personal ?? []).filter((name) => name !== 'email' || !takenFor(edited, 'contact')?.by);
+  const masked = isNew && mayMask && schema.mode !== 'strict' ? written.filter(isLacking) : [];
   const save = useAction(async () => {
     // They are made first, so that the first message finds their masks.
     for (const name of masked) await client.query(`CREATE ATTRIBUTE IF NOT EXISTS ${quoteName(name)} TEXT PERSONAL`);
     const { message = '' } = await client.query(statement, { params: definition.isSigned ? { secret: secret.trim() } : undefined });
+    for (const update of joining?.updates ?? []) await client.query(update);
     onSaved(definition.name, message);
     refresh();
   });
@@ -46,7 +53,7 @@ export function SourceForm({ initial, isNew, schema, onSaved, onClose }: Props) 
     <FormDialog
       title={isNew ? `Connect: ${provider.label}` : 'Change the source'}
       submitLabel={isNew ? 'Create the source' : 'Save'}
-      isDisabled={definition.name === '' || lacksTarget || lacksContact || isContactOpen}
+      isDisabled={definition.name === '' || lacksTarget || lacksContact || isContactOpen || proposal.pending}
       action={save}
       onClose={onClose}
     >
@@ -55,6 +62,11 @@ export function SourceForm({ initial, isNew, schema, onSaved, onClose }: Props) 
       {provider.family === 'webhook' && <WebhookFields {...fields} isNew={isNew} />}
       {(provider.family === 'mail' || provider.family === 'shop') && (
         <PresetFields {...fields} isContactOpen={isContactOpen} onContactChosen={() => setContactOpen(false)} />
+      )}
+      {proposal.data && (
+        <Checkbox isSelected={joins} onChange={setJoins}>
+          <Plain>{`Write the shop’s consent into “${proposal.data.columns.join('” and “')}”, so that its subscribers are reached`}</Plain>
+        </Checkbox>
       )}
       {!isNew && (provider.secret !== undefined || initial.isSigned) && (
         <TextField

@@ -17,13 +17,14 @@ export interface Definition {
   isSigned: boolean;
 }
 
-/** Splits a list at the commas that are neither in quotes nor in brackets. */
+/** Splits a list at the commas that are neither in quotes nor in brackets. It ends at a bracket that it has not opened. */
 function splitList(text: string): string[] {
   const parts = [''];
   let depth = 0;
   for (const [token] of text.matchAll(/'(?:[^']|'')*'|"(?:[^"]|"")*"|./gs)) {
     if (token === '(' || token === '[') depth++;
     if (token === ')' || token === ']') depth--;
+    if (depth < 0) break;
     if (token === ',' && depth === 0) parts.push('');
     else parts[parts.length - 1] += token;
   }
@@ -32,6 +33,12 @@ function splitList(text: string): string[] {
 
 const inside = (list: string) => list.replace(/^\s*\((.*)\)$/s, '$1');
 const textIn = (literal: string) => /^'(.*)'$/s.exec(literal)?.[1]?.replaceAll("''", "'") ?? literal;
+
+/** Returns the entries in the list of a CREATE SOURCE that has one. */
+export function mappingIn(statement: string): string[] {
+  const fromList = statement.replace(/^(?:"[^"]*"|[^"(])*\(/, '');
+  return splitList(fromList);
+}
 
 export const textsOf = (list: string | undefined): string[] => splitList(inside(list ?? '')).map(textIn);
 export const listOf = (texts: string[]): string | undefined => (texts.length > 0 ? `(${texts.map(quoteText).join(', ')})` : undefined);
@@ -79,6 +86,12 @@ export function sourceStatement({ provider, name, into, mapping, where, options,
 const arrival = 'time = _record.time';
 const name = String.raw`"(?:[^"]|"")*"|[\p{L}\p{N}_.]+`;
 const plainEntry = new RegExp(String.raw`^\w+(?: BY (${name}))? = (${name})$`, 'u');
+
+/** Returns the attribute that an entry writes. One with BY writes none. */
+export function assignedBy(entry: string): string | undefined {
+  const written = new RegExp(`^(${name}) = `, 'u').exec(entry)?.[1];
+  return written && unquoted(written);
+}
 
 /** What of a record is taken for its contact, time or id. */
 export type Part = 'contact' | 'time' | 'event_id';

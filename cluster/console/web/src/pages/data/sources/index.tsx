@@ -6,6 +6,7 @@ import { Warnings } from '../../../ui/Warnings';
 import { Tile } from '../Tile';
 import { Connect } from './Connect';
 import { blankDefinition, definitionOf } from './definition';
+import { ConsentApart } from './joining';
 import { providerNamed, providers } from './providers';
 import { Source } from './Source';
 import { SourceForm } from './SourceForm';
@@ -38,6 +39,7 @@ export function Sources({ schema, path: [view, name] }: { schema: Schema; path: 
         return (
           <>
             <Warnings warnings={answer.warnings} />
+            <ConsentApart />
             <List rows={rows} schema={schema} mayChange={mayChange} />
           </>
         );

@@ -45,7 +45,7 @@ export const providers: Provider[] = [
     into: 'purchase',
     steps: [
       'In the settings of your shop, create webhooks in the format JSON with this address.',
-      'Create one each for the creation and the update of orders, of checkouts and of customers, and for the update of email marketing consent.',
+      'Create one each for the creation and the update of orders, of checkouts and of customers, and for the updates of email and SMS marketing consent.',
       'For a cart reminder, use the checkouts. Shopify does not say whose a cart is before its checkout begins.',
     ],
     secret: 'the secret with which Shopify signs your webhooks',
