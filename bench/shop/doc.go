@@ -119,7 +119,7 @@ var Campaigns = []string{
 	"ALTER EVENT held_out WITH (role = held_out)",
 	"ALTER EVENT sms WITH (passive = TRUE)",
 	"CREATE ATTRIBUTE mobile AS CASE WHEN sms_opt_in THEN replace(id, 'c', '+999 ') END",
-	"CREATE CHANNEL mail ADDRESS email CONSENT (email_opt_in AND NEVER DID unsubscribe)",
+	"CREATE CHANNEL mail ADDRESS email CONSENT (email_opt_in)",
 	"CREATE CHANNEL sms ADDRESS mobile CONSENT (sms_opt_in)",
 	"CREATE WATERFALL activity AS buyer: DID purchase WITHIN 30d, browser: DID visit WITHIN 30d, dormant",
 	"CREATE CAMPAIGN next_week FOR TRUE WITH (channel = mail, variant = activity, best_hour, holdout = 10, fallback = sms, fallback_after = 2d)",

@@ -106,11 +106,11 @@ test('a trigger on no channel is named, and obeys refusals once it has one', asy
   await expect(page.getByText('On no channel')).toBeHidden();
 });
 
-test('a no in another column or by an event becomes a part of the consent', async ({ page }) => {
+test('an unsubscribe event counts without a place in the consent', async ({ page }) => {
   await createBase(
     'consent',
     ...people('ann', 'ben', 'cy'),
-    "UPSERT CONTACT 'ann' SET blocked = TRUE",
+    "UPSERT CONTACT 'ann' SET opt_in = FALSE",
     'CREATE EVENT goodbye () WITH (role = unsubscribed)',
     "TRACK goodbye FOR 'ben'",
   );
@@ -119,7 +119,6 @@ test('a no in another column or by an event becomes a part of the consent', asyn
   await choose(page, 'Column with the address', 'Email');
   await choose(page, 'Column with the consent', 'Opt in');
   await guard(page, 'yes').check();
-  for (const refusal of ['yes under “Blocked”', 'an unsubscribe in “Goodbye”']) await choose(page, 'Add a refusal', refusal);
   await button(page, 'Save the channel').click();
   await region(page, 'Who may be reached').getByRole('link', { name: '1', exact: true }).click();
   await expect(page.getByRole('table', { name: 'Members' }).locator('tbody tr')).toHaveText([/cy@/]);

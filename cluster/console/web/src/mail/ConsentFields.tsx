@@ -4,20 +4,18 @@ import * as blank from '../builder/model/blank';
 import type { Group } from '../builder/model/draft';
 import { Checkbox, Loaded, Plain, Select, formatCount, useNames } from '../ui';
 import { ConditionRows } from './ConditionRows';
-import { Several, type Editing } from './inputs';
-import { useRoles, withRole } from './roles';
+import type { Editing } from './inputs';
 import { areFinished, conditionOf } from './rows';
-import { allOf } from './text';
 
-/** `tests` are the conditions for the values that mean yes. `vetoes` leave out those who have said no elsewhere. */
+/** `tests` are the conditions for the values that mean yes. */
 export type Consent =
-  { kind: 'open' | 'everybody' } | { kind: 'column'; attribute: string; tests: string[]; vetoes: string[] } | { kind: 'rows'; rows: Group };
+  { kind: 'open' | 'everybody' } | { kind: 'column'; attribute: string; tests: string[] } | { kind: 'rows'; rows: Group };
 
 const mostValues = 12;
 
 /** It is empty while the question is not answered. */
 export function consentText(consent: Consent): string {
-  if (consent.kind === 'column') return consent.tests.length > 0 ? allOf([consent.tests.join(' OR '), ...consent.vetoes]) : '';
+  if (consent.kind === 'column') return consent.tests.join(' OR ');
   if (consent.kind === 'rows') return areFinished(consent.rows) ? conditionOf(consent.rows) : '';
   return consent.kind === 'everybody' ? 'TRUE' : '';
 }
@@ -30,19 +28,10 @@ export function ConsentFields({ value: consent, onChange }: Editing<Consent>) {
     { id: 'rows', label: 'Several columns, or events…' },
     { id: 'everybody', label: 'None: everybody here has agreed' },
   ];
-  const vetoes = [
-    ...withRole(useRoles().data, 'unsubscribed').map(({ event, selector }) => ({
-      id: `DID NOT ${selector}`,
-      label: `an unsubscribe in “${names.event(event)}”`,
-    })),
-    ...columns
-      .filter(({ type }) => type === 'BOOL')
-      .map(({ name }) => ({ id: `${quoteName(name)} IS NULL OR NOT ${quoteName(name)}`, label: `yes under “${names.attribute(name)}”` })),
-  ];
   const choose = (id: string) => {
     if (id === 'rows') onChange({ kind: id, rows: blank.group() });
     else if (id === 'everybody') onChange({ kind: id });
-    else onChange({ kind: 'column', attribute: id.slice(1), tests: [], vetoes: [] });
+    else onChange({ kind: 'column', attribute: id.slice(1), tests: [] });
   };
   const chosen = consent.kind === 'column' ? `:${consent.attribute}` : consent.kind;
   return (
@@ -53,17 +42,6 @@ export function ConsentFields({ value: consent, onChange }: Editing<Consent>) {
       )}
       {consent.kind === 'column' && (
         <Values key={chosen} attribute={consent.attribute} value={consent.tests} onChange={(tests) => onChange({ ...consent, tests })} />
-      )}
-      {consent.kind === 'column' && vetoes.length > 0 && (
-        <div className="field" role="group" aria-label="Earlier refusals">
-          <span className="label">Has anybody said no elsewhere? Leave out those with</span>
-          <Several
-            label="Add a refusal"
-            options={vetoes}
-            value={consent.vetoes}
-            onChange={(chosen) => onChange({ ...consent, vetoes: chosen })}
-          />
-        </div>
       )}
     </>
   );
