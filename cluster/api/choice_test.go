@@ -67,7 +67,7 @@ func TestRefusalsAreInDumps(t *testing.T) {
 	f := newMailing(t)
 	f.do("UPSERT CONTACT 'a' SET email = 'a@x'; CREATE EVENT bye WITH (role = unsubscribed); TRACK bye FOR 'b'; CREATE CHANNEL mail ADDRESS email CONSENT (TRUE)")
 	f.do("UNSUBSCRIBE CONTACT 'a' FROM mail")
-	f.warns("UNSUBSCRIBE ADDRESS 'c@x' FROM mail", "1 of the addresses matched no contact")
+	f.warns("UNSUBSCRIBE ADDRESS 'c@x' FROM mail", "1 address matches no contact")
 	script := f.do("SHOW DEFINITIONS")
 	f.do("DROP BASE shop; " + strings.NewReplacer("USE shop;\n", "", ";\n", "; ").Replace(strings.TrimSpace(script)))
 	if again := f.do("SHOW DEFINITIONS"); again != script || strings.Contains(script, "@") {

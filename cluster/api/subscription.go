@@ -15,6 +15,7 @@ import (
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/internal/consent"
+	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
@@ -47,7 +48,7 @@ func (x *execution) subscription(ctx context.Context, stmt *ast.Subscription) er
 	case stmt.Contact != nil:
 		err = x.addAddressOfContact(ctx, batch, stmt, s, sch)
 	case stmt.Where != nil:
-		err = x.addAddressesWhere(ctx, batch, stmt.Where, s.Channel, sch)
+		err = x.addAddressesWhere(ctx, batch, stmt.Where, s, sch)
 	default:
 		err = x.addWrittenAddresses(batch, s, sch)
 	}
@@ -60,7 +61,7 @@ func (x *execution) subscription(ctx context.Context, stmt *ast.Subscription) er
 	}
 	// The number would let the caller test a guess of an address.
 	if p := x.policy(sch); outcome.Unmatched > 0 && p.Roles.Has(auth.Read) && !p.Mask.Segment(s.Channel.ID) {
-		x.warnOf(fmt.Sprintf("%d of the addresses matched no contact; the choice applies to whoever gets them later", outcome.Unmatched))
+		x.warnOf(protocol.ChoiceCounts{Unmatched: outcome.Unmatched}.Warning())
 	}
 	return x.to.Message(batch.answer(stmt, s.Channel.Name, outcome.Overruled))
 }
@@ -75,18 +76,19 @@ type choiceBatch struct {
 type choiceSubject struct {
 	contact string // empty if the statement names addresses
 	address scalar.Address
+	time    int64 // ms
 }
 
 func newChoiceBatch(stmt *ast.Subscription, s *write.BoundSubscription) *choiceBatch {
-	choice := tables.Choice{Kind: tables.KindOfRefusal(s.Reason), Reason: s.Reason, Time: s.Time}
+	choice := tables.Choice{Kind: tables.KindOfRefusal(s.Reason), Reason: s.Reason}
 	if stmt.Subscribe {
 		choice.Kind = tables.Subscribe
 	}
 	return &choiceBatch{common: consent.Report{Choice: choice, IsLatest: stmt.Time == nil, Channels: []string{s.Channel.Name}}}
 }
 
-func (b *choiceBatch) add(contact, address string) {
-	subject := choiceSubject{contact, scalar.AddressOf([]byte(address))}
+func (b *choiceBatch) add(contact, address string, time int64) {
+	subject := choiceSubject{contact, scalar.AddressOf([]byte(address)), time}
 	if subject.address.Key == 0 {
 		b.blank++
 	}
@@ -96,13 +98,16 @@ func (b *choiceBatch) add(contact, address string) {
 }
 
 func (b *choiceBatch) store(ctx context.Context, record consent.Record) (total consent.Outcome, _ error) {
-	// Sorted, the contacts of an address come together, and it is counted once.
-	slices.SortFunc(b.subjects, func(x, y choiceSubject) int { return cmp.Compare(x.address.Key, y.address.Key) })
+	// Sorted, the contacts of an address come together, and it is counted once, by its latest time.
+	slices.SortFunc(b.subjects, func(x, y choiceSubject) int {
+		return cmp.Or(cmp.Compare(x.address.Key, y.address.Key), cmp.Compare(y.time, x.time))
+	})
 	for some := range slices.Chunk(b.subjects, consent.ReportsAtOnce) {
 		reports := make([]consent.Report, len(some))
 		for i, subject := range some {
 			reports[i] = b.common
 			reports[i].Contact = subject.contact
+			reports[i].Time = subject.time
 			reports[i].At = subject.address
 		}
 		outcome, err := record.Store(ctx, reports)
@@ -124,19 +129,7 @@ func (b *choiceBatch) answer(stmt *ast.Subscription, channel string, overruled i
 			last = subject.address.Key
 		}
 	}
-	verb, preposition := stmt.Words()
-	noun := "addresses"
-	if addresses-overruled == 1 {
-		noun = "address"
-	}
-	answer := fmt.Sprintf("%d %s %s %s", addresses-overruled, noun, strings.ToLower(verb+"d "+preposition), channel)
-	if overruled > 0 {
-		answer += fmt.Sprintf("; %d left as before, because of a later word", overruled)
-	}
-	if b.blank > 0 {
-		answer += fmt.Sprintf("; %d without an address", b.blank)
-	}
-	return answer
+	return protocol.ChoiceCounts{Recorded: addresses - overruled, Overruled: overruled, Blank: b.blank}.Answer(stmt.Subscribe, channel)
 }
 
 // addWrittenAddresses reads each address as the channel's attribute would: an INT has lost the + and the zeros before a telephone number.
@@ -149,7 +142,7 @@ func (x *execution) addWrittenAddresses(batch *choiceBatch, s *write.BoundSubscr
 	}
 	areNumbers := stored.Items[0].X.Type().Kind == schema.KindInt
 	var unfit uint64
-	for _, address := range s.Addresses {
+	for i, address := range s.Addresses {
 		if trimmed := strings.TrimSpace(address); areNumbers && trimmed != "" {
 			if n, err := strconv.ParseInt(trimmed, 10, 64); err == nil {
 				address = strconv.FormatInt(n, 10)
@@ -157,7 +150,7 @@ func (x *execution) addWrittenAddresses(batch *choiceBatch, s *write.BoundSubscr
 				unfit++
 			}
 		}
-		batch.add("", address)
+		batch.add("", address, s.Times[i])
 	}
 	if unfit > 0 {
 		x.warnOf(fmt.Sprintf("the addresses of the channel are whole numbers, so %s can match no contact; write only the digits", phrase.Counted(unfit, "text")))
@@ -182,18 +175,18 @@ func (x *execution) addAddressOfContact(ctx context.Context, batch *choiceBatch,
 	if stmt.Subscribe && !consents && p.Roles.Has(auth.Read) && !p.Mask.Segment(s.Channel.ID) {
 		x.warnOf("the contact is still not reachable, because the channel's consent does not hold: " + s.Channel.Text)
 	}
-	batch.add(id, address)
+	batch.add(id, address, s.Time)
 	return nil
 }
 
-func (x *execution) addAddressesWhere(ctx context.Context, batch *choiceBatch, where ast.Expr, ch *schema.Segment, sch *schema.Schema) error {
+func (x *execution) addAddressesWhere(ctx context.Context, batch *choiceBatch, where ast.Expr, s *write.BoundSubscription, sch *schema.Schema) error {
 	opt := x.bindOptions(sch)
 	where, err := bind.Inline(where, sch, opt)
 	if err != nil {
 		return err
 	}
 	opt.Params = nil
-	items := []ast.Item{{X: &ast.Name{Parts: []ast.Ident{{Name: "id"}}}}, {X: bind.ChannelAddress(ch)}}
+	items := []ast.Item{{X: &ast.Name{Parts: []ast.Ident{{Name: "id"}}}}, {X: bind.ChannelAddress(s.Channel)}}
 	q, err := x.plan(&ast.Select{Items: items, From: ast.Ident{Name: bind.ContactsTable}, Where: where}, sch, opt)
 	if err != nil {
 		return err
@@ -201,7 +194,7 @@ func (x *execution) addAddressesWhere(ctx context.Context, batch *choiceBatch, w
 	return x.node.Select(ctx, q, sch, func(rec arrow.Record) error {
 		ids, addresses := rec.Column(0).(*array.String), rec.Column(1).(*array.String)
 		for i := range addresses.Len() {
-			batch.add(strings.Clone(ids.Value(i)), addresses.Value(i))
+			batch.add(strings.Clone(ids.Value(i)), addresses.Value(i), s.Time)
 		}
 		return nil
 	})

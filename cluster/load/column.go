@@ -43,8 +43,6 @@ type columnReader struct {
 	// isValue says whether the name of the first column is itself a value: many lists of ids have no header. It is nil
 	// for a list.
 	isValue func(string) (bool, error)
-	// collect, if it is set, gets each value in the place of the CSV.
-	collect func([]byte)
 
 	in      input
 	opt     options
@@ -339,10 +337,6 @@ func (f *columnReader) batch(b *tabular.Batch) error {
 	for i := range b.Rows {
 		if cells.Op(i) != change.OpSet || len(cells.Text(i)) == 0 {
 			f.skipped++
-			continue
-		}
-		if f.collect != nil {
-			f.collect(cells.Text(i))
 			continue
 		}
 		f.cell = appendLine(f.cell[:0], cells.Text(i))

@@ -78,10 +78,17 @@ type Subscription struct {
 	Addresses []Expr   `ast:"optional"`
 	Where     Expr     `ast:"optional"`
 	File      *Literal `ast:"optional"`
-	Map       []Assign `ast:"optional"` // the column of File
+	Map       []Assign `ast:"optional"` // the columns of File
 	Channel   Ident
 	Time      Expr `ast:"optional"`
 	Reason    Expr `ast:"optional"`
+
+	MoreTimes []Expr `ast:"optional"` // after Time, so that each address has its own
+
+	// These are as in CopyFrom, and need File.
+	Options   []Option `ast:"optional"`
+	SkipBad   bool
+	RejectsTo *Literal `ast:"optional"`
 }
 
 // Words returns the statement's first word, and the one before the channel.
@@ -103,5 +110,8 @@ func (e *expressions) subscription(s *Subscription) {
 	e.add(s.Contact, s.Where)
 	e.add(s.Addresses...)
 	e.assigns(s.Map)
-	e.add(s.Time, s.Reason)
+	e.add(s.Time)
+	e.add(s.MoreTimes...)
+	e.add(s.Reason)
+	e.options(s.Options)
 }

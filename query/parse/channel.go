@@ -121,34 +121,44 @@ func (s *showRefusalsStmt) node() (ast.Stmt, error) {
 
 // addresseesClause says whose addresses a statement is about.
 type addresseesClause struct {
-	Contact   keyHook    `parser:"'CONTACT' @@"`
-	Addresses idsHook    `parser:"| 'ADDRESS' @@"`
-	Where     needHook   `parser:"| 'CONTACTS' 'WHERE' '(' @@ ')'"`
-	File      fileHook   `parser:"| 'FILE' @@"`
-	Column    columnHook `parser:"@@?"`
+	Contact   keyHook     `parser:"'CONTACT' @@"`
+	Addresses idsHook     `parser:"| 'ADDRESS' @@"`
+	Where     needHook    `parser:"| 'CONTACTS' 'WHERE' '(' @@ ')'"`
+	File      fileHook    `parser:"| 'FILE' @@"`
+	Columns   assignsHook `parser:"( '(' @@ ')' )?"`
 }
 
 type subscriptionStmt struct {
 	Out     *addresseesClause `parser:"( 'UNSUBSCRIBE' @@ 'FROM'"`
 	In      *addresseesClause `parser:"| 'SUBSCRIBE' @@ 'TO' )"`
 	Channel channelName       `parser:"@@"`
-	Time    sumHook           `parser:"( 'AT' @@ )?"`
+	Time    sumHook           `parser:"( 'AT' @@"`
+	More    []sumHook         `parser:"( ',' @@ )* )?"`
 	Reason  reasonHook        `parser:"( 'REASON' @@ )?"`
+	Options fileOptionsHook   `parser:"( 'WITH' '(' @@ ')' )?"`
+	Skip    bool              `parser:"( 'ON' 'ERROR' @'SKIP'"`
+	Rejects fileHook          `parser:"( 'REJECTS' 'TO' @@ )? )?"`
 }
 
 func (s *subscriptionStmt) node() (ast.Stmt, error) {
 	whom := cmp.Or(s.Out, s.In)
-	return &ast.Subscription{
-		Subscribe: s.In != nil, Contact: whom.Contact.X, Addresses: whom.Addresses.L, Where: whom.Where.X, File: whom.File.X, Map: whom.Column.L,
-		Channel: s.Channel.Ident, Time: s.Time.X, Reason: s.Reason.X,
-	}, nil
+	n := &ast.Subscription{
+		Subscribe: s.In != nil, Contact: whom.Contact.X, Addresses: whom.Addresses.L, Where: whom.Where.X, File: whom.File.X, Map: whom.Columns.L,
+		Channel: s.Channel.Ident, Time: s.Time.X, Reason: s.Reason.X, Options: s.Options.L, SkipBad: s.Skip, RejectsTo: s.Rejects.X,
+	}
+	for _, time := range s.More {
+		n.MoreTimes = append(n.MoreTimes, time.X)
+	}
+	return n, nil
 }
 
 func subscriptionForm(verb, preposition string) *form {
 	return &form{
-		verb + " CONTACT 'id' | ADDRESS 'address', … | CONTACTS WHERE (condition) | FILE 'file' [(address = column)] " + preposition + " channel [AT instant] [REASON 'text']",
+		verb + " CONTACT 'id' | ADDRESS 'address', … | CONTACTS WHERE (condition) | FILE 'file' [(address = column, time = column)] " + preposition +
+			" channel [AT instant, …] [REASON 'text'] [WITH (option = value, …)] [ON ERROR SKIP [REJECTS TO 'file']]",
 		[]clause{{words: verb, joins: "CONTACT ADDRESS CONTACTS FILE", open: true}, {words: "CONTACT", silent: true}, {words: "ADDRESS", silent: true, joins: ","},
-			{words: "CONTACTS WHERE (", silent: true}, {words: "FILE", silent: true}, {words: preposition, need: true}, {words: "AT"}, {words: "REASON"}},
+			{words: "CONTACTS WHERE (", silent: true}, {words: "FILE", silent: true}, {words: preposition, need: true}, {words: "AT"}, {words: "REASON"},
+			{words: "WITH ("}, {words: "ON ERROR SKIP"}, {words: "REJECTS TO"}},
 		production[subscriptionStmt](), nil,
 	}
 }

@@ -65,5 +65,9 @@ func (p *printer) subscription(s *ast.Subscription) {
 	}
 	p.named(" "+preposition+" ", s.Channel)
 	p.optional(" AT ", s.Time, levelSum)
+	for _, time := range s.MoreTimes {
+		p.optional(", ", time, levelSum)
+	}
 	p.optional(" REASON ", s.Reason, levelSum)
+	p.source(nil, s.Options, s.SkipBad, s.RejectsTo)
 }

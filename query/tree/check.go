@@ -61,6 +61,9 @@ func missing(v reflect.Value) string {
 		onEvent := x.Event != nil
 		return needsIf((x.Segment.Name != "") == onEvent || onEvent && x.Direction != ast.BothDirections, "either a segment, perhaps with a direction, or an event")
 	case ast.Subscription:
+		if x.Time == nil && len(x.MoreTimes) > 0 {
+			return needsIf(true, "a time if it has more_times")
+		}
 		return needsIf(howMany(x.Contact != nil, len(x.Addresses) > 0, x.Where != nil, x.File != nil) != 1, "one of contact, addresses, where and file")
 	case ast.Guards:
 		return needsIf(x.CapOf != nil && x.Cap == nil, "a cap if it has cap_of")

@@ -139,11 +139,15 @@ type BoundSubscription struct {
 	Contact   string
 	Addresses []string
 	Reason    string
-	Time      int64 // ms
+	Time      int64   // ms
+	Times     []int64 // of each of Addresses
 }
 
 // Subscription binds UNSUBSCRIBE and SUBSCRIBE.
 func Subscription(s *ast.Subscription, sch *schema.Schema, opt bind.Options) (*BoundSubscription, error) {
+	if s.File == nil && (len(s.Options) > 0 || s.SkipBad) {
+		return nil, diag.New(diag.Invalid, s.Channel.At, "WITH and ON ERROR are for a FILE").WithHint("leave them out")
+	}
 	ch, err := bind.Channel(s.Channel, sch)
 	if err != nil {
 		return nil, err
@@ -165,7 +169,14 @@ func Subscription(s *ast.Subscription, sch *schema.Schema, opt bind.Options) (*B
 	if err != nil {
 		return nil, err
 	}
+	if len(s.MoreTimes) > 0 && (len(s.Addresses) != 1+len(s.MoreTimes) || len(out.Addresses) != len(s.Addresses)) {
+		return nil, diag.New(diag.Invalid, s.MoreTimes[0].Span(), "AT has one instant, or one for each address").WithHint("write as many instants as addresses")
+	}
 	out.Time, err = subscriptionTime(s.Time, sch, opt)
+	out.Times = slices.Repeat([]int64{out.Time}, len(out.Addresses))
+	for i := 0; i < len(s.MoreTimes) && err == nil; i++ {
+		out.Times[1+i], err = subscriptionTime(s.MoreTimes[i], sch, opt)
+	}
 	return out, err
 }
 

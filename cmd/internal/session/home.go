@@ -33,7 +33,7 @@ func findFiles(stmt ast.Stmt) {
 	case *ast.CreateSegment:
 		names = []*ast.Literal{s.File, s.RejectsTo}
 	case *ast.Subscription:
-		names = []*ast.Literal{s.File}
+		names = []*ast.Literal{s.File, s.RejectsTo}
 	case *ast.CreateList:
 		names = []*ast.Literal{s.File, s.RejectsTo}
 	}

@@ -199,15 +199,24 @@ func (s *Session) fillList(ctx context.Context, text string, stmt *ast.CreateLis
 
 // sendAddresses unsubscribes or subscribes the addresses of a file.
 func (s *Session) sendAddresses(ctx context.Context, text string, stmt *ast.Subscription) error {
-	hint, err := load.Addresses(ctx, load.AddressesConfig{
-		Client: s.Client, Base: s.Base, Stmt: stmt, Progress: render.NewProgress(s.Notes, s.Terminal),
-		Run: func(part *ast.Subscription) error { return s.ask(ctx, print.Stmt(part), part) },
+	params, err := s.typedParams(&ast.CopyFrom{Map: stmt.Map})
+	if err != nil {
+		return err
+	}
+	cfg := load.Config{Client: s.Client, Base: s.Base, Text: text, Params: params, Progress: render.NewProgress(s.Notes, s.Terminal)}
+	report, err := load.Choices(ctx, cfg, stmt, func(part *ast.Subscription) (string, []string, error) {
+		answer, err := s.Client.Ask(ctx, client.Statement{Base: s.Base, Text: print.Stmt(part), Params: s.params(part)}, s.Format)
+		if err != nil {
+			return "", nil, err
+		}
+		return answer.Message, answer.Warnings(), answer.Body.Close()
 	})
 	if err != nil {
-		return placed(err, text)
+		return err
 	}
-	if hint != "" {
-		fmt.Fprintln(s.Notes, render.Style{}.Lines("note: "+hint))
+	fmt.Fprintln(s.Notes, render.Style{}.Lines(report.Message))
+	for _, note := range report.Notes {
+		fmt.Fprintln(s.Notes, render.Style{}.Lines("note: "+note))
 	}
 	return nil
 }
@@ -254,6 +263,22 @@ func (s *Session) params(stmt ast.Stmt) map[string]any {
 	return out
 }
 
+// typedParams is params for a statement that is bound here.
+func (s *Session) typedParams(stmt ast.Stmt) (map[string]schema.Value, error) {
+	params := map[string]schema.Value{}
+	for name, value := range s.params(stmt) {
+		encoded, err := json.Marshal(value)
+		if err != nil {
+			return nil, err
+		}
+		params[name], err = protocol.ParamValue(name, encoded)
+		if err != nil {
+			return nil, err
+		}
+	}
+	return params, nil
+}
+
 // Use makes a base the one that statements are about from here on. It must exist.
 func (s *Session) Use(ctx context.Context, base string) error {
 	sch, err := s.Client.Schema(ctx, base)
@@ -295,16 +320,9 @@ func (s *Session) keepZone(sch *schema.Schema) *calendar.Zone {
 // copyFrom carries out loads of which only the statements are filled in.
 func (s *Session) copyFrom(ctx context.Context, loads ...load.Config) error {
 	for i, cfg := range loads {
-		params := map[string]schema.Value{}
-		for name, value := range s.params(cfg.Stmt) {
-			encoded, err := json.Marshal(value)
-			if err != nil {
-				return err
-			}
-			params[name], err = protocol.ParamValue(name, encoded)
-			if err != nil {
-				return err
-			}
+		params, err := s.typedParams(cfg.Stmt)
+		if err != nil {
+			return err
 		}
 		loads[i] = load.Config{
 			Client: s.Client, Base: s.Base, Text: cfg.Text, Stmt: cfg.Stmt, Params: params, Draw: render.Texts,

@@ -1,0 +1,118 @@
+package load
+
+import (
+	"context"
+	"encoding/csv"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/musterdb/muster/cluster/client"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/print"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// addressForm is how the addresses of a channel are written.
+type addressForm struct {
+	pattern   *regexp.Regexp
+	rejection string
+}
+
+var (
+	emailForm = &addressForm{regexp.MustCompile(`^[^@\pZ\pC<>()\[\],;:"]+@[\pL\pM\pN._-]*[\pL\pM\pN]$`), "the value is not one email address and nothing else"}
+	phoneForm = &addressForm{regexp.MustCompile(`^\(?\+?[ ()./-]*(\d[ ()./-]*){1,19}$`), "the value is not one phone number and nothing else"}
+	anyForm   = &addressForm{pattern: regexp.MustCompile(``)} // as of the tokens of devices
+
+	containsEmail = regexp.MustCompile(`\w@[\w-]+\.\pL`)
+)
+
+// addressCheck finds the values of a file that are no addresses of a channel. A channel declares no form, so that is the form which most
+// of its addresses have. A value that a contact has is an address, whatever it looks like.
+type addressCheck struct {
+	client  *client.Client
+	base    string
+	channel *schema.Segment
+	form    *addressForm // nil before the first rows
+}
+
+// rejections returns the reasons by the indexes of the rows.
+func (a *addressCheck) rejections(ctx context.Context, rows []choiceRow) (map[int]string, error) {
+	if a.form == nil {
+		if err := a.learnForm(ctx, rows); err != nil {
+			return nil, err
+		}
+	}
+	var malformed []int
+	for i, row := range rows {
+		if row.address != "" && !a.form.pattern.MatchString(row.address) {
+			malformed = append(malformed, i)
+		}
+	}
+	reasons := map[int]string{}
+	for page := range slices.Chunk(malformed, statementBytes/maxAddressBytes) {
+		sought := []string{"''"}
+		for _, i := range page {
+			if len(rows[i].address) <= maxAddressBytes {
+				sought = append(sought, print.Expr(textLiteral(strings.ToLower(rows[i].address))))
+			}
+		}
+		stored, err := a.stored(ctx, "IN ("+strings.Join(sought, ", ")+") GROUP BY 1")
+		if err != nil {
+			return nil, err
+		}
+		for _, i := range page {
+			if !slices.Contains(stored, strings.ToLower(rows[i].address)) {
+				reasons[i] = a.form.rejection
+			}
+		}
+	}
+	return reasons, nil
+}
+
+// maxAddressBytes is more than an email address or a phone number can have.
+const maxAddressBytes = 256
+
+// learnForm goes by the file if the channel has no addresses yet, or none that the caller may read.
+func (a *addressCheck) learnForm(ctx context.Context, rows []choiceRow) error {
+	sample, err := a.stored(ctx, "!= '' LIMIT 200")
+	if len(sample) == 0 {
+		for _, row := range rows {
+			if row.address != "" {
+				sample = append(sample, row.address)
+			}
+		}
+	}
+	mostMatch := func(pattern *regexp.Regexp) bool {
+		others := slices.DeleteFunc(slices.Clone(sample), pattern.MatchString)
+		return 2*len(others) < len(sample)
+	}
+	switch {
+	case mostMatch(containsEmail), mostMatch(emailForm.pattern):
+		a.form = emailForm
+	case mostMatch(phoneForm.pattern):
+		a.form = phoneForm
+	default:
+		a.form = anyForm
+	}
+	return err
+}
+
+// stored returns the folded addresses of contacts that pass a test. It returns none to a caller who may not read them.
+func (a *addressCheck) stored(ctx context.Context, test string) ([]string, error) {
+	folded := "lower(trim(" + print.Expr(bind.ChannelAddress(a.channel)) + "))"
+	answer, err := a.client.Query(ctx, a.base, fmt.Sprintf("SELECT %[1]s FROM contacts WHERE %[1]s %s", folded, test), "csv")
+	if isRefusal(err) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer answer.Body.Close()
+	lines, err := csv.NewReader(answer.Body).ReadAll()
+	if err != nil || len(lines) == 0 {
+		return nil, err
+	}
+	return slices.Concat(lines[1:]...), nil
+}

@@ -1,0 +1,77 @@
+package protocol
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+)
+
+// ChoiceCounts are the numbers in the answer to UNSUBSCRIBE or SUBSCRIBE. A client that sends a file in parts adds them up.
+type ChoiceCounts struct {
+	Recorded  int
+	Overruled int // by a later choice
+	Blank     int
+	Unmatched int // addresses that no contact has
+}
+
+const (
+	overruledClause = " left as before, because of a later word"
+	blankClause     = " without an address"
+	unmatchedClause = " no contact; the choice still applies to contacts who come later"
+)
+
+// Answer returns the statement's message.
+func (c ChoiceCounts) Answer(subscribes bool, channel string) string {
+	noun, verb := "addresses", "unsubscribed from"
+	if c.Recorded == 1 {
+		noun = "address"
+	}
+	if subscribes {
+		verb = "subscribed to"
+	}
+	answer := fmt.Sprintf("%d %s %s %s", c.Recorded, noun, verb, channel)
+	if c.Overruled > 0 {
+		answer += "; " + strconv.Itoa(c.Overruled) + overruledClause
+	}
+	if c.Blank > 0 {
+		answer += "; " + strconv.Itoa(c.Blank) + blankClause
+	}
+	return answer
+}
+
+// Warning tells of the unmatched addresses.
+func (c ChoiceCounts) Warning() string {
+	if c.Unmatched == 1 {
+		return "1 address matches" + unmatchedClause
+	}
+	return strconv.Itoa(c.Unmatched) + " addresses match" + unmatchedClause
+}
+
+// Add adds the numbers of an answer, and returns the warnings that have none of them.
+func (c *ChoiceCounts) Add(answer string, warnings []string) (others []string) {
+	for i, clause := range strings.Split(answer, "; ") {
+		switch {
+		case i == 0:
+			c.Recorded += leadingNumber(clause)
+		case strings.HasSuffix(clause, overruledClause):
+			c.Overruled += leadingNumber(clause)
+		case strings.HasSuffix(clause, blankClause):
+			c.Blank += leadingNumber(clause)
+		}
+	}
+	for _, warning := range warnings {
+		if n := leadingNumber(warning); warning == (ChoiceCounts{Unmatched: n}).Warning() {
+			c.Unmatched += n
+		} else {
+			others = append(others, warning)
+		}
+	}
+	return others
+}
+
+// leadingNumber returns 0 if a text begins with none.
+func leadingNumber(text string) int {
+	digits, _, _ := strings.Cut(text, " ")
+	n, _ := strconv.Atoi(digits)
+	return n
+}
