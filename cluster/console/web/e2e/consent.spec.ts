@@ -78,6 +78,7 @@ test('a suppression list stops a planned campaign for shared and unknown address
   await screenshots(page, 'suppression');
   await button(page, 'Unsubscribe').click();
   await expect(page.getByText('2 addresses unsubscribed')).toBeVisible();
+  await expect(page.getByText('1 address matches no contact')).toBeVisible();
   for (const statement of [...people('new', 'ANN'), 'ALTER CAMPAIGN sale UNSET (at)']) await client.query(statement);
   await page.goto('/#/campaigns/report/sale?base=consent');
   await expect(figure(page, 'Held back')).toHaveText('1');
