@@ -172,7 +172,8 @@ func (w *world) isReachable(d due) bool {
 			isApart := c.way == byShop && w.has(ownConsent) && !w.welcome.started.acknowledgedBy(c.at)
 			return isDated && !isApart && c.takesBack(r) && !r.mayFollow(c.at)
 		})
-		isOwn := r.person == p && r.account != p.guest && !p.hasMoved()
+		isKnownAsOwn := r.account == nil || r.account != p.guest && w.knowsAsOne(r.account, p.main, d.from) && w.knowsAsOne(r.account, p.main, d.to)
+		isOwn := r.person == p && isKnownAsOwn && !p.hasMoved()
 		isLeftBehind := r.wish == bounce && w.hasLeft(p, r.address, d.from, d.to)
 		if !isLeftBehind && (!isOwn || !isTakenBack) {
 			return false
