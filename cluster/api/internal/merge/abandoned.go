@@ -16,7 +16,6 @@ import (
 	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/bind"
-	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -107,11 +106,7 @@ func (m *merger) abandonedJournal(ctx context.Context) (catalog.Merge, error) {
 
 // eachID calls use with the id of each contact, which is valid during the call.
 func eachID(ctx context.Context, n *node.Node, sch *schema.Schema, use func(string)) error {
-	stmt, err := parse.Statement("SELECT id FROM contacts")
-	if err != nil {
-		return err
-	}
-	q, err := bind.Query(stmt, sch, bind.Options{Clock: n.Clock(sch)})
+	q, err := bind.Rows(bind.ContactsTable, nil, sch, bind.Options{Clock: n.Clock(sch)})
 	if err != nil {
 		return err
 	}
