@@ -22,6 +22,9 @@ func (w *world) refusalsAgainst(a *account, address string, from, to time.Time) 
 		if !r.isRefusal() || !r.acknowledgedBy(from) && !w.foundNoRoom(r, from, to) {
 			return false
 		}
+		if w.isPlainValue(r) && w.restoredOver(&r.fact, to) != nil {
+			return false
+		}
 		// An erasure takes the person's own refusals with it, and data from before it is ignored.
 		isOfPerson := r.wish != bounce && r.account != nil && w.knowsAsOne(r.account, a, from) && !r.person.main.erased.sentBy(to)
 		isOfAddress := r.address == address && (r.way == byStatement || r.way == byProvider || !r.person.main.erased.sentBy(to))
@@ -33,11 +36,28 @@ func (w *world) refusalsAgainst(a *account, address string, from, to time.Time) 
 	})
 }
 
+// isPlainValue says whether a no came as an attribute, without withdrawing a consent that a channel knew. A restore discards such a
+// value as it does any other.
+func (w *world) isPlainValue(r *choice) bool {
+	if r.way != asAttribute {
+		return false
+	}
+	first := r.firstSent()
+	for _, c := range w.choices {
+		if c.account == r.account && c.isRefusal() && c.sentBy(first) {
+			first = c.firstSent()
+		}
+	}
+	return !w.channel.acknowledgedBy(first) || !slices.ContainsFunc(w.choices, func(c *choice) bool {
+		return c.account == r.account && c.wish == optIn && w.knows(&c.fact, first, first)
+	})
+}
+
 // mayOverrule says whether Muster may take a choice for later than a refusal. A stale row of a file looks like a new consent
-// only if the refusal was a value of that same attribute.
+// only if the refusal was a value of that same attribute, perhaps through a merge.
 func mayOverrule(c, refusal *choice) bool {
 	isValue := refusal.way == asAttribute || refusal.way == byShop && refusal.address == ""
-	if isValue && c.account == refusal.account {
+	if isValue && (c.account == refusal.account || c.person == refusal.person && c.person.wasMerged()) {
 		return c.mayFollow(refusal.at)
 	}
 	return c.at.After(refusal.at.Add(-clockResolution))

@@ -13,11 +13,11 @@ import (
 // Observer records the choices in all writes of a node. It implements node.WriteObserver.
 type Observer struct{ Node *node.Node }
 
-type eventsRecordedKey struct{}
+type choicesRecordedKey struct{}
 
-// WithEventsRecorded returns a context for writing events whose choices are in the record already.
-func WithEventsRecorded(ctx context.Context) context.Context {
-	return context.WithValue(ctx, eventsRecordedKey{}, true)
+// WithChoicesRecorded returns a context for writing rows whose choices are in the record already, with their own dates.
+func WithChoicesRecorded(ctx context.Context) context.Context {
+	return context.WithValue(ctx, choicesRecordedKey{}, true)
 }
 
 // BeforeWrite implements node.WriteObserver.
@@ -31,7 +31,7 @@ func (o Observer) BeforeWrite(ctx context.Context, sch *schema.Schema, parts []c
 	}
 	// An event counts before it is stored: it may fire a trigger, and a repeated load leaves stored events out.
 	var events []Report
-	if ctx.Value(eventsRecordedKey{}) == nil {
+	if ctx.Value(choicesRecordedKey{}) == nil {
 		events = r.reportsOfEvents(parts)
 	}
 	if _, err := r.Store(ctx, slices.Clone(events)); err != nil {
@@ -80,6 +80,7 @@ func (r Record) beginConsentWrites(ctx context.Context, parts []change.Part, isL
 	channels, err := r.channels()
 	for _, ch := range channels {
 		if w := (&consentWrite{channel: ch, rows: rowsThatWrite(parts, ch.attributes())}); w.rows != nil {
+			w.isRecorded = ctx.Value(choicesRecordedKey{}) != nil
 			writes = append(writes, w)
 			err = cmp.Or(err, w.begin(ctx, isLoad))
 		}

@@ -82,8 +82,8 @@ func (e *edit) consentAs(id, person int64, topic string) {
 	e.add(person, e.asLatest(tables.Choice{Kind: tables.Consent, Topic: topic, Person: id}, scalar.Recipient{Person: person}))
 }
 
-// consent records the yes of a contact, if that lifts anything. isNew says that it has not consented until now, and then the yes is
-// later than the withdrawals under its former ids too.
+// consent records the yes of a contact, if that lifts anything. isNew says that it has not consented until now, and then the yes
+// also replaces the noes under its former ids that its own consent has stood for.
 func (e *edit) consent(r scalar.Recipient, isNew bool) {
 	if e.recordedAnswer(r.Person, r.Person) == no {
 		e.consentAs(r.Person, r.Person, "")
@@ -92,7 +92,7 @@ func (e *edit) consent(r scalar.Recipient, isNew bool) {
 		return
 	}
 	for _, c := range e.choices(r.Person).Standing(r.Address.Medium) {
-		if c.Kind == tables.Withdrawal {
+		if c.IsConsentValue() {
 			e.consentAs(c.Person, r.Person, byTarget)
 		}
 	}
@@ -146,7 +146,11 @@ func (ch *channel) storeFormerRows(ctx context.Context, rows []writtenRow) error
 			switch recorded := e.recordedAnswer(target.Person, written.Person); {
 			case !target.exists(), target.Person == written.Person:
 			case written.answer == no && recorded != no:
-				c := e.withdrawAs(written.Person, target.Recipient, tables.ReasonMerged)
+				reason := tables.ReasonWithdrawn
+				if target.answer == yes {
+					reason = tables.ReasonMerged
+				}
+				c := e.withdrawAs(written.Person, target.Recipient, reason)
 				e.record(c, scalar.Recipient{Person: target.Person, Address: written.Address})
 			case written.answer == yes && recorded == no:
 				e.consentAs(written.Person, target.Person, "")

@@ -15,6 +15,8 @@ type consentWrite struct {
 	rows   []writtenRow
 	before []contact // by row
 	open   []int     // the rows that may change their contacts
+	// isRecorded says that a yes in the rows is no later than its record.
+	isRecorded bool
 }
 
 // begin runs before the write. isLoad says that no trigger fires before the write is acknowledged.
@@ -118,7 +120,7 @@ func (w *consentWrite) follow(e *edit, was, is contact, writesConsent bool) {
 	switch {
 	case !writesConsent:
 	case is.answer == yes:
-		e.consent(is.Recipient, was.answer != yes)
+		e.consent(is.Recipient, was.answer != yes && !w.isRecorded)
 	case is.answer == no && (was.answer == yes || e.recordedAnswer(is.Person, is.Person) == yes):
 		w.withdraw(e, is.Recipient, was.answer == yes)
 	}
