@@ -725,3 +725,16 @@ func TestRecipesForMailProviders(t *testing.T) {
 		d.is(r[4], r[5])
 	}
 }
+
+func TestLoginTakesTheRefusalOfAVisitorWhoIsGone(t *testing.T) {
+	d, key := openSources(t, "", "TRACKING")
+	d.must("shop", "UPSERT CONTACT 'ann' SET email = 'ann@x.example'")
+	d.must("shop", "CREATE EVENT viewed WITH (role = unsubscribed)")
+	d.must("shop", "CREATE CHANNEL mail ADDRESS email CONSENT (TRUE)")
+	d.track(key, event(device, "1", ""))
+	d.must("shop", "DELETE CONTACT 'anon:device'")
+	d.is("COUNT REACHABLE BY mail", "1")
+	d.ahead.Add(time.Minute.Milliseconds())
+	d.track(key, annLogsIn)
+	d.is("COUNT REACHABLE BY mail", "0")
+}

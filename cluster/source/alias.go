@@ -9,6 +9,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/identity"
+	"github.com/musterdb/muster/cluster/internal/consent"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
@@ -458,6 +459,15 @@ func (w *Writer) mergeLinked(ctx context.Context, base, systemBase *schema.Schem
 	exist, err := w.node.Known(ctx, base, visitors)
 	if err != nil {
 		return nil, err
+	}
+	// A visitor's refusal outlasts the visitor, which may have expired or been lost in a restore.
+	for i, id := range visitors {
+		if exist[i] || targets[i] == "" {
+			continue
+		}
+		if err := consent.Of(w.node, base).EndMerge(ctx, id, targets[i]); err != nil {
+			return nil, err
+		}
 	}
 	failed = make([]error, len(visitors))
 	// Leads come last, because visitors may be merged into them. Such a merge may create the lead, so a lead is merged even if it did not
