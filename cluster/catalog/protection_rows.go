@@ -48,6 +48,9 @@ func (p *Protection) CompactRows() error {
 	}
 	// A row that stores nothing by itself removes one. It stays, ahead of the result, because a backup may have what it removes.
 	removals := slices.DeleteFunc(rows, func(r tables.Row) bool {
+		if r.Cells[schema.RefusedColumn].Value.I != 0 { // most rows need no trial
+			return true
+		}
 		alone, _, err := empty.ApplyWords(&tables.Change{Rows: []tables.Row{r}}, 0)
 		return err == nil && alone.Len() > 0
 	})
