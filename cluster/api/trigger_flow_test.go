@@ -84,3 +84,41 @@ func TestFlowHoldsOutOnceForAllSteps(t *testing.T) {
 	f.refuses("CREATE TRIGGER u ON SEGMENT shopping"+f.to+" THEN AFTER 1d", "sends both")
 	f.refuses("ALTER TRIGGER t SET (holdout = 100)", "below 100")
 }
+
+func TestFlowOnASegmentGoesOnAtTheTargetOfAMerge(t *testing.T) {
+	for name, c := range map[string]struct{ before, options, between, want string }{
+		"enters":      {"COUNT", "", "COUNT", "b1 b2 b3"},
+		"enters once": {"COUNT", ", once = TRUE", "COUNT", "b1 b2 b3"},
+		"is a member": {"TRACK cart FOR 'b'", "", "COUNT", "b1 b2 b3"},
+		"stays out":   {"TRACK purchase FOR 'b'", "", "COUNT", "b1"},
+		"is behind":   {"COUNT", "", "PAUSE TRIGGER t; TRACK cart FOR 'b'", "b1 b2 b3"},
+		"by a third":  {"COUNT", "", "MERGE CONTACT 'a' INTO 'via'; MERGE CONTACT 'via' INTO 'b'", "b1 b2 b3"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFlowing(t)
+			f.do(c.before)
+			f.do("CREATE TRIGGER t ON SEGMENT shopping ENTERED WITH (channel = mail, record = sent" + c.options + ") THEN AFTER 1d THEN AFTER 0s")
+			f.do("TRACK cart FOR 'a'")
+			f.hasSent("a1")
+			f.do(c.between + "; MERGE CONTACT 'a' INTO 'b'")
+			if c.between != "COUNT" {
+				f.backUp()()
+				f.do("RESUME TRIGGER t")
+			}
+			f.pass(25 * time.Hour)
+			f.shows("| 0 | null |")
+			f.hasSent(strings.Fields(c.want)...)
+		})
+	}
+}
+
+func TestFlowDrawsItsHoldoutAtTheEntry(t *testing.T) {
+	f := newFlowing(t)
+	f.do("CREATE TRIGGER t ON EVENT cart" + f.to + " WITH (record = sent, holdout = 50) THEN AFTER 1d")
+	mailed, spared := f.do("SELECT min(id) FROM contacts WHERE bucket('t') >= 5000"), f.do("SELECT min(id) FROM contacts WHERE bucket('t') < 5000")
+	f.do("TRACK cart FOR '" + mailed + "'")
+	f.hasSent(mailed + "1")
+	f.do("MERGE CONTACT '" + mailed + "' INTO '" + spared + "'")
+	f.pass(25 * time.Hour)
+	f.hasSent(spared+"1", spared+"2")
+}

@@ -88,7 +88,8 @@ const VersionOfRestores = 11
 // VersionOfKeyTypes is the first version of the cluster under which a look-up stores the type of its key.
 const VersionOfKeyTypes = 12
 
-// VersionOfMailLife is the first version of the cluster under which the recipient of a mail is checked before the mail counts.
+// VersionOfMailLife is the first version of the cluster under which the recipient of a mail is checked before the mail counts, waiting
+// transitions follow merges, and campaigns keep their claims, their duplicates and their reasons.
 const VersionOfMailLife = 12
 
 // VersionOfListedAttributes is the first version of the cluster whose nodes know SourceDefinition.Attributes.

@@ -71,6 +71,11 @@ func (n *Node) CarryMails(ctx context.Context, sch *schema.Schema, source, targe
 	return n.CarryMailsAndEvents(ctx, sch, source, target, nil)
 }
 
+// CarryTransitions is delivery.Manager.CarryTransitions.
+func (n *Node) CarryTransitions(ctx context.Context, sch *schema.Schema, source, target string) error {
+	return n.delivery.CarryTransitions(ctx, sch, source, target)
+}
+
 // CarryMailsAndEvents is delivery.Manager.CarryMails.
 func (n *Node) CarryMailsAndEvents(ctx context.Context, sch *schema.Schema, source, target string, stored map[schema.EventID]bool) error {
 	return n.delivery.CarryMails(ctx, sch, source, target, stored)

@@ -190,11 +190,10 @@ func (c applier) admit(q *queue, a *Arrival, early bool) {
 	}
 	// Unwanted transitions overtake too: that is how a trigger on ENTERED learns that the contact has left again.
 	if previous := q.latest[a.Contact]; previous != nil {
-		delete(q.latest, a.Contact)
-		previous.overtaken = true
-		if q.Rules.Checks() && !previous.taken() {
-			c.holdBack(q, previous, Overtaken, 0)
+		if previous.outlasts(a) {
+			return
 		}
+		c.overtake(q, previous)
 	}
 	switch replayed := q.taken[a.Key]; {
 	case a.Kind == Unwanted:
@@ -219,6 +218,15 @@ func (c applier) admit(q *queue, a *Arrival, early bool) {
 		if q.needsContact(it) && c.contactDeleted(&it.Transition) && !c.awaitsMerge(q, it) {
 			c.holdBack(q, it, Deleted, 0)
 		}
+	}
+}
+
+// overtake notes that an item is no longer its contact's latest.
+func (c applier) overtake(q *queue, it *item) {
+	delete(q.latest, it.Contact)
+	it.overtaken = true
+	if q.Rules.Checks() && !it.taken() {
+		c.holdBack(q, it, Overtaken, 0)
 	}
 }
 

@@ -22,6 +22,8 @@ const (
 
 	kindInheritEvents = 6
 	kindLeave         = 7
+
+	kindInheritTransition = 8
 )
 
 // What a transition stands for, as its last byte says.
@@ -74,6 +76,17 @@ func InheritEvents(id string, trigger uint64, events []Transition) []byte {
 	e.Bytes([]byte(id))
 	e.Uint(trigger)
 	encodeList(e, events, func(t Transition) { encodeTransition(e, &t) })
+	return e.B
+}
+
+// InheritTransition is InheritEvents for a segment. holds says whether the target is on the side of it that the transition leads to.
+// It needs catalog.VersionOfMailLife.
+func InheritTransition(id string, trigger uint64, t *Transition, holds bool) []byte {
+	e := begin(kindInheritTransition)
+	e.Bytes([]byte(id))
+	e.Uint(trigger)
+	encodeTransition(e, t)
+	e.Bool(holds)
 	return e.B
 }
 

@@ -259,6 +259,7 @@ func (c applier) decideByMails(q *queue, it *item) (why Reason, until int64) {
 	r := &q.Rules
 	switch last, had := q.mails.oldestOfLast(row, 1); {
 	case it.Step > 0: // once and every are about entering a flow
+	case q.retriesInherited(it):
 	case had && r.Once:
 		return Once, 0
 	case had && r.Every > 0 && c.now < last+r.Every:

@@ -6,12 +6,16 @@
 // Each shard has a [Ledger] with the pending transitions of every trigger and the mails of every contact. The ledger is part of the
 // Raft group's state machine. The sender drives it with [Step] commands in the group's log, and a transition goes through these stages:
 //
-//  1. Arrival. The sender copies it from the feed into the ledger, where it waits in a heap ordered by the time at which it is ready.
-//     It supersedes ("overtakes") the contact's previous transition.
-//  2. Offer. The sender asks for a batch. The ledger applies the rules to each ready transition, and either offers it, defers it, or
-//     holds it back for good. An offered transition counts as a mail from this moment, before any request is made.
-//  3. Settlement. The sender reports the outcome of the request. Accepted ends the transition and keeps the mail. Refused takes the
-//     mail back. Uncertain keeps the mail. After Refused and Uncertain the transition stays, to be offered again or parked.
+//  1. Waiting. The sender copies it from the feed into the ledger, where it waits in a heap ordered by the time at which it is ready.
+//     It supersedes ("overtakes") the contact's previous transition. A merge moves it to the target, with its key and its step.
+//  2. Nominated. The sender asks for a batch, and judges what the ledger cannot: conditions, the hold-out, the channel and the address.
+//     A trigger that has none of these skips the stage.
+//  3. Offered. The ledger applies its rules and the sender's verdict, and offers the transition, lets it wait again, or holds it back.
+//     An offered transition counts as a mail from this moment, before any request is made.
+//  4. Settled. The sender reports the outcome of the request. Refused takes the mail back, and Uncertain keeps it. Both return to stage 2.
+//
+// It ends as delivered if a request is accepted, as held back with a [Reason], or as failed: it is then parked until a retry returns it
+// to stage 2. This is the life of every mail, whether a segment, an event, the step of a flow or a campaign has caused it.
 //
 // Invariants:
 //

@@ -29,7 +29,7 @@ func (q *queue) advance(it *item, at int64) {
 	}
 	q.fired++
 	q.arrived++
-	q.add(&item{Transition: next, order: q.arrived, ready: q.Rules.ReadyAt(&next), waitsFor: Delay})
+	q.add(&item{Transition: next, order: q.arrived, ready: q.Rules.ReadyAt(&next), waitsFor: Delay, inherited: it.inherited})
 }
 
 // skipsOnlyItsStep says whether a flow goes on after a later step was held back for a reason.

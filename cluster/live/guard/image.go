@@ -67,7 +67,7 @@ func (img *Image) Encode(e *section.Encoder) {
 		}
 		// The order of the heap and of the map may differ between replicas; that of arrival does not.
 		slices.SortFunc(items, byArrival)
-		encodeList(e, items, func(it *item) { encodeItem(e, it, q.state.Identity) })
+		encodeList(e, items, func(it *item) { encodeItem(e, it, &q.state.Settings) })
 	})
 }
 
@@ -88,7 +88,7 @@ func (l *Ledger) Read(d *section.Decoder) error {
 			return err
 		}
 		// The heap and the indexes are not stored. They follow from the items.
-		for _, it := range decodeList(d, func() *item { return decodeItem(d, q.Identity) }) {
+		for _, it := range decodeList(d, func() *item { return decodeItem(d, &q.Settings) }) {
 			q.add(it)
 		}
 	}
@@ -165,7 +165,7 @@ func decodeQueue(d *section.Decoder, q *queue) error {
 
 func decodeReason(d *section.Decoder) Reason { return Reason(d.Count(int(lastReason))) }
 
-func encodeItem(e *section.Encoder, it *item, identity bool) {
+func encodeItem(e *section.Encoder, it *item, s *Settings) {
 	encodeTransition(e, &it.Transition)
 	e.Uint(it.order)
 	e.Int(it.ready - it.At)
@@ -180,10 +180,14 @@ func encodeItem(e *section.Encoder, it *item, identity bool) {
 		e.Int(it.attempt.at)
 		e.Bytes([]byte(it.attempt.channel))
 	}
+	if it.Event == "" && s.FollowsMerges {
+		e.Bool(it.leaving)
+		e.Bool(it.inherited)
+	}
 	if it.Event != "" {
 		e.Bool(it.early)
 	}
-	if it.Event != "" && identity {
+	if it.Event != "" && s.Identity {
 		e.Bool(it.leaving)
 		if it.attempt != nil {
 			e.Bytes([]byte(it.attempt.values))
@@ -191,7 +195,7 @@ func encodeItem(e *section.Encoder, it *item, identity bool) {
 	}
 }
 
-func decodeItem(d *section.Decoder, identity bool) *item {
+func decodeItem(d *section.Decoder, s *Settings) *item {
 	it := &item{Transition: decodeTransition(d), order: d.Uint(), ready: d.Int(), waitsFor: decodeReason(d), overtaken: d.Bool(), parked: d.Bool()}
 	it.ready += it.At
 	if d.Bool() {
@@ -200,10 +204,14 @@ func decodeItem(d *section.Decoder, identity bool) *item {
 	if d.Bool() {
 		it.attempt = &attempt{step: d.Uint(), uncertain: d.Bool(), at: d.Int(), channel: decodeText(d)}
 	}
+	if it.Event == "" && s.FollowsMerges {
+		it.leaving = d.Bool()
+		it.inherited = d.Bool()
+	}
 	if it.Event != "" {
 		it.early = d.Bool()
 	}
-	if it.Event != "" && identity {
+	if it.Event != "" && s.Identity {
 		it.leaving = d.Bool()
 		if it.attempt != nil {
 			it.attempt.values = decodeText(d)

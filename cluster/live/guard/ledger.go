@@ -86,6 +86,12 @@ func (l *Ledger) Apply(cmd []byte, now int64, shard Shard) error {
 		trigger := d.Uint()
 		events := decodeList(d, func() Transition { return decodeTransition(d) })
 		do = func() { c.inheritEvents(id, trigger, events) }
+	case kindInheritTransition:
+		id := decodeText(d)
+		trigger := d.Uint()
+		t := decodeTransition(d)
+		holds := d.Bool()
+		do = func() { c.inheritTransition(id, trigger, t, holds) }
 	case kindLeave:
 		departure := decodeDeparture(d)
 		do = func() { c.leave(departure) }
@@ -134,7 +140,8 @@ func (l *Ledger) Deleted(id string, row uint32, now int64, shard Shard) {
 	}
 	c := applier{l, shard, now}
 	c.discardInherited(id, row)
-	c.endContact(id, row)
+	c.deleted.set(row, []uint64{c.shard.NextNumber()}, 0)
+	c.endItems(id)
 	for _, q := range l.queues {
 		q.mails.byRow.set(row, nil, 0)
 	}
@@ -143,12 +150,11 @@ func (l *Ledger) Deleted(id string, row uint32, now int64, shard Shard) {
 	}
 }
 
-// endContact marks all transitions that a contact has had so far as those of a deleted contact.
-func (c applier) endContact(id string, row uint32) {
-	c.deleted.set(row, []uint64{c.shard.NextNumber()}, 0)
+// endItems holds back what waits for a contact who was just deleted or retired, unless a merge may take it along.
+func (c applier) endItems(id string) {
 	// A taken item may be in a request right now. It is held back when it is next examined, after its outcome is known.
 	for _, q := range c.queues {
-		if it := q.latest[id]; it != nil && !it.taken() && q.needsContact(it) {
+		if it := q.latest[id]; it != nil && !it.taken() && q.needsContact(it) && !c.awaitsMerge(q, it) {
 			c.holdBack(q, it, Deleted, 0)
 		}
 	}

@@ -31,8 +31,8 @@ type PastMails struct {
 // retire treats the source of a merge as deleted, so that its pending transitions are not sent. Its mails stay, for PastOf.
 func (c applier) retire(id string) {
 	if row, ok := c.shard.Row(id); ok {
-		c.endContact(id, row)
 		c.markRetired(row)
+		c.endItems(id)
 		c.recordAttempts(row)
 	}
 }

@@ -55,9 +55,17 @@ func (l *Ledger) WaitingOf(trigger uint64, id string, row uint32) (w Waiting) {
 	return w
 }
 
-// itemsOf returns the items of a contact, in the order of their arrival.
+// itemsOf returns the items of a contact that can go to another, in the order of their arrival.
 func (q *queue) itemsOf(id string, row uint32) (found []*item) {
-	for it := range q.all {
+	candidates := q.all
+	if !q.Rules.OnEvent {
+		candidates = func(yield func(*item) bool) {
+			if it := q.latest[id]; it != nil && (it.leaving || q.followsMerges()) {
+				yield(it)
+			}
+		}
+	}
+	for it := range candidates {
 		// An attempt that was recorded for a merge is disowned, and its item still has to be sent.
 		if (it.Row == row || q.Identity && it.Row == noRow) && it.Contact == id {
 			found = append(found, it)
@@ -98,7 +106,7 @@ func (c applier) leave(d *Departure) {
 			continue
 		}
 		it.leaving = true
-		if it.parked { // the sender takes it out of the catalog
+		if it.parked && q.Rules.OnEvent { // the sender takes it out of the catalog
 			c.shard.WakeSender(q.Segment, Transition{Contact: d.Contact, Row: row, Event: it.Event})
 		}
 		if it.taken() {
@@ -110,7 +118,7 @@ func (c applier) leave(d *Departure) {
 
 // hasLeft says that the event of an item has gone to another contact by itself. Those of a merge go when their contact is deleted.
 func (c applier) hasLeft(q *queue, it *item) bool {
-	return it.leaving && !c.awaitsMerge(q, it) && !c.isStored(q, it)
+	return it.leaving && q.Rules.OnEvent && !c.awaitsMerge(q, it) && !c.isStored(q, it)
 }
 
 // Leaving returns the events that a departure has marked, in the order of their arrival, and whether it has had to leave some out.
@@ -133,14 +141,17 @@ func (l *Ledger) Leaving(d *Departure, row uint32) (events []Transition, incompl
 	return events, incomplete
 }
 
-// markRetired keeps the events of a merge's source waiting. Without a trigger on events it changes nothing, as in older programs.
+// markRetired makes a row's transitions so far those of a deleted contact. It keeps them waiting only if some trigger follows merges,
+// since older programs know no such mark.
 func (c applier) markRetired(row uint32) {
+	marks := []uint64{c.shard.NextNumber()}
 	for _, q := range c.queues {
-		if q.Rules.OnEvent {
-			c.deleted.set(row, []uint64{c.firstNumber(row), retiredMark}, 0)
-			return
+		if q.followsMerges() {
+			marks = append(marks, retiredMark)
+			break
 		}
 	}
+	c.deleted.set(row, marks, 0)
 }
 
 func (l *Ledger) isRetired(row uint32) bool {
@@ -148,13 +159,16 @@ func (l *Ledger) isRetired(row uint32) bool {
 	return from < to && page[to-1]&valueMask == retiredMark
 }
 
-// awaitsMerge says that an item is an event of a contact who is being merged into another.
+// awaitsMerge says that an item may follow its contact, who is being merged into another.
 func (c applier) awaitsMerge(q *queue, it *item) bool {
-	if q.Identity && q.Rules.OnEvent && it.Row == noRow { // see itemsOf
+	if !q.followsMerges() || it.overtaken && !q.Rules.OnEvent {
+		return false
+	}
+	if q.Identity && it.Row == noRow { // see itemsOf
 		row, exists := c.shard.Row(it.Contact)
 		return exists && c.isRetired(row)
 	}
-	return q.Rules.OnEvent && it.Row != noRow && c.isRetired(it.Row) && c.contactDeleted(&it.Transition)
+	return it.Row != noRow && c.isRetired(it.Row) && c.contactDeleted(&it.Transition)
 }
 
 // inheritEvents has events that waited for another contact wait for the one with an id.
@@ -220,16 +234,13 @@ func (q *queue) forgetMissing(t *Transition) {
 	}
 }
 
-// discardInherited removes the waiting events of a merge's source that is being deleted. Those that the target has inherited
+// discardInherited removes the waiting items of a merge's source that is being deleted. Those that the target has inherited
 // do not count as held back.
 func (c applier) discardInherited(id string, row uint32) {
 	if !c.isRetired(row) {
 		return
 	}
 	for _, q := range c.queues {
-		if !q.Rules.OnEvent {
-			continue
-		}
 		for _, it := range q.itemsOf(id, row) {
 			switch {
 			case it.taken():

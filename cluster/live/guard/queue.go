@@ -50,7 +50,8 @@ type item struct {
 	overtaken bool     // its contact has had another transition since
 	parked    bool     // its delivery has failed, and the catalog lists it for a later retry
 	early     bool     // it has arrived ahead of its turn
-	leaving   bool     // it is an event that another contact is taking over
+	leaving   bool     // another contact is taking it over
+	inherited bool     // it is a transition of a segment that a merge has brought, or a later step of one
 	attempt   *attempt // set while it counts as a mail. It is replaced, never changed, since images share it
 }
 

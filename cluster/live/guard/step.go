@@ -104,6 +104,8 @@ type Settings struct {
 	ChecksSkipped bool `json:"checks_skipped,omitempty"`
 	// ChecksFirst says that the sender checks recipients before each offer. It needs catalog.VersionOfMailLife.
 	ChecksFirst bool `json:"checks_first,omitempty"`
+	// FollowsMerges lets the transitions of a segment go to the target of a merge. It needs catalog.VersionOfMailLife.
+	FollowsMerges bool `json:"follows_merges,omitempty"`
 }
 
 // nominates says whether the sender must judge an item before the ledger does.

@@ -207,6 +207,16 @@ type status struct {
 	Status
 
 	waitingBytes atomic.Int64 // of the transitions in the trigger's ledgers
+	inherited    atomic.Bool  // see NoteInherited
+}
+
+// NoteInherited tells the sender of a trigger that a merge has moved one of its transitions.
+func (d *Dispatcher) NoteInherited(base schema.BaseID, trigger uint64) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if w := d.bases[base].workers[trigger]; w != nil {
+		w.status.inherited.Store(true)
+	}
 }
 
 func (s *status) update(change func(*Status)) {

@@ -35,6 +35,7 @@ type gate struct {
 	spelledZones  bool // guard.Settings.SpelledZones, as the ledgers were told
 	identity      bool // likewise
 	mailLife      bool // the cluster had catalog.VersionOfMailLife then
+	hasInherited  bool // a merge has moved a transition of a segment before this round
 	loggedBacklog bool // see noteBacklog
 
 	scan *scan // of a trigger on events, while memory is short
@@ -112,7 +113,7 @@ func (s *sender) openGate(ctx context.Context) (_ *gate, err error) {
 			Settings: guard.Settings{
 				Rules: g.rules, Segment: t.Segment, OmitsEntered: !t.Entered, OmitsLeft: !t.Left, SpelledZones: g.spelledZones, Epoch: t.Rewound,
 				Skip: t.Skip, SkipEnd: t.SkipEnd(shard), EvenExpiry: g.catalog.ClusterVersion() >= catalog.VersionOfAlterTrigger, Identity: g.identity,
-				ChecksSkipped: g.checksSkipped(), ChecksFirst: g.checksFirst(),
+				ChecksSkipped: g.checksSkipped(), ChecksFirst: g.checksFirst(), FollowsMerges: g.mailLife,
 			},
 		}
 		if g.rules.Record != "" {
@@ -269,14 +270,28 @@ func (g *gate) followParked(ctx context.Context) error {
 	return err
 }
 
-// unparkGone takes out of the catalog the parked events that their ledgers have handed to another contact, or have held back.
+// followMerges reads the ledgers again if a merge has changed them. No feed tells of that if the target was in the segment already.
+func (g *gate) followMerges(ctx context.Context) error {
+	g.hasInherited = g.status.inherited.Swap(false)
+	for shard := 0; g.hasInherited && shard < len(g.reports); shard++ {
+		report, err := g.ledgers.Report(ctx, shard)
+		if err != nil {
+			return err
+		}
+		report.Offered = nil // exchange has had them
+		g.reports[shard] = report
+	}
+	return g.unparkGone(ctx)
+}
+
+// unparkGone takes out of the catalog the parked transitions that their ledgers have handed to another contact, or have held back.
 func (g *gate) unparkGone(ctx context.Context) error {
 	t := g.current(g.trigger)
 	inLedgers := 0
 	for i := range g.reports {
 		inLedgers += g.reports[i].Parked
 	}
-	if t == nil || !g.identity || !g.rules.OnEvent || inLedgers >= len(t.Parked) {
+	if t == nil || !g.identity || !g.rules.OnEvent && !g.hasInherited || inLedgers >= len(t.Parked) {
 		return nil
 	}
 	kept := map[guard.Key]bool{}
@@ -292,7 +307,7 @@ func (g *gate) unparkGone(ctx context.Context) error {
 	var gone []string
 	g.parkedContacts = map[string]bool{}
 	for _, tr := range t.Parked {
-		if kept[ledgerKey(&tr)] {
+		if kept[ledgerKey(&tr)] || !tr.Guarded {
 			g.parkedContacts[tr.Contact] = true
 		} else {
 			gone = append(gone, tr.Key)

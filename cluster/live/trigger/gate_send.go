@@ -58,7 +58,7 @@ func (g *gate) round(ctx context.Context) error {
 		return err
 	}
 	g.noteBacklog(caughtUp)
-	if err := g.unparkGone(ctx); err != nil {
+	if err := g.followMerges(ctx); err != nil {
 		return err
 	}
 	scanning, err := g.scanAhead(ctx, caughtUp)

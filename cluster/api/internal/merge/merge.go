@@ -12,6 +12,7 @@
 //  5. Copy the events in rounds. Each round is entered in the journal, and then written as a batch that takes effect once (copy.go).
 //     Copies of an earlier pass follow the source here too (reconcile.go).
 //  6. Keep a no of the source on each channel (refusals.go), and enter the merge in the record of identities (record.go).
+//     The target is now whole, and gets what waits for triggers on segments.
 //  7. Delete the source if its hash is unchanged. If it was written to meanwhile, begin another pass. The deletion marks the id, so that
 //     its shard refuses the rows that are still on their way.
 //  8. Mark the target, end the operation, remove the journal, and give the target the source's aliases.
@@ -62,6 +63,7 @@ type Store interface {
 	Schema(base string) (*schema.Schema, error)
 	Catalog() *catalog.Catalog
 	CarryMailsAndEvents(ctx context.Context, sch *schema.Schema, source, target string, stored map[schema.EventID]bool) error
+	CarryTransitions(ctx context.Context, sch *schema.Schema, source, target string) error
 	Contact(ctx context.Context, sch *schema.Schema, id string, clock int64, limit int) (eval.Contact, bool, error)
 	EventsByID(ctx context.Context, sch *schema.Schema, contact string, event schema.EventID, ids []uint64) (eval.IdentifiedEvents, error)
 	Write(ctx context.Context, sch *schema.Schema, ch *change.Change, batch node.Batch) (node.Written, error)
@@ -189,6 +191,9 @@ func (m *merger) pass(ctx context.Context) (err error) {
 		return err
 	}
 	if err := m.recordIdentity(ctx, &source); err != nil {
+		return err
+	}
+	if err := m.store.CarryTransitions(ctx, m.sch, m.source, m.target); err != nil {
 		return err
 	}
 	// The deletion is conditional. If the source was written to since it was read, it fails, and the next pass copies the rest.

@@ -59,6 +59,8 @@ func (d *Manager) serveGuards() {
 	rpc.HandleGroup(d.router, guardRetireCall, d.host.DataReplica, d.retireHere)
 	rpc.HandleGroup(d.router, guardPreviewCall, d.host.DataReplica, d.previewHere)
 	rpc.HandleGroup(d.router, waitingEventsCall, d.host.DataReplica, waitingEventsHere)
+	rpc.HandleGroup(d.router, waitingTransitionsCall, d.host.DataReplica, waitingTransitionsHere)
+	noteInheritedCall.Handle(d.router, d.noteInheritedHere)
 	rpc.HandleGroup(d.router, leaveCall, d.host.DataReplica, leaveHere)
 	rpc.HandleGroup(d.router, lookAheadCall, d.host.DataReplica, lookAheadHere)
 	rpc.HandleGroup(d.router, guardSweepCall, d.host.DataReplica, func(ctx context.Context, g fsm.Replica, base schema.BaseID) (none, error) {

@@ -135,6 +135,11 @@ func (m *eventMove) depart(ctx context.Context, t *catalog.Trigger) ([]guard.Tra
 	if found.Pending+len(unread) == 0 {
 		return nil, nil
 	}
+	return m.leaveAll(ctx, t, unread)
+}
+
+// leaveAll applies the departure for a trigger until no request is in the way, and returns what is leaving.
+func (m *eventMove) leaveAll(ctx context.Context, t *catalog.Trigger, unread []guard.Arrival) ([]guard.Transition, error) {
 	departure := m.departure
 	departure.Trigger = t.ID
 	for {

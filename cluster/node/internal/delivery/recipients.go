@@ -73,14 +73,16 @@ func (h senderHost) checkChannel(ctx context.Context, t *catalog.Trigger, part [
 	return err
 }
 
-// checkHoldout draws with a condition that users can write too.
+// checkHoldout draws with a condition that users can write too. It draws only at the entry, since a merge may change the id later.
 func (h senderHost) checkHoldout(ctx context.Context, t *catalog.Trigger, part []catalog.Transition, recipients []trigger.Recipient) error {
 	if t.Rules().Holdout == 0 {
 		return nil
 	}
 	all, err := h.computeCondition(ctx, t, part, fmt.Sprintf("bucket(%s) >= %d", lex.Quote(t.Name, '\''), t.Guards.Holdout))
 	for i, v := range all {
-		barUnless(&recipients[i], v, guard.HeldOut)
+		if part[i].Step == 0 {
+			barUnless(&recipients[i], v, guard.HeldOut)
+		}
 	}
 	return err
 }
