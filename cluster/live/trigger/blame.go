@@ -140,7 +140,7 @@ func (s *sender) othersWait(ctx context.Context, contact string) (bool, error) {
 // noteFailedAlone takes note of a contact who was parked before the trigger's retry had passed.
 func (s *sender) noteFailedAlone(b *batch, contact string, failure error) {
 	_, passedOver := errors.AsType[passedOverError](failure)
-	if statusOf(failure) == 0 || explanationOf(failure).namesMember && !passedOver {
+	if statusOf(failure) == 0 {
 		return
 	}
 	t := s.timers

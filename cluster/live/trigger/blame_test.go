@@ -14,8 +14,11 @@ import (
 func TestPausesGrowWhileAllContactsFail(t *testing.T) {
 	s := &sender{trigger: &catalog.Trigger{}, timers: &timers{}}
 	var paused time.Duration
+	// An address in the answer does not show that a member is at fault.
+	request := &message{post: webhook.Message{Body: []byte(`{"From": "news@shop.example"}`)}}
+	answer := &webhook.StatusError{Status: http.StatusBadRequest, Body: "news@shop.example is not confirmed"}
 	for i := range 25 {
-		s.noteFailedAlone(&batch{}, fmt.Sprint(i), &webhook.StatusError{Status: http.StatusBadRequest})
+		s.noteFailedAlone(&batch{}, fmt.Sprint(i), request.explain(answer, s.trigger))
 		paused += s.timers.pause()
 	}
 	if paused < time.Minute || len(s.timers.suspects) != 25 {

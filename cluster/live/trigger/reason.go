@@ -24,8 +24,7 @@ var mailAddress = regexp.MustCompile(`[\pL\pN._%+-]+@[\pL\pN.-]*[\pL\pN]`)
 // explainedError is a failure with the reason that the receiver's answer gives. Its text lacks that, since it goes into logs.
 type explainedError struct {
 	error
-	reason      string
-	namesMember bool // the answer repeats an address of the request, so it is about that member
+	reason string
 }
 
 func (e explainedError) Unwrap() error { return e.error }
@@ -51,7 +50,6 @@ func (m *message) explain(failure error, t *catalog.Trigger) error {
 		return failure
 	}
 	reason := webhook.Redact(sentencesOf(answer.Body), t.URL, t.Headers)
-	address := mailAddress.FindString(reason)
 	reason = mailAddress.ReplaceAllString(reason, "…")
 	for _, tr := range m.transitions {
 		var sent any
@@ -65,7 +63,7 @@ func (m *message) explain(failure error, t *catalog.Trigger) error {
 		})
 	}
 	words := strings.FieldsFunc(reason, func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) })
-	return explainedError{failure, errorText(errors.New(strings.Join(words, " "))), address != "" && bytes.Contains(m.post.Body, []byte(address))}
+	return explainedError{failure, errorText(errors.New(strings.Join(words, " ")))}
 }
 
 // sentenceKeys are the members in which APIs say what is wrong, the most general first.
