@@ -145,10 +145,10 @@ func (c *club) sendAtOnce(name string) {
 	}
 }
 
-// settle returns when no mail of a campaign waits. c may be nil.
+// settle returns when all campaigns have ended. Until then, a member who gets another address may still be mailed. c may be nil.
 func (c *club) settle() {
 	for began := time.Now(); c != nil && !c.shop.t.Failed(); time.Sleep(20 * time.Millisecond) {
-		open := slices.DeleteFunc(c.shop.rows("SHOW CAMPAIGNS"), func(row []string) bool { return row[5] == "0" })
+		open := slices.DeleteFunc(c.shop.rows("SHOW CAMPAIGNS"), func(row []string) bool { return row[1] == "done" || row[1] == "cancelled" })
 		if len(open) == 0 {
 			return
 		}

@@ -68,7 +68,11 @@ func (x *execution) nextPlan(ctx context.Context, sch *schema.Schema, next *cata
 	// A plan reads only what is before its clock, and a write may have been in this very millisecond.
 	next.PlanClock = max(b.Options.Clock, next.PlanClock) + 1
 	next.SentAt = cmp.Or(next.SentAt, next.PlanClock)
-	return b.PlanOf(next)
+	p, err := b.PlanOf(next)
+	if err == nil {
+		p.BeginClaims()
+	}
+	return p, err
 }
 
 func (x *execution) previewCampaign(ctx context.Context, c storedCampaign) error {
@@ -79,6 +83,11 @@ func (x *execution) previewCampaign(ctx context.Context, c storedCampaign) error
 	groups, err := p.Preview(ctx)
 	if err != nil {
 		return err
+	}
+	for _, name := range c.Channels {
+		if channel := x.node.Catalog().Channel(c.Base, name); channel != nil && channel.Rules().Cap.Given() {
+			x.warnOf(fmt.Sprintf("the cap of the channel %s is applied when each message is due, so the recipients include those whom it will hold back", name))
+		}
 	}
 	return describe.CampaignPreview(x.to, groups, c.Version)
 }

@@ -118,6 +118,7 @@ func TestCancelStopsWhatIsDueAndWaits(t *testing.T) {
 	f.pass(3 * time.Hour)
 	f.awaitNoTriggers()
 	f.becomes("cancelled | 1 | 200 | 0 | 0 | 0 | 200 |")
+	f.says("SHOW CAMPAIGN c", "| cancelled 200")
 	f.arrived(0)
 }
 
@@ -223,6 +224,44 @@ func TestResumeRetriesWhatHasFailed(t *testing.T) {
 	f.becomes("done | 1 | 1 | 0 | 0 | 1 | 0 | 0 |")
 }
 
+func TestCampaignIsNotDoneWhileItRetries(t *testing.T) {
+	f := newCampaigning(t)
+	f.reject.Store(true)
+	f.do("CREATE CAMPAIGN c FOR n < 2 WITH (channel = mail); SEND CAMPAIGN c")
+	f.becomes("sending | 1 | 2 | 0 | 0 | 0 | 0 | 2 |")
+	failures := func() uint64 {
+		own := f.trigger("campaign c")
+		senders, _ := f.s.node.TriggerStatus(t.Context(), f.s.node.Catalog().BaseByID(own.Base))
+		return senders[own.ID].Failures
+	}
+	before := failures()
+	if !fixture.Eventually(func() bool { return failures() > before+2 }) {
+		t.Fatal("the failed mails are not retried")
+	}
+	f.becomes("sending")
+	f.reject.Store(false)
+	f.becomes("done | 1 | 2 | 0 | 0 | 2 | 0 | 0 |")
+}
+
+func TestADraftIsTestedAsItWouldBeSent(t *testing.T) {
+	f := newCampaigning(t)
+	f.do(`CREATE CAMPAIGN c FOR n < 2 WITH (channel = mail, split = (a = 50, b = 50), fields = (n + 1 AS more, count(purchase) AS orders),
+		fallback = sms, fallback_body = '{"to": {address}, "more": {more}, "of": {campaign}}')`)
+	f.says(`TEST TRIGGER "campaign c"`, "accepted")
+	f.arrived(1)
+	f.do(`TEST TRIGGER "campaign c" FOR 'c0'; TEST TRIGGER "campaign c" FOR 'c1'`)
+	tested, _ := f.arrived(2)
+	f.says(`TEST TRIGGER "fallback of c" FOR 'c1' WITH (dry_run)`, `"+481"`)
+	f.refuses(`TEST TRIGGER "fallback of c" FOR 'c50'`, "address")
+	f.refuses(`TEST TRIGGER "follow-up of c"`, "would have no trigger")
+	f.refuses("COUNT DID campaign_plan", "campaign_plan")
+	f.do("SEND CAMPAIGN c")
+	f.becomes("done")
+	if sent, _ := f.arrived(2); !slices.Equal(tested, sent) {
+		t.Errorf("the tests were %q, and the mails %q", tested, sent)
+	}
+}
+
 func TestPlanningGoesOnWithoutItsStatement(t *testing.T) {
 	f := newCampaigning(t)
 	f.do("UPSERT CONTACT 'c0' SET wanted = 'soon'; CREATE CAMPAIGN c FOR n < 100 WITH (channel = mail, at = CAST(wanted AS TIMESTAMP))")
@@ -238,7 +277,7 @@ func TestPlanningGoesOnWithoutItsStatement(t *testing.T) {
 
 func TestTimesOfACampaign(t *testing.T) {
 	f := newCampaigning(t)
-	f.do("UPSERT CONTACT 'c0' SET tz = 'Asia/Tokyo'; UPSERT CONTACT 'c1' SET tz = '-05:00'; UPSERT CONTACT 'c2' SET tz = 'Mars'")
+	f.do("UPSERT CONTACT 'c0' SET tz = 'Tokyo Standard Time'; UPSERT CONTACT 'c1' SET tz = '-05:00'; UPSERT CONTACT 'c2' SET tz = 'Mars'")
 	f.do("TRACK open FOR 'c0' AT now() - 4h; TRACK open FOR 'c1' AT now() - 16h")
 	today := calendar.FormatTimestamp(f.now.Load())[:10]
 	for i, c := range []struct{ options, want string }{

@@ -139,23 +139,18 @@ func checkDescribe(x *execution, stmt *ast.Describe, sch *schema.Schema, _ bind.
 }
 
 func checkShowParked(x *execution, stmt *ast.ShowParked, sch *schema.Schema, _ bind.Options) error {
-	return x.checkShownTrigger(sch, stmt.Trigger)
+	_, err := x.shownTrigger(stmt, stmt.Trigger, sch)
+	return err
 }
 
 func checkShowHeld(x *execution, stmt *ast.ShowHeld, sch *schema.Schema, _ bind.Options) error {
-	return x.checkShownTrigger(sch, stmt.Trigger)
+	_, err := x.shownTrigger(stmt, stmt.Trigger, sch)
+	return err
 }
 
 func checkTestTrigger(x *execution, stmt *ast.TestTrigger, sch *schema.Schema, _ bind.Options) error {
-	return x.checkShownTrigger(sch, stmt.Name)
-}
-
-func (x *execution) checkShownTrigger(sch *schema.Schema, name ast.Ident) error {
-	t, err := describe.FindTrigger(x.node.Catalog(), sch, name)
-	if err != nil {
-		return err
-	}
-	return x.policy(sch).Mask.CheckTrigger(&t.TriggerDefinition)
+	_, err := x.shownTrigger(stmt, stmt.Name, sch)
+	return err
 }
 
 func checkMerge(_ *execution, stmt *ast.MergeContact, _ *schema.Schema, opt bind.Options) error {

@@ -128,7 +128,7 @@ func (x *execution) describe(ctx context.Context, stmt ast.Stmt) error {
 		Node: x.node, Base: x.req.Base, To: x.to, Clock: x.clock,
 		Schema: x.schema, Options: x.bindOptions, Bind: x.plan, Running: x.otherStatements,
 		Who: x.who.Principal, Policy: x.policy, Bases: x.basesWith, Audit: x.readAudit,
-		Sources: x.sources, Missing: x.warnIfMissing, Warn: x.warnOf,
+		Sources: x.sources, Missing: x.warnIfMissing, Warn: x.warnOf, Trigger: x.shownTrigger,
 		Operators: describe.Operators{Plan: x.planQuery, Run: x.runOperators},
 	}
 	err := d.Answer(ctx, stmt)

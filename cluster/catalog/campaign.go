@@ -20,6 +20,9 @@ const MaxCampaigns = 10_000
 // PlanEvent is the event type that has the recipients of all campaigns.
 const PlanEvent = "campaign_plan"
 
+// PlannedFor is the property of a PlanEvent that has the id under which a merged contact was planned. The mail's key is made of that.
+const PlannedFor = "planned_for"
+
 // CampaignState is how far a campaign has come. Whether it is paused is a matter of its triggers.
 type CampaignState string
 
@@ -63,6 +66,16 @@ type Campaign struct {
 	// KeyTenant, or else KeyBase, is in the keys of its mails. The catalog sets them.
 	KeyTenant TenantID      `json:"key_tenant,omitempty"`
 	KeyBase   schema.BaseID `json:"key_base,omitempty"`
+
+	// The following need VersionOfMailLife.
+
+	// Claims is made by NewClaims. It is 0 if the campaign has no receiver, or was sent under an earlier version.
+	Claims uint64   `json:"claims,omitempty"`
+	IsTest bool     `json:"is_test,omitempty"` // its split leaves a rest
+	RestOf []string `json:"rest_of,omitempty"` // the tests whose plans its audience excludes
+	// These outlast its triggers: the counts by reason, and by their names the ids of those whose ledgers list the contacts.
+	HeldBackBy map[string]int64  `json:"held_back_by,omitempty"`
+	Ledgers    map[string]uint64 `json:"ledgers,omitempty"`
 }
 
 // CampaignCounts are those of the moment at which a campaign was last planned, or lost its triggers.
@@ -249,6 +262,12 @@ func (c *Catalog) withCampaignTriggers(index uint64, s *schema.Schema, ch *Campa
 		return nil, diag.New(diag.Limit, diag.Span{}, "a base has at most %d triggers, with those of its running campaigns", MaxTriggers).WithHint("drop one, or wait until a campaign is done")
 	}
 	return all, nil
+}
+
+// DraftTrigger returns a trigger as a campaign would get it now, but without an ID.
+func (c *Catalog) DraftTrigger(base schema.BaseID, put *TriggerChange) (*Trigger, error) {
+	t := &Trigger{Base: base, Name: put.Name, TriggerDefinition: *put.Definition}
+	return t, t.follow(c.Channel(base, t.Rules().Channel))
 }
 
 // controlled applies a change to the campaign's triggers among some, which it overwrites.

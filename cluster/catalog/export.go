@@ -141,6 +141,7 @@ func (s *share) rebaseSenders(from *schema.Schema, index uint64) {
 		campaign := *old
 		campaign.KeyBase = cmp.Or(old.KeyBase, from.Base)
 		campaign.Base = s.Base
+		campaign.Ledgers = nil // only those of triggers are restored
 		s.Campaigns[i] = &campaign
 	}
 	for i, old := range s.Sources {

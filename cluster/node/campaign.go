@@ -7,6 +7,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/fields"
+	"github.com/musterdb/muster/cluster/live/guard"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -25,6 +26,11 @@ func (n *Node) GoWhileLeadingCatalog(run func(context.Context)) {
 // AwaitSenders returns when no request of a campaign can begin that its present state forbids.
 func (n *Node) AwaitSenders(ctx context.Context, c *catalog.Campaign) error {
 	return n.delivery.AwaitSenders(ctx, c)
+}
+
+// EachClaim calls use with the claims of a campaign on a channel: the addresses that it has mailed.
+func EachClaim(ctx context.Context, n *Node, c *catalog.Campaign, channel string, use func(guard.Claim)) error {
+	return n.delivery.Claims(ctx, c.Base, c.ClaimsOn(channel), use)
 }
 
 // SelectFresh implements delivery.Host.

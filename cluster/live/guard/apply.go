@@ -45,6 +45,7 @@ func (c applier) step(s *Step) {
 		c.reject(q, []Key{b.Key}, b.Reason)
 	}
 	c.offer(q, s)
+	c.claims.apply(&s.Addresses)
 }
 
 // open hands a trigger over to a new sender, if the step names the current sender as its predecessor.

@@ -43,7 +43,7 @@ func Erase(ids [][]byte) []byte {
 	return e.B
 }
 
-// Drop returns the command that forgets triggers.
+// Drop returns the command that forgets triggers and sets of claims.
 func Drop(triggers []uint64) []byte {
 	e := begin(kindDrop)
 	encodeList(e, triggers, e.Fixed64)
@@ -128,9 +128,10 @@ func (s *Step) Encode() []byte {
 	e.Uint(s.Page)
 	encodeKeys(e, s.Retry)
 	e.Uint(uint64(s.Take))
-	// Without the last five parts, the bytes are those that older programs read.
-	barred := len(s.Barred) + len(s.Verdicts)
-	ofEvents := s.Early || len(s.Unmet)+len(s.Missing)+len(s.Values)+barred > 0
+	// Without the last six parts, the bytes are those that older programs read.
+	hasVerdicts := len(s.Verdicts) > 0 || !s.Addresses.isEmpty()
+	hasBarred := len(s.Barred) > 0 || hasVerdicts
+	ofEvents := s.Early || len(s.Unmet)+len(s.Missing)+len(s.Values) > 0 || hasBarred
 	if len(s.Overtaken) > 0 || ofEvents {
 		encodeKeys(e, s.Overtaken)
 	}
@@ -139,14 +140,17 @@ func (s *Step) Encode() []byte {
 		encodeKeys(e, s.Unmet)
 		encodeKeys(e, s.Missing)
 	}
-	if len(s.Values)+barred > 0 {
+	if len(s.Values) > 0 || hasBarred {
 		encodeList(e, s.Values, func(values string) { e.Bytes([]byte(values)) })
 	}
-	if barred > 0 {
+	if hasBarred {
 		encodeBarred(e, s.Barred)
 	}
-	if len(s.Verdicts) > 0 {
+	if hasVerdicts {
 		encodeBarred(e, s.Verdicts)
+	}
+	if !s.Addresses.isEmpty() {
+		s.Addresses.encode(e)
 	}
 	return e.B
 }
@@ -182,6 +186,9 @@ func decodeStep(d *section.Decoder) (*Step, error) {
 	}
 	if d.Left() > 0 {
 		s.Verdicts = decodeBarred(d)
+	}
+	if d.Left() > 0 {
+		s.Addresses = decodeAddresses(d)
 	}
 	return s, d.Err()
 }

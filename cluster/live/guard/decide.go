@@ -27,11 +27,15 @@ type offerRound struct {
 	open     map[uint32]bool // caches openOnChannel; nil until it is needed
 	values   string          // of Step.Values, those of the item at hand
 	barred   map[Key]Reason  // Step.Verdicts
+	shared   map[Key]int     // Addresses.Shared
 }
 
 // offer carries out the Retry and the Take of a step.
 func (c applier) offer(q *queue, s *Step) {
-	o := &offerRound{applier: c, rows: map[uint32]bool{}, barred: map[Key]Reason{}}
+	o := &offerRound{applier: c, rows: map[uint32]bool{}, barred: map[Key]Reason{}, shared: map[Key]int{}}
+	for _, mails := range s.Addresses.Shared {
+		o.shared[mails.Key] = mails.Count
+	}
 	for _, b := range s.Verdicts {
 		o.barred[b.Key] = b.Reason
 	}
@@ -86,6 +90,9 @@ func (o *offerRound) examine(q *queue, it *item) bool {
 	// The item's own earlier attempt is uncounted for the decision, or once would block its retry.
 	earlier := o.uncount(q, it, true)
 	reason, until := o.decide(q, it)
+	if others := o.shared[it.Key]; reason == none && others > 0 {
+		reason, until = o.decideBySharedCap(q, it, others)
+	}
 	if reason == Cap && o.holdsPlace(q, it, earlier) {
 		reason = none
 	}

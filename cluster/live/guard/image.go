@@ -12,6 +12,7 @@ type Image struct {
 	queues   []queueImage // by the trigger's id
 	channels map[string]mails
 	deleted  rowTable
+	claims   claimSets
 }
 
 type queueImage struct {
@@ -28,6 +29,7 @@ func (l *Ledger) Image() *Image {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	img := &Image{channels: map[string]mails{}, deleted: slices.Clone(l.deleted)}
+	img.claims.absorb(l.claims)
 	for name, m := range l.channels {
 		img.channels[name] = m.clone()
 	}
@@ -69,9 +71,10 @@ func (img *Image) Encode(e *section.Encoder) {
 		slices.SortFunc(items, byArrival)
 		encodeList(e, items, func(it *item) { encodeItem(e, it, &q.state.Settings) })
 	})
+	img.claims.encode(e)
 }
 
-// Read fills an empty ledger from an image.
+// Read fills an empty ledger from an image, which nothing may follow.
 func (l *Ledger) Read(d *section.Decoder) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -92,6 +95,7 @@ func (l *Ledger) Read(d *section.Decoder) error {
 			q.add(it)
 		}
 	}
+	l.claims.decode(d)
 	return d.Err()
 }
 

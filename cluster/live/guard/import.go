@@ -58,6 +58,9 @@ func (l *Ledger) Absorb(from *Ledger, m Mapping, triggers map[uint64]MappedTrigg
 	for name, had := range from.channels {
 		l.channel(name).absorb(had, m)
 	}
+	if m.TakesCounts() {
+		l.claims.absorb(from.claims)
+	}
 	if l.queues == nil {
 		l.queues = map[uint64]*queue{}
 	}

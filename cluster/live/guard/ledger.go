@@ -44,6 +44,7 @@ type Ledger struct {
 	// deleted has, for each row whose contact was deleted, the feed's next number at the last such deletion. Transitions of the row
 	// with lower numbers belong to the deleted contact, not to whoever has the row now. retiredMark may follow the number.
 	deleted rowTable
+	claims  claimSets
 }
 
 // applier is a locked ledger together with the context of the command that is being applied.
@@ -109,14 +110,14 @@ func (l *Ledger) Apply(cmd []byte, now int64, shard Shard) error {
 func (l *Ledger) Empty() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return len(l.queues)+len(l.channels) == 0
+	return len(l.queues)+len(l.channels)+len(l.claims) == 0
 }
 
-// Triggers returns the ids of the triggers that have state in the ledger, ascending.
+// Triggers returns the ids of the triggers and the sets of claims that have state in the ledger, ascending.
 func (l *Ledger) Triggers() []uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return slices.Sorted(maps.Keys(l.queues))
+	return append(slices.Sorted(maps.Keys(l.queues)), slices.Sorted(maps.Keys(l.claims))...)
 }
 
 // HasIdleChannel says whether all mails of some channel have expired, so that the command [Drop] would remove it.
@@ -205,6 +206,7 @@ func (c applier) erase(idHashes []uint64) {
 func (c applier) drop(triggers []uint64) {
 	for _, id := range triggers {
 		delete(c.queues, id)
+		delete(c.claims, id)
 	}
 	maps.DeleteFunc(c.channels, func(_ string, m *mails) bool { return m.idle(c.now) })
 	if len(c.queues)+len(c.channels) == 0 {

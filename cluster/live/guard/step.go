@@ -62,6 +62,8 @@ type Step struct {
 	// Verdicts are those of Retry whose recipients the sender's check has barred. The ledger's own reasons come first. Without
 	// Settings.ChecksFirst they judge only what SKIP BEFORE gives up, and need Settings.ChecksSkipped.
 	Verdicts []Barred
+	// Addresses needs catalog.VersionOfMailLife.
+	Addresses Addresses
 }
 
 // PageAt returns the Step.Page of the listed members that are saved with a position, under a Settings.Epoch. It is never 0.

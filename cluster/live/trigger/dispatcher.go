@@ -34,8 +34,8 @@ type Dispatcher struct {
 
 // baseSenders is what the dispatcher has for the triggers of one base.
 type baseSenders struct {
-	workers map[uint64]*worker // by the trigger's id
-	claims  map[campaignChannel]*claims
+	workers   map[uint64]*worker // by the trigger's id
+	addresses *addressBook       // nil while no campaign has triggers
 }
 
 // New returns a dispatcher that does nothing until Run.
@@ -89,7 +89,7 @@ func (d *Dispatcher) follow(ctx context.Context, base schema.BaseID, running *sy
 	defer d.mu.Unlock()
 	before := d.bases[base].workers
 	workers := make(map[uint64]*worker, len(triggers))
-	d.bases[base] = baseSenders{workers: workers, claims: claimsOf(triggers, d.bases[base].claims)}
+	d.bases[base] = baseSenders{workers: workers, addresses: addressBookOf(triggers, d.bases[base].addresses)}
 	if len(triggers) == 0 {
 		delete(d.bases, base)
 	}
@@ -185,6 +185,8 @@ type Status struct {
 	Backlog bool
 	// Hold says why the trigger's base may not send. It is empty if it may.
 	Hold string
+	// GivenUp says that a trigger with guards is idle, and has no retries left for what is parked.
+	GivenUp bool
 
 	revision uint64    // the senders of earlier ones have ended
 	caughtUp time.Time // all that the feeds had by then is delivered or parked

@@ -1,6 +1,7 @@
 package trigger
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -37,6 +38,8 @@ type gate struct {
 	mailLife      bool // the cluster had catalog.VersionOfMailLife then
 	hasInherited  bool // a merge has moved a transition of a segment before this round
 	loggedBacklog bool // see noteBacklog
+
+	addressState
 
 	scan *scan // of a trigger on events, while memory is short
 
@@ -81,6 +84,7 @@ func (s *sender) proveNewest(ctx context.Context) error {
 func (s *sender) openGate(ctx context.Context) (_ *gate, err error) {
 	t := s.trigger
 	g := &gate{sender: s, rules: t.Rules(), id: rand.Uint64() | 1, burst: t.Guarding.Burst, offered: map[offerID]offer{}, deleted: map[guard.Key]bool{}}
+	g.addressState = addressState{claiming: map[guard.Claim]tentativeClaim{}, checked: map[string]int64{}}
 	g.spelledZones = g.maySpellZones()
 	g.identity = g.mayKeepIdentity()
 	g.mailLife = g.hasMailLife()
@@ -148,6 +152,7 @@ func (g *gate) close(ctx context.Context) {
 		step.Settled = append(step.Settled, o.Key)
 		step.Outcome = guard.Refused
 	}
+	clear(g.offered)
 	_, _ = g.exchange(ctx, steps) // else they count as mails, which errs on the safe side
 }
 
@@ -176,8 +181,15 @@ func eachShard(steps shardSteps, do func(shard int, step *guard.Step) error) (fa
 	return failure
 }
 
-// exchange has the ledgers apply steps in parallel, and returns what they offer.
-func (g *gate) exchange(ctx context.Context, steps shardSteps) (offers []guard.Transition, err error) {
+// exchange has the ledgers apply steps, and returns what they offer. An offer that has ended by now releases its tentative claim.
+func (g *gate) exchange(ctx context.Context, steps shardSteps) ([]guard.Transition, error) {
+	offers, err := g.apply(ctx, steps)
+	_, unreleased := g.apply(ctx, g.releaseClaims())
+	return offers, cmp.Or(err, unreleased)
+}
+
+// apply has the ledgers apply steps in parallel.
+func (g *gate) apply(ctx context.Context, steps shardSteps) (offers []guard.Transition, err error) {
 	if len(steps) == 0 {
 		return nil, nil
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/cluster/live/eventref"
 	"github.com/musterdb/muster/cluster/live/guard"
 )
@@ -23,7 +24,7 @@ import (
 // has done has the same key whether it arrives before the login or after it.
 func eventKey(t *catalog.Trigger, tr *Transition) string {
 	if t.Campaign != nil {
-		return campaignKey(t, tr.Contact)
+		return campaignKey(t, cmp.Or(tr.PlannedFor, tr.Contact))
 	}
 	if id, unique := tr.Event.UniqueID(); unique {
 		return digest(fmt.Appendf(keyPrefix(t, tr), "event %d %q %x %s", t.IDInKeys(), t.Name, id, cmp.Or(tr.Event.Origin(), tr.Contact)))
@@ -32,8 +33,8 @@ func eventKey(t *catalog.Trigger, tr *Transition) string {
 }
 
 // LedgerKeyOfEvent returns the key that a trigger gives an event of the feed when it reads it.
-func LedgerKeyOfEvent(t *catalog.Trigger, event *guard.Transition) guard.Key {
-	key := eventKey(t, &Transition{Contact: event.Contact, Number: event.Number, At: event.At, Event: eventref.Ref(event.Event)})
+func LedgerKeyOfEvent(t *catalog.Trigger, event *guard.Transition, due Due) guard.Key {
+	key := eventKey(t, &Transition{Contact: event.Contact, Number: event.Number, At: event.At, Event: eventref.Ref(event.Event), PlannedFor: due.PlannedFor})
 	return ledgerKey(&catalog.Transition{Key: key})
 }
 
@@ -49,6 +50,7 @@ func (g *gate) setDues(ctx context.Context, page []Transition) error {
 	dues, err := g.host.Events(g.trigger).Dues(ctx, events)
 	for i, due := range dues {
 		page[i].Due = due.At
+		page[i].PlannedFor = due.PlannedFor
 		page[i].Foreign = due.Foreign
 		page[i].NoDue = due.Error != ""
 		if page[i].NoDue && g.wants(&page[i]) {
@@ -100,6 +102,10 @@ func (g *gate) offerNominated(ctx context.Context, took shardSteps) (offers []ca
 		nominated = nominated[:len(nominated)/2]
 		offers, err = g.renewOffers(ctx, &batch{}, nominated)
 	}
+	// What is still nominated waits for the request of another sender.
+	if err == nil && len(offers) == 0 && g.isContested {
+		err = wait.For(ctx, longestWait)
+	}
 	return offers, true, err
 }
 
@@ -115,6 +121,11 @@ func (g *gate) retrySteps(ctx context.Context, part []catalog.Transition) (shard
 		}
 	}
 	steps := shardSteps{}
+	undecided, err := g.addVerdicts(ctx, steps, part)
+	if err != nil {
+		return nil, err
+	}
+	g.isContested = len(undecided) > 0
 	for i := range part {
 		if !part[i].Guarded {
 			continue
@@ -122,6 +133,9 @@ func (g *gate) retrySteps(ctx context.Context, part []catalog.Transition) (shard
 		step, key := steps.of(g.ledgers.ShardOf(part[i].Contact)), ledgerKey(&part[i])
 		delete(g.offered, offerOf(&part[i]))
 		switch mail := g.mails[mailIDOf(&part[i])]; {
+		case undecided[offerOf(&part[i])]: // it stays nominated, without an earlier offer
+			step.Settled = append(step.Settled, key)
+			step.Outcome = guard.Refused
 		case mail == nil:
 			step.Retry = append(step.Retry, key)
 		case mail.Missing:
@@ -138,7 +152,7 @@ func (g *gate) retrySteps(ctx context.Context, part []catalog.Transition) (shard
 			}
 		}
 	}
-	return steps, g.addVerdicts(ctx, steps, part)
+	return steps, nil
 }
 
 // noteHeldBack shows in the status that a value could not be computed. The trigger is not failing for that.

@@ -97,7 +97,10 @@ func (g *gate) round(ctx context.Context) error {
 		}
 	}
 	g.timers.retryUntil = time.Time{} // what was being retried may have been held back
-	g.status.update(func(st *Status) { st.caughtUp = begin })
+	g.status.update(func(st *Status) {
+		st.caughtUp = begin
+		st.GivenUp = g.hasGivenUp()
+	})
 	return g.wait(ctx)
 }
 
@@ -286,6 +289,11 @@ func (g *gate) renewOffers(ctx context.Context, b *batch, part []catalog.Transit
 	if _, err := g.read(ctx, g.full); err != nil {
 		return nil, err
 	}
+	unlock, err := g.prepareAddresses(ctx)
+	defer unlock()
+	if err != nil {
+		return nil, err
+	}
 	steps, err := g.retrySteps(ctx, part)
 	if err != nil {
 		return nil, err
@@ -317,6 +325,9 @@ func (g *gate) settle(ctx context.Context, part []catalog.Transition, failure er
 			step.Outcome = outcomeOf(failure)
 			delete(g.offered, offerOf(&part[i]))
 		}
+	}
+	if outcomeOf(failure) != guard.Refused {
+		g.confirmClaims(part)
 	}
 	// An offer is good for one attempt. A retry needs a new one.
 	g.fresh = nil

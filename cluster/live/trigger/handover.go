@@ -8,6 +8,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/guard"
+	"github.com/musterdb/muster/engine/scalar"
 )
 
 // A flow or a trigger on a declared channel checks each recipient before each offer, since an offer counts as a mail if its sender dies.
@@ -24,32 +25,41 @@ func (s *sender) checksRecipients() bool {
 
 func (s *sender) checksSkipped() bool { return s.checksRecipients() && s.trigger.Skip.Before != 0 }
 
-// addVerdicts adds to some steps which recipients are barred.
-func (g *gate) addVerdicts(ctx context.Context, steps shardSteps, part []catalog.Transition) error {
-	if !g.checksFirst() && !g.checksSkipped() {
-		return nil
+// addVerdicts adds to some steps which recipients are barred, and returns the mails that cannot be judged yet.
+func (g *gate) addVerdicts(ctx context.Context, steps shardSteps, part []catalog.Transition) (undecided map[offerID]bool, _ error) {
+	takesVerdicts := g.checksFirst() || g.checksSkipped()
+	if !takesVerdicts && g.trigger.Campaign == nil {
+		return nil, nil
 	}
-	part = slices.DeleteFunc(slices.Clone(part), func(tr catalog.Transition) bool { return !tr.Guarded })
+	part = slices.DeleteFunc(slices.Clone(part), func(tr catalog.Transition) bool {
+		mail := g.mails[mailIDOf(&tr)]
+		return !tr.Guarded || mail != nil && (mail.Missing || !mail.Holds)
+	})
 	if len(part) == 0 {
-		return nil
+		return nil, nil
 	}
 	recipients, err := g.host.Recipients(ctx, g.trigger, part)
+	if err != nil {
+		return nil, err
+	}
+	ofCampaign := part[:0]
 	for i, r := range recipients {
-		if why := g.whyBarred(r); why != 0 {
-			g.noteUnchecked(r)
+		g.noteUnchecked(r)
+		switch why := g.whyBarred(r); {
+		case why != 0 && takesVerdicts:
 			step := steps.of(g.ledgers.ShardOf(part[i].Contact))
 			step.Verdicts = append(step.Verdicts, guard.Barred{Key: ledgerKey(&part[i]), Reason: why})
+		case why == 0 && g.trigger.Campaign != nil:
+			g.checked[part[i].Contact], _ = scalar.AddressKey(r.Address)
+			ofCampaign = append(ofCampaign, part[i])
 		}
 	}
-	return err
+	return g.judgeAddresses(ctx, steps, ofCampaign)
 }
 
 // prepareAfresh is prepare for a trigger whose attempts each have a message of their own. A retry must not go to an address of an hour ago.
 func (g *gate) prepareAfresh(ctx context.Context, b *batch, r *request) error {
 	if err := g.awaitTurn(ctx); err != nil {
-		return err
-	}
-	if err := g.loadClaims(ctx); err != nil {
 		return err
 	}
 	// The fields of contacts take time, so they are read before the guards decide. Those of events come with their offers.
@@ -62,6 +72,12 @@ func (g *gate) prepareAfresh(ctx context.Context, b *batch, r *request) error {
 		return err
 	}
 	cleared, err = g.checkRecipients(ctx, b, cleared)
+	for err == nil && g.hasMovedSinceOffer(cleared) {
+		cleared, err = g.renewOffers(ctx, b, cleared)
+		if err == nil {
+			cleared, err = g.checkRecipients(ctx, b, cleared)
+		}
+	}
 	*r = request{transitions: cleared}
 	if err == nil && len(cleared) > 0 {
 		objects := make([]json.RawMessage, len(cleared))
@@ -144,9 +160,6 @@ func (g *gate) holdBarred(ctx context.Context, b *batch, part []catalog.Transiti
 	steps := shardSteps{}
 	for i, tr := range part {
 		why := g.whyBarred(recipients[i])
-		if why == 0 && !g.claimAddress(&tr, recipients[i].Address) {
-			why = guard.Once
-		}
 		if why == 0 {
 			free = append(free, tr)
 			theirs = append(theirs, recipients[i])

@@ -31,8 +31,8 @@ type Host interface {
 	Recipients(ctx context.Context, t *catalog.Trigger, part []catalog.Transition) ([]Recipient, error)
 	// Reachable is Recipients for the channel alone.
 	Reachable(ctx context.Context, t *catalog.Trigger, part []catalog.Transition) ([]Recipient, error)
-	// MailedAddresses calls use with the scalar.AddressKey of each contact who has a trigger's campaign on its channel, perhaps twice.
-	MailedAddresses(ctx context.Context, t *catalog.Trigger, use func(address int64)) error
+	// Addresses returns what reads the addresses on the channel of a campaign's trigger.
+	Addresses(t *catalog.Trigger) Addresses
 	// Events returns what evaluates the expressions of a trigger on events.
 	Events(t *catalog.Trigger) Events
 	// Producer returns a producer for the topic of a trigger that writes to Kafka.
@@ -69,12 +69,23 @@ type Events interface {
 	Latest(ctx context.Context, contact string) (eventref.Ref, error)
 }
 
+// Addresses reads the addresses on the channel of one campaign's trigger.
+type Addresses interface {
+	// Claims calls use with each claim of a set, perhaps twice. The set 0 has the present addresses of those whom the campaign has mailed.
+	Claims(ctx context.Context, set uint64, use func(guard.Claim)) error
+	// Shared returns the contacts of each address that several have, by its scalar.AddressKey.
+	Shared(ctx context.Context) (map[int64][]string, error)
+	// RecentMails returns what each of some contacts has had within the period of the channel's cap.
+	RecentMails(ctx context.Context, contacts []string) ([]guard.RecentMails, error)
+}
+
 // Due is when an event is due.
 type Due struct {
 	At    int64  // ms; never before the event's time
 	Error string // why it could not be computed
 
-	Foreign bool // it is not for this trigger of a campaign
+	Foreign    bool   // it is not for this trigger of a campaign
+	PlannedFor string // see catalog.PlannedFor
 }
 
 // Mail is all that one attempt needs of an event, from one snapshot.
@@ -144,4 +155,6 @@ type Transition struct {
 	Event     eventref.Ref // if it stands for a new event
 	NoDue     bool         // the AFTER of that event cannot be computed
 	Foreign   bool         // see Due
+
+	PlannedFor string // see Due
 }

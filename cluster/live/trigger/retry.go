@@ -33,6 +33,7 @@ type timers struct {
 	retryUntil  time.Time // when the request under way is given up; zero if there is none
 	retryAfter  time.Time // before which the receiver has asked for no request
 	parkedTried time.Time
+	hasResent   bool
 
 	accepted map[string]bool // the keys of the delivered transitions of batches whose outcome is not saved
 
@@ -188,6 +189,7 @@ type lastAttempt struct {
 
 // post retries one request until it is given up, or until it or a sample of it is accepted. An error ends the sender.
 func (s *sender) post(ctx context.Context, b *batch, part []catalog.Transition) (lastAttempt, error) {
+	s.status.update(func(st *Status) { st.GivenUp = false })
 	r := &request{transitions: part}
 	var untried []catalog.Transition
 	if s.timers.retryUntil.IsZero() && !b.resent {
@@ -326,6 +328,7 @@ func (s *sender) awaitTurn(ctx context.Context) error {
 
 // probeIfDue resends what is parked to find out whether an outage is over, for when no new batch shows that.
 func (s *sender) probeIfDue(ctx context.Context) error {
+	s.stopRetriesIfDone()
 	if err := s.retrySuspects(ctx); err != nil {
 		return err
 	}
@@ -348,6 +351,7 @@ func (s *sender) resend(ctx context.Context, probe bool) error {
 	s.retryParked = false
 	s.newlyBlocked = false
 	s.timers.parkedTried = time.Now()
+	s.timers.hasResent = true
 	rest := t.Parked
 	for done := false; !done; {
 		n := countFitting(rest, min(s.batchSize(), cmp.Or(t.Rules().Rate.Count, t.Batch)), contactOf)

@@ -42,7 +42,6 @@ type sender struct {
 	testing   bool              // it only builds the request of TEST TRIGGER
 	queue     []Transition      // read and not yet in a batch
 	mails     map[mailID]*Mail  // of the events that were read last
-	claimed   *claims           // of a campaign, from its first mail on
 	addresses map[string]string // of the recipients that were read last, by contact
 
 	position Position         // all before it is delivered, parked, in the outbox or in a ledger

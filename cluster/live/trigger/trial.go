@@ -38,15 +38,8 @@ func (d *Dispatcher) TestMessage(ctx context.Context, t *catalog.Trigger, contac
 	}
 	// The key is random, so the receiver neither skips the test nor a real transition after it.
 	tr := catalog.Transition{Key: digest([]byte(rand.Text())), Contact: cmp.Or(contact, madeUpContact), Entered: entered, At: now, Due: now, Cause: transition.Write}
-	if t.OnEvent != nil {
-		event, err := s.testedEvent(ctx, contact, now)
-		if err != nil {
-			return nil, err
-		}
-		tr.Event = catalog.EventRef(event)
-		if err := s.readMails(ctx, []catalog.Transition{tr}, []string{contact}); err != nil {
-			return nil, err
-		}
+	if err := s.readTestedMail(ctx, &tr, contact); err != nil {
+		return nil, err
 	}
 	if err := s.checkTested(ctx, contact); err != nil {
 		return nil, err
@@ -60,6 +53,34 @@ func (d *Dispatcher) TestMessage(ctx context.Context, t *catalog.Trigger, contac
 	}
 	m.post.Test = true
 	return &TestMessage{Post: m.post, Path: m.path, Records: m.records, message: m}, nil
+}
+
+// readTestedMail gives the test of a trigger on events its event and its mail. A draft has no plan yet, so the event is made up, and the
+// trigger's fields are over the contact.
+func (s *sender) readTestedMail(ctx context.Context, tr *catalog.Transition, contact string) error {
+	switch t := s.trigger; {
+	case t.OnEvent == nil:
+		return nil
+	case t.Campaign != nil && t.ID == 0:
+		fields, err := s.host.Fields(ctx, t, []string{contact})
+		if err != nil {
+			return err
+		}
+		tr.Event = catalog.EventRef(madeUpEvent(tr.At))
+		s.mails = map[mailID]*Mail{mailIDOf(tr): {Time: tr.At, Fields: fields[0]}}
+		return nil
+	}
+	event, err := s.testedEvent(ctx, contact, tr.At)
+	if err != nil {
+		return err
+	}
+	tr.Event = catalog.EventRef(event)
+	return s.readMails(ctx, []catalog.Transition{*tr}, []string{contact})
+}
+
+func madeUpEvent(now int64) eventref.Ref {
+	event := eventref.Event{Time: now}
+	return eventref.Ref(event.Append(nil))
 }
 
 // checkTested refuses a contact whom the trigger's channel must not reach. The receiver may take a test for a real mail.
@@ -80,8 +101,7 @@ func (s *sender) checkTested(ctx context.Context, contact string) error {
 // testedEvent returns the latest event of a contact, or a made-up one if there is no contact.
 func (s *sender) testedEvent(ctx context.Context, contact string, now int64) (eventref.Ref, error) {
 	if contact == "" {
-		madeUp := eventref.Event{Time: now}
-		return eventref.Ref(madeUp.Append(nil)), nil
+		return madeUpEvent(now), nil
 	}
 	event, err := s.host.Events(s.trigger).Latest(ctx, contact)
 	if err == nil && event == "" {

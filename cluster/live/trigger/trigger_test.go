@@ -443,7 +443,7 @@ func TestSkippedIsCountedAndLogged(t *testing.T) {
 	})
 }
 
-func (*fixture) MailedAddresses(context.Context, *catalog.Trigger, func(int64)) error { return nil }
+func (*fixture) Addresses(*catalog.Trigger) Addresses { return nil }
 
 func (s *sliceStream) Sleep(ctx context.Context, _ int64) error { return s.Wait(ctx) }
 

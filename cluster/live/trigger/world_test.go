@@ -435,7 +435,7 @@ func (w *world) merge(source, target *person) {
 	w.remove(source)
 }
 
-func (*world) MailedAddresses(context.Context, *catalog.Trigger, func(int64)) error { return nil }
+func (*world) Addresses(*catalog.Trigger) Addresses { return nil }
 
 func (w *worldOf) Sleep(ctx context.Context, _ int64) error { return w.Wait(ctx) }
 

@@ -7,6 +7,7 @@ import (
 	"math/bits"
 	"runtime"
 	"slices"
+	"strings"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
@@ -22,30 +23,50 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Of the contacts who share an address, the plan has the one whose id has the least hash. So the choice is the same in every run, also
-// after a restore, and an address is either mailed or held out.
+// Of the contacts who share an address, the recipient is the one whose id has the least hash. So the choice is the same in every run,
+// also after a restore. Its draws are those of the address, and the others are its duplicates.
 
 // Census is what is known of a plan before it is stored.
 type Census struct {
 	Recipients int64
 	of         stage
-	duplicates []uint64 // the contactHash of those who are left out, sorted
+	duplicates []uint64 // the contactHash of each, with the lot of its address; sorted
+	displaced  []holder // the duplicates of the pass under way
 }
 
-// IsDuplicate says whether another contact gets the mail to a contact's address.
-func (c *Census) IsDuplicate(id []byte) bool {
+// lot is what was drawn for a contact: twice the number of its share of the split, plus 1 if it is held out. Share 0 is the rest.
+type lot uint8
+
+func (l lot) share() int   { return int(l >> 1) }
+func (l lot) isHeld() bool { return l&1 != 0 }
+
+const (
+	// lotBits are free in a contactHash.
+	lotBits = 0xff
+	// excludedContact stands for one in a plan that the audience excludes. It precedes every contactHash, and has no share.
+	excludedContact = lotBits + 1
+)
+
+func contactHash(id []byte) uint64 { return max(xxh3.Hash(id)&^lotBits, 2*excludedContact) }
+
+// lotOfDuplicate returns the lot of a contact's address, if another contact stands for that.
+func (c *Census) lotOfDuplicate(id []byte) (_ lot, isDuplicate bool) {
 	if len(c.duplicates) == 0 {
-		return false
+		return 0, false
 	}
-	_, found := slices.BinarySearch(c.duplicates, contactHash(id))
-	return found
+	hash := contactHash(id)
+	i, _ := slices.BinarySearch(c.duplicates, hash)
+	if i == len(c.duplicates) || c.duplicates[i]&^lotBits != hash {
+		return 0, false
+	}
+	return lot(c.duplicates[i]), true
 }
 
-// heldBit is free in a contactHash.
-const heldBit = 1
-
-// contactHash is never 0.
-func contactHash(id []byte) uint64 { return max(xxh3.Hash(id)&^heldBit, 2) }
+// IsDuplicate says whether another contact stands for a contact's address.
+func (c *Census) IsDuplicate(id []byte) bool {
+	_, isDuplicate := c.lotOfDuplicate(id)
+	return isDuplicate
+}
 
 // holder is a slot of a hash table with open addressing. It is free while contact is 0.
 type holder struct{ address, contact uint64 }
@@ -61,7 +82,7 @@ const (
 func (p *Plan) Census(ctx context.Context) (*Census, error) {
 	c := &Census{of: stageOf(p.Campaign)}
 	budget := min(cmp.Or(p.Node.MemoryLimit()/memoryDivisor, maxTableBytes), maxTableBytes)
-	audience := p.audience()
+	audience := AnyOf("("+p.audience()+")", p.inExcludedPlans())
 	for _, channel := range p.Campaign.Channels {
 		if err := p.censusOf(ctx, c, channel, audience, budget); err != nil {
 			return nil, err
@@ -93,20 +114,10 @@ func (p *Plan) censusOf(ctx context.Context, c *Census, channel, audience string
 	if err != nil {
 		return err
 	}
-	declared, exists := p.Schema.Channel(channel)
-	if !exists {
-		return diag.New(diag.Name, diag.Span{}, "there is no channel %s", phrase.Name(channel))
-	}
-	address := print.Expr(bind.ChannelAddress(declared))
-	if stored, _ := p.Schema.Attr(declared.Address); stored.Type.Kind == schema.KindText {
-		address = Name(stored.Name) // which is not copied
-	}
-	q, err := p.beforePlan(fmt.Sprintf("SELECT id, %s AS address, %s AS held FROM contacts WHERE %s",
-		address, p.held(), AllOf(audience, reachableBy(channel))))
+	q, err := p.withAddresses(p.beforePlan, channel, AllOf(audience, reachableBy(channel)), p.held()+" AS held", p.share()+" AS drawn", p.inExcludedPlans()+" AS is_excluded")
 	if err != nil {
 		return err
 	}
-	q.Items[1].X = plan.NamedAddressKey.Call(plan.Of(schema.KindInt), q.Items[1].X)
 	account, release := p.Node.NewAccountOf(p.Schema.Base)
 	defer release()
 	return c.add(int64(contacts), budget, account, func(use func([]holder) error) error {
@@ -118,12 +129,34 @@ func (p *Plan) censusOf(ctx context.Context, c *Census, channel, audience string
 	})
 }
 
+// withAddresses binds a query of contacts for their ids, the scalar.AddressKey of each on a channel, and more items.
+func (p *Plan) withAddresses(bindText func(string) (*plan.Query, error), channel, where string, more ...string) (*plan.Query, error) {
+	declared, exists := p.Schema.Channel(channel)
+	if !exists {
+		return nil, diag.New(diag.Name, diag.Span{}, "there is no channel %s", phrase.Name(channel))
+	}
+	address := print.Expr(bind.ChannelAddress(declared))
+	if stored, _ := p.Schema.Attr(declared.Address); stored.Type.Kind == schema.KindText {
+		address = Name(stored.Name) // which is not copied
+	}
+	items := append([]string{"id", address + " AS address"}, more...)
+	q, err := bindText(fmt.Sprintf("SELECT %s FROM contacts WHERE %s", strings.Join(items, ", "), where))
+	if err == nil {
+		q.Items[1].X = plan.NamedAddressKey.Call(plan.Of(schema.KindInt), q.Items[1].X)
+	}
+	return q, err
+}
+
 func holdersOf(dst []holder, rec arrow.Record) []holder {
-	ids, addresses, held := rec.Column(0).(*array.String), rec.Column(1).(*array.Int64), rec.Column(2).(*array.Boolean)
+	ids, addresses := rec.Column(0).(*array.String), rec.Column(1).(*array.Int64)
+	held, shares, excluded := rec.Column(2).(*array.Boolean), rec.Column(3).(*array.Int64), rec.Column(4).(*array.Boolean)
 	for i := range ids.Len() {
-		h := holder{address: uint64(addresses.Value(i)), contact: contactHash([]byte(ids.Value(i)))}
+		h := holder{address: uint64(addresses.Value(i)), contact: contactHash([]byte(ids.Value(i))) | uint64(shares.Value(i))<<1}
 		if held.Value(i) {
-			h.contact |= heldBit
+			h.contact |= 1
+		}
+		if excluded.Value(i) {
+			h.contact = excludedContact
 		}
 		dst = append(dst, h)
 	}
@@ -159,13 +192,22 @@ func (c *Census) add(contacts, budget int64, account reserve.Account, scan func(
 		if err != nil {
 			return err
 		}
-		for _, h := range table {
-			if h.contact != 0 && h.contact&heldBit == 0 {
-				c.Recipients++
-			}
-		}
+		c.endPass(table)
 	}
 	return nil
+}
+
+// endPass counts the recipients in a table, and gives their lots to their duplicates.
+func (c *Census) endPass(table []holder) {
+	for _, h := range table {
+		if drawn := lot(h.contact); drawn.share() > 0 && !drawn.isHeld() {
+			c.Recipients++
+		}
+	}
+	for _, h := range c.displaced {
+		c.duplicates = append(c.duplicates, h.contact&^lotBits|table[probe(table, h)].contact&lotBits)
+	}
+	c.displaced = nil
 }
 
 func slotOf(table []holder, h holder) uint64 {
@@ -194,6 +236,19 @@ func (c *Census) placeAll(table, batch []holder, free int) int {
 
 // place puts a contact into a table that has a free slot, and says whether its address is new.
 func (c *Census) place(table []holder, h holder) bool {
+	i := probe(table, h)
+	other := table[i].contact
+	if other == 0 {
+		table[i] = h
+		return true
+	}
+	table[i].contact = min(other, h.contact)
+	c.displaced = append(c.displaced, holder{h.address, max(other, h.contact)})
+	return false
+}
+
+// probe returns the slot that has an address, or the free one that would get it.
+func probe(table []holder, h holder) uint64 {
 	i := slotOf(table, h)
 	for table[i].contact != 0 && table[i].address != h.address {
 		i++
@@ -201,12 +256,5 @@ func (c *Census) place(table []holder, h holder) bool {
 			i = 0
 		}
 	}
-	other := table[i].contact
-	if other == 0 {
-		table[i] = h
-		return true
-	}
-	table[i].contact = min(other, h.contact)
-	c.duplicates = append(c.duplicates, max(other, h.contact)&^heldBit)
-	return false
+	return i
 }

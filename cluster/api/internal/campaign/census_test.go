@@ -13,7 +13,7 @@ func TestCensusIsTheSameInAnyOrderAndMemory(t *testing.T) {
 	const contacts, addresses = 9000, 7000
 	var all []holder
 	for n := range contacts {
-		all = append(all, holder{address: xxh3.HashString(strconv.Itoa(n%addresses)) >> 1, contact: contactHash([]byte(strconv.Itoa(n)))})
+		all = append(all, holder{address: xxh3.HashString(strconv.Itoa(n%addresses)) >> 1, contact: contactHash([]byte(strconv.Itoa(n))) | uint64(1+n%3)<<1})
 	}
 	count := func(expected, budget int64) (c Census, passes int, err error) {
 		slices.Reverse(all)

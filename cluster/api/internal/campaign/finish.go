@@ -29,6 +29,10 @@ func (w *worker) finish(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	ledgers, err := w.Node.GuardSummaries(ctx, p.Schema)
+	if err != nil {
+		return err
+	}
 	parked, failure := parkedIn(triggers)
 	// The commit ends this worker's context.
 	cleanUp, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
@@ -48,7 +52,22 @@ func (w *worker) finish(ctx context.Context) error {
 		next.Counts.FallbackSent = p.Campaign.Counts.FallbackSent + followUps[0].I
 		next.Counts.Failed = parked
 		next.Error = failure
+		if p.hasMailLife() {
+			next.HeldBackBy = heldBackBy(triggers, ledgers)
+			next.Ledgers = ledgersToKeep(triggers, ledgers)
+		}
 	})
+}
+
+// ledgersToKeep returns the ids of the triggers that have held mails back, and have nothing else, by their names.
+func ledgersToKeep(triggers []*catalog.Trigger, ledgers map[uint64]guard.Summary) map[string]uint64 {
+	kept := map[string]uint64{}
+	for _, t := range triggers {
+		if s := ledgers[t.ID]; s.Fired > t.Delivered && waitingIn(s) == 0 && len(t.Parked) == 0 {
+			kept[t.Name] = t.ID
+		}
+	}
+	return kept
 }
 
 // parkedIn returns how many mails some triggers have parked, and why the last one.
@@ -79,15 +98,21 @@ func (w *worker) awaitEnd(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// Only when the last mail is recorded is it known where the feed of the follow-ups ends.
-	if err := w.awaitDrained(ctx, false); err != nil {
-		return err
+	for more := true; more; {
+		if err := w.awaitDrained(ctx, false); err != nil {
+			return err
+		}
+		more, err = w.planStandIns(ctx)
+		if err != nil {
+			return err
+		}
 	}
+	// Only when the last mail is recorded is it known where the feed of the follow-ups ends.
 	return w.awaitDrained(ctx, true)
 }
 
 // awaitDrained returns when the triggers on the plan, or else the one that follows up, have read all events that there are now, and
-// none of these waits.
+// none of these waits or is being retried.
 func (w *worker) awaitDrained(ctx context.Context, followUp bool) error {
 	sch, _, triggers, err := w.current()
 	i := slices.IndexFunc(triggers, func(t *catalog.Trigger) bool { return t.Campaign.FollowsUp() == followUp })
@@ -106,8 +131,22 @@ func (w *worker) awaitDrained(ctx context.Context, followUp bool) error {
 	if err := w.awaitLedgers(ctx, drained); err != nil {
 		return err
 	}
+	if err := w.awaitRetries(ctx, followUp); err != nil {
+		return err
+	}
 	// Ledgers are not read at one moment, so a merge may have taken a mail from one that was read later to one that was read earlier.
 	return w.awaitLedgers(ctx, drained)
+}
+
+// awaitRetries returns when those triggers have given up what they have parked.
+func (w *worker) awaitRetries(ctx context.Context, followUp bool) error {
+	return w.await(ctx, time.Second, func(sch *schema.Schema, c *catalog.Campaign, triggers []*catalog.Trigger) (bool, error) {
+		senders, err := w.Node.TriggerStatus(ctx, sch)
+		retries := func(t *catalog.Trigger) bool {
+			return t.Campaign.FollowsUp() == followUp && len(t.Parked) > 0 && !senders[t.ID].GivenUp
+		}
+		return c.Ended() || !slices.ContainsFunc(triggers, retries), err
+	})
 }
 
 func hasPassed(t *catalog.Trigger, end node.Position) bool {

@@ -156,6 +156,15 @@ func (w *worker) current() (*schema.Schema, *catalog.Campaign, []*catalog.Trigge
 
 // read returns the plan under a clock that sees all writes so far, with its present counts.
 func (w *worker) read(ctx context.Context) (*Plan, error) {
+	p, err := w.readUncounted(ctx)
+	if err != nil {
+		return nil, err
+	}
+	p.Campaign.Counts, err = p.count(ctx)
+	return p, err
+}
+
+func (w *worker) readUncounted(ctx context.Context) (*Plan, error) {
 	sch, c, _, err := w.current()
 	if err != nil {
 		return nil, err
@@ -165,12 +174,7 @@ func (w *worker) read(ctx context.Context) (*Plan, error) {
 	}
 	b := w.Host.Base(ctx, sch)
 	b.Options.Clock = max(b.Options.Clock, c.PlanClock)
-	p, err := b.PlanOf(new(*c))
-	if err != nil {
-		return nil, err
-	}
-	p.Campaign.Counts, err = p.count(ctx)
-	return p, err
+	return b.PlanOf(new(*c))
 }
 
 // commit changes the campaign if it is still in the worker's stage. A pause or a new description may have come in between.
@@ -235,6 +239,9 @@ func (w *worker) store(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := p.readZones(ctx); err != nil {
+		return err
+	}
 	send, err := p.Send()
 	if err != nil {
 		return err
@@ -244,11 +251,18 @@ func (w *worker) store(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		if err := w.storeDuplicates(ctx, p, census); err != nil {
+			return err
+		}
 		return w.Host.Track(ctx, p.Schema, send, census.IsDuplicate)
 	}
 	if err := w.Host.Track(ctx, p.Schema, send, nil); err != nil {
 		return err
 	}
+	if err := w.moveDuplicates(ctx, p); err != nil {
+		return err
+	}
+	previous := AnyOf(p.inPlan(w.stage.plan-1), "event_id = "+Text(p.duplicateID(w.stage.plan-1)))
 	defer w.Host.AfterTriggers(ctx, p.Schema)
-	return w.Host.Exec(ctx, p.Schema, fmt.Sprintf("DELETE FROM %s WHERE %s", PlanEvent, p.inPlan(w.stage.plan-1)))
+	return w.Host.Exec(ctx, p.Schema, fmt.Sprintf("DELETE FROM %s WHERE %s", PlanEvent, previous))
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"reflect"
+	"strconv"
 	"strings"
 
 	"github.com/musterdb/muster/cluster/catalog"
@@ -24,6 +25,8 @@ type Plan struct {
 	Base
 	Campaign *catalog.Campaign
 	options  *Options
+	excluded []string // the campaigns whose plans the audience leaves out
+	zones    []string // the spellings that readZones has found
 }
 
 // PlanOf returns the plan of a campaign.
@@ -37,7 +40,7 @@ func (b Base) PlanOf(c *catalog.Campaign) (*Plan, error) {
 		return nil, err
 	}
 	b.Options = b.WithoutParameters()
-	return &Plan{Base: b, Campaign: c, options: ReadOptions(stmt.Options, nil)}, nil
+	return &Plan{Base: b, Campaign: c, options: ReadOptions(stmt.Options, nil), excluded: excludedPlans(stmt.Audience)}, nil
 }
 
 // Record returns the event type of the campaign's mails.
@@ -48,6 +51,10 @@ func (p *Plan) eventID(plan int) string { return fmt.Sprintf("%d:%s", plan, p.Ca
 // inPlan returns the condition for the events of one of the campaign's plans.
 func (p *Plan) inPlan(plan int) string { return "event_id = " + Text(p.eventID(plan)) }
 
+func (b Base) hasMailLife() bool {
+	return b.Node.Catalog().ClusterVersion() >= catalog.VersionOfMailLife
+}
+
 // WithEventTypes returns a schema that has the event types of the plan and of the mails, sch itself if it is one.
 func (p *Plan) WithEventTypes(sch *schema.Schema) (*schema.Schema, error) {
 	of := func(name string, kind schema.Kind) schema.Property {
@@ -55,6 +62,9 @@ func (p *Plan) WithEventTypes(sch *schema.Schema) (*schema.Schema, error) {
 	}
 	campaign, variant, trigger := of("campaign", schema.KindText), of("variant", schema.KindText), of("trigger", schema.KindText)
 	planned := []schema.Property{campaign, variant, of("channel", schema.KindText), of("held", schema.KindBool), of("due", schema.KindTimestamp)}
+	if p.hasMailLife() {
+		planned = append(planned, of("duplicate", schema.KindBool), of(catalog.PlannedFor, schema.KindText))
+	}
 	next, err := write.AddSendEvent(sch, PlanEvent, planned)
 	if err == nil {
 		next, err = write.AddEvent(next, p.Record(), []schema.Property{campaign, variant, trigger})
@@ -116,26 +126,43 @@ func (p *Plan) held() string {
 
 const noVariant = "CAST(NULL AS TEXT)"
 
-func (p *Plan) variant() string {
-	shares := p.options.given["split"].Shares
-	if len(shares) == 0 {
-		return cmp.Or(p.Campaign.Options["variant"], noVariant)
-	}
+func (p *Plan) shares() []ast.Assign { return p.options.given["split"].Shares }
+
+// nameOfShare returns the variant of a share of the split, from 1 on.
+func (p *Plan) nameOfShare(share int) string { return ast.Dotted(p.shares()[share-1].Name.Parts) }
+
+// byShare returns the arms of a CASE that has a value for each share of the split.
+func (p *Plan) byShare(value func(share int) string) string {
 	var arms strings.Builder
 	var below int64
-	for _, share := range shares {
+	for i, share := range p.shares() {
 		below += p.options.buckets("split", share.X)
-		fmt.Fprintf(&arms, " WHEN %s < %d THEN %s", p.draw("variants"), below, Text(ast.Dotted(share.Name.Parts)))
+		fmt.Fprintf(&arms, " WHEN %s < %d THEN %s", p.draw("variants"), below, value(i+1))
 	}
-	return "CASE" + arms.String() + " END"
+	return arms.String()
 }
 
-// audience returns the condition for those whom the campaign is for, whether they can be reached or not.
-func (p *Plan) audience() string {
-	if p.variant() == noVariant {
-		return "(" + p.Campaign.Audience + ")"
+// share returns the number of a contact's share, or 0 for the rest. Without a split all have the first.
+func (p *Plan) share() string {
+	if len(p.shares()) == 0 {
+		return "1"
 	}
-	return fmt.Sprintf("(%s) AND (%s) IS NOT NULL", p.Campaign.Audience, p.variant())
+	return "CASE" + p.byShare(strconv.Itoa) + " ELSE 0 END"
+}
+
+func (p *Plan) variant() string {
+	if len(p.shares()) == 0 {
+		return cmp.Or(p.Campaign.Options["variant"], noVariant)
+	}
+	return "CASE" + p.byShare(func(share int) string { return Text(p.nameOfShare(share)) }) + " END"
+}
+
+// audience returns the condition for those whom the campaign is for, before any draw, and whether they can be reached or not.
+func (p *Plan) audience() string {
+	if variant, given := p.Campaign.Options["variant"]; given {
+		return fmt.Sprintf("(%s) AND (%s) IS NOT NULL", p.Campaign.Audience, variant)
+	}
+	return "(" + p.Campaign.Audience + ")"
 }
 
 func reachableBy(channel string) string { return "REACHABLE BY " + Name(channel) }
@@ -164,26 +191,50 @@ func (p *Plan) atClock() Base {
 	return b
 }
 
-// Send binds the send that stores the plan. The schema must be one of WithEventTypes.
-func (p *Plan) Send() (*write.SendPlan, error) {
-	c := p.Campaign
-	due, err := p.due()
-	if err != nil {
-		return nil, err
+// entries is a send of events of a plan. Its values are expressions, but for the id.
+type entries struct {
+	id, where                   string
+	variant, channel, held, due string
+	more                        string // further assignments, each after a comma
+}
+
+// keptOf returns a property of a contact's event with an id.
+func keptOf(id, property string) string {
+	return fmt.Sprintf("last(%s[event_id = %s]).%s", PlanEvent, Text(id), property)
+}
+
+func hasEntry(id string) string { return fmt.Sprintf("DID %s[event_id = %s]", PlanEvent, Text(id)) }
+
+// copyOf returns the entries that repeat those with one id under another.
+func (p *Plan) copyOf(from, to string) entries {
+	e := entries{id: to, where: hasEntry(from), variant: keptOf(from, "variant"), channel: keptOf(from, "channel"), held: keptOf(from, "held"), due: keptOf(from, "due")}
+	if plans, exists := p.Schema.Event(PlanEvent); exists {
+		if _, has := plans.Prop(catalog.PlannedFor); has {
+			e.more = ", " + catalog.PlannedFor + " = " + keptOf(from, catalog.PlannedFor)
+		}
 	}
-	where, variant, channel, held := AllOf(p.audience(), p.reachable()), p.variant(), p.channel(), p.held()
-	if c.Plan > 1 {
-		previous := PlanEvent + "[" + p.inPlan(c.Plan-1) + "]"
-		kept := func(property string) string { return "last(" + previous + ")." + property }
-		where, variant, channel, held = "DID "+previous, kept("variant"), kept("channel"), kept("held")
-		due = fmt.Sprintf("CASE WHEN %s THEN %s ELSE %s END", p.keepsTime(kept), kept("due"), due)
+	return e
+}
+
+// movedTo is copyOf with another time. It keeps that of whoever got the mail, or gets none and would have got it by now.
+func (p *Plan) movedTo(due, from, to, getsNone string) entries {
+	e := p.copyOf(from, to)
+	keepsTime := "DID " + p.mails(mainTrigger, fallbackTrigger)
+	if p.Campaign.Counts.Sent > 0 {
+		keepsTime += fmt.Sprintf(" OR (%s AND %s <= now())", getsNone, e.due)
 	}
-	stmt, err := parse.Statement(fmt.Sprintf("TRACK %s FOR contacts WHERE (%s) ID %s (campaign = %s, variant = %s, channel = %s, held = %s, due = %s)",
-		PlanEvent, where, Text(p.eventID(c.Plan)), Text(c.Name), variant, channel, held, due))
+	e.due = fmt.Sprintf("CASE WHEN %s THEN %s ELSE %s END", keepsTime, e.due, due)
+	return e
+}
+
+// bind binds a send of entries at the clock of a base.
+func (p *Plan) bind(e entries, at Base) (*write.SendPlan, error) {
+	stmt, err := parse.Statement(fmt.Sprintf("TRACK %s FOR contacts WHERE (%s) ID %s (campaign = %s, variant = %s, channel = %s, held = %s, due = %s%s)",
+		PlanEvent, e.where, Text(e.id), Text(p.Campaign.Name), e.variant, e.channel, e.held, e.due, e.more))
 	if err != nil {
 		return nil, Unplaced(err)
 	}
-	send, err := write.Send(stmt.(*ast.TrackContacts), p.Schema, p.atClock().Options)
+	send, err := write.Send(stmt.(*ast.TrackContacts), p.Schema, at.Options)
 	if err != nil {
 		return nil, Unplaced(err)
 	}
@@ -191,14 +242,20 @@ func (p *Plan) Send() (*write.SendPlan, error) {
 	return send, nil
 }
 
-// keepsTime returns the condition for those whom a change of the time does not move: who got the mail, and who is held out and would
-// have got it. kept returns a property of the previous plan.
-func (p *Plan) keepsTime(kept func(string) string) string {
-	mailed := "DID " + p.mails(mainTrigger, fallbackTrigger)
-	if p.Campaign.Counts.Sent == 0 {
-		return mailed
+// Send binds the send that stores the recipients. The schema must be one of WithEventTypes.
+func (p *Plan) Send() (*write.SendPlan, error) {
+	due, err := p.due()
+	if err != nil {
+		return nil, err
 	}
-	return fmt.Sprintf("%s OR (%s AND %s <= now())", mailed, kept("held"), kept("due"))
+	if n := p.Campaign.Plan; n > 1 {
+		return p.bind(p.movedTo(due, p.eventID(n-1), p.eventID(n), keptOf(p.eventID(n-1), "held")), p.atClock())
+	}
+	where := AllOf(p.audience(), p.reachable())
+	if p.leavesRest() {
+		where = AllOf(where, p.share()+" > 0")
+	}
+	return p.bind(entries{id: p.eventID(1), where: where, variant: p.variant(), channel: p.channel(), held: p.held(), due: due}, p.atClock())
 }
 
 // count returns what is planned and what is recorded.

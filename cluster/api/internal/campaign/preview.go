@@ -22,6 +22,9 @@ type Group struct {
 
 // Preview returns what the plan would store, in at least one group.
 func (p *Plan) Preview(ctx context.Context) ([]*Group, error) {
+	if err := p.readZones(ctx); err != nil {
+		return nil, err
+	}
 	due, err := p.due()
 	if err != nil {
 		return nil, err
@@ -39,6 +42,14 @@ func (p *Plan) Preview(ctx context.Context) ([]*Group, error) {
 	groups := map[[2]string]*Group{}
 	err = p.each(ctx, q, func(row []schema.Value) error {
 		id, variant, channel, reachable, held, due := row[0].S, row[1].S, row[2].S, row[3].I != 0, row[4].I != 0, row[5].I
+		drawn, isDuplicate := census.lotOfDuplicate([]byte(id))
+		switch {
+		case len(p.shares()) == 0:
+		case drawn.share() > 0:
+			variant = p.nameOfShare(drawn.share())
+		case isDuplicate, row[1].Null(): // the address is in the rest
+			return nil
+		}
 		if !reachable {
 			channel = first
 		}
@@ -53,7 +64,7 @@ func (p *Plan) Preview(ctx context.Context) ([]*Group, error) {
 		switch {
 		case !reachable:
 			g.Unreachable++
-		case census.IsDuplicate([]byte(id)):
+		case isDuplicate:
 			g.Duplicates++
 		case held:
 			g.HeldOut++

@@ -2,6 +2,8 @@ package campaign
 
 import (
 	"cmp"
+	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -15,6 +17,7 @@ type Status struct {
 	catalog.CampaignCounts
 	State             string
 	Waiting, HeldBack int64
+	HeldBackBy        string // the reasons, each with its count
 	Error             string
 }
 
@@ -28,7 +31,7 @@ func StatusOf(c *catalog.Campaign, triggers []*catalog.Trigger, senders map[uint
 	for _, t := range triggers {
 		hold = cmp.Or(hold, senders[t.ID].Hold)
 		delivered := int64(max(t.Delivered, senders[t.ID].Delivered))
-		s.Error = cmp.Or(strings.ReplaceAll(strings.Split(t.Reason, ", and RESUME TRIGGER")[0], "RESUME TRIGGER", "RESUME CAMPAIGN"), s.Error, senders[t.ID].Error)
+		s.Error = cmp.Or(strings.ReplaceAll(strings.Split(t.Reason, ", and RESUME TRIGGER")[0], "RESUME TRIGGER", "RESUME CAMPAIGN"), s.Error, explained(senders[t.ID]))
 		if t.Campaign.Fallback {
 			s.FallbackSent += delivered
 		}
@@ -38,14 +41,20 @@ func StatusOf(c *catalog.Campaign, triggers []*catalog.Trigger, senders map[uint
 			continue
 		}
 		s.Sent += delivered
-		s.HeldBack += heldBackIn(ledgers[t.ID]) + int64(t.Skipped)
 	}
+	reasons := heldBackBy(triggers, ledgers)
+	for _, n := range reasons {
+		s.HeldBack += n
+	}
+	maps.Copy(reasons, c.HeldBackBy)
 	s.Error = cmp.Or(c.Error, s.Error, failure)
 	rest := max(s.Recipients-s.Sent-s.HeldBack-s.Failed+parkedFollowUps, 0)
 	if c.Ended() {
 		s.HeldBack += rest
+		s.HeldBackBy = listed(withCancelled(c, reasons, s.HeldBack))
 		return s
 	}
+	s.HeldBackBy = listed(reasons)
 	s.Waiting = rest + followUps
 	switch {
 	case IsPaused(triggers):
@@ -76,12 +85,51 @@ func waitingIn(s guard.Summary) (waiting int64) {
 	return waiting
 }
 
-func heldBackIn(s guard.Summary) int64 {
-	held := s.Erased
-	for reason, n := range s.All {
-		if !reason.Waits() {
-			held += n
+// heldBackBy counts the recipients who get no first mail, by reason.
+func heldBackBy(triggers []*catalog.Trigger, ledgers map[uint64]guard.Summary) map[string]int64 {
+	counts := map[string]int64{}
+	for _, t := range triggers {
+		if t.Campaign.FollowsUp() {
+			continue
+		}
+		counts[guard.Deleted.String()] += int64(ledgers[t.ID].Erased + t.Skipped)
+		for reason, n := range ledgers[t.ID].All {
+			if !reason.Waits() {
+				counts[reason.String()] += int64(n)
+			}
 		}
 	}
-	return int64(held)
+	maps.DeleteFunc(counts, func(_ string, n int64) bool { return n == 0 })
+	return counts
+}
+
+// withCancelled gives the reason cancelled to those of so many that CANCEL has stopped: the ledgers have given some up, and never read the others.
+func withCancelled(c *catalog.Campaign, reasons map[string]int64, heldBack int64) map[string]int64 {
+	if c.State != catalog.CampaignCancelled {
+		return reasons
+	}
+	delete(reasons, guard.Resumed.String())
+	for _, n := range reasons {
+		heldBack -= n
+	}
+	if heldBack > 0 {
+		reasons[string(c.State)] = heldBack
+	}
+	return reasons
+}
+
+func listed(counts map[string]int64) string {
+	var each []string
+	for _, reason := range slices.Sorted(maps.Keys(counts)) {
+		each = append(each, fmt.Sprint(reason, " ", counts[reason]))
+	}
+	return strings.Join(each, ", ")
+}
+
+// explained returns a sender's last error with the reason that the receiver gave.
+func explained(s trigger.Status) string {
+	if s.Error == "" || s.Reason == "" {
+		return s.Error
+	}
+	return s.Error + ": " + s.Reason
 }

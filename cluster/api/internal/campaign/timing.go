@@ -1,9 +1,11 @@
 package campaign
 
 import (
+	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
-	"time"
 
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
@@ -80,13 +82,44 @@ func (p *Plan) onOwnClock() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	showing := func(local int64) string {
-		wall := time.UnixMilli(local).UTC().Format(time.DateTime)
-		return fmt.Sprintf("coalesce(parse_date(concat('%s ', trim(%s)), 'YYYY-MM-DD HH:mm:ss Z'), %s)", wall, p.Campaign.Options["zone"], timestamp(zone.Instant(local)))
+	dueIn := func(own *calendar.Zone) int64 {
+		due := own.Instant(zone.Local(start))
+		if p.options.Switch("next_day") && due < p.Campaign.PlanClock {
+			return own.Instant(zone.Local(start) + calendar.Day)
+		}
+		return due
 	}
-	wanted := showing(zone.Local(start))
-	if !p.options.Switch("next_day") {
-		return wanted, nil
+	byDue := map[int64][]string{dueIn(calendar.UTC): {"UTC"}} // a CASE needs one arm
+	for _, spelling := range p.zones {
+		due := dueIn(calendar.FindSpelled(spelling))
+		byDue[due] = append(byDue[due], spelling)
 	}
-	return fmt.Sprintf("CASE WHEN %s >= now() THEN %[1]s ELSE %s END", wanted, showing(zone.Local(start)+calendar.Day)), nil
+	var arms strings.Builder
+	for _, due := range slices.Sorted(maps.Keys(byDue)) {
+		fmt.Fprintf(&arms, " WHEN %s THEN %s", Among("("+p.Campaign.Options["zone"]+")", byDue[due]...), timestamp(due))
+	}
+	return fmt.Sprintf("CASE%s ELSE %s END", &arms, timestamp(dueIn(zone))), nil
+}
+
+// maxZoneSpellings keeps a plan within the size of a statement.
+const maxZoneSpellings = 10_000
+
+// readZones finds the values of the option zone that name one. They are read as the sending hours of triggers read them.
+func (p *Plan) readZones(ctx context.Context) error {
+	if !p.options.Has("zone") {
+		return nil
+	}
+	q, err := p.beforePlan(fmt.Sprintf("SELECT %s AS spelling, count(*) FROM contacts GROUP BY 1", p.Campaign.Options["zone"]))
+	if err != nil {
+		return err
+	}
+	return p.each(ctx, q, func(row []schema.Value) error {
+		if !row[0].Null() && calendar.FindSpelled(row[0].S) != nil {
+			p.zones = append(p.zones, strings.Clone(row[0].S))
+		}
+		if len(p.zones) > maxZoneSpellings {
+			return diag.New(diag.Limit, diag.Span{}, "the option zone has more than %d spellings of time zones", maxZoneSpellings).WithHint("store IANA names")
+		}
+		return nil
+	})
 }

@@ -68,11 +68,7 @@ type Trigger struct {
 func (p *Plan) Triggers() (all []Trigger, _ error) {
 	c := p.Campaign
 	kinds := []string{mainTrigger, fallbackTrigger}[:len(c.Channels)]
-	hasReceiver := func(name string) bool {
-		channel := p.Node.Catalog().Channel(c.Base, name)
-		return channel != nil && channel.URL != ""
-	}
-	if !slices.ContainsFunc(c.Channels, hasReceiver) {
+	if !p.hasReceiver() {
 		return nil, nil
 	}
 	// That one is on the mails, so it outlasts a change of the time.
@@ -90,6 +86,13 @@ func (p *Plan) Triggers() (all []Trigger, _ error) {
 		all = append(all, t)
 	}
 	return all, nil
+}
+
+func (p *Plan) hasReceiver() bool {
+	return slices.ContainsFunc(p.Campaign.Channels, func(name string) bool {
+		channel := p.Node.Catalog().Channel(p.Campaign.Base, name)
+		return channel != nil && channel.URL != ""
+	})
 }
 
 func (p *Plan) trigger(kind string) (Trigger, error) {
@@ -146,7 +149,7 @@ func (p *Plan) onUnopened(followedUp string) string {
 
 // fields returns those of a mail. In a trigger a name is first the event's property, but the campaign's fields are of the contact.
 func (p *Plan) fields() string {
-	all := []string{Text(p.Campaign.Name) + " AS campaign", "this_mail.variant"}
+	all := []string{Text(p.Campaign.Name) + " AS campaign", "this_mail.variant AS variant"}
 	items := p.options.given["fields"].Items
 	for i, called := range bind.FieldNames(items) {
 		all = append(all, "("+print.Expr(ast.Rewrite(items[i].X, p.ofContact))+") AS "+Name(called))
@@ -162,4 +165,35 @@ func (p *Plan) ofContact(x ast.Expr) ast.Expr {
 		return &ast.Name{Parts: append([]ast.Ident{{Name: names.Contact}}, name.Parts...)}
 	}
 	return nil
+}
+
+// FieldsOfDraft turns the fields of one of the campaign's triggers into those of a contact who has no event of the plan. The rest of a
+// split gets its first variant.
+func (p *Plan) FieldsOfDraft(fields string) (string, error) {
+	variant := p.variant()
+	if len(p.shares()) > 0 {
+		variant = fmt.Sprintf("coalesce(%s, %s)", variant, Text(p.nameOfShare(1)))
+	}
+	stmt, err := parse.Statement(fmt.Sprintf("SELECT %s, %s FROM contacts", variant, fields))
+	if err != nil {
+		return "", Unplaced(err)
+	}
+	items := stmt.(*ast.Select).Items
+	overContact := func(x ast.Expr) ast.Expr {
+		switch name, isName := x.(*ast.Name); {
+		case len(ast.Selectors(x)) > 0:
+			return x
+		case isName && ast.Dotted(name.Parts) == "this_mail.variant":
+			return items[0].X
+		case isName && len(name.Parts) > 1 && name.Parts[0].Name == names.Contact:
+			return &ast.Name{Parts: name.Parts[1:]}
+		}
+		return nil
+	}
+	var all []string
+	for _, item := range items[1:] {
+		item.X = ast.Rewrite(item.X, overContact)
+		all = append(all, "("+print.Expr(item.X)+") AS "+Name(bind.FieldNames([]ast.Item{item})[0]))
+	}
+	return strings.Join(all, ", "), nil
 }

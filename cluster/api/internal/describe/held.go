@@ -45,7 +45,11 @@ func triggerGuards(t *catalog.Trigger) string {
 
 // showHeld runs SHOW HELD: the transitions that a trigger's guards have delayed, or have lately held back for good.
 func (x *Statement) showHeld(ctx context.Context, stmt *ast.ShowHeld) error {
-	sch, t, err := x.visibleTrigger(stmt.Trigger)
+	sch, err := x.Schema()
+	if err != nil {
+		return err
+	}
+	t, err := x.Trigger(stmt, stmt.Trigger, sch)
 	if err != nil {
 		return err
 	}

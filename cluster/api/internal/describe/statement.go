@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/cluster/api/internal/explaincontact"
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
+	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/source"
 	"github.com/musterdb/muster/query/ast"
@@ -34,6 +35,9 @@ type Statement struct {
 	Options func(*schema.Schema) bind.Options // reads the clock
 	Bind    explaincontact.Binder
 	Running func(context.Context) []Running // the other running statements, as far as the caller may see them
+
+	// Trigger returns the trigger that TEST TRIGGER, SHOW PARKED or SHOW HELD is about, if the caller may see it.
+	Trigger func(ast.Stmt, ast.Ident, *schema.Schema) (*catalog.Trigger, error)
 
 	Operators Operators
 

@@ -166,21 +166,12 @@ func triggerSkip(t *catalog.Trigger) string {
 	return ", skips what was to be sent before " + calendar.FormatTimestamp(t.Skip.Before)
 }
 
-// visibleTrigger returns a trigger that sends nothing which the caller may not see.
-func (x *Statement) visibleTrigger(name ast.Ident) (*schema.Schema, *catalog.Trigger, error) {
+func (x *Statement) showParked(stmt *ast.ShowParked) error {
 	sch, err := x.Schema()
 	if err != nil {
-		return nil, nil, err
+		return err
 	}
-	t, err := FindTrigger(x.Node.Catalog(), sch, name)
-	if err == nil {
-		err = x.Policy(sch).Mask.CheckTrigger(&t.TriggerDefinition)
-	}
-	return sch, t, err
-}
-
-func (x *Statement) showParked(stmt *ast.ShowParked) error {
-	_, t, err := x.visibleTrigger(stmt.Trigger)
+	t, err := x.Trigger(stmt, stmt.Trigger, sch)
 	if err != nil {
 		return err
 	}

@@ -29,7 +29,11 @@ var testColumns = []column{
 
 // testTrigger runs TEST TRIGGER. A request that fails is an answer like any other, so that the caller sees what was sent.
 func (x *Statement) testTrigger(ctx context.Context, stmt *ast.TestTrigger) error {
-	sch, t, err := x.visibleTrigger(stmt.Name)
+	sch, err := x.Schema()
+	if err != nil {
+		return err
+	}
+	t, err := x.Trigger(stmt, stmt.Name, sch)
 	if err != nil {
 		return err
 	}

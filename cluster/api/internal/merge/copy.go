@@ -178,8 +178,22 @@ func (m *merger) parts(events []eval.ContactEvent) (parts []change.Part) {
 			n++
 		}
 		typ, _ := m.sch.EventByID(rest[0].Event) // they were read under this schema
+		m.notePlannedFor(typ, rest[:n])
 		parts = append(parts, node.CopyOfEvents(typ, m.target, rest[:n]))
 		rest = rest[n:]
 	}
 	return parts
+}
+
+// notePlannedFor has the copies of a campaign's plan name the source, unless an earlier merge has brought them.
+func (m *merger) notePlannedFor(typ *schema.EventType, copies []eval.ContactEvent) {
+	if prop, _ := typ.Prop(catalog.PlannedFor); typ.Name != catalog.PlanEvent || prop.Type.Kind != schema.KindText {
+		return
+	}
+	source := eval.ContactProp{Name: catalog.PlannedFor, Value: schema.Value{Kind: schema.KindText, S: m.source}}
+	for i, e := range copies {
+		if !slices.ContainsFunc(e.Props, func(p eval.ContactProp) bool { return p.Name == source.Name }) {
+			copies[i].Props = append(slices.Clip(e.Props), source)
+		}
+	}
 }

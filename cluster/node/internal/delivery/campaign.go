@@ -3,16 +3,12 @@ package delivery
 import (
 	"context"
 
-	"github.com/apache/arrow/go/v17/arrow"
-	"github.com/apache/arrow/go/v17/arrow/array"
-
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/eventref"
+	"github.com/musterdb/muster/cluster/live/fields"
 	"github.com/musterdb/muster/cluster/live/trigger"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
-	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
-	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -53,40 +49,27 @@ func (e triggerEvents) campaignDues(ctx context.Context, events []eventref.Owned
 	if len(candidates) == 0 {
 		return dues, nil
 	}
-	all, err := e.compute(ctx, candidates, e.trigger.OnEvent.Due)
+	all, err := e.compute(ctx, candidates, e.dueAndPlannedFor)
 	for k, v := range all {
 		if !v.Values[0].Null() || v.Errors != nil {
 			dues[places[k]] = dueOf(v)
+		}
+		if len(v.Values) > 1 {
+			dues[places[k]].PlannedFor = v.Values[1].S
 		}
 	}
 	return dues, err
 }
 
-// MailedAddresses implements trigger.Host.
-func (h senderHost) MailedAddresses(ctx context.Context, t *catalog.Trigger, use func(int64)) error {
-	mailed, err := parse.Condition(t.Campaign.Mailed)
-	if err != nil {
-		return err
-	}
-	addresses := func(sch *schema.Schema) (*plan.Query, error) {
-		ch, declared := sch.Channel(t.Guards.Channel)
-		if !declared {
-			return nil, catalog.ErrRevised
-		}
-		stmt := &ast.Select{Items: []ast.Item{{X: bind.ChannelAddress(ch)}}, From: ast.Ident{Name: bind.ContactsTable}, Where: mailed}
-		q, err := bind.Query(stmt, sch, bind.Options{Clock: h.d.host.Clock(sch), Tables: h.d.cat.Tables(sch)})
-		if err == nil {
-			q.Items[0].X = plan.NamedAddressKey.Call(plan.Of(schema.KindInt), q.Items[0].X)
-		}
+// dueAndPlannedFor binds when an event is due, and after that catalog.PlannedFor if it is of a plan that has it.
+func (e triggerEvents) dueAndPlannedFor(sch *schema.Schema, opt bind.Options) (*plan.Query, error) {
+	q, err := e.trigger.OnEvent.Due(sch, opt)
+	if err != nil || e.trigger.Campaign.FollowsUp() {
 		return q, err
 	}
-	return h.d.host.SelectFresh(ctx, t.Base, addresses, func(rec arrow.Record) error {
-		keys := rec.Column(0).(*array.Int64)
-		for i := range keys.Len() {
-			if keys.IsValid(i) {
-				use(keys.Value(i))
-			}
-		}
-		return nil
-	})
+	plans, _ := sch.EventByID(q.From)
+	if prop, exists := plans.Prop(catalog.PlannedFor); exists {
+		q.Items = append(q.Items, fields.Property(plans, prop.ID))
+	}
+	return q, nil
 }

@@ -61,6 +61,8 @@ func (d *Manager) serveGuards() {
 	rpc.HandleGroup(d.router, waitingEventsCall, d.host.DataReplica, waitingEventsHere)
 	rpc.HandleGroup(d.router, waitingTransitionsCall, d.host.DataReplica, waitingTransitionsHere)
 	noteInheritedCall.Handle(d.router, d.noteInheritedHere)
+	rpc.HandleGroup(d.router, claimsCall, d.host.DataReplica, claimsHere)
+	rpc.HandleGroup(d.router, recentMailsCall, d.host.DataReplica, d.recentMailsHere)
 	rpc.HandleGroup(d.router, leaveCall, d.host.DataReplica, leaveHere)
 	rpc.HandleGroup(d.router, lookAheadCall, d.host.DataReplica, lookAheadHere)
 	rpc.HandleGroup(d.router, guardSweepCall, d.host.DataReplica, func(ctx context.Context, g fsm.Replica, base schema.BaseID) (none, error) {
@@ -263,9 +265,8 @@ func (d *Manager) sweepLedger(ctx context.Context, g fsm.Replica, base schema.Ba
 	if err := d.host.SyncCatalog(ctx); err != nil {
 		return err
 	}
-	for _, t := range d.cat.Triggers(base) {
-		dropped = slices.DeleteFunc(dropped, func(id uint64) bool { return id == t.ID })
-	}
+	kept := d.cat.KeptInLedgers(base, d.cfg.Member.Clock())
+	dropped = slices.DeleteFunc(dropped, func(id uint64) bool { return kept[id] })
 	if len(dropped) > 0 || l.HasIdleChannel(d.cfg.Member.Clock()) {
 		_, err = changeLedger(ctx, g, ledgerRequest{Base: base, Command: guard.Drop(dropped)})
 	}

@@ -193,7 +193,7 @@ func (m *eventMove) arrivalsOf(ctx context.Context, t *catalog.Trigger, waiting 
 		a.Due = due.At
 		first := unread[i]
 		first.Number += uint64(waiting.KeyOffsets[first.Number])
-		a.Key = trigger.LedgerKeyOfEvent(t, &first)
+		a.Key = trigger.LedgerKeyOfEvent(t, &first, due)
 		a.Event = string(events[i].Ref.WithoutOrigin())
 		if due.Error != "" {
 			a.Kind = guard.NoDue

@@ -1,0 +1,85 @@
+package api
+
+import (
+	"slices"
+	"testing"
+	"time"
+)
+
+// newSharing has the contacts 2k and 2k + 1 share an address.
+func newSharing(t *testing.T) campaigning {
+	f := newCampaigning(t)
+	f.do("UPDATE contacts SET email = concat('c', n - 1, '@example.com') WHERE n % 2 = 1")
+	return f
+}
+
+const restOfTest = "CREATE CAMPAIGN c FOR n >= 0 AND DID NOT campaign_plan[campaign = 'test'] WITH (channel = mail); SEND CAMPAIGN c"
+
+func TestAnAddressIsInTheTestOrInTheRest(t *testing.T) {
+	f := newSharing(t)
+	f.do("CREATE CAMPAIGN test FOR n < 100 OR n % 2 = 0 WITH (channel = mail, split = (a = 20, b = 20)); SEND CAMPAIGN test")
+	f.answers("SELECT contact.email FROM campaign_plan WHERE contact.n < 100 GROUP BY 1 HAVING count(*) <> 2 OR min(variant) <> max(variant)", "")
+	f.awaitNoTriggers()
+	f.backUp()()
+	f.do(restOfTest)
+	f.becomes("done")
+	f.arrived(100)
+	f.answers("SELECT count(DISTINCT contact.email) FROM sent", "100")
+}
+
+func TestAPlanWithoutAReceiverHasEachAddressOnce(t *testing.T) {
+	f := newSharing(t)
+	f.do("DROP CHANNEL mail; CREATE CHANNEL mail ADDRESS email CONSENT (opt_in)")
+	f.do("CREATE CAMPAIGN test FOR TRUE WITH (channel = mail, split = (a = 20, b = 20)); SEND CAMPAIGN test")
+	f.pass(time.Minute)
+	f.do(restOfTest)
+	f.answers("SELECT count(*), count(DISTINCT contact.email) FROM campaign_plan", "100 | 100")
+}
+
+func TestAnAddressGetsItsMailWithoutItsPlannedContact(t *testing.T) {
+	f := newSharing(t)
+	f.do("CREATE CAMPAIGN c FOR n < 10 WITH (channel = mail, expires = 1d, at = now() + CASE WHEN n < 4 THEN 0h ELSE 1h END); SEND CAMPAIGN c")
+	f.becomes("sending | 1 | 5 | 0 | 3 | 2 |")
+	const planned = "DID campaign_plan[duplicate IS NULL] AND "
+	f.do("UPDATE contacts SET email = concat(id, '@new.example') WHERE " + planned + "n IN (0, 1, 4, 5)")
+	f.do("DELETE FROM contacts WHERE " + planned + "n IN (2, 3, 6, 7); ALTER CAMPAIGN c SET (at = now() + 2h)")
+	f.backUp()()
+	f.do("RESUME CAMPAIGN c")
+	f.pass(3 * time.Hour)
+	f.becomes("done")
+	f.arrived(6)
+	f.answers("SELECT contact.email FROM sent WHERE contact.email LIKE '%.com' ORDER BY 1", "c4@example.com", "c6@example.com", "c8@example.com")
+}
+
+func TestTheCapOfACampaignCountsTheAddress(t *testing.T) {
+	f := newSharing(t)
+	f.do("ALTER CHANNEL mail SET (cap = 1 PER 7d)")
+	f.do("CREATE CAMPAIGN even FOR n % 2 = 0 WITH (channel = mail, at = now() + 1h); SEND CAMPAIGN even")
+	f.do("CREATE CAMPAIGN odd FOR n % 2 = 1 WITH (channel = mail, at = now() + 1h); SEND CAMPAIGN odd")
+	f.pass(2 * time.Hour)
+	f.awaitNoTriggers()
+	f.arrived(100)
+	f.do("CREATE CAMPAIGN c FOR n < 10 WITH (channel = mail)")
+	f.warns("SEND CAMPAIGN c WITH (dry_run)", "the cap of the channel")
+	f.do("SEND CAMPAIGN c")
+	f.awaitNoTriggers()
+	f.restart()
+	f.says("SHOW CAMPAIGN c", "| cap 5")
+	f.says(`SHOW HELD OF TRIGGER "campaign c"`, "held back | cap")
+}
+
+func TestAMergedRecipientKeepsItsKeyInTheNextPlan(t *testing.T) {
+	f := newCampaigning(t)
+	f.do("CREATE CAMPAIGN c FOR n < 3 WITH (channel = mail, at = now() + 1d); SEND CAMPAIGN c")
+	restore := f.backUp()
+	f.do("MERGE CONTACT 'c1' INTO 'u'; ALTER CAMPAIGN c SET (at = now() + 2d); MERGE CONTACT 'u' INTO 'v'; ALTER CAMPAIGN c UNSET (at)")
+	f.pass(time.Hour)
+	f.becomes("done")
+	_, keys := f.arrived(3)
+	restore()
+	f.do("ALTER CAMPAIGN c UNSET (at); RESUME CAMPAIGN c")
+	f.becomes("done")
+	if _, again := f.arrived(3); !slices.Equal(keys, again) {
+		t.Errorf("the keys are %q, and after the restore %q", keys, again)
+	}
+}

@@ -1,0 +1,183 @@
+package campaign
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/apache/arrow/go/v17/arrow/array"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/live/guard"
+	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// The duplicates of a recipient get events of the plan too, under an id that no trigger reads. So they are not in the rest of a test,
+// and one of them can stand in if the recipient leaves the address. A campaign without a receiver stores none, since its plan is a mailing list.
+
+const asDuplicate = ", duplicate = TRUE"
+
+// idBytesPerSend keeps a list of contacts within the size of a statement.
+const idBytesPerSend = 128 << 10
+
+func (p *Plan) duplicateID(plan int) string { return "duplicate " + p.eventID(plan) }
+
+// eachList calls use with conditions that together select some contacts by a column.
+func eachList(column string, ids []string, use func(condition string) error) error {
+	first, size := 0, 0
+	for i, id := range ids {
+		size += len(id) + len("'', ")
+		if size < idBytesPerSend && i < len(ids)-1 {
+			continue
+		}
+		if err := use(Among(column, ids[first:i+1]...)); err != nil {
+			return err
+		}
+		first, size = i+1, 0
+	}
+	return nil
+}
+
+func (w *worker) track(ctx context.Context, p *Plan, e entries, at Base) error {
+	send, err := p.bind(e, at)
+	if err != nil {
+		return err
+	}
+	return w.Host.Track(ctx, p.Schema, send, nil)
+}
+
+// storeDuplicates stores those of the first plan.
+func (w *worker) storeDuplicates(ctx context.Context, p *Plan, census *Census) error {
+	if p.Campaign.Claims == 0 || len(census.duplicates) == 0 {
+		return nil
+	}
+	due, err := p.due()
+	if err != nil {
+		return err
+	}
+	byLot, err := p.duplicatesByLot(ctx, census)
+	if err != nil {
+		return err
+	}
+	for drawn, ids := range byLot {
+		e := entries{id: p.duplicateID(1), variant: p.variant(), channel: p.channel(), held: strconv.FormatBool(drawn.isHeld()), due: due, more: asDuplicate}
+		if len(p.shares()) > 0 {
+			e.variant = Text(p.nameOfShare(drawn.share()))
+		}
+		err := eachList("id", ids, func(condition string) error {
+			e.where = condition
+			return w.track(ctx, p, e, p.atClock())
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// duplicatesByLot returns the ids of the duplicates whose addresses are in the plan.
+func (p *Plan) duplicatesByLot(ctx context.Context, census *Census) (map[lot][]string, error) {
+	q, err := p.Query("SELECT id FROM contacts")
+	if err != nil {
+		return nil, err
+	}
+	byLot := map[lot][]string{}
+	return byLot, p.Node.SelectLent(ctx, q, p.Schema, func(rec arrow.Record) error {
+		ids := rec.Column(0).(*array.String)
+		for i := range ids.Len() {
+			if drawn, _ := census.lotOfDuplicate([]byte(ids.Value(i))); drawn.share() > 0 {
+				byLot[drawn] = append(byLot[drawn], strings.Clone(ids.Value(i)))
+			}
+		}
+		return nil
+	})
+}
+
+// moveDuplicates copies them from the previous plan.
+func (w *worker) moveDuplicates(ctx context.Context, p *Plan) error {
+	due, err := p.due()
+	if err != nil || p.Campaign.Claims == 0 {
+		return err
+	}
+	e := p.movedTo(due, p.duplicateID(w.stage.plan-1), p.duplicateID(w.stage.plan), "TRUE")
+	e.more += asDuplicate
+	return w.track(ctx, p, e, p.atClock())
+}
+
+// planStandIns makes recipients of the duplicates whose addresses have lost theirs, and says whether there were any. No mail may wait.
+func (w *worker) planStandIns(ctx context.Context) (planned bool, _ error) {
+	p, err := w.readUncounted(ctx)
+	if err != nil || p.Campaign.Claims == 0 || p.Campaign.Ended() {
+		return false, err
+	}
+	var ids []string
+	for _, channel := range p.Campaign.Channels {
+		found, err := p.standIns(ctx, channel)
+		if err != nil {
+			return false, err
+		}
+		ids = append(ids, found...)
+	}
+	if ids == nil {
+		return false, nil
+	}
+	duplicates := p.duplicateID(w.stage.plan)
+	e := p.copyOf(duplicates, p.eventID(w.stage.plan))
+	now := p.Base
+	now.Options.Clock = max(now.Options.Clock, p.Campaign.PlanClock+1) // a send reads only what is before its clock
+	err = eachList("id", ids, func(condition string) error {
+		e.where = condition
+		return w.track(ctx, p, e, now)
+	})
+	if err == nil {
+		err = w.commit(ctx, func(ch *catalog.CampaignChange) { ch.Next.Counts.Recipients += int64(len(ids)) })
+	}
+	if err != nil {
+		return false, err
+	}
+	return true, eachList("contact", ids, func(condition string) error {
+		return w.Host.Exec(ctx, p.Schema, fmt.Sprintf("DELETE FROM %s WHERE event_id = %s AND %s", PlanEvent, Text(duplicates), condition))
+	})
+}
+
+// standIns returns one duplicate for each address on a channel that was not mailed, and that no unmailed recipient has. Whatever has
+// kept the mail from such a recipient holds for the whole address.
+func (p *Plan) standIns(ctx context.Context, channel string) ([]string, error) {
+	c := p.Campaign
+	planned, unmailed := hasEntry(p.eventID(c.Plan)), "NOT DID "+p.mails(mainTrigger, fallbackTrigger)
+	mayGo := fmt.Sprintf("event_id = %s AND NOT held AND channel = %s", Text(p.duplicateID(c.Plan)), Text(channel))
+	if expires, given := c.Options["expires"]; given {
+		mayGo += " AND due + " + expires + " > now()"
+	}
+	byAddress := map[uint64]string{}
+	err := p.eachAddress(ctx, channel, AllOf("DID "+PlanEvent+"["+mayGo+"]", "NOT "+planned, unmailed, reachableBy(channel)), func(id string, address uint64) {
+		if other, has := byAddress[address]; !has || id < other {
+			byAddress[address] = strings.Clone(id)
+		}
+	})
+	if err == nil && len(byAddress) > 0 {
+		err = node.EachClaim(ctx, p.Node, c, channel, func(claim guard.Claim) { delete(byAddress, claim.Address()) })
+	}
+	if err == nil && len(byAddress) > 0 {
+		err = p.eachAddress(ctx, channel, AllOf(planned, unmailed), func(_ string, address uint64) { delete(byAddress, address) })
+	}
+	return slices.Collect(maps.Values(byAddress)), err
+}
+
+// eachAddress calls use with the contacts who meet a condition, and their addresses as a guard.Claim has them.
+func (p *Plan) eachAddress(ctx context.Context, channel, where string, use func(id string, address uint64)) error {
+	q, err := p.withAddresses(p.Query, channel, where)
+	if err != nil {
+		return err
+	}
+	set := p.Campaign.ClaimsOn(channel)
+	return p.each(ctx, q, func(row []schema.Value) error {
+		use(row[0].S, guard.ClaimOf(set, row[1].I, guard.Key{}).Address())
+		return nil
+	})
+}

@@ -1,0 +1,85 @@
+package campaign
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/query/ast"
+)
+
+// An audience with the term DID NOT campaign_plan[campaign = 'test'] leaves out the addresses of that plan, and not only its contacts.
+// While the claims of a test are kept, the senders see to that, however addresses change. Otherwise the census does.
+
+// excludedPlans returns the campaigns of all such terms that a condition joins by AND.
+func excludedPlans(x ast.Expr) []string {
+	switch x := ast.Bare(x).(type) {
+	case *ast.Binary:
+		if x.Op == ast.OpAnd {
+			return append(excludedPlans(x.X), excludedPlans(x.Y)...)
+		}
+	case *ast.Unary:
+		if did, ok := ast.Bare(x.X).(*ast.Did); ok && x.Op == ast.OpNot && !did.Not && !did.Never {
+			return wholePlan(did)
+		}
+	case *ast.Did:
+		if x.Not || x.Never {
+			return wholePlan(x)
+		}
+	}
+	return nil
+}
+
+// wholePlan returns the campaign whose plan a DID is about, if it asks nothing else.
+func wholePlan(did *ast.Did) []string {
+	sel := did.Sel
+	if did.Freq != nil || did.Window != nil || did.Without != nil || sel.Per != nil || len(sel.Events) != 1 || sel.Events[0].Name != PlanEvent {
+		return nil
+	}
+	filter, ok := ast.Bare(sel.Filter).(*ast.Binary)
+	if !ok || filter.Op != ast.OpEq {
+		return nil
+	}
+	property, isName := filter.X.(*ast.Name)
+	value, isLiteral := filter.Y.(*ast.Literal)
+	if !isName || !isLiteral || ast.Dotted(property.Parts) != "campaign" {
+		return nil
+	}
+	return []string{value.Text}
+}
+
+// leavesRest says whether the split is over a part of the audience.
+func (p *Plan) leavesRest() bool {
+	var buckets int64
+	for _, share := range p.shares() {
+		buckets += p.options.buckets("split", share.X)
+	}
+	return buckets > 0 && buckets < allBuckets
+}
+
+// BeginClaims gives a campaign that is being sent its claims, and ties it to the tests of which it is the rest.
+func (p *Plan) BeginClaims() {
+	c := p.Campaign
+	if c.Plan > 1 || !p.hasMailLife() || !p.hasReceiver() {
+		return
+	}
+	c.Claims = catalog.NewClaims(rand.Uint64())
+	c.IsTest = p.leavesRest()
+	for _, name := range p.excluded {
+		if test, _ := p.Node.Catalog().Campaign(c.Base, name); test != nil && test.AwaitsRest(c.PlanClock) {
+			c.RestOf = append(c.RestOf, name)
+		}
+	}
+}
+
+// inExcludedPlans returns the condition for those whose addresses the census leaves out.
+func (p *Plan) inExcludedPlans() string {
+	var each []string
+	for _, name := range p.excluded {
+		if !slices.Contains(p.Campaign.RestOf, name) {
+			each = append(each, fmt.Sprintf("DID %s[campaign = %s]", PlanEvent, Text(name)))
+		}
+	}
+	return AnyOf(each...)
+}

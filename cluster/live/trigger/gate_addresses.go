@@ -1,0 +1,101 @@
+package trigger
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/live/guard"
+	"github.com/musterdb/muster/engine/scalar"
+)
+
+// For a campaign, an address is one recipient: it gets the mail once (claims.go), and the channel's cap counts the mails of all its contacts.
+
+// Finding the shared addresses scans the base. The result is used for sharersFactor times as long as that took, and at least minSharersAge.
+const (
+	sharersFactor = 20
+	minSharersAge = time.Minute
+)
+
+// addressState is what the gate of a campaign knows of addresses, each by its scalar.AddressKey.
+type addressState struct {
+	book        *addressBook
+	claimSets   []*claimSet // its own comes first
+	claiming    map[guard.Claim]tentativeClaim
+	checked     map[string]int64 // by contact: the address for which its mail was offered
+	isContested bool             // the last check has left a mail undecided
+
+	sharers      map[int64][]string // the contacts of each shared address, if the channel has a cap
+	sharersUntil time.Time
+}
+
+// prepareAddresses does what may take long before a campaign's recipients are read. The caller must call unlock after their offer.
+func (g *gate) prepareAddresses(ctx context.Context) (unlock func(), err error) {
+	unlock = func() {}
+	if g.trigger.Campaign == nil {
+		return unlock, nil
+	}
+	if len(g.offered) == 0 {
+		clear(g.checked)
+	}
+	err = g.loadClaims(ctx)
+	if begin := time.Now(); err == nil && g.mailLife && g.rules.Cap.Given() && begin.After(g.sharersUntil) {
+		g.sharers, err = g.host.Addresses(g.trigger).Shared(ctx)
+		g.sharersUntil = time.Now().Add(max(sharersFactor*time.Since(begin), minSharersAge))
+	}
+	if err != nil || len(g.sharers) == 0 {
+		return unlock, err
+	}
+	g.book.capping.Lock()
+	return g.book.capping.Unlock, nil
+}
+
+// judgeAddresses adds to some steps what the addresses mean for a campaign's mails. It returns those that must wait for
+// the outcome of another.
+func (g *gate) judgeAddresses(ctx context.Context, steps shardSteps, part []catalog.Transition) (undecided map[offerID]bool, _ error) {
+	undecided = map[offerID]bool{}
+	var others []string
+	var ofMail []offerID // for each of the others
+	for i := range part {
+		o := offerOf(&part[i])
+		step, address := steps.of(g.ledgers.ShardOf(o.contact)), g.checked[o.contact]
+		switch g.claim(step, o, address) {
+		case mailed:
+			step.Barred = append(step.Barred, guard.Barred{Key: o.key, Reason: guard.Once})
+		case contested:
+			undecided[o] = true
+		default:
+			for _, other := range g.sharers[address] {
+				if other != o.contact {
+					others = append(others, other)
+					ofMail = append(ofMail, o)
+				}
+			}
+		}
+	}
+	if others == nil {
+		return undecided, nil
+	}
+	recent, err := g.host.Addresses(g.trigger).RecentMails(ctx, others)
+	counts := map[offerID]int{}
+	for i, mails := range recent {
+		counts[ofMail[i]] += mails.Count
+		if mails.Open {
+			undecided[ofMail[i]] = true
+		}
+	}
+	for o, count := range counts {
+		addresses := &steps.of(g.ledgers.ShardOf(o.contact)).Addresses
+		addresses.Shared = append(addresses.Shared, guard.SharedMails{Key: o.key, Count: count})
+	}
+	return undecided, err
+}
+
+// hasMovedSinceOffer says whether a campaign's mail would go to another address than it has claimed.
+func (g *gate) hasMovedSinceOffer(part []catalog.Transition) bool {
+	return g.trigger.Campaign != nil && slices.ContainsFunc(part, func(tr catalog.Transition) bool {
+		address, _ := scalar.AddressKey(g.addresses[tr.Contact])
+		return address != g.checked[tr.Contact]
+	})
+}
