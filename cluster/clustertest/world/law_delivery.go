@@ -58,6 +58,9 @@ func (w *world) isDuplicate(earlier, later *mail) bool {
 		// If a restore may have discarded the entry into the flow, the next entry is a new one.
 		first := where(w.mailsTo(p), func(m *mail) bool { return m.mailing == w.welcome })[0]
 		return earlier.account.owner == p && !w.isForgotten(first, later.began)
+	case p.wasMerged() && w.isPlanForgotten(earlier, later.began):
+		// The discarded plan may have had the person under another id.
+		return false
 	case w.isForgotten(earlier, later.began):
 		// Only the key can prevent the duplicate, and nothing tells Muster who had the address in the time that was discarded.
 		return earlier.account == later.account && earlier.mailing == later.mailing
@@ -68,6 +71,12 @@ func (w *world) isDuplicate(earlier, later *mail) bool {
 // isForgotten says whether a restore has gone back to before Muster had noted a mail.
 func (w *world) isForgotten(m *mail, by time.Time) bool {
 	return w.rollbacksOver(&period{m.began, cmp.Or(m.ended, by).Add(time.Second)}, by) != nil
+}
+
+// isPlanForgotten says whether a restore has gone back to before the SEND of a campaign's mail.
+func (w *world) isPlanForgotten(m *mail, by time.Time) bool {
+	isDiscarded := func(send *period) bool { return w.rollbacksOver(send, by) != nil }
+	return m.mailing.isCampaign() && w.isForgotten(m, by) && slices.ContainsFunc(m.mailing.started.deliveries, isDiscarded)
 }
 
 func (w *world) circumstancesOfMail(m *mailing, p *person) circumstances {
