@@ -115,6 +115,7 @@ func (x *execution) planCampaign(ctx context.Context, c storedCampaign, ch *cata
 	if err != nil {
 		return err
 	}
+	warnOfPassiveEvents(x, "", p.Record())
 	if len(ch.Triggers) == 0 {
 		x.warnOf(fmt.Sprintf("the channel %s has no receiver, so nothing is handed over; the events %s have the recipients", c.Channels[0], campaign.PlanEvent))
 	}

@@ -172,6 +172,7 @@ func (x *execution) putTrigger(ctx context.Context, stmt *ast.CreateTrigger, sch
 		ch.Definition.Secret = webhook.NewSecret()
 		did += "; its secret" + protocol.SecretFollows + ch.Definition.Secret
 	}
+	sch = addMailProperties(ctx, x, sch, ch.Definition)
 	sch, err = x.beginEventFeed(ctx, sch, ch.Definition)
 	if err != nil {
 		return err
@@ -189,6 +190,7 @@ func (x *execution) putTrigger(ctx context.Context, stmt *ast.CreateTrigger, sch
 	if err != nil || old != nil {
 		x.endUnusedEventFeeds(ctx, sch)
 	}
+	warnOfPassiveEvents(x, "", ch.Definition.Rules().Record)
 	return x.confirm(err, "trigger %s %s", ch.Name, did)
 }
 

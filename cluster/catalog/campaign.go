@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -18,7 +19,7 @@ const OpChangeCampaign Op = "change_campaign"
 const MaxCampaigns = 10_000
 
 // PlanEvent is the event type that has the recipients of all campaigns.
-const PlanEvent = "campaign_plan"
+const PlanEvent = names.PlanEvent
 
 // PlannedFor is the property of a PlanEvent that has the id under which a merged contact was planned. The mail's key is made of that.
 const PlannedFor = "planned_for"

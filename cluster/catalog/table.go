@@ -30,6 +30,7 @@ type Tables struct {
 	exactBesideFloat bool
 	beforeIdentity   bool
 	beforeChoices    bool
+	anyEventHasMails bool
 }
 
 // Tables returns the rows of a base's look-ups and lists as they are now.
@@ -40,7 +41,8 @@ func (c *Catalog) Tables(sch *schema.Schema) Tables {
 }
 
 func (c *Catalog) tablesOf(sch *schema.Schema) Tables {
-	return Tables{c.rows[sch.Base], sch, c, c.st.Cluster < VersionOfRounding, c.st.Cluster < VersionOfIdentity, c.st.Cluster < VersionOfChoices}
+	v := c.st.Cluster
+	return Tables{c.rows[sch.Base], sch, c, v < VersionOfRounding, v < VersionOfIdentity, v < VersionOfChoices, v < VersionOfMailProperties}
 }
 
 // OnlyAddressesRefuse says that the tables are of a moment before VersionOfChoices.
@@ -58,6 +60,15 @@ func (t Tables) ExactBesideFloat() bool { return t.exactBesideFloat }
 // BeforeRounding returns the same tables as of a moment before VersionOfRounding.
 func (t Tables) BeforeRounding() Tables {
 	t.exactBesideFloat = true
+	return t
+}
+
+// AnyEventHasMails says that the tables are of a moment before VersionOfMailProperties.
+func (t Tables) AnyEventHasMails() bool { return t.anyEventHasMails }
+
+// BeforeMailProperties returns the same tables as of a moment before VersionOfMailProperties.
+func (t Tables) BeforeMailProperties() Tables {
+	t.anyEventHasMails = true
 	return t
 }
 

@@ -77,7 +77,7 @@ func (f *loopFinder) readersOf(event string) map[schema.SegmentID]bool {
 	}
 	found := map[schema.SegmentID]bool{ev.ID.FeedID(): true}
 	for seg := range f.sch.Definitions() {
-		if !seg.Static() && (slices.Contains(seg.Events, ev.ID) || readsAnyEvent(seg)) {
+		if !seg.Static() && (slices.Contains(seg.Events, ev.ID) || ReadsAnyEvent(seg)) {
 			found[seg.ID] = true
 		}
 	}
@@ -95,8 +95,8 @@ func (f *loopFinder) readersOf(event string) map[schema.SegmentID]bool {
 	return found
 }
 
-// readsAnyEvent says whether a segment has ANY EVENT, for which Segment.Events lists no type.
-func readsAnyEvent(seg *schema.Segment) bool {
+// ReadsAnyEvent says whether a segment has ANY EVENT, for which Segment.Events lists no type.
+func ReadsAnyEvent(seg *schema.Segment) bool {
 	return hasAnyEvent(seg.Text) || slices.ContainsFunc(seg.Parts, func(p schema.Part) bool { return hasAnyEvent(p.Text) })
 }
 

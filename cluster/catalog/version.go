@@ -95,6 +95,10 @@ const VersionOfMailLife = 12
 // VersionOfListedAttributes is the first version of the cluster whose nodes know SourceDefinition.Attributes.
 const VersionOfListedAttributes = 12
 
+// VersionOfMailProperties is the first version of the cluster under which the server owns some properties of recorded mails, and ANY
+// EVENT leaves out what campaigns record.
+const VersionOfMailProperties = 12
+
 // VersionOfHorizons is the first version of the cluster whose shards know change.Header.
 const VersionOfHorizons = 12
 

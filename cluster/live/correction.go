@@ -8,6 +8,7 @@ import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -19,26 +20,56 @@ import (
 // DerivationOfRounding is the first derivation under which a DECIMAL that is compared with a FLOAT is rounded to the nearest FLOAT.
 const DerivationOfRounding = 4
 
-// Uncorrected says whether there are definitions, and they are from before DerivationOfRounding.
-func (d *Definitions) Uncorrected() bool {
-	return len(d.orNone().items) > 0 && d.Derivation() < DerivationOfRounding
+// DerivationOfMails is the first derivation under which ANY EVENT leaves out what campaigns record, and the server owns some properties
+// of recorded mails.
+const DerivationOfMails = 6
+
+// nextCorrection returns the next derivation that the definitions reach only by a correction, or 0.
+func (d *Definitions) nextCorrection() int {
+	for _, derivation := range []int{DerivationOfRounding, DerivationOfMails} {
+		if len(d.orNone().items) > 0 && d.Derivation() < derivation {
+			return derivation
+		}
+	}
+	return 0
 }
+
+// Uncorrected says whether a correction is due, given the newest derivation that the cluster knows.
+func (d *Definitions) Uncorrected(newest int) bool { return d.NextDerivation(newest) < newest }
 
 // NextDerivation returns the derivation of a draft that follows d, given the newest that the cluster knows.
 func (d *Definitions) NextDerivation(newest int) int {
-	if d.Uncorrected() {
-		return min(newest, DerivationOfRounding-1)
+	if next := d.nextCorrection(); next != 0 {
+		return min(newest, next-1)
 	}
 	return newest
+}
+
+// changesRules says whether an update makes a correction, or takes one back.
+func changesRules(from, to *Definitions) bool {
+	if from.Uncorrected(DerivationOfRounding) != to.Uncorrected(DerivationOfRounding) {
+		return true
+	}
+	before, after := from.names(), to.names()
+	if before == nil || after == nil {
+		return false
+	}
+	if from.nextCorrection() != to.nextCorrection() {
+		return true
+	}
+	// A base's first campaign takes the mails that triggers have recorded out of ANY EVENT.
+	was, existed := before.Event(names.MailEvent)
+	is, exists := after.Event(names.MailEvent)
+	return to.Derivation() >= DerivationOfMails && existed && exists && names.IsOfCampaigns(was, before) != names.IsOfCampaigns(is, after)
 }
 
 // Correct prepares the correction of Uncorrected definitions, which Cache.With installs unless they have changed meanwhile. It finds
 // the boundaries of the segments that it concerns, since their next refresh would not be silent.
 func (d *Definitions) Correct(src *Source) (Renewal, error) {
 	all := maps.Clone(d.items)
-	all[key{kind: derivationKind}] = newItem([]byte{DerivationOfRounding})
+	all[key{kind: derivationKind}] = newItem([]byte{byte(d.nextCorrection())})
 	for _, seg := range d.relative {
-		if !all.rounds(seg, src.Clock) {
+		if !all.isCorrected(seg, src.Clock) {
 			continue
 		}
 		// A segment that cannot be evaluated stalls at its refresh, and must not keep the others from being corrected.
@@ -56,10 +87,10 @@ func isOfCondition(err error) bool {
 	return ok && (d.Code == diag.Overflow || d.Code == diag.Limit || d.Code == diag.Invalid || d.Code == diag.Type)
 }
 
-// rounds says whether a segment, or one that it refers to, compares a DECIMAL with a FLOAT.
-func (all items) rounds(seg *schema.Segment, clock int64) bool {
+// isCorrected says whether a segment, or one that it refers to, depends on a rule that a correction changes.
+func (all items) isCorrected(seg *schema.Segment, clock int64) bool {
 	sch, rows := all.dependencies(seg.ID).schema()
-	probe := &roundingProbe{Tables: rows}
+	probe := &ruleProbe{Tables: rows}
 	cond, err := parse.Condition(seg.Text)
 	if err == nil {
 		_, err = bind.Query(&ast.Count{Where: cond}, sch, bind.Options{Clock: clock, Tables: probe, PastRetention: true, Segment: seg})
@@ -67,14 +98,20 @@ func (all items) rounds(seg *schema.Segment, clock int64) bool {
 	return err == nil && probe.asked
 }
 
-// roundingProbe notes that the binder has compared a DECIMAL with a FLOAT.
-type roundingProbe struct {
+// ruleProbe notes that the binder has asked for such a rule.
+type ruleProbe struct {
 	catalog.Tables
 	asked bool
 }
 
 // ExactBesideFloat implements bind.OlderRules.
-func (p *roundingProbe) ExactBesideFloat() bool {
+func (p *ruleProbe) ExactBesideFloat() bool {
 	p.asked = true
 	return p.Tables.ExactBesideFloat()
+}
+
+// AnyEventHasMails is asked by the binder too.
+func (p *ruleProbe) AnyEventHasMails() bool {
+	p.asked = true
+	return p.Tables.AnyEventHasMails()
 }

@@ -129,10 +129,14 @@ func (all items) schema() (*schema.Schema, catalog.Tables) {
 			rows[it.table.ID] = it.rows
 		}
 	}
+	found := catalog.TablesOf(&sch, rows)
 	if all.derivation() < DerivationOfRounding {
-		return &sch, catalog.TablesOf(&sch, rows).BeforeRounding()
+		found = found.BeforeRounding()
 	}
-	return &sch, catalog.TablesOf(&sch, rows)
+	if all.derivation() < DerivationOfMails {
+		found = found.BeforeMailProperties()
+	}
+	return &sch, found
 }
 
 // binder returns a function that binds COUNT with the condition of a segment, under any clock.
@@ -184,6 +188,14 @@ func (d *Definitions) orNone() *Definitions {
 
 // Derivation returns the version of how transitions are derived under the definitions.
 func (d *Definitions) Derivation() int { return d.orNone().items.derivation() }
+
+// names returns the base's attributes and event types with all that they declare, or nil if there are no definitions.
+func (d *Definitions) names() *schema.Schema {
+	if it := d.orNone().items[key{kind: namesKind}]; it != nil {
+		return it.names
+	}
+	return nil
+}
 
 // Reaches returns how far back the segments need each other's history, at a clock.
 func (d *Definitions) Reaches(clock int64) []incremental.Reach {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/live/eventref"
 	"github.com/musterdb/muster/cluster/live/guard"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -20,14 +21,8 @@ import (
 // A trigger with the option record stores each mail as an event. The event is written by the same command of the log that ends the
 // mail in the ledger. So a crash leaves both or neither, and a cap finds the mail either in the ledger or among the events.
 
-// The properties of a recorded event that get the trigger's name and the mail's key, if its type has them as TEXT or KEY.
-const (
-	triggerProperty = "trigger"
-	keyProperty     = "key"
-)
-
-// stepProperty gets the number of a flow's step, if it is an INT.
-const stepProperty = "step"
+// keyProperty gets the mail's key, if it is a TEXT or a KEY.
+const keyProperty = "key"
 
 // Record implements guard.Shard. The event is stored when the ledger has finished its command.
 func (s guardedShard) Record(mail guard.Mail) {
@@ -68,7 +63,7 @@ func (s *Shard) storeMails(stamp int64) {
 		for n < len(rest) && rest[n].RecordAs == rest[0].RecordAs {
 			n++
 		}
-		if track := trackOf(s.data.OwnView(), rest[:n]); track != nil {
+		if track := trackOf(s.data.OwnView(), s.Definitions(), rest[:n]); track != nil {
 			track.Urgent = s.Definitions().Derivation() >= derivationOfSerials
 			ch.Parts = append(ch.Parts, track)
 		}
@@ -85,7 +80,7 @@ func (s *Shard) storeMails(stamp int64) {
 }
 
 // trackOf returns the events of some mails that are recorded as one type, or nil if there are none to store.
-func trackOf(view *storage.View, mails []guard.Mail) *change.Track {
+func trackOf(view *storage.View, d *Definitions, mails []guard.Mail) *change.Track {
 	ev, ok := view.Schema().Event(mails[0].RecordAs)
 	if !ok {
 		return nil
@@ -93,8 +88,12 @@ func trackOf(view *storage.View, mails []guard.Mail) *change.Track {
 	idProp, _ := ev.PropByID(ev.IDProp)
 	track := &change.Track{Event: ev.ID}
 	var rows change.Rows
+	var withheld []string
 	for i := range mails {
 		mail := &mails[i]
+		if i == 0 || mail.Segment != mails[i-1].Segment {
+			withheld = notInherited(d, mail)
+		}
 		key := hex.EncodeToString(mail.Key[:])
 		id := xxh3.HashString(key)
 		if idProp.Type.Kind == schema.KindInt { // an id must equal its property, which cannot hold a key
@@ -114,10 +113,15 @@ func trackOf(view *storage.View, mails []guard.Mail) *change.Track {
 			switch {
 			case p.ID == ev.IDProp, p.Name == keyProperty:
 				value = textAs(key, p.Type)
-			case p.Name == stepProperty && mail.IsOfFlow:
+			case p.Name == names.MailStep && mail.IsOfFlow:
 				value = schema.Value{Kind: schema.KindInt, I: int64(mail.Step) + 1}
-			case p.Name == triggerProperty:
+			case p.Name == names.MailTrigger:
 				value = textAs(mail.Trigger, p.Type)
+			case !slices.Contains(withheld, p.Name):
+			case p.Name == names.MailChannel && mail.Channel != "":
+				value = textAs(mail.Channel, p.Type)
+			default:
+				continue
 			}
 			if !value.Null() && value.Type() == p.Type {
 				rows.Put(uint32(p.ID), p.Type, change.OpSet, value)
@@ -129,6 +133,43 @@ func trackOf(view *storage.View, mails []guard.Mail) *change.Track {
 	}
 	track.Props = rows.Columns()
 	return track
+}
+
+// notInherited returns the properties that say what a mail was, and that the event which has caused it must not fill. The campaign of a
+// sign-up is an advertisement, and the channel of an order a shop.
+func notInherited(d *Definitions, mail *guard.Mail) (withheld []string) {
+	if d.Derivation() < DerivationOfMails {
+		return nil
+	}
+	var cause string
+	event, isOnEvent := mail.Segment.Event()
+	if ev, ok := d.names().EventByID(event); ok && isOnEvent {
+		cause = ev.Name
+	}
+	record, exists := d.names().Event(mail.RecordAs)
+	if !exists || cause == names.OwnPlanEvent {
+		return nil
+	}
+	// Only the follow-up of a campaign may be on the type that it records.
+	isOfCampaign := cause == names.PlanEvent || cause == mail.RecordAs
+	for _, p := range record.Props {
+		switch p.Name {
+		case names.MailStep:
+			if p.Type.Kind == schema.KindInt {
+				withheld = append(withheld, p.Name)
+			}
+		case names.MailChannel:
+			if p.Inferred || mail.Channel != "" {
+				withheld = append(withheld, p.Name)
+			}
+		case names.MailCampaign, names.MailVariant:
+			// Conditions may rely on the copy in a property that the user has declared. Reports go by the trigger.
+			if p.Inferred && !isOfCampaign {
+				withheld = append(withheld, p.Name)
+			}
+		}
+	}
+	return withheld
 }
 
 // hasEvent says whether a row has an event with an id, from an instant on.

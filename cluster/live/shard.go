@@ -277,7 +277,7 @@ func (s *Shard) update(op Operation, stamp int64) (res change.Result, err error)
 		return res, err
 	}
 	// A new leader that begins with the definitions of a group that has missed the correction takes it back, which is silent too.
-	if s.Definitions().Uncorrected() != to.Uncorrected() {
+	if changesRules(s.Definitions(), to) {
 		op = Operation{Cause: transition.Definition, Silent: true}
 	}
 	if s.tracker != nil {

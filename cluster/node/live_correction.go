@@ -13,7 +13,7 @@ func (ls *liveSegments) correct(ctx context.Context, sch *schema.Schema) error {
 		return nil
 	}
 	d, err := ls.definitionsOf(ctx, sch)
-	if err != nil || !d.Uncorrected() {
+	if err != nil || !d.Uncorrected(ls.derivation()) {
 		return err
 	}
 	// The correction is silent, so what has moved ranks since their last refresh is recorded first. A failure is noted as a stall.
@@ -26,7 +26,7 @@ func (ls *liveSegments) correct(ctx context.Context, sch *schema.Schema) error {
 	}
 	sch = ls.node.newest(sch)
 	d, err = ls.definitionsOf(ctx, sch)
-	if err != nil || !d.Uncorrected() {
+	if err != nil || !d.Uncorrected(ls.derivation()) {
 		return err
 	}
 	correction, err := d.Correct(ls.liveSource(ctx, sch))
@@ -41,6 +41,9 @@ func (ls *liveSegments) correct(ctx context.Context, sch *schema.Schema) error {
 func (ls *liveSegments) correctAll(ctx context.Context) {
 	for _, sch := range ls.node.cat.Bases() {
 		err := ls.correct(ctx, sch)
+		if err == nil { // a base may be two corrections behind
+			err = ls.correct(ctx, sch)
+		}
 		if err == nil && sch.HasEventFeeds() { // their events get serials only under the newest derivation
 			err = ls.syncLive(ctx, sch, nil)
 		}

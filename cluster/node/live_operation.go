@@ -49,6 +49,8 @@ func (ls *liveSegments) derivation() int {
 		return live.DerivationOfRounding - 1
 	case version < catalog.VersionOfIdentity:
 		return live.DerivationOfRounding
+	case version < catalog.VersionOfMailProperties:
+		return live.DerivationOfMails - 1
 	}
 	return live.NewestDerivation
 }

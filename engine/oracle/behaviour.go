@@ -12,11 +12,12 @@ import (
 
 // selector is a compiled selector: which events of a contact it names.
 type selector struct {
-	types  []*schema.EventType
-	filter node
-	now    int64 // the statement's own clock, by which KEEP is measured
-	object bool  // the types are of objects
-	per    *bundling
+	skipped []schema.EventID // those of the types that ANY EVENT leaves out
+	types   []*schema.EventType
+	filter  node
+	now     int64 // the statement's own clock, by which KEEP is measured
+	object  bool  // the types are of objects
+	per     *bundling
 }
 
 func (c *compiler) selector(s *ast.Selector, sc scope) (selector, error) {
@@ -35,6 +36,7 @@ func (c *compiler) selector(s *ast.Selector, sc scope) (selector, error) {
 				out.types = append(out.types, et)
 			}
 		}
+		out.skipped = typesOfCampaigns(c.s())
 	}
 	for _, id := range s.Events {
 		et, ok := c.s().Event(id.Name)
@@ -54,6 +56,17 @@ func (c *compiler) selector(s *ast.Selector, sc scope) (selector, error) {
 		}
 	}
 	return c.withPer(out, s.Per)
+}
+
+func typesOfCampaigns(s *schema.Schema) []schema.EventID {
+	plans, ok := s.Event("campaign_plan")
+	if !ok {
+		return nil
+	}
+	if sent, ok := s.Event("sent"); ok && strings.EqualFold(sent.Meaning.Role, "sent") {
+		return []schema.EventID{plans.ID, sent.ID}
+	}
+	return []schema.EventID{plans.ID}
 }
 
 // events returns the contact's events that the selector names, no later than the clock, in total order.
@@ -82,6 +95,9 @@ func (s selector) events(en *env) []*event {
 
 // holds says whether the event is of a type named and has not outlived it.
 func (s selector) holds(e *event) bool {
+	if slices.Contains(s.skipped, e.typ) {
+		return false
+	}
 	return slices.ContainsFunc(s.types, func(t *schema.EventType) bool { return t.ID == e.typ && !outlived(t, e.ms, s.now) })
 }
 

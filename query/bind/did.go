@@ -69,7 +69,8 @@ func (b *binder) selector(s *ast.Selector) (*plan.Selector, []*schema.EventType,
 func (b *binder) selectorOfTypes(s *ast.Selector, events []*schema.EventType, steps []names.Step) (*plan.Selector, error) {
 	b.selectors++
 	out := &plan.Selector{}
-	for _, ev := range events {
+	counted := countedTypes(b, s, events)
+	for _, ev := range counted {
 		out.Events = append(out.Events, ev.ID)
 		if from := b.keptFrom(ev); from != 0 {
 			if out.Keep == nil {
@@ -88,6 +89,10 @@ func (b *binder) selectorOfTypes(s *ast.Selector, events []*schema.EventType, st
 		}
 		return err
 	})
+	if len(counted) == 0 { // a plan needs one type
+		out.Events = []schema.EventID{events[0].ID}
+		out.Filter = plan.IntConst(schema.KindBool, 0)
+	}
 	if err != nil || s.Per == nil {
 		return out, err
 	}

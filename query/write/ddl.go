@@ -307,6 +307,10 @@ func addFields(s *schema.Schema, ev *schema.EventType, fields []ast.Field) error
 		if err != nil {
 			return err
 		}
+		if i := slices.IndexFunc(ev.Props, func(p schema.Property) bool { return p.Name == f.Name.Name && p.Type == t && isAddedForMails(p) }); i >= 0 {
+			ev.Props[i].Inferred = false
+			continue
+		}
 		if p, ok := ev.Prop(f.Name.Name); ok {
 			e := diag.New(diag.Exists, f.Name.At, "the %s %s has a property %s already, of type %s", eventWord(ev), phrase.Name(ev.Name), phrase.Name(p.Name), p.Type)
 			return e.WithHint("give the new property another name; ALTER … TYPE changes the type of one that is there")
@@ -316,6 +320,11 @@ func addFields(s *schema.Schema, ev *schema.EventType, fields []ast.Field) error
 		}
 	}
 	return nil
+}
+
+// isAddedForMails is true of a property that a trigger may have added before the script that declares it.
+func isAddedForMails(p schema.Property) bool {
+	return p.Inferred && slices.Contains([]string{names.MailTrigger, names.MailStep, names.MailChannel}, p.Name)
 }
 
 func addProp(s *schema.Schema, ev *schema.EventType, n ast.Ident, t schema.Type) error {

@@ -45,6 +45,6 @@ func (c applier) recordHeldOut(q *queue, it *item, values string) {
 		q.mails.add(it.Row, c.now, packMail(c.now, Key{^it.Key[0], ^it.Key[1]}))
 	}
 	if q.Rules.RecordHoldout != "" {
-		c.shard.Record(Mail{Transition: it.Transition, SentAt: c.now, RecordAs: q.Rules.RecordHoldout, Trigger: q.Name, Segment: q.Segment, Values: values, IsOfFlow: true})
+		c.shard.Record(Mail{Transition: it.Transition, SentAt: c.now, RecordAs: q.Rules.RecordHoldout, Trigger: q.Name, Channel: q.Rules.Channel, Segment: q.Segment, Values: values, IsOfFlow: true})
 	}
 }

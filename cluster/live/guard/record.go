@@ -16,6 +16,7 @@ type Mail struct {
 	SentAt   int64  // ms
 	RecordAs string // the event type
 	Trigger  string // its name
+	Channel  string // empty if its trigger has none
 	Segment  schema.SegmentID
 	Values   string // see Step.Values
 	IsOfFlow bool   // its trigger has later steps or a hold-out
@@ -38,7 +39,7 @@ func (q *queue) setAttempt(it *item, a *attempt) {
 // record has the shard store the mail of an item that ends, if it has one.
 func (c applier) record(q *queue, it *item) {
 	if q.Rules.Record != "" && it.attempt != nil {
-		c.shard.Record(Mail{Transition: it.Transition, SentAt: it.attempt.at, RecordAs: q.Rules.Record, Trigger: q.Name, Segment: q.Segment, Values: it.attempt.values, IsOfFlow: q.Rules.IsFlow()})
+		c.shard.Record(Mail{Transition: it.Transition, SentAt: it.attempt.at, RecordAs: q.Rules.Record, Trigger: q.Name, Channel: q.Rules.Channel, Segment: q.Segment, Values: it.attempt.values, IsOfFlow: q.Rules.IsFlow()})
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/write"
@@ -44,7 +45,7 @@ func (b Base) PlanOf(c *catalog.Campaign) (*Plan, error) {
 }
 
 // Record returns the event type of the campaign's mails.
-func (p *Plan) Record() string { return cmp.Or(p.options.Word("record"), "sent") }
+func (p *Plan) Record() string { return cmp.Or(p.options.Word("record"), names.MailEvent) }
 
 func (p *Plan) eventID(plan int) string { return fmt.Sprintf("%d:%s", plan, p.Campaign.Name) }
 
@@ -67,7 +68,7 @@ func (p *Plan) WithEventTypes(sch *schema.Schema) (*schema.Schema, error) {
 	}
 	next, err := write.AddSendEvent(sch, PlanEvent, planned)
 	if err == nil {
-		next, err = write.AddEvent(next, p.Record(), []schema.Property{campaign, variant, trigger})
+		next, err = write.AddEvent(next, p.Record(), []schema.Property{campaign, variant, trigger, of(names.MailChannel, schema.KindText)})
 	}
 	if err != nil {
 		return nil, err

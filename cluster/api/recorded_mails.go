@@ -1,0 +1,40 @@
+package api
+
+import (
+	"context"
+
+	"github.com/musterdb/muster/cluster/api/internal/campaign"
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// addMailProperties prepares the event types that a trigger records. The trigger works without that, so a failure is only a warning.
+func addMailProperties(ctx context.Context, x *execution, sch *schema.Schema, d *catalog.TriggerDefinition) *schema.Schema {
+	if d.Rules().Record == "" || x.node.Catalog().ClusterVersion() < catalog.VersionOfMailProperties {
+		return sch
+	}
+	next, err := x.node.ChangeSchema(ctx, sch.Name, func(now *schema.Schema) (*schema.Schema, error) {
+		if now.Base != sch.Base {
+			return nil, diag.New(diag.Name, diag.Span{}, "the base was dropped while the statement ran")
+		}
+		return campaign.WithMailProperties(now, d.Guards)
+	})
+	if err != nil {
+		x.warnOf("the recorded mails may lack their trigger, step or channel, which REPORT needs: " + err.Error())
+		return sch
+	}
+	return next
+}
+
+// warnOfPassiveEvents follows a statement that has stored a definition, or has begun to record an event type. The other name is empty.
+func warnOfPassiveEvents(x *execution, definition, event string) {
+	sch, err := x.schema()
+	if err != nil || definition == "" && event == "" {
+		return
+	}
+	base := campaign.Base{Node: x.node, Schema: sch}
+	if warning := base.PassiveWarning(definition, event); warning != "" {
+		x.warnOf(warning)
+	}
+}
