@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 )
 
 // reports compares some columns of a REPORT, by their places.
@@ -86,7 +88,7 @@ func TestReportOfAFlowAndAPeriod(t *testing.T) {
 	f.do("TRACK purchase FOR 'c1' (amount = 10); TRACK purchase FOR 'c2' AT now() - 60h (amount = 2); TRACK open FOR 'c2'")
 	numbers := []int{reportMails, reportSent, reportOpened, reportBought, reportRevenue}
 	f.reports("REPORT CAMPAIGNS", append(numbers, reportKind), "1 1 0 1 10 campaign", "4 2 1 2 12 flow", "5 2 1 2 12 total")
-	f.reports("REPORT TRIGGER cart BY STEP", numbers, "2 2 1 2 12", "2 2 1 1 10")
+	f.reports("REPORT TRIGGER cart BY STEP", numbers, "2 2 0 1 2", "2 2 1 1 10")
 	f.reports("REPORT TRIGGER cart BY SEGMENT buyers", numbers, "2 1 1 1 2")
 	f.reports("REPORT TRIGGER cart WITH (since = now() - 3d, within = 1d)", numbers, "2 1 0 1 2")
 	f.reports("REPORT TRIGGER cart WITH (goal = open, conditions)", []int{reportBought, reportHeldOut, reportVerdict}, "1 1 too_early")
@@ -116,4 +118,60 @@ func TestReportCountsFromTheEndOfAPause(t *testing.T) {
 	f.pass(time.Hour)
 	f.do("TRACK purchase FOR contacts WHERE DID sent ID 'p'")
 	f.reports("REPORT CAMPAIGN c", []int{reportVerdict}, "working")
+}
+
+func TestRecordedMailSaysWhatItWas(t *testing.T) {
+	f := newCampaigning(t)
+	f.do("CREATE CAMPAIGN c FOR n = 0 WITH (channel = mail); SEND CAMPAIGN c")
+	f.becomes("done")
+	f.pass(time.Hour)
+	f.do("CREATE EVENT signup (campaign TEXT, variant TEXT, channel TEXT, step INT); CREATE EVENT note (campaign TEXT)")
+	f.do("CREATE TRIGGER hello ON EVENT signup WITH (channel = mail, record = sent) THEN AFTER 1h; CREATE TRIGGER once ON EVENT signup WITH (channel = sms, record = sent)")
+	f.do("CREATE TRIGGER noted ON EVENT signup WITH (channel = sms, record = note); ALTER EVENT sent ADD (step INT)")
+	f.do("TRACK signup FOR 'c1' (campaign = 'ads', variant = 'red', channel = 'web', step = 7)")
+	for _, want := range []string{"4", "5"} {
+		var got string
+		isRecorded := func() bool {
+			got = strings.TrimSpace(f.do("SELECT sum(count((sent, note))) FROM contacts"))
+			return got == want
+		}
+		if !fixture.Eventually(isRecorded) {
+			t.Fatalf("%s mails are recorded, not %s", got, want)
+		}
+		f.pass(2 * time.Hour)
+	}
+	f.answers("SELECT trigger, coalesce(campaign, variant, '-'), coalesce(step, 0), channel FROM sent ORDER BY 1, 3",
+		"campaign c | c | 0 | mail", "hello | - | 1 | mail", "hello | - | 2 | mail", "once | - | 0 | sms")
+	f.answers("SELECT trigger, campaign FROM note", "noted | ads")
+	f.do("ALTER EVENT note WITH (role = sent); DROP TRIGGER noted; TRACK purchase FOR 'c1' (amount = 50)")
+	f.reports("REPORT CAMPAIGNS WITH (attribution = last_mail)", []int{reportKind, reportMails, reportRevenue}, "flow 2 50", "flow 1 0", "flow 1 0", "campaign 1 0", "total 5 50")
+	f.reports("REPORT TRIGGER hello BY STEP", []int{reportPart, reportRevenue}, "1 0", "2 50")
+	f.reports("REPORT TRIGGER hello BY CHANNEL", []int{reportPart, reportRevenue}, "mail 50")
+	f.refuses("REPORT CAMPAIGN ads", "there is no campaign")
+	f.refuses("REPORT CAMPAIGNS WITH (attribution = first)", "any_mail or last_mail")
+}
+
+func TestRefusalBelongsToOneMail(t *testing.T) {
+	f := newCampaigning(t)
+	f.do("CREATE EVENT bye (campaign TEXT) WITH (role = unsubscribed); CREATE EVENT sent (campaign TEXT) ID event_id WITH (role = sent)")
+	for _, name := range []string{"x", "y"} {
+		f.do(fmt.Sprintf("TRACK sent FOR contacts WHERE n < 5 ID '%s' (campaign = '%[1]s')", name))
+		f.pass(time.Hour)
+	}
+	f.do("TRACK bye FOR 'c0' (campaign = 'x'); UNSUBSCRIBE CONTACTS WHERE (n < 3) FROM mail")
+	f.reports("REPORT CAMPAIGNS", []int{reportUnsubscribed}, "2", "3", "3")
+	f.reports("REPORT CAMPAIGNS WITH (attribution = last_mail)", []int{reportUnsubscribed}, "2", "1", "3")
+}
+
+func TestReportWarnsOfCurrencies(t *testing.T) {
+	f := newCampaigning(t)
+	f.do("TRACK open FOR 'c0' AT now() - 365d (campaign = 'c'); CREATE CAMPAIGN c FOR n = 0 WITH (channel = mail); SEND CAMPAIGN c")
+	f.becomes("done")
+	f.pass(time.Hour)
+	f.do("TRACK purchase FOR 'c0' (amount = 1, currency = 'eur'); TRACK purchase FOR 'c0' (amount = 2, currency = 'EUR'); TRACK purchase FOR 'c1' (amount = 4, currency = 'JPY')")
+	f.reports("REPORT CAMPAIGN c", []int{reportOpened, reportRevenue}, "0 3")
+	f.warns("REPORT CAMPAIGN c", "[]")
+	f.warns("REPORT CAMPAIGNS", "several currencies")
+	f.do("TRACK purchase FOR 'c0' (amount = 1600, currency = 'JPY')")
+	f.warns("REPORT CAMPAIGN c", "several currencies")
 }

@@ -7,7 +7,7 @@ var (
 		"fields", "expires", "description", "record", "rate", "batch", "retry", "body", "fallback_body",
 	}
 	SendOptions   = []string{OptionDryRun, OptionIfVersion, "if_recipients", "tolerance"}
-	ReportOptions = []string{"within", "since", "before", "goal", "conditions"}
+	ReportOptions = []string{"within", "since", "before", "goal", "attribution", "conditions"}
 	LiftOptions   = []string{"targeted", "targeted_bought", "held_out", "held_out_bought", "running"}
 )
 

@@ -19,6 +19,7 @@ func (w *world) judgeReports() {
 			w.violate(postedUnrecorded, c, "%s at %s", m, w.clock(m.began))
 		}
 	}
+	w.judgeTotal()
 	reports := w.ask("REPORT CAMPAIGNS")
 	for _, m := range w.mailings() {
 		report := row{}
@@ -80,15 +81,25 @@ func (w *world) judgeReport(m *mailing, report row, recorded []row) {
 	}
 }
 
-// judgeRevenue demands the purchases that clearly followed a campaign's mail, and allows all of its recorded recipients.
+// judgeRevenue demands the purchases that clearly followed a campaign's mail, and allows all of its recorded recipients and of those who
+// share their addresses.
 func (w *world) judgeRevenue(campaign *mailing, revenue int, recipients map[string]bool) {
+	sharers := map[string]bool{}
+	if len(recipients) > 0 {
+		for _, r := range w.ask("SELECT * FROM campaign_plan WHERE campaign = '" + campaign.name + "'") {
+			sharers[r["contact"]] = sharers[r["contact"]] || r["duplicate"] == "true"
+		}
+	}
 	var least, most int
 	for _, o := range w.orders {
-		if !recipients[o.account.id] {
+		if !recipients[o.account.id] && !sharers[o.account.id] {
 			continue
 		}
 		certain, possible := w.totalsOf(o, purchases)
 		most += possible
+		if !recipients[o.account.id] {
+			continue
+		}
 		mails := where(w.mailsTo(o.account.owner), func(m *mail) bool { return m.mailing == campaign })
 		mayBeLater := func(m *mail) bool { return !m.endedBy(o.placed.Add(-clockResolution - w.deployment.Transit())) }
 		if slices.ContainsFunc(mails, w.mustBeRecorded) && !slices.ContainsFunc(mails, mayBeLater) && !anyOverlaps(w.interruptions, mails[0].began, o.placed) {
@@ -123,7 +134,20 @@ func (w *world) judgeSteps(opens, revenue int) {
 		opensOfSteps += r.number("opened")
 		revenueOfSteps += r.number("revenue")
 	}
-	if opensOfSteps > opens || revenueOfSteps > revenue {
+	if opensOfSteps > opens || revenueOfSteps != revenue {
 		w.violate(countedTwice, circumstances{"by-step"}, "the steps have %d of %d opens, and %d of a revenue of %d", opensOfSteps, opens, revenueOfSteps, revenue)
+	}
+}
+
+// judgeTotal checks that the mailings share the revenue when each purchase goes to the last mail.
+func (w *world) judgeTotal() {
+	var ofRows int
+	for _, r := range w.ask("REPORT CAMPAIGNS WITH (attribution = last_mail)") {
+		switch revenue := r.number("revenue"); {
+		case r["kind"] != "total":
+			ofRows += revenue
+		case revenue != ofRows || revenue > r.number("all_revenue"):
+			w.violate(countedTwice, circumstances{"by-mailing"}, "the rows have a revenue of %d, the total of %d, and the shop of %s", ofRows, revenue, r["all_revenue"])
+		}
 	}
 }

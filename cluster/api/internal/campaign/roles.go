@@ -3,12 +3,12 @@ package campaign
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/musterdb/muster/cluster/source/preset"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -21,6 +21,8 @@ type Events struct {
 
 	CampaignBy schema.Property // zero if there is none, as AmountBy
 	AmountBy   schema.Property
+	// presetAmount stands in where AmountBy is null, as it is in the orders that a preset writes to a type that was declared without it.
+	presetAmount string
 }
 
 // Where returns those of the events that also meet some conditions.
@@ -41,6 +43,15 @@ func (e Events) String() string {
 func (e Events) Has(property string, kind schema.Kind) bool {
 	p, _ := e.Type.Prop(property)
 	return p.Type.Kind == kind
+}
+
+// Amount returns the value of the event that has an alias. There must be an AmountBy.
+func (e Events) Amount(alias string) string {
+	amount := alias + "." + Name(e.AmountBy.Name)
+	if e.presetAmount == "" {
+		return amount
+	}
+	return "coalesce(" + amount + ", " + alias + "." + Name(e.presetAmount) + ")"
 }
 
 // Of returns those of the events that name a campaign.
@@ -66,7 +77,7 @@ func (e Events) Unattributed() Events {
 
 // IsPlan says whether the events are the recipients of campaigns: those of SEND CAMPAIGN, or of a TRACK planned with the same properties.
 func (e Events) IsPlan() bool {
-	return (e.Type.Name == PlanEvent || e.Type.Name == "planned") && e.Has("campaign", schema.KindText) && e.Has("held", schema.KindBool)
+	return (e.Type.Name == PlanEvent || e.Type.Name == names.OwnPlanEvent) && e.Has("campaign", schema.KindText) && e.Has("held", schema.KindBool)
 }
 
 // Roles has at least one entry for each event type of a base.
@@ -85,18 +96,24 @@ func (b Base) Roles() (all Roles) {
 		if ev.Object {
 			continue
 		}
-		all = append(all, rolesOf(ev, meaningOf(ev, implied))...)
+		all = append(all, rolesOf(ev, implied[ev.Name])...)
 	}
 	return all
 }
 
-func meaningOf(ev *schema.EventType, implied map[string]schema.Meaning) schema.Meaning {
+// meaningOf completes what a type declares by what its writer implies.
+func meaningOf(ev *schema.EventType, implied schema.Meaning) schema.Meaning {
 	m := ev.Meaning
-	if usual := implied[ev.Name]; m.Role == "" {
-		m.Role = usual.Role
-		m.RoleBy = usual.RoleBy
-		m.AmountBy = cmp.Or(m.AmountBy, usual.AmountBy)
-		m.IgnoreIf = cmp.Or(m.IgnoreIf, usual.IgnoreIf)
+	if m.Role == "" {
+		m.Role = implied.Role
+		m.RoleBy = implied.RoleBy
+	}
+	if usual, _ := ev.Prop("amount"); ev.Meaning.Role == "" || !usual.Type.Numeric() {
+		m.AmountBy = cmp.Or(m.AmountBy, implied.AmountBy)
+	}
+	// A test order is no revenue under any role. Who declares the roles of a provider's reports may want the opens of machines.
+	if ev.Meaning.Role == "" || implied.AmountBy != "" {
+		m.IgnoreIf = cmp.Or(m.IgnoreIf, implied.IgnoreIf)
 	}
 	return m
 }
@@ -119,17 +136,20 @@ func (b Base) impliedMeanings() map[string]schema.Meaning {
 		}
 	}
 	hasOrders := slices.ContainsFunc(b.Schema.Events, func(ev schema.EventType) bool {
-		roles := Roles(rolesOf(&ev, meaningOf(&ev, implied)))
+		roles := Roles(rolesOf(&ev, implied[ev.Name]))
 		return len(roles.With(schema.RoleBought)) > 0
 	})
 	// Beside orders, charges would be the same money again.
-	if !hasOrders {
-		maps.Copy(implied, charges)
+	for target, meaning := range charges {
+		if ev, exists := b.Schema.Event(target); !hasOrders || exists && ev.Meaning.Role != "" && implied[target].Role == "" {
+			implied[target] = meaning
+		}
 	}
 	return implied
 }
 
-func rolesOf(ev *schema.EventType, m schema.Meaning) (all []Events) {
+func rolesOf(ev *schema.EventType, implied schema.Meaning) (all []Events) {
+	m := meaningOf(ev, implied)
 	common := Events{Type: ev}
 	common.Passive = m.Passive || common.IsPlan()
 	if p, _ := ev.Prop(cmp.Or(m.CampaignBy, "campaign")); p.Type.Kind == schema.KindText || p.Type.Kind == schema.KindInt {
@@ -137,6 +157,9 @@ func rolesOf(ev *schema.EventType, m schema.Meaning) (all []Events) {
 	}
 	if p, _ := ev.Prop(cmp.Or(m.AmountBy, "amount")); p.Type.Numeric() {
 		common.AmountBy = p
+	}
+	if p, _ := ev.Prop(implied.AmountBy); p.Type.Numeric() && p.Name != common.AmountBy.Name {
+		common.presetAmount = p.Name
 	}
 	if common.Has(m.IgnoreIf, schema.KindBool) {
 		common.Filter = "NOT coalesce(" + Name(m.IgnoreIf) + ", FALSE)"

@@ -45,6 +45,9 @@ func reportColumns(stmt *ast.Report) []column {
 	if wantsConditions(stmt) {
 		all = append(all, columnsOf(textColumn, "sent_if", "opened_if", "clicked_if", "bought_if", "unsubscribed_if")...)
 	}
+	if report.HasTotal(stmt) {
+		all = append(all, column{"all_revenue", decimalColumn(moneyScale)})
+	}
 	return all
 }
 
@@ -95,6 +98,9 @@ func reportRow(stmt *ast.Report, r *report.Row) []any {
 	}
 	if wantsConditions(stmt) {
 		row = append(row, cellsOf(r.Conditions, counted...)...)
+	}
+	if report.HasTotal(stmt) {
+		row = append(row, decimalOrNil(r.AllRevenue, moneyScale))
 	}
 	return row
 }

@@ -3,15 +3,12 @@ package report
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/musterdb/muster/cluster/api/internal/campaign"
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/schema"
@@ -29,21 +26,22 @@ const maxMailings = 1000
 
 // mailing is a campaign, a flow, or a part of one.
 type mailing struct {
-	name, kind, part string
-	names            []string          // by which reactions name it
-	stored           *catalog.Campaign // nil if only events tell of it
-	began            int64             // ms: the first mail of a stored campaign, in any period
+	owner
+	part   string
+	names  []string          // by which reactions name it
+	stored *catalog.Campaign // nil if only events tell of it
+	began  int64             // ms: the first mail of a stored campaign, in any period
 
 	mails   []campaign.Events
 	heldOut []campaign.Events
 	plan    *campaign.Events // instead of heldOut
 	among   string           // the condition for the contacts of a part, or empty
+
+	followUps []campaign.Events // the second messages of a campaign
+	shared    []string          // the campaigns whose mails have reached further contacts through their addresses
+	span      [2]int64          // ms: its first and its last message; zero until they are known
+	siblings  contest           // among the parts of a flow
 }
-
-// laterStep matches the name of a trigger that goes on from another one.
-var laterStep = regexp.MustCompile(` \(step \d+\)$`)
-
-func flowOf(trigger string) string { return laterStep.ReplaceAllString(trigger, "") }
 
 // mailings returns those that the statement asks for.
 func (r *reporter) mailings(ctx context.Context) ([]mailing, error) {
@@ -56,72 +54,48 @@ func (r *reporter) mailings(ctx context.Context) ([]mailing, error) {
 		return []mailing{m}, err
 	}
 	if r.stmt.Trigger != nil {
-		m, err := r.askedFlow(ctx)
+		m, err := r.askedFlow()
 		return []mailing{m}, err
 	}
 	found, err := r.discover(ctx)
+	all := make([]mailing, len(found))
 	for i := 0; i < len(found) && err == nil; i++ {
-		if m := found[i]; m.kind == kindFlow {
-			found[i] = r.flow(m.name, m.names)
+		if o := found[i]; o.kind == kindFlow {
+			all[i] = r.flow(o.name, r.triggersOf(func(other owner) bool { return other == o }))
 		} else {
-			found[i], _, err = r.campaign(ctx, m.name)
+			all[i], _, err = r.campaign(ctx, o.name)
 		}
 	}
-	return found, err
+	return all, err
 }
 
-// namesIn returns the values by which some mails name their campaign and their trigger.
-func namesIn(mails campaign.Events) (campaignName, trigger string) {
-	campaignName, trigger = "CAST(NULL AS TEXT)", "CAST(NULL AS TEXT)"
-	if mails.CampaignBy.Name != "" {
-		campaignName = campaign.Name(mails.CampaignBy.Name)
+// discover returns the mailings that have mails in the period, the newest first.
+func (r *reporter) discover(ctx context.Context) ([]owner, error) {
+	began := map[owner]int64{}
+	find := func(mails campaign.Events, value string, ownerOf func(string) owner) error {
+		rows, err := r.groups(ctx, mails.Where(r.period), value, "min(time)")
+		for _, row := range rows {
+			o := ownerOf(row[0].S)
+			began[o] = min(cmp.Or(began[o], row[1].I), row[1].I)
+		}
+		return err
 	}
-	if mails.Has("trigger", schema.KindText) {
-		trigger = "trigger"
-	}
-	return campaignName, trigger
-}
-
-// discover returns the names and kinds of the mailings that have mails in the period, the newest first.
-func (r *reporter) discover(ctx context.Context) ([]mailing, error) {
-	found := map[string]mailing{}
-	began := map[string]int64{}
-	for _, mails := range r.roles.With(schema.RoleSent) {
-		campaignName, trigger := namesIn(mails)
-		const most = 4 * maxMailings // each may have several triggers
-		rows, err := r.Rows(ctx, fmt.Sprintf("SELECT %s AS named, %s AS sender, min(time) %s GROUP BY 1, 2 LIMIT %d", campaignName, trigger, from(mails.Where(r.period)), most))
+	for _, t := range r.mailTypes {
+		err := find(t.byTrigger, triggerOf(t.Events), func(trigger string) owner { return r.owners[trigger] })
+		if err == nil {
+			err = find(t.byName, campaignOf(t.Events, ""), func(name string) owner { return owner{name, kindCampaign} })
+		}
 		if err != nil {
 			return nil, err
 		}
-		for _, row := range rows {
-			name, isFlow := r.mailingOf(bind.ValueText(row[0]), row[1].S)
-			m := found[name]
-			m.name = name
-			if isFlow {
-				m.kind = kindFlow
-				m.names = append(m.names, row[1].S)
-			}
-			found[name] = m
-			began[name] = min(cmp.Or(began[name], row[2].I), row[2].I)
-		}
-		if len(rows) == most || len(found) > maxMailings {
-			return nil, diag.New(diag.Limit, diag.Span{}, "a report has at most %d campaigns and flows", maxMailings).WithHint("shorten the period: WITH (since = now() - 30d)")
-		}
 	}
-	delete(found, "")
-	return slices.SortedFunc(maps.Values(found), func(a, b mailing) int {
-		return cmp.Or(cmp.Compare(began[b.name], began[a.name]), cmp.Compare(a.name, b.name))
+	delete(began, owner{}) // a trigger has recorded its first mail during the report
+	if len(began) > maxMailings {
+		return nil, diag.New(diag.Limit, diag.Span{}, "a report has at most %d campaigns and flows", maxMailings).WithHint("shorten the period: WITH (since = now() - 30d)")
+	}
+	return slices.SortedFunc(maps.Keys(began), func(a, b owner) int {
+		return cmp.Or(cmp.Compare(began[b], began[a]), cmp.Compare(a.name, b.name), cmp.Compare(a.kind, b.kind))
 	}), nil
-}
-
-// mailingOf returns what a mail belongs to that names a campaign and a trigger, either of which may be empty.
-func (r *reporter) mailingOf(campaignName, trigger string) (name string, isFlow bool) {
-	if owner, owned := campaign.OfTrigger(trigger); owned && campaignName == "" {
-		if stored, _ := r.Node.Catalog().Campaign(r.Schema.Base, owner); stored != nil {
-			return owner, false
-		}
-	}
-	return cmp.Or(campaignName, flowOf(trigger)), campaignName == ""
 }
 
 func from(events campaign.Events) string {
@@ -130,62 +104,66 @@ func from(events campaign.Events) string {
 
 // campaign returns the mailing of a campaign, and whether the base knows anything of it.
 func (r *reporter) campaign(ctx context.Context, name string) (m mailing, known bool, _ error) {
-	m = mailing{name: name, kind: kindCampaign, names: []string{name}}
+	m = mailing{owner: owner{name, kindCampaign}, names: []string{name}}
 	m.stored, _ = r.Node.Catalog().Campaign(r.Schema.Base, name)
-	var recorded []campaign.Events
+	if err := r.findMails(ctx, &m); err != nil {
+		return m, false, err
+	}
 	for _, e := range r.roles {
-		if !e.IsPlan() && e.Role != schema.RoleSent && e.Role != schema.RoleHeldOut {
+		if !e.IsPlan() && e.Role != schema.RoleHeldOut {
 			continue
 		}
-		named, own := e.Of(name), e.Where("FALSE")
-		if m.stored != nil && e.Has("trigger", schema.KindText) {
-			own = e.Where(campaign.FirstMails(name))
-		}
-		found, err := r.totals(ctx, "TRUE", countOf("DID "+named.String()), "min(first("+own.String()+").time)")
+		named := e.Of(name)
+		found, err := r.totals(ctx, "DID "+named.String(), "count(*)", countOf("DID "+named.Where(isDuplicate(e)).String()))
 		switch {
 		case err != nil:
 			return m, false, err
-		case found[1].I > 0:
-			m.began = found[1].I
-			recorded = append(recorded, own.Where(r.period))
 		case found[0].I == 0:
 		case e.IsPlan():
 			m.plan = &named
-		case e.Role == schema.RoleSent:
-			m.mails = append(m.mails, named.Where(r.period))
 		default:
 			m.heldOut = append(m.heldOut, named.Where(r.period))
 		}
-	}
-	// A provider's reports of the same mails may have gone to another contact of the address.
-	if recorded != nil {
-		m.mails = recorded
+		if found[1].I > 0 && m.began != 0 {
+			m.shared = m.names
+		}
 	}
 	return m, m.stored != nil || m.plan != nil || m.mails != nil, nil
 }
 
-// askedFlow returns the mailing of REPORT TRIGGER.
-func (r *reporter) askedFlow(ctx context.Context) (mailing, error) {
-	name := r.stmt.Trigger
-	triggers := []string{name.Name}
-	for _, mails := range r.roles.With(schema.RoleSent) {
-		if !mails.Has("trigger", schema.KindText) {
+// findMails adds those of a campaign to its mailing.
+func (r *reporter) findMails(ctx context.Context, m *mailing) error {
+	triggers := r.triggersOf(func(o owner) bool { return o == m.owner })
+	for _, t := range r.mailTypes {
+		mails := t.byName.Of(m.name)
+		isRecorded := triggers != nil && t.Has("trigger", schema.KindText)
+		if isRecorded {
+			mails = t.Where(campaign.FirstMails(m.name))
+		}
+		first, err := r.Row(ctx, "SELECT min(time) "+from(mails.Where("time <= now()")))
+		if err != nil {
+			return err
+		}
+		if first[0].Null() {
 			continue
 		}
-		similar := mails.Where("trigger STARTS WITH " + campaign.Text(name.Name))
-		rows, err := r.Rows(ctx, fmt.Sprintf("SELECT trigger %s GROUP BY 1 LIMIT %d", from(similar), maxMailings))
-		if err != nil {
-			return mailing{}, err
-		}
-		for _, row := range rows {
-			if row[0].S == name.Name || flowOf(row[0].S) == name.Name {
-				triggers = append(triggers, row[0].S)
-			}
+		m.mails = append(m.mails, mails.Where(r.period))
+		if isRecorded {
+			m.began = first[0].I
+			m.followUps = append(m.followUps, t.Where(campaign.Among("trigger", triggers...), "NOT "+campaign.FirstMails(m.name), r.period))
 		}
 	}
-	m := r.flow(name.Name, triggers)
+	return nil
+}
+
+// askedFlow returns the mailing of REPORT TRIGGER.
+func (r *reporter) askedFlow() (mailing, error) {
+	name := r.stmt.Trigger
+	triggers := r.triggersOf(func(o owner) bool { return o == owner{name.Name, kindFlow} })
+	_, hasMails := r.owners[name.Name]
+	m := r.flow(name.Name, append(triggers, name.Name))
 	switch t := r.Node.Catalog().Trigger(r.Schema.Base, name.Name); {
-	case len(triggers) > 1:
+	case hasMails, triggers != nil:
 	case t == nil:
 		return m, diag.New(diag.Name, name.At, "there is no trigger %s, and no recorded mail names it", phrase.Name(name.Name)).WithHint("SHOW TRIGGERS lists those there are")
 	case !slices.ContainsFunc(m.mails, func(e campaign.Events) bool { return e.Type.Name == t.Rules().Record }):
@@ -195,18 +173,58 @@ func (r *reporter) askedFlow(ctx context.Context) (mailing, error) {
 }
 
 func (r *reporter) flow(name string, triggers []string) mailing {
-	m := mailing{name: name, kind: kindFlow, names: slices.Compact(slices.Sorted(slices.Values(triggers)))}
-	for _, e := range r.roles {
-		own := e.Where(campaign.Among("trigger", m.names...), r.period)
+	m := mailing{owner: owner{name, kindFlow}, names: slices.Compact(slices.Sorted(slices.Values(triggers)))}
+	own := campaign.AllOf(campaign.Among("trigger", m.names...), r.period)
+	for _, t := range r.mailTypes {
 		switch {
-		case !e.Has("trigger", schema.KindText):
-		case e.Role == schema.RoleSent:
-			m.mails = append(m.mails, own)
-		case e.Role == schema.RoleHeldOut:
-			m.heldOut = append(m.heldOut, own)
+		case !t.Has("trigger", schema.KindText):
+		case r.stmt.Trigger != nil:
+			m.mails = append(m.mails, t.Where(own))
+		default: // the campaigns that it has sent have their own rows
+			m.mails = append(m.mails, t.byTrigger.Where(own))
+		}
+	}
+	for _, e := range r.roles.With(schema.RoleHeldOut) {
+		if e.Has("trigger", schema.KindText) {
+			m.heldOut = append(m.heldOut, e.Where(own))
 		}
 	}
 	return m
+}
+
+// isDuplicate returns the condition for the contacts of a plan who share the address of a recipient.
+func isDuplicate(plans campaign.Events) string {
+	if plans.Type.Name != campaign.PlanEvent || !plans.Has("duplicate", schema.KindBool) {
+		return "FALSE"
+	}
+	return "coalesce(duplicate, FALSE)"
+}
+
+// united returns one selector for each type.
+func united(events []campaign.Events) (all []campaign.Events) {
+	filters := map[schema.EventID][]string{}
+	for _, e := range events {
+		if e.Filter == "FALSE" || strings.HasSuffix(e.Filter, " AND FALSE") {
+			continue
+		}
+		if filters[e.Type.ID] == nil {
+			all = append(all, e)
+		}
+		filters[e.Type.ID] = append(filters[e.Type.ID], "("+cmp.Or(e.Filter, "TRUE")+")")
+	}
+	for i := range all {
+		if several := filters[all[i].Type.ID]; len(several) > 1 {
+			all[i].Filter = campaign.AnyOf(several...)
+		}
+	}
+	return all
+}
+
+func allWhere(events []campaign.Events, condition string) (all []campaign.Events) {
+	for _, e := range events {
+		all = append(all, e.Where(condition))
+	}
+	return all
 }
 
 // each writes the selector of each of some events between two texts.

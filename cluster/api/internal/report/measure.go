@@ -1,16 +1,21 @@
 package report
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/big"
 	"slices"
 	"strings"
 
+	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/zeebo/xxh3"
+
 	"github.com/musterdb/muster/cluster/api/internal/campaign"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -18,39 +23,102 @@ import (
 func (r *reporter) measure(ctx context.Context, m mailing) (*Row, error) {
 	mailed := campaign.AllOf(did(m.mails, ""), m.among)
 	row := &Row{Name: m.name, Kind: m.kind, Part: m.part, Contacts: map[schema.Role]int64{}, Conditions: map[schema.Role]string{schema.RoleSent: mailed}}
-	mails, revenue := "1", r.spentAfter(firstTime(m.mails))
+	mails := "1"
 	if m.kind != kindCampaign {
-		mails, revenue = strings.Join(append(each(m.mails, "count(", ")"), "0"), " + "), "0"
+		mails = strings.Join(append(each(m.mails, "count(", ")"), "0"), " + ")
 	}
-	columns := []string{"min(" + firstTime(m.mails) + ")", "sum(" + mails + ")", "sum(" + revenue + ")", "count(*)"}
-	counted := []schema.Role{schema.RoleSent}
-	for _, role := range Reactions {
-		if reactions := r.reactions(m, role); reactions != nil {
-			counted = append(counted, role)
-			columns = append(columns, countOf(campaign.AnyOf(reactions...)))
-			row.Conditions[role] = campaign.AllOf(mailed, campaign.AnyOf(reactions...))
-		}
-	}
-	totals, err := r.totals(ctx, mailed, columns...)
+	totals, err := r.totals(ctx, mailed, "min("+firstTime(m.mails)+")", "sum("+mails+")", "count(*)")
 	if err != nil {
 		return nil, err
 	}
 	row.Began = totals[0].I
 	row.Mails = totals[1].I
-	for i, role := range counted {
-		row.Contacts[role] = totals[3+i].I
-	}
-	if err := r.addRefusals(ctx, m, row); err != nil {
+	row.Contacts[schema.RoleSent] = totals[2].I
+	m.span, err = r.spanOf(ctx, m.messages())
+	if err != nil {
 		return nil, err
 	}
-	switch {
-	case len(r.sales()) == 0:
-	case m.kind == kindCampaign:
-		row.Revenue = numberOf(totals[2])
-	default:
-		row.Revenue, err = r.revenueAfterAny(ctx, m)
+	for _, role := range Reactions {
+		if err := r.countReactions(ctx, m, role, row); err != nil {
+			return nil, err
+		}
+		if len(r.roles.With(role)) > 0 {
+			row.Conditions[role] = campaign.AllOf(mailed, r.reacted(m, role))
+		}
 	}
+	row.Revenue, err = r.revenue(ctx, r.credits(m, campaign.Events{Role: schema.RoleBought}))
 	return row, err
+}
+
+func (r *reporter) spanOf(ctx context.Context, mails []campaign.Events) (span [2]int64, _ error) {
+	for _, e := range mails {
+		times, err := r.Row(ctx, "SELECT min(time), max(time) "+from(e.Where("time <= now()")))
+		if err != nil {
+			return span, err
+		}
+		if !times[0].Null() {
+			span = [2]int64{min(cmp.Or(span[0], times[0].I), times[0].I), max(span[1], times[1].I)}
+		}
+	}
+	return span, nil
+}
+
+// countReactions adds to a row how many contacts have reacted in one way, unless the base cannot know.
+func (r *reporter) countReactions(ctx context.Context, m mailing, role schema.Role, row *Row) (err error) {
+	var lists []*plan.Query
+	if role == schema.RoleUnsubscribed {
+		lists, err = r.refusals(m)
+		if err != nil {
+			return err
+		}
+	}
+	reactions := r.roles.With(role)
+	for _, e := range reactions {
+		credited := from(e.Where("time <= now()", r.credits(m, e)))
+		if len(reactions) == 1 && lists == nil {
+			count, err := r.Row(ctx, "SELECT count(DISTINCT contact) "+credited)
+			if err == nil {
+				row.Contacts[role] = count[0].I
+			}
+			return err
+		}
+		q, err := r.Query("SELECT contact " + credited)
+		if err != nil {
+			return err
+		}
+		lists = append(lists, q)
+	}
+	if lists != nil {
+		row.Contacts[role], err = r.countUnion(ctx, lists)
+	}
+	return err
+}
+
+// countUnion counts the different contacts that some queries list.
+func (r *reporter) countUnion(ctx context.Context, lists []*plan.Query) (int64, error) {
+	var hashes []uint64
+	compact := func() {
+		slices.Sort(hashes)
+		hashes = slices.Compact(hashes)
+	}
+	for _, q := range lists {
+		err := r.Node.SelectLent(ctx, q, r.Schema, func(rec arrow.Record) error {
+			rows := int(rec.NumRows())
+			if len(hashes)+rows > cap(hashes) { // memory grows with the contacts, and not with their events
+				compact()
+				hashes = slices.Grow(hashes, len(hashes)+rows)
+			}
+			for i := range rows {
+				hashes = append(hashes, xxh3.HashString(rec.Column(0).ValueStr(i)))
+			}
+			return nil
+		})
+		if err != nil {
+			return 0, err
+		}
+	}
+	compact()
+	return int64(len(hashes)), nil
 }
 
 func countOf(condition string) string { return "count(*) FILTER (WHERE " + condition + ")" }
@@ -72,64 +140,6 @@ func numberOf(v schema.Value) *big.Rat {
 	return new(big.Rat)
 }
 
-func (r *reporter) window() string { return " WITHIN " + calendar.FormatDuration(r.within) }
-
-// reactions returns the conditions of which one holds for who has reacted in some way, or nil if that cannot be known. An event that
-// names the mailing counts whenever it comes. Other events, and all purchases, count by their time.
-func (r *reporter) reactions(m mailing, role schema.Role) (conditions []string) {
-	for _, e := range r.roles.With(role) {
-		if role == schema.RoleBought || m.kind == kindTotal || e.CampaignBy.Name == "" {
-			conditions = append(conditions, r.follows(m, e))
-			continue
-		}
-		conditions = append(conditions, r.follows(m, e.Unattributed()))
-		for _, name := range m.names {
-			if m.kind == kindCampaign {
-				conditions = append(conditions, "DID "+e.Of(name).String())
-			} else { // the name is also that of other steps and periods
-				conditions = append(conditions, r.follows(m, e.Of(name)))
-			}
-		}
-	}
-	return conditions
-}
-
-// follows returns the condition that one of some events has come in time after a mail.
-func (r *reporter) follows(m mailing, e campaign.Events) string {
-	if m.kind == kindCampaign {
-		return "DID " + e.String() + r.window() + " AFTER " + firstTime(m.mails)
-	}
-	return campaign.AnyOf(each(m.mails, "DID SEQUENCE (", " AS this_mail THEN "+e.Where("time > this_mail.time").String()+r.window()+")")...)
-}
-
-// sales returns the purchases that have amounts.
-func (r *reporter) sales() []campaign.Events {
-	return slices.DeleteFunc(r.roles.With(schema.RoleBought), func(e campaign.Events) bool { return e.AmountBy.Name == "" })
-}
-
-// spentAfter returns what a contact has spent in time after an instant.
-func (r *reporter) spentAfter(start string) string {
-	sums := []string{"0"}
-	for _, e := range r.sales() {
-		sums = append(sums, fmt.Sprintf("coalesce(sum(%s.%s%s AFTER %s), 0)", e, campaign.Name(e.AmountBy.Name), r.window(), start))
-	}
-	return strings.Join(sums, " + ")
-}
-
-// revenueAfterAny adds up the purchases that follow one of the mails, each once.
-func (r *reporter) revenueAfterAny(ctx context.Context, m mailing) (*big.Rat, error) {
-	revenue := new(big.Rat)
-	for _, sales := range r.sales() {
-		sales = sales.Where(did(m.mails, r.window()+" BEFORE this_event.time"), m.among)
-		sum, err := r.Row(ctx, fmt.Sprintf("SELECT sum(this_event.%s) %s", campaign.Name(sales.AmountBy.Name), from(sales)))
-		if err != nil {
-			return nil, err
-		}
-		revenue.Add(revenue, numberOf(sum[0]))
-	}
-	return revenue, nil
-}
-
 // group is the targeted or the held-out contacts of a mailing.
 type group struct {
 	contacts, buyers, earlierBuyers int64
@@ -142,11 +152,14 @@ func (r *reporter) groupOf(ctx context.Context, m mailing, members, start string
 	purchases := r.roles.With(schema.RoleBought)
 	totals, err := r.totals(ctx, campaign.AllOf(members, m.among), "count(*)",
 		countOf(did(purchases, r.window()+" AFTER "+start)), countOf(did(purchases, " WITHIN 30d BEFORE "+start)),
-		"min("+start+")", "max("+start+")", "sum("+r.spentAfter(start)+")")
-	if err != nil {
+		"min("+start+")", "max("+start+")")
+	if err != nil || totals[0].I == 0 {
 		return group{}, err
 	}
-	return group{totals[0].I, totals[1].I, totals[2].I, totals[3].I, totals[4].I, numberOf(totals[5])}, nil
+	inSpan := fmt.Sprintf("time > %s AND time <= %s", campaign.Instant(totals[3].I), campaign.Instant(min(totals[4].I+r.within, r.Options.Clock)))
+	inWindow := fmt.Sprintf("%s > %s AND %[1]s <= %[2]s + %s", reactionTime, start, calendar.FormatDuration(r.within))
+	spent, err := r.revenue(ctx, campaign.AllOf(inSpan, members, m.among, inWindow))
+	return group{totals[0].I, totals[1].I, totals[2].I, totals[3].I, totals[4].I, spent}, err
 }
 
 // groupsOf measures both groups. With a plan these are all who were planned, each from the time at which the mail was due: who has
@@ -154,7 +167,8 @@ func (r *reporter) groupOf(ctx context.Context, m mailing, members, start string
 func (r *reporter) groupsOf(ctx context.Context, m mailing) (targeted, held group, err error) {
 	isTargeted, targetedStart := did(m.mails, ""), firstTime(m.mails)
 	isHeld, heldStart := did(m.heldOut, "")+" AND NOT "+isTargeted, firstTime(m.heldOut)
-	if p := m.plan; p != nil {
+	if m.plan != nil {
+		p := m.plan.Where(unless(isDuplicate(*m.plan)))
 		isTargeted = "DID " + p.Where("NOT held").String()
 		isHeld = "DID " + p.Where("held").String() + " AND NOT " + isTargeted
 		heldStart = fmt.Sprintf("last(%s).time", p)

@@ -106,16 +106,36 @@ func (r *reporter) byProperty(ctx context.Context, m mailing, property string) (
 		m.among = did(byValue[value], "")
 		parts = append(parts, m)
 	}
+	if m.kind == kindFlow { // a contact may have mails in several parts
+		for i := range parts {
+			ofPart := campaign.Roles(byValue[parts[i].part])
+			parts[i].mails = united(ofPart.With(schema.RoleSent))
+			parts[i].heldOut = united(ofPart.With(schema.RoleHeldOut))
+		}
+		shareReactions(parts)
+	}
 	return parts, nil
+}
+
+// shareReactions has the parts of a flow compete for each reaction. At one instant the later part wins.
+func shareReactions(parts []mailing) {
+	var all []campaign.Events
+	for i := range slices.Backward(parts) {
+		parts[i].siblings.above = united(all)
+		all = append(all, parts[i].mails...)
+	}
+	for i := range parts {
+		parts[i].siblings.all = united(all)
+	}
 }
 
 // bySteps cuts a flow by the steps of its mails. The hold-out is that of the whole flow, so no step has it.
 func (r *reporter) bySteps(ctx context.Context, m mailing) (parts []mailing, _ error) {
 	byStep := map[int64][]campaign.Events{}
 	for _, mails := range m.mails {
-		step := "1 + 0"
+		step := "CAST(NULL AS INT)"
 		if mails.Has("step", schema.KindInt) {
-			step = "coalesce(step, 1)"
+			step = "step"
 		}
 		rows, err := r.Rows(ctx, fmt.Sprintf("SELECT trigger, %s AS number %s GROUP BY 1, 2 LIMIT %d", step, from(mails), maxMailings))
 		if err != nil {
@@ -123,7 +143,12 @@ func (r *reporter) bySteps(ctx context.Context, m mailing) (parts []mailing, _ e
 		}
 		for _, row := range rows {
 			trigger, number := row[0].S, row[1].I
-			own := mails.Where("trigger = "+campaign.Text(trigger), fmt.Sprintf("%s = %d", step, number))
+			ofStep := fmt.Sprintf("%s = %d", step, number)
+			if row[1].Null() {
+				ofStep, number = step+" IS NULL", 1
+				r.warnOfUnknownSteps(trigger)
+			}
+			own := mails.Where("trigger = "+campaign.Text(trigger), ofStep)
 			_, _ = fmt.Sscanf(laterStep.FindString(trigger), " (step %d)", &number) // most names have none
 			byStep[number] = append(byStep[number], own)
 		}
@@ -131,10 +156,18 @@ func (r *reporter) bySteps(ctx context.Context, m mailing) (parts []mailing, _ e
 	m.heldOut = nil
 	for _, number := range slices.Sorted(maps.Keys(byStep)) {
 		m.part = strconv.FormatInt(number, 10)
-		m.mails = byStep[number]
+		m.mails = united(byStep[number])
 		parts = append(parts, m)
 	}
+	shareReactions(parts)
 	return parts, nil
+}
+
+func (r *reporter) warnOfUnknownSteps(trigger string) {
+	if t := r.Node.Catalog().Trigger(r.Schema.Base, trigger); t != nil && len(t.Rules().Steps) > 0 {
+		r.warn("some mails of " + phrase.Name(trigger) + " were recorded without their step, and count as step 1; later ones have it if " +
+			phrase.Name(t.Rules().Record) + " has the property step INT")
+	}
 }
 
 // bySegments cuts a mailing by who was in some segments just before it was sent. A flow has no such instant, so its contacts count as

@@ -1,8 +1,8 @@
 // Package report computes REPORT from the events that have roles. It writes ordinary queries, which are bound as the caller's, and
 // stores nothing.
 //
-// A mailing is a campaign or a flow (mailing.go). BY cuts it into parts (parts.go), each of which is measured (measure.go) and compared
-// with its hold-out (lift.go).
+// A mailing is a campaign or a flow (mailing.go), and each mail belongs to one (senders.go). BY cuts it into parts (parts.go), each of
+// which is credited with reactions (credit.go), measured (measure.go) and compared with its hold-out (lift.go).
 package report
 
 import (
@@ -10,6 +10,7 @@ import (
 	"context"
 	"math/big"
 	"slices"
+	"strings"
 
 	"github.com/musterdb/muster/cluster/api/internal/campaign"
 	"github.com/musterdb/muster/query/ast"
@@ -29,6 +30,7 @@ type Row struct {
 	Contacts   map[schema.Role]int64
 	Conditions map[schema.Role]string // for these contacts
 	Revenue    *big.Rat               // nil if no event has an amount
+	AllRevenue *big.Rat               // of the period, after a mail or not; only the total has it
 
 	Comparison   Comparison
 	AddedRevenue *big.Rat
@@ -45,16 +47,30 @@ type reporter struct {
 	within int64  // ms after a mail in which an event counts that names no campaign
 	period string // the condition for the time of mails, or empty
 	warn   func(string)
+
+	bounds       []string // of the period, each a comparison without its left side
+	lastMailOnly bool     // mailings compete for a reaction, as the steps of a flow always do
+
+	senders
+	duplicates []campaign.Events // the plans of those who share a recipient's address; nil if there are none
+	currencies map[string]bool   // some of those whose amounts were added
 }
 
 // Rows answers a REPORT.
 func Rows(ctx context.Context, b campaign.Base, stmt *ast.Report, warn func(string)) (rows []*Row, _ error) {
-	r := &reporter{Base: b, stmt: stmt, roles: b.Roles(), warn: warn}
+	r := &reporter{Base: b, stmt: stmt, roles: b.Roles(), warn: warn, currencies: map[string]bool{}}
+	defer r.warnOfCurrencies()
 	if err := r.readOptions(); err != nil {
 		return nil, err
 	}
 	segments, err := r.segments()
 	if err != nil {
+		return nil, err
+	}
+	if err := r.findSenders(ctx); err != nil {
+		return nil, err
+	}
+	if err := r.findDuplicates(ctx); err != nil {
 		return nil, err
 	}
 	mailings, err := r.mailings(ctx)
@@ -71,22 +87,32 @@ func Rows(ctx context.Context, b campaign.Base, stmt *ast.Report, warn func(stri
 	if len(r.roles.With(schema.RoleBought)) == 0 {
 		warn("no event type has the role bought, so there is no revenue and no lift; declare it, as in ALTER EVENT purchase WITH (role = bought)")
 	}
-	isSplit := stmt.By != ast.NoSplit || segments != nil
-	if stmt.Campaign != nil || stmt.Trigger != nil || isSplit {
+	if !HasTotal(stmt) {
 		return rows, nil
 	}
-	total, err := r.total(ctx, rows)
+	total, err := r.total(ctx, mailings, rows)
 	return append(rows, total), err
+}
+
+// HasTotal says whether a report ends with the row of the total.
+func HasTotal(stmt *ast.Report) bool {
+	return stmt.Campaign == nil && stmt.Trigger == nil && stmt.By == ast.NoSplit && len(stmt.Segments) == 0 && stmt.Waterfall == nil
 }
 
 func (r *reporter) readOptions() error {
 	o := campaign.ReadOptions(r.stmt.Options, r.Options.Params)
 	r.within = cmp.Or(o.Duration("within"), 7*calendar.Day)
 	if o.Has("since") {
-		r.period = "time >= " + campaign.Instant(o.Instant("since", r.Base))
+		r.bounds = append(r.bounds, " >= "+campaign.Instant(o.Instant("since", r.Base)))
 	}
 	if o.Has("before") {
-		r.period = campaign.AllOf(r.period, "time < "+campaign.Instant(o.Instant("before", r.Base)))
+		r.bounds = append(r.bounds, " < "+campaign.Instant(o.Instant("before", r.Base)))
+	}
+	r.period = r.periodOf("time")
+	attribution := strings.ToLower(o.Word("attribution"))
+	r.lastMailOnly = attribution == "last_mail"
+	if o.Has("attribution") && !r.lastMailOnly && attribution != "any_mail" {
+		o.Refuse("attribution", "is any_mail or last_mail", "write attribution = last_mail to count each purchase for one mail alone")
 	}
 	if !o.Has("goal") {
 		return o.Err
@@ -100,6 +126,14 @@ func (r *reporter) readOptions() error {
 	goal.Role = schema.RoleBought
 	r.roles = append(slices.DeleteFunc(r.roles, func(e campaign.Events) bool { return e.Role == schema.RoleBought }), goal)
 	return o.Err
+}
+
+// periodOf returns the condition that a time is in the period, or nothing.
+func (r *reporter) periodOf(time string) (condition string) {
+	for _, bound := range r.bounds {
+		condition = campaign.AllOf(condition, time+bound)
+	}
+	return condition
 }
 
 func (r *reporter) rowsOf(ctx context.Context, m mailing, segments []segment) (rows []*Row, _ error) {
@@ -143,20 +177,20 @@ func compareVariants(rows []*Row) {
 }
 
 // total measures all mails of the period together, so that each contact and each purchase counts once.
-func (r *reporter) total(ctx context.Context, rows []*Row) (*Row, error) {
-	all := mailing{kind: kindTotal}
-	for _, mails := range r.roles.With(schema.RoleSent) {
-		campaignName, trigger := namesIn(mails)
-		all.mails = append(all.mails, mails.Where(r.period, campaign.AnyOf(campaignName+" IS NOT NULL", trigger+" IS NOT NULL")))
+func (r *reporter) total(ctx context.Context, mailings []mailing, rows []*Row) (*Row, error) {
+	all := mailing{owner: owner{kind: kindTotal}, mails: allWhere(r.allMails(), r.period)}
+	for _, m := range mailings {
+		all.shared = append(all.shared, m.shared...)
 	}
 	total, err := r.measure(ctx, all)
 	if err != nil {
 		return nil, err
 	}
-	// Events would count twice the mails that a provider reports too.
+	// A campaign counts only a contact's first message.
 	total.Mails = 0
 	for _, row := range rows {
 		total.Mails += row.Mails
 	}
-	return total, nil
+	total.AllRevenue, err = r.revenue(ctx, r.period)
+	return total, err
 }

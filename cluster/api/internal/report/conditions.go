@@ -1,0 +1,47 @@
+package report
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/musterdb/muster/cluster/api/internal/campaign"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// The option conditions writes the rule of credit.go as conditions on contacts, which segments and campaigns can store. These cannot look
+// back from a reaction, so they know neither keys nor shared addresses, and miss a reaction at the very instant of a rival mail.
+
+// reacted returns the condition for who has reacted in some way.
+func (r *reporter) reacted(m mailing, role schema.Role) string {
+	var ways []string
+	for _, e := range r.roles.With(role) {
+		if role == schema.RoleBought || m.kind == kindTotal || e.CampaignBy.Name == "" {
+			ways = append(ways, r.reactedInTime(m, e))
+			continue
+		}
+		ways = append(ways, r.reactedInTime(m, e.Unattributed()))
+		for _, name := range m.names {
+			if m.kind == kindCampaign {
+				ways = append(ways, "coalesce(last("+e.Of(name).String()+").time, "+never+") >= "+m.earliestReaction())
+			} else {
+				own, rivals := m.namedBy(name)
+				ways = append(ways, r.sequences(own, rivals, e.Of(name)))
+			}
+		}
+	}
+	return campaign.AnyOf(ways...)
+}
+
+func (r *reporter) reactedInTime(m mailing, e campaign.Events) string {
+	if m.kind == kindCampaign && !r.lastMailOnly {
+		return "DID " + e.String() + r.window() + " AFTER " + firstTime(m.mails)
+	}
+	return r.sequences(m.messages(), r.rivalsOf(m), e)
+}
+
+// sequences returns the condition that a reaction has come in time after one of some mails, and before any rival.
+func (r *reporter) sequences(own []campaign.Events, rivals contest, e campaign.Events) string {
+	const later = "time > this_mail.time"
+	between := strings.Join(each(united(slices.Concat(allWhere(rivals.all, later), rivals.above)), " THEN NOT ", ""), "")
+	return campaign.AnyOf(each(own, "DID SEQUENCE (", " AS this_mail"+between+" THEN "+e.Where(later).String()+r.window()+")")...)
+}
