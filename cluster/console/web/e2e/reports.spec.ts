@@ -3,8 +3,8 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import type { Page } from '@playwright/test';
 import { program } from '../scripts/muster.js';
-import { clientOf, expect } from './harness';
-import { expectSoon, hoursAgo, region, test } from './mailing';
+import { clientOf, createBase, expect } from './harness';
+import { expectSoon, figure, hoursAgo, region, test } from './mailing';
 import { cellsOf } from './reading';
 import { startServer } from './server';
 
@@ -104,3 +104,56 @@ test(
     }
   },
 );
+
+test('the rows of Home and of a flow add up to their totals', async ({ page, receiver }) => {
+  const client = await createBase(
+    'adding_up',
+    'CREATE EVENT sent (campaign TEXT) WITH (role = sent)',
+    'CREATE EVENT purchase (amount INT) WITH (role = bought)',
+    'CREATE EVENT cart',
+    `CREATE TRIGGER carts ON EVENT cart POST '${receiver.url}' WITH (record = sent) THEN AFTER 1d THEN AFTER 1d`,
+  );
+  const campaigns = ['a', 'b', 'c', 'd', 'e', 'f'];
+  const steps = ['1', '2', '3'];
+  const contacts = Array.from({ length: 30 }, (_, i) => i);
+  // Each contact gets the nine mails in another order, at even hours, and buys at odd ones.
+  const mails = contacts.flatMap((i) => [...campaigns, ...steps].map((name, k) => ({ i, name, hours: 200 + 2 * ((7 * i + 11 * k) % 53) })));
+  const purchases = contacts.flatMap((i) => [0, 1, 2].map((k) => ({ i, amount: 10 + i + k, hours: 1 + 2 * ((17 * i + 59 * k) % 160) })));
+  const post = <T extends { i: number; hours: number }>(type: string, rows: T[], valuesOf: (row: T) => object) =>
+    client.post(
+      client.basePath('events', type),
+      rows.map((row) => ({ contact: `c${row.i}`, time: hoursAgo(row.hours), ...valuesOf(row) })),
+    );
+  await post('sent', mails, ({ name }) => (steps.includes(name) ? { trigger: 'carts', step: Number(name) } : { campaign: name }));
+  await post('purchase', purchases, ({ amount }) => ({ amount }));
+
+  const sum = (amounts: number[]) => amounts.reduce((total, amount) => total + amount, 0);
+  const newestFirst = [...mails].sort((a, b) => a.hours - b.hours);
+  const revenueOf = (names: string[]) =>
+    sum(
+      purchases.map(({ i, hours, amount }) => {
+        const last = newestFirst.find((mail) => mail.i === i && mail.hours > hours && mail.hours <= hours + 7 * 24);
+        return last && names.includes(last.name) ? amount : 0;
+      }),
+    );
+  const numberIn = (text = '') => Number(text.replaceAll(',', ''));
+  const shown = async (card: string, label: string) => numberIn(await figure(region(page, card), label).innerText());
+  const revenues = async (table: string) =>
+    (await cellsOf(page, table)).map((cells) => ({ name: cells[0]?.trim() ?? '', revenue: numberIn(cells.at(-2)) }));
+
+  await page.goto('/#/?base=adding_up');
+  const total = await shown('Mail and revenue', 'Revenue');
+  expect(total).toBe(revenueOf([...campaigns, ...steps]));
+  expect(await shown('Mail and revenue', 'All revenue')).toBe(sum(purchases.map(({ amount }) => amount)));
+  const rows = await revenues('Newest campaigns and flows');
+  expect(sum(rows.map(({ revenue }) => revenue))).toBe(total);
+  expect(rows.pop()?.name).toBe('3 others');
+  for (const { name, revenue } of rows) expect(revenue).toBe(revenueOf(name === 'carts' ? steps : [name]));
+
+  await page.goto('/#/triggers/saved/carts?base=adding_up');
+  expect(await shown('Results', 'Revenue')).toBe(revenueOf(steps));
+  await expectSoon(
+    () => revenues('Results by group'),
+    steps.map((name) => ({ name, revenue: revenueOf([name]) })),
+  );
+});

@@ -7,7 +7,7 @@ import { DaysField, useDays } from './days';
 import { Several } from './inputs';
 import { Lift, verdictOf } from './Lift';
 import './mail.css';
-import { ResultFigures, useResultColumns } from './numbers';
+import { ResultFigures, byLastMail, useResultColumns } from './numbers';
 import { typeOf, useRoles, withRole } from './roles';
 
 /** Results take more to count than a state, so they are renewed less often. */
@@ -28,7 +28,7 @@ interface Props {
 export function Report({ subject, splits, isSending, children }: Props) {
   const days = useDays();
   const everyMs = isSending ? whileBehindMs : resultsEveryMs;
-  const statementBy = (split: string) => `REPORT ${subject}${split && ` BY ${split}`} WITH (within = ${days}d, conditions)`;
+  const statementBy = (split: string) => `REPORT ${subject}${split && ` BY ${split}`} WITH (within = ${days}d, ${byLastMail}, conditions)`;
   const report = useQuery(statementBy(''), { everyMs });
   const row = report.data && records(report.data).find(({ sent }) => Number(sent) > 0);
   return (
@@ -61,8 +61,8 @@ function Results({ row, days }: { row: Row; days: number }) {
         </Notice>
       )}
       <p className="muted small">
-        Each contact counts once. Purchases count for {formatCount(days, 'day')} after the mail. Opens and clicks count if your mail tool
-        reports them for the campaign “<Plain>{textOf(row.name)}</Plain>”.
+        Each contact counts once. A purchase counts for the last mail of the {formatCount(days, 'day')} before it, without refunds taken
+        off. Opens and clicks count if your mail tool reports them for the campaign “<Plain>{textOf(row.name)}</Plain>”.
       </p>
     </>
   );

@@ -6,6 +6,9 @@ import { typeOf, useRoles, withRole } from './roles';
 const titles = { sent: 'Sent', opened: 'Opened', clicked: 'Clicked', bought: 'Bought', unsubscribed: 'Unsubscribed' };
 type Counted = keyof typeof titles;
 
+/** The option of REPORT under which each purchase counts for one mail, so that rows add up. */
+export const byLastMail = 'attribution = last_mail';
+
 export const percent = (share: number, decimals = 1): string => (Number.isFinite(share) ? `${(share * 100).toFixed(decimals)} %` : '–');
 
 export const money = (cell: Cell | undefined): string => (cell ? formatNumber(Number(cell).toFixed(2)) : '–');
@@ -87,6 +90,13 @@ export function ResultFigures({ row }: { row: Row }) {
             <dt className="label">Revenue</dt>
             <dd>{money(row.revenue) + unit}</dd>
             <dd className="muted small">{money(row.revenue_per_mail) + unit} per mail</dd>
+          </div>
+        )}
+        {row.all_revenue && (
+          <div>
+            <dt className="label">All revenue</dt>
+            <dd>{money(row.all_revenue) + unit}</dd>
+            <dd className="muted small">{percent(Number(row.revenue) / Number(row.all_revenue))} after a mail, before refunds</dd>
           </div>
         )}
       </dl>

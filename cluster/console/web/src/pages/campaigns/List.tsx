@@ -6,7 +6,7 @@ import { useCampaigns } from '../../mail/campaigns';
 import { Channels } from '../../mail/Channels';
 import { DaysField, campaignLink, useDays } from '../../mail/days';
 import { useEarlier } from '../../mail/earlier';
-import { useResultColumns } from '../../mail/numbers';
+import { byLastMail, useResultColumns } from '../../mail/numbers';
 import { StateBadge } from '../../mail/StateBadge';
 import { Button, Card, Empty, ErrorNote, LinkButton, Loaded, Page, Plain, Select, Table, TextField } from '../../ui';
 import { download, formatCount, formatTime, href } from '../../ui';
@@ -33,7 +33,7 @@ function joinedByName(rows: Row[]): Row[] {
 
 export function List() {
   const [stored, earlier] = [useCampaigns(), useEarlier()];
-  const statement = `REPORT CAMPAIGNS WITH (since = '1970-01-02', within = ${useDays()}d)`;
+  const statement = `REPORT CAMPAIGNS WITH (since = '1970-01-02', within = ${useDays()}d, ${byLastMail})`;
   const report = useQuery(statement);
   // Campaigns can be opened and stopped without waiting for the report.
   const all = joinedByName([

@@ -1,7 +1,7 @@
 import { Plus } from 'lucide-react';
 import { records, useAccess, useQuery, type Row } from '../../api';
 import { Unchecked } from '../../mail/Channels';
-import { useResultColumns } from '../../mail/numbers';
+import { byLastMail, useResultColumns } from '../../mail/numbers';
 import { resultsEveryMs } from '../../mail/Report';
 import { StateBadge } from '../../mail/StateBadge';
 import { triggerLink, useTriggers, type Stored } from '../../mail/triggers';
@@ -53,7 +53,7 @@ const columns: TableColumn<Stored>[] = [
 
 function Triggers({ all }: { all: Stored[] }) {
   const resultColumns = useResultColumns();
-  const report = useQuery(`REPORT CAMPAIGNS WITH (since = now() - ${reportDays}d)`, { everyMs: resultsEveryMs });
+  const report = useQuery(`REPORT CAMPAIGNS WITH (since = now() - ${reportDays}d, ${byLastMail})`, { everyMs: resultsEveryMs });
   const flows = (report.data ? records(report.data) : []).filter(({ kind }) => kind === 'flow');
   const rowOf = ({ definition }: Stored): Row => flows.find(({ name }) => name === definition.name) ?? {};
   const results = resultColumns(flows).map((column) => ({
