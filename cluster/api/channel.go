@@ -169,7 +169,7 @@ func (x *execution) putChannel(ctx context.Context, bound func(*schema.Schema) (
 	})
 	got, err := op.end(ctx, err)
 	if err == nil && isRedefined {
-		err = record.AfterDefinition(ctx, c.definition)
+		err = record.AfterDefinitions(ctx)
 	}
 	if err != nil {
 		return err

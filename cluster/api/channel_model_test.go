@@ -30,6 +30,9 @@ type modelChoice struct {
 }
 
 func (m *reachModel) say(c *modelChoice) {
+	if c.reason != "subscribed" && m.isLifted(c, c.address, "") {
+		return
+	}
 	for id, holder := range m.contacts {
 		isHolder := holder.address == c.address && (c.by == "" || c.reason == "subscribed")
 		if (isHolder || id == c.by) && c.reason != "bounced" {
@@ -37,6 +40,16 @@ func (m *reachModel) say(c *modelChoice) {
 		}
 	}
 	m.choices = append(m.choices, c)
+}
+
+// readdress gives the refusals of a person to their address.
+func (m *reachModel) readdress(id string) {
+	address := m.contacts[id].address
+	for _, r := range m.choices {
+		if r.reason != "subscribed" && r.address != address && slices.Contains(r.persons, id) && !m.isLifted(r, 0, id) {
+			m.choices = append(m.choices, &modelChoice{reason: r.reason, hoursAgo: r.hoursAgo, address: address, by: id})
+		}
+	}
 }
 
 func (m *reachModel) isLifted(refusal *modelChoice, address int, person string) bool {
@@ -99,6 +112,7 @@ func (m *reachModel) change(r *rand.Rand, hoursAgo int) string {
 func (m *reachModel) upsert(r *rand.Rand, id string) string {
 	c := modelContact{1 + r.IntN(modelAddresses), []string{"TRUE", "TRUE", "TRUE", "NULL"}[r.IntN(4)]}
 	m.contacts[id] = c
+	m.readdress(id)
 	return fmt.Sprintf("UPSERT CONTACT '%s' SET email = %s, ok = %s", id, spelledAddress(r, c.address), c.consent)
 }
 

@@ -32,6 +32,11 @@ func TestANoHolds(t *testing.T) {
 		"before the contact":         {channel + "UNSUBSCRIBE ADDRESS 'c@x' FROM mail;" + arrives + "UPSERT CONTACT 'c' SET email = 'd@x'", "a b twin"},
 		"another definition":         {channel + refuses + "CREATE ATTRIBUTE long AS concat(email, '.example'); ALTER CHANNEL mail ADDRESS long", "b"},
 		"a consent lifts no refusal": {channel + refuses + saysNo + saysYes, "b"},
+		"older than a subscription":  {channel + "SUBSCRIBE ADDRESS 'c@x' TO mail;" + arrives + "UNSUBSCRIBE CONTACT 'c' FROM mail AT now() - 1d", "a b c twin"},
+		"a duplicate at the new one": {channel + refuses + "UPSERT CONTACT 'a' SET email = 'b@x'", ""},
+		"a subscriber is merged in":  {channel + "UNSUBSCRIBE CONTACT 'a' FROM mail AT now() - 1h; SUBSCRIBE CONTACT 'b' TO mail; MERGE CONTACT 'b' INTO 'a'", ""},
+		"merged into a subscriber":   {channel + "UNSUBSCRIBE CONTACT 'a' FROM mail AT now() - 1h; SUBSCRIBE CONTACT 'b' TO mail; MERGE CONTACT 'a' INTO 'b'", "b"},
+		"a bounce is respelled":      {channel + "UNSUBSCRIBE ADDRESS 'b@x' FROM mail REASON 'bounced'; CREATE ATTRIBUTE long AS concat(email, '.example'); ALTER CHANNEL mail ADDRESS long", "a twin"},
 		"an erasure":                 {channel + refuses + "DELETE CONTACT 'a' NOW;" + moves + saysYes, "a b"},
 
 		"a withdrawal":                     {channel + saysNo, "b"},
@@ -39,6 +44,14 @@ func TestANoHolds(t *testing.T) {
 		"before the channel":               {saysNo + channel, "b"},
 		"before the housemate":             {channel + "UPSERT CONTACT 'd' SET email = 'c@x', ok = FALSE;" + arrives, "a b twin"},
 		"taken back":                       {channel + saysNo + saysYes, "a b twin"},
+		"withdrawn, then null":             {channel + saysNo + "UPSERT CONTACT 'a' SET ok = NULL", "b"},
+		"withdrawn, then deleted":          {channel + saysNo + "DELETE CONTACT 'a'", "b"},
+		"signed up again":                  {channel + saysNo + "DELETE CONTACT 'a' NOW; UPSERT CONTACT 'c' SET email = 'a@x', ok = TRUE", "b c twin"},
+		"declined, then null":              {saysNo + channel + "UPSERT CONTACT 'a' SET ok = NULL", "b twin"},
+		"declined, then deleted":           {saysNo + channel + "DELETE CONTACT 'a'", "b twin"},
+		"declined, then moved":             {saysNo + channel + "UPSERT CONTACT 'a' SET email = 'b@x'", "twin"},
+		"not confirmed yet":                {"UPDATE contacts SET confirmed = id <> 'a' WHERE TRUE; CREATE CHANNEL mail ADDRESS email CONSENT (ok AND confirmed)", "b twin"},
+		"a wider segment":                  {"CREATE SEGMENT may AS ok; CREATE CHANNEL mail ADDRESS email CONSENT (IN SEGMENT may);" + saysNo + "CREATE OR REPLACE SEGMENT may AS TRUE", "a b twin"},
 		"never asked":                      {channel + "UPSERT CONTACT 'a' SET ok = NULL", "b twin"},
 		"repeated after support":           {channel + saysNo + "SUBSCRIBE CONTACT 'twin' TO mail;" + saysNo, "b twin"},
 		"of another consent":               {channel + saysNo + "ALTER CHANNEL mail CONSENT (TRUE)", "a b twin"},
@@ -67,7 +80,7 @@ func TestANoHolds(t *testing.T) {
 func TestRefusalsAreInDumps(t *testing.T) {
 	f := newMailing(t)
 	f.do("UPSERT CONTACT 'a' SET email = 'a@x'; CREATE EVENT bye WITH (role = unsubscribed); TRACK bye FOR 'b'; CREATE CHANNEL mail ADDRESS email CONSENT (TRUE)")
-	f.do("UNSUBSCRIBE CONTACT 'a' FROM mail")
+	f.do("UNSUBSCRIBE CONTACT 'a' FROM mail; UPSERT CONTACT 'a' SET email = 'new@x'; UPSERT CONTACT 'd' SET email = 'other@x'; UNSUBSCRIBE CONTACT 'd' FROM mail")
 	f.warns("UNSUBSCRIBE ADDRESS 'c@x' FROM mail", "1 address matches no contact")
 	script := f.do("SHOW DEFINITIONS")
 	f.do("DROP BASE shop; " + strings.NewReplacer("USE shop;\n", "", ";\n", "; ").Replace(strings.TrimSpace(script)))

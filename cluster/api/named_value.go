@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/consent"
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
@@ -37,6 +38,9 @@ func (x *execution) createValue(ctx context.Context, stmt *ast.CreateValue) erro
 		return next, nil
 	})
 	got, err := op.end(ctx, err)
+	if err == nil && replaced {
+		err = consent.Of(x.node, op.sch).AfterDefinitions(ctx)
+	}
 	return x.confirm(err, "attribute %s %s%s", stmt.Name.Name, protocol.Defined(replaced, op.effects.DryRun), got.Text(op.effects.DryRun)+note)
 }
 

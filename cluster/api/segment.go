@@ -10,6 +10,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/array"
 
 	"github.com/musterdb/muster/cluster/api/internal/objects"
+	"github.com/musterdb/muster/cluster/internal/consent"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/engine/incremental/transition"
@@ -48,9 +49,14 @@ func (x *execution) createSegment(ctx context.Context, stmt *ast.CreateSegment) 
 	if stmt.Kind == ast.SegmentLive {
 		what = "live segment "
 	}
+	var before *schema.Schema
 	how, triggers, err := x.putSegment(ctx, stmt.Name.Name, stmt.Options, func(now *schema.Schema) (*schema.Segment, error) {
+		before = now
 		return x.definedSegment(stmt, now, x.bindOptions(now))
 	})
+	if err == nil && stmt.Replace {
+		err = consent.Of(x.node, before).AfterDefinitions(ctx)
+	}
 	if err == nil && stmt.Kind == ast.SegmentLive {
 		x.warnOfBusyContacts(ctx, stmt.Where)
 	}

@@ -69,7 +69,7 @@ func (m *mapping) writePreset(ctx context.Context) error {
 		return err
 	}
 	w.translate()
-	ctx = consent.WithChoicesRecorded(ctx)
+	ctx = consent.WrittenBy(ctx, consent.Provider)
 	steps := []func(context.Context) error{
 		w.followMoves, w.collectRefusals, w.applyWhere, w.collectSubscriptions, w.recall, w.lookUp, w.followCustomers, w.spreadRefusals,
 		w.createStrangers, w.reportSplits, w.mergeCustomers, w.storeChoices, w.parkHomeless, w.mapMessages,

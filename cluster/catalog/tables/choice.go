@@ -32,7 +32,8 @@ const (
 	ReasonSuppressed = "suppressed"
 	ReasonComplained = "complained"
 	ReasonWithdrawn  = "withdrawn"
-	ReasonMerged     = "merged" // a withdrawal under a former id, which the contact's own attributes do not show
+	ReasonDeclined   = "declined" // a false consent at a shared address, which was never seen true
+	ReasonMerged     = "merged"   // a withdrawal under a former id, which the contact's own attributes do not show
 )
 
 // KindOfRefusal returns the kind that a reason stands for.
@@ -46,8 +47,8 @@ func KindOfRefusal(reason string) ChoiceKind {
 	return Unsubscribe
 }
 
-// anySource is the origin of a block from before data format 16.
-const anySource = "?"
+// UnknownOrigin is that of a choice from before data format 16.
+const UnknownOrigin = "?"
 
 // Choice is a dated refusal, or the end of one.
 type Choice struct {
@@ -76,8 +77,14 @@ func (c Choice) IsConsentValue() bool {
 	return c.Kind == Consent || c.Kind == Withdrawal && c.Reason != ReasonMerged
 }
 
+// IsDeclined says whether the choice lasts only while its contact has that address and that consent.
+func (c Choice) IsDeclined() bool { return c.Kind == Withdrawal && c.Reason == ReasonDeclined }
+
+// IsFromProvider says whether Origin names a source.
+func (c Choice) IsFromProvider() bool { return c.Origin != "" && c.Origin != UnknownOrigin }
+
 // Covers says whether a person's choice applies to an address. A mail provider knows nothing about text messages.
-func (c Choice) Covers(medium scalar.Medium) bool { return c.Origin == "" || c.Medium == medium }
+func (c Choice) Covers(medium scalar.Medium) bool { return !c.IsFromProvider() || c.Medium == medium }
 
 // lifts says whether a choice ends a refusal in the same row. In the row of a person, all ids are that person's.
 func (c Choice) lifts(refusal Choice, inRowOfPerson bool) bool {
@@ -90,9 +97,10 @@ func (c Choice) lifts(refusal Choice, inRowOfPerson bool) bool {
 	case c.Kind == Subscribe:
 		return c.Person == 0 || isOwn
 	case c.Kind == Consent:
-		return refusal.Kind == Withdrawal && c.Person == refusal.Person
+		isUnderItsID := c.Person != 0 && c.Topic == ""
+		return refusal.Kind == Withdrawal && c.Person == refusal.Person && (isUnderItsID || refusal.IsConsentValue())
 	case c.Kind == Unblock && refusal.Kind == Block:
-		return isSameTopic || refusal.Topic == "" && (refusal.Origin == c.Origin || refusal.Origin == anySource)
+		return isSameTopic || refusal.Topic == "" && (refusal.Origin == c.Origin || refusal.Origin == UnknownOrigin)
 	case c.Kind != OptIn, refusal.Kind == Complaint:
 		return false
 	case refusal.Kind == Block:
@@ -103,6 +111,10 @@ func (c Choice) lifts(refusal Choice, inRowOfPerson bool) bool {
 
 // replaces says whether a choice makes another needless: it says the same, no earlier.
 func (c Choice) replaces(other Choice) bool {
+	// The upgrade finds the event of which an older release has kept only the time.
+	if other.Origin == UnknownOrigin && c.IsFromProvider() {
+		return c.Time == other.Time && c.Refuses() == other.Refuses()
+	}
 	isSameAddress := c.Address == other.Address && c.Medium == other.Medium
 	addsAddress := other.Address == 0 && c.Address != 0 && other.Covers(c.Medium)
 	return c.Kind == other.Kind && c.Person == other.Person && c.Origin == other.Origin && c.Topic == other.Topic &&
@@ -181,7 +193,7 @@ func (cs Choices) without(person int64) Choices {
 		switch {
 		case c.Person != person:
 			left = left.With(c)
-		case c.Kind == OptIn, slices.Contains(standing, c):
+		case c.Kind == OptIn, slices.Contains(standing, c) && !c.IsDeclined():
 			c.Person = 0
 			left = left.With(c)
 		}

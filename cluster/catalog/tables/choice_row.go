@@ -91,12 +91,9 @@ func readChoices(key int64, column func(int) schema.Value) storedChoices {
 			return storedChoices{Choices: Choices{OfPerson: key < 0, All: all}}
 		}
 	}
-	c := Choice{Kind: Subscribe, Reason: text, Time: column(schema.RefusalTimeColumn).I}
+	c := Choice{Kind: Subscribe, Reason: text, Origin: UnknownOrigin, Time: column(schema.RefusalTimeColumn).I}
 	if column(schema.RefusedColumn).I != 0 {
 		c.Kind = KindOfRefusal(text)
-	}
-	if c.Kind == Block {
-		c.Origin = anySource
 	}
 	return storedChoices{Choices{All: []Choice{c}}, true}
 }

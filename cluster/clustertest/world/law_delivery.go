@@ -162,7 +162,14 @@ func (w *world) welcomeDues() (all []due) {
 
 // refusalsAround returns all refusals that Muster may connect with a person.
 func (w *world) refusalsAround(p *person, by time.Time) []*choice {
-	return where(w.choices, func(r *choice) bool { return r.isRefusal() && r.sentBy(by) && r.person.livesWith(p) })
+	// A refusal that names only an address stays with all who live there, and moves on with them.
+	connected := []*person{p}
+	for i := 0; i < len(connected); i++ {
+		connected = append(connected, where(w.people, func(other *person) bool {
+			return other.livesWith(connected[i]) && !slices.Contains(connected, other)
+		})...)
+	}
+	return where(w.choices, func(r *choice) bool { return r.isRefusal() && r.sentBy(by) && slices.Contains(connected, r.person) })
 }
 
 // isReachable says whether the choices leave no doubt that a person wanted a mail, and Muster knew it.

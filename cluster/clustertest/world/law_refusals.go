@@ -27,7 +27,8 @@ func (w *world) refusalsAgainst(a *account, address string, from, to time.Time) 
 		}
 		// An erasure takes the person's own refusals with it, and data from before it is ignored.
 		isOfPerson := r.wish != bounce && r.account != nil && w.knowsAsOne(r.account, a, from) && !r.person.main.erased.sentBy(to)
-		isOfAddress := r.address == address && (r.way == byStatement || r.way == byProvider || !r.person.main.erased.sentBy(to))
+		hasLeft := w.isPlainValue(r) && r.person.hasMoved()
+		isOfAddress := r.address == address && !hasLeft && (r.way == byStatement || r.way == byProvider || !r.person.main.erased.sentBy(to))
 		return (isOfPerson || isOfAddress) && !slices.ContainsFunc(w.choices, func(c *choice) bool {
 			// Somebody else at the address can take back only a refusal that names nobody.
 			isEntitled := c.person == r.person || c.address == address && (r.account == nil || r.person.isErased() || c.wish == subscribe)
@@ -37,7 +38,7 @@ func (w *world) refusalsAgainst(a *account, address string, from, to time.Time) 
 }
 
 // isPlainValue says whether a no came as an attribute, without withdrawing a consent that a channel knew. A restore discards such a
-// value as it does any other.
+// value as it does any other, and it does not stay with an address.
 func (w *world) isPlainValue(r *choice) bool {
 	if r.way != asAttribute {
 		return false

@@ -37,7 +37,11 @@ func BindAddress(ch *schema.Segment, sch *schema.Schema, opt bind.Options) (Addr
 }
 
 // Consent is what the data of a contact says. If both conditions are false, the contact was never asked. Neither is ever null.
-type Consent struct{ Yes, No plan.Expr }
+type Consent struct {
+	Yes, No plan.Expr
+	// IsOneTerm says that No cannot come of a further requirement, such as an age or a confirmation that is still missing.
+	IsOneTerm bool
+}
 
 // Dropped is the data that a merge does not give to its target.
 type Dropped struct {
@@ -60,7 +64,7 @@ func BindConsent(ch *schema.Segment, address Address, sch *schema.Schema, opt bi
 			no = append(no, allOf(&plan.Not{X: term}, anyAnswered(answers)))
 		}
 	}
-	return Consent{isTrue(allOf(yes...)), isTrue(anyOf(no...))}, err
+	return Consent{isTrue(allOf(yes...)), isTrue(anyOf(no...)), len(no) == 1}, err
 }
 
 // BindDroppedConsent is BindConsent for a merge. Yes is the whole consent. No says that a term is false which reads something dropped.
@@ -75,7 +79,7 @@ func BindDroppedConsent(ch *schema.Segment, address Address, dropped Dropped, sc
 		answers := slices.DeleteFunc(answersIn(term, address), func(a plan.Attr) bool { return !slices.Contains(dropped.Attrs, a.ID) })
 		no = append(no, allOf(&plan.Not{X: term}, anyOf(anyAnswered(answers), truth(readsObjects(term, dropped.Objects)))))
 	}
-	return Consent{isTrue(allOf(yes...)), isTrue(anyOf(no...))}, err
+	return Consent{isTrue(allOf(yes...)), isTrue(anyOf(no...)), len(no) == 1}, err
 }
 
 // neverAsked are the texts that are no answer, besides null. The words are those that the preset for Shopify stores.

@@ -55,6 +55,7 @@ type channel struct {
 	boundTo *schema.Schema
 	address channelplan.Address
 	consent channelplan.Consent
+	topic   string // see consentTopic
 }
 
 // declared returns the channel of a table, or nil if that has none.
@@ -67,8 +68,10 @@ func (r Record) declared(name string) (*channel, error) {
 	return ch, ch.bind()
 }
 
-func (ch *channel) bind() (err error) {
-	sch := ch.schema()
+func (ch *channel) bind() error { return ch.bindTo(ch.schema()) }
+
+func (ch *channel) bindTo(sch *schema.Schema) (err error) {
+	ch.topic = ""
 	opt := bind.Options{Clock: ch.node.Clock(sch), Tables: ch.node.Tables(sch)}
 	ch.boundTo = sch
 	ch.address, err = channelplan.BindAddress(ch.definition, sch, opt)

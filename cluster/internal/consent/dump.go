@@ -15,7 +15,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A dump has each row of the record as a text, which UNSUBSCRIBE ADDRESS takes in place of an address.
+// A dump has each row of the record as a text, which UNSUBSCRIBE ADDRESS takes in place of an address. It may be the template for a
+// base in which other people have the same ids. So it has what an erasure of everybody would leave, and of the persons only those whose
+// address no channel knows. The others get their refusals again with their addresses.
 
 const dumpedMark = "muster-choices:"
 
@@ -27,7 +29,8 @@ func Dump(sch *schema.Schema, rows catalog.Tables) iter.Seq2[string, []string] {
 			var texts []string
 			size := 0
 			for key, choices := range rows.Table(sch.Refusals(name)).AllChoices() {
-				if key == upgradedKey {
+				choices = withoutPersons(choices)
+				if key == upgradedKey || choices.All == nil || choices.OfPerson && hasAddress(sch, rows, key) {
 					continue
 				}
 				if size > bytesAtOnce {
@@ -45,6 +48,21 @@ func Dump(sch *schema.Schema, rows catalog.Tables) iter.Seq2[string, []string] {
 			}
 		}
 	}
+}
+
+func withoutPersons(choices tables.Choices) tables.Choices {
+	for _, c := range choices.All {
+		if !choices.OfPerson && c.Person != 0 {
+			choices = choices.With(tables.Choice{Kind: tables.Erasure, Person: c.Person})
+		}
+	}
+	return choices
+}
+
+func hasAddress(sch *schema.Schema, rows catalog.Tables, person int64) bool {
+	return slices.ContainsFunc(tableNames(sch), func(name string) bool {
+		return slices.ContainsFunc(rows.Table(sch.Refusals(name)).Choices(person).All, func(c tables.Choice) bool { return c.Address != 0 })
+	})
 }
 
 // IsDumped says whether a text is one of Dump, and no address.

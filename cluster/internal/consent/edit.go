@@ -1,6 +1,7 @@
 package consent
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog/tables"
@@ -15,6 +16,8 @@ type edit struct {
 	clock   int64
 	// bySpelling says that some node may look for a phone number only as it is spelled.
 	bySpelling bool
+	// isUpgrade says that the consents have had their values for an unknown time.
+	isUpgrade bool
 }
 
 func (e *edit) choices(key int64) tables.Choices {
@@ -41,18 +44,20 @@ func (e *edit) add(key int64, more ...tables.Choice) {
 	}
 	e.changed[key] = next
 	if next.OfPerson {
-		e.liftAtAddresses(next)
+		e.liftAtAddresses(key, next, more)
 	}
 }
 
 // liftAtAddresses ends each refusal that a person has taken back at its address too. The address may be a former one, and its row does
 // not know which ids are the same person.
-func (e *edit) liftAtAddresses(ofPerson tables.Choices) {
+func (e *edit) liftAtAddresses(person int64, ofPerson tables.Choices, added []tables.Choice) {
 	for _, refusal := range ofPerson.All {
 		if !refusal.Refuses() || refusal.Person == 0 {
 			continue
 		}
-		if lifter, lifted := ofPerson.Lifter(refusal, refusal.Medium); lifted {
+		lifter, lifted := ofPerson.Lifter(refusal, refusal.Medium)
+		// A SUBSCRIBE from before a merge was not about the address of its source.
+		if lifted && (lifter.Kind != tables.Subscribe || refusal.Person == person || slices.Contains(added, lifter)) {
 			lifter.Person = refusal.Person
 			e.add(refusal.Address, lifter)
 		}
@@ -99,10 +104,11 @@ func (e *edit) link(r scalar.Recipient) {
 	for _, c := range s.Person.All {
 		if c.Address == 0 && c.Covers(r.Address.Medium) {
 			e.record(c, r)
+			s = e.standing(r)
 		}
 	}
 	for _, c := range s.Address.Standing(s.Medium) {
-		if c.Person == 0 && c.Kind != tables.Withdrawal {
+		if c.Person == 0 && !c.IsConsentValue() {
 			e.record(c, r)
 		}
 	}
@@ -113,9 +119,16 @@ func (e *edit) link(r scalar.Recipient) {
 	}
 }
 
-// readdress gives a person's standing refusals to the address that a merge or another definition has given them.
+// readdress gives a person's standing refusals to the address that they have now, since a mail to any contact there would reach them.
 func (e *edit) readdress(r scalar.Recipient) {
-	for _, c := range e.choices(r.Person).Standing(r.Address.Medium) {
-		e.record(c, r)
+	standing := e.choices(r.Person).Standing(r.Address.Medium)
+	for _, c := range standing {
+		isThere := slices.ContainsFunc(standing, func(other tables.Choice) bool {
+			return other.Address == r.Address.Key && other.Kind == c.Kind && other.Time == c.Time && other.Topic == c.Topic
+		})
+		if !isThere && r.Address.Key != 0 {
+			c.Person = cmp.Or(c.Person, r.Person)
+			e.record(c, r)
+		}
 	}
 }

@@ -29,8 +29,8 @@ type choiceEvents struct {
 	provider *catalog.Source // nil if the type's role decides
 	by       string          // the property that tells which events are choices; empty if all are
 	values   []string
-	// isUpgrade has a provider's opt-ins count too, and isAlone its bounces. Neither event says enough for that otherwise.
-	isUpgrade, isAlone bool
+	// isUpgrade has a provider's opt-ins and bounces count too. Neither event says enough for that otherwise.
+	isUpgrade bool
 }
 
 // choiceEventsOf returns nil for a type whose events are no choices.
@@ -71,7 +71,7 @@ func (c *choiceEvents) appendReport(reports []Report, contact []byte, time int64
 	if c.provider != nil {
 		reason := preset.ReasonOfMail(property("kind"), property("reason"), property("permanent") == "true")
 		report = FromProvider(c.provider, preset.Choice{Reason: reason, Topic: property("topic"), Time: time})
-		counts = reason != "" && (report.Refuses() || c.isUpgrade) && (!report.IsOfAddress() || c.isAlone)
+		counts = reason != "" && (c.isUpgrade || report.Refuses() && !report.IsOfAddress())
 	} else {
 		report.Choice = tables.Choice{Kind: tables.Unsubscribe, Reason: string(schema.RoleUnsubscribed), Time: time}
 		report.Channels = c.channelsOfMail(cmp.Or(property(c.campaignBy()), property("trigger")))

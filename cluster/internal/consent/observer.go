@@ -13,25 +13,39 @@ import (
 // Observer records the choices in all writes of a node. It implements node.WriteObserver.
 type Observer struct{ Node *node.Node }
 
-type choicesRecordedKey struct{}
+// Writer is one that records its choices itself, so that the events in its rows are no further ones.
+type Writer uint8
 
-// WithChoicesRecorded returns a context for writing rows whose choices are in the record already, with their own dates.
-func WithChoicesRecorded(ctx context.Context) context.Context {
-	return context.WithValue(ctx, choicesRecordedKey{}, true)
+// The writers.
+const (
+	Provider Writer = iota + 1 // its opt-ins have dates, so a yes in its rows lifts nothing
+	Merge                      // its values are not new, and it deletes nobody
+)
+
+type writerKey struct{}
+
+// WrittenBy returns the context for the writes of a writer.
+func WrittenBy(ctx context.Context, w Writer) context.Context {
+	return context.WithValue(ctx, writerKey{}, w)
+}
+
+func writerOf(ctx context.Context) Writer {
+	w, _ := ctx.Value(writerKey{}).(Writer)
+	return w
 }
 
 // BeforeWrite implements node.WriteObserver.
 func (o Observer) BeforeWrite(ctx context.Context, sch *schema.Schema, parts []change.Part, isLoad bool) (after func() error, _ error) {
 	r := Of(o.Node, sch)
 	if !slices.ContainsFunc(parts, change.AddsData) {
-		return nil, nil
+		return func() error { return r.followDeletions(ctx, parts) }, nil
 	}
 	if err := r.upgradeChannels(ctx); err != nil {
 		return nil, err
 	}
 	// An event counts before it is stored: it may fire a trigger, and a repeated load leaves stored events out.
 	var events []Report
-	if ctx.Value(choicesRecordedKey{}) == nil {
+	if writerOf(ctx) == 0 {
 		events = r.reportsOfEvents(parts)
 	}
 	if _, err := r.Store(ctx, slices.Clone(events)); err != nil {
@@ -53,7 +67,7 @@ func (o Observer) BeforeWrite(ctx context.Context, sch *schema.Schema, parts []c
 
 // BeforeErasure implements node.WriteObserver.
 func (o Observer) BeforeErasure(ctx context.Context, sch *schema.Schema, ids [][]byte) error {
-	return Of(o.Node, sch).erase(ctx, ids)
+	return cmp.Or(o.Node.SyncCatalog(ctx), Of(o.Node, sch).leaveToAddresses(ctx, ids, true))
 }
 
 // channels returns the declared channels, or none while the record has no persons.
@@ -80,7 +94,7 @@ func (r Record) beginConsentWrites(ctx context.Context, parts []change.Part, isL
 	channels, err := r.channels()
 	for _, ch := range channels {
 		if w := (&consentWrite{channel: ch, rows: rowsThatWrite(parts, ch.attributes())}); w.rows != nil {
-			w.isRecorded = ctx.Value(choicesRecordedKey{}) != nil
+			w.writer = writerOf(ctx)
 			writes = append(writes, w)
 			err = cmp.Or(err, w.begin(ctx, isLoad))
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/internal/channelplan"
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/storage/change"
 )
 
 // What merges and erasures do to the choices of a person.
@@ -34,8 +35,14 @@ func (r Record) Merge(ctx context.Context, source, target string, dropped channe
 	return refusing, err
 }
 
+// carry copies the choices of one person to another. A SUBSCRIBE stays behind with what it has lifted, since it was not about the target.
 func (e *edit) carry(source, target string) {
-	e.add(personKey(target), e.choices(personKey(source)).All...)
+	choices := e.choices(personKey(source))
+	e.add(personKey(target), slices.DeleteFunc(slices.Clone(choices.All), func(c tables.Choice) bool {
+		return c.Kind == tables.Subscribe || c.Refuses() && slices.ContainsFunc(choices.All, func(later tables.Choice) bool {
+			return later.Kind == tables.Subscribe && later.Time > c.Time
+		})
+	})...)
 }
 
 // merge returns whether the target refuses now, and has not before.
@@ -54,7 +61,8 @@ func (ch *channel) merge(ctx context.Context, e *edit, sourceID, targetID string
 	e.carry(sourceID, targetID)
 	switch {
 	case isOverruled:
-		e.withdrawAs(source.Person, target.Recipient, tables.ReasonMerged)
+		c := e.withdrawAs(source.Person, target.Recipient, tables.ReasonMerged)
+		e.record(c, scalar.Recipient{Person: target.Person, Address: source.Address})
 	case source.answer != no, !ch.hasPersons():
 	case target.answer == yes: // at a login, the later message has decided
 		if e.recordedAnswer(target.Person, source.Person) == no {
@@ -104,11 +112,23 @@ func (r Record) followMerges(ctx context.Context, ids []string) error {
 	return err
 }
 
-// erase deletes the rows of some persons, and leaves their refusals to their addresses.
-func (r Record) erase(ctx context.Context, ids [][]byte) error {
-	if err := r.node.SyncCatalog(ctx); err != nil {
-		return err
+// followDeletions leaves the refusals of deleted contacts to their addresses, where they may come back under other ids.
+func (r Record) followDeletions(ctx context.Context, parts []change.Part) error {
+	if writerOf(ctx) == Merge || tableNames(r.base) == nil {
+		return nil
 	}
+	var ids [][]byte
+	for _, part := range parts {
+		deletion, ok := part.(*change.Delete)
+		for i := 0; ok && i < deletion.IDs.Len(); i++ {
+			ids = append(ids, deletion.IDs.At(i))
+		}
+	}
+	return r.leaveToAddresses(ctx, ids, false)
+}
+
+// leaveToAddresses takes some persons out of the rows of addresses. With erases, their own rows go too.
+func (r Record) leaveToAddresses(ctx context.Context, ids [][]byte, erases bool) error {
 	erasure := func(key, person int64) tables.Row {
 		return tables.Choices{All: []tables.Choice{{Kind: tables.Erasure, Person: person}}}.Row(key)
 	}
@@ -124,7 +144,7 @@ func (r Record) erase(ctx context.Context, ids [][]byte) error {
 				}
 			}
 			// This row goes last, since a repeated erasure finds the others by it.
-			if choices != nil {
+			if erases && choices != nil {
 				rows = append(rows, erasure(person, person))
 			}
 		}

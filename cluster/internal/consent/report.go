@@ -118,13 +118,14 @@ func (r Record) addReports(ctx context.Context, e *edit, all []Report, outcome *
 		return nil, err
 	}
 	var keys []int64
+	rest := named
 	for i := range reports {
 		report := &reports[i]
 		if report.Contact != "" {
-			if own := named[0].Address; report.At.Key == 0 && report.Covers(own.Medium) {
+			if own := rest[0].Address; report.At.Key == 0 && report.Covers(own.Medium) {
 				report.At = own
 			}
-			named = named[1:]
+			rest = rest[1:]
 		}
 		// Without an index, only a statement is worth a scan of the base.
 		if report.isForHolders() && (report.Origin == "" || !e.bySpelling) {
@@ -144,6 +145,9 @@ func (r Record) addReports(ctx context.Context, e *edit, all []Report, outcome *
 			counted[report.At.Key] = true
 			outcome.count(e, report, len(holders[report.At.Key]))
 		}
+	}
+	for _, c := range named {
+		e.readdress(c.Recipient)
 	}
 	return append(ids, idsOfHolders...), nil
 }
@@ -193,6 +197,11 @@ func (e *edit) addReport(report *Report, holders []contact) {
 		c = e.asLatest(c, recipients...)
 	} else if c.Refuses() && c.Origin != "" {
 		c = e.asLatestInSecond(c, recipients[0])
+	}
+	// The address may have subscribed since, before anybody knew whose it is.
+	lifter, lifted := e.standing(recipients[0]).Address.Lifter(c, report.At.Medium)
+	if c.Refuses() && lifted && lifter.Kind == tables.Subscribe {
+		return
 	}
 	for _, r := range recipients {
 		e.record(c, r)

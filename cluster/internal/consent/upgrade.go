@@ -5,6 +5,7 @@ import (
 	"context"
 	"log/slog"
 	"maps"
+	"slices"
 	"strconv"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/incremental/transition"
+	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -58,14 +60,13 @@ func (r Record) upgradeChannels(ctx context.Context) error {
 }
 
 // completeTable adds the stored events to a table, and links its choices by a definition, which may be nil. isAlone says that no table
-// has got the bounces when they came, with their addresses.
+// has got the providers' choices when they came, with their addresses.
 func (r Record) completeTable(ctx context.Context, name string, definition *schema.Segment, isAlone bool) (err error) {
 	var reports []Report
 	types := r.schema().Events
 	for i := range types {
 		if events := r.choiceEventsOf(&types[i]); events != nil {
 			events.isUpgrade = true
-			events.isAlone = isAlone
 			reports, err = events.appendStored(ctx, reports)
 			if err != nil {
 				return err
@@ -74,15 +75,44 @@ func (r Record) completeTable(ctx context.Context, name string, definition *sche
 	}
 	return r.edit(ctx, name, func(e *edit) error {
 		maps.Insert(e.changed, e.stored.AllChoices()) // written again, they get today's form
-		for i := range reports {
-			if reports[i].isFor(name) {
-				e.addReport(&reports[i], nil)
+		e.isUpgrade = true
+		reports = slices.DeleteFunc(reports, func(report Report) bool { return !report.isFor(name) })
+		if !isAlone {
+			reports = slices.DeleteFunc(e.withoutLifted(reports), func(report Report) bool { return report.IsOfAddress() })
+		}
+		for _, report := range reports {
+			// A provider's event was stored for all who had its address.
+			if report.IsFromProvider() {
+				report.Others = []string{report.Contact}
+				report.Contact = ""
 			}
+			e.addReport(&report, nil)
 		}
 		if definition == nil {
 			return nil
 		}
 		return r.linkAll(ctx, e, definition, nil)
+	})
+}
+
+// withoutLifted leaves out the providers' events of each contact whose last is a refusal that a channel has for no address any more. A
+// SUBSCRIBE has followed it.
+func (e *edit) withoutLifted(reports []Report) []Report {
+	refusedAt := map[int64]bool{}
+	for _, choices := range e.stored.AllChoices() {
+		for _, c := range choices.Standing(scalar.Email) {
+			refusedAt[c.Time] = true
+		}
+	}
+	last := map[string]tables.Choice{}
+	for _, report := range reports {
+		if report.IsFromProvider() && report.Time >= last[report.Contact].Time {
+			last[report.Contact] = report.Choice
+		}
+	}
+	return slices.DeleteFunc(reports, func(report Report) bool {
+		c := last[report.Contact]
+		return report.IsFromProvider() && c.Refuses() && !refusedAt[c.Time] && e.name != commonTable
 	})
 }
 

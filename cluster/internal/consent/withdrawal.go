@@ -14,20 +14,26 @@ import (
 	"github.com/musterdb/muster/cluster/internal/channelplan"
 	"github.com/musterdb/muster/cluster/source/preset"
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/change"
-	"github.com/musterdb/muster/storage/schema"
 )
 
 // A no in the attributes of a consent. The consent itself keeps mail from that contact. The record needs the no only where that is not
 // enough: if it was a yes, which a restore would bring back, if another contact has the address, and under a former id.
 
 // consentTopic identifies the definition under which a withdrawal was read.
-func consentTopic(definition *schema.Segment) string {
-	return strconv.FormatUint(xxh3.HashString(definition.Text)>>32, 36)
+func (ch *channel) consentTopic() string {
+	if ch.topic == "" {
+		ch.topic = strconv.FormatUint(xxh3.HashString(plan.String(ch.consent.No))>>32, 36)
+	}
+	return ch.topic
 }
 
-// byTarget is the topic of a consent that a merge's target gives for its former ids. Their own rows may go on saying no.
-const byTarget = "target"
+// The topics of the consents that lift a withdrawal though the attributes under its id have not said yes.
+const (
+	byTarget  = "target"  // the target of its merge has. Rows under the former id may go on saying no
+	byLeaving = "leaving" // the no no longer applies: to another consent, or if it has only declined, to another address or answer
+)
 
 // recordedAnswer returns what the attributes under an id have last said, by the row of its person.
 func (e *edit) recordedAnswer(person, id int64) answer {
@@ -36,6 +42,8 @@ func (e *edit) recordedAnswer(person, id int64) answer {
 		case c.Person != id:
 		case c.Kind == tables.Withdrawal:
 			return no
+		case c.Kind == tables.Consent && c.Topic == byLeaving:
+			return neverAsked
 		case c.Kind == tables.Consent && c.Topic != byTarget:
 			return yes
 		}
@@ -47,7 +55,6 @@ func (e *edit) recordedAnswer(person, id int64) answer {
 func (ch *channel) withdraw(e *edit, r scalar.Recipient, isNew bool) {
 	recorded := e.recordedAnswer(r.Person, r.Person)
 	if recorded == no && !isNew {
-		e.readdress(r)
 		return
 	}
 	// A shop writes its opt-outs into the consent too, and they have better dates.
@@ -60,7 +67,21 @@ func (ch *channel) withdraw(e *edit, r scalar.Recipient, isNew bool) {
 	}) {
 		return
 	}
-	e.record(e.asLatest(tables.Choice{Kind: tables.Withdrawal, Reason: tables.ReasonWithdrawn, Topic: consentTopic(ch.definition), Person: r.Person}, r), r)
+	c := e.asLatest(tables.Choice{Kind: tables.Withdrawal, Reason: tables.ReasonWithdrawn, Topic: ch.consentTopic(), Person: r.Person}, r)
+	if !isNew && recorded != yes {
+		c.Reason = tables.ReasonDeclined
+	}
+	if e.isUpgrade { // every subscription that the older release has honoured still counts
+		c.Time = 0
+	}
+	e.record(c, r)
+}
+
+// hasOnlyDeclined says whether the no of a contact is recorded only because its address is shared.
+func (e *edit) hasOnlyDeclined(person int64) bool {
+	all := e.choices(person).All
+	i := slices.IndexFunc(all, func(c tables.Choice) bool { return c.Person == person && c.IsConsentValue() })
+	return i >= 0 && all[i].IsDeclined()
 }
 
 func (r Record) isShop(origin string) bool {
@@ -91,6 +112,10 @@ func (e *edit) consent(r scalar.Recipient, isNew bool) {
 	if !isNew {
 		return
 	}
+	// The withdrawal of a deleted contact ends with the next consent at its address.
+	if slices.ContainsFunc(e.choices(r.Address.Key).Standing(r.Address.Medium), func(c tables.Choice) bool { return c.Person == 0 && c.IsConsentValue() }) {
+		e.add(r.Address.Key, e.asLatest(tables.Choice{Kind: tables.Consent}, r))
+	}
 	for _, c := range e.choices(r.Person).Standing(r.Address.Medium) {
 		if c.IsConsentValue() {
 			e.consentAs(c.Person, r.Person, byTarget)
@@ -100,6 +125,9 @@ func (e *edit) consent(r scalar.Recipient, isNew bool) {
 
 // withdrawAt records the noes of those who have some addresses, where these have at least so many holders.
 func (ch *channel) withdrawAt(ctx context.Context, e *edit, keys []int64, fewest int) error {
+	if !ch.consent.IsOneTerm {
+		return nil
+	}
 	holders, _, err := ch.readHolders(ctx, keys, fewest)
 	for _, some := range holders {
 		for _, c := range some {

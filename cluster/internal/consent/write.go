@@ -15,8 +15,7 @@ type consentWrite struct {
 	rows   []writtenRow
 	before []contact // by row
 	open   []int     // the rows that may change their contacts
-	// isRecorded says that a yes in the rows is no later than its record.
-	isRecorded bool
+	writer Writer
 }
 
 // begin runs before the write. isLoad says that no trigger fires before the write is acknowledged.
@@ -41,7 +40,7 @@ func (w *consentWrite) begin(ctx context.Context, isLoad bool) error {
 			if was.answer == yes && written.answer == no && e.recordedAnswer(was.Person, was.Person) == neverAsked {
 				e.consentAs(was.Person, was.Person, "")
 			}
-			if !isLoad && reader.ofConsent != nil && written.Address.Key != was.Address.Key {
+			if !isLoad && written.Address.Key != was.Address.Key {
 				newAddresses = append(newAddresses, written.Address.Key)
 			}
 		}
@@ -95,7 +94,7 @@ func (w *consentWrite) end(ctx context.Context) error {
 				continue
 			}
 			w.follow(e, was, is, row.writesAny(ofConsent))
-			if len(ofConsent) > 0 && (is.answer == no || is.Address.Key != was.Address.Key) {
+			if is.answer == no || is.Address.Key != was.Address.Key {
 				maybeShared = append(maybeShared, is.Address.Key)
 			}
 			if e.changed[is.Person].All != nil {
@@ -117,11 +116,19 @@ func (w *consentWrite) follow(e *edit, was, is contact, writesConsent bool) {
 	if was.Address.Key == 0 {
 		e.link(is.Recipient)
 	}
+	// All else follows from the person's row. Most contacts have none, and most rows change nothing.
+	if was == is && e.choices(is.Person).All == nil {
+		return
+	}
+	if (is.answer != no || is.Address.Key != was.Address.Key) && e.hasOnlyDeclined(is.Person) {
+		e.consentAs(is.Person, is.Person, byLeaving)
+	}
 	switch {
 	case !writesConsent:
-	case is.answer == yes:
-		e.consent(is.Recipient, was.answer != yes && !w.isRecorded)
+	case is.answer == yes && w.writer != Provider:
+		e.consent(is.Recipient, was.answer != yes && w.writer != Merge)
 	case is.answer == no && (was.answer == yes || e.recordedAnswer(is.Person, is.Person) == yes):
 		w.withdraw(e, is.Recipient, was.answer == yes)
 	}
+	e.readdress(is.Recipient)
 }

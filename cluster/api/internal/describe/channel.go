@@ -121,7 +121,7 @@ func (x *Statement) showReach(ctx context.Context, contact ast.Expr, sch *schema
 		choice := x.Node.Catalog().Standing(sch.Base, ch.Name, id, address).Deciding(consents)
 		rows = append(rows, []any{
 			ch.Name, orNil(address), address != "" && consents && !choice.Refuses(), consents, choice.Refuses(),
-			orNil(choice.Reason), instantOrNil(choice.Time), orNil(choice.Origin), cellIf(choice.Origin != "", orNil(choice.Topic)),
+			orNil(choice.Reason), instantOrNil(choice.Time), cellIf(choice.IsFromProvider(), choice.Origin), cellIf(choice.IsFromProvider(), orNil(choice.Topic)),
 		})
 	}
 	return x.table(reachColumns, rows...)

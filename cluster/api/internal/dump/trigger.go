@@ -42,7 +42,7 @@ func (s *script) choices() {
 	warned := false
 	for table, rows := range consent.Dump(s.Schema, s.Tables) {
 		if !warned {
-			s.Warn("the script has the base's refusals, by hashes of addresses and ids; delete its UNSUBSCRIBE lines if it is a template for other people")
+			s.Warn("the script has the base's refusals, as hashes; delete its UNSUBSCRIBE lines if it is a template for another sender")
 			warned = true
 		}
 		s.statement("UNSUBSCRIBE ADDRESS '", strings.Join(rows, "', '"), "' FROM ", name(table))

@@ -124,7 +124,7 @@ func (m *merger) run(ctx context.Context) (Result, error) {
 	}
 	// All reads are linearizable. A stale source would lack events that the journal has.
 	consistency.Of(ctx).Raise()
-	ctx = consent.WithChoicesRecorded(ctx)
+	ctx = consent.WrittenBy(ctx, consent.Merge)
 	// A missing source is done with, unless it has a journal: then an earlier call has deleted it, and failed before its last step.
 	_, exists, err := m.read(ctx, m.source, 0)
 	if err == nil && !exists && m.resumes == 0 && !m.store.Catalog().Merging(m.key(m.source)) {
