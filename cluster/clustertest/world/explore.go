@@ -14,37 +14,25 @@ type Explorer struct {
 	Play func(t *testing.T, h History) Outcome
 	// Shortening is how long it may try to shorten a history that has failed.
 	Shortening time.Duration
-	// Unlisted, unless it is empty, is a signature that fails even if known.txt has it.
-	Unlisted string
 
 	histories int
 	judged    [laws + 1]int
 	met       map[[2]string]bool
-	sightings map[string][]sighting // by the signatures of known.txt
 }
 
-// sighting is a history in which a known signature was the only one to explain a violation.
-type sighting struct {
-	history int
-	seed    uint64
-}
-
-// Explore plays the history of a seed. A violation that known.txt does not list fails the test.
+// Explore plays the history of a seed. A violation fails the test.
 func (e *Explorer) Explore(t *testing.T, seed uint64) {
 	t.Helper()
-	if e.Unlisted != "" && !slices.Contains(knownSignatures(), e.Unlisted) {
-		t.Fatalf("known.txt has no signature %q", e.Unlisted)
-	}
 	h := Draw(seed)
 	outcome := e.Play(t, h)
-	e.count(seed, outcome)
-	failures := where(outcome.Violations, e.fails)
+	e.count(outcome)
+	failures := outcome.Violations
 	if len(failures) == 0 {
 		return
 	}
 	// A shorter history may end the process, so this cannot wait for the test's log.
 	fmt.Printf("seed %d fails, and is being shortened: %s\n", seed, failures[0])
-	isAlike := func(v Violation) bool { return v.symptom == failures[0].symptom && e.fails(v) }
+	isAlike := func(v Violation) bool { return v.symptom == failures[0].symptom }
 	deadline := time.Now().Add(e.Shortening)
 	h = shorten(h, func(shorter History) bool {
 		if time.Now().After(deadline) {
@@ -59,10 +47,6 @@ func (e *Explorer) Explore(t *testing.T, seed uint64) {
 	})
 	t.Errorf("MUSTER_SEED=%d: %s\nin %d of %d steps, with the settings %q:\n%s",
 		seed, where(outcome.Violations, isAlike)[0], len(h.steps), stepsInHistory, h.settings, strings.Join(outcome.Transcript, "\n"))
-}
-
-func (e *Explorer) fails(v Violation) bool {
-	return !slices.ContainsFunc(knownSignatures(), v.matches) || e.Unlisted != "" && v.matches(e.Unlisted)
 }
 
 // shorten leaves out ever smaller runs of steps, and then settings, as long as the history still fails.
@@ -87,10 +71,9 @@ func leaveOut[T any](all []T, isEnough func([]T) bool) []T {
 // meetingDistance is how close two features must have been at work to have met. A mail waits about that long.
 const meetingDistance = 5 * time.Second
 
-func (e *Explorer) count(seed uint64, outcome Outcome) {
+func (e *Explorer) count(outcome Outcome) {
 	if e.histories == 0 {
 		e.met = map[[2]string]bool{}
-		e.sightings = map[string][]sighting{}
 	}
 	e.histories++
 	for law, cases := range outcome.Judged {
@@ -103,26 +86,11 @@ func (e *Explorer) count(seed uint64, outcome Outcome) {
 			}
 		}
 	}
-	for _, v := range outcome.Violations {
-		if known := where(knownSignatures(), v.matches); len(known) == 1 {
-			e.sightings[known[0]] = slices.Compact(append(e.sightings[known[0]], sighting{e.histories, seed}))
-		}
-	}
 }
 
-// Summary says how many cases each law has judged, which known violations were seen, and which pairs of features never met.
+// Summary says how many cases each law has judged, and which pairs of features never met.
 func (e *Explorer) Summary() string {
-	var text strings.Builder
-	fmt.Fprintf(&text, "%d histories; the cases of laws 1 to %d: %v\nknown violations:\n", e.histories, laws, e.judged[1:])
-	for _, signature := range knownSignatures() {
-		seen := e.sightings[signature]
-		fmt.Fprintf(&text, "  %-60s in %d", signature, len(seen))
-		if len(seen) > 0 {
-			fmt.Fprintf(&text, ", first in history %d, MUSTER_SEED=%d", seen[0].history, seen[0].seed)
-		}
-		text.WriteString("\n")
-	}
-	return text.String() + e.unmetPairs()
+	return fmt.Sprintf("%d histories; the cases of laws 1 to %d: %v\n%s", e.histories, laws, e.judged[1:], e.unmetPairs())
 }
 
 func (e *Explorer) unmetPairs() string {

@@ -39,23 +39,12 @@ func TestShorteningKeepsOnlyWhatFails(t *testing.T) {
 	}
 }
 
-func TestKnownSignaturesAreNarrow(t *testing.T) {
-	for _, signature := range knownSignatures() {
-		words := strings.Fields(signature)
-		bare := Violation{symptom: symptom{name: words[0]}}
-		listed := Violation{symptom: bare.symptom, circumstances: words[1:]}
-		if e := new(Explorer); !e.fails(bare) || e.fails(listed) {
-			t.Errorf("%q must excuse its own circumstances, and not the whole symptom", signature)
-		}
-	}
-}
-
 func TestFeaturesMeetOnlyWhenClose(t *testing.T) {
 	at := func(feature string, second int64) happening {
 		return happening{feature, &period{time.Unix(second, 0), time.Unix(second+1, 0)}}
 	}
 	e := new(Explorer)
-	e.count(1, Outcome{happenings: []happening{at("erase", 10), at("kill", 12), at("merge", 60)}})
+	e.count(Outcome{happenings: []happening{at("erase", 10), at("kill", 12), at("merge", 60)}})
 	_, strangers, _ := strings.Cut(e.Summary(), "\n  kill:")
 	strangers, _, _ = strings.Cut(strangers, "\n")
 	if strangers != " merge" {

@@ -39,7 +39,6 @@ func scripted(seed uint64, script string) History {
 	return h
 }
 
-// TestEveryLawCanFail also shows that known.txt excuses none of these plain faults.
 func TestEveryLawCanFail(t *testing.T) {
 	for _, c := range testseed.Sample(t, []struct {
 		want            symptom
@@ -58,7 +57,7 @@ func TestEveryLawCanFail(t *testing.T) {
 			h := scripted(testseed.Draw(t), c.script)
 			fixture.InVirtualTime(t, func(t *testing.T) {
 				outcome := Run(t, forgetful{newVirtual(t, 1), regexp.MustCompile(c.forgets)}, h)
-				failures := where(outcome.Violations, new(Explorer).fails)
+				failures := outcome.Violations
 				if !slices.ContainsFunc(failures, func(v Violation) bool { return v.symptom == c.want }) {
 					t.Errorf("the failures are %q, after\n%s", failures, strings.Join(outcome.Transcript, "\n"))
 				}

@@ -1,7 +1,6 @@
 package world
 
 import (
-	_ "embed"
 	"fmt"
 	"slices"
 	"strings"
@@ -74,7 +73,7 @@ func (w *world) violate(s symptom, c circumstances, format string, args ...any) 
 	w.Violations = append(w.Violations, Violation{s, c, fmt.Sprintf(format, args...)})
 }
 
-// signature returns the words that known.txt can name.
+// signature returns the symptom and its circumstances.
 func (v Violation) signature() []string { return append([]string{v.symptom.name}, v.circumstances...) }
 
 // String has the law, the signature and the case.
@@ -84,23 +83,4 @@ func (v Violation) String() string {
 		return text
 	}
 	return fmt.Sprintf("law %d, %s", v.symptom.law, text)
-}
-
-//go:embed known.txt
-var knownViolations string
-
-// knownSignatures returns the lines of known.txt without their comments.
-func knownSignatures() (signatures []string) {
-	for line := range strings.Lines(knownViolations) {
-		signature, _, _ := strings.Cut(line, "#")
-		if strings.TrimSpace(signature) != "" {
-			signatures = append(signatures, strings.TrimSpace(signature))
-		}
-	}
-	return signatures
-}
-
-// matches says whether the violation has all words of a signature.
-func (v Violation) matches(signature string) bool {
-	return !slices.ContainsFunc(strings.Fields(signature), func(word string) bool { return !slices.Contains(v.signature(), word) })
 }

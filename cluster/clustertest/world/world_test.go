@@ -15,7 +15,6 @@ import (
 var (
 	duration   = flag.Duration("for", 0, "how long to play histories; without it, one is played")
 	shortening = flag.Duration("shorten", time.Minute, "how long to shorten a history that fails")
-	unlisted   = flag.String("unlisted", "", "a signature that fails even though known.txt has it")
 	wanted     = flag.String("with", "", "features, such as 'erase load': seeds whose histories lack one are skipped")
 	keepGoing  = flag.Bool("keep-going", false, "do not stop at the first history that fails")
 )
@@ -29,7 +28,7 @@ func TestWorldOnThreeNodes(t *testing.T) {
 
 func explore(t *testing.T, nodes int) {
 	t.Parallel()
-	e := &Explorer{Shortening: *shortening, Unlisted: *unlisted, Play: func(t *testing.T, h History) (outcome Outcome) {
+	e := &Explorer{Shortening: *shortening, Play: func(t *testing.T, h History) (outcome Outcome) {
 		fixture.InVirtualTime(t, func(t *testing.T) { outcome = Run(t, newVirtual(t, nodes), h) })
 		return outcome
 	}}
