@@ -175,3 +175,14 @@ func TestReportWarnsOfCurrencies(t *testing.T) {
 	f.do("TRACK purchase FOR 'c0' (amount = 1600, currency = 'JPY')")
 	f.warns("REPORT CAMPAIGN c", "several currencies")
 }
+
+func TestSharedAddressHasOneMailAndAllItsRevenue(t *testing.T) {
+	f := newCampaigning(t)
+	f.do("UPSERT CONTACT 'c1' SET email = 'c0@example.com'; CREATE CAMPAIGN c FOR n < 2 WITH (channel = mail); SEND CAMPAIGN c")
+	f.becomes("done")
+	f.pass(time.Hour)
+	f.do("TRACK purchase FOR 'c0' (amount = 50); TRACK purchase FOR 'c1' (amount = 7); TRACK purchase FOR 'c2' (amount = 100)")
+	for _, attribution := range []string{"any_mail", "last_mail"} {
+		f.reports("REPORT CAMPAIGNS WITH (attribution = "+attribution+")", []int{reportMails, reportRevenue}, "1 57", "1 57")
+	}
+}
