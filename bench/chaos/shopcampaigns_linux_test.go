@@ -112,7 +112,18 @@ func (c *club) plan(name, at string) (mails []clubMail) {
 // week schedules a campaign, and brings it forward after a refusal. Another refusal comes while it goes out.
 func (c *club) week(number int) {
 	c.settle()
+	// A refusal follows its members to their next addresses, so it is lifted while they swap.
+	refused := c.refused
+	chooseForRefused := func(refuses bool) {
+		for address, was := range refused {
+			if was {
+				c.choose(address, refuses)
+			}
+		}
+	}
+	chooseForRefused(false)
 	c.load(number)
+	chooseForRefused(true)
 	for range 4 {
 		c.choose(c.random.IntN(clubAddresses), false)
 	}
