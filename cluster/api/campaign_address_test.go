@@ -42,6 +42,7 @@ func TestAnAddressGetsItsMailWithoutItsPlannedContact(t *testing.T) {
 	f.becomes("sending | 1 | 5 | 0 | 3 | 2 |")
 	const planned = "DID campaign_plan[duplicate IS NULL] AND "
 	f.do("UPDATE contacts SET email = concat(id, '@new.example') WHERE " + planned + "n IN (0, 1, 4, 5)")
+	f.do("UPDATE contacts SET opt_in = NULL WHERE " + planned + "n IN (8, 9)")
 	f.do("DELETE FROM contacts WHERE " + planned + "n IN (2, 3, 6, 7); ALTER CAMPAIGN c SET (at = now() + 2h)")
 	f.backUp()()
 	f.do("RESUME CAMPAIGN c")

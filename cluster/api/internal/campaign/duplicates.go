@@ -145,8 +145,8 @@ func (w *worker) planStandIns(ctx context.Context) (planned bool, _ error) {
 	})
 }
 
-// standIns returns one duplicate for each address on a channel that was not mailed, and that no unmailed recipient has. Whatever has
-// kept the mail from such a recipient holds for the whole address.
+// standIns returns one duplicate for each address on a channel that was not mailed, and that no unmailed recipient has who can be
+// reached. Whatever has kept the mail from such a recipient, such as a cap or a failure, holds for the whole address.
 func (p *Plan) standIns(ctx context.Context, channel string) ([]string, error) {
 	c := p.Campaign
 	planned, unmailed := hasEntry(p.eventID(c.Plan)), "NOT DID "+p.mails(mainTrigger, fallbackTrigger)
@@ -164,7 +164,7 @@ func (p *Plan) standIns(ctx context.Context, channel string) ([]string, error) {
 		err = node.EachClaim(ctx, p.Node, c, channel, func(claim guard.Claim) { delete(byAddress, claim.Address()) })
 	}
 	if err == nil && len(byAddress) > 0 {
-		err = p.eachAddress(ctx, channel, AllOf(planned, unmailed), func(_ string, address uint64) { delete(byAddress, address) })
+		err = p.eachAddress(ctx, channel, AllOf(planned, unmailed, reachableBy(channel)), func(_ string, address uint64) { delete(byAddress, address) })
 	}
 	return slices.Collect(maps.Values(byAddress)), err
 }
