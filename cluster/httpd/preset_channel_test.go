@@ -109,6 +109,21 @@ func TestPresetsLiftOnlyWhatTheyMay(t *testing.T) {
 	p.hasWord("48600100200,true")
 }
 
+func TestALateWithdrawalHasTheTimeOfItsMessage(t *testing.T) {
+	p := withProviders(t, "app TRACKING", "shop WEBHOOK INTO purchase WITH (preset = shopify)")
+	optIn := func(second int) {
+		const form = `"id":7,"email":"b@example.com","email_marketing_consent":{"state":"subscribed","consent_updated_at":%d}`
+		p.shopify(second, "customers/update", fmt.Sprintf(form, firstSecond+second))
+	}
+	optIn(1)
+	p.must("shop", "CREATE CHANNEL mail ADDRESS email CONSENT (email_consent = 'subscribed')")
+	const withdrawal = `{"type":"identify","userId":"7","messageId":"m","traits":{"email_consent":"no"},"timestamp":%q}`
+	p.track(p.keys["app"], fmt.Sprintf(withdrawal, time.Unix(firstSecond+5, 0).Format(time.RFC3339)))
+	p.is("COUNT REACHABLE BY mail", "0")
+	optIn(9)
+	p.is("COUNT REACHABLE BY mail", "1")
+}
+
 func TestPresetsImplyRoles(t *testing.T) {
 	p := withProviders(t, "grid WEBHOOK INTO mail (contact BY email = email) WITH (preset = sendgrid)", "pay WEBHOOK INTO charge WITH (preset = stripe)")
 	has := func(statement string, rows ...string) {

@@ -14,6 +14,8 @@ type edit struct {
 	stored  *tables.Table
 	changed map[int64]tables.Choices
 	clock   int64
+	// messageTime is when the message at hand was made, or 0. Its consent is later than the values that it has replaced, and no other choice.
+	messageTime int64
 	// bySpelling says that some node may look for a phone number only as it is spelled.
 	bySpelling bool
 	// isUpgrade says that the consents have had their values for an unknown time.
@@ -82,12 +84,12 @@ func (e *edit) record(c tables.Choice, r scalar.Recipient) {
 
 // asLatest dates a choice so that it overrules those of some recipients, whatever the clocks say. A refusal wins at equal times.
 func (e *edit) asLatest(c tables.Choice, recipients ...scalar.Recipient) tables.Choice {
-	c.Time = e.clock
+	c.Time = min(cmp.Or(e.messageTime, e.clock), e.clock)
 	for _, r := range recipients {
 		s := e.standing(r)
 		for _, old := range slices.Concat(s.Address.All, s.Person.All) {
 			switch {
-			case old.Refuses() == c.Refuses():
+			case old.Refuses() == c.Refuses(), e.messageTime != 0 && !old.IsConsentValue():
 			case c.Refuses():
 				c.Time = max(c.Time, old.Time)
 			default:

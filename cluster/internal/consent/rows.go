@@ -21,6 +21,14 @@ type writtenRow struct {
 	id   string
 }
 
+// messageTime returns 0 for a row of a statement or a file.
+func (w writtenRow) messageTime() int64 {
+	if w.part.Messages.Times == nil {
+		return 0
+	}
+	return w.part.Messages.Times[w.row]
+}
+
 func (w writtenRow) writesAny(attrs []plan.Attr) bool {
 	for i := range w.part.Cols {
 		c := &w.part.Cols[i]

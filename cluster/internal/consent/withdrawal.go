@@ -103,6 +103,17 @@ func (e *edit) consentAs(id, person int64, topic string) {
 	e.add(person, e.asLatest(tables.Choice{Kind: tables.Consent, Topic: topic, Person: id}, scalar.Recipient{Person: person}))
 }
 
+// noteEarlierConsent records that a contact consents, since some unknown time.
+func (e *edit) noteEarlierConsent(person int64) {
+	note := tables.Choice{Kind: tables.Consent, Person: person}
+	for _, c := range e.choices(person).All {
+		if c.IsConsentValue() {
+			note.Time = max(note.Time, c.Time+1)
+		}
+	}
+	e.add(person, note)
+}
+
 // consent records the yes of a contact, if that lifts anything. isNew says that it has not consented until now, and then the yes
 // also replaces the noes under its former ids that its own consent has stood for.
 func (e *edit) consent(r scalar.Recipient, isNew bool) {

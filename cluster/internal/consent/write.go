@@ -38,7 +38,7 @@ func (w *consentWrite) begin(ctx context.Context, isLoad bool) error {
 			w.open = append(w.open, i)
 			// If the write is cut off, this note tells its retry that the no is a withdrawal.
 			if was.answer == yes && written.answer == no && e.recordedAnswer(was.Person, was.Person) == neverAsked {
-				e.consentAs(was.Person, was.Person, "")
+				e.noteEarlierConsent(was.Person)
 			}
 			if !isLoad && written.Address.Key != was.Address.Key {
 				newAddresses = append(newAddresses, written.Address.Key)
@@ -93,7 +93,9 @@ func (w *consentWrite) end(ctx context.Context) error {
 				departed = append(departed, row)
 				continue
 			}
+			e.messageTime = row.messageTime()
 			w.follow(e, was, is, row.writesAny(ofConsent))
+			e.messageTime = 0
 			if is.answer == no || is.Address.Key != was.Address.Key {
 				maybeShared = append(maybeShared, is.Address.Key)
 			}
