@@ -245,3 +245,30 @@ func TestTenantContinuesAfterItsNumberWasGivenAway(t *testing.T) {
 	f.do("RENAME BASE late TO renamed")
 	f.refusesRestore(job, `is here under the name "renamed"`)
 }
+
+// forWaysBack runs a test for each of waysBack, or for the rollback alone if tests are to be quick.
+func forWaysBack(t *testing.T, test func(f *restoring, goBack func(id string))) {
+	for name, goBack := range waysBack {
+		t.Run(name, func(t *testing.T) {
+			if name != "rollback" {
+				testseed.SkipIfQuick(t)
+			}
+			f := newRestoring(t)
+			test(f, func(id string) { goBack(f, id) })
+		})
+	}
+}
+
+func TestRepeatedProtectionsFireNoTrigger(t *testing.T) {
+	forWaysBack(t, func(f *restoring, goBack func(string)) {
+		f.do("UNSUBSCRIBE CONTACT 'b' FROM mail; CREATE LIVE SEGMENT s AS REACHABLE BY mail; CREATE TRIGGER t ON SEGMENT s" + f.to)
+		id := f.backUpBase("")
+		f.do("SUBSCRIBE CONTACT 'b' TO mail")
+		f.gets(1, "b:entered")
+		f.pass(time.Second)
+		goBack(id)
+		f.answers("COUNT id = 'b' AND IN SEGMENT s", "1")
+		f.do("UNSUBSCRIBE CONTACT 'b' FROM mail")
+		f.gets(1, "b:left")
+	})
+}

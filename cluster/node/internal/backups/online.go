@@ -172,7 +172,11 @@ func (o *onlineRestore) options(lineage schema.Lineage) schema.BaseOptions {
 }
 
 func (o *onlineRestore) propose(ctx context.Context, op catalog.Op, ch catalog.RestoreChange) error {
-	return o.host.ProposeCatalog(ctx, &catalog.Command{Op: op, Base: o.target.Base, NewName: o.job.As, Restore: &ch})
+	cmd := &catalog.Command{Op: op, Base: o.target.Base, NewName: o.job.As, Restore: &ch}
+	if op == catalog.OpPublishRestore { // it brings the last refusals, and the groups may still lack the earlier ones
+		cmd.Operation = silentReplay()
+	}
+	return o.host.ProposeCatalog(ctx, cmd)
 }
 
 func (o *onlineRestore) install(ctx context.Context) error {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/schema"
@@ -23,6 +24,12 @@ type protector struct {
 	closed map[string]bool
 	// stopped has the triggers, campaigns and sources that are not to be resumed, each with the reason.
 	stopped map[catalog.Subject]string
+}
+
+// silentReplay is the operation of the commands that repeat protections. Triggers have fired for these the first time, and would now
+// do so under other keys.
+func silentReplay() *catalog.Operation {
+	return catalog.OperationOf(transition.Operation{Cause: transition.Definition, Silent: true})
 }
 
 func (rs *Restorer) newProtector(base schema.BaseID) *protector {
@@ -45,6 +52,10 @@ func (rs *Restorer) replayProtections(ctx context.Context, stored storedLedger) 
 		own := later[rs.cat.Tenant(sch)]
 		if len(own) == 0 || catalog.IsHidden(sch.Name) {
 			continue
+		}
+		// A change that was on its way to the groups in the backup must not become a part of the silent ones.
+		if err := rs.host.CatchUpLive(ctx, sch); err != nil {
+			return err
 		}
 		pr := rs.newProtector(sch.Base)
 		if err := pr.keep(ctx, own); err != nil {
@@ -102,7 +113,7 @@ func (pr *protector) propose(ctx context.Context, p catalog.Protection) error {
 		return diag.New(diag.Conflict, diag.Span{}, "the restore would undo a later change of the %s %s", p.Kind, phrase.Name(p.Name)).
 			WithHint("nothing was changed; finalize the upgrade of the cluster, after which a restore keeps such changes")
 	}
-	return pr.host.ProposeCatalog(ctx, &catalog.Command{Op: catalog.OpKeepProtection, Base: pr.base, Protection: &p})
+	return pr.host.ProposeCatalog(ctx, &catalog.Command{Op: catalog.OpKeepProtection, Base: pr.base, Protection: &p, Operation: silentReplay()})
 }
 
 func (pr *protector) note(format string, args ...any) {
