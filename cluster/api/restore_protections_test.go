@@ -272,3 +272,33 @@ func TestRepeatedProtectionsFireNoTrigger(t *testing.T) {
 		f.gets(1, "b:left")
 	})
 }
+
+func TestRestoreClosesAChannelWhoseSegmentsHaveChanged(t *testing.T) {
+	forWaysBack(t, func(f *restoring, goBack func(string)) {
+		f.do("CREATE SEGMENT deep AS ok; CREATE SEGMENT may AS IN SEGMENT deep; CREATE SEGMENT same AS ok; CREATE STATIC SEGMENT fixed AS ok")
+		f.do("CREATE ATTRIBUTE inbox AS lower(email); CREATE CHANNEL by_value ADDRESS inbox CONSENT (ok); ALTER CHANNEL mail CONSENT (IN SEGMENT may)")
+		f.do("CREATE CHANNEL by_static ADDRESS email CONSENT (IN SEGMENT fixed); CREATE CHANNEL kept ADDRESS email CONSENT (IN SEGMENT same)")
+		f.do("CREATE CHANNEL fallback ADDRESS email CONSENT (NOT REACHABLE BY mail); CREATE TRIGGER t ON EVENT open WITH (channel = mail)")
+		id := f.backUpBase("")
+		const tighten = "CREATE OR REPLACE SEGMENT deep AS ok AND id = 'b'"
+		f.do(tighten + "; CREATE OR REPLACE ATTRIBUTE inbox AS upper(email); CREATE OR REPLACE SEGMENT same AS FALSE; CREATE OR REPLACE SEGMENT same AS ok")
+		f.do("CREATE OR REPLACE STATIC SEGMENT fixed AS id = 'b'")
+		goBack(id)
+		for channel, want := range map[string]string{"mail": "0", "by_value": "0", "by_static": "0", "fallback": "0", "kept": "3"} {
+			f.answers("COUNT REACHABLE BY "+channel, want)
+		}
+		if !f.trigger("t").Paused {
+			f.Error("the trigger of a closed channel runs")
+		}
+		f.do(tighten + "; ALTER CHANNEL mail CONSENT (IN SEGMENT may)")
+		f.reaches("b")
+		f.warns(f.restore(node.OnlineRestore{Backup: id, As: "other"}), "the segment deep was defined after the backup as ok AND id = 'b'")
+	})
+}
+
+func (f *restoring) warns(done node.RestoredBase, part string) {
+	f.Helper()
+	if !strings.Contains(strings.Join(done.Warnings, "\n"), part) {
+		f.Errorf("the warnings are %q; want %q", done.Warnings, part)
+	}
+}

@@ -46,6 +46,8 @@ type Protection struct {
 	// Definition and Channel are the two parts of a channel.
 	Definition *schema.Segment `json:"definition,omitempty"`
 	Channel    *Channel        `json:"channel,omitempty"`
+	// Reads has the meaning of each definition that a channel reads, directly or not.
+	Reads []schema.Segment `json:"reads,omitempty"`
 
 	Paused    bool          `json:"paused,omitempty"`
 	Ended     CampaignState `json:"ended,omitempty"`
@@ -72,7 +74,12 @@ func (c *Catalog) protections(base schema.BaseID) (all []Protection) {
 		all = append(all, p)
 	}
 	for _, ch := range sch.Channels {
-		all = append(all, Protection{Subject: Subject{Kind: ChannelSubject, Name: ch.Name}, Definition: &ch, Channel: c.st.Channels[base][ch.Name]})
+		all = append(all, Protection{
+			Subject:    Subject{Kind: ChannelSubject, Name: ch.Name},
+			Definition: &ch,
+			Channel:    c.st.Channels[base][ch.Name],
+			Reads:      meaningsReadBy(&ch, sch),
+		})
 	}
 	pausedCampaigns := map[string]bool{}
 	for _, t := range c.st.Triggers[base] {

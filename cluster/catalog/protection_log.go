@@ -71,7 +71,7 @@ func (c *Catalog) trimProtections() {
 
 // protectingOps may change a protection other than refusals.
 var protectingOps = []Op{
-	OpSetSchema, OpExtend, OpPutSegment, OpDropSegment, OpChangeCampaign, OpPublishRestore,
+	OpSetSchema, OpExtend, OpPutSegment, OpDropSegment, OpPublishSegment, OpChangeCampaign, OpPublishRestore,
 	OpPutTrigger, OpDropTrigger, OpPauseTrigger, OpResumeTrigger, OpPutSource, OpDropSource, OpPauseSource, OpResumeSource,
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"reflect"
+	"strings"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/query/ast"
@@ -15,8 +16,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// keepChannel gives a channel its later definition. If that needs something which the backup lacks, the channel is closed: nobody
-// consents until the operator defines it again.
+// keepChannel gives a channel its later definition. If that needs something which the backup lacks or defines in another way, the
+// channel is closed: nobody consents until the operator defines it again.
 func (pr *protector) keepChannel(ctx context.Context, sch *schema.Schema, p catalog.Protection) error {
 	if p.Dropped || p.Channel == nil || pr.closed[p.Name] || pr.hasChannel(sch, p) {
 		return nil
@@ -29,6 +30,9 @@ func (pr *protector) keepChannel(ctx context.Context, sch *schema.Schema, p cata
 			return err
 		}
 	}
+	if missing := p.ReadsMissingFrom(sch); len(missing) > 0 {
+		return pr.closeChannel(ctx, sch, p, describeReads(missing))
+	}
 	err := pr.putChannel(ctx, p, p.Definition.Address, p.Definition.Text, *p.Channel)
 	if err == nil {
 		pr.note("the channel %s stays as it was defined after the backup", phrase.Name(p.Name))
@@ -38,24 +42,43 @@ func (pr *protector) keepChannel(ctx context.Context, sch *schema.Schema, p cata
 	if !explained || misfit.Code == diag.Unavailable {
 		return err
 	}
-	pr.closed[p.Name] = true
-	pr.note("the channel %s reaches nobody, because its later definition does not fit the backup (%s); add what it needs, and define it again with its options: ADDRESS %s CONSENT (%s)",
-		phrase.Name(p.Name), misfit.Msg, phrase.WholeName(p.Definition.Address), p.Definition.Text)
-	return pr.closeChannel(ctx, sch, p)
+	return pr.closeChannel(ctx, sch, p, misfit.Msg)
+}
+
+// describeReads quotes the definitions, since a rollback drops the base that has them.
+func describeReads(reads []schema.Segment) string {
+	var all []string
+	for _, d := range reads {
+		text := "the segment "
+		if d.IsChannel() {
+			text = "the channel "
+		} else if d.Value {
+			text = "the attribute "
+		}
+		text += phrase.WholeName(d.Name) + " was defined after the backup"
+		if d.Text != "" {
+			text += " as " + d.Text
+		}
+		all = append(all, text)
+	}
+	return strings.Join(all, "; ")
 }
 
 // hasChannel says whether the base has the channel as a protection defines it.
 func (pr *protector) hasChannel(sch *schema.Schema, p catalog.Protection) bool {
 	old, declared := sch.Channel(p.Name)
 	settings := pr.cat.Channel(pr.base, p.Name)
-	if !declared || settings == nil {
+	if !declared || settings == nil || len(p.ReadsMissingFrom(sch)) > 0 {
 		return false
 	}
 	return old.Address == p.Definition.Address && old.Text == p.Definition.Text && reflect.DeepEqual(settings.TriggerDefinition, p.Channel.TriggerDefinition)
 }
 
-func (pr *protector) closeChannel(ctx context.Context, sch *schema.Schema, p catalog.Protection) error {
+func (pr *protector) closeChannel(ctx context.Context, sch *schema.Schema, p catalog.Protection, why string) error {
 	const nobody = "FALSE"
+	pr.closed[p.Name] = true
+	pr.note("the channel %s reaches nobody, because its later definition does not fit the backup (%s); add what it needs, and define it again with its options: ADDRESS %s CONSENT (%s)",
+		phrase.Name(p.Name), why, phrase.WholeName(p.Definition.Address), p.Definition.Text)
 	old, declared := sch.Channel(p.Name)
 	if settings := pr.cat.Channel(pr.base, p.Name); declared && settings != nil {
 		return pr.putChannel(ctx, p, old.Address, nobody, *settings)
@@ -85,5 +108,6 @@ func (pr *protector) putChannel(ctx context.Context, p catalog.Protection, addre
 	}
 	settings.Refusals = sch.Refusals(p.Name)
 	p.Channel = &settings
+	p.Reads = nil // they might not fit into a command
 	return pr.propose(ctx, p)
 }

@@ -74,7 +74,7 @@ func (rs *Restorer) replayProtections(ctx context.Context, stored storedLedger) 
 // keep takes protections in their order.
 func (pr *protector) keep(ctx context.Context, later []catalog.Protection) error {
 	later = catalog.MergeProtections(later)
-	// Channels need tables and attributes, and may read earlier channels.
+	// Channels need tables and attributes.
 	steps := []struct {
 		kind catalog.SubjectKind
 		keep func(context.Context, *schema.Schema, catalog.Protection) error
@@ -83,7 +83,10 @@ func (pr *protector) keep(ctx context.Context, later []catalog.Protection) error
 		{catalog.AttributeSubject, pr.keepMask},
 		{catalog.ChannelSubject, pr.keepChannel},
 	}
-	slices.SortStableFunc(later, func(a, b catalog.Protection) int { return cmp.Compare(creationOrder(a), creationOrder(b)) })
+	// A channel that reads another has more Reads than that one, and so comes after it.
+	slices.SortStableFunc(later, func(a, b catalog.Protection) int {
+		return cmp.Or(cmp.Compare(len(a.Reads), len(b.Reads)), cmp.Compare(creationOrder(a), creationOrder(b)))
+	})
 	for _, step := range steps {
 		for _, p := range later {
 			if p.Kind != step.kind {
