@@ -302,3 +302,13 @@ func (f *restoring) warns(done node.RestoredBase, part string) {
 		f.Errorf("the warnings are %q; want %q", done.Warnings, part)
 	}
 }
+
+func TestRollbackSaysThatAWithdrawalHolds(t *testing.T) {
+	f := newRestoring(t)
+	f.backUpBase("shop")
+	f.do("UPSERT CONTACT 'b' SET ok = FALSE")
+	f.warns(f.restore(node.OnlineRestore{Replace: true}), "until it is written as true again")
+	f.reaches("a", "twin")
+	f.do("UPSERT CONTACT 'b' SET ok = TRUE")
+	f.reaches("a", "b", "twin")
+}

@@ -23,9 +23,16 @@ func (o *onlineRestore) result() RestoredBase {
 		done.warn("erasures in this copy do not reach the backups of %s, even if it is renamed; --replace restores the base itself", phrase.Name(o.job.Base))
 	}
 	if o.replaces != 0 && !o.isComplete() {
-		done.warn("all writes since the backup are undone, also those to attributes that hold consent; erasures and the unsubscribes of channels are kept")
+		done.warn("all writes since the backup are undone, %s", o.describeKeptChoices())
 	}
 	return done
+}
+
+func (o *onlineRestore) describeKeptChoices() string {
+	if o.cat.ClusterVersion() < catalog.VersionOfChoices { // withdrawals are not recorded yet
+		return "also those to attributes that hold consent; erasures and the unsubscribes of channels are kept"
+	}
+	return "but erasures and the unsubscribes of channels are kept; a withdrawn consent stays refused on its channel until it is written as true again"
 }
 
 func (r *RestoredBase) warn(format string, args ...any) {
