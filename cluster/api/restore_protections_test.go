@@ -312,3 +312,19 @@ func TestRollbackSaysThatAWithdrawalHolds(t *testing.T) {
 	f.do("UPSERT CONTACT 'b' SET ok = TRUE")
 	f.reaches("a", "b", "twin")
 }
+
+func TestCopyRefusesNoStrangerWithAnUnusedID(t *testing.T) {
+	f := newRestoring(t)
+	f.do("UNSUBSCRIBE CONTACT 'a' FROM mail; UNSUBSCRIBE CONTACT 'b' FROM mail; DELETE CONTACT 'b'")
+	id := f.backUpBase("shop")
+	f.do("UPSERT CONTACT 'late' SET email = 'late@x.example'; UNSUBSCRIBE CONTACT 'late' FROM mail")
+	const write = `UPSERT CONTACT 'a' SET email = '1@x.example'; INSERT INTO contacts (id, email, ok) VALUES ('b', '2@x.example', TRUE),
+		('late', '3@x.example', TRUE), ('heir', 'b@x.example', TRUE), ('late heir', 'late@x.example', TRUE)`
+	waysBack["copy"](f, id)
+	f.do(write)
+	f.reaches("b", "late")
+	f.do("DROP BASE original")
+	waysBack["undrop"](f, id)
+	f.do(write)
+	f.answers("COUNT REACHABLE BY mail", "0")
+}

@@ -11,6 +11,11 @@ import (
 // pieceBytes keeps a piece of Protection.Rows within one command.
 const pieceBytes = 256 << 10
 
+// ChangeOfRefusals returns the protection that applies rows to a table of refusals.
+func ChangeOfRefusals(table string, rows []tables.Row) Protection {
+	return Protection{Subject: Subject{Kind: RefusalsSubject, Name: table}, Rows: encodeRows(rows)}
+}
+
 func encodeRows(rows []tables.Row) (pieces [][]byte) {
 	for len(rows) > 0 {
 		n, size := 0, 0

@@ -58,6 +58,7 @@ type onlineRestore struct {
 	rebased      *catalog.Catalog
 	target       *schema.Schema // as rebased has it
 	protector    *protector
+	persons      []int64 // of a copy: the scalar.PersonKey of each contact
 }
 
 // publishAttempts is how often a restore catches up with the erasures that came meanwhile.
@@ -209,6 +210,9 @@ func (o *onlineRestore) publish(ctx context.Context) error {
 		change.FrozenAt = o.original.Version
 	}
 	if err := o.keepStoredProtections(ctx); err != nil {
+		return err
+	}
+	if err := o.dropAbsentPersons(ctx); err != nil {
 		return err
 	}
 	seen := 0

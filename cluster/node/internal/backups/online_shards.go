@@ -121,6 +121,9 @@ func (c *shardCopier) copyGroup(ctx context.Context, index int, group groupID) e
 	if err != nil {
 		return err
 	}
+	if err := c.collectPersons(machine.Shard(c.source.base.Base)); err != nil {
+		return err
+	}
 	for _, base := range c.copies {
 		id := base.From.Base
 		if err := base.Add(index, machine.Shard(id), machine.Live(id)); err != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
+	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/column"
@@ -315,7 +316,19 @@ func visitIDs(state *fsm.Machine, base schema.BaseID, visit func(id []byte)) err
 	if shard == nil {
 		return nil
 	}
-	err := shard.Read(func(v *storage.View) error {
+	err := visitContacts(shard, visit)
+	state.Guards(base).VisitIDs(visit)
+	if f := state.Feed(base); f != nil && err == nil {
+		err = f.Visit(func(r *feed.Record) bool {
+			visit(r.ID)
+			return true
+		})
+	}
+	return err
+}
+
+func visitContacts(shard *engine.Shard, visit func(id []byte)) error {
+	return shard.Read(func(v *storage.View) error {
 		var id []byte
 		for row := range uint32(v.Rows()) {
 			if v.Alive(row) {
@@ -325,12 +338,4 @@ func visitIDs(state *fsm.Machine, base schema.BaseID, visit func(id []byte)) err
 		}
 		return nil
 	})
-	state.Guards(base).VisitIDs(visit)
-	if f := state.Feed(base); f != nil && err == nil {
-		err = f.Visit(func(r *feed.Record) bool {
-			visit(r.ID)
-			return true
-		})
-	}
-	return err
 }

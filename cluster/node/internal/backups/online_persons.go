@@ -1,0 +1,51 @@
+package backups
+
+import (
+	"context"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/engine"
+	"github.com/musterdb/muster/engine/scalar"
+)
+
+// A copy is a new tenant, which may give an unused id to somebody else. So it keeps the choices of a person only with the contact.
+// Those about addresses all stay.
+
+// upgradedKey is the row with which the record of choices marks its upgrade. The keys of persons are below it.
+const upgradedKey = -1
+
+// collectPersons takes nil for a group that has no shard of the base.
+func (o *onlineRestore) collectPersons(shard *engine.Shard) error {
+	if shard == nil || !o.job.asksForCopy() {
+		return nil
+	}
+	return visitContacts(shard, func(id []byte) { o.persons = append(o.persons, scalar.PersonKey(id)) })
+}
+
+func (o *onlineRestore) dropAbsentPersons(ctx context.Context) error {
+	if !o.job.asksForCopy() {
+		return nil
+	}
+	sch := o.cat.BaseByID(o.target.Base)
+	if sch == nil {
+		return catalog.ErrRestoreAborted
+	}
+	slices.Sort(o.persons)
+	for _, t := range sch.Tables {
+		if !t.Refusals {
+			continue
+		}
+		var removals []tables.Row
+		for key := range o.cat.Tables(sch).Table(t.ID).AllChoices() {
+			if _, hasContact := slices.BinarySearch(o.persons, key); key < upgradedKey && !hasContact {
+				removals = append(removals, tables.Choices{All: []tables.Choice{{Kind: tables.Erasure, Person: key}}}.Row(key))
+			}
+		}
+		if err := o.protector.keepRefusals(ctx, sch, catalog.ChangeOfRefusals(t.Name, removals)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
