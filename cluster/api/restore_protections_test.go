@@ -328,3 +328,18 @@ func TestCopyRefusesNoStrangerWithAnUnusedID(t *testing.T) {
 	f.do(write)
 	f.answers("COUNT REACHABLE BY mail", "0")
 }
+
+func TestChannelThatComesBackHasTheRefusalsOfAllChannels(t *testing.T) {
+	testseed.SkipIfQuick(t)
+	f := newRestoring(t)
+	f.do("CREATE EVENT bye WITH (role = unsubscribed)")
+	without := f.backUpBase("shop")
+	f.pass(time.Second)
+	f.do("CREATE CHANNEL news ADDRESS email CONSENT (ok)")
+	with := f.backUpBase("shop")
+	f.do("DROP CHANNEL news")
+	waysBack["undrop"](f, without)
+	f.do("TRACK bye FOR 'b'")
+	waysBack["rollback"](f, with)
+	f.answers("SELECT id FROM contacts WHERE REACHABLE BY news ORDER BY id", "a", "twin")
+}

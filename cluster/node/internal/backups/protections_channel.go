@@ -16,6 +16,15 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// keepChannelTable gives a channel its table of refusals, even if it was dropped. Another backup may bring the channel back, and the
+// ledger must then have the refusals for all channels under its name too.
+func (pr *protector) keepChannelTable(ctx context.Context, sch *schema.Schema, p catalog.Protection) error {
+	if sch.Refusals(p.Name) != 0 || pr.cat.ClusterVersion() < catalog.VersionOfProtections {
+		return nil
+	}
+	return pr.propose(ctx, catalog.ChangeOfRefusals(p.Name, nil))
+}
+
 // keepChannel gives a channel its later definition. If that needs something which the backup lacks or defines in another way, the
 // channel is closed: nobody consents until the operator defines it again.
 func (pr *protector) keepChannel(ctx context.Context, sch *schema.Schema, p catalog.Protection) error {
@@ -24,11 +33,6 @@ func (pr *protector) keepChannel(ctx context.Context, sch *schema.Schema, p cata
 	}
 	if pr.cat.ClusterVersion() < catalog.VersionOfProtections {
 		return pr.propose(ctx, p) // it names the channel
-	}
-	for _, t := range write.WithRefusals(ast.Ident{Name: p.Name}, sch, 0).Tables[len(sch.Tables):] {
-		if err := pr.propose(ctx, catalog.Protection{Subject: catalog.Subject{Kind: catalog.RefusalsSubject, Name: t.Name}}); err != nil {
-			return err
-		}
 	}
 	if missing := p.ReadsMissingFrom(sch); len(missing) > 0 {
 		return pr.closeChannel(ctx, sch, p, describeReads(missing))

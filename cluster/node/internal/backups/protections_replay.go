@@ -81,6 +81,7 @@ func (pr *protector) keep(ctx context.Context, later []catalog.Protection) error
 	}{
 		{catalog.RefusalsSubject, pr.keepRefusals},
 		{catalog.AttributeSubject, pr.keepMask},
+		{catalog.ChannelSubject, pr.keepChannelTable},
 		{catalog.ChannelSubject, pr.keepChannel},
 	}
 	// A channel that reads another has more Reads than that one, and so comes after it.
