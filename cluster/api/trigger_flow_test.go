@@ -87,12 +87,13 @@ func TestFlowHoldsOutOnceForAllSteps(t *testing.T) {
 
 func TestFlowOnASegmentGoesOnAtTheTargetOfAMerge(t *testing.T) {
 	for name, c := range map[string]struct{ before, options, between, want string }{
-		"enters":      {"COUNT", "", "COUNT", "b1 b2 b3"},
-		"enters once": {"COUNT", ", once = TRUE", "COUNT", "b1 b2 b3"},
-		"is a member": {"TRACK cart FOR 'b'", "", "COUNT", "b1 b2 b3"},
-		"stays out":   {"TRACK purchase FOR 'b'", "", "COUNT", "b1"},
-		"is behind":   {"COUNT", "", "PAUSE TRIGGER t; TRACK cart FOR 'b'", "b1 b2 b3"},
-		"by a third":  {"COUNT", "", "MERGE CONTACT 'a' INTO 'via'; MERGE CONTACT 'via' INTO 'b'", "b1 b2 b3"},
+		"enters":           {"COUNT", "", "COUNT", "b1 b2 b3"},
+		"enters once":      {"COUNT", ", once = TRUE", "COUNT", "b1 b2 b3"},
+		"is a member":      {"TRACK cart FOR 'b'", "", "COUNT", "b1"},
+		"was never mailed": {"TRACK cart FOR 'b'", ", once = TRUE", "COUNT", "b1 b2 b3"},
+		"stays out":        {"TRACK purchase FOR 'b'", "", "COUNT", "b1"},
+		"is behind":        {"COUNT", "", "PAUSE TRIGGER t; TRACK cart FOR 'b'", "b1 b2 b3"},
+		"by a third":       {"COUNT", "", "MERGE CONTACT 'a' INTO 'via'; MERGE CONTACT 'via' INTO 'b'", "b1 b2 b3"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFlowing(t)
@@ -121,4 +122,18 @@ func TestFlowDrawsItsHoldoutAtTheEntry(t *testing.T) {
 	f.do("MERGE CONTACT '" + mailed + "' INTO '" + spared + "'")
 	f.pass(25 * time.Hour)
 	f.hasSent(spared+"1", spared+"2")
+}
+
+func TestAMergeDoesNotWelcomeAMember(t *testing.T) {
+	for _, option := range []string{"once = FALSE", "once = TRUE", "every = 30d"} {
+		t.Run(option, func(t *testing.T) {
+			f := newFlowing(t)
+			f.do("TRACK cart FOR 'b'")
+			f.do("CREATE TRIGGER t ON SEGMENT shopping ENTERED WITH (channel = mail, after = 1d, " + option + ")")
+			f.do("TRACK cart FOR 'a'")
+			f.shows("| 1 | after 1 |")
+			f.do("MERGE CONTACT 'a' INTO 'b'")
+			f.shows("| 0 | null | 1 | overtaken 1")
+		})
+	}
 }

@@ -67,6 +67,10 @@ func (s guardedShard) Unsettled(row uint32, segment schema.SegmentID) bool {
 	return s.tracker != nil && s.tracker.Unsettled(row, segment)
 }
 
+func (s guardedShard) Withholds(row uint32, segment schema.SegmentID) bool {
+	return s.tracker != nil && s.tracker.Withholds(row, segment)
+}
+
 func (s guardedShard) NextNumber() uint64 {
 	f := s.Feed()
 	if f == nil {

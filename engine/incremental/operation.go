@@ -53,6 +53,9 @@ func (t *Tracker) Unsettled(row uint32, id schema.SegmentID) bool {
 	return touched || t.held.Has(row, id)
 }
 
+// Withholds reports whether a contact has a transition of a segment that is not recorded yet.
+func (t *Tracker) Withholds(row uint32, id schema.SegmentID) bool { return t.held.Has(row, id) }
+
 // Unconfirmed returns the segments with transitions that wait for new boundaries, in no order.
 func (t *Tracker) Unconfirmed() []schema.SegmentID { return t.held.Unconfirmed() }
 

@@ -79,14 +79,14 @@ func InheritEvents(id string, trigger uint64, events []Transition) []byte {
 	return e.B
 }
 
-// InheritTransition is InheritEvents for a segment. holds says whether the target is on the side of it that the transition leads to.
-// It needs catalog.VersionOfMailLife.
-func InheritTransition(id string, trigger uint64, t *Transition, holds bool) []byte {
+// InheritTransition is InheritEvents for a segment. It needs catalog.VersionOfMailLife.
+func InheritTransition(id string, trigger uint64, t *Transition, target TargetState) []byte {
 	e := begin(kindInheritTransition)
 	e.Bytes([]byte(id))
 	e.Uint(trigger)
 	encodeTransition(e, t)
-	e.Bool(holds)
+	e.Bool(target.Holds)
+	e.Bool(target.HasUnread)
 	return e.B
 }
 

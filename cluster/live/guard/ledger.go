@@ -27,6 +27,8 @@ type Shard interface {
 	RestoredBy() int64
 	// Unsettled says that the feed may be out of date for a contact, because an open operation is holding its transitions back.
 	Unsettled(row uint32, segment schema.SegmentID) bool
+	// Withholds says that a contact has a transition which is not in the feed yet.
+	Withholds(row uint32, segment schema.SegmentID) bool
 	// NextNumber returns the number that the next transition in the feed will get.
 	NextNumber() uint64
 	// Record stores a mail as an event, before the command ends. It does nothing unless the contact still has the mail's row.
@@ -91,8 +93,8 @@ func (l *Ledger) Apply(cmd []byte, now int64, shard Shard) error {
 		id := decodeText(d)
 		trigger := d.Uint()
 		t := decodeTransition(d)
-		holds := d.Bool()
-		do = func() { c.inheritTransition(id, trigger, t, holds) }
+		target := TargetState{Holds: d.Bool(), HasUnread: d.Bool()}
+		do = func() { c.inheritTransition(id, trigger, t, target) }
 	case kindLeave:
 		departure := decodeDeparture(d)
 		do = func() { c.leave(departure) }

@@ -29,6 +29,7 @@ func (numbered) Number(uint32, string) (int64, bool)                            
 func (numbered) Zone(uint32, string, func(string) *calendar.Zone) *calendar.Zone { return calendar.UTC }
 func (numbered) Unsettled(uint32, schema.SegmentID) bool                         { return false }
 func (numbered) NextNumber() uint64                                              { return 0 }
+func (numbered) Withholds(uint32, schema.SegmentID) bool                         { return false }
 func (numbered) Failure(uint32, string) error                                    { return nil }
 func (numbered) RestoredBy() int64                                               { return 0 }
 func (numbered) HasEvent(uint32, schema.SegmentID, string) bool                  { return false }

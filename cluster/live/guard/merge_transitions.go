@@ -29,8 +29,14 @@ func (l *Ledger) WaitingTransitions(id string, row uint32) (triggers []uint64) {
 	return triggers
 }
 
-// inheritTransition applies InheritTransition. Each pass of a merge repeats it, and holds may change in between.
-func (c applier) inheritTransition(id string, trigger uint64, t Transition, holds bool) {
+// TargetState is what a ledger cannot see of the target of a merge.
+type TargetState struct {
+	Holds     bool // it is on the side of the segment that the transition leads to
+	HasUnread bool // the feed has a transition of its own that has not arrived
+}
+
+// inheritTransition applies InheritTransition. Each pass of a merge repeats it, and the target may change in between.
+func (c applier) inheritTransition(id string, trigger uint64, t Transition, target TargetState) {
 	q := c.queues[trigger]
 	t.Contact = id
 	t.Row = AnyRow
@@ -40,12 +46,12 @@ func (c applier) inheritTransition(id string, trigger uint64, t Transition, hold
 	}
 	own := q.latest[id]
 	if own != nil && own.inherited && own.At == t.At {
-		if !holds {
+		if !target.Holds {
 			c.overtake(q, own)
 		}
 		return
 	}
-	if why := q.whyNotInherited(&t, own, holds); why != none {
+	if why := c.whyNotInherited(q, &t, own, target); why != none {
 		q.recordHeld(Held{Transition: t, Reason: why, Since: c.now})
 		return
 	}
@@ -57,13 +63,21 @@ func (c applier) inheritTransition(id string, trigger uint64, t Transition, hold
 }
 
 // whyNotInherited returns why a transition ends at a merge, or none. own is the target's item, and may be nil.
-func (q *queue) whyNotInherited(t *Transition, own *item, holds bool) Reason {
-	_, bothHaveEntered := q.mails.oldestOfLast(t.Row, 2)
+func (c applier) whyNotInherited(q *queue, t *Transition, own *item, target TargetState) Reason {
+	entries := len(q.mails.byRow.values(t.Row)) // of both contacts
 	switch {
-	case !holds, own != nil && (own.Step >= t.Step || own.leaving):
+	case !target.Holds, own != nil && (own.Step >= t.Step || own.leaving):
 		return Overtaken
-	case own == nil && q.Rules.Once && bothHaveEntered: // the target has been through the flow
+	case own != nil:
+		return none
+	case q.Rules.Once && entries > 1: // the target has been through the flow
 		return Once
+	case q.Rules.Once && entries == 1: // a later step is news to the target, and once itself judges the first
+		return none
+	case target.HasUnread, c.shard.Withholds(t.Row, q.Segment): // it takes the place of the target's own
+		return none
+	case t.Entered: // the target was a member before the merge, and is due nothing
+		return Overtaken
 	}
 	return none
 }

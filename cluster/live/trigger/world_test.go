@@ -348,6 +348,7 @@ func (s worldShard) Record(m guard.Mail) {
 	}
 }
 
+func (worldShard) Withholds(uint32, schema.SegmentID) bool        { return false }
 func (worldShard) Failure(uint32, string) error                   { return nil }
 func (worldShard) RestoredBy() int64                              { return 0 }
 func (worldShard) HasEvent(uint32, schema.SegmentID, string) bool { return false }

@@ -116,7 +116,7 @@ func (m *eventMove) carry(ctx context.Context, types map[schema.EventID]bool) er
 
 // depart stops a trigger's mails of the events at their old contact, and returns them.
 func (m *eventMove) depart(ctx context.Context, t *catalog.Trigger) ([]guard.Transition, error) {
-	found, err := m.waitingFor(ctx, t)
+	found, err := m.waitingFor(ctx, t, m.departure.Contact)
 	if err != nil {
 		return nil, err
 	}
@@ -159,13 +159,13 @@ func (m *eventMove) leave(ctx context.Context, departure guard.Departure) (leavi
 	return leaveCall.Call(ctx, m.router, rpc.GroupOfContact([]byte(departure.Contact), m.sch), leaveRequest{m.sch.Base, departure})
 }
 
-// waitingFor returns those of the events that a trigger has yet to send.
-func (m *eventMove) waitingFor(ctx context.Context, t *catalog.Trigger) (waitingEvents, error) {
+// waitingFor returns those of the events that a trigger has yet to send to a contact.
+func (m *eventMove) waitingFor(ctx context.Context, t *catalog.Trigger, contact string) (waitingEvents, error) {
 	position, err := watch.ParsePosition(t.Position)
 	if err != nil {
 		return waitingEvents{}, err
 	}
-	q := waitingEventsRequest{Base: m.sch.Base, Trigger: t.ID, Feed: t.Segment, Contact: m.departure.Contact}
+	q := waitingEventsRequest{Base: m.sch.Base, Trigger: t.ID, Feed: t.Segment, Contact: contact}
 	q.From, _ = position.NumberIn(change.GroupOf([]byte(q.Contact), m.sch.Options.Spread))
 	found, err := waitingEventsCall.Call(ctx, m.router, rpc.GroupOfContact([]byte(q.Contact), m.sch), q)
 	found.Read = slices.DeleteFunc(found.Read, func(e guard.Transition) bool { return !m.departure.Includes(&e) })

@@ -51,8 +51,13 @@ func (m *eventMove) carryTransition(ctx context.Context, t *catalog.Trigger) err
 	if err != nil {
 		return err
 	}
+	ofTarget, err := m.waitingFor(ctx, t, m.target)
+	if err != nil {
+		return err
+	}
 	isMember := member[0].Values[0].I != 0
-	inherit := ledgerRequest{Base: t.Base, Command: guard.InheritTransition(m.target, t.ID, &leaving[0], isMember == leaving[0].Entered)}
+	state := guard.TargetState{Holds: isMember == leaving[0].Entered, HasUnread: len(ofTarget.Unread) > 0}
+	inherit := ledgerRequest{Base: t.Base, Command: guard.InheritTransition(m.target, t.ID, &leaving[0], state)}
 	if _, err := guardStepCall.Call(ctx, m.router, rpc.GroupOfContact([]byte(m.target), m.sch), inherit); err != nil {
 		return err
 	}
