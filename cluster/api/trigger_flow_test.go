@@ -137,3 +137,36 @@ func TestAMergeDoesNotWelcomeAMember(t *testing.T) {
 		})
 	}
 }
+
+func TestAMergeStartsAFlowOnlyForThoseWhoHaveNotHadIt(t *testing.T) {
+	f := newFlowing(t)
+	f.do("CREATE TRIGGER t ON SEGMENT shopping ENTERED WITH (channel = mail, record = sent) THEN AFTER 0s")
+	f.do("TRACK cart FOR 'a'; TRACK cart FOR 'visitor'")
+	f.hasSent("a1", "a2")
+	f.shows("address 1")
+	f.backUp()()
+	f.do("RESUME TRIGGER t; MERGE CONTACT 'a' INTO 'u'; MERGE CONTACT 'visitor' INTO 'b'")
+	f.shows("overtaken 1")
+	f.hasSent("b1", "b2", "u1", "u2")
+	f.do("TRACK purchase FOR 'u'; DELETE FROM purchase WHERE contact = 'u'")
+	f.hasSent("b1", "b2", "u1", "u1", "u2", "u2")
+}
+
+func TestAMergeLeavesOneFlowOnEventsUnderOnce(t *testing.T) {
+	for _, order := range [][2]string{{"a", "b"}, {"b", "a"}} {
+		ahead, behind := order[0], order[1]
+		t.Run(ahead, func(t *testing.T) {
+			f := newFlowing(t)
+			f.do("CREATE TRIGGER t ON EVENT cart WITH (channel = mail, record = sent, once = TRUE) THEN AFTER 1d THEN AFTER 1d")
+			f.do("TRACK cart FOR '" + ahead + "'")
+			f.hasSent(ahead + "1")
+			f.pass(25 * time.Hour)
+			f.do("TRACK cart FOR '" + behind + "'")
+			f.shows("active | 3 |")
+			f.do("MERGE CONTACT 'a' INTO 'b'")
+			f.shows("| 1 | after 1 | 1 | once 1")
+			f.pass(25 * time.Hour)
+			f.hasSent("b1", "b1", "b2", "b3")
+		})
+	}
+}

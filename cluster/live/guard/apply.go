@@ -142,6 +142,7 @@ func (c applier) rewind(q *queue) {
 	q.nextNumber = 0
 	q.early = nil
 	q.page = 0
+	q.finished = nil
 	q.latest = map[string]*item{}
 }
 
@@ -196,6 +197,12 @@ func (c applier) admit(q *queue, a *Arrival, early bool) {
 		}
 		c.overtake(q, previous)
 	}
+	if q.restartsFlow(a) {
+		q.fired++
+		q.recordHeld(Held{Transition: a.Transition, Reason: Overtaken, Since: c.now})
+		return
+	}
+	q.finished.set(a.Row, nil, 0)
 	switch replayed := q.taken[a.Key]; {
 	case a.Kind == Unwanted:
 	case replayed != nil && q.Rules.OnEvent && q.isReplay(replayed, a):

@@ -330,7 +330,7 @@ func (c applier) settle(q *queue, it *item, outcome Outcome) {
 		q.sent++
 		it.parked = false
 		c.discard(q, it)
-		q.advance(it, c.now)
+		c.advance(q, it, c.now)
 	}
 }
 
@@ -410,6 +410,6 @@ func (c applier) holdBack(q *queue, it *item, why Reason, until int64) {
 	c.discard(q, it)
 	q.recordHeld(Held{Transition: it.Transition, Reason: why, Since: c.now, Until: until})
 	if it.Step > 0 && skipsOnlyItsStep(why) {
-		q.advance(it, c.now)
+		c.advance(q, it, c.now)
 	}
 }

@@ -14,8 +14,14 @@ import (
 const maxLaterSteps = 30
 
 // advance adds the step after an item that ends at an instant, if there is one.
-func (q *queue) advance(it *item, at int64) {
-	if int(it.Step) >= len(q.Rules.Steps) || it.overtaken || it.leaving {
+func (c applier) advance(q *queue, it *item, at int64) {
+	if it.overtaken || it.leaving {
+		return
+	}
+	if int(it.Step) >= len(q.Rules.Steps) {
+		if !c.contactDeleted(&it.Transition) || c.isRetired(it.Row) {
+			q.markFinished(it.Row)
+		}
 		return
 	}
 	next := it.Transition

@@ -43,6 +43,7 @@ func (l *Ledger) Image() *Image {
 		state.attempted = nil
 		state.early = maps.Clone(q.early)
 		state.mails = q.mails.clone()
+		state.finished = slices.Clone(q.finished)
 		state.rate = slices.Clone(q.rate)
 		state.recentHeld = slices.Clone(q.recentHeld)
 		for it := range q.all {
@@ -122,6 +123,9 @@ func encodeQueue(e *section.Encoder, q *queue) {
 	if q.Identity {
 		e.Int(q.restoredAt)
 	}
+	if q.FollowsMerges {
+		encodeTable(e, q.finished)
+	}
 	encodeMails(e, q.mails)
 	encodeList(e, q.rate, func(b Bucket) {
 		e.Int(b.First)
@@ -152,6 +156,9 @@ func decodeQueue(d *section.Decoder, q *queue) error {
 	}
 	if q.Identity {
 		q.restoredAt = d.Int()
+	}
+	if q.FollowsMerges {
+		q.finished = decodeTable(d)
 	}
 	q.mails = decodeMails(d)
 	q.rate = decodeList(d, func() Bucket { return Bucket{First: d.Int(), Last: d.Int(), Count: int(d.Int())} })

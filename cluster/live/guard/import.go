@@ -126,6 +126,7 @@ func (l *Ledger) absorbItems(q *queue, from *Ledger, source *queue, m Mapping) {
 // absorbHistory adds what a queue has sent and held back.
 func (q *queue) absorbHistory(source *queue, m Mapping) {
 	q.mails.absorb(&source.mails, m)
+	q.finished.absorb(source.finished, m)
 	for _, h := range source.recentHeld {
 		if m.Has(h.Contact) {
 			q.recentHeld = append(q.recentHeld, h)
@@ -149,9 +150,13 @@ func (q *queue) absorbHistory(source *queue, m Mapping) {
 func (m *mails) absorb(source *mails, mapping Mapping) {
 	m.retention = max(m.retention, source.retention)
 	m.newest = max(m.newest, source.newest)
-	for old, values := range source.byRow.rows {
+	m.byRow.absorb(source.byRow, mapping)
+}
+
+func (t *rowTable) absorb(source rowTable, mapping Mapping) {
+	for old, values := range source.rows {
 		if row, exists := mapping.Row(old); exists {
-			m.byRow.set(row, values, 0)
+			t.set(row, values, 0)
 		}
 	}
 }

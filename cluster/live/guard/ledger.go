@@ -147,6 +147,7 @@ func (l *Ledger) Deleted(id string, row uint32, now int64, shard Shard) {
 	c.endItems(id)
 	for _, q := range l.queues {
 		q.mails.byRow.set(row, nil, 0)
+		q.finished.set(row, nil, 0)
 	}
 	for _, m := range l.channels {
 		m.byRow.set(row, nil, 0)

@@ -21,7 +21,7 @@ func (t rowTable) bytes() int64 {
 // Usage is the memory of ledgers in bytes. It travels between nodes.
 type Usage struct {
 	Waiting  map[uint64]int64 // the pending transitions, by the trigger's id
-	Mails    map[uint64]int64 // the mails that once and every count, by the trigger's id
+	Mails    map[uint64]int64 // the mails that once and every count, and who is finished, by the trigger's id
 	Channels map[string]int64 // the mails that caps count, by the channel's name
 }
 
@@ -49,7 +49,7 @@ func (l *Ledger) Usage() Usage {
 	u := Usage{Waiting: map[uint64]int64{}, Mails: map[uint64]int64{}, Channels: map[string]int64{}}
 	for id, q := range l.queues {
 		u.Waiting[id] = q.waitingBytes()
-		u.Mails[id] = q.mails.byRow.bytes()
+		u.Mails[id] = q.mails.byRow.bytes() + q.finished.bytes()
 	}
 	for name, m := range l.channels {
 		u.Channels[name] = m.byRow.bytes()

@@ -21,6 +21,7 @@ const LongestMergeWait = 10 * time.Second
 type Past []PastMails
 
 // PastMails are one contact's mails from one trigger, or on one channel if Channel is set. Keep is their retention in ms.
+// An entry without mails says that the contact is finished with the trigger (finished.go).
 type PastMails struct {
 	Trigger uint64
 	Channel string
@@ -48,6 +49,9 @@ func (l *Ledger) PastOf(row uint32) (past Past) {
 	}
 	for _, id := range slices.Sorted(maps.Keys(l.queues)) {
 		add(id, "", &l.queues[id].mails)
+		if l.queues[id].isFinished(row) {
+			past = append(past, PastMails{Trigger: id})
+		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(l.channels)) {
 		add(0, name, l.channels[name])
@@ -79,6 +83,10 @@ func (c applier) inherit(id string, past Past) {
 		return
 	}
 	for _, p := range past {
+		if q := c.queues[p.Trigger]; q != nil && len(p.Mails) == 0 {
+			q.markFinished(row)
+			continue
+		}
 		var m *mails
 		if p.Channel != "" {
 			m = c.channel(p.Channel)

@@ -206,6 +206,9 @@ func (c applier) inheritEvents(id string, trigger uint64, events []Transition) {
 			q.recordHeld(Held{Transition: t, Reason: Deleted, Since: c.now})
 			continue
 		}
+		if c.yieldsToOwnFlow(q, &t) {
+			continue
+		}
 		q.arrived++
 		last = &item{Transition: t, order: q.arrived, ready: q.Rules.ReadyAt(&t), waitsFor: Delay}
 		q.add(last)
@@ -213,6 +216,32 @@ func (c applier) inheritEvents(id string, trigger uint64, events []Transition) {
 	if last != nil {
 		c.shard.WakeSender(q.Segment, last.Transition)
 	}
+}
+
+// yieldsToOwnFlow leaves a contact one flow under once. It holds back whichever is behind, and says whether that is the inherited step.
+func (c applier) yieldsToOwnFlow(q *queue, t *Transition) bool {
+	if !q.FollowsMerges || !q.Rules.Once || t.Step == 0 {
+		return false
+	}
+	if q.hasHeldBack(t) {
+		return true
+	}
+	for _, own := range q.itemsOf(t.Contact, t.Row) {
+		switch {
+		case own.Step == 0, own.leaving, c.contactDeleted(&own.Transition):
+		case own.Step >= t.Step, own.taken():
+			q.recordHeld(Held{Transition: *t, Reason: Once, Since: c.now})
+			return true
+		default:
+			c.holdBack(q, own, Once, 0)
+		}
+	}
+	return false
+}
+
+// hasHeldBack says that an earlier pass of a merge has ended an inherited transition.
+func (q *queue) hasHeldBack(t *Transition) bool {
+	return slices.ContainsFunc(q.recentHeld, func(h Held) bool { return h.Key == t.Key && h.Contact == t.Contact })
 }
 
 // hasTakenOver says that a row has an event already, and so has had its item.

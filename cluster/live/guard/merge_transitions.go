@@ -1,7 +1,5 @@
 package guard
 
-import "slices"
-
 // A waiting transition of a segment goes through a merge by the steps of an event (merge_events.go), with its key, its step and its due
 // instant. It goes last, when the target has all data, because it holds only if the target is then on the same side of the segment.
 // If both contacts wait, the one who is further in the flow goes on.
@@ -41,7 +39,7 @@ func (c applier) inheritTransition(id string, trigger uint64, t Transition, targ
 	t.Contact = id
 	t.Row = AnyRow
 	t = c.locate(t)
-	if q == nil || t.Row == noRow || slices.ContainsFunc(q.recentHeld, func(h Held) bool { return h.Key == t.Key && h.Contact == id }) {
+	if q == nil || t.Row == noRow || q.hasHeldBack(&t) {
 		return
 	}
 	own := q.latest[id]
@@ -76,7 +74,7 @@ func (c applier) whyNotInherited(q *queue, t *Transition, own *item, target Targ
 		return none
 	case target.HasUnread, c.shard.Withholds(t.Row, q.Segment): // it takes the place of the target's own
 		return none
-	case t.Entered: // the target was a member before the merge, and is due nothing
+	case t.Entered, q.isFinished(t.Row): // the target had made this transition before the merge, and is due nothing
 		return Overtaken
 	}
 	return none

@@ -25,6 +25,7 @@ type queue struct {
 	earlyItems int                // how many of those are pending
 
 	mails      mails                  // for once and every
+	finished   rowTable               // see finished.go
 	rate       Window                 // for rate
 	fired      uint64                 // transitions that have arrived for the trigger, but for those whose end the catalog counts
 	sent       uint64                 // transitions that the receiver has accepted

@@ -51,10 +51,10 @@ func (c applier) presumeSent(q *queue, it *item, values string, barred Reason) {
 		c.count(q, it, attempt{uncertain: true, at: at, channel: q.Rules.Channel, values: values})
 		c.record(q, it)
 		q.setAttempt(it, nil) // the mail stays counted, and takes nothing of today's rate
-		q.advance(it, at)
+		c.advance(q, it, at)
 	case why == HeldOut:
 		then.recordHeldOut(q, it, values)
 	case it.Step > 0 && skipsOnlyItsStep(why):
-		q.advance(it, at)
+		c.advance(q, it, at)
 	}
 }
