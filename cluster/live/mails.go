@@ -135,8 +135,8 @@ func trackOf(view *storage.View, d *Definitions, mails []guard.Mail) *change.Tra
 	return track
 }
 
-// notInherited returns the properties that say what a mail was, and that the event which has caused it must not fill. The campaign of a
-// sign-up is an advertisement, and the channel of an order a shop.
+// notInherited returns the properties that say what a mail was, and that the event which has caused it must not fill. The channel of an
+// order is a shop. The campaign and the variant are copied, since conditions rely on them to mail once, and reports go by the trigger.
 func notInherited(d *Definitions, mail *guard.Mail) (withheld []string) {
 	if d.Derivation() < DerivationOfMails {
 		return nil
@@ -150,8 +150,6 @@ func notInherited(d *Definitions, mail *guard.Mail) (withheld []string) {
 	if !exists || cause == names.OwnPlanEvent {
 		return nil
 	}
-	// Only the follow-up of a campaign may be on the type that it records.
-	isOfCampaign := cause == names.PlanEvent || cause == mail.RecordAs
 	for _, p := range record.Props {
 		switch p.Name {
 		case names.MailStep:
@@ -160,11 +158,6 @@ func notInherited(d *Definitions, mail *guard.Mail) (withheld []string) {
 			}
 		case names.MailChannel:
 			if p.Inferred || mail.Channel != "" {
-				withheld = append(withheld, p.Name)
-			}
-		case names.MailCampaign, names.MailVariant:
-			// Conditions may rely on the copy in a property that the user has declared. Reports go by the trigger.
-			if p.Inferred && !isOfCampaign {
 				withheld = append(withheld, p.Name)
 			}
 		}

@@ -61,7 +61,7 @@ func (p *Plan) WithEventTypes(sch *schema.Schema) (*schema.Schema, error) {
 	of := func(name string, kind schema.Kind) schema.Property {
 		return schema.Property{Name: name, Type: schema.Type{Kind: kind}}
 	}
-	campaign, variant, trigger := of("campaign", schema.KindText), of("variant", schema.KindText), of("trigger", schema.KindText)
+	campaign, variant, trigger := of(names.MailCampaign, schema.KindText), of(names.MailVariant, schema.KindText), of(names.MailTrigger, schema.KindText)
 	planned := []schema.Property{campaign, variant, of("channel", schema.KindText), of("held", schema.KindBool), of("due", schema.KindTimestamp)}
 	if p.hasMailLife() {
 		planned = append(planned, of("duplicate", schema.KindBool), of(catalog.PlannedFor, schema.KindText))
