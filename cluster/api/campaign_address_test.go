@@ -2,8 +2,11 @@ package api
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
+
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 )
 
 // newSharing has the contacts 2k and 2k + 1 share an address.
@@ -83,4 +86,46 @@ func TestAMergedRecipientKeepsItsKeyInTheNextPlan(t *testing.T) {
 	if _, again := f.arrived(3); !slices.Equal(keys, again) {
 		t.Errorf("the keys are %q, and after the restore %q", keys, again)
 	}
+}
+
+func TestOnlyTheDuplicatesOfMailedAddressesAreCredited(t *testing.T) {
+	f := newSharing(t)
+	f.do("ALTER EVENT purchase ID event_id; ALTER CHANNEL mail SET (cap = 1 PER 7d); CREATE CAMPAIGN other FOR n < 2 WITH (channel = mail); SEND CAMPAIGN other")
+	f.awaitNoTriggers()
+	f.do("CREATE CAMPAIGN c FOR n < 6 WITH (channel = mail, at = now() + CASE WHEN n < 4 THEN 0h ELSE 1h END); SEND CAMPAIGN c")
+	f.becomes("sending | 1 | 3 | 0 | 1 | 1 | 1 |")
+	f.do("PAUSE CAMPAIGN c")
+	f.pass(2 * time.Hour)
+	f.do("TRACK purchase FOR contacts WHERE n < 6 ID 'p' (amount = CASE WHEN n IN (2, 3) THEN 1 ELSE 50 END)")
+	f.reports("REPORT CAMPAIGN c", []int{reportRevenue}, "1")
+	f.do("CANCEL CAMPAIGN c")
+	f.awaitNoTriggers()
+	f.reports("REPORT CAMPAIGN c", []int{reportRevenue}, "2")
+	f.reports("REPORT CAMPAIGN other WITH (attribution = last_mail)", []int{reportRevenue}, "100")
+	f.answers("SELECT count(*), count(due) FROM campaign_plan WHERE campaign = 'c' AND duplicate", "3 | 1")
+}
+
+func TestDuplicatesFireNoTrigger(t *testing.T) {
+	f := newSharing(t)
+	f.do("CREATE CAMPAIGN other FOR FALSE WITH (channel = mail, at = now() + 1d); SEND CAMPAIGN other")
+	f.awaitNoTriggers()
+	f.do("CREATE EVENT note; CREATE TRIGGER t ON EVENT campaign_plan WITH (channel = sms, record = note)")
+	f.do("CREATE CAMPAIGN c FOR n < 20 WITH (channel = mail); SEND CAMPAIGN c")
+	f.becomes("done")
+	if !fixture.Eventually(func() bool {
+		return strings.TrimSpace(f.do("COUNT DID note AND DID sent")) == "10"
+	}) {
+		t.Fatal("the recipients have not fired the trigger")
+	}
+	f.answers("COUNT DID note", "10")
+}
+
+func TestTheHoldOutOfATestIsNotInTheRest(t *testing.T) {
+	f := newSharing(t)
+	f.do("CREATE CAMPAIGN test FOR n % 2 = 0 WITH (channel = mail, split = (a = 40, b = 40), holdout = 50); SEND CAMPAIGN test")
+	f.awaitNoTriggers()
+	f.pass(time.Minute)
+	f.do(restOfTest)
+	f.becomes("done")
+	f.answers("SELECT count(*), count(DISTINCT email) FROM contacts WHERE DID sent OR DID campaign_plan[held]", "100 | 100")
 }

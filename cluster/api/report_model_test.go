@@ -18,7 +18,6 @@ const modelHours, modelWindow = 40, 9
 type modelMail struct {
 	contact, hour, step int // a campaign has the step 0
 	mailing, key        string
-	isShared            bool // it went to another contact of the address
 }
 
 type modelReaction struct {
@@ -59,8 +58,7 @@ func drawReportModel(f *clocked, rng *rand.Rand, ties bool) (m reportModel) {
 			case mail.step > 0:
 				track("sent", c, mail.hour, "key = '%s', campaign = 'own', trigger = '%s', step = %d", mail.key, mail.mailing, mail.step)
 				keys = append(keys, mail.key)
-			case ties && c%4 == 1:
-				mail.isShared = true
+			case ties && c%4 == 1: // it went to another contact of the address
 				track("campaign_plan", c, 0, "campaign = 'own', held = FALSE, duplicate = TRUE, due = now() - %dh", modelHours-mail.hour)
 			default:
 				track("sent", c, mail.hour, "campaign = 'own', trigger = 'campaign own'")
@@ -107,7 +105,7 @@ func (m reportModel) mailOf(r modelReaction, competes func(modelMail) bool) (fou
 		case r.mailing != "":
 			fits = mail.mailing == r.mailing && (fits || mail.step == 0 && mail.hour <= r.hour)
 		}
-		if fits && mail.contact == r.contact && (!mail.isShared || r.amount > 0) && competes(mail) {
+		if fits && mail.contact == r.contact && competes(mail) {
 			found = mail
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/array"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/live/guard"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/storage/schema"
@@ -51,6 +52,11 @@ func (w *worker) track(ctx context.Context, p *Plan, e entries, at Base) error {
 	return w.Host.Track(ctx, p.Schema, send, nil)
 }
 
+// silently returns the context for storing duplicates. A user's trigger on the plan would take them for recipients.
+func silently(ctx context.Context) context.Context {
+	return node.WithOperation(ctx, live.Operation{Silent: true})
+}
+
 // storeDuplicates stores those of the first plan.
 func (w *worker) storeDuplicates(ctx context.Context, p *Plan, census *Census) error {
 	if p.Campaign.Claims == 0 || len(census.duplicates) == 0 {
@@ -71,7 +77,7 @@ func (w *worker) storeDuplicates(ctx context.Context, p *Plan, census *Census) e
 		}
 		err := eachList("id", ids, func(condition string) error {
 			e.where = condition
-			return w.track(ctx, p, e, p.atClock())
+			return w.track(silently(ctx), p, e, p.atClock())
 		})
 		if err != nil {
 			return err
@@ -106,7 +112,7 @@ func (w *worker) moveDuplicates(ctx context.Context, p *Plan) error {
 	}
 	e := p.movedTo(due, p.duplicateID(w.stage.plan-1), p.duplicateID(w.stage.plan), "TRUE")
 	e.more += asDuplicate
-	return w.track(ctx, p, e, p.atClock())
+	return w.track(silently(ctx), p, e, p.atClock())
 }
 
 // planStandIns makes recipients of the duplicates whose addresses have lost theirs, and says whether there were any. No mail may wait.
@@ -126,23 +132,72 @@ func (w *worker) planStandIns(ctx context.Context) (planned bool, _ error) {
 	if ids == nil {
 		return false, nil
 	}
-	duplicates := p.duplicateID(w.stage.plan)
-	e := p.copyOf(duplicates, p.eventID(w.stage.plan))
-	now := p.Base
-	now.Options.Clock = max(now.Options.Clock, p.Campaign.PlanClock+1) // a send reads only what is before its clock
-	err = eachList("id", ids, func(condition string) error {
-		e.where = condition
-		return w.track(ctx, p, e, now)
-	})
+	err = w.trackNow(ctx, p, p.copyOf(p.duplicateID(w.stage.plan), p.eventID(w.stage.plan)), ids)
 	if err == nil {
 		err = w.commit(ctx, func(ch *catalog.CampaignChange) { ch.Next.Counts.Recipients += int64(len(ids)) })
 	}
 	if err != nil {
 		return false, err
 	}
-	return true, eachList("contact", ids, func(condition string) error {
+	return true, w.deleteDuplicates(ctx, p, ids)
+}
+
+// trackNow stores entries for some contacts after the plan.
+func (w *worker) trackNow(ctx context.Context, p *Plan, e entries, ids []string) error {
+	now := p.Base
+	now.Options.Clock = max(now.Options.Clock, p.Campaign.PlanClock+1) // a send reads only what is before its clock
+	return eachList("id", ids, func(condition string) error {
+		e.where = condition
+		return w.track(ctx, p, e, now)
+	})
+}
+
+func (w *worker) deleteDuplicates(ctx context.Context, p *Plan, ids []string) error {
+	duplicates := p.duplicateID(w.stage.plan)
+	return eachList("contact", ids, func(condition string) error {
 		return w.Host.Exec(ctx, p.Schema, fmt.Sprintf("DELETE FROM %s WHERE event_id = %s AND %s", PlanEvent, Text(duplicates), condition))
 	})
+}
+
+// settleDuplicates takes the time from those whose address has got no mail, so that no report credits the campaign with what they do.
+func (w *worker) settleDuplicates(ctx context.Context, p *Plan) error {
+	if p.Campaign.Claims == 0 || w.stage.state == catalog.CampaignDone { // which has settled them, days ago perhaps
+		return nil
+	}
+	var ids []string
+	for _, channel := range p.Campaign.Channels {
+		found, err := p.unmailedDuplicates(ctx, channel)
+		if err != nil {
+			return err
+		}
+		ids = append(ids, found...)
+	}
+	duplicates := p.duplicateID(w.stage.plan)
+	e := p.copyOf(duplicates, "unmailed "+duplicates)
+	e.due = "CAST(NULL AS TIMESTAMP)"
+	e.more += asDuplicate
+	if err := w.trackNow(silently(ctx), p, e, ids); err != nil {
+		return err
+	}
+	return w.deleteDuplicates(ctx, p, ids)
+}
+
+// duplicatesOn returns the condition for the events of the duplicates on a channel who are not held out.
+func (p *Plan) duplicatesOn(channel string) string {
+	return fmt.Sprintf("event_id = %s AND NOT held AND channel = %s", Text(p.duplicateID(p.Campaign.Plan)), Text(channel))
+}
+
+// unmailedDuplicates returns those on a channel whose address no mailed contact has. The claims cannot tell, since CANCEL may leave
+// tentative ones behind.
+func (p *Plan) unmailedDuplicates(ctx context.Context, channel string) ([]string, error) {
+	byAddress := map[uint64][]string{}
+	err := p.eachAddress(ctx, channel, "DID "+PlanEvent+"["+p.duplicatesOn(channel)+"]", func(id string, address uint64) {
+		byAddress[address] = append(byAddress[address], strings.Clone(id))
+	})
+	if err == nil && len(byAddress) > 0 {
+		err = p.eachAddress(ctx, channel, "DID "+p.mails(mainTrigger, fallbackTrigger), func(_ string, address uint64) { delete(byAddress, address) })
+	}
+	return slices.Concat(slices.Collect(maps.Values(byAddress))...), err
 }
 
 // standIns returns one duplicate for each address on a channel that was not mailed, and that no unmailed recipient has who can be
@@ -150,7 +205,7 @@ func (w *worker) planStandIns(ctx context.Context) (planned bool, _ error) {
 func (p *Plan) standIns(ctx context.Context, channel string) ([]string, error) {
 	c := p.Campaign
 	planned, unmailed := hasEntry(p.eventID(c.Plan)), "NOT DID "+p.mails(mainTrigger, fallbackTrigger)
-	mayGo := fmt.Sprintf("event_id = %s AND NOT held AND channel = %s", Text(p.duplicateID(c.Plan)), Text(channel))
+	mayGo := p.duplicatesOn(channel)
 	if expires, given := c.Options["expires"]; given {
 		mayGo += " AND due + " + expires + " > now()"
 	}

@@ -21,6 +21,9 @@ func (w *worker) finish(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := w.settleDuplicates(ctx, p); err != nil {
+		return err
+	}
 	followUps, err := p.Row(ctx, "COUNT DID "+p.mails(followUpTrigger))
 	if err != nil {
 		return err

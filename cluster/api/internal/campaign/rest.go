@@ -79,6 +79,8 @@ func (p *Plan) inExcludedPlans() string {
 	for _, name := range p.excluded {
 		if !slices.Contains(p.Campaign.RestOf, name) {
 			each = append(each, fmt.Sprintf("DID %s[campaign = %s]", PlanEvent, Text(name)))
+		} else if test, _ := p.Node.Catalog().Campaign(p.Campaign.Base, name); test != nil && test.Options["holdout"] != "" {
+			each = append(each, fmt.Sprintf("DID %s[campaign = %s AND held]", PlanEvent, Text(name))) // who claim nothing
 		}
 	}
 	return AnyOf(each...)

@@ -30,13 +30,21 @@ func (r *reporter) credits(m mailing, e campaign.Events) string {
 	if e.Role == schema.RoleBought { // its campaign is that of a link or an advertisement
 		return campaign.AllOf(r.follows(m, reactionTime, r.duplicates), m.among)
 	}
-	credited := r.follows(m, reactionTime, nil)
+	duplicates := r.duplicates
+	if e.Role == schema.RoleUnsubscribed { // the refusal of an address counts for its recipient
+		duplicates = nil
+	}
+	credited := r.follows(m, reactionTime, duplicates)
 	if m.kind == kindTotal && !r.lastMailOnly {
 		return credited
 	}
 	if e.CampaignBy.Name != "" {
 		named := campaignOf(e, "this_event.")
-		credited = fmt.Sprintf("((%s IS NULL AND %s) OR (%s))", named, credited, r.isNamed(m, named))
+		ways := []string{"(" + named + " IS NULL AND " + credited + ")", "(" + r.isNamed(m, named) + ")"}
+		if shared := r.sharedBy(m, duplicates); shared != nil {
+			ways = append(ways, did(allWhere(shared, "campaign = "+named+" AND due <= "+reactionTime+" + 1s"), ""))
+		}
+		credited = campaign.AnyOf(ways...)
 	}
 	if keyed := withKeyOf(e, r.allMails()); keyed != nil {
 		credited = fmt.Sprintf("(%s OR (%s AND NOT %s))", did(withKeyOf(e, m.messages()), ""), credited, did(keyed, ""))
@@ -114,8 +122,7 @@ func (r *reporter) follows(m mailing, at string, duplicates []campaign.Events) s
 	if m.span != [2]int64{} { // which spares most reactions a look at the mails
 		inWindow = fmt.Sprintf("(%s > %s AND %[1]s <= %[3]s AND %s)", at, campaign.Instant(m.span[0]), campaign.Instant(m.span[1]+r.within), inWindow)
 	}
-	if m.shared != nil && duplicates != nil {
-		shared := allWhere(duplicates, campaign.AllOf(isAmong("campaign", m.shared), r.periodOf("due")))
+	if shared := r.sharedBy(m, duplicates); shared != nil {
 		own = append(own, shared...)
 		inWindow = campaign.AnyOf(inWindow, r.lastBefore(shared, at)+" > "+never)
 	}
@@ -127,6 +134,14 @@ func (r *reporter) follows(m mailing, at string, duplicates []campaign.Events) s
 		rivals.above = slices.Concat(rivals.above, allWhere(duplicates, "campaign > "+campaign.Text(m.name)))
 	}
 	return campaign.AllOf(inWindow, r.wins(own, rivals, at))
+}
+
+// sharedBy returns those of some duplicates whom a mailing has reached, or nil.
+func (r *reporter) sharedBy(m mailing, duplicates []campaign.Events) []campaign.Events {
+	if m.shared == nil {
+		return nil
+	}
+	return allWhere(duplicates, campaign.AllOf(isAmong("campaign", m.shared), r.periodOf("due")))
 }
 
 // rivalsOf returns the mails that compete for a reaction that names nothing. Those of other mailings do so in any period, so that the

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/api/internal/campaign"
+	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/storage/schema"
@@ -180,22 +181,40 @@ func (r *reporter) findDuplicates(ctx context.Context) error {
 	if !exists || !plans.IsPlan() || !plans.Has("due", schema.KindTimestamp) {
 		return nil
 	}
-	plans = plans.Where(isDuplicate(plans), "NOT held")
-	rows, err := r.groups(ctx, plans, "campaign", "count(*)")
+	duplicates := plans.Where(isDuplicate(plans), "NOT held")
+	rows, err := r.groups(ctx, duplicates, "campaign", "count(*)")
+	if err != nil {
+		return err
+	}
 	hasMails := map[owner]bool{}
 	for _, o := range r.owners {
 		hasMails[o] = true
 	}
 	var sent []string
 	for _, row := range rows {
-		if hasMails[owner{row[0].S, kindCampaign}] {
+		isBehind, err := r.isBehindPlan(ctx, plans, row[0].S)
+		if err != nil {
+			return err
+		}
+		if !isBehind && hasMails[owner{row[0].S, kindCampaign}] {
 			sent = append(sent, row[0].S)
 		}
 	}
 	if sent != nil {
-		r.duplicates = []campaign.Events{plans.Where(isAmong("campaign", sent))}
+		r.duplicates = []campaign.Events{duplicates.Where(isAmong("campaign", sent))}
 	}
-	return err
+	return nil
+}
+
+// isBehindPlan says whether a campaign is under way and has not sent all that is due. Only its end marks the unmailed duplicates.
+func (r *reporter) isBehindPlan(ctx context.Context, plans campaign.Events, name string) (bool, error) {
+	stored, triggers := r.Node.Catalog().Campaign(r.Schema.Base, name)
+	if stored == nil || stored.State == catalog.CampaignDone || len(triggers) == 0 {
+		return false, nil
+	}
+	due := plans.Where("campaign = "+campaign.Text(name), "NOT held", "due <= now()", unless(isDuplicate(plans)))
+	row, err := r.Row(ctx, fmt.Sprintf("COUNT DID %s AND NOT DID %s[%s]", due, campaign.Name(triggers[0].Rules().Record), campaign.FirstMails(name)))
+	return err == nil && row[0].I > 0, err
 }
 
 func (s *senders) triggersOf(wanted func(owner) bool) (triggers []string) {
