@@ -147,7 +147,15 @@ func TestRecordedMailSaysWhatItWas(t *testing.T) {
 	f.reports("REPORT CAMPAIGNS WITH (attribution = last_mail)", []int{reportKind, reportMails, reportRevenue}, "flow 2 50", "flow 1 0", "flow 1 0", "campaign 1 0", "total 5 50")
 	f.reports("REPORT TRIGGER hello BY STEP", []int{reportPart, reportRevenue}, "1 0", "2 50")
 	f.reports("REPORT TRIGGER hello BY CHANNEL", []int{reportPart, reportRevenue}, "mail 50")
-	f.refuses("REPORT CAMPAIGN ads", "there is no campaign")
+	f.do("TRACK open FOR 'c1' (campaign = 'ads')")
+	f.reports("REPORT CAMPAIGN ads WITH (attribution = last_mail)", []int{reportSent, reportOpened, reportRevenue}, "1 1 50")
+	f.reports("REPORT TRIGGER hello BY STEP", []int{reportOpened}, "0", "1")
+	const byLastMail, openedIf = "REPORT CAMPAIGNS WITH (attribution = last_mail, conditions)", 21
+	f.reports(byLastMail, []int{reportOpened}, "1", "0", "0", "0", "1")
+	for row := range strings.Lines(strings.TrimSpace(f.do(byLastMail))) {
+		cells := strings.Split(row, " | ")
+		f.answers("COUNT "+cells[openedIf], cells[reportOpened])
+	}
 	f.refuses("REPORT CAMPAIGNS WITH (attribution = first)", "any_mail or last_mail")
 }
 
@@ -185,4 +193,12 @@ func TestSharedAddressHasOneMailAndAllItsRevenue(t *testing.T) {
 	for _, attribution := range []string{"any_mail", "last_mail"} {
 		f.reports("REPORT CAMPAIGNS WITH (attribution = "+attribution+")", []int{reportMails, reportRevenue}, "1 57", "1 57")
 	}
+}
+
+func TestHistoryUnderTheNameOfAFlowIsNoEcho(t *testing.T) {
+	f := newCampaigning(t)
+	f.do("CREATE EVENT sent (campaign TEXT, trigger TEXT) WITH (role = sent); TRACK sent FOR 'c0' AT now() - 2d (campaign = 't'); TRACK purchase FOR 'c0' (amount = 50)")
+	f.do("TRACK sent FOR 'c1' AT now() - 1d (trigger = 't'); TRACK sent FOR 'c1' AT now() - 1d - 2s (campaign = 't'); TRACK sent FOR 'c2' (campaign = 't')")
+	f.reports("REPORT CAMPAIGNS", []int{reportKind, reportMails, reportRevenue}, "flow 1 0", "campaign 1 50", "total 2 50")
+	f.reports("REPORT CAMPAIGN t", []int{reportMails, reportRevenue}, "1 50")
 }

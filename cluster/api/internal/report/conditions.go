@@ -20,6 +20,7 @@ func (r *reporter) reacted(m mailing, role schema.Role) string {
 			continue
 		}
 		ways = append(ways, r.reactedInTime(m, e.Unattributed()))
+		ways = append(ways, r.reactedToCopies(m, e)...)
 		for _, name := range m.names {
 			if m.kind == kindCampaign {
 				ways = append(ways, "coalesce(last("+e.Of(name).String()+").time, "+never+") >= "+m.earliestReaction())
@@ -30,6 +31,21 @@ func (r *reporter) reacted(m mailing, role schema.Role) string {
 		}
 	}
 	return campaign.AnyOf(ways...)
+}
+
+// reactedToCopies returns the conditions for reactions that name the campaign which a flow's mail has copied.
+func (r *reporter) reactedToCopies(m mailing, e campaign.Events) (ways []string) {
+	if m.kind != kindFlow || r.copied == nil {
+		return nil
+	}
+	named := campaignOf(e, "")
+	for _, mails := range m.mails {
+		if mails.CampaignBy.Name != "" {
+			copied := campaignOf(mails, "this_mail.")
+			ways = append(ways, r.sequences([]campaign.Events{mails}, r.rivalsOf(m).naming(copied), e.Where(isAmong(named, r.copied), named+" = "+copied)))
+		}
+	}
+	return ways
 }
 
 func (r *reporter) reactedInTime(m mailing, e campaign.Events) string {

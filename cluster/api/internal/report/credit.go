@@ -23,6 +23,10 @@ type contest struct {
 	above []campaign.Events // those that win at the same instant
 }
 
+func (c contest) naming(name string) contest {
+	return contest{naming(c.all, name), naming(c.above, name)}
+}
+
 func (r *reporter) window() string { return " WITHIN " + calendar.FormatDuration(r.within) }
 
 // credits returns the condition that a reaction belongs to a mailing.
@@ -89,6 +93,10 @@ func (r *reporter) isNamed(m mailing, named string) string {
 			ways = append(ways, reactionTime+" >= "+mailing{mails: ofCampaigns}.earliestReaction(),
 				"DID "+t.byTrigger.Where(r.period, isOfFlow, triggerOf(t.Events)+" = "+named).String()+before)
 		}
+	}
+	if own := naming(m.mails, named); own != nil && r.copied != nil {
+		rivals := r.rivalsOf(m).naming(named)
+		ways = append(ways, "("+campaign.AllOf(isAmong(named, r.copied), did(own, before), r.wins(own, rivals, reactionTime))+")")
 	}
 	return campaign.AnyOf(ways...)
 }

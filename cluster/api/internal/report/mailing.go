@@ -32,6 +32,8 @@ type mailing struct {
 	stored *catalog.Campaign // nil if only events tell of it
 	began  int64             // ms: the first mail of a stored campaign, in any period
 
+	isCopied bool // a campaign that only the mails of flows name
+
 	mails   []campaign.Events
 	heldOut []campaign.Events
 	plan    *campaign.Events // instead of heldOut
@@ -48,6 +50,9 @@ func (r *reporter) mailings(ctx context.Context) ([]mailing, error) {
 	if name := r.stmt.Campaign; name != nil {
 		m, known, err := r.campaign(ctx, name.Name)
 		if err == nil && !known {
+			err = r.findCopies(ctx, &m)
+		}
+		if err == nil && !known && !m.isCopied {
 			err = diag.New(diag.Name, name.At, "there is no campaign %s, and no event with the role sent names it", phrase.Name(name.Name)).
 				WithHint("REPORT CAMPAIGNS lists those there are, and SHOW EVENT ROLES has the roles")
 		}
@@ -154,6 +159,25 @@ func (r *reporter) findMails(ctx context.Context, m *mailing) error {
 		}
 	}
 	return nil
+}
+
+// findCopies gives a campaign the mails of flows that name it.
+func (r *reporter) findCopies(ctx context.Context, m *mailing) error {
+	mails := naming(r.mailsOfFlows(), campaign.Text(m.name))
+	span, err := r.spanOf(ctx, mails)
+	m.mails = allWhere(mails, r.period)
+	m.isCopied = span != [2]int64{}
+	return err
+}
+
+// naming returns those of some events whose campaign equals an expression.
+func naming(events []campaign.Events, name string) (all []campaign.Events) {
+	for _, e := range events {
+		if e.CampaignBy.Name != "" {
+			all = append(all, e.Where(campaignOf(e, "")+" = "+name))
+		}
+	}
+	return all
 }
 
 // askedFlow returns the mailing of REPORT TRIGGER.

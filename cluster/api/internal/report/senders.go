@@ -3,6 +3,7 @@ package report
 import (
 	"context"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 
@@ -37,6 +38,7 @@ type mailType struct {
 type senders struct {
 	mailTypes []mailType
 	owners    map[string]owner // by trigger
+	copied    []string         // the campaigns that only the mails of flows name, which have them from the events that caused them
 }
 
 // laterStep matches the name of a trigger that goes on from another one.
@@ -111,8 +113,93 @@ func (r *reporter) findSenders(ctx context.Context) error {
 	// A provider's reports of recorded mails are no further ones, and may have gone to another contact of the address.
 	for i := range r.mailTypes {
 		t := &r.mailTypes[i]
-		t.byName = t.byName.Where(unless(isAmong(campaignOf(t.Events, ""), recorded)))
+		isEcho, err := r.isEcho(ctx, t.byName, recorded)
+		if err != nil {
+			return err
+		}
+		t.byName = t.byName.Where(unless(isEcho))
 	}
+	return r.findCopied(ctx)
+}
+
+// isEcho returns the condition that a mail of another system reports a recorded one. What has a flow's name before its first mail is
+// history, unless the contact's recorded mail follows at once: a mail is recorded only when the provider has answered.
+func (r *reporter) isEcho(ctx context.Context, mails campaign.Events, recorded []string) (string, error) {
+	named := campaignOf(mails, "")
+	hasName := isAmong(named, recorded)
+	flows := slices.DeleteFunc(slices.Clone(recorded), func(name string) bool { return r.owners[name].kind != kindFlow })
+	if len(flows) == 0 {
+		return hasName, nil
+	}
+	rows, err := r.groups(ctx, mails.Where(isAmong(named, flows)), named, "count(*)")
+	if err != nil {
+		return "", err
+	}
+	conditions := []string{hasName}
+	for _, row := range rows {
+		name := row[0].S
+		own := r.recordedBy([]string{name})
+		span, err := r.spanOf(ctx, own)
+		if err != nil {
+			return "", err
+		}
+		history := mails.Of(name).Where("time < "+campaign.Instant(span[0]), "NOT "+did(own, " WITHIN 60s AFTER "+reactionTime))
+		end, err := r.Row(ctx, "SELECT max(time) "+from(history))
+		if err != nil {
+			return "", err
+		}
+		if !end[0].Null() {
+			conditions = append(conditions, campaign.AnyOf(named+" != "+campaign.Text(name), "time > "+campaign.Instant(end[0].I)))
+		}
+	}
+	return "(" + campaign.AllOf(conditions...) + ")", nil
+}
+
+// recordedBy returns the mails that go by some triggers.
+func (s *senders) recordedBy(triggers []string) (mails []campaign.Events) {
+	for _, t := range s.mailTypes {
+		if t.Has(names.MailTrigger, schema.KindText) {
+			mails = append(mails, t.byTrigger.Where(isAmong(names.MailTrigger, triggers)))
+		}
+	}
+	return united(mails)
+}
+
+func (s *senders) mailsOfFlows() []campaign.Events {
+	return s.recordedBy(s.triggersOf(func(o owner) bool { return o.kind == kindFlow }))
+}
+
+// findCopied notes the most frequent ones of the period. A name that a mailing has means that mailing.
+func (r *reporter) findCopied(ctx context.Context) error {
+	copied := map[string]bool{}
+	for _, e := range r.mailsOfFlows() {
+		named := campaignOf(e, "")
+		rows, err := r.Rows(ctx, fmt.Sprintf("SELECT %s AS grouped, count(*) %s GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT %d", named, from(e.Where(r.period, named+" != ''")), maxMailings))
+		if err != nil {
+			return err
+		}
+		for _, row := range rows {
+			copied[row[0].S] = true
+		}
+	}
+	for trigger, o := range r.owners {
+		delete(copied, trigger)
+		delete(copied, o.name)
+	}
+	if len(copied) == 0 {
+		return nil
+	}
+	for _, t := range r.mailTypes {
+		named := campaignOf(t.Events, "")
+		rows, err := r.groups(ctx, t.byName.Where(isAmong(named, slices.Collect(maps.Keys(copied)))), named, "count(*)")
+		if err != nil {
+			return err
+		}
+		for _, row := range rows {
+			delete(copied, row[0].S)
+		}
+	}
+	r.copied = slices.Collect(maps.Keys(copied))
 	return nil
 }
 
@@ -243,7 +330,11 @@ func (s *senders) mailsAbove(m mailing) (above []campaign.Events) {
 		if m.kind == kindFlow { // REPORT TRIGGER has the campaigns that it has sent too
 			named = named.Where("NOT " + isAmong(triggerOf(t.Events), m.names))
 		}
-		above = append(above, t.byTrigger.Where(isAmong(triggerOf(t.Events), triggers)), named)
+		recorded := t.byTrigger
+		if m.isCopied {
+			recorded = recorded.Where("NOT " + isAmong(campaignOf(t.Events, ""), m.names))
+		}
+		above = append(above, recorded.Where(isAmong(triggerOf(t.Events), triggers)), named)
 	}
 	return united(above)
 }
