@@ -1,8 +1,10 @@
 package api
 
 import (
+	"net/http"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -128,4 +130,27 @@ func TestTheHoldOutOfATestIsNotInTheRest(t *testing.T) {
 	f.do(restOfTest)
 	f.becomes("done")
 	f.answers("SELECT count(*), count(DISTINCT email) FROM contacts WHERE DID sent OR DID campaign_plan[held]", "100 | 100")
+}
+
+func TestAnUnansweredMailIsRetriedAfterAMerge(t *testing.T) {
+	f := newCampaigning(t)
+	var attempted atomic.Bool
+	f.busy.Store(new(func(contact string) bool {
+		if contact == "c0" {
+			attempted.Store(true)
+			panic(http.ErrAbortHandler)
+		}
+		return false
+	}))
+	f.do("CREATE CAMPAIGN c FOR n = 0 WITH (channel = mail); SEND CAMPAIGN c")
+	if !fixture.Eventually(attempted.Load) {
+		t.Fatal("no request was made")
+	}
+	f.do("PAUSE CAMPAIGN c; MERGE CONTACT 'c0' INTO 'u'")
+	f.restart()
+	f.do("RESUME CAMPAIGN c")
+	f.pass(time.Minute)
+	f.becomes("done")
+	f.arrived(1)
+	f.answers("SELECT contact FROM sent", "u")
 }

@@ -92,6 +92,35 @@ func (g *gate) judgeAddresses(ctx context.Context, steps shardSteps, part []cata
 	return undecided, err
 }
 
+// keepUnanswered lets a planned mail be retried although its contact counts as mailed, if the mail itself has claimed the address. A
+// merge records an attempt that got no answer, and that record would otherwise stop the retry.
+func (g *gate) keepUnanswered(ctx context.Context, part []catalog.Transition) error {
+	if of := g.trigger.Campaign; of == nil || of.EventID == 0 {
+		return nil
+	}
+	unmet := slices.DeleteFunc(slices.Clone(part), func(tr catalog.Transition) bool {
+		mail := g.mails[mailIDOf(&tr)]
+		return mail.Holds || mail.Missing || mail.Error != ""
+	})
+	if len(unmet) == 0 {
+		return nil
+	}
+	recipients, err := g.host.Reachable(ctx, g.trigger, unmet)
+	if err != nil {
+		return err
+	}
+	g.book.mu.Lock()
+	defer g.book.mu.Unlock()
+	set := g.claimSets[0]
+	for i, r := range recipients {
+		address, _ := scalar.AddressKey(r.Address)
+		own := guard.ClaimOf(set.id, address, ledgerKey(&unmet[i]))
+		bucket, at, found := set.search(own.Address())
+		g.mails[mailIDOf(&unmet[i])].Holds = found && bucket[at] == own
+	}
+	return nil
+}
+
 // hasMovedSinceOffer says whether a campaign's mail would go to another address than it has claimed.
 func (g *gate) hasMovedSinceOffer(part []catalog.Transition) bool {
 	return g.trigger.Campaign != nil && slices.ContainsFunc(part, func(tr catalog.Transition) bool {

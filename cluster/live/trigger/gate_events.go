@@ -119,6 +119,9 @@ func (g *gate) retrySteps(ctx context.Context, part []catalog.Transition) (shard
 		if err := g.readMails(ctx, part, contacts); err != nil {
 			return nil, err
 		}
+		if err := g.keepUnanswered(ctx, part); err != nil {
+			return nil, err
+		}
 	}
 	steps := shardSteps{}
 	undecided, err := g.addVerdicts(ctx, steps, part)
