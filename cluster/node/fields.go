@@ -18,7 +18,7 @@ import (
 // current clock, and is called again if the clock or the schema moves on meanwhile.
 func (n *Node) ComputeFields(ctx context.Context, base schema.BaseID, contacts []string, list func(*schema.Schema) (*plan.Query, error)) ([]fields.Values, error) {
 	return n.computeList(ctx, base, list, func(ctx context.Context, _ *schema.Schema, q *plan.Query, run fields.Select) ([]fields.Values, error) {
-		return fields.Of(ctx, q, contacts, run)
+		return fields.Of(ctx, q, contacts, nil, run)
 	})
 }
 

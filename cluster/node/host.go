@@ -162,8 +162,10 @@ func (h host) Subscribe(ctx context.Context, sch *schema.Schema, opt SubscribeOp
 	return h.n.Subscribe(ctx, sch, opt)
 }
 
-func (h host) ComputeFields(ctx context.Context, base schema.BaseID, contacts []string, list func(*schema.Schema) (*plan.Query, error)) ([]fields.Values, error) {
-	return h.n.ComputeFields(ctx, base, contacts, list)
+func (h host) ComputeFields(ctx context.Context, base schema.BaseID, contacts []string, rows map[string]uint32, list func(*schema.Schema) (*plan.Query, error)) ([]fields.Values, error) {
+	return h.n.computeList(ctx, base, list, func(ctx context.Context, _ *schema.Schema, q *plan.Query, run fields.Select) ([]fields.Values, error) {
+		return fields.Of(ctx, q, contacts, rows, run)
+	})
 }
 
 func (h host) ComputeEventFields(ctx context.Context, base schema.BaseID, events []eventref.Owned, list func(*schema.Schema) (*plan.Query, error)) ([]fields.Values, error) {

@@ -43,8 +43,9 @@ type Values struct {
 type Select func(ctx context.Context, q *plan.Query, emit func(arrow.Record) error) error
 
 // Of returns the select list of a plan for each of some contacts. A contact may stand there twice, and then shares its values.
-func Of(ctx context.Context, list *plan.Query, contacts []string, run Select) ([]Values, error) {
-	b := &batch{list: list, run: run, values: map[string]*Values{}}
+// rows may have the row at which a contact is likely to be, which saves a search.
+func Of(ctx context.Context, list *plan.Query, contacts []string, rows map[string]uint32, run Select) ([]Values, error) {
+	b := &batch{list: list, run: run, rows: rows, values: map[string]*Values{}}
 	b.selectRows = b.selectContacts
 	var ids []string
 	for _, id := range contacts {
@@ -69,6 +70,7 @@ type batch struct {
 	list      *plan.Query
 	run       Select
 	values    map[string]*Values
+	rows      map[string]uint32
 	textBytes int
 	// selectRows runs one statement for the fields with the indexes from up to to, and copies its answer.
 	selectRows func(ctx context.Context, ids []string, from, to int) error
@@ -132,16 +134,16 @@ func (b *batch) tooLarge() bool { return b.textBytes > maxTextBytes && len(b.val
 // query returns the plan of some fields of some contacts. Its first column is the id.
 func (b *batch) query(ids []string, from, to int) *plan.Query {
 	id := &plan.Attr{ID: schema.AttrIDOf, T: plan.Of(schema.KindText)}
-	texts := make([]schema.Value, len(ids))
+	rows := make([]uint32, len(ids))
 	for i := range ids {
-		texts[i] = schema.Value{Kind: schema.KindText, S: ids[i]}
+		rows[i] = b.rows[ids[i]]
 	}
 	q := *b.list
 	q.Items = append([]plan.Item{{X: id}}, q.Items[from:to]...)
 	q.Visible = len(q.Items)
-	q.Where = &plan.In{X: id, Values: texts}
-	if len(ids) == 1 { // in this form only the contact's own group is queried
-		q.Where = &plan.Cmp{Op: plan.Eq, X: id, Y: &plan.Const{Value: texts[0], T: id.T}}
+	q.Where = ofContacts(ids, rows)
+	if len(ids) == 1 { // this form needs no worker
+		q.Where = &plan.Cmp{Op: plan.Eq, X: id, Y: &plan.Const{Value: schema.Value{Kind: schema.KindText, S: ids[0]}, T: id.T}}
 	}
 	return &q
 }

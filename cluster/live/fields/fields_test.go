@@ -52,7 +52,7 @@ func (b *base) ask(ctx context.Context, contacts ...string) (objects []string, _
 	for _, name := range names {
 		list.Items = append(list.Items, plan.Item{Name: name, X: &plan.Attr{T: plan.Of(schema.KindText)}})
 	}
-	all, err := Of(ctx, list, contacts, b.run)
+	all, err := Of(ctx, list, contacts, nil, b.run)
 	for _, v := range all {
 		objects = append(objects, string(v.AppendJSON(nil, names)))
 	}

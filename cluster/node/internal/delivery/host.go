@@ -52,7 +52,7 @@ type Host interface {
 	Subscribe(ctx context.Context, sch *schema.Schema, opt watch.Options) (*watch.Subscription, error)
 	// ComputeFields evaluates a select list for some contacts, and sees every write that was acknowledged before. list binds it,
 	// and is called again if the clock or the schema moves on meanwhile.
-	ComputeFields(ctx context.Context, base schema.BaseID, contacts []string, list func(*schema.Schema) (*plan.Query, error)) ([]fields.Values, error)
+	ComputeFields(ctx context.Context, base schema.BaseID, contacts []string, rows map[string]uint32, list func(*schema.Schema) (*plan.Query, error)) ([]fields.Values, error)
 	// ComputeEventFields is ComputeFields for some events of the type that the select list is over.
 	ComputeEventFields(ctx context.Context, base schema.BaseID, events []eventref.Owned, list func(*schema.Schema) (*plan.Query, error)) ([]fields.Values, error)
 	// SelectFresh is ComputeFields for all rows of a query. emit may get some of them twice.

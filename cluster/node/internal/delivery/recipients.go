@@ -133,10 +133,12 @@ func (h senderHost) computeEventCondition(ctx context.Context, t *catalog.Trigge
 // computeItems evaluates a select list for the contacts of some transitions.
 func (h senderHost) computeItems(ctx context.Context, t *catalog.Trigger, part []catalog.Transition, itemsOf func(*schema.Schema) ([]ast.Item, error)) ([]fields.Values, error) {
 	contacts := make([]string, len(part))
+	rows := make(map[string]uint32, len(part))
 	for i := range part {
 		contacts[i] = part[i].Contact
+		rows[part[i].Contact] = part[i].Row
 	}
-	all, err := h.d.host.ComputeFields(ctx, t.Base, contacts, func(sch *schema.Schema) (*plan.Query, error) {
+	all, err := h.d.host.ComputeFields(ctx, t.Base, contacts, rows, func(sch *schema.Schema) (*plan.Query, error) {
 		items, err := itemsOf(sch)
 		if err != nil {
 			return nil, err

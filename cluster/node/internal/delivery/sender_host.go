@@ -186,7 +186,7 @@ func (h senderHost) computedFields(ctx context.Context, t *catalog.Trigger, cont
 	if err != nil {
 		return nil, err
 	}
-	all, err := h.d.host.ComputeFields(ctx, t.Base, contacts, func(sch *schema.Schema) (*plan.Query, error) {
+	all, err := h.d.host.ComputeFields(ctx, t.Base, contacts, nil, func(sch *schema.Schema) (*plan.Query, error) {
 		q, err := bind.Fields(items, sch, bind.Options{Clock: h.d.host.Clock(sch), Tables: h.d.cat.Tables(sch)})
 		if known, ok := errors.AsType[*diag.Error](err); ok && known.Code != diag.Unavailable {
 			return nil, errors.New("the fields no longer fit the base, and CREATE OR REPLACE TRIGGER can give others: " + known.Msg)
