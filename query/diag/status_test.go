@@ -44,6 +44,9 @@ func TestStatuses(t *testing.T) {
 				if slices.Contains([]Reason{Recovering, NotOnePlan, StaleVersion, NoContact, NoTime, BelowMinimum}, Reason(text)) {
 					break // PostgreSQL's state for these is that of their code
 				}
+				if Reason(text) == ConsentApart || Reason(text) == ConsentToCopy {
+					break // a warning has no status
+				}
 				s, ok := reasons[Reason(text)]
 				check(text, s, ok)
 			}
