@@ -186,9 +186,9 @@ func (pr *protector) keepStops(ctx context.Context, later map[catalog.Subject]ca
 		}
 	}
 	for _, c := range pr.cat.Campaigns(pr.base) {
-		switch p := later[c.Subject()]; {
-		case p.Ended == "" || p.Ended == c.State:
-		case p.Ended == catalog.CampaignDone: // a server that is restored finishes it again, under the same keys
+		switch p := later[c.Subject()]; p.Ended {
+		case "", c.State:
+		case catalog.CampaignDone: // a server that is restored finishes it again, under the same keys
 			pr.stopped[p.Subject] = "has ended since the backup"
 		default:
 			if err := pr.propose(ctx, p); err != nil {
