@@ -29,6 +29,8 @@ func (e *edit) choices(key int64) tables.Choices {
 	return e.stored.Choices(key)
 }
 
+func (e *edit) has(key int64) bool { return e.choices(key).All != nil }
+
 func (e *edit) standing(r scalar.Recipient) tables.Standing {
 	s := tables.Standing{Person: e.choices(r.Person), Address: e.choices(r.Address.Key), Medium: r.Address.Medium}
 	if r.Address.Spelled != r.Address.Key {

@@ -31,7 +31,12 @@ func (w *consentWrite) begin(ctx context.Context, isLoad bool) error {
 	return w.edit(ctx, w.definition.Name, func(e *edit) error {
 		var newAddresses []int64
 		for i, row := range w.rows {
-			was, written := w.before[i], reader.read(row)
+			was := w.before[i]
+			if isLoad && !was.exists() {
+				w.open = append(w.open, i)
+				continue
+			}
+			written := reader.read(row)
 			if reader.keeps(was, written) {
 				continue
 			}
@@ -115,12 +120,13 @@ func (w *consentWrite) end(ctx context.Context) error {
 
 // follow records what a write has done to one contact.
 func (w *consentWrite) follow(e *edit, was, is contact, writesConsent bool) {
+	// Most contacts have no choices, and get none.
+	isWithdrawal := was.answer == yes && is.answer == no
+	if !isWithdrawal && !e.has(is.Person) && (was == is || !e.has(is.Address.Key) && is.Address.Key == is.Address.Spelled) {
+		return
+	}
 	if was.Address.Key == 0 {
 		e.link(is.Recipient)
-	}
-	// All else follows from the person's row. Most contacts have none, and most rows change nothing.
-	if was == is && e.choices(is.Person).All == nil {
-		return
 	}
 	if (is.answer != no || is.Address.Key != was.Address.Key) && e.hasOnlyDeclined(is.Person) {
 		e.consentAs(is.Person, is.Person, byLeaving)
