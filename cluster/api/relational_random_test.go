@@ -409,7 +409,8 @@ func sameForCaller(t *testing.T, r *rand.Rand, first, second *Session) {
 	const statements = 200
 	w := &sqlWriter{Rand: r}
 	answered := 0
-	for range statements {
+	// A caller under a minimum gets few statements answered, so some seeds need more.
+	for n := 0; n < statements || answered == 0 && n < 20*statements; n++ {
 		text, _ := w.statement(sqlTables[:3])
 		var outcomes []string
 		for _, s := range []*Session{first, second} {
