@@ -206,6 +206,10 @@ func (w *world) finish() {
 		if m.isPaused() && !m.isCancelled() {
 			w.resume(m)
 		}
+		// A campaign that was done before its CANCEL comes back from a rollback as paused.
+		if m.isCancelled() && len(w.rollbacks) > 0 {
+			w.tryRun("CANCEL " + m.String())
+		}
 	}
 	// The last campaign puts every refusal and every consent to the test.
 	w.sleep(w.deployment.Transit())
