@@ -17,91 +17,6 @@ import (
 
 const module = "github.com/musterdb/muster"
 
-// floors is the house, from the roof down: a package may import packages of its own line and of lines
-// below it, never above. Within a line the tests trust Go's own ban on cycles. A folder stands for all
-// packages below it unless one of them has a line of its own.
-var floors = [][]string{
-	{"cmd/muster"},
-	{"cmd/internal/shell"},
-	{"cmd/internal/session"},
-	{"cmd/internal"},
-	{"bench"},
-	{"cluster/clustertest/readtest", "cluster/clustertest/world"},
-	{"cluster/clustertest"},
-	{"cluster/server"},
-	{"cluster/httpd", "cluster/flightd", "cluster/pgd"},
-	{"cluster/console", "cluster/load"},
-	{"cluster/load/internal/pgsource"},
-	{"cluster/api", "cluster/client"},
-	{"cluster/api/internal/describe"},
-	{"cluster/api/internal/dump", "cluster/api/internal/lenient", "cluster/api/internal/report"},
-	{"cluster/api/internal/campaign"},
-	{"cluster/source"},
-	{"cluster/intake"},
-	{"cluster/api/internal/explaincontact"},
-	{"cluster/api/internal/policy", "cluster/api/audit"},
-	{"cluster/api/internal/objects", "cluster/api/internal/merge", "cluster/intake/finder"},
-	{"cluster/internal/consent"},
-	{"cluster/identity", "cluster/source/preset"},
-	{"cluster/internal/systembase", "cluster/clustertest/fixture"},
-	{"cluster/node"},
-	{"cluster/node/internal/backups", "cluster/node/internal/delivery", "cluster/node/internal/stall"},
-	{"cluster/node/internal/membership", "cluster/node/internal/reshard"},
-	{"cluster/node/internal/rpc", "cluster/node/internal/datadir", "cluster/node/internal/fsm", "cluster/live/watch"},
-	{"cluster/node/internal/listing"},
-	{"cluster/live", "cluster/live/contactsets", "cluster/live/fields"},
-	{"cluster/live/trigger"},
-	{"cluster/live/history", "cluster/live/guard", "cluster/live/requestform"},
-	{"cluster/live/feed", "cluster/live/eventref"},
-	{"cluster/broker"},
-	{"cluster/webhook"},
-	{"cluster/catalog"},
-	{"cluster/auth", "cluster/catalog/placement"},
-	{"cluster/backup"},
-	{"cluster/catalog/tables", "cluster/catalog/guardrules"},
-	{"cluster/replica"},
-	{"cluster/transport/peer", "cluster/admission"},
-	{"cluster/replica/command", "cluster/protocol", "cluster/clustertest/script"},
-	{"cluster/transport/certs", "cluster/listener", "cluster/internal", "cluster/admission/yield"},
-	{"engine/enginetest"},
-	{"engine"},
-	{"engine/incremental"},
-	{"engine/incremental/internal"},
-	{"engine/ingest"},
-	{"engine/tabular"},
-	{"engine/tabular/guard", "engine/tabular/workbook"},
-	{"engine/incremental/boundary"},
-	{"engine/exec/affinity", "engine/exec/match", "engine/exec/operator"},
-	{"engine/exec/population", "engine/exec/rows", "engine/exec/groupby"},
-	{"engine/exec/eval", "engine/oracle"},
-	{"engine/exec/eventindex"},
-	{"engine/exec/answer"},
-	{"engine/exec/vector"},
-	{"engine/exec/aggregate", "engine/exec/order", "engine/exec/cache", "engine/exec/lookup", "engine/internal/scan"},
-	{"engine/exec/gather", "engine/tabular/rowtext"},
-	{"engine/scalar"},
-	{"engine/scalar/exact", "engine/internal/digits", "engine/internal/stoppable", "engine/internal/recycle", "engine/reserve", "engine/internal/sequence", "engine/scalar/text", "engine/incremental/transition"},
-	{"engine/exec/wire"},
-	{"query/manual"},
-	{"query/write", "query/relational"},
-	{"query/bind", "query/complete", "query/lint", "query/parse"},
-	{"query/internal/unnest"},
-	{"query/names", "query/period"},
-	{"query/typing"},
-	{"query/phrase", "query/english"},
-	{"query/print", "query/formula"},
-	{"query/lex", "query/plan", "query/calendar", "query/tree"},
-	{"query/ast"},
-	{"query/diag", "query/fastpath"},
-	{"storage"},
-	{"storage/tile", "storage/member"},
-	{"storage/column", "storage/change", "storage/bitmap"},
-	{"storage/internal/textpack"},
-	{"storage/kernel", "storage/slab", "storage/section"},
-	{"storage/schema"},
-	{"storage/testnet", "storage/testseed", "storage/testtext"},
-}
-
 // onlyImporters names who alone may import a library, and why: to swap or patch it, one folder changes.
 var onlyImporters = map[string]struct {
 	dirs []string
@@ -211,25 +126,11 @@ func (f file) imports() []string {
 // under says whether a folder is dir or lies below it.
 func under(dir, folder string) bool { return dir == folder || strings.HasPrefix(dir, folder+"/") }
 
-// floorOf returns the line of the house on which a package stands: that of the longest folder that
-// holds it, or -1.
-func floorOf(dir string) int {
-	best, floor := "", -1
-	for i, line := range floors {
-		for _, folder := range line {
-			if under(dir, folder) && len(folder) > len(best) {
-				best, floor = folder, i
-			}
-		}
-	}
-	return floor
-}
-
 func TestArrowsPointDown(t *testing.T) {
 	for _, f := range sources(t) {
 		from := floorOf(f.dir)
 		if from < 0 {
-			t.Errorf("%s: the folder %s has no line in the house; add it to floors", f.path, f.dir)
+			t.Errorf("%s: the folder %s is in no layer; add it to layers", f.path, f.dir)
 			continue
 		}
 		for _, path := range f.imports() {
@@ -238,7 +139,7 @@ func TestArrowsPointDown(t *testing.T) {
 				continue
 			}
 			if floorOf(to) < from {
-				t.Errorf("%s imports %s, which stands above it", f.path, to)
+				t.Errorf("%s imports %s, which is above it in layers_test.go", f.path, to)
 			}
 			if under(f.dir, "query") && under(to, "storage") && to != "storage/schema" {
 				t.Errorf("%s imports %s: query knows of storage only storage/schema", f.path, to)
