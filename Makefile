@@ -326,7 +326,7 @@ handbook:         ## follows the operators' handbook in network namespaces under
 	MUSTER_HANDBOOK=1 $(GO) test -count=1 -timeout 30m -v -run 'TestHandbook' ./bench/chaos
 
 ##@ Measure
-.PHONY: bench bench-by-hand bench-peers bench-living bench-contact bench-export bench-batches bench-sends bench-frontends bench-flood bench-cluster bench-voters bench-watch
+.PHONY: bench bench-by-hand bench-peers bench-chart bench-living bench-contact bench-export bench-batches bench-sends bench-frontends bench-flood bench-cluster bench-voters bench-watch
 
 bench:            ## measures load, memory, restart and queries on generated data; CONTACTS=10000000 for the published table, PAGE to write it
 	$(GO) run ./cmd/muster bench --contacts $(CONTACTS) --dir $(BENCH_DIR) --clients 5s $(if $(PAGE),--page $(PAGE))
@@ -336,6 +336,10 @@ bench-by-hand:    ## Muster and programs written by hand for each query in turns
 
 bench-peers:      ## Muster, DuckDB and ClickHouse asked the same in turns on both bases, their answers compared; needs a C++ compiler, and chdb in PYTHON
 	cd bench/peers && $(GO) run -tags duckdb_arrow . -contacts $(CONTACTS) -dir $(abspath $(BENCH_DIR)) -python $(PYTHON) $(if $(PAGE),-page $(abspath $(PAGE))) $(ARGS)
+
+bench-chart:      ## runs bench-peers, records it in bench/results/peers.json, and draws the README's chart from that
+	$(MAKE) bench-peers ARGS="-record $(abspath bench/results/peers.json) $(ARGS)"
+	$(GO) test ./bench/results -rewrite
 
 bench-living: CONTACTS = 10000000
 bench-living:     ## writes, restarts, a load and the steady state with 1,000 live segments; a quarter of an hour and 10 GB of disk; ARGS="--only steady"

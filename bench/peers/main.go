@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/bench"
+	"github.com/musterdb/muster/bench/results"
 	"github.com/musterdb/muster/cluster/node"
 )
 
@@ -31,7 +32,7 @@ const command = "make bench-peers"
 type config struct {
 	contacts, wide     int
 	runs, threads      int
-	dir, page          string
+	dir, page, record  string
 	only, also, python string
 }
 
@@ -46,6 +47,7 @@ func main() {
 	flag.StringVar(&c.also, "also", "clickhouse", "peers beside DuckDB: some of "+strings.Join(known, ", ")+", or none")
 	flag.StringVar(&c.python, "python", "python3", "the Python that has the packages of peers: chdb for ClickHouse, polars, duckdb")
 	flag.StringVar(&c.page, "page", "", "Markdown page into which the table is put as well")
+	flag.StringVar(&c.record, "record", "", "JSON file to which the times are written as well")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
@@ -68,15 +70,21 @@ func (c *config) run(ctx context.Context, out, says io.Writer) error {
 	if err != nil {
 		return err
 	}
+	run := &results.Run{Date: time.Now().UTC().Format(time.DateOnly), Commit: commit(ctx), Machine: bench.Machine(), PeerThreads: c.threads}
 	var page bytes.Buffer
 	both := io.MultiWriter(out, &page)
-	fmt.Fprintf(both, "%s; commit %s\n\n", bench.Machine(), commit(ctx))
+	fmt.Fprintf(both, "%s; commit %s\n\n", run.Machine, run.Commit)
 	fmt.Fprintf(both, "Processor time, the least of up to %d runs. Threads of each peer: %d. The ratio is the better peer's time divided by Muster's.\n", c.runs, c.threads)
 	for _, b := range bases {
-		if err := c.compare(ctx, b, both, says); err != nil {
+		if err := c.compare(ctx, b, run, both, says); err != nil {
 			return err
 		}
 		debug.FreeOSMemory()
+	}
+	if c.record != "" {
+		if err := run.Save(c.record); err != nil {
+			return err
+		}
 	}
 	if c.page == "" {
 		return nil
@@ -95,8 +103,8 @@ func (c *config) bases() []*base {
 	return []*base{narrowBase(c.contacts), wideBase(c.wide)}
 }
 
-// compare measures one base and writes its table. The peers hold it only meanwhile.
-func (c *config) compare(ctx context.Context, b *base, out, says io.Writer) (err error) {
+// compare measures one base, writes its table and adds it to the run. The peers hold it only meanwhile.
+func (c *config) compare(ctx context.Context, b *base, run *results.Run, out, says io.Writer) (err error) {
 	if err := c.makeBase(ctx, b, says); err != nil {
 		return err
 	}
@@ -115,6 +123,7 @@ func (c *config) compare(ctx context.Context, b *base, out, says io.Writer) (err
 	}
 	fmt.Fprintf(out, "\n**%s.**%s\n\n", b.title, missing)
 	writeTable(out, new(bench.Fixed(b.gen)), b.questions, peers, figures)
+	run.Datasets = append(run.Datasets, datasetOf(b, peers, figures))
 	return nil
 }
 
