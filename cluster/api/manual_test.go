@@ -56,7 +56,7 @@ func openSample(t *testing.T) *Session {
 	return s
 }
 
-// TestManual runs every example of docs/reference/language.md and functions.md.
+// TestManual runs every example of query/manual, which the reference and the help show.
 func TestManual(t *testing.T) {
 	t.Parallel()
 	s := openSample(t)

@@ -17,13 +17,17 @@ import (
 // docsThatRun are the pages whose blocks are run.
 var docsThatRun = []string{
 	"README.md", "docs/tutorial/first-steps.md", "docs/how-to/load-files.md",
-	"docs/how-to/segment-from-ids.md", "docs/how-to/load-without-ids.md", "docs/how-to/export-for-a-campaign.md", "docs/reference/http.md", "docs/reference/statements.md",
+	"docs/how-to/segment-from-ids.md", "docs/how-to/load-without-ids.md", "docs/how-to/export-for-a-campaign.md", "docs/reference/http.md",
 	"docs/reference/live-segments.md", "docs/explanation/data-model.md", "docs/how-to/merge-contacts.md",
 	"docs/how-to/handle-privacy-requests.md", "docs/how-to/common-queries.md", "docs/how-to/troubleshoot.md",
 	"docs/how-to/abandoned-carts.md", "docs/how-to/rfm.md", "docs/how-to/revenue-per-email.md",
 	"docs/how-to/active-and-dormant.md", "docs/how-to/funnels-and-cohorts.md", "docs/how-to/orders-and-lines.md",
-	"docs/how-to/back-up-and-restore.md", "docs/reference/semantics.md", "docs/reference/cookbook.md",
+	"docs/how-to/back-up-and-restore.md", "docs/reference/rules.md", "docs/reference/cookbook.md",
 	"docs/how-to/recommend-and-restock.md", "docs/how-to/run-an-experiment.md", "docs/how-to/model-your-data.md", "docs/reference/joins.md",
+	"docs/reference/values.md", "docs/reference/time.md", "docs/reference/events.md", "docs/reference/ranks.md", "docs/reference/select.md",
+	"docs/reference/funnels.md", "docs/reference/affinity.md", "docs/reference/inspect.md", "docs/reference/bases.md", "docs/reference/schema.md",
+	"docs/reference/objects.md", "docs/reference/segments.md", "docs/reference/writes.md", "docs/reference/erasure.md", "docs/reference/sends.md",
+	"docs/reference/channels.md",
 	examples + "backups.md", examples + "exports.md", examples + "loads.md", examples + "queries.md", examples + "routes.md", examples + "types-of-columns.md", examples + "watch.md",
 }
 

@@ -39,7 +39,7 @@ var FunctionSections = []Section{
 	},
 	{
 		Title: "Numeric functions",
-		Intro: "INT and DECIMAL arithmetic is exact. See [numbers](semantics-values.md#numbers) for precision, rounding and overflow.",
+		Intro: "INT and DECIMAL arithmetic is exact. See [numbers](values.md#numbers) for precision, rounding and overflow.",
 		Entries: []Entry{
 			function("abs", "The absolute value."),
 			function("ceil", "Rounds up. Returns an INT, or a FLOAT if x is one."),
@@ -64,7 +64,7 @@ var FunctionSections = []Section{
 	{
 		Title: "Date and time functions",
 		Intro: "Calendar fields use the time zone of the base, and weeks start on Monday. To filter by time, use a [time " +
-			"window](language.md#time-windows).",
+			"window](time.md#syntax).",
 		Entries: []Entry{
 			entry(
 				"age", "age([to,] from)",
@@ -143,7 +143,7 @@ var FunctionSections = []Section{
 	},
 	{
 		Title: "Set functions",
-		Intro: "A SET holds distinct strings, such as tags. It takes the place of an array. Test its elements with [HAS](language.md#sets).",
+		Intro: "A SET holds distinct strings, such as tags. It takes the place of an array. Test its elements with [HAS](values.md#sets).",
 		Entries: []Entry{
 			functionWithExample("array_length", "Like size, but NULL for an empty set.", "array_length(tags, 1)", "2"),
 			functionWithExample("list_contains", "Whether the set contains the value. The same as HAS.", "list_contains(tags, 'new')", "true"),
@@ -208,7 +208,7 @@ var FunctionSections = []Section{
 	{
 		Title: "Statistics and percentiles",
 		Intro: "These are also aggregates over rows. Percentiles are never approximated. Sample statistics return a FLOAT, or NULL for fewer " +
-			"than two values. [Statistics](semantics-select.md#statistics) has the formulas.",
+			"than two values. [Statistics](select.md#statistics) has the formulas.",
 		query: overContacts,
 		Entries: []Entry{
 			function("corr", "Pearson's correlation over the rows that have both values. NULL if either is constant."),
@@ -234,7 +234,7 @@ var FunctionSections = []Section{
 	{
 		Title: "Ranking and sampling contacts",
 		Intro: "Unlike window functions, these can be used in a segment. ntile and POPULATION consider all contacts regardless of WHERE; use " +
-			"AMONG to narrow them. See also [IN TOP](language.md#segments-ranks-and-accounts).",
+			"AMONG to narrow them. See also [IN TOP](ranks.md#syntax).",
 		Entries: []Entry{
 			function("bucket", "A stable hash of the name and the contact's id, from 0 to 9999. Use it for random samples, A/B tests and holdout groups."),
 			functionWithExample(
@@ -255,7 +255,7 @@ var FunctionSections = []Section{
 		Title: "Window functions",
 		Intro: "A window function is followed by `OVER ([PARTITION BY …] [ORDER BY …] [ROWS …])`, and QUALIFY filters by its result. count, " +
 			"sum, avg, min, max, bool_and and bool_or also accept OVER, for running totals and moving averages. The examples run over all " +
-			"three contacts and show Anna's row. See [the rules](semantics-select.md#window-functions).",
+			"three contacts and show Anna's row. See [the rules](select.md#window-functions).",
 		query: windowOfAnna,
 		Entries: []Entry{
 			functionWithExample("cume_dist", "The fraction of rows that precede or tie with the current row.", "cume_dist() OVER (ORDER BY age)", "0.666667"),

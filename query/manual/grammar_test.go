@@ -2,9 +2,7 @@ package manual
 
 import (
 	"errors"
-	"flag"
 	"math/rand/v2"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -15,8 +13,6 @@ import (
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/storage/testseed"
 )
-
-var rewrite = flag.Bool("rewrite", false, "write docs/reference/language.md, functions.md and grammar.ebnf again")
 
 // terminals are what the grammar does not spell out.
 var terminals = map[string][]string{
@@ -233,28 +229,6 @@ func TestGrammarIsWhole(t *testing.T) {
 			if unicode.IsLetter(rune(tok[0])) && all[tok] == nil && terminals[tok] == nil {
 				t.Errorf("%s names %s, which is no production", name, tok)
 			}
-		}
-	}
-}
-
-// TestPublished holds the pages to what the code makes.
-func TestPublished(t *testing.T) {
-	page, err := Page()
-	if err != nil {
-		t.Fatal(err)
-	}
-	for file, want := range map[string]string{
-		"../../docs/reference/grammar.ebnf": Grammar(),
-		"../../docs/reference/language.md":  page,
-		"../../docs/reference/functions.md": FunctionsPage(),
-	} {
-		if *rewrite {
-			if err := os.WriteFile(file, []byte(want), 0o644); err != nil {
-				t.Fatal(err)
-			}
-		}
-		if got, err := os.ReadFile(file); err != nil || string(got) != want {
-			t.Errorf("%s is stale (%v): go test ./query/manual -run TestPublished -rewrite", file, err)
 		}
 	}
 }

@@ -91,7 +91,7 @@ var OperatorSections = []Section{
 	{
 		Title: "Time windows",
 		Intro: "A time window follows a DATE or TIMESTAMP, or restricts the events of a DID clause or an aggregate. Testing a NULL value is " +
-			"unknown. [Time](semantics-time.md) defines the exact bounds.",
+			"unknown. [Time](time.md) defines the exact bounds.",
 		Entries: []Entry{
 			entry("WITHIN", "x WITHIN 30d", "A rolling window that ends now, such as the last 30 days.", "signup_at WITHIN 90d", "true"),
 			entry(
@@ -129,9 +129,9 @@ var OperatorSections = []Section{
 		},
 	},
 	{
-		Title: "Events and objects",
-		Intro: "These conditions test what a contact did or has, and are never unknown. A filter in square brackets applies to one event or " +
-			"object at a time. See [events](semantics-events.md).",
+		Title: "Events",
+		Intro: "These conditions test what a contact did, and are never unknown. A filter in square brackets applies to one event " +
+			"at a time. See [events](events.md).",
 		Entries: []Entry{
 			entry(
 				"DID", "DID [NOT] event[…] [AT LEAST n TIMES] [window]",
@@ -169,6 +169,12 @@ var OperatorSections = []Section{
 				"Whether the contact has been known for at least this long. Use it to exclude new contacts from DID NOT.",
 				"KNOWN FOR 30d", "true",
 			),
+		},
+	},
+	{
+		Title: "Objects and look-ups",
+		Intro: "These conditions read what a contact has, and what an event refers to. See [objects and look-ups](objects.md).",
+		Entries: []Entry{
 			entry("HAS object", "HAS [NO] object[…]", "Whether the contact has a matching object.", "HAS pet[species = 'cat']", "true"),
 			entry(
 				"look-up", "event[lookup.column …]",
@@ -178,8 +184,8 @@ var OperatorSections = []Section{
 		},
 	},
 	{
-		Title: "Segments, ranks and accounts",
-		Intro: "These conditions are never unknown. See [segments and ranks](semantics-segments.md).",
+		Title: "Segments",
+		Intro: "These conditions are never unknown. See [segments](segments.md).",
 		Entries: []Entry{
 			entry(
 				"IN SEGMENT", "IN SEGMENT a [AS OF x | FOR d] | IN ANY SEGMENT (a, b)",
@@ -191,6 +197,12 @@ var OperatorSections = []Section{
 				"Whether the contact entered or left a live segment during the window.",
 				"LEFT SEGMENT buyers WITHIN 7d", "false",
 			),
+		},
+	},
+	{
+		Title: "Ranks and accounts",
+		Intro: "These conditions compare a contact with others. See [ranks](ranks.md).",
+		Entries: []Entry{
 			entry(
 				"IN TOP, BOTTOM", "IN TOP n [PERCENT] BY x [AMONG a]",
 				"Whether the contact is in the top n, or the top n percent, by x. IN BOTTOM is the reverse. False outside the population.",

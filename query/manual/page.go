@@ -11,17 +11,14 @@ const generatedNote = "<!-- Generated from query/manual: go test ./query/manual 
 
 const languageHead = `# Language syntax
 
-` + generatedNote + `This page gives the syntax of every statement and operator, with an example. [Functions](functions.md) have their own page.
+This page gives the syntax of every statement and operator, with an example. [Functions](functions.md) have their own page.
 Operator examples are evaluated for the contact Anna of [the sample base](functions.md#the-sample-base).
-
-[Statements](statements.md) explains the statements by task, and [semantics](semantics.md) has the exact rules.
-The full grammar is in [grammar.ebnf](grammar.ebnf), and the JSON form of conditions in [tree.schema.json](tree.schema.json).
-The parser checks a few rules beyond the grammar. DID takes at most one window, one frequency and one alias; a frequency cannot follow DID NOT or NEVER DID, and an alias needs WITHOUT. The window of a step is WITHIN and a duration, and the first step has none. An aggregate has at most one window, and a calculation with counts has none. HAS does not take ANY EVENT.
+[The language](language.md) links to the rules of each topic.
 `
 
 const functionsHead = `# Functions
 
-` + generatedNote + `This page lists every function by topic. For operators such as LIKE, DID and WITHIN, see [language syntax](language.md).
+` + generatedNote + `This page lists every function by topic. Operators are under [values](values.md), [time](time.md) and [events](events.md).
 
 Function names are case-insensitive. Unless stated otherwise, a scalar function returns NULL if an argument is NULL,
 and the examples are evaluated for the contact Anna of [the sample base](#the-sample-base).
@@ -38,7 +35,7 @@ func FunctionsPage() string {
 	return b.String()
 }
 
-// Page returns docs/reference/language.md. An error names a form of statement without an example.
+// Page returns the syntax of all statements and operators as one page. An error names a form of statement without an example.
 func Page() (string, error) {
 	var b strings.Builder
 	b.WriteString(languageHead + "\n## Statements\n\n| syntax | example |\n|---|---|\n")
@@ -64,11 +61,18 @@ func statementShapes() []parse.Shape {
 
 func writeSections(b *strings.Builder, sections []Section) {
 	for _, s := range sections {
-		fmt.Fprintf(b, "\n## %s\n\n%s\n\n| syntax | description | example | result |\n|---|---|---|---|\n", s.Title, s.Intro)
-		for _, e := range s.Entries {
-			fmt.Fprintf(b, "| `%s` | %s | `%s` | %s |\n", cell(e.Syntax), cell(e.fullDescription()), cell(e.Example), e.Answer)
-		}
+		fmt.Fprintf(b, "\n## %s\n\n%s\n\n%s", s.Title, s.Intro, s.table())
 	}
+}
+
+// table returns the entries as a Markdown table.
+func (s Section) table() string {
+	var b strings.Builder
+	b.WriteString("| syntax | description | example | result |\n|---|---|---|---|\n")
+	for _, e := range s.Entries {
+		fmt.Fprintf(&b, "| `%s` | %s | `%s` | %s |\n", cell(e.Syntax), cell(e.fullDescription()), cell(e.Example), e.Answer)
+	}
+	return b.String()
 }
 
 // cell writes text into a cell of a table, where a bar would end it.

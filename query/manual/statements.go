@@ -90,5 +90,5 @@ var NotRun = map[string]string{
 	"RESUME CAMPAIGN": needsChannel, "CANCEL CAMPAIGN": needsChannel, "DROP CAMPAIGN": needsChannel, "SHOW CAMPAIGN": needsChannel, "SHOW CAMPAIGNS": needsChannel,
 	"REPORT": needsMails, "REPORT LIFT": needsMails, "SHOW EVENT ROLES": needsMails,
 	"COPY": "the client runs it: [load files](../how-to/load-files.md)", "COPY (": "the client runs it: [export](../how-to/export-for-a-campaign.md)",
-	"USE": "the client runs it", "KILL": "needs a running statement: [inspect](statements.md#inspect)", "WATCH SEGMENT": "runs until it is ended: [watch](watch.md)",
+	"USE": "the client runs it", "KILL": "needs a running statement: [inspect](inspect.md)", "WATCH SEGMENT": "runs until it is ended: [watch](watch.md)",
 }

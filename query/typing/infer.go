@@ -9,7 +9,7 @@ import (
 )
 
 // Infer returns the type that open schema gives a name when this is its first value, and false for null,
-// which says nothing about the type (docs/reference/semantics-writes.md, "Open schema").
+// which says nothing about the type (docs/reference/schema.md, "Open schema").
 func Infer(v schema.Value) (schema.Type, bool) {
 	switch v.Kind {
 	case schema.KindNull, schema.KindDuration:

@@ -20,19 +20,19 @@ var (
 	ruleNumber   = regexp.MustCompile(`(?m)^(?:\*\*|# rule )(\d+\.\d+)\s`)
 )
 
-// RuleExamples reads the examples of the semantics from the root of the repository: those that the pages docs/reference/semantics-*.md
-// show, and the further ones of engine/testdata/rules. Each is given the base that docs/reference/semantics.md shows.
+// RuleExamples reads the examples of the semantics from the root of the repository: those that the pages of docs/reference
+// show, and the further ones of engine/testdata/rules. Each is given the base that docs/reference/rules.md shows.
 func RuleExamples(root fs.FS) ([]Example, error) {
-	overview, err := fs.ReadFile(root, "docs/reference/semantics.md")
+	overview, err := fs.ReadFile(root, "docs/reference/rules.md")
 	if err != nil {
 		return nil, err
 	}
 	base := fencedScript.FindSubmatch(overview)
 	if base == nil {
-		return nil, errors.New("semantics.md shows no base")
+		return nil, errors.New("rules.md shows no base")
 	}
 	var all []Example
-	for _, pattern := range []string{"docs/reference/semantics-*.md", "engine/testdata/rules/*.seg"} {
+	for _, pattern := range []string{"docs/reference/*.md", "engine/testdata/rules/*.seg"} {
 		files, err := fs.Glob(root, pattern)
 		if err != nil || len(files) == 0 {
 			return nil, fmt.Errorf("there is no %s", pattern)
