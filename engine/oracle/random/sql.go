@@ -29,7 +29,7 @@ func (run *Run) sqlNumber(pl place, sub func() string) string {
 func (run *Run) sqlTotal(pl place) string {
 	x := func() string {
 		if f, ok := run.field(pl, schema.KindInt, schema.KindDecimal, schema.KindFloat); ok && run.chance(0.7) {
-			return "least(greatest(" + f.text + ", -1000000), 1000000)" // whose square fits
+			return withSquareInRange(f)
 		}
 		return "(" + run.cond(pl, 1) + ")"
 	}
@@ -47,6 +47,15 @@ func (run *Run) sqlTotal(pl place) string {
 		return "zscore(" + x() + ", (" + run.cond(pl, 1) + "), (" + run.cond(pl, 1) + "))"
 	}
 	return pick(run, []string{"variance(", "stddev_samp(", "stderr("}) + x() + ")" + pick(run, []string{"", filter})
+}
+
+// withSquareInRange bounds a number so that its square neither overflows nor underflows. Only then is a statistic exact (rule 24.1).
+func withSquareInRange(f field) string {
+	bounded := "least(greatest(" + f.text + ", -1000000), 1000000)"
+	if f.typ.Kind != schema.KindFloat {
+		return bounded
+	}
+	return "CASE WHEN abs(" + f.text + ") < 1e-140 THEN 0 ELSE " + bounded + " END"
 }
 
 // over is a window function of a statement with some terms.
