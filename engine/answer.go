@@ -19,15 +19,7 @@ import (
 // Count returns how many rows of the shards satisfy a plan's condition, which the pool's workers find out. What the
 // shards have in common is compiled once.
 func Count(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sch *schema.Schema) (total uint64, err error) {
-	a := asked[*eval.Program]{q, sch, eval.CompileWithCache}
-	if common := eval.NewCommon(q, sch); common != nil {
-		a.compile = func(q *plan.Query, sch *schema.Schema, v *storage.View, known eval.Known, leaves *cache.Set) (*eval.Program, error) {
-			if leaves != nil && common.Cacheable() {
-				return eval.CompileWithCache(q, sch, v, known, leaves)
-			}
-			return common.Compile(v)
-		}
-	}
+	a := asked[*eval.Program]{q, sch, new(eval.Common).Compile}
 	var sum atomic.Uint64
 	err = pool.Each(ctx, len(shards), func(ctx context.Context, i int) error {
 		n, err := shards[i].count(ctx, a)

@@ -55,6 +55,7 @@ func (b *Builder) Finish() *Program {
 	b.memos = b.c.memos
 	b.slow = b.c.slow
 	b.viewSpecific = b.c.viewSpecific
+	b.distinctCounts = b.c.distinctCounts
 	b.relations = b.c.relations
 	return b.Program
 }

@@ -28,12 +28,13 @@ type compiler struct {
 	viewSpecific bool            // a node depends on this view, so other shards cannot reuse the program
 	notes        nodeOrigins     // nil except for EXPLAIN
 
-	rowByRowTerms int                // terms so far that are evaluated row by row
-	aggregates    []*aggregate       // those that repeated occurrences share
-	filters       map[plan.Expr]node // compiled selector filters, shared by the vector and row-by-row paths
-	windows       map[endsKey]node
-	reaches       map[*plan.Ends]*windowPruner
-	funnel        *funnel // a statement has one at most
+	rowByRowTerms  int                // terms so far that are evaluated row by row
+	aggregates     []*aggregate       // those that repeated occurrences share
+	distinctCounts []*aggregate       // of stored texts; they are slow only in a shard with many events
+	filters        map[plan.Expr]node // compiled selector filters, shared by the vector and row-by-row paths
+	windows        map[endsKey]node
+	reaches        map[*plan.Ends]*windowPruner
+	funnel         *funnel // a statement has one at most
 
 	relations       map[*plan.Related]*related
 	relationsByText map[string]*related

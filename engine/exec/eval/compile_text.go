@@ -17,7 +17,7 @@ func (c *compiler) textCondition(x plan.Expr, negated bool) (node, error) {
 		if !ok {
 			return nil, nil
 		}
-		m, err := text.NewMatcher(x.Op, x.Pattern)
+		m, err := text.SharedMatcher(x.Op, x.Pattern)
 		if err != nil {
 			return nil, err
 		}

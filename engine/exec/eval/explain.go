@@ -215,7 +215,7 @@ func (e *Explained) traceCached(k *cachedNode, origins nodeOrigins) (*Step, node
 	if len(s.Parts) == 0 {
 		s.Parts = origins[k]
 	}
-	return s, &tracedCached{cachedNode{wrapper{inner}, k.entry, k.edges}, s, e.clock}
+	return s, &tracedCached{cachedNode{wrapper{inner}, k.probe}, s, e.clock}
 }
 
 // tracedCached is a cachedNode that records statistics.

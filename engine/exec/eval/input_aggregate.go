@@ -7,6 +7,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -52,7 +53,13 @@ func (c *compiler) aggregate(x *plan.Agg) (*aggregate, error) {
 			return nil, err
 		}
 	}
-	c.slow = c.slow || x.Fn != plan.AggCount && x.Fn != plan.AggSum && !a.isLastTime() && !c.countsFewTexts(a)
+	switch {
+	case x.Fn == plan.AggCount, x.Fn == plan.AggSum, a.isLastTime():
+	case a.normalised.Fn == plan.AggDistinct && a.reads != nil && a.reads.Type.Kind == schema.KindText:
+		c.distinctCounts = append(c.distinctCounts, a)
+	default:
+		c.slow = true
+	}
 	a.rowByRowTerms = c.rowByRowTerms - byRows
 	if len(c.aggregates) < maxShared {
 		c.aggregates = append(c.aggregates, a)
@@ -63,16 +70,12 @@ func (c *compiler) aggregate(x *plan.Agg) (*aggregate, error) {
 // maxEventsUnderLatch is the number of events whose distinct values can be counted in about a millisecond.
 const maxEventsUnderLatch = 1 << 15
 
-// countsFewTexts reports whether a is a distinct count of a stored TEXT over so few events that it can run under the latch.
-// Taking a pin would dominate its time.
-func (c *compiler) countsFewTexts(a *aggregate) bool {
-	if a.normalised.Fn != plan.AggDistinct || a.reads == nil || a.reads.Type.Kind != schema.KindText || c.view == nil {
-		return false
-	}
+// hasFewEvents reports whether a distinct count can run under the latch of a shard. Taking a pin would dominate its time.
+func (a *aggregate) hasFewEvents(v *storage.View) bool {
 	events := 0
 	for _, event := range a.sel.events {
-		for chunk := range c.view.Chunks() {
-			t := c.view.Tile(event, chunk)
+		for chunk := range v.Chunks() {
+			t := v.Tile(event, chunk)
 			if t == nil {
 				continue
 			}
@@ -85,7 +88,6 @@ func (c *compiler) countsFewTexts(a *aggregate) bool {
 			}
 		}
 	}
-	c.viewSpecific = true
 	return true
 }
 

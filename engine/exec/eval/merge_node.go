@@ -13,7 +13,7 @@ import (
 // mergeOf compiles a condition or an aggregate that needs the events of several selectors together. It returns nil for any other.
 func (c *compiler) mergeOf(x plan.Expr) (*eventMerge, error) {
 	merge, err := c.eventMerge(x)
-	c.viewSpecific = c.viewSpecific || merge != nil // the keys of its texts are those of this shard
+	c.viewSpecific = c.viewSpecific || merge != nil && merge.hasKeys // the keys of its texts are those of this shard
 	return merge, err
 }
 

@@ -15,8 +15,9 @@ import (
 
 // cacheFinder looks up conditions in the shard's result cache during compilation.
 type cacheFinder struct {
-	set *cache.Set
-	env cache.PredicateEnv
+	program *Program // which collects the probes
+	set     *cache.Set
+	env     cache.PredicateEnv
 	// depth counts the enclosing cached conditions. A nested condition uses an existing entry, but does not count as a
 	// request for one.
 	depth int
@@ -26,38 +27,48 @@ func newCacheFinder(set *cache.Set, p *Program) *cacheFinder {
 	if set == nil {
 		return nil
 	}
-	return &cacheFinder{set: set, env: p.predicateEnv()}
+	return &cacheFinder{program: p, set: set, env: p.predicateEnv()}
 }
 
 func (p *Program) predicateEnv() cache.PredicateEnv {
 	return cache.PredicateEnv{Clock: p.env.Clock, Day: p.env.Zone.DayOf(p.env.Clock), Zone: p.query.Zone}
 }
 
-// find returns the cache entry of x, or NOT x if negated, if it has one.
-func (k *cacheFinder) find(x plan.Expr, negated bool) (*cache.Entry, []cache.Edge) {
+// cacheProbe is one look into the result cache. Each shard that shares a program repeats them all, so that the shards agree on
+// which conditions are frequent.
+type cacheProbe struct {
+	predicate *cache.Predicate
+	isNested  bool // see cacheFinder.depth
+}
+
+// in returns the entry that a shard has, or nil.
+func (p cacheProbe) in(set *cache.Set) *cache.Entry {
+	if p.isNested {
+		return set.Peek(p.predicate)
+	}
+	return set.Find(p.predicate)
+}
+
+// find looks for the cache entry of x, or NOT x if negated, and returns the number of that probe.
+func (k *cacheFinder) find(x plan.Expr, negated bool) (probe int, found bool) {
 	if k == nil {
-		return nil, nil
+		return 0, false
 	}
-	q, ok := cache.PredicateOf(x, negated, k.env)
+	predicate, ok := cache.PredicateOf(x, negated, k.env)
 	if !ok {
-		return nil, nil
+		return 0, false
 	}
-	var entry *cache.Entry
-	if k.depth > 0 {
-		entry = k.set.Peek(q)
-	} else {
-		entry = k.set.Find(q)
-	}
-	if entry == nil || !fastpath.On(fastpath.ResultCache) {
-		return nil, nil
-	}
-	return entry, q.Edges
+	p := k.program
+	probe = len(p.cacheProbes)
+	p.cacheProbes = append(p.cacheProbes, cacheProbe{predicate, k.depth > 0})
+	p.cacheEntries = append(p.cacheEntries, p.cacheProbes[probe].in(k.set))
+	return probe, p.cacheEntries[probe] != nil && fastpath.On(fastpath.ResultCache)
 }
 
 // cachedCondition compiles a condition on contacts, using the result cache if the condition is frequent.
 func (c *compiler) cachedCondition(x plan.Expr, negated bool) (node, error) {
-	l, edges := c.cache.find(x, negated)
-	if l == nil {
+	probe, found := c.cache.find(x, negated)
+	if !found {
 		return c.condition(x, contactScope, negated)
 	}
 	c.cache.depth++
@@ -66,7 +77,7 @@ func (c *compiler) cachedCondition(x plan.Expr, negated bool) (node, error) {
 	if _, isConst := n.(constNode); isConst || err != nil {
 		return n, err
 	}
-	return &cachedNode{wrapper{n}, l, edges}, nil
+	return &cachedNode{wrapper{n}, probe}, nil
 }
 
 // cachedLeaf adds caching to a compiled leaf, if the leaf costs the same however few rows are alive.
@@ -80,8 +91,8 @@ func (c *compiler) cachedLeaf(n node, x plan.Expr, negated bool) node {
 	default:
 		return n
 	}
-	if l, edges := c.cache.find(x, negated); l != nil {
-		return &cachedNode{wrapper{n}, l, edges}
+	if probe, found := c.cache.find(x, negated); found {
+		return &cachedNode{wrapper{n}, probe}
 	}
 	return n
 }
@@ -107,20 +118,23 @@ func worthCaching(q *plan.Query) bool {
 	return len(dependenciesOf(x).events) > 0
 }
 
-// cachedNode is a condition that has a cache entry.
+// cachedNode is a condition that has a cache entry in the shard that compiled it.
 type cachedNode struct {
 	wrapper
-	entry *cache.Entry
-	edges []cache.Edge
+	probe int // see Program.cacheProbes
 }
 
 // take returns the cache entry's answer for a chunk; nil if the condition has to be evaluated without it.
 func (k *cachedNode) take(w *Worker, chunk int) (*cache.Part, error) {
+	entry := w.prog.cacheEntries[k.probe]
+	if entry == nil {
+		return nil, nil
+	}
 	s := w.pushSource()
 	a := w.pushEvaluator()
 	*s = Source{n: w.view.ChunkLen(chunk), chunk: chunk}
 	*a = cacheEvaluator{w: w, s: s, node: k.node}
-	p, spec, err := k.entry.Take(w.view, chunk, k.edges, a)
+	p, spec, err := entry.Take(w.view, chunk, w.prog.cacheProbes[k.probe].predicate.Edges, a)
 	w.popEvaluator()
 	w.popSource()
 	w.cacheStats[spec]++

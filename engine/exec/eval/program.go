@@ -2,6 +2,7 @@ package eval
 
 import (
 	"context"
+	"slices"
 
 	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/exec/cache"
@@ -30,6 +31,10 @@ type Program struct {
 	budget       int64
 	slow         bool // evaluation may take long
 	viewSpecific bool // other shards cannot reuse it
+
+	cacheProbes    []cacheProbe
+	cacheEntries   []*cache.Entry // what each probe has found in this shard, or nil
+	distinctCounts []*aggregate   // see compiler.distinctCounts
 
 	relations map[*plan.Related]*related
 }
@@ -103,7 +108,9 @@ func (p *Program) scope() scope {
 
 // MayTakeLong reports whether a chunk may take more than a fraction of a millisecond: a term is evaluated row by row, reads
 // plain texts, or is an aggregate other than a count, a sum or the time of the last event.
-func (p *Program) MayTakeLong() bool { return p.slow }
+func (p *Program) MayTakeLong() bool {
+	return p.slow || slices.ContainsFunc(p.distinctCounts, func(a *aggregate) bool { return !a.hasFewEvents(p.view) })
+}
 
 // Chunks returns the number of chunks that the program is evaluated over.
 func (p *Program) Chunks() int { return p.view.Chunks() }

@@ -3,50 +3,51 @@ package eval
 import (
 	"sync"
 
+	"github.com/musterdb/muster/engine/exec/cache"
 	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Common compiles a COUNT over contacts once for many shards. Most programs do not depend on the shard, because details such
-// as dictionary codes are resolved during evaluation. It is safe for concurrent use.
+// Common compiles one plan once for many shards. Most programs do not depend on the shard, because details such as dictionary
+// codes are resolved during evaluation. The zero value is ready, and is safe for concurrent use.
 type Common struct {
-	query     *plan.Query
-	schema    *schema.Schema
-	cacheable bool
-
-	mu      sync.Mutex
-	program *Program // of the shard that came first
+	compile sync.Once
+	program *Program // of the shard that came first; nil if that has failed
 }
 
-// NewCommon returns nil unless q is a COUNT over contacts without relatives.
-func NewCommon(q *plan.Query, sch *schema.Schema) *Common {
-	if !q.Count || q.From != 0 || len(q.Relatives) > 0 {
-		return nil
+// Compile returns the program for a shard, as CompileWithCache does. All calls must have the same plan.
+func (c *Common) Compile(q *plan.Query, sch *schema.Schema, v *storage.View, known Known, resultCache *cache.Set) (_ *Program, err error) {
+	// The range of a scan of events, and the values of relatives, belong to one shard.
+	if q.From != 0 || len(q.Relatives) > 0 {
+		return CompileWithCache(q, sch, v, known, resultCache)
 	}
-	return &Common{query: q, schema: sch, cacheable: q.Where != nil && worthCaching(q)}
+	isFirst := false
+	c.compile.Do(func() {
+		isFirst = true
+		c.program, err = CompileWithCache(q, sch, v, known, resultCache)
+	})
+	switch {
+	case isFirst:
+		return c.program, err
+	case c.program == nil, c.program.viewSpecific, !fastpath.On(fastpath.SharedProgram):
+		return CompileWithCache(q, sch, v, known, resultCache)
+	}
+	return c.program.copyFor(v, resultCache)
 }
 
-// Cacheable reports whether the result may be cached. A shard that caches it needs its own program.
-func (c *Common) Cacheable() bool { return c.cacheable }
-
-// Compile returns the program for a shard's view, as the function Compile does.
-func (c *Common) Compile(v *storage.View) (*Program, error) {
-	// Compiling again is faster than waiting for another shard.
-	if !c.mu.TryLock() {
-		return Compile(c.query, c.schema, v)
-	}
-	defer c.mu.Unlock()
-	if c.program == nil || c.program.viewSpecific || !fastpath.On(fastpath.SharedProgram) {
-		p, err := Compile(c.query, c.schema, v)
-		c.program = p
-		return p, err
-	}
-	if err := CheckSchema(c.query, v.Schema()); err != nil {
+// copyFor returns a program with the same nodes for another shard.
+func (p *Program) copyFor(v *storage.View, resultCache *cache.Set) (*Program, error) {
+	if err := CheckSchema(p.query, v.Schema()); err != nil {
 		return nil, err
 	}
-	p := *c.program
-	p.view = v
-	return &p, nil
+	other := *p
+	other.view = v
+	other.resultCache = resultCache
+	other.cacheEntries = make([]*cache.Entry, len(p.cacheProbes))
+	for i, probe := range p.cacheProbes {
+		other.cacheEntries[i] = probe.in(resultCache)
+	}
+	return &other, nil
 }
