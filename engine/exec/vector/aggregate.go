@@ -254,7 +254,9 @@ func (f *fold) distinctByBits() (*Vector, error) {
 	if err != nil {
 		return nil, err
 	}
-	count(0)
+	for r := range scan.RowsOf(f.Wanted) {
+		counts[r] += uint32(bits.OnesCount64(seen[r]))
+	}
 	return OfCounts(f.Scratch, counts, f.Most), nil
 }
 
