@@ -100,11 +100,8 @@ func propertyColumn(ev *schema.EventType, prop schema.Property) *profiled {
 	}}
 }
 
-// Limits of what DESCRIBE looks at.
-const (
-	fewValues   = 10_000 // distinct values up to which the frequent ones are looked for in an overview
-	maxElements = 200_000
-)
+// fewValues is the number of distinct values up to which an overview looks for the frequent ones.
+const fewValues = 10_000
 
 // profileAll fills in all statistics of some columns, except their averages and perhaps the frequent values.
 func (p *profiler) profileAll(ctx context.Context, cols []*profiled) error {
@@ -197,9 +194,7 @@ func (p *profiler) byGroups(ctx context.Context, col *profiled) error {
 		distinct += int64(len(counts))
 		for i, count := range counts {
 			col.values += count
-			if len(col.top) < p.top || count > col.top[p.top-1].count {
-				col.insertTop(answer.CellAt(values, i), count, p.top)
-			}
+			col.offerTop(values, i, count, p.top)
 		}
 		return nil
 	})
@@ -211,10 +206,13 @@ func (p *profiler) byGroups(ctx context.Context, col *profiled) error {
 	return nil
 }
 
-// insertTop puts a value after those that are at least as frequent, and keeps the first limit of them.
-func (c *profiled) insertTop(v scalar.Value, count int64, limit int) {
+// offerTop puts a value after those that are at least as frequent, and keeps the first limit of them.
+func (c *profiled) offerTop(values arrow.Array, i int, count int64, limit int) {
+	if len(c.top) == limit && count <= c.top[limit-1].count {
+		return
+	}
 	at := sort.Search(len(c.top), func(i int) bool { return c.top[i].count < count })
-	c.top = slices.Insert(c.top, at, topValue{string(v.Append(nil)), count})
+	c.top = slices.Insert(c.top, at, topValue{string(answer.CellAt(values, i).Append(nil)), count})
 	c.top = c.top[:min(limit, len(c.top))]
 }
 
@@ -345,40 +343,32 @@ func (p *profiler) groups(col *profiled) *plan.Query {
 	return q
 }
 
-// frequentElements counts the elements of a SET column. It groups by whole sets, and adds each group's count to all its elements.
+// frequentElements counts the elements of a SET column.
 func (p *profiler) frequentElements(ctx context.Context, col *profiled) (err error) {
 	col.values, err = p.count(ctx, col, notNull(col))
 	if err != nil {
 		return err
 	}
-	counts := map[string]int64{}
-	tooMany := diag.New(diag.Limit, diag.Span{}, "too many elements")
-	err = p.query(ctx, p.groups(col), func(rec arrow.Record) error {
-		for i := range int(rec.NumRows()) {
-			v, err := answer.ValueAt(rec.Column(0), i, col.typ)
-			if err != nil {
-				return err
-			}
-			for _, s := range v.Set {
-				counts[s] += rec.Column(1).(*array.Int64).Value(i)
-			}
-			if len(counts) > maxElements {
-				return tooMany
+	q := p.groups(col)
+	q.Group[0] = &plan.Unnest{X: col.x}
+	q.Items[0].X = &plan.GroupRef{T: plan.Of(schema.KindText)}
+	col.hasTop = true
+	distinct := int64(0)
+	err = p.query(ctx, q, func(rec arrow.Record) error {
+		elements := rec.Column(0)
+		for i, count := range rec.Column(1).(*array.Int64).Int64Values() {
+			if elements.IsValid(i) {
+				distinct++
+				col.offerTop(elements, i, count, p.top)
 			}
 		}
 		return nil
 	})
-	col.hasTop = true
 	if isLimit(err) {
+		col.top = nil
 		return nil
 	}
-	for s, n := range counts {
-		col.top = append(col.top, topValue{s, n})
-	}
-	slices.SortFunc(col.top, func(a, b topValue) int {
-		return cmp.Or(cmp.Compare(b.count, a.count), cmp.Compare(a.value, b.value))
-	})
-	col.distinct = int64(len(counts))
+	col.distinct = distinct
 	return err
 }
 
