@@ -19,6 +19,7 @@ import (
 type scannedText struct {
 	text   string
 	tokens []lex.Token
+	terms  *shapeCache // for the terms of its conditions, or nil
 }
 
 func (s scannedText) spelling(token int) string {
@@ -29,13 +30,18 @@ func (s scannedText) spelling(token int) string {
 type startRule struct {
 	statement bool // or else a condition
 	dialect   ast.Dialect
+
+	// The state of the parser at the start of a term.
+	depth              int
+	inItem, inArgument bool
 }
 
 // shape returns the key of the text's shape, and the indexes of the tokens that are slots.
 func (s scannedText) shape(start startRule) (key []byte, slots []int) {
-	key = make([]byte, 0, len(s.text)+2*len(s.tokens)+3)
+	key = make([]byte, 0, len(s.text)+2*len(s.tokens)+8)
 	// Offset 0 also means "no position", so a text that begins there shares no tree with one that does not.
 	key = append(key, bit(start.statement), byte(start.dialect), bit(s.tokens[0].Start == 0))
+	key = append(binary.AppendUvarint(key, uint64(start.depth)), bit(start.inItem), bit(start.inArgument))
 	nextInList := -1 // the token that would continue a list of slots
 	for i, t := range s.tokens {
 		spelling := s.spelling(i)

@@ -25,7 +25,9 @@ func throughCache(t *testing.T, c *shapeCache, text string, d ast.Dialect) (hit 
 	hit = true
 	got, gotErr := cached(c, s, startRule{statement: true, dialect: d}, func() (ast.Stmt, error) {
 		hit = false
-		return s.statement(d)
+		byTerms := s
+		byTerms.terms = termShapes
+		return byTerms.statement(d)
 	})
 	want, wantErr := s.statement(d)
 	if !reflect.DeepEqual(got, want) || !reflect.DeepEqual(gotErr, wantErr) {
@@ -100,6 +102,46 @@ func TestCachedShapeEqualsFreshParse(t *testing.T) {
 	}
 	if hits < 2000 {
 		t.Errorf("only %d varied texts came from the cache", hits)
+	}
+}
+
+// A term that was cached in one place must be read in any other as the parser reads it, also where that is an error.
+func TestCachedTermsEqualFreshParse(t *testing.T) {
+	r := rand.New(rand.NewPCG(testseed.Draw(t), 5))
+	terms := []string{
+		"a", "first", "last b", "a = 1", "NOT a IN ('x', 'y')", "a || 'b' = c", "a < 1 < 2", "DID a", "DID a AS b", "HAS NO", "HAS NO a", "HAS NO order",
+		"a BETWEEN 1d", "2d AGO", "a BETWEEN 1 AND 2", "first(a) WITHIN 3d", "first(a).time WITHIN 3d", "a[b > 1].c", "trim(a)", "1 + 2 * a",
+		"CASE a WHEN 1 THEN b END", "IN TOP 5 BY a", "IN TOP 5 BY a DESC", "a IS DISTINCT FROM b", "DID a PER", "WITHIN 3d", "a IN (SELECT b FROM c)",
+	}
+	places := []string{"COUNT %s", "COUNT %s AS OF now()", "SELECT %s FROM a", "SELECT %s AS b", "SELECT sum(%s)", "SELECT a WHERE %s ORDER BY a", "SELECT a FROM b ORDER BY %s"}
+	forms := []string{"%s AND %s", "%s OR %s", "(%s) AND (%s)", "DID a[%s] OR NOT %s", "f(%s, %s)", "%s %s"}
+	var condition func(depth int) string
+	condition = func(depth int) string {
+		if depth == 0 {
+			return terms[r.IntN(len(terms))]
+		}
+		return fmt.Sprintf(forms[r.IntN(len(forms))], condition(r.IntN(depth)), condition(r.IntN(depth)))
+	}
+	for range testseed.Rounds(6000) {
+		text := fmt.Sprintf(places[r.IntN(len(places))], condition(r.IntN(3)))
+		throughCache(t, newShapeCache(), text, []ast.Dialect{ast.Muster, ast.PostgreSQL}[r.IntN(2)])
+	}
+}
+
+func TestTermsOfASegmentBuilderAreCached(t *testing.T) {
+	for _, term := range []string{
+		"a", "a IN ('x', 'y')", "a <> 'x'", "a BETWEEN 1 AND 2", "a IS NOT NULL", "a LIKE 'x'", "a WITHIN 3d", "a BEFORE 3d AGO", "a HAS 'x'", "a > 1",
+		"DID a", "DID NOT a WITHIN 3d", "DID a AT LEAST 2 TIMES WITHIN 3d", "sum(a.b WITHIN 3d) > 1", "DID SEQUENCE (a THEN b WITHIN 2d) WITHIN 3d", "IN SEGMENT a",
+	} {
+		s, _ := scanIn("COUNT "+term+" OR z AND", ast.Muster)
+		s.terms = newShapeCache()
+		s.statement(ast.Muster)
+		s.statement(ast.Muster)
+		s.tokens = s.tokens[1 : len(s.tokens)-3]
+		shape, _ := s.shape(startRule{depth: 1})
+		if known, _ := s.terms.find(s, shape); known == nil {
+			t.Errorf("%s is not cached", term)
+		}
 	}
 }
 

@@ -25,6 +25,8 @@ type parser struct {
 	tok    *lexer.Token // the next token
 	word   lex.Word     // the keyword it is, if it is a word without quotes
 
+	furthest int // the last token that was looked at; see parser.term
+
 	depth    int  // of nesting
 	links    int  // operators on the longest path since it was last set to 0; see maxChain
 	repeated int  // nodes that stand in the tree once more; see maxRepeated
@@ -46,6 +48,7 @@ func (p *parser) lexerHere() lexer.PeekingLexer { return p.buffer.lexerAt(min(p.
 func (p *parser) load() {
 	p.tok = &p.toks[p.at]
 	p.word = wordOf(p.tok)
+	p.furthest = max(p.furthest, p.at)
 }
 
 // advance returns the next token and passes over it.
@@ -59,7 +62,11 @@ func (p *parser) advance() *lexer.Token {
 }
 
 // ahead returns the token after n more, without moving.
-func (p *parser) ahead(n int) *lexer.Token { return &p.toks[min(p.at+n, len(p.toks)-1)] }
+func (p *parser) ahead(n int) *lexer.Token {
+	at := min(p.at+n, len(p.toks)-1)
+	p.furthest = max(p.furthest, at)
+	return &p.toks[at]
+}
 
 func (p *parser) wordAhead(n int) lex.Word { return wordOf(p.ahead(n)) }
 

@@ -29,6 +29,7 @@ func StatementIn(text string, d ast.Dialect) (ast.Stmt, ast.Dialect, error) {
 		stmt, err := s.statement(d)
 		return stmt, d, err
 	}
+	s.terms = termShapes
 	stmt, err := cached(shapes, s, startRule{statement: true, dialect: d}, func() (ast.Stmt, error) { return s.statement(d) })
 	return stmt, d, err
 }
@@ -42,10 +43,11 @@ func scanIn(text string, d ast.Dialect) (scannedText, error) {
 	return scannedText{text: text, tokens: tokens}, err
 }
 
-// statement parses the text, without the cache.
+// statement parses the text, without the cache of whole texts.
 func (s scannedText) statement(d ast.Dialect) (ast.Stmt, error) {
 	buf := bufferOf(s.text, s.tokens)
 	defer buf.release()
+	buf.source = s
 	if d == ast.PostgreSQL {
 		markPostgreSQL(buf.tokens())
 	}

@@ -246,9 +246,11 @@ func (p *parser) aliasAhead() bool { return p.word == lex.As && p.wordAhead(1) !
 
 // perAhead tells whether PER and a name come after n more tokens. PER is no keyword, and may be a name itself.
 func (p *parser) perAhead(n int) bool {
+	if !isWord(p.ahead(n), "PER") {
+		return false
+	}
 	key := p.ahead(n + 1)
-	word := wordOf(key)
-	return isWord(p.ahead(n), "PER") && (key.Type == tokQuoted || key.Type == tokIdent && !word.Reserved())
+	return key.Type == tokQuoted || key.Type == tokIdent && !wordOf(key).Reserved()
 }
 
 // nextAhead tells THEN NEXT b from an event called next.

@@ -60,13 +60,15 @@ func Condition(text string) (ast.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
+	s.terms = termShapes
 	return cached(shapes, s, startRule{}, s.condition)
 }
 
-// condition parses the text, without the cache.
+// condition parses the text, without the cache of whole texts.
 func (s scannedText) condition() (ast.Expr, error) {
 	buf := bufferOf(s.text, s.tokens)
 	defer buf.release()
+	buf.source = s
 	p := parserAt(&buf.start)
 	x, err := p.condition()
 	if err == nil && !p.end() {

@@ -101,8 +101,8 @@ func (p *parser) condition() (ast.Expr, error) {
 	return p.bareTree(x), nil
 }
 
-// term reads one operand of AND or OR.
-func (p *parser) term() (ast.Expr, error) {
+// parseTerm is term without the cache.
+func (p *parser) parseTerm() (ast.Expr, error) {
 	// NOT and the AMONG of a rank nest without parentheses.
 	if p.word == lex.Not || p.word == lex.In && p.topAhead() {
 		if err := p.enter(); err != nil {

@@ -113,6 +113,7 @@ type buffer struct {
 	start          lexer.PeekingLexer // at the first token
 	used, capacity int                // in tokens
 	checkpoints    []lexer.Checkpoint // of every checkpointStride-th token
+	source         scannedText        // set if its terms may be cached
 	caller         *parser            // which runs the innermost production; nil outside of productions
 }
 
@@ -162,6 +163,7 @@ func (b *buffer) tokens() []lexer.Token { return b.start.Range(0, lexer.RawCurso
 func (b *buffer) release() {
 	buffersInUse.Delete(firstToken(&b.start))
 	b.caller = nil
+	b.source = scannedText{}
 	clear(b.tokens())
 	buffers[bits.Len(uint(b.capacity))].Put(b)
 }
