@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/musterdb/muster/cluster/transport/peer"
 )
@@ -25,7 +26,8 @@ const (
 // Peers connects the replicas of one node with those of the others. Its goroutines end with the calls of the network, so there is
 // nothing to close.
 type Peers struct {
-	network *peer.Network
+	network       *peer.Network
+	confirmations atomic.Uint64 // of reads, by other nodes
 
 	mu     sync.RWMutex
 	groups map[address]*Group
@@ -37,6 +39,8 @@ type address struct{ Group, ID string }
 
 // link batches the requests that all groups have for one node.
 type link struct {
+	lastConfirmation atomic.Uint64 // its number among Peers.confirmations
+
 	heartbeats  batcher[heartbeat, bool]
 	status      batcher[address, status]
 	hashes      batcher[address, []markedHash]

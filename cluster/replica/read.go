@@ -1,8 +1,12 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"maps"
+	"slices"
+	"time"
 
 	"github.com/musterdb/muster/cluster/transport/peer"
 )
@@ -200,8 +204,11 @@ func (g *Group) beginRead(q readRequest) pendingRead {
 	return read
 }
 
-// confirm returns the notices of the reads, zero where no majority confirms. It calls all voters and takes the first responses, so
-// that one that hangs delays nothing.
+// hedgeDelay is how long a read waits for the voters that it needs, before it calls the others too.
+const hedgeDelay = 5 * time.Millisecond
+
+// confirm returns the notices of the reads, zero where no majority confirms. It begins with the nodes that have answered last, and
+// calls no more than a majority needs. If one of these is late or does not confirm, it calls all.
 func (p *Peers) confirm(ctx context.Context, reads []pendingRead) []commitNotice {
 	var requester *Group
 	byNode := map[string][]address{}
@@ -215,15 +222,35 @@ func (p *Peers) confirm(ctx context.Context, reads []pendingRead) []commitNotice
 		}
 	}
 	done := make(chan map[address]status, len(byNode))
-	for node, voters := range byNode {
-		p.linkTo(node).status.submit(requester.callTimeout(), done, voters...)
+	needed, spare := p.chooseVoters(reads, byNode)
+	pending := 0
+	call := func(nodes []string) {
+		for _, node := range nodes {
+			p.linkTo(node).status.submit(requester.callTimeout(), done, byNode[node]...)
+			pending++
+		}
 	}
-	for left, waiting := len(byNode), true; left > 0 && waiting; left-- {
+	call(needed)
+	var hedge <-chan time.Time
+	if spare != nil {
+		timer := time.NewTimer(hedgeDelay)
+		defer timer.Stop()
+		hedge = timer.C
+	}
+	for waiting := true; pending > 0 && waiting; {
+		isLate := false
 		select {
 		case responses := <-done:
-			waiting = countConfirmations(reads, responses)
+			pending--
+			waiting = p.countConfirmations(reads, responses)
+		case <-hedge:
+			isLate = true
 		case <-ctx.Done():
 			waiting = false
+		}
+		if waiting && (isLate || pending == 0) {
+			call(spare)
+			spare = nil
 		}
 	}
 	notices := make([]commitNotice, len(reads))
@@ -235,13 +262,37 @@ func (p *Peers) confirm(ctx context.Context, reads []pendingRead) []commitNotice
 	return notices
 }
 
+// chooseVoters divides the nodes into those that would confirm all reads, and the others.
+func (p *Peers) chooseVoters(reads []pendingRead, byNode map[string][]address) (needed, spare []string) {
+	nodes := slices.SortedFunc(maps.Keys(byNode), func(a, b string) int {
+		return cmp.Compare(p.linkTo(b).lastConfirmation.Load(), p.linkTo(a).lastConfirmation.Load())
+	})
+	chosen := make([]int, len(reads))
+	for _, node := range nodes {
+		isNeeded := false
+		for i, read := range reads {
+			if chosen[i] < read.missing && slices.ContainsFunc(read.voters, func(voter address) bool { return NodeOf(voter.ID) == node }) {
+				chosen[i]++
+				isNeeded = true
+			}
+		}
+		if isNeeded {
+			needed = append(needed, node)
+		} else {
+			spare = append(spare, node)
+		}
+	}
+	return needed, spare
+}
+
 // countConfirmations takes the responses of one node and says whether a read needs more.
-func countConfirmations(reads []pendingRead, responses map[address]status) (waiting bool) {
+func (p *Peers) countConfirmations(reads []pendingRead, responses map[address]status) (waiting bool) {
 	for i := range reads {
 		read := &reads[i]
 		for _, voter := range read.voters {
 			if s := responses[voter]; s.Running && s.Term <= read.notice.Term {
 				read.missing--
+				p.linkTo(NodeOf(voter.ID)).lastConfirmation.Store(p.confirmations.Add(1))
 			}
 		}
 		waiting = waiting || read.missing > 0
