@@ -68,9 +68,7 @@ func (n *Network) serveSocket(s *socket, place *list.Element) {
 		_ = s.Close()
 		return
 	}
-	l := newLink(s, p.from, p.service)
-	l.incoming = true
-	l.readFrames()
+	newLink(s, p.from, p.service).serve()
 }
 
 // handshake reads the preface and answers it.

@@ -47,6 +47,20 @@ func (n *Network) register(name string, h handler) {
 	n.handlers[name] = h
 }
 
+// serve answers the calls of an incoming link until it fails. One goroutine runs them all, since growing the stack of a new one
+// would take as long as a small call does.
+func (l *link) serve() {
+	l.incoming = true
+	l.calls = make(chan func(), 1)
+	defer close(l.calls)
+	l.network.running.Go(func() {
+		for call := range l.calls {
+			call()
+		}
+	})
+	l.readFrames()
+}
+
 func (l *link) startHandler(name string, keepCodec bool) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -59,7 +73,8 @@ func (l *link) startHandler(name string, keepCodec bool) error {
 	s := l.begin()
 	ctx, cancel := context.WithCancel(context.Background()) // the failure of the link ends it, also at Close
 	s.cancelHandler = cancel
-	l.network.running.Go(func() { l.finish(l.runHandler(ctx, name, s)) })
+	// The channel has room, because the call before has begun to finish.
+	l.calls <- func() { l.finish(l.runHandler(ctx, name, s)) }
 	return nil
 }
 

@@ -38,9 +38,10 @@ func (n *Network) silenceError() error { return fmt.Errorf("it was silent for %v
 type link struct {
 	network  *Network
 	socket   *socket
-	node     string // the other end
-	incoming bool   // this end runs the handlers
-	relay    string // the node through which this end has dialled, if any
+	node     string      // the other end
+	incoming bool        // this end runs the handlers
+	calls    chan func() // for the goroutine that runs them
+	relay    string      // the node through which this end has dialled, if any
 	guest    bool
 	reusable bool // it waits in the pool between calls
 
