@@ -99,6 +99,9 @@ func (x *execution) eachTexts(ctx context.Context, sch *schema.Schema, c *lint.C
 
 // unknownValue returns the warning for a value that no contact or event has. Its hint has the nearest value that exists.
 func (x *execution) unknownValue(ctx context.Context, e *lint.Equal, value string, sch *schema.Schema) (w diag.Warning, ok bool) {
+	if e.Lookup == nil && node.MayHaveText(x.node, sch, node.TextsQuestion{Event: e.Event, Attr: e.Attr, Prop: e.Prop, Text: value}) {
+		return w, false
+	}
 	known := false
 	whole := true
 	texts := 0

@@ -78,6 +78,16 @@ func (in inspected) eachTexts(q TextsQuestion, f func(Texts) bool) error {
 	})
 }
 
+// MayHaveText says whether the replicas of this node have a text, or keep texts outside of their dictionaries. It calls no other node,
+// so false proves nothing.
+func MayHaveText(n *Node, sch *schema.Schema, q TextsQuestion) (may bool) {
+	_ = n.ownFragment(sch).eachTexts(q, func(t Texts) bool { // a closed shard has none
+		may = t.Has || !t.Whole
+		return !may
+	})
+	return may
+}
+
 // textsWait bounds EachTexts. Dictionaries give only warnings, for which no statement waits out an election.
 const textsWait = time.Second
 
