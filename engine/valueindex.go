@@ -14,6 +14,7 @@ type valueIndexes struct {
 	mu        sync.Mutex // is taken before the shard's latch
 	byAttr    map[schema.AttrID]*storage.ValueIndex
 	byAddress map[string]*recipientIndex // by the text of the address's plan
+	scans     map[schema.AttrID]int      // see countScan
 	bytes     atomic.Int64
 }
 

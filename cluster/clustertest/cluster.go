@@ -150,6 +150,8 @@ func (c *Cluster) TryRestart(i int) error {
 	cfg := node.Config{Leaves: 16 << 20, Cluster: &node.ClusterConfig{
 		Listener: l, Name: Name(i), Address: Name(i), GiveUp: ctx.Done(), LeaderWait: fixture.Patience / 3,
 		Dial: func(ctx context.Context, address string) (net.Conn, error) { return c.dial(ctx, i, address) },
+		// The bases of tests are small, so no plain scan would otherwise reach another node.
+		LeaderReads: i == 0,
 	}}
 	for _, other := range c.Running() {
 		cfg.Cluster.Join = append(cfg.Cluster.Join, Name(other))

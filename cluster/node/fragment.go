@@ -21,6 +21,8 @@ import (
 type fragment struct {
 	node string // empty if no node is known for them
 	of   []groupID
+	// confirmed has the replicas of a follower read, which are fresh enough already.
+	confirmed []*dataGroup
 }
 
 // fragmentError is a routing error (see rpc.Misrouted) with the fragment that had it.
@@ -71,9 +73,9 @@ func (n *Node) onFragments(ctx context.Context, ids []groupID, level consistency
 // ownFragments returns the fragments of a node that is alone.
 func (n *Node) ownFragments(ids []groupID) (all []fragment) {
 	for ; n.groupsPerFragment > 0 && len(ids) > n.groupsPerFragment; ids = ids[n.groupsPerFragment:] {
-		all = append(all, fragment{n.id, ids[:n.groupsPerFragment]})
+		all = append(all, fragment{node: n.id, of: ids[:n.groupsPerFragment]})
 	}
-	return append(all, fragment{n.id, ids})
+	return append(all, fragment{node: n.id, of: ids})
 }
 
 // assignFragments chooses a node for each group, given how often each group has failed, and makes one fragment for each node.

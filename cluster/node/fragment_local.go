@@ -33,9 +33,11 @@ type localFragment struct {
 }
 
 func (p *localFragment) confirm(ctx context.Context) (_ progress, err error) {
-	p.groups, err = p.n.freshReplicas(ctx, p.of, p.schema, &p.demand)
-	if err != nil {
-		return nil, err
+	if p.groups == nil { // a follower read has caught up already
+		p.groups, err = p.n.freshReplicas(ctx, p.of, p.schema, &p.demand)
+		if err != nil {
+			return nil, err
+		}
 	}
 	// The shards are looked up only now: catching up may have created, replaced or dropped them.
 	for _, g := range p.groups {
@@ -44,6 +46,7 @@ func (p *localFragment) confirm(ctx context.Context) (_ progress, err error) {
 			return nil, explainClosed(engine.ErrShardClosed)
 		}
 	}
+	p.pruneShards(ctx)
 	// Memory is reserved before any row is sent, since a refusal promises that none was.
 	if err := p.reserveWidth(); err != nil {
 		return nil, err
@@ -53,6 +56,26 @@ func (p *localFragment) confirm(ctx context.Context) (_ progress, err error) {
 		err = p.beginScan()
 	}
 	return p.n.progressOf(p.groups...), err
+}
+
+// pruneShards leaves out the shards in which an index finds no contact for the plan.
+func (p *localFragment) pruneShards(ctx context.Context) {
+	if !p.isPlainScan() || len(p.targets) == 1 {
+		return
+	}
+	hasRoom := func(bytes int64) bool {
+		if p.memory == nil {
+			return p.n.cfg.Memory == 0
+		}
+		return p.memory.Spare(bytes)
+	}
+	for _, e := range engine.EqualitiesOf(p.query) {
+		for id, s := range p.shards {
+			if s != nil && ctx.Err() == nil && s.RulesOut(e, hasRoom) {
+				p.shards[id] = nil
+			}
+		}
+	}
 }
 
 // shardsOf returns the fragment's replicas among some groups that have a shard, and these shards.

@@ -136,6 +136,7 @@ type Node struct {
 
 	// Reads.
 	confirmed         confirmations
+	followerReads     followerReads
 	activeScans       activeScans
 	groupsPerFragment int // tests read as if a node had only so many groups; 0 is all
 

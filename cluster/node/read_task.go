@@ -90,6 +90,11 @@ func (t *task) relative() bool {
 	return len(t.query.Relatives) > 0 || t.op == opBoundaries || t.op == opAffinity || t.op.sends()
 }
 
+// isPlainScan says whether the task only counts or returns the rows of one table, each shard by itself.
+func (t *task) isPlainScan() bool {
+	return (t.op == opCount || t.op == opRows || t.op == opRanked) && t.query.Input == nil && !t.relative()
+}
+
 // openFragment is a fragment that is open. Its methods are called in the order in which they stand; of evaluate and scanGroup the task's readOp
 // selects one, and opNumberedSend both.
 type openFragment interface {
@@ -141,7 +146,7 @@ func (n *Node) read(ctx context.Context, t *task, use func(*openRead) error) err
 			return err
 		}
 	}
-	return n.onFragments(ctx, ids, t.demand.Level, func(fragments []fragment) error {
+	attempt := func(fragments []fragment) error {
 		t.memory.ReleaseAll() // of the attempt before
 		r := &openRead{task: t, n: n, fragments: fragments}
 		if err := r.open(ctx); err != nil {
@@ -149,7 +154,13 @@ func (n *Node) read(ctx context.Context, t *task, use func(*openRead) error) err
 			return err
 		}
 		return use(r)
-	})
+	}
+	if own, ok := n.followerReads.fragment(ctx, n, t); ok {
+		if err := attempt([]fragment{own}); !misrouted(err) {
+			return explainClosed(err)
+		}
+	}
+	return n.onFragments(ctx, ids, t.demand.Level, attempt)
 }
 
 // begin opens a task whose groups are scanned one after the other. The caller closes the openRead.
@@ -168,7 +179,7 @@ func (r *openRead) open(ctx context.Context) error {
 	var encode func() (wire.Encoded, error)
 	for i, s := range r.fragments {
 		if s.node == r.n.id {
-			r.opened = append(r.opened, &localFragment{task: r.task, n: r.n, of: s.of, first: i == 0, alone: len(r.fragments) == 1})
+			r.opened = append(r.opened, &localFragment{task: r.task, n: r.n, of: s.of, groups: s.confirmed, first: i == 0, alone: len(r.fragments) == 1})
 			continue
 		}
 		// The plan is encoded once for all remote fragments.

@@ -44,6 +44,8 @@ type ClusterConfig struct {
 	LeaderWait time.Duration
 	// Silence is how long another node may be silent before it counts as down; default peer.DefaultSilence.
 	Silence time.Duration
+	// LeaderReads sends every linearizable read to the leaders, as those of a large base are. It is for tests.
+	LeaderReads bool
 }
 
 // WithDefaults returns a copy of a configuration in which the defaults stand for what it leaves out.
