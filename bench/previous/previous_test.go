@@ -86,12 +86,17 @@ func readFile(t *testing.T, path string) string {
 	return string(text)
 }
 
+// uncompared are the early releases that RELEASED has never listed. No release may be added here.
+var uncompared = []string{"0b9bf8c0", "ae8b2415", "b20e896e", "7aedbc42", "bc81ec34", "06765367", "316f60d9", "545b46b1", "d2d1a999", "181b974f"}
+
 func TestEveryReleaseStaysListed(t *testing.T) {
 	line := regexp.MustCompile(`(?m)^RELEASED := (.*)`).FindStringSubmatch(readFile(t, "../../Makefile"))
 	releases := strings.Fields(line[1])
 	var sections []string
 	for _, heading := range regexp.MustCompile(`(?m)^## .*\(([0-9a-f]{8})\)$`).FindAllStringSubmatch(readFile(t, "../../docs/CHANGELOG.md"), -1) {
-		sections = slices.Insert(sections, 0, heading[1])
+		if !slices.Contains(uncompared, heading[1]) {
+			sections = slices.Insert(sections, 0, heading[1])
+		}
 	}
 	if !slices.Equal(releases, sections) {
 		t.Errorf("RELEASED has %v, and the changelog has sections for %v", releases, sections)

@@ -16,8 +16,8 @@ import (
 
 // docsThatRun are the pages whose blocks are run.
 var docsThatRun = []string{
-	"README.md", "docs/tutorial/first-steps.md", "docs/how-to/load-files.md",
-	"docs/how-to/segment-from-ids.md", "docs/how-to/load-without-ids.md", "docs/how-to/export-for-a-campaign.md", "docs/reference/http.md",
+	"README.md", "docs/tutorial/first-steps.md", "docs/how-to/load-files.md", "docs/how-to/load-every-night.md", "docs/how-to/restore-a-base.md",
+	"docs/how-to/segment-from-ids.md", "docs/how-to/double-opt-in.md", "docs/how-to/export-for-a-campaign.md", "docs/reference/http.md",
 	"docs/reference/live-segments.md", "docs/explanation/data-model.md", "docs/how-to/merge-contacts.md",
 	"docs/how-to/handle-privacy-requests.md", "docs/how-to/common-queries.md", "docs/how-to/troubleshoot.md",
 	"docs/how-to/abandoned-carts.md", "docs/how-to/rfm.md", "docs/how-to/revenue-per-email.md",
@@ -252,11 +252,13 @@ func (p *page) masked(text string) string {
 func TestDocsShowStatementsThatRun(t *testing.T) {
 	t.Parallel()
 	statements := regexp.MustCompile("(?s)```sql\n(.*?)```")
-	for page, example := range map[string]string{
-		"docs/how-to/load-from-your-tools.md": "exports.md",
-		"docs/tutorial/for-sql-users.md":      "queries.md",
+	for _, part := range []struct{ page, from, example string }{
+		{"docs/how-to/load-files.md", "## Migrate from another tool", "exports.md"},
+		{"docs/tutorial/for-sql-users.md", "", "queries.md"},
 	} {
-		blocks := statements.FindAllStringSubmatch(readPage(t, "../../"+page), -1)
+		page, example := part.page, part.example
+		_, text, _ := strings.Cut(readPage(t, "../../"+page), part.from)
+		blocks := statements.FindAllStringSubmatch(text, -1)
 		if len(blocks) == 0 {
 			t.Errorf("%s shows no statement", page)
 		}

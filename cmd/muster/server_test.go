@@ -34,7 +34,10 @@ func demoServer(t *testing.T) string {
 	t.Helper()
 	return filledServer(t, func(svc *api.Service) error {
 		cfg := shop.Config{Seed: 1, Contacts: 2000, Clock: time.Now().UTC()}
-		return synthetic.LoadShop(t.Context(), svc, demoBase, cfg, render.NewProgress(io.Discard, false))
+		if err := synthetic.LoadShop(t.Context(), svc, demoBase, cfg, render.NewProgress(io.Discard, false)); err != nil {
+			return err
+		}
+		return synthetic.AddCampaigns(t.Context(), svc, demoBase)
 	})
 }
 
