@@ -16,6 +16,9 @@ import (
 // encodedMark begins the encoded choices.
 const encodedMark = "\x01"
 
+// UpgradedKey is the row with which the record of choices marks the end of its upgrade. The keys of persons are below it.
+const UpgradedKey = -1
+
 // MaxChoiceText bounds the reason, the origin and the topic of a choice, in bytes. A full row then fits into schema.MaxTableRow.
 const MaxChoiceText = 200
 
@@ -58,6 +61,11 @@ func DecodeChoices(encoded string) (all []Choice, ok bool) {
 // Row returns the row of some choices, of which there is at least one.
 func (cs Choices) Row(key int64) Row {
 	return refusalRow(key, len(cs.standingAnywhere()) > 0, encodedMark+cs.Encode(), cs.All[0].Time)
+}
+
+// ErasureRow returns the change that takes a person out of the row with a key.
+func ErasureRow(key, person int64) Row {
+	return Choices{All: []Choice{{Kind: Erasure, Person: person}}}.Row(key)
 }
 
 // PlainRow returns the row of an address as the data formats before 16 have it.

@@ -24,7 +24,7 @@ func (r Record) BeforeDefinition(ctx context.Context, definition *schema.Segment
 	_, isDeclared := r.base.Channel(definition.Name)
 	return r.edit(ctx, definition.Name, func(e *edit) error {
 		for key, choices := range r.table(commonTable).AllChoices() {
-			if key != upgradedKey && !isDeclared {
+			if key != tables.UpgradedKey && !isDeclared {
 				e.add(key, choices.All...)
 			}
 		}

@@ -30,7 +30,7 @@ func Dump(sch *schema.Schema, rows catalog.Tables) iter.Seq2[string, []string] {
 			size := 0
 			for key, choices := range rows.Table(sch.Refusals(name)).AllChoices() {
 				choices = withoutPersons(choices)
-				if key == upgradedKey || choices.All == nil || choices.OfPerson && hasAddress(sch, rows, key) {
+				if key == tables.UpgradedKey || choices.All == nil || choices.OfPerson && hasAddress(sch, rows, key) {
 					continue
 				}
 				if size > bytesAtOnce {

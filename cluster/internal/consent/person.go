@@ -129,9 +129,6 @@ func (r Record) followDeletions(ctx context.Context, parts []change.Part) error 
 
 // leaveToAddresses takes some persons out of the rows of addresses. With erases, their own rows go too.
 func (r Record) leaveToAddresses(ctx context.Context, ids [][]byte, erases bool) error {
-	erasure := func(key, person int64) tables.Row {
-		return tables.Choices{All: []tables.Choice{{Kind: tables.Erasure, Person: person}}}.Row(key)
-	}
 	for _, name := range tableNames(r.schema()) {
 		table := r.table(name)
 		var rows []tables.Row
@@ -140,12 +137,12 @@ func (r Record) leaveToAddresses(ctx context.Context, ids [][]byte, erases bool)
 			choices := table.Choices(person).All
 			for _, c := range choices {
 				if c.Address != 0 && c.Person != 0 {
-					rows = append(rows, erasure(c.Address, c.Person))
+					rows = append(rows, tables.ErasureRow(c.Address, c.Person))
 				}
 			}
 			// This row goes last, since a repeated erasure finds the others by it.
 			if erases && choices != nil {
-				rows = append(rows, erasure(person, person))
+				rows = append(rows, tables.ErasureRow(person, person))
 			}
 		}
 		if err := r.store(ctx, name, rows); err != nil {

@@ -21,9 +21,6 @@ import (
 // A base from before data format 16 has the refusals of addresses, and events. The upgrade finds the persons and the choices in these.
 // It only adds to the record, so it may be repeated, and several nodes may do it at once. A new base takes the same way.
 
-// upgradedKey is a row of the common table that says that the upgrade has ended.
-const upgradedKey = -1
-
 // Upgrade completes the record, unless that is done or the cluster's version does not allow it yet.
 func (r Record) Upgrade(ctx context.Context) error {
 	if r.isUpgraded() || !r.hasPersons() {
@@ -44,12 +41,12 @@ func (r Record) Upgrade(ctx context.Context) error {
 		}
 	}
 	return r.edit(ctx, commonTable, func(e *edit) error {
-		e.add(upgradedKey, tables.Choice{Kind: tables.Consent})
+		e.add(tables.UpgradedKey, tables.Choice{Kind: tables.Consent})
 		return nil
 	})
 }
 
-func (r Record) isUpgraded() bool { return r.table(commonTable).Has(strconv.Itoa(upgradedKey)) }
+func (r Record) isUpgraded() bool { return r.table(commonTable).Has(strconv.Itoa(tables.UpgradedKey)) }
 
 // upgradeChannels is Upgrade for a base with channels. Any other can wait for its first choice.
 func (r Record) upgradeChannels(ctx context.Context) error {

@@ -13,9 +13,6 @@ import (
 // A copy is a new tenant, which may give an unused id to somebody else. So it keeps the choices of a person only with the contact.
 // Those about addresses all stay.
 
-// upgradedKey is the row with which the record of choices marks its upgrade. The keys of persons are below it.
-const upgradedKey = -1
-
 // collectPersons takes nil for a group that has no shard of the base.
 func (o *onlineRestore) collectPersons(shard *engine.Shard) error {
 	if shard == nil || !o.job.asksForCopy() {
@@ -39,8 +36,8 @@ func (o *onlineRestore) dropAbsentPersons(ctx context.Context) error {
 		}
 		var removals []tables.Row
 		for key := range o.cat.Tables(sch).Table(t.ID).AllChoices() {
-			if _, hasContact := slices.BinarySearch(o.persons, key); key < upgradedKey && !hasContact {
-				removals = append(removals, tables.Choices{All: []tables.Choice{{Kind: tables.Erasure, Person: key}}}.Row(key))
+			if _, hasContact := slices.BinarySearch(o.persons, key); key < tables.UpgradedKey && !hasContact {
+				removals = append(removals, tables.ErasureRow(key, key))
 			}
 		}
 		if err := o.protector.keepRefusals(ctx, sch, catalog.ChangeOfRefusals(t.Name, removals)); err != nil {
