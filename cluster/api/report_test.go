@@ -141,7 +141,8 @@ func TestRecordedMailSaysWhatItWas(t *testing.T) {
 		f.pass(2 * time.Hour)
 	}
 	f.answers("SELECT trigger, campaign, coalesce(variant, '-'), coalesce(step, 0), channel FROM sent ORDER BY 1, 4",
-		"campaign c | c | - | 0 | mail", "hello | ads | red | 1 | mail", "hello | ads | red | 2 | mail", "once | ads | red | 0 | sms")
+		"campaign c | c | - | 0 | mail", "hello | ads | red | 1 | mail", "hello | ads | red | 2 | mail", "once | ads | red | 7 | sms")
+	f.reports("REPORT TRIGGER once BY STEP", []int{reportPart, reportMails}, "1 1")
 	f.answers("SELECT trigger, campaign FROM note", "noted | ads")
 	f.do("ALTER EVENT note WITH (role = sent); DROP TRIGGER noted; TRACK purchase FOR 'c1' (amount = 50)")
 	f.reports("REPORT CAMPAIGNS WITH (attribution = last_mail)", []int{reportKind, reportMails, reportRevenue}, "flow 2 50", "flow 1 0", "flow 1 0", "campaign 1 0", "total 5 50")

@@ -170,3 +170,12 @@ func TestAMergeLeavesOneFlowOnEventsUnderOnce(t *testing.T) {
 		})
 	}
 }
+
+func TestAConditionSeesTheStepThatAMailHasCopied(t *testing.T) {
+	f := newFlowing(t)
+	f.do("CREATE EVENT lesson (step INT); CREATE TRIGGER t ON EVENT lesson AS l WHERE NOT DID sent[step = l.step] WITH (channel = mail, record = sent)")
+	f.do("TRACK lesson FOR 'a' (step = 4)")
+	f.hasSent("a4")
+	f.do("TRACK lesson FOR 'a' (step = 4)")
+	f.shows("condition 1")
+}

@@ -88,12 +88,8 @@ func trackOf(view *storage.View, d *Definitions, mails []guard.Mail) *change.Tra
 	idProp, _ := ev.PropByID(ev.IDProp)
 	track := &change.Track{Event: ev.ID}
 	var rows change.Rows
-	var withheld []string
 	for i := range mails {
 		mail := &mails[i]
-		if i == 0 || mail.Segment != mails[i-1].Segment {
-			withheld = notInherited(d, mail)
-		}
 		key := hex.EncodeToString(mail.Key[:])
 		id := xxh3.HashString(key)
 		if idProp.Type.Kind == schema.KindInt { // an id must equal its property, which cannot hold a key
@@ -117,8 +113,8 @@ func trackOf(view *storage.View, d *Definitions, mails []guard.Mail) *change.Tra
 				value = schema.Value{Kind: schema.KindInt, I: int64(mail.Step) + 1}
 			case p.Name == names.MailTrigger:
 				value = textAs(mail.Trigger, p.Type)
-			case !slices.Contains(withheld, p.Name):
-			case p.Name == names.MailChannel && mail.Channel != "":
+			case p.Name != names.MailChannel || !ownsChannel(d, mail):
+			case mail.Channel != "":
 				value = textAs(mail.Channel, p.Type)
 			default:
 				continue
@@ -135,34 +131,22 @@ func trackOf(view *storage.View, d *Definitions, mails []guard.Mail) *change.Tra
 	return track
 }
 
-// notInherited returns the properties that say what a mail was, and that the event which has caused it must not fill. The channel of an
-// order is a shop. The campaign and the variant are copied, since conditions rely on them to mail once, and reports go by the trigger.
-func notInherited(d *Definitions, mail *guard.Mail) (withheld []string) {
+// ownsChannel says that the event which has caused a mail must not fill its property channel: that of an order is a shop. The campaign, the
+// variant and the step are copied, since conditions rely on them to mail once, and reports go by the trigger.
+func ownsChannel(d *Definitions, mail *guard.Mail) bool {
 	if d.Derivation() < DerivationOfMails {
-		return nil
+		return false
 	}
-	var cause string
 	event, isOnEvent := mail.Segment.Event()
-	if ev, ok := d.names().EventByID(event); ok && isOnEvent {
-		cause = ev.Name
+	if cause, ok := d.names().EventByID(event); ok && isOnEvent && cause.Name == names.OwnPlanEvent {
+		return false
 	}
 	record, exists := d.names().Event(mail.RecordAs)
-	if !exists || cause == names.OwnPlanEvent {
-		return nil
+	if !exists {
+		return false
 	}
-	for _, p := range record.Props {
-		switch p.Name {
-		case names.MailStep:
-			if p.Type.Kind == schema.KindInt {
-				withheld = append(withheld, p.Name)
-			}
-		case names.MailChannel:
-			if p.Inferred || mail.Channel != "" {
-				withheld = append(withheld, p.Name)
-			}
-		}
-	}
-	return withheld
+	p, _ := record.Prop(names.MailChannel)
+	return p.Inferred || mail.Channel != ""
 }
 
 // hasEvent says whether a row has an event with an id, from an instant on.

@@ -12,6 +12,7 @@ import (
 	"github.com/musterdb/muster/cluster/api/internal/campaign"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/write"
@@ -148,6 +149,9 @@ func (r *reporter) bySteps(ctx context.Context, m mailing) (parts []mailing, _ e
 				ofStep, number = step+" IS NULL", 1
 				r.warnOfUnknownSteps(trigger)
 			}
+			if r.copiesStep(trigger) {
+				number = 1
+			}
 			own := mails.Where("trigger = "+campaign.Text(trigger), ofStep)
 			_, _ = fmt.Sscanf(laterStep.FindString(trigger), " (step %d)", &number) // most names have none
 			byStep[number] = append(byStep[number], own)
@@ -161,6 +165,16 @@ func (r *reporter) bySteps(ctx context.Context, m mailing) (parts []mailing, _ e
 	}
 	shareReactions(parts)
 	return parts, nil
+}
+
+// copiesStep says that the mails of a trigger have the step of the event that caused them, such as that of a checkout.
+func (r *reporter) copiesStep(trigger string) bool {
+	t := r.Node.Catalog().Trigger(r.Schema.Base, trigger)
+	if t == nil || t.OnEvent == nil || t.OnEvent.Event == names.OwnPlanEvent || len(t.Rules().Steps) > 0 {
+		return false
+	}
+	cause, exists := r.Schema.Event(t.OnEvent.Event)
+	return exists && campaign.Events{Type: cause}.Has(names.MailStep, schema.KindInt)
 }
 
 func (r *reporter) warnOfUnknownSteps(trigger string) {
