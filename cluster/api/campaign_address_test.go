@@ -154,3 +154,16 @@ func TestAnUnansweredMailIsRetriedAfterAMerge(t *testing.T) {
 	f.arrived(1)
 	f.answers("SELECT contact FROM sent", "u")
 }
+
+func TestTwoSpellingsOfAPhoneNumberAreOneRecipient(t *testing.T) {
+	f := newCampaigning(t)
+	f.do("ALTER CHANNEL sms SET (cap = 1 PER 7d); UPSERT CONTACT 'c0' SET phone = '+48 600 100 200'; UPSERT CONTACT 'c1' SET phone = '+48600100200'")
+	f.do("CREATE CAMPAIGN c FOR n < 3 WITH (channel = sms, at = now() + 1h); SEND CAMPAIGN c WITH (if_recipients = 2)")
+	f.do("UPSERT CONTACT 'c2' SET phone = '+48-600-100-200'; UPSERT CONTACT 'c3' SET phone = '+48 (600) 100200'")
+	f.pass(2 * time.Hour)
+	f.awaitNoTriggers()
+	f.says("SHOW CAMPAIGN c", "| once 1")
+	f.do("CREATE CAMPAIGN d FOR n = 3 WITH (channel = sms); SEND CAMPAIGN d")
+	f.awaitNoTriggers()
+	f.arrived(1)
+}

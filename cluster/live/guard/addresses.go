@@ -7,6 +7,8 @@ import (
 
 	"github.com/zeebo/xxh3"
 
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/scalar/text"
 	"github.com/musterdb/muster/storage/section"
 )
 
@@ -20,7 +22,10 @@ type Claim [ClaimBytes]byte
 // ClaimBytes is the size of a Claim.
 const ClaimBytes = 12
 
-// ClaimOf returns the claim of a mail to an address, which is a scalar.AddressKey.
+// AddressKey returns the hash by which a campaign tells recipients apart, or 0 for a blank address. Refusals go by the same.
+func AddressKey(address string) int64 { return scalar.AddressOf(text.Bytes(address)).Key }
+
+// ClaimOf returns the claim of a mail to an address, which is an AddressKey.
 func ClaimOf(set uint64, address int64, mail Key) (c Claim) {
 	binary.LittleEndian.PutUint64(c[:], uint64(address))
 	binary.LittleEndian.PutUint64(c[:], xxh3.HashSeed(c[:8], set))

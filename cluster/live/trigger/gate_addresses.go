@@ -7,7 +7,6 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/guard"
-	"github.com/musterdb/muster/engine/scalar"
 )
 
 // For a campaign, an address is one recipient: it gets the mail once (claims.go), and the channel's cap counts the mails of all its contacts.
@@ -18,7 +17,7 @@ const (
 	minSharersAge = time.Minute
 )
 
-// addressState is what the gate of a campaign knows of addresses, each by its scalar.AddressKey.
+// addressState is what the gate of a campaign knows of addresses, each by its guard.AddressKey.
 type addressState struct {
 	book        *addressBook
 	claimSets   []*claimSet // its own comes first
@@ -113,8 +112,7 @@ func (g *gate) keepUnanswered(ctx context.Context, part []catalog.Transition) er
 	defer g.book.mu.Unlock()
 	set := g.claimSets[0]
 	for i, r := range recipients {
-		address, _ := scalar.AddressKey(r.Address)
-		own := guard.ClaimOf(set.id, address, ledgerKey(&unmet[i]))
+		own := guard.ClaimOf(set.id, guard.AddressKey(r.Address), ledgerKey(&unmet[i]))
 		bucket, at, found := set.search(own.Address())
 		g.mails[mailIDOf(&unmet[i])].Holds = found && bucket[at] == own
 	}
@@ -124,7 +122,6 @@ func (g *gate) keepUnanswered(ctx context.Context, part []catalog.Transition) er
 // hasMovedSinceOffer says whether a campaign's mail would go to another address than it has claimed.
 func (g *gate) hasMovedSinceOffer(part []catalog.Transition) bool {
 	return g.trigger.Campaign != nil && slices.ContainsFunc(part, func(tr catalog.Transition) bool {
-		address, _ := scalar.AddressKey(g.addresses[tr.Contact])
-		return address != g.checked[tr.Contact]
+		return guard.AddressKey(g.addresses[tr.Contact]) != g.checked[tr.Contact]
 	})
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/guard"
-	"github.com/musterdb/muster/engine/scalar"
 )
 
 // A flow or a trigger on a declared channel checks each recipient before each offer, since an offer counts as a mail if its sender dies.
@@ -50,7 +49,7 @@ func (g *gate) addVerdicts(ctx context.Context, steps shardSteps, part []catalog
 			step := steps.of(g.ledgers.ShardOf(part[i].Contact))
 			step.Verdicts = append(step.Verdicts, guard.Barred{Key: ledgerKey(&part[i]), Reason: why})
 		case why == 0 && g.trigger.Campaign != nil:
-			g.checked[part[i].Contact], _ = scalar.AddressKey(r.Address)
+			g.checked[part[i].Contact] = guard.AddressKey(r.Address)
 			ofCampaign = append(ofCampaign, part[i])
 		}
 	}

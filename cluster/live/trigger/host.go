@@ -73,7 +73,7 @@ type Events interface {
 type Addresses interface {
 	// Claims calls use with each claim of a set, perhaps twice. The set 0 has the present addresses of those whom the campaign has mailed.
 	Claims(ctx context.Context, set uint64, use func(guard.Claim)) error
-	// Shared returns the contacts of each address that several have, by its scalar.AddressKey.
+	// Shared returns the contacts of each address that several have, by its guard.AddressKey.
 	Shared(ctx context.Context) (map[int64][]string, error)
 	// RecentMails returns what each of some contacts has had within the period of the channel's cap.
 	RecentMails(ctx context.Context, contacts []string) ([]guard.RecentMails, error)

@@ -13,6 +13,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/zeebo/xxh3"
 
+	"github.com/musterdb/muster/cluster/live/guard"
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
@@ -129,7 +130,7 @@ func (p *Plan) censusOf(ctx context.Context, c *Census, channel, audience string
 	})
 }
 
-// withAddresses binds a query of contacts for their ids, the scalar.AddressKey of each on a channel, and more items.
+// withAddresses binds a query of contacts for their ids, their addresses on a channel, and more items.
 func (p *Plan) withAddresses(bindText func(string) (*plan.Query, error), channel, where string, more ...string) (*plan.Query, error) {
 	declared, exists := p.Schema.Channel(channel)
 	if !exists {
@@ -140,18 +141,14 @@ func (p *Plan) withAddresses(bindText func(string) (*plan.Query, error), channel
 		address = Name(stored.Name) // which is not copied
 	}
 	items := append([]string{"id", address + " AS address"}, more...)
-	q, err := bindText(fmt.Sprintf("SELECT %s FROM contacts WHERE %s", strings.Join(items, ", "), where))
-	if err == nil {
-		q.Items[1].X = plan.NamedAddressKey.Call(plan.Of(schema.KindInt), q.Items[1].X)
-	}
-	return q, err
+	return bindText(fmt.Sprintf("SELECT %s FROM contacts WHERE %s", strings.Join(items, ", "), where))
 }
 
 func holdersOf(dst []holder, rec arrow.Record) []holder {
-	ids, addresses := rec.Column(0).(*array.String), rec.Column(1).(*array.Int64)
+	ids, addresses := rec.Column(0).(*array.String), rec.Column(1).(*array.String)
 	held, shares, excluded := rec.Column(2).(*array.Boolean), rec.Column(3).(*array.Int64), rec.Column(4).(*array.Boolean)
 	for i := range ids.Len() {
-		h := holder{address: uint64(addresses.Value(i)), contact: contactHash([]byte(ids.Value(i))) | uint64(shares.Value(i))<<1}
+		h := holder{address: uint64(guard.AddressKey(addresses.Value(i))), contact: contactHash([]byte(ids.Value(i))) | uint64(shares.Value(i))<<1}
 		if held.Value(i) {
 			h.contact |= 1
 		}

@@ -232,7 +232,7 @@ func (p *Plan) eachAddress(ctx context.Context, channel, where string, use func(
 	}
 	set := p.Campaign.ClaimsOn(channel)
 	return p.each(ctx, q, func(row []schema.Value) error {
-		use(row[0].S, guard.ClaimOf(set, row[1].I, guard.Key{}).Address())
+		use(row[0].S, guard.ClaimOf(set, guard.AddressKey(row[1].S), guard.Key{}).Address())
 		return nil
 	})
 }

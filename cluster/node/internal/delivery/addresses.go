@@ -157,17 +157,13 @@ func (a channelAddresses) each(ctx context.Context, condition string, use func(c
 		if err != nil {
 			return nil, err
 		}
-		q, err := bind.Query(stmt, sch, bind.Options{Clock: a.d.host.Clock(sch), Tables: a.d.cat.Tables(sch)})
-		if err == nil {
-			q.Items[1].X = plan.NamedAddressKey.Call(plan.Of(schema.KindInt), q.Items[1].X)
-		}
-		return q, err
+		return bind.Query(stmt, sch, bind.Options{Clock: a.d.host.Clock(sch), Tables: a.d.cat.Tables(sch)})
 	}
 	return a.d.host.SelectFresh(ctx, a.trigger.Base, addresses, func(rec arrow.Record) error {
-		ids, keys := rec.Column(0).(*array.String), rec.Column(1).(*array.Int64)
-		for i := range keys.Len() {
-			if keys.IsValid(i) {
-				use(ids.Value(i), keys.Value(i))
+		ids, texts := rec.Column(0).(*array.String), rec.Column(1).(*array.String)
+		for i := range texts.Len() {
+			if key := guard.AddressKey(texts.Value(i)); key != 0 && texts.IsValid(i) {
+				use(ids.Value(i), key)
 			}
 		}
 		return nil
