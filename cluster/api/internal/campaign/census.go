@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"math/bits"
-	"runtime"
 	"slices"
 	"strings"
 
@@ -27,12 +25,15 @@ import (
 // Of the contacts who share an address, the recipient is the one whose id has the least hash. So the choice is the same in every run,
 // also after a restore. Its draws are those of the address, and the others are its duplicates.
 
+// A first scan puts the addresses of those who are drawn into a table. A second finds the other contacts of these addresses. It draws
+// nothing, which keeps a small test in a large audience cheap.
+
 // Census is what is known of a plan before it is stored.
 type Census struct {
 	Recipients int64
 	of         stage
-	duplicates []uint64 // the contactHash of each, with the lot of its address; sorted
-	displaced  []holder // the duplicates of the pass under way
+	duplicates []uint64         // the contactHash of each, with the lot of its address; sorted
+	byLot      map[lot][]string // the ids of the duplicates whose addresses are in the plan; nil if the plan stores none
 }
 
 // lot is what was drawn for a contact: twice the number of its share of the split, plus 1 if it is held out. Share 0 is the rest.
@@ -69,9 +70,6 @@ func (c *Census) IsDuplicate(id []byte) bool {
 	return isDuplicate
 }
 
-// holder is a slot of a hash table with open addressing. It is free while contact is 0.
-type holder struct{ address, contact uint64 }
-
 const (
 	holderBytes = 16
 	// A table takes at most maxTableBytes, and at most the memory limit by memoryDivisor. More addresses take several passes.
@@ -82,6 +80,9 @@ const (
 // Census reads the addresses of those who can be reached.
 func (p *Plan) Census(ctx context.Context) (*Census, error) {
 	c := &Census{of: stageOf(p.Campaign)}
+	if p.Campaign.Claims != 0 {
+		c.byLot = map[lot][]string{}
+	}
 	budget := min(cmp.Or(p.Node.MemoryLimit()/memoryDivisor, maxTableBytes), maxTableBytes)
 	audience := AnyOf("("+p.audience()+")", p.inExcludedPlans())
 	for _, channel := range p.Campaign.Channels {
@@ -115,19 +116,51 @@ func (p *Plan) censusOf(ctx context.Context, c *Census, channel, audience string
 	if err != nil {
 		return err
 	}
-	q, err := p.withAddresses(p.beforePlan, channel, AllOf(audience, reachableBy(channel)), p.held()+" AS held", p.share()+" AS drawn", p.inExcludedPlans()+" AS is_excluded")
-	if err != nil {
-		return err
-	}
+	all := AllOf(audience, reachableBy(channel))
+	drawn := AllOf(all, AnyOf(p.hasShare(), p.inExcludedPlans()))
 	account, release := p.Node.NewAccountOf(p.Schema.Base)
 	defer release()
-	return c.add(int64(contacts), budget, account, func(use func([]holder) error) error {
-		var batch []holder
-		return p.Node.SelectLent(ctx, q, p.Schema, func(rec arrow.Record) error {
-			batch = holdersOf(batch[:0], rec)
-			return use(batch)
-		})
+	return c.add(int64(contacts), budget, account, scans{
+		drawn:   p.scanOf(ctx, channel, drawn, p.held()+" AS held", p.share()+" AS drawn", p.inExcludedPlans()+" AS is_excluded"),
+		all:     p.scanOf(ctx, channel, AllOf(all, "NOT "+p.inExcludedPlans())),
+		hasRest: p.leavesRest(),
 	})
+}
+
+// candidate is a contact as a scan yields it. The id is valid during the call.
+type candidate struct {
+	id         string
+	address    uint64
+	lot        lot
+	isExcluded bool
+}
+
+type scan func(use func([]candidate) error) error
+
+// scans read the contacts of one channel.
+type scans struct {
+	drawn   scan // those who have a share or are excluded
+	all     scan // but for the excluded, and without their lots
+	hasRest bool // all has more than drawn
+}
+
+func (p *Plan) scanOf(ctx context.Context, channel, where string, draws ...string) scan {
+	return func(use func([]candidate) error) error {
+		q, err := p.withAddresses(p.beforePlan, channel, where, draws...)
+		if err != nil {
+			return err
+		}
+		const batchSize = 128
+		batch := make([]candidate, batchSize)
+		return p.Node.SelectLent(ctx, q, p.Schema, func(rec arrow.Record) (err error) {
+			for first, rows := 0, int(rec.NumRows()); first < rows && err == nil; first += batchSize {
+				some := batch[:min(batchSize, rows-first)]
+				readCandidates(some, rec, first)
+				err = use(some)
+			}
+			return err
+		})
+	}
 }
 
 // withAddresses binds a query of contacts for their ids, their addresses on a channel, and more items.
@@ -144,25 +177,27 @@ func (p *Plan) withAddresses(bindText func(string) (*plan.Query, error), channel
 	return bindText(fmt.Sprintf("SELECT %s FROM contacts WHERE %s", strings.Join(items, ", "), where))
 }
 
-func holdersOf(dst []holder, rec arrow.Record) []holder {
+func readCandidates(dst []candidate, rec arrow.Record, first int) {
 	ids, addresses := rec.Column(0).(*array.String), rec.Column(1).(*array.String)
-	held, shares, excluded := rec.Column(2).(*array.Boolean), rec.Column(3).(*array.Int64), rec.Column(4).(*array.Boolean)
-	for i := range ids.Len() {
-		h := holder{address: uint64(guard.AddressKey(addresses.Value(i))), contact: contactHash([]byte(ids.Value(i))) | uint64(shares.Value(i))<<1}
-		if held.Value(i) {
-			h.contact |= 1
-		}
-		if excluded.Value(i) {
-			h.contact = excludedContact
-		}
-		dst = append(dst, h)
+	for i := range dst {
+		dst[i] = candidate{id: ids.Value(first + i), address: uint64(guard.AddressKey(addresses.Value(first + i)))}
 	}
-	return dst
+	if rec.NumCols() == 2 {
+		return
+	}
+	held, shares, excluded := rec.Column(2).(*array.Boolean), rec.Column(3).(*array.Int64), rec.Column(4).(*array.Boolean)
+	for i := range dst {
+		dst[i].lot = lot(shares.Value(first+i) << 1)
+		if held.Value(first + i) {
+			dst[i].lot |= 1
+		}
+		dst[i].isExcluded = excluded.Value(first + i)
+	}
 }
 
-// add counts the contacts of one channel, of whom there are about so many. scan reads them, once for each part of the addresses that
+// add counts the contacts of one channel, of whom there are about so many. They are read once for each part of the addresses that
 // fits into a budget of bytes. The account may be nil.
-func (c *Census) add(contacts, budget int64, account reserve.Account, scan func(use func([]holder) error) error) error {
+func (c *Census) add(contacts, budget int64, account reserve.Account, read scans) error {
 	const spareSlots = 1024
 	slots := contacts + contacts/4
 	parts := slots*holderBytes/budget + 1
@@ -175,83 +210,31 @@ func (c *Census) add(contacts, budget int64, account reserve.Account, scan func(
 	table := make([]holder, slots)
 	for part := range uint64(parts) {
 		clear(table)
-		free := len(table)
-		err := scan(func(batch []holder) error {
-			if parts > 1 {
-				batch = slices.DeleteFunc(batch, func(h holder) bool { return h.address%uint64(parts) != part })
-			}
-			free = c.placeAll(table, batch, free)
-			if free == 0 {
-				return diag.New(diag.Conflict, diag.Span{}, "the audience has grown by a quarter while it was counted").WithHint("try again when the load is done")
-			}
-			return nil
-		})
+		p := &pass{table: table, free: len(table), part: part, parts: uint64(parts), keepsIDs: c.byLot != nil}
+		err := read.drawn(p.place)
+		if err == nil && (p.hasShared || read.hasRest) {
+			err = read.all(p.findDuplicates)
+		}
 		if err != nil {
 			return err
 		}
-		c.endPass(table)
+		c.endPass(p)
 	}
 	return nil
 }
 
-// endPass counts the recipients in a table, and gives their lots to their duplicates.
-func (c *Census) endPass(table []holder) {
-	for _, h := range table {
+// endPass counts the recipients of a pass, and gives their lots to their duplicates.
+func (c *Census) endPass(p *pass) {
+	for _, h := range p.table {
 		if drawn := lot(h.contact); drawn.share() > 0 && !drawn.isHeld() {
 			c.Recipients++
 		}
 	}
-	for _, h := range c.displaced {
-		c.duplicates = append(c.duplicates, h.contact&^lotBits|table[probe(table, h)].contact&lotBits)
-	}
-	c.displaced = nil
-}
-
-func slotOf(table []holder, h holder) uint64 {
-	const mix = 0x9e3779b97f4a7c15 // a key may not use all bits
-	i, _ := bits.Mul64(h.address*mix, uint64(len(table)))
-	return i
-}
-
-// placeAll puts contacts into a table until it is full, and returns how many slots are still free.
-func (c *Census) placeAll(table, batch []holder, free int) int {
-	for some := range slices.Chunk(batch, 128) {
-		// Nearly every slot misses the cache. In a loop without branches these misses overlap.
-		var touched uint64
-		for _, h := range some {
-			touched += table[slotOf(table, h)].contact
-		}
-		runtime.KeepAlive(touched)
-		for _, h := range some {
-			if free > 0 && c.place(table, h) {
-				free--
-			}
+	for _, d := range p.duplicates {
+		drawn := lot(d.of.contact)
+		c.duplicates = append(c.duplicates, d.contact|uint64(drawn))
+		if p.keepsIDs && drawn.share() > 0 {
+			c.byLot[drawn] = append(c.byLot[drawn], d.id)
 		}
 	}
-	return free
-}
-
-// place puts a contact into a table that has a free slot, and says whether its address is new.
-func (c *Census) place(table []holder, h holder) bool {
-	i := probe(table, h)
-	other := table[i].contact
-	if other == 0 {
-		table[i] = h
-		return true
-	}
-	table[i].contact = min(other, h.contact)
-	c.displaced = append(c.displaced, holder{h.address, max(other, h.contact)})
-	return false
-}
-
-// probe returns the slot that has an address, or the free one that would get it.
-func probe(table []holder, h holder) uint64 {
-	i := slotOf(table, h)
-	for table[i].contact != 0 && table[i].address != h.address {
-		i++
-		if i == uint64(len(table)) {
-			i = 0
-		}
-	}
-	return i
 }

@@ -1,7 +1,6 @@
 package campaign
 
 import (
-	"reflect"
 	"slices"
 	"strconv"
 	"testing"
@@ -10,24 +9,46 @@ import (
 )
 
 func TestCensusIsTheSameInAnyOrderAndMemory(t *testing.T) {
-	const contacts, addresses = 9000, 7000
-	var all []holder
+	const contacts, addresses = 9000, 4000
+	var all []candidate
+	recipients := map[uint64]candidate{}
 	for n := range contacts {
-		all = append(all, holder{address: xxh3.HashString(strconv.Itoa(n%addresses)) >> 1, contact: contactHash([]byte(strconv.Itoa(n))) | uint64(1+n%3)<<1})
+		c := candidate{id: strconv.Itoa(n), address: xxh3.HashString(strconv.Itoa(n%addresses)) >> 1, lot: lot(n % 3 << 1)}
+		all = append(all, c)
+		if other, has := recipients[c.address]; !has || contactHash([]byte(c.id)) < contactHash([]byte(other.id)) {
+			recipients[c.address] = c
+		}
 	}
 	count := func(expected, budget int64) (c Census, passes int, err error) {
 		slices.Reverse(all)
-		err = c.add(expected, budget, nil, func(use func([]holder) error) error {
-			passes++
-			return use(slices.Clone(all))
+		c.byLot = map[lot][]string{}
+		err = c.add(expected, budget, nil, scans{
+			drawn: func(use func([]candidate) error) error {
+				passes++
+				return use(slices.DeleteFunc(slices.Clone(all), func(c candidate) bool { return c.lot == 0 }))
+			},
+			all:     func(use func([]candidate) error) error { return use(slices.Clone(all)) },
+			hasRest: true,
 		})
 		slices.Sort(c.duplicates)
 		return c, passes, err
 	}
-	whole, _, _ := count(contacts, maxTableBytes)
-	inParts, passes, err := count(contacts, 50_000)
-	if err != nil || passes != 4 || whole.Recipients != addresses || len(whole.duplicates) != contacts-addresses || !reflect.DeepEqual(whole, inParts) {
-		t.Errorf("%d recipients at once, %d in %d passes: %v", whole.Recipients, inParts.Recipients, passes, err)
+	for budget, wantPasses := range map[int64]int{maxTableBytes: 1, 50_000: 4} {
+		census, passes, err := count(contacts, budget)
+		var planned int64
+		for _, c := range all {
+			recipient := recipients[c.address]
+			isPlanned, isStored := c.lot > 0 && !census.IsDuplicate([]byte(c.id)), slices.Contains(census.byLot[recipient.lot], c.id)
+			if isPlanned != (recipient.lot > 0 && c == recipient) || isStored != (recipient.lot > 0 && c != recipient) {
+				t.Fatalf("%v at the address of %v: planned %t, stored as a duplicate %t", c, recipient, isPlanned, isStored)
+			}
+			if isPlanned {
+				planned++
+			}
+		}
+		if err != nil || passes != wantPasses || census.Recipients != planned {
+			t.Errorf("%d of %d recipients in %d passes: %v", census.Recipients, planned, passes, err)
+		}
 	}
 	if _, _, err := count(10, maxTableBytes); err == nil {
 		t.Error("a full table is not noticed")

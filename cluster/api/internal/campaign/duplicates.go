@@ -8,9 +8,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/apache/arrow/go/v17/arrow"
-	"github.com/apache/arrow/go/v17/arrow/array"
-
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/live/guard"
@@ -59,18 +56,14 @@ func silently(ctx context.Context) context.Context {
 
 // storeDuplicates stores those of the first plan.
 func (w *worker) storeDuplicates(ctx context.Context, p *Plan, census *Census) error {
-	if p.Campaign.Claims == 0 || len(census.duplicates) == 0 {
+	if len(census.byLot) == 0 {
 		return nil
 	}
 	due, err := p.due()
 	if err != nil {
 		return err
 	}
-	byLot, err := p.duplicatesByLot(ctx, census)
-	if err != nil {
-		return err
-	}
-	for drawn, ids := range byLot {
+	for drawn, ids := range census.byLot {
 		e := entries{id: p.duplicateID(1), variant: p.variant(), channel: p.channel(), held: strconv.FormatBool(drawn.isHeld()), due: due, more: asDuplicate}
 		if len(p.shares()) > 0 {
 			e.variant = Text(p.nameOfShare(drawn.share()))
@@ -84,24 +77,6 @@ func (w *worker) storeDuplicates(ctx context.Context, p *Plan, census *Census) e
 		}
 	}
 	return nil
-}
-
-// duplicatesByLot returns the ids of the duplicates whose addresses are in the plan.
-func (p *Plan) duplicatesByLot(ctx context.Context, census *Census) (map[lot][]string, error) {
-	q, err := p.Query("SELECT id FROM contacts")
-	if err != nil {
-		return nil, err
-	}
-	byLot := map[lot][]string{}
-	return byLot, p.Node.SelectLent(ctx, q, p.Schema, func(rec arrow.Record) error {
-		ids := rec.Column(0).(*array.String)
-		for i := range ids.Len() {
-			if drawn, _ := census.lotOfDuplicate([]byte(ids.Value(i))); drawn.share() > 0 {
-				byLot[drawn] = append(byLot[drawn], strings.Clone(ids.Value(i)))
-			}
-		}
-		return nil
-	})
 }
 
 // moveDuplicates copies them from the previous plan.

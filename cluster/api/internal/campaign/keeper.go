@@ -235,7 +235,11 @@ func (w *worker) plan(ctx context.Context) error {
 }
 
 func (w *worker) store(ctx context.Context) error {
-	p, err := w.read(ctx)
+	read := w.read
+	if w.stage.plan == 1 { // nothing is sent yet
+		read = w.readUncounted
+	}
+	p, err := read(ctx)
 	if err != nil {
 		return err
 	}

@@ -252,10 +252,7 @@ func (p *Plan) Send() (*write.SendPlan, error) {
 	if n := p.Campaign.Plan; n > 1 {
 		return p.bind(p.movedTo(due, p.eventID(n-1), p.eventID(n), keptOf(p.eventID(n-1), "held")), p.atClock())
 	}
-	where := AllOf(p.audience(), p.reachable())
-	if p.leavesRest() {
-		where = AllOf(where, p.share()+" > 0")
-	}
+	where := AllOf(p.audience(), p.reachable(), p.hasShare())
 	return p.bind(entries{id: p.eventID(1), where: where, variant: p.variant(), channel: p.channel(), held: p.held(), due: due}, p.atClock())
 }
 

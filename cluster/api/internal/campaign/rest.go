@@ -49,13 +49,26 @@ func wholePlan(did *ast.Did) []string {
 	return []string{value.Text}
 }
 
-// leavesRest says whether the split is over a part of the audience.
-func (p *Plan) leavesRest() bool {
-	var buckets int64
+// bucketsOfSplit is 0 without a split.
+func (p *Plan) bucketsOfSplit() (buckets int64) {
 	for _, share := range p.shares() {
 		buckets += p.options.buckets("split", share.X)
 	}
+	return buckets
+}
+
+// leavesRest says whether the split is over a part of the audience.
+func (p *Plan) leavesRest() bool {
+	buckets := p.bucketsOfSplit()
 	return buckets > 0 && buckets < allBuckets
+}
+
+// hasShare returns the condition for those who are not in the rest.
+func (p *Plan) hasShare() string {
+	if !p.leavesRest() {
+		return "TRUE"
+	}
+	return fmt.Sprintf("%s < %d", p.draw("variants"), p.bucketsOfSplit())
 }
 
 // BeginClaims gives a campaign that is being sent its claims, and ties it to the tests of which it is the rest.
