@@ -1,6 +1,7 @@
 package trigger
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -135,6 +136,9 @@ func (b *body) valuesOf(tr bodyTransition) (values requestform.Values, failed ma
 func (b *body) checkFields() error {
 	unfit := &unfitError{invalid: map[string]string{}}
 	for _, tr := range b.Data.Transitions {
+		if !bytes.Contains(tr.Fields, []byte(bind.FieldErrors)) { // which spares nearly all the decoding
+			continue
+		}
 		_, failed, err := b.valuesOf(tr)
 		if err != nil {
 			return err
