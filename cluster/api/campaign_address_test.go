@@ -167,3 +167,15 @@ func TestTwoSpellingsOfAPhoneNumberAreOneRecipient(t *testing.T) {
 	f.awaitNoTriggers()
 	f.arrived(1)
 }
+
+func TestTheOpenOfADuplicateSparesTheFollowUp(t *testing.T) {
+	f := newSharing(t)
+	f.do("ALTER EVENT open ID event_id; TRACK open FOR 'c6' AT now() - 1h; TRACK open FOR 'c7' AT now() - 1h")
+	f.do("CREATE CAMPAIGN c FOR n < 8 WITH (channel = mail, fallback = sms, fallback_after = 2d); SEND CAMPAIGN c")
+	f.becomes("sending | 1 | 4 | 0 | 4 | 4 |")
+	f.pass(time.Hour)
+	f.do("TRACK open FOR contacts WHERE (n < 6 AND NOT DID sent) ID 'o' (campaign = CASE WHEN n < 2 THEN 'c' WHEN n > 3 THEN 'another' END)")
+	f.pass(48 * time.Hour)
+	f.becomes("done")
+	f.answers("SELECT contact.email FROM sent WHERE channel = 'sms' ORDER BY 1", "c4@example.com", "c6@example.com")
+}

@@ -101,6 +101,8 @@ type OfCampaign struct {
 	Fallback bool   `json:"fallback,omitempty"` // it sends on the second channel
 	Mailed   string `json:"mailed"`             // the condition for those who have the campaign on its channel
 	Planning bool   `json:"planning,omitempty"` // it sends nothing yet
+	// Reacted is the condition for a contact whose reaction spares all contacts of its address the follow-up. It needs VersionOfMailLife.
+	Reacted string `json:"reacted,omitempty"`
 
 	Needs *SelectList `json:"needs"` // those of the campaign
 }

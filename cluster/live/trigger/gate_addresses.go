@@ -25,7 +25,8 @@ type addressState struct {
 	checked     map[string]int64 // by contact: the address for which its mail was offered
 	isContested bool             // the last check has left a mail undecided
 
-	sharers      map[int64][]string // the contacts of each shared address, if the channel has a cap
+	sharers      map[int64][]string  // the contacts of each shared address, if the channel has a cap
+	readers      map[string][]string // of a follow-up, by contact: all who share its address on the first channel
 	sharersUntil time.Time
 }
 
@@ -39,15 +40,67 @@ func (g *gate) prepareAddresses(ctx context.Context) (unlock func(), err error) 
 		clear(g.checked)
 	}
 	err = g.loadClaims(ctx)
-	if begin := time.Now(); err == nil && g.mailLife && g.rules.Cap.Given() && begin.After(g.sharersUntil) {
-		g.sharers, err = g.host.Addresses(g.trigger).Shared(ctx)
-		g.sharersUntil = time.Now().Add(max(sharersFactor*time.Since(begin), minSharersAge))
+	if err == nil && g.mailLife && time.Now().After(g.sharersUntil) {
+		err = g.findSharers(ctx)
 	}
 	if err != nil || len(g.sharers) == 0 {
 		return unlock, err
 	}
 	g.book.capping.Lock()
 	return g.book.capping.Unlock, nil
+}
+
+func (g *gate) findSharers(ctx context.Context) (err error) {
+	begin := time.Now()
+	if g.rules.Cap.Given() {
+		g.sharers, err = g.host.Addresses(g.trigger).Shared(ctx, g.rules.Channel)
+		if err != nil {
+			return err
+		}
+	}
+	if c := g.campaign(); c != nil && g.trigger.Campaign.Reacted != "" {
+		shared, err := g.host.Addresses(g.trigger).Shared(ctx, c.Channels[0])
+		if err != nil {
+			return err
+		}
+		g.readers = map[string][]string{}
+		for _, contacts := range shared {
+			for _, contact := range contacts {
+				g.readers[contact] = contacts
+			}
+		}
+	}
+	g.sharersUntil = time.Now().Add(max(sharersFactor*time.Since(begin), minSharersAge))
+	return nil
+}
+
+// barOpened holds back the follow-ups of the mails to which another contact of the address has reacted, and returns the others.
+func (g *gate) barOpened(ctx context.Context, steps shardSteps, part []catalog.Transition) (unopened []catalog.Transition, _ error) {
+	var readers []string
+	for i := range part {
+		readers = append(readers, g.readers[part[i].Contact]...)
+	}
+	if readers == nil {
+		return part, nil
+	}
+	reacted, err := g.host.Addresses(g.trigger).Reacted(ctx, readers)
+	if err != nil {
+		return nil, err
+	}
+	for _, tr := range part {
+		isOpened := false
+		for _, reader := range g.readers[tr.Contact] {
+			isOpened = isOpened || reacted[0] && reader != tr.Contact
+			reacted = reacted[1:]
+		}
+		if !isOpened {
+			unopened = append(unopened, tr)
+			continue
+		}
+		step := steps.of(g.ledgers.ShardOf(tr.Contact))
+		step.Unmet = append(step.Unmet, ledgerKey(&tr))
+	}
+	return unopened, nil
 }
 
 // judgeAddresses adds to some steps what the addresses mean for a campaign's mails. It returns those that must wait for

@@ -53,6 +53,10 @@ func (g *gate) addVerdicts(ctx context.Context, steps shardSteps, part []catalog
 			ofCampaign = append(ofCampaign, part[i])
 		}
 	}
+	ofCampaign, err = g.barOpened(ctx, steps, ofCampaign)
+	if err != nil {
+		return nil, err
+	}
 	return g.judgeAddresses(ctx, steps, ofCampaign)
 }
 

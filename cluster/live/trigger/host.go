@@ -73,8 +73,10 @@ type Events interface {
 type Addresses interface {
 	// Claims calls use with each claim of a set, perhaps twice. The set 0 has the present addresses of those whom the campaign has mailed.
 	Claims(ctx context.Context, set uint64, use func(guard.Claim)) error
-	// Shared returns the contacts of each address that several have, by its guard.AddressKey.
-	Shared(ctx context.Context) (map[int64][]string, error)
+	// Shared returns the contacts of each address that several have on a channel, by its guard.AddressKey.
+	Shared(ctx context.Context, channel string) (map[int64][]string, error)
+	// Reacted says of each of some contacts whether it meets catalog.OfCampaign.Reacted.
+	Reacted(ctx context.Context, contacts []string) ([]bool, error)
 	// RecentMails returns what each of some contacts has had within the period of the channel's cap.
 	RecentMails(ctx context.Context, contacts []string) ([]guard.RecentMails, error)
 }

@@ -108,6 +108,8 @@ func (p *Plan) trigger(kind string) (Trigger, error) {
 	if kind != followUpTrigger {
 		of.EventID = xxh3.HashString(p.eventID(c.Plan))
 		on = p.onPlanned(channel)
+	} else if p.hasMailLife() {
+		of.Reacted = p.duplicateHasReacted()
 	}
 	options := []string{"channel = " + Name(channel), "record = " + Name(p.Record()), "fields = (" + p.fields() + ")", "park_errors = TRUE"}
 	for _, option := range []string{"expires", "rate", "batch", "retry"} {
@@ -145,6 +147,17 @@ func (p *Plan) onUnopened(followedUp string) string {
 	}
 	return fmt.Sprintf("%s AS this_mail AFTER CASE WHEN this_mail.trigger = %s THEN this_mail.time + %s END WHERE NOT %s",
 		Name(p.Record()), Text(mainTrigger+c.Name), c.Options["fallback_after"], AnyOf(reasons...))
+}
+
+// duplicateHasReacted is for a contact without a recorded mail. As in REPORT, the time of its plan stands for that of the mail.
+func (p *Plan) duplicateHasReacted() string {
+	due := fmt.Sprintf("last(%s[campaign = %s]).due", PlanEvent, Text(p.Campaign.Name))
+	var ways []string
+	for _, reactions := range p.Roles().With(schema.RoleOpened, schema.RoleClicked) {
+		since := p.sinceSend(reactions.Type.Name)
+		ways = append(ways, "DID "+reactions.Of(p.Campaign.Name).String()+since, fmt.Sprintf("last(%s%s).time >= %s", reactions.Unattributed(), since, due))
+	}
+	return AnyOf(ways...)
 }
 
 // fields returns those of a mail. In a trigger a name is first the event's property, but the campaign's fields are of the contact.

@@ -88,18 +88,18 @@ func (a channelAddresses) Claims(ctx context.Context, set uint64, use func(guard
 	if set != 0 {
 		return a.d.Claims(ctx, a.trigger.Base, set, use)
 	}
-	return a.each(ctx, a.trigger.Campaign.Mailed, func(_ string, address int64) { use(guard.ClaimOf(0, address, guard.Key{})) })
+	return a.each(ctx, a.trigger.Guards.Channel, a.trigger.Campaign.Mailed, func(_ string, address int64) { use(guard.ClaimOf(0, address, guard.Key{})) })
 }
 
-func (a channelAddresses) Shared(ctx context.Context) (map[int64][]string, error) {
+func (a channelAddresses) Shared(ctx context.Context, channel string) (map[int64][]string, error) {
 	repeated, err := repeatedAmong(addressesPerScan, func(use func(int64)) error {
-		return a.each(ctx, "TRUE", func(_ string, address int64) { use(address) })
+		return a.each(ctx, channel, "TRUE", func(_ string, address int64) { use(address) })
 	})
 	if err != nil || len(repeated) == 0 {
 		return nil, err
 	}
 	sharers := map[int64][]string{}
-	err = a.each(ctx, "TRUE", func(contact string, address int64) {
+	err = a.each(ctx, channel, "TRUE", func(contact string, address int64) {
 		if repeated[address] {
 			sharers[address] = append(sharers[address], strings.Clone(contact))
 		}
@@ -147,9 +147,9 @@ func repeatedAmong(limit int, scan func(use func(int64)) error) (map[int64]bool,
 }
 
 // each calls use with the contacts who meet a condition and have an address, perhaps twice. The id is valid during the call.
-func (a channelAddresses) each(ctx context.Context, condition string, use func(contact string, address int64)) error {
+func (a channelAddresses) each(ctx context.Context, channel, condition string, use func(contact string, address int64)) error {
 	addresses := func(sch *schema.Schema) (*plan.Query, error) {
-		ch, declared := sch.Channel(a.trigger.Guards.Channel)
+		ch, declared := sch.Channel(channel)
 		if !declared {
 			return nil, catalog.ErrRevised
 		}
@@ -168,6 +168,23 @@ func (a channelAddresses) each(ctx context.Context, condition string, use func(c
 		}
 		return nil
 	})
+}
+
+func (a channelAddresses) Reacted(ctx context.Context, contacts []string) (reacted []bool, _ error) {
+	for some := range slices.Chunk(contacts, contactsPerCall) {
+		part := make([]catalog.Transition, len(some))
+		for i, contact := range some {
+			part[i].Contact = contact
+		}
+		all, err := senderHost{a.d}.computeCondition(ctx, a.trigger, part, a.trigger.Campaign.Reacted)
+		if err != nil {
+			return nil, err
+		}
+		for _, v := range all {
+			reacted = append(reacted, v.Values[0].I != 0)
+		}
+	}
+	return reacted, nil
 }
 
 func (a channelAddresses) RecentMails(ctx context.Context, contacts []string) ([]guard.RecentMails, error) {
