@@ -179,3 +179,14 @@ func TestTheOpenOfADuplicateSparesTheFollowUp(t *testing.T) {
 	f.becomes("done")
 	f.answers("SELECT contact.email FROM sent WHERE channel = 'sms' ORDER BY 1", "c4@example.com", "c6@example.com")
 }
+
+func TestAStandInTakesThePlaceOfItsRecipientInTheCounts(t *testing.T) {
+	f := newSharing(t)
+	f.do("CREATE CAMPAIGN c FOR n < 8 WITH (channel = mail, at = now() + 1h); SEND CAMPAIGN c")
+	const planned = "DID campaign_plan[duplicate IS NULL] AND "
+	f.do("UPDATE contacts SET opt_in = NULL WHERE (" + planned + "n < 2) OR n IN (2, 3); DELETE FROM contacts WHERE " + planned + "n IN (4, 5)")
+	f.do("UPDATE contacts SET email = 'new@example.com' WHERE " + planned + "n IN (6, 7)")
+	f.pass(2 * time.Hour)
+	f.becomes("done | 1 | 5 | 0 | 0 | 4 | 1 |")
+	f.says("SHOW CAMPAIGN c", "| consent 1")
+}

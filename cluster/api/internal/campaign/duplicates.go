@@ -97,19 +97,29 @@ func (w *worker) planStandIns(ctx context.Context) (planned bool, _ error) {
 		return false, err
 	}
 	var ids []string
+	var forUnreachable int64
 	for _, channel := range p.Campaign.Channels {
-		found, err := p.standIns(ctx, channel)
+		byAddress, err := p.standIns(ctx, channel)
 		if err != nil {
 			return false, err
 		}
-		ids = append(ids, found...)
+		ids = slices.AppendSeq(ids, maps.Values(byAddress))
+		n, err := p.countPlannedAt(ctx, channel, byAddress)
+		if err != nil {
+			return false, err
+		}
+		forUnreachable += n
 	}
 	if ids == nil {
 		return false, nil
 	}
 	err = w.trackNow(ctx, p, p.copyOf(p.duplicateID(w.stage.plan), p.eventID(w.stage.plan)), ids)
 	if err == nil {
-		err = w.commit(ctx, func(ch *catalog.CampaignChange) { ch.Next.Counts.Recipients += int64(len(ids)) })
+		err = w.commit(ctx, func(ch *catalog.CampaignChange) {
+			ch.Next.Counts.Recipients += int64(len(ids))
+			ch.Next.Counts.ForUnreachable += forUnreachable
+			ch.Next.Counts.ForAbsent += int64(len(ids)) - forUnreachable
+		})
 	}
 	if err != nil {
 		return false, err
@@ -177,7 +187,7 @@ func (p *Plan) unmailedDuplicates(ctx context.Context, channel string) ([]string
 
 // standIns returns one duplicate for each address on a channel that was not mailed, and that no unmailed recipient has who can be
 // reached. Whatever has kept the mail from such a recipient, such as a cap or a failure, holds for the whole address.
-func (p *Plan) standIns(ctx context.Context, channel string) ([]string, error) {
+func (p *Plan) standIns(ctx context.Context, channel string) (map[uint64]string, error) {
 	c := p.Campaign
 	planned, unmailed := hasEntry(p.eventID(c.Plan)), "NOT DID "+p.mails(mainTrigger, fallbackTrigger)
 	mayGo := p.duplicatesOn(channel)
@@ -196,7 +206,18 @@ func (p *Plan) standIns(ctx context.Context, channel string) ([]string, error) {
 	if err == nil && len(byAddress) > 0 {
 		err = p.eachAddress(ctx, channel, AllOf(planned, unmailed, reachableBy(channel)), func(_ string, address uint64) { delete(byAddress, address) })
 	}
-	return slices.Collect(maps.Values(byAddress)), err
+	return byAddress, err
+}
+
+// countPlannedAt counts the addresses of some stand-ins that a planned contact still has.
+func (p *Plan) countPlannedAt(ctx context.Context, channel string, standIns map[uint64]string) (int64, error) {
+	if len(standIns) == 0 {
+		return 0, nil
+	}
+	vacated := maps.Clone(standIns)
+	unreachable := AllOf(hasEntry(p.eventID(p.Campaign.Plan)), "NOT "+reachableBy(channel))
+	err := p.eachAddress(ctx, channel, unreachable, func(_ string, address uint64) { delete(vacated, address) })
+	return int64(len(standIns) - len(vacated)), err
 }
 
 // eachAddress calls use with the contacts who meet a condition, and their addresses as a guard.Claim has them.

@@ -47,6 +47,11 @@ func StatusOf(c *catalog.Campaign, triggers []*catalog.Trigger, senders map[uint
 		s.HeldBack += n
 	}
 	maps.Copy(reasons, c.HeldBackBy)
+	// An address is one recipient, and is not held back if a duplicate has stood in.
+	replaced := deduct(reasons, s.ForUnreachable, guard.NoConsent, guard.Refusal)
+	replaced += deduct(reasons, s.ForAbsent, guard.Deleted, guard.NoAddress)
+	s.Recipients -= replaced
+	s.HeldBack -= replaced
 	s.Error = cmp.Or(c.Error, s.Error, failure)
 	rest := max(s.Recipients-s.Sent-s.HeldBack-s.Failed+parkedFollowUps, 0)
 	if c.Ended() {
@@ -69,6 +74,17 @@ func StatusOf(c *catalog.Campaign, triggers []*catalog.Trigger, senders map[uint
 		s.State = "sending"
 	}
 	return s
+}
+
+// deduct takes up to so many from the counts of some reasons, and returns how many there were.
+func deduct(counts map[string]int64, most int64, reasons ...guard.Reason) (taken int64) {
+	for _, reason := range reasons {
+		n := min(counts[reason.String()], most-taken)
+		taken += n
+		counts[reason.String()] -= n
+	}
+	maps.DeleteFunc(counts, func(_ string, n int64) bool { return n == 0 })
+	return taken
 }
 
 // IsPaused says whether one of a campaign's triggers is.
