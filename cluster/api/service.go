@@ -99,6 +99,7 @@ func New(n *node.Node, cfg Config) *Service {
 	s.campaigns = &campaign.Keeper{Node: n, Host: campaignHost{s}, Logger: cfg.Logger}
 	node.ObserveWrites(n, consent.Observer{Node: n})
 	n.GoWhileLeadingCatalog(s.campaigns.Run)
+	n.GoWhileLeadingCatalog(s.campaigns.UpgradeEventTypes)
 	n.GoWhileLeadingCatalog(func(ctx context.Context) { merge.FinishAbandoned(ctx, n, cfg.Logger) })
 	n.GoWhileLeadingCatalog(func(ctx context.Context) {
 		consent.UpgradeAll(ctx, n, cfg.Logger)

@@ -79,6 +79,9 @@ func (t *Trigger) TenantInKeys(at int64) TenantID {
 	return ""
 }
 
+// PredatesMailLife says that a trigger was created before VersionOfMailLife, with which tenants came into the keys.
+func (t *Trigger) PredatesMailLife() bool { return t.TenantInKeys(0) == "" }
+
 // campaignKeys is what the keys of a campaign's mails have beside its name: a tenant, or else the number of a base.
 type campaignKeys struct {
 	tenant TenantID

@@ -1,0 +1,48 @@
+package api
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
+)
+
+func (f *restoring) awaitDefinition(part string) {
+	f.Helper()
+	if !fixture.Eventually(func() bool { return strings.Contains(f.do("SHOW DEFINITIONS"), part) }) {
+		f.Fatalf("the definitions lack %q", part)
+	}
+}
+
+func TestAnOlderFlowRecordsItsSteps(t *testing.T) {
+	f := newRestoringAtVersion11(t)
+	f.do("CREATE EVENT sent (trigger TEXT); CREATE TRIGGER t ON EVENT open WITH (channel = mail, record = sent) THEN AFTER 0s")
+	f.finalize()
+	f.awaitDefinition("step INT")
+	f.do("TRACK open FOR 'a'")
+	f.hasSent("a1", "a2")
+}
+
+func TestAMergedRecipientOfAnOlderPlanKeepsItsKey(t *testing.T) {
+	f := newRestoringAtVersion11(t)
+	f.do("CREATE CAMPAIGN c FOR id = 'a' WITH (channel = mail, at = now() + 1d); SEND CAMPAIGN c")
+	var waiting string
+	isWaiting := func() bool {
+		waiting = f.do(`SHOW HELD OF TRIGGER "campaign c"`)
+		return strings.Contains(waiting, "waiting")
+	}
+	if !fixture.Eventually(isWaiting) {
+		t.Fatal("no mail waits")
+	}
+	f.finalize()
+	f.awaitDefinition("planned_for")
+	f.do("MERGE CONTACT 'a' INTO 'u'; ALTER CAMPAIGN c UNSET (at)")
+	f.pass(time.Hour)
+	c := campaigning{f.mailing}
+	c.becomes("done")
+	if _, keys := c.arrived(1); !slices.Contains(strings.Fields(waiting), keys[0]) {
+		t.Errorf("the key is %s, and this has waited: %s", keys[0], waiting)
+	}
+}
