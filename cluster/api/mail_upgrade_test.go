@@ -46,3 +46,21 @@ func TestAMergedRecipientOfAnOlderPlanKeepsItsKey(t *testing.T) {
 		t.Errorf("the key is %s, and this has waited: %s", keys[0], waiting)
 	}
 }
+
+func TestAMergeRepeatsNoFlowThatEndedBeforeTheUpgrade(t *testing.T) {
+	for _, options := range []string{"channel = mail", "channel = mail, record = sent"} {
+		t.Run(options, func(t *testing.T) {
+			f := newRestoringAtVersion11(t)
+			f.do("CREATE EVENT sent (trigger TEXT, step INT); CREATE LIVE SEGMENT readers AS DID open")
+			f.do("CREATE TRIGGER t ON SEGMENT readers ENTERED WITH (" + options + ") THEN AFTER 0s; TRACK open FOR 'a'; TRACK open FOR 'visitor'")
+			f.shows("active | 2 | 0 |")
+			f.shows("address 1")
+			f.finalize()
+			f.do("UPSERT CONTACT 'visitor' SET email = 'v@x.example', ok = TRUE; MERGE CONTACT 'visitor' INTO 'v'")
+			f.shows("active | 4 | 0 |")
+			f.do("MERGE CONTACT 'a' INTO 'u'")
+			f.shows("overtaken 1")
+			f.shows("active | 4 | 0 |")
+		})
+	}
+}

@@ -24,6 +24,7 @@ const (
 	kindLeave         = 7
 
 	kindInheritTransition = 8
+	kindFinish            = 9
 )
 
 // What a transition stands for, as its last byte says.
@@ -87,6 +88,15 @@ func InheritTransition(id string, trigger uint64, t *Transition, target TargetSt
 	encodeTransition(e, t)
 	e.Bool(target.Holds)
 	e.Bool(target.HasUnread)
+	return e.B
+}
+
+// Finish returns the command that marks a member as past the last step of a flow, unless the shard knows better. It needs
+// catalog.VersionOfMailLife.
+func Finish(id string, trigger uint64) []byte {
+	e := begin(kindFinish)
+	e.Bytes([]byte(id))
+	e.Uint(trigger)
 	return e.B
 }
 

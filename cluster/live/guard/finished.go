@@ -1,6 +1,10 @@
 package guard
 
-import "github.com/musterdb/muster/engine/incremental/transition"
+import (
+	"slices"
+
+	"github.com/musterdb/muster/engine/incremental/transition"
+)
 
 // A contact is finished from the last step of a trigger on a segment until their next transition. A merge hands the mark to its target,
 // who then does not begin again. Membership cannot tell this: a visitor without an address is a member too, and is due the flow at the login.
@@ -13,6 +17,21 @@ func (q *queue) tracksFinished() bool {
 func (q *queue) markFinished(row uint32) {
 	if q.tracksFinished() {
 		q.finished.set(row, []uint64{0}, 0)
+	}
+}
+
+// finish applies Finish.
+func (c applier) finish(id string, trigger uint64) {
+	q := c.queues[trigger]
+	row, exists := c.shard.Row(id)
+	if q == nil || !exists || q.latest[id] != nil || c.shard.Withholds(row, q.Segment) {
+		return
+	}
+	neverBegan := func(h Held) bool {
+		return h.Contact == id && h.Step == 0 && (h.Reason == NoAddress || h.Reason == NoConsent)
+	}
+	if !slices.ContainsFunc(q.recentHeld, neverBegan) {
+		q.markFinished(row)
 	}
 }
 

@@ -95,6 +95,10 @@ func (l *Ledger) Apply(cmd []byte, now int64, shard Shard) error {
 		t := decodeTransition(d)
 		target := TargetState{Holds: d.Bool(), HasUnread: d.Bool()}
 		do = func() { c.inheritTransition(id, trigger, t, target) }
+	case kindFinish:
+		id := decodeText(d)
+		trigger := d.Uint()
+		do = func() { c.finish(id, trigger) }
 	case kindLeave:
 		departure := decodeDeparture(d)
 		do = func() { c.leave(departure) }

@@ -175,7 +175,7 @@ func TestDamagedBytesAreRefused(t *testing.T) {
 		}
 	}
 	opening := Step{Open: &Opening{Settings: Settings{Rules: Rules{Once: true}}}}
-	for _, newer := range []string{"\x09", strings.Replace(string(opening.Encode()), "once", "more", 1)} {
+	for _, newer := range []string{"\x0a", strings.Replace(string(opening.Encode()), "once", "more", 1)} {
 		if err := f.Apply([]byte(newer), now, numbered{}); !errors.Is(err, command.ErrVersion) {
 			t.Errorf("%q: %v; want command.ErrVersion", newer, err)
 		}

@@ -171,6 +171,9 @@ func (d *Manager) CarryMails(ctx context.Context, sch *schema.Schema, source, ta
 		return nil
 	}
 	move := newEventMove(d, sch, target, guard.Departure{Contact: source, All: true})
+	if err := move.markFinishedFlows(ctx); err != nil {
+		return rpc.WriteRefusal(err)
+	}
 	// The source is retired first, so that it gets no further mail after its past was copied.
 	past, err := d.retire(ctx, sch, source)
 	if err == nil && len(past) > 0 {
