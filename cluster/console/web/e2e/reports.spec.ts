@@ -157,3 +157,21 @@ test('the rows of Home and of a flow add up to their totals', async ({ page, rec
     steps.map((name) => ({ name, revenue: revenueOf([name]) })),
   );
 });
+
+test('the links to recipients and to the hold-out have each address once', async ({ page, receiver }) => {
+  const client = await createBase(
+    'shared_addresses',
+    'CREATE ATTRIBUTE email TEXT',
+    `INSERT INTO contacts (id, email) VALUES ${Array.from({ length: 40 }, (_, i) => `('c${i}', 'a${i % 20}@example.com')`).join()}`,
+    `CREATE CHANNEL mail ADDRESS email CONSENT (TRUE) POST '${receiver.url}'`,
+    'CREATE CAMPAIGN pairs FOR TRUE WITH (channel = mail, holdout = 50, at = now() + 1d)',
+    'SEND CAMPAIGN pairs',
+  );
+  const countBehind = async (name: string) => {
+    const link = await page.getByRole('link', { name }).getAttribute('href');
+    const { rows } = await client.query(`COUNT ${new URLSearchParams(link?.split('?')[1]).get('condition') ?? ''}`);
+    return Number(rows[0]?.[0]);
+  };
+  await page.goto('/#/campaigns/report/pairs?base=shared_addresses');
+  await expectSoon(async () => (await countBehind('Recipients whom mail still reaches')) + (await countBehind('The hold-out')), 20);
+});

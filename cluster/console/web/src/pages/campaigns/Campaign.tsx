@@ -1,10 +1,11 @@
 import { useState } from 'react';
-import { quoteName, quoteText, textOf, useAccess, useZone } from '../../api';
+import { quoteName, quoteText, textOf, useAccess, useSchema, useZone } from '../../api';
 import { isUnderWay, useCampaigns, type Campaign } from '../../mail/campaigns';
 import { ConsentQuestion } from '../../mail/Channels';
 import { Condition } from '../../mail/Condition';
 import { durationWords } from '../../mail/guards';
 import { Report } from '../../mail/Report';
+import { propertiesOf } from '../../mail/roles';
 import { StateBadge } from '../../mail/StateBadge';
 import { unquote } from '../../mail/text';
 import { useRising } from '../../mail/useRising';
@@ -107,7 +108,10 @@ function Progress({ campaign: { name, options, row } }: { campaign: Campaign }) 
   const [zone, mayDefine] = [useZone(), useAccess().can('define')];
   const shown = { ...counters, ...(options.fallback && { fallback_sent: 'Fall-back' }) };
   const dues = new Set([row.first_due, row.last_due].map((due) => formatTime(textOf(due), zone).slice(0, 16)));
-  const planned = (test: string) => `DID campaign_plan[campaign = ${quoteText(name)} AND ${test}]`;
+  // A plan from an earlier release has no duplicates, and lacks their property.
+  const hasDuplicates = propertiesOf(useSchema().data, 'campaign_plan').some((property) => property.name === 'duplicate');
+  const planned = (test: string) =>
+    `DID campaign_plan[campaign = ${quoteText(name)} AND ${test}${hasDuplicates ? ' AND duplicate IS NULL' : ''}]`;
   const shares = sharesOf(options);
   const hasRest = shares.length > 0 && shares.reduce((sum, { percent }) => sum + Number(percent), 0) < 100;
   return (
