@@ -19,8 +19,8 @@ VERSION  := $(shell sed -n 's/^const release = "\(.*\)"$$/\1/p' cmd/muster/versi
 COMMIT   ?= $(shell test -e .git && git describe --always --abbrev=40 --exclude='*' --dirty=-modified)
 TARGETS  ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 DIST     ?= dist
-WEB      := cluster/console/web
-SITE     := cluster/console/built/site
+WEB      := cmd/console
+SITE     := cluster/httpd/console/built/site
 VULNDB   ?= https://vuln.go.dev
 # Tests of servers wait for timers and disks more than half of their time, so even two cores run four packages at once.
 TEST_JOBS ?= $(shell test "$$(getconf _NPROCESSORS_ONLN)" -lt 4 && echo 4)

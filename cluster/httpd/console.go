@@ -3,7 +3,7 @@ package httpd
 import (
 	"net/http"
 
-	"github.com/musterdb/muster/cluster/console"
+	"github.com/musterdb/muster/cluster/httpd/console"
 )
 
 // consoleRoute stands in the metrics for all files of the console.

@@ -17,7 +17,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/admission"
 	"github.com/musterdb/muster/cluster/api"
-	"github.com/musterdb/muster/cluster/console"
+	"github.com/musterdb/muster/cluster/httpd/console"
 	"github.com/musterdb/muster/cluster/listener"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/replica"

@@ -5,8 +5,8 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/musterdb/muster/cluster/console"
 	"github.com/musterdb/muster/cluster/httpd"
+	"github.com/musterdb/muster/cluster/httpd/console"
 )
 
 // httpFlags describe the HTTP frontend beyond its address.

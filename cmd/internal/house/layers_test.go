@@ -25,7 +25,7 @@ var layers = []layer{
 	{"Frontends", "start-up, protocols, and the client of COPY", []floor{
 		{"cluster/server"},
 		{"cluster/httpd", "cluster/flightd", "cluster/pgd"},
-		{"cluster/console", "cluster/load"},
+		{"cluster/httpd/console", "cluster/load"},
 		{"cluster/load/internal/pgsource"},
 	}},
 	{"Statements", "sessions, access, running a statement", []floor{

@@ -1,5 +1,5 @@
 // Package console owns the files of the web console and the headers that they are served with. The console itself is the TypeScript
-// project in the folder web. It uses only the public routes of cluster/httpd, so this package knows neither logins nor data.
+// project in cmd/console. It uses only the public routes of cluster/httpd, so this package knows neither logins nor data.
 package console
 
 import (

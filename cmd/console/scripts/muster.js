@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout } from 'node:timers/promises';
 
-export const program = process.env.MUSTER_BIN ?? '../../../muster';
+export const program = process.env.MUSTER_BIN ?? '../../muster';
 
 /** Starts the program on a free port of loopback, and waits until it is ready. */
 export async function startMuster(args) {

@@ -10,7 +10,7 @@ export default defineConfig({
   cacheDir: 'src/api/generated/vite',
   html: { cspNonce: 'MUSTER_NONCE' }, // the server puts a new one in its place for each request
   build: {
-    outDir: '../built/site',
+    outDir: '../../cluster/httpd/console/built/site',
     emptyOutDir: true,
     target: 'es2022',
     assetsInlineLimit: 0, // the Content-Security-Policy allows no data: URLs

@@ -10,7 +10,7 @@ await mkdir(folder, { recursive: true });
 
 // The schema tells kinds apart by if and then, which the compiler of types does not know. To it they are a union.
 const asUnion = (_, node) => (node?.allOf?.[0]?.then ? { anyOf: node.allOf.map((kind) => kind.then) } : node);
-const { $defs } = JSON.parse(await readFile('../../../docs/reference/tree.schema.json', 'utf8'), asUnion);
+const { $defs } = JSON.parse(await readFile('../../docs/reference/tree.schema.json', 'utf8'), asUnion);
 const root = { anyOf: [{ $ref: '#/$defs/expression' }, { $ref: '#/$defs/statement' }], $defs };
 await writeFile(`${folder}/tree.ts`, await compile(root, 'Tree', { format: false, ignoreMinAndMaxItems: true }));
 

@@ -8,7 +8,7 @@ import { write } from '../src/builder/model/write';
 import { builderLink, conditions } from './clicks';
 import { clientOf, createBase, expect, test } from './harness';
 
-const reference = (name: string) => readFileSync(new URL(`../../../../docs/reference/${name}`, import.meta.url), 'utf8');
+const reference = (name: string) => readFileSync(new URL(`../../../docs/reference/${name}`, import.meta.url), 'utf8');
 const statementsOf = (script: string) =>
   script.split('\n').flatMap((line) => /^(?!USE |CREATE BASE )([A-Z].*);( --.*)?$/.exec(line)?.[1] ?? []);
 

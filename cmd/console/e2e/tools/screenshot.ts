@@ -13,7 +13,7 @@ test('the builder on the demo', async ({ page }) => {
     await page.goto(server.url + builderLink('demo', 'new', condition));
     await expect(shownCount(page)).toHaveText(/\d/);
     await settled(page);
-    await page.screenshot({ path: '../../../docs/how-to/console.png', animations: 'disabled' });
+    await page.screenshot({ path: '../../docs/how-to/console.png', animations: 'disabled' });
   } finally {
     await server.stop();
   }

@@ -54,7 +54,7 @@ test('a page chooses what the element offers, what that is called, and which par
 });
 
 test('the German texts leave nothing of the element in English', { tag: '@slow' }, async ({ page }) => {
-  const german = JSON.parse(readFileSync('../../../docs/how-to/builder.de.json', 'utf8')) as Record<string, string>;
+  const german = JSON.parse(readFileSync('../../docs/how-to/builder.de.json', 'utf8')) as Record<string, string>;
   const value = [
     "country IN ('DE', 'FR') AND (email_opt_in OR ltv BETWEEN 1 AND 900) AND ANNIVERSARY(birthday) WITHIN NEXT 300d",
     'DID purchase[amount > 5] AT LEAST 1 TIMES BETWEEN 900d AND 1d AGO AND NOT IN SEGMENT vip',
