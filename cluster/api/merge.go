@@ -6,10 +6,10 @@ import (
 	"errors"
 	"unicode/utf8"
 
-	"github.com/musterdb/muster/cluster/api/internal/merge"
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/identity"
+	"github.com/musterdb/muster/cluster/identity/merge"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"

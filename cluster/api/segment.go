@@ -10,7 +10,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/array"
 
 	"github.com/musterdb/muster/cluster/api/internal/objects"
-	"github.com/musterdb/muster/cluster/internal/consent"
+	"github.com/musterdb/muster/cluster/consent"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/engine/incremental/transition"

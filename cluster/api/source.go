@@ -4,9 +4,9 @@ import (
 	"context"
 
 	"github.com/musterdb/muster/cluster/api/internal/describe"
-	"github.com/musterdb/muster/cluster/api/internal/merge"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/identity"
+	"github.com/musterdb/muster/cluster/identity/merge"
 	"github.com/musterdb/muster/cluster/intake/finder"
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/cluster/source"

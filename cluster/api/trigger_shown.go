@@ -3,8 +3,8 @@ package api
 import (
 	"slices"
 
-	"github.com/musterdb/muster/cluster/api/internal/campaign"
 	"github.com/musterdb/muster/cluster/api/internal/describe"
+	"github.com/musterdb/muster/cluster/campaign"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"

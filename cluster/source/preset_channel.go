@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/internal/consent"
+	"github.com/musterdb/muster/cluster/consent"
 	"github.com/musterdb/muster/cluster/source/preset"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"

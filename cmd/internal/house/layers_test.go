@@ -37,14 +37,14 @@ var layers = []layer{
 		{"cluster/api/internal/objects"},
 	}},
 	{"Campaigns and ways in", "plans and reports; batches, loads, sources", []floor{
-		{"cluster/api/internal/report"},
-		{"cluster/api/internal/campaign"},
+		{"cluster/campaign/report"},
+		{"cluster/campaign"},
 		{"cluster/source"},
 		{"cluster/intake"},
 	}},
 	{"Identity and consent", "whose row it is, and who has opted out", []floor{
-		{"cluster/api/internal/merge", "cluster/intake/finder"},
-		{"cluster/internal/consent"},
+		{"cluster/identity/merge", "cluster/intake/finder"},
+		{"cluster/consent"},
 		{"cluster/identity", "cluster/source/preset"},
 		{"cluster/internal/systembase", "cluster/clustertest/fixture"},
 	}},

@@ -11,8 +11,8 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/decimal128"
 
-	"github.com/musterdb/muster/cluster/api/internal/campaign"
-	"github.com/musterdb/muster/cluster/api/internal/report"
+	"github.com/musterdb/muster/cluster/campaign"
+	"github.com/musterdb/muster/cluster/campaign/report"
 	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"

@@ -38,8 +38,8 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/consent"
 	"github.com/musterdb/muster/cluster/identity"
-	"github.com/musterdb/muster/cluster/internal/consent"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/protocol/consistency"

@@ -3,7 +3,7 @@ package report
 import (
 	"math"
 
-	"github.com/musterdb/muster/cluster/api/internal/campaign"
+	"github.com/musterdb/muster/cluster/campaign"
 )
 
 // Comparison is two groups, and how many of each have reached a goal.

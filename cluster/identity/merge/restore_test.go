@@ -3,7 +3,7 @@ package merge_test
 import (
 	"testing"
 
-	"github.com/musterdb/muster/cluster/api/internal/merge"
+	"github.com/musterdb/muster/cluster/identity/merge"
 	"github.com/musterdb/muster/cluster/node"
 )
 

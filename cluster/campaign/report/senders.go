@@ -7,7 +7,7 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/musterdb/muster/cluster/api/internal/campaign"
+	"github.com/musterdb/muster/cluster/campaign"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/names"

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"context"
 
+	"github.com/musterdb/muster/cluster/consent"
 	"github.com/musterdb/muster/cluster/internal/channelplan"
-	"github.com/musterdb/muster/cluster/internal/consent"
 	"github.com/musterdb/muster/engine/exec/eval"
 )
 

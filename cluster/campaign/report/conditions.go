@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/musterdb/muster/cluster/api/internal/campaign"
+	"github.com/musterdb/muster/cluster/campaign"
 	"github.com/musterdb/muster/storage/schema"
 )
 
