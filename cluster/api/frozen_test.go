@@ -9,9 +9,9 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/intake"
+	"github.com/musterdb/muster/cluster/intake/source"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/cluster/source"
 	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/diag"

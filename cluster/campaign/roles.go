@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/musterdb/muster/cluster/source/preset"
+	"github.com/musterdb/muster/cluster/intake/source/preset"
 	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/storage/schema"
 )

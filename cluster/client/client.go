@@ -1,5 +1,5 @@
 // Package client owns the Go client of Muster's HTTP frontend: statements and their answers, batches of
-// rows, loads. It does not read files (cluster/load) and does not draw tables.
+// rows, loads. It does not read files (cluster/intake/load) and does not draw tables.
 package client
 
 import (

@@ -11,7 +11,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/tables"
-	"github.com/musterdb/muster/cluster/source/preset"
+	"github.com/musterdb/muster/cluster/intake/source/preset"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/lex"

@@ -29,7 +29,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/client"
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
-	"github.com/musterdb/muster/cluster/load"
+	"github.com/musterdb/muster/cluster/intake/load"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/parse"
 )

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/client"
-	"github.com/musterdb/muster/cluster/load"
+	"github.com/musterdb/muster/cluster/intake/load"
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/engine/tabular"

@@ -4,7 +4,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/musterdb/muster/cluster/api"
-	"github.com/musterdb/muster/cluster/source"
+	"github.com/musterdb/muster/cluster/intake/source"
 )
 
 // mostSources is how many sources have metrics of their own.

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/intake/source"
+	"github.com/musterdb/muster/cluster/intake/source/signature"
+	"github.com/musterdb/muster/cluster/intake/source/webhook"
 	"github.com/musterdb/muster/cluster/listener"
-	"github.com/musterdb/muster/cluster/source"
-	"github.com/musterdb/muster/cluster/source/signature"
-	"github.com/musterdb/muster/cluster/source/webhook"
 	"github.com/musterdb/muster/query/diag"
 )
 

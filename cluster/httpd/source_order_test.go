@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/musterdb/muster/cluster/source"
+	"github.com/musterdb/muster/cluster/intake/source"
 )
 
 // ago returns the member of a message that was made some time ago.

@@ -24,9 +24,9 @@ import (
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/intake/source"
+	"github.com/musterdb/muster/cluster/intake/source/tracking/stories"
 	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/cluster/source"
-	"github.com/musterdb/muster/cluster/source/tracking/stories"
 )
 
 // sourceFrontend serves a node whose clock can be put forward, and whose sources are tended only when a test asks.

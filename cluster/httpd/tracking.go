@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/source"
-	"github.com/musterdb/muster/cluster/source/tracking"
+	"github.com/musterdb/muster/cluster/intake/source"
+	"github.com/musterdb/muster/cluster/intake/source/tracking"
 	"github.com/musterdb/muster/query/diag"
 )
 

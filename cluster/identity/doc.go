@@ -1,7 +1,7 @@
 // Package identity is the record of who a person is and was. It maps each alias to the contact that it stands for. An alias is one of:
 //
 //   - a former id, whose contact was merged into another (merges.go);
-//   - the id of a visitor or a lead that is linked to a user. cluster/source has the rules by which logins make these links;
+//   - the id of a visitor or a lead that is linked to a user. cluster/intake/source has the rules by which logins make these links;
 //   - a key: a provider's id of a customer or of an order, or an address of which a contact was made (keys.go).
 //
 // Each alias is a row of the base's system base, under its own id. So finding its contact is a point read, while finding the aliases of a

@@ -13,8 +13,8 @@ import (
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/clustertest"
 	"github.com/musterdb/muster/cluster/identity"
+	"github.com/musterdb/muster/cluster/intake/source"
 	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/cluster/source"
 	"github.com/musterdb/muster/cluster/webhook"
 )
 

@@ -7,7 +7,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// What sources (cluster/source) need of a node beside reads and writes.
+// What sources (cluster/intake/source) need of a node beside reads and writes.
 
 // ChangeSource carries out one of the catalog's operations on sources, and returns when this node's catalog has the change.
 func (n *Node) ChangeSource(ctx context.Context, sch *schema.Schema, op catalog.Op, ch *catalog.SourceChange) error {

@@ -17,7 +17,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/musterdb/muster/cluster/client"
-	"github.com/musterdb/muster/cluster/load"
+	"github.com/musterdb/muster/cluster/intake/load"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/parse"
 )

@@ -16,7 +16,7 @@ import (
 	"github.com/musterdb/muster/bench/gen"
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/client"
-	"github.com/musterdb/muster/cluster/load"
+	"github.com/musterdb/muster/cluster/intake/load"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/server"
 	"github.com/musterdb/muster/cmd/internal/render"

@@ -10,7 +10,7 @@ import (
 	"github.com/musterdb/muster/bench/gen"
 	"github.com/musterdb/muster/bench/livebench"
 	"github.com/musterdb/muster/cluster/client"
-	"github.com/musterdb/muster/cluster/load"
+	"github.com/musterdb/muster/cluster/intake/load"
 	"github.com/musterdb/muster/cmd/internal/render"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/parse"

@@ -25,8 +25,7 @@ var layers = []layer{
 	{"Frontends", "start-up, protocols, and the client of COPY", []floor{
 		{"cluster/server"},
 		{"cluster/httpd", "cluster/flightd", "cluster/pgd"},
-		{"cluster/httpd/console", "cluster/load"},
-		{"cluster/load/internal/pgsource"},
+		{"cluster/httpd/console", "cluster/intake/load"},
 	}},
 	{"Statements", "sessions, access, running a statement", []floor{
 		{"cluster/api", "cluster/client"},
@@ -39,13 +38,13 @@ var layers = []layer{
 	{"Campaigns and ways in", "plans and reports; batches, loads, sources", []floor{
 		{"cluster/campaign/report"},
 		{"cluster/campaign"},
-		{"cluster/source"},
+		{"cluster/intake/source"},
 		{"cluster/intake"},
 	}},
 	{"Identity and consent", "whose row it is, and who has opted out", []floor{
 		{"cluster/identity/merge", "cluster/intake/finder"},
 		{"cluster/consent"},
-		{"cluster/identity", "cluster/source/preset"},
+		{"cluster/identity", "cluster/intake/source/preset"},
 		{"cluster/internal/systembase", "cluster/clustertest/fixture"},
 	}},
 	{"Node", "routes reads and writes to the groups", []floor{

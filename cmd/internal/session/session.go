@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/cluster/client"
-	"github.com/musterdb/muster/cluster/load"
+	"github.com/musterdb/muster/cluster/intake/load"
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/cmd/internal/render"
 	"github.com/musterdb/muster/query/ast"

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/source"
+	"github.com/musterdb/muster/cluster/intake/source"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/lex"
 	"github.com/musterdb/muster/storage/schema"

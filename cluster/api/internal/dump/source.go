@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/source"
+	"github.com/musterdb/muster/cluster/intake/source"
 	"github.com/musterdb/muster/query/ast"
 )
 

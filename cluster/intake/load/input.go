@@ -1,0 +1,193 @@
+package load
+
+import (
+	"errors"
+	"io"
+	"math"
+	"os"
+
+	"github.com/musterdb/muster/cluster/backup"
+	"github.com/musterdb/muster/cluster/intake/load/internal/pgsource"
+	"github.com/musterdb/muster/cluster/intake/valuelist"
+	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
+)
+
+// input is the file that a statement names. Of a pipe that must be read more than once it keeps a copy.
+type input struct {
+	name  *ast.Literal
+	parts []string // the paths, if the statement names a list, a folder or a pattern
+	copy  *os.File // has no name, so nothing is left of it however the program ends
+	size  int64    // of copy
+
+	query    string                       // whose result copy has as an Arrow stream
+	database pgsource.Result              // of query
+	objects  map[string]backup.Downloaded // where in copy the parts of a bucket are
+
+	partitions  []tabular.Partition
+	onlyInPaths []tabular.Partition // those that no file has; known once the input was opened
+
+	uploaded bool            // copy came from a client, and name is no path on this machine
+	limits   tabular.Options // of reading copy
+}
+
+// isStream says whether the input can be read only once.
+func (in *input) isStream() bool {
+	if in.copy != nil || in.parts != nil {
+		return false
+	}
+	st, err := os.Stat(in.name.Text)
+	return err == nil && !st.Mode().IsRegular() && !st.IsDir()
+}
+
+// keep reads a stream to its end, so that it can be opened any number of times.
+func (in *input) keep() error {
+	if !in.isStream() {
+		return nil
+	}
+	from, err := os.Open(in.name.Text)
+	if err != nil {
+		return unreadable(in.name, err)
+	}
+	defer from.Close()
+	if in.copy, in.size, err = spool(from); err != nil {
+		return diag.New(diag.Invalid, in.name.At, "%s must be read twice, and no copy of it can be kept: %v", in.name.Text, err).
+			WithHint("name a folder that has room for it in TMPDIR, or write the rows to a file first")
+	}
+	return nil
+}
+
+// temporaryFile returns a file that has no name.
+func temporaryFile() (*os.File, error) {
+	f, err := os.CreateTemp("", "muster-")
+	if err != nil {
+		return nil, err
+	}
+	if err := os.Remove(f.Name()); err != nil {
+		_ = f.Close()
+		return nil, err
+	}
+	return f, nil
+}
+
+// spool copies a stream into a temporaryFile.
+func spool(from io.Reader) (*os.File, int64, error) {
+	f, err := temporaryFile()
+	if err != nil {
+		return nil, 0, err
+	}
+	size, err := io.Copy(f, from)
+	if err != nil {
+		_ = f.Close()
+		return nil, 0, err
+	}
+	return f, size, nil
+}
+
+// place returns what tells the input from others in the key of a load.
+func (in *input) place() string {
+	if in.uploaded {
+		return "upload:" + in.name.Text
+	}
+	if isRemote(in.name) {
+		return in.name.Text + in.query
+	}
+	return absolute(in.name.Text)
+}
+
+// rowReader is a tabular.Reader or a tabular.Chain.
+type rowReader interface {
+	Next() (*tabular.Batch, error)
+	Progress() (read, total int64)
+	Delimiter() byte
+	Unfilled(names []string) []string
+	Notes() []string
+	Close() error
+}
+
+// openAll is open for an input that may have several files.
+func (in *input) openAll(opt tabular.Options) (rowReader, error) {
+	if in.parts == nil {
+		r, err := in.open(opt)
+		if err != nil {
+			return nil, err
+		}
+		return r, nil
+	}
+	chain, err := tabular.OpenChainWith(in.openPart, in.parts, opt)
+	if err != nil {
+		return nil, unreadable(in.name, err)
+	}
+	in.onlyInPaths = nil
+	for _, p := range in.partitions {
+		isNew := chain.AddPartition(p)
+		if isNew {
+			in.onlyInPaths = append(in.onlyInPaths, p)
+		}
+	}
+	return chain, nil
+}
+
+func (in *input) openPart(name string, opt tabular.Options) (*tabular.Reader, error) {
+	o, isObject := in.objects[name]
+	if !isObject {
+		return tabular.Open(name, opt)
+	}
+	opt.Size = o.Size
+	return tabular.NewReader(io.NewSectionReader(in.copy, o.Offset, o.Size), opt.Named(name))
+}
+
+// paths returns those of all files.
+func (in *input) paths() []string {
+	if in.parts == nil {
+		return []string{in.name.Text}
+	}
+	return in.parts
+}
+
+// fileOf returns how to name the file of a row, or nil if there is only one.
+func fileOf(r rowReader) func(row int64) string {
+	if chain, ok := r.(*tabular.Chain); ok {
+		return chain.FileOf
+	}
+	return nil
+}
+
+// open returns a reader of the rows from the first on.
+func (in *input) open(opt tabular.Options) (*tabular.Reader, error) {
+	if in.copy == nil {
+		return openFile(in.name, opt)
+	}
+	opt.Size = in.size
+	if in.query != "" {
+		opt.Format = tabular.Arrow
+	}
+	opt.MaxBytes, opt.MaxRatio, opt.MaxMemory, opt.Account = in.limits.MaxBytes, in.limits.MaxRatio, in.limits.MaxMemory, in.limits.Account
+	r, err := tabular.NewReader(io.NewSectionReader(in.copy, 0, in.size), opt.Named(in.name.Text))
+	if err != nil {
+		return nil, unreadable(in.name, err)
+	}
+	return r, nil
+}
+
+// checkStart refuses a web page. The input must not be a stream. What else is wrong with it is for open to say.
+func (in *input) checkStart() error {
+	f := in.copy
+	if f == nil {
+		if f, _ = os.Open(in.name.Text); f == nil {
+			return nil
+		}
+		defer f.Close()
+	}
+	if _, err := valuelist.CheckStart(io.NewSectionReader(f, 0, math.MaxInt64)); errors.As(err, new(*tabular.Problem)) {
+		return unreadable(in.name, err)
+	}
+	return nil
+}
+
+func (in *input) close() {
+	if in.copy != nil {
+		_ = in.copy.Close()
+	}
+}

@@ -1,0 +1,82 @@
+package source
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/consent"
+	"github.com/musterdb/muster/cluster/intake/source/preset"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// What providers say about addresses and people goes into the record of choices. A refusal is recorded even if the rest of its message
+// is skipped, parked or dropped.
+
+// checkChannel validates the option channel.
+func checkChannel(stmt *ast.CreateSource, d *catalog.SourceDefinition, sch *schema.Schema) error {
+	name, given := d.Options[optionChannel]
+	if !given {
+		return nil
+	}
+	if d.Options[optionPreset] == "" {
+		return diag.New(diag.Invalid, stmt.Name.At, "only a preset knows which records are refusals for a channel").WithHint("leave the option channel out, or add preset")
+	}
+	ch, err := bind.Channel(ast.Ident{Name: name, At: stmt.Name.At}, sch)
+	if err == nil {
+		d.Options[optionChannel] = ch.Name
+	}
+	return err
+}
+
+// collectRefusals comes before the source's WHERE, which chooses the events that are worth keeping.
+func (w *presetWrite) collectRefusals(context.Context) error {
+	w.choosing = w.those(func(msg *providerMessage) bool { return len(msg.Choices) > 0 })
+	return nil
+}
+
+// collectSubscriptions comes after it.
+func (w *presetWrite) collectSubscriptions(context.Context) error {
+	for _, msg := range w.choosing {
+		if msg.isDone || msg.Notice != "" {
+			msg.Choices = slices.DeleteFunc(msg.Choices, func(c preset.Choice) bool { return !c.Refuses() })
+		}
+	}
+	return nil
+}
+
+// storeChoices comes once the contacts are found, and before any row is written.
+func (w *presetWrite) storeChoices(ctx context.Context) error {
+	var reports []consent.Report
+	for _, msg := range w.choosing {
+		for _, choice := range msg.Choices {
+			choice.Time = cmp.Or(choice.Time, w.block.Clock)
+			reports = append(reports, w.reportOf(msg, choice))
+			msg.choiceIsStored = choice.Address != "" && len(w.sch.Channels) > 0
+		}
+	}
+	_, err := consent.Of(w.node, w.sch).Store(ctx, reports)
+	return err
+}
+
+func (w *presetWrite) reportOf(msg *providerMessage, choice preset.Choice) consent.Report {
+	report := consent.FromProvider(w.src, choice)
+	switch {
+	case w.HasCustomers():
+		report.Contact = cmp.Or(msg.Owner, msg.customer.Owner)
+		if choice.Refuses() && !choice.IsPhone { // these get the opt-out into their attributes too
+			report.Others = msg.alsoRefusing
+		}
+	case msg.Contact != "", !choice.Refuses():
+		report.Contact = cmp.Or(msg.Owner, msg.Contact)
+	case msg.Owner != "": // found by the address, which does not say who has refused
+		report.Others = append(slices.Clip(msg.alsoRefusing), msg.Owner)
+	default:
+		report.Others = msg.alsoRefusing
+	}
+	return report
+}
