@@ -9,7 +9,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/guard"
-	"github.com/musterdb/muster/cluster/live/trigger"
+	"github.com/musterdb/muster/cluster/trigger"
 )
 
 // Status is how far a campaign has come.
