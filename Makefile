@@ -248,16 +248,16 @@ differential-cluster: ## all scripts and FOR (default 5m) of random bases throug
 	MUSTER_CLUSTER_TIME=$(or $(FOR),5m) $(GO) test -count=1 -timeout 0 -v -run 'TestDifferential$$' ./cluster/clustertest/readtest
 
 shops-year:       ## a shop's year on one node and on three, with SEEDS=20 seeds: the numbers and the mails are those of its truth
-	MUSTER_SHOP_WEEKS=52 $(GO) test -count=$(or $(SEEDS),20) -timeout 6h -v -run 'TestShopsYear' ./bench/chaos
+	MUSTER_SHOP_WEEKS=52 $(GO) test -count=$(or $(SEEDS),20) -timeout 6h -v -run 'TestShopsYear' ./cluster/clustertest/chaos
 
 soak-tenants:     ## a quiet base beside endless loads and 100 greedy clients, on a server with 1,024 MiB; ten minutes, or FOR=30s
-	MUSTER_SOAK_TENANTS=$(or $(FOR),10m) $(GO) test -count=1 -timeout 0 -v -run 'TestQuietTenantBesideAGreedyOne$$' ./bench/chaos
+	MUSTER_SOAK_TENANTS=$(or $(FOR),10m) $(GO) test -count=1 -timeout 0 -v -run 'TestQuietTenantBesideAGreedyOne$$' ./cluster/clustertest/chaos
 
 waiting-mails:    ## five million MAILS wait on a server with little memory, for a segment and for events, through unsubscribes and a kill; five minutes
-	MUSTER_WAITING_MAILS=$(or $(MAILS),5000000) $(GO) test -count=1 -timeout 0 -v -run 'TestMillionsOfWaiting' ./bench/chaos
+	MUSTER_WAITING_MAILS=$(or $(MAILS),5000000) $(GO) test -count=1 -timeout 0 -v -run 'TestMillionsOfWaiting' ./cluster/clustertest/chaos
 
 soak-cluster:     ## three nodes do everything at once; their memory, disk, files and goroutines must level off; an hour, or FOR=4h
-	MUSTER_SOAK_CLUSTER=$(or $(FOR),1h) $(GO) test -count=1 -timeout 0 -v -run 'TestSoakLevelsOff$$' ./bench/chaos
+	MUSTER_SOAK_CLUSTER=$(or $(FOR),1h) $(GO) test -count=1 -timeout 0 -v -run 'TestSoakLevelsOff$$' ./cluster/clustertest/chaos
 
 ##@ Faults
 .PHONY: chaos simulate simulate-world simulate-processes chaos-feeds chaos-disks chaos-sick kill-living kill-guards kill-identity
@@ -275,7 +275,7 @@ simulate-world:   ## drawn histories of a shop against seven laws, in virtual ti
 	$(GO) test -vet=off -count=1 -timeout 0 -parallel 2 -exec "env GOGC=400 TMPDIR=$$dir" -run 'TestWorldOn$(NODES)' -for $(or $(FOR),5m) $(ARGS)
 
 simulate-processes: ## the same world on real servers, with HISTORIES=5 on one node and on three; a minute or two each
-	MUSTER_WORLD_HISTORIES=$(or $(HISTORIES),5) $(GO) test -count=1 -timeout 0 -v -run TestWorldOfProcesses ./bench/chaos
+	MUSTER_WORLD_HISTORIES=$(or $(HISTORIES),5) $(GO) test -count=1 -timeout 0 -v -run TestWorldOfProcesses ./cluster/clustertest/chaos
 
 chaos-feeds:      ## 5,000 cuts, a restore of a million contacts, and watches, a trigger and schema changes through faults; some minutes
 	MUSTER_CHAOS=1 $(GO) test -count=1 -timeout 30m -p 1 -parallel 1 -run 'TestFault(29|36)|TestTransitionsSurviveFaults|TestSchemaChangesThroughFailures' ./cluster/node ./cluster/clustertest
@@ -284,16 +284,16 @@ chaos-disks:      ## disks that were rolled back unnoticed: the replicas that ar
 	MUSTER_CHAOS=1 $(GO) test -count=1 -run 'TestOutvotedReplicaIsKept|TestLeaderNamesAForgetfulFollower' ./cluster/clustertest
 
 chaos-sick:       ## writes go on within 10 s beside a cut link, and beside a node without disk or memory
-	MUSTER_CHAOS=1 $(GO) test -count=1 -p 1 -parallel 1 -v -run 'TestCutLink|TestNodeThatCannotDial|TestFullDisk|TestFullNode|TestFault(09|13|14)' ./cluster/clustertest ./bench/chaos
+	MUSTER_CHAOS=1 $(GO) test -count=1 -p 1 -parallel 1 -v -run 'TestCutLink|TestNodeThatCannotDial|TestFullDisk|TestFullNode|TestFault(09|13|14)' ./cluster/clustertest ./cluster/clustertest/chaos
 
 kill-living:      ## ROUNDS rounds of kill -9 of server, watchers and webhook receiver; what they hold must equal the members
 	MUSTER_KILL_LIVING=$(ROUNDS) $(GO) test -count=1 -timeout 1h -v -run 'TestKillLiving$$' ./cmd/muster
 
 kill-guards:      ## 100 rounds, or KILLS, of kill -9 on three nodes; triggers with guards send no mail too many and miss none
-	MUSTER_KILL_GUARDS=$(or $(KILLS),100) $(GO) test -count=1 -timeout 1h -v -run 'TestFault41GuardsSurviveKills$$' ./bench/chaos
+	MUSTER_KILL_GUARDS=$(or $(KILLS),100) $(GO) test -count=1 -timeout 1h -v -run 'TestFault41GuardsSurviveKills$$' ./cluster/clustertest/chaos
 
 kill-identity:    ## 20 rounds, or KILLS, of kill -9 on three nodes while visitors log in; each event ends with the right contact, once
-	MUSTER_KILL_IDENTITY=$(or $(KILLS),20) $(GO) test -count=1 -timeout 1h -v -run 'TestFault42IdentitySurvivesKills$$' ./bench/chaos
+	MUSTER_KILL_IDENTITY=$(or $(KILLS),20) $(GO) test -count=1 -timeout 1h -v -run 'TestFault42IdentitySurvivesKills$$' ./cluster/clustertest/chaos
 
 ##@ Beside other software
 .PHONY: clients differential follow kafka kafka-rate alerts handbook
@@ -314,16 +314,16 @@ follow: build     ## keeps a base equal to a real PostgreSQL for ten nights, and
 	python3 -B bench/clients/follow.py $(or $(ROWS),1000000)
 
 kafka:            ## a million EVENTS from a real Kafka through kills of three nodes, their rate beside HTTP, and Debezium; needs Java, Maven, PostgreSQL
-	MUSTER_KAFKA=$(or $(EVENTS),1000000) $(GO) test -count=1 -timeout 1h -v -run 'TestReal(Kafka|Debezium)' ./bench/chaos
+	MUSTER_KAFKA=$(or $(EVENTS),1000000) $(GO) test -count=1 -timeout 1h -v -run 'TestReal(Kafka|Debezium)' ./cluster/clustertest/chaos
 
 kafka-rate:       ## only the rate of a million EVENTS from a real Kafka, beside HTTP
-	MUSTER_KAFKA=$(or $(EVENTS),1000000) $(GO) test -count=1 -timeout 1h -v -run 'TestRealKafkaRate$$' ./bench/chaos
+	MUSTER_KAFKA=$(or $(EVENTS),1000000) $(GO) test -count=1 -timeout 1h -v -run 'TestRealKafkaRate$$' ./cluster/clustertest/chaos
 
 alerts:           ## promtool checks the rules, the dashboard's queries and the metrics, and each alert fires, most on scrapes of real faults; three minutes
-	MUSTER_ALERTS=1 $(GO) test -count=1 -timeout 30m -v -run 'TestAlertsFire$$' ./bench/chaos
+	MUSTER_ALERTS=1 $(GO) test -count=1 -timeout 30m -v -run 'TestAlertsFire$$' ./cluster/clustertest/chaos
 
 handbook:         ## follows the operators' handbook in network namespaces under load, and upgrades the release before by it; as root, on Debian
-	MUSTER_HANDBOOK=1 $(GO) test -count=1 -timeout 30m -v -run 'TestHandbook' ./bench/chaos
+	MUSTER_HANDBOOK=1 $(GO) test -count=1 -timeout 30m -v -run 'TestHandbook' ./cluster/clustertest/chaos
 
 ##@ Measure
 .PHONY: bench bench-by-hand bench-peers bench-chart bench-living bench-contact bench-export bench-batches bench-sends bench-frontends bench-flood bench-cluster bench-voters bench-watch
@@ -365,7 +365,7 @@ bench-flood:      ## latency and memory of a server on loopback while clients st
 	MUSTER_FLOOD=$(or $(EACH),5s) $(GO) test -count=1 -v -run 'TestFloods$$' ./cmd/muster
 
 bench-cluster:    ## three nodes in turns with one: queries, events, fail-over, moves, idle CPU and memory
-	cd bench/chaos && MUSTER_BENCH_CLUSTER=$(CONTACTS) $(GO) test -count=1 -timeout 30m -run TestFigures
+	cd cluster/clustertest/chaos && MUSTER_BENCH_CLUSTER=$(CONTACTS) $(GO) test -count=1 -timeout 30m -run TestFigures
 
 bench-voters:     ## 16 groups of three voters beside 16 of one: entries a second, reads on a follower, idle cost; 30 seconds
 	$(GO) test ./cluster/replica -run xxx -bench ThreeVoters -benchtime 10x

@@ -94,7 +94,7 @@ func within(t *testing.T, what string, start time.Time, bound time.Duration) {
 	}
 }
 
-func thisTree() string { return filepath.Join("..", "..") }
+func thisTree() string { return filepath.Join("..", "..", "..") }
 
 func currentBinary(t *testing.T) string { return build(t, "MUSTER_BINARY", "", thisTree) }
 
