@@ -3,6 +3,7 @@ package api
 import (
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
+	"github.com/musterdb/muster/cluster/campaign"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/write"
@@ -97,10 +98,10 @@ func statementTable() []tableRow {
 		handler[*ast.Subscription]{ruleBy: policy.OfSubscription, check: binds(write.Subscription), run: (*execution).subscription},
 
 		// Campaigns.
-		handler[*ast.CreateCampaign]{rule: policy.Base("CREATE CAMPAIGN", auth.Define), check: permits((*execution).definedCampaign), run: (*execution).createCampaign},
-		handler[*ast.AlterCampaign]{rule: policy.Base("ALTER CAMPAIGN", auth.Define), run: (*execution).alterCampaign},
-		handler[*ast.SendCampaign]{ruleBy: ruleOfSendCampaign, run: (*execution).sendCampaign},
-		handler[*ast.ControlCampaign]{ruleBy: ruleOfControlCampaign, run: (*execution).controlCampaign},
+		handler[*ast.CreateCampaign]{rule: policy.Base("CREATE CAMPAIGN", auth.Define), check: (*execution).checkCampaign, run: onCampaign(campaign.Runner.Create)},
+		handler[*ast.AlterCampaign]{rule: policy.Base("ALTER CAMPAIGN", auth.Define), run: onCampaign(campaign.Runner.Alter)},
+		handler[*ast.SendCampaign]{ruleBy: ruleOfSendCampaign, run: onCampaign(campaign.Runner.Send)},
+		handler[*ast.ControlCampaign]{ruleBy: ruleOfControlCampaign, run: onCampaign(campaign.Runner.Control)},
 		handler[*ast.ShowCampaigns]{rule: policy.Base("SHOW CAMPAIGNS", auth.Read), run: describes[*ast.ShowCampaigns]},
 		handler[*ast.ShowEventRoles]{rule: policy.Base("SHOW EVENT ROLES", policy.AnyRole), run: describes[*ast.ShowEventRoles]},
 		handler[*ast.Report]{rule: policy.Base("REPORT", auth.Read), run: describes[*ast.Report]},

@@ -1,14 +1,10 @@
 package api
 
 import (
-	"slices"
-
 	"github.com/musterdb/muster/cluster/api/internal/describe"
 	"github.com/musterdb/muster/cluster/campaign"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/query/ast"
-	"github.com/musterdb/muster/query/diag"
-	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -31,37 +27,11 @@ func (x *execution) shownTrigger(stmt ast.Stmt, name ast.Ident, sch *schema.Sche
 	}
 	switch _, isTest := stmt.(*ast.TestTrigger); {
 	case isTest && c.State == catalog.CampaignDraft:
-		return draftTrigger(x, sch, c, name)
+		return x.campaignRunner().DraftTrigger(x.planning, sch, c, name)
 	case !isTest && c.Ended():
 		ended := &catalog.Trigger{ID: c.Ledgers[name.Name], Base: c.Base, Name: name.Name, Guarding: &catalog.Guarding{}}
 		ended.OnEvent = &catalog.OnEvent{}
 		return ended, mask.CheckCampaign(&catalog.CampaignDefinition{Needs: &catalog.SelectList{Channels: c.Channels}})
 	}
 	return nil, missing
-}
-
-// draftTrigger returns a trigger that SEND would make, with its fields over contacts. It stores nothing.
-func draftTrigger(x *execution, sch *schema.Schema, c *catalog.Campaign, name ast.Ident) (*catalog.Trigger, error) {
-	p, err := x.nextPlan(x.planning, sch, new(*c))
-	if err == nil {
-		p.Schema, err = p.WithEventTypes(sch)
-	}
-	if err != nil {
-		return nil, err
-	}
-	all, err := x.campaignTriggers(p)
-	if err != nil {
-		return nil, err
-	}
-	i := slices.IndexFunc(all, func(t *catalog.TriggerChange) bool { return t.Name == name.Name })
-	if i < 0 {
-		return nil, diag.New(diag.Name, name.At, "the campaign %s would have no trigger %s", phrase.Name(c.Name), phrase.Name(name.Name)).
-			WithHint("its channel needs a receiver, and the other triggers need the options fallback and fallback_after")
-	}
-	fields := all[i].Definition.Select
-	fields.Text, err = p.FieldsOfDraft(fields.Text)
-	if err != nil {
-		return nil, err
-	}
-	return x.node.Catalog().DraftTrigger(sch.Base, all[i])
 }
