@@ -7,6 +7,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/cluster/identity"
+	"github.com/musterdb/muster/cluster/internal/writeback"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/phrase"
@@ -41,7 +42,7 @@ func (x *execution) deleteContacts(ctx context.Context, stmt *ast.DeleteContacts
 	done, err := x.node.DeleteContacts(ctx, q, sch, func(rec arrow.Record) (*change.Delete, error) {
 		x.status.rowsChanged.Add(rec.NumRows())
 		part := &change.Delete{Tombstone: x.node.TombstoneOf(sch, false)}
-		if err := readIDs(&part.IDs, rec); err != nil {
+		if err := writeback.ReadIDs(&part.IDs, rec); err != nil {
 			return nil, err
 		}
 		// Aliases and parked messages go before their contacts, as in deleteAndErase.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/identity"
+	"github.com/musterdb/muster/cluster/internal/writeback"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/query/ast"
@@ -111,7 +112,7 @@ func (x *execution) idsToErase(ctx context.Context, q *plan.Query, sch *schema.S
 	var mu sync.Mutex
 	_, err := x.rewriteRows(ctx, x.node, q, sch, func(rec arrow.Record) (*change.Upsert, error) {
 		var found change.Delete
-		if err := readIDs(&found.IDs, rec); err != nil {
+		if err := writeback.ReadIDs(&found.IDs, rec); err != nil {
 			return nil, err
 		}
 		mu.Lock()

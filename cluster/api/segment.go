@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/apache/arrow/go/v17/arrow"
-	"github.com/apache/arrow/go/v17/arrow/array"
 
 	"github.com/musterdb/muster/cluster/api/internal/objects"
 	"github.com/musterdb/muster/cluster/consent"
+	"github.com/musterdb/muster/cluster/internal/writeback"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/engine/incremental/transition"
@@ -362,22 +362,12 @@ func (x *execution) fillByCondition(ctx context.Context, b *segmentBuilder, wher
 		x.status.rowsChanged.Add(rec.NumRows())
 		// Existing keeps the write from creating again a contact who was deleted since the read.
 		part := &change.Upsert{Existing: true}
-		if err := readIDs(&part.IDs, rec); err != nil {
+		if err := writeback.ReadIDs(&part.IDs, rec); err != nil {
 			return nil, err
 		}
 		part.Cols = []change.Column{node.MemberColumn(b.seg.Attr, part.IDs.Len(), change.OpFill, b.clock)}
 		return part, nil
 	})
-}
-
-// readIDs sets to the ids that are the first column of a record. They alias it.
-func readIDs(to *change.Strings, rec arrow.Record) error {
-	ids, ok := rec.Column(0).(*array.String)
-	if !ok {
-		return fmt.Errorf("the ids of contacts came as %s", rec.Column(0).DataType())
-	}
-	*to = aliasTexts(ids)
-	return nil
 }
 
 // fillByIDs adds the contacts with the ids that are listed.

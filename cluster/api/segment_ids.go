@@ -10,6 +10,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/cluster/identity"
+	"github.com/musterdb/muster/cluster/internal/writeback"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
@@ -74,7 +75,7 @@ func (m *memberRows) addressesWithCapitals(ctx context.Context) (map[string]stri
 	// The callback returns no change, so this only scans.
 	_, err = m.rewriteRows(ctx, m.op.store, q, m.sch, func(rec arrow.Record) (*change.Upsert, error) {
 		var ids change.Strings
-		err := readIDs(&ids, rec)
+		err := writeback.ReadIDs(&ids, rec)
 		mu.Lock()
 		defer mu.Unlock()
 		for i := 0; i < ids.Len() && len(found) < maxJoinValues && size < maxJoinBytes; i++ {

@@ -9,6 +9,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/cluster/intake/finder"
+	"github.com/musterdb/muster/cluster/internal/writeback"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/tabular"
@@ -95,7 +96,7 @@ func (f *byAttribute) fill(ctx context.Context, b *segmentBuilder) (node.Written
 // part returns the change that adds the matching contacts of one batch, or nil if none matches.
 func (f *byAttribute) part(b *segmentBuilder, rec arrow.Record) (*change.Upsert, error) {
 	var ids change.Strings
-	if err := readIDs(&ids, rec); err != nil {
+	if err := writeback.ReadIDs(&ids, rec); err != nil {
 		return nil, err
 	}
 	part := &change.Upsert{Existing: true}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/identity"
+	"github.com/musterdb/muster/cluster/internal/writeback"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
@@ -152,25 +153,25 @@ func (x *execution) trackAudience(ctx context.Context, sch *schema.Schema, p *wr
 	if err != nil {
 		return node.Written{}, err
 	}
-	var misfits misfits
+	var misfits writeback.Misfits
 	done, err := x.node.TrackAudience(ctx, sch, node.Audience{
 		Rows:     p.Rows,
 		Numbered: len(p.Numbered) > 0,
 		Events: func(rec arrow.Record, before int64) (*change.Track, error) {
 			x.status.rowsChanged.Add(rec.NumRows())
 			part, err := sendPart(p, common, rec, before, &misfits)
-			return withoutContacts(part, leftOut), err
+			return writeback.WithoutContacts(part, leftOut), err
 		},
 		Current: identity.Of(x.node, sch).Current,
 	})
-	if len(done.Rejected) > 0 && misfits.reason == "" {
-		misfits.reason = done.Rejected[0].Reason
+	if len(done.Rejected) > 0 && misfits.Reason == "" {
+		misfits.Reason = done.Rejected[0].Reason
 	}
-	misfits.n += done.Refused
+	misfits.Count += done.Refused
 	// The batches before a failure stay, so they are counted before the error is looked at.
-	x.countWrite(done, int(misfits.n))
-	if err == nil && misfits.n > 0 {
-		err = diag.New(diag.Overflow, diag.Span{}, "%s got no event: %s", phrase.Counted(misfits.n, "contact"), misfits.reason).
+	x.countWrite(done, int(misfits.Count))
+	if err == nil && misfits.Count > 0 {
+		err = diag.New(diag.Overflow, diag.Span{}, "%s got no event: %s", phrase.Counted(misfits.Count, "contact"), misfits.Reason).
 			WithHint("give the property a wider type, and repeat the statement")
 	}
 	return done, err
@@ -178,13 +179,13 @@ func (x *execution) trackAudience(ctx context.Context, sch *schema.Schema, p *wr
 
 // sendPart returns the events of a batch of contacts, whose first column is the id. common is one event with all that they share, and
 // before is how many rows of the audience precede them. The change may alias the batch, and is valid as long as that is.
-func sendPart(p *write.SendPlan, common *change.Track, rec arrow.Record, before int64, misfits *misfits) (*change.Track, error) {
+func sendPart(p *write.SendPlan, common *change.Track, rec arrow.Record, before int64, misfits *writeback.Misfits) (*change.Track, error) {
 	n := int(rec.NumRows())
 	part := change.Pick(common, make([]uint32, n)).(*change.Track)
 	// Existing keeps the write from creating again a contact who was erased since the read.
 	part.Existing = true
 	part.Codes = nil
-	if err := readIDs(&part.IDs, rec); err != nil {
+	if err := writeback.ReadIDs(&part.IDs, rec); err != nil {
 		return nil, err
 	}
 	for _, prop := range p.Numbered {
@@ -194,27 +195,12 @@ func sendPart(p *write.SendPlan, common *change.Track, rec arrow.Record, before 
 		}
 		part.Props = append(part.Props, change.Column{ID: uint32(prop.ID), Type: prop.Type, Ints: numbers})
 	}
-	refused := refusedRows{misfits: misfits}
+	refused := writeback.Refused{Misfits: misfits}
 	for _, prop := range p.RowProps {
-		part.Props = append(part.Props, storedColumn(uint32(prop.Prop.ID), prop.Prop.Type, rec.Column(prop.Item), refused.add))
+		part.Props = append(part.Props, writeback.Column(uint32(prop.Prop.ID), prop.Prop.Type, rec.Column(prop.Item), refused.Add))
 	}
-	part, _ = refused.takeFrom(part, n).(*change.Track)
+	part, _ = refused.TakeFrom(part, n).(*change.Track)
 	return part, nil
-}
-
-// withoutContacts returns the events of those who are not left out, or nil if there are none.
-func withoutContacts(part *change.Track, leftOut func(id []byte) bool) *change.Track {
-	if part == nil || leftOut == nil {
-		return part
-	}
-	omitted := refusedRows{rows: map[int]bool{}}
-	for i := range part.IDs.Len() {
-		if leftOut(part.IDs.At(i)) {
-			omitted.rows[i] = true
-		}
-	}
-	part, _ = omitted.takeFrom(part, part.IDs.Len()).(*change.Track)
-	return part
 }
 
 func sentText(done node.Written, send node.Send) string {

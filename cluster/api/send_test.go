@@ -11,6 +11,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/cluster/identity"
+	"github.com/musterdb/muster/cluster/internal/writeback"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
@@ -192,7 +193,7 @@ func TestASendFollowsMerges(t *testing.T) {
 	})
 	events := func(rec arrow.Record, before int64) (*change.Track, error) {
 		disturb()
-		return sendPart(p, common, rec, before, &misfits{})
+		return sendPart(p, common, rec, before, &writeback.Misfits{})
 	}
 	done, err := s.node.TrackAudience(t.Context(), sch, node.Audience{Rows: p.Rows, Events: events, Current: identity.Of(s.node, sch).Current})
 	if got := sentText(done, node.Send{}); err != nil || got != "36 events stored; 1 contact had it already; 2 deleted meanwhile" {

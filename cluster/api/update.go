@@ -1,14 +1,13 @@
 package api
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/cluster/internal/writeback"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
@@ -65,23 +64,23 @@ func (x *execution) rewrite(ctx context.Context, sch *schema.Schema, p *write.Up
 	if err != nil {
 		return err
 	}
-	var misfits misfits
+	var misfits writeback.Misfits
 	done, err := x.node.Update(ctx, p.Rows, sch, func(rec arrow.Record) (*change.Upsert, error) {
 		x.status.rowsChanged.Add(rec.NumRows())
 		return updatePart(p, consts, rec, &misfits)
 	})
 	// Rows are rejected in two places: in updatePart, and by the shard, which computes n = n + 1 and checks suppressions.
 	for _, r := range done.Rejected {
-		if misfits.reason == "" {
-			misfits.reason = r.Reason
-			misfits.suppressed = r.Suppressed
+		if misfits.Reason == "" {
+			misfits.Reason = r.Reason
+			misfits.Suppressed = r.Suppressed
 		}
 	}
-	misfits.n += done.Refused
+	misfits.Count += done.Refused
 	// The batches before a failure stay, so they are counted before the error is looked at.
-	x.countWrite(done, int(misfits.n))
+	x.countWrite(done, int(misfits.Count))
 	if err == nil {
-		err = misfits.err()
+		err = notUpdatedError(&misfits)
 	}
 	if err != nil {
 		return partialError(err, done.Updated, "contact", "updated")
@@ -89,33 +88,17 @@ func (x *execution) rewrite(ctx context.Context, sch *schema.Schema, p *write.Up
 	return x.to.Message(updatedText(done))
 }
 
-// misfits counts the contacts whose new values do not fit their attributes. They stay as they are, and the others are changed.
-type misfits struct {
-	mu     sync.Mutex
-	n      uint64
-	reason string // why one of them does not fit
-	// suppressed says that this contact was to get a suppressed value.
-	suppressed bool
-}
-
-func (m *misfits) add(reason error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.n++
-	m.reason = cmp.Or(m.reason, reason.Error())
-}
-
-func (m *misfits) err() error {
-	if m.n == 0 {
+func notUpdatedError(m *writeback.Misfits) error {
+	if m.Count == 0 {
 		return nil
 	}
 	code := diag.Overflow
 	hint := "leave them out by the condition, or give the attribute a wider type"
-	if m.suppressed {
+	if m.Suppressed {
 		code = diag.Invalid
 		hint = "leave them out by the condition"
 	}
-	return diag.New(code, diag.Span{}, "%s could not be changed: %s", phrase.Counted(m.n, "contact"), m.reason).WithHint("%s", hint)
+	return diag.New(code, diag.Span{}, "%s could not be changed: %s", phrase.Counted(m.Count, "contact"), m.Reason).WithHint("%s", hint)
 }
 
 func updatedText(done node.Written) string {

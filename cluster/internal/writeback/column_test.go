@@ -1,4 +1,4 @@
-package api
+package writeback
 
 import (
 	"fmt"
@@ -49,8 +49,8 @@ func TestStoredColumn(t *testing.T) {
 			}
 			values, attr := array.NewSlice(all, rng.Int64N(70), 130+rng.Int64N(70)), schema.Attribute{ID: 9, Type: typ}
 			gotMisfits, wantMisfits := map[int]string{}, map[int]string{}
-			got := storedColumn(uint32(attr.ID), attr.Type, values, func(row int, why error) { gotMisfits[row] = why.Error() })
-			want := storedByRows(uint32(attr.ID), attr.Type, values, func(row int, why error) { wantMisfits[row] = why.Error() })
+			got := Column(uint32(attr.ID), attr.Type, values, func(row int, why error) { gotMisfits[row] = why.Error() })
+			want := columnByRows(uint32(attr.ID), attr.Type, values, func(row int, why error) { wantMisfits[row] = why.Error() })
 			if !reflect.DeepEqual(gotMisfits, wantMisfits) || (len(wantMisfits) > 0) != (typ.Kind == schema.KindDecimal && nulls < 100) {
 				t.Errorf("%s: the misfits are %v, want %v", typ, gotMisfits, wantMisfits)
 			}
