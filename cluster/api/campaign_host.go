@@ -31,7 +31,7 @@ func (h campaignHost) Base(ctx context.Context, sch *schema.Schema) campaign.Bas
 }
 
 func (h campaignHost) Track(ctx context.Context, sch *schema.Schema, send *write.SendPlan, leftOut func([]byte) bool) error {
-	_, err := h.service.Local().unregistered(ctx, sch).trackAudience(ctx, sch, send, leftOut)
+	_, err := h.service.Local().unregistered(ctx, sch).sendRunner().Track(ctx, sch, send, leftOut)
 	return err
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/cluster/campaign/send"
 	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/internal/writeback"
 	"github.com/musterdb/muster/cluster/node"
@@ -193,10 +194,10 @@ func TestASendFollowsMerges(t *testing.T) {
 	})
 	events := func(rec arrow.Record, before int64) (*change.Track, error) {
 		disturb()
-		return sendPart(p, common, rec, before, &writeback.Misfits{})
+		return send.Events(p, common, rec, before, &writeback.Misfits{})
 	}
 	done, err := s.node.TrackAudience(t.Context(), sch, node.Audience{Rows: p.Rows, Events: events, Current: identity.Of(s.node, sch).Current})
-	if got := sentText(done, node.Send{}); err != nil || got != "36 events stored; 1 contact had it already; 2 deleted meanwhile" {
+	if got := send.Summary(done, node.Send{}); err != nil || got != "36 events stored; 1 contact had it already; 2 deleted meanwhile" {
 		t.Errorf("the send answers %s, %v", got, err)
 	}
 	converse(t, s, "SELECT id FROM contacts WHERE count(planned) != 1 OR last(planned).m != n => c39")
