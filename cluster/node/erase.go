@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
@@ -38,13 +39,21 @@ const (
 	purgeLogCall   groupCall[none, none]      = "cut-log"
 )
 
-func (n *Node) serveErasures() {
-	eraseCall.Handle(n.router, func(ctx context.Context, e erasure) (none, error) { return none{}, n.eraseHere(ctx, e) })
-	purgeDroppedCall.Handle(n.router, func(ctx context.Context, _ none) (none, error) { return none{}, n.purgeDropped(ctx) })
-	handleGroup(n, eraseShardCall, func(ctx context.Context, g *dataGroup, e erasure) (none, error) {
-		return none{}, n.eraseShard(ctx, g, e)
+// eraser removes deleted contacts and dropped bases from the disks, on the leaders of the catalog and of the data groups.
+type eraser struct {
+	node           *Node
+	purgedVersions sync.Map // by schema.BaseID: the liveState.Version at which an erasure on this node last purged all groups
+}
+
+func (er *eraser) serve() {
+	eraseCall.Handle(er.node.router, func(ctx context.Context, e erasure) (none, error) { return none{}, er.eraseHere(ctx, e) })
+	purgeDroppedCall.Handle(er.node.router, func(ctx context.Context, _ none) (none, error) { return none{}, er.purgeDropped(ctx) })
+	handleGroup(er.node, eraseShardCall, func(ctx context.Context, g *dataGroup, e erasure) (none, error) {
+		return none{}, er.eraseShard(ctx, g, e)
 	})
-	handleGroup(n, purgeLogCall, func(ctx context.Context, g *dataGroup, _ none) (none, error) { return none{}, n.purgeLog(ctx, g.Group) })
+	handleGroup(er.node, purgeLogCall, func(ctx context.Context, g *dataGroup, _ none) (none, error) {
+		return none{}, er.purgeLog(ctx, g.Group)
+	})
 }
 
 // erasure names contacts that were deleted.
@@ -92,74 +101,74 @@ func (n *Node) ErasePerson(ctx context.Context, sch *schema.Schema, p Person) er
 }
 
 // eraseHere runs on the catalog's leader, which has the triggers and makes the boundaries.
-func (n *Node) eraseHere(ctx context.Context, e erasure) error {
-	sch, err := n.schemaSince(ctx, n.meta, e.Schema)
+func (er *eraser) eraseHere(ctx context.Context, e erasure) error {
+	sch, err := er.node.schemaSince(ctx, er.node.meta, e.Schema)
 	if err != nil {
 		return err
 	}
 	// Once the ids are out of the feeds, no receiver can be told that these contacts have left.
-	n.delivery.DrainTriggers(ctx, sch)
+	er.node.delivery.DrainTriggers(ctx, sch)
 	held := groupsOfContacts(e.IDs, sch)
 	if e.Replayed || e.InSystemBase || catalog.IsAnnex(sch.Name) { // in a system base, any row may have the id as a value
 		held = groupsOfBase(sch)
 	}
 	purged := held
-	inGroups, stale := n.liveStateOfBase(ctx, sch) // if a group does not answer, the rest is erased all the same
+	inGroups, stale := er.liveStateOfBase(ctx, sch) // if a group does not answer, the rest is erased all the same
 	// All groups have had the conditions of live segments, and one that is gone by now may have quoted the person.
-	lastPurged, _ := n.live.purgedVersions.Load(sch.Base)
+	lastPurged, _ := er.purgedVersions.Load(sch.Base)
 	if inGroups.HadBoundaries || inGroups.Version != 0 && lastPurged != inGroups.Version {
 		purged = groupsOfBase(sch)
 	}
 	if inGroups.HadBoundaries {
-		stale = n.eraseFromBoundaries(ctx, sch, e.IDs)
+		stale = er.eraseFromBoundaries(ctx, sch, e.IDs)
 	}
 	if stale != nil && e.Replayed { // a restore goes on, or its node could never start
-		n.cfg.Logger.Warn("the boundaries of live segments could not be renewed, and may still name erased contacts", "base", sch.Name, "err", stale)
+		er.node.cfg.Logger.Warn("the boundaries of live segments could not be renewed, and may still name erased contacts", "base", sch.Name, "err", stale)
 		stale = nil
 	}
 	// Boundaries were renewed above and the shards are cleaned here, both before the logs are purged: the purge writes new images,
 	// which must not have the contacts any more.
 	for _, id := range held {
-		if _, err := eraseShardCall.Call(ctx, n.router, id, e); err != nil {
+		if _, err := eraseShardCall.Call(ctx, er.node.router, id, e); err != nil {
 			return err
 		}
 	}
 	// From here on a step that fails does not keep the others from erasing what they can.
-	unrecorded := cmp.Or(n.delivery.EraseFromGuards(ctx, sch, e.IDs, held), n.keyTombstones(ctx, sch))
+	unrecorded := cmp.Or(er.node.delivery.EraseFromGuards(ctx, sch, e.IDs, held), er.node.keyTombstones(ctx, sch))
 	if !e.Replayed {
-		unrecorded = cmp.Or(unrecorded, n.backups.RecordErasure(ctx, sch, e.IDs), n.eraseReused(ctx, sch, e.Reused))
+		unrecorded = cmp.Or(unrecorded, er.node.backups.RecordErasure(ctx, sch, e.IDs), er.eraseReused(ctx, sch, e.Reused))
 	}
 	// The catalog comes after the feeds: until they are clean, a sender could save the ids there again.
-	inCatalog := cmp.Or(n.eraseFromVersions(ctx, sch, e.IDs), n.delivery.EraseFromTriggers(ctx, sch, e.IDs))
+	inCatalog := cmp.Or(er.eraseFromVersions(ctx, sch, e.IDs), er.node.delivery.EraseFromTriggers(ctx, sch, e.IDs))
 	if e.InSystemBase && cmp.Or(unrecorded, inCatalog) == nil {
-		unrecorded = n.eraseFromSystemBase(ctx, sch, e)
+		unrecorded = er.eraseFromSystemBase(ctx, sch, e)
 	}
 	// The data groups' state is clean now, so their images and logs can be replaced.
 	unpurged := forGroups(purged, func(_ int, id groupID) error {
-		_, err := purgeLogCall.Call(ctx, n.router, id, none{})
+		_, err := purgeLogCall.Call(ctx, er.node.router, id, none{})
 		return err
 	})
 	if unpurged == nil && stale == nil && inGroups.Version != 0 {
-		n.live.purgedVersions.Store(sch.Base, inGroups.Version)
+		er.purgedVersions.Store(sch.Base, inGroups.Version)
 	}
 	if cmp.Or(unrecorded, inCatalog, stale, unpurged) == nil {
-		inCatalog = n.endErasure(ctx, sch, e.IDs)
+		inCatalog = er.node.endErasure(ctx, sch, e.IDs)
 	}
 	// Any definition, list or look-up that is gone by now may have had the person too.
-	inCatalog = cmp.Or(inCatalog, n.purgeLog(ctx, n.meta))
-	unpurged = cmp.Or(unpurged, n.restorer.PurgeLeftovers(ctx))
+	inCatalog = cmp.Or(inCatalog, er.purgeLog(ctx, er.node.meta))
+	unpurged = cmp.Or(unpurged, er.node.restorer.PurgeLeftovers(ctx))
 	// A base that has replaced this one meanwhile may have missed the entries of the ledger.
-	if n.wasReplaced(sch) {
+	if er.node.wasReplaced(sch) {
 		return errReplaced
 	}
 	// No purge reaches the disk of a node that is down, or a diverged replica that was moved aside.
-	onDownNodes := n.notErasedFrom(n.member.NodesDown())
-	inDiverged := n.member.NotErasedAside(ctx, purged)
+	onDownNodes := er.notErasedFrom(er.node.member.NodesDown())
+	inDiverged := er.node.member.NotErasedAside(ctx, purged)
 	return cmp.Or(unrecorded, inCatalog, stale, unpurged, onDownNodes, inDiverged)
 }
 
 // eraseReused keeps the old messages, rows and backups of an erased person from coming back under ids that others have taken.
-func (n *Node) eraseReused(ctx context.Context, sch *schema.Schema, heldUntil map[string]int64) error {
+func (er *eraser) eraseReused(ctx context.Context, sch *schema.Schema, heldUntil map[string]int64) error {
 	if len(heldUntil) == 0 {
 		return nil
 	}
@@ -168,17 +177,17 @@ func (n *Node) eraseReused(ctx context.Context, sch *schema.Schema, heldUntil ma
 		tombstones.Keys = append(tombstones.Keys, change.TombstoneKey([]byte(id)))
 		tombstones.Times = append(tombstones.Times, until)
 	}
-	_, err := n.Write(ctx, sch, &change.Change{Parts: []change.Part{tombstones}}, Batch{})
-	return cmp.Or(err, n.backups.RecordReused(ctx, sch, heldUntil))
+	_, err := er.node.Write(ctx, sch, &change.Change{Parts: []change.Part{tombstones}}, Batch{})
+	return cmp.Or(err, er.node.backups.RecordReused(ctx, sch, heldUntil))
 }
 
 // eraseFromSystemBase deletes the last rows that name a person, and cleans the shards of the system base.
-func (n *Node) eraseFromSystemBase(ctx context.Context, sch *schema.Schema, e erasure) error {
-	system := n.cat.Annex(sch.Base)
+func (er *eraser) eraseFromSystemBase(ctx context.Context, sch *schema.Schema, e erasure) error {
+	system := er.node.cat.Annex(sch.Base)
 	if system == nil {
 		return fsm.ErrBaseDropped
 	}
-	if err := n.backups.RecordErasure(ctx, system, e.IDs); err != nil {
+	if err := er.node.backups.RecordErasure(ctx, system, e.IDs); err != nil {
 		return err
 	}
 	for page := range slices.Chunk(e.SystemRows, erasedIDsPerCommand) {
@@ -186,11 +195,11 @@ func (n *Node) eraseFromSystemBase(ctx context.Context, sch *schema.Schema, e er
 		for _, id := range page {
 			rows.IDs.AppendString(id)
 		}
-		if _, err := n.Write(ctx, system, &change.Change{Parts: []change.Part{rows}}, Batch{}); err != nil {
+		if _, err := er.node.Write(ctx, system, &change.Change{Parts: []change.Part{rows}}, Batch{}); err != nil {
 			return err
 		}
 	}
-	return n.ForgetTexts(ctx, system)
+	return er.node.ForgetTexts(ctx, system)
 }
 
 // erasedIDsPerCommand keeps a command small.
@@ -198,21 +207,21 @@ const erasedIDsPerCommand = 4096
 
 // eraseFromBoundaries renews the boundaries of all live segments of a base. One that cannot be renewed only loses the ids of the
 // contacts. Its segment is stalled then, which does not fail the erasure.
-func (n *Node) eraseFromBoundaries(ctx context.Context, sch *schema.Schema, ids [][]byte) error {
+func (er *eraser) eraseFromBoundaries(ctx context.Context, sch *schema.Schema, ids [][]byte) error {
 	renewing := ctx
 	if end, limited := ctx.Deadline(); limited { // a refresh may fail by taking too long
 		var cancel context.CancelFunc
 		renewing, cancel = context.WithTimeout(ctx, time.Until(end)/2)
 		defer cancel()
 	}
-	if n.RefreshLive(renewing, sch) == nil {
+	if er.node.RefreshLive(renewing, sch) == nil {
 		return nil
 	}
 	// Some refresh has failed. The lock keeps boundaries that were found before the deletion from arriving after the clean ones.
-	n.live.renewing.Lock(sch.Base)
-	defer n.live.renewing.Unlock(sch.Base)
-	sch = n.newest(sch)
-	d, err := n.live.definitionsOf(ctx, sch)
+	er.node.live.renewing.Lock(sch.Base)
+	defer er.node.live.renewing.Unlock(sch.Base)
+	sch = er.node.newest(sch)
+	d, err := er.node.live.definitionsOf(ctx, sch)
 	if err != nil {
 		return err
 	}
@@ -220,20 +229,20 @@ func (n *Node) eraseFromBoundaries(ctx context.Context, sch *schema.Schema, ids 
 	for _, id := range ids {
 		contacts = append(contacts, string(id))
 	}
-	src := n.live.liveSource(ctx, sch)
+	src := er.node.live.liveSource(ctx, sch)
 	// A search that fails for the segment's own sake returns nothing, and Without then edits the old boundary.
 	src.Find = func(q *plan.Query) ([]byte, error) {
-		found, err := n.findBoundaries(ctx, q, sch)
+		found, err := er.node.findBoundaries(ctx, q, sch)
 		if err == nil || ctx.Err() != nil || refusal(err).Code == diag.Unavailable {
 			return found, err
 		}
-		n.cfg.Logger.Warn("a boundary of a live segment loses the ids of erased contacts, but may keep values of theirs until its next refresh", "base", sch.Name, "err", stall.Text(err))
+		er.node.cfg.Logger.Warn("a boundary of a live segment loses the ids of erased contacts, but may keep values of theirs until its next refresh", "base", sch.Name, "err", stall.Text(err))
 		return nil, nil
 	}
 	for _, seg := range d.Relative() {
 		r, err := d.Without(seg, contacts, src)
 		if err == nil {
-			err = n.live.syncLive(ctx, sch, &r)
+			err = er.node.live.syncLive(ctx, sch, &r)
 		}
 		if err != nil {
 			return err
@@ -244,15 +253,15 @@ func (n *Node) eraseFromBoundaries(ctx context.Context, sch *schema.Schema, ids 
 
 // liveStateOfBase returns the newest Version among the groups of a base, and whether any HadBoundaries. It waits for a CREATE that is
 // finding some.
-func (n *Node) liveStateOfBase(ctx context.Context, sch *schema.Schema) (all liveState, _ error) {
-	n.schemas.ddl.Lock(sch.Base)
-	defer n.schemas.ddl.Unlock(sch.Base)
-	known, err := n.live.definitionsOf(ctx, sch)
+func (er *eraser) liveStateOfBase(ctx context.Context, sch *schema.Schema) (all liveState, _ error) {
+	er.node.schemas.ddl.Lock(sch.Base)
+	defer er.node.schemas.ddl.Unlock(sch.Base)
+	known, err := er.node.live.definitionsOf(ctx, sch)
 	if err != nil {
 		return all, err
 	}
 	for _, id := range groupsOfBase(sch) {
-		st, err := n.live.liveStateOf(ctx, id, sch.Base, known)
+		st, err := er.node.live.liveStateOf(ctx, id, sch.Base, known)
 		all.Version = max(all.Version, st.Version)
 		all.HadBoundaries = st.HadBoundaries
 		if err != nil || st.HadBoundaries {
@@ -262,15 +271,15 @@ func (n *Node) liveStateOfBase(ctx context.Context, sch *schema.Schema) (all liv
 	return all, nil
 }
 
-func (n *Node) eraseShard(ctx context.Context, g *dataGroup, e erasure) error {
+func (er *eraser) eraseShard(ctx context.Context, g *dataGroup, e erasure) error {
 	base := e.Schema.Base
 	// A deleted contact's events stay until maintenance sweeps them, and keep their texts in use until then.
-	if _, err := n.maintain(ctx, shardRef{g, base}); err != nil {
+	if _, err := er.node.maintain(ctx, shardRef{g, base}); err != nil {
 		return err
 	}
 	// Forget drops the dictionary texts that nothing uses any more.
 	done, err := settle(g.Propose(ctx, housekeeping(base, &change.Forget{})))
-	n.follow(g, base, done)
+	er.node.follow(g, base, done)
 	if err == nil && g.sm.Live(base) != nil {
 		_, err = settle(g.Propose(ctx, fsm.LiveProposal(base, live.Erase(e.IDs))))
 	}
@@ -278,22 +287,22 @@ func (n *Node) eraseShard(ctx context.Context, g *dataGroup, e erasure) error {
 }
 
 // purgeLog has all replicas of a group that this node leads drop their logs and older images.
-func (n *Node) purgeLog(ctx context.Context, g *replica.Group) error {
+func (er *eraser) purgeLog(ctx context.Context, g *replica.Group) error {
 	err := g.CutLog(ctx)
 	var pending *replica.CutPendingError
 	if !errors.As(err, &pending) {
 		return err
 	}
-	return n.notErasedFrom(pending.Nodes)
+	return er.notErasedFrom(pending.Nodes)
 }
 
-func (n *Node) notErasedFrom(nodes []string) error {
+func (er *eraser) notErasedFrom(nodes []string) error {
 	if len(nodes) == 0 {
 		return nil
 	}
 	var names []string
 	for _, node := range nodes {
-		names = append(names, n.member.NameOf(node))
+		names = append(names, er.node.member.NameOf(node))
 	}
 	return diag.New(diag.Unavailable, diag.Span{}, "the contacts are deleted, but not yet erased from the disk of %s", listing.Names(names)).
 		WithHint("a node erases them by itself when it is back; wipe the disk of one that will not come back")

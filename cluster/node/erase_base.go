@@ -40,7 +40,7 @@ func (n *Node) EraseBase(ctx context.Context, name string) error {
 	}
 	unrecorded = cmp.Or(unrecorded, n.restorer.AbortAbandoned(ctx))
 	_, err = purgeDroppedCall.Call(ctx, n.router, none{})
-	err = cmp.Or(err, unrecorded, n.notErasedFrom(n.member.NodesDown()), n.member.NotErasedAside(ctx, groupsOfBase(sch)))
+	err = cmp.Or(err, unrecorded, n.eraser.notErasedFrom(n.member.NodesDown()), n.member.NotErasedAside(ctx, groupsOfBase(sch)))
 	if err != nil {
 		return diag.New(diag.Unavailable, diag.Span{}, "the base is dropped, but not yet erased from every disk (%s)", refusal(err).Msg).
 			WithHint("do not repeat it: the purge goes on by itself; wipe the disk of a node that will not come back").Because(diag.OutcomeUnknown)
@@ -49,21 +49,21 @@ func (n *Node) EraseBase(ctx context.Context, name string) error {
 }
 
 // purgeDropped removes all dropped bases from the logs and images. It runs on the catalog's leader.
-func (n *Node) purgeDropped(ctx context.Context) error {
+func (er *eraser) purgeDropped(ctx context.Context) error {
 	var purged []schema.BaseID
 	var groups []groupID
-	for _, d := range n.cat.Unpurged() {
+	for _, d := range er.node.cat.Unpurged() {
 		of := rpc.AllGroups[d.First:][:d.Spread]
 		// The node that dropped the base may have failed before it had told the groups.
 		for _, base := range []schema.BaseID{d.Base, d.System} {
 			if base == 0 {
 				continue
 			}
-			if _, err := n.everyGroup(ctx, of, writeRequest{Base: base}, &change.DropBase{}); err != nil {
+			if _, err := er.node.everyGroup(ctx, of, writeRequest{Base: base}, &change.DropBase{}); err != nil {
 				return err
 			}
 		}
-		n.live.bases.Delete(d.Base)
+		er.node.live.bases.Delete(d.Base)
 		purged = append(purged, d.Base)
 		groups = append(groups, of...)
 	}
@@ -72,30 +72,30 @@ func (n *Node) purgeDropped(ctx context.Context) error {
 	}
 	slices.Sort(groups)
 	unpurged := forGroups(slices.Compact(groups), func(_ int, id groupID) error {
-		_, err := purgeLogCall.Call(ctx, n.router, id, none{})
+		_, err := purgeLogCall.Call(ctx, er.node.router, id, none{})
 		return err
 	})
-	if err := cmp.Or(unpurged, n.purgeLog(ctx, n.meta)); err != nil {
+	if err := cmp.Or(unpurged, er.purgeLog(ctx, er.node.meta)); err != nil {
 		return err
 	}
-	_, err := n.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpNoteErasure, Erasure: &catalog.ErasureChange{Purged: purged}})
+	_, err := er.node.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpNoteErasure, Erasure: &catalog.ErasureChange{Purged: purged}})
 	return err
 }
 
 // purgeAfterDrops runs while this node leads the catalog.
-func (n *Node) purgeAfterDrops(ctx context.Context) {
-	since := n.cfg.Elapsed()
+func (er *eraser) purgeAfterDrops(ctx context.Context) {
+	since := er.node.cfg.Elapsed()
 	pause := purgeDroppedAfter
-	for n.sleep(ctx, time.Second) == nil {
-		if len(n.cat.Unpurged()) == 0 {
-			since = n.cfg.Elapsed()
+	for er.node.sleep(ctx, time.Second) == nil {
+		if len(er.node.cat.Unpurged()) == 0 {
+			since = er.node.cfg.Elapsed()
 			pause = purgeDroppedAfter
-		} else if n.cfg.Elapsed()-since >= pause {
-			if err := n.purgeDropped(ctx); err != nil && ctx.Err() == nil {
-				n.cfg.Logger.Warn("dropped bases are not yet purged from every disk; it is tried again", "err", err)
+		} else if er.node.cfg.Elapsed()-since >= pause {
+			if err := er.purgeDropped(ctx); err != nil && ctx.Err() == nil {
+				er.node.cfg.Logger.Warn("dropped bases are not yet purged from every disk; it is tried again", "err", err)
 				pause = min(2*pause, longestPurgePause)
 			}
-			since = n.cfg.Elapsed()
+			since = er.node.cfg.Elapsed()
 		}
 	}
 }

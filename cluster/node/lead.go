@@ -67,7 +67,7 @@ func (n *Node) leadCatalog(ctx context.Context) {
 	var loops sync.WaitGroup
 	defer loops.Wait()
 	loops.Go(func() { n.delivery.Lead(ctx) })
-	loops.Go(func() { n.purgeAfterDrops(ctx) })
+	loops.Go(func() { n.eraser.purgeAfterDrops(ctx) })
 	if n.network != nil {
 		loops.Go(func() { n.member.Reconcile(ctx) })
 	}

@@ -49,7 +49,6 @@ type liveSegments struct {
 	node            *Node
 	cache           live.Cache
 	bases           sync.Map // of *liveBase, by schema.BaseID
-	purgedVersions  sync.Map // by schema.BaseID: the liveState.Version at which an erasure on this node last purged all groups
 	sleepers        watch.Sleepers
 	timelines       history.Cache
 	conditions      contactsets.Cache

@@ -148,6 +148,7 @@ type Node struct {
 	// Each part has one job and owns its state. Those in other packages reach the node through host.
 	schemas     schemaChanger
 	live        liveSegments
+	eraser      eraser
 	maintenance *maintenance
 	due         baseQueues
 	delivery    *delivery.Manager
@@ -225,6 +226,7 @@ func newNode(cfg Config) *Node {
 	n.results = cache.NewStore(n.alloc, cfg.Leaves)
 	n.schemas.node = n
 	n.live.node = n
+	n.eraser.node = n
 	n.live.stalls = stall.NewTracker(n.cat, host{n}, cfg.Logger)
 	return n
 }

@@ -52,7 +52,7 @@ func (n *Node) serveCalls() {
 	n.serveWrites()
 	n.schemas.serve()
 	n.live.serve()
-	n.serveErasures()
+	n.eraser.serve()
 	n.serveFeeds()
 
 	n.member.HandleCalls()

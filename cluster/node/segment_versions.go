@@ -46,10 +46,10 @@ func (n *Node) DropVersionsQuoting(ctx context.Context, base schema.BaseID, text
 }
 
 // eraseFromVersions drops the earlier versions that quote the id of an erased contact. It runs on the catalog's leader.
-func (n *Node) eraseFromVersions(ctx context.Context, sch *schema.Schema, ids [][]byte) error {
+func (er *eraser) eraseFromVersions(ctx context.Context, sch *schema.Schema, ids [][]byte) error {
 	contacts := make([]string, len(ids))
 	for i, id := range ids {
 		contacts[i] = string(id)
 	}
-	return n.DropVersionsQuoting(ctx, sch.Base, contacts)
+	return er.node.DropVersionsQuoting(ctx, sch.Base, contacts)
 }
