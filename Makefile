@@ -35,12 +35,20 @@ race modules bench-peers: export CGO_ENABLED := 1
 RARE_GC := '-toolexec=env GOGC=off GOMEMLIMIT=1500MiB'
 
 ##@ Build
-.PHONY: build demo help site generate zones clean
+.PHONY: build build-console build-packages demo help site generate zones clean
 
 build:            ## builds ./muster, static and stripped; includes the web console if that can be built
-	@$(MAKE) -s console 2>/dev/null || echo "The web console is left out: it needs Node 20 or newer and npm's registry; make console says what is missing."
 	@test -e muster || echo "compiling Muster; the first time takes some minutes"
+	@$(MAKE) --no-print-directory -j2 build-console build-packages
 	$(GO) build -ldflags='-s -w -X main.commit=$(COMMIT)$(if $(AS_VERSION), -X main.version=$(AS_VERSION))' -o '$(PROGRAM)' ./cmd/muster
+
+build-console:    ## a step of build: the web console, or a note that it is left out
+	@$(MAKE) -s console 2>/dev/null || echo "The web console is left out: it needs Node 20 or newer and npm's registry; make console says what is missing."
+
+# With -e, go list does not mind that the embedded files are being written.
+build-packages:   ## a step of build: compiles the packages that need not wait for the console
+	@$(GO) list -e -deps -f '{{if not .Standard}}{{.ImportPath}} {{.Deps}}{{end}}' ./cmd/muster | \
+	awk '!/cluster\/httpd\/console/ { print $$1 }' | xargs $(GO) build
 
 demo: build       ## builds Muster and opens a shell on a sample shop; without a terminal, runs five queries
 	./muster demo
