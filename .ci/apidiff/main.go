@@ -22,9 +22,18 @@ const (
 	forTests = "query/fastpath"
 )
 
-// accepted are the breaks that were made on purpose. The page tells users of each.
+// accepted are the breaks that were made on purpose. The changelog tells users of each.
 var accepted = []string{
 	"query/ast: ShowSegmentsOf: old is comparable, new is not",
+
+	// This package is not public, but api.Service.Sources returns its Writer.
+	"cluster/source: (*Writer).AdoptRefusals: removed",
+	"cluster/source: (*Writer).Attempt: removed",
+	"cluster/source: (*Writer).EraseNow: removed",
+	"cluster/source: (*Writer).FenceContact: removed",
+	"cluster/source: (*Writer).Merged: removed",
+	"cluster/source: (*Writer).NoteMerge: removed",
+	"cluster/source: Forgotten.DeletedIDs: removed",
 }
 
 func main() {
