@@ -23,8 +23,15 @@ func GroupTable(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query,
 	if q.Input != nil {
 		return groupSubtree(ctx, pool, shards, q, sch)
 	}
-	t := groupTables{newTable: func() *aggregate.Table { return aggregate.New(q, answer.GroupBudgetOf(q)) }}
+	t := groupTables{newTable: func() *aggregate.Table {
+		table := aggregate.New(q, answer.GroupBudgetOf(q))
+		table.AllowDeferral()
+		return table
+	}}
 	err := t.fill(ctx, pool, len(shards), func(ctx context.Context, i int, table *aggregate.Table) error {
+		if err := table.BoundDeferral(); err != nil {
+			return err
+		}
 		return shards[i].GroupInto(ctx, q, sch, table)
 	})
 	if err != nil {

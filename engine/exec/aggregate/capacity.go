@@ -1,29 +1,17 @@
 package aggregate
 
-import "math/bits"
+import (
+	"math/bits"
 
-// doublingLimit is the capacity from which on arrays grow by a quarter. Doubling them would leave up to half of a budget unused.
-const doublingLimit = 1 << 22
-
-// capacityFor returns the capacity of an array of n elements. It depends on n alone, so that memory can be reserved before it is
-// allocated.
-func capacityFor(n int) int {
-	if n <= 1 {
-		return n
-	}
-	capacity := min(1<<bits.Len(uint(n-1)), doublingLimit)
-	for capacity < n {
-		capacity += capacity / 4
-	}
-	return capacity
-}
+	"github.com/musterdb/muster/engine/exec/internal/hashtable"
+)
 
 // withCapacity returns s with a capacity of at least n.
 func withCapacity[T any](s []T, n int) []T {
 	if n <= cap(s) {
 		return s
 	}
-	out := make([]T, len(s), capacityFor(n))
+	out := make([]T, len(s), hashtable.CapacityFor(n))
 	copy(out, s)
 	return out
 }

@@ -1,6 +1,9 @@
 package aggregate
 
-import "github.com/musterdb/muster/engine/internal/recycle"
+import (
+	"github.com/musterdb/muster/engine/exec/internal/hashtable"
+	"github.com/musterdb/muster/engine/internal/recycle"
+)
 
 // NewChunkTable returns an empty table for the groups of one chunk, to be merged into t. The query must group by the contact
 // and at least one other term. The caller must release and recycle the table.
@@ -13,9 +16,7 @@ func (t *Table) NewChunkTable(coded []bool) (*Table, error) {
 	chunk.coded = coded
 
 	// Chunks have similar group counts, so presize for the previous chunk's.
-	last := len(chunk.pairs) - 1
-	chunk.pairs[last].expected = t.chunkGroups
-	if err := chunk.reservePairs(last, t.chunkGroups); err != nil {
+	if err := chunk.keys.Expect(chunk.memory(), len(t.terms), t.chunkGroups); err != nil {
 		return chunk, err
 	}
 	return chunk, chunk.reserveSlots(t.chunkGroups)
@@ -33,17 +34,15 @@ func (t *Table) recordChunkSize(chunk *Table) {
 // Expect makes room for factor times as many groups as the table has, which spares copying them while it grows. It does nothing unless
 // each chunk brings new groups that all stay, or if the estimate would take more than a quarter of the budget.
 func (t *Table) Expect(factor int) error {
-	if t.contact < 0 || len(t.pairs) == 0 || t.query.Limit >= 0 || t.query.Having != nil {
+	if t.contact < 0 || len(t.terms) == 1 || t.query.Limit >= 0 || t.query.Having != nil {
 		return nil
 	}
 	groups := t.Len() * factor
-	if int64(capacityFor(groups))*(t.bytesPerSlot+8*int64(len(t.pairs))) > t.budget/4 {
+	if int64(hashtable.CapacityFor(groups))*(t.bytesPerSlot+4*int64(len(t.terms))) > t.budget/4 {
 		return nil
 	}
-	for i := range t.pairs {
-		if err := t.reservePairs(i, groups); err != nil {
-			return err
-		}
+	if err := t.keys.Expect(t.memory(), len(t.terms), groups); err != nil {
+		return err
 	}
 	if ids := &t.terms[t.contact].integers; *ids != nil {
 		enlarge(ids, len(*ids)*factor)

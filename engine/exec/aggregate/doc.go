@@ -1,4 +1,4 @@
-// Package aggregate owns the hash table of GROUP BY: it maps keys to groups, keeps each group's aggregate states, and
+// Package aggregate owns the table of GROUP BY: it maps keys to groups, keeps each group's aggregate states, and
 // serialises and merges them. It does not read rows (package groupby does) or order the result (package answer does).
 //
 // # Terms
@@ -13,7 +13,7 @@
 //
 //  1. The caller interns each term's values for a batch of rows (term.go). Each term has its own table, of words or of
 //     texts.
-//  2. [Table.Slots] combines the ordinals pairwise into slots (slots.go). No byte key is built for a row.
+//  2. [Table.Slots] maps the ordinals of all terms to a slot, by one look-up in a hashtable.Table.
 //  3. The caller adds each aggregate's input to these slots (bulk.go). An aggregator holds the states of one aggregate.
 //  4. Tables of one process are combined by [Table.MergeTable]. Between nodes they travel as Arrow records: see [Table.Send]
 //     and [Table.Merge].
@@ -25,6 +25,7 @@
 //     too.
 //   - A result does not depend on the order of adding or merging. Sums have spare bits, and overflow is checked only at the
 //     end.
+//   - A group has one slot, except between [Table.AllowDeferral] and [Table.Complete].
 //   - Memory is charged to a budget, beyond which adding fails with a diag.Limit. Methods of aggregators return their growth
 //     in bytes for that purpose.
 //   - Hash tables are probed in batches, so that cache misses overlap. They hold no pointers except to pages of text.

@@ -6,7 +6,10 @@ import "slices"
 func (t *Table) MergeTable(other *Table) error {
 	defer other.Release()
 	defer other.Recycle()
-	if err := other.Complete(); err != nil {
+	if err := other.compactLogs(); err != nil {
+		return err
+	}
+	if err := t.boundDeferral(other.used); err != nil {
 		return err
 	}
 	j, err := newTableMerger(t, other, nil)
@@ -142,7 +145,7 @@ func (j *tableMerger) add(from []int32) error {
 		}
 	}
 	findSlots := t.Slots
-	if t.contact >= 0 && len(t.pairs) > 0 {
+	if t.contact >= 0 && len(t.terms) > 1 {
 		// All rows of a contact are in one chunk of one shard. So these groups are new, and nobody will look for them again.
 		findSlots = t.newSlots
 	}
@@ -185,7 +188,7 @@ func (j *tableMerger) translate(term int, ordinals, old []int32) error {
 		case values.isText():
 			err = batch.addText(i, values.texts().text(ordinal))
 		default:
-			batch.addWord(i, values.words.words[ordinal])
+			batch.addWord(i, values.word(ordinal))
 		}
 		if err != nil {
 			return err

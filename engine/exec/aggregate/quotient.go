@@ -1,8 +1,9 @@
 package aggregate
 
 import (
-	"math"
+	"slices"
 
+	"github.com/musterdb/muster/engine/exec/internal/hashtable"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scalar/exact"
 )
@@ -10,16 +11,18 @@ import (
 // Quotients adds quotients to one sum or avg of a table. It adds up the numerators of each slot and denominator, so that a fraction is
 // made once for each of these and not for each row. The zero value is ready.
 type Quotients struct {
-	places WordTable // maps (slot, denominator) to an index in parts
+	places hashtable.Table[int64] // maps (slot, denominator) to an index in parts
 	parts  []quotientPart
 	scale  uint8
+
+	// Scratch for one batch.
+	slots, dens []int64
+	found       []int32
 }
 
 type quotientPart struct {
-	sum  exact.Int128
-	n    uint64
-	den  int64
-	slot int32
+	sum exact.Int128
+	n   uint64
 }
 
 // maxQuotientParts is the number of parts that triggers a flush: 4 MiB with their index.
@@ -34,40 +37,53 @@ func (q *Quotients) Add(t *Table, i int, slots []int32, nums, dens []int64, scal
 		}
 		q.scale = scale
 	}
-	for _, row := range rows {
-		if len(q.parts) == maxQuotientParts {
+	for batch := range slices.Chunk(rows, ProbeBatch) {
+		if len(q.parts)+len(batch) > maxQuotientParts {
 			if err := q.Flush(t, i); err != nil {
 				return err
 			}
 		}
-		var position int32
-		if dens[row] > math.MaxUint32 { // too large to pack with the slot, so it gets its own part
-			position = q.places.appendUnindexed(0)
-		} else {
-			position = q.places.internOne(int64(slots[row])<<32 | dens[row])
+		if err := q.addBatch(slots, nums, dens, batch); err != nil {
+			return err
 		}
-		if int(position) == len(q.parts) {
-			q.parts = append(q.parts, quotientPart{slot: slots[row], den: dens[row]})
-		}
-		q.parts[position].n++
-		q.parts[position].sum.AddInt64(nums[row])
+	}
+	return nil
+}
+
+func (q *Quotients) addBatch(slots []int32, nums, dens []int64, rows []uint32) error {
+	q.slots = extended(q.slots[:0], len(rows))
+	q.dens = extended(q.dens[:0], len(rows))
+	q.found = extended(q.found[:0], len(rows))
+	for k, row := range rows {
+		q.slots[k] = int64(slots[row])
+		q.dens[k] = dens[row]
+	}
+	if err := q.places.Intern(hashtable.Memory{Spare: 1 << 20}, q.found, [][]int64{q.slots, q.dens}, firstRows[:len(rows)], nil); err != nil {
+		return err
+	}
+	resize(&q.parts, q.places.Len())
+	for k, row := range rows {
+		part := &q.parts[q.found[k]]
+		part.n++
+		part.sum.AddInt64(nums[row])
 	}
 	return nil
 }
 
 // Flush adds the buffered sums to aggregate i of the table.
 func (q *Quotients) Flush(t *Table, i int) error {
-	for _, p := range q.parts {
-		x, err := exact.Ratio(p.sum, exact.Int(p.den), q.scale)
+	for k, p := range q.parts {
+		slot, den := int32(q.places.Column(0)[k]), q.places.Column(1)[k]
+		x, err := exact.Ratio(p.sum, exact.Int(den), q.scale)
 		if err != nil {
 			return err
 		}
-		t.AddSum(i, p.slot, p.n-1, 0) // Add counts one
-		if err := t.Add(i, p.slot, scalar.Number(x)); err != nil {
+		t.AddSum(i, slot, p.n-1, 0) // Add counts one
+		if err := t.Add(i, slot, scalar.Number(x)); err != nil {
 			return err
 		}
 	}
-	q.places = WordTable{}
+	q.places.Clear()
 	q.parts = q.parts[:0]
 	return nil
 }

@@ -1,6 +1,9 @@
 package aggregate
 
-import "github.com/musterdb/muster/engine/internal/recycle"
+import (
+	"github.com/musterdb/muster/engine/exec/internal/hashtable"
+	"github.com/musterdb/muster/engine/internal/recycle"
+)
 
 // enlarge gives *s capacity for n elements, and recycles the old array. T must have no pointers, and nothing else may refer
 // to the array. The new capacity is not zeroed.
@@ -8,7 +11,7 @@ func enlarge[T any](s *[]T, n int) {
 	if n <= cap(*s) {
 		return
 	}
-	larger := recycle.Dirty[T](capacityFor(n))[:len(*s)]
+	larger := recycle.Dirty[T](hashtable.CapacityFor(n))[:len(*s)]
 	copy(larger, *s)
 	recycle.Free(s)
 	*s = larger
@@ -26,28 +29,23 @@ func resize[T any](s *[]T, n int) {
 // Recycle hands the table's arrays to later tables. Neither the table nor what it has returned of them may be used afterwards.
 func (t *Table) Recycle() {
 	for _, agg := range t.aggregators {
-		if log := wordLogOf(agg); log != nil {
-			log.recycle()
-		}
-		switch y := agg.(type) {
-		case *count:
-			recycle.Free(&y.n)
-		case *sum:
-			recycle.Free(&y.states)
-		}
+		recycleStates(agg)
 	}
-	for i := range t.pairs {
-		t.pairs[i].recycle()
-		recycle.Free(&t.pairs[i].grid)
-	}
+	t.keys.Free()
 	for i := range t.terms {
 		recycle.Free(&t.terms[i].integers)
-		t.terms[i].words.recycle()
+		t.terms[i].words.Free()
 	}
 }
 
-func (t *WordTable) recycle() {
-	recycle.Free(&t.words)
-	recycle.Free(&t.index)
-	recycle.Free(&t.window)
+func recycleStates(agg aggregator) {
+	if log := wordLogOf(agg); log != nil {
+		log.recycle()
+	}
+	switch y := agg.(type) {
+	case *count:
+		recycle.Free(&y.n)
+	case *sum:
+		recycle.Free(&y.states)
+	}
 }

@@ -181,7 +181,7 @@ func (t *Table) ValueWords(term int, slots []int32, out *Column) bool {
 		if v.isBoxed(ordinal) {
 			return false
 		}
-		out.add(v.words.words[ordinal], ordinal == v.null)
+		out.add(v.word(ordinal), ordinal == v.null)
 	}
 	return true
 }

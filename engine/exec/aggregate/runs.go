@@ -6,8 +6,8 @@ import (
 	"github.com/musterdb/muster/storage/kernel"
 )
 
-// The lines of an order and the views of a session are neighbours, so keys often come in runs. Only the first row of a run is looked
-// up. Where a run ends is unpredictable, so no loop here has a branch on that.
+// The lines of an order and the views of a session are neighbours, so keys often come in runs. Only the first row of a run is
+// kept. Where a run ends is unpredictable, so no loop here has a branch on that.
 
 // runStarts has a bit for each row of a batch that differs from the one before it, and for the first.
 type runStarts [ProbeBatch / 64]uint64
@@ -48,23 +48,6 @@ func (s *runStarts) heads(buf *[ProbeBatch]uint32, rows []uint32) []uint32 {
 		}
 	}
 	return buf[:n]
-}
-
-// broadcast copies the ordinal of each run's first row to the other rows of the run.
-func (s *runStarts) broadcast(ordinals []int32, heads, rows []uint32) {
-	var ofRun [ProbeBatch]int32
-	for i, row := range heads {
-		ofRun[i] = ordinals[row]
-	}
-	run := uint64(ProbeBatch - 1)
-	for from := 0; from < len(rows); from += 64 {
-		word := s[from>>6]
-		for _, row := range rows[from:min(from+64, len(rows))] {
-			run += word & 1
-			word >>= 1
-			ordinals[row] = ofRun[run%ProbeBatch]
-		}
-	}
 }
 
 // DropRepeats removes most rows that repeat the slot and value of their predecessor, from at most ProbeBatch rows. It

@@ -2,13 +2,7 @@ package aggregate
 
 import "slices"
 
-// A multi-column key is interned as a chain of pairs, each packed into 64 bits. Table.pairs[0] interns the ordinals of the
-// first two terms. Table.pairs[i] interns an ordinal of pairs[i-1] with the ordinal of term i+1. The ordinals of the last
-// table are the slots.
-
-func packPair(first, second int32) int64 { return int64(first)<<32 | int64(second) }
-
-// Slots finds or creates the group of each row, given ordinals[term][row]. It returns the slots by row, in slots or in one
+// Slots finds or creates the group of each of some ascending rows, given ordinals[term][row]. It returns the slots by row, in slots or in one
 // of the input slices.
 func (t *Table) Slots(slots []int32, ordinals [][]int32, rows []uint32) ([]int32, error) {
 	switch len(ordinals) {
@@ -19,67 +13,21 @@ func (t *Table) Slots(slots []int32, ordinals [][]int32, rows []uint32) ([]int32
 	case 1:
 		return ordinals[0], nil
 	}
-	var buf [ProbeBatch]uint32
-	for batch := range slices.Chunk(rows, ProbeBatch) {
-		var starts runStarts
-		heads := batch
-		// If every term comes in runs, only the first row of each run is looked up.
-		if !slices.ContainsFunc(ordinals, func(ofTerm []int32) bool { return !hasRuns(ofTerm, batch) }) {
-			for _, ofTerm := range ordinals {
-				markChanges(&starts, ofTerm, batch)
-			}
-			heads = starts.heads(&buf, batch)
-		}
-		if err := t.combine(slots, ordinals, heads); err != nil {
-			return nil, err
-		}
-		if len(heads) < len(batch) {
-			starts.broadcast(slots, heads, batch)
-		}
+	if t.defers() {
+		return t.newSlots(slots, ordinals, rows)
 	}
-	return slots, nil
+	before := t.keys.Len()
+	if err := t.keys.Intern(t.memory(), slots, ordinals, rows, nil); err != nil {
+		return nil, err
+	}
+	t.sample(len(rows), t.keys.Len()-before)
+	return slots, t.growSlots()
 }
 
-// combine is Slots of at most ProbeBatch rows, in a table of two or more terms.
-func (t *Table) combine(slots []int32, ordinals [][]int32, rows []uint32) error {
-	var packed [ProbeBatch]int64
-	var prefixes [ProbeBatch]int32
-	for i, second := range ordinals[1:] {
-		if first := ordinals[0]; i == 0 {
-			for k, row := range rows {
-				packed[k] = packPair(first[row], second[row])
-			}
-		} else {
-			for k, row := range rows {
-				packed[k] = packPair(prefixes[k], second[row])
-			}
-		}
-		if err := t.internPairs(i, prefixes[:], packed[:len(rows)]); err != nil {
-			return err
-		}
-	}
-	for k, row := range rows {
-		slots[row] = prefixes[k]
-	}
-	return nil
-}
-
-// newSlots is Slots of at most ProbeBatch rows that are known to be new groups, in a table of two or more terms. Their keys go into
-// no index, so they are not found again.
+// newSlots gives each row a new slot, in a table of two or more terms. Their keys go into no index, so they are not found again.
 func (t *Table) newSlots(slots []int32, ordinals [][]int32, rows []uint32) ([]int32, error) {
-	prefixes := ordinals[0]
-	for i, second := range ordinals[1:] {
-		pairs := &t.pairs[i].WordTable
-		first := pairs.Len()
-		if err := t.reservePairs(i, first+len(rows)); err != nil {
-			return nil, err
-		}
-		pairs.words = pairs.words[:first+len(rows)]
-		for k, row := range rows {
-			pairs.words[first+k] = packPair(prefixes[row], second[row])
-			slots[row] = int32(first + k)
-		}
-		prefixes = slots
+	if err := t.keys.Append(t.memory(), slots, ordinals, rows); err != nil {
+		return nil, err
 	}
 	return slots, t.growSlots()
 }
@@ -207,48 +155,30 @@ func (b *termBatch) flush() error {
 	return err
 }
 
-// ordinalAt returns the ordinal of a term's value in a slot, by walking the chain of pairs backwards.
+// ordinalAt returns the ordinal of a term's value in a slot.
 func (t *Table) ordinalAt(term int, slot int32) int32 {
-	ordinal := slot
-	for i := len(t.pairs) - 1; i >= term; i-- {
-		ordinal = int32(t.pairs[i].words[ordinal] >> 32)
+	if len(t.terms) == 1 {
+		return slot
 	}
-	if term > 0 {
-		ordinal = int32(t.pairs[term-1].words[ordinal])
-	}
-	return ordinal
+	return t.keys.Column(term)[slot]
 }
 
 // ordinalsAt is ordinalAt for many slots.
 func (t *Table) ordinalsAt(term int, slots, ordinals []int32) {
 	ordinals = ordinals[:len(slots)]
-	from := slots
-	for level := len(t.pairs) - 1; level >= term; level-- {
-		pairs := t.pairs[level].words
-		for i, ordinal := range from {
-			ordinals[i] = int32(pairs[ordinal] >> 32)
-		}
-		from = ordinals
-	}
-	if term == 0 {
-		copy(ordinals, from)
+	if len(t.terms) == 1 {
+		copy(ordinals, slots)
 		return
 	}
-	pairs := t.pairs[term-1].words
-	for i, ordinal := range from {
-		ordinals[i] = int32(pairs[ordinal])
+	bySlot := t.keys.Column(term)
+	for i, slot := range slots {
+		ordinals[i] = bySlot[slot]
 	}
 }
 
 // unpack sets ordinals[term] to the ordinal of the value that each term has in a slot.
 func (t *Table) unpack(ordinals []int32, slot int32) {
-	ordinal := slot
-	for i := len(t.pairs) - 1; i >= 0; i-- {
-		pair := t.pairs[i].words[ordinal]
-		ordinals[i+1] = int32(pair)
-		ordinal = int32(pair >> 32)
-	}
-	if len(ordinals) > 0 {
-		ordinals[0] = ordinal
+	for term := range ordinals {
+		ordinals[term] = t.ordinalAt(term, slot)
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"maps"
-	"math"
 	"math/rand/v2"
 	"strconv"
 	"strings"
@@ -20,36 +19,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// TestWordTable holds the numbers of words against a map, beyond the length at which lookups are prefetched.
-func TestWordTable(t *testing.T) {
-	rng := seeded(t)
-	var table WordTable
-	want := map[int64]int32{}
-	for range 400 {
-		words, numbers := make([]int64, rng.IntN(ProbeBatch+1)), make([]int32, ProbeBatch)
-		for i := range words {
-			words[i] = []int64{0, math.MinInt64, rng.Int64N(cachedEntries), rng.Int64N(cachedEntries) << 32}[rng.IntN(4)]
-		}
-		promised := table.Bytes() + table.Growth(len(words))
-		table.Intern(numbers, words, firstRows[:len(words)])
-		if table.Bytes() != promised {
-			t.Fatalf("the table has %d bytes, and %d were reserved", table.Bytes(), promised)
-		}
-		for i, w := range words {
-			if _, ok := want[w]; !ok {
-				want[w] = int32(len(want))
-			}
-			if numbers[i] != want[w] || table.words[numbers[i]] != w {
-				t.Fatalf("word %d has the number %d, want %d", w, numbers[i], want[w])
-			}
-		}
-	}
-	if len(table.index) <= cachedEntries {
-		t.Errorf("the index has only %d entries", len(table.index))
-	}
-}
-
-// TestTextTable is TestWordTable of texts, of which some are longer than a page.
+// TestTextTable holds the numbers of texts against a map. Some are longer than a page.
 func TestTextTable(t *testing.T) {
 	rng := seeded(t)
 	var table textTable

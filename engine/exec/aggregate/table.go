@@ -4,6 +4,7 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/musterdb/muster/engine/exec/internal/hashtable"
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/diag"
@@ -16,16 +17,17 @@ import (
 type Table struct {
 	query   *plan.Query
 	terms   []termValues
-	pairs   []pairTable // combine the ordinals of the terms; see Slots
-	seeded  bool        // without GROUP BY: the single group exists
-	unkeyed int         // how many groups there are if the caller assigns the slots; see Extend
-	contact int         // the first term that is the contact; -1: none
-	coded   []bool      // in a chunk table, the terms for which the caller supplies codes; otherwise nil
-	byKeys  bool        // groups were added by encoded keys, so a contact may occur again
+	keys    hashtable.Table[int32] // with several terms: numbers the combinations of their ordinals
+	seeded  bool                   // without GROUP BY: the single group exists
+	unkeyed int                    // how many groups there are if the caller assigns the slots; see Extend
+	contact int                    // the first term that is the contact; -1: none
+	coded   []bool                 // in a chunk table, the terms for which the caller supplies codes; otherwise nil
+	byKeys  bool                   // groups were added by encoded keys, so a contact may occur again
 
 	// Pruned is how many groups there were after the last attempt to drop some. It is kept for whoever calls Keep.
 	Pruned int
 
+	deferral    deferral
 	chunkGroups int // the size estimate for the next chunk table
 
 	aggregators  []aggregator
@@ -48,7 +50,6 @@ func New(q *plan.Query, budget int64) *Table {
 	t := &Table{
 		query:   q,
 		terms:   make([]termValues, len(q.Group)),
-		pairs:   make([]pairTable, max(0, len(q.Group)-1)),
 		contact: slices.IndexFunc(q.Group, plan.IsContact),
 		budget:  min(budget, maxBudget),
 	}
@@ -99,8 +100,8 @@ func (t *Table) Budget() int64 { return t.budget }
 // Len returns the number of groups.
 func (t *Table) Len() int {
 	switch {
-	case len(t.pairs) > 0:
-		return t.pairs[len(t.pairs)-1].Len()
+	case len(t.terms) > 1:
+		return t.keys.Len()
 	case len(t.terms) > 0:
 		return t.terms[0].len()
 	case t.seeded:
@@ -137,7 +138,7 @@ func (t *Table) reserveSlots(slots int) error {
 	if slots <= t.capacity {
 		return nil
 	}
-	capacity := capacityFor(slots)
+	capacity := hashtable.CapacityFor(slots)
 	if err := t.charge(t.bytesPerSlot * int64(capacity-t.capacity)); err != nil {
 		return err
 	}
@@ -179,6 +180,11 @@ func (t *Table) charge(bytes int64) error {
 	}
 	t.used += bytes
 	return t.checkBudget()
+}
+
+// memory returns the budget of the hash tables.
+func (t *Table) memory() hashtable.Memory {
+	return hashtable.Memory{Charge: t.charge, Spare: t.budget/4 - t.used/2}
 }
 
 func (t *Table) checkBudget() error {

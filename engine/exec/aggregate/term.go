@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/musterdb/muster/engine/exec/internal/hashtable"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
@@ -18,14 +19,14 @@ type termValues struct {
 	typ        plan.Type
 	null       int32     // the ordinal of null; -1 until a row has it
 	textValues textTable // read it through texts
-	words      WordTable
+	words      hashtable.Table[int64]
 	integers   []int64 // replaces textValues while all values are integer ids; otherwise nil
 
 	boxed         []uint64 // a bitmap of the boxed ordinals; trailing zero words are omitted
 	boxedOrdinals []int32  // maps an ordinal of textValues to one of words
 
 	// Memoises a term that is a function of one column: the column's values, and for each the result's ordinal plus 1.
-	inputs    WordTable
+	inputs    hashtable.Table[int64]
 	results   []int32
 	nextInput int32 // the ordinal that follows the most recent input
 }
@@ -38,6 +39,8 @@ func (v *termValues) len() int {
 	}
 	return v.words.Len()
 }
+
+func (v *termValues) word(ordinal int32) int64 { return v.words.Column(0)[ordinal] }
 
 func (v *termValues) isBoxed(ordinal int32) bool {
 	return int(ordinal>>6) < len(v.boxed) && v.boxed[ordinal>>6]>>(ordinal&63)&1 != 0
@@ -54,9 +57,9 @@ func (v *termValues) appendKey(dst []byte, ordinal int32) []byte {
 	case v.isText():
 		return AppendText(dst, v.texts().text(ordinal))
 	case v.isBoxed(ordinal):
-		return append(dst, v.texts().text(int32(v.words.words[ordinal]))...)
+		return append(dst, v.texts().text(int32(v.word(ordinal)))...)
 	}
-	return binary.LittleEndian.AppendUint64(append(dst, v.wordTag()), uint64(v.words.words[ordinal]))
+	return binary.LittleEndian.AppendUint64(append(dst, v.wordTag()), uint64(v.word(ordinal)))
 }
 
 func (v *termValues) result(ordinal int32) (scalar.Value, error) {
@@ -76,7 +79,7 @@ func (v *termValues) result(ordinal int32) (scalar.Value, error) {
 func (t *Table) InternWords(term int, ordinals []int32, words []int64, rows []uint32) error {
 	v := &t.terms[term]
 	if v.typ.Kind != schema.KindFloat {
-		return t.internAll(&v.words, ordinals, words, rows)
+		return t.internAll(v, ordinals, words, rows)
 	}
 	var floats [ProbeBatch]int64
 	var found [ProbeBatch]int32
@@ -84,7 +87,7 @@ func (t *Table) InternWords(term int, ordinals []int32, words []int64, rows []ui
 		for k, row := range batch {
 			floats[k] = int64(math.Float64bits(math.Float64frombits(uint64(words[row])) + 0)) // -0 + 0 is 0
 		}
-		if err := t.internAll(&v.words, found[:], floats[:], firstRows[:len(batch)]); err != nil {
+		if err := t.internAll(v, found[:], floats[:], firstRows[:len(batch)]); err != nil {
 			return err
 		}
 		for k, row := range batch {
@@ -94,13 +97,9 @@ func (t *Table) InternWords(term int, ordinals []int32, words []int64, rows []ui
 	return nil
 }
 
-// internAll calls WordTable.Intern in batches, and charges the growth.
-func (t *Table) internAll(table *WordTable, ordinals []int32, words []int64, rows []uint32) error {
-	for batch := range slices.Chunk(rows, ProbeBatch) {
-		if err := t.charge(table.Growth(len(batch))); err != nil {
-			return err
-		}
-		table.Intern(ordinals, words, batch)
+func (t *Table) internAll(v *termValues, ordinals []int32, words []int64, rows []uint32) error {
+	if err := v.words.Intern(t.memory(), ordinals, [][]int64{words}, rows, nil); err != nil {
+		return err
 	}
 	return t.growSlots()
 }
@@ -129,7 +128,7 @@ func (t *Table) Intern(term int, key []byte) (int32, error) {
 	v := &t.terms[term]
 	v.texts() // integer ids have reserved their texts already
 	before := v.bytes()
-	ordinal, err := v.internOne(key)
+	ordinal, err := v.internOne(t.memory(), key)
 	if err != nil {
 		return 0, err
 	}
@@ -139,27 +138,30 @@ func (t *Table) Intern(term int, key []byte) (int32, error) {
 	return ordinal, t.growSlots()
 }
 
-// bytes returns the memory of the values, excluding the memoised inputs.
+// bytes returns the memory of the values, excluding the hash tables, which charge their own.
 func (v *termValues) bytes() int64 {
-	return v.textValues.bytes() + v.words.Bytes() + 8*int64(cap(v.boxed)) + 4*int64(cap(v.boxedOrdinals))
+	return v.textValues.bytes() + 8*int64(cap(v.boxed)) + 4*int64(cap(v.boxedOrdinals))
 }
 
 // internOne finds or adds a well-formed encoded value.
-func (v *termValues) internOne(key []byte) (int32, error) {
+func (v *termValues) internOne(m hashtable.Memory, key []byte) (int32, error) {
 	switch {
 	case key[0] == tagNull:
-		return v.internNull(), nil
+		return v.internNull(m)
 	case v.isText() && key[0] == tagText:
 		ordinal, _ := v.texts().internOne(textOfKey(key))
 		return ordinal, nil
 	case v.isText():
 		return 0, errCorruptValue
 	case key[0] == v.wordTag():
-		return v.words.internOne(wordOfKey(key)), nil
+		return v.words.InternOne(m, wordOfKey(key))
 	}
 	box, isNew := v.texts().internOne(key)
 	if isNew {
-		ordinal := v.words.appendUnindexed(int64(box))
+		ordinal, err := v.appendUnindexed(m, int64(box))
+		if err != nil {
+			return 0, err
+		}
 		v.boxedOrdinals = append(v.boxedOrdinals, ordinal)
 		v.boxed = extended(v.boxed, int(ordinal>>6)+1)
 		v.boxed[ordinal>>6] |= 1 << (ordinal & 63)
@@ -167,16 +169,23 @@ func (v *termValues) internOne(key []byte) (int32, error) {
 	return v.boxedOrdinals[box], nil
 }
 
-func (v *termValues) internNull() int32 {
+func (v *termValues) internNull(m hashtable.Memory) (_ int32, err error) {
 	switch {
 	case v.null >= 0:
 	case v.isText():
 		v.texts().grow(1)
 		v.null = v.texts().store(nil)
 	default:
-		v.null = v.words.appendUnindexed(0)
+		v.null, err = v.appendUnindexed(m, 0)
 	}
-	return v.null
+	return v.null, err
+}
+
+// appendUnindexed assigns the next ordinal to a word that stands for no value of its own.
+func (v *termValues) appendUnindexed(m hashtable.Memory, word int64) (int32, error) {
+	var ordinal [1]int32
+	err := v.words.Append(m, ordinal[:], [][]int64{{word}}, firstRows[:1])
+	return ordinal[0], err
 }
 
 // InternMemoised returns the ordinal of a term that is a function of one column, for the column value input. It calls key to
@@ -186,10 +195,12 @@ func (t *Table) InternMemoised(term int, input int64, key func() ([]byte, error)
 	const resultBytes = 2 * 4 // while the array doubles
 	// Each shard asks for the same hours or days in the same order, so the input after the last one is tried before the hash index.
 	at := v.nextInput
-	if int(at) >= v.inputs.Len() || v.inputs.words[at] != input {
-		before := v.inputs.Bytes()
-		at = v.inputs.internOne(input)
-		t.used += v.inputs.Bytes() - before
+	if int(at) >= v.inputs.Len() || v.inputs.Column(0)[at] != input {
+		var err error
+		at, err = v.inputs.InternOne(t.memory(), input)
+		if err != nil {
+			return 0, err
+		}
 	}
 	v.nextInput = at + 1
 	if int(at) == len(v.results) {

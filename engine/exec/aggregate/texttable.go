@@ -6,6 +6,8 @@ import (
 	"math/bits"
 
 	"github.com/zeebo/xxh3"
+
+	"github.com/musterdb/muster/engine/exec/internal/hashtable"
 )
 
 // TextBatch holds texts that are interned together. The zero value is empty.
@@ -115,7 +117,7 @@ func (t *textTable) textAt(position uint32) []byte {
 func (t *textTable) growth(n int) int64 {
 	growth := 8 * int64(max(0, indexLength(t.indexed, n)-len(t.index)))
 	if need := len(t.positions) + n; need > cap(t.positions) {
-		growth += 4 * int64(capacityFor(need)-cap(t.positions))
+		growth += 4 * int64(hashtable.CapacityFor(need)-cap(t.positions))
 	}
 	return growth
 }

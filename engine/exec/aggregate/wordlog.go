@@ -261,6 +261,13 @@ func wordLogOf(agg aggregator) *wordLog {
 
 // Complete finishes deferred deduplication, and charges its memory to the budget. More rows may be added afterwards.
 func (t *Table) Complete() error {
+	if err := t.endDeferral(); err != nil {
+		return err
+	}
+	return t.compactLogs()
+}
+
+func (t *Table) compactLogs() error {
 	for i, agg := range t.aggregators {
 		log := wordLogOf(agg)
 		if log == nil {

@@ -79,7 +79,7 @@ func TestDistinctWords(t *testing.T) {
 				want[pair[0]]++
 			}
 			var got Column
-			for slot, key := range all.terms[0].words.words {
+			for slot, key := range all.terms[0].words.Column(0) {
 				for total := range all.aggregators {
 					if !all.ResultWords(total, []int32{int32(slot)}, &got) || got.Words[0] != want[key] {
 						t.Fatalf("%s, %v groups: total %d of group %d is %v, want %d", name, groups, total, key, got.Words, want[key])

@@ -6,6 +6,7 @@ import (
 
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/eval"
+	"github.com/musterdb/muster/engine/exec/internal/hashtable"
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/internal/recycle"
 	"github.com/musterdb/muster/engine/internal/scan"
@@ -21,7 +22,7 @@ type codeCache struct {
 
 	// A dictionary may have far more codes than the statement reads rows. The codes that occur are then interned here first,
 	// and known is indexed by the result.
-	sparse *aggregate.WordTable
+	sparse *hashtable.Table[int64]
 }
 
 // codesPerRow is how many codes a dictionary may have for each row that is read, for an array by code to be cheaper than hashing.
@@ -69,7 +70,7 @@ func (c *codeCache) reset(g *grouper, dict vector.Dictionary) {
 	c.sparse = nil
 	size := dict.Len()
 	if size > max(cheapCodes, codesPerRow*g.prog.rows) || 4*int64(size) > g.cacheBudget()/2 {
-		c.sparse = &aggregate.WordTable{}
+		c.sparse = &hashtable.Table[int64]{}
 	}
 }
 
@@ -102,11 +103,9 @@ func (c *codeCache) extend(g *grouper, codes int) error {
 func (c *codeCache) sparseCodes(g *grouper, v *vector.Vector, rows []uint32) ([]uint32, error) {
 	words := g.w.Ints(v)
 	ordinals := scan.Sized(&g.sparse, v.Len())
-	for batch := range slices.Chunk(rows, aggregate.ProbeBatch) {
-		if err := g.chargeCache(c.sparse.Growth(len(batch))); err != nil {
-			return nil, err
-		}
-		c.sparse.Intern(ordinals, words, batch)
+	memory := hashtable.Memory{Charge: g.chargeCache, Spare: g.cacheBudget() / 8}
+	if err := c.sparse.Intern(memory, ordinals, [][]int64{words}, rows, nil); err != nil {
+		return nil, err
 	}
 	// The grouper's array is needed again if a function of these texts has a cache too.
 	codes := vector.Buffer[uint32](&g.w.Scratch, v.Len())
@@ -162,7 +161,7 @@ func internByCode[C aggregate.Word](g *grouper, known, ordinals []int32, codes [
 		if lookUpCached(known, ordinals, codes, batch) {
 			continue
 		}
-		unknown := aggregate.UnresolvedRows(missBuf, ordinals, batch)
+		unknown := unresolvedRows(missBuf, ordinals, batch)
 		firstRows := firstRowOfEachMiss(firstRowBuf, known, codes, unknown)
 		if err := onMiss(firstRows); err != nil {
 			return err
@@ -176,6 +175,16 @@ func internByCode[C aggregate.Word](g *grouper, known, ordinals []int32, codes [
 		}
 	}
 	return nil
+}
+
+// unresolvedRows returns the rows whose ordinal is negative. buf must be as long as rows.
+func unresolvedRows(buf []uint32, ordinals []int32, rows []uint32) []uint32 {
+	n := uint32(0)
+	for _, row := range rows {
+		buf[n] = row
+		n += uint32(ordinals[row]) >> 31
+	}
+	return buf[:n]
 }
 
 // lookUpCached sets ordinals[row] to known[codes[row]] - 1 for ascending rows, and reports whether all were cached.

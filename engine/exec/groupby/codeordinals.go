@@ -1,9 +1,8 @@
 package groupby
 
 import (
-	"slices"
-
 	"github.com/musterdb/muster/engine/exec/aggregate"
+	"github.com/musterdb/muster/engine/exec/internal/hashtable"
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/storage/column"
@@ -13,9 +12,9 @@ import (
 // the code itself, unless the dictionary has far more codes than the statement reads rows. The zero value is ready for use.
 type codeOrdinals struct {
 	dict   *column.Dict
-	texts  vector.Dictionary    // dict as a vector.Dictionary
-	size   int                  // the dictionary's length at first use; the view has no later code
-	sparse *aggregate.WordTable // nil means a code is its ordinal
+	texts  vector.Dictionary       // dict as a vector.Dictionary
+	size   int                     // the dictionary's length at first use; the view has no later code
+	sparse *hashtable.Table[int64] // nil means a code is its ordinal
 }
 
 // len returns an exclusive upper bound of the ordinals.
@@ -29,7 +28,7 @@ func (c *codeOrdinals) len() int {
 // code returns the code that has an ordinal.
 func (c *codeOrdinals) code(ordinal int) uint32 {
 	if c.sparse != nil {
-		return uint32(c.sparse.Word(int32(ordinal)))
+		return uint32(c.sparse.Column(0)[ordinal])
 	}
 	return uint32(ordinal)
 }
@@ -55,7 +54,7 @@ func (c *codeOrdinals) begin(g *grouper, v *vector.Vector) {
 	c.texts = v.Dict
 	c.size = c.dict.Len()
 	if c.size > max(cheapCodes, codesPerRow*g.prog.rows) {
-		c.sparse = &aggregate.WordTable{}
+		c.sparse = &hashtable.Table[int64]{}
 	}
 }
 
@@ -67,14 +66,8 @@ func (c *codeOrdinals) intern(g *grouper, v *vector.Vector, rows []uint32) ([]in
 		g.widenCodes(ordinals, v, 0)
 		return ordinals, nil
 	}
-	words := g.w.Ints(v)
-	for batch := range slices.Chunk(rows, aggregate.ProbeBatch) {
-		if err := g.chargeStep(c.sparse.Growth(len(batch))); err != nil {
-			return nil, err
-		}
-		c.sparse.Intern(ordinals, words, batch)
-	}
-	return ordinals, nil
+	memory := hashtable.Memory{Charge: g.chargeStep, Spare: g.table.Budget() / 256} // each shard keeps one
+	return ordinals, c.sparse.Intern(memory, ordinals, [][]int64{g.w.Ints(v)}, rows, nil)
 }
 
 // widenCodes sets ordinals[row] to the code of each row of a TEXT, plus an offset. That of a null means nothing.

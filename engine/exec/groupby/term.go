@@ -247,9 +247,6 @@ func (t *term) internVector(g *grouper, v *vector.Vector, rows selection, ordina
 	case v.Den == nil && v.Width() == 1:
 		return t.internBytes(g, v, rows.list, ordinals)
 	case v.Den == nil:
-		if err := g.table.ExpectWords(t.index, v.Lo, v.Hi, g.prog.rows); err != nil {
-			return err
-		}
 		return g.table.InternWords(t.index, ordinals, g.w.Ints(v), rows.list)
 	}
 

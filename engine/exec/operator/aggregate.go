@@ -13,10 +13,10 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// grouper runs an Aggregate. A keyTable numbers the groups, and an aggregate.Table has the states of their totals.
+// grouper runs an Aggregate. A keyCoder numbers the groups, and an aggregate.Table has the states of their totals.
 //
 // The table of a partial Aggregate outlasts the ranges and the shards, and is merged with those of other workers. It therefore knows the
-// groups by their values, which are read once for each group of a range. Any other table has a slot for each number of the keyTable.
+// groups by their values, which are read once for each group of a range. Any other table has a slot for each number of the keyCoder.
 type grouper struct {
 	*relational.Aggregate
 	e      *execution
@@ -24,7 +24,7 @@ type grouper struct {
 	query  *plan.Query
 	unnest int // the term that is one; −1: none
 
-	keys      *keyTable
+	keys      *keyCoder
 	firstRows *rowStore // of each group: the terms and the kept columns that are wanted
 	stored    []int     // the places of these in the input
 	totals    []total
@@ -45,7 +45,7 @@ type grouper struct {
 // total says how the values of a total reach its state.
 type total struct {
 	place int       // in the input; −1 for count(*)
-	seen  *keyTable // the groups and values so far, if only different ones are added; else nil
+	seen  *keyCoder // the groups and values so far, if only different ones are added; else nil
 }
 
 var intType = plan.Of(schema.KindInt)
@@ -84,7 +84,7 @@ func (e *execution) newGrouper(op *relational.Aggregate, wanted []relational.Col
 		}
 	}
 	g.termNumbers = make([][]int32, len(op.Terms))
-	g.keys = e.newKeyTable(typesOf(exprs))
+	g.keys = e.newKeyCoder(typesOf(exprs))
 	for i, x := range exprs {
 		if unnest, ok := x.(*plan.Unnest); ok {
 			g.unnest = i
@@ -109,7 +109,7 @@ func (e *execution) newGrouper(op *relational.Aggregate, wanted []relational.Col
 		}
 		// Where the table must have the values, texts are still told apart by their codes first.
 		if t.Fn == plan.TotalDistinct && (g.query.Totals[i].Fn == plan.TotalCount || t.X.Type().Kind == schema.KindText) {
-			g.totals[i].seen = e.newKeyTable([]plan.Type{t.X.Type(), intType}[:1+min(len(op.Terms), 1)])
+			g.totals[i].seen = e.newKeyCoder([]plan.Type{t.X.Type(), intType}[:1+min(len(op.Terms), 1)])
 		}
 	}
 	for i := range op.Ordered {

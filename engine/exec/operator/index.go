@@ -24,7 +24,7 @@ type index struct {
 
 	held     *holding
 	rows     *rowStore
-	keys     *keyTable
+	keys     *keyCoder
 	clusters clusters
 	nullRows []uint32  // with WithUnknown: the rows with a null among their keys
 	order    *ordering // of the rows of each key
@@ -45,7 +45,7 @@ func (e *execution) newIndex(op *relational.Index, kept layout) *index {
 			types[i] = plan.Of(schema.KindInt)
 		}
 	}
-	ix.keys = e.newKeyTable(types)
+	ix.keys = e.newKeyCoder(types)
 	_, isBroadcast := op.Input.(*relational.Broadcast)
 	ix.isPerRun = op.Correlated || e.shard != nil && !isBroadcast
 	if !ix.isPerRun {
@@ -156,6 +156,9 @@ type match struct{ row, from, to uint32 }
 // find returns the matches of those rows of some probes whose keys the index has. It uses the memory of room.
 func (ix *index) find(probes batch, room []match) ([]match, error) {
 	numbers, err := ix.keys.find(ix.hashInexact(probes, ix.Probes, ix.Keys))
+	if err != nil {
+		return nil, err
+	}
 	matches, count := slices.Grow(room[:0], len(numbers))[:len(numbers)], uint64(0)
 	for row, key := range numbers {
 		matches[count].row = uint32(row)
@@ -169,7 +172,7 @@ func (ix *index) find(probes batch, room []match) ([]match, error) {
 		m.from = starts[key]
 		m.to = starts[key+1]
 	}
-	return matches, err
+	return matches, nil
 }
 
 // lookUp is the producer of an index that is not the side of a join. Its probes are of the outer row.

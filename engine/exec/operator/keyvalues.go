@@ -10,26 +10,18 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// How the values of a key become the words of a keyTable.
+// How the values of a key become the words of a keyCoder.
 
 // readWords makes some keys the batch at hand.
-func (t *keyTable) readWords(keys batch, adds bool) error {
-	words := make([][]int64, 0, 8)
-	for i := range t.columns {
-		column, err := t.wordsOf(&t.columns[i], keys.columns[i], keys.rows, adds)
-		if err != nil {
-			return err
-		}
-		words = append(words, column)
+func (t *keyCoder) readWords(keys batch, adds bool) error {
+	err := t.failed
+	for i := 0; i < len(t.columns) && err == nil; i++ {
+		t.words[i], err = t.wordsOf(&t.columns[i], keys.columns[i], keys.rows, adds)
 	}
-	// They are set last, because a change of codes uses these fields.
-	for i := range t.columns {
-		t.columns[i].batch = words[i]
-	}
-	return nil
+	return err
 }
 
-func (t *keyTable) wordsOf(c *keyColumn, v values, rows int, adds bool) ([]int64, error) {
+func (t *keyCoder) wordsOf(c *keyColumn, v values, rows int, adds bool) ([]int64, error) {
 	if v.boxed != nil && c.typ.Kind == schema.KindText {
 		v = t.e.ofBoxedTexts(v.boxed)
 	}
@@ -55,7 +47,7 @@ func (t *keyTable) wordsOf(c *keyColumn, v values, rows int, adds bool) ([]int64
 	return words, nil
 }
 
-func (t *keyTable) wordsByRow(c *keyColumn, v values, rows int, adds bool) ([]int64, error) {
+func (t *keyCoder) wordsByRow(c *keyColumn, v values, rows int, adds bool) ([]int64, error) {
 	words := vector.Buffer[int64](&t.e.scratch, rows)
 	for row := range words {
 		if v.isNull(row) {
@@ -87,7 +79,7 @@ func (t *keyTable) wordsByRow(c *keyColumn, v values, rows int, adds bool) ([]in
 }
 
 // codeTexts turns the codes of a dictionary into those of a column.
-func (t *keyTable) codeTexts(c *keyColumn, dict vector.Dictionary, codes []int64, adds bool) error {
+func (t *keyCoder) codeTexts(c *keyColumn, dict vector.Dictionary, codes []int64, adds bool) error {
 	if _, isSearchable := c.texts.borrowed.(*internedTexts); isSearchable && !adds && dict != c.texts.borrowed {
 		return c.texts.translate(t.e, dict, codes, false)
 	}
@@ -98,28 +90,18 @@ func (t *keyTable) codeTexts(c *keyColumn, dict vector.Dictionary, codes []int64
 				return err
 			}
 		}
-		if err := c.texts.ownCodes(t.e, c.words); err != nil {
-			return err
-		}
-		if err := t.reindex(); err != nil {
-			return err
+		t.failed = t.ownCodes(c)
+		if t.failed != nil {
+			return t.failed
 		}
 	}
 	return c.texts.translate(t.e, dict, codes, adds)
 }
 
-// reindex inserts all keys again after their words have changed. Each keeps its number, since all are different.
-func (t *keyTable) reindex() error {
-	keys := t.len
-	t.hashed.clear()
-	t.len = 0
-	return t.e.inBatches(keys, maxBatchRows, func(from, rows int) error {
-		for i := range t.columns {
-			c := &t.columns[i]
-			c.batch = c.words[from : from+rows]
-			c.words = c.words[:from]
-		}
-		_, err := t.insert(rows)
+// ownCodes has a column intern its texts, which changes the words of the keys so far.
+func (t *keyCoder) ownCodes(c *keyColumn) error {
+	if err := c.texts.ownCodes(t.e, t.table.Column(c.place)); err != nil {
 		return err
-	})
+	}
+	return t.table.Reindex(t.held.memory())
 }

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"unsafe"
 
+	"github.com/musterdb/muster/engine/exec/internal/hashtable"
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/diag"
@@ -91,7 +92,7 @@ type holding struct {
 
 func (e *execution) newHolding() *holding { return &holding{e: e} }
 
-// add reserves bytes that are about to be allocated.
+// add reserves bytes that are about to be allocated. Negative ones have been freed.
 func (h *holding) add(bytes int64) error {
 	if err := h.e.lease.Cover(h.e.heldBytes + bytes); err != nil {
 		return err
@@ -99,6 +100,11 @@ func (h *holding) add(bytes int64) error {
 	h.bytes += bytes
 	h.e.heldBytes += bytes
 	return nil
+}
+
+// memory returns the holding as the budget of a hash table.
+func (h *holding) memory() hashtable.Memory {
+	return hashtable.Memory{Charge: h.add, Spare: h.e.Budget/8 - h.e.memory.used.Load()/4}
 }
 
 // shrinkTo gives back what is held beyond so many bytes.

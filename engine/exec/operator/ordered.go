@@ -20,7 +20,7 @@ type orderedTotal struct {
 	first int // the place of the value in the input, which the other columns follow
 	rows  *rowStore
 	order *ordering
-	seen  *keyTable // with Distinct: slots and values
+	seen  *keyCoder // with Distinct: slots and values
 
 	held    *holding
 	counts  []int64        // by slot: how many values it has
@@ -40,7 +40,7 @@ func (e *execution) newOrderedTotal(op *relational.OrderedResult, input *[]plan.
 	t := &orderedTotal{OrderedResult: op, e: e, first: len(*input), held: e.newHolding(), order: e.newOrdering(op.Order, &columns)}
 	t.order.keys = slices.Insert(t.order.keys, 0, sortKey{column: slotColumn})
 	t.rows = e.newStore(typesOf(columns))
-	t.seen = e.newKeyTable(typesOf(columns[:argumentColumn]))
+	t.seen = e.newKeyCoder(typesOf(columns[:argumentColumn]))
 	*input = append(*input, columns[valueColumn:]...)
 	return t
 }

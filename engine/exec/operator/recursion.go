@@ -17,12 +17,12 @@ type recursion struct {
 	rounds int64
 	// last has the rows that the round before has added, and added those of this round.
 	last, added *rowStore
-	seen        *keyTable // with Distinct
+	seen        *keyCoder // with Distinct
 }
 
 func (e *execution) recursion(op *relational.Recursion) producer {
 	types := typesOf(e.refs(op.Columns))
-	r := &recursion{Recursion: op, e: e, last: e.newStore(types), added: e.newStore(types), seen: e.newKeyTable(types)}
+	r := &recursion{Recursion: op, e: e, last: e.newStore(types), added: e.newStore(types), seen: e.newKeyCoder(types)}
 	e.recursions[op.Round] = r
 	r.first = e.compile(op.First, op.Columns)
 	r.next = e.compile(op.Next, op.Columns)

@@ -7,6 +7,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/zeebo/xxh3"
 
+	"github.com/musterdb/muster/engine/exec/internal/hashtable"
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scalar/text"
@@ -59,8 +60,8 @@ type contactIDs struct{ vector.Dictionary }
 // internedTexts numbers different texts from 0.
 type internedTexts struct {
 	bytes []byte
-	ends  []uint32  // by code
-	index hashIndex // that of a broadcast is empty until it is searched
+	ends  []uint32        // by code
+	index hashtable.Index // that of a broadcast is empty until it is searched
 }
 
 func (d *internedTexts) Len() int      { return len(d.ends) }
@@ -74,17 +75,11 @@ func (d *internedTexts) Text(code int, _ *column.TextBuffer) []byte {
 	return d.bytes[from:d.ends[code]]
 }
 
-func (d *internedTexts) size() int64 { return int64(cap(d.bytes)+4*cap(d.ends)) + d.index.bytes() }
+func (d *internedTexts) size() int64 { return int64(cap(d.bytes)+4*cap(d.ends)) + d.index.Bytes() }
 
-// probe returns the entry of a text, which is free if the text is new.
-func (d *internedTexts) probe(text []byte, hash uint64) *uint64 {
-	mask := uint64(len(d.index.entries) - 1)
-	for at := hash >> 32 & mask; ; at = (at + 1) & mask {
-		entry := &d.index.entries[at]
-		if *entry == 0 || *entry>>32 == hash>>32 && bytes.Equal(d.Text(int(uint32(*entry))-1, nil), text) {
-			return entry
-		}
-	}
+// probe returns the code of a text, or else notFound and its place in the index.
+func (d *internedTexts) probe(text []byte, hash uint64) (place uint64, code int32) {
+	return d.index.Probe(hash, func(code int32) bool { return bytes.Equal(d.Text(int(code), nil), text) })
 }
 
 // number sets the codes of some texts. A new one is added, or else gets notFound.
@@ -102,44 +97,47 @@ func (d *internedTexts) number(held *holding, texts [][]byte, codes []int32, add
 	if err := d.completeIndex(held); err != nil {
 		return err
 	}
-	candidates, err := d.index.candidates(held, hashes, allRows[:len(texts)])
+	candidates, err := d.index.Candidates(held.memory(), e.rowList(len(texts)), hashes, allRows[:len(texts)])
+	d.index.Prefetch(hashes, candidates)
 	for _, i := range candidates {
-		codes[i] = numberOf(*d.probe(texts[i], hashes[i]))
+		_, codes[i] = d.probe(texts[i], hashes[i])
 	}
 	return err
 }
 
 func (d *internedTexts) insert(held *holding, texts [][]byte, hashes []uint64, codes []int32) error {
-	if err := cmp.Or(d.index.makeRoom(held, len(texts)), makeRoom(held, &d.ends, len(texts))); err != nil {
+	if err := cmp.Or(d.index.Reserve(held.memory(), len(texts), len(d.ends)+len(texts)), makeRoom(held, &d.ends, len(texts))); err != nil {
 		return err
 	}
-	d.index.prefetch(hashes, allRows[:len(texts)])
+	d.index.Prefetch(hashes, allRows[:len(texts)])
 	for i, text := range texts {
-		entry := d.probe(text, hashes[i])
-		if *entry == 0 {
+		place, code := d.probe(text, hashes[i])
+		if code == notFound {
 			if err := makeRoom(held, &d.bytes, len(text)); err != nil {
 				return err
 			}
-			d.index.set(entry, hashes[i], len(d.ends))
+			code = int32(len(d.ends))
+			d.index.Set(place, hashes[i], code)
 			d.bytes = append(d.bytes, text...)
 			d.ends = append(d.ends, uint32(len(d.bytes)))
 		}
-		codes[i] = numberOf(*entry)
+		codes[i] = code
 	}
 	return nil
 }
 
 func (d *internedTexts) completeIndex(held *holding) error {
-	if d.index.len == len(d.ends) {
+	if d.index.Len() == len(d.ends) {
 		return nil
 	}
-	if err := d.index.makeRoom(held, len(d.ends)); err != nil {
+	if err := d.index.Reserve(held.memory(), len(d.ends), len(d.ends)); err != nil {
 		return err
 	}
 	for code := range d.ends {
 		text := d.Text(code, nil)
 		hash := xxh3.Hash(text)
-		d.index.set(d.probe(text, hash), hash, code)
+		place, _ := d.probe(text, hash)
+		d.index.Set(place, hash, int32(code))
 	}
 	return nil
 }

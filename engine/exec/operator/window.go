@@ -25,7 +25,7 @@ type windower struct {
 type window struct {
 	over      *plan.Over
 	firstTerm int // its place in the input
-	keys      *keyTable
+	keys      *keyCoder
 	clusters  clusters
 	order     *ordering
 	functions []*windowFunction
@@ -44,7 +44,7 @@ func (e *execution) window(op *relational.Window, wanted []relational.ColumnID) 
 			at = len(w.windows)
 			order := e.newOrdering(slices.Concat(over.Order, op.Ties), &exprs)
 			order.peerKeys = len(over.Order)
-			w.windows = append(w.windows, &window{over: over, order: order, keys: e.newKeyTable(typesOf(over.Partition))})
+			w.windows = append(w.windows, &window{over: over, order: order, keys: e.newKeyCoder(typesOf(over.Partition))})
 		}
 		f := w.newFunction(over, op.Ranges[i], w.windows[at].order, &exprs)
 		w.functions = append(w.functions, f)

@@ -1,0 +1,140 @@
+package hashtable
+
+import (
+	"math"
+	"sync"
+	"unsafe"
+
+	"github.com/musterdb/muster/storage/kernel"
+)
+
+// batchRows is the most keys that are looked up at once. What the first pass loads for them is still in the cache for the second.
+const batchRows = 512
+
+var allRows = func() (rows [batchRows]uint32) {
+	for i := range rows {
+		rows[i] = uint32(i)
+	}
+	return rows
+}()
+
+// batch is some keys without gaps, and the scratch for looking them up.
+type batch struct {
+	len     int
+	keys    [][]int64 // by column: the caller's memory, or a buffer
+	buffers []*[batchRows]int64
+
+	positions, hashes [batchRows]uint64
+	ordinals          [batchRows]int32
+	bits              [batchRows / 64]uint64
+	pending, newRows  rowList
+
+	repeats [batchRows / 64]uint64 // bit i: row i + 1 has the key of row i
+	heads   rowList                // the first row of each run
+	ofRuns  [batchRows]int32       // ordinals
+}
+
+// rowList has the spare room that kernel.AppendRowsFrom writes into.
+type rowList [batchRows + 65]uint32
+
+var batches = sync.Pool{New: func() any { return new(batch) }}
+
+func newBatch(columns int) *batch {
+	b := batches.Get().(*batch)
+	for len(b.buffers) < columns {
+		b.buffers = append(b.buffers, new([batchRows]int64))
+	}
+	b.keys = append(b.keys[:0], make([][]int64, columns)...)
+	return b
+}
+
+func (b *batch) release() {
+	clear(b.keys)
+	batches.Put(b)
+}
+
+func (b *batch) bitmap() []uint64 { return b.bits[:kernel.Words(b.len)] }
+
+// viewAs returns the same memory as integers of another type of the same size.
+func viewAs[To, From any](s []From) []To {
+	return unsafe.Slice((*To)(unsafe.Pointer(unsafe.SliceData(s))), len(s))
+}
+
+func loadRange[T Value](b *batch, columns [][]T, from, to int) {
+	b.len = to - from
+	for i, values := range columns {
+		if bytesOf[T](1) == 8 {
+			b.keys[i] = viewAs[int64](values[from:to])
+		} else {
+			b.keys[i] = b.buffers[i][:b.len]
+			kernel.Widen32(b.keys[i], viewAs[uint32](values[from:to]), 0)
+		}
+	}
+}
+
+// loadRows takes ascending rows, so the columns may be the batch's own.
+func loadRows[T Value](b *batch, columns [][]T, rows []uint32) {
+	b.len = len(rows)
+	for i, values := range columns {
+		keys := b.buffers[i][:len(rows)]
+		for k, row := range rows {
+			keys[k] = int64(values[row])
+		}
+		b.keys[i] = keys
+	}
+}
+
+// missing lists the rows whose ordinals are NotFound.
+func (b *batch) missing(ordinals []int32) []uint32 {
+	kernel.Range32(b.bitmap(), viewAs[uint32](ordinals), math.MaxUint32, math.MaxUint32)
+	return kernel.AppendRowsFrom(b.pending[:0], b.bitmap(), 0)
+}
+
+// collapseRuns keeps only the first row of each run of equal keys, if that halves the batch. The lines of an order and the views of a
+// session are neighbours, so it often does.
+func (b *batch) collapseRuns() bool {
+	if b.len < 32 {
+		return false
+	}
+	pairs := b.len - 1
+	repeats, equal := b.repeats[:kernel.Words(pairs)], b.bits[:kernel.Words(pairs)]
+	kernel.Fill(repeats, pairs)
+	for _, values := range b.keys {
+		equalNeighbours(equal, values)
+		kernel.And(repeats, equal)
+		if kernel.Count(repeats) < pairs/2 {
+			return false
+		}
+	}
+	kernel.NotOf(equal, repeats, pairs)
+	loadRows(b, b.keys, kernel.AppendRowsFrom(append(b.heads[:0], 0), equal, 1))
+	return true
+}
+
+// equalNeighbours sets bit i where value i + 1 equals value i.
+func equalNeighbours(equal []uint64, values []int64) {
+	pairs := len(values) - 1
+	whole, rest := pairs>>6, pairs&63
+	if whole == 0 || rest == 0 {
+		kernel.Equal(equal, values[:pairs], values[1:])
+		return
+	}
+	// Only whole words are compared by vector instructions, so the last overlaps the one before.
+	kernel.Equal(equal[:whole], values[:pairs-rest], values[1:])
+	kernel.Equal(equal[whole:], values[pairs-64:pairs], values[pairs-63:])
+	equal[whole] >>= 64 - rest
+}
+
+// expandRuns gives each row the ordinal of its run.
+func (b *batch) expandRuns(ordinals []int32) {
+	run := uint64(0)
+	for from := 0; from < len(ordinals); from += 64 {
+		ends := ^b.repeats[from>>6]
+		some := ordinals[from:min(from+64, len(ordinals))]
+		for i := range some {
+			some[i] = b.ofRuns[run%batchRows]
+			run += ends & 1
+			ends >>= 1
+		}
+	}
+}

@@ -1,0 +1,275 @@
+package hashtable
+
+import "github.com/musterdb/muster/storage/kernel"
+
+// lookUp cuts the rows of Intern or Find into batches.
+func (t *Table[T]) lookUp(m Memory, ordinals []int32, keys [][]T, rows []uint32, adds bool, newRows *[]uint32) error {
+	b := newBatch(len(keys))
+	defer b.release()
+	for len(rows) > 0 {
+		some := rows[:min(len(rows), batchRows)]
+		rows = rows[len(some):]
+		from, to := int(some[0]), int(some[len(some)-1])+1
+		found := ordinals[from:to]
+		hasGaps := to-from != len(some)
+		if hasGaps {
+			found = b.ordinals[:len(some)]
+			loadRows(b, keys, some)
+		} else {
+			loadRange(b, keys, from, to)
+		}
+		added, err := t.lookUpRuns(m, b, found, adds)
+		if err != nil {
+			return err
+		}
+		if hasGaps {
+			for k, row := range some {
+				ordinals[row] = found[k]
+			}
+		}
+		if newRows != nil {
+			for i, k := range added {
+				added[i] = some[k]
+			}
+			*newRows = append(*newRows, added...)
+		}
+	}
+	return nil
+}
+
+// lookUpRuns looks up a batch, and of a run of equal keys only the first.
+func (t *Table[T]) lookUpRuns(m Memory, b *batch, ordinals []int32, adds bool) (newRows []uint32, err error) {
+	found := ordinals
+	hasRuns := t.layout.kind != direct && b.collapseRuns() // an array alone is as fast as finding runs
+	if hasRuns {
+		found = b.ofRuns[:b.len]
+	}
+	if adds {
+		newRows, err = t.internBatch(m, b, found)
+	} else {
+		err = t.findBatch(m, b, found)
+	}
+	if hasRuns {
+		b.expandRuns(ordinals)
+		for i, run := range newRows {
+			newRows[i] = b.heads[run]
+		}
+	}
+	return newRows, err
+}
+
+func (t *Table[T]) internBatch(m Memory, b *batch, ordinals []int32) (newRows []uint32, _ error) {
+	rows := t.searchArray(b, ordinals)
+	if len(rows) == 0 {
+		t.rows += b.len
+		return nil, nil
+	}
+	t.includeInRanges(b)
+	best, isBetter := t.review(m, b.len)
+	if isBetter {
+		if err := t.rebuild(m, best); err != nil {
+			return nil, err
+		}
+		rows = t.searchArray(b, ordinals)
+	}
+	if t.layout.kind != direct {
+		t.hash(b, rows)
+		t.searchIndex(b, ordinals, rows)
+		rows = b.missing(ordinals)
+		if err := t.index.Reserve(m, len(rows), t.len+len(rows)); err != nil {
+			return nil, err
+		}
+	}
+	switch {
+	case len(rows) == 0:
+		return nil, nil
+	case t.layout.kind == direct:
+		newRows = t.internPositions(b, ordinals, rows)
+	case t.indexHasWholeKeys():
+		newRows = t.index.internHashes(ordinals, b.hashes[:], rows, b.newRows[:0], t.len)
+	default:
+		newRows = t.internComparing(b, ordinals, rows)
+	}
+	if err := t.reserveKeys(m, t.len+len(newRows)); err != nil {
+		return nil, err
+	}
+	for i, values := range b.keys {
+		t.columns[i] = appendRows(t.columns[i], values, newRows)
+	}
+	t.len += len(newRows)
+	return newRows, nil
+}
+
+func (t *Table[T]) findBatch(m Memory, b *batch, ordinals []int32) (err error) {
+	best, isBetter := t.review(m, b.len)
+	if isBetter {
+		if err := t.rebuild(m, best); err != nil {
+			return err
+		}
+	}
+	rows := t.searchArray(b, ordinals)
+	if t.index.len == 0 {
+		return nil
+	}
+	asked := len(rows)
+	t.hash(b, rows)
+	if t.mostlyMisses {
+		rows, err = t.index.Candidates(m, b.pending[:], b.hashes[:], rows)
+	}
+	t.searchIndex(b, ordinals, rows)
+	isWhole := t.indexHasWholeKeys()
+	hits := len(rows)
+	for _, row := range rows {
+		if ordinals[row] == NotFound {
+			_, ordinals[row] = t.index.Probe(b.hashes[row], func(ordinal int32) bool { return isWhole || t.isKeyOf(b, ordinal, row) })
+			hits -= int(kernel.Bit(ordinals[row] == NotFound))
+		}
+	}
+	t.mostlyMisses = hits < asked*3/4
+	return err
+}
+
+// findOne looks for a key of one column.
+func (t *Table[T]) findOne(value T) int32 {
+	hash := hashValue(0, int64(value))
+	switch {
+	case t.layout.hasArray():
+		return t.array[t.layout.fields[0].code(int64(value))] - 1
+	case t.index.len == 0:
+		return NotFound
+	case t.layout.kind == packed:
+		hashes := []uint64{t.layout.fields[0].code(int64(value))}
+		hashPositions(hashes, t.hashMask)
+		hash = hashes[0]
+	}
+	_, ordinal := t.index.Probe(hash, func(ordinal int32) bool { return t.columns[0][ordinal] == value })
+	return ordinal
+}
+
+// indexHasWholeKeys reports whether the ordinals leave an entry room for all bits of a packed key.
+func (t *Table[T]) indexHasWholeKeys() bool {
+	return t.layout.kind == packed && t.hashMask&t.index.ordinalMask == 0
+}
+
+var noneFound = func() (ordinals [batchRows]int32) {
+	for i := range ordinals {
+		ordinals[i] = NotFound
+	}
+	return ordinals
+}()
+
+// searchArray sets all ordinals, and returns the rows that got NotFound.
+func (t *Table[T]) searchArray(b *batch, ordinals []int32) []uint32 {
+	if !t.layout.hasArray() {
+		copy(ordinals, noneFound[:])
+		return allRows[:b.len]
+	}
+	t.layout.pack(b.positions[:b.len], b.keys)
+	readArray(ordinals, t.array, b.positions[:])
+	if t.layout.kind == leading {
+		t.verify(b, ordinals, allRows[:b.len], t.layout.fields[0].column)
+	}
+	return b.missing(ordinals)
+}
+
+//go:noinline
+func readArray(ordinals, array []int32, positions []uint64) {
+	for row, position := range positions[:len(ordinals)] {
+		ordinals[row] = array[position] - 1
+	}
+}
+
+// hash sets the hashes of some rows.
+func (t *Table[T]) hash(b *batch, rows []uint32) {
+	hashes := b.hashes[:b.len]
+	if t.layout.kind == packed {
+		t.layout.pack(hashes, b.keys)
+		hashPositions(hashes, t.hashMask)
+		return
+	}
+	clear(hashes)
+	for _, values := range b.keys {
+		for _, row := range rows {
+			hashes[row] = hashValue(hashes[row], values[row])
+		}
+	}
+}
+
+// searchIndex finds most of those rows whose keys the index has. The others keep NotFound.
+func (t *Table[T]) searchIndex(b *batch, ordinals []int32, rows []uint32) {
+	if t.index.len == 0 {
+		return
+	}
+	t.index.Prefetch(b.hashes[:], rows)
+	t.index.guess(ordinals, b.hashes[:], rows)
+	if !t.indexHasWholeKeys() {
+		t.verify(b, ordinals, rows, -1)
+	}
+}
+
+// verify takes back the ordinals that belong to other keys. One column may be known to be equal.
+func (t *Table[T]) verify(b *batch, ordinals []int32, rows []uint32, equalColumn int) {
+	for i, stored := range t.columns {
+		if i == equalColumn || len(stored) == 0 {
+			continue
+		}
+		values := b.keys[i]
+		for _, row := range rows {
+			ordinal := ordinals[row]
+			differs := int64(stored[ordinal&^(ordinal>>31)]) != values[row]
+			ordinals[row] = ordinal | -int32(kernel.Bit(differs))
+		}
+	}
+}
+
+// isKeyOf reports whether a row has the key of an ordinal, which may be one that the batch has added.
+func (t *Table[T]) isKeyOf(b *batch, ordinal int32, row uint32) bool {
+	added := int(ordinal) - t.len
+	for i, values := range b.keys {
+		if added >= 0 && values[row] != values[b.newRows[added]] || added < 0 && values[row] != int64(t.columns[i][ordinal]) {
+			return false
+		}
+	}
+	return true
+}
+
+// internPositions finds or adds some rows in the direct layout, and returns the new ones.
+func (t *Table[T]) internPositions(b *batch, ordinals []int32, rows []uint32) []uint32 {
+	newRows, array := b.newRows[:0], t.array
+	for _, row := range rows {
+		cell := &array[b.positions[row]]
+		if *cell == 0 {
+			newRows = append(newRows, row)
+			*cell = int32(t.len + len(newRows))
+		}
+		ordinals[row] = *cell - 1
+	}
+	return newRows
+}
+
+// internComparing is internPositions where neither a position nor a hash tells keys apart.
+func (t *Table[T]) internComparing(b *batch, ordinals []int32, rows []uint32) []uint32 {
+	newRows := b.newRows[:0]
+	for _, row := range rows {
+		next := int32(t.len + len(newRows))
+		if t.layout.kind == leading {
+			cell := &t.array[b.positions[row]]
+			if *cell == 0 {
+				*cell = next + 1
+				newRows = append(newRows, row)
+			}
+			if *cell == next+1 || t.isKeyOf(b, *cell-1, row) {
+				ordinals[row] = *cell - 1
+				continue
+			}
+		}
+		place, ordinal := t.index.Probe(b.hashes[row], func(ordinal int32) bool { return t.isKeyOf(b, ordinal, row) })
+		if ordinal == NotFound {
+			ordinal = next
+			t.index.Set(place, b.hashes[row], ordinal)
+			newRows = append(newRows, row)
+		}
+		ordinals[row] = ordinal
+	}
+	return newRows
+}

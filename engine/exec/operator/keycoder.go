@@ -1,0 +1,119 @@
+package operator
+
+import (
+	"slices"
+
+	"github.com/musterdb/muster/engine/exec/internal/hashtable"
+	"github.com/musterdb/muster/query/plan"
+)
+
+// keyCoder numbers the different combinations of some values from 0, in the order in which they first come. Values are equal as GROUP BY
+// has it, so null is a value too. Groups, partitions, distinct counts and the indexes of joins all find their rows by it.
+//
+// Each value becomes one word of a hashtable.Table: the integer of its vector, or the code of its text. The lowest words are set apart
+// for null and for the values that have no integer.
+type keyCoder struct {
+	e       *execution
+	held    *holding
+	columns []keyColumn
+	len     int
+	// mayHaveNulls is false only if no key has a null.
+	mayHaveNulls bool
+
+	table  hashtable.Table[int64]
+	failed error // of the table, which is of no use then until reset
+
+	// These are of the batch at hand.
+	words   [][]int64 // by column
+	numbers []int32
+}
+
+type keyColumn struct {
+	place int // among the columns
+	typ   plan.Type
+	texts textCoder
+	boxes internedTexts // the encoded values that have no word of their own
+}
+
+const (
+	nullKey      = hashtable.Null
+	firstBoxKey  = nullKey + 2 // the word before it is that of a value which was looked for and not found
+	firstWordKey = nullKey + 1<<32
+	// notFound is the number of a key that a table does not have.
+	notFound = hashtable.NotFound
+)
+
+func (e *execution) newKeyCoder(types []plan.Type) *keyCoder {
+	t := &keyCoder{e: e, held: e.newHolding(), columns: make([]keyColumn, len(types)), words: make([][]int64, len(types))}
+	for i, typ := range types {
+		t.columns[i] = keyColumn{place: i, typ: typ, texts: textCoder{held: e.newHolding()}}
+	}
+	return t
+}
+
+// reset forgets all keys.
+func (t *keyCoder) reset() {
+	for i := range t.columns {
+		c := &t.columns[i]
+		c.texts.reset()
+		c.boxes = internedTexts{}
+	}
+	if t.failed == nil && t.held.isWorthKeeping() {
+		t.table.Clear()
+	} else {
+		t.table.Free()
+		t.held.release()
+	}
+	t.failed = nil
+	t.len = 0
+	t.mayHaveNulls = false
+}
+
+// number returns the number of each row's key until the next call, and lists the rows whose keys are new.
+func (t *keyCoder) number(keys batch) (numbers []int32, newRows []uint32, _ error) {
+	if err := t.readWords(keys, true); err != nil {
+		return nil, nil, err
+	}
+	numbers = t.numbersFor(keys.rows)
+	if len(t.columns) == 0 {
+		clear(numbers)
+		newRows = t.e.rowsFrom(0, 1-t.len)
+		t.len = 1
+		return numbers, newRows, nil
+	}
+	newRows = t.e.rowList(keys.rows)
+	t.failed = t.table.Intern(t.held.memory(), numbers, t.words, allRows[:keys.rows], &newRows)
+	t.len = t.table.Len()
+	return numbers, newRows, t.failed
+}
+
+// find is number for a table that is complete. A key that it lacks gets notFound.
+func (t *keyCoder) find(keys batch) ([]int32, error) {
+	if err := t.readWords(keys, false); err != nil {
+		return nil, err
+	}
+	numbers := t.numbersFor(keys.rows)
+	if t.len == 0 || len(t.columns) == 0 {
+		for row := range numbers {
+			numbers[row] = int32(t.len) - 1
+		}
+		return numbers, nil
+	}
+	t.failed = t.table.Find(t.held.memory(), numbers, t.words, allRows[:keys.rows])
+	return numbers, t.failed
+}
+
+func (t *keyCoder) numbersFor(rows int) []int32 {
+	t.numbers = slices.Grow(t.numbers[:0], rows)[:rows]
+	return t.numbers
+}
+
+// hasNull says whether one of the values of a key is null.
+func (t *keyCoder) hasNull(number int) bool {
+	for i := range t.columns {
+		if t.table.Column(i)[number] == nullKey {
+			return true
+		}
+	}
+	return false
+}
