@@ -118,9 +118,26 @@ func (b *batch) compareTexts(out *Vector, op plan.CmpOp, x, y *Vector) {
 		xs, ys = ys, xs
 		holds[0], holds[2] = holds[2], holds[0]
 	}
+	compare := func(i int) uint64 {
+		return holds[1+CompareText(x.Dict, int(xs[i]), b.wholeText(y.Dict, int(ys[i])), &b.spare[1])]
+	}
+	const pairsPerRow = 16
+	span := y.Dict.Len()
+	pairs := x.Dict.Len() * span
+	if pairs > pairsPerRow*b.n {
+		for i := range scan.RowsOf(b.known(out)) {
+			bits[i>>6] |= compare(i) << (i & 63)
+		}
+		return
+	}
+	// With small dictionaries each pair of codes is compared once.
+	results := zeros[uint8](b.Scratch, pairs) // plus 1
 	for i := range scan.RowsOf(b.known(out)) {
-		order := CompareText(x.Dict, int(xs[i]), b.wholeText(y.Dict, int(ys[i])), &b.spare[1])
-		bits[i>>6] |= holds[order+1] << (i & 63)
+		result := &results[int(xs[i])*span+int(ys[i])]
+		if *result == 0 {
+			*result = uint8(compare(i)) + 1
+		}
+		bits[i>>6] |= uint64(*result-1) << (i & 63)
 	}
 }
 
