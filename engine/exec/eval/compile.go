@@ -460,7 +460,7 @@ func inInts(r Column, values []schema.Value, negated bool) node {
 	if n := len(list); n > 0 && uint64(list[n-1])-uint64(list[0]) == uint64(n-1) {
 		return &spanLeaf{r, scan.Span{Lo: list[0], Hi: list[n-1]}, negated}
 	}
-	return &intsLeaf{r, list, negated}
+	return &intsLeaf{r, list, newIntFilter(list), negated}
 }
 
 func (c *compiler) isNull(x *plan.IsNull, negated bool) node {

@@ -16,7 +16,31 @@ import (
 type intsLeaf struct {
 	Column
 	values  []int64 // ascending, without repetition
+	filter  intFilter
 	negated bool
+}
+
+// intFilter has a bit for the hash of each integer of a list, which spares the search for about 63 of 64 others.
+type intFilter []uint64
+
+func newIntFilter(values []int64) intFilter {
+	const maxWords = 1 << 15
+	f := make(intFilter, min(len(values)+1, maxWords))
+	for _, value := range values {
+		bit := f.bitOf(value)
+		f[bit>>6] |= 1 << (bit & 63)
+	}
+	return f
+}
+
+func (f intFilter) bitOf(value int64) uint64 {
+	const golden = 0x9E3779B97F4A7C15
+	return uint64(value) * golden >> 32 * uint64(64*len(f)) >> 32
+}
+
+func (f intFilter) mayHave(value int64) bool {
+	bit := f.bitOf(value)
+	return f[bit>>6]>>(bit&63)&1 != 0
 }
 
 func (l *intsLeaf) cost() int { return 40 }
@@ -60,11 +84,16 @@ func (l *intsLeaf) test(w *Worker, out []uint64, c *column.Chunk, alive []uint64
 		return scan.TestEach(&w.Stack, out, c, values)
 	}
 	clear(out)
+	defer w.Release(w.Mark())
+	stored := w.Ints(w.OfColumn(c, c.Len()))
 	for row := range scan.RowsOf(alive) {
-		if row >= c.Len() {
+		if row >= len(stored) {
 			break
 		}
-		if _, ok := slices.BinarySearch(values, c.Int(row)); ok {
+		if !l.filter.mayHave(stored[row]) {
+			continue
+		}
+		if _, ok := slices.BinarySearch(values, stored[row]); ok {
 			out[row>>6] |= 1 << (row & 63)
 		}
 	}
