@@ -49,8 +49,9 @@ const (
 	TopGroups        Path = "top groups"         // only the texts that may pass LIMIT or HAVING are grouped
 	LocalDistinct    Path = "local distinct"     // each shard counts its own distinct codes
 	TopRows          Path = "top rows"           // rows beyond the LIMIT are dropped before they are copied
-	DirectIndex      Path = "direct index"       // operators find small keys in an array
+	DirectIndex      Path = "direct index"       // hash tables find small keys in an array
 	RangeJoin        Path = "range join"         // a join searches its bounds instead of testing each pair
+	Reduction        Path = "reduction"          // the keys of few outer rows filter the rows of a subquery
 )
 
 // All lists every fast path.
@@ -58,7 +59,7 @@ var All = []Path{
 	Unnest, Decorrelation, Shipping, Broadcast, SharedCTE, LookupJoin, PointQuery,
 	Vectors, StoredComparison, AggregateComparison, SumComparison, CommonSubexpressions, SharedProgram, ResultCache,
 	WindowPruning, KeyRange, AntiJoin, BackwardMatcher, LastNBitmask, DirectPer, FunnelByBlocks,
-	DenseGroups, Lanes, FilteredCount, GroupsPerContact, GroupsByChunk, TopGroups, LocalDistinct, TopRows, DirectIndex, RangeJoin,
+	DenseGroups, Lanes, FilteredCount, GroupsPerContact, GroupsByChunk, TopGroups, LocalDistinct, TopRows, DirectIndex, RangeJoin, Reduction,
 }
 
 // pathSwitch is the state of one path during a call of Without.

@@ -70,10 +70,32 @@ func (d *distributor) decorrelateFilter(f *Filter) Operator {
 			op = join
 			continue
 		}
+		condition = d.joinMemberships(&op, condition)
 		condition = d.joinSubqueries(&op, condition)
 		op = filter(op, []plan.Expr{condition})
 	}
 	return op
+}
+
+// joinMemberships is joinSubqueries for each IN that only AND and OR separate from a filter. There unknown counts as false, so it is EXISTS.
+func (d *distributor) joinMemberships(outer *Operator, condition plan.Expr) plan.Expr {
+	return d.replace(condition, func(x plan.Expr) plan.Expr {
+		switch x.(type) {
+		case *plan.And, *plan.Or:
+			return nil
+		}
+		sub := d.joinable(*outer, x)
+		if sub == nil || sub.Kind != InSubquery {
+			return x
+		}
+		join := d.joinRows(*outer, &Limit{Input: filter(sub.Input, conjuncts(sub.Test)), Count: 1}, true)
+		if join == nil {
+			return x
+		}
+		join.Right.(*Index).IsOrdered = false
+		*outer = join
+		return d.markPartners(join)
+	})
 }
 
 // joinable returns the subquery that an expression is, if an operator has its outer rows and is not joined to it yet.

@@ -2,8 +2,10 @@ package operator
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
+	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/engine/exec/aggregate"
@@ -32,6 +34,8 @@ type index struct {
 	isBuilt  bool
 	// isPerRun says that the input changes from one run of the join above to the next: with the outer row, or the range of contacts.
 	isPerRun bool
+	// keepsFirstRows says that only the first row of each key can matter, as for IN and EXISTS.
+	keepsFirstRows bool
 }
 
 func (e *execution) newIndex(op *relational.Index, kept layout) *index {
@@ -39,19 +43,24 @@ func (e *execution) newIndex(op *relational.Index, kept layout) *index {
 	ix := &index{Index: op, e: e, kept: kept, held: e.newHolding(), order: e.newOrdering(op.Order, &stored)}
 	ix.rows = e.newStore(typesOf(stored))
 	ix.input = e.counted(op, e.evaluated(op.Input, append(stored, op.Keys...)))
-	types := typesOf(op.Keys)
-	for i := range types {
-		if !ix.isExact(i) {
-			types[i] = plan.Of(schema.KindInt)
-		}
-	}
-	ix.keys = e.newKeyCoder(types)
+	ix.keys = e.newKeyCoder(ix.keyTypes())
 	_, isBroadcast := op.Input.(*relational.Broadcast)
 	ix.isPerRun = op.Correlated || e.shard != nil && !isBroadcast
 	if !ix.isPerRun {
 		e.preparations = append(e.preparations, ix.build)
 	}
 	return ix
+}
+
+// keyTypes returns the types of what hashInexact returns.
+func (ix *index) keyTypes() []plan.Type {
+	types := typesOf(ix.Keys)
+	for i := range types {
+		if !ix.isExact(i) {
+			types[i] = intType
+		}
+	}
+	return types
 }
 
 // isExact says whether a key and its probe are equal exactly if they have the same word. Otherwise the index has only their hashes.
@@ -100,9 +109,19 @@ func (ix *index) build() error {
 	ix.nullRows = ix.nullRows[:0]
 	err := ix.input(func(b batch) error {
 		defer e.release(e.mark())
-		numbers, _, err := ix.keys.number(ix.hashInexact(batch{b.rows, b.columns[len(ix.rows.columns):]}, ix.Keys, ix.Probes))
+		numbers, newRows, err := ix.keys.number(ix.hashInexact(batch{b.rows, b.columns[len(ix.rows.columns):]}, ix.Keys, ix.Probes))
 		if err != nil {
 			return err
+		}
+		if ix.keepsFirstRows {
+			if len(newRows) == 0 {
+				return nil
+			}
+			for i, row := range newRows {
+				numbers[i] = numbers[row]
+			}
+			numbers = numbers[:len(newRows)]
+			b = batch{len(newRows), e.takeAll(nil, b.columns[:len(ix.rows.columns)], newRows)}
 		}
 		return cmp.Or(ix.clusters.add(ix.held, numbers), ix.rows.add(b))
 	})
@@ -159,25 +178,31 @@ func (ix *index) find(probes batch, room []match) ([]match, error) {
 	if err != nil {
 		return nil, err
 	}
-	matches, count := slices.Grow(room[:0], len(numbers))[:len(numbers)], uint64(0)
-	for row, key := range numbers {
-		matches[count].row = uint32(row)
-		count += kernel.Bit(key != notFound)
-	}
-	matches = matches[:count]
+	rows := kernel.AppendRowsFrom(ix.e.rowList(len(numbers)), ix.e.foundBits(numbers), 0)
+	matches := slices.Grow(room[:0], len(rows))[:len(rows)]
 	starts := ix.clusters.starts
-	for i := range matches {
-		m := &matches[i]
-		key := numbers[m.row]
-		m.from = starts[key]
-		m.to = starts[key+1]
+	for i, row := range rows {
+		key := numbers[row]
+		matches[i] = match{row, starts[key], starts[key+1]}
 	}
 	return matches, nil
+}
+
+// foundBits returns a bit for each number that is not notFound.
+func (e *execution) foundBits(numbers []int32) []uint64 {
+	found := e.allBits(len(numbers))
+	kernel.Range32(found, arrow.GetData[uint32](arrow.GetBytes(numbers)), 0, math.MaxInt32)
+	return found
 }
 
 // lookUp is the producer of an index that is not the side of a join. Its probes are of the outer row.
 func (e *execution) lookUp(op *relational.Index, wanted []relational.ColumnID) producer {
 	ix := e.newIndex(op, layoutOf(wanted))
+	// An index with WithUnknown is that of an IN, which tests nothing but the keys.
+	ix.keepsFirstRows = op.WithUnknown
+	for key := range op.Keys {
+		ix.keepsFirstRows = ix.keepsFirstRows && ix.isExact(key)
+	}
 	evaluators := e.evaluators(op.Probes)
 	boxed := make([]scalar.Value, len(evaluators))
 	probes := batch{rows: 1}

@@ -72,6 +72,10 @@ func (e *execution) newJoiner(op *relational.Join, wanted []relational.ColumnID)
 			j.right.bounds = append(j.right.bounds, b)
 		}
 	}
+	j.right.keepsFirstRows = op.MaxPartners == 1 && len(conditions)+len(right.Order) == 0
+	if maxRows := e.plan.ReductionLimit(op); maxRows > 0 && !j.right.isPerRun {
+		j.reduce(maxRows)
+	}
 	return j.produce, layoutOf(leftOut.ids, rightOut.ids)
 }
 

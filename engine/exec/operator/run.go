@@ -105,6 +105,7 @@ type execution struct {
 	recursions      map[relational.ColumnID]*recursion   // by their Round
 	broadcasts      map[int][]*rowStore                  // by their Number; see ComputeBroadcast
 	parameters      map[relational.ColumnID]scalar.Value // see ComputeParameter
+	keyFilters      map[*relational.Scan][]plan.Expr     // while a reduction reads the piece
 	// preparations compute what is needed only once. Each comes after those that it depends on.
 	preparations []func() error
 	joined       int64 // see Config.Joined
@@ -122,6 +123,7 @@ func newExecution(ctx context.Context, p *relational.Plan, cfg Config, m *memory
 	e.ctes = map[*relational.CTE]*materialised{}
 	e.broadcasts = map[int][]*rowStore{}
 	e.parameters = map[relational.ColumnID]scalar.Value{}
+	e.keyFilters = map[*relational.Scan][]plan.Expr{}
 	e.batchTexts = e.newHolding()
 	return e, err
 }

@@ -27,6 +27,7 @@ func (e *execution) scan(op *relational.Scan) producer {
 		if err != nil {
 			return err
 		}
+		q = withConditions(q, e.keyFilters[op])
 		return e.readPiece(e.withExactItems(q, types), types, next)
 	}
 }
