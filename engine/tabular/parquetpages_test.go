@@ -35,7 +35,7 @@ func TestDeltas(t *testing.T) {
 		rec := b.NewRecord()
 		for _, texts := range []parquet.Encoding{parquet.Encodings.DeltaByteArray, parquet.Encodings.DeltaLengthByteArray} {
 			var out bytes.Buffer
-			w, err := newParquetWriter(&out, s, parquet.WithDictionaryDefault(false), parquet.WithDataPageSize(500), parquet.WithBatchSize(50),
+			w, err := newLibraryWriter(&out, s, parquet.WithDictionaryDefault(false), parquet.WithDataPageSize(500), parquet.WithBatchSize(50),
 				parquet.WithEncodingFor("n", parquet.Encodings.DeltaBinaryPacked), parquet.WithEncodingFor("small", parquet.Encodings.DeltaBinaryPacked), parquet.WithEncodingFor("t", texts))
 			if err != nil {
 				t.Fatal(err)

@@ -62,7 +62,7 @@ func writeParquet(t *testing.T, path string, rec arrow.Record, props []parquet.W
 	if err != nil {
 		t.Fatal(err)
 	}
-	w, err := newParquetWriter(f, rec.Schema(), props...)
+	w, err := newLibraryWriter(f, rec.Schema(), props...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -80,7 +80,7 @@ var layers = []layer{
 		{"engine/incremental/internal"},
 		{"engine/ingest"},
 		{"engine/tabular"},
-		{"engine/tabular/guard", "engine/tabular/workbook"},
+		{"engine/tabular/guard", "engine/tabular/workbook", "engine/tabular/internal"},
 		{"engine/incremental/boundary"},
 		{"engine/exec/affinity", "engine/exec/match", "engine/exec/operator"},
 		{"engine/exec/population", "engine/exec/rows", "engine/exec/groupby"},

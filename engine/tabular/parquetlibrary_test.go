@@ -3,66 +3,46 @@ package tabular
 import (
 	"encoding/binary"
 	"fmt"
-	"math"
+	"io"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/apache/arrow/go/v17/parquet"
+	"github.com/apache/arrow/go/v17/parquet/compress"
 	"github.com/apache/arrow/go/v17/parquet/file"
-	pqschema "github.com/apache/arrow/go/v17/parquet/schema"
+
+	"github.com/musterdb/muster/engine/tabular/internal/parquetout"
 )
 
-const noFieldID = -1
+// libraryWriter writes Parquet with the encoders of Arrow's library. It makes the layouts of other programs for the tests of the
+// reader, and is the reference for Muster's own writer.
+type libraryWriter struct{ *file.Writer }
 
-// parquetNode returns how a field is declared in a Parquet file. DURATION is its milliseconds.
-func parquetNode(f arrow.Field) (pqschema.Node, error) {
-	repetition := parquet.Repetitions.Required
-	if f.Nullable {
-		repetition = parquet.Repetitions.Optional
+func newLibraryWriter(w io.Writer, s *arrow.Schema, how ...parquet.WriterProperty) (libraryWriter, error) {
+	declared, err := parquetout.Schema(s)
+	if err != nil {
+		return libraryWriter{}, err
 	}
-	var logical pqschema.LogicalType = pqschema.NoLogicalType{}
-	physical, length := parquet.Types.Int64, -1
-	switch t := f.Type.(type) {
-	case *arrow.NullType:
-		physical, logical = parquet.Types.Int32, pqschema.NullLogicalType{}
-	case *arrow.BooleanType:
-		physical = parquet.Types.Boolean
-	case *arrow.Int32Type:
-		physical, logical = parquet.Types.Int32, pqschema.NewIntLogicalType(32, true)
-	case *arrow.Int64Type, *arrow.DurationType:
-		logical = pqschema.NewIntLogicalType(64, true)
-	case *arrow.Uint64Type:
-		logical = pqschema.NewIntLogicalType(64, false)
-	case *arrow.Float64Type:
-		physical = parquet.Types.Double
-	case *arrow.Decimal128Type:
-		physical, logical = parquet.Types.FixedLenByteArray, pqschema.NewDecimalLogicalType(t.Precision, t.Scale)
-		length = int(math.Ceil((float64(t.Precision)*math.Log2(10) + 1) / 8)) // the digits and a sign
-	case *arrow.StringType:
-		physical, logical = parquet.Types.ByteArray, pqschema.StringLogicalType{}
-	case *arrow.Date32Type:
-		physical, logical = parquet.Types.Int32, pqschema.DateLogicalType{}
-	case *arrow.TimestampType:
-		logical = pqschema.NewTimestampLogicalTypeForce(t.TimeZone != "", parquetTimeUnits[t.Unit])
-	case *arrow.ListType:
-		if _, nested := t.Elem().(*arrow.ListType); nested {
-			return nil, fmt.Errorf("columns of type %s cannot be written", t)
-		}
-		element, err := parquetNode(arrow.Field{Name: f.Name, Type: t.Elem(), Nullable: true})
-		if err != nil {
-			return nil, err
-		}
-		return pqschema.ListOf(element, repetition, noFieldID)
-	default:
-		return nil, fmt.Errorf("columns of type %s cannot be written", t)
-	}
-	return pqschema.NewPrimitiveNodeLogical(f.Name, repetition, logical, physical, length, noFieldID)
+	props := parquet.NewWriterProperties(append(how, parquet.WithCompression(compress.Codecs.Zstd))...)
+	unclosed := struct{ io.Writer }{w}
+	return libraryWriter{file.NewParquetWriter(unclosed, declared.Root(), file.WithWriterProps(props), file.WithWriteMetadata(parquetTypeNotes(s)))}, nil
 }
 
-// parquetTimeUnits has no unit for seconds, which are written as milliseconds.
-var parquetTimeUnits = map[arrow.TimeUnit]pqschema.TimeUnitType{
-	arrow.Second: pqschema.TimeUnitMillis, arrow.Millisecond: pqschema.TimeUnitMillis,
-	arrow.Microsecond: pqschema.TimeUnitMicros, arrow.Nanosecond: pqschema.TimeUnitNanos,
+func (p libraryWriter) Write(rec arrow.Record) error {
+	most := p.Properties().MaxRowGroupLength()
+	for from := int64(0); from < rec.NumRows(); from += most {
+		group := p.AppendBufferedRowGroup()
+		for i, a := range rec.NewSlice(from, min(from+most, rec.NumRows())).Columns() {
+			w, err := group.Column(i)
+			if err == nil {
+				err = new(parquetLevels).write(w, a, rec.Schema().Field(i).Nullable)
+			}
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // parquetLevels is an Arrow array as Parquet stores it: only the values that are not null, and levels that say where they belong.
@@ -158,7 +138,7 @@ func (l *parquetLevels) writeValues(w file.ColumnChunkWriter, a arrow.Array) err
 	return fmt.Errorf("columns of type %s cannot be written", a.DataType())
 }
 
-// writeBatch writes the levels and their values. T is the physical type that parquetNode has given the column.
+// writeBatch writes the levels and their values. T is the physical type of the column.
 func writeBatch[T any](w file.ColumnChunkWriter, l *parquetLevels, value func(i int) T) error {
 	values := make([]T, len(l.present))
 	for k, i := range l.present {
