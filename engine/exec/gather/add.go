@@ -9,6 +9,7 @@ import (
 
 	"github.com/musterdb/muster/engine/internal/digits"
 	"github.com/musterdb/muster/storage/column"
+	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -119,16 +120,28 @@ func (c *cells) noteNulls(from *column.Chunk, rows []uint32) {
 		c.noteRun(valid, first, len(rows))
 		return
 	}
-	at := c.n
-	for i, row := range rows {
-		if valid[row>>6]>>(row&63)&1 != 0 {
-			c.valid[(at+i)>>3] |= 1 << ((at + i) & 7)
-			continue
+	end := c.n + len(rows)
+	for _, none := range c.nullsAmong(valid, rows) {
+		n := min(64, end-c.n)
+		word := ^none & (1<<n - 1)
+		c.valid[c.n>>3] |= byte(word << (c.n & 7))
+		for at, rest := c.n>>3+1, word>>(8-c.n&7); rest != 0; at, rest = at+1, rest>>8 {
+			c.valid[at] |= byte(rest)
 		}
-		c.nulls++
-		c.zero(at + i)
+		c.nulls += bits.OnesCount64(none)
+		for ; none != 0 && len(c.ends) == 0; none &= none - 1 {
+			c.zero(c.n + bits.TrailingZeros64(none))
+		}
+		c.n += n
 	}
-	c.n += len(rows)
+}
+
+// nullsAmong returns a bit for each of some rows that is null, until the next call.
+func (c *cells) nullsAmong(valid []uint64, rows []uint32) []uint64 {
+	c.picked = grown(c.picked[:0], kernel.Words(len(rows)), 0)
+	kernel.In32(c.picked, rows, valid)
+	kernel.NotOf(c.picked, c.picked, len(rows))
+	return c.picked
 }
 
 // noteRun is noteNulls of n rows one after the other, from a cell whose bit begins a byte.

@@ -26,6 +26,8 @@ type cells struct {
 	text     []byte
 	elems    []int32 // SET: ends of the elements' texts
 
+	picked []uint64 // scratch of nullsAmong
+
 	was struct{ rows, text, elems int } // when the memory was handed over: as much is taken anew
 }
 

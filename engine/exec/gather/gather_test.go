@@ -60,6 +60,16 @@ var shapes = []shape{
 		}
 		c.SetCodes(i, codes)
 	}},
+	{"set of many, some long", schema.KindSet, func(rng *rand.Rand, c *column.Chunk, i int) {
+		for n := c.Dict().Len(); n < min(i/2, 400); n++ {
+			c.Dict().Add(fmt.Append(letters(rng.IntN(2*short)), n))
+		}
+		var codes []uint32
+		for code := rng.IntN(100); code < c.Dict().Len(); code += 1 + rng.IntN(100) {
+			codes = append(codes, uint32(code))
+		}
+		c.SetCodes(i, codes)
+	}},
 	{"nulls", schema.KindInt, func(_ *rand.Rand, c *column.Chunk, i int) { c.SetNull(i) }},
 }
 
