@@ -47,6 +47,9 @@ func (c *column) appendBool(dst []byte, i int) []byte {
 
 func appendDecimal(dst []byte, v decimal128.Num, scale uint8) []byte {
 	if low := int64(v.LowBits()); low>>63 == v.HighBits() && int(scale) <= digits.MaxScale {
+		if room := dst[len(dst):cap(dst)]; scale == 2 && len(room) >= len(digits.Room{}) {
+			return dst[:len(dst)+digits.PutMoney((*digits.Room)(room), low)]
+		}
 		return digits.AppendDecimal(dst, low, scale)
 	}
 	return exact.Decimal(exact.Int128{Hi: v.HighBits(), Lo: v.LowBits()}, scale).Append(dst)

@@ -168,6 +168,18 @@ func (s *strip) print(f Form, c *column, from, to int) {
 		s.printDecimals(c, null, from, to)
 	case schema.KindTimestamp:
 		s.printTimestamps(c, null, f != CSV, from, to)
+	case schema.KindText:
+		if f != CSV && cleanJSON(c.ends[from:to+1], c.text) {
+			s.printCleanStrings(c, from, to)
+		} else {
+			s.printAny(f, c, null, from, to)
+		}
+	case schema.KindSet:
+		if c.elems.ends != nil && cleanJSON(c.elems.ends[c.ends[from]:c.ends[to]+1], c.elems.text) {
+			s.printCleanSets(f, c, null, from, to)
+		} else {
+			s.printAny(f, c, null, from, to)
+		}
 	default:
 		s.printAny(f, c, null, from, to)
 	}
@@ -225,6 +237,80 @@ func (s *strip) printTimestamps(c *column, null string, inQuotes bool, from, to 
 		ends[i+1] = int32(n)
 	}
 	s.ends, s.text = ends, text[:n]
+}
+
+// printCleanStrings prints texts that need no escapes as JSON strings, and the nulls among them.
+func (s *strip) printCleanStrings(c *column, from, to int) {
+	const null = "null"
+	text := slices.Grow(s.text, c.textBytes(from, to)+(to-from)*len(null)+short)
+	text = text[:cap(text)]
+	n, ends := 0, s.ends[:to-from+1]
+	for i := from; i < to; i++ {
+		if c.null(i) {
+			n += copy(text[n:n+len(null)], null)
+		} else {
+			text[n] = '"'
+			n += 2 + putText(text[n+1:], c.text[c.ends[i]:], int(c.ends[i+1]-c.ends[i]))
+			text[n-1] = '"'
+		}
+		ends[i-from+1] = int32(n)
+	}
+	s.ends, s.text = ends, text[:n]
+}
+
+// printCleanSets prints sets whose elements need no escapes. In CSV such an array stands in quotes, and so has its own twice.
+func (s *strip) printCleanSets(f Form, c *column, null string, from, to int) {
+	opening, between, closing := newMark(`["`), newMark(`","`), newMark(`"]`)
+	if f == CSV {
+		opening, between, closing = newMark(`"[""`), newMark(`"",""`), newMark(`""]"`)
+	}
+	marks := to - from + int(c.ends[to]-c.ends[from])
+	text := slices.Grow(s.text, c.textBytes(from, to)+marks*len(mark{}.text)+short)
+	text = text[:cap(text)]
+	n, ends := 0, s.ends[:to-from+1]
+	for i := from; i < to; i++ {
+		switch {
+		case c.null(i):
+			n += copy(text[n:], null)
+		case c.ends[i] == c.ends[i+1]:
+			n += copy(text[n:], "[]")
+		default:
+			before := &opening
+			for e := c.ends[i]; e < c.ends[i+1]; e++ {
+				n += before.put(text[n:])
+				n += putText(text[n:], c.elems.text[c.elems.ends[e]:], int(c.elems.ends[e+1]-c.elems.ends[e]))
+				before = &between
+			}
+			n += closing.put(text[n:])
+		}
+		ends[i-from+1] = int32(n)
+	}
+	s.ends, s.text = ends, text[:n]
+}
+
+// mark is some punctuation, padded so that one instruction copies it.
+type mark struct {
+	text [8]byte
+	n    int
+}
+
+func newMark(text string) (m mark) {
+	m.n = copy(m.text[:], text)
+	return m
+}
+
+func (m *mark) put(dst []byte) int {
+	*(*[8]byte)(dst) = m.text
+	return m.n
+}
+
+// putText copies the first n bytes of a text to dst, which has room for short bytes more.
+func putText(dst, text []byte, n int) int {
+	if n > short || len(text) < short {
+		return copy(dst, text[:n])
+	}
+	*(*[short]byte)(dst) = [short]byte(text)
+	return n
 }
 
 // printAny prints cells of any type, nulls among them.

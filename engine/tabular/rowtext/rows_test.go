@@ -91,3 +91,23 @@ func TestLongTexts(t *testing.T) {
 	}
 	checkCSV(t, []byte(encoded(t, CSV, rec)), rec)
 }
+
+// TestCleanTexts has texts and sets that need no escapes, of all short lengths and among nulls.
+func TestCleanTexts(t *testing.T) {
+	b := array.NewRecordBuilder(memory.DefaultAllocator, arrow.NewSchema([]arrow.Field{
+		{Name: "text", Type: arrow.BinaryTypes.String, Nullable: true}, {Name: "set", Type: arrow.ListOf(arrow.BinaryTypes.String), Nullable: true},
+	}, nil))
+	for i := range 2*blockRows + 1 {
+		b.Field(0).(*array.StringBuilder).AppendValues([]string{strings.Repeat("x", i%41)}, []bool{i%7 != 0})
+		set := b.Field(1).(*array.ListBuilder)
+		set.Append(i%5 != 0)
+		for k := range i%5 - 1 {
+			set.ValueBuilder().(*array.StringBuilder).Append(strings.Repeat("é,", (i+k)%9))
+		}
+	}
+	rec := b.NewRecord().NewSlice(3, 2*blockRows)
+	if got, want := encoded(t, Lines, rec), slowLines(rec); got != want {
+		t.Error(firstDifference(got, want))
+	}
+	checkCSV(t, []byte(encoded(t, CSV, rec)), rec)
+}
