@@ -91,40 +91,32 @@ func fits(answer *arrow.Schema, described []pgvalue.Column) bool {
 // Streams says that answers can be encoded in pieces.
 func (*sink) Streams() bool { return true }
 
-// cells reads one column of a record.
-type cells struct {
-	isNull func(row int) bool
-	encode pgvalue.Encoder
-}
-
 // Encode appends a message for each row.
 func (s *sink) Encode(dst []byte, rec arrow.Record) ([]byte, error) {
+	if rec.NumRows() == 0 {
+		return dst, nil
+	}
 	columns := make([]cells, len(s.formats))
 	for i, format := range s.formats {
 		if err := pgvalue.CheckRange(rec.Column(i), format.Type); err != nil {
 			return dst, err
 		}
-		columns[i] = cells{pgvalue.IsNull(rec.Column(i)), format.Encoder(rec.Column(i))}
+		columns[i] = cellsOf(rec.Column(i), format)
+		columns[i].isBare = s.copy != nil && s.copy.isBare(&columns[i], rec.Column(i).DataType())
 	}
-	kind, appendRow := byte('D'), appendFramedRow
+	kind := byte('D')
 	if s.copy != nil {
-		kind, appendRow = 'd', s.copy.appendRow
+		kind = 'd'
+		if s.copy.format != "binary" {
+			return s.copy.appendLines(dst, columns, int(rec.NumRows())), nil
+		}
 	}
 	for row := range int(rec.NumRows()) {
 		begin := len(dst)
-		dst = appendRow(append(dst, kind, 0, 0, 0, 0), columns, row)
+		dst = appendFramedRow(append(dst, kind, 0, 0, 0, 0), columns, row)
 		be.PutUint32(dst[begin+1:], uint32(len(dst)-begin-1))
 	}
 	return dst, nil
-}
-
-// appendFramedRow appends a row as DataRow and the binary form of COPY have it.
-func appendFramedRow(dst []byte, columns []cells, row int) []byte {
-	dst = be.AppendUint16(dst, uint16(len(columns)))
-	for _, column := range columns {
-		dst = pgvalue.AppendFramed(dst, column.isNull(row), column.encode, row)
-	}
-	return dst
 }
 
 // Encoded passes rows on.

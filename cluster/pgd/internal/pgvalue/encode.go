@@ -1,14 +1,18 @@
 package pgvalue
 
 import (
+	"bytes"
 	"encoding/binary"
 	"math"
+	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/tabular/rowtext"
 	"github.com/musterdb/muster/query/calendar"
 )
 
@@ -30,6 +34,20 @@ func Fits(values arrow.DataType, as OID) bool {
 	return has == as || as == Text || values.ID() == arrow.NULL || has == Int8 && as == Numeric || (has == Int8 || has == Numeric) && as == Float8
 }
 
+// SendsText says whether values travel in their text form.
+func (f Format) SendsText() bool { return !f.Binary || f.Type.isSentAsText() }
+
+// Alphabet returns the bytes of which the text forms of a type consist, none of which is empty. It returns "" if they may have any.
+func Alphabet(t arrow.DataType) string {
+	switch t.ID() {
+	case arrow.BOOL:
+		return "tf"
+	case arrow.INT64, arrow.DECIMAL128, arrow.DATE32, arrow.TIMESTAMP:
+		return "0123456789+-.: "
+	}
+	return ""
+}
+
 // Encoder returns the encoder of an array whose type Fits.
 func (f Format) Encoder(values arrow.Array) Encoder {
 	text := textEncoder(values, f.Zone)
@@ -46,7 +64,7 @@ func (f Format) Encoder(values arrow.Array) Encoder {
 			text = func(dst []byte, i int) []byte { return strconv.AppendFloat(dst, a.Value(i), 'f', -1, 64) }
 		}
 	}
-	if !f.Binary || f.Type.isSentAsText() {
+	if f.SendsText() {
 		return text
 	}
 	switch a := values.(type) {
@@ -96,7 +114,7 @@ func (f Format) reals(numbers *array.Float64) Encoder {
 // wallClock sends instants as timestamps without time zone.
 func (f Format) wallClock(instants *array.Timestamp) Encoder {
 	if !f.Binary {
-		return func(dst []byte, i int) []byte { return f.Zone.AppendSQL(dst, int64(instants.Value(i)), false) }
+		return textInstants(instants, f.Zone, false)
 	}
 	return func(dst []byte, i int) []byte {
 		return be.AppendUint64(dst, uint64((f.Zone.Local(int64(instants.Value(i)))-epochMS)*1000))
@@ -129,18 +147,18 @@ func textEncoder(values arrow.Array, zone *calendar.Zone) Encoder {
 	case *array.Boolean:
 		return func(dst []byte, i int) []byte { return append(dst, pick[byte](a.Value(i), 't', 'f')) }
 	case *array.Int64:
-		return func(dst []byte, i int) []byte { return strconv.AppendInt(dst, a.Value(i), 10) }
+		return func(dst []byte, i int) []byte { return rowtext.AppendInt(dst, a.Value(i)) }
 	case *array.Uint64: // a KEY
 		return func(dst []byte, i int) []byte { return scalar.AppendKey(dst, a.Value(i)) }
 	case *array.Float64:
 		return func(dst []byte, i int) []byte { return AppendFloat(dst, a.Value(i)) }
 	case *array.Decimal128:
 		scale := a.DataType().(*arrow.Decimal128Type).Scale
-		return func(dst []byte, i int) []byte { return appendDecimal(dst, a.Value(i), scale) }
+		return func(dst []byte, i int) []byte { return rowtext.AppendDecimal(dst, a.Value(i), uint8(scale)) }
 	case *array.Date32:
-		return func(dst []byte, i int) []byte { return calendar.AppendDate(dst, int64(a.Value(i))) }
+		return func(dst []byte, i int) []byte { return rowtext.AppendDate(dst, int64(a.Value(i))) }
 	case *array.Timestamp:
-		return func(dst []byte, i int) []byte { return AppendInstant(dst, int64(a.Value(i)), zone) }
+		return textInstants(a, zone, true)
 	case *array.Duration:
 		return func(dst []byte, i int) []byte { return appendInterval(dst, int64(a.Value(i))) }
 	case *array.List:
@@ -149,12 +167,9 @@ func textEncoder(values arrow.Array, zone *calendar.Zone) Encoder {
 	return func(dst []byte, i int) []byte { return append(dst, values.ValueStr(i)...) }
 }
 
-// IsNull is Array.IsNull, which says no for an array of nothing but nulls.
-func IsNull(values arrow.Array) func(row int) bool {
-	if values.DataType().ID() == arrow.NULL {
-		return func(int) bool { return true }
-	}
-	return values.IsNull
+func textInstants(instants *array.Timestamp, zone *calendar.Zone, withOffset bool) Encoder {
+	printer := rowtext.NewSQLInstants(zone, withOffset)
+	return func(dst []byte, i int) []byte { return printer.Append(dst, int64(instants.Value(i))) }
 }
 
 // AppendFramed appends a value behind its length, as rows and arrays have it. The length of null is −1.
@@ -186,7 +201,23 @@ func (f Format) binaryArray(lists *array.List) Encoder {
 	}
 }
 
+// areBareElements says whether an array can have each of some texts without quotes.
+func areBareElements(texts *array.String) bool {
+	for i := range texts.Len() {
+		if text := texts.Value(i); text == "" || len(text) == len("null") && strings.EqualFold(text, "null") {
+			return false
+		}
+	}
+	if texts.Len() == 0 || texts.NullN() > 0 {
+		return false
+	}
+	all := texts.ValueBytes()
+	return !slices.ContainsFunc([]byte("{},\"\\ \t\n\r\v\f"), func(c byte) bool { return bytes.IndexByte(all, c) >= 0 })
+}
+
 func textArray(lists *array.List, element Encoder) Encoder {
+	texts, areTexts := lists.ListValues().(*array.String)
+	areBare := areTexts && areBareElements(texts)
 	var text []byte
 	return func(dst []byte, i int) []byte {
 		from, to := lists.ValueOffsets(i)
@@ -194,6 +225,10 @@ func textArray(lists *array.List, element Encoder) Encoder {
 		for k := int(from); k < int(to); k++ {
 			if k > int(from) {
 				dst = append(dst, ',')
+			}
+			if areBare {
+				dst = append(dst, texts.Value(k)...)
+				continue
 			}
 			if lists.ListValues().IsNull(k) {
 				dst = append(dst, "NULL"...)

@@ -7,22 +7,12 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/apache/arrow/go/v17/arrow/decimal128"
-
 	"github.com/musterdb/muster/engine/scalar"
-	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/storage/schema"
 )
 
 // AppendFloat appends the shortest text that reads back as the same number, with an exponent where PostgreSQL has one.
 func AppendFloat(dst []byte, f float64) []byte { return scalar.AppendSQLFloat(dst, f) }
-
-func appendDecimal(dst []byte, n decimal128.Num, scale int32) []byte {
-	if low := int64(n.LowBits()); low>>63 == n.HighBits() && scale <= schema.MaxScale {
-		return exact.AppendDecimal(dst, low, uint8(scale))
-	}
-	return exact.Decimal(exact.Int128{Hi: n.HighBits(), Lo: n.LowBits()}, uint8(scale)).Append(dst)
-}
 
 // A binary numeric is its count of groups, the power of 10,000 of the first, its sign, its scale, and the groups of four digits.
 const (
