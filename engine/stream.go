@@ -71,6 +71,7 @@ func Stream[T any](ctx context.Context, pool *Pool, shards []*Shard, q *plan.Que
 		defer rec.Release()
 		return encode(rec)
 	})
+	s.reuses = true
 	s.mayGrow = ctx.Value(longPiecesKey{}) != nil
 	return s.run(use)
 }
@@ -87,13 +88,38 @@ func Records(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sc
 	})
 }
 
+// LentRecords is Records for a use that keeps nothing of a record, not even by Retain. A few batches then serve all rows.
+func LentRecords(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sch *schema.Schema, use func(arrow.Record) error) error {
+	if q.Input != nil {
+		return streamSubtree(ctx, pool, shards, q, sch, use)
+	}
+	s := newStream(ctx, pool, shards, q, sch, func(b *gather.Batch) (*gather.Batch, error) { return b, nil })
+	s.reuses = true
+	return s.run(func(b *gather.Batch) error {
+		defer s.giveBatch(b)
+		return b.Lend(use)
+	})
+}
+
+// UnreadError ends a stream at a shard that could not be pinned. All rows of the shards before it were handed out, and none of its own,
+// so the caller may go on with another replica.
+type UnreadError struct {
+	Shard *Shard
+	error
+}
+
+// Unwrap returns why the shard was not read.
+func (e *UnreadError) Unwrap() error { return e.error }
+
 // stream is a Stream under way. All of it but what tasks do belongs to the caller's goroutine.
 type stream[T any] struct {
 	*taskQueue
 	ctx    context.Context
 	q      *plan.Query
 	sch    *schema.Schema
-	finish func(*gather.Batch) (T, error)
+	finish func(*gather.Batch) (T, error) // empties the batch, unless the piece holds it
+	reuses bool                           // no record keeps the memory of a batch
+	unread error                          // an UnreadError that waits for the pieces before it
 
 	shards  []*Shard // not yet begun
 	open    *openShard
@@ -160,8 +186,8 @@ func newStream[T any](ctx context.Context, pool *Pool, shards []*Shard, q *plan.
 		names += len(it.Name) + 4
 	}
 	s.rows = max(fewestRows, min(s.rows, pieceBytes/names))
-	s.batches = make(chan *gather.Batch, pool.workers)
 	s.setAhead()
+	s.batches = make(chan *gather.Batch, 2*s.ahead+1) // for the pieces, the chunks that are copied as they are chosen, and the piece in use
 	return s
 }
 
@@ -194,6 +220,8 @@ func (s *stream[T]) run(use func(T) error) error {
 			err = s.useFirst(use)
 		case s.left != 0 && len(s.chosen) > 0: // fill cuts the first chunk once its rows are chosen
 			err = s.wait(&s.chosen[0].future)
+		case s.left != 0 && s.unread != nil:
+			return s.unread
 		default:
 			return s.ctx.Err()
 		}
@@ -208,6 +236,9 @@ func (s *stream[T]) close() {
 	s.end()
 	for _, o := range s.opened {
 		o.pin.Release()
+	}
+	for len(s.batches) > 0 {
+		(<-s.batches).Free()
 	}
 	if s.repay != nil {
 		s.repay()
@@ -287,7 +318,9 @@ func (s *stream[T]) shard() (*openShard, error) {
 		}
 		pin, err := s.shards[0].pinForStatement()
 		if err != nil {
-			return nil, err
+			s.unread = &UnreadError{s.shards[0], err}
+			s.shards = nil
+			return nil, nil
 		}
 		s.shards = s.shards[1:]
 		s.open = &openShard{pin: pin}
@@ -376,26 +409,32 @@ func (s *stream[T]) begin(p *piece[T]) error {
 
 // gather makes a piece, on a worker.
 func (s *stream[T]) gather(ctx context.Context, p *piece[T]) error {
-	b := s.batch()
+	b := s.batch(p.until - p.from)
 	next, err := p.of.prog.Gather(ctx, p.picked, p.from, p.until, b)
 	if err != nil {
 		return err
 	}
 	p.next, p.bytes = next, b.Bytes()
-	if p.out, err = s.finish(b); err == nil {
+	p.out, err = s.finish(b)
+	if err == nil && b.Rows() == 0 {
 		s.giveBatch(b)
 	}
 	return err
 }
 
-// batch returns a batch that is empty.
-func (s *stream[T]) batch() *gather.Batch {
+// batch returns an empty batch for a piece of so many rows.
+func (s *stream[T]) batch(expected int) *gather.Batch {
 	select {
 	case b := <-s.batches:
 		return b
 	default:
-		return rows.NewBatch(s.q)
 	}
+	b := rows.NewBatch(s.q)
+	if s.reuses {
+		b.Recycle()
+		b.Expect(expected)
+	}
+	return b
 }
 
 func (s *stream[T]) giveBatch(b *gather.Batch) {

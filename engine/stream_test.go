@@ -128,7 +128,11 @@ func TestStreamOrder(t *testing.T) {
 		q := streamPlan(limit, []plan.Expr{nil, younger(rng.Int64N(100))}[i%2])
 		want := serial(t, shards, q)
 		var records, texts []string
-		if err := Records(t.Context(), pool, shards, q, streamSchema(), func(rec arrow.Record) error {
+		read := Records
+		if i%4 < 2 {
+			read = LentRecords
+		}
+		if err := read(t.Context(), pool, shards, q, streamSchema(), func(rec arrow.Record) error {
 			records = append(records, lines(rec)...)
 			return nil
 		}); err != nil {

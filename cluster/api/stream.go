@@ -27,6 +27,11 @@ type StreamSink interface {
 	Encoded(piece []byte, rows int64) error
 }
 
+// Borrower is a Sink whose Record may say that it keeps nothing of a record, not even by Retain. Records then share their memory.
+type Borrower interface {
+	Borrows() bool
+}
+
 // Ender is a Sink that writes much of an answer when it ends. End is called as a part of the statement, which until then is listed,
 // timed, and ended with its caller's access.
 type Ender interface {
@@ -85,7 +90,7 @@ func (x *execution) answerRows(ctx context.Context, q *plan.Query, sch *schema.S
 		})
 	}
 	selectRows := x.node.Select
-	if inPieces {
+	if b, ok := x.to.Sink.(Borrower); inPieces || ok && b.Borrows() {
 		selectRows = x.node.SelectLent
 	}
 	err := selectRows(ctx, q, sch, func(rec arrow.Record) error {

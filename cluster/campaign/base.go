@@ -79,10 +79,10 @@ func (b Base) Row(ctx context.Context, text string) ([]schema.Value, error) {
 	return rows[0], nil
 }
 
-// each calls use with every row of a plan. The row is valid during the call.
+// each calls use with every row of a plan. The row is valid during the call, and its texts for ever.
 func (b Base) each(ctx context.Context, q *plan.Query, use func([]schema.Value) error) error {
 	row := make([]schema.Value, q.Visible)
-	return b.Node.SelectLent(ctx, q, b.Schema, func(rec arrow.Record) (err error) {
+	return b.Node.Select(ctx, q, b.Schema, func(rec arrow.Record) (err error) {
 		for at := 0; at < int(rec.NumRows()) && err == nil; at++ {
 			for i := 0; i < len(row) && err == nil; i++ {
 				row[i], err = answer.ValueAt(rec.Column(i), at, q.Items[i].X.Type().Type)

@@ -186,6 +186,9 @@ func (a *answer) Begin(sch *arrow.Schema) (err error) {
 // Record sends rows.
 func (a *answer) Record(r arrow.Record) error { return a.out.Write(r) }
 
+// Borrows says that no writer keeps anything of a record.
+func (*answer) Borrows() bool { return true }
+
 // Streams says whether the form can be made in pieces. It is asked before there is a writer.
 func (a *answer) Streams() bool {
 	return a.format.tabular == tabular.Auto || a.sheet == nil && tabular.InPieces(a.format.tabular)

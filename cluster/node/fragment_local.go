@@ -197,7 +197,7 @@ func (p *localFragment) scanGroup(ctx context.Context, id groupID, limit int64, 
 	}
 	q := *p.query
 	q.Limit = limit
-	return p.n.stream(p.streaming(ctx), &q, p.schema, []*engine.Shard{s}, emit)
+	return p.n.stream(p.streaming(ctx), &q, p.schema, []*engine.Shard{s}, p.lends, emit)
 }
 
 // noteIndexes adds the replicas' log indexes to the request's session token. It is called after the shards were read, since they may

@@ -142,7 +142,7 @@ func (n *Node) receiveTask(ctx context.Context, req *readRequest) (*task, wire.N
 	if err != nil {
 		return nil, nil, err
 	}
-	return &task{op: req.Op, query: q, schema: sch, targets: targetGroups(q, sch), demand: req.Demand}, nodes, nil
+	return &task{op: req.Op, query: q, schema: sch, targets: targetGroups(q, sch), demand: req.Demand, lends: true}, nodes, nil
 }
 
 // send adds the progress to a message, since the coordinator may stop reading after any of them.
@@ -152,7 +152,9 @@ func (p *servedFragment) send(m *readMessage) error {
 }
 
 func (p *servedFragment) sendOutput(id groupID, out output) error {
-	m, err := encodeOutput(id, out)
+	buffer := takeBuffer()
+	defer recycleBuffer(buffer)
+	m, err := encodeOutput(buffer, id, out)
 	if err != nil {
 		return err
 	}

@@ -109,14 +109,16 @@ func decodeLookups(images map[schema.TableID][]byte, sch *schema.Schema) (_ cata
 	return catalog.TablesOf(sch, rows), err
 }
 
-func encodeOutput(id groupID, p output) (*readMessage, error) {
+// encodeOutput returns a message that is valid as long as the buffer.
+func encodeOutput(buffer *[]byte, id groupID, p output) (*readMessage, error) {
 	if p.removal != nil {
 		return &readMessage{Group: id, Removal: change.Encode(nil, &change.Change{Parts: []change.Part{p.removal}})}, nil
 	}
-	var out bytes.Buffer
-	w := ipc.NewWriter(&out, ipc.WithSchema(p.record.Schema()))
+	out := bytes.NewBuffer((*buffer)[:0])
+	w := ipc.NewWriter(out, ipc.WithSchema(p.record.Schema()))
 	err := errors.Join(w.Write(p.record), w.Close())
-	return &readMessage{Group: id, Record: out.Bytes()}, err
+	*buffer = out.Bytes()
+	return &readMessage{Group: id, Record: *buffer}, err
 }
 
 // decodeOutput calls use with the message's output.

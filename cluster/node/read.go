@@ -108,10 +108,8 @@ func (n *Node) selectRows(ctx context.Context, q *plan.Query, sch *schema.Schema
 		return err
 	}
 	defer r.close()
-	if shards, ok := r.localShards(); ok {
-		return explainClosed(n.stream(r.streaming(ctx), q, sch, shards, emit))
-	}
-	return r.rows(ctx, emit, func() error { return nil })
+	r.lends = lends
+	return r.rows(ctx, emit)
 }
 
 // Groups calls use with the states of a grouped plan's aggregates, for a caller who needs more of them than the answer has. use is

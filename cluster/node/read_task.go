@@ -229,11 +229,9 @@ func (r *openRead) scanGroup(ctx context.Context, id groupID, limit int64, use f
 			began = true
 			return use(p)
 		})
-		// Another replica would repeat rows or have other ranks. This error is no routing error, so nothing retries.
+		// Another replica would repeat rows or have other ranks.
 		if misrouted(err) && r.n.network != nil && (began || r.relative()) {
-			telemetry.Blame(ctx, id.String())
-			return diag.New(diag.Unavailable, diag.Span{}, "the node %s was lost while it answered for the group %s: %v", r.n.member.NameOf(from.fragments[i].node), id, err).
-				WithHint("the answer is not complete; send the statement again")
+			return from.lost(ctx, id, err)
 		}
 		return from.fragments[i].blame(err)
 	}
@@ -247,4 +245,12 @@ func (r *openRead) scanGroup(ctx context.Context, id groupID, limit int64, use f
 		defer again.close()
 		return take(again)
 	})
+}
+
+// lost returns the error for a group whose scan broke off. It is no routing error, so nothing retries.
+func (r *openRead) lost(ctx context.Context, id groupID, cause error) error {
+	telemetry.Blame(ctx, id.String())
+	node := r.n.member.NameOf(r.fragments[r.fragmentOf(id)].node)
+	return diag.New(diag.Unavailable, diag.Span{}, "the node %s was lost while it answered for the group %s: %v", node, id, cause).
+		WithHint("the answer is not complete; send the statement again")
 }

@@ -205,7 +205,8 @@ func (p *pair) exportDuringMove(t *testing.T) {
 			})
 		})
 	})}
-	p.compare(t, "an export", new(result).of(t.Context(), p.alone, wideExport), got.of(t.Context(), p.Service(0), wideExport))
+	through := p.Leader("d15") // so that a replica of the coordinator moves too
+	p.compare(t, "an export", new(result).of(t.Context(), p.alone, wideExport), got.of(t.Context(), p.Service(through), wideExport))
 }
 
 // exportFromLostNode also shows back-pressure: without it the node would have sent everything.

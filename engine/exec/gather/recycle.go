@@ -12,6 +12,19 @@ import (
 // text is, may be kept beyond that.
 func (b *Batch) Recycle() { b.recycles = true }
 
+// Free hands the memory of an empty batch to later ones that Recycle. The batch must not be used afterwards.
+func (b *Batch) Free() {
+	for i := range b.cols {
+		c := &b.cols[i]
+		recycle.Free(&c.ints)
+		recycle.Free(&c.days)
+		recycle.Free(&c.decimals)
+		recycle.Free(&c.floats)
+		recycle.Free(&c.ends)
+		recycle.Free(&c.text)
+	}
+}
+
 // recycler is the owner of the buffers of such records. They never grow.
 type recycler struct{ memory.Allocator }
 
