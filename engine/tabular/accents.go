@@ -10,8 +10,7 @@ import (
 	"github.com/musterdb/muster/storage/change"
 )
 
-// macUTF8 is UTF-8 whose accents stand behind their letters, as Macs write it. Read by it they are one letter, as all others
-// write them.
+// macUTF8 names UTF-8 with decomposed accents, as macOS writes it. Reading with this encoding normalises texts to NFC.
 const macUTF8 = "utf-8-mac"
 
 func (d *Dialect) joinsAccents() bool { return d.encoding == macUTF8 }
@@ -19,7 +18,7 @@ func (d *Dialect) joinsAccents() bool { return d.encoding == macUTF8 }
 // accentLead is the first byte of the accents of Latin letters in UTF-8.
 const accentLead = 0xcc
 
-// accents joins letters and their accents, or notes that a file has them apart.
+// accents normalises texts to NFC, or records that a file has decomposed accents.
 type accents struct {
 	join  bool
 	apart string // the first word whose accents stand behind their letters
@@ -73,8 +72,7 @@ func firstApart(c *Column) (word string) {
 // accentReach is how many bytes around an accent are looked at.
 const accentReach = 32
 
-// apartIn returns a word of a text whose accents stand behind their letters; nothing if the first accent of Latin letters
-// there is not such a one.
+// apartIn returns the word around the first combining accent of a text, or "" if there is none or the word is already in NFC.
 func apartIn(text []byte) string {
 	i := bytes.IndexByte(text, accentLead)
 	if i < 0 {

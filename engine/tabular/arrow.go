@@ -36,7 +36,7 @@ type arrowReader struct {
 	row    int64
 }
 
-// arrowColumn is one leaf of the schema: a column that is no struct, and the way to it.
+// arrowColumn is a leaf of the schema, with its path through the enclosing structs.
 type arrowColumn struct {
 	path   []int
 	scales map[string]int32
@@ -44,8 +44,7 @@ type arrowColumn struct {
 	read   cellReader
 }
 
-// cellReader adds cell i of an array, which is not null, as the column's cell of a row. The reason is why it
-// has no place in the column's type.
+// cellReader appends the non-null value a[i] to c as the given row. If the value does not fit the type, it returns the reason.
 type cellReader func(c *Column, row int, a arrow.Array, i int) (reason string)
 
 func newArrow(in io.Reader, r *bufio.Reader, compressed bool, opt Options, memory *footprint) (src source, err error) {
@@ -199,7 +198,7 @@ func (r *arrowReader) add(b *Batch) error {
 	return nil
 }
 
-// cut takes back the cells of the row being added from the first n columns.
+// cut rolls back the unfinished row in the first n columns.
 func (b *Batch) cut(n int) {
 	for i := range n {
 		b.Columns[i].pop(b.Rows)

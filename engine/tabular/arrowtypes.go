@@ -127,7 +127,7 @@ func (c *arrowColumn) decimal(scale int32, at func(a arrow.Array, i int) (exact.
 	}
 }
 
-// wideDecimal is why a decimal of more than 128 bits has no place in a column.
+// wideDecimal is why a decimal of more than 128 bits does not fit a column.
 const wideDecimal = "the decimal has more than 128 bits"
 
 func decimal128At(a arrow.Array, i int) (exact.Int128, bool) {
@@ -154,7 +154,7 @@ func decimal256At(a arrow.Array, i int) (exact.Int128, bool) {
 	return exact.FromBig(a.(*array.Decimal256).Value(i).BigInt())
 }
 
-// decimalCell returns the cell of a number in a column of a DECIMAL, or why it has no place there.
+// decimalCell returns the cell of a number in a column of a DECIMAL, or why it does not fit.
 func decimalCell(x exact.Number, t schema.Type) (cell int64, reason string) {
 	cell, ok := x.Fits(t.Scale)
 	if !ok {
@@ -178,7 +178,7 @@ func (c *arrowColumn) dictionary(t *arrow.DictionaryType) {
 	}
 }
 
-// runs reads the values that runs of equal cells stand for.
+// runs decodes a run-end encoded column.
 func (c *arrowColumn) runs(t *arrow.RunEndEncodedType) {
 	values := arrowColumn{path: append(c.path[:len(c.path):len(c.path)], 1), scales: c.scales, col: c.col}
 	values.describe(arrow.Field{Type: t.Encoded()})
@@ -195,7 +195,7 @@ func (c *arrowColumn) runs(t *arrow.RunEndEncodedType) {
 	}
 }
 
-// list reads a list as a SET of texts; a null among its elements is none.
+// list reads a list as a SET of texts, and skips null elements.
 func (c *arrowColumn) list(t arrow.ListLikeType) {
 	elem := arrowColumn{path: append(c.path[:len(c.path):len(c.path)], 0), scales: c.scales}
 	elem.describe(t.ElemField())
@@ -286,7 +286,7 @@ func bytesAt(a arrow.Array, i int) []byte {
 
 func bytesOf(s string) []byte { return unsafe.Slice(unsafe.StringData(s), len(s)) }
 
-// checkText says why bytes are no text.
+// checkText says why bytes are not a text.
 func checkText(text []byte, limit int) string {
 	if len(text) > limit {
 		return fmt.Sprintf("the value has %d bytes; the longest is %d", len(text), limit)
@@ -406,8 +406,7 @@ func readFloat(c *Column, row int, a arrow.Array, i int) string {
 	return ""
 }
 
-// half returns a floating point number of 16 bits. The library's own conversion takes the smallest, which have no
-// exponent, for zero.
+// half decodes a 16-bit float. The library's own conversion flushes subnormal numbers to zero.
 func half(bits uint16) float64 {
 	sign, exponent, fraction := 1-2*int(bits>>15), int(bits>>10&0x1f), float64(bits&0x3ff)
 	switch exponent {
@@ -465,7 +464,7 @@ func addTime(c *Column, row int, v int64, unit arrow.TimeUnit) string {
 	return why
 }
 
-// timeCell returns the ms of a time, or why it has no place in a column.
+// timeCell returns the ms of a time, or why it does not fit a column.
 func timeCell(v int64, unit arrow.TimeUnit) (ms int64, reason string) {
 	ms, ok := millis(v, unit)
 	if !ok || ms > calendar.MaxMS || ms < -calendar.MaxMS {

@@ -160,7 +160,7 @@ func (b *Batch) Column(name string) (*Column, bool) {
 	return &b.Columns[i], true
 }
 
-// Shape grows whenever a mapping of the columns has to be bound anew: with a column that was not there before, and with
+// Shape grows whenever a mapping of the columns has to be bound again: with a column that was not there before, and with
 // one that has its first value or its first array of objects.
 func (b *Batch) Shape() int {
 	n := len(b.Columns)
@@ -220,7 +220,7 @@ func (b *Batch) addRow(line int64) {
 	b.Source++
 }
 
-// addError counts a row that could not be read; raw is what of it tells one file from another.
+// addError records a rejected row. raw goes into the batch's hash.
 func (b *Batch) addError(line int64, column, reason string, raw []byte) {
 	b.RowErrors = append(b.RowErrors, RowError{b.First + int64(b.Source), line, column, reason})
 	_, _ = b.dirt.Write(raw)
@@ -357,7 +357,7 @@ func (c *Column) endSet() {
 	c.SetOff = append(c.SetOff, uint32(c.Texts.Len()))
 }
 
-// said returns which of the rows in word w of an NDJSON column have the key, with a null, by bits.
+// said returns word w of the bitmap of an NDJSON column's explicit nulls, as opposed to missing keys.
 func (c *Column) said(w int) uint64 {
 	nulls := ^c.Valid[w]
 	if left := len(c.Kinds) - w*64; left < 64 {
@@ -369,8 +369,7 @@ func (c *Column) said(w int) uint64 {
 	return nulls
 }
 
-// spreadNulls makes the null of a key that holds an object in other rows one of all that such an object holds:
-// {"address": null} clears address.city.
+// spreadNulls propagates an object's explicit null to its nested columns: {"address": null} clears address.city.
 func (b *Batch) spreadNulls() {
 	for i := range b.Columns {
 		c := &b.Columns[i]
@@ -387,7 +386,7 @@ func (b *Batch) spreadNulls() {
 	}
 }
 
-// seal ends a batch: it computes the hash, if that is wanted, and drops validity that says nothing.
+// seal finishes a batch. It computes the hash if requested, and drops the validity bitmaps of columns without nulls.
 func (b *Batch) seal(hashed bool) {
 	b.spreadNulls()
 	if hashed {

@@ -17,14 +17,14 @@ type sample struct {
 	escaped  bool    // a row so far has a backslash before a quote
 }
 
-// beginning is the first part of a text, by which its layout is told.
+// beginning is the prefix of a file from which its layout is detected.
 type beginning struct {
 	text  []byte
 	whole bool // there is no more of it
 	quote byte
 }
 
-// rows reads the first rows by a separator. Rows of nothing are left out.
+// rows parses the first rows with the given delimiter, and skips blank ones.
 func (b beginning) rows(comma byte) []sample {
 	c := csvReader{comma: comma, quote: b.quote}
 	head := b.text
@@ -109,7 +109,7 @@ func (b beginning) separator(named byte) byte {
 	return ','
 }
 
-// steady says whether the rows have one number of fields by a separator, and more than one. Notes above them may have fewer.
+// steady says whether a delimiter gives all rows the same number of fields, at least two. Notes above the table may have fewer.
 func (b beginning) steady(comma byte) bool {
 	rows := b.rows(comma)
 	w, first := widthOf(rows), headerOf(rows)

@@ -9,11 +9,11 @@ import (
 // bufferBytes is how much of a stream is read at once.
 const bufferBytes = 256 << 10
 
-// streamBuffers are used again because a server opens a Reader for each request. Those of a few hundred single rows would fill the
-// heap from one collection to the next.
+// streamBuffers pools read buffers, because a server opens a Reader per request. Otherwise a few hundred single-row requests
+// would trigger a garbage collection.
 var streamBuffers = sync.Pool{New: func() any { return bufio.NewReaderSize(nil, bufferBytes) }}
 
-// buffered returns a stream behind a buffer, which is the Reader's until Next has come to the end. Close does not release it, for
+// buffered wraps a stream in a buffer, which is the Reader's until Next has come to the end. Close does not release it, for
 // another goroutine may be reading then.
 func (r *Reader) buffered(in io.Reader) *bufio.Reader {
 	b := streamBuffers.Get().(*bufio.Reader)

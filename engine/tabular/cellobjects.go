@@ -10,8 +10,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// cellObjects reads another source, and makes of the JSON objects in some of its columns (Dialect.JSON) what a JSON file has for a nested
-// object: a dotted column for each key. A cell without a value has no keys, so it leaves what is stored as it is.
+// cellObjects wraps a source, and flattens the JSON objects in the columns of Dialect.JSON into a dotted column per key. A null
+// cell has no keys, so it leaves the stored values unchanged.
 type cellObjects struct {
 	src   source
 	names []string // of those columns
@@ -38,6 +38,7 @@ func (o *cellObjects) fill(b *Batch) error {
 		return err
 	}
 	_, _ = b.dirt.Write(o.in.dirt.Sum(nil))
+	// Rows and errors are replayed in source order, so that both keep their row numbers.
 	for row, bad := 0, o.in.RowErrors; b.Source < o.in.Source; {
 		if len(bad) > 0 && bad[0].Row == b.First+int64(b.Source) {
 			b.addError(bad[0].Line, bad[0].Column, bad[0].Reason, nil)
@@ -88,7 +89,7 @@ func (o *cellObjects) addColumns(b *Batch) error {
 	return nil
 }
 
-// checkNames refuses a name that is none of a file with a header. A struct of that name has its dotted columns already.
+// checkNames refuses a name that the header lacks. The name of a struct is accepted: it is already flattened.
 func (o *cellObjects) checkNames() error {
 	var columns []string
 	for i := range o.in.Columns {

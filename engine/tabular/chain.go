@@ -87,7 +87,7 @@ func (c *Chain) peek(path string) error {
 	if err != nil && !errors.Is(err, io.EOF) {
 		return err
 	}
-	// Also without rows: the only row of a part that lacks its header would be taken for one.
+	// Even a file without rows is checked: if a one-row part lacks its header, that row was read as the header.
 	if err := c.checkColumns(r.batch.Columns); err != nil || b == nil {
 		return err
 	}
@@ -196,7 +196,7 @@ func (c *Chain) endFile() {
 	_ = c.Close() // it was only read
 }
 
-// align makes the chain's batch of a file's.
+// align maps a file's batch to the chain's columns and row numbers.
 func (c *Chain) align(b *Batch) error {
 	out := &c.batch
 	rowsBefore := c.rows + 1 - b.First
@@ -240,7 +240,7 @@ func (c *Chain) align(b *Batch) error {
 	return nil
 }
 
-// absentColumn says nothing of its rows, as a key that JSON lacks. So it clears no attribute.
+// absentColumn returns a column that is missing in every row, like an omitted JSON key. It therefore clears no attribute.
 func absentColumn(column Column, rows int) *Column {
 	for row := range rows {
 		column.null(row)

@@ -13,8 +13,8 @@ import (
 // notUTF8 is misencoded for a field of a CSV, which spreadsheets can save again.
 func notUTF8(text []byte) string { return misencoded(text, "save the file as \"CSV UTF-8\"") }
 
-// misencoded says of a text that is not UTF-8 how it reads in the encodings that programs save on Windows, so that the
-// person who knows the word can choose. save is another way to mend it, or nothing.
+// misencoded builds the message for invalid UTF-8. It shows the text in likely Windows encodings, so that the user can recognise
+// the right one. save is an optional alternative remedy.
 func misencoded(text []byte, save string) string {
 	const shown = 48
 	at, wrong, foreign := -1, 0, 0 // bytes that are not UTF-8 and where they begin; letters that it writes with several

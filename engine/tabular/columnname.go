@@ -53,7 +53,7 @@ func hasWord(name string, some []string) bool {
 	return false
 }
 
-// appendWords appends the words of a name in small letters, with blanks between them: order_date, "Order Date", orderDate and
+// appendWords appends the words of a name in lower case, with blanks between them: order_date, "Order Date", orderDate and
 // UTCTime have two.
 func appendWords(out []byte, name string) []byte {
 	small := func(i int) bool { return i >= 0 && i < len(name) && name[i]-'a' < 26 }

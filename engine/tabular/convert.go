@@ -34,6 +34,7 @@ func Convert(c *Column, rows int, id uint32, t schema.Type, zone *calendar.Zone)
 		cv.out.Texts = change.Strings{Off: slices.Clone(c.Texts.Off[:rows+1]), Bytes: slices.Clone(c.Texts.Bytes[:c.Texts.Off[rows]])}
 		return cv.out, nil
 	}
+	// No Survey has decided the form, so it is inferred from these rows alone.
 	if c.Form == nil || !c.Form.decided {
 		var e Evidence
 		e.use.As(t, "")
@@ -58,7 +59,7 @@ func Convert(c *Column, rows int, id uint32, t schema.Type, zone *calendar.Zone)
 	return cv.out, cv.errs
 }
 
-// shares says whether every cell of the column is a cell of the wanted type as it is.
+// shares says whether the column already has the target representation, so that it needs no copy.
 func (cv *converter) shares() bool {
 	in, t := cv.in, cv.out.Type
 	switch {
@@ -211,7 +212,8 @@ func (f *Form) Cast(v scalar.Value, t schema.Type, zone *calendar.Zone) (scalar.
 	return out, err
 }
 
-// kindError says which cells of NDJSON become which types: a string and a number become whatever their text is.
+// kindError returns an error if a JSON cell's kind cannot convert to the target type. Strings and numbers are judged by their
+// text.
 func (cv *converter) kindError(i int) error {
 	if cv.in.Kinds == nil {
 		return nil
@@ -254,7 +256,7 @@ func (cv *converter) fromText(i int) (change.Op, error) {
 		cv.out.Texts.Append(raw)
 		return change.OpSet, nil
 	}
-	if t.Kind != schema.KindKey { // blanks say nothing around what is no text
+	if t.Kind != schema.KindKey { // blanks say nothing around what is not a text
 		raw = trimBlanks(raw)
 	}
 	if len(raw) == 0 {

@@ -19,10 +19,9 @@ import (
 // MaxLineBytes is the longest line of CSV and NDJSON.
 const MaxLineBytes = 16 << 20
 
-// csvReader reads RFC 4180: fields may be quoted, quoted fields may hold line breaks and doubled quotes.
-// An empty field is null; what a quoted one is, quoting says. Blanks around names
-// do not count, nor those around fields in a file that writes them beside every separator, nor do columns without a name,
-// nor lines that are no rows (otherlines.go).
+// csvReader reads RFC 4180: quoted fields may hold line breaks and doubled quotes. An unquoted empty field is null; see quoting
+// for a quoted one. Names are trimmed, and so are fields if the file pads every delimiter. Unnamed columns and lines that are
+// not data (otherlines.go) are skipped.
 type csvReader struct {
 	quoting
 	lines    lineBuffer
@@ -38,7 +37,7 @@ type csvReader struct {
 	names    *rowtext.Names // of a line of the file; nil until the rows begin
 	wanted   *wanted
 	listed   []string // names of columns as the statement writes them
-	nameless []bool   // columns that are passed over; nil: none
+	nameless []bool   // columns that are skipped; nil: none
 	unnamed  int      // the first of them that has no name and had a value, from 1; 0: none
 	left     leftOut
 	joined   joinedLines
@@ -243,7 +242,7 @@ func (c *csvReader) passOver(column int, text []byte) {
 	}
 }
 
-// check says what is wrong with the fields of a row. A wrong one that nobody reads is emptied.
+// check validates a row's fields. An invalid field in an unused column is emptied instead of rejecting the row.
 func (c *csvReader) check(line int64) (column, reason string) {
 	if n := len(c.fields); n != len(c.header) && !c.cutEmpty() && !c.cutComment(line) {
 		return "", fmt.Sprintf("the row has %d field%s, the header has %d", n, plural(n), len(c.header))
@@ -292,7 +291,7 @@ type csvRow struct {
 
 	begins bool // a byte-order mark stood before it, as it does before a file
 	apart  bool // blank lines before it were left out
-	held   bool // it was read ahead, and is no note below the table
+	held   bool // it was read ahead, and is not a note below the table
 	hidden bool // the workbook does not show it
 }
 
@@ -333,7 +332,7 @@ func (c *csvReader) scan() (csvRow, error) {
 	}
 }
 
-// skipLong passes over a row that is longer than a line may be.
+// skipLong skips a row that is longer than a line may be.
 func (c *csvReader) skipLong() (csvRow, error) {
 	at := c.lines.line
 	if c.open {
@@ -347,8 +346,7 @@ func (c *csvReader) skipLong() (csvRow, error) {
 	return csvRow{line: at, bad: fmt.Sprintf("the line has %d bytes; the longest is %d", n, MaxLineBytes)}, nil
 }
 
-// parseAny is parse, but a record whose quotes are right only if a backslash stands before those within a field is read so,
-// and all behind it.
+// parseAny is parse with detection of backslash escapes. Once a record parses only with them, they apply to all later records.
 func (c *csvReader) parseAny(data []byte, eof bool) (row csvRow, n int, ok bool) {
 	if c.say.Multiline == MultilineNever {
 		n, ok = c.parseLine(data, eof)
@@ -390,7 +388,7 @@ func (c *csvReader) parse(data []byte, eof bool) (row csvRow, n int, ok bool) {
 	}
 }
 
-// beforeQuote passes over the blanks before a quoted field: c1, "Smith, J". Before any other they belong to the text.
+// beforeQuote skips the blanks before a quoted field: c1, "Smith, J". Before any other they belong to the text.
 func (c *csvReader) beforeQuote(data []byte, n int) int {
 	for i := n; i < len(data); i++ {
 		if data[i] == c.quote {

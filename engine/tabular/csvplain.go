@@ -11,7 +11,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Nearly all rows of a CSV are plain: one line, as many fields as the header, no quote but round a field or doubled within it, and no mark. A run of them is read
+// Nearly all rows of a CSV are plain: one line, as many fields as the header, no quote but around a field or doubled within it, and no mark. A run of them is read
 // in two steps: the fields are found, 64 bytes at a time, and then copied column by column. Any other row ends the run and is left to
 // csvReader.row, which would give the same for all of them.
 
@@ -73,7 +73,7 @@ func (c *csvReader) addPlain(b *Batch) bool {
 	return true
 }
 
-// dropNulls empties the fields of a column that were said to stand for no value.
+// dropNulls empties the fields of a column that were said to stand for null.
 func (c *csvReader) dropNulls(data []byte, places []extent) {
 	for k := 0; k < len(places); k += len(c.header) {
 		if p := &places[k]; c.say.isNull(data[p.from:p.to]) {
@@ -152,12 +152,12 @@ func (c *csvReader) split(data []byte, most int) (rows, n int) {
 	return rows, n
 }
 
-// mayDouble says whether the field behind some may have doubled quotes: nothing compares its text before they are undone.
+// mayDouble says whether the next field may keep doubled quotes for now, because nothing compares its text before undouble.
 func (c *csvReader) mayDouble(before []extent) bool {
 	return len(before) > 0 && before[0].to > before[0].from && c.say.Nulls == nil
 }
 
-// plainlyQuoted says whether the quotes round a text tell nothing new of it or of the file.
+// plainlyQuoted says whether the quotes around a text tell nothing new of it or of the file.
 func (c *csvReader) plainlyQuoted(text []byte) bool {
 	if len(text) == 0 {
 		return c.emptyIsNull()
@@ -197,7 +197,8 @@ func (s signsOf) in(text *[scanBytes]byte) (found uint64) {
 	return found
 }
 
-// addPlaces adds the texts of every step-th place as the cells from a row on; an empty one is null. copyBytes can be read behind each.
+// addPlaces appends every step-th extent as a cell, starting at row. An empty one is null. data must have copyBytes readable
+// bytes after each.
 func (c *Column) addPlaces(row int, data []byte, places []extent, step int) {
 	rows := (len(places) + step - 1) / step
 	if len(c.Texts.Off) == 0 {

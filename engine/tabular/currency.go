@@ -30,7 +30,7 @@ func (c currencies) has(currency string) bool {
 	return slices.ContainsFunc(c, func(seen cell1) bool { return sameCurrency(seen.text, currency) })
 }
 
-// add takes in the unit of a number, which may be none or a percent sign.
+// add observes the unit of a number, which may be none or a percent sign.
 func (c *currencies) add(unit string, line int64) {
 	if unit != "" && unit != "%" && len(*c) < schema.MaxCurrencies && !c.has(unit) {
 		*c = append(*c, cell1{line, strings.Clone(unit)})

@@ -6,8 +6,8 @@ import (
 	"github.com/musterdb/muster/query/calendar"
 )
 
-// dayEvidence tells how the dates of a column are written. Some cells may be days although they are written like something
-// else: 46024, as a spreadsheet counts days, and 19.07.26, as versions have it too. The column's name says more than they do.
+// dayEvidence infers a column's date format. Some cells are ambiguous: 46024 may be a spreadsheet's serial date, and 19.07.26 a
+// version. For these the column's name is the better evidence.
 type dayEvidence struct {
 	named  bool           // the column is called like one of days or times
 	orders calendar.Order // each of which is the only one of day first and month first by which some cell is a date
@@ -34,7 +34,7 @@ const earliestCount = 100_000_000 * calendar.Second
 // yearFirst says whether a text begins as Muster writes dates.
 func yearFirst(text string) bool { return len(text) >= 10 && text[4] == '-' && text[7] == '-' }
 
-// cell takes in a cell and says whether it is a date.
+// cell observes a cell and says whether it is a date.
 func (d *dayEvidence) cell(e *Evidence, text string) bool {
 	if yearFirst(text) && e.form.Dates == nil {
 		if e.use.Declared && !e.use.Computed {
@@ -74,7 +74,7 @@ func (d *dayEvidence) count(clock bool) bool {
 	return true
 }
 
-// byPattern takes in a cell that the option dates reads. Of numbers it reads only those that are meant as times.
+// byPattern observes a cell that the option dates reads. Of numbers it reads only those that are meant as times.
 func (d *dayEvidence) byPattern(e *Evidence, p *calendar.Pattern, text string) bool {
 	at, precision, err := p.Parse(text, calendar.UTC)
 	if err != nil || p.Counts() && e.use.reads&asDate == 0 && (!d.named || p.Timed() && at < earliestCount) {

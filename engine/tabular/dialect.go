@@ -13,8 +13,7 @@ import (
 	"github.com/musterdb/muster/query/calendar"
 )
 
-// Dialect says how the texts of a file are written, where the person who loads it knows better than the file shows.
-// The zero Dialect leaves all to the file.
+// Dialect holds the user's options for reading a file, which override detection. The zero Dialect overrides nothing.
 type Dialect struct {
 	Dates      *calendar.Pattern // nil: what the dates show
 	Decimal    byte              // '.' or ','; 0: what the numbers show
@@ -155,7 +154,7 @@ func (d *Dialect) setEncoding(name string) error {
 	return nil
 }
 
-// ofTable names an option that was set of those that tables of text alone have; nothing if none was.
+// ofTable returns the name of a set option that applies only to delimited text, or "".
 func (d *Dialect) ofTable() string {
 	switch {
 	case d.Delimiter != 0:

@@ -1,11 +1,18 @@
-// Package tabular owns the way between files or streams and batches of rows: CSV, NDJSON, Parquet and Arrow
-// (stream and file), each plain, .gz or .zst, read and written. It is used by the client's loader and by the
-// server's bulk ingest; what it reads is never trusted.
+// Package tabular reads files and streams as batches of rows, and writes Arrow records to them. It handles CSV, JSON, NDJSON,
+// Parquet and Arrow (stream and file), plain or as .gz or .zst, and it reads workbooks. The client's loader and the server's
+// bulk ingest both use it. It knows types and limits (storage/schema, storage/change), but not bases, stored rows or statements.
 //
-// A Reader gives batches of up to BatchRows source rows with a hash of their decoded content, so that a load
-// that was cut off can tell whether the file is still the same. A row that cannot be read is a RowError, not
-// the end. A Survey decides each column's type and Form from its cells, and Convert turns a column
-// into the typed values that a change holds. Writers take Arrow records.
+// # Steps of a read
 //
-// The package knows types and limits (storage/schema, storage/change), not bases, rows stored or statements.
+//  1. [Open] detects the format and, for CSV, the delimiter and header. A [Dialect] holds the user's overrides.
+//  2. A [Reader] decodes batches of up to [BatchRows] source rows. A [Chain] reads several files as one table.
+//  3. A [Survey] collects [Evidence] from the cells, and infers each column's type and [Form]: a [Finding].
+//  4. [Convert] turns a column into the typed values of a change.
+//
+// # Invariants
+//
+//   - Input is never trusted. Package guard validates Arrow and Parquet metadata.
+//   - A malformed row is a [RowError], and reading continues if the next row can be found.
+//   - A batch's hash depends only on its decoded content, so a resumed load can tell whether the file has changed.
+//   - An ambiguity that nothing resolves, such as the date 01/02/2026, is a [Doubt] for the user to answer.
 package tabular

@@ -9,9 +9,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Evidence collects what the cells of one column are, over any number of batches, of CSV texts and of JSON cells. What it
-// concludes does not depend on the order of the cells; only the examples in messages do. A family that some cell is not of is
-// not looked for again, unless the column is read as one: a column of names costs nothing after its first row.
+// Evidence accumulates what type inference needs from one column's cells, over any number of batches. Its conclusions do not
+// depend on the order of the cells; only the examples in messages do. Once a cell rules out a type family, that family is no
+// longer tested unless the column is read as it. A column of names therefore costs nothing after its first row.
 type Evidence struct {
 	name   string
 	form   Form        // that the dialect gives
@@ -22,14 +22,14 @@ type Evidence struct {
 	begun  bool
 	inPath bool // its spelling says nothing of that of the files
 
-	all    family // that every cell so far is of, words for no value aside
+	all    family // that every cell so far is of, null words aside
 	seen   int64  // cells that hold a value
 	line   int64  // of the cell that is being read
 	odd    cell1  // the first cell that left no family, if others came before it
 	passed bool   // over a value in a row that is rejected
 	quoted bool   // JSON has a cell as a string, which makes no type but a date
 
-	nulls   []string // words for no value that occur, sorted
+	nulls   []string // null words that occur, sorted
 	arrays  bool     // JSON has an array with values
 	objects bool     // JSON has an array of objects
 
@@ -82,11 +82,11 @@ func familyOf(t schema.Type) family {
 	return 0
 }
 
-// Add takes in the cells of a column of a batch.
+// Add observes the cells of a column of a batch.
 func (e *Evidence) Add(b *Batch, c *Column) { e.add(c, b.Rows, b.Line, nil) }
 
-// add takes in the first rows cells of a column, but those of rejected rows, to which a required column adds. Lines and
-// rejected may be nil.
+// add observes the first rows cells of a column, skipping rejected rows. A required column may mark further rows as rejected.
+// lines and rejected may be nil.
 func (e *Evidence) add(c *Column, rows int, lines []int64, rejected []bool) {
 	if !e.begun {
 		e.begin(c)
@@ -177,7 +177,7 @@ func (e *Evidence) watched() family {
 	return e.use.reads
 }
 
-// cell takes in one cell and says which of the wanted families it is of. It keeps nothing of text but copies.
+// cell observes one cell, and returns the wanted families that it belongs to. It does not retain text.
 func (e *Evidence) cell(text string, kind CellKind) family {
 	if (text[0]-'1' > 8 || e.form.nulls != "") && (typing.MeansNoValue(text) || e.form.IsNull(text)) {
 		e.noteNull(text)
@@ -227,7 +227,7 @@ func (e *Evidence) families(text string, kind CellKind, wanted family) (is famil
 // cellFraction is the kind of a workbook's number with decimals. No column has it among its Kinds.
 const cellFraction = ^CellKind(0)
 
-// number takes in a cell and says whether it is a number.
+// number observes a cell and says whether it is a number.
 func (e *Evidence) number(text string, kind CellKind) bool {
 	if kind == cellFraction {
 		return e.numbers.fraction(text, e.line)

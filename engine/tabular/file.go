@@ -15,8 +15,7 @@ import (
 	"github.com/musterdb/muster/engine/tabular/rowtext"
 )
 
-// File is a file being written. It appears under its name only when Commit has written all of it; until
-// then, and after any error, there is nothing but what was there before.
+// File is a file that is written atomically. It appears under its name only once Commit has written all of it.
 type File struct {
 	Writer
 	path  string
@@ -94,7 +93,7 @@ func unnamed(path string) error {
 	return fmt.Errorf("%s: cannot tell the format; name the file .csv, .ndjson, .parquet, .arrow or .md (or these with .gz, .zst)", path)
 }
 
-// begin makes the file under another name, and the stream into it.
+// begin creates the temporary file, and the stream that writes to it.
 func begin(path, compression string) (*File, io.Writer, error) {
 	temp, err := Replace(path)
 	if err != nil {

@@ -13,9 +13,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Finding is what is decided of a column. For each of the decimal mark, the order of dates and the separator of sets the
-// first of these counts: the option, the column's own cells, the file's other columns, and what earlier files have shown.
-// What none of them says is a Doubt.
+// Finding is the result of inference for a column. The decimal mark, date order and set separator each come from the first
+// source that shows them: the option, the column's cells, the file's other columns, or earlier files. If none does, there is a
+// Doubt.
 type Finding struct {
 	Name   string
 	Type   schema.Type // the narrowest that loses nothing of what the cells say; of no kind if no cell holds a value, with a Reason if some hold words for none
@@ -80,6 +80,7 @@ func (e *Evidence) findingIn(file habits) Finding {
 	f.decideOrder(file)
 	f.decideSeparator()
 	f.decideSerial()
+	// The type depends on the mark and the order, and the null words depend on the type.
 	f.Type, f.Reason = f.infer()
 	f.decideNulls()
 	f.decideCentury()
@@ -88,7 +89,7 @@ func (e *Evidence) findingIn(file habits) Finding {
 	return f
 }
 
-// one returns the first of some sets of forms that is not empty if it has a single form, and which of the sets that is.
+// one finds the first non-empty set. It returns its only member, or 0 if it has several, and its index.
 func one[T scalar.Mark | calendar.Order](sets ...T) (form T, from int) {
 	for i, set := range sets {
 		if set != 0 && set&(set-1) == 0 {
@@ -135,8 +136,8 @@ func (f *Finding) decideMark(file habits) {
 	f.leans |= asNumber
 }
 
-// markOfSource returns the mark of a column that leaves it open in a file that does, given the one that is remembered. That may
-// be another source's, so it does not count where it makes the less likely number of the cells.
+// markOfSource chooses the decimal mark when neither the column nor its file shows one. The remembered mark may come from
+// another source, so it is ignored if it gives the less likely reading.
 func (f *Finding) markOfSource(known scalar.Mark, file habits) (mark scalar.Mark, from int) {
 	e := f.evidence
 	byProgram := file.delimiter == ',' || e.json || e.typed.Kind == schema.KindText
@@ -385,7 +386,7 @@ func keyOf[K comparable](m map[K]string, value string) (none K) {
 	return none
 }
 
-// Contradicts returns what the column shows now against how some of its cells were read by an earlier finding, or nil.
+// Contradicts returns a Doubt if later rows show that an earlier finding misread some cells, and otherwise nil.
 func (f *Finding) Contradicts(before *Finding) *Doubt {
 	e, leans := f.evidence, before.leans&f.evidence.use.reads
 	const says = " than the rows behind it show"

@@ -18,7 +18,7 @@ const (
 	spareBytes = 4 << 20
 )
 
-// footprint counts the memory of a Reader. What Take counts stays until Give; what addToBatch counts, until the next batch.
+// footprint accounts for a Reader's memory. Take charges until Give, and addToBatch until the next batch.
 type footprint struct {
 	reserve.Budget
 	batch, batchLimit int64
@@ -45,7 +45,7 @@ func (limit batchTooLargeError) Error() string {
 // Unwrap returns ErrTooLarge.
 func (batchTooLargeError) Unwrap() error { return ErrTooLarge }
 
-// addToBatch counts bytes of the batch at hand. Those of rejected rows count too, which bounds the time of a batch.
+// addToBatch counts bytes of the current batch. Those of rejected rows count too, which bounds the time of a batch.
 func (f *footprint) addToBatch(bytes int) error {
 	if f.batch+int64(bytes) > f.batchLimit {
 		return f.Over
@@ -67,11 +67,11 @@ func (f *footprint) addTexts(c *Column) error {
 	return f.addToBatch(bytes)
 }
 
-// keepBatch has what was added to the batch stay counted.
+// keepBatch makes the current batch's charge permanent.
 func (f *footprint) keepBatch() { f.batch = 0 }
 
-// nextBatch takes a batch that was reset. Its columns keep the memory of their texts for the next rows, unless that is far more than
-// the last ones needed: each batch may fill another column.
+// nextBatch releases the previous batch's charge. The columns keep their text buffers unless these far exceed what that batch
+// needed, as happens when each batch fills a different column.
 func (f *footprint) nextBatch(b *Batch) {
 	kept := 0
 	for i := range b.Columns {

@@ -5,8 +5,8 @@ import (
 	"github.com/musterdb/muster/query/calendar"
 )
 
-// Form says how the texts of one column are written: what its dialect or its Evidence says. Nil stands for texts that are
-// read each for itself, where one that can be read in two ways is an error.
+// Form describes the notation of a column's texts, as its Dialect or Evidence determines it. With a nil Form each text is parsed
+// on its own, and an ambiguous one is an error.
 type Form struct {
 	Dates *calendar.Pattern // nil: by Order
 	Order calendar.Order    // of dates; 0: any, if it leaves one day only
@@ -17,14 +17,14 @@ type Form struct {
 	Canonical bool // numbers have a decimal point, whatever else could be made of 1.234
 
 	decided     bool      // by Evidence; else Convert looks at the column first
-	nulls       wordList  // texts that stand for no value in all but a TEXT
+	nulls       wordList  // texts that stand for null in all but a TEXT
 	nullsInText bool      // they do so in a TEXT too
 	file        fileNulls // what the file's columns read as null
 	nullsKnown  bool      // Dialect.NullsKnown
 	percent     bool      // the column's name has the unit, so 12% is 12
 	latest      int64     // ms; a year of two digits that would name a later day is of the century before. 0: no such rule
 	fractions   bool      // some cells are numbers such as 1.5
-	inferred    bool      // of a type that widens: an empty array of JSON is no text
+	inferred    bool      // of a type that widens: an empty array of JSON is not a text
 	faithful    bool      // of a type that cannot widen any more: 00501 is refused and not read as 501
 }
 
@@ -63,7 +63,7 @@ func (d *Dialect) form() *Form {
 
 func (f *Form) addNulls(words []string) { f.nulls = f.nulls.with(words...) }
 
-// IsNull says whether a text stands for no value.
+// IsNull says whether a text stands for null.
 func (f *Form) IsNull(text string) bool { return f != nil && f.nulls != "" && f.nulls.has(text) }
 
 // HasFractions says whether the column has numbers such as 1.5, beside which 1.0 is no whole number that pandas has written.

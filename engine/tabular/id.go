@@ -10,12 +10,12 @@ import (
 	"github.com/musterdb/muster/engine/scalar"
 )
 
-// Mend says what was taken from a text to make an id of it.
+// Mend records how a text was normalised to an id.
 type Mend uint8
 
 // What PlainID takes away.
 const (
-	MendBlanks   Mend = 1 << iota // blanks round it, also those that cannot be seen
+	MendBlanks   Mend = 1 << iota // blanks around it, also those that cannot be seen
 	MendDecimals                  // the .0 that pandas gives to whole numbers once one of them is missing
 	MendNothing                   // nothing, though it may be a number with marks between its thousands: 1,001
 )

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// layout is how the rows of a CSV lie in it, told by its beginning.
+// layout is the structure of a CSV, as detected from its first rows.
 type layout struct {
 	comma, quote byte
 	above        int  // bytes above the header: a title, notes, comments
@@ -52,7 +52,7 @@ func layoutOf(r *bufio.Reader, say Dialect, named byte) layout {
 	return l
 }
 
-// marks finds what separates the fields, if nobody said it, and what quotes them, and returns the rows that they make.
+// marks detects the quote character and, unless it was given, the delimiter. It returns the sample rows parsed with them.
 func (l *layout) marks(head beginning, named byte) []sample {
 	said := l.comma
 	if l.quote = head.quote; said == 0 {

@@ -28,7 +28,7 @@ func (l *lineBuffer) take(n int) []byte {
 	return raw
 }
 
-// peek passes over blanks and line breaks and returns the character behind them, io.EOF if there is none.
+// peek skips blanks and line breaks and returns the character after them, io.EOF if there is none.
 func (l *lineBuffer) peek() (byte, error) {
 	for {
 		data := l.data()
@@ -48,7 +48,7 @@ func (l *lineBuffer) peek() (byte, error) {
 	}
 }
 
-// more reads on. long says that the record is longer than MaxLineBytes.
+// more refills the buffer. long says that the record exceeds MaxLineBytes.
 func (l *lineBuffer) more() (long bool, err error) {
 	if l.eof {
 		return false, io.ErrUnexpectedEOF
@@ -93,8 +93,7 @@ func (l *lineBuffer) skipLine() (n int64, err error) {
 	}
 }
 
-// next returns the next line without its line break. long says that it is longer than MaxLineBytes and was
-// skipped; size is then its length.
+// next returns the next line without its line break. A line over MaxLineBytes is skipped, and long is then its length.
 func (l *lineBuffer) next() (text []byte, line int64, long int64, err error) {
 	from := 0
 	for {

@@ -12,7 +12,7 @@ func unpackLZ4(dst, src []byte) bool {
 	return err == nil && n == len(dst)
 }
 
-// unpackHadoop fills dst from LZ4 blocks as Hadoop writes them, each behind its two lengths.
+// unpackHadoop fills dst from LZ4 blocks as Hadoop writes them, each after its two lengths.
 func unpackHadoop(dst, src []byte) bool {
 	for len(src) >= 8 {
 		n, packed := uint64(binary.BigEndian.Uint32(src)), uint64(binary.BigEndian.Uint32(src[4:]))

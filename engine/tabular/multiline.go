@@ -18,7 +18,7 @@ const (
 	MultilineNever                   // each line is a row, and a quote that it does not close belongs to the text
 )
 
-// leastWeight is the weight of the rows within a cell, times their fields, from which on they count as more than chance.
+// leastWeight is the threshold of weight × columns from which a cell's lines resemble rows too much to be a coincidence.
 const leastWeight = 3
 
 // joinedLines is what a csvReader remembers of records that have several lines.
@@ -68,7 +68,7 @@ func (c *csvReader) parseLine(data []byte, eof bool) (n int, ok bool) {
 	return n, true
 }
 
-// checkJoined looks at a record of several lines that has just been parsed. It returns how many of its bytes are the row.
+// checkJoined checks a multi-line record for stray quotes. It returns how many of its bytes to consume as this row.
 func (c *csvReader) checkJoined(row *csvRow, record []byte) (n int, err error) {
 	width := len(c.header)
 	if width == 0 { // the record is the header

@@ -17,12 +17,11 @@ import (
 // rows × columns cells.
 const maxColumns = 4096
 
-// jsonReader reads JSON objects, each of them a row: one a line, or as values that may stretch over lines, one behind the
-// other or in one array. A key is a column, a nested object's keys are dotted. Columns appear in the batch in which a key
-// first occurs, if only with null.
+// jsonReader reads JSON objects as rows: one per line, concatenated, or in an array. Each key is a column, and nested keys are
+// dotted. A column appears in the batch in which its key first occurs, even if only with null.
 //
-// Of lines a bad one is an error of its row, whatever is wrong with it. Where values do not end with their line, what is
-// not JSON ends the file, for nobody can tell where the next one begins.
+// With one object per line, any error rejects just that row. Otherwise a syntax error ends the file, because the start of the
+// next value cannot be found.
 type jsonReader struct {
 	lines lineBuffer
 	form  jsonForm
@@ -51,7 +50,7 @@ type jsonForm uint8
 const (
 	jsonUnknown jsonForm = iota
 	jsonLines
-	jsonValues // one behind the other
+	jsonValues // one after the other
 	jsonArray  // in an array, of which the bracket has been read
 	jsonEnded  // the array was closed
 )
@@ -92,7 +91,7 @@ func (r *jsonReader) begin(stream *bufio.Reader, opt Options) error {
 	return nil
 }
 
-// open passes over the bracket of the array that holds the rows.
+// open skips the bracket of the array that holds the rows.
 func (r *jsonReader) open() {
 	r.lines.take(1)
 	r.form, r.row.bare = jsonArray, r.listed
@@ -135,7 +134,7 @@ func (r *jsonReader) addKeys(b *Batch) {
 	r.keys = nil
 }
 
-// recognise tells lines from other JSON: an array, an object that goes on behind its first line, and objects one behind the
+// recognise tells lines from other JSON: an array, an object that goes on after its first line, and objects one after the
 // other in one line, as streams are archived and old Macs end lines. What is none of these is taken for lines, so that its
 // errors are those of rows.
 func (r *jsonReader) recognise(b *Batch) error {
@@ -197,7 +196,7 @@ func (r *jsonReader) line(b *Batch) error {
 	return nil
 }
 
-// trimLine returns a line without the blanks round it. Most lines have none.
+// trimLine returns a line without the blanks around it. Most lines have none.
 func trimLine(text []byte) []byte {
 	if len(text) > 0 && text[0] > ' ' && text[len(text)-1] > ' ' {
 		return text
@@ -254,7 +253,7 @@ func (r *jsonReader) value(b *Batch) error {
 	return err
 }
 
-// parse reads the value that comes next, with as much of the stream as it takes, and leaves it there.
+// parse parses the next value, buffering as much as it needs, but does not consume it.
 func (r *jsonReader) parse(b *Batch) (long bool, err error) {
 	for {
 		p := &r.row
@@ -275,7 +274,7 @@ func (r *jsonReader) parse(b *Batch) (long bool, err error) {
 	}
 }
 
-// skip passes over the value that comes next, whose row is rejected.
+// skip discards the next value, and rejects its row.
 func (r *jsonReader) skip(b *Batch, reason string) error {
 	depth, quoted, escaped := 0, false, false
 	for {

@@ -63,7 +63,7 @@ type jsonParser struct {
 	column   string                 // the key at which an error stands
 	each     string                 // the key of an array whose elements become rows
 	form     *Form                  // how all texts are written, if that was said
-	isNull   func(text []byte) bool // whether a text stands for no value, if any were said to
+	isNull   func(text []byte) bool // whether a text stands for null, if any were said to
 	wanted   *wanted
 	bare     string // the column of a text or a number that is a row by itself, if it may be
 	anyBytes bool   // strings need not be UTF-8, because they are not read
@@ -112,7 +112,7 @@ func (p *jsonParser) begin(text []byte, b *Batch) {
 	p.cells, p.elements, p.spare, p.path = p.cells[:0], p.elements[:0], p.spare[:0], p.path[:0]
 }
 
-// short says whether what was wrong may be that the text ends too early.
+// short says whether the last error may be due to truncated input.
 func (p *jsonParser) short() bool { return p.at >= len(p.text) }
 
 // document reads the object that is a row.
@@ -151,7 +151,7 @@ func (p *jsonParser) space() {
 	}
 }
 
-// take passes over a character if it is next, after space.
+// take consumes a character if it is next, after space.
 func (p *jsonParser) take(c byte) bool {
 	p.space()
 	if p.at < len(p.text) && p.text[p.at] == c {
@@ -245,7 +245,7 @@ func (p *jsonParser) member(depth int) error {
 	return err
 }
 
-// unlessUnread returns the fault of the value that begins at from. If nobody reads its key it passes over the value instead.
+// unlessUnread returns the fault of the value that begins at from. If nobody reads its key it skips the value instead.
 func (p *jsonParser) unlessUnread(from int, fault error) error {
 	index, known := p.batch.names[string(p.path)]
 	if !known {
@@ -276,7 +276,7 @@ func (p *jsonParser) unlessUnread(from int, fault error) error {
 // words are the values that are written as one.
 var words = [][]byte{[]byte("true"), []byte("false"), []byte("null")}
 
-// value reads a value that is no object.
+// value reads a value that is not an object.
 func (p *jsonParser) value(depth int) (kind CellKind, text []byte, null bool, err error) {
 	if p.at == len(p.text) {
 		return 0, nil, false, p.errorf("no value")
@@ -309,7 +309,7 @@ func (p *jsonParser) value(depth int) (kind CellKind, text []byte, null bool, er
 // foreignWords are values in the words of other languages. Python and JavaScript write some of them into what they call JSON.
 var foreignWords = []string{"NaN", "Infinity", "-Infinity", "None", "True", "False", "undefined"}
 
-// foreign says of a text that begins no value what it is instead. A word may have been said to stand for no value.
+// foreign says of a text that begins no value what it is instead. A word may have been said to stand for null.
 func (p *jsonParser) foreign() (kind CellKind, text []byte, null bool, err error) {
 	rest := p.text[p.at:]
 	for _, word := range foreignWords {
@@ -472,7 +472,7 @@ func (p *jsonParser) element(depth int) (kind CellKind, text []byte, null bool, 
 	return p.value(depth)
 }
 
-// skipObject passes over an object within an array, whose keys are no columns.
+// skipObject skips an object within an array, whose keys are no columns.
 func (p *jsonParser) skipObject(depth int) error {
 	if depth > maxDepth {
 		return faultf("objects and arrays nest deeper than %d levels", maxDepth)
@@ -503,7 +503,7 @@ func plainASCII(text []byte) (n int) {
 	const ones, highs = 0x0101010101010101, 0x8080808080808080
 	for ; n+8 <= len(text); n += 8 {
 		w := binary.LittleEndian.Uint64(text[n:])
-		// A byte that is too small borrows, and so gets its high bit. That can only mislead about the bytes behind it.
+		// A byte that is too small borrows, and so gets its high bit. That can only mislead about the bytes after it.
 		if others := (w | (w - ' '*ones) | ((w ^ '"'*ones) - ones) | ((w ^ '\\'*ones) - ones)) & highs; others != 0 {
 			return n + bits.TrailingZeros64(others)/8
 		}

@@ -30,7 +30,7 @@ func isNullMarker(text []byte) bool {
 // nullMarkerStarts are the first bytes of the null markers.
 const nullMarkerStarts = `Nn\(<`
 
-// mayBeValue says whether a word for no value is a text of its own too, as NA is Namibia and none is a plan.
+// mayBeValue says whether a null word is a text of its own too, as NA is Namibia and none is a plan.
 func mayBeValue(word string) bool {
 	certain := []string{"NULL", "null", `\N`, "n/a", "N/A", "#N/A", "NaN", "NaT", "<NA>", "undefined", emptyArray}
 	return !slices.Contains(certain, word) && !strings.HasPrefix(word, "0000-")
@@ -71,14 +71,14 @@ func (l wordList) with(words ...string) wordList {
 	return l
 }
 
-// fileNulls is what the columns with a type other than TEXT show of a file's words for no value.
+// fileNulls is what the columns with a type other than TEXT show of a file's null words.
 type fileNulls struct {
 	words   wordList // that are null in some column
 	markers wordList // those of them that are null in every column
 	quoted  bool     // a marker that is null has quotes, so quotes do not make a text of one
 }
 
-// add takes in the words that a column reads as null.
+// add observes the words that a column reads as null.
 func (n *fileNulls) add(f *Finding) {
 	e := f.evidence
 	if e.use.typed == 0 && !f.Form.nullsInText {

@@ -21,14 +21,14 @@ const (
 	phoneDigits = 7
 )
 
-// numberEvidence tells how the numbers of a column are written and which type holds them.
+// numberEvidence infers the notation of a column's numbers, and the type that holds them.
 type numberEvidence struct {
 	marks  scalar.Mark // each of which is the only one by which some cell is a number
 	open   cell1       // the first number that has another value by the other mark
 	opened scalar.Mark // the characters in such numbers
 
 	digits    int    // in front of the mark
-	decimals  [2]int // behind it, by reading with a decimal point and with a comma
+	decimals  [2]int // after it, by reading with a decimal point and with a comma
 	fractions bool   // some plain number has decimals that are not 0
 	inexact   bool   // some number only FLOAT holds
 
@@ -46,7 +46,7 @@ type numberEvidence struct {
 // maxVersion bounds the numbers of which 1.1 and 1.10 are told apart: the versions of programs are small.
 const maxVersion = 128
 
-// cell takes in a cell and says whether it is a number. Those of JSON have a point, and their spelling says nothing.
+// cell observes a cell and says whether it is a number. Those of JSON have a point, and their spelling says nothing.
 func (n *numberEvidence) cell(text string, json bool, line int64) bool {
 	digits, decimals, plain := plainNumber(text)
 	if !plain || digits+decimals > longest {
@@ -56,7 +56,7 @@ func (n *numberEvidence) cell(text string, json bool, line int64) bool {
 	return true
 }
 
-// fraction takes in a workbook's number with decimals. It says nothing of the mark of texts, and has its decimals by either mark.
+// fraction observes a workbook's number with decimals. It says nothing of the mark of texts, and has its decimals by either mark.
 func (n *numberEvidence) fraction(text string, line int64) bool {
 	marks, open, opened, before := n.marks, n.open, n.opened, n.decimals
 	n.decimals = [2]int{}
@@ -67,7 +67,7 @@ func (n *numberEvidence) fraction(text string, line int64) bool {
 	return ok
 }
 
-// plainNumber counts the digits of the plainest numbers, such as -12.50, before and behind their point.
+// plainNumber counts the digits of the plainest numbers, such as -12.50, before and after their point.
 func plainNumber(s string) (digits, decimals int, ok bool) {
 	if s[0] == '-' {
 		s = s[1:]
@@ -145,7 +145,7 @@ func (n *numberEvidence) version(text string, digits, decimals int, line int64) 
 	}
 }
 
-// written takes in any number as people write it.
+// written observes any number as people write it.
 func (n *numberEvidence) written(text string, json bool, line int64) bool {
 	short, isArtefact := typing.Shortened(text)
 	if !isArtefact && typing.IsRemainder(text) {
@@ -216,7 +216,7 @@ func (n *numberEvidence) spelling(w *scalar.Written, text string, line int64) {
 	}
 }
 
-// byValue takes in a number of whose decimals only its value tells. If it has any, it counts as having at least some.
+// byValue observes a number whose scale must be derived from its value. If it has decimals, its scale counts as least or more.
 func (n *numberEvidence) byValue(text string, least int) {
 	x, err := exact.Parse(text)
 	for d := 0; d <= typing.InferredScale && err == nil; d++ {

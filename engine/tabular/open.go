@@ -28,14 +28,14 @@ type Format uint8
 
 // The formats. An Arrow file and an Arrow stream are told apart by their first bytes.
 const (
-	Auto   Format = iota // by the name's extension, else by the first bytes; a text that is no JSON is CSV
+	Auto   Format = iota // by the name's extension, else by the first bytes; a text that is not JSON is CSV
 	CSV                  // RFC 4180 with a header, UTF-8
 	NDJSON               // one JSON object per line
 	Parquet
 	Arrow     // IPC stream when written; either when read
 	ArrowFile // IPC file when written
 	Markdown  // a table of GitHub's Markdown; written only
-	JSON      // an array of objects, or objects one behind the other; read only: a file that is one is taken for it
+	JSON      // an array of objects, or objects one after the other; read only: a file that is one is taken for it
 	Workbook  // a sheet of an .xlsx; read only
 )
 
@@ -63,8 +63,8 @@ func FormatOf(name string) (Format, string) {
 	return extensions[filepath.Ext(lower)], compression
 }
 
-// Options are the limits of a Reader. The zero Options are right for a user's own file; a server sets
-// MaxBytes and MaxRatio for what strangers send.
+// Options configures a Reader and its limits. The zero value suits a user's own file. A server sets MaxBytes and MaxRatio for
+// untrusted input.
 type Options struct {
 	Format    Format
 	Dialect   Dialect  // how the texts of a CSV are written
@@ -74,27 +74,28 @@ type Options struct {
 	MaxRatio  int64    // most decompressed bytes per compressed byte, after the first MiB; 0 has no limit
 	MaxMemory int64    // most memory for one block of a columnar file; 0 is DefaultMemory
 	Unhashed  bool     // Batch.Hash stays 0, for a reader whose batches are not compared
-	// Account is asked for the memory that the reader holds. Its owner releases that. nil grants everything.
+	// Account is charged for the reader's memory, which the account's owner releases. nil grants everything.
 	Account reserve.Account
 
-	// KeysMayLack makes null of one of Keys that no row of JSON has. Otherwise there is no such column, since it is likely a mistake.
+	// KeysMayLack makes an all-null column for any of Keys that no JSON row has. Otherwise the column is absent, since the name is
+	// probably a mistake.
 	KeysMayLack bool
 
-	// IDs are the columns that say whom a row is about; nil: id and contact. A line that has one is a row, whatever else it has.
+	// IDs names the columns that identify a row's contact; nil means id and contact. A line with an id is never skipped as totals.
 	IDs []string
-	// Only names the columns that are read; nil: all are. In the others a cell that is no text or does not fit is null, and no
-	// error of its row. OnlyAndFirst says that the rows are a list of values: the first column may be read too, whatever it is
-	// called, and a JSON array may hold the values themselves, which are the column Only[0].
+	// Only names the columns that are used; nil means all. In other columns an invalid cell becomes null instead of rejecting its
+	// row. OnlyAndFirst says that the rows are a list of values: the first column may be used too, whatever its name, and a JSON
+	// array may hold bare values, which form the column Only[0].
 	Only         []string
 	OnlyAndFirst bool
-	// With OnlyAndFirst, the first column is not read if one is called Only[0]: in any capitals with AnyCapitals, else exactly so.
+	// With OnlyAndFirst, the first column is not used if another is named Only[0]. AnyCapitals makes that match case-insensitive.
 	AnyCapitals bool
-	// Except names, in their exact letters, columns that are not read although Only is nil.
+	// Except names, exactly, the unused columns when Only is nil.
 	Except []string
 
 	named   byte        // what separates the fields of a file of this name; 0: its name does not say
 	marked  bool        // the text begins with a byte-order mark
-	file    io.ReaderAt // the input, if it can be read once more
+	file    io.ReaderAt // the input, if it can be read again
 	looking bool        // this reader is the one that does so
 }
 
@@ -123,8 +124,8 @@ type Reader struct {
 	err     error
 }
 
-// source fills batches: a source row at a time until the batch is full. It returns io.EOF when there are
-// no more rows, which may be with rows in the batch.
+// source is a format's decoder. fill appends rows until the batch is full. It returns io.EOF at the end of the input, possibly
+// after appending some.
 type source interface {
 	fill(b *Batch) error
 }
@@ -235,13 +236,13 @@ func (r *Reader) open(in io.Reader, plain *bufio.Reader, opt Options) (source, e
 	return nil, &Problem{"cannot tell the format: it is no text, no workbook, and neither Parquet nor Arrow", "save or export it as one of these; if it is a text say format = 'csv'"}
 }
 
-// wholeFile returns the input if any part of it can be read at any time.
+// wholeFile returns the input if it supports random access.
 func wholeFile(in io.Reader, compressed bool, opt Options) (io.ReaderAt, bool) {
 	at, ok := in.(io.ReaderAt)
 	return at, ok && !compressed && opt.Size > 0
 }
 
-// randomAccess returns the input of a format that begins at its end. What is no plain file is read into memory.
+// randomAccess returns seekable input for a format with a footer. Streams and compressed files are read into memory.
 func randomAccess(in io.Reader, plain *bufio.Reader, compressed bool, opt Options) (io.ReaderAt, int64, error) {
 	if at, ok := wholeFile(in, compressed, opt); ok {
 		return at, opt.Size, nil
@@ -261,7 +262,7 @@ var (
 	magicArrow   = []byte(guard.MagicArrow)
 )
 
-// sniff returns the format that the first bytes show; names decide between texts.
+// sniff detects the format by its magic bytes. Among text formats, the one that the file's name implies wins.
 func sniff(head []byte, named Format) Format {
 	switch {
 	case bytes.HasPrefix(head, magicParquet):
@@ -312,7 +313,7 @@ func (r *Reader) decompress(opt Options) (*bufio.Reader, error) {
 // tools write first.
 func isZstd(magic uint32) bool { return magic == 0xfd2fb528 || magic&^0xf == 0x184d2a50 }
 
-// damaged is the error of a decoder that has given up. A panic is also how its allocator refuses memory.
+// damaged turns a decoder's failure into an error. A panic may also be its allocator refusing memory.
 func damaged(cause any) error {
 	if refused, ok := cause.(guard.Refusal); ok {
 		return refused.Cause
@@ -397,11 +398,11 @@ func (r *Reader) Separator() string {
 	return "'" + string(rune(r.Delimiter())) + "'"
 }
 
-// Apart returns a word of the texts so far whose accents stand behind their letters, as Macs write them: it does not equal
-// the same word typed elsewhere. Nothing if there is none.
+// Apart returns a word read so far that has decomposed accents, as macOS writes them, or "". Such a word does not equal its
+// usual, composed spelling.
 func (r *Reader) Apart() string { return r.accents.apart }
 
-// Unnamed returns the number, from 1, of the first column that was passed over for want of a name although it has values;
+// Unnamed returns the number, from 1, of the first column that was skipped for want of a name although it has values;
 // 0 if there is none so far.
 func (r *Reader) Unnamed() int {
 	if c, ok := r.src.(*csvReader); ok {

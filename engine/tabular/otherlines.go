@@ -11,17 +11,17 @@ import (
 	"github.com/musterdb/muster/engine/tabular/rowtext"
 )
 
-// A table has lines that are none of its rows: blank ones, comments, totals, its header once more, and notes below it. What might
+// A table has lines that are not data: blank ones, comments, totals, repeated headers, and notes below it. What might
 // have been a row is counted, for the answer to say.
 
 // leftOut counts those lines.
 type leftOut struct {
 	totals, headers, footer, comments occurrences
-	ends                              occurrences // comments behind a value
+	ends                              occurrences // comments after a value
 	keptTotals                        occurrences // rows that look like totals
 }
 
-// row reads the next record that is a row.
+// row reads the next record that is data.
 func (c *csvReader) row() (csvRow, error) {
 	for apart := false; ; {
 		row, err := c.next()
@@ -97,7 +97,7 @@ func (c *csvReader) comment(line int64) bool {
 	return len(text) == 0 || text[0] == '#' || string(text) == "```"
 }
 
-// cutComment takes away a comment behind the last value of a row, which makes fields of its own. That value is a number: in a text a #
+// cutComment takes away a comment after the last value of a row, which makes fields of its own. That value is a number: in a text a #
 // may be a part of it, as in 12 Main St #4, Springfield.
 func (c *csvReader) cutComment(line int64) bool {
 	if !c.comments {
@@ -122,7 +122,7 @@ func beforeComment(fields []field, width int) (value []byte, ok bool) {
 	return bytes.TrimRight(value, " "), ok
 }
 
-// misleads says whether a line may be no row by the first of its cells that holds something.
+// misleads says whether a line's first non-empty cell could begin a line of totals or a repeated header.
 func (c *csvReader) misleads(lead []byte) bool {
 	return len(c.header) > 1 && rowtext.IsTotal(lead) || c.names.Has(lead)
 }
@@ -165,7 +165,8 @@ func (c *csvReader) hasID() bool {
 	return false
 }
 
-// isHeader says whether the row is the header once more. If it has the names in another order the row is bad, for so are those below it.
+// isHeader says whether the row repeats the header. If the names are in another order it marks the row as bad, because the rows
+// below would be misread.
 func (c *csvReader) isHeader(row *csvRow) bool {
 	i := leadOf(c.fields)
 	if c.names == nil || i < 0 || len(c.fields) < len(c.header) || !c.names.Has(c.fields[i].text) {
@@ -203,8 +204,8 @@ func (c *csvReader) isAlone() bool {
 // mostFooter is the most lines of notes below a table.
 const mostFooter = 16
 
-// passFooter reads on from a field that stands alone below a blank line. If only such lines follow, up to the end or to the header of
-// another file, and they are prose, they are notes, as Salesforce writes them below a report. Otherwise they are read again, as rows.
+// passFooter reads ahead from a lone field below a blank line. If only such lines follow, up to the end or a repeated header,
+// and they are prose, it skips them as a footer like that of Salesforce reports. Otherwise they are replayed as rows.
 func (c *csvReader) passFooter(row csvRow) error {
 	var lines occurrences
 	prose, value := false, false

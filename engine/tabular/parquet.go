@@ -13,8 +13,8 @@ import (
 	"github.com/musterdb/muster/engine/tabular/guard"
 )
 
-// parquetReader reads the leaves of a Parquet file column by column, a page at a time, without pqarrow:
-// that one decodes in goroutines, whose panics on hostile files nobody can recover.
+// parquetReader reads the leaf columns of a Parquet file a page at a time. It avoids pqarrow, which decodes in its own
+// goroutines, where a panic on a hostile file cannot be recovered.
 type parquetReader struct {
 	in     io.ReaderAt
 	size   int64
@@ -32,7 +32,7 @@ type parquetReader struct {
 	total  int64
 
 	packed  []byte    // room for a page as it is stored
-	scratch sync.Pool // of the library, which uses it to pass over values
+	scratch sync.Pool // of the library, which uses it to skip values
 }
 
 // parquetColumn is one leaf, or what stands for leaves that cannot be read.
@@ -134,6 +134,7 @@ func (r *parquetReader) add(b *Batch, n int) error {
 		}
 	}
 	r.left -= int64(n)
+	// An invalid cell was stored as null to keep the columns aligned. Its row can go only now that all are filled.
 	if len(bad) > 0 {
 		b.takeOut(b.Rows, n, bad)
 	}

@@ -16,12 +16,12 @@ import (
 
 // values reads the cells of a leaf in a row group.
 type values interface {
-	// fill adds the cells of the next n rows, which are rows of the batch from row on. A value that has no place in the
-	// column's type becomes null, and bad knows why.
+	// fill appends the next n cells, starting at row. A value that does not fit the column's type becomes null, and is recorded in
+	// bad.
 	fill(c *Column, row, n int, bad badRows) error
 }
 
-// badRows are rows of a batch that have to go, with the first reason. Nil notes none.
+// badRows maps the rejected rows of a batch to their first error. A nil map records nothing.
 type badRows map[int]badCell
 
 type badCell struct{ column, reason string }
@@ -39,9 +39,9 @@ type batcher[T any] interface {
 
 // cellWriter puts values of a physical type into a column.
 type cellWriter[T any] struct {
-	// one adds a value, or says why it has no place; it is not added then.
+	// one appends a value, or returns why it does not fit.
 	one func(c *Column, row int, v T) string
-	// all adds values that fill rows one after the other, or none of them if one has no place. It may be nil.
+	// all appends the values of consecutive rows, or nothing if one does not fit. It may be nil.
 	all func(c *Column, row int, vals []T) bool
 }
 
@@ -196,7 +196,7 @@ func (s *cells[T]) present(c *Column, row, n int, bad badRows) error {
 // listCells reads the cells of a list.
 type listCells[T any] struct {
 	s      *cells[T]
-	one    Column // the element at hand
+	one    Column // the current element
 	narrow bool   // it was stored in at most 32 bits
 }
 
@@ -214,7 +214,7 @@ func (l *listCells[T]) fill(c *Column, row, n int, bad badRows) error {
 	return nil
 }
 
-// next adds the next row's cell, or says why it has no place; it is not added then.
+// next adds the next row's cell, or says why it does not fit; it is not added then.
 func (l *listCells[T]) next(c *Column, row int) (reason string, err error) {
 	s := l.s
 	had, count := uint32(c.Texts.Len()), 0
@@ -292,8 +292,7 @@ func addTexts[T ~[]byte](c *Column, row int, vals []T) bool {
 	return true
 }
 
-// whole makes the writer of integers of which each becomes a cell on its own; to may be nil for those that are cells
-// already.
+// whole returns a writer that converts each integer with to. If to is nil, integers are stored unchanged.
 func whole[T int32 | int64](to func(int64) (cell int64, reason string)) cellWriter[T] {
 	one := func(c *Column, row int, v T) string {
 		cell, why := int64(v), ""

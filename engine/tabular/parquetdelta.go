@@ -8,14 +8,13 @@ import (
 	"github.com/musterdb/muster/engine/tabular/guard"
 )
 
-// deltas reads the pages of a chunk whose values are stored as differences.
+// deltas decodes the delta-encoded pages of a column chunk.
 type deltas struct {
 	last []byte // the text at the end of the page before: some writers let the next page go on from it (PARQUET-246)
 }
 
-// undelta returns the values of a page, which are stored as differences, as plain ones: whole numbers of 4 or 8 bytes, or
-// texts, of width bytes each or behind their lengths where width is 0. There are at most n of them, and the result has at
-// most limit bytes. The library's own decoders believe every length that they read.
+// undelta re-encodes a delta-encoded page as PLAIN: integers of 4 or 8 bytes, or byte arrays of width bytes, length-prefixed if
+// width is 0. It allows at most n values and limit bytes. The library's own decoders trust every length that they read.
 func (d *deltas) undelta(encoding parquet.Encoding, b []byte, width int, n, limit int64) ([]byte, error) {
 	first, rest, err := readDeltas(b, n, limit)
 	if err != nil {
@@ -52,8 +51,8 @@ func plainInts(values []int64, width int) ([]byte, error) {
 	return out, nil
 }
 
-// plainTexts puts texts together: each begins with some bytes of the one before, if there are prefixes, and goes on with
-// the next bytes of b.
+// plainTexts rebuilds texts from their suffixes in b and, if there are prefixes, the bytes that each shares with the previous
+// one.
 func (d *deltas) plainTexts(prefixes, lengths []int64, b []byte, width int, limit int64) ([]byte, error) {
 	var out []byte
 	before := d.last
@@ -79,8 +78,8 @@ func (d *deltas) plainTexts(prefixes, lengths []int64, b []byte, width int, limi
 	return out, nil
 }
 
-// readDeltas reads whole numbers of which each is the sum of the one before, the least difference of its block and a
-// small number, packed bit by bit (Encodings.md, DELTA_BINARY_PACKED). It returns what is behind them too.
+// readDeltas decodes DELTA_BINARY_PACKED (Encodings.md): each value is the previous one, plus its block's minimum delta, plus a
+// bit-packed offset. It also returns the remaining bytes.
 func readDeltas(b []byte, most, limit int64) (values []int64, rest []byte, err error) {
 	r := deltaReader{b: b}
 	block, parts, count, value := r.uvarint(), r.uvarint(), r.uvarint(), r.varint()
@@ -121,7 +120,7 @@ func readDeltas(b []byte, most, limit int64) (values []int64, rest []byte, err e
 	return values, r.b, nil
 }
 
-// deltaReader reads what stands round the packed numbers.
+// deltaReader reads the headers and miniblocks of that encoding.
 type deltaReader struct {
 	b   []byte
 	bad bool

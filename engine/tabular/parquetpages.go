@@ -19,9 +19,8 @@ import (
 	"github.com/musterdb/muster/engine/tabular/guard"
 )
 
-// pages reads the pages of a column chunk for the library's decoders, in place of its own reader. That one knows neither
-// LZ4 nor BYTE_STREAM_SPLIT, stops at pages without values, and hands on pages that have fewer levels than they claim,
-// for which the decoders wait for ever.
+// pages replaces the library's page reader for a column chunk. That reader supports neither LZ4 nor BYTE_STREAM_SPLIT, stops at
+// empty pages, and passes on pages with fewer levels than they claim, on which the decoders loop for ever.
 type pages struct {
 	in         io.ReaderAt
 	at, end    int64 // in the file
@@ -37,7 +36,7 @@ type pages struct {
 	err        error
 
 	memory               *footprint
-	dictBytes, pageBytes int // that memory counts for the dictionary, and for the page at hand
+	dictBytes, pageBytes int // that memory counts for the dictionary, and for the current page
 }
 
 // dictHeader is what old writers left out of a chunk's length: the header of its dictionary (PARQUET-816).
@@ -58,7 +57,7 @@ func newPages(in io.ReaderAt, size, limit int64, leaf *pq.Column, meta *metadata
 	return &pages{in: in, at: start, end: min(start+length+dictHeader, size), left: meta.NumValues(), limit: limit, codec: meta.Compression(), leaf: leaf, packed: packed, memory: memory}, nil
 }
 
-// count counts a page that is about to be read. The one before it counts until the batch ends, since values may point into it.
+// count reserves memory for the next page. The previous page stays charged until the batch ends, since values may alias it.
 func (p *pages) count(h guard.Page) error {
 	before := p.pageBytes
 	p.memory.Give(before)
@@ -116,7 +115,7 @@ func (p *pages) Next() bool {
 	return p.page != nil && p.err == nil
 }
 
-// read reads the page behind its header. Pages of other kinds are passed over, as the format wants it.
+// read reads the page after its header. Pages of other kinds are skipped, as the format wants it.
 func (p *pages) read(h guard.Page) error {
 	if h.Kind != guard.DictionaryPage && (h.Values == 0 || h.Kind != guard.DataPage && h.Kind != guard.DataPageV2) {
 		return nil
@@ -138,6 +137,7 @@ func (p *pages) read(h guard.Page) error {
 		p.page = file.NewDictionaryPage(memory.NewBufferBytes(data), int32(h.Values), parquet.Encoding(h.Encoding))
 		return nil
 	}
+	// The levels are validated here, because the library's decoders never return if there are too few.
 	p.left -= h.Values
 	if h.Kind == guard.DataPage {
 		var err error
@@ -166,8 +166,8 @@ func (p *pages) read(h guard.Page) error {
 	return nil
 }
 
-// reuse returns size bytes of a buffer, which hold anything. A buffer that is much larger is given up, since the footprint
-// counts only the page at hand.
+// reuse returns size uninitialised bytes of a buffer. It replaces an oversized buffer, since only the current page is accounted
+// for.
 func reuse(buffer *[]byte, size int) []byte {
 	if cap(*buffer) < size || cap(*buffer) > 2*size {
 		*buffer = make([]byte, size, size+size/8)
@@ -175,7 +175,7 @@ func reuse(buffer *[]byte, size int) []byte {
 	return (*buffer)[:size:size]
 }
 
-// unpack reads the body of a page into data. The first bytes, of levels, are stored as they are.
+// unpack decompresses a page's body into data. The first levels bytes are stored uncompressed.
 func (p *pages) unpack(h guard.Page, data []byte, levels int) error {
 	body := p.at + h.Header
 	if h.Stored || p.codec == compress.Codecs.Uncompressed {
@@ -201,7 +201,7 @@ func (p *pages) unpack(h guard.Page, data []byte, levels int) error {
 
 var errFewLevels = errors.New("a page has fewer levels than values")
 
-// levels returns how many bytes of a page of the first version are levels, and checks them.
+// levels validates the levels of a V1 data page, and returns their length in bytes.
 func (p *pages) levels(h guard.Page, data []byte) (n int, err error) {
 	for _, l := range []struct {
 		most     int16
@@ -235,8 +235,8 @@ func (p *pages) covered(most int16, b []byte, values int64) bool {
 // byteStreamSplit is BYTE_STREAM_SPLIT of parquet.thrift, which the library does not name.
 const byteStreamSplit = parquet.Encoding(9)
 
-// values returns the values of a page in an encoding for which the library's decoders are safe: plain, or places in a
-// dictionary or truths of which there are as many as the page claims.
+// values returns a page's values in an encoding that the library decodes safely: PLAIN, or validated dictionary indices or
+// booleans.
 func (p *pages) values(h guard.Page, b []byte) (encoding parquet.Encoding, values []byte, err error) {
 	encoding = parquet.Encoding(h.Encoding)
 	required := p.leaf.MaxDefinitionLevel() == 0
@@ -265,8 +265,8 @@ func (p *pages) values(h guard.Page, b []byte) (encoding parquet.Encoding, value
 
 var errPastDictionary = errors.New("a value lies past the end of its dictionary")
 
-// nearDictionary says whether the places of a page lie within the dictionary or not far behind it. The library makes room up to a
-// place before it refuses that. The width of honest places says so without unpacking them.
+// nearDictionary says whether a page's indices are within the dictionary, or not far past it. The library allocates up to an
+// index before it rejects it. For ordinary pages the bit width proves this without unpacking.
 func (p *pages) nearDictionary(b []byte, n int64) bool {
 	return b[0] <= 32 && (&runs{b: b[1:], width: uint(b[0])}).within(uint(bits.Len64(uint64(p.dictValues)|0xffff)), int(n))
 }
@@ -284,7 +284,8 @@ func width(leaf *pq.Column) int {
 	return 0
 }
 
-// unsplit puts the bytes of values together: first come the first bytes of all of them, then the second ones.
+// unsplit decodes BYTE_STREAM_SPLIT in place. That encoding stores the first bytes of all values, then the second bytes, and so
+// on.
 func unsplit(b []byte, width int) error {
 	if width <= 0 || len(b)%width != 0 {
 		return guard.ErrParquet
@@ -312,7 +313,7 @@ func unpacks(how compress.Compression) bool {
 
 var errPacked = errors.New("a page does not unpack to the length that it claims")
 
-// zstdPages unpacks pages. It makes no page longer than the room that it gets, as the library's own would.
+// zstdPages is a decoder that, unlike the library's, never grows its output buffer.
 var zstdPages = sync.OnceValues(func() (*zstd.Decoder, error) {
 	return zstd.NewReader(nil, zstd.WithDecodeAllCapLimit(true))
 })

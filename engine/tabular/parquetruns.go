@@ -5,10 +5,9 @@ import (
 	"slices"
 )
 
-// runs reads Parquet's small numbers, which are levels and places in a dictionary: runs of one number, and stretches of
-// eight times as many as a byte says, packed bit by bit.
+// runs decodes Parquet's RLE/bit-packing hybrid, the encoding of levels and dictionary indices.
 type runs struct {
-	b     []byte // what is behind the run at hand
+	b     []byte // what is after the current run
 	width uint   // bits of a number, at most 32
 
 	left   int    // numbers of the run
@@ -37,7 +36,7 @@ func (r *runs) read(dst []uint32) bool {
 	return true
 }
 
-// covers says whether there are at least n numbers. Nothing can be read afterwards.
+// covers says whether there are at least n values. It consumes the decoder.
 func (r *runs) covers(n int) bool {
 	for n > 0 && r.next() {
 		n -= r.left
@@ -46,7 +45,7 @@ func (r *runs) covers(n int) bool {
 	return n <= 0
 }
 
-// within says whether the first n numbers, as far as there are any, have at most so many bits. Nothing can be read afterwards.
+// within says whether each of the first n values fits the given number of bits. It consumes the decoder.
 func (r *runs) within(bits uint, n int) bool {
 	var some [64]uint32
 	for ; n > 0 && r.next(); r.left = 0 {

@@ -33,7 +33,7 @@ func (r *parquetReader) leaves(s *pq.Schema) error {
 	return nil
 }
 
-// noted gives a column the type that our Writer noted for it.
+// noted restores a KEY or DURATION type from the metadata that Muster's Writer adds.
 func (r *parquetReader) noted(c *parquetColumn) {
 	note := r.file.MetaData().KeyValueMetadata().FindValue(typeKey + ":" + c.col.Name)
 	if note == nil || c.col.Type.Kind != schema.KindInt {
@@ -98,8 +98,8 @@ func isMap(n pq.Node) bool {
 	return ok || n.ConvertedType() == pq.ConvertedTypes.Map || n.ConvertedType() == pq.ConvertedTypes.MapKeyValue
 }
 
-// elementsOf says what a list is of unless its elements are single values. Its nodes begin with the repeated one and end
-// with a leaf. The rules are those of parquet-format, LogicalTypes.md, also for lists written before it had them.
+// elementsOf describes an unsupported list, and returns "" for a list of scalars. nodes is the path from the repeated node to a
+// leaf. It follows parquet-format's LogicalTypes.md, including the rules for legacy lists.
 func elementsOf(nodes []pq.Node) string {
 	group, ok := nodes[0].(*pq.GroupNode)
 	list := nodes[0].Parent()

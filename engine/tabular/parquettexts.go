@@ -13,8 +13,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// textPages reads the texts of a leaf from its pages, where these are plain or have a dictionary. Texts of a dictionary
-// are looked at once for a row group, and the batch learns which of its cells are equal (Column.Codes).
+// textPages decodes a text column from PLAIN or dictionary-encoded pages. Dictionary entries are validated once per row group,
+// and the batch gets dictionary codes too (Column.Codes).
 type textPages struct {
 	pages  file.PageReader
 	levels levels
@@ -22,7 +22,7 @@ type textPages struct {
 	memory *footprint
 
 	dict   change.Strings
-	faults map[uint32]string // texts of the dictionary that have no place in the column, with the reason
+	faults map[uint32]string // texts of the dictionary that do not fit the column, with the reason
 	names  []uint32          // by place in the dictionary: 1 + the text's place in that of the batch
 	named  []uint32          // the places whose names are not 0
 	empty  uint32            // likewise the name of the text that stands for null
@@ -32,7 +32,7 @@ type textPages struct {
 	codes    runs
 	plain    []byte // texts of a page without a dictionary, with their lengths
 	isPlain  bool
-	faulty   bool // some text of the plain page has no place in the column, so each is checked by itself
+	faulty   bool // some text of the plain page does not fit the column, so each is checked by itself
 
 	reps, defs, vals [readAhead]uint32
 	at, n            int // levels that are decoded
@@ -98,7 +98,7 @@ func (s *textPages) nextPage() (bool, error) {
 	return false, s.pages.Err()
 }
 
-// runsIn returns the runs that b begins with, behind their length, and what is behind them.
+// runsIn splits b into a length-prefixed RLE section and the rest.
 func runsIn(width uint, b []byte) (r runs, rest []byte, ok bool) {
 	if len(b) < 4 || uint64(binary.LittleEndian.Uint32(b)) > uint64(len(b)-4) {
 		return r, nil, false
@@ -153,7 +153,7 @@ func (s *textPages) readDict(p *file.DictionaryPage) error {
 	return nil
 }
 
-// plainText returns the text that b begins with, behind its length, and what is behind it.
+// plainText splits b into a length-prefixed text and the rest.
 func plainText(b []byte) (text, rest []byte, ok bool) {
 	if len(b) < 4 || uint64(binary.LittleEndian.Uint32(b)) > uint64(len(b)-4) {
 		return nil, nil, false
@@ -203,7 +203,7 @@ func (s *textPages) load() (bool, error) {
 	return true, s.memory.addToBatch(bytes)
 }
 
-// add adds the next value to the column's texts, or says why it has no place there.
+// add adds the next value to the column's texts, or says why it does not fit.
 func (s *textPages) add(c *Column) (reason string, err error) {
 	if s.isPlain {
 		text, rest, ok := plainText(s.plain)
@@ -228,7 +228,7 @@ func (s *textPages) add(c *Column) (reason string, err error) {
 	return "", nil
 }
 
-// name returns 1 + the place in the batch's dictionary of a text of the chunk's.
+// name translates a code of the chunk's dictionary to 1 + its code in the batch's dictionary.
 func (s *textPages) name(c *Column, code uint32) uint32 {
 	if s.names[code] == 0 {
 		c.Dict.Append(s.dict.At(int(code)))
@@ -275,8 +275,7 @@ func (s *textPages) fill(c *Column, row, n int, bad badRows) error {
 	return nil
 }
 
-// quick adds the cells of the next rows as far as they are decoded, if none of their texts has a fault. It returns how many it
-// added.
+// quick is the fast path for rows whose levels are decoded and whose texts are valid. It returns how many it appended.
 func (s *textPages) quick(c *Column, row, n int) int {
 	switch {
 	case s.isPlain:
@@ -373,7 +372,7 @@ func (s *textPages) quickSets(c *Column, row, n int) int {
 	return n
 }
 
-// copyTexts adds the texts of the next n values, which are places in a dictionary.
+// copyTexts appends the texts of the next n dictionary indices.
 func (s *textPages) copyTexts(c *Column, n int) {
 	if n == 0 {
 		return
@@ -424,7 +423,7 @@ func (s *textPages) missing(c *Column, row int) {
 	c.null(row)
 }
 
-// text adds the cell of a row that is in no list, or says why it has no place; it is not added then.
+// text adds the cell of a row that is in no list, or says why it does not fit; it is not added then.
 func (s *textPages) text(c *Column, row int) (reason string, err error) {
 	s.at++
 	if s.levels.maxDef > 0 && s.defs[s.at-1] < uint32(s.levels.maxDef) {

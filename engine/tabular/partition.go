@@ -11,7 +11,7 @@ type Partition struct {
 	Values map[string]string // by path; the empty text is null, and a file that is not listed lacks the column
 }
 
-// AddPartition adds a column before the first batch is read, and says whether it is new. Where a file has it too, the file counts.
+// AddPartition adds a column before the first batch is read, and says whether it is new. A file's own column takes precedence.
 func (c *Chain) AddPartition(p Partition) (isNew bool) {
 	i := slices.IndexFunc(c.heads, func(head Column) bool { return head.inFiles && lettersOf(head.Name) == lettersOf(p.Name) })
 	if i >= 0 && (c.heads[i].Name != p.Name || !c.heads[i].Untyped && c.heads[i].Type != textType) {

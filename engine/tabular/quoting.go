@@ -21,14 +21,14 @@ const (
 	EmptyNull
 )
 
-// quoting is what the quotes of a CSV say. Muster writes them only where they are needed, so they say that a field is just this text:
-// "" is not null, and "'7" keeps its apostrophe. In a file that has them anywhere without need they say nothing.
+// quoting tracks whether a CSV's quotes carry meaning. Muster quotes only where necessary, so its quotes mark a literal text: ""
+// is not null, and "'7" keeps its apostrophe. In a file with any unnecessary quotes, they mean nothing.
 type quoting struct {
 	needless bool // some field has them without need
 	foreign  bool // the beginning of the file is not as Muster writes it
 	ofSheets bool // it has a byte-order mark or ends lines with CR LF, as files for spreadsheets do
 
-	// again reads the file, or the beginning of a stream, once more, to look for needless quotes before their meaning matters. It
+	// again rereads the file, or the beginning of a stream, to look for needless quotes before their meaning matters. It
 	// is nil once that is done.
 	again func() (*Reader, error)
 	empty occurrences // cells of "" whose meaning was told by the file and may be another
@@ -71,7 +71,7 @@ func (c *csvReader) quotesMatter() bool {
 	return !c.needless
 }
 
-// findsNeedless reads a file up to its first needless quotes. What goes wrong here does so again for the reader that asks.
+// findsNeedless scans a file for unnecessary quotes. It ignores errors, which the main reader will meet too.
 func findsNeedless(open func() (*Reader, error)) bool {
 	r, err := open()
 	if err != nil {

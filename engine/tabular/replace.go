@@ -8,16 +8,14 @@ import (
 	"path/filepath"
 )
 
-// Replacement is a file that appears under its name, in place of an older one, when it is whole and on disk. Until then it
-// has another name in the same folder.
+// Replacement replaces a file atomically. It is written under a temporary name in the same folder, synced, and then renamed.
 type Replacement struct {
 	*os.File
 	path string      // where it goes; the name is followed if it is a symbolic link
 	old  fs.FileInfo // of the file that is there; nil: none
 }
 
-// Replace begins a replacement. A new file has the rights that the user's mask leaves, as every program's; one that
-// was there keeps its own, and its owner.
+// Replace begins a replacement. A new file's permissions follow the umask. An existing file keeps its permissions and owner.
 func Replace(path string) (*Replacement, error) {
 	path, err := followed(path)
 	if err != nil {
@@ -38,7 +36,7 @@ func Replace(path string) (*Replacement, error) {
 	return r, err
 }
 
-// followed returns the file that a name stands for, which need not exist.
+// followed resolves symbolic links. The target need not exist.
 func followed(path string) (string, error) {
 	for range 40 { // as many links as Linux follows
 		to, err := os.Readlink(path)
@@ -53,7 +51,7 @@ func followed(path string) (string, error) {
 	return "", &fs.PathError{Op: "open", Path: path, Err: errors.New("too many symbolic links lead to each other")}
 }
 
-// Commit gives the file its name. It is on disk then, and so is its name. On an error the old file stays.
+// Commit syncs the file, renames it, and syncs its folder. If it fails before the rename, the old file stays.
 func (r *Replacement) Commit() error {
 	err := r.Sync()
 	if r.old != nil {

@@ -31,7 +31,7 @@ func typedBelow(rows []sample) bool {
 	return false
 }
 
-// isValue says whether a row holds a value that is no name: a number, a date or an address.
+// isValue says whether a row holds a value that is not a name: a number, a date or an address.
 func isValue(r sample) bool {
 	for _, f := range r.fields {
 		if text := string(bytes.TrimSpace(f.text)); text != "" && valueKind(text) != 0 {
@@ -82,7 +82,7 @@ func looksLikeRow(rows []sample) bool {
 	return false
 }
 
-// shapeOf returns a text with one 9 for its digits in a row and one a for its letters: c17 and c2 have one shape.
+// shapeOf reduces each run of digits to 9 and each run of letters to a, so c17 and c2 have the same shape.
 func shapeOf(text string) string {
 	var out []byte
 	for i := 0; i < len(text); i++ {
@@ -100,7 +100,7 @@ func shapeOf(text string) string {
 	return string(out)
 }
 
-// padded says whether the first row, which names the columns, has a blank behind every separator or before every one. The
+// padded says whether the first row, which names the columns, has a blank after every separator or before every one. The
 // blanks of a single field say nothing of it: they may belong to the text.
 func padded(rows []sample) bool {
 	if len(rows) == 0 {

@@ -34,7 +34,7 @@ func asUTF8(r *bufio.Reader, d *Dialect) *bufio.Reader {
 	return r
 }
 
-// columnar says whether the stream is of a format that has no encoding of its own to choose.
+// columnar says whether the stream has a binary format, to which no character encoding applies.
 func columnar(r *bufio.Reader) bool {
 	head, _ := r.Peek(8)
 	switch sniff(head, Auto) {
@@ -59,7 +59,8 @@ func holdsObjects(r *bufio.Reader) bool {
 	return end >= 0 && bytes.HasPrefix(bytes.TrimLeft(text[end+2:], " \t\r\n"), []byte{':'})
 }
 
-// isBinary says whether the first line has what no text has, so that nobody is told of an encoding, or that a program is a header.
+// isBinary says whether the first line has a NUL byte. Such a file would otherwise get misleading advice on encodings or
+// headers.
 func isBinary(r *bufio.Reader) bool {
 	head, _ := r.Peek(layoutBytes)
 	line, _, _ := bytes.Cut(head, []byte{'\n'})
@@ -72,7 +73,7 @@ func isText(r *bufio.Reader) bool {
 	return !slices.ContainsFunc(head, func(c byte) bool { return c < '\t' })
 }
 
-// withLineFeeds returns a text whose lines end in carriage returns alone, as old Macs wrote them, with line feeds.
+// withLineFeeds converts CR line endings, as classic Mac OS wrote them, to LF. Other streams are returned unchanged.
 func withLineFeeds(r *bufio.Reader) *bufio.Reader {
 	head, _ := r.Peek(layoutBytes)
 	if !endsLinesWithReturns(head) {

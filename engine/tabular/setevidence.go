@@ -9,7 +9,7 @@ import (
 
 // setEvidence tells what separates the values of a SET in the cells of a column. Arrays separate theirs themselves. A
 // semicolon, a bar or a line break separates if the column has no other of these and no comma. A comma may belong to a
-// value (Berlin, Germany): it separates if some value also stands alone in a cell, or at the beginning of one and behind a
+// value (Berlin, Germany): it separates if some value also stands alone in a cell, or at the beginning of one and after a
 // comma in another.
 type setEvidence struct {
 	json    bool // some cell is an array as JSON and Python write them
@@ -26,7 +26,7 @@ const separators = ",;|\n"
 // maxPlaces bounds the different values that are kept to prove a comma. Where they do not, the statement asks.
 const maxPlaces = 1 << 18
 
-// cell takes in a cell and says whether it is an array. Separators are looked for if the column is read as a SET.
+// cell observes a cell and says whether it is an array. Separators are looked for if the column is read as a SET.
 func (s *setEvidence) cell(text string, read, declared bool, line int64) bool {
 	if declared && strings.HasPrefix(text, `["`) && strings.HasSuffix(text, `"]`) {
 		return true // nothing hangs on whether it is well formed, which is found when it is read

@@ -9,7 +9,7 @@ import (
 	"github.com/musterdb/muster/engine/scalar"
 )
 
-// emptyArray is the empty set, and in a column of another type a word for no value.
+// emptyArray is the empty set, and in a column of another type a null word.
 const emptyArray = "[]"
 
 // set returns the values that one cell holds: those of an array, else what the column's separator separates, else the

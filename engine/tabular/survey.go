@@ -18,10 +18,10 @@ type Survey struct {
 	rejected []bool // by the rows of the last batch
 }
 
-// Use says what a column is read for. The zero Use asks for the type of a new name.
+// Use describes the targets that a column is loaded into. The zero Use requests a type for a new name.
 type Use struct {
 	Known    schema.Form // what is remembered of the names that it goes to
-	New      bool        // one of these is made for the column, whose words for no value are then null
+	New      bool        // one of these is made for the column, whose null words are then null
 	Inferred bool        // the type of one of them widens
 	Faithful bool        // it should widen and cannot: a number that would lose its spelling is refused
 	Required bool        // a row is rejected if its cell is empty, or no time where one is read: its other cells say nothing
@@ -55,8 +55,8 @@ func (u *Use) read(t schema.Type, name string) {
 	u.birth = u.birth || namesBirth(name)
 }
 
-// Expect says what the columns are read for, by their places. Told before their cells are added, it keeps the evidence for
-// a type from ending at the first cell that does not fit.
+// Expect sets the columns' uses, by position. Call it before Add, so that evidence for a target type is still collected after a
+// cell that does not fit.
 func (s *Survey) Expect(uses []Use) {
 	for i, u := range uses {
 		s.column(i).use = u
@@ -74,9 +74,10 @@ func (s *Survey) column(i int) *Evidence {
 	return s.columns[i]
 }
 
-// Add takes in a batch.
+// Add observes a batch.
 func (s *Survey) Add(b *Batch) {
 	s.rejected = append(s.rejected[:0], make([]bool, b.Rows)...)
+	// Required columns go first, so that the rows that they reject do not affect the other columns' types.
 	for _, required := range []bool{true, false} {
 		for i := range b.Columns {
 			if e := s.column(i); e.use.Required == required {
@@ -126,7 +127,7 @@ func (s *Survey) Findings() []Finding {
 	return out
 }
 
-// Learn has the reader read the columns as findings say that they are written.
+// Learn makes the reader attach the findings' forms to the columns of later batches.
 func (r *Reader) Learn(findings []Finding) {
 	r.forms = map[string]*Form{}
 	for i := range findings {

@@ -8,7 +8,7 @@ import (
 	"github.com/musterdb/muster/engine/tabular/rowtext"
 )
 
-// Spreadsheets are told that 00501 is a text by an apostrophe before it or a formula round it: '00501 and ="00501". The
+// Spreadsheets are told that 00501 is a text by an apostrophe before it or a formula around it: '00501 and ="00501". The
 // mark is none of the text, unless it is in quotes that matter: so Muster writes a text that only looks like a marked one.
 
 func mayBeMarked(text []byte) bool { return len(text) > 1 && (text[0] == '\'' || text[0] == '=') }

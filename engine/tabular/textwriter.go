@@ -16,8 +16,8 @@ const (
 	textRows   = 1024
 )
 
-// PieceWriter is a Writer of a format that can be made in pieces: Encode, by any number of goroutines at once,
-// and WritePiece in the order of the rows. Pieces and records may follow each other.
+// PieceWriter is a Writer that can encode in parallel. Encode is safe for concurrent use, and WritePiece must be called in row
+// order. Calls of WritePiece and Write may be mixed.
 type PieceWriter interface {
 	Writer
 	// Encode appends the rows of a record as they stand in the format.

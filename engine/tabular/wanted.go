@@ -6,7 +6,7 @@ import (
 	"unicode"
 )
 
-// wanted are the columns that somebody reads: Options.Only, by their letters, or all but Options.Except. Nil stands for all.
+// wanted is the set of columns that the caller uses: Options.Only by normalised name, or all but Options.Except. Nil means all.
 type wanted struct {
 	names    []string
 	first    bool // the first column stands in unless isListed says so of one
@@ -40,7 +40,7 @@ func (o *Options) wanted() *wanted {
 // listed returns the columns that the options name.
 func (o *Options) listed() []string { return slices.Concat(o.Keys, o.Only, o.Except) }
 
-// lettersOf returns a name without what may differ between it and the name that it is taken for.
+// lettersOf normalises a name for matching: lower case, without underscores, hyphens or white space.
 func lettersOf(name string) string {
 	return strings.Map(func(r rune) rune {
 		if r == '_' || r == '-' || unicode.IsSpace(r) {
@@ -50,7 +50,7 @@ func lettersOf(name string) string {
 	}, name)
 }
 
-// see takes in the name of a column that every row has.
+// see observes the name of a column that every row has.
 func (w *wanted) see(column string) {
 	if w != nil && w.isListed != nil && w.isListed(column) {
 		w.first = false
@@ -69,7 +69,7 @@ func (w *wanted) has(column string, index int) bool {
 	return slices.ContainsFunc(w.names, func(name string) bool { return name == column || strings.HasPrefix(name, column+".") })
 }
 
-// among says whether all the wanted names are those of some columns. Only then is it sure that a name that cannot be read is none of them.
+// among says whether every wanted name matches a field. Only then is an undecodable column name certain to be unwanted.
 func (w *wanted) among(fields []field) bool {
 	return w != nil && w.except == nil && !slices.ContainsFunc(w.names, func(name string) bool {
 		return !slices.ContainsFunc(fields, func(f field) bool {
@@ -79,7 +79,7 @@ func (w *wanted) among(fields []field) bool {
 	})
 }
 
-// onlyASCII says whether no name with other letters is wanted. Then a name that is not UTF-8 is not, whatever its encoding is.
+// onlyASCII says whether all wanted names are ASCII. A name that is invalid UTF-8 is then unwanted, whatever its encoding.
 func (w *wanted) onlyASCII() bool {
 	notASCII := func(name string) bool {
 		return strings.ContainsFunc(name, func(r rune) bool { return r > unicode.MaxASCII })

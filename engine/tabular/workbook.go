@@ -13,8 +13,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// newWorkbook reads a sheet of a workbook as a CSV without its doubts: numbers have a point and dates are ISO. The library
-// needs the whole file, which is held in memory.
+// newWorkbook reads a sheet through a csvReader, with numbers and dates in unambiguous notation. The library needs the whole
+// file in memory.
 func newWorkbook(r *bufio.Reader, opt Options, footprint *footprint) (source, io.Closer, error) {
 	data, err := io.ReadAll(io.LimitReader(r, opt.MaxMemory+1))
 	if err != nil {
@@ -54,7 +54,7 @@ type sheet struct {
 	to        *csvReader
 	ahead     []sample // read to find the header, and not handed out yet
 	line      int
-	apart     bool // rows of nothing were left out of ahead behind the last one that was handed out
+	apart     bool // rows of nothing were left out of ahead after the last one that was handed out
 	memory    []byte
 	footprint *footprint
 }
@@ -109,7 +109,7 @@ func (s *sheet) countMerges(header int) {
 	}
 }
 
-// checkTable refuses a sheet that is no table, by its first rows.
+// checkTable refuses a sheet that is not a table, by its first rows.
 func (s *sheet) checkTable(width int) error {
 	switch {
 	case width == 0 && len(s.others) > 0:

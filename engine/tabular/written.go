@@ -52,7 +52,7 @@ func (f *Form) Read(text string, json bool, t schema.Type, zone *calendar.Zone) 
 	return scalar.Of(v), err
 }
 
-// isNullIn says whether a text stands for no value of a type. For a SET an empty array is a value.
+// isNullIn says whether a text stands for null in a type. For a SET an empty array is a value.
 func (f *Form) isNullIn(text string, t schema.Type) bool {
 	return f.nulls != "" && f.IsNull(text) && (t.Kind != schema.KindSet || text != emptyArray)
 }
@@ -80,7 +80,7 @@ func (f *Form) zoneOr(base *calendar.Zone) *calendar.Zone {
 	return base
 }
 
-// orNull adds to an error about a word for no value how to say what it means.
+// orNull adds a hint about the null option to an error, if the text is a common word for null.
 func orNull(text string, err error) error {
 	if err == nil || !typing.MeansNoValue(text) {
 		return err
@@ -188,7 +188,7 @@ func (f *Form) float(text string, json bool) (float64, error) {
 	return x.Float64(), err
 }
 
-// narrow returns a text with the wide digits and marks of East Asian keyboards as usual ones.
+// narrow converts full-width digits, letters and punctuation to ASCII.
 func narrow(text string) string {
 	if !strings.Contains(text, "\uff10"[:2]) {
 		return text
@@ -326,7 +326,8 @@ func (f *Form) order() calendar.Order {
 	return calendar.AnyOrder
 }
 
-// dateError says why a text is no date: strict is what is wrong with it as Muster writes dates, written as people do.
+// dateError chooses the message for an invalid date. strict is the error of the canonical parser, and written that of the
+// lenient one.
 func (f *Form) dateError(text string, strict, written error) error {
 	switch {
 	case written == nil:
@@ -350,8 +351,8 @@ func (f *Form) dateError(text string, strict, written error) error {
 	return fmt.Errorf("%s: %w", scalar.Quote(text), written)
 }
 
-// Respelt returns a text as the values of a TEXT are spelt that had another type before: 25.01.2026 as 2026-01-25. A text
-// that is no value of that type, or may say more than its value, stays as it is.
+// Respelt normalises a text for a TEXT that widened from another type, so that it matches the stored values: 25.01.2026 becomes
+// 2026-01-25. A text stays unchanged if it is invalid for that type, or if information may be lost.
 func (f *Form) Respelt(text string, known schema.Form, zone *calendar.Zone) string {
 	if !onlyValue(text, known) {
 		return text

@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 )
 
-// Bound is what the sorters of one statement with a limit know together: a key that the last row of the answer does not come after.
-// No row may be added to two of them. The zero Bound knows none. It is safe for concurrent use.
+// Bound is the top-k threshold that a statement's sorters share. A row that sorts after it cannot be in the result. The sorters
+// must get disjoint rows. The zero Bound has no threshold yet. It is safe for concurrent use.
 type Bound struct {
 	last atomic.Pointer[Key]
 
@@ -17,10 +17,10 @@ type Bound struct {
 	bytes int   // that were ever added to first
 }
 
-// maxBoundBytes bounds the keys that a Bound holds. Without those that have no room it is less tight, and still right.
+// maxBoundBytes limits the memory of a Bound's keys. Omitting keys leaves the threshold looser, but still correct.
 const maxBoundBytes = 8 << 20
 
-// Last returns the key; nil if none is known yet. It is read only.
+// Last returns the threshold, or nil if there is none yet. The caller must not modify it.
 func (b *Bound) Last() Key {
 	if k := b.last.Load(); k != nil {
 		return *k
@@ -28,7 +28,7 @@ func (b *Bound) Last() Key {
 	return nil
 }
 
-// lower notes that limit rows do not come after a key.
+// lower tightens the threshold to key. At least limit rows must sort at or before key.
 func (b *Bound) lower(key Key) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -41,12 +41,14 @@ func (b *Bound) lowerLocked(key Key) {
 	}
 }
 
-// finish takes the sorted rows of a sorter that gets no more. The first rows of several sorters give a tighter bound than those of any one.
+// finish merges in the sorted rows of a finished sorter. The top rows of several sorters give a tighter threshold than those of
+// any one.
 func (b *Bound) finish(p packer, rows []int32, limit int) {
 	const headerBytes = 24
 	if len(rows) == 0 || headerBytes*len(rows) > maxBoundBytes {
 		return
 	}
+	// The keys are encoded before locking, so that sorters wait only for each other's merge.
 	own := make(Key, 0, headerBytes*len(rows)) // which is about a number and an id for each
 	ends := make([]int, 0, len(rows))
 	for _, row := range rows {

@@ -11,7 +11,7 @@ import (
 	"github.com/musterdb/muster/engine/internal/recycle"
 )
 
-// Column is the cells of one term of an order, for some rows. It has Words or Texts. Nulls come last.
+// Column holds the values of one sort term for some rows, as either Words or Texts. Nulls sort last.
 type Column struct {
 	Words []int64  // ascending
 	nulls []uint64 // a bit for each word; it may end before the words do
@@ -19,11 +19,11 @@ type Column struct {
 	// Texts sets texts[i] to the text of cells[i], or to nil for null. Texts are ordered bytewise, from the greatest if Desc.
 	Texts func(cells []uint32, texts [][]byte)
 	Desc  bool
-	// Prefix is a number of bytes that all texts begin with alike, and that need no comparing. It may be 0.
+	// Prefix is the length of a prefix common to all texts, which comparisons skip. It may be 0.
 	Prefix int
 }
 
-// SetNull says that a word stands for null.
+// SetNull marks word i as null.
 func (c *Column) SetNull(i int) {
 	for len(c.nulls) <= i>>6 {
 		c.nulls = append(c.nulls, 0)
@@ -88,19 +88,19 @@ func (c *Column) hasMore(digit uint64, depth int) bool {
 	return uint8(digit^c.flip()) == goesOn
 }
 
-// TextBatch is the most cells that Column.Texts is asked for at once.
+// TextBatch is the maximum number of cells in one call of Column.Texts.
 const TextBatch = 256
 
-// span is entries from and to a place.
+// span is a half-open range of entries.
 type span struct{ from, to uint32 }
 
 // RowBytes is the most memory that ByColumns takes for a row: two entries, a second digit, and its share of three lists of spans.
 const RowBytes = 2*16 + 8 + 3*4
 
-// ByColumns sorts rows in place, and returns the first limit of them. Rows that all columns leave tied stay in their order.
+// ByColumns sorts rows stably and in place, and returns the first limit of them.
 //
-// load returns the cells of a column for some rows. It is called once for each column at most, with the rows that the columns
-// before it leave tied and that may be among the first limit. So a column that decides nothing is never read.
+// load returns a column's cells for the given rows. It is called at most once per column, with the rows that are still tied and
+// may be among the first limit. A column is never read if no tie is left for it.
 func ByColumns(ctx context.Context, rows []int32, limit, columns int, load func(column int, rows []int32) (Column, error)) ([]int32, error) {
 	if len(rows) < 2 {
 		return rows, nil
@@ -145,12 +145,12 @@ type columnSorter struct {
 	places, cells []uint32
 	texts         [][]byte
 
-	// second has by cell the second digit of each text that has one. It is taken with the first, while the texts are read in the
-	// order in which they lie. Most ids and names need no more.
+	// second caches each text's second digit, by cell. It is extracted with the first, while texts are still read in storage order.
+	// Most ids and names need no third digit.
 	second []uint64
 }
 
-// sortBy sorts each of some spans by a column, and returns the spans whose cells are equal.
+// sortBy sorts each span by a column, and returns the ranges that are still tied.
 func (s *columnSorter) sortBy(c *Column, spans []span) (ties []span, err error) {
 	var deeper []span
 	for depth := 0; len(spans) > 0; depth++ {
@@ -221,7 +221,7 @@ func (s *columnSorter) setDigits(c *Column, spans []span, depth int) {
 	read()
 }
 
-// nextTie returns the first two or more entries from a place on, and before end, that have one digit. It begins at end if there are none.
+// nextTie returns the first run of two or more equal digits in [from, end), or an empty span at end.
 func (s *columnSorter) nextTie(from, end uint32) span {
 	entries := s.entries[:end]
 	to := int(from) + 1
@@ -238,7 +238,7 @@ func (s *columnSorter) nextTie(from, end uint32) span {
 	return span{uint32(first), uint32(to)}
 }
 
-// count notes that entries were sorted, and returns the context's error now and then.
+// count records sorted entries, and checks for cancellation after every checkRows of them.
 func (s *columnSorter) count(entries int) error {
 	s.work += entries
 	if s.work < checkRows {

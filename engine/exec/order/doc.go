@@ -1,10 +1,17 @@
-// Package order owns the order of rows that lie in Arrow records. It does not know where they come from.
+// Package order sorts and merges the rows of Arrow records, for ORDER BY and top-k. It does not know where the rows come from.
 //
-// [ByColumns] sorts rows by the radix of one column after the other, and reads a column only for the rows that are still tied. The
-// rows may lie anywhere, as groups do in their table. A [Sorter] sorts the rows of a record so, and with a limit keeps only the first
-// ones. [Merge] joins sorted runs, by sorting a few thousand of their first rows at a time. Rows are moved once, by package gather,
-// when their order is known.
+// # Steps
 //
-// A single row is compared by its [Key]: bytes that compare as the rows do, whatever the number, types and directions of the terms.
-// Sorters of one statement share the key of a [Bound], so that each can pass over rows that others have beaten.
+//  1. A [Sorter] buffers rows. With a limit, it periodically drops all but the top k.
+//  2. [ByColumns] radix-sorts their row numbers one column at a time, and loads a column only for rows that are still tied.
+//  3. Package gather copies the rows to an [Output] once their order is known. The result is a sorted run.
+//  4. [Merge] merges runs, by sorting a few thousand of their leading rows at a time.
+//
+// ByColumns reads through a callback, so it also sorts rows that are not in a record, such as the groups of a hash table.
+//
+// # Invariants
+//
+//   - Sorting and merging are stable, and nulls sort last in both directions.
+//   - The [Key] of a row compares bytewise as the row does, whatever the number, types and directions of the terms.
+//   - The [Bound] that a statement's sorters share only tightens, so a row that it excludes is never needed again.
 package order

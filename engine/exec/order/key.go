@@ -13,13 +13,13 @@ import (
 	"github.com/musterdb/muster/engine/scalar/exact"
 )
 
-// Term is a column that rows are ordered by. Nulls come last, up and down.
+// Term is a sort column and its direction. Nulls sort last in both directions.
 type Term struct {
 	Column int
 	Desc   bool
 }
 
-// Then returns the terms with one more, unless they have its column: it would decide nothing, and make the keys longer.
+// Then appends t unless terms already has its column. A repeated column breaks no ties, and only lengthens the keys.
 func Then(terms []Term, t Term) []Term {
 	if slices.ContainsFunc(terms, func(u Term) bool { return u.Column == t.Column }) {
 		return terms
@@ -27,13 +27,13 @@ func Then(terms []Term, t Term) []Term {
 	return append(terms, t)
 }
 
-// Key is the terms of a row, one after the other. No key of an order is the beginning of another.
+// Key is a normalised sort key: the concatenated encodings of a row's terms. No key is a prefix of another of the same order.
 //
 //   - Null is the byte 0xff, with which no value begins.
-//   - An integer is a byte for its sign and length, then its significant bytes, the highest first. Down, it is the
-//     complement that is packed. A FLOAT is packed as its rank.
-//   - A text is the byte 1, its bytes with 0 and 1 escaped, and a 0. A set is the byte 1, its texts, and a 0. Down, all bytes after
-//     the first are inverted.
+//   - An integer is a tag for its sign and length, then its significant bytes, big-endian. DESC encodes the complement.
+//   - A FLOAT is encoded as its integer rank.
+//   - A text is the byte 1, its bytes with 0 and 1 escaped, and a 0. A set is the byte 1, its texts, and a 0.
+//     DESC inverts all their bytes but the first.
 type Key []byte
 
 const (
@@ -119,7 +119,7 @@ func putInt(out *[intBytes]byte, v int64) int {
 	return 1 + length
 }
 
-// appendWide appends an integer that 64 bits do not hold. Its tag lies beyond those of all that they do.
+// appendWide appends an integer that needs more than 64 bits. Its tag sorts outside the tags of all 64-bit integers.
 func appendWide(dst []byte, hi int64, lo uint64) []byte {
 	dst = append(dst, tagOf(16, hi>>63))
 	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(dst, uint64(hi)), lo)

@@ -12,11 +12,11 @@ import (
 	"github.com/musterdb/muster/engine/exec/gather"
 )
 
-// Merge hands the first limit rows of sorted runs to out, all of them if limit is negative. A run is records of one schema. Of rows
-// with equal keys, those of an earlier run come first.
+// Merge writes the first limit rows of sorted runs to out, or all rows if limit is negative. A run is a list of records with one
+// schema. Ties go to the earlier run.
 //
-// It works in rounds. Each takes from the beginning of every run the rows that no later row comes before, and sorts them together.
-// They are few enough to stay in the processor's cache until they are copied.
+// Each round takes a prefix of every run, such that no remaining row sorts before a taken one, and sorts the prefixes together.
+// A round is small enough to stay in the CPU cache until its rows are copied.
 func Merge(runs [][]arrow.Record, terms []Term, limit int64, out *Output) error {
 	m := merger{terms: terms}
 	left := int64(0)
@@ -48,7 +48,7 @@ func Merge(runs [][]arrow.Record, terms []Term, limit int64, out *Output) error 
 // roundRows is how many rows the runs offer to a round together.
 const roundRows = 4096
 
-// merger is the runs that have rows left, and the memory of a round.
+// merger holds the unfinished runs, and the buffers that rounds reuse.
 type merger struct {
 	terms []Term
 	runs  []*run
@@ -59,9 +59,9 @@ type merger struct {
 	key, last     Key
 }
 
-// run is the rows of a run that are not merged yet.
+// run is a cursor over a sorted run.
 type run struct {
-	arrays  []gather.Array // of the record at hand
+	arrays  []gather.Array // of the current record
 	keys    packer
 	at, end int // its rows that are left
 	rest    []arrow.Record
@@ -98,7 +98,7 @@ func (m *merger) round(most int) ([]gather.Place, error) {
 	return m.sorted, err
 }
 
-// take takes the rows of a round from the runs, of which each offers so many.
+// take collects the rows of a round, at most offered from each run.
 func (m *merger) take(offered int) {
 	m.records, m.taken = m.records[:0], m.taken[:0]
 	closing := m.findLast(offered)
@@ -110,7 +110,7 @@ func (m *merger) take(offered int) {
 		if n == 0 {
 			continue
 		}
-		// The runs are read in turns, at more places than the processor keeps track of.
+		// The runs may be more streams than the hardware prefetcher can follow.
 		for k := range r.arrays {
 			r.arrays[k].Fetch(r.at, r.at+n)
 		}
@@ -131,8 +131,8 @@ func appendPlaces(dst []gather.Place, record, first, n int) []gather.Place {
 	return dst[:len(dst)+n]
 }
 
-// findLast sets m.last to the key of the round's last row, and returns the run that has it. It is the first in order of the rows
-// with which an offer ends while its run goes on. It returns −1 if the runs offer all that they have.
+// findLast sets m.last to the key of the round's last row, and returns that row's run. It is the least of the last offered rows,
+// among the runs that continue past their offer. The result is −1 if no run does.
 func (m *merger) findLast(offered int) (closing int) {
 	closing = -1
 	for i, r := range m.runs {
@@ -147,8 +147,8 @@ func (m *merger) findLast(offered int) (closing int) {
 	return closing
 }
 
-// countBeforeLast returns how many of the next n rows of a run come before the round's last row. Those with its key do if the run is
-// earlier than that row's.
+// countBeforeLast returns how many of a run's next n rows sort before the round's last row. For stability, equal keys count only
+// in an earlier run.
 func (m *merger) countBeforeLast(r *run, n int, isEarlier bool) int {
 	comesAfter := func(i int) bool {
 		m.key = r.keys.append(m.key[:0], r.at+i)

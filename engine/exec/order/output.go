@@ -6,13 +6,13 @@ import (
 	"github.com/musterdb/muster/engine/exec/gather"
 )
 
-// Output is where rows go that are in order.
+// Output is the destination of sorted rows.
 type Output struct {
 	Batch   *gather.Batch // empty; its bounds are those of the records
 	Columns []int         // for each column of the batch, the one that it is copied from
 	// Emit gets the records. It must Retain what it keeps.
 	Emit func(arrow.Record) error
-	// Lends says that Emit keeps nothing, so that all records can have the same memory.
+	// Lends promises that Emit retains nothing, so that all records can reuse one buffer.
 	Lends bool
 }
 
@@ -28,7 +28,7 @@ func (o *Output) sources(records [][]gather.Array) [][]*gather.Array {
 	return from
 }
 
-// add copies rows, and sends off the batch whenever it is full.
+// add copies rows, and flushes the batch whenever it is full.
 func (o *Output) add(from [][]*gather.Array, places []gather.Place) error {
 	for len(places) > 0 {
 		taken := min(len(places), o.Batch.Room(), o.Batch.StrideRows())
@@ -45,7 +45,7 @@ func (o *Output) add(from [][]*gather.Array, places []gather.Place) error {
 	return nil
 }
 
-// flush sends off the rows of the batch.
+// flush emits the buffered rows.
 func (o *Output) flush() error {
 	if o.Batch.Rows() == 0 {
 		return nil

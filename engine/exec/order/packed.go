@@ -10,11 +10,12 @@ import (
 	"github.com/musterdb/muster/storage/kernel"
 )
 
-// ByPackedColumns is ByColumns without a limit, for columns of words that are likely to leave many ties. It packs all cells of a row
-// and the row itself into one word, and sorts these. So it reads every column, but moves half as many bytes and never looks at a tie.
+// ByPackedColumns is ByColumns without a limit, for integer columns that are likely to leave many ties. It packs a row's cells
+// and its number into one word, and sorts the words. It therefore reads every column, but moves half as many bytes and never
+// searches for ties.
 //
-// It returns false, and has changed nothing, if a column has texts or the cells need too many bits. No row is negative.
-// It may overwrite the words that load returns.
+// It returns false, with rows unchanged, if a column has texts or the cells need too many bits. Row numbers must not be
+// negative. It may overwrite the words that load returns.
 func ByPackedColumns(ctx context.Context, rows []int32, columns int, load func(column int, rows []int32) (Column, error)) (bool, error) {
 	keys := recycle.Dirty[uint64](len(rows))
 	defer recycle.Free(&keys)
@@ -24,6 +25,7 @@ func ByPackedColumns(ctx context.Context, rows []int32, columns int, load func(c
 		allRows |= row
 	}
 	rowBits, cellBits := bits.Len32(uint32(allRows)), 0
+	// The first column is packed last, so that it gets the most significant bits.
 	for k := columns - 1; k >= 0; k-- {
 		column, err := load(k, rows)
 		if err != nil || column.Texts != nil {
@@ -38,6 +40,7 @@ func ByPackedColumns(ctx context.Context, rows []int32, columns int, load func(c
 
 	spare := recycle.Dirty[uint64](len(rows))
 	defer recycle.Free(&spare)
+	// Each pass is stable, so the bits of the row number need no pass.
 	passes := (cellBits + maxDigitBits - 1) / maxDigitBits
 	for pass := range passes {
 		from, to := cellBits*pass/passes, cellBits*(pass+1)/passes
@@ -53,8 +56,8 @@ func ByPackedColumns(ctx context.Context, rows []int32, columns int, load func(c
 	return true, nil
 }
 
-// packInto puts the distance of each cell from the least one into its key, from a bit on. Null comes after the greatest. It returns
-// how many bits that takes, or false if the keys have too few.
+// packInto stores each cell's offset from the minimum in its key, starting at bit shift. Null is the maximum plus one. It
+// returns the number of bits used, or false if they do not fit.
 func (c *Column) packInto(keys []uint64, shift int) (width int, fits bool) {
 	lo, hi := c.bounds()
 	span := uint64(hi - lo)
@@ -95,10 +98,10 @@ func (c *Column) bounds() (lo, hi int64) {
 	return lo, hi
 }
 
-// maxDigitBits bounds the places that a pass writes to at once, so that these stay in the processor's cache.
+// maxDigitBits limits the buckets of a pass, so that their write positions stay in the CPU cache.
 const maxDigitBits = 12
 
-// sortByDigit copies keys in the order of so many bits from a shift on. Those with equal digits stay in their order.
+// sortByDigit is one stable counting-sort pass, by the width bits that start at shift.
 func sortByDigit(to, keys []uint64, shift, width int) {
 	const allDigits = 1 << maxDigitBits
 	var next [allDigits]uint32 // where the next key with each digit goes

@@ -6,17 +6,17 @@ import "math/bits"
 type entry struct {
 	word uint64
 	row  uint32
-	cell uint32 // the place of the row's cell in the column at hand
+	cell uint32 // the place of the row's cell in the current column
 }
 
-// checkRows is how many rows are sorted between two looks at the context: a few milliseconds.
+// checkRows is the number of rows sorted between cancellation checks: a few milliseconds of work.
 const checkRows = 1 << 16
 
-// fewEntries is the number of entries up to which inserting each beats counting them.
+// fewEntries is the size up to which insertion sort beats radix sort.
 const fewEntries = 24
 
-// sortWords sorts entries by their words, stably, as far as is needed for the first wanted ones and those that equal them. It deals
-// them out by the highest bits in which they differ. Each level settles at least four bits, which bounds the recursion.
+// sortWords is a stable MSD radix sort. Only the first wanted entries and their ties are sure to end up in order. It partitions
+// by the highest bits that differ. Each level consumes at least four bits, which bounds the recursion.
 func sortWords(entries, spare []entry, wanted int) {
 	if len(entries) <= fewEntries {
 		insertWords(entries)
@@ -58,15 +58,15 @@ func sortWords(entries, spare []entry, wanted int) {
 	}
 }
 
-// Between so many entries two digits are sorted by at once. Fewer do not pay for their counts, and more do not fit into the cache.
+// Between these sizes, entries are sorted by two digits at once. Fewer do not repay the histograms, and more overflow the cache.
 const (
 	fewestInPairs = 128
 	mostInPairs   = 16 << 10
 	pairedBits    = 11 // of each digit at most
 )
 
-// sortByDigitPair is sortWords of all entries. It deals them out by the second digit and then by the first. That leaves hardly any to be
-// inserted, whose branches cannot be predicted.
+// sortByDigitPair sorts all entries, scattering by the second digit and then by the first. That leaves little for insertion
+// sort, whose branches are unpredictable.
 func sortByDigitPair(entries, spare []entry, differ uint64) {
 	width := min(pairedBits, bits.Len(uint(len(entries))))
 	first := newRadixDigit(differ, width)
@@ -85,6 +85,7 @@ func sortByDigitPair(entries, spare []entry, differ uint64) {
 	if differ&second.below() == 0 {
 		return
 	}
+	// Only entries that agree in both digits can still be out of order.
 	settled := ^second.below()
 	for from := 0; from < len(entries); {
 		to := from + 1
@@ -98,7 +99,7 @@ func sortByDigitPair(entries, spare []entry, differ uint64) {
 	}
 }
 
-// countDigits sets next, which is 0, to where the first entry of each digit goes.
+// countDigits sets next, which must be zeroed, to the start of each digit's bucket.
 func countDigits(next *[1 << pairedBits]uint16, entries []entry, digit radixDigit, width int) {
 	for i := range entries {
 		next[digit.of(entries[i].word)%uint16(len(next))]++
@@ -109,7 +110,7 @@ func countDigits(next *[1 << pairedBits]uint16, entries []entry, digit radixDigi
 	}
 }
 
-// dealOut moves each entry to the next place of its digit.
+// dealOut appends each entry to its digit's bucket.
 func dealOut(to, entries []entry, next *[1 << pairedBits]uint16, digit radixDigit) {
 	for _, e := range entries {
 		d := digit.of(e.word) % uint16(len(next))
@@ -118,8 +119,8 @@ func dealOut(to, entries []entry, next *[1 << pairedBits]uint16, digit radixDigi
 	}
 }
 
-// radixDigit takes the bits of a word that entries are dealt out by. They are two runs, since the bits between them may be the same in
-// all words: of a text of decimal digits, only the lower half of each byte tells anything.
+// radixDigit extracts the bits to partition by. They form two ranges, because the bits in between may be equal in all words: in
+// a text of decimal digits, only the low half of each byte varies.
 type radixDigit struct {
 	highShift, lowShift uint
 	highMask, lowMask   uint16

@@ -20,7 +20,7 @@ type recordRows struct {
 	places  []gather.Place // of the rows; nil if they are those of the only record
 }
 
-// sort returns the numbers of the first limit rows in order. They lie in rows, which has a place for each row.
+// sort returns the numbers of the first limit rows in order. The result aliases rows, which needs one element per row.
 func (r *recordRows) sort(ctx context.Context, rows []int32, limit int) ([]int32, error) {
 	for i := range rows {
 		rows[i] = int32(i)
@@ -91,8 +91,7 @@ func (t *termCells) flip() int64 {
 	return 0
 }
 
-// readWords sets a word for each row in the order of the term. It returns false if 64 bits do not hold some cell
-// that is no text.
+// readWords encodes each cell as an order-preserving word. It returns false for sets, and for decimals that exceed 64 bits.
 func (t *termCells) readWords(words []int64) bool {
 	flip := t.flip()
 	switch t.arrays[0].Type {
@@ -137,21 +136,22 @@ func (t *termCells) readWords(words []int64) bool {
 	return true
 }
 
-// readTextWords sets words to eight bytes of the texts, behind those of the first eight that all have alike, as ids often do.
+// readTextWords sets words to eight bytes of each text, after a common prefix of up to eight bytes. Ids often have one.
 func (t *termCells) readTextWords(words []int64) {
 	first := t.text(0).word(0)
 	differ := uint64(0)
 	for i := 0; i < len(t.rows); i += 1 + len(t.rows)/8 {
 		differ |= first ^ t.text(len(t.rows)-1-i).word(0)
 	}
+	// The sample may overestimate the prefix. The full pass detects that, and is then repeated.
 	guess := bits.LeadingZeros64(differ) / 8
 	if alike := t.readTextWordsAt(words, guess, first); alike < guess {
 		t.readTextWordsAt(words, alike, first)
 	}
 }
 
-// readTextWordsAt sets words to eight bytes of the texts from a place on, which is at most 8, with zeros beyond their ends. It returns
-// how many bytes of first all texts begin with, which is exact if it is less than that place.
+// readTextWordsAt sets words to the eight bytes at offset skip (at most 8) of each text, padded with zeros. It returns the
+// length of the prefix that all texts share with first, which is exact if it is less than skip.
 func (t *termCells) readTextWordsAt(words []int64, skip int, first uint64) (alike int) {
 	flip, differ := t.flip()^math.MinInt64, uint64(0)
 	for i, row := range t.rows {

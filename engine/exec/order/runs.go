@@ -10,14 +10,14 @@ const (
 	fewestInMerges = 1 << 10 // entries
 )
 
-// sortAllWords is sortWords that first looks whether the entries are a few runs.
+// sortAllWords is sortWords with a fast path for input that consists of a few sorted runs.
 func sortAllWords(entries, spare []entry, wanted int) {
 	if len(entries) < fewestInMerges || wanted < len(entries) || !mergeRuns(entries, spare) {
 		sortWords(entries, spare, wanted)
 	}
 }
 
-// mergeRuns sorts entries stably by their words. It returns false, and has changed nothing, if they are more than maxRuns.
+// mergeRuns is a stable natural merge sort. It returns false, with entries unchanged, if there are more than maxRuns runs.
 func mergeRuns(entries, spare []entry) bool {
 	bounds := make([]int, 1, maxRuns+1) // where each run begins, and the end of the last
 	for i := 1; i < len(entries); i++ {
@@ -49,7 +49,8 @@ func mergeRuns(entries, spare []entry) bool {
 	return true
 }
 
-// mergeTwo merges the two runs before and from a place into out. Each step waits for the one before, so it works from both ends at once.
+// mergeTwo merges runs[:middle] and runs[middle:] into out. Each step depends on the previous one, so it works from both ends to
+// give the CPU two independent chains.
 func mergeTwo(out, runs []entry, middle int) {
 	left, right, front := 0, middle, 0
 	lastLeft, lastRight, back := middle-1, len(runs)-1, len(runs)-1

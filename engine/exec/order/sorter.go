@@ -13,7 +13,7 @@ import (
 	"github.com/musterdb/muster/engine/internal/recycle"
 )
 
-// Sorter puts rows in order. Rows with equal keys stay in the order in which they were added. It is used by one goroutine at a time.
+// Sorter buffers rows and sorts them stably. It is not safe for concurrent use.
 type Sorter struct {
 	schema      *arrow.Schema
 	terms       []Term
@@ -26,8 +26,8 @@ type Sorter struct {
 // closed keeps the memory of closed sorters, up to crowdedBytes each. The sorter of a statement's next shard needs as much.
 var closed = sync.Pool{New: func() any { return &Sorter{} }}
 
-// NewSorter returns a sorter of rows of a schema that wants the first limit of them, more than none, or all if limit is negative.
-// bound is that of the statement's other sorters, nil if there are none.
+// NewSorter returns a sorter that keeps the first limit rows, or all if limit is negative. limit must not be 0. bound is shared
+// with the statement's other sorters, and may be nil.
 func NewSorter(s *arrow.Schema, terms []Term, limit int64, bound *Bound) *Sorter {
 	if limit < 0 || limit > math.MaxInt32 {
 		limit = math.MaxInt32
@@ -42,7 +42,7 @@ func NewSorter(s *arrow.Schema, terms []Term, limit int64, bound *Bound) *Sorter
 	return &Sorter{schema: s, terms: terms, limit: int(limit), bound: bound, rows: old.rows}
 }
 
-// unbounded returns a batch that is never full. Whoever adds to it holds Sorter.Bytes against a budget, which is far below 2 GiB.
+// unbounded returns a batch that is never full. The caller charges Sorter.Bytes to a budget, which is far below 2 GiB.
 func unbounded(s *arrow.Schema) *gather.Batch { return gather.New(s, math.MaxInt32, math.MaxInt32) }
 
 // Close gives the sorter's memory back. The sorter must not be used then.
@@ -63,7 +63,7 @@ const sortedBytes = 4 + 2*16
 // Bytes returns about what it takes to hold and sort the rows: their cells, as much again for digits or copies, and their entries.
 func (s *Sorter) Bytes() int64 { return 2*int64(s.rows.Bytes()) + sortedBytes*int64(s.rows.Rows()) }
 
-// Last returns a key that no wanted row comes after; nil if none is known.
+// Last returns the top-k threshold, or nil if there is none yet.
 func (s *Sorter) Last() Key { return s.bound.Last() }
 
 // Rows are trimmed when there are half as many again as are wanted, or when they take crowdedBytes, and a quarter of them is new.
@@ -75,6 +75,7 @@ const (
 // Trim drops the rows beyond the limit and lowers the bound, if enough rows have been added for that to pay.
 func (s *Sorter) Trim(ctx context.Context) error {
 	n := s.rows.Rows()
+	// The first threshold is worth an early sort, since no row can be skipped without one.
 	first := n >= s.limit && s.Last() == nil
 	crowded := n > s.limit && n-s.kept > n/4 && s.rows.Bytes() > crowdedBytes
 	if !first && !crowded && n-s.limit < max(fewRows, s.limit/2) {
@@ -101,7 +102,7 @@ func (s *Sorter) Send(ctx context.Context, out *Output) error {
 		return nil
 	}
 	err := s.copySorted(ctx, out, func(keys packer, rows []int32) {
-		// Trim expects nothing: its batch has no bound, and the first rows may be far longer than the others.
+		// Trim must not presize like this: its batch is unbounded, and the first rows may be far longer than the others.
 		out.Batch.Expect(len(rows))
 		if s.limit < math.MaxInt32 {
 			s.bound.finish(keys, rows, s.limit)
@@ -113,7 +114,7 @@ func (s *Sorter) Send(ctx context.Context, out *Output) error {
 	return out.flush()
 }
 
-// copySorted sorts the rows, of which there are some, calls sorted with the wanted ones, and copies these.
+// copySorted sorts the buffer, which must not be empty, passes the top rows to sorted, and copies them to out.
 func (s *Sorter) copySorted(ctx context.Context, out *Output, sorted func(keys packer, rows []int32)) error {
 	rec := s.rows.View()
 	defer rec.Release()
@@ -145,7 +146,7 @@ func (s *Sorter) copySorted(ctx context.Context, out *Output, sorted func(keys p
 	return ctx.Err()
 }
 
-// withinBound returns those of the first rows in order that do not come after the bound, and lowers it if they fill the answer.
+// withinBound cuts sorted rows off at the threshold, and tightens the threshold if limit rows remain.
 func (s *Sorter) withinBound(keys packer, rows []int32) []int32 {
 	var key Key
 	if last := s.Last(); last != nil {

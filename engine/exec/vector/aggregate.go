@@ -12,7 +12,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Events is the events that an aggregate takes of the contacts of one chunk.
+// Events is the input of an aggregate for one chunk of contacts.
 type Events struct {
 	Contacts int      // rows of the chunk
 	Most     uint64   // no contact has more events
@@ -25,7 +25,7 @@ type Events struct {
 	Each func(f func(*Block) error) error
 	// EachBackward is Each from the last block to the first. Only last needs it, and only of one type.
 	EachBackward func(f func(*Block) error) error
-	// Reserve is asked for the bytes that grow with the number of events. The caller takes them back afterwards.
+	// Reserve accounts for memory that grows with the number of events. The caller releases it afterwards.
 	Reserve func(bytes int64) error
 	// Done is closed when the statement has ended. A long sort then gives up. It may be nil.
 	Done <-chan struct{}
@@ -42,11 +42,11 @@ type Block struct {
 // ErrGaveUp says that an aggregate must be evaluated by engine/scalar. Events.Each returns it if it has no values.
 var ErrGaveUp = errors.New("the values have no vector")
 
-// Aggregate returns an aggregate of each contact of a chunk. It takes count, sum, avg, min, max, first, last, distinct,
-// median, mode, largest and smallest; the others are made of these.
+// Aggregate computes an aggregate for each contact of a chunk. It supports count, sum, avg, min, max, first, last, distinct,
+// median, mode, largest and smallest; the others are derived from these.
 //
-// Most are one pass over the events into an array with a place for each contact, which stays in the processor's cache.
-// The others need the values of a contact together (sorted.go).
+// Most take one pass over the events, into per-contact accumulators that fit the CPU cache. The rest first group the values by
+// contact (sorted.go).
 func (s *Scratch) Aggregate(a *plan.Agg, events *Events) (*Vector, error) {
 	if a.Fn == plan.AggCount {
 		return s.count(events)
@@ -72,7 +72,7 @@ func (s *Scratch) Aggregate(a *plan.Agg, events *Events) (*Vector, error) {
 	return f.sorted(a)
 }
 
-// places returns an array with a place for each contact, the first n of them 0. Its length spares the checks of bounds.
+// places returns an array with one slot per contact, the first n zeroed. Its fixed length eliminates bounds checks.
 func places[T element](s *Scratch, n int) *[kernel.Rows]T {
 	x := Buffer[T](s, kernel.Rows)
 	clear(x[:n])
@@ -83,8 +83,8 @@ func (s *Scratch) noContacts() *[kernel.RowWords]uint64 {
 	return (*[kernel.RowWords]uint64)(zeros[uint64](s, kernel.RowWords))
 }
 
-// fold is an aggregate with an argument, while it is computed. It sees values as words: integers that are equal where the
-// values are, and in their order unless they are texts.
+// fold is the running state of an aggregate with an argument. It encodes values as words: integers that preserve equality and,
+// except for texts, order.
 type fold struct {
 	*Scratch
 	*Events
@@ -102,7 +102,7 @@ func (f *fold) hasType(v *Vector) bool {
 	return v.Kind == f.typ.Kind && v.Scale == f.typ.Scale && v.Den == nil
 }
 
-// words returns the words of the values of a block. Only those of some rows, none of them null, mean something; nil is all.
+// words encodes a block's values. The result is defined only for the selected rows, which must not be null; nil selects all.
 func (f *fold) words(v *Vector, rows []uint64) ([]int64, error) {
 	if !f.hasType(v) {
 		return nil, ErrGaveUp
@@ -162,7 +162,7 @@ func (f *fold) values(words []int64, have *[kernel.RowWords]uint64) *Vector {
 	return out
 }
 
-// leaveOutUnwanted makes taken leave out the events of the contacts that are not wanted, if these are more than some quarters of all.
+// leaveOutUnwanted makes taken filter out the events of unwanted contacts, if these contacts exceed quarters/4 of the chunk.
 func (f *fold) leaveOutUnwanted(quarters int) {
 	if f.Contacts-kernel.Count(f.Wanted) > f.Contacts*quarters/4 {
 		f.wanted = f.noContacts()
@@ -226,8 +226,9 @@ func (f *fold) extreme(greatest bool) (*Vector, error) {
 
 var errManyValues = errors.New("the values do not fit the bits of a word")
 
-// distinctByBits has a bit for each value, as long as all lie within 64 of each other, as the codes of a small dictionary do.
-// Values that rise from block to block, as days do, may go further: the bits of those that are over are counted and used again.
+// distinctByBits counts distinct values in a 64-bit mask per contact. The values must fit a window of 64, as the codes of a
+// small dictionary do. For values that rise from block to block, such as days, the window slides: bits that leave it are counted
+// and reused.
 func (f *fold) distinctByBits() (*Vector, error) {
 	seen, counts := places[uint64](f.Scratch, f.Contacts)[:], places[uint32](f.Scratch, f.Contacts)[:f.Contacts]
 	count := func(keep uint64) {

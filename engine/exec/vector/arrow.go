@@ -11,9 +11,8 @@ import (
 	"github.com/musterdb/muster/storage/tile"
 )
 
-// OfColumn returns the n values of a stored column that is no SET; nil is all null. The vector refers to the column's
-// Arrow buffers where they hold the values as a vector does, and has them decoded otherwise. It does not refer to c itself,
-// unless that has plain texts.
+// OfColumn returns the n values of a stored column, which must not be a SET. A nil column is all null. The vector aliases the
+// column's Arrow buffers if their layout suits it, and decodes them otherwise. It retains c itself only for plain texts.
 func (s *Scratch) OfColumn(c *column.Chunk, n int) *Vector {
 	if c == nil || c.Enc() == column.AllNull {
 		return s.Nulls(n)
@@ -96,7 +95,7 @@ func (s *Scratch) OfLifeCounts(life *tile.Life, n int) *Vector {
 	return OfCounts(s, byContact(s, arrays.Counts32.Uint32Values(), arrays.Rows, n), most)
 }
 
-// byContact returns a value for each of n contacts: 0, or that of its place in rows. Without rows the values are by contact already.
+// byContact scatters sparse values to their rows among n contacts, and zeroes the rest. If rows is nil, values is already dense.
 func byContact[T element](s *Scratch, values []T, rows *array.Uint16, n int) []T {
 	if rows == nil {
 		return values[:n]

@@ -9,13 +9,13 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// choice is CASE or coalesce: each row gets the value of the first arm that takes it. An arm is asked for its rows only.
+// choice is CASE or coalesce. Each row gets the value of the first matching arm, and an arm is evaluated only for its own rows.
 type choice struct {
 	arms []arm
 	typ  plan.Type
 }
 
-// arm takes the rows of which when is true. Without a condition it takes those where its value is not null.
+// arm matches the rows for which when is true or, without a condition, those for which then is not null.
 type arm struct{ when, then operation }
 
 func (c *choice) eval(b *batch) *Vector {
@@ -44,8 +44,8 @@ func (c *choice) eval(b *batch) *Vector {
 	return m.result()
 }
 
-// defaulted is the coalesce of an input and a constant. Often the place of a null holds the constant already, as that of a sum over
-// no events holds 0. No value is copied then.
+// defaulted is coalesce(input, constant). It avoids a copy if the null slots already hold the constant, as the slot of a sum
+// over no events holds 0.
 type defaulted struct{ *choice }
 
 // withDefault returns a coalesce as a defaulted, if it is one.
@@ -128,8 +128,8 @@ func (b *batch) extreme(op plan.CmpOp, t plan.Type, x, y *Vector) *Vector {
 	return m.result()
 }
 
-// merger makes one vector of rows of several: the arms of a choice, or the batches of an expression. It takes all its
-// memory at the start, so the parts may be released as they were put. Each row is put once at most, and the others are null.
+// merger assembles one vector from parts: the arms of a choice, or the batches of an expression. It allocates up front, so each
+// part can be released once it is put. A row is put at most once, and is null otherwise.
 type merger struct {
 	s     *Scratch
 	typ   plan.Type
@@ -157,7 +157,7 @@ func (s *Scratch) merger(t plan.Type, n int) merger {
 	return m
 }
 
-// put takes some rows of v, whose first is row at of the result, a multiple of 64. It returns false to give up.
+// put copies the selected rows of v to the result at offset at, a multiple of 64. It returns false to give up.
 func (m *merger) put(at int, v *Vector, rows []uint64) bool {
 	if v = m.s.conform(v, m.typ); v == nil || v.Kind == schema.KindNull {
 		return v != nil
@@ -196,7 +196,7 @@ func (m *merger) putInts(to *Vector, at int, v *Vector, rows []uint64) {
 	kernel.Blend(dst, m.s.Ints(v), rows)
 }
 
-// putTexts copies texts, and before them those of the rows that have codes of another dictionary so far.
+// putTexts copies texts into the merger's own dictionary. Earlier rows that use another dictionary are re-encoded first.
 func (m *merger) putTexts(at int, v *Vector, rows []uint64) bool {
 	if m.s.crowded() || m.out.Dict != nil && m.out.Dict != Dictionary(m.texts) && !m.copyTexts(0, m.out, m.out.Valid) {
 		return false

@@ -19,9 +19,9 @@ const (
 	clearedPerRow = 32
 )
 
-// Of returns the table of a dictionary, of which so many further rows are translated. The caller keeps in it each code's number
-// plus 1; 0 is a code that it has not met. The table is nil while it would cost more than the rows so far have, and may be shorter
-// than a dictionary that has grown.
+// Of returns the table for d, and records that rows more rows are being translated. The caller stores each code's number plus 1,
+// so 0 means unseen. The table is nil until enough rows have come to amortise it, and may be shorter than a dictionary that has
+// grown.
 func (c *CodeTables) Of(d Dictionary, rows int) []uint32 {
 	if !d.Lasting() {
 		return nil

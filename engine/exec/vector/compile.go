@@ -114,7 +114,7 @@ type compiler struct {
 	derived   map[plan.Expr]plan.Expr // of aggregates: what they are computed as
 	constants interner                // all constant texts, so that a CASE of them has one dictionary
 	nodes     int
-	table     *tabulated // that the part at hand lies in
+	table     *tabulated // that the current part lies in
 	failed    bool
 
 	lookups map[plan.Expr][]*plan.Look // of each part that depends on one row of a look-up alone: what it reads of that row
@@ -133,7 +133,7 @@ const (
 	manyInputs = -2
 )
 
-// findInputs lists the inputs of x, and returns what it notes in reads.
+// findInputs collects the inputs of x, and sets and returns c.reads[x].
 func (c *compiler) findInputs(x plan.Expr) int {
 	if c.nodes++; c.nodes > maxNodes {
 		c.failed = true
@@ -204,6 +204,7 @@ func (c *compiler) compile(x plan.Expr) operation {
 	case read == manyInputs || c.table != nil || c.lookups != nil && ReadsLargeLookup(x):
 		return c.operation(x)
 	}
+	// x is a maximal subexpression of a single input, so it may be worth evaluating once per distinct value.
 	kind := c.expr.Inputs[read].Type().Kind
 	if kind != schema.KindText && kind != schema.KindInt && kind != schema.KindDate {
 		return c.operation(x)
@@ -283,6 +284,7 @@ func (c *compiler) operation(x plan.Expr) operation {
 			return op
 		}
 	}
+	// No kernel applies, so engine/scalar evaluates x one row at a time.
 	var operands []plan.Expr
 	c.eachOperand(x, func(y plan.Expr) { operands = append(operands, y) })
 	e, err := scalar.CompileOver(x, operands, c.env)
@@ -291,7 +293,7 @@ func (c *compiler) operation(x plan.Expr) operation {
 	return &boxed{expr: e, operands: c.all(operands), typ: x.Type()}
 }
 
-// noteCostly notes that the part at hand may take long for each value that it is evaluated for.
+// noteCostly notes that the current part may take long for each value that it is evaluated for.
 func (c *compiler) noteCostly() {
 	if c.table != nil {
 		c.expr.ByText = append(c.expr.ByText, int(c.table.input))
@@ -312,7 +314,7 @@ func (c *compiler) eachOperand(x plan.Expr, f func(plan.Expr)) {
 	}
 }
 
-// loop returns the operation that computes x with loops; nil if there is none.
+// loop returns the vectorised operation for x, or nil if there is none.
 func (c *compiler) loop(x plan.Expr) operation {
 	switch x := x.(type) {
 	case *plan.And:

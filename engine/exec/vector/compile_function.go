@@ -76,7 +76,7 @@ func (c *compiler) shift(t plan.Expr, op plan.ArithOp, duration plan.Expr, to sc
 	}}
 }
 
-// asBoth makes a vector of a kind of new integers, with the nulls of two others.
+// asBoth sets the kind of newly computed integers, and makes them null where x or y is.
 func (b *batch) asBoth(kind schema.Kind, ints, x, y *Vector) *Vector {
 	if ints != nil {
 		ints.Kind, ints.Valid = kind, b.Both(b.n, x.Valid, y.Valid)

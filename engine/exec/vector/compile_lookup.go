@@ -10,8 +10,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// ReadsLargeLookup says whether an expression asks a large look-up with a stored value. Evaluating it once for each distinct key then
-// costs more than evaluating it on vectors, which reach the look-up's rows by number.
+// ReadsLargeLookup says whether an expression probes a large look-up with a stored value. Evaluating it per distinct key then
+// costs more than evaluating it on vectors, which address the look-up's rows by number.
 func ReadsLargeLookup(x plan.Expr) bool {
 	if look, ok := x.(*plan.Look); ok && IsInput(look.Key) && hasColumns(look) && look.Rows.Len() > lookup.SmallRows {
 		return true
@@ -40,7 +40,7 @@ func LargeLookupRow(x plan.Expr) *plan.Look {
 	return c.lookups[x][0]
 }
 
-// noteLookup notes in c.lookups whether x depends on one row of a look-up alone. Its parts have been noted.
+// noteLookup records in c.lookups whether x depends only on one look-up row. Its children must have been recorded.
 func (c *compiler) noteLookup(x plan.Expr) {
 	look, _ := x.(*plan.Look)
 	if look == nil && c.lookups == nil {

@@ -47,7 +47,7 @@ func (c *compiler) namedCall(x *plan.Call) operation {
 	return &unary{c.compile(args[0]), m.apply}
 }
 
-// clockMove reads an instant on the clocks of one zone, may move that by months or days, and finds the result on the clocks of another.
+// clockMove converts an instant to local time in one zone, may add months or days, and converts it back in another zone.
 type clockMove struct {
 	from, to *calendar.Zone
 	byMonths bool
@@ -58,7 +58,7 @@ func (m clockMove) apply(b *batch, t *Vector) *Vector {
 	if m.byMonths || !t.within(farthest) {
 		return b.moved(t, m.move)
 	}
-	// Far from a change of the clocks, all instants move by the same time. No change moves the clocks by as much as the margin.
+	// Far from a change of UTC offset, all instants shift equally. The margin exceeds any such change.
 	const margin = 2 * calendar.Day
 	first, hasFirst := m.move(t.Lo)
 	last, hasLast := m.move(t.Hi)
@@ -68,7 +68,7 @@ func (m clockMove) apply(b *batch, t *Vector) *Vector {
 	return b.moved(t, m.move)
 }
 
-// moved returns a function of each instant. It gives up where that has no result, so that the row is evaluated by itself, and fails.
+// moved applies move to each instant. It gives up if one has no result, so that the scalar evaluator reports the error.
 func (b *batch) moved(t *Vector, move func(ms int64) (int64, bool)) *Vector {
 	out, instants, rows := Buffer[int64](b.Scratch, b.n), b.Ints(t), b.known(t)
 	lo, hi := int64(math.MaxInt64), int64(math.MinInt64)

@@ -7,15 +7,14 @@ import (
 	"github.com/musterdb/muster/storage/kernel"
 )
 
-// Dictionary has the texts that the codes of a vector stand for. Texts that are kept by row, and computed ones, are a
-// dictionary too, so every TEXT has one form.
+// Dictionary maps a vector's codes to texts. Plain and computed texts implement it too, so every TEXT has one representation.
 type Dictionary interface {
 	// Len returns a number above every code.
 	Len() int
-	// Text returns the text of a code. It may lie in buf, and is read only.
+	// Text returns the text of a code. It may lie in buf, and is read-only.
 	Text(code int, buf *column.TextBuffer) []byte
-	// Lasting says that the texts are distinct and keep their codes while the statement runs. What was found out about the
-	// codes may then be kept under the dictionary, which can be compared with ==.
+	// Lasting says whether the texts are distinct and their codes are stable for the statement. Per-code results may then be cached
+	// with the dictionary as the key; it is comparable with ==.
 	Lasting() bool
 }
 
@@ -68,8 +67,7 @@ type Texts struct {
 	lasting bool
 }
 
-// The bounds of the texts of one vector, and of those that wait in a scratch while another is made. An operation that would
-// go beyond them gives up.
+// The limits on the text bytes of one vector, and of all live vectors of a Scratch. An operation that exceeds them gives up.
 const (
 	maxTextsBytes = 16 << 20
 	maxHeldBytes  = 2 * maxTextsBytes

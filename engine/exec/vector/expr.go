@@ -39,7 +39,7 @@ type operation interface {
 	eval(b *batch) *Vector
 }
 
-// batch is the rows at hand.
+// batch is the evaluation state for the current range of rows.
 type batch struct {
 	*Scratch
 	ctx     context.Context
@@ -51,7 +51,7 @@ type batch struct {
 	wanted  []uint64 // of the batch's rows
 }
 
-// begin makes the scratch's batch one of these inputs. Evaluations do not nest, since inputs are read before.
+// begin resets the scratch's only batch. One suffices, because all inputs are read before an evaluation starts.
 func (s *Scratch) begin(ctx context.Context, inputs []*Vector, rows []uint64) *batch {
 	s.batch = batch{Scratch: s, ctx: ctx, done: ctx.Done(), inputs: inputs, all: rows}
 	return &s.batch
@@ -77,7 +77,7 @@ func (b *batch) only(rows []uint64, op operation) *Vector {
 	return v
 }
 
-// known returns the wanted rows of which a vector is not null. They may be changed.
+// known returns the wanted rows in which v is not null. The caller may modify the bitmap.
 func (b *batch) known(v *Vector) []uint64 {
 	rows := b.copyOfRows(b.n, v.Valid)
 	kernel.And(rows, b.wanted)
@@ -89,6 +89,7 @@ func (b *batch) known(v *Vector) []uint64 {
 //
 // The result is nil if the rows must be evaluated by engine/scalar, or the context has ended.
 func (e *Expr) Eval(ctx context.Context, s *Scratch, inputs []*Vector, n int, rows []uint64) *Vector {
+	// These three shapes can usually reuse their input's values, which assembling batches would copy.
 	if in, ok := e.root.(input); ok {
 		return s.conform(inputs[in], e.typ)
 	}
@@ -126,6 +127,7 @@ func (s *Scratch) evalAll(ctx context.Context, op operation, t plan.Type, inputs
 			return nil
 		}
 	}
+	// The loop ends early only on cancellation.
 	if b.from < n {
 		return nil
 	}
@@ -165,7 +167,7 @@ func (b *batch) test(op operation, want bool) []uint64 {
 	return b.rowsWhere(v, want)
 }
 
-// sparse is how many rows there must be for each wanted one, for it to pay that the wanted ones are brought together first.
+// sparse is the threshold for compaction: if fewer than one row in sparse is wanted, the wanted rows are gathered first.
 const sparse = 6
 
 // testListed is Test of a list of rows.
@@ -220,7 +222,7 @@ func (c *constant) eval(b *batch) *Vector {
 	return b.slice(&c.value, 0, b.n)
 }
 
-// unary is a function of one value that is null where that is. f gets no vector of KindNull.
+// unary is a null-propagating function of one value. f never gets a vector of KindNull.
 type unary struct {
 	x operation
 	f func(b *batch, x *Vector) *Vector
@@ -234,7 +236,7 @@ func (u *unary) eval(b *batch) *Vector {
 	return u.f(b, x)
 }
 
-// binary is a function of two values that is null where one of them is. f gets no vector of KindNull.
+// binary is a null-propagating function of two values. f never gets a vector of KindNull.
 type binary struct {
 	x, y operation
 	f    func(b *batch, x, y *Vector) *Vector
@@ -251,8 +253,8 @@ func (o *binary) eval(b *batch) *Vector {
 	return o.f(b, x, y)
 }
 
-// ended says whether the context has ended. It is for loops whose steps may take long. Now and then it calls the context's Err,
-// which may let other statements go first.
+// ended checks for cancellation in loops with slow steps. It periodically calls the context's Err, which may yield to other
+// statements.
 func (b *batch) ended() bool {
 	b.steps++
 	return b.stopped() || b.steps%256 == 0 && b.ctx.Err() != nil

@@ -64,7 +64,8 @@ func (e *endFinder) offer(b *Block) (err error) {
 	return nil
 }
 
-// settle gives the contacts of some events their values and closes them. It returns the events of those that have several.
+// settle stores the values of the selected events and closes their contacts. It returns the events of contacts that have
+// several, whose times must be compared.
 func (e *endFinder) settle(b *Block, taken []uint64, words []int64) (repeated []uint64) {
 	n := len(b.Rows)
 	events := kernel.AppendRowsFrom(Buffer[uint32](e.Scratch, n+64)[:0], taken, 0)

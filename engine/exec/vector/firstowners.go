@@ -6,10 +6,9 @@ import (
 	"github.com/musterdb/muster/storage/kernel"
 )
 
-// firstOwners counts the different texts of each contact where these are ids of sessions or orders. Such an id mostly belongs to one
-// contact, and the codes of those in a window lie close together. So a table by the low bits of the codes has a slot for nearly each.
-// The first code and contact that come to a slot own it for good. They are counted once, and only the other events must be sorted.
-// The zero value counts nothing.
+// firstOwners speeds up per-contact distinct counts of session or order ids. Such an id usually belongs to one contact, and the
+// codes within a window are close together, so a direct-mapped table has few collisions. The first (code, contact) pair to reach
+// a slot owns it and counts once. Only colliding events need sorting. The zero value is disabled.
 type firstOwners struct {
 	slots        ownedSlots
 	seen, others int // events
@@ -34,8 +33,8 @@ func (f *fold) firstOwners() firstOwners {
 	return firstOwners{slots: zeros[int64](f.Scratch, min(1<<bits.Len(uint(min(f.Texts, f.About/2))), maxOwners))}
 }
 
-// drop returns the contacts and codes of the events that do not own their slots. If these are a third of the first few, the texts are no
-// ids. It then returns the owners too, and counts nothing.
+// drop returns the contacts and codes of colliding events. If over a third of the first events collide, the texts are probably
+// not ids. It then returns the owners too, and disables the table.
 func (o *firstOwners) drop(s *Scratch, rows []uint16, codes []int64) ([]uint16, []int64) {
 	const sample = 4096 // events
 	slots := o.slots

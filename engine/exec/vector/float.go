@@ -83,8 +83,8 @@ func (b *batch) roundFloats(x *Vector, decimals int) *Vector {
 // distance is distance_km of four numbers.
 type distance struct {
 	args [4]operation
-	// horizon is in km. Who compares with a constant does not care by how much a place lies beyond it, so such a place
-	// may be given as infinitely far, and most places need no trigonometry.
+	// horizon is the constant, in km, that the distance is compared with. Any greater distance may be reported as infinite, which
+	// saves the trigonometry for most rows.
 	horizon float64
 }
 
@@ -104,7 +104,7 @@ func (d *distance) eval(b *batch) *Vector {
 			kernel.And(rows, onGlobe)
 		}
 	}
-	// No way is shorter than the difference of the latitudes. The margin is far above the formula's rounding.
+	// The difference in latitude is a lower bound of the distance. The margin far exceeds the formula's rounding error.
 	band := d.horizon/(scalar.EarthRadiusKM*math.Pi/180)*1.001 + 0.001
 	out, near := Fill(Buffer[float64](b.Scratch, b.n), math.Inf(1)), onGlobe
 	for w := range near {

@@ -71,6 +71,7 @@ func (s *Scratch) mul(x, y *Vector) *Vector {
 		return s.integers(x)
 	}
 	lo, hi := int64(math.MaxInt64), int64(math.MinInt64)
+	// With mixed signs, any pair of the operands' bounds can give the extreme product.
 	for _, corner := range [...][2]int64{{x.Lo, y.Lo}, {x.Lo, y.Hi}, {x.Hi, y.Lo}, {x.Hi, y.Hi}} {
 		p, ok := mul64(corner[0], corner[1])
 		if !ok {
@@ -170,7 +171,7 @@ func (s *Scratch) floorDiv(x *Vector, by int64) *Vector {
 	return s.Plus(s.OfInts(schema.KindInt, out, nil, calendar.FloorDiv(x.Lo, by)-first, last-first), first)
 }
 
-// floorMod returns what floorDiv leaves.
+// floorMod returns the remainder of floorDiv.
 func (s *Scratch) floorMod(x *Vector, by int64) *Vector {
 	rest := s.sub(x, s.times(s.floorDiv(x, by), by))
 	if rest != nil {

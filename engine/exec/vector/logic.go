@@ -6,7 +6,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// junction is AND, which a false term decides, or OR, which a true one does. Each term is asked for the open rows only.
+// junction is a short-circuiting AND or OR. Each term is evaluated only for the rows that are still undecided.
 type junction struct {
 	terms   []operation
 	decides bool
@@ -31,6 +31,7 @@ func (j *junction) eval(b *batch) *Vector {
 			break
 		}
 	}
+	// In three-valued logic, a deciding term overrides a null in any other.
 	kernel.Or(known, decided)
 	if j.decides {
 		return b.OfBits(b.n, decided, known)

@@ -18,8 +18,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// lookedUp is a part of an expression that depends on one row of a look-up alone. Keys become row numbers, by which they take their
-// results.
+// lookedUp is a subexpression that depends only on one look-up row. It maps keys to row numbers, and gathers results by these.
 type lookedUp struct {
 	key    operation
 	search operation // the same from the key as its one input, while the look-up has no columns
@@ -47,7 +46,7 @@ type rowFunction struct {
 // index returns that of the look-up, which is built if a column is.
 func (f *rowFunction) index() *lookup.Index { return f.table.Index(lookup.Demand{}) }
 
-// functionName tells that the programs of two shards compute the same.
+// functionName identifies the same expression in the programs of different shards.
 type functionName struct {
 	expr  plan.Expr
 	terms string // the addresses of those of AND or OR, which rowFunction.expr keeps in use
@@ -124,6 +123,7 @@ func (o *lookedUp) eval(b *batch) *Vector {
 	if results := f.evalAllRows(b, columns, demand); results != nil {
 		return b.takeRows(results, rows)
 	}
+	// Without results for the whole look-up, only the rows that this batch refers to are evaluated.
 	for i := range columns {
 		columns[i] = b.takeRows(columns[i], rows)
 	}
@@ -153,7 +153,7 @@ func (f *rowFunction) readColumns(s *Scratch, demand lookup.Demand) []*Vector {
 	return columns
 }
 
-// rowsPerKey is about how many rows are evaluated in their order while one is that a key points to.
+// rowsPerKey is roughly how many rows can be evaluated sequentially for the cost of one random access by key.
 const rowsPerKey = 8
 
 // evalAllRows returns the results by row, or nil if that does not pay yet. Only one goroutine tries. The others do not wait for it,
@@ -219,7 +219,7 @@ func (b *batch) rowsOfKeys(index *lookup.Index, keys *Vector) []uint32 {
 		b.rowsOfTexts(index, rows, keys)
 	case keys.Kind == schema.KindKey:
 		index.FindHashes(rows, b.Ints(keys))
-	case kernel.Count(b.wanted) < b.n/2: // each key may be a miss of the processor's cache
+	case kernel.Count(b.wanted) < b.n/2: // each key may be a cache miss
 		clear(rows)
 		places, found := b.rowsOfIntegers(index, keys, b.wanted)
 		for k, i := range places {

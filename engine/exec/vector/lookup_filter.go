@@ -12,16 +12,16 @@ import (
 // rowFilter is the rows of a look-up for which a condition has one truth value. It never changes.
 type rowFilter struct {
 	rows []uint64
-	// hashes has a bit for the hash of each of their INT keys, if they are few. It stays in the processor's cache, as the index does not,
-	// and rules most keys out.
+	// hashes is a single-hash Bloom filter over the INT keys of these rows, if they are few. Unlike the index it fits the CPU cache,
+	// and it rules out most keys.
 	hashes []uint64
 	shift  uint
 }
 
 const (
-	// selective is how many rows a look-up must have for each that passes, for the hashes to pay.
+	// selective is the threshold for the Bloom filter: at most one row in selective may pass.
 	selective = 8
-	// bitsPerKey is the least size of the hashes. One in so many other keys passes them.
+	// bitsPerKey is the filter's minimum size per key, and so about the inverse of its false-positive rate.
 	bitsPerKey = 64
 )
 

@@ -10,7 +10,7 @@ import (
 )
 
 // A packed dictionary serves many event types and years, so a statement seldom has rows enough to pay for a table of all its texts.
-// Until it has, a function is computed for the texts that rows show. Results that are small integers or truths are remembered.
+// Until it has, a function is computed for the texts that rows show. Results that are small integers or booleans are remembered.
 
 // memo has the result for each code of a dictionary that has come so far. Goroutines share it without a lock.
 type memo struct {
@@ -121,6 +121,7 @@ func (t *tabulated) byMemo(b *batch, x *Vector, m *memo) *Vector {
 	default:
 		lookUpMemo(m, values, b.Ints(x), 0, valid, open)
 	}
+	// The open rows are the cache misses, and the null inputs, which have no code to be cached under.
 	if kernel.Any(open) {
 		results := b.conform(t.evalDecoded(b, x, open), t.typ)
 		if results == nil {

@@ -75,6 +75,7 @@ func (s *Scratch) divide(x, y *Vector) *Vector {
 		valid = s.copyOfRows(x.n, valid)
 		kernel.AndNot(valid, zero)
 	}
+	// Denominators must be positive, so their signs move to the numerators.
 	if den.Lo < 0 {
 		signs := s.signs(den)
 		if num, den = s.mul(num, signs), s.mul(den, signs); den == nil {
@@ -135,7 +136,7 @@ func absolute(b *batch, x *Vector) *Vector {
 }
 
 // Round returns an exact number or a DURATION with at most so many decimals, which may be fewer than 0, rounded half away
-// from zero. It is no quotient. The result is nil if 64 bits may not suffice.
+// from zero. It is not a quotient. The result is nil if 64 bits may not suffice.
 func (s *Scratch) Round(x *Vector, decimals int) *Vector {
 	if x == nil || x.Den == nil && int(x.Scale) <= decimals && x.wide == nil {
 		return x
@@ -156,7 +157,7 @@ func (s *Scratch) Round(x *Vector, decimals int) *Vector {
 	return out
 }
 
-// conform returns the values of a vector in the form of a type, or nil if that would change one.
+// conform converts v to the representation of t. It returns nil if that may lose information.
 func (s *Scratch) conform(v *Vector, t plan.Type) *Vector {
 	var out *Vector
 	switch {

@@ -49,7 +49,7 @@ func (v *Vector) isPacked() bool {
 }
 
 // TextCodes returns the codes of the first column.FetchCodes of some rows of a TEXT, none of them null, in buf. It brings packed
-// texts of these into the processor's cache.
+// texts of these into the CPU cache.
 func (v *Vector) TextCodes(buf *[column.FetchCodes]uint32, rows []uint32) []uint32 {
 	codes := buf[:min(len(rows), len(buf))]
 	v.takeCodes(codes, rows)

@@ -12,8 +12,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Scratch is the memory of vectors and of sets of rows, used as a stack: who takes some calls Mark before and Release
-// after. Nothing is allocated once it has grown. It is of one goroutine, and the zero value is ready.
+// Scratch is a stack allocator for vectors and row bitmaps: call Mark before allocating, and Release afterwards. Once grown, it
+// allocates nothing from the heap. It is not safe for concurrent use. The zero value is ready.
 type Scratch struct {
 	scan.Stack
 	slabs   [][]byte
@@ -41,7 +41,7 @@ const (
 	keptBytes = 8 << 20 // Reset drops the memory of a Scratch that has grown beyond this
 )
 
-// Mark returns where the stack stands.
+// Mark returns the top of the stack.
 func (s *Scratch) Mark() int { return len(s.taken)<<32 | s.Top }
 
 // Release gives back all that was taken since the mark.
@@ -76,7 +76,7 @@ func (s *Scratch) extent() extent {
 	return s.taken[len(s.taken)-1]
 }
 
-// Buffer returns n elements, with whatever is in them.
+// Buffer returns n uninitialised elements.
 func Buffer[T element](s *Scratch, n int) []T {
 	var zero T
 	size := max(64, (n*int(unsafe.Sizeof(zero))+63)&^63)
@@ -227,7 +227,7 @@ func widen(dst []int64, v *Vector) {
 	}
 }
 
-// Both returns the rows that are in two sets of n rows, of which nil is all. The result may be one of them.
+// Both intersects two bitmaps of n rows, where nil means all rows. The result may alias an argument.
 func (s *Scratch) Both(n int, x, y []uint64) []uint64 {
 	switch {
 	case x == nil:
@@ -240,7 +240,7 @@ func (s *Scratch) Both(n int, x, y []uint64) []uint64 {
 	return out
 }
 
-// copyOfRows returns a set of n rows that may be changed; nil is all.
+// copyOfRows returns a mutable copy of a bitmap of n rows, where nil means all rows.
 func (s *Scratch) copyOfRows(n int, rows []uint64) []uint64 {
 	out := Buffer[uint64](s, kernel.Words(n))
 	if rows == nil {
@@ -276,8 +276,8 @@ func (s *Scratch) slice(v *Vector, from, n int) *Vector {
 	return out
 }
 
-// Clone copies a vector into this scratch; a dictionary is shared. Bits and bytes, and wider values unless they are few, get
-// the room of a whole chunk, from which [Take] reads without checking rows.
+// Clone copies a vector into this scratch, but shares its dictionary. Buffers get the capacity of a whole chunk, so that [Take]
+// needs no bounds checks. Short vectors of multi-byte values are the exception.
 func (s *Scratch) Clone(v *Vector) *Vector {
 	cloneBits := func(bits []uint64) []uint64 {
 		return append(Buffer[uint64](s, max(len(bits), kernel.RowWords))[:0], bits...)

@@ -14,8 +14,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// gathered is the words of events, which a counting sort brings together by contact. It grows with the events, so it is
-// not of the scratch.
+// gathered holds the events' words while a counting sort groups them by contact. It grows with the events, so it lives outside
+// the Scratch.
 type gathered struct {
 	rows             []uint16
 	words, byContact []int64
@@ -67,8 +67,8 @@ func (f *fold) sorted(a *plan.Agg) (*Vector, error) {
 	return f.values(out[:], have), nil
 }
 
-// gather fills g and sets have to the contacts with a word. It returns where the words of each end in g.byContact. With
-// distinct, a word that a contact has already may be left out. Those that the owners count are.
+// gather fills g, and sets have to the contacts with a word. It returns each contact's end offset in g.byContact. With distinct,
+// it may omit a contact's duplicates, and always omits the words that owners counts.
 func (f *fold) gather(g *gathered, have *[kernel.RowWords]uint64, distinct bool, owners *firstOwners) (*[kernel.Rows]uint32, error) {
 	ends := places[uint32](f.Scratch, f.Contacts)
 	f.leaveOutUnwanted(1)
@@ -184,7 +184,7 @@ func (f *fold) ofContact(a *plan.Agg, words []int64) (word int64, known bool, er
 	return words[max(int(a.N), 1)-1], true, nil
 }
 
-// sortWords sorts the few words that most contacts have without a branch on them, which could not be predicted.
+// sortWords sorts a contact's words. Most contacts have few, and these are sorted without unpredictable branches.
 func sortWords(words []int64) {
 	if len(words) > 12 {
 		slices.Sort(words)

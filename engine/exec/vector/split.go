@@ -96,8 +96,7 @@ func (p *textParts) setTrimmed(row int, from, to uint32) {
 	}
 }
 
-// nextBit returns the place of the first bit that is set from one place on and before another, or else that other. The word of
-// the other exists.
+// nextBit returns the first set bit in [from, end), or end if there is none. set must include the word of bit end.
 func nextBit(set []uint64, from, end uint32) uint32 {
 	word := set[from>>6] >> (from & 63)
 	for word == 0 {

@@ -76,8 +76,8 @@ func (t *tabulated) find(x *Vector) *table {
 	return nil
 }
 
-// make returns a new table for the values of x, or nil while that would cost more than the rows that were asked so far.
-// It is made outside of the lock: shards have dictionaries of their own, and do not wait for each other's.
+// make builds a table for the values of x, or returns nil until enough rows have been evaluated to amortise it. It builds
+// outside the lock, because shards have their own dictionaries and should not wait for each other.
 func (t *tabulated) make(b *batch, x *Vector) *table {
 	made := &table{dict: x.Dict, lo: x.Lo, hi: x.Hi}
 	switch {
@@ -177,6 +177,7 @@ func (t *table) resultsOf(b *batch, x *Vector) *Vector {
 	if results.Kind == schema.KindNull || x.Kind == schema.KindNull && results.Null(int(null)) {
 		return b.Nulls(b.n)
 	}
+	// A null input has a non-null result here, so null rows must read the table's last entry.
 	if x.Valid != nil && !results.Null(int(null)) {
 		at := Fill(Buffer[int64](b.Scratch, b.n), null)
 		values := b.Ints(x)

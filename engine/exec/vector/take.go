@@ -16,7 +16,7 @@ type index interface {
 // Take returns the values of some rows of a vector, in their order: those of the contacts of events, for example.
 func Take[I index](s *Scratch, v *Vector, rows []I) *Vector { return take(s, v, rows, 0) }
 
-// Slice returns n rows of a vector from one on. It shares their values.
+// Slice returns n rows of v, starting at from. It shares their values.
 func (s *Scratch) Slice(v *Vector, from, n int) *Vector {
 	out := s.alias(v)
 	out.n = n
@@ -48,7 +48,7 @@ func (s *Scratch) sliceBits(bits []uint64, from, n int) []uint64 {
 	return out
 }
 
-// lookUp returns the entries of a table whose first is for the integer first.
+// lookUp returns table[at[i] − first] for each row i.
 func (s *Scratch) lookUp(table *Vector, first int64, at *Vector) *Vector {
 	switch at.width {
 	case 1:
@@ -59,8 +59,8 @@ func (s *Scratch) lookUp(table *Vector, first int64, at *Vector) *Vector {
 	return take(s, table, s.Ints(at), -first)
 }
 
-// take is Take of the rows that lie an offset further. A row that there is not gets any value, since the codes of null
-// rows are arbitrary.
+// take is Take with an offset added to each row. A row out of range gets an arbitrary value, since null rows have arbitrary
+// codes.
 func take[I index](s *Scratch, v *Vector, rows []I, offset int64) *Vector {
 	out := s.alias(v)
 	out.n = len(rows)
@@ -131,7 +131,7 @@ func takeBits[I index](s *Scratch, bits []uint64, rows []I, offset int64) []uint
 	return out
 }
 
-// lowBits returns as many bits of each value plus an offset as a T has.
+// lowBits adds offset to each value, and truncates the sum to T.
 func lowBits[T uint8 | uint16, I index](s *Scratch, values []I, offset int64) []T {
 	out := Buffer[T](s, len(values))[:len(values)]
 	bytes, toBytes := any(out).([]uint8)
@@ -158,7 +158,7 @@ func lowBits[T uint8 | uint16, I index](s *Scratch, values []I, offset int64) []
 }
 
 // asTable returns a copy of a vector in memory of its own, in as few bytes a row as its bounds allow, so that it stays in
-// the processor's cache.
+// the CPU cache.
 func (s *Scratch) asTable(v *Vector) *Vector {
 	if span := uint64(v.Hi - v.Lo); v.width == 8 && v.Kind != schema.KindFloat && span <= math.MaxUint8 {
 		v = narrowed[uint8](s, v)

@@ -40,7 +40,7 @@ type textFunction struct {
 // textLoop appends the result for one row, and nothing unless it says madeText.
 type textLoop func(dst []byte, args []argument) ([]byte, outcome)
 
-// argument is the value of one argument of a textFunction in the row at hand. A text that is null is empty.
+// argument is the value of one argument of a textFunction in the current row. A text that is null is empty.
 type argument struct {
 	text []byte
 	int  int64

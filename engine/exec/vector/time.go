@@ -11,14 +11,14 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// farthest bounds the instants, in ms, whose calendar is computed here: some 15,000 years round 1970. kernel.Divide takes
+// farthest bounds the instants, in ms, whose calendar is computed here: some 15,000 years around 1970. kernel.Divide takes
 // the distance between any two.
 const farthest = 500_000_000_000_000
 
 // maxOffsetChanges is the most changes of a zone's offset that are searched for each row. Beyond it the zone is asked.
 const maxOffsetChanges = 512
 
-// as makes a vector of a kind of new integers, with the nulls of another.
+// as sets the kind of newly computed integers, and gives them the nulls of another vector.
 func as(kind schema.Kind, ints, nullsOf *Vector) *Vector {
 	if ints != nil {
 		ints.Kind, ints.Valid = kind, nullsOf.Valid
@@ -26,7 +26,7 @@ func as(kind schema.Kind, ints, nullsOf *Vector) *Vector {
 	return ints
 }
 
-// local returns what the clocks of a zone show at instants, in ms since 1970.
+// local converts instants to a zone's local time, in ms since 1970.
 func (b *batch) local(zone *calendar.Zone, t *Vector) *Vector {
 	if !t.within(farthest) {
 		return nil
@@ -130,7 +130,7 @@ func dayByDay(of func(day int64) int64) ofDays {
 type dayTable struct {
 	first  int64
 	values []int64
-	narrow *Vector // the same in as few bits as they need, which the processor's cache has room for
+	narrow *Vector // the same in as few bits as they need, which the CPU cache has room for
 }
 
 // has says whether a table, which may be nil, has the days from first to last.
@@ -180,7 +180,7 @@ func (f *dayFunction) each(b *batch, days *Vector) *Vector {
 	return b.OfInts(schema.KindInt, out, nil, lo, hi)
 }
 
-// tableFor returns a table that has the days; nil if they are too many for the rows that are asked.
+// tableFor returns a table that covers days, or nil if their range is too wide for the number of wanted rows.
 func (f *dayFunction) tableFor(b *batch, days *Vector) *dayTable {
 	first, last := days.Lo, days.Hi
 	if t := f.table.Load(); t.has(first, last) {

@@ -11,11 +11,10 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Vector is the values of one expression for some rows. It is read only, and lasts as long as the scratch and the view
-// that it was made of.
+// Vector holds an expression's values for some rows. It is read-only, and valid as long as its scratch and its view are.
 //
-// BOOL has a bit for each row and FLOAT a float64. Every other kind has an integer: the digits of a DECIMAL, the days of a
-// DATE, the ms of a TIMESTAMP or DURATION, the hash of a KEY, the code of a TEXT. There is no vector of SET.
+// BOOL has a bit per row and FLOAT a float64. Every other kind has an integer: the unscaled value of a DECIMAL, the days of a
+// DATE, the ms of a TIMESTAMP or DURATION, the hash of a KEY, the code of a TEXT. SET has no vector.
 type Vector struct {
 	Kind  schema.Kind // KindNull: every row is null, and there are no values
 	Scale uint8       // a number or DURATION is its integer / 10^Scale / Den
@@ -29,7 +28,7 @@ type Vector struct {
 	Den    *Vector    // of a quotient: the denominators, positive where Valid is set
 	Dict   Dictionary // of TEXT
 
-	wide *exact.Number // a constant that has no place in 64 bits; it can only be compared, or become a FLOAT
+	wide *exact.Number // a constant that does not fit 64 bits; it can only be compared, or become a FLOAT
 }
 
 // Len returns the number of rows.
@@ -83,7 +82,7 @@ func (v *Vector) Int(i int) int64 {
 // Float returns the value of a row of a FLOAT that is not null.
 func (v *Vector) Float(i int) float64 { return math.Float64frombits(uint64(v.Int(i))) }
 
-// Text returns the value of a row of a TEXT that is not null. It may lie in buf, and is read only.
+// Text returns the value of a row of a TEXT that is not null. It may lie in buf, and is read-only.
 func (v *Vector) Text(i int, buf *column.TextBuffer) []byte { return v.Dict.Text(int(v.Int(i)), buf) }
 
 // Value returns the value of one row, as engine/scalar has it.

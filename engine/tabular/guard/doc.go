@@ -1,5 +1,9 @@
-// Package guard owns what stands between strangers' bytes and the decoders of Arrow and Parquet, which
-// believe what they read: it walks metadata (FlatBuffers, Thrift), page headers and buffers before the library
-// does, and bounds its memory. A file that passes makes no decoder panic, loop or allocate by a length that
-// lies; whether its values make sense is the reader's business (package tabular).
+// Package guard validates untrusted Arrow and Parquet input for the library's decoders, which trust what they read.
+//
+//  1. [Frames], [ReadFooter] and [ReadPage] check the metadata (FlatBuffers, Thrift) before the library parses it.
+//  2. [Memory] limits what the library allocates while it decodes.
+//  3. [CheckRecord] checks a decoded record's buffers before any value is read.
+//
+// No length or offset is used before it is checked, so a false one must not make a decoder panic, loop or over-allocate. Package
+// tabular checks the values themselves.
 package guard

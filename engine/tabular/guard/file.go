@@ -10,9 +10,8 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/memory"
 )
 
-// FileFrames gives the messages of an Arrow file as those of a stream: the schema, the dictionaries and the record
-// batches, each from where the footer says that it is. Some writers have no readable schema before the batches, or the
-// dictionaries behind them.
+// FileFrames reads an Arrow file as a stream of messages: schema, dictionaries, then record batches. It locates them through the
+// footer, because some writers omit a readable leading schema, or put dictionaries last.
 type FileFrames struct {
 	Frames
 	in     io.ReaderAt
@@ -81,8 +80,8 @@ func (f *FileFrames) open(footer []byte, size int64) error {
 	return nil
 }
 
-// schemaMessage returns a Message (Message.fbs) whose header is the schema at a position of a footer. Its table stands
-// before the footer, since tables refer to what is behind them.
+// schemaMessage wraps the footer's schema in a Message (Message.fbs). The new table comes first, because FlatBuffers offsets
+// point forwards.
 func schemaMessage(footer []byte, schema uint32) []byte {
 	const table, head = 16, 32
 	b := make([]byte, head, head+len(footer))
@@ -119,5 +118,5 @@ func (f *FileFrames) Message() (*ipc.Message, error) {
 	return m, err
 }
 
-// Done returns how many of the messages behind the schema were read, and how many there are.
+// Done returns how many of the messages after the schema were read, and how many there are.
 func (f *FileFrames) Done() (read, all int) { return f.total - len(f.blocks), f.total }

@@ -6,7 +6,7 @@ import (
 	"fmt"
 )
 
-// errFlat is the error of metadata that is no FlatBuffer.
+// errFlat is the error of metadata that is not a FlatBuffer.
 var errFlat = errors.New("the metadata of a message is damaged")
 
 // The positions of fields in the tables of Arrow's Message.fbs and Schema.fbs.
@@ -30,9 +30,8 @@ const maxDepth = 64
 // refers to the same fields again and again.
 const maxFields = 10_000
 
-// checkMessage checks the outline of a message: its header's type, and for a schema that every vector lies
-// within the message, because the decoder allocates by their lengths. It returns the length of the body, and of a schema
-// the scales of Frames.Scales. views is what the schema before it has, or this one.
+// checkMessage validates a message's header type and vector lengths, by which the decoder allocates. It returns the body's
+// length and, for a schema, Frames.Scales. A schema sets views, and later messages are checked against it.
 func checkMessage(meta []byte, views *viewFields) (body int64, scales map[string]int32, err error) {
 	f := flat{b: meta}
 	root := f.u32(0)
@@ -174,8 +173,7 @@ func (f *flat) fields(table, i uint32, depth int, path []int) (views int) {
 	return views
 }
 
-// decimal makes a whole number of a field that is a decimal of 32 or 64 bits, which the decoder does not know, and notes
-// its scale.
+// decimal rewrites a 32- or 64-bit decimal field, which the decoder does not support, as an integer, and records its scale.
 func (f *flat) decimal(field uint32, path []int) {
 	kind, table := f.field(field, fieldTypeOf), f.table(field, fieldType)
 	if kind == 0 || table == 0 || f.u8(kind) != typeDecimal {
@@ -198,11 +196,11 @@ func (f *flat) decimal(field uint32, path []int) {
 	}
 }
 
-// Path names a field of a schema by its place in it, and in the fields that it is a part of.
+// Path identifies a nested field by its index at each level of the schema.
 func Path(places []int) string { return fmt.Sprint(places) }
 
-// views checks what a record batch says of its columns of views: how many buffers each has. The decoder makes room for
-// as many, and does not look whether it reads a number beyond the last.
+// views validates a record batch's buffer counts for view columns. The decoder allocates by them, and reads them without a
+// bounds check.
 func (f *flat) views(record uint32, fields int) {
 	if record == 0 {
 		return

@@ -12,8 +12,8 @@ const (
 // INTEGER to FLOAT16.
 const knownLogical = 1<<1 | 1<<2 | 1<<3 | 1<<4 | 1<<5 | 1<<6 | 1<<7 | 1<<8 | 1<<10 | 1<<11 | 1<<12 | 1<<13 | 1<<14 | 1<<15
 
-// PlainTypes returns a Parquet footer without the logical types that are younger than the library, which takes a file that
-// has one for damaged. Their columns are then what they are stored as. A footer without such types is returned as it is.
+// PlainTypes strips logical types that are newer than the library from a Parquet footer, since the library would reject the
+// file. Those columns are then read by physical type. Any other footer is returned unchanged.
 func PlainTypes(footer []byte) []byte {
 	t := &thrift{b: footer}
 	var kept [][]byte
@@ -33,7 +33,7 @@ func PlainTypes(footer []byte) []byte {
 					t.field(kind)
 					return
 				}
-				// It is the last field; one behind it would be counted from it.
+				// It can be removed only as the last field, because field ids are delta-encoded.
 				if !t.knownLogical() && t.at < len(footer) && footer[t.at] == 0 {
 					kept, from = append(kept, footer[from:start]), t.at
 				}
@@ -56,7 +56,7 @@ func (t *thrift) isStructure() bool {
 	return !t.bad
 }
 
-// knownLogical passes over a LogicalType and says whether the library knows it.
+// knownLogical skips a LogicalType and says whether the library knows it.
 func (t *thrift) knownLogical() (known bool) {
 	t.fields(func(id int, kind byte, _ int) {
 		known = id > 0 && id < 16 && knownLogical>>id&1 == 1
@@ -65,7 +65,7 @@ func (t *thrift) knownLogical() (known bool) {
 	return known
 }
 
-// fields calls each for every field of a struct, with the place at which it begins. each passes over its value.
+// fields calls each for every field of a struct, with the place at which it begins. each skips its value.
 func (t *thrift) fields(each func(id int, kind byte, start int)) {
 	for id := 0; !t.bad; {
 		start := t.at
@@ -82,7 +82,7 @@ func (t *thrift) fields(each func(id int, kind byte, start int)) {
 	}
 }
 
-// field passes over the value of a field; a BOOL has it in its type.
+// field skips the value of a field; a BOOL has it in its type.
 func (t *thrift) field(kind byte) {
 	if kind != thriftTrue && kind != thriftFalse {
 		t.value(kind, 0)

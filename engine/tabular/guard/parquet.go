@@ -27,8 +27,7 @@ const (
 	thriftStruct
 )
 
-// thrift passes over Thrift's compact protocol and checks that every length lies within the bytes, because
-// the generated reader allocates lists by the length that it reads.
+// thrift walks Thrift's compact protocol and bounds-checks every length, because the generated reader allocates by them.
 type thrift struct {
 	b   []byte
 	at  int
@@ -62,8 +61,8 @@ func (t *thrift) skip(n uint64) {
 	t.at += int(n)
 }
 
-// structure passes over a struct and hands its integers and truths (0 and 1) to each, those of a struct within it as
-// 100 · the id of that + their own.
+// structure walks a struct, and passes its integers and booleans (0 and 1) to each. A nested field has the id 100 · parent +
+// child.
 func (t *thrift) structure(depth int, each func(id int, v int64)) {
 	if depth > maxDepth {
 		t.fail()
@@ -98,7 +97,7 @@ func (t *thrift) structure(depth int, each func(id int, v int64)) {
 
 func zigzag(v uint64) int64 { return int64(v>>1) ^ -int64(v&1) }
 
-// value passes over a value; a BOOL in a list takes a byte.
+// value skips a value; a BOOL in a list takes a byte.
 func (t *thrift) value(kind byte, depth int) {
 	switch kind {
 	case thriftTrue, thriftFalse, thriftByte:
@@ -138,7 +137,7 @@ func (t *thrift) pairs(depth int) {
 	t.elements(n, depth, kinds>>4, kinds&15)
 }
 
-// elements passes over n elements; each takes a byte at least, so a length that lies runs out of bytes.
+// elements skips n elements; each takes a byte at least, so a length that lies runs out of bytes.
 func (t *thrift) elements(n uint64, depth int, kinds ...byte) {
 	if depth > maxDepth {
 		t.fail()

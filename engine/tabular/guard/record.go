@@ -16,7 +16,7 @@ const MaxRows = 1 << 24
 const maxEmptyRows = 8192
 
 // CheckRecord checks, before any value is touched, that every buffer is as long as the rows need, that
-// offsets rise and stay in bounds, and that dictionary indices exist: the decoder believes all of them.
+// offsets rise and stay in bounds, and that dictionary indices exist: the decoder trusts all of them.
 func CheckRecord(rec arrow.Record) error {
 	if n := rec.NumRows(); n < 0 || n > MaxRows {
 		return fmt.Errorf("%d rows in one batch; the most is %d", n, MaxRows)
@@ -154,8 +154,7 @@ var errPast = errors.New("a cell points past the end of its values")
 // null says whether a row of an array, its offset counted, is null by the validity bits.
 func null(valid []byte, row int) bool { return len(valid) > 0 && valid[row>>3]>>(row&7)&1 == 0 }
 
-// checkViews checks texts of which each is a view: its length, and the text itself if it is short, else the number of
-// a buffer and the place in it.
+// checkViews validates string views. Each has a length, and either inline bytes or a buffer index and an offset.
 func checkViews(d arrow.ArrayData) error {
 	const size, inline = 16, 12
 	views, valid := buffer(d, 1), buffer(d, 0)
@@ -176,7 +175,7 @@ func checkViews(d arrow.ArrayData) error {
 	return nil
 }
 
-// checkListViews checks lists of which each has a place and a length of its own.
+// checkListViews validates the offset and size of each list view.
 func checkListViews(d arrow.ArrayData, elem arrow.DataType, width, depth int) error {
 	if len(d.Children()) != 1 {
 		return errNoValues
@@ -208,7 +207,7 @@ func checkFixedList(d arrow.ArrayData, t *arrow.FixedSizeListType, depth int) er
 	return checkArray(child, t.Elem(), depth+1)
 }
 
-// checkRuns checks that runs of equal cells follow each other, reach as far as the rows do and have a value each.
+// checkRuns checks that run ends increase, cover all rows, and have a value each.
 func checkRuns(d arrow.ArrayData, t *arrow.RunEndEncodedType, depth int) error {
 	if len(d.Children()) != 2 {
 		return errNoValues

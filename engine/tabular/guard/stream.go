@@ -97,9 +97,8 @@ func (c *Memory) Free(b []byte) {
 	c.mem.Free(b)
 }
 
-// Frames cuts an IPC stream into messages, in place of ipc's own reader, which believes every length it
-// reads. Lengths are checked, a body is read as it comes (a length that lies costs nothing), and a schema is
-// checked before the decoder sees it.
+// Frames splits an IPC stream into messages. Unlike ipc's own reader, it checks lengths and schemas before decoding. A body's
+// buffer grows only as bytes arrive, so a false length costs no memory.
 type Frames struct {
 	// Scales are those of the decimals of 32 and 64 bits, which the decoder gets as whole numbers, by Path.
 	Scales map[string]int32
@@ -190,7 +189,7 @@ func (f *Frames) length() (int, error) {
 	return int(n), nil
 }
 
-// footer passes over a file's footer, which is not used, and checks that the file is whole: io.EOF.
+// footer skips a file's footer, which is not used, and checks that the file is whole: io.EOF.
 func (f *Frames) footer() error {
 	tail, buf := make([]byte, 0, 64<<10), make([]byte, 32<<10)
 	for {

@@ -137,7 +137,7 @@ func endsOf(d arrow.ArrayData) []int32 {
 	return arrow.Int32Traits.CastFromBytes(d.Buffers()[1].Bytes())[d.Offset() : d.Offset()+d.Len()+1]
 }
 
-// bare says whether the cells without a text are those that are null.
+// bare says whether exactly the null cells are empty.
 func (c *column) bare() bool {
 	from := c.ends[0]
 	if c.valid == nil {

@@ -1,8 +1,7 @@
-// Package rowtext owns the text forms of answers: the rows of Arrow records as CSV, as NDJSON, as the rows
-// of one JSON document, as a Markdown table and as CSV for spreadsheets. It is made for exports of tens of millions of rows: cells
-// are read straight from the records' buffers, without a call through an interface for each, and an Encoder
-// has no state, so that pieces of one answer are encoded by many goroutines at once.
+// Package rowtext formats the rows of Arrow records as text, such as CSV, JSON, Markdown tables and CSV for spreadsheets. It
+// knows the Arrow types of query results, but not streams, files or HTTP (engine/tabular, cluster/httpd).
 //
-// It knows the Arrow types in which answers leave the engine and nothing of streams, files or HTTP
-// (engine/tabular, cluster/httpd).
+// It is built for exports of tens of millions of rows. An [Encoder] formats a block of rows column by column, straight from the
+// Arrow buffers and without an interface call per cell, and then interleaves the cells into rows. It is stateless, so many
+// goroutines can encode pieces of one result at once.
 package rowtext

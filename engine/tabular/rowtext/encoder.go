@@ -29,8 +29,8 @@ type Encoder struct {
 	joints int       // the most that a row takes beside its cells
 }
 
-// joints are what stands before a value: first without and with the quote that the cell before leaves to it, then
-// without and with the quote that the value leaves to it. All have short bytes behind them.
+// joints holds the separator before a value, indexed by whether it closes the previous cell's quote, and then by whether it
+// opens this cell's. Each has short bytes of spare capacity, for fixed-size copies.
 type joints [2][2][]byte
 
 // New returns an encoder. A type that cannot be written is an error.

@@ -8,9 +8,8 @@ import (
 	"github.com/musterdb/muster/engine/scalar"
 )
 
-// Eight bytes are looked at at once: has(x, c) has the high bit of each byte set that is c, below(x, n)
-// of each below n ≤ 128. Bytes above the first found may be set wrongly, which only ever sends a text to
-// the careful way.
+// Eight bytes are tested at once (SWAR). has(x, c) sets the high bit of each byte equal to c, and below(x, n) of each byte below
+// n ≤ 128. Bytes above the first match may be false positives, which is harmless: any match selects the slow path.
 const (
 	ones  = 0x0101010101010101
 	highs = 0x8080808080808080
@@ -20,11 +19,11 @@ func below(x uint64, n byte) uint64 { return (x - ones*uint64(n)) &^ x & highs }
 
 func has(x uint64, c byte) uint64 { return below(x^ones*uint64(c), 1) }
 
-// plainCSV says whether a CSV field stands without quotes. The empty text does not: bare it is null. Nor does one that
-// begins with an apostrophe, with which spreadsheets mark a text.
+// plainCSV says whether a field can go unquoted. The empty text cannot, since it would read as null. Nor can one with a leading
+// apostrophe, which spreadsheets use to mark texts.
 func plainCSV(s []byte) bool { return len(s) > 0 && !beginsWithApostrophe(s) && !hasCSV(s) }
 
-// beginsWithApostrophe passes over spaces, as a reader does that takes apostrophes for the quotes of a file.
+// beginsWithApostrophe skips spaces, as a reader does that takes apostrophes for the quotes of a file.
 func beginsWithApostrophe(s []byte) bool {
 	for _, c := range s {
 		if c != ' ' {

@@ -11,7 +11,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Files of other programs have lines that are no rows: totals, and the header once more where two files were joined. A reader
+// Files of other programs have lines that are not data: totals, and a repeated header where two files were joined. A reader
 // leaves them out, so a row that looks like one has its first cell in quotes. Writers and readers take what looks so from here.
 
 // totalWords are what spreadsheets and reports call a line of totals.
@@ -25,7 +25,7 @@ var totalWords = []string{
 	"合計", "総計", "小計", "合计", "总计", "小计", "總計", "합계", "총합계",
 }
 
-// totalBeginnings has a bit for the first three bytes of each of them, by which nearly all other cells are told at once.
+// totalBeginnings is a hash filter over the first three bytes of these words. It rules out nearly all other cells.
 var totalBeginnings, isTotalWord = func() (bits [1 << 10]uint64, all map[string]bool) {
 	all = map[string]bool{}
 	for _, word := range totalWords {
@@ -39,7 +39,7 @@ var totalBeginnings, isTotalWord = func() (bits [1 << 10]uint64, all map[string]
 	return bits, all
 }()
 
-// beginningOf hashes three bytes, in capitals or not.
+// beginningOf hashes three bytes, ignoring ASCII case.
 func beginningOf(text []byte) uint16 {
 	return uint16((uint32(text[0]) | uint32(text[1])<<8 | uint32(text[2])<<16 | 0x202020) * 0x9e3779b1 >> 16)
 }
@@ -109,7 +109,7 @@ func namesOf(s *arrow.Schema) *Names {
 	return NewNames(names)
 }
 
-// Has says whether a cell is one of the names, in any capitals and between any blanks.
+// Has says whether a cell is one of the names, ignoring case and surrounding spaces.
 func (n *Names) Has(cell []byte) bool {
 	if len(cell) > 0 && (cell[0] == ' ' || cell[len(cell)-1] == ' ') {
 		cell = bytes.Trim(cell, " ")
@@ -132,7 +132,7 @@ func MayQuote(text []byte) bool {
 
 func beginsFile(text []byte) bool { return bytes.HasPrefix(text, []byte(ByteOrderMark)) }
 
-// markLookalikes notes the cells that need quotes for their row to be read as one.
+// markLookalikes marks the cells that must be quoted so that a reader does not mistake their row for totals or a header.
 func (n *Names) markLookalikes(cols []column, rows int) {
 	if len(cols) == 0 || cols[0].kind != schema.KindText && cols[0].kind != schema.KindNull && cols[0].valid == nil {
 		return

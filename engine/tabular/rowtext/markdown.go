@@ -145,8 +145,8 @@ func (c *column) markdown(dst []byte, i int) []byte {
 	return appendMarkdown(dst, c.appendPlain(nil, i))
 }
 
-// appendMarkdown appends a text so that it stays one cell and is read as what it is: a bar would end the cell
-// and a line break the row, < would begin a tag and & may begin a character's name.
+// appendMarkdown escapes a text for a table cell. A bar would end the cell and a line break the row, < would begin a tag, and &
+// an entity.
 func appendMarkdown(dst, s []byte) []byte {
 	if bytes.ContainsFunc(s, steers) {
 		s = bytes.Map(func(r rune) rune {
@@ -183,8 +183,8 @@ func appendMarkdown(dst, s []byte) []byte {
 	return dst
 }
 
-// steers says whether a character beyond ASCII is none that is seen, but one that a terminal or an editor obeys: U+009B
-// begins a command, U+202E turns the text round.
+// steers says whether r is a non-ASCII control character. For example, U+009B begins a terminal command, and U+202E reverses
+// text.
 func steers(r rune) bool {
 	return r >= 0x80 && (unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r))
 }

@@ -153,8 +153,8 @@ func (s *Sheet) listOf(c *column, row int) (list []byte, ok bool) {
 	return list, true
 }
 
-// clock returns an instant as Excel reads one: without a zone, and without what is less than a second. Only the hour that the clock
-// shows a second time in autumn has its offset, for it would be read as the first.
+// clock formats an instant for Excel, as local time in whole seconds. Only the repeated hour at the end of daylight saving time
+// gets an offset, since it would otherwise be read as the first occurrence.
 func (s *Sheet) clock(ms int64) string {
 	local, offset := ms, ""
 	if s.Zone != nil {
@@ -169,8 +169,8 @@ func (s *Sheet) clock(ms int64) string {
 // longFormula is the most bytes of a text in a formula of Excel: it takes 255 characters.
 const longFormula = 255
 
-// appendText appends a text. For Excel, one that it would carry out or read as a number or a day becomes ="…", a
-// formula that is just this text; where that is too long, an apostrophe before it keeps it a text.
+// appendText appends a text. One that Excel would evaluate, or parse as a number or date, is wrapped as ="…". If it is too long
+// for a formula, it gets a leading apostrophe instead.
 func (s *Sheet) appendText(dst, text []byte) []byte {
 	switch {
 	case s.Excel && needsLongMark(text):
@@ -193,7 +193,7 @@ func needsLongMark(text []byte) bool {
 	return len(text) > longFormula && (text[0] == '\'' || mistaken(text))
 }
 
-// IsLongMarked says whether a field is a text that is too long for a formula, behind the apostrophe that a Sheet gives it for Excel.
+// IsLongMarked says whether a field is a text that is too long for a formula, after the apostrophe that a Sheet gives it for Excel.
 func IsLongMarked(field []byte) bool {
 	return len(field) > 0 && field[0] == '\'' && needsLongMark(field[1:])
 }

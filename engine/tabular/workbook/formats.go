@@ -110,8 +110,7 @@ func kindOfFormat(format string) formatKind {
 	return aNumber
 }
 
-// withoutTexts takes what a format writes as it is out of it: texts in quotes, characters behind a backslash, colours and
-// currencies in brackets.
+// withoutTexts strips the literals from a number format: quoted texts, escaped characters, and [colours] or [currencies].
 func withoutTexts(format string) string {
 	var out strings.Builder
 	for i := 0; i < len(format); i++ {

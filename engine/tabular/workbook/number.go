@@ -11,7 +11,7 @@ import (
 const (
 	// shownDigits is how many digits of a number spreadsheets show, and the library with them. The file has up to 17.
 	shownDigits = 15
-	// shortDigits is the most digits of a decimal that a longer one is taken for, which differs from it only behind shownDigits.
+	// shortDigits is the most digits of a decimal that a longer one is taken for, which differs from it only after shownDigits.
 	shortDigits = 13
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/xuri/excelize/v2"
 )
 
-// outline is what a sheet says of its cells and the library's rows do not. Each entry takes less memory than its XML.
+// outline is the sheet metadata that the library's row iterator omits. Each entry takes less memory than its XML.
 type outline struct {
 	hidden    []int32 // rows
 	fractions []place // numbers that may have decimals

@@ -1,5 +1,9 @@
-// Package workbook owns the way from an .xlsx file to rows of texts: it knows the library that reads workbooks and what a
-// person sees in a cell. What the texts mean is not its business.
+// Package workbook reads one sheet of an .xlsx file as rows of texts. It wraps the workbook library, and leaves type inference
+// to package tabular.
+//
+// [Open] checks the archive's uncompressed size, validates the sheet's XML, and normalises its number formats. [Rows.Next] then
+// combines each cell's displayed and raw value. Dates have one notation whatever the author's locale, numbers are not rounded to
+// their display format, and codes keep their leading zeros.
 package workbook
 
 import (
@@ -30,10 +34,10 @@ func IsOld(data []byte) bool { return bytes.HasPrefix(data, oldWorkbook) }
 // ErrOld is the error of such a file.
 var ErrOld = errors.New("the workbook is of the old .xls kind or has a password; save it as .xlsx or CSV, without one")
 
-// Open reads the workbook in data and begins with the rows of a sheet; no name stands for the first that is visible.
-// most bounds the bytes of what is unpacked, and allow is asked for them first.
+// Open opens the named sheet of the workbook in data, or the first visible one if sheet is empty. most limits the uncompressed
+// bytes, which are first reserved through allow.
 func Open(data []byte, sheet string, most int64, allow func(bytes int) error) (rows *Rows, err error) {
-	// The library is written for workbooks of honest programs.
+	// The library may panic on a malformed workbook.
 	defer func() {
 		if p := recover(); p != nil {
 			rows, err = nil, fmt.Errorf("the workbook is damaged: %v", p)
@@ -73,7 +77,7 @@ func Open(data []byte, sheet string, most int64, allow func(bytes int) error) (r
 // spread is how much larger the table of texts is in memory than in its file.
 const spread = 8
 
-// check looks at what a workbook says of its parts before any is unpacked.
+// check validates the declared sizes of the archive's parts before any is decompressed.
 func check(data []byte, most int64, allow func(bytes int) error) error {
 	z, err := zip.NewReader(bytes.NewReader(data), int64(len(data)))
 	switch {
