@@ -85,7 +85,8 @@ func apartIn(text []byte) string {
 	if end := bytes.IndexFunc(word, other); end >= 0 {
 		word = word[:end]
 	}
-	if word = bytes.TrimLeftFunc(word, other); norm.NFC.IsNormal(word) {
+	word = bytes.TrimLeftFunc(word, other)
+	if norm.NFC.IsNormal(word) {
 		return ""
 	}
 	return string(word)

@@ -153,7 +153,9 @@ func (r *arrowReader) fill(b *Batch) error {
 
 // next reads the next record batch and checks it.
 func (r *arrowReader) next() error {
-	r.record, r.at, r.n = r.record[:0], 0, 0
+	r.record = r.record[:0]
+	r.at = 0
+	r.n = 0
 	if !r.ipc.Next() {
 		if refused, ok := errors.AsType[guard.Refusal](r.ipc.Err()); ok {
 			return refused.Cause

@@ -102,7 +102,9 @@ func whatOf(t arrow.DataType) string {
 
 // unsupported marks a column whose values cannot be read, and says what they are.
 func (c *arrowColumn) unsupported(what string) {
-	c.col.Type, c.col.Unsupported, c.read = schema.Type{}, what, readNull
+	c.col.Type = schema.Type{}
+	c.col.Unsupported = what
+	c.read = readNull
 }
 
 func readNull(c *Column, row int, _ arrow.Array, _ int) string {
@@ -263,7 +265,8 @@ func first[T int64 | float64](s []T) T {
 // addSetText adds a text to the elements of a SET.
 func addSetText(c *Column, text []byte) (reason string) {
 	c.uncounted += len(text)
-	if reason = checkText(text, schema.MaxSetValueBytes); reason == "" {
+	reason = checkText(text, schema.MaxSetValueBytes)
+	if reason == "" {
 		c.Texts.Append(text)
 	}
 	return reason

@@ -84,7 +84,8 @@ func (a *arrowWriter) begin() error {
 
 // Write writes a record.
 func (a *arrowWriter) Write(rec arrow.Record) (err error) {
-	if a.buf, err = a.Encode(a.buf[:0], rec); err != nil {
+	a.buf, err = a.Encode(a.buf[:0], rec)
+	if err != nil {
 		return err
 	}
 	return a.WritePiece(a.buf)

@@ -177,7 +177,10 @@ func (b *Batch) Shape() int {
 
 // reset empties the batch for reuse; columns keep their names, types and memory.
 func (b *Batch) reset(first int64) {
-	b.First, b.Source, b.Rows, b.Hash = first, 0, 0, 0
+	b.First = first
+	b.Source = 0
+	b.Rows = 0
+	b.Hash = 0
 	b.Row = slices.Grow(b.Row[:0], fewRows)
 	b.Line = slices.Grow(b.Line[:0], fewRows)
 	b.RowErrors = nil
@@ -192,9 +195,14 @@ func (c *Column) reset() {
 	c.quotedMarkers = c.quotedMarkers[:0]
 	c.fractions = c.fractions[:0]
 	c.own = c.own[:0]
-	c.Ints, c.Floats, c.SetOff, c.Kinds = c.Ints[:0], c.Floats[:0], c.SetOff[:0], c.Kinds[:0]
+	c.Ints = c.Ints[:0]
+	c.Floats = c.Floats[:0]
+	c.SetOff = c.SetOff[:0]
+	c.Kinds = c.Kinds[:0]
 	c.Texts.Off, c.Texts.Bytes = c.Texts.Off[:0], c.Texts.Bytes[:0]
-	c.Codes, c.Dict.Off, c.Dict.Bytes = c.Codes[:0], c.Dict.Off[:0], c.Dict.Bytes[:0]
+	c.Codes = c.Codes[:0]
+	c.Dict.Off = c.Dict.Off[:0]
+	c.Dict.Bytes = c.Dict.Bytes[:0]
 }
 
 // addColumn adds a column whose earlier rows are null and returns its index.

@@ -45,7 +45,8 @@ func (b beginning) rows(comma byte) []sample {
 			s.fields = append(s.fields, field{text: bytes.Clone(f.text), quoted: f.quoted})
 		}
 		line += bytes.Count(head[at:at+n], []byte{'\n'})
-		if at += n; s.filled > 0 {
+		at += n
+		if s.filled > 0 {
 			rows = append(rows, s)
 		} else if len(rows) > 0 {
 			rows[len(rows)-1].title = true

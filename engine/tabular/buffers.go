@@ -54,7 +54,10 @@ func (r *Reader) Recycle() {
 
 	*r = Reader{}
 	r.buffers = buffers
-	b.Columns, b.Row, b.Line, b.names = columns[:0], rows[:0], rowLines[:0], names
+	b.Columns = columns[:0]
+	b.Row = rows[:0]
+	b.Line = rowLines[:0]
+	b.names = names
 	r.json.lines.buf = lines[:0]
 	parser.cells, parser.path = cells[:0], path[:0]
 	readers.Put(r)

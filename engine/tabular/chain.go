@@ -161,11 +161,13 @@ func (c *Chain) nextOfFile() (b *Batch, err error) {
 		c.mu.Lock()
 		c.firstRows = append(c.firstRows, c.rows+1)
 		c.mu.Unlock()
-		if c.current, err = c.open(path, c.opt); err != nil {
+		c.current, err = c.open(path, c.opt)
+		if err != nil {
 			return nil, damagedIfEOF(err)
 		}
 	}
-	if b, err = c.current.Next(); err != nil {
+	b, err = c.current.Next()
+	if err != nil {
 		return nil, err
 	}
 	return &c.batch, c.align(b)
@@ -201,7 +203,10 @@ func (c *Chain) align(b *Batch) error {
 	out := &c.batch
 	rowsBefore := c.rows + 1 - b.First
 	c.rows += int64(b.Source)
-	out.First, out.Source, out.Rows, out.Hash = b.First+rowsBefore, b.Source, b.Rows, b.Hash
+	out.First = b.First + rowsBefore
+	out.Source = b.Source
+	out.Rows = b.Rows
+	out.Hash = b.Hash
 	out.Line = b.Line
 	out.Row = out.Row[:0]
 	for _, row := range b.Row {

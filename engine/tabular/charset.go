@@ -22,7 +22,8 @@ func misencoded(text []byte, save string) string {
 		r, n := utf8.DecodeRune(text[i:])
 		switch {
 		case r == utf8.RuneError && n < 2:
-			if wrong++; at < 0 {
+			wrong++
+			if at < 0 {
 				at = i
 			}
 		case n > 1:
@@ -53,7 +54,8 @@ func misencoded(text []byte, save string) string {
 			continue
 		}
 		seen[s] = true
-		if ways = append(ways, fmt.Sprintf("%q with encoding = '%s'", s, name)); len(ways) == 3 {
+		ways = append(ways, fmt.Sprintf("%q with encoding = '%s'", s, name))
+		if len(ways) == 3 {
 			break
 		}
 	}
@@ -78,7 +80,8 @@ func guesses(text []byte) []string {
 		if c < utf8.RuneSelf {
 			continue
 		}
-		if high++; i == 0 || text[i-1] < utf8.RuneSelf {
+		high++
+		if i == 0 || text[i-1] < utf8.RuneSelf {
 			runs++
 		}
 	}

@@ -84,7 +84,10 @@ func (c *Column) hasOnlyStrings(rows int) bool {
 // share takes over the column as a whole. Sets keep the order and the repetitions of their elements, which say nothing.
 func (cv *converter) share(rows int) {
 	in, out := cv.in, &cv.out
-	out.Ints, out.Floats, out.SetOff, out.Texts = some(in.Ints), some(in.Floats), some(in.SetOff), in.Texts
+	out.Ints = some(in.Ints)
+	out.Floats = some(in.Floats)
+	out.SetOff = some(in.SetOff)
+	out.Texts = in.Texts
 	if in.Valid == nil {
 		return
 	}
@@ -278,7 +281,8 @@ func (cv *converter) read(text string, json bool) error {
 	switch cv.out.Type.Kind {
 	case schema.KindSet:
 		var err error
-		if cv.values, err = cv.form.set(cv.values[:0], text); err == nil {
+		cv.values, err = cv.form.set(cv.values[:0], text)
+		if err == nil {
 			cv.putSet(cv.values)
 		}
 		return err

@@ -222,7 +222,8 @@ func (c *csvReader) add(b *Batch, row csvRow) {
 				col.fractions.add(b.Rows)
 			}
 		default:
-			if c.countEmpty(row.line); c.emptyIsText() {
+			c.countEmpty(row.line)
+			if c.emptyIsText() {
 				col.text(b.Rows, nil)
 			} else {
 				col.null(b.Rows)
@@ -367,7 +368,9 @@ func (c *csvReader) parseAny(data []byte, eof bool) (row csvRow, n int, ok bool)
 // parse splits the record at the beginning of data into fields. n is its length with its line break; ok is
 // false if data ends within it and there may be more.
 func (c *csvReader) parse(data []byte, eof bool) (row csvRow, n int, ok bool) {
-	c.fields, c.spare, c.open = c.fields[:0], c.spare[:0], false
+	c.fields = c.fields[:0]
+	c.spare = c.spare[:0]
+	c.open = false
 	if len(data) == 0 {
 		return row, 0, eof
 	}

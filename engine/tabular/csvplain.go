@@ -105,7 +105,8 @@ func (c *csvReader) split(data []byte, most int) (rows, n int) {
 		quotes := 0 // that the field has had
 		for i := 0; i < width; {
 			for found == 0 {
-				if base += scanBytes; base+scanBytes > len(data) {
+				base += scanBytes
+				if base+scanBytes > len(data) {
 					return rows, n
 				}
 				found = signs.in((*[scanBytes]byte)(data[base:]))
@@ -129,7 +130,8 @@ func (c *csvReader) split(data []byte, most int) (rows, n int) {
 					to--
 				}
 				if quotes == 2 {
-					if from, to, quotes = from+1, to-1, 0; data[to] != c.quote || !c.plainlyQuoted(data[from:to]) {
+					from, to, quotes = from+1, to-1, 0
+					if data[to] != c.quote || !c.plainlyQuoted(data[from:to]) {
 						return rows, n
 					}
 					if isNullMarker(data[from:to]) {
@@ -236,7 +238,8 @@ func (c *Column) undouble(row int, quote byte) {
 	from, to := off[0], off[0]
 	for i := 1; i < len(off); i++ {
 		for ; from < off[i]; from, to = from+1, to+1 {
-			if texts[to] = texts[from]; texts[from] == quote {
+			texts[to] = texts[from]
+			if texts[from] == quote {
 				from++
 			}
 		}

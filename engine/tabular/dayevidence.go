@@ -92,7 +92,8 @@ func (d *dayEvidence) byPattern(e *Evidence, p *calendar.Pattern, text string) b
 }
 
 func (d *dayEvidence) spelt(e *Evidence, text string, how calendar.Spelling) {
-	d.counted, d.clock = d.counted || how.Compact && !how.Zoned, d.clock || how.Precision > calendar.ToDay
+	d.counted = d.counted || how.Compact && !how.Zoned
+	d.clock = d.clock || how.Precision > calendar.ToDay
 	if how.Orders == calendar.DayFirst || how.Orders == calendar.MonthFirst {
 		d.orders |= how.Orders
 	}
@@ -113,7 +114,8 @@ func (d *dayEvidence) spelt(e *Evidence, text string, how calendar.Spelling) {
 }
 
 func (d *dayEvidence) shortYear(e *Evidence, text string, at int64) {
-	if d.shortYears = true; e.now != 0 && at > e.now {
+	d.shortYears = true
+	if e.now != 0 && at > e.now {
 		d.future++
 		d.ahead.keep(text, e.line)
 	}

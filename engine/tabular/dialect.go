@@ -68,13 +68,17 @@ func (d *Dialect) Set(name, value string) (err error) {
 	case "delimiter":
 		d.Delimiter, err = separatorByte("delimiter", value)
 	case "header":
-		if b, wrong := scalar.ParseBool(value); wrong != nil {
+		hasHeader, wrong := scalar.ParseBool(value)
+		if wrong != nil {
 			return fmt.Errorf("header is true or false, not %q", value)
-		} else if d.Header = HeaderNone; b {
+		}
+		d.Header = HeaderNone
+		if hasHeader {
 			d.Header = HeaderFirst
 		}
 	case "sets":
-		if d.Sets = wholeCell; value == `\n` || value == "\n" {
+		d.Sets = wholeCell
+		if value == `\n` || value == "\n" {
 			d.Sets = '\n'
 		} else if value != "whole" {
 			d.Sets, err = separatorByte("what separates the values of a set", value)
@@ -84,13 +88,15 @@ func (d *Dialect) Set(name, value string) (err error) {
 	case "each":
 		d.Each = value
 	case "ids":
-		if d.ExactIDs = value == "exact"; !d.ExactIDs && value != "plain" {
+		d.ExactIDs = value == "exact"
+		if !d.ExactIDs && value != "plain" {
 			return fmt.Errorf("ids are 'plain' or 'exact', not %q", value)
 		}
 	case "json":
 		d.JSON = append(d.JSON, value)
 	case "empty":
-		if d.Empty = map[string]Empty{"text": EmptyText, "null": EmptyNull}[strings.ToLower(value)]; d.Empty == EmptyByFile {
+		d.Empty = map[string]Empty{"text": EmptyText, "null": EmptyNull}[strings.ToLower(value)]
+		if d.Empty == EmptyByFile {
 			return fmt.Errorf(`empty says what "" is, 'null' or 'text', not %q`, value)
 		}
 	case "multiline":
@@ -118,7 +124,8 @@ func (d *Dialect) setMultiline(value string) error {
 // setFormat takes the ending that a file of the format has.
 func (d *Dialect) setFormat(name string) error {
 	ending := "." + strings.ToLower(strings.TrimPrefix(name, "."))
-	if d.Format = extensions[ending]; d.Format == Auto || d.Format == Markdown {
+	d.Format = extensions[ending]
+	if d.Format == Auto || d.Format == Markdown {
 		return fmt.Errorf("the format is 'csv', 'tsv', 'xlsx', 'json', 'ndjson', 'parquet' or 'arrow', not %q", name)
 	}
 	if d.Delimiter == 0 && Tabbed("file"+ending) {
@@ -148,7 +155,8 @@ func (d *Dialect) setEncoding(name string) error {
 	if err != nil {
 		return fmt.Errorf("there is no encoding %q; write one such as 'windows-1252' (Western Europe), 'windows-1250' (Central Europe), 'windows-1251' (Cyrillic), 'shift_jis', 'gbk' or 'utf-16le'", name)
 	}
-	if d.encoding, _ = htmlindex.Name(e); d.encoding != "utf-8" {
+	d.encoding, _ = htmlindex.Name(e)
+	if d.encoding != "utf-8" {
 		d.charset = e
 	}
 	return nil

@@ -65,7 +65,8 @@ func (p *jsonParser) escape() error {
 		return p.errorf("\\u without four hexadecimal digits")
 	}
 	if utf16.IsSurrogate(code) {
-		if code, ok = p.surrogate(code); !ok {
+		code, ok = p.surrogate(code)
+		if !ok {
 			return rowFault("a text has half of a surrogate pair, which stands for no character")
 		}
 	}

@@ -118,7 +118,8 @@ func (e *Evidence) add(c *Column, rows int, lines []int64, rejected []bool) {
 		} else if c.fractions.has(i) {
 			kind = cellFraction
 		}
-		if is := e.cell(unsafe.String(&text[0], len(text)), kind); e.use.Required && rejected != nil && e.use.reads&^is&asDate != 0 {
+		is := e.cell(unsafe.String(&text[0], len(text)), kind)
+		if e.use.Required && rejected != nil && e.use.reads&^is&asDate != 0 {
 			rejected[i] = true
 		}
 	}
@@ -147,7 +148,10 @@ func trimBlanks(text []byte) []byte {
 }
 
 func (e *Evidence) begin(c *Column) {
-	e.begun, e.name, e.json, e.all = true, c.Name, c.Kinds != nil, asAny
+	e.begun = true
+	e.name = c.Name
+	e.json = c.Kinds != nil
+	e.all = asAny
 	e.inPath = c.inPath
 	if !c.Untyped {
 		e.typed = c.Type

@@ -58,7 +58,8 @@ func create(path, compression string, writer func(io.Writer) (Writer, error)) (*
 	if err != nil {
 		return nil, err
 	}
-	if out.Writer, err = writer(w); err != nil {
+	out.Writer, err = writer(w)
+	if err != nil {
 		out.Abort()
 		return nil, err
 	}

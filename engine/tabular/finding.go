@@ -74,7 +74,9 @@ func (e *Evidence) Finding() Finding { return e.findingIn(habits{}) }
 
 func (e *Evidence) findingIn(file habits) Finding {
 	form := e.form
-	form.decided, form.inferred, form.faithful = true, e.use.Inferred, e.use.Faithful
+	form.decided = true
+	form.inferred = e.use.Inferred
+	form.faithful = e.use.Faithful
 	f := Finding{Name: e.name, Form: &form, evidence: e}
 	f.decideMark(file)
 	f.decideOrder(file)
@@ -126,7 +128,8 @@ func (f *Finding) decideMark(file habits) {
 	if from >= fromBefore {
 		mark, from = f.markOfSource(mark, file)
 	}
-	switch f.Form.Mark = mark; {
+	f.Form.Mark = mark
+	switch {
 	case mark == 0:
 		f.number = e.doubt(n.open, "may have decimals or thousands behind its mark", "decimal = '.' or decimal = ','")
 		return
@@ -192,7 +195,8 @@ func (f *Finding) decideSeparator() {
 	} else if len(s) == 1 && e.use.Known.Orders == "" {
 		known = s[0]
 	}
-	if f.Form.Sets = e.sets.separator(known); f.Form.Sets == 0 {
+	f.Form.Sets = e.sets.separator(known)
+	if f.Form.Sets == 0 {
 		f.set = e.sets.doubt(e)
 	} else {
 		f.leans |= asSet

@@ -22,7 +22,8 @@ const (
 
 // PlainID returns the id that a cell means, a part of the cell. It refuses a number that a spreadsheet has rounded.
 func PlainID(cell []byte) (id []byte, mend Mend, err error) {
-	if id = bytes.TrimFunc(cell, isBlank); len(id) < len(cell) {
+	id = bytes.TrimFunc(cell, isBlank)
+	if len(id) < len(cell) {
 		mend = MendBlanks
 	}
 	digits := leadingDigits(id)

@@ -45,7 +45,8 @@ func layoutOf(r *bufio.Reader, say Dialect, named byte) layout {
 	if i > 0 {
 		l.above, l.lines = l.above+rows[i].at, l.lines+rows[i].line
 	}
-	if rows = withoutComments(rows[i:]); say.Header == HeaderFirst {
+	rows = withoutComments(rows[i:])
+	if say.Header == HeaderFirst {
 		l.dataTop = looksLikeRow(rows)
 	}
 	l.padded = padded(rows)
@@ -55,7 +56,8 @@ func layoutOf(r *bufio.Reader, say Dialect, named byte) layout {
 // marks detects the quote character and, unless it was given, the delimiter. It returns the sample rows parsed with them.
 func (l *layout) marks(head beginning, named byte) []sample {
 	said := l.comma
-	if l.quote = head.quote; said == 0 {
+	l.quote = head.quote
+	if said == 0 {
 		l.comma = head.separator(named)
 	}
 	rows := head.rows(l.comma)
@@ -96,7 +98,8 @@ func widthOf(rows []sample) int {
 			continue
 		}
 		n := len(r.fields)
-		if count[n]++; count[n] > count[best] || count[n] == count[best] && n > best {
+		count[n]++
+		if count[n] > count[best] || count[n] == count[best] && n > best {
 			best = n
 		}
 	}
@@ -146,7 +149,8 @@ func belowNotes(rows []sample, width int) int {
 func isNote(r sample, width int) bool {
 	first := ""
 	for _, f := range r.fields {
-		if first = strings.TrimSpace(string(f.text)); first != "" {
+		first = strings.TrimSpace(string(f.text))
+		if first != "" {
 			break
 		}
 	}

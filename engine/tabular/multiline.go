@@ -50,7 +50,9 @@ func firstLine(text []byte) []byte {
 // parseLine is parse for a record that ends with its line. A field whose quotes are wrong is a text with these quotes.
 func (c *csvReader) parseLine(data []byte, eof bool) (n int, ok bool) {
 	line := firstLine(data)
-	c.fields, c.spare, c.open = c.fields[:0], c.spare[:0], false
+	c.fields = c.fields[:0]
+	c.spare = c.spare[:0]
+	c.open = false
 	if !eof && !bytes.HasSuffix(line, []byte{'\n'}) {
 		return 0, false
 	}

@@ -142,7 +142,8 @@ func (r *jsonReader) recognise(b *Batch) error {
 	if err != nil {
 		return err
 	}
-	if r.form = jsonLines; c == '[' {
+	r.form = jsonLines
+	if c == '[' {
 		r.open()
 		return nil
 	}
@@ -174,7 +175,8 @@ func (r *jsonReader) line(b *Batch) error {
 	if err != nil {
 		return err
 	}
-	switch text = trimLine(text); {
+	text = trimLine(text)
+	switch {
 	case long > 0:
 		b.addError(line, "", fmt.Sprintf("the line has %d bytes; the longest is %d", long, MaxLineBytes), nil)
 	case len(text) > 0:
@@ -183,7 +185,8 @@ func (r *jsonReader) line(b *Batch) error {
 		p.whole, p.spread = true, false
 		err := p.document()
 		if err == nil {
-			if p.space(); p.at != len(p.text) {
+			p.space()
+			if p.at != len(p.text) {
 				err = p.errorf("text after the object")
 			}
 		}
@@ -259,7 +262,8 @@ func (r *jsonReader) parse(b *Batch) (long bool, err error) {
 		p := &r.row
 		p.begin(r.lines.data(), b)
 		p.whole, p.spread = r.lines.eof, true
-		if err = p.document(); err == nil || !p.short() {
+		err = p.document()
+		if err == nil || !p.short() {
 			return false, err
 		}
 		if r.lines.eof {
@@ -335,7 +339,9 @@ func (r *jsonReader) add(b *Batch, line int64) {
 		return
 	}
 	r.left, r.at = p.elements, line
-	r.shared.cells, r.shared.spare, r.shared.size = len(p.cells), len(p.spare), 0
+	r.shared.cells = len(p.cells)
+	r.shared.spare = len(p.spare)
+	r.shared.size = 0
 	for _, c := range p.cells {
 		r.shared.size += len(c.text)
 	}
@@ -349,13 +355,16 @@ const maxRepeated = 64 << 20
 func (r *jsonReader) element(b *Batch) {
 	next := r.left[0]
 	r.left = r.left[1:]
-	if r.shared.repeated += r.shared.size; r.shared.repeated > maxRepeated {
+	r.shared.repeated += r.shared.size
+	if r.shared.repeated > maxRepeated {
 		b.addError(r.at, r.row.each, fmt.Sprintf("the elements of %s repeat more than %d MiB of what stands beside them", r.row.each, maxRepeated>>20), nil)
 		return
 	}
 	p := &r.row
 	p.cells, p.spare = p.cells[:r.shared.cells], p.spare[:r.shared.spare]
-	p.at, p.batch, p.guess = next.from, b, 0
+	p.at = next.from
+	p.batch = b
+	p.guess = 0
 	p.path = append(p.path[:0], p.each...)
 	if err := p.member(1); err != nil {
 		b.addError(r.at, p.column, err.Error(), p.text[next.from:next.to])

@@ -108,8 +108,16 @@ func faultf(format string, args ...any) error { return rowFault(fmt.Sprintf(form
 
 // begin starts with a text.
 func (p *jsonParser) begin(text []byte, b *Batch) {
-	p.text, p.at, p.whole, p.batch, p.column, p.guess = text, 0, false, b, "", 0
-	p.cells, p.elements, p.spare, p.path = p.cells[:0], p.elements[:0], p.spare[:0], p.path[:0]
+	p.text = text
+	p.at = 0
+	p.whole = false
+	p.batch = b
+	p.column = ""
+	p.guess = 0
+	p.cells = p.cells[:0]
+	p.elements = p.elements[:0]
+	p.spare = p.spare[:0]
+	p.path = p.path[:0]
 }
 
 // short says whether the last error may be due to truncated input.
@@ -232,10 +240,13 @@ func (p *jsonParser) member(depth int) error {
 		err = faultf("column %s: the value has %d bytes; the longest is %d", p.path[:min(len(p.path), schema.MaxNameBytes)], len(text), schema.MaxTextBytes)
 	}
 	if err != nil {
-		if err = p.unlessUnread(from, err); err != nil {
+		err = p.unlessUnread(from, err)
+		if err != nil {
 			return err
 		}
-		kind, text, null = CellText, nil, true
+		kind = CellText
+		text = nil
+		null = true
 	}
 	if p.isNull != nil && kind == CellText && !null && p.isNull(text) {
 		null = true
@@ -314,7 +325,8 @@ func (p *jsonParser) foreign() (kind CellKind, text []byte, null bool, err error
 	rest := p.text[p.at:]
 	for _, word := range foreignWords {
 		if bytes.HasPrefix(rest, []byte(word)) {
-			if text = rest[:len(word)]; p.isNull == nil || !p.isNull(text) {
+			text = rest[:len(word)]
+			if p.isNull == nil || !p.isNull(text) {
 				return 0, nil, false, faultf("%s is no value in JSON; write null, or say null = '%[1]s'", word)
 			}
 			p.at += len(word)
@@ -416,7 +428,8 @@ func (p *jsonParser) array(depth int) (CellKind, []byte, error) {
 		case of >= CellSet && kind == CellSet:
 			kind = CellJSON
 		}
-		if texts = texts && of == CellText && !null; texts {
+		texts = texts && of == CellText && !null
+		if texts {
 			if !first {
 				out = append(out, ',')
 			}

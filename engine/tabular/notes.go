@@ -58,7 +58,8 @@ type occurrences struct {
 }
 
 func (t *occurrences) add(line int64) {
-	if t.n++; t.n == 1 {
+	t.n++
+	if t.n == 1 {
 		t.first = line
 	}
 }

@@ -62,7 +62,9 @@ func (n *numberEvidence) fraction(text string, line int64) bool {
 	n.decimals = [2]int{}
 	ok := n.cell(text, false, line)
 	own := n.decimals[0]
-	n.marks, n.open, n.opened = marks, open, opened
+	n.marks = marks
+	n.open = open
+	n.opened = opened
 	n.decimals = [2]int{max(before[0], own), max(before[1], own)}
 	return ok
 }
@@ -100,8 +102,10 @@ func mayBeThousands(text string) bool {
 
 // plain does for a plain number what written does, only faster.
 func (n *numberEvidence) plain(text string, digits, decimals int, json bool, line int64) {
-	n.digits, n.short = max(n.digits, digits), n.short || digits < phoneDigits
-	n.negative, n.bare = n.negative || text[0] == '-', n.bare || text != "0"
+	n.digits = max(n.digits, digits)
+	n.short = n.short || digits < phoneDigits
+	n.negative = n.negative || text[0] == '-'
+	n.bare = n.bare || text != "0"
 	switch {
 	case decimals == 0:
 		return
@@ -136,7 +140,8 @@ func (n *numberEvidence) version(text string, digits, decimals int, line int64) 
 	if at >= maxVersion {
 		return
 	}
-	if at = at*10 + int(text[digits+1]-'0'); n.tenths == nil {
+	at = at*10 + int(text[digits+1]-'0')
+	if n.tenths == nil {
 		n.tenths = new([2][maxVersion * 10 / 64]uint64)
 	}
 	n.tenths[decimals-1][at/64] |= 1 << (at % 64)
@@ -208,7 +213,8 @@ func (n *numberEvidence) spelling(w *scalar.Written, text string, line int64) {
 	n.short = n.short || w.Digits < phoneDigits || !whole
 	n.negative = n.negative || strings.ContainsAny(text, "-−(") && w.Exponent == ""
 	n.currencies.add(w.Unit, line)
-	if n.bare = n.bare || w.Unit == ""; w.Unit != "" && n.unit == "" {
+	n.bare = n.bare || w.Unit == ""
+	if w.Unit != "" && n.unit == "" {
 		n.unit = strings.Clone(w.Unit)
 		n.firstUnit.keep(text, line)
 	} else if w.Unit != "" && w.Unit != n.unit {

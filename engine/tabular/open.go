@@ -190,7 +190,8 @@ func NewReader(in io.Reader, opt Options) (*Reader, error) {
 		_ = r.Close()
 		return nil, err
 	}
-	if r.rows = r.src; len(opt.Dialect.JSON) > 0 {
+	r.rows = r.src
+	if len(opt.Dialect.JSON) > 0 {
 		r.rows = newCellObjects(r.src, opt)
 	}
 	r.memory.keepBatch() // a file may have been read whole
@@ -472,7 +473,8 @@ func (g *limited) Read(p []byte) (int, error) {
 		return 0, g.refused
 	}
 	n, err := g.r.Read(p)
-	if g.refused = g.count(n); g.refused != nil {
+	g.refused = g.count(n)
+	if g.refused != nil {
 		return 0, g.refused
 	}
 	return n, err

@@ -219,18 +219,21 @@ func (c *csvReader) passFooter(row csvRow) error {
 			prose = prose || blanks >= 2 || blanks == 1 && len(c.fields) < min(len(c.header), 2) || strings.Contains(text, ": ")
 			value = value || valueKind(text) == '@'
 		case row.bad != "" || !c.blank():
-			if ended = row.bad == "" && c.isHeader(&row); ended {
+			ended = row.bad == "" && c.isHeader(&row)
+			if ended {
 				continue
 			}
 			c.hold(row)
 			return nil
 		}
-		if c.hold(row); len(c.ahead) > mostFooter {
+		c.hold(row)
+		if len(c.ahead) > mostFooter {
 			return nil
 		}
 		var err error
 		row, err = c.record()
-		if ended = errors.Is(err, io.EOF); err != nil && !ended {
+		ended = errors.Is(err, io.EOF)
+		if err != nil && !ended {
 			return err
 		}
 	}

@@ -61,7 +61,8 @@ func newParquet(in io.Reader, plain *bufio.Reader, compressed bool, opt Options,
 		}
 	}()
 	r := &parquetReader{limit: opt.MaxMemory, mem: guard.NewMemory(opt.MaxMemory).Within(&memory.Budget), memory: memory, wanted: opt.wanted()}
-	if r.in, r.size, err = randomAccess(in, plain, compressed, opt); err != nil {
+	r.in, r.size, err = randomAccess(in, plain, compressed, opt)
+	if err != nil {
 		return nil, err
 	}
 	return r, r.openFile()
@@ -162,7 +163,8 @@ func (r *parquetReader) nextGroup() error {
 	r.pages = nil
 	rg := r.file.RowGroup(r.group)
 	r.group++
-	if r.left = rg.NumRows(); r.left == 0 {
+	r.left = rg.NumRows()
+	if r.left == 0 {
 		return nil // a table without rows; there may be no page to read
 	}
 	if r.left < 0 || rg.NumColumns() != meta.Schema.NumColumns() {

@@ -97,7 +97,10 @@ func (s *cells[T]) more() error {
 	if total < 0 || total > readAhead || read < 0 || read > readAhead {
 		return guard.ErrParquet
 	}
-	s.at, s.n, s.val, s.m = 0, int(total), 0, read
+	s.at = 0
+	s.n = int(total)
+	s.val = 0
+	s.m = read
 	return cmp.Or(err, s.memory.addToBatch(cellBytes*s.n+textBytes(s.vals[:read])))
 }
 
@@ -203,7 +206,8 @@ type listCells[T any] struct {
 func (l *listCells[T]) fill(c *Column, row, n int, bad badRows) error {
 	for ; n > 0; row, n = row+1, n-1 {
 		why, err := l.next(c, row)
-		if err = cmp.Or(err, l.s.memory.addTexts(c)); err != nil {
+		err = cmp.Or(err, l.s.memory.addTexts(c))
+		if err != nil {
 			return err
 		}
 		if why != "" {
@@ -240,7 +244,8 @@ func (l *listCells[T]) next(c *Column, row int) (reason string, err error) {
 			return "", errFewValues
 		}
 		s.val++
-		if count++; reason == "" {
+		count++
+		if reason == "" {
 			reason = l.element(c, s.vals[s.val-1], count)
 		}
 	}
@@ -310,7 +315,8 @@ func whole[T int32 | int64](to func(int64) (cell int64, reason string)) cellWrit
 			cell := int64(v)
 			if to != nil {
 				var why string
-				if cell, why = to(cell); why != "" {
+				cell, why = to(cell)
+				if why != "" {
 					return false
 				}
 			}

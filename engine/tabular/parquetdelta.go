@@ -26,7 +26,8 @@ func (d *deltas) undelta(encoding parquet.Encoding, b []byte, width int, n, limi
 	prefixes, lengths := []int64(nil), first
 	if encoding == parquet.Encodings.DeltaByteArray {
 		prefixes = first
-		if lengths, rest, err = readDeltas(rest, n, limit); err != nil {
+		lengths, rest, err = readDeltas(rest, n, limit)
+		if err != nil {
 			return nil, err
 		}
 		if len(lengths) != len(prefixes) {
@@ -92,7 +93,8 @@ func readDeltas(b []byte, most, limit int64) (values []int64, rest []byte, err e
 	values = make([]int64, 0, count)
 	for each := int(block / parts); len(values) < int(count); {
 		if len(values) == 0 {
-			if values = append(values, value); count == 1 {
+			values = append(values, value)
+			if count == 1 {
 				break
 			}
 		}

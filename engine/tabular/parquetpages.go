@@ -141,7 +141,8 @@ func (p *pages) read(h guard.Page) error {
 	p.left -= h.Values
 	if h.Kind == guard.DataPage {
 		var err error
-		if levels, err = p.levels(h, data); err != nil {
+		levels, err = p.levels(h, data)
+		if err != nil {
 			return err
 		}
 	} else if !p.covered(p.leaf.MaxRepetitionLevel(), data[:h.RepBytes], h.Values) || !p.covered(p.leaf.MaxDefinitionLevel(), data[h.RepBytes:levels], h.Values) {

@@ -50,7 +50,8 @@ func (r *runs) within(bits uint, n int) bool {
 	var some [64]uint32
 	for ; n > 0 && r.next(); r.left = 0 {
 		all, left := r.same, min(r.left, n)
-		if n -= left; r.packed != nil {
+		n -= left
+		if r.packed != nil {
 			all = 0
 		}
 		for ; r.packed != nil && r.width > bits && left > 0; left -= len(some) {

@@ -72,7 +72,8 @@ func describeLeaf(leaf *pq.Column) parquetColumn {
 		names = append(names, n.Name())
 	}
 	c.col.Name = strings.Join(names, ".")
-	switch c.describe(leaf); {
+	c.describe(leaf)
+	switch {
 	case elements != "":
 		c.unsupported(elements)
 	case c.levels.list && c.col.Unsupported != "":
@@ -126,5 +127,7 @@ func elementsOf(nodes []pq.Node) string {
 
 // unsupported marks a column whose values cannot be read, and says what they are.
 func (c *parquetColumn) unsupported(what string) {
-	c.leaf, c.col.Type, c.col.Unsupported = -1, schema.Type{}, what
+	c.leaf = -1
+	c.col.Type = schema.Type{}
+	c.col.Unsupported = what
 }

@@ -122,7 +122,8 @@ func (s *textPages) begin(p file.Page, values []byte) error {
 		if values[0] > 32 || s.names == nil {
 			return guard.ErrParquet
 		}
-		s.codes, s.isPlain = runs{b: values[1:], width: uint(values[0])}, false
+		s.codes = runs{b: values[1:], width: uint(values[0])}
+		s.isPlain = false
 		return nil
 	}
 	return guard.ErrParquet
@@ -211,7 +212,8 @@ func (s *textPages) add(c *Column) (reason string, err error) {
 			return "", errFewValues
 		}
 		s.plain = rest
-		if reason = checkText(text, s.most); reason == "" {
+		reason = checkText(text, s.most)
+		if reason == "" {
 			c.Texts.Append(text)
 		}
 		return reason, nil
@@ -248,7 +250,8 @@ func (s *textPages) fill(c *Column, row, n int, bad badRows) error {
 	}
 	for ; n > 0; row, n = row+1, n-1 {
 		k := s.quick(c, row, n)
-		if row, n = row+k, n-k; n == 0 {
+		row, n = row+k, n-k
+		if n == 0 {
 			break
 		}
 		ok, err := s.load()
@@ -430,7 +433,8 @@ func (s *textPages) text(c *Column, row int) (reason string, err error) {
 		s.missing(c, row)
 		return "", nil
 	}
-	if reason, err = s.add(c); reason == "" && err == nil {
+	reason, err = s.add(c)
+	if reason == "" && err == nil {
 		c.mark(row, true)
 	}
 	return reason, err

@@ -43,7 +43,10 @@ func newQuoting(head []byte, l layout, opt Options) quoting {
 		return q
 	}
 	file, size := opt.file, opt.Size
-	opt.looking, opt.Unhashed, opt.Format, opt.Dialect.JSON = true, true, CSV, nil
+	opt.looking = true
+	opt.Unhashed = true
+	opt.Format = CSV
+	opt.Dialect.JSON = nil
 	if file == nil {
 		if bytes.IndexByte(head, l.quote) < 0 {
 			return q
@@ -92,7 +95,8 @@ func (c *csvReader) watchQuotes(line int64) error {
 		if !f.quoted || rowtext.MayQuote(f.text) || i == lead && c.names != nil && c.misleads(f.text) {
 			continue
 		}
-		if c.needless = true; c.empty.n > 0 && !c.foreign {
+		c.needless = true
+		if c.empty.n > 0 && !c.foreign {
 			return &Problem{
 				fmt.Sprintf(`line %d has quotes that it does not need, so "" may stand for no value, but from line %d on it was read as the empty text`, line, c.empty.first),
 				"say which it is: empty = 'null' or empty = 'text'",

@@ -58,7 +58,8 @@ func (r *Replacement) Commit() error {
 		keepOwner(r.File, r.old)
 		err = errors.Join(err, r.Chmod(r.old.Mode().Perm()))
 	}
-	if err = errors.Join(err, r.Close()); err == nil {
+	err = errors.Join(err, r.Close())
+	if err == nil {
 		err = os.Rename(r.Name(), r.path)
 	}
 	if err != nil {

@@ -52,7 +52,8 @@ func holdsObjects(r *bufio.Reader) bool {
 		text = bytes.TrimLeft(rest, " \t\r\n")
 	}
 	text, ok := bytes.CutPrefix(text, []byte{'{'})
-	if text = bytes.TrimLeft(text, " \t\r\n"); !ok || len(text) == 0 || text[0] != '"' {
+	text = bytes.TrimLeft(text, " \t\r\n")
+	if !ok || len(text) == 0 || text[0] != '"' {
 		return false
 	}
 	end := bytes.IndexByte(text[1:], '"')

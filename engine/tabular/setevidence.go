@@ -79,7 +79,8 @@ func (s *setEvidence) prove(text string) {
 
 // note adds a value; one that stands in two places proves that commas separate.
 func (s *setEvidence) note(value string, at place) {
-	if value = strings.TrimSpace(value); value == "" {
+	value = strings.TrimSpace(value)
+	if value == "" {
 		return
 	}
 	if s.places == nil {

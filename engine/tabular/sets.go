@@ -31,7 +31,8 @@ func (f *Form) set(values []string, text string) ([]string, error) {
 		} else {
 			text = ""
 		}
-		if value = strings.TrimSpace(value); value != "" {
+		value = strings.TrimSpace(value)
+		if value != "" {
 			values = append(values, value)
 		}
 	}
@@ -54,7 +55,8 @@ func indexSeparator(text string, separator byte) int {
 		if i < 0 {
 			break
 		}
-		if at += i; separator != ';' || !endsEntity(text[:at]) {
+		at += i
+		if separator != ';' || !endsEntity(text[:at]) {
 			return at
 		}
 	}
@@ -91,8 +93,10 @@ func arrayOf(text string, value func(string)) arrayStyle {
 	keep := func(v string) { values = append(values, v) }
 	style := jsonStyle
 	if !readArray(text, keep) {
-		if values, style = values[:0], bareStyle; !readBareArray(text, keep) {
-			if values, style = values[:0], quotedStyle; !readQuotedList(text, keep) {
+		values, style = values[:0], bareStyle
+		if !readBareArray(text, keep) {
+			values, style = values[:0], quotedStyle
+			if !readQuotedList(text, keep) {
 				return noArray
 			}
 		}
@@ -120,7 +124,8 @@ func readBareArray(text string, value func(string)) bool {
 		if s[0] == quote || !slices.Contains([]string{"NULL", "null", "None", "nan"}, item) {
 			value(item)
 		}
-		if rest = strings.TrimLeft(rest, arrayBlanks); rest != "" && (rest[0] != ',' || len(rest) == 1) {
+		rest = strings.TrimLeft(rest, arrayBlanks)
+		if rest != "" && (rest[0] != ',' || len(rest) == 1) {
 			return false
 		}
 		s = strings.TrimLeft(strings.TrimPrefix(rest, ","), arrayBlanks)
@@ -188,7 +193,8 @@ func readArray(text string, value func(string)) bool {
 	if !ok {
 		return false
 	}
-	if s = strings.TrimLeft(s, arrayBlanks); s == "]" {
+	s = strings.TrimLeft(s, arrayBlanks)
+	if s == "]" {
 		return true
 	}
 	for {
@@ -200,7 +206,8 @@ func readArray(text string, value func(string)) bool {
 		if s == "]" {
 			return true
 		}
-		if s, ok = strings.CutPrefix(s, ","); !ok && !strings.HasPrefix(s, "'") { // NumPy writes no commas
+		s, ok = strings.CutPrefix(s, ",")
+		if !ok && !strings.HasPrefix(s, "'") { // NumPy writes no commas
 			return false
 		}
 		s = strings.TrimLeft(s, arrayBlanks)

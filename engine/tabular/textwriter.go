@@ -61,7 +61,8 @@ func inParts(rec arrow.Record, write func(arrow.Record) error) error {
 }
 
 func (t *textWriter) part(rec arrow.Record) (err error) {
-	if t.buf, err = t.enc.Append(t.buf, rec); err != nil {
+	t.buf, err = t.enc.Append(t.buf, rec)
+	if err != nil {
 		return err
 	}
 	t.buf, err = flush(t.w, t.buf, flushBytes)
@@ -110,7 +111,8 @@ type Document struct {
 func NewDocument(w io.Writer, s *arrow.Schema) (*Document, error) {
 	d := &Document{}
 	var err error
-	if d.enc, err = rowtext.New(rowtext.Arrays, s); err != nil {
+	d.enc, err = rowtext.New(rowtext.Arrays, s)
+	if err != nil {
 		return nil, err
 	}
 	d.w, d.buf = w, []byte(`{"columns":[`)
@@ -183,7 +185,8 @@ func newMarkdownWriter(w io.Writer, s *arrow.Schema) (*markdownWriter, error) {
 
 // Write writes the rows of a record, or holds them back until the columns are as wide as they will be.
 func (m *markdownWriter) Write(rec arrow.Record) (err error) {
-	if m.buf, err = m.m.Append(m.buf, rec); err != nil {
+	m.buf, err = m.m.Append(m.buf, rec)
+	if err != nil {
 		return err
 	}
 	m.buf, err = flush(m.w, m.buf, flushBytes)
@@ -211,7 +214,8 @@ func NewSheetWriter(w io.Writer, sheet *rowtext.Sheet, s *arrow.Schema) (Writer,
 
 // Write writes the rows of a record.
 func (s *sheetWriter) Write(rec arrow.Record) (err error) {
-	if s.buf, err = s.sheet.Append(s.buf, rec); err != nil {
+	s.buf, err = s.sheet.Append(s.buf, rec)
+	if err != nil {
 		return err
 	}
 	s.buf, err = flush(s.w, s.buf, flushBytes)

@@ -37,7 +37,8 @@ func newWorkbook(r *bufio.Reader, opt Options, footprint *footprint) (source, io
 		c.note = fmt.Sprintf("only the sheet %q was read; %s", rows.Sheet(), s.orOther())
 	}
 	s.to = c
-	if err = s.begin(); err == nil && say.Header == HeaderFirst {
+	err = s.begin()
+	if err == nil && say.Header == HeaderFirst {
 		err = c.readHeader()
 	}
 	if err != nil {
@@ -165,7 +166,8 @@ func (s *sheet) next() (sample, bool, error) {
 		if join {
 			text = norm.NFC.String(text)
 		}
-		if r.fields[i].text = []byte(text); text != "" {
+		r.fields[i].text = []byte(text)
+		if text != "" {
 			r.filled++
 			_, decimals, _ := plainNumber(text) // a date is a fraction in the file too
 			r.fields[i].number = (decimals > 0 || strings.Contains(text, "E")) && s.rows.IsFraction(s.line, i+1)

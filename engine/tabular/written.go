@@ -32,7 +32,8 @@ func (f *Form) Read(text string, json bool, t schema.Type, zone *calendar.Zone) 
 	if family == 0 {
 		return scalar.Cast(scalar.Text(text), t, zone)
 	}
-	if text = strings.Trim(text, " "); text == "" || f.isNullIn(text, t) {
+	text = strings.Trim(text, " ")
+	if text == "" || f.isNullIn(text, t) {
 		return scalar.Value{}, nil
 	}
 	v := schema.Value{Kind: t.Kind, Scale: t.Scale}
@@ -282,7 +283,8 @@ func plainInstant(s string, zone *calendar.Zone) (ms int64, ok bool) {
 
 // sinceEpoch reads a number of seconds or their parts since 1970, unless it may as well be a day with an hour: 2026071909.
 func sinceEpoch(text string) (ms int64, ok bool) {
-	if ms, ok = calendar.ReadEpoch(text); ok && len(text) == 10 && (text[:2] == "19" || text[:2] == "20") {
+	ms, ok = calendar.ReadEpoch(text)
+	if ok && len(text) == 10 && (text[:2] == "19" || text[:2] == "20") {
 		_, isDate := calendar.Spell(text + "00")
 		return ms, !isDate
 	}
@@ -358,7 +360,9 @@ func (f *Form) Respelt(text string, known schema.Form, zone *calendar.Zone) stri
 		return text
 	}
 	plain := *f
-	plain.faithful, plain.nulls, plain.Canonical = false, "", true
+	plain.faithful = false
+	plain.nulls = ""
+	plain.Canonical = true
 	v, err := plain.Read(text, false, known.Was, zone)
 	switch {
 	case err != nil || v.Null():

@@ -75,7 +75,8 @@ func (b *Bound) finish(p packer, rows []int32, limit int) {
 		merged = append(merged, key)
 		from = end
 	}
-	if b.first = append(merged, old...); len(b.first) >= limit {
+	b.first = append(merged, old...)
+	if len(b.first) >= limit {
 		b.first = b.first[:limit]
 		b.lowerLocked(b.first[limit-1])
 	}

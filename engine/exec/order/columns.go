@@ -124,7 +124,8 @@ func ByColumns(ctx context.Context, rows []int32, limit, columns int, load func(
 		if err != nil {
 			return nil, err
 		}
-		if ties, err = s.sortBy(&column, ties); err != nil {
+		ties, err = s.sortBy(&column, ties)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -192,7 +193,9 @@ func (s *columnSorter) setDigits(c *Column, spans []span, depth int) {
 	}
 	size := min(len(s.entries), TextBatch)
 	if s.texts == nil {
-		s.places, s.cells, s.texts = make([]uint32, size), make([]uint32, size), make([][]byte, size)
+		s.places = make([]uint32, size)
+		s.cells = make([]uint32, size)
+		s.texts = make([][]byte, size)
 	}
 	n := 0
 	read := func() {

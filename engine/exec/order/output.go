@@ -36,7 +36,8 @@ func (o *Output) add(from [][]*gather.Array, places []gather.Place) error {
 			taken = o.Batch.Copy(k, from[k], places[:taken])
 		}
 		kept := o.Batch.End(taken)
-		if places = places[kept:]; kept < taken || o.Batch.Room() == 0 {
+		places = places[kept:]
+		if kept < taken || o.Batch.Room() == 0 {
 			if err := o.flush(); err != nil {
 				return err
 			}

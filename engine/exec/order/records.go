@@ -145,7 +145,8 @@ func (t *termCells) readTextWords(words []int64) {
 	}
 	// The sample may overestimate the prefix. The full pass detects that, and is then repeated.
 	guess := bits.LeadingZeros64(differ) / 8
-	if alike := t.readTextWordsAt(words, guess, first); alike < guess {
+	alike := t.readTextWordsAt(words, guess, first)
+	if alike < guess {
 		t.readTextWordsAt(words, alike, first)
 	}
 }

@@ -115,7 +115,8 @@ func (f *fold) words(v *Vector, rows []uint64) ([]int64, error) {
 			f.texts = &interner{}
 		}
 		var ok bool
-		if words, ok = f.texts.intern(f.Scratch, v, f.copyOfRows(v.n, rows)); !ok {
+		words, ok = f.texts.intern(f.Scratch, v, f.copyOfRows(v.n, rows))
+		if !ok {
 			return nil, ErrGaveUp
 		}
 		lo, hi = 0, int64(f.texts.Len())-1
@@ -132,7 +133,10 @@ func (f *fold) words(v *Vector, rows []uint64) ([]int64, error) {
 	default:
 		words, lo, hi = f.Ints(v), v.Lo, v.Hi
 	}
-	f.blockLo, f.earlierHi, f.lo, f.hi = lo, f.hi, min(f.lo, lo), max(f.hi, hi)
+	f.blockLo = lo
+	f.earlierHi = f.hi
+	f.lo = min(f.lo, lo)
+	f.hi = max(f.hi, hi)
 	return words, nil
 }
 
@@ -144,7 +148,8 @@ func (f *fold) values(words []int64, have *[kernel.RowWords]uint64) *Vector {
 		return f.Nulls(n)
 	}
 	out := f.OfInts(f.typ.Kind, words, valid, f.lo, f.hi)
-	switch out.Scale = f.typ.Scale; f.typ.Kind {
+	out.Scale = f.typ.Scale
+	switch f.typ.Kind {
 	case schema.KindText:
 		out.Dict = f.texts.dictionary()
 	case schema.KindFloat:
@@ -209,7 +214,8 @@ func (f *fold) extreme(greatest bool) (*Vector, error) {
 		Fill(best[:f.Contacts], math.MaxInt64)
 	}
 	err := f.each(func(rows []uint16, words []int64) error {
-		if words = words[:len(rows)]; greatest {
+		words = words[:len(rows)]
+		if greatest {
 			for i, r := range rows {
 				best[r] = max(best[r], words[i])
 			}

@@ -122,7 +122,9 @@ var rowNumbers = func() (rows [kernel.Rows]uint16) {
 
 func (s *Scratch) ofRowTexts(texts Dictionary, n int, valid []uint64) *Vector {
 	v := OfCounts(s, rowNumbers[:n], uint64(max(n-1, 0)))
-	v.Kind, v.Dict, v.Valid = schema.KindText, texts, valid
+	v.Kind = schema.KindText
+	v.Dict = texts
+	v.Valid = valid
 	return v
 }
 

@@ -159,7 +159,8 @@ func (s *Scratch) merger(t plan.Type, n int) merger {
 
 // put copies the selected rows of v to the result at offset at, a multiple of 64. It returns false to give up.
 func (m *merger) put(at int, v *Vector, rows []uint64) bool {
-	if v = m.s.conform(v, m.typ); v == nil || v.Kind == schema.KindNull {
+	v = m.s.conform(v, m.typ)
+	if v == nil || v.Kind == schema.KindNull {
 		return v != nil
 	}
 	rows = m.s.Both(v.n, rows, v.Valid)
@@ -207,7 +208,8 @@ func (m *merger) putTexts(at int, v *Vector, rows []uint64) bool {
 func (m *merger) copyTexts(at int, v *Vector, rows []uint64) bool {
 	dst, codes, dict := m.out.I64()[at:], m.s.Ints(v), v.Dict
 	for i := range scan.RowsOf(rows) {
-		if dst[i] = m.texts.add(dict.Text(int(codes[i]), &m.s.spare[0])); m.texts.full() {
+		dst[i] = m.texts.add(dict.Text(int(codes[i]), &m.s.spare[0]))
+		if m.texts.full() {
 			return false
 		}
 	}

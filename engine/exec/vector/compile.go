@@ -135,7 +135,8 @@ const (
 
 // findInputs collects the inputs of x, and sets and returns c.reads[x].
 func (c *compiler) findInputs(x plan.Expr) int {
-	if c.nodes++; c.nodes > maxNodes {
+	c.nodes++
+	if c.nodes > maxNodes {
 		c.failed = true
 		return manyInputs
 	}
@@ -152,7 +153,8 @@ func (c *compiler) findInputs(x plan.Expr) int {
 		read = c.findInputs(c.derived[x])
 	case c.isInput(x):
 		c.failed = c.failed || x.Type().Kind == schema.KindSet
-		if read = slices.IndexFunc(c.expr.Inputs, func(y plan.Expr) bool { return sameInput(x, y) }); read < 0 {
+		read = slices.IndexFunc(c.expr.Inputs, func(y plan.Expr) bool { return sameInput(x, y) })
+		if read < 0 {
 			read, c.expr.Inputs = len(c.expr.Inputs), append(c.expr.Inputs, x)
 		}
 	default:
@@ -245,20 +247,23 @@ func (c *compiler) constant(v scalar.Value) operation {
 		k.base = int64(math.Float64bits(v.Num.Float64()))
 	case v.Num.Quotient():
 		num, den, ok := fractionOf(&v)
-		if k.base = num; ok {
+		k.base = num
+		if ok {
 			k.Den = &Vector{Kind: schema.KindInt, base: den, Lo: den, Hi: den}
 		} else {
 			k.wide = &v.Num
 		}
 	case v.IsNumber():
 		digits, ok := v.Num.Fits(uint8(v.Num.Scale()))
-		if k.base = digits; ok && v.Num.Scale() <= schema.MaxScale {
+		k.base = digits
+		if ok && v.Num.Scale() <= schema.MaxScale {
 			k.Scale = uint8(v.Num.Scale())
 		} else {
 			k.wide = &v.Num
 		}
 	}
-	if k.Lo, k.Hi = k.base, k.base; k.wide != nil {
+	k.Lo, k.Hi = k.base, k.base
+	if k.wide != nil {
 		k.Lo, k.Hi = math.MinInt64, math.MaxInt64
 	}
 	return &constant{k}

@@ -77,7 +77,8 @@ func setHorizon(x, y operation) {
 
 func (c *compiler) match(x *plan.Match) operation {
 	m, err := text.NewMatcher(x.Op, x.Pattern)
-	if c.failed = c.failed || err != nil; err != nil {
+	c.failed = c.failed || err != nil
+	if err != nil {
 		return nil
 	}
 	return &unary{c.compile(x.X), testTexts(m.Match)}
@@ -146,7 +147,8 @@ func (c *compiler) inIntegers(values []schema.Value, t plan.Type) func(*batch, *
 		}
 	}
 	return func(b *batch, x *Vector) *Vector {
-		if x = b.conform(x, t); x == nil {
+		x = b.conform(x, t)
+		if x == nil {
 			return nil
 		}
 		return set.contains(b, x)

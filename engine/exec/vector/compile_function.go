@@ -40,7 +40,8 @@ func (c *compiler) durations(x *plan.Arith) operation {
 		if out == nil || out.Kind == schema.KindNull || x.T.Kind != schema.KindDuration {
 			return out
 		}
-		if out.Kind = schema.KindDuration; x.T.Quotient {
+		out.Kind = schema.KindDuration
+		if x.T.Quotient {
 			return out
 		}
 		return b.Round(out, 0)
@@ -201,7 +202,8 @@ func (c *compiler) round(x *plan.Call) operation {
 		}
 		v := c.value(x.Args[1])
 		var ok bool
-		if decimals, ok = v.Num.Fits(0); !ok || !v.IsNumber() || decimals < -schema.MaxScale || decimals > schema.MaxScale {
+		decimals, ok = v.Num.Fits(0)
+		if !ok || !v.IsNumber() || decimals < -schema.MaxScale || decimals > schema.MaxScale {
 			return nil
 		}
 	}

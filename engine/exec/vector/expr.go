@@ -61,7 +61,8 @@ func (s *Scratch) begin(ctx context.Context, inputs []*Vector, rows []uint64) *b
 func (b *batch) next(n int) bool {
 	for b.from += b.n; b.from < n; b.from += b.n {
 		b.n = min(batchRows, n-b.from)
-		if b.wanted = b.all[b.from>>6:][:kernel.Words(b.n)]; kernel.Any(b.wanted) {
+		b.wanted = b.all[b.from>>6:][:kernel.Words(b.n)]
+		if kernel.Any(b.wanted) {
 			return !b.stopped() && (b.from%(8*batchRows) != 7*batchRows || b.ctx.Err() == nil)
 		}
 	}

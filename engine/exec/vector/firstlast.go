@@ -51,7 +51,8 @@ func (e *endFinder) offer(b *Block) (err error) {
 	taken := e.Both(n, b.Taken, takeBits(e.Scratch, e.open[:], b.Rows, 0))
 	valid, words := e.copyOfRows(n, b.Values.Valid), Buffer[int64](e.Scratch, n)
 	if b.Values.Kind != schema.KindNull {
-		if words, err = e.words(b.Values, e.Both(n, taken, valid)); err != nil {
+		words, err = e.words(b.Values, e.Both(n, taken, valid))
+		if err != nil {
 			return err
 		}
 	}

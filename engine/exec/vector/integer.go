@@ -21,7 +21,11 @@ func (s *Scratch) integers(x *Vector) *Vector {
 		return s.OfInts(schema.KindInt, s.Ints(x), nil, 0, 1)
 	}
 	out := s.vector(schema.KindInt, x.n)
-	out.width, out.base, out.data, out.Lo, out.Hi = x.width, x.base, x.data, x.Lo, x.Hi
+	out.width = x.width
+	out.base = x.base
+	out.data = x.data
+	out.Lo = x.Lo
+	out.Hi = x.Hi
 	return out
 }
 
@@ -39,7 +43,9 @@ func (s *Scratch) add(x, y *Vector) *Vector {
 		return nil
 	case y.constant() && x.width < 8: // only the base moves
 		out := s.integers(x)
-		out.base, out.Lo, out.Hi = x.base+y.base, lo, hi
+		out.base = x.base + y.base
+		out.Lo = lo
+		out.Hi = hi
 		return out
 	}
 	return s.pairwise(kernel.Add, x, y, lo, hi)

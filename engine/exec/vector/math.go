@@ -35,7 +35,8 @@ func (b *batch) applyFloats(f func(x, y float64) float64, x, y *Vector) *Vector 
 	out, p, q := Buffer[float64](b.Scratch, x.n), b.Floats(x), b.Floats(y)
 	rows := b.copyOfRows(x.n, b.Both(x.n, b.known(x), y.Valid))
 	for i := range scan.RowsOf(rows) {
-		if out[i] = f(p[i], q[i]); math.IsNaN(out[i]) {
+		out[i] = f(p[i], q[i])
+		if math.IsNaN(out[i]) {
 			rows[i>>6] &^= 1 << (i & 63)
 		} else if math.IsInf(out[i], 0) {
 			return nil
@@ -74,7 +75,8 @@ func ceil(b *batch, x *Vector) *Vector {
 		return b.mapFloats(x, func(f float64) float64 { return math.Ceil(f) + 0 })
 	}
 	for _, step := range [...]func(*batch, *Vector) *Vector{negative, floor, negative} {
-		if x = step(b, x); x == nil {
+		x = step(b, x)
+		if x == nil {
 			return nil
 		}
 	}
@@ -99,7 +101,8 @@ func remainder(b *batch, x, y *Vector) *Vector {
 	out, nums, dens := Buffer[int64](b.Scratch, x.n), b.Ints(p), b.Ints(q)
 	valid = b.copyOfRows(x.n, valid)
 	for i := range out {
-		if out[i] = 0; dens[i] != 0 {
+		out[i] = 0
+		if dens[i] != 0 {
 			out[i] = nums[i] % dens[i]
 		} else {
 			valid[i>>6] &^= 1 << (i & 63)

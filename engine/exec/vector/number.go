@@ -29,8 +29,11 @@ func (s *Scratch) arithmetic(op plan.ArithOp, x, y *Vector) *Vector {
 	den := x.Den
 	if den == nil {
 		den = y.Den
-	} else if den = s.over(den, y.Den); den == nil {
-		return nil
+	} else {
+		den = s.over(den, y.Den)
+		if den == nil {
+			return nil
+		}
 	}
 	return asNumber(out, scale, den, s.Both(x.n, x.Valid, y.Valid))
 }
@@ -51,7 +54,9 @@ func asNumber(ints *Vector, scale int, den *Vector, valid []uint64) *Vector {
 	if ints == nil || scale >= len(powersOfTen) {
 		return nil
 	}
-	ints.Scale, ints.Den, ints.Valid = uint8(scale), den, valid
+	ints.Scale = uint8(scale)
+	ints.Den = den
+	ints.Valid = valid
 	if scale > 0 || den != nil {
 		ints.Kind = schema.KindDecimal
 	}
@@ -78,7 +83,8 @@ func (s *Scratch) divide(x, y *Vector) *Vector {
 	// Denominators must be positive, so their signs move to the numerators.
 	if den.Lo < 0 {
 		signs := s.signs(den)
-		if num, den = s.mul(num, signs), s.mul(den, signs); den == nil {
+		num, den = s.mul(num, signs), s.mul(den, signs)
+		if den == nil {
 			return nil
 		}
 	}
@@ -104,7 +110,10 @@ func (s *Scratch) signs(x *Vector) *Vector {
 // withIntegers returns a vector that is like x but for its integers.
 func withIntegers(x, ints *Vector) *Vector {
 	if ints != nil {
-		ints.Kind, ints.Scale, ints.Den, ints.Valid = x.Kind, x.Scale, x.Den, x.Valid
+		ints.Kind = x.Kind
+		ints.Scale = x.Scale
+		ints.Den = x.Den
+		ints.Valid = x.Valid
 	}
 	return ints
 }
@@ -168,7 +177,8 @@ func (s *Scratch) conform(v *Vector, t plan.Type) *Vector {
 	case v.Kind != t.Kind && (!t.Numeric() || !v.numeric() || v.Kind == schema.KindFloat), v.wide != nil:
 		return nil
 	case t.Quotient:
-		if out = s.alias(v); v.Den == nil {
+		out = s.alias(v)
+		if v.Den == nil {
 			out.Den = s.repeated(schema.KindInt, v.n, 1)
 		}
 	case v.Den != nil || v.Scale > t.Scale:
@@ -176,7 +186,8 @@ func (s *Scratch) conform(v *Vector, t plan.Type) *Vector {
 	case v.Kind == t.Kind && v.Scale == t.Scale:
 		return v
 	default:
-		if out = asNumber(s.shifted(v, int(t.Scale-v.Scale)), int(t.Scale), nil, v.Valid); out == nil {
+		out = asNumber(s.shifted(v, int(t.Scale-v.Scale)), int(t.Scale), nil, v.Valid)
+		if out == nil {
 			return nil
 		}
 	}

@@ -56,7 +56,9 @@ func (s *Scratch) Reset() {
 	for _, v := range s.vectors[:s.touched] {
 		*v = Vector{}
 	}
-	s.touched, s.holder, s.batch = 0, column.ArrayHolder{}, batch{}
+	s.touched = 0
+	s.holder = column.ArrayHolder{}
+	s.batch = batch{}
 	size := 0
 	for _, slab := range s.slabs {
 		size += len(slab)
@@ -166,14 +168,20 @@ func (s *Scratch) Nulls(n int) *Vector {
 // OfBits returns a BOOL of n rows that refers to its arguments.
 func (s *Scratch) OfBits(n int, bits, valid []uint64) *Vector {
 	v := s.vector(schema.KindBool, n)
-	v.data, v.Valid, v.Hi = bytesOf(bits), valid, 1
+	v.data = bytesOf(bits)
+	v.Valid = valid
+	v.Hi = 1
 	return v
 }
 
 // OfInts returns a vector that refers to its arguments. The values of the rows that are not null lie in [lo, hi].
 func (s *Scratch) OfInts(kind schema.Kind, values []int64, valid []uint64, lo, hi int64) *Vector {
 	v := s.vector(kind, len(values))
-	v.width, v.data, v.Valid, v.Lo, v.Hi = 8, bytesOf(values), valid, lo, hi
+	v.width = 8
+	v.data = bytesOf(values)
+	v.Valid = valid
+	v.Lo = lo
+	v.Hi = hi
 	return v
 }
 
@@ -186,14 +194,18 @@ func OfCounts[T uint8 | uint16 | uint32](s *Scratch, counts []T, most uint64) *V
 
 func (s *Scratch) ofFloats(values []float64, valid []uint64) *Vector {
 	v := s.vector(schema.KindFloat, len(values))
-	v.width, v.data, v.Valid = 8, bytesOf(values), valid
+	v.width = 8
+	v.data = bytesOf(values)
+	v.Valid = valid
 	return v
 }
 
 // repeated returns n rows that all have one integer.
 func (s *Scratch) repeated(kind schema.Kind, n int, value int64) *Vector {
 	v := s.vector(kind, n)
-	v.base, v.Lo, v.Hi = value, value, value
+	v.base = value
+	v.Lo = value
+	v.Hi = value
 	return v
 }
 

@@ -56,7 +56,8 @@ func (f *fold) sorted(a *plan.Agg) (*Vector, error) {
 		if err != nil {
 			return nil, ErrGaveUp
 		}
-		if out[r], start = word, ends[r]; !known {
+		out[r], start = word, ends[r]
+		if !known {
 			have[r>>6] &^= 1 << (r & 63)
 		}
 	}
@@ -84,7 +85,8 @@ func (f *fold) gather(g *gathered, have *[kernel.RowWords]uint64, distinct bool,
 			return err
 		}
 		kernel.Count32(ends, rows)
-		g.rows, g.words = append(g.rows, rows...), append(g.words, words[:len(rows)]...)
+		g.rows = append(g.rows, rows...)
+		g.words = append(g.words, words[:len(rows)]...)
 		return nil
 	})
 	if err != nil {

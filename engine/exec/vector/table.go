@@ -121,7 +121,8 @@ func (made *table) fill(b *batch, t *tabulated, kind schema.Kind, size int) {
 		values[i] = made.lo + int64(i)
 	}
 	inputs := make([]*Vector, len(b.inputs))
-	if inputs[t.input] = b.Nulls(1); size > 0 {
+	inputs[t.input] = b.Nulls(1)
+	if size > 0 {
 		domain := b.OfInts(kind, values, b.copyOfRows(size+1, nil), made.lo, made.hi)
 		domain.Dict, domain.Valid[size>>6] = made.dict, domain.Valid[size>>6]&^(1<<(size&63))
 		inputs[t.input] = domain
@@ -155,7 +156,8 @@ func (b *batch) evalDomain(op operation, t plan.Type, inputs []*Vector, n int) *
 func (s *Scratch) distinctTexts(v *Vector) *Vector {
 	in, from, codes := &interner{}, s.Ints(v), zeros[int64](s, v.n)
 	for i := range scan.RowsOf(s.copyOfRows(v.n, v.Valid)) {
-		if codes[i] = in.code(v.Dict.Text(int(from[i]), &s.spare[0])); in.others.full() {
+		codes[i] = in.code(v.Dict.Text(int(from[i]), &s.spare[0]))
+		if in.others.full() {
 			return nil
 		}
 	}
@@ -186,7 +188,8 @@ func (t *table) resultsOf(b *batch, x *Vector) *Vector {
 		}
 		return Take(b.Scratch, results, at)
 	}
-	if results = b.alias(results); t.nullForNull {
+	results = b.alias(results)
+	if t.nullForNull {
 		results.Valid = nil
 	}
 	if x.width == 8 && t.trueCodes != nil {
@@ -195,7 +198,8 @@ func (t *table) resultsOf(b *batch, x *Vector) *Vector {
 	}
 	var out *Vector
 	if x.width == 1 && x.base == t.lo && t.trueCodes != nil {
-		if out = b.OfBits(b.n, b.codesIn(x, t.trueCodes), nil); results.Valid != nil {
+		out = b.OfBits(b.n, b.codesIn(x, t.trueCodes), nil)
+		if results.Valid != nil {
 			out.Valid = b.codesIn(x, t.validCodes)
 		}
 	} else {

@@ -124,7 +124,8 @@ func (f *textFunction) evalOf(b *batch, first *Vector) *Vector {
 			varying[k].moveTo(row)
 		}
 		var made outcome
-		switch texts.bytes, made = f.append(texts.bytes, values); {
+		texts.bytes, made = f.append(texts.bytes, values)
+		switch {
 		case made == tooLong || texts.full() || f.mayTakeLong && b.ended():
 			return nil
 		case made == madeNull:
@@ -210,13 +211,16 @@ func (d *domains) eval(b *batch) *Vector {
 		return d.inner.eval(b)
 	}
 	endings := b.lookUp(OfCounts(b.Scratch, codes, uint64(n-1)), 0, x)
-	endings.Kind, endings.Dict, endings.Valid = schema.KindText, (*endingTexts)(plain), x.Valid
+	endings.Kind = schema.KindText
+	endings.Dict = (*endingTexts)(plain)
+	endings.Valid = x.Valid
 	out, whole := d.byTable(b, endings), Buffer[uint64](b.Scratch, kernel.Words(b.n))
 	if out == nil {
 		return d.inner.eval(b)
 	}
 	between(whole, endings, 0, 0)
-	if kernel.And(whole, b.known(x)); !kernel.Any(whole) {
+	kernel.And(whole, b.known(x))
+	if !kernel.Any(whole) {
 		return out
 	}
 	m := b.merger(d.typ, b.n) // the ending of a text that is stored whole is empty, which makes its row of out null

@@ -195,10 +195,12 @@ func (f *dayFunction) tableFor(b *batch, days *Vector) *dayTable {
 	end := old.first + int64(len(old.values))
 	// Blocks of events come in the order of time. A table that grows leaves room, so that it is made few times.
 	slack := int64(min(len(old.values), 256))
-	if first = min(first, old.first); first < old.first {
+	first = min(first, old.first)
+	if first < old.first {
 		first -= slack
 	}
-	if last = max(last, end-1); last >= end {
+	last = max(last, end-1)
+	if last >= end {
 		last += slack
 	}
 	if size := last - first + 1; size > maxDomain || size-int64(len(old.values)) > 1024+4*int64(kernel.Count(b.all)) {

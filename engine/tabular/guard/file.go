@@ -66,7 +66,8 @@ func (f *FileFrames) open(footer []byte, size int64) error {
 			if at < 0 || meta < 0 || body < 0 || at > size || body > size || at+meta+body > size {
 				return errors.New("a record batch does not lie within the file")
 			}
-			if left -= meta + body; left < 0 {
+			left -= meta + body
+			if left < 0 {
 				return errors.New("the footer names record batches twice")
 			}
 			f.blocks = append(f.blocks, block{at, meta + body})

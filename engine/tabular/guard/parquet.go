@@ -265,7 +265,8 @@ func readPageHeader(r io.ReaderAt, start, end int64) (Page, error) {
 		}
 		var p Page
 		t := &thrift{b: buf}
-		if t.structure(0, p.field); !t.bad {
+		t.structure(0, p.field)
+		if !t.bad {
 			p.Header = int64(t.at)
 			return p, nil
 		}

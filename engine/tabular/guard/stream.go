@@ -63,7 +63,8 @@ func (c *Memory) take(n int) {
 }
 
 func (c *Memory) give(n int) {
-	if c.live.Add(-int64(n)); c.budget != nil {
+	c.live.Add(-int64(n))
+	if c.budget != nil {
 		c.budget.Give(n)
 	}
 }

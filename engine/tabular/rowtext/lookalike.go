@@ -85,7 +85,8 @@ func classOf(c byte) byte { return c&31 | c>>1&32 }
 func NewNames(names []string) *Names {
 	n := &Names{}
 	for _, name := range names {
-		if name = strings.Trim(name, " "); name != "" {
+		name = strings.Trim(name, " ")
+		if name != "" {
 			n.all = append(n.all, []byte(name))
 			n.first[classOf(name[0])] |= 1 << (len(name) & 31)
 			n.last[classOf(name[len(name)-1])] |= 1 << (len(name) & 31)

@@ -52,7 +52,8 @@ func (s *Sheet) Head(of *arrow.Schema) (head []byte, err error) {
 			head = append(head, s.delimiter())
 		}
 		from := len(head)
-		if head = s.appendText(head, []byte(f.Name)); strings.ContainsAny(f.Name, ",;\t|") { // the header shows what separates
+		head = s.appendText(head, []byte(f.Name))
+		if strings.ContainsAny(f.Name, ",;\t|") { // the header shows what separates
 			head = inQuotes(head, from)
 		}
 	}
@@ -158,7 +159,8 @@ func (s *Sheet) listOf(c *column, row int) (list []byte, ok bool) {
 func (s *Sheet) clock(ms int64) string {
 	local, offset := ms, ""
 	if s.Zone != nil {
-		if local = s.Zone.Local(ms); s.Zone.Instant(local) != ms {
+		local = s.Zone.Local(ms)
+		if s.Zone.Instant(local) != ms {
 			offset = time.UnixMilli(ms).In(time.FixedZone("", int(local-ms)/1000)).Format("-07:00")
 		}
 	}

@@ -88,7 +88,8 @@ func inCode(shown, number string) string {
 		if code[i]-'0' > 9 {
 			continue
 		}
-		if code[i] = '0'; digits != "" {
+		code[i] = '0'
+		if digits != "" {
 			code[i], digits = digits[len(digits)-1], digits[:len(digits)-1]
 		}
 	}

@@ -123,7 +123,8 @@ func (o *outline) readRows(d *xml.Decoder, mostCells int64) error {
 			case "sheetData":
 				begun = true
 			case "row":
-				if row = numberOf(t, row+1); row > highest {
+				row = numberOf(t, row+1)
+				if row > highest {
 					highest, cells, column = row, 0, 0
 				}
 				if hidden, _ := strconv.ParseBool(attribute(t, "hidden")); hidden || attribute(t, "ht") == "0" {
@@ -134,7 +135,8 @@ func (o *outline) readRows(d *xml.Decoder, mostCells int64) error {
 			case "c":
 				column = columnOf(t, column+1)
 				numeric = cmp.Or(attribute(t, "t"), "n") == "n"
-				if cells++; cells > mostCells {
+				cells++
+				if cells > mostCells {
 					return fmt.Errorf("has too many cells in row %d for texts as long as its longest; save the sheet as CSV", highest)
 				}
 			}

@@ -93,10 +93,12 @@ func check(data []byte, most int64, allow func(bytes int) error) error {
 	for _, part := range z.File {
 		size := part.UncompressedSize64
 		name := strings.ToLower(strings.ReplaceAll(part.Name, "\\", "/"))
-		if isWorkbook = isWorkbook || strings.HasPrefix(name, "xl/"); !strings.HasPrefix(name, "xl/worksheets/") {
+		isWorkbook = isWorkbook || strings.HasPrefix(name, "xl/")
+		if !strings.HasPrefix(name, "xl/worksheets/") {
 			size *= spread
 		}
-		if total += size; size > uint64(most) || total > uint64(most) {
+		total += size
+		if size > uint64(most) || total > uint64(most) {
 			return fmt.Errorf("the workbook takes more than %d MB when it is unpacked; save the sheet as CSV", most>>20)
 		}
 	}
@@ -148,7 +150,8 @@ func (r *Rows) Next() (cells []string, ok bool, err error) {
 	if !r.shown.Next() || !r.held.Next() {
 		return nil, false, damaged(errors.Join(r.shown.Error(), r.held.Error()))
 	}
-	if cells, err = r.shown.Columns(); err != nil {
+	cells, err = r.shown.Columns()
+	if err != nil {
 		return nil, true, damaged(err)
 	}
 	held, err := r.held.Columns(excelize.Options{RawCellValue: true})
