@@ -39,7 +39,7 @@ func (a *accents) read(b *Batch) {
 		case a.join:
 			joinAccents(c)
 		case a.apart == "":
-			a.apart = firstApart(c)
+			a.apart = firstDecomposed(c)
 		}
 	}
 }
@@ -55,16 +55,16 @@ func joinAccents(c *Column) {
 	c.Texts, c.Codes = joined, nil // texts of different codes may be equal now
 }
 
-// firstApart is apartIn of a column's cells, and of its name in a file of text.
-func firstApart(c *Column) (word string) {
+// firstDecomposed is decomposedWord of a column's cells, and of its name in a file of text.
+func firstDecomposed(c *Column) (word string) {
 	if c.Untyped {
-		word = apartIn([]byte(c.Name))
+		word = decomposedWord([]byte(c.Name))
 	}
 	if bytes.IndexByte(c.Texts.Bytes, accentLead) < 0 {
 		return word
 	}
 	for i := 0; i < c.Texts.Len() && word == ""; i++ {
-		word = apartIn(c.Texts.At(i))
+		word = decomposedWord(c.Texts.At(i))
 	}
 	return word
 }
@@ -72,8 +72,8 @@ func firstApart(c *Column) (word string) {
 // accentReach is how many bytes around an accent are looked at.
 const accentReach = 32
 
-// apartIn returns the word around the first combining accent of a text, or "" if there is none or the word is already in NFC.
-func apartIn(text []byte) string {
+// decomposedWord returns the word around the first combining accent of a text, or "" if there is none or the word is already in NFC.
+func decomposedWord(text []byte) string {
 	i := bytes.IndexByte(text, accentLead)
 	if i < 0 {
 		return ""

@@ -146,9 +146,9 @@ type Batch struct {
 	RowErrors []RowError
 	Hash      uint64 // of the decoded content: independent of compression, row groups and encodings
 
-	names map[string]int
-	dirt  xxh3.Hasher // content of rows with errors
-	buf   []byte      // for hashing
+	names        map[string]int
+	rejectedHash xxh3.Hasher // content of rows with errors
+	buf          []byte      // for hashing
 }
 
 // Column returns the column with that name.
@@ -184,7 +184,7 @@ func (b *Batch) reset(first int64) {
 	b.Row = slices.Grow(b.Row[:0], fewRows)
 	b.Line = slices.Grow(b.Line[:0], fewRows)
 	b.RowErrors = nil
-	b.dirt.Reset()
+	b.rejectedHash.Reset()
 	for i := range b.Columns {
 		b.Columns[i].reset()
 	}
@@ -231,7 +231,7 @@ func (b *Batch) addRow(line int64) {
 // addError records a rejected row. raw goes into the batch's hash.
 func (b *Batch) addError(line int64, column, reason string, raw []byte) {
 	b.RowErrors = append(b.RowErrors, RowError{b.First + int64(b.Source), line, column, reason})
-	_, _ = b.dirt.Write(raw)
+	_, _ = b.rejectedHash.Write(raw)
 	b.Source++
 }
 
@@ -261,8 +261,8 @@ func (c *Column) markAll(row, n int) {
 	}
 }
 
-// takeOut removes bad rows from the last n, which begin at from.
-func (b *Batch) takeOut(from, n int, bad badRows) {
+// removeRows removes bad rows from the last n, which begin at from.
+func (b *Batch) removeRows(from, n int, bad badRows) {
 	for i := range b.Columns {
 		c := &b.Columns[i]
 		old := *c
@@ -377,8 +377,8 @@ func (c *Column) said(w int) uint64 {
 	return nulls
 }
 
-// spreadNulls propagates an object's explicit null to its nested columns: {"address": null} clears address.city.
-func (b *Batch) spreadNulls() {
+// propagateNulls propagates an object's explicit null to its nested columns: {"address": null} clears address.city.
+func (b *Batch) propagateNulls() {
 	for i := range b.Columns {
 		c := &b.Columns[i]
 		for at, letter := range []byte(c.Name) {
@@ -396,7 +396,7 @@ func (b *Batch) spreadNulls() {
 
 // seal finishes a batch. It computes the hash if requested, and drops the validity bitmaps of columns without nulls.
 func (b *Batch) seal(hashed bool) {
-	b.spreadNulls()
+	b.propagateNulls()
 	if hashed {
 		b.Hash = b.hash()
 	}
@@ -426,7 +426,7 @@ func (b *Batch) hash() uint64 {
 		num(int(e.Row))
 		_, _ = h.WriteString(e.Reason)
 	}
-	num(int(b.dirt.Sum64()))
+	num(int(b.rejectedHash.Sum64()))
 	return h.Sum64()
 }
 

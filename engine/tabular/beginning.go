@@ -89,15 +89,15 @@ func (b beginning) separator(named byte) byte {
 			best = c
 		}
 	}
-	if best != 0 && b.steady(best) {
+	if best != 0 && b.splitsEvenly(best) {
 		return best
 	}
-	if best == 0 && count['|'] > 0 && b.steady('|') { // whatever commas the cells have
+	if best == 0 && count['|'] > 0 && b.splitsEvenly('|') { // whatever commas the cells have
 		return '|'
 	}
 	// The first line is a title, or of a column whose name holds a comma.
 	for _, c := range []byte{',', ';', '\t', '|', '^', ':'} {
-		if c != best && b.steady(c) {
+		if c != best && b.splitsEvenly(c) {
 			return c
 		}
 	}
@@ -110,8 +110,8 @@ func (b beginning) separator(named byte) byte {
 	return ','
 }
 
-// steady says whether a delimiter gives all rows the same number of fields, at least two. Notes above the table may have fewer.
-func (b beginning) steady(comma byte) bool {
+// splitsEvenly says whether a delimiter gives all rows the same number of fields, at least two. Notes above the table may have fewer.
+func (b beginning) splitsEvenly(comma byte) bool {
 	rows := b.rows(comma)
 	w, first := widthOf(rows), headerOf(rows)
 	table := withoutComments(rows[first:])

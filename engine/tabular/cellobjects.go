@@ -37,7 +37,7 @@ func (o *cellObjects) fill(b *Batch) error {
 	if err := o.addColumns(b); err != nil {
 		return err
 	}
-	_, _ = b.dirt.Write(o.in.dirt.Sum(nil))
+	_, _ = b.rejectedHash.Write(o.in.rejectedHash.Sum(nil))
 	// Rows and errors are replayed in source order, so that both keep their row numbers.
 	for row, bad := 0, o.in.RowErrors; b.Source < o.in.Source; {
 		if len(bad) > 0 && bad[0].Row == b.First+int64(b.Source) {

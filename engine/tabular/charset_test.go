@@ -40,7 +40,7 @@ func TestAccentsApart(t *testing.T) {
 		accentsApartIn(t, `{"id":"1","city":"Krako\u0301w East"}`, NDJSON, encoding, want)
 	}
 	for _, fine := range []string{"x\u0301", "Kraków", "", "\xcc"} { // there is no letter x with an accent
-		if got := apartIn([]byte(fine)); got != "" {
+		if got := decomposedWord([]byte(fine)); got != "" {
 			t.Errorf("%q: %q", fine, got)
 		}
 	}

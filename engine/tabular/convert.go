@@ -39,7 +39,7 @@ func Convert(c *Column, rows int, id uint32, t schema.Type, zone *calendar.Zone)
 		var e Evidence
 		e.use.As(t, "")
 		e.add(c, rows, nil, nil)
-		cv.form = e.findingIn(habits{delimiter: ','}).Form
+		cv.form = e.findingIn(fileConventions{delimiter: ','}).Form
 	}
 	switch t.Kind {
 	case schema.KindSet:

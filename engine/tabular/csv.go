@@ -24,38 +24,38 @@ const MaxLineBytes = 16 << 20
 // not data (otherlines.go) are skipped.
 type csvReader struct {
 	quoting
-	lines    lineBuffer
-	comma    byte
-	quote    byte
-	escaped  bool // a quote within a quoted field has a backslash before it, as MySQL writes it
-	comments bool // lines that begin with # are comments
-	say      Dialect
-	form     *Form // of every column
-	padded   bool  // the file writes blanks between separators and fields
-	dataTop  bool  // the header looks like a row
-	header   []string
-	names    *rowtext.Names // of a line of the file; nil until the rows begin
-	wanted   *wanted
-	listed   []string // names of columns as the statement writes them
-	nameless []bool   // columns that are skipped; nil: none
-	unnamed  int      // the first of them that has no name and had a value, from 1; 0: none
-	left     leftOut
-	joined   joinedLines
-	hidden   occurrences // rows that a workbook does not show
-	merged   occurrences // cells of a workbook
-	note     string      // of the file as a whole
+	lines       lineBuffer
+	comma       byte
+	quote       byte
+	escaped     bool // a quote within a quoted field has a backslash before it, as MySQL writes it
+	comments    bool // lines that begin with # are comments
+	dialect     Dialect
+	form        *Form // of every column
+	padded      bool  // the file writes blanks between separators and fields
+	headerIsRow bool  // the header looks like a row
+	header      []string
+	names       *rowtext.Names // of a line of the file; nil until the rows begin
+	wanted      *wanted
+	listed      []string // names of columns as the statement writes them
+	nameless    []bool   // columns that are skipped; nil: none
+	unnamed     int      // the first of them that has no name and had a value, from 1; 0: none
+	left        leftOut
+	joined      joinedLines
+	hidden      occurrences // rows that a workbook does not show
+	merged      occurrences // cells of a workbook
+	note        string      // of the file as a whole
 
 	fields []field
 	spare  []byte    // unescaped quoted fields of the row
 	open   bool      // the data ended within a quoted field
 	ahead  []heldRow // to be read before the next record
 
-	places       []extent // of a run of plain rows
-	doubled      []bool   // by column: some field of the run has doubled quotes
-	quotedMarker []bool   // by column: some field of the run is NULL or its like in quotes
-	ids          []string // Options.IDs
-	careful      bool     // no rows are read as plain ones
-	carefulTo    int64    // nor those before this line
+	places        []extent // of a run of plain rows
+	doubled       []bool   // by column: some field of the run has doubled quotes
+	quotedMarker  []bool   // by column: some field of the run is NULL or its like in quotes
+	ids           []string // Options.IDs
+	slowPathOnly  bool     // no rows are read as plain ones
+	slowPathUntil int64    // nor those before this line
 
 	record func() (csvRow, error) // reads the next row into fields: scan, or what a workbook has
 }
@@ -73,9 +73,9 @@ func newCSV(r *bufio.Reader, opt Options) (source, error) {
 	l := layoutOf(r, opt.Dialect, opt.named)
 	head, _ := r.Peek(layoutBytes)
 	c := &csvReader{
-		lines: lineBuffer{r: r, line: int64(l.lines) + 1}, comma: l.comma, quote: l.quote, escaped: l.escaped, comments: l.commented, say: opt.Dialect, form: opt.Dialect.form(),
-		quoting: newQuoting(head, l, opt), padded: l.padded, dataTop: l.dataTop, ids: opt.IDs, wanted: opt.wanted(), listed: opt.listed(),
-		careful: l.comma >= utf8.RuneSelf || strings.IndexByte(" \r'=", l.comma) >= 0, // these have a meaning of their own beside a field
+		lines: lineBuffer{r: r, line: int64(l.lines) + 1}, comma: l.comma, quote: l.quote, escaped: l.escaped, comments: l.commented, dialect: opt.Dialect, form: opt.Dialect.form(),
+		quoting: newQuoting(head, l, opt), padded: l.padded, headerIsRow: l.headerIsRow, ids: opt.IDs, wanted: opt.wanted(), listed: opt.listed(),
+		slowPathOnly: l.comma >= utf8.RuneSelf || strings.IndexByte(" \r'=", l.comma) >= 0, // these have a meaning of their own beside a field
 	}
 	_, _ = r.Discard(l.above)
 	c.record = c.scan
@@ -205,13 +205,13 @@ func (c *csvReader) add(b *Batch, row csvRow) {
 	at := 0
 	for i, f := range c.fields {
 		if c.nameless != nil && c.nameless[i] {
-			c.passOver(i, f.text)
+			c.noteSkipped(i, f.text)
 			continue
 		}
 		col := &b.Columns[at]
 		at++
 		switch {
-		case c.say.Nulls != nil && c.say.isNull(f.text), len(f.text) == 0 && !f.quoted:
+		case c.dialect.Nulls != nil && c.dialect.isNull(f.text), len(f.text) == 0 && !f.quoted:
 			col.null(b.Rows)
 		case len(f.text) > 0:
 			col.text(b.Rows, f.text)
@@ -236,8 +236,8 @@ func (c *csvReader) add(b *Batch, row csvRow) {
 	b.addRow(row.line)
 }
 
-// passOver notes a value of a column that is left out.
-func (c *csvReader) passOver(column int, text []byte) {
+// noteSkipped notes a value of a column that is left out.
+func (c *csvReader) noteSkipped(column int, text []byte) {
 	if (c.unnamed == 0 || column+1 < c.unnamed) && c.header[column] == "" && len(bytes.TrimSpace(text)) > 0 {
 		c.unnamed = column + 1
 	}
@@ -349,7 +349,7 @@ func (c *csvReader) skipLong() (csvRow, error) {
 
 // parseAny is parse with detection of backslash escapes. Once a record parses only with them, they apply to all later records.
 func (c *csvReader) parseAny(data []byte, eof bool) (row csvRow, n int, ok bool) {
-	if c.say.Multiline == MultilineNever {
+	if c.dialect.Multiline == MultilineNever {
 		n, ok = c.parseLine(data, eof)
 		return row, n, ok
 	}

@@ -26,7 +26,7 @@ type extent struct{ from, to uint32 }
 
 // addPlain adds the plain rows at the beginning of the buffer and says whether there were any.
 func (c *csvReader) addPlain(b *Batch) bool {
-	if c.careful || c.padded || c.escaped || len(c.ahead) > 0 || c.lines.line < c.carefulTo || c.joined.rejectTo > 0 {
+	if c.slowPathOnly || c.padded || c.escaped || len(c.ahead) > 0 || c.lines.line < c.slowPathUntil || c.joined.rejectTo > 0 {
 		return false
 	}
 	// So much is searched that all that is copied at once lies in the buffer, and no field is too long.
@@ -41,7 +41,7 @@ func (c *csvReader) addPlain(b *Batch) bool {
 		return false
 	}
 	if !utf8.Valid(data[:n]) { // the separators are ASCII, so the fields are UTF-8 if all of it is
-		c.carefulTo = c.lines.line + int64(rows)
+		c.slowPathUntil = c.lines.line + int64(rows)
 		return false
 	}
 	at := 0
@@ -49,11 +49,11 @@ func (c *csvReader) addPlain(b *Batch) bool {
 		places := c.places[i : rows*width]
 		if c.nameless != nil && c.nameless[i] {
 			for k := 0; k < len(places); k += width {
-				c.passOver(i, data[places[k].from:places[k].to])
+				c.noteSkipped(i, data[places[k].from:places[k].to])
 			}
 			continue
 		}
-		if c.say.Nulls != nil {
+		if c.dialect.Nulls != nil {
 			c.dropNulls(data, places)
 		}
 		b.Columns[at].addPlaces(b.Rows, data, places, width)
@@ -76,7 +76,7 @@ func (c *csvReader) addPlain(b *Batch) bool {
 // dropNulls empties the fields of a column that were said to stand for null.
 func (c *csvReader) dropNulls(data []byte, places []extent) {
 	for k := 0; k < len(places); k += len(c.header) {
-		if p := &places[k]; c.say.isNull(data[p.from:p.to]) {
+		if p := &places[k]; c.dialect.isNull(data[p.from:p.to]) {
 			p.to = p.from
 		}
 	}
@@ -98,7 +98,7 @@ func (c *csvReader) split(data []byte, most int) (rows, n int) {
 	c.places = slices.Grow(c.places[:0], most*width)[:most*width]
 	c.doubled = append(c.doubled[:0], make([]bool, width)...)
 	c.quotedMarker = append(c.quotedMarker[:0], make([]bool, width)...)
-	signs := signsOf{ones * uint64(comma), ones * uint64(c.quote)}
+	signs := structuralBytes{ones * uint64(comma), ones * uint64(c.quote)}
 	base, found := -scanBytes, uint64(0) // the bits of found are the signs in data[base:] that were not looked at
 	for ; rows < most; rows++ {
 		row, from := c.places[rows*width:][:width], n
@@ -156,7 +156,7 @@ func (c *csvReader) split(data []byte, most int) (rows, n int) {
 
 // mayDouble says whether the next field may keep doubled quotes for now, because nothing compares its text before undouble.
 func (c *csvReader) mayDouble(before []extent) bool {
-	return len(before) > 0 && before[0].to > before[0].from && c.say.Nulls == nil
+	return len(before) > 0 && before[0].to > before[0].from && c.dialect.Nulls == nil
 }
 
 // plainlyQuoted says whether the quotes around a text tell nothing new of it or of the file.
@@ -184,11 +184,11 @@ const (
 	lows = 0x7f7f7f7f7f7f7f7f
 )
 
-// signsOf has the separator and the quote, each in all bytes of a word. With the line feed they are the signs, which are ASCII.
-type signsOf struct{ comma, quote uint64 }
+// structuralBytes has the separator and the quote, each in all bytes of a word. With the line feed they are the signs, which are ASCII.
+type structuralBytes struct{ comma, quote uint64 }
 
 // in returns a bit for each byte that is a sign.
-func (s signsOf) in(text *[scanBytes]byte) (found uint64) {
+func (s structuralBytes) in(text *[scanBytes]byte) (found uint64) {
 	for i := 0; i < scanBytes; i += 8 {
 		word := binary.LittleEndian.Uint64(text[i:])
 		low := word & lows

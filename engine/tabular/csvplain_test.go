@@ -10,14 +10,14 @@ import (
 	"github.com/musterdb/muster/storage/testseed"
 )
 
-// batchesOf returns all that a reader gives of a CSV. careful turns the reading of plain rows off.
-func batchesOf(file []byte, opt Options, careful bool) (out []string) {
+// batchesOf returns all that a reader gives of a CSV. slowPathOnly turns the reading of plain rows off.
+func batchesOf(file []byte, opt Options, slowPathOnly bool) (out []string) {
 	r, err := NewReader(bytes.NewReader(file), opt)
 	if err != nil {
 		return []string{err.Error()}
 	}
 	c := r.src.(*csvReader)
-	c.careful = c.careful || careful
+	c.slowPathOnly = c.slowPathOnly || slowPathOnly
 	for {
 		b, err := r.Next()
 		if err != nil {
@@ -94,7 +94,7 @@ func BenchmarkCSV(b *testing.B) {
 					if err != nil {
 						b.Fatal(err)
 					}
-					for r.src.(*csvReader).careful = way == "careful"; err == nil; {
+					for r.src.(*csvReader).slowPathOnly = way == "careful"; err == nil; {
 						_, err = r.Next()
 					}
 				}

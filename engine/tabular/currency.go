@@ -24,16 +24,16 @@ func sameCurrency(a, b string) bool {
 }
 
 // currencies are the different currencies of a column, each as it is first written and with that line.
-type currencies []cell1
+type currencies []exampleCell
 
 func (c currencies) has(currency string) bool {
-	return slices.ContainsFunc(c, func(seen cell1) bool { return sameCurrency(seen.text, currency) })
+	return slices.ContainsFunc(c, func(seen exampleCell) bool { return sameCurrency(seen.text, currency) })
 }
 
 // add observes the unit of a number, which may be none or a percent sign.
 func (c *currencies) add(unit string, line int64) {
 	if unit != "" && unit != "%" && len(*c) < schema.MaxCurrencies && !c.has(unit) {
-		*c = append(*c, cell1{line, strings.Clone(unit)})
+		*c = append(*c, exampleCell{line, strings.Clone(unit)})
 	}
 }
 

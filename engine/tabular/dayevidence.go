@@ -11,20 +11,20 @@ import (
 type dayEvidence struct {
 	named  bool           // the column is called like one of days or times
 	orders calendar.Order // each of which is the only one of day first and month first by which some cell is a date
-	open   cell1          // the first date that is another day by the other order
+	open   exampleCell    // the first date that is another day by the other order
 	joint  byte           // between the numbers of dates whose year is not first
 	clock  bool           // some date has a time of day
 
-	counted bool  // some cell is digits alone, which no option makes a date: 20260719, or seconds since 1970
-	vague   cell1 // the first date whose year has two digits, and that is no date for certain
+	counted bool        // some cell is digits alone, which no option makes a date: 20260719, or seconds since 1970
+	vague   exampleCell // the first date whose year has two digits, and that is no date for certain
 
-	shortYears bool  // some year has two digits
-	future     int64 // such dates that lie ahead
-	ahead      cell1 // the first of them
+	shortYears bool        // some year has two digits
+	future     int64       // such dates that lie ahead
+	ahead      exampleCell // the first of them
 
-	serial   cell1 // the first number that may be a spreadsheet's day
-	noSerial bool  // some cell is no such number
-	others   bool  // some cell is neither such a number nor a date
+	serial   exampleCell // the first number that may be a spreadsheet's day
+	noSerial bool        // some cell is no such number
+	others   bool        // some cell is neither such a number nor a date
 }
 
 // earliestCount is the first instant that a number in a new column is taken for by the option dates, in ms: smaller numbers

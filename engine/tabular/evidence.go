@@ -22,12 +22,12 @@ type Evidence struct {
 	begun  bool
 	inPath bool // its spelling says nothing of that of the files
 
-	all    family // that every cell so far is of, null words aside
-	seen   int64  // cells that hold a value
-	line   int64  // of the cell that is being read
-	odd    cell1  // the first cell that left no family, if others came before it
-	passed bool   // over a value in a row that is rejected
-	quoted bool   // JSON has a cell as a string, which makes no type but a date
+	all    family      // that every cell so far is of, null words aside
+	seen   int64       // cells that hold a value
+	line   int64       // of the cell that is being read
+	odd    exampleCell // the first cell that left no family, if others came before it
+	passed bool        // over a value in a row that is rejected
+	quoted bool        // JSON has a cell as a string, which makes no type but a date
 
 	nulls   []string // null words that occur, sorted
 	arrays  bool     // JSON has an array with values
@@ -39,20 +39,20 @@ type Evidence struct {
 
 	numbers numberEvidence
 	days    dayEvidence
-	truth   truthEvidence
+	truth   boolEvidence
 	sets    setEvidence
 }
 
-// cell1 is one cell, kept for a message.
-type cell1 struct {
+// exampleCell is one cell, kept for a message.
+type exampleCell struct {
 	line int64
 	text string
 }
 
 // keep copies a cell for a message, as far as a line of it goes, unless one is kept already.
-func (c *cell1) keep(text string, line int64) {
+func (c *exampleCell) keep(text string, line int64) {
 	if c.text == "" {
-		*c = cell1{line, strings.ToValidUTF8(strings.Clone(text[:min(len(text), 60)]), "")}
+		*c = exampleCell{line, strings.ToValidUTF8(strings.Clone(text[:min(len(text), 60)]), "")}
 	}
 }
 
@@ -60,7 +60,7 @@ func (c *cell1) keep(text string, line int64) {
 type family uint8
 
 const (
-	asTruth family = 1 << iota
+	asBool family = 1 << iota
 	asNumber
 	asDate
 	asSet
@@ -71,7 +71,7 @@ const (
 func familyOf(t schema.Type) family {
 	switch t.Kind {
 	case schema.KindBool:
-		return asTruth
+		return asBool
 	case schema.KindInt, schema.KindDecimal, schema.KindFloat:
 		return asNumber
 	case schema.KindDate, schema.KindTimestamp:
@@ -205,7 +205,7 @@ func (e *Evidence) cell(text string, kind CellKind) family {
 func (e *Evidence) families(text string, kind CellKind, wanted family) (is family) {
 	switch kind {
 	case CellBool:
-		wanted &= asTruth
+		wanted &= asBool
 	case CellNumber:
 		wanted &^= asSet
 	case CellSet:
@@ -219,8 +219,8 @@ func (e *Evidence) families(text string, kind CellKind, wanted family) (is famil
 	if wanted&asDate != 0 && e.days.cell(e, text) {
 		is |= asDate
 	}
-	if wanted&asTruth != 0 && e.truth.cell(text) {
-		is |= asTruth
+	if wanted&asBool != 0 && e.truth.cell(text) {
+		is |= asBool
 	}
 	if wanted&asSet != 0 && e.sets.cell(text, e.watched()&asSet != 0, e.use.Declared, e.line) {
 		is |= asSet
@@ -246,20 +246,20 @@ func (e *Evidence) noteNull(word string) {
 	}
 }
 
-// truthEvidence tells by which words a column says true and false.
-type truthEvidence struct {
-	seen  uint16       // a bit for each word of truthWords
+// boolEvidence tells by which words a column says true and false.
+type boolEvidence struct {
+	seen  uint16       // a bit for each word of boolWords
 	words schema.Words // of several spellings of a word, the first in the order of bytes
 }
 
-// truthWords are pairs for true and false. Digits are read as such, but make no BOOL.
-var truthWords = [...]string{"true", "false", "yes", "no", "y", "n", "on", "off", "t", "f", "1", "0"}
+// boolWords are pairs for true and false. Digits are read as such, but make no BOOL.
+var boolWords = [...]string{"true", "false", "yes", "no", "y", "n", "on", "off", "t", "f", "1", "0"}
 
-func (t *truthEvidence) cell(text string) bool {
+func (t *boolEvidence) cell(text string) bool {
 	if len(text) > len("false") {
 		return false
 	}
-	for i, word := range truthWords {
+	for i, word := range boolWords {
 		if len(word) != len(text) || !strings.EqualFold(word, text) {
 			continue
 		}
@@ -277,11 +277,11 @@ func (t *truthEvidence) cell(text string) bool {
 }
 
 // plain says whether the cells are true and false themselves.
-func (t *truthEvidence) plain() bool { return t.seen&^3 == 0 }
+func (t *boolEvidence) plain() bool { return t.seen&^3 == 0 }
 
 // paired says whether the cells are both words of one other pair: a column of "yes" alone may get a third answer tomorrow.
-func (t *truthEvidence) paired() bool {
-	for pair := 2; truthWords[pair] != "1"; pair += 2 {
+func (t *boolEvidence) paired() bool {
+	for pair := 2; boolWords[pair] != "1"; pair += 2 {
 		if t.seen == 3<<pair {
 			return true
 		}

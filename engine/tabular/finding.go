@@ -28,7 +28,7 @@ type Finding struct {
 	serial            *Doubt
 	daysOrNumbers     bool   // date asks whether the numbers in a column of dates are days
 	guessed           bool   // Form.Mark is what programs mean, which no cell shows
-	leans             family // some cell has its value by the form alone
+	reliesOnForm      family // some cell has its value by the form alone
 }
 
 // Doubt is a question to the person who loads a file: a column whose cells can be read in two ways.
@@ -45,7 +45,7 @@ func (d *Doubt) Error() string {
 	return fmt.Sprintf("column %s, line %d: %q %s", d.Column, d.Line, d.Value, d.Says)
 }
 
-func (e *Evidence) doubt(at cell1, says, write string) *Doubt {
+func (e *Evidence) doubt(at exampleCell, says, write string) *Doubt {
 	return &Doubt{Column: e.name, Line: at.line, Value: at.text, Says: says, Write: write}
 }
 
@@ -62,17 +62,17 @@ func (f *Finding) Doubt(t schema.Type) *Doubt {
 	return nil
 }
 
-// habits are the forms that the columns of a file show.
-type habits struct {
+// fileConventions are the forms that the columns of a file show.
+type fileConventions struct {
 	marks     scalar.Mark
 	orders    calendar.Order
 	delimiter byte // between its fields
 }
 
 // Finding returns what the cells so far show.
-func (e *Evidence) Finding() Finding { return e.findingIn(habits{}) }
+func (e *Evidence) Finding() Finding { return e.findingIn(fileConventions{}) }
 
-func (e *Evidence) findingIn(file habits) Finding {
+func (e *Evidence) findingIn(file fileConventions) Finding {
 	form := e.form
 	form.decided = true
 	form.inferred = e.use.Inferred
@@ -112,7 +112,7 @@ const (
 	fromNowhere
 )
 
-func (f *Finding) decideMark(file habits) {
+func (f *Finding) decideMark(file fileConventions) {
 	e, n := f.evidence, &f.evidence.numbers
 	own := n.marks
 	if e.form.Canonical && own != scalar.Comma && n.opened == scalar.Point {
@@ -136,12 +136,12 @@ func (f *Finding) decideMark(file habits) {
 	case from == fromBefore:
 		f.note("%q was read with decimal = '%s', as earlier rows were", n.open.text, e.use.Known.Marks)
 	}
-	f.leans |= asNumber
+	f.reliesOnForm |= asNumber
 }
 
 // markOfSource chooses the decimal mark when neither the column nor its file shows one. The remembered mark may come from
 // another source, so it is ignored if it gives the less likely reading.
-func (f *Finding) markOfSource(known scalar.Mark, file habits) (mark scalar.Mark, from int) {
+func (f *Finding) markOfSource(known scalar.Mark, file fileConventions) (mark scalar.Mark, from int) {
 	e := f.evidence
 	byProgram := file.delimiter == ',' || e.json || e.typed.Kind == schema.KindText
 	switch decimals := e.numbers.opened == known; {
@@ -154,7 +154,7 @@ func (f *Finding) markOfSource(known scalar.Mark, file habits) (mark scalar.Mark
 	return known, fromBefore
 }
 
-func (f *Finding) decideOrder(file habits) {
+func (f *Finding) decideOrder(file fileConventions) {
 	e, d := f.evidence, &f.evidence.days
 	order, from := one(e.form.Order, d.orders, file.orders, ordersOf(e.use.Known.OrdersOf(d.joint)))
 	if from <= fromCells || d.open.text != "" {
@@ -170,7 +170,7 @@ func (f *Finding) decideOrder(file habits) {
 	case from == fromBefore:
 		f.note("%q was read with dates = '%s', as earlier rows were", d.open.text, d.pattern(order, "YYYY"))
 	}
-	f.leans |= asDate
+	f.reliesOnForm |= asDate
 }
 
 // decideSerial asks about numbers that may be a spreadsheet's days before they make a TEXT of an inferred DATE or TIMESTAMP.
@@ -199,7 +199,7 @@ func (f *Finding) decideSeparator() {
 	if f.Form.Sets == 0 {
 		f.set = e.sets.doubt(e)
 	} else {
-		f.leans |= asSet
+		f.reliesOnForm |= asSet
 	}
 }
 
@@ -249,9 +249,9 @@ func (f *Finding) infer() (t schema.Type, reason string) {
 		return f.inferDates()
 	case e.all&asNumber != 0:
 		return f.inferNumbers()
-	case e.all&asTruth != 0 && (e.truth.plain() || e.truth.paired()):
+	case e.all&asBool != 0 && (e.truth.plain() || e.truth.paired()):
 		return schema.Type{Kind: schema.KindBool}, ""
-	case e.all&asTruth != 0 && bits.OnesCount16(e.truth.seen) > 1:
+	case e.all&asBool != 0 && bits.OnesCount16(e.truth.seen) > 1:
 		return textType, "its words for true and false are not one pair"
 	case e.all&asSet != 0 && (e.sets.json || e.sets.several || hasWord(e.name, setWords)):
 		return schema.Type{Kind: schema.KindSet}, ""
@@ -359,7 +359,7 @@ func (f *Finding) Shown(t schema.Type) (shown schema.Form) {
 		} else if by != 0 {
 			shown.Separators = string(by)
 		}
-	case asTruth:
+	case asBool:
 		if e.truth.paired() {
 			shown.Words = e.truth.words
 		}
@@ -392,14 +392,14 @@ func keyOf[K comparable](m map[K]string, value string) (none K) {
 
 // Contradicts returns a Doubt if later rows show that an earlier finding misread some cells, and otherwise nil.
 func (f *Finding) Contradicts(before *Finding) *Doubt {
-	e, leans := f.evidence, before.leans&f.evidence.use.reads
+	e, reliesOnForm := f.evidence, before.reliesOnForm&f.evidence.use.reads
 	const says = " than the rows behind it show"
 	switch {
-	case leans&asNumber != 0 && f.Form.Mark != before.Form.Mark:
+	case reliesOnForm&asNumber != 0 && f.Form.Mark != before.Form.Mark:
 		return e.doubt(e.numbers.open, "was read with another decimal mark"+says, "decimal = '.' or decimal = ','")
-	case leans&asDate != 0 && f.Form.Order != before.Form.Order:
+	case reliesOnForm&asDate != 0 && f.Form.Order != before.Form.Order:
 		return e.doubt(e.days.open, "was read with another order of day and month"+says, "dates = 'DD/MM/YYYY' or dates = 'MM/DD/YYYY'")
-	case leans&asSet != 0 && f.Form.Sets != before.Form.Sets:
+	case reliesOnForm&asSet != 0 && f.Form.Sets != before.Form.Sets:
 		return e.sets.doubt(e)
 	}
 	return nil

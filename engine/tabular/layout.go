@@ -15,7 +15,7 @@ type layout struct {
 	padded       bool // blanks stand between separators and names, and so around every field
 	escaped      bool // quotes within quoted fields have a backslash before them
 	commented    bool // some lines are comments, which begin with #
-	dataTop      bool // what should be the header looks like a row
+	headerIsRow  bool // what should be the header looks like a row
 }
 
 const (
@@ -24,9 +24,9 @@ const (
 )
 
 // layoutOf looks at the beginning of a CSV. named is the separator that the file's name stands for, or 0.
-func layoutOf(r *bufio.Reader, say Dialect, named byte) layout {
+func layoutOf(r *bufio.Reader, dialect Dialect, named byte) layout {
 	head, err := r.Peek(layoutBytes)
-	l := layout{comma: say.Delimiter}
+	l := layout{comma: dialect.Delimiter}
 	if line, _, found := bytes.Cut(head, []byte{'\n'}); found {
 		if text := cutReturn(line); len(text) == 5 && bytes.HasPrefix(text, []byte("sep=")) { // with which Excel is told
 			l.above, l.lines = len(line)+1, 1
@@ -39,15 +39,15 @@ func layoutOf(r *bufio.Reader, say Dialect, named byte) layout {
 	l.commented = widthOf(rows) > 1 && slices.ContainsFunc(rows, isComment)
 	l.escaped = len(rows) > 0 && rows[len(rows)-1].escaped
 	i := belowNotes(rows, widthOf(rows))
-	if say.Header == HeaderFirst {
+	if dialect.Header == HeaderFirst {
 		i = headerOf(rows)
 	}
 	if i > 0 {
 		l.above, l.lines = l.above+rows[i].at, l.lines+rows[i].line
 	}
 	rows = withoutComments(rows[i:])
-	if say.Header == HeaderFirst {
-		l.dataTop = looksLikeRow(rows)
+	if dialect.Header == HeaderFirst {
+		l.headerIsRow = looksLikeRow(rows)
 	}
 	l.padded = padded(rows)
 	return l

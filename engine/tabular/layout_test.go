@@ -107,7 +107,7 @@ func TestFilesWithoutHeader(t *testing.T) {
 		"id\nc1\nc2\n": false, "email\na@x.com\n": false, "id,age\nc1,31\n": false, "line 1,line 2\nParis,Rue 1\n": false,
 		"a\nb\n": false, "": false,
 	} {
-		if got := layoutOf(bufio.NewReader(strings.NewReader(in)), Dialect{}, 0).dataTop; got != want {
+		if got := layoutOf(bufio.NewReader(strings.NewReader(in)), Dialect{}, 0).headerIsRow; got != want {
 			t.Errorf("%q looks like a row: %v", in, got)
 		}
 	}

@@ -10,16 +10,16 @@ import (
 
 // misfits are the first cells of a column that a stored type would not hold. An answer names one when that type widens.
 type misfits struct {
-	noted              family // the families that have their cell
-	truth, number, day cell1  // that is not of the family
-	array              cell1  // of JSON, with values
-	typed              cell1  // the first value of a column that has a type
+	noted              family      // the families that have their cell
+	truth, number, day exampleCell // that is not of the family
+	array              exampleCell // of JSON, with values
+	typed              exampleCell // the first value of a column that has a type
 }
 
 // note keeps a cell for those of some families that have none yet.
 func (m *misfits) note(families family, text string, line int64) {
 	m.noted |= families
-	for _, of := range []family{asTruth, asNumber, asDate} {
+	for _, of := range []family{asBool, asNumber, asDate} {
 		if families&of != 0 {
 			at, _ := m.of(of)
 			at.keep(text, line)
@@ -28,9 +28,9 @@ func (m *misfits) note(families family, text string, line int64) {
 }
 
 // of returns the first cell that is not of a family, and the words for that.
-func (m *misfits) of(f family) (at *cell1, says string) {
+func (m *misfits) of(f family) (at *exampleCell, says string) {
 	switch f {
-	case asTruth:
+	case asBool:
 		return &m.truth, "is not true or false"
 	case asNumber:
 		return &m.number, "is no number"
@@ -56,7 +56,7 @@ func lineOf(lines []int64, row int) int64 {
 }
 
 // cited returns a cell with its line and what is said of it; nothing if no cell was kept.
-func (c cell1) cited(says string) string {
+func (c exampleCell) cited(says string) string {
 	if c.text == "" {
 		return ""
 	}

@@ -18,8 +18,8 @@ const (
 	MultilineNever                   // each line is a row, and a quote that it does not close belongs to the text
 )
 
-// leastWeight is the threshold of weight × columns from which a cell's lines resemble rows too much to be a coincidence.
-const leastWeight = 3
+// minRowWeight is the threshold of weight × columns from which a cell's lines resemble rows too much to be a coincidence.
+const minRowWeight = 3
 
 // joinedLines is what a csvReader remembers of records that have several lines.
 type joinedLines struct {
@@ -76,9 +76,9 @@ func (c *csvReader) checkJoined(row *csvRow, record []byte) (n int, err error) {
 	if width == 0 { // the record is the header
 		width = len(c.fields)
 	}
-	misshapen := len(c.fields) < width || leadOf(c.fields[width:]) >= 0
+	misshapen := len(c.fields) < width || firstNonEmpty(c.fields[width:]) >= 0
 	quotesEveryValue := width == 1 && c.needless
-	if row.bad == "" && !misshapen && (c.say.Multiline == MultilineAlways || quotesEveryValue) {
+	if row.bad == "" && !misshapen && (c.dialect.Multiline == MultilineAlways || quotesEveryValue) {
 		return len(record), nil
 	}
 	last := row.line + int64(bytes.Count(record[:len(record)-1], []byte{'\n'}))
@@ -97,7 +97,7 @@ func (c *csvReader) checkJoined(row *csvRow, record []byte) (n int, err error) {
 		row.bad = fmt.Sprintf("in lines %d to %d, %s", row.line, last, row.bad)
 	case misshapen && lines.rows > 0:
 		row.bad = fmt.Sprintf("quotes join lines %d to %d into a row of %d field%s, the header has %d", row.line, last, len(c.fields), plural(len(c.fields)), width)
-	case mayBeRows && (lines.weight*width >= leastWeight || width > 1 && c.header == nil):
+	case mayBeRows && (lines.weight*width >= minRowWeight || width > 1 && c.header == nil):
 		// The record is valid, so its lines are never loaded as rows unless the statement says so: anybody may have typed them.
 		row.bad = fmt.Sprintf("quotes join lines %d to %d, which look like rows; say multiline = false if they are, or multiline = true if they are one row", row.line, last)
 	default:

@@ -231,7 +231,7 @@ func (r *jsonReader) value(b *Batch) error {
 			return err
 		}
 		if err == nil && next == ']' {
-			return r.malformed(idleComma)
+			return r.malformed(trailingComma)
 		}
 	}
 	long, err := r.parse(b)
@@ -307,7 +307,7 @@ func (r *jsonReader) skip(b *Batch, reason string) error {
 				return nil
 			}
 		}
-		_, _ = b.dirt.Write(r.lines.take(len(data)))
+		_, _ = b.rejectedHash.Write(r.lines.take(len(data)))
 		if r.lines.eof {
 			if r.form == jsonValues && depth == 0 && !quoted {
 				r.rows++

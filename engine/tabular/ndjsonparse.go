@@ -345,15 +345,15 @@ func (p *jsonParser) foreign() (kind CellKind, text []byte, null bool, err error
 	case '\'':
 		return 0, nil, false, p.errorf("%s", singleQuotes)
 	case '}', ']':
-		return 0, nil, false, p.errorf("%s", idleComma)
+		return 0, nil, false, p.errorf("%s", trailingComma)
 	}
 	return 0, nil, false, p.errorf("%q begins no value", rest[0])
 }
 
 // What is often wrong with JSON that was written by hand or by a program's own means.
 const (
-	singleQuotes = "single quotes, where JSON has double ones,"
-	idleComma    = "a comma with nothing behind it"
+	singleQuotes  = "single quotes, where JSON has double ones,"
+	trailingComma = "a comma with nothing behind it"
 )
 
 // noKey is the error of an object that goes on without a text.
@@ -362,7 +362,7 @@ func (p *jsonParser) noKey() error {
 	case c == '\'':
 		return p.errorf("%s", singleQuotes)
 	case c == '}' || c == ']':
-		return p.errorf("%s", idleComma)
+		return p.errorf("%s", trailingComma)
 	case 'a' <= c|0x20 && c|0x20 <= 'z' || c == '_':
 		return p.errorf("a key without quotes")
 	}

@@ -24,7 +24,7 @@ const (
 // numberEvidence infers the notation of a column's numbers, and the type that holds them.
 type numberEvidence struct {
 	marks  scalar.Mark // each of which is the only one by which some cell is a number
-	open   cell1       // the first number that has another value by the other mark
+	open   exampleCell // the first number that has another value by the other mark
 	opened scalar.Mark // the characters in such numbers
 
 	digits    int    // in front of the mark
@@ -38,7 +38,7 @@ type numberEvidence struct {
 	negative, short bool // some number is; short ones have fewer digits than a telephone number
 
 	// The first cells whose spelling may say more than their value.
-	zeros, long, phone, plus, exponent, firstUnit, otherUnit, twin cell1
+	zeros, long, phone, plus, exponent, firstUnit, otherUnit, twin exampleCell
 
 	tenths *[2][maxVersion * 10 / 64]uint64 // numbers that were written like 1.1 and like 1.10, a bit for each
 }
@@ -282,9 +282,9 @@ func (n *numberEvidence) typeBy(f *Form) schema.Type {
 
 // numberLoss is what the cells of a column would lose as numbers. The zero numberLoss is nothing.
 type numberLoss struct {
-	at   cell1  // the first cell that shows it
-	says string // of that cell
-	kind string // of the column as a whole; empty if only the cell can tell it
+	at   exampleCell // the first cell that shows it
+	says string      // of that cell
+	kind string      // of the column as a whole; empty if only the cell can tell it
 }
 
 // loss says what the cells would lose as numbers. Whole says that no number with decimals is among them, nor stored beside

@@ -371,13 +371,13 @@ func (r *Reader) Columns() []string {
 // has no header: a hint for people, not a certainty.
 func (r *Reader) HeaderIsRow() bool {
 	c, ok := r.src.(*csvReader)
-	return ok && c.dataTop
+	return ok && c.headerIsRow
 }
 
 // OnlyHeader says whether the rows have ended, and nothing but the line that names the columns was there.
 func (r *Reader) OnlyHeader() bool {
 	c, ok := r.src.(*csvReader)
-	return ok && r.next == 1 && errors.Is(r.err, io.EOF) && c.say.Header == HeaderFirst
+	return ok && r.next == 1 && errors.Is(r.err, io.EOF) && c.dialect.Header == HeaderFirst
 }
 
 // Delimiter returns the byte between the fields of a CSV; 0 for other formats.

@@ -37,7 +37,7 @@ func (c *csvReader) row() (csvRow, error) {
 			continue
 		}
 		if (apart || row.apart) && !row.held && c.isAlone() {
-			if err := c.passFooter(row); err != nil {
+			if err := c.skipFooter(row); err != nil {
 				return row, err
 			}
 			continue
@@ -71,8 +71,8 @@ func (c *csvReader) hold(row csvRow) {
 	c.ahead = append(c.ahead, h)
 }
 
-// leadOf returns the first field that holds something, -1 if there is none.
-func leadOf(fields []field) int {
+// firstNonEmpty returns the first field that holds something, -1 if there is none.
+func firstNonEmpty(fields []field) int {
 	return slices.IndexFunc(fields, func(f field) bool { return len(f.text) > 0 })
 }
 
@@ -81,7 +81,7 @@ func (c *csvReader) blank() bool { return c.areNull(c.fields) }
 
 // areNull says whether no field holds a value, not even the empty text.
 func (c *csvReader) areNull(fields []field) bool {
-	return leadOf(fields) < 0 && !(slices.ContainsFunc(fields, func(f field) bool { return f.quoted }) && c.names != nil && c.emptyIsText())
+	return firstNonEmpty(fields) < 0 && !(slices.ContainsFunc(fields, func(f field) bool { return f.quoted }) && c.names != nil && c.emptyIsText())
 }
 
 // comment says whether the row is a line of blanks or one such as "# end of the export" in a file of several columns, or the end of a block
@@ -130,7 +130,7 @@ func (c *csvReader) misleads(lead []byte) bool {
 // isTotals says whether the row is a line of totals: a word for them, and nothing else but numbers. Read as a row it would be a contact
 // called Total.
 func (c *csvReader) isTotals(line int64) bool {
-	i := leadOf(c.fields)
+	i := firstNonEmpty(c.fields)
 	if last := len(c.fields) - 1; last == len(c.header) && i > 0 && rowtext.IsTotal(c.fields[last].text) {
 		c.left.totals.add(line) // Google Analytics names the line in a field of its own
 		return true
@@ -139,7 +139,7 @@ func (c *csvReader) isTotals(line int64) bool {
 		return false
 	}
 	for _, f := range c.fields[i+1:] {
-		if !c.say.isNull(f.text) && !rowtext.FitsTotals(f.text) {
+		if !c.dialect.isNull(f.text) && !rowtext.FitsTotals(f.text) {
 			return false
 		}
 	}
@@ -168,7 +168,7 @@ func (c *csvReader) hasID() bool {
 // isHeader says whether the row repeats the header. If the names are in another order it marks the row as bad, because the rows
 // below would be misread.
 func (c *csvReader) isHeader(row *csvRow) bool {
-	i := leadOf(c.fields)
+	i := firstNonEmpty(c.fields)
 	if c.names == nil || i < 0 || len(c.fields) < len(c.header) || !c.names.Has(c.fields[i].text) {
 		return false
 	}
@@ -198,15 +198,15 @@ func (c *csvReader) isHeader(row *csvRow) bool {
 
 // isAlone says whether only the first field of a row holds something, in a table of several columns.
 func (c *csvReader) isAlone() bool {
-	return (len(c.header) > 1 || c.needless) && leadOf(c.fields) == 0 && c.areNull(c.fields[1:])
+	return (len(c.header) > 1 || c.needless) && firstNonEmpty(c.fields) == 0 && c.areNull(c.fields[1:])
 }
 
-// mostFooter is the most lines of notes below a table.
-const mostFooter = 16
+// maxFooterLines is the most lines of notes below a table.
+const maxFooterLines = 16
 
-// passFooter reads ahead from a lone field below a blank line. If only such lines follow, up to the end or a repeated header,
+// skipFooter reads ahead from a lone field below a blank line. If only such lines follow, up to the end or a repeated header,
 // and they are prose, it skips them as a footer like that of Salesforce reports. Otherwise they are replayed as rows.
-func (c *csvReader) passFooter(row csvRow) error {
+func (c *csvReader) skipFooter(row csvRow) error {
 	var lines occurrences
 	prose, value := false, false
 	for ended := false; !ended; {
@@ -227,7 +227,7 @@ func (c *csvReader) passFooter(row csvRow) error {
 			return nil
 		}
 		c.hold(row)
-		if len(c.ahead) > mostFooter {
+		if len(c.ahead) > maxFooterLines {
 			return nil
 		}
 		var err error

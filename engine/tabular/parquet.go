@@ -137,7 +137,7 @@ func (r *parquetReader) add(b *Batch, n int) error {
 	r.left -= int64(n)
 	// An invalid cell was stored as null to keep the columns aligned. Its row can go only now that all are filled.
 	if len(bad) > 0 {
-		b.takeOut(b.Rows, n, bad)
+		b.removeRows(b.Rows, n, bad)
 	}
 	for from, i := b.Rows, 0; i < n; i++ {
 		r.row++

@@ -13,9 +13,9 @@ type deltas struct {
 	last []byte // the text at the end of the page before: some writers let the next page go on from it (PARQUET-246)
 }
 
-// undelta re-encodes a delta-encoded page as PLAIN: integers of 4 or 8 bytes, or byte arrays of width bytes, length-prefixed if
+// toPlain re-encodes a delta-encoded page as PLAIN: integers of 4 or 8 bytes, or byte arrays of width bytes, length-prefixed if
 // width is 0. It allows at most n values and limit bytes. The library's own decoders trust every length that they read.
-func (d *deltas) undelta(encoding parquet.Encoding, b []byte, width int, n, limit int64) ([]byte, error) {
+func (d *deltas) toPlain(encoding parquet.Encoding, b []byte, width int, n, limit int64) ([]byte, error) {
 	first, rest, err := readDeltas(b, n, limit)
 	if err != nil {
 		return nil, err

@@ -244,9 +244,9 @@ func (p *pages) values(h guard.Page, b []byte) (encoding parquet.Encoding, value
 	switch encoding {
 	case parquet.Encodings.Plain:
 	case byteStreamSplit:
-		return parquet.Encodings.Plain, b, unsplit(b, width(p.leaf))
+		return parquet.Encodings.Plain, b, decodeStreamSplit(b, width(p.leaf))
 	case parquet.Encodings.DeltaBinaryPacked, parquet.Encodings.DeltaByteArray, parquet.Encodings.DeltaLengthByteArray:
-		b, err = p.deltas.undelta(encoding, b, width(p.leaf), h.Values, p.limit)
+		b, err = p.deltas.toPlain(encoding, b, width(p.leaf), h.Values, p.limit)
 		return parquet.Encodings.Plain, b, err
 	case parquet.Encodings.PlainDict, parquet.Encodings.RLEDict:
 		if required && (len(b) == 0 || b[0] > 32 || !(&runs{b: b[1:], width: uint(b[0])}).covers(int(h.Values))) {
@@ -285,9 +285,9 @@ func width(leaf *pq.Column) int {
 	return 0
 }
 
-// unsplit decodes BYTE_STREAM_SPLIT in place. That encoding stores the first bytes of all values, then the second bytes, and so
+// decodeStreamSplit decodes BYTE_STREAM_SPLIT in place. That encoding stores the first bytes of all values, then the second bytes, and so
 // on.
-func unsplit(b []byte, width int) error {
+func decodeStreamSplit(b []byte, width int) error {
 	if width <= 0 || len(b)%width != 0 {
 		return guard.ErrParquet
 	}

@@ -13,7 +13,7 @@ type Partition struct {
 
 // AddPartition adds a column before the first batch is read, and says whether it is new. A file's own column takes precedence.
 func (c *Chain) AddPartition(p Partition) (isNew bool) {
-	i := slices.IndexFunc(c.heads, func(head Column) bool { return head.inFiles && lettersOf(head.Name) == lettersOf(p.Name) })
+	i := slices.IndexFunc(c.heads, func(head Column) bool { return head.inFiles && normalisedName(head.Name) == normalisedName(p.Name) })
 	if i >= 0 && (c.heads[i].Name != p.Name || !c.heads[i].Untyped && c.heads[i].Type != textType) {
 		return false
 	}

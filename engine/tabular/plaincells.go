@@ -49,7 +49,7 @@ func (u *Use) isPlain(text string, kind CellKind) bool {
 	case asNumber:
 		digits, decimals, plain := plainNumber(text)
 		return plain && digits+decimals <= longest && (decimals == 0 || kind == CellNumber)
-	case asTruth:
+	case asBool:
 		return text == "true" || text == "false"
 	case asDate:
 		return isPlainTime(text)

@@ -90,7 +90,7 @@ func findsNeedless(open func() (*Reader, error)) bool {
 
 // watchQuotes looks for needless quotes in the row that was read. It fails if they come too late, which they can only in a stream.
 func (c *csvReader) watchQuotes(line int64) error {
-	lead := leadOf(c.fields)
+	lead := firstNonEmpty(c.fields)
 	for i, f := range c.fields {
 		if !f.quoted || rowtext.MayQuote(f.text) || i == lead && c.names != nil && c.misleads(f.text) {
 			continue
@@ -110,20 +110,20 @@ func (c *csvReader) watchQuotes(line int64) error {
 
 // emptyIsText says what "" is.
 func (c *csvReader) emptyIsText() bool {
-	if c.say.Empty != EmptyByFile {
-		return c.say.Empty == EmptyText
+	if c.dialect.Empty != EmptyByFile {
+		return c.dialect.Empty == EmptyText
 	}
 	return !c.foreign && c.quotesMatter()
 }
 
 // emptyIsNull says whether "" is known to be null, without a word in the answer.
 func (c *csvReader) emptyIsNull() bool {
-	return c.say.Empty == EmptyNull || c.say.Empty == EmptyByFile && c.needless
+	return c.dialect.Empty == EmptyNull || c.dialect.Empty == EmptyByFile && c.needless
 }
 
 // countEmpty counts a cell of "" if the answer is to tell of it.
 func (c *csvReader) countEmpty(line int64) {
-	if c.say.Empty == EmptyByFile && !c.needless && (c.foreign || c.quotesMatter()) {
+	if c.dialect.Empty == EmptyByFile && !c.needless && (c.foreign || c.quotesMatter()) {
 		c.empty.add(line)
 	}
 }

@@ -15,9 +15,9 @@ type setEvidence struct {
 	json    bool // some cell is an array as JSON and Python write them
 	several bool // some array of another kind has more than one value
 
-	holds  [len(separators)]cell1 // the first cell with each separator
-	places map[uint64]place       // of the values, by hash
-	proven bool                   // commas separate
+	holds  [len(separators)]exampleCell // the first cell with each separator
+	places map[uint64]place             // of the values, by hash
+	proven bool                         // commas separate
 }
 
 // separators are the characters that may stand between the values of a set.

@@ -104,7 +104,7 @@ func (s *Survey) Enough() bool {
 // Findings returns what the columns show, in their order in the file. A file is written by one program in one way: what
 // one column leaves open, the others decide if they agree.
 func (s *Survey) Findings() []Finding {
-	file := habits{delimiter: s.Delimiter}
+	file := fileConventions{delimiter: s.Delimiter}
 	for _, e := range s.columns {
 		if e.inPath {
 			continue

@@ -26,13 +26,13 @@ func (o *Options) wanted() *wanted {
 	}
 	w := &wanted{first: o.OnlyAndFirst}
 	if w.first && len(o.Only) > 0 {
-		listed, anyCapitals := o.Only[0], o.AnyCapitals
+		listed, ignoreCase := o.Only[0], o.AnyCapitals
 		w.isListed = func(column string) bool {
-			return column == listed || anyCapitals && strings.EqualFold(column, listed)
+			return column == listed || ignoreCase && strings.EqualFold(column, listed)
 		}
 	}
 	for _, name := range slices.Concat(o.Only, o.Dialect.JSON) {
-		w.names = append(w.names, lettersOf(name))
+		w.names = append(w.names, normalisedName(name))
 	}
 	return w
 }
@@ -40,8 +40,8 @@ func (o *Options) wanted() *wanted {
 // listed returns the columns that the options name.
 func (o *Options) listed() []string { return slices.Concat(o.Keys, o.Only, o.Except) }
 
-// lettersOf normalises a name for matching: lower case, without underscores, hyphens or white space.
-func lettersOf(name string) string {
+// normalisedName normalises a name for matching: lower case, without underscores, hyphens or white space.
+func normalisedName(name string) string {
 	return strings.Map(func(r rune) rune {
 		if r == '_' || r == '-' || unicode.IsSpace(r) {
 			return -1
@@ -65,7 +65,7 @@ func (w *wanted) has(column string, index int) bool {
 	if w.except != nil {
 		return !slices.Contains(w.except, column)
 	}
-	column = lettersOf(column)
+	column = normalisedName(column)
 	return slices.ContainsFunc(w.names, func(name string) bool { return name == column || strings.HasPrefix(name, column+".") })
 }
 
@@ -73,7 +73,7 @@ func (w *wanted) has(column string, index int) bool {
 func (w *wanted) among(fields []field) bool {
 	return w != nil && w.except == nil && !slices.ContainsFunc(w.names, func(name string) bool {
 		return !slices.ContainsFunc(fields, func(f field) bool {
-			column := lettersOf(string(f.text))
+			column := normalisedName(string(f.text))
 			return name == column || strings.HasPrefix(name, column+".")
 		})
 	})

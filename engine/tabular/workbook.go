@@ -27,10 +27,10 @@ func newWorkbook(r *bufio.Reader, opt Options, footprint *footprint) (source, io
 	if err != nil {
 		return nil, nil, err
 	}
-	say := opt.Dialect
+	dialect := opt.Dialect
 	s := &sheet{rows: rows, footprint: footprint}
-	c := &csvReader{ids: opt.IDs, say: say, form: say.form(), record: s.record, wanted: opt.wanted(), listed: opt.listed(), careful: true}
-	if say.Sheet == "" {
+	c := &csvReader{ids: opt.IDs, dialect: dialect, form: dialect.form(), record: s.record, wanted: opt.wanted(), listed: opt.listed(), slowPathOnly: true}
+	if dialect.Sheet == "" {
 		s.others = rows.Others()
 	}
 	if len(s.others) > 0 {
@@ -38,7 +38,7 @@ func newWorkbook(r *bufio.Reader, opt Options, footprint *footprint) (source, io
 	}
 	s.to = c
 	err = s.begin()
-	if err == nil && say.Header == HeaderFirst {
+	if err == nil && dialect.Header == HeaderFirst {
 		err = c.readHeader()
 	}
 	if err != nil {
@@ -87,9 +87,9 @@ func (s *sheet) begin() error {
 	if err := s.checkTable(width); err != nil {
 		return err
 	}
-	if s.to.say.Header == HeaderFirst {
+	if s.to.dialect.Header == HeaderFirst {
 		s.ahead = s.ahead[headerOf(s.ahead):]
-		s.to.dataTop = looksLikeRow(s.ahead)
+		s.to.headerIsRow = looksLikeRow(s.ahead)
 		if len(s.ahead) > 0 {
 			s.countMerges(s.ahead[0].line)
 		}
@@ -119,7 +119,7 @@ func (s *sheet) checkTable(width int) error {
 		return nil
 	}
 	top := string(s.ahead[0].fields[0].text)
-	if s.to.say.Header == HeaderFirst && isWholeLine(top) {
+	if s.to.dialect.Header == HeaderFirst && isWholeLine(top) {
 		do := "split them into columns there, or save the sheet as text and load that"
 		if len(s.others) > 0 {
 			do += "; " + s.orOther()
@@ -156,7 +156,7 @@ func (s *sheet) next() (sample, bool, error) {
 		return sample{}, ok, err
 	}
 	s.line++
-	join := s.to.say.joinsAccents()
+	join := s.to.dialect.joinsAccents()
 	r := sample{line: s.line, fields: make([]field, len(cells))}
 	for i, text := range cells {
 		if err := s.footprint.addToBatch(len(text)); err != nil { // cells share texts in the file

@@ -43,7 +43,7 @@ func (b *Bound) lowerLocked(key Key) {
 
 // finish merges in the sorted rows of a finished sorter. The top rows of several sorters give a tighter threshold than those of
 // any one.
-func (b *Bound) finish(p packer, rows []int32, limit int) {
+func (b *Bound) finish(p keyEncoder, rows []int32, limit int) {
 	const headerBytes = 24
 	if len(rows) == 0 || headerBytes*len(rows) > maxBoundBytes {
 		return

@@ -36,11 +36,11 @@ func (c *Column) null(i uint32) bool { return int(i>>6) < len(c.nulls) && c.null
 // A cell is sorted as a sequence of digits of 64 bits, and null has the greatest first digit.
 //
 //   - A word is one digit. The greatest word has the digit of null, and a second digit tells the two apart.
-//   - A digit of a text has seven of its bytes, padded with zeros, and then a byte for how many are left: 1 for none, up to goesOn.
+//   - A digit of a text has seven of its bytes, padded with zeros, and then a byte for how many are left: 1 for none, up to textContinues.
 const (
-	nullDigit = math.MaxUint64
-	textBytes = 7
-	goesOn    = textBytes + 2
+	nullDigit     = math.MaxUint64
+	textBytes     = 7
+	textContinues = textBytes + 2
 )
 
 // setWordDigits gives entries the digit at a depth of their words.
@@ -70,7 +70,7 @@ func (c *Column) textDigit(text []byte, depth int) uint64 {
 		return nullDigit
 	}
 	from := c.Prefix + depth*textBytes
-	return (Key(text).word(from)&^0xff | uint64(min(len(text)-from+1, goesOn))) ^ c.flip()
+	return (Key(text).word(from)&^0xff | uint64(min(len(text)-from+1, textContinues))) ^ c.flip()
 }
 
 func (c *Column) flip() uint64 {
@@ -85,7 +85,7 @@ func (c *Column) hasMore(digit uint64, depth int) bool {
 	if c.Texts == nil {
 		return digit == nullDigit && depth == 0
 	}
-	return uint8(digit^c.flip()) == goesOn
+	return uint8(digit^c.flip()) == textContinues
 }
 
 // TextBatch is the maximum number of cells in one call of Column.Texts.
@@ -259,7 +259,7 @@ type Keys struct {
 
 // Append adds the cells of the first column of a record.
 func (k *Keys) Append(rec arrow.Record, desc bool) {
-	p := newPacker(gather.Arrays(rec), []Term{{Desc: desc}})
+	p := newKeyEncoder(gather.Arrays(rec), []Term{{Desc: desc}})
 	k.ends = slices.Grow(k.ends, int(rec.NumRows()))
 	for row := range int(rec.NumRows()) {
 		k.bytes = p[0].append(k.bytes, row)

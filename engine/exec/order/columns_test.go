@@ -77,7 +77,7 @@ func (c *testColumn) load(rows []int32) Column {
 func TestByColumns(t *testing.T) {
 	rng := rand.New(rand.NewPCG(testseed.Draw(t), 1))
 	for range testseed.Rounds(200) {
-		n := []int{0, 1, 2, fewEntries + 1, 300, 3000}[rng.IntN(6)]
+		n := []int{0, 1, 2, maxInsertionEntries + 1, 300, 3000}[rng.IntN(6)]
 		columns := make([]testColumn, 1+rng.IntN(3))
 		for k := range columns {
 			columns[k] = randomColumn(rng, n)

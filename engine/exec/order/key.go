@@ -45,20 +45,20 @@ const (
 	escape      = 1 // 0 is written as 1 1, and 1 as 1 2
 )
 
-// packer makes the keys of the rows of one record.
-type packer []packedTerm
+// keyEncoder makes the keys of the rows of one record.
+type keyEncoder []termEncoder
 
-type packedTerm struct {
+type termEncoder struct {
 	*gather.Array
 	flip    int64 // all ones if the term descends
 	escapes bool  // some text has a byte that must be escaped
 }
 
-func newPacker(arrays []gather.Array, terms []Term) packer {
-	p := make(packer, len(terms))
+func newKeyEncoder(arrays []gather.Array, terms []Term) keyEncoder {
+	p := make(keyEncoder, len(terms))
 	for i, t := range terms {
 		a := &arrays[t.Column]
-		p[i] = packedTerm{Array: a, escapes: bytes.IndexByte(a.Text, endOfText) >= 0 || bytes.IndexByte(a.Text, escape) >= 0}
+		p[i] = termEncoder{Array: a, escapes: bytes.IndexByte(a.Text, endOfText) >= 0 || bytes.IndexByte(a.Text, escape) >= 0}
 		if t.Desc {
 			p[i].flip = -1
 		}
@@ -67,7 +67,7 @@ func newPacker(arrays []gather.Array, terms []Term) packer {
 }
 
 // append appends the key of a row.
-func (p packer) append(dst Key, row int) Key {
+func (p keyEncoder) append(dst Key, row int) Key {
 	for i := range p {
 		dst = p[i].append(dst, row)
 	}
@@ -75,7 +75,7 @@ func (p packer) append(dst Key, row int) Key {
 }
 
 // append appends the cell of a row.
-func (t *packedTerm) append(dst []byte, row int) []byte {
+func (t *termEncoder) append(dst []byte, row int) []byte {
 	if t.Null(row) {
 		return append(dst, tagNull)
 	}
@@ -126,7 +126,7 @@ func appendWide(dst []byte, hi int64, lo uint64) []byte {
 }
 
 // appendTexts appends a text or a set.
-func (t *packedTerm) appendTexts(dst []byte, row int) []byte {
+func (t *termEncoder) appendTexts(dst []byte, row int) []byte {
 	dst = append(dst, tagText)
 	first, from, to := len(dst), t.Offsets[row], t.Offsets[row+1]
 	if t.Type == arrow.LIST {
@@ -145,7 +145,7 @@ func (t *packedTerm) appendTexts(dst []byte, row int) []byte {
 	return dst
 }
 
-func (t *packedTerm) appendEscaped(dst, text []byte) []byte {
+func (t *termEncoder) appendEscaped(dst, text []byte) []byte {
 	if !t.escapes {
 		return append(dst, text...)
 	}

@@ -62,7 +62,7 @@ type merger struct {
 // run is a cursor over a sorted run.
 type run struct {
 	arrays  []gather.Array // of the current record
-	keys    packer
+	keys    keyEncoder
 	at, end int // its rows that are left
 	rest    []arrow.Record
 }
@@ -74,7 +74,7 @@ func (r *run) nextRecord(terms []Term) bool {
 		r.rest = r.rest[1:]
 		if rec.NumRows() > 0 {
 			r.arrays = gather.Arrays(rec)
-			r.keys = newPacker(r.arrays, terms)
+			r.keys = newKeyEncoder(r.arrays, terms)
 			r.at, r.end = 0, int(rec.NumRows())
 			return true
 		}

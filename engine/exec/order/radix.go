@@ -12,14 +12,14 @@ type entry struct {
 // checkRows is the number of rows sorted between cancellation checks: a few milliseconds of work.
 const checkRows = 1 << 16
 
-// fewEntries is the size up to which insertion sort beats radix sort.
-const fewEntries = 24
+// maxInsertionEntries is the size up to which insertion sort beats radix sort.
+const maxInsertionEntries = 24
 
 // sortWords is a stable MSD radix sort. Only the first wanted entries and their ties are sure to end up in order. It partitions
 // by the highest bits that differ. Each level consumes at least four bits, which bounds the recursion.
 func sortWords(entries, spare []entry, wanted int) {
-	if len(entries) <= fewEntries {
-		insertWords(entries)
+	if len(entries) <= maxInsertionEntries {
+		insertionSort(entries)
 		return
 	}
 	differ := uint64(0)
@@ -29,7 +29,7 @@ func sortWords(entries, spare []entry, wanted int) {
 	if differ == 0 {
 		return
 	}
-	if len(entries) >= fewestInPairs && len(entries) <= mostInPairs && wanted >= len(entries) {
+	if len(entries) >= minPairedEntries && len(entries) <= maxPairedEntries && wanted >= len(entries) {
 		sortByDigitPair(entries, spare, differ)
 		return
 	}
@@ -60,9 +60,9 @@ func sortWords(entries, spare []entry, wanted int) {
 
 // Between these sizes, entries are sorted by two digits at once. Fewer do not repay the histograms, and more overflow the cache.
 const (
-	fewestInPairs = 128
-	mostInPairs   = 16 << 10
-	pairedBits    = 11 // of each digit at most
+	minPairedEntries = 128
+	maxPairedEntries = 16 << 10
+	pairedBits       = 11 // of each digit at most
 )
 
 // sortByDigitPair sorts all entries, scattering by the second digit and then by the first. That leaves little for insertion
@@ -75,13 +75,13 @@ func sortByDigitPair(entries, spare []entry, differ uint64) {
 	var next [2][1 << pairedBits]uint16
 	countDigits(&next[0], entries, first, width)
 	if differ == 0 {
-		dealOut(spare, entries, &next[0], first)
+		scatter(spare, entries, &next[0], first)
 		copy(entries, spare)
 		return
 	}
 	countDigits(&next[1], entries, second, width)
-	dealOut(spare, entries, &next[1], second)
-	dealOut(entries, spare[:len(entries)], &next[0], first)
+	scatter(spare, entries, &next[1], second)
+	scatter(entries, spare[:len(entries)], &next[0], first)
 	if differ&second.below() == 0 {
 		return
 	}
@@ -110,8 +110,8 @@ func countDigits(next *[1 << pairedBits]uint16, entries []entry, digit radixDigi
 	}
 }
 
-// dealOut appends each entry to its digit's bucket.
-func dealOut(to, entries []entry, next *[1 << pairedBits]uint16, digit radixDigit) {
+// scatter appends each entry to its digit's bucket.
+func scatter(to, entries []entry, next *[1 << pairedBits]uint16, digit radixDigit) {
 	for _, e := range entries {
 		d := digit.of(e.word) % uint16(len(next))
 		to[next[d]] = e
@@ -155,7 +155,7 @@ func (d radixDigit) below() uint64 {
 	return 1<<d.lowShift - 1
 }
 
-func insertWords(entries []entry) {
+func insertionSort(entries []entry) {
 	for i := 1; i < len(entries); i++ {
 		e, at := entries[i], i
 		for ; at > 0 && entries[at-1].word > e.word; at-- {

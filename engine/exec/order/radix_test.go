@@ -13,7 +13,7 @@ import (
 // The words differ in few or many bits, which lie together or apart, and a few may be far from all others.
 func TestWordsAreSortedStably(t *testing.T) {
 	rng := rand.New(rand.NewPCG(testseed.Draw(t), 1))
-	sizes := []int{fewestInPairs - 1, fewestInPairs, 700, 3000, mostInPairs, mostInPairs + 1}
+	sizes := []int{minPairedEntries - 1, minPairedEntries, 700, 3000, maxPairedEntries, maxPairedEntries + 1}
 	for round := range testseed.Rounds(120) {
 		masks := []uint64{math.MaxUint64 >> rng.IntN(64), 0x0f0f0f0f0f0f0f0f >> rng.IntN(60), rng.Uint64() & rng.Uint64() & rng.Uint64()}
 		mask, base := masks[rng.IntN(3)]<<rng.IntN(8), rng.Uint64()

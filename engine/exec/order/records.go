@@ -145,15 +145,15 @@ func (t *termCells) readTextWords(words []int64) {
 	}
 	// The sample may overestimate the prefix. The full pass detects that, and is then repeated.
 	guess := bits.LeadingZeros64(differ) / 8
-	alike := t.readTextWordsAt(words, guess, first)
-	if alike < guess {
-		t.readTextWordsAt(words, alike, first)
+	commonPrefix := t.readTextWordsAt(words, guess, first)
+	if commonPrefix < guess {
+		t.readTextWordsAt(words, commonPrefix, first)
 	}
 }
 
 // readTextWordsAt sets words to the eight bytes at offset skip (at most 8) of each text, padded with zeros. It returns the
 // length of the prefix that all texts share with first, which is exact if it is less than skip.
-func (t *termCells) readTextWordsAt(words []int64, skip int, first uint64) (alike int) {
+func (t *termCells) readTextWordsAt(words []int64, skip int, first uint64) (commonPrefix int) {
 	flip, differ := t.flip()^math.MinInt64, uint64(0)
 	for i, row := range t.rows {
 		a, at := t.at(row)
@@ -212,7 +212,7 @@ func (t *termCells) texts(cells []uint32, texts [][]byte) {
 
 // packed returns cells that are neither words nor texts, each as a Key.
 func (t *termCells) packed() Column {
-	term := packedTerm{flip: t.flip(), escapes: true}
+	term := termEncoder{flip: t.flip(), escapes: true}
 	appendKey := func(dst []byte, row int32) []byte {
 		var at int
 		term.Array, at = t.at(row)

@@ -6,13 +6,13 @@ import "math/bits"
 // back, and takes a fraction of the time of a radix sort.
 
 const (
-	maxRuns        = 64      // six passes
-	fewestInMerges = 1 << 10 // entries
+	maxRuns          = 64      // six passes
+	minMergedEntries = 1 << 10 // entries
 )
 
 // sortAllWords is sortWords with a fast path for input that consists of a few sorted runs.
 func sortAllWords(entries, spare []entry, wanted int) {
-	if len(entries) < fewestInMerges || wanted < len(entries) || !mergeRuns(entries, spare) {
+	if len(entries) < minMergedEntries || wanted < len(entries) || !mergeRuns(entries, spare) {
 		sortWords(entries, spare, wanted)
 	}
 }

@@ -16,7 +16,7 @@ func TestRunsAreSortedStably(t *testing.T) {
 	for runs := 1; runs <= maxRuns+2; runs++ {
 		var entries []entry
 		for range runs {
-			run := make([]entry, 2+random.IntN(2*fewestInMerges))
+			run := make([]entry, 2+random.IntN(2*minMergedEntries))
 			run[1].word = math.MaxUint64 // so that no two runs are one
 			for i := 2; i < len(run); i++ {
 				run[i].word = random.Uint64N(500) << (8 * (runs % 8))

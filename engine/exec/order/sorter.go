@@ -23,7 +23,7 @@ type Sorter struct {
 	kept        int // rows that the last Trim left
 }
 
-// closed keeps the memory of closed sorters, up to crowdedBytes each. The sorter of a statement's next shard needs as much.
+// closed keeps the memory of closed sorters, up to trimBytes each. The sorter of a statement's next shard needs as much.
 var closed = sync.Pool{New: func() any { return &Sorter{} }}
 
 // NewSorter returns a sorter that keeps the first limit rows, or all if limit is negative. limit must not be 0. bound is shared
@@ -47,7 +47,7 @@ func unbounded(s *arrow.Schema) *gather.Batch { return gather.New(s, math.MaxInt
 
 // Close gives the sorter's memory back. The sorter must not be used then.
 func (s *Sorter) Close() {
-	if s.rows.Bytes() <= crowdedBytes {
+	if s.rows.Bytes() <= trimBytes {
 		s.rows.Reset()
 		closed.Put(&Sorter{schema: s.schema, rows: s.rows})
 	}
@@ -66,10 +66,10 @@ func (s *Sorter) Bytes() int64 { return 2*int64(s.rows.Bytes()) + sortedBytes*in
 // Last returns the top-k threshold, or nil if there is none yet.
 func (s *Sorter) Last() Key { return s.bound.Last() }
 
-// Rows are trimmed when there are half as many again as are wanted, or when they take crowdedBytes, and a quarter of them is new.
+// Rows are trimmed when there are half as many again as are wanted, or when they take trimBytes, and a quarter of them is new.
 const (
-	fewRows      = 64
-	crowdedBytes = 16 << 20
+	fewRows   = 64
+	trimBytes = 16 << 20
 )
 
 // Trim drops the rows beyond the limit and lowers the bound, if enough rows have been added for that to pay.
@@ -77,7 +77,7 @@ func (s *Sorter) Trim(ctx context.Context) error {
 	n := s.rows.Rows()
 	// The first threshold is worth an early sort, since no row can be skipped without one.
 	first := n >= s.limit && s.Last() == nil
-	crowded := n > s.limit && n-s.kept > n/4 && s.rows.Bytes() > crowdedBytes
+	crowded := n > s.limit && n-s.kept > n/4 && s.rows.Bytes() > trimBytes
 	if !first && !crowded && n-s.limit < max(fewRows, s.limit/2) {
 		return nil
 	}
@@ -88,7 +88,7 @@ func (s *Sorter) Trim(ctx context.Context) error {
 	for k := range all.Columns {
 		all.Columns[k] = k
 	}
-	if err := s.copySorted(ctx, &all, func(packer, []int32) {}); err != nil {
+	if err := s.copySorted(ctx, &all, func(keyEncoder, []int32) {}); err != nil {
 		return err
 	}
 	s.rows, s.spare, s.kept = s.spare, s.rows, s.spare.Rows()
@@ -101,7 +101,7 @@ func (s *Sorter) Send(ctx context.Context, out *Output) error {
 	if s.rows.Rows() == 0 {
 		return nil
 	}
-	err := s.copySorted(ctx, out, func(keys packer, rows []int32) {
+	err := s.copySorted(ctx, out, func(keys keyEncoder, rows []int32) {
 		// Trim must not presize like this: its batch is unbounded, and the first rows may be far longer than the others.
 		out.Batch.Expect(len(rows))
 		if s.limit < math.MaxInt32 {
@@ -115,7 +115,7 @@ func (s *Sorter) Send(ctx context.Context, out *Output) error {
 }
 
 // copySorted sorts the buffer, which must not be empty, passes the top rows to sorted, and copies them to out.
-func (s *Sorter) copySorted(ctx context.Context, out *Output, sorted func(keys packer, rows []int32)) error {
+func (s *Sorter) copySorted(ctx context.Context, out *Output, sorted func(keys keyEncoder, rows []int32)) error {
 	rec := s.rows.View()
 	defer rec.Release()
 	arrays := gather.Arrays(rec)
@@ -126,9 +126,9 @@ func (s *Sorter) copySorted(ctx context.Context, out *Output, sorted func(keys p
 	if err != nil {
 		return err
 	}
-	var keys packer
+	var keys keyEncoder
 	if s.limit < math.MaxInt32 {
-		keys = newPacker(arrays, s.terms)
+		keys = newKeyEncoder(arrays, s.terms)
 		rows = s.withinBound(keys, rows)
 	}
 	sorted(keys, rows)
@@ -147,7 +147,7 @@ func (s *Sorter) copySorted(ctx context.Context, out *Output, sorted func(keys p
 }
 
 // withinBound cuts sorted rows off at the threshold, and tightens the threshold if limit rows remain.
-func (s *Sorter) withinBound(keys packer, rows []int32) []int32 {
+func (s *Sorter) withinBound(keys keyEncoder, rows []int32) []int32 {
 	var key Key
 	if last := s.Last(); last != nil {
 		rows = rows[:sort.Search(len(rows), func(i int) bool {

@@ -55,7 +55,7 @@ func (s *Scratch) Aggregate(a *plan.Agg, events *Events) (*Vector, error) {
 	if a.Fn == plan.AggFirst || a.Fn == plan.AggLast {
 		return f.atEnd(a.Fn == plan.AggLast)
 	}
-	f.leaveOutUnwanted(3) // looking a contact up costs a third of what most aggregates do with an event
+	f.filterUnwanted(3) // looking a contact up costs a third of what most aggregates do with an event
 	summed, extreme := a.Fn == plan.AggSum || a.Fn == plan.AggAvg, a.Fn == plan.AggMin || a.Fn == plan.AggMax
 	switch {
 	case summed && f.typ.Kind != schema.KindFloat:
@@ -79,7 +79,7 @@ func places[T element](s *Scratch, n int) *[kernel.Rows]T {
 	return (*[kernel.Rows]T)(x)
 }
 
-func (s *Scratch) noContacts() *[kernel.RowWords]uint64 {
+func (s *Scratch) emptyContactSet() *[kernel.RowWords]uint64 {
 	return (*[kernel.RowWords]uint64)(zeros[uint64](s, kernel.RowWords))
 }
 
@@ -167,10 +167,10 @@ func (f *fold) values(words []int64, have *[kernel.RowWords]uint64) *Vector {
 	return out
 }
 
-// leaveOutUnwanted makes taken filter out the events of unwanted contacts, if these contacts exceed quarters/4 of the chunk.
-func (f *fold) leaveOutUnwanted(quarters int) {
+// filterUnwanted makes taken filter out the events of unwanted contacts, if these contacts exceed quarters/4 of the chunk.
+func (f *fold) filterUnwanted(quarters int) {
 	if f.Contacts-kernel.Count(f.Wanted) > f.Contacts*quarters/4 {
-		f.wanted = f.noContacts()
+		f.wanted = f.emptyContactSet()
 		copy(f.wanted[:], f.Wanted)
 	}
 }
@@ -207,7 +207,7 @@ func (f *fold) each(visit func(rows []uint16, words []int64) error) error {
 }
 
 func (f *fold) extreme(greatest bool) (*Vector, error) {
-	best, have := places[int64](f.Scratch, 0), f.noContacts()
+	best, have := places[int64](f.Scratch, 0), f.emptyContactSet()
 	if greatest {
 		Fill(best[:f.Contacts], math.MinInt64)
 	} else {

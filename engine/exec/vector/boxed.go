@@ -62,7 +62,7 @@ func (o *boxed) eval(b *batch) *Vector {
 			row.constants[k] = v.Value(0)
 		}
 	}
-	if b.crowded() {
+	if b.overTextLimit() {
 		return nil
 	}
 	m := b.merger(o.typ, b.n)

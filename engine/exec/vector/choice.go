@@ -199,7 +199,7 @@ func (m *merger) putInts(to *Vector, at int, v *Vector, rows []uint64) {
 
 // putTexts copies texts into the merger's own dictionary. Earlier rows that use another dictionary are re-encoded first.
 func (m *merger) putTexts(at int, v *Vector, rows []uint64) bool {
-	if m.s.crowded() || m.out.Dict != nil && m.out.Dict != Dictionary(m.texts) && !m.copyTexts(0, m.out, m.out.Valid) {
+	if m.s.overTextLimit() || m.out.Dict != nil && m.out.Dict != Dictionary(m.texts) && !m.copyTexts(0, m.out, m.out.Valid) {
 		return false
 	}
 	return m.copyTexts(at, v, rows)

@@ -55,7 +55,7 @@ type clockMove struct {
 }
 
 func (m clockMove) apply(b *batch, t *Vector) *Vector {
-	if m.byMonths || !t.within(farthest) {
+	if m.byMonths || !t.within(maxInstant) {
 		return b.moved(t, m.move)
 	}
 	// Far from a change of UTC offset, all instants shift equally. The margin exceeds any such change.

@@ -25,7 +25,7 @@ type endFinder struct {
 
 // atEnd returns the value of the first or the last event, which may be null.
 func (f *fold) atEnd(last bool) (*Vector, error) {
-	e := endFinder{fold: f, last: last, open: f.noContacts(), have: f.noContacts(), null: f.noContacts(), twice: f.noContacts()}
+	e := endFinder{fold: f, last: last, open: f.emptyContactSet(), have: f.emptyContactSet(), null: f.emptyContactSet(), twice: f.emptyContactSet()}
 	copy(e.open[:], f.Wanted)
 	e.found = places[int64](f.Scratch, f.Contacts)
 	e.bars = places[int64](f.Scratch, 0)

@@ -29,15 +29,15 @@ const (
 // lookupsPerText is about how many look-ups in a memo cost as much as a function of one packed text.
 const lookupsPerText = 16
 
-// remembers says whether the results for some values of the input go into a memo.
-func (t *tabulated) remembers(x *Vector) bool {
+// usesMemo says whether the results for some values of the input go into a memo.
+func (t *tabulated) usesMemo(x *Vector) bool {
 	kind := t.typ.Kind
 	return x.isPacked() && !t.typ.Quotient && (kind == schema.KindInt || kind == schema.KindBool || kind == schema.KindDecimal)
 }
 
 // evalPacked is eval without a table, of an input with packed texts.
 func (t *tabulated) evalPacked(b *batch, x *Vector) *Vector {
-	if t.remembers(x) {
+	if t.usesMemo(x) {
 		if m := t.memoOf(x); m != nil {
 			return t.byMemo(b, x, m)
 		}
@@ -62,7 +62,7 @@ func (t *tabulated) evalDecoded(b *batch, x *Vector, rows []uint64) *Vector {
 	known := b.copyOfRows(b.n, x.Valid)
 	kernel.And(known, rows)
 	list := kernel.AppendRowsFrom(Buffer[uint32](b.Scratch, b.n+64)[:0], known, 0)
-	if len(list) == 0 || !t.needsText || b.crowded() {
+	if len(list) == 0 || !t.needsText || b.overTextLimit() {
 		return b.only(rows, t.inner)
 	}
 	taken := b.TakeTexts(x, list)
@@ -95,10 +95,10 @@ func (t *tabulated) memoOf(x *Vector) *memo {
 		}
 	}
 	size := x.Dict.Len()
-	if size > maxCodeTable || x.Hi >= int64(size) || t.askedWithoutMemo.Add(int64(x.n))*clearedPerRow < int64(size) {
+	if size > maxCodeTable || x.Hi >= int64(size) || t.rowsWithoutMemo.Add(int64(x.n))*clearedPerRow < int64(size) {
 		return nil
 	}
-	t.askedWithoutMemo.Store(0)
+	t.rowsWithoutMemo.Store(0)
 	// Of two goroutines that add a memo at once one may lose its own, and makes another.
 	m := &memo{dict: x.Dict, entries: make([]atomic.Uint32, size)}
 	memos := append([]*memo{m}, others[:min(len(others), maxMemos-1)]...)
@@ -140,11 +140,11 @@ func (t *tabulated) byMemo(b *batch, x *Vector, m *memo) *Vector {
 		}
 	}
 	if t.typ.Kind == schema.KindBool {
-		truths := zeros[uint64](b.Scratch, kernel.Words(b.n))
+		bools := zeros[uint64](b.Scratch, kernel.Words(b.n))
 		for row, value := range values {
-			truths[row>>6] |= uint64(value&1) << (row & 63)
+			bools[row>>6] |= uint64(value&1) << (row & 63)
 		}
-		return b.OfBits(b.n, truths, valid)
+		return b.OfBits(b.n, bools, valid)
 	}
 	lo, hi := Bounds(values, valid)
 	if hi < lo {

@@ -149,8 +149,8 @@ func (s *Scratch) newTexts() *Texts {
 	return t
 }
 
-// crowded says whether the texts in use are more than maxHeldBytes.
-func (s *Scratch) crowded() bool {
+// overTextLimit says whether the texts in use are more than maxHeldBytes.
+func (s *Scratch) overTextLimit() bool {
 	held := 0
 	for _, t := range s.texts[:s.extent().texts] {
 		held += len(t.bytes)

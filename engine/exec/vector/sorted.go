@@ -34,7 +34,7 @@ func (f *fold) sorted(a *plan.Agg) (*Vector, error) {
 			gatherings.Put(g)
 		}
 	}()
-	out, have := places[int64](f.Scratch, f.Contacts), f.noContacts()
+	out, have := places[int64](f.Scratch, f.Contacts), f.emptyContactSet()
 	var owners firstOwners
 	if a.Fn == plan.AggDistinct {
 		owners = f.firstOwners()
@@ -72,7 +72,7 @@ func (f *fold) sorted(a *plan.Agg) (*Vector, error) {
 // it may omit a contact's duplicates, and always omits the words that owners counts.
 func (f *fold) gather(g *gathered, have *[kernel.RowWords]uint64, distinct bool, owners *firstOwners) (*[kernel.Rows]uint32, error) {
 	ends := places[uint32](f.Scratch, f.Contacts)
-	f.leaveOutUnwanted(1)
+	f.filterUnwanted(1)
 	g.rows, g.words = g.rows[:0], g.words[:0]
 	var repeats repeatFilter
 	if distinct {
@@ -152,7 +152,7 @@ func (f *fold) ofContact(a *plan.Agg, words []int64) (word int64, known bool, er
 	n := len(words)
 	switch {
 	case a.Fn == plan.AggSum || a.Fn == plan.AggAvg:
-		return floatTotal(a, words)
+		return floatAggregate(a, words)
 	case a.N > uint64(n):
 		return 0, false, nil
 	case n == 1 && a.Fn != plan.AggDistinct:
@@ -269,9 +269,9 @@ func (f *fold) mode(words []int64) (best int64, tied bool) {
 	return best, tied
 }
 
-// floatTotal returns the sum or the mean of FLOATs, rounded once. Two float64 hold the exact sum of most contacts. The
+// floatAggregate returns the sum or the mean of FLOATs, rounded once. Two float64 hold the exact sum of most contacts. The
 // others go to engine/scalar.
-func floatTotal(a *plan.Agg, ranks []int64) (rank int64, known bool, err error) {
+func floatAggregate(a *plan.Agg, ranks []int64) (rank int64, known bool, err error) {
 	high, low, lost := 0.0, 0.0, 0.0
 	for _, rank := range ranks {
 		var carry, rest float64

@@ -50,15 +50,15 @@ func (s *Scratch) count(events *Events) (*Vector, error) {
 	return counts.vector(), err
 }
 
-// summer adds up the values of each contact. It begins with 32 bits, and takes 64 from the first block that may need them.
-type summer struct {
+// sumAccumulator adds up the values of each contact. It begins with 32 bits, and takes 64 from the first block that may need them.
+type sumAccumulator struct {
 	*fold
 	narrow *[kernel.Rows]uint32 // nil once the sums are wide
 	wide   *[kernel.Rows]int64  // taken at the start, since what is taken during a block is released after it
 }
 
 // add adds the values of a block that are taken. The fold's bounds include them.
-func (s *summer) add(contacts []uint16, v *Vector, taken []uint64) {
+func (s *sumAccumulator) add(contacts []uint16, v *Vector, taken []uint64) {
 	if s.narrow != nil && (s.lo < 0 || uint64(s.hi) > math.MaxUint32/max(s.Most, 1)) {
 		kernel.Widen32(s.wide[:], s.narrow[:s.Contacts], 0)
 		s.narrow = nil
@@ -85,7 +85,7 @@ func addTo[T kernel.Total](s *Scratch, sums *[kernel.Rows]T, contacts []uint16, 
 }
 
 // vector returns the sums as an INT without nulls; nil if they may have passed 64 bits.
-func (s *summer) vector() *Vector {
+func (s *sumAccumulator) vector() *Vector {
 	lo, fitsLo := mul64(min(s.lo, 0), int64(s.Most))
 	hi, fitsHi := mul64(max(s.hi, 0), int64(s.Most))
 	switch {
@@ -100,8 +100,8 @@ func (s *summer) vector() *Vector {
 // sum returns the sums, or with mean the sums over the counts.
 func (f *fold) sum(mean bool) (*Vector, error) {
 	n := f.Contacts
-	sums := summer{fold: f, narrow: places[uint32](f.Scratch, n), wide: places[int64](f.Scratch, 0)}
-	have := f.noContacts()
+	sums := sumAccumulator{fold: f, narrow: places[uint32](f.Scratch, n), wide: places[int64](f.Scratch, 0)}
+	have := f.emptyContactSet()
 	var counts counter
 	if mean {
 		counts = f.newCounter(f.Events)

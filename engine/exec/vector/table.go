@@ -26,8 +26,8 @@ type tabulated struct {
 	mu     sync.Mutex   // of those who add a table
 	tables atomic.Pointer[[]*table]
 
-	askedWithoutMemo atomic.Int64
-	memos            atomic.Pointer[[]*memo]
+	rowsWithoutMemo atomic.Int64
+	memos           atomic.Pointer[[]*memo]
 }
 
 // table has the results for the integers from lo to hi, which may be the codes of a dictionary, and then that for null.
@@ -85,14 +85,14 @@ func (t *tabulated) make(b *batch, x *Vector) *table {
 		made.lo, made.hi = 0, -1
 	case x.Kind == schema.KindText && x.Dict.Lasting():
 		made.lo, made.hi = 0, int64(x.Dict.Len())-1
-	case x.Kind == schema.KindText || uint64(x.Hi-x.Lo) >= maxDomain || !x.within(farthest):
+	case x.Kind == schema.KindText || uint64(x.Hi-x.Lo) >= maxDomain || !x.within(maxInstant):
 		return nil
 	default: // the next chunk's bounds will differ a little
 		made.lo, made.hi = x.Lo-(x.Hi-x.Lo)/8, x.Hi+(x.Hi-x.Lo)/8
 	}
 	size := int(made.hi - made.lo + 1)
 	cost := int64(size) // in rows without a table
-	if t.remembers(x) && size <= maxCodeTable {
+	if t.usesMemo(x) && size <= maxCodeTable {
 		cost *= lookupsPerText
 	}
 	if size > 64 && cost > t.asked.Add(int64(kernel.Count(b.wanted)))+int64(kernel.Count(b.all)) {

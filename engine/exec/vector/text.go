@@ -115,7 +115,7 @@ func (f *textFunction) eval(b *batch) *Vector { return f.evalOf(b, f.args[0].eva
 func (f *textFunction) evalOf(b *batch, first *Vector) *Vector {
 	values := make([]argument, len(f.args))
 	rows, varying := f.bind(b, first, values)
-	if rows == nil || b.crowded() {
+	if rows == nil || b.overTextLimit() {
 		return nil
 	}
 	codes, texts := zeros[int64](b.Scratch, b.n), b.newTexts()

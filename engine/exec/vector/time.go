@@ -11,9 +11,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// farthest bounds the instants, in ms, whose calendar is computed here: some 15,000 years around 1970. kernel.Divide takes
+// maxInstant bounds the instants, in ms, whose calendar is computed here: some 15,000 years around 1970. kernel.Divide takes
 // the distance between any two.
-const farthest = 500_000_000_000_000
+const maxInstant = 500_000_000_000_000
 
 // maxOffsetChanges is the most changes of a zone's offset that are searched for each row. Beyond it the zone is asked.
 const maxOffsetChanges = 512
@@ -28,7 +28,7 @@ func as(kind schema.Kind, ints, nullsOf *Vector) *Vector {
 
 // local converts instants to a zone's local time, in ms since 1970.
 func (b *batch) local(zone *calendar.Zone, t *Vector) *Vector {
-	if !t.within(farthest) {
+	if !t.within(maxInstant) {
 		return nil
 	}
 	if zone.NextOffset(t.Lo) > t.Hi {
@@ -139,7 +139,7 @@ func (t *dayTable) has(first, last int64) bool {
 }
 
 func (f *dayFunction) apply(b *batch, days *Vector) *Vector {
-	if days == nil || !days.within(farthest/calendar.Day) {
+	if days == nil || !days.within(maxInstant/calendar.Day) {
 		return nil
 	}
 	var out *Vector
@@ -154,13 +154,13 @@ func (f *dayFunction) apply(b *batch, days *Vector) *Vector {
 		out = f.each(b, days)
 	}
 	if f.kind == schema.KindBool {
-		return b.OfBits(b.n, b.truths(out).Bits(), days.Valid)
+		return b.OfBits(b.n, b.asBools(out).Bits(), days.Valid)
 	}
 	return as(f.kind, out, days)
 }
 
-// truths returns a BOOL, or integers of which 1 stands for true, as a BOOL.
-func (s *Scratch) truths(v *Vector) *Vector {
+// asBools returns a BOOL, or integers of which 1 stands for true, as a BOOL.
+func (s *Scratch) asBools(v *Vector) *Vector {
 	if v.Kind == schema.KindBool {
 		return v
 	}
@@ -213,7 +213,7 @@ func (f *dayFunction) tableFor(b *batch, days *Vector) *dayTable {
 	lo, hi := kernel.Bounds(t.values)
 	values := b.OfInts(schema.KindInt, t.values, nil, lo, hi)
 	if f.kind == schema.KindBool {
-		values = b.truths(values)
+		values = b.asBools(values)
 	}
 	t.narrow = b.asTable(values)
 	f.table.Store(t)

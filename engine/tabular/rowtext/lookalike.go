@@ -25,22 +25,22 @@ var totalWords = []string{
 	"合計", "総計", "小計", "合计", "总计", "小计", "總計", "합계", "총합계",
 }
 
-// totalBeginnings is a hash filter over the first three bytes of these words. It rules out nearly all other cells.
-var totalBeginnings, isTotalWord = func() (bits [1 << 10]uint64, all map[string]bool) {
+// totalPrefixes is a hash filter over the first three bytes of these words. It rules out nearly all other cells.
+var totalPrefixes, isTotalWord = func() (bits [1 << 10]uint64, all map[string]bool) {
 	all = map[string]bool{}
 	for _, word := range totalWords {
 		all[word] = true
 		letters := []rune(word)
 		for _, written := range []string{word, strings.ToUpper(word), strings.ToUpper(string(letters[0])) + string(letters[1:])} {
-			at := beginningOf([]byte(written))
+			at := prefixHash([]byte(written))
 			bits[at>>6] |= 1 << (at & 63)
 		}
 	}
 	return bits, all
 }()
 
-// beginningOf hashes three bytes, ignoring ASCII case.
-func beginningOf(text []byte) uint16 {
+// prefixHash hashes three bytes, ignoring ASCII case.
+func prefixHash(text []byte) uint16 {
 	return uint16((uint32(text[0]) | uint32(text[1])<<8 | uint32(text[2])<<16 | 0x202020) * 0x9e3779b1 >> 16)
 }
 
@@ -55,7 +55,7 @@ func IsTotal(cell []byte) bool {
 	if len(cell) < 3 || len(cell) > longestTotal {
 		return false
 	}
-	if at := beginningOf(cell); totalBeginnings[at>>6]>>(at&63)&1 == 0 {
+	if at := prefixHash(cell); totalPrefixes[at>>6]>>(at&63)&1 == 0 {
 		return false
 	}
 	if end := bytes.IndexAny(cell, ":("); end >= 0 {

@@ -148,9 +148,9 @@ func (c *column) markdown(dst []byte, i int) []byte {
 // appendMarkdown escapes a text for a table cell. A bar would end the cell and a line break the row, < would begin a tag, and &
 // an entity.
 func appendMarkdown(dst, s []byte) []byte {
-	if bytes.ContainsFunc(s, steers) {
+	if bytes.ContainsFunc(s, isUnicodeControl) {
 		s = bytes.Map(func(r rune) rune {
-			if steers(r) {
+			if isUnicodeControl(r) {
 				return utf8.RuneError
 			}
 			return r
@@ -183,8 +183,8 @@ func appendMarkdown(dst, s []byte) []byte {
 	return dst
 }
 
-// steers says whether r is a non-ASCII control character. For example, U+009B begins a terminal command, and U+202E reverses
+// isUnicodeControl says whether r is a non-ASCII control character. For example, U+009B begins a terminal command, and U+202E reverses
 // text.
-func steers(r rune) bool {
+func isUnicodeControl(r rune) bool {
 	return r >= 0x80 && (unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r))
 }

@@ -90,7 +90,7 @@ func kindOf(id int, format string, own bool) formatKind {
 }
 
 func kindOfFormat(format string) formatKind {
-	bare := strings.ToLower(withoutTexts(format))
+	bare := strings.ToLower(withoutLiterals(format))
 	switch {
 	case strings.Contains(bare, "general"):
 		return aNumber
@@ -110,8 +110,8 @@ func kindOfFormat(format string) formatKind {
 	return aNumber
 }
 
-// withoutTexts strips the literals from a number format: quoted texts, escaped characters, and [colours] or [currencies].
-func withoutTexts(format string) string {
+// withoutLiterals strips the literals from a number format: quoted texts, escaped characters, and [colours] or [currencies].
+func withoutLiterals(format string) string {
 	var out strings.Builder
 	for i := 0; i < len(format); i++ {
 		switch c := format[i]; c {

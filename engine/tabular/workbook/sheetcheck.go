@@ -19,9 +19,9 @@ const sharedTextsPart = "xl/sharedStrings.xml"
 
 // checkSheet refuses a sheet that is damaged, or of which one row may take more than so many bytes. It keeps the outline.
 func (r *Rows) checkSheet(name string, most int64) error {
-	mostCells := most / (r.longestSharedText() + 1)
+	maxCells := most / (r.longestSharedText() + 1)
 	for _, part := range r.partsOf(name) {
-		if err := r.outline.readRows(r.decoder(part), mostCells); err != nil {
+		if err := r.outline.readRows(r.decoder(part), maxCells); err != nil {
 			return fmt.Errorf("the sheet %q %w", name, err)
 		}
 	}
@@ -96,7 +96,7 @@ func (r *Rows) longestSharedText() (longest int64) {
 }
 
 // readRows reads the rows of a part, if it has any. Rows whose numbers do not rise are one row for the library.
-func (o *outline) readRows(d *xml.Decoder, mostCells int64) error {
+func (o *outline) readRows(d *xml.Decoder, maxCells int64) error {
 	begun, row, highest, cells := false, 0, 0, int64(0)
 	column, numeric, inNumber := 0, false, false
 	for {
@@ -136,7 +136,7 @@ func (o *outline) readRows(d *xml.Decoder, mostCells int64) error {
 				column = columnOf(t, column+1)
 				numeric = cmp.Or(attribute(t, "t"), "n") == "n"
 				cells++
-				if cells > mostCells {
+				if cells > maxCells {
 					return fmt.Errorf("has too many cells in row %d for texts as long as its longest; save the sheet as CSV", highest)
 				}
 			}

@@ -133,13 +133,13 @@ func (r *Rows) Sheets() []string {
 // Sheet returns the name of the sheet that is read.
 func (r *Rows) Sheet() string { return r.sheet }
 
-// mostOthers bounds the sheets that Others looks into.
-const mostOthers = 16
+// maxOtherSheets bounds the sheets that Others looks into.
+const maxOtherSheets = 16
 
 // Others returns the names of the other visible sheets that hold anything, of the first few.
 func (r *Rows) Others() []string {
 	names := r.Sheets()
-	return slices.DeleteFunc(names[:min(len(names), mostOthers)], func(name string) bool {
+	return slices.DeleteFunc(names[:min(len(names), maxOtherSheets)], func(name string) bool {
 		return name == r.sheet || !slices.ContainsFunc(r.partsOf(name), r.holdsValue)
 	})
 }
