@@ -97,7 +97,7 @@ func (b *batch) compareFloatsWith(out []uint64, op plan.CmpOp, x *Vector, c exac
 	if op.Holds(1) != atNear {
 		hi = near
 	}
-	// The range is the FLOATs that have the answer of the nearest one.
+	// [lo, hi] covers the FLOATs for which the comparison has the same result as for near.
 	kernel.RangeF64(out, b.Floats(x), lo, hi)
 	if !atNear {
 		kernel.NotOf(out, out, b.n)
@@ -141,8 +141,7 @@ func (b *batch) compareTexts(out *Vector, op plan.CmpOp, x, y *Vector) {
 	}
 }
 
-// translator gives texts the codes of another dictionary, so that = compares codes. It keeps a table for each pair of
-// dictionaries that it has met.
+// translator re-encodes texts in another dictionary, so that = can compare codes. It caches a table per pair of dictionaries.
 type translator struct {
 	tables sync.Map // [2]Dictionary to *Vector
 }

@@ -9,10 +9,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Rows are made in two steps, a block at a time. First each column prints its cells into a strip, in a loop of its
-// own that knows its type; a column of texts that need no care is such a strip as it is. Then the cells of each row
-// are joined, which is nothing but copying: short bytes at once, whatever the length, since what is written too
-// much is written over by what follows.
+// Rows are encoded a block at a time, in two steps. First a type-specific loop formats each column into a strip; a text column
+// that needs no escaping is already one. Then the strips are interleaved into rows. That step copies in fixed units of short
+// bytes, and the next cell overwrites any excess.
 
 const (
 	blockRows = 512 // numbers of so many rows stay in the nearest cache
@@ -21,7 +20,7 @@ const (
 	blockBytes = 1 << 20 // about the most that the texts of a column in a block take, unless one is longer
 )
 
-// strip is the cells of a column as they stand in the answer, one after the other: cell i ends where i+1 begins.
+// strip holds a column's formatted cells, concatenated: cell i ends where i+1 begins.
 type strip struct {
 	joint []byte // what stands before each cell, readable to a multiple of short
 	ends  []int32
@@ -79,7 +78,7 @@ func blockEnd(cols []column, from, rows int) int {
 	return to
 }
 
-// forget lets go of the record's memory, and of what is too much to be kept.
+// forget drops the references to the record, and buffers that are too large to pool.
 func (b *block) forget() {
 	clear(b.strips)
 	for j := range b.own {
@@ -89,7 +88,7 @@ func (b *block) forget() {
 	}
 }
 
-// join looks which columns need no care, chooses what stands between them, and returns what stands after a row.
+// join finds the columns that can be copied verbatim, chooses the separators, and returns the row terminator.
 func (e *Encoder) join(cols []column, strips []strip) []byte {
 	quote := 0
 	for j := range cols {
@@ -105,7 +104,7 @@ func (e *Encoder) join(cols []column, strips []strip) []byte {
 	return e.after[quote]
 }
 
-// joinRows appends rows, for which there is room and short bytes more.
+// joinRows interleaves strips into rows. dst must have capacity for them, plus short bytes.
 func joinRows(dst []byte, strips []strip, after []byte, rows int) []byte {
 	quick := rows
 	for j := range strips {
@@ -135,7 +134,7 @@ func joinRows(dst []byte, strips []strip, after []byte, rows int) []byte {
 	return dst
 }
 
-// quick returns how many of the first rows have texts behind which short bytes can be read.
+// quick returns how many leading rows can safely be read short bytes past their end.
 func (s *strip) quick(rows int) int {
 	last := len(s.text) - short
 	for rows > 0 && int(s.ends[rows]) > last {

@@ -9,7 +9,7 @@ import (
 	"github.com/apache/arrow/go/v17/parquet/metadata"
 )
 
-// bounds are the least and the greatest of some values, by which readers pass over row groups. They are nil if there is no value.
+// bounds are the min/max statistics by which readers prune row groups. They are nil if there is no value.
 type bounds struct{ least, greatest []byte }
 
 // longestBound is the most bytes of a bound in a footer.

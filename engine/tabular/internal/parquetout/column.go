@@ -10,7 +10,7 @@ import (
 	"github.com/musterdb/muster/engine/internal/recycle"
 )
 
-// column is a column's chunk of the row group at hand. It begins with a dictionary, and may go on without.
+// column is a column chunk of the current row group. It starts dictionary-encoded, and may fall back to PLAIN.
 type column struct {
 	*layout
 	compressing *tasks
@@ -132,7 +132,7 @@ func (c *column) writeTo(out *output, meta *metadata.ColumnChunkMetaDataBuilder)
 		}
 		recycle.Free(&p.stored)
 	}
-	// Some readers compare unsigned bounds as signed ones, and would pass over groups that they need.
+	// Some readers compare unsigned bounds as signed ones, and would prune groups that they need.
 	if c.isSigned || c.physical != parquet.Types.Int64 {
 		meta.SetStats(c.statistics(all, c.nulls))
 	}

@@ -71,7 +71,7 @@ func (p *page) encode(d *draft, l *layout) error {
 	return p.compress(d.packed[:levels], d.packed[levels:])
 }
 
-// appendLevels appends levels behind their length in bytes.
+// appendLevels appends levels, prefixed with their length in bytes.
 func appendLevels(dst, levels []uint8, highest uint8) []byte {
 	begin := len(dst) + lengthBytes
 	dst = appendRuns(extend(dst, lengthBytes), levels, bits.Len8(highest))

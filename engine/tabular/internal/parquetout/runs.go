@@ -7,7 +7,7 @@ import "encoding/binary"
 
 const (
 	packedGroup = 8
-	// leastRunBits is what numbers must take packed for a run to be shorter, with the header of the packed numbers behind it.
+	// leastRunBits is what numbers must take packed for a run to be shorter, with the header of the packed numbers after it.
 	leastRunBits = 32
 	// mostPacked is how many numbers share a header. Some readers unpack them all at once.
 	mostPacked = 1024 * packedGroup

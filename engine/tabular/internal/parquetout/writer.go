@@ -2,7 +2,7 @@
 //
 // It uses only what every reader knows: data pages of version 1, plain values or a dictionary, and zstd. Arrow's library declares the
 // schema and writes the footer. The pages are made here, because the library's encoders box each value, build a compressor for each
-// page, and cannot take a dictionary back.
+// page, and cannot discard a dictionary.
 //
 // The columns of a record are encoded side by side, and full pages are compressed in the background. The bytes of a file do not depend
 // on how many cores took part.
@@ -36,7 +36,7 @@ type Writer struct {
 	out     output
 	footer  *metadata.FileMetaDataBuilder
 	columns []column
-	rows    int // of the group at hand
+	rows    int // of the current group
 	groups  int // that are written
 	closed  bool
 
