@@ -39,7 +39,8 @@ func (c *column) appendPlain(dst []byte, i int) []byte {
 }
 
 func (c *column) appendBool(dst []byte, i int) []byte {
-	if i += c.bit; c.bits[i>>3]>>(i&7)&1 != 0 {
+	i += c.bit
+	if c.bits[i>>3]>>(i&7)&1 != 0 {
 		return append(dst, "true"...)
 	}
 	return append(dst, "false"...)
