@@ -1,16 +1,16 @@
 package plan
 
-// Flipped returns the operator that says the same with its sides exchanged.
+// Flipped returns the commutator of op: x op y is equivalent to y op.Flipped() x.
 func (op CmpOp) Flipped() CmpOp {
 	return [...]CmpOp{Eq: Eq, Ne: Ne, Lt: Gt, Le: Ge, Gt: Lt, Ge: Le}[op]
 }
 
-// Negated returns the operator that holds of known values where op does not.
+// Negated returns the negator of op: for non-null operands it is true exactly when op is false.
 func (op CmpOp) Negated() CmpOp {
 	return [...]CmpOp{Eq: Ne, Ne: Eq, Lt: Ge, Le: Gt, Gt: Le, Ge: Lt}[op]
 }
 
-// Holds says whether the operator is true of two values whose order is below 0, 0 or above 0.
+// Holds applies the operator to the result of a three-way comparison.
 func (op CmpOp) Holds(order int) bool {
 	switch op {
 	case Eq:

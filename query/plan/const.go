@@ -12,11 +12,11 @@ func TextConst(s string) *Const {
 	return &Const{Value: schema.Value{Kind: schema.KindText, S: s}, T: Of(schema.KindText)}
 }
 
-// AsConst returns the constant that an expression is.
+// AsConst returns e as a constant, if it is one.
 func AsConst(e Expr) (*Const, bool) {
 	c, ok := e.(*Const)
 	return c, ok
 }
 
-// Nothing says whether an expression is the null that has no type.
+// Nothing says whether e is the untyped NULL.
 func Nothing(e Expr) bool { return e.Type().Kind == schema.KindNull }

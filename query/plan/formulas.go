@@ -2,7 +2,7 @@ package plan
 
 import "github.com/musterdb/muster/storage/schema"
 
-// formulas are the rows of Functions that no plan has, since the binder computes them from others.
+// formulas are the entries of Functions that never appear in a plan, because the binder expands them into other functions.
 var formulas = []Function{
 	formula("if", schema.KindNull, "if(condition, a, b)", "a if the condition is true, else b", ACondition, AnyValues, AnyValues),
 	formula("count_if", schema.KindInt, "count_if(condition)", "for how many rows it is true", ACondition),

@@ -2,10 +2,11 @@ package plan
 
 import "github.com/musterdb/muster/storage/schema"
 
-// Fn is a function of single values.
+// Fn identifies a scalar function.
 type Fn uint8
 
-// The functions. Their numbers travel between nodes, so a new one stands last, before fnCount. Each has a row in Functions.
+// The scalar functions. Their numbers are part of the wire format, so add a new one last, before fnCount. Each has an entry in
+// Functions.
 const (
 	FnCoalesce Fn = iota
 	FnAbs
@@ -27,27 +28,27 @@ const (
 	FnSize       // elements of a set
 	FnVersion    // version(text): compared component by component; only inside Cmp
 	FnDistanceKM
-	// FnLocalHour(zone [, at]): the hour of the clock, or of the constant TIMESTAMP at, in the zone that a TEXT names;
-	// null if it names none. at is given where a segment is asked under another clock than the statement's.
+	// FnLocalHour(zone [, at]) is the hour of the clock, or of the constant TIMESTAMP at, in the named zone. It is null for an unknown
+	// zone. The binder passes at when a segment's clock differs from the statement's.
 	FnLocalHour
-	// FnReturns(d, lo, hi): BOOL, whether the day of some yearly return of the DATE d after the day itself lies in
-	// [lo, hi], two constant DATEs; 29 February returns on 1 March in common years. Unknown where d is null.
+	// FnReturns(d, lo, hi) says whether an anniversary of the DATE d, excluding d itself, lies between the constant DATEs lo and hi,
+	// inclusive. In common years, 29 February falls on 1 March. It is unknown if d is null.
 	FnReturns
-	FnTrim          // trim(x [, characters]): blanks without them
+	FnTrim          // trim(x [, characters]): trims blanks by default
 	FnConcat        // nulls are left out; all arguments are TEXT
-	FnReplace       // every place
+	FnReplace       // replaces every occurrence
 	FnSubstring     // substring(x, from [, length]), in code points from 1
 	FnRegexpReplace // Args[1], a regular expression, and Args[2], with \1 for its first group, are constants
 	FnSplit         // split(x, separator): a SET; split(x, separator, n): the n-th part, a TEXT
-	// FnParseDate(x, pattern [, TRUE]): DATE or TIMESTAMP, by a constant calendar.Pattern. What does not fit is null, with a
-	// third argument an error of the row.
+	// FnParseDate(x, pattern [, TRUE]) parses a DATE or TIMESTAMP with a constant calendar.Pattern. Invalid input gives null, or a row
+	// error if there is a third argument.
 	FnParseDate
 	FnParseNumber // (x, '.' or ',' [, TRUE]): as FnParseDate
 	FnSet         // a SET of its arguments, which are TEXT; nulls are left out
-	// FnToTimestamp(seconds [, TRUE]): the TIMESTAMP so long after 1970, rounded to ms half away from zero. One outside the years
-	// 1 to 9999 is null, with a second argument an error of the row.
+	// FnToTimestamp(seconds [, TRUE]) converts Unix time to a TIMESTAMP, rounded to ms half away from zero. A result outside the years
+	// 1 to 9999 gives null, or a row error if there is a second argument.
 	FnToTimestamp
-	FnFloor // an INT, or of a FLOAT a FLOAT
+	FnFloor // returns a FLOAT for a FLOAT, and an INT otherwise
 	FnCeil
 	FnMod       // mod(x, y): with the sign of x; null if y is 0
 	FnSplitPart // split_part(x, separator, n): as it stands, and empty if there is none; null if n is 0
@@ -57,19 +58,19 @@ const (
 	FnExp
 	FnPower
 	FnPValue      // of z, two-sided, by the normal distribution
-	FnProductRest // what the FLOAT x·y lacks of the exact product
-	FnRowNumber   // of a file's row, from 1; only a mapping has it, so no node is ever sent it
+	FnProductRest // the rounding error of the FLOAT product x·y
+	FnRowNumber   // a file's row number, from 1; occurs only in mappings, so it is never sent to a node
 	FnNamed       // (name, …): the function that a constant names; see Named
-	FnSHA256      // of a text's UTF-8, in small hexadecimal digits
+	FnSHA256      // hashes a text's UTF-8 bytes to lower-case hexadecimal
 	FnMD5
 
 	fnCount
 )
 
-// Argument says what a function takes.
+// Argument is a class of argument types.
 type Argument uint8
 
-// What functions take. AnyValues are of one type, ANumber stands for several too.
+// The argument classes. AnyValues must share one type. ANumber also covers several numbers.
 const (
 	NoArgument Argument = iota
 	AnyValues
@@ -88,19 +89,19 @@ const (
 	ACondition
 )
 
-// ManyArguments is the most arguments of a function that takes any number of them.
+// ManyArguments is the maximum argument count of a variadic function.
 const ManyArguments = 100
 
-// FunctionClass says how a function is read and bound.
+// FunctionClass says how a function is parsed and bound.
 type FunctionClass uint8
 
 // The classes of functions.
 const (
-	Scalar         FunctionClass = iota // of single values; the binder checks its arguments by Takes, Min and Max
+	Scalar         FunctionClass = iota // the binder checks its arguments against Takes, Min and Max
 	EventAggregate                      // over the events of a contact
 	OwnBinding                          // written as a call, and bound by code of its own
-	OwnSyntax                           // has keywords between its brackets
-	Unlisted                            // has a name in plans, and is not offered
+	OwnSyntax                           // has keywords inside its parentheses
+	Unlisted                            // appears in printed plans, but is not offered to users
 	Formula                             // computed from other functions; see package formula
 )
 
@@ -112,7 +113,7 @@ type Function struct {
 	Name  string // in lower case
 	Class FunctionClass
 
-	// Fn is what a Call of it has. A row with neither Fn nor Takes never becomes a Call: now() is a constant of the plan.
+	// Fn identifies the function in a Call. An entry with neither Fn nor Takes never becomes a Call: now() is folded to a constant.
 	Fn        Fn
 	Takes     Argument
 	Min, Max  int         // arguments
@@ -124,7 +125,7 @@ type Function struct {
 	Usage  string // what an error advises to write, if not Syntax
 	Help   string // a few words for completion
 
-	// For help and the manual. Example is an expression over the manual's sample base, and a test holds it to Answer.
+	// These serve help and the manual. Example is an expression over the manual's sample base. A test checks that it returns Answer.
 	Types, Nulls, Example, Answer string
 }
 

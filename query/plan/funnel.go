@@ -7,15 +7,15 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// FunnelStep is how long a contact took from the positive step before to a positive step of a sequence: a DURATION, 0 for the
-// first step, and null if the contact did not come so far. Each step takes the earliest event that fits after those taken
-// before, and no other choice is tried. The steps of one funnel share their Sequence, and agree in Furthest.
+// FunnelStep is the DURATION between a positive step of a sequence and the previous one. It is 0 for the first step, and null if
+// the contact did not reach the step. By default matching is greedy: each step takes the earliest matching event after the
+// previous step's, without backtracking. The steps of one funnel share their Sequence and their value of Furthest.
 type FunnelStep struct {
 	Of   *Sequence // its last step is positive
 	Step int       // in Of.Steps
-	// Furthest has every choice of events tried. Of those that come furthest the one with the earliest events counts, step by step.
+	// Furthest considers every choice of events and takes the longest match. Ties go to the earliest events, step by step.
 	Furthest bool
-	// Prop, unless it is nil, makes the value this property of the step's event in place of the time.
+	// Prop, if set, selects a property of the step's event instead of the duration.
 	Prop *Prop
 }
 
@@ -27,19 +27,20 @@ func (x *FunnelStep) Type() Type {
 	return Of(schema.KindDuration)
 }
 
-// Affinity lists for each value of Item the others that most units have with it. A unit is the selected events of a contact that
-// satisfies Query.Where, or with Per those of them that have one value. Events whose Item or Per is null are left out.
+// Affinity is a market-basket analysis: for each value of Item, it lists the values that share the most baskets with it. A basket
+// holds the selected events of one contact that satisfies Query.Where, grouped further by Per if that is set. Events with a null
+// Item or Per are ignored.
 type Affinity struct {
 	Sel      *Selector
 	Window   Window
 	Item     Expr // of an event: TEXT or INT
-	Per      Expr // of an event: neither FLOAT nor SET; nil: a unit is a contact
-	Partners int  // the most of one value
-	// Least is how many units must have a pair for it to be listed; 0 lists all.
+	Per      Expr // per event: neither FLOAT nor SET; nil means one basket per contact
+	Partners int  // the maximum number of partners per value
+	// Least is the minimum support: the number of baskets that must contain a pair. 0 lists all pairs.
 	Least int64
 }
 
-// The columns of the answer to an Affinity, in their order.
+// The result columns of an Affinity, in order.
 const (
 	AffinityItem = iota
 	AffinityRank
@@ -49,7 +50,7 @@ const (
 	AffinityLift
 )
 
-// Reads returns what an affinity looks at, as expressions that can be walked; nothing of nil.
+// Reads returns the affinity's inputs as expressions, for plan traversals. A nil receiver has none.
 func (a *Affinity) Reads() []Expr {
 	if a == nil {
 		return nil
@@ -74,7 +75,7 @@ func (p *printer) funnelStep(x *FunnelStep) {
 	p.WriteByte(')')
 }
 
-// reshaped writes what makes the rows of an answer that are neither rows of a table nor groups.
+// reshaped prints the clauses whose result rows are neither table rows nor groups.
 func (p *printer) reshaped(q *Query) {
 	if q.Stacked > 0 {
 		fmt.Fprintf(p, "%d rows of each group\n", q.Stacked)

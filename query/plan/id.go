@@ -2,7 +2,7 @@ package plan
 
 import "github.com/musterdb/muster/storage/schema"
 
-// IDEquals returns the contact id that a condition asks for by id = '…', if it is one.
+// IDEquals recognises the predicate id = '…' and returns its constant.
 func IDEquals(x Expr) (id string, ok bool) {
 	c, ok := x.(*Cmp)
 	if !ok || c.Op != Eq || c.Version {
@@ -14,7 +14,7 @@ func IDEquals(x Expr) (id string, ok bool) {
 	return id, ok
 }
 
-// Terms returns the terms of a conjunction, or the condition itself; nothing of none.
+// Terms returns the conjuncts of a condition. A nil condition has none.
 func Terms(x Expr) []Expr {
 	switch x := x.(type) {
 	case nil:
@@ -36,8 +36,7 @@ func Conjunction(terms []Expr) Expr {
 	return &And{Terms: terms}
 }
 
-// ContactIn returns the contact ids one of which a condition over an event asks for, by contact = '…' or
-// contact IN ('…', …).
+// ContactIn recognises the event predicates contact = '…' and contact IN ('…', …), and returns their constants.
 func ContactIn(x Expr) (ids []string, ok bool) {
 	switch x := x.(type) {
 	case *Cmp:
@@ -92,8 +91,8 @@ func IsContact(x Expr) bool {
 	return ok && a.ID == schema.AttrIDOf || isContact(x)
 }
 
-// Asks returns the ids of the contacts that a statement can be about, if its condition is a conjunction that
-// names them: by IDEquals, or over an event type by ContactIn.
+// Asks returns the contact ids to which a conjunct of WHERE restricts the query. It uses IDEquals for a query over contacts, and
+// ContactIn for one over an event type.
 func (q *Query) Asks() (ids []string, ok bool) {
 	for _, t := range Terms(q.Where) {
 		if q.From != 0 {

@@ -2,8 +2,9 @@ package plan
 
 import "strings"
 
-// Named is a function that FnNamed calls. No statement can call one by this name: the binder puts them where a dialect needs them.
-// The names travel between nodes, and a node refuses one that it does not know. All are null if an argument is.
+// Named identifies an internal function, which is called through FnNamed. Statements cannot use these names: the binder inserts
+// the calls where a dialect needs them. The names are part of the wire format, and a node refuses unknown ones. All are strict: a
+// null argument gives a null result.
 type Named string
 
 // The named functions. A zone is a constant text. A clock is a TIMESTAMP that stands for what a wall clock shows, as if that were UTC.
@@ -94,13 +95,13 @@ func (x *Call) Named() (Named, []Expr) {
 	return Named(name.Value.S), x.Args[1:]
 }
 
-// SQLType is a type of PostgreSQL that holds its values as another does, by its name in pg_type.
+// SQLType is the pg_type name of a PostgreSQL type that shares its representation with another type.
 type SQLType string
 
-// SQLTypeKey is the key under which the metadata of an Arrow field has the SQLType of a column.
+// SQLTypeKey is the Arrow field metadata key for a column's SQLType.
 const SQLTypeKey = "muster.sql_type"
 
-// The types. The empty one is the type that the kind of a value has anyway.
+// The SQL types. The empty string means the default type for the value's kind.
 const (
 	SQLInt2      SQLType = "int2"      // of an INT
 	SQLInt4      SQLType = "int4"      // of an INT

@@ -14,8 +14,8 @@ const (
 	OverRowNumber OverFn = iota
 	OverRank
 	OverDenseRank
-	OverNtile // in which of N parts; the earlier ones have the rows that are left over
-	OverShift // X of the row N places on, which is lag if N is negative; Else where there is none
+	OverNtile // the bucket, out of N; earlier buckets get the remainder
+	OverShift // lead of X by N rows, or lag if N is negative; Else outside the partition
 	OverFirst // X of the frame's first row
 	OverCount // the rows whose X is not null, or all without X
 	OverSum
@@ -24,7 +24,7 @@ const (
 	OverMax
 	OverLast      // X of the frame's last row
 	OverNth       // X of the frame's N-th row, from 1
-	OverVariance  // a FLOAT; the squares are divided by N less than the number of values
+	OverVariance  // a FLOAT; the divisor is the number of values minus N
 	OverDeviation // the root of OverVariance
 )
 
@@ -32,36 +32,36 @@ var overText = [...]string{
 	"row_number", "rank", "dense_rank", "ntile", "shift", "first_value", "count", "sum", "avg", "min", "max", "last_value", "nth_value", "variance", "stddev",
 }
 
-// Unbounded is an end of a frame that is the end of the partition.
+// Unbounded is a frame bound that extends to the edge of the partition.
 const Unbounded = -1
 
-// Over is a window function over the groups that satisfy HAVING. Its expressions are of a group.
+// Over is a window function over the groups that satisfy HAVING. Its expressions are evaluated per group.
 type Over struct {
 	Fn        OverFn
 	X, Else   Expr
 	N         int64
 	Partition []Expr
-	Order     []OverOrder // groups that tie are in the order of their terms
-	// The frame has so many rows before and behind the one at hand, or is Unbounded. With Peers it ends with the last row that ties
-	// with the one at hand.
+	Order     []OverOrder // ties are ordered by the grouping keys
+	// The frame extends this many rows before and after the current row, or is Unbounded. With Peers it ends at the current row's last
+	// peer.
 	Preceding, Following int64
 	Peers                bool
 	T                    Type
-	// Anchor moves the whole frame so many rows on, or back if it is negative. Such a frame may be empty.
+	// Anchor shifts the whole frame forward by this many rows, or backward if negative. A shifted frame may be empty.
 	Anchor int64
 }
 
-// OverOrder is a term of the order of a window function. Nulls are last, up and down.
+// OverOrder is a sort key of a window function. Nulls sort last in both directions.
 type OverOrder struct {
 	X    Expr
 	Desc bool
 }
 
-// RangeFrame replaces the frame of a window function: it is the rows from the first whose Key is not before First, to the last whose
-// Key is not after Last, in the direction of the order. No Query has one, so only the node that was asked computes it.
+// RangeFrame is a RANGE frame, which overrides a window function's row frame. It holds the rows whose Key lies from First to Last,
+// inclusive, in sort order. It runs only on the coordinator and never appears in a Query.
 type RangeFrame struct {
-	Key         Expr // the one term of the order
-	First, Last Expr // of the row at hand; nil: unbounded
+	Key         Expr // the only sort key
+	First, Last Expr // evaluated for the current row; nil means unbounded
 }
 
 // Exprs returns the expressions of a frame, which may be nil.
@@ -72,7 +72,7 @@ func (f *RangeFrame) Exprs() (out []Expr) {
 	return out
 }
 
-// Exprs returns the expressions that a window function is of; absent ones are left out.
+// Exprs returns the window function's arguments, partition keys and sort keys, omitting nil arguments.
 func (o *Over) Exprs() (out []Expr) {
 	visitor(func(x *Expr) { out = append(out, *x) }).each(&o.X, &o.Else)
 	out = append(out, o.Partition...)
@@ -109,7 +109,7 @@ func (o *Over) String() string {
 	return p.String()
 }
 
-// OverRef is the value of Query.Overs[Index] for the group at hand. It stands in Items and Qualify.
+// OverRef is the value of Query.Overs[Index] for the current group. It may occur in Items and Qualify.
 type OverRef struct {
 	Index int
 	T     Type
@@ -132,15 +132,15 @@ const (
 
 var statisticText = [...]string{"variance", "stddev_samp", "stderr", "corr", "zscore"}
 
-// Statistic is a FLOAT that is computed from the unrounded totals of a group, and rounded once. So it is the same however the rows
-// are spread. It stands where a TotalRef may.
+// Statistic is a FLOAT computed from a group's exact aggregates and rounded once, so it does not depend on how the rows are
+// sharded. It may occur wherever a TotalRef may.
 type Statistic struct {
 	Fn       StatisticFn
 	Samples  []Moments
-	Products []int // of Correlation: the totals that add up to the sum of x·y
+	Products []int // for Correlation: the aggregates that add up to the sum of x·y
 }
 
-// Moments are the totals of one sample, as indexes into Query.Totals.
+// Moments are the aggregates of one sample, as indexes into Query.Totals.
 type Moments struct {
 	Count, Sum int
 	Squares    []int // which add up to the sum of x·x
@@ -149,8 +149,8 @@ type Moments struct {
 // Type returns FLOAT.
 func (x *Statistic) Type() Type { return Of(schema.KindFloat) }
 
-// Unnest is a term of Query.Group only, and of one term at most: each value of the SET X, in the group of which the row counts.
-// A row without values is in no group.
+// Unnest is a grouping key that puts a row into one group for each element of the SET X. A row without elements is in no group. It
+// occurs only in Query.Group, and at most once.
 type Unnest struct{ X Expr }
 
 // Type returns TEXT.
@@ -159,7 +159,7 @@ func (x *Unnest) Type() Type { return Of(schema.KindText) }
 // HasWindows says whether a grouped query has window functions or QUALIFY.
 func (q *Query) HasWindows() bool { return len(q.Overs) > 0 || q.Qualify != nil }
 
-// NeedsGroups says whether a grouped query has what only a table of groups can answer.
+// NeedsGroups says whether the query needs a table of groups, because it has windows, statistics or Unnest.
 func (q *Query) NeedsGroups() bool {
 	needs := q.HasWindows()
 	look := func(x Expr) {
@@ -180,7 +180,7 @@ func (q *Query) NeedsGroups() bool {
 	return needs
 }
 
-// ofGroups writes the nodes of this file, and says whether x is one.
+// ofGroups prints x if it is an OverRef, Statistic or Unnest, and says whether it was.
 func (p *printer) ofGroups(x Expr) bool {
 	switch x := x.(type) {
 	case *OverRef:

@@ -1,6 +1,25 @@
-// Package plan owns the bound form of a statement: names are ids, literals are values of known types,
-// windows are instants, and everything that can be an error of the text has been one. A plan is what
-// travels from the coordinator to every shard. It does not know how rows are stored or scanned.
+// Package plan defines the bound form of a query. Names are resolved to ids, literals are typed values, and time windows are
+// ranges of instants. The package does not know how rows are stored or scanned.
+//
+// # The life of a plan
+//
+//  1. The binder builds a [Query] from a syntax tree, and reports name and type errors.
+//  2. The coordinator sends it to the shards.
+//  3. Each [Relative] is computed over all contacts. Then the clauses apply in SQL's order.
+//
+// # Terms
+//
+//   - A [Total] is an SQL aggregate over the rows of a group. An [Agg] aggregates the events of one contact.
+//   - An [Over] is an SQL window function. A [Window] is a time range.
+//   - A [Selector] picks events of one contact by type and filter.
+//   - A [Relative] is a subplan that runs first, over many contacts, such as a ranking.
+//
+// # Invariants
+//
+//   - A plan carries its schema version, clock and time zone, so all shards evaluate it alike.
+//   - Expressions form a DAG: a node may have several parents. [Replace] copies, whereas [Rewrite] changes nodes in place.
+//   - A Relative refers only to earlier ones.
+//   - [Visit] reports every column that an expression reads. Access control depends on this.
 package plan
 
 import (
@@ -21,9 +40,8 @@ func Of(kind schema.Kind) Type { return Type{Type: schema.Type{Kind: kind}} }
 
 // Expr is a bound expression. A condition is an Expr of kind BOOL under three-valued logic.
 //
-// Which row it is asked of depends on where it stands: in a WHERE or a select list over contacts it is
-// asked of a contact; inside a selector's Filter, and in a statement over an event type, of an event,
-// where Attr means the event's contact.
+// Its position determines its input row. In the WHERE clause or select list of a query over contacts, it is evaluated per contact.
+// In a selector's Filter, or in a query over an event type, it is evaluated per event, and Attr reads the event's contact.
 type Expr interface{ Type() Type }
 
 // Const is a constant. A number literal keeps its exact value; NULL has KindNull.
@@ -38,8 +56,8 @@ type Attr struct {
 	T  Type
 }
 
-// Prop is a property of the event at hand. For a union the id depends on the type; a type that lacks
-// the property has no entry and the value is null.
+// Prop is a property of the current event. In a union of event types its id differs by type. A type without the property has no
+// entry in ByEvent, and gives null.
 type Prop struct {
 	Name    string
 	ByEvent map[schema.EventID]schema.PropID
@@ -101,13 +119,13 @@ type Case struct {
 // AnyScale is the scale of a Cast to a number that keeps as many decimals as the text has.
 const AnyScale = 255
 
-// Cast is TRY_CAST(x AS type): null where x does not fit. Must is set by the loader, which maps columns
-// of text to typed ones: what does not fit is then an error of its row, and an empty text is null.
+// Cast is TRY_CAST(x AS type): a failed conversion gives null. The loader sets Must to convert text columns. A failed conversion
+// is then a row error, and an empty text is null.
 type Cast struct {
 	X    Expr
 	T    Type
 	Must bool
-	// Strict is CAST: where TRY_CAST would make null of a value, the statement fails.
+	// Strict selects CAST: a failed conversion fails the statement.
 	Strict bool
 }
 
@@ -146,11 +164,11 @@ type In struct {
 	X       Expr
 	Values  []schema.Value // without nulls, of types comparable with X, in no order; not to be changed
 	HasNull bool
-	// List is the list that Values are all of, and Version its version; 0: they were written. Two with the same
-	// list, version and type of X have the same Values.
+	// List and Version identify the stored list that supplied Values. List is 0 for literals. Nodes with the same list, version and
+	// type of X have the same Values.
 	List    schema.TableID
 	Version uint64
-	// Rows may have, for each id of a contact among Values, the row at which it is likely to be. That saves a search, and changes no answer.
+	// Rows optionally hints at the row of each contact id in Values. A hint saves a search and never affects the result.
 	Rows []uint32
 }
 
@@ -204,19 +222,18 @@ type SetCmp struct {
 	X, Y   Expr
 }
 
-// Selector names events of one contact.
+// Selector selects events of one contact.
 type Selector struct {
 	Events []schema.EventID // in creation order, at least one
 	Filter Expr             // over the event; nil takes all. Unknown does not match
-	// Keep is the earliest instant in ms, per event type with a retention, whose events count: those before it
-	// are past their time even where they are still stored. It narrows every window, and the history in which
-	// Nth counts. Nil if no type has one.
+	// Keep is the retention cutoff in ms for each event type that has one, or nil if none has. Earlier events have expired, even if
+	// they are still stored. The cutoff narrows every window, and the history in which Nth counts.
 	Keep map[schema.EventID]int64
 }
 
-// Window is a closed range of instants in ms: From ≤ time ≤ To. To is never later than the clock: the
-// statement's, or in the condition of a segment that of its reference, which may be the later one. The whole
-// history is From = MinTime. Own, if it is not nil, narrows the window contact by contact.
+// Window is a closed time range in ms: From ≤ time ≤ To. To never exceeds the clock. Inside a referenced segment that is the
+// reference's clock, which may be later than the statement's. From = MinTime covers the whole history. Own, if set, narrows the
+// window per contact.
 type Window struct {
 	From, To int64
 	Own      *Ends
@@ -267,21 +284,21 @@ const (
 	AggRecency  // clock − time of the last matching event, a DURATION
 	AggMedian   // of the property, by nearest rank
 	AggMode     // the property's most frequent value, the lowest of those that tie; with Strict null if some tie
-	AggLargest  // the property's N-th largest value, equal ones counted apart
-	AggSmallest // the property's N-th smallest value, equal ones counted apart
+	AggLargest  // the property's N-th largest value, counting duplicates
+	AggSmallest // the property's N-th smallest value, counting duplicates
 	AggShare    // matching events ÷ events of Sel without its Filter, a Quotient; null over none of the latter
 	AggGap      // mean time between neighbours, a DURATION and Quotient; null under two events
 	AggValues   // the different values of a TEXT or INT property as a SET; null if there is none
 )
 
-// Agg is one value of one contact: over no events count, distinct and days are 0, the rest is null.
-// sum, avg, min, max and distinct leave null properties out; first and last do not.
+// Agg aggregates the events of one contact. Over no events, count, distinct and days are 0, and the others are null. sum, avg,
+// min, max and distinct ignore nulls; first and last do not.
 type Agg struct {
 	Fn   AggFn
 	Sel  *Selector
 	Prop *Prop // nil for count, days, recency, share and gap, and where there is an Arg
-	// Arg is an expression of the event that stands for a property, but not in first and last. It is no quotient, and a
-	// number that a property of its type could not hold is an overflow.
+	// Arg is a per-event expression to aggregate instead of Prop. first and last do not support it. It is never a quotient, and a
+	// value outside the range of a property of its type is an overflow.
 	Arg    Expr
 	Rank   *Rank // of AggMode; nil: the most frequent value
 	Window Window
@@ -300,12 +317,12 @@ func (x *Agg) LastTime() *Agg {
 	return &Agg{Fn: AggLast, Sel: x.Sel, Prop: at, Window: x.Window, T: at.T}
 }
 
-// IsTrue is true where X is true, else false, never unknown: a set of contacts, as a reference to a plain
-// segment is. X is asked of the contact, also where the IsTrue stands in a condition over an event.
+// IsTrue is X IS TRUE, which is never unknown. A reference to a plain segment binds to it. X is evaluated per contact, even inside
+// a condition on events.
 type IsTrue struct{ X Expr }
 
-// Member is true where the contact is in a static segment, whose members have a value in the hidden attribute
-// Attr (the instant of adding). Never unknown. Asked of the contact wherever it stands.
+// Member tests membership in a static segment. The hidden attribute Attr holds the time at which each member was added. Member is
+// never unknown, and is always evaluated per contact.
 type Member struct {
 	Attr  schema.AttrID
 	Until int64 // ms: those who were added later do not count; 0: all do
@@ -314,7 +331,7 @@ type Member struct {
 // TotalFn is an aggregate over the rows of a group: contacts, or events in a statement over an event type.
 type TotalFn uint8
 
-// The totals. All but TotalRows leave rows out whose X is null.
+// The group aggregates. All but TotalRows ignore rows whose X is null.
 const (
 	TotalRows     TotalFn = iota // count(*); X is nil
 	TotalCount                   // count(x)
@@ -331,78 +348,77 @@ type Total struct {
 	Fn TotalFn
 	X  Expr // of a row
 	T  Type // of the result
-	// Percent is which of the values, in their order, a TotalMedian returns: the ceil(n·Percent/100)-th; 0 is their
-	// standard deviation, a FLOAT.
+	// Percent makes TotalMedian return the value of rank ceil(n·Percent/100). As a special case, 0 selects the standard deviation, a
+	// FLOAT.
 	Percent uint8
 }
 
-// GroupRef is the value of Query.Group[Index] for the group at hand; TotalRef that of Query.Totals[Index].
-// They stand in Items and Having of a grouped query, where nothing else depends on a row.
+// GroupRef is the value of the grouping key Query.Group[Index] for the current group. Items and Having of a grouped query use it
+// because they cannot read input rows.
 type GroupRef struct {
 	Index int
 	T     Type
 }
 
-// TotalRef is the value of a total for the group at hand.
+// TotalRef is the value of the aggregate Query.Totals[Index] for the current group.
 type TotalRef struct {
 	Index int
 	T     Type
 }
 
-// Item is one column of an answer.
+// Item is one result column.
 type Item struct {
 	Name    string
 	X       Expr
 	SQLType SQLType // in the dialect postgresql, the type in which the column is sent
-	// Value is the named value that the column is, or 0. Masks go by it; shards do not look at it.
+	// Value identifies the named value that the column selects, or is 0. Masking uses it; shards ignore it.
 	Value schema.SegmentID
 }
 
-// Order is one term of ORDER BY, an index into Items; nulls are last, up and down. Ties between contacts are
-// broken by contact id, between events by contact id, then time, then arrival.
-// Items after Query.Visible exist for ordering only and are not part of the answer.
+// Order is a sort key, given as an index into Items. Nulls sort last in both directions. Ties between contacts are broken by id,
+// and ties between events by contact id, time and arrival. Items from Query.Visible on exist only for sorting and are not
+// returned.
 type Order struct {
 	Item int
 	Desc bool
 }
 
-// Query is COUNT or SELECT, bound.
+// Query is a bound COUNT or SELECT.
 type Query struct {
 	Base   schema.BaseID
 	Schema uint64         // version it was bound to
 	Clock  int64          // ms; the statement's clock
-	Zone   string         // the base's zone unless it is asked in another, for hour, weekday, day, date_trunc, days
+	Zone   string         // for calendar functions; the base's time zone unless overridden
 	From   schema.EventID // 0: contacts
-	// KeepFrom is the earliest instant in ms whose events of From count, as Selector.Keep; 0 without a retention.
+	// KeepFrom is the retention cutoff of From in ms, or 0 if it has none. See Selector.Keep.
 	KeepFrom int64
 	Where    Expr // nil: all
-	// Relatives are evaluated in order over all contacts, on the state on which the rest is evaluated.
+	// Relatives are evaluated in order over all contacts, on the same snapshot as the rest of the query.
 	Relatives []Relative
 	Count     bool // answer with the number of rows; Items is empty
-	// Affinity, if it is not nil, makes the answer of the contacts that satisfy Where. Items only name and type its columns.
+	// Affinity, if set, produces the result from the contacts that satisfy Where. Items then only gives column names and types.
 	Affinity *Affinity
-	// Stacked, if it is not 0, is the number of rows that each group is answered as. Items has Visible columns for each of them.
+	// Stacked, if not 0, unpivots each group into this many rows. Items holds Visible columns for each of them.
 	Stacked int
-	// Grouped makes one row for each combination of values of Group among the rows that satisfy Where (null is
-	// a value of its own; values group as = compares), or exactly one row, even over nothing, if Group is empty.
-	// Items, Having and Order are then of groups. Groups come in the order of Group's values, nulls last, unless
-	// Order says otherwise, which ties by that order.
+	// Grouped aggregates the rows that satisfy Where by the keys in Group. Keys compare as with =, except that nulls form a group.
+	// Without keys there is exactly one group, even over no rows. Items, Having and Order are evaluated per group. Groups are sorted
+	// by Order and then by their keys, nulls last.
 	Grouped bool
-	Group   []Expr  // of a row
-	Totals  []Total // each once, however often it is used
-	Having  Expr    // nil: all groups; of a group
+	Group   []Expr  // the grouping keys, evaluated per row
+	Totals  []Total // the aggregates, without duplicates
+	Having  Expr    // nil keeps all groups
 	Overs   []Over  // computed after Having
-	Qualify Expr    // nil: all groups; of a group with its Overs
+	Qualify Expr    // filters groups after Overs; nil keeps all
 	Items   []Item
-	// Visible is how many of Items are answered.
+	// Visible is the number of leading Items that are returned.
 	Visible int
 	Order   []Order
 	Limit   int64 // −1: none
-	// Offset is how many of the first rows are left out of the answer. Limit counts them too, so shards need not know of it.
+	// Offset is the number of leading rows to skip. Limit includes them, so shards can ignore Offset.
 	Offset int64
-	// MaxBytes lowers the bounds of the memory for groups and ordered rows; 0 leaves them.
+	// MaxBytes lowers the memory limits for grouping and sorting. 0 keeps the defaults.
 	MaxBytes int64
-	// Input, if it is not nil, makes the rows or the groups. Items, Group and Totals then only give their types.
+	// Input, if set, produces the rows or groups. Items, Group and Totals then only give their types.
 	Input Input
 }
 
@@ -418,10 +434,10 @@ func (x *IsTrue) Type() Type { return boolType }
 // Type returns BOOL.
 func (x *Member) Type() Type { return boolType }
 
-// Type returns the type of the group's term.
+// Type returns the type of the grouping key.
 func (x *GroupRef) Type() Type { return x.T }
 
-// Type returns the type of the total.
+// Type returns the type of the aggregate.
 func (x *TotalRef) Type() Type { return x.T }
 
 var boolType = Of(schema.KindBool)

@@ -299,7 +299,7 @@ func (p *printer) selector(s *Selector, w Window) {
 	p.window(w)
 }
 
-// selected writes which events a selector takes.
+// selected prints a selector without its window.
 func (p *printer) selected(s *Selector) {
 	ids := make([]string, len(s.Events))
 	for i, e := range s.Events {
@@ -318,7 +318,7 @@ func (p *printer) selected(s *Selector) {
 	}
 }
 
-// window writes the ends of a window; those that differ from contact to contact stand behind, in braces.
+// window prints a window's constant bounds, followed by its per-contact bounds in braces.
 func (p *printer) window(w Window) {
 	from := ""
 	if w.From != MinTime {

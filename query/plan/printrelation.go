@@ -6,8 +6,7 @@ import (
 	"github.com/musterdb/muster/query/calendar"
 )
 
-// RelativeString returns a relative in the form of String: two with the same text, under the same clock, are the
-// same.
+// RelativeString formats a relative as String does an expression. Under one clock, equal strings mean equivalent relatives.
 func RelativeString(r Relative) string {
 	var p printer
 	p.relative(r)
@@ -20,7 +19,7 @@ func (p *printer) relatives(q *Query) {
 	}
 }
 
-// relation prints what sees more than one event, one contact or one row of the base.
+// relation prints the nodes that relate several events, contacts or tables.
 func (p *printer) relation(x Expr) {
 	switch x := x.(type) {
 	case *Sequence:

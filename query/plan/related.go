@@ -8,26 +8,27 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// RowStep is the Step of a StepProp that names the row of a statement over an event type. It stands in a Related only.
+// RowStep is the StepProp.Step of an outer reference: it means the current row of a query over an event type. It occurs only
+// inside Related.
 const RowStep = schema.MaxSteps
 
-// Related is a question about the events of a contact whose answer differs from row to row of a statement over an event
-// type. The row is one of those events if it fits.
+// Related is a correlated subquery in a query over an event type. It ranges over the events of the outer row's contact, including
+// the outer row itself if that matches.
 type Related struct {
-	// X is a *Did without WITHOUT, or an *Agg without a Rank that is no recency, share or gap. Its Filter and its Arg name
-	// the row by a StepProp of RowStep. The ends of its window are expressions of the row.
+	// X is a *Did without WITHOUT, or an *Agg without a Rank other than recency, share or gap. Its Filter and Arg refer to the outer
+	// row through RowStep. Its window bounds are evaluated on the outer row.
 	X Expr
 }
 
-// Summary is an expression over those events of a contact that have one value. A GroupRef in X is that value, and a
-// TotalRef one of Totals. Beside them X may look at the contact's attributes.
+// Summary is an expression over one group of a contact's events. In X, a GroupRef is the grouping key and a TotalRef indexes
+// Totals. X may also read the contact's attributes.
 type Summary struct {
 	Totals []Total // of an event: counts, sum, avg, min, max and the median, of values as Agg.Arg has them
 	X      Expr
 }
 
-// Leads is true of the first event, in total order, of those of its contact that Sel takes in Window and that have the
-// same value of Key, which is not null. That event stands for all of them. It is the whole Filter of a selector with PER.
+// Leads implements PER, much like DISTINCT ON. It groups a contact's events in Sel and Window by their non-null Key, and is true
+// for the first event of each group in total order. It is the entire Filter of a selector with PER.
 type Leads struct {
 	Sel    *Selector
 	Window Window // all history up to the clock
@@ -35,17 +36,17 @@ type Leads struct {
 	Having Summary // must be true too, unless its X is nil
 }
 
-// Rank makes AggMode the N-th of the different values, from 1 on. They are ordered by By, the greatest first and null last,
-// and then by themselves, the lowest first.
+// Rank makes AggMode return the N-th distinct value, from 1. Values are sorted by By descending, nulls last, and then by value
+// ascending.
 type Rank struct {
 	N  uint64
 	By Summary
 }
 
-// SetHolds is true where a set has the text that Value gives. It is unknown where either is null.
+// SetHolds tests whether Set contains the text Value. It is unknown if either is null.
 type SetHolds struct{ Set, Value Expr }
 
-// Type returns that of the answer.
+// Type returns the subquery's type.
 func (x *Related) Type() Type { return x.X.Type() }
 
 // Type returns BOOL.
@@ -54,7 +55,7 @@ func (x *Leads) Type() Type { return boolType }
 // Type returns BOOL.
 func (x *SetHolds) Type() Type { return boolType }
 
-// Value returns what the aggregate takes of each event: Prop or Arg, or nil if it takes the events themselves.
+// Value returns the aggregate's argument, Prop or Arg, or nil if it has none.
 func (x *Agg) Value() Expr {
 	if x.Prop != nil {
 		return x.Prop
@@ -67,8 +68,8 @@ var aggOfTotal = map[TotalFn]AggFn{
 	TotalMin: AggMin, TotalMax: AggMax, TotalMedian: AggMedian,
 }
 
-// AsAgg returns the aggregate, without a selector, that computes a total over events of one contact; nil if there is none.
-// A count with an Arg counts the events whose value is not null.
+// AsAgg returns the equivalent per-contact aggregate, without a selector, or nil if there is none. A count with an Arg counts
+// non-null values.
 func (t Total) AsAgg() *Agg {
 	fn, ok := aggOfTotal[t.Fn]
 	if !ok || fn == AggMedian && t.Percent != 50 {
@@ -77,8 +78,8 @@ func (t Total) AsAgg() *Agg {
 	return &Agg{Fn: fn, Arg: t.X, T: t.T}
 }
 
-// Replace returns a copy of an expression with what f returns in the place of some of its Operands, or of itself. Where f
-// returns nil, Replace goes on with the operands. The expression is not changed.
+// Replace substitutes subexpressions top-down, without modifying x. A non-nil result of f replaces the node. Otherwise Replace
+// copies the node and descends into its Operands.
 func Replace(x Expr, f func(Expr) Expr) Expr {
 	if y := f(x); y != nil {
 		return y
@@ -86,6 +87,7 @@ func Replace(x Expr, f func(Expr) Expr) Expr {
 	node := reflect.New(reflect.TypeOf(x).Elem())
 	node.Elem().Set(reflect.ValueOf(x).Elem())
 	own := node.Interface().(Expr)
+	// The shallow copy still shares its slices with x, and the visitor assigns to their elements.
 	switch own := own.(type) {
 	case *Call:
 		own.Args = slices.Clone(own.Args)
@@ -104,7 +106,7 @@ func Replace(x Expr, f func(Expr) Expr) Expr {
 	return own
 }
 
-// NamesRow says whether a StepProp of RowStep stands in an expression, which may be nil.
+// NamesRow says whether x contains an outer reference (see RowStep). x may be nil.
 func NamesRow(x Expr) (names bool) {
 	if x != nil {
 		Walk(x, func(x Expr) {
@@ -115,7 +117,7 @@ func NamesRow(x Expr) (names bool) {
 	return names
 }
 
-// ofEvents visits what an expression asks of events beside the filters and the windows of its selectors.
+// ofEvents visits the per-event subexpressions of x other than selector filters and window bounds.
 func (v visitor) ofEvents(x Expr) {
 	switch x := x.(type) {
 	case *Agg:

@@ -8,24 +8,22 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Ends are the ends of a window that differ from contact to contact, beside those that its Window has for all.
-// Each is a TIMESTAMP of the contact, in the window itself, and nil where there is none. Where one is null no
-// event lies in the window: DID is false, DID NOT true, and every aggregate null, count too.
+// Ends are per-contact bounds that narrow a Window. Each is an inclusive TIMESTAMP, or nil if absent. If one evaluates to null,
+// the window is empty: DID is false, DID NOT is true, and every aggregate is null, even count.
 type Ends struct{ From, To Expr }
 
-// Step is one step of a Sequence. Positive steps are chosen events.
+// Step is one step of a Sequence. A positive step, one without Not, matches one event.
 type Step struct {
 	Not  bool      // no such event after the previous positive step, and before the next one if there is one
 	Next bool      // the event directly after the previous positive step's, among the sequence's types
 	Sel  *Selector // its Filter may have a StepProp of the positive steps before it
-	// Within bounds the time since the previous positive step, itself included; nil: no bound. In a last step
-	// with Not the sequence fits from the end of Within on only.
+	// Within is an inclusive limit on the time since the previous positive step, or nil. If the last step is negated, the sequence
+	// matches only once Within has elapsed.
 	Within *calendar.Duration
 }
 
-// Sequence is true where distinct events of the contact can be chosen for the positive steps so that each is at
-// the same time as the one before or later, and no step with Not has an event between its neighbours: at the
-// same time as they are or between them, and none of those chosen. Never unknown.
+// Sequence matches a pattern against a contact's events. It is true if the positive steps match distinct events in non-decreasing
+// time order, and no negated step matches another event between its neighbours, inclusive of their times. It is never unknown.
 type Sequence struct {
 	Steps    []Step             // the first is neither Not nor Next
 	Spanning *calendar.Duration // bounds the time from the first positive step to the last, itself included
@@ -34,22 +32,22 @@ type Sequence struct {
 	Events   []schema.EventID   // all types that the sequence names, in creation order
 }
 
-// StepProp is a property of the event that was chosen for an earlier positive step of a Sequence, by its index in
-// Steps, or for Did.Sel in the condition of its Without, which is step 0.
+// StepProp is a property of the event that an earlier positive step matched. Step indexes Sequence.Steps. Inside Without, step 0
+// is the event of Did.Sel.
 type StepProp struct {
 	Step int
 	Prop *Prop
 }
 
-// Without makes an event count only if no other event of Sel, in Window, fits it.
+// Without is an anti-join: an event counts only if no other event of Sel in Window matches it.
 type Without struct {
 	Sel    *Selector // its Filter may have a StepProp of step 0, the event that is counted
 	Window Window
 }
 
-// LastOf is true where at least Min and at most Max of the last N events of Of, by total order up to the clock,
-// have an event of Sel with the same value of the property, null being the same as nothing. It looks at those that
-// exist; where there are none, it is false, whatever Not says. Never unknown.
+// LastOf is a counted semi-join. It takes up to N of the latest events of Of, in total order up to the clock, and counts those
+// whose OfOn equals the SelOn of some event of Sel. Null matches nothing. It is true if the count is in [Min, Max]. If Of has no
+// events it is false, regardless of Not. It is never unknown.
 type LastOf struct {
 	Sel, Of     *Selector
 	SelOn, OfOn *Prop
@@ -60,7 +58,7 @@ type LastOf struct {
 	Window      Window // all history up to the clock
 }
 
-// Look is a column of the row of a look-up that the key points to; null where there is no such row.
+// Look fetches a column of a look-up table by key. It is null if no row has the key.
 type Look struct {
 	Key    Expr // TEXT, INT or KEY; a SET of keys gives the SET of their values, null if there is none
 	Lookup schema.TableID
@@ -69,8 +67,7 @@ type Look struct {
 	T      Type
 }
 
-// LookupRows are the rows of a look-up at one moment; they never change. Two with the same Version and table hold
-// the same.
+// LookupRows is an immutable snapshot of a look-up table. Snapshots of one table with the same Version are equal.
 type LookupRows interface {
 	Version() uint64
 	Len() int
@@ -80,7 +77,7 @@ type LookupRows interface {
 	ValueByHash(hash uint64, column int) schema.Value
 }
 
-// IntegerKey returns the INT that points to the row of a look-up with a key. An INT stands for its digits, so none points to 007.
+// IntegerKey returns the INT that joins with a look-up key. An INT joins by its canonical digits, so none matches 007.
 func IntegerKey(key string) (int64, bool) {
 	digits := strings.TrimPrefix(key, "-")
 	if digits == "" || digits[0] < '1' || digits[0] > '9' {
@@ -90,12 +87,11 @@ func IntegerKey(key string) (int64, bool) {
 	return n, err == nil
 }
 
-// Relative is what has to be known of many contacts before a statement can be asked of one: *Top, *Ntile,
-// *Overall, *Same or *History. A RelRef stands for it. None holds a RelRef of an index that is not below its own.
+// Relative is a subplan that runs over many contacts before the query can be evaluated for any one: *Top, *Ntile, *Overall, *Same
+// or *History. A RelRef reads its result. It may refer only to relatives with a lower index.
 type Relative interface{ relative() }
 
-// Ranked is a population in order: the contacts for which Among is true and By is not null, by By and then by the
-// bytes of their ids.
+// Ranked is a sorted population: the contacts for which Among is true and By is not null, sorted by By and then bytewise by id.
 type Ranked struct {
 	Among Expr // nil: everybody
 	By    Expr // of a type with an order
@@ -109,8 +105,8 @@ type Top struct {
 	Percent bool         // N percent of the population, rounded up
 }
 
-// Ntile is the number, from 1 to N, of the contact's part where the population is cut in N parts as even as they
-// can be, the larger ones first: INT, null outside of the population.
+// Ntile divides the population into N buckets of nearly equal size, larger ones first. It is the contact's bucket as an INT from
+// 1, or null outside the population.
 type Ntile struct {
 	Ranked
 	N    uint64
@@ -139,10 +135,10 @@ type Overall struct {
 	T  Type
 }
 
-// SameFn says what Same asks of the contacts with an equal value.
+// SameFn is the quantifier of Same.
 type SameFn uint8
 
-// The questions of Same. All are asked of all contacts with the value, the contact at hand included.
+// The quantifiers. Each ranges over all contacts that share the value, including the current one.
 const (
 	SameAny   SameFn = iota // BOOL, false where Attr is null
 	SameNone                // BOOL, false where Attr is null
@@ -150,23 +146,23 @@ const (
 	SameCount               // INT, null where Attr is null
 )
 
-// Same is ANY|NONE|ALL|COUNT OF SAME attribute (condition): of how many contacts with an equal value of Attr the
-// condition is true.
+// Same is ANY|NONE|ALL|COUNT OF SAME attribute (condition). It partitions contacts by Attr and aggregates Cond over each
+// partition.
 type Same struct {
 	Fn   SameFn
 	Attr *Attr // TEXT, INT, KEY and the like: what = compares
 	Cond Expr
 }
 
-// RelRef is the value of Query.Relatives[Index] for the contact at hand, also where the row is an event.
+// RelRef is the value of Query.Relatives[Index] for the current contact, or for the current event's contact.
 type RelRef struct {
 	Index int
 	T     Type
 }
 
-// InSets is a term of Query.Group only: the 1-based numbers of the conditions that are true of the row, in each of
-// which it counts; with First only the first of them. A row for which none is true is in no group. If it is the
-// only term, each condition has a group, also where no row counts in it.
+// InSets is a grouping key that puts a row into one group for each true condition, numbered from 1, or with First only into the
+// first. A row that satisfies none is in no group. If InSets is the only key, empty groups are returned too. It occurs only in
+// Query.Group.
 type InSets struct {
 	Conds []Expr
 	First bool

@@ -6,8 +6,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// DropUnusedRelatives drops the relatives to which the query does not refer. One that stands before a used one keeps its place, by which
-// that is referred to, and becomes a count of nobody.
+// DropUnusedRelatives prunes unreferenced relatives. References are by index, so an unused relative that precedes a used one is
+// replaced by a count over an empty population.
 func (q *Query) DropUnusedRelatives() {
 	used := make([]bool, len(q.Relatives))
 	note := func(x Expr) {
@@ -19,7 +19,7 @@ func (q *Query) DropUnusedRelatives() {
 	rest.Relatives = nil
 	Visit(&rest, note)
 	var kept []Relative
-	// A relative refers only to those before it.
+	// A relative refers only to earlier ones, so one backward pass finds all that are reachable.
 	for i, r := range slices.Backward(q.Relatives) {
 		switch {
 		case used[i]:

@@ -1,7 +1,7 @@
 package plan
 
-// Size returns how many nodes a query has, but stops counting at limit. A node that stands in two places counts twice, because
-// every evaluator walks it twice: few nodes may be a large plan.
+// Size counts the query's nodes, up to limit. A shared node counts once per occurrence, because evaluators walk it that often: a
+// small DAG can expand to a huge tree.
 func (q *Query) Size(limit int) int {
 	c := counter{limit: limit}
 	q.roots(c.add)

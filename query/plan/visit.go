@@ -1,7 +1,7 @@
 package plan
 
-// Visit calls f with every expression of a query, each before the expressions in it. f must not change the plan. A node that
-// stands in several places is visited once for each.
+// Visit calls f for every expression of a query in pre-order, and for a shared node once per occurrence. f must not change the
+// plan.
 //
 // Unlike Walk, it also reports the fields of a concrete type, such as Agg.Prop and Same.Attr. Access control depends on this:
 // a column that Visit does not report is read unmasked. TestVisitReportsEveryExpressionField fails for a field that it misses.
@@ -17,7 +17,7 @@ func Visit(q *Query, f func(Expr)) {
 // VisitExpr is Visit for one expression.
 func VisitExpr(x Expr, f func(Expr)) {
 	f(x)
-	// Parts hands out places that may take any expression, so it cannot report these fields.
+	// Parts yields only fields of type Expr, so it cannot report these.
 	switch x := x.(type) {
 	case *Agg:
 		if x.Prop != nil {

@@ -1,7 +1,7 @@
 package plan
 
-// Parts calls f with the place of each expression that stands directly in x, the filters of its selectors and the ends of
-// its windows included. f may put another expression there. One node may stand in several places of a plan.
+// Parts calls f with a pointer to each child of x, including selector filters and window bounds. f may replace the child. Nodes
+// may be shared within a plan.
 func Parts(x Expr, f func(*Expr)) {
 	if v := visitor(f); !v.operands(x) {
 		v.behaviour(x)
@@ -9,20 +9,19 @@ func Parts(x Expr, f func(*Expr)) {
 	}
 }
 
-// Operands returns the expressions that x is computed from for the same row: its Parts, but not those over events.
+// Operands returns the children of x that are evaluated on the same row as x. Unlike Parts, it omits those over events.
 func Operands(x Expr) (out []Expr) {
 	visitor(func(part *Expr) { out = append(out, *part) }).operands(x)
 	return out
 }
 
-// Walk calls f with an expression and with all that stands in it.
+// Walk calls f for x and its descendants in pre-order.
 func Walk(x Expr, f func(Expr)) {
 	f(x)
 	Parts(x, func(part *Expr) { Walk(*part, f) })
 }
 
-// Rewrite puts what f returns in the place of each expression, the innermost first. A node may stand in several places, so f
-// must leave as it is what it has made.
+// Rewrite replaces each expression with the result of f, bottom-up and in place. Nodes may be shared, so f must be idempotent.
 func Rewrite(x *Expr, f func(Expr) Expr) {
 	Parts(*x, func(part *Expr) { Rewrite(part, f) })
 	*x = f(*x)
@@ -97,8 +96,7 @@ func RelativeParts(r Relative, f func(*Expr)) {
 	}
 }
 
-// Selections calls f with each selector of x itself and the window in which its events count. An expression that does not
-// ask for events has none.
+// Selections calls f with each selector of x and its window. It does not descend into children.
 func Selections(x Expr, f func(*Selector, *Window)) {
 	switch x := x.(type) {
 	case *Did:

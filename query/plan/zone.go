@@ -7,7 +7,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// UsesZone says whether the value of a node may depend on Query.Zone, given the values of its parts. In doubt it says yes.
+// UsesZone says whether a node may depend on Query.Zone other than through its children. It errs towards true.
 func UsesZone(x Expr) bool {
 	var hasDate, hasInstant bool
 	note := func(kind schema.Kind) {
@@ -37,7 +37,7 @@ func UsesZone(x Expr) bool {
 		waitsMonths := slices.ContainsFunc(x.Steps, func(s Step) bool { return hasMonths(s.Within) })
 		return waitsMonths || hasMonths(x.Spanning) || x.Window.Own != nil
 	}
-	// Beside an instant, a day stands for its midnight.
+	// A DATE that meets a TIMESTAMP is converted to midnight in the zone.
 	return hasDate && hasInstant
 }
 
