@@ -9,7 +9,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// typeColumns binds the statement over the types that the survey has found, unless it only copies columns to names that exist.
+// typeColumns rebinds the statement with the inferred column types. That is unnecessary if it only copies columns to existing
+// fields.
 func (im *Import) typeColumns(d *decision) error {
 	targets := im.allTargets(im.outline)
 	hasNewNames := d.made || len(newFields(d.plan)) > 0
@@ -51,8 +52,8 @@ func (im *Import) computesWithTexts(t target) bool {
 	return isComputed(t) && slices.ContainsFunc(t.columns, func(i int) bool { return im.columns[i].Text || im.columns[i].Type.Kind == schema.KindText })
 }
 
-// sketchTyped binds the outline of a statement that needs the types of its columns, as shipped - ordered > 2d does. Those of one
-// batch stand in until the survey has seen all.
+// sketchTyped binds an outline that needs column types, as shipped - ordered > 2d does. It infers provisional types from one
+// batch, until the survey has seen the rest.
 func (im *Import) sketchTyped(b *tabular.Batch) error {
 	glance := tabular.Survey{Dialect: im.survey.Dialect, Delimiter: im.survey.Delimiter, Now: im.survey.Now}
 	glance.Add(b)
@@ -72,7 +73,7 @@ func (im *Import) hasIntegerKeys(p *write.MappingPlan) bool {
 	return im.sch.KeyKindFor(p.Table.Key) == schema.KindInt || p.Table.KeyKind == schema.KindInt
 }
 
-// UsesBaseZone says whether the mapping reads a column for whose times neither an option nor its name gives a zone.
+// UsesBaseZone says whether the mapping reads the column, and neither an option nor the column's name gives it a time zone.
 func (im *Import) UsesBaseZone(column string) bool {
 	i := slices.IndexFunc(im.found, func(f tabular.Finding) bool { return f.Name == column && f.Form.Zone == nil })
 	return im.Plan() != nil && slices.ContainsFunc(im.allTargets(im.Plan()), func(t target) bool { return slices.Contains(t.columns, i) })

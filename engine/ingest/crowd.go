@@ -8,15 +8,15 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// crowd finds the keys of JSON that only such rows have as bring more new names than the target has room for. Those rows
-// are rejected, and the others go in.
+// keyOverflow finds the JSON keys that occur only in overflowing rows: those with more new keys than the table has room for.
+// Refusing these keys rejects those rows and lets the others load.
 type crowd struct {
-	usual   []bool // by column: a row that is not crowded has a value in it
+	usual   []bool // per column: has a value in a row that does not overflow
 	crowded []bool
 	reason  string
 }
 
-// add takes in a batch, and says whether another column is refused now, or is no longer.
+// add inspects a batch and says whether the set of refused columns changed.
 func (c *crowd) add(b *tabular.Batch, sch *schema.Schema, target string) (changed bool) {
 	most, have, what := schema.MaxAttributes, len(sch.Attrs), "attributes"
 	if target != bind.ContactsTable {
@@ -28,6 +28,7 @@ func (c *crowd) add(b *tabular.Batch, sch *schema.Schema, target string) (change
 	for len(c.usual) < len(b.Columns) {
 		c.usual, c.crowded = append(c.usual, false), append(c.crowded, false)
 	}
+	// No row can overflow if the table has room for every column of the batch.
 	if len(b.Columns) <= most-have {
 		for i := range b.Columns {
 			c.usual[i] = b.Columns[i].Filled
@@ -48,7 +49,7 @@ func (c *crowd) add(b *tabular.Batch, sch *schema.Schema, target string) (change
 	return changed
 }
 
-// freshKeys returns the keys that the target has no name for, and how many of them each row has.
+// freshKeys returns the JSON columns that the table lacks, and how many of them each row sets.
 func freshKeys(b *tabular.Batch, sch *schema.Schema, target string) (fresh, brings []int) {
 	brings = make([]int, b.Rows)
 	for i := range b.Columns {
@@ -66,7 +67,7 @@ func freshKeys(b *tabular.Batch, sch *schema.Schema, target string) (fresh, brin
 	return fresh, brings
 }
 
-// refusal says why nothing is made for a column; nothing if it may be.
+// refusal returns the reason why no field may be created for a column, or "" if one may.
 func (c *crowd) refusal(column int) string {
 	if c.crowded[column] && !c.usual[column] {
 		return c.reason

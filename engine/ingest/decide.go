@@ -12,23 +12,23 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// decision is how batches are mapped, and what the base needs for that.
+// decision is a compiled mapping together with the schema changes that it requires.
 type decision struct {
-	columns []bind.Column      // with the types that their cells show
-	draft   *schema.Schema     // the base's schema with fields
-	plan    *write.MappingPlan // under draft
+	columns []bind.Column      // with their inferred types
+	draft   *schema.Schema     // the base's schema with fields applied
+	plan    *write.MappingPlan // bound against draft
 	mapper  *Mapper            // nil after mapPlain
-	fields  []write.Field      // new names, wider types and forms to remember
-	made    bool               // the target itself is new
-	// stays has the type that the cells of a name ask for and that it does not get.
+	fields  []write.Field      // new fields, widened types and formats to remember
+	made    bool               // the table itself is new
+	// deniedTypes holds, per field, a wider type that its cells need but that it may not get.
 	stays map[string]schema.Type
-	// causes has the cell for which a name becomes a TEXT or a SET.
+	// causes holds, per field, the cell that forces it to TEXT or SET.
 	causes map[string]string
 }
 
 func (d *decision) changes() bool { return d.made || len(d.fields) > 0 }
 
-// decide drafts the schema that the findings ask for, and binds the statement under it.
+// decide drafts the schema that the survey's findings require, and compiles the mapping against it. It does not change the base.
 func (im *Import) decide() (*decision, error) {
 	if err := im.sketch(); err != nil {
 		return nil, err
@@ -45,9 +45,11 @@ func (im *Import) decide() (*decision, error) {
 	if err := im.draftTypes(d, found); err != nil {
 		return nil, err
 	}
+	// Findings depend on the types that the columns are read as, which the draft may just have changed.
 	if len(d.fields) > 0 || len(d.stays) > 0 {
 		found = im.findings(d)
 	}
+	// This compares with the previous findings, so it must run before they are replaced.
 	if err := im.question(d, found); err != nil {
 		return nil, err
 	}
@@ -76,7 +78,7 @@ func (im *Import) bind(d *decision) (err error) {
 	return err
 }
 
-// draftNames adds the names that the base lacks, with the types that their cells show.
+// draftNames adds the missing fields to the draft, with their inferred types.
 func (im *Import) draftNames(d *decision) (err error) {
 	if len(newFields(d.plan)) == 0 && !d.made {
 		return nil
@@ -105,7 +107,7 @@ func newFields(p *write.MappingPlan) (out []write.Field) {
 	return out
 }
 
-// isNew says whether a name is made by this import.
+// isNew says whether this import has created the field or will create it.
 func (im *Import) isNew(p *write.MappingPlan, name string) bool {
 	if slices.ContainsFunc(im.told.made, func(t Typed) bool { return t.Name == name }) {
 		return true
@@ -122,7 +124,7 @@ func (im *Import) lacks(p *write.MappingPlan, name string) bool {
 	return !has || p.Event != nil && im.outline.NewEvent
 }
 
-// uses says what each column is read for. The decision is nil for an outline.
+// uses tells the survey how the mapping uses each column. d is nil for an outline.
 func (im *Import) uses(p *write.MappingPlan, d *decision) []tabular.Use {
 	uses := make([]tabular.Use, len(im.columns))
 	for _, t := range im.allTargets(p) {
@@ -163,7 +165,7 @@ func (im *Import) uses(p *write.MappingPlan, d *decision) []tabular.Use {
 	return uses
 }
 
-// draftTypes adds the forms to remember and the wider types that the cells need.
+// draftTypes adds to the decision the formats to remember and the type widenings that the cells need.
 func (im *Import) draftTypes(d *decision, found []tabular.Finding) error {
 	var more []write.Field
 	for _, t := range im.allTargets(d.plan) {
@@ -188,13 +190,14 @@ func (im *Import) draftTypes(d *decision, found []tabular.Finding) error {
 	}
 	target := im.cfg.Stmt.Target.Name
 	if wider := write.Widen(write.Remember(d.draft, target, more), target, more, im.cfg.Options(im.sch)); wider != d.draft {
+		// The draft has no stored values to convert, and the mapping must see the final types.
 		wider.FinishConversions()
 		d.draft = wider
 	}
 	return im.bind(d)
 }
 
-// shown returns what the columns of a target add to the form that is remembered of it.
+// shown returns the format that a target's columns reveal, or the zero Form if it adds nothing to the remembered one.
 func (im *Import) shown(d *decision, t *target, found []tabular.Finding) (shown schema.Form) {
 	if d.plan.Table != nil || t.name == "" || t.name == "created_at" && d.plan.Event == nil {
 		return shown
@@ -213,7 +216,7 @@ func (im *Import) shown(d *decision, t *target, found []tabular.Finding) (shown 
 	return shown
 }
 
-// wider returns the type that a target is to widen to; none if it holds the cells or must stay.
+// wider returns the type to which a target should widen, or the zero Type if it need not or may not widen.
 func (im *Import) wider(d *decision, t *target, found []tabular.Finding) schema.Type {
 	if !t.inferred {
 		return schema.Type{}
@@ -226,7 +229,8 @@ func (im *Import) wider(d *decision, t *target, found []tabular.Finding) schema.
 	if i, direct := directColumn(t.x); direct && d.columns[i].Type.Kind == schema.KindTimestamp {
 		grown = column
 	}
-	// Numbers and times widen once a value does not fit, for 12.00 fits an INT. They widen for the whole column then.
+	// Numbers and times widen only after a conversion has failed, because 12.00 fits an INT. They then widen enough for the whole
+	// column.
 	if k := column.Kind; k != schema.KindText && k != schema.KindSet && schema.Widen(t.typ, grown) == t.typ {
 		return schema.Type{}
 	}
@@ -249,7 +253,7 @@ func (im *Import) mayWiden(name string, to schema.Type) bool {
 	return !im.denied[f] && write.Stays(im.sch, im.cfg.Stmt.Target.Name, f, im.cfg.Options(im.sch)) == ""
 }
 
-// grow notes the wider types that would hold values which did not fit, and says whether an inferred one may become so.
+// grow records the wider types that failed conversions need. It says whether any inferred field may widen further.
 func (im *Import) grow(misfits []misfit) (grew bool) {
 	if len(misfits) == 0 {
 		return false
@@ -271,7 +275,7 @@ func (im *Import) grow(misfits []misfit) (grew bool) {
 	return grew
 }
 
-// way says how a name would take a value that does not fit it. Holds is the type of its family that would.
+// way returns a hint on how to make a field accept a rejected value. holds is the type of the same family that could store it.
 func (im *Import) way(d *decision, name string, holds schema.Type) string {
 	target := im.cfg.Stmt.Target.Name
 	have, isColumn := d.draft.TypeOf(target, name)
@@ -288,8 +292,8 @@ func (im *Import) way(d *decision, name string, holds schema.Type) string {
 	return alter
 }
 
-// question returns what must be asked before rows are mapped by some findings. Where rows are rejected one by one, and no
-// type hangs on the answer, it is asked in the reason of each.
+// question returns an error if the findings are ambiguous, or contradict how earlier batches were read. If bad rows are skipped
+// and no new field's type depends on the ambiguity, each affected row reports it instead.
 func (im *Import) question(d *decision, found []tabular.Finding) error {
 	for i := range min(len(im.found), len(found)) {
 		if doubt := found[i].Contradicts(&im.found[i]); doubt != nil && !im.surveyed {

@@ -13,8 +13,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// mendIDs makes of the ids of contacts what they mean. It rejects rows in which a spreadsheet has rounded any kind of id,
-// for different ones would count as one.
+// mendIDs normalises contact ids. It rejects rows in which a spreadsheet has rounded any kind of id, because distinct ids would
+// collide.
 func (t *table) mendIDs() {
 	t.checkUnrounded(t.m.key)
 	t.checkUnrounded(t.m.event)
@@ -32,6 +32,7 @@ func (t *table) mendIDs() {
 		if err != nil {
 			t.reject(i, t.columnOf(t.m.id), err.Error())
 		}
+		// If the column has real fractions, 12.0 may be a different id from 12.
 		if mend&tabular.MendDecimals != 0 && fractions {
 			id, mend = bytes.TrimSpace(cell), 0
 		}
@@ -51,7 +52,7 @@ func (t *table) mendIDs() {
 // spelledInteger matches numbers such as 123.0 and 1,001. One with leading zeros is a code.
 var spelledInteger = regexp.MustCompile(`^ *-?(0|[1-9]\d*)([., ]\d+)* *$`)
 
-// mendKeys writes the keys of a look-up that are whole numbers as plain digits, by which an INT property joins them.
+// mendKeys rewrites whole-number look-up keys as canonical digits, so that INT properties join with them.
 func (t *table) mendKeys() {
 	var plain change.Strings
 	for i := range t.b.Rows {
@@ -86,7 +87,7 @@ func (t *table) someToMend() bool {
 	return false
 }
 
-// checkUnrounded looks at the texts of the columns from which an id is made.
+// checkUnrounded rejects rows in which a source column of an id holds a number that a spreadsheet has rounded.
 func (t *table) checkUnrounded(c *cell) {
 	if c == nil {
 		return
@@ -111,7 +112,7 @@ func (m *Mapper) idColumns(c *cell) []int {
 	return slices.Compact(columnsUnder(m.plan.EventID))
 }
 
-// checkIDs rejects rows without a usable id of a contact, or key of an object or a look-up's row.
+// checkIDs rejects rows whose contact id, object key or look-up key is empty, too long or invalid UTF-8.
 func (t *table) checkIDs(c *cell, ids *change.Column) {
 	if c == nil {
 		return
@@ -132,7 +133,7 @@ func (t *table) checkIDs(c *cell, ids *change.Column) {
 	}
 }
 
-// allIDs says whether every row has a usable id.
+// allIDs is the fast path of checkIDs. True means that all ids are valid; false means that each must be checked.
 func allIDs(ids *change.Column) bool {
 	if ids.Ops != nil || ids.Codes != nil || !ids.Texts.Valid() {
 		return false

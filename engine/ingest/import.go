@@ -15,49 +15,49 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Config says what an Import does.
+// Config configures an Import.
 type Config struct {
 	Stmt      *ast.CopyFrom // it has no file for the rows of a request
 	Dialect   tabular.Dialect
 	Delimiter byte // between the fields of a CSV
-	Skips     bool // rows that do not fit are left out; else the first ends the import
-	// Rounds rounds a number with more decimals than its type has, where that type cannot widen. Else its row does not fit.
+	Skips     bool // skip bad rows instead of failing at the first
+	// Rounds rounds a number whose scale exceeds that of a type that cannot widen. Otherwise its row is rejected.
 	Rounds bool
 	// OnlyNamed, unless nil, says which columns * leaves out.
 	OnlyNamed func(column string) bool
 	Options   func(*schema.Schema) bind.Options
-	// Fit gives the base a place for fields and returns its schema, once all rows that were mapped before are written.
+	// Fit applies schema changes and returns the new schema. It must first wait until all previously mapped rows are written.
 	Fit  func(context.Context, []write.Field) (*schema.Schema, error)
 	Find Find // needed where the statement has BY
 	// Outlines, unless nil, is shared with other imports.
 	Outlines *OutlineCache
 }
 
-// Import turns the batches of one file or request into changes. Each column is decided once, from all its cells if Survey has
-// seen them. Else the batches are a stream: it is decided from the cells so far, and Map fails when later ones contradict how
-// earlier ones were read. The base gets names and wider types only when rows are about to go in. It is not for concurrent use.
+// Import turns the batches of one file or request into changes. After Survey, each column's type and format are inferred from all
+// its cells. Without Survey they are inferred from the cells so far, and Map fails if later cells contradict how earlier ones were
+// read. The schema changes only when rows are about to be written. An Import is not safe for concurrent use.
 type Import struct {
 	cfg Config
 	sch *schema.Schema // of the base
 
 	survey     tabular.Survey
-	surveyed   bool          // the whole file
-	columns    []bind.Column // that were seen
-	shape      int           // of the batch that showed them
+	surveyed   bool          // the survey has seen the whole file
+	columns    []bind.Column // the input columns seen so far
+	shape      int           // the Batch.Shape from which columns was built
 	crowd      crowd
 	openScales bool               // see tabular.Column.OpenScale
-	outline    *write.MappingPlan // of columns under sch; nil if either has changed
-	cached     *cachedOutline     // has outline; nil if the cache has not
-	expects    bool               // the survey was told of outline
+	outline    *write.MappingPlan // bound against columns and sch; nil after either changes
+	cached     *cachedOutline     // the cache entry of outline, if any
+	expects    bool               // the survey knows how outline uses the columns
 	last       boundMapping       // the mapping whose targets were last needed
 
-	decision *decision              // nil if it is to be made anew
-	found    []tabular.Finding      // by which the batches so far were read
-	grown    map[string]schema.Type // that values which did not fit have asked for
-	grownBy  map[string]string      // the last such value of a name, with its line
-	denied   map[write.Field]bool   // that the base was asked for and did not get
+	decision *decision              // nil when it must be recomputed
+	found    []tabular.Finding      // how the batches so far were read
+	grown    map[string]schema.Type // per field: the type that failed conversions need
+	grownBy  map[string]string      // per field: the last such value, with its line
+	denied   map[write.Field]bool   // schema changes that must not be requested again
 	told     told
-	matches  []Match // of the batch at hand; nil until they are found
+	matches  []Match // for the current batch; nil until resolved
 }
 
 // NewImport begins an import into a base with a schema.
@@ -68,7 +68,7 @@ func NewImport(cfg Config, sch *schema.Schema) *Import {
 // Schema returns the base's schema as the import knows it. The changes that Map returns are made under it.
 func (im *Import) Schema() *schema.Schema { return im.sch }
 
-// Use tells the import of a schema that somebody else has changed.
+// Use switches to a newer schema, and invalidates all that was bound against the old one.
 func (im *Import) Use(sch *schema.Schema) { im.sch, im.outline, im.decision = sch, nil, nil }
 
 // Plan returns the mapping of the last batch; nil if no row could be read yet.
@@ -79,7 +79,7 @@ func (im *Import) Plan() *write.MappingPlan {
 	return im.decision.plan
 }
 
-// NeedsSurvey says by a file's first batch whether its later cells may change how the columns are decided.
+// NeedsSurvey says, given a file's first batch, whether later cells could affect inference.
 func (im *Import) NeedsSurvey(first *tabular.Batch) (bool, error) {
 	if im.unread(first) {
 		return true, nil
@@ -88,7 +88,7 @@ func (im *Import) NeedsSurvey(first *tabular.Batch) (bool, error) {
 	return err == nil && im.needsSurvey(), err
 }
 
-// Survey decides the columns from all batches of the file, which next gives from a reader of their own.
+// Survey runs the inference pass over the whole file. next must use a separate reader from the one that feeds Map.
 func (im *Import) Survey(ctx context.Context, next func() (*tabular.Batch, error)) error {
 	for ctx.Err() == nil {
 		b, err := next()
@@ -106,7 +106,7 @@ func (im *Import) Survey(ctx context.Context, next func() (*tabular.Batch, error
 	return ctx.Err()
 }
 
-// unread says whether no row could be read so far. That is to be told then, not which columns are missing.
+// unread says whether every row so far failed to parse. The caller then reports the parse errors rather than missing columns.
 func (im *Import) unread(b *tabular.Batch) bool {
 	return im.columns == nil && b.Rows == 0 && len(b.RowErrors) > 0
 }
@@ -143,7 +143,7 @@ func (im *Import) expect() {
 	}
 }
 
-// outlineOf binds the outline over the columns of a batch, if they are others than before.
+// outlineOf binds the outline for a batch, reusing the current one if the columns are unchanged.
 func (im *Import) outlineOf(b *tabular.Batch) error {
 	if im.crowd.add(b, im.sch, im.cfg.Stmt.Target.Name) || im.columns == nil || im.shape != b.Shape() {
 		im.columns, im.shape, im.outline, im.decision = make([]bind.Column, len(b.Columns)), b.Shape(), nil, nil
@@ -183,19 +183,21 @@ func (im *Import) allTargets(p *write.MappingPlan) []target {
 	return im.last.targets
 }
 
-// maxRounds bounds how often a batch is mapped: for wider types, for the base's answer, and if others change it meanwhile.
+// maxRounds bounds how often a batch is mapped again after a widening or a schema change, including concurrent ones.
 const maxRounds = 10
 
-// Map turns a batch into a change under Schema, valid as long as the batch is.
+// Map converts a batch to a change under Schema, first altering the schema if needed. The result shares memory with the batch.
 func (im *Import) Map(ctx context.Context, b *tabular.Batch) (Result, error) {
 	res, err := im.draft(ctx, b)
 	for round := 0; err == nil && im.decision != nil && im.decision.changes(); round++ {
+		// A batch that writes nothing must not alter the schema.
 		if res.Rows == 0 || len(res.Rejected) > 0 && !im.cfg.Skips {
 			return Result{Rejected: res.Rejected}, nil
 		}
 		if round == maxRounds {
 			return Result{}, errRestless
 		}
+		// The resulting schema may differ from the draft, so the batch is mapped again.
 		if err = im.fit(ctx); err == nil {
 			res, err = im.mapped(ctx, b)
 		}
@@ -207,7 +209,7 @@ func (im *Import) Map(ctx context.Context, b *tabular.Batch) (Result, error) {
 var errRestless = diag.New(diag.Conflict, diag.Span{}, "others change the base's schema all the time").
 	WithHint("make the attributes or the event type first, with CREATE ATTRIBUTE or CREATE EVENT")
 
-// Draft is Map that leaves the base as it is: the change is made under the schema that the base would get.
+// Draft is a dry run of Map. It builds the change against the draft schema and leaves the base unchanged.
 func (im *Import) Draft(ctx context.Context, b *tabular.Batch) (Result, error) {
 	res, err := im.draft(ctx, b)
 	im.told.count(b, &res)
@@ -228,7 +230,7 @@ func (im *Import) draft(ctx context.Context, b *tabular.Batch) (Result, error) {
 	return im.draftOfStream(ctx, b)
 }
 
-// draftOfStream maps a batch by what it and those before it show.
+// draftOfStream maps a batch without a prior survey, inferring from this batch and earlier ones.
 func (im *Import) draftOfStream(ctx context.Context, b *tabular.Batch) (Result, error) {
 	if err := im.outlineOf(b); err != nil {
 		return Result{}, err
@@ -253,7 +255,7 @@ func (im *Import) knows(b *tabular.Batch) bool {
 	return b.Shape() <= im.shape && slices.EqualFunc(b.Columns, im.columns[:min(len(b.Columns), len(im.columns))], same)
 }
 
-// mapped maps a batch by the decision, which is made anew for as long as numbers or times ask for wider types.
+// mapped maps a batch, and retries with a new decision while failed conversions can be fixed by widening.
 func (im *Import) mapped(ctx context.Context, b *tabular.Batch) (res Result, err error) {
 	for range maxRounds {
 		if im.decision == nil || im.decision.mapper == nil {
@@ -275,7 +277,7 @@ func (im *Import) mapped(ctx context.Context, b *tabular.Batch) (res Result, err
 	return Result{}, errRestless
 }
 
-// fit has the base take over what the decision has drafted.
+// fit applies the drafted schema changes to the base, and records which took effect.
 func (im *Import) fit(ctx context.Context) error {
 	d := im.decision
 	sch, err := im.cfg.Fit(ctx, d.fields)
@@ -296,7 +298,7 @@ func (im *Import) fit(ctx context.Context) error {
 		if im.denied == nil {
 			im.denied = map[write.Field]bool{}
 		}
-		im.denied[write.Field{Name: f.Name, Form: f.Form}] = true // remembered or not, it is asked once
+		im.denied[write.Field{Name: f.Name, Form: f.Form}] = true // request a format only once, whatever the outcome
 		im.denied[write.Field{Name: f.Name, Type: f.Type}] = had && is == was
 	}
 	im.told.beside = cmp.Or(im.told.beside, im.outline.Beside)

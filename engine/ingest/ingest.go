@@ -1,7 +1,20 @@
-// Package ingest owns the way from batches of rows to changes. An Import decides how each column is read and which names
-// and types the base needs for it. Its Mapper computes what the statement says of each row, checks ids and times, and sorts
-// out the rows that do not fit, each with its reason. The client's loader and the server's bulk endpoints share it. It reads no
-// files (engine/tabular) and writes nothing.
+// Package ingest converts batches of rows to changes, inferring the schema where needed. The client's loader and the server's bulk
+// endpoints share it. It reads no files (see engine/tabular) and writes no rows.
+//
+// # Steps
+//
+//  1. An [Import] binds the outline: the statement's mapping, before the values are known.
+//  2. The survey infers each column's type and format (its Form) from the cells.
+//  3. The decision drafts a schema with the new fields and wider types, and compiles a [Mapper] against it.
+//  4. The Mapper filters, converts and validates the rows. A misfit, a value that needs a wider type, leads back to step 3.
+//  5. Config.Fit applies the draft, and the batch is mapped again under the resulting schema.
+//
+// # Invariants
+//
+//   - The schema changes only when rows are about to be written. Only inferred types widen.
+//   - A column is read in one format. If a stream contradicts how its earlier batches were read, the import fails.
+//   - A row is rejected with the first reason found. A row that WHERE filters out is not rejected for its values.
+//   - A [Result] shares memory with its batch.
 package ingest
 
 import (
@@ -35,25 +48,25 @@ type Mapper struct {
 	rules
 }
 
-// rules are what an Import has decided beside the plan.
+// rules are the settings that an Import passes to its Mapper along with the plan.
 type rules struct {
 	forms       []*tabular.Form // of the columns
 	exactIDs    bool
 	integerKeys bool // of a look-up
 	rounds      bool // see Config.Rounds
-	// way returns what to add to the reason of a value that does not fit a name, and that a type would hold; may be nil.
+	// way, if set, returns a hint for a value that the field rejects but that the type holds could store.
 	way func(name string, holds schema.Type) string
 }
 
-// cell is one target with how its value is computed.
+// projection is a compiled target: either a direct column conversion or an expression.
 type cell struct {
 	id      uint32
 	name    string
 	typ     schema.Type
-	form    schema.Form  // that is remembered of the name
-	column  int          // the batch's column that is converted as it is, or −1
-	expr    *scalar.Expr // else
-	sources []int        // the batch's columns that it names
+	form    schema.Form  // the field's remembered format
+	column  int          // the input column to convert directly, or −1
+	expr    *scalar.Expr // set if column is −1
+	sources []int        // the input columns that it reads
 }
 
 // New returns the mapper of a bound mapping that has nothing left to be created. It takes ids as they are written.
@@ -101,7 +114,7 @@ func (m *Mapper) optional(name string, typ schema.Type, x plan.Expr) (*cell, err
 	return &c, err
 }
 
-// cell compiles a target. A column that is only converted takes the fast way, without a value per cell.
+// compile compiles a target. A bare column is converted as a vector, which avoids boxing each cell.
 func (m *Mapper) cell(id uint32, name string, typ schema.Type, x plan.Expr) (cell, error) {
 	c := cell{id: id, name: name, typ: typ, column: -1}
 	if column, ok := directColumn(x); ok {
@@ -115,7 +128,7 @@ func (m *Mapper) cell(id uint32, name string, typ schema.Type, x plan.Expr) (cel
 	return c, err
 }
 
-// directColumn returns the column that an expression is, converted or not.
+// directColumn returns the column's index if x is a bare column reference, or the loader's implicit cast of one.
 func directColumn(x plan.Expr) (int, bool) {
 	if cast, ok := x.(*plan.Cast); ok && cast.Must {
 		x = cast.X
@@ -130,18 +143,18 @@ func directColumn(x plan.Expr) (int, bool) {
 // ColumnOf returns the batch's column that a property of a file stands for.
 func ColumnOf(p *plan.Prop) int { return int(p.ByEvent[0]) }
 
-// Result is what a batch became.
+// Result is the outcome of mapping one batch.
 type Result struct {
 	Part     change.Part // nil if no row is left, or for a look-up
-	Lookup   *LookupRows // nil but for a look-up of which a row is left
+	Lookup   *LookupRows // set only for a look-up, and only if a row is left
 	Rows     int
-	Rejected []tabular.RowError // rows that could not be read, and rows that do not fit, by row
+	Rejected []tabular.RowError // parse and conversion errors, in row order
 	Filtered []int64            // the numbers of the rows that WHERE has left out
-	Refused  int                // those of Rejected that fit, and were taken out by Reject
-	Remnants []Remnant          // of those rejected rows of events that tell whose they are, or that they are nobody's
+	Refused  int                // how many of Rejected were valid, but removed by Reject
+	Remnants []Remnant          // what is known of the rejected events
 	Rounded  int                // numbers that were rounded, under Config.Rounds
 
-	misfits   []misfit // the numbers and times which did not fit, one for each type that would hold some
+	misfits   []misfit // failed conversions, one for each wider type that is needed
 	mended    repairCounts
 	nullWords nullWords
 }
@@ -167,6 +180,7 @@ func (m *Mapper) Map(b *tabular.Batch) Result {
 		cols = append(cols, t.column(&m.cells[i]))
 	}
 	t.times, t.eventIDs = t.optional(m.time), t.optional(m.event)
+	// A row keeps its first error, so the order of these checks determines what the user sees.
 	t.checkObjects()
 	if !m.exactIDs {
 		t.mendIDs()
@@ -180,6 +194,7 @@ func (m *Mapper) Map(b *tabular.Batch) Result {
 		t.checkTimes(t.times)
 	}
 	t.checkSizes(cols)
+	// Counting comes last because it excludes rejected rows.
 	t.countNullWords(m.id, t.ids)
 	t.countNullWords(m.key, t.keys)
 	t.countNullWords(m.time, t.times)
@@ -189,19 +204,18 @@ func (m *Mapper) Map(b *tabular.Batch) Result {
 	return t.result(cols)
 }
 
-// IDs returns what is mapped to the id of contacts, for each row, and the rows that cannot be read. Rows without one are
-// among the first.
+// IDs returns the contact id of every row, including rows where it is null, and the row errors.
 func (m *Mapper) IDs(b *tabular.Batch) (change.Column, []tabular.RowError) {
 	t := &table{m: m, b: b, bad: map[int]badCell{}}
 	ids := t.column(m.id)
 	return ids, t.rejected()
 }
 
-// table is one batch under way.
+// mappedBatch is the working state for mapping one batch.
 type table struct {
 	m   *Mapper
 	b   *tabular.Batch
-	bad map[int]badCell // by index of the row in the batch; the first stays
+	bad map[int]badCell // by row index in the batch; the first error wins
 
 	ids, keys, times, eventIDs *change.Column // nil where the mapping has none
 
@@ -212,7 +226,7 @@ type table struct {
 	filtered      []int64 // see Result
 }
 
-// badCell is why a row is rejected, and the column of the file that it lies at, if it lies at one.
+// badCell is the reason for rejecting a row, with the offending input column if there is one.
 type badCell struct {
 	column, reason string
 	filtered       bool // the row is not rejected, but left out by WHERE
@@ -224,7 +238,7 @@ func (t *table) reject(row int, column, reason string) {
 	}
 }
 
-// plainReason returns a reason without the column, which is said beside it.
+// plainReason strips the column prefix from a reason, because the column is reported separately.
 func plainReason(column, reason string) string {
 	return strings.TrimPrefix(reason, "column "+column+": ")
 }
@@ -257,7 +271,7 @@ func (t *table) filter() {
 	}
 }
 
-// checkKeys rejects rows with a key that can have no place.
+// checkKeys rejects rows that set a JSON key for which no field can be created.
 func (t *table) checkKeys() {
 	for _, r := range t.m.plan.Refused {
 		for i := 0; r.Column < len(t.b.Columns) && i < t.b.Rows; i++ {
@@ -268,7 +282,7 @@ func (t *table) checkKeys() {
 	}
 }
 
-// checkObjects rejects rows with an array of objects under a name that nothing has: no type is made for one.
+// checkObjects rejects rows with an array of objects in an unmapped column, because no type is inferred for such arrays.
 func (t *table) checkObjects() {
 	for i := range t.b.Columns {
 		c := &t.b.Columns[i]
@@ -283,7 +297,7 @@ func (t *table) checkObjects() {
 	}
 }
 
-// takes says whether a target is a column of the batch as it is.
+// takes says whether some target converts the column directly.
 func (m *Mapper) takes(column int) bool {
 	return slices.ContainsFunc(m.cells, func(c cell) bool { return c.column == column })
 }
@@ -296,7 +310,7 @@ func (t *table) columnOf(c *cell) string {
 	return t.b.Columns[c.column].Name
 }
 
-// what names an id or a key as the mapping does.
+// what returns the name of an id or key for error messages.
 func (t *table) what(c *cell) string {
 	switch p := t.m.plan; {
 	case p.Table != nil:
@@ -309,7 +323,7 @@ func (t *table) what(c *cell) string {
 	return "the id"
 }
 
-// checkTimes rejects events without a time and those that cannot have happened by the clock.
+// checkTimes rejects events whose time is missing, before 1970 or too far in the future.
 func (t *table) checkTimes(times *change.Column) {
 	column := t.columnOf(t.m.time)
 	for i := range t.b.Rows {
@@ -324,7 +338,7 @@ func (t *table) checkTimes(times *change.Column) {
 	}
 }
 
-// result makes the part of the rows that are left.
+// result builds the Result from the surviving rows.
 func (t *table) result(cols []change.Column) Result {
 	res := Result{Rows: t.b.Rows - len(t.bad), Rejected: t.rejected(), misfits: t.misfits, mended: t.mended, nullWords: t.nullWords}
 	res.Rounded = t.roundedValues
@@ -387,7 +401,8 @@ func (t *table) part(cols []change.Column) change.Part {
 	return part
 }
 
-// pool gives a target's texts a dictionary if they repeat: the file's, if it has one and the texts are as they were.
+// pool dictionary-encodes a text column whose values repeat. It reuses the file's dictionary if conversion left the texts
+// unchanged.
 func (t *table) pool(col *change.Column, c *cell) {
 	if c.column >= 0 && c.column < len(t.b.Columns) && c.form.Was.Kind == schema.KindNull {
 		if from := &t.b.Columns[c.column]; from.Type == c.typ && from.Coded() && len(from.Codes) == col.Texts.Len() {

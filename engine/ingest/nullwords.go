@@ -14,7 +14,7 @@ import (
 // maxCountedColumns is how many columns one note names.
 const maxCountedColumns = 12
 
-// wordCount counts the cells of a column that have a word for no value, such as NULL or n/a.
+// wordCount counts a column's null markers, such as NULL or n/a.
 type wordCount struct {
 	column string
 	cells  uint64
@@ -58,7 +58,7 @@ func (w wordCounts) String() string {
 	return strings.Join(parts, ", ")
 }
 
-// nullWords is what became of the words for no value.
+// nullWords records how null markers were interpreted.
 type nullWords struct {
 	nulled wordCounts
 	kept   wordCounts // as texts, though the word is null in another column or is a database's marker of null
@@ -79,7 +79,7 @@ func (n *nullWords) notes() (notes []string) {
 	return notes
 }
 
-// countNullWords counts the words for no value in the columns of a target, given its values. Rejected rows do not count.
+// countNullWords counts the null markers in a target's source columns, given its output values. Rejected rows do not count.
 func (t *table) countNullWords(target *cell, values *change.Column) {
 	if target == nil {
 		return

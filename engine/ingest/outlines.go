@@ -22,7 +22,7 @@ type OutlineCache struct {
 // maxCachedColumns bounds the memory of an entry.
 const maxCachedColumns = 256
 
-// cachedOutline is an outline with all that it depends on. Nothing in it but plain is ever changed.
+// cachedOutline is an outline with its cache key. All fields but plain are immutable.
 type cachedOutline struct {
 	sch     *schema.Schema
 	target  string

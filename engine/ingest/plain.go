@@ -4,16 +4,16 @@ import (
 	"github.com/musterdb/muster/engine/tabular"
 )
 
-// For a request of a few rows, to survey and decide its columns costs twice as much as to map the rows. If all its cells are plain
-// (tabular.Use.AllPlain), the decision is that of any earlier such request with the same outline, so the outline's cache keeps it.
+// For a small request, inference costs twice as much as mapping the rows. If all cells are plain (see tabular.Use.AllPlain), the
+// decision depends only on the outline, so it is cached with the outline.
 
-// plainDecision is the decision for plain cells. It has nothing of the cells that it was made for, and is never changed.
+// plainDecision is a cached decision for plain cells. It is immutable and retains no input data.
 type plainDecision struct {
 	uses   []tabular.Use
 	mapper Mapper // without clock, options and memory
 }
 
-// mayBePlain says whether a batch is all that the import gets, and nothing but its cells can say how they are read.
+// mayBePlain says whether the batch is the import's entire input, and no option affects how its cells are read.
 func (im *Import) mayBePlain(b *tabular.Batch) bool {
 	return im.cached != nil && im.outline.Table == nil && b.First == 1 && b.Source < tabular.BatchRows && im.cfg.Dialect.LeavesCellsOpen()
 }
@@ -43,7 +43,7 @@ func (im *Import) mapPlain(b *tabular.Batch) (_ Result, done bool) {
 		b.Columns[i].Form = mapper.forms[i]
 	}
 	res := mapper.Map(b)
-	if res.Rows < b.Rows { // a value may ask for a wider type, and the reason of a row says how it would fit
+	if res.Rows < b.Rows { // only the general path can widen a type or add a hint to an error
 		for i := range b.Columns {
 			b.Columns[i].Form = nil // the survey would take it for an option
 		}
@@ -69,7 +69,7 @@ func (im *Import) keepIfPlain(b *tabular.Batch, res *Result) {
 	im.cached.plain.Store(&plainDecision{uses, d.mapper.shareable()})
 }
 
-// shareable returns a mapper of plain columns without what belongs to one import.
+// shareable copies a mapper of plain columns, without its per-import state.
 func (m *Mapper) shareable() Mapper {
 	shared := Mapper{plan: m.plan, cells: m.cells, id: m.id, key: m.key, time: m.time, event: m.event}
 	shared.env.Zone = m.env.Zone

@@ -14,10 +14,10 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A column has one value wherever the statement uses it. In an expression a cell is its text, and where a number, a time or
-// a set is needed of that text, it is read by the forms of the columns that it was made of.
+// A column must have the same value wherever the statement uses it. Expressions see a cell as text. A cast of that text to a
+// number, time or set therefore uses the formats of the columns from which it derives.
 
-// target is a name that rows set, with what is mapped to it.
+// target is a destination field with the expression that is assigned to it.
 type target struct {
 	id       uint32
 	name     string
@@ -98,10 +98,10 @@ func columnsUnder(x plan.Expr) (out []int) {
 	return out
 }
 
-// sources are the columns whose cells become the value of an expression, not those that only choose among them.
+// sources is an expression's lineage: the columns that supply its value, excluding those that only occur in conditions.
 type sources struct {
 	columns   []int
-	rewritten bool // with a decimal point of its own
+	rewritten bool // the expression may insert a decimal point
 }
 
 func sourcesOf(x plan.Expr) (s sources) {
@@ -137,7 +137,7 @@ func writesPoints(x *plan.Call) bool {
 	return !isConst || strings.Contains(with.Value.S, ".")
 }
 
-// file reads the texts of expressions by the forms of the columns.
+// file implements scalar.File. It parses texts in the formats of their source columns.
 type file struct {
 	forms []*tabular.Form
 	base  *calendar.Zone
@@ -161,8 +161,8 @@ func (f file) Zone(x plan.Expr) *calendar.Zone {
 	return f.base
 }
 
-// Reader is part of scalar.File. A number is read with all its decimals, for the cast to say whether they fit or to round
-// them. TRY_CAST makes null of a text that is no value, but does not choose between two.
+// Reader is part of scalar.File. It parses numbers at full scale, and leaves rounding and range checks to the cast. TRY_CAST turns
+// invalid text into null, but ambiguous text is still an error.
 func (f file) Reader(cast *plan.Cast) func(scalar.Row, scalar.Value) (scalar.Value, error) {
 	from, to := sourcesOf(cast.X), cast.T.Type
 	if len(from.columns) == 0 && cast.X.Type().Kind != schema.KindFloat || to.Kind == schema.KindText {

@@ -8,7 +8,7 @@ import (
 	"github.com/musterdb/muster/storage/change"
 )
 
-// Reject takes rows out of the part that was made of a batch, and lists them as rejected. reasons is by the index of a row in the part.
+// Reject moves rows from r.Part to r.Rejected. reasons is keyed by the row's index in the part.
 func (r *Result) Reject(b *tabular.Batch, reasons map[int]string) {
 	if len(reasons) == 0 {
 		return
@@ -26,9 +26,10 @@ func (r *Result) Reject(b *tabular.Batch, reasons map[int]string) {
 	r.Rows = change.PartRowCount(r.Part)
 }
 
-// Kept returns for each row of the part its index in the batch that it was made of.
+// Kept maps each row of the part to its index in the input batch.
 func (r *Result) Kept(b *tabular.Batch) []int {
 	kept := make([]int, 0, r.Rows)
+	// All three lists are sorted by row number, so one merge pass suffices.
 	rejected, filtered := r.Rejected, r.Filtered
 	for i, number := range b.Row {
 		for len(rejected) > 0 && rejected[0].Row < number {
@@ -50,7 +51,7 @@ type Remnant struct {
 	Time    int64  // ms; only without a contact
 }
 
-// remnants returns them in no order.
+// remnants returns the remnants of the rejected events, in no particular order.
 func (t *table) remnants() (remnants []Remnant) {
 	if event := t.m.plan.Event; event == nil || event.Object {
 		return nil

@@ -12,14 +12,14 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Typed is a name with its type and, where that may surprise, why it is that one.
+// Typed is a field with its type and, if the type may surprise, the reason for it.
 type Typed struct {
 	Name   string
 	Type   schema.Type
 	Reason string
 }
 
-// Report is what an answer says of an import beside its rows.
+// Report describes an import's schema changes and how it read the columns.
 type Report struct {
 	New     []Typed
 	Widened []Typed
@@ -28,10 +28,10 @@ type Report struct {
 	Notes   []string
 }
 
-// told is what an import has to report of the decisions before its last.
+// reportState accumulates what the report needs across decisions and batches.
 type told struct {
 	made, widened []Typed
-	beside        string // an event type whose name is like that of the one that was made
+	beside        string // an existing event type whose name resembles the new one's
 	mended        repairCounts
 	nullWords     nullWords
 	countedTo     int64 // the last row of the batches that were counted
@@ -67,7 +67,7 @@ func (im *Import) Report() Report {
 	return r
 }
 
-// Describe says of a name of the last batch's mapping whether the base lacks it, and why its column is read as it is.
+// Describe says whether a field of the latest mapping is missing from the base, and explains its inferred type.
 func (im *Import) Describe(name string) (lacking bool, reason string) {
 	lacking = im.lacks(im.Plan(), name)
 	if cause := im.decision.causes[name]; cause != "" && !lacking {
@@ -77,7 +77,7 @@ func (im *Import) Describe(name string) (lacking bool, reason string) {
 	return lacking, im.reasonOf(im.Plan(), name)
 }
 
-// causeOf names the cell for which a name has widened to a TEXT or a SET. Wider numbers and times mean the same, and need none.
+// causeOf names the cell that forced a field to TEXT or SET. Wider numbers and times keep their meaning and need no explanation.
 func (im *Import) causeOf(name string, is schema.Type) string {
 	if is.Kind != schema.KindText && is.Kind != schema.KindSet {
 		return ""
@@ -100,7 +100,7 @@ func (im *Import) reasonOf(p *write.MappingPlan, name string) string {
 	return ""
 }
 
-// The cells that an answer counts, because they were not taken as they are written or may be meant otherwise.
+// The kinds of cells that the report counts, because they were normalised or may have been meant differently.
 const (
 	blankIDs = iota
 	decimalIDs

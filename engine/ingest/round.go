@@ -12,7 +12,7 @@ import (
 // With Config.Rounds a number with too many decimals rejects no row. It is still reported as a misfit, so an inferred type widens
 // and the batch is mapped again. The rounded value is stored only where the type stays.
 
-// fallbackScale is the decimals that an inferred type is asked to get, in case that it may not become a FLOAT.
+// fallbackScale is the scale to request for an inferred type that may not widen to FLOAT.
 const fallbackScale = 6
 
 // rounded returns the value of a target's type that is nearest to a number, or null if the row is to be rejected.

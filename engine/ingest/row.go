@@ -12,12 +12,12 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// row is a row of a batch as expressions over a file see it: columns only.
+// row presents one row of a batch to the expression evaluator.
 type row struct {
 	b     *tabular.Batch
 	i     int
 	zone  *calendar.Zone
-	lacks bool // a column was asked for that the row does not have: a null that comes of it says nothing
+	lacks bool // a referenced column is absent from the row, so a null result means "not given"
 }
 
 var errNotInFiles = errors.New("a file has columns, not contacts or events")
@@ -52,19 +52,19 @@ func (r *row) numbers(columns []int) bool {
 	return true
 }
 
-// Attr is not asked of a file: the binder knows no attributes there.
+// Attr is never called: expressions over a file cannot refer to attributes.
 func (r *row) Attr(schema.AttrID) schema.Value { return schema.Value{} }
 
-// ID is not asked of a file.
+// ID returns nil: a file's row has no contact.
 func (r *row) ID() []byte { return nil }
 
-// Agg is not asked of a file.
+// Agg fails: a file's row has no events.
 func (r *row) Agg(*plan.Agg) (scalar.Value, error) { return scalar.Value{}, errNotInFiles }
 
-// Did is not asked of a file.
+// Did fails: a file's row has no events.
 func (r *row) Did(*plan.Did) (bool, error) { return false, errNotInFiles }
 
-// Nth is not asked of a file.
+// Nth fails: a file's row has no events.
 func (r *row) Nth(*plan.Nth) (bool, error) { return false, errNotInFiles }
 
 // sortByRow orders rejected rows as the source has them.

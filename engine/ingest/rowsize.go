@@ -6,15 +6,15 @@ import (
 	"github.com/musterdb/muster/storage/change"
 )
 
-// What a row takes in a change beside its texts (change.Size), at most.
+// Upper bounds on a row's overhead in a change, excluding its texts. See change.Size.
 const (
 	perRow  = 512
 	perCell = 96
 )
 
-// checkSizes rejects rows that are larger than a change may be, which the shard could only refuse with all of the block.
+// checkSizes rejects oversized rows here, because a shard could only refuse their whole block.
 func (t *table) checkSizes(cols []change.Column) {
-	total := 0 // no row's texts take more
+	total := 0 // an upper bound for any single row
 	for i := range cols {
 		total += len(cols[i].Texts.Bytes)
 	}
@@ -33,7 +33,7 @@ func (t *table) checkSizes(cols []change.Column) {
 	}
 }
 
-// addSizes adds what the texts of a column take in each row.
+// addSizes adds a column's text bytes to the size of each row.
 func addSizes(sizes []int, c *change.Column) {
 	switch {
 	case len(c.Texts.Off) == 0:

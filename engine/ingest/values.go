@@ -54,19 +54,19 @@ func (t *table) converted(c *cell) change.Column {
 	return col
 }
 
-// beside returns the narrowest type of its family that holds a value beside those of a type.
+// beside returns the narrowest type in the family of have that holds both v and the values of have.
 func beside(v scalar.Value, have schema.Type) schema.Type {
 	return computed.Beside(string(v.Append(nil)), false, have)
 }
 
-// misfit is a value that does not fit the type of a name, with the type of its family that would hold it.
+// misfit is a value that its field's type cannot hold, with the wider type that could.
 type misfit struct {
 	write.Field
 	cell string // the value and its line, for the answer
 }
 
-// misfit notes the type that would hold a row's value which does not fit, and returns the reason with the way to take it. A
-// reason that names an option has that already.
+// misfit records the type that a failed conversion needs. It returns reason with a hint appended, unless reason already suggests
+// an option.
 func (t *table) misfit(c *cell, holds schema.Type, reason string, row int, v scalar.Value) string {
 	field := write.Field{Name: c.name, Type: holds}
 	if holds != c.typ && !t.bad[row].filtered && !slices.ContainsFunc(t.misfits, func(m misfit) bool { return m.Field == field }) {
@@ -109,7 +109,7 @@ func (t *table) value(c *cell, r *row) (schema.Value, error) {
 	return scalar.Output(v, plan.Type{Type: c.typ})
 }
 
-// each makes a target's column of what a function gives for each row.
+// each builds a target's column by calling value for each row.
 func (t *table) each(c *cell, value func(row int) (schema.Value, change.Op)) change.Column {
 	var rows change.Rows
 	for i := range t.b.Rows {
@@ -123,7 +123,7 @@ func (t *table) each(c *cell, value func(row int) (schema.Value, change.Op)) cha
 	return change.Column{ID: c.id, Type: c.typ}
 }
 
-// respell writes the texts of a column that had another type as the values of that time are written.
+// respell normalises the texts of a field that was widened to TEXT, so that they match the values that were converted then.
 func (t *table) respell(col *change.Column, c *cell, form *tabular.Form) {
 	var texts change.Strings
 	for i := range t.b.Rows {

@@ -11,14 +11,14 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Match is whom a row names by an attribute. The zero Match is nobody.
+// Match is the result of looking up a contact by attribute. The zero Match means not found.
 type Match struct {
 	ID      string `json:"id,omitempty"`
 	Several bool   `json:"several,omitempty"` // contacts have the value; ID is empty
 }
 
-// Find returns whom each value of the attribute of BY names; an empty one names nobody. more says that further batches are
-// likely to follow.
+// Find looks up a contact for each value of the BY attribute. An empty value matches none. more hints that further batches will
+// follow.
 type Find func(ctx context.Context, values []string, more bool) ([]Match, error)
 
 // match finds the contacts of a batch, once however often it is mapped.
@@ -33,7 +33,7 @@ func (im *Import) match(ctx context.Context, b *tabular.Batch) (err error) {
 	return err
 }
 
-// sought returns the value by which each row names its contact; nothing for a row that has no usable one.
+// sought returns each row's lookup key, or "" if the row is filtered out or its key is invalid.
 func (m *Mapper) sought(b *tabular.Batch) []string {
 	t := &table{m: m, b: b, bad: map[int]badCell{}}
 	t.filter()
@@ -55,7 +55,7 @@ const noContactHas = "no contact has "
 // FoundNoContact reports whether reason is that of a row whose value of BY no contact has.
 func FoundNoContact(reason string) bool { return strings.Contains(reason, noContactHas) }
 
-// takeMatches puts the ids of the contacts in the place of the values that name them, and rejects the rows without one.
+// takeMatches replaces lookup keys with contact ids, and rejects the rows without a unique match.
 func (t *table) takeMatches() {
 	var ids change.Strings
 	for i, m := range t.m.matches {
@@ -76,7 +76,7 @@ func (t *table) takeMatches() {
 	t.ids.Texts = ids
 }
 
-// soften applies the options by which a row of contacts overwrites less. isBy says that the column is the attribute of BY.
+// soften applies only_empty, skip_empty and add_to_sets to a column's operations. isBy marks the BY attribute.
 func (t *table) soften(c *change.Column, isBy bool) {
 	p := t.m.plan
 	adds := p.AddToSets && c.Type.Kind == schema.KindSet
