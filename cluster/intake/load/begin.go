@@ -26,20 +26,20 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A load that was cut off goes on in one of two ways (decision 2).
+// An interrupted load resumes in one of two ways (docs/decisions/0002-a-load-is-a-session-of-blocks.md).
 //
 // Most loads are compared: each run reads the whole file and sends what the base lacks. The catalog's record only keeps two runs
 // of one file apart.
 //
-// Some rows cannot be found again by their values: events with AGAIN or at now(), and contacts that are found by an attribute
-// which the file may change. Such a load is positional. It sends all rows, and a later run goes on after the blocks that are in,
-// if these still have the hashes that were announced, and the base has not been changed under it.
+// Some rows cannot be found again by value: events with AGAIN or at now(), and contacts that are looked up by an attribute which
+// the file may change. Such a load is positional. It sends all rows, and a later run skips the committed blocks, provided that
+// they still have their announced hashes and the base has not changed underneath.
 //
-// Another part of a table shares contacts, times and even whole rows with the stored events. Half of it would look like a repeat. So
-// once a comparison has found that all its rows are new, a second run stores them by position.
+// A new part of a table may share contacts, times and even whole rows with the stored events. Once half loaded, it would look like
+// a repeat. So after a comparison finds all its rows new, a second run stores them by position.
 //
-// Events that find their contacts by an attribute do the same, because by the next run the attribute may name other contacts. Their
-// first load holds no row back, and goes on by position as it is: the record keeps the extent that it saw as its trace.
+// The same holds for events that look up their contacts by attribute, because the lookup may give other contacts in the next run.
+// Their first load buffers no rows and can resume by position directly: its record keeps the extent that it saw, as its trace.
 
 // isPositional says whether the statement begins a positional load.
 func (l *loader) isPositional() bool {
@@ -61,7 +61,7 @@ func (l *loader) takeOver(ctx context.Context) error {
 
 func (l *loader) findsContactsOfEvents() bool { return l.hasEvents && l.Stmt.By != nil }
 
-// happensNow says whether the statement gives its events an instant that no other run will give them.
+// happensNow says whether event times derive from now(), and so differ in every run.
 func (l *loader) happensNow() bool {
 	said := assigned("time", l.Stmt)
 	return l.hasEvents && len(said) > 0 && isNow(said[0].X) && !l.replace.Replaces() && !l.replace.HasKey()
@@ -89,8 +89,8 @@ func isNow(x ast.Expr) bool {
 	}
 }
 
-// findCutOff looks for a load of this file that was cut off and may go on by position. It records nothing. A load that AGAIN began
-// is found by the statement without it.
+// findCutOff looks for an interrupted load of this file that can resume by position. It records nothing. A load that began with
+// AGAIN is resumed by the same statement without it.
 func (l *loader) findCutOff(ctx context.Context) error {
 	if l.Stmt.Again || l.comparedBy != nil || !l.hasEvents && !l.isPositional() {
 		return nil
@@ -112,8 +112,8 @@ func (l *loader) findCutOff(ctx context.Context) error {
 	return err
 }
 
-// isOvertaken says whether the base no longer is as a load of events left it when it was cut off: its events were deleted, or
-// another load has followed, which may have brought its remaining rows. No other load has the events of one at now(), or of one declared new.
+// isOvertaken says whether an interrupted load's checkpoint is stale: its events were deleted, or a later load may have stored its
+// remaining rows. The latter cannot apply to events at now() or declared new.
 func (l *loader) isOvertaken(ctx context.Context) (bool, error) {
 	count := func(span match.Span) (*diff.Answer, error) {
 		return l.ask(ctx, &diff.Question{Kind: match.AskCount, Target: l.Stmt.Target.Name, Span: span})
@@ -147,7 +147,7 @@ func (l *loader) extentOfCutOff() *match.Span {
 
 func isCutOff(load *client.Load) bool { return !load.Done && len(load.Hashes) > 0 }
 
-// begin gives the run its record in the catalog, and its comparison if it has one.
+// begin opens the run's catalog record, and starts its comparison if it needs one.
 func (l *loader) begin(ctx context.Context, sch *schema.Schema) (err error) {
 	if l.cutOff != nil && !l.restarts {
 		l.session = l.cutOff
@@ -157,7 +157,7 @@ func (l *loader) begin(ctx context.Context, sch *schema.Schema) (err error) {
 		}
 		return nil
 	}
-	if l.cutOff != nil { // no later run is to go on with it
+	if l.cutOff != nil { // reset the stale record, so that no later run resumes it
 		_, key, _ := strings.Cut(l.cutOff.Key, "/") // the server puts the base's id before a key
 		if _, err := l.openAnew(ctx, key); err != nil {
 			return err
@@ -189,8 +189,8 @@ func (l *loader) openAnew(ctx context.Context, key string) (*client.Load, error)
 	return l.Client.OpenLoad(ctx, l.Base, key, true)
 }
 
-// openCompared takes the place of the run before. The server then fences that one off, so nothing of it arrives after the
-// comparison has begun. Of two runs that begin at once, one is refused: here, or when it announces its first block.
+// openCompared supersedes the previous run. The server fences that run, so none of its blocks can arrive after the comparison
+// begins. Of two concurrent runs, one is refused here or at its first announcement.
 func (l *loader) openCompared(ctx context.Context) (*client.Load, error) {
 	if l.dryRun {
 		return &client.Load{}, nil
@@ -215,8 +215,8 @@ func (l *loader) openCompared(ctx context.Context) (*client.Load, error) {
 	return next, err
 }
 
-// beginComparison begins that of the run, against the extent of an earlier one unless that is nil. Contacts that are found by an
-// attribute are compared only to be counted.
+// beginComparison starts the run's comparison. extent, if not nil, is the one that an earlier run saw. Contacts that are looked up
+// by attribute are compared only for the counts.
 func (l *loader) beginComparison(ctx context.Context, sch *schema.Schema, extent *match.Span) (err error) {
 	if l.Stmt.Again || l.storesAll() || l.newLookup != nil {
 		return nil
@@ -232,7 +232,7 @@ func (l *loader) beginComparison(ctx context.Context, sch *schema.Schema, extent
 	return err
 }
 
-// reworded returns the statement with some options in the place of those of their names.
+// reworded prints the statement with the given options added or replaced.
 func (l *loader) reworded(options []ast.Option) string {
 	stmt := *l.Stmt
 	stmt.Options = slices.DeleteFunc(slices.Clone(stmt.Options), func(had ast.Option) bool {
@@ -261,8 +261,8 @@ func (l *loader) ask(ctx context.Context, q *diff.Question) (answer *diff.Answer
 		WithHint("upgrade the server, use the program of its release, or write AGAIN to store all rows")
 }
 
-// statementKey names a positional load by the file's place and by what its rows become. Whether bad rows are skipped and where
-// their list goes may differ from run to run.
+// statementKey identifies a positional load by its file's location and its mapping. ON ERROR SKIP and REJECTS TO may differ
+// between runs.
 func (l *loader) statementKey() string {
 	key := l.key(l.Stmt.Star, l.Stmt.Map, l.Stmt.Options)
 	if l.Stmt.Where == nil && len(l.Params) == 0 {
@@ -275,10 +275,10 @@ func (l *loader) statementKey() string {
 	return fmt.Sprintf("%s-%016x", key, xxh3.Hash(rest))
 }
 
-// fileKey names a compared load, by the file's place.
+// fileKey identifies a compared load by its file's location.
 func (l *loader) fileKey() string { return l.key(false, nil, nil) + "-compared" }
 
-// key must stay as it is: loads that an earlier release left cut off are found by it.
+// key must stay stable across releases, so that loads interrupted before an upgrade are found after it.
 func (l *loader) key(star bool, list []ast.Assign, options []ast.Option) string {
 	options = slices.DeleteFunc(slices.Clone(options), isOfOneRun)
 	plain := &ast.CopyFrom{Target: l.Stmt.Target, File: &ast.Literal{Kind: ast.LitText, Text: l.file.place()}, Star: star, Map: list, By: l.Stmt.By, Options: options}
@@ -287,13 +287,13 @@ func (l *loader) key(star bool, list []ast.Assign, options []ast.Option) string 
 	return diff.KeyPrefix(l.Stmt.Target.Name) + hex.EncodeToString(h[:])
 }
 
-// isOfOneRun says whether an option leaves a load the same one. dry_run = false is a part of the keys of earlier releases.
+// isOfOneRun says whether an option is excluded from the load's key. dry_run = false stays in the key, as in earlier releases.
 func isOfOneRun(o ast.Option) bool {
 	effects, _ := write.EffectsOf([]ast.Option{o})
 	return o.Key.Name == ast.OptionTriggers || effects.DryRun
 }
 
-// assigned returns what the statement's list says of a name.
+// assigned returns the mapping's assignment to name, as a slice of length 0 or 1.
 func assigned(name string, stmt *ast.CopyFrom) []ast.Assign {
 	for i, a := range stmt.Map {
 		if strings.EqualFold(ast.Dotted(a.Name.Parts), name) {

@@ -192,7 +192,7 @@ func (c *choiceLoad) chooseColumn(attribute string) error {
 		return diag.New(diag.Invalid, c.Stmt.File.At, "%s has no column %s; nothing was changed", c.Stmt.File.Text, phrase.Name(attribute)).
 			WithHint("say which of %s has the addresses: FILE 'file' (address = column)", phrase.List(columns))
 	case len(columns) == 0:
-	case strings.ContainsAny(columns[0], "@0123456789") && optionOf(c.Stmt, "header") == nil: // to take an address for a header loses a refusal
+	case strings.ContainsAny(columns[0], "@0123456789") && optionOf(c.Stmt, "header") == nil: // mistaking an address for a header would lose an opt-out
 		c.Stmt.Options = append(slices.Clip(c.Stmt.Options), ast.Option{Key: ast.Ident{Name: "header"}, Value: "false"})
 		c.mayBeHeader = columns[0]
 		return c.chooseColumn(attribute)

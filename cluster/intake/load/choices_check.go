@@ -28,8 +28,8 @@ var (
 	containsEmail = regexp.MustCompile(`\w@[\w-]+\.\pL`)
 )
 
-// addressCheck finds the values of a file that are no addresses of a channel. A channel declares no form, so that is the form which most
-// of its addresses have. A value that a contact has is an address, whatever it looks like.
+// addressCheck finds values that are not valid addresses for a channel. Channels declare no format, so it uses the format of the
+// majority of stored addresses. A value that some contact has is always valid.
 type addressCheck struct {
 	client  *client.Client
 	base    string
@@ -74,7 +74,7 @@ func (a *addressCheck) rejections(ctx context.Context, rows []choiceRow) (map[in
 // maxAddressBytes is more than an email address or a phone number can have.
 const maxAddressBytes = 256
 
-// learnForm goes by the file if the channel has no addresses yet, or none that the caller may read.
+// learnForm infers the format from stored addresses, or from the file if there are none that the caller may read.
 func (a *addressCheck) learnForm(ctx context.Context, rows []choiceRow) error {
 	sample, err := a.stored(ctx, "!= '' LIMIT 200")
 	if len(sample) == 0 {

@@ -11,7 +11,7 @@ import (
 	"github.com/musterdb/muster/query/ast"
 )
 
-// statementBytes is about how much of a file one statement has. With the shortest addresses that is below schema.MaxListValues.
+// statementBytes is the approximate size of one statement. Even with the shortest addresses it stays below schema.MaxListValues.
 const statementBytes = 256 << 10
 
 // noTime marks a row that has the time of its statement.
@@ -74,7 +74,7 @@ func (c *choiceLoad) send(ask AskChoices) (*ChoicesReport, error) {
 	return c.reportOf(total, slices.Compact(notes)), nil
 }
 
-// nextPart returns the statement for the first of some rows, of which all or none have a time.
+// nextPart builds a statement for a prefix of rows. Either all rows have a time or none has.
 func (c *choiceLoad) nextPart(rows []choiceRow) *ast.Subscription {
 	const separator = len("'', ")
 	s := c.subscription

@@ -25,7 +25,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// source is what a statement says of the file that it reads.
+// source holds a statement's file clause.
 type source struct {
 	file    *ast.Literal
 	take    []ast.Assign
@@ -38,7 +38,7 @@ type source struct {
 type columnReader struct {
 	source
 	client   *client.Client
-	column   string // its name; choose says which is taken of a file without it
+	column   string // the wanted name; choose picks a fallback if the file lacks it
 	progress Progress
 	// isValue says whether the name of the first column is itself a value: many lists of ids have no header. It is nil
 	// for a list.
@@ -47,7 +47,7 @@ type columnReader struct {
 	in      input
 	opt     options
 	rows    *tabular.Reader
-	header  string // what of the first line was taken for the name of the column, if that may surprise
+	header  string // the first line's value, if taking it for a header may surprise
 	picked  string // the column that was taken where another may have been meant
 	sch     *schema.Schema
 	mapper  *ingest.Mapper
@@ -58,11 +58,11 @@ type columnReader struct {
 	read    int64
 	skipped int64 // rows without a value
 	unread  int64 // rows that could not be read
-	failed  error // of the file
+	failed  error // an error in the file, as opposed to one in sending it
 	cell    []byte
 }
 
-// send hands the rows to fill, which has them made into a thing.
+// send streams the column to fill, which creates the segment or list. thing names that kind of object in errors.
 func (f *columnReader) send(ctx context.Context, base, thing string, name ast.Ident, fill func(client.Filling, io.Reader) error) (err error) {
 	if base == "" {
 		return diag.New(diag.Name, name.At, "%s needs a base and none was named", thing).WithHint("name it with --base or USE")
@@ -95,15 +95,16 @@ func (f *columnReader) send(ctx context.Context, base, thing string, name ast.Id
 		in.CloseWithError(f.all(first))
 	}()
 	err = fill(client.Filling{AllowEmpty: f.opt.allowEmpty, ExactIDs: f.opt.Dialect.ExactIDs, Silent: f.opt.Silent, DryRun: f.opt.DryRun}, out)
-	_ = out.Close() // the server may have answered before it had all
+	_ = out.Close() // unblocks the writer if the server answered early
 	<-ended
 	if f.failed != nil {
-		return f.failed // which is why the server has not got all
+		return f.failed // the root cause of any error from the server
 	}
 	return err
 }
 
-// open opens the file and reads its first rows; nil if it has none. One whose header is a row is read as one without.
+// open opens the file and returns its first batch, or nil if it is empty. If the header turns out to be data, it reopens the file
+// without one.
 func (f *columnReader) open() (b *tabular.Batch, err error) {
 	if f.opt, err = readOptions(f.options); err != nil {
 		return nil, err
@@ -175,7 +176,7 @@ func (f *columnReader) amongSeveral(columns []string, b *tabular.Batch) (*tabula
 	return b, f.checkName(b)
 }
 
-// first begins the file, and reads its first rows; nil if it has none.
+// first reopens the file and returns its first batch, or nil if it is empty.
 func (f *columnReader) first() (_ *tabular.Batch, err error) {
 	f.closeReader()
 	if f.rows, err = f.in.open(f.opt.Options); err != nil {
@@ -188,7 +189,7 @@ func (f *columnReader) first() (_ *tabular.Batch, err error) {
 	return b, nil
 }
 
-// checkName looks at a column that is taken only because it is the first.
+// checkName guards against a wrong file or a missing header when no column has the wanted name.
 func (f *columnReader) checkName(b *tabular.Batch) error {
 	columns := f.rows.Columns()
 	if len(f.take) > 0 || len(columns) == 0 || strings.EqualFold(f.choose(columns), f.column) {
@@ -205,7 +206,7 @@ func (f *columnReader) checkName(b *tabular.Batch) error {
 	return nil
 }
 
-// headerHint says which first line was taken for a name, if one was that the statement does not speak of.
+// headerHint warns if the first line was taken for a header without the statement saying so.
 func (f *columnReader) headerHint() string {
 	if f.header == "" {
 		return ""
@@ -240,8 +241,8 @@ func (f *columnReader) headerIsValue() (bool, error) {
 	return false, nil
 }
 
-// choose returns the column that is taken where the statement says none: by its name, in any letters; else for a segment the
-// column contact, unless the first names persons too; else the first.
+// choose picks the column when the statement names none. It prefers the wanted name, exactly and then ignoring case. For a segment
+// it next tries contact, unless the first column also identifies people. The fallback is the first column.
 func (f *columnReader) choose(columns []string) string {
 	for _, same := range []func(string, string) bool{func(a, b string) bool { return a == b }, strings.EqualFold} {
 		for _, c := range columns {
@@ -281,7 +282,7 @@ func (f *columnReader) all(b *tabular.Batch) error {
 	return f.to.Flush()
 }
 
-// bind finds the column, or computes what the statement says of the columns.
+// bind compiles the mapper for the chosen column or the statement's expression.
 func (f *columnReader) bind(b *tabular.Batch) error {
 	cols, names := make([]bind.Column, len(b.Columns)), make([]string, len(b.Columns))
 	for i := range b.Columns {
@@ -333,7 +334,7 @@ func (f *columnReader) batch(b *tabular.Batch) error {
 	}
 	f.unread += int64(len(bad))
 	f.read += int64(b.Source)
-	f.skipped -= int64(len(bad) - len(b.RowErrors)) // whose cells are empty below
+	f.skipped -= int64(len(bad) - len(b.RowErrors)) // the loop below counts these rejected rows as empty
 	for i := range b.Rows {
 		if cells.Op(i) != change.OpSet || len(cells.Text(i)) == 0 {
 			f.skipped++
@@ -379,7 +380,7 @@ func (f *columnReader) withoutRounded(b *tabular.Batch, cells *change.Column, ba
 	return bad, nil
 }
 
-// refused is the error of a row that cannot be read: without it people, or values, would be missing and nobody told.
+// refused returns the error for an unreadable row. Skipping it would silently lose a member or value.
 func (f *columnReader) refused(bad tabular.RowError) error {
 	e := diag.New(diag.Invalid, f.file.At, "%s of %s cannot be read: %s; nothing was made or replaced", bad.Where(), f.file.Text, reason(bad))
 	if how, ok := wayOut(bad.Reason); ok {
@@ -388,15 +389,15 @@ func (f *columnReader) refused(bad tabular.RowError) error {
 	return e.WithHint("fix the row and run the statement again, or write ON ERROR SKIP to leave such rows out")
 }
 
-// nothing is the error of a file none of whose rows has what is looked for: it is another file than it was taken for.
+// nothing returns the error for a file in which no row has a value. It is probably the wrong file or column.
 func (f *columnReader) nothing() error {
 	return diag.New(diag.Invalid, f.file.At, "none of the %d rows of %s has a value in the column %s; nothing was made or replaced", f.read, f.file.Text, f.taken).
 		WithHint("say which column has them: FROM 'file' (%s = column)", f.column)
 }
 
-// appendLine appends a line of CSV with one field, in quotes, which doubles those that it holds.
+// appendLine appends a CSV record with one quoted field. text must not be empty.
 func appendLine(buf, text []byte) []byte {
-	if text[0] == '\'' || text[0] == '=' { // the server takes one mark of spreadsheets away, and this is none
+	if text[0] == '\'' || text[0] == '=' { // the server strips one spreadsheet escape, so add one to protect the data
 		text = slices.Concat([]byte(`="`), bytes.ReplaceAll(text, []byte(`"`), []byte(`""`)), []byte(`"`))
 	}
 	buf = append(buf, '"')

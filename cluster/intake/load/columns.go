@@ -12,7 +12,7 @@ import (
 	"github.com/musterdb/muster/query/print"
 )
 
-// said returns the lines in which the report says what became of the file's columns.
+// said returns the report's lines about renamed, new and widened columns.
 func (m *mapping) said() (lines []string) {
 	r := m.rows.Report()
 	if len(r.Renamed) > 0 {
@@ -35,7 +35,7 @@ func (m *mapping) said() (lines []string) {
 	return append(lines, r.Notes...)
 }
 
-// told says of names their types and, where a type may surprise, why it is that one.
+// told lists fields with their types, and the reasons for surprising ones.
 func (m *mapping) told(names []ingest.Typed) string {
 	const most = 40
 	texts := make([]string, 0, min(len(names), most+1))
@@ -53,7 +53,7 @@ func (m *mapping) told(names []ingest.Typed) string {
 	return strings.Join(texts, ", ")
 }
 
-// beside tells of a name that differs from a new attribute's in capitals alone: one of the two may be a mistake.
+// beside mentions an attribute that differs from the new one only in case, since one of them may be a mistake.
 func (m *mapping) beside(name string) string {
 	if m.owner() != "" {
 		return ""

@@ -21,9 +21,9 @@ import (
 	"github.com/musterdb/muster/query/print"
 )
 
-// Export carries out COPY (SELECT …) TO 'file' and returns how many rows the file has. The file appears
-// under its name only when it is whole. CSV and NDJSON come from the server as they are written, for it makes
-// them on all its cores; the other formats are made here of an Arrow stream, and so is a CSV for spreadsheets.
+// Export runs COPY (SELECT …) TO 'file' and returns the row count. The file appears under its name only when complete. The server
+// encodes CSV and NDJSON, because it can use all its cores. Other formats and spreadsheet CSV are encoded here from an Arrow
+// stream.
 func Export(ctx context.Context, c *client.Client, base string, stmt *ast.CopyTo, params map[string]any) (rows int64, err error) {
 	format, _ := tabular.FormatOf(stmt.File.Text)
 	sheet, err := sheetOf(ctx, c, base, stmt, format)
@@ -50,7 +50,7 @@ func Export(ctx context.Context, c *client.Client, base string, stmt *ast.CopyTo
 	return exportRecords(answer, stmt.File, func(s *arrow.Schema) (*tabular.File, error) { return tabular.Create(stmt.File.Text, tabular.Auto, s) })
 }
 
-// sheetOf returns how a CSV is written that is not the exact one for programs; nil: it is that one, or no CSV.
+// sheetOf returns the CSV dialect that the options and file name select. It returns nil for default CSV and for other formats.
 func sheetOf(ctx context.Context, c *client.Client, base string, stmt *ast.CopyTo, format tabular.Format) (*rowtext.Sheet, error) {
 	sheet := &rowtext.Sheet{}
 	for _, o := range stmt.Options {
@@ -109,7 +109,7 @@ func setSheet(sheet *rowtext.Sheet, o ast.Option) error {
 	return nil
 }
 
-// exportText writes a file of what copy gets.
+// exportText writes the output of copy to a file, atomically.
 func exportText(name *ast.Literal, copy func(io.Writer) (int64, error)) (int64, error) {
 	f, err := tabular.CreateBytes(name.Text)
 	if err != nil {
@@ -123,7 +123,7 @@ func exportText(name *ast.Literal, copy func(io.Writer) (int64, error)) (int64, 
 	return rows, f.Commit()
 }
 
-// exportRecords writes a file of an Arrow stream.
+// exportRecords converts an Arrow stream to a file, atomically.
 func exportRecords(answer *client.Answer, name *ast.Literal, create func(*arrow.Schema) (*tabular.File, error)) (rows int64, err error) {
 	r, err := ipc.NewReader(answer.Body)
 	if err != nil {
@@ -151,7 +151,7 @@ func cutOff(err error) error {
 	return fmt.Errorf("the answer was cut off, nothing was written: %w", err)
 }
 
-// unwritable is the error of a file that cannot be made. It leaves out the name under which it is made.
+// unwritable returns the error for a file that cannot be created, without exposing its temporary name.
 func unwritable(name *ast.Literal, err error) error {
 	var path *os.PathError
 	if errors.As(err, &path) {

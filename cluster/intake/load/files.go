@@ -14,7 +14,7 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
-// findFiles lists the files that a COPY names by a list, folders or patterns. The name of one file is for openFile to find or to miss.
+// findFiles expands a COPY's lists, folders and patterns. A single file name is left for openFile to check.
 func (in *input) findFiles(stmt *ast.CopyFrom) error {
 	seen := map[string]bool{}
 	for _, name := range stmt.Files() {
@@ -108,7 +108,7 @@ func sortParts(paths []string) {
 	})
 }
 
-// matching returns the paths that a pattern stands for below its folder. Folders that exist are taken as they are written, such as data[prod].
+// matching expands a glob. Existing folders are taken literally, even if named like data[prod].
 func matching(pattern string) (folder string, paths []string, _ error) {
 	folder, rest := filepath.Dir(pattern), filepath.Base(pattern)
 	for folder != filepath.Dir(folder) {
@@ -128,7 +128,7 @@ func matching(pattern string) (folder string, paths []string, _ error) {
 	return folder, paths, err
 }
 
-// appendFiles appends a file that has bytes, or all such below a folder. The system ends a circle of links with an error.
+// appendFiles appends the non-empty files at or below path. The operating system reports symlink cycles as errors.
 func appendFiles(paths []string, path string) ([]string, error) {
 	info, err := os.Stat(path)
 	switch {

@@ -46,7 +46,8 @@ func tableFolder(dir string) string {
 	return dir
 }
 
-// addMatch reads the path of a file that was found below a folder. part is its name among the input's parts.
+// addMatch extracts Hive partition values from a file's path below folder, and refuses a file of a table with a transaction log.
+// part is the file's name in in.parts.
 func (in *input) addMatch(part, folder, file string, hasLog func(dir string) bool) error {
 	for dir, top := file, tableFolder(folder); dir != top && dir != path.Dir(dir); {
 		dir = path.Dir(dir)
@@ -84,8 +85,8 @@ func (in *input) partition(name string) tabular.Partition {
 	return added
 }
 
-// placePartitions decides which columns of the paths * takes. One that the target has no place for is left out, so that the name of a
-// folder never fails a load.
+// placePartitions decides which partition columns * includes. It omits those that the target cannot store, so that a folder name
+// never fails a load.
 func (l *loader) placePartitions(ctx context.Context, sch *schema.Schema) {
 	if len(l.Stmt.Map) > 0 && !l.Stmt.Star {
 		return
@@ -113,7 +114,7 @@ func (l *loader) commonValue(p tabular.Partition) string {
 	return values[0]
 }
 
-// tryPartition drafts a row for each value. It returns the name that they go to, or why they have no place.
+// tryPartition maps one dry-run row for each partition value. It returns the destination field, or the reason why there is none.
 func (l *loader) tryPartition(ctx context.Context, sch *schema.Schema, p tabular.Partition) (name, why string) {
 	keys := []string{"contact", "id"} // of objects
 	lookup, isLookup := sch.Table(l.Stmt.Target.Name, false)

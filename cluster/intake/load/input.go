@@ -14,14 +14,14 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
-// input is the file that a statement names. Of a pipe that must be read more than once it keeps a copy.
+// input is a statement's data source. A pipe that must be read more than once is spooled to a temporary file.
 type input struct {
 	name  *ast.Literal
 	parts []string // the paths, if the statement names a list, a folder or a pattern
-	copy  *os.File // has no name, so nothing is left of it however the program ends
+	copy  *os.File // unlinked, so that not even a crash leaves it behind
 	size  int64    // of copy
 
-	query    string                       // whose result copy has as an Arrow stream
+	query    string                       // if set, copy holds its result as an Arrow stream
 	database pgsource.Result              // of query
 	objects  map[string]backup.Downloaded // where in copy the parts of a bucket are
 
@@ -41,7 +41,7 @@ func (in *input) isStream() bool {
 	return err == nil && !st.Mode().IsRegular() && !st.IsDir()
 }
 
-// keep reads a stream to its end, so that it can be opened any number of times.
+// keep spools a stream, so that it can be opened any number of times.
 func (in *input) keep() error {
 	if !in.isStream() {
 		return nil
@@ -58,7 +58,7 @@ func (in *input) keep() error {
 	return nil
 }
 
-// temporaryFile returns a file that has no name.
+// temporaryFile creates a file and unlinks it.
 func temporaryFile() (*os.File, error) {
 	f, err := os.CreateTemp("", "muster-")
 	if err != nil {
@@ -85,7 +85,7 @@ func spool(from io.Reader) (*os.File, int64, error) {
 	return f, size, nil
 }
 
-// place returns what tells the input from others in the key of a load.
+// place identifies the input in a load's key.
 func (in *input) place() string {
 	if in.uploaded {
 		return "upload:" + in.name.Text
@@ -138,7 +138,7 @@ func (in *input) openPart(name string, opt tabular.Options) (*tabular.Reader, er
 	return tabular.NewReader(io.NewSectionReader(in.copy, o.Offset, o.Size), opt.Named(name))
 }
 
-// paths returns those of all files.
+// paths returns the paths of all input files.
 func (in *input) paths() []string {
 	if in.parts == nil {
 		return []string{in.name.Text}
@@ -171,7 +171,7 @@ func (in *input) open(opt tabular.Options) (*tabular.Reader, error) {
 	return r, nil
 }
 
-// checkStart refuses a web page. The input must not be a stream. What else is wrong with it is for open to say.
+// checkStart refuses a web page, and leaves other errors to open. The input must not be a stream.
 func (in *input) checkStart() error {
 	f := in.copy
 	if f == nil {

@@ -1,6 +1,26 @@
-// Package load owns COPY on the client's side: it reads files or a database, maps its rows, has cluster/intake/diff leave out those that are
-// stored, and sends the others block by block, as a session that can be cut off and gone on with. A server runs it only for a file that
-// was uploaded. It draws no progress itself and knows no command line.
+// Package load is the client side of COPY: a resumable bulk loader for files, buckets and databases. A server runs it only for
+// uploaded files. It draws no progress and knows no command line.
+//
+// # Steps
+//
+// A load is a record in the catalog, and a run is one attempt to complete it.
+//
+//  1. Fetch the input. Remote sources are spooled completely first (remote.go).
+//  2. Open the record, and resume an interrupted run if possible (begin.go).
+//  3. Read and map the rows in blocks. cluster/intake/diff drops those that are already stored (read.go).
+//  4. Announce each block's hash to the catalog, with a checkpoint of the committed blocks.
+//  5. Send the blocks on parallel senders, partitioned by contact (senders.go).
+//  6. End the operation, which releases the transitions of live segments (operation.go).
+//
+// Steps 3 to 5 run as a pipeline.
+//
+// # Invariants
+//
+//   - A block is announced before it is sent, so a later run can detect that the file has changed.
+//   - Sending a block is idempotent.
+//   - Each Raft group receives its blocks in order, so the last row for a contact wins.
+//   - The checkpoint covers only a prefix of committed blocks.
+//   - A run changes the schema only while none of its blocks is in flight.
 package load
 
 import (
@@ -27,7 +47,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Progress is told how far a load has come.
+// Progress receives a load's progress.
 type Progress interface {
 	Update(rows, done, total int64)
 	Done()
@@ -43,7 +63,7 @@ func (silent) Done()                {}
 type Config struct {
 	Client   *client.Client
 	Base     string
-	Text     string // the statement, for places in errors
+	Text     string // the statement, for error positions
 	Stmt     *ast.CopyFrom
 	Params   map[string]schema.Value
 	Progress Progress
@@ -51,11 +71,11 @@ type Config struct {
 	Draw func(w io.Writer, names []string, cells [][]string) error
 
 	missing *missingRows // nil without delete_missing
-	began   int64        // ms; 0 of an upload
+	began   int64        // start time in ms; 0 for an upload
 	step    *step        // nil unless the load is one of several that are one change
 }
 
-// Copy carries out COPY … FROM. The report says what is in even if an error ended the load.
+// Copy runs COPY … FROM. The report counts the committed rows even if the load fails.
 func Copy(ctx context.Context, cfg Config) (*Report, error) {
 	job := &copyJob{Config: cfg}
 	defer job.close()
@@ -118,16 +138,18 @@ func copyInput(ctx context.Context, cfg Config, file *input, report *Report) err
 	defer op.close()
 	l := newLoader(cfg, file, report, op)
 	err := l.load(ctx)
+	// A changed file invalidates the checkpoint, so the load starts over.
 	if errors.Is(err, errFileChanged) {
 		report.restart()
 		report.streamedTo = 0
-		if l.isPositional() { // else the comparison tells what was in
+		if l.isPositional() { // otherwise the comparison reports what was stored
 			report.note(fmt.Sprintf("the file has changed since a load of it was cut off after %s, which stay; it was read from its first row", counted(int64(l.in.rows), "row")))
 		}
 		l = newLoader(cfg, file, report, op)
 		l.restarts = true
 		err = l.load(ctx)
 	}
+	// Nothing is written yet. A comparison could not resume these rows after a crash, so they are stored by position.
 	if errors.Is(err, diff.ErrAllNew) {
 		report.restart()
 		compared := l
@@ -141,14 +163,14 @@ func copyInput(ctx context.Context, cfg Config, file *input, report *Report) err
 	return l.placed(err)
 }
 
-// errFileChanged ends a run that goes on by position, at the first block that is not the one that was announced.
+// errFileChanged stops a positional resume at the first block whose hash differs from the announced one.
 var errFileChanged = diag.New(diag.Conflict, diag.Span{}, "a load of this file was cut off, and the file has changed since; it would be read from its first row")
 
 func newLoader(cfg Config, file *input, report *Report, op *operation) *loader {
 	return &loader{Config: cfg, file: file, report: report, operation: op, room: make(chan struct{}, roomMost/roomUnit), moved: make(chan struct{}, 1)}
 }
 
-// load is one run.
+// load performs one run.
 func (l *loader) load(ctx context.Context) error {
 	defer l.close()
 	if err := l.open(ctx); err != nil {
@@ -170,7 +192,7 @@ func (l *loader) load(ctx context.Context) error {
 	return err
 }
 
-// loader is one COPY under way.
+// loader holds the state of one run.
 type loader struct {
 	Config
 	reader  rowReader
@@ -181,27 +203,27 @@ type loader struct {
 
 	operation   *operation
 	dryRun      bool
-	isRehearsal bool   // the dry run of rehearse
-	counts      bool   // the dry run is to count what triggers would get
-	uncounted   string // why it does not, if that is to be said
-	trial       *trial // nil unless this is the run that counts
+	isRehearsal bool   // this is the dry run that rehearse starts
+	counts      bool   // the dry run should count trigger deliveries
+	uncounted   string // a note on why it cannot, if any
+	trial       *trial // set only in the run that counts them
 
 	file       *input
 	partitions []diff.Partition // the names that * fills from the paths
 	hasEvents  bool             // the rows are events
 	replace    diff.Options     // what the statement says of stored events
-	hasSought  bool             // the run has asked for the contacts of a block
+	hasSought  bool             // the run has looked up contacts at least once
 
 	// These say how the run relates to earlier ones (begin.go).
-	cutOff      *client.Load // a positional load of this file that was cut off; nil if there is none
+	cutOff      *client.Load // an interrupted positional load of this file, if any
 	restarts    bool         // its file or the base has changed, so this run begins at the first row
-	traced      bool         // it goes on with a load of data format 7 or 8 (traced.go)
-	afterCutOff bool         // it takes the place of a run that was cut off
-	trace       []byte       // what its record is to keep for a later run; may be nil
+	traced      bool         // it resumes a load of data format 7 or 8 (traced.go)
+	afterCutOff bool         // it supersedes an interrupted run
+	trace       []byte       // state to keep in the record for a later run; may be nil
 	comparedBy  *loader      // the run that has found all rows new, which this one stores by position; may be nil
-	lastContent uint64       // of the file when this statement last loaded it by position; 0 if it has not
+	lastContent uint64       // the file's hash at this statement's last positional load, or 0
 
-	// These belong to the goroutine that reads, until it has ended.
+	// The reader goroutine owns these until it exits.
 	oldIDs      *diff.OldIDs
 	comparison  *diff.Load  // nil if the rows are not compared
 	tally       *diff.Tally // once the comparison has handed out its last block
@@ -215,16 +237,16 @@ type loader struct {
 	repeated  repeatedKeys  // belongs to the goroutine that reads
 	widening  keyWidening   // likewise
 
-	room chan struct{} // holds a place for each roomUnit of the blocks between reading and their end
+	room chan struct{} // a semaphore with one slot per roomUnit bytes of uncommitted blocks
 
 	mu        sync.Mutex
 	announced uint64        // blocks of which the server has the hash
-	in        progress      // what is in for certain
-	moved     chan struct{} // has room for one word that more is in
-	mapped    uint64        // blocks that were handed out, or are in from before
+	in        progress      // the committed prefix; guarded by mu
+	moved     chan struct{} // signals that the committed prefix has grown
+	mapped    uint64        // blocks emitted by this run or committed by earlier ones
 }
 
-// settled waits until every block that was handed out is in.
+// settled waits until every emitted block is committed.
 func (l *loader) settled(ctx context.Context) error {
 	for {
 		l.mu.Lock()
@@ -241,7 +263,7 @@ func (l *loader) settled(ctx context.Context) error {
 	}
 }
 
-// progress is how much of the file is in, earlier runs of a positional load included.
+// checkpoint is the committed prefix of the file, including earlier runs of a positional load.
 type progress struct{ blocks, rows, rejected uint64 }
 
 func (cfg Config) bindOptions() bind.Options {
@@ -283,6 +305,7 @@ func (l *loader) open(ctx context.Context) (err error) {
 	if l.replace, err = diff.OptionsOf(l.Stmt, sch, opt.Dialect.Zone, l.optionsAtStart()); err != nil {
 		return err
 	}
+	// This fixes the merge horizon, so it must precede every request about contacts.
 	l.oldIDs, err = diff.BeginOldIDs(ctx, l.Stmt, sch, &l.replace, l.ask, opt.DryRun || l.isRehearsal)
 	if err != nil {
 		return err
@@ -334,7 +357,7 @@ func (l *loader) prepareEffects(ctx context.Context, opt options) error {
 	return nil
 }
 
-// start finds out where the run begins.
+// start opens the load's record and restores its checkpoint.
 func (l *loader) start(ctx context.Context, sch *schema.Schema) (err error) {
 	if err = l.begin(ctx, sch); err != nil {
 		return err
@@ -382,7 +405,7 @@ func openFile(name *ast.Literal, opt tabular.Options) (*tabular.Reader, error) {
 	return r, nil
 }
 
-// unopened is the error of a file that cannot be opened.
+// unopened returns the error for a file that cannot be opened.
 func unopened(name *ast.Literal, err error) error {
 	if errors.Is(err, os.ErrNotExist) {
 		dir, _ := os.Getwd()
@@ -395,7 +418,7 @@ func unopened(name *ast.Literal, err error) error {
 	return unreadable(name, err)
 }
 
-// unreadable is the error of a file that is not what it should be.
+// unreadable returns the error for a malformed or truncated file.
 func unreadable(name *ast.Literal, err error) *diag.Error {
 	if part, ok := errors.AsType[*tabular.FileError](err); ok {
 		name = &ast.Literal{Text: part.Path, At: name.At}
@@ -431,36 +454,36 @@ func nearFile(path string) (string, bool) {
 	return filepath.Join(filepath.Dir(path), near), ok
 }
 
-// block is one block of the file, mapped and ready to be sent. After those of the file come the blocks of what the comparison has
-// held back, which have no source rows.
+// block is a mapped batch, ready to send. The file's blocks are followed by blocks of the rows that the comparison buffered, which
+// count no source rows.
 type block struct {
 	number   uint64
 	hash     uint64
 	source   int64    // rows of the file
-	good     int64    // those of them that fit
+	good     int64    // valid rows
 	filtered int64    // those that WHERE leaves out
-	stored   int64    // rows that count as stored once the block is in
+	stored   int64    // rows that count as stored once the block commits
 	first    int64    // number of the first source row
 	target   string   // where it goes (client.Block)
-	parts    [][]byte // the change that each sender sends, empty for one that has none of its rows; of a look-up its rows
+	parts    [][]byte // one encoded change per sender, possibly empty; a look-up has a single part
 	schema   uint64
 	rejected []tabular.RowError
 	leftOut  []tabular.RowError // by the comparison; they are only listed
 	read     int64
 	total    int64
-	err      error // the file cannot be read on, or a row stops the load
+	err      error // a read or row error that stops the load
 
-	suppressedSent int // rows of rejected that the parts have all the same
+	suppressedSent int // rejected rows that are nevertheless in parts
 }
 
-// run reads and maps on one goroutine, announces on a second and sends on several, each in the file's order and each
-// its own contacts: the last row of an id must win, and events of equal time keep their order.
+// run drives the pipeline: one goroutine reads and maps, one announces, and several send. Each sender owns a subset of contacts
+// and keeps file order, because the last row for an id must win and events with equal times must keep their order.
 func (l *loader) run(ctx context.Context) error {
 	failed := l.sendAll(ctx)
 	if failed == nil {
 		failed = ctx.Err()
 	}
-	if l.tally != nil && l.in.blocks == l.mapped { // all that it has counted is in
+	if l.tally != nil && l.in.blocks == l.mapped { // the tally holds only if all blocks committed
 		l.report.compared(l.tally)
 	}
 	if failed == nil {
@@ -470,7 +493,7 @@ func (l *loader) run(ctx context.Context) error {
 			return l.advance(ctx, nil, true)
 		}
 		var unended error
-		l.report.triggers, unended = l.operation.end(ctx) // first, for only then are they counted
+		l.report.triggers, unended = l.operation.end(ctx) // before advance, which would end it without returning the counts
 		return cmp.Or(l.advance(ctx, nil, true), unended)
 	}
 	if errors.Is(failed, diff.ErrAllNew) {
@@ -479,9 +502,9 @@ func (l *loader) run(ctx context.Context) error {
 	if l.announced == 0 || errors.Is(failed, errFileChanged) {
 		return l.interrupted(failed)
 	}
-	// A run that was refused before its first write has cut nothing off. But it must not hide an earlier one that was.
+	// A run that was refused before its first write does not count as interrupted. But it must not hide an earlier interrupted run.
 	isDone := l.comparison.Held() > 0 && !l.operation.wrote.Load() && !l.comparison.FollowsCutOff()
-	// What is in is recorded even if the load was interrupted: the next run goes on behind it.
+	// The checkpoint must be saved even after cancellation, because the next run resumes from it.
 	last, stop := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 	defer stop()
 	if err := l.advance(last, nil, isDone); err != nil && !isUnreachable(err) {
@@ -490,7 +513,7 @@ func (l *loader) run(ctx context.Context) error {
 	return l.interrupted(failed)
 }
 
-// notice tells what the file may have been meant to say otherwise.
+// notice adds warnings about input that may have been misinterpreted.
 func (l *loader) notice() {
 	l.repeated.tell(l.report)
 	l.widening.tell(l.report)
@@ -509,7 +532,7 @@ func (l *loader) notice() {
 	l.report.notes = slices.Concat(l.report.notes, l.oldIDs.Notes(), l.reader.Notes())
 }
 
-// sendAll sends the blocks that are not in yet. Nothing of the load runs when it returns.
+// sendAll sends the uncommitted blocks. All pipeline goroutines have exited when it returns.
 func (l *loader) sendAll(ctx context.Context) error {
 	var others sync.WaitGroup
 	defer others.Wait()
@@ -526,14 +549,13 @@ func isUnreachable(err error) bool {
 	return errors.As(err, &unreachable)
 }
 
-// isRefusal says whether the server would refuse the same again.
+// isRefusal says whether err is a client error (4xx) that a retry would not fix.
 func isRefusal(err error) bool {
 	var server *client.ServerError
 	return errors.As(err, &server) && server.Status/100 == 4 && server.RetryAfter == 0
 }
 
-// interrupted says of a load that was cut off how it goes on. A load that stopped for its file's sake
-// says that itself.
+// interrupted adds advice on how to resume. Diagnostics and refusals carry their own advice.
 func (l *loader) interrupted(err error) error {
 	var known *diag.Error
 	if errors.As(err, &known) || isRefusal(err) {
@@ -550,14 +572,14 @@ func (l *loader) interrupted(err error) error {
 	return err
 }
 
-// announceMost is how many blocks are announced at most at once; announceFirst at the beginning, doubled each time.
+// The limit on blocks per announcement starts at announceFirst and doubles up to announceMost.
 const (
 	announceMost  = 64
 	announceFirst = 4
 )
 
-// announceAll tells the server which blocks come next before they are sent, as many at once as have been
-// read: while one is sent the next is announced, so it costs no time.
+// announceAll records block hashes on the server before the blocks are sent. It batches whichever blocks are ready, and overlaps
+// with the sending of earlier ones.
 func (l *loader) announceAll(ctx context.Context, read <-chan block, ready chan<- block) {
 	defer close(ready)
 	most := announceFirst
@@ -597,7 +619,7 @@ func (l *loader) announce(ctx context.Context, blocks []block) error {
 	if len(hashes) == 0 {
 		return nil
 	}
-	// An announcement is not given up half-way: what is recorded after an interruption builds on it.
+	// Cancellation must not leave the outcome unknown, because the final checkpoint relies on l.announced.
 	ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), announceWithin)
 	defer stop()
 	isFirst := l.announced == 0
@@ -610,7 +632,7 @@ func (l *loader) announce(ctx context.Context, blocks []block) error {
 // announceWithin is how long an announcement may take.
 const announceWithin = 30 * time.Second
 
-// advance announces blocks and records what is in.
+// advance announces blocks and saves the checkpoint.
 func (l *loader) advance(ctx context.Context, hashes []uint64, done bool) (err error) {
 	l.mu.Lock()
 	in := l.in
@@ -629,13 +651,13 @@ func (l *loader) advance(ctx context.Context, hashes []uint64, done bool) (err e
 	return err
 }
 
-// The memory that blocks take between reading and their end is bounded: with a slow server many wait.
+// These bound the memory of uncommitted blocks, so that a slow server exerts backpressure on the reader.
 const (
 	roomMost = 96 << 20
 	roomUnit = 256 << 10
 )
 
-// places returns how many places of the loader's room a block takes.
+// places returns the number of buffer slots that a block occupies. It is capped, so that an oversized block cannot deadlock.
 func (b *block) places() int {
 	size := 0
 	for _, part := range b.parts {
@@ -644,7 +666,7 @@ func (b *block) places() int {
 	return min(size, roomMost-1)/roomUnit + 1
 }
 
-// enter waits until there is room for a block, which take gives back.
+// enter acquires a block's buffer slots, which acknowledge releases. It returns false if ctx ends first.
 func (l *loader) enter(ctx context.Context, b *block) bool {
 	for range b.places() {
 		select {
@@ -665,7 +687,7 @@ func send(ctx context.Context, out chan<- block, b block) bool {
 	}
 }
 
-// wayOut says where to write what the reason of an error names. Where it names an option no row has to be mended.
+// wayOut returns a hint on where to write the option that a row error suggests, if it suggests one.
 func wayOut(reason string) (string, bool) {
 	for _, name := range tabular.DialectOptions() {
 		if strings.Contains(reason, " "+name+" = '") {
@@ -682,7 +704,7 @@ func reason(bad tabular.RowError) string {
 	return bad.Reason
 }
 
-// take counts a block that is in; w is what it did, nil if none of its rows was sent.
+// take accounts for a committed block and frees its memory. w is the server's result, or nil if nothing was sent.
 func (l *loader) take(b block, w *client.Written) error {
 	rejected := uint64(len(b.rejected))
 	if w != nil {
@@ -691,6 +713,7 @@ func (l *loader) take(b block, w *client.Written) error {
 		l.report.add(w)
 		rejected += w.Rejected
 	}
+	// Rejected rows are written before the checkpoint advances, because a resumed run will not see this block again.
 	if err := l.rejects.write(slices.Concat(b.rejected, b.leftOut)); err != nil {
 		return fmt.Errorf("the file for rejected rows cannot be written: %w", err)
 	}
@@ -714,7 +737,7 @@ func (l *loader) take(b block, w *client.Written) error {
 	return nil
 }
 
-// wire returns a block that is about to be sent.
+// wire returns the request for a block, and marks the operation as having written.
 func (l *loader) wire(b block, change []byte) client.Block {
 	l.operation.wrote.Store(true)
 	return client.Block{
@@ -723,7 +746,7 @@ func (l *loader) wire(b block, change []byte) client.Block {
 	}
 }
 
-// inOrder says whether a block has to be in before the next one is sent: rows of look-ups are all in one place.
+// inOrder says whether a block must commit before the next is sent. That holds for look-ups, which are not sharded.
 func (b *block) inOrder() bool { return strings.HasPrefix(b.target, "lookups/") }
 
 // creates names what a block creates.

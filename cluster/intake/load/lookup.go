@@ -16,7 +16,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// withLookup returns the schema under which a statement with lookup_key is mapped. If the base lacks the look-up, that has a draft of it.
+// withLookup returns the schema to map against. If lookup_key is given and the look-up does not exist, the schema includes a draft
+// of it.
 func (l *loader) withLookup(sch *schema.Schema, key *ast.Option) (*schema.Schema, error) {
 	l.widening.lookup, _ = sch.Table(l.Stmt.Target.Name, false)
 	if key == nil {

@@ -25,12 +25,12 @@ type mapping struct {
 	file    *input
 	reader  rowReader
 	rows    *ingest.Import
-	sizes   [maxSenders]int // of the parts of the block before
+	sizes   [maxSenders]int // the previous block's part sizes, as allocation hints
 	memory  change.Memory   // of a group's rows, until they are encoded
 
-	unplaced []string                    // columns of the paths that * leaves out
-	surveyed bool                        // the file was looked through, if it can be read twice
-	settled  func(context.Context) error // waits until all blocks before are in
+	unplaced []string                    // partition columns that * omits
+	surveyed bool                        // the inference pass has run or was unnecessary
+	settled  func(context.Context) error // waits until all earlier blocks are committed
 	find     ingest.Find
 	fit      func(context.Context, []write.Field) (*schema.Schema, error)
 }
@@ -42,7 +42,7 @@ func newMapping(sch *schema.Schema, stmt *ast.CopyFrom, opt options, file *input
 		OnlyNamed: func(column string) bool { return slices.Contains(m.unplaced, column) },
 		Options:   func(*schema.Schema) bind.Options { return with() },
 		Fit: func(ctx context.Context, fields []write.Field) (*schema.Schema, error) {
-			if err := m.settled(ctx); err != nil { // earlier blocks hold values of the types that were
+			if err := m.settled(ctx); err != nil { // blocks in flight are encoded with the old types
 				return nil, err
 			}
 			return m.fit(ctx, fields)
@@ -54,7 +54,7 @@ func newMapping(sch *schema.Schema, stmt *ast.CopyFrom, opt options, file *input
 	return m
 }
 
-// survey has the columns decided from the whole file before its first block is mapped. A pipe is decided as it comes.
+// survey infers column types from the whole file before the first block is mapped. A pipe is inferred incrementally instead.
 func (m *mapping) survey(ctx context.Context, first *tabular.Batch) error {
 	if m.surveyed || m.file.isStream() {
 		return nil
@@ -106,7 +106,7 @@ func (m *mapping) batch(ctx context.Context, b *tabular.Batch) (ingest.Result, e
 	return res, err
 }
 
-// deal encodes for each sender the rows whose contacts are in its groups.
+// deal partitions a change by Raft group and encodes one part per sender.
 func (m *mapping) deal(ch *change.Change) [][]byte {
 	spread := max(1, m.rows.Schema().Options.Spread)
 	groupOf := func(id []byte) int { return change.GroupOf(id, spread) }
@@ -128,7 +128,8 @@ func (m *mapping) deal(ch *change.Change) [][]byte {
 	return out
 }
 
-// newPart returns an empty buffer for about size bytes. One that is much larger is not used: the loader's room counts lengths.
+// newPart returns an empty buffer for about size bytes. It avoids much larger pooled buffers, because the memory limit counts
+// length rather than capacity.
 func newPart(size int) []byte {
 	if spare, ok := spareParts.Get().(*[]byte); ok && size <= cap(*spare) && cap(*spare) <= size+size/2 {
 		return (*spare)[:0]
@@ -136,17 +137,17 @@ func newPart(size int) []byte {
 	return make([]byte, 0, size+size/8)
 }
 
-// spareParts is the memory of blocks that are in.
+// spareParts recycles the buffers of committed blocks.
 var spareParts sync.Pool
 
-// What to write of a file that has no header.
+// Hints for a file that may have no header.
 const (
 	orRow    = "if it is a row write WITH (header = false)"
 	onlyTop  = "the file has one line, which was taken for the names of the columns; " + orRow
 	topTaken = "the first line was taken for the names of the columns; " + orRow
 )
 
-// orRow says beside an error that tells the columns' names that these may be the values of a row.
+// orRow extends an error's hint if the header line looks like data.
 func (m *mapping) orRow(err error) error {
 	var known *diag.Error
 	file, isOne := m.reader.(*tabular.Reader)

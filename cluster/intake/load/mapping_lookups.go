@@ -17,7 +17,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// mappingOptions returns the options of the mapping, with the look-ups that it asks. They are read once, by a SELECT with the caller's roles.
+// mappingOptions returns the binding options, with the look-ups that the mapping reads. Each is fetched once, by a SELECT under
+// the caller's roles.
 func (l *loader) mappingOptions(ctx context.Context, sch *schema.Schema) (_ func() bind.Options, err error) {
 	lookups := bind.FileLookups{}
 	for _, x := range ast.Expressions(l.Stmt) {

@@ -24,7 +24,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// missingRows is the option delete_missing: it deletes the contacts, objects or rows of a look-up that the source lacks, after the whole source is in.
+// missingRows implements delete_missing. After the whole source is committed, it deletes the contacts, objects or look-up rows
+// that the source lacks.
 type missingRows struct {
 	Config
 	options options
@@ -116,6 +117,7 @@ func beginMissingRows(ctx context.Context, cfg Config) (_ *missingRows, err erro
 			WithHint("events that a source lacks are removed by replace_since")
 	}
 	m.table = table
+	// Checking now avoids loading the source only to find that the DELETE is refused.
 	checked, err := cfg.Client.Check(ctx, cfg.Base, "DELETE FROM "+table.name+" WHERE FALSE")
 	if err != nil {
 		return nil, err
@@ -156,7 +158,7 @@ func (m *missingRows) readOptions() (err error) {
 	return nil
 }
 
-// note takes the rows of a batch, once they have followed their merges. m may be nil.
+// note records a batch's keys, after merges are resolved. m may be nil.
 func (m *missingRows) note(mapped *ingest.Result, unread int, oldIDs *diff.OldIDs) {
 	if m == nil {
 		return
@@ -188,6 +190,7 @@ func (m *missingRows) finish(ctx context.Context, report *Report) error {
 		return m.refusal("no %s was deleted, because the rejected rows may name any of them", m.table.noun).WithHint("correct these rows in the source")
 	}
 	slices.Sort(m.named)
+	// A counting pass comes first, so that nothing is deleted if the limit is exceeded.
 	var missing, deleted int64
 	err := m.eachBatch(ctx, func(keys []storedKey) error {
 		missing += int64(len(keys))
@@ -217,7 +220,7 @@ func (m *missingRows) finish(ctx context.Context, report *Report) error {
 	return err
 }
 
-// eachBatch hands out the missing keys.
+// eachBatch anti-joins the stored keys with the source's, and calls use with batches of the missing ones.
 func (m *missingRows) eachBatch(ctx context.Context, use func([]storedKey) error) error {
 	const batchIDs = 1000
 	records, err := ipc.NewReader(io.NewSectionReader(m.stored, 0, m.storedSize))
@@ -253,7 +256,7 @@ func (m *missingRows) eachBatch(ctx context.Context, use func([]storedKey) error
 	return m.withoutTargets(ctx, batch, use)
 }
 
-// withoutTargets hands out some keys, except those of contacts into which others were merged during the load.
+// withoutTargets calls use with keys, minus the contacts that took part in a merge during the load.
 func (m *missingRows) withoutTargets(ctx context.Context, keys []storedKey, use func([]storedKey) error) error {
 	targets, err := m.oldIDs.Targets(ctx, firstsOf(keys))
 	keys = slices.DeleteFunc(keys, func(key storedKey) bool { return targets[key.first] })

@@ -9,8 +9,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// clearAbsentKeys makes a cell of the option json the whole truth about its keys: what is stored under one that it lacks becomes null.
-// That needs a statement which takes all columns and overwrites. m may be nil.
+// clearAbsentKeys treats each cell of a json column as complete: stored keys that it lacks become null. This applies only if the
+// statement takes all columns and overwrites. m may be nil.
 func (m *missingRows) clearAbsentKeys(mapped *ingest.Result, from *ingest.Import) {
 	if m == nil || mapped.Rows == 0 || len(m.options.Dialect.JSON) == 0 {
 		return
@@ -41,7 +41,7 @@ func (m *missingRows) clearAbsentKeys(mapped *ingest.Result, from *ingest.Import
 	}
 }
 
-// withNulls returns columns of so many rows in which the one with an id stores null wherever it did nothing.
+// withNulls makes the column with the given id write null wherever it would skip, adding the column if it is absent.
 func withNulls(columns []change.Column, id uint32, typ schema.Type, rows int) []change.Column {
 	i := slices.IndexFunc(columns, func(c change.Column) bool { return c.ID == id })
 	if i < 0 {

@@ -15,11 +15,11 @@ import (
 )
 
 const (
-	keepEvery = 15 * time.Second // a group gives an operation up after a minute without a word of it
-	endWithin = 30 * time.Second // for the end of one that was interrupted
+	keepEvery = 15 * time.Second // a group expires an operation after a minute without a heartbeat
+	endWithin = 30 * time.Second // the timeout for ending an interrupted operation
 )
 
-// operation is a COPY as live segments see it: one step for each contact, whose transitions are recorded when it ends.
+// operation makes a COPY one step per contact for live segments. Their transitions are recorded when it ends.
 type operation struct {
 	client  *client.Client
 	base    string
@@ -30,7 +30,7 @@ type operation struct {
 	keeping sync.WaitGroup
 }
 
-// begin names the load. From then on the server is told that it goes on, also while its file gives no rows.
+// begin starts the load's heartbeat, which keeps the operation open even while the input stalls.
 func (o *operation) begin(ctx context.Context, key string) {
 	o.close()
 	o.running.Key = key
@@ -39,14 +39,14 @@ func (o *operation) begin(ctx context.Context, key string) {
 		for tick := time.Tick(keepEvery); ctx.Err() == nil; {
 			select {
 			case <-tick:
-				_ = o.client.KeepLoad(ctx, o.base, o.running) // the blocks tell of any trouble
+				_ = o.client.KeepLoad(ctx, o.base, o.running) // sending blocks surfaces any failure
 			case <-ctx.Done():
 			}
 		}
 	})
 }
 
-// close leaves the operation to the next run of the load, or to the server.
+// close stops the heartbeat. The operation stays open until a later run ends it or the server expires it.
 func (o *operation) close() {
 	if o.stop != nil {
 		o.stop()
@@ -65,8 +65,8 @@ func (o *operation) end(ctx context.Context) (*protocol.Triggers, error) {
 	return triggers, err
 }
 
-// endAfter ends the operation of a load that has failed for its own sake or was interrupted. After trouble with the server it stays
-// open, because the statement is to be run again.
+// endAfter ends the operation after an input error, a refusal or cancellation. After a server or network failure it stays open for
+// the retry.
 func (o *operation) endAfter(ctx context.Context, failure error, report *Report) {
 	if !o.wrote.Load() || !isOwnFailure(failure) {
 		return
@@ -80,7 +80,7 @@ func isOwnFailure(err error) bool {
 	return errors.As(err, new(*diag.Error)) || errors.As(err, new(*fs.PathError)) || errors.Is(err, context.Canceled) || isRefusal(err)
 }
 
-// isUnknownRoute says whether the server is of a release that does not know a request.
+// isUnknownRoute says whether err is a 404, which an older server returns for a route that it lacks.
 func isUnknownRoute(err error) bool {
 	said, ok := errors.AsType[*client.ServerError](err)
 	return ok && said.Status == http.StatusNotFound
@@ -96,8 +96,8 @@ func checkSilence(ctx context.Context, c *client.Client, base string) error {
 	return err
 }
 
-// askSilence returns why the caller may not write triggers = false, if there is a reason. Its error is that of a server of an earlier
-// release, which would pass over that option and dry_run in a request, and do the opposite of what was meant.
+// askSilence returns the server's refusal of triggers = false, if any. It fails on an older server, which would ignore that option
+// and dry_run, and so do the opposite of what was meant.
 func askSilence(ctx context.Context, c *client.Client, base string) (*client.ServerError, error) {
 	checked, err := c.Check(ctx, base, "COPY contacts FROM 'file' WITH (triggers = false)")
 	switch {

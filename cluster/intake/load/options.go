@@ -10,14 +10,14 @@ import (
 	"github.com/musterdb/muster/query/write"
 )
 
-// options are what WITH says of a file and of what is done with it.
+// options are the parsed WITH clause.
 type options struct {
 	tabular.Options
 	write.Effects
 	allowEmpty bool
-	ofContacts *ast.Option // one of those that only rows of contacts take; nil if there is none
-	ofEvents   *ast.Option // likewise of events
-	ofCopy     *ast.Option // one of those that only Copy takes
+	ofContacts *ast.Option // an option that is valid only for contacts, if there is one
+	ofEvents   *ast.Option // likewise for events
+	ofCopy     *ast.Option // likewise for Copy
 	lookupKey  *ast.Option
 }
 

@@ -24,7 +24,7 @@ import (
 // previewRows is how many rows WITH (dry_run) shows.
 const previewRows = 5
 
-// shown is one column of a preview: what it is called, where it comes from, and its values.
+// previewColumn is one column of a preview, with its source and values.
 type shown struct {
 	name, typ, from string
 	isNew           bool
@@ -32,7 +32,7 @@ type shown struct {
 	value           func(row int) string
 }
 
-// preview says what the file would become, and writes nothing: neither rows nor names.
+// preview reports what loading the file would do, without changing rows or schema.
 func (l *loader) preview(ctx context.Context) error {
 	b, err := l.reader.Next()
 	if errors.Is(err, io.EOF) {
@@ -65,7 +65,8 @@ func (l *loader) preview(ctx context.Context) error {
 	return nil
 }
 
-// rehearse makes a dry run before the first change of the schema, so that a load which asks leaves no new column or wider type.
+// rehearse performs a dry run before the first schema change, so that a load refused as ambiguous leaves no new columns or wider
+// types.
 func (l *loader) rehearse(ctx context.Context) error {
 	if l.rehearsed || !l.comparison.MayRefuse() || l.file.isStream() {
 		return nil
@@ -80,7 +81,7 @@ func (l *loader) rehearse(ctx context.Context) error {
 	if errors.Is(err, diff.ErrUnclear) && !stopsAtRow {
 		return err
 	}
-	return nil // the load meets any other error itself
+	return nil // the real run reports any other error itself
 }
 
 func (l *loader) previewNoRows(ctx context.Context) error {
@@ -96,7 +97,7 @@ func (l *loader) previewNoRows(ctx context.Context) error {
 	return nil
 }
 
-// draftRest counts what becomes of all rows, from the first batch on.
+// draftRest runs the dry run over b and all later batches.
 func (l *loader) draftRest(ctx context.Context, b *tabular.Batch, res ingest.Result) error {
 	for ctx.Err() == nil {
 		counts := block{source: int64(b.Source)}
@@ -208,7 +209,7 @@ func (l *loader) draw(w io.Writer, names []string, cells [][]string) error {
 	return l.Draw(w, names, cells)
 }
 
-// shown returns the columns of what a batch became, and how many rows there are.
+// shown returns the preview columns and row count of a mapped batch.
 func (m *mapping) shown(res *ingest.Result) (out []shown, rows int) {
 	p, text := m.rows.Plan(), schema.Type{Kind: schema.KindText}
 	if p == nil {
@@ -260,7 +261,7 @@ func (m *mapping) shown(res *ingest.Result) (out []shown, rows int) {
 	return out, res.Rows
 }
 
-// codedAt returns the texts of a dictionary, or without codes as they are.
+// codedAt returns an accessor for texts, which are dictionary-encoded unless codes is nil.
 func codedAt(texts *change.Strings, codes []uint32) func(int) []byte {
 	return func(i int) []byte {
 		if codes != nil {
@@ -270,7 +271,7 @@ func codedAt(texts *change.Strings, codes []uint32) func(int) []byte {
 	}
 }
 
-// from returns what a name is taken from: as the statement says it, else the column.
+// from returns a field's source for display: its expression in the statement, or else its column.
 func (m *mapping) from(name string, x plan.Expr) string {
 	for _, a := range m.stmt.Map {
 		if ast.Dotted(a.Name.Parts) != name {

@@ -19,10 +19,10 @@ import (
 	"github.com/musterdb/muster/storage/change"
 )
 
-// readAll hands out the blocks that are not in yet. The last one has an error, if one ends the run.
+// readAll emits the uncommitted blocks. If the run fails, the last block carries the error.
 func (l *loader) readAll(ctx context.Context, out chan<- block) {
 	defer close(out)
-	defer func() { // in a server, no upload may end the program
+	defer func() { // an upload must not crash the server
 		if cause := recover(); cause != nil {
 			send(ctx, out, block{err: diag.New(diag.Internal, diag.Span{}, "reading the file ended in a bug of Muster: %v", cause)})
 		}
@@ -38,7 +38,7 @@ func (l *loader) readAll(ctx context.Context, out chan<- block) {
 	}
 	err := l.readFile(ctx, handOut)
 
-	// The rows before one that stops the load are to be in, also those that were held back. But half a file replaces nothing.
+	// Rows before a bad one must be stored, including buffered ones. But a partial file must not replace anything.
 	stoppedByFile := errors.As(err, new(*diag.Error)) && !l.replace.Replaces() && !errors.Is(err, diff.ErrUnclear)
 	if l.comparison != nil && (err == nil || stoppedByFile) {
 		err = cmp.Or(l.finishComparison(ctx, handOut), err)
@@ -78,7 +78,7 @@ func (l *loader) readFile(ctx context.Context, handOut func(block) error) error 
 	}
 }
 
-// prepare makes the block of the next batch, unless that is in from an earlier run. One that was announced must be the same still.
+// prepare builds the next block, unless an earlier run committed it. A block that was announced must still have the same hash.
 func (l *loader) prepare(ctx context.Context, batch *tabular.Batch) (next block, isIn bool, _ error) {
 	next = block{hash: batch.Hash, source: int64(batch.Source), first: batch.First}
 	isIn = l.mapped < l.session.In
@@ -117,7 +117,7 @@ func (l *loader) prepare(ctx context.Context, batch *tabular.Batch) (next block,
 		part = staged.Resolved.Part
 		next.suppressedSent = staged.Suppressed
 	}
-	if staged.Held > 0 { // the block is no longer that of the file, so no run can go on after it
+	if staged.Held > 0 { // the block lacks the buffered rows, so spoil its hash to prevent a positional resume
 		next.hash = ^next.hash
 	}
 	if mapped.Rows == 0 {
@@ -149,13 +149,13 @@ func (l *loader) stage(ctx context.Context, batch *tabular.Batch, mapped *ingest
 	return staged, err
 }
 
-// finishComparison hands out what the comparison has held back and finds necessary.
+// finishComparison emits the changes that result from the buffered rows.
 func (l *loader) finishComparison(ctx context.Context, handOut func(block) error) error {
 	target := "events/" + url.PathEscape(l.Stmt.Target.Name)
 	var leftOut diff.LeftOut
 	if l.rejects != nil {
 		leftOut = func(rows []tabular.RowError) error {
-			// These blocks take next to no room, so they must not pile up.
+			// These blocks are barely charged to the memory limit, so waiting keeps them from piling up.
 			return cmp.Or(handOut(block{leftOut: rows}), l.settled(ctx))
 		}
 	}
@@ -171,7 +171,7 @@ func (l *loader) finishComparison(ctx context.Context, handOut func(block) error
 	return err
 }
 
-// withRowsIn adds to an error of the file what has become of the rows before some row.
+// withRowsIn extends an input error with whether the rows before first were stored.
 func (l *loader) withRowsIn(err error, first int64) error {
 	known, ofFile := errors.AsType[*diag.Error](err)
 	if !ofFile || first == 1 || errors.Is(err, diff.ErrUnclear) {

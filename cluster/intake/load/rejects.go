@@ -35,8 +35,8 @@ func listsRejects(path string) bool {
 	return string(head) == rejectsHeader
 }
 
-// openRejects opens the file of REJECTS TO, if there is one. Of a load that goes on it keeps the rows of
-// the blocks that are in, and drops those of a block that was cut off, which comes again.
+// openRejects opens the REJECTS TO file, if any. On resume it keeps the rows of committed blocks and truncates the rest, because
+// those blocks will be read again.
 func openRejects(to *ast.Literal, read []string, fileOf func(row int64) string, keep uint64) (*rejectFile, error) {
 	if to == nil {
 		return nil, nil
@@ -78,7 +78,7 @@ func sameFile(a, b string) bool {
 	return err1 == nil && err2 == nil && os.SameFile(x, y)
 }
 
-// endOfRejects returns where the header and the first rows of a list end; 0 if the list is to begin anew.
+// endOfRejects returns the offset after the header and the given number of rows, or 0 to start a new list.
 func endOfRejects(f *os.File, rows uint64) (int64, error) {
 	if rows == 0 {
 		return 0, nil
@@ -97,7 +97,7 @@ func endOfRejects(f *os.File, rows uint64) (int64, error) {
 	return end, nil
 }
 
-// write lists rows. They are in the file when it returns: the next run counts on it.
+// write appends rows and flushes them, because a resumed run relies on finding them.
 func (r *rejectFile) write(rows []tabular.RowError) error {
 	if r == nil || len(rows) == 0 {
 		return nil

@@ -113,7 +113,7 @@ func (l *loader) startsLoosely() bool {
 	return l.file.query != "" && !l.file.database.HasBounds && since != nil && since.X != nil
 }
 
-// noteZones tells of timestamps that the database would have read as other instants.
+// noteZones warns about zoneless timestamps that the source database would interpret differently.
 func (l *loader) noteZones() {
 	database, sch := l.file.database, l.mapping.rows.Schema()
 	for _, column := range database.LocalTimes {

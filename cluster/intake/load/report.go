@@ -20,17 +20,17 @@ type Report struct {
 	read     int64       // source rows of this run
 	files    int         // 0 unless the statement names a list, a folder or a pattern
 	filtered int64       // rows that WHERE has left out
-	good     int64       // the others that fit
-	stored   int64       // those of them that it brought in; rows of contacts count also if they changed nothing
+	good     int64       // valid rows that passed WHERE
+	stored   int64       // valid rows that were written; contacts count even if unchanged
 	before   int64       // source rows that earlier runs of a positional load brought in
 	tally    *diff.Tally // nil unless the rows were compared to the end
 	written  client.Written
-	created  string // what is created beside what is loaded: contacts, but of a look-up its rows
+	created  string // the noun for created records: contact, or row for a look-up
 	reasons  map[string]int64
-	preview  string          // of WITH (dry_run), which is then all
-	made     []string        // what the base got for it: names and their types
-	notes    []string        // what else must be said
-	took     []time.Duration // from sending a request to its answer, which says that its blocks are durable
+	preview  string          // a dry run's text, which replaces the usual report
+	made     []string        // lines about schema changes
+	notes    []string        // other warnings
+	took     []time.Duration // the commit latency of each request
 
 	triggers *protocol.Triggers
 	// suppressed is how many of the rejected rows of a dry run would not stop the load.
@@ -62,7 +62,7 @@ func (r *Report) restart() {
 	*r = *fresh
 }
 
-// Acknowledged returns how long it took until half of the requests, and until 99 of 100, were known to be durable.
+// Acknowledged returns the median and 99th-percentile commit latency of the requests.
 func (r *Report) Acknowledged() (half, most time.Duration) {
 	if len(r.took) == 0 {
 		return 0, 0
@@ -117,8 +117,8 @@ func (r *Report) count(b block) {
 	}
 }
 
-// compared takes what the comparison has found, once all its blocks are counted. The shards drop only such events as it could
-// not know of: those whose id an earlier row of the file has.
+// compared adopts the comparison's tally after all blocks are counted. Any duplicates that the shards dropped repeat an id from
+// earlier in the file.
 func (r *Report) compared(t *diff.Tally) {
 	t.Dropped(r.written.Duplicates)
 	r.tally, r.written.Duplicates = t, 0
@@ -133,10 +133,10 @@ func (r *Report) see(b *tabular.Batch) {
 
 func (r *Report) note(text string) { r.notes = append(r.notes, text) }
 
-// maxReasons bounds how many reasons are told apart, which may hold a value each.
+// maxReasons bounds the number of distinct reasons, since a reason may quote a value.
 const maxReasons = 1000
 
-// Rows returns how many rows this run brought in.
+// Rows returns how many rows this run stored.
 func (r *Report) Rows() int64 { return r.stored }
 
 func (r *Report) rejected() int64 { return r.read - r.filtered - r.good }
@@ -182,7 +182,7 @@ func (r *Report) String() string {
 	return b.String()
 }
 
-// outcomes says what the rows that fit have done, where that is not simply to be stored.
+// outcomes describes what happened to valid rows, other than being stored.
 func (r *Report) outcomes() (said []string) {
 	if r.tally != nil && r.tally.Summary() != "" {
 		said = append(said, r.tally.Summary())

@@ -23,9 +23,9 @@ type SegmentConfig struct {
 	Progress Progress
 }
 
-// Segment makes a static segment of the contacts that a file names: by the attribute that the statement says, else by their
-// ids in the column called id or contact, else in the first. Rows that name nobody are counted; one that cannot be read is an error.
-// Hint, if there is one, says what may have gone wrong. Errors have no text of the statement.
+// Segment creates a static segment from a file. Rows identify contacts by the statement's attribute or else by id, taken from the
+// column id, the column contact, or the first column. Unmatched rows are counted; an unreadable row is an error. hint, if not
+// empty, warns of a likely mistake. Errors do not include the statement's text.
 func Segment(ctx context.Context, cfg SegmentConfig) (seg *client.Segment, hint string, err error) {
 	defer cfg.Progress.Done()
 	s := cfg.Stmt
@@ -102,8 +102,8 @@ type ListConfig struct {
 	Progress Progress
 }
 
-// List makes a list of the values of a file: those of the column that the statement says, else of the one called value, else
-// of the first. Rows without one are counted; one that cannot be read is an error. Errors have no text of the statement.
+// List creates a list from a file. It reads the statement's column, the column value, or else the first column. Empty rows are
+// counted; an unreadable row is an error. Errors do not include the statement's text.
 func List(ctx context.Context, cfg ListConfig) (list *client.List, hint string, err error) {
 	defer cfg.Progress.Done()
 	s := cfg.Stmt

@@ -12,42 +12,41 @@ import (
 	"github.com/musterdb/muster/storage/change"
 )
 
-// Blocks are sent in senders, side by side: while the server waits for its disk in one, it works for the others. A sender
-// has the contacts of some of the base's groups, so each group gets its rows in the file's order, and those of a block
-// only after all of the blocks before.
+// Senders run in parallel, so that the server has work while one request waits for the disk. Each Raft group belongs to one
+// sender, and therefore receives its blocks in order.
 //
-// The slower the disk, the more blocks wait, and the more go with the next request, which the server makes durable in one
-// write for each group.
+// Batching adapts as in group commit: the slower the disk, the more blocks queue up for the next request, which the server commits
+// with one write per group.
 const (
 	maxSenders   = 4
-	underWayMost = 128     // blocks that are sent or wait for a sender
+	underWayMost = 128     // blocks that are queued or being sent
 	sendMost     = 64      // blocks of a request
-	sendMostSize = 3 << 20 // from so many bytes on a request gets no further block: each group's part fits into one write
+	sendMostSize = 3 << 20 // a request stops growing at this size, so that each group's part fits one write
 )
 
-// fleet is the senders of a load.
+// senderPool holds a load's senders.
 type fleet struct {
 	*loader
 	senders [maxSenders]sender
-	stopped atomic.Bool // a block was refused: nothing is sent until what is under way has ended
+	stopped atomic.Bool // a request failed: send nothing until the blocks in flight have drained
 	ended   sync.WaitGroup
 }
 
 // sender sends one request at a time.
 type sender struct {
 	queue chan *sending
-	took  []time.Duration // from sending a request to its answer, which says that it is durable
+	took  []time.Duration // the commit latency of each request
 }
 
-// sending is a block under way.
+// inFlightBlock is a block that has been handed to the senders.
 type sending struct {
 	block
 	results [maxSenders]result
-	left    atomic.Int32  // senders that have still to do with it, and one for who hands it out
+	left    atomic.Int32  // a reference count: one per unfinished sender, and one for the dispatcher
 	done    chan struct{} // closed when none is left
 }
 
-// result is what became of a sender's part of a block.
+// result is the outcome of one sender's part of a block.
 type result struct {
 	written client.Written
 	err     error
@@ -64,7 +63,7 @@ func (l *loader) newFleet(ctx context.Context) *fleet {
 	return f
 }
 
-// close ends the senders. Requests that are under way come to their end.
+// close stops the senders and waits for requests in flight.
 func (f *fleet) close() {
 	f.stopped.Store(true)
 	for i := range f.senders {
@@ -76,9 +75,10 @@ func (f *fleet) close() {
 	}
 }
 
-// send hands a block to the senders. No more than underWayMost may be under way.
+// send queues a block on its senders. At most underWayMost blocks may be in flight.
 func (f *fleet) send(b block) *sending {
 	s := &sending{block: b, done: make(chan struct{})}
+	// The extra reference keeps a fast sender from closing done before all parts are queued.
 	s.left.Store(1)
 	for i, part := range b.parts {
 		if len(part) > 0 {
@@ -96,7 +96,7 @@ func (s *sending) leave() {
 	}
 }
 
-// outcome returns what a block did that is done, and the first error of its senders.
+// outcome returns a finished block's combined result, or the first sender error.
 func (s *sending) outcome() (*client.Written, error) {
 	total := &client.Written{}
 	for i := range s.results {
@@ -108,12 +108,12 @@ func (s *sending) outcome() (*client.Written, error) {
 	return total, nil
 }
 
-// run sends what comes to a sender, as many blocks at once as have come.
+// run is the loop of sender i. It batches the queued blocks into requests.
 func (f *fleet) run(ctx context.Context, i int) {
 	queue := f.senders[i].queue
 	for s := range queue {
 		list, size := []*sending{s}, len(s.parts[i])
-		for len(list) < sendMost && size < sendMostSize && len(queue) > 0 { // nobody else takes from it
+		for len(list) < sendMost && size < sendMostSize && len(queue) > 0 { // this is the only receiver
 			s = <-queue
 			list, size = append(list, s), size+len(s.parts[i])
 		}
@@ -149,12 +149,13 @@ func (f *fleet) sendList(ctx context.Context, sender int, list []*sending) error
 	return nil
 }
 
-// takeAll sends blocks and counts them in the file's order.
+// takeAll sends blocks through a sliding window and acknowledges them in order.
 func (l *loader) takeAll(ctx context.Context, ready <-chan block) (failed error) {
 	f := l.newFleet(ctx)
 	defer f.close()
 	var underWay []*sending
 	for ready != nil || len(underWay) > 0 {
+		// A nil channel disables its case: an empty window has nothing to wait for, and a full one takes no block.
 		next, first := ready, (chan struct{})(nil)
 		if len(underWay) > 0 {
 			first = underWay[0].done
@@ -167,7 +168,7 @@ func (l *loader) takeAll(ctx context.Context, ready <-chan block) (failed error)
 			switch {
 			case !more:
 				ready = nil
-			case b.err != nil: // those before it are to be in all the same
+			case b.err != nil: // earlier blocks must still commit
 				ready, failed = nil, b.err
 			case b.inOrder():
 				if err := l.alone(ctx, b); err != nil {
@@ -194,12 +195,13 @@ func (l *loader) takeAll(ctx context.Context, ready <-chan block) (failed error)
 	return failed
 }
 
-// oneByOne sends blocks again, each by itself, after one of them was refused for a cause: that tells how far they came.
+// oneByOne resends blocks individually after a refusal, to find the one at fault. Resending is safe because blocks are idempotent.
 func (f *fleet) oneByOne(ctx context.Context, list []*sending, cause error) error {
 	var refused *client.ServerError
 	if !errors.As(cause, &refused) && !errors.Is(cause, errStopped) {
 		return cause
 	}
+	// A retry must not overtake a request that is still in flight.
 	for _, s := range list {
 		<-s.done
 	}
@@ -212,7 +214,7 @@ func (f *fleet) oneByOne(ctx context.Context, list []*sending, cause error) erro
 	return nil
 }
 
-// alone sends a block by itself and counts it.
+// alone sends one block synchronously and acknowledges it.
 func (l *loader) alone(ctx context.Context, b block) error {
 	if b.parts == nil {
 		return l.take(b, nil)

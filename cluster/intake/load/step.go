@@ -30,7 +30,8 @@ func CopyAll(ctx context.Context, all []Config, newProgress func() Progress, tel
 	return nil
 }
 
-// lengthOfStep leaves a dry run alone. A load with triggers = false ends its step, since it sets the state from which later ones count.
+// lengthOfStep returns how many leading loads form one step. A dry run is a step of its own. A load with triggers = false ends its
+// step, because it sets the baseline for later ones.
 func lengthOfStep(all []Config) int {
 	for i, cfg := range all {
 		effects, _ := write.EffectsOf(cfg.Stmt.Options) // the load reports a mistake

@@ -81,7 +81,7 @@ func (l *loader) questionAbout(part change.Part) protocol.SuppressionQuestion {
 	return q
 }
 
-// withoutListed returns what a block did without the refusals of suppressed rows that the block lists itself.
+// withoutListed removes from w the suppressed rows that the block already lists, so that they are not counted twice.
 func (b *block) withoutListed(w *client.Written) *client.Written {
 	listed := min(uint64(b.suppressedSent), w.Rejected)
 	if listed == 0 {

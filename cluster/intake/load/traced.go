@@ -17,10 +17,10 @@ import (
 	"github.com/musterdb/muster/query/print"
 )
 
-// The programs of data formats 7 and 8 recorded a load of events under another key, with a trace and with other hashes of its
-// blocks. This file lets such a load go on by position, because it may be one of those that a comparison cannot finish.
+// Releases with data formats 7 and 8 recorded event loads under a different key, with a trace and different block hashes. This
+// file resumes such a load by position, because a comparison may be unable to finish it.
 
-// findTraced returns such a load of this statement that was cut off, or nil.
+// findTraced returns this statement's interrupted load in the old format, or nil.
 func (l *loader) findTraced(ctx context.Context) (*client.Load, error) {
 	sources := fmt.Sprintf("%q %q", l.sources("contact"), l.sources("time"))
 	list := []ast.Assign{{Name: ast.Name{Parts: []ast.Ident{l.Stmt.Target}}, X: &ast.Literal{Kind: ast.LitText, Text: sources}}}
@@ -35,7 +35,7 @@ func (l *loader) findTraced(ctx context.Context) (*client.Load, error) {
 	return was, nil
 }
 
-// sources returns the columns that a name is taken from, in small letters and sorted; without any, what the list says of it.
+// sources returns a field's source columns, in lower case and sorted. If it reads none, sources returns its expression.
 func (l *loader) sources(name string) []string {
 	said := assigned(name, l.Stmt)
 	if len(said) == 0 {
@@ -52,7 +52,7 @@ func (l *loader) sources(name string) []string {
 	return slices.Compact(columns)
 }
 
-// tracedHash returns the hash of a block as those programs announced it: of its rows that fit, at their places; 0 if none does.
+// tracedHash returns the old format's block hash, which covers the valid rows and their positions. It is 0 if there are none.
 func tracedHash(b *tabular.Batch, rejected []tabular.RowError) uint64 {
 	if len(rejected) == b.Source {
 		return 0

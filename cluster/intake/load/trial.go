@@ -22,11 +22,11 @@ import (
 // Where the base has triggers, a dry run goes through the whole file as the load would. It gathers what it would send, and the server
 // counts the transitions on copies of its shards.
 
-// trial is what a dry run would have sent so far.
+// dryRunSpool collects the frames that a dry run would have sent.
 type trial struct {
 	client.Trial
-	frames *os.File // has no name
-	fields []byte   // those of the frames that ask for a place in the schema
+	frames *os.File // unlinked
+	fields []byte   // a copy of the schema-change frames
 }
 
 // askForCounts finds out whether there is anything to count, before the file is read.
@@ -44,7 +44,7 @@ func (l *loader) askForCounts(ctx context.Context) error {
 	return nil
 }
 
-// foresee adds to the preview what triggers would get.
+// foresee adds the expected trigger deliveries to the preview.
 func (l *loader) foresee(ctx context.Context) error {
 	var lines []string
 	if l.uncounted != "" {
@@ -77,7 +77,7 @@ func messageOf(err error) string {
 	return err.Error()
 }
 
-// try is the run of a trial. It returns what is to be said.
+// try performs the run that counts trigger deliveries, and returns its report lines.
 func (l *loader) try(ctx context.Context) (lines []string, err error) {
 	defer l.close()
 	if err := l.open(ctx); errors.As(err, new(*diag.Error)) {
@@ -111,12 +111,13 @@ func (l *loader) try(ctx context.Context) (lines []string, err error) {
 	return append(lines, tried.Triggers.Lines(true)...), err
 }
 
-// gatherAll takes the blocks in the place of the senders.
+// gatherAll consumes the blocks in place of the senders.
 func (l *loader) gatherAll(ctx context.Context) (err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	read := make(chan block)
 	go l.readAll(ctx, read)
+	// Draining continues after an error, so that the reader has finished when this returns.
 	for b := range read {
 		if err == nil {
 			err = l.gather(b)
@@ -151,7 +152,7 @@ func (t *trial) add(frame []byte) error {
 	return nil
 }
 
-// fit gives the base a place for fields, or in a trial asks what its schema would then be.
+// fit applies schema changes. A dry run only obtains the schema that would result.
 func (l *loader) fit(ctx context.Context, fields []write.Field) (*schema.Schema, error) {
 	t := l.trial
 	if t == nil {
@@ -165,6 +166,7 @@ func (l *loader) fit(ctx context.Context, fields []write.Field) (*schema.Schema,
 		return nil, err
 	}
 	frame := protocol.AppendFrame(nil, protocol.FrameFields, text)
+	// The server keeps no state for a dry run, so each request replays the earlier schema changes.
 	tried, err := l.Client.TryLoad(ctx, l.Base, t.Trial, bytes.NewReader(slices.Concat(t.fields, frame)))
 	if err != nil {
 		return nil, err

@@ -10,9 +10,9 @@ import (
 	"github.com/musterdb/muster/query/ast"
 )
 
-// findContacts asks whom the rows of the block that is being mapped name by the attribute of BY. The server notes its answer
-// for one block of a load, to give it again after a cut. So all blocks before are recorded as in first: such a load has one
-// block under way at a time, and nothing else is announced meanwhile.
+// findContacts looks up the current block's contacts by the BY attribute. The server saves the result for only one block per load,
+// to replay it after an interruption. So all earlier blocks must be committed and checkpointed first, and such a load has at most
+// one block in flight.
 func (l *loader) findContacts(ctx context.Context, values []string, more bool) ([]ingest.Match, error) {
 	sought := client.Sought{By: ast.Dotted(l.Stmt.By.Parts), Values: values, More: more, Creates: slices.ContainsFunc(l.Stmt.Options, createsMissing)}
 	if !l.dryRun {
@@ -38,7 +38,7 @@ func createsMissing(o ast.Option) bool {
 	return on && o.Key.Name == ast.OptionCreateMissing
 }
 
-// record has the server note what is in. Like an announcement it is not given up half-way.
+// record saves the checkpoint. Like an announcement, it ignores cancellation.
 func (l *loader) record(ctx context.Context) error {
 	ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), announceWithin)
 	defer stop()

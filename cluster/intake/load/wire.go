@@ -10,7 +10,7 @@ import (
 	"github.com/musterdb/muster/cluster/client"
 )
 
-// copyCSV copies an answer in CSV and returns how many rows it has under its head.
+// copyCSV copies a CSV result and returns its row count, excluding the header.
 func copyCSV(w io.Writer, answer *client.Answer) (int64, error) {
 	var lines csvLines
 	if err := pass(io.MultiWriter(w, &lines), answer.Body); err != nil {
@@ -23,7 +23,7 @@ func copyCSV(w io.Writer, answer *client.Answer) (int64, error) {
 	return rows, nil
 }
 
-// pass copies a body. An error of reading it is told from one of writing.
+// pass is like io.Copy, but reports a read error as a truncated result.
 func pass(w io.Writer, body io.Reader) error {
 	buf := make([]byte, 256<<10)
 	for {
@@ -68,7 +68,7 @@ func (c *csvLines) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// CopyLines copies an answer in NDJSON but its last line, which says how it ended, and returns its rows.
+// CopyLines copies an NDJSON result without its status trailer, and returns the row count.
 func CopyLines(w io.Writer, body io.Reader) (int64, error) {
 	last := lastLine{w: w}
 	if err := pass(&last, body); err != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/musterdb/muster/query/parse"
 )
 
-// The numbers of the types that do not simply become texts.
+// The OIDs of the types that are not simply read as text.
 const (
 	boolOID        = 16
 	int8OID        = 20

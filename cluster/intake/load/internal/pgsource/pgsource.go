@@ -99,7 +99,7 @@ func (q Query) export(ctx context.Context, conn *pgconn.PgConn, to io.Writer, pr
 	return result, writeRows(conn.ExecPrepared(ctx, "", bounds, nil, formats), columns, to, progress)
 }
 
-// begin opens the transaction, and returns the numbers of the types that are arrays.
+// begin opens the transaction and returns the OIDs of the array types.
 func (q Query) begin(ctx context.Context, conn *pgconn.PgConn) (map[string]bool, error) {
 	begin := "BEGIN READ ONLY; "
 	if q.Complete {
