@@ -9,14 +9,14 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A backlog holds at most so many batches beside those that are being written, and one batch more than so many bytes.
+// Limits of the queue, excluding the batches being written. The last batch may exceed the byte limit.
 const (
 	backlogBatches = 32
 	backlogBytes   = 4 << 20
 )
 
-// backlog writes the batches of a bulk upload in their order while the next ones are read. What has queued up during one write
-// goes into the log together, with one fsync for each group.
+// backlog is the write-behind queue of a bulk upload. It writes batches in order while later ones are read. Batches that queue up
+// during a write are committed together, with one fsync per group.
 type backlog struct {
 	mu      sync.Mutex
 	changed sync.Cond
@@ -28,13 +28,13 @@ type backlog struct {
 	failed  queued // the first batch of the write that gave err
 }
 
-// queued is a batch with memory of its own.
+// queued is an encoded batch that no longer aliases the reader's memory.
 type queued struct {
 	change                     []byte
 	rowsBefore, rejectedBefore int64
 }
 
-// enqueue waits for room, and adds a batch that was mapped under in.sch. The backlog must be settled before in.sch changes.
+// enqueue adds a batch that was mapped under in.sch, blocking while the queue is full. Drain the backlog before changing in.sch.
 func (in *upload) enqueue(ctx context.Context, part change.Part) error {
 	ch := &change.Change{Parts: []change.Part{part}}
 	next := queued{change.Encode(make([]byte, 0, change.Size(ch)), ch), in.total.Rows, in.total.Rejected}
@@ -55,7 +55,7 @@ func (in *upload) enqueue(ctx context.Context, part change.Part) error {
 	return nil
 }
 
-// settle waits until nothing is under way, and makes in.total say what is written.
+// settle waits for all queued writes and adds their results to in.total.
 func (in *upload) settle() error {
 	b := in.backlog
 	if b == nil {
@@ -88,6 +88,7 @@ func (b *backlog) writeQueued(ctx context.Context, to *node.Node, sch *schema.Sc
 		batches := b.queue
 		b.queue, b.bytes = nil, 0
 		b.changed.Signal()
+		// The reader refills the queue during the write.
 		b.mu.Unlock()
 		done, err := writeBatches(ctx, to, sch, batches)
 		b.mu.Lock()

@@ -51,7 +51,7 @@ func badQuestion(format string, args ...any) error {
 	return diag.New(diag.Invalid, diag.Span{}, "the comparison cannot be made: "+format, args...)
 }
 
-// comparison is one question on its way to the shards, and their answers on the way back.
+// comparison scatters one request to the shards and gathers their answers.
 type comparison struct {
 	node     *node.Node
 	sch      *schema.Schema
@@ -180,7 +180,7 @@ func (c *comparison) decode(block diff.Block) (change.Part, error) {
 	return rows, nil
 }
 
-// askShards asks the shards side by side, as many at once as keep the cores busy. question returns nil for a shard that is not asked.
+// askShards queries the shards in parallel, with bounded concurrency. question returns nil to skip a shard.
 func (c *comparison) askShards(ctx context.Context, question func(shard int) *match.Question) ([]match.Answer, error) {
 	answers := make([]match.Answer, c.sch.Options.Spread)
 	asking, ctx := errgroup.WithContext(ctx)
@@ -197,7 +197,7 @@ func (c *comparison) askShards(ctx context.Context, question func(shard int) *ma
 	return answers, asking.Wait()
 }
 
-// askWithRows gives each shard its rows. It also returns, for each shard, the numbers that these have among all rows.
+// askWithRows routes each row to its shard. rowsOf maps each shard's rows back to their indexes in the request.
 func (c *comparison) askWithRows(ctx context.Context) (_ []match.Answer, rowsOf [][]uint32, _ error) {
 	spread := c.sch.Options.Spread
 	byPart := make([][][]uint32, len(c.parts))
@@ -250,7 +250,7 @@ func (c *comparison) totals(ctx context.Context) (*diff.Answer, error) {
 	return all, err
 }
 
-// page lists one shard after the other.
+// page returns the next page of a listing that scans the shards in order.
 func (c *comparison) page(ctx context.Context) (*diff.Answer, error) {
 	cursor, spread := c.question.Cursor, c.sch.Options.Spread
 	if cursor.Shard < 0 || cursor.Shard >= spread {

@@ -12,7 +12,7 @@ import (
 	"github.com/musterdb/muster/storage/change"
 )
 
-// What merges and erasures mean for the questions of a COPY.
+// This file makes a COPY's comparison account for merges and erasures.
 
 // identities answers from the record of identities.
 func (c *comparison) identities(ctx context.Context) (_ *diff.Answer, err error) {
@@ -107,7 +107,7 @@ func (c *comparison) followMerges(ctx context.Context, all *diff.Answer) error {
 	return nil
 }
 
-// spareMerged takes the events of those contacts out of a listing that have taken part in a merge during the COPY.
+// spareMerged drops from a listing the events of contacts that took part in a merge during the COPY, so that they are not removed.
 func (c *comparison) spareMerged(ctx context.Context, page *change.DeleteEvents) error {
 	merged, err := identity.Of(c.node, c.sch).InMergeSince(ctx, c.question.Horizon, identity.ListOf(&page.IDs))
 	if err != nil || len(merged) == 0 {

@@ -23,7 +23,7 @@ type Copy struct {
 	Reworded func([]ast.Option) string
 }
 
-// beginCopy prepares the comparison of a request that is a COPY. Unless it fails, done must follow.
+// beginCopy prepares the comparison if the request is a COPY. On success the caller must call done.
 func (in *upload) beginCopy(ctx context.Context, req *Request) (done func(), _ error) {
 	c := req.Copy
 	if c == nil {

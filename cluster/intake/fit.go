@@ -12,16 +12,16 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// fitRounds is how often Fit tries: with the types asked for, with TEXT for those that are too narrow, without these.
+// fitRounds is the number of attempts that Fit makes: with the requested types, with TEXT for those that proved too narrow, and
+// without changing those.
 const fitRounds = 3
 
-// Fit makes a place for the fields of rows that are to go to a target (contacts, an event type, a type of objects or
-// a look-up) and answers the base's schema after it: all names that are missing are made in one change, of inferred
-// types, their forms are remembered, and inferred types widen, without loss, until they hold the fields. Declared ones stay
-// as they are, and those that write.Stays names: what does not fit them is rejected by row.
+// Fit evolves the schema so that target can store fields, and returns the new schema. target is contacts, an event type, an object
+// type or a look-up. In one change, Fit creates the missing fields as inferred, remembers their formats, and widens inferred types
+// without loss. Declared types and those that write.Stays protects are unchanged, so values that do not fit them are rejected per
+// row.
 //
-// Types do not tell everything: a number may have more digits than its column's type has room for. Where a value does
-// not fit after Fit, Fit with the type TEXT for its field makes room for it.
+// A number may still have too many digits for its type. The caller can then call Fit again with TEXT for that field.
 func (w *Writer) Fit(ctx context.Context, base, target string, fields []write.Field) (*schema.Schema, error) {
 	wanted := append([]write.Field(nil), fields...)
 	if w.node.Catalog().ClusterVersion() < catalog.VersionOfCurrencies {
@@ -40,6 +40,7 @@ func (w *Writer) Fit(ctx context.Context, base, target string, fields []write.Fi
 			}
 			return write.Widen(write.Remember(next, target, wanted), target, wanted, w.options(now)), nil
 		})
+		// Only converting the stored values shows whether the new type holds them all.
 		var misfit *node.MisfitError
 		if !errors.As(err, &misfit) || round == fitRounds {
 			return sch, err
@@ -54,7 +55,7 @@ func (w *Writer) options(sch *schema.Schema) bind.Options {
 	return bind.Options{Clock: w.node.Clock(sch), Tables: w.node.Tables(sch)}
 }
 
-// withoutForms lets the changes of types that an edited schema begins remember nothing, as the release before did.
+// withoutForms keeps pending conversions from remembering formats, as clusters before catalog.VersionOfForms require.
 func withoutForms(sch *schema.Schema) *schema.Schema {
 	for i := range sch.Conversions {
 		if c := &sch.Conversions[i]; c.Pending {
@@ -64,8 +65,8 @@ func withoutForms(sch *schema.Schema) *schema.Schema {
 	return sch
 }
 
-// further asks for a wider type of a field whose values do not all fit the one that it was to have: TEXT, which holds
-// every value. Where that was it, the type stays as it is.
+// further retargets a failed conversion to TEXT, which holds every value. If the conversion was to TEXT or SET, the field keeps
+// its type.
 func further(wanted []write.Field, sch *schema.Schema, m change.Misfits) []write.Field {
 	for _, c := range sch.Conversions {
 		if c.Event != m.Event || c.To != m.To {
@@ -84,7 +85,7 @@ func further(wanted []write.Field, sch *schema.Schema, m change.Misfits) []write
 	return wanted
 }
 
-// nameOf returns the name of what gets another type.
+// nameOf returns the name of the field that c converts.
 func nameOf(sch *schema.Schema, c schema.Conversion) string {
 	if c.Event == 0 {
 		a, _ := sch.AttrByID(schema.AttrID(c.From))

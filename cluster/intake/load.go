@@ -20,7 +20,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// OpenLoad begins a load, or returns how far it has come.
+// OpenLoad begins a load, or returns its checkpoint.
 func (w *Writer) OpenLoad(ctx context.Context, base, key string, again bool) (catalog.Load, error) {
 	sch, err := w.node.Schema(base)
 	if err != nil {
@@ -35,8 +35,8 @@ func (w *Writer) OpenLoad(ctx context.Context, base, key string, again bool) (ca
 	return l, err
 }
 
-// fenceRun ends the run of a load that another run has taken the place of. A client that was killed may have left blocks on their
-// way, which would otherwise arrive after the new run has found their rows missing.
+// fenceRun fences a superseded run. A killed client may have blocks in flight, which could otherwise arrive after the new run has
+// found their rows missing.
 func (w *Writer) fenceRun(ctx context.Context, sch *schema.Schema, before, now *catalog.Load) error {
 	if !before.CutOff() || before.Producer == now.Producer {
 		return nil
@@ -44,7 +44,7 @@ func (w *Writer) fenceRun(ctx context.Context, sch *schema.Schema, before, now *
 	return w.node.Fence(ctx, sch, batchOf(sch, cmp.Or(before.FirstProducer, before.Producer), 0))
 }
 
-// batchOf returns what the groups know a block of a load by.
+// batchOf returns the id by which Raft groups deduplicate a load's block.
 func batchOf(sch *schema.Schema, producer, block uint64) node.Batch {
 	return node.Batch{Producer: producerOf("load", sch, fmt.Sprint(producer)), Seq: block, Purpose: command.ForLoad}
 }
@@ -96,7 +96,8 @@ func (w *Writer) LoadTraces(base, prefix string) (traces [][]byte, err error) {
 
 func loadKey(sch *schema.Schema, key string) string { return fmt.Sprintf("%d/%s", sch.Base, key) }
 
-// AdvanceLoad records which blocks of a load will come next and how many are in. A load that is done has ended as an operation.
+// AdvanceLoad records a load's announced blocks and its checkpoint. Marking the load done also ends its operation, unless to.Holds
+// is set.
 func (w *Writer) AdvanceLoad(ctx context.Context, base string, to *catalog.LoadChange) (catalog.Load, error) {
 	sch, err := w.node.Schema(base)
 	if err != nil {
@@ -131,8 +132,8 @@ type Block struct {
 	Horizon node.Horizon
 }
 
-// LoadBlocks takes blocks of one load, in the order of their numbers. Sending them again changes nothing. After an
-// error some of them may be in; sent one by one, from the first, they tell which.
+// LoadBlocks writes blocks of one load in order. It is idempotent. After an error some blocks may be committed; resending them one
+// by one shows which.
 func (w *Writer) LoadBlocks(ctx context.Context, base string, blocks []Block) ([]*Result, error) {
 	sch, err := w.node.Schema(base)
 	if err != nil {
@@ -155,6 +156,7 @@ func (w *Writer) LoadBlocks(ctx context.Context, base string, blocks []Block) ([
 	memory := w.node.NewUpload()
 	defer memory.Close()
 	allow := blockBudget(memory)
+	// All blocks are validated before any is written, so a malformed request changes nothing.
 	var decoding sync.WaitGroup
 	for i, b := range blocks {
 		decoding.Go(func() { errs[i] = w.decodeBlock(sch, b, &all[i], allow) })
@@ -180,7 +182,7 @@ func (w *Writer) LoadBlocks(ctx context.Context, base string, blocks []Block) ([
 	return out, err
 }
 
-// tableOf names what a block has rows of.
+// tableOf returns the name of the table that a change writes to.
 func tableOf(sch *schema.Schema, ch *change.Change) string {
 	for _, p := range ch.Parts {
 		var id schema.EventID
@@ -199,16 +201,17 @@ func tableOf(sch *schema.Schema, ch *change.Change) string {
 	return "contacts"
 }
 
-// blockMemories is room for blocks while they are written.
+// blockMemories pools the arenas of decoded blocks.
 var blockMemories = sync.Pool{New: func() any { return new(change.Memory) }}
 
-// maxBlockMemory bounds the decoded blocks of one request. Equal values take no bytes in a block, so its length bounds nothing.
+// maxBlockMemory bounds the decoded size of one request's blocks. The encoded size is no bound, because repeated values compress
+// to nothing.
 const maxBlockMemory = 512 << 20
 
 var errLargeBlocks = diag.New(diag.Limit, diag.Span{}, "the blocks of the request take more than %d MiB of memory when they are unpacked", maxBlockMemory>>20).
 	WithHint("send fewer blocks at once")
 
-// blockBudget returns what the decoders of a request's blocks ask for memory, side by side.
+// blockBudget returns the memory allowance that a request's decoders share. It is safe for concurrent use.
 func blockBudget(account reserve.Account) (allow func(bytes int) error) {
 	var mu sync.Mutex
 	budget := reserve.Budget{Limit: maxBlockMemory, Over: errLargeBlocks, Lease: reserve.Lease{Account: account}}
@@ -241,8 +244,8 @@ func (w *Writer) decodeBlock(sch *schema.Schema, b Block, to *node.Block, allow 
 	return nil
 }
 
-// checkLoad makes sure that a block belongs to a load of this base. A base of the same name that was made
-// since the load began has other attributes under the ids that the blocks were made with.
+// checkLoad verifies that producer belongs to a load of this base. If the base was recreated under the same name, the ids in the
+// blocks would mean different attributes.
 func (w *Writer) checkLoad(sch *schema.Schema, producer uint64) error {
 	l, ok := w.node.Catalog().LoadOf(producer)
 	switch {
@@ -256,7 +259,7 @@ func (w *Writer) checkLoad(sch *schema.Schema, producer uint64) error {
 	return nil
 }
 
-// missing says what a change holds values for that the schema does not have any more.
+// missing checks that the schema still has everything that ch writes to. If not, it describes what was dropped.
 func missing(sch *schema.Schema, ch *change.Change) (what string, ok bool) {
 	for _, p := range ch.Parts {
 		switch p := p.(type) {
@@ -284,7 +287,7 @@ func missing(sch *schema.Schema, ch *change.Change) (what string, ok bool) {
 	return "", true
 }
 
-// hasProps says whether a type has all properties, be it with another type by now.
+// hasProps says whether ev still has all properties of cols, even if their types have changed.
 func hasProps(sch *schema.Schema, ev *schema.EventType, cols []change.Column) bool {
 	for i := range cols {
 		_, is := ev.PropByID(schema.PropID(cols[i].ID))
@@ -295,8 +298,7 @@ func hasProps(sch *schema.Schema, ev *schema.EventType, cols []change.Column) bo
 	return true
 }
 
-// checkBlock refuses what a client of this version would not send: other parts than rows, and events
-// that cannot have happened.
+// checkBlock refuses what a correct client would not send: parts other than plain rows, and events with impossible times.
 func (w *Writer) checkBlock(sch *schema.Schema, ch *change.Change, replaces bool) error {
 	latest := w.node.Clock(sch) + schema.MaxAheadOfClock.Milliseconds()
 	for _, p := range ch.Parts {
@@ -341,8 +343,7 @@ func (w *Writer) checkBlock(sch *schema.Schema, ch *change.Change, replaces bool
 	return nil
 }
 
-// increments says whether a column computes with stored values, which the reason of a rejected row would show. A union of sets
-// shows none.
+// increments says whether a column computes with stored values, which a row error could leak. A set union leaks nothing.
 func increments(c change.Column) bool {
 	return slices.Contains(c.Ops, change.OpAdd) && c.Type.Kind != schema.KindSet || slices.Contains(c.Ops, change.OpRemove)
 }

@@ -14,21 +14,21 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Running is a COPY under way. All runs of a load are one operation until one of them ends it, so a run that was killed leaves its
-// contacts to the next.
+// Running identifies a COPY in progress. All runs of a load share one operation until one of them ends it, so the next run
+// inherits a killed run's pending transitions.
 type Running struct {
 	Key    string `json:"load"`             // as OpenLoad has answered it
 	Silent bool   `json:"silent,omitempty"` // no trigger sends its transitions
 }
 
-// Operation returns that of the load in a base, given its OriginID.
+// Operation returns the load's operation in the base with the given OriginID.
 func (r Running) Operation(origin schema.BaseID) live.Operation {
 	_, name, _ := strings.Cut(r.Key, "/")
 	firstKey := fmt.Sprintf("%d/%s", origin, name)
 	return live.Operation{ID: operationID("load", origin, firstKey), Cause: transition.Load, Silent: r.Silent}
 }
 
-// OperationID returns that of a batch with a key, which goes on in the same operation when it is sent again; else 0.
+// OperationID returns a stable id for a keyed batch, so that a retry continues the same operation. It is 0 without a key.
 func (req *Request) OperationID(origin schema.BaseID) uint64 {
 	if req.BatchKey == "" {
 		return 0
@@ -47,7 +47,7 @@ func (w *Writer) withLoad(ctx context.Context, sch *schema.Schema, b Block) cont
 	return node.WithOperation(ctx, Running{l.Key, b.Silent}.Operation(sch.OriginID()))
 }
 
-// Through returns a writer that changes bases through another store, such as a rehearsal. Metrics are not told of what it does.
+// Through returns a writer that uses another store, such as that of a dry run. It reports no metrics.
 func (w *Writer) Through(store node.Store) *Writer {
 	other := *w
 	other.store, other.wrote = store, func(change.Result, int) {}

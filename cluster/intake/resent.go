@@ -16,13 +16,14 @@ import (
 	"github.com/musterdb/muster/storage/change"
 )
 
-// A batch with a key takes effect once, which the groups know by its producer. A row of it that was rejected has had no
-// effect: it may come again, mended, under the same key. So a batch of which rows are rejected is recorded in the catalog
-// before the others are written: its sendings are numbered in rounds, and each round has the rows that were rejected in
-// it. A row belongs to the first round that does not reject it, and each round has a producer of its own. The node
-// remembers a hash of the rows of each round (node.Claim), so that other rows under the same key are refused.
+// A batch key is an idempotency key: it determines the producer by which the Raft groups deduplicate. But a rejected row had no
+// effect, so the client may correct it and resend the batch under the same key.
+//
+// To allow that, attempts are numbered in rounds. Before a round's valid rows are written, the catalog records which rows it
+// rejected. A row belongs to the first round that did not reject it, and each round has its own producer. The node remembers a
+// hash of each round's rows (node.Claim), and refuses different rows under the same key.
 
-// rowWords is the number of words that have a bit for each source row of a batch of tabular.
+// rowWords is the size in words of a bitmap over a batch's source rows.
 const rowWords = tabular.BatchRows / 64
 
 // rowBits is a set of source rows of one batch of tabular.
@@ -38,17 +39,16 @@ const (
 	maxRoundBits = 1 << 17 // hashes of the load
 )
 
-// sent is the rows of one round.
+// roundWrite holds the rows of one round with their deduplication id.
 type sent struct {
 	part change.Part
 	as   node.Batch
 }
 
-// KeyReused is the reason of the error of a batch whose key came with other rows before.
+// KeyReused is the error reason for a batch whose key was used before with different rows.
 const KeyReused diag.Reason = "KEY_REUSED"
 
-// resent tells the rows of a batch that fit by the round in which they take effect. Batches without a rejected row, now
-// and before, are the first round as they are.
+// resent splits a batch's valid rows by round. If no row was ever rejected, all belong to the first.
 func (in *upload) resent(ctx context.Context, b *tabular.Batch, res *ingest.Result, number uint64) ([]sent, error) {
 	first := in.producer(0)
 	key := catalog.BatchPrefix + hex.EncodeToString(first[:])
@@ -64,13 +64,13 @@ func (in *upload) resent(ctx context.Context, b *tabular.Batch, res *ingest.Resu
 		if now := len(s.rounds) - 1; len(s.rounds[now].fit) > 0 && s.left != (rowBits{}) {
 			err = in.record(ctx, key, &load, appendRound(nil, number, now, &s.left))
 		}
-		if known, ok := errors.AsType[*diag.Error](err); !ok || known.Code != diag.Conflict { // else somebody else is sending it too
+		if known, ok := errors.AsType[*diag.Error](err); !ok || known.Code != diag.Conflict { // a conflict means a concurrent attempt, so reread the record
 			return out, err
 		}
 	}
 }
 
-// producer returns that of a round of the upload.
+// producer returns the producer id of a round.
 func (in *upload) producer(round int) command.ProducerID {
 	name := in.stmt.Target.Name + "\x00" + in.key
 	if round > 0 {
@@ -90,7 +90,7 @@ func (in *upload) claim(ctx context.Context, s *sending, res *ingest.Result, num
 		}
 		switch {
 		case as.Content == 0, as.Content == r.content:
-		case i == len(s.rounds)-1 && as.Content == r.content+s.leftContent: // rows that do not fit any more went in then
+		case i == len(s.rounds)-1 && as.Content == r.content+s.leftContent: // rows that are invalid now were stored by the earlier attempt
 			s.left = rowBits{}
 		default:
 			return nil, diag.New(diag.Invalid, diag.Span{}, "the key of this batch came with other rows before, so these were not stored").Because(KeyReused).
@@ -105,7 +105,7 @@ func (in *upload) claim(ctx context.Context, s *sending, res *ingest.Result, num
 	return out, nil
 }
 
-// sending is the rows of a batch by their rounds. The last round is one that is not recorded.
+// attempt holds a batch's rows by round. The last round is not recorded yet.
 type sending struct {
 	rounds      []round
 	left        rowBits // rows that no round takes
@@ -114,11 +114,11 @@ type sending struct {
 
 // round is the rows of a batch that take effect together.
 type round struct {
-	fit     []uint32 // those that fit now, as the batch's part has them
-	content uint64   // the hash of all of them at their places; 0 if there is none
+	fit     []uint32 // the currently valid rows, as indexes into the mapped part
+	content uint64   // a hash of all its rows and their positions; 0 if it has none
 }
 
-// byRound sorts the rows of a batch, of which hashes has those of the source rows. recorded has what each round rejected.
+// byRound assigns rows to rounds. hashes has one hash per source row, and recorded has the rows that each earlier round rejected.
 func byRound(b *tabular.Batch, hashes []uint64, rejected []tabular.RowError, recorded []rowBits) *sending {
 	var bad rowBits
 	for _, r := range rejected {
@@ -144,7 +144,8 @@ func byRound(b *tabular.Batch, hashes []uint64, rejected []tabular.RowError, rec
 	return s
 }
 
-// The catalog keeps a round as pairs of hashes of the load: number of the batch, round and word, and the word's bits.
+// appendRound encodes a round for Load.Hashes. Each non-zero bitmap word becomes two values: its batch, round and index packed
+// together, and then its bits.
 
 func appendRound(dst []uint64, number uint64, round int, rows *rowBits) []uint64 {
 	for w, set := range rows {
@@ -173,7 +174,7 @@ func roundsOf(hashes []uint64, number uint64) []rowBits {
 	return out
 }
 
-// record adds a round to what the catalog has of a key.
+// record appends a round to the key's catalog record.
 func (in *upload) record(ctx context.Context, key string, load *catalog.Load, round []uint64) error {
 	if len(load.Hashes)+len(round) > maxRoundBits || round[0]>>16&0xffff == maxRounds-1 {
 		return diag.New(diag.Limit, diag.Span{}, "too many rows of this batch were rejected to tell them from the others if it is sent again").

@@ -41,9 +41,9 @@ type Request struct {
 	Lookup    bool   // Target is a look-up
 	Body      io.Reader
 	Options   tabular.Options
-	BatchKey  string // if not empty, the batch takes effect once, however often it is sent
-	KeyOfBody bool   // BatchKey holds a hash of the body, so no other body comes with it
-	// Bulk writes rows while the next are read. An error then says less exactly which rows are in. It is ignored with a BatchKey.
+	BatchKey  string // an optional idempotency key
+	KeyOfBody bool   // BatchKey is a hash of the body, so it cannot be reused with other rows
+	// Bulk overlaps writing with reading. Errors then say less precisely which rows were stored. It is ignored with a BatchKey.
 	Bulk bool
 
 	By           string        // the attribute by which rows find their contacts; empty: they have ids
@@ -55,7 +55,7 @@ type Request struct {
 	Copy *Copy // nil unless the rows are those of a COPY, which has no BatchKey
 
 	Effects write.Effects
-	Counted bool       // the answer is to say what triggers get, also of a batch that would be one step anyway
+	Counted bool       // report trigger deliveries even for a batch that needs only one write
 	Step    *node.Step // is held where the rows take several writes, and ended by the caller; may be nil
 }
 
@@ -67,15 +67,15 @@ type RowError struct {
 	Reason string `json:"reason"`
 }
 
-// Result is what became of a batch.
+// Result is the outcome of a batch.
 type Result struct {
-	Rows       int64      `json:"rows"`    // that came, rejected ones included
+	Rows       int64      `json:"rows"`    // received, including rejected ones
 	Created    uint64     `json:"created"` // contacts; of a look-up, as Updated, its rows
 	Updated    uint64     `json:"updated"`
 	Events     uint64     `json:"events"`
 	Duplicates uint64     `json:"duplicates"`
 	Objects    uint64     `json:"objects,omitempty"`  // created or changed
-	Repeated   uint64     `json:"repeated,omitempty"` // rows that an earlier sending of the same batch brought in
+	Repeated   uint64     `json:"repeated,omitempty"` // rows that an earlier attempt already stored
 	Missing    uint64     `json:"missing,omitempty"`  // rows of contacts that do not exist and were not to be created
 	Skipped    uint64     `json:"skipped,omitempty"`  // rows of contacts that exist and were only to be created
 	Removed    uint64     `json:"removed,omitempty"`  // events that a COPY has replaced or removed
@@ -86,19 +86,19 @@ type Result struct {
 
 	New     []Typed           `json:"new,omitempty"`
 	Widened []Typed           `json:"widened,omitempty"`
-	Renamed map[string]string `json:"renamed,omitempty"`  // columns that went to a name in other letters: COUNTRY to country
+	Renamed map[string]string `json:"renamed,omitempty"`  // columns matched ignoring case: COUNTRY to country
 	LeftOut []string          `json:"left_out,omitempty"` // columns that nothing is stored for
 	Notes   []string          `json:"notes,omitempty"`    // why, and how cells were read that could be read otherwise
 
 	DryRun   bool               `json:"dry_run,omitempty"` // nothing was stored
 	Triggers *protocol.Triggers `json:"triggers,omitempty"`
 
-	// Table is what a block of a load has rows of, for the audit log.
+	// Table is the table that a load's block writes to, for the audit log.
 	Table string `json:"-"`
 }
 
-// Ingest takes a batch. Rows that do not fit are rejected one by one; the others are durable and applied
-// when it returns. A result beside an error counts what is known to be stored.
+// Ingest writes a batch. Bad rows are rejected individually; the others are durable and applied when it returns. On error, a
+// non-nil result counts what is known to be stored.
 func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
 	stmt := req.statement()
 	if err := w.checkTarget(&req); err != nil {
@@ -129,6 +129,8 @@ func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
 		in.backlog.changed.L = &in.backlog.mu
 	}
 	err = in.readAll(ctx)
+	// Queued writes must finish even after a read error, so that the counts are right. A write error wins because it concerns earlier
+	// rows.
 	if err = cmp.Or(in.settle(), err); err == nil {
 		err = in.finishCopy(ctx)
 	}
@@ -139,7 +141,7 @@ func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
 	return in.total, nil
 }
 
-// ReadRows returns a reader of a client's rows whose memory counts against the node's. Unless it fails, done must follow.
+// ReadRows returns a reader whose memory is charged to the node. On success the caller must call done.
 func (w *Writer) ReadRows(body io.Reader, opt tabular.Options) (r *tabular.Reader, done func(), err error) {
 	memory := w.node.NewUpload()
 	opt.Account = memory
@@ -169,11 +171,11 @@ func (in *upload) readAll(ctx context.Context) error {
 	}
 }
 
-// maxRefused is how many rows may be refused before a body is given up of which nearly nothing goes in. To say what is
-// wrong with a row takes longer than to take it, and a few compressed bytes can stand for millions.
+// maxRefused is the number of rejected rows after which a mostly invalid body is abandoned. Rejecting a row costs more than
+// storing it, and a few compressed bytes can expand to millions of rows.
 const maxRefused = 100_000
 
-// hopeless is the error of a body whose rows nearly all do not fit.
+// hopeless returns an error if more than maxRefused rows, and at least nine in ten, were rejected.
 func (in *upload) hopeless() error {
 	if t := in.total; t.Rejected <= maxRefused || t.Rejected < t.Rows/10*9 {
 		return nil
@@ -183,16 +185,16 @@ func (in *upload) hopeless() error {
 		WithHint("fix them and send all of them again")
 }
 
-// partly says of an error how many rows were in when it came: those of the batches that were written before.
+// partly extends an error with how many rows were stored before it.
 func (in *upload) partly(err error) error {
 	if in.total.Rows == 0 && !in.begun {
 		return err
 	}
-	if in.compared.Held() > 0 { // rows were held back, so those that are in are not the first ones
+	if in.compared.Held() > 0 { // rows were buffered, so the stored ones are not a prefix
 		in.total.Rows, in.total.Rejected = 0, 0
 		in.torn = in.torn || in.total.Events+in.total.Removed > 0
 	}
-	if errors.Is(err, diff.ErrUnclear) { // which says itself that nothing is in
+	if errors.Is(err, diff.ErrUnclear) { // its message already says that nothing was stored
 		return err
 	}
 	var known *diag.Error
@@ -222,12 +224,12 @@ func (in *upload) partly(err error) error {
 	return errors.Join(&said, err)
 }
 
-// wayOn is the hint of an error before which rows were stored. Followed to the letter, it stores none of them twice.
+// wayOn returns advice on retrying after a partial write without storing any row twice.
 func (in *upload) wayOn(cause *diag.Error) string {
 	const withKey = "a batch that has a Muster-Batch header from the start can be sent again without counting twice"
 	behind := fmt.Sprintf("send only the rows behind the first %d", in.total.Rows)
 	hint := cause.Hint + "; "
-	if cause.Hint == "" || strings.Contains(cause.Hint, "again") { // it was written for a body of which nothing is in
+	if cause.Hint == "" || strings.Contains(cause.Hint, "again") { // that hint assumes that nothing was stored
 		hint = ""
 	}
 	switch {
@@ -243,7 +245,7 @@ func (in *upload) wayOn(cause *diag.Error) string {
 	return hint + behind + ", or events count twice; " + withKey
 }
 
-// Unreadable is the error of a body that is not what it claims to be. It wraps the cause.
+// Unreadable wraps err as the diagnostic for a malformed body.
 func Unreadable(err error) error {
 	var known *diag.Error
 	var problem *tabular.Problem
@@ -260,7 +262,7 @@ func Unreadable(err error) error {
 	return errors.Join(known, err)
 }
 
-// upload is one batch of a client under way, which may be several of tabular's.
+// upload holds the state of one request, which may span several tabular batches.
 type upload struct {
 	*Writer
 	base  string
@@ -269,16 +271,16 @@ type upload struct {
 	key   string
 	total *Result // of what is written
 	begun bool    // a batch was about to be written
-	torn  bool    // of the batch that failed some rows are in, or may be
+	torn  bool    // the failed batch may be partly stored
 
 	ownKey bool     // Request.KeyOfBody
-	hashes []uint64 // room for those of a batch's rows
+	hashes []uint64 // scratch space for row hashes
 
 	oldIDs    *diff.OldIDs // nil unless the rows are those of a COPY
 	compared  *diff.Load   // nil unless the rows are compared with the stored ones
 	storesAll bool         // compared only remembers them for later parts
 
-	backlog *backlog // of a bulk upload; until it is settled, total counts the queued rows too
+	backlog *backlog // for a bulk upload; until it is drained, total includes queued rows
 
 	find    ingest.Find
 	reader  *tabular.Reader
@@ -301,7 +303,8 @@ func (in *upload) batch(ctx context.Context, b *tabular.Batch, number uint64) er
 	if err := in.write(ctx, b, &res, number); err != nil {
 		return err
 	}
-	// A rejected row fails a COPY of PostgreSQL's protocol, and an erasure must not make every later night fail.
+	// A rejected row fails a COPY over PostgreSQL's protocol. Erased contacts are counted separately, so that one erasure does not
+	// break every later load.
 	withErased := len(res.Rejected)
 	res.Rejected = slices.DeleteFunc(res.Rejected, func(row tabular.RowError) bool { return row.Reason == diff.ReasonErased })
 	in.total.Erased += int64(withErased - len(res.Rejected))
@@ -310,7 +313,7 @@ func (in *upload) batch(ctx context.Context, b *tabular.Batch, number uint64) er
 	return nil
 }
 
-// write stores what fits of a batch.
+// write stores a batch's valid rows.
 func (in *upload) write(ctx context.Context, b *tabular.Batch, res *ingest.Result, number uint64) error {
 	in.begun = true
 	switch {
@@ -335,17 +338,17 @@ func (in *upload) write(ctx context.Context, b *tabular.Batch, res *ingest.Resul
 	return err
 }
 
-// part stores rows as a batch that takes effect once, unless it is the zero one.
+// part writes rows, deduplicated by as unless that is zero.
 func (in *upload) part(ctx context.Context, part change.Part, as node.Batch) error {
 	return in.change(ctx, &change.Change{Parts: []change.Part{part}}, as)
 }
 
-// change is part for any change.
+// change is writePart for a whole change.
 func (in *upload) change(ctx context.Context, ch *change.Change, as node.Batch) error {
 	done, err := in.store.Write(in.step.Context(ctx), in.sch, ch, as)
 	if err != nil {
 		var known *diag.Error
-		unknown := !errors.As(err, &known) || known.Code == diag.Canceled || known.Reason == diag.OutcomeUnknown // nobody can say
+		unknown := !errors.As(err, &known) || known.Code == diag.Canceled || known.Reason == diag.OutcomeUnknown // the write may have committed
 		in.torn = in.torn || unknown || done.Created+done.Updated+done.Events+done.Objects+done.Removed+done.Repeated > 0
 		in.stored(node.Written{Result: change.Result{Created: done.Created, Updated: done.Updated, Events: done.Events, Objects: done.Objects}})
 		return err
@@ -354,7 +357,7 @@ func (in *upload) change(ctx context.Context, ch *change.Change, as node.Batch) 
 	return nil
 }
 
-// stored counts what a write did.
+// stored adds a write's result to the totals and metrics.
 func (in *upload) stored(done node.Written) {
 	in.wrote(done.Result, len(done.Rejected))
 	in.refused(done.Rejected)
@@ -381,7 +384,7 @@ func (in *upload) count(rows int64, rejected []tabular.RowError) {
 	}
 }
 
-// producerOf returns the producer of a key: a 128-bit hash, so that keys are as good as their names.
+// producerOf derives a producer id from a key. With 128 bits, collisions are negligible.
 func producerOf(kind string, sch *schema.Schema, key string) command.ProducerID {
 	text := fmt.Sprintf("%s\x00%d\x00%s", kind, sch.OriginID(), key)
 	h := xxh3.HashString128(text)

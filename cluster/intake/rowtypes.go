@@ -16,7 +16,8 @@ type Typed struct {
 	Reason string `json:"reason,omitempty"` // why it has that type, where that may surprise
 }
 
-// mapped turns a batch into what is to be written under in.sch. The rows of a request are a stream: they are read once.
+// mapped maps a batch and sets in.sch to the schema that it used. A request is read only once, so types are inferred
+// incrementally.
 func (in *upload) mapped(ctx context.Context, b *tabular.Batch) (ingest.Result, error) {
 	now, err := in.store.Schema(in.base)
 	if err != nil {
@@ -31,6 +32,7 @@ func (in *upload) mapped(ctx context.Context, b *tabular.Batch) (ingest.Result, 
 			Outlines: in.outlines,
 		}, now)
 	} else if now.Base != in.sch.Base || now.Version > in.sch.Version {
+		// Queued batches were mapped under the old schema.
 		if err := in.settle(); err != nil {
 			return ingest.Result{}, err
 		}

@@ -13,7 +13,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Every write refuses suppressed rows, but by then nobody knows which rows of the sender they were. So they are looked for first.
+// Every write refuses suppressed rows, but by then their row numbers are lost. Checking first lets the errors name the rows.
 
 // findSuppressed is diff.Stages.Suppressed in the server.
 func (in *upload) findSuppressed(ctx context.Context, part change.Part) (map[int]string, error) {

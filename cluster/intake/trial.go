@@ -16,8 +16,8 @@ import (
 	"github.com/musterdb/muster/storage/change"
 )
 
-// Trial is the dry run of a COPY: all that its client would send, in one body. The server keeps nothing of it, so the client also asks
-// with the fields alone, for the schema under which it is to map the next blocks.
+// Trial is the dry run of a COPY, with everything that the client would send in one body. The server keeps no state for it. The
+// client therefore also sends just the schema changes, to obtain the schema for its next blocks.
 type Trial struct {
 	Base, Target string
 	Schema       uint64 // the version from which the client began; 0: the newest
@@ -26,10 +26,10 @@ type Trial struct {
 	Body         io.Reader // see protocol.AppendFrame
 }
 
-// maxFrame is what a request may hold of blocks.
+// maxFrame bounds the size of one frame.
 const maxFrame = 64 << 20
 
-// Try takes the frames of a trial. The writer must be one that goes Through a rehearsal.
+// Try applies the frames of a dry run. w must come from Through with a dry-run store.
 func (w *Writer) Try(ctx context.Context, t Trial) error {
 	if sch, err := w.store.Schema(t.Base); err != nil || t.Schema != 0 && t.Schema != sch.Version {
 		return node.ErrRehearsalOvertaken

@@ -39,17 +39,17 @@ func (req *Request) findWith(f *finder.Finder) ingest.Find {
 	}
 }
 
-// Sought is the values by which the rows of one block of a load name their contacts.
+// Sought is a request to look up the contacts of one block by attribute.
 type Sought struct {
 	finder.Block          // without a load nothing is noted, as for a dry run
 	By           string   `json:"by"`
 	Values       []string `json:"values"`
 	More         bool     `json:"more,omitempty"` // further blocks are likely to follow
-	// Creates has an address that nobody has answered with the id for a new contact.
+	// Creates assigns a new contact id to each unknown address.
 	Creates bool `json:"creates,omitempty"`
 }
 
-// FindContacts returns whom the rows of a block name.
+// FindContacts looks up the contact of each row of a block.
 func (w *Writer) FindContacts(ctx context.Context, base string, s Sought, permit finder.Permit) ([]ingest.Match, error) {
 	if len(s.Values) > tabular.BatchRows {
 		return nil, diag.New(diag.Limit, diag.Span{}, "a block has at most %d rows, not %d", tabular.BatchRows, len(s.Values))

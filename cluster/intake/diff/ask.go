@@ -13,8 +13,8 @@ import (
 	"github.com/musterdb/muster/storage/change"
 )
 
-// Limits of one question. The more rows it has, the fewer times a shard reads the same blocks for a file that is not in the
-// order of time. The server's memory for it grows with all of them.
+// Limits of one request to the shards. Larger requests make a shard reread its blocks less often when the file is not sorted by
+// time, but take more server memory.
 const (
 	// MaxBlocks is how many blocks a question may have.
 	MaxBlocks     = 64
@@ -23,19 +23,19 @@ const (
 	questionCells = 2 << 20
 )
 
-// asking finds the candidates of the held rows. Each question has a goroutine of its own, which takes two steps: it asks, and it
-// spills the answer. One question at a time is in each step, so the shards work while an answer is spilled and the file is read on.
+// candidateFetch fetches the candidates of the held rows in a two-stage pipeline. Each request has a goroutine that queries the
+// shards and then spills the answer. Each stage runs one request at a time, so querying, spilling and reading the file overlap.
 type asking struct {
-	asked    int        // held blocks that questions have taken
-	askedBy  *Question  // the first of those, without its blocks; nil before it
-	answered chan error // gives the outcome of the last question's first step, and of all earlier ones; nil once that is known
-	underWay chan error // the same for its second step
+	asked    int        // the number of held blocks requested so far
+	askedBy  *Question  // the first request, without its blocks; nil before it
+	answered chan error // yields the error of the latest query stage or any earlier request; nil once received
+	underWay chan error // likewise for the spill stage
 
-	// This belongs to the question that asks.
+	// The query stage owns these.
 	undetailed bool  // a node of an earlier release has answered
 	outOfScope int64 // rows whose candidates all have another value for a constant of the statement
 
-	// These belong to the question that spills.
+	// The spill stage owns these.
 	entries *spill // rows and their candidates
 	answers uint32
 	decoded change.Memory
@@ -44,10 +44,10 @@ type asking struct {
 	added [match.LastBit + 1]int64
 }
 
-// wait returns when no question is under way.
+// wait drains the pipeline.
 func (a *asking) wait() error { return outcomeOf(&a.underWay) }
 
-// outcomeOf waits for a step, unless its outcome was taken before.
+// outcomeOf waits for a stage's result. It returns nil if that was already received.
 func outcomeOf(step *chan error) error {
 	if *step == nil {
 		return nil
@@ -74,8 +74,8 @@ func (e *events) question() *Question {
 	return q
 }
 
-// askedOtherwise says whether the file has brought another column or type since the first question. Answers to different
-// questions do not fit together.
+// askedOtherwise says whether columns, types or the use of ids have changed since the first request. Earlier answers then cannot
+// be combined with new ones.
 func (p *pass) askedOtherwise() bool {
 	if p.askedBy == nil {
 		return false
@@ -84,8 +84,8 @@ func (p *pass) askedOtherwise() bool {
 	return !slices.Equal(now.Columns, p.askedBy.Columns) || now.ByID != p.askedBy.ByID || now.CompareIDs != p.askedBy.CompareIDs
 }
 
-// askAhead begins a question if enough rows wait for one. A load that replaces asks only at its end, because the hashes of stored
-// events change with the types of their properties.
+// askAhead starts a request once enough rows are held to fill one. A replacing load waits until the end of the file, because the
+// hashes of stored events change when their properties widen.
 func (p *pass) askAhead(ctx context.Context) error {
 	if p.Options.Replaces() || p.askedOtherwise() {
 		return nil
@@ -96,7 +96,7 @@ func (p *pass) askAhead(ctx context.Context) error {
 	return nil
 }
 
-// askRest returns when all held rows and their candidates are in the spill of entries.
+// askRest fetches the remaining candidates and waits until all are spilled. It starts over if the prefetched ones are stale.
 func (p *pass) askRest(ctx context.Context) error {
 	if err := p.wait(); err != nil {
 		return err
@@ -131,7 +131,7 @@ func (p *pass) endOfQuestion() int {
 	return len(p.held.blocks)
 }
 
-// askUpTo begins the question of the next held blocks, when the one before is answered.
+// askUpTo starts a request for the held blocks before end, once the previous request is answered.
 func (p *pass) askUpTo(ctx context.Context, end int) error {
 	q, rows := p.question(), 0
 	q.Lead = p.lead
@@ -177,6 +177,7 @@ func (p *pass) askUpTo(ctx context.Context, end int) error {
 			found, err = p.findCandidates(ctx, q, rows)
 			return err
 		})
+		// The previous request must leave the spill stage before this one enters it and frees the query stage.
 		err = cmp.Or(outcomeOf(&earlier), err)
 		answered <- err
 		if err == nil {
@@ -187,7 +188,7 @@ func (p *pass) askUpTo(ctx context.Context, end int) error {
 	return nil
 }
 
-// survive returns a panic of step as an error. In a server, no upload may end the program.
+// survive converts a panic in step to an error, because an upload must not crash the server.
 func survive(step func() error) (err error) {
 	defer func() {
 		if cause := recover(); cause != nil {
@@ -197,7 +198,7 @@ func survive(step func() error) (err error) {
 	return step()
 }
 
-// findCandidates asks a question about so many rows.
+// findCandidates sends q and checks that the answer covers the given number of rows.
 func (p *pass) findCandidates(ctx context.Context, q *Question, rows int) (*match.Answer, error) {
 	if p.stored.Empty() || rows == 0 {
 		return &match.Answer{Candidates: match.NoCandidates(rows)}, nil
@@ -223,7 +224,7 @@ func (p *pass) findCandidates(ctx context.Context, q *Question, rows int) (*matc
 var errOlderNode = diag.New(diag.Unavailable, diag.Span{}, "a node runs a release that cannot make this comparison; nothing was changed").
 	WithHint("run the statement again when all nodes are upgraded")
 
-// spillAnswer makes the entries of the answer to a question. numbers has those of its blocks among the held ones.
+// spillAnswer spills an answer's entries. numbers maps the request's blocks to held blocks.
 func (p *pass) spillAnswer(q *Question, numbers []int, found *match.Answer) error {
 	p.answers++
 

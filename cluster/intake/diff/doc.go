@@ -2,9 +2,17 @@
 // each event once. It runs beside the file: in the shell, in the server for an upload, and for PostgreSQL's protocol. It asks
 // the shards through an [Ask], and writes nothing itself. The shards keep no state for it.
 //
+// # Terms
+//
+//   - The extent is the time range of the stored events.
+//   - A row's candidates are its contact's stored events in the same minute, or with the same ID or key.
+//   - A pair is a row matched with one candidate. A conflict is a pair whose values differ.
+//   - The scope is the statement's constants, such as store = 'Paris'. It restricts which stored events are compared.
+//   - A repeat is a file that exports stored events again, as opposed to another part of the same table.
+//
 // # Events
 //
-// A first load passes its rows on at once. Any other takes four steps.
+// A first load passes its rows straight through. Any other is a partitioned hash join with the stored events, in four steps.
 //
 //  1. While the file is read, [Load.Add] holds its rows back in a temporary file (held.go).
 //  2. A pass asks the shards for the candidates of the rows (ask.go), and pairs rows with stored events, each at most once
@@ -26,6 +34,6 @@
 //
 // # Contacts, objects and look-ups
 //
-// These rows cannot double. They are compared block by block, to count what they change and to spare the log those that change
-// nothing (records.go).
+// These rows are upserts and cannot be duplicated. They are compared block by block, to count their effects and to keep no-ops out
+// of the log (records.go).
 package diff

@@ -16,10 +16,10 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// ErrUnclear is among the errors of a load that has changed nothing, and asks what is meant.
+// ErrUnclear marks a load that was refused as ambiguous. It has changed nothing, and the user must say what is meant.
 var ErrUnclear = errors.New("it is not clear what the rows are to the stored events")
 
-// doubt is why a load asks.
+// ambiguity is the finding that makes a load ask the user.
 type doubt struct {
 	finding string
 	example entry // a pair
@@ -28,7 +28,7 @@ type doubt struct {
 
 func (d *doubt) Error() string { return d.finding }
 
-// doubtAbout returns the doubt of a pass, with the first of some pairs as its example.
+// doubtAbout returns an ambiguity with the first of pairs as its example.
 func (p *pass) doubtAbout(pairs occurrences) error {
 	finding := fmt.Sprintf("of %s, %s the contact and the time of a stored event: %s with the same values, and %s with others",
 		counted(p.heldRows, "row", "rows"), counted(p.pairs, "has", "have"), phrase.Thousands(p.sameValues()), phrase.Thousands(p.pairs-p.sameValues()))
@@ -75,7 +75,7 @@ func (e *events) askUser(ctx context.Context, d *doubt) error {
 			phrase.Name(e.Stmt.Target.Name), choices.String())}
 }
 
-// uniqueColumn returns the name of one that could be a key, or nothing.
+// uniqueColumn returns the name of a column that could serve as a key, or "".
 func (e *events) uniqueColumn(ctx context.Context) (string, error) {
 	file, err := e.profile(ctx)
 	if err != nil {
@@ -144,7 +144,7 @@ func (e *events) showEvent(ctx context.Context, pair *entry, unscoped match.Colu
 	return e.Ask(ctx, q)
 }
 
-// describe writes an event on one line. Of many columns it has the first ones, and some more that differ.
+// describe formats an event on one line. A wide event shows its first columns and some that differ.
 func (e *events) describe(contact string, ms int64, values []schema.Value, differing match.ColumnSet) string {
 	const always, most = 6, 12
 	cells := []string{"contact " + scalar.Quote(contact), string(e.Options.zone.AppendISO(nil, ms))}

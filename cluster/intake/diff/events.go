@@ -26,7 +26,7 @@ type events struct {
 
 	// These are known before the first row.
 	stored      match.Span    // the extent of the stored events
-	afterCutOff bool          // a load into the type was cut off, and may have left any few rows of this file
+	afterCutOff bool          // an interrupted load may have stored any subset of this file
 	hasID       bool          // the type has an ID
 	idName      string        // of that ID
 	keptSince   int64         // ms: KEEP removes the events before; 0 without it
@@ -145,7 +145,7 @@ func spanOf(times []int64) match.Span {
 	return match.Span{From: slices.Min(times), To: slices.Max(times) + 1}
 }
 
-// noteTimes takes the times of some rows into what is known of the file.
+// noteTimes updates the file's time statistics.
 func (e *events) noteTimes(times []int64) {
 	e.span = e.span.Union(spanOf(times))
 	for _, ms := range times {
@@ -188,7 +188,8 @@ func (e *events) where(at place) (string, error) {
 	return e.lineOf(e.held.blocks[at.block()].firstRow, lines[at.row()]), nil
 }
 
-// hold keeps the rows that may have candidates apart from the others. With anyTime all may, as an id is stored under any time.
+// hold buffers rows, separating those that may have candidates from those outside the extent. With anyTime all may have
+// candidates, because an id or key matches at any time.
 func (e *events) hold(block heldBlock, track *change.Track, lines []int64, anyTime bool) error {
 	e.hasIDs = e.hasIDs || slices.ContainsFunc(track.EventIDs, func(id uint64) bool { return id != 0 })
 	e.heldRows += int64(track.Rows())
@@ -291,6 +292,7 @@ func (e *events) finish(ctx context.Context, write Write, leftOut LeftOut) error
 	if err := p.checkMerges(ctx); err != nil {
 		return err
 	}
+	// Every check that can refuse the load is above, so a refusal leaves the held rows unwritten.
 	isAllNew := e.heldRows > 0 && e.tally.New == e.heldRows && !o.Replaces()
 	if isAllNew && e.CanRestart && (p.pairs > 0 && !o.isDeclared() || e.Stmt.By != nil) {
 		return ErrAllNew
@@ -309,6 +311,7 @@ func (e *events) compare(ctx context.Context) (*pass, error) {
 	if err := e.passes[0].run(ctx); err != nil {
 		return nil, err
 	}
+	// Labels change the scope and hence the pairs, so they must be found before the pairs are judged.
 	first, err := e.withoutBatchLabels(ctx, e.passes[0])
 	if err != nil {
 		return nil, err

@@ -5,22 +5,22 @@ import (
 	"github.com/musterdb/muster/engine/reserve"
 )
 
-// evidence sums up the pairs of a pass.
+// evidence holds statistics on the pairs of a pass.
 type evidence struct {
 	identified int64 // pairs by an id or a key, which nothing below counts
 
 	pairs   int64
-	moments int64 // in how many groups of a contact and a minute they lie
+	moments int64 // the (contact, minute) groups that contain a pair
 
 	equal   occurrences // pairs with the same instant and the same values
-	crowded int64       // those of them beside which a stored event is left that the file lacks
+	crowded int64       // equal pairs whose group also has a stored event that the file lacks
 
 	equalRounded occurrences // pairs with the same values, and a time that one of the two has rounded
-	delays       match.Span  // from the event to the row, of those
+	delays       match.Span  // the range of row time minus event time over equalRounded
 
 	patterns     map[pattern]*occurrences // pairs with other values, which are called conflicts
 	lastConflict int64                    // the latest time of their rows, in ms
-	// rivalsAgree has the columns in which a row that is left beside a conflict agrees with its most similar event.
+	// rivalsAgree has the columns in which an unpaired row, in a group with a conflict, agrees with its most similar event.
 	rivalsAgree match.ColumnSet
 }
 
@@ -47,7 +47,7 @@ func (o *occurrences) add(count int64, first *entry) {
 	o.count += count
 }
 
-// weigh adds a pair, which has the time of its event.
+// weigh adds a pair to the statistics. pair.time is the stored event's time.
 func (v *evidence) weigh(pair *entry, rowTime int64, memory *reserve.Budget) error {
 	if pair.kind == rowByID {
 		v.identified++
@@ -73,7 +73,7 @@ func (v *evidence) weigh(pair *entry, rowTime int64, memory *reserve.Budget) err
 	return nil
 }
 
-// conflicts returns those that have a wanted pattern.
+// conflicts returns the conflicts whose pattern satisfies wanted.
 func (v *evidence) conflicts(wanted func(pattern) bool) (found occurrences) {
 	for how, some := range v.patterns {
 		if wanted(how) {
@@ -85,5 +85,5 @@ func (v *evidence) conflicts(wanted func(pattern) bool) (found occurrences) {
 
 func anyPattern(pattern) bool { return true }
 
-// sameValues returns how many pairs are no conflicts.
+// sameValues returns the number of pairs with equal values.
 func (v *evidence) sameValues() int64 { return v.equal.count + v.equalRounded.count }

@@ -13,11 +13,11 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Some columns tell of the export and not of the event: a row number, the day of the export, a column that it has gained. They make
-// all rows of a repeat differ. A campaign or a store looks much the same, so such columns are set aside only if the remaining values
-// then show the repeat by themselves.
+// Some columns describe the export rather than the event: a row number, the export date, or a newly added column. They make every
+// row of a repeat differ. A campaign or store column looks much the same, so such columns are ignored only if the remaining values
+// prove the repeat by themselves.
 
-// setExportColumnsAside compares again without such columns, and goes on with that pass if it clearly shows a repeat.
+// setExportColumnsAside compares again without such columns, and adopts that pass if it clearly shows a repeat.
 func (j *judgement) setExportColumnsAside(ctx context.Context) error {
 	conflicts := j.conflicts(anyPattern)
 	isRepeat, err := j.setLoaderColumnsAside(ctx, conflicts.count)
@@ -45,7 +45,7 @@ func (j *judgement) setExportColumnsAside(ctx context.Context) error {
 	spansTime := j.spansTime()
 	isNoAccident := without.moments > 1 && (gained >= manyPairs || j.file.singlesOut(aside))
 	isWhole := without.coversStored(without.pairs) || without.covers(without.sameValues()) && j.heldRows > j.inExtent
-	// Rows that follow round times and bring another column are what deliveries are to sends.
+	// Rows that come just after round times and add a column may be follow-up events, as deliveries follow sends.
 	follows := without.delays.From > 0 && 2*without.equalRounded.count > gained
 	if labels == 0 && !follows && (hasValues || hasOwnInstants) && spansTime && isNoAccident && isWhole {
 		*j = *without
@@ -72,8 +72,8 @@ func (j *judgement) without(ctx context.Context, aside match.ColumnSet) (*judgem
 	return &without, without.run(ctx)
 }
 
-// setLoaderColumnsAside does so for the id that an extraction tool draws for each row, and for the stamp of its run. Invoices have such
-// numbers too, so this changes nothing unless the other values repeat the stored events.
+// setLoaderColumnsAside ignores the random row ids and run stamps that extraction tools add. Invoices have similar numbers, so it
+// does so only if the other values repeat the stored events.
 func (j *judgement) setLoaderColumnsAside(ctx context.Context, conflicts int64) (isRepeat bool, _ error) {
 	rowIDs, stamps := j.loaderColumns(conflicts)
 	aside := rowIDs | stamps
@@ -105,7 +105,7 @@ func (j *judgement) setLoaderColumnsAside(ctx context.Context, conflicts int64) 
 	return isRepeat, nil
 }
 
-// loaderColumns returns those that differ in all conflicts, and have a text of their own in each row or may stamp a run.
+// loaderColumns returns the columns that differ in every conflict and look like row ids or run stamps.
 func (j *judgement) loaderColumns(conflicts int64) (rowIDs, stamps match.ColumnSet) {
 	for c := range min(len(j.columns), match.LastBit) {
 		if conflicts == 0 || j.columns[c].Scope || j.conflicts(func(how pattern) bool { return how.differing.Has(c) }).count < conflicts {
@@ -135,7 +135,7 @@ func (j *judgement) namesRun(stamps match.ColumnSet) bool {
 	return false
 }
 
-// hasSerialNumbers says whether one of some columns has texts that mostly differ in their digits alone. Ids that are drawn do not.
+// hasSerialNumbers says whether any of columns has texts that mostly differ only in their digits, unlike random ids.
 func (j *judgement) hasSerialNumbers(columns match.ColumnSet) (bool, error) {
 	const sampled = 32
 	series := map[uint32][]string{}
@@ -169,8 +169,8 @@ var digitRuns = regexp.MustCompile(`\d+`)
 // unixTime matches the seconds or milliseconds of a recent instant.
 var unixTime = regexp.MustCompile(`^(1[5-9]|2\d)\d{8}(\d{3}|\.\d+)?$`)
 
-// exportColumns returns the columns in which most conflicts differ, and that may tell of the export. labels are those of them that
-// may as well name a campaign, a status or an invoice.
+// exportColumns returns the columns that differ in at least half the conflicts and may be export metadata. labels is the subset
+// that could equally name a campaign, status or invoice.
 func (j *judgement) exportColumns(conflicts int64) (aside, labels match.ColumnSet) {
 	for c := range min(len(j.columns), match.LastBit) {
 		differing := j.conflicts(func(how pattern) bool { return how.differing.Has(c) }).count
@@ -187,7 +187,8 @@ func (j *judgement) exportColumns(conflicts int64) (aside, labels match.ColumnSe
 	return aside, labels
 }
 
-// tellsOfExport is asked of a column that counts, has one value or is new, and in which so many conflicts differ.
+// tellsOfExport says whether a counter, constant or new column looks like export metadata. differing counts the conflicts in which
+// it differs.
 func (j *judgement) tellsOfExport(c int, differing int64) bool {
 	isAdded, value := j.added[c] > 0, j.file.firstValues[c]
 	switch {

@@ -9,11 +9,11 @@ import (
 	"github.com/musterdb/muster/engine/reserve"
 )
 
-// keyPartitions is into how many parts the entries of a load are split. One part is in memory at a time.
+// keyPartitions is the fan-out of the hash partitioning. One partition is in memory at a time.
 const keyPartitions = 256
 
-// eachGroup calls f with the entries of each contact and at. They come by kind, and those of one kind in the order in which
-// they were added. f may reorder them.
+// eachGroup groups entries by their join key (contact, at) and calls f for each group. Entries are ordered by kind and then by
+// insertion. f may reorder them.
 func eachGroup(ctx context.Context, s *spill, memory *reserve.Budget, f func(group []entry) error) error {
 	var entries, group []entry
 	var slots, next []int32 // a hash table of the first entry of each group, and the chains from there
@@ -33,6 +33,7 @@ func eachGroup(ctx context.Context, s *spill, memory *reserve.Budget, f func(gro
 		}
 
 		const none = -1
+		// The table is less than half full, so linear probing always finds a free slot.
 		size := 2 << bits.Len(uint(n))
 		slots = slices.Grow(slots[:0], size)[:size]
 		next = slices.Grow(next[:0], n)[:n]
@@ -54,7 +55,7 @@ func eachGroup(ctx context.Context, s *spill, memory *reserve.Budget, f func(gro
 			if first == none {
 				continue
 			}
-			if next[first] == none { // as most are
+			if next[first] == none { // the common case needs no copy or sort
 				if err := f(entries[first : first+1 : first+1]); err != nil {
 					return err
 				}
@@ -74,7 +75,7 @@ func eachGroup(ctx context.Context, s *spill, memory *reserve.Budget, f func(gro
 	return nil
 }
 
-// splitGroup parts the entries of a group by their kind.
+// splitGroup splits a group into stored events and rows.
 func splitGroup(group []entry) (stored, rows []entry) {
 	n := 0
 	for n < len(group) && group[n].kind == storedEvent {

@@ -10,7 +10,7 @@ import (
 	"github.com/musterdb/muster/storage/change"
 )
 
-// held is parts of changes that wait in a spool.
+// held buffers encoded blocks in a spool.
 type held struct {
 	spool  spool
 	blocks []heldBlock
@@ -21,7 +21,7 @@ type held struct {
 
 type heldBlock struct {
 	change  extent
-	lines   extent // the steps from one row's line in the file to the next, as varints
+	lines   extent // the rows' line numbers, as delta-encoded varints
 	columns []int  // see Block
 	rows    int
 	span    match.Span // of the rows' times
@@ -31,7 +31,7 @@ type heldBlock struct {
 	earlier  bool  // see ofEarlierPart
 }
 
-// add completes a block with its rows and their lines.
+// add spools a block's rows and line numbers.
 func (h *held) add(block heldBlock, part change.Part, lines []int64, memory *reserve.Budget) (err error) {
 	const blockBytes = 128
 	if err := memory.Take(blockBytes + 8*len(block.columns)); err != nil {
@@ -82,7 +82,7 @@ func (h *held) track(block int) (*change.Track, error) {
 	return part.(*change.Track), nil
 }
 
-// linesOf returns where the rows of a block stand in their file.
+// linesOf returns the line numbers of a block's rows.
 func (h *held) linesOf(block int) (lines []int64, _ error) {
 	steps, err := h.spool.read(nil, h.blocks[block].lines)
 	for line := int64(0); len(steps) > 0; {

@@ -9,14 +9,14 @@ import (
 	"github.com/musterdb/muster/query/ast"
 )
 
-// This file decides what pairs by contact and time mean. docs/how-to/load-every-night.md has the rule in users' words. Both storing
-// a paired row and leaving it out need evidence of their own, and a file that has neither ends in a doubt.
+// This file decides whether pairs by contact and time are duplicates. docs/how-to/load-every-night.md states the rule for users.
+// Storing a paired row and dropping it both require evidence. A file with neither is refused as ambiguous.
 
 func most(part, whole int64) bool      { return part > 0 && 2*part > whole }
 func nearlyAll(part, whole int64) bool { return part > 0 && 10*part >= 9*whole }
 func hardlyAny(part, whole int64) bool { return 10*part <= whole }
 
-// manyPairs is from how many on pairs are not taken for an accident.
+// manyPairs is the number of pairs from which coincidence is ruled out.
 const manyPairs = 10
 
 // ruling says which pairs by contact and time are one event. The zero ruling takes all rows for new events.
@@ -26,16 +26,16 @@ type ruling struct {
 	corrections map[pattern]bool
 }
 
-// judgement is the way from a pass to its ruling.
+// judgement holds the state for deriving a ruling from a pass.
 type judgement struct {
 	*pass
 	file             *profile
-	storedInSpan     int64 // the events of the file's source in the file's time
-	unlabelledInSpan int64 // those in its time that name no source
+	storedInSpan     int64 // stored events in the file's scope and time range
+	unlabelledInSpan int64 // stored events in that range that lack the scope's constants
 	ruling           ruling
 }
 
-// judge returns the pass that counts and its ruling, or a *doubt.
+// judge returns the final pass and its ruling, or an *ambiguity.
 func (e *events) judge(ctx context.Context, first *pass) (*pass, ruling, error) {
 	p, err := first.withBestRounding(ctx)
 	if err != nil {
@@ -48,7 +48,8 @@ func (e *events) judge(ctx context.Context, first *pass) (*pass, ruling, error) 
 	return j.pass, j.ruling, j.checkShiftedTimes(ctx)
 }
 
-// withBestRounding looks again if times seem rounded, because one that is rounded up may lie in the next minute.
+// withBestRounding retries with shifted minute boundaries if times seem rounded, because rounding up can move a time into the next
+// minute. It returns the pass that matches best.
 func (p *pass) withBestRounding(ctx context.Context) (*pass, error) {
 	roundedConflicts := p.conflicts(func(how pattern) bool { return how.flags.has(rounded) })
 	if p.equalRounded.count == 0 && 2*roundedConflicts.count <= p.pairs || p.undetailed {
@@ -72,7 +73,7 @@ func (p *pass) withBestRounding(ctx context.Context) (*pass, error) {
 }
 
 func (j *judgement) decide(ctx context.Context) error {
-	// The usual night has only equal pairs, and needs no second look at the rows.
+	// A typical nightly export has only equal pairs. The early returns spare it the count and the profile.
 	onlyEqual := j.pairs == j.equal.count
 	j.ruling.equal = true
 	if j.pairs == 0 || onlyEqual && (j.Options.isDeclared() || j.pairs == j.heldRows) {
@@ -97,6 +98,7 @@ func (j *judgement) decide(ctx context.Context) error {
 	if j.Options.isDeclared() {
 		return j.followDeclaration()
 	}
+	// An older node reports only the first differing column, which is too little to classify conflicts.
 	if j.undetailed && len(j.patterns) > 0 {
 		return j.doubtAbout(j.conflicts(anyPattern))
 	}
@@ -113,22 +115,22 @@ func (j *judgement) decide(ctx context.Context) error {
 	return j.judgeRepeat()
 }
 
-// covers says whether so many pairs are nearly all stored events of the file's time, or nearly all rows of the stored events' time.
+// covers says whether pairs accounts for nearly all stored events in the file's time range, or nearly all rows in the extent.
 func (j *judgement) covers(pairs int64) bool {
 	pairs += j.identified
 	return nearlyAll(pairs, j.storedInSpan) || nearlyAll(pairs, j.heldRows) || pairs >= manyPairs && nearlyAll(pairs, j.inExtent)
 }
 
-// coversStored is covers for the stored events alone. Even of a few, one may have been cancelled.
+// coversStored is covers for the stored events only. It tolerates one missing event, which may have been cancelled.
 func (j *judgement) coversStored(pairs int64) bool {
 	pairs += j.identified
 	return nearlyAll(pairs, j.storedInSpan) || pairs > 1 && pairs+1 >= j.storedInSpan
 }
 
-// counts says whether the times of a pair are taken for the same.
+// counts says whether the ruling treats a pair's times as equal.
 func (j *judgement) counts(how pattern) bool { return j.ruling.rounded || !how.flags.has(rounded) }
 
-// equalPairs returns those that count and have the same values.
+// equalPairs returns the pairs with equal values whose times the ruling accepts.
 func (j *judgement) equalPairs() occurrences {
 	pairs := j.equal
 	if j.ruling.rounded {
@@ -142,7 +144,7 @@ func (j *judgement) lacksOnlyConstants(how pattern) bool {
 	return how.flags.has(unlabelled) && !how.flags.has(loose) && how.differing&^j.scopeColumns() == 0
 }
 
-// followDeclaration takes the pairs for what the statement or the type says that they are.
+// followDeclaration derives the ruling from the options of the statement or event type.
 func (j *judgement) followDeclaration() error {
 	roundedConflicts := j.conflicts(func(how pattern) bool { return how.flags.has(rounded) })
 	j.ruling.rounded = !j.followAtOneDelay() && (j.equalRounded.count > 0 || j.covers(roundedConflicts.count))
@@ -165,8 +167,8 @@ func (j *judgement) followDeclaration() error {
 	return nil
 }
 
-// followAtOneDelay says whether the rows with a seemingly rounded event all come the same while after it, as an effect follows its
-// cause. Lost seconds would vary.
+// followAtOneDelay says whether all seemingly rounded pairs have the same positive delay. That suggests cause and effect, since
+// truncated seconds would vary.
 func (j *judgement) followAtOneDelay() bool {
 	return j.delays.From > 0 && j.delays.To == j.delays.From+1 && j.file.unique&^j.aside == 0
 }
@@ -231,7 +233,7 @@ func (j *judgement) mirrorsStored(pairs int64, changing match.ColumnSet) bool {
 	return j.goesOn() || j.file.identifiesOfContact(agreeing) && (agreeing != 0 || nearlyAll(pairs, j.inExtent))
 }
 
-// goesOn says whether the file has more rows beyond the stored events than another part would have by accident.
+// goesOn says whether the file has more rows outside the extent than another part of the table would have by chance.
 func (j *judgement) goesOn() bool {
 	beyond := j.heldRows - j.inExtent
 	return beyond >= manyPairs || !hardlyAny(beyond, j.heldRows)
@@ -242,7 +244,7 @@ func (e *events) spansTime() bool { return e.span.To > e.span.From+1 }
 // equalByChance says whether a few equal pairs are what any part of this table would have. changing are the columns in which the
 // conflicts differ.
 func (j *judgement) equalByChance(equal, conflicts int64, changing match.ColumnSet) bool {
-	// A load that was cut off may have left any few rows, and somebody who tried the file has left its first ones.
+	// An interrupted load may have stored any few rows, and a test load the first few.
 	if !hardlyAny(equal, conflicts) || j.afterCutOff || j.identified > 0 || j.beginsWithEqualRows() {
 		return false
 	}
@@ -306,7 +308,7 @@ func (j *judgement) hasOtherNumber(how pattern) bool {
 	return unique != 0 && unique&^how.differing == 0
 }
 
-// isCorrection says whether a conflict clearly is one event, in a file with so many equal pairs and possible corrections.
+// isCorrection says whether a conflict is clearly one event, given the file's numbers of equal pairs and possible corrections.
 func (j *judgement) isCorrection(how pattern, equal, candidates int64) bool {
 	if how.flags.has(unlabelled) && j.aside&j.scopeColumns() == 0 {
 		return false
@@ -328,8 +330,8 @@ func (j *judgement) isCorrection(how pattern, equal, candidates int64) bool {
 		mostlyAgrees := how.differing&^j.file.varying == 0 && j.file.agreeing(how.differing).Len() >= how.differing.Len()
 		return j.coversStored(paired) && (certain >= candidates || j.goesOn() && (mostlyAgrees || !hardlyAny(certain, paired)))
 	}
-	// The pair itself shows nothing. The evidence is that the export has all other events of its time, and this row in the place of
-	// that one.
+	// The pair alone proves nothing. The evidence is that the export has all other events of its time range, with this row in place of
+	// that event.
 	isComplete := paired+j.identified >= j.storedInSpan || j.coversStored(paired) && j.file.identifies(0)
 	return isComplete && areFew
 }

@@ -15,7 +15,7 @@ import (
 // the scope, and is compared as a column of the file is.
 //
 // A constant that is a part of the key is never a label.
-// To take a source for a batch loses events, so in doubt a constant names a source, and a note says so.
+// Mistaking a source for a batch loses events. So an ambiguous constant counts as a source, and a note says so.
 
 // labelSearch counts the pairs of a pass whose scope lacks some constants.
 type labelSearch struct {
@@ -219,7 +219,8 @@ func (s *labelSearch) isLaterExport(ctx context.Context, labels match.ColumnSet,
 	return true, nil
 }
 
-// repeatsSeveralBatches says whether the equal rows have their events under more than one value, as those of a quiet night do.
+// repeatsSeveralBatches says whether the equal rows match events under more than one label value, as in an export with no new
+// rows.
 func (s *labelSearch) repeatsSeveralBatches(ctx context.Context, labels match.ColumnSet) (bool, error) {
 	pairs := s.pairs[labels]
 	if pairs.equal < 2 {
@@ -242,7 +243,7 @@ func (s *labelSearch) repeatsSeveralBatches(ctx context.Context, labels match.Co
 	return ofBatch.Count < pairs.equal && nearlyAll(pairs.all, others), err
 }
 
-// askAboutConstant is for a key that says that the rows are the stored events, beside a constant that says that they are not.
+// askAboutConstant returns the error for rows that are duplicates by their key but new events by a constant.
 func (s *labelSearch) askAboutConstant(labels match.ColumnSet) error {
 	name := s.columns[slices.Collect(labels.All())[0]].Name
 	return unclear{diag.New(diag.Invalid, diag.Span{}, "%s stored events in all but %s, which is no part of the key; nothing was changed",

@@ -22,29 +22,29 @@ type Config struct {
 	Options Options
 	Ask     Ask
 	DryRun  bool // nothing is written, so only the comparison can count
-	// AfterCutOff says that this run has taken the place of one that was cut off, which the catalog then no longer shows.
+	// AfterCutOff says that this run supersedes an interrupted one, which the catalog no longer shows.
 	AfterCutOff bool
-	// InsideRun says that this dry run is a part of a load, whose record in the catalog looks like one that was cut off.
+	// InsideRun marks a dry run within a real load, whose unfinished catalog record must not be mistaken for an interruption.
 	InsideRun bool
 	// Partitions are the properties that are filled from the paths of the files.
 	Partitions []Partition
 	// StartsLoosely says that the source has computed the start of the range to replace by its own clock and zone.
 	StartsLoosely bool
-	// Extent is that of an earlier run which this one goes on with, and whose rows all lay outside of it. It may be nil.
+	// Extent, if set, is the extent seen by the run that this one resumes. All rows of that run lay outside it.
 	Extent *match.Span
 	Memory reserve.Account // may be nil
 	Parts  *Parts          // nil unless the COPY is one of several that are one load
 
-	// CanRestart says that the caller can read the rows again, and answers ErrAllNew.
+	// CanRestart says that the caller can reread the rows, and handles ErrAllNew.
 	CanRestart bool
-	// Reworded returns the text of the statement with some options more.
+	// Reworded returns the statement's text with additional options.
 	Reworded func([]ast.Option) string
 	// FileOf names the file that has a row. It is nil if there is only one.
 	FileOf func(row int64) string
 }
 
-// ErrAllNew ends a load before its first write. All its rows are new, but after a kill no comparison could tell which of them are in.
-// The caller is to store them in a load that goes on by position. The tally is valid.
+// ErrAllNew stops a load before its first write. All rows are new, but after a crash no comparison could tell which were stored.
+// The caller must store them with a positional load. The tally is valid.
 var ErrAllNew = errors.New("all rows are new events")
 
 func newBudget(account reserve.Account) *reserve.Budget {
@@ -58,7 +58,7 @@ type Load struct {
 	failed  error    // of Add; some held rows may then lack their candidates, and would seem new
 }
 
-// Begin asks what must be known before the first row is written.
+// Begin starts a comparison. For events it reads the extent, so it must precede the first write.
 func Begin(ctx context.Context, cfg Config, sch *schema.Schema) (*Load, error) {
 	memory := newBudget(cfg.Memory)
 	if !HasEvents(sch, cfg.Stmt.Target.Name) {
@@ -68,8 +68,8 @@ func Begin(ctx context.Context, cfg Config, sch *schema.Schema) (*Load, error) {
 	return &Load{events: e}, e.begin(ctx, sch)
 }
 
-// Add takes what a batch was mapped to. It returns the rows that are to be written now, nil if there are none. Rows of a look-up
-// are only counted, and are all to be written.
+// Add takes a mapped batch and returns the rows to write now, or nil. Look-up rows are only counted, and the caller must write
+// them all.
 func (l *Load) Add(ctx context.Context, batch *tabular.Batch, mapped *ingest.Result, plan *write.MappingPlan) (change.Part, error) {
 	if l.events != nil && !l.events.Options.replaceRange.Empty() {
 		if err := l.events.noteRejected(ctx, mapped); err != nil {
@@ -88,10 +88,10 @@ func (l *Load) Add(ctx context.Context, batch *tabular.Batch, mapped *ingest.Res
 	return l.records.add(ctx, mapped, plan)
 }
 
-// Extent returns the time of the stored events when the load began. The rows must be events.
+// Extent returns the time range of the stored events when the load began. The rows must be events.
 func (l *Load) Extent() match.Span { return l.events.stored }
 
-// MayRefuse says whether Finish may end the load for what the stored events are. l may be nil.
+// MayRefuse says whether the stored events could make Finish refuse the load. l may be nil.
 func (l *Load) MayRefuse() bool {
 	if l == nil || l.events == nil || l.events.stored.Empty() {
 		return false
@@ -113,11 +113,11 @@ func (l *Load) Held() int64 {
 // Write stores a change. rows is how many rows of the file it has. The change is valid until Write returns.
 type Write func(ch *change.Change, rows int) error
 
-// LeftOut gets rows that are neither stored nor in already. Their Row only tells the file.
+// LeftOut receives rows that are dropped without being equal to a stored event. Their Row field only identifies the file.
 type LeftOut func([]tabular.RowError) error
 
-// Finish compares the rows that were held back, and hands the changes to write. It may follow a part of the file, unless the
-// load replaces events. An error before the first call of write means that no held row is to be stored. leftOut may be nil.
+// Finish compares the held rows and passes the resulting changes to write. It may be called after a partial read, unless the load
+// replaces events. If it fails before the first write, no held row may be stored. leftOut may be nil.
 func (l *Load) Finish(ctx context.Context, write Write, leftOut LeftOut) (Tally, error) {
 	if l.failed != nil {
 		return Tally{}, l.failed

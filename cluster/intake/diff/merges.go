@@ -25,7 +25,7 @@ func (p *pass) checkMerges(ctx context.Context) error {
 	}
 	q := p.questionAboutOwners(ids)
 	q.Hashes = true
-	// The shards do not answer at one moment, so an event can pass the first question on its way.
+	// The shards share no snapshot, so one request can miss an event that is moving between them.
 	for range 2 {
 		stored, err := p.Ask(ctx, q)
 		if err != nil {

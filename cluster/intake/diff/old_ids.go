@@ -24,11 +24,11 @@ const (
 	AskFilter  match.Kind = "filter"  // Filter; only clients before data format 16 ask it
 )
 
-// OldIDs gives the rows of a COPY whose contacts were merged away to the merge targets, and rejects those of erased contacts. That comes
-// before the comparison, which then finds the events where the merge has put them. It also applies to rows that are not compared. A nil
-// OldIDs changes nothing.
+// OldIDs redirects the rows of merged contacts to their merge targets, and rejects the rows of erased contacts. It runs before the
+// comparison, which then finds the events where the merge put them. It also applies to rows that are not compared. A nil OldIDs
+// does nothing.
 //
-// What happens after it has asked is left to the shards. For that, all blocks and questions of the COPY have its Horizon.
+// The shards handle later merges and erasures. For that, every block and request of the COPY carries its Horizon.
 type OldIDs struct {
 	ask      Ask
 	target   string
@@ -72,8 +72,8 @@ func (o *OldIDs) Asking(ask Ask) Ask {
 	}
 }
 
-// Pin is for a load that goes on by position. Some groups may have a block of an earlier run, so each run must give its rows the same
-// ids: those of when the first began. That time is in ms, and 0 in the first run.
+// Pin resolves ids as of the start of a positional load's first run. Some groups may already have a block from an earlier run, so
+// every run must route its rows alike. firstRun is that time in ms, or 0 during the first run.
 func (o *OldIDs) Pin(firstRun int64) {
 	switch {
 	case o == nil:
@@ -85,7 +85,7 @@ func (o *OldIDs) Pin(firstRun int64) {
 	}
 }
 
-// Targets returns those of at most a batch of contacts that have taken part in a merge during the COPY.
+// Targets returns the contacts that took part in a merge during the COPY. It accepts at most one batch of ids.
 func (o *OldIDs) Targets(ctx context.Context, contacts []string) (map[string]bool, error) {
 	if o.Horizon() == (node.Horizon{}) {
 		return nil, nil
@@ -104,7 +104,7 @@ func (o *OldIDs) Targets(ctx context.Context, contacts []string) (map[string]boo
 // ReasonErased is why Follow rejects a row.
 const ReasonErased = "the contact was erased, and the row is not newer than that; the option reuse_ids stores such rows"
 
-// Follow changes a mapped batch by the merges and erasures, and returns how many rows it has rejected.
+// Follow applies merges and erasures to a mapped batch, and returns how many rows it rejected.
 func (o *OldIDs) Follow(ctx context.Context, batch *tabular.Batch, mapped *ingest.Result) (rejected int, _ error) {
 	if o == nil || o.off || mapped.Part == nil {
 		return 0, nil

@@ -15,9 +15,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Options are what a COPY, or its event type, says of stored events.
+// Options say how a COPY treats stored events. They come from the statement or its event type.
 type Options struct {
-	rows string // one of ast.RowsValues; empty if nobody has said
+	rows string // one of ast.RowsValues, or empty if undeclared
 	key  []string
 
 	replaceByID  bool
@@ -33,8 +33,8 @@ type Options struct {
 // Replaces says whether the load may remove stored events.
 func (o *Options) Replaces() bool { return o.correctsIdentified() || !o.replaceRange.Empty() }
 
-// Bounds returns those of replace_since and replace_before that a statement has, in this order. They are written in the zone in which
-// the load reads times, so they also hold for a column that has none.
+// Bounds returns the values of replace_since and replace_before, in that order, omitting absent ones. They are formatted in the
+// load's time zone, so that they also apply to a zoneless column.
 func Bounds(stmt *ast.CopyFrom, sch *schema.Schema, zone *calendar.Zone, with bind.Options) (bounds []string, _ error) {
 	for _, name := range []string{ast.OptionReplaceSince, ast.OptionReplaceBefore} {
 		i := slices.IndexFunc(stmt.Options, func(o ast.Option) bool { return o.Key.Name == name })
@@ -59,10 +59,10 @@ func (o *Options) HasKey() bool { return len(o.key) > 0 }
 // correctsIdentified says whether a row replaces the event that has its id or its key.
 func (o *Options) correctsIdentified() bool { return o.replaceByID || o.rows == ast.RowsCorrected }
 
-// isDeclared says whether somebody has said what a shared contact and time means.
+// isDeclared says whether the options define what a shared contact and time means.
 func (o *Options) isDeclared() bool { return o.rows != "" || !o.replaceRange.Empty() }
 
-// saysNothing is true of a load without rows, a range and a key.
+// saysNothing says whether the load has no rows option, range or key.
 func (o *Options) saysNothing() bool { return !o.isDeclared() && !o.HasKey() }
 
 // OptionsOf reads the options of a statement, and refuses those that do not fit its target. Times without a zone are in the
@@ -135,8 +135,7 @@ func OptionsOf(stmt *ast.CopyFrom, sch *schema.Schema, fileZone *calendar.Zone, 
 	return o, err
 }
 
-// declare takes rows and key from the statement, or else from its event type. What the type remembers gives way wherever the
-// statement contradicts it.
+// declare reads the rows and key options. The statement overrides the event type's defaults.
 func (o *Options) declare(stmt *ast.CopyFrom, event *schema.EventType) error {
 	unremembered := *event
 	unremembered.Copy = schema.CopyDefaults{}

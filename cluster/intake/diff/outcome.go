@@ -14,7 +14,7 @@ import (
 
 // This file turns a pass and its ruling into counts, notes and changes.
 
-// settle takes back the pairs that the ruling does not accept, and fills the tally.
+// settle makes the verdicts final: it unpairs what the ruling rejects, and fills the tally.
 func (p *pass) settle(r ruling) (err error) {
 	var otherEvents, leftOut occurrences
 	if !r.equal {
@@ -141,7 +141,7 @@ func (p *pass) noteLeftOut(rows occurrences) error {
 	return nil
 }
 
-// columnName returns in what the row of a pair differs first.
+// columnName names the first column in which a pair differs.
 func (e *events) columnName(pair *entry) string {
 	switch {
 	case pair.distance == 0 && pair.flags.has(loose):
@@ -156,7 +156,7 @@ func (e *events) columnName(pair *entry) string {
 	return "event_id"
 }
 
-// writeRows hands out the held rows that are new or replace an event, and lists those that are left out, block by block.
+// writeRows emits the held rows that are new or replace an event, and reports the dropped ones, block by block.
 func (p *pass) writeRows(ctx context.Context, write Write, leftOut LeftOut) (err error) {
 	var pairs []entry
 	for block := range p.held.blocks {
@@ -191,7 +191,7 @@ func (p *pass) writeRows(ctx context.Context, write Write, leftOut LeftOut) (err
 	return nil
 }
 
-// listLeftOut reports the rows of a block that are neither stored nor in already.
+// listLeftOut reports a block's rows that are dropped as conflicts or as repeated ids.
 func (p *pass) listLeftOut(block int, pairs []entry, leftOut LeftOut) error {
 	repeats := p.verdicts.rowsWith(block, unpaired|repeatsID)
 	if len(repeats) == 0 && (len(pairs) == 0 || leftOut == nil) {

@@ -31,7 +31,7 @@ type pass struct {
 
 	knowsMerges bool // the server has answered checkMerges
 
-	ofGroup []entry // memory for the stored events of one group
+	ofGroup []entry // scratch space for one group's stored events
 }
 
 func (e *events) newPass() *pass {
@@ -77,7 +77,7 @@ func (p *pass) pairGroup(group []entry) error {
 	return err
 }
 
-// pairTwins is the short way for a group in which each row has a twin of its own.
+// pairTwins is the fast path for a group in which each row has its own identical stored event.
 func (p *pass) pairTwins(rows []entry) error {
 	for i := range rows {
 		if p.isEarlier(rows[i]) {
@@ -97,6 +97,7 @@ func (p *pass) pairByRules(group []entry) (err error) {
 	if rows[0].kind == rowByID {
 		return p.pairIdentified(rows, stored)
 	}
+	// Rows of earlier COPYs claim their events first, so that this COPY's rows cannot be taken for duplicates of them.
 	if slices.ContainsFunc(rows, p.isEarlier) {
 		earlier := slices.DeleteFunc(slices.Clone(rows), func(row entry) bool { return !p.isEarlier(row) })
 		_, stored, _ = exactRule.apply(earlier, stored, nil, func(rule, *entry, *entry) error { return nil })
@@ -113,6 +114,7 @@ func (p *pass) pairByRules(group []entry) (err error) {
 		rules = rulesByInstant
 	}
 	equalBefore, conflictsBefore := p.equal.count, p.pairs-p.sameValues()
+	// The rules run from strict to loose, so an approximate match never takes an event that has an exact one.
 	for _, r := range rules {
 		if rows, stored, err = r.apply(rows, stored, p.whole, p.pair); err != nil {
 			return err
@@ -156,7 +158,8 @@ func (p *pass) pairIdentified(rows, stored []entry) (err error) {
 	return err
 }
 
-// storedAndRows parts a group. It takes the stored events from the first answer that has them, twins included.
+// storedAndRows splits a group. Each answer repeats the group's stored events, so it takes them from the first only, including
+// twins.
 func (p *pass) storedAndRows(group []entry) (stored, rows []entry) {
 	_, rows = splitGroup(group)
 	p.ofGroup = p.ofGroup[:0]

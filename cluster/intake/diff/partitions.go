@@ -11,8 +11,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A folder may name a source, as campaign=spring does, or an export, as dt=2026-01-05 does. Earlier releases stored events without the
-// columns of their paths, and no load may double because of them. So in doubt a folder names an export, and a note says so.
+// A folder may name a source, as campaign=spring does, or an export, as dt=2026-01-05 does. Earlier releases stored events without
+// partition columns, and these columns must not cause duplicates. So an ambiguous folder counts as an export, and a note says so.
 
 // Partition is a property that is filled from the paths of the files.
 type Partition struct {
@@ -55,7 +55,8 @@ func (e *events) scopePartitions(ctx context.Context, event *schema.EventType) e
 	return nil
 }
 
-// originOfPartition has a folder that is no constant compared only where a difference cannot double an event.
+// originOfPartition classifies a partition column. Outside the scope, it is compared only where a difference cannot duplicate an
+// event.
 func (e *events) originOfPartition(name string) origin {
 	o := &e.Options
 	switch {

@@ -12,11 +12,11 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Parts makes one load of several COPYs, such as those of a transaction. Each is compared with the events that were stored before the
-// first, less those that the others have found to be theirs. It is used by one COPY at a time, and must be closed.
+// Parts treats several COPYs, such as those of a transaction, as one load. Each is compared with the events stored before the
+// first, minus those that earlier parts matched. It serves one COPY at a time, and must be closed.
 //
-// Each COPY takes effect at once, so the shards cannot tell the earlier parts from older events. Therefore their rows are kept, go
-// through the comparison again, and take their events away first.
+// Each COPY commits immediately, so the shards cannot tell earlier parts from older events. Their rows are therefore kept and
+// compared again, and claim their events first.
 type Parts struct {
 	memory *reserve.Budget
 	rows   held
@@ -56,7 +56,7 @@ func (p *Parts) Close() {
 	}
 }
 
-// into returns the earlier parts of a type, whose stored events now have an extent.
+// into returns the state for an event type, creating it with extent on first use.
 func (p *Parts) into(of typeOfBase, extent match.Span) *earlierParts {
 	if p == nil {
 		return nil

@@ -15,22 +15,22 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// profile says what the columns of a file can show. That a row and an event agree in an order number is evidence; that they agree in
-// a country or a currency is none. It goes by the values alone, never by names.
+// profile holds statistics on the selectivity of a file's columns. Agreement on an order number is evidence of a duplicate;
+// agreement on a country or currency is not. It uses only values, never column names.
 type profile struct {
-	// These are of all rows.
+	// These cover all rows.
 	filled      match.ColumnSet // some row has a value
 	varying     match.ColumnSet // the rows do not all have the same
 	counters    match.ColumnSet // whole numbers that rise or fall by one from line to line
 	nearOne     match.ColumnSet // whole numbers of which one is 0, 1 or 2, as a row number has
 	firstValues []schema.Value  // by column
 
-	// These are of the sample.
+	// These come from the sample.
 	sample       []sampledRow // all different
 	hasEqualRows bool
 	unique       match.ColumnSet // texts, whole numbers and ids that are different in each row
 
-	identifying map[match.ColumnSet]bool // the answers of identifies
+	identifying map[match.ColumnSet]bool // memoises identifies
 }
 
 type sampledRow struct {
@@ -39,14 +39,14 @@ type sampledRow struct {
 	cells   []uint64
 }
 
-// The sample has the rows whose instants have the least hashes. So the lines of an order are in it together, in whatever order the
-// file has them.
+// The sample is a bottom-k sample by the hash of the row's time. The lines of an order are thus sampled together, wherever they
+// are in the file.
 const (
 	sampleRows  = 1 << 14
 	sampleCells = 1 << 19
 )
 
-// profile reads all held rows when it is first called.
+// profile returns the file's profile, scanning all held rows on the first call.
 func (e *events) profile(ctx context.Context) (*profile, error) {
 	if e.profiled != nil {
 		return e.profiled, nil
@@ -85,10 +85,10 @@ type profiler struct {
 
 	cells      []uint64 // of one block
 	firstCells []uint64
-	steps      int64   // from a row to the next
-	counted    []int64 // by column, those that count up, less those that count down
-	room       int     // rows of the sample
-	bound      uint64  // no instant from this one on is sampled
+	steps      int64   // pairs of adjacent rows
+	counted    []int64 // per column: ascending steps minus descending ones
+	room       int     // the target sample size
+	bound      uint64  // only time hashes below this are sampled
 }
 
 func (b *profiler) add(track *change.Track, lines []int64) {
@@ -115,6 +115,7 @@ func (b *profiler) add(track *change.Track, lines []int64) {
 		if instant := match.Fold(0, uint64(ms)); instant < b.bound {
 			b.sample = append(b.sample, sampledRow{xxh3.Hash(track.Contact(row)), instant, slices.Clone(cells)})
 		}
+		// Trimming only at twice the target size amortises the sort.
 		if len(b.sample) == 2*b.room {
 			slices.SortStableFunc(b.sample, func(x, y sampledRow) int { return cmp.Compare(x.instant, y.instant) })
 			b.bound = b.sample[b.room].instant
@@ -197,12 +198,13 @@ func (p *profile) chanceOfEqual(columns match.ColumnSet) float64 {
 	return float64(equalPairs) / float64(max(1, len(p.sample)*(len(p.sample)-1)/2))
 }
 
-// identifies says whether the time and some columns tell 19 of 20 different rows apart, without the help of the contact.
+// identifies says whether time and columns, without the contact, are nearly a key: at least 95% distinct in the sample.
 func (p *profile) identifies(columns match.ColumnSet) bool {
 	if columns&p.unique != 0 {
 		return true
 	}
-	// A wide file may have as many patterns as rows. Beyond so many no set identifies, and the load asks.
+	// A wide file may have as many patterns as rows. Past this limit new column sets count as not identifying, and the load asks the
+	// user.
 	const mostSets = 1024
 	if _, known := p.identifying[columns]; !known && len(p.identifying) < mostSets {
 		told := p.distinct(func(row *sampledRow) uint64 { return row.digest(row.instant, columns) })
@@ -218,7 +220,7 @@ func (p *profile) identifiesOfContact(columns match.ColumnSet) bool {
 
 func (p *profile) areMostRows(rows int) bool { return 20*rows >= 19*len(p.sample) }
 
-// agreeing returns the columns in which it means something to agree, without some that differ. Of a single row, each value may.
+// agreeing returns the informative columns outside differing: those that vary or, for a single row, all that have a value.
 func (p *profile) agreeing(differing match.ColumnSet) match.ColumnSet {
 	if len(p.sample) == 1 {
 		return p.filled &^ differing

@@ -90,13 +90,13 @@ func (b Block) Compared(all []change.Column) (compared []change.Column) {
 // NotCompared is the index of a column that a comparison leaves out.
 const NotCompared = -1
 
-// Cursor says where a listing of all shards goes on.
+// Cursor is the resume position of a listing across shards.
 type Cursor struct {
 	Shard int
 	match.Cursor
 }
 
-// Answer is those of the shards as one. Its arrays follow the rows of the question's blocks.
+// Answer combines the shards' answers. Its arrays are parallel to the rows of the question's blocks.
 type Answer struct {
 	match.Answer
 	NextShard int  // of Next
@@ -111,7 +111,7 @@ type Answer struct {
 	Filter  Filter
 }
 
-// Filter is a Bloom filter of the ids for whose pasts a client before data format 16 asks.
+// Filter is a Bloom filter for clients before data format 16. They request the pasts of the ids that pass it.
 type Filter struct {
 	Bits     []uint64
 	HashKeys []change.HashKey

@@ -23,8 +23,8 @@ type records struct {
 	tally  Tally
 	off    bool // the remaining rows are not compared
 
-	// sent is a filter of the records of which a row was written. A later row of such a record must be written too, even if it
-	// equals what the shard had when it was asked: the earlier row may still be on its way. A false hit costs one needless row.
+	// sent is a Bloom filter of the records written so far. A later row for such a record must be written even if it equals the stored
+	// state, because the earlier row may still be in flight. A false positive costs one redundant write.
 	sent []uint64
 	// created has, in a dry run, the rows that would create their record. Only the first of each record does.
 	created *spill
@@ -145,7 +145,7 @@ func (r *records) count(part change.Part, effects []match.Effect, plan *write.Ma
 	return needed, nil
 }
 
-// recordOf returns a hash of what names the record of a row.
+// recordOf returns the hash of a row's primary key.
 func recordOf(part change.Part, row int) uint64 {
 	if objects, ok := part.(*change.Objects); ok {
 		return xxh3.HashSeed(objects.Objects.At(row), xxh3.Hash(objects.Contact(row)))
@@ -158,6 +158,7 @@ func (r *records) finish(ctx context.Context) (Tally, error) {
 	if r.created == nil || r.off {
 		return r.tally, nil
 	}
+	// A dry run writes nothing, so every row of a missing record was counted as new. Only the first would create it.
 	err := eachGroup(ctx, r.created, r.memory, func(rows []entry) error {
 		later := int64(len(rows) - 1)
 		r.tally.New -= later

@@ -11,7 +11,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// rejectedRows tells whether an event that a replacement would remove may be that of a row which did not fit.
+// rejectedRows tracks whether an event that a range replacement would remove may belong to a rejected row.
 type rejectedRows struct {
 	count      int64
 	unreadable int64           // they may stand for any event

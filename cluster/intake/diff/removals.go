@@ -10,7 +10,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// fewEvents is how many may well have been cancelled, wherever they lie.
+// fewEvents is the number of missing events that cancellations can plausibly explain.
 const fewEvents = 5
 
 // spareLooseStart keeps the events between the start of the range and the first row, as far as two clocks and zones can disagree. The

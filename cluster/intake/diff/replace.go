@@ -12,11 +12,11 @@ import (
 	"github.com/musterdb/muster/storage/change"
 )
 
-// A range of time is replaced by its difference from the file, not by deleting it and loading it anew. Events that are equal are
-// never gone, so readers and live segments see only what really changes, and a kill leaves no hole.
+// A time range is replaced by applying its difference from the file, rather than by deleting and reloading it. Unchanged events
+// never disappear, so readers and live segments see only real changes, and a crash leaves no gap.
 
-// listing is the stored events of the statement's source in a range that is replaced. They meet the counterparts of the rows in the
-// claims of a pass. A listed event that no row claims is one that the file lacks.
+// listing holds the stored events in the scope and range being replaced. It is anti-joined with a pass's claims: an unclaimed
+// event is one that the file lacks.
 type listing struct {
 	listed         held // as changes that would remove them
 	listedVerdicts verdictTable
@@ -26,7 +26,7 @@ type listing struct {
 // claimKey is the same for the events of a contact that cannot be told apart.
 func claimKey(ms int64, contentHash uint64) uint64 { return contentHash + uint64(ms) }
 
-// claim keeps a stored event from being removed with those that the file lacks.
+// claim marks a stored event as matched, so that the range replacement does not remove it as missing.
 func (p *pass) claim(event *entry) error {
 	if !p.Options.replaceRange.Has(event.time) {
 		return nil
@@ -55,6 +55,7 @@ func (p *pass) pairRange(ctx context.Context) (err error) {
 	}
 	return eachGroup(ctx, p.claims, p.memory, func(group []entry) error {
 		listed, claims := splitGroup(group)
+		// The events of a group are indistinguishable, so only the number of claims matters.
 		for i, event := range listed {
 			if i < len(claims) {
 				p.listedVerdicts.set(event.place, alreadyIn)
@@ -109,8 +110,8 @@ func replacement(block *change.Track, victims []entry) []change.Part {
 	return []change.Part{removal, change.Pick(block, rows)}
 }
 
-// writeRemovals hands out the removal of the listed events that the file lacks. It comes last, so that a load which is cut off
-// has lost nothing.
+// writeRemovals emits deletions for the listed events that the file lacks. It runs last, so that an interrupted load loses
+// nothing.
 func (e *events) writeRemovals(ctx context.Context, write Write) error {
 	for block := range e.listed.blocks {
 		rows := e.listedVerdicts.rowsWith(block, unpaired)

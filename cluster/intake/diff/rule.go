@@ -15,7 +15,7 @@ type rule struct {
 	row, stored precision
 }
 
-// values says what a rule asks of them.
+// values is how closely a rule requires values to match.
 type values int
 
 const (
@@ -24,7 +24,7 @@ const (
 	anyValues
 )
 
-// precision takes times down to a multiple of unit, after lead is added: 0 cuts, and half a unit rounds. Both are in ms.
+// precision truncates a time to a multiple of unit after adding lead, both in ms. A lead of half a unit rounds instead.
 type precision struct{ unit, lead int64 }
 
 func (p precision) of(ms int64) int64 { return (ms + p.lead) / p.unit * p.unit }
@@ -34,7 +34,8 @@ const second = 1000
 var (
 	exact   = precision{unit: 1}
 	anyTime = precision{unit: math.MaxInt64}
-	// A spreadsheet cuts or rounds times, and half a second either way. Its file may come before the original or after it.
+	// A spreadsheet may truncate or round times, and round half a second either way. Its file may be loaded before or after the
+	// original.
 	cuts      = []precision{{second, 0}, {match.Minute, 0}}
 	roundings = []precision{{second, second / 2}, {second, second/2 - 1}, {match.Minute, match.Minute / 2}}
 )
@@ -66,8 +67,8 @@ func (r rule) flags() entryFlags {
 	return eventRounded
 }
 
-// apply calls pair with the counterparts by a rule, and returns the entries that are left. Of several rows that could have the
-// same counterpart the most similar gets it, and of those the first in the file. whole is as in a pass, and may be nil.
+// apply is a one-to-one sort-merge join under the rule. It calls pair for each match and returns the unmatched entries. If rows
+// compete for an event, the most similar wins, and then the first in the file. whole is pass.whole, and may be nil.
 func (r rule) apply(rows, stored []entry, whole verdictTable, pair func(r rule, row, event *entry) error) (rowsLeft, storedLeft []entry, err error) {
 	if len(rows) == 0 || len(stored) == 0 {
 		return rows, stored, nil
@@ -95,6 +96,7 @@ func (r rule) apply(rows, stored []entry, whole verdictTable, pair func(r rule, 
 		return cmp.Or(compare(&a, r.stored, &b, r.stored), cmp.Compare(a.flags&unlabelled, b.flags&unlabelled))
 	})
 
+	// Compacting in place is safe because the outputs never overtake the inputs.
 	rowsLeft, storedLeft = rows[:0], stored[:0]
 	for len(rows) > 0 && len(stored) > 0 {
 		switch order := compare(&rows[0], r.row, &stored[0], r.stored); {

@@ -65,15 +65,15 @@ func (e *events) scopeWithout(dropped match.ColumnSet) (rest scope) {
 	return rest
 }
 
-// constants computes the expressions of a statement that read no file.
+// constants evaluates the expressions of a statement that read no column.
 type constants struct {
 	sch  *schema.Schema
 	with bind.Options
 	zone *calendar.Zone // of texts that are times
 }
 
-// value computes an expression as a value of a name's type. If that cannot hold it, as before the load has created or widened the
-// name, the value keeps its own type.
+// value evaluates x as a value of the field's type. If x cannot be assigned to that type, for example before the load creates or
+// widens the field, it keeps its own.
 func (c constants) value(x ast.Expr, name string, typ schema.Type) (schema.Value, error) {
 	binder, err := bind.OverColumns(nil, c.sch, c.with)
 	if err != nil {
@@ -147,7 +147,7 @@ type origin int
 const (
 	fromFile     origin = iota
 	fromConstant        // such as campaign = 'one'; events with another value are other events
-	fromLoad            // now(), today() or row_number(), which tell of the load and not of the event
+	fromLoad            // now(), today() or row_number(), which describe the load rather than the event
 )
 
 func originOf(stmt *ast.CopyFrom, name string) origin {

@@ -9,8 +9,8 @@ import (
 	"github.com/musterdb/muster/storage/change"
 )
 
-// A file that is read in another time zone than before, or that has days in the place of times, pairs with nothing. So some rows
-// without an equal event are sought by their values alone.
+// A file that is read in a different time zone, or has dates instead of times, produces no pairs. To detect this, a sample of
+// unpaired rows is looked up by value alone.
 
 const (
 	probeRows = 256
@@ -25,7 +25,7 @@ type shift int64
 
 const lostPrecision shift = 1
 
-// checkShiftedTimes ends in a doubt, or leaves a note, if many rows equal stored events but for their times.
+// checkShiftedTimes reports an ambiguity, or adds a note, if many rows equal stored events except for their times.
 func (j *judgement) checkShiftedTimes(ctx context.Context) error {
 	unexplained := j.nearExtent - j.sameValues()
 	// A later part would find the rows of the earlier ones.
@@ -59,7 +59,7 @@ func (j *judgement) checkShiftedTimes(ctx context.Context) error {
 	return &doubt{finding: finding, example: shifted.first, shifted: true}
 }
 
-// probe returns a question about rows that are spread over the unexplained ones, and their places and times.
+// probe samples the unpaired rows evenly. It returns a request for them, and their positions and times.
 func (j *judgement) probe(unexplained int64) (q *Question, probes []entry, _ error) {
 	reach := j.stored.Widened(probeReach)
 	var blocks []int

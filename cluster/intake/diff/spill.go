@@ -12,8 +12,7 @@ import (
 // spoolMemory is how many bytes a spool keeps in memory. Only a larger one needs a temporary folder.
 const spoolMemory = 4 << 20
 
-// spool is bytes that are appended and read back. Those beyond spoolMemory lie in a file without a name, of which nothing is left
-// however the program ends.
+// spool is an append-only byte store. It overflows from memory to an unlinked file, which not even a crash leaves behind.
 type spool struct {
 	memory []byte
 	file   *os.File
@@ -74,9 +73,9 @@ func noRoom(cause error) error {
 		WithHint("name a folder that has room for them in TMPDIR, and run the statement again")
 }
 
-// entry is a row of the file, or a stored event, on its way to be paired.
+// entry is a join tuple: a row of the file or a stored event.
 type entry struct {
-	// Only entries with the same contact and the same at are paired.
+	// contact and at are the join key.
 	contact uint64 // a hash of its id
 	at      uint64 // the event's id or key, or its minute
 
@@ -84,7 +83,7 @@ type entry struct {
 	class     uint64          // see match.Candidates
 	place     place           // of a row among the held ones
 	differing match.ColumnSet // from the most similar event
-	// answer is the number of the answer that the entry came from. Each that has a row of a group has all its stored events.
+	// answer numbers the answer that produced the entry. An answer with any row of a group has all the group's stored events.
 	answer   uint32
 	column   uint16 // the first that differs
 	distance uint8
@@ -119,7 +118,7 @@ const (
 	rowByID               // a row with an id or a key, whether or not that is stored
 )
 
-// place is the number of a held block in its upper half, and that of a row in the block in its lower half.
+// rowPosition packs a held block's number into the upper 32 bits and a row index into the lower.
 type place uint64
 
 func placeOf(block, row int) place { return place(block)<<32 | place(row) }
@@ -166,7 +165,7 @@ func (e *entry) read(b *[entrySize]byte) {
 // spillMemory is how many bytes of entries a spill buffers before it moves them to its spool.
 const spillMemory = 4 << 20
 
-// spill sorts entries into numbered partitions, of which one at a time is read back.
+// spill distributes entries over partitions, which are read back one at a time.
 type spill struct {
 	spool      spool
 	partitions []partition
@@ -193,12 +192,12 @@ func (s *spill) add(number int, e *entry) error {
 	return s.flush()
 }
 
-// addByKey adds an entry to the partition of all that it may be paired with.
+// addByKey adds an entry to the partition for its join key.
 func (s *spill) addByKey(e *entry) error {
 	return s.add(int((e.hash()>>32)*uint64(len(s.partitions))>>32), e)
 }
 
-// hash is of what entries must share to be paired.
+// hash hashes the join key.
 func (e *entry) hash() uint64 { return (e.contact ^ e.at*0x9E3779B97F4A7C15) * 0xD6E8FEB86659FD93 }
 
 // flush moves all buffers to the spool, in one write.

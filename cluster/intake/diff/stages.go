@@ -9,7 +9,8 @@ import (
 	"github.com/musterdb/muster/storage/change"
 )
 
-// Stages is the way of a mapped batch to its write. Files, queries, uploads, dry runs, requests and PostgreSQL's COPY all take it.
+// Stages is the pipeline between mapping a batch and writing it. Files, queries, uploads, dry runs, requests and PostgreSQL's COPY
+// all use it.
 //
 // The order matters. Old ids come first, so that the later stages see the contact that gets the row. Suppressed rows leave before the
 // comparison, which would count them as new.
@@ -20,7 +21,7 @@ type Stages struct {
 	Comparison *Load // may be nil
 }
 
-// Staged is what the stages have made of a batch.
+// Staged is the pipeline's output for one batch.
 type Staged struct {
 	Resolved ingest.Result // the batch after the first stage
 	Write    change.Part   // the rows that are to be written now; may be nil
@@ -29,7 +30,7 @@ type Staged struct {
 	Held       int64 // rows that wait for Load.Finish
 }
 
-// Run moves the rows of erased and suppressed contacts to the rejected ones of mapped.
+// Run passes a batch through the stages. Rows of erased and suppressed contacts move to mapped.Rejected.
 func (s Stages) Run(ctx context.Context, batch *tabular.Batch, mapped *ingest.Result, plan *write.MappingPlan) (out Staged, err error) {
 	_, err = s.OldIDs.Follow(ctx, batch, mapped)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 // Tally is what a comparison has found.
 type Tally struct {
 	protocol.Compared
-	// Counted says that the numbers are worth telling. They are not after a first load, whose rows are all new.
+	// Counted says that the counts are worth reporting. It is false after a first load, whose rows are all new.
 	Counted bool
 	// Rows is the value of that option under which an undeclared load has the same outcome; empty if there is none.
 	Rows string
@@ -23,7 +23,7 @@ type Tally struct {
 
 func (t *Tally) note(text string) { t.notes = append(t.notes, text) }
 
-// Dropped moves rows from the new ones to those that repeat an id, because the shards have dropped them.
+// Dropped reclassifies new rows that the shards dropped as duplicate ids.
 func (t *Tally) Dropped(rows uint64) {
 	t.New -= int64(rows)
 	t.RepeatedIDs += int64(rows)
@@ -50,7 +50,7 @@ func (t *Tally) Summary() string {
 		say(false, t.Removed, "stored event removed", "stored events removed")
 		return strings.Join(parts, ", ")
 	}
-	// After a real load the shards tell whom it has created or passed over. They know also of rows that were under way.
+	// In a real load the shards report created and skipped records, because only they account for rows in flight.
 	overwrites := t.Updated+t.Unchanged > 0
 	say(t.dryRun, t.ofDryRun(t.New), "new", "new")
 	say(overwrites, t.Updated, "updated", "updated")

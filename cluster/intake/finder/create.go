@@ -32,11 +32,13 @@ func IsAddress(text string) bool {
 	return len(digits) >= minDigits && strings.Trim(digits, digits[:1]) != ""
 }
 
-// idAttempts is how many contacts can have been made of one address, each after the one before has changed it.
+// idAttempts bounds the ids derived from one address. A further id is needed whenever the previous id's contact has changed its
+// address.
 const idAttempts = 8
 
-// NewIDs returns the id for a new contact of each folded address, unless all that it could have are taken. An id is derived from its
-// address, so writers who bring one address at the same moment, or again, make one contact. It is a hash, because ids are never masked.
+// NewIDs returns a new contact id for each folded address, omitting addresses whose candidate ids are all taken. Ids are
+// deterministic, so concurrent or repeated writers create only one contact per address. They are hashes because ids are never
+// masked.
 func NewIDs(ctx context.Context, n *node.Node, sch *schema.Schema, attr schema.AttrID, addresses []string) (map[string]string, error) {
 	const idBytes = 12
 	free := make(map[string]string, len(addresses))
@@ -98,6 +100,7 @@ func Claim(ctx context.Context, n *node.Node, sch *schema.Schema, attr schema.At
 	if err != nil {
 		return err
 	}
+	// This is a compare-and-swap, because another writer may have renewed the claim meanwhile.
 	renewed, err := registry.Update(ctx, lapsed, func(i int, stored identity.Entry) identity.Entry {
 		if stored.Owner == "" || stored.Owner == owners[i] {
 			stored.Owner = wished[i]
@@ -120,7 +123,7 @@ func NeedsClaims(n *node.Node, sch *schema.Schema) bool {
 	return creates && n.NeedVersion(catalog.VersionOfIdentity) == nil
 }
 
-// nameNewContacts gives the rows whose address nobody has the ids of new contacts.
+// nameNewContacts assigns new contact ids to the rows with unknown addresses.
 func (f *Finder) nameNewContacts(ctx context.Context, s *search, found []ingest.Match) error {
 	if s.attr.Type.Kind != schema.KindText {
 		return nil

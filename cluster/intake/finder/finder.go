@@ -1,7 +1,18 @@
-// Package finder owns how rows name contacts by an attribute instead of an id: which values are equal, how the contacts of
-// many rows are found without reading the base for each block, and what a load must remember of it to go on after a cut.
+// Package finder looks up contacts by an attribute instead of by id.
 //
-// It writes no rows of the base, and does not know who asks: every plan that it runs passes the Permit of its caller.
+// # Steps
+//
+//  1. Values are normalised with [Folded].
+//  2. A small request queries the shards. A large one builds an in-memory index of the attribute once, if it fits (index.go).
+//  3. On request, unknown addresses get ids for new contacts (create.go).
+//  4. For a load, the catalog saves the result before the block is sent (load.go).
+//
+// # Invariants
+//
+//   - A value that several contacts share resolves to none of them.
+//   - A resent block resolves to the same contacts as before, except for those that no longer exist.
+//
+// The package writes no rows of the base and knows nothing of roles: every plan must pass the caller's Permit.
 package finder
 
 import (
@@ -29,7 +40,7 @@ import (
 
 const blanks = " \t\r\n\u00a0\u200b\ufeff"
 
-// Folded is a value as it is compared: without the blanks round it, and an e-mail address in small letters.
+// Folded normalises a value for comparison. It trims blanks, and converts an e-mail address to lower case.
 func Folded(text string) string {
 	text = strings.Trim(text, blanks)
 	if strings.Contains(text, "@") {
@@ -38,7 +49,7 @@ func Folded(text string) string {
 	return text
 }
 
-// Keys calls f with each folded value by which a contact is found that has v: a SET has several.
+// Keys calls f with each folded lookup key of v. A SET has one per element.
 func Keys(v schema.Value, f func(key string)) {
 	switch v.Kind {
 	case schema.KindInt:
@@ -52,7 +63,7 @@ func Keys(v schema.Value, f func(key string)) {
 	}
 }
 
-// Permit refuses a plan that the caller may not run, and writes the caller's limits into one that it may.
+// Permit authorises a plan and applies the caller's limits to it.
 type Permit func(*plan.Query, *schema.Schema) error
 
 // Question asks for the contacts of a block of rows.
@@ -62,9 +73,9 @@ type Question struct {
 	Values []string // of each row; an empty one names nobody
 	More   bool     // further blocks are likely to follow
 	Permit Permit
-	// Kept has the shards keep an index of a TEXT attribute, for a caller that asks by it all the time.
+	// Kept makes the shards maintain an index on a TEXT attribute, for callers that use it frequently.
 	Kept bool
-	// Creates has an address that nobody has answered with the id for a new contact.
+	// Creates assigns a new contact id to each unknown address.
 	Creates bool
 	// DryRun says that no contact will be created, so no address is claimed.
 	DryRun bool
@@ -73,11 +84,11 @@ type Question struct {
 // Finder finds the contacts of the blocks of one file or request. It is used by one goroutine at a time.
 type Finder struct {
 	node     *node.Node
-	index    *index // of all contacts, as they were when it was made; nil without
-	tooLarge bool   // there was no room for one
+	index    *index // a snapshot of all contacts; may be nil
+	tooLarge bool   // the index did not fit in memory
 }
 
-// New returns a finder, which Close must end.
+// New returns a finder. The caller must close it.
 func New(n *node.Node) *Finder { return &Finder{node: n} }
 
 // Close gives back the finder's memory.
@@ -119,8 +130,8 @@ func (f *Finder) Check(q Question) error {
 	return err
 }
 
-// Find returns whom each value names. A few rows are asked of the shards. For many it reads the attribute of all contacts
-// once, and finds them as they were then; only if the node has no room for that are the shards asked for each block.
+// Find returns the match for each value. A small request queries the shards. For a large one, Find indexes the attribute of all
+// contacts once and probes that snapshot. If the index does not fit in memory, it queries the shards for each block.
 func (f *Finder) Find(ctx context.Context, q Question) ([]ingest.Match, error) {
 	s, err := f.bind(q)
 	if err != nil {
@@ -169,7 +180,8 @@ func (f *Finder) byID(ctx context.Context, s *search) ([]ingest.Match, error) {
 	return found, err
 }
 
-// renew asks again for the rows whose contact was deleted or merged since the index was made: an event would bring it back.
+// renew repeats the lookup for contacts that were deleted or merged since the index was built. Writing an event would resurrect
+// them.
 func (f *Finder) renew(ctx context.Context, s *search, found []ingest.Match) error {
 	var rows []int
 	var ids []string
@@ -196,7 +208,7 @@ func (f *Finder) renew(ctx context.Context, s *search, found []ingest.Match) err
 	return err
 }
 
-// ask has the shards look for values.
+// ask looks up values on the shards.
 func (f *Finder) ask(ctx context.Context, s *search, values []string) ([]ingest.Match, error) {
 	byKey := make(map[string]*ingest.Match, len(values))
 	for _, value := range values {
@@ -233,6 +245,7 @@ func (f *Finder) eachHolder(ctx context.Context, s *search, keys []string, visit
 	for _, key := range keys {
 		sought[key] = true
 	}
+	// The shards may return a superset, so each candidate is rechecked.
 	candidate := func(id string, v schema.Value) error {
 		Keys(v, func(key string) {
 			if sought[key] {
@@ -271,8 +284,8 @@ func add(m *ingest.Match, id string) {
 	}
 }
 
-// mayHave returns a condition that holds for all contacts with one of the keys and for few others; nil of a SET, whose values
-// no function folds.
+// mayHave returns a lossy pushdown predicate that holds for every contact with one of keys. It returns nil for a SET, because no
+// SQL function folds its elements.
 func mayHave(attr schema.Attribute, keys []string) plan.Expr {
 	in := &plan.In{X: names.Attr(attr)}
 	switch text := plan.Of(schema.KindText); attr.Type.Kind {
@@ -284,7 +297,7 @@ func mayHave(attr schema.Attribute, keys []string) plan.Expr {
 		}
 	case schema.KindInt:
 		for _, key := range keys {
-			n, _ := strconv.ParseInt(key, 10, 64) // what is no number asks for 0, and finds nobody by its key
+			n, _ := strconv.ParseInt(key, 10, 64) // a non-number probes for 0, and the recheck discards the hits
 			in.Values = append(in.Values, schema.Value{Kind: schema.KindInt, I: n})
 		}
 	default:

@@ -24,18 +24,18 @@ const (
 
 var errNoRoom = errors.New("no room for an index")
 
-// index has the ids of all contacts by a hash of their values. It keeps no values: with 64 bits and a seed of its own, a
-// million rows among 50 million contacts meet a wrong one in 3 loads of a million.
+// index maps value hashes to contact ids, without storing the values. With a randomly seeded 64-bit hash, a load of a million rows
+// against 50 million contacts has a false match with probability 3 in a million.
 type index struct {
 	base    schema.BaseID
 	attr    schema.AttrID
 	seed    maphash.Seed
-	entries []entry // by hash
+	entries []entry // sorted by hash
 	ids     change.Strings
 	release func()
 }
 
-// entry has its hash in halves, so that it takes entryBytes.
+// entry splits its hash in two to avoid alignment padding.
 type entry struct{ high, low, id uint32 }
 
 func (e entry) hash() uint64 { return uint64(e.high)<<32 | uint64(e.low) }
@@ -74,7 +74,7 @@ func (x *index) add(id string, v schema.Value) {
 	x.ids.AppendString(id)
 }
 
-// find returns who has a folded value.
+// find looks up a folded value.
 func (x *index) find(key string) ingest.Match {
 	h := maphash.String(x.seed, key)
 	first, ok := slices.BinarySearchFunc(x.entries, h, func(e entry, h uint64) int { return cmp.Compare(e.hash(), h) })

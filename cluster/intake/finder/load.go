@@ -14,14 +14,14 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A block takes effect once because each group drops what it has had of it. That holds only if the block is the same when it
-// is sent again, and by then a value may name another contact, in another group: the block itself may have changed it. So the
-// catalog notes whom the rows of a block named before the block is sent, and a block that comes again gets the same answer.
+// Each Raft group deduplicates its part of a block. That works only if a resent block is routed alike, but by then a value may
+// belong to another contact in another group: the block itself may have changed it. So the catalog saves a block's matches before
+// it is sent, and a resent block gets the same ones.
 //
-// A load has one such note. Its client asks for a block only when those before it are recorded as in. The note has hashes of
-// ids, which an erasure need not look for.
+// A load has one such note, so its client must checkpoint all earlier blocks before it looks up the next. The note holds only
+// hashes of ids, so erasure can ignore it.
 
-// Block is the place of a question in a load.
+// Block identifies the block of a load that a question is about.
 type Block struct {
 	Load   uint64 `json:"load,omitempty"` // its producer
 	Number uint64 `json:"block,omitempty"`
@@ -42,13 +42,13 @@ type waiting struct {
 	expiry *time.Timer
 }
 
-// keptFor is how long a finder waits for the next block of a load whose client may be gone.
+// keptFor is the idle timeout of a load's finder, in case its client has gone.
 const keptFor = time.Minute
 
-// NewLoads returns the keeper of a node.
+// NewLoads returns an empty Loads for a node.
 func NewLoads(n *node.Node) *Loads { return &Loads{node: n, idle: map[uint64]*waiting{}} }
 
-// take returns the load's finder, which nobody else has until it is put back.
+// take checks out the load's finder for exclusive use until put.
 func (l *Loads) take(load uint64) *Finder {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -97,7 +97,7 @@ func (l *Loads) Find(ctx context.Context, base schema.BaseID, b Block, q Questio
 	return found, l.note(ctx, base, b, found)
 }
 
-// End forgets what was kept for a load that is done. A note that cannot be emptied does no harm, and goes as old loads do.
+// End releases a finished load's state. Failing to clear its note is harmless, because notes expire like old loads.
 func (l *Loads) End(ctx context.Context, load uint64) {
 	l.take(load).Close()
 	if note, ok := l.node.Catalog().Load(l.node.Catalog().NoteKey(load)); ok && !note.Done {
@@ -105,7 +105,7 @@ func (l *Loads) End(ctx context.Context, load uint64) {
 	}
 }
 
-// The words of rows without a contact.
+// The reserved fingerprints of rows without a unique match.
 const (
 	nobody = iota
 	several
@@ -121,7 +121,7 @@ func wordOf(load uint64, m ingest.Match) uint64 {
 	return xxh3.HashStringSeed(m.ID, load) | 2
 }
 
-// note stores the number of the block, and a word for each row, as the hashes of a load of its own.
+// note saves the block number and one fingerprint per row, as the hashes of an auxiliary load record.
 func (l *Loads) note(ctx context.Context, base schema.BaseID, b Block, found []ingest.Match) error {
 	words := append(make([]uint64, 0, 1+len(found)), b.Number)
 	seed := l.node.Catalog().FirstProducer(b.Load)
@@ -135,7 +135,7 @@ func (l *Loads) note(ctx context.Context, base schema.BaseID, b Block, found []i
 	return err
 }
 
-// restore puts those whom the rows named by a note in the place of those whom they name now. A contact that is gone is nobody.
+// restore replaces the current matches with the saved ones. A contact that no longer exists becomes no match.
 func (f *Finder) restore(ctx context.Context, q Question, load uint64, words []uint64, found []ingest.Match) error {
 	moved := map[uint64][]int{} // rows by their word
 	for i, word := range words {
@@ -153,6 +153,7 @@ func (f *Finder) restore(ctx context.Context, q Question, load uint64, words []u
 	if err != nil {
 		return err
 	}
+	// The note has only hashes, and the contact's attribute may be null by now, so all ids must be scanned.
 	s.all.Where = nil
 	return f.each(ctx, &s, s.all, func(id string, _ schema.Value) error {
 		for _, i := range moved[wordOf(load, ingest.Match{ID: id})] {

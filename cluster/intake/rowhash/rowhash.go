@@ -1,6 +1,6 @@
-// Package rowhash owns how a row is known again: by a hash of its cells and of the names of their columns. The hash does not
-// depend on the order of the columns, on columns in which the row has no value, or on the rows beside it. The catalog and logs keep
-// such hashes, so they never change from release to release. It does not decide what happens to a row that is known.
+// Package rowhash fingerprints rows by their cells and column names. The hash is independent of column order, null columns and
+// other rows. The catalog and logs persist these hashes, so they must never change between releases. What happens to a duplicate
+// is up to the caller.
 package rowhash
 
 import (
@@ -21,6 +21,7 @@ func Rows(dst []uint64, b *tabular.Batch) []uint64 {
 	for c := range b.Columns {
 		addColumn(dst[:b.Rows], &b.Columns[c])
 	}
+	// Unreadable rows leave gaps. Moving the hashes from the back avoids overwriting one that has not moved yet.
 	for i := b.Rows - 1; i >= 0 && b.Rows < b.Source; i-- {
 		hash := dst[i]
 		dst[i] = 0
@@ -29,7 +30,7 @@ func Rows(dst []uint64, b *tabular.Batch) []uint64 {
 	return dst
 }
 
-// addColumn has loops of their own for the kinds of columns that large files consist of.
+// addColumn adds a column to the row hashes, with specialised loops for the common layouts.
 func addColumn(rows []uint64, c *tabular.Column) {
 	name := xxh3.HashString(c.Name)
 	switch {
@@ -93,8 +94,8 @@ func Cell(c *tabular.Column, i int) uint64 {
 	return hash
 }
 
-// Pair returns a hash of two numbers. The sum of Pair(number, hash) over rows stands for these rows at these places, and rows
-// can be added to it in any order.
+// Pair hashes two numbers. Summing Pair(position, hash) over rows gives a position-sensitive digest that can be accumulated in any
+// order.
 func Pair(a, b uint64) uint64 {
 	const odd, other = 0x9e3779b97f4a7c15, 0xd1b54a32d192ed03
 	hi, lo := bits.Mul64((a+1)*odd^b, other)

@@ -1,5 +1,5 @@
-// Package valuelist owns what is suspect in the ids of a static segment or the values of a list: what a download that failed has
-// left in their place, and a first value that was taken for a name. It reads no rows itself.
+// Package valuelist detects suspect input for a static segment or a list: an error page left by a failed download, or a first
+// value mistaken for a header. It reads no rows itself.
 package valuelist
 
 import (
@@ -18,15 +18,15 @@ import (
 )
 
 const (
-	headBytes     = 4096      // of blanks, at most, before what is looked at
-	telling       = 16        // bytes behind them that tell a page
+	headBytes     = 4096      // how far to search for the first non-blank byte
+	telling       = 16        // enough bytes to recognise a web page
 	packedBytes   = 192 << 10 // hold the first block of zstd
 	maxZstdWindow = 8 << 20   // no page needs more
 )
 
 var page = regexp.MustCompile(`(?i)^<(!doctype|!--|\?xml|(html|head|body|title|meta|link|script|style|div|span|center|pre|h[1-6]|p|a|b|br|table|error)[\s>/])`)
 
-// failedDownload is the error of something that is not what was to be fetched.
+// failedDownload returns the error for content that looks like a failed download.
 func failedDownload(what string) error {
 	return &tabular.Problem{Says: "it is " + what + ", as a download that failed leaves it; nothing was made or replaced", Do: "fetch the rows once more, and see that the login holds"}
 }
@@ -47,7 +47,7 @@ func CheckStart(in io.Reader) (io.Reader, error) {
 
 const magicGzip, magicZstd = "\x1f\x8b", "\x28\xb5"
 
-// plainHead returns the first bytes that are no blanks, unpacked. It leaves raw as it is.
+// plainHead peeks at the first non-blank bytes, decompressing if necessary. It consumes nothing from raw.
 func plainHead(raw *bufio.Reader, magic string) ([]byte, error) {
 	if magic != magicGzip && magic != magicZstd {
 		return firstText(raw)
@@ -63,7 +63,7 @@ func plainHead(raw *bufio.Reader, magic string) ([]byte, error) {
 	return head, nil
 }
 
-// firstText waits for no more bytes than tell what they are.
+// firstText peeks past leading blanks, blocking for no more input than it needs to classify the content.
 func firstText(r *bufio.Reader) ([]byte, error) {
 	for n := 4; ; n += telling {
 		head, err := r.Peek(min(n, headBytes))
