@@ -55,8 +55,8 @@ func (in *upload) enqueue(ctx context.Context, part change.Part) error {
 	return nil
 }
 
-// settle waits for all queued writes and adds their results to in.total.
-func (in *upload) settle() error {
+// drain waits for all queued writes and adds their results to in.total.
+func (in *upload) drain() error {
 	b := in.backlog
 	if b == nil {
 		return nil
@@ -73,7 +73,7 @@ func (in *upload) settle() error {
 func (in *upload) collect() error {
 	b := in.backlog
 	for _, done := range b.written {
-		in.stored(done)
+		in.countWritten(done)
 	}
 	if b.written = nil; b.err != nil {
 		in.total.Rows, in.total.Rejected, in.torn = b.failed.rowsBefore, b.failed.rejectedBefore, true

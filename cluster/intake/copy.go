@@ -72,7 +72,7 @@ func (in *upload) finishCopy(ctx context.Context) error {
 	in.sch = sch
 	tally, err := in.compared.Finish(ctx, func(ch *change.Change, _ int) error {
 		in.step.Hold(sch)
-		return in.change(ctx, ch, node.Batch{})
+		return in.writeChange(ctx, ch, node.Batch{})
 	}, nil)
 	if err != nil {
 		return err

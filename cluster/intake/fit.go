@@ -46,7 +46,7 @@ func (w *Writer) Fit(ctx context.Context, base, target string, fields []write.Fi
 			return sch, err
 		}
 		for _, m := range misfit.Misfits {
-			wanted = further(wanted, misfit.Schema, m)
+			wanted = fallBackToText(wanted, misfit.Schema, m)
 		}
 	}
 }
@@ -65,9 +65,9 @@ func withoutForms(sch *schema.Schema) *schema.Schema {
 	return sch
 }
 
-// further retargets a failed conversion to TEXT, which holds every value. If the conversion was to TEXT or SET, the field keeps
+// fallBackToText retargets a failed conversion to TEXT, which holds every value. If the conversion was to TEXT or SET, the field keeps
 // its type.
-func further(wanted []write.Field, sch *schema.Schema, m change.Misfits) []write.Field {
+func fallBackToText(wanted []write.Field, sch *schema.Schema, m change.Misfits) []write.Field {
 	for _, c := range sch.Conversions {
 		if c.Event != m.Event || c.To != m.To {
 			continue

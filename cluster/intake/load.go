@@ -176,7 +176,7 @@ func (w *Writer) LoadBlocks(ctx context.Context, base string, blocks []Block) ([
 			Skipped: res.Skipped, Removed: res.Removed, Erased: int64(res.Erased),
 			Table: tableOf(sch, all[i].Change),
 		}}
-		in.refused(res.Rejected)
+		in.countRefused(res.Rejected)
 		out[i] = in.total
 	}
 	return out, err
@@ -235,7 +235,7 @@ func (w *Writer) decodeBlock(sch *schema.Schema, b Block, to *node.Block, allow 
 	if err != nil {
 		return diag.New(diag.Invalid, diag.Span{}, "block %d cannot be taken: %v", b.Number, err)
 	}
-	if name, ok := missing(sch, ch); !ok {
+	if name, ok := checkFieldsExist(sch, ch); !ok {
 		return diag.New(diag.Conflict, diag.Span{}, "%s that the file is loaded into was dropped while the load ran", name).
 			WithHint("make it again, or leave it out of the mapping, and run the COPY again")
 	}
@@ -259,8 +259,8 @@ func (w *Writer) checkLoad(sch *schema.Schema, producer uint64) error {
 	return nil
 }
 
-// missing checks that the schema still has everything that ch writes to. If not, it describes what was dropped.
-func missing(sch *schema.Schema, ch *change.Change) (what string, ok bool) {
+// checkFieldsExist checks that the schema still has everything that ch writes to. If not, it describes what was dropped.
+func checkFieldsExist(sch *schema.Schema, ch *change.Change) (what string, ok bool) {
 	for _, p := range ch.Parts {
 		switch p := p.(type) {
 		case *change.Upsert:

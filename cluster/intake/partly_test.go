@@ -19,7 +19,7 @@ func TestOnlyAnUploadThatCannotCountTwiceSaysTryAgain(t *testing.T) {
 		"a batch is in":      {&upload{total: &Result{Rows: 5}}, false},
 		"some groups stored": {&upload{total: &Result{}, begun: true, torn: true}, false},
 	} {
-		if got, _ := errors.AsType[*diag.Error](c.in.partly(busy)); got.SaysTryAgain() != c.says {
+		if got, _ := errors.AsType[*diag.Error](c.in.partialWriteError(busy)); got.SaysTryAgain() != c.says {
 			t.Errorf("%s: %s, %s", name, got.Reason, got.Render())
 		}
 	}

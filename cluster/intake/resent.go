@@ -40,7 +40,7 @@ const (
 )
 
 // roundWrite holds the rows of one round with their deduplication id.
-type sent struct {
+type roundWrite struct {
 	part change.Part
 	as   node.Batch
 }
@@ -48,8 +48,8 @@ type sent struct {
 // KeyReused is the error reason for a batch whose key was used before with different rows.
 const KeyReused diag.Reason = "KEY_REUSED"
 
-// resent splits a batch's valid rows by round. If no row was ever rejected, all belong to the first.
-func (in *upload) resent(ctx context.Context, b *tabular.Batch, res *ingest.Result, number uint64) ([]sent, error) {
+// splitByRound splits a batch's valid rows by round. If no row was ever rejected, all belong to the first.
+func (in *upload) splitByRound(ctx context.Context, b *tabular.Batch, res *ingest.Result, number uint64) ([]roundWrite, error) {
 	first := in.producer(0)
 	key := catalog.BatchPrefix + hex.EncodeToString(first[:])
 	in.hashes = rowhash.Rows(in.hashes, b)
@@ -80,7 +80,7 @@ func (in *upload) producer(round int) command.ProducerID {
 }
 
 // claim makes sure that each round has the rows that it had before, and returns what is to be written.
-func (in *upload) claim(ctx context.Context, s *sending, res *ingest.Result, number uint64) (out []sent, err error) {
+func (in *upload) claim(ctx context.Context, s *attempt, res *ingest.Result, number uint64) (out []roundWrite, err error) {
 	for i, r := range s.rounds {
 		as := node.Batch{Producer: in.producer(i), Seq: number, Content: r.content, Purpose: command.ForKey}
 		if in.ownKey {
@@ -97,16 +97,16 @@ func (in *upload) claim(ctx context.Context, s *sending, res *ingest.Result, num
 				WithHint("give each batch a key of its own; under the same key only rejected rows may change, each in its place")
 		}
 		if len(r.fit) == res.Rows {
-			out = append(out, sent{res.Part, as})
+			out = append(out, roundWrite{res.Part, as})
 		} else if len(r.fit) > 0 {
-			out = append(out, sent{change.Pick(res.Part, r.fit), as})
+			out = append(out, roundWrite{change.Pick(res.Part, r.fit), as})
 		}
 	}
 	return out, nil
 }
 
 // attempt holds a batch's rows by round. The last round is not recorded yet.
-type sending struct {
+type attempt struct {
 	rounds      []round
 	left        rowBits // rows that no round takes
 	leftContent uint64  // their hash
@@ -119,12 +119,12 @@ type round struct {
 }
 
 // byRound assigns rows to rounds. hashes has one hash per source row, and recorded has the rows that each earlier round rejected.
-func byRound(b *tabular.Batch, hashes []uint64, rejected []tabular.RowError, recorded []rowBits) *sending {
+func byRound(b *tabular.Batch, hashes []uint64, rejected []tabular.RowError, recorded []rowBits) *attempt {
 	var bad rowBits
 	for _, r := range rejected {
 		bad.add(int(r.Row - b.First))
 	}
-	s, at := &sending{rounds: make([]round, len(recorded)+1)}, uint32(0)
+	s, at := &attempt{rounds: make([]round, len(recorded)+1)}, uint32(0)
 	for i := range b.Source {
 		n, hash := 0, rowhash.Pair(uint64(i), hashes[i])
 		for n < len(recorded) && recorded[n].has(i) {

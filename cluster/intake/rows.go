@@ -131,11 +131,11 @@ func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
 	err = in.readAll(ctx)
 	// Queued writes must finish even after a read error, so that the counts are right. A write error wins because it concerns earlier
 	// rows.
-	if err = cmp.Or(in.settle(), err); err == nil {
+	if err = cmp.Or(in.drain(), err); err == nil {
 		err = in.finishCopy(ctx)
 	}
 	if err != nil {
-		return in.total, in.partly(err)
+		return in.total, in.partialWriteError(err)
 	}
 	in.report()
 	return in.total, nil
@@ -165,7 +165,7 @@ func (in *upload) readAll(ctx context.Context) error {
 		if err != nil {
 			return Unreadable(err)
 		}
-		if err := cmp.Or(in.batch(ctx, b, number), in.hopeless()); err != nil {
+		if err := cmp.Or(in.batch(ctx, b, number), in.checkRejectionRate()); err != nil {
 			return err
 		}
 	}
@@ -175,8 +175,8 @@ func (in *upload) readAll(ctx context.Context) error {
 // storing it, and a few compressed bytes can expand to millions of rows.
 const maxRefused = 100_000
 
-// hopeless returns an error if more than maxRefused rows, and at least nine in ten, were rejected.
-func (in *upload) hopeless() error {
+// checkRejectionRate returns an error if more than maxRefused rows, and at least nine in ten, were rejected.
+func (in *upload) checkRejectionRate() error {
 	if t := in.total; t.Rejected <= maxRefused || t.Rejected < t.Rows/10*9 {
 		return nil
 	}
@@ -185,8 +185,8 @@ func (in *upload) hopeless() error {
 		WithHint("fix them and send all of them again")
 }
 
-// partly extends an error with how many rows were stored before it.
-func (in *upload) partly(err error) error {
+// partialWriteError extends an error with how many rows were stored before it.
+func (in *upload) partialWriteError(err error) error {
 	if in.total.Rows == 0 && !in.begun {
 		return err
 	}
@@ -218,14 +218,14 @@ func (in *upload) partly(err error) error {
 		}
 	}
 	if in.key == "" && (in.torn || in.total.Rejected < in.total.Rows) {
-		return errors.Join(said.AfterChanges(in.wayOn(known)), err)
+		return errors.Join(said.AfterChanges(in.retryHint(known)), err)
 	}
-	said.Hint = in.wayOn(known)
+	said.Hint = in.retryHint(known)
 	return errors.Join(&said, err)
 }
 
-// wayOn returns advice on retrying after a partial write without storing any row twice.
-func (in *upload) wayOn(cause *diag.Error) string {
+// retryHint returns advice on retrying after a partial write without storing any row twice.
+func (in *upload) retryHint(cause *diag.Error) string {
 	const withKey = "a batch that has a Muster-Batch header from the start can be sent again without counting twice"
 	behind := fmt.Sprintf("send only the rows behind the first %d", in.total.Rows)
 	hint := cause.Hint + "; "
@@ -290,7 +290,7 @@ type upload struct {
 }
 
 func (in *upload) batch(ctx context.Context, b *tabular.Batch, number uint64) error {
-	res, err := in.mapped(ctx, b)
+	res, err := in.mapBatch(ctx, b)
 	if err != nil {
 		return err
 	}
@@ -318,49 +318,49 @@ func (in *upload) write(ctx context.Context, b *tabular.Batch, res *ingest.Resul
 	in.begun = true
 	switch {
 	case res.Lookup != nil:
-		return in.lookup(in.step.Context(ctx), res.Lookup)
+		return in.writeLookup(in.step.Context(ctx), res.Lookup)
 	case res.Part == nil:
 		return nil
 	case in.key == "" && in.backlog != nil && (number > 0 || b.Source == tabular.BatchRows): // the only batch is one write, and so one step
 		return in.enqueue(in.step.Context(ctx), res.Part)
 	case in.key == "":
-		return in.part(ctx, res.Part, node.Batch{})
+		return in.writePart(ctx, res.Part, node.Batch{})
 	}
-	again, err := in.resent(ctx, b, res, number)
+	again, err := in.splitByRound(ctx, b, res, number)
 	if len(again) > 1 {
 		in.step.Hold(in.sch)
 	}
 	for _, s := range again {
 		if err == nil {
-			err = in.part(ctx, s.part, s.as)
+			err = in.writePart(ctx, s.part, s.as)
 		}
 	}
 	return err
 }
 
-// part writes rows, deduplicated by as unless that is zero.
-func (in *upload) part(ctx context.Context, part change.Part, as node.Batch) error {
-	return in.change(ctx, &change.Change{Parts: []change.Part{part}}, as)
+// writePart writes rows, deduplicated by as unless that is zero.
+func (in *upload) writePart(ctx context.Context, part change.Part, as node.Batch) error {
+	return in.writeChange(ctx, &change.Change{Parts: []change.Part{part}}, as)
 }
 
-// change is writePart for a whole change.
-func (in *upload) change(ctx context.Context, ch *change.Change, as node.Batch) error {
+// writeChange is writePart for a whole change.
+func (in *upload) writeChange(ctx context.Context, ch *change.Change, as node.Batch) error {
 	done, err := in.store.Write(in.step.Context(ctx), in.sch, ch, as)
 	if err != nil {
 		var known *diag.Error
 		unknown := !errors.As(err, &known) || known.Code == diag.Canceled || known.Reason == diag.OutcomeUnknown // the write may have committed
 		in.torn = in.torn || unknown || done.Created+done.Updated+done.Events+done.Objects+done.Removed+done.Repeated > 0
-		in.stored(node.Written{Result: change.Result{Created: done.Created, Updated: done.Updated, Events: done.Events, Objects: done.Objects}})
+		in.countWritten(node.Written{Result: change.Result{Created: done.Created, Updated: done.Updated, Events: done.Events, Objects: done.Objects}})
 		return err
 	}
-	in.stored(done)
+	in.countWritten(done)
 	return nil
 }
 
-// stored adds a write's result to the totals and metrics.
-func (in *upload) stored(done node.Written) {
+// countWritten adds a write's result to the totals and metrics.
+func (in *upload) countWritten(done node.Written) {
 	in.wrote(done.Result, len(done.Rejected))
-	in.refused(done.Rejected)
+	in.countRefused(done.Rejected)
 	in.total.Objects += done.Objects
 	in.total.Created += done.Created
 	in.total.Updated += done.Updated
@@ -394,8 +394,8 @@ func producerOf(kind string, sch *schema.Schema, key string) command.ProducerID 
 	return sch.Scoped(id)
 }
 
-// refused counts rows that a shard rejected.
-func (in *upload) refused(rows []change.Rejection) {
+// countRefused counts rows that a shard rejected.
+func (in *upload) countRefused(rows []change.Rejection) {
 	in.total.Rejected += int64(len(rows))
 	for _, r := range rows {
 		if len(in.total.Errors) < maxReported {
@@ -404,8 +404,8 @@ func (in *upload) refused(rows []change.Rejection) {
 	}
 }
 
-// lookup stores the rows of a look-up that a batch has.
-func (in *upload) lookup(ctx context.Context, rows *ingest.LookupRows) error {
+// writeLookup stores the rows of a look-up that a batch has.
+func (in *upload) writeLookup(ctx context.Context, rows *ingest.LookupRows) error {
 	t, ok := in.sch.Table(in.stmt.Target.Name, false)
 	if !ok {
 		return wrongTargetKind(&Request{Base: in.base, Target: in.stmt.Target.Name}, "no look-up")

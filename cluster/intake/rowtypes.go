@@ -16,9 +16,9 @@ type Typed struct {
 	Reason string `json:"reason,omitempty"` // why it has that type, where that may surprise
 }
 
-// mapped maps a batch and sets in.sch to the schema that it used. A request is read only once, so types are inferred
+// mapBatch maps a batch and sets in.sch to the schema that it used. A request is read only once, so types are inferred
 // incrementally.
-func (in *upload) mapped(ctx context.Context, b *tabular.Batch) (ingest.Result, error) {
+func (in *upload) mapBatch(ctx context.Context, b *tabular.Batch) (ingest.Result, error) {
 	now, err := in.store.Schema(in.base)
 	if err != nil {
 		return ingest.Result{}, err
@@ -33,7 +33,7 @@ func (in *upload) mapped(ctx context.Context, b *tabular.Batch) (ingest.Result, 
 		}, now)
 	} else if now.Base != in.sch.Base || now.Version > in.sch.Version {
 		// Queued batches were mapped under the old schema.
-		if err := in.settle(); err != nil {
+		if err := in.drain(); err != nil {
 			return ingest.Result{}, err
 		}
 		in.rows.Use(now)
@@ -44,7 +44,7 @@ func (in *upload) mapped(ctx context.Context, b *tabular.Batch) (ingest.Result, 
 }
 
 func (in *upload) fit(ctx context.Context, fields []write.Field) (*schema.Schema, error) {
-	if err := in.settle(); err != nil {
+	if err := in.drain(); err != nil {
 		return nil, err
 	}
 	return in.Fit(ctx, in.base, in.stmt.Target.Name, fields)

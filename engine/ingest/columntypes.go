@@ -13,7 +13,7 @@ import (
 // fields.
 func (im *Import) typeColumns(d *decision) error {
 	targets := im.allTargets(im.outline)
-	hasNewNames := d.made || len(newFields(d.plan)) > 0
+	hasNewNames := d.createsTable || len(newFields(d.plan)) > 0
 	if !hasNewNames && !im.openScales && !slices.ContainsFunc(targets, im.computesWithTexts) {
 		return nil
 	}
@@ -52,16 +52,16 @@ func (im *Import) computesWithTexts(t target) bool {
 	return isComputed(t) && slices.ContainsFunc(t.columns, func(i int) bool { return im.columns[i].Text || im.columns[i].Type.Kind == schema.KindText })
 }
 
-// sketchTyped binds an outline that needs column types, as shipped - ordered > 2d does. It infers provisional types from one
+// bindTypedOutline binds an outline that needs column types, as shipped - ordered > 2d does. It infers provisional types from one
 // batch, until the survey has seen the rest.
-func (im *Import) sketchTyped(b *tabular.Batch) error {
+func (im *Import) bindTypedOutline(b *tabular.Batch) error {
 	glance := tabular.Survey{Dialect: im.survey.Dialect, Delimiter: im.survey.Delimiter, Now: im.survey.Now}
 	glance.Add(b)
 	for i, f := range glance.Findings() {
 		im.columns[i].Infer = f.Type
 		im.columns[i].Reads = f.Type
 	}
-	return im.sketch()
+	return im.bindOutline()
 }
 
 // hasIntegerKeys says whether the keys of a look-up are read as an INT property would read them.

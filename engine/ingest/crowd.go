@@ -10,14 +10,14 @@ import (
 
 // keyOverflow finds the JSON keys that occur only in overflowing rows: those with more new keys than the table has room for.
 // Refusing these keys rejects those rows and lets the others load.
-type crowd struct {
-	usual   []bool // per column: has a value in a row that does not overflow
-	crowded []bool
-	reason  string
+type keyOverflow struct {
+	inNormalRow   []bool // per column: has a value in a row that does not overflow
+	inOverflowRow []bool
+	reason        string
 }
 
 // add inspects a batch and says whether the set of refused columns changed.
-func (c *crowd) add(b *tabular.Batch, sch *schema.Schema, target string) (changed bool) {
+func (c *keyOverflow) add(b *tabular.Batch, sch *schema.Schema, target string) (changed bool) {
 	most, have, what := schema.MaxAttributes, len(sch.Attrs), "attributes"
 	if target != bind.ContactsTable {
 		most, have, what = schema.MaxProps, 0, "properties"
@@ -25,13 +25,13 @@ func (c *crowd) add(b *tabular.Batch, sch *schema.Schema, target string) (change
 			have = len(ev.Props)
 		}
 	}
-	for len(c.usual) < len(b.Columns) {
-		c.usual, c.crowded = append(c.usual, false), append(c.crowded, false)
+	for len(c.inNormalRow) < len(b.Columns) {
+		c.inNormalRow, c.inOverflowRow = append(c.inNormalRow, false), append(c.inOverflowRow, false)
 	}
 	// No row can overflow if the table has room for every column of the batch.
 	if len(b.Columns) <= most-have {
 		for i := range b.Columns {
-			c.usual[i] = b.Columns[i].Filled
+			c.inNormalRow[i] = b.Columns[i].Filled
 		}
 		return false
 	}
@@ -41,7 +41,7 @@ func (c *crowd) add(b *tabular.Batch, sch *schema.Schema, target string) (change
 		was := c.refusal(i)
 		for row := range b.Rows {
 			if !b.Columns[i].Null(row) {
-				c.crowded[i], c.usual[i] = c.crowded[i] || brings[row] > most-have, c.usual[i] || brings[row] <= most-have
+				c.inOverflowRow[i], c.inNormalRow[i] = c.inOverflowRow[i] || brings[row] > most-have, c.inNormalRow[i] || brings[row] <= most-have
 			}
 		}
 		changed = changed || was != c.refusal(i)
@@ -68,8 +68,8 @@ func freshKeys(b *tabular.Batch, sch *schema.Schema, target string) (fresh, brin
 }
 
 // refusal returns the reason why no field may be created for a column, or "" if one may.
-func (c *crowd) refusal(column int) string {
-	if c.crowded[column] && !c.usual[column] {
+func (c *keyOverflow) refusal(column int) string {
+	if c.inOverflowRow[column] && !c.inNormalRow[column] {
 		return c.reason
 	}
 	return ""

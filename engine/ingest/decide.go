@@ -14,27 +14,27 @@ import (
 
 // decision is a compiled mapping together with the schema changes that it requires.
 type decision struct {
-	columns []bind.Column      // with their inferred types
-	draft   *schema.Schema     // the base's schema with fields applied
-	plan    *write.MappingPlan // bound against draft
-	mapper  *Mapper            // nil after mapPlain
-	fields  []write.Field      // new fields, widened types and formats to remember
-	made    bool               // the table itself is new
+	columns      []bind.Column      // with their inferred types
+	draft        *schema.Schema     // the base's schema with fields applied
+	plan         *write.MappingPlan // bound against draft
+	mapper       *Mapper            // nil after mapPlain
+	fields       []write.Field      // new fields, widened types and formats to remember
+	createsTable bool               // the table itself is new
 	// deniedTypes holds, per field, a wider type that its cells need but that it may not get.
-	stays map[string]schema.Type
+	deniedTypes map[string]schema.Type
 	// causes holds, per field, the cell that forces it to TEXT or SET.
 	causes map[string]string
 }
 
-func (d *decision) changes() bool { return d.made || len(d.fields) > 0 }
+func (d *decision) changes() bool { return d.createsTable || len(d.fields) > 0 }
 
 // decide drafts the schema that the survey's findings require, and compiles the mapping against it. It does not change the base.
 func (im *Import) decide() (*decision, error) {
-	if err := im.sketch(); err != nil {
+	if err := im.bindOutline(); err != nil {
 		return nil, err
 	}
 	im.expect()
-	d := &decision{columns: im.columns, draft: im.sch, plan: im.outline, made: im.outline.NewEvent || im.outline.NewTable, causes: map[string]string{}}
+	d := &decision{columns: im.columns, draft: im.sch, plan: im.outline, createsTable: im.outline.NewEvent || im.outline.NewTable, causes: map[string]string{}}
 	if err := im.typeColumns(d); err != nil {
 		return nil, err
 	}
@@ -46,11 +46,11 @@ func (im *Import) decide() (*decision, error) {
 		return nil, err
 	}
 	// Findings depend on the types that the columns are read as, which the draft may just have changed.
-	if len(d.fields) > 0 || len(d.stays) > 0 {
+	if len(d.fields) > 0 || len(d.deniedTypes) > 0 {
 		found = im.findings(d)
 	}
 	// This compares with the previous findings, so it must run before they are replaced.
-	if err := im.question(d, found); err != nil {
+	if err := im.checkAmbiguity(d, found); err != nil {
 		return nil, err
 	}
 	im.found = found
@@ -62,7 +62,7 @@ func (im *Import) decide() (*decision, error) {
 	if err != nil {
 		return nil, err
 	}
-	way := func(name string, holds schema.Type) string { return im.way(d, name, holds) }
+	way := func(name string, holds schema.Type) string { return im.retypeHint(d, name, holds) }
 	d.mapper, err = newMapper(d.plan, im.cfg.Options(im.sch).Clock, zone, rules{forms, im.cfg.Dialect.ExactIDs, im.hasIntegerKeys(d.plan), im.cfg.Rounds, way})
 	return d, err
 }
@@ -80,7 +80,7 @@ func (im *Import) bind(d *decision) (err error) {
 
 // draftNames adds the missing fields to the draft, with their inferred types.
 func (im *Import) draftNames(d *decision) (err error) {
-	if len(newFields(d.plan)) == 0 && !d.made {
+	if len(newFields(d.plan)) == 0 && !d.createsTable {
 		return nil
 	}
 	d.fields = newFields(d.plan)
@@ -109,7 +109,7 @@ func newFields(p *write.MappingPlan) (out []write.Field) {
 
 // isNew says whether this import has created the field or will create it.
 func (im *Import) isNew(p *write.MappingPlan, name string) bool {
-	if slices.ContainsFunc(im.told.made, func(t Typed) bool { return t.Name == name }) {
+	if slices.ContainsFunc(im.report.made, func(t Typed) bool { return t.Name == name }) {
 		return true
 	}
 	return im.lacks(p, name)
@@ -140,7 +140,7 @@ func (im *Import) uses(p *write.MappingPlan, d *decision) []tabular.Use {
 			u := &uses[column]
 			u.Known = u.Known.With(t.form)
 			u.New = u.New || isNew
-			u.Faithful = u.Faithful || d != nil && d.stays[t.name].Kind == schema.KindText
+			u.Faithful = u.Faithful || d != nil && d.deniedTypes[t.name].Kind == schema.KindText
 			return u
 		}
 		for _, r := range t.readings {
@@ -170,7 +170,7 @@ func (im *Import) draftTypes(d *decision, found []tabular.Finding) error {
 	var more []write.Field
 	for _, t := range im.allTargets(d.plan) {
 		f := write.Field{Name: t.name, Type: im.wider(d, &t, found)}
-		if shown := im.shown(d, &t, found); !im.denied[write.Field{Name: t.name, Form: shown}] {
+		if shown := im.observedForm(d, &t, found); !im.denied[write.Field{Name: t.name, Form: shown}] {
 			f.Form = shown
 		}
 		if i := slices.IndexFunc(d.fields, func(made write.Field) bool { return made.Name == t.name }); i >= 0 {
@@ -197,8 +197,8 @@ func (im *Import) draftTypes(d *decision, found []tabular.Finding) error {
 	return im.bind(d)
 }
 
-// shown returns the format that a target's columns reveal, or the zero Form if it adds nothing to the remembered one.
-func (im *Import) shown(d *decision, t *target, found []tabular.Finding) (shown schema.Form) {
+// observedForm returns the format that a target's columns reveal, or the zero Form if it adds nothing to the remembered one.
+func (im *Import) observedForm(d *decision, t *target, found []tabular.Finding) (shown schema.Form) {
 	if d.plan.Table != nil || t.name == "" || t.name == "created_at" && d.plan.Event == nil {
 		return shown
 	}
@@ -238,11 +238,11 @@ func (im *Import) wider(d *decision, t *target, found []tabular.Finding) schema.
 		if want != t.typ && im.mayWiden(t.name, want) {
 			return want
 		}
-		if want != t.typ && !d.stays[t.name].Storable() {
-			if d.stays == nil {
-				d.stays = map[string]schema.Type{}
+		if want != t.typ && !d.deniedTypes[t.name].Storable() {
+			if d.deniedTypes == nil {
+				d.deniedTypes = map[string]schema.Type{}
 			}
-			d.stays[t.name] = want
+			d.deniedTypes[t.name] = want
 		}
 	}
 	return schema.Type{}
@@ -253,8 +253,8 @@ func (im *Import) mayWiden(name string, to schema.Type) bool {
 	return !im.denied[f] && write.Stays(im.sch, im.cfg.Stmt.Target.Name, f, im.cfg.Options(im.sch)) == ""
 }
 
-// grow records the wider types that failed conversions need. It says whether any inferred field may widen further.
-func (im *Import) grow(misfits []misfit) (grew bool) {
+// requestWidening records the wider types that failed conversions need. It says whether any inferred field may widen further.
+func (im *Import) requestWidening(misfits []misfit) (grew bool) {
 	if len(misfits) == 0 {
 		return false
 	}
@@ -275,12 +275,12 @@ func (im *Import) grow(misfits []misfit) (grew bool) {
 	return grew
 }
 
-// way returns a hint on how to make a field accept a rejected value. holds is the type of the same family that could store it.
-func (im *Import) way(d *decision, name string, holds schema.Type) string {
+// retypeHint returns a hint on how to make a field accept a rejected value. holds is the type of the same family that could store it.
+func (im *Import) retypeHint(d *decision, name string, holds schema.Type) string {
 	target := im.cfg.Stmt.Target.Name
 	have, isColumn := d.draft.TypeOf(target, name)
 	if holds == have {
-		holds = d.stays[name]
+		holds = d.deniedTypes[name]
 	}
 	if d.plan.Table != nil && (!d.plan.Table.Inferred || !isColumn) || !holds.Storable() {
 		return ""
@@ -292,12 +292,12 @@ func (im *Import) way(d *decision, name string, holds schema.Type) string {
 	return alter
 }
 
-// question returns an error if the findings are ambiguous, or contradict how earlier batches were read. If bad rows are skipped
+// checkAmbiguity returns an error if the findings are ambiguous, or contradict how earlier batches were read. If bad rows are skipped
 // and no new field's type depends on the ambiguity, each affected row reports it instead.
-func (im *Import) question(d *decision, found []tabular.Finding) error {
+func (im *Import) checkAmbiguity(d *decision, found []tabular.Finding) error {
 	for i := range min(len(im.found), len(found)) {
 		if doubt := found[i].Contradicts(&im.found[i]); doubt != nil && !im.surveyed {
-			return im.ask(doubt)
+			return im.ambiguityError(doubt)
 		}
 	}
 	for _, t := range im.allTargets(d.plan) {
@@ -306,14 +306,14 @@ func (im *Import) question(d *decision, found []tabular.Finding) error {
 		}
 		for _, r := range t.readings {
 			if doubt := found[r.column].Doubt(r.as); doubt != nil {
-				return im.ask(doubt)
+				return im.ambiguityError(doubt)
 			}
 		}
 	}
 	return nil
 }
 
-func (im *Import) ask(doubt *tabular.Doubt) error {
+func (im *Import) ambiguityError(doubt *tabular.Doubt) error {
 	if file := im.cfg.Stmt.File; file != nil {
 		return diag.New(diag.Invalid, file.At, "%s", doubt.Error()).
 			WithHint("say how it is written: WITH (%s)", strings.ReplaceAll(doubt.Write, " or ", ") or WITH ("))

@@ -13,15 +13,15 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// mendIDs normalises contact ids. It rejects rows in which a spreadsheet has rounded any kind of id, because distinct ids would
+// normaliseIDs normalises contact ids. It rejects rows in which a spreadsheet has rounded any kind of id, because distinct ids would
 // collide.
-func (t *table) mendIDs() {
+func (t *mappedBatch) normaliseIDs() {
 	t.checkUnrounded(t.m.key)
 	t.checkUnrounded(t.m.event)
 	if t.m.integerKeys {
-		t.mendKeys()
+		t.normaliseKeys()
 	}
-	if t.ids == nil || t.m.plan.ByText || !t.someToMend() {
+	if t.ids == nil || t.m.plan.ByText || !t.needsNormalising() {
 		return
 	}
 	var plain change.Strings
@@ -52,8 +52,8 @@ func (t *table) mendIDs() {
 // spelledInteger matches numbers such as 123.0 and 1,001. One with leading zeros is a code.
 var spelledInteger = regexp.MustCompile(`^ *-?(0|[1-9]\d*)([., ]\d+)* *$`)
 
-// mendKeys rewrites whole-number look-up keys as canonical digits, so that INT properties join with them.
-func (t *table) mendKeys() {
+// normaliseKeys rewrites whole-number look-up keys as canonical digits, so that INT properties join with them.
+func (t *mappedBatch) normaliseKeys() {
 	var plain change.Strings
 	for i := range t.b.Rows {
 		key := t.keys.Text(i)
@@ -65,7 +65,7 @@ func (t *table) mendKeys() {
 	t.keys.Texts = plain
 }
 
-func (t *table) integerKey(row int, cell []byte) []byte {
+func (t *mappedBatch) integerKey(row int, cell []byte) []byte {
 	from := &t.b.Columns[t.m.key.column]
 	number, err := from.Form.Read(string(cell), from.IsNumber(row) || from.Type.Numeric(), schema.Type{Kind: schema.KindInt}, t.m.env.Zone)
 	if errors.Is(err, tabular.ErrTwoReadings) {
@@ -78,7 +78,7 @@ func (t *table) integerKey(row int, cell []byte) []byte {
 	return number.Append(nil)
 }
 
-func (t *table) someToMend() bool {
+func (t *mappedBatch) needsNormalising() bool {
 	for i := range t.b.Rows {
 		if tabular.MayMend(t.ids.Text(i)) {
 			return true
@@ -88,7 +88,7 @@ func (t *table) someToMend() bool {
 }
 
 // checkUnrounded rejects rows in which a source column of an id holds a number that a spreadsheet has rounded.
-func (t *table) checkUnrounded(c *cell) {
+func (t *mappedBatch) checkUnrounded(c *projection) {
 	if c == nil {
 		return
 	}
@@ -105,7 +105,7 @@ func (t *table) checkUnrounded(c *cell) {
 	}
 }
 
-func (m *Mapper) idColumns(c *cell) []int {
+func (m *Mapper) idColumns(c *projection) []int {
 	if c == m.key {
 		return slices.Compact(columnsUnder(m.plan.Key))
 	}
@@ -113,14 +113,14 @@ func (m *Mapper) idColumns(c *cell) []int {
 }
 
 // checkIDs rejects rows whose contact id, object key or look-up key is empty, too long or invalid UTF-8.
-func (t *table) checkIDs(c *cell, ids *change.Column) {
+func (t *mappedBatch) checkIDs(c *projection, ids *change.Column) {
 	if c == nil {
 		return
 	}
-	if allIDs(ids) {
+	if allValidIDs(ids) {
 		return
 	}
-	column, what := t.columnOf(c), t.what(c)
+	column, what := t.columnOf(c), t.keyLabel(c)
 	for i := range t.b.Rows {
 		switch {
 		case ids.Op(i) != change.OpSet || len(ids.Text(i)) == 0:
@@ -133,8 +133,8 @@ func (t *table) checkIDs(c *cell, ids *change.Column) {
 	}
 }
 
-// allIDs is the fast path of checkIDs. True means that all ids are valid; false means that each must be checked.
-func allIDs(ids *change.Column) bool {
+// allValidIDs is the fast path of checkIDs. True means that all ids are valid; false means that each must be checked.
+func allValidIDs(ids *change.Column) bool {
 	if ids.Ops != nil || ids.Codes != nil || !ids.Texts.Valid() {
 		return false
 	}

@@ -44,7 +44,7 @@ type Import struct {
 	surveyed   bool          // the survey has seen the whole file
 	columns    []bind.Column // the input columns seen so far
 	shape      int           // the Batch.Shape from which columns was built
-	crowd      crowd
+	overflow   keyOverflow
 	openScales bool               // see tabular.Column.OpenScale
 	outline    *write.MappingPlan // bound against columns and sch; nil after either changes
 	cached     *cachedOutline     // the cache entry of outline, if any
@@ -56,7 +56,7 @@ type Import struct {
 	grown    map[string]schema.Type // per field: the type that failed conversions need
 	grownBy  map[string]string      // per field: the last such value, with its line
 	denied   map[write.Field]bool   // schema changes that must not be requested again
-	told     told
+	report   reportState
 	matches  []Match // for the current batch; nil until resolved
 }
 
@@ -81,7 +81,7 @@ func (im *Import) Plan() *write.MappingPlan {
 
 // NeedsSurvey says, given a file's first batch, whether later cells could affect inference.
 func (im *Import) NeedsSurvey(first *tabular.Batch) (bool, error) {
-	if im.unread(first) {
+	if im.nothingParsed(first) {
 		return true, nil
 	}
 	err := im.outlineOf(first)
@@ -96,8 +96,8 @@ func (im *Import) Survey(ctx context.Context, next func() (*tabular.Batch, error
 			im.surveyed = im.outline != nil
 			return nil
 		}
-		if err == nil && !im.unread(b) {
-			err = im.see(b)
+		if err == nil && !im.nothingParsed(b) {
+			err = im.surveyBatch(b)
 		}
 		if err != nil {
 			return err
@@ -106,8 +106,8 @@ func (im *Import) Survey(ctx context.Context, next func() (*tabular.Batch, error
 	return ctx.Err()
 }
 
-// unread says whether every row so far failed to parse. The caller then reports the parse errors rather than missing columns.
-func (im *Import) unread(b *tabular.Batch) bool {
+// nothingParsed says whether every row so far failed to parse. The caller then reports the parse errors rather than missing columns.
+func (im *Import) nothingParsed(b *tabular.Batch) bool {
 	return im.columns == nil && b.Rows == 0 && len(b.RowErrors) > 0
 }
 
@@ -121,8 +121,8 @@ func (im *Import) needsSurvey() bool {
 		})
 }
 
-// see binds the outline over a batch, and adds the batch to the survey.
-func (im *Import) see(b *tabular.Batch) error {
+// surveyBatch binds the outline over a batch, and adds the batch to the survey.
+func (im *Import) surveyBatch(b *tabular.Batch) error {
 	err := im.outlineOf(b)
 	if err == nil {
 		im.addToSurvey(b)
@@ -145,24 +145,24 @@ func (im *Import) expect() {
 
 // outlineOf binds the outline for a batch, reusing the current one if the columns are unchanged.
 func (im *Import) outlineOf(b *tabular.Batch) error {
-	if im.crowd.add(b, im.sch, im.cfg.Stmt.Target.Name) || im.columns == nil || im.shape != b.Shape() {
+	if im.overflow.add(b, im.sch, im.cfg.Stmt.Target.Name) || im.columns == nil || im.shape != b.Shape() {
 		im.columns, im.shape, im.outline, im.decision = make([]bind.Column, len(b.Columns)), b.Shape(), nil, nil
 		for i := range b.Columns {
 			im.columns[i] = FileColumn(&b.Columns[i])
-			im.columns[i].Refused = im.crowd.refusal(i)
+			im.columns[i].Refused = im.overflow.refusal(i)
 			im.columns[i].OnlyNamed = im.cfg.OnlyNamed != nil && im.cfg.OnlyNamed(b.Columns[i].Name)
 			im.openScales = im.openScales || b.Columns[i].OpenScale()
 		}
 	}
-	err := im.sketch()
+	err := im.bindOutline()
 	if known, ok := errors.AsType[*diag.Error](err); ok && known.Code == diag.Type {
-		return im.sketchTyped(b)
+		return im.bindTypedOutline(b)
 	}
 	return err
 }
 
-// sketch binds the outline, unless it is bound.
-func (im *Import) sketch() (err error) {
+// bindOutline binds the outline, unless it is bound.
+func (im *Import) bindOutline() (err error) {
 	if im.outline != nil {
 		return nil
 	}
@@ -195,37 +195,37 @@ func (im *Import) Map(ctx context.Context, b *tabular.Batch) (Result, error) {
 			return Result{Rejected: res.Rejected}, nil
 		}
 		if round == maxRounds {
-			return Result{}, errRestless
+			return Result{}, errSchemaUnstable
 		}
 		// The resulting schema may differ from the draft, so the batch is mapped again.
-		if err = im.fit(ctx); err == nil {
-			res, err = im.mapped(ctx, b)
+		if err = im.applyDraft(ctx); err == nil {
+			res, err = im.mapWithWidening(ctx, b)
 		}
 	}
-	im.told.count(b, &res)
+	im.report.count(b, &res)
 	return res, err
 }
 
-var errRestless = diag.New(diag.Conflict, diag.Span{}, "others change the base's schema all the time").
+var errSchemaUnstable = diag.New(diag.Conflict, diag.Span{}, "others change the base's schema all the time").
 	WithHint("make the attributes or the event type first, with CREATE ATTRIBUTE or CREATE EVENT")
 
 // Draft is a dry run of Map. It builds the change against the draft schema and leaves the base unchanged.
 func (im *Import) Draft(ctx context.Context, b *tabular.Batch) (Result, error) {
 	res, err := im.draft(ctx, b)
-	im.told.count(b, &res)
+	im.report.count(b, &res)
 	return res, err
 }
 
 func (im *Import) draft(ctx context.Context, b *tabular.Batch) (Result, error) {
 	im.matches = nil
-	if im.unread(b) {
+	if im.nothingParsed(b) {
 		return Result{Rejected: Unread(b)}, nil
 	}
 	if im.surveyed && !im.knows(b) {
 		return Result{}, diag.New(diag.Conflict, diag.Span{}, "the file has changed while it was read").WithHint("run the statement again once it is written")
 	}
 	if im.surveyed {
-		return im.mapped(ctx, b)
+		return im.mapWithWidening(ctx, b)
 	}
 	return im.draftOfStream(ctx, b)
 }
@@ -242,7 +242,7 @@ func (im *Import) draftOfStream(ctx context.Context, b *tabular.Batch) (Result, 
 	if im.needsSurvey() {
 		im.decision = nil
 	}
-	res, err := im.mapped(ctx, b)
+	res, err := im.mapWithWidening(ctx, b)
 	if err == nil {
 		im.keepIfPlain(b, &res)
 	}
@@ -255,8 +255,8 @@ func (im *Import) knows(b *tabular.Batch) bool {
 	return b.Shape() <= im.shape && slices.EqualFunc(b.Columns, im.columns[:min(len(b.Columns), len(im.columns))], same)
 }
 
-// mapped maps a batch, and retries with a new decision while failed conversions can be fixed by widening.
-func (im *Import) mapped(ctx context.Context, b *tabular.Batch) (res Result, err error) {
+// mapWithWidening maps a batch, and retries with a new decision while failed conversions can be fixed by widening.
+func (im *Import) mapWithWidening(ctx context.Context, b *tabular.Batch) (res Result, err error) {
 	for range maxRounds {
 		if im.decision == nil || im.decision.mapper == nil {
 			if im.decision, err = im.decide(); err != nil {
@@ -269,16 +269,16 @@ func (im *Import) mapped(ctx context.Context, b *tabular.Batch) (res Result, err
 		if err := im.match(ctx, b); err != nil {
 			return Result{}, err
 		}
-		if res = im.decision.mapper.Map(b); !im.grow(res.misfits) {
+		if res = im.decision.mapper.Map(b); !im.requestWidening(res.misfits) {
 			return res, nil
 		}
 		im.decision = nil
 	}
-	return Result{}, errRestless
+	return Result{}, errSchemaUnstable
 }
 
-// fit applies the drafted schema changes to the base, and records which took effect.
-func (im *Import) fit(ctx context.Context) error {
+// applyDraft applies the drafted schema changes to the base, and records which took effect.
+func (im *Import) applyDraft(ctx context.Context) error {
 	d := im.decision
 	sch, err := im.cfg.Fit(ctx, d.fields)
 	if err != nil {
@@ -291,9 +291,9 @@ func (im *Import) fit(ctx context.Context) error {
 		is, _ := sch.TypeOf(target, f.Name)
 		switch {
 		case !had && is.Storable():
-			im.told.made = append(im.told.made, Typed{f.Name, is, im.reasonOf(d.plan, f.Name)})
+			im.report.made = append(im.report.made, Typed{f.Name, is, im.reasonOf(d.plan, f.Name)})
 		case had && is != was && f.Type.Storable():
-			im.told.widened = append(im.told.widened, Typed{f.Name, is, im.causeOf(f.Name, is)})
+			im.report.widened = append(im.report.widened, Typed{f.Name, is, im.causeOf(f.Name, is)})
 		}
 		if im.denied == nil {
 			im.denied = map[write.Field]bool{}
@@ -301,7 +301,7 @@ func (im *Import) fit(ctx context.Context) error {
 		im.denied[write.Field{Name: f.Name, Form: f.Form}] = true // request a format only once, whatever the outcome
 		im.denied[write.Field{Name: f.Name, Type: f.Type}] = had && is == was
 	}
-	im.told.beside = cmp.Or(im.told.beside, im.outline.Beside)
+	im.report.beside = cmp.Or(im.report.beside, im.outline.Beside)
 	im.Use(sch)
 	return nil
 }

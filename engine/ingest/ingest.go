@@ -34,15 +34,15 @@ import (
 
 // Mapper turns batches into parts of changes. It is not for concurrent use.
 type Mapper struct {
-	plan  *write.MappingPlan
-	env   scalar.Env
-	cells []cell // of attributes, properties or columns
-	id    *cell  // of the contact; nil of a look-up
-	key   *cell  // of an object or a look-up's row; else nil
-	time  *cell
-	event *cell
-	where *scalar.Expr // nil takes all rows
-	pool  change.Pooler
+	plan        *write.MappingPlan
+	env         scalar.Env
+	projections []projection // of attributes, properties or columns
+	id          *projection  // of the contact; nil of a look-up
+	key         *projection  // of an object or a look-up's row; else nil
+	time        *projection
+	event       *projection
+	where       *scalar.Expr // nil takes all rows
+	pool        change.Pooler
 
 	matches []Match // of the rows of the batch, where the plan has By
 	rules
@@ -55,11 +55,11 @@ type rules struct {
 	integerKeys bool // of a look-up
 	rounds      bool // see Config.Rounds
 	// way, if set, returns a hint for a value that the field rejects but that the type holds could store.
-	way func(name string, holds schema.Type) string
+	retypeHint func(name string, holds schema.Type) string
 }
 
 // projection is a compiled target: either a direct column conversion or an expression.
-type cell struct {
+type projection struct {
 	id      uint32
 	name    string
 	typ     schema.Type
@@ -96,27 +96,27 @@ func newMapper(p *write.MappingPlan, clock int64, zone *calendar.Zone, r rules) 
 		}
 	}
 	for _, t := range targetsOf(p) {
-		c, err := m.cell(t.id, t.name, t.typ, t.x)
+		c, err := m.compile(t.id, t.name, t.typ, t.x)
 		if err != nil {
 			return nil, err
 		}
 		c.form = t.form
-		m.cells = append(m.cells, c)
+		m.projections = append(m.projections, c)
 	}
 	return m, nil
 }
 
-func (m *Mapper) optional(name string, typ schema.Type, x plan.Expr) (*cell, error) {
+func (m *Mapper) optional(name string, typ schema.Type, x plan.Expr) (*projection, error) {
 	if x == nil {
 		return nil, nil
 	}
-	c, err := m.cell(0, name, typ, x)
+	c, err := m.compile(0, name, typ, x)
 	return &c, err
 }
 
 // compile compiles a target. A bare column is converted as a vector, which avoids boxing each cell.
-func (m *Mapper) cell(id uint32, name string, typ schema.Type, x plan.Expr) (cell, error) {
-	c := cell{id: id, name: name, typ: typ, column: -1}
+func (m *Mapper) compile(id uint32, name string, typ schema.Type, x plan.Expr) (projection, error) {
+	c := projection{id: id, name: name, typ: typ, column: -1}
 	if column, ok := directColumn(x); ok {
 		c.column = column
 		c.sources = []int{column}
@@ -170,20 +170,20 @@ type LookupRows struct {
 // Map turns a batch into a part of a change or, for a look-up, into rows, valid as long as the batch is. The batch's own
 // errors are among the rejected rows.
 func (m *Mapper) Map(b *tabular.Batch) Result {
-	t := &table{m: m, b: b, bad: map[int]badCell{}}
+	t := &mappedBatch{m: m, b: b, bad: map[int]badCell{}}
 	t.filter()
 	t.checkKeys()
 	t.ids = t.optional(m.id)
 	t.keys = t.optional(m.key)
-	cols := make([]change.Column, 0, len(m.cells)+1)
-	for i := range m.cells {
-		cols = append(cols, t.column(&m.cells[i]))
+	cols := make([]change.Column, 0, len(m.projections)+1)
+	for i := range m.projections {
+		cols = append(cols, t.column(&m.projections[i]))
 	}
 	t.times, t.eventIDs = t.optional(m.time), t.optional(m.event)
 	// A row keeps its first error, so the order of these checks determines what the user sees.
 	t.checkObjects()
 	if !m.exactIDs {
-		t.mendIDs()
+		t.normaliseIDs()
 	}
 	t.checkIDs(m.id, t.ids)
 	if m.plan.By != "" {
@@ -198,21 +198,21 @@ func (m *Mapper) Map(b *tabular.Batch) Result {
 	t.countNullWords(m.id, t.ids)
 	t.countNullWords(m.key, t.keys)
 	t.countNullWords(m.time, t.times)
-	for i := range m.cells {
-		t.countNullWords(&m.cells[i], &cols[i])
+	for i := range m.projections {
+		t.countNullWords(&m.projections[i], &cols[i])
 	}
 	return t.result(cols)
 }
 
 // IDs returns the contact id of every row, including rows where it is null, and the row errors.
 func (m *Mapper) IDs(b *tabular.Batch) (change.Column, []tabular.RowError) {
-	t := &table{m: m, b: b, bad: map[int]badCell{}}
+	t := &mappedBatch{m: m, b: b, bad: map[int]badCell{}}
 	ids := t.column(m.id)
 	return ids, t.rejected()
 }
 
 // mappedBatch is the working state for mapping one batch.
-type table struct {
+type mappedBatch struct {
 	m   *Mapper
 	b   *tabular.Batch
 	bad map[int]badCell // by row index in the batch; the first error wins
@@ -232,7 +232,7 @@ type badCell struct {
 	filtered       bool // the row is not rejected, but left out by WHERE
 }
 
-func (t *table) reject(row int, column, reason string) {
+func (t *mappedBatch) reject(row int, column, reason string) {
 	if _, ok := t.bad[row]; !ok {
 		t.bad[row] = badCell{column: column, reason: plainReason(column, reason)}
 	}
@@ -244,7 +244,7 @@ func plainReason(column, reason string) string {
 }
 
 // optional computes a target that the mapping may lack.
-func (t *table) optional(c *cell) *change.Column {
+func (t *mappedBatch) optional(c *projection) *change.Column {
 	if c == nil {
 		return nil
 	}
@@ -253,7 +253,7 @@ func (t *table) optional(c *cell) *change.Column {
 }
 
 // filter leaves out the rows of which WHERE is not true. It comes first, so that nothing else in such a row can reject it.
-func (t *table) filter() {
+func (t *mappedBatch) filter() {
 	if t.m.where == nil {
 		return
 	}
@@ -272,7 +272,7 @@ func (t *table) filter() {
 }
 
 // checkKeys rejects rows that set a JSON key for which no field can be created.
-func (t *table) checkKeys() {
+func (t *mappedBatch) checkKeys() {
 	for _, r := range t.m.plan.Refused {
 		for i := 0; r.Column < len(t.b.Columns) && i < t.b.Rows; i++ {
 			if c := &t.b.Columns[r.Column]; !c.Null(i) {
@@ -283,7 +283,7 @@ func (t *table) checkKeys() {
 }
 
 // checkObjects rejects rows with an array of objects in an unmapped column, because no type is inferred for such arrays.
-func (t *table) checkObjects() {
+func (t *mappedBatch) checkObjects() {
 	for i := range t.b.Columns {
 		c := &t.b.Columns[i]
 		if !t.m.plan.Whole || !slices.Contains(c.Kinds, tabular.CellObjects) || t.m.takes(i) {
@@ -299,19 +299,19 @@ func (t *table) checkObjects() {
 
 // takes says whether some target converts the column directly.
 func (m *Mapper) takes(column int) bool {
-	return slices.ContainsFunc(m.cells, func(c cell) bool { return c.column == column })
+	return slices.ContainsFunc(m.projections, func(c projection) bool { return c.column == column })
 }
 
 // columnOf returns the name of the file's column that a target is converted from, empty if it is computed.
-func (t *table) columnOf(c *cell) string {
+func (t *mappedBatch) columnOf(c *projection) string {
 	if c.column < 0 || c.column >= len(t.b.Columns) {
 		return ""
 	}
 	return t.b.Columns[c.column].Name
 }
 
-// what returns the name of an id or key for error messages.
-func (t *table) what(c *cell) string {
+// keyLabel returns the name of an id or key for error messages.
+func (t *mappedBatch) keyLabel(c *projection) string {
 	switch p := t.m.plan; {
 	case p.Table != nil:
 		return "the " + p.Table.Key
@@ -324,7 +324,7 @@ func (t *table) what(c *cell) string {
 }
 
 // checkTimes rejects events whose time is missing, before 1970 or too far in the future.
-func (t *table) checkTimes(times *change.Column) {
+func (t *mappedBatch) checkTimes(times *change.Column) {
 	column := t.columnOf(t.m.time)
 	for i := range t.b.Rows {
 		switch {
@@ -339,7 +339,7 @@ func (t *table) checkTimes(times *change.Column) {
 }
 
 // result builds the Result from the surviving rows.
-func (t *table) result(cols []change.Column) Result {
+func (t *mappedBatch) result(cols []change.Column) Result {
 	res := Result{Rows: t.b.Rows - len(t.bad), Rejected: t.rejected(), misfits: t.misfits, mended: t.mended, nullWords: t.nullWords}
 	res.Rounded = t.roundedValues
 	res.Filtered = t.filtered
@@ -357,7 +357,7 @@ func (t *table) result(cols []change.Column) Result {
 }
 
 // picked returns the rows of a part that are not rejected.
-func (t *table) picked(part change.Part) change.Part {
+func (t *mappedBatch) picked(part change.Part) change.Part {
 	if len(t.bad) == 0 {
 		return part
 	}
@@ -370,9 +370,9 @@ func (t *table) picked(part change.Part) change.Part {
 	return change.Pick(part, good)
 }
 
-func (t *table) part(cols []change.Column) change.Part {
+func (t *mappedBatch) part(cols []change.Column) change.Part {
 	for i := range cols {
-		t.pool(&cols[i], &t.m.cells[i])
+		t.dictionaryEncode(&cols[i], &t.m.projections[i])
 	}
 	ev := t.m.plan.Event
 	switch {
@@ -383,7 +383,7 @@ func (t *table) part(cols []change.Column) change.Part {
 			cols = append(cols, *t.times)
 		}
 		for i := range cols {
-			t.soften(&cols[i], i < len(t.m.cells) && t.m.cells[i].name == t.m.plan.By)
+			t.applyWriteMode(&cols[i], i < len(t.m.projections) && t.m.projections[i].name == t.m.plan.By)
 		}
 		return &change.Upsert{Existing: !t.m.plan.CreatesContacts(), OnlyNew: t.m.plan.OnlyNew, IDs: t.ids.Texts, Cols: cols}
 	case ev.Object:
@@ -401,9 +401,9 @@ func (t *table) part(cols []change.Column) change.Part {
 	return part
 }
 
-// pool dictionary-encodes a text column whose values repeat. It reuses the file's dictionary if conversion left the texts
+// dictionaryEncode dictionary-encodes a text column whose values repeat. It reuses the file's dictionary if conversion left the texts
 // unchanged.
-func (t *table) pool(col *change.Column, c *cell) {
+func (t *mappedBatch) dictionaryEncode(col *change.Column, c *projection) {
 	if c.column >= 0 && c.column < len(t.b.Columns) && c.form.Was.Kind == schema.KindNull {
 		if from := &t.b.Columns[c.column]; from.Type == c.typ && from.Coded() && len(from.Codes) == col.Texts.Len() {
 			col.Codes, col.Texts = from.Codes, from.Dict
@@ -432,7 +432,7 @@ func Unread(b *tabular.Batch) []tabular.RowError {
 }
 
 // rejected returns the rows that are not in the part, by their number in the source.
-func (t *table) rejected() []tabular.RowError {
+func (t *mappedBatch) rejected() []tabular.RowError {
 	out := Unread(t.b)
 	for i := range t.b.Rows {
 		if bad, ok := t.bad[i]; ok && !bad.filtered {

@@ -80,7 +80,7 @@ func (n *nullWords) notes() (notes []string) {
 }
 
 // countNullWords counts the null markers in a target's source columns, given its output values. Rejected rows do not count.
-func (t *table) countNullWords(target *cell, values *change.Column) {
+func (t *mappedBatch) countNullWords(target *projection, values *change.Column) {
 	if target == nil {
 		return
 	}

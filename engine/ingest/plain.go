@@ -59,7 +59,7 @@ func (im *Import) keepIfPlain(b *tabular.Batch, res *Result) {
 		return
 	}
 	d := im.decision
-	if d.changes() || len(d.stays) > 0 || d.plan != im.outline || len(im.denied) > 0 || len(res.misfits) > 0 {
+	if d.changes() || len(d.deniedTypes) > 0 || d.plan != im.outline || len(im.denied) > 0 || len(res.misfits) > 0 {
 		return
 	}
 	uses := im.uses(d.plan, d)
@@ -71,7 +71,7 @@ func (im *Import) keepIfPlain(b *tabular.Batch, res *Result) {
 
 // shareable copies a mapper of plain columns, without its per-import state.
 func (m *Mapper) shareable() Mapper {
-	shared := Mapper{plan: m.plan, cells: m.cells, id: m.id, key: m.key, time: m.time, event: m.event}
+	shared := Mapper{plan: m.plan, projections: m.projections, id: m.id, key: m.key, time: m.time, event: m.event}
 	shared.env.Zone = m.env.Zone
 	shared.forms = m.forms
 	return shared

@@ -52,7 +52,7 @@ type Remnant struct {
 }
 
 // remnants returns the remnants of the rejected events, in no particular order.
-func (t *table) remnants() (remnants []Remnant) {
+func (t *mappedBatch) remnants() (remnants []Remnant) {
 	if event := t.m.plan.Event; event == nil || event.Object {
 		return nil
 	}

@@ -29,7 +29,7 @@ type Report struct {
 }
 
 // reportState accumulates what the report needs across decisions and batches.
-type told struct {
+type reportState struct {
 	made, widened []Typed
 	beside        string // an existing event type whose name resembles the new one's
 	mended        repairCounts
@@ -38,7 +38,7 @@ type told struct {
 }
 
 // count adds the counts of a batch, once however often it is drafted and mapped.
-func (t *told) count(b *tabular.Batch, res *Result) {
+func (t *reportState) count(b *tabular.Batch, res *Result) {
 	if b.First <= t.countedTo {
 		return
 	}
@@ -49,21 +49,21 @@ func (t *told) count(b *tabular.Batch, res *Result) {
 
 // Report says what became of the columns so far.
 func (im *Import) Report() Report {
-	r := Report{New: im.told.made, Widened: im.told.widened}
+	r := Report{New: im.report.made, Widened: im.report.widened}
 	if im.decision == nil {
 		return r
 	}
 	p := im.decision.plan
 	r.Renamed, r.LeftOut, r.Notes = slices.Clone(p.Renamed), slices.Clone(p.LeftOut), slices.Clone(p.Notes)
-	if im.told.beside != "" {
-		r.Notes = append(r.Notes, fmt.Sprintf("%s is a new event type; the base also has %s", phrase.Name(im.cfg.Stmt.Target.Name), phrase.Name(im.told.beside)))
+	if im.report.beside != "" {
+		r.Notes = append(r.Notes, fmt.Sprintf("%s is a new event type; the base also has %s", phrase.Name(im.cfg.Stmt.Target.Name), phrase.Name(im.report.beside)))
 	}
 	for i := range im.found {
 		r.Notes = append(r.Notes, im.found[i].Notes()...)
 	}
 	r.Notes = append(r.Notes, im.notesOnTextComparisons()...)
-	r.Notes = append(r.Notes, im.told.mended.notes()...)
-	r.Notes = append(r.Notes, im.told.nullWords.notes()...)
+	r.Notes = append(r.Notes, im.report.mended.notes()...)
+	r.Notes = append(r.Notes, im.report.nullWords.notes()...)
 	return r
 }
 

@@ -16,7 +16,7 @@ import (
 const fallbackScale = 6
 
 // rounded returns the value of a target's type that is nearest to a number, or null if the row is to be rejected.
-func (t *table) rounded(c *cell, number scalar.Value, row int) schema.Value {
+func (t *mappedBatch) rounded(c *projection, number scalar.Value, row int) schema.Value {
 	if !t.m.rounds || !number.IsNumber() {
 		return schema.Value{}
 	}
@@ -24,7 +24,7 @@ func (t *table) rounded(c *cell, number scalar.Value, row int) schema.Value {
 	switch {
 	case !c.typ.Numeric():
 	case nearest.Null(): // too large for an exact type
-		t.misfit(c, schema.Type{Kind: schema.KindFloat}, "", row, number)
+		t.recordMisfit(c, schema.Type{Kind: schema.KindFloat}, "", row, number)
 	default:
 		t.roundedValues++
 		t.askForDecimals(c, number, row)
@@ -33,14 +33,14 @@ func (t *table) rounded(c *cell, number scalar.Value, row int) schema.Value {
 }
 
 // askForDecimals keeps an INT that a segment uses from rounding 2.333333333333 to 2: more decimals change no segment.
-func (t *table) askForDecimals(c *cell, number scalar.Value, row int) {
-	if beside(number, c.typ).Kind == schema.KindFloat {
-		t.misfit(c, schema.Widen(c.typ, schema.Type{Kind: schema.KindDecimal, Scale: fallbackScale}), "", row, number)
+func (t *mappedBatch) askForDecimals(c *projection, number scalar.Value, row int) {
+	if widenedFor(number, c.typ).Kind == schema.KindFloat {
+		t.recordMisfit(c, schema.Widen(c.typ, schema.Type{Kind: schema.KindDecimal, Scale: fallbackScale}), "", row, number)
 	}
 }
 
 // roundCell stores the rounded number of a cell that did not fit its target's column, and says whether it could.
-func (t *table) roundCell(c *cell, from *tabular.Column, row int, into *change.Column) bool {
+func (t *mappedBatch) roundCell(c *projection, from *tabular.Column, row int, into *change.Column) bool {
 	cell := from.Value(row, t.m.env.Zone)
 	if !t.m.rounds || cell.Null() || from.Form == nil {
 		return false

@@ -13,7 +13,7 @@ const (
 )
 
 // checkSizes rejects oversized rows here, because a shard could only refuse their whole block.
-func (t *table) checkSizes(cols []change.Column) {
+func (t *mappedBatch) checkSizes(cols []change.Column) {
 	total := 0 // an upper bound for any single row
 	for i := range cols {
 		total += len(cols[i].Texts.Bytes)

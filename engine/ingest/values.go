@@ -15,12 +15,12 @@ import (
 )
 
 // column computes a target for every row. Rows that fail are rejected and hold nothing.
-func (t *table) column(c *cell) change.Column {
+func (t *mappedBatch) column(c *projection) change.Column {
 	var col change.Column
 	form := computed
 	switch {
 	case c.column >= len(t.b.Columns): // a key of JSON that only later rows have
-		return t.each(c, func(int) (schema.Value, change.Op) { return schema.Value{}, change.OpSkip })
+		return t.buildColumn(c, func(int) (schema.Value, change.Op) { return schema.Value{}, change.OpSkip })
 	case c.column >= 0:
 		col, form = t.converted(c), t.b.Columns[c.column].Form
 	default:
@@ -35,7 +35,7 @@ func (t *table) column(c *cell) change.Column {
 // computed is the form in which Muster itself writes values.
 var computed = &tabular.Form{Mark: scalar.Point}
 
-func (t *table) converted(c *cell) change.Column {
+func (t *mappedBatch) converted(c *projection) change.Column {
 	from := &t.b.Columns[c.column]
 	col, errs := tabular.Convert(from, t.b.Rows, c.id, c.typ, t.m.env.Zone)
 	for _, e := range errs {
@@ -44,9 +44,9 @@ func (t *table) converted(c *cell) change.Column {
 		if v.Kind == schema.KindText && from.Form != nil {
 			holds = from.Form.Beside(v.S, from.IsNumber(e.Row), c.typ)
 		} else if !v.Null() {
-			holds = beside(scalar.Of(v), c.typ)
+			holds = widenedFor(scalar.Of(v), c.typ)
 		}
-		reason := t.misfit(c, holds, e.Reason, e.Row, scalar.Of(v))
+		reason := t.recordMisfit(c, holds, e.Reason, e.Row, scalar.Of(v))
 		if !t.roundCell(c, from, e.Row, &col) {
 			t.reject(e.Row, from.Name, reason)
 		}
@@ -54,8 +54,8 @@ func (t *table) converted(c *cell) change.Column {
 	return col
 }
 
-// beside returns the narrowest type in the family of have that holds both v and the values of have.
-func beside(v scalar.Value, have schema.Type) schema.Type {
+// widenedFor returns the narrowest type in the family of have that holds both v and the values of have.
+func widenedFor(v scalar.Value, have schema.Type) schema.Type {
 	return computed.Beside(string(v.Append(nil)), false, have)
 }
 
@@ -65,29 +65,29 @@ type misfit struct {
 	cell string // the value and its line, for the answer
 }
 
-// misfit records the type that a failed conversion needs. It returns reason with a hint appended, unless reason already suggests
+// recordMisfit records the type that a failed conversion needs. It returns reason with a hint appended, unless reason already suggests
 // an option.
-func (t *table) misfit(c *cell, holds schema.Type, reason string, row int, v scalar.Value) string {
+func (t *mappedBatch) recordMisfit(c *projection, holds schema.Type, reason string, row int, v scalar.Value) string {
 	field := write.Field{Name: c.name, Type: holds}
 	if holds != c.typ && !t.bad[row].filtered && !slices.ContainsFunc(t.misfits, func(m misfit) bool { return m.Field == field }) {
 		cell := fmt.Sprintf("%s in line %d", scalar.Quote(string(v.Append(nil))), t.b.Line[row])
 		t.misfits = append(t.misfits, misfit{field, cell})
 	}
-	if t.m.way == nil || c.id == 0 && t.m.plan.Table == nil || strings.Contains(reason, " = '") {
+	if t.m.retypeHint == nil || c.id == 0 && t.m.plan.Table == nil || strings.Contains(reason, " = '") {
 		return reason
 	}
-	return reason + t.m.way(c.name, holds)
+	return reason + t.m.retypeHint(c.name, holds)
 }
 
-func (t *table) evaluated(c *cell) change.Column {
+func (t *mappedBatch) evaluated(c *projection) change.Column {
 	r := &row{b: t.b, zone: t.m.env.Zone}
-	return t.each(c, func(i int) (schema.Value, change.Op) {
+	return t.buildColumn(c, func(i int) (schema.Value, change.Op) {
 		r.i, r.lacks = i, false
 		v, err := t.value(c, r)
 		if err != nil {
 			reason := fmt.Sprintf("%s: %v", c.name, err)
 			if unfit, ok := errors.AsType[*scalar.CastError](err); ok && unfit.To.Type == c.typ && !unfit.Value.Null() {
-				reason = t.misfit(c, beside(unfit.Value, c.typ), reason, i, unfit.Value)
+				reason = t.recordMisfit(c, widenedFor(unfit.Value, c.typ), reason, i, unfit.Value)
 				if nearest := t.rounded(c, unfit.Value, i); !nearest.Null() {
 					return nearest, change.OpSet
 				}
@@ -101,7 +101,7 @@ func (t *table) evaluated(c *cell) change.Column {
 	})
 }
 
-func (t *table) value(c *cell, r *row) (schema.Value, error) {
+func (t *mappedBatch) value(c *projection, r *row) (schema.Value, error) {
 	v, err := c.expr.Value(r)
 	if err != nil {
 		return schema.Value{}, err
@@ -109,8 +109,8 @@ func (t *table) value(c *cell, r *row) (schema.Value, error) {
 	return scalar.Output(v, plan.Type{Type: c.typ})
 }
 
-// each builds a target's column by calling value for each row.
-func (t *table) each(c *cell, value func(row int) (schema.Value, change.Op)) change.Column {
+// buildColumn builds a target's column by calling value for each row.
+func (t *mappedBatch) buildColumn(c *projection, value func(row int) (schema.Value, change.Op)) change.Column {
 	var rows change.Rows
 	for i := range t.b.Rows {
 		rows.Begin()
@@ -124,7 +124,7 @@ func (t *table) each(c *cell, value func(row int) (schema.Value, change.Op)) cha
 }
 
 // respell normalises the texts of a field that was widened to TEXT, so that they match the values that were converted then.
-func (t *table) respell(col *change.Column, c *cell, form *tabular.Form) {
+func (t *mappedBatch) respell(col *change.Column, c *projection, form *tabular.Form) {
 	var texts change.Strings
 	for i := range t.b.Rows {
 		text := string(col.Text(i))
@@ -139,7 +139,7 @@ func (t *table) respell(col *change.Column, c *cell, form *tabular.Form) {
 }
 
 // isString says whether a target's cell is a text in a format that has numbers too, so that its sender meant a text.
-func (t *table) isString(c *cell, row int) bool {
+func (t *mappedBatch) isString(c *projection, row int) bool {
 	if c.column < 0 {
 		return false
 	}

@@ -25,7 +25,7 @@ type Find func(ctx context.Context, values []string, more bool) ([]Match, error)
 func (im *Import) match(ctx context.Context, b *tabular.Batch) (err error) {
 	m := im.decision.mapper
 	if m.plan.By != "" && im.matches == nil {
-		if im.matches, err = im.cfg.Find(ctx, m.sought(b), b.Source == tabular.BatchRows); err == nil && len(im.matches) != b.Rows {
+		if im.matches, err = im.cfg.Find(ctx, m.lookupKeys(b), b.Source == tabular.BatchRows); err == nil && len(im.matches) != b.Rows {
 			err = fmt.Errorf("contacts were sought for %d rows, and the answer is about %d", b.Rows, len(im.matches))
 		}
 	}
@@ -33,12 +33,12 @@ func (im *Import) match(ctx context.Context, b *tabular.Batch) (err error) {
 	return err
 }
 
-// sought returns each row's lookup key, or "" if the row is filtered out or its key is invalid.
-func (m *Mapper) sought(b *tabular.Batch) []string {
-	t := &table{m: m, b: b, bad: map[int]badCell{}}
+// lookupKeys returns each row's lookup key, or "" if the row is filtered out or its key is invalid.
+func (m *Mapper) lookupKeys(b *tabular.Batch) []string {
+	t := &mappedBatch{m: m, b: b, bad: map[int]badCell{}}
 	t.filter()
 	if t.ids = t.optional(m.id); !m.exactIDs {
-		t.mendIDs()
+		t.normaliseIDs()
 	}
 	t.checkIDs(m.id, t.ids)
 	values := make([]string, b.Rows)
@@ -56,7 +56,7 @@ const noContactHas = "no contact has "
 func FoundNoContact(reason string) bool { return strings.Contains(reason, noContactHas) }
 
 // takeMatches replaces lookup keys with contact ids, and rejects the rows without a unique match.
-func (t *table) takeMatches() {
+func (t *mappedBatch) takeMatches() {
 	var ids change.Strings
 	for i, m := range t.m.matches {
 		ids.AppendString(m.ID)
@@ -67,7 +67,7 @@ func (t *table) takeMatches() {
 		if m.Several {
 			who = "several contacts have "
 		}
-		reason := who + t.what(t.m.id) + " " + scalar.Quote(string(t.ids.Text(i)))
+		reason := who + t.keyLabel(t.m.id) + " " + scalar.Quote(string(t.ids.Text(i)))
 		if t.m.plan.CreateMissing && !m.Several {
 			reason += ", and none can be made of it: it is no address"
 		}
@@ -76,8 +76,8 @@ func (t *table) takeMatches() {
 	t.ids.Texts = ids
 }
 
-// soften applies only_empty, skip_empty and add_to_sets to a column's operations. isBy marks the BY attribute.
-func (t *table) soften(c *change.Column, isBy bool) {
+// applyWriteMode applies only_empty, skip_empty and add_to_sets to a column's operations. isBy marks the BY attribute.
+func (t *mappedBatch) applyWriteMode(c *change.Column, isBy bool) {
 	p := t.m.plan
 	adds := p.AddToSets && c.Type.Kind == schema.KindSet
 	fills := p.OnlyEmpty || isBy && p.FillsBy

@@ -180,8 +180,8 @@ func (q *Query) NeedsGroups() bool {
 	return needs
 }
 
-// ofGroups prints x if it is an OverRef, Statistic or Unnest, and says whether it was.
-func (p *printer) ofGroups(x Expr) bool {
+// groupExpr prints x if it is an OverRef, Statistic or Unnest, and says whether it was.
+func (p *printer) groupExpr(x Expr) bool {
 	switch x := x.(type) {
 	case *OverRef:
 		fmt.Fprintf(p, "over%d", x.Index)

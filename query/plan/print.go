@@ -154,7 +154,7 @@ func (p *printer) condition(x Expr) {
 	case *SetHolds:
 		p.call("holds", x.Set, x.Value)
 	default:
-		if !p.ofGroups(x) {
+		if !p.groupExpr(x) {
 			p.behaviour(x)
 		}
 	}
@@ -295,12 +295,12 @@ func (p *printer) setCmp(x *SetCmp) {
 }
 
 func (p *printer) selector(s *Selector, w Window) {
-	p.selected(s)
+	p.eventFilter(s)
 	p.window(w)
 }
 
-// selected prints a selector without its window.
-func (p *printer) selected(s *Selector) {
+// eventFilter prints a selector without its window.
+func (p *printer) eventFilter(s *Selector) {
 	ids := make([]string, len(s.Events))
 	for i, e := range s.Events {
 		ids[i] = strconv.Itoa(int(e))

@@ -92,7 +92,7 @@ func (p *printer) step(s Step) {
 	case s.Next:
 		p.WriteString("next ")
 	}
-	p.selected(s.Sel)
+	p.eventFilter(s.Sel)
 	if s.Within != nil {
 		p.WriteString(" within " + durationText(s.Within))
 	}
@@ -116,7 +116,7 @@ func (p *printer) lastOf(x *LastOf) {
 	p.WriteByte(' ')
 	p.prop(x.OfOn)
 	p.WriteString(" = ")
-	p.selected(x.Sel)
+	p.eventFilter(x.Sel)
 	p.WriteByte(' ')
 	p.prop(x.SelOn)
 	if x.All {

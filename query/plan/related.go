@@ -117,8 +117,8 @@ func NamesRow(x Expr) (names bool) {
 	return names
 }
 
-// ofEvents visits the per-event subexpressions of x other than selector filters and window bounds.
-func (v visitor) ofEvents(x Expr) {
+// eventArguments visits the per-event subexpressions of x other than selector filters and window bounds.
+func (v visitor) eventArguments(x Expr) {
 	switch x := x.(type) {
 	case *Agg:
 		if v.each(&x.Arg); x.Rank != nil {

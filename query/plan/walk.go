@@ -5,7 +5,7 @@ package plan
 func Parts(x Expr, f func(*Expr)) {
 	if v := visitor(f); !v.operands(x) {
 		v.behaviour(x)
-		v.ofEvents(x)
+		v.eventArguments(x)
 	}
 }
 

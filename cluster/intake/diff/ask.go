@@ -25,11 +25,11 @@ const (
 
 // candidateFetch fetches the candidates of the held rows in a two-stage pipeline. Each request has a goroutine that queries the
 // shards and then spills the answer. Each stage runs one request at a time, so querying, spilling and reading the file overlap.
-type asking struct {
-	asked    int        // the number of held blocks requested so far
-	askedBy  *Question  // the first request, without its blocks; nil before it
-	answered chan error // yields the error of the latest query stage or any earlier request; nil once received
-	underWay chan error // likewise for the spill stage
+type candidateFetch struct {
+	asked         int        // the number of held blocks requested so far
+	firstQuestion *Question  // the first request, without its blocks; nil before it
+	answered      chan error // yields the error of the latest query stage or any earlier request; nil once received
+	spillDone     chan error // likewise for the spill stage
 
 	// The query stage owns these.
 	undetailed bool  // a node of an earlier release has answered
@@ -45,7 +45,7 @@ type asking struct {
 }
 
 // wait drains the pipeline.
-func (a *asking) wait() error { return outcomeOf(&a.underWay) }
+func (a *candidateFetch) wait() error { return outcomeOf(&a.spillDone) }
 
 // outcomeOf waits for a stage's result. It returns nil if that was already received.
 func outcomeOf(step *chan error) error {
@@ -57,7 +57,7 @@ func outcomeOf(step *chan error) error {
 	return err
 }
 
-func (a *asking) close() {
+func (a *candidateFetch) close() {
 	_ = a.wait() // the load has ended for another reason
 	a.entries.close()
 }
@@ -74,39 +74,39 @@ func (e *events) question() *Question {
 	return q
 }
 
-// askedOtherwise says whether columns, types or the use of ids have changed since the first request. Earlier answers then cannot
+// questionChanged says whether columns, types or the use of ids have changed since the first request. Earlier answers then cannot
 // be combined with new ones.
-func (p *pass) askedOtherwise() bool {
-	if p.askedBy == nil {
+func (p *pass) questionChanged() bool {
+	if p.firstQuestion == nil {
 		return false
 	}
 	now := p.question()
-	return !slices.Equal(now.Columns, p.askedBy.Columns) || now.ByID != p.askedBy.ByID || now.CompareIDs != p.askedBy.CompareIDs
+	return !slices.Equal(now.Columns, p.firstQuestion.Columns) || now.ByID != p.firstQuestion.ByID || now.CompareIDs != p.firstQuestion.CompareIDs
 }
 
-// askAhead starts a request once enough rows are held to fill one. A replacing load waits until the end of the file, because the
+// prefetch starts a request once enough rows are held to fill one. A replacing load waits until the end of the file, because the
 // hashes of stored events change when their properties widen.
-func (p *pass) askAhead(ctx context.Context) error {
-	if p.Options.Replaces() || p.askedOtherwise() {
+func (p *pass) prefetch(ctx context.Context) error {
+	if p.Options.Replaces() || p.questionChanged() {
 		return nil
 	}
 	if end := p.endOfQuestion(); end < len(p.held.blocks) {
-		return p.askUpTo(ctx, end)
+		return p.fetchUpTo(ctx, end)
 	}
 	return nil
 }
 
-// askRest fetches the remaining candidates and waits until all are spilled. It starts over if the prefetched ones are stale.
-func (p *pass) askRest(ctx context.Context) error {
+// fetchRest fetches the remaining candidates and waits until all are spilled. It starts over if the prefetched ones are stale.
+func (p *pass) fetchRest(ctx context.Context) error {
 	if err := p.wait(); err != nil {
 		return err
 	}
-	if p.askedBy == nil || p.askedOtherwise() {
+	if p.firstQuestion == nil || p.questionChanged() {
 		p.entries.close()
-		p.asking = asking{entries: newSpill(keyPartitions)}
+		p.candidateFetch = candidateFetch{entries: newSpill(keyPartitions)}
 	}
 	for p.asked < len(p.held.blocks) {
-		if err := p.askUpTo(ctx, p.endOfQuestion()); err != nil {
+		if err := p.fetchUpTo(ctx, p.endOfQuestion()); err != nil {
 			return err
 		}
 	}
@@ -131,8 +131,8 @@ func (p *pass) endOfQuestion() int {
 	return len(p.held.blocks)
 }
 
-// askUpTo starts a request for the held blocks before end, once the previous request is answered.
-func (p *pass) askUpTo(ctx context.Context, end int) error {
+// fetchUpTo starts a request for the held blocks before end, once the previous request is answered.
+func (p *pass) fetchUpTo(ctx context.Context, end int) error {
 	q, rows := p.question(), 0
 	q.Lead = p.lead
 	for c := range q.Columns {
@@ -166,14 +166,14 @@ func (p *pass) askUpTo(ctx context.Context, end int) error {
 	if p.entries == nil {
 		p.entries = newSpill(keyPartitions)
 	}
-	if p.askedBy == nil {
-		p.askedBy = p.question()
+	if p.firstQuestion == nil {
+		p.firstQuestion = p.question()
 	}
-	earlier, answered, spilled := p.underWay, make(chan error, 1), make(chan error, 1)
-	p.asked, p.answered, p.underWay = end, answered, spilled
+	earlier, answered, spilled := p.spillDone, make(chan error, 1), make(chan error, 1)
+	p.asked, p.answered, p.spillDone = end, answered, spilled
 	go func() {
 		var found *match.Answer
-		err := survive(func() (err error) {
+		err := catchPanic(func() (err error) {
 			found, err = p.findCandidates(ctx, q, rows)
 			return err
 		})
@@ -181,15 +181,15 @@ func (p *pass) askUpTo(ctx context.Context, end int) error {
 		err = cmp.Or(outcomeOf(&earlier), err)
 		answered <- err
 		if err == nil {
-			err = survive(func() error { return p.spillAnswer(q, numbers, found) })
+			err = catchPanic(func() error { return p.spillAnswer(q, numbers, found) })
 		}
 		spilled <- err
 	}()
 	return nil
 }
 
-// survive converts a panic in step to an error, because an upload must not crash the server.
-func survive(step func() error) (err error) {
+// catchPanic converts a panic in step to an error, because an upload must not crash the server.
+func catchPanic(step func() error) (err error) {
 	defer func() {
 		if cause := recover(); cause != nil {
 			err = fmt.Errorf("the comparison ended in a bug of Muster: %v", cause)
@@ -239,7 +239,7 @@ func (p *pass) spillAnswer(q *Question, numbers []int, found *match.Answer) erro
 		track := part.(*change.Track)
 		identityOf := p.identitiesOf(&spec, track, block.Columns)
 		for i, ms := range track.Times {
-			next := entry{contact: xxh3.Hash(track.Contact(i)), at: identityOf(i), time: ms, place: placeOf(numbers[b], i), answer: p.answers, kind: rowByID}
+			next := entry{contact: xxh3.Hash(track.Contact(i)), at: identityOf(i), time: ms, position: positionOf(numbers[b], i), answer: p.answers, kind: rowByID}
 			if err := p.spillRow(&next, found, row, spilled); err != nil {
 				return err
 			}
@@ -297,7 +297,7 @@ func (p *pass) spillRow(next *entry, answer *match.Answer, row int, spilled []bo
 	return nil
 }
 
-func (a *asking) countAdded(differing, added match.ColumnSet) {
+func (a *candidateFetch) countAdded(differing, added match.ColumnSet) {
 	for c := range differing.All() {
 		if added.Has(c) {
 			a.added[c]++

@@ -20,19 +20,19 @@ import (
 var ErrUnclear = errors.New("it is not clear what the rows are to the stored events")
 
 // ambiguity is the finding that makes a load ask the user.
-type doubt struct {
+type ambiguity struct {
 	finding string
 	example entry // a pair
 	shifted bool  // the times differ, so only a key can pair the rows
 }
 
-func (d *doubt) Error() string { return d.finding }
+func (d *ambiguity) Error() string { return d.finding }
 
-// doubtAbout returns an ambiguity with the first of pairs as its example.
-func (p *pass) doubtAbout(pairs occurrences) error {
+// ambiguityOf returns an ambiguity with the first of pairs as its example.
+func (p *pass) ambiguityOf(pairs occurrences) error {
 	finding := fmt.Sprintf("of %s, %s the contact and the time of a stored event: %s with the same values, and %s with others",
 		counted(p.heldRows, "row", "rows"), counted(p.pairs, "has", "have"), phrase.Thousands(p.sameValues()), phrase.Thousands(p.pairs-p.sameValues()))
-	return &doubt{finding: finding, example: pairs.first}
+	return &ambiguity{finding: finding, example: pairs.first}
 }
 
 // unclear is a diagnostic that is also ErrUnclear.
@@ -41,7 +41,7 @@ type unclear struct{ error }
 func (u unclear) Unwrap() []error { return []error{u.error, ErrUnclear} }
 
 // askUser returns the error that shows a row beside its stored event, and has the statement for each choice.
-func (e *events) askUser(ctx context.Context, d *doubt) error {
+func (e *events) askUser(ctx context.Context, d *ambiguity) error {
 	example, err := e.sideBySide(ctx, &d.example)
 	if err != nil {
 		return err
@@ -91,7 +91,7 @@ func (e *events) uniqueColumn(ctx context.Context) (string, error) {
 
 // sideBySide returns a line for the row of a pair, and one for its event.
 func (e *events) sideBySide(ctx context.Context, pair *entry) (string, error) {
-	where, err := e.where(pair.place)
+	where, err := e.where(pair.position)
 	if err != nil {
 		return "", err
 	}
@@ -121,12 +121,12 @@ func (e *events) sideBySide(ctx context.Context, pair *entry) (string, error) {
 }
 
 func (e *events) rowOf(pair *entry) (*change.Track, Block, error) {
-	track, err := e.held.track(pair.place.block())
+	track, err := e.held.track(pair.position.block())
 	if err != nil {
 		return nil, Block{}, err
 	}
-	row := change.Pick(track, []uint32{uint32(pair.place.row())}).(*change.Track)
-	return row, Block{Columns: e.held.blocks[pair.place.block()].columns, Change: encode(nil, row)}, nil
+	row := change.Pick(track, []uint32{uint32(pair.position.row())}).(*change.Track)
+	return row, Block{Columns: e.held.blocks[pair.position.block()].columns, Change: encode(nil, row)}, nil
 }
 
 // showEvent asks for the values of a pair's event, which may have others for the unscoped constants.

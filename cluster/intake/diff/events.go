@@ -138,7 +138,7 @@ func (e *events) add(ctx context.Context, batch *tabular.Batch, mapped *ingest.R
 	if err := e.hold(block, track, lines, byID || byKey); err != nil {
 		return nil, err
 	}
-	return nil, e.passes[0].askAhead(ctx)
+	return nil, e.passes[0].prefetch(ctx)
 }
 
 func spanOf(times []int64) match.Span {
@@ -180,7 +180,7 @@ func (e *events) lineOf(row, line int64) string {
 }
 
 // where names the line of a held row.
-func (e *events) where(at place) (string, error) {
+func (e *events) where(at rowPosition) (string, error) {
 	lines, err := e.held.linesOf(at.block())
 	if err != nil {
 		return "", err
@@ -317,7 +317,7 @@ func (e *events) compare(ctx context.Context) (*pass, error) {
 		return nil, err
 	}
 	p, ruling, err := e.judge(ctx, first)
-	if d, isUnclear := errors.AsType[*doubt](err); isUnclear {
+	if d, isUnclear := errors.AsType[*ambiguity](err); isUnclear {
 		return nil, e.askUser(ctx, d)
 	}
 	if err != nil {

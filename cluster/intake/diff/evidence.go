@@ -41,14 +41,14 @@ type occurrences struct {
 }
 
 func (o *occurrences) add(count int64, first *entry) {
-	if count > 0 && (o.count == 0 || first.place < o.first.place) {
+	if count > 0 && (o.count == 0 || first.position < o.first.position) {
 		o.first = *first
 	}
 	o.count += count
 }
 
-// weigh adds a pair to the statistics. pair.time is the stored event's time.
-func (v *evidence) weigh(pair *entry, rowTime int64, memory *reserve.Budget) error {
+// recordPair adds a pair to the statistics. pair.time is the stored event's time.
+func (v *evidence) recordPair(pair *entry, rowTime int64, memory *reserve.Budget) error {
 	if pair.kind == rowByID {
 		v.identified++
 		return nil

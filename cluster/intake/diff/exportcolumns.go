@@ -41,7 +41,7 @@ func (j *judgement) setExportColumnsAside(ctx context.Context) error {
 	}
 
 	hasValues := j.file.agreeing(aside) != 0
-	hasOwnInstants := j.file.identifies(0) && j.goesOnAfterConflicts()
+	hasOwnInstants := j.file.identifies(0) && j.continuesAfterConflicts()
 	spansTime := j.spansTime()
 	isNoAccident := without.moments > 1 && (gained >= manyPairs || j.file.singlesOut(aside))
 	isWhole := without.coversStored(without.pairs) || without.covers(without.sameValues()) && j.heldRows > j.inExtent
@@ -56,7 +56,7 @@ func (j *judgement) setExportColumnsAside(ctx context.Context) error {
 		return nil
 	}
 	if hasValues && spansTime || isWhole && without.moments > 1 && (hasValues || spansTime) {
-		return j.doubtAbout(conflicts)
+		return j.ambiguityOf(conflicts)
 	}
 	return nil
 }
@@ -78,8 +78,8 @@ func (j *judgement) setLoaderColumnsAside(ctx context.Context, conflicts int64) 
 	rowIDs, stamps := j.loaderColumns(conflicts)
 	aside := rowIDs | stamps
 	hasBoth := rowIDs != 0 && stamps != 0
-	goesOn := aside&j.file.varying != 0 && j.goesOn() && j.moments > 1
-	if !hasBoth && !goesOn || !j.spansTime() || !j.covers(j.pairs) {
+	extends := aside&j.file.varying != 0 && j.extendsBeyondStored() && j.moments > 1
+	if !hasBoth && !extends || !j.spansTime() || !j.covers(j.pairs) {
 		return false, nil
 	}
 	isSerial, err := j.hasSerialNumbers(rowIDs)
@@ -87,7 +87,7 @@ func (j *judgement) setLoaderColumnsAside(ctx context.Context, conflicts int64) 
 		return false, err
 	}
 	// A serial number with a date of issue is that of a document.
-	if isSerial && (!goesOn || !j.namesRun(stamps)) {
+	if isSerial && (!extends || !j.namesRun(stamps)) {
 		return false, nil
 	}
 	without, err := j.without(ctx, aside)
@@ -180,23 +180,23 @@ func (j *judgement) exportColumns(conflicts int64) (aside, labels match.ColumnSe
 			continue
 		}
 		aside |= match.SetOf(c)
-		if !j.tellsOfExport(c, differing) {
+		if !j.isExportMetadata(c, differing) {
 			labels |= match.SetOf(c)
 		}
 	}
 	return aside, labels
 }
 
-// tellsOfExport says whether a counter, constant or new column looks like export metadata. differing counts the conflicts in which
+// isExportMetadata says whether a counter, constant or new column looks like export metadata. differing counts the conflicts in which
 // it differs.
-func (j *judgement) tellsOfExport(c int, differing int64) bool {
+func (j *judgement) isExportMetadata(c int, differing int64) bool {
 	isAdded, value := j.added[c] > 0, j.file.firstValues[c]
 	switch {
 	case j.file.counters.Has(c) && j.file.nearOne.Has(c):
 		return true
 	case isAdded && !j.columns[c].Scope && (differing >= manyPairs || j.file.varying.Has(c)):
 		return true
-	case j.goesOnAfterConflicts(): // the number or the date of the run, in any spelling
+	case j.continuesAfterConflicts(): // the number or the date of the run, in any spelling
 		return isAdded || value.Kind != schema.KindDecimal && bytes.ContainsAny(scalar.AppendText(nil, value), digits)
 	case value.Kind == schema.KindDate:
 		return j.mayBeTimeOfExport(value.I * calendar.Day)
@@ -210,5 +210,5 @@ func (j *judgement) mayBeTimeOfExport(ms int64) bool {
 	return near.Has(j.span.To) || near.Has(time.Now().UnixMilli())
 }
 
-// goesOnAfterConflicts is true of the next export, and not of a file of events that refer to the stored ones.
-func (j *judgement) goesOnAfterConflicts() bool { return j.lastConflict < j.span.To-1 }
+// continuesAfterConflicts is true of the next export, and not of a file of events that refer to the stored ones.
+func (j *judgement) continuesAfterConflicts() bool { return j.lastConflict < j.span.To-1 }

@@ -75,7 +75,7 @@ func (p *pass) noteSharedIDs(ctx context.Context) error {
 		return err
 	}
 	slices.Sort(answer.StoredIDs)
-	var shared []place
+	var shared []rowPosition
 	for i, id := range ids {
 		if _, found := slices.BinarySearch(answer.StoredIDs, id); found {
 			shared = append(shared, places[i])
@@ -111,7 +111,7 @@ func (p *pass) questionAboutOwners(ids []uint64) *Question {
 }
 
 // idsOfNewRows returns the ids of the first new rows that may be stored events. Unless rows are corrections, they have kept their times.
-func (p *pass) idsOfNewRows(spec *match.Spec) (ids []uint64, places []place, _ error) {
+func (p *pass) idsOfNewRows(spec *match.Spec) (ids []uint64, places []rowPosition, _ error) {
 	mayBeStored := p.stored
 	if p.Options.correctsIdentified() {
 		mayBeStored = match.Always
@@ -135,7 +135,7 @@ func (p *pass) idsOfNewRows(spec *match.Spec) (ids []uint64, places []place, _ e
 			}
 			if id := identityOf(int(row)); id != 0 && mayBeStored.Has(track.Times[row]) && len(ids) < maxSharedIDs {
 				ids = append(ids, id)
-				places = append(places, placeOf(block, int(row)))
+				places = append(places, positionOf(block, int(row)))
 			}
 		}
 	}
@@ -172,14 +172,14 @@ func (p *pass) refuseMovedEvents(spec *match.Spec, stored *Answer) error {
 				owners[id] = contact
 			}
 			if times != nil && !p.Options.replaceRange.Has(times[0]) && times[0] == ms && ms%zoneStep != 0 {
-				moved.add(1, &entry{place: placeOf(block, row)})
+				moved.add(1, &entry{position: positionOf(block, row)})
 			}
 		}
 	}
 	if moved.count == 0 {
 		return nil
 	}
-	where, err := p.where(moved.first.place)
+	where, err := p.where(moved.first.position)
 	if err != nil {
 		return err
 	}

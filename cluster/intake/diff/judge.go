@@ -100,7 +100,7 @@ func (j *judgement) decide(ctx context.Context) error {
 	}
 	// An older node reports only the first differing column, which is too little to classify conflicts.
 	if j.undetailed && len(j.patterns) > 0 {
-		return j.doubtAbout(j.conflicts(anyPattern))
+		return j.ambiguityOf(j.conflicts(anyPattern))
 	}
 	if err := j.setExportColumnsAside(ctx); err != nil {
 		return err
@@ -127,8 +127,8 @@ func (j *judgement) coversStored(pairs int64) bool {
 	return nearlyAll(pairs, j.storedInSpan) || pairs > 1 && pairs+1 >= j.storedInSpan
 }
 
-// counts says whether the ruling treats a pair's times as equal.
-func (j *judgement) counts(how pattern) bool { return j.ruling.rounded || !how.flags.has(rounded) }
+// timesMatch says whether the ruling treats a pair's times as equal.
+func (j *judgement) timesMatch(how pattern) bool { return j.ruling.rounded || !how.flags.has(rounded) }
 
 // equalPairs returns the pairs with equal values whose times the ruling accepts.
 func (j *judgement) equalPairs() occurrences {
@@ -158,7 +158,7 @@ func (j *judgement) followDeclaration() error {
 	// A range alone does not say whether events without its constants are of its source.
 	if relabelled := j.conflicts(j.lacksOnlyConstants); j.Options.rows == "" && relabelled.count > 0 {
 		if !nearlyAll(relabelled.count, j.unlabelledInSpan) || j.file.varying == 0 {
-			return j.doubtAbout(relabelled)
+			return j.ambiguityOf(relabelled)
 		}
 	}
 	for how := range j.patterns {
@@ -184,7 +184,7 @@ func (j *judgement) judgeRoundedTimes() error {
 	case hasOwnNumbers, isTelling && j.moments > 1 && j.covers(j.pairs):
 		j.ruling.rounded = true
 	case !hardlyAny(j.sameValues(), min(j.inExtent, j.storedInSpan)):
-		return j.doubtAbout(j.equalRounded)
+		return j.ambiguityOf(j.equalRounded)
 	}
 	return nil
 }
@@ -195,7 +195,7 @@ func (j *judgement) isAnotherPart() bool {
 	roundRows := j.conflicts(func(how pattern) bool { return how.flags.has(rowRounded) }).count
 	mayBeRounded := !hardlyAny(roundRows, min(j.inExtent, j.storedInSpan))
 	isKnown := func(how pattern) bool {
-		return how.differing != 0 && (j.counts(how) || mayBeRounded && how.flags.has(rowRounded))
+		return how.differing != 0 && (j.timesMatch(how) || mayBeRounded && how.flags.has(rowRounded))
 	}
 	equal, conflicts := j.equalPairs().count, j.conflicts(isKnown).count
 	if conflicts == 0 {
@@ -230,11 +230,11 @@ func (j *judgement) mirrorsStored(pairs int64, changing match.ColumnSet) bool {
 	if j.moments < 2 || !j.spansTime() || !nearlyAll(pairs, j.storedInSpan) || j.storedInSpan == 0 {
 		return false
 	}
-	return j.goesOn() || j.file.identifiesOfContact(agreeing) && (agreeing != 0 || nearlyAll(pairs, j.inExtent))
+	return j.extendsBeyondStored() || j.file.identifiesOfContact(agreeing) && (agreeing != 0 || nearlyAll(pairs, j.inExtent))
 }
 
-// goesOn says whether the file has more rows outside the extent than another part of the table would have by chance.
-func (j *judgement) goesOn() bool {
+// extendsBeyondStored says whether the file has more rows outside the extent than another part of the table would have by chance.
+func (j *judgement) extendsBeyondStored() bool {
 	beyond := j.heldRows - j.inExtent
 	return beyond >= manyPairs || !hardlyAny(beyond, j.heldRows)
 }
@@ -262,33 +262,33 @@ func (j *judgement) beginsWithEqualRows() bool {
 
 // judgeRepeat succeeds if the file clearly repeats stored events, and each conflict clearly is a correction or another event.
 func (j *judgement) judgeRepeat() error {
-	equal, conflicts := j.equalPairs(), j.conflicts(j.counts)
+	equal, conflicts := j.equalPairs(), j.conflicts(j.timesMatch)
 	// A row that has lost its event to a more similar one, but has that event's number, would be stored as new.
 	if j.rivalsAgree&j.file.unique&^j.aside != 0 {
-		return j.doubtAbout(j.conflicts(anyPattern))
+		return j.ambiguityOf(j.conflicts(anyPattern))
 	}
 	// A page that begins in the middle of an order may begin with a line that the order has twice.
 	if j.moments == 1 && j.identified == 0 && equal.count < manyPairs && j.crowded+conflicts.count > 0 {
-		return j.doubtAbout(cmp.Or(conflicts, equal))
+		return j.ambiguityOf(cmp.Or(conflicts, equal))
 	}
 
-	candidates := j.conflicts(func(how pattern) bool { return j.counts(how) && !j.isOtherEvent(how) })
+	candidates := j.conflicts(func(how pattern) bool { return j.timesMatch(how) && !j.isOtherEvent(how) })
 	j.ruling.corrections = map[pattern]bool{}
 	unclear := j.conflicts(func(how pattern) bool {
-		if !j.counts(how) || j.isOtherEvent(how) {
+		if !j.timesMatch(how) || j.isOtherEvent(how) {
 			return false
 		}
 		j.ruling.corrections[how] = true
 		return !j.isCorrection(how, equal.count, candidates.count)
 	})
 	if unclear.count > 0 {
-		return j.doubtAbout(unclear)
+		return j.ambiguityOf(unclear)
 	}
 	if equal.count+j.identified+candidates.count == 0 {
-		return j.doubtAbout(j.conflicts(anyPattern))
+		return j.ambiguityOf(j.conflicts(anyPattern))
 	}
 	if equal.count > 0 && !j.covers(equal.count+candidates.count) && !j.file.singlesOut(j.aside) {
-		return j.doubtAbout(equal)
+		return j.ambiguityOf(equal)
 	}
 	return nil
 }
@@ -328,7 +328,7 @@ func (j *judgement) isCorrection(how pattern, equal, candidates int64) bool {
 		// A status or an age may change in most rows. Unlike another part, such an export goes on where the stored events end.
 		// But one new value in all rows may name other events.
 		mostlyAgrees := how.differing&^j.file.varying == 0 && j.file.agreeing(how.differing).Len() >= how.differing.Len()
-		return j.coversStored(paired) && (certain >= candidates || j.goesOn() && (mostlyAgrees || !hardlyAny(certain, paired)))
+		return j.coversStored(paired) && (certain >= candidates || j.extendsBeyondStored() && (mostlyAgrees || !hardlyAny(certain, paired)))
 	}
 	// The pair alone proves nothing. The evidence is that the export has all other events of its time range, with this row in place of
 	// that event.

@@ -342,8 +342,8 @@ func (s *labelSearch) repeatsOtherBatch(pairs crossPairs, others, later int64) b
 	}
 
 	// The goods and the shipping of an order share its number and its time. Unlike two batches, they are never equal and end together.
-	goesOn := !hardlyAny(later, s.heldRows) && (byKey || pairs.sameInstant > 1)
-	if !goesOn && hardlyAny(pairs.equal, pairs.corrected) {
+	extends := !hardlyAny(later, s.heldRows) && (byKey || pairs.sameInstant > 1)
+	if !extends && hardlyAny(pairs.equal, pairs.corrected) {
 		return false
 	}
 	if byKey && most(pairs.timeOfDay, pairs.all) {
@@ -354,7 +354,7 @@ func (s *labelSearch) repeatsOtherBatch(pairs crossPairs, others, later int64) b
 	suffices := most
 	if !hasIdentity && !s.file.identifies(0) { // such rows are often equal by chance
 		suffices = nearlyAll
-		if goesOn && s.agreeBeyondChance(pairs) {
+		if extends && s.agreeBeyondChance(pairs) {
 			repeated = pairs.sameInstant
 		}
 	}

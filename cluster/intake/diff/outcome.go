@@ -30,14 +30,14 @@ func (p *pass) settle(r ruling) (err error) {
 		for i := range pairs {
 			pair := &pairs[i]
 			if !r.accepts(pair) {
-				p.verdicts.set(pair.place, unpaired)
+				p.verdicts.set(pair.position, unpaired)
 				otherEvents.add(1, pair)
 				continue
 			}
 			if pair.flags.has(rounded) {
 				roundedPairs++
 			}
-			if p.verdicts.of(pair.place) == differs {
+			if p.verdicts.of(pair.position) == differs {
 				leftOut.add(1, pair)
 			}
 			if err := p.claim(pair); err != nil {
@@ -110,7 +110,7 @@ func (p *pass) noteOtherEvents(rows occurrences, r ruling) error {
 	if rows.count == 0 || p.Options.rows == ast.RowsOverlap {
 		return nil
 	}
-	where, err := p.where(rows.first.place)
+	where, err := p.where(rows.first.position)
 	equal := ""
 	if !r.equal {
 		equal = fmt.Sprintf(", and %s also its values, as other rows of the file share theirs", phrase.Thousands(p.equal.count))
@@ -124,11 +124,11 @@ func (p *pass) noteLeftOut(rows occurrences) error {
 		return nil
 	}
 	first := &rows.first
-	lines, err := p.held.linesOf(first.place.block())
+	lines, err := p.held.linesOf(first.position.block())
 	if err != nil {
 		return err
 	}
-	p.tally.FirstDiffering = lines[first.place.row()]
+	p.tally.FirstDiffering = lines[first.position.row()]
 	way := "WITH (rows = 'corrected') replaces such events, and WITH (rows = 'overlap') stores such rows as further events"
 	switch {
 	case p.Options.HasKey(), p.Options.rows == ast.RowsOverlap && first.kind != rowByID:
@@ -136,7 +136,7 @@ func (p *pass) noteLeftOut(rows occurrences) error {
 	case first.kind == rowByID:
 		way = "WITH (replace_by_id) replaces such events"
 	}
-	where := p.lineOf(p.held.blocks[first.place.block()].firstRow, p.tally.FirstDiffering)
+	where := p.lineOf(p.held.blocks[first.position.block()].firstRow, p.tally.FirstDiffering)
 	p.tally.note(fmt.Sprintf("%s differs from its stored event in %s, and the stored event stays; %s", where, p.columnName(first), way))
 	return nil
 }
@@ -167,7 +167,7 @@ func (p *pass) writeRows(ctx context.Context, write Write, leftOut LeftOut) (err
 			return err
 		}
 		added := p.verdicts.rowsWith(block, unpaired)
-		victims := slices.DeleteFunc(pairs, func(pair entry) bool { return p.verdicts.of(pair.place) != replaces })
+		victims := slices.DeleteFunc(pairs, func(pair entry) bool { return p.verdicts.of(pair.position) != replaces })
 		if len(added)+len(victims) == 0 {
 			continue
 		}
@@ -214,8 +214,8 @@ func (p *pass) listLeftOut(block int, pairs []entry, leftOut LeftOut) error {
 	}
 	for i := range pairs {
 		pair := &pairs[i]
-		if p.verdicts.of(pair.place) == differs {
-			rows = append(rows, tabular.RowError{Row: firstRow, Line: lines[pair.place.row()], Reason: "left out: it differs from its stored event in " + p.columnName(pair)})
+		if p.verdicts.of(pair.position) == differs {
+			rows = append(rows, tabular.RowError{Row: firstRow, Line: lines[pair.position.row()], Reason: "left out: it differs from its stored event in " + p.columnName(pair)})
 		}
 	}
 	if len(rows) == 0 {

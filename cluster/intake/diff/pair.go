@@ -20,7 +20,7 @@ type pass struct {
 	// search is nil unless the pass looks for batch labels. It then only counts its pairs.
 	search *labelSearch
 
-	asking
+	candidateFetch
 	evidence
 
 	// verdicts are provisional for the pairs of unequal, until they are settled.
@@ -41,14 +41,14 @@ func (e *events) newPass() *pass {
 }
 
 func (p *pass) close() {
-	p.asking.close()
+	p.candidateFetch.close()
 	p.unequal.close()
 	p.claims.close()
 }
 
 // run pairs all rows.
 func (p *pass) run(ctx context.Context) (err error) {
-	if err := p.askRest(ctx); err != nil {
+	if err := p.fetchRest(ctx); err != nil {
 		return err
 	}
 	defer p.entries.close()
@@ -90,7 +90,7 @@ func (p *pass) pairTwins(rows []entry) error {
 	return nil
 }
 
-func (p *pass) isEarlier(row entry) bool { return p.held.blocks[row.place.block()].earlier }
+func (p *pass) isEarlier(row entry) bool { return p.held.blocks[row.position.block()].earlier }
 
 func (p *pass) pairByRules(group []entry) (err error) {
 	stored, rows := p.storedAndRows(group)
@@ -196,25 +196,25 @@ func (p *pass) pair(r rule, row, event *entry) error {
 		v = replaces
 	case r.values != equalValues:
 		v = differs
-	case p.whole != nil && p.whole.of(row.place) != alreadyIn:
+	case p.whole != nil && p.whole.of(row.position) != alreadyIn:
 		v = differs
 		pair.flags |= onlyAside
 		pair.distance = 1
 		pair.column = uint16(bits.TrailingZeros64(uint64(p.aside)))
 	}
-	p.verdicts.set(row.place, v)
-	if err := p.weigh(&pair, row.time, p.memory); err != nil {
+	p.verdicts.set(row.position, v)
+	if err := p.recordPair(&pair, row.time, p.memory); err != nil {
 		return err
 	}
 	if v == alreadyIn && !pair.flags.has(rounded) {
 		return p.claim(&pair)
 	}
-	return p.unequal.add(row.place.block(), &pair)
+	return p.unequal.add(row.position.block(), &pair)
 }
 
 // ambiguousID refuses to replace one of several events with the same id or key, such as the lines of an order.
 func (e *events) ambiguousID(row *entry, sharing int) error {
-	where, err := e.where(row.place)
+	where, err := e.where(row.position)
 	if err != nil {
 		return err
 	}

@@ -39,8 +39,8 @@ type earlierParts struct {
 }
 
 type earlierRow struct {
-	time  int64
-	place place
+	time     int64
+	position rowPosition
 }
 
 // NewParts begins a load whose memory counts against an account.
@@ -100,7 +100,7 @@ func (e *events) remember(track *change.Track, columns []int) error {
 	p.names = append(p.names, names)
 	for row, ms := range inReach.Times {
 		contact := xxh3.Hash(inReach.Contact(row))
-		p.byContact[contact] = append(p.byContact[contact], earlierRow{ms, placeOf(number, row)})
+		p.byContact[contact] = append(p.byContact[contact], earlierRow{ms, positionOf(number, row)})
 	}
 	return nil
 }
@@ -167,7 +167,7 @@ func (e *events) earlierRowsByBlock() (map[int][]uint32, error) {
 	for contact, span := range spans {
 		for _, row := range e.part.byContact[contact] {
 			if span.Has(row.time) {
-				rowsOf[row.place.block()] = append(rowsOf[row.place.block()], uint32(row.place.row()))
+				rowsOf[row.position.block()] = append(rowsOf[row.position.block()], uint32(row.position.row()))
 			}
 		}
 	}

@@ -58,7 +58,7 @@ func (p *pass) pairRange(ctx context.Context) (err error) {
 		// The events of a group are indistinguishable, so only the number of claims matters.
 		for i, event := range listed {
 			if i < len(claims) {
-				p.listedVerdicts.set(event.place, alreadyIn)
+				p.listedVerdicts.set(event.position, alreadyIn)
 				continue
 			}
 			p.rejected.noteRemoval(&event)
@@ -79,7 +79,7 @@ func (p *pass) holdPage(page *change.DeleteEvents) error {
 			events := part.(*change.DeleteEvents)
 			for i, ms := range events.Times {
 				listed := entry{contact: xxh3.Hash(events.Contact(i)), at: claimKey(ms, events.Hashes[i]), time: ms, kind: storedEvent}
-				listed.place = placeOf(len(p.listed.blocks), i)
+				listed.position = positionOf(len(p.listed.blocks), i)
 				if err := p.claims.addByKey(&listed); err != nil {
 					return err
 				}
@@ -98,12 +98,12 @@ func replacement(block *change.Track, victims []entry) []change.Part {
 	if len(victims) == 0 {
 		return nil
 	}
-	slices.SortFunc(victims, func(a, b entry) int { return cmp.Compare(a.place, b.place) })
+	slices.SortFunc(victims, func(a, b entry) int { return cmp.Compare(a.position, b.position) })
 	removal := &change.DeleteEvents{Event: block.Event}
 	rows := make([]uint32, len(victims))
 	for i, victim := range victims {
-		rows[i] = uint32(victim.place.row())
-		removal.IDs.Append(block.Contact(victim.place.row()))
+		rows[i] = uint32(victim.position.row())
+		removal.IDs.Append(block.Contact(victim.position.row()))
 		removal.Times = append(removal.Times, victim.time)
 		removal.Hashes = append(removal.Hashes, victim.class)
 	}

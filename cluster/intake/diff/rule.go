@@ -36,8 +36,8 @@ var (
 	anyTime = precision{unit: math.MaxInt64}
 	// A spreadsheet may truncate or round times, and round half a second either way. Its file may be loaded before or after the
 	// original.
-	cuts      = []precision{{second, 0}, {match.Minute, 0}}
-	roundings = []precision{{second, second / 2}, {second, second/2 - 1}, {match.Minute, match.Minute / 2}}
+	truncations = []precision{{second, 0}, {match.Minute, 0}}
+	roundings   = []precision{{second, second / 2}, {second, second/2 - 1}, {match.Minute, match.Minute / 2}}
 )
 
 // The rules of a list are applied in its order. Each pairs what those before it have left.
@@ -50,7 +50,7 @@ var (
 )
 
 func roundedRules(v values) (rules []rule) {
-	for _, coarse := range slices.Concat(cuts, roundings) {
+	for _, coarse := range slices.Concat(truncations, roundings) {
 		rules = append(rules, rule{v, exact, coarse}, rule{v, coarse, exact})
 	}
 	return rules
@@ -84,13 +84,13 @@ func (r rule) apply(rows, stored []entry, whole verdictTable, pair func(r rule, 
 		return order
 	}
 	distance := func(row *entry) int {
-		if whole != nil && whole.of(row.place) == alreadyIn {
+		if whole != nil && whole.of(row.position) == alreadyIn {
 			return -1
 		}
 		return int(row.distance)
 	}
 	slices.SortFunc(rows, func(a, b entry) int {
-		return cmp.Or(compare(&a, r.row, &b, r.row), cmp.Compare(distance(&a), distance(&b)), cmp.Compare(a.place, b.place))
+		return cmp.Or(compare(&a, r.row, &b, r.row), cmp.Compare(distance(&a), distance(&b)), cmp.Compare(a.position, b.position))
 	})
 	slices.SortStableFunc(stored, func(a, b entry) int {
 		return cmp.Or(compare(&a, r.stored, &b, r.stored), cmp.Compare(a.flags&unlabelled, b.flags&unlabelled))

@@ -56,7 +56,7 @@ func (j *judgement) checkShiftedTimes(ctx context.Context) error {
 		j.tally.note(finding + "; counted as new")
 		return nil
 	}
-	return &doubt{finding: finding, example: shifted.first, shifted: true}
+	return &ambiguity{finding: finding, example: shifted.first, shifted: true}
 }
 
 // probe samples the unpaired rows evenly. It returns a request for them, and their positions and times.
@@ -85,13 +85,13 @@ func (j *judgement) probe(unexplained int64) (q *Question, probes []entry, _ err
 		}
 		var rows []uint32
 		for row, ms := range track.Times {
-			at := placeOf(number, row)
+			at := positionOf(number, row)
 			if !reach.Has(ms) || j.verdicts.of(at) != unpaired {
 				continue
 			}
 			if passed%rowStride == 0 {
 				rows = append(rows, uint32(row))
-				probes = append(probes, entry{place: at, time: ms})
+				probes = append(probes, entry{position: at, time: ms})
 			}
 			passed++
 		}
@@ -121,7 +121,7 @@ func (j *judgement) commonestShift(probes []entry, found *match.Candidates) (com
 		}
 		for by, ms := range eventTimes {
 			rows := byShift[by]
-			rows.add(1, &entry{place: probe.place, time: ms})
+			rows.add(1, &entry{position: probe.position, time: ms})
 			byShift[by] = rows
 			if rows.count > byShift[commonest].count {
 				commonest = by

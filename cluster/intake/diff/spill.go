@@ -81,7 +81,7 @@ type entry struct {
 
 	time      int64
 	class     uint64          // see match.Candidates
-	place     place           // of a row among the held ones
+	position  rowPosition     // of a row among the held ones
 	differing match.ColumnSet // from the most similar event
 	// answer numbers the answer that produced the entry. An answer with any row of a group has all the group's stored events.
 	answer   uint32
@@ -119,11 +119,11 @@ const (
 )
 
 // rowPosition packs a held block's number into the upper 32 bits and a row index into the lower.
-type place uint64
+type rowPosition uint64
 
-func placeOf(block, row int) place { return place(block)<<32 | place(row) }
-func (p place) block() int         { return int(p >> 32) }
-func (p place) row() int           { return int(uint32(p)) }
+func positionOf(block, row int) rowPosition { return rowPosition(block)<<32 | rowPosition(row) }
+func (p rowPosition) block() int            { return int(p >> 32) }
+func (p rowPosition) row() int              { return int(uint32(p)) }
 
 // entrySize is the bytes of an entry in a spill, and entryMemory those in a slice.
 const (
@@ -138,7 +138,7 @@ func (e *entry) append(dst []byte) []byte {
 	le.PutUint64(b[8:], e.at)
 	le.PutUint64(b[16:], uint64(e.time))
 	le.PutUint64(b[24:], e.class)
-	le.PutUint64(b[32:], uint64(e.place))
+	le.PutUint64(b[32:], uint64(e.position))
 	le.PutUint32(b[40:], e.answer)
 	le.PutUint16(b[44:], e.column)
 	b[46] = e.distance
@@ -153,7 +153,7 @@ func (e *entry) read(b *[entrySize]byte) {
 	e.at = le.Uint64(b[8:])
 	e.time = int64(le.Uint64(b[16:]))
 	e.class = le.Uint64(b[24:])
-	e.place = place(le.Uint64(b[32:]))
+	e.position = rowPosition(le.Uint64(b[32:]))
 	e.answer = le.Uint32(b[40:])
 	e.column = le.Uint16(b[44:])
 	e.distance = b[46]

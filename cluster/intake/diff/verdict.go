@@ -40,17 +40,17 @@ func newVerdictTable(h *held, memory *reserve.Budget) (verdictTable, error) {
 	return table, nil
 }
 
-func (t verdictTable) of(at place) verdict { return t[at.block()][at.row()] &^ repeatsID }
+func (t verdictTable) of(at rowPosition) verdict { return t[at.block()][at.row()] &^ repeatsID }
 
 // set keeps repeatsID.
-func (t verdictTable) set(at place, v verdict) {
+func (t verdictTable) set(at rowPosition, v verdict) {
 	slot := &t[at.block()][at.row()]
 	*slot = *slot&repeatsID | v
 }
 
 func (t verdictTable) markRepeats(rows []entry) {
 	for _, row := range rows {
-		t[row.place.block()][row.place.row()] |= repeatsID
+		t[row.position.block()][row.position.row()] |= repeatsID
 	}
 }
 

@@ -159,13 +159,13 @@ func (f *Finder) byValue(ctx context.Context, s *search) (_ []ingest.Match, err 
 		}
 	}
 	if f.index == nil {
-		return f.ask(ctx, s, q.Values)
+		return f.queryShards(ctx, s, q.Values)
 	}
 	found := make([]ingest.Match, len(q.Values))
 	for i, value := range q.Values {
 		found[i] = f.index.find(Folded(value))
 	}
-	return found, f.renew(ctx, s, found)
+	return found, f.refreshStale(ctx, s, found)
 }
 
 // byID finds the contacts whose ids the values are.
@@ -180,9 +180,9 @@ func (f *Finder) byID(ctx context.Context, s *search) ([]ingest.Match, error) {
 	return found, err
 }
 
-// renew repeats the lookup for contacts that were deleted or merged since the index was built. Writing an event would resurrect
+// refreshStale repeats the lookup for contacts that were deleted or merged since the index was built. Writing an event would resurrect
 // them.
-func (f *Finder) renew(ctx context.Context, s *search, found []ingest.Match) error {
+func (f *Finder) refreshStale(ctx context.Context, s *search, found []ingest.Match) error {
 	var rows []int
 	var ids []string
 	for i, m := range found {
@@ -201,15 +201,15 @@ func (f *Finder) renew(ctx context.Context, s *search, found []ingest.Match) err
 			gone, values = append(gone, i), append(values, s.Values[i])
 		}
 	}
-	now, err := f.ask(ctx, s, values)
+	now, err := f.queryShards(ctx, s, values)
 	for k := range now {
 		found[gone[k]] = now[k]
 	}
 	return err
 }
 
-// ask looks up values on the shards.
-func (f *Finder) ask(ctx context.Context, s *search, values []string) ([]ingest.Match, error) {
+// queryShards looks up values on the shards.
+func (f *Finder) queryShards(ctx context.Context, s *search, values []string) ([]ingest.Match, error) {
 	byKey := make(map[string]*ingest.Match, len(values))
 	for _, value := range values {
 		if key := Folded(value); key != "" {
@@ -267,7 +267,7 @@ func (f *Finder) eachHolder(ctx context.Context, s *search, keys []string, visit
 		}
 	}
 	q := *s.all
-	if narrow := mayHave(s.attr, keys); narrow != nil {
+	if narrow := pushdownFilter(s.attr, keys); narrow != nil {
 		q.Where = narrow
 	}
 	return f.each(ctx, s, &q, candidate)
@@ -284,9 +284,9 @@ func add(m *ingest.Match, id string) {
 	}
 }
 
-// mayHave returns a lossy pushdown predicate that holds for every contact with one of keys. It returns nil for a SET, because no
+// pushdownFilter returns a lossy pushdown predicate that holds for every contact with one of keys. It returns nil for a SET, because no
 // SQL function folds its elements.
-func mayHave(attr schema.Attribute, keys []string) plan.Expr {
+func pushdownFilter(attr schema.Attribute, keys []string) plan.Expr {
 	in := &plan.In{X: names.Attr(attr)}
 	switch text := plan.Of(schema.KindText); attr.Type.Kind {
 	case schema.KindText:

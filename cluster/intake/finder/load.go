@@ -42,8 +42,8 @@ type waiting struct {
 	expiry *time.Timer
 }
 
-// keptFor is the idle timeout of a load's finder, in case its client has gone.
-const keptFor = time.Minute
+// idleTimeout is the idle timeout of a load's finder, in case its client has gone.
+const idleTimeout = time.Minute
 
 // NewLoads returns an empty Loads for a node.
 func NewLoads(n *node.Node) *Loads { return &Loads{node: n, idle: map[uint64]*waiting{}} }
@@ -70,7 +70,7 @@ func (l *Loads) put(load uint64, f *Finder) {
 	}
 	w := &waiting{Finder: f}
 	l.idle[load] = w
-	w.expiry = time.AfterFunc(keptFor, func() {
+	w.expiry = time.AfterFunc(idleTimeout, func() {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		if l.idle[load] == w {
@@ -94,7 +94,7 @@ func (l *Loads) Find(ctx context.Context, base schema.BaseID, b Block, q Questio
 	if note, _ := l.node.Catalog().Load(l.node.Catalog().NoteKey(b.Load)); b.Again && len(note.Hashes) == 1+len(found) && note.Hashes[0] == b.Number {
 		return found, f.restore(ctx, q, l.node.Catalog().FirstProducer(b.Load), note.Hashes[1:], found)
 	}
-	return found, l.note(ctx, base, b, found)
+	return found, l.saveMatches(ctx, base, b, found)
 }
 
 // End releases a finished load's state. Failing to clear its note is harmless, because notes expire like old loads.
@@ -111,7 +111,7 @@ const (
 	several
 )
 
-func wordOf(load uint64, m ingest.Match) uint64 {
+func fingerprint(load uint64, m ingest.Match) uint64 {
 	switch {
 	case m.Several:
 		return several
@@ -121,25 +121,25 @@ func wordOf(load uint64, m ingest.Match) uint64 {
 	return xxh3.HashStringSeed(m.ID, load) | 2
 }
 
-// note saves the block number and one fingerprint per row, as the hashes of an auxiliary load record.
-func (l *Loads) note(ctx context.Context, base schema.BaseID, b Block, found []ingest.Match) error {
-	words := append(make([]uint64, 0, 1+len(found)), b.Number)
+// saveMatches saves the block number and one fingerprint per row, as the hashes of an auxiliary load record.
+func (l *Loads) saveMatches(ctx context.Context, base schema.BaseID, b Block, found []ingest.Match) error {
+	fingerprints := append(make([]uint64, 0, 1+len(found)), b.Number)
 	seed := l.node.Catalog().FirstProducer(b.Load)
 	for _, m := range found {
-		words = append(words, wordOf(seed, m))
+		fingerprints = append(fingerprints, fingerprint(seed, m))
 	}
 	note, err := l.node.OpenLoad(ctx, base, l.node.Catalog().NoteKey(b.Load), true)
 	if err == nil {
-		_, err = l.node.AdvanceLoad(ctx, &catalog.LoadChange{Key: note.Key, Base: base, Producer: note.Producer, Hashes: words})
+		_, err = l.node.AdvanceLoad(ctx, &catalog.LoadChange{Key: note.Key, Base: base, Producer: note.Producer, Hashes: fingerprints})
 	}
 	return err
 }
 
 // restore replaces the current matches with the saved ones. A contact that no longer exists becomes no match.
-func (f *Finder) restore(ctx context.Context, q Question, load uint64, words []uint64, found []ingest.Match) error {
+func (f *Finder) restore(ctx context.Context, q Question, load uint64, fingerprints []uint64, found []ingest.Match) error {
 	moved := map[uint64][]int{} // rows by their word
-	for i, word := range words {
-		if word == wordOf(load, found[i]) {
+	for i, word := range fingerprints {
+		if word == fingerprint(load, found[i]) {
 			continue
 		}
 		if found[i] = (ingest.Match{Several: word == several}); word > several {
@@ -156,7 +156,7 @@ func (f *Finder) restore(ctx context.Context, q Question, load uint64, words []u
 	// The note has only hashes, and the contact's attribute may be null by now, so all ids must be scanned.
 	s.all.Where = nil
 	return f.each(ctx, &s, s.all, func(id string, _ schema.Value) error {
-		for _, i := range moved[wordOf(load, ingest.Match{ID: id})] {
+		for _, i := range moved[fingerprint(load, ingest.Match{ID: id})] {
 			found[i].ID = strings.Clone(id)
 		}
 		return nil

@@ -89,9 +89,9 @@ func isNow(x ast.Expr) bool {
 	}
 }
 
-// findCutOff looks for an interrupted load of this file that can resume by position. It records nothing. A load that began with
+// findInterrupted looks for an interrupted load of this file that can resume by position. It records nothing. A load that began with
 // AGAIN is resumed by the same statement without it.
-func (l *loader) findCutOff(ctx context.Context) error {
+func (l *loader) findInterrupted(ctx context.Context) error {
 	if l.Stmt.Again || l.comparedBy != nil || !l.hasEvents && !l.isPositional() {
 		return nil
 	}
@@ -106,15 +106,15 @@ func (l *loader) findCutOff(ctx context.Context) error {
 	}
 	l.cutOff = was
 	if l.hasEvents && !l.restarts {
-		l.restarts, err = l.isOvertaken(ctx)
+		l.restarts, err = l.isCheckpointStale(ctx)
 	}
 	l.traced = isTraced && !l.restarts
 	return err
 }
 
-// isOvertaken says whether an interrupted load's checkpoint is stale: its events were deleted, or a later load may have stored its
+// isCheckpointStale says whether an interrupted load's checkpoint is stale: its events were deleted, or a later load may have stored its
 // remaining rows. The latter cannot apply to events at now() or declared new.
-func (l *loader) isOvertaken(ctx context.Context) (bool, error) {
+func (l *loader) isCheckpointStale(ctx context.Context) (bool, error) {
 	count := func(span match.Span) (*diff.Answer, error) {
 		return l.ask(ctx, &diff.Question{Kind: match.AskCount, Target: l.Stmt.Target.Name, Span: span})
 	}
@@ -159,7 +159,7 @@ func (l *loader) begin(ctx context.Context, sch *schema.Schema) (err error) {
 	}
 	if l.cutOff != nil { // reset the stale record, so that no later run resumes it
 		_, key, _ := strings.Cut(l.cutOff.Key, "/") // the server puts the base's id before a key
-		if _, err := l.openAnew(ctx, key); err != nil {
+		if _, err := l.openFromStart(ctx, key); err != nil {
 			return err
 		}
 		l.afterCutOff = true
@@ -171,7 +171,7 @@ func (l *loader) begin(ctx context.Context, sch *schema.Schema) (err error) {
 	}
 	if l.isPositional() {
 		l.oldIDs.Pin(0)
-		l.session, err = l.openAnew(ctx, l.statementKey())
+		l.session, err = l.openFromStart(ctx, l.statementKey())
 	} else {
 		l.session, err = l.openCompared(ctx)
 	}
@@ -181,8 +181,8 @@ func (l *loader) begin(ctx context.Context, sch *schema.Schema) (err error) {
 	return l.beginComparison(ctx, sch, nil)
 }
 
-// openAnew begins a load from its first block, whatever is recorded under its key. A dry run records nothing.
-func (l *loader) openAnew(ctx context.Context, key string) (*client.Load, error) {
+// openFromStart begins a load from its first block, whatever is recorded under its key. A dry run records nothing.
+func (l *loader) openFromStart(ctx context.Context, key string) (*client.Load, error) {
 	if l.dryRun {
 		return &client.Load{}, nil
 	}
@@ -208,7 +208,7 @@ func (l *loader) openCompared(ctx context.Context) (*client.Load, error) {
 	case !seen.Done && len(seen.Hashes) == 0:
 		return seen, nil
 	case !seen.Traceable: // a cluster of before version 3
-		return l.openAnew(ctx, key)
+		return l.openFromStart(ctx, key)
 	}
 	next, err := l.Client.NextRun(ctx, l.Base, seen)
 	next.Traceable = true
@@ -224,7 +224,7 @@ func (l *loader) beginComparison(ctx context.Context, sch *schema.Schema, extent
 	l.comparison, err = diff.Begin(ctx, diff.Config{
 		Stmt: l.Stmt, Options: l.replace, Ask: l.oldIDs.Asking(l.ask), DryRun: l.dryRun, AfterCutOff: l.afterCutOff, Extent: extent, Memory: l.file.limits.Account,
 		CanRestart: !l.dryRun && !l.file.isStream() && extent == nil, Reworded: l.reworded, FileOf: fileOf(l.reader),
-		InsideRun: l.isRehearsal, Partitions: l.partitions, StartsLoosely: l.startsLoosely(),
+		InsideRun: l.isPreflight, Partitions: l.partitions, StartsLoosely: l.startsLoosely(),
 	}, sch)
 	if err == nil && l.findsContactsOfEvents() && !l.dryRun && l.session.Traceable {
 		l.trace, err = json.Marshal(l.comparison.Extent())
@@ -280,15 +280,15 @@ func (l *loader) fileKey() string { return l.key(false, nil, nil) + "-compared" 
 
 // key must stay stable across releases, so that loads interrupted before an upgrade are found after it.
 func (l *loader) key(star bool, list []ast.Assign, options []ast.Option) string {
-	options = slices.DeleteFunc(slices.Clone(options), isOfOneRun)
-	plain := &ast.CopyFrom{Target: l.Stmt.Target, File: &ast.Literal{Kind: ast.LitText, Text: l.file.place()}, Star: star, Map: list, By: l.Stmt.By, Options: options}
+	options = slices.DeleteFunc(slices.Clone(options), isPerRunOption)
+	plain := &ast.CopyFrom{Target: l.Stmt.Target, File: &ast.Literal{Kind: ast.LitText, Text: l.file.location()}, Star: star, Map: list, By: l.Stmt.By, Options: options}
 	plain.MoreFiles = l.Stmt.MoreFiles
 	h := xxh3.HashString128(print.Stmt(plain)).Bytes()
 	return diff.KeyPrefix(l.Stmt.Target.Name) + hex.EncodeToString(h[:])
 }
 
-// isOfOneRun says whether an option is excluded from the load's key. dry_run = false stays in the key, as in earlier releases.
-func isOfOneRun(o ast.Option) bool {
+// isPerRunOption says whether an option is excluded from the load's key. dry_run = false stays in the key, as in earlier releases.
+func isPerRunOption(o ast.Option) bool {
 	effects, _ := write.EffectsOf([]ast.Option{o})
 	return o.Key.Name == ast.OptionTriggers || effects.DryRun
 }

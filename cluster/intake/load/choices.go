@@ -44,11 +44,11 @@ type choiceLoad struct {
 func Choices(ctx context.Context, cfg Config, stmt *ast.Subscription, ask AskChoices) (_ *ChoicesReport, err error) {
 	defer cfg.Progress.Done()
 	if cfg.Base == "" {
-		return nil, cfg.placed(diag.New(diag.Name, stmt.Channel.At, "a channel needs a base and none was named").WithHint("name it with --base or USE"))
+		return nil, cfg.withStatementText(diag.New(diag.Name, stmt.Channel.At, "a channel needs a base and none was named").WithHint("name it with --base or USE"))
 	}
 	cfg.Stmt, err = copyOfChoices(stmt)
 	if err != nil {
-		return nil, cfg.placed(err)
+		return nil, cfg.withStatementText(err)
 	}
 	job := &copyJob{Config: cfg}
 	defer job.close()
@@ -59,7 +59,7 @@ func Choices(ctx context.Context, cfg Config, stmt *ast.Subscription, ask AskCho
 	err = c.collect(ctx)
 	c.close()
 	if err != nil {
-		return nil, cfg.placed(err)
+		return nil, cfg.withStatementText(err)
 	}
 	return c.send(ask)
 }
@@ -120,7 +120,7 @@ func (c *choiceLoad) collect(ctx context.Context) error {
 			WithHint("check the file, or say which column has them: FILE 'file' (address = column)")
 	}
 	c.noteZones()
-	c.report.notes = slices.Concat(c.report.notes, c.mapping.said(), c.reader.Notes())
+	c.report.notes = slices.Concat(c.report.notes, c.mapping.schemaNotes(), c.reader.Notes())
 	return nil
 }
 
@@ -134,7 +134,7 @@ func (c *choiceLoad) openFile(ctx context.Context) error {
 		return err
 	}
 	c.check = addressCheck{client: c.Client, base: c.Base, channel: ch}
-	if err := c.file.keep(); err != nil {
+	if err := c.file.makeRereadable(); err != nil {
 		return err
 	}
 	if len(assigned(addressField, c.Stmt)) == 0 {
@@ -230,11 +230,11 @@ func (c *choiceLoad) columnsOfFile() ([]string, error) {
 
 func (c *choiceLoad) addBatch(ctx context.Context, batch *tabular.Batch) error {
 	if err := c.mapping.survey(ctx, batch); err != nil {
-		return c.mapping.orRow(err)
+		return c.mapping.withHeaderHint(err)
 	}
 	mapped, err := c.mapping.rows.Draft(ctx, batch)
 	if err != nil {
-		return c.mapping.orRow(err)
+		return c.mapping.withHeaderHint(err)
 	}
 	rows := choiceRows(&mapped)
 	reasons, err := c.check.rejections(ctx, rows)

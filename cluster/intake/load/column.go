@@ -92,7 +92,7 @@ func (f *columnReader) send(ctx context.Context, base, thing string, name ast.Id
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		in.CloseWithError(f.all(first))
+		in.CloseWithError(f.writeAll(first))
 	}()
 	err = fill(client.Filling{AllowEmpty: f.opt.allowEmpty, ExactIDs: f.opt.Dialect.ExactIDs, Silent: f.opt.Silent, DryRun: f.opt.DryRun}, out)
 	_ = out.Close() // unblocks the writer if the server answered early
@@ -126,20 +126,20 @@ func (f *columnReader) open() (b *tabular.Batch, err error) {
 		f.opt.AnyCapitals = true
 	}
 	f.in.name = f.file
-	if err := f.in.keep(); err != nil {
+	if err := f.in.makeRereadable(); err != nil {
 		return nil, err
 	}
 	if err := f.in.checkStart(); err != nil {
 		return nil, err
 	}
-	if b, err = f.first(); err != nil {
+	if b, err = f.rewind(); err != nil {
 		return nil, err
 	}
 	if is, err := f.headerIsValue(); err != nil {
 		return nil, err
 	} else if is {
 		f.opt.Dialect.Header = tabular.HeaderNone
-		return f.first()
+		return f.rewind()
 	}
 	if columns := f.rows.Columns(); len(f.take) == 0 && f.isValue != nil && len(columns) > 1 {
 		return f.amongSeveral(columns, b)
@@ -161,7 +161,7 @@ func (f *columnReader) amongSeveral(columns []string, b *tabular.Batch) (*tabula
 	if taken != columns[0] && !strings.EqualFold(taken, f.column) {
 		f.opt.Only = []string{taken} // so far the reader has passed over damage in this column
 		f.picked = taken
-		return f.first()
+		return f.rewind()
 	}
 	rival := slices.IndexFunc(columns, func(c string) bool { return c != taken && personColumn.MatchString(c) })
 	named := strings.EqualFold(taken, f.column) || contactColumn.MatchString(taken)
@@ -176,8 +176,8 @@ func (f *columnReader) amongSeveral(columns []string, b *tabular.Batch) (*tabula
 	return b, f.checkName(b)
 }
 
-// first reopens the file and returns its first batch, or nil if it is empty.
-func (f *columnReader) first() (_ *tabular.Batch, err error) {
+// rewind reopens the file and returns its first batch, or nil if it is empty.
+func (f *columnReader) rewind() (_ *tabular.Batch, err error) {
 	f.closeReader()
 	if f.rows, err = f.in.open(f.opt.Options); err != nil {
 		return nil, err
@@ -257,7 +257,7 @@ func (f *columnReader) choose(columns []string) string {
 	return columns[0]
 }
 
-func (f *columnReader) all(b *tabular.Batch) error {
+func (f *columnReader) writeAll(b *tabular.Batch) error {
 	_, err := f.to.WriteString(`"` + strings.ReplaceAll(f.column, `"`, `""`) + "\"\n")
 	for b != nil && err == nil {
 		if err = f.batch(b); err != nil {
@@ -276,7 +276,7 @@ func (f *columnReader) all(b *tabular.Batch) error {
 		return err
 	}
 	if f.read > 0 && f.skipped+f.unread == f.read {
-		f.failed = f.nothing()
+		f.failed = f.noValuesError()
 		return f.failed
 	}
 	return f.to.Flush()
@@ -326,7 +326,7 @@ func (f *columnReader) batch(b *tabular.Batch) error {
 		}
 	}
 	if len(bad) > 0 && !f.skipBad {
-		f.failed = f.refused(bad[0])
+		f.failed = f.badRowError(bad[0])
 		return f.failed
 	}
 	if err := f.bad.write(bad); err != nil {
@@ -380,17 +380,17 @@ func (f *columnReader) withoutRounded(b *tabular.Batch, cells *change.Column, ba
 	return bad, nil
 }
 
-// refused returns the error for an unreadable row. Skipping it would silently lose a member or value.
-func (f *columnReader) refused(bad tabular.RowError) error {
+// badRowError returns the error for an unreadable row. Skipping it would silently lose a member or value.
+func (f *columnReader) badRowError(bad tabular.RowError) error {
 	e := diag.New(diag.Invalid, f.file.At, "%s of %s cannot be read: %s; nothing was made or replaced", bad.Where(), f.file.Text, reason(bad))
-	if how, ok := wayOut(bad.Reason); ok {
+	if how, ok := optionHint(bad.Reason); ok {
 		return e.WithHint("%s", how)
 	}
 	return e.WithHint("fix the row and run the statement again, or write ON ERROR SKIP to leave such rows out")
 }
 
-// nothing returns the error for a file in which no row has a value. It is probably the wrong file or column.
-func (f *columnReader) nothing() error {
+// noValuesError returns the error for a file in which no row has a value. It is probably the wrong file or column.
+func (f *columnReader) noValuesError() error {
 	return diag.New(diag.Invalid, f.file.At, "none of the %d rows of %s has a value in the column %s; nothing was made or replaced", f.read, f.file.Text, f.taken).
 		WithHint("say which column has them: FROM 'file' (%s = column)", f.column)
 }

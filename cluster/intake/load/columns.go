@@ -12,8 +12,8 @@ import (
 	"github.com/musterdb/muster/query/print"
 )
 
-// said returns the report's lines about renamed, new and widened columns.
-func (m *mapping) said() (lines []string) {
+// schemaNotes returns the report's lines about renamed, new and widened columns.
+func (m *mapping) schemaNotes() (lines []string) {
 	r := m.rows.Report()
 	if len(r.Renamed) > 0 {
 		into := make([]string, len(r.Renamed))
@@ -23,7 +23,7 @@ func (m *mapping) said() (lines []string) {
 		lines = append(lines, "columns in other letters: "+strings.Join(into, ", "))
 	}
 	if len(r.New) > 0 {
-		lines = append(lines, "new"+m.owner()+": "+m.told(r.New))
+		lines = append(lines, "new"+m.owner()+": "+m.describeFields(r.New))
 	}
 	for _, w := range r.Widened {
 		line := fmt.Sprintf("%s%s is %s now, which its values need", phrase.Name(w.Name), m.owner(), w.Type)
@@ -35,8 +35,8 @@ func (m *mapping) said() (lines []string) {
 	return append(lines, r.Notes...)
 }
 
-// told lists fields with their types, and the reasons for surprising ones.
-func (m *mapping) told(names []ingest.Typed) string {
+// describeFields lists fields with their types, and the reasons for surprising ones.
+func (m *mapping) describeFields(names []ingest.Typed) string {
 	const most = 40
 	texts := make([]string, 0, min(len(names), most+1))
 	for i, n := range names {
@@ -48,13 +48,13 @@ func (m *mapping) told(names []ingest.Typed) string {
 		if n.Reason != "" {
 			text += " (" + n.Reason + ")"
 		}
-		texts = append(texts, text+m.beside(n.Name))
+		texts = append(texts, text+m.caseVariantNote(n.Name))
 	}
 	return strings.Join(texts, ", ")
 }
 
-// beside mentions an attribute that differs from the new one only in case, since one of them may be a mistake.
-func (m *mapping) beside(name string) string {
+// caseVariantNote mentions an attribute that differs from the new one only in case, since one of them may be a mistake.
+func (m *mapping) caseVariantNote(name string) string {
 	if m.owner() != "" {
 		return ""
 	}

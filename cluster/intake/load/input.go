@@ -41,8 +41,8 @@ func (in *input) isStream() bool {
 	return err == nil && !st.Mode().IsRegular() && !st.IsDir()
 }
 
-// keep spools a stream, so that it can be opened any number of times.
-func (in *input) keep() error {
+// makeRereadable spools a stream, so that it can be opened any number of times.
+func (in *input) makeRereadable() error {
 	if !in.isStream() {
 		return nil
 	}
@@ -85,8 +85,8 @@ func spool(from io.Reader) (*os.File, int64, error) {
 	return f, size, nil
 }
 
-// place identifies the input in a load's key.
-func (in *input) place() string {
+// location identifies the input in a load's key.
+func (in *input) location() string {
 	if in.uploaded {
 		return "upload:" + in.name.Text
 	}

@@ -99,12 +99,12 @@ func (j *copyJob) fetch(ctx context.Context) (err error) {
 	j.began = time.Now().UnixMilli()
 	j.missing, err = beginMissingRows(ctx, j.Config)
 	if err != nil {
-		return j.placed(err)
+		return j.withStatementText(err)
 	}
 	j.file, err = inputOf(ctx, j.Config)
 	if err != nil {
 		j.Progress.Done()
-		return j.placed(err)
+		return j.withStatementText(err)
 	}
 	// From here on nothing knows the password.
 	j.Stmt = new(*j.Stmt)
@@ -117,7 +117,7 @@ func (j *copyJob) store(ctx context.Context) (*Report, error) {
 	report.files = len(j.file.parts)
 	err := copyInput(ctx, j.Config, j.file, report)
 	if err == nil && j.missing != nil {
-		err = j.placed(j.missing.finish(ctx, report))
+		err = j.withStatementText(j.missing.finish(ctx, report))
 	}
 	if err != nil && report.empty() {
 		return nil, err
@@ -143,7 +143,7 @@ func copyInput(ctx context.Context, cfg Config, file *input, report *Report) err
 		report.restart()
 		report.streamedTo = 0
 		if l.isPositional() { // otherwise the comparison reports what was stored
-			report.note(fmt.Sprintf("the file has changed since a load of it was cut off after %s, which stay; it was read from its first row", counted(int64(l.in.rows), "row")))
+			report.note(fmt.Sprintf("the file has changed since a load of it was cut off after %s, which stay; it was read from its first row", counted(int64(l.committed.rows), "row")))
 		}
 		l = newLoader(cfg, file, report, op)
 		l.restarts = true
@@ -160,14 +160,14 @@ func copyInput(ctx context.Context, cfg Config, file *input, report *Report) err
 	if err != nil {
 		op.endAfter(ctx, err, report)
 	}
-	return l.placed(err)
+	return l.withStatementText(err)
 }
 
 // errFileChanged stops a positional resume at the first block whose hash differs from the announced one.
 var errFileChanged = diag.New(diag.Conflict, diag.Span{}, "a load of this file was cut off, and the file has changed since; it would be read from its first row")
 
 func newLoader(cfg Config, file *input, report *Report, op *operation) *loader {
-	return &loader{Config: cfg, file: file, report: report, operation: op, room: make(chan struct{}, roomMost/roomUnit), moved: make(chan struct{}, 1)}
+	return &loader{Config: cfg, file: file, report: report, operation: op, bufferSlots: make(chan struct{}, maxBufferedBytes/bufferSlotBytes), commitSignal: make(chan struct{}, 1)}
 }
 
 // load performs one run.
@@ -181,13 +181,13 @@ func (l *loader) load(ctx context.Context) error {
 		if err := l.preview(ctx); err != nil {
 			return err
 		}
-		return l.foresee(ctx)
+		return l.previewTriggers(ctx)
 	}
 	err := l.run(ctx)
 	if l.comparedBy != nil { // that run has made the columns
-		l.report.made = slices.Concat(l.comparedBy.allNewNotes, l.comparedBy.mapping.said())
+		l.report.made = slices.Concat(l.comparedBy.allNewNotes, l.comparedBy.mapping.schemaNotes())
 	} else {
-		l.report.made = l.mapping.said()
+		l.report.made = l.mapping.schemaNotes()
 	}
 	return err
 }
@@ -203,10 +203,10 @@ type loader struct {
 
 	operation   *operation
 	dryRun      bool
-	isRehearsal bool   // this is the dry run that rehearse starts
-	counts      bool   // the dry run should count trigger deliveries
-	uncounted   string // a note on why it cannot, if any
-	trial       *trial // set only in the run that counts them
+	isPreflight bool         // this is the dry run that preflight starts
+	counts      bool         // the dry run should count trigger deliveries
+	uncounted   string       // a note on why it cannot, if any
+	dryRunSpool *dryRunSpool // set only in the run that counts them
 
 	file       *input
 	partitions []diff.Partition // the names that * fills from the paths
@@ -224,12 +224,12 @@ type loader struct {
 	lastContent uint64       // the file's hash at this statement's last positional load, or 0
 
 	// The reader goroutine owns these until it exits.
-	oldIDs      *diff.OldIDs
-	comparison  *diff.Load  // nil if the rows are not compared
-	tally       *diff.Tally // once the comparison has handed out its last block
-	allNewNotes []string    // of a comparison that has ended in diff.ErrAllNew
-	rehearsed   bool        // see rehearse
-	content     uint64      // a hash of the batches so far
+	oldIDs        *diff.OldIDs
+	comparison    *diff.Load  // nil if the rows are not compared
+	tally         *diff.Tally // once the comparison has handed out its last block
+	allNewNotes   []string    // of a comparison that has ended in diff.ErrAllNew
+	preflightDone bool        // see preflight
+	content       uint64      // a hash of the batches so far
 
 	suppressions *protocol.SuppressionAnswer // says which attributes have any; nil until it is asked
 
@@ -237,26 +237,26 @@ type loader struct {
 	repeated  repeatedKeys  // belongs to the goroutine that reads
 	widening  keyWidening   // likewise
 
-	room chan struct{} // a semaphore with one slot per roomUnit bytes of uncommitted blocks
+	bufferSlots chan struct{} // a semaphore with one slot per bufferSlotBytes bytes of uncommitted blocks
 
-	mu        sync.Mutex
-	announced uint64        // blocks of which the server has the hash
-	in        progress      // the committed prefix; guarded by mu
-	moved     chan struct{} // signals that the committed prefix has grown
-	mapped    uint64        // blocks emitted by this run or committed by earlier ones
+	mu           sync.Mutex
+	announced    uint64        // blocks of which the server has the hash
+	committed    checkpoint    // the committed prefix; guarded by mu
+	commitSignal chan struct{} // signals that the committed prefix has grown
+	mapped       uint64        // blocks emitted by this run or committed by earlier ones
 }
 
-// settled waits until every emitted block is committed.
-func (l *loader) settled(ctx context.Context) error {
+// awaitCommitted waits until every emitted block is committed.
+func (l *loader) awaitCommitted(ctx context.Context) error {
 	for {
 		l.mu.Lock()
-		all := l.in.blocks >= l.mapped
+		all := l.committed.blocks >= l.mapped
 		l.mu.Unlock()
 		if all {
 			return nil
 		}
 		select {
-		case <-l.moved:
+		case <-l.commitSignal:
 		case <-ctx.Done():
 			return ctx.Err()
 		}
@@ -264,7 +264,7 @@ func (l *loader) settled(ctx context.Context) error {
 }
 
 // checkpoint is the committed prefix of the file, including earlier runs of a positional load.
-type progress struct{ blocks, rows, rejected uint64 }
+type checkpoint struct{ blocks, rows, rejected uint64 }
 
 func (cfg Config) bindOptions() bind.Options {
 	return bind.Options{Clock: time.Now().UnixMilli(), Params: cfg.Params}
@@ -277,7 +277,7 @@ func (cfg Config) optionsAtStart() bind.Options {
 	return opt
 }
 
-func (cfg Config) placed(err error) error {
+func (cfg Config) withStatementText(err error) error {
 	var known *diag.Error
 	if errors.As(err, &known) && known.Text == "" && known.Span != (diag.Span{}) {
 		return known.In(cfg.Text)
@@ -306,18 +306,18 @@ func (l *loader) open(ctx context.Context) (err error) {
 		return err
 	}
 	// This fixes the merge horizon, so it must precede every request about contacts.
-	l.oldIDs, err = diff.BeginOldIDs(ctx, l.Stmt, sch, &l.replace, l.ask, opt.DryRun || l.isRehearsal)
+	l.oldIDs, err = diff.BeginOldIDs(ctx, l.Stmt, sch, &l.replace, l.ask, opt.DryRun || l.isPreflight)
 	if err != nil {
 		return err
 	}
 	if err := l.prepareEffects(ctx, opt); err != nil {
 		return err
 	}
-	if err := l.findCutOff(ctx); err != nil {
+	if err := l.findInterrupted(ctx); err != nil {
 		return err
 	}
 	if l.cutOff != nil { // the file is read once more if it turns out to have changed
-		if err := l.file.keep(); err != nil {
+		if err := l.file.makeRereadable(); err != nil {
 			return err
 		}
 	}
@@ -329,12 +329,12 @@ func (l *loader) open(ctx context.Context) (err error) {
 		return err
 	}
 	l.mapping = newMapping(sch, l.Stmt, opt, l.file, l.reader, with)
-	l.mapping.settled, l.mapping.find, l.mapping.fit = l.settled, l.findContacts, l.fit
+	l.mapping.awaitCommitted, l.mapping.find, l.mapping.fit = l.awaitCommitted, l.findContacts, l.fit
 	if l.newLookup != nil {
 		l.mapping.fit = l.createLookup
 	}
 	l.placePartitions(ctx, sch)
-	if l.dryRun && l.trial == nil {
+	if l.dryRun && l.dryRunSpool == nil {
 		return l.beginComparison(ctx, sch, nil)
 	}
 	return l.start(ctx, sch)
@@ -342,8 +342,8 @@ func (l *loader) open(ctx context.Context) (err error) {
 
 // prepareEffects asks the server what triggers = false and dry_run need to know before the file is read.
 func (l *loader) prepareEffects(ctx context.Context, opt options) error {
-	l.dryRun = opt.DryRun || l.isRehearsal
-	if l.restarts || l.trial != nil || l.isRehearsal {
+	l.dryRun = opt.DryRun || l.isPreflight
+	if l.restarts || l.dryRunSpool != nil || l.isPreflight {
 		return nil
 	}
 	if l.operation.running.Silent = opt.Silent; opt.Silent {
@@ -364,8 +364,8 @@ func (l *loader) start(ctx context.Context, sch *schema.Schema) (err error) {
 	}
 	l.report.before = int64(l.session.Rows)
 	l.announced = uint64(len(l.session.Hashes))
-	l.in.blocks, l.in.rows, l.in.rejected = l.session.In, l.session.Rows, l.session.Rejected
-	if l.trial != nil {
+	l.committed.blocks, l.committed.rows, l.committed.rejected = l.session.In, l.session.Rows, l.session.Rejected
+	if l.dryRunSpool != nil {
 		return nil
 	}
 	l.operation.begin(ctx, l.session.Key)
@@ -432,7 +432,7 @@ func unreadable(name *ast.Literal, err error) *diag.Error {
 		return diag.New(diag.Invalid, name.At, "%s cannot be read: %v", name.Text, known).WithHint("%s", known.Do)
 	}
 	e := diag.New(diag.Invalid, name.At, "the file cannot be read: %v", err)
-	if how, ok := wayOut(err.Error()); ok {
+	if how, ok := optionHint(err.Error()); ok {
 		return e.WithHint("%s", how)
 	}
 	return e.WithHint("COPY reads CSV, .tsv, .xlsx, JSON, NDJSON, Parquet and Arrow, each also as .gz or .zst")
@@ -483,11 +483,11 @@ func (l *loader) run(ctx context.Context) error {
 	if failed == nil {
 		failed = ctx.Err()
 	}
-	if l.tally != nil && l.in.blocks == l.mapped { // the tally holds only if all blocks committed
+	if l.tally != nil && l.committed.blocks == l.mapped { // the tally holds only if all blocks committed
 		l.report.compared(l.tally)
 	}
 	if failed == nil {
-		l.notice()
+		l.addWarnings()
 		if l.step != nil {
 			l.step.hold(ctx, l.operation)
 			return l.advance(ctx, nil, true)
@@ -513,8 +513,8 @@ func (l *loader) run(ctx context.Context) error {
 	return l.interrupted(failed)
 }
 
-// notice adds warnings about input that may have been misinterpreted.
-func (l *loader) notice() {
+// addWarnings adds warnings about input that may have been misinterpreted.
+func (l *loader) addWarnings() {
 	l.repeated.tell(l.report)
 	l.widening.tell(l.report)
 	l.noteZones()
@@ -538,10 +538,10 @@ func (l *loader) sendAll(ctx context.Context) error {
 	defer others.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	read, ready := make(chan block, announceMost), make(chan block, announceMost)
+	read, ready := make(chan block, maxAnnounced), make(chan block, maxAnnounced)
 	others.Go(func() { l.readAll(ctx, read) })
 	others.Go(func() { l.announceAll(ctx, read, ready) })
-	return l.takeAll(ctx, ready)
+	return l.dispatchAll(ctx, ready)
 }
 
 func isUnreachable(err error) bool {
@@ -572,17 +572,17 @@ func (l *loader) interrupted(err error) error {
 	return err
 }
 
-// The limit on blocks per announcement starts at announceFirst and doubles up to announceMost.
+// The limit on blocks per announcement starts at initialAnnounced and doubles up to maxAnnounced.
 const (
-	announceMost  = 64
-	announceFirst = 4
+	maxAnnounced     = 64
+	initialAnnounced = 4
 )
 
 // announceAll records block hashes on the server before the blocks are sent. It batches whichever blocks are ready, and overlaps
 // with the sending of earlier ones.
 func (l *loader) announceAll(ctx context.Context, read <-chan block, ready chan<- block) {
 	defer close(ready)
-	most := announceFirst
+	most := initialAnnounced
 	for b := range read {
 		waiting := []block{b}
 		for more := true; more && len(waiting) < most && b.err == nil; {
@@ -595,7 +595,7 @@ func (l *loader) announceAll(ctx context.Context, read <-chan block, ready chan<
 				more = false
 			}
 		}
-		most = min(2*most, announceMost)
+		most = min(2*most, maxAnnounced)
 		err := l.announce(ctx, waiting)
 		for _, b := range waiting {
 			if err != nil {
@@ -620,7 +620,7 @@ func (l *loader) announce(ctx context.Context, blocks []block) error {
 		return nil
 	}
 	// Cancellation must not leave the outcome unknown, because the final checkpoint relies on l.announced.
-	ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), announceWithin)
+	ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), announceTimeout)
 	defer stop()
 	isFirst := l.announced == 0
 	if err := l.advance(ctx, hashes, false); err != nil || !isFirst {
@@ -629,13 +629,13 @@ func (l *loader) announce(ctx context.Context, blocks []block) error {
 	return l.takeOver(ctx)
 }
 
-// announceWithin is how long an announcement may take.
-const announceWithin = 30 * time.Second
+// announceTimeout is how long an announcement may take.
+const announceTimeout = 30 * time.Second
 
 // advance announces blocks and saves the checkpoint.
 func (l *loader) advance(ctx context.Context, hashes []uint64, done bool) (err error) {
 	l.mu.Lock()
-	in := l.in
+	in := l.committed
 	l.mu.Unlock()
 	var content uint64
 	if done && l.hasEvents && l.isPositional() && l.comparedBy == nil {
@@ -653,24 +653,24 @@ func (l *loader) advance(ctx context.Context, hashes []uint64, done bool) (err e
 
 // These bound the memory of uncommitted blocks, so that a slow server exerts backpressure on the reader.
 const (
-	roomMost = 96 << 20
-	roomUnit = 256 << 10
+	maxBufferedBytes = 96 << 20
+	bufferSlotBytes  = 256 << 10
 )
 
-// places returns the number of buffer slots that a block occupies. It is capped, so that an oversized block cannot deadlock.
-func (b *block) places() int {
+// slots returns the number of buffer slots that a block occupies. It is capped, so that an oversized block cannot deadlock.
+func (b *block) slots() int {
 	size := 0
 	for _, part := range b.parts {
 		size += len(part)
 	}
-	return min(size, roomMost-1)/roomUnit + 1
+	return min(size, maxBufferedBytes-1)/bufferSlotBytes + 1
 }
 
-// enter acquires a block's buffer slots, which acknowledge releases. It returns false if ctx ends first.
-func (l *loader) enter(ctx context.Context, b *block) bool {
-	for range b.places() {
+// reserveBuffer acquires a block's buffer slots, which acknowledge releases. It returns false if ctx ends first.
+func (l *loader) reserveBuffer(ctx context.Context, b *block) bool {
+	for range b.slots() {
 		select {
-		case l.room <- struct{}{}:
+		case l.bufferSlots <- struct{}{}:
 		case <-ctx.Done():
 			return false
 		}
@@ -687,8 +687,8 @@ func send(ctx context.Context, out chan<- block, b block) bool {
 	}
 }
 
-// wayOut returns a hint on where to write the option that a row error suggests, if it suggests one.
-func wayOut(reason string) (string, bool) {
+// optionHint returns a hint on where to write the option that a row error suggests, if it suggests one.
+func optionHint(reason string) (string, bool) {
 	for _, name := range tabular.DialectOptions() {
 		if strings.Contains(reason, " "+name+" = '") {
 			return fmt.Sprintf("write it behind the file's name: WITH (%s = '…')", name), true
@@ -704,8 +704,8 @@ func reason(bad tabular.RowError) string {
 	return bad.Reason
 }
 
-// take accounts for a committed block and frees its memory. w is the server's result, or nil if nothing was sent.
-func (l *loader) take(b block, w *client.Written) error {
+// acknowledge accounts for a committed block and frees its memory. w is the server's result, or nil if nothing was sent.
+func (l *loader) acknowledge(b block, w *client.Written) error {
 	rejected := uint64(len(b.rejected))
 	if w != nil {
 		w = b.withoutListed(w)
@@ -719,16 +719,16 @@ func (l *loader) take(b block, w *client.Written) error {
 	}
 	l.report.count(b)
 	l.mu.Lock()
-	l.in.blocks++
-	l.in.rows += uint64(b.source)
-	l.in.rejected += rejected
+	l.committed.blocks++
+	l.committed.rows += uint64(b.source)
+	l.committed.rejected += rejected
 	l.mu.Unlock()
 	select {
-	case l.moved <- struct{}{}:
+	case l.commitSignal <- struct{}{}:
 	default:
 	}
-	for range b.places() {
-		<-l.room
+	for range b.slots() {
+		<-l.bufferSlots
 	}
 	for _, part := range b.parts {
 		spareParts.Put(&part)

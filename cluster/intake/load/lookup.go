@@ -40,7 +40,7 @@ func (l *loader) withLookup(sch *schema.Schema, key *ast.Option) (*schema.Schema
 	}
 	l.newLookup = &schema.Table{ID: write.NextTable(sch), Name: name, Key: key.Value}
 	// An older server cannot widen the columns later, so a pipe too is decided from all its rows.
-	return write.DraftLookup(sch, *l.newLookup), l.file.keep()
+	return write.DraftLookup(sch, *l.newLookup), l.file.makeRereadable()
 }
 
 // createLookup is loader.fit for a look-up that the base lacks.

@@ -28,11 +28,11 @@ type mapping struct {
 	sizes   [maxSenders]int // the previous block's part sizes, as allocation hints
 	memory  change.Memory   // of a group's rows, until they are encoded
 
-	unplaced []string                    // partition columns that * omits
-	surveyed bool                        // the inference pass has run or was unnecessary
-	settled  func(context.Context) error // waits until all earlier blocks are committed
-	find     ingest.Find
-	fit      func(context.Context, []write.Field) (*schema.Schema, error)
+	unplaced       []string                    // partition columns that * omits
+	surveyed       bool                        // the inference pass has run or was unnecessary
+	awaitCommitted func(context.Context) error // waits until all earlier blocks are committed
+	find           ingest.Find
+	fit            func(context.Context, []write.Field) (*schema.Schema, error)
 }
 
 func newMapping(sch *schema.Schema, stmt *ast.CopyFrom, opt options, file *input, r rowReader, with func() bind.Options) *mapping {
@@ -42,7 +42,7 @@ func newMapping(sch *schema.Schema, stmt *ast.CopyFrom, opt options, file *input
 		OnlyNamed: func(column string) bool { return slices.Contains(m.unplaced, column) },
 		Options:   func(*schema.Schema) bind.Options { return with() },
 		Fit: func(ctx context.Context, fields []write.Field) (*schema.Schema, error) {
-			if err := m.settled(ctx); err != nil { // blocks in flight are encoded with the old types
+			if err := m.awaitCommitted(ctx); err != nil { // blocks in flight are encoded with the old types
 				return nil, err
 			}
 			return m.fit(ctx, fields)
@@ -97,17 +97,17 @@ func targetOf(p *write.MappingPlan) string {
 // batch maps the next batch of the file.
 func (m *mapping) batch(ctx context.Context, b *tabular.Batch) (ingest.Result, error) {
 	if err := m.survey(ctx, b); err != nil {
-		return ingest.Result{}, m.orRow(err)
+		return ingest.Result{}, m.withHeaderHint(err)
 	}
 	res, err := m.rows.Map(ctx, b)
 	if b.First == 1 {
-		err = m.orRow(err)
+		err = m.withHeaderHint(err)
 	}
 	return res, err
 }
 
-// deal partitions a change by Raft group and encodes one part per sender.
-func (m *mapping) deal(ch *change.Change) [][]byte {
+// partition partitions a change by Raft group and encodes one part per sender.
+func (m *mapping) partition(ch *change.Change) [][]byte {
 	spread := max(1, m.rows.Schema().Options.Spread)
 	groupOf := func(id []byte) int { return change.GroupOf(id, spread) }
 	out := make([][]byte, min(maxSenders, spread))
@@ -147,8 +147,8 @@ const (
 	topTaken = "the first line was taken for the names of the columns; " + orRow
 )
 
-// orRow extends an error's hint if the header line looks like data.
-func (m *mapping) orRow(err error) error {
+// withHeaderHint extends an error's hint if the header line looks like data.
+func (m *mapping) withHeaderHint(err error) error {
 	var known *diag.Error
 	file, isOne := m.reader.(*tabular.Reader)
 	if errors.As(err, &known) && known.Hint != "" && isOne && file.HeaderIsRow() {

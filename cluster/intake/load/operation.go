@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	keepEvery = 15 * time.Second // a group expires an operation after a minute without a heartbeat
-	endWithin = 30 * time.Second // the timeout for ending an interrupted operation
+	heartbeatInterval = 15 * time.Second // a group expires an operation after a minute without a heartbeat
+	endTimeout        = 30 * time.Second // the timeout for ending an interrupted operation
 )
 
 // operation makes a COPY one step per contact for live segments. Their transitions are recorded when it ends.
@@ -36,7 +36,7 @@ func (o *operation) begin(ctx context.Context, key string) {
 	o.running.Key = key
 	ctx, o.stop = context.WithCancel(ctx)
 	o.keeping.Go(func() {
-		for tick := time.Tick(keepEvery); ctx.Err() == nil; {
+		for tick := time.Tick(heartbeatInterval); ctx.Err() == nil; {
 			select {
 			case <-tick:
 				_ = o.client.KeepLoad(ctx, o.base, o.running) // sending blocks surfaces any failure
@@ -71,7 +71,7 @@ func (o *operation) endAfter(ctx context.Context, failure error, report *Report)
 	if !o.wrote.Load() || !isOwnFailure(failure) {
 		return
 	}
-	ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), endWithin)
+	ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), endTimeout)
 	defer stop()
 	report.triggers, _ = o.end(ctx) // else the server ends it after a minute
 }

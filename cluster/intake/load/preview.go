@@ -25,7 +25,7 @@ import (
 const previewRows = 5
 
 // previewColumn is one column of a preview, with its source and values.
-type shown struct {
+type previewColumn struct {
 	name, typ, from string
 	isNew           bool
 	note            string
@@ -41,17 +41,17 @@ func (l *loader) preview(ctx context.Context) error {
 	if err != nil {
 		return unreadable(l.Stmt.File, err)
 	}
-	l.report.see(b)
+	l.report.noteColumns(b)
 	if err := l.mapping.survey(ctx, b); err != nil {
-		return l.mapping.orRow(err)
+		return l.mapping.withHeaderHint(err)
 	}
 	res, err := l.mapping.rows.Draft(ctx, b)
 	if err != nil {
-		return l.mapping.orRow(err)
+		return l.mapping.withHeaderHint(err)
 	}
 	var out strings.Builder
 	if l.file.uploaded {
-		l.report.columns = sampled(l.mapping.shown(&res))
+		l.report.columns = sampled(l.mapping.previewColumns(&res))
 	} else if err := l.drawPreview(&out, &res); err != nil {
 		return err
 	}
@@ -59,21 +59,21 @@ func (l *loader) preview(ctx context.Context) error {
 		return err
 	}
 	l.report.notes = append(l.report.notes, l.mapping.rows.Report().Notes...)
-	l.notice()
+	l.addWarnings()
 	l.writeCounts(&out)
 	l.report.preview = out.String()
 	return nil
 }
 
-// rehearse performs a dry run before the first schema change, so that a load refused as ambiguous leaves no new columns or wider
+// preflight performs a dry run before the first schema change, so that a load refused as ambiguous leaves no new columns or wider
 // types.
-func (l *loader) rehearse(ctx context.Context) error {
-	if l.rehearsed || !l.comparison.MayRefuse() || l.file.isStream() {
+func (l *loader) preflight(ctx context.Context) error {
+	if l.preflightDone || !l.comparison.MayRefuse() || l.file.isStream() {
 		return nil
 	}
-	l.rehearsed = true
+	l.preflightDone = true
 	dry := newLoader(l.Config, l.file, newReport(), l.operation)
-	dry.isRehearsal = true
+	dry.isPreflight = true
 	dry.Progress = silent{}
 	dry.afterCutOff = l.comparison.FollowsCutOff()
 	err := dry.load(ctx)
@@ -117,7 +117,7 @@ func (l *loader) draftRest(ctx context.Context, b *tabular.Batch, res ingest.Res
 		if err != nil {
 			return unreadable(l.Stmt.File, err)
 		}
-		l.report.see(b)
+		l.report.noteColumns(b)
 		if res, err = l.mapping.rows.Draft(ctx, b); err != nil {
 			return err
 		}
@@ -165,7 +165,7 @@ func (l *loader) writeCounts(out *strings.Builder) {
 }
 
 // sampled returns columns with their first values.
-func sampled(columns []shown, rows int) (out []protocol.CopiedColumn) {
+func sampled(columns []previewColumn, rows int) (out []protocol.CopiedColumn) {
 	for _, c := range columns {
 		values := make([]string, min(rows, previewRows))
 		for row := range values {
@@ -178,7 +178,7 @@ func sampled(columns []shown, rows int) (out []protocol.CopiedColumn) {
 
 // drawPreview begins the report of a dry run with the columns and the first rows.
 func (l *loader) drawPreview(out *strings.Builder, res *ingest.Result) error {
-	columns, rows := l.mapping.shown(res)
+	columns, rows := l.mapping.previewColumns(res)
 	out.WriteString("Nothing was written. The file would become:\n")
 	about := make([][]string, len(columns))
 	for i, c := range columns {
@@ -209,18 +209,18 @@ func (l *loader) draw(w io.Writer, names []string, cells [][]string) error {
 	return l.Draw(w, names, cells)
 }
 
-// shown returns the preview columns and row count of a mapped batch.
-func (m *mapping) shown(res *ingest.Result) (out []shown, rows int) {
+// previewColumns returns the preview columns and row count of a mapped batch.
+func (m *mapping) previewColumns(res *ingest.Result) (out []previewColumn, rows int) {
 	p, text := m.rows.Plan(), schema.Type{Kind: schema.KindText}
 	if p == nil {
 		return nil, 0
 	}
 	key := func(name string, x plan.Expr, of func(int) []byte) {
-		out = append(out, shown{name, text.String(), m.from(name, x), false, "", func(i int) string { return string(of(i)) }})
+		out = append(out, previewColumn{name, text.String(), m.from(name, x), false, "", func(i int) string { return string(of(i)) }})
 	}
 	cell := func(name string, t schema.Type, x plan.Expr, c *change.Column) {
 		isNew, note := m.rows.Describe(name)
-		out = append(out, shown{phrase.Name(name), t.String(), m.from(name, x), isNew, note, func(i int) string { return cellText(c, i) }})
+		out = append(out, previewColumn{phrase.Name(name), t.String(), m.from(name, x), isNew, note, func(i int) string { return cellText(c, i) }})
 	}
 	columns := map[uint32]*change.Column{}
 	by := func(cols []change.Column) {
@@ -234,7 +234,7 @@ func (m *mapping) shown(res *ingest.Result) (out []shown, rows int) {
 		by(part.Cols)
 	case *change.Track:
 		key("contact", p.Contact, codedAt(&part.IDs, part.Codes))
-		out = append(out, shown{"time", "TIMESTAMP", m.from("time", p.Time), false, "", func(i int) string { return calendar.FormatTimestamp(part.Times[i]) }})
+		out = append(out, previewColumn{"time", "TIMESTAMP", m.from("time", p.Time), false, "", func(i int) string { return calendar.FormatTimestamp(part.Times[i]) }})
 		by(part.Props)
 	case *change.Objects:
 		key("contact", p.Contact, codedAt(&part.IDs, part.Codes))

@@ -27,28 +27,28 @@ func (l *loader) readAll(ctx context.Context, out chan<- block) {
 			send(ctx, out, block{err: diag.New(diag.Internal, diag.Span{}, "reading the file ended in a bug of Muster: %v", cause)})
 		}
 	}()
-	handOut := func(b block) error {
+	emit := func(b block) error {
 		b.number = l.mapped
 		b.read, b.total = l.reader.Progress()
-		if !l.enter(ctx, &b) || !send(ctx, out, b) {
+		if !l.reserveBuffer(ctx, &b) || !send(ctx, out, b) {
 			return ctx.Err()
 		}
 		l.mapped++
 		return nil
 	}
-	err := l.readFile(ctx, handOut)
+	err := l.readFile(ctx, emit)
 
 	// Rows before a bad one must be stored, including buffered ones. But a partial file must not replace anything.
 	stoppedByFile := errors.As(err, new(*diag.Error)) && !l.replace.Replaces() && !errors.Is(err, diff.ErrUnclear)
 	if l.comparison != nil && (err == nil || stoppedByFile) {
-		err = cmp.Or(l.finishComparison(ctx, handOut), err)
+		err = cmp.Or(l.finishComparison(ctx, emit), err)
 	}
 	if err != nil {
 		send(ctx, out, block{err: err})
 	}
 }
 
-func (l *loader) readFile(ctx context.Context, handOut func(block) error) error {
+func (l *loader) readFile(ctx context.Context, emit func(block) error) error {
 	var pacer yield.Pacer
 	for first := int64(1); ; {
 		batch, err := l.reader.Next()
@@ -61,17 +61,17 @@ func (l *loader) readFile(ctx context.Context, handOut func(block) error) error 
 			return l.withRowsIn(unreadable(l.Stmt.File, err), first)
 		}
 		pacer.Yield() // reading runs seconds ahead, and the answers of the senders must not wait for it
-		l.report.see(batch)
+		l.report.noteColumns(batch)
 		first += int64(batch.Source)
 		l.content = rowhash.Pair(l.content, batch.Hash)
-		next, isIn, err := l.prepare(ctx, batch)
+		next, isCommitted, err := l.prepare(ctx, batch)
 		switch {
 		case err != nil:
 			return err
-		case isIn:
+		case isCommitted:
 			l.mapped++
 		default:
-			if err := handOut(next); err != nil {
+			if err := emit(next); err != nil {
 				return err
 			}
 		}
@@ -79,16 +79,16 @@ func (l *loader) readFile(ctx context.Context, handOut func(block) error) error 
 }
 
 // prepare builds the next block, unless an earlier run committed it. A block that was announced must still have the same hash.
-func (l *loader) prepare(ctx context.Context, batch *tabular.Batch) (next block, isIn bool, _ error) {
+func (l *loader) prepare(ctx context.Context, batch *tabular.Batch) (next block, isCommitted bool, _ error) {
 	next = block{hash: batch.Hash, source: int64(batch.Source), first: batch.First}
-	isIn = l.mapped < l.session.In
+	isCommitted = l.mapped < l.session.In
 	hasChanged := func() bool {
 		return l.mapped < uint64(len(l.session.Hashes)) && l.session.Hashes[l.mapped] != next.hash
 	}
 	if !l.traced && hasChanged() {
 		return next, false, errFileChanged
 	}
-	if isIn && !l.traced {
+	if isCommitted && !l.traced {
 		return next, true, nil
 	}
 
@@ -102,7 +102,7 @@ func (l *loader) prepare(ctx context.Context, batch *tabular.Batch) (next block,
 			return next, false, errFileChanged
 		}
 	}
-	if isIn {
+	if isCommitted {
 		return next, true, nil
 	}
 	if len(mapped.Rejected) > 0 && !l.Stmt.SkipBad {
@@ -129,7 +129,7 @@ func (l *loader) prepare(ctx context.Context, batch *tabular.Batch) (next block,
 		l.widening.add(mapped.Lookup)
 		next.parts = [][]byte{tables.FromFile(mapped.Lookup).Encode()}
 	case part != nil:
-		next.parts = l.mapping.deal(&change.Change{Parts: []change.Part{part}})
+		next.parts = l.mapping.partition(&change.Change{Parts: []change.Part{part}})
 	}
 	return next, false, nil
 }
@@ -150,17 +150,17 @@ func (l *loader) stage(ctx context.Context, batch *tabular.Batch, mapped *ingest
 }
 
 // finishComparison emits the changes that result from the buffered rows.
-func (l *loader) finishComparison(ctx context.Context, handOut func(block) error) error {
+func (l *loader) finishComparison(ctx context.Context, emit func(block) error) error {
 	target := "events/" + url.PathEscape(l.Stmt.Target.Name)
 	var leftOut diff.LeftOut
 	if l.rejects != nil {
 		leftOut = func(rows []tabular.RowError) error {
 			// These blocks are barely charged to the memory limit, so waiting keeps them from piling up.
-			return cmp.Or(handOut(block{leftOut: rows}), l.settled(ctx))
+			return cmp.Or(emit(block{leftOut: rows}), l.awaitCommitted(ctx))
 		}
 	}
 	tally, err := l.comparison.Finish(ctx, func(ch *change.Change, rows int) error {
-		return handOut(block{stored: int64(rows), target: target, schema: l.mapping.rows.Schema().Version, parts: l.mapping.deal(ch)})
+		return emit(block{stored: int64(rows), target: target, schema: l.mapping.rows.Schema().Version, parts: l.mapping.partition(ch)})
 	}, leftOut)
 	if errors.Is(err, diff.ErrAllNew) {
 		l.allNewNotes = tally.Notes()
@@ -196,7 +196,7 @@ func (l *loader) badRow(bad tabular.RowError, first int64) error {
 		where += " of " + l.Stmt.File.Text
 	}
 	e := diag.New(diag.Invalid, l.Stmt.File.At, "%s does not fit: %s; %s", where, reason(bad), in)
-	if how, ok := wayOut(bad.Reason); ok {
+	if how, ok := optionHint(bad.Reason); ok {
 		return e.WithHint("%s", how)
 	}
 	const mend = "fix the row and run the statement again, which goes on there, or write ON ERROR SKIP"

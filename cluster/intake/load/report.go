@@ -124,8 +124,8 @@ func (r *Report) compared(t *diff.Tally) {
 	r.tally, r.written.Duplicates = t, 0
 }
 
-// see notes the columns of a batch that the ones before did not have.
-func (r *Report) see(b *tabular.Batch) {
+// noteColumns notes the columns of a batch that the ones before did not have.
+func (r *Report) noteColumns(b *tabular.Batch) {
 	for i := len(r.fileColumns); i < len(b.Columns); i++ {
 		r.fileColumns = append(r.fileColumns, b.Columns[i].Name)
 	}

@@ -18,14 +18,14 @@ import (
 // Batching adapts as in group commit: the slower the disk, the more blocks queue up for the next request, which the server commits
 // with one write per group.
 const (
-	maxSenders   = 4
-	underWayMost = 128     // blocks that are queued or being sent
-	sendMost     = 64      // blocks of a request
-	sendMostSize = 3 << 20 // a request stops growing at this size, so that each group's part fits one write
+	maxSenders       = 4
+	maxInFlight      = 128     // blocks that are queued or being sent
+	maxRequestBlocks = 64      // blocks of a request
+	maxRequestBytes  = 3 << 20 // a request stops growing at this size, so that each group's part fits one write
 )
 
 // senderPool holds a load's senders.
-type fleet struct {
+type senderPool struct {
 	*loader
 	senders [maxSenders]sender
 	stopped atomic.Bool // a request failed: send nothing until the blocks in flight have drained
@@ -34,12 +34,12 @@ type fleet struct {
 
 // sender sends one request at a time.
 type sender struct {
-	queue chan *sending
+	queue chan *inFlightBlock
 	took  []time.Duration // the commit latency of each request
 }
 
 // inFlightBlock is a block that has been handed to the senders.
-type sending struct {
+type inFlightBlock struct {
 	block
 	results [maxSenders]result
 	left    atomic.Int32  // a reference count: one per unfinished sender, and one for the dispatcher
@@ -54,17 +54,17 @@ type result struct {
 
 var errStopped = errors.New("an earlier block was refused")
 
-func (l *loader) newFleet(ctx context.Context) *fleet {
-	f := &fleet{loader: l}
+func (l *loader) newSenderPool(ctx context.Context) *senderPool {
+	f := &senderPool{loader: l}
 	for i := range f.senders {
-		f.senders[i].queue = make(chan *sending, underWayMost)
+		f.senders[i].queue = make(chan *inFlightBlock, maxInFlight)
 		f.ended.Go(func() { f.run(ctx, i) })
 	}
 	return f
 }
 
 // close stops the senders and waits for requests in flight.
-func (f *fleet) close() {
+func (f *senderPool) close() {
 	f.stopped.Store(true)
 	for i := range f.senders {
 		close(f.senders[i].queue)
@@ -75,9 +75,9 @@ func (f *fleet) close() {
 	}
 }
 
-// send queues a block on its senders. At most underWayMost blocks may be in flight.
-func (f *fleet) send(b block) *sending {
-	s := &sending{block: b, done: make(chan struct{})}
+// send queues a block on its senders. At most maxInFlight blocks may be in flight.
+func (f *senderPool) send(b block) *inFlightBlock {
+	s := &inFlightBlock{block: b, done: make(chan struct{})}
 	// The extra reference keeps a fast sender from closing done before all parts are queued.
 	s.left.Store(1)
 	for i, part := range b.parts {
@@ -90,14 +90,14 @@ func (f *fleet) send(b block) *sending {
 	return s
 }
 
-func (s *sending) leave() {
+func (s *inFlightBlock) leave() {
 	if s.left.Add(-1) == 0 {
 		close(s.done)
 	}
 }
 
 // outcome returns a finished block's combined result, or the first sender error.
-func (s *sending) outcome() (*client.Written, error) {
+func (s *inFlightBlock) outcome() (*client.Written, error) {
 	total := &client.Written{}
 	for i := range s.results {
 		if err := s.results[i].err; err != nil {
@@ -109,11 +109,11 @@ func (s *sending) outcome() (*client.Written, error) {
 }
 
 // run is the loop of sender i. It batches the queued blocks into requests.
-func (f *fleet) run(ctx context.Context, i int) {
+func (f *senderPool) run(ctx context.Context, i int) {
 	queue := f.senders[i].queue
 	for s := range queue {
-		list, size := []*sending{s}, len(s.parts[i])
-		for len(list) < sendMost && size < sendMostSize && len(queue) > 0 { // this is the only receiver
+		list, size := []*inFlightBlock{s}, len(s.parts[i])
+		for len(list) < maxRequestBlocks && size < maxRequestBytes && len(queue) > 0 { // this is the only receiver
 			s = <-queue
 			list, size = append(list, s), size+len(s.parts[i])
 		}
@@ -132,7 +132,7 @@ func (f *fleet) run(ctx context.Context, i int) {
 }
 
 // sendList sends a sender's parts of blocks.
-func (f *fleet) sendList(ctx context.Context, sender int, list []*sending) error {
+func (f *senderPool) sendList(ctx context.Context, sender int, list []*inFlightBlock) error {
 	blocks := make([]client.Block, len(list))
 	for i, s := range list {
 		blocks[i] = f.wire(s.block, s.parts[sender])
@@ -149,18 +149,18 @@ func (f *fleet) sendList(ctx context.Context, sender int, list []*sending) error
 	return nil
 }
 
-// takeAll sends blocks through a sliding window and acknowledges them in order.
-func (l *loader) takeAll(ctx context.Context, ready <-chan block) (failed error) {
-	f := l.newFleet(ctx)
+// dispatchAll sends blocks through a sliding window and acknowledges them in order.
+func (l *loader) dispatchAll(ctx context.Context, ready <-chan block) (failed error) {
+	f := l.newSenderPool(ctx)
 	defer f.close()
-	var underWay []*sending
-	for ready != nil || len(underWay) > 0 {
+	var inFlight []*inFlightBlock
+	for ready != nil || len(inFlight) > 0 {
 		// A nil channel disables its case: an empty window has nothing to wait for, and a full one takes no block.
 		next, first := ready, (chan struct{})(nil)
-		if len(underWay) > 0 {
-			first = underWay[0].done
+		if len(inFlight) > 0 {
+			first = inFlight[0].done
 		}
-		if len(underWay) == underWayMost {
+		if len(inFlight) == maxInFlight {
 			next = nil
 		}
 		select {
@@ -171,32 +171,32 @@ func (l *loader) takeAll(ctx context.Context, ready <-chan block) (failed error)
 			case b.err != nil: // earlier blocks must still commit
 				ready, failed = nil, b.err
 			case b.inOrder():
-				if err := l.alone(ctx, b); err != nil {
+				if err := l.sendAlone(ctx, b); err != nil {
 					return err
 				}
 			default:
-				underWay = append(underWay, f.send(b))
+				inFlight = append(inFlight, f.send(b))
 			}
 		case <-first:
-			w, err := underWay[0].outcome()
+			w, err := inFlight[0].outcome()
 			if err != nil {
-				if err := f.oneByOne(ctx, underWay, err); err != nil {
+				if err := f.retryIndividually(ctx, inFlight, err); err != nil {
 					return err
 				}
-				underWay = nil
+				inFlight = nil
 				continue
 			}
-			if err := l.take(underWay[0].block, w); err != nil {
+			if err := l.acknowledge(inFlight[0].block, w); err != nil {
 				return err
 			}
-			underWay = underWay[1:]
+			inFlight = inFlight[1:]
 		}
 	}
 	return failed
 }
 
-// oneByOne resends blocks individually after a refusal, to find the one at fault. Resending is safe because blocks are idempotent.
-func (f *fleet) oneByOne(ctx context.Context, list []*sending, cause error) error {
+// retryIndividually resends blocks individually after a refusal, to find the one at fault. Resending is safe because blocks are idempotent.
+func (f *senderPool) retryIndividually(ctx context.Context, list []*inFlightBlock, cause error) error {
 	var refused *client.ServerError
 	if !errors.As(cause, &refused) && !errors.Is(cause, errStopped) {
 		return cause
@@ -206,7 +206,7 @@ func (f *fleet) oneByOne(ctx context.Context, list []*sending, cause error) erro
 		<-s.done
 	}
 	for _, s := range list {
-		if err := f.alone(ctx, s.block); err != nil {
+		if err := f.sendAlone(ctx, s.block); err != nil {
 			return err
 		}
 	}
@@ -214,10 +214,10 @@ func (f *fleet) oneByOne(ctx context.Context, list []*sending, cause error) erro
 	return nil
 }
 
-// alone sends one block synchronously and acknowledges it.
-func (l *loader) alone(ctx context.Context, b block) error {
+// sendAlone sends one block synchronously and acknowledges it.
+func (l *loader) sendAlone(ctx context.Context, b block) error {
 	if b.parts == nil {
-		return l.take(b, nil)
+		return l.acknowledge(b, nil)
 	}
 	bytes := b.parts[0]
 	if !b.inOrder() {
@@ -226,10 +226,10 @@ func (l *loader) alone(ctx context.Context, b block) error {
 	w, err := l.Client.SendBlock(ctx, l.Base, l.wire(b, bytes))
 	if isRefusal(err) && b.source > 0 && b.stored == b.good {
 		l.report.notes = append(l.report.notes, fmt.Sprintf("the server refused the rows %d to %d of the file, for the reason below; the %d rows before are in",
-			b.first, b.first+b.source-1, l.in.rows))
+			b.first, b.first+b.source-1, l.committed.rows))
 	}
 	if err != nil {
 		return err
 	}
-	return l.take(b, w)
+	return l.acknowledge(b, w)
 }

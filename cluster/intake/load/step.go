@@ -105,7 +105,7 @@ func (s *step) end(ctx context.Context, last *Report, failure error) (*Report, e
 	isFinal := failure == nil || isOwnFailure(failure)
 	if failure != nil {
 		var stop context.CancelFunc
-		ctx, stop = context.WithTimeout(context.WithoutCancel(ctx), endWithin)
+		ctx, stop = context.WithTimeout(context.WithoutCancel(ctx), endTimeout)
 		defer stop()
 	}
 	// The operation that releases a contact counts only transitions as silent as itself, and only the last can be silent.

@@ -23,7 +23,7 @@ import (
 // counts the transitions on copies of its shards.
 
 // dryRunSpool collects the frames that a dry run would have sent.
-type trial struct {
+type dryRunSpool struct {
 	client.Trial
 	frames *os.File // unlinked
 	fields []byte   // a copy of the schema-change frames
@@ -39,21 +39,21 @@ func (l *loader) askForCounts(ctx context.Context) error {
 		return err
 	}
 	if l.counts, l.uncounted = tried.Counts, tried.Note; l.counts {
-		return l.file.keep()
+		return l.file.makeRereadable()
 	}
 	return nil
 }
 
-// foresee adds the expected trigger deliveries to the preview.
-func (l *loader) foresee(ctx context.Context) error {
+// previewTriggers adds the expected trigger deliveries to the preview.
+func (l *loader) previewTriggers(ctx context.Context) error {
 	var lines []string
 	if l.uncounted != "" {
 		lines = append(lines, l.uncounted)
 	}
 	if l.counts {
 		through := newLoader(l.Config, l.file, newReport(), l.operation)
-		through.trial = &trial{Trial: client.Trial{Target: l.Stmt.Target.Name, Silent: l.operation.running.Silent, Replaces: l.replace.Replaces()}}
-		counted, err := through.try(ctx)
+		through.dryRunSpool = &dryRunSpool{Trial: client.Trial{Target: l.Stmt.Target.Name, Silent: l.operation.running.Silent, Replaces: l.replace.Replaces()}}
+		counted, err := through.countTriggers(ctx)
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -77,15 +77,15 @@ func messageOf(err error) string {
 	return err.Error()
 }
 
-// try performs the run that counts trigger deliveries, and returns its report lines.
-func (l *loader) try(ctx context.Context) (lines []string, err error) {
+// countTriggers performs the run that counts trigger deliveries, and returns its report lines.
+func (l *loader) countTriggers(ctx context.Context) (lines []string, err error) {
 	defer l.close()
 	if err := l.open(ctx); errors.As(err, new(*diag.Error)) {
 		return []string{"the COPY would be refused: " + messageOf(err)}, nil
 	} else if err != nil {
 		return nil, err
 	}
-	t := l.trial
+	t := l.dryRunSpool
 	t.Schema = l.mapping.rows.Schema().Version
 	if t.frames, err = os.CreateTemp("", "muster-"); err != nil {
 		return nil, err
@@ -135,17 +135,17 @@ func (l *loader) gather(b block) (err error) {
 		return b.err
 	case b.parts == nil:
 	case b.inOrder():
-		err = l.trial.add(protocol.AppendFrame(nil, protocol.FrameRows, b.parts[0]))
+		err = l.dryRunSpool.add(protocol.AppendFrame(nil, protocol.FrameRows, b.parts[0]))
 	default:
-		err = l.trial.add(protocol.AppendFrame(nil, protocol.FrameChange, change.Join(b.parts)))
+		err = l.dryRunSpool.add(protocol.AppendFrame(nil, protocol.FrameChange, change.Join(b.parts)))
 	}
 	if err != nil {
 		return err
 	}
-	return l.take(b, nil)
+	return l.acknowledge(b, nil)
 }
 
-func (t *trial) add(frame []byte) error {
+func (t *dryRunSpool) add(frame []byte) error {
 	if _, err := t.frames.Write(frame); err != nil {
 		return fmt.Errorf("its rows need room in the folder that TMPDIR names: %w", err)
 	}
@@ -154,9 +154,9 @@ func (t *trial) add(frame []byte) error {
 
 // fit applies schema changes. A dry run only obtains the schema that would result.
 func (l *loader) fit(ctx context.Context, fields []write.Field) (*schema.Schema, error) {
-	t := l.trial
+	t := l.dryRunSpool
 	if t == nil {
-		if err := l.rehearse(ctx); err != nil {
+		if err := l.preflight(ctx); err != nil {
 			return nil, err
 		}
 		return l.Client.Fit(ctx, l.Base, l.Stmt.Target.Name, fields)

@@ -120,11 +120,11 @@ func (u *Upload) Sample(cfg Config, limits tabular.Options) (protocol.Copied, er
 	l := newLoader(cfg, u.input(cfg.Stmt, limits), newReport(), nil)
 	opt, err := l.optionsOf(cfg.Stmt.Options)
 	if err != nil {
-		return protocol.Copied{}, l.placed(err)
+		return protocol.Copied{}, l.withStatementText(err)
 	}
 	reader, err := l.file.open(opt.Options)
 	if err != nil {
-		return protocol.Copied{}, l.placed(err)
+		return protocol.Copied{}, l.withStatementText(err)
 	}
 	defer func() { _ = reader.Close() }()
 	b, err := reader.Next()
@@ -132,9 +132,9 @@ func (u *Upload) Sample(cfg Config, limits tabular.Options) (protocol.Copied, er
 		return protocol.Copied{FileColumns: reader.Columns()}, nil
 	}
 	if err != nil {
-		return protocol.Copied{}, l.placed(unreadable(cfg.Stmt.File, err))
+		return protocol.Copied{}, l.withStatementText(unreadable(cfg.Stmt.File, err))
 	}
-	l.report.see(b)
+	l.report.noteColumns(b)
 	return protocol.Copied{FileColumns: l.report.fileColumns, Sample: firstRows(b)}, nil
 }
 

@@ -16,10 +16,10 @@ import (
 func (l *loader) findContacts(ctx context.Context, values []string, more bool) ([]ingest.Match, error) {
 	sought := client.Sought{By: ast.Dotted(l.Stmt.By.Parts), Values: values, More: more, Creates: slices.ContainsFunc(l.Stmt.Options, createsMissing)}
 	if !l.dryRun {
-		if err := l.settled(ctx); err != nil {
+		if err := l.awaitCommitted(ctx); err != nil {
 			return nil, err
 		}
-		if err := l.record(ctx); err != nil {
+		if err := l.saveCheckpoint(ctx); err != nil {
 			return nil, err
 		}
 		sought.Load, sought.Block, sought.Again = l.session.Producer, l.mapped, l.mapped < uint64(len(l.session.Hashes))
@@ -38,9 +38,9 @@ func createsMissing(o ast.Option) bool {
 	return on && o.Key.Name == ast.OptionCreateMissing
 }
 
-// record saves the checkpoint. Like an announcement, it ignores cancellation.
-func (l *loader) record(ctx context.Context) error {
-	ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), announceWithin)
+// saveCheckpoint saves the checkpoint. Like an announcement, it ignores cancellation.
+func (l *loader) saveCheckpoint(ctx context.Context) error {
+	ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), announceTimeout)
 	defer stop()
 	return l.advance(ctx, nil, false)
 }

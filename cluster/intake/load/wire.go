@@ -13,7 +13,7 @@ import (
 // copyCSV copies a CSV result and returns its row count, excluding the header.
 func copyCSV(w io.Writer, answer *client.Answer) (int64, error) {
 	var lines csvLines
-	if err := pass(io.MultiWriter(w, &lines), answer.Body); err != nil {
+	if err := copyBody(io.MultiWriter(w, &lines), answer.Body); err != nil {
 		return 0, err
 	}
 	rows := lines.n - 1
@@ -23,8 +23,8 @@ func copyCSV(w io.Writer, answer *client.Answer) (int64, error) {
 	return rows, nil
 }
 
-// pass is like io.Copy, but reports a read error as a truncated result.
-func pass(w io.Writer, body io.Reader) error {
+// copyBody is like io.Copy, but reports a read error as a truncated result.
+func copyBody(w io.Writer, body io.Reader) error {
 	buf := make([]byte, 256<<10)
 	for {
 		n, err := body.Read(buf)
@@ -71,7 +71,7 @@ func (c *csvLines) Write(p []byte) (int, error) {
 // CopyLines copies an NDJSON result without its status trailer, and returns the row count.
 func CopyLines(w io.Writer, body io.Reader) (int64, error) {
 	last := lastLine{w: w}
-	if err := pass(&last, body); err != nil {
+	if err := copyBody(&last, body); err != nil {
 		return 0, err
 	}
 	var mark struct {
