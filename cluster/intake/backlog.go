@@ -47,7 +47,8 @@ func (in *upload) enqueue(ctx context.Context, part change.Part) error {
 	if err := in.collect(); err != nil {
 		return err
 	}
-	b.queue, b.bytes = append(b.queue, next), b.bytes+len(next.change)
+	b.queue = append(b.queue, next)
+	b.bytes = b.bytes + len(next.change)
 	if !b.writing {
 		b.writing = true
 		go b.writeQueued(ctx, in.node, in.sch)
@@ -75,8 +76,11 @@ func (in *upload) collect() error {
 	for _, done := range b.written {
 		in.countWritten(done)
 	}
-	if b.written = nil; b.err != nil {
-		in.total.Rows, in.total.Rejected, in.torn = b.failed.rowsBefore, b.failed.rejectedBefore, true
+	b.written = nil
+	if b.err != nil {
+		in.total.Rows = b.failed.rowsBefore
+		in.total.Rejected = b.failed.rejectedBefore
+		in.torn = true
 	}
 	return b.err
 }
@@ -86,13 +90,16 @@ func (b *backlog) writeQueued(ctx context.Context, to *node.Node, sch *schema.Sc
 	defer b.mu.Unlock()
 	for len(b.queue) > 0 && b.err == nil {
 		batches := b.queue
-		b.queue, b.bytes = nil, 0
+		b.queue = nil
+		b.bytes = 0
 		b.changed.Signal()
 		// The reader refills the queue during the write.
 		b.mu.Unlock()
 		done, err := writeBatches(ctx, to, sch, batches)
 		b.mu.Lock()
-		b.written, b.err, b.failed = append(b.written, done...), err, batches[0]
+		b.written = append(b.written, done...)
+		b.err = err
+		b.failed = batches[0]
 	}
 	b.writing = false
 	b.changed.Signal()
@@ -105,7 +112,8 @@ func writeBatches(ctx context.Context, to *node.Node, sch *schema.Schema, batche
 		block.Memory = blockMemories.Get().(*change.Memory)
 		defer blockMemories.Put(block.Memory)
 		block.Memory.Reset()
-		if block.Change, block.Parts, err = change.DecodeParts(block.Memory, batches[i].change, nil); err != nil {
+		block.Change, block.Parts, err = change.DecodeParts(block.Memory, batches[i].change, nil)
+		if err != nil {
 			return nil, err
 		}
 	}

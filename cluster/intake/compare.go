@@ -162,7 +162,8 @@ func (c *comparison) decode(block diff.Block) (change.Part, error) {
 	kind := match.AskEffects
 	switch part := rows.(type) {
 	case *change.Track:
-		columns, kind = &part.Props, match.AskEvents
+		columns = &part.Props
+		kind = match.AskEvents
 	case *change.Upsert:
 		columns = &part.Cols
 	case *change.Objects:
@@ -211,7 +212,8 @@ func (c *comparison) askWithRows(ctx context.Context) (_ []match.Answer, rowsOf 
 		rowsOf[shard] = make([]uint32, 0, c.rows/spread*9/8)
 	}
 	answers, err := c.askShards(ctx, func(shard int) *match.Question {
-		q, first := &match.Question{Kind: c.question.Kind, Spec: c.spec, Show: c.question.Show}, 0
+		q := &match.Question{Kind: c.question.Kind, Spec: c.spec, Show: c.question.Show}
+		first := 0
 		for i, part := range c.parts {
 			if mine := byPart[i][shard]; len(mine) > 0 {
 				q.Add(change.PickIn(memories[shard], part, mine))
@@ -252,14 +254,16 @@ func (c *comparison) totals(ctx context.Context) (*diff.Answer, error) {
 
 // page returns the next page of a listing that scans the shards in order.
 func (c *comparison) page(ctx context.Context) (*diff.Answer, error) {
-	cursor, spread := c.question.Cursor, c.sch.Options.Spread
+	cursor := c.question.Cursor
+	spread := c.sch.Options.Spread
 	if cursor.Shard < 0 || cursor.Shard >= spread {
 		return nil, badQuestion("the base has no shard %d", cursor.Shard)
 	}
 	listed, err := c.node.Compare(ctx, c.sch, cursor.Shard, &match.Question{Kind: match.AskList, Spec: c.spec, Span: c.question.Span, Scope: c.question.Scope, Cursor: cursor.Cursor})
 	answer := &diff.Answer{Answer: listed, NextShard: cursor.Shard}
 	if !listed.More {
-		answer.NextShard, answer.Next = cursor.Shard+1, match.Cursor{}
+		answer.NextShard = cursor.Shard + 1
+		answer.Next = match.Cursor{}
 		answer.More = answer.NextShard < spread
 	}
 	if err != nil {
@@ -276,7 +280,8 @@ func (c *comparison) candidates(ctx context.Context) (*diff.Answer, error) {
 	all := &diff.Answer{}
 	all.Detailed = allDetailed(answers)
 	all.Candidates = match.NoCandidates(c.rows)
-	all.Candidates.Ends, all.Candidates.ByID = make([]int32, 0, c.rows), make([]bool, 0, c.rows)
+	all.Candidates.Ends = make([]int32, 0, c.rows)
+	all.Candidates.ByID = make([]bool, 0, c.rows)
 	for shard := range answers {
 		all.Count += answers[shard].Count
 		all.Candidates.Insert(&answers[shard].Candidates, rowsOf[shard])

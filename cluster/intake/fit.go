@@ -72,7 +72,8 @@ func fallBackToText(wanted []write.Field, sch *schema.Schema, m change.Misfits) 
 		if c.Event != m.Event || c.To != m.To {
 			continue
 		}
-		name, next := nameOf(sch, c), schema.Type{Kind: schema.KindText}
+		name := nameOf(sch, c)
+		next := schema.Type{Kind: schema.KindText}
 		if c.Type == next || c.Type.Kind == schema.KindSet {
 			next = schema.Type{}
 		}

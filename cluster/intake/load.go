@@ -148,7 +148,8 @@ func (w *Writer) LoadBlocks(ctx context.Context, base string, blocks []Block) ([
 		ctx = w.withLoad(ctx, sch, blocks[0])
 		ctx = identity.Of(w.node, sch).ResolvedAt(ctx, blocks[0].Horizon, identity.FillGaps)
 	}
-	all, errs := make([]node.Block, len(blocks)), make([]error, len(blocks))
+	all := make([]node.Block, len(blocks))
+	errs := make([]error, len(blocks))
 	for i := range all {
 		all[i].Memory = blockMemories.Get().(*change.Memory)
 		defer blockMemories.Put(all[i].Memory)
@@ -239,7 +240,8 @@ func (w *Writer) decodeBlock(sch *schema.Schema, b Block, to *node.Block, allow 
 		return diag.New(diag.Conflict, diag.Span{}, "%s that the file is loaded into was dropped while the load ran", name).
 			WithHint("make it again, or leave it out of the mapping, and run the COPY again")
 	}
-	to.Change, to.Parts = ch, parts
+	to.Change = ch
+	to.Parts = parts
 	to.Batch = batchOf(sch, w.node.Catalog().FirstProducer(b.Producer), b.Number)
 	return nil
 }

@@ -50,6 +50,7 @@ func (w *Writer) withLoad(ctx context.Context, sch *schema.Schema, b Block) cont
 // Through returns a writer that uses another store, such as that of a dry run. It reports no metrics.
 func (w *Writer) Through(store node.Store) *Writer {
 	other := *w
-	other.store, other.wrote = store, func(change.Result, int) {}
+	other.store = store
+	other.wrote = func(change.Result, int) {}
 	return &other
 }

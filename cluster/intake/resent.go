@@ -85,8 +85,11 @@ func (in *upload) claim(ctx context.Context, s *attempt, res *ingest.Result, num
 		as := node.Batch{Producer: in.producer(i), Seq: number, Content: r.content, Purpose: command.ForKey}
 		if in.ownKey {
 			as.Content = 0
-		} else if as.Content, err = in.node.Claim(ctx, in.sch, as); err != nil {
-			return nil, err
+		} else {
+			as.Content, err = in.node.Claim(ctx, in.sch, as)
+			if err != nil {
+				return nil, err
+			}
 		}
 		switch {
 		case as.Content == 0, as.Content == r.content:
@@ -124,7 +127,8 @@ func byRound(b *tabular.Batch, hashes []uint64, rejected []tabular.RowError, rec
 	for _, r := range rejected {
 		bad.add(int(r.Row - b.First))
 	}
-	s, at := &attempt{rounds: make([]round, len(recorded)+1)}, uint32(0)
+	s := &attempt{rounds: make([]round, len(recorded)+1)}
+	at := uint32(0)
 	for i := range b.Source {
 		n, hash := 0, rowhash.Pair(uint64(i), hashes[i])
 		for n < len(recorded) && recorded[n].has(i) {
@@ -136,7 +140,8 @@ func byRound(b *tabular.Batch, hashes []uint64, rejected []tabular.RowError, rec
 			continue
 		}
 		r := &s.rounds[n]
-		if r.content += hash; !bad.has(i) {
+		r.content += hash
+		if !bad.has(i) {
 			r.fit = append(r.fit, at)
 			at++
 		}

@@ -131,7 +131,8 @@ func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
 	err = in.readAll(ctx)
 	// Queued writes must finish even after a read error, so that the counts are right. A write error wins because it concerns earlier
 	// rows.
-	if err = cmp.Or(in.drain(), err); err == nil {
+	err = cmp.Or(in.drain(), err)
+	if err == nil {
 		err = in.finishCopy(ctx)
 	}
 	if err != nil {
@@ -146,7 +147,8 @@ func (w *Writer) ReadRows(body io.Reader, opt tabular.Options) (r *tabular.Reade
 	memory := w.node.NewUpload()
 	opt.Account = memory
 	opt.Unhashed = true // only a load compares the hashes of batches
-	if r, err = tabular.NewReader(body, opt); err != nil {
+	r, err = tabular.NewReader(body, opt)
+	if err != nil {
 		memory.Close()
 		return nil, nil, err
 	}
@@ -191,7 +193,8 @@ func (in *upload) partialWriteError(err error) error {
 		return err
 	}
 	if in.compared.Held() > 0 { // rows were buffered, so the stored ones are not a prefix
-		in.total.Rows, in.total.Rejected = 0, 0
+		in.total.Rows = 0
+		in.total.Rejected = 0
 		in.torn = in.torn || in.total.Events+in.total.Removed > 0
 	}
 	if errors.Is(err, diff.ErrUnclear) { // its message already says that nothing was stored

@@ -55,7 +55,9 @@ func (in *upload) report() {
 	t := in.total
 	if in.rows != nil {
 		r := in.rows.Report()
-		t.New, t.Widened, t.LeftOut = typed(r.New), typed(r.Widened), r.LeftOut
+		t.New = typed(r.New)
+		t.Widened = typed(r.Widened)
+		t.LeftOut = r.LeftOut
 		t.Notes = append(t.Notes, r.Notes...)
 		for _, to := range r.Renamed {
 			if t.Renamed == nil {

@@ -15,7 +15,8 @@ func IntoTable(sch *schema.Schema, table string) (req Request, exists bool) {
 		return req, true
 	}
 	if ev, ok := sch.Event(table); ok {
-		req.Event, req.Object = !ev.Object, ev.Object
+		req.Event = !ev.Object
+		req.Object = ev.Object
 		return req, true
 	}
 	_, req.Lookup = sch.Table(table, false)
@@ -27,7 +28,8 @@ func IntoTable(sch *schema.Schema, table string) (req Request, exists bool) {
 func (r *Result) Rejection() *diag.Error {
 	refusal := diag.New(diag.Invalid, diag.Span{}, "%d of %d rows were rejected, and the others are in", r.Rejected, r.Rows)
 	for _, row := range r.Errors[:min(3, len(r.Errors))] {
-		if refusal.Msg += "; "; row.Row > 0 {
+		refusal.Msg += "; "
+		if row.Row > 0 {
 			refusal.Msg += fmt.Sprintf("row %d: ", row.Row)
 		}
 		refusal.Msg += row.Reason

@@ -71,7 +71,8 @@ func (w *Writer) tryFrame(ctx context.Context, t Trial, kind byte, size int64) e
 	switch kind {
 	case protocol.FrameFields:
 		var fields []write.Field
-		if err = json.Unmarshal(content, &fields); err == nil {
+		err = json.Unmarshal(content, &fields)
+		if err == nil {
 			_, err = w.Fit(ctx, t.Base, t.Target, fields)
 		}
 		return err
@@ -91,7 +92,8 @@ func (w *Writer) tryBlock(ctx context.Context, base string, b Block, allow func(
 	}
 	block := node.Block{Memory: blockMemories.Get().(*change.Memory)}
 	defer blockMemories.Put(block.Memory)
-	if err = w.decodeBlock(sch, b, &block, allow); err == nil {
+	err = w.decodeBlock(sch, b, &block, allow)
+	if err == nil {
 		_, err = w.store.Write(ctx, sch, block.Change, node.Batch{})
 	}
 	return err

@@ -26,7 +26,8 @@ func (req *Request) statement() *ast.CopyFrom {
 		stmt.Options = append(stmt.Options, ast.Option{Key: ast.Ident{Name: ast.OptionOnlyNew}, Value: "true"})
 	}
 	if req.Copy != nil {
-		stmt.Options, stmt.Again = append(stmt.Options, req.Copy.Options...), req.Copy.Again
+		stmt.Options = append(stmt.Options, req.Copy.Options...)
+		stmt.Again = req.Copy.Again
 		stmt.Where = req.Copy.Where
 	}
 	return stmt

@@ -18,15 +18,20 @@ type keyOverflow struct {
 
 // add inspects a batch and says whether the set of refused columns changed.
 func (c *keyOverflow) add(b *tabular.Batch, sch *schema.Schema, target string) (changed bool) {
-	most, have, what := schema.MaxAttributes, len(sch.Attrs), "attributes"
+	most := schema.MaxAttributes
+	have := len(sch.Attrs)
+	what := "attributes"
 	if target != bind.ContactsTable {
-		most, have, what = schema.MaxProps, 0, "properties"
+		most = schema.MaxProps
+		have = 0
+		what = "properties"
 		if ev, ok := sch.Event(target); ok {
 			have = len(ev.Props)
 		}
 	}
 	for len(c.inNormalRow) < len(b.Columns) {
-		c.inNormalRow, c.inOverflowRow = append(c.inNormalRow, false), append(c.inOverflowRow, false)
+		c.inNormalRow = append(c.inNormalRow, false)
+		c.inOverflowRow = append(c.inOverflowRow, false)
 	}
 	// No row can overflow if the table has room for every column of the batch.
 	if len(b.Columns) <= most-have {
@@ -41,7 +46,8 @@ func (c *keyOverflow) add(b *tabular.Batch, sch *schema.Schema, target string) (
 		was := c.refusal(i)
 		for row := range b.Rows {
 			if !b.Columns[i].Null(row) {
-				c.inOverflowRow[i], c.inNormalRow[i] = c.inOverflowRow[i] || brings[row] > most-have, c.inNormalRow[i] || brings[row] <= most-have
+				c.inOverflowRow[i] = c.inOverflowRow[i] || brings[row] > most-have
+				c.inNormalRow[i] = c.inNormalRow[i] || brings[row] <= most-have
 			}
 		}
 		changed = changed || was != c.refusal(i)

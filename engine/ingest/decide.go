@@ -88,7 +88,8 @@ func (im *Import) draftNames(d *decision) (err error) {
 		d.draft = write.DraftLookup(d.draft, *d.plan.Table)
 		return im.bind(d)
 	}
-	if d.draft, err = write.Fit(d.draft, im.cfg.Stmt.Target.Name, d.fields); err != nil {
+	d.draft, err = write.Fit(d.draft, im.cfg.Stmt.Target.Name, d.fields)
+	if err != nil {
 		return err
 	}
 	return im.bind(d)
@@ -174,7 +175,8 @@ func (im *Import) draftTypes(d *decision, found []tabular.Finding) error {
 			f.Form = shown
 		}
 		if i := slices.IndexFunc(d.fields, func(made write.Field) bool { return made.Name == t.name }); i >= 0 {
-			d.fields[i].Form, d.fields[i].Type = f.Form, schema.Widen(d.fields[i].Type, f.Type)
+			d.fields[i].Form = f.Form
+			d.fields[i].Type = schema.Widen(d.fields[i].Type, f.Type)
 		} else if f.Type.Storable() || f.Form != (schema.Form{}) {
 			d.fields = append(d.fields, f)
 		}
@@ -268,7 +270,8 @@ func (im *Import) requestWidening(misfits []misfit) (grew bool) {
 				im.grown = map[string]schema.Type{}
 				im.grownBy = map[string]string{}
 			}
-			im.grown[t.name], grew = want, true
+			im.grown[t.name] = want
+			grew = true
 			im.grownBy[t.name] = f.cell
 		}
 	}

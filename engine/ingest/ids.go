@@ -34,9 +34,11 @@ func (t *mappedBatch) normaliseIDs() {
 		}
 		// If the column has real fractions, 12.0 may be a different id from 12.
 		if mend&tabular.MendDecimals != 0 && fractions {
-			id, mend = bytes.TrimSpace(cell), 0
+			id = bytes.TrimSpace(cell)
+			mend = 0
 		}
-		if plain.Append(id); len(id) > 0 && mend&tabular.MendBlanks != 0 {
+		plain.Append(id)
+		if len(id) > 0 && mend&tabular.MendBlanks != 0 {
 			t.mended[blankIDs].add(cell)
 		}
 		if mend&tabular.MendDecimals != 0 {

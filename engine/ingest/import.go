@@ -69,7 +69,11 @@ func NewImport(cfg Config, sch *schema.Schema) *Import {
 func (im *Import) Schema() *schema.Schema { return im.sch }
 
 // Use switches to a newer schema, and invalidates all that was bound against the old one.
-func (im *Import) Use(sch *schema.Schema) { im.sch, im.outline, im.decision = sch, nil, nil }
+func (im *Import) Use(sch *schema.Schema) {
+	im.sch = sch
+	im.outline = nil
+	im.decision = nil
+}
 
 // Plan returns the mapping of the last batch; nil if no row could be read yet.
 func (im *Import) Plan() *write.MappingPlan {
@@ -145,8 +149,12 @@ func (im *Import) expect() {
 
 // outlineOf binds the outline for a batch, reusing the current one if the columns are unchanged.
 func (im *Import) outlineOf(b *tabular.Batch) error {
-	if im.overflow.add(b, im.sch, im.cfg.Stmt.Target.Name) || im.columns == nil || im.shape != b.Shape() {
-		im.columns, im.shape, im.outline, im.decision = make([]bind.Column, len(b.Columns)), b.Shape(), nil, nil
+	refusalsChanged := im.overflow.add(b, im.sch, im.cfg.Stmt.Target.Name)
+	if refusalsChanged || im.columns == nil || im.shape != b.Shape() {
+		im.columns = make([]bind.Column, len(b.Columns))
+		im.shape = b.Shape()
+		im.outline = nil
+		im.decision = nil
 		for i := range b.Columns {
 			im.columns[i] = FileColumn(&b.Columns[i])
 			im.columns[i].Refused = im.overflow.refusal(i)
@@ -198,7 +206,8 @@ func (im *Import) Map(ctx context.Context, b *tabular.Batch) (Result, error) {
 			return Result{}, errSchemaUnstable
 		}
 		// The resulting schema may differ from the draft, so the batch is mapped again.
-		if err = im.applyDraft(ctx); err == nil {
+		err = im.applyDraft(ctx)
+		if err == nil {
 			res, err = im.mapWithWidening(ctx, b)
 		}
 	}
@@ -235,7 +244,8 @@ func (im *Import) draftOfStream(ctx context.Context, b *tabular.Batch) (Result, 
 	if err := im.outlineOf(b); err != nil {
 		return Result{}, err
 	}
-	if res, done := im.mapPlain(b); done {
+	res, done := im.mapPlain(b)
+	if done {
 		return res, nil
 	}
 	im.addToSurvey(b)
@@ -259,7 +269,8 @@ func (im *Import) knows(b *tabular.Batch) bool {
 func (im *Import) mapWithWidening(ctx context.Context, b *tabular.Batch) (res Result, err error) {
 	for range maxRounds {
 		if im.decision == nil || im.decision.mapper == nil {
-			if im.decision, err = im.decide(); err != nil {
+			im.decision, err = im.decide()
+			if err != nil {
 				return Result{}, err
 			}
 		}
@@ -269,7 +280,9 @@ func (im *Import) mapWithWidening(ctx context.Context, b *tabular.Batch) (res Re
 		if err := im.match(ctx, b); err != nil {
 			return Result{}, err
 		}
-		if res = im.decision.mapper.Map(b); !im.requestWidening(res.misfits) {
+		res = im.decision.mapper.Map(b)
+		widens := im.requestWidening(res.misfits)
+		if !widens {
 			return res, nil
 		}
 		im.decision = nil

@@ -76,22 +76,28 @@ func New(p *write.MappingPlan, clock int64, zone *calendar.Zone) (*Mapper, error
 
 func newMapper(p *write.MappingPlan, clock int64, zone *calendar.Zone, r rules) (*Mapper, error) {
 	m := &Mapper{plan: p, env: scalar.Env{Clock: clock, Zone: zone, File: file{r.forms, zone}}, rules: r}
-	text, instant := schema.Type{Kind: schema.KindText}, schema.Type{Kind: schema.KindTimestamp}
+	text := schema.Type{Kind: schema.KindText}
+	instant := schema.Type{Kind: schema.KindTimestamp}
 	var err error
-	if m.id, err = m.optional("id", text, p.Contact); err != nil {
+	m.id, err = m.optional("id", text, p.Contact)
+	if err != nil {
 		return nil, err
 	}
-	if m.key, err = m.optional("key", text, p.Key); err != nil {
+	m.key, err = m.optional("key", text, p.Key)
+	if err != nil {
 		return nil, err
 	}
-	if m.time, err = m.optional("time", instant, p.Time); err != nil {
+	m.time, err = m.optional("time", instant, p.Time)
+	if err != nil {
 		return nil, err
 	}
-	if m.event, err = m.optional("event_id", schema.Type{Kind: schema.KindKey}, p.EventID); err != nil {
+	m.event, err = m.optional("event_id", schema.Type{Kind: schema.KindKey}, p.EventID)
+	if err != nil {
 		return nil, err
 	}
 	if p.Where != nil {
-		if m.where, err = scalar.Compile(p.Where, m.env); err != nil {
+		m.where, err = scalar.Compile(p.Where, m.env)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -179,7 +185,8 @@ func (m *Mapper) Map(b *tabular.Batch) Result {
 	for i := range m.projections {
 		cols = append(cols, t.column(&m.projections[i]))
 	}
-	t.times, t.eventIDs = t.optional(m.time), t.optional(m.event)
+	t.times = t.optional(m.time)
+	t.eventIDs = t.optional(m.event)
 	// A row keeps its first error, so the order of these checks determines what the user sees.
 	t.checkObjects()
 	if !m.exactIDs {
@@ -406,7 +413,8 @@ func (t *mappedBatch) part(cols []change.Column) change.Part {
 func (t *mappedBatch) dictionaryEncode(col *change.Column, c *projection) {
 	if c.column >= 0 && c.column < len(t.b.Columns) && c.form.Was.Kind == schema.KindNull {
 		if from := &t.b.Columns[c.column]; from.Type == c.typ && from.Coded() && len(from.Codes) == col.Texts.Len() {
-			col.Codes, col.Texts = from.Codes, from.Dict
+			col.Codes = from.Codes
+			col.Texts = from.Dict
 			return
 		}
 	}

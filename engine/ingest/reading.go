@@ -54,7 +54,8 @@ const numKeyTargets = 5
 func allTargets(p *write.MappingPlan) []target {
 	time := target{name: "created_at", typ: schema.Type{Kind: schema.KindTimestamp}, x: p.Time}
 	if p.Event != nil {
-		time.name, time.form = "time", p.Event.TimeForm
+		time.name = "time"
+		time.form = p.Event.TimeForm
 	}
 	all := append(targetsOf(p), time, target{x: p.Contact}, target{x: p.Key}, target{x: p.EventID}, target{x: p.Where})
 	all = slices.DeleteFunc(all, func(t target) bool { return t.x == nil })

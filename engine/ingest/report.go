@@ -54,7 +54,9 @@ func (im *Import) Report() Report {
 		return r
 	}
 	p := im.decision.plan
-	r.Renamed, r.LeftOut, r.Notes = slices.Clone(p.Renamed), slices.Clone(p.LeftOut), slices.Clone(p.Notes)
+	r.Renamed = slices.Clone(p.Renamed)
+	r.LeftOut = slices.Clone(p.LeftOut)
+	r.Notes = slices.Clone(p.Notes)
 	if im.report.beside != "" {
 		r.Notes = append(r.Notes, fmt.Sprintf("%s is a new event type; the base also has %s", phrase.Name(im.cfg.Stmt.Target.Name), phrase.Name(im.report.beside)))
 	}
@@ -125,7 +127,8 @@ type repairCount struct {
 }
 
 func (t *repairCount) add(cell []byte) {
-	if t.n++; t.example == "" {
+	t.n++
+	if t.example == "" {
 		t.example = scalar.Quote(string(cell))
 	}
 }

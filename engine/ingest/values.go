@@ -22,7 +22,8 @@ func (t *mappedBatch) column(c *projection) change.Column {
 	case c.column >= len(t.b.Columns): // a key of JSON that only later rows have
 		return t.buildColumn(c, func(int) (schema.Value, change.Op) { return schema.Value{}, change.OpSkip })
 	case c.column >= 0:
-		col, form = t.converted(c), t.b.Columns[c.column].Form
+		col = t.converted(c)
+		form = t.b.Columns[c.column].Form
 	default:
 		col = t.evaluated(c)
 	}
@@ -47,7 +48,8 @@ func (t *mappedBatch) converted(c *projection) change.Column {
 			holds = widenedFor(scalar.Of(v), c.typ)
 		}
 		reason := t.recordMisfit(c, holds, e.Reason, e.Row, scalar.Of(v))
-		if !t.roundCell(c, from, e.Row, &col) {
+		wasRounded := t.roundCell(c, from, e.Row, &col)
+		if !wasRounded {
 			t.reject(e.Row, from.Name, reason)
 		}
 	}
@@ -82,13 +84,15 @@ func (t *mappedBatch) recordMisfit(c *projection, holds schema.Type, reason stri
 func (t *mappedBatch) evaluated(c *projection) change.Column {
 	r := &row{b: t.b, zone: t.m.env.Zone}
 	return t.buildColumn(c, func(i int) (schema.Value, change.Op) {
-		r.i, r.lacks = i, false
+		r.i = i
+		r.lacks = false
 		v, err := t.value(c, r)
 		if err != nil {
 			reason := fmt.Sprintf("%s: %v", c.name, err)
 			if unfit, ok := errors.AsType[*scalar.CastError](err); ok && unfit.To.Type == c.typ && !unfit.Value.Null() {
 				reason = t.recordMisfit(c, widenedFor(unfit.Value, c.typ), reason, i, unfit.Value)
-				if nearest := t.rounded(c, unfit.Value, i); !nearest.Null() {
+				nearest := t.rounded(c, unfit.Value, i)
+				if !nearest.Null() {
 					return nearest, change.OpSet
 				}
 			}
@@ -131,7 +135,8 @@ func (t *mappedBatch) respell(col *change.Column, c *projection, form *tabular.F
 		if !c.form.Was.Numeric() || !t.isString(c, i) {
 			text = form.Respelt(text, c.form, t.m.env.Zone)
 		}
-		if texts.AppendString(text); text != string(col.Text(i)) {
+		texts.AppendString(text)
+		if text != string(col.Text(i)) {
 			t.mended[respeltTexts].add(col.Text(i))
 		}
 	}

@@ -25,7 +25,8 @@ type Find func(ctx context.Context, values []string, more bool) ([]Match, error)
 func (im *Import) match(ctx context.Context, b *tabular.Batch) (err error) {
 	m := im.decision.mapper
 	if m.plan.By != "" && im.matches == nil {
-		if im.matches, err = im.cfg.Find(ctx, m.lookupKeys(b), b.Source == tabular.BatchRows); err == nil && len(im.matches) != b.Rows {
+		im.matches, err = im.cfg.Find(ctx, m.lookupKeys(b), b.Source == tabular.BatchRows)
+		if err == nil && len(im.matches) != b.Rows {
 			err = fmt.Errorf("contacts were sought for %d rows, and the answer is about %d", b.Rows, len(im.matches))
 		}
 	}
@@ -37,7 +38,8 @@ func (im *Import) match(ctx context.Context, b *tabular.Batch) (err error) {
 func (m *Mapper) lookupKeys(b *tabular.Batch) []string {
 	t := &mappedBatch{m: m, b: b, bad: map[int]badCell{}}
 	t.filter()
-	if t.ids = t.optional(m.id); !m.exactIDs {
+	t.ids = t.optional(m.id)
+	if !m.exactIDs {
 		t.normaliseIDs()
 	}
 	t.checkIDs(m.id, t.ids)

@@ -169,8 +169,12 @@ func (p *pass) fetchUpTo(ctx context.Context, end int) error {
 	if p.firstQuestion == nil {
 		p.firstQuestion = p.question()
 	}
-	earlier, answered, spilled := p.spillDone, make(chan error, 1), make(chan error, 1)
-	p.asked, p.answered, p.spillDone = end, answered, spilled
+	earlier := p.spillDone
+	answered := make(chan error, 1)
+	spilled := make(chan error, 1)
+	p.asked = end
+	p.answered = answered
+	p.spillDone = spilled
 	go func() {
 		var found *match.Answer
 		err := catchPanic(func() (err error) {

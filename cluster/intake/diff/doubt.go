@@ -139,7 +139,8 @@ func (e *events) showEvent(ctx context.Context, pair *entry, unscoped match.Colu
 	for c := range unscoped.All() {
 		q.Columns[c].Scope = false
 	}
-	q.Blocks, q.Show = []Block{block}, true
+	q.Blocks = []Block{block}
+	q.Show = true
 	q.Lookup = match.Lookup{ByKey: true, Within: match.Span{From: pair.time, To: pair.time + 1}}
 	return e.Ask(ctx, q)
 }

@@ -64,7 +64,8 @@ func (e *events) begin(ctx context.Context, sch *schema.Schema) error {
 	if !exists {
 		return nil
 	}
-	e.hasID, e.idName = event.HasID, "event_id"
+	e.hasID = event.HasID
+	e.idName = "event_id"
 	if id, ok := event.PropByID(event.IDProp); ok {
 		e.idName = id.Name
 	}
@@ -111,7 +112,8 @@ func (e *events) add(ctx context.Context, batch *tabular.Batch, mapped *ingest.R
 	block := heldBlock{firstRow: batch.First, columns: e.columnsOf(track, plan)}
 
 	// Only the comparison finds the rows that repeat a key. In a dry run no shard tells which repeat an id either.
-	byID, byKey := e.hasID && track.EventIDs != nil, len(e.Options.key) > 0
+	byID := e.hasID && track.EventIDs != nil
+	byKey := len(e.Options.key) > 0
 	if e.FileOf != nil && !byID && !byKey {
 		e.sampleFile(track, &block)
 	}
@@ -194,7 +196,8 @@ func (e *events) hold(block heldBlock, track *change.Track, lines []int64, anyTi
 	e.hasIDs = e.hasIDs || slices.ContainsFunc(track.EventIDs, func(id uint64) bool { return id != 0 })
 	e.heldRows += int64(track.Rows())
 	// A time that is rounded up may lie in the minute after its counterpart's.
-	extent, near := e.stored.Widened(match.Minute/2), e.stored.Widened(probeReach)
+	extent := e.stored.Widened(match.Minute / 2)
+	near := e.stored.Widened(probeReach)
 	var inside, outside []uint32
 	for row, ms := range track.Times {
 		if near.Has(ms) {

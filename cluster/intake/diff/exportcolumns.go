@@ -65,7 +65,9 @@ func (j *judgement) setExportColumnsAside(ctx context.Context) error {
 func (j *judgement) without(ctx context.Context, aside match.ColumnSet) (*judgement, error) {
 	without := *j
 	without.pass = j.newPass()
-	without.lead, without.aside, without.whole = j.lead, aside, j.verdicts
+	without.lead = j.lead
+	without.aside = aside
+	without.whole = j.verdicts
 	if aside&j.scopeColumns() != 0 {
 		without.storedInSpan += j.unlabelledInSpan
 	}

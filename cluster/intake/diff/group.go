@@ -28,7 +28,8 @@ func eachGroup(ctx context.Context, s *spill, memory *reserve.Budget, f func(gro
 			return err
 		}
 		var err error
-		if entries, err = s.read(entries[:0], number); err != nil {
+		entries, err = s.read(entries[:0], number)
+		if err != nil {
 			return err
 		}
 

@@ -39,7 +39,8 @@ func (h *held) add(block heldBlock, part change.Part, lines []int64, memory *res
 	}
 	block.rows = change.PartRowCount(part)
 	h.encoded = encode(h.encoded[:0], part)
-	if block.change, err = h.spool.append(h.encoded); err != nil {
+	block.change, err = h.spool.append(h.encoded)
+	if err != nil {
 		return err
 	}
 	h.encoded = h.encoded[:0]
@@ -48,7 +49,8 @@ func (h *held) add(block heldBlock, part change.Part, lines []int64, memory *res
 		h.encoded = binary.AppendVarint(h.encoded, line-previous)
 		previous = line
 	}
-	if block.lines, err = h.spool.append(h.encoded); err != nil {
+	block.lines, err = h.spool.append(h.encoded)
+	if err != nil {
 		return err
 	}
 	h.blocks = append(h.blocks, block)
@@ -57,7 +59,8 @@ func (h *held) add(block heldBlock, part change.Part, lines []int64, memory *res
 
 // part reads a block back. It is valid until the next call of a method.
 func (h *held) part(block int) (_ change.Part, err error) {
-	if h.encoded, err = h.spool.read(h.encoded[:0], h.blocks[block].change); err != nil {
+	h.encoded, err = h.spool.read(h.encoded[:0], h.blocks[block].change)
+	if err != nil {
 		return nil, err
 	}
 	return decodePart(&h.decoded, h.encoded)

@@ -86,7 +86,8 @@ func (p *pass) noteSharedIDs(ctx context.Context) error {
 	}
 	one, many := "an id", "ids"
 	if spec.ByKey {
-		one, many = "a key", "keys"
+		one = "a key"
+		many = "keys"
 	}
 	text := counted(int64(len(shared)), "new row has "+one, "new rows have "+many)
 	if len(ids) == maxSharedIDs {
@@ -163,7 +164,8 @@ func (p *pass) refuseMovedEvents(spec *match.Spec, stored *Answer) error {
 		}
 		identityOf := p.identitiesOf(spec, track, p.held.blocks[block].columns)
 		for row, ms := range track.Times {
-			id, contact := identityOf(row), xxh3.Hash(track.Contact(row))
+			id := identityOf(row)
+			contact := xxh3.Hash(track.Contact(row))
 			times := timesOf[id]
 			if owner, isKnown := owners[id]; isKnown && owner != contact || len(times) > 1 {
 				return nil

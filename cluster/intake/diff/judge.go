@@ -87,12 +87,14 @@ func (j *judgement) decide(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	j.storedInSpan, j.unlabelledInSpan = counted.Count, counted.Unlabelled
+	j.storedInSpan = counted.Count
+	j.unlabelledInSpan = counted.Unlabelled
 	if onlyEqual && j.crowded == 0 && j.covers(j.pairs) {
 		return nil
 	}
 
-	if j.file, err = j.profile(ctx); err != nil {
+	j.file, err = j.profile(ctx)
+	if err != nil {
 		return err
 	}
 	if j.Options.isDeclared() {
@@ -197,7 +199,8 @@ func (j *judgement) isAnotherPart() bool {
 	isKnown := func(how pattern) bool {
 		return how.differing != 0 && (j.timesMatch(how) || mayBeRounded && how.flags.has(rowRounded))
 	}
-	equal, conflicts := j.equalPairs().count, j.conflicts(isKnown).count
+	equal := j.equalPairs().count
+	conflicts := j.conflicts(isKnown).count
 	if conflicts == 0 {
 		return equal == 0
 	}
@@ -262,7 +265,8 @@ func (j *judgement) beginsWithEqualRows() bool {
 
 // judgeRepeat succeeds if the file clearly repeats stored events, and each conflict clearly is a correction or another event.
 func (j *judgement) judgeRepeat() error {
-	equal, conflicts := j.equalPairs(), j.conflicts(j.timesMatch)
+	equal := j.equalPairs()
+	conflicts := j.conflicts(j.timesMatch)
 	// A row that has lost its event to a more similar one, but has that event's number, would be stored as new.
 	if j.rivalsAgree&j.file.unique&^j.aside != 0 {
 		return j.ambiguityOf(j.conflicts(anyPattern))

@@ -68,7 +68,8 @@ func (o *Options) saysNothing() bool { return !o.isDeclared() && !o.HasKey() }
 // OptionsOf reads the options of a statement, and refuses those that do not fit its target. Times without a zone are in the
 // file's, or if that is nil in the base's.
 func OptionsOf(stmt *ast.CopyFrom, sch *schema.Schema, fileZone *calendar.Zone, with bind.Options) (o Options, err error) {
-	if o.zone, err = bind.Zone(sch); err != nil {
+	o.zone, err = bind.Zone(sch)
+	if err != nil {
 		return o, err
 	}
 	values := constants{sch: sch, with: with, zone: cmp.Or(fileZone, o.zone)}
@@ -153,7 +154,8 @@ func (o *Options) declare(stmt *ast.CopyFrom, event *schema.EventType) error {
 		return nil
 	}
 	all, err := write.Declared(event, stmt.Options)
-	o.rows, o.key = all.Rows, all.Key
+	o.rows = all.Rows
+	o.key = all.Key
 	if o.AllNew() && compares {
 		o.rows = ""
 	}
@@ -182,7 +184,8 @@ func checkOfEvents(option *ast.Option, stmt *ast.CopyFrom, sch *schema.Schema) e
 
 // checkReplaces refuses an option that replaces events where the statement cannot.
 func checkReplaces(option *ast.Option, stmt *ast.CopyFrom, sch *schema.Schema) error {
-	name, target := option.Key.Name, phrase.Name(stmt.Target.Name)
+	name := option.Key.Name
+	target := phrase.Name(stmt.Target.Name)
 	event, exists := sch.Event(stmt.Target.Name)
 	if err := checkOfEvents(option, stmt, sch); err != nil {
 		return err

@@ -24,7 +24,8 @@ func (p *pass) settle(r ruling) (err error) {
 	var pairs []entry
 	var roundedPairs int64
 	for block := range p.held.blocks {
-		if pairs, err = p.unequal.read(pairs[:0], block); err != nil {
+		pairs, err = p.unequal.read(pairs[:0], block)
+		if err != nil {
 			return err
 		}
 		for i := range pairs {
@@ -160,7 +161,8 @@ func (e *events) columnName(pair *entry) string {
 func (p *pass) writeRows(ctx context.Context, write Write, leftOut LeftOut) (err error) {
 	var pairs []entry
 	for block := range p.held.blocks {
-		if pairs, err = p.unequal.read(pairs[:0], block); err != nil {
+		pairs, err = p.unequal.read(pairs[:0], block)
+		if err != nil {
 			return err
 		}
 		if err := cmp.Or(ctx.Err(), p.listLeftOut(block, pairs, leftOut), p.rememberBlock(block)); err != nil {

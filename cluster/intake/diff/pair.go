@@ -52,7 +52,8 @@ func (p *pass) run(ctx context.Context) (err error) {
 		return err
 	}
 	defer p.entries.close()
-	if p.verdicts, err = newVerdictTable(&p.held, p.memory); err != nil {
+	p.verdicts, err = newVerdictTable(&p.held, p.memory)
+	if err != nil {
 		return err
 	}
 	p.unequal = newSpill(len(p.held.blocks))
@@ -113,10 +114,12 @@ func (p *pass) pairByRules(group []entry) (err error) {
 	if oneInstant || p.Options.replaceRange.Has(rows[0].time) { // the range is to have the file's own times
 		rules = rulesByInstant
 	}
-	equalBefore, conflictsBefore := p.equal.count, p.pairs-p.sameValues()
+	equalBefore := p.equal.count
+	conflictsBefore := p.pairs - p.sameValues()
 	// The rules run from strict to loose, so an approximate match never takes an event that has an exact one.
 	for _, r := range rules {
-		if rows, stored, err = r.apply(rows, stored, p.whole, p.pair); err != nil {
+		rows, stored, err = r.apply(rows, stored, p.whole, p.pair)
+		if err != nil {
 			return err
 		}
 	}
@@ -145,7 +148,8 @@ func (p *pass) pairIdentified(rows, stored []entry) (err error) {
 		p.verdicts.markRepeats(rows[1:])
 		return nil
 	}
-	if rows, stored, err = exactRule.apply(rows, stored, nil, p.pair); err != nil {
+	rows, stored, err = exactRule.apply(rows, stored, nil, p.pair)
+	if err != nil {
 		return err
 	}
 	rows, _, err = anyTimeRule.apply(rows, stored, nil, func(r rule, row, event *entry) error {

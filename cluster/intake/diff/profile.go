@@ -68,7 +68,8 @@ func (e *events) profile(ctx context.Context) (*profile, error) {
 			return nil, err
 		}
 		lines, err := e.held.linesOf(number)
-		if err = cmp.Or(err, ctx.Err()); err != nil {
+		err = cmp.Or(err, ctx.Err())
+		if err != nil {
 			return nil, err
 		}
 		b.add(comparedRows(track, block.columns), lines)

@@ -162,7 +162,8 @@ func DecodeQuestion(body []byte) (*Question, error) {
 		return nil, err
 	}
 	for i := range q.Blocks {
-		if q.Blocks[i].Change, body, err = cutSized(body); err != nil {
+		q.Blocks[i].Change, body, err = cutSized(body)
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -110,7 +110,8 @@ func (r *records) count(part change.Part, effects []match.Effect, plan *write.Ma
 		r.created = newSpill(keyPartitions)
 		r.changed = newSpill(keyPartitions)
 	}
-	r.tally.Counted, r.onlyNew = true, plan.OnlyNew
+	r.tally.Counted = true
+	r.onlyNew = plan.OnlyNew
 	for i, effect := range effects {
 		record := recordOf(part, i)
 		switch {
@@ -136,7 +137,8 @@ func (r *records) count(part change.Part, effects []match.Effect, plan *write.Ma
 			r.tally.Unchanged++
 		}
 
-		word, bit := &r.sent[record%sentBits/64], uint64(1)<<(record%64)
+		word := &r.sent[record%sentBits/64]
+		bit := uint64(1) << (record % 64)
 		if effect != match.Keeps || plan.OnlyNew || *word&bit != 0 {
 			*word |= bit
 			needed = append(needed, uint32(i))

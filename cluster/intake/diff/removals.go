@@ -34,7 +34,8 @@ func (e *events) spareLooseStart(ctx context.Context) error {
 // checkRemovals counts the events that the file lacks, and refuses to remove them if it may lack them by accident.
 func (p *pass) checkRemovals(ctx context.Context) error {
 	counts, _ := p.listedVerdicts.count()
-	removed, listed := counts[unpaired], counts[unpaired]+counts[alreadyIn]
+	removed := counts[unpaired]
+	listed := counts[unpaired] + counts[alreadyIn]
 	p.tally.Removed = removed
 	if removed+p.tally.Replaced == 0 || p.Options.allowRemoval {
 		return nil

@@ -48,9 +48,11 @@ func (p *pass) pairRange(ctx context.Context) (err error) {
 		if err := p.holdPage(&answer.Page); err != nil {
 			return err
 		}
-		q.Cursor, more = Cursor{answer.NextShard, answer.Next}, answer.More
+		q.Cursor = Cursor{answer.NextShard, answer.Next}
+		more = answer.More
 	}
-	if p.listedVerdicts, err = newVerdictTable(&p.listed, p.memory); err != nil {
+	p.listedVerdicts, err = newVerdictTable(&p.listed, p.memory)
+	if err != nil {
 		return err
 	}
 	return eachGroup(ctx, p.claims, p.memory, func(group []entry) error {
@@ -119,7 +121,8 @@ func (e *events) writeRemovals(ctx context.Context, write Write) error {
 			continue
 		}
 		part, err := e.listed.part(block)
-		if err = cmp.Or(err, ctx.Err()); err != nil {
+		err = cmp.Or(err, ctx.Err())
+		if err != nil {
 			return err
 		}
 		if err := write(&change.Change{Parts: []change.Part{change.Pick(part, rows)}}, 0); err != nil {

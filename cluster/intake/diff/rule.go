@@ -97,7 +97,8 @@ func (r rule) apply(rows, stored []entry, whole verdictTable, pair func(r rule, 
 	})
 
 	// Compacting in place is safe because the outputs never overtake the inputs.
-	rowsLeft, storedLeft = rows[:0], stored[:0]
+	rowsLeft = rows[:0]
+	storedLeft = stored[:0]
 	for len(rows) > 0 && len(stored) > 0 {
 		switch order := compare(&rows[0], r.row, &stored[0], r.stored); {
 		case order < 0:
@@ -110,7 +111,8 @@ func (r rule) apply(rows, stored []entry, whole verdictTable, pair func(r rule, 
 			if err := pair(r, &rows[0], &stored[0]); err != nil {
 				return nil, nil, err
 			}
-			rows, stored = rows[1:], stored[1:]
+			rows = rows[1:]
+			stored = stored[1:]
 		}
 	}
 	return append(rowsLeft, rows...), append(storedLeft, stored...), nil

@@ -233,7 +233,8 @@ func (s *spill) read(dst []entry, number int) (_ []entry, err error) {
 	p := &s.partitions[number]
 	dst = slices.Grow(dst, p.entries)
 	for _, at := range p.extents {
-		if s.scratch, err = s.spool.read(s.scratch[:0], at); err != nil {
+		s.scratch, err = s.spool.read(s.scratch[:0], at)
+		if err != nil {
 			return nil, err
 		}
 		dst = appendEntries(dst, s.scratch)

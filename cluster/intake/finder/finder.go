@@ -109,13 +109,16 @@ type search struct {
 
 func (f *Finder) bind(q Question) (s search, err error) {
 	s.Question = q
-	if s.sch, err = f.node.Schema(q.Base); err != nil {
+	s.sch, err = f.node.Schema(q.Base)
+	if err != nil {
 		return s, err
 	}
-	if s.attr, err = write.FoundBy(s.sch, &ast.Name{Parts: []ast.Ident{{Name: q.By}}}); err != nil {
+	s.attr, err = write.FoundBy(s.sch, &ast.Name{Parts: []ast.Ident{{Name: q.By}}})
+	if err != nil {
 		return s, err
 	}
-	if s.all, err = bind.Rows(bind.ContactsTable, nil, s.sch, bind.Options{Clock: f.node.Clock(s.sch)}); err != nil {
+	s.all, err = bind.Rows(bind.ContactsTable, nil, s.sch, bind.Options{Clock: f.node.Clock(s.sch)})
+	if err != nil {
 		return s, err
 	}
 	s.all.Where = &plan.Not{X: &plan.IsNull{X: names.Attr(s.attr)}}
@@ -154,7 +157,8 @@ func (f *Finder) byValue(ctx context.Context, s *search) (_ []ingest.Match, err 
 	}
 	if f.index == nil && q.More && !q.Kept && !f.tooLarge {
 		f.index, err = f.readIndex(ctx, s)
-		if f.tooLarge = errors.Is(err, errNoRoom); err != nil && !f.tooLarge {
+		f.tooLarge = errors.Is(err, errNoRoom)
+		if err != nil && !f.tooLarge {
 			return nil, err
 		}
 	}
@@ -187,7 +191,8 @@ func (f *Finder) refreshStale(ctx context.Context, s *search, found []ingest.Mat
 	var ids []string
 	for i, m := range found {
 		if m.ID != "" {
-			rows, ids = append(rows, i), append(ids, m.ID)
+			rows = append(rows, i)
+			ids = append(ids, m.ID)
 		}
 	}
 	known, err := f.node.Known(ctx, s.sch, ids)
@@ -198,7 +203,8 @@ func (f *Finder) refreshStale(ctx context.Context, s *search, found []ingest.Mat
 	var values []string
 	for k, i := range rows {
 		if !known[k] {
-			gone, values = append(gone, i), append(values, s.Values[i])
+			gone = append(gone, i)
+			values = append(values, s.Values[i])
 		}
 	}
 	now, err := f.queryShards(ctx, s, values)

@@ -48,7 +48,8 @@ func (f *Finder) readIndex(ctx context.Context, s *search) (*index, error) {
 	full := false
 	err := f.each(ctx, s, s.all, func(id string, v schema.Value) error {
 		err := budget.Take(len(id) + offsetBytes + entryBytes*max(1, len(v.Set)))
-		if full = err != nil; !full {
+		full = err != nil
+		if !full {
 			x.add(id, v)
 		}
 		return err

@@ -91,7 +91,8 @@ func (l *Loads) Find(ctx context.Context, base schema.BaseID, b Block, q Questio
 	if err != nil {
 		return nil, err
 	}
-	if note, _ := l.node.Catalog().Load(l.node.Catalog().NoteKey(b.Load)); b.Again && len(note.Hashes) == 1+len(found) && note.Hashes[0] == b.Number {
+	note, _ := l.node.Catalog().Load(l.node.Catalog().NoteKey(b.Load))
+	if b.Again && len(note.Hashes) == 1+len(found) && note.Hashes[0] == b.Number {
 		return found, f.restore(ctx, q, l.node.Catalog().FirstProducer(b.Load), note.Hashes[1:], found)
 	}
 	return found, l.saveMatches(ctx, base, b, found)
@@ -142,7 +143,8 @@ func (f *Finder) restore(ctx context.Context, q Question, load uint64, fingerpri
 		if word == fingerprint(load, found[i]) {
 			continue
 		}
-		if found[i] = (ingest.Match{Several: word == several}); word > several {
+		found[i] = ingest.Match{Several: word == several}
+		if word > several {
 			moved[word] = append(moved[word], i)
 		}
 	}

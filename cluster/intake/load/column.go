@@ -67,7 +67,8 @@ func (f *columnReader) send(ctx context.Context, base, thing string, name ast.Id
 	if base == "" {
 		return diag.New(diag.Name, name.At, "%s needs a base and none was named", thing).WithHint("name it with --base or USE")
 	}
-	if f.sch, err = f.client.Schema(ctx, base); err != nil {
+	f.sch, err = f.client.Schema(ctx, base)
+	if err != nil {
 		return err
 	}
 	defer f.close()
@@ -83,7 +84,8 @@ func (f *columnReader) send(ctx context.Context, base, thing string, name ast.Id
 	if f.opt.DryRun {
 		f.rejects = nil
 	}
-	if f.bad, err = openRejects(f.rejects, f.in.paths(), nil, 0); err != nil {
+	f.bad, err = openRejects(f.rejects, f.in.paths(), nil, 0)
+	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, f.bad.close()) }()
@@ -106,7 +108,8 @@ func (f *columnReader) send(ctx context.Context, base, thing string, name ast.Id
 // open opens the file and returns its first batch, or nil if it is empty. If the header turns out to be data, it reopens the file
 // without one.
 func (f *columnReader) open() (b *tabular.Batch, err error) {
-	if f.opt, err = readOptions(f.options); err != nil {
+	f.opt, err = readOptions(f.options)
+	if err != nil {
 		return nil, err
 	}
 	if o := f.opt.ofEvents; o != nil {
@@ -121,8 +124,10 @@ func (f *columnReader) open() (b *tabular.Batch, err error) {
 	if f.opt.ofContacts != nil {
 		return nil, write.OnlyForContacts(*f.opt.ofContacts, "a segment or a list")
 	}
-	if f.opt.Only = columnsIn(f.take); len(f.take) == 0 {
-		f.opt.Only, f.opt.OnlyAndFirst = []string{f.column}, true
+	f.opt.Only = columnsIn(f.take)
+	if len(f.take) == 0 {
+		f.opt.Only = []string{f.column}
+		f.opt.OnlyAndFirst = true
 		f.opt.AnyCapitals = true
 	}
 	f.in.name = f.file
@@ -132,12 +137,15 @@ func (f *columnReader) open() (b *tabular.Batch, err error) {
 	if err := f.in.checkStart(); err != nil {
 		return nil, err
 	}
-	if b, err = f.rewind(); err != nil {
+	b, err = f.rewind()
+	if err != nil {
 		return nil, err
 	}
-	if is, err := f.headerIsValue(); err != nil {
+	headerIsData, err := f.headerIsValue()
+	if err != nil {
 		return nil, err
-	} else if is {
+	}
+	if headerIsData {
 		f.opt.Dialect.Header = tabular.HeaderNone
 		return f.rewind()
 	}
@@ -179,7 +187,8 @@ func (f *columnReader) amongSeveral(columns []string, b *tabular.Batch) (*tabula
 // rewind reopens the file and returns its first batch, or nil if it is empty.
 func (f *columnReader) rewind() (_ *tabular.Batch, err error) {
 	f.closeReader()
-	if f.rows, err = f.in.open(f.opt.Options); err != nil {
+	f.rows, err = f.in.open(f.opt.Options)
+	if err != nil {
 		return nil, err
 	}
 	b, err := f.rows.Next()
@@ -260,7 +269,8 @@ func (f *columnReader) choose(columns []string) string {
 func (f *columnReader) writeAll(b *tabular.Batch) error {
 	_, err := f.to.WriteString(`"` + strings.ReplaceAll(f.column, `"`, `""`) + "\"\n")
 	for b != nil && err == nil {
-		if err = f.batch(b); err != nil {
+		err = f.batch(b)
+		if err != nil {
 			break
 		}
 		next, failed := f.rows.Next()
@@ -268,7 +278,8 @@ func (f *columnReader) writeAll(b *tabular.Batch) error {
 			f.failed = unreadable(f.file, failed)
 			return f.failed
 		}
-		if b = next; failed != nil {
+		b = next
+		if failed != nil {
 			b = nil
 		}
 	}
@@ -284,9 +295,11 @@ func (f *columnReader) writeAll(b *tabular.Batch) error {
 
 // bind compiles the mapper for the chosen column or the statement's expression.
 func (f *columnReader) bind(b *tabular.Batch) error {
-	cols, names := make([]bind.Column, len(b.Columns)), make([]string, len(b.Columns))
+	cols := make([]bind.Column, len(b.Columns))
+	names := make([]string, len(b.Columns))
 	for i := range b.Columns {
-		cols[i], names[i] = ingest.FileColumn(&b.Columns[i]), b.Columns[i].Name
+		cols[i] = ingest.FileColumn(&b.Columns[i])
+		names[i] = b.Columns[i].Name
 	}
 	id := ast.Name{Parts: []ast.Ident{{Name: "id"}}}
 	take := ast.Assign{Name: id}
@@ -313,7 +326,8 @@ func (f *columnReader) bind(b *tabular.Batch) error {
 
 func (f *columnReader) batch(b *tabular.Batch) error {
 	if b.Rows > 0 && (f.mapper == nil || f.bound != b.Shape()) {
-		if f.failed = f.bind(b); f.failed != nil {
+		f.failed = f.bind(b)
+		if f.failed != nil {
 			return f.failed
 		}
 	}
@@ -321,7 +335,8 @@ func (f *columnReader) batch(b *tabular.Batch) error {
 	bad := b.RowErrors
 	if b.Rows > 0 {
 		cells, bad = f.mapper.IDs(b)
-		if bad, f.failed = f.withoutRounded(b, &cells, bad); f.failed != nil {
+		bad, f.failed = f.withoutRounded(b, &cells, bad)
+		if f.failed != nil {
 			return f.failed
 		}
 	}
@@ -365,9 +380,11 @@ func (f *columnReader) withoutRounded(b *tabular.Batch, cells *change.Column, ba
 		if rounded == nil {
 			continue
 		}
-		if exists, err := f.isValue(string(cells.Text(i))); err != nil {
+		exists, err := f.isValue(string(cells.Text(i)))
+		if err != nil {
 			return nil, err
-		} else if exists {
+		}
+		if exists {
 			continue
 		}
 		if cells.Ops == nil {

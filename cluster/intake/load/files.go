@@ -68,7 +68,8 @@ func (in *input) expand(name *ast.Literal, isPattern bool, rejects *ast.Literal)
 		}
 	}
 	for _, root := range roots {
-		if paths, err = appendFiles(paths, root); err != nil {
+		paths, err = appendFiles(paths, root)
+		if err != nil {
 			return nil, unreadable(name, err)
 		}
 	}
@@ -110,7 +111,8 @@ func sortParts(paths []string) {
 
 // matching expands a glob. Existing folders are taken literally, even if named like data[prod].
 func matching(pattern string) (folder string, paths []string, _ error) {
-	folder, rest := filepath.Dir(pattern), filepath.Base(pattern)
+	folder = filepath.Dir(pattern)
+	rest := filepath.Base(pattern)
 	for folder != filepath.Dir(folder) {
 		if _, err := os.Stat(folder); err == nil {
 			break

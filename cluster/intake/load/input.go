@@ -51,7 +51,8 @@ func (in *input) makeRereadable() error {
 		return unreadable(in.name, err)
 	}
 	defer from.Close()
-	if in.copy, in.size, err = spool(from); err != nil {
+	in.copy, in.size, err = spool(from)
+	if err != nil {
 		return diag.New(diag.Invalid, in.name.At, "%s must be read twice, and no copy of it can be kept: %v", in.name.Text, err).
 			WithHint("name a folder that has room for it in TMPDIR, or write the rows to a file first")
 	}
@@ -163,7 +164,10 @@ func (in *input) open(opt tabular.Options) (*tabular.Reader, error) {
 	if in.query != "" {
 		opt.Format = tabular.Arrow
 	}
-	opt.MaxBytes, opt.MaxRatio, opt.MaxMemory, opt.Account = in.limits.MaxBytes, in.limits.MaxRatio, in.limits.MaxMemory, in.limits.Account
+	opt.MaxBytes = in.limits.MaxBytes
+	opt.MaxRatio = in.limits.MaxRatio
+	opt.MaxMemory = in.limits.MaxMemory
+	opt.Account = in.limits.Account
 	r, err := tabular.NewReader(io.NewSectionReader(in.copy, 0, in.size), opt.Named(in.name.Text))
 	if err != nil {
 		return nil, unreadable(in.name, err)
@@ -175,7 +179,8 @@ func (in *input) open(opt tabular.Options) (*tabular.Reader, error) {
 func (in *input) checkStart() error {
 	f := in.copy
 	if f == nil {
-		if f, _ = os.Open(in.name.Text); f == nil {
+		f, _ = os.Open(in.name.Text)
+		if f == nil {
 			return nil
 		}
 		defer f.Close()

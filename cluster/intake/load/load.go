@@ -302,7 +302,8 @@ func (l *loader) open(ctx context.Context) (err error) {
 		return err
 	}
 	l.hasEvents = diff.HasEvents(sch, l.Stmt.Target.Name)
-	if l.replace, err = diff.OptionsOf(l.Stmt, sch, opt.Dialect.Zone, l.optionsAtStart()); err != nil {
+	l.replace, err = diff.OptionsOf(l.Stmt, sch, opt.Dialect.Zone, l.optionsAtStart())
+	if err != nil {
 		return err
 	}
 	// This fixes the merge horizon, so it must precede every request about contacts.
@@ -321,7 +322,8 @@ func (l *loader) open(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	if l.reader, err = l.file.openAll(opt.Options); err != nil {
+	l.reader, err = l.file.openAll(opt.Options)
+	if err != nil {
 		return err
 	}
 	with, err := l.mappingOptions(ctx, sch)
@@ -329,7 +331,9 @@ func (l *loader) open(ctx context.Context) (err error) {
 		return err
 	}
 	l.mapping = newMapping(sch, l.Stmt, opt, l.file, l.reader, with)
-	l.mapping.awaitCommitted, l.mapping.find, l.mapping.fit = l.awaitCommitted, l.findContacts, l.fit
+	l.mapping.awaitCommitted = l.awaitCommitted
+	l.mapping.find = l.findContacts
+	l.mapping.fit = l.fit
 	if l.newLookup != nil {
 		l.mapping.fit = l.createLookup
 	}
@@ -346,7 +350,8 @@ func (l *loader) prepareEffects(ctx context.Context, opt options) error {
 	if l.restarts || l.dryRunSpool != nil || l.isPreflight {
 		return nil
 	}
-	if l.operation.running.Silent = opt.Silent; opt.Silent {
+	l.operation.running.Silent = opt.Silent
+	if opt.Silent {
 		if err := checkSilence(ctx, l.Client, l.Base); err != nil {
 			return err
 		}
@@ -359,12 +364,15 @@ func (l *loader) prepareEffects(ctx context.Context, opt options) error {
 
 // start opens the load's record and restores its checkpoint.
 func (l *loader) start(ctx context.Context, sch *schema.Schema) (err error) {
-	if err = l.begin(ctx, sch); err != nil {
+	err = l.begin(ctx, sch)
+	if err != nil {
 		return err
 	}
 	l.report.before = int64(l.session.Rows)
 	l.announced = uint64(len(l.session.Hashes))
-	l.committed.blocks, l.committed.rows, l.committed.rejected = l.session.In, l.session.Rows, l.session.Rejected
+	l.committed.blocks = l.session.In
+	l.committed.rows = l.session.Rows
+	l.committed.rejected = l.session.Rejected
 	if l.dryRunSpool != nil {
 		return nil
 	}
@@ -538,7 +546,8 @@ func (l *loader) sendAll(ctx context.Context) error {
 	defer others.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	read, ready := make(chan block, maxAnnounced), make(chan block, maxAnnounced)
+	read := make(chan block, maxAnnounced)
+	ready := make(chan block, maxAnnounced)
 	others.Go(func() { l.readAll(ctx, read) })
 	others.Go(func() { l.announceAll(ctx, read, ready) })
 	return l.dispatchAll(ctx, ready)
@@ -588,8 +597,10 @@ func (l *loader) announceAll(ctx context.Context, read <-chan block, ready chan<
 		for more := true; more && len(waiting) < most && b.err == nil; {
 			select {
 			case next, ok := <-read:
-				if more = ok; ok {
-					waiting, b = append(waiting, next), next
+				more = ok
+				if ok {
+					waiting = append(waiting, next)
+					b = next
 				}
 			default:
 				more = false

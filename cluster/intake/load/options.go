@@ -23,14 +23,16 @@ type options struct {
 
 // readOptions reads the options of a statement, whose names the parser has checked.
 func readOptions(list []ast.Option) (o options, err error) {
-	if o.Effects, err = write.EffectsOf(list); err != nil {
+	o.Effects, err = write.EffectsOf(list)
+	if err != nil {
 		return o, err
 	}
 	for _, x := range list {
 		switch x.Key.Name {
 		case ast.OptionDryRun, ast.OptionTriggers:
 		case ast.OptionAllowEmpty:
-			if o.allowEmpty, err = strconv.ParseBool(x.Value); err != nil {
+			o.allowEmpty, err = strconv.ParseBool(x.Value)
+			if err != nil {
 				err = fmt.Errorf("allow_empty is true or false, not %q", x.Value)
 			}
 		case ast.OptionOnlyEmpty, ast.OptionOnlyExisting, ast.OptionOnlyNew, ast.OptionCreateMissing, ast.OptionSkipEmpty, ast.OptionAddToSets: // the mapping reads them

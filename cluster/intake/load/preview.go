@@ -118,7 +118,8 @@ func (l *loader) draftRest(ctx context.Context, b *tabular.Batch, res ingest.Res
 			return unreadable(l.Stmt.File, err)
 		}
 		l.report.noteColumns(b)
-		if res, err = l.mapping.rows.Draft(ctx, b); err != nil {
+		res, err = l.mapping.rows.Draft(ctx, b)
+		if err != nil {
 			return err
 		}
 	}
@@ -190,7 +191,8 @@ func (l *loader) drawPreview(out *strings.Builder, res *ingest.Result) error {
 	err := l.draw(out, []string{l.Stmt.Target.Name, "type", "from", ""}, about)
 	if rows > 0 {
 		out.WriteString("The first rows:\n")
-		names, cells := make([]string, len(columns)), make([][]string, min(rows, previewRows))
+		names := make([]string, len(columns))
+		cells := make([][]string, min(rows, previewRows))
 		for i, c := range columns {
 			names[i] = c.name
 			for row := range cells {
@@ -211,7 +213,8 @@ func (l *loader) draw(w io.Writer, names []string, cells [][]string) error {
 
 // previewColumns returns the preview columns and row count of a mapped batch.
 func (m *mapping) previewColumns(res *ingest.Result) (out []previewColumn, rows int) {
-	p, text := m.rows.Plan(), schema.Type{Kind: schema.KindText}
+	p := m.rows.Plan()
+	text := schema.Type{Kind: schema.KindText}
 	if p == nil {
 		return nil, 0
 	}

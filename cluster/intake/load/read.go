@@ -123,7 +123,8 @@ func (l *loader) prepare(ctx context.Context, batch *tabular.Batch) (next block,
 	if mapped.Rows == 0 {
 		return next, false, nil
 	}
-	next.target, next.schema = targetOf(l.mapping.rows.Plan()), l.mapping.rows.Schema().Version
+	next.target = targetOf(l.mapping.rows.Plan())
+	next.schema = l.mapping.rows.Schema().Version
 	switch {
 	case mapped.Lookup != nil:
 		l.widening.add(mapped.Lookup)

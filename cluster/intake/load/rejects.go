@@ -84,7 +84,8 @@ func endOfRejects(f *os.File, rows uint64) (int64, error) {
 		return 0, nil
 	}
 	r := csv.NewReader(f)
-	r.FieldsPerRecord, r.ReuseRecord = -1, true
+	r.FieldsPerRecord = -1
+	r.ReuseRecord = true
 	end := int64(0)
 	for range rows + 1 {
 		if _, err := r.Read(); errors.Is(err, io.EOF) {

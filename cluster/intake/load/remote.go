@@ -42,7 +42,8 @@ func optionOf(stmt *ast.CopyFrom, name string) *ast.Option {
 // inputOf finds the files of a COPY, or fetches its rows. The input's name has no password.
 func inputOf(ctx context.Context, cfg Config) (_ *input, err error) {
 	stmt := cfg.Stmt
-	name, query := stmt.File, optionOf(stmt, ast.OptionQuery)
+	name := stmt.File
+	query := optionOf(stmt, ast.OptionQuery)
 	switch {
 	case len(stmt.MoreFiles) > 0 && slices.ContainsFunc(stmt.Files(), isRemote):
 		return nil, diag.New(diag.Invalid, stmt.MoreFiles[0].At, "a database or a bucket is the only source of its COPY").WithHint("name a prefix or a pattern, or use UNION ALL")
@@ -115,7 +116,8 @@ func (l *loader) startsLoosely() bool {
 
 // noteZones warns about zoneless timestamps that the source database would interpret differently.
 func (l *loader) noteZones() {
-	database, sch := l.file.database, l.mapping.rows.Schema()
+	database := l.file.database
+	sch := l.mapping.rows.Schema()
 	for _, column := range database.LocalTimes {
 		if l.mapping.rows.UsesBaseZone(column) && !sameClocks(database.Zone, sch) {
 			l.report.note(fmt.Sprintf("column %s has no time zone, and was read in that of the base; the database has %s, and if the times do too, say timezone = %s",

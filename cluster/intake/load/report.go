@@ -121,7 +121,8 @@ func (r *Report) count(b block) {
 // earlier in the file.
 func (r *Report) compared(t *diff.Tally) {
 	t.Dropped(r.written.Duplicates)
-	r.tally, r.written.Duplicates = t, 0
+	r.tally = t
+	r.written.Duplicates = 0
 }
 
 // noteColumns notes the columns of a batch that the ones before did not have.

@@ -37,7 +37,8 @@ func Segment(ctx context.Context, cfg SegmentConfig) (seg *client.Segment, hint 
 		ids.column = ast.Dotted(s.Map[0].Name.Parts)
 	}
 	err = ids.send(ctx, cfg.Base, "a segment", s.Name, func(how client.Filling, rows io.Reader) (err error) {
-		how.By, how.Replace = ids.column, s.Replace
+		how.By = ids.column
+		how.Replace = s.Replace
 		seg, err = cfg.Client.FillSegmentWith(ctx, cfg.Base, s.Name.Name, how, rows)
 		return err
 	})
@@ -67,10 +68,13 @@ func (f *columnReader) withNotes(hint string) string {
 // isContact says whether a text names a contact.
 func isContact(ctx context.Context, cfg SegmentConfig, text string) (bool, error) {
 	where, params := "id = $id", map[string]any{"id": text}
-	if plain, _, _ := tabular.PlainID([]byte(text)); strings.Contains(text, "@") {
-		where, params["id"] = "lower(id) = lower($id)", string(plain)
+	plain, _, _ := tabular.PlainID([]byte(text))
+	if strings.Contains(text, "@") {
+		where = "lower(id) = lower($id)"
+		params["id"] = string(plain)
 	} else if string(plain) != text {
-		where, params["plain"] = "id = $id OR id = $plain", string(plain)
+		where = "id = $id OR id = $plain"
+		params["plain"] = string(plain)
 	}
 	a, err := cfg.Client.Ask(ctx, client.Statement{Base: cfg.Base, Text: "SELECT id FROM contacts WHERE " + where + " LIMIT 1", Params: params}, "csv")
 	if err != nil {

@@ -115,7 +115,8 @@ func (f *senderPool) run(ctx context.Context, i int) {
 		list, size := []*inFlightBlock{s}, len(s.parts[i])
 		for len(list) < maxRequestBlocks && size < maxRequestBytes && len(queue) > 0 { // this is the only receiver
 			s = <-queue
-			list, size = append(list, s), size+len(s.parts[i])
+			list = append(list, s)
+			size = size + len(s.parts[i])
 		}
 		err := errStopped
 		if !f.stopped.Load() {
@@ -169,7 +170,8 @@ func (l *loader) dispatchAll(ctx context.Context, ready <-chan block) (failed er
 			case !more:
 				ready = nil
 			case b.err != nil: // earlier blocks must still commit
-				ready, failed = nil, b.err
+				ready = nil
+				failed = b.err
 			case b.inOrder():
 				if err := l.sendAlone(ctx, b); err != nil {
 					return err

@@ -43,7 +43,8 @@ func (l *loader) findSuppressed(ctx context.Context, part change.Part) (map[int]
 
 func (l *loader) questionAbout(part change.Part) protocol.SuppressionQuestion {
 	q := protocol.SuppressionQuestion{Contacts: make([]string, change.PartRowCount(part)), Values: map[string][]string{}, Lists: map[string][][]string{}}
-	ids, codes := change.ContactIDs(part), change.ContactCodes(part)
+	ids := change.ContactIDs(part)
+	codes := change.ContactCodes(part)
 	for row := range q.Contacts {
 		at := row
 		if codes != nil {

@@ -38,7 +38,9 @@ func (l *loader) askForCounts(ctx context.Context) error {
 	case err != nil:
 		return err
 	}
-	if l.counts, l.uncounted = tried.Counts, tried.Note; l.counts {
+	l.counts = tried.Counts
+	l.uncounted = tried.Note
+	if l.counts {
 		return l.file.makeRereadable()
 	}
 	return nil
@@ -58,7 +60,8 @@ func (l *loader) previewTriggers(ctx context.Context) error {
 			return ctx.Err()
 		}
 		l.report.wouldGet = through.report.wouldGet
-		if lines = counted; err != nil {
+		lines = counted
+		if err != nil {
 			lines = append(lines, "what triggers would get was not counted: "+messageOf(err))
 		}
 	}
@@ -87,7 +90,8 @@ func (l *loader) countTriggers(ctx context.Context) (lines []string, err error) 
 	}
 	t := l.dryRunSpool
 	t.Schema = l.mapping.rows.Schema().Version
-	if t.frames, err = os.CreateTemp("", "muster-"); err != nil {
+	t.frames, err = os.CreateTemp("", "muster-")
+	if err != nil {
 		return nil, err
 	}
 	defer t.frames.Close()

@@ -22,8 +22,11 @@ func (l *loader) findContacts(ctx context.Context, values []string, more bool) (
 		if err := l.saveCheckpoint(ctx); err != nil {
 			return nil, err
 		}
-		sought.Load, sought.Block, sought.Again = l.session.Producer, l.mapped, l.mapped < uint64(len(l.session.Hashes))
-		sought.First, l.hasSought = !l.hasSought, true
+		sought.Load = l.session.Producer
+		sought.Block = l.mapped
+		sought.Again = l.mapped < uint64(len(l.session.Hashes))
+		sought.First = !l.hasSought
+		l.hasSought = true
 	}
 	found, err := l.Client.FindContacts(ctx, l.Base, sought)
 	matches := make([]ingest.Match, len(found))

@@ -41,10 +41,12 @@ func takeClientSettings(cfg *pgconn.Config) error {
 	for _, name := range []string{"tcp_user_timeout", "sslcompression", "load_balance_hosts", "fallback_application_name"} {
 		take(name) // they change nothing about what is read, or how safely
 	}
-	if cmp.Or(take("gssencmode"), os.Getenv("PGGSSENCMODE")) == "require" {
+	gssMode := cmp.Or(take("gssencmode"), os.Getenv("PGGSSENCMODE"))
+	if gssMode == "require" {
 		return errors.New("gssencmode=require is not supported; encrypt the connection with sslmode")
 	}
-	if address := cmp.Or(take("hostaddr"), os.Getenv("PGHOSTADDR")); address != "" {
+	address := cmp.Or(take("hostaddr"), os.Getenv("PGHOSTADDR"))
+	if address != "" {
 		if net.ParseIP(address) == nil || strings.HasPrefix(cfg.Host, "/") {
 			return errors.New("hostaddr is one IP address, and needs a host beside it")
 		}
