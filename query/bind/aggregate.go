@@ -259,7 +259,7 @@ func (b *binder) aggregateOf(x *ast.Aggregate, fn plan.AggFn, sel *ast.Selector)
 	case fn == plan.AggMode:
 		return out, b.modeRank(x, sel, types, out)
 	case fn == plan.AggShare && sel.Per != nil:
-		return shareOfPer(out), b.countCopies(x.At, 1, out)
+		return shareOfPer(out), b.size.countCopies(x.At, 1, out)
 	case fn == plan.AggShare && out.Sel.Filter == nil: // the filter was [TRUE], but a share must have one
 		out.Sel.Filter = plan.IntConst(schema.KindBool, 1)
 	case out.Arg != nil:

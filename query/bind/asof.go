@@ -29,7 +29,7 @@ func (b *binder) nthAsOf(x *plan.Nth, at diag.Span) (plan.Expr, error) {
 		return x, nil
 	}
 	const extraCopies = 2 // the rewrite uses each part at most three times
-	if err := b.countCopies(at, extraCopies, x); err != nil {
+	if err := b.size.countCopies(at, extraCopies, x); err != nil {
 		return nil, err
 	}
 	if x.N == 0 {
@@ -69,7 +69,7 @@ func (b *binder) yearsSinceAsOf(x *plan.Call, at diag.Span) (plan.Expr, error) {
 		return x, nil
 	}
 	const extraCopies = 3 // the year once, the month twice, the day once
-	if err := b.countCopies(at, extraCopies, x.Args...); err != nil {
+	if err := b.size.countCopies(at, extraCopies, x.Args...); err != nil {
 		return nil, err
 	}
 	year, month, day := calendar.DateOfDay(b.time().Today())

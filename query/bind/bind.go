@@ -98,7 +98,6 @@ type binder struct {
 
 	unnamed        func(string) bool // see Options
 	storedKeysOnly bool              // see Options
-	budget         Budget            // see Options
 
 	relation Resolver // resolves the columns of joins and subqueries; nil for a single table
 
@@ -130,14 +129,10 @@ type binder struct {
 	differs    func(diag.Warning)
 	floored    ast.Expr // the argument of the last floor; an integer division there needs no warning
 
-	refs         references
-	rels         relatives
-	selectors    int // the selectors and relatives bound so far
-	windows      int // the windows of IN EACH OF so far
-	repeated     int // duplicated plan nodes; see countCopies
-	formulaNodes int // see maxFormulaNodes
-	listValues   int // the values that list parameters have expanded to
-	paramBytes   int // the size of parameter values, counting each use
+	refs      references
+	rels      relatives
+	selectors int // the selectors and relatives bound so far
+	size      planSize
 
 	wholeColumn ast.Expr // the select list item that is being bound, or nil
 }
@@ -172,7 +167,7 @@ func newBinder(sch *schema.Schema, opt Options, sc names.Scope) (*binder, error)
 		differs:        opt.Differs,
 		storedKeysOnly: opt.StoredKeysOnly,
 		unnamed:        opt.Unnamed,
-		budget:         opt.Budget,
+		size:           planSize{budget: opt.Budget},
 	}, nil
 }
 

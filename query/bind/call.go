@@ -398,7 +398,7 @@ func (b *binder) betweenVersions(x *ast.Between) (plan.Expr, error) {
 	}
 	of := ge.(*plan.Cmp).X
 	le := &plan.Cmp{Op: plan.Le, X: of, Y: hi, Version: true}
-	return negated(x.Not, &plan.And{Terms: []plan.Expr{ge, le}}), b.countCopies(x.At, 1, of)
+	return negated(x.Not, &plan.And{Terms: []plan.Expr{ge, le}}), b.size.countCopies(x.At, 1, of)
 }
 
 // maxPattern bounds a regular expression, in bytes.

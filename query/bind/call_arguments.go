@@ -186,14 +186,14 @@ func (b *binder) expandListParams(values []ast.Expr, of plan.Type) ([]ast.Expr, 
 	}
 	for _, x := range values {
 		if p, ok := ast.Bare(x).(*ast.Param); ok && b.params[p.Name].Kind == schema.KindSet {
-			if err := b.countParamBytes(b.params[p.Name], p.At); err != nil {
+			if err := b.size.countParamBytes(b.params[p.Name], p.At); err != nil {
 				return nil, err
 			}
 		}
 	}
 	all, err := Listed(values, of, b.params)
-	b.listValues += len(all) - len(values)
-	if b.listValues > maxListedValues {
+	b.size.listValues += len(all) - len(values)
+	if b.size.listValues > maxListedValues {
 		return nil, diag.New(diag.Limit, values[0].Span(), "the lists of a statement have at most %d values together", maxListedValues)
 	}
 	return all, err

@@ -52,7 +52,7 @@ func (b *binder) compareOperands(op ast.Op, l, r operand) (plan.Expr, error) {
 	}
 	compared := &plan.Cmp{Op: cmpOp(op), X: both[0].E, Y: both[1].E}
 	if asNumbers := b.keys.numericOrder(op, l.E, r.E); asNumbers != nil {
-		return callOf(plan.FnCoalesce, compared.Type(), asNumbers, compared), b.countCopies(l.X.Span(), 1, l.E, r.E)
+		return callOf(plan.FnCoalesce, compared.Type(), asNumbers, compared), b.size.countCopies(l.X.Span(), 1, l.E, r.E)
 	}
 	return compared, nil
 }
@@ -220,7 +220,7 @@ func (b *binder) betweenValues(x *ast.Between) (plan.Expr, error) {
 	if err != nil {
 		return nil, withCorrectedHint(err, operands[0], operands[1:], rebuild)
 	}
-	if err := b.countCopies(x.At, 1, operands[0].E); err != nil {
+	if err := b.size.countCopies(x.At, 1, operands[0].E); err != nil {
 		return nil, err
 	}
 	return falseWithoutAccount(negated(x.Not, &plan.And{Terms: []plan.Expr{ge, le}}), x.X), nil
@@ -358,7 +358,7 @@ func (b *binder) inValues(left operand, values []ast.Expr) (*plan.In, []plan.Exp
 			floats.Values = append(floats.Values, c.Value)
 			continue
 		}
-		if err := b.countCopies(v.Span(), 1, left.E); err != nil {
+		if err := b.size.countCopies(v.Span(), 1, left.E); err != nil {
 			return nil, nil, err
 		}
 	}

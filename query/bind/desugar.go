@@ -132,8 +132,8 @@ func (w *nameExpander) expand(x ast.Expr, withAliases bool) ast.Expr {
 		if !withAliases || expansion == nil || len(n.Parts) > 1 || inAggregate && event || w.ofRow(n) || namesSets(w.from, name) || w.err != nil {
 			return nil
 		}
-		w.repeated += ast.Size(expansion, maxNodes)
-		w.err = checkPlanSize(w.repeated, n.Span())
+		w.size.repeated += ast.Size(expansion, maxNodes)
+		w.err = checkPlanSize(w.size.repeated, n.Span())
 		return &ast.Paren{X: expansion, At: n.Span()}
 	})
 }

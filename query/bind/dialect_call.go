@@ -133,7 +133,7 @@ func (b *binder) postgresCall(x *ast.Call, f postgresFunction) (plan.Expr, error
 	}
 	args, err := b.operands(x.Args)
 	if err == nil {
-		err = b.countCopies(x.At, f.repeats, expressionsOf(args)...)
+		err = b.size.countCopies(x.At, f.repeats, expressionsOf(args)...)
 	}
 	if err != nil {
 		return nil, err
@@ -153,7 +153,7 @@ func (b *binder) postgresExtreme(x *ast.Call, args []operand) (plan.Expr, error)
 	if i := slices.IndexFunc(out.Args, b.neverNull); i >= 0 {
 		nonNull = out.Args[i]
 	}
-	if err := b.countCopies(x.At, len(args), nonNull); err != nil {
+	if err := b.size.countCopies(x.At, len(args), nonNull); err != nil {
 		return nil, err
 	}
 	for i, arg := range out.Args {

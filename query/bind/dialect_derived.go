@@ -22,7 +22,7 @@ func (b *binder) quantifiedMatch(x *ast.Binary, quantifier *ast.Call) (plan.Expr
 	}
 	text, err := b.expr(x.X)
 	if err == nil {
-		err = b.countCopies(x.OpAt, 1+len(patterns), text)
+		err = b.size.countCopies(x.OpAt, 1+len(patterns), text)
 	}
 	if err != nil {
 		return nil, err
@@ -120,7 +120,7 @@ func (b *binder) postgresFormat(x *ast.Call, args []operand) (plan.Expr, error) 
 		}
 		pieces = append(pieces, args[argument])
 	}
-	if err := b.countCopies(x.At, 1, expressionsOf(pieces)...); err != nil {
+	if err := b.size.countCopies(x.At, 1, expressionsOf(pieces)...); err != nil {
 		return nil, err
 	}
 	return b.postgresConcat(renamed(x, "concat"), pieces)

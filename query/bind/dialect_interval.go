@@ -178,7 +178,7 @@ func (b *binder) multipleOfInterval(x *ast.Binary) (interval, error) {
 		n = cast.X
 	}
 	const uses = 6 // at most
-	if err := b.countCopies(x.OpAt, uses, n, length.days); err != nil {
+	if err := b.size.countCopies(x.OpAt, uses, n, length.days); err != nil {
 		return length, err
 	}
 	switch kind := n.Type().Kind; {

@@ -85,7 +85,7 @@ func (b *binder) postgresArith(x *ast.Binary) (plan.Expr, error) {
 		out = b.wholeQuotient(l.E, r.E)
 		own = b.commonType(intType, l.E, r.E)
 	}
-	return b.typed(failOnZeroDivisor(out, l.E, r.E), own), b.countCopies(x.OpAt, 2, l.E, r.E)
+	return b.typed(failOnZeroDivisor(out, l.E, r.E), own), b.size.countCopies(x.OpAt, 2, l.E, r.E)
 }
 
 // arithType returns the type of arithmetic whose result has the kind of t.
@@ -214,7 +214,7 @@ func (b *binder) postgresLog(x *ast.Call, args []operand) (plan.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	return asNumeric(failOnZeroDivisor(b.calculate(asFloat(value), plan.Div, asFloat(base)), value, base)), b.countCopies(x.At, 2, value, base)
+	return asNumeric(failOnZeroDivisor(b.calculate(asFloat(value), plan.Div, asFloat(base)), value, base)), b.size.countCopies(x.At, 2, value, base)
 }
 
 func (*binder) postgresPi(*ast.Call, []operand) (plan.Expr, error) {

@@ -224,7 +224,7 @@ func (b *binder) plusDuration(x *ast.Binary, when, duration operand) (plan.Expr,
 	case b.sqlType(duration.E) == wholeDays:
 		length.days = b.wholeQuotient(ms, intConst(calendar.Day))
 		length.ms = b.calculate(ms, plan.Sub, b.calculate(length.days, plan.Mul, intConst(calendar.Day)))
-		if err := b.countCopies(x.OpAt, 4, ms); err != nil {
+		if err := b.size.countCopies(x.OpAt, 4, ms); err != nil {
 			return nil, err
 		}
 	default:
@@ -471,7 +471,7 @@ func (b *binder) fieldOf(field string, x *ast.Call) (plan.Expr, error) {
 		e = b.fieldOfTime(field, o.E)
 	}
 	const uses = 3 // at most
-	return e, b.countCopies(x.At, uses, o.E)
+	return e, b.size.countCopies(x.At, uses, o.E)
 }
 
 func (b *binder) fieldOfAge(field string, age *ast.Call) (plan.Expr, error) {

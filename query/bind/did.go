@@ -139,10 +139,10 @@ func (b *binder) inEachOf(one *plan.Did, w *ast.Window, events []*schema.EventTy
 	if err != nil {
 		return nil, err
 	}
-	if err := b.addWindows(len(windows), w.At); err != nil {
+	if err := b.size.addWindows(len(windows), w.At); err != nil {
 		return nil, err
 	}
-	if err := b.countCopies(w.At, len(windows)-1, one); err != nil {
+	if err := b.size.countCopies(w.At, len(windows)-1, one); err != nil {
 		return nil, err
 	}
 	terms := make([]plan.Expr, len(windows))

@@ -218,7 +218,7 @@ func (b *binder) combineHas(x *ast.Has, fixed *plan.SetHas, hasNull bool, texts 
 	for _, text := range texts {
 		terms = append(terms, negated(fixed.Mode == plan.SetNone, &plan.SetHolds{Set: fixed.X, Value: text}))
 	}
-	if err := b.countCopies(x.At, len(terms)-1, fixed.X); err != nil || fixed.Mode != plan.SetAny || len(terms) == 1 {
+	if err := b.size.countCopies(x.At, len(terms)-1, fixed.X); err != nil || fixed.Mode != plan.SetAny || len(terms) == 1 {
 		return conjunction(terms), err
 	}
 	return &plan.Or{Terms: terms}, nil

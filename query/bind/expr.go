@@ -47,7 +47,7 @@ func (b *binder) sides(x *ast.Binary) (l, r operand, err error) {
 // expr binds a condition or a value.
 func (b *binder) expr(x ast.Expr) (e plan.Expr, err error) {
 	b.steps++
-	if err := b.grow(1); err != nil {
+	if err := b.size.grow(1); err != nil {
 		return nil, err
 	}
 	b.depth++
@@ -188,7 +188,7 @@ func (b *binder) param(x *ast.Param) (plan.Expr, error) {
 	if !ok {
 		return nil, phrase.NoValue(x.At, x.Name)
 	}
-	if err := b.countParamBytes(v, x.At); err != nil {
+	if err := b.size.countParamBytes(v, x.At); err != nil {
 		return nil, err
 	}
 	out := &plan.Const{Value: v, T: plan.Type{Type: v.Type()}}

@@ -26,7 +26,7 @@ func (b *binder) formulaOf(x ast.Expr) ast.Expr {
 
 // byFormula binds the expansion of x, and rewords its errors in terms of x.
 func (b *binder) byFormula(x, expansion ast.Expr) (plan.Expr, error) {
-	if err := b.countRepeats(x, expansion); err != nil {
+	if err := b.size.countRepeats(x, expansion); err != nil {
 		return nil, err
 	}
 	e, err := b.expr(expansion)
@@ -47,7 +47,7 @@ func (b *binder) byFormula(x, expansion ast.Expr) (plan.Expr, error) {
 const maxFormulaNodes = 200_000
 
 // countRepeats charges the arguments that occur more than once in an expansion.
-func (b *binder) countRepeats(x, expansion ast.Expr) error {
+func (size *planSize) countRepeats(x, expansion ast.Expr) error {
 	uses := map[ast.Expr]int{}
 	for _, arg := range operandsOf(x) {
 		uses[arg] = 0
@@ -58,11 +58,11 @@ func (b *binder) countRepeats(x, expansion ast.Expr) error {
 			uses[part]++
 		}
 		if before > 0 {
-			b.formulaNodes += ast.Size(part, maxFormulaNodes)
+			size.formulaNodes += ast.Size(part, maxFormulaNodes)
 		}
 		return !isArgument
 	})
-	if b.formulaNodes >= maxFormulaNodes {
+	if size.formulaNodes >= maxFormulaNodes {
 		return diag.New(diag.Limit, x.Span(), "these functions compute their arguments so often that the statement is too large (%d nodes)", maxFormulaNodes).
 			WithHint("store the value with UPDATE, or split the statement")
 	}

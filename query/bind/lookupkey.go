@@ -90,8 +90,8 @@ func (b *binder) lookupKey(x *ast.Name) (plan.Expr, error) {
 		return nil, diag.New(diag.Unavailable, x.Span(), "this node does not hold the keys of the look-up %s", phrase.Name(t.Name)).WithHint("try again in a moment")
 	}
 	_, keys := gaps.Gaps()
-	b.listValues += len(keys)
-	if b.listValues > maxListedValues {
+	b.size.listValues += len(keys)
+	if b.size.listValues > maxListedValues {
 		return nil, diag.New(diag.Limit, x.Span(), "too many rows of the look-up %s lack values to tell them from missing rows", phrase.Name(t.Name)).
 			WithHint("give it a column that every row has").Because(diag.NotOnePlan)
 	}

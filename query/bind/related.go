@@ -74,14 +74,14 @@ func (b *binder) related(x plan.Expr, written ast.Expr) (plan.Expr, error) {
 			return &plan.Related{X: x}, nil
 		}
 	case *plan.Nth:
-		return b.relatedNth(x), b.countCopies(written.Span(), extraCopies+1, x)
+		return b.relatedNth(x), b.size.countCopies(written.Span(), extraCopies+1, x)
 	case *plan.Agg:
 		if x.Rank != nil {
 			return nil, diag.New(diag.Invalid, written.Span(), "mode(…, n) orders the values of a contact once, and cannot name the row").
 				WithHint("mode(…) without a number can")
 		}
 		if derived := b.derived(x); derived != nil {
-			return derived, b.countCopies(written.Span(), extraCopies, x)
+			return derived, b.size.countCopies(written.Span(), extraCopies, x)
 		}
 		return &plan.Related{X: x}, nil
 	}

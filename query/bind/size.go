@@ -17,6 +17,16 @@ const (
 	maxParamBytes = 16 * schema.MaxStatementBytes
 )
 
+// planSize counts how far one plan has grown towards each limit.
+type planSize struct {
+	budget       Budget // see Options
+	windows      int    // the windows of IN EACH OF so far
+	repeated     int    // duplicated plan nodes; see countCopies
+	formulaNodes int    // see maxFormulaNodes
+	listValues   int    // the values that list parameters have expanded to
+	paramBytes   int    // the size of parameter values, counting each use
+}
+
 // checkWidth rejects a list of more than maxColumns columns or terms.
 func checkWidth(n int, list string, at diag.Span) error {
 	if n <= maxColumns {
@@ -26,12 +36,12 @@ func checkWidth(n int, list string, at diag.Span) error {
 }
 
 // countParamBytes charges one more use of a parameter's value.
-func (b *binder) countParamBytes(v schema.Value, at diag.Span) error {
-	b.paramBytes += len(v.S) + len(v.Set)
+func (size *planSize) countParamBytes(v schema.Value, at diag.Span) error {
+	size.paramBytes += len(v.S) + len(v.Set)
 	for _, s := range v.Set {
-		b.paramBytes += len(s)
+		size.paramBytes += len(s)
 	}
-	if b.paramBytes > maxParamBytes {
+	if size.paramBytes > maxParamBytes {
 		return diag.New(diag.Limit, at, "the values of the parameters have more than %d MiB: one that is named several times counts as often", maxParamBytes>>20).
 			WithHint("name a long value once, or keep many values in a list and write IN LIST name")
 	}
@@ -48,25 +58,25 @@ func checkPlanSize(nodes int, at diag.Span) error {
 }
 
 // grow charges new nodes to Options.Budget.
-func (b *binder) grow(nodes int) error {
-	if b.budget == nil {
+func (size *planSize) grow(nodes int) error {
+	if size.budget == nil {
 		return nil
 	}
-	return b.budget.Grow(nodes)
+	return size.budget.Grow(nodes)
 }
 
 // countCopies charges n more copies of each expression. Call it before anything traverses the enlarged plan.
-func (b *binder) countCopies(at diag.Span, n int, xs ...plan.Expr) error {
+func (size *planSize) countCopies(at diag.Span, n int, xs ...plan.Expr) error {
 	for _, x := range xs {
 		if x == nil || n == 0 {
 			continue
 		}
 		nodes := n * plan.Size(x, maxNodes/n+1)
-		b.repeated += nodes
-		if err := checkPlanSize(b.repeated, at); err != nil {
+		size.repeated += nodes
+		if err := checkPlanSize(size.repeated, at); err != nil {
 			return err
 		}
-		if err := b.grow(nodes); err != nil {
+		if err := size.grow(nodes); err != nil {
 			return err
 		}
 	}
@@ -74,9 +84,9 @@ func (b *binder) countCopies(at diag.Span, n int, xs ...plan.Expr) error {
 }
 
 // addWindows counts windows of IN EACH OF against their limit.
-func (b *binder) addWindows(n int, at diag.Span) error {
-	b.windows += n
-	if b.windows > maxWindows {
+func (size *planSize) addWindows(n int, at diag.Span) error {
+	size.windows += n
+	if size.windows > maxWindows {
 		return diag.New(diag.Limit, at, "a statement has at most %d windows of IN EACH OF together", maxWindows).
 			WithHint("ask for fewer or longer periods")
 	}

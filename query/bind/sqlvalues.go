@@ -51,7 +51,7 @@ func (b *binder) nullIf(x *ast.Call, args []operand) (plan.Expr, error) {
 		return nil, err
 	}
 	out := &plan.Case{Whens: []plan.When{{Cond: equal, Then: &plan.Const{}}}, Else: args[0].E, T: args[0].E.Type()}
-	return out, b.countCopies(x.At, 1, args[0].E)
+	return out, b.size.countCopies(x.At, 1, args[0].E)
 }
 
 // epoch binds the seconds of a duration, or those from 1970 to a time.

@@ -147,7 +147,7 @@ func (b *binder) statistic(x *ast.Call, form statisticForm) (plan.Expr, error) {
 		out.Samples = []plan.Moments{b.moments(nullUnless(filter, args[0]))}
 	}
 	const extraCopies = 12 // at most
-	err = b.countCopies(x.At, extraCopies, append(args, filter)...)
+	err = b.size.countCopies(x.At, extraCopies, append(args, filter)...)
 	if b.postgres() && form.fn <= plan.Deviation && !isFloat {
 		return asNumeric(out), err
 	}

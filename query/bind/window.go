@@ -38,7 +38,7 @@ func (b *binder) checkedWindow(w *ast.Window, r period.Reach, events []*schema.E
 			return plan.Window{}, beyondRetention(w, ev)
 		}
 	}
-	return plan.Window{From: r.From, To: min(r.To, b.clock), Own: r.Ends()}, b.countCopies(w.At, 1, r.Twice()...)
+	return plan.Window{From: r.From, To: min(r.To, b.clock), Own: r.Ends()}, b.size.countCopies(w.At, 1, r.Twice()...)
 }
 
 // objectWindow returns the window that contains all objects, at any clock.
@@ -129,7 +129,7 @@ func (b *binder) inWindow(x *ast.InWindow) (plan.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := b.countCopies(x.Window.At, 1, append([]plan.Expr{e}, r.Twice()...)...); err != nil {
+	if err := b.size.countCopies(x.Window.At, 1, append([]plan.Expr{e}, r.Twice()...)...); err != nil {
 		return nil, err
 	}
 	if kind == schema.KindDate {
