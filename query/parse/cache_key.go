@@ -15,7 +15,7 @@ import (
 // The cache relies on one invariant: where the parser puts a slot into the tree as a plain literal, it would do so with any other value
 // of that kind. Code that treats some values of an operand specially must take its operator out of takesOperand.
 
-// scannedText is a text with its tokens, the last of which is EOF.
+// scannedText is a text with its tokens, the last of which is EOF, or with those of one term and what ends it.
 type scannedText struct {
 	text   string
 	tokens []lex.Token
@@ -25,6 +25,9 @@ type scannedText struct {
 func (s scannedText) spelling(token int) string {
 	return s.text[s.tokens[token].Start:s.tokens[token].End]
 }
+
+// length returns the bytes from the first token to the last. Those of a term are only a part of the text.
+func (s scannedText) length() int { return s.tokens[len(s.tokens)-1].End - s.tokens[0].Start }
 
 // startRule is what a text is parsed as.
 type startRule struct {
@@ -38,7 +41,7 @@ type startRule struct {
 
 // shape returns the key of the text's shape, and the indexes of the tokens that are slots.
 func (s scannedText) shape(start startRule) (key []byte, slots []int) {
-	key = make([]byte, 0, len(s.text)+2*len(s.tokens)+8)
+	key = make([]byte, 0, s.length()+2*len(s.tokens)+8)
 	// Offset 0 also means "no position", so a text that begins there shares no tree with one that does not.
 	key = append(key, bit(start.statement), byte(start.dialect), bit(s.tokens[0].Start == 0))
 	key = append(binary.AppendUvarint(key, uint64(start.depth)), bit(start.inItem), bit(start.inArgument))

@@ -46,7 +46,7 @@ func (p *parser) term() (ast.Expr, error) {
 		last++
 	}
 	s.tokens = s.tokens[p.at : last+1]
-	if s.tokens[len(s.tokens)-1].End-s.tokens[0].Start > maxCachedRunBytes {
+	if s.length() > maxCachedRunBytes {
 		return p.parseTerm()
 	}
 	shape, slots := s.shape(p.startOfTerm())

@@ -145,6 +145,14 @@ func TestTermsOfASegmentBuilderAreCached(t *testing.T) {
 	}
 }
 
+func TestKeyOfATermDoesNotGrowWithItsText(t *testing.T) {
+	s, _ := scanIn("a = 1"+strings.Repeat(" OR a = 1", 1000), ast.Muster)
+	s.tokens = s.tokens[:4]
+	if key, _ := s.shape(startRule{}); cap(key) > 100 {
+		t.Errorf("the key takes %d bytes", cap(key))
+	}
+}
+
 func TestNewConstantsAreNotParsed(t *testing.T) {
 	const form = "COUNT a IN ('%d', 'x') AND b BETWEEN -%[1]d AND %[1]d.5 AND DID c[d > %[1]d] BETWEEN 2 AND 5 TIMES WITHIN %[1]dd"
 	c := newShapeCache()
