@@ -32,6 +32,9 @@ func TestSubqueriesBuildOnTheSmallerSide(t *testing.T) {
 	// The planner takes a series for small.
 	converse(t, root, "SELECT count(*) FROM generate_series(1, 100000) g(i) WHERE i IN (SELECT item FROM sale) => 99")
 
+	// An error does not depend on which keys are looked for.
+	converse(t, root, "SELECT count(*) FROM (VALUES (-1)) v(i) WHERE i IN (SELECT item FROM sale WHERE CAST(sku AS INT) > 0) => CAST")
+
 	got := mustDo(t, root, "EXPLAIN ANALYZE "+few+"k IN (SELECT item FROM sale)")
 	if !strings.Contains(got, "of sale · 1 row") {
 		t.Errorf("the shards send sales that nobody looks for:\n%s", got)

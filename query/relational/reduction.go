@@ -42,6 +42,10 @@ func (o *Index) StoredKey(key int) (*Scan, plan.Expr) {
 	if !isScan || !isColumn || !scan.extensible() || scan.Query.Grouped || scan.Query.HasWindows() {
 		return nil, nil
 	}
+	// The statement's errors must not depend on how many outer rows there are.
+	if slices.ContainsFunc(plan.Terms(scan.Query.Where), mayFail) || slices.ContainsFunc(scan.Query.Items, func(it plan.Item) bool { return mayFail(it.X) }) {
+		return nil, nil
+	}
 	switch x := itemsOf(scan)[id].(type) {
 	case *plan.Attr, *plan.Prop:
 		_, isParameter := ColumnOf(x)
