@@ -4,6 +4,7 @@ import (
 	"errors"
 	"sync"
 
+	"github.com/musterdb/muster/cluster/protocol/consistency"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/storage/schema"
@@ -33,6 +34,14 @@ func (p *localFragment) beginScan() error {
 	}
 	t.all[p] = true
 	t.mu.Unlock()
+	// Only a leader hears of a schema change before it is applied, so a follower read pins its shards now. Its base is small.
+	for _, g := range p.groups {
+		if s := p.shards[g.id]; s != nil && p.demand.Level == consistency.Linearizable && !p.n.leads(g.Group) {
+			if err := s.PinNow(); err != nil {
+				return err
+			}
+		}
+	}
 	// Register first, check second: a schema change updates the catalog before it pins the registered scans. So either it finds
 	// this scan, or the check sees its schema.
 	return eval.CheckSchema(p.query, p.n.newest(p.schema))

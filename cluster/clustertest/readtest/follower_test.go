@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/apache/arrow/go/v17/arrow"
+
 	"github.com/musterdb/muster/cluster/clustertest"
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 )
@@ -36,6 +38,36 @@ func TestFollowerReads(t *testing.T) {
 		}
 		if 4*ofFollower > ofLeaders {
 			t.Errorf("%d bytes have travelled for the follower's answer, and %d for the leaders'", ofFollower, ofLeaders)
+		}
+	})
+}
+
+// interrupted is a result that lets something happen between the start of an answer and the scan of its first shard.
+type interrupted struct {
+	result
+	meanwhile func()
+}
+
+func (r *interrupted) Begin(s *arrow.Schema) error {
+	r.meanwhile()
+	return r.result.Begin(s)
+}
+
+func TestExportOfAFollowerKeepsADroppedColumn(t *testing.T) {
+	t.Parallel()
+	fixture.InVirtualTime(t, func(t *testing.T) {
+		c := clustertest.Start(t, clustertest.Options{Nodes: 3})
+		c.Ask(0, "", "CREATE BASE shop WITH (spread = 1)")
+		for through := range 3 { // at least one of them follows, and reads its own replica
+			c.Ask(0, "shop", "UPSERT CONTACT 'a' SET note = 'kept'")
+			got := &interrupted{result{streams: true}, func() {
+				c.Ask(0, "shop", "DROP ATTRIBUTE note")
+				c.Ask(through, "shop", "COUNT") // the replica has applied the drop
+			}}
+			_, got.err = c.Service(through).Local().Query(t.Context(), shop("SELECT note FROM contacts"), got)
+			if got.String() != "kept" {
+				t.Errorf("through %s: %s", clustertest.Name(through), got)
+			}
 		}
 	})
 }
