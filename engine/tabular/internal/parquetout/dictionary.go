@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"math/bits"
 	"sync"
+	"unsafe"
 
 	"github.com/zeebo/xxh3"
 )
@@ -39,6 +40,11 @@ func newDictionary() *dictionary {
 	*d = dictionary{plain: d.plain[:0], entries: d.entries[:0], slots: d.slots}
 	d.rehash(firstSlots)
 	return d
+}
+
+// indexBytes returns what the dictionary takes beside its values.
+func (d *dictionary) indexBytes() int {
+	return len(d.entries)*int(unsafe.Sizeof(entry{})) + 4*len(d.slots)
 }
 
 // keyMasks keeps so many bytes of two words.

@@ -105,7 +105,11 @@ func (w *Writer) checkTypes(rec arrow.Record) error {
 func (w *Writer) isGroupFull() bool {
 	size := 0
 	for i := range w.columns {
-		size += w.columns[i].valueBytes + w.columns[i].levels
+		c := &w.columns[i]
+		size += c.valueBytes + c.levels
+		if c.dictionary != nil {
+			size += c.dictionary.indexBytes()
+		}
 	}
 	return w.rows == groupRows || size > groupBytes
 }
