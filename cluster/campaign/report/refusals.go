@@ -2,7 +2,6 @@ package report
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"github.com/musterdb/muster/cluster/campaign"
@@ -52,8 +51,7 @@ func (r *reporter) refusals(m mailing) (lists []*plan.Query, _ error) {
 // name another mail. The language has no words for the time of a refusal, so created_at holds its place in the text.
 func (r *reporter) refusedAfter(m mailing, ch *schema.Segment) (plan.Expr, error) {
 	hasEvent := did(r.roles.With(schema.RoleUnsubscribed), " WITHIN 2s BEFORE (created_at + 1s)")
-	// Few have refused. Inside the CASE, the terms on events cannot be moved before the one that finds these few.
-	q, err := r.Query(fmt.Sprintf("COUNT created_at > %s AND CASE WHEN created_at > %[1]s THEN %s AND NOT %s END", never, r.follows(m, "(created_at + 1ms)", nil), hasEvent))
+	q, err := r.Query("COUNT created_at > " + never + " AND " + r.follows(m, "(created_at + 1ms)", nil) + " AND NOT " + hasEvent)
 	if err != nil {
 		return nil, err
 	}
