@@ -131,7 +131,10 @@ func (e *edit) readdress(r scalar.Recipient) {
 			return other.Address == r.Address.Key && other.Kind == c.Kind && other.Time == c.Time && other.Topic == c.Topic
 		})
 		if !isThere && r.Address.Key != 0 {
-			c.Person = cmp.Or(c.Person, r.Person)
+			// The refusal may be that of a former housemate. Under that id, its end would also lift what they have said here themselves.
+			if c.Kind != tables.Withdrawal || c.Person == 0 {
+				c.Person = r.Person
+			}
 			e.record(c, r)
 		}
 	}

@@ -84,6 +84,13 @@ func (e *edit) hasOnlyDeclined(person int64) bool {
 	return i >= 0 && all[i].IsDeclined()
 }
 
+// predatesWithdrawal says whether the message at hand was made before a person's consent was last withdrawn.
+func (e *edit) predatesWithdrawal(person int64) bool {
+	return e.messageTime != 0 && slices.ContainsFunc(e.choices(person).All, func(c tables.Choice) bool {
+		return c.Kind == tables.Withdrawal && !c.IsDeclined() && c.Time > e.messageTime
+	})
+}
+
 func (r Record) isShop(origin string) bool {
 	return origin != "" && slices.ContainsFunc(r.node.Catalog().Sources(r.base.Base), func(src *catalog.Source) bool {
 		p := preset.Named(src.Options["preset"])

@@ -133,6 +133,8 @@ func (w *consentWrite) follow(e *edit, was, is contact, writesConsent bool) {
 	}
 	switch {
 	case !writesConsent:
+	// A restore forgets when values were written, so the shard may take a message that is older than the no.
+	case is.answer == yes && was.answer != no && e.predatesWithdrawal(is.Person):
 	case is.answer == yes && w.writer != Provider:
 		e.consent(is.Recipient, was.answer != yes && w.writer != Merge)
 	case is.answer == no && (was.answer == yes || e.recordedAnswer(is.Person, is.Person) == yes):
