@@ -48,13 +48,19 @@ func StatusOf(c *catalog.Campaign, triggers []*catalog.Trigger, senders map[uint
 	}
 	maps.Copy(reasons, c.HeldBackBy)
 	// An address is one recipient, and is not held back if a duplicate has stood in.
-	replaced := deduct(reasons, s.ForUnreachable, guard.NoConsent, guard.Refusal)
-	replaced += deduct(reasons, s.ForAbsent, guard.Deleted, guard.NoAddress)
+	absent := deduct(reasons, s.ForAbsent, guard.Deleted, guard.NoAddress)
+	replaced := absent + deduct(reasons, s.ForUnreachable, guard.NoConsent, guard.Refusal)
 	s.Recipients -= replaced
 	s.HeldBack -= replaced
 	s.Error = cmp.Or(c.Error, s.Error, failure)
 	rest := max(s.Recipients-s.Sent-s.HeldBack-s.Failed+parkedFollowUps, 0)
 	if c.Ended() {
+		// A recipient who was deleted before its mail reached a ledger has no reason there.
+		if c.State == catalog.CampaignDone {
+			unseen := min(rest, s.ForAbsent-absent)
+			s.Recipients -= unseen
+			rest -= unseen
+		}
 		s.HeldBack += rest
 		s.HeldBackBy = listed(withCancelled(c, reasons, s.HeldBack))
 		return s
