@@ -32,6 +32,19 @@ func TestAnAddressIsInTheTestOrInTheRest(t *testing.T) {
 	f.answers("SELECT count(DISTINCT contact.email) FROM sent", "100")
 }
 
+func TestNoMergeGivesTheRestToSomebodyInTheTest(t *testing.T) {
+	f := newSharing(t)
+	f.do("CREATE CAMPAIGN test FOR n < 40 AND n % 2 = 0 WITH (channel = mail, split = (a = 49, b = 50)); SEND CAMPAIGN test")
+	f.awaitNoTriggers()
+	f.do("UPDATE contacts SET email = concat(id, '@new.example') WHERE n < 40")
+	f.do("CREATE CAMPAIGN c FOR n IN (50, 52) AND DID NOT campaign_plan[campaign = 'test'] WITH (channel = mail, at = now() + 1h); SEND CAMPAIGN c")
+	f.do("MERGE CONTACT 'c50' INTO 'c0'")
+	f.pass(2 * time.Hour)
+	f.becomes("done")
+	f.answers("COUNT DID sent AT LEAST 2 TIMES", "0")
+	f.answers("COUNT n = 52 AND DID sent", "1")
+}
+
 func TestAPlanWithoutAReceiverHasEachAddressOnce(t *testing.T) {
 	f := newSharing(t)
 	f.do("DROP CHANNEL mail; CREATE CHANNEL mail ADDRESS email CONSENT (opt_in)")

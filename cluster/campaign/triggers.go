@@ -135,7 +135,12 @@ func (p *Plan) onPlanned(channel string) string {
 	if p.Campaign.Plan > 1 {
 		own = AllOf(own, unmailed)
 	}
-	return fmt.Sprintf("%s AS this_mail AFTER CASE WHEN %s THEN this_mail.due END WHERE (%s)", PlanEvent, own, unmailed)
+	// A merge may also move a mail of the rest to somebody who is in the test.
+	isDue := unmailed
+	for _, test := range p.Campaign.RestOf {
+		isDue += fmt.Sprintf(" AND DID NOT %s[campaign = %s]", PlanEvent, Text(test))
+	}
+	return fmt.Sprintf("%s AS this_mail AFTER CASE WHEN %s THEN this_mail.due END WHERE (%s)", PlanEvent, own, isDue)
 }
 
 // onUnopened returns what follows ON EVENT for the mails that get no reaction in time.
