@@ -33,7 +33,7 @@ func TestSubqueriesBuildOnTheSmallerSide(t *testing.T) {
 	converse(t, root, "SELECT count(*) FROM generate_series(1, 100000) g(i) WHERE i IN (SELECT item FROM sale) => 99")
 
 	// An error does not depend on which keys are looked for.
-	converse(t, root, "SELECT count(*) FROM (VALUES (-1)) v(i) WHERE i IN (SELECT item FROM sale WHERE CAST(sku AS INT) > 0) => CAST")
+	converse(t, root, "SELECT count(*) FROM (VALUES (-1)) v(i) WHERE i IN (SELECT item FROM sale WHERE CAST(sku AS INT) > 0) => TYPE_MISMATCH")
 
 	got := mustDo(t, root, "EXPLAIN ANALYZE "+few+"k IN (SELECT item FROM sale)")
 	if !strings.Contains(got, "of sale · 1 row") {
