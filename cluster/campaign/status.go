@@ -43,9 +43,7 @@ func StatusOf(c *catalog.Campaign, triggers []*catalog.Trigger, senders map[uint
 		s.Sent += delivered
 	}
 	reasons := heldBackBy(triggers, ledgers)
-	for _, n := range reasons {
-		s.HeldBack += n
-	}
+	s.HeldBack += totalOf(reasons)
 	maps.Copy(reasons, c.HeldBackBy)
 	// An address is one recipient, and is not held back if a duplicate has stood in.
 	absent := deduct(reasons, s.ForAbsent, guard.Deleted, guard.NoAddress)
@@ -55,13 +53,13 @@ func StatusOf(c *catalog.Campaign, triggers []*catalog.Trigger, senders map[uint
 	s.Error = cmp.Or(c.Error, s.Error, failure)
 	rest := max(s.Recipients-s.Sent-s.HeldBack-s.Failed+parkedFollowUps, 0)
 	if c.Ended() {
+		s.HeldBack += rest
 		// A recipient who was deleted before its mail reached a ledger has no reason there.
 		if c.State == catalog.CampaignDone {
-			unseen := min(rest, s.ForAbsent-absent)
+			unseen := max(0, min(s.HeldBack-totalOf(reasons), s.ForAbsent-absent))
 			s.Recipients -= unseen
-			rest -= unseen
+			s.HeldBack -= unseen
 		}
-		s.HeldBack += rest
 		s.HeldBackBy = listed(withCancelled(c, reasons, s.HeldBack))
 		return s
 	}
@@ -80,6 +78,13 @@ func StatusOf(c *catalog.Campaign, triggers []*catalog.Trigger, senders map[uint
 		s.State = "sending"
 	}
 	return s
+}
+
+func totalOf(counts map[string]int64) (total int64) {
+	for _, n := range counts {
+		total += n
+	}
+	return total
 }
 
 // deduct takes up to so many from the counts of some reasons, and returns how many there were.
@@ -131,9 +136,7 @@ func withCancelled(c *catalog.Campaign, reasons map[string]int64, heldBack int64
 		return reasons
 	}
 	delete(reasons, guard.Resumed.String())
-	for _, n := range reasons {
-		heldBack -= n
-	}
+	heldBack -= totalOf(reasons)
 	if heldBack > 0 {
 		reasons[string(c.State)] = heldBack
 	}
