@@ -116,6 +116,14 @@ func Visitor(ctx context.Context, store Store, identities identity.Registry, sch
 	return (&merger{store: store, identities: identities, sch: sch, source: visitor, target: user, newestWins: true}).run(ctx)
 }
 
+// explainMissingBase returns an error that clients retry if a restored base has taken the place of the merge's.
+func (m *merger) explainMissingBase(sch *schema.Schema) error {
+	if cat := m.store.Catalog(); cat.BaseByID(sch.Base) == nil && cat.Successor(sch.LedgerID()) != nil {
+		return diag.New(diag.Unavailable, diag.Span{}, "the base was replaced from a backup during the merge").WithHint("send the merge again")
+	}
+	return diag.New(diag.Name, diag.Span{}, "the base was dropped or renamed during the merge")
+}
+
 // run repeats passes until one ends with a result that is not stale.
 func (m *merger) run(ctx context.Context) (Result, error) {
 	sch := m.sch
@@ -143,7 +151,7 @@ func (m *merger) run(ctx context.Context) (Result, error) {
 		}
 		m.sch, err = m.store.Schema(sch.Name)
 		if err != nil || m.sch.Base != sch.Base {
-			return m.result, diag.New(diag.Name, diag.Span{}, "the base was dropped or renamed during the merge")
+			return m.result, m.explainMissingBase(sch)
 		}
 	}
 	return m.result, diag.New(diag.Unavailable, diag.Span{}, "the merge is not finished, because the contact is written to all the time").
