@@ -32,6 +32,9 @@ func TestSubqueriesBuildOnTheSmallerSide(t *testing.T) {
 	// The planner takes a series for small.
 	converse(t, root, "SELECT count(*) FROM generate_series(1, 100000) g(i) WHERE i IN (SELECT item FROM sale) => 99")
 
+	// The outer rows are read again for their keys while their first batch waits for the index.
+	converse(t, root, "SELECT sum(i) FROM generate_series(1, 9000) g(i) WHERE i IN (SELECT item FROM sale) => 45000")
+
 	// An error does not depend on which keys are looked for.
 	converse(t, root, "SELECT count(*) FROM (VALUES (-1)) v(i) WHERE i IN (SELECT item FROM sale WHERE CAST(sku AS INT) > 0) => TYPE_MISMATCH")
 

@@ -307,7 +307,12 @@ func (e *execution) rowsFrom(from, rows int) []uint32 {
 	return list
 }
 
-// produce hands out all rows.
+// produce hands out all rows. next may read the store again, as a join does that builds its index at the first probe, so the batch
+// does not share the columns of take.
 func (s *rowStore) produce(next consumer) error {
-	return s.e.inBatches(s.rows, maxBatchRows, func(from, rows int) error { return next(s.take(s.e.rowsFrom(from, rows), len(s.columns))) })
+	var columns []values
+	return s.e.inBatches(s.rows, maxBatchRows, func(from, rows int) error {
+		columns = append(columns[:0], s.take(s.e.rowsFrom(from, rows), len(s.columns)).columns...)
+		return next(batch{rows, columns})
+	})
 }
