@@ -54,7 +54,8 @@ func (m *reachModel) readdress(id string) {
 
 func (m *reachModel) isLifted(refusal *modelChoice, address int, person string) bool {
 	return slices.ContainsFunc(m.choices, func(c *modelChoice) bool {
-		return c.reason == "subscribed" && c.hoursAgo < refusal.hoursAgo && (c.address == address || slices.Contains(c.persons, person))
+		isForPerson := slices.Contains(c.persons, person) && (address == 0 || c.by == person)
+		return c.reason == "subscribed" && c.hoursAgo < refusal.hoursAgo && (c.address == address || isForPerson)
 	})
 }
 

@@ -55,6 +55,8 @@ func (e *edit) add(key int64, more ...tables.Choice) {
 // liftAtAddresses ends each refusal that a person has taken back at its address too. The address may be a former one, and its row does
 // not know which ids are the same person.
 func (e *edit) liftAtAddresses(person int64, ofPerson tables.Choices, added []tables.Choice) {
+	// A SUBSCRIBE that does not name the person may be a housemate's, who cannot speak for other addresses.
+	ofPerson.All = slices.DeleteFunc(slices.Clone(ofPerson.All), func(c tables.Choice) bool { return c.Kind == tables.Subscribe && c.Person == 0 })
 	for _, refusal := range ofPerson.All {
 		if !refusal.Refuses() || refusal.Person == 0 {
 			continue

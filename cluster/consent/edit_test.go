@@ -39,11 +39,29 @@ func TestASubscriptionLiftsNothingOfAFormerHousemate(t *testing.T) {
 	e.record(refusal, scalar.RecipientOf("bob", "shared@example.com"))
 	e.readdress(scalar.RecipientOf("bob", "ann@example.com"))
 	bob := scalar.RecipientOf("bob", "bob@example.com")
-	e.record(tables.Choice{Kind: tables.Subscribe, Time: 20}, bob)
+	e.addReport(&Report{Choice: tables.Choice{Kind: tables.Subscribe, Time: 20}, At: bob.Address, Contact: "bob"}, nil)
 	if e.refuses(bob) {
 		t.Error("Bob still refuses")
 	}
 	if !e.refuses(scalar.RecipientOf("stranger", "ann@example.com")) {
 		t.Error("Ann's address is mailed again")
+	}
+}
+
+func TestOnlyASubscriptionByNameReachesAFormerAddress(t *testing.T) {
+	for subscriber, stands := range map[string]bool{"": true, "bob": true, "ann": false} {
+		e := emptyEdit()
+		before := scalar.RecipientOf("ann", "ann@example.com")
+		e.record(tables.Choice{Kind: tables.Unsubscribe, Person: before.Person, Time: 10}, before)
+		ann := scalar.RecipientOf("ann", "bob@example.com")
+		e.readdress(ann)
+		report := &Report{Choice: tables.Choice{Kind: tables.Subscribe, Time: 20}, At: ann.Address, Contact: subscriber}
+		e.addReport(report, []contact{{ann, yes}})
+		if e.refuses(ann) {
+			t.Errorf("after the subscription of %q, Ann still refuses", subscriber)
+		}
+		if e.refuses(scalar.RecipientOf("stranger", "ann@example.com")) != stands {
+			t.Errorf("after the subscription of %q, the refusal of Ann's former address stands: %t", subscriber, !stands)
+		}
 	}
 }

@@ -206,6 +206,13 @@ func (e *edit) addReport(report *Report, holders []contact) {
 	for _, r := range recipients {
 		e.record(c, r)
 	}
+	// A SUBSCRIBE is for everybody at its address. A copy in the name of its contact also lifts their refusals at former addresses.
+	if c.Kind == tables.Subscribe && report.Contact != "" {
+		c.Person = recipients[0].Person
+		c.Address = report.At.Key
+		c.Medium = report.At.Medium
+		e.add(c.Person, c)
+	}
 }
 
 // asLatestInSecond dates a provider's refusal. Most give whole seconds, so it may have followed a subscription in its second.
