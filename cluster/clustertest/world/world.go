@@ -243,10 +243,13 @@ func (w *world) pendingWork() string {
 			return "trigger " + r["trigger"] + " is " + r["state"] + ", and waits for " + r["waiting_for"]
 		}
 	}
-	// No statement shows a load or a login that was cut off. Muster finishes it, or gives it up, within this time.
+	// No statement shows a load, a login or a merge that was cut off. Muster finishes it, or gives it up, within this time.
 	const recovery = 80 * time.Second
 	now := time.Now()
-	if anyOverlaps(w.interruptions, now.Add(-recovery), now) && (slices.ContainsFunc(w.dues(), due.isMissing) || w.splitAccounts() != nil) {
+	if !anyOverlaps(w.interruptions, now.Add(-recovery), now) {
+		return ""
+	}
+	if slices.ContainsFunc(w.dues(), due.isMissing) || w.splitAccounts() != nil || slices.ContainsFunc(w.people, w.isHalfMerged) {
 		return "a mail or a merge is missing"
 	}
 	return ""
