@@ -121,6 +121,11 @@ func (c *Catalog) installRestore(index uint64, r Restoring) error {
 	return nil
 }
 
+// WasReplaced says whether a restored base has taken the place of this one.
+func (c *Catalog) WasReplaced(sch *schema.Schema) bool {
+	return c.BaseByID(sch.Base) == nil && c.Successor(sch.LedgerID()) != nil
+}
+
 // Successor returns the base whose erasures are recorded under an id, or nil if there is none.
 func (c *Catalog) Successor(ledgerID schema.BaseID) *schema.Schema {
 	c.mu.RLock()

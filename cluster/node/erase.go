@@ -158,7 +158,7 @@ func (er *eraser) eraseHere(ctx context.Context, e erasure) error {
 	inCatalog = cmp.Or(inCatalog, er.purgeLog(ctx, er.node.meta))
 	unpurged = cmp.Or(unpurged, er.node.restorer.PurgeLeftovers(ctx))
 	// A base that has replaced this one meanwhile may have missed the entries of the ledger.
-	if er.node.wasReplaced(sch) {
+	if er.node.cat.WasReplaced(sch) {
 		return errReplaced
 	}
 	// No purge reaches the disk of a node that is down, or a diverged replica that was moved aside.

@@ -42,17 +42,13 @@ func (n *Node) ChangeFrozen(ctx context.Context, name string, edit func(*schema.
 
 // explainReplaced turns the error of a request whose base is gone into one that clients retry, if a restored base has taken its place.
 func (n *Node) explainReplaced(ctx context.Context, sch *schema.Schema, err error) error {
-	if err == nil || refusal(err).Code != diag.Name || n.SyncCatalog(ctx) != nil || !n.wasReplaced(sch) {
+	if err == nil || refusal(err).Code != diag.Name || n.SyncCatalog(ctx) != nil || !n.cat.WasReplaced(sch) {
 		return err
 	}
 	return errReplaced
 }
 
 var errReplaced = diag.New(diag.Unavailable, diag.Span{}, "the base was replaced from a backup while the statement ran").WithHint("repeat the statement")
-
-func (n *Node) wasReplaced(sch *schema.Schema) bool {
-	return n.cat.BaseByID(sch.Base) == nil && n.cat.Successor(sch.LedgerID()) != nil
-}
 
 // holdConsumers pauses the Kafka sources of a base ahead of its freeze, while they can still finish their blocks. Without hold it
 // resumes those that an interrupted freeze has left paused.

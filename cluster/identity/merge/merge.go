@@ -118,7 +118,7 @@ func Visitor(ctx context.Context, store Store, identities identity.Registry, sch
 
 // explainMissingBase returns an error that clients retry if a restored base has taken the place of the merge's.
 func (m *merger) explainMissingBase(sch *schema.Schema) error {
-	if cat := m.store.Catalog(); cat.BaseByID(sch.Base) == nil && cat.Successor(sch.LedgerID()) != nil {
+	if m.store.Catalog().WasReplaced(sch) {
 		return diag.New(diag.Unavailable, diag.Span{}, "the base was replaced from a backup during the merge").WithHint("send the merge again")
 	}
 	return diag.New(diag.Name, diag.Span{}, "the base was dropped or renamed during the merge")
