@@ -88,6 +88,8 @@ clean:            ## removes the program, packages, the built console and the si
 
 test_files = $$(git ls-files '*_test.go' ':!*/testdata/*' $(foreach m,$(shell git ls-files '*/go.mod'),':!$(dir $m)'))
 
+if_quick = $(if $(filter 1,$(MUSTER_QUICK)),$1)
+
 # The short targets give a commit the same verdict each time. The long ones draw new seeds, and so find new faults.
 test test-promises test-kills test-rest ratios: export MUSTER_COMMIT_SEED ?= $(shell sh .ci/seed)
 
@@ -95,7 +97,8 @@ test test-promises test-kills test-rest ratios: export MUSTER_COMMIT_SEED ?= $(s
 test: export MUSTER_QUICK ?= 1
 test:             ## runs the short tests: no kills, process faults, benchmarks, tmux or SQLite; MUSTER_QUICK=0 for as many rounds as the gate has
 	@tested=$$($(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' $(PKGS)) && \
-	GOGC=300 $(GO) test $(RARE_GC) -short -vet=off -timeout 30m $(addprefix -p ,$(TEST_JOBS)) $(TEST_FLAGS) $$tested
+	GOGC=300 $(call if_quick,TMPDIR="$$(sh .ci/scratch)") \
+	$(GO) test $(RARE_GC) $(call if_quick,-tags quick) -short -vet=off -timeout 30m $(addprefix -p ,$(TEST_JOBS)) $(TEST_FLAGS) $$tested
 
 test-promises:    ## the long tests of the gate: those that promises.md marks CI, the manual's examples, and the commit's slice of the others
 	@long=$$($(GO) run ./cmd/internal/house/gate choose $(MUSTER_COMMIT_SEED) $(test_files)) && \

@@ -61,7 +61,7 @@ func TestApplyEvents(t *testing.T) {
 	r := rand.New(rand.NewPCG(seed, 0))
 	const contacts = 70_000 // two chunks
 	one, all := eventsShard(t, contacts), eventsShard(t, contacts)
-	for round := range 30 {
+	for round := range testseed.Rounds(30) {
 		var list []*change.Change
 		for range 1 + r.IntN(6) {
 			rows := []int{0, 1, 63, 64, 65, 512, 1023}[r.IntN(7)]

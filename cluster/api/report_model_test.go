@@ -139,7 +139,7 @@ func TestReportEqualsItsModel(t *testing.T) {
 	t.Parallel()
 	rng := rand.New(rand.NewPCG(testseed.Draw(t), 0))
 	const openedIf, boughtIf, allRevenue = 21, 23, 25
-	for _, ties := range []bool{true, false} {
+	for _, ties := range testseed.Sample(t, []bool{true, false}) {
 		f := &mailing{clocked: newClocked(t)}
 		model := drawReportModel(f.clocked, rng, ties)
 		since, before, spent := rng.IntN(8), 16+rng.IntN(20), 0

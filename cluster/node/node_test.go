@@ -12,6 +12,7 @@ import (
 	"github.com/musterdb/muster/cluster/node/internal/datadir"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestStopOfWhatIsOnlyRead: a stop writes an image of what was written, and none where the log only grew by what each start
@@ -92,6 +93,10 @@ func TestCut(t *testing.T) {
 			t.Errorf("%d rows became %d", rows, next)
 		}
 	}
+}
+
+func TestCutRefusesTooManyPieces(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	huge := &change.Upsert{}
 	for range 100 {
 		huge.IDs.AppendString(strings.Repeat("x", maxChangeBytes))

@@ -2,8 +2,10 @@ package load
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 	"testing"
 
@@ -11,7 +13,9 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/apache/arrow/go/v17/arrow/ipc"
 	"github.com/apache/arrow/go/v17/arrow/memory"
-	"github.com/apache/arrow/go/v17/parquet/pqarrow"
+	"github.com/apache/arrow/go/v17/parquet"
+	parquetfile "github.com/apache/arrow/go/v17/parquet/file"
+	parquetschema "github.com/apache/arrow/go/v17/parquet/schema"
 )
 
 func TestExpressionsSeeTheTypesOfColumns(t *testing.T) {
@@ -94,7 +98,7 @@ func (s *shop) typedFile(name string, x arrow.DataType, rows string) {
 	}
 	var file bytes.Buffer
 	if strings.HasSuffix(name, ".parquet") {
-		err = pqarrow.WriteTable(array.NewTableFromRecords(columns, []arrow.Record{record}), &file, 1<<20, nil, pqarrow.DefaultWriterProps())
+		err = writeParquet(&file, record)
 	} else {
 		w := ipc.NewWriter(&file, ipc.WithSchema(columns))
 		err = errors.Join(w.Write(record), w.Close())
@@ -103,6 +107,54 @@ func (s *shop) typedFile(name string, x arrow.DataType, rows string) {
 		s.t.Fatal(err)
 	}
 	s.file(name, file.String())
+}
+
+// writeParquet writes texts, floats and decimals. Package pqarrow would do that too, but takes a minute to compile.
+func writeParquet(to io.Writer, record arrow.Record) error {
+	const noID = -1
+	optional := parquet.Repetitions.Optional
+	var fields parquetschema.FieldList
+	for _, f := range record.Schema().Fields() {
+		field, err := parquetschema.NewPrimitiveNodeLogical(f.Name, optional, parquetschema.StringLogicalType{}, parquet.Types.ByteArray, 0, noID)
+		switch typ := f.Type.(type) {
+		case *arrow.Float64Type:
+			field = parquetschema.NewFloat64Node(f.Name, optional, noID)
+		case *arrow.Decimal128Type:
+			logical := parquetschema.NewDecimalLogicalType(typ.Precision, typ.Scale)
+			field, err = parquetschema.NewPrimitiveNodeLogical(f.Name, optional, logical, parquet.Types.FixedLenByteArray, typ.Bytes(), noID)
+		}
+		fields = append(fields, parquetschema.MustPrimitive(field, err))
+	}
+	w := parquetfile.NewParquetWriter(to, parquetschema.MustGroup(parquetschema.NewGroupNode("schema", parquet.Repetitions.Required, fields, noID)))
+	group := w.AppendRowGroup()
+	for _, column := range record.Columns() {
+		chunk, err := group.NextColumn()
+		for row := 0; row < column.Len() && err == nil; row++ {
+			err = writeParquetValue(chunk, column, row)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return w.Close()
+}
+
+func writeParquetValue(chunk parquetfile.ColumnChunkWriter, column arrow.Array, row int) (err error) {
+	level := []int16{1}
+	if column.IsNull(row) {
+		level[0] = 0
+	}
+	switch chunk := chunk.(type) {
+	case *parquetfile.ByteArrayColumnChunkWriter:
+		_, err = chunk.WriteBatch([]parquet.ByteArray{[]byte(column.ValueStr(row))}, level, nil)
+	case *parquetfile.Float64ColumnChunkWriter:
+		_, err = chunk.WriteBatch([]float64{column.(*array.Float64).Value(row)}, level, nil)
+	case *parquetfile.FixedLenByteArrayColumnChunkWriter:
+		value := column.(*array.Decimal128).Value(row)
+		high := binary.BigEndian.AppendUint64(nil, uint64(value.HighBits()))
+		_, err = chunk.WriteBatch([]parquet.FixedLenByteArray{binary.BigEndian.AppendUint64(high, value.LowBits())}, level, nil)
+	}
+	return err
 }
 
 func TestWideDecimalsTakeTheScaleOfTheirValues(t *testing.T) {
