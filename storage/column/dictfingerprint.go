@@ -32,3 +32,6 @@ func (r *TextReader) fingerprintDecoded(out []uint64, d *Dict, codes []uint32) i
 	}
 	return len(ends)
 }
+
+// TextFingerprint returns what [TextReader.Fingerprints] gives a text.
+func TextFingerprint(text []byte) uint64 { return textpack.Fingerprint(text) }

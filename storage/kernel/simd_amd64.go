@@ -39,6 +39,7 @@ var avx2 = version{
 	findPairs: wideFindPairs,
 	spells:    true,
 	expands:   true,
+	takes:     true,
 	setRows:   wideSetRows,
 	fetch:     fetchLines,
 	rows32:    wideRows(rows32AVX2),
@@ -79,6 +80,7 @@ var avx512 = version{
 	findPairs: wideFindPairs,
 	spells:    true,
 	expands:   true,
+	takes:     true,
 	setRows:   wideSetRows,
 	fetch:     fetchLines,
 	rows32:    wideRows(rows32AVX512),
@@ -225,8 +227,12 @@ func wideIn32(out []uint64, x []uint32, set []uint64) {
 		in32Go(out, x, set)
 		return
 	}
-	lookUp32AVX2(&out[0], &x[0], n, &set[0], 2*uint32(min(len(set), allCodes)))
-	in32Go(out[n:], x[64*n:], set)
+	halves := 2 * uint32(min(len(set), allCodes))
+	lookUp32AVX2(&out[0], &x[0], n, &set[0], halves)
+	if rest := len(x) & 63; rest > 0 { // the last word overlaps the one before
+		lookUp32AVX2(&out[n], &x[len(x)-64], 1, &set[0], halves)
+		out[n] >>= 64 - rest
+	}
 }
 
 func wideFew16(out []uint64, x []uint16, t *Table16) {

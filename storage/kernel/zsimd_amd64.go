@@ -158,6 +158,45 @@ func lookUp16AVX2(out *uint64, x *uint16, n int, set *uint64)
 //go:noescape
 func lookUp32AVX2(out *uint64, x *uint32, n int, set *uint64, halves uint32)
 
+// take8AVX2 sets dst[i] = table[min(x[i] + offset, last)] for n > 0 times 8 values.
+// Only values of 32 bits get plus added, and have signs, which is 0 unless one is negative.
+//
+//go:noescape
+func take8AVX2(dst *byte, table *byte, x *byte, width int, n int, offset uint32, last uint32, plus uint32) (signs uint32)
+
+// take16AVX2 sets dst[i] = table[min(x[i] + offset, last)] for n > 0 times 8 values.
+// Only values of 32 bits get plus added, and have signs, which is 0 unless one is negative.
+//
+//go:noescape
+func take16AVX2(dst *byte, table *byte, x *byte, width int, n int, offset uint32, last uint32, plus uint32) (signs uint32)
+
+// take32AVX2 sets dst[i] = table[min(x[i] + offset, last)] for n > 0 times 8 values.
+// Only values of 32 bits get plus added, and have signs, which is 0 unless one is negative.
+//
+//go:noescape
+func take32AVX2(dst *byte, table *byte, x *byte, width int, n int, offset uint32, last uint32, plus uint32) (signs uint32)
+
+// take64AVX2 sets dst[i] = table[min(x[i] + offset, last)] for n > 0 times 8 values.
+// Only values of 32 bits get plus added, and have signs, which is 0 unless one is negative.
+//
+//go:noescape
+func take64AVX2(dst *byte, table *byte, x *byte, width int, n int, offset uint32, last uint32, plus uint32) (signs uint32)
+
+// rankAVX2 is Rank of n > 0 times 8 values.
+//
+//go:noescape
+func rankAVX2(dst *uint32, table *uint64, x *byte, width int, n int, offset uint32, last uint32, kept uint32)
+
+// markChangesAVX2 sets bit i of out where x[i] differs from x[i+1], for n > 0 words of 64 values. It clears none.
+//
+//go:noescape
+func markChangesAVX2(out *uint64, x *byte, width int, n int)
+
+// numberRunsAVX2 sets dst[i] to the number of bits up to bit i, less 1, for n > 0 times 8 bits.
+//
+//go:noescape
+func numberRunsAVX2(dst *uint32, starts *uint64, n int, bitsUpTo *[256][8]uint8)
+
 // setRowsBTS sets the bit of each row, for n > 0 times 8 rows.
 //
 //go:noescape

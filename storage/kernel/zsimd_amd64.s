@@ -1761,7 +1761,7 @@ word:
 
 // func lookUp32AVX2(out *uint64, x *uint32, n int, set *uint64, halves uint32)
 // Requires: AVX, AVX2
-TEXT ·lookUp32AVX2(SB), NOSPLIT, $0-36
+TEXT ·lookUp32AVX2(SB), NOSPLIT, $32-36
 	MOVQ         out+0(FP), AX
 	MOVQ         x+8(FP), CX
 	MOVQ         n+16(FP), DX
@@ -1773,89 +1773,1451 @@ TEXT ·lookUp32AVX2(SB), NOSPLIT, $0-36
 	VPSRLD       $0x1b, Y1, Y1
 
 word:
-	VMOVDQU    (CX), Y2
-	VPSRLD     $0x05, Y2, Y12
-	VPCMPGTD   Y12, Y0, Y13
-	VPXOR      Y14, Y14, Y14
-	VPGATHERDD Y13, (BX)(Y12*4), Y14
-	VPANDN     Y1, Y2, Y2
-	VPSLLVD    Y2, Y14, Y2
-	VMOVMSKPS  Y2, SI
-	VMOVDQU    32(CX), Y2
-	VPSRLD     $0x05, Y2, Y12
-	VPCMPGTD   Y12, Y0, Y13
-	VPXOR      Y14, Y14, Y14
-	VPGATHERDD Y13, (BX)(Y12*4), Y14
-	VPANDN     Y1, Y2, Y2
-	VPSLLVD    Y2, Y14, Y2
-	VMOVMSKPS  Y2, DI
-	SHLQ       $0x08, DI
-	ORQ        DI, SI
-	VMOVDQU    64(CX), Y2
-	VPSRLD     $0x05, Y2, Y12
-	VPCMPGTD   Y12, Y0, Y13
-	VPXOR      Y14, Y14, Y14
-	VPGATHERDD Y13, (BX)(Y12*4), Y14
-	VPANDN     Y1, Y2, Y2
-	VPSLLVD    Y2, Y14, Y2
-	VMOVMSKPS  Y2, DI
-	SHLQ       $0x10, DI
-	ORQ        DI, SI
-	VMOVDQU    96(CX), Y2
-	VPSRLD     $0x05, Y2, Y12
-	VPCMPGTD   Y12, Y0, Y13
-	VPXOR      Y14, Y14, Y14
-	VPGATHERDD Y13, (BX)(Y12*4), Y14
-	VPANDN     Y1, Y2, Y2
-	VPSLLVD    Y2, Y14, Y2
-	VMOVMSKPS  Y2, DI
-	SHLQ       $0x18, DI
-	ORQ        DI, SI
-	VMOVDQU    128(CX), Y2
-	VPSRLD     $0x05, Y2, Y12
-	VPCMPGTD   Y12, Y0, Y13
-	VPXOR      Y14, Y14, Y14
-	VPGATHERDD Y13, (BX)(Y12*4), Y14
-	VPANDN     Y1, Y2, Y2
-	VPSLLVD    Y2, Y14, Y2
-	VMOVMSKPS  Y2, DI
-	SHLQ       $0x20, DI
-	ORQ        DI, SI
-	VMOVDQU    160(CX), Y2
-	VPSRLD     $0x05, Y2, Y12
-	VPCMPGTD   Y12, Y0, Y13
-	VPXOR      Y14, Y14, Y14
-	VPGATHERDD Y13, (BX)(Y12*4), Y14
-	VPANDN     Y1, Y2, Y2
-	VPSLLVD    Y2, Y14, Y2
-	VMOVMSKPS  Y2, DI
-	SHLQ       $0x28, DI
-	ORQ        DI, SI
-	VMOVDQU    192(CX), Y2
-	VPSRLD     $0x05, Y2, Y12
-	VPCMPGTD   Y12, Y0, Y13
-	VPXOR      Y14, Y14, Y14
-	VPGATHERDD Y13, (BX)(Y12*4), Y14
-	VPANDN     Y1, Y2, Y2
-	VPSLLVD    Y2, Y14, Y2
-	VMOVMSKPS  Y2, DI
-	SHLQ       $0x30, DI
-	ORQ        DI, SI
-	VMOVDQU    224(CX), Y2
-	VPSRLD     $0x05, Y2, Y12
-	VPCMPGTD   Y12, Y0, Y13
-	VPXOR      Y14, Y14, Y14
-	VPGATHERDD Y13, (BX)(Y12*4), Y14
-	VPANDN     Y1, Y2, Y2
-	VPSLLVD    Y2, Y14, Y2
-	VMOVMSKPS  Y2, DI
-	SHLQ       $0x38, DI
-	ORQ        DI, SI
-	MOVQ       SI, (AX)
-	ADDQ       $0x00000100, CX
-	ADDQ       $0x08, AX
-	DECQ       DX
-	JNZ        word
+	VMOVDQU      (CX), Y2
+	VPSRLD       $0x05, Y2, Y3
+	VPCMPGTD     Y3, Y0, Y4
+	VPAND        Y4, Y3, Y3
+	VMOVDQU      Y3, (SP)
+	MOVL         (SP), SI
+	VPBROADCASTD (BX)(SI*4), Y3
+	MOVL         4(SP), SI
+	VPBROADCASTD (BX)(SI*4), Y5
+	VPBLENDD     $0x02, Y5, Y3, Y3
+	MOVL         8(SP), SI
+	VPBROADCASTD (BX)(SI*4), Y5
+	VPBLENDD     $0x04, Y5, Y3, Y3
+	MOVL         12(SP), SI
+	VPBROADCASTD (BX)(SI*4), Y5
+	VPBLENDD     $0x08, Y5, Y3, Y3
+	MOVL         16(SP), SI
+	VPBROADCASTD (BX)(SI*4), Y5
+	VPBLENDD     $0x10, Y5, Y3, Y3
+	MOVL         20(SP), SI
+	VPBROADCASTD (BX)(SI*4), Y5
+	VPBLENDD     $0x20, Y5, Y3, Y3
+	MOVL         24(SP), SI
+	VPBROADCASTD (BX)(SI*4), Y5
+	VPBLENDD     $0x40, Y5, Y3, Y3
+	MOVL         28(SP), SI
+	VPBROADCASTD (BX)(SI*4), Y5
+	VPBLENDD     $0x80, Y5, Y3, Y3
+	VPAND        Y4, Y3, Y3
+	VPANDN       Y1, Y2, Y2
+	VPSLLVD      Y2, Y3, Y2
+	VMOVMSKPS    Y2, SI
+	VMOVDQU      32(CX), Y2
+	VPSRLD       $0x05, Y2, Y3
+	VPCMPGTD     Y3, Y0, Y4
+	VPAND        Y4, Y3, Y3
+	VMOVDQU      Y3, (SP)
+	MOVL         (SP), DI
+	VPBROADCASTD (BX)(DI*4), Y3
+	MOVL         4(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x02, Y5, Y3, Y3
+	MOVL         8(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x04, Y5, Y3, Y3
+	MOVL         12(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x08, Y5, Y3, Y3
+	MOVL         16(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x10, Y5, Y3, Y3
+	MOVL         20(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x20, Y5, Y3, Y3
+	MOVL         24(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x40, Y5, Y3, Y3
+	MOVL         28(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x80, Y5, Y3, Y3
+	VPAND        Y4, Y3, Y3
+	VPANDN       Y1, Y2, Y2
+	VPSLLVD      Y2, Y3, Y2
+	VMOVMSKPS    Y2, DI
+	SHLQ         $0x08, DI
+	ORQ          DI, SI
+	VMOVDQU      64(CX), Y2
+	VPSRLD       $0x05, Y2, Y3
+	VPCMPGTD     Y3, Y0, Y4
+	VPAND        Y4, Y3, Y3
+	VMOVDQU      Y3, (SP)
+	MOVL         (SP), DI
+	VPBROADCASTD (BX)(DI*4), Y3
+	MOVL         4(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x02, Y5, Y3, Y3
+	MOVL         8(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x04, Y5, Y3, Y3
+	MOVL         12(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x08, Y5, Y3, Y3
+	MOVL         16(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x10, Y5, Y3, Y3
+	MOVL         20(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x20, Y5, Y3, Y3
+	MOVL         24(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x40, Y5, Y3, Y3
+	MOVL         28(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x80, Y5, Y3, Y3
+	VPAND        Y4, Y3, Y3
+	VPANDN       Y1, Y2, Y2
+	VPSLLVD      Y2, Y3, Y2
+	VMOVMSKPS    Y2, DI
+	SHLQ         $0x10, DI
+	ORQ          DI, SI
+	VMOVDQU      96(CX), Y2
+	VPSRLD       $0x05, Y2, Y3
+	VPCMPGTD     Y3, Y0, Y4
+	VPAND        Y4, Y3, Y3
+	VMOVDQU      Y3, (SP)
+	MOVL         (SP), DI
+	VPBROADCASTD (BX)(DI*4), Y3
+	MOVL         4(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x02, Y5, Y3, Y3
+	MOVL         8(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x04, Y5, Y3, Y3
+	MOVL         12(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x08, Y5, Y3, Y3
+	MOVL         16(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x10, Y5, Y3, Y3
+	MOVL         20(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x20, Y5, Y3, Y3
+	MOVL         24(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x40, Y5, Y3, Y3
+	MOVL         28(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x80, Y5, Y3, Y3
+	VPAND        Y4, Y3, Y3
+	VPANDN       Y1, Y2, Y2
+	VPSLLVD      Y2, Y3, Y2
+	VMOVMSKPS    Y2, DI
+	SHLQ         $0x18, DI
+	ORQ          DI, SI
+	VMOVDQU      128(CX), Y2
+	VPSRLD       $0x05, Y2, Y3
+	VPCMPGTD     Y3, Y0, Y4
+	VPAND        Y4, Y3, Y3
+	VMOVDQU      Y3, (SP)
+	MOVL         (SP), DI
+	VPBROADCASTD (BX)(DI*4), Y3
+	MOVL         4(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x02, Y5, Y3, Y3
+	MOVL         8(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x04, Y5, Y3, Y3
+	MOVL         12(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x08, Y5, Y3, Y3
+	MOVL         16(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x10, Y5, Y3, Y3
+	MOVL         20(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x20, Y5, Y3, Y3
+	MOVL         24(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x40, Y5, Y3, Y3
+	MOVL         28(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x80, Y5, Y3, Y3
+	VPAND        Y4, Y3, Y3
+	VPANDN       Y1, Y2, Y2
+	VPSLLVD      Y2, Y3, Y2
+	VMOVMSKPS    Y2, DI
+	SHLQ         $0x20, DI
+	ORQ          DI, SI
+	VMOVDQU      160(CX), Y2
+	VPSRLD       $0x05, Y2, Y3
+	VPCMPGTD     Y3, Y0, Y4
+	VPAND        Y4, Y3, Y3
+	VMOVDQU      Y3, (SP)
+	MOVL         (SP), DI
+	VPBROADCASTD (BX)(DI*4), Y3
+	MOVL         4(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x02, Y5, Y3, Y3
+	MOVL         8(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x04, Y5, Y3, Y3
+	MOVL         12(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x08, Y5, Y3, Y3
+	MOVL         16(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x10, Y5, Y3, Y3
+	MOVL         20(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x20, Y5, Y3, Y3
+	MOVL         24(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x40, Y5, Y3, Y3
+	MOVL         28(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x80, Y5, Y3, Y3
+	VPAND        Y4, Y3, Y3
+	VPANDN       Y1, Y2, Y2
+	VPSLLVD      Y2, Y3, Y2
+	VMOVMSKPS    Y2, DI
+	SHLQ         $0x28, DI
+	ORQ          DI, SI
+	VMOVDQU      192(CX), Y2
+	VPSRLD       $0x05, Y2, Y3
+	VPCMPGTD     Y3, Y0, Y4
+	VPAND        Y4, Y3, Y3
+	VMOVDQU      Y3, (SP)
+	MOVL         (SP), DI
+	VPBROADCASTD (BX)(DI*4), Y3
+	MOVL         4(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x02, Y5, Y3, Y3
+	MOVL         8(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x04, Y5, Y3, Y3
+	MOVL         12(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x08, Y5, Y3, Y3
+	MOVL         16(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x10, Y5, Y3, Y3
+	MOVL         20(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x20, Y5, Y3, Y3
+	MOVL         24(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x40, Y5, Y3, Y3
+	MOVL         28(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x80, Y5, Y3, Y3
+	VPAND        Y4, Y3, Y3
+	VPANDN       Y1, Y2, Y2
+	VPSLLVD      Y2, Y3, Y2
+	VMOVMSKPS    Y2, DI
+	SHLQ         $0x30, DI
+	ORQ          DI, SI
+	VMOVDQU      224(CX), Y2
+	VPSRLD       $0x05, Y2, Y3
+	VPCMPGTD     Y3, Y0, Y4
+	VPAND        Y4, Y3, Y3
+	VMOVDQU      Y3, (SP)
+	MOVL         (SP), DI
+	VPBROADCASTD (BX)(DI*4), Y3
+	MOVL         4(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x02, Y5, Y3, Y3
+	MOVL         8(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x04, Y5, Y3, Y3
+	MOVL         12(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x08, Y5, Y3, Y3
+	MOVL         16(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x10, Y5, Y3, Y3
+	MOVL         20(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x20, Y5, Y3, Y3
+	MOVL         24(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x40, Y5, Y3, Y3
+	MOVL         28(SP), DI
+	VPBROADCASTD (BX)(DI*4), Y5
+	VPBLENDD     $0x80, Y5, Y3, Y3
+	VPAND        Y4, Y3, Y3
+	VPANDN       Y1, Y2, Y2
+	VPSLLVD      Y2, Y3, Y2
+	VMOVMSKPS    Y2, DI
+	SHLQ         $0x38, DI
+	ORQ          DI, SI
+	MOVQ         SI, (AX)
+	ADDQ         $0x00000100, CX
+	ADDQ         $0x08, AX
+	DECQ         DX
+	JNZ          word
+	VZEROUPPER
+	RET
+
+// func take8AVX2(dst *byte, table *byte, x *byte, width int, n int, offset uint32, last uint32, plus uint32) (signs uint32)
+// Requires: AVX, AVX2
+TEXT ·take8AVX2(SB), NOSPLIT, $32-60
+	MOVQ         dst+0(FP), AX
+	MOVQ         table+8(FP), CX
+	MOVL         last+44(FP), DX
+	VMOVD        DX, X0
+	VPBROADCASTD X0, Y0
+	MOVL         plus+48(FP), DX
+	VMOVD        DX, X1
+	VPBROADCASTD X1, Y1
+	VPXOR        Y1, Y1, Y1
+	MOVQ         x+16(FP), DX
+	MOVQ         n+32(FP), BX
+	MOVL         offset+40(FP), SI
+	VMOVD        SI, X2
+	VPBROADCASTD X2, Y2
+	MOVQ         width+24(FP), SI
+	CMPQ         SI, $0x04
+	JNE          not4
+
+width4:
+	VMOVDQU (DX), Y3
+	VPADDD  Y2, Y3, Y3
+	VPMINUD Y0, Y3, Y3
+	VMOVDQU Y3, (SP)
+	VPXOR   X3, X3, X3
+	MOVL    (SP), DI
+	VPINSRB $0x00, (CX)(DI*1), X3, X3
+	MOVL    4(SP), DI
+	VPINSRB $0x01, (CX)(DI*1), X3, X3
+	MOVL    8(SP), DI
+	VPINSRB $0x02, (CX)(DI*1), X3, X3
+	MOVL    12(SP), DI
+	VPINSRB $0x03, (CX)(DI*1), X3, X3
+	MOVL    16(SP), DI
+	VPINSRB $0x04, (CX)(DI*1), X3, X3
+	MOVL    20(SP), DI
+	VPINSRB $0x05, (CX)(DI*1), X3, X3
+	MOVL    24(SP), DI
+	VPINSRB $0x06, (CX)(DI*1), X3, X3
+	MOVL    28(SP), DI
+	VPINSRB $0x07, (CX)(DI*1), X3, X3
+	VMOVQ   X3, (AX)
+	ADDQ    $0x08, AX
+	ADDQ    $0x20, DX
+	DECQ    BX
+	JNZ     width4
+
+not4:
+	CMPQ SI, $0x02
+	JNE  not2
+
+width2:
+	VPMOVZXWD (DX), Y3
+	VPADDD    Y2, Y3, Y3
+	VPMINUD   Y0, Y3, Y3
+	VMOVDQU   Y3, (SP)
+	VPXOR     X3, X3, X3
+	MOVL      (SP), DI
+	VPINSRB   $0x00, (CX)(DI*1), X3, X3
+	MOVL      4(SP), DI
+	VPINSRB   $0x01, (CX)(DI*1), X3, X3
+	MOVL      8(SP), DI
+	VPINSRB   $0x02, (CX)(DI*1), X3, X3
+	MOVL      12(SP), DI
+	VPINSRB   $0x03, (CX)(DI*1), X3, X3
+	MOVL      16(SP), DI
+	VPINSRB   $0x04, (CX)(DI*1), X3, X3
+	MOVL      20(SP), DI
+	VPINSRB   $0x05, (CX)(DI*1), X3, X3
+	MOVL      24(SP), DI
+	VPINSRB   $0x06, (CX)(DI*1), X3, X3
+	MOVL      28(SP), DI
+	VPINSRB   $0x07, (CX)(DI*1), X3, X3
+	VMOVQ     X3, (AX)
+	ADDQ      $0x08, AX
+	ADDQ      $0x10, DX
+	DECQ      BX
+	JNZ       width2
+
+not2:
+	CMPQ SI, $0x08
+	JNE  not8
+
+width8:
+	VMOVDQU (DX), Y3
+	VSHUFPS $0x88, 32(DX), Y3, Y3
+	VPERMQ  $0xd8, Y3, Y3
+	VPADDD  Y2, Y3, Y3
+	VPMINUD Y0, Y3, Y3
+	VMOVDQU Y3, (SP)
+	VPXOR   X3, X3, X3
+	MOVL    (SP), DI
+	VPINSRB $0x00, (CX)(DI*1), X3, X3
+	MOVL    4(SP), DI
+	VPINSRB $0x01, (CX)(DI*1), X3, X3
+	MOVL    8(SP), DI
+	VPINSRB $0x02, (CX)(DI*1), X3, X3
+	MOVL    12(SP), DI
+	VPINSRB $0x03, (CX)(DI*1), X3, X3
+	MOVL    16(SP), DI
+	VPINSRB $0x04, (CX)(DI*1), X3, X3
+	MOVL    20(SP), DI
+	VPINSRB $0x05, (CX)(DI*1), X3, X3
+	MOVL    24(SP), DI
+	VPINSRB $0x06, (CX)(DI*1), X3, X3
+	MOVL    28(SP), DI
+	VPINSRB $0x07, (CX)(DI*1), X3, X3
+	VMOVQ   X3, (AX)
+	ADDQ    $0x08, AX
+	ADDQ    $0x40, DX
+	DECQ    BX
+	JNZ     width8
+
+not8:
+	CMPQ SI, $0x01
+	JNE  not1
+
+width1:
+	VPMOVZXBD (DX), Y3
+	VPADDD    Y2, Y3, Y3
+	VPMINUD   Y0, Y3, Y3
+	VMOVDQU   Y3, (SP)
+	VPXOR     X3, X3, X3
+	MOVL      (SP), SI
+	VPINSRB   $0x00, (CX)(SI*1), X3, X3
+	MOVL      4(SP), SI
+	VPINSRB   $0x01, (CX)(SI*1), X3, X3
+	MOVL      8(SP), SI
+	VPINSRB   $0x02, (CX)(SI*1), X3, X3
+	MOVL      12(SP), SI
+	VPINSRB   $0x03, (CX)(SI*1), X3, X3
+	MOVL      16(SP), SI
+	VPINSRB   $0x04, (CX)(SI*1), X3, X3
+	MOVL      20(SP), SI
+	VPINSRB   $0x05, (CX)(SI*1), X3, X3
+	MOVL      24(SP), SI
+	VPINSRB   $0x06, (CX)(SI*1), X3, X3
+	MOVL      28(SP), SI
+	VPINSRB   $0x07, (CX)(SI*1), X3, X3
+	VMOVQ     X3, (AX)
+	ADDQ      $0x08, AX
+	ADDQ      $0x08, DX
+	DECQ      BX
+	JNZ       width1
+
+not1:
+	VMOVMSKPS Y1, AX
+	MOVL      AX, signs+56(FP)
+	VZEROUPPER
+	RET
+
+// func take16AVX2(dst *byte, table *byte, x *byte, width int, n int, offset uint32, last uint32, plus uint32) (signs uint32)
+// Requires: AVX, AVX2
+TEXT ·take16AVX2(SB), NOSPLIT, $32-60
+	MOVQ         dst+0(FP), AX
+	MOVQ         table+8(FP), CX
+	MOVL         last+44(FP), DX
+	VMOVD        DX, X0
+	VPBROADCASTD X0, Y0
+	MOVL         plus+48(FP), DX
+	VMOVD        DX, X1
+	VPBROADCASTD X1, Y1
+	VPXOR        Y1, Y1, Y1
+	MOVQ         x+16(FP), DX
+	MOVQ         n+32(FP), BX
+	MOVL         offset+40(FP), SI
+	VMOVD        SI, X2
+	VPBROADCASTD X2, Y2
+	MOVQ         width+24(FP), SI
+	CMPQ         SI, $0x04
+	JNE          not4
+
+width4:
+	VMOVDQU (DX), Y3
+	VPADDD  Y2, Y3, Y3
+	VPMINUD Y0, Y3, Y3
+	VMOVDQU Y3, (SP)
+	VPXOR   X3, X3, X3
+	MOVL    (SP), DI
+	VPINSRW $0x00, (CX)(DI*2), X3, X3
+	MOVL    4(SP), DI
+	VPINSRW $0x01, (CX)(DI*2), X3, X3
+	MOVL    8(SP), DI
+	VPINSRW $0x02, (CX)(DI*2), X3, X3
+	MOVL    12(SP), DI
+	VPINSRW $0x03, (CX)(DI*2), X3, X3
+	MOVL    16(SP), DI
+	VPINSRW $0x04, (CX)(DI*2), X3, X3
+	MOVL    20(SP), DI
+	VPINSRW $0x05, (CX)(DI*2), X3, X3
+	MOVL    24(SP), DI
+	VPINSRW $0x06, (CX)(DI*2), X3, X3
+	MOVL    28(SP), DI
+	VPINSRW $0x07, (CX)(DI*2), X3, X3
+	VMOVDQU X3, (AX)
+	ADDQ    $0x10, AX
+	ADDQ    $0x20, DX
+	DECQ    BX
+	JNZ     width4
+
+not4:
+	CMPQ SI, $0x02
+	JNE  not2
+
+width2:
+	VPMOVZXWD (DX), Y3
+	VPADDD    Y2, Y3, Y3
+	VPMINUD   Y0, Y3, Y3
+	VMOVDQU   Y3, (SP)
+	VPXOR     X3, X3, X3
+	MOVL      (SP), DI
+	VPINSRW   $0x00, (CX)(DI*2), X3, X3
+	MOVL      4(SP), DI
+	VPINSRW   $0x01, (CX)(DI*2), X3, X3
+	MOVL      8(SP), DI
+	VPINSRW   $0x02, (CX)(DI*2), X3, X3
+	MOVL      12(SP), DI
+	VPINSRW   $0x03, (CX)(DI*2), X3, X3
+	MOVL      16(SP), DI
+	VPINSRW   $0x04, (CX)(DI*2), X3, X3
+	MOVL      20(SP), DI
+	VPINSRW   $0x05, (CX)(DI*2), X3, X3
+	MOVL      24(SP), DI
+	VPINSRW   $0x06, (CX)(DI*2), X3, X3
+	MOVL      28(SP), DI
+	VPINSRW   $0x07, (CX)(DI*2), X3, X3
+	VMOVDQU   X3, (AX)
+	ADDQ      $0x10, AX
+	ADDQ      $0x10, DX
+	DECQ      BX
+	JNZ       width2
+
+not2:
+	CMPQ SI, $0x08
+	JNE  not8
+
+width8:
+	VMOVDQU (DX), Y3
+	VSHUFPS $0x88, 32(DX), Y3, Y3
+	VPERMQ  $0xd8, Y3, Y3
+	VPADDD  Y2, Y3, Y3
+	VPMINUD Y0, Y3, Y3
+	VMOVDQU Y3, (SP)
+	VPXOR   X3, X3, X3
+	MOVL    (SP), DI
+	VPINSRW $0x00, (CX)(DI*2), X3, X3
+	MOVL    4(SP), DI
+	VPINSRW $0x01, (CX)(DI*2), X3, X3
+	MOVL    8(SP), DI
+	VPINSRW $0x02, (CX)(DI*2), X3, X3
+	MOVL    12(SP), DI
+	VPINSRW $0x03, (CX)(DI*2), X3, X3
+	MOVL    16(SP), DI
+	VPINSRW $0x04, (CX)(DI*2), X3, X3
+	MOVL    20(SP), DI
+	VPINSRW $0x05, (CX)(DI*2), X3, X3
+	MOVL    24(SP), DI
+	VPINSRW $0x06, (CX)(DI*2), X3, X3
+	MOVL    28(SP), DI
+	VPINSRW $0x07, (CX)(DI*2), X3, X3
+	VMOVDQU X3, (AX)
+	ADDQ    $0x10, AX
+	ADDQ    $0x40, DX
+	DECQ    BX
+	JNZ     width8
+
+not8:
+	CMPQ SI, $0x01
+	JNE  not1
+
+width1:
+	VPMOVZXBD (DX), Y3
+	VPADDD    Y2, Y3, Y3
+	VPMINUD   Y0, Y3, Y3
+	VMOVDQU   Y3, (SP)
+	VPXOR     X3, X3, X3
+	MOVL      (SP), SI
+	VPINSRW   $0x00, (CX)(SI*2), X3, X3
+	MOVL      4(SP), SI
+	VPINSRW   $0x01, (CX)(SI*2), X3, X3
+	MOVL      8(SP), SI
+	VPINSRW   $0x02, (CX)(SI*2), X3, X3
+	MOVL      12(SP), SI
+	VPINSRW   $0x03, (CX)(SI*2), X3, X3
+	MOVL      16(SP), SI
+	VPINSRW   $0x04, (CX)(SI*2), X3, X3
+	MOVL      20(SP), SI
+	VPINSRW   $0x05, (CX)(SI*2), X3, X3
+	MOVL      24(SP), SI
+	VPINSRW   $0x06, (CX)(SI*2), X3, X3
+	MOVL      28(SP), SI
+	VPINSRW   $0x07, (CX)(SI*2), X3, X3
+	VMOVDQU   X3, (AX)
+	ADDQ      $0x10, AX
+	ADDQ      $0x08, DX
+	DECQ      BX
+	JNZ       width1
+
+not1:
+	VMOVMSKPS Y1, AX
+	MOVL      AX, signs+56(FP)
+	VZEROUPPER
+	RET
+
+// func take32AVX2(dst *byte, table *byte, x *byte, width int, n int, offset uint32, last uint32, plus uint32) (signs uint32)
+// Requires: AVX, AVX2
+TEXT ·take32AVX2(SB), NOSPLIT, $32-60
+	MOVQ         dst+0(FP), AX
+	MOVQ         table+8(FP), CX
+	MOVL         last+44(FP), DX
+	VMOVD        DX, X0
+	VPBROADCASTD X0, Y0
+	MOVL         plus+48(FP), DX
+	VMOVD        DX, X1
+	VPBROADCASTD X1, Y1
+	VPXOR        Y2, Y2, Y2
+	MOVQ         x+16(FP), DX
+	MOVQ         n+32(FP), BX
+	MOVL         offset+40(FP), SI
+	VMOVD        SI, X3
+	VPBROADCASTD X3, Y3
+	MOVQ         width+24(FP), SI
+	CMPQ         SI, $0x04
+	JNE          not4
+
+width4:
+	VMOVDQU      (DX), Y4
+	VPADDD       Y3, Y4, Y4
+	VPMINUD      Y0, Y4, Y4
+	VMOVDQU      Y4, (SP)
+	MOVL         (SP), DI
+	VPBROADCASTD (CX)(DI*4), Y4
+	MOVL         4(SP), DI
+	VPBROADCASTD (CX)(DI*4), Y5
+	VPBLENDD     $0x02, Y5, Y4, Y4
+	MOVL         8(SP), DI
+	VPBROADCASTD (CX)(DI*4), Y5
+	VPBLENDD     $0x04, Y5, Y4, Y4
+	MOVL         12(SP), DI
+	VPBROADCASTD (CX)(DI*4), Y5
+	VPBLENDD     $0x08, Y5, Y4, Y4
+	MOVL         16(SP), DI
+	VPBROADCASTD (CX)(DI*4), Y5
+	VPBLENDD     $0x10, Y5, Y4, Y4
+	MOVL         20(SP), DI
+	VPBROADCASTD (CX)(DI*4), Y5
+	VPBLENDD     $0x20, Y5, Y4, Y4
+	MOVL         24(SP), DI
+	VPBROADCASTD (CX)(DI*4), Y5
+	VPBLENDD     $0x40, Y5, Y4, Y4
+	MOVL         28(SP), DI
+	VPBROADCASTD (CX)(DI*4), Y5
+	VPBLENDD     $0x80, Y5, Y4, Y4
+	VPADDD       Y1, Y4, Y4
+	VPOR         Y4, Y2, Y2
+	VMOVDQU      Y4, (AX)
+	ADDQ         $0x20, AX
+	ADDQ         $0x20, DX
+	DECQ         BX
+	JNZ          width4
+
+not4:
+	CMPQ SI, $0x02
+	JNE  not2
+
+width2:
+	VPMOVZXWD    (DX), Y4
+	VPADDD       Y3, Y4, Y4
+	VPMINUD      Y0, Y4, Y4
+	VMOVDQU      Y4, (SP)
+	MOVL         (SP), DI
+	VPBROADCASTD (CX)(DI*4), Y4
+	MOVL         4(SP), DI
+	VPBROADCASTD (CX)(DI*4), Y5
+	VPBLENDD     $0x02, Y5, Y4, Y4
+	MOVL         8(SP), DI
+	VPBROADCASTD (CX)(DI*4), Y5
+	VPBLENDD     $0x04, Y5, Y4, Y4
+	MOVL         12(SP), DI
+	VPBROADCASTD (CX)(DI*4), Y5
+	VPBLENDD     $0x08, Y5, Y4, Y4
+	MOVL         16(SP), DI
+	VPBROADCASTD (CX)(DI*4), Y5
+	VPBLENDD     $0x10, Y5, Y4, Y4
+	MOVL         20(SP), DI
+	VPBROADCASTD (CX)(DI*4), Y5
+	VPBLENDD     $0x20, Y5, Y4, Y4
+	MOVL         24(SP), DI
+	VPBROADCASTD (CX)(DI*4), Y5
+	VPBLENDD     $0x40, Y5, Y4, Y4
+	MOVL         28(SP), DI
+	VPBROADCASTD (CX)(DI*4), Y5
+	VPBLENDD     $0x80, Y5, Y4, Y4
+	VPADDD       Y1, Y4, Y4
+	VPOR         Y4, Y2, Y2
+	VMOVDQU      Y4, (AX)
+	ADDQ         $0x20, AX
+	ADDQ         $0x10, DX
+	DECQ         BX
+	JNZ          width2
+
+not2:
+	CMPQ SI, $0x08
+	JNE  not8
+
+width8:
+	VMOVDQU      (DX), Y4
+	VSHUFPS      $0x88, 32(DX), Y4, Y4
+	VPERMQ       $0xd8, Y4, Y4
+	VPADDD       Y3, Y4, Y4
+	VPMINUD      Y0, Y4, Y4
+	VMOVDQU      Y4, (SP)
+	MOVL         (SP), DI
+	VPBROADCASTD (CX)(DI*4), Y4
+	MOVL         4(SP), DI
+	VPBROADCASTD (CX)(DI*4), Y5
+	VPBLENDD     $0x02, Y5, Y4, Y4
+	MOVL         8(SP), DI
+	VPBROADCASTD (CX)(DI*4), Y5
+	VPBLENDD     $0x04, Y5, Y4, Y4
+	MOVL         12(SP), DI
+	VPBROADCASTD (CX)(DI*4), Y5
+	VPBLENDD     $0x08, Y5, Y4, Y4
+	MOVL         16(SP), DI
+	VPBROADCASTD (CX)(DI*4), Y5
+	VPBLENDD     $0x10, Y5, Y4, Y4
+	MOVL         20(SP), DI
+	VPBROADCASTD (CX)(DI*4), Y5
+	VPBLENDD     $0x20, Y5, Y4, Y4
+	MOVL         24(SP), DI
+	VPBROADCASTD (CX)(DI*4), Y5
+	VPBLENDD     $0x40, Y5, Y4, Y4
+	MOVL         28(SP), DI
+	VPBROADCASTD (CX)(DI*4), Y5
+	VPBLENDD     $0x80, Y5, Y4, Y4
+	VPADDD       Y1, Y4, Y4
+	VPOR         Y4, Y2, Y2
+	VMOVDQU      Y4, (AX)
+	ADDQ         $0x20, AX
+	ADDQ         $0x40, DX
+	DECQ         BX
+	JNZ          width8
+
+not8:
+	CMPQ SI, $0x01
+	JNE  not1
+
+width1:
+	VPMOVZXBD    (DX), Y4
+	VPADDD       Y3, Y4, Y4
+	VPMINUD      Y0, Y4, Y4
+	VMOVDQU      Y4, (SP)
+	MOVL         (SP), SI
+	VPBROADCASTD (CX)(SI*4), Y4
+	MOVL         4(SP), SI
+	VPBROADCASTD (CX)(SI*4), Y5
+	VPBLENDD     $0x02, Y5, Y4, Y4
+	MOVL         8(SP), SI
+	VPBROADCASTD (CX)(SI*4), Y5
+	VPBLENDD     $0x04, Y5, Y4, Y4
+	MOVL         12(SP), SI
+	VPBROADCASTD (CX)(SI*4), Y5
+	VPBLENDD     $0x08, Y5, Y4, Y4
+	MOVL         16(SP), SI
+	VPBROADCASTD (CX)(SI*4), Y5
+	VPBLENDD     $0x10, Y5, Y4, Y4
+	MOVL         20(SP), SI
+	VPBROADCASTD (CX)(SI*4), Y5
+	VPBLENDD     $0x20, Y5, Y4, Y4
+	MOVL         24(SP), SI
+	VPBROADCASTD (CX)(SI*4), Y5
+	VPBLENDD     $0x40, Y5, Y4, Y4
+	MOVL         28(SP), SI
+	VPBROADCASTD (CX)(SI*4), Y5
+	VPBLENDD     $0x80, Y5, Y4, Y4
+	VPADDD       Y1, Y4, Y4
+	VPOR         Y4, Y2, Y2
+	VMOVDQU      Y4, (AX)
+	ADDQ         $0x20, AX
+	ADDQ         $0x08, DX
+	DECQ         BX
+	JNZ          width1
+
+not1:
+	VMOVMSKPS Y2, AX
+	MOVL      AX, signs+56(FP)
+	VZEROUPPER
+	RET
+
+// func take64AVX2(dst *byte, table *byte, x *byte, width int, n int, offset uint32, last uint32, plus uint32) (signs uint32)
+// Requires: AVX, AVX2
+TEXT ·take64AVX2(SB), NOSPLIT, $32-60
+	MOVQ         dst+0(FP), AX
+	MOVQ         table+8(FP), CX
+	MOVL         last+44(FP), DX
+	VMOVD        DX, X0
+	VPBROADCASTD X0, Y0
+	MOVL         plus+48(FP), DX
+	VMOVD        DX, X1
+	VPBROADCASTD X1, Y1
+	VPXOR        Y1, Y1, Y1
+	MOVQ         x+16(FP), DX
+	MOVQ         n+32(FP), BX
+	MOVL         offset+40(FP), SI
+	VMOVD        SI, X2
+	VPBROADCASTD X2, Y2
+	MOVQ         width+24(FP), SI
+	CMPQ         SI, $0x04
+	JNE          not4
+
+width4:
+	VMOVDQU      (DX), Y3
+	VPADDD       Y2, Y3, Y3
+	VPMINUD      Y0, Y3, Y3
+	VMOVDQU      Y3, (SP)
+	MOVL         (SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y3
+	MOVL         4(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y4
+	VPBLENDD     $0x0c, Y4, Y3, Y3
+	MOVL         8(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y4
+	VPBLENDD     $0x30, Y4, Y3, Y3
+	MOVL         12(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y4
+	VPBLENDD     $0xc0, Y4, Y3, Y3
+	VMOVDQU      Y3, (AX)
+	MOVL         16(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y3
+	MOVL         20(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y4
+	VPBLENDD     $0x0c, Y4, Y3, Y3
+	MOVL         24(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y4
+	VPBLENDD     $0x30, Y4, Y3, Y3
+	MOVL         28(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y4
+	VPBLENDD     $0xc0, Y4, Y3, Y3
+	VMOVDQU      Y3, 32(AX)
+	ADDQ         $0x40, AX
+	ADDQ         $0x20, DX
+	DECQ         BX
+	JNZ          width4
+
+not4:
+	CMPQ SI, $0x02
+	JNE  not2
+
+width2:
+	VPMOVZXWD    (DX), Y3
+	VPADDD       Y2, Y3, Y3
+	VPMINUD      Y0, Y3, Y3
+	VMOVDQU      Y3, (SP)
+	MOVL         (SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y3
+	MOVL         4(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y4
+	VPBLENDD     $0x0c, Y4, Y3, Y3
+	MOVL         8(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y4
+	VPBLENDD     $0x30, Y4, Y3, Y3
+	MOVL         12(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y4
+	VPBLENDD     $0xc0, Y4, Y3, Y3
+	VMOVDQU      Y3, (AX)
+	MOVL         16(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y3
+	MOVL         20(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y4
+	VPBLENDD     $0x0c, Y4, Y3, Y3
+	MOVL         24(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y4
+	VPBLENDD     $0x30, Y4, Y3, Y3
+	MOVL         28(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y4
+	VPBLENDD     $0xc0, Y4, Y3, Y3
+	VMOVDQU      Y3, 32(AX)
+	ADDQ         $0x40, AX
+	ADDQ         $0x10, DX
+	DECQ         BX
+	JNZ          width2
+
+not2:
+	CMPQ SI, $0x08
+	JNE  not8
+
+width8:
+	VMOVDQU      (DX), Y3
+	VSHUFPS      $0x88, 32(DX), Y3, Y3
+	VPERMQ       $0xd8, Y3, Y3
+	VPADDD       Y2, Y3, Y3
+	VPMINUD      Y0, Y3, Y3
+	VMOVDQU      Y3, (SP)
+	MOVL         (SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y3
+	MOVL         4(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y4
+	VPBLENDD     $0x0c, Y4, Y3, Y3
+	MOVL         8(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y4
+	VPBLENDD     $0x30, Y4, Y3, Y3
+	MOVL         12(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y4
+	VPBLENDD     $0xc0, Y4, Y3, Y3
+	VMOVDQU      Y3, (AX)
+	MOVL         16(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y3
+	MOVL         20(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y4
+	VPBLENDD     $0x0c, Y4, Y3, Y3
+	MOVL         24(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y4
+	VPBLENDD     $0x30, Y4, Y3, Y3
+	MOVL         28(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y4
+	VPBLENDD     $0xc0, Y4, Y3, Y3
+	VMOVDQU      Y3, 32(AX)
+	ADDQ         $0x40, AX
+	ADDQ         $0x40, DX
+	DECQ         BX
+	JNZ          width8
+
+not8:
+	CMPQ SI, $0x01
+	JNE  not1
+
+width1:
+	VPMOVZXBD    (DX), Y3
+	VPADDD       Y2, Y3, Y3
+	VPMINUD      Y0, Y3, Y3
+	VMOVDQU      Y3, (SP)
+	MOVL         (SP), SI
+	VPBROADCASTQ (CX)(SI*8), Y3
+	MOVL         4(SP), SI
+	VPBROADCASTQ (CX)(SI*8), Y4
+	VPBLENDD     $0x0c, Y4, Y3, Y3
+	MOVL         8(SP), SI
+	VPBROADCASTQ (CX)(SI*8), Y4
+	VPBLENDD     $0x30, Y4, Y3, Y3
+	MOVL         12(SP), SI
+	VPBROADCASTQ (CX)(SI*8), Y4
+	VPBLENDD     $0xc0, Y4, Y3, Y3
+	VMOVDQU      Y3, (AX)
+	MOVL         16(SP), SI
+	VPBROADCASTQ (CX)(SI*8), Y3
+	MOVL         20(SP), SI
+	VPBROADCASTQ (CX)(SI*8), Y4
+	VPBLENDD     $0x0c, Y4, Y3, Y3
+	MOVL         24(SP), SI
+	VPBROADCASTQ (CX)(SI*8), Y4
+	VPBLENDD     $0x30, Y4, Y3, Y3
+	MOVL         28(SP), SI
+	VPBROADCASTQ (CX)(SI*8), Y4
+	VPBLENDD     $0xc0, Y4, Y3, Y3
+	VMOVDQU      Y3, 32(AX)
+	ADDQ         $0x40, AX
+	ADDQ         $0x08, DX
+	DECQ         BX
+	JNZ          width1
+
+not1:
+	VMOVMSKPS Y1, AX
+	MOVL      AX, signs+56(FP)
+	VZEROUPPER
+	RET
+
+// func rankAVX2(dst *uint32, table *uint64, x *byte, width int, n int, offset uint32, last uint32, kept uint32)
+// Requires: AVX, AVX2
+TEXT ·rankAVX2(SB), NOSPLIT, $32-52
+	MOVQ         dst+0(FP), AX
+	MOVQ         table+8(FP), CX
+	MOVL         last+44(FP), DX
+	VMOVD        DX, X0
+	VPBROADCASTD X0, Y0
+	MOVL         kept+48(FP), DX
+	VMOVD        DX, X1
+	VPBROADCASTD X1, Y1
+	MOVL         $0x0000001f, DX
+	VMOVD        DX, X2
+	VPBROADCASTD X2, Y2
+	MOVL         $0x0f0f0f0f, DX
+	VMOVD        DX, X3
+	VPBROADCASTD X3, Y3
+	MOVL         $0x01010101, DX
+	VMOVD        DX, X4
+	VPBROADCASTD X4, Y4
+	VMOVDQU      bitsOfNibble<>+0(SB), Y5
+	MOVQ         x+16(FP), DX
+	MOVQ         n+32(FP), BX
+	MOVL         offset+40(FP), SI
+	VMOVD        SI, X6
+	VPBROADCASTD X6, Y6
+	MOVQ         width+24(FP), SI
+	CMPQ         SI, $0x04
+	JNE          not4
+
+width4:
+	VMOVDQU      (DX), Y7
+	VPADDD       Y6, Y7, Y7
+	VPSRLVD      Y1, Y7, Y8
+	VPSRLD       $0x05, Y8, Y9
+	VPMINUD      Y0, Y9, Y9
+	VMOVDQU      Y9, (SP)
+	MOVL         (SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y10
+	MOVL         4(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y9
+	VPBLENDD     $0x0c, Y9, Y10, Y10
+	MOVL         16(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y9
+	VPBLENDD     $0x30, Y9, Y10, Y10
+	MOVL         20(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y9
+	VPBLENDD     $0xc0, Y9, Y10, Y10
+	MOVL         8(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y11
+	MOVL         12(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y9
+	VPBLENDD     $0x0c, Y9, Y11, Y11
+	MOVL         24(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y9
+	VPBLENDD     $0x30, Y9, Y11, Y11
+	MOVL         28(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y9
+	VPBLENDD     $0xc0, Y9, Y11, Y11
+	VSHUFPS      $0x88, Y11, Y10, Y9
+	VSHUFPS      $0xdd, Y11, Y10, Y10
+	VPANDN       Y2, Y8, Y11
+	VPSLLVD      Y11, Y9, Y11
+	VPSRLD       $0x04, Y11, Y12
+	VPAND        Y3, Y12, Y12
+	VPSHUFB      Y12, Y5, Y12
+	VPAND        Y3, Y11, Y9
+	VPSHUFB      Y9, Y5, Y9
+	VPADDB       Y9, Y12, Y12
+	VPMULLD      Y4, Y12, Y12
+	VPSRLD       $0x18, Y12, Y12
+	VPADDD       Y10, Y12, Y12
+	VPSRAD       $0x1f, Y11, Y11
+	VPAND        Y11, Y12, Y12
+	VPXOR        Y8, Y12, Y12
+	VPSLLVD      Y1, Y12, Y12
+	VPXOR        Y7, Y12, Y12
+	VMOVDQU      Y12, (AX)
+	ADDQ         $0x20, AX
+	ADDQ         $0x20, DX
+	DECQ         BX
+	JNZ          width4
+
+not4:
+	CMPQ SI, $0x02
+	JNE  not2
+
+width2:
+	VPMOVZXWD    (DX), Y7
+	VPADDD       Y6, Y7, Y7
+	VPSRLVD      Y1, Y7, Y8
+	VPSRLD       $0x05, Y8, Y9
+	VPMINUD      Y0, Y9, Y9
+	VMOVDQU      Y9, (SP)
+	MOVL         (SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y10
+	MOVL         4(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y9
+	VPBLENDD     $0x0c, Y9, Y10, Y10
+	MOVL         16(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y9
+	VPBLENDD     $0x30, Y9, Y10, Y10
+	MOVL         20(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y9
+	VPBLENDD     $0xc0, Y9, Y10, Y10
+	MOVL         8(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y11
+	MOVL         12(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y9
+	VPBLENDD     $0x0c, Y9, Y11, Y11
+	MOVL         24(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y9
+	VPBLENDD     $0x30, Y9, Y11, Y11
+	MOVL         28(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y9
+	VPBLENDD     $0xc0, Y9, Y11, Y11
+	VSHUFPS      $0x88, Y11, Y10, Y9
+	VSHUFPS      $0xdd, Y11, Y10, Y10
+	VPANDN       Y2, Y8, Y11
+	VPSLLVD      Y11, Y9, Y11
+	VPSRLD       $0x04, Y11, Y12
+	VPAND        Y3, Y12, Y12
+	VPSHUFB      Y12, Y5, Y12
+	VPAND        Y3, Y11, Y9
+	VPSHUFB      Y9, Y5, Y9
+	VPADDB       Y9, Y12, Y12
+	VPMULLD      Y4, Y12, Y12
+	VPSRLD       $0x18, Y12, Y12
+	VPADDD       Y10, Y12, Y12
+	VPSRAD       $0x1f, Y11, Y11
+	VPAND        Y11, Y12, Y12
+	VPXOR        Y8, Y12, Y12
+	VPSLLVD      Y1, Y12, Y12
+	VPXOR        Y7, Y12, Y12
+	VMOVDQU      Y12, (AX)
+	ADDQ         $0x20, AX
+	ADDQ         $0x10, DX
+	DECQ         BX
+	JNZ          width2
+
+not2:
+	CMPQ SI, $0x08
+	JNE  not8
+
+width8:
+	VMOVDQU      (DX), Y7
+	VSHUFPS      $0x88, 32(DX), Y7, Y7
+	VPERMQ       $0xd8, Y7, Y7
+	VPADDD       Y6, Y7, Y7
+	VPSRLVD      Y1, Y7, Y8
+	VPSRLD       $0x05, Y8, Y9
+	VPMINUD      Y0, Y9, Y9
+	VMOVDQU      Y9, (SP)
+	MOVL         (SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y10
+	MOVL         4(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y9
+	VPBLENDD     $0x0c, Y9, Y10, Y10
+	MOVL         16(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y9
+	VPBLENDD     $0x30, Y9, Y10, Y10
+	MOVL         20(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y9
+	VPBLENDD     $0xc0, Y9, Y10, Y10
+	MOVL         8(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y11
+	MOVL         12(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y9
+	VPBLENDD     $0x0c, Y9, Y11, Y11
+	MOVL         24(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y9
+	VPBLENDD     $0x30, Y9, Y11, Y11
+	MOVL         28(SP), DI
+	VPBROADCASTQ (CX)(DI*8), Y9
+	VPBLENDD     $0xc0, Y9, Y11, Y11
+	VSHUFPS      $0x88, Y11, Y10, Y9
+	VSHUFPS      $0xdd, Y11, Y10, Y10
+	VPANDN       Y2, Y8, Y11
+	VPSLLVD      Y11, Y9, Y11
+	VPSRLD       $0x04, Y11, Y12
+	VPAND        Y3, Y12, Y12
+	VPSHUFB      Y12, Y5, Y12
+	VPAND        Y3, Y11, Y9
+	VPSHUFB      Y9, Y5, Y9
+	VPADDB       Y9, Y12, Y12
+	VPMULLD      Y4, Y12, Y12
+	VPSRLD       $0x18, Y12, Y12
+	VPADDD       Y10, Y12, Y12
+	VPSRAD       $0x1f, Y11, Y11
+	VPAND        Y11, Y12, Y12
+	VPXOR        Y8, Y12, Y12
+	VPSLLVD      Y1, Y12, Y12
+	VPXOR        Y7, Y12, Y12
+	VMOVDQU      Y12, (AX)
+	ADDQ         $0x20, AX
+	ADDQ         $0x40, DX
+	DECQ         BX
+	JNZ          width8
+
+not8:
+	CMPQ SI, $0x01
+	JNE  not1
+
+width1:
+	VPMOVZXBD    (DX), Y7
+	VPADDD       Y6, Y7, Y7
+	VPSRLVD      Y1, Y7, Y8
+	VPSRLD       $0x05, Y8, Y9
+	VPMINUD      Y0, Y9, Y9
+	VMOVDQU      Y9, (SP)
+	MOVL         (SP), SI
+	VPBROADCASTQ (CX)(SI*8), Y10
+	MOVL         4(SP), SI
+	VPBROADCASTQ (CX)(SI*8), Y9
+	VPBLENDD     $0x0c, Y9, Y10, Y10
+	MOVL         16(SP), SI
+	VPBROADCASTQ (CX)(SI*8), Y9
+	VPBLENDD     $0x30, Y9, Y10, Y10
+	MOVL         20(SP), SI
+	VPBROADCASTQ (CX)(SI*8), Y9
+	VPBLENDD     $0xc0, Y9, Y10, Y10
+	MOVL         8(SP), SI
+	VPBROADCASTQ (CX)(SI*8), Y11
+	MOVL         12(SP), SI
+	VPBROADCASTQ (CX)(SI*8), Y9
+	VPBLENDD     $0x0c, Y9, Y11, Y11
+	MOVL         24(SP), SI
+	VPBROADCASTQ (CX)(SI*8), Y9
+	VPBLENDD     $0x30, Y9, Y11, Y11
+	MOVL         28(SP), SI
+	VPBROADCASTQ (CX)(SI*8), Y9
+	VPBLENDD     $0xc0, Y9, Y11, Y11
+	VSHUFPS      $0x88, Y11, Y10, Y9
+	VSHUFPS      $0xdd, Y11, Y10, Y10
+	VPANDN       Y2, Y8, Y11
+	VPSLLVD      Y11, Y9, Y11
+	VPSRLD       $0x04, Y11, Y12
+	VPAND        Y3, Y12, Y12
+	VPSHUFB      Y12, Y5, Y12
+	VPAND        Y3, Y11, Y9
+	VPSHUFB      Y9, Y5, Y9
+	VPADDB       Y9, Y12, Y12
+	VPMULLD      Y4, Y12, Y12
+	VPSRLD       $0x18, Y12, Y12
+	VPADDD       Y10, Y12, Y12
+	VPSRAD       $0x1f, Y11, Y11
+	VPAND        Y11, Y12, Y12
+	VPXOR        Y8, Y12, Y12
+	VPSLLVD      Y1, Y12, Y12
+	VPXOR        Y7, Y12, Y12
+	VMOVDQU      Y12, (AX)
+	ADDQ         $0x20, AX
+	ADDQ         $0x08, DX
+	DECQ         BX
+	JNZ          width1
+
+not1:
+	VZEROUPPER
+	RET
+
+DATA bitsOfNibble<>+0(SB)/8, $0x0302020102010100
+DATA bitsOfNibble<>+8(SB)/8, $0x0403030203020201
+DATA bitsOfNibble<>+16(SB)/8, $0x0302020102010100
+DATA bitsOfNibble<>+24(SB)/8, $0x0403030203020201
+GLOBL bitsOfNibble<>(SB), RODATA|NOPTR, $32
+
+// func markChangesAVX2(out *uint64, x *byte, width int, n int)
+// Requires: AVX, AVX2
+TEXT ·markChangesAVX2(SB), NOSPLIT, $0-32
+	MOVQ out+0(FP), AX
+	MOVQ x+8(FP), CX
+	MOVQ n+24(FP), DX
+	MOVQ width+16(FP), BX
+	CMPQ BX, $0x04
+	JNE  not4
+
+width4:
+	VMOVDQU   (CX), Y0
+	VPCMPEQD  4(CX), Y0, Y0
+	VMOVMSKPS Y0, SI
+	VMOVDQU   32(CX), Y0
+	VPCMPEQD  36(CX), Y0, Y0
+	VMOVMSKPS Y0, DI
+	SHLQ      $0x08, DI
+	ORQ       DI, SI
+	VMOVDQU   64(CX), Y0
+	VPCMPEQD  68(CX), Y0, Y0
+	VMOVMSKPS Y0, DI
+	SHLQ      $0x10, DI
+	ORQ       DI, SI
+	VMOVDQU   96(CX), Y0
+	VPCMPEQD  100(CX), Y0, Y0
+	VMOVMSKPS Y0, DI
+	SHLQ      $0x18, DI
+	ORQ       DI, SI
+	VMOVDQU   128(CX), Y0
+	VPCMPEQD  132(CX), Y0, Y0
+	VMOVMSKPS Y0, DI
+	SHLQ      $0x20, DI
+	ORQ       DI, SI
+	VMOVDQU   160(CX), Y0
+	VPCMPEQD  164(CX), Y0, Y0
+	VMOVMSKPS Y0, DI
+	SHLQ      $0x28, DI
+	ORQ       DI, SI
+	VMOVDQU   192(CX), Y0
+	VPCMPEQD  196(CX), Y0, Y0
+	VMOVMSKPS Y0, DI
+	SHLQ      $0x30, DI
+	ORQ       DI, SI
+	VMOVDQU   224(CX), Y0
+	VPCMPEQD  228(CX), Y0, Y0
+	VMOVMSKPS Y0, DI
+	SHLQ      $0x38, DI
+	ORQ       DI, SI
+	NOTQ      SI
+	ORQ       SI, (AX)
+	ADDQ      $0x00000100, CX
+	ADDQ      $0x08, AX
+	DECQ      DX
+	JNZ       width4
+
+not4:
+	CMPQ BX, $0x02
+	JNE  not2
+
+width2:
+	VMOVDQU      (CX), Y0
+	VPCMPEQW     2(CX), Y0, Y0
+	VEXTRACTI128 $0x01, Y0, X1
+	VPACKSSWB    X1, X0, X1
+	VPMOVMSKB    X1, SI
+	VMOVDQU      32(CX), Y0
+	VPCMPEQW     34(CX), Y0, Y0
+	VEXTRACTI128 $0x01, Y0, X1
+	VPACKSSWB    X1, X0, X1
+	VPMOVMSKB    X1, DI
+	SHLQ         $0x10, DI
+	ORQ          DI, SI
+	VMOVDQU      64(CX), Y0
+	VPCMPEQW     66(CX), Y0, Y0
+	VEXTRACTI128 $0x01, Y0, X1
+	VPACKSSWB    X1, X0, X1
+	VPMOVMSKB    X1, DI
+	SHLQ         $0x20, DI
+	ORQ          DI, SI
+	VMOVDQU      96(CX), Y0
+	VPCMPEQW     98(CX), Y0, Y0
+	VEXTRACTI128 $0x01, Y0, X1
+	VPACKSSWB    X1, X0, X1
+	VPMOVMSKB    X1, DI
+	SHLQ         $0x30, DI
+	ORQ          DI, SI
+	NOTQ         SI
+	ORQ          SI, (AX)
+	ADDQ         $0x00000080, CX
+	ADDQ         $0x08, AX
+	DECQ         DX
+	JNZ          width2
+
+not2:
+	CMPQ BX, $0x08
+	JNE  not8
+
+width8:
+	VMOVDQU   (CX), Y0
+	VPCMPEQQ  8(CX), Y0, Y0
+	VMOVMSKPD Y0, SI
+	VMOVDQU   32(CX), Y0
+	VPCMPEQQ  40(CX), Y0, Y0
+	VMOVMSKPD Y0, DI
+	SHLQ      $0x04, DI
+	ORQ       DI, SI
+	VMOVDQU   64(CX), Y0
+	VPCMPEQQ  72(CX), Y0, Y0
+	VMOVMSKPD Y0, DI
+	SHLQ      $0x08, DI
+	ORQ       DI, SI
+	VMOVDQU   96(CX), Y0
+	VPCMPEQQ  104(CX), Y0, Y0
+	VMOVMSKPD Y0, DI
+	SHLQ      $0x0c, DI
+	ORQ       DI, SI
+	VMOVDQU   128(CX), Y0
+	VPCMPEQQ  136(CX), Y0, Y0
+	VMOVMSKPD Y0, DI
+	SHLQ      $0x10, DI
+	ORQ       DI, SI
+	VMOVDQU   160(CX), Y0
+	VPCMPEQQ  168(CX), Y0, Y0
+	VMOVMSKPD Y0, DI
+	SHLQ      $0x14, DI
+	ORQ       DI, SI
+	VMOVDQU   192(CX), Y0
+	VPCMPEQQ  200(CX), Y0, Y0
+	VMOVMSKPD Y0, DI
+	SHLQ      $0x18, DI
+	ORQ       DI, SI
+	VMOVDQU   224(CX), Y0
+	VPCMPEQQ  232(CX), Y0, Y0
+	VMOVMSKPD Y0, DI
+	SHLQ      $0x1c, DI
+	ORQ       DI, SI
+	VMOVDQU   256(CX), Y0
+	VPCMPEQQ  264(CX), Y0, Y0
+	VMOVMSKPD Y0, DI
+	SHLQ      $0x20, DI
+	ORQ       DI, SI
+	VMOVDQU   288(CX), Y0
+	VPCMPEQQ  296(CX), Y0, Y0
+	VMOVMSKPD Y0, DI
+	SHLQ      $0x24, DI
+	ORQ       DI, SI
+	VMOVDQU   320(CX), Y0
+	VPCMPEQQ  328(CX), Y0, Y0
+	VMOVMSKPD Y0, DI
+	SHLQ      $0x28, DI
+	ORQ       DI, SI
+	VMOVDQU   352(CX), Y0
+	VPCMPEQQ  360(CX), Y0, Y0
+	VMOVMSKPD Y0, DI
+	SHLQ      $0x2c, DI
+	ORQ       DI, SI
+	VMOVDQU   384(CX), Y0
+	VPCMPEQQ  392(CX), Y0, Y0
+	VMOVMSKPD Y0, DI
+	SHLQ      $0x30, DI
+	ORQ       DI, SI
+	VMOVDQU   416(CX), Y0
+	VPCMPEQQ  424(CX), Y0, Y0
+	VMOVMSKPD Y0, DI
+	SHLQ      $0x34, DI
+	ORQ       DI, SI
+	VMOVDQU   448(CX), Y0
+	VPCMPEQQ  456(CX), Y0, Y0
+	VMOVMSKPD Y0, DI
+	SHLQ      $0x38, DI
+	ORQ       DI, SI
+	VMOVDQU   480(CX), Y0
+	VPCMPEQQ  488(CX), Y0, Y0
+	VMOVMSKPD Y0, DI
+	SHLQ      $0x3c, DI
+	ORQ       DI, SI
+	NOTQ      SI
+	ORQ       SI, (AX)
+	ADDQ      $0x00000200, CX
+	ADDQ      $0x08, AX
+	DECQ      DX
+	JNZ       width8
+
+not8:
+	CMPQ BX, $0x01
+	JNE  not1
+
+width1:
+	VMOVDQU   (CX), Y0
+	VPCMPEQB  1(CX), Y0, Y0
+	VPMOVMSKB Y0, BX
+	VMOVDQU   32(CX), Y0
+	VPCMPEQB  33(CX), Y0, Y0
+	VPMOVMSKB Y0, SI
+	SHLQ      $0x20, SI
+	ORQ       SI, BX
+	NOTQ      BX
+	ORQ       BX, (AX)
+	ADDQ      $0x00000040, CX
+	ADDQ      $0x08, AX
+	DECQ      DX
+	JNZ       width1
+
+not1:
+	VZEROUPPER
+	RET
+
+// func numberRunsAVX2(dst *uint32, starts *uint64, n int, bitsUpTo *[256][8]uint8)
+// Requires: AVX, AVX2
+TEXT ·numberRunsAVX2(SB), NOSPLIT, $0-32
+	MOVQ         dst+0(FP), AX
+	MOVQ         starts+8(FP), CX
+	MOVQ         n+16(FP), DX
+	MOVQ         bitsUpTo+24(FP), BX
+	MOVL         $0xffffffff, SI
+	VMOVD        SI, X0
+	VPBROADCASTD X0, Y0
+	MOVL         $0x00000007, SI
+	VMOVD        SI, X1
+	VPBROADCASTD X1, Y1
+
+eight:
+	MOVBQZX   (CX), SI
+	VPMOVZXBD (BX)(SI*8), Y2
+	VPADDD    Y0, Y2, Y3
+	VMOVDQU   Y3, (AX)
+	VPERMD    Y2, Y1, Y2
+	VPADDD    Y2, Y0, Y0
+	INCQ      CX
+	ADDQ      $0x20, AX
+	DECQ      DX
+	JNZ       eight
 	VZEROUPPER
 	RET
 

@@ -12,18 +12,20 @@ func lookUp32() {
 		"lookUp32AVX2 sets bit i of out where bit x[i] of a set of so many half words is set, for n > 0 words of 64 values.")
 	out, x, n, set := pointer("out"), pointer("x"), pointer("n"), pointer("set")
 	halves, lowBits := spread("halves", 32, YMM()), YMM()
+	stack := AllocLocal(32)
 	VPCMPEQD(lowBits, lowBits, lowBits)
 	VPSRLD(U8(27), lowBits, lowBits)
 	rounds(n, "word", func() {
 		word := GP64()
 		gather(word, 8, 8, func(i int) GPVirtual {
 			values, bits := YMM(), GP64()
-			places, within, found := Y12, Y13, Y14 // a gather faults if two of its registers are the same
+			places, within := YMM(), YMM()
 			VMOVDQU(at(x, 32*i), values)
 			VPSRLD(U8(5), values, places)
 			VPCMPGTD(places, halves, within)
-			VPXOR(found, found, found)
-			VPGATHERDD(within, Mem{Base: set, Index: places, Scale: 4}, found)
+			VPAND(within, places, places)
+			found := load32(inTable(set, 4, places, stack))
+			VPAND(within, found, found)
 			VPANDN(lowBits, values, values)
 			VPSLLVD(values, found, values)
 			VMOVMSKPS(values, bits.As32())
