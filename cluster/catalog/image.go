@@ -217,6 +217,9 @@ func (c *Catalog) readTable(r *bufio.Reader) error {
 	if err != nil {
 		return fmt.Errorf("base %d, table %d: %w", base, id, err)
 	}
+	if !s.Tables[tableAt(s, id)].Refusals {
+		t.SettleIfLarge()
+	}
 	if c.rows[base] == nil {
 		c.rows[base] = map[schema.TableID]*tables.Table{}
 	}

@@ -112,21 +112,18 @@ func (t tables) List(id schema.TableID) bind.ListRows {
 type lookupRows struct {
 	version  uint64
 	rows     map[string]map[int]schema.Value
+	types    []schema.Type
 	columnar *lookup.Table
 }
 
 // Columnar returns the rows as vectors read them.
 func (l *lookupRows) Columnar() *lookup.Table { return l.columnar }
 
-// Scan implements lookup.Source.
-func (l *lookupRows) Scan(column int, use func(schema.Value)) {
-	for _, key := range slices.Sorted(maps.Keys(l.rows)) {
-		if column == lookup.KeyColumn {
-			use(schema.Value{Kind: schema.KindText, S: key})
-		} else {
-			use(l.rows[key][column])
-		}
-	}
+// Settle implements lookup.Source.
+func (l *lookupRows) Settle(memory *lookup.Budget) *lookup.Columns {
+	keys := slices.Sorted(maps.Keys(l.rows))
+	cells := func(i, column int) schema.Value { return l.rows[keys[i]][column] }
+	return lookup.Empty(l.types).WithKeys(keys, make([]uint32, len(keys)), cells, memory)
 }
 
 // Version rises with every change of any table.
@@ -248,7 +245,7 @@ func (b *Base) editRows(id schema.TableID, nowMS int64, edit func(map[string]map
 	for _, c := range b.schema.Tables[at].Columns {
 		types = append(types, c.Type)
 	}
-	next := &lookupRows{version: t.version, rows: rows}
+	next := &lookupRows{version: t.version, rows: rows, types: types}
 	next.columnar = lookup.New(next, types)
 	t.lookups[id] = next
 }

@@ -18,12 +18,32 @@ type row string
 
 // newRow returns the bytes of a row.
 func newRow(key string, cells []schema.Value) row {
-	b := appendText(make([]byte, 0, len(key)+16*len(cells)+8), key)
-	b = binary.AppendUvarint(b, uint64(len(cells)))
+	b := appendRowHead(make([]byte, 0, len(key)+16*len(cells)+8), key, len(cells))
 	for i := range cells {
 		b = appendCell(b, &cells[i])
 	}
 	return row(b)
+}
+
+func appendRowHead(b []byte, key string, cells int) []byte {
+	return binary.AppendUvarint(appendText(b, key), uint64(cells))
+}
+
+// newTombstone returns the mark of a deleted row, which ends after its key. It is in no image.
+func newTombstone(key string) row { return row(appendText(nil, key)) }
+
+func (r row) isTombstone() bool {
+	n, at := r.uvarint(0)
+	return at+int(n) == len(r)
+}
+
+// count returns 1, or 0 for the empty row that stands for none.
+func (r row) count() int { return min(len(r), 1) }
+
+// size returns about how much memory a row takes in the overlay.
+func (r row) size() int64 {
+	const perRow = 8 + 4 + 8 // hash, end and a share of the leaf and the nodes above it
+	return int64(len(r) + perRow*r.count())
 }
 
 func appendText(b []byte, s string) []byte {
@@ -74,11 +94,17 @@ func (r row) cell(column int, t schema.Type) schema.Value {
 	return v
 }
 
-// readCells sets the value of each column.
-func (r row) readCells(values []schema.Value, types []schema.Type) {
+// cells returns a reader at the first cell.
+func (r row) cells() reader {
 	rd := reader{b: string(r)}
 	rd.text()
 	rd.uvarint() // a row has a cell for each column
+	return rd
+}
+
+// readCells sets the value of each column.
+func (r row) readCells(values []schema.Value, types []schema.Type) {
+	rd := r.cells()
 	for i, t := range types {
 		values[i] = rd.cell()
 		if !values[i].Null() {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/musterdb/muster/engine/exec/lookup"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -174,7 +173,8 @@ func (e TooLongError) Error() string {
 // Apply returns the state after a change, whose version is given, and what the change did. After an error, which is
 // a TooManyError, a TooLongError or says that the change does not fit the table, nothing is done.
 func (t *Table) Apply(c *Change, version uint64) (*Table, Done, error) {
-	e := t.rows.Edit()
+	before := t.rows().rebased()
+	e := before.Edit()
 	var done Done
 	for i := range c.Rows {
 		if err := t.apply(e, c, &c.Rows[i], &done); err != nil {
@@ -184,29 +184,9 @@ func (t *Table) Apply(c *Change, version uint64) (*Table, Done, error) {
 			return nil, Done{}, TooManyError{}
 		}
 	}
-	next := &Table{rows: e.Done(), types: t.types, version: version}
-	if done.Created+done.Deleted == 0 {
-		next.columnar = t.columnar.Updated(next, c.writes(len(t.types)))
-	} else {
-		next.columnar = lookup.New(next, t.types)
-	}
+	next := t.withRows(e.Done(), version)
+	next.settleAfter(before)
 	return next, done, nil
-}
-
-// writes says of each of so many columns whether the change stores a value in it.
-func (c *Change) writes(columns int) []bool {
-	written := make([]bool, columns)
-	if c.Delete {
-		return written
-	}
-	for _, r := range c.Rows {
-		for _, cell := range r.Cells {
-			if cell.Column < columns { // the cells of a row whose condition has failed were not checked
-				written[cell.Column] = true
-			}
-		}
-	}
-	return written
 }
 
 func (t *Table) apply(e *Edit, c *Change, r *Row, done *Done) error {
@@ -222,7 +202,7 @@ func (t *Table) apply(e *Edit, c *Change, r *Row, done *Done) error {
 		return nil
 	}
 	if r.If != change.Always {
-		switch _, exists := e.rows.get(r.Key); {
+		switch exists := e.rows.get(r.Key).exists(); {
 		case r.If == change.MustExist && !exists:
 			done.Missing++
 			return nil
@@ -231,7 +211,7 @@ func (t *Table) apply(e *Edit, c *Change, r *Row, done *Done) error {
 			return nil
 		}
 	}
-	stored, err := t.merged(e.rows, r)
+	stored, err := t.merged(&e.rows, r)
 	if err != nil {
 		return err
 	}
@@ -244,12 +224,10 @@ func (t *Table) apply(e *Edit, c *Change, r *Row, done *Done) error {
 }
 
 // merged returns a row as it is after its change.
-func (t *Table) merged(now Rows, r *Row) (row, error) {
+func (t *Table) merged(now *Rows, r *Row) (row, error) {
 	cells := make([]schema.Value, len(t.types))
 	if len(r.Cells) < len(t.types) || r.If == change.MustExist {
-		if old, ok := now.get(r.Key); ok {
-			old.readCells(cells, t.types)
-		}
+		now.readCells(now.get(r.Key), cells)
 	}
 	for i := range r.Cells {
 		c := &r.Cells[i]

@@ -3,6 +3,7 @@ package tables
 import (
 	"fmt"
 	"runtime"
+	"slices"
 	"testing"
 
 	"github.com/musterdb/muster/engine/exec/lookup"
@@ -37,10 +38,10 @@ func TestChangeKeepsOnlyWhatItLeavesRight(t *testing.T) {
 	if before, after := tab.Columnar().Column(1, manyKeys).Hi, updated.Column(1, manyKeys).Hi; before != 10 || after != 11 {
 		t.Errorf("the states have %d and %d, want 10 and 11", before, after)
 	}
-	if changed(t, tab, set("8", 1)).Columnar().Index(manyKeys).FindText([]byte("8")) == 0 {
+	if changed(t, tab, set("8", 1)).Columnar().Index(manyKeys).FindText("8") == 0 {
 		t.Error("a new row is not found")
 	}
-	if changed(t, tab, Change{Delete: true, Rows: []Row{{Key: "7"}}}).Columnar().Index(manyKeys).FindText([]byte("7")) != 0 {
+	if changed(t, tab, Change{Delete: true, Rows: []Row{{Key: "7"}}}).Columnar().Index(manyKeys).FindText("7") != 0 {
 		t.Error("a deleted row is found")
 	}
 }
@@ -72,5 +73,33 @@ func TestMappingsAreBoundedAndCounted(t *testing.T) {
 	runtime.GC()
 	if left := tab.Bytes() - before; left != 0 {
 		t.Errorf("%d bytes have outlived their dictionaries", left)
+	}
+}
+
+func TestLookupIsStoredOnce(t *testing.T) {
+	const rows = 3000
+	city := func(key int, name string) Row {
+		return Row{Key: fmt.Sprint(key * 100), Cells: []Cell{{Value: schema.Value{Kind: schema.KindText, S: name}}}}
+	}
+	load := Change{Rows: []Row{city(0, "Faro")}}
+	for i := 1; i < rows; i++ {
+		load.Rows = append(load.Rows, city(i, "Vila Nova de Gaia"))
+	}
+	tab := changed(t, New(columns[:1], 1), load)
+	if tab.Bytes() > 20*rows {
+		t.Errorf("a row takes %d bytes", tab.Bytes()/rows)
+	}
+
+	// A change overtakes the statement that settles a new key.
+	read := changed(t, tab, Change{Rows: []Row{city(rows, "Porto")}})
+	later := changed(t, read, Change{Rows: []Row{city(0, "Porto")}})
+	if later.rows().base != tab.rows().base {
+		t.Error("single rows have copied the columns")
+	}
+	if read.Columnar().Index(manyKeys) != later.Columnar().Index(manyKeys) {
+		t.Error("the new key was settled twice")
+	}
+	if texts := slices.Collect(later.Columnar().Texts(0)); len(texts) != 2 {
+		t.Errorf("the column has the texts %q", texts)
 	}
 }

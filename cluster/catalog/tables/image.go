@@ -16,7 +16,7 @@ import (
 // WriteTo writes an image of the table.
 func (t *Table) WriteTo(w io.Writer) (int64, error) {
 	head := binary.LittleEndian.AppendUint64(nil, t.version)
-	head = binary.AppendUvarint(head, uint64(t.rows.n))
+	head = binary.AppendUvarint(head, uint64(t.rows().n))
 	total, err := w.Write(head)
 	var buf []byte
 	flush := func() {
@@ -27,7 +27,9 @@ func (t *Table) WriteTo(w io.Writer) (int64, error) {
 		}
 		buf = buf[:0]
 	}
-	t.rows.each(func(r row) bool {
+	rows := t.rows()
+	rows.all(func(e entry) bool {
+		r := rows.encoded(e)
 		buf = append(binary.AppendUvarint(buf, uint64(len(r))), r...)
 		if len(buf) >= 1<<16 {
 			flush()
@@ -52,13 +54,13 @@ func Read(r *bufio.Reader, columns []schema.Column) (*Table, error) {
 	if n > schema.MaxRefusalRows {
 		return nil, fmt.Errorf("%w: %d rows", errBytes, n)
 	}
-	e := t.rows.Edit()
+	e := t.rows().Edit()
 	for range n {
 		if err := t.readRow(r, e); err != nil {
 			return nil, err
 		}
 	}
-	t.rows = e.Done()
+	t.stored.Store(e.Done())
 	return t, nil
 }
 

@@ -8,7 +8,28 @@ import (
 // The difference between two states of a table. Finding it skips all that the states share, so it costs about as much as the change did.
 
 // eachDifference calls f with each row that differs. A row that one side lacks is empty.
-func (r Rows) eachDifference(older Rows, f func(was, is row)) {
+func (r *Rows) eachDifference(older *Rows, f func(was, is row)) {
+	compare := func(key string) {
+		if was, is := older.encoded(older.get(key)), r.encoded(r.get(key)); was != is {
+			f(was, is)
+		}
+	}
+	if r.base.columns == older.base.columns {
+		eachUnsharedKey(older.root, r.root, compare)
+		return
+	}
+	for e := range older.all {
+		if key := older.key(e); !r.get(key).exists() {
+			compare(key)
+		}
+	}
+	for e := range r.all {
+		compare(r.key(e))
+	}
+}
+
+// eachUnsharedKey calls f once with each key whose row differs between two overlays.
+func eachUnsharedKey(older, newer *node, f func(key string)) {
 	var walk func(old, now *node)
 	walk = func(old, now *node) {
 		if old == now {
@@ -20,31 +41,29 @@ func (r Rows) eachDifference(older Rows, f func(was, is row)) {
 			}
 			return
 		}
-		old.each(func(was row) bool {
-			if _, stays := r.get(was.key()); !stays {
-				f(was, "")
+		for was := range old.all {
+			if newer.get(was.key()) == "" {
+				f(was.key())
 			}
-			return true
-		})
-		now.each(func(is row) bool {
-			if was, _ := older.get(is.key()); was != is {
-				f(was, is)
+		}
+		for is := range now.all {
+			if older.get(is.key()) != is {
+				f(is.key())
 			}
-			return true
-		})
+		}
 	}
-	walk(older.root, r.root)
+	walk(older, newer)
 }
 
 // ChangedKeys returns the keys of the rows in which a table of refusals differs from another state.
 func (t *Table) ChangedKeys(older *Table) (keys []int64) {
-	t.rows.eachDifference(older.rows, func(was, is row) { keys = append(keys, keyOfRefusals(max(was, is).key())) })
+	t.rows().eachDifference(older.rows(), func(was, is row) { keys = append(keys, keyOfRefusals(max(was, is).key())) })
 	return keys
 }
 
 // Digest returns a hash of all rows, given that of another state. That of an empty table is 0.
 func (t *Table) Digest(older *Table, digest uint64) uint64 {
-	t.rows.eachDifference(older.rows, func(was, is row) { digest += Hash(string(is)) - Hash(string(was)) })
+	t.rows().eachDifference(older.rows(), func(was, is row) { digest += Hash(string(is)) - Hash(string(was)) })
 	return digest
 }
 
@@ -52,7 +71,7 @@ func (t *Table) Digest(older *Table, digest uint64) uint64 {
 // a deleted one.
 func (t *Table) AppendPatch(e *section.Encoder, older *Table) {
 	e.Uint(t.version)
-	t.rows.eachDifference(older.rows, func(was, is row) {
+	t.rows().eachDifference(older.rows(), func(was, is row) {
 		e.Bool(is != "")
 		if is != "" {
 			e.Bytes([]byte(is))
@@ -66,7 +85,7 @@ func (t *Table) AppendPatch(e *section.Encoder, older *Table) {
 func (t *Table) Patched(patch []byte) (*Table, error) {
 	d := section.NewDecoder(patch)
 	version := d.Uint()
-	e := t.rows.Edit()
+	e := t.rows().Edit()
 	for d.Left() > 0 && d.Err() == nil {
 		isStored := d.Bool()
 		bytes := string(d.Bytes(schema.MaxTableRow))

@@ -12,18 +12,19 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Reading and changing a table of refusals. Its keys are those of scalar.Recipient.
+// Reading and changing a table of refusals. Its keys are those of scalar.Recipient. Its changes never settle it, because patches
+// are found by what two overlays share.
 
-func (t *Table) choicesIn(rows Rows, key int64) storedChoices {
+func choicesIn(rows *Rows, key int64) storedChoices {
 	if rows.n == 0 {
 		return storedChoices{Choices: Choices{OfPerson: key < 0}}
 	}
 	var room [20]byte
-	r, ok := rows.get(string(strconv.AppendInt(room[:0], key, 10)))
-	if !ok {
+	r := rows.get(string(strconv.AppendInt(room[:0], key, 10)))
+	if !r.exists() {
 		return storedChoices{Choices: Choices{OfPerson: key < 0}}
 	}
-	return readChoices(key, func(column int) schema.Value { return r.cell(column, t.types[column]) })
+	return readChoices(key, func(column int) schema.Value { return rows.cell(r, column) })
 }
 
 func keyOfRefusals(key string) int64 {
@@ -32,7 +33,7 @@ func keyOfRefusals(key string) int64 {
 }
 
 // Choices returns those about an address, or of a person.
-func (t *Table) Choices(key int64) Choices { return t.choicesIn(t.rows, key).Choices }
+func (t *Table) Choices(key int64) Choices { return choicesIn(t.rows(), key).Choices }
 
 // AllChoices yields all rows, in an order that depends on their keys alone.
 func (t *Table) AllChoices() iter.Seq2[int64, Choices] {
@@ -51,7 +52,7 @@ func (t *Table) Standing(r scalar.Recipient) Standing {
 		return s
 	}
 	// A plain row matches only its own spelling, or the replay of an old log would derive other transitions.
-	if number := t.choicesIn(t.rows, r.Address.Key); !number.isPlain {
+	if number := choicesIn(t.rows(), r.Address.Key); !number.isPlain {
 		s.Address = number.With(s.Address.All...)
 	}
 	return s
@@ -77,8 +78,9 @@ func (t *Table) recipientValue(r scalar.Recipient, column int) (v schema.Value) 
 // RefusedKeys returns the keys of the rows in which a refusal stands. It is nil in the same cases as lookup.Table.Index.
 func (t *Table) RefusedKeys(d lookup.Demand) *lookup.KeySet {
 	return t.columnar.KeySet(d, func(yield func(int64) bool) {
-		t.rows.each(func(r row) bool {
-			return t.cell(r, true, schema.RefusedColumn).I == 0 || yield(keyOfRefusals(r.key()))
+		r := t.rows()
+		r.all(func(e entry) bool {
+			return r.cell(e, schema.RefusedColumn).I == 0 || yield(keyOfRefusals(r.key(e)))
 		})
 	})
 }
@@ -86,9 +88,10 @@ func (t *Table) RefusedKeys(d lookup.Demand) *lookup.KeySet {
 // CountRefused returns how many addresses refuse mail, other than by the consent of their contacts.
 func (t *Table) CountRefused() int64 {
 	t.refusedCounted.Do(func() {
-		t.rows.each(func(r row) bool {
-			column := func(column int) schema.Value { return t.cell(r, true, column) }
-			isOfAddress := !strings.HasPrefix(r.key(), "-")
+		r := t.rows()
+		r.all(func(e entry) bool {
+			column := func(column int) schema.Value { return r.cell(e, column) }
+			isOfAddress := !strings.HasPrefix(r.key(e), "-")
 			if isOfAddress && column(schema.RefusedColumn).I != 0 && (Standing{Address: readChoices(0, column).Choices}).Deciding(false).Refuses() {
 				t.refused++
 			}
@@ -100,7 +103,7 @@ func (t *Table) CountRefused() int64 {
 
 // ApplyWords is Apply for a table of refusals. It adds the choices of each row to the stored ones.
 func (t *Table) ApplyWords(c *Change, version uint64) (*Table, Done, error) {
-	e := t.rows.Edit()
+	e := t.rows().Edit()
 	var done Done
 	for i := range c.Rows {
 		if c.Delete || len(c.Rows[i].Cells) != len(t.types) {
@@ -122,7 +125,7 @@ func (t *Table) ApplyWords(c *Change, version uint64) (*Table, Done, error) {
 func (t *Table) addChoices(e *Edit, r *Row, done *Done) error {
 	key := keyOfRefusals(r.Key)
 	added := readChoices(key, func(column int) schema.Value { return r.Cells[column].Value })
-	old := t.choicesIn(e.rows, key)
+	old := choicesIn(&e.rows, key)
 	// Between plain rows the latest choice wins, as it does on the nodes of an older release.
 	if added.isPlain && (old.isPlain || old.All == nil) {
 		if old.isPlain && !isLaterWord(added.All[0], old.All[0]) {

@@ -1,141 +1,178 @@
 package tables
 
 import (
+	"cmp"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/zeebo/xxh3"
 
+	"github.com/musterdb/muster/engine/exec/lookup"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
 )
 
-// Rows is one state of a table's rows. It never changes. The zero Rows holds none.
-//
-// It is a trie over the xxh3_64 hashes of the keys, four bits a level from the top, whose leaves hold up to leafRows
-// rows as one text. Changing a row copies one leaf and the way to it: about a kilobyte, however many rows there are.
+// Rows is one state of a table's rows: settled columns, and an overlay with the rows that have changed since. It never changes.
 type Rows struct {
-	root     *node
+	base *base
+	root *node // of the overlay, which has a tombstone for each settled row that is deleted
+
 	n        int
-	integers int // rows whose key is a plan.IntegerKey
+	integers int   // rows whose key is a plan.IntegerKey
+	bytes    int64 // the sizes of all rows
+
+	overlayRows  int
+	overlayBytes int64
 }
 
-const (
-	fanBits  = 4
-	leafRows = 32
-)
-
-// node is a leaf, or inner if kids is not nil. A nil node is empty.
-type node struct {
-	leaf leaf
-	kids *kids
-}
-
-type kids struct {
-	owner *Edit // that made them, until it is done: it changes them in place
-	at    [1 << fanBits]*node
-}
-
-// leaf is rows in the order of their hashes, then keys.
-type leaf struct {
-	hashes []uint64
-	ends   []uint32 // of the rows in data
-	data   string
+// base is what all states between two settlements share.
+type base struct {
+	types   []schema.Type
+	columns *lookup.Columns            // with the keys in the order of their hashes; nil before the first settlement
+	next    atomic.Pointer[settlement] // of one of these states
 }
 
 // Hash is the hash by which rows are found, the one of KEY values.
 func Hash(key string) uint64 { return xxh3.HashString(key) }
 
-// Len returns the number of rows.
-func (r Rows) Len() int { return r.n }
-
-// count notes that the row with a key has come or gone.
-func (r *Rows) count(key string, change int) {
-	r.n += change
-	if _, ok := plan.IntegerKey(key); ok {
-		r.integers += change
-	}
+// entry is a row of the overlay or of the columns. The zero value is none.
+type entry struct {
+	changed row
+	settled uint32
 }
 
-// get returns the row with a key.
-func (r Rows) get(key string) (row, bool) {
-	hash := Hash(key)
-	l := r.leafOf(hash)
-	if l == nil {
-		return "", false
+func (e entry) exists() bool { return e != entry{} }
+
+// entryOf returns what a row of the overlay stands for.
+func entryOf(changed row) entry {
+	if changed.isTombstone() {
+		return entry{}
 	}
-	i, ok := l.find(hash, key)
-	if !ok {
-		return "", false
+	return entry{changed: changed}
+}
+
+func (b *base) find(key string) entry {
+	if b.columns == nil {
+		return entry{}
 	}
-	return l.row(i), true
+	return entry{settled: b.columns.FindText(key)}
+}
+
+func (r *Rows) get(key string) entry {
+	if changed := r.root.get(key); changed != "" {
+		return entryOf(changed)
+	}
+	return r.base.find(key)
 }
 
 // getByHash returns a row whose key has a hash.
-func (r Rows) getByHash(hash uint64) (row, bool) {
-	l := r.leafOf(hash)
-	if l == nil {
-		return "", false
+func (r *Rows) getByHash(hash uint64) entry {
+	if changed := r.root.getByHash(hash); changed != "" {
+		return entryOf(changed)
 	}
-	i, ok := slices.BinarySearch(l.hashes, hash)
-	if !ok {
-		return "", false
+	var settled [1]uint32
+	if r.base.columns != nil {
+		r.base.columns.FindHashes(settled[:], []int64{int64(hash)})
 	}
-	return l.row(i), true
+	return entry{settled: settled[0]}
 }
 
-func (r Rows) leafOf(hash uint64) *leaf {
-	at := r.root
-	for shift := 64 - fanBits; at != nil; shift -= fanBits {
-		if at.kids == nil {
-			return &at.leaf
-		}
-		at = at.kids.at[hash>>shift&(1<<fanBits-1)]
+func (r *Rows) key(e entry) string {
+	if e.settled != 0 {
+		return r.base.columns.Key(e.settled)
 	}
-	return nil
+	return e.changed.key()
 }
 
-// each calls f for every row, by hash, until it returns false.
-func (r Rows) each(f func(row) bool) { r.root.each(f) }
+// cell is null where there is no such row or column.
+func (r *Rows) cell(e entry, column int) schema.Value {
+	switch {
+	case !e.exists() || column < 0 || column >= len(r.base.types):
+		return schema.Value{}
+	case e.settled == 0:
+		return e.changed.cell(column, r.base.types[column])
+	}
+	v := r.base.columns.Value(e.settled, column)
+	if v.Kind == schema.KindSet {
+		return (&reader{b: v.S}).cell()
+	}
+	return v
+}
 
-func (n *node) each(f func(row) bool) bool {
-	if n == nil {
-		return true
+// readCells sets the value of each column.
+func (r *Rows) readCells(e entry, values []schema.Value) {
+	if e.changed != "" {
+		e.changed.readCells(values, r.base.types)
+		return
 	}
-	if n.kids != nil {
-		for _, k := range n.kids.at {
-			if !k.each(f) {
-				return false
-			}
+	for column := range r.base.types {
+		values[column] = r.cell(e, column)
+	}
+}
+
+// encoded returns the bytes of a row, which are empty if there is none.
+func (r *Rows) encoded(e entry) row {
+	if e.settled == 0 {
+		return e.changed
+	}
+	var room [256]byte
+	b := appendRowHead(room[:0], r.key(e), len(r.base.types))
+	for column := range r.base.types {
+		v := r.cell(e, column)
+		b = appendCell(b, &v)
+	}
+	return row(b)
+}
+
+// all yields the rows in the order of their hashes, then keys.
+func (r *Rows) all(yield func(entry) bool) {
+	var settled []uint32
+	if r.base.columns != nil {
+		settled = r.base.columns.Order()
+	}
+	for changed := range r.root.all {
+		before, isReplaced := r.base.search(settled, changed)
+		if !yieldSettled(settled[:before], yield) {
+			return
 		}
-		return true
+		settled = settled[before:]
+		if isReplaced {
+			settled = settled[1:]
+		}
+		if e := entryOf(changed); e.exists() && !yield(e) {
+			return
+		}
 	}
-	for i := range n.leaf.hashes {
-		if !f(n.leaf.row(i)) {
+	yieldSettled(settled, yield)
+}
+
+func yieldSettled(rows []uint32, yield func(entry) bool) bool {
+	for _, number := range rows {
+		if !yield(entry{settled: number}) {
 			return false
 		}
 	}
 	return true
 }
 
-// find returns the place of a key, or where it would stand.
-func (l *leaf) find(hash uint64, key string) (int, bool) {
-	i, _ := slices.BinarySearch(l.hashes, hash)
-	for ; i < len(l.hashes) && l.hashes[i] == hash; i++ {
-		if c := strings.Compare(l.row(i).key(), key); c >= 0 {
-			return i, c == 0
-		}
+// search returns how many of some settled rows come before a changed one, and whether the next has its key. It gallops from the first.
+func (b *base) search(settled []uint32, changed row) (before int, found bool) {
+	if len(settled) == 0 {
+		return 0, false
 	}
-	return i, false
-}
-
-func (l *leaf) start(i int) uint32 {
-	if i == 0 {
-		return 0
+	key := changed.key()
+	compare := func(number uint32, hash uint64) int {
+		own := b.columns.Key(number)
+		return cmp.Or(cmp.Compare(Hash(own), hash), strings.Compare(own, key))
 	}
-	return l.ends[i-1]
+	hash, end := Hash(key), 1
+	for end < len(settled) && compare(settled[end-1], hash) < 0 {
+		end *= 2
+	}
+	before, found = slices.BinarySearchFunc(settled[end/2:min(end, len(settled))], hash, compare)
+	return end/2 + before, found
 }
-
-func (l *leaf) row(i int) row { return row(l.data[l.start(i):l.ends[i]]) }
 
 // Edit makes a new state of some: what it began from stays as it is. It ends with Done and is not used again.
 type Edit struct {
@@ -143,181 +180,48 @@ type Edit struct {
 }
 
 // Edit begins a new state.
-func (r Rows) Edit() *Edit { return &Edit{rows: r} }
+func (r *Rows) Edit() *Edit { return &Edit{rows: *r} }
 
 // Done returns the new state and ends the edit. The kids that it made name it for as long as they live, so it keeps
 // nothing: it would hold the whole state in memory with them.
-func (e *Edit) Done() Rows {
+func (e *Edit) Done() *Rows {
 	done := e.rows
 	e.rows = Rows{}
-	return done
+	return &done
 }
 
 // put stores a row in the place of the one with its key and says whether there was none.
-func (e *Edit) put(r row) (fresh bool) {
-	hash := Hash(r.key())
-	e.rows.root, fresh = e.putIn(e.rows.root, 64-fanBits, hash, r)
-	if fresh {
-		e.rows.count(r.key(), 1)
-	}
-	return fresh
-}
-
-func (e *Edit) putIn(n *node, shift int, hash uint64, r row) (*node, bool) {
-	if n == nil {
-		return &node{leaf: leaf{[]uint64{hash}, []uint32{uint32(len(r))}, string(r)}}, true
-	}
-	if n.kids == nil {
-		l, fresh := n.leaf.with(hash, r)
-		if len(l.hashes) > leafRows && shift >= 0 {
-			return e.split(&l, shift), fresh
-		}
-		return &node{leaf: l}, fresh
-	}
-	k := e.own(n.kids)
-	at := &k.at[hash>>shift&(1<<fanBits-1)]
-	kid, fresh := e.putIn(*at, shift-fanBits, hash, r)
-	*at = kid
-	return k.node(n), fresh
-}
-
-// node returns the node of kids that may be those of one that is there.
-func (k *kids) node(old *node) *node {
-	if old.kids == k {
-		return old
-	}
-	return &node{kids: k}
-}
-
-// own returns kids that the edit may change.
-func (e *Edit) own(k *kids) *kids {
-	if k.owner == e {
-		return k
-	}
-	c := *k
-	c.owner = e
-	return &c
-}
-
-// split makes an inner node of a leaf that is full.
-func (e *Edit) split(l *leaf, shift int) *node {
-	k := &kids{owner: e}
-	for from := 0; from < len(l.hashes); {
-		to, slot := from, l.hashes[from]>>shift&(1<<fanBits-1)
-		for to < len(l.hashes) && l.hashes[to]>>shift&(1<<fanBits-1) == slot {
-			to++
-		}
-		part := l.part(from, to)
-		kid := &node{leaf: part}
-		if len(part.hashes) > leafRows && shift >= fanBits {
-			kid = e.split(&part, shift-fanBits)
-		}
-		k.at[slot] = kid
-		from = to
-	}
-	return &node{kids: k}
-}
-
-// part returns some neighbouring rows of a leaf.
-func (l *leaf) part(from, to int) leaf {
-	start := l.start(from)
-	out := leaf{hashes: slices.Clone(l.hashes[from:to]), ends: make([]uint32, to-from), data: strings.Clone(l.data[start:l.ends[to-1]])}
-	for i := range out.ends {
-		out.ends[i] = l.ends[from+i] - start
-	}
-	return out
-}
-
-// with returns the leaf with a row.
-func (l *leaf) with(hash uint64, r row) (leaf, bool) {
-	i, found := l.find(hash, r.key())
-	to := i
-	if found {
-		to++
-	}
-	return l.replace(i, to, hash, r), !found
-}
-
-// replace returns the leaf with a row, none if it is empty, in the place of those from i to before to.
-func (l *leaf) replace(i, to int, hash uint64, r row) leaf {
-	add := min(len(r), 1)
-	start, end := l.start(i), uint32(len(l.data))
-	if to < len(l.ends) {
-		end = l.start(to)
-	}
-	n := len(l.hashes) - (to - i) + add
-	out := leaf{hashes: make([]uint64, 0, n), ends: make([]uint32, 0, n), data: l.data[:start] + string(r) + l.data[end:]}
-	out.hashes, out.ends = append(out.hashes, l.hashes[:i]...), append(out.ends, l.ends[:i]...)
-	if add > 0 {
-		out.hashes, out.ends = append(out.hashes, hash), append(out.ends, start+uint32(len(r)))
-	}
-	out.hashes = append(out.hashes, l.hashes[to:]...)
-	for _, e := range l.ends[to:] {
-		out.ends = append(out.ends, e-end+start+uint32(len(r)))
-	}
-	return out
-}
+func (e *Edit) put(r row) (fresh bool) { return !e.replace(r.key(), r) }
 
 // remove takes the row with a key out and says whether there was one.
-func (e *Edit) remove(key string) (found bool) {
-	e.rows.root, found = e.removeIn(e.rows.root, 64-fanBits, Hash(key), key)
-	if found {
-		e.rows.count(key, -1)
-	}
-	return found
-}
+func (e *Edit) remove(key string) (found bool) { return e.replace(key, "") }
 
-func (e *Edit) removeIn(n *node, shift int, hash uint64, key string) (*node, bool) {
-	if n == nil {
-		return nil, false
+// replace gives a key a row, or none if that is empty. It says whether the key had one.
+func (e *Edit) replace(key string, is row) (found bool) {
+	r := &e.rows
+	overlaid, settled := r.root.get(key), r.base.find(key)
+	was := r.encoded(settled)
+	if overlaid != "" {
+		was = entryOf(overlaid).changed
 	}
-	if n.kids == nil {
-		i, found := n.leaf.find(hash, key)
-		switch {
-		case !found:
-			return n, false
-		case len(n.leaf.hashes) == 1:
-			return nil, true
-		}
-		return &node{leaf: n.leaf.replace(i, i+1, 0, "")}, true
+	if was == is {
+		return was != ""
 	}
-	slot := hash >> shift & (1<<fanBits - 1)
-	kid, found := e.removeIn(n.kids.at[slot], shift-fanBits, hash, key)
-	if !found {
-		return n, false
+	r.bytes += is.size() - was.size()
+	r.n += is.count() - was.count()
+	if _, ok := plan.IntegerKey(key); ok {
+		r.integers += is.count() - was.count()
 	}
-	k := e.own(n.kids)
-	k.at[slot] = kid
-	return k.joined(n), true
-}
 
-// joined returns the node of kids after one of them lost a row: a leaf again once all fit into half of one, so that
-// a table that was emptied holds nothing and the same rows, however they came, take about the same memory.
-func (k *kids) joined(old *node) *node {
-	total := 0
-	for _, n := range k.at {
-		if n == nil {
-			continue
-		}
-		if total += len(n.leaf.hashes); n.kids != nil || total > leafRows/2 {
-			return k.node(old)
-		}
+	if is == "" && settled.exists() {
+		is = newTombstone(key)
 	}
-	if total == 0 {
-		return nil
+	r.overlayBytes += is.size() - overlaid.size()
+	r.overlayRows += is.count() - overlaid.count()
+	if is == "" {
+		r.root, _ = e.removeIn(r.root, 64-fanBits, Hash(key), key)
+	} else {
+		r.root, _ = e.putIn(r.root, 64-fanBits, Hash(key), is)
 	}
-	var all leaf
-	var data strings.Builder
-	for _, n := range k.at {
-		if n == nil {
-			continue
-		}
-		for _, end := range n.leaf.ends {
-			all.ends = append(all.ends, uint32(data.Len())+end)
-		}
-		all.hashes = append(all.hashes, n.leaf.hashes...)
-		data.WriteString(n.leaf.data)
-	}
-	all.data = data.String()
-	return &node{leaf: all}
+	return was != ""
 }

@@ -13,10 +13,9 @@ import (
 
 // Table is one state of a look-up or a list. It never changes.
 type Table struct {
-	rows     Rows
-	types    []schema.Type // of the columns; none of a list
-	version  uint64
-	rowBytes atomic.Int64 // see RowBytes; 0 until it is known
+	stored  atomic.Pointer[Rows] // settling replaces them by equal ones
+	types   []schema.Type        // of the columns; none of a list
+	version uint64
 
 	columnar *lookup.Table
 
@@ -34,17 +33,19 @@ type Table struct {
 // New returns an empty table with columns of some types. Its version is where it was made in the log, as that of
 // each later state is where that was: no two states of a table have the same.
 func New(columns []schema.Column, version uint64) *Table {
-	t := &Table{version: version}
+	t := &Table{}
 	for _, c := range columns {
 		t.types = append(t.types, c.Type)
 	}
-	t.columnar = lookup.New(t, t.types)
-	return t
+	return t.withRows(&Rows{base: &base{types: t.types}}, version)
 }
 
-// withRows returns another state of the table, which shares no columns with it.
-func (t *Table) withRows(rows Rows, version uint64) *Table {
-	next := &Table{rows: rows, types: t.types, version: version}
+func (t *Table) rows() *Rows { return t.stored.Load() }
+
+// withRows returns another state of the table.
+func (t *Table) withRows(rows *Rows, version uint64) *Table {
+	next := &Table{types: t.types, version: version}
+	next.stored.Store(rows)
 	next.columnar = lookup.New(next, t.types)
 	return next
 }
@@ -53,79 +54,72 @@ func (t *Table) withRows(rows Rows, version uint64) *Table {
 func (t *Table) Version() uint64 { return t.version }
 
 // Len returns the number of rows.
-func (t *Table) Len() int { return t.rows.n }
+func (t *Table) Len() int { return t.rows().n }
 
 // Value returns the value of a column in the row with a key; null where there is no such row.
 func (t *Table) Value(key string, column int) schema.Value {
 	if column <= schema.RecipientRefusedColumn {
 		return t.recipientValue(scalar.ParseRecipient(key), column)
 	}
-	r, ok := t.rows.get(key)
-	return t.cell(r, ok, column)
+	r := t.rows()
+	return r.cell(r.get(key), column)
 }
 
 // ValueByHash is Value by the hash of the key.
 func (t *Table) ValueByHash(hash uint64, column int) schema.Value {
-	r, ok := t.rows.getByHash(hash)
-	return t.cell(r, ok, column)
-}
-
-func (t *Table) cell(r row, ok bool, column int) schema.Value {
-	if !ok || column < 0 || column >= len(t.types) {
-		return schema.Value{}
-	}
-	return r.cell(column, t.types[column])
+	r := t.rows()
+	return r.cell(r.getByHash(hash), column)
 }
 
 // AllKeysAreIntegers says whether an INT can point to each row (bind.HasIntegerKey).
-func (t *Table) AllKeysAreIntegers() bool { return t.rows.integers == t.rows.n }
+func (t *Table) AllKeysAreIntegers() bool { return t.rows().integers == t.rows().n }
 
 // Columnar returns the rows as vectors read them (lookup.Of).
 func (t *Table) Columnar() *lookup.Table { return t.columnar }
 
-// Scan implements lookup.Source.
+// Scan calls use with the value of a column, or of lookup.KeyColumn, in each row.
 func (t *Table) Scan(column int, use func(schema.Value)) {
-	t.rows.each(func(r row) bool {
+	r := t.rows()
+	for e := range r.all {
 		if column == lookup.KeyColumn {
-			use(schema.Value{Kind: schema.KindText, S: r.key()})
+			use(schema.Value{Kind: schema.KindText, S: r.key(e)})
 		} else {
-			use(r.cell(column, t.types[column]))
+			use(r.cell(e, column))
 		}
-		return true
-	})
+	}
 }
 
 // Has says whether there is a row with a key.
-func (t *Table) Has(key string) bool {
-	_, ok := t.rows.get(key)
-	return ok
-}
+func (t *Table) Has(key string) bool { return t.rows().get(key).exists() }
 
 // Gaps returns the column that is null in the fewest rows, and the keys of those rows, which are not to be changed. Without columns it
 // returns -1 and all keys. The rows are read once for each state of the table.
 func (t *Table) Gaps() (column int, keys []string) {
 	t.gapsFound.Do(func() {
 		t.fullest = t.fullestColumn()
-		t.rows.each(func(r row) bool {
-			if t.cell(r, true, t.fullest).Null() {
-				t.gaps = append(t.gaps, r.key())
+		r := t.rows()
+		for e := range r.all {
+			if r.cell(e, t.fullest).Null() {
+				t.gaps = append(t.gaps, r.key(e))
 			}
-			return true
-		})
+		}
 	})
 	return t.fullest, t.gaps
 }
 
 func (t *Table) fullestColumn() int {
+	r := t.rows()
 	fullest, fewest := -1, t.Len()+1
 	for column := 0; column < len(t.types) && fewest > 0; column++ {
 		nulls := 0
-		t.rows.each(func(r row) bool {
-			if t.cell(r, true, column).Null() {
+		for e := range r.all {
+			if r.cell(e, column).Null() {
 				nulls++
 			}
-			return nulls < fewest
-		})
+			if nulls == fewest {
+				break
+			}
+		}
 		if nulls < fewest {
 			fullest = column
 			fewest = nulls
@@ -137,42 +131,39 @@ func (t *Table) fullestColumn() int {
 // Keys returns at most a number of keys, those with the least hashes.
 func (t *Table) Keys(most int) []string {
 	var out []string
-	t.rows.each(func(r row) bool {
-		if len(out) < most {
-			out = append(out, r.key())
+	r := t.rows()
+	for e := range r.all {
+		if len(out) >= most {
+			break
 		}
-		return len(out) < most
-	})
+		out = append(out, r.key(e))
+	}
 	return out
 }
 
 // EachRow calls use with the key and the columns of each row, in no order, until it returns false. The slice is valid during the call.
 func (t *Table) EachRow(use func(values []schema.Value) bool) {
 	values := make([]schema.Value, 1+len(t.types))
-	t.rows.each(func(r row) bool {
-		values[0] = schema.Value{Kind: schema.KindText, S: r.key()}
-		r.readCells(values[1:], t.types)
+	r := t.rows()
+	r.all(func(e entry) bool {
+		values[0] = schema.Value{Kind: schema.KindText, S: r.key(e)}
+		r.readCells(e, values[1:])
 		return use(values)
 	})
 }
 
-// Bytes returns about how much memory the rows take, with the columns and indexes that statements have built.
-func (t *Table) Bytes() int64 { return t.RowBytes() + t.columnar.Bytes() }
-
-// RowBytes is Bytes without what statements have built. Only its first call reads the rows.
-func (t *Table) RowBytes() int64 {
-	const perRow = 8 + 4 + 8 // hash, end and a share of the leaf and the nodes above it
-	total := t.rowBytes.Load()
-	if total != 0 {
-		return total
+// Bytes returns about how much memory the rows take, with their indexes.
+func (t *Table) Bytes() int64 {
+	r := t.rows()
+	total := r.overlayBytes + t.columnar.KeySetBytes()
+	if r.base.columns != nil {
+		total += r.base.columns.Bytes()
 	}
-	t.rows.each(func(r row) bool {
-		total += int64(len(r)) + perRow
-		return true
-	})
-	t.rowBytes.Store(total)
 	return total
 }
+
+// RowBytes is what the rows would take in the overlay. Unlike Bytes it is the same on all replicas, and falls with each deleted row.
+func (t *Table) RowBytes() int64 { return t.rows().bytes }
 
 // As is a list under the zone of its base, by which its texts are read as instants.
 type As struct {
@@ -188,13 +179,13 @@ func (a As) Values(typ schema.Type) []schema.Value {
 	if got, ok := a.reads[typ]; ok {
 		return got
 	}
-	out := make([]schema.Value, 0, a.rows.n)
-	a.rows.each(func(r row) bool {
-		if v, ok := read(r.key(), typ, a.Zone); ok {
+	r := a.rows()
+	out := make([]schema.Value, 0, r.n)
+	for e := range r.all {
+		if v, ok := read(r.key(e), typ, a.Zone); ok {
 			out = append(out, v)
 		}
-		return true
-	})
+	}
 	if a.reads == nil {
 		a.reads = map[schema.Type][]schema.Value{}
 	}

@@ -11,8 +11,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/musterdb/muster/engine/exec/lookup"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/section"
 	"github.com/musterdb/muster/storage/testseed"
 )
 
@@ -48,11 +50,24 @@ func value(r *rand.Rand, t schema.Type) schema.Value {
 
 type model map[string][]schema.Value
 
+// keyOf returns the i-th of so many keys. Their number chooses their form, so that each kind of index occurs.
+func keyOf(i, keys int) string {
+	switch {
+	case keys%10 == 1:
+		return fmt.Sprint(i*i - 9)
+	case keys%10 == 2:
+		return fmt.Sprint(i << 32)
+	case i%2 == 0:
+		return fmt.Sprint(i)
+	}
+	return fmt.Sprint("0", i-1)
+}
+
 // drawn draws a change of a few rows and does it to the model.
 func drawn(r *rand.Rand, m model, rows, keys int) *Change {
 	c := &Change{Delete: r.IntN(4) == 0}
 	for range rows {
-		row := Row{Key: fmt.Sprint("k", r.IntN(keys))}
+		row := Row{Key: keyOf(r.IntN(keys), keys)}
 		if c.Delete {
 			delete(m, row.Key)
 			c.Rows = append(c.Rows, row)
@@ -92,8 +107,14 @@ func check(t *testing.T, what string, tab *Table, m model) {
 	}
 	seen := 0
 	last := uint64(0)
-	tab.rows.each(func(r row) bool {
-		if h := Hash(r.key()); h < last {
+	bytes := int64(0)
+	tab.EachRow(func(values []schema.Value) bool {
+		key := values[0].S
+		bytes += newRow(key, m[key]).size()
+		if !reflect.DeepEqual(values[1:], m[key]) {
+			t.Fatalf("%s: the row %v is walked, want %v", what, values, m[key])
+		}
+		if h := Hash(key); h < last {
 			t.Fatalf("%s: out of order", what)
 		} else {
 			last = h
@@ -101,8 +122,8 @@ func check(t *testing.T, what string, tab *Table, m model) {
 		seen++
 		return true
 	})
-	if seen != len(m) {
-		t.Fatalf("%s: %d rows are walked of %d", what, seen, len(m))
+	if seen != len(m) || bytes != tab.RowBytes() {
+		t.Fatalf("%s: %d rows are walked of %d, with %d bytes of %d", what, seen, len(m), bytes, tab.RowBytes())
 	}
 }
 
@@ -120,7 +141,7 @@ func image(t testing.TB, tab *Table) []byte {
 // images go through their bytes.
 func TestModel(t *testing.T) {
 	seed := testseed.Draw(t)
-	for run, size := range []struct{ rows, keys, steps int }{{1, 3, 100}, {20, 40, 60}, {300, 3000, 20}} {
+	for run, size := range []struct{ rows, keys, steps int }{{1, 3, 100}, {20, 40, 60}, {9, 51, 60}, {3, 12, 60}, {300, 3000, 20}} {
 		r := rand.New(rand.NewPCG(seed, uint64(run)))
 		tab, m := New(columns, 1), model{}
 		old, was := tab, maps.Clone(m)
@@ -138,6 +159,20 @@ func TestModel(t *testing.T) {
 			next, done, err := tab.Apply(back, uint64(step+2))
 			if err != nil || next.Len() != before+int(done.Created)-int(done.Deleted) || int(done.Created+done.Updated+done.Deleted+done.Missing) != size.rows {
 				t.Fatalf("%s: %v %+v", what, err, done)
+			}
+			unsettled := image(t, next)
+			for _, state := range []*Table{old, tab, next} {
+				if r.IntN(4) == 0 {
+					state.Columnar().Index(lookup.Always)
+				}
+			}
+			if !bytes.Equal(image(t, next), unsettled) {
+				t.Fatalf("%s: settling has changed the image", what)
+			}
+			var patch section.Encoder
+			next.AppendPatch(&patch, old)
+			if patched, err := old.Patched(patch.B); err != nil || !bytes.Equal(image(t, patched), unsettled) {
+				t.Fatalf("%s: a patch leads to other rows: %v", what, err)
 			}
 			tab = next
 			check(t, what, tab, m)
@@ -168,7 +203,7 @@ func TestEqualHashes(t *testing.T) {
 		}
 	}
 	for i := range 2 * leafRows {
-		l := e.rows.leafOf(hash)
+		l := e.rows.root.leafOf(hash)
 		if _, ok := l.find(hash, fmt.Sprint(i)); !ok {
 			t.Fatalf("row %d is lost", i)
 		}

@@ -18,23 +18,25 @@ func (t *Table) HasTypes(columns []schema.Column) bool {
 // is also an error.
 func (t *Table) Converted(columns []schema.Column, zone *calendar.Zone, version uint64) (_ *Table, misfit error) {
 	next := New(columns, version)
-	e := next.rows.Edit()
+	e := next.rows().Edit()
 	cells := make([]schema.Value, max(len(columns), len(t.types)))
-	t.rows.each(func(r row) bool {
-		r.readCells(cells, t.types)
+	r := t.rows()
+	for old := range r.all {
+		key := r.key(old)
+		r.readCells(old, cells)
 		for i, typ := range next.types {
-			if err := convert(&cells[i], typ, zone, r.key()); err != nil {
+			if err := convert(&cells[i], typ, zone, key); err != nil {
 				misfit = err
 			}
 		}
-		converted := newRow(r.key(), cells[:len(columns)])
+		converted := newRow(key, cells[:len(columns)])
 		if len(converted) > schema.MaxTableRow {
-			misfit = TooLongError{r.key(), len(converted)}
+			misfit = TooLongError{key, len(converted)}
 		}
 		e.put(converted)
-		return true
-	})
-	next.rows = e.Done()
+	}
+	next.stored.Store(e.Done())
+	next.SettleIfLarge()
 	return next, misfit
 }
 

@@ -1,13 +1,15 @@
 package lookup
 
 import (
+	"encoding/binary"
 	"math"
+	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/apache/arrow/go/v17/arrow/memory"
 
-	"github.com/musterdb/muster/engine/reserve"
+	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -18,60 +20,132 @@ type Column struct {
 	// Values has a validity bitmap of whole words. It is BOOL, FLOAT64 or INT64, or UINT8, UINT16 or UINT32 to which Lo is added.
 	Values arrow.ArrayData
 	Lo, Hi int64         // bounds of the integers; Lo is above Hi if all rows are null
-	Texts  *array.Binary // of a TEXT: its distinct values, of which Values has the codes
+	Texts  *array.Binary // of a TEXT or a SET: its distinct values, of which Values has the codes
+
+	valid []uint64 // the buffers of Values
+	data  []byte
+	width int // of a value in bits
 }
 
+// What a row and a changed row take at most while a column is built, besides the result.
 const (
-	// buildBytesPerRow is the most that a row takes while a column is built, without its text.
-	buildBytesPerRow = 16
-	// buildBytesPerText is what a distinct text takes meanwhile besides its bytes, mostly in a map.
-	buildBytesPerText = 96
+	buildBytesPerRow    = 48
+	buildBytesPerChange = 160
 )
 
-// newColumn reads a column whose i-th value belongs to the row numbers[i]. It returns nil if that takes too much memory.
-func newColumn(source Source, number int, typ schema.Type, numbers []uint32, lease *reserve.Lease) *Column {
-	rows := len(numbers) + 1
-	need := int64(rows) * buildBytesPerRow
-	if lease.Cover(need) != nil {
-		return nil
-	}
-	c := &Column{Type: typ, Lo: math.MaxInt64, Hi: math.MinInt64}
-	words, valid := make([]int64, rows), make([]uint64, kernel.Words(rows))
-	var texts []string
-	codes, fits := map[string]int64{}, true
-	source.Scan(number, func(v schema.Value) {
-		row := numbers[0]
-		numbers = numbers[1:]
-		if v.Null() || !fits {
-			return
-		}
-		word := v.I
-		switch typ.Kind {
-		case schema.KindFloat:
-			word = int64(math.Float64bits(v.F))
-		case schema.KindText:
-			code, known := codes[v.S]
-			if !known {
-				code = int64(len(texts))
-				codes[v.S] = code
-				texts = append(texts, v.S)
-				need += int64(len(v.S)) + buildBytesPerText
-				fits = need <= math.MaxInt32 && lease.Cover(need) == nil // Arrow's offsets have 32 bits
-			}
-			word = code
-		}
-		words[row] = word
-		valid[row>>6] |= 1 << (row & 63)
-		c.Lo, c.Hi = min(c.Lo, word), max(c.Hi, word)
-	})
-	if !fits {
-		return nil
-	}
-	if typ.Kind == schema.KindText {
-		c.Texts = textArray(texts)
+// newColumn returns a column of words, which it may keep.
+func newColumn(typ schema.Type, words []int64, valid []uint64) *Column {
+	c := &Column{Type: typ, Lo: math.MaxInt64, Hi: math.MinInt64, valid: valid}
+	for row := range scan.RowsOf(valid) {
+		c.Lo = min(c.Lo, words[row])
+		c.Hi = max(c.Hi, words[row])
 	}
 	c.setValues(words, valid)
 	return c
+}
+
+func (c *Column) hasTexts() bool {
+	return c.Type.Kind == schema.KindText || c.Type.Kind == schema.KindSet
+}
+
+func (c *Column) isNull(row uint32) bool { return c.valid[row>>6]>>(row&63)&1 == 0 }
+
+// word returns the integer, the code or the bits of a row that is not null.
+func (c *Column) word(row uint32) int64 {
+	switch c.width {
+	case 1:
+		return int64(c.data[row>>3] >> (row & 7) & 1)
+	case 8:
+		return c.Lo + int64(c.data[row])
+	case 16:
+		return c.Lo + int64(binary.NativeEndian.Uint16(c.data[2*row:]))
+	case 32:
+		return c.Lo + int64(binary.NativeEndian.Uint32(c.data[4*row:]))
+	}
+	return int64(binary.NativeEndian.Uint64(c.data[8*row:]))
+}
+
+func (c *Column) value(row uint32) schema.Value {
+	v := schema.Value{Kind: c.Type.Kind, Scale: c.Type.Scale}
+	switch {
+	case c.isNull(row):
+		return schema.Value{}
+	case c.hasTexts():
+		v.S = c.Texts.ValueString(int(c.word(row)))
+	case v.Kind == schema.KindFloat:
+		v.F = math.Float64frombits(uint64(c.word(row)))
+	default:
+		v.I = c.word(row)
+	}
+	return v
+}
+
+func (c *Column) has(row uint32, v *schema.Value) bool {
+	own := c.value(row)
+	return own.Kind == v.Kind && own.I == v.I && own.F == v.F && own.S == v.S
+}
+
+// merged is Columns.merged of one column.
+func (c *Column) merged(rows int, sources, changed []uint32, values []schema.Value, budget *Budget) *Column {
+	words, valid := make([]int64, rows), make([]uint64, kernel.Words(rows))
+	for row := range words {
+		source := uint32(row)
+		if sources != nil {
+			source = sources[row]
+		}
+		words[row] = c.word(source)
+		valid[row>>6] |= kernel.Bit(!c.isNull(source)) << (row & 63)
+	}
+	for i, row := range changed {
+		valid[row>>6] &^= 1 << (row & 63)
+		words[row] = values[i].I
+		if c.Type.Kind == schema.KindFloat {
+			words[row] = int64(math.Float64bits(values[i].F))
+		}
+	}
+	var texts []string
+	if c.hasTexts() {
+		texts = c.recode(words, valid, changed, values)
+	}
+	for i, row := range changed {
+		valid[row>>6] |= kernel.Bit(!values[i].Null()) << (row & 63)
+	}
+	next := newColumn(c.Type, words, valid)
+	if !budget.Take(int(next.bytes())) || !budget.takeTexts(texts) {
+		return nil
+	}
+	if c.hasTexts() {
+		next.Texts = textArray(texts)
+	}
+	return next
+}
+
+// recode gives the changed rows and the kept ones, which have the column's codes, those of a new dictionary. That has each of their texts
+// once, and no other.
+func (c *Column) recode(words []int64, kept []uint64, changed []uint32, values []schema.Value) (texts []string) {
+	codes := map[string]int64{} // of the changed rows only, since the others are distinct already
+	codeOf := func(text string) int64 {
+		if code, known := codes[text]; known {
+			return code
+		}
+		texts = append(texts, text)
+		return int64(len(texts) - 1)
+	}
+	for i, row := range changed {
+		if !values[i].Null() {
+			words[row] = codeOf(values[i].S)
+			codes[values[i].S] = words[row]
+		}
+	}
+	recoded := slices.Repeat([]int32{-1}, int(max(c.Hi, 0)+1))
+	for row := range scan.RowsOf(kept) {
+		old := words[row]
+		if recoded[old] < 0 {
+			recoded[old] = int32(codeOf(c.Texts.ValueString(int(old))))
+		}
+		words[row] = int64(recoded[old])
+	}
+	return texts
 }
 
 // newKeyColumn returns the column of some keys, of which the first is that of row 1. A key's code is its row less 1.
@@ -82,8 +156,8 @@ func newKeyColumn(keys []string) *Column {
 	}
 	kernel.Fill(valid, len(words))
 	valid[0] &^= 1
-	c := &Column{Type: schema.Type{Kind: schema.KindText}, Hi: int64(len(keys)) - 1, Texts: textArray(keys)}
-	c.setValues(words, valid)
+	c := newColumn(schema.Type{Kind: schema.KindText}, words, valid)
+	c.Texts = textArray(keys)
 	return c
 }
 
@@ -104,6 +178,8 @@ func (c *Column) setValues(words []int64, valid []uint64) {
 	case span <= math.MaxUint32:
 		typ, values = arrow.PrimitiveTypes.Uint32, narrowed[uint32](words, c.Lo)
 	}
+	c.data = values
+	c.width = typ.(arrow.FixedWidthDataType).BitWidth()
 	buffers := []*memory.Buffer{memory.NewBufferBytes(arrow.GetBytes(valid)), memory.NewBufferBytes(values)}
 	c.Values = array.NewData(typ, len(words), buffers, nil, len(words)-kernel.Count(valid), 0)
 }

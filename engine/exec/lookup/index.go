@@ -1,13 +1,11 @@
 package lookup
 
 import (
-	"bytes"
-	"math"
 	"math/bits"
+	"strconv"
 
 	"github.com/zeebo/xxh3"
 
-	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
@@ -15,65 +13,102 @@ import (
 
 // Index finds the row of a key, which is 0 if there is none. It is safe for concurrent use.
 type Index struct {
-	numbers []uint32 // of the rows, in the source's order
-	keys    *Column
-	hashes  hashTable // of the keys as texts
+	order []uint32 // the rows, in the order in which their keys were given
 
-	// Keys that are integers are in one of these.
-	dense  rankTable
-	sparse hashTable // its words are there in both cases
+	// Keys that are integers are also in one of the two tables.
+	integers *Column
+	dense    rankTable
+	sparse   hashTable
+
+	// If all keys are integers, their texts are spelled only once something needs them.
+	allIntegers bool
+	texts       lazy[textKeys]
 
 	mappings mappings
 }
 
+// textKeys has all keys as texts.
+type textKeys struct {
+	column *Column
+	hashes hashTable
+}
+
 // indexBytesPerRow is the most that a row takes while the index is built, without its key.
-const indexBytesPerRow = 192
+const indexBytesPerRow = 160
 
-// newIndex numbers the rows of a source. It returns nil if that takes too much memory.
-func newIndex(source Source, lease *reserve.Lease) *Index {
-	n := source.Len()
-	need := int64(n) * indexBytesPerRow
-	if lease.Cover(need) != nil {
-		return nil
-	}
-	keys, integers := make([]string, 0, n), make([]int64, 0, n)
-	source.Scan(KeyColumn, func(key schema.Value) {
-		keys = append(keys, key.S)
-		need += int64(len(key.S))
-		if integer, ok := plan.IntegerKey(key.S); ok {
+// newIndex numbers distinct keys.
+func newIndex(keys []string) *Index {
+	n := len(keys)
+	integers, isInteger := make([]int64, 0, n), make([]bool, n)
+	for i, key := range keys {
+		if integer, ok := plan.IntegerKey(key); ok {
 			integers = append(integers, integer)
+			isInteger[i] = true
 		}
-	})
-	if need > math.MaxInt32 || lease.Cover(need) != nil {
-		return nil
 	}
-
-	x := &Index{numbers: make([]uint32, n), hashes: newHashTable(n), dense: newRankTable(integers)}
-	last := uint32(len(integers)) // the ranks of dense integers are the first rows
+	x := &Index{order: make([]uint32, n), dense: newRankTable(integers), allIntegers: len(integers) == n}
+	var ranks []uint32 // those of dense integers are the first rows
 	if x.dense.entries == nil {
 		x.sparse = newHashTable(n)
-		last = 0
 	} else {
-		x.sparse.words = make([]int64, len(integers)+1)
+		ranks = make([]uint32, len(integers))
+		rankOffsets(&x.dense, ranks, integers, -x.dense.lo)
 	}
-	byRow := make([]string, n)
-	for i, key := range keys {
-		integer, isInteger := plan.IntegerKey(key)
-		if isInteger && x.dense.entries != nil {
-			findRanks(&x.dense, x.numbers[i:], []int64{integer}, 0)
-			x.sparse.words[x.numbers[i]] = integer
+	words, valid := make([]int64, n+1), make([]uint64, kernel.Words(n+1))
+	last, met := uint32(len(ranks)), 0
+	for i := range keys {
+		if isInteger[i] && ranks != nil {
+			x.order[i] = ranks[met]
 		} else {
 			last++
-			x.numbers[i] = last
-			if isInteger {
-				x.sparse.add(integer, last)
-			}
+			x.order[i] = last
 		}
-		x.hashes.add(int64(xxh3.HashString(key)), x.numbers[i])
-		byRow[x.numbers[i]-1] = key
+		if !isInteger[i] {
+			continue
+		}
+		row := x.order[i]
+		words[row] = integers[met]
+		valid[row>>6] |= 1 << (row & 63)
+		met++
+		if ranks == nil {
+			x.sparse.add(words[row], row)
+		}
 	}
-	x.keys = newKeyColumn(byRow)
+	x.integers = newColumn(schema.Type{Kind: schema.KindInt}, words, valid)
+	if !x.allIntegers {
+		x.texts.built.Store(x.newTextKeys(func(i int) string { return keys[i] }))
+	}
 	return x
+}
+
+func (x *Index) newTextKeys(keyAt func(i int) string) *textKeys {
+	byRow, hashes := make([]string, len(x.order)), newHashTable(len(x.order))
+	for i, row := range x.order {
+		byRow[row-1] = keyAt(i)
+		hashes.add(int64(xxh3.HashString(byRow[row-1])), row)
+	}
+	return &textKeys{newKeyColumn(byRow), hashes}
+}
+
+// textKeys is nil in the same cases as Table.Index.
+func (x *Index) textKeys(d Demand) *textKeys {
+	return x.texts.get(len(x.order), d, func(memory *Budget) *textKeys {
+		if !memory.Take(len(x.order) * indexBytesPerRow) {
+			return nil
+		}
+		return x.newTextKeys(func(i int) string { return x.Key(x.order[i]) })
+	})
+}
+
+// Order returns the rows in the order in which their keys were given. It is read only.
+func (x *Index) Order() []uint32 { return x.order }
+
+// Key returns that of a row.
+func (x *Index) Key(row uint32) string {
+	if texts := x.texts.built.Load(); texts != nil {
+		return texts.column.Texts.ValueString(int(row - 1))
+	}
+	return strconv.FormatInt(x.integers.word(row), 10)
 }
 
 // Word is an integer as columns store it.
@@ -81,10 +116,10 @@ type Word interface {
 	uint8 | uint16 | uint32 | int64
 }
 
-// FindIntegers sets rows[i] to the row of the INT base + keys[i].
-func FindIntegers[W Word](x *Index, rows []uint32, keys []W, base int64) {
+// FindIntegers sets rows[i] to the row of the INT base + keys[i]. One that is not between lo and hi gets any row.
+func FindIntegers[W Word](x *Index, rows []uint32, keys []W, base, lo, hi int64) {
 	if x.dense.entries != nil {
-		findRanks(&x.dense, rows, keys, base)
+		findRanks(&x.dense, rows, keys, base, lo, hi)
 	} else {
 		findWords(&x.sparse, rows, keys, base)
 	}
@@ -92,74 +127,41 @@ func FindIntegers[W Word](x *Index, rows []uint32, keys []W, base int64) {
 
 // Integer returns the INT that points to a row, or 0 if none does.
 func (x *Index) Integer(row int) int64 {
-	if row >= len(x.sparse.words) {
+	if x.integers.isNull(uint32(row)) {
 		return 0
 	}
-	return x.sparse.words[row]
+	return x.integers.word(uint32(row))
 }
 
 // FindHashes sets rows[i] to the row of the KEY hashes[i].
-func (x *Index) FindHashes(rows []uint32, hashes []int64) { findWords(&x.hashes, rows, hashes, 0) }
+func (x *Index) FindHashes(rows []uint32, hashes []int64) {
+	findWords(&x.textKeys(Always).hashes, rows, hashes, 0)
+}
 
 // FindText returns the row of a TEXT.
-func (x *Index) FindText(key []byte) uint32 {
-	h, hash := &x.hashes, int64(xxh3.Hash(key))
+func (x *Index) FindText(key string) uint32 {
+	if x.allIntegers {
+		var row [1]uint32
+		if integer, ok := plan.IntegerKey(key); ok {
+			FindIntegers(x, row[:], []int64{integer}, 0, integer, integer)
+		}
+		return row[0]
+	}
+	h, hash := &x.texts.built.Load().hashes, int64(xxh3.HashString(key))
 	for slot := h.home(hash); ; slot = h.next(slot) {
 		row := h.slots[slot]
-		if row == 0 || h.words[row] == hash && bytes.Equal(x.keys.Texts.Value(int(row-1)), key) {
+		if row == 0 || h.words[row] == hash && x.Key(row) == key {
 			return row
 		}
 	}
 }
 
 func (x *Index) bytes() int64 {
-	return int64(4*len(x.numbers)+8*len(x.dense.entries)) + x.keys.bytes() + x.hashes.bytes() + x.sparse.bytes() + x.mappings.bytes()
-}
-
-// rankTable numbers a set of integers from 1 in their order, with one read of memory for each. An entry stands for 32 neighbouring
-// integers. Its low half has a bit for each that is in the set, and its high half the number of those before the entry.
-type rankTable struct {
-	lo      int64
-	entries []uint64
-}
-
-// maxSpanPerKey bounds a rankTable to 64 bytes for each key.
-const maxSpanPerKey = 256
-
-// newRankTable returns the table of distinct integers. It has no entries if they lie too far apart.
-func newRankTable(integers []int64) rankTable {
-	if len(integers) == 0 {
-		return rankTable{entries: []uint64{}}
+	total := int64(4*len(x.order)+8*len(x.dense.pages)+8*len(x.dense.entries)) + x.integers.bytes() + x.sparse.bytes() + x.mappings.bytes()
+	if texts := x.texts.built.Load(); texts != nil {
+		total += texts.column.bytes() + texts.hashes.bytes()
 	}
-	lo, hi := kernel.Bounds(integers)
-	if uint64(hi-lo) >= maxSpanPerKey*uint64(len(integers)) {
-		return rankTable{}
-	}
-	entries := make([]uint64, (hi-lo)>>5+1)
-	for _, integer := range integers {
-		entries[(integer-lo)>>5] |= 1 << ((integer - lo) & 31)
-	}
-	before := 0
-	for i, entry := range entries {
-		entries[i] |= uint64(before) << 32
-		before += bits.OnesCount64(entry)
-	}
-	return rankTable{lo, entries}
-}
-
-func findRanks[W Word](t *rankTable, rows []uint32, keys []W, base int64) {
-	entries, offset := t.entries, base-t.lo
-	rows = rows[:len(keys)]
-	for i, key := range keys {
-		at := uint64(int64(key) + offset)
-		if at>>5 >= uint64(len(entries)) {
-			rows[i] = 0
-			continue
-		}
-		entry := entries[at>>5]
-		upTo := uint32(entry) << (^at & 31) // the key's own bit is the highest
-		rows[i] = (uint32(entry>>32) + uint32(bits.OnesCount32(upTo))) & uint32(int32(upTo)>>31)
-	}
+	return total
 }
 
 // hashTable finds rows by a word of each, with linear probing. At most a quarter of its slots are used, so that the first nearly

@@ -4,7 +4,6 @@ import (
 	"iter"
 	"math/bits"
 
-	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/storage/kernel"
 )
 
@@ -47,9 +46,9 @@ const keySetBytesPerSlot = 9
 
 // KeySet returns the set of some of the table's keys, which must be the same in each call. It is nil in the same cases as Index.
 func (t *Table) KeySet(d Demand, keys iter.Seq[int64]) *KeySet {
-	return t.keySet.get(t.Rows(), d, func(lease *reserve.Lease) *KeySet {
+	return t.keySet.get(t.Rows(), d, func(memory *Budget) *KeySet {
 		slots := 1 << bits.Len(uint(t.Rows()*3/2))
-		if lease.Cover(int64(slots)*keySetBytesPerSlot) != nil {
+		if !memory.Take(slots * keySetBytesPerSlot) {
 			return nil
 		}
 		s := &KeySet{filter: make([]uint32, max(1, slots/4)), slots: make([]int64, slots)}

@@ -68,7 +68,7 @@ func (x *Index) Mapping(ctx context.Context, d *column.Dict) Mapping {
 	size += size / 8 // the dictionary grows
 	lease := reserve.Lease{Account: reserve.From(ctx)}
 	defer lease.Release()
-	if all.codes-len(old)+size > leastMappedCodes+mappedCodesPerRow*len(x.numbers) || lease.Cover(4*int64(size)) != nil {
+	if all.codes-len(old)+size > leastMappedCodes+mappedCodesPerRow*len(x.order) || lease.Cover(4*int64(size)) != nil {
 		return old
 	}
 	grown := make(Mapping, size)

@@ -1,12 +1,13 @@
-// Package lookup owns the form in which statements read a look-up: numbered rows, an Arrow array for each column, and the indexes
-// from keys to row numbers. It does not store or change rows, and evaluates nothing.
+// Package lookup owns the form in which a look-up is stored and read: numbered rows, an Arrow array for each column, and the indexes
+// from keys to row numbers. It evaluates nothing.
 //
-// Each part is built when a statement first needs it, and lasts until a change of the look-up makes it wrong. Row 0 stands for a key
-// without a row and is null in every column, so the loops over events need no branch for that.
+// [Columns] never change. Their owner keeps later changes aside, and merges them in when a [Table] finds that this pays. Row 0 stands
+// for a key without a row and is null in every column, so the loops over events need no branch for that.
 package lookup
 
 import (
 	"iter"
+	"math"
 	"sync"
 	"sync/atomic"
 
@@ -24,26 +25,21 @@ const SmallRows = 1 << 10
 // Source is one state of the stored rows.
 type Source interface {
 	Len() int
-	// Scan calls use with a column's value in each row. The order depends on nothing but the set of keys.
-	Scan(column int, use func(schema.Value))
+	// Settle returns all rows as columns, or nil if there is no memory for that.
+	Settle(memory *Budget) *Columns
 }
 
 // Table is one state of a look-up in columns. It is safe for concurrent use.
 type Table struct {
 	source  Source
 	types   []schema.Type
-	index   *lazy[Index]
-	columns []*lazy[Column]
+	columns lazy[Columns]
 	keySet  lazy[KeySet]
 }
 
 // New returns the table of a source whose columns have some types. It reads nothing yet.
 func New(source Source, types []schema.Type) *Table {
-	t := &Table{source: source, types: types, index: new(lazy[Index])}
-	for range types {
-		t.columns = append(t.columns, new(lazy[Column]))
-	}
-	return t
+	return &Table{source: source, types: types}
 }
 
 // Of returns the table of the rows in a plan, or nil if they have none.
@@ -54,38 +50,18 @@ func Of(rows plan.LookupRows) *Table {
 	return nil
 }
 
-// Updated returns the table of a later state with the same keys. It shares the index, and the columns that have not changed.
-func (t *Table) Updated(source Source, changed []bool) *Table {
-	next := New(source, t.types)
-	next.index = t.index
-	for i, column := range t.columns {
-		if !changed[i] {
-			next.columns[i] = column
-		}
-	}
-	return next
-}
-
 // Rows returns the number of rows, including row 0.
 func (t *Table) Rows() int { return t.source.Len() + 1 }
 
 // Type returns that of a column.
 func (t *Table) Type(column int) schema.Type { return t.types[column] }
 
-// Bytes returns the memory of the parts that are built.
-func (t *Table) Bytes() (total int64) {
-	if index := t.index.built.Load(); index != nil {
-		total = index.bytes()
-	}
+// KeySetBytes returns the memory of the KeySet, if that is built.
+func (t *Table) KeySetBytes() int64 {
 	if set := t.keySet.built.Load(); set != nil {
-		total += int64(len(set.slots)) * keySetBytesPerSlot
+		return int64(len(set.slots)) * keySetBytesPerSlot
 	}
-	for _, column := range t.columns {
-		if built := column.built.Load(); built != nil {
-			total += built.bytes()
-		}
-	}
-	return total
+	return 0
 }
 
 // Demand is why a part is asked for.
@@ -94,9 +70,15 @@ type Demand struct {
 	Account reserve.Account // covers the memory while the part is built; may be nil
 }
 
+// Always is a demand for which any part pays, and that no statement's memory limits.
+var Always = Demand{Keys: math.MaxInt32}
+
 // Index returns the index of the keys. It is nil while building it does not pay, or there is no memory for that.
 func (t *Table) Index(d Demand) *Index {
-	return t.index.get(t.Rows(), d, func(lease *reserve.Lease) *Index { return newIndex(t.source, lease) })
+	if all := t.columns.get(t.Rows(), d, t.source.Settle); all != nil {
+		return all.Index
+	}
+	return nil
 }
 
 // Column returns the KeyColumn or a column that is no SET. It is nil in the same cases as Index.
@@ -105,25 +87,26 @@ func (t *Table) Column(number int, d Demand) *Column {
 	if index == nil {
 		return nil
 	}
-	if number == KeyColumn {
-		return index.keys
+	if number != KeyColumn {
+		return t.columns.built.Load().columns[number]
 	}
-	return t.columns[number].get(t.Rows(), d, func(lease *reserve.Lease) *Column {
-		return newColumn(t.source, number, t.types[number], index.numbers, lease)
-	})
+	if keys := index.textKeys(d); keys != nil {
+		return keys.column
+	}
+	return nil
 }
 
-// Texts yields the distinct values of a TEXT column. It builds only a small one, and yields nothing of a large one that no statement has
-// needed.
+// Texts yields the distinct values of a TEXT column. It yields nothing of a large look-up whose last changes no statement has needed.
 func (t *Table) Texts(number int) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		if number >= len(t.types) || t.types[number].Kind != schema.KindText {
 			return
 		}
-		c := t.columns[number].built.Load()
+		var demand Demand
 		if t.Rows() <= SmallRows {
-			c = t.Column(number, Demand{Keys: SmallRows})
+			demand = Always
 		}
+		c := t.Column(number, demand)
 		for code := 0; c != nil && code < c.Texts.Len(); code++ {
 			if !yield(c.Texts.ValueString(code)) {
 				return
@@ -143,7 +126,7 @@ type lazy[T any] struct {
 	building sync.Mutex
 }
 
-func (l *lazy[T]) get(rows int, d Demand, build func(*reserve.Lease) *T) *T {
+func (l *lazy[T]) get(rows int, d Demand, build func(*Budget) *T) *T {
 	if built := l.built.Load(); built != nil {
 		return built
 	}
@@ -154,9 +137,9 @@ func (l *lazy[T]) get(rows int, d Demand, build func(*reserve.Lease) *T) *T {
 	l.building.Lock()
 	defer l.building.Unlock()
 	if l.built.Load() == nil {
-		lease := reserve.Lease{Account: d.Account}
-		defer lease.Release()
-		l.built.Store(build(&lease))
+		memory := Budget{lease: reserve.Lease{Account: d.Account}}
+		defer memory.lease.Release()
+		l.built.Store(build(&memory))
 	}
 	built := l.built.Load()
 	if built == nil { // the next attempt waits until searches have cost more than this one

@@ -11,6 +11,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/lookup"
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/engine/reserve"
+	"github.com/musterdb/muster/engine/scalar/text"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/column"
@@ -116,7 +117,7 @@ func (o *lookedUp) eval(b *batch) *Vector {
 	}
 	demand := lookup.Demand{Keys: kernel.Count(b.wanted), Account: reserve.From(b.ctx)}
 	columns := f.readColumns(b.Scratch, demand)
-	if columns == nil {
+	if columns == nil || keys.Kind == schema.KindKey && f.table.Column(lookup.KeyColumn, demand) == nil { // hashes are those of texts
 		return b.withInputs([]*Vector{keys}, o.search)
 	}
 	rows := b.rowsOfKeys(f.index(), keys)
@@ -226,11 +227,11 @@ func (b *batch) rowsOfKeys(index *lookup.Index, keys *Vector) []uint32 {
 			rows[i] = found[k]
 		}
 	case keys.width == 2:
-		lookup.FindIntegers(index, rows, keys.U16(), keys.base)
+		lookup.FindIntegers(index, rows, keys.U16(), keys.base, keys.Lo, keys.Hi)
 	case keys.width == 4:
-		lookup.FindIntegers(index, rows, keys.U32(), keys.base)
+		lookup.FindIntegers(index, rows, keys.U32(), keys.base, keys.Lo, keys.Hi)
 	default:
-		lookup.FindIntegers(index, rows, b.Ints(keys), 0)
+		lookup.FindIntegers(index, rows, b.Ints(keys), 0, keys.Lo, keys.Hi)
 	}
 	if keys.Valid != nil {
 		nulls := b.copyOfRows(b.n, nil)
@@ -245,12 +246,9 @@ func (b *batch) rowsOfKeys(index *lookup.Index, keys *Vector) []uint32 {
 // rowsOfIntegers lists the places of some INT keys, and their rows.
 func (b *batch) rowsOfIntegers(index *lookup.Index, keys *Vector, some []uint64) (places, rows []uint32) {
 	places = kernel.AppendRowsFrom(Buffer[uint32](b.Scratch, b.n+64)[:0], some, 0)
-	integers := Buffer[int64](b.Scratch, len(places))
-	for k, i := range places {
-		integers[k] = keys.Int(int(i))
-	}
+	integers := b.Ints(Take(b.Scratch, keys, places))
 	rows = Buffer[uint32](b.Scratch, len(places))
-	lookup.FindIntegers(index, rows, integers, 0)
+	lookup.FindIntegers(index, rows, integers, 0, keys.Lo, keys.Hi)
 	return places, rows
 }
 
@@ -280,7 +278,7 @@ func (b *batch) rowsOfTexts(index *lookup.Index, rows []uint32, keys *Vector) {
 	kernel.And(unmapped, b.known(keys))
 	for i := range scan.RowsOf(unmapped) {
 		code := int(keys.Int(i))
-		rows[i] = index.FindText(b.wholeText(keys.Dict, code))
+		rows[i] = index.FindText(text.String(b.wholeText(keys.Dict, code)))
 		mapping.Set(code, rows[i])
 	}
 }

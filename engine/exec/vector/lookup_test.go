@@ -45,6 +45,7 @@ type catalogue struct {
 	rows     map[uint64][]schema.Value
 	texts    *column.Dict // of the ids, in their order
 	columnar *lookup.Table
+	types    []schema.Type
 	searches int
 }
 
@@ -71,11 +72,10 @@ func newCatalogue(t *testing.T, rng *rand.Rand, n int, first, step int64) *catal
 		c.keys = append(c.keys, key)
 		c.rows[xxh3.HashString(key)] = row
 	}
-	var types []schema.Type
 	for _, col := range catalogueColumns {
-		types = append(types, col.Type)
+		c.types = append(c.types, col.Type)
 	}
-	c.columnar = lookup.New(c, types)
+	c.columnar = lookup.New(c, c.types)
 	return c
 }
 
@@ -96,14 +96,9 @@ func (c *catalogue) ValueByHash(hash uint64, column int) schema.Value {
 	return schema.Value{}
 }
 
-func (c *catalogue) Scan(column int, use func(schema.Value)) {
-	for _, key := range c.keys {
-		if column == lookup.KeyColumn {
-			use(schema.Value{Kind: schema.KindText, S: key})
-		} else {
-			use(c.rows[xxh3.HashString(key)][column])
-		}
-	}
+func (c *catalogue) Settle(memory *lookup.Budget) *lookup.Columns {
+	cells := func(i, column int) schema.Value { return c.rows[xxh3.HashString(c.keys[i])][column] }
+	return lookup.Empty(c.types).WithKeys(c.keys, make([]uint32, len(c.keys)), cells, memory)
 }
 
 // bind returns an expression over the attribute k of a kind.
@@ -135,7 +130,7 @@ func (c *catalogue) randomKeys(s *Scratch, rng *rand.Rand, kind schema.Kind, n i
 		case schema.KindKey:
 			words[i] = int64(xxh3.HashString(fmt.Sprint(c.ids[at])))
 		default:
-			words[i] = c.ids[at]
+			words[i] = c.ids[at] + int64(kernel.Bit(n%2 == 1 && i%3 == 0))<<32 // only its low bits are those of a key
 		}
 		if i == 0 || rng.IntN(9) > 0 {
 			valid[i>>6] |= 1 << (i & 63)
@@ -234,8 +229,8 @@ func TestLookupIsBuiltWhenItPaysAndFits(t *testing.T) {
 		x := c.bind(t, "p[k].price * 2", kind)
 		c.check(t.Context(), t, rng, x, kind, 3)
 		c.check(reserve.With(t.Context(), new(budget)), t, rng, x, kind, 3000)
-		if built := c.columnar.Bytes(); built != 0 {
-			t.Errorf("%v: %d bytes were built for three keys, or without memory", kind, built)
+		if c.columnar.Index(lookup.Demand{}) != nil {
+			t.Errorf("%v: the columns were built for three keys, or without memory", kind)
 		}
 		c.check(t.Context(), t, rng, x, kind, 40_000)
 
