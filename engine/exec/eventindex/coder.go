@@ -175,18 +175,14 @@ func (t *texts) meet(codes []int64, rows []uint64) {
 	if len(t.met) <= len(rows) && kernel.Count(t.met) == t.offset {
 		return // a small dictionary is soon met whole
 	}
-	var low uint64 // the first word is kept in a register: a small dictionary has no other
 	for k, some := range rows {
 		for ; some != 0; some &= some - 1 {
 			code := codes[k<<6+bits.TrailingZeros64(some)]
-			if code < 64 {
-				low |= 1 << (code & 63)
-			} else {
+			if t.met[code>>6]>>(code&63)&1 == 0 { // most were met, and a store would hold up the next load
 				t.met[code>>6] |= 1 << (code & 63)
 			}
 		}
 	}
-	t.met[0] |= low
 }
 
 // code returns the code of a text.

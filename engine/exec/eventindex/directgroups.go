@@ -111,7 +111,7 @@ func (t *DirectGroups) Add(b *Batch) bool {
 		return false
 	}
 	t.held = sized(t.held, len(b.Events))
-	t.runs.spread(t.held, t.numbers)
+	kernel.SpreadRuns(t.held, t.numbers, t.runs.starts)
 	t.numbers, t.held = t.held, t.numbers
 	return true
 }
@@ -135,7 +135,7 @@ func (t *DirectGroups) number(b *Batch) bool {
 	if len(times) > 0 && times[0] >= t.latest && t.Len() == int(n) && slices.IsSorted(times) {
 		t.latest = times[len(times)-1]
 		t.firstAt = t.firstAt[:n]
-		gather(t.firstAt[before:], times, firsts)
+		kernel.Take(t.firstAt[before:], times, firsts)
 		for i, first := range firsts {
 			t.FirstRefs[before+i] = b.FirstRef + b.Events[first]
 		}
@@ -147,12 +147,12 @@ func (t *DirectGroups) number(b *Batch) bool {
 }
 
 // chosen returns the values at some ascending places. They lie in a buffer unless they are all.
-func chosen[T any](buffer *[]T, values []T, places []uint32) []T {
+func chosen[T kernel.Plain](buffer *[]T, values []T, places []uint32) []T {
 	if len(places) == len(values) {
 		return values
 	}
 	*buffer = sized(*buffer, len(places))
-	gather(*buffer, values, places)
+	kernel.Take(*buffer, values, places)
 	return *buffer
 }
 
@@ -184,8 +184,8 @@ func (t *DirectGroups) nameBundles(keys []int64, contacts []uint16, from uint32)
 	t.begin = sized(t.begin, kernel.Words(len(keys)))
 	kernel.Range32(t.begin, t.held, 0, 0)
 	t.spare = kernel.AppendRowsFrom(t.spare[:0], t.begin, 0)
-	gather(t.Keys[from:], keys, t.spare)
-	gather(t.Contacts[from:], contacts, t.spare)
+	kernel.Take(t.Keys[from:], keys, t.spare)
+	kernel.Take(t.Contacts[from:], contacts, t.spare)
 	return t.spare
 }
 

@@ -118,22 +118,14 @@ func (x *Index) Add(b *Batch) {
 }
 
 // appendSome appends the values at ascending places to a slice that has the capacity for them.
-func appendSome[T any](dst, values []T, places []uint32) []T {
+func appendSome[T kernel.Plain](dst, values []T, places []uint32) []T {
 	if len(places) == len(values) {
 		return append(dst, values...)
 	}
 	before := len(dst)
 	dst = dst[:before+len(places)]
-	gather(dst[before:], values, places)
+	kernel.Take(dst[before:], values, places)
 	return dst
-}
-
-// gather sets dst[i] to values[places[i]].
-func gather[T any](dst, values []T, places []uint32) {
-	dst = dst[:len(places)]
-	for i, place := range places {
-		dst[i] = values[place]
-	}
 }
 
 // Run returns all events of a contact.

@@ -1,8 +1,6 @@
 package eventindex
 
 import (
-	"math/bits"
-
 	"github.com/musterdb/muster/storage/kernel"
 )
 
@@ -11,47 +9,40 @@ import (
 type eventRuns struct {
 	starts []uint64 // a bit for each place in Batch.Events
 	heads  []uint32 // the events at these places
+
+	words    []int64 // scratch
+	contacts []uint16
+	later    []uint64
 }
 
-// find finds the runs of a batch. It returns false if the first ones are too short for that to pay.
+// find finds the runs of a batch. It returns false if they are too short for that to pay.
 func (r *eventRuns) find(b *Batch) bool {
-	const sample = 32
-	if len(b.Events) < sample || bits.OnesCount64(runStarts(b, b.Events[:sample])) > sample/2 {
+	const fewEvents = 32
+	n := len(b.Events)
+	if n < fewEvents {
 		return false
 	}
-	r.starts = sized(r.starts, kernel.Words(len(b.Events)))
-	for w := range r.starts {
-		r.starts[w] = runStarts(b, b.Events[w<<6:min(w<<6+64, len(b.Events))])
+	r.starts = sized(r.starts, kernel.Words(n))
+	clear(r.starts)
+	kernel.MarkChanges(r.starts, chosen(&r.contacts, b.Contacts, b.Events))
+	if kernel.Count(r.starts) > n/2 {
+		return false
 	}
+	kernel.MarkChanges(r.starts, chosen(&r.words, b.Keys, b.Events))
+	r.markDescents(chosen(&r.words, b.Times, b.Events))
 	r.heads = kernel.AppendRowsFrom(r.heads[:0], r.starts, 0)
-	for i, place := range r.heads {
-		r.heads[i] = b.Events[place]
-	}
-	return true
+	kernel.Take(r.heads, b.Events, r.heads)
+	return len(r.heads) <= n/2
 }
 
-// runStarts returns a bit for each of 1 to 64 events that begins a run.
-func runStarts(b *Batch, events []uint32) (starts uint64) {
-	next := events[len(events)-1]
-	keys, contacts, times := b.Keys[:next+1], b.Contacts[:next+1], b.Times[:next+1]
-	for i := len(events) - 2; i >= 0; i-- {
-		event := events[i]
-		differs := (keys[event] ^ keys[next]) | int64(contacts[event]^contacts[next])
-		starts = 2*starts + (kernel.Bit(differs != 0) | kernel.Bit(times[event] > times[next]))
-		next = event
-	}
-	return 2*starts + 1
-}
-
-// spread gives each event the number of its run's head.
-func (r *eventRuns) spread(numbers, ofHeads []uint32) {
-	run := -1
-	for w, word := range r.starts {
-		part := numbers[w<<6 : min(w<<6+64, len(numbers))]
-		for i := range part {
-			run += int(word & 1)
-			word >>= 1
-			part[i] = ofHeads[run]
-		}
+// markDescents has a run start at each event that is earlier than the one before it.
+func (r *eventRuns) markDescents(times []int64) {
+	r.later = sized(r.later, len(r.starts))
+	clear(r.later)
+	kernel.Greater(r.later[:kernel.Words(len(times)-1)], times[:len(times)-1], times[1:])
+	carried := uint64(0)
+	for w, word := range r.later {
+		r.starts[w] |= word<<1 | carried
+		carried = word >> 63
 	}
 }

@@ -17,6 +17,7 @@ type sortScratch struct {
 	spare16  []uint16
 	spareBit []bool
 	sketch   []uint8
+	descents []uint64
 }
 
 // sortBytes is what a sortScratch takes for an entry at most.
@@ -99,22 +100,18 @@ func (x *Index) sortByKey() {
 	if len(order) == 0 {
 		return
 	}
-	last := keys[order[0]]
-	lo, hi, descents := last, last, uint64(0)
-	for _, entry := range order {
-		key := keys[entry]
-		lo, hi = min(lo, key), max(hi, key)
-		descents += kernel.Bit(key < last)
-		last = key
-	}
+	keys = chosen(&x.spare64, keys, order)
+	lo, hi := kernel.Bounds(keys)
+	x.descents = sized(x.descents, kernel.Words(len(keys)-1))
+	kernel.Greater(x.descents, keys[:len(keys)-1], keys[1:])
 	// Ids of orders and messages rise with time, so they are nearly in order as they come.
-	if descents <= uint64(len(order))/16 || uint64(hi-lo) >= uint64(len(order)) {
+	if kernel.Count(x.descents) <= len(order)/16 || uint64(hi-lo) >= uint64(len(order)) {
 		return
 	}
 	x.places = sized(x.places, len(order))
 	digits := x.places
-	for i, entry := range order {
-		digits[i] = uint32(keys[entry] - lo)
+	for i, key := range keys {
+		digits[i] = uint32(key - lo)
 	}
 	x.spare32 = sized(x.spare32, int(hi-lo)+1)
 	x.countingPass(x.spare32, 0)
@@ -160,9 +157,9 @@ func (x *Index) countingPass(ends []uint32, first uint32) {
 }
 
 // permuteTail keeps of the values from first on those at some places, in that order. It returns them, and scratch for the next call.
-func permuteTail[T any](values []T, first int, places []uint32, scratch []T) (kept, nextScratch []T) {
+func permuteTail[T kernel.Plain](values []T, first int, places []uint32, scratch []T) (kept, nextScratch []T) {
 	scratch = sized(scratch, len(places))
-	gather(scratch, values[first:], places)
+	kernel.Take(scratch, values[first:], places)
 	return append(values[:first], scratch...), scratch
 }
 
@@ -290,8 +287,8 @@ func (x *Index) moveRun(r runEntries, places []uint32) {
 }
 
 // permute sets values[i] to what values[places[i]] was. It returns its scratch for the next call.
-func permute[T any](values []T, places []uint32, scratch []T) []T {
+func permute[T kernel.Plain](values []T, places []uint32, scratch []T) []T {
 	scratch = append(scratch[:0], values...)
-	gather(values, scratch, places)
+	kernel.Take(values, scratch, places)
 	return scratch
 }

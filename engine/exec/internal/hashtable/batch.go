@@ -29,9 +29,9 @@ type batch struct {
 	bits              [batchRows / 64]uint64
 	pending, newRows  rowList
 
-	repeats [batchRows / 64]uint64 // bit i: row i + 1 has the key of row i
-	heads   rowList                // the first row of each run
-	ofRuns  [batchRows]int32       // ordinals
+	starts [batchRows / 64]uint64 // of the runs of equal keys
+	heads  rowList                // the first row of each run
+	ofRuns [batchRows]int32       // ordinals
 }
 
 // rowList has the spare room that kernel.AppendRowsFrom writes into.
@@ -96,45 +96,14 @@ func (b *batch) collapseRuns() bool {
 	if b.len < 32 {
 		return false
 	}
-	pairs := b.len - 1
-	repeats, equal := b.repeats[:kernel.Words(pairs)], b.bits[:kernel.Words(pairs)]
-	kernel.Fill(repeats, pairs)
+	starts := b.starts[:kernel.Words(b.len)]
+	clear(starts)
 	for _, values := range b.keys {
-		equalNeighbours(equal, values)
-		kernel.And(repeats, equal)
-		if kernel.Count(repeats) < pairs/2 {
+		kernel.MarkChanges(starts, values)
+		if kernel.Count(starts) > b.len/2 {
 			return false
 		}
 	}
-	kernel.NotOf(equal, repeats, pairs)
-	loadRows(b, b.keys, kernel.AppendRowsFrom(append(b.heads[:0], 0), equal, 1))
+	loadRows(b, b.keys, kernel.AppendRowsFrom(b.heads[:0], starts, 0))
 	return true
-}
-
-// equalNeighbours sets bit i where value i + 1 equals value i.
-func equalNeighbours(equal []uint64, values []int64) {
-	pairs := len(values) - 1
-	whole, rest := pairs>>6, pairs&63
-	if whole == 0 || rest == 0 {
-		kernel.Equal(equal, values[:pairs], values[1:])
-		return
-	}
-	// Only whole words are compared by vector instructions, so the last overlaps the one before.
-	kernel.Equal(equal[:whole], values[:pairs-rest], values[1:])
-	kernel.Equal(equal[whole:], values[pairs-64:pairs], values[pairs-63:])
-	equal[whole] >>= 64 - rest
-}
-
-// expandRuns gives each row the ordinal of its run.
-func (b *batch) expandRuns(ordinals []int32) {
-	run := uint64(0)
-	for from := 0; from < len(ordinals); from += 64 {
-		ends := ^b.repeats[from>>6]
-		some := ordinals[from:min(from+64, len(ordinals))]
-		for i := range some {
-			some[i] = b.ofRuns[run%batchRows]
-			run += ends & 1
-			ends >>= 1
-		}
-	}
 }

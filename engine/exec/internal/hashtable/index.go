@@ -2,6 +2,7 @@ package hashtable
 
 import (
 	"math/bits"
+	"slices"
 
 	"github.com/musterdb/muster/engine/internal/recycle"
 	"github.com/musterdb/muster/storage/kernel"
@@ -165,7 +166,7 @@ func (x *Index) Candidates(m Memory, room []uint32, hashes []uint64, rows []uint
 	if x.len == 0 {
 		return nil, nil
 	}
-	shift := (x.shift() - 3) & 63
+	shift := max(x.shift()-3, 32) & 63
 	if x.filtered != x.len {
 		if err := replace(m, &x.filter, len(x.entries)/8); err != nil {
 			return nil, err
@@ -176,12 +177,19 @@ func (x *Index) Candidates(m Memory, room []uint32, hashes []uint64, rows []uint
 		}
 		x.filtered = x.len
 	}
-	kept, count := room[:len(rows)], uint64(0)
-	filter := x.filter
-	for _, row := range rows {
-		bit := hashes[row] >> shift
-		kept[count] = row
-		count += filter[bit>>6] >> (bit & 63) & 1
+	kept := room[:0]
+	b := newBatch(0)
+	defer b.release()
+	for some := range slices.Chunk(rows, batchRows) {
+		b.len = len(some)
+		places := b.pending[:b.len]
+		for i, row := range some {
+			places[i] = uint32(hashes[row] >> shift)
+		}
+		kernel.In32(b.bitmap(), places, x.filter)
+		for _, i := range kernel.AppendRowsFrom(places[:0], b.bitmap(), 0) {
+			kept = append(kept, some[i])
+		}
 	}
-	return kept[:count], nil
+	return kept, nil
 }

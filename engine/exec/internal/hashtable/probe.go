@@ -40,7 +40,7 @@ func (t *Table[T]) lookUp(m Memory, ordinals []int32, keys [][]T, rows []uint32,
 // lookUpRuns looks up a batch, and of a run of equal keys only the first.
 func (t *Table[T]) lookUpRuns(m Memory, b *batch, ordinals []int32, adds bool) (newRows []uint32, err error) {
 	found := ordinals
-	hasRuns := t.layout.kind != direct && b.collapseRuns() // an array alone is as fast as finding runs
+	hasRuns := b.collapseRuns()
 	if hasRuns {
 		found = b.ofRuns[:b.len]
 	}
@@ -50,7 +50,7 @@ func (t *Table[T]) lookUpRuns(m Memory, b *batch, ordinals []int32, adds bool) (
 		err = t.findBatch(m, b, found)
 	}
 	if hasRuns {
-		b.expandRuns(ordinals)
+		kernel.SpreadRuns(ordinals, found, b.starts[:])
 		for i, run := range newRows {
 			newRows[i] = b.heads[run]
 		}
@@ -72,10 +72,12 @@ func (t *Table[T]) internBatch(m Memory, b *batch, ordinals []int32) (newRows []
 		}
 		rows = t.searchArray(b, ordinals)
 	}
-	if t.layout.kind != direct {
+	if t.layout.kind != direct && (t.layout.kind != leading || t.index.len > 0) {
 		t.hash(b, rows)
 		t.searchIndex(b, ordinals, rows)
 		rows = b.missing(ordinals)
+	}
+	if t.layout.kind != direct {
 		if err := t.index.Reserve(m, len(rows), t.len+len(rows)); err != nil {
 			return nil, err
 		}
@@ -165,18 +167,13 @@ func (t *Table[T]) searchArray(b *batch, ordinals []int32) []uint32 {
 		return allRows[:b.len]
 	}
 	t.layout.pack(b.positions[:b.len], b.keys)
-	readArray(ordinals, t.array, b.positions[:])
+	complete := kernel.Translate(ordinals, t.array, b.positions[:b.len], -1)
 	if t.layout.kind == leading {
 		t.verify(b, ordinals, allRows[:b.len], t.layout.fields[0].column)
+	} else if complete {
+		return nil
 	}
 	return b.missing(ordinals)
-}
-
-//go:noinline
-func readArray(ordinals, array []int32, positions []uint64) {
-	for row, position := range positions[:len(ordinals)] {
-		ordinals[row] = array[position] - 1
-	}
 }
 
 // hash sets the hashes of some rows.
@@ -193,6 +190,14 @@ func (t *Table[T]) hash(b *batch, rows []uint32) {
 			hashes[row] = hashValue(hashes[row], values[row])
 		}
 	}
+}
+
+// hashOf is hash of one row, in a layout that is not packed.
+func (b *batch) hashOf(row uint32) (hash uint64) {
+	for _, values := range b.keys {
+		hash = hashValue(hash, values[row])
+	}
+	return hash
 }
 
 // searchIndex finds most of those rows whose keys the index has. The others keep NotFound.
@@ -262,6 +267,7 @@ func (t *Table[T]) internComparing(b *batch, ordinals []int32, rows []uint32) []
 				ordinals[row] = *cell - 1
 				continue
 			}
+			b.hashes[row] = b.hashOf(row) // the batch has no hashes until a key has collided
 		}
 		place, ordinal := t.index.Probe(b.hashes[row], func(ordinal int32) bool { return t.isKeyOf(b, ordinal, row) })
 		if ordinal == NotFound {
