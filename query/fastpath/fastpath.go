@@ -49,6 +49,7 @@ const (
 	LocalDistinct    Path = "local distinct"     // each shard counts its own distinct codes
 	TopRows          Path = "top rows"           // rows beyond the LIMIT are dropped before they are copied
 	DirectIndex      Path = "direct index"       // hash tables find small keys in an array
+	Repeats          Path = "repeats"            // neighbouring rows with one key are aggregated together
 	RangeJoin        Path = "range join"         // a join searches its bounds instead of testing each pair
 	Reduction        Path = "reduction"          // the keys of few outer rows filter the rows of a subquery
 )
@@ -59,6 +60,7 @@ var All = []Path{
 	Vectors, StoredComparison, AggregateComparison, SumComparison, CommonSubexpressions, SharedProgram, ResultCache,
 	WindowPruning, KeyRange, AntiJoin, BackwardMatcher, LastNBitmask, DirectPer, FunnelByBlocks,
 	DenseGroups, FilteredCount, GroupsPerContact, GroupsByChunk, TopGroups, LocalDistinct, TopRows, DirectIndex, RangeJoin, Reduction,
+	Repeats,
 }
 
 // pathSwitch is the state of one path during a call of Without.

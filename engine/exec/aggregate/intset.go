@@ -27,7 +27,7 @@ const intSetBytes = 104
 func (s *intSet) add(v, limit uint64) (isNew bool, growth int64) {
 	before := cap(s.table) + cap(s.bits)
 	if s.bits == nil && 2*(s.n+2) > len(s.table) {
-		s.grow(limit)
+		s.grow(limit, 2)
 	}
 	if s.bits != nil && v>>6 >= uint64(len(s.bits)) {
 		s.widen(v)
@@ -42,6 +42,7 @@ func (s *intSet) add(v, limit uint64) (isNew bool, growth int64) {
 // addAll inserts values and returns the growth in bytes. Do not mix it with add on one set.
 func (s *intSet) addAll(values []uint64) (growth int64) {
 	before := cap(s.table) + cap(s.bits)
+	factor := 2
 	for len(values) > 0 {
 		// Capacity is reserved as if the whole batch were new, so a small set uses small batches.
 		batch := values[:min(len(values), ProbeBatch, 16+s.n/4)]
@@ -51,9 +52,15 @@ func (s *intSet) addAll(values []uint64) (growth int64) {
 			s.widen(s.maxValue)
 		}
 		for s.bits == nil && 2*(s.n+len(batch)) > len(s.table) {
-			s.grow(s.maxValue)
+			s.grow(s.maxValue, factor)
 		}
-		s.n += s.putAll(batch)
+		added := s.putAll(batch)
+		s.n += added
+		// While all values are new, the table skips the sizes that the remaining ones would outgrow.
+		factor = 2
+		for added == len(batch) && factor < 8 && 2*(s.n+len(values)) > factor*len(s.table) {
+			factor *= 2
+		}
 	}
 	return 8 * int64(cap(s.table)+cap(s.bits)-before)
 }
@@ -132,9 +139,9 @@ func (s *intSet) put(v uint64) bool {
 	}
 }
 
-// grow doubles the hash table, or switches to a bitmap up to limit if that is no larger.
-func (s *intSet) grow(limit uint64) {
-	length := max(8, 2*len(s.table))
+// grow enlarges the hash table, or switches to a bitmap up to limit if that is no larger.
+func (s *intSet) grow(limit uint64, factor int) {
+	length := max(8, factor*len(s.table))
 	if words := limit>>6 + 1; words <= uint64(length) {
 		s.convertTo(intSet{bits: make([]uint64, words)})
 	} else {

@@ -126,8 +126,8 @@ type wordMinMax struct {
 func (e *wordMinMax) bytesPerSlot() int64 { return 8 + 1 }
 
 func (e *wordMinMax) grow(slots int) {
-	e.ranks = extended(e.ranks, slots)
-	e.worst = extended(e.worst, slots)
+	resize(&e.ranks, slots)
+	resize(&e.worst, slots)
 }
 
 func (e *wordMinMax) add(slot int32, v scalar.Value) int64 {

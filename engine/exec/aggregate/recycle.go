@@ -45,6 +45,9 @@ func recycleStates(agg aggregator) {
 	switch y := agg.(type) {
 	case *count:
 		recycle.Free(&y.n)
+	case *wordMinMax:
+		recycle.Free(&y.ranks)
+		recycle.Free(&y.worst)
 	case *sum:
 		recycle.Free(&y.states)
 	}

@@ -1,63 +1,93 @@
 package aggregate
 
 import (
-	"math/bits"
+	"math"
+	"sync"
 
+	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/storage/kernel"
 )
 
-// The lines of an order and the views of a session are neighbours, so keys often come in runs. Only the first row of a run is
-// kept. Where a run ends is unpredictable, so no loop here has a branch on that.
+// The lines of an order and the views of a session are neighbours, so slots often come in runs. Each row of a run would wait for the state
+// that the one before has stored. A run is therefore reduced first, and its state updated once.
 
-// runStarts has a bit for each row of a batch that differs from the one before it, and for the first.
-type runStarts [ProbeBatch / 64]uint64
+// runBatch is the most rows whose runs are found at once.
+const runBatch = 1024
 
-// hasRuns reports whether at least half of the first rows repeat the value before them.
-func hasRuns[T comparable](values []T, rows []uint32) bool {
-	const sample = 24
-	return len(rows) >= sample && bits.OnesCount64(changes(values, rows[:sample])) <= sample/2
+// runs is the scratch for that.
+type runs struct {
+	starts [runBatch / 64]uint64
+	edges  [runBatch + 65]uint32 // with the spare room of kernel.AppendRowsFrom
+	before [runBatch + 1]int64   // the sum of the rows before each
 }
 
-// changes returns a bit for each of 1 to 64 rows that starts a run of equal values.
-//
-//go:noinline
-func changes[T comparable](values []T, rows []uint32) (changed uint64) {
-	next := values[rows[len(rows)-1]]
-	for i := len(rows) - 2; i >= 0; i-- {
-		value := values[rows[i]]
-		changed = 2*changed + kernel.Bit(value != next)
-		next = value
+var spareRuns = sync.Pool{New: func() any { return new(runs) }}
+
+// edgesOf returns the first row of each run of equal slots and words, and then the number of rows. It is nil if the runs are short.
+func (r *runs) edgesOf(slots []int32, words []int64) []uint32 {
+	starts := r.starts[:kernel.Words(len(slots))]
+	clear(starts)
+	kernel.MarkChanges(starts, slots)
+	kernel.MarkChanges(starts, words)
+	if kernel.Count(starts) > len(slots)/3 {
+		return nil
 	}
-	return 2*changed + 1
+	return append(kernel.AppendRowsFrom(r.edges[:0], starts, 0), uint32(len(slots)))
 }
 
-// markChanges has a run start wherever the value changes.
-func markChanges[T comparable](starts *runStarts, values []T, rows []uint32) {
-	for from := 0; from < len(rows); from += 64 {
-		starts[from>>6] |= changes(values, rows[from:min(from+64, len(rows))])
-	}
-}
-
-// heads returns the first row of each run, in buf.
-func (s *runStarts) heads(buf *[ProbeBatch]uint32, rows []uint32) []uint32 {
-	n := 0
-	for w, word := range s {
-		for ; word != 0; word &= word - 1 {
-			buf[n] = rows[w<<6+bits.TrailingZeros64(word)]
-			n++
-		}
-	}
-	return buf[:n]
-}
-
-// DropRepeats removes most rows that repeat the slot and value of their predecessor, from at most ProbeBatch rows. It
-// returns rows itself or a prefix of buf.
-func DropRepeats[T comparable](buf *[ProbeBatch]uint32, slots []int32, values []T, rows []uint32) []uint32 {
-	if !hasRuns(values, rows) || !hasRuns(slots, rows) {
+// addRuns adds the first of some ascending rows to an aggregate, for as long as they have no gaps and long runs. It returns the others.
+func addRuns(agg aggregator, slots []int32, words []int64, rows []uint32) []uint32 {
+	const fewRows = 64
+	if len(rows) <= fewRows || !fastpath.On(fastpath.Repeats) {
 		return rows
 	}
-	var starts runStarts
-	markChanges(&starts, values, rows)
-	markChanges(&starts, slots, rows)
-	return starts.heads(buf, rows)
+	r := spareRuns.Get().(*runs)
+	defer spareRuns.Put(r)
+	for len(rows) > 0 {
+		n := min(len(rows), runBatch)
+		from, to := int(rows[0]), int(rows[n-1])+1
+		if to-from != n || !r.add(agg, slots[from:to], words[min(from, len(words)):min(to, len(words))]) {
+			break
+		}
+		rows = rows[n:]
+	}
+	return rows
+}
+
+// add adds all of a batch, or returns false.
+func (r *runs) add(agg aggregator, slots []int32, words []int64) bool {
+	var edges []uint32
+	switch y := agg.(type) {
+	case *count:
+		edges = r.edgesOf(slots, nil)
+		for i := 1; i < len(edges); i++ {
+			y.n[slots[edges[i-1]]] += uint64(edges[i] - edges[i-1])
+		}
+	case *sum:
+		edges = r.edgesOf(slots, nil)
+		if edges == nil || !r.addUp(words) {
+			return false
+		}
+		for i, to := range edges[1:] {
+			from := edges[i]
+			y.addWord(slots[from], uint64(to-from), r.before[to]-r.before[from])
+		}
+	case *wordMinMax:
+		edges = r.edgesOf(slots, words)
+		y.addWords(slots, words, edges[:max(len(edges)-1, 0)])
+	}
+	return edges != nil
+}
+
+// addUp sets before, unless a sum may overflow.
+//
+//go:noinline
+func (r *runs) addUp(words []int64) bool {
+	before, total := r.before[1:][:len(words)], int64(0)
+	for i, word := range words {
+		total += word
+		before[i] = total
+	}
+	lo, hi := kernel.Bounds(words)
+	return lo > math.MinInt64/runBatch && hi < math.MaxInt64/runBatch
 }

@@ -18,12 +18,15 @@ func TestSumsThatWrapRound(t *testing.T) {
 	x := &plan.Attr{ID: schema.FirstAttrID, T: n}
 	q := &plan.Query{Grouped: true, Group: []plan.Expr{x}, Totals: []plan.Total{{Fn: plan.TotalSum, X: x, T: n}}}
 	var want [groups]big.Int
-	filled := func() *Table {
+	filled := func(run, shift int) *Table {
 		table := New(q, 1<<20)
 		keys, words, slots := make([]int64, rows), make([]int64, rows), make([]int32, rows)
 		for i := range keys {
 			keys[i] = rng.Int64N(groups)
-			words[i] = []int64{math.MinInt64, math.MaxInt64, -1, 1, int64(rng.Uint64())}[rng.IntN(5)]
+			if i%run > 0 {
+				keys[i] = keys[i-1]
+			}
+			words[i] = []int64{math.MinInt64, math.MaxInt64, -1, 1, int64(rng.Uint64())}[rng.IntN(5)] >> shift
 			want[keys[i]].Add(&want[keys[i]], big.NewInt(words[i]))
 		}
 		if err := cmp.Or(table.InternWords(0, slots, keys, FirstRows(rows)), table.AddWords(0, slots, words, FirstRows(rows))); err != nil {
@@ -31,8 +34,8 @@ func TestSumsThatWrapRound(t *testing.T) {
 		}
 		return table
 	}
-	all := filled()
-	if err := cmp.Or(all.MergeTable(filled()), filled().Send(all.Merge), all.MergeTable(filled())); err != nil {
+	all := filled(1, 0)
+	if err := cmp.Or(all.MergeTable(filled(9, 0)), filled(9, 11).Send(all.Merge), all.MergeTable(filled(50, 2))); err != nil {
 		t.Fatal(err)
 	}
 	for slot := range int32(all.Len()) {

@@ -61,9 +61,7 @@ func (l *wordLog) extend(n int) ([]int32, []uint64) {
 
 // addWords adds words[row] to slots[row] for each of the rows, and returns the growth in bytes.
 func (l *wordLog) addWords(slots []int32, words []int64, rows []uint32) int64 {
-	var buf [ProbeBatch]uint32
 	for batch := range slices.Chunk(rows, ProbeBatch) {
-		batch = DropRepeats(&buf, slots, words, batch)
 		toSlots, toWords := l.extend(len(batch))
 		for i, row := range batch {
 			toSlots[i] = slots[row]

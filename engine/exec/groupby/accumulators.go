@@ -99,6 +99,15 @@ func (acc *tableAccumulator) begin(s *eval.Source, rows []uint64) error {
 func (acc *tableAccumulator) end() { acc.input.end(acc.d.g) }
 
 func (acc *tableAccumulator) add(s *eval.Source, part *codedRows, _ int) error {
+	heads, areFewer := acc.input.withoutRepeats(acc.d.g, s, part.mask, func(starts []uint64) {
+		kernel.MarkChanges(starts, part.u8)
+		kernel.MarkChanges(starts, part.u16)
+	})
+	if areFewer {
+		acc.d.heads = codedRows{mask: heads, u8: part.u8, u16: part.u16, offset: part.offset}
+		acc.d.slotted = nil
+		part = &acc.d.heads
+	}
 	rows, slots, err := acc.d.slotsOf(s, part)
 	if err != nil {
 		return err

@@ -158,7 +158,7 @@ func internByCode[C aggregate.Word](g *grouper, known, ordinals []int32, codes [
 	missBuf := vector.Buffer[uint32](&g.w.Scratch, min(len(rows), codeBatch))
 	firstRowBuf := vector.Buffer[uint32](&g.w.Scratch, len(missBuf))
 	for batch := range slices.Chunk(rows, codeBatch) {
-		if lookUpCached(known, ordinals, codes, batch) {
+		if translateRows(ordinals, known, codes, batch, -1) {
 			continue
 		}
 		unknown := unresolvedRows(missBuf, ordinals, batch)
@@ -171,7 +171,7 @@ func internByCode[C aggregate.Word](g *grouper, known, ordinals []int32, codes [
 		}
 		// Rows that repeat a new code can be resolved now.
 		if len(firstRows) < len(unknown) {
-			lookUpCached(known, ordinals, codes, unknown)
+			translateRows(ordinals, known, codes, unknown, -1)
 		}
 	}
 	return nil
@@ -187,23 +187,33 @@ func unresolvedRows(buf []uint32, ordinals []int32, rows []uint32) []uint32 {
 	return buf[:n]
 }
 
-// lookUpCached sets ordinals[row] to known[codes[row]] - 1 for ascending rows, and reports whether all were cached.
-func lookUpCached[C aggregate.Word](known, ordinals []int32, codes []C, rows []uint32) bool {
-	all := int32(0)
-	first, last := rows[0], rows[len(rows)-1]
-	if int(last-first) == len(rows)-1 {
-		ordinals = ordinals[first : last+1]
-		for i, code := range codes[first:][:len(ordinals)] {
-			ordinal := known[code] - 1
-			ordinals[i] = ordinal
-			all |= ordinal
+// translateRows is kernel.Translate of some ascending rows. It leaves the others as they are.
+func translateRows[C kernel.Integer](out, table []int32, codes []C, rows []uint32, plus int32) bool {
+	const step = 32
+	complete := true
+	for len(rows) > 0 {
+		first, n := int(rows[0]), 0
+		for n+step <= len(rows) && int(rows[n+step-1]) == first+n+step-1 {
+			n += step
 		}
-		return all >= 0
+		if n > 0 {
+			complete = kernel.Translate(out[first:], table, codes[first:first+n], plus) && complete
+		} else {
+			n = min(step, len(rows))
+			complete = translateEach(out, table, codes, rows[:n], plus) && complete
+		}
+		rows = rows[n:]
 	}
+	return complete
+}
+
+//go:noinline
+func translateEach[C kernel.Integer](out, table []int32, codes []C, rows []uint32, plus int32) bool {
+	all := int32(0)
 	for _, row := range rows {
-		ordinal := known[codes[row]] - 1
-		ordinals[row] = ordinal
-		all |= ordinal
+		result := table[codes[row]] + plus
+		out[row] = result
+		all |= result
 	}
 	return all >= 0
 }

@@ -94,7 +94,7 @@ func (k *encoder) encode(w *eval.Worker, s *eval.Source, rows []uint64, b *codeB
 			combine(b.contact[:b.src.Len()], k.encodeColumn(w, &b.src, nil, b), 1)
 		}
 		codes := scan.Sized(&b.codes, s.Len())
-		kernel.Gather16(codes, b.contact[:kernel.Rows], s.Block().Rows())
+		kernel.Take(codes, b.contact[:kernel.Rows], s.Block().Rows())
 		b.parts = append(b.parts[:0], codedRows{mask: rows, u16: codes})
 	}
 	return b.parts, err

@@ -1,11 +1,12 @@
 package groupby
 
 import (
-	"encoding/binary"
 	"slices"
 
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/eval"
+	"github.com/musterdb/muster/engine/exec/internal/hashtable"
+	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/storage/kernel"
@@ -26,6 +27,7 @@ type denseGrouper struct {
 	missing []int   // scratch: codes whose slots are to be found
 	zeros   []uint8 // the codes of a constant part
 	one     [1]codedRows
+	heads   codedRows  // a part without its repeats
 	slotted *codedRows // the part for which listed and grouper.slots are valid
 	listed  []uint32
 }
@@ -39,7 +41,7 @@ type axis struct {
 	// An axis is folded if many codes give the same term values, as the hours of a year do for hour(time). Such codes form
 	// one class, and the axis has one position for each class.
 	class []uint16 // by code; nil if it is not folded
-	first []int    // by class: a representative code
+	first []uint32 // by class: a representative code
 }
 
 // maxAccumulators bounds memory: this many accumulators may have the full size of a few megabytes. With more, each must be
@@ -58,6 +60,12 @@ func (g *grouper) newDense() *denseGrouper {
 	limit := min(maxCodes, max(cheapCodes, g.prog.rows/rowsPerCode))
 	limit = g.accumulatorLimit(limit)
 
+	// Each bucket of time would have its group looked up alone, when its block comes.
+	for i := range d.axes {
+		if a := &d.axes[i]; len(g.terms) > 1 && a.time && a.codes > cheapCodes/4 {
+			a.fold(g)
+		}
+	}
 	// Fold one axis after another until the group codes fit.
 	for i := 0; !d.layOut(limit); i++ {
 		if i == len(d.axes) || len(d.axes) == 1 {
@@ -99,36 +107,51 @@ func (d *denseGrouper) layOut(limit int) bool {
 // It interns values that may occur in no row. So the statement must have several terms, or that would create groups, and an
 // evaluation error just leaves the axis unfolded.
 func (a *axis) fold(g *grouper) {
+	if a.class != nil {
+		return
+	}
 	if a.cond != nil || a.codes > g.prog.rows || slices.ContainsFunc(a.terms, func(i int) bool { return !a.needsEvaluation(g.terms[i].rowExpr) }) {
 		return
 	}
 	if a.internAllComputed(g) != nil {
 		return
 	}
-	class := make([]uint16, a.codes)
-	classes := map[string]uint16{}
-	var first []int
-	var ordinals []byte
-	for code := range class {
-		ordinals = ordinals[:0]
-		for _, i := range a.terms {
-			n, err := g.terms[i].internCode(g, code)
-			if err != nil {
+	var ordinals [][]int32
+	for _, i := range a.terms {
+		t := &g.terms[i]
+		for code := range a.codes {
+			if code < len(t.known) && t.known[code] > 0 {
+				continue
+			}
+			if _, err := t.internCode(g, code); err != nil {
 				return
 			}
-			ordinals = binary.LittleEndian.AppendUint32(ordinals, uint32(n))
 		}
-		c, ok := classes[string(ordinals)]
-		if !ok {
-			c = uint16(len(first))
-			first = append(first, code)
-			classes[string(ordinals)] = c
-		}
-		class[code] = c
+		ordinals = append(ordinals, t.known)
 	}
-	a.class = class
-	a.first = first
-	a.size = len(first)
+	a.setClasses(g, ordinals)
+}
+
+// setClasses gives the codes whose terms have the same ordinals one class.
+func (a *axis) setClasses(g *grouper, ordinals [][]int32) {
+	defer g.w.Release(g.w.Mark())
+	codes := vector.Buffer[uint32](&g.w.Scratch, a.codes)
+	for code := range codes {
+		codes[code] = uint32(code)
+	}
+	var classes hashtable.Table[int32]
+	defer classes.Free()
+	numbers := scan.Sized(&g.slots, a.codes)
+	_ = classes.Intern(hashtable.Memory{Spare: 4 * maxCodes}, numbers, ordinals, codes, &a.first) // only a charge can fail
+	if classes.Len() == a.codes {
+		a.first = nil
+		return
+	}
+	a.size = classes.Len()
+	a.class = make([]uint16, a.codes)
+	for code, number := range numbers {
+		a.class[code] = uint16(number)
+	}
 }
 
 // positions returns the positions on the axis for the selected rows (nil selects all).
@@ -153,11 +176,7 @@ func (a *axis) positions(w *eval.Worker, s *eval.Source, rows []uint64) ([]coded
 // classesOf maps codes to classes. Unselected rows may have garbage codes, and get an arbitrary class.
 func classesOf[C aggregate.Code](buf *[]uint16, class []uint16, codes []C) []uint16 {
 	out := scan.Sized(buf, len(codes))
-	for i, c := range codes {
-		if int(c) < len(class) {
-			out[i] = class[c]
-		}
-	}
+	kernel.Take(out, class, codes)
 	return out
 }
 
@@ -349,7 +368,7 @@ func (d *denseGrouper) findSlots(codes []int) error {
 		for k, code := range codes {
 			axisCodes[k] = int(uint32(code) / uint32(a.stride) % uint32(a.size))
 			if a.class != nil {
-				axisCodes[k] = a.first[axisCodes[k]]
+				axisCodes[k] = int(a.first[axisCodes[k]])
 			}
 		}
 		for _, term := range a.terms {
@@ -412,7 +431,7 @@ func gatherSlots[C aggregate.Code](d *denseGrouper, slots []int32, codes []C, of
 		}
 	}
 	for batch := range slices.Chunk(rows, codeBatch) {
-		if lookUpSlots(slots, known, codes, batch) {
+		if translateRows(slots, known, codes, batch, 0) {
 			continue
 		}
 		d.missing = d.missing[:0]
@@ -425,20 +444,9 @@ func gatherSlots[C aggregate.Code](d *denseGrouper, slots []int32, codes []C, of
 		if err := d.findAll(d.missing); err != nil {
 			return err
 		}
-		lookUpSlots(slots, known, codes, batch)
+		translateRows(slots, known, codes, batch, 0)
 	}
 	return nil
-}
-
-// lookUpSlots sets the slots of rows to those of their codes, and reports whether all of these are known.
-func lookUpSlots[C aggregate.Code](slots, known []int32, codes []C, rows []uint32) bool {
-	all := int32(0)
-	for _, row := range rows {
-		slot := known[codes[row]]
-		slots[row] = slot
-		all |= slot
-	}
-	return all >= 0
 }
 
 // findAll is findSlots of any number of codes.

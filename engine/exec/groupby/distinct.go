@@ -147,11 +147,8 @@ func (c *contactPairs) add(g *grouper, aggIndex int, s *eval.Source, events []ui
 	}
 	pairs := slices.Grow(c.pairs, len(events))
 	contacts := s.Block().Rows()
-	var buf [aggregate.ProbeBatch]uint32
-	for batch := range slices.Chunk(events, len(buf)) {
-		for _, i := range aggregate.DropRepeats(&buf, slots, contacts, batch) {
-			pairs = append(pairs, uint64(slots[i])<<16|uint64(contacts[i]))
-		}
+	for _, i := range events {
+		pairs = append(pairs, uint64(slots[i])<<16|uint64(contacts[i]))
 	}
 	c.pairs = pairs
 	return nil

@@ -22,6 +22,8 @@
 // Groups that include the contact are complete when their chunk ends, so HAVING and LIMIT prune them before ids and texts
 // are read (contacts.go). If the other terms are attributes, [PerContact] rewrites the statement to need no table at all.
 //
+// Events that repeat the one before them are dropped for aggregates that ignore repeats (repeats.go).
+//
 // For large dictionaries, a [Speculation] avoids interning texts that cannot be among the top groups, or that are only
 // counted. It needs all shards in one process.
 //

@@ -65,6 +65,7 @@ type grouper struct {
 	candidates  *candidateRows // nil means all rows that satisfy the condition are grouped
 
 	unnested *unnested // nil unless a term is unnest
+	repeats  vector.Repeats
 }
 
 // scratch holds the buffers that are reused between statements. Most are indexed by the row of a source.
@@ -176,7 +177,10 @@ func (g *grouper) eachMatch(f func(s *eval.Source, rows []uint64) error) error {
 	if g.candidates != nil {
 		return g.candidates.each(g, f)
 	}
-	return g.w.EachSource(g.ctx, func(s *eval.Source, rows []uint64) (bool, error) { return false, f(s, rows) })
+	return g.w.EachSource(g.ctx, func(s *eval.Source, rows []uint64) (bool, error) {
+		defer g.w.Release(g.w.Mark())
+		return false, f(s, g.withoutRepeats(s, rows))
+	})
 }
 
 func (g *grouper) runDense(d *denseGrouper) error {
@@ -271,7 +275,7 @@ func (g *grouper) addToGroups(s *eval.Source, mask []uint64, set int) error {
 		mark := g.w.Mark()
 		err = f.begin(g, s, mask)
 		if err == nil {
-			err = f.add(g, s, rows, slots)
+			err = f.add(g, s, f.rowsToAdd(g, s, rows, slots), slots)
 		}
 		f.end(g)
 		g.w.Release(mark)

@@ -21,6 +21,7 @@ type aggregateInput struct {
 	pairs    *contactPairs  // of count(DISTINCT contact) over events
 	local    *localDistinct // of count(DISTINCT x) in a Speculation
 	fn       plan.TotalFn
+	repeats  vector.Repeats
 
 	vector    *vector.Vector // the values of the current source; nil if they are evaluated row by row
 	timelines eval.Timelines

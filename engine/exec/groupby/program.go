@@ -21,6 +21,8 @@ type Program struct {
 	sets       *setEncoder // for a plan.InSets term, or nil
 	unnest     int         // the term that is a plan.Unnest, whose expression is the SET; -1 without
 	rows       int         // an estimate of the rows that the statement reads
+
+	determinants *eval.Determinants // nil unless repeats may be dropped
 }
 
 // rowExpr is a compiled GROUP BY term or aggregate argument, with the fast paths that apply to it.
@@ -57,6 +59,7 @@ func Compile(q *plan.Query, sch *schema.Schema, v *storage.View, known eval.Know
 		return nil, answer.Failure(err)
 	}
 	p.Program = b.Finish()
+	p.determinants = p.findDeterminants()
 	return p, nil
 }
 

@@ -57,6 +57,7 @@ func (s *Scratch) Aggregate(a *plan.Agg, events *Events) (*Vector, error) {
 	}
 	f.filterUnwanted(3) // looking a contact up costs a third of what most aggregates do with an event
 	summed, extreme := a.Fn == plan.AggSum || a.Fn == plan.AggAvg, a.Fn == plan.AggMin || a.Fn == plan.AggMax
+	f.ignoresRepeats = extreme || a.Fn == plan.AggDistinct
 	switch {
 	case summed && f.typ.Kind != schema.KindFloat:
 		return f.sum(a.Fn == plan.AggAvg)
@@ -93,6 +94,9 @@ type fold struct {
 	wanted *[kernel.RowWords]uint64 // the contacts whose events are looked at; nil: all
 	texts  *interner
 	ranks  []int32 // of the codes of texts, in the order of the texts; nil if they are too many to be sorted
+
+	ignoresRepeats bool
+	repeats        Repeats
 
 	blockLo, earlierHi int64 // bounds of the words of the last block, and of those before it
 }
@@ -190,19 +194,29 @@ func (f *fold) each(visit func(rows []uint16, words []int64) error) error {
 			return nil
 		}
 		taken := f.Both(len(b.Rows), f.taken(b), b.Values.Valid)
-		words, err := f.words(b.Values, taken)
+		contacts, values := b.Rows, b.Values
+		if f.ignoresRepeats {
+			taken = f.repeats.Drop(f.Scratch, len(contacts), taken, func(starts []uint64) {
+				kernel.MarkChanges(starts, b.Rows)
+				b.Values.MarkChanges(starts)
+			})
+		}
+		if taken != nil && kernel.Count(taken) < len(contacts) {
+			events := kernel.AppendRowsFrom(Buffer[uint32](f.Scratch, len(contacts)+64)[:0], taken, 0)
+			if len(events) == 0 {
+				return nil
+			}
+			contacts = Buffer[uint16](f.Scratch, len(events))
+			kernel.Take(contacts, b.Rows, events)
+			values = f.alias(values)
+			values.Valid = nil
+			values = Take(f.Scratch, values, events)
+		}
+		words, err := f.words(values, nil)
 		if err != nil {
 			return err
 		}
-		if taken == nil {
-			return visit(b.Rows, words)
-		}
-		someRows, someWords, n := Buffer[uint16](f.Scratch, len(words)), Buffer[int64](f.Scratch, len(words)), 0
-		for i := range scan.RowsOf(taken) {
-			someRows[n], someWords[n] = b.Rows[i], words[i]
-			n++
-		}
-		return visit(someRows[:n], someWords[:n])
+		return visit(contacts, words)
 	})
 }
 

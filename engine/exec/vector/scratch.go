@@ -288,8 +288,8 @@ func (s *Scratch) slice(v *Vector, from, n int) *Vector {
 	return out
 }
 
-// Clone copies a vector into this scratch, but shares its dictionary. Buffers get the capacity of a whole chunk, so that [Take]
-// needs no bounds checks. Short vectors of multi-byte values are the exception.
+// Clone copies a vector into this scratch, but shares its dictionary. Bitmaps get the capacity of a whole chunk, so that [Take]
+// needs no bounds checks.
 func (s *Scratch) Clone(v *Vector) *Vector {
 	cloneBits := func(bits []uint64) []uint64 {
 		return append(Buffer[uint64](s, max(len(bits), kernel.RowWords))[:0], bits...)
@@ -298,11 +298,7 @@ func (s *Scratch) Clone(v *Vector) *Vector {
 	if size := v.n * int(v.width); v.Kind == schema.KindBool {
 		out.data = bytesOf(cloneBits(v.Bits()))
 	} else {
-		room := size
-		if v.width == 1 || v.n > kernel.Rows/16 {
-			room = max(v.n, kernel.Rows) * int(v.width)
-		}
-		out.data = append(Buffer[uint8](s, room)[:0], v.data[:size]...)
+		out.data = append(Buffer[uint8](s, size)[:0], v.data[:size]...)
 	}
 	if v.Valid != nil {
 		out.Valid = cloneBits(v.Valid)

@@ -2,6 +2,7 @@ package vector
 
 import (
 	"math"
+	"math/bits"
 	"slices"
 	"sync"
 
@@ -157,6 +158,9 @@ func (f *fold) ofContact(a *plan.Agg, words []int64) (word int64, known bool, er
 		return 0, false, nil
 	case n == 1 && a.Fn != plan.AggDistinct:
 		return words[0], true, nil
+	case (a.Fn == plan.AggDistinct || a.Fn == plan.AggMode) && n > fewWords && n <= maxTallied:
+		word, known = f.tally(a, words)
+		return word, known, nil
 	case a.Fn == plan.AggDistinct || a.Fn == plan.AggMode || f.texts == nil:
 		sortWords(words)
 	case a.Fn == plan.AggMax:
@@ -186,9 +190,60 @@ func (f *fold) ofContact(a *plan.Agg, words []int64) (word int64, known bool, er
 	return words[max(int(a.N), 1)-1], true, nil
 }
 
+// A contact with more than fewWords has them counted in a hash table, if that fits the CPU cache.
+const (
+	fewWords   = 12
+	maxTallied = 1 << 13
+)
+
+// tally is ofContact of distinct and mode without a sort.
+func (f *fold) tally(a *plan.Agg, words []int64) (word int64, known bool) {
+	defer f.Release(f.Mark())
+	counts := Buffer[uint32](f.Scratch, len(words))
+	words = countWords(words, counts, zeros[uint16](f.Scratch, 4<<bits.Len(uint(len(words)))))
+	if a.Fn == plan.AggDistinct {
+		return int64(len(words)), true
+	}
+	most, ties := slices.Max(counts[:len(words)]), 0
+	for i, other := range words {
+		if counts[i] != most {
+			continue
+		}
+		if ties == 0 || f.texts == nil && other < word || f.texts != nil && f.compareTexts(other, word) < 0 {
+			word = other
+		}
+		ties++
+	}
+	return word, ties == 1 || !a.Strict
+}
+
+// countWords moves the different words to the front and returns them, with their frequencies in counts. slots is an empty hash table of
+// their positions plus 1.
+func countWords(words []int64, counts []uint32, slots []uint16) []int64 {
+	n, mask := 0, uint64(len(slots)-1)
+	for from, to := 0, 0; from < len(words); from = to {
+		word := words[from]
+		for to < len(words) && words[to] == word {
+			to++
+		}
+		at := kernel.Mix(uint64(word)) & mask
+		for slots[at] != 0 && words[slots[at]-1] != word {
+			at = (at + 1) & mask
+		}
+		if slots[at] == 0 {
+			words[n] = word
+			counts[n] = 0
+			n++
+			slots[at] = uint16(n)
+		}
+		counts[slots[at]-1] += uint32(to - from)
+	}
+	return words[:n]
+}
+
 // sortWords sorts a contact's words. Most contacts have few, and these are sorted without unpredictable branches.
 func sortWords(words []int64) {
-	if len(words) > 12 {
+	if len(words) > fewWords {
 		slices.Sort(words)
 		return
 	}

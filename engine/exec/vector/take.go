@@ -55,6 +55,8 @@ func (s *Scratch) lookUp(table *Vector, first int64, at *Vector) *Vector {
 		return take(s, table, at.U8(), at.base-first)
 	case 2:
 		return take(s, table, at.U16(), at.base-first)
+	case 4:
+		return take(s, table, at.U32(), at.base-first)
 	}
 	return take(s, table, s.Ints(at), -first)
 }
@@ -87,17 +89,8 @@ func take[I index](s *Scratch, v *Vector, rows []I, offset int64) *Vector {
 
 func takeValues[T element, I index](s *Scratch, values []T, rows []I, offset int64) []byte {
 	out := Buffer[T](s, len(rows))[:len(rows)]
-	if len(values) <= kernel.Rows && cap(values) >= kernel.Rows { // no row can lie outside
-		all, shift := (*[kernel.Rows]T)(values[:kernel.Rows]), uint16(offset)
-		for i, r := range rows {
-			out[i] = all[uint16(r)+shift]
-		}
-		return bytesOf(out)
-	}
-	last := uint64(len(values) - 1)
-	for i, r := range rows {
-		at := uint64(int64(r) + offset)
-		out[i] = values[at^(at^last)&-kernel.Bit(at > last)]
+	if len(values) > 0 {
+		kernel.TakeAt(out, values, rows, offset)
 	}
 	return bytesOf(out)
 }
