@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // These statements have more than one way to run, and each way must give the same answer.
@@ -228,4 +230,19 @@ func TestDifferenceOfDatesStaysDaysInASubselect(t *testing.T) {
 		SELECT count(*) FROM (SELECT `+days+` AS v FROM buy LIMIT 9) t WHERE v / 2 > 1 => 1
 		SELECT count(*) FROM (SELECT max(`+days+`) AS v FROM buy GROUP BY item) t WHERE v = 59 => 1
 		SELECT count(*) FROM (SELECT time - time AS v FROM buy LIMIT 9) t WHERE v > 1 => TYPE_MISMATCH`)
+}
+
+// TestLargeBroadcastsInTurns has arrays large enough to be recycled, and ids of which most have no partner.
+func TestLargeBroadcastsInTurns(t *testing.T) {
+	testseed.SkipIfQuick(t)
+	t.Parallel()
+	s := openService(t)
+	converse(t, s, `CREATE EVENT sent (message TEXT, n INT)
+		CREATE EVENT clicked (message TEXT, n INT)
+		INSERT INTO sent (contact, message, n) SELECT concat('c', i % 5), md5(concat('a', i)), i FROM generate_series(1, 30000) g(i)
+		INSERT INTO clicked (contact, message, n) SELECT concat('c', i % 7), md5(concat('a', 6 * i)), 6 * i FROM generate_series(1, 6000) g(i)`)
+	for range 4 {
+		converse(t, s, `SELECT count(*), sum(s.n), sum(c.n) FROM sent s JOIN clicked c USING (message) => 5000 | 75015000 | 75015000
+			SELECT sum(step) FROM (SELECT n - lag(n) OVER (PARTITION BY contact ORDER BY n) AS step FROM sent) t => 149975`)
+	}
 }

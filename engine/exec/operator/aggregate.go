@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/relational"
+	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -44,8 +45,9 @@ type grouper struct {
 
 // total says how the values of a total reach its state.
 type total struct {
-	place int       // in the input; −1 for count(*)
-	seen  *keyCoder // the groups and values so far, if only different ones are added; else nil
+	place   int             // in the input; −1 for count(*)
+	seen    *keyCoder       // the groups and values so far, if only different ones are added; else nil
+	repeats *vector.Repeats // of any other distinct count
 }
 
 var intType = plan.Of(schema.KindInt)
@@ -110,6 +112,8 @@ func (e *execution) newGrouper(op *relational.Aggregate, wanted []relational.Col
 		// Where the table must have the values, texts are still told apart by their codes first.
 		if t.Fn == plan.TotalDistinct && (g.query.Totals[i].Fn == plan.TotalCount || t.X.Type().Kind == schema.KindText) {
 			g.totals[i].seen = e.newKeyCoder([]plan.Type{t.X.Type(), intType}[:1+min(len(op.Terms), 1)])
+		} else if t.Fn == plan.TotalDistinct {
+			g.totals[i].repeats = new(vector.Repeats)
 		}
 	}
 	for i := range op.Ordered {
@@ -128,6 +132,7 @@ func (g *grouper) produce(next consumer) error {
 	table := aggregate.New(g.query, e.Budget)
 	table.ReserveFrom(e.memory)
 	defer table.Release()
+	defer table.Recycle()
 	defer g.reset()
 	if err := g.addTo(table); err != nil {
 		return err
@@ -261,10 +266,7 @@ func (g *grouper) slotsByValues(b batch, numbers []int32, newRows []uint32) ([]i
 		g.slotOf = append(g.slotOf, slots[:len(rows)]...)
 	}
 	if len(g.Terms) > 0 {
-		slotOf := g.slotOf
-		for row, number := range numbers {
-			numbers[row] = slotOf[number]
-		}
+		kernel.Take(numbers, g.slotOf, numbers)
 	}
 	return numbers, nil
 }
@@ -330,6 +332,12 @@ func (g *grouper) countedRows(t total, b batch, slots []int32) ([]uint32, error)
 		return allRows[:b.rows], nil
 	}
 	v := b.columns[t.place]
+	if t.repeats != nil && v.vector != nil {
+		v.vector = g.e.scratch.Restrict(v.vector, t.repeats.Drop(&g.e.scratch, b.rows, nil, func(starts []uint64) {
+			kernel.MarkChanges(starts, slots[:b.rows])
+			v.vector.MarkChanges(starts)
+		}))
+	}
 	if t.seen == nil {
 		return g.e.knownRows(v, b.rows), nil
 	}

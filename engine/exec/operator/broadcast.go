@@ -143,7 +143,7 @@ func (e *execution) receivedBroadcast(op *relational.Broadcast) producer {
 	if !ok {
 		e.failed = cmp.Or(e.failed, missingInput("broadcast", op.Number))
 	}
-	rows := e.newStore(typesOf(e.refs(op.Columns)))
+	rows := e.newBorrowingStore(typesOf(e.refs(op.Columns)))
 	rows.rows = sent.Count
 	for i, column := range sent.Columns {
 		c := &rows.columns[i]

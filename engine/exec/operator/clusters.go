@@ -9,8 +9,14 @@ type clusters struct {
 	starts []uint32 // by key, and one more: where its rows begin
 }
 
+func (c *clusters) recycleAtClose(e *execution) {
+	recycleAtClose(e, &c.keyOf)
+	recycleAtClose(e, &c.rows)
+	recycleAtClose(e, &c.starts)
+}
+
 func (c *clusters) add(held *holding, numbers []int32) error {
-	if err := makeRoom(held, &c.keyOf, len(numbers)); err != nil {
+	if err := makeRoomRecycling(held, &c.keyOf, len(numbers)); err != nil {
 		return err
 	}
 	c.keyOf = append(c.keyOf, numbers...)
@@ -20,10 +26,11 @@ func (c *clusters) add(held *holding, numbers []int32) error {
 // build is a counting sort.
 func (c *clusters) build(held *holding, keys int) error {
 	// The count of key k is at k + 2, so that its running position is at k + 1, which ends as the start of the next key.
-	if err := cmp.Or(zeroed(held, &c.starts, keys+2), zeroed(held, &c.rows, len(c.keyOf))); err != nil {
+	if err := cmp.Or(resizeRecycling(held, &c.starts, keys+2), resizeRecycling(held, &c.rows, len(c.keyOf))); err != nil {
 		return err
 	}
 	starts, rows := c.starts, c.rows
+	clear(starts)
 	for _, key := range c.keyOf {
 		starts[key+2]++
 	}

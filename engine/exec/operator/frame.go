@@ -91,11 +91,11 @@ func (f *windowFunction) begin() error {
 	f.isBoxed = !f.fitsWords()
 	switch {
 	case f.isBoxed || f.picksRows():
-		return extend(held, &f.picked, rows)
+		return resizeRecycling(held, &f.picked, rows)
 	case f.Fn == plan.OverSum || f.Fn == plan.OverAvg:
-		return cmp.Or(extend(held, &f.sums, rows), extend(held, &f.counts, rows))
+		return cmp.Or(resizeRecycling(held, &f.sums, rows), resizeRecycling(held, &f.counts, rows))
 	}
-	return extend(held, &f.counts, rows)
+	return resizeRecycling(held, &f.counts, rows)
 }
 
 // compute sets the results of the rows of a partition, which the ordering has just sorted.

@@ -41,6 +41,7 @@ type index struct {
 func (e *execution) newIndex(op *relational.Index, kept layout) *index {
 	stored := e.refs(kept.ids)
 	ix := &index{Index: op, e: e, kept: kept, held: e.newHolding(), order: e.newOrdering(op.Order, &stored)}
+	ix.clusters.recycleAtClose(e)
 	ix.rows = e.newStore(typesOf(stored))
 	ix.input = e.counted(op, e.evaluated(op.Input, append(stored, op.Keys...)))
 	ix.keys = e.newKeyCoder(ix.keyTypes())

@@ -48,6 +48,9 @@ func (e *execution) newKeyCoder(types []plan.Type) *keyCoder {
 	for i, typ := range types {
 		t.columns[i] = keyColumn{place: i, typ: typ, texts: textCoder{held: e.newHolding()}}
 	}
+	if e.shard != nil {
+		e.shard.atClose = append(e.shard.atClose, t.table.Free)
+	}
 	return t
 }
 

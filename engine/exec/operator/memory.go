@@ -7,9 +7,11 @@ import (
 	"unsafe"
 
 	"github.com/musterdb/muster/engine/exec/internal/hashtable"
+	"github.com/musterdb/muster/engine/internal/recycle"
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/kernel"
 )
 
 // memory is the account of all operators of a statement on one node. Many goroutines may use it at once.
@@ -126,6 +128,36 @@ func (h *holding) isWorthKeeping() bool { return h.e.shard != nil || h.bytes <= 
 
 // makeRoom gives a slice the capacity for more elements.
 func makeRoom[T any](held *holding, s *[]T, more int) error {
+	return grow(held, s, more, func(capacity int) { *s = append(make([]T, 0, capacity), *s...) })
+}
+
+// makeRoomRecycling is makeRoom for an array to which nothing else refers. It takes and leaves those of package recycle.
+func makeRoomRecycling[T kernel.Integer](held *holding, s *[]T, more int) error {
+	return grow(held, s, more, func(capacity int) {
+		larger := append(recycle.Dirty[T](capacity)[:0], *s...)
+		recycle.Free(s)
+		*s = larger
+	})
+}
+
+// resizeRecycling gives such an array a length, and arbitrary elements.
+func resizeRecycling[T kernel.Integer](held *holding, s *[]T, length int) error {
+	*s = (*s)[:0]
+	if err := makeRoomRecycling(held, s, length); err != nil {
+		return err
+	}
+	*s = (*s)[:length]
+	return nil
+}
+
+// recycleAtClose leaves such an array to later statements, if it is kept from one range of contacts to the next.
+func recycleAtClose[T kernel.Integer](e *execution, s *[]T) {
+	if e.shard != nil {
+		e.shard.atClose = append(e.shard.atClose, func() { recycle.Free(s) })
+	}
+}
+
+func grow[T any](held *holding, s *[]T, more int, reallocate func(capacity int)) error {
 	if len(*s)+more <= cap(*s) {
 		return nil
 	}
@@ -140,7 +172,7 @@ func makeRoom[T any](held *holding, s *[]T, more int) error {
 	if err := held.add(int64((capacity - cap(*s)) * size)); err != nil {
 		return err
 	}
-	*s = append(make([]T, 0, capacity), *s...)
+	reallocate(capacity)
 	return nil
 }
 

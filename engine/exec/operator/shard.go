@@ -40,6 +40,7 @@ type shardRun struct {
 	contacts Range // at hand
 	rows     producer
 	groups   *grouper // in the place of rows, of a partial Aggregate
+	atClose  []func()
 }
 
 // NewFragment prepares a plan whose Input is set. Its memory is reserved from the account of ctx.
@@ -76,7 +77,17 @@ func (f *Fragment) rangeBytes() int64 { return max(1, min(32<<20, f.memory.budge
 func (f *Fragment) Parallelism() int { return int(max(1, f.memory.budget/(2*f.rangeBytes()))) }
 
 // Close releases the memory of the operators.
-func (f *Fragment) Close() { f.memory.releaseAll() }
+func (f *Fragment) Close() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, e := range f.idle {
+		for _, free := range e.shard.atClose {
+			free()
+		}
+	}
+	f.idle = nil
+	f.memory.releaseAll()
+}
 
 func (f *Fragment) newExecution(ctx context.Context) (*execution, error) {
 	e, err := newExecution(ctx, f.plan, Config{Budget: f.memory.budget}, f.memory)

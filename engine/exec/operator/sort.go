@@ -12,6 +12,7 @@ import (
 	"github.com/musterdb/muster/engine/scalar/text"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/relational"
+	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -85,6 +86,7 @@ type ordering struct {
 	isPeer   []bool
 
 	entries []sortEntry
+	ranks   []int64 // by position: equal where rows tie in the key at hand
 	spare   []sortEntry
 	all     []uint32
 }
@@ -143,8 +145,8 @@ func (o *ordering) produce(store *rowStore, limit int64, columns int, next consu
 // sort sorts some rows of a store, as far as the first needed ones.
 func (o *ordering) sort(store *rowStore, rows []uint32, needed int) error {
 	o.store = store
-	if len(rows) > len(o.entries) {
-		if err := cmp.Or(extend(o.held, &o.entries, len(rows)), extend(o.held, &o.isPeer, len(rows))); err != nil {
+	if len(rows) > min(len(o.entries), len(o.ranks), len(o.isPeer)) {
+		if err := cmp.Or(extend(o.held, &o.entries, len(rows)), extend(o.held, &o.ranks, len(rows)), extend(o.held, &o.isPeer, len(rows))); err != nil {
 			return err
 		}
 	}
@@ -165,6 +167,9 @@ func (o *ordering) sortRun(rows []uint32, key, position, needed int) error {
 	if key == len(o.keys) {
 		return nil
 	}
+	if words := o.wordsIfSorted(o.keys[key], rows, position); words != nil {
+		return o.sortTies(rows, words, key, position, needed)
+	}
 	entries, err := o.ranked(o.keys[key], rows, o.entries[position:position:position+len(rows)])
 	if err != nil {
 		return err
@@ -172,24 +177,55 @@ func (o *ordering) sortRun(rows []uint32, key, position, needed int) error {
 	if err := o.sortEntries(entries); err != nil {
 		return err
 	}
+	ranks := o.ranks[position:][:len(entries)]
 	for i := range entries {
 		rows[i] = entries[i].row
+		ranks[i] = int64(entries[i].rank)
 	}
-	// The ties of this key overwrite only their own entries, so the later ones stay as they are.
-	for from := 0; from < len(entries) && err == nil; {
-		to := from + 1
-		for to < len(entries) && entries[to].rank == entries[from].rank {
-			to++
-		}
-		if to > from+1 {
-			err = o.sortRun(rows[from:to], key+1, position+from, needed)
-		}
-		from = to
-	}
-	if err != nil {
+	if err := o.sortTies(rows, ranks, key, position, needed); err != nil {
 		return err
 	}
 	return o.sortRun(rows[len(entries):], key+1, position+len(entries), needed)
+}
+
+// wordsIfSorted returns the words of rows that are in the order of a key already, as events are by their time. Otherwise it returns nil.
+func (o *ordering) wordsIfSorted(key sortKey, rows []uint32, position int) []int64 {
+	c := &o.store.columns[key.column]
+	if key.desc || len(c.nulls) > 0 || !c.isOrdered() {
+		return nil
+	}
+	words := o.ranks[position:][:len(rows)]
+	kernel.Take(words, c.words, rows)
+	if !slices.IsSorted(words) {
+		return nil
+	}
+	return words
+}
+
+// sortTies sorts each run of rows with equal ranks by the keys after one. A run overwrites only its own ranks.
+func (o *ordering) sortTies(rows []uint32, ranks []int64, key, position, needed int) error {
+	for from, to := nextTies(ranks, 0); from < to; from, to = nextTies(ranks, to) {
+		if err := o.sortRun(rows[from:to], key+1, position+from, needed); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// nextTies returns the first run of two or more equal ranks from a position on, or an empty one.
+//
+//go:noinline
+func nextTies(ranks []int64, position int) (from, to int) {
+	for from = position; from+1 < len(ranks); from++ {
+		if ranks[from] == ranks[from+1] {
+			to = from + 2
+			for to < len(ranks) && ranks[to] == ranks[from] {
+				to++
+			}
+			return from, to
+		}
+	}
+	return 0, 0
 }
 
 // ranked appends an entry for each row whose key is not null, and moves the other rows to the end.

@@ -34,6 +34,15 @@ type storedColumn struct {
 }
 
 func (e *execution) newStore(types []plan.Type) *rowStore {
+	s := e.newBorrowingStore(types)
+	for i := range s.columns {
+		recycleAtClose(e, &s.columns[i].words)
+	}
+	return s
+}
+
+// newBorrowingStore returns a store for the arrays of another, which must not be recycled. No rows may be added to it.
+func (e *execution) newBorrowingStore(types []plan.Type) *rowStore {
 	s := &rowStore{e: e, held: e.newHolding(), columns: make([]storedColumn, len(types))}
 	for i, t := range types {
 		s.columns[i] = storedColumn{typ: t, texts: textCoder{held: e.newHolding()}}
@@ -77,7 +86,7 @@ func (s *rowStore) add(b batch) error {
 }
 
 func (s *rowStore) addColumn(c *storedColumn, v values, rows int) error {
-	if err := cmp.Or(makeRoom(s.held, &c.words, rows), s.addNulls(c, v, rows)); err != nil {
+	if err := cmp.Or(makeRoomRecycling(s.held, &c.words, rows), s.addNulls(c, v, rows)); err != nil {
 		return err
 	}
 	if v.boxed != nil && c.typ.Kind == schema.KindText {
@@ -242,19 +251,10 @@ func (e *execution) takeStored(c *storedColumn, rows []uint32) values {
 	if len(stored) == 0 {
 		return e.nulls(len(rows))
 	}
-	// Which rows are null cannot be predicted, so these loops have no branch on it. Only noRow has the highest bit, and it reads row 0.
 	words := vector.Buffer[int64](&e.scratch, len(rows))
-	var anyRow uint32
-	for i, row := range rows {
-		words[i] = stored[row&(row>>31-1)]
-		anyRow |= row
-	}
-	var valid []uint64
-	if anyRow == noRow || len(c.nulls) > 0 {
-		valid = e.allBits(len(rows))
-		for w := range valid {
-			valid[w] = c.validBits(rows[w<<6 : min((w+1)<<6, len(rows))])
-		}
+	kernel.Take(words, stored, rows) // noRow reads the last
+	valid := e.validRows(c, rows)
+	if valid != nil {
 		if !kernel.Any(valid) {
 			return e.nulls(len(rows))
 		}
@@ -267,15 +267,17 @@ func (e *execution) takeStored(c *storedColumn, rows []uint32) values {
 	return v
 }
 
-// validBits returns a bit for each of at most 64 rows that is neither noRow nor null.
-func (c *storedColumn) validBits(rows []uint32) (valid uint64) {
-	for i, row := range rows {
-		isNull := uint64(row >> 31)
-		if len(c.nulls) > 0 {
-			row &= row>>31 - 1
-			isNull |= c.nulls[row>>6] >> (row & 63)
-		}
-		valid |= ^isNull & 1 << (i & 63)
+// validRows returns a bit for each of some rows that is neither noRow nor null, or nil if all are.
+func (e *execution) validRows(c *storedColumn, rows []uint32) []uint64 {
+	valid := e.allBits(len(rows))
+	kernel.Range32(valid, rows, 0, noRow-1)
+	if len(c.nulls) > 0 {
+		nulls := e.allBits(len(rows))
+		kernel.In32(nulls, rows, c.nulls)
+		kernel.AndNot(valid, nulls)
+	}
+	if kernel.Count(valid) == len(rows) {
+		return nil
 	}
 	return valid
 }
@@ -298,6 +300,23 @@ func (s *rowStore) take(rows []uint32, columns int) batch {
 	return batch{len(rows), s.taken}
 }
 
+// slice is take of so many rows from one on.
+func (s *rowStore) slice(from, rows, columns int) batch {
+	e := s.e
+	s.taken = s.taken[:0]
+	for i := range s.columns[:columns] {
+		c := &s.columns[i]
+		if c.isBoxed || len(c.nulls) > 0 {
+			s.taken = append(s.taken, e.takeStored(c, e.rowsFrom(from, rows)))
+			continue
+		}
+		v := e.ofWords(c.typ, append(vector.Buffer[int64](&e.scratch, rows)[:0], c.words[from:from+rows]...), nil)
+		v.vector.Dict = c.texts.dictionary()
+		s.taken = append(s.taken, v)
+	}
+	return batch{rows, s.taken}
+}
+
 // rowsFrom lists so many rows from one on.
 func (e *execution) rowsFrom(from, rows int) []uint32 {
 	list := e.rowList(rows)[:rows]
@@ -312,7 +331,7 @@ func (e *execution) rowsFrom(from, rows int) []uint32 {
 func (s *rowStore) produce(next consumer) error {
 	var columns []values
 	return s.e.inBatches(s.rows, maxBatchRows, func(from, rows int) error {
-		columns = append(columns[:0], s.take(s.e.rowsFrom(from, rows), len(s.columns)).columns...)
+		columns = append(columns[:0], s.slice(from, rows, len(s.columns)).columns...)
 		return next(batch{rows, columns})
 	})
 }

@@ -16,6 +16,8 @@ type textCoder struct {
 
 	translated  vector.Dictionary // the last one with stable codes that was read
 	translation []int32           // by its codes: the interned code plus 2, 1 if the text was not found, 0 if it was not read yet
+
+	filter textFilter
 }
 
 // dictionary returns the dictionary of the codes so far, or nil.
@@ -116,12 +118,25 @@ func (c *textCoder) translateOnce(e *execution, dict vector.Dictionary, codes []
 func (c *textCoder) codesOf(e *execution, dict vector.Dictionary, codes []uint32, adds bool) (_ []int32, err error) {
 	interned := c.dictionary().(*internedTexts)
 	e.codes = slices.Grow(e.codes[:0], len(codes))[:len(codes)]
-	for from := 0; from < len(codes) && err == nil; {
-		texts := e.texts.read(dict, codes[from:])
-		err = interned.number(c.held, texts, e.codes[from:], adds)
-		from += len(texts)
+	stored := (&vector.Vector{Dict: dict}).Stored()
+	if !adds && stored != nil && c.filter.pays(interned) {
+		return e.codes, c.findFiltered(e, dict, stored, codes)
+	}
+	err = c.numberAll(e, dict, codes, e.codes, adds)
+	if !adds {
+		c.filter.note(len(codes), kernel.Count(e.foundBits(e.codes)))
 	}
 	return e.codes, err
+}
+
+func (c *textCoder) numberAll(e *execution, dict vector.Dictionary, codes []uint32, own []int32, adds bool) (err error) {
+	interned := c.dictionary().(*internedTexts)
+	for from := 0; from < len(codes) && err == nil; {
+		texts := e.texts.read(dict, codes[from:])
+		err = interned.number(c.held, texts, own[from:], adds)
+		from += len(texts)
+	}
+	return err
 }
 
 // maxTranslated bounds the dictionaries whose translation is kept. The texts of a larger one rarely repeat.

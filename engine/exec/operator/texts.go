@@ -97,12 +97,11 @@ func (d *internedTexts) number(held *holding, texts [][]byte, codes []int32, add
 	if err := d.completeIndex(held); err != nil {
 		return err
 	}
-	candidates, err := d.index.Candidates(held.memory(), e.rowList(len(texts)), hashes, allRows[:len(texts)])
-	d.index.Prefetch(hashes, candidates)
-	for _, i := range candidates {
+	d.index.Prefetch(hashes, allRows[:len(texts)])
+	for i := 0; i < len(texts) && d.Len() > 0; i++ {
 		_, codes[i] = d.probe(texts[i], hashes[i])
 	}
-	return err
+	return nil
 }
 
 func (d *internedTexts) insert(held *holding, texts [][]byte, hashes []uint64, codes []int32) error {
@@ -133,11 +132,17 @@ func (d *internedTexts) completeIndex(held *holding) error {
 	if err := d.index.Reserve(held.memory(), len(d.ends), len(d.ends)); err != nil {
 		return err
 	}
-	for code := range d.ends {
-		text := d.Text(code, nil)
-		hash := xxh3.Hash(text)
-		place, _ := d.probe(text, hash)
-		d.index.Set(place, hash, int32(code))
+	var hashes [256]uint64
+	for first := 0; first < len(d.ends); first += len(hashes) {
+		some := hashes[:min(len(hashes), len(d.ends)-first)]
+		for i := range some {
+			some[i] = xxh3.Hash(d.Text(first+i, nil))
+		}
+		d.index.Prefetch(some, allRows[:len(some)])
+		for i, hash := range some {
+			place, _ := d.probe(d.Text(first+i, nil), hash)
+			d.index.Set(place, hash, int32(first+i))
+		}
 	}
 	return nil
 }

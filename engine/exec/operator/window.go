@@ -47,12 +47,16 @@ func (e *execution) window(op *relational.Window, wanted []relational.ColumnID) 
 			w.windows = append(w.windows, &window{over: over, order: order, keys: e.newKeyCoder(typesOf(over.Partition))})
 		}
 		f := w.newFunction(over, op.Ranges[i], w.windows[at].order, &exprs)
+		recycleAtClose(e, &f.picked)
+		recycleAtClose(e, &f.counts)
+		recycleAtClose(e, &f.sums)
 		w.functions = append(w.functions, f)
 		w.windows[at].functions = append(w.windows[at].functions, f)
 		out.add(op.Results[i])
 	}
 	w.rows = e.newStore(typesOf(exprs))
 	for _, window := range w.windows {
+		window.clusters.recycleAtClose(e)
 		window.firstTerm = len(exprs)
 		exprs = append(exprs, window.over.Partition...)
 	}
@@ -71,7 +75,7 @@ func (w *windower) produce(next consumer) error {
 		}
 	}
 	return w.e.inBatches(w.rows.rows, maxBatchRows, func(from, rows int) error {
-		w.columns = append(w.columns[:0], w.rows.take(w.e.rowsFrom(from, rows), w.wanted).columns...)
+		w.columns = append(w.columns[:0], w.rows.slice(from, rows, w.wanted).columns...)
 		for _, f := range w.functions {
 			w.columns = append(w.columns, f.resultsOf(from, rows))
 		}
