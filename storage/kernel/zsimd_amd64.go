@@ -408,3 +408,28 @@ func sumSelected32AVX2(x *uint32, sel *uint64, n int) int64
 //
 //go:noescape
 func sumSelected64AVX2(x *int64, sel *uint64, n int) int64
+
+// extractFieldAVX2 is ExtractField for n ≥ 4 words.
+//
+//go:noescape
+func extractFieldAVX2(dst *uint64, low *uint64, high *uint64, n int, field *[5]uint64)
+
+// repeatRuns8AVX2 is RepeatRuns for n > 0 words of ends.
+//
+//go:noescape
+func repeatRuns8AVX2(dst *uint64, values *uint64, ends *uint64, n int, shuffles *[256][16]uint8)
+
+// repeatRuns16AVX2 is RepeatRuns for n > 0 words of ends.
+//
+//go:noescape
+func repeatRuns16AVX2(dst *uint64, values *uint64, ends *uint64, n int, shuffles *[256][16]uint8)
+
+// repeatRuns32AVX2 is RepeatRuns for n > 0 words of ends.
+//
+//go:noescape
+func repeatRuns32AVX2(dst *uint64, values *uint64, ends *uint64, n int, shuffles *[256][16]uint8)
+
+// repeatRuns64AVX2 is RepeatRuns for n > 0 words of ends.
+//
+//go:noescape
+func repeatRuns64AVX2(dst *uint64, values *uint64, ends *uint64, n int, shuffles *[256][16]uint8)

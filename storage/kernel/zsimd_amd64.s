@@ -5772,3 +5772,420 @@ DATA sumSelected64AVX2Shifts<>+8(SB)/8, $0x000000000000003e
 DATA sumSelected64AVX2Shifts<>+16(SB)/8, $0x000000000000003d
 DATA sumSelected64AVX2Shifts<>+24(SB)/8, $0x000000000000003c
 GLOBL sumSelected64AVX2Shifts<>(SB), RODATA|NOPTR, $32
+
+// func extractFieldAVX2(dst *uint64, low *uint64, high *uint64, n int, field *[5]uint64)
+// Requires: AVX, AVX2
+TEXT ·extractFieldAVX2(SB), NOSPLIT, $0-40
+	MOVQ         dst+0(FP), AX
+	MOVQ         low+8(FP), CX
+	MOVQ         high+16(FP), DX
+	MOVQ         n+24(FP), BX
+	MOVQ         field+32(FP), SI
+	VPBROADCASTQ (SI), Y0
+	VPBROADCASTQ 8(SI), Y1
+	VPBROADCASTQ 16(SI), Y2
+	VPBROADCASTQ 24(SI), Y3
+	VPBROADCASTQ 32(SI), Y4
+	XORQ         SI, SI
+	SUBQ         $0x04, BX
+
+words:
+	VPAND   (CX)(SI*8), Y1, Y5
+	VPAND   (DX)(SI*8), Y3, Y6
+	VPSRLVQ Y0, Y5, Y5
+	VPSLLVQ Y2, Y6, Y6
+	VPOR    Y6, Y5, Y5
+	VPADDQ  Y4, Y5, Y5
+	VMOVDQU Y5, (AX)(SI*8)
+	ADDQ    $0x04, SI
+	CMPQ    SI, BX
+	JLT     words
+	VPAND   (CX)(BX*8), Y1, Y1
+	VPAND   (DX)(BX*8), Y3, Y3
+	VPSRLVQ Y0, Y1, Y1
+	VPSLLVQ Y2, Y3, Y3
+	VPOR    Y3, Y1, Y1
+	VPADDQ  Y4, Y1, Y1
+	VMOVDQU Y1, (AX)(BX*8)
+	VZEROUPPER
+	RET
+
+// func repeatRuns8AVX2(dst *uint64, values *uint64, ends *uint64, n int, shuffles *[256][16]uint8)
+// Requires: AVX, POPCNT
+TEXT ·repeatRuns8AVX2(SB), NOSPLIT, $0-40
+	MOVQ dst+0(FP), AX
+	MOVQ values+8(FP), CX
+	MOVQ ends+16(FP), DX
+	MOVQ n+24(FP), BX
+	MOVQ shuffles+32(FP), SI
+
+repeatRuns8AVX2:
+	MOVBLZX (DX), DI
+	ADDL    DI, DI
+	VMOVDQU (CX), X0
+	VPSHUFB (SI)(DI*8), X0, X0
+	VMOVQ   X0, (AX)
+	POPCNTL DI, DI
+	LEAQ    (CX)(DI*1), CX
+	MOVBLZX 1(DX), DI
+	ADDL    DI, DI
+	VMOVDQU (CX), X0
+	VPSHUFB (SI)(DI*8), X0, X0
+	VMOVQ   X0, 8(AX)
+	POPCNTL DI, DI
+	LEAQ    (CX)(DI*1), CX
+	MOVBLZX 2(DX), DI
+	ADDL    DI, DI
+	VMOVDQU (CX), X0
+	VPSHUFB (SI)(DI*8), X0, X0
+	VMOVQ   X0, 16(AX)
+	POPCNTL DI, DI
+	LEAQ    (CX)(DI*1), CX
+	MOVBLZX 3(DX), DI
+	ADDL    DI, DI
+	VMOVDQU (CX), X0
+	VPSHUFB (SI)(DI*8), X0, X0
+	VMOVQ   X0, 24(AX)
+	POPCNTL DI, DI
+	LEAQ    (CX)(DI*1), CX
+	MOVBLZX 4(DX), DI
+	ADDL    DI, DI
+	VMOVDQU (CX), X0
+	VPSHUFB (SI)(DI*8), X0, X0
+	VMOVQ   X0, 32(AX)
+	POPCNTL DI, DI
+	LEAQ    (CX)(DI*1), CX
+	MOVBLZX 5(DX), DI
+	ADDL    DI, DI
+	VMOVDQU (CX), X0
+	VPSHUFB (SI)(DI*8), X0, X0
+	VMOVQ   X0, 40(AX)
+	POPCNTL DI, DI
+	LEAQ    (CX)(DI*1), CX
+	MOVBLZX 6(DX), DI
+	ADDL    DI, DI
+	VMOVDQU (CX), X0
+	VPSHUFB (SI)(DI*8), X0, X0
+	VMOVQ   X0, 48(AX)
+	POPCNTL DI, DI
+	LEAQ    (CX)(DI*1), CX
+	MOVBLZX 7(DX), DI
+	ADDL    DI, DI
+	VMOVDQU (CX), X0
+	VPSHUFB (SI)(DI*8), X0, X0
+	VMOVQ   X0, 56(AX)
+	POPCNTL DI, DI
+	LEAQ    (CX)(DI*1), CX
+	ADDQ    $0x08, DX
+	ADDQ    $0x00000040, AX
+	DECQ    BX
+	JNZ     repeatRuns8AVX2
+	VZEROUPPER
+	RET
+
+// func repeatRuns16AVX2(dst *uint64, values *uint64, ends *uint64, n int, shuffles *[256][16]uint8)
+// Requires: AVX, POPCNT
+TEXT ·repeatRuns16AVX2(SB), NOSPLIT, $0-40
+	MOVQ dst+0(FP), AX
+	MOVQ values+8(FP), CX
+	MOVQ ends+16(FP), DX
+	MOVQ n+24(FP), BX
+	MOVQ shuffles+32(FP), SI
+
+repeatRuns16AVX2:
+	MOVBLZX (DX), DI
+	ADDL    DI, DI
+	VMOVDQU (CX), X0
+	VPSHUFB (SI)(DI*8), X0, X0
+	VMOVDQU X0, (AX)
+	POPCNTL DI, DI
+	LEAQ    (CX)(DI*2), CX
+	MOVBLZX 1(DX), DI
+	ADDL    DI, DI
+	VMOVDQU (CX), X0
+	VPSHUFB (SI)(DI*8), X0, X0
+	VMOVDQU X0, 16(AX)
+	POPCNTL DI, DI
+	LEAQ    (CX)(DI*2), CX
+	MOVBLZX 2(DX), DI
+	ADDL    DI, DI
+	VMOVDQU (CX), X0
+	VPSHUFB (SI)(DI*8), X0, X0
+	VMOVDQU X0, 32(AX)
+	POPCNTL DI, DI
+	LEAQ    (CX)(DI*2), CX
+	MOVBLZX 3(DX), DI
+	ADDL    DI, DI
+	VMOVDQU (CX), X0
+	VPSHUFB (SI)(DI*8), X0, X0
+	VMOVDQU X0, 48(AX)
+	POPCNTL DI, DI
+	LEAQ    (CX)(DI*2), CX
+	MOVBLZX 4(DX), DI
+	ADDL    DI, DI
+	VMOVDQU (CX), X0
+	VPSHUFB (SI)(DI*8), X0, X0
+	VMOVDQU X0, 64(AX)
+	POPCNTL DI, DI
+	LEAQ    (CX)(DI*2), CX
+	MOVBLZX 5(DX), DI
+	ADDL    DI, DI
+	VMOVDQU (CX), X0
+	VPSHUFB (SI)(DI*8), X0, X0
+	VMOVDQU X0, 80(AX)
+	POPCNTL DI, DI
+	LEAQ    (CX)(DI*2), CX
+	MOVBLZX 6(DX), DI
+	ADDL    DI, DI
+	VMOVDQU (CX), X0
+	VPSHUFB (SI)(DI*8), X0, X0
+	VMOVDQU X0, 96(AX)
+	POPCNTL DI, DI
+	LEAQ    (CX)(DI*2), CX
+	MOVBLZX 7(DX), DI
+	ADDL    DI, DI
+	VMOVDQU (CX), X0
+	VPSHUFB (SI)(DI*8), X0, X0
+	VMOVDQU X0, 112(AX)
+	POPCNTL DI, DI
+	LEAQ    (CX)(DI*2), CX
+	ADDQ    $0x08, DX
+	ADDQ    $0x00000080, AX
+	DECQ    BX
+	JNZ     repeatRuns16AVX2
+	VZEROUPPER
+	RET
+
+// func repeatRuns32AVX2(dst *uint64, values *uint64, ends *uint64, n int, shuffles *[256][16]uint8)
+// Requires: AVX, AVX2, POPCNT
+TEXT ·repeatRuns32AVX2(SB), NOSPLIT, $0-40
+	MOVQ dst+0(FP), AX
+	MOVQ values+8(FP), CX
+	MOVQ ends+16(FP), DX
+	MOVQ n+24(FP), BX
+	MOVQ shuffles+32(FP), SI
+
+repeatRuns32AVX2:
+	MOVBLZX   (DX), DI
+	ADDL      DI, DI
+	VPMOVZXBD (SI)(DI*8), Y0
+	VPERMD    (CX), Y0, Y0
+	VMOVDQU   Y0, (AX)
+	POPCNTL   DI, DI
+	LEAQ      (CX)(DI*4), CX
+	MOVBLZX   1(DX), DI
+	ADDL      DI, DI
+	VPMOVZXBD (SI)(DI*8), Y0
+	VPERMD    (CX), Y0, Y0
+	VMOVDQU   Y0, 32(AX)
+	POPCNTL   DI, DI
+	LEAQ      (CX)(DI*4), CX
+	MOVBLZX   2(DX), DI
+	ADDL      DI, DI
+	VPMOVZXBD (SI)(DI*8), Y0
+	VPERMD    (CX), Y0, Y0
+	VMOVDQU   Y0, 64(AX)
+	POPCNTL   DI, DI
+	LEAQ      (CX)(DI*4), CX
+	MOVBLZX   3(DX), DI
+	ADDL      DI, DI
+	VPMOVZXBD (SI)(DI*8), Y0
+	VPERMD    (CX), Y0, Y0
+	VMOVDQU   Y0, 96(AX)
+	POPCNTL   DI, DI
+	LEAQ      (CX)(DI*4), CX
+	MOVBLZX   4(DX), DI
+	ADDL      DI, DI
+	VPMOVZXBD (SI)(DI*8), Y0
+	VPERMD    (CX), Y0, Y0
+	VMOVDQU   Y0, 128(AX)
+	POPCNTL   DI, DI
+	LEAQ      (CX)(DI*4), CX
+	MOVBLZX   5(DX), DI
+	ADDL      DI, DI
+	VPMOVZXBD (SI)(DI*8), Y0
+	VPERMD    (CX), Y0, Y0
+	VMOVDQU   Y0, 160(AX)
+	POPCNTL   DI, DI
+	LEAQ      (CX)(DI*4), CX
+	MOVBLZX   6(DX), DI
+	ADDL      DI, DI
+	VPMOVZXBD (SI)(DI*8), Y0
+	VPERMD    (CX), Y0, Y0
+	VMOVDQU   Y0, 192(AX)
+	POPCNTL   DI, DI
+	LEAQ      (CX)(DI*4), CX
+	MOVBLZX   7(DX), DI
+	ADDL      DI, DI
+	VPMOVZXBD (SI)(DI*8), Y0
+	VPERMD    (CX), Y0, Y0
+	VMOVDQU   Y0, 224(AX)
+	POPCNTL   DI, DI
+	LEAQ      (CX)(DI*4), CX
+	ADDQ      $0x08, DX
+	ADDQ      $0x00000100, AX
+	DECQ      BX
+	JNZ       repeatRuns32AVX2
+	VZEROUPPER
+	RET
+
+// func repeatRuns64AVX2(dst *uint64, values *uint64, ends *uint64, n int, shuffles *[256][16]uint8)
+// Requires: AVX, AVX2, POPCNT
+TEXT ·repeatRuns64AVX2(SB), NOSPLIT, $0-40
+	MOVQ dst+0(FP), AX
+	MOVQ values+8(FP), CX
+	MOVQ ends+16(FP), DX
+	MOVQ n+24(FP), BX
+	MOVQ shuffles+32(FP), SI
+
+repeatRuns64AVX2:
+	MOVBLZX   (DX), DI
+	SHRL      $0x00, DI
+	ANDL      $0x0f, DI
+	ADDL      DI, DI
+	VPMOVZXBD (SI)(DI*8), Y0
+	VPERMD    (CX), Y0, Y0
+	VMOVDQU   Y0, (AX)
+	POPCNTL   DI, DI
+	LEAQ      (CX)(DI*8), CX
+	MOVBLZX   (DX), DI
+	SHRL      $0x04, DI
+	ANDL      $0x0f, DI
+	ADDL      DI, DI
+	VPMOVZXBD (SI)(DI*8), Y0
+	VPERMD    (CX), Y0, Y0
+	VMOVDQU   Y0, 32(AX)
+	POPCNTL   DI, DI
+	LEAQ      (CX)(DI*8), CX
+	MOVBLZX   1(DX), DI
+	SHRL      $0x00, DI
+	ANDL      $0x0f, DI
+	ADDL      DI, DI
+	VPMOVZXBD (SI)(DI*8), Y0
+	VPERMD    (CX), Y0, Y0
+	VMOVDQU   Y0, 64(AX)
+	POPCNTL   DI, DI
+	LEAQ      (CX)(DI*8), CX
+	MOVBLZX   1(DX), DI
+	SHRL      $0x04, DI
+	ANDL      $0x0f, DI
+	ADDL      DI, DI
+	VPMOVZXBD (SI)(DI*8), Y0
+	VPERMD    (CX), Y0, Y0
+	VMOVDQU   Y0, 96(AX)
+	POPCNTL   DI, DI
+	LEAQ      (CX)(DI*8), CX
+	MOVBLZX   2(DX), DI
+	SHRL      $0x00, DI
+	ANDL      $0x0f, DI
+	ADDL      DI, DI
+	VPMOVZXBD (SI)(DI*8), Y0
+	VPERMD    (CX), Y0, Y0
+	VMOVDQU   Y0, 128(AX)
+	POPCNTL   DI, DI
+	LEAQ      (CX)(DI*8), CX
+	MOVBLZX   2(DX), DI
+	SHRL      $0x04, DI
+	ANDL      $0x0f, DI
+	ADDL      DI, DI
+	VPMOVZXBD (SI)(DI*8), Y0
+	VPERMD    (CX), Y0, Y0
+	VMOVDQU   Y0, 160(AX)
+	POPCNTL   DI, DI
+	LEAQ      (CX)(DI*8), CX
+	MOVBLZX   3(DX), DI
+	SHRL      $0x00, DI
+	ANDL      $0x0f, DI
+	ADDL      DI, DI
+	VPMOVZXBD (SI)(DI*8), Y0
+	VPERMD    (CX), Y0, Y0
+	VMOVDQU   Y0, 192(AX)
+	POPCNTL   DI, DI
+	LEAQ      (CX)(DI*8), CX
+	MOVBLZX   3(DX), DI
+	SHRL      $0x04, DI
+	ANDL      $0x0f, DI
+	ADDL      DI, DI
+	VPMOVZXBD (SI)(DI*8), Y0
+	VPERMD    (CX), Y0, Y0
+	VMOVDQU   Y0, 224(AX)
+	POPCNTL   DI, DI
+	LEAQ      (CX)(DI*8), CX
+	MOVBLZX   4(DX), DI
+	SHRL      $0x00, DI
+	ANDL      $0x0f, DI
+	ADDL      DI, DI
+	VPMOVZXBD (SI)(DI*8), Y0
+	VPERMD    (CX), Y0, Y0
+	VMOVDQU   Y0, 256(AX)
+	POPCNTL   DI, DI
+	LEAQ      (CX)(DI*8), CX
+	MOVBLZX   4(DX), DI
+	SHRL      $0x04, DI
+	ANDL      $0x0f, DI
+	ADDL      DI, DI
+	VPMOVZXBD (SI)(DI*8), Y0
+	VPERMD    (CX), Y0, Y0
+	VMOVDQU   Y0, 288(AX)
+	POPCNTL   DI, DI
+	LEAQ      (CX)(DI*8), CX
+	MOVBLZX   5(DX), DI
+	SHRL      $0x00, DI
+	ANDL      $0x0f, DI
+	ADDL      DI, DI
+	VPMOVZXBD (SI)(DI*8), Y0
+	VPERMD    (CX), Y0, Y0
+	VMOVDQU   Y0, 320(AX)
+	POPCNTL   DI, DI
+	LEAQ      (CX)(DI*8), CX
+	MOVBLZX   5(DX), DI
+	SHRL      $0x04, DI
+	ANDL      $0x0f, DI
+	ADDL      DI, DI
+	VPMOVZXBD (SI)(DI*8), Y0
+	VPERMD    (CX), Y0, Y0
+	VMOVDQU   Y0, 352(AX)
+	POPCNTL   DI, DI
+	LEAQ      (CX)(DI*8), CX
+	MOVBLZX   6(DX), DI
+	SHRL      $0x00, DI
+	ANDL      $0x0f, DI
+	ADDL      DI, DI
+	VPMOVZXBD (SI)(DI*8), Y0
+	VPERMD    (CX), Y0, Y0
+	VMOVDQU   Y0, 384(AX)
+	POPCNTL   DI, DI
+	LEAQ      (CX)(DI*8), CX
+	MOVBLZX   6(DX), DI
+	SHRL      $0x04, DI
+	ANDL      $0x0f, DI
+	ADDL      DI, DI
+	VPMOVZXBD (SI)(DI*8), Y0
+	VPERMD    (CX), Y0, Y0
+	VMOVDQU   Y0, 416(AX)
+	POPCNTL   DI, DI
+	LEAQ      (CX)(DI*8), CX
+	MOVBLZX   7(DX), DI
+	SHRL      $0x00, DI
+	ANDL      $0x0f, DI
+	ADDL      DI, DI
+	VPMOVZXBD (SI)(DI*8), Y0
+	VPERMD    (CX), Y0, Y0
+	VMOVDQU   Y0, 448(AX)
+	POPCNTL   DI, DI
+	LEAQ      (CX)(DI*8), CX
+	MOVBLZX   7(DX), DI
+	SHRL      $0x04, DI
+	ANDL      $0x0f, DI
+	ADDL      DI, DI
+	VPMOVZXBD (SI)(DI*8), Y0
+	VPERMD    (CX), Y0, Y0
+	VMOVDQU   Y0, 480(AX)
+	POPCNTL   DI, DI
+	LEAQ      (CX)(DI*8), CX
+	ADDQ      $0x08, DX
+	ADDQ      $0x00000200, AX
+	DECQ      BX
+	JNZ       repeatRuns64AVX2
+	VZEROUPPER
+	RET

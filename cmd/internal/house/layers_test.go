@@ -111,7 +111,7 @@ var layers = []layer{
 		{"storage"},
 		{"storage/tile", "storage/member"},
 		{"storage/column", "storage/change", "storage/bitmap"},
-		{"storage/internal/textpack"},
+		{"storage/internal/textpack", "storage/internal/intpack"},
 		{"storage/kernel", "storage/slab", "storage/section"},
 		{"storage/schema"},
 		{"storage/testnet", "storage/testseed", "storage/testtext"},

@@ -60,6 +60,10 @@ func main() {
 	unscale256()
 	arithmetic256()
 	selected256()
+	extractField256()
+	for _, width := range []int{1, 2, 4, 8} {
+		repeatRuns256(width)
+	}
 	Generate()
 }
 
