@@ -136,7 +136,13 @@ func Few16(out []uint64, x []uint16, t *Table16) { active.few16(out, x, t) }
 func GatherBits(out []uint64, src *[RowWords]uint64, rows []uint16) { active.in16(out, rows, src) }
 
 // SetRows sets the bit of each row.
-func SetRows(out *[RowWords]uint64, rows []uint16) { active.setRows(out, rows) }
+func SetRows(out *[RowWords]uint64, rows []uint16) {
+	if inRuns(rows) {
+		setRowsByRuns(out, rows)
+		return
+	}
+	active.setRows(out, rows)
+}
 
 // Fetch has the first of some values brought from memory, which the caller reads when it is done with others. The CPU does
 // so by itself only when it has seen a few of them read, which is late where memory lies in pieces of a few KiB.

@@ -46,6 +46,10 @@ func SumSelected[T ~uint8 | ~uint16 | ~uint32 | ~int64](x []T, sel []uint64) int
 
 // SetRowsSel sets the bit of each row i whose bit i of sel is set.
 func SetRowsSel(out *[RowWords]uint64, rows []uint16, sel []uint64) {
+	if selectsAll(sel, len(rows)) {
+		SetRows(out, rows)
+		return
+	}
 	active.setRowsSel(out, rows, sel[:Words(len(rows))])
 }
 

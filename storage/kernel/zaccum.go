@@ -16,6 +16,10 @@ type Total interface{ int64 | uint32 }
 
 // Count8 adds one to the counter of each row. The caller knows that no counter passes its width.
 func Count8(acc *[Rows]uint8, rows []uint16) {
+	if inRuns(rows) {
+		countByRuns(acc, rows, nil)
+		return
+	}
 	for ; len(rows) >= 8; rows = rows[8:] {
 		r := rows[:8:8]
 		r0, r1, r2, r3, r4, r5, r6, r7 := r[0], r[1], r[2], r[3], r[4], r[5], r[6], r[7]
@@ -35,6 +39,10 @@ func Count8(acc *[Rows]uint8, rows []uint16) {
 
 // Count8Sel is Count8 for the events whose bit of sel is set.
 func Count8Sel(acc *[Rows]uint8, rows []uint16, sel []uint64) {
+	if inRuns(rows) && 4*Count(sel[:Words(len(rows))]) > len(rows) {
+		countByRuns(acc, rows, sel)
+		return
+	}
 	for k, w := range sel[:Words(len(rows))] {
 		if w == selAll {
 			Count8(acc, rows[k<<6:k<<6+64])
@@ -49,6 +57,10 @@ func Count8Sel(acc *[Rows]uint8, rows []uint16, sel []uint64) {
 // Sum8 adds base + x[i] to the sum of row rows[i]. The caller knows that no sum passes its width.
 func Sum8[T Total](acc *[Rows]T, rows []uint16, x []uint8, base T) {
 	x = x[:len(rows)]
+	if inRuns(rows) {
+		sumByRuns(acc, rows, x, base)
+		return
+	}
 	for ; len(rows) >= 4 && len(x) >= 4; rows, x = rows[4:], x[4:] {
 		r, y := rows[:4:4], x[:4:4]
 		r0, r1, r2, r3 := r[0], r[1], r[2], r[3]
@@ -65,6 +77,10 @@ func Sum8[T Total](acc *[Rows]T, rows []uint16, x []uint8, base T) {
 
 // Sum8Sel is Sum8 for the events whose bit of sel is set.
 func Sum8Sel[T Total](acc *[Rows]T, rows []uint16, x []uint8, base T, sel []uint64) {
+	if selectsAll(sel, len(rows)) {
+		Sum8(acc, rows, x, base)
+		return
+	}
 	for k, w := range sel[:Words(len(rows))] {
 		if w == selAll {
 			Sum8(acc, rows[k<<6:k<<6+64], x[k<<6:k<<6+64], base)
@@ -107,6 +123,10 @@ func Gather8(dst, src []uint8, rows []uint16) {
 
 // Count16 adds one to the counter of each row. The caller knows that no counter passes its width.
 func Count16(acc *[Rows]uint16, rows []uint16) {
+	if inRuns(rows) {
+		countByRuns(acc, rows, nil)
+		return
+	}
 	for ; len(rows) >= 8; rows = rows[8:] {
 		r := rows[:8:8]
 		r0, r1, r2, r3, r4, r5, r6, r7 := r[0], r[1], r[2], r[3], r[4], r[5], r[6], r[7]
@@ -126,6 +146,10 @@ func Count16(acc *[Rows]uint16, rows []uint16) {
 
 // Count16Sel is Count16 for the events whose bit of sel is set.
 func Count16Sel(acc *[Rows]uint16, rows []uint16, sel []uint64) {
+	if inRuns(rows) && 4*Count(sel[:Words(len(rows))]) > len(rows) {
+		countByRuns(acc, rows, sel)
+		return
+	}
 	for k, w := range sel[:Words(len(rows))] {
 		if w == selAll {
 			Count16(acc, rows[k<<6:k<<6+64])
@@ -140,6 +164,10 @@ func Count16Sel(acc *[Rows]uint16, rows []uint16, sel []uint64) {
 // Sum16 adds base + x[i] to the sum of row rows[i]. The caller knows that no sum passes its width.
 func Sum16[T Total](acc *[Rows]T, rows []uint16, x []uint16, base T) {
 	x = x[:len(rows)]
+	if inRuns(rows) {
+		sumByRuns(acc, rows, x, base)
+		return
+	}
 	for ; len(rows) >= 4 && len(x) >= 4; rows, x = rows[4:], x[4:] {
 		r, y := rows[:4:4], x[:4:4]
 		r0, r1, r2, r3 := r[0], r[1], r[2], r[3]
@@ -156,6 +184,10 @@ func Sum16[T Total](acc *[Rows]T, rows []uint16, x []uint16, base T) {
 
 // Sum16Sel is Sum16 for the events whose bit of sel is set.
 func Sum16Sel[T Total](acc *[Rows]T, rows []uint16, x []uint16, base T, sel []uint64) {
+	if selectsAll(sel, len(rows)) {
+		Sum16(acc, rows, x, base)
+		return
+	}
 	for k, w := range sel[:Words(len(rows))] {
 		if w == selAll {
 			Sum16(acc, rows[k<<6:k<<6+64], x[k<<6:k<<6+64], base)
@@ -198,6 +230,10 @@ func Gather16(dst, src []uint16, rows []uint16) {
 
 // Count32 adds one to the counter of each row. The caller knows that no counter passes its width.
 func Count32(acc *[Rows]uint32, rows []uint16) {
+	if inRuns(rows) {
+		countByRuns(acc, rows, nil)
+		return
+	}
 	for ; len(rows) >= 8; rows = rows[8:] {
 		r := rows[:8:8]
 		r0, r1, r2, r3, r4, r5, r6, r7 := r[0], r[1], r[2], r[3], r[4], r[5], r[6], r[7]
@@ -217,6 +253,10 @@ func Count32(acc *[Rows]uint32, rows []uint16) {
 
 // Count32Sel is Count32 for the events whose bit of sel is set.
 func Count32Sel(acc *[Rows]uint32, rows []uint16, sel []uint64) {
+	if inRuns(rows) && 4*Count(sel[:Words(len(rows))]) > len(rows) {
+		countByRuns(acc, rows, sel)
+		return
+	}
 	for k, w := range sel[:Words(len(rows))] {
 		if w == selAll {
 			Count32(acc, rows[k<<6:k<<6+64])
@@ -231,6 +271,10 @@ func Count32Sel(acc *[Rows]uint32, rows []uint16, sel []uint64) {
 // Sum32 adds base + x[i] to the sum of row rows[i]. The caller knows that no sum passes its width.
 func Sum32[T Total](acc *[Rows]T, rows []uint16, x []uint32, base T) {
 	x = x[:len(rows)]
+	if inRuns(rows) {
+		sumByRuns(acc, rows, x, base)
+		return
+	}
 	for ; len(rows) >= 4 && len(x) >= 4; rows, x = rows[4:], x[4:] {
 		r, y := rows[:4:4], x[:4:4]
 		r0, r1, r2, r3 := r[0], r[1], r[2], r[3]
@@ -247,6 +291,10 @@ func Sum32[T Total](acc *[Rows]T, rows []uint16, x []uint32, base T) {
 
 // Sum32Sel is Sum32 for the events whose bit of sel is set.
 func Sum32Sel[T Total](acc *[Rows]T, rows []uint16, x []uint32, base T, sel []uint64) {
+	if selectsAll(sel, len(rows)) {
+		Sum32(acc, rows, x, base)
+		return
+	}
 	for k, w := range sel[:Words(len(rows))] {
 		if w == selAll {
 			Sum32(acc, rows[k<<6:k<<6+64], x[k<<6:k<<6+64], base)
@@ -290,6 +338,10 @@ func Gather32(dst, src []uint32, rows []uint16) {
 // Sum64 adds base + x[i] to the sum of row rows[i]. The caller knows that no sum passes its width.
 func Sum64[T Total](acc *[Rows]T, rows []uint16, x []uint64, base T) {
 	x = x[:len(rows)]
+	if inRuns(rows) {
+		sumByRuns(acc, rows, x, base)
+		return
+	}
 	for ; len(rows) >= 4 && len(x) >= 4; rows, x = rows[4:], x[4:] {
 		r, y := rows[:4:4], x[:4:4]
 		r0, r1, r2, r3 := r[0], r[1], r[2], r[3]
@@ -306,6 +358,10 @@ func Sum64[T Total](acc *[Rows]T, rows []uint16, x []uint64, base T) {
 
 // Sum64Sel is Sum64 for the events whose bit of sel is set.
 func Sum64Sel[T Total](acc *[Rows]T, rows []uint16, x []uint64, base T, sel []uint64) {
+	if selectsAll(sel, len(rows)) {
+		Sum64(acc, rows, x, base)
+		return
+	}
 	for k, w := range sel[:Words(len(rows))] {
 		if w == selAll {
 			Sum64(acc, rows[k<<6:k<<6+64], x[k<<6:k<<6+64], base)
