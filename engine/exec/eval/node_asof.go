@@ -26,29 +26,28 @@ func (w *Worker) lastInWindow(t *tile.Tile, win plan.Window, pending *[kernel.Ro
 		if b.MaxTime() < win.From {
 			break
 		}
-		if b.MinTime() <= win.To && latestOf(b, win, pending, found, w.lastTimes) {
-			for k := range pending {
-				pending[k] &^= found[k]
-				found[k] = 0
-			}
+		if b.MinTime() <= win.To && w.latestOf(b, win, pending, found) {
+			kernel.AndNot(pending[:], found[:])
 		}
 	}
 	return w.lastTimes
 }
 
-// latestOf records, in times and found, each pending row's latest event in the block and window. It reports whether there
+// latestOf records, in w.lastTimes and found, each pending row's latest event in the block and window. It reports whether there
 // was any.
-func latestOf(b tile.Block, win plan.Window, pending, found *[kernel.RowWords]uint64, times *[kernel.Rows]int64) (foundAny bool) {
-	for i, r := range b.Rows() {
+func (w *Worker) latestOf(b tile.Block, win plan.Window, pending, found *[kernel.RowWords]uint64) (foundAny bool) {
+	defer w.Release(w.Mark())
+	rows, times := b.Rows(), w.lastTimes
+	events, within := w.Words(b.Len()), w.Words(b.Len())
+	kernel.GatherBits(events, pending, rows)
+	if b.MinTime() < win.From || b.MaxTime() > win.To {
+		EventsWithin(w, within, b, win)
+		kernel.And(events, within)
+	}
+	for i := range scan.RowsOf(events) {
+		r, at := rows[i], b.Time(i)
 		word := r >> 6
 		bit := uint64(1) << (r & 63)
-		if pending[word]&bit == 0 {
-			continue
-		}
-		at := b.Time(i)
-		if at < win.From || at > win.To {
-			continue
-		}
 		if found[word]&bit == 0 || at > times[r] {
 			times[r] = at
 		}

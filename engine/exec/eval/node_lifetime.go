@@ -4,7 +4,7 @@ import (
 	"math"
 
 	"github.com/musterdb/muster/engine/exec/vector"
-	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
@@ -74,7 +74,7 @@ func (d *didNode) byLifetime(w *Worker, s *Source, event schema.EventID, alive [
 	}
 	defer w.Release(w.Mark())
 	later := w.laterRows(t, win.To, s.n, alive)
-	if kernel.Count(later[:]) > maxSelection {
+	if kernel.Count(later[:]) > min(maxSelection, s.n/4) {
 		return false
 	}
 	seen := w.RowBits()
@@ -105,7 +105,7 @@ func setByLifetime(w *Worker, l *tile.Life, from int64, alive []uint64, n int, b
 	}
 	arrays := l.Arrays()
 	if arrays.Rows != nil {
-		setListedByLifetime(arrays, from, bits)
+		setListedByLifetime(w, arrays, from, bits)
 		return
 	}
 	defer w.Release(w.Mark())
@@ -137,23 +137,23 @@ func setByLifetime(w *Worker, l *tile.Life, from int64, alive []uint64, n int, b
 	l.MarkSince(bits, rows, from)
 }
 
-// setListedByLifetime is setByLifetime where the rows with events are listed. Whether a row is in the window is unpredictable,
-// so only the second in which the window begins takes a branch.
-func setListedByLifetime(lifetime *tile.LifeArrays, from int64, bits *[kernel.RowWords]uint64) {
+// setListedByLifetime is setByLifetime where the rows with events are listed. from is not after the last event.
+func setListedByLifetime(w *Worker, lifetime *tile.LifeArrays, from int64, bits *[kernel.RowWords]uint64) {
 	rows := lifetime.Rows.Uint16Values()
 	if from <= 0 {
 		kernel.SetRows(bits, rows)
 		return
 	}
 	secs := lifetime.Seconds.Uint32Values()[:len(rows)]
-	edge := calendar.FloorDiv(from, 1000)
-	for i, r := range rows {
-		before := edge - int64(secs[i])
-		if before == 0 && from-edge*1000 <= msAt(lifetime, i) {
-			before = -1
+	defer w.Release(w.Mark())
+	within, edge := w.Words(len(rows)), w.Words(len(rows))
+	kernel.Edges32(within, edge, secs, uint32(from/1000), math.MaxUint32)
+	for i := range scan.RowsOf(edge) {
+		if int64(secs[i])*1000+msAt(lifetime, i) < from {
+			within[i>>6] &^= 1 << (i & 63)
 		}
-		bits[r>>6] |= uint64(before) >> 63 << (r & 63)
 	}
+	kernel.SetRowsSel(bits, rows, within)
 }
 
 func msAt(lifetime *tile.LifeArrays, i int) int64 {
