@@ -366,6 +366,13 @@ func (s *Shard) NeedsMaintain(stamp int64) bool {
 	return !s.closed && s.st.NeedsMaintain(stamp)
 }
 
+// NeedsSettle is NeedsMaintain for the work that a Settling adds.
+func (s *Shard) NeedsSettle(stamp int64, how change.Settling) bool {
+	s.latch.RLock()
+	defer s.latch.RUnlock()
+	return !s.closed && s.st.NeedsSettle(stamp, how)
+}
+
 // Stats returns where the shard's memory goes.
 func (s *Shard) Stats() storage.Stats {
 	s.latch.RLock()

@@ -311,7 +311,7 @@ func TestConvertedEvents(t *testing.T) {
 				w.fatalf("%d events, %v to %v: the old values changed", n, typ, to)
 			}
 			w.apply(&change.Schema{To: done})
-			w.apply(&change.Maintain{Stamp: w.clock + 1e12})
+			w.apply(&change.Maintain{Stamp: w.clock + 1e12, Settling: settleAll})
 			id, typ = done.Conversions[len(done.Conversions)-1].To, to
 			if got := propTexts(&w.s.View, 1, schema.PropID(id)); !slices.Equal(got, want) {
 				w.fatalf("%d events to %v:\n got %.200v\nwant %.200v", n, to, got, want)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/tile"
 )
 
 // StateHash returns a hash of what a view holds: the sum over its contacts of hashes of id, values and
@@ -51,7 +52,7 @@ func (v *View) ContactHash(row uint32) uint64 {
 	le := binary.LittleEndian
 	buf := v.appendAttributes(nil, append(schema.SystemAttributes()[1:], v.schema.StoredAttributes()...), row)
 	hash := xxh3.Hash(buf)
-	var col column.Chunk
+	var values tile.PropReader
 	for _, e := range v.Events.Timeline(nil, row) {
 		ev, ok := v.schema.EventByID(e.Event)
 		if !ok {
@@ -59,8 +60,8 @@ func (v *View) ContactHash(row uint32) uint64 {
 		}
 		buf = le.AppendUint64(le.AppendUint32(le.AppendUint64(buf[:0], hash), uint32(e.Event)), uint64(e.Time))
 		for _, p := range ev.Props {
-			if e.Block.PropInto(p.ID, &col) && !col.Null(e.Index) {
-				buf = appendCell(le.AppendUint32(buf, uint32(p.ID)), &col, e.Index)
+			if col, i := values.At(e.Block, p.ID, e.Index); col != nil {
+				buf = appendCell(le.AppendUint32(buf, uint32(p.ID)), col, i)
 			}
 		}
 		hash = xxh3.Hash(buf)

@@ -40,7 +40,7 @@ func seal(kinds []uint32, bodies [][]byte, events []byte) []byte {
 
 func hostileWorld(t testing.TB, seed uint64) []byte {
 	w := newWorld(&testing.T{}, seed, 70)
-	w.apply(w.upsert(70, false), w.track(60), w.deleteSome(20), &change.Maintain{Stamp: w.clock})
+	w.apply(w.upsert(70, false), w.track(60), w.deleteSome(20), &change.Maintain{Stamp: w.clock, Settling: settleAll})
 	w.apply(w.upsert(40, false), w.deleteSome(9))
 	var b bytes.Buffer
 	if err := WriteImage(&w.s.View, &b); err != nil {
@@ -71,7 +71,7 @@ func tryImage(t *testing.T, alloc *slab.Allocator, image []byte) (accepted bool)
 	}
 	r.Free()
 	w := &world{t: t, r: rand.New(rand.NewPCG(1, 1)), s: s, model: map[string]*contact{}, ids: 70, clock: 1_700_000_000_000}
-	for _, part := range []change.Part{w.deleteSome(70), &change.Maintain{Stamp: w.clock}, &change.Maintain{Stamp: w.clock}} {
+	for _, part := range []change.Part{w.deleteSome(70), &change.Maintain{Stamp: w.clock, Settling: settleAll}, &change.Maintain{Stamp: w.clock, Settling: settleAll}} {
 		if p, err := s.Prepare(&change.Change{Parts: []change.Part{part}}); err == nil {
 			p.Commit()
 		}

@@ -48,7 +48,7 @@ func WriteImage(v *View, out io.Writer) error {
 // WriteDenseImage is WriteImage for programs from before the chunks of mostly empty attributes were sparse. The image is larger.
 // A shard that is read from it holds the same, but its later images may have other bytes.
 func WriteDenseImage(v *View, out io.Writer) error {
-	return v.writeImage(out, denseImage, v.Events.WriteTo)
+	return v.writeImage(out, denseImage, v.Events.WriteUnsettledTo)
 }
 
 // WritePlainImage is WriteDenseImage for programs from before the dictionaries of events were packed and shared. The image is

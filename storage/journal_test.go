@@ -42,7 +42,7 @@ func (w *world) few(n int) {
 	case 3, 4:
 		w.apply(w.track(n))
 	case 5:
-		w.apply(w.deleteSome(n), &change.Maintain{Stamp: w.clock})
+		w.apply(w.deleteSome(n), &change.Maintain{Stamp: w.clock, Settling: settleAll})
 	case 6:
 		w.apply(&change.Forget{})
 	}

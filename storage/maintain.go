@@ -14,6 +14,15 @@ const (
 	maintainSweeps = 8
 )
 
+// settleBudget is the number of events that one Maintain merges or packs, in a few milliseconds. Readers do not wait for it.
+const settleBudget = 64 << 10
+
+// DefaultSettling returns the limits that a server settles events by. A block of 2^20 seconds, or 12 days, counts time in units
+// of 16 seconds: the largest that divide an hour, as grouping by time needs to be fast.
+func DefaultSettling() change.Settling {
+	return change.Settling{MergeBelow: 8 << 10, MaxSpanLog2: 20, PackFrom: 512}
+}
+
 // sweep is the removal of deleted rows' events from one chunk, which may take several Maintains. The rows
 // are those that were dead when it began.
 type sweep struct {
@@ -37,6 +46,11 @@ func (s *Shard) NeedsMaintain(stamp int64) bool {
 	return s.Unswept() > 0 || s.store.NeedsMaintain(stamp) || s.watermarks.needsCompaction(stamp)
 }
 
+// NeedsSettle is NeedsMaintain for the work that a Settling adds.
+func (s *Shard) NeedsSettle(stamp int64, how change.Settling) bool {
+	return how != (change.Settling{}) && s.store.NeedsSettle(stamp, how)
+}
+
 func (p *Prepared) maintain(c *change.Maintain) error {
 	st := &maintainStep{sweep: p.s.sweep, dead: p.s.dead, seen: len(p.s.dead), tx: p.tx}
 	for range maintainSweeps {
@@ -48,6 +62,9 @@ func (p *Prepared) maintain(c *change.Maintain) error {
 		p.rewritten = new(cmp.Or(p.rewritten, &p.s.watermarks).compacted(c.Stamp))
 	}
 	st.left = p.tx.Maintain(c.Stamp, maintainBudget) || len(st.sweep.rows)+len(st.dead) > 0
+	if c.Settling != (change.Settling{}) && p.tx.Settle(c.Stamp, c.Settling, settleBudget) {
+		st.left = true
+	}
 	p.steps = append(p.steps, st)
 	return nil
 }

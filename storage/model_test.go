@@ -419,7 +419,7 @@ func (w *world) step() {
 		case 6:
 			parts = append(parts, w.deleteSome(n/2+1))
 		case 7:
-			parts = append(parts, &change.Maintain{Stamp: w.clock})
+			parts = append(parts, &change.Maintain{Stamp: w.clock, Settling: settleAll})
 		}
 	}
 	w.clock += 1 + w.r.Int64N(10_000_000)
@@ -457,3 +457,6 @@ func (w *world) restore() {
 	w.s = s
 	w.check(&w.s.View, w.model)
 }
+
+// settleAll packs even the smallest blocks.
+var settleAll = change.Settling{MergeBelow: 4096, MaxSpanLog2: 26, PackFrom: 1}

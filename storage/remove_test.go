@@ -277,7 +277,7 @@ func (d *diary) step(kind, rows int, pinned bool) {
 			d.apply(a, b)
 		}
 	case keepHouse:
-		d.apply(&change.Maintain{Stamp: d.clock})
+		d.apply(&change.Maintain{Stamp: d.clock, Settling: settleAll})
 		d.s = d.thereAndBack()
 	}
 	d.check(&d.s.View, d.model)

@@ -292,7 +292,7 @@ func TestSameLogSameBytes(t *testing.T) {
 	w := newWorld(t, testseed.Draw(t), 500)
 	a, b := New(slab.New(), testSchema()), New(slab.New(), testSchema())
 	for i := range 30 {
-		parts := []change.Part{w.upsert(200, i%3 == 0), w.track(100), w.deleteSome(60), &change.Maintain{Stamp: w.clock}}
+		parts := []change.Part{w.upsert(200, i%3 == 0), w.track(100), w.deleteSome(60), &change.Maintain{Stamp: w.clock, Settling: settleAll}}
 		w.clock += 1_000_000
 		mustApply(t, a, parts...)
 		pin := b.Pin()
@@ -380,7 +380,7 @@ func TestPinsBesideTheWriter(t *testing.T) {
 				}
 			}
 		})
-		w.apply(w.upsert(200, true), w.track(100), w.deleteSome(40), &change.Maintain{Stamp: w.clock})
+		w.apply(w.upsert(200, true), w.track(100), w.deleteSome(40), &change.Maintain{Stamp: w.clock, Settling: settleAll})
 	}
 	wg.Wait()
 	if st := w.s.Stats(); st.Pins != 0 || st.Pinned != 0 {

@@ -99,6 +99,9 @@ const VersionOfListedAttributes = 12
 // EVENT leaves out what campaigns record.
 const VersionOfMailProperties = 12
 
+// VersionOfSettling is the first version of the cluster whose shards know change.Settling, and read the blocks that it makes.
+const VersionOfSettling = 12
+
 // VersionOfHorizons is the first version of the cluster whose shards know change.Header.
 const VersionOfHorizons = 12
 

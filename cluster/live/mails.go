@@ -200,9 +200,10 @@ func storedEvent(at tile.Ref, ev *schema.EventType) eventref.Event {
 	if ids := at.Block.IDs(); ids != nil {
 		stored.ID = ids[at.Index]
 	}
+	var reader tile.PropReader
 	for i, p := range ev.Props {
-		if values := at.Block.Prop(p.ID); values != nil {
-			stored.Values[i] = values.Value(at.Index).Clone()
+		if values, position := reader.At(at.Block, p.ID, at.Index); values != nil {
+			stored.Values[i] = values.Value(position).Clone()
 			slices.Sort(stored.Values[i].Set)
 		}
 	}

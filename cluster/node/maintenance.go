@@ -5,7 +5,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/internal/deadline"
+	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -143,7 +145,12 @@ func (u *maintenance) housekeep() {
 			u.scheduleLater(t.group, t.base)
 			continue
 		}
-		if !s.NeedsMaintain(u.n.retention.now(u.n.cfg.Clock(), u.n.cfg.Elapsed())) {
+		settling := settlingUnder(u.n.cat)
+		if settling == (change.Settling{}) { // again once the version is raised, even if nothing is written
+			u.scheduleLater(t.group, t.base)
+		}
+		now := u.n.retention.now(u.n.cfg.Clock(), u.n.cfg.Elapsed())
+		if !s.NeedsMaintain(now) && !s.NeedsSettle(now, settling) {
 			continue // a proposal costs an fsync and leads to an image, and small bases have thousands of shards
 		}
 		if _, err := u.n.maintain(u.ctx, t); err != nil && u.ctx.Err() == nil {
@@ -191,10 +198,18 @@ func (u *maintenance) takeDue() []shardRef {
 	return all
 }
 
+// settlingUnder returns how old events are merged and packed: not at all while a node may not know of it.
+func settlingUnder(cat *catalog.Catalog) change.Settling {
+	if cat.ClusterVersion() < catalog.VersionOfSettling {
+		return change.Settling{}
+	}
+	return storage.DefaultSettling()
+}
+
 // maintain proposes slices of a shard's maintenance until none is left, and returns how many there were.
 func (n *Node) maintain(ctx context.Context, t shardRef) (int, error) {
 	for slices := 1; ; slices++ {
-		cmd := housekeeping(t.base, &change.Maintain{})
+		cmd := housekeeping(t.base, &change.Maintain{Settling: settlingUnder(n.cat)})
 		// Events expire by the command's stamp. The cap keeps a wall clock that has leapt ahead from deleting them early.
 		cmd.NotAfter = n.retention.now(n.cfg.Clock(), n.cfg.Elapsed())
 		res, err := settle(t.group.Propose(ctx, cmd))

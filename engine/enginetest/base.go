@@ -186,12 +186,15 @@ func (b *Base) Retain(nowMS int64) error {
 	return errors.New("housekeeping does not come to an end")
 }
 
+// settleAll packs even the smallest blocks.
+var settleAll = change.Settling{MergeBelow: 4096, MaxSpanLog2: 26, PackFrom: 1}
+
 // Maintain does one slice of housekeeping in every shard and says whether some is left.
 func (b *Base) Maintain(nowMS int64) (bool, error) {
 	if err := b.Flush(); err != nil {
 		return false, err
 	}
-	res, err := b.apply(&change.Change{Parts: []change.Part{&change.Maintain{}}}, nowMS)
+	res, err := b.apply(&change.Change{Parts: []change.Part{&change.Maintain{Settling: settleAll}}}, nowMS)
 	return res.Pending, err
 }
 

@@ -161,7 +161,12 @@ func (sc *scenario) play(t *tally) *difference {
 	if err := p.base.Flush(); err != nil {
 		return &difference{err: err}
 	}
-	for _, text := range sc.statements {
+	for i, text := range sc.statements {
+		if i == len(sc.statements)/2 { // the others read packed blocks
+			if err := p.base.Retain(sc.clock); err != nil {
+				return &difference{err: err}
+			}
+		}
 		got, err := p.base.Eval(text, sc.clock)
 		v, err := enginetest.Judge(p.oracle, text, sc.clock, got, err)
 		t[v]++

@@ -297,6 +297,16 @@ type Delete struct {
 // events and of events past their retention, merging and sealing of blocks, encoding switches.
 type Maintain struct {
 	Stamp int64 // ms: retention is measured from here
+	// Settling, unless it is zero, also has old blocks of events merged into large ones and packed.
+	Settling Settling
+}
+
+// Settling says which blocks of events are merged and packed. It is in the log because replicas must agree on their blocks, also
+// if their programs would choose other limits.
+type Settling struct {
+	MergeBelow  uint16 // a merged block has fewer events
+	MaxSpanLog2 uint8  // and spans at most 2^MaxSpanLog2 seconds
+	PackFrom    uint16 // blocks with fewer events are not packed
 }
 
 // Forget takes what no contact and no event refers to any more out of the shard's dictionaries and bounds, so

@@ -266,7 +266,9 @@ func (d *decoder) part() Part {
 	case kindDeleteObjects:
 		return d.objects(true)
 	case kindMaintain:
-		return &Maintain{d.int()}
+		return &Maintain{Stamp: d.int()}
+	case kindSettle:
+		return &Maintain{Stamp: d.int(), Settling: d.settling()}
 	case kindForget:
 		return &Forget{}
 	default:
@@ -557,4 +559,13 @@ func (r *narrowArray) readUint32s(v []uint32) (fits bool) {
 		}
 	}
 	return r.lo >= 0 && r.lo <= math.MaxUint32 && uint64(r.lo)+top <= math.MaxUint32
+}
+
+func (d *decoder) settling() Settling {
+	mergeBelow, maxSpanLog2, packFrom := d.uint(), d.byte(), d.uint()
+	s := Settling{MergeBelow: uint16(mergeBelow), MaxSpanLog2: maxSpanLog2, PackFrom: uint16(packFrom)}
+	if max(mergeBelow, packFrom) > math.MaxUint16 || s == (Settling{}) {
+		d.fail("limits of settling are out of range")
+	}
+	return s
 }

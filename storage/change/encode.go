@@ -44,6 +44,7 @@ const (
 	kindCorrects      // the Track that follows has Corrects
 	kindSetHashKey
 	kindObjectsIf // an Objects with If
+	kindSettle    // a Maintain with Settling
 )
 
 // Encode appends the bytes of a valid change to dst. Equal changes have equal bytes.
@@ -144,8 +145,7 @@ func (e *encoder) part(p Part) {
 	case *Objects:
 		e.objects(p)
 	case *Maintain:
-		e.byte(kindMaintain)
-		e.int(p.Stamp)
+		e.maintain(p)
 	case *Forget:
 		e.byte(kindForget)
 	default:
@@ -374,4 +374,17 @@ func (e *encoder) narrow(lo int64, span uint64) (width byte) {
 	e.byte(width)
 	e.int(lo)
 	return width
+}
+
+func (e *encoder) maintain(p *Maintain) {
+	if p.Settling == (Settling{}) {
+		e.byte(kindMaintain)
+		e.int(p.Stamp)
+		return
+	}
+	e.byte(kindSettle)
+	e.int(p.Stamp)
+	e.uint(uint64(p.Settling.MergeBelow))
+	e.byte(p.Settling.MaxSpanLog2)
+	e.uint(uint64(p.Settling.PackFrom))
 }

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/internal/intpack"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -47,6 +48,9 @@ type scratch struct {
 	late   []uint32   // those of a part's second half
 	times  []int64    // of a block that is being copied
 	ops    [][]lifeOp // for drafts to use
+	ranges []eventRange
+	packer intpack.Packer
+	packed []uint64 // the vectors of a block that is being packed
 }
 
 var scratches = sync.Pool{New: func() any { return &scratch{} }}
@@ -442,8 +446,9 @@ func (tx *Tx) putVector(h *header, l *vector, at int, cols []values, run []uint3
 func (h *header) require(info *typeInfo, b *Batch, cols []values, run []uint32) (spec, bool) {
 	var buf [16]vector
 	vectors := append(buf[:0], h.vectorList()...)
-	fits := int(h.n)+len(run) <= int(h.cap)
+	fits := int(h.n)+len(run) <= int(h.cap) && !h.has(flagPacked)
 	for i := range vectors {
+		vectors[i].packed = 0
 		s := stats{nulls: true}
 		if j := slices.IndexFunc(cols, func(v values) bool { return v.slot == vectors[i].slot }); j >= 0 {
 			s = cols[j].stats(run)

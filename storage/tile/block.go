@@ -24,6 +24,9 @@ const (
 	splitShortAt = 4 * splitAt
 )
 
+// splitMergedAt is the number of events at which a block that Settle has merged is split again.
+const splitMergedAt = 16 << 10
+
 // header describes one block. A published header is never changed: a change makes a copy.
 type header struct {
 	mem     unsafe.Pointer // the slab allocation; nil only while a block is being laid out
@@ -45,25 +48,31 @@ const (
 	flagIDs     = 1 << iota // the block keeps id hashes
 	flagPending             // owned by the open Tx: may be changed
 	flagOwnMem              // mem was allocated by the open Tx
+	flagMerged              // Settle made its span, so it is split only at splitMergedAt
+	flagPacked              // its vectors are packed where that pays
+
+	storedFlags = flagIDs | flagMerged | flagPacked // those that an image has
 )
 
 // vector describes a property vector: the values of one property in a block.
 type vector struct {
-	base  int64  // value = base + stored; 0 for FLOAT and codes
-	min   int64  // no value is less; of FLOAT the bits of the least value
-	max   int64  // no value is greater; of FLOAT the bits of the greatest value
-	off   uint32 // of the values, in units of 8 bytes
-	voff  uint32 // of the validity bits, likewise
-	slot  uint16 // index into typeInfo.props
-	width uint8  // bytes of a value: 0 (all equal base), 1, 2, 4, 8, or widthBits
-	flags uint8
+	base   int64  // value = base + stored; 0 for FLOAT and codes
+	min    int64  // no value is less; of FLOAT the bits of the least value
+	max    int64  // no value is greater; of FLOAT the bits of the greatest value
+	off    uint32 // of the values, in units of 8 bytes
+	voff   uint32 // of the validity bits, likewise
+	packed uint32 // words of the values if they are packed (pack.go), else 0
+	slot   uint16 // index into typeInfo.props
+	width  uint8  // bytes of a value: 0 (all equal base), 1, 2, 4, 8, or widthBits
+	flags  uint8
 }
 
 const widthBits = 0xff // BOOL: a bit each
 
 const (
-	vectorNulls = 1 << iota // has validity bits
-	vectorSome              // some value is, or was, not null: min and max hold
+	vectorNulls  = 1 << iota // has validity bits
+	vectorSome               // some value is, or was, not null: min and max hold
+	vectorPacked             // in images only: packed is not 0
 )
 
 func (l *vector) empty() bool { return l.flags&vectorSome == 0 }
@@ -192,7 +201,7 @@ func (b Block) Times(mem *[]int64) []int64 { return b.h.times(mem) }
 func (b Block) IDs() []uint64 { return b.h.ids() }
 
 // Prop returns a property's values, one for each event, or nil if all are null. It makes a new Chunk;
-// loops over many blocks use PropInto.
+// loops use a PropReader.
 func (b Block) Prop(p schema.PropID) *column.Chunk {
 	c := new(column.Chunk)
 	if !b.PropInto(p, c) {
@@ -204,12 +213,27 @@ func (b Block) Prop(p schema.PropID) *column.Chunk {
 // PropInto makes c a view of a property's values, or returns false if all are null. The property must be
 // one of the view's schema: the values of one that was dropped may still lie here while their dictionary
 // is gone, and a pin taken before the drop still reads both.
-func (b Block) PropInto(p schema.PropID, c *column.Chunk) bool {
+//
+// Packed values are unpacked into new memory, which a PropReader and PropIn avoid.
+func (b Block) PropInto(p schema.PropID, c *column.Chunk) bool { return b.PropIn(p, c, onHeap) }
+
+// PropIn is PropInto with the caller's memory for unpacked values. allocate returns words with any content.
+func (b Block) PropIn(p schema.PropID, c *column.Chunk, allocate func(words int) []uint64) bool {
 	l := b.h.vectorOf(p)
 	if l == nil {
 		return false
 	}
-	b.h.alias(l, &b.h.info.props[l.slot], c)
+	b.h.alias(l, &b.h.info.props[l.slot], c, allocate)
+	return true
+}
+
+// PropHeader is PropInto without the rows: c is empty, and has the values' encoding, dictionary and bounds.
+func (b Block) PropHeader(p schema.PropID, c *column.Chunk) bool {
+	l := b.h.vectorOf(p)
+	if l == nil {
+		return false
+	}
+	l.alias(&b.h.info.props[l.slot], c, 0, nil, nil)
 	return true
 }
 
@@ -234,13 +258,22 @@ func (h *header) vectorOf(p schema.PropID) *vector {
 	return nil
 }
 
-func (h *header) alias(l *vector, p *propInfo, c *column.Chunk) {
-	a := column.Alias{Type: p.typ, Dict: p.texts, Sets: p.sets, Len: int(h.n), Width: int(l.width), Base: l.base,
-		Lo: l.min, Hi: l.max, Values: unsafe.Add(h.mem, int(l.off)*8)}
-	if l.flags&vectorNulls != 0 {
-		a.Valid = h.words(l.voff)[:(h.n+63)/64]
+func (h *header) alias(l *vector, p *propInfo, c *column.Chunk, allocate func(words int) []uint64) {
+	l.alias(p, c, int(h.n), h.unpacked(l, allocate), h.validity(l))
+}
+
+// alias makes c a view of n unpacked values in the vector's form.
+func (l *vector) alias(p *propInfo, c *column.Chunk, n int, values, valid []uint64) {
+	c.Alias(column.Alias{Type: p.typ, Dict: p.texts, Sets: p.sets, Len: n, Width: int(l.width), Base: l.base,
+		Lo: l.min, Hi: l.max, Values: unsafe.Pointer(unsafe.SliceData(values)), Valid: valid})
+}
+
+// validity returns the bits of the values that are not null, or nil if the vector has none.
+func (h *header) validity(l *vector) []uint64 {
+	if l.flags&vectorNulls == 0 {
+		return nil
 	}
-	c.Alias(a)
+	return h.words(l.voff)[:(h.n+63)/64]
 }
 
 func (h *header) start() int64 { return int64(h.span) << minK * 1000 }

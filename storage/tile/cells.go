@@ -2,12 +2,16 @@ package tile
 
 import (
 	"math"
+
+	"github.com/musterdb/muster/storage/kernel"
 )
 
 // cells is some values of one property between two places: what a vector stores, widened.
 type cells struct {
 	v  []uint64 // stored values: value - base
 	ok []uint8  // 1 where not null
+
+	unpacked buffer
 }
 
 func resize[T any](s []T, n int) []T {
@@ -29,7 +33,7 @@ func (c *cells) load(h *header, l *vector, sel []uint32) {
 		clear(c.ok)
 		return
 	}
-	loadValues(c.v, h, l, sel)
+	loadValues(c.v, h.unpacked(l, c.unpacked.allocate), l.width, sel)
 	if l.flags&vectorNulls != 0 {
 		loadBits(c.ok, h.words(l.voff), sel)
 	} else {
@@ -69,23 +73,21 @@ func (h *header) words(off uint32) []uint64 {
 	return sliceAt[uint64](h, int(off)*8, (int(h.cap)+63)/64)
 }
 
-func loadValues(dst []uint64, h *header, l *vector, sel []uint32) {
-	off, n := int(l.off)*8, int(h.n)
-	switch l.width {
+func loadValues(dst, words []uint64, width uint8, sel []uint32) {
+	switch width {
 	case 0:
 		clear(dst)
 	case 1:
-		widen(dst, sliceAt[uint8](h, off, n), sel)
+		widen(dst, kernel.Lanes[uint8](words), sel)
 	case 2:
-		widen(dst, sliceAt[uint16](h, off, n), sel)
+		widen(dst, kernel.Lanes[uint16](words), sel)
 	case 4:
-		widen(dst, sliceAt[uint32](h, off, n), sel)
+		widen(dst, kernel.Lanes[uint32](words), sel)
 	case 8:
-		pick(dst, sliceAt[uint64](h, off, n), sel)
+		pick(dst, words, sel)
 	case widthBits:
-		w := h.words(l.off)
 		for i, j := range sel {
-			dst[i] = w[j>>6] >> (j & 63) & 1
+			dst[i] = words[j>>6] >> (j & 63) & 1
 		}
 	}
 }

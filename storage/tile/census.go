@@ -1,6 +1,10 @@
 package tile
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/musterdb/muster/storage/kernel"
+)
 
 // census counts the events of each row of a tile and keeps when its last was: in one word a row, so that an event costs
 // one place in memory that is not at hand. It is for tiles that are read whole; changes use rowSums.
@@ -16,10 +20,7 @@ const (
 func (h *header) times(mem *[]int64) []int64 {
 	all := resize(*mem, int(h.n))
 	*mem = all
-	start, unit := h.start(), h.unit()
-	for i, t := range h.t() {
-		all[i] = start + int64(t)*unit
-	}
+	kernel.Scale16(all, h.t(), h.start(), uint32(h.unit()))
 	switch h.resw {
 	case 2:
 		for i, ms := range h.res16() {

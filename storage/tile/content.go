@@ -53,18 +53,28 @@ func nth(sel []uint32, i int) int {
 // addProps adds the hashes of the properties that the view's type has to the events'. The block may be
 // older than a drop.
 func (h *header) addProps(sums []uint64, sel []uint32, now *typeInfo) {
-	var c column.Chunk
+	var values PropReader
 	var texts column.TextReader
-	for _, l := range h.vectorList() {
+	vectors := h.vectorList()
+	for j := range vectors {
+		l := &vectors[j]
 		p := &now.props[l.slot]
 		if p.dropped || p.id == schema.PropSerial {
 			continue
 		}
-		h.alias(&l, p, &c)
+		values.open(h, l, now)
 		seed := mix(uint64(p.id))
-		for i := range sums {
-			if e := nth(sel, i); !c.Null(e) {
-				sums[i] += mix(seed ^ valueHash(&c, p, e, &texts))
+		if sel == nil {
+			c := values.whole()
+			for i := range sums {
+				if !c.Null(i) {
+					sums[i] += mix(seed ^ valueHash(c, p, i, &texts))
+				}
+			}
+		}
+		for i, event := range sel {
+			if c, e := values.at(int(event)); c != nil {
+				sums[i] += mix(seed ^ valueHash(c, p, e, &texts))
 			}
 		}
 	}

@@ -81,7 +81,7 @@ func (tx *Tx) rewriteWith(d *draft, i int, made []values) {
 			tx.putVector(g, &ls[j], 0, made, tx.s.scr.all(int(h.n)))
 		}
 	}
-	tx.replace(d, i, g)
+	tx.replaceAndRepack(d, i, g)
 }
 
 // converted returns what a conversion makes of a vector's values, nil if all are null.
@@ -89,7 +89,7 @@ func (h *header) converted(d *draft, from *vector, c *Conversion) *values {
 	slot, _ := d.info.slot(c.To)
 	p := &d.info.props[slot]
 	var chunk column.Chunk
-	h.alias(from, &h.info.props[from.slot], &chunk)
+	h.alias(from, &h.info.props[from.slot], &chunk, onHeap)
 	out := &values{slot: uint16(slot), kind: p.typ.Kind, v: make([]int64, h.n)}
 	some := false
 	rows := h.rows()

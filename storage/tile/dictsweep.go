@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/storage/column"
+	"github.com/musterdb/muster/storage/kernel"
 )
 
 // Texts are not counted by references, which would cost each append. A sweep of a dictionary reads the codes of all its
@@ -162,17 +163,14 @@ func (h *header) markCodes(used []uint64, slot uint16) {
 	if l == nil {
 		return
 	}
-	var valid []uint64
-	if l.flags&vectorNulls != 0 {
-		valid = h.words(l.voff)
-	}
-	switch off, n := int(l.off)*8, int(h.n); l.width {
+	valid := h.validity(l)
+	switch words := h.unpacked(l, onHeap); l.width {
 	case 1:
-		markEach(used, sliceAt[uint8](h, off, n), valid)
+		markEach(used, kernel.Lanes[uint8](words)[:h.n], valid)
 	case 2:
-		markEach(used, sliceAt[uint16](h, off, n), valid)
+		markEach(used, kernel.Lanes[uint16](words)[:h.n], valid)
 	case 4:
-		markEach(used, sliceAt[uint32](h, off, n), valid)
+		markEach(used, kernel.Lanes[uint32](words)[:h.n], valid)
 	}
 }
 

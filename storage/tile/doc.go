@@ -17,6 +17,10 @@
 // their times have milliseconds. Dense types reach k = 16, where time is whole seconds. Maintain merges
 // what deletions and retention leave small.
 //
+// Settle merges old blocks into ones of some thousand events (settle.go), and packs the properties of those that expect no more
+// events (pack.go). A late event or a removal makes an unpacked copy of its block, which the next Settle packs again. Replicas
+// must agree on the spans of blocks, because those decide how far a sweep gets within its budget.
+//
 // # Writing and reading
 //
 // All changes go through a Tx of the one writer. Preparing writes only memory that no reader looks at:

@@ -38,7 +38,7 @@ func (h *header) tightVectors(info *typeInfo) (vectors []vector, loose bool) {
 			continue
 		}
 		var c column.Chunk
-		h.alias(&l, p, &c)
+		h.alias(&l, p, &c, onHeap)
 		s := chunkStats(&c, p.typ.Kind)
 		fresh := vector{slot: l.slot}
 		if s.some {
@@ -79,5 +79,5 @@ func (tx *Tx) tighten(d *draft, i int, vectors []vector) {
 	g := tx.newHeader(d.info, sp)
 	tx.pending = append(tx.pending, g)
 	tx.take(g, src)
-	tx.replace(d, i, g)
+	tx.replaceAndRepack(d, i, g)
 }

@@ -84,7 +84,7 @@ func TestHeaderShare(t *testing.T) {
 			}
 			share := 100 * float64(headers) / float64(headers+slabs)
 			t.Logf("ordered %v: %d events in %d blocks, %.1f bytes each, headers %.2f %%", ordered, held, blocks, float64(headers+slabs)/float64(held), share)
-			if share > 3 {
+			if share > 3.2 {
 				t.Errorf("ordered %v: headers take %.2f %% of the tiles", ordered, share)
 			}
 			if times := float64(headers+slabs) / float64(encoded); tidy && times > 1.3 {

@@ -53,7 +53,7 @@ func (tx *Tx) identifyBlock(d *draft, i int, prop schema.PropID, change newID) {
 	g := tx.relayout(d.info, h, spec{span: h.span, k: h.k, cap: int(h.cap), ids: true, res: h.resw > 0, vectors: h.addVectors(d.info, nil)})
 	var values column.Chunk
 	p := &h.info.props[from.slot]
-	h.alias(from, p, &values)
+	h.alias(from, p, &values, onHeap)
 	ids := g.ids()
 	for e := range ids {
 		switch {
@@ -64,7 +64,7 @@ func (tx *Tx) identifyBlock(d *draft, i int, prop schema.PropID, change newID) {
 			ids[e] = change(ids[e], IDOfNumber(p.typ.Kind, values.Int(e)))
 		}
 	}
-	tx.replace(d, i, g)
+	tx.replaceAndRepack(d, i, g)
 }
 
 // IDOfNumber returns the id of an event whose ID is an INT or a KEY. Every id is the hash of a text, and a KEY is that already.

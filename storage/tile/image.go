@@ -34,13 +34,16 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // WriteTo writes an image of the view. Dropped properties, free room and indexes are left out, lifetime
 // columns too: reading makes them again.
-func (v *View) WriteTo(w io.Writer) (int64, error) { return v.write(w, imageVersion) }
+func (v *View) WriteTo(w io.Writer) (int64, error) { return v.write(w, imageVersion, storedFlags) }
 
-// WritePlainTo is WriteTo in the format before dictionaries were packed and shared, for programs that know no other.
-func (v *View) WritePlainTo(w io.Writer) (int64, error) { return v.write(w, plainVersion) }
+// WriteUnsettledTo is WriteTo for programs from before Settle. It unpacks all vectors.
+func (v *View) WriteUnsettledTo(w io.Writer) (int64, error) { return v.write(w, imageVersion, flagIDs) }
 
-func (v *View) write(w io.Writer, version uint32) (int64, error) {
-	iw := &imageWriter{w: w, version: version, released: v.released, written: map[*column.Dict]imageProp{}}
+// WritePlainTo is WriteUnsettledTo in the format before dictionaries were packed and shared, for programs that know no other.
+func (v *View) WritePlainTo(w io.Writer) (int64, error) { return v.write(w, plainVersion, flagIDs) }
+
+func (v *View) write(w io.Writer, version uint32, flags uint8) (int64, error) {
+	iw := &imageWriter{w: w, version: version, flags: flags, released: v.released, written: map[*column.Dict]imageProp{}}
 	iw.u32(version)
 	iw.u32(uint32(len(v.types)))
 	iw.section(secHead)
@@ -59,6 +62,7 @@ type imageWriter struct {
 	err error
 
 	version  uint32
+	flags    uint8 // those of blocks that the reader knows
 	released map[*column.Dict]int
 	written  map[*column.Dict]imageProp // the first property of each dictionary so far
 
@@ -140,8 +144,9 @@ func flagIf(b bool) uint8 {
 }
 
 // writeTile writes chunk u32, todo u32, number of blocks u32, then per block span u32, k u8, bytes of a
-// residual u8, flags u8 (1: ids), number of vectors u16, events u32, rows, times, residuals, ids; then per
-// vector slot u16, width u8, flags u8, base i64, min i64, max i64, values and validity words.
+// residual u8, flags u8 (storedFlags), number of vectors u16, events u32, rows, times, residuals, ids; then per
+// vector slot u16, width u8, flags u8, base i64, min i64, max i64, values and validity words. Packed values begin with
+// their number of words, u32.
 func (w *imageWriter) writeTile(chunk int, t *Tile, slots []int) {
 	w.u32(uint32(chunk))
 	w.u32(t.todo)
@@ -156,7 +161,7 @@ func (w *imageWriter) writeBlock(h *header, slots []int) {
 	w.u32(h.span)
 	w.u8(h.k)
 	w.u8(h.resw)
-	w.u8(h.flags & flagIDs)
+	w.u8(h.flags & w.flags)
 	nl := uint16(0)
 	for _, l := range h.vectorList() {
 		if slots[l.slot] >= 0 {
@@ -182,6 +187,12 @@ func (w *imageWriter) writeVector(h *header, l *vector, slot int) {
 	stored, values := *l, h.vectorBytes(l)
 	if ranks := w.recoded[l.slot]; ranks != nil {
 		stored, values = w.recode(h, l, ranks)
+	} else if l.packed > 0 && w.flags&flagPacked == 0 {
+		stored.packed = 0
+		values = bytesOf(h.unpacked(l, w.scratch.cells.unpacked.allocate))[:stored.bytesFor(int(h.n))]
+	}
+	if stored.packed > 0 {
+		stored.flags |= vectorPacked
 	}
 	w.u16(uint16(slot))
 	w.u8(stored.width)
@@ -189,6 +200,9 @@ func (w *imageWriter) writeVector(h *header, l *vector, slot int) {
 	w.u64(uint64(stored.base))
 	w.u64(uint64(stored.min))
 	w.u64(uint64(stored.max))
+	if stored.packed > 0 {
+		w.u32(stored.packed)
+	}
 	raw(w, values)
 	if l.flags&vectorNulls != 0 {
 		raw(w, h.words(l.voff)[:(h.n+63)/64])
@@ -197,11 +211,7 @@ func (w *imageWriter) writeVector(h *header, l *vector, slot int) {
 
 // vectorBytes returns the memory of a vector's values.
 func (h *header) vectorBytes(l *vector) []byte {
-	n := int(h.n) * int(l.width)
-	if l.width == widthBits {
-		n = (int(h.n) + 63) / 64 * 8
-	}
-	return sliceAt[byte](h, int(l.off)*8, n)
+	return sliceAt[byte](h, int(l.off)*8, l.bytesFor(int(h.n)))
 }
 
 // raw appends numbers as they lie in memory: Muster runs on little-endian machines only.

@@ -122,6 +122,7 @@ func TestPinnedImage(t *testing.T) {
 		w.do(w.appendSome)
 		w.sweep()
 		w.maintain()
+		w.settle()
 	}
 	if !bytes.Equal(want, image(t, v)) {
 		t.Fatal("the pinned image changed")
@@ -173,6 +174,7 @@ func TestHashIgnoresLayout(t *testing.T) {
 		}
 		b.do(func(tx *Tx) { b.append(tx, e, part) })
 		b.do(func(tx *Tx) { tx.Maintain(2_000_000_000_000, 100_000) })
+		b.settle()
 		at += n
 	}
 	if !slices.Equal(hashes(&a.s.View), hashes(&b.s.View)) {
@@ -226,6 +228,8 @@ func FuzzRead(f *testing.F) {
 			w.append(tx, e, w.batch(e, 3, 10, w.times()))
 		}
 	})
+	f.Add(sections(image(f, &w.s.View)))
+	w.settleBy(MaxTime, testSettling)
 	f.Add(sections(image(f, &w.s.View)))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		alloc := slab.New()
@@ -282,9 +286,11 @@ func TestReadMutations(t *testing.T) {
 		e := &w.sc.Events[0]
 		w.do(func(tx *Tx) { w.append(tx, e, w.batch(e, 20, 100, w.times())) })
 	}
-	good := sections(image(t, &w.s.View))
+	plain := sections(image(t, &w.s.View))
+	w.settleBy(MaxTime, testSettling)
+	good := [][]byte{plain, sections(image(t, &w.s.View))}
 	for range testseed.Rounds(400) {
-		bad := slices.Clone(good)
+		bad := slices.Clone(good[w.rng.IntN(2)])
 		for range 1 + w.rng.IntN(3) {
 			bad[w.rng.IntN(len(bad))] = byte(w.rng.Uint32())
 		}

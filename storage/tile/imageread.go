@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/storage/column"
+	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/slab"
 )
@@ -246,6 +247,7 @@ func (r *imageReader) readTile() {
 		}
 		end = h.spanEnd()
 	}
+	tile.countEvents(nil)
 	counted := r.censusFor(tile)
 	for _, b := range tile.blocks {
 		r.checkTimes(b.h, counted)
@@ -289,13 +291,13 @@ func (t *typeInfo) setsFit() bool {
 func (r *imageReader) readBlock(tx *Tx, info *typeInfo) *header {
 	sp := spec{span: r.u32(), k: r.u8()}
 	resw, flags, nl, n := r.u8(), r.u8(), int(r.u16()), int(r.u32())
-	sp.cap, sp.res, sp.ids = n, resw > 0, flags == flagIDs
+	sp.cap, sp.res, sp.ids = n, resw > 0, flags&flagIDs != 0
 	switch {
 	case r.bad != "":
 		return nil
 	case sp.k < minK || sp.k > maxK || sp.span&(1<<(sp.k-minK)-1) != 0 || sp.span >= 1<<minK:
 		r.fail("a block of 2^%d s at %d", sp.k, sp.span)
-	case flags > flagIDs || resw != 0 && resw != resWidth(sp.k) || nl > len(info.props):
+	case flags&^storedFlags != 0 || info.object && flags > flagIDs || resw != 0 && resw != resWidth(sp.k) || nl > len(info.props):
 		r.fail("a block with residual of %d bytes, flags %d, %d properties", resw, flags, nl)
 	case n == 0 || n > len(r.p)/4:
 		r.fail("a block of %d events", n)
@@ -320,7 +322,7 @@ func (r *imageReader) readBlock(tx *Tx, info *typeInfo) *header {
 		return nil
 	}
 	h := tx.newHeader(info, sp)
-	h.flags &^= flagPending | flagOwnMem
+	h.flags = flags
 	h.n = uint32(n)
 	copy(bytesOf(h.rows()), times[0])
 	copy(bytesOf(h.t()), times[1])
@@ -347,7 +349,7 @@ func (r *imageReader) readVector(info *typeInfo, n int, before []vector) (l vect
 	if r.bad != "" {
 		return
 	}
-	if int(l.slot) >= len(info.props) || len(before) > 0 && before[len(before)-1].slot >= l.slot || l.flags > vectorNulls|vectorSome {
+	if int(l.slot) >= len(info.props) || len(before) > 0 && before[len(before)-1].slot >= l.slot || l.flags > vectorNulls|vectorSome|vectorPacked {
 		r.fail("property %d in the wrong place", l.slot)
 		return
 	}
@@ -355,14 +357,13 @@ func (r *imageReader) readVector(info *typeInfo, n int, before []vector) (l vect
 		r.fail("%v values of %d bytes over %d", kind, l.width, l.base)
 		return
 	}
-	words := (n + 63) / 64 * 8
-	if l.width == widthBits {
-		values = r.take(words)
-	} else {
-		values = r.take(n * int(l.width))
+	if l.flags&vectorPacked != 0 {
+		l.flags &^= vectorPacked
+		l.packed = r.u32()
 	}
+	values = r.take(l.bytesFor(n))
 	if l.flags&vectorNulls != 0 {
-		valid = r.take(words)
+		valid = r.take((n + 63) / 64 * 8)
 	}
 	return
 }
@@ -386,7 +387,11 @@ func (l *vector) suits(kind schema.Kind) bool {
 // checkVector holds that values lie within the vector's bounds, codes within their dictionary, that null cells
 // are 0 and that no bit lies beyond the last event.
 func (r *imageReader) checkVector(tx *Tx, h *header, l *vector) {
-	p := &h.info.props[l.slot]
+	p, c := &h.info.props[l.slot], &tx.s.scr.cells
+	if l.packed > 0 && (!h.has(flagPacked) || !l.canPack(p.typ.Kind) || !h.packedArray(l).Valid()) {
+		r.fail("property %d has damaged packed values", p.id)
+		return
+	}
 	if l.flags&vectorNulls != 0 && tailBits(h.words(l.voff), int(h.n)) || l.width == widthBits && tailBits(h.words(l.off), int(h.n)) {
 		r.fail("property %d has bits beyond its last value", p.id)
 	}
@@ -396,10 +401,9 @@ func (r *imageReader) checkVector(tx *Tx, h *header, l *vector) {
 	} else if p.texts != nil {
 		limit = int64(p.texts.Len()) - 1
 	}
-	if p.typ.Kind != schema.KindFloat && l.max <= limit && h.withinBounds(l) {
+	if p.typ.Kind != schema.KindFloat && l.max <= limit && h.withinBounds(l, &c.unpacked) {
 		return
 	}
-	c := &tx.s.scr.cells
 	c.load(h, l, tx.s.scr.all(int(h.n)))
 	for i, v := range c.v {
 		x := int64(v + uint64(l.base))
@@ -424,22 +428,22 @@ func (r *imageReader) checkVector(tx *Tx, h *header, l *vector) {
 
 // withinBounds says whether a vector of integers has no nulls and all lie within its bounds. It may say no of vectors that are
 // right.
-func (h *header) withinBounds(l *vector) bool {
+func (h *header) withinBounds(l *vector, memory *buffer) bool {
 	if l.flags&vectorNulls != 0 || l.empty() || l.min > l.max {
 		return false
 	}
-	least, span, off, n := uint64(l.min)-uint64(l.base), uint64(l.max)-uint64(l.min), int(l.off)*8, int(h.n)
-	switch l.width {
+	least, span := uint64(l.min)-uint64(l.base), uint64(l.max)-uint64(l.min)
+	switch words := h.unpacked(l, memory.allocate); l.width {
 	case 0:
 		return -least <= span
 	case 1:
-		return allWithin(sliceAt[uint8](h, off, n), least, span)
+		return allWithin(kernel.Lanes[uint8](words)[:h.n], least, span)
 	case 2:
-		return allWithin(sliceAt[uint16](h, off, n), least, span)
+		return allWithin(kernel.Lanes[uint16](words)[:h.n], least, span)
 	case 4:
-		return allWithin(sliceAt[uint32](h, off, n), least, span)
+		return allWithin(kernel.Lanes[uint32](words)[:h.n], least, span)
 	case 8:
-		return allWithin(sliceAt[uint64](h, off, n), least, span)
+		return allWithin(words[:h.n], least, span)
 	}
 	return false
 }

@@ -60,17 +60,24 @@ func (h *header) place() int {
 	for i := range ls {
 		l := &ls[i]
 		l.off = uint32(at / 8)
-		if l.width == widthBits {
-			at += words
-		} else {
-			at += align8(int(l.width) * n)
-		}
+		at += align8(l.bytesFor(n))
 		l.voff = uint32(at / 8)
 		if l.flags&vectorNulls != 0 {
 			at += words
 		}
 	}
 	return max(at, 64)
+}
+
+// bytesFor returns the bytes that n values of a vector take.
+func (l *vector) bytesFor(n int) int {
+	switch {
+	case l.packed > 0:
+		return 8 * int(l.packed)
+	case l.width == widthBits:
+		return (n + 63) / 64 * 8
+	}
+	return n * int(l.width)
 }
 
 // bytesFor returns the bytes that a block of h's shape takes with room for n events.

@@ -279,7 +279,7 @@ func (tx *Tx) tidy(d *draft, stamp int64, budget int) int {
 			continue
 		}
 		if h.wasteful(d.info) {
-			tx.replace(d, i, tx.combine(d, h.span, h.k, source{h: h}))
+			tx.replaceAndRepack(d, i, tx.combine(d, h.span, h.k, source{h: h}))
 		}
 		i++
 	}

@@ -122,7 +122,12 @@ func (w *world) column(p schema.Property, n int) change.Column {
 			c.Texts.AppendString(fmt.Sprintf("text %d", k))
 		}
 	}
-	for range n {
+	run := 1 << w.rng.IntN(5)
+	for i := range n {
+		if len(c.Ints) > 0 && w.rng.IntN(run) > 0 {
+			c.Ints = append(c.Ints, c.Ints[i-1])
+			continue
+		}
 		switch p.Type.Kind {
 		case schema.KindFloat:
 			c.Floats = append(c.Floats, []float64{w.rng.NormFloat64(), 0, -1e300, 3}[w.rng.IntN(4)])
@@ -288,6 +293,14 @@ func checkBlock(t testing.TB, where string, b Block, e *schema.EventType, want [
 		cols[i] = b.Prop(p.ID)
 		checkZone(t, fmt.Sprintf("%s property %d", where, p.ID), cols[i])
 		checkBounds(t, fmt.Sprintf("%s property %d", where, p.ID), b, p, cols[i])
+	}
+	var reader PropReader
+	for k, p := range e.Props {
+		for i := b.Len() - 1; i >= 0; i -= 1 + b.Len()/8 {
+			if got := shown(reader.At(b, p.ID, i)); got != shown(cols[k], i) {
+				t.Fatalf("%s event %d property %d: %q alone, want %q", where, i, p.ID, got, shown(cols[k], i))
+			}
+		}
 	}
 	for j, i := range order {
 		ev := want[j]

@@ -1,6 +1,10 @@
 package tile
 
-import "math"
+import (
+	"math"
+
+	"github.com/musterdb/muster/storage/kernel"
+)
 
 // source is events of one block to be written into another; sel nil takes all.
 type source struct {
@@ -28,37 +32,28 @@ func (tx *Tx) relayout(info *typeInfo, h *header, sp spec) *header {
 // take appends a source's events to a block that has room and vectors for them.
 func (tx *Tx) take(g *header, src source) {
 	h := src.h
-	sel := src.sel
-	if sel == nil {
-		sel = tx.s.scr.all(int(h.n))
-	}
+	scr := tx.s.scr
+	sel := scr.selectionOf(src)
 	at := int(g.n)
-	g.n += uint32(len(sel))
-	pick(g.rows()[at:], h.rows(), sel)
+	g.n += uint32(len(sel.events))
+	copySelected(g.rows()[at:], h.rows(), sel)
 	if g.span == h.span && g.k == h.k {
-		pick(g.t()[at:], h.t(), sel)
+		copySelected(g.t()[at:], h.t(), sel)
 		g.takeRest(at, h, sel)
-		g.bound(at, src, sel)
+		g.bound(at, src, &scr.times)
 	} else {
-		g.takeTimes(at, h.times(&tx.s.scr.times), sel)
+		g.takeTimes(at, h.times(&scr.times), sel.events)
 	}
 	if ids := g.ids(); ids != nil {
 		if from := h.ids(); from != nil {
-			pick(ids[at:], from, sel)
+			copySelected(ids[at:], from, sel)
 		} else {
 			clear(ids[at:])
 		}
 	}
 	ls := g.vectorList()
 	for i := range ls {
-		l := &ls[i]
-		from := h.vector(l.slot)
-		c := &tx.s.scr.cells
-		c.load(h, from, sel)
-		if from != nil {
-			c.rebase(from.base, l.base)
-		}
-		c.store(g, l, at)
+		scr.cells.copyVector(g, &ls[i], at, h, sel)
 	}
 }
 
@@ -70,12 +65,12 @@ func (s *scratch) all(n int) []uint32 {
 	return s.iota[:n]
 }
 
-func (g *header) takeRest(at int, h *header, sel []uint32) {
+func (g *header) takeRest(at int, h *header, sel selection) {
 	switch {
 	case g.resw == 2 && h.resw == 2:
-		pick(g.res16()[at:], h.res16(), sel)
+		copySelected(g.res16()[at:], h.res16(), sel)
 	case g.resw == 4 && h.resw == 4:
-		pick(g.res32()[at:], h.res32(), sel)
+		copySelected(g.res32()[at:], h.res32(), sel)
 	case g.resw == 2:
 		clear(g.res16()[at:])
 	case g.resw == 4:
@@ -84,24 +79,15 @@ func (g *header) takeRest(at int, h *header, sel []uint32) {
 }
 
 // bound keeps the block's bounds of time; whole blocks bring theirs.
-func (g *header) bound(at int, src source, sel []uint32) {
+func (g *header) bound(at int, src source, times *[]int64) {
 	lo, hi := src.h.min, src.h.max
 	if src.sel != nil {
-		lo, hi = src.h.boundsOf(sel)
+		lo, hi = kernel.Bounds(g.times(times)[at:])
 	}
 	if at > 0 {
 		lo, hi = min(lo, g.min), max(hi, g.max)
 	}
 	g.min, g.max = lo, hi
-}
-
-func (h *header) boundsOf(sel []uint32) (lo, hi int64) {
-	lo, hi = h.time(int(sel[0])), h.time(int(sel[0]))
-	for _, i := range sel[1:] {
-		t := h.time(int(i))
-		lo, hi = min(lo, t), max(hi, t)
-	}
-	return lo, hi
 }
 
 // takeTimes stores the selected times (ms) in the units of the block's span.
@@ -183,6 +169,7 @@ func (h *header) addVectors(info *typeInfo, vectors []vector) []vector {
 			vectors = append(vectors, vector{})
 			copy(vectors[i+1:], vectors[i:])
 			vectors[i] = l
+			vectors[i].packed = 0
 			continue
 		}
 		s := stats{min: l.min, max: l.max, some: !l.empty(), nulls: l.flags&vectorNulls != 0}
@@ -204,7 +191,7 @@ func (h *header) isFull(k uint8, n int) bool {
 // split halves block i until none of its parts is full. Only the last parts are laid out, so each event is copied once.
 func (tx *Tx) split(d *draft, i int) {
 	h := d.blocks[i].h
-	if !h.isFull(h.k, int(h.n)) {
+	if !h.isFull(h.k, int(h.n)) || h.has(flagMerged) && h.n < splitMergedAt {
 		return
 	}
 	scr := tx.s.scr

@@ -12,10 +12,15 @@ import (
 
 // Serial returns that of event i, or 0.
 func (b Block) Serial(i int) uint64 {
-	var serials column.Chunk
-	if !b.PropInto(schema.PropSerial, &serials) || serials.Null(i) {
+	l := b.h.vectorOf(schema.PropSerial)
+	switch {
+	case l == nil || b.h.isNull(l, i):
 		return 0
+	case l.packed > 0:
+		return uint64(l.base) + b.h.packedArray(l).At(i)
 	}
+	var serials column.Chunk
+	b.PropInto(schema.PropSerial, &serials)
 	return uint64(serials.Int(i))
 }
 

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 	"sort"
+	"sync/atomic"
 
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
@@ -202,12 +203,29 @@ func (v *View) Narrow(arena *slab.Arena, pin uint64, events []schema.EventID) {
 type Tile struct {
 	starts []uint32 // of the blocks' spans, for searching
 	blocks []Block
+	before []uint32 // the events before each block, then all; modulo 2^32
 	life   *Life
 	n      int
 	todo   uint32 // span from which on Maintain has blocks to look at
 	object bool   // the blocks are of objects, whose spans are no times
 
 	idBytes int64 // of the tile's idTable
+
+	settledBy atomic.Pointer[settler] // a cache: the last one that found nothing to do
+}
+
+// countEvents sets t.before. It does not read the headers that the tile's previous state, if any, has in the same places.
+func (t *Tile) countEvents(previous *Tile) {
+	t.before = make([]uint32, len(t.blocks)+1)
+	sum := uint32(0)
+	for i, b := range t.blocks {
+		if previous != nil && i < len(previous.blocks) && previous.blocks[i] == b {
+			sum += previous.before[i+1] - previous.before[i]
+		} else {
+			sum += b.h.n
+		}
+		t.before[i+1] = sum
+	}
 }
 
 // Len returns the number of events.
@@ -258,7 +276,7 @@ func (t *Tile) About(from, to int64) int {
 	}
 	end := t.begun(to)
 	first := min(max(t.begun(from)-1, 0), end)
-	return (end - first) * t.n / len(t.blocks)
+	return int(t.before[end] - t.before[first])
 }
 
 // begun returns the number of blocks whose spans begin at or before ms.

@@ -89,7 +89,7 @@ func (w *world) common(sc *schema.Schema) *schema.Schema {
 
 // change does one random change.
 func (w *world) change() {
-	switch w.rng.IntN(12) {
+	switch w.rng.IntN(15) {
 	case 0:
 		w.sweep()
 	case 1:
@@ -98,6 +98,8 @@ func (w *world) change() {
 		w.maintain()
 	case 3:
 		w.abort()
+	case 4, 5, 6:
+		w.settle()
 	default:
 		w.do(w.appendSome)
 	}
@@ -112,6 +114,7 @@ func (w *world) abort() {
 		w.changeSchema(tx)
 		w.appendSome(tx)
 		tx.Maintain(2_000_000_000_000, 1000)
+		tx.Settle(2_000_000_000_000, testSettling, 1000)
 	}
 	tx.Abort()
 	w.events, w.sc = was, sc

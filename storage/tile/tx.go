@@ -133,6 +133,9 @@ func (tx *Tx) replace(d *draft, i int, h *header) {
 	if h == nil {
 		d.remove(i, i+1)
 	} else {
+		if h.k == old.k {
+			h.flags |= old.flags & flagMerged
+		}
 		d.setBlock(i, h)
 	}
 	tx.discard(old)
@@ -199,7 +202,9 @@ func (tx *Tx) publish(d *draft) {
 	tx.s.scr.giveOps(d.ops)
 	d.ops = nil
 	d.life.own = false
-	t.tiles[d.key.chunk] = &Tile{starts: d.starts, blocks: d.blocks, life: d.life, n: d.n, todo: d.todo, object: d.info.object, idBytes: bytes}
+	tile := &Tile{starts: d.starts, blocks: d.blocks, life: d.life, n: d.n, todo: d.todo, object: d.info.object, idBytes: bytes}
+	tile.countEvents(t.tiles[d.key.chunk])
+	t.tiles[d.key.chunk] = tile
 }
 
 // applyOps does to dense columns what was to be done in place: to a copy if a pin was taken since the

@@ -132,8 +132,9 @@ func contactEvent(r tile.Ref, ev *schema.EventType) ContactEvent {
 	if ids := r.Block.IDs(); ids != nil {
 		out.ID = ids[r.Index]
 	}
+	var values tile.PropReader
 	for _, p := range ev.Props {
-		if val := valueAt(r.Block.Prop(p.ID), r.Index); !val.Null() {
+		if val := valueAt(values.At(r.Block, p.ID, r.Index)); !val.Null() {
 			out.Props = append(out.Props, ContactProp{p.Name, val})
 		}
 	}

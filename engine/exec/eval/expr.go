@@ -82,5 +82,5 @@ func (r *Row) Column(col *Column) *column.Chunk {
 	if !ok {
 		return nil
 	}
-	return r.w.props.at(r.block, id)
+	return r.w.props.all(r.block, id)
 }

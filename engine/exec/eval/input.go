@@ -100,7 +100,7 @@ type columnInput struct{ Column }
 func (*columnInput) cost() int { return 30 }
 
 func (in *columnInput) read(w *Worker, s *Source, _ []uint64) (*vector.Vector, error) {
-	v := w.OfColumn(w.Column(s, &in.Column), s.n)
+	v := w.OfColumn(w.ColumnOnStack(s, &in.Column), s.n)
 	if s.rows != nil { // gathered values are overwritten when the next column is read
 		v = w.Clone(v)
 	}

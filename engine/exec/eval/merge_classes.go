@@ -75,10 +75,11 @@ type blockClasses struct {
 // blockClasses returns the classes of a block's values. It returns false if each text would have to be hashed for them.
 func (merge *eventMerge) blockClasses(w *Worker, c *cursor) (blockClasses, bool) {
 	t := merge.typeOf(c.event)
-	if !c.block.PropInto(t.key, &w.summed) || w.summed.Enc() == column.AllNull {
+	values := w.props.all(c.block, t.key)
+	if values == nil {
 		return blockClasses{}, true
 	}
-	l := blockClasses{values: &w.summed, classes: t.texts.classes}
+	l := blockClasses{values: values, classes: t.texts.classes}
 	if l.classes != nil && l.values.Width() == 1 && l.values.Valid() == nil {
 		l.u8 = l.values.U8()
 	}

@@ -189,8 +189,11 @@ func (k *textKeys) fill(d *column.Dict, numbers *keyNumbers) {
 
 // setKeys sets the keys of events of a block. first is the Ref of the block's first event.
 func (t *mergeType) setKeys(w *Worker, b tile.Block, first uint32, events []sequence.Event) {
-	var c column.Chunk
-	if len(events) == 0 || !b.PropInto(t.key, &c) || c.Enc() == column.AllNull {
+	if len(events) == 0 {
+		return
+	}
+	c := w.props.all(b, t.key)
+	if c == nil {
 		return
 	}
 	hasAllValues := c.Valid() == nil && c.Len() >= b.Len()
@@ -203,10 +206,10 @@ func (t *mergeType) setKeys(w *Worker, b tile.Block, first uint32, events []sequ
 		}
 		haveValue := ^uint64(0) >> (64 - len(subset))
 		if !hasAllValues {
-			haveValue = withValues(&c, positions)
+			haveValue = withValues(c, positions)
 			positions = scan.AppendChosen(positions[:0], positions, haveValue)
 		}
-		t.readKeys(w, keys[:len(positions)], &c, positions)
+		t.readKeys(w, keys[:len(positions)], c, positions)
 		for _, key := range keys[:len(positions)] {
 			e := &subset[bits.TrailingZeros64(haveValue)]
 			e.Fits |= sequence.HasKey

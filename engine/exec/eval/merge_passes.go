@@ -7,7 +7,6 @@ import (
 	"github.com/musterdb/muster/engine/exec/eval/internal/eventlist"
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/engine/internal/sequence"
-	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/tile"
@@ -166,8 +165,11 @@ func (p *passes) each(spec pass, f func(rows []uint16, events []sequence.Event))
 // keepKeysIn drops the picked events that the list's Bloom filter rejects.
 func (p *passes) keepKeysIn(l *eventlist.List, c *cursor) {
 	t := p.eventMerge.typeOf(c.event)
-	var values column.Chunk
-	if len(p.positions) == 0 || t.key == 0 || !c.block.PropInto(t.key, &values) || values.Enc() == column.AllNull {
+	if len(p.positions) == 0 {
+		return
+	}
+	values := p.w.props.all(c.block, t.key)
+	if values == nil {
 		p.positions = p.positions[:0]
 		return
 	}
@@ -176,9 +178,9 @@ func (p *passes) keepKeysIn(l *eventlist.List, c *cursor) {
 	var keys [64]uint64
 	for subset := range slices.Chunk(p.positions, len(keys)) {
 		if !hasAllValues {
-			subset = scan.AppendChosen(subset[:0], subset, withValues(&values, subset))
+			subset = scan.AppendChosen(subset[:0], subset, withValues(values, subset))
 		}
-		t.readKeys(p.w, keys[:len(subset)], &values, subset)
+		t.readKeys(p.w, keys[:len(subset)], values, subset)
 		kept = scan.AppendChosen(kept, subset, l.MayHave(c.block.Rows(), subset, keys[:]))
 	}
 	p.positions = kept

@@ -32,8 +32,8 @@ func (w *Worker) keyAt(p *plan.Prop, b *eventBlock, chunk, i int) (uint64, bool)
 		}
 		return uint64(v.I), !v.Null()
 	}
-	c := w.props.at(b.block, id)
-	if c == nil || i >= c.Len() || c.Null(i) {
+	c, i := w.props.of(id).At(b.block, id, i)
+	if c == nil {
 		return 0, false
 	}
 	if c.Type().Kind == schema.KindText {

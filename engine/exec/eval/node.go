@@ -7,7 +7,6 @@ import (
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
-	"github.com/musterdb/muster/storage/tile"
 )
 
 // node is a compiled condition.
@@ -210,13 +209,11 @@ func (w *Worker) Column(s *Source, r *Column) *column.Chunk {
 		return w.denseChunk(r.Attr, s.chunk)
 	}
 	p, ok := r.Props[s.event]
-	if !ok || !s.block.PropInto(p, &w.leaf) {
+	if !ok {
 		return nil
 	}
-	if s.ahead != (tile.Block{}) { // the next block will probably need the same column
-		s.ahead.FetchValues(p)
-	}
-	return &w.leaf
+	s.prefetch(p)
+	return w.props.all(s.block, p)
 }
 
 // spanLeaf tests an integer column for a range, or for lying outside of it if negated.
@@ -233,6 +230,10 @@ func (l *spanLeaf) eval(w *Worker, s *Source, alive, out []uint64) error {
 }
 
 func (l *spanLeaf) evalUnmasked(w *Worker, s *Source, alive, out []uint64) error {
+	if !l.negated && s.isOutside(&l.Column, l.Span) {
+		clear(out)
+		return nil
+	}
 	if sparse, ok := w.sparseChunk(s, &l.Column); ok {
 		return w.testCells(l, sparse, s, alive, out)
 	}

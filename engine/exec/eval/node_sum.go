@@ -89,10 +89,10 @@ func magnitude(v int64) uint64 {
 // prop returns the property's values in the cursor's block, or nil. They are valid until the next call.
 func (w *Worker) prop(c *cursor, r *Column) *column.Chunk {
 	p, ok := r.Props[c.event]
-	if !ok || !c.block.PropInto(p, &w.summed) {
+	if !ok {
 		return nil
 	}
-	return &w.summed
+	return w.props.all(c.block, p)
 }
 
 // testNarrow is RangeI64 over sums that are never negative.
@@ -178,7 +178,7 @@ func addBlock[T kernel.Total](w *Worker, d *sumNode, c *cursor, acc *[kernel.Row
 	if err != nil {
 		return err
 	}
-	col = w.prop(c, &d.prop) // read again, because a sum in the filter may have reused the buffer
+	col = w.prop(c, &d.prop) // read again, because the filter may have read the property in another block
 	if valid != nil {
 		kernel.And(taken, valid)
 	}

@@ -152,7 +152,7 @@ func (l *textLeaf) testAhead(w *Worker, s *Source, f *scan.DictFilter) error {
 		c := w.cursorFor(walk.sel, walk.win, s.chunk, walk.wanted)
 		c.reads = &l.Column
 		for mark := w.Mark(); c.advance(); w.Release(mark) {
-			if prop, ok := l.Props[c.event]; !ok || !c.block.PropInto(prop, &texts) {
+			if prop, ok := l.Props[c.event]; !ok || !w.propOnStack(c.block, prop, &texts) {
 				continue
 			}
 			within := w.Words(c.block.Len())

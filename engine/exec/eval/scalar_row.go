@@ -57,26 +57,6 @@ func attrAt(v *storage.View, id schema.AttrID, chunk, row int) schema.Value {
 
 func rowNumber(chunk, row int) uint32 { return uint32(chunk)*kernel.Rows + uint32(row) }
 
-// propCache holds the most recently read property column, because consecutive rows usually need the same one.
-type propCache struct {
-	block tile.Block
-	id    schema.PropID
-	ok    bool
-	chunk column.Chunk
-}
-
-func (c *propCache) at(b tile.Block, id schema.PropID) *column.Chunk {
-	if c.block != b || c.id != id {
-		c.block = b
-		c.id = id
-		c.ok = b.PropInto(id, &c.chunk)
-	}
-	if !c.ok {
-		return nil
-	}
-	return &c.chunk
-}
-
 // propAt returns a property, pseudo or not, of event i of a block.
 func (w *Worker) propAt(p *plan.Prop, event schema.EventID, b tile.Block, chunk, i int) schema.Value {
 	switch id := propIn(p, event); id {
@@ -92,7 +72,7 @@ func (w *Worker) propAt(p *plan.Prop, event schema.EventID, b tile.Block, chunk,
 	case schema.PropContact:
 		return attrAt(w.view, schema.AttrIDOf, chunk, int(b.Rows()[i]))
 	default:
-		return valueAt(w.props.at(b, id), i)
+		return valueAt(w.props.of(id).At(b, id, i))
 	}
 }
 

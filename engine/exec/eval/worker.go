@@ -42,14 +42,13 @@ type scratch struct {
 	sourceCursor SourceCursor
 	root         Source
 
-	accs   []*accumulators // used as a stack
-	accAt  int
-	srcs   []*Source // likewise
-	srcAt  int
-	leaf   column.Chunk // the property that a leaf reads
-	summed column.Chunk // the property that a sum adds
-	props  propCache
-	texts  column.TextReader
+	accs  []*accumulators // used as a stack
+	accAt int
+	srcs  []*Source // likewise
+	srcAt int
+	leaf  column.Chunk // of ColumnOnStack
+	props propReaders
+	texts column.TextReader
 
 	merges  []*mergeScratch // used as a stack
 	mergeAt int
@@ -145,8 +144,7 @@ func (w *Worker) Close() {
 	clear(s.postings)
 	// They alias the view's memory.
 	s.leaf = column.Chunk{}
-	s.summed = column.Chunk{}
-	s.props = propCache{}
+	s.props.reset()
 	if s.stacked {
 		s.clearStacks()
 	}
@@ -232,7 +230,6 @@ func (w *Worker) Begin(ctx context.Context) error {
 	w.evaluatorAt = 0
 	w.usedBytes = 0
 	w.done = ctx.Done()
-	w.props.id = 0
 	w.funnel.invalidate()
 	w.expanded.forget()
 	for i := range w.memo {

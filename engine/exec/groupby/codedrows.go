@@ -116,7 +116,7 @@ func (k *encoder) flatten(w *eval.Worker, s *eval.Source, rows []uint64, b *code
 // encodeColumn encodes a column of the source itself. Null rows form a separate part.
 func (k *encoder) encodeColumn(w *eval.Worker, s *eval.Source, rows []uint64, b *codeBufs) []codedRows {
 	out := b.parts[:0]
-	c := w.Column(s, &k.col)
+	c := w.ColumnOnStack(s, &k.col)
 	if c == nil || c.Enc() == column.AllNull || k.codes == 1 {
 		return append(out, codedRows{mask: rows, offset: k.nullCode()})
 	}

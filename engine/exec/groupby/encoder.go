@@ -163,7 +163,7 @@ func (c compiler) columnEncoder(col plan.Expr, xs []plan.Expr) *encoder {
 	return k
 }
 
-// eachChunk calls f with each chunk of the encoder's column until f returns false. Chunks may be sparse, so f may use their
+// eachChunk calls f with each chunk of the encoder's column until f returns false. Chunks may be sparse or empty, so f may use their
 // encodings and bounds but not their row numbers.
 func (k *encoder) eachChunk(p *eval.Program, f func(*column.Chunk) bool) bool {
 	if k.col.Props == nil {
@@ -181,7 +181,7 @@ func (k *encoder) eachChunk(p *eval.Program, f func(*column.Chunk) bool) bool {
 	}
 	return p.EachTile(func(blocks []tile.Block) bool {
 		for _, b := range blocks {
-			if b.PropInto(id, &values) && !f(&values) {
+			if b.PropHeader(id, &values) && !f(&values) {
 				return false
 			}
 		}

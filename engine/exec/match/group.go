@@ -5,8 +5,8 @@ import (
 	"math"
 	"slices"
 
-	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/tile"
 )
 
 // These keep a contact with thousands of events at one instant from costing the square of that.
@@ -95,7 +95,7 @@ func (g *eventGroup) assign(row int32, place int) {
 }
 
 func (g *eventGroup) show(event hit) {
-	var memory column.Chunk
+	var memory tile.PropReader
 	g.answer.Shown = make([]schema.Value, len(g.spec.Columns))
 	for c, col := range g.spec.Columns {
 		if values := g.property(g.event, event.block, col.ID, &memory); values != nil {

@@ -83,7 +83,7 @@ type search struct {
 type identifier struct {
 	Shard
 	spec    *Spec
-	memory  column.Chunk
+	memory  tile.PropReader
 	digests []uint64
 }
 
@@ -170,13 +170,13 @@ func (s *search) byIdentity(sought *keyTable, spec *Spec) error {
 }
 
 // property returns the values of a property in a block, in memory; nil if all are null.
-func (s Shard) property(event schema.EventID, block tile.Block, id uint32, memory *column.Chunk) *column.Chunk {
+func (s Shard) property(event schema.EventID, block tile.Block, id uint32, memory *tile.PropReader) *column.Chunk {
 	// A shard learns of a new property with the first rows that it gets after it.
 	eventType, _ := s.View.Schema().EventByID(event)
-	if _, known := eventType.PropByID(schema.PropID(id)); !known || !block.PropInto(schema.PropID(id), memory) {
+	if _, known := eventType.PropByID(schema.PropID(id)); !known {
 		return nil
 	}
-	return memory
+	return memory.All(block, schema.PropID(id))
 }
 
 func shardRow(chunk int, row uint16) uint32 { return uint32(chunk)*schema.ChunkRows + uint32(row) }
@@ -284,7 +284,7 @@ func (s *search) cells(spec *Spec) (cellTable, error) {
 	if err != nil || len(s.hits) == 0 {
 		return table, err
 	}
-	var memory column.Chunk
+	var memory tile.PropReader
 	for c, col := range spec.Columns {
 		h := spec.hasher(col, s.Zone)
 		s.eachBlock(func(first int, hits []hit) {

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/storage/change"
-	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/tile"
 )
@@ -117,7 +116,7 @@ func (s Shard) findIdentities(q *Question, a *Answer) {
 
 // inScope filters some events of a block in place. It keeps those that have each value of the scope, or with orNull none.
 func (s Shard) inScope(q *Question, block tile.Block, indexes []uint32, orNull bool) []uint32 {
-	var memory column.Chunk
+	var memory tile.PropReader
 	for c, value := range q.Scope {
 		h := hasher{typ: q.Spec.Columns[c].Type, zone: s.Zone}
 		wanted := h.ofValue(value)

@@ -308,6 +308,9 @@ func NewModelOf(t testing.TB, rng *rand.Rand, n int, prefix string) (*Model, *st
 		}
 		m.Track(t, rng, s, e, events*rng.IntN(3), nil)
 	}
+	if rng.IntN(3) > 0 {
+		Apply(t, s, &change.Maintain{Stamp: Clock + 3*Day, Settling: change.Settling{MergeBelow: 4096, MaxSpanLog2: 26, PackFrom: 1}})
+	}
 	m.delete(t, rng, s, n)
 	return m, s
 }

@@ -7,7 +7,6 @@ import (
 	"sync"
 
 	"github.com/musterdb/muster/engine/internal/scan"
-	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/tile"
@@ -26,8 +25,7 @@ type loader struct {
 	bytes  []byte // the events that were found
 	match  func(hits []uint64, rows []uint16)
 	hits   []uint64
-	props  []column.Chunk
-	valid  []bool // of props
+	props  []tile.PropReader
 }
 
 type found struct{ row, size uint32 }
@@ -54,6 +52,14 @@ func (l *loader) matcher() func(hits []uint64, rows []uint16) {
 func (l *loader) discard() {
 	clear(l.wanted[:])
 	clear(l.sizes[:])
+	l.release()
+}
+
+// release gives the loader back, without its pointers into the view.
+func (l *loader) release() {
+	for i := range l.props {
+		l.props[i].Reset()
+	}
 	loaders.Put(l)
 }
 
@@ -188,6 +194,9 @@ func (x *Index) store(l *loader, k int) {
 		c.versions[row], l.wanted[row>>6] = x.version, 0
 		x.trim(c, int(row)) // which finds its expiry
 	}
+	for i := range l.props {
+		l.props[i].Reset()
+	}
 	loaders.Put(l)
 }
 
@@ -203,7 +212,7 @@ func (l *loader) eachPage(f func(at int, which uint32, sizes []uint32)) {
 
 // read notes the events that wanted rows have in a block.
 func (l *loader) read(b tile.Block, slot int, props []schema.PropID, since int64) {
-	rows, opened := b.Rows(), false
+	rows := b.Rows()
 	l.hits = slices.Grow(l.hits[:0], kernel.Words(len(rows)))[:kernel.Words(len(rows))]
 	l.match(l.hits, rows)
 	for w, word := range l.hits {
@@ -212,10 +221,6 @@ func (l *loader) read(b tile.Block, slot int, props []schema.PropID, since int64
 			time := b.Time(i)
 			if time < since || time >= l.kept[slot] || l.wanted[rows[i]>>6]>>(rows[i]&63)&1 == 0 {
 				continue
-			}
-			if !opened {
-				l.open(b, props)
-				opened = true
 			}
 			from := len(l.bytes)
 			l.bytes = appendHead(l.bytes, slot, time)
@@ -228,21 +233,16 @@ func (l *loader) read(b tile.Block, slot int, props []schema.PropID, since int64
 	}
 }
 
-func (l *loader) open(b tile.Block, props []schema.PropID) {
-	if len(l.props) < len(props) {
-		l.props, l.valid = make([]column.Chunk, len(props)), make([]bool, len(props))
-	}
-	for p, prop := range props {
-		l.valid[p] = b.PropInto(prop, &l.props[p])
-	}
-}
-
 func (l *loader) cell(b tile.Block, p int, prop schema.PropID, i int) (int64, bool) {
 	if prop == schema.PropEventID && b.IDs() != nil {
 		return int64(b.IDs()[i]), b.IDs()[i] != 0
 	}
-	if !l.valid[p] || l.props[p].Null(i) {
+	for len(l.props) <= p {
+		l.props = append(l.props, tile.PropReader{})
+	}
+	values, position := l.props[p].At(b, prop, i)
+	if values == nil {
 		return 0, false
 	}
-	return l.props[p].Cell(i), true
+	return values.Cell(position), true
 }

@@ -22,7 +22,7 @@ func (l Layout) Events(view *storage.View, row uint32) (n int) {
 // Search fills a history with what a layout names of a row's events, from the tiles alone. It is for readers, who have no Index.
 func (h *History) Search(view *storage.View, layout Layout, row uint32, clock int64) {
 	l := loaders.Get().(*loader)
-	defer loaders.Put(l)
+	defer l.release()
 	h.Clear()
 	h.grow(layout)
 	for slot := range layout {
@@ -48,7 +48,6 @@ func (h *History) searchBlock(l *loader, b tile.Block, slot int, t *Type, row ui
 	if kernel.Range16(l.hits, b.Rows(), row, row); !kernel.Any(l.hits) {
 		return 0
 	}
-	l.open(b, t.Props)
 	for i := range scan.RowsOf(l.hits) {
 		if found++; b.Time(i) < since {
 			continue
