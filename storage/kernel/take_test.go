@@ -116,7 +116,7 @@ func BenchmarkTakesAndRuns(b *testing.B) {
 	for name, run := range map[string]func(){
 		"Take16":      func() { Take(halves, narrow, places) },
 		"Take64":      func() { Take(words, wide, places) },
-		"In32": func() { In32(words, places, wide) },
+		"In32":        func() { In32(words, places, wide) },
 		"Rank":        func() { Rank(ranks, wide, places, 0, 0) },
 		"MarkChanges": func() { MarkChanges(words, keys) },
 	} {
