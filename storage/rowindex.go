@@ -53,15 +53,27 @@ func (x *RowIndex) readChunk(v *View, c int) {
 	if x.read[c] == 0 || !v.touchedInBulk(c, x.read[c]-1, rows) {
 		rows = live
 	}
+	// The entries are collected first, so that the table grows once, and the cache misses of their insertions overlap.
+	count := 0
+	for w := range rows {
+		count += bits.OnesCount64(rows[w] & live[w])
+	}
+	entries := make([]uint64, 0, count)
 	var hashes []uint32
 	for w := range rows {
 		for word := rows[w] & live[w]; word != 0; word &= word - 1 {
 			row := uint32(c<<16 | w<<6 | bits.TrailingZeros64(word))
 			hashes = x.appendHashes(hashes[:0], v, row)
 			for _, hash := range hashes {
-				x.add(uint64(hash)<<32 | uint64(row+1))
+				entries = append(entries, uint64(hash)<<32|uint64(row+1))
 			}
 		}
+	}
+	if x.read[c] == 0 { // otherwise the table has most of them already
+		x.reserve(len(entries))
+	}
+	for _, entry := range entries {
+		x.add(entry)
 	}
 	x.read[c] = v.commit + 1
 }
@@ -77,9 +89,7 @@ func (v *View) touchedInBulk(c int, since uint64, rows []uint64) bool {
 const maxEqualEntries = 64
 
 func (x *RowIndex) add(entry uint64) {
-	if 4*(x.used+1) > 3*len(x.slots) {
-		x.grow()
-	}
+	x.reserve(1)
 	mask := uint64(len(x.slots) - 1)
 	at, equal := entry>>32&mask, 0
 	for ; x.slots[at] != 0; at = (at + 1) & mask {
@@ -94,9 +104,16 @@ func (x *RowIndex) add(entry uint64) {
 	x.used++
 }
 
-func (x *RowIndex) grow() {
+// reserve makes room for so many more entries. A quarter of the slots stays empty.
+func (x *RowIndex) reserve(more int) {
+	if 4*(x.used+more) > 3*len(x.slots) {
+		x.grow(x.used + more)
+	}
+}
+
+func (x *RowIndex) grow(entries int) {
 	old := x.slots
-	x.slots = make([]uint64, max(64, 2*len(old)))
+	x.slots = make([]uint64, max(64, 1<<bits.Len(uint(4*entries/3))))
 	x.used = 0
 	for _, entry := range old {
 		if entry != 0 {

@@ -34,6 +34,9 @@ const valueBlanks = " \t\r\n\u00a0\u200b\ufeff"
 
 // folded returns a text as it is compared. It is valid until the next call.
 func (x *ValueIndex) folded(text []byte) []byte {
+	if isFolded(text) {
+		return text
+	}
 	x.buf = append(x.buf[:0], bytes.Trim(text, valueBlanks)...)
 	for i, c := range x.buf {
 		switch {
@@ -44,6 +47,16 @@ func (x *ValueIndex) folded(text []byte) []byte {
 		}
 	}
 	return x.buf
+}
+
+// isFolded says whether a text is ASCII without blanks and capitals, as nearly all addresses are.
+func isFolded(text []byte) bool {
+	for _, c := range text {
+		if c <= ' ' || c >= 0x80 || c >= 'A' && c <= 'Z' {
+			return false
+		}
+	}
+	return true
 }
 
 func (x *ValueIndex) hash(text []byte) uint32 { return uint32(maphash.Bytes(x.seed, x.folded(text))) }
