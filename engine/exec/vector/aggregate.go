@@ -5,7 +5,6 @@ import (
 	"math"
 	"math/bits"
 
-	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/kernel"
@@ -275,10 +274,22 @@ func (f *fold) distinctByBits() (*Vector, error) {
 	if err != nil {
 		return nil, err
 	}
-	for r := range scan.RowsOf(f.Wanted) {
-		counts[r] += uint32(bits.OnesCount64(seen[r]))
+	for w, wanted := range f.Wanted {
+		if wanted != 0 {
+			from, to := w<<6+bits.TrailingZeros64(wanted), w<<6+bits.Len64(wanted)
+			addBitCounts(counts[from:to], seen[from:to])
+		}
 	}
 	return OfCounts(f.Scratch, counts, f.Most), nil
+}
+
+// addBitCounts is not inlined, because its caller would spill registers in each round.
+//
+//go:noinline
+func addBitCounts(counts []uint32, masks []uint64) {
+	for i, mask := range masks[:len(counts)] {
+		counts[i] += uint32(bits.OnesCount64(mask))
+	}
 }
 
 // bitsBetween returns the bits of the values from lo to hi, which are at most 64.
