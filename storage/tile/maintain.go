@@ -171,7 +171,7 @@ func (tx *Tx) keepOnly(d *draft, i int, keep []uint32) {
 		return
 	}
 	d.todo = min(d.todo, h.span)
-	tx.replace(d, i, tx.combine(d, h.span, h.k, source{h, keep}))
+	tx.replaceAndRepack(d, i, tx.combine(d, h.span, h.k, source{h, keep}))
 }
 
 // Cursor is where a sweep of one chunk goes on. The zero Cursor is the start.

@@ -104,8 +104,8 @@ func (c *cells) loadAllValues(h *header, l *vector) {
 	}
 }
 
-// replaceAndRepack is replace for a block with the same events, which is packed if the old one was. Such changes may reach all
-// blocks at once, and need not happen on every replica.
+// replaceAndRepack is replace for a block without new events, which is packed if the old one was. Such changes may reach all blocks
+// at once, and are admitted when memory is full, so they must not leave the shard larger.
 func (tx *Tx) replaceAndRepack(d *draft, i int, h *header) {
 	wasPacked := d.blocks[i].h.has(flagPacked)
 	tx.replace(d, i, h)

@@ -82,6 +82,19 @@ func TestSettledHistory(t *testing.T) {
 	}
 }
 
+func TestRemovalLeavesBlocksPacked(t *testing.T) {
+	w := newWorld(t, testseed.Draw(t))
+	e := &w.sc.Events[0]
+	w.do(func(tx *Tx) { w.append(tx, e, orderLines(e, 10_000)) })
+	w.settleBy(historyEnd+1000*day, testSettling)
+	dead := make([]uint64, chunkRows/64)
+	dead[0] = 1
+	w.do(func(tx *Tx) { tx.Sweep(0, dead, Cursor{}, 1<<30) })
+	if slices.ContainsFunc(w.blocks(), func(b Block) bool { return !b.h.has(flagPacked) }) {
+		t.Error("a removal has unpacked a block")
+	}
+}
+
 func TestOlderImagesAreUnpacked(t *testing.T) {
 	w := newWorld(t, testseed.Draw(t))
 	e := &w.sc.Events[0]
