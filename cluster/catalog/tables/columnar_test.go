@@ -6,6 +6,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/apache/arrow/go/v17/arrow/array"
+
 	"github.com/musterdb/muster/engine/exec/lookup"
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
@@ -101,5 +103,42 @@ func TestLookupIsStoredOnce(t *testing.T) {
 	}
 	if texts := slices.Collect(later.Columnar().Texts(0)); len(texts) != 2 {
 		t.Errorf("the column has the texts %q", texts)
+	}
+}
+
+func TestLargeLookupCopiesOnlyTheColumnsThatAreRead(t *testing.T) {
+	const rows = maxSettleBytes / settleBytesPerRow
+	set := func(key, column int, text string) Row {
+		return Row{Key: fmt.Sprint(key), Cells: []Cell{{Column: column, Value: schema.Value{Kind: schema.KindText, S: text}}}}
+	}
+	var load Change
+	for key := range rows {
+		load.Rows = append(load.Rows, set(key, key%2, fmt.Sprint("city ", key%7)))
+	}
+	tab := changed(t, New([]schema.Column{columns[0], columns[0]}, 1), Change{Rows: load.Rows[:2000]})
+	settled := tab.rows().base
+	tab = changed(t, tab, load)
+	first := tab.Columnar().Column(0, manyKeys)
+	for i, c := range []Change{
+		{Rows: []Row{set(1, 1, "Faro")}},
+		{Rows: []Row{set(3, 0, "Porto")}},
+		{Rows: []Row{set(rows, 0, "Braga")}},
+		{Delete: true, Rows: []Row{{Key: "4"}}},
+	} {
+		tab = changed(t, tab, c)
+		index, got := tab.Columnar().Index(manyKeys), tab.Columnar().Column(0, manyKeys)
+		if tab.rows().base != settled || (got == first) != (i == 0) {
+			t.Fatalf("change %d has settled the rows, or has kept the column: %t", i, got == first)
+		}
+		codes := array.NewUint8Data(got.Values)
+		for _, key := range []string{"0", "1", "3", "4", "5000", "5001", fmt.Sprint(rows)} {
+			text := ""
+			if row := int(index.FindText(key)); codes.IsValid(row) {
+				text = got.Texts.ValueString(int(codes.Value(row)))
+			}
+			if want := tab.Value(key, 0).S; text != want {
+				t.Errorf("after change %d, the row %s has %q; want %q", i, key, text, want)
+			}
+		}
 	}
 }

@@ -22,15 +22,17 @@ type Rows struct {
 	integers int   // rows whose key is a plan.IntegerKey
 	bytes    int64 // the sizes of all rows
 
+	changes      int // of single rows, since the last settlement
 	overlayRows  int
 	overlayBytes int64
 }
 
 // base is what all states between two settlements share.
 type base struct {
-	types   []schema.Type
-	columns *lookup.Columns            // with the keys in the order of their hashes; nil before the first settlement
-	next    atomic.Pointer[settlement] // of one of these states
+	types     []schema.Type
+	columns   *lookup.Columns            // with the keys in the order of their hashes; nil before the first settlement
+	next      atomic.Pointer[settlement] // of one of these states
+	projected atomic.Pointer[settlement] // the last projection of any of them
 }
 
 // Hash is the hash by which rows are found, the one of KEY values.
@@ -187,6 +189,7 @@ func (r *Rows) Edit() *Edit { return &Edit{rows: *r} }
 func (e *Edit) Done() *Rows {
 	done := e.rows
 	e.rows = Rows{}
+	done.forgetOutdatedProjection()
 	return &done
 }
 
@@ -207,6 +210,7 @@ func (e *Edit) replace(key string, is row) (found bool) {
 	if was == is {
 		return was != ""
 	}
+	r.changes++
 	r.bytes += is.size() - was.size()
 	r.n += is.count() - was.count()
 	if _, ok := plan.IntegerKey(key); ok {

@@ -23,6 +23,10 @@ func (s *settlement) rows() *Rows {
 // Settle implements lookup.Source.
 func (t *Table) Settle(memory *lookup.Budget) *lookup.Columns {
 	r := t.rows().rebased()
+	if !r.canSettle() {
+		t.stored.Store(r)
+		return r.project(memory)
+	}
 	if r.root != nil || r.base.columns == nil {
 		s := &settlement{r, r.merged(memory)}
 		if s.columns == nil {
@@ -37,12 +41,12 @@ func (t *Table) Settle(memory *lookup.Budget) *lookup.Columns {
 
 // SettleIfLarge settles a look-up whose overlay is a large part of it. A list has no columns to gain.
 func (t *Table) SettleIfLarge() {
-	if r := t.rows(); len(t.types) > 0 && r.overlayRows >= max(lookup.SmallRows, r.n/4) {
+	if r := t.rows(); len(t.types) > 0 && r.canSettle() && r.overlayRows >= max(lookup.SmallRows, r.n/4) {
 		t.columnar.Index(lookup.Always)
 	}
 }
 
-// settleAfter is SettleIfLarge once for each doubling of the overlay, since a column with over 2 GiB of texts fails each time.
+// settleAfter is SettleIfLarge once for each doubling of the overlay.
 func (t *Table) settleAfter(before *Rows) {
 	if bits.Len(uint(t.rows().overlayRows)) > bits.Len(uint(before.overlayRows)) {
 		t.SettleIfLarge()
@@ -61,9 +65,14 @@ func (r *Rows) rebased() *Rows {
 	return e.Done()
 }
 
+// What merging takes for each row of the overlay, and for each key of a new index.
+const (
+	bytesPerChange = 48
+	bytesPerKey    = 44
+)
+
 // merged returns all rows as columns, or nil if there is no memory for that.
 func (r *Rows) merged(memory *lookup.Budget) *lookup.Columns {
-	const bytesPerChange, bytesPerKey = 48, 44
 	if !memory.Take(r.overlayRows * bytesPerChange) {
 		return nil
 	}
@@ -100,10 +109,15 @@ func (r *Rows) merged(memory *lookup.Budget) *lookup.Columns {
 
 // storedCell reads the next cell as a column stores it, where a SET keeps its bytes.
 func (r *reader) storedCell() schema.Value {
-	from := r.at
-	if schema.Kind(r.b[from]) != schema.KindSet {
+	if schema.Kind(r.b[r.at]) != schema.KindSet {
 		return r.cell()
 	}
+	return schema.Value{Kind: schema.KindSet, S: r.cellBytes()}
+}
+
+// cellBytes reads the next cell without decoding it.
+func (r *reader) cellBytes() string {
+	from := r.at
 	r.skip()
-	return schema.Value{Kind: schema.KindSet, S: r.b[from:r.at]}
+	return r.b[from:r.at]
 }

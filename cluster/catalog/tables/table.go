@@ -78,16 +78,7 @@ func (t *Table) AllKeysAreIntegers() bool { return t.rows().integers == t.rows()
 func (t *Table) Columnar() *lookup.Table { return t.columnar }
 
 // Scan calls use with the value of a column, or of lookup.KeyColumn, in each row.
-func (t *Table) Scan(column int, use func(schema.Value)) {
-	r := t.rows()
-	for e := range r.all {
-		if column == lookup.KeyColumn {
-			use(schema.Value{Kind: schema.KindText, S: r.key(e)})
-		} else {
-			use(r.cell(e, column))
-		}
-	}
-}
+func (t *Table) Scan(column int, use func(schema.Value)) { t.rows().scan(column, use) }
 
 // Has says whether there is a row with a key.
 func (t *Table) Has(key string) bool { return t.rows().get(key).exists() }
@@ -158,6 +149,9 @@ func (t *Table) Bytes() int64 {
 	total := r.overlayBytes + t.columnar.KeySetBytes()
 	if r.base.columns != nil {
 		total += r.base.columns.Bytes()
+	}
+	if last := r.base.projected.Load(); last != nil {
+		total += last.columns.Bytes()
 	}
 	return total
 }

@@ -98,10 +98,7 @@ func (c *Column) merged(rows int, sources, changed []uint32, values []schema.Val
 	}
 	for i, row := range changed {
 		valid[row>>6] &^= 1 << (row & 63)
-		words[row] = values[i].I
-		if c.Type.Kind == schema.KindFloat {
-			words[row] = int64(math.Float64bits(values[i].F))
-		}
+		words[row] = wordOf(&values[i])
 	}
 	var texts []string
 	if c.hasTexts() {
@@ -110,14 +107,26 @@ func (c *Column) merged(rows int, sources, changed []uint32, values []schema.Val
 	for i, row := range changed {
 		valid[row>>6] |= kernel.Bit(!values[i].Null()) << (row & 63)
 	}
-	next := newColumn(c.Type, words, valid)
-	if !budget.Take(int(next.bytes())) || !budget.takeTexts(texts) {
+	return newColumn(c.Type, words, valid).withTexts(texts, budget)
+}
+
+// wordOf returns the integer or the bits of a value that is no text.
+func wordOf(v *schema.Value) int64 {
+	if v.Kind == schema.KindFloat {
+		return int64(math.Float64bits(v.F))
+	}
+	return v.I
+}
+
+// withTexts completes a new column with its dictionary, if its type has one. It is nil if there is no memory for the two.
+func (c *Column) withTexts(texts []string, budget *Budget) *Column {
+	if !budget.Take(int(c.bytes())) || !budget.takeTexts(texts) {
 		return nil
 	}
 	if c.hasTexts() {
-		next.Texts = textArray(texts)
+		c.Texts = textArray(texts)
 	}
-	return next
+	return c
 }
 
 // recode gives the changed rows and the kept ones, which have the column's codes, those of a new dictionary. That has each of their texts

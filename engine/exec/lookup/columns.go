@@ -12,6 +12,10 @@ import (
 type Columns struct {
 	*Index
 	columns []*Column
+
+	// A projection has these instead.
+	scan      Scan
+	projected []lazy[Column]
 }
 
 // Cells returns a value of the i-th changed row. It is called once for each, column after column. A SET is any bytes in S.
@@ -35,6 +39,11 @@ func (c *Columns) Bytes() int64 {
 	for _, column := range c.columns {
 		total += column.bytes()
 	}
+	for i := range c.projected {
+		if column := c.projected[i].built.Load(); column != nil {
+			total += column.bytes()
+		}
+	}
 	return total
 }
 
@@ -46,7 +55,7 @@ func (c *Columns) WithValues(rows []uint32, cells Cells, memory *Budget) *Column
 
 // WithKeys is WithValues for other keys. kept[i] is the row whose values keys[i] keeps, or 0 if it is the next changed row.
 func (c *Columns) WithKeys(keys []string, kept []uint32, cells Cells, memory *Budget) *Columns {
-	if !memory.takeTexts(keys) || !memory.Take(len(keys)*indexBytesPerRow) {
+	if !memory.takeIndex(keys) {
 		return nil
 	}
 	index := newIndex(keys)
@@ -67,7 +76,7 @@ func (c *Columns) merged(index *Index, sources, changed []uint32, cells Cells, m
 	if !memory.Take(rows*buildBytesPerRow + len(changed)*buildBytesPerChange) {
 		return nil
 	}
-	next := &Columns{index, slices.Clone(c.columns)}
+	next := &Columns{Index: index, columns: slices.Clone(c.columns)}
 	values := make([]schema.Value, len(changed))
 	for number, old := range c.columns {
 		isSame := sources == nil
@@ -105,4 +114,9 @@ func (b *Budget) takeTexts(texts []string) bool {
 		bytes += len(text)
 	}
 	return bytes <= math.MaxInt32 && b.Take(bytes) // Arrow's offsets have 32 bits
+}
+
+// takeIndex is Take for a newIndex.
+func (b *Budget) takeIndex(keys []string) bool {
+	return b.takeTexts(keys) && b.Take(len(keys)*indexBytesPerRow)
 }

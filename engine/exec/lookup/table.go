@@ -81,14 +81,14 @@ func (t *Table) Index(d Demand) *Index {
 	return nil
 }
 
-// Column returns the KeyColumn or a column that is no SET. It is nil in the same cases as Index.
+// Column returns the KeyColumn or a column that is no SET. It may be nil for the same reasons as Index.
 func (t *Table) Column(number int, d Demand) *Column {
 	index := t.Index(d)
 	if index == nil {
 		return nil
 	}
 	if number != KeyColumn {
-		return t.columns.built.Load().columns[number]
+		return t.columns.built.Load().column(number, t.types[number], d)
 	}
 	if keys := index.textKeys(d); keys != nil {
 		return keys.column
