@@ -53,20 +53,26 @@ func (s *Shard) NeedsSettle(stamp int64, how change.Settling) bool {
 
 func (p *Prepared) maintain(c *change.Maintain) error {
 	st := &maintainStep{sweep: p.s.sweep, dead: p.s.dead, seen: len(p.s.dead), tx: p.tx}
+	p.steps = append(p.steps, st)
+	if !c.Settling.Only {
+		p.sweepAndExpire(st, c.Stamp)
+	}
+	if c.Settling != (change.Settling{}) && p.tx.Settle(c.Stamp, c.Settling, settleBudget) {
+		st.left = true
+	}
+	return nil
+}
+
+func (p *Prepared) sweepAndExpire(st *maintainStep, stamp int64) {
 	for range maintainSweeps {
 		if !st.begin() || !st.run(p.tx) {
 			break
 		}
 	}
-	if p.s.watermarks.needsCompaction(c.Stamp) {
-		p.rewritten = new(cmp.Or(p.rewritten, &p.s.watermarks).compacted(c.Stamp))
+	if p.s.watermarks.needsCompaction(stamp) {
+		p.rewritten = new(cmp.Or(p.rewritten, &p.s.watermarks).compacted(stamp))
 	}
-	st.left = p.tx.Maintain(c.Stamp, maintainBudget) || len(st.sweep.rows)+len(st.dead) > 0
-	if c.Settling != (change.Settling{}) && p.tx.Settle(c.Stamp, c.Settling, settleBudget) {
-		st.left = true
-	}
-	p.steps = append(p.steps, st)
-	return nil
+	st.left = p.tx.Maintain(stamp, maintainBudget) || len(st.sweep.rows)+len(st.dead) > 0
 }
 
 // begin starts a sweep of the chunk of the row that waits longest, if none is under way.

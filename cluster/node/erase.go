@@ -274,7 +274,7 @@ func (er *eraser) liveStateOfBase(ctx context.Context, sch *schema.Schema) (all 
 func (er *eraser) eraseShard(ctx context.Context, g *dataGroup, e erasure) error {
 	base := e.Schema.Base
 	// A deleted contact's events stay until maintenance sweeps them, and keep their texts in use until then.
-	if _, err := er.node.maintain(ctx, shardRef{g, base}); err != nil {
+	if _, err := er.node.maintain(ctx, shardRef{g, base}, change.Settling{}); err != nil {
 		return err
 	}
 	// Forget drops the dictionary texts that nothing uses any more.

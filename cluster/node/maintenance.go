@@ -56,9 +56,12 @@ func (u *maintenance) stop() {
 
 // scheduleNow has a shard maintained at once.
 func (u *maintenance) scheduleNow(g *dataGroup, base schema.BaseID) {
-	u.mu.Lock()
-	u.due[shardRef{g, base}] = true
-	u.mu.Unlock()
+	u.scheduleLater(g, base)
+	u.hurry()
+}
+
+// hurry begins the next pass at once.
+func (u *maintenance) hurry() {
 	select {
 	case u.wake <- struct{}{}:
 	default:
@@ -145,15 +148,15 @@ func (u *maintenance) housekeep() {
 			u.scheduleLater(t.group, t.base)
 			continue
 		}
-		settling := settlingUnder(u.n.cat)
-		if settling == (change.Settling{}) { // again once the version is raised, even if nothing is written
+		settling := settlingOf(u.n.cat, t.base)
+		if settling == (change.Settling{}) || settling.Only { // again after the upgrade or the restore, even if nothing is written
 			u.scheduleLater(t.group, t.base)
 		}
 		now := u.n.retention.now(u.n.cfg.Clock(), u.n.cfg.Elapsed())
-		if !s.NeedsMaintain(now) && !s.NeedsSettle(now, settling) {
+		if (settling.Only || !s.NeedsMaintain(now)) && !s.NeedsSettle(now, settling) {
 			continue // a proposal costs an fsync and leads to an image, and small bases have thousands of shards
 		}
-		if _, err := u.n.maintain(u.ctx, t); err != nil && u.ctx.Err() == nil {
+		if _, err := u.n.maintain(u.ctx, t, settling); err != nil && u.ctx.Err() == nil {
 			u.n.cfg.Logger.Warn("housekeeping was refused; it is tried again in a minute", "group", t.group.Name(), "err", err)
 			u.mu.Lock()
 			u.due[t] = true
@@ -198,18 +201,24 @@ func (u *maintenance) takeDue() []shardRef {
 	return all
 }
 
-// settlingUnder returns how old events are merged and packed: not at all while a node may not know of it.
-func settlingUnder(cat *catalog.Catalog) change.Settling {
+// settlingOf returns how old events are merged and packed: not at all while a node may not know of it.
+func settlingOf(cat *catalog.Catalog, base schema.BaseID) change.Settling {
 	if cat.ClusterVersion() < catalog.VersionOfSettling {
 		return change.Settling{}
 	}
-	return storage.DefaultSettling()
+	settling := storage.DefaultSettling()
+	// The live segments of a restored base arrive after its events, and would not see these expire.
+	settling.Only = isBeingRestored(cat, base)
+	return settling
 }
 
+// isBeingRestored says whether a base has shards, but is not in the catalog yet.
+func isBeingRestored(cat *catalog.Catalog, base schema.BaseID) bool { return cat.BaseByID(base) == nil }
+
 // maintain proposes slices of a shard's maintenance until none is left, and returns how many there were.
-func (n *Node) maintain(ctx context.Context, t shardRef) (int, error) {
+func (n *Node) maintain(ctx context.Context, t shardRef, settling change.Settling) (int, error) {
 	for slices := 1; ; slices++ {
-		cmd := housekeeping(t.base, &change.Maintain{Settling: settlingUnder(n.cat)})
+		cmd := housekeeping(t.base, &change.Maintain{Settling: settling})
 		// Events expire by the command's stamp. The cap keeps a wall clock that has leapt ahead from deleting them early.
 		cmd.NotAfter = n.retention.now(n.cfg.Clock(), n.cfg.Elapsed())
 		res, err := settle(t.group.Propose(ctx, cmd))

@@ -139,8 +139,8 @@ func TestEventsSettleOnlyAfterTheUpgrade(t *testing.T) {
 	isSettled := func() bool { return !at.group.sm.Shard(sch.Base).NeedsSettle(n.Clock(sch), storage.DefaultSettling()) }
 	u := &maintenance{n: n, ctx: t.Context(), due: map[shardRef]bool{at: true}}
 	u.housekeep()
-	if _, err := n.maintain(t.Context(), at); err != nil || isSettled() {
-		t.Fatalf("before the upgrade is finalized: settled %t, %v", isSettled(), err)
+	if isSettled() {
+		t.Fatal("events are settled before the upgrade is finalized")
 	}
 	if _, err := n.Operate(t.Context(), Operation{Op: "finalize"}); err != nil {
 		t.Fatal(err)
@@ -148,5 +148,25 @@ func TestEventsSettleOnlyAfterTheUpgrade(t *testing.T) {
 	u.housekeep()
 	if !isSettled() {
 		t.Error("a shard without further writes is not settled after the upgrade")
+	}
+}
+
+func TestABaseThatIsBeingRestoredLosesNoEvent(t *testing.T) {
+	n := open(t, Config{})
+	sch := withEvent(t, n, 1)
+	n.maintenance.stop()
+	ch := events(sch, 1000)
+	clear(ch.Parts[0].(*change.Track).Times)
+	if _, err := n.Write(t.Context(), sch, ch, Batch{}); err != nil {
+		t.Fatal(err)
+	}
+	deleteSome(t, n, sch)
+	const notInCatalog = 999
+	if _, err := n.maintain(t.Context(), shardRef{n.local(0), sch.Base}, settlingOf(n.cat, notInCatalog)); err != nil {
+		t.Fatal(err)
+	}
+	shard := n.local(0).sm.Shard(sch.Base)
+	if left := shard.Stats().Events[0].Events; left != 1000 || shard.NeedsSettle(n.Clock(sch), storage.DefaultSettling()) {
+		t.Errorf("%d of 1000 events are left, or they are not settled", left)
 	}
 }

@@ -344,7 +344,8 @@ func proposeEach(ctx context.Context, g *dataGroup, commands []replica.Proposal)
 // follow schedules the housekeeping that a change leaves.
 func (n *Node) follow(g *dataGroup, base schema.BaseID, done change.Result) {
 	switch {
-	case done.Pending:
+	// A restore brings its events unpacked, and the base may fit only if they are packed as they arrive.
+	case done.Pending, done.Events > 0 && isBeingRestored(n.cat, base):
 		n.maintenance.scheduleNow(g, base)
 	case done.Events+done.Objects+done.Removed > 0:
 		n.maintenance.scheduleLater(g, base)

@@ -42,7 +42,11 @@ func (n *Node) admitWrite(g *dataGroup, req *writeRequest) error {
 	}
 	err := n.member.CheckCapacity(g.id, g.Group, req.Commands)
 	refused, known := errors.AsType[*diag.Error](err)
-	if !known || refused.Reason != diag.MemoryFull || !req.isSmall() || n.member.MemoryExhausted() {
+	if !known || refused.Reason != diag.MemoryFull {
+		return err
+	}
+	n.maintenance.hurry() // old events that wait to be packed may be all that fills it
+	if !req.isSmall() || n.member.MemoryExhausted() {
 		return err
 	}
 	if !n.hasReserve(req.Base) || !n.writeReserve.take(req.Base, payloadBytes(req.Commands), n.cfg.Elapsed()) {
@@ -97,7 +101,11 @@ func (n *Node) checkQuota(req *writeRequest) error {
 	if req.isSmall() {
 		limit += limit / graceDivisor
 	}
-	if used := n.EstimatedUsage(sch); used >= limit {
+	used := n.EstimatedUsage(sch)
+	if used >= sch.Options.Quota {
+		n.maintenance.hurry() // late events unpack their blocks
+	}
+	if used >= limit {
 		return quotaError(sch, used)
 	}
 	return nil

@@ -307,6 +307,7 @@ type Settling struct {
 	MergeBelow  uint16 // a merged block has fewer events
 	MaxSpanLog2 uint8  // and spans at most 2^MaxSpanLog2 seconds
 	PackFrom    uint16 // blocks with fewer events are not packed
+	Only        bool   // the Maintain does nothing else, and so removes no event
 }
 
 // Forget takes what no contact and no event refers to any more out of the shard's dictionaries and bounds, so

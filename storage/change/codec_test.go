@@ -43,7 +43,7 @@ func random(r *rand.Rand) *Change {
 		case 4:
 			ch.Parts = append(ch.Parts, &Delete{IDs: randomTexts(r, r.IntN(5), 1), IfHash: uint64(len(ch.Parts)%2) << 63})
 		case 5:
-			ch.Parts = append(ch.Parts, &Maintain{-r.Int64(), []Settling{{}, {8192, 21, 512}}[r.IntN(2)]})
+			ch.Parts = append(ch.Parts, &Maintain{-r.Int64(), []Settling{{}, {8192, 21, 512, true}}[r.IntN(2)]})
 		case 6:
 			ch.Parts = append(ch.Parts, &Forget{})
 		case 7:

@@ -563,7 +563,7 @@ func (r *narrowArray) readUint32s(v []uint32) (fits bool) {
 
 func (d *decoder) settling() Settling {
 	mergeBelow, maxSpanLog2, packFrom := d.uint(), d.byte(), d.uint()
-	s := Settling{MergeBelow: uint16(mergeBelow), MaxSpanLog2: maxSpanLog2, PackFrom: uint16(packFrom)}
+	s := Settling{MergeBelow: uint16(mergeBelow), MaxSpanLog2: maxSpanLog2, PackFrom: uint16(packFrom), Only: d.bool()}
 	if max(mergeBelow, packFrom) > math.MaxUint16 || s == (Settling{}) {
 		d.fail("limits of settling are out of range")
 	}

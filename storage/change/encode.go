@@ -387,4 +387,5 @@ func (e *encoder) maintain(p *Maintain) {
 	e.uint(uint64(p.Settling.MergeBelow))
 	e.byte(p.Settling.MaxSpanLog2)
 	e.uint(uint64(p.Settling.PackFrom))
+	e.bool(p.Settling.Only)
 }
