@@ -350,9 +350,9 @@ func (b *base) renew() {
 // rest compares the members of all live segments, with a replica in the lead.
 func (b *base) rest(leading *replica) {
 	b.note("rest, due at %d", leading.Due())
-	since := leading.Clock()
+	since, earlier := leading.Clock(), b.transitions
 	if b.catchUp(leading); since < b.now && b.leader.Clock() == b.now {
-		b.checkDue(since)
+		b.checkDue(since, earlier)
 	}
 	for i := range b.schema.Segments {
 		if seg := &b.schema.Segments[i]; seg.Live() {

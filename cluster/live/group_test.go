@@ -66,6 +66,7 @@ type recordedMove struct {
 	stamp, due int64
 	entered    bool
 	cause      transition.Cause
+	number     int // among all transitions
 }
 
 func (g *group) commit(e entry) {
@@ -201,7 +202,7 @@ func (g *group) addUp(rec *feed.Record) {
 	for i, move := range rec.Moves {
 		g.noteIdentity(rec, i)
 		if all := g.recorded[move.Segment()]; all != nil {
-			all[id] = append(all[id], recordedMove{rec.Stamp, rec.DueOf(i), move.Entered(), rec.Cause})
+			all[id] = append(all[id], recordedMove{rec.Stamp, rec.DueOf(i), move.Entered(), rec.Cause, g.transitions + i})
 		}
 		switch in := g.members[move.Segment()]; {
 		case in == nil:

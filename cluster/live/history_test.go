@@ -108,11 +108,12 @@ func (w *walk) operate() {
 	}
 }
 
-// followsTheCalendar matches a duration in months or years, and a function of the clock.
-var followsTheCalendar = regexp.MustCompile(`\d(mo|y)\b|local_|\(now\(\)`)
+// followsTheCalendar matches a duration in months, quarters or years, and a function of the clock.
+var followsTheCalendar = regexp.MustCompile(`\d(mo|q|y)\b|local_|\(now\(\)`)
 
 // checkDue holds what time alone has just brought to the oracle: at its due instant it was true, and a ms before it was not.
-func (b *base) checkDue(since int64) {
+// It leaves out so many earlier transitions, since a clock that was set back passes their stamps again.
+func (b *base) checkDue(since int64, earlier int) {
 	for i := range b.schema.Segments {
 		seg := &b.schema.Segments[i]
 		if !seg.Live() || b.relative[seg.ID] || b.computed[seg.ID] || b.movesInSteps(seg) || b.hasTooManyDecimals(seg) {
@@ -124,7 +125,7 @@ func (b *base) checkDue(since int64) {
 		}
 		for id, moves := range b.recorded[seg.ID] {
 			last := moves[len(moves)-1]
-			if last.cause != transition.Time || last.stamp != b.now || last.due <= since+1000 && (last.due > since || b.wentBack) {
+			if last.cause != transition.Time || last.stamp != b.now || last.number < earlier || last.due <= since+1000 && (last.due > since || b.wentBack) {
 				continue
 			}
 			for clock, want := range map[int64]bool{last.due - 1: !last.entered, last.due: last.entered} {
