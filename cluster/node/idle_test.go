@@ -62,6 +62,7 @@ func TestShardsShareTheSchemaWithTheCatalog(t *testing.T) {
 
 func TestBackupWithoutChangesReadsNoShard(t *testing.T) {
 	n := open(t, Config{Dir: t.TempDir()})
+	n.maintenance.stop() // its first pass would settle the hidden events, through the log
 	sch := withEvent(t, n, 1)
 	if _, err := n.Write(t.Context(), sch, events(sch, 1), Batch{}); err != nil {
 		t.Fatal(err)
