@@ -42,6 +42,7 @@ const (
 // The fast paths of grouping, sorting and joining.
 const (
 	DenseGroups      Path = "dense groups"       // arrays replace the hash table
+	Lanes            Path = "lanes"              // dense groups add all rows, and subtract the unselected ones
 	FilteredCount    Path = "filtered count"     // count(*) FILTER scans the stored form
 	GroupsPerContact Path = "groups per contact" // GROUP BY contact becomes a SELECT over contacts
 	GroupsByChunk    Path = "groups by chunk"    // groups that include the contact are finished with their chunk
@@ -59,7 +60,7 @@ var All = []Path{
 	Unnest, Decorrelation, Shipping, Broadcast, SharedCTE, LookupJoin, PointQuery,
 	Vectors, StoredComparison, AggregateComparison, SumComparison, CommonSubexpressions, SharedProgram, ResultCache,
 	WindowPruning, KeyRange, AntiJoin, BackwardMatcher, LastNBitmask, DirectPer, FunnelByBlocks,
-	DenseGroups, FilteredCount, GroupsPerContact, GroupsByChunk, TopGroups, LocalDistinct, TopRows, DirectIndex, RangeJoin, Reduction,
+	DenseGroups, Lanes, FilteredCount, GroupsPerContact, GroupsByChunk, TopGroups, LocalDistinct, TopRows, DirectIndex, RangeJoin, Reduction,
 	Repeats,
 }
 

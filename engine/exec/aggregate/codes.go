@@ -20,6 +20,10 @@ type (
 
 // CountCodes counts the rows of each code.
 func CountCodes[C Code](n []uint64, codes []C, mask []uint64) {
+	if shouldUseLanes(codes, len(n), mask) {
+		countInLanes(n, codes, mask)
+		return
+	}
 	if mask == nil {
 		countAll(n, codes)
 		return
@@ -62,9 +66,13 @@ type CountSum struct {
 	Sum int64
 }
 
-// SumCodes counts the rows of each code and sums base + value. The caller guarantees that no sum overflows 64 bits.
-func SumCodes[C Code, V Word](sums []CountSum, codes []C, values []V, base int64, mask []uint64) {
+// SumCodes counts the rows of each code and sums base + value. maxAbs bounds the magnitude of base + value. The caller
+// guarantees that no sum overflows 64 bits.
+func SumCodes[C Code, V Word](sums []CountSum, codes []C, values []V, base int64, mask []uint64, maxAbs uint64) {
 	values = values[:len(codes)]
+	if shouldUseLanes(codes, len(sums), mask) && sumInLanes(sums, codes, values, base, mask, maxAbs) {
+		return
+	}
 	if mask == nil {
 		for i, c := range codes {
 			s := &sums[c]

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"testing"
 
@@ -241,6 +242,25 @@ func TestCodes(t *testing.T) {
 	}
 }
 
+// TestSumCodesAtTheirBound adds values that all have the greatest magnitude to one code, so that the sums of the lanes reach up to their counts.
+func TestSumCodesAtTheirBound(t *testing.T) {
+	const n = 1 << 16
+	codes, mask := make([]uint8, n), slices.Repeat([]uint64{^uint64(1)}, n/64)
+	for size := range 47 {
+		for _, value := range []int64{1<<size - 1, 1 - 1<<size} {
+			values := slices.Repeat([]int64{value}, n)
+			for i := 0; i < n; i += 64 { // rows that do not count may hold anything
+				codes[i], values[i] = 200, math.MaxInt64
+			}
+			var sums [1]CountSum
+			SumCodes(sums[:], codes, values, 0, mask, 1<<size-1)
+			if want := (CountSum{n - n/64, (n - n/64) * value}); sums[0] != want {
+				t.Errorf("of %d: %v, want %v", value, sums[0], want)
+			}
+		}
+	}
+}
+
 func checkCodes[C Code](t *testing.T, codes []C, values []uint16, mask []uint64) {
 	t.Helper()
 	const base = -7
@@ -262,7 +282,7 @@ func checkCodes[C Code](t *testing.T, codes []C, values []uint16, mask []uint64)
 	}
 	CountCodes(count[:], codes, mask)
 	var sums [256]CountSum
-	SumCodes(sums[:], codes, values, base, mask)
+	SumCodes(sums[:], codes, values, base, mask, 1<<16)
 	for c, s := range sums {
 		counted[c], sum[c] = s.N, s.Sum
 	}

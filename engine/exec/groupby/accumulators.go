@@ -243,9 +243,9 @@ func sumByCode[V aggregate.Word](acc *sumAccumulator, part *codedRows, values []
 	sums := acc.sums
 	switch {
 	case part.u8 != nil:
-		aggregate.SumCodes(sums[part.offset:], part.u8, values, base, mask)
+		aggregate.SumCodes(sums[part.offset:], part.u8, values, base, mask, acc.maxAbs)
 	case part.u16 != nil:
-		aggregate.SumCodes(sums[part.offset:], part.u16, values, base, mask)
+		aggregate.SumCodes(sums[part.offset:], part.u16, values, base, mask, acc.maxAbs)
 	default:
 		n, sum := aggregate.Sum(values, base, mask)
 		sums[part.offset].N += n

@@ -9,15 +9,16 @@ import (
 	"github.com/musterdb/muster/storage/testseed"
 )
 
-// TestTotalsByCodes holds counts and sums against one row at a time. Rows outside the mask have any code.
+// TestTotalsByCodes holds counts and sums against one row at a time, with and without lanes. Rows outside the mask have any code.
 func TestTotalsByCodes(t *testing.T) {
 	rng := rand.New(rand.NewPCG(testseed.Draw(t), 0))
-	for _, rows := range []int{3, 64, 1027} {
+	for _, rows := range []int{3, minLaneRows - 1, minLaneRows + 3, 9001} {
 		for _, percent := range []int{30, 90, 100} {
 			for _, most := range []int64{100, 1 << 39, 1 << 45} {
 				checkTotalsByCodes[uint8](t, rng, rows, percent, 7, most)
 				checkTotalsByCodes[uint8](t, rng, rows, percent, 256, most)
-				checkTotalsByCodes[uint16](t, rng, rows, percent, 1000, most)
+				checkTotalsByCodes[uint16](t, rng, rows, percent, allLanes, most)
+				checkTotalsByCodes[uint16](t, rng, rows, percent, allLanes+1, most)
 			}
 		}
 	}
@@ -41,7 +42,7 @@ func checkTotalsByCodes[C Code](t *testing.T, rng *rand.Rand, rows, percent, bou
 		mask = nil
 	}
 	got, counts := make([]CountSum, bound), make([]uint64, bound)
-	SumCodes(got, codes, values, -most, mask)
+	SumCodes(got, codes, values, -most, mask, uint64(most))
 	CountCodes(counts, codes, mask)
 	if !slices.Equal(got, want) || !slices.Equal(counts, wantCounts) {
 		t.Fatalf("%d %% of %d rows with %d codes of %T and values up to %d have other totals", percent, rows, bound, codes[0], most)
