@@ -194,10 +194,7 @@ func (x *Index) store(l *loader, k int) {
 		c.versions[row], l.wanted[row>>6] = x.version, 0
 		x.trim(c, int(row)) // which finds its expiry
 	}
-	for i := range l.props {
-		l.props[i].Reset()
-	}
-	loaders.Put(l)
+	l.release()
 }
 
 // eachPage calls f for the pages that have wanted rows.
