@@ -239,7 +239,8 @@ func (k *kids) joined(old *node) *node {
 		if n == nil {
 			continue
 		}
-		if total += len(n.leaf.hashes); n.kids != nil || total > leafRows/2 {
+		total += len(n.leaf.hashes)
+		if n.kids != nil || total > leafRows/2 {
 			return k.node(old)
 		}
 	}
