@@ -48,7 +48,7 @@ func (w *Writer) Compare(ctx context.Context, base string, q *diff.Question) (*d
 }
 
 func badQuestion(format string, args ...any) error {
-	return diag.New(diag.Invalid, diag.Span{}, "the comparison cannot be made: "+format, args...)
+	return diag.New(diag.Invalid, diag.Span{}, diff.BadQuestion+format, args...)
 }
 
 // comparison scatters one request to the shards and gathers their answers.

@@ -80,7 +80,7 @@ func (c inspection[Q, A]) read(ctx context.Context, n *Node, ids []groupID, sch 
 		err = n.noteProgress(ctx, reached)
 	}
 	if err != nil {
-		return nil, err
+		return nil, n.explainReplaced(ctx, sch, err)
 	}
 	return answers, nil
 }

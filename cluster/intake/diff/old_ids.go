@@ -24,6 +24,9 @@ const (
 	AskFilter  match.Kind = "filter"  // Filter; only clients before data format 16 ask it
 )
 
+// BadQuestion begins the error for a question that a server does not understand, in every release.
+const BadQuestion = "the comparison cannot be made: "
+
 // OldIDs redirects the rows of merged contacts to their merge targets, and rejects the rows of erased contacts. It runs before the
 // comparison, which then finds the events where the merge put them. It also applies to rows that are not compared. A nil OldIDs
 // does nothing.

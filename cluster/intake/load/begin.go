@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -248,9 +247,8 @@ func (l *loader) ask(ctx context.Context, q *diff.Question) (answer *diff.Answer
 		answer, err = diff.DecodeAnswer(body)
 		return err
 	})
-	refusal, _ := errors.AsType[*client.ServerError](err)
 	switch {
-	case (q.Kind == diff.AskPasts || q.Kind == diff.AskHorizon) && (isUnknownRoute(err) || refusal != nil && refusal.Status == http.StatusBadRequest): // an older server
+	case (q.Kind == diff.AskPasts || q.Kind == diff.AskHorizon) && (isUnknownRoute(err) || isUnknownQuestion(err)): // an older server
 		return &diff.Answer{Withheld: true}, nil
 	case !isUnknownRoute(err):
 		return answer, err
@@ -259,6 +257,23 @@ func (l *loader) ask(ctx context.Context, q *diff.Question) (answer *diff.Answer
 	}
 	return nil, diag.New(diag.Invalid, diag.Span{}, "the server is of a release that cannot compare rows with the stored events; nothing was loaded").
 		WithHint("upgrade the server, use the program of its release, or write AGAIN to store all rows")
+}
+
+// isUnknownQuestion says whether the server has not understood a question. No other refusal may count as that, since the load would
+// go on without the merges and erasures.
+func isUnknownQuestion(err error) bool {
+	refusal, ok := errors.AsType[*client.ServerError](err)
+	return ok && strings.HasPrefix(refusal.Message, diff.BadQuestion)
+}
+
+// checkSameBase refuses a run whose record belongs to another base than the schema and the horizon that it has read before. From the
+// record on, the server checks that for each block.
+func (l *loader) checkSameBase(sch *schema.Schema) error {
+	if l.dryRun || strings.HasPrefix(l.session.Key, fmt.Sprintf("%d/", sch.Base)) {
+		return nil
+	}
+	return diag.New(diag.Conflict, diag.Span{}, "the base %q was restored or created again while the COPY began; nothing was loaded", l.Base).
+		WithHint("run the COPY once more")
 }
 
 // statementKey identifies a positional load by its file's location and its mapping. ON ERROR SKIP and REJECTS TO may differ

@@ -368,6 +368,9 @@ func (l *loader) start(ctx context.Context, sch *schema.Schema) (err error) {
 	if err != nil {
 		return err
 	}
+	if err := l.checkSameBase(sch); err != nil {
+		return err
+	}
 	l.report.before = int64(l.session.Rows)
 	l.announced = uint64(len(l.session.Hashes))
 	l.committed.blocks = l.session.In

@@ -10,14 +10,18 @@ import (
 	"testing"
 )
 
+func requestHas(r *http.Request, text string) bool {
+	body, _ := io.ReadAll(r.Body)
+	r.Body = io.NopCloser(bytes.NewReader(body))
+	return strings.Contains(r.URL.RawQuery, text) || bytes.Contains(body, []byte(text))
+}
+
 // before runs statements once, ahead of the first request that has a text in its URL or its body.
 func (s *shop) before(text string, statements ...string) {
 	var once sync.Once
 	s.t.Cleanup(func() { once.Do(func() { s.t.Errorf("no request had %s", text) }) })
 	s.intercept(func(w http.ResponseWriter, r *http.Request, handler http.Handler) {
-		body, _ := io.ReadAll(r.Body)
-		r.Body = io.NopCloser(bytes.NewReader(body))
-		if strings.Contains(r.URL.RawQuery, text) || bytes.Contains(body, []byte(text)) {
+		if requestHas(r, text) {
 			once.Do(func() {
 				for _, statement := range statements {
 					s.ask(statement)

@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -122,4 +123,36 @@ func TestAbandonedCopyDoublesNothingUnderAnotherSpread(t *testing.T) {
 	s.file("o.csv", head+numbered("c%d,2025-01-02,%[1]d\n", 200))
 	s.says(declaredNew)
 	s.is("SELECT count(*) FROM buy WHERE time >= '2025-01-02'", "200")
+}
+
+func TestARestoreAtTheStartOfACopyBringsNobodyBack(t *testing.T) {
+	t.Parallel()
+	for name, answerHorizon := range map[string]func(*shop, http.ResponseWriter, func()){
+		"the old base refuses": func(_ *shop, w http.ResponseWriter, _ func()) {
+			w.WriteHeader(http.StatusBadRequest)
+			fmt.Fprint(w, `{"error":{"code":"NAME","message":"the base was dropped"}}`)
+		},
+		"the old base answers": func(s *shop, _ http.ResponseWriter, serve func()) {
+			serve()
+			if err := s.moveTo(s, 4); err != nil {
+				s.t.Error(err)
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newShop(t, fivePeople, createBuy, "MERGE CONTACT 'a' INTO 'b'")
+			s.file("o.csv", head+"a,2025-01-01,1\n")
+			var answered atomic.Bool
+			s.intercept(func(w http.ResponseWriter, r *http.Request, handler http.Handler) {
+				if requestHas(r, `"kind":"horizon"`) && !answered.Swap(true) {
+					answerHorizon(s, w, func() { handler.ServeHTTP(w, r) })
+					return
+				}
+				handler.ServeHTTP(w, r)
+			})
+			s.says(copyBuy, "error:")
+			s.says(copyBuy)
+			s.is("SELECT contact FROM buy", "b")
+		})
+	}
 }
