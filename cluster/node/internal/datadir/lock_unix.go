@@ -27,7 +27,7 @@ func Lock(dir string) (*os.File, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the data folder %s cannot be used: %w; give this user the right to write there, or choose another with --data", dir, err)
 	}
-	if err := unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
+	if err := replica.LockFile(f); err != nil {
 		holder, _ := os.ReadFile(path)
 		f.Close()
 		if !errors.Is(err, unix.EWOULDBLOCK) {
