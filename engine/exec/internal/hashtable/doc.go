@@ -6,6 +6,7 @@
 //
 //   - Direct: the columns are packed into one small integer, which is a position in an array.
 //   - Leading: one column nearly determines the others, as a session does its contact, and is the position. Only collisions are hashed.
+//   - Windowed: most keys of a single column lie close together, as amounts do, and have a position. Only outliers are hashed.
 //   - Packed: the packed key and its ordinal share one word of the [Index], so a look-up reads one cache line and compares no columns.
 //   - Plain: the index has a hash of the columns, and a match is compared with them.
 //

@@ -28,7 +28,7 @@ func (r valueRange) last() int64 { return r.first + r.size - 1 }
 // codes returns how many results code has.
 func (r valueRange) codes() uint64 { return uint64(r.size) + 2 }
 
-// code returns the offset of a value in the range. The next code is for all values outside, which no key has, and the last for Null.
+// code returns the offset of a value in the range. The next code is for all values outside, and the last for Null.
 func (r valueRange) code(value int64) uint64 {
 	if offset := uint64(value - r.first); offset < uint64(r.size) {
 		return offset
@@ -75,6 +75,7 @@ type layoutKind uint8
 const (
 	plain layoutKind = iota
 	packed
+	windowed
 	leading
 	direct
 )
@@ -90,7 +91,7 @@ type field struct {
 	valueRange
 }
 
-func (l layout) hasArray() bool { return l.kind == direct || l.kind == leading }
+func (l layout) hasArray() bool { return l.kind == direct || l.kind == leading || l.kind == windowed }
 
 // positions returns how many there are, or unbounded.
 func (l layout) positions() uint64 {
@@ -106,6 +107,9 @@ func (l layout) positions() uint64 {
 }
 
 func (l layout) covers(ranges []valueRange) bool {
+	if l.kind == windowed {
+		return true
+	}
 	for _, f := range l.fields {
 		if r := ranges[f.column]; r.size > 0 && (r.first < f.first || r.last() > f.last()) {
 			return false
@@ -115,6 +119,9 @@ func (l layout) covers(ranges []valueRange) bool {
 }
 
 func (l layout) resembles(other layout) bool {
+	if l.kind == windowed && other.kind == windowed {
+		return l.fields[0] == other.fields[0]
+	}
 	return l.kind == other.kind && (l.kind != leading || l.fields[0].column == other.fields[0].column)
 }
 
@@ -210,6 +217,10 @@ func (t *Table[T]) bestLayout(m Memory) layout {
 	if first >= 0 && fastpath.On(fastpath.DirectIndex) {
 		return layout{leading, all.fields[first : first+1]}
 	}
+	window, found := t.findWindow(limit)
+	if found && fastpath.On(fastpath.DirectIndex) {
+		return layout{windowed, []field{{0, window}}}
+	}
 	return t.hashedLayout()
 }
 
@@ -247,7 +258,7 @@ func (t *Table[T]) separatesKeys(f field) bool {
 func (t *Table[T]) review(m Memory, rows int) (best layout, isBetter bool) {
 	t.rows += rows
 	covers := !t.isStale && t.layout.covers(t.ranges)
-	if covers && (t.layout.kind == direct || t.len < t.reviewAtKeys && t.rows < t.reviewAtRows) {
+	if covers && (t.layout.kind == direct || t.hasGoodWindow() || t.len < t.reviewAtKeys && t.rows < t.reviewAtRows) {
 		return t.layout, false
 	}
 	t.reviewAtKeys = max(2*t.len, batchRows)
@@ -299,7 +310,7 @@ func (t *Table[T]) reinsert(m Memory, b *batch, first int) error {
 		t.layout.pack(b.positions[:b.len], b.keys)
 		collided := b.pending[:0]
 		for _, row := range rows {
-			if cell := &t.array[b.positions[row]]; *cell == 0 {
+			if cell := &t.array[b.positions[row]]; *cell == 0 && !t.layout.isOutlier(b.positions[row]) {
 				*cell = int32(first) + int32(row) + 1
 			} else {
 				collided = append(collided, row)

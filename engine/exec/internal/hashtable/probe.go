@@ -72,7 +72,7 @@ func (t *Table[T]) internBatch(m Memory, b *batch, ordinals []int32) (newRows []
 		}
 		rows = t.searchArray(b, ordinals)
 	}
-	if t.layout.kind != direct && (t.layout.kind != leading || t.index.len > 0) {
+	if !t.layout.hasArray() || t.layout.kind == leading && t.index.len > 0 {
 		t.hash(b, rows)
 		t.searchIndex(b, ordinals, rows)
 		rows = b.missing(ordinals)
@@ -135,7 +135,7 @@ func (t *Table[T]) findBatch(m Memory, b *batch, ordinals []int32) (err error) {
 func (t *Table[T]) findOne(value T) int32 {
 	hash := hashValue(0, int64(value))
 	switch {
-	case t.layout.hasArray():
+	case t.layout.hasArray() && !t.layout.isOutlier(t.layout.fields[0].code(int64(value))):
 		return t.array[t.layout.fields[0].code(int64(value))] - 1
 	case t.index.len == 0:
 		return NotFound
@@ -257,7 +257,7 @@ func (t *Table[T]) internComparing(b *batch, ordinals []int32, rows []uint32) []
 	newRows := b.newRows[:0]
 	for _, row := range rows {
 		next := int32(t.len + len(newRows))
-		if t.layout.kind == leading {
+		if t.layout.hasArray() && !t.layout.isOutlier(b.positions[row]) {
 			cell := &t.array[b.positions[row]]
 			if *cell == 0 {
 				*cell = next + 1
@@ -267,7 +267,9 @@ func (t *Table[T]) internComparing(b *batch, ordinals []int32, rows []uint32) []
 				ordinals[row] = *cell - 1
 				continue
 			}
-			b.hashes[row] = b.hashOf(row) // the batch has no hashes until a key has collided
+		}
+		if t.layout.hasArray() {
+			b.hashes[row] = b.hashOf(row) // few rows get here, so the batch may have no hashes
 		}
 		place, ordinal := t.index.Probe(b.hashes[row], func(ordinal int32) bool { return t.isKeyOf(b, ordinal, row) })
 		if ordinal == NotFound {

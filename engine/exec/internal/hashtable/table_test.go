@@ -39,12 +39,13 @@ type model struct {
 	table   Table[int64]
 	want    map[key]int32
 	keys    []key
+	columns int // how many the table gets; the others must be constant
 	spare   int64
 	charged int64
 }
 
 func newModel(t *testing.T, spare int64) *model {
-	return &model{T: t, rng: rand.New(rand.NewPCG(testseed.Draw(t), 1)), want: map[key]int32{}, spare: spare}
+	return &model{T: t, rng: rand.New(rand.NewPCG(testseed.Draw(t), 1)), want: map[key]int32{}, columns: len(key{}), spare: spare}
 }
 
 func (m *model) memory() Memory {
@@ -85,7 +86,7 @@ func (m *model) feed(batches int, draw func(*rand.Rand, int64) key) {
 				rows = append(rows, row)
 			}
 		}
-		m.check(columns, keys, rows)
+		m.check(columns[:m.columns], keys, rows)
 	}
 }
 
@@ -112,7 +113,7 @@ func (m *model) check(columns [][]int64, keys []key, rows []uint32) {
 			wantNew = append(wantNew, row)
 		}
 		want[row] = m.want[keys[row]] - 1
-		for i, value := range keys[row] {
+		for i, value := range keys[row][:m.columns] {
 			if stored := m.table.Column(i)[got[row]]; stored != value {
 				m.Fatalf("column %d of %v is stored as %d", i, keys[row], stored)
 			}
@@ -130,6 +131,30 @@ func TestEachLayout(t *testing.T) {
 		if m.table.layout.kind != shape.kind {
 			t.Errorf("%s keys have the layout %+v", shape.name, m.table.layout)
 		}
+	}
+}
+
+func TestOnlyOutliersAreHashed(t *testing.T) {
+	amounts := func(rng *rand.Rand, _ int64) key { return key{int64(math.Exp(7 + 1.3*rng.NormFloat64()))} }
+	serials := func(_ *rand.Rand, n int64) key { return key{n - 1e12} }
+	for _, draw := range []func(*rand.Rand, int64) key{amounts, serials} {
+		m := newModel(t, 1<<30)
+		m.columns = 1
+		m.feed(40, func(rng *rand.Rand, n int64) key {
+			if n%100 == 0 {
+				return key{rng.Int64N(16) << 60} // one of these is Null
+			}
+			return draw(rng, n)
+		})
+		if m.table.layout.kind != windowed || m.table.index.len > m.table.len/4 {
+			t.Errorf("%d of %d keys are hashed in %+v", m.table.index.len, m.table.len, m.table.layout)
+		}
+		for k, want := range m.want {
+			if got := m.table.findOne(k[0]); got != want-1 {
+				t.Fatalf("%d has the ordinal %d, want %d", k[0], got, want-1)
+			}
+		}
+		m.feed(40, func(rng *rand.Rand, _ int64) key { return key{rng.Int64N(1 << 30)} })
 	}
 }
 
