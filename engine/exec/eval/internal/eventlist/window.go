@@ -12,6 +12,7 @@ type Window struct {
 	list     *List  // its periods must be in ascending order
 	from, to int    // the current periods
 	first    uint32 // the position of their first event
+	maxLen   int    // the most events that it may hold
 	Rows     RowSet // of their events
 
 	// The chains go from later positions to earlier ones. They hold a position plus one, and end with 0.
@@ -21,11 +22,15 @@ type Window struct {
 	found []Event // scratch of Within
 }
 
+// shortChain is the mean number of events of a row up to which walking them beats grouping and sorting the list.
+const shortChain = 4
+
 // Begin positions the window before the first event of l.
 func (n *Window) Begin(l *List) {
 	n.list = l
 	n.from = 0
 	n.to = 0
+	n.maxLen = max(len(l.added)/2, shortChain*kernel.Count(l.Rows[:]))
 	n.before = n.before[:0]
 	if len(l.addedRows) > kernel.Rows/16 { // at one row for each cache line, clearing everything is as cheap
 		clear(n.last[:])
@@ -37,7 +42,7 @@ func (n *Window) Begin(l *List) {
 }
 
 // MoveTo advances the window to cover at least [from, to]. It returns false if that holds more than limit events, or over
-// half the list.
+// half the list in long chains.
 func (n *Window) MoveTo(from, to int64, limit int) bool {
 	l := n.list
 	for n.from < len(l.periods) && l.periods[n.from].to < from {
@@ -48,7 +53,7 @@ func (n *Window) MoveTo(from, to int64, limit int) bool {
 	}
 	first := l.startOf(n.from)
 	end := l.startOf(n.to)
-	if end-first > min(limit, len(l.added)/2) {
+	if end-first > min(limit, n.maxLen) {
 		return false
 	}
 	n.link(end)
