@@ -170,16 +170,22 @@ func (t *texts) words(s *vector.Scratch, v *vector.Vector, rows []uint64) []int6
 	return words
 }
 
+// fewCodes is the size of a dictionary whose codes a block or two bring.
+const fewCodes = 1 << 12
+
 // meet notes codes of the first dictionary.
 func (t *texts) meet(codes []int64, rows []uint64) {
 	if len(t.met) <= len(rows) && kernel.Count(t.met) == t.offset {
 		return // a small dictionary is soon met whole
 	}
+	met := t.met
+	// Of few codes most were met, and a store would hold up the next load. Of many that is unpredictable, and a test costs more.
+	areMany := t.offset > fewCodes
 	for k, some := range rows {
 		for ; some != 0; some &= some - 1 {
 			code := codes[k<<6+bits.TrailingZeros64(some)]
-			if t.met[code>>6]>>(code&63)&1 == 0 { // most were met, and a store would hold up the next load
-				t.met[code>>6] |= 1 << (code & 63)
+			if areMany || met[code>>6]>>(code&63)&1 == 0 {
+				met[code>>6] |= 1 << (code & 63)
 			}
 		}
 	}
