@@ -52,15 +52,18 @@ func (v *View) ContactHash(row uint32) uint64 {
 	le := binary.LittleEndian
 	buf := v.appendAttributes(nil, append(schema.SystemAttributes()[1:], v.schema.StoredAttributes()...), row)
 	hash := xxh3.Hash(buf)
-	var values tile.PropReader
+	var readers []tile.PropReader // one for each property, since neighbouring events mostly share a block
 	for _, e := range v.Events.Timeline(nil, row) {
 		ev, ok := v.schema.EventByID(e.Event)
 		if !ok {
 			continue
 		}
 		buf = le.AppendUint64(le.AppendUint32(le.AppendUint64(buf[:0], hash), uint32(e.Event)), uint64(e.Time))
-		for _, p := range ev.Props {
-			if col, i := values.At(e.Block, p.ID, e.Index); col != nil {
+		if len(readers) < len(ev.Props) {
+			readers = make([]tile.PropReader, len(ev.Props))
+		}
+		for k, p := range ev.Props {
+			if col, i := readers[k].At(e.Block, p.ID, e.Index); col != nil {
 				buf = appendCell(le.AppendUint32(buf, uint32(p.ID)), col, i)
 			}
 		}

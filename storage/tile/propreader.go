@@ -81,7 +81,9 @@ func (r *PropReader) at(i int) (*column.Chunk, int) {
 	r.singles++
 	value := r.memory.allocate(1)
 	value[0] = h.packedArray(l).At(i)
-	l.alias(r.prop, &r.chunk, 1, value, nil)
+	if r.singles == 1 { // later values take the same word
+		l.alias(r.prop, &r.chunk, 1, value, nil)
+	}
 	return &r.chunk, 0
 }
 

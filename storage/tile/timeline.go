@@ -23,10 +23,8 @@ func (v *View) Timeline(dst []Ref, row uint32) []Ref {
 			continue
 		}
 		for _, b := range t.blocks {
-			for j, r := range b.Rows() {
-				if r == uint16(row) {
-					dst = append(dst, Ref{v.types[i].info.id, b.Time(j), b, j})
-				}
+			for j := range placesOf(b.Rows(), uint16(row)) {
+				dst = append(dst, Ref{v.types[i].info.id, b.Time(j), b, j})
 			}
 		}
 	}

@@ -99,13 +99,14 @@ func ReadContact(v *storage.View, sch *schema.Schema, id []byte, clock int64, li
 // extractObjects moves the objects among refs to c.Objects, and returns the events.
 func (c *Contact) extractObjects(refs []tile.Ref, sch *schema.Schema) []tile.Ref {
 	rest := refs[:0]
+	var readers propReaders
 	for _, r := range refs {
 		ev, ok := sch.EventByID(r.Event)
 		if !ok || !ev.Object {
 			rest = append(rest, r)
 			continue
 		}
-		c.Objects = append(c.Objects, contactEvent(r, ev))
+		c.Objects = append(c.Objects, readers.contactEvent(r, ev))
 	}
 	slices.SortFunc(c.Objects, func(a, b ContactEvent) int {
 		return cmp.Or(cmp.Compare(a.Event, b.Event), strings.Compare(a.Props[0].Value.S, b.Props[0].Value.S))
@@ -120,24 +121,26 @@ func (c *Contact) addNewestEvents(refs []tile.Ref, sch *schema.Schema, clock int
 	}
 	c.More = max(0, len(refs)-limit)
 	refs = refs[c.More:]
+	var readers propReaders
 	for i := len(refs) - 1; i >= 0; i-- {
 		if ev, ok := sch.EventByID(refs[i].Event); ok {
-			c.Events = append(c.Events, contactEvent(refs[i], ev))
+			c.Events = append(c.Events, readers.contactEvent(refs[i], ev))
 		}
 	}
 }
 
-func contactEvent(r tile.Ref, ev *schema.EventType) ContactEvent {
+func (p *propReaders) contactEvent(r tile.Ref, ev *schema.EventType) ContactEvent {
 	out := ContactEvent{Event: r.Event, Time: r.Time, Serial: r.Block.Serial(r.Index)}
 	if ids := r.Block.IDs(); ids != nil {
 		out.ID = ids[r.Index]
 	}
-	var values tile.PropReader
-	for _, p := range ev.Props {
-		if val := valueAt(values.At(r.Block, p.ID, r.Index)); !val.Null() {
-			out.Props = append(out.Props, ContactProp{p.Name, val})
+	values := make([]ContactProp, 0, 16) // on the stack, so that the result is allocated once
+	for _, prop := range ev.Props {
+		if val := valueAt(p.of(prop.ID).At(r.Block, prop.ID, r.Index)); !val.Null() {
+			values = append(values, ContactProp{prop.Name, val})
 		}
 	}
+	out.Props = append(out.Props, values...)
 	return out
 }
 
@@ -165,12 +168,13 @@ func ReadEvents(v *storage.View, sch *schema.Schema, contact []byte, event schem
 		}
 	}
 	slices.SortStableFunc(refs, func(a, b tile.Ref) int { return cmp.Compare(a.Time, b.Time) })
+	var readers propReaders
 	for _, r := range refs {
 		now, _ := v.Schema().EventByID(event)
 		if sch.Version < v.Schema().Version && !slices.EqualFunc(ev.Props, now.Props, func(a, b schema.Property) bool { return a.ID == b.ID }) {
 			return found, diag.New(diag.Conflict, diag.Span{}, "the event type was changed just now").WithHint("try again")
 		}
-		found.Events = append(found.Events, contactEvent(r, ev))
+		found.Events = append(found.Events, readers.contactEvent(r, ev))
 		found.Hashes = v.Events.ContentHashesOf(found.Hashes, r.Block, []uint32{uint32(r.Index)})
 	}
 	return found, nil
