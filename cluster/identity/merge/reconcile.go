@@ -213,11 +213,3 @@ func (m *merger) fingerprint(e *eval.ContactEvent) uint64 {
 func plainFingerprint(e *eval.ContactEvent) uint64 {
 	return xxh3.HashSeed(binary.LittleEndian.AppendUint64(nil, uint64(e.Time)), uint64(e.Event))
 }
-
-func hashValues(hash uint64, values ...eval.ContactProp) uint64 {
-	for _, p := range values {
-		v := p.Value
-		hash = xxh3.HashSeed(fmt.Appendf(nil, "%q %d %g %q %q", p.Name, v.I, v.F, v.S, slices.Sorted(slices.Values(v.Set))), hash)
-	}
-	return hash
-}
