@@ -193,10 +193,27 @@ func (c *comparison) compare(where string, ours, theirs *pgx.Conn, kind, text st
 		return true
 	}
 	c.ran[kind]++
-	if !sameAnswer(text, got, want) {
+	if !sameAnswer(text, got, want) && !agreesByWallClock(theirs, explicit, got) {
 		c.Errorf("in %s: %s\n     Muster: %s\n PostgreSQL: %s", where, text, got, want)
 	}
 	return true
+}
+
+// agreesByWallClock reports whether PostgreSQL has Muster's answer once age gets local times. Its age subtracts those anyway, but takes
+// the sign from the instants. So this changes only the age of two times whose clocks have the opposite order, in a repeated hour.
+func agreesByWallClock(theirs *pgx.Conn, text, got string) bool {
+	want, err := answerOf(theirs, strings.ReplaceAll(text, "FROM age(", "FROM pg_temp.local_age("), false)
+	return err == nil && sameAnswer(text, got, want)
+}
+
+func TestAgeInTheRepeatedHourOfPostgreSQL(t *testing.T) {
+	theirs := loadedPostgres(t, startPostgres(t), recordedZone, recordedSeed)
+	const text = "SELECT extract(day FROM age('2025-10-26 02:45+02'::timestamptz, '2025-10-26 02:15+01'::timestamptz))"
+	got, _ := answerOf(loadedMuster(t, recordedZone, recordedSeed), text, false)
+	quirk, _ := answerOf(theirs, text, false)
+	if !agreesByWallClock(theirs, text, got) || agreesByWallClock(theirs, text, quirk) {
+		t.Errorf("Muster: %s, PostgreSQL: %s", got, quirk)
+	}
 }
 
 func (c *comparison) noteRefusal(reason, text string) {
@@ -380,6 +397,9 @@ func loadedPostgres(t *testing.T, address, zone string, seed uint64) *pgx.Conn {
 	execAll(t, conn, "SET timezone = '"+zone+"'", "SET jit = off", "CREATE TEMP TABLE contacts (id text PRIMARY KEY"+columns(contactColumns),
 		"CREATE TEMP TABLE buy"+ofEvents+columns(eventColumns), "CREATE TEMP TABLE visit"+ofEvents+columns(visitColumns),
 		"CREATE TEMP TABLE products (sku text, category text, cost bigint)")
+	for _, arguments := range []string{"timestamp, timestamp", "timestamptz, timestamptz"} {
+		execAll(t, conn, "CREATE FUNCTION pg_temp.local_age("+arguments+") RETURNS interval STABLE LANGUAGE sql AS 'SELECT age($1::timestamp, $2::timestamp)'")
+	}
 	for _, row := range products {
 		execAll(t, conn, "INSERT INTO products VALUES ("+strings.Join(row[:], ", ")+")")
 	}

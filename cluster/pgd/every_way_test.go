@@ -59,6 +59,20 @@ func TestEveryWayHasOneAnswer(t *testing.T) {
 	counts.report(t, count >= fullRun)
 }
 
+func TestOnlyAnUnusedExpressionMayBeRefusedInOneWay(t *testing.T) {
+	testseed.SkipIfQuick(t)
+	w, _ := startShops(t, newTally(), recordedSeed, recordedZone)
+	const join = " FROM buy b LEFT JOIN contacts c ON b.contact = c.id AND b.sku ILIKE '%' || c.plan || '%'"
+	unused := w.check(queryCase{text: "SELECT count(b.n)" + join})
+	if unused.err != nil || w.skippedValues == 0 {
+		t.Errorf("%d runs were excused: %v", w.skippedValues, unused)
+	}
+	used := crossCheck{ways: w, queryCase: queryCase{text: "SELECT count(c.age)" + join}, want: unused}
+	if used.refusesUnusedExpression(w.run(w.usual(), used.queryCase).err) {
+		t.Error("the refusal of a condition that decides the answer is excused")
+	}
+}
+
 // report fails if so many runs were excused that the others show too little.
 func (c *tally) report(t *testing.T, isFull bool) {
 	t.Logf("%d statements in %d runs; answered by dialect: %v", c.statements, c.runs, c.answered)
