@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -140,7 +141,9 @@ func (g *Group) changeMembers(ctx context.Context, change func() raft.Future) er
 // await waits for an operation of raft, which knows no context.
 func (g *Group) await(ctx context.Context, operation func() raft.Future) error {
 	done := make(chan error, 1)
-	go func() { done <- operation().Error() }()
+	abandoned := make(chan struct{})
+	defer close(abandoned)
+	go func() { done <- endingWith(abandoned, operation()).Error() }()
 	select {
 	case err := <-done:
 		return err
@@ -149,6 +152,16 @@ func (g *Group) await(ctx context.Context, operation func() raft.Future) error {
 	case <-g.closing:
 		return raft.ErrRaftShutdown
 	}
+}
+
+// endingWith makes a future end when a channel is closed. Raft never answers those that are in its queues when it shuts down, so their
+// waiters would leak. Its futures have a field for that, but no exported type.
+func endingWith(end chan struct{}, future raft.Future) raft.Future {
+	field := reflect.Indirect(reflect.ValueOf(future)).FieldByName("ShutdownCh")
+	if field.CanSet() { // one that has failed at once lacks it
+		field.Set(reflect.ValueOf(end))
+	}
+	return future
 }
 
 // Transfer hands leadership to a voter that has caught up; "" is the one that is farthest. It returns when that one is known to
