@@ -332,10 +332,13 @@ func (c *crossCheck) refusesUnusedExpression(err error) bool {
 	if !ok || refusal.Text != c.text || !strings.Contains(refusal.Hint, "the dialect postgresql, which accepts this form") {
 		return false
 	}
-	spoilt := c.queryCase
-	spoilt.text = c.text[:refusal.Span.Start] + " no_such_function(1) " + c.text[refusal.Span.End:]
-	got := c.run(c.usual(), spoilt)
-	return got.err == nil && slices.Equal(got.rows, c.want.rows)
+	// The error points at a whole expression, or only at the name of a function.
+	return slices.ContainsFunc([]string{" no_such_function(1) ", " no_such_function"}, func(unknown string) bool {
+		spoilt := c.queryCase
+		spoilt.text = c.text[:refusal.Span.Start] + unknown + c.text[refusal.Span.End:]
+		got := c.run(c.usual(), spoilt)
+		return got.err == nil && slices.Equal(got.rows, c.want.rows)
+	})
 }
 
 // sameRows compares two statements that mean the same. want is the outcome of the first.
