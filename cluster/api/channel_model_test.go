@@ -22,11 +22,12 @@ type modelContact struct {
 }
 
 type modelChoice struct {
-	reason   string
-	hoursAgo int
-	address  int
-	by       string   // empty if it names only the address
-	persons  []string // with whom it stays
+	reason    string
+	hoursAgo  int
+	address   int
+	by        string   // empty if it names only the address
+	persons   []string // with whom it stays
+	isBrought bool     // from another address
 }
 
 func (m *reachModel) say(c *modelChoice) {
@@ -42,12 +43,13 @@ func (m *reachModel) say(c *modelChoice) {
 	m.choices = append(m.choices, c)
 }
 
-// readdress gives the refusals of a person to their address.
+// readdress gives the refusals of a person to their address, and takes them from the one that they had brought them to.
 func (m *reachModel) readdress(id string) {
 	address := m.contacts[id].address
+	m.choices = slices.DeleteFunc(m.choices, func(c *modelChoice) bool { return c.isBrought && c.by == id && c.address != address })
 	for _, r := range m.choices {
 		if r.reason != "subscribed" && r.address != address && slices.Contains(r.persons, id) && !m.isLifted(r, 0, id) {
-			m.choices = append(m.choices, &modelChoice{reason: r.reason, hoursAgo: r.hoursAgo, address: address, by: id})
+			m.choices = append(m.choices, &modelChoice{reason: r.reason, hoursAgo: r.hoursAgo, address: address, by: id, isBrought: true})
 		}
 	}
 }

@@ -19,6 +19,7 @@ func TestANoHolds(t *testing.T) {
 		saysNo  = "UPSERT CONTACT 'a' SET ok = FALSE;"
 		saysYes = "UPSERT CONTACT 'a' SET ok = TRUE;"
 		bye     = "CREATE EVENT bye (campaign TEXT) WITH (role = unsubscribed);"
+		strays  = "UPSERT CONTACT 'a' SET email = 'b@x';"
 		arrives = "UPSERT CONTACT 'c' SET email = 'c@x', ok = TRUE;"
 	)
 	// At first a, twin and b consent, and the first two share an address.
@@ -39,6 +40,13 @@ func TestANoHolds(t *testing.T) {
 		"merged into a subscriber":   {channel + "UNSUBSCRIBE CONTACT 'a' FROM mail AT now() - 1h; SUBSCRIBE CONTACT 'b' TO mail; MERGE CONTACT 'a' INTO 'b'", "b"},
 		"a bounce is respelled":      {channel + "UNSUBSCRIBE ADDRESS 'b@x' FROM mail REASON 'bounced'; CREATE ATTRIBUTE long AS concat(email, '.example'); ALTER CHANNEL mail ADDRESS long", "a twin"},
 		"an erasure":                 {channel + refuses + "DELETE CONTACT 'a' NOW;" + moves + saysYes, "a b"},
+
+		"a wrong address is corrected": {channel + refuses + strays + moves, "b"},
+		"it was right after all":       {channel + refuses + strays + moves + strays, ""},
+		"refused there too":            {channel + refuses + strays + refuses + moves, ""},
+		"erased there":                 {channel + refuses + strays + "DELETE CONTACT 'a' NOW", ""},
+		"erased after the correction":  {channel + refuses + strays + moves + "DELETE CONTACT 'a' NOW", "b"},
+		"never confirmed":              {"UPDATE contacts SET known = email WHERE TRUE; CREATE CHANNEL mail ADDRESS email CONSENT (known = email);" + strays + moves, "b twin"},
 
 		"a withdrawal":                     {channel + saysNo, "b"},
 		"by an UPDATE":                     {channel + "UPDATE contacts SET ok = NOT ok WHERE id = 'a'", "b"},

@@ -126,18 +126,41 @@ func (e *edit) link(r scalar.Recipient) {
 }
 
 // readdress gives a person's standing refusals to the address that they have now, since a mail to any contact there would reach them.
-func (e *edit) readdress(r scalar.Recipient) {
+func (e *edit) readdress(r scalar.Recipient) { e.bringRefusals(r, false) }
+
+// bringRefusals is readdress. With untilDeparture, the address keeps them only while the person has it, since it may be a mistake.
+func (e *edit) bringRefusals(r scalar.Recipient, untilDeparture bool) {
 	standing := e.choices(r.Person).Standing(r.Address.Medium)
 	for _, c := range standing {
-		isThere := slices.ContainsFunc(standing, func(other tables.Choice) bool {
-			return other.Address == r.Address.Key && other.Kind == c.Kind && other.Time == c.Time && other.Topic == c.Topic
-		})
-		if !isThere && r.Address.Key != 0 {
-			// The refusal may be that of a former housemate. Under that id, its end would also lift what they have said here themselves.
-			if c.Kind != tables.Withdrawal || c.Person == 0 {
-				c.Person = r.Person
+		var isLasting, wasBrought bool
+		for _, other := range standing {
+			if other.Address == r.Address.Key && other.Kind == c.Kind && other.Time == c.Time && other.Topic == c.Topic {
+				isLasting = isLasting || other.Stay == 0
+				wasBrought = wasBrought || other.Stay != 0
 			}
-			e.record(c, r)
+		}
+		if isLasting || r.Address.Key == 0 {
+			continue
+		}
+		// The refusal may be that of a former housemate. Under that id, its end would also lift what they have said here themselves.
+		if c.Kind != tables.Withdrawal || c.Person == 0 {
+			c.Person = r.Person
+		}
+		c.Stay = 0
+		if untilDeparture || wasBrought {
+			c.Stay = e.standing(r).Address.CurrentStay(c.Person)
+		}
+		e.record(c, r)
+	}
+}
+
+// depart ends the refusals that a person has only brought to an address.
+func (e *edit) depart(from scalar.Recipient) {
+	atAddress := e.standing(from).Address
+	for _, c := range e.choices(from.Person).All {
+		if c.Stay != 0 && c.Address == from.Address.Key {
+			departure := tables.Choice{Kind: tables.Departure, Person: c.Person, Stay: atAddress.CurrentStay(c.Person)}
+			e.record(departure, scalar.Recipient{Address: from.Address})
 		}
 	}
 }

@@ -1,11 +1,13 @@
 package consent
 
 import (
+	"math/rand/v2"
 	"testing"
 
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 func emptyEdit() *edit {
@@ -22,7 +24,7 @@ func TestOnlyALaterMessageLiftsAWithdrawalAfterARestore(t *testing.T) {
 			e := emptyEdit()
 			e.record(tables.Choice{Kind: tables.Withdrawal, Reason: tables.ReasonWithdrawn, Person: ann.Person, Time: 50}, ann)
 			e.messageTime = sent
-			new(consentWrite).follow(e, restored, contact{ann, yes}, true)
+			new(consentWrite).follow(e, restored, contact{ann, yes}, true, true)
 			if e.refuses(ann) != stands {
 				t.Errorf("%+v after a yes of %d: the withdrawal of 50 stands: %t", restored, sent, !stands)
 			}
@@ -62,6 +64,38 @@ func TestOnlyASubscriptionByNameReachesAFormerAddress(t *testing.T) {
 		}
 		if e.refuses(scalar.RecipientOf("stranger", "ann@example.com")) != stands {
 			t.Errorf("after the subscription of %q, the refusal of Ann's former address stands: %t", subscriber, !stands)
+		}
+	}
+}
+
+// An address refuses exactly if somebody has refused there, or if somebody who has refused has it now.
+func TestRandomMovesOfPeopleWhoRefuse(t *testing.T) {
+	random := rand.New(rand.NewPCG(testseed.Draw(t), 0))
+	ids, addresses := []string{"ann", "bob", "cy"}, []string{"a@x", "b@x", "c@x", "d@x"}
+	for range 50 {
+		e := emptyEdit()
+		addressOf := map[string]string{"ann": "a@x", "bob": "b@x", "cy": "c@x"}
+		hasRefused := map[string]bool{} // ids and addresses
+		for step := range int64(30) {
+			id := ids[random.IntN(len(ids))]
+			was := scalar.RecipientOf(id, addressOf[id])
+			if random.IntN(8) == 0 {
+				e.record(tables.Choice{Kind: tables.Unsubscribe, Person: was.Person, Time: random.Int64N(3)}, was)
+				hasRefused[id] = true
+				hasRefused[addressOf[id]] = true
+			} else {
+				addressOf[id] = addresses[random.IntN(len(addresses))]
+				new(consentWrite).follow(e, contact{was, yes}, contact{scalar.RecipientOf(id, addressOf[id]), yes}, false, false)
+			}
+			for _, address := range addresses {
+				want := hasRefused[address]
+				for holder, held := range addressOf {
+					want = want || held == address && hasRefused[holder]
+				}
+				if e.refuses(scalar.RecipientOf("stranger", address)) != want {
+					t.Fatalf("step %d: %s refuses: %t, with %v and the refusals of %v", step, address, !want, addressOf, hasRefused)
+				}
+			}
 		}
 	}
 }

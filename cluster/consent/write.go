@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/internal/channelplan"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/plan"
 )
 
 // consentWrite follows the rows of one write that set the address or the consent of a channel. Only the shard knows which of them take
@@ -90,6 +92,8 @@ func (w *consentWrite) end(ctx context.Context) error {
 	var departed []writtenRow
 	var recorded []string
 	ofConsent := channelplan.Attributes(w.consent.No)
+	ofAddress := channelplan.Attributes(w.address.Text)
+	ofAnswer := slices.DeleteFunc(slices.Clone(ofConsent), func(a plan.Attr) bool { return slices.Contains(ofAddress, a) })
 	err = w.edit(ctx, w.definition.Name, func(e *edit) error {
 		var maybeShared []int64
 		for i, row := range w.rows {
@@ -99,7 +103,7 @@ func (w *consentWrite) end(ctx context.Context) error {
 				continue
 			}
 			e.messageTime = row.messageTime()
-			w.follow(e, was, is, row.writesAny(ofConsent))
+			w.follow(e, was, is, row.writesAny(ofConsent), row.writesAny(ofAnswer))
 			e.messageTime = 0
 			if is.answer == no || is.Address.Key != was.Address.Key {
 				maybeShared = append(maybeShared, is.Address.Key)
@@ -118,8 +122,8 @@ func (w *consentWrite) end(ctx context.Context) error {
 	return cmp.Or(w.followMerges(ctx, recorded), w.storeFormerRows(ctx, departed))
 }
 
-// follow records what a write has done to one contact.
-func (w *consentWrite) follow(e *edit, was, is contact, writesConsent bool) {
+// follow records what a write has done to one contact. The answer is what the consent reads apart from the address.
+func (w *consentWrite) follow(e *edit, was, is contact, writesConsent, writesAnswer bool) {
 	// Most contacts have no choices, and get none.
 	isWithdrawal := was.answer == yes && is.answer == no
 	if !isWithdrawal && !e.has(is.Person) && (was == is || !e.has(is.Address.Key) && is.Address.Key == is.Address.Spelled) {
@@ -137,8 +141,13 @@ func (w *consentWrite) follow(e *edit, was, is contact, writesConsent bool) {
 	case is.answer == yes && was.answer != no && e.predatesWithdrawal(is.Person):
 	case is.answer == yes && w.writer != Provider:
 		e.consent(is.Recipient, was.answer != yes && w.writer != Merge)
+	case isWithdrawal && !writesAnswer: // the new address is not confirmed, and nobody has said no there
+		w.withdraw(e, scalar.Recipient{Person: is.Person}, true)
 	case is.answer == no && (was.answer == yes || e.recordedAnswer(is.Person, is.Person) == yes):
 		w.withdraw(e, is.Recipient, was.answer == yes)
 	}
-	e.readdress(is.Recipient)
+	if is.Address.Key != was.Address.Key && is.Address.Key != 0 && w.writer != Merge {
+		e.depart(was.Recipient)
+	}
+	e.bringRefusals(is.Recipient, w.writer != Merge)
 }

@@ -22,8 +22,10 @@ const (
 	Subscribe  // the statement
 	OptIn      // the person's own, as a provider reports it
 	Unblock
-	Consent // the attributes of the consent say yes
-	Erasure // is not stored, but takes its person out of a row
+	Consent   // the attributes of the consent say yes
+	Erasure   // is not stored, but takes its person out of a row
+	Departure // its person has left the address, and takes the refusals along that they had brought
+	endOfKinds
 )
 
 // The reasons that have a meaning.
@@ -60,6 +62,8 @@ type Choice struct {
 	Topic string
 	// Person is the scalar.PersonKey of the id under which it was made; 0 if only the address is known.
 	Person int64
+	// Stay is set if the person has only brought the refusal from another address. It numbers their stays at this one, from 1.
+	Stay int64
 
 	// These are kept only in the row of a person. Address is 0 while none is known.
 	Address int64
@@ -88,6 +92,9 @@ func (c Choice) Covers(medium scalar.Medium) bool { return !c.IsFromProvider() |
 
 // lifts says whether a choice ends a refusal in the same row. In the row of a person, all ids are that person's.
 func (c Choice) lifts(refusal Choice, inRowOfPerson bool) bool {
+	if c.Kind == Departure {
+		return c.Person == refusal.Person && refusal.Stay != 0 && refusal.Stay <= c.Stay
+	}
 	if c.Time <= refusal.Time {
 		return false
 	}
@@ -111,6 +118,9 @@ func (c Choice) lifts(refusal Choice, inRowOfPerson bool) bool {
 
 // replaces says whether a choice makes another needless: it says the same, no earlier.
 func (c Choice) replaces(other Choice) bool {
+	if c.Stay != 0 && (other.Stay == 0 || other.Stay > c.Stay) {
+		return false
+	}
 	// The upgrade finds the event of which an older release has kept only the time.
 	if other.Origin == UnknownOrigin && c.IsFromProvider() {
 		return c.Time == other.Time && c.Refuses() == other.Refuses()
@@ -148,6 +158,16 @@ func (cs Choices) Standing(medium scalar.Medium) (standing []Choice) {
 		}
 	}
 	return standing
+}
+
+// CurrentStay returns the number of a person's stay at the address of a row.
+func (cs Choices) CurrentStay(person int64) int64 {
+	for _, c := range cs.All {
+		if c.Kind == Departure && c.Person == person {
+			return c.Stay + 1
+		}
+	}
+	return 1
 }
 
 // standingAnywhere is Standing for all media. It may have a refusal more than once.
@@ -195,6 +215,7 @@ func (cs Choices) without(person int64) Choices {
 			left = left.With(c)
 		case c.Kind == OptIn, slices.Contains(standing, c) && !c.IsDeclined():
 			c.Person = 0
+			c.Stay = 0
 			left = left.With(c)
 		}
 	}

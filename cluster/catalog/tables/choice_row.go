@@ -22,11 +22,20 @@ const UpgradedKey = -1
 // MaxChoiceText bounds the reason, the origin and the topic of a choice, in bytes. A full row then fits into schema.MaxTableRow.
 const MaxChoiceText = 200
 
+// stayFollows is a flag in the first byte of a choice, beside its kind and medium.
+const stayFollows = 1 << 7
+
 // Encode returns the choices as a text of letters, digits, - and _.
 func (cs Choices) Encode() string {
 	var e section.Encoder
 	for _, c := range cs.All {
-		e.Byte(byte(c.Kind) | byte(c.Medium)<<4)
+		head := byte(c.Kind) | byte(c.Medium)<<4
+		if c.Stay == 0 {
+			e.Byte(head)
+		} else {
+			e.Byte(head | stayFollows)
+			e.Uint(uint64(c.Stay))
+		}
 		e.Uint(uint64(c.Time))
 		e.Uint(uint64(-c.Person))
 		e.Uint(uint64(c.Address))
@@ -43,14 +52,17 @@ func DecodeChoices(encoded string) (all []Choice, ok bool) {
 	d := section.NewDecoder(bytes)
 	for d.Left() > 0 && d.Err() == nil {
 		head := d.Byte()
-		c := Choice{Kind: ChoiceKind(head & 15), Medium: scalar.Medium(head >> 4)}
+		c := Choice{Kind: ChoiceKind(head & 15), Medium: scalar.Medium((head &^ stayFollows) >> 4)}
+		if head&stayFollows != 0 {
+			c.Stay = int64(d.Uint())
+		}
 		c.Time = int64(d.Uint())
 		c.Person = -int64(d.Uint())
 		c.Address = int64(d.Uint())
 		c.Reason = string(d.Bytes(MaxChoiceText))
 		c.Origin = string(d.Bytes(MaxChoiceText))
 		c.Topic = string(d.Bytes(MaxChoiceText))
-		if c.Kind == 0 || c.Kind > Erasure || c.Medium > scalar.Phone || c.Person > 0 || c.Address < 0 {
+		if c.Kind == 0 || c.Kind >= endOfKinds || c.Medium > scalar.Phone || c.Person > 0 || c.Address < 0 || c.Stay < 0 {
 			return nil, false
 		}
 		all = append(all, c)
