@@ -188,7 +188,7 @@ func (e *edit) addReport(report *Report, holders []contact) {
 	c.Time = min(c.Time, e.clock)
 	switch {
 	case c.Kind == tables.Subscribe, c.IsOfAddress():
-	case c.Kind == tables.OptIn && report.Contact == "" && len(holders) == 1:
+	case c.IsOptIn() && report.Contact == "" && len(holders) == 1:
 		c.Person = holders[0].Person
 	default:
 		c.Person = recipients[0].Person
@@ -235,6 +235,9 @@ func shortened(text string) string {
 	return strconv.FormatUint(xxh3.HashString(text), 36)
 }
 
+// presetOf returns nil for a source without one.
+func presetOf(src *catalog.Source) *preset.Preset { return preset.Named(src.Options["preset"]) }
+
 // FromProvider returns the report of a choice that a source with a preset has got, as yet without a contact.
 func FromProvider(src *catalog.Source, c preset.Choice) Report {
 	report := Report{At: scalar.AddressOf([]byte(c.Address))}
@@ -242,6 +245,9 @@ func FromProvider(src *catalog.Source, c preset.Choice) Report {
 	switch c.Reason {
 	case preset.Subscribed:
 		report.Kind = tables.OptIn
+		if presetOf(src).HasAudiences {
+			report.Kind = tables.SignUp
+		}
 	case preset.Unblocked:
 		report.Kind = tables.Unblock
 	}

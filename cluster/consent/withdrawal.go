@@ -11,7 +11,6 @@ import (
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/identity"
-	"github.com/musterdb/muster/cluster/intake/source/preset"
 	"github.com/musterdb/muster/cluster/internal/channelplan"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/plan"
@@ -93,7 +92,7 @@ func (e *edit) predatesWithdrawal(person int64) bool {
 
 func (r Record) isShop(origin string) bool {
 	return origin != "" && slices.ContainsFunc(r.node.Catalog().Sources(r.base.Base), func(src *catalog.Source) bool {
-		p := preset.Named(src.Options["preset"])
+		p := presetOf(src)
 		return src.Name == origin && p != nil && p.HasCustomers()
 	})
 }

@@ -130,3 +130,42 @@ func TestMailchimpsNewAddressSpeaksForTheOld(t *testing.T) {
 		p.is("SELECT REACHABLE BY mail FROM contacts", step.reachable)
 	}
 }
+
+func TestMailchimpsChoicesCountInAnyOrder(t *testing.T) {
+	p := withProviders(t, "chimp WEBHOOK INTO mail (contact BY email = email) WITH (preset = mailchimp)")
+	p.must("shop", mailChannel)
+	const (
+		imported = "UNSUBSCRIBE ADDRESS 'WHO@x.example' FROM mail AT '2024-01-01'"
+		old      = "&data[email]=WHO@x.example&data[list_id]=l"
+		moves    = "upemail&data[old_email]=WHO@x.example&data[new_email]=WHO@y.example"
+		moved    = "&data[email]=WHO@y.example&data[list_id]=l"
+	)
+	for i, c := range []struct {
+		history   []string
+		reachable string
+	}{
+		{[]string{imported, "subscribe" + old}, "true"},
+		{[]string{imported + " REASON 'complained'", "subscribe" + old}, "false"},
+		{[]string{"cleaned" + old, "subscribe" + old}, "true"},
+		{[]string{"subscribe" + old, "cleaned" + old}, "false"},
+		{[]string{"unsubscribe" + old + "2", "subscribe" + old}, "false"},
+		{[]string{moves, "unsubscribe" + moved}, "false"},
+		{[]string{moves, "cleaned" + moved}, "true"},
+		{[]string{moves, "unsubscribe" + moved, "subscribe" + moved}, "true"},
+		{[]string{"unsubscribe" + old, moves, "subscribe" + moved}, "true"},
+	} {
+		for first := range c.history {
+			id := fmt.Sprintf("case%dfrom%d", i, first)
+			p.must("shop", fmt.Sprintf("UPSERT CONTACT '%s' SET email = '%[1]s@x.example'", id))
+			for k := range c.history {
+				second := (first + k) % len(c.history)
+				if step := strings.ReplaceAll(c.history[second], "WHO", id); strings.HasPrefix(step, "UNSUBSCRIBE") {
+					p.must("shop", step)
+				} else {
+					p.deliver("chimp", fmt.Sprintf("type=%s&fired_at=2024-03-26+21:40:0%d", step, second))
+				}
+			}
+			p.is("SELECT REACHABLE BY mail FROM contacts WHERE id = '"+id+"'", c.reachable)
+		}
+	}
+}

@@ -25,6 +25,7 @@ const (
 	Consent   // the attributes of the consent say yes
 	Erasure   // is not stored, but takes its person out of a row
 	Departure // its person has left the address, and takes the refusals along that they had brought
+	SignUp    // an opt-in to a topic that is a whole mailing list
 	endOfKinds
 )
 
@@ -73,6 +74,9 @@ type Choice struct {
 // Refuses says whether the choice is a refusal.
 func (c Choice) Refuses() bool { return c.Kind >= Unsubscribe && c.Kind <= Withdrawal }
 
+// IsOptIn says whether the choice is a person's own yes, with a date.
+func (c Choice) IsOptIn() bool { return c.Kind == OptIn || c.Kind == SignUp }
+
 // IsOfAddress says whether the choice tells nothing about anybody's wish.
 func (c Choice) IsOfAddress() bool { return c.Kind == Block || c.Kind == Unblock }
 
@@ -106,14 +110,18 @@ func (c Choice) lifts(refusal Choice, inRowOfPerson bool) bool {
 	case c.Kind == Consent:
 		isUnderItsID := c.Person != 0 && c.Topic == ""
 		return refusal.Kind == Withdrawal && c.Person == refusal.Person && (isUnderItsID || refusal.IsConsentValue())
-	case c.Kind == Unblock && refusal.Kind == Block:
+	case (c.Kind == Unblock || c.Kind == SignUp) && refusal.Kind == Block:
 		return isSameTopic || refusal.Topic == "" && (refusal.Origin == c.Origin || refusal.Origin == UnknownOrigin)
-	case c.Kind != OptIn, refusal.Kind == Complaint:
+	case !c.IsOptIn(), refusal.Kind == Complaint:
 		return false
 	case refusal.Kind == Block:
 		return isSameTopic
+	case !isOwn && refusal.Person != 0:
+		return false
+	case c.Kind == SignUp: // another provider still has its own unsubscribe, and may feed this list
+		return isSameTopic || refusal.Kind == Unsubscribe && refusal.Topic == "" && (!refusal.IsFromProvider() || refusal.Origin == c.Origin)
 	}
-	return (isOwn || refusal.Person == 0) && (c.Topic == "" || isSameTopic)
+	return c.Topic == "" || isSameTopic
 }
 
 // replaces says whether a choice makes another needless: it says the same, no earlier.
@@ -213,7 +221,7 @@ func (cs Choices) without(person int64) Choices {
 		switch {
 		case c.Person != person:
 			left = left.With(c)
-		case c.Kind == OptIn, slices.Contains(standing, c) && !c.IsDeclined():
+		case c.IsOptIn(), slices.Contains(standing, c) && !c.IsDeclined():
 			c.Person = 0
 			c.Stay = 0
 			left = left.With(c)

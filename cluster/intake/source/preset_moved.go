@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/musterdb/muster/cluster/consent"
 	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/intake/finder"
 	"github.com/musterdb/muster/cluster/intake/source/preset"
@@ -69,6 +70,28 @@ func (w *presetWrite) noteMove(ctx context.Context, msg *providerMessage) error 
 		}
 		return identity.Entry{Owner: owner, Time: msg.Version}
 	})
+	if err != nil {
+		return err
+	}
+	return w.carryChoices(ctx, msg.Email)
+}
+
+// carryChoices gives the stored choices about an address to the contact who has moved there, if any. They may have overtaken the move.
+func (w *presetWrite) carryChoices(ctx context.Context, address string) error {
+	entries, err := w.registry.Entries(ctx, w.movedKey(address))
+	if err != nil || entries[0].Owner == "" {
+		return err
+	}
+	return consent.Of(w.node, w.sch).FollowMove(ctx, w.src, entries[0].Owner, address, entries[0].Time)
+}
+
+// followConcurrentMoves comes after the choices are stored. So of a move and a choice that arrive together, one sees the other.
+func (w *presetWrite) followConcurrentMoves(ctx context.Context) (err error) {
+	for _, msg := range w.choosing {
+		if w.ReportsMoves && w.remembers && !msg.followsMove {
+			err = cmp.Or(err, w.carryChoices(ctx, msg.Email))
+		}
+	}
 	return err
 }
 
@@ -79,6 +102,7 @@ func (w *presetWrite) extendChoices(ctx context.Context, msg *providerMessage) e
 		return err
 	}
 	msg.Owner = owner
+	msg.followsMove = true
 	rows, err := w.queryBase(ctx, w.sch, "SELECT "+quotedName(attr.Name)+" FROM contacts WHERE id = $1", textValue(owner))
 	if err != nil {
 		return unreadable(err) // no record is to blame

@@ -42,6 +42,7 @@ type providerMessage struct {
 	mergedInto         *providerMessage
 	alsoRefusing       []string // the contacts that get its Refusal
 	choiceIsStored     bool     // a channel has its choices
+	followsMove        bool     // its choices were extended to the address that its contact has kept
 	isDone             bool     // it was parked or dropped
 }
 
@@ -72,7 +73,7 @@ func (m *mapping) writePreset(ctx context.Context) error {
 	ctx = consent.WrittenBy(ctx, consent.Provider)
 	steps := []func(context.Context) error{
 		w.followMoves, w.collectRefusals, w.applyWhere, w.collectSubscriptions, w.recall, w.lookUp, w.followCustomers, w.spreadRefusals,
-		w.createStrangers, w.reportSplits, w.mergeCustomers, w.storeChoices, w.parkHomeless, w.mapMessages,
+		w.createStrangers, w.reportSplits, w.mergeCustomers, w.storeChoices, w.followConcurrentMoves, w.parkHomeless, w.mapMessages,
 	}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {

@@ -41,6 +41,8 @@ type Preset struct {
 	PostsForms bool
 	// ReportsMoves says that a mail provider reports the change of an address, as a message with FormerEmail and no rows.
 	ReportsMoves bool
+	// HasAudiences says that its topics are whole mailing lists, and that it knows no opt-in beyond them.
+	HasAudiences bool
 	// Consents are those that the provider keeps for its customers.
 	Consents []Consent
 
@@ -153,7 +155,7 @@ var presets = map[string]*Preset{
 	"mailgun":   {Targets: mailTargets, HasMetadata: true, translate: mailgun},
 	"postmark":  {Targets: mailTargets, HasMetadata: true, translate: postmark},
 	"ses":       {Targets: mailTargets, HasMetadata: true, translate: ses, Envelope: "sns"},
-	"mailchimp": {Targets: mailTargets, PostsForms: true, ReportsMoves: true, translate: mailchimp},
+	"mailchimp": {Targets: mailTargets, PostsForms: true, ReportsMoves: true, HasAudiences: true, translate: mailchimp},
 	"shopify":   {Targets: shopifyTargets, translate: shopify, Consents: []Consent{shopifyEmail, shopifySMS}, Headers: []string{shopifyTopic, shopifyTriggeredAt}},
 	"stripe":    {Targets: stripeTargets, HasMetadata: true, NeedsEarlier: true, translate: stripe},
 }
