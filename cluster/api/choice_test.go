@@ -74,6 +74,8 @@ func TestANoHolds(t *testing.T) {
 		"back after an event":  {channel + bye + "TRACK bye FOR 'a'; SUBSCRIBE CONTACT 'a' TO mail; MERGE CONTACT 'a' INTO 'b'", "b twin"},
 		"of another channel": {channel + bye + "CREATE CHANNEL push ADDRESS id CONSENT (TRUE)" + f.to +
 			"; CREATE CAMPAIGN x FOR TRUE WITH (channel = push); TRACK bye FOR 'a' (campaign = 'x')", "a b twin"},
+		"of a follow-up": {channel + bye + "CREATE CHANNEL push ADDRESS id CONSENT (TRUE); CREATE CAMPAIGN x FOR TRUE WITH (channel = push);" +
+			"CREATE EVENT click; CREATE TRIGGER t ON EVENT click" + f.to + " WITH (channel = mail); TRACK bye FOR 'a' (campaign = 'x', trigger = 't')", "b"},
 	} {
 		f.do("DROP BASE shop; CREATE BASE shop WITH (spread = 4)")
 		f.do("UPSERT CONTACT 'a' SET email = 'a@x', ok = TRUE; UPSERT CONTACT 'twin' SET email = 'A@x', ok = TRUE; UPSERT CONTACT 'b' SET email = 'b@x', ok = TRUE")

@@ -25,35 +25,52 @@ import (
 // choiceEvents reads the events of one type.
 type choiceEvents struct {
 	Record
-	event    *schema.EventType
-	provider *catalog.Source // nil if the type's role decides
-	by       string          // the property that tells which events are choices; empty if all are
-	values   []string
-	// isUpgrade has a provider's opt-ins and bounces count too. Neither event says enough for that otherwise.
-	isUpgrade bool
+	event     *schema.EventType
+	providers []*catalog.Source  // those that write the type
+	role      *schema.RoleValues // nil unless the type declares the role unsubscribed
+	reading   eventReading
 }
 
+// eventReading says which events are read. It decides what those with a provider's kinds count for.
+type eventReading uint8
+
+const (
+	loadedEvents    eventReading = iota // of statements and files
+	sentEvents                          // of other sources, whose keys may be public, so they lift nothing
+	eventsOfNewRole                     // stored ones, whose provider has recorded its choices
+	eventsOfUpgrade                     // stored ones, which count as their provider's, with opt-ins and bounces
+)
+
+// providerKind is the property that tells a mail provider's events apart.
+const providerKind = "kind"
+
 // choiceEventsOf returns nil for a type whose events are no choices.
-func (r Record) choiceEventsOf(ev *schema.EventType) *choiceEvents {
+func (r Record) choiceEventsOf(ev *schema.EventType, reading eventReading) *choiceEvents {
+	c := choiceEvents{Record: r, event: ev, reading: reading}
 	if _, isOfMails := ev.Prop("permanent"); isOfMails {
 		for _, src := range r.node.Catalog().Sources(r.base.Base) {
-			if p := preset.Named(src.Options["preset"]); p != nil && !p.HasCustomers() && src.Target == ev.Name {
-				return &choiceEvents{Record: r, event: ev, provider: src, by: "kind", values: preset.KindsWithChoices}
+			if p := presetOf(src); p != nil && !p.HasCustomers() && src.Target == ev.Name {
+				c.providers = append(c.providers, src)
 			}
 		}
 	}
 	for _, role := range ev.Meaning.ByRole() {
 		if role.Role == schema.RoleUnsubscribed {
-			return &choiceEvents{Record: r, event: ev, by: ev.Meaning.RoleBy, values: role.Values}
+			c.role = new(role)
+			break
 		}
 	}
-	return nil
+	if c.providers == nil && c.role == nil {
+		return nil
+	}
+	return new(c)
 }
 
 // properties returns those that appendReport may ask for.
 func (c *choiceEvents) properties() []string {
-	all := []string{c.by, c.event.Meaning.IgnoreIf, c.campaignBy(), "trigger", "reason", "permanent", "topic"}
-	return slices.DeleteFunc(all, func(name string) bool {
+	all := []string{c.event.Meaning.RoleBy, c.event.Meaning.IgnoreIf, c.campaignBy(), "trigger", "channel", providerKind, "reason", "permanent", "topic"}
+	slices.Sort(all)
+	return slices.DeleteFunc(slices.Compact(all), func(name string) bool {
 		_, exists := c.event.Prop(name)
 		return !exists
 	})
@@ -63,25 +80,83 @@ func (c *choiceEvents) campaignBy() string { return cmp.Or(c.event.Meaning.Campa
 
 // appendReport appends the choice of one event, if it is one. property returns a value as a text, which is empty for null.
 func (c *choiceEvents) appendReport(reports []Report, contact []byte, time int64, property func(name string) string) []Report {
-	if c.by != "" && !slices.Contains(c.values, property(c.by)) {
+	meaning := &c.event.Meaning
+	hasRole := c.role != nil && (meaning.RoleBy == "" || slices.Contains(c.role.Values, property(meaning.RoleBy))) && property(meaning.IgnoreIf) != "true"
+	var found []Report
+	if c.providers != nil && slices.Contains(preset.KindsWithChoices, property(providerKind)) {
+		found = c.reportsOfProviders(property, hasRole)
+		hasRole = hasRole && found == nil && (c.reading == loadedEvents || c.reading == sentEvents)
+	}
+	if hasRole {
+		refusal := tables.Choice{Kind: tables.Unsubscribe, Reason: string(schema.RoleUnsubscribed)}
+		found = []Report{{Choice: refusal, Channels: c.channelsNamed(property)}}
+	}
+	for _, report := range found {
+		report.Contact = string(contact)
+		report.Time = time
+		reports = append(reports, report)
+	}
+	return reports
+}
+
+// reportsOfProviders reads an event as a part of the providers' history, so that their later opt-ins lift its refusal.
+func (c *choiceEvents) reportsOfProviders(property func(name string) string, hasRole bool) (reports []Report) {
+	choice := preset.Choice{Topic: property("topic")}
+	choice.Reason = preset.ReasonOfMail(property(providerKind), property("reason"), property("permanent") == "true")
+	first := FromProvider(c.providers[0], choice)
+	switch {
+	case choice.Reason == "", c.reading == eventsOfNewRole:
+		return nil
+	case c.reading == eventsOfUpgrade:
+		return []Report{first}
+	case first.IsOfAddress(): // the event does not say which address that was
+		return nil
+	case first.IsOptIn():
+		if hasRole || c.reading != loadedEvents || len(c.providers) > 1 || presetOf(c.providers[0]).StaffResubscribe {
+			return nil
+		}
+		first.Kind = tables.Return
+		if named := c.channelsNamed(property); named != nil {
+			first.Channels = named
+		}
+		return []Report{first}
+	}
+	if named := c.channelsNamed(property); named != nil || hasRole {
+		report := FromProvider(c.providerOf(named), choice)
+		report.Channels = named
+		for _, medium := range []scalar.Medium{scalar.Email, scalar.Phone, scalar.OtherMedium} {
+			report.Medium = medium
+			reports = append(reports, report)
+		}
 		return reports
 	}
-	var report Report
-	var counts bool
-	if c.provider != nil {
-		reason := preset.ReasonOfMail(property("kind"), property("reason"), property("permanent") == "true")
-		report = FromProvider(c.provider, preset.Choice{Reason: reason, Topic: property("topic"), Time: time})
-		counts = reason != "" && (c.isUpgrade || report.Refuses() && !report.IsOfAddress())
-	} else {
-		report.Choice = tables.Choice{Kind: tables.Unsubscribe, Reason: string(schema.RoleUnsubscribed), Time: time}
-		report.Channels = c.channelsOfMail(cmp.Or(property(c.campaignBy()), property("trigger")))
-		counts = property(c.event.Meaning.IgnoreIf) != "true"
+	for _, src := range c.providers {
+		report := FromProvider(src, choice)
+		if !slices.ContainsFunc(reports, func(other Report) bool { return slices.Equal(other.Channels, report.Channels) }) {
+			reports = append(reports, report)
+		}
 	}
-	if !counts {
-		return reports
+	return reports
+}
+
+// providerOf returns the source that names one of some channels, or else the first.
+func (c *choiceEvents) providerOf(channels []string) *catalog.Source {
+	i := slices.IndexFunc(c.providers, func(src *catalog.Source) bool { return slices.Contains(channels, src.Options["channel"]) })
+	return c.providers[max(i, 0)]
+}
+
+// channelsNamed returns the channels of the mail that an event names, or nil.
+func (c *choiceEvents) channelsNamed(property func(name string) string) []string {
+	channels := c.channelsOfMail(property(c.campaignBy()))
+	// A trigger that follows a campaign up repeats its name, and may send on another channel.
+	if ofTrigger := c.channelsOfMail(property("trigger")); len(ofTrigger) > 0 && !slices.Contains(channels, ofTrigger[0]) {
+		channels = ofTrigger
 	}
-	report.Contact = string(contact)
-	return append(reports, report)
+	// This property may also say where the person has answered, so it narrows nothing.
+	if ch, isDeclared := c.base.Channel(strings.ToLower(property("channel"))); isDeclared && channels != nil {
+		channels = append(slices.Clip(channels), ch.Name)
+	}
+	return channels
 }
 
 // channelsOfMail returns the declared channels of a campaign or a trigger, or nil if there is none of that name.
@@ -106,7 +181,11 @@ func (r Record) reportsOfEvents(parts []change.Part) (reports []Report) {
 		if !exists {
 			continue
 		}
-		events := r.choiceEventsOf(ev)
+		reading := loadedEvents
+		if track.Messages.Any() {
+			reading = sentEvents
+		}
+		events := r.choiceEventsOf(ev, reading)
 		for row := 0; events != nil && row < track.Rows(); row++ {
 			reports = events.appendReport(reports, track.Contact(row), track.Times[row], func(name string) string {
 				p, exists := ev.Prop(name)
@@ -134,8 +213,8 @@ func (r Record) StoreEvents(ctx context.Context, event string) (found bool, _ er
 	if !exists {
 		return false, nil
 	}
-	events := r.choiceEventsOf(ev)
-	if events == nil || events.provider != nil {
+	events := r.choiceEventsOf(ev, eventsOfNewRole)
+	if events == nil || events.role == nil {
 		return false, nil
 	}
 	reports, err := events.appendStored(ctx, nil)
@@ -153,13 +232,14 @@ func (c *choiceEvents) appendStored(ctx context.Context, reports []Report) ([]Re
 		columns = append(columns, lex.Quote(name, '"'))
 	}
 	text := "SELECT " + strings.Join(columns, ", ") + " FROM " + lex.Quote(c.event.Name, '"')
-	if by, _ := c.event.Prop(c.by); by.Type.Kind == schema.KindText && len(c.values) > 0 {
-		var values []string
-		for _, value := range c.values {
-			values = append(values, lex.Quote(value, '\''))
-		}
-		text += " WHERE " + lex.Quote(c.by, '"') + " IN (" + strings.Join(values, ", ") + ")"
+	var conditions []string
+	if c.role != nil {
+		conditions = append(conditions, c.mayBeAmong(c.event.Meaning.RoleBy, c.role.Values))
 	}
+	if c.providers != nil {
+		conditions = append(conditions, c.mayBeAmong(providerKind, preset.KindsWithChoices))
+	}
+	text += " WHERE " + strings.Join(conditions, " OR ")
 	stmt, err := parse.Statement(text)
 	if err != nil {
 		return nil, err
@@ -184,4 +264,16 @@ func (c *choiceEvents) appendStored(ctx context.Context, reports []Report) ([]Re
 		return nil
 	})
 	return reports, err
+}
+
+// mayBeAmong returns a condition that holds at least for the events in which a property has one of some values.
+func (c *choiceEvents) mayBeAmong(property string, values []string) string {
+	if p, _ := c.event.Prop(property); p.Type.Kind != schema.KindText || len(values) == 0 {
+		return "TRUE"
+	}
+	var quoted []string
+	for _, value := range values {
+		quoted = append(quoted, lex.Quote(value, '\''))
+	}
+	return lex.Quote(property, '"') + " IN (" + strings.Join(quoted, ", ") + ")"
 }

@@ -62,8 +62,7 @@ func (r Record) completeTable(ctx context.Context, name string, definition *sche
 	var reports []Report
 	types := r.schema().Events
 	for i := range types {
-		if events := r.choiceEventsOf(&types[i]); events != nil {
-			events.isUpgrade = true
+		if events := r.choiceEventsOf(&types[i], eventsOfUpgrade); events != nil {
 			reports, err = events.appendStored(ctx, reports)
 			if err != nil {
 				return err

@@ -160,3 +160,46 @@ func TestPresetsImplyRoles(t *testing.T) {
 	p.must("shop", "ALTER EVENT purchase WITH (role_by = channel, role = 'bought: web', amount_by = total)")
 	has("SHOW EVENT ROLES", "charge,,false")
 }
+
+func TestLoadedEventsOfAProvidersType(t *testing.T) {
+	p := withProviders(t)
+	for statement := range strings.SplitSeq(mailChannel+`; CREATE CHANNEL news ADDRESS email CONSENT (TRUE);
+		CREATE CHANNEL sms ADDRESS phone CONSENT (TRUE); CREATE EVENT bye WITH (role = unsubscribed);
+		CREATE CAMPAIGN txt FOR TRUE WITH (channel = sms); CREATE CAMPAIGN letter FOR TRUE WITH (channel = mail)`, ";") {
+		p.must("shop", statement)
+	}
+	for _, source := range []string{
+		"grid WEBHOOK INTO mail WITH (preset = sendgrid)", "mark WEBHOOK INTO marked WITH (preset = postmark)", "app TRACKING",
+		"g1 WEBHOOK INTO brands WITH (preset = sendgrid, channel = mail)", "g2 WEBHOOK INTO brands WITH (preset = sendgrid, channel = news)",
+		"g3 WEBHOOK INTO declared WITH (preset = sendgrid)",
+	} {
+		p.create(source)
+	}
+	p.must("shop", "ALTER EVENT declared WITH (role_by = kind, role = 'unsubscribed: unsubscribed, optout')")
+	const leaves, returns = "kind = 'unsubscribed'", ";kind = 'resubscribed'"
+	const reach = "SELECT REACHABLE BY mail, REACHABLE BY news, REACHABLE BY sms FROM contacts WHERE id = '%v'"
+	for i, c := range []struct{ event, history, reachable string }{
+		{"mail", leaves + returns, "true,true,true"},
+		{"mail", leaves + ", topic = '1'" + returns + ", topic = '1'", "true,true,true"},
+		{"mail", leaves + ", topic = '1'" + returns, "false,false,true"},
+		{"mail", "kind = 'complained'" + returns, "false,false,true"},
+		{"marked", leaves + returns, "false,false,true"},
+		{"brands", leaves, "false,false,true"},
+		{"mail", leaves + ", campaign = 'txt'", "true,true,false"},
+		{"mail", leaves + ", campaign = 'letter'" + returns, "true,true,true"},
+		{"declared", leaves, "false,false,false"},
+		{"declared", "kind = 'optout'", "false,false,false"},
+		{"declared", "kind = 'complained'", "false,false,true"},
+		{"bye", "campaign = 'letter', channel = 'sms'", "false,true,false"},
+		{"bye", "channel = 'sms'", "false,false,false"},
+	} {
+		p.must("shop", fmt.Sprintf("UPSERT CONTACT '%d' SET email = '%[1]d@x.example', phone = '+4860010%04[1]d'", i))
+		for day, properties := range strings.Split(c.history, ";") {
+			p.must("shop", fmt.Sprintf("TRACK %s FOR '%d' AT '2024-01-0%d' (%s)", c.event, i, day+1, properties))
+		}
+		p.is(fmt.Sprintf(reach, i), c.reachable)
+	}
+	p.must("shop", "TRACK mail FOR 'u1' AT '2024-01-01' ("+leaves+")")
+	p.track(p.keys["app"], `{"type":"track","userId":"u1","event":"mail","properties":{"kind":"resubscribed"}}`)
+	p.is("SELECT count(mail), REACHABLE BY mail FROM contacts WHERE id = 'u1'", "2,false")
+}

@@ -26,6 +26,7 @@ const (
 	Erasure   // is not stored, but takes its person out of a row
 	Departure // its person has left the address, and takes the refusals along that they had brought
 	SignUp    // an opt-in to a topic that is a whole mailing list
+	Return    // an opt-in from loaded history, which lifts only the unsubscribes of its own origin and topic
 	endOfKinds
 )
 
@@ -75,7 +76,7 @@ type Choice struct {
 func (c Choice) Refuses() bool { return c.Kind >= Unsubscribe && c.Kind <= Withdrawal }
 
 // IsOptIn says whether the choice is a person's own yes, with a date.
-func (c Choice) IsOptIn() bool { return c.Kind == OptIn || c.Kind == SignUp }
+func (c Choice) IsOptIn() bool { return c.Kind == OptIn || c.Kind == SignUp || c.Kind == Return }
 
 // IsOfAddress says whether the choice tells nothing about anybody's wish.
 func (c Choice) IsOfAddress() bool { return c.Kind == Block || c.Kind == Unblock }
@@ -112,7 +113,7 @@ func (c Choice) lifts(refusal Choice, inRowOfPerson bool) bool {
 		return refusal.Kind == Withdrawal && c.Person == refusal.Person && (isUnderItsID || refusal.IsConsentValue())
 	case (c.Kind == Unblock || c.Kind == SignUp) && refusal.Kind == Block:
 		return isSameTopic || refusal.Topic == "" && (refusal.Origin == c.Origin || refusal.Origin == UnknownOrigin)
-	case !c.IsOptIn(), refusal.Kind == Complaint:
+	case !c.IsOptIn(), refusal.Kind == Complaint, c.Kind == Return && (refusal.Kind != Unsubscribe || !isSameTopic):
 		return false
 	case refusal.Kind == Block:
 		return isSameTopic

@@ -43,6 +43,8 @@ type Preset struct {
 	ReportsMoves bool
 	// HasAudiences says that its topics are whole mailing lists, and that it knows no opt-in beyond them.
 	HasAudiences bool
+	// StaffResubscribe says that an event of the kind resubscribed need not be the recipient's doing.
+	StaffResubscribe bool
 	// Consents are those that the provider keeps for its customers.
 	Consents []Consent
 
@@ -153,7 +155,7 @@ func fields(t schema.Type, names ...string) (all []Field) {
 var presets = map[string]*Preset{
 	"sendgrid":  {Targets: mailTargets, HasMetadata: true, translate: sendGrid},
 	"mailgun":   {Targets: mailTargets, HasMetadata: true, translate: mailgun},
-	"postmark":  {Targets: mailTargets, HasMetadata: true, translate: postmark},
+	"postmark":  {Targets: mailTargets, HasMetadata: true, StaffResubscribe: true, translate: postmark},
 	"ses":       {Targets: mailTargets, HasMetadata: true, translate: ses, Envelope: "sns"},
 	"mailchimp": {Targets: mailTargets, PostsForms: true, ReportsMoves: true, HasAudiences: true, translate: mailchimp},
 	"shopify":   {Targets: shopifyTargets, translate: shopify, Consents: []Consent{shopifyEmail, shopifySMS}, Headers: []string{shopifyTopic, shopifyTriggeredAt}},
