@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 // proposed runs a statement, and returns those that its warnings propose.
@@ -167,5 +168,42 @@ func TestMailchimpsChoicesCountInAnyOrder(t *testing.T) {
 			}
 			p.is("SELECT REACHABLE BY mail FROM contacts WHERE id = '"+id+"'", c.reachable)
 		}
+	}
+}
+
+func TestShopsOldConsentUndoesNoLaterAnswer(t *testing.T) {
+	p := withProviders(t, shopByAddress, ownSystem)
+	p.must("shop", "CREATE CHANNEL mail ADDRESS email CONSENT (email_consent = 'subscribed')")
+	for id, c := range []struct{ history, want string }{
+		{"own unsubscribed, old subscribed", "unsubscribed,false"},
+		{"own unsubscribed, undated subscribed", "unsubscribed,false"},
+		{"own unsubscribed, old subscribed, new subscribed", "subscribed,true"},
+		{"own not_subscribed, old subscribed", "subscribed,true"},
+		{"own subscribed, undated not_subscribed", "subscribed,true"},
+		{"own subscribed, new not_subscribed", "not_subscribed,false"},
+		{"old subscribed, undated not_subscribed", "not_subscribed,false"},
+		{"old unsubscribed, own subscribed, old unsubscribed", "unsubscribed,false"},
+		{"old unsubscribed, own subscribed, SUBSCRIBE ADDRESS, old unsubscribed", "subscribed,true"},
+		{"old unsubscribed, own subscribed, SUBSCRIBE CONTACT, new unsubscribed", "unsubscribed,false"},
+		{"own subscribed, SUBSCRIBE CONTACT, old unsubscribed", "subscribed,true"},
+		{"own subscribed, SUBSCRIBE ADDRESS, old unsubscribed", "unsubscribed,false"},
+	} {
+		address := fmt.Sprintf("%d@x.example", id) // also the contact's id
+		p.deliver("own", fmt.Sprintf(`{"id":%q,"email":%[1]q,"at":%d}`, address, firstSecond-1))
+		for second, step := range strings.Split(c.history, ", ") {
+			switch way, state, _ := strings.Cut(step, " "); way {
+			case "own":
+				p.deliver("own", fmt.Sprintf(`{"id":%q,"email":%[1]q,"consent":%q,"at":%d}`, address, state, firstSecond+second))
+			case "old":
+				p.chooses(second, id, address, state, -30*24*60*60)
+			case "new":
+				p.chooses(second, id, address, state, second)
+			case "undated":
+				p.shopify(second, "customers/update", consentOf(id, address, state))
+			default:
+				p.must("shop", fmt.Sprintf("%s '%s' TO mail AT '%s'", step, address, time.Unix(int64(firstSecond+second), 0).Format(time.RFC3339)))
+			}
+		}
+		p.is("SELECT email_consent, REACHABLE BY mail FROM contacts WHERE id = '"+address+"'", c.want)
 	}
 }

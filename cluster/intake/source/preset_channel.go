@@ -60,6 +60,10 @@ func (w *presetWrite) storeChoices(ctx context.Context) error {
 		}
 	}
 	_, err := consent.Of(w.node, w.sch).Store(ctx, reports)
+	for _, msg := range w.choosing {
+		msg.recorded = reports[:len(msg.Choices)]
+		reports = reports[len(msg.Choices):]
+	}
 	return err
 }
 
@@ -79,4 +83,21 @@ func (w *presetWrite) reportOf(msg *providerMessage, choice preset.Choice) conse
 		report.Others = msg.alsoRefusing
 	}
 	return report
+}
+
+// liftedAttributes returns those into which a record must not write its opt-out, because a channel that reads them has lifted it. An
+// opt-out that is news yields only to the person's own SUBSCRIBE.
+func (w *presetWrite) liftedAttributes(r *profileReport, attributes []customerAttribute) (spared []customerAttribute) {
+	for i, choice := range r.msg.Choices {
+		for _, lifted := range consent.Of(w.node, w.sch).WhereLifted(&r.msg.recorded[i]) {
+			read := attributesRead(lifted.Channel, w.sch)
+			for _, a := range attributes {
+				field, _ := r.fieldOf(a)
+				if field.OptOut == choice && slices.Contains(read, a.name) && (lifted.ByName || r.repeats(field)) {
+					spared = append(spared, a)
+				}
+			}
+		}
+	}
+	return spared
 }

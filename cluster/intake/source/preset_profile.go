@@ -42,7 +42,8 @@ type profileReport struct {
 	msg     *providerMessage
 	fields  []preset.ProfileField
 	version int64
-	known   knownProfile // after all messages of the request
+	known   knownProfile        // after all messages of the request
+	lifted  []customerAttribute // see liftedAttributes
 }
 
 func hashOfField(name, value string) uint64 {
@@ -102,6 +103,17 @@ func (r *profileReport) opOf(field preset.ProfileField) change.Op {
 	return change.OpSkip
 }
 
+// repeats says whether an earlier message has written a field's value.
+func (r *profileReport) repeats(field preset.ProfileField) bool {
+	known := r.known[field.Name]
+	return !known.Pending && known.Hash == hashOfField(field.Name, field.Value)
+}
+
+// isOldAtFirstSight says whether a field would be written only because the source has not seen it before. A stored answer may be later.
+func (r *profileReport) isOldAtFirstSight(field preset.ProfileField) bool {
+	return field.IsOld && r.known[field.Name].Former == 0 && r.opOf(field) == change.OpSet
+}
+
 // replacesAddress says whether a billing address may take the place of the one that a contact has.
 func (r *profileReport) replacesAddress(field preset.ProfileField, stored string) bool {
 	ofProvider := []uint64{hashOfField(field.Name, field.Value), hashOfField(field.Name, field.Former), r.known[field.Name].Former}
@@ -117,7 +129,7 @@ func (w *presetWrite) keepChangedFields(ctx context.Context) ([]*profileReport, 
 	if err := w.updateProfiles(ctx, reports, (*profileReport).note); err != nil || len(reports) == 0 {
 		return nil, err
 	}
-	addresses, err := w.ownAddresses(ctx, reports)
+	stored, err := w.storedValues(ctx, reports)
 	if err != nil {
 		return nil, err
 	}
@@ -125,14 +137,19 @@ func (w *presetWrite) keepChangedFields(ctx context.Context) ([]*profileReport, 
 	byMessage := map[*providerMessage]*profileReport{}
 	for _, r := range reports {
 		byMessage[r.msg] = r
+		r.lifted = w.liftedAttributes(r, attributes)
 	}
 	for _, p := range w.parts {
 		upsert, isContacts := p.Part.(*change.Upsert)
 		for i, mapped := range p.rows {
 			r := byMessage[mapped.provided.message]
-			if isContacts && r != nil && mapped.contact == r.msg.firstID { // a refusal also has rows for other contacts
-				r.restrict(w.sch, attributes, upsert, i, addresses)
+			if !isContacts || r == nil {
+				continue
 			}
+			if mapped.contact == r.msg.firstID { // a refusal also has rows for other contacts
+				r.restrict(w.sch, attributes, upsert, i, stored)
+			}
+			r.skipLifted(w.sch, upsert, i)
 		}
 	}
 	return reports, nil
@@ -162,7 +179,7 @@ func (r *profileReport) fieldOf(a customerAttribute) (preset.ProfileField, bool)
 }
 
 // restrict gives each attribute of the report's row its operation.
-func (r *profileReport) restrict(sch *schema.Schema, attributes []customerAttribute, upsert *change.Upsert, row int, addresses map[contactAttribute]string) {
+func (r *profileReport) restrict(sch *schema.Schema, attributes []customerAttribute, upsert *change.Upsert, row int, stored map[contactAttribute]string) {
 	for _, a := range attributes {
 		field, isReported := r.fieldOf(a)
 		column := a.column(sch, upsert)
@@ -170,14 +187,25 @@ func (r *profileReport) restrict(sch *schema.Schema, attributes []customerAttrib
 			continue
 		}
 		op := r.opOf(field)
-		// An attribute of the user's own may hold a no that is later than the first yes that the provider is seen to repeat.
-		if op == change.OpSet && field.IsOld && a.name != field.Name && r.known[field.Name].Former == 0 {
+		value := stored[contactAttribute{r.msg.Owner, a.name}]
+		// An old consent overwrites no other answer. In an attribute of the user's own, any value may be one.
+		attr, _ := sch.Attr(a.name)
+		hasProvidersWords := a.name == field.Name && attr.Type == textType
+		if r.isOldAtFirstSight(field) && (!hasProvidersWords || !preset.IsNeverAsked(value) && value != upsert.Cols[column].Stored(row).S) {
 			op = change.OpFill
 		}
 		switch {
 		case op == change.OpFill && upsert.Cols[column].Op(row) == change.OpSet:
 			upsert.SetOp(column, row, change.OpFill)
-		case op != change.OpSet, !r.replacesAddress(field, addresses[contactAttribute{r.msg.Owner, a.name}]):
+		case op != change.OpSet, field.ForBilling && !r.replacesAddress(field, value):
+			upsert.SetOp(column, row, change.OpSkip)
+		}
+	}
+}
+
+func (r *profileReport) skipLifted(sch *schema.Schema, upsert *change.Upsert, row int) {
+	for _, a := range r.lifted {
+		if column := a.column(sch, upsert); column >= 0 {
 			upsert.SetOp(column, row, change.OpSkip)
 		}
 	}
@@ -185,9 +213,9 @@ func (r *profileReport) restrict(sch *schema.Schema, attributes []customerAttrib
 
 type contactAttribute struct{ contact, name string }
 
-// ownAddresses reads the attributes that billing addresses would overwrite. A contact that is named after the customer has no other
-// address than the provider's, and is left out.
-func (w *presetWrite) ownAddresses(ctx context.Context, reports []*profileReport) (map[contactAttribute]string, error) {
+// storedValues reads the attributes that billing addresses and old consents would overwrite. A contact that is named after the customer
+// has no other address than the provider's, so that is left out.
+func (w *presetWrite) storedValues(ctx context.Context, reports []*profileReport) (map[contactAttribute]string, error) {
 	const idsPerQuery = 1000
 	owners := map[string][]schema.Value{} // by attribute
 	attributes := w.attributes(w.sch)
@@ -197,12 +225,14 @@ func (w *presetWrite) ownAddresses(ctx context.Context, reports []*profileReport
 		for _, a := range attributes {
 			field, _ := r.fieldOf(a)
 			attr, _ := w.sch.Attr(a.name)
-			if field.ForBilling && !isProvidersContact && attr.Type.Kind == schema.KindText && r.opOf(field) == change.OpSet {
+			isBillingAddress := field.ForBilling && !isProvidersContact && r.opOf(field) == change.OpSet
+			isOldConsent := a.name == field.Name && r.isOldAtFirstSight(field)
+			if attr.Type.Kind == schema.KindText && (isBillingAddress || isOldConsent) {
 				owners[a.name] = append(owners[a.name], textValue(r.msg.Owner))
 			}
 		}
 	}
-	addresses := map[contactAttribute]string{}
+	stored := map[contactAttribute]string{}
 	for name, ids := range owners {
 		for page := range slices.Chunk(ids, idsPerQuery) {
 			rows, err := w.queryBase(ctx, w.sch, "SELECT id, "+quotedName(name)+" FROM contacts WHERE id IN "+systembase.Placeholders(0, len(page)), page...)
@@ -210,11 +240,11 @@ func (w *presetWrite) ownAddresses(ctx context.Context, reports []*profileReport
 				return nil, unreadable(err) // no record is to blame
 			}
 			for _, values := range rows {
-				addresses[contactAttribute{values[0].S, name}] = values[1].S
+				stored[contactAttribute{values[0].S, name}] = values[1].S
 			}
 		}
 	}
-	return addresses, nil
+	return stored, nil
 }
 
 // confirmProfiles follows a write that has succeeded.

@@ -40,10 +40,11 @@ type providerMessage struct {
 	lookup             outcome // of the source's expression for the contact
 	firstID            string  // the id that its contact had before any merges
 	mergedInto         *providerMessage
-	alsoRefusing       []string // the contacts that get its Refusal
-	choiceIsStored     bool     // a channel has its choices
-	followsMove        bool     // its choices were extended to the address that its contact has kept
-	isDone             bool     // it was parked or dropped
+	alsoRefusing       []string         // the contacts that get its Refusal
+	recorded           []consent.Report // one for each of its choices
+	choiceIsStored     bool             // a channel has its choices
+	followsMove        bool             // its choices were extended to the address that its contact has kept
+	isDone             bool             // it was parked or dropped
 }
 
 // earliest returns the time by which a tombstone judges a message. All of an order is as old as the order.

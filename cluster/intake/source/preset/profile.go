@@ -5,8 +5,10 @@ type ProfileField struct {
 	Name   string
 	Value  string // is only compared with that of other records
 	Change Change
-	// IsOld says that the value is from long before the record, so another writer may know better.
+	// IsOld says that the value may be from long before the record, so another writer may know better.
 	IsOld bool
+	// OptOut is the choice that the value stands for, if that is a refusal.
+	OptOut Choice
 	// ForBilling says that the value is an address for receipts, which need not be the one at which the person is reached.
 	ForBilling bool
 	Former     string // what such an address was changed from, if the record says so

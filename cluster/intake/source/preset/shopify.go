@@ -103,16 +103,17 @@ func shopifyCustomer(t *translation, who Person, at time.Time, r value, row keys
 	if email.at("state").text() == Unsubscribed {
 		m.Refusal = new(t.encode(shopifyCustomers, at, keys{shopifyEmail.State: Unsubscribed}))
 	}
-	addShopifyConsent(m, shopifyEmail.State, email, Choice{Address: who.Email})
-	addShopifyConsent(m, shopifySMS.State, sms, Choice{Address: r.at("phone").text(), IsPhone: true})
+	isAboutConsent := strings.HasSuffix(shopifyHeader(r, shopifyTopic).text(), "_consent/update")
+	addShopifyConsent(m, shopifyEmail.State, email, Choice{Address: who.Email}, isAboutConsent)
+	addShopifyConsent(m, shopifySMS.State, sms, Choice{Address: r.at("phone").text(), IsPhone: true}, isAboutConsent)
 }
 
-// repeatedAfter is the age from which an opt-in cannot be what a record was sent for.
+// repeatedAfter is the age from which a consent cannot be what a record was sent for.
 const repeatedAfter = 24 * time.Hour
 
 // addShopifyConsent adds a consent to the profile, and completes its choice. Every record of a customer repeats the consent, so an opt-in
 // counts only with its own time.
-func addShopifyConsent(m *Message, name string, consent value, c Choice) {
+func addShopifyConsent(m *Message, name string, consent value, c Choice, isAboutConsent bool) {
 	state := consent.at("state")
 	if state.raw == absent {
 		return
@@ -124,12 +125,20 @@ func addShopifyConsent(m *Message, name string, consent value, c Choice) {
 	switch {
 	case c.Reason == Unsubscribed:
 		field.Change = Changed // a refusal counts however often it is repeated
+		field.OptOut = c
 		m.Choices = append(m.Choices, c)
 	case c.Reason == Subscribed && given != 0:
-		field.IsOld = m.Version-given > repeatedAfter.Milliseconds()
 		m.Choices = append(m.Choices, c)
 	}
+	if c.Reason == Subscribed || IsNeverAsked(c.Reason) {
+		field.IsOld = given == 0 && !isAboutConsent || given != 0 && m.Version-given > repeatedAfter.Milliseconds()
+	}
 	m.Profile = append(m.Profile, field)
+}
+
+// IsNeverAsked says whether the state of a consent is no answer.
+func IsNeverAsked(state string) bool {
+	return slices.Contains([]string{"", "not_subscribed", "pending"}, strings.ToLower(state))
 }
 
 func shopifyNotice(t *translation, r value, notice string) {
