@@ -124,7 +124,7 @@ func TestNoRestoreUndoesAProtection(t *testing.T) {
 				t.Error("a trigger is not checked against its later channel")
 			}
 			sch, _ := f.s.node.Schema("shop")
-			for attribute, want := range map[string]bool{"zip": true, "born": true, "iban": true, "city": false, "email": false} {
+			for attribute, want := range map[string]bool{"zip": true, "code": true, "born": true, "iban": true, "city": false, "email": false} {
 				if a, _ := sch.Attr(attribute); a.Personal != want {
 					t.Errorf("%s has PERSONAL = %t", attribute, a.Personal)
 				}

@@ -102,6 +102,9 @@ func (pr *protector) keep(ctx context.Context, later []catalog.Protection) error
 			}
 		}
 	}
+	if err := pr.maskLaterNames(ctx, later); err != nil {
+		return err
+	}
 	return pr.keepStops(ctx, catalog.BySubject(later))
 }
 
@@ -161,6 +164,32 @@ func (pr *protector) keepMask(ctx context.Context, sch *schema.Schema, p catalog
 			return err
 		}
 		pr.note("the attribute %s stays PERSONAL, which it became after the backup", phrase.Name(a.Name))
+	}
+	return nil
+}
+
+// maskLaterNames adds the names that masked attributes got after the backup, since clients go on writing to these.
+func (pr *protector) maskLaterNames(ctx context.Context, later []catalog.Protection) error {
+	var unusedID schema.AttrID
+	for _, p := range later {
+		if p.Kind == catalog.AttributeSubject {
+			unusedID = max(unusedID, schema.AttrID(p.ID)+1)
+		}
+	}
+	for _, p := range later {
+		sch := pr.cat.BaseByID(pr.base)
+		if sch == nil {
+			return catalog.ErrRestoreAborted
+		}
+		if p.Mask == nil || p.Dropped || sch.Readable(p.Mask.Name) {
+			continue
+		}
+		p.Name = p.Mask.Name
+		p.Mask = &schema.Attribute{ID: unusedID, Name: p.Name, Type: p.Mask.Type, Personal: true}
+		if err := pr.propose(ctx, p); err != nil {
+			return err
+		}
+		pr.note("a PERSONAL attribute was renamed to %s after the backup, so that name stays PERSONAL, without values; drop it before you rename again", phrase.Name(p.Name))
 	}
 	return nil
 }
