@@ -39,6 +39,8 @@ type Protection struct {
 	Sequence int64    `json:"sequence,omitempty"` // see ProtectionLog
 	Subject
 	Dropped bool `json:"dropped,omitempty"` // the rest is its last state
+	// IsNew marks refusals that a restore has found itself, and that the stores therefore lack.
+	IsNew bool `json:"is_new,omitempty"`
 
 	Rows [][]byte          `json:"rows,omitempty"` // of refusals: the bytes of tables.Change, in order
 	Mask *schema.Attribute `json:"mask,omitempty"` // nil unless the attribute is PERSONAL

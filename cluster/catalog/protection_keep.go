@@ -51,6 +51,9 @@ func (c *Catalog) keepRefusals(index uint64, stamp int64, now *schema.Schema, p 
 		return err
 	}
 	c.rows[now.Base] = rows
+	if p.IsNew {
+		c.logProtections(stamp, now, Protection{Subject: p.Subject, Rows: p.Rows})
+	}
 	if len(next.Tables) > len(now.Tables) {
 		c.replaceSchema(next)
 	}

@@ -40,13 +40,26 @@ func decodeRows(pieces [][]byte) (rows []tables.Row, _ error) {
 	return rows, nil
 }
 
+// ChangedRows returns a table with only the rows that a protection changes.
+func (p *Protection) ChangedRows() (*tables.Table, error) {
+	rows, err := decodeRows(p.Rows)
+	if err != nil {
+		return nil, err
+	}
+	changed, _, err := NoRefusals().ApplyWords(&tables.Change{Rows: rows}, 0)
+	return changed, err
+}
+
+// NoRefusals returns an empty table of refusals.
+func NoRefusals() *tables.Table { return tables.New(schema.NewRefusals(0, "", 0).Columns, 0) }
+
 // CompactRows replaces the changes of a table of refusals by their result, which has nothing that an erasure has removed.
 func (p *Protection) CompactRows() error {
 	rows, err := decodeRows(p.Rows)
 	if err != nil {
 		return err
 	}
-	empty := tables.New(schema.NewRefusals(0, p.Name, 0).Columns, 0)
+	empty := NoRefusals()
 	result, _, err := empty.ApplyWords(&tables.Change{Rows: rows}, 0)
 	if err != nil {
 		return err

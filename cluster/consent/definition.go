@@ -25,7 +25,7 @@ func (r Record) BeforeDefinition(ctx context.Context, definition *schema.Segment
 	return r.edit(ctx, definition.Name, func(e *edit) error {
 		for key, choices := range r.table(commonTable).AllChoices() {
 			if key != tables.UpgradedKey && !isDeclared {
-				e.add(key, choices.All...)
+				e.add(key, choices.WithoutMergers().All...)
 			}
 		}
 		return r.linkAll(ctx, e, definition, nil)

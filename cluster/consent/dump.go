@@ -29,7 +29,7 @@ func Dump(sch *schema.Schema, rows catalog.Tables) iter.Seq2[string, []string] {
 			var texts []string
 			size := 0
 			for key, choices := range rows.Table(sch.Refusals(name)).AllChoices() {
-				choices = withoutPersons(choices)
+				choices = withoutPersons(choices.WithoutMergers())
 				if key == tables.UpgradedKey || choices.All == nil || choices.OfPerson && hasAddress(sch, rows, key) {
 					continue
 				}

@@ -20,24 +20,41 @@ func (r Record) Merge(ctx context.Context, source, target string, dropped channe
 	if err := r.upgradeChannels(ctx); err != nil {
 		return 0, err
 	}
+	hasAddress := false
 	err := r.editAll(ctx, func(e *edit) error {
 		ch, err := r.declared(e.name)
 		if err != nil || ch == nil {
 			e.carry(source, target)
 			return err
 		}
-		refuses, err := ch.merge(ctx, e, source, target, dropped)
+		both, err := ch.read(ctx, []string{source, target})
+		if err != nil {
+			return err
+		}
+		hasAddress = hasAddress || both[0].Address.Key != 0
+		refuses, err := ch.merge(ctx, e, source, target, both, dropped)
 		if refuses {
 			refusing++
 		}
 		return err
 	})
-	return refusing, err
+	// Most sources are visitors, whom nobody could mail if a restore brought them back.
+	if err != nil || !hasAddress || !r.hasPersons() || r.node.Catalog().Backups().Salt == "" {
+		return refusing, err
+	}
+	return refusing, r.edit(ctx, commonTable, func(e *edit) error {
+		e.noteMerger(source, target)
+		return nil
+	})
+}
+
+func (e *edit) noteMerger(source, target string) {
+	e.add(personKey(source), tables.Choice{Kind: tables.Merger, Person: personKey(target), Time: e.clock})
 }
 
 // carry copies the choices of one person to another. A SUBSCRIBE stays behind with what it has lifted, since it was not about the target.
 func (e *edit) carry(source, target string) {
-	choices := e.choices(personKey(source))
+	choices := e.choices(personKey(source)).WithoutMergers()
 	e.add(personKey(target), slices.DeleteFunc(slices.Clone(choices.All), func(c tables.Choice) bool {
 		return c.Kind == tables.Subscribe || c.Refuses() && slices.ContainsFunc(choices.All, func(later tables.Choice) bool {
 			return later.Kind == tables.Subscribe && later.Time > c.Time
@@ -46,11 +63,7 @@ func (e *edit) carry(source, target string) {
 }
 
 // merge returns whether the target refuses now, and has not before.
-func (ch *channel) merge(ctx context.Context, e *edit, sourceID, targetID string, dropped channelplan.Dropped) (bool, error) {
-	both, err := ch.read(ctx, []string{sourceID, targetID})
-	if err != nil {
-		return false, err
-	}
+func (ch *channel) merge(ctx context.Context, e *edit, sourceID, targetID string, both []contact, dropped channelplan.Dropped) (bool, error) {
 	source, target := both[0], both[1]
 	isOverruled, err := ch.overrules(ctx, sourceID, targetID, dropped)
 	if err != nil {

@@ -12,8 +12,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// commonTable names the table of the choices for all channels. No channel has a capital in its name.
-const commonTable = "All channels"
+const commonTable = tables.CommonRefusals
 
 // Record is the choices of one base.
 type Record struct {
@@ -81,21 +80,28 @@ func (r Record) editAll(ctx context.Context, apply func(*edit) error) error {
 
 // edit changes one table.
 func (r Record) edit(ctx context.Context, name string, apply func(*edit) error) error {
-	hasPersons := r.hasPersons()
-	e := &edit{name: name, stored: r.table(name), changed: map[int64]tables.Choices{}, clock: r.node.Clock(r.base), bySpelling: !hasPersons}
+	e := r.newEdit(name)
 	if err := apply(e); err != nil {
 		return err
 	}
-	var rows []tables.Row
+	return r.store(ctx, name, e.rows())
+}
+
+func (r Record) newEdit(name string) *edit {
+	return &edit{name: name, stored: r.table(name), changed: map[int64]tables.Choices{}, clock: r.node.Clock(r.base), bySpelling: !r.hasPersons()}
+}
+
+// rows returns the changed ones, in a form that all nodes read.
+func (e *edit) rows() (rows []tables.Row) {
 	for _, key := range slices.Sorted(maps.Keys(e.changed)) {
 		switch choices := e.changed[key]; {
-		case hasPersons:
+		case !e.bySpelling:
 			rows = append(rows, choices.Row(key))
 		case !choices.OfPerson:
 			rows = append(rows, choices.PlainRow(key))
 		}
 	}
-	return r.store(ctx, name, rows)
+	return rows
 }
 
 func (r Record) store(ctx context.Context, table string, rows []tables.Row) error {

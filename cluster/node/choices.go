@@ -2,8 +2,11 @@ package node
 
 import (
 	"context"
+	"errors"
 
+	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/live"
+	"github.com/musterdb/muster/cluster/node/internal/backups"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -16,6 +19,19 @@ type WriteObserver interface {
 	// BeforeWrite may return a function that runs once the write has succeeded, before it is acknowledged.
 	BeforeWrite(ctx context.Context, sch *schema.Schema, parts []change.Part, isLoad bool) (after func() error, _ error)
 	BeforeErasure(ctx context.Context, sch *schema.Schema, ids [][]byte) error
+	// CompareConsents finds the noes that a restore would undo.
+	CompareConsents(ctx context.Context, present, restored *schema.Schema, inBackup func(name string) *tables.Table) (ConsentChanges, error)
+}
+
+// ConsentChanges is the result of WriteObserver.CompareConsents.
+type ConsentChanges = backups.ConsentChanges
+
+func (h host) CompareConsents(ctx context.Context, present, restored *schema.Schema, inBackup func(name string) *tables.Table) (ConsentChanges, error) {
+	o := h.n.observer.Load()
+	if o == nil {
+		return ConsentChanges{}, errors.New("this node records no choices")
+	}
+	return (*o).CompareConsents(ctx, present, restored, inBackup)
 }
 
 // ObserveWrites sets the observer of a node.

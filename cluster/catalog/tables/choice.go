@@ -27,6 +27,7 @@ const (
 	Departure // its person has left the address, and takes the refusals along that they had brought
 	SignUp    // an opt-in to a topic that is a whole mailing list
 	Return    // an opt-in from loaded history, which lifts only the unsubscribes of its own origin and topic
+	Merger    // the person of the row was merged into Person. Only a restore reads it
 	endOfKinds
 )
 

@@ -22,11 +22,11 @@ func (w *world) refusalsAgainst(a *account, address string, from, to time.Time) 
 		if !r.isRefusal() || !r.acknowledgedBy(from) && !w.foundNoRoom(r, from, to) {
 			return false
 		}
-		if w.isPlainValue(r) && w.restoredOver(&r.fact, to) != nil {
+		if w.isPlainValue(r) && w.restoredOver(&r.fact, to) != nil && !w.rollbacksKeep(r, a) {
 			return false
 		}
 		// An erasure takes the person's own refusals with it, and data from before it is ignored.
-		isOfPerson := r.wish != bounce && r.account != nil && w.knowsAsOne(r.account, a, from) && !r.person.main.erased.sentBy(to)
+		isOfPerson := r.wish != bounce && r.account != nil && (w.knowsAsOne(r.account, a, from) || w.refusedAsOne(r, a)) && !r.person.main.erased.sentBy(to)
 		hasLeft := w.isPlainValue(r) && r.person.hasMoved()
 		isOfAddress := r.address == address && !hasLeft && (r.way == byStatement || r.way == byProvider || !r.person.main.erased.sentBy(to))
 		return (isOfPerson || isOfAddress) && !slices.ContainsFunc(w.choices, func(c *choice) bool {
@@ -37,7 +37,30 @@ func (w *world) refusalsAgainst(a *account, address string, from, to time.Time) 
 	})
 }
 
-// isPlainValue says whether a no came as an attribute, without withdrawing a consent that a channel knew. A restore discards such a
+// rollbacksKeep says whether each restore has brought back the yes of an account, and has promised to keep its no.
+func (w *world) rollbacksKeep(r *choice, a *account) bool {
+	return r.account == a && !r.person.wasMerged() && !slices.ContainsFunc(w.rollbacks, func(back *rollback) bool {
+		hasYes := slices.ContainsFunc(w.choices, func(c *choice) bool {
+			return c.account == a && c.wish == optIn && w.knows(&c.fact, back.backup.began, back.backup.began)
+		})
+		return !back.keepsNoes || !hasYes || !r.acknowledgedBy(back.began) || r.sentBy(back.backup.ended)
+	})
+}
+
+// refusedAsOne says whether a visitor who had signed up was merged under a channel, after all backups that were restored, and before a refusal
+// that preceded those restores. They undo the merge, but the refusal holds for both accounts.
+func (w *world) refusedAsOne(r *choice, a *account) bool {
+	if a != r.person.visitor || !r.person.signedUpAsVisitor() || r.way == asAttribute || !a.merged.wasSent() || !w.knowsAsOne(r.account, a, r.firstSent()) {
+		return false
+	}
+	merged := a.merged.firstSent()
+	wasKnown := w.channel.acknowledgedBy(merged) && w.knows(&r.person.signUp.fact, merged, merged)
+	return wasKnown && !slices.ContainsFunc(w.rollbacks, func(back *rollback) bool {
+		return !back.backup.endedBy(merged) || !r.acknowledgedBy(back.began)
+	})
+}
+
+// isPlainValue says whether a no came as an attribute, without withdrawing a consent that a channel knew. A restore may discard such a
 // value as it does any other, and it does not stay with an address.
 func (w *world) isPlainValue(r *choice) bool {
 	if r.way != asAttribute {

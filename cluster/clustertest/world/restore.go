@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -23,8 +24,9 @@ type storedBackup struct {
 
 // backupAnswer has what the world reads of the answers to backups and restores.
 type backupAnswer struct {
-	ID     string
-	Resume []string
+	ID       string
+	Resume   []string
+	Warnings []string
 }
 
 func backupRequest(path, body string) request {
@@ -73,7 +75,10 @@ func (t turn) dropAndRestore() bool {
 }
 
 func (t turn) replaceBase() (printed []string) {
-	return readBackupAnswer(t.must(t.lastBackup.restoreRequest(`"replace":true`))).Resume
+	r := t.rollbacks[len(t.rollbacks)-1]
+	answer := readBackupAnswer(t.must(t.lastBackup.restoreRequest(`"replace":true`)))
+	r.keepsNoes = r.kind == rolledBack && strings.Contains(strings.Join(answer.Warnings, "\n"), "consent stays refused")
+	return answer.Resume
 }
 
 func (t turn) restoreServer() bool {

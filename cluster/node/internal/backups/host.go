@@ -7,6 +7,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/node/internal/datadir"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/node/internal/membership"
@@ -70,6 +71,8 @@ type Host interface {
 	// BeginErasure adds contacts to the journal of erasures. UnfinishedErasures returns those in it that are deleted.
 	BeginErasure(ctx context.Context, sch *schema.Schema, ids []string) error
 	UnfinishedErasures(ctx context.Context, sch *schema.Schema) ([]string, error)
+	// CompareConsents reads a base and its restored backup, and changes neither. inBackup returns a table of refusals as the backup has it.
+	CompareConsents(ctx context.Context, present, restored *schema.Schema, inBackup func(name string) *tables.Table) (ConsentChanges, error)
 	// CheckMemory returns an error while this node's memory is full.
 	CheckMemory() error
 	// WarnOfRestoredTriggers is called once for each restore, before any trigger sends.

@@ -59,6 +59,8 @@ type onlineRestore struct {
 	target       *schema.Schema // as rebased has it
 	protector    *protector
 	persons      []int64 // of a copy: the scalar.PersonKey of each contact
+	consents     ConsentChanges
+	hasAllNoes   bool // the consents of all channels were compared with those of original
 }
 
 // publishAttempts is how often a restore catches up with the erasures that came meanwhile.
@@ -125,6 +127,7 @@ func (o *onlineRestore) run(ctx context.Context) error {
 	if err := o.publish(ctx); err != nil {
 		return err
 	}
+	o.finishNoes(ctx)
 	// Publishing has changed the schema, and perhaps the unsubscribes that live segments read.
 	_ = o.host.CatchUpLive(ctx, o.target) // the base stands, and the catalog's leader makes up for a failure
 	return nil
@@ -212,11 +215,8 @@ func (o *onlineRestore) publish(ctx context.Context) error {
 	if err := o.keepStoredProtections(ctx); err != nil {
 		return err
 	}
-	if err := o.dropAbsentPersons(ctx); err != nil {
-		return err
-	}
 	seen := 0
-	for range publishAttempts {
+	for attempt := range publishAttempts {
 		own := o.cat.Backups().Ledger
 		if o.sameDatabase { // the store may have missed some
 			later = append(later, own[seen:]...)
@@ -227,6 +227,11 @@ func (o *onlineRestore) publish(ctx context.Context) error {
 		seen = len(own)
 		if err := o.replay(ctx, later.For(o.source.from)); err != nil {
 			return err
+		}
+		if attempt == 0 {
+			if err := o.keepLaterNoes(ctx); err != nil {
+				return err
+			}
 		}
 		change.LedgerBytes = seen
 		change.Defined = o.cat.ProtectionLog().Defined // before the protections are read

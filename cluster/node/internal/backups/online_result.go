@@ -10,11 +10,15 @@ import (
 	"github.com/musterdb/muster/query/phrase"
 )
 
+// unrecordedNoes is the warning of a restore that has only the ledger to go by.
+const unrecordedNoes = "a consent that became false after the backup is true again, unless a channel saw it turn from true to false; load the present consents before you send"
+
 // result tells the operator what is left to do.
 func (o *onlineRestore) result() RestoredBase {
 	done := RestoredBase{Backup: o.source.from.ID, Base: o.job.As, Spread: o.target.Options.Spread}
 	o.describeTriggers(&done)
 	o.describeSources(&done)
+	o.describeRenewals(&done)
 	done.Warnings = append(done.Warnings, o.protector.notes...)
 	if o.original != nil && o.replaces == 0 {
 		done.warn("this is a copy of %s: erasures and unsubscribes there do not reach it, and its triggers would mail the same people", phrase.Name(o.original.Name))
@@ -25,11 +29,14 @@ func (o *onlineRestore) result() RestoredBase {
 	if o.replaces != 0 && !o.isComplete() {
 		done.warn("all writes since the backup are undone, %s", o.describeKeptChoices())
 	}
+	if o.original == nil && !o.isComplete() && hasChannels(o.cat.BaseByID(o.target.Base)) {
+		done.warn(unrecordedNoes)
+	}
 	return done
 }
 
 func (o *onlineRestore) describeKeptChoices() string {
-	if o.cat.ClusterVersion() < catalog.VersionOfChoices { // withdrawals are not recorded yet
+	if !o.hasAllNoes {
 		return "also those to attributes that hold consent; erasures and the unsubscribes of channels are kept"
 	}
 	return "but erasures and the unsubscribes of channels are kept; a withdrawn consent stays refused on its channel until it is written as true again"

@@ -38,6 +38,11 @@ func (rs *Restorer) newProtector(base schema.BaseID) *protector {
 
 // replayProtections is for the restore of a data folder.
 func (rs *Restorer) replayProtections(ctx context.Context, stored storedLedger) error {
+	defer func() { // the replay may add channels
+		if slices.ContainsFunc(rs.cat.Bases(), hasChannels) {
+			rs.cfg.Logger.Warn(unrecordedNoes)
+		}
+	}()
 	all, err := decodeProtections(stored.Protections...)
 	if err != nil || len(all) == 0 {
 		return err
@@ -58,7 +63,7 @@ func (rs *Restorer) replayProtections(ctx context.Context, stored storedLedger) 
 			return err
 		}
 		pr := rs.newProtector(sch.Base)
-		if err := pr.keep(ctx, own); err != nil {
+		if err := pr.keepInFolder(ctx, own); err != nil {
 			return fmt.Errorf("repeat the unsubscribes, masks and pauses that base %s got after the backup: %w", sch.Name, err)
 		}
 		for _, note := range pr.notes {
@@ -70,6 +75,8 @@ func (rs *Restorer) replayProtections(ctx context.Context, stored storedLedger) 
 	}
 	return nil
 }
+
+func hasChannels(sch *schema.Schema) bool { return sch != nil && len(sch.Channels) > 0 }
 
 // keep takes protections in their order.
 func (pr *protector) keep(ctx context.Context, later []catalog.Protection) error {

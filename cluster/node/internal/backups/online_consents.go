@@ -1,0 +1,78 @@
+package backups
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/query/phrase"
+)
+
+// The ledger has a false consent only if a channel saw it true before. So while the base is still here, a restore reads the others there.
+
+// ConsentChanges is what has happened to the consents that are true in a backup.
+type ConsentChanges struct {
+	// Missing has the withdrawals and mergers that the restored base lacks.
+	Missing []catalog.Protection
+	// Renewed has, by channel, the reachable contacts whose withdrawal a later write of the consent has lifted.
+	Renewed map[string][]string
+}
+
+// keepLaterNoes needs the later channels and refusals in the restored base, and the erased contacts gone.
+func (o *onlineRestore) keepLaterNoes(ctx context.Context) error {
+	if err := o.compareConsents(ctx); err != nil {
+		// A damaged base is a reason to restore it.
+		o.protector.note("the present consents could not be read, so some that are false may be true again: %v", err)
+	}
+	for _, p := range o.consents.Missing {
+		if err := o.protector.keepRefusals(ctx, nil, p); err != nil {
+			return err
+		}
+	}
+	if err := o.keepRefusalsOfMerged(ctx); err != nil {
+		return err
+	}
+	return o.dropAbsentPersons(ctx)
+}
+
+func (o *onlineRestore) compareConsents(ctx context.Context) (err error) {
+	restored := o.cat.BaseByID(o.target.Base)
+	if o.original == nil || !hasChannels(restored) || o.isComplete() || o.cat.ClusterVersion() < catalog.VersionOfChoices {
+		return nil
+	}
+	o.consents, err = o.host.CompareConsents(ctx, o.original, restored, refusalsOf(o.source.cat, o.source.base.Base).named)
+	o.hasAllNoes = err == nil && len(o.protector.closed) == 0
+	return err
+}
+
+func (o *onlineRestore) keepRefusalsOfMerged(ctx context.Context) error {
+	return o.protector.keepRefusalsOfMerged(ctx, refusalsOf(o.source.cat, o.source.base.Base), refusalsOf(o.cat, o.target.Base))
+}
+
+// finishNoes follows a rollback, whose senders are still paused. Publishing has brought the last refusals, and only a published base
+// writes to the ledger.
+func (o *onlineRestore) finishNoes(ctx context.Context) {
+	if o.replaces == 0 {
+		return
+	}
+	err := o.keepRefusalsOfMerged(ctx)
+	for _, p := range o.consents.Missing {
+		p.IsNew = true
+		err = cmp.Or(err, o.protector.keepRefusals(ctx, nil, p))
+	}
+	if err != nil {
+		o.protector.note("some refusals may be missing, here or in the ledger; repeat the restore, and then make a backup: %v", err)
+	}
+}
+
+// describeRenewals leaves the decision to the operator: a mistaken yes looks like that of a person who has come back.
+func (o *onlineRestore) describeRenewals(done *RestoredBase) {
+	const mostNamed = 100
+	for _, channel := range slices.Sorted(maps.Keys(o.consents.Renewed)) {
+		ids := slices.Sorted(slices.Values(o.consents.Renewed[channel]))
+		done.warn("the channel %s still reaches those whose withdrawn consent was written as true after the backup (%d, beginning with %q); "+
+			"if that write was a mistake, unsubscribe them before you resume", phrase.Name(channel), len(ids), ids[:min(len(ids), mostNamed)])
+	}
+}
