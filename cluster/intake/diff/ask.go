@@ -141,6 +141,9 @@ func (p *pass) fetchUpTo(ctx context.Context, end int) error {
 			q.Columns[c].Scope = false
 		}
 	}
+	if p.comparesFolders {
+		q.Columns = append(q.Columns, p.folders...)
+	}
 	var numbers []int // of the question's blocks among the held ones
 	var span match.Span
 	for number := p.asked; number < end; number++ {
@@ -152,7 +155,7 @@ func (p *pass) fetchUpTo(ctx context.Context, end int) error {
 		if err != nil {
 			return err
 		}
-		q.Blocks = append(q.Blocks, Block{Columns: block.columns, Change: encoded})
+		q.Blocks = append(q.Blocks, Block{Columns: p.comparedColumns(block), Change: encoded})
 		rows += block.rows
 		numbers = append(numbers, number)
 		span = span.Union(block.span)

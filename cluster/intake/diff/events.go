@@ -35,6 +35,7 @@ type events struct {
 	// These grow while the file is read.
 	columns     []Column   // of all held rows, each with the type that it had last
 	ignored     []string   // their properties that are not compared
+	folders     []Column   // the partition columns among those
 	hasIDs      bool       // a held row has an event id
 	span        match.Span // of all rows
 	passed      int64      // rows that were not held
@@ -53,6 +54,7 @@ type events struct {
 	profiled       *profile        // nil until it is needed
 	labels         match.ColumnSet // the constants that have turned out to be batch labels
 	possibleLabels match.ColumnSet // those for which the evidence falls short
+	byFolder       folderPairs
 	listing
 	tally Tally
 }
@@ -110,6 +112,7 @@ func (e *events) add(ctx context.Context, batch *tabular.Batch, mapped *ingest.R
 	}
 	e.noteTimes(track.Times)
 	block := heldBlock{firstRow: batch.First, columns: e.columnsOf(track, plan)}
+	block.folders = e.foldersOf(track, plan)
 
 	// Only the comparison finds the rows that repeat a key. In a dry run no shard tells which repeat an id either.
 	byID := e.hasID && track.EventIDs != nil
@@ -309,6 +312,9 @@ func (e *events) finish(ctx context.Context, write Write, leftOut LeftOut) error
 // compare returns the pass that has the final verdict of each held row.
 func (e *events) compare(ctx context.Context) (*pass, error) {
 	if err := e.holdEarlierRows(); err != nil {
+		return nil, err
+	}
+	if err := e.pairByFolder(ctx); err != nil {
 		return nil, err
 	}
 	if err := e.passes[0].run(ctx); err != nil {

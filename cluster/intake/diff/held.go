@@ -23,6 +23,7 @@ type heldBlock struct {
 	change  extent
 	lines   extent // the rows' line numbers, as delta-encoded varints
 	columns []int  // see Block
+	folders []int  // like columns, for events.folders
 	rows    int
 	span    match.Span // of the rows' times
 
@@ -34,7 +35,7 @@ type heldBlock struct {
 // add spools a block's rows and line numbers.
 func (h *held) add(block heldBlock, part change.Part, lines []int64, memory *reserve.Budget) (err error) {
 	const blockBytes = 128
-	if err := memory.Take(blockBytes + 8*len(block.columns)); err != nil {
+	if err := memory.Take(blockBytes + 8*(len(block.columns)+len(block.folders))); err != nil {
 		return err
 	}
 	block.rows = change.PartRowCount(part)

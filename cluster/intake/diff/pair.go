@@ -19,6 +19,8 @@ type pass struct {
 	whole verdictTable    // with aside, the verdicts of the pass that compared all columns
 	// search is nil unless the pass looks for batch labels. It then only counts its pairs.
 	search *labelSearch
+	// comparesFolders marks the pass that fills events.byFolder.
+	comparesFolders bool
 
 	candidateFetch
 	evidence
@@ -101,13 +103,14 @@ func (p *pass) pairByRules(group []entry) (err error) {
 	// Rows of earlier COPYs claim their events first, so that this COPY's rows cannot be taken for duplicates of them.
 	if slices.ContainsFunc(rows, p.isEarlier) {
 		earlier := slices.DeleteFunc(slices.Clone(rows), func(row entry) bool { return !p.isEarlier(row) })
-		_, stored, _ = exactRule.apply(earlier, stored, nil, func(rule, *entry, *entry) error { return nil })
+		_, stored, _ = exactRule.apply(earlier, stored, precedence{}, func(rule, *entry, *entry) error { return nil })
 		rows = slices.DeleteFunc(rows, p.isEarlier)
 	}
 	if len(rows) == 0 {
 		return nil
 	}
 
+	p.byFolder.pointToOwnEvents(rows)
 	rules := rulesByMinute
 	isAtOtherInstant := func(e entry) bool { return e.time != rows[0].time }
 	oneInstant := !slices.ContainsFunc(rows, isAtOtherInstant) && !slices.ContainsFunc(stored, isAtOtherInstant)
@@ -118,7 +121,7 @@ func (p *pass) pairByRules(group []entry) (err error) {
 	conflictsBefore := p.pairs - p.sameValues()
 	// The rules run from strict to loose, so an approximate match never takes an event that has an exact one.
 	for _, r := range rules {
-		rows, stored, err = r.apply(rows, stored, p.whole, p.pair)
+		rows, stored, err = r.apply(rows, stored, precedence{p.whole, p.byFolder.verdicts}, p.pair)
 		if err != nil {
 			return err
 		}
@@ -148,11 +151,11 @@ func (p *pass) pairIdentified(rows, stored []entry) (err error) {
 		p.verdicts.markRepeats(rows[1:])
 		return nil
 	}
-	rows, stored, err = exactRule.apply(rows, stored, nil, p.pair)
+	rows, stored, err = exactRule.apply(rows, stored, precedence{}, p.pair)
 	if err != nil {
 		return err
 	}
-	rows, _, err = anyTimeRule.apply(rows, stored, nil, func(r rule, row, event *entry) error {
+	rows, _, err = anyTimeRule.apply(rows, stored, precedence{}, func(r rule, row, event *entry) error {
 		if sharing > 1 && p.search == nil && p.wouldReplace(row, event) {
 			return p.ambiguousID(row, sharing)
 		}
@@ -207,6 +210,10 @@ func (p *pass) pair(r rule, row, event *entry) error {
 		pair.column = uint16(bits.TrailingZeros64(uint64(p.aside)))
 	}
 	p.verdicts.set(row.position, v)
+	if p.comparesFolders {
+		p.byFolder.record(&pair)
+		return nil
+	}
 	if err := p.recordPair(&pair, row.time, p.memory); err != nil {
 		return err
 	}

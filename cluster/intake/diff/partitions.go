@@ -3,6 +3,7 @@ package diff
 import (
 	"context"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/musterdb/muster/engine/exec/match"
@@ -31,6 +32,21 @@ func (e *events) partitionColumns() (set match.ColumnSet) {
 		}
 	}
 	return set
+}
+
+// commonPartitionValue returns the text or whole number that the paths of all files have for a column, or null.
+func (e *events) commonPartitionValue(column Column) schema.Value {
+	for _, p := range e.Partitions {
+		number, err := strconv.ParseInt(p.Value, 10, 64)
+		switch {
+		case p.Name != column.Name, p.Value == "":
+		case column.Type.Kind == schema.KindText:
+			return schema.Value{Kind: schema.KindText, S: p.Value}
+		case column.Type.Kind == schema.KindInt && err == nil:
+			return schema.Value{Kind: schema.KindInt, I: number}
+		}
+	}
+	return schema.Value{}
 }
 
 // scopePartitions makes a constant of each folder that cannot be a date or the number of a run, if all stored events have its column.

@@ -2,6 +2,7 @@ package diff
 
 import (
 	"context"
+	"slices"
 
 	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/query/calendar"
@@ -96,12 +97,37 @@ func (p *pass) columnOfSource(ctx context.Context, listed int64) (string, error)
 		})
 		kept := corrected.count + min(p.identified, p.tally.Replaced)
 		lost := listed - alike.Count - nulls - kept
-		// A few may be cancelled orders with a rare value. A run that was cut off may have left only its removals to do.
-		areMany := lost > fewEvents || lost > 1 && 2*lost >= listed && !p.afterCutOff
-		namesRun := kept >= 4*lost
-		if areMany && !namesRun {
+		if p.losesSource(lost, kept, listed) {
+			return phrase.Name(column.Name), nil
+		}
+	}
+	return p.partitionOfSource(ctx, listed, own.Unlabelled)
+}
+
+// partitionOfSource is columnOfSource for the columns of the paths. A folder may name an export, so only removed events are lost.
+func (p *pass) partitionOfSource(ctx context.Context, listed, unlabelled int64) (string, error) {
+	for _, column := range slices.Concat(p.columns, p.folders) {
+		value := p.commonPartitionValue(column)
+		if value.Null() {
+			continue
+		}
+		alike, err := p.count(ctx, p.Options.scope.with(column.Name, value), p.Options.replaceRange)
+		if err != nil {
+			return "", err
+		}
+		others := listed - alike.Count - max(0, alike.Unlabelled-unlabelled)
+		lost := min(others, p.tally.Removed)
+		if p.losesSource(lost, others-lost, listed) {
 			return phrase.Name(column.Name), nil
 		}
 	}
 	return "", nil
+}
+
+// losesSource judges how many of the listed events with another value than the file's are lost and kept.
+func (p *pass) losesSource(lost, kept, listed int64) bool {
+	// A few may be cancelled orders with a rare value. A run that was cut off may have left only its removals to do.
+	areMany := lost > fewEvents || lost > 1 && 2*lost >= listed && !p.afterCutOff
+	namesRun := kept >= 4*lost
+	return areMany && !namesRun
 }

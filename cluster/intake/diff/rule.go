@@ -67,9 +67,33 @@ func (r rule) flags() entryFlags {
 	return eventRounded
 }
 
-// apply is a one-to-one sort-merge join under the rule. It calls pair for each match and returns the unmatched entries. If rows
-// compete for an event, the most similar wins, and then the first in the file. whole is pass.whole, and may be nil.
-func (r rule) apply(rows, stored []entry, whole verdictTable, pair func(r rule, row, event *entry) error) (rowsLeft, storedLeft []entry, err error) {
+// precedence orders rows that compete for an event: the most similar wins, then the one from the event's folder, and then the first in
+// the file. Either table may be nil.
+type precedence struct {
+	whole    verdictTable // see pass.whole
+	byFolder verdictTable // see folderPairs
+}
+
+func (p precedence) compare(a, b *entry) int {
+	return cmp.Or(cmp.Compare(p.distance(a), p.distance(b)), cmp.Compare(p.folderRank(a), p.folderRank(b)), cmp.Compare(a.position, b.position))
+}
+
+func (p precedence) distance(row *entry) int {
+	if p.whole != nil && p.whole.of(row.position) == alreadyIn {
+		return -1
+	}
+	return int(row.distance)
+}
+
+func (p precedence) folderRank(row *entry) int {
+	if p.byFolder == nil {
+		return 0
+	}
+	return slices.Index([]verdict{alreadyIn, differs, replaces, unpaired}, p.byFolder.of(row.position))
+}
+
+// apply is a one-to-one sort-merge join under the rule. It calls pair for each match and returns the unmatched entries.
+func (r rule) apply(rows, stored []entry, rivals precedence, pair func(r rule, row, event *entry) error) (rowsLeft, storedLeft []entry, err error) {
 	if len(rows) == 0 || len(stored) == 0 {
 		return rows, stored, nil
 	}
@@ -83,14 +107,8 @@ func (r rule) apply(rows, stored []entry, whole verdictTable, pair func(r rule, 
 		}
 		return order
 	}
-	distance := func(row *entry) int {
-		if whole != nil && whole.of(row.position) == alreadyIn {
-			return -1
-		}
-		return int(row.distance)
-	}
 	slices.SortFunc(rows, func(a, b entry) int {
-		return cmp.Or(compare(&a, r.row, &b, r.row), cmp.Compare(distance(&a), distance(&b)), cmp.Compare(a.position, b.position))
+		return cmp.Or(compare(&a, r.row, &b, r.row), rivals.compare(&a, &b))
 	})
 	slices.SortStableFunc(stored, func(a, b entry) int {
 		return cmp.Or(compare(&a, r.stored, &b, r.stored), cmp.Compare(a.flags&unlabelled, b.flags&unlabelled))

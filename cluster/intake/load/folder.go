@@ -2,6 +2,7 @@ package load
 
 import (
 	"context"
+	"iter"
 	"maps"
 	"net/url"
 	"path"
@@ -56,17 +57,41 @@ func (in *input) addMatch(part, folder, file string, hasLog func(dir string) boo
 				WithHint("export its current rows to Parquet with a tool that reads the table's log, such as DuckDB or Spark, and load those")
 		}
 	}
-	for dir := range strings.SplitSeq(strings.TrimPrefix(path.Dir(file), path.Clean(folder)), "/") {
-		name, value, isPartition := strings.Cut(dir, "=")
-		if !isPartition || name == "" {
-			continue
-		}
-		if value == "__HIVE_DEFAULT_PARTITION__" || value == "NULL" {
-			value = ""
-		}
-		in.partition(unescaped(name)).Values[part] = unescaped(value)
+	for name, value := range partitionsIn(strings.TrimPrefix(path.Dir(file), path.Clean(folder))) {
+		in.partition(name).Values[part] = value
 	}
 	return nil
+}
+
+// addStoredPartitions also reads the folders that the statement names, if they are properties of the events. Reloading one partition
+// must not clear the column that loading all of them has filled.
+func (in *input) addStoredPartitions(event *schema.EventType) {
+	if in.parts == nil && (in.copy != nil || in.isStream()) {
+		return
+	}
+	for _, part := range in.paths() {
+		for name, value := range partitionsIn(path.Dir(part)) {
+			if _, isStored := event.Prop(name); isStored {
+				in.partition(name).Values[part] = value
+				in.parts = in.paths() // only a chain adds columns, even to a single file
+			}
+		}
+	}
+}
+
+// partitionsIn yields the names and values of the folders of a path. Null is the empty text.
+func partitionsIn(folders string) iter.Seq2[string, string] {
+	return func(yield func(name, value string) bool) {
+		for dir := range strings.SplitSeq(folders, "/") {
+			name, value, isPartition := strings.Cut(dir, "=")
+			if value == "__HIVE_DEFAULT_PARTITION__" || value == "NULL" {
+				value = ""
+			}
+			if isPartition && name != "" && !yield(unescaped(name), unescaped(value)) {
+				return
+			}
+		}
+	}
 }
 
 func unescaped(text string) string {

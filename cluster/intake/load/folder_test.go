@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -93,4 +94,39 @@ func TestFolderNameBringsNobodyBack(t *testing.T) {
 	s.file(folder+"/0.csv", "id,n\na,1\nb,1\n")
 	s.says("COPY contacts FROM '@/out'", "day of the export")
 	s.is("SELECT id FROM contacts", "a")
+}
+
+// A folder grows in each order of its partitions. After every load, the events are its rows.
+func TestGrowingFolderKeepsEachPartition(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	for i, options := range []string{"triggers", "rows = 'overlap'", "rows = 'repeat'", "rows = 'corrected'", replacesAll, "rows = 'overlap', " + replacesAll} {
+		for _, order := range []string{"cba", "acb", "213"} {
+			folder := fmt.Sprint("f", i, order)
+			var want []string
+			for _, campaign := range order {
+				s.file(fmt.Sprintf("%s/campaign=%c/p.csv", folder, campaign), "contact,time\nx,2026-01-05\ny,2026-01-05\n")
+				want = append(want, fmt.Sprintf("%c,2", campaign))
+				slices.Sort(want)
+				s.says(fmt.Sprintf("COPY %s FROM '@/%[1]s' WITH (%s)", folder, options))
+				s.is("SELECT campaign, count(*) FROM "+folder+" GROUP BY 1 ORDER BY 1", strings.Join(want, "\n"))
+			}
+		}
+	}
+}
+
+func TestOnePartitionLeavesTheOthers(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	for _, store := range []string{"store=s", "shop="} {
+		folder, _, _ := strings.Cut(store, "=")
+		s.file(folder+"/"+store+"1/p.csv", head+orders(0, 40))
+		s.file(folder+"/"+store+"2/p.csv", head+orders(40, 48))
+		load := "COPY " + folder + " FROM '@/" + folder
+		s.says(load + "'")
+		for _, part := range []string{"*1", store + "1", store + "1/p.csv"} {
+			s.says(load+"/"+part+"' WITH ("+replacesAll+")", "error:", "all rows have one value of "+folder)
+			s.says(load+"/"+part+"' WITH (rows = 'corrected')", "40 already in")
+		}
+	}
 }

@@ -302,6 +302,9 @@ func (l *loader) open(ctx context.Context) (err error) {
 		return err
 	}
 	l.hasEvents = diff.HasEvents(sch, l.Stmt.Target.Name)
+	if event, exists := sch.Event(l.Stmt.Target.Name); exists && l.hasEvents {
+		l.file.addStoredPartitions(event)
+	}
 	l.replace, err = diff.OptionsOf(l.Stmt, sch, opt.Dialect.Zone, l.optionsAtStart())
 	if err != nil {
 		return err
