@@ -191,6 +191,10 @@ func TestConsecutiveLoadsAreOneStep(t *testing.T) {
 	s.file("c.csv", "id\nlate\n")
 	script("COPY contacts FROM '@/c.csv'", "COPY buy FROM 'postgresql://127.0.0.1/a@b' WITH (query = 'SELECT 1')")
 	s.is("COUNT id = 'late'", "0")
+	s.file("p.csv", "sku,n\n1,1\n")
+	s.ask("CREATE LOOKUP p (n INT) KEY sku")
+	script("COPY p FROM '@/p.csv'", "COPY contacts FROM 'postgresql://127.0.0.1/a@b' WITH (query = 'SELECT 1', delete_missing = 5)")
+	s.is("SELECT count(*) FROM p", "0")
 	script("COPY contacts FROM '@/c.csv'", "COPY buy FROM '@/missing.csv'")
 	s.is(entered, "idle0\nidle1\nlate")
 }

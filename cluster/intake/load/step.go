@@ -78,7 +78,7 @@ func fetchAhead(ctx context.Context, jobs []copyJob, newProgress func() Progress
 	for i := range jobs {
 		stmt := jobs[i].Stmt
 		createsItsRows := func(earlier copyJob) bool {
-			return stmt.Target.Name == bind.ContactsTable || stmt.Target.Name == earlier.Stmt.Target.Name
+			return stmt.Target.Name == earlier.Stmt.Target.Name || stmt.Target.Name == bind.ContactsTable && earlier.mayCreateContacts(ctx)
 		}
 		waits := optionOf(stmt, ast.OptionDeleteMissing) != nil && slices.ContainsFunc(jobs[:i], createsItsRows)
 		if i > 0 && optionOf(stmt, ast.OptionQuery) == nil || waits {
@@ -90,6 +90,20 @@ func fetchAhead(ctx context.Context, jobs []copyJob, newProgress func() Progress
 		}
 	}
 	return nil
+}
+
+// mayCreateContacts is false if the target is known to be a look-up.
+func (j *copyJob) mayCreateContacts(ctx context.Context) bool {
+	if optionOf(j.Stmt, ast.OptionLookupKey) != nil {
+		return false
+	}
+	sch, err := j.Client.Schema(ctx, j.Base)
+	if err != nil { // the load reports it
+		return true
+	}
+	_, isLookup := sch.Table(j.Stmt.Target.Name, false)
+	_, isEvent := sch.Event(j.Stmt.Target.Name)
+	return isEvent || !isLookup
 }
 
 // hold keeps the operation of a finished load alive.
