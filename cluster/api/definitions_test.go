@@ -112,7 +112,7 @@ var noDefinitions = strings.Fields(`
 	Definitions.Tables
 
 	Schema.Base Schema.Version Schema.Conversions Schema.NextAttr Schema.NextEvent Schema.NextProp Schema.NextSegment Schema.NextTable BaseOptions.First
-	Attribute.ID Attribute.Form Property.ID Property.Form EventType.ID EventType.IDProp EventType.IDAdded EventType.TimeForm
+	Attribute.ID Attribute.Form Property.ID Property.Form Column.Form EventType.ID EventType.IDProp EventType.IDAdded EventType.TimeForm
 	EventFeed.Since Table.ID Table.Building Table.Created
 	Segment.ID Segment.Attr Segment.Building Segment.Created Segment.LiveSince Segment.Author Segment.Type
 	Segment.Attrs Segment.Events Segment.Props Segment.Uses Segment.Tables

@@ -166,6 +166,10 @@ func putTable(s *schema.Schema, rows map[schema.TableID]*tables.Table, t *schema
 	}
 	old := &s.Tables[i]
 	if old.Inferred && !slices.Equal(old.Columns, t.Columns) {
+		if rows[t.ID].HasTypes(t.Columns) { // only a form is new
+			old.Columns = t.Columns
+			return nil
+		}
 		converted, err := rows[t.ID].Converted(t.Columns, zoneOf(s), index)
 		if err != nil {
 			return misfit(err)

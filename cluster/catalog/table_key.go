@@ -90,5 +90,6 @@ func (c *Catalog) raiseCluster(version uint64) {
 func inheritKeyKind(next, old *schema.Table) {
 	if next.Key == old.Key {
 		next.KeyKind = cmp.Or(old.KeyKind, next.KeyKind)
+		next.ExactKeys = next.KeyKind == schema.KindText && (old.ExactKeys || next.ExactKeys)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"github.com/zeebo/xxh3"
 
@@ -102,6 +103,12 @@ func itemOf(of kind, value any, older *item) (*item, error) {
 func tableItem(t schema.Table, rows *tables.Table, older *item, patched bool) (*item, error) {
 	// No stored condition reads the key as a column, so its type must not make a live segment look redefined.
 	t.KeyKind = schema.KindNull
+	// Nor must the way in which files are read.
+	t.ExactKeys = false
+	t.Columns = slices.Clone(t.Columns)
+	for i := range t.Columns {
+		t.Columns[i].Form = schema.Form{}
+	}
 	var encoded bytes.Buffer
 	if patched {
 		encoded.WriteByte(patchMark)

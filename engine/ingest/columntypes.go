@@ -1,10 +1,13 @@
 package ingest
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -30,7 +33,7 @@ func (im *Import) typeColumns(d *decision) error {
 			d.columns[i].Reads = t.x.Type().Type
 		}
 	}
-	return im.bind(d)
+	return im.bindWithEmptyDates(d.columns, func() error { return im.bind(d) })
 }
 
 func withTypes(columns []bind.Column, found []tabular.Finding) []bind.Column {
@@ -61,13 +64,73 @@ func (im *Import) bindTypedOutline(b *tabular.Batch) error {
 		im.columns[i].Infer = f.Type
 		im.columns[i].Reads = f.Type
 	}
-	return im.bindOutline()
+	return im.bindWithEmptyDates(im.columns, im.bindOutline)
+}
+
+// maxEmptyOperands bounds the search of bindWithEmptyDates, which is exponential.
+const maxEmptyOperands = 8
+
+// bindWithEmptyDates calls rebind, which must read columns. Arithmetic takes a column without values for numbers. If that is a type
+// error, some of these columns become dates instead. No value depends on the choice, as all their cells are null.
+func (im *Import) bindWithEmptyDates(columns []bind.Column, rebind func() error) error {
+	failure := rebind()
+	if known, ok := errors.AsType[*diag.Error](failure); !ok || known.Code != diag.Type {
+		return failure
+	}
+	empty := emptyOperands(im.cfg.Stmt, columns)
+	empty = empty[:min(len(empty), maxEmptyOperands)]
+	original := slices.Clone(columns)
+	for dates := 1; dates < 1<<len(empty); dates++ {
+		for bit, i := range empty {
+			if dates>>bit&1 != 0 {
+				columns[i].Infer = im.timeTypeOf(&columns[i])
+			}
+		}
+		err := rebind()
+		if err == nil {
+			return nil
+		}
+		copy(columns, original)
+	}
+	return failure
+}
+
+// timeTypeOf returns TIMESTAMP if a column is stored as one, and otherwise DATE.
+func (im *Import) timeTypeOf(c *bind.Column) schema.Type {
+	stored, _ := im.sch.TypeOf(im.cfg.Stmt.Target.Name, c.Name)
+	if stored.Kind == schema.KindTimestamp || c.Reads.Kind == schema.KindTimestamp {
+		return schema.Type{Kind: schema.KindTimestamp}
+	}
+	return schema.Type{Kind: schema.KindDate}
+}
+
+// emptyOperands returns the columns without values with which a statement computes.
+func emptyOperands(stmt *ast.CopyFrom, columns []bind.Column) (empty []int) {
+	named := map[string]bool{}
+	note := func(x ast.Expr) bool {
+		if name, ok := x.(*ast.Name); ok {
+			named[ast.Dotted(name.Parts)] = true
+		}
+		return true
+	}
+	ast.Walk(stmt.Where, note)
+	for _, a := range stmt.Map {
+		if _, isCopied := a.X.(*ast.Name); !isCopied {
+			ast.Walk(a.X, note)
+		}
+	}
+	for i := range columns {
+		if c := &columns[i]; c.Text && !c.Infer.Storable() && named[c.Name] {
+			empty = append(empty, i)
+		}
+	}
+	return empty
 }
 
 // hasIntegerKeys says whether the keys of a look-up are read as an INT property would read them.
 func (im *Import) hasIntegerKeys(p *write.MappingPlan) bool {
 	_, direct := directColumn(p.Key)
-	if p.Table == nil || !direct {
+	if p.Table == nil || p.Table.ExactKeys || !direct {
 		return false
 	}
 	return im.sch.KeyKindFor(p.Table.Key) == schema.KindInt || p.Table.KeyKind == schema.KindInt

@@ -201,7 +201,9 @@ func (im *Import) draftTypes(d *decision, found []tabular.Finding) error {
 
 // observedForm returns the format that a target's columns reveal, or the zero Form if it adds nothing to the remembered one.
 func (im *Import) observedForm(d *decision, t *target, found []tabular.Finding) (shown schema.Form) {
-	if d.plan.Table != nil || t.name == "" || t.name == "created_at" && d.plan.Event == nil {
+	isLookup := d.plan.Table != nil
+	mayWiden := t.inferred || isLookup && d.createsTable
+	if isLookup && !mayWiden || t.name == "" || t.name == "created_at" && d.plan.Event == nil && !isLookup {
 		return shown
 	}
 	for _, r := range t.readings {
@@ -209,7 +211,7 @@ func (im *Import) observedForm(d *decision, t *target, found []tabular.Finding) 
 			shown = shown.With(found[r.column].Shown(r.as))
 		}
 	}
-	if !t.inferred {
+	if !mayWiden {
 		shown.Words = schema.Words{}
 	}
 	if t.form.With(shown) == t.form {

@@ -54,6 +54,9 @@ func (t *mappedBatch) normaliseIDs() {
 // spelledInteger matches numbers such as 123.0 and 1,001. One with leading zeros is a code.
 var spelledInteger = regexp.MustCompile(`^ *-?(0|[1-9]\d*)([., ]\d+)* *$`)
 
+// paddedInteger matches such a code. It stays a text, because texts may point to it.
+var paddedInteger = regexp.MustCompile(`^0\d+$`)
+
 // normaliseKeys rewrites whole-number look-up keys as canonical digits, so that INT properties join with them.
 func (t *mappedBatch) normaliseKeys() {
 	var plain change.Strings
@@ -61,6 +64,9 @@ func (t *mappedBatch) normaliseKeys() {
 		key := t.keys.Text(i)
 		if bytes.ContainsAny(key, "., ") && spelledInteger.Match(key) {
 			key = t.integerKey(i, key)
+		}
+		if bytes.HasPrefix(key, []byte("0")) && paddedInteger.Match(key) {
+			t.mended[paddedKeys].add(key)
 		}
 		plain.Append(key)
 	}

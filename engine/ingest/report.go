@@ -64,7 +64,7 @@ func (im *Import) Report() Report {
 		r.Notes = append(r.Notes, im.found[i].Notes()...)
 	}
 	r.Notes = append(r.Notes, im.notesOnTextComparisons()...)
-	r.Notes = append(r.Notes, im.report.mended.notes()...)
+	r.Notes = append(r.Notes, im.report.mended.notes(p.Table == nil)...)
 	r.Notes = append(r.Notes, im.report.nullWords.notes()...)
 	return r
 }
@@ -108,6 +108,7 @@ const (
 	decimalIDs
 	groupedIDs
 	integerKeys
+	paddedKeys
 	respeltTexts
 )
 
@@ -116,7 +117,8 @@ var repairNotes = [...]struct{ noun, says string }{
 	decimalIDs:   {"id", "the decimals of %s such as %s were left out; ids = 'exact' takes them as they are written"},
 	groupedIDs:   {"id", "the marks in %s such as %s were kept; if they stand between thousands, these are other contacts than those without them"},
 	integerKeys:  {"key", "the spelling of %s such as %s became that of a plain integer; ids = 'exact' takes them as they are written"},
-	respeltTexts: {"text", "the spelling of %s such as %s became that of the values from before the column was a TEXT; ALTER … TYPE TEXT ends that"},
+	paddedKeys:   {"key", "the leading zeros of %s such as %s were kept, so no INT property finds these rows; to join them, map the key with CAST(… AS INT)"},
+	respeltTexts: {"text", "the spelling of %s such as %s became that of the values from before the column was a TEXT"},
 }
 
 type repairCounts [len(repairNotes)]repairCount
@@ -139,8 +141,11 @@ func (t *repairCounts) add(more repairCounts) {
 	}
 }
 
-func (t *repairCounts) notes() (out []string) {
+func (t *repairCounts) notes(canAlterType bool) (out []string) {
 	for i, note := range repairNotes {
+		if i == respeltTexts && canAlterType {
+			note.says += "; ALTER … TYPE TEXT ends that"
+		}
 		if t[i].n > 0 {
 			out = append(out, fmt.Sprintf(note.says, phrase.Counted(t[i].n, note.noun), t[i].example))
 		}

@@ -3,6 +3,7 @@ package ingest
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/phrase"
@@ -65,6 +66,8 @@ func (im *Import) notesOnOperands(operands []plan.Expr, ordered bool) (notes []s
 			why = "because not all its cells are dates or numbers"
 		case hasDate && f.Reason != "" && (kind == schema.KindDate || kind == schema.KindTimestamp):
 			why = "in its spelling " + f.Reason
+		case f.Type.Numeric() && slices.ContainsFunc(operands, isDashedDate):
+			why = "because it has numbers, not dates"
 		default:
 			continue
 		}
@@ -72,6 +75,12 @@ func (im *Import) notesOnOperands(operands []plan.Expr, ordered bool) (notes []s
 			f.Name, why, phrase.Name(f.Name)))
 	}
 	return notes
+}
+
+// isDashedDate excludes dates such as '20260105', which may be meant as digits.
+func isDashedDate(x plan.Expr) bool {
+	constant, isConstant := plan.AsConst(x)
+	return isConstant && strings.Contains(constant.Value.S, "-") && isDateText(x)
 }
 
 func isDateText(x plan.Expr) bool {

@@ -323,6 +323,7 @@ func (b *binder) tryCast(x *ast.TryCast) (plan.Expr, error) {
 	} else if x.Type.Name == "DECIMAL" && len(x.Type.Args) == 0 { // only a number has a scale to keep
 		b.keys.toNumber(&o)
 	}
+	typeCastCells(b, x, &o)
 	if x.Strict && b.postgres() {
 		return b.postgresCast(x, o)
 	}

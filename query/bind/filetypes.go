@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 
+	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/period"
@@ -106,6 +107,21 @@ func typeCellsAs(b *binder, o *operand, kind schema.Kind) {
 	typeCells(b, o, func(t schema.Type) bool { return t.Kind == kind })
 	if isFileText(b, o.E) {
 		o.E = &plan.Cast{X: o.E, T: plan.Of(kind), Must: true}
+	}
+}
+
+// typeCastCells reads timestamps as such before a cast to DATE, because a text with a time of day is no DATE. A midnight keeps
+// the day that is written, whatever its zone: many programs export dates that way.
+func typeCastCells(b *binder, x *ast.TryCast, o *operand) {
+	if x.Type.Name != "DATE" {
+		return
+	}
+	cells := cellTextsOf(b, *o)
+	hasBadCells := cells.shown.Kind == schema.KindText
+	if cells.shown.Kind == schema.KindTimestamp || hasBadCells && cells.reads.Kind == schema.KindTimestamp {
+		date := plan.Of(schema.KindDate)
+		instant := &plan.Cast{X: o.E, T: plan.Of(schema.KindTimestamp), Must: x.Strict}
+		o.E = callOf(plan.FnCoalesce, date, &plan.Cast{X: o.E, T: date}, &plan.Cast{X: instant, T: date})
 	}
 }
 

@@ -31,8 +31,11 @@ func Fit(sch *schema.Schema, target string, fields []Field) (*schema.Schema, err
 	return fitEvent(sch, target, m.out.NewEvent, fields)
 }
 
-// Remember returns the schema with the forms of fields added to those of their attributes or properties.
+// Remember returns the schema with the forms of fields added to those of their attributes, properties or columns.
 func Remember(sch *schema.Schema, target string, fields []Field) *schema.Schema {
+	if t, ok := inferredLookup(sch, target); ok {
+		return rememberInLookup(sch, *t, fields)
+	}
 	out := sch
 	for _, f := range fields {
 		if known := formOf(out, target, f.Name); known != nil && known.With(f.Form) != *known {

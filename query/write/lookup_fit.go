@@ -41,6 +41,20 @@ func fitLookup(sch *schema.Schema, t *schema.Table, fields []Field) (*schema.Sch
 	return DraftLookup(sch, *t), nil
 }
 
+func rememberInLookup(sch *schema.Schema, t schema.Table, fields []Field) *schema.Schema {
+	columns := slices.Clone(t.Columns)
+	for _, f := range fields {
+		if i := columnAt(&t, f.Name); i >= 0 {
+			columns[i].Form = columns[i].Form.With(f.Form)
+		}
+	}
+	if slices.Equal(columns, t.Columns) {
+		return sch
+	}
+	t.Columns = columns
+	return DraftLookup(sch, t)
+}
+
 func widenLookup(sch *schema.Schema, t schema.Table, fields []Field, opt bind.Options) *schema.Schema {
 	wider := t
 	for _, f := range fields {
@@ -65,7 +79,7 @@ func widerLookup(sch *schema.Schema, t schema.Table, f Field, opt bind.Options) 
 	}
 	wider := t
 	wider.Columns = slices.Clone(t.Columns)
-	wider.Columns[i].Type = want
+	wider.Columns[i] = t.Columns[i].Widened(want)
 	after := func() *schema.Schema { return DraftLookup(sch, wider) }
 	if why := whyTypeStays(sch, want, columnUsers(sch, t.ID, f.Name), after, opt); why != "" {
 		return t, fmt.Sprintf("%s stays %s, because %s", phrase.Name(f.Name), have, why)

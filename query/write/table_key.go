@@ -24,6 +24,7 @@ func declareKey(t *schema.Table, f ast.Field, typ schema.Type) error {
 			WithHint("leave %s out of the list, and it takes the type of its property", phrase.Name(t.Key))
 	}
 	t.KeyKind = typ.Kind
+	t.ExactKeys = typ.Kind == schema.KindText
 	return nil
 }
 

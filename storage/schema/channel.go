@@ -33,9 +33,9 @@ const (
 // NewRefusals returns the table for the refusals of a channel.
 func NewRefusals(id TableID, channel string, created int64) Table {
 	return Table{ID: id, Name: channel, Key: "address", Refusals: true, Created: created, Columns: []Column{
-		RefusedColumn:       {"refused", Type{Kind: KindBool}},
-		RefusalReasonColumn: {"reason", Type{Kind: KindText}},
-		RefusalTimeColumn:   {"since", Type{Kind: KindTimestamp}},
+		RefusedColumn:       {Name: "refused", Type: Type{Kind: KindBool}},
+		RefusalReasonColumn: {Name: "reason", Type: Type{Kind: KindText}},
+		RefusalTimeColumn:   {Name: "since", Type: Type{Kind: KindTimestamp}},
 	}}
 }
 

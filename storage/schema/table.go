@@ -19,6 +19,8 @@ type Table struct {
 	// KeyKind is the type that statements see of a look-up's key: KindInt or KindText. The rows hold every key as a text.
 	// It is KindNull until a property has the key's name, and in data formats before 16.
 	KeyKind Kind `json:",omitempty"`
+	// ExactKeys says that the key was declared a TEXT, so that loads never read it as a number.
+	ExactKeys bool `json:",omitempty"`
 	// Inferred lets writes widen the types of a look-up's columns, and loads add columns.
 	Inferred bool `json:",omitempty"`
 }
@@ -27,6 +29,14 @@ type Table struct {
 type Column struct {
 	Name string
 	Type Type
+	Form Form `json:",omitzero"` // only an inferred look-up remembers one
+}
+
+// Widened returns the column after its type has widened by itself.
+func (c Column) Widened(to Type) Column {
+	form := c.Form.after(&Conversion{Type: to, Spells: true}, c.Type)
+	form.Words = c.Form.Words // the stored values are converted by them
+	return Column{Name: c.Name, Type: to, Form: form}
 }
 
 // List says whether the table is a list.

@@ -31,7 +31,7 @@ ALTER EVENT sent "with" WITH (display_name = 'w');
 ALTER EVENT sent "drop" WITH (display_name = 'd');
 ALTER OBJECT pet id WITH (display_name = 'Chip');
 
-CREATE LOOKUP product (name TEXT, "list price" DECIMAL(2)) KEY sku WITH (inferred);
+CREATE LOOKUP product (sku TEXT, name TEXT, "list price" DECIMAL(2)) KEY sku WITH (inferred);
 CREATE LOOKUP also KEY sku AS AFFINITY purchase.sku LIMIT 2;
 CREATE LIST product ('it''s', 'two
 lines; -- and $x', 7, -1.50);

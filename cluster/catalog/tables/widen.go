@@ -3,6 +3,7 @@ package tables
 import (
 	"fmt"
 	"slices"
+	"strconv"
 
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/calendar"
@@ -24,8 +25,8 @@ func (t *Table) Converted(columns []schema.Column, zone *calendar.Zone, version 
 	for old := range r.all {
 		key := r.key(old)
 		r.readCells(old, cells)
-		for i, typ := range next.types {
-			if err := convert(&cells[i], typ, zone, key); err != nil {
+		for i := range columns {
+			if err := convert(&cells[i], &columns[i], zone, key); err != nil {
 				misfit = err
 			}
 		}
@@ -48,7 +49,7 @@ func (c *Change) Convert(columns []schema.Column, zone *calendar.Zone) error {
 			if cell.Column >= len(columns) { // Apply refuses it
 				continue
 			}
-			if err := convert(&cell.Value, columns[cell.Column].Type, zone, r.Key); err != nil {
+			if err := convert(&cell.Value, &columns[cell.Column], zone, r.Key); err != nil {
 				return err
 			}
 		}
@@ -56,15 +57,29 @@ func (c *Change) Convert(columns []schema.Column, zone *calendar.Zone) error {
 	return nil
 }
 
-func convert(v *schema.Value, to schema.Type, zone *calendar.Zone, key string) error {
+func convert(v *schema.Value, column *schema.Column, zone *calendar.Zone, key string) error {
+	to := column.Type
 	if v.Null() || v.Type() == to {
 		return nil
 	}
-	converted, fits := scalar.Convert(*v, to, zone, false)
+	converted, fits := scalar.Convert(respelt(*v, column), to, zone, false)
 	if !fits {
 		*v = schema.Value{}
 		return fmt.Errorf("the row %q: %w, %v", key, ErrOverflow, to)
 	}
 	*v = converted
 	return nil
+}
+
+// respelt translates a BOOL to the column's word for it, and back for a reader that still has the schema from before the widening.
+func respelt(v schema.Value, column *schema.Column) schema.Value {
+	words := column.Form.Words
+	switch {
+	case words == schema.Words{}:
+	case v.Kind == schema.KindBool:
+		return schema.Value{Kind: schema.KindText, S: words.Of(v.I != 0)}
+	case column.Type.Kind == schema.KindBool && (v.S == words.True || v.S == words.False):
+		v.S = strconv.FormatBool(v.S == words.True)
+	}
+	return v
 }

@@ -3,6 +3,7 @@ package load
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/musterdb/muster/cluster/catalog/tables"
@@ -52,6 +53,7 @@ func (l *loader) createLookup(ctx context.Context, fields []write.Field) (*schem
 	key := print.Name(ast.Ident{Name: l.newLookup.Key})
 	create := fmt.Sprintf("CREATE LOOKUP %s (%s) KEY %s", print.Name(l.Stmt.Target), strings.Join(columns, ", "), key)
 	answer, err := l.Client.Query(ctx, l.Base, create+" WITH (inferred)", "csv")
+	isInferred := err == nil
 	if isRefusal(err) { // it may be from before data format 16; any other refusal comes again
 		answer, err = l.Client.Query(ctx, l.Base, create, "csv")
 	}
@@ -60,6 +62,9 @@ func (l *loader) createLookup(ctx context.Context, fields []write.Field) (*schem
 	}
 	_ = answer.Body.Close()
 	l.mapping.fit = l.fit
+	if isInferred && slices.ContainsFunc(fields, func(f write.Field) bool { return f.Form != schema.Form{} }) {
+		return l.Client.Fit(ctx, l.Base, l.Stmt.Target.Name, fields)
+	}
 	return l.Client.Schema(ctx, l.Base)
 }
 

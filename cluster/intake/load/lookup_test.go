@@ -94,3 +94,32 @@ func TestAnInferredLookupWidens(t *testing.T) {
 	s.ask("UPDATE p SET price = price + 0.5 WHERE TRUE")
 	s.is("SELECT round(price, 3) FROM p ORDER BY sku", "1.505\n10.500")
 }
+
+func TestLookupWidensAsContactsDo(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	for _, rows := range []string{
+		"1;yes;20.01.2026;1,50;5;\n2;no;21.01.2026;2,50;n/a;\n",
+		"3;no;01.02.2026;1,50;5;Yes\n4;no;;;;No\n",
+		"5;yes;20.01.2026;1,50;heavy;Yes\n6;preorder;soon;ask;n/a;maybe\n",
+		"7;true;22.01.2026;2,50;n/a;No\n",
+	} {
+		s.file("p.csv", "sku;stock;since;price;weight;late\n"+rows)
+		s.says("COPY p FROM '@/p.csv' WITH (lookup_key = sku)")
+		s.says("COPY contacts FROM '@/p.csv' (*, id = sku)")
+	}
+	const values = "SELECT stock, since, price, weight, late FROM "
+	s.is(values+"p ORDER BY sku", s.ask(values+"contacts ORDER BY id"))
+	s.is("SELECT count(*) FROM p WHERE stock = 'yes'", "3")
+}
+
+func TestKeysThatStayTexts(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, "TRACK buy FOR 'a' (sku = 123)", "CREATE LOOKUP declared (sku TEXT, n INT) KEY sku")
+	s.file("p.csv", "sku,n\n2,1\n2.0,2\n")
+	s.says("COPY declared FROM '@/p.csv'", "2 rows created")
+	s.file("p.csv", "sku,n\n000123,1\n")
+	s.says("COPY padded FROM '@/p.csv' WITH (lookup_key = sku)", "no INT property finds these rows")
+	s.says("COPY p FROM '@/p.csv' (*, sku = CAST(sku AS INT)) WITH (lookup_key = sku)")
+	s.is("SELECT p.n FROM buy", "1")
+}

@@ -35,6 +35,8 @@ c;16.12.2025;17.12.2025;7;7,00;no;10;2025-12-01T13:00:00+02:00;
 		"coalesce(nullif(shipped, 'n/a'), time) < '2025-12-16'": "a b",
 		"seen >= '2025-12-01 12:00'":                            "b",
 		"time >= '2025-12-15' WITH (timezone = 'Asia/Tokyo')":   "b c",
+		"date(seen) = '2025-12-01'":                             "a b c",
+		"TRY_CAST(seen AS DATE) > time":                         "a",
 		"refunded < total":                                      "a b",
 		"refunded = total":                                      "c",
 		"total > 9":                                             "a b",
@@ -78,7 +80,7 @@ func TestComparisonOfTextsIsReported(t *testing.T) {
 	s.is("SELECT id FROM contacts", "b")
 	for where, column := range map[string]string{
 		"late >= '2025-12-01'": "late", "early BETWEEN '2025-12-01' AND '2025-12-31'": "early", "late IN ('2025-12-15', '2025-12-16')": "late",
-		"trim(day) >= '2025-12-01'": "day", "m < n": "m", "greatest(day, late) != ''": "late",
+		"trim(day) >= '2025-12-01'": "day", "m < n": "m", "n >= '2025-12-01'": "n", "n >= '20251201'": "", "greatest(day, late) != ''": "late",
 		"day >= '2025-12-01'": "", "late != 'soon'": "", "id < 'c'": "",
 	} {
 		report, err := s.copy(t.Context(), load+where)
@@ -218,4 +220,23 @@ func TestLookupKeyIsReadAsItsProperty(t *testing.T) {
 	s.file("w.csv", "code,name\n100.200.300,x\n")
 	s.says("COPY w FROM '@/w.csv' WITH (lookup_key = code)")
 	s.is("SELECT code FROM w", "100.200.300")
+}
+
+func TestArithmeticOnEmptyColumns(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	const open = "a,2026-01-01,,,,5\n"
+	const load = "COPY contacts FROM '@/o.csv' (*, net = total - coalesce(off, 0), days = (shipped - ordered) / 1d, due = shipped + 14d, slow = arrived - shipped > 2d)"
+	for _, rows := range []string{open, strings.Repeat(open, 8500) + "b,2026-01-01,2026-01-03,2026-01-09,1,5\n", open, "a,2026-01-01,n/a,,,5\n", ""} {
+		s.file("o.csv", "id,ordered,shipped,arrived,off,total\n"+rows)
+		s.says(load, " in (")
+	}
+	s.is("SELECT net::INT, days::INT, due, slow FROM contacts ORDER BY id", "5,,,\n4,2,2026-01-17,true")
+}
+
+func TestFilteredRowsAreNotRejected(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.file("c.csv", "id,n\na,1\nb,2\n")
+	s.says("COPY contacts FROM '@/c.csv' WHERE n > 5", "0 rows in (", "2 left out by WHERE")
 }

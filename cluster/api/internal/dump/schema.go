@@ -91,10 +91,10 @@ func (s *script) tables() {
 	}
 }
 
-// declaredColumns returns the columns of a look-up, after its key if the properties would give that another type.
+// declaredColumns returns the columns of a look-up, after its key if that was declared a TEXT, or the properties would give it another type.
 func (s *script) declaredColumns(t *schema.Table) []schema.Column {
 	implied := cmp.Or(s.Schema.KeyKindFor(t.Key), schema.KindText)
-	if t.KeyKind == schema.KindNull || t.KeyKind == implied {
+	if t.KeyKind == schema.KindNull || t.KeyKind == implied && !t.ExactKeys {
 		return t.Columns
 	}
 	return append([]schema.Column{{Name: t.Key, Type: schema.Type{Kind: t.KeyKind}}}, t.Columns...)
