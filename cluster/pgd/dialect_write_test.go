@@ -190,3 +190,22 @@ func TestUUIDAndJSONAreStoredAsPostgreSQLPrintsThem(t *testing.T) {
 		c.script("UPDATE contacts SET note = "+value+" WHERE TRUE", "ERROR:"+state+"… Z:I")
 	}
 }
+
+func TestParameterHasTheTypeOfItsAlternatives(t *testing.T) {
+	conn := loadedMuster(t, recordedZone, recordedSeed)
+	execAll(t, conn, "CREATE ATTRIBUTE tags SET")
+	for text, value := range map[string]string{
+		"UPDATE contacts SET age = coalesce($1, age) WHERE TRUE":                        "5",
+		"UPDATE contacts SET ltv = greatest(contacts.ltv, $1) WHERE TRUE":               "5.25",
+		"UPDATE contacts SET age = CASE WHEN age > 3 THEN $1 ELSE age END WHERE TRUE":   "7",
+		"SELECT id FROM contacts WHERE coalesce(age, $1) > 3":                           "4",
+		"SELECT id FROM contacts WHERE coalesce(age > 3, $1)":                           "true",
+		"SELECT id FROM contacts WHERE coalesce(tags, $1) <@ $1 OR NOT tags <@ '{a,b}'": "{a,b}",
+		"SELECT id FROM contacts WHERE (tags <@ $1) IS NOT TRUE":                        "{a,b}",
+	} {
+		result := conn.PgConn().ExecParams(t.Context(), text, [][]byte{[]byte(value)}, nil, nil, nil).Read()
+		if result.Err != nil || result.CommandTag.RowsAffected() == 0 {
+			t.Errorf("%s: %v, %v", text, result.CommandTag, result.Err)
+		}
+	}
+}

@@ -1,7 +1,9 @@
 package bind
 
 import (
+	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/calendar"
@@ -123,6 +125,15 @@ func ParameterTypes(stmt ast.Stmt, sch *schema.Schema, bound map[ast.Span]plan.T
 		}
 	}
 	typeOf := func(x ast.Expr) schema.Type { return bound[x.Span()].Type }
+	target, assigns := assignments(stmt)
+	// Assigned values are not bound here, so their columns are looked up.
+	typeOfBranch := func(x ast.Expr) schema.Type {
+		if n, isName := ast.Bare(x).(*ast.Name); isName && typeOf(x).Kind == schema.KindNull {
+			return columnType(sch, target, strings.TrimPrefix(ast.Dotted(n.Parts), target+"."))
+		}
+		return typeOf(x)
+	}
+	inferFromBranches(stmt, typeOfBranch, infer) // first, so that any other place overrules it
 	for _, x := range ast.Expressions(stmt) {
 		ast.Walk(x, func(x ast.Expr) bool {
 			switch x := x.(type) {
@@ -155,6 +166,7 @@ func ParameterTypes(stmt ast.Stmt, sch *schema.Schema, bound map[ast.Span]plan.T
 					infer(typeOf(x.X), x.Values...)
 				}
 			case *ast.Has:
+				infer(schema.Type{Kind: schema.KindSet}, x.X)
 				if !x.Bracketed && x.Mode != ast.HasOne {
 					infer(schema.Type{Kind: schema.KindSet}, x.Values...)
 				}
@@ -176,7 +188,6 @@ func ParameterTypes(stmt ast.Stmt, sch *schema.Schema, bound map[ast.Span]plan.T
 			}
 		}
 	}
-	target, assigns := assignments(stmt)
 	for _, a := range assigns {
 		t := columnType(sch, target, ast.Dotted(a.Name.Parts))
 		infer(t, a.X)
@@ -188,6 +199,43 @@ func ParameterTypes(stmt ast.Stmt, sch *schema.Schema, bound map[ast.Span]plan.T
 		}
 	}
 	return out
+}
+
+// inferFromBranches gives the $1 of coalesce($1, age) the type of age.
+func inferFromBranches(stmt ast.Stmt, typeOf func(ast.Expr) schema.Type, infer func(schema.Type, ...ast.Expr)) {
+	for _, x := range ast.Expressions(stmt) {
+		ast.Walk(x, func(x ast.Expr) bool {
+			branches := branchesOf(x)
+			typed := slices.IndexFunc(branches, func(branch ast.Expr) bool { return takesNoText(typeOf(branch)) })
+			if typed >= 0 {
+				infer(typeOf(branches[typed]), branches...)
+			}
+			return true
+		})
+	}
+}
+
+// branchesOf returns the operands among which an expression chooses, and which so have one type.
+func branchesOf(x ast.Expr) (out []ast.Expr) {
+	switch x := x.(type) {
+	case *ast.Call:
+		if slices.Contains([]string{"coalesce", "greatest", "least", "nullif"}, x.Fn.Name) {
+			return x.Args
+		}
+	case *ast.Case:
+		for _, when := range x.Whens {
+			out = append(out, when.Then)
+		}
+		if x.Else != nil {
+			out = append(out, x.Else)
+		}
+	}
+	return out
+}
+
+// takesNoText says whether a text cannot stand for a value of a type. It can for a time, and drivers rely on that.
+func takesNoText(t schema.Type) bool {
+	return t.Numeric() || t.Kind == schema.KindBool || t.Kind == schema.KindSet
 }
 
 // columnType is Schema.TypeOf for a table that may be a look-up.
