@@ -6,6 +6,8 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/apache/arrow/go/v17/arrow"
+
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
@@ -54,6 +56,32 @@ func TestUpdateCreatesNothingAndLosesNoIncrement(t *testing.T) {
 			t.Errorf("%s: a sum that is too large gives %v", table, err)
 		}
 	}
+}
+
+func TestEveryFormOfAnIncrementCounts(t *testing.T) {
+	t.Parallel()
+	const set = "UPDATE contacts SET a = coalesce(a, 0) + 1, b = step + b, c = c + step - 0.5, f = coalesce(f, 0) - step, none = none + step WHERE TRUE"
+	s := openService(t)
+	manyContacts(t, s, 1)
+	converse(t, s, "CREATE ATTRIBUTE a INT\nCREATE ATTRIBUTE f FLOAT\nCREATE ATTRIBUTE none INT\nUPSERT CONTACT 'c0' SET step = 2, b = 0, c = 0.25")
+	var writers sync.WaitGroup
+	for _, dialect := range []ast.Dialect{ast.Muster, ast.PostgreSQL} {
+		for _, text := range []string{set, set + " RETURNING id", strings.Replace(set, "WHERE", "FROM (SELECT 1 AS one) j WHERE", 1)} {
+			writers.Go(func() {
+				for range 20 {
+					if _, err := s.Query(t.Context(), Request{Base: "shop", Text: text, Dialect: dialect}, columnsSink{new(*arrow.Schema)}); err != nil {
+						t.Errorf("%s: %v", text, err)
+						return
+					}
+				}
+			})
+		}
+	}
+	writers.Wait()
+	converse(t, s, `SELECT a, b, c, f, none IS NULL FROM contacts => 120 | 240 | 180.25 | -240 | true
+UPSERT CONTACT 'c0' SET b = -9000000000000000000, step = 9000000000000000000
+UPDATE contacts SET b = b + step + step, a = a + none WHERE TRUE
+SELECT b = step, a IS NULL FROM contacts => true | true`)
 }
 
 // slowBody calls a function before it gives its first byte.

@@ -156,7 +156,7 @@ func (x *execution) updatedRow(t *write.Target, key rowKey, sets []write.KeyedSe
 		case set.Adds && conditional && c.value.Kind == schema.KindFloat:
 			c.op = change.OpAdd
 			c.value.F = values[set.Item+1].F
-		case set.Adds && conditional:
+		case set.Adds && conditional && differenceFits(c.value.I, values[set.Item+1].I):
 			c.op = change.OpAdd
 			c.value.I -= values[set.Item+1].I
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/musterdb/muster/cluster/internal/writeback"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // updatePart returns the change for a batch of contacts, whose first column is the id. It works column by column. The change may
@@ -27,11 +28,36 @@ func updatePart(p *write.UpdatePlan, consts []constantAssignment, rec arrow.Reco
 		if set.Adds {
 			column.Ops = additions(rec.Column(set.Item))
 		}
+		if set.Increments {
+			column = asIncrements(column, writeback.Column(column.ID, set.Attr.Type, rec.Column(set.Item+1), refused.Add), n)
+		}
 		part.Cols = append(part.Cols, column)
 	}
 	part, _ = refused.TakeFrom(part, n).(*change.Upsert)
 	return part, nil
 }
+
+// asIncrements turns the sums of some rows into what the shard must add to get them. next is as for write.KeyedSet.Adds.
+func asIncrements(sums, next change.Column, rows int) change.Column {
+	out := sums
+	out.Ops = make([]change.Op, rows)
+	out.Ints = slices.Clone(sums.Ints)
+	out.Floats = next.Floats
+	for row := range rows {
+		out.Ops[row] = sums.Op(row)
+		switch {
+		case out.Ops[row] != change.OpSet:
+		case sums.Type.Kind == schema.KindFloat:
+			out.Ops[row] = change.OpAdd
+		case differenceFits(sums.Ints[row], next.Ints[row]):
+			out.Ops[row] = change.OpAdd
+			out.Ints[row] -= next.Ints[row]
+		}
+	}
+	return out
+}
+
+func differenceFits(a, b int64) bool { return (a-b < a) == (b > 0) }
 
 // additions returns the operations that add some values, and skip the nulls among them.
 func additions(values arrow.Array) []change.Op {

@@ -59,9 +59,12 @@ var writtenTables = []writtenTable{
 var writeTemplates = map[string][]string{
 	"bit": {"0", "1"}, "digit": strings.Fields("0 1 2 3 4 5 6 7 8 9"), "id": {"'c<digit>'", "'C<digit>'", "'c<bit><digit>'"},
 	"optin": {"TRUE", "false", "'t'", "'false'::boolean"}, "newoptin": {"NOT #", "@.n > 3", "@.optIn", `@."optIn"`},
-	"n":    {"<digit>", "-<digit>", "'<digit>'", "<digit>.5", "7 / 2", "<digit>::smallint", "2.5::float8"},
-	"newn": {"# + <digit>", "(# - 1)", "# / 2", "# + 0.5", "# - @.n % 3", "coalesce(#, 0) + 1", "greatest(#, 2)", "(CASE WHEN <condition> THEN 1 ELSE NULL END)::bigint"},
-	"age":  {"<n>"}, "newage": {"<newn>"},
+	"n": {"<digit>", "-<digit>", "'<digit>'", "<digit>.5", "7 / 2", "<digit>::smallint", "2.5::float8"},
+	"newn": {
+		"# + <digit>", "(# - 1)", "# / 2", "# + 0.5", "# - @.n % 3", "coalesce(#, 0) + 1", "0.5 + #", "5 - #", "# - 0.5 + @.n % 2", "greatest(#, 2)",
+		"(CASE WHEN <condition> THEN 1 ELSE NULL END)::bigint",
+	},
+	"age": {"<n>"}, "newage": {"<newn>"},
 	"email": {`'test_<digit>'`, "'testy'", "'it''s Zoë'", "''", "'{a,b}'", "<digit>", `E'a\\b'::varchar`}, "newemail": {"# || 'x'", "upper(#)", "@.n", "concat(left(#, 3), @.n)"},
 	"firstname": {"<email>"}, "newfirstname": {"<newemail>"},
 	"ltv": {"<digit>.25", "<digit>", "-1.005", "'3.10'", "0.1::float8"}, "newltv": {"# + 0.01", "# * 1.1", "# / 3", "# - 0.005", "@.n"},

@@ -42,27 +42,18 @@ func (t *Target) Update(set []ast.Assign, joined *ast.Source, where ast.Expr) (*
 			return nil, err
 		}
 		s := KeyedSet{Column: column}
-		edit, edits := t.binder.setEditOf(column.Type, a.X, func(x ast.Expr) bool { return t.isColumn(column.Name, x) })
+		isAssigned := func(x ast.Expr) bool { return t.isColumn(column.Name, x) }
+		edit, edits := t.binder.setEditOf(column.Type, a.X, isAssigned)
 		switch {
 		case edits:
 			s, err = t.keyedEdit(out.Rows, column, edit)
 		case t.isConstant(a.X):
 			s.Constant, err = t.constant(column, a.X)
-		case t.isIncrement(column, a.X):
-			sum := *ast.Bare(a.X).(*ast.Binary)
-			if t.IsContacts() && t.binder.dialect == ast.Muster && t.isConstant(sum.Y) { // which counts from 0
-				zero := &ast.Literal{Kind: ast.LitInt, Text: "0", At: sum.OpAt}
-				sum.X = &ast.Call{Fn: ast.Ident{Name: "coalesce", At: sum.OpAt}, Args: []ast.Expr{sum.X, zero}, At: sum.X.Span()}
-			}
+		case incrementOf(column.Type, a.X, isAssigned) != nil:
+			sum := t.countingFromZero(a.X, isAssigned)
 			s.Adds = true
-			s.Item = addItem(out.Rows, t.binder.selectedFor(column.Type, &sum))
-			next := sum.X
-			if column.Type.Kind == schema.KindFloat {
-				signed := sum
-				signed.X = &ast.Binary{Op: ast.OpSub, OpAt: sum.OpAt, X: sum.X, Y: sum.X}
-				next = &signed
-			}
-			addItem(out.Rows, next)
+			s.Item = addItem(out.Rows, t.binder.selectedFor(column.Type, sum))
+			addItem(out.Rows, incrementOf(column.Type, sum, isAssigned))
 		default:
 			s.Item = addItem(out.Rows, t.binder.selectedFor(column.Type, a.X))
 		}
@@ -121,25 +112,6 @@ func readsRows(x ast.Expr) (reads bool) {
 		return !reads
 	})
 	return reads
-}
-
-// isIncrement says whether an expression adds to a number of the row, or takes from it.
-func (t *Target) isIncrement(column TargetColumn, x ast.Expr) bool {
-	sum, ok := ast.Bare(x).(*ast.Binary)
-	adds := ok && (sum.Op == ast.OpAdd || sum.Op == ast.OpSub)
-	return adds && column.Type.Numeric() && t.isColumn(column.Name, withoutZeroDefault(sum.X))
-}
-
-// withoutZeroDefault returns the n of coalesce(n, 0), and any other expression as it is.
-func withoutZeroDefault(x ast.Expr) ast.Expr {
-	call, ok := ast.Bare(x).(*ast.Call)
-	if !ok || call.Fn.Name != "coalesce" || len(call.Args) != 2 {
-		return x
-	}
-	if zero, ok := call.Args[1].(*ast.Literal); ok && zero.Kind == ast.LitInt && zero.Text == "0" {
-		return call.Args[0]
-	}
-	return x
 }
 
 // isColumn says whether an expression names a column of the table, however it is qualified.

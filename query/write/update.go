@@ -33,6 +33,8 @@ type RowSet struct {
 	Item int
 	// Adds says that the item is added to the attribute, which a null leaves as it is.
 	Adds bool
+	// Increments says that the item is a sum with the old value. The next item is then as for KeyedSet.Adds.
+	Increments bool
 }
 
 // Update binds UPDATE contacts SET … WHERE ….
@@ -130,7 +132,24 @@ func (u *updater) assign(a ast.Assign) error {
 	if _, ok := plan.AsConst(o.E); ok {
 		return u.constant(func(up *UpsertPlan) error { return u.upsertValue(up, attr, OpSet, o) })
 	}
-	return u.row(attr, o)
+	if err := u.row(attr, o); err != nil {
+		return err
+	}
+	if next := incrementOf(attr.Type, a.X, isAssigned); next != nil {
+		return u.markIncrement(attr, next)
+	}
+	return nil
+}
+
+// markIncrement leaves the adding of the last RowSet to the shard, so that concurrent statements lose nothing.
+func (u *updater) markIncrement(attr schema.Attribute, next ast.Expr) error {
+	o, err := u.Operand(next)
+	if err != nil {
+		return err
+	}
+	u.out.RowSets[len(u.out.RowSets)-1].Increments = true
+	u.out.Rows.Items = append(u.out.Rows.Items, plan.Item{Name: attr.Name, X: o.E})
+	return nil
 }
 
 // change binds x = x + v and x = x - v where v is a constant; done is false where it is not.
