@@ -60,7 +60,7 @@ func TestAnAddressGetsItsMailWithoutItsPlannedContact(t *testing.T) {
 	f.becomes("sending | 1 | 5 | 0 | 3 | 2 |")
 	const planned = "DID campaign_plan[duplicate IS NULL] AND "
 	f.do("UPDATE contacts SET email = concat(id, '@new.example') WHERE " + planned + "n IN (0, 1, 4, 5)")
-	f.do("UPDATE contacts SET opt_in = NULL WHERE " + planned + "n IN (8, 9)")
+	f.do("UPDATE contacts SET email = NULL WHERE " + planned + "n IN (8, 9)")
 	f.do("DELETE FROM contacts WHERE " + planned + "n IN (2, 3, 6, 7); ALTER CAMPAIGN c SET (at = now() + 2h)")
 	f.backUp()()
 	f.do("RESUME CAMPAIGN c")
@@ -200,6 +200,19 @@ func TestAStandInTakesThePlaceOfItsRecipientInTheCounts(t *testing.T) {
 	f.do("UPDATE contacts SET opt_in = NULL WHERE (" + planned + "n < 2) OR n IN (2, 3); DELETE FROM contacts WHERE " + planned + "n IN (4, 5)")
 	f.do("UPDATE contacts SET email = 'new@example.com' WHERE " + planned + "n IN (6, 7)")
 	f.pass(2 * time.Hour)
-	f.becomes("done | 1 | 5 | 0 | 0 | 4 | 1 |")
-	f.says("SHOW CAMPAIGN c", "| consent 1")
+	f.becomes("done | 1 | 5 | 0 | 0 | 3 | 2 |")
+	f.says("SHOW CAMPAIGN c", "| consent 2")
+}
+
+func TestNobodyStandsInAfterAWithdrawalOrASuppression(t *testing.T) {
+	f := newSharing(t)
+	f.do("CREATE EVENT no; ALTER EVENT no ID event_id; CREATE ATTRIBUTE lowered AS lower(email); ALTER CHANNEL mail ADDRESS lowered CONSENT (NEVER DID no)")
+	f.do("CREATE CAMPAIGN c FOR n < 6 WITH (channel = mail, at = now() + 1h); SEND CAMPAIGN c")
+	f.pass(time.Minute)
+	const planned = "DID campaign_plan[duplicate IS NULL] AND "
+	f.do("TRACK no FOR contacts WHERE (" + planned + "n < 2) ID 'no'")
+	f.do("DELETE FROM contacts WHERE " + planned + "n IN (2, 3) NOW SUPPRESS (email); DELETE FROM contacts WHERE " + planned + "n IN (4, 5)")
+	f.pass(2 * time.Hour)
+	f.becomes("done | 1 | 3 | 0 | 0 | 1 | 2 |")
+	f.answers("SELECT contact.email FROM sent", "c4@example.com")
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/channelplan"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/live/guard"
 	"github.com/musterdb/muster/cluster/node"
@@ -97,18 +98,12 @@ func (w *worker) planStandIns(ctx context.Context) (planned bool, _ error) {
 		return false, err
 	}
 	var ids []string
-	var forUnreachable int64
 	for _, channel := range p.Campaign.Channels {
 		byAddress, err := p.standIns(ctx, channel)
 		if err != nil {
 			return false, err
 		}
 		ids = slices.AppendSeq(ids, maps.Values(byAddress))
-		n, err := p.countPlannedAt(ctx, channel, byAddress)
-		if err != nil {
-			return false, err
-		}
-		forUnreachable += n
 	}
 	if ids == nil {
 		return false, nil
@@ -117,8 +112,7 @@ func (w *worker) planStandIns(ctx context.Context) (planned bool, _ error) {
 	if err == nil {
 		err = w.commit(ctx, func(ch *catalog.CampaignChange) {
 			ch.Next.Counts.Recipients += int64(len(ids))
-			ch.Next.Counts.ForUnreachable += forUnreachable
-			ch.Next.Counts.ForAbsent += int64(len(ids)) - forUnreachable
+			ch.Next.Counts.ForAbsent += int64(len(ids))
 		})
 	}
 	if err != nil {
@@ -185,8 +179,9 @@ func (p *Plan) unmailedDuplicates(ctx context.Context, channel string) ([]string
 	return slices.Concat(slices.Collect(maps.Values(byAddress))...), err
 }
 
-// standIns returns one duplicate for each address on a channel that was not mailed, and that no unmailed recipient has who can be
-// reached. Whatever has kept the mail from such a recipient, such as a cap or a failure, holds for the whole address.
+// standIns returns one duplicate for each address on a channel that was not mailed, and that its recipient has left. Whatever has kept
+// the mail from a recipient who stays, such as a cap or a failure, holds for the whole address. So does the lost consent of anybody in
+// the plan, since not every withdrawal is a refusal of the address.
 func (p *Plan) standIns(ctx context.Context, channel string) (map[uint64]string, error) {
 	c := p.Campaign
 	planned, unmailed := hasEntry(p.eventID(c.Plan)), "NOT DID "+p.mails(mainTrigger, fallbackTrigger)
@@ -204,20 +199,48 @@ func (p *Plan) standIns(ctx context.Context, channel string) (map[uint64]string,
 		err = node.EachClaim(ctx, p.Node, c, channel, func(claim guard.Claim) { delete(byAddress, claim.Address()) })
 	}
 	if err == nil && len(byAddress) > 0 {
-		err = p.eachAddress(ctx, channel, AllOf(planned, unmailed, reachableBy(channel)), func(_ string, address uint64) { delete(byAddress, address) })
+		onChannel := fmt.Sprintf("DID %s[campaign = %s AND channel = %s]", PlanEvent, Text(c.Name), Text(channel))
+		blocks := AnyOf("("+AllOf(planned, unmailed, reachableBy(channel))+")", "("+AllOf(onChannel, "NOT "+reachableBy(channel))+")")
+		err = p.eachAddress(ctx, channel, blocks, func(_ string, address uint64) { delete(byAddress, address) })
+	}
+	if err == nil && len(byAddress) > 0 {
+		err = p.eachSuppressed(ctx, channel, "DID "+PlanEvent+"["+mayGo+"]", func(address uint64) { delete(byAddress, address) })
 	}
 	return byAddress, err
 }
 
-// countPlannedAt counts the addresses of some stand-ins that a planned contact still has.
-func (p *Plan) countPlannedAt(ctx context.Context, channel string, standIns map[uint64]string) (int64, error) {
-	if len(standIns) == 0 {
-		return 0, nil
+// eachSuppressed calls use with those addresses of some contacts that are made of a value which an erasure has suppressed.
+func (p *Plan) eachSuppressed(ctx context.Context, channel, where string, use func(address uint64)) error {
+	suppressed := p.Node.Catalog().Suppressions(p.Schema.Base)
+	q, err := p.withAddresses(p.Query, channel, where)
+	if err != nil {
+		return err
 	}
-	vacated := maps.Clone(standIns)
-	unreachable := AllOf(hasEntry(p.eventID(p.Campaign.Plan)), "NOT "+reachableBy(channel))
-	err := p.eachAddress(ctx, channel, unreachable, func(_ string, address uint64) { delete(vacated, address) })
-	return int64(len(standIns) - len(vacated)), err
+	for _, read := range channelplan.Attributes(q.Items[1].X) {
+		attr, _ := p.Schema.AttrByID(read.ID)
+		if !suppressed.Covers(attr.Name) {
+			continue
+		}
+		values, err := p.withAddresses(p.Query, channel, where, Name(attr.Name)+" AS stored")
+		if err != nil {
+			return err
+		}
+		isSuppressed := func(text string) bool { return suppressed.Has(attr.Name, []byte(text)) }
+		err = p.each(ctx, values, func(row []schema.Value) error {
+			if !row[2].Null() && slices.ContainsFunc(node.TextsOf(row[2]), isSuppressed) {
+				use(p.asClaimed(channel, row[1].S))
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (p *Plan) asClaimed(channel, address string) uint64 {
+	return guard.ClaimOf(p.Campaign.ClaimsOn(channel), guard.AddressKey(address), guard.Key{}).Address()
 }
 
 // eachAddress calls use with the contacts who meet a condition, and their addresses as a guard.Claim has them.
@@ -226,9 +249,8 @@ func (p *Plan) eachAddress(ctx context.Context, channel, where string, use func(
 	if err != nil {
 		return err
 	}
-	set := p.Campaign.ClaimsOn(channel)
 	return p.each(ctx, q, func(row []schema.Value) error {
-		use(row[0].S, guard.ClaimOf(set, guard.AddressKey(row[1].S), guard.Key{}).Address())
+		use(row[0].S, p.asClaimed(channel, row[1].S))
 		return nil
 	})
 }

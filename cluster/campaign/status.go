@@ -47,9 +47,8 @@ func StatusOf(c *catalog.Campaign, triggers []*catalog.Trigger, senders map[uint
 	maps.Copy(reasons, c.HeldBackBy)
 	// An address is one recipient, and is not held back if a duplicate has stood in.
 	absent := deduct(reasons, s.ForAbsent, guard.Deleted, guard.NoAddress)
-	replaced := absent + deduct(reasons, s.ForUnreachable, guard.NoConsent, guard.Refusal)
-	s.Recipients -= replaced
-	s.HeldBack -= replaced
+	s.Recipients -= absent
+	s.HeldBack -= absent
 	s.Error = cmp.Or(c.Error, s.Error, failure)
 	rest := max(s.Recipients-s.Sent-s.HeldBack-s.Failed+parkedFollowUps, 0)
 	if c.Ended() {

@@ -88,9 +88,8 @@ type CampaignCounts struct {
 	Failed       int64 `json:"failed,omitempty"`
 	FirstDue     int64 `json:"first_due,omitempty"`
 	LastDue      int64 `json:"last_due,omitempty"`
-	// Of the Recipients, these are duplicates who stand in for one who has lost the consent, or is no longer at the address.
-	ForUnreachable int64 `json:"for_unreachable,omitempty"`
-	ForAbsent      int64 `json:"for_absent,omitempty"`
+	// Of the Recipients, these are duplicates who stand in for one who is no longer at the address.
+	ForAbsent int64 `json:"for_absent,omitempty"`
 }
 
 // Ended says whether the campaign is done or cancelled.
