@@ -120,6 +120,16 @@ func TestOnlyTheDuplicatesOfMailedAddressesAreCredited(t *testing.T) {
 	f.answers("SELECT count(*), count(due) FROM campaign_plan WHERE campaign = 'c' AND duplicate", "3 | 1")
 }
 
+func TestAMailStaysSentAfterAMergeOrADeletion(t *testing.T) {
+	f := newCampaigning(t)
+	f.do("CREATE CAMPAIGN c FOR n < 4 WITH (channel = mail, at = now() + CASE WHEN n < 3 THEN 0h ELSE 1h END); SEND CAMPAIGN c")
+	f.becomes("sending | 1 | 4 | 0 | 1 | 3 |")
+	f.do("MERGE CONTACT 'c0' INTO 'c1'; DELETE CONTACT 'c2'")
+	f.pass(2 * time.Hour)
+	f.awaitNoTriggers()
+	f.becomes("done | 1 | 4 | 0 | 0 | 4 | 0 |")
+}
+
 func TestDuplicatesFireNoTrigger(t *testing.T) {
 	f := newSharing(t)
 	f.do("CREATE CAMPAIGN other FOR FALSE WITH (channel = mail, at = now() + 1d); SEND CAMPAIGN other")

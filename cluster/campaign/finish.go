@@ -28,7 +28,7 @@ func (w *worker) finish(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	_, _, triggers, err := w.current()
+	_, stored, triggers, err := w.current()
 	if err != nil {
 		return err
 	}
@@ -36,6 +36,12 @@ func (w *worker) finish(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	senders, err := w.Node.TriggerStatus(ctx, p.Schema)
+	if err != nil {
+		return err
+	}
+	// The recorded mails lack those of contacts who were merged or deleted since, and the triggers those that CANCEL has cut off.
+	delivered := StatusOf(stored, triggers, senders, ledgers, p.Options.Clock)
 	parked, failure := parkedIn(triggers)
 	// The commit ends this worker's context.
 	cleanUp, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
@@ -51,8 +57,8 @@ func (w *worker) finish(ctx context.Context) error {
 			}
 		}
 		ch.Control = catalog.OpDropTrigger
-		next.Counts.Sent = p.Campaign.Counts.Sent
-		next.Counts.FallbackSent = p.Campaign.Counts.FallbackSent + followUps[0].I
+		next.Counts.Sent = max(p.Campaign.Counts.Sent, min(delivered.Sent, delivered.Recipients))
+		next.Counts.FallbackSent = max(p.Campaign.Counts.FallbackSent+followUps[0].I, delivered.FallbackSent)
 		next.Counts.Failed = parked
 		next.Error = failure
 		if p.hasMailLife() {
