@@ -226,3 +226,36 @@ func TestNobodyStandsInAfterAWithdrawalOrASuppression(t *testing.T) {
 	f.becomes("done | 1 | 3 | 0 | 0 | 1 | 2 |")
 	f.answers("SELECT contact.email FROM sent", "c4@example.com")
 }
+
+// The report of shared addresses must equal a count by address, whichever of their contacts react.
+func TestAReportCountsEachAddressOnce(t *testing.T) {
+	const targeted, targetedBought, heldOut, heldOutBought = 12, 13, 14, 15
+	f := newSharing(t)
+	f.do("ALTER EVENT open ID event_id; ALTER EVENT purchase ID event_id")
+	for _, statement := range []string{
+		"CREATE CAMPAIGN c FOR n < 61 WITH (channel = mail, variant = concat('v', n % 2), holdout = 30, at = now() + (n + 1) * 1h); SEND CAMPAIGN c",
+		"ALTER CAMPAIGN c SET (at = now() + 1h, batches = 4, batch_gap = 1h)",
+	} {
+		f.do(statement)
+		f.answers("SELECT contact.email FROM campaign_plan GROUP BY 1 HAVING min(variant) <> max(variant) OR min(due) <> max(due)", "")
+	}
+	f.pass(5 * time.Hour)
+	f.becomes("done")
+	f.pass(time.Minute)
+	f.do("TRACK open FOR contacts WHERE (n % 3 > 0) ID 'o' (campaign = 'c'); TRACK purchase FOR contacts WHERE (n % 5 < 2) ID 'p' (amount = 1)")
+	var want []string
+	for _, variant := range []string{"v0", "v1"} {
+		var counts []string
+		for _, test := range []string{"NOT held] AND DID open", "NOT held] AND DID purchase", "NOT held]", "NOT held] AND DID purchase", "held]", "held] AND DID purchase"} {
+			counts = append(counts, strings.TrimSpace(f.do("SELECT count(DISTINCT email) FROM contacts WHERE DID campaign_plan[variant = '"+variant+"' AND "+test)))
+		}
+		want = append(want, strings.Join(counts, " "))
+	}
+	columns := []int{reportOpened, reportBought, targeted, targetedBought, heldOut, heldOutBought}
+	f.reports("REPORT CAMPAIGN c BY VARIANT", columns, want...)
+	f.do("MERGE CONTACT 'c0' INTO 'c1'; MERGE CONTACT 'c10' INTO 'u'; MERGE CONTACT 'c11' INTO 'v'; UPDATE contacts SET email = NULL WHERE TRUE")
+	idle := f.do("SELECT min(id) FROM contacts WHERE DID campaign_plan[duplicate AND variant = 'v0'] AND NOT DID open AND NOT DID purchase")
+	buyer := f.do("SELECT min(id) FROM contacts WHERE DID sent[variant = 'v1'] AND DID purchase")
+	f.do("MERGE CONTACT '" + strings.TrimSpace(idle) + "' INTO '" + strings.TrimSpace(buyer) + "'")
+	f.reports("REPORT CAMPAIGN c BY VARIANT", columns, want...)
+}

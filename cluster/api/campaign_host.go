@@ -30,8 +30,8 @@ func (h campaignHost) Base(ctx context.Context, sch *schema.Schema) campaign.Bas
 	return campaignCaller{h.service.Local().unregistered(ctx, sch)}.Base(sch)
 }
 
-func (h campaignHost) Track(ctx context.Context, sch *schema.Schema, send *write.SendPlan, leftOut func([]byte) bool) error {
-	_, err := h.service.Local().unregistered(ctx, sch).sendRunner().Track(ctx, sch, send, leftOut)
+func (h campaignHost) Track(ctx context.Context, sch *schema.Schema, send *write.SendPlan, edit campaign.Edit) error {
+	_, err := h.service.Local().unregistered(ctx, sch).sendRunner().Track(ctx, sch, send, edit)
 	return err
 }
 

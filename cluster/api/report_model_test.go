@@ -28,6 +28,7 @@ type modelReaction struct {
 type reportModel struct {
 	mails     []modelMail // by time, mailing and step
 	reactions []modelReaction
+	shares    map[int]bool // these got the campaign own through the address of contact 0
 }
 
 // drawReportModel stores two flows, a recorded campaign, and one of another system. Without ties, no reaction has a key or the time of
@@ -37,12 +38,14 @@ func drawReportModel(f *clocked, rng *rand.Rand, ties bool) (m reportModel) {
 		"CREATE EVENT sent (key TEXT, campaign TEXT, trigger TEXT, step INT) WITH (role = sent)",
 		"CREATE EVENT mail (kind TEXT, campaign TEXT) WITH (role_by = kind, role = 'sent: s; opened: o')",
 		"CREATE EVENT open (key TEXT, campaign TEXT) WITH (role = opened)", "CREATE EVENT buy (amount INT) WITH (role = bought)",
-		"CREATE EVENT campaign_plan (campaign TEXT, held BOOL, due TIMESTAMP, duplicate BOOL)",
+		"CREATE EVENT campaign_plan (campaign TEXT, held BOOL, due TIMESTAMP, duplicate BOOL, address_group INT)",
 	}
 	track := func(event string, contact, hour int, values string, args ...any) {
 		values = strings.ReplaceAll(fmt.Sprintf(values, args...), "''", "NULL")
 		script = append(script, fmt.Sprintf("TRACK %s FOR 'c%d' AT now() - %dh ID 'e%d' (%s)", event, contact, modelHours-hour, len(script), values))
 	}
+	m.shares = map[int]bool{}
+	track("campaign_plan", 0, 0, "campaign = 'own', held = FALSE, address_group = 1, due = now() - %dh", modelHours-10)
 	for c := range 12 {
 		var keys []string
 		for _, mail := range []modelMail{{mailing: "own"}, {mailing: "bulk"}, {mailing: "cart", step: 1}, {mailing: "cart", step: 2}, {mailing: "cart", step: 3}, {mailing: "win", step: 1}} {
@@ -59,7 +62,8 @@ func drawReportModel(f *clocked, rng *rand.Rand, ties bool) (m reportModel) {
 				track("sent", c, mail.hour, "key = '%s', campaign = 'own', trigger = '%s', step = %d", mail.key, mail.mailing, mail.step)
 				keys = append(keys, mail.key)
 			case ties && c%4 == 1: // it went to another contact of the address
-				track("campaign_plan", c, 0, "campaign = 'own', held = FALSE, duplicate = TRUE, due = now() - %dh", modelHours-mail.hour)
+				m.shares[c] = true
+				track("campaign_plan", c, 0, "campaign = 'own', held = FALSE, duplicate = TRUE, address_group = 1, due = now() - %dh", modelHours-mail.hour)
 			default:
 				track("sent", c, mail.hour, "campaign = 'own', trigger = 'campaign own'")
 				track("mail", c, mail.hour+2, "kind = 's', campaign = 'own'")
@@ -123,6 +127,12 @@ func (m reportModel) count(mailing string, step, since, before int, lastOnly boo
 			r.mailing, r.key = "", ""
 		}
 		mail := m.mailOf(r, func(mail modelMail) bool { return isOwn(mail) || lastOnly && r.mailing == "" })
+		isMailed := slices.ContainsFunc(m.mails, func(other modelMail) bool {
+			return other.contact == r.contact && isOwn(other) && other.mailing != "own"
+		})
+		if m.shares[r.contact] && !isMailed {
+			r.contact = 0
+		}
 		switch {
 		case !isOwn(mail), mail.step != cmp.Or(step, mail.step):
 		case r.amount == 0:

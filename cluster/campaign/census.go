@@ -30,10 +30,11 @@ import (
 
 // Census is what is known of a plan before it is stored.
 type Census struct {
-	Recipients int64
-	of         stage
-	duplicates []uint64         // the contactHash of each, with the lot of its address; sorted
-	byLot      map[lot][]string // the ids of the duplicates whose addresses are in the plan; nil if the plan stores none
+	Recipients  int64
+	of          stage
+	duplicates  []uint64          // the contactHash of each, with the lot of its address; sorted
+	byLot       map[lot][]string  // the ids of the duplicates whose addresses are in the plan; nil if the plan stores none
+	recipientOf map[uint64]uint64 // by contactHash, for those duplicates and their recipients
 }
 
 // lot is what was drawn for a contact: twice the number of its share of the split, plus 1 if it is held out. Share 0 is the rest.
@@ -82,6 +83,7 @@ func (p *Plan) Census(ctx context.Context) (*Census, error) {
 	c := &Census{of: stageOf(p.Campaign)}
 	if p.Campaign.Claims != 0 {
 		c.byLot = map[lot][]string{}
+		c.recipientOf = map[uint64]uint64{}
 	}
 	budget := min(cmp.Or(p.Node.MemoryLimit()/memoryDivisor, maxTableBytes), maxTableBytes)
 	audience := AnyOf("("+p.audience()+")", p.inExcludedPlans())
@@ -235,6 +237,9 @@ func (c *Census) endPass(p *pass) {
 		c.duplicates = append(c.duplicates, d.contact|uint64(drawn))
 		if p.keepsIDs && drawn.share() > 0 {
 			c.byLot[drawn] = append(c.byLot[drawn], d.id)
+			recipient := d.of.contact &^ lotBits
+			c.recipientOf[d.contact] = recipient
+			c.recipientOf[recipient] = recipient
 		}
 	}
 }

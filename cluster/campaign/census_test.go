@@ -22,6 +22,7 @@ func TestCensusIsTheSameInAnyOrderAndMemory(t *testing.T) {
 	count := func(expected, budget int64) (c Census, passes int, err error) {
 		slices.Reverse(all)
 		c.byLot = map[lot][]string{}
+		c.recipientOf = map[uint64]uint64{}
 		err = c.add(expected, budget, nil, scans{
 			drawn: func(use func([]candidate) error) error {
 				passes++
@@ -41,6 +42,9 @@ func TestCensusIsTheSameInAnyOrderAndMemory(t *testing.T) {
 			isPlanned, isStored := c.lot > 0 && !census.IsDuplicate([]byte(c.id)), slices.Contains(census.byLot[recipient.lot], c.id)
 			if isPlanned != (recipient.lot > 0 && c == recipient) || isStored != (recipient.lot > 0 && c != recipient) {
 				t.Fatalf("%v at the address of %v: planned %t, stored as a duplicate %t", c, recipient, isPlanned, isStored)
+			}
+			if recipient.lot > 0 && census.recipientOf[contactHash([]byte(c.id))] != contactHash([]byte(recipient.id)) {
+				t.Fatalf("%v is not tied to %v", c, recipient)
 			}
 			if isPlanned {
 				planned++

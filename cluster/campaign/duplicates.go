@@ -13,6 +13,7 @@ import (
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/live/guard"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -47,7 +48,7 @@ func (w *worker) track(ctx context.Context, p *Plan, e entries, at Base) error {
 	if err != nil {
 		return err
 	}
-	return w.Host.Track(ctx, p.Schema, send, nil)
+	return w.Host.Track(ctx, p.Schema, send, e.edit)
 }
 
 // silently returns the context for storing duplicates. A user's trigger on the plan would take them for recipients.
@@ -55,7 +56,7 @@ func silently(ctx context.Context) context.Context {
 	return node.WithOperation(ctx, live.Operation{Silent: true})
 }
 
-// storeDuplicates stores those of the first plan.
+// storeDuplicates stores those of the first plan, after its recipients.
 func (w *worker) storeDuplicates(ctx context.Context, p *Plan, census *Census) error {
 	if len(census.byLot) == 0 {
 		return nil
@@ -64,8 +65,13 @@ func (w *worker) storeDuplicates(ctx context.Context, p *Plan, census *Census) e
 	if err != nil {
 		return err
 	}
+	align, err := w.likeRecipients(ctx)
+	if err != nil {
+		return err
+	}
 	for drawn, ids := range census.byLot {
 		e := entries{id: p.duplicateID(1), variant: p.variant(), channel: p.channel(), held: strconv.FormatBool(drawn.isHeld()), due: due, more: asDuplicate}
+		e.edit = func(part *change.Track) *change.Track { return align(p.withGroups(part, census)) }
 		if len(p.shares()) > 0 {
 			e.variant = Text(p.nameOfShare(drawn.share()))
 		}
@@ -88,6 +94,10 @@ func (w *worker) moveDuplicates(ctx context.Context, p *Plan) error {
 	}
 	e := p.movedTo(due, p.duplicateID(w.stage.plan-1), p.duplicateID(w.stage.plan), "TRUE")
 	e.more += asDuplicate
+	e.edit, err = w.likeRecipients(ctx)
+	if err != nil {
+		return err
+	}
 	return w.track(silently(ctx), p, e, p.atClock())
 }
 

@@ -31,8 +31,8 @@ const (
 type Host interface {
 	// Base returns a base at the present clock.
 	Base(ctx context.Context, sch *schema.Schema) Base
-	// Track runs a send, but not for the contacts of whom leftOut is true.
-	Track(ctx context.Context, sch *schema.Schema, send *write.SendPlan, leftOut func(id []byte) bool) error
+	// Track runs a send. edit may be nil.
+	Track(ctx context.Context, sch *schema.Schema, send *write.SendPlan, edit Edit) error
 	// Exec runs a statement that answers no rows.
 	Exec(ctx context.Context, sch *schema.Schema, text string) error
 	// AfterTriggers frees what dropped triggers have left behind.
@@ -255,10 +255,10 @@ func (w *worker) store(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if err := w.storeDuplicates(ctx, p, census); err != nil {
+		if err := w.Host.Track(ctx, p.Schema, send, p.onlyRecipients(census)); err != nil {
 			return err
 		}
-		return w.Host.Track(ctx, p.Schema, send, census.IsDuplicate)
+		return w.storeDuplicates(ctx, p, census)
 	}
 	if err := w.Host.Track(ctx, p.Schema, send, nil); err != nil {
 		return err

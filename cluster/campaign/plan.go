@@ -64,7 +64,7 @@ func (p *Plan) WithEventTypes(sch *schema.Schema) (*schema.Schema, error) {
 	campaign, variant, trigger := of(names.MailCampaign, schema.KindText), of(names.MailVariant, schema.KindText), of(names.MailTrigger, schema.KindText)
 	planned := []schema.Property{campaign, variant, of("channel", schema.KindText), of("held", schema.KindBool), of("due", schema.KindTimestamp)}
 	if p.hasMailLife() {
-		planned = append(planned, of("duplicate", schema.KindBool), of(catalog.PlannedFor, schema.KindText))
+		planned = append(planned, of("duplicate", schema.KindBool), of(catalog.PlannedFor, schema.KindText), of(AddressGroup, schema.KindInt))
 	}
 	next, err := write.AddSendEvent(sch, PlanEvent, planned)
 	if err == nil {
@@ -197,6 +197,7 @@ type entries struct {
 	id, where                   string
 	variant, channel, held, due string
 	more                        string // further assignments, each after a comma
+	edit                        Edit   // may be nil
 }
 
 // keptOf returns a property of a contact's event with an id.
@@ -209,12 +210,21 @@ func hasEntry(id string) string { return fmt.Sprintf("DID %s[event_id = %s]", Pl
 // copyOf returns the entries that repeat those with one id under another.
 func (p *Plan) copyOf(from, to string) entries {
 	e := entries{id: to, where: hasEntry(from), variant: keptOf(from, "variant"), channel: keptOf(from, "channel"), held: keptOf(from, "held"), due: keptOf(from, "due")}
-	if plans, exists := p.Schema.Event(PlanEvent); exists {
-		if _, has := plans.Prop(catalog.PlannedFor); has {
-			e.more = ", " + catalog.PlannedFor + " = " + keptOf(from, catalog.PlannedFor)
+	for _, name := range []string{catalog.PlannedFor, AddressGroup} {
+		if _, has := p.property(name); has {
+			e.more += ", " + name + " = " + keptOf(from, name)
 		}
 	}
 	return e
+}
+
+// property returns one of PlanEvent.
+func (p *Plan) property(name string) (schema.Property, bool) {
+	plans, exists := p.Schema.Event(PlanEvent)
+	if !exists {
+		return schema.Property{}, false
+	}
+	return plans.Prop(name)
 }
 
 // movedTo is copyOf with another time. It keeps that of whoever got the mail, or gets none and would have got it by now.

@@ -43,6 +43,9 @@ type mailing struct {
 	shared    []string          // the campaigns whose mails have reached further contacts through their addresses
 	span      [2]int64          // ms: its first and its last message; zero until they are known
 	siblings  contest           // among the parts of a flow
+
+	hasGroups  bool       // the plan has duplicates, with their campaign.AddressGroup
+	recipients recipients // nil until they are known
 }
 
 // mailings returns those that the statement asks for.
@@ -126,6 +129,7 @@ func (r *reporter) campaign(ctx context.Context, name string) (m mailing, known 
 		case found[0].I == 0:
 		case e.IsPlan():
 			m.plan = &named
+			m.hasGroups = found[1].I > 0 && e.Has(campaign.AddressGroup, schema.KindInt)
 		default:
 			m.heldOut = append(m.heldOut, named.Where(r.period))
 		}

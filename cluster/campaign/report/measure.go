@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/apache/arrow/go/v17/arrow"
-	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/cluster/campaign"
 	"github.com/musterdb/muster/cluster/catalog"
@@ -35,6 +34,10 @@ func (r *reporter) measure(ctx context.Context, m mailing) (*Row, error) {
 	row.Mails = totals[1].I
 	row.Contacts[schema.RoleSent] = totals[2].I
 	m.span, err = r.spanOf(ctx, m.messages())
+	if err != nil {
+		return nil, err
+	}
+	m.recipients, err = r.recipientsOf(ctx, m)
 	if err != nil {
 		return nil, err
 	}
@@ -75,7 +78,7 @@ func (r *reporter) countReactions(ctx context.Context, m mailing, role schema.Ro
 	reactions := r.roles.With(role)
 	for _, e := range reactions {
 		credited := from(e.Where("time <= now()", r.credits(m, e)))
-		if len(reactions) == 1 && lists == nil {
+		if len(reactions) == 1 && lists == nil && len(m.recipients) == 0 {
 			count, err := r.Row(ctx, "SELECT count(DISTINCT contact) "+credited)
 			if err == nil {
 				row.Contacts[role] = count[0].I
@@ -89,13 +92,13 @@ func (r *reporter) countReactions(ctx context.Context, m mailing, role schema.Ro
 		lists = append(lists, q)
 	}
 	if lists != nil {
-		row.Contacts[role], err = r.countUnion(ctx, lists)
+		row.Contacts[role], err = r.countUnion(ctx, lists, m.recipients)
 	}
 	return err
 }
 
-// countUnion counts the different contacts that some queries list.
-func (r *reporter) countUnion(ctx context.Context, lists []*plan.Query) (int64, error) {
+// countUnion counts the different recipients whose contacts some queries list.
+func (r *reporter) countUnion(ctx context.Context, lists []*plan.Query, rs recipients) (int64, error) {
 	var hashes []uint64
 	compact := func() {
 		slices.Sort(hashes)
@@ -109,7 +112,7 @@ func (r *reporter) countUnion(ctx context.Context, lists []*plan.Query) (int64, 
 				hashes = slices.Grow(hashes, len(hashes)+rows)
 			}
 			for i := range rows {
-				hashes = append(hashes, xxh3.HashString(rec.Column(0).ValueStr(i)))
+				hashes = append(hashes, rs.of(rec.Column(0).ValueStr(i)))
 			}
 			return nil
 		})
@@ -150,8 +153,8 @@ type group struct {
 // groupOf measures the contacts who meet a condition, each from its own start.
 func (r *reporter) groupOf(ctx context.Context, m mailing, members, start string) (group, error) {
 	purchases := r.roles.With(schema.RoleBought)
-	totals, err := r.totals(ctx, campaign.AllOf(members, m.among), "count(*)",
-		countOf(did(purchases, r.window()+" AFTER "+start)), countOf(did(purchases, " WITHIN 30d BEFORE "+start)),
+	totals, err := r.totals(ctx, campaign.AllOf(members, m.among), m.countOf("TRUE"),
+		m.countOf(did(purchases, r.window()+" AFTER "+start)), m.countOf(did(purchases, " WITHIN 30d BEFORE "+start)),
 		"min("+start+")", "max("+start+")")
 	if err != nil || totals[0].I == 0 {
 		return group{}, err
@@ -174,6 +177,16 @@ func (r *reporter) groupsOf(ctx context.Context, m mailing) (targeted, held grou
 		heldStart = fmt.Sprintf("last(%s).time", p)
 		if p.Has("due", schema.KindTimestamp) {
 			heldStart = fmt.Sprintf("coalesce(last(%s).due, %s)", p, heldStart)
+		}
+		if m.hasGroups {
+			isHeld = "coalesce(" + ofEntry(*m.plan, "held") + ", FALSE)"
+			isTargeted = "NOT coalesce(" + ofEntry(*m.plan, "held") + ", TRUE)"
+			// The duplicates of an address that got no mail have lost their time, and count from the first mail.
+			start := ofEntry(*m.plan, "time")
+			if m.began != 0 {
+				start = never
+			}
+			heldStart = fmt.Sprintf("coalesce(%s, %s)", ofEntry(*m.plan, "due"), start)
 		}
 		// A pause or the channel's hours may have kept the whole campaign waiting.
 		if m.began != 0 {

@@ -105,6 +105,9 @@ func (r *reporter) byProperty(ctx context.Context, m mailing, property string) (
 	for _, value := range slices.Sorted(maps.Keys(byValue)) {
 		m.part = value
 		m.among = did(byValue[value], "")
+		if m.hasGroups {
+			m.among += " AND coalesce(" + ofEntry(*m.plan, property) + ", '') = " + campaign.Text(value)
+		}
 		parts = append(parts, m)
 	}
 	if m.kind == kindFlow { // a contact may have mails in several parts

@@ -16,8 +16,8 @@ import (
 )
 
 // Track gives the contacts that match their events. It is not atomic: each batch is durable by itself.
-// leftOut, unless it is nil, says who gets none all the same.
-func (r Runner) Track(ctx context.Context, sch *schema.Schema, p *write.SendPlan, leftOut func(id []byte) bool) (node.Written, error) {
+// edit, unless it is nil, returns what is stored of a batch, or nil. Several goroutines call it at once.
+func (r Runner) Track(ctx context.Context, sch *schema.Schema, p *write.SendPlan, edit func(*change.Track) *change.Track) (node.Written, error) {
 	common, err := r.Caller.CommonEvent(sch, &p.TrackPlan)
 	if err != nil {
 		return node.Written{}, err
@@ -29,7 +29,10 @@ func (r Runner) Track(ctx context.Context, sch *schema.Schema, p *write.SendPlan
 		Events: func(rec arrow.Record, before int64) (*change.Track, error) {
 			r.Caller.CountRead(rec.NumRows())
 			part, err := Events(p, common, rec, before, &misfits)
-			return writeback.WithoutContacts(part, leftOut), err
+			if part != nil && edit != nil {
+				part = edit(part)
+			}
+			return part, err
 		},
 		Current: identity.Of(r.Node, sch).Current,
 	})

@@ -61,9 +61,6 @@ func (r *Refused) TakeFrom(part change.Part, n int) change.Part {
 
 // WithoutContacts returns the events of those who are not left out, or nil if there are none.
 func WithoutContacts(part *change.Track, leftOut func(id []byte) bool) *change.Track {
-	if part == nil || leftOut == nil {
-		return part
-	}
 	omitted := Refused{rows: map[int]bool{}}
 	for i := range part.IDs.Len() {
 		if leftOut(part.IDs.At(i)) {
