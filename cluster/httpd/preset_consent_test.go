@@ -145,7 +145,7 @@ func TestMailchimpsChoicesCountInAnyOrder(t *testing.T) {
 		history   []string
 		reachable string
 	}{
-		{[]string{imported, "subscribe" + old}, "true"},
+		{[]string{imported, "subscribe" + old}, "false"},
 		{[]string{imported + " REASON 'complained'", "subscribe" + old}, "false"},
 		{[]string{"cleaned" + old, "subscribe" + old}, "true"},
 		{[]string{"subscribe" + old, "cleaned" + old}, "false"},

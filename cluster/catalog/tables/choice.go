@@ -25,7 +25,7 @@ const (
 	Consent   // the attributes of the consent say yes
 	Erasure   // is not stored, but takes its person out of a row
 	Departure // its person has left the address, and takes the refusals along that they had brought
-	SignUp    // an opt-in to a topic that is a whole mailing list
+	SignUp    // an opt-in to a topic that is a whole mailing list, which also ends the blocks of its origin
 	Return    // an opt-in from loaded history, which lifts only the unsubscribes of its own origin and topic
 	Merger    // the person of the row was merged into Person. Only a restore reads it
 	endOfKinds
@@ -120,8 +120,6 @@ func (c Choice) lifts(refusal Choice, inRowOfPerson bool) bool {
 		return isSameTopic
 	case !isOwn && refusal.Person != 0:
 		return false
-	case c.Kind == SignUp: // another provider still has its own unsubscribe, and may feed this list
-		return isSameTopic || refusal.Kind == Unsubscribe && refusal.Topic == "" && (!refusal.IsFromProvider() || refusal.Origin == c.Origin)
 	}
 	return c.Topic == "" || isSameTopic
 }
