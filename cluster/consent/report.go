@@ -204,7 +204,11 @@ func (e *edit) addReport(report *Report, holders []contact) {
 		return
 	}
 	for _, r := range recipients {
-		e.record(c, r)
+		if c.Refuses() && c.Person != 0 && c.Person != r.Person {
+			e.shareWithHousemate(c, r)
+		} else {
+			e.record(c, r)
+		}
 	}
 	// A SUBSCRIBE is for everybody at its address. A copy in the name of its contact also lifts their refusals at former addresses.
 	if c.Kind == tables.Subscribe && report.Contact != "" {
@@ -213,6 +217,15 @@ func (e *edit) addReport(report *Report, holders []contact) {
 		c.Medium = report.At.Medium
 		e.add(c.Person, c)
 	}
+}
+
+// shareWithHousemate gives a person's refusal to another contact at its address. The copy names nobody. Otherwise it would pass for
+// one under a former id, and the housemate's opt-in or deletion would change the original.
+func (e *edit) shareWithHousemate(refusal tables.Choice, housemate scalar.Recipient) {
+	refusal.Person = 0
+	refusal.Address = housemate.Address.Key
+	refusal.Medium = housemate.Address.Medium
+	e.add(housemate.Person, refusal)
 }
 
 // asLatestInSecond dates a provider's refusal. Most give whole seconds, so it may have followed a subscription in its second.

@@ -207,3 +207,27 @@ func TestShopsOldConsentUndoesNoLaterAnswer(t *testing.T) {
 		p.is("SELECT email_consent, REACHABLE BY mail FROM contacts WHERE id = '"+address+"'", c.want)
 	}
 }
+
+func TestOnlyItsAuthorTakesBackAnOptOutAtASharedAddress(t *testing.T) {
+	p := withProviders(t, "shop WEBHOOK INTO purchase WITH (preset = shopify)")
+	p.must("shop", mailChannel)
+	for i, statement := range []string{"SHOW CONTACT '%d'", "DELETE CONTACT '%d'", "DELETE CONTACT '%d' NOW"} {
+		author, housemate, newcomer := 10+i, 20+i, 30+i
+		address := fmt.Sprintf("home%d@x.example", i)
+		for _, id := range []int{author, housemate, newcomer} {
+			p.must("shop", fmt.Sprintf("UPSERT CONTACT '%d'", id))
+			p.chooses(1, id, fmt.Sprint(id, address), "subscribed", 1)
+		}
+		p.chooses(2, housemate, address, "subscribed", 1)
+		p.chooses(3, author, address, "unsubscribed", 3)
+		if i == 0 {
+			p.chooses(4, housemate, address, "subscribed", 4)
+		}
+		p.must("shop", fmt.Sprintf(statement, housemate))
+		p.chooses(5, newcomer, address, "subscribed", 5)
+		isReached := fmt.Sprintf("SELECT REACHABLE BY mail FROM contacts WHERE id = '%d'", newcomer)
+		p.is(isReached, "false")
+		p.chooses(6, author, address, "subscribed", 6)
+		p.is(isReached, "true")
+	}
+}
