@@ -65,6 +65,9 @@ func (e *edit) liftAtAddresses(person int64, ofPerson tables.Choices, added []ta
 		// A SUBSCRIBE from before a merge was not about the address of its source.
 		if lifted && (lifter.Kind != tables.Subscribe || refusal.Person == person || slices.Contains(added, lifter)) {
 			lifter.Person = refusal.Person
+			if lifter.Kind == tables.SignUp && lifter.Address != refusal.Address {
+				lifter.Kind = tables.OptIn // it does not show that this address works
+			}
 			e.add(refusal.Address, lifter)
 		}
 	}

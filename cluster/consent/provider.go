@@ -14,21 +14,44 @@ import (
 
 // What a source with a preset needs of the choices that it has reported before.
 
-// FollowMove gives a contact what a source has reported about their new address there: the standing refusals, and the opt-ins since the
-// move.
-func (r Record) FollowMove(ctx context.Context, src *catalog.Source, contact, address string, movedAt int64) error {
+// Stay is the time for which a provider knows a person under another address than their contacts have.
+type Stay struct {
+	Address      int64 // the Key of a scalar.Address
+	Since, Until int64 // ms
+	Contacts     []string
+}
+
+// Includes counts both ends, since providers give whole seconds.
+func (s Stay) Includes(time int64) bool { return s.Since <= time && time <= s.Until }
+
+// Copies returns what a choice about the address means for the contacts. A refusal counts even if it is from before the stay.
+func (s Stay) Copies(c tables.Choice, channels []string) (copies []Report) {
+	switch {
+	case c.IsOptIn() && s.Includes(c.Time):
+		c.Kind = tables.OptIn // a sign-up would end the bounces of another address
+	case !c.Refuses(), c.IsOfAddress(), c.Time > s.Until:
+		return nil
+	}
+	c.Medium = scalar.Email
+	for _, contact := range s.Contacts {
+		copies = append(copies, Report{Choice: c, Channels: channels, Contact: contact})
+	}
+	return copies
+}
+
+// FollowMove gives the contacts of a stay the opt-ins and the standing refusals that a source has reported about its address.
+func (r Record) FollowMove(ctx context.Context, src *catalog.Source, stay Stay) error {
 	if err := r.node.SyncCatalog(ctx); err != nil {
 		return err
 	}
-	ofSource := FromProvider(src, preset.Choice{Address: address})
-	stored := r.table(cmp.Or(src.Options["channel"], commonTable)).Choices(ofSource.At.Key)
+	channels := FromProvider(src, preset.Choice{}).Channels
+	stored := r.table(cmp.Or(src.Options["channel"], commonTable)).Choices(stay.Address)
 	standing := stored.Standing(scalar.Email)
 	var reports []Report
 	for _, c := range stored.All {
-		counts := slices.Contains(standing, c) && c.Kind != tables.Block && c.Stay == 0 || c.IsOptIn() && c.Time >= movedAt
+		counts := slices.Contains(standing, c) && c.Stay == 0 || c.IsOptIn()
 		if counts && c.Origin == src.Name {
-			c.Medium = scalar.Email
-			reports = append(reports, Report{Choice: c, Channels: ofSource.Channels, Contact: contact})
+			reports = append(reports, stay.Copies(c, channels)...)
 		}
 	}
 	_, err := r.Store(ctx, reports)

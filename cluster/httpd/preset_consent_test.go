@@ -132,41 +132,140 @@ func TestMailchimpsNewAddressSpeaksForTheOld(t *testing.T) {
 	}
 }
 
+// arrivalOrders returns all permutations of the numbers below n.
+func arrivalOrders(n int) (all [][]int) {
+	if n == 0 {
+		return [][]int{nil}
+	}
+	for _, shorter := range arrivalOrders(n - 1) {
+		for i := range n {
+			all = append(all, slices.Insert(slices.Clone(shorter), i, n-1))
+		}
+	}
+	return all
+}
+
+// mailchimp delivers a step such as "subscribe a" or "move a b", which may end with " in AUDIENCE".
+func (p *providers) mailchimp(second int, domain, step string) {
+	p.t.Helper()
+	step, audience, _ := strings.Cut(step, " in ")
+	words := strings.Fields(step)
+	form := fmt.Sprintf("%s&data[email]=%s@%s", words[0], words[1], domain)
+	switch words[0] {
+	case "imported":
+		p.must("shop", fmt.Sprintf("UNSUBSCRIBE ADDRESS 'a@%s' FROM mail AT '2024-01-01' REASON '%s'", domain, words[1]))
+		return
+	case "move":
+		form = fmt.Sprintf("upemail&data[old_email]=%s@%s&data[new_email]=%s@%[2]s", words[1], domain, words[2])
+	}
+	p.deliver("chimp", fmt.Sprintf("type=%s&data[list_id]=l%s&fired_at=2024-03-26+21:40:0%d", form, audience, second))
+}
+
 func TestMailchimpsChoicesCountInAnyOrder(t *testing.T) {
 	p := withProviders(t, "chimp WEBHOOK INTO mail (contact BY email = email) WITH (preset = mailchimp)")
 	p.must("shop", mailChannel)
-	const (
-		imported = "UNSUBSCRIBE ADDRESS 'WHO@x.example' FROM mail AT '2024-01-01'"
-		old      = "&data[email]=WHO@x.example&data[list_id]=l"
-		moves    = "upemail&data[old_email]=WHO@x.example&data[new_email]=WHO@y.example"
-		moved    = "&data[email]=WHO@y.example&data[list_id]=l"
-	)
-	for i, c := range []struct {
-		history   []string
-		reachable string
-	}{
-		{[]string{imported, "subscribe" + old}, "false"},
-		{[]string{imported + " REASON 'complained'", "subscribe" + old}, "false"},
-		{[]string{"cleaned" + old, "subscribe" + old}, "true"},
-		{[]string{"subscribe" + old, "cleaned" + old}, "false"},
-		{[]string{"unsubscribe" + old + "2", "subscribe" + old}, "false"},
-		{[]string{moves, "unsubscribe" + moved}, "false"},
-		{[]string{moves, "cleaned" + moved}, "true"},
-		{[]string{moves, "unsubscribe" + moved, "subscribe" + moved}, "true"},
-		{[]string{"unsubscribe" + old, moves, "subscribe" + moved}, "true"},
+	// Contacts have the addresses a and b. No step overtakes a semicolon.
+	for i, c := range []struct{ history, reachable string }{
+		{"imported unsubscribed, subscribe a", "b"},
+		{"imported complained, subscribe a", "b"},
+		{"cleaned a, subscribe a", "ab"},
+		{"subscribe a, cleaned a", "b"},
+		{"unsubscribe a in 2, subscribe a", "b"},
+		{"move a x, unsubscribe x", "b"},
+		{"unsubscribe x in 2, move a x", "b"},
+		{"move a x, cleaned x", "ab"},
+		{"move a x, unsubscribe x, subscribe x", "ab"},
+		{"unsubscribe a, move a x, subscribe x", "ab"},
+		{"unsubscribe a, subscribe x, move a x", "b"},
+		{"cleaned a, move a x, subscribe x", "b"},
+		{"cleaned a; move a x, unsubscribe x, subscribe x", "b"},
+		{"move a x, move x X, unsubscribe x", "b"},
+		{"move a x, unsubscribe x, move x y", "b"},
+		{"move a x, move x y, move y z, unsubscribe z", "b"},
+		{"unsubscribe a, move a x, move x y, subscribe y", "ab"},
+		{"move x y, move a x, unsubscribe y", "ab"},
+		{"move a x, move x a, move a x; unsubscribe x", "b"},
+		{"move a x, move x y in 2, unsubscribe x", "b"},
+		{"move a x, move x y, move b x; unsubscribe x", "a"},
+		{"move a b, move b a; unsubscribe a, subscribe b", "b"},
+		{"move a b, move b a; unsubscribe b, subscribe a", "a"},
+		{"move a b, unsubscribe b, subscribe b", "ab"},
+		{"move a b, move b x, unsubscribe x", ""},
 	} {
-		for first := range c.history {
-			id := fmt.Sprintf("case%dfrom%d", i, first)
-			p.must("shop", fmt.Sprintf("UPSERT CONTACT '%s' SET email = '%[1]s@x.example'", id))
-			for k := range c.history {
-				second := (first + k) % len(c.history)
-				if step := strings.ReplaceAll(c.history[second], "WHO", id); strings.HasPrefix(step, "UNSUBSCRIBE") {
-					p.must("shop", step)
-				} else {
-					p.deliver("chimp", fmt.Sprintf("type=%s&fired_at=2024-03-26+21:40:0%d", step, second))
-				}
+		steps := strings.Split(strings.ReplaceAll(c.history, ";", ","), ", ")
+		firstPart, _, _ := strings.Cut(c.history, ";")
+		early := strings.Count(firstPart, ",") + 1
+		for k, order := range arrivalOrders(len(steps)) {
+			if slices.Max(order[:early]) >= early {
+				continue
 			}
-			p.is("SELECT REACHABLE BY mail FROM contacts WHERE id = '"+id+"'", c.reachable)
+			domain := fmt.Sprintf("case%dorder%d.example", i, k)
+			p.must("shop", fmt.Sprintf("INSERT INTO contacts (id, email) VALUES ('a@%s', 'a@%[1]s'), ('b@%[1]s', 'b@%[1]s')", domain))
+			for _, second := range append(order, order[0]) { // one comes twice
+				p.mailchimp(second, domain, steps[second])
+			}
+			want := fmt.Sprintf("%t\n%t", strings.Contains(c.reachable, "a"), strings.Contains(c.reachable, "b"))
+			p.is(fmt.Sprintf("SELECT REACHABLE BY mail FROM contacts WHERE id IN ('a@%s', 'b@%[1]s') ORDER BY id", domain), want)
+		}
+	}
+}
+
+func TestMailchimpsMovesCountForALaterChannel(t *testing.T) {
+	p := withProviders(t, "chimp WEBHOOK INTO mail (contact BY email = email) WITH (preset = mailchimp)")
+	p.must("shop", "UPSERT CONTACT 'u2' SET email = 'b@example.com'")
+	for second, step := range []string{"unsubscribe a", "move a x", "subscribe x", "move b y", "unsubscribe y"} {
+		p.mailchimp(second, "example.com", step)
+	}
+	p.must("shop", mailChannel)
+	p.is("SELECT count(mail), REACHABLE BY mail FROM contacts ORDER BY id", "2,true\n1,false")
+}
+
+// consentStep delivers a step such as "old subscribed". The address is also the contact's id.
+func (p *providers) consentStep(second, id int, address, step string) {
+	p.t.Helper()
+	at := time.Unix(int64(firstSecond+second), 0).Format(time.RFC3339)
+	switch way, state, _ := strings.Cut(step, " "); way {
+	case "own":
+		p.deliver("own", fmt.Sprintf(`{"id":%q,"email":%[1]q,"consent":%q,"at":%d}`, address, state, firstSecond+second))
+	case "old":
+		p.chooses(second, id, address, state, -30*24*60*60)
+	case "new":
+		p.chooses(second, id, address, state, second)
+	case "undated":
+		p.shopify(second, "customers/update", consentOf(id, address, state))
+	case "topic":
+		const form = `{"customer_id":%d,"email_address":%q,"email_marketing_consent":{"state":%q}}`
+		p.deliver("shop", fmt.Sprintf(form, id, address, state), "X-Shopify-Topic", "customers_email_marketing_consent/update", "X-Shopify-Triggered-At", at)
+	default:
+		p.must("shop", fmt.Sprintf("%s '%s' TO mail AT '%s'", step, address, at))
+	}
+}
+
+func TestShopsConsentCountsInAnyOrder(t *testing.T) {
+	p := withProviders(t, ownSystem, "shop WEBHOOK INTO purchase (contact BY email = email, ok = email_consent = 'subscribed') WITH (preset = shopify)")
+	p.must("shop", "CREATE ATTRIBUTE IF NOT EXISTS ok BOOL")
+	p.must("shop", "CREATE CHANNEL mail ADDRESS email CONSENT (email_consent = 'subscribed')")
+	p.must("shop", "CREATE CHANNEL mapped ADDRESS email CONSENT (ok)")
+	p.must("shop", "CREATE CHANNEL anybody ADDRESS email CONSENT (TRUE)")
+	id := 0
+	for _, c := range []struct{ stored, history, reachable string }{
+		{"subscribed", "undated not_subscribed, topic not_subscribed, new pending", "true,false,true"},
+		{"subscribed", "new not_subscribed, new pending, new subscribed", "true,true,true"},
+		{"unsubscribed", "undated subscribed, topic subscribed, undated subscribed", "true,true,true"},
+		{"unsubscribed", "new subscribed, new not_subscribed", "false,false,true"},
+		{"", "new subscribed, new not_subscribed, new pending", "false,false,true"},
+		{"", "undated unsubscribed, new subscribed, undated unsubscribed", "false,false,false"},
+		{"", "undated unsubscribed, undated unsubscribed, new subscribed", "true,true,true"},
+	} {
+		steps := strings.Split(c.history, ", ")
+		for _, order := range arrivalOrders(len(steps)) {
+			id++
+			address := fmt.Sprintf("%d@x.example", id)
+			p.consentStep(-1, id, address, "own "+c.stored)
+			for _, second := range append(order, order[0]) { // one comes twice
+				p.consentStep(second, id, address, steps[second])
+			}
+			p.is("SELECT REACHABLE BY mail, REACHABLE BY mapped, REACHABLE BY anybody FROM contacts WHERE id = '"+address+"'", c.reachable)
 		}
 	}
 }
@@ -180,7 +279,14 @@ func TestShopsOldConsentUndoesNoLaterAnswer(t *testing.T) {
 		{"own unsubscribed, old subscribed, new subscribed", "subscribed,true"},
 		{"own not_subscribed, old subscribed", "subscribed,true"},
 		{"own subscribed, undated not_subscribed", "subscribed,true"},
-		{"own subscribed, new not_subscribed", "not_subscribed,false"},
+		{"own subscribed, new not_subscribed", "subscribed,true"},
+		{"new not_subscribed, new pending", "pending,false"},
+		{"new subscribed, new not_subscribed, own subscribed, SUBSCRIBE CONTACT, new pending", "subscribed,true"},
+		{"old unsubscribed, own subscribed, SUBSCRIBE CONTACT, new pending", "subscribed,true"},
+		{"undated subscribed, topic subscribed, own unsubscribed, topic subscribed", "unsubscribed,false"},
+		{"undated unsubscribed, own subscribed, SUBSCRIBE CONTACT, undated unsubscribed", "subscribed,true"},
+		{"undated unsubscribed, own subscribed, SUBSCRIBE CONTACT, topic unsubscribed", "unsubscribed,false"},
+		{"undated unsubscribed, SUBSCRIBE CONTACT, undated subscribed, undated unsubscribed", "unsubscribed,false"},
 		{"old subscribed, undated not_subscribed", "not_subscribed,false"},
 		{"old unsubscribed, own subscribed, old unsubscribed", "unsubscribed,false"},
 		{"old unsubscribed, own subscribed, SUBSCRIBE ADDRESS, old unsubscribed", "subscribed,true"},
@@ -191,18 +297,7 @@ func TestShopsOldConsentUndoesNoLaterAnswer(t *testing.T) {
 		address := fmt.Sprintf("%d@x.example", id) // also the contact's id
 		p.deliver("own", fmt.Sprintf(`{"id":%q,"email":%[1]q,"at":%d}`, address, firstSecond-1))
 		for second, step := range strings.Split(c.history, ", ") {
-			switch way, state, _ := strings.Cut(step, " "); way {
-			case "own":
-				p.deliver("own", fmt.Sprintf(`{"id":%q,"email":%[1]q,"consent":%q,"at":%d}`, address, state, firstSecond+second))
-			case "old":
-				p.chooses(second, id, address, state, -30*24*60*60)
-			case "new":
-				p.chooses(second, id, address, state, second)
-			case "undated":
-				p.shopify(second, "customers/update", consentOf(id, address, state))
-			default:
-				p.must("shop", fmt.Sprintf("%s '%s' TO mail AT '%s'", step, address, time.Unix(int64(firstSecond+second), 0).Format(time.RFC3339)))
-			}
+			p.consentStep(second, id, address, step)
 		}
 		p.is("SELECT email_consent, REACHABLE BY mail FROM contacts WHERE id = '"+address+"'", c.want)
 	}

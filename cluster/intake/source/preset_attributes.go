@@ -94,6 +94,13 @@ func (p *provider) otherAddress(sch *schema.Schema) string {
 	return attr.Name
 }
 
+// isVerbatim says whether the attribute has the provider's own words.
+func (a customerAttribute) isVerbatim(sch *schema.Schema) bool {
+	attr, _ := sch.Attr(a.name)
+	_, isField := a.value.(*ast.Name)
+	return attr.Type == textType && isField
+}
+
 // column returns the index of the attribute among the columns of mapped rows, or -1.
 func (a customerAttribute) column(sch *schema.Schema, upsert *change.Upsert) int {
 	attr, exists := sch.Attr(a.name)

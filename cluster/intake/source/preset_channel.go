@@ -93,7 +93,7 @@ func (w *presetWrite) liftedAttributes(r *profileReport, attributes []customerAt
 			read := attributesRead(lifted.Channel, w.sch)
 			for _, a := range attributes {
 				field, _ := r.fieldOf(a)
-				if field.OptOut == choice && slices.Contains(read, a.name) && (lifted.ByName || r.repeats(field)) {
+				if field.Consent != nil && *field.Consent == choice && slices.Contains(read, a.name) && (lifted.ByName || r.repeats(field)) {
 					spared = append(spared, a)
 				}
 			}

@@ -32,6 +32,12 @@ type knownField struct {
 	Seen    int64  `json:"v"`           // the version of the newest message
 	Pending bool   `json:"p,omitempty"`
 	Former  uint64 `json:"f,omitempty"` // while it is pending, the hash of the value that it replaces
+
+	// These are for consents (preset_answer.go).
+	State           string `json:"c,omitempty"`
+	Answer          string `json:"a,omitempty"` // the latest state that was one, until a state that is none has been written
+	MayBeWithheld   bool   `json:"w,omitempty"` // it is the first value, and was old in every message so far
+	IsUndatedOptOut bool   `json:"u,omitempty"` // some message has brought it as one
 }
 
 // knownProfile has the fields by their names.
@@ -67,7 +73,11 @@ func (r *profileReport) note(profile knownProfile) {
 		case !isKnown && field.Change == preset.Unchanged:
 			known.Hash = hash
 		case hash != known.Hash:
-			known = knownField{Hash: hash, Since: r.version, Pending: true, Former: cmp.Or(known.Former, known.Hash)}
+			known = knownField{Hash: hash, Since: r.version, Pending: true, Former: cmp.Or(known.Former, known.Hash), Answer: known.Answer}
+			known.MayBeWithheld = !isKnown && field.IsOld
+		}
+		if field.Consent != nil && hash == known.Hash {
+			known.noteConsent(field)
 		}
 		known.Seen = r.version
 		profile[field.Name] = known
@@ -81,6 +91,7 @@ func (r *profileReport) confirm(profile knownProfile) {
 		if r.version >= known.Since && known.Hash == hashOfField(field.Name, field.Value) {
 			known.Pending = false
 			known.Former = 0
+			known.confirmConsent(field)
 			profile[field.Name] = known
 		}
 	}
@@ -93,7 +104,9 @@ func (r *profileReport) opOf(field preset.ProfileField) change.Op {
 	switch {
 	case !isCurrent && known.Since < r.version && r.version < known.Seen: // overtaken by a repetition, which the shard has not seen
 		return change.OpSkip
-	case field.Change == preset.Changed, isCurrent && known.Pending:
+	case r.isYesTakenBack(field):
+		return change.OpSkip
+	case field.Change == preset.Changed, isCurrent && known.Pending, isCurrent && known.MayBeWithheld && !field.IsOld:
 		return change.OpSet
 	case field.Change != preset.Unchanged && r.version <= known.Since: // late or repeated, which the shard decides by its time
 		return change.OpSet
@@ -109,33 +122,42 @@ func (r *profileReport) repeats(field preset.ProfileField) bool {
 	return !known.Pending && known.Hash == hashOfField(field.Name, field.Value)
 }
 
-// isOldAtFirstSight says whether a field would be written only because the source has not seen it before. A stored answer may be later.
-func (r *profileReport) isOldAtFirstSight(field preset.ProfileField) bool {
-	return field.IsOld && r.known[field.Name].Former == 0 && r.opOf(field) == change.OpSet
-}
-
 // replacesAddress says whether a billing address may take the place of the one that a contact has.
 func (r *profileReport) replacesAddress(field preset.ProfileField, stored string) bool {
 	ofProvider := []uint64{hashOfField(field.Name, field.Value), hashOfField(field.Name, field.Former), r.known[field.Name].Former}
 	return stored == "" || slices.Contains(ofProvider, hashOfField(field.Name, stored))
 }
 
-// keepChangedFields takes the fields that are no news out of the mapped rows. Its result is for confirmProfiles.
-func (w *presetWrite) keepChangedFields(ctx context.Context) ([]*profileReport, error) {
+// noteProfiles comes before the choices are stored, since it dates some of them.
+func (w *presetWrite) noteProfiles(ctx context.Context) error {
 	if !w.remembers || w.src.Options[optionOrder] == orderByArrival {
-		return nil, nil
+		return nil
 	}
-	reports := w.profileReports()
-	if err := w.updateProfiles(ctx, reports, (*profileReport).note); err != nil || len(reports) == 0 {
-		return nil, err
+	w.profiles = w.profileReports()
+	if err := w.updateProfiles(ctx, w.profiles, (*profileReport).note); err != nil {
+		return err
 	}
-	stored, err := w.storedValues(ctx, reports)
+	for _, r := range w.profiles {
+		r.dateOptOuts()
+		if len(r.msg.Choices) > 0 && !slices.Contains(w.choosing, r.msg) {
+			w.choosing = append(w.choosing, r.msg)
+		}
+	}
+	return nil
+}
+
+// keepChangedFields takes the fields that are no news out of the mapped rows.
+func (w *presetWrite) keepChangedFields(ctx context.Context) error {
+	if len(w.profiles) == 0 {
+		return nil
+	}
+	stored, err := w.storedValues(ctx, w.profiles)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	attributes := w.attributes(w.sch)
 	byMessage := map[*providerMessage]*profileReport{}
-	for _, r := range reports {
+	for _, r := range w.profiles {
 		byMessage[r.msg] = r
 		r.lifted = w.liftedAttributes(r, attributes)
 	}
@@ -152,7 +174,7 @@ func (w *presetWrite) keepChangedFields(ctx context.Context) ([]*profileReport, 
 			r.skipLifted(w.sch, upsert, i)
 		}
 	}
-	return reports, nil
+	return nil
 }
 
 func (w *presetWrite) profileReports() (reports []*profileReport) {
@@ -162,7 +184,7 @@ func (w *presetWrite) profileReports() (reports []*profileReport) {
 		if fields == nil && !msg.Incidental && w.findsByAddress() && msg.lookup.text != "" {
 			fields = []preset.ProfileField{{Name: preset.KeyEmail, Value: msg.Email, Change: preset.Unchanged}}
 		}
-		if fields != nil {
+		if fields != nil && msg.Notice == "" {
 			// A sender's clock must not make all later messages seem late.
 			reports = append(reports, &profileReport{msg: msg, fields: fields, version: min(msg.Version, w.block.Clock)})
 		}
@@ -188,10 +210,7 @@ func (r *profileReport) restrict(sch *schema.Schema, attributes []customerAttrib
 		}
 		op := r.opOf(field)
 		value := stored[contactAttribute{r.msg.Owner, a.name}]
-		// An old consent overwrites no other answer. In an attribute of the user's own, any value may be one.
-		attr, _ := sch.Attr(a.name)
-		hasProvidersWords := a.name == field.Name && attr.Type == textType
-		if r.isOldAtFirstSight(field) && (!hasProvidersWords || !preset.IsNeverAsked(value) && value != upsert.Cols[column].Stored(row).S) {
+		if r.mayYield(field) && r.yields(field, a.isVerbatim(sch), value, upsert.Cols[column].Op(row)) {
 			op = change.OpFill
 		}
 		switch {
@@ -213,7 +232,7 @@ func (r *profileReport) skipLifted(sch *schema.Schema, upsert *change.Upsert, ro
 
 type contactAttribute struct{ contact, name string }
 
-// storedValues reads the attributes that billing addresses and old consents would overwrite. A contact that is named after the customer
+// storedValues reads the attributes that billing addresses and consents would overwrite. A contact that is named after the customer
 // has no other address than the provider's, so that is left out.
 func (w *presetWrite) storedValues(ctx context.Context, reports []*profileReport) (map[contactAttribute]string, error) {
 	const idsPerQuery = 1000
@@ -226,8 +245,8 @@ func (w *presetWrite) storedValues(ctx context.Context, reports []*profileReport
 			field, _ := r.fieldOf(a)
 			attr, _ := w.sch.Attr(a.name)
 			isBillingAddress := field.ForBilling && !isProvidersContact && r.opOf(field) == change.OpSet
-			isOldConsent := a.name == field.Name && r.isOldAtFirstSight(field)
-			if attr.Type.Kind == schema.KindText && (isBillingAddress || isOldConsent) {
+			mayYield := a.isVerbatim(w.sch) && r.mayYield(field)
+			if attr.Type.Kind == schema.KindText && (isBillingAddress || mayYield) {
 				owners[a.name] = append(owners[a.name], textValue(r.msg.Owner))
 			}
 		}
@@ -248,10 +267,11 @@ func (w *presetWrite) storedValues(ctx context.Context, reports []*profileReport
 }
 
 // confirmProfiles follows a write that has succeeded.
-func (w *presetWrite) confirmProfiles(ctx context.Context, reports []*profileReport) error {
-	written := slices.DeleteFunc(reports, func(r *profileReport) bool {
-		hasPending := slices.ContainsFunc(slices.Collect(maps.Values(r.known)), func(known knownField) bool { return known.Pending })
-		return !hasPending || r.msg.Partial || r.msg.Profile == nil
+func (w *presetWrite) confirmProfiles(ctx context.Context) error {
+	written := slices.DeleteFunc(w.profiles, func(r *profileReport) bool {
+		confirmed := maps.Clone(r.known)
+		r.confirm(confirmed)
+		return maps.Equal(confirmed, r.known) || r.msg.Partial || r.msg.Profile == nil
 	})
 	return w.updateProfiles(ctx, written, (*profileReport).confirm)
 }

@@ -28,6 +28,7 @@ type presetWrite struct {
 	entities  *entity.Batch
 	messages  []*providerMessage // those that are still to be stored
 	choosing  []*providerMessage // those with choices, even if they are done
+	profiles  []*profileReport
 }
 
 // providerMessage is a message on its way into the base.
@@ -43,7 +44,6 @@ type providerMessage struct {
 	alsoRefusing       []string         // the contacts that get its Refusal
 	recorded           []consent.Report // one for each of its choices
 	choiceIsStored     bool             // a channel has its choices
-	followsMove        bool             // its choices were extended to the address that its contact has kept
 	isDone             bool             // it was parked or dropped
 }
 
@@ -73,8 +73,9 @@ func (m *mapping) writePreset(ctx context.Context) error {
 	w.translate()
 	ctx = consent.WrittenBy(ctx, consent.Provider)
 	steps := []func(context.Context) error{
-		w.followMoves, w.collectRefusals, w.applyWhere, w.collectSubscriptions, w.recall, w.lookUp, w.followCustomers, w.spreadRefusals,
-		w.createStrangers, w.reportSplits, w.mergeCustomers, w.storeChoices, w.followConcurrentMoves, w.parkHomeless, w.mapMessages,
+		w.followMoves, w.collectRefusals, w.applyWhere, w.collectSubscriptions, w.recall, w.lookUp, w.lookUpMovers, w.followCustomers,
+		w.spreadRefusals, w.createStrangers, w.reportSplits, w.mergeCustomers, w.noteProfiles, w.storeChoices, w.carryNewChoices,
+		w.parkHomeless, w.mapMessages,
 	}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {
@@ -87,15 +88,14 @@ func (m *mapping) writePreset(ctx context.Context) error {
 	}
 	w.entities.Schema = m.sch
 	w.skipAbsentFields()
-	profiles, err := w.keepChangedFields(ctx)
-	if err != nil {
+	if err := w.keepChangedFields(ctx); err != nil {
 		return err
 	}
-	err = w.store(ctx)
+	err := w.store(ctx)
 	if err := cmp.Or(err, w.entities.Unlock(ctx)); err != nil {
 		return err
 	}
-	return w.confirmProfiles(ctx, profiles)
+	return w.confirmProfiles(ctx)
 }
 
 func (w *presetWrite) translate() {

@@ -14,7 +14,7 @@ func mailchimp(t *translation, r value) error {
 	at, _ := time.Parse(time.DateTime, firedAt) // in UTC; a record without one has the time of its arrival
 	moved := Person{Email: r.at("data[new_email]").text(), FormerEmail: r.at("data[old_email]").text()}
 	if event == "upemail" && moved.Email != "" && moved.FormerEmail != "" {
-		t.begin(Message{Person: moved, Version: milliseconds(at)})
+		t.begin(Message{Person: moved, Audience: r.at("data[list_id]").text(), Version: milliseconds(at)})
 		return nil
 	}
 	e := mailEvent{

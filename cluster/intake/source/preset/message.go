@@ -25,6 +25,8 @@ type Message struct {
 	IsBounce bool
 	// Choices are what the message says about mailing the person.
 	Choices []Choice
+	// Audience is the mailing list in which the person has changed their address.
+	Audience string
 	// Notice is what an operator must do, since a webhook may not. The record is parked under its contact with this reason.
 	Notice string
 	// MergedIntoPrevious says that the provider has merged this customer into that of the message before.

@@ -7,8 +7,10 @@ type ProfileField struct {
 	Change Change
 	// IsOld says that the value may be from long before the record, so another writer may know better.
 	IsOld bool
-	// OptOut is the choice that the value stands for, if that is a refusal.
-	OptOut Choice
+	// Consent is nil for other fields. Its Reason is the provider's state, which may be no answer.
+	Consent *Choice
+	// IsUndatedOptOut says that Consent has the time of a record that may only repeat it.
+	IsUndatedOptOut bool
 	// ForBilling says that the value is an address for receipts, which need not be the one at which the person is reached.
 	ForBilling bool
 	Former     string // what such an address was changed from, if the record says so

@@ -119,13 +119,13 @@ func addShopifyConsent(m *Message, name string, consent value, c Choice, isAbout
 		return
 	}
 	given := milliseconds(consent.at("consent_updated_at").instant())
-	field := ProfileField{Name: name, Value: state.text() + "/" + strconv.FormatInt(given, 10)}
+	field := ProfileField{Name: name, Value: state.text() + "/" + strconv.FormatInt(given, 10), Consent: &c}
 	c.Reason = strings.ToLower(state.text())
 	c.Time = cmp.Or(given, m.Version)
 	switch {
 	case c.Reason == Unsubscribed:
 		field.Change = Changed // a refusal counts however often it is repeated
-		field.OptOut = c
+		field.IsUndatedOptOut = given == 0 && !isAboutConsent
 		m.Choices = append(m.Choices, c)
 	case c.Reason == Subscribed && given != 0:
 		m.Choices = append(m.Choices, c)
