@@ -31,7 +31,7 @@ type modelChoice struct {
 }
 
 func (m *reachModel) say(c *modelChoice) {
-	if c.reason != "subscribed" && m.isLifted(c, c.address, "") {
+	if c.reason != "subscribed" && (m.isLifted(c, c.address, "") || m.isRepeated(c)) {
 		return
 	}
 	for id, holder := range m.contacts {
@@ -41,6 +41,17 @@ func (m *reachModel) say(c *modelChoice) {
 		}
 	}
 	m.choices = append(m.choices, c)
+}
+
+// isRepeated says whether a refusal names only an address, and is the latest of its kind there already.
+func (m *reachModel) isRepeated(c *modelChoice) bool {
+	var ages []int
+	for _, old := range m.choices {
+		if old.by == "" && old.address == c.address && old.reason == c.reason {
+			ages = append(ages, old.hoursAgo)
+		}
+	}
+	return c.by == "" && ages != nil && slices.Min(ages) == c.hoursAgo
 }
 
 // readdress gives the refusals of a person to their address, and takes them from the one that they had brought them to.

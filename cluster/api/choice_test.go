@@ -2,12 +2,15 @@ package api
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/musterdb/muster/cluster/intake"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 func TestANoHolds(t *testing.T) {
@@ -19,6 +22,7 @@ func TestANoHolds(t *testing.T) {
 		saysNo  = "UPSERT CONTACT 'a' SET ok = FALSE;"
 		saysYes = "UPSERT CONTACT 'a' SET ok = TRUE;"
 		bye     = "CREATE EVENT bye (campaign TEXT) WITH (role = unsubscribed);"
+		listed  = "UNSUBSCRIBE ADDRESS 'a@x' FROM mail AT '2020-01-01';"
 		strays  = "UPSERT CONTACT 'a' SET email = 'b@x';"
 		arrives = "UPSERT CONTACT 'c' SET email = 'c@x', ok = TRUE;"
 	)
@@ -42,6 +46,9 @@ func TestANoHolds(t *testing.T) {
 		"an erasure":                 {channel + refuses + "DELETE CONTACT 'a' NOW;" + moves + saysYes, "a b"},
 
 		"a wrong address is corrected": {channel + refuses + strays + moves, "b"},
+		"it is cleared first":          {channel + refuses + strays + "UPSERT CONTACT 'a' SET email = NULL;" + moves, "b"},
+		"it is only cleared":           {channel + refuses + strays + "UPSERT CONTACT 'a' SET email = NULL", ""},
+		"a list is repeated meanwhile": {channel + listed + "UPSERT CONTACT 'b' SET email = 'a@x';" + listed + "UPSERT CONTACT 'b' SET email = 'b@x'", "b"},
 		"it was right after all":       {channel + refuses + strays + moves + strays, ""},
 		"refused there too":            {channel + refuses + strays + refuses + moves, ""},
 		"erased there":                 {channel + refuses + strays + "DELETE CONTACT 'a' NOW", ""},
@@ -147,4 +154,31 @@ func TestSharedAddressesAreFoundInLargeBatches(t *testing.T) {
 		}
 	}
 	f.answers("COUNT REACHABLE BY mail", fmt.Sprint(batches/2*rows*98/100))
+}
+
+// The parts of a load are written side by side, so each finds the contacts of the others before or after their change.
+func TestDeclinesFollowConcurrentWrites(t *testing.T) {
+	const writers, contacts, addresses, nights = 8, 400, 200, 6
+	f := newMailing(t)
+	f.do("DROP BASE shop; CREATE BASE shop WITH (spread = 4); UPSERT CONTACT 'a' SET email = '', ok = TRUE; CREATE CHANNEL mail ADDRESS email CONSENT (ok)")
+	random := rand.New(rand.NewPCG(testseed.Draw(t), 0))
+	var consents [contacts]bool
+	for range nights {
+		var bodies [writers]strings.Builder
+		for id := range contacts {
+			consents[id] = consents[id] || random.IntN(4) == 0
+			fmt.Fprintf(&bodies[id%writers], `{"id": "c%d", "email": "%d@x", "ok": %t}`+"\n", id, random.IntN(addresses), consents[id])
+		}
+		var writes sync.WaitGroup
+		for i := range bodies {
+			writes.Go(func() {
+				if _, err := f.s.Ingest(t.Context(), intake.Request{Base: "shop", Target: "contacts", Body: strings.NewReader(bodies[i].String())}); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		writes.Wait()
+		want := f.do("SELECT id FROM contacts WHERE email != '' AND email NOT IN (SELECT email FROM contacts WHERE NOT ok) ORDER BY id")
+		f.reaches(strings.Fields(want)...)
+	}
 }

@@ -157,13 +157,16 @@ func (e *edit) bringRefusals(r scalar.Recipient, untilDeparture bool) {
 	}
 }
 
-// depart ends the refusals that a person has only brought to an address.
-func (e *edit) depart(from scalar.Recipient) {
-	atAddress := e.standing(from).Address
-	for _, c := range e.choices(from.Person).All {
-		if c.Stay != 0 && c.Address == from.Address.Key {
-			departure := tables.Choice{Kind: tables.Departure, Person: c.Person, Stay: atAddress.CurrentStay(c.Person)}
-			e.record(departure, scalar.Recipient{Address: from.Address})
+// depart ends the refusals that a person has only brought to the address that they leave. If that is blank, it may have been cleared
+// as a mistake, so they leave all earlier ones.
+func (e *edit) depart(from scalar.Address, to scalar.Recipient) {
+	for _, c := range e.choices(to.Person).All {
+		left := scalar.Recipient{Address: from}
+		if from.Key == 0 {
+			left.Address = scalar.Address{Key: c.Address, Spelled: c.Address, Medium: c.Medium}
+		}
+		if c.Stay != 0 && c.Address == left.Address.Key && c.Address != to.Address.Key {
+			e.record(tables.Choice{Kind: tables.Departure, Person: c.Person, Stay: e.standing(left).Address.CurrentStay(c.Person)}, left)
 		}
 	}
 }

@@ -84,6 +84,11 @@ func TestRandomMovesOfPeopleWhoRefuse(t *testing.T) {
 				hasRefused[id] = true
 				hasRefused[addressOf[id]] = true
 			} else {
+				if random.IntN(3) == 0 {
+					cleared := scalar.RecipientOf(id, "")
+					new(consentWrite).follow(e, contact{was, yes}, contact{cleared, yes}, false, false)
+					was = cleared
+				}
 				addressOf[id] = addresses[random.IntN(len(addresses))]
 				new(consentWrite).follow(e, contact{was, yes}, contact{scalar.RecipientOf(id, addressOf[id]), yes}, false, false)
 			}

@@ -177,7 +177,7 @@ func (e *edit) addReport(report *Report, holders []contact) {
 	for _, id := range report.Others {
 		recipients = append(recipients, scalar.Recipient{Person: personKey(id), Address: report.At})
 	}
-	for i := 0; i < len(holders) && report.isForHolders(); i++ {
+	for i := 0; i < len(holders) && report.isForHolders() && !e.isRepeated(report); i++ {
 		recipients = append(recipients, holders[i].Recipient)
 	}
 
@@ -217,6 +217,18 @@ func (e *edit) addReport(report *Report, holders []contact) {
 		c.Medium = report.At.Medium
 		e.add(c.Person, c)
 	}
+}
+
+// isRepeated says whether an address has a dated refusal already. That has gone to the holders of the time, and is not about later ones.
+func (e *edit) isRepeated(report *Report) bool {
+	return report.Refuses() && !report.IsLatest && slices.ContainsFunc(e.stored.Choices(report.At.Key).All, func(old tables.Choice) bool {
+		return old.Person == 0 && isSameChoice(old, report.Choice)
+	})
+}
+
+// isSameChoice ignores under which person and address two choices are stored.
+func isSameChoice(a, b tables.Choice) bool {
+	return a.Kind == b.Kind && a.Time == b.Time && a.Origin == b.Origin && a.Topic == b.Topic
 }
 
 // shareWithHousemate gives a person's refusal to another contact at its address. The copy names nobody. Otherwise it would pass for

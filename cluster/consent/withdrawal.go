@@ -76,13 +76,6 @@ func (ch *channel) withdraw(e *edit, r scalar.Recipient, isNew bool) {
 	e.record(c, r)
 }
 
-// hasOnlyDeclined says whether the no of a contact is recorded only because its address is shared.
-func (e *edit) hasOnlyDeclined(person int64) bool {
-	all := e.choices(person).All
-	i := slices.IndexFunc(all, func(c tables.Choice) bool { return c.Person == person && c.IsConsentValue() })
-	return i >= 0 && all[i].IsDeclined()
-}
-
 // predatesWithdrawal says whether the message at hand was made before a person's consent was last withdrawn.
 func (e *edit) predatesWithdrawal(person int64) bool {
 	return e.messageTime != 0 && slices.ContainsFunc(e.choices(person).All, func(c tables.Choice) bool {
@@ -138,22 +131,6 @@ func (e *edit) consent(r scalar.Recipient, isNew bool) {
 			e.consentAs(c.Person, r.Person, byTarget)
 		}
 	}
-}
-
-// withdrawAt records the noes of those who have some addresses, where these have at least so many holders.
-func (ch *channel) withdrawAt(ctx context.Context, e *edit, keys []int64, fewest int) error {
-	if !ch.consent.IsOneTerm {
-		return nil
-	}
-	holders, _, err := ch.readHolders(ctx, keys, fewest)
-	for _, some := range holders {
-		for _, c := range some {
-			if c.answer == no {
-				ch.withdraw(e, c.Recipient, false)
-			}
-		}
-	}
-	return err
 }
 
 // StoreFormerRows records the consents in rows under the ids of merged contacts, which only fill the gaps of their targets.

@@ -30,7 +30,8 @@ func (w *consentWrite) begin(ctx context.Context, isLoad bool) error {
 	if err != nil {
 		return err
 	}
-	return w.edit(ctx, w.definition.Name, func(e *edit) error {
+	var decliners []string
+	err = w.edit(ctx, w.definition.Name, func(e *edit) (err error) {
 		var newAddresses []int64
 		for i, row := range w.rows {
 			was := w.before[i]
@@ -52,8 +53,10 @@ func (w *consentWrite) begin(ctx context.Context, isLoad bool) error {
 			}
 		}
 		// The write may fire a trigger at once, which must find the no of whoever has the address already.
-		return w.withdrawAt(ctx, e, newAddresses, 1)
+		decliners, err = w.withdrawAt(ctx, e, newAddresses, 1)
+		return err
 	})
+	return cmp.Or(err, w.checkDeclines(ctx, decliners))
 }
 
 // readAfter returns the contact of each row, once the write is done.
@@ -90,7 +93,7 @@ func (w *consentWrite) end(ctx context.Context) error {
 		return err
 	}
 	var departed []writtenRow
-	var recorded []string
+	var recorded, decliners []string
 	ofConsent := channelplan.Attributes(w.consent.No)
 	ofAddress := channelplan.Attributes(w.address.Text)
 	ofAnswer := slices.DeleteFunc(slices.Clone(ofConsent), func(a plan.Attr) bool { return slices.Contains(ofAddress, a) })
@@ -112,14 +115,16 @@ func (w *consentWrite) end(ctx context.Context) error {
 				recorded = append(recorded, row.id)
 			}
 		}
-		return w.withdrawAt(ctx, e, maybeShared, 2)
+		holders, err := w.withdrawAt(ctx, e, maybeShared, 2)
+		decliners = append(e.changedDecliners(recorded), holders...)
+		return err
 	})
 	if err != nil {
 		return err
 	}
 	// The rows of messages follow a merge as values, and are then a write of their own.
 	departed = slices.DeleteFunc(departed, func(row writtenRow) bool { return row.part.Messages.Times != nil || row.part.Existing })
-	return cmp.Or(w.followMerges(ctx, recorded), w.storeFormerRows(ctx, departed))
+	return cmp.Or(w.checkDeclines(ctx, decliners), w.followMerges(ctx, recorded), w.storeFormerRows(ctx, departed))
 }
 
 // follow records what a write has done to one contact. The answer is what the consent reads apart from the address.
@@ -132,9 +137,7 @@ func (w *consentWrite) follow(e *edit, was, is contact, writesConsent, writesAns
 	if was.Address.Key == 0 {
 		e.link(is.Recipient)
 	}
-	if (is.answer != no || is.Address.Key != was.Address.Key) && e.hasOnlyDeclined(is.Person) {
-		e.consentAs(is.Person, is.Person, byLeaving)
-	}
+	e.liftOutdatedDecline(is)
 	switch {
 	case !writesConsent:
 	// A restore forgets when values were written, so the shard may take a message that is older than the no.
@@ -147,7 +150,7 @@ func (w *consentWrite) follow(e *edit, was, is contact, writesConsent, writesAns
 		w.withdraw(e, is.Recipient, was.answer == yes)
 	}
 	if is.Address.Key != was.Address.Key && is.Address.Key != 0 && w.writer != Merge {
-		e.depart(was.Recipient)
+		e.depart(was.Address, is.Recipient)
 	}
 	e.bringRefusals(is.Recipient, w.writer != Merge)
 }
