@@ -70,10 +70,11 @@ func (ch *channel) merge(ctx context.Context, e *edit, sourceID, targetID string
 		return false, err
 	}
 	hasRefused := e.standing(target.Recipient).Deciding(false).Refuses()
+	isTargetsNo := ch.repeatsOptOut(e, source, target)
 	e.link(source.Recipient)
 	e.carry(sourceID, targetID)
 	switch {
-	case isOverruled:
+	case isOverruled && !isTargetsNo:
 		c := e.withdrawAs(source.Person, target.Recipient, tables.ReasonMerged)
 		e.record(c, scalar.Recipient{Person: target.Person, Address: source.Address})
 	case source.answer != no, !ch.hasPersons():
@@ -86,6 +87,20 @@ func (ch *channel) merge(ctx context.Context, e *edit, sourceID, targetID string
 	}
 	e.readdress(target.Recipient)
 	return !hasRefused && e.standing(target.Recipient).Deciding(false).Refuses(), nil
+}
+
+// repeatsOptOut says whether a contact's no is only the opt-out of another, which a shop has written to all at their address.
+func (ch *channel) repeatsOptOut(e *edit, c, author contact) bool {
+	if !ch.consent.IsOneTerm || c.answer != no || e.recordedAnswer(c.Person, c.Person) == no {
+		return false
+	}
+	refusals := e.choices(c.Person).Standing(c.Address.Medium)
+	if len(refusals) != 1 || refusals[0].Person != 0 || !ch.isShop(refusals[0].Origin) {
+		return false
+	}
+	return slices.ContainsFunc(e.choices(author.Person).All, func(own tables.Choice) bool {
+		return own.Person != 0 && isSameChoice(own, refusals[0])
+	})
 }
 
 // overrules says whether the target consents only because the merge drops the source's no.
