@@ -24,6 +24,9 @@ type Status struct {
 // StatusOf joins a campaign's stored counts and those of its triggers. The maps are by the ids of triggers.
 func StatusOf(c *catalog.Campaign, triggers []*catalog.Trigger, senders map[uint64]trigger.Status, ledgers map[uint64]guard.Summary, clock int64) Status {
 	s := Status{CampaignCounts: c.Counts, State: string(c.State)}
+	if c.OnlyPlanned {
+		return s
+	}
 	parked, failure := parkedIn(triggers)
 	s.Failed += parked
 	var followUps, parkedFollowUps int64

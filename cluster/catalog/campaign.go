@@ -74,6 +74,8 @@ type Campaign struct {
 	Claims uint64   `json:"claims,omitempty"`
 	IsTest bool     `json:"is_test,omitempty"` // its split leaves a rest
 	RestOf []string `json:"rest_of,omitempty"` // the tests whose plans its audience excludes
+	// OnlyPlanned says that it had no receiver, and so was done when its plan was stored.
+	OnlyPlanned bool `json:"only_planned,omitempty"`
 	// These outlast its triggers: the counts by reason, and by their names the ids of those whose ledgers list the contacts.
 	HeldBackBy map[string]int64  `json:"held_back_by,omitempty"`
 	Ledgers    map[string]uint64 `json:"ledgers,omitempty"`
