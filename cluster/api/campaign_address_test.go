@@ -259,3 +259,107 @@ func TestAReportCountsEachAddressOnce(t *testing.T) {
 	f.do("MERGE CONTACT '" + strings.TrimSpace(idle) + "' INTO '" + strings.TrimSpace(buyer) + "'")
 	f.reports("REPORT CAMPAIGN c BY VARIANT", columns, want...)
 }
+
+func TestADuplicateCountsFromTheMailOfItsAddress(t *testing.T) {
+	f := newSharing(t)
+	f.do("ALTER EVENT purchase ID event_id")
+	f.do("CREATE CAMPAIGN c FOR n < 4 WITH (channel = mail, at = now() + CASE WHEN n < 2 THEN 1h ELSE 5h END); SEND CAMPAIGN c; PAUSE CAMPAIGN c")
+	f.pass(2 * time.Hour)
+	f.do("TRACK purchase FOR contacts WHERE n < 4 ID 'early' (amount = 50)")
+	f.pass(time.Hour)
+	f.do("RESUME CAMPAIGN c")
+	f.awaitCount("DID sent", "1")
+	f.reports("REPORT CAMPAIGN c", []int{reportRevenue}, "0")
+	f.do("UPDATE contacts SET email = 'new@example.com' WHERE DID sent")
+	f.pass(3 * time.Hour)
+	f.becomes("done")
+	f.pass(time.Minute)
+	f.do("TRACK purchase FOR contacts WHERE n < 4 ID 'late' (amount = 1)")
+	f.reports("REPORT CAMPAIGN c", []int{reportBought, reportRevenue}, "2 4")
+	f.reports("REPORT CAMPAIGNS WITH (attribution = last_mail)", []int{reportRevenue}, "4", "4")
+	f.answers("SELECT count(*) FROM campaign_plan", "4")
+}
+
+func (f campaigning) awaitCount(condition, want string) {
+	f.Helper()
+	if !fixture.Eventually(func() bool { return strings.TrimSpace(f.do("COUNT "+condition)) == want }) {
+		f.Fatalf("COUNT %s does not become %s", condition, want)
+	}
+}
+
+func TestADuplicateCountsWhileFollowUpsWait(t *testing.T) {
+	f := newSharing(t)
+	f.do("ALTER EVENT purchase ID event_id")
+	f.do("CREATE CAMPAIGN c FOR n < 4 WITH (channel = mail, fallback = sms, fallback_after = 2d, at = now() + 1h); SEND CAMPAIGN c")
+	f.do("UNSUBSCRIBE CONTACT 'c0' FROM mail")
+	f.pass(2 * time.Hour)
+	f.awaitCount("DID campaign_plan[mailed_at IS NOT NULL]", "1")
+	f.pass(time.Minute)
+	f.do("TRACK purchase FOR contacts WHERE n < 4 ID 'p' (amount = 1)")
+	f.reports("REPORT CAMPAIGN c", []int{reportRevenue}, "2")
+}
+
+func TestAnAddressIsInThePartOfItsRecipient(t *testing.T) {
+	const targeted, targetedBought, heldOut, heldOutBought = 12, 13, 14, 15
+	f := newSharing(t)
+	f.do("ALTER EVENT purchase ID event_id; CREATE WATERFALL w AS a: n % 3 = 0, b")
+	f.pass(time.Minute)
+	f.do("CREATE CAMPAIGN c FOR n < 61 WITH (channel = mail, variant = w, holdout = 40); SEND CAMPAIGN c")
+	f.pass(time.Minute)
+	f.becomes("done")
+	f.pass(time.Minute)
+	f.do("TRACK purchase FOR contacts WHERE (n % 5 < 2) ID 'p' (amount = 1)")
+	var want []string
+	for _, part := range []string{"a", "b"} {
+		var counts []string
+		inPart := "DID campaign_plan[variant = '" + part + "' AND "
+		for _, test := range []string{"NOT held] AND DID purchase", "NOT held]", "NOT held] AND DID purchase", "held]", "held] AND DID purchase"} {
+			counts = append(counts, strings.TrimSpace(f.do("SELECT count(DISTINCT email) FROM contacts WHERE "+inPart+test)))
+		}
+		counts = append(counts, strings.TrimSpace(f.do("COUNT "+inPart+"NOT held] AND DID purchase")))
+		want = append(want, strings.Join(counts, " "))
+	}
+	f.reports("REPORT CAMPAIGN c BY WATERFALL w", []int{reportBought, targeted, targetedBought, heldOut, heldOutBought, reportRevenue}, want...)
+}
+
+func TestADuplicateReactsForItsRecipientInTheConditions(t *testing.T) {
+	const openedIf, boughtIf = 21, 23
+	f := newSharing(t)
+	f.do("ALTER EVENT open ID event_id; ALTER EVENT purchase ID event_id; CREATE SEGMENT s AS n < 50")
+	f.pass(time.Minute)
+	f.do("CREATE CAMPAIGN c FOR n < 20 WITH (channel = mail); SEND CAMPAIGN c")
+	f.becomes("done")
+	f.pass(time.Minute)
+	f.do("TRACK open FOR contacts WHERE (n < 2 OR (n < 8 AND NOT DID sent)) ID 'o' (campaign = 'c')")
+	f.do("TRACK purchase FOR contacts WHERE (n > 15 AND NOT DID sent) ID 'p' (amount = 1)")
+	for _, subject := range []string{"CAMPAIGNS", "CAMPAIGN c BY CHANNEL", "CAMPAIGN c BY SEGMENT s"} {
+		for row := range strings.Lines(strings.TrimSpace(f.do("REPORT " + subject + " WITH (conditions, attribution = last_mail)"))) {
+			cells := strings.Split(row, " | ")
+			f.answers("COUNT "+cells[openedIf], "4")
+			f.answers("COUNT "+cells[boughtIf], "2")
+		}
+	}
+}
+
+func TestAPlanWithoutAReceiverHoldsNobodyBack(t *testing.T) {
+	f := newSharing(t)
+	f.do("CREATE CHANNEL post ADDRESS email CONSENT (opt_in); CREATE CAMPAIGN c FOR TRUE WITH (channel = post); SEND CAMPAIGN c")
+	f.restart()
+	f.says("SHOW CAMPAIGN c", "done | 1 | 100 | 0 | 0 | 0 | 0 |")
+}
+
+func TestADuplicateCountsOnceItsFailedMailIsSent(t *testing.T) {
+	f := newSharing(t)
+	f.reject.Store(true)
+	f.do("ALTER EVENT purchase ID event_id; CREATE CAMPAIGN c FOR n < 2 WITH (channel = mail, retry = 1ms); SEND CAMPAIGN c")
+	f.becomes("done | 1 | 1 | 0 | 0 | 0 | 0 | 1 |")
+	f.pass(time.Minute)
+	f.do("TRACK purchase FOR contacts WHERE n < 2 ID 'early' (amount = 50)")
+	f.pass(time.Minute)
+	f.reject.Store(false)
+	f.do("RESUME CAMPAIGN c")
+	f.awaitNoTriggers()
+	f.pass(time.Minute)
+	f.do("TRACK purchase FOR contacts WHERE n < 2 ID 'late' (amount = 1)")
+	f.reports("REPORT CAMPAIGN c", []int{reportBought, reportRevenue}, "1 2")
+}

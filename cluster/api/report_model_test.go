@@ -38,7 +38,7 @@ func drawReportModel(f *clocked, rng *rand.Rand, ties bool) (m reportModel) {
 		"CREATE EVENT sent (key TEXT, campaign TEXT, trigger TEXT, step INT) WITH (role = sent)",
 		"CREATE EVENT mail (kind TEXT, campaign TEXT) WITH (role_by = kind, role = 'sent: s; opened: o')",
 		"CREATE EVENT open (key TEXT, campaign TEXT) WITH (role = opened)", "CREATE EVENT buy (amount INT) WITH (role = bought)",
-		"CREATE EVENT campaign_plan (campaign TEXT, held BOOL, due TIMESTAMP, duplicate BOOL, address_group INT)",
+		"CREATE EVENT campaign_plan (campaign TEXT, held BOOL, due TIMESTAMP, duplicate BOOL, address_group INT, mailed_at TIMESTAMP)",
 	}
 	track := func(event string, contact, hour int, values string, args ...any) {
 		values = strings.ReplaceAll(fmt.Sprintf(values, args...), "''", "NULL")
@@ -63,7 +63,11 @@ func drawReportModel(f *clocked, rng *rand.Rand, ties bool) (m reportModel) {
 				keys = append(keys, mail.key)
 			case ties && c%4 == 1: // it went to another contact of the address
 				m.shares[c] = true
-				track("campaign_plan", c, 0, "campaign = 'own', held = FALSE, duplicate = TRUE, address_group = 1, due = now() - %dh", modelHours-mail.hour)
+				times := fmt.Sprintf("due = now() - %dh", modelHours-mail.hour)
+				if c > 1 { // the mail was late
+					times = fmt.Sprintf("due = now() - %dh, mailed_at = now() - %dh", modelHours, modelHours-mail.hour)
+				}
+				track("campaign_plan", c, 0, "campaign = 'own', held = FALSE, duplicate = TRUE, address_group = 1, %s", times)
 			default:
 				track("sent", c, mail.hour, "campaign = 'own', trigger = 'campaign own'")
 				track("mail", c, mail.hour+2, "kind = 's', campaign = 'own'")

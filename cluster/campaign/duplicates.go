@@ -128,7 +128,7 @@ func (w *worker) planStandIns(ctx context.Context) (planned bool, _ error) {
 	if err != nil {
 		return false, err
 	}
-	return true, w.deleteDuplicates(ctx, p, ids)
+	return true, w.deleteEntries(ctx, p, p.duplicateID(w.stage.plan), ids)
 }
 
 // trackNow stores entries for some contacts after the plan.
@@ -141,52 +141,15 @@ func (w *worker) trackNow(ctx context.Context, p *Plan, e entries, ids []string)
 	})
 }
 
-func (w *worker) deleteDuplicates(ctx context.Context, p *Plan, ids []string) error {
-	duplicates := p.duplicateID(w.stage.plan)
+func (w *worker) deleteEntries(ctx context.Context, p *Plan, eventID string, ids []string) error {
 	return eachList("contact", ids, func(condition string) error {
-		return w.Host.Exec(ctx, p.Schema, fmt.Sprintf("DELETE FROM %s WHERE event_id = %s AND %s", PlanEvent, Text(duplicates), condition))
+		return w.Host.Exec(ctx, p.Schema, fmt.Sprintf("DELETE FROM %s WHERE event_id = %s AND %s", PlanEvent, Text(eventID), condition))
 	})
 }
 
-// settleDuplicates takes the time from those whose address has got no mail, so that no report credits the campaign with what they do.
-func (w *worker) settleDuplicates(ctx context.Context, p *Plan) error {
-	if p.Campaign.Claims == 0 || w.stage.state == catalog.CampaignDone { // which has settled them, days ago perhaps
-		return nil
-	}
-	var ids []string
-	for _, channel := range p.Campaign.Channels {
-		found, err := p.unmailedDuplicates(ctx, channel)
-		if err != nil {
-			return err
-		}
-		ids = append(ids, found...)
-	}
-	duplicates := p.duplicateID(w.stage.plan)
-	e := p.copyOf(duplicates, "unmailed "+duplicates)
-	e.due = "CAST(NULL AS TIMESTAMP)"
-	e.more += asDuplicate
-	if err := w.trackNow(silently(ctx), p, e, ids); err != nil {
-		return err
-	}
-	return w.deleteDuplicates(ctx, p, ids)
-}
-
-// duplicatesOn returns the condition for the events of the duplicates on a channel who are not held out.
-func (p *Plan) duplicatesOn(channel string) string {
-	return fmt.Sprintf("event_id = %s AND NOT held AND channel = %s", Text(p.duplicateID(p.Campaign.Plan)), Text(channel))
-}
-
-// unmailedDuplicates returns those on a channel whose address no mailed contact has. The claims cannot tell, since CANCEL may leave
-// tentative ones behind.
-func (p *Plan) unmailedDuplicates(ctx context.Context, channel string) ([]string, error) {
-	byAddress := map[uint64][]string{}
-	err := p.eachAddress(ctx, channel, "DID "+PlanEvent+"["+p.duplicatesOn(channel)+"]", func(id string, address uint64) {
-		byAddress[address] = append(byAddress[address], strings.Clone(id))
-	})
-	if err == nil && len(byAddress) > 0 {
-		err = p.eachAddress(ctx, channel, "DID "+p.mails(mainTrigger, fallbackTrigger), func(_ string, address uint64) { delete(byAddress, address) })
-	}
-	return slices.Concat(slices.Collect(maps.Values(byAddress))...), err
+// targetedOn returns the condition for the events with an id that are on a channel and not held out.
+func targetedOn(eventID, channel string) string {
+	return fmt.Sprintf("event_id = %s AND NOT held AND channel = %s", Text(eventID), Text(channel))
 }
 
 // standIns returns one duplicate for each address on a channel that was not mailed, and that its recipient has left. Whatever has kept
@@ -195,7 +158,7 @@ func (p *Plan) unmailedDuplicates(ctx context.Context, channel string) ([]string
 func (p *Plan) standIns(ctx context.Context, channel string) (map[uint64]string, error) {
 	c := p.Campaign
 	planned, unmailed := hasEntry(p.eventID(c.Plan)), "NOT DID "+p.mails(mainTrigger, fallbackTrigger)
-	mayGo := p.duplicatesOn(channel)
+	mayGo := targetedOn(p.duplicateID(c.Plan), channel)
 	if expires, given := c.Options["expires"]; given {
 		mayGo += " AND due + " + expires + " > now()"
 	}

@@ -116,6 +116,9 @@ func (w *worker) awaitEnd(ctx context.Context) error {
 			return err
 		}
 	}
+	if err := w.settleBeforeFollowUps(ctx); err != nil {
+		return err
+	}
 	// Only when the last mail is recorded is it known where the feed of the follow-ups ends.
 	return w.awaitDrained(ctx, true)
 }

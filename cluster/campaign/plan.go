@@ -65,6 +65,7 @@ func (p *Plan) WithEventTypes(sch *schema.Schema) (*schema.Schema, error) {
 	planned := []schema.Property{campaign, variant, of("channel", schema.KindText), of("held", schema.KindBool), of("due", schema.KindTimestamp)}
 	if p.hasMailLife() {
 		planned = append(planned, of("duplicate", schema.KindBool), of(catalog.PlannedFor, schema.KindText), of(AddressGroup, schema.KindInt))
+		planned = append(planned, of(MailedAt, schema.KindTimestamp))
 	}
 	next, err := write.AddSendEvent(sch, PlanEvent, planned)
 	if err == nil {

@@ -154,7 +154,7 @@ func (p *Plan) onUnopened(followedUp string) string {
 		Name(p.Record()), Text(mainTrigger+c.Name), c.Options["fallback_after"], AnyOf(reasons...))
 }
 
-// duplicateHasReacted is for a contact without a recorded mail. As in REPORT, the time of its plan stands for that of the mail.
+// duplicateHasReacted is for a contact without a recorded mail. The time of its plan stands for that of the mail.
 func (p *Plan) duplicateHasReacted() string {
 	due := fmt.Sprintf("last(%s[campaign = %s]).due", PlanEvent, Text(p.Campaign.Name))
 	var ways []string

@@ -1,6 +1,8 @@
 package report
 
 import (
+	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -9,7 +11,42 @@ import (
 )
 
 // The option conditions writes the rule of credit.go as conditions on contacts, which segments and campaigns can store. These cannot look
-// back from a reaction, so they know neither keys nor shared addresses, and miss a reaction at the very instant of a rival mail.
+// back from a reaction, so they know no keys, and miss a reaction at the very instant of a rival mail.
+
+// maxListedAddresses keeps a condition short enough to be stored and linked to.
+const maxListedAddresses = 1000
+
+// reactedAtAddress returns the condition for the recipients who have reacted themselves or through a duplicate. A condition cannot read
+// another contact, so it lists the addresses whose duplicates have reacted by now.
+func (r *reporter) reactedAtAddress(ctx context.Context, m mailing, role schema.Role) (string, error) {
+	own := r.reacted(m, role)
+	entries, exist := r.sharedEntries(m)
+	if !exist || !r.hasConditions {
+		return own, nil
+	}
+	var groups []int64
+	for _, e := range r.credited(m, role) {
+		ofDuplicates := e.Where("DID "+entries.String(), "NOT "+did(m.mails, ""))
+		rows, err := r.Rows(ctx, fmt.Sprintf("SELECT %s AS shared %s GROUP BY 1 LIMIT %d", ofEntry(entries, campaign.AddressGroup), from(ofDuplicates), maxListedAddresses+1))
+		if err != nil {
+			return "", err
+		}
+		for _, row := range rows {
+			groups = append(groups, row[0].I)
+		}
+	}
+	slices.Sort(groups)
+	groups = slices.Compact(groups)
+	if len(groups) > maxListedAddresses {
+		r.warn(fmt.Sprintf("the list of those who %s lacks recipients for whom only another contact of their address did, "+
+			"since a condition holds at most %d shared addresses; merge such contacts before you follow up", role, maxListedAddresses))
+		return own, nil
+	}
+	if groups == nil {
+		return own, nil
+	}
+	return campaign.AnyOf(own, "DID "+entries.Where(unless(isDuplicate(entries)), isOneOf(campaign.AddressGroup, groups)).String()), nil
+}
 
 // reacted returns the condition for who has reacted in some way.
 func (r *reporter) reacted(m mailing, role schema.Role) string {

@@ -29,10 +29,10 @@ func (c contest) naming(name string) contest {
 
 func (r *reporter) window() string { return " WITHIN " + calendar.FormatDuration(r.within) }
 
-// credits returns the condition that a reaction belongs to a mailing.
+// credits returns the condition that a reaction belongs to a mailing, whichever part its contact is in.
 func (r *reporter) credits(m mailing, e campaign.Events) string {
 	if e.Role == schema.RoleBought { // its campaign is that of a link or an advertisement
-		return campaign.AllOf(r.follows(m, reactionTime, r.duplicates), m.among)
+		return r.follows(m, reactionTime, r.duplicates)
 	}
 	duplicates := r.duplicates
 	if e.Role == schema.RoleUnsubscribed { // the refusal of an address counts for its recipient
@@ -46,14 +46,18 @@ func (r *reporter) credits(m mailing, e campaign.Events) string {
 		named := campaignOf(e, "this_event.")
 		ways := []string{"(" + named + " IS NULL AND " + credited + ")", "(" + r.isNamed(m, named) + ")"}
 		if shared := r.sharedBy(m, duplicates); shared != nil {
-			ways = append(ways, did(allWhere(shared, "campaign = "+named+" AND due <= "+reactionTime+" + 1s"), ""))
+			earliest := mailTimeOf(shared[0])
+			if m.stored != nil { // see earliestReaction
+				earliest = "due"
+			}
+			ways = append(ways, did(allWhere(shared, "campaign = "+named+" AND "+earliest+" <= "+reactionTime+" + 1s"), ""))
 		}
 		credited = campaign.AnyOf(ways...)
 	}
 	if keyed := withKeyOf(e, r.allMails()); keyed != nil {
 		credited = fmt.Sprintf("(%s OR (%s AND NOT %s))", did(withKeyOf(e, m.messages()), ""), credited, did(keyed, ""))
 	}
-	return campaign.AllOf(credited, m.among)
+	return credited
 }
 
 // messages returns all mails of a mailing, with those that its row does not count.
@@ -146,10 +150,10 @@ func (r *reporter) follows(m mailing, at string, duplicates []campaign.Events) s
 
 // sharedBy returns those of some duplicates whom a mailing has reached, or nil.
 func (r *reporter) sharedBy(m mailing, duplicates []campaign.Events) []campaign.Events {
-	if m.shared == nil {
+	if m.shared == nil || duplicates == nil {
 		return nil
 	}
-	return allWhere(duplicates, campaign.AllOf(isAmong("campaign", m.shared), r.periodOf("due")))
+	return allWhere(duplicates, campaign.AllOf(isAmong("campaign", m.shared), r.periodOf(mailTimeOf(duplicates[0]))))
 }
 
 // rivalsOf returns the mails that compete for a reaction that names nothing. Those of other mailings do so in any period, so that the
@@ -184,7 +188,7 @@ func (r *reporter) lastBefore(mails []campaign.Events, at string) string {
 	for _, e := range mails {
 		last := fmt.Sprintf("last(%s%s BEFORE %s).time", e, r.window(), at)
 		if e.Type.Name == campaign.PlanEvent {
-			last = fmt.Sprintf("max(%s.due)", e.Where("due < "+at, "due >= "+at+" - "+calendar.FormatDuration(r.within)))
+			last = r.lastSharedBefore(e, at)
 		}
 		times = append(times, "coalesce("+last+", "+never+")")
 	}
@@ -193,4 +197,24 @@ func (r *reporter) lastBefore(mails []campaign.Events, at string) string {
 		return "greatest(" + list + ")"
 	}
 	return cmp.Or(list, never)
+}
+
+// mailTimeOf returns the time of a duplicate's mail. Until the campaign has noted it, the due time stands for it.
+func mailTimeOf(duplicates campaign.Events) string {
+	if !duplicates.Has(campaign.MailedAt, schema.KindTimestamp) {
+		return "due"
+	}
+	return "coalesce(" + campaign.MailedAt + ", due)"
+}
+
+// lastSharedBefore returns the time of the last mail to a duplicate's address in the window before an instant.
+func (r *reporter) lastSharedBefore(duplicates campaign.Events, at string) string {
+	lastOf := func(e campaign.Events, time string) string {
+		inWindow := e.Where(time+" < "+at, time+" >= "+at+" - "+calendar.FormatDuration(r.within))
+		return fmt.Sprintf("coalesce(max(%s.%s), %s)", inWindow, time, never)
+	}
+	if !duplicates.Has(campaign.MailedAt, schema.KindTimestamp) {
+		return lastOf(duplicates, "due")
+	}
+	return fmt.Sprintf("greatest(%s, %s)", lastOf(duplicates, campaign.MailedAt), lastOf(duplicates.Where(campaign.MailedAt+" IS NULL"), "due"))
 }

@@ -45,6 +45,7 @@ type mailing struct {
 	siblings  contest           // among the parts of a flow
 
 	hasGroups  bool       // the plan has duplicates, with their campaign.AddressGroup
+	byAddress  []string   // of a segment's part: conditions that together select its shared addresses; see placeAddresses
 	recipients recipients // nil until they are known
 }
 

@@ -45,11 +45,16 @@ func (r *reporter) measure(ctx context.Context, m mailing) (*Row, error) {
 		if err := r.countReactions(ctx, m, role, row); err != nil {
 			return nil, err
 		}
-		if len(r.roles.With(role)) > 0 {
-			row.Conditions[role] = campaign.AllOf(mailed, r.reacted(m, role))
+		if len(r.roles.With(role)) == 0 {
+			continue
 		}
+		reacted, err := r.reactedAtAddress(ctx, m, role)
+		if err != nil {
+			return nil, err
+		}
+		row.Conditions[role] = campaign.AllOf(mailed, reacted)
 	}
-	row.Revenue, err = r.revenue(ctx, r.credits(m, campaign.Events{Role: schema.RoleBought}))
+	row.Revenue, err = r.revenueIn(ctx, m.scopesOfReactions(), r.credits(m, campaign.Events{Role: schema.RoleBought}))
 	return row, err
 }
 
@@ -66,6 +71,16 @@ func (r *reporter) spanOf(ctx context.Context, mails []campaign.Events) (span [2
 	return span, nil
 }
 
+// credited returns the reactions of one kind that count for a part.
+func (r *reporter) credited(m mailing, role schema.Role) (all []campaign.Events) {
+	for _, e := range r.roles.With(role) {
+		for _, scope := range m.scopesOfReactions() {
+			all = append(all, e.Where("time <= now()", r.credits(m, e), scope))
+		}
+	}
+	return all
+}
+
 // countReactions adds to a row how many contacts have reacted in one way, unless the base cannot know.
 func (r *reporter) countReactions(ctx context.Context, m mailing, role schema.Role, row *Row) (err error) {
 	var lists []*plan.Query
@@ -75,9 +90,9 @@ func (r *reporter) countReactions(ctx context.Context, m mailing, role schema.Ro
 			return err
 		}
 	}
-	reactions := r.roles.With(role)
+	reactions := r.credited(m, role)
 	for _, e := range reactions {
-		credited := from(e.Where("time <= now()", r.credits(m, e)))
+		credited := from(e)
 		if len(reactions) == 1 && lists == nil && len(m.recipients) == 0 {
 			count, err := r.Row(ctx, "SELECT count(DISTINCT contact) "+credited)
 			if err == nil {
@@ -150,19 +165,42 @@ type group struct {
 	spent                           *big.Rat
 }
 
+// plus adds the counts and starts of other contacts.
+func (g group) plus(other group) group {
+	if g.contacts == 0 {
+		return other
+	}
+	if other.contacts > 0 {
+		g.contacts += other.contacts
+		g.buyers += other.buyers
+		g.earlierBuyers += other.earlierBuyers
+		g.firstStart = min(g.firstStart, other.firstStart)
+		g.lastStart = max(g.lastStart, other.lastStart)
+	}
+	return g
+}
+
 // groupOf measures the contacts who meet a condition, each from its own start.
 func (r *reporter) groupOf(ctx context.Context, m mailing, members, start string) (group, error) {
 	purchases := r.roles.With(schema.RoleBought)
-	totals, err := r.totals(ctx, campaign.AllOf(members, m.among), m.countOf("TRUE"),
-		m.countOf(did(purchases, r.window()+" AFTER "+start)), m.countOf(did(purchases, " WITHIN 30d BEFORE "+start)),
-		"min("+start+")", "max("+start+")")
-	if err != nil || totals[0].I == 0 {
-		return group{}, err
+	var g group
+	for _, scope := range m.scopesOfDraws() {
+		totals, err := r.totals(ctx, campaign.AllOf(members, scope), m.countOf("TRUE"),
+			m.countOf(did(purchases, r.window()+" AFTER "+start)), m.countOf(did(purchases, " WITHIN 30d BEFORE "+start)),
+			"min("+start+")", "max("+start+")")
+		if err != nil {
+			return group{}, err
+		}
+		g = g.plus(group{contacts: totals[0].I, buyers: totals[1].I, earlierBuyers: totals[2].I, firstStart: totals[3].I, lastStart: totals[4].I})
 	}
-	inSpan := fmt.Sprintf("time > %s AND time <= %s", campaign.Instant(totals[3].I), campaign.Instant(min(totals[4].I+r.within, r.Options.Clock)))
+	if g.contacts == 0 {
+		return group{}, nil
+	}
+	inSpan := fmt.Sprintf("time > %s AND time <= %s", campaign.Instant(g.firstStart), campaign.Instant(min(g.lastStart+r.within, r.Options.Clock)))
 	inWindow := fmt.Sprintf("%s > %s AND %[1]s <= %[2]s + %s", reactionTime, start, calendar.FormatDuration(r.within))
-	spent, err := r.revenue(ctx, campaign.AllOf(inSpan, members, m.among, inWindow))
-	return group{totals[0].I, totals[1].I, totals[2].I, totals[3].I, totals[4].I, spent}, err
+	spent, err := r.revenueIn(ctx, m.scopesOfDraws(), campaign.AllOf(inSpan, members, inWindow))
+	g.spent = spent
+	return g, err
 }
 
 // groupsOf measures both groups. With a plan these are all who were planned, each from the time at which the mail was due: who has

@@ -222,6 +222,10 @@ func (r *reporter) bySegments(ctx context.Context, m mailing, segments []segment
 		}
 		m.part = s.label
 		m.among = campaign.AnyOf(members...)
+		m.byAddress, err = r.placeAddresses(ctx, m)
+		if err != nil {
+			return nil, err
+		}
 		parts = append(parts, m)
 	}
 	return parts, nil

@@ -48,8 +48,9 @@ type reporter struct {
 	period string // the condition for the time of mails, or empty
 	warn   func(string)
 
-	bounds       []string // of the period, each a comparison without its left side
-	lastMailOnly bool     // mailings compete for a reaction, as the steps of a flow always do
+	bounds        []string // of the period, each a comparison without its left side
+	hasConditions bool     // the answer shows them
+	lastMailOnly  bool     // mailings compete for a reaction, as the steps of a flow always do
 
 	senders
 	duplicates []campaign.Events // the plans of those who share a recipient's address; nil if there are none
@@ -108,6 +109,7 @@ func (r *reporter) readOptions() error {
 	if o.Has("before") {
 		r.bounds = append(r.bounds, " < "+campaign.Instant(o.Instant("before", r.Base)))
 	}
+	r.hasConditions = o.Switch("conditions")
 	r.period = r.periodOf("time")
 	attribution := strings.ToLower(o.Word("attribution"))
 	r.lastMailOnly = attribution == "last_mail"

@@ -44,6 +44,19 @@ func (r *reporter) revenue(ctx context.Context, condition string) (*big.Rat, err
 	return revenue, nil
 }
 
+// revenueIn is revenue over the contacts of some disjoint conditions.
+func (r *reporter) revenueIn(ctx context.Context, scopes []string, condition string) (*big.Rat, error) {
+	total := new(big.Rat)
+	for _, scope := range scopes {
+		some, err := r.revenue(ctx, campaign.AllOf(condition, scope))
+		if some == nil {
+			return nil, err
+		}
+		total.Add(total, some)
+	}
+	return total, nil
+}
+
 func currencyOf(e campaign.Events) string {
 	for _, name := range []string{"currency", "currency_code"} {
 		for _, p := range e.Type.Props {

@@ -277,30 +277,39 @@ func (r *reporter) findDuplicates(ctx context.Context) error {
 	for _, o := range r.owners {
 		hasMails[o] = true
 	}
-	var sent []string
+	var sent, onTime []string
 	for _, row := range rows {
 		isBehind, err := r.isBehindPlan(ctx, plans, row[0].S)
 		if err != nil {
 			return err
 		}
-		if !isBehind && hasMails[owner{row[0].S, kindCampaign}] {
+		if !isBehind {
+			onTime = append(onTime, row[0].S)
+		}
+		if hasMails[owner{row[0].S, kindCampaign}] {
 			sent = append(sent, row[0].S)
 		}
 	}
+	isMailed := isAmong("campaign", onTime)
+	if plans.Has(campaign.MailedAt, schema.KindTimestamp) {
+		isMailed = campaign.AnyOf(isMailed, campaign.MailedAt+" IS NOT NULL")
+	}
 	if sent != nil {
-		r.duplicates = []campaign.Events{duplicates.Where(isAmong("campaign", sent))}
+		r.duplicates = []campaign.Events{duplicates.Where(isAmong("campaign", sent), isMailed)}
 	}
 	return nil
 }
 
-// isBehindPlan says whether a campaign is under way and has not sent all that is due. Only its end marks the unmailed duplicates.
+// isBehindPlan says whether a campaign is under way and has not sent on time all that is due. A duplicate's due time then says
+// nothing of its mail.
 func (r *reporter) isBehindPlan(ctx context.Context, plans campaign.Events, name string) (bool, error) {
 	stored, triggers := r.Node.Catalog().Campaign(r.Schema.Base, name)
 	if stored == nil || stored.State == catalog.CampaignDone || len(triggers) == 0 {
 		return false, nil
 	}
 	due := plans.Where("campaign = "+campaign.Text(name), "NOT held", "due <= now()", unless(isDuplicate(plans)))
-	row, err := r.Row(ctx, fmt.Sprintf("COUNT DID %s AND NOT DID %s[%s]", due, campaign.Name(triggers[0].Rules().Record), campaign.FirstMails(name)))
+	mailedAt := fmt.Sprintf("first(%s[%s]).time", campaign.Name(triggers[0].Rules().Record), campaign.FirstMails(name))
+	row, err := r.Row(ctx, fmt.Sprintf("COUNT DID %s AND coalesce(%s > last(%[1]s).due + 60s, TRUE)", due, mailedAt))
 	return err == nil && row[0].I > 0, err
 }
 
