@@ -84,6 +84,37 @@ UPDATE contacts SET b = b + step + step, a = a + none WHERE TRUE
 SELECT b = step, a IS NULL FROM contacts => true | true`)
 }
 
+func TestConcurrentTransferCountsOnce(t *testing.T) {
+	t.Parallel()
+	s := openService(t)
+	const reset = "UPSERT CONTACT 'a' SET n = 10, k = 10, done = FALSE"
+	converse(t, s, reset+"\nCREATE ATTRIBUTE due AS k * 1")
+	for clauses, want := range map[string]string{
+		"n = n + k, k = 0 WHERE k > 0":                   "20",
+		"k = 0, n = due + n WHERE TRUE":                  "20",
+		"n = n + c.k + 0, k = 0 WHERE TRUE RETURNING id": "20",
+		"n = n + k, done = TRUE WHERE NOT done":          "20",
+		"n = n - least(n, 10) WHERE TRUE":                "0",
+		"n = n - k WHERE n >= k":                         "0",
+	} {
+		t.Run(clauses, func(t *testing.T) {
+			for range 5 {
+				converse(t, s, reset)
+				var writers sync.WaitGroup
+				for range 4 {
+					writers.Go(func() {
+						if _, err := s.Query(t.Context(), Request{Base: "shop", Text: "UPDATE contacts c SET " + clauses}, columnsSink{new(*arrow.Schema)}); err != nil {
+							t.Error(err)
+						}
+					})
+				}
+				writers.Wait()
+				converse(t, s, "SELECT n FROM contacts => "+want)
+			}
+		})
+	}
+}
+
 // slowBody calls a function before it gives its first byte.
 type slowBody struct {
 	rows   *strings.Reader

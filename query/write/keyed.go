@@ -1,8 +1,6 @@
 package write
 
 import (
-	"slices"
-
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
@@ -36,6 +34,7 @@ func (t *Target) Update(set []ast.Assign, joined *ast.Source, where ast.Expr) (*
 		return nil, updatable(&ast.Update{Table: t.name}, t.Schema, t.binder.dialect)
 	}
 	out := &KeyedUpdate{Rows: t.SelectKeys(joined, where, nil)}
+	changes := func(addend ast.Expr) bool { return t.readsAssigned(addend, set) }
 	for _, a := range set {
 		column, err := t.column(a.Name)
 		if err != nil {
@@ -49,11 +48,11 @@ func (t *Target) Update(set []ast.Assign, joined *ast.Source, where ast.Expr) (*
 			s, err = t.keyedEdit(out.Rows, column, edit)
 		case t.isConstant(a.X):
 			s.Constant, err = t.constant(column, a.X)
-		case incrementOf(column.Type, a.X, isAssigned) != nil:
+		case incrementOf(column.Type, a.X, isAssigned, changes) != nil:
 			sum := t.countingFromZero(a.X, isAssigned)
 			s.Adds = true
 			s.Item = addItem(out.Rows, t.binder.selectedFor(column.Type, sum))
-			addItem(out.Rows, incrementOf(column.Type, sum, isAssigned))
+			addItem(out.Rows, incrementOf(column.Type, sum, isAssigned, changes))
 		default:
 			s.Item = addItem(out.Rows, t.binder.selectedFor(column.Type, a.X))
 		}
@@ -92,7 +91,7 @@ func CheckKeyStays(column TargetColumn, stored string, assigned schema.Value) er
 // AssignsContactID says whether a statement is an UPDATE of contacts that sets id. Only a KeyedUpdate checks all rows before it writes.
 func AssignsContactID(stmt ast.Stmt) bool {
 	s, ok := stmt.(*ast.Update)
-	return ok && s.Table.Name == bind.ContactsTable && slices.ContainsFunc(s.Set, func(a ast.Assign) bool { return ast.Dotted(a.Name.Parts) == "id" })
+	return ok && s.Table.Name == bind.ContactsTable && assigns(s.Set, "id")
 }
 
 func (t *Target) isConstant(x ast.Expr) bool {

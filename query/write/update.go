@@ -61,6 +61,12 @@ func Update(s *ast.Update, sch *schema.Schema, opt bind.Options) (*UpdatePlan, e
 		return nil, err
 	}
 	u.After(u.out.Rows)
+	u.assigned = map[schema.AttrID]bool{}
+	for _, a := range s.Set {
+		if attr, exists := sch.Attr(ast.Dotted(a.Name.Parts)); exists {
+			u.assigned[attr.ID] = true
+		}
+	}
 	for _, a := range s.Set {
 		if err := u.assign(a); err != nil {
 			return nil, err
@@ -95,7 +101,8 @@ func updatable(s *ast.Update, sch *schema.Schema, dialect ast.Dialect) error {
 // updater binds the assignments of one UPDATE.
 type updater struct {
 	binder
-	out UpdatePlan
+	out      UpdatePlan
+	assigned map[schema.AttrID]bool
 }
 
 func (u *updater) assign(a ast.Assign) error {
@@ -135,7 +142,8 @@ func (u *updater) assign(a ast.Assign) error {
 	if err := u.row(attr, o); err != nil {
 		return err
 	}
-	if next := incrementOf(attr.Type, a.X, isAssigned); next != nil {
+	// A statement that changes its own condition may be meant to take effect once, as SET n = n + k, done = TRUE WHERE NOT done is.
+	if next := incrementOf(attr.Type, a.X, isAssigned, u.changes); next != nil && !u.readsAssigned(u.out.Rows.Where) {
 		return u.markIncrement(attr, next)
 	}
 	return nil
