@@ -225,8 +225,36 @@ func (x *execution) parameterTypes(stmt ast.Stmt, types map[ast.Span]plan.Type) 
 		// Only the types are wanted, and those that were recorded before an error are valid.
 		_, _ = x.columnsOf(x.planning, inner, sch, opt)
 	}
+	if update, ok := stmt.(*ast.Update); ok {
+		x.typeAssignedNumbers(update, sch, types)
+	}
 	typeQualified(stmt, types)
 	return bind.ParameterTypes(stmt, sch, types), elementTypes(stmt, types)
+}
+
+// typeAssignedNumbers adds the types of the numbers with which an UPDATE computes. Times are left out, since drivers send texts for them.
+func (x *execution) typeAssignedNumbers(update *ast.Update, sch *schema.Schema, types map[ast.Span]plan.Type) {
+	values := &ast.Select{From: update.Table, As: update.As}
+	for i, a := range update.Set {
+		_, isParam := ast.Bare(a.X).(*ast.Param)
+		column, _ := sch.TypeOf(update.Table.Name, ast.Dotted(a.Name.Parts))
+		// The edits of a SET are no expressions of a query.
+		if !isParam && column.Kind != schema.KindSet && len(bind.Parameters(&ast.Count{Where: a.X})) > 0 {
+			values.Items = append(values.Items, ast.Item{X: a.X, Alias: &ast.Ident{Name: "value " + strconv.Itoa(i)}})
+		}
+	}
+	if len(values.Items) == 0 {
+		return
+	}
+	write.Join(values, update.From)
+	opt := x.optionsFor(sch, values)
+	opt.Types = map[ast.Span]plan.Type{}
+	_, _ = x.columnsOf(x.planning, values, sch, opt) // the types that were recorded before an error are valid
+	for at, t := range opt.Types {
+		if t.Numeric() {
+			types[at] = t
+		}
+	}
 }
 
 // typeQualified gives contacts.age the type of age. The binder records it only at the position of the unqualified name.

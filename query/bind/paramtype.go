@@ -3,7 +3,6 @@ package bind
 import (
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/calendar"
@@ -116,102 +115,209 @@ var kindsOfArguments = map[plan.Argument]schema.Kind{
 // ParameterTypes infers the types of parameters from what they are compared with, computed with or assigned to. bound is
 // Options.Types after binding the statement with its Samples.
 func ParameterTypes(stmt ast.Stmt, sch *schema.Schema, bound map[ast.Span]plan.Type) map[string]schema.Type {
-	out := map[string]schema.Type{}
-	infer := func(t schema.Type, params ...ast.Expr) {
-		for _, x := range params {
-			if name, ok := ast.ParamName(ast.Bare(x)); ok && t.Kind != schema.KindNull {
-				out[name] = t
-			}
-		}
-	}
-	typeOf := func(x ast.Expr) schema.Type { return bound[x.Span()].Type }
 	target, assigns := assignments(stmt)
-	// Assigned values are not bound here, so their columns are looked up.
-	typeOfBranch := func(x ast.Expr) schema.Type {
-		if n, isName := ast.Bare(x).(*ast.Name); isName && typeOf(x).Kind == schema.KindNull {
-			return columnType(sch, target, strings.TrimPrefix(ast.Dotted(n.Parts), target+"."))
+	in := &inference{sch: sch, target: target, bound: bound, derived: map[ast.Expr]schema.Type{}, params: map[string]schema.Type{}}
+	// Branches come first, so that any other place overrules them.
+	for _, visit := range []func(ast.Expr){in.fromBranches, in.fromOperands} {
+		for _, x := range ast.Expressions(stmt) {
+			ast.Walk(x, func(x ast.Expr) bool {
+				visit(x)
+				return true
+			})
 		}
-		return typeOf(x)
-	}
-	inferFromBranches(stmt, typeOfBranch, infer) // first, so that any other place overrules it
-	for _, x := range ast.Expressions(stmt) {
-		ast.Walk(x, func(x ast.Expr) bool {
-			switch x := x.(type) {
-			case *ast.Binary:
-				if x.Op >= ast.OpLike && x.Op <= ast.OpContains && typeOf(x.X).Kind == schema.KindInt { // the key of a look-up
-					infer(textType.Type, x.Y)
-					break
-				}
-				for _, pair := range [][2]ast.Expr{{x.X, x.Y}, {x.Y, x.X}} {
-					_, ok := ast.Bare(pair[1]).(*ast.Param)
-					if ok && (x.Op < ast.OpAdd || bound[pair[0].Span()].Numeric()) {
-						infer(typeOf(pair[0]), pair[1])
-					}
-				}
-			case *ast.Call:
-				if x.Fn.Name == "to_timestamp" && len(x.Args) == 1 {
-					infer(schema.Type{Kind: schema.KindFloat}, x.Args...)
-				}
-				for i, arg := range x.Args {
-					infer(schema.Type{Kind: kindsOfArguments[typing.Formulas[x.Fn.Name].Takes(i)]}, arg)
-				}
-			case *ast.Between:
-				infer(typeOf(x.X), x.Lo, x.Hi)
-			case *ast.IsDistinct:
-				infer(typeOf(x.X), x.Y)
-			case *ast.In:
-				if len(x.Values) == 1 && x.Values[0].Span().End == x.At.End { // IN $list, without parentheses
-					infer(schema.Type{Kind: schema.KindSet}, x.Values...)
-				} else {
-					infer(typeOf(x.X), x.Values...)
-				}
-			case *ast.Has:
-				infer(schema.Type{Kind: schema.KindSet}, x.X)
-				if !x.Bracketed && x.Mode != ast.HasOne {
-					infer(schema.Type{Kind: schema.KindSet}, x.Values...)
-				}
-			}
-			return true
-		})
 	}
 	if s, ok := stmt.(*ast.Insert); ok {
-		types := map[string]schema.Type{}
-		for _, column := range s.Columns {
-			types[column.Name] = columnType(sch, s.Table.Name, column.Name)
-		}
-		for _, item := range StoredColumns(s.Table.Name, sch) {
-			types[item.Name] = item.X.Type().Type
-		}
-		for _, row := range s.Rows {
-			for i, x := range row.Values[:min(len(row.Values), len(s.Columns))] {
-				infer(types[s.Columns[i].Name], x)
-			}
-		}
+		in.fromInsertedColumns(s)
 	}
 	for _, a := range assigns {
 		t := columnType(sch, target, ast.Dotted(a.Name.Parts))
-		infer(t, a.X)
-		if sum, ok := a.X.(*ast.Binary); ok && (plan.Type{Type: t}).Numeric() {
-			infer(t, sum.X, sum.Y)
+		in.fromColumn(t, a.X)
+		if sum, ok := a.X.(*ast.Binary); ok && t.Numeric() {
+			in.infer(t, sum.X, sum.Y)
 		}
 		if call, ok := ast.Bare(a.X).(*ast.Call); ok && t.Kind == schema.KindSet && (call.Fn.Name == "textcat" || call.Fn.Name == "array_cat") {
-			infer(t, call.Args...)
+			in.infer(t, call.Args...)
+		}
+	}
+	return in.params
+}
+
+// inference finds the types of the parameters of one statement.
+type inference struct {
+	sch     *schema.Schema
+	target  string // the table that is assigned to, if any
+	bound   map[ast.Span]plan.Type
+	derived map[ast.Expr]schema.Type // spares a long sum quadratic time
+	params  map[string]schema.Type
+}
+
+// infer gives a type to those of some expressions that are parameters.
+func (in *inference) infer(t schema.Type, xs ...ast.Expr) {
+	for _, x := range xs {
+		if name, ok := ast.ParamName(ast.Bare(x)); ok && t.Kind != schema.KindNull {
+			in.params[name] = keepingDecimals(in.params[name], t)
+		}
+	}
+}
+
+// keepingDecimals returns the later of two types, unless it is a number with fewer decimals. Drivers cut a value to its announced type.
+func keepingDecimals(earlier, later schema.Type) schema.Type {
+	if earlier.Numeric() && later.Kind == schema.KindInt || earlier.Kind == later.Kind && earlier.Scale > later.Scale {
+		return earlier
+	}
+	return later
+}
+
+// typeOf returns the type of an expression. Of one that was not bound, such as an inserted value, it knows only types that take no text.
+func (in *inference) typeOf(x ast.Expr) schema.Type {
+	if t := in.bound[x.Span()]; t.Kind != schema.KindNull {
+		return t.Type
+	}
+	t, known := in.derived[x]
+	if !known {
+		t = in.derive(x)
+		in.derived[x] = t
+	}
+	if !takesNoText(t) {
+		return schema.Type{}
+	}
+	return t
+}
+
+func (in *inference) derive(x ast.Expr) schema.Type {
+	switch x := ast.Bare(x).(type) {
+	case *ast.Name:
+		t := columnType(in.sch, in.target, ast.Dotted(x.Parts))
+		if t.Kind == schema.KindNull && len(x.Parts) > 1 { // after the table, its alias, or excluded
+			return columnType(in.sch, in.target, ast.Dotted(x.Parts[1:]))
+		}
+		return t
+	case *ast.Literal:
+		if x.Kind == ast.LitParam {
+			break
+		}
+		if e, err := typing.Literal(x, ""); err == nil {
+			return e.Type().Type
+		}
+	case *ast.TryCast:
+		t, _ := typing.TypeOf(x.Type) // an unknown type tells nothing
+		return t
+	case *ast.Call:
+		if len(x.Args) > 0 && slices.Contains([]string{"abs", "round", "floor", "ceil"}, x.Fn.Name) {
+			return in.typeOf(x.Args[0])
+		}
+	}
+	return in.widest(slices.Concat(in.numericOperands(x), branchesOf(ast.Bare(x)))...)
+}
+
+// widest returns the common type of those of some expressions that take no text.
+func (in *inference) widest(xs ...ast.Expr) (out schema.Type) {
+	for _, x := range xs {
+		if t := in.typeOf(x); takesNoText(t) && out.Kind != schema.KindFloat {
+			out = keepingDecimals(out, t)
 		}
 	}
 	return out
 }
 
-// inferFromBranches gives the $1 of coalesce($1, age) the type of age.
-func inferFromBranches(stmt ast.Stmt, typeOf func(ast.Expr) schema.Type, infer func(schema.Type, ...ast.Expr)) {
-	for _, x := range ast.Expressions(stmt) {
-		ast.Walk(x, func(x ast.Expr) bool {
-			branches := branchesOf(x)
-			typed := slices.IndexFunc(branches, func(branch ast.Expr) bool { return takesNoText(typeOf(branch)) })
-			if typed >= 0 {
-				infer(typeOf(branches[typed]), branches...)
+// numericOperands returns the operands of arithmetic on numbers and parameters, and nil for any other expression.
+func (in *inference) numericOperands(x ast.Expr) []ast.Expr {
+	var operands []ast.Expr
+	switch x := ast.Bare(x).(type) {
+	case *ast.Unary:
+		if x.Op == ast.OpNeg {
+			operands = []ast.Expr{x.X}
+		}
+	case *ast.Binary:
+		if x.Op >= ast.OpAdd {
+			operands = []ast.Expr{x.X, x.Y}
+		}
+	}
+	for _, operand := range operands {
+		_, isParam := ast.Bare(operand).(*ast.Param)
+		if !isParam && !in.typeOf(operand).Numeric() && in.numericOperands(operand) == nil {
+			return nil
+		}
+	}
+	return operands
+}
+
+// fromBranches gives the $1 of coalesce($1, age) the type of age.
+func (in *inference) fromBranches(x ast.Expr) {
+	branches := branchesOf(x)
+	in.infer(in.widest(branches...), branches...)
+}
+
+// fromOperands types the parameters that stand directly in an operator or a call.
+func (in *inference) fromOperands(x ast.Expr) {
+	switch x := x.(type) {
+	case *ast.Binary:
+		if x.Op >= ast.OpLike && x.Op <= ast.OpContains && in.typeOf(x.X).Kind == schema.KindInt { // the key of a look-up
+			in.infer(textType.Type, x.Y)
+			break
+		}
+		for _, pair := range [][2]ast.Expr{{x.X, x.Y}, {x.Y, x.X}} {
+			_, ok := ast.Bare(pair[1]).(*ast.Param)
+			if ok && (x.Op < ast.OpAdd || in.typeOf(pair[0]).Numeric()) {
+				in.infer(in.typeOf(pair[0]), pair[1])
 			}
-			return true
-		})
+		}
+	case *ast.Call:
+		if x.Fn.Name == "to_timestamp" && len(x.Args) == 1 {
+			in.infer(schema.Type{Kind: schema.KindFloat}, x.Args...)
+		}
+		for i, arg := range x.Args {
+			in.infer(schema.Type{Kind: kindsOfArguments[typing.Formulas[x.Fn.Name].Takes(i)]}, arg)
+		}
+	case *ast.Between:
+		in.fromComparison(x.X, x.Lo, x.Hi)
+	case *ast.IsDistinct:
+		in.fromComparison(x.X, x.Y)
+	case *ast.In:
+		if len(x.Values) == 1 && x.Values[0].Span().End == x.At.End { // IN $list, without parentheses
+			in.infer(schema.Type{Kind: schema.KindSet}, x.Values...)
+		} else {
+			in.fromComparison(x.X, x.Values...)
+		}
+	case *ast.Has:
+		in.infer(schema.Type{Kind: schema.KindSet}, x.X)
+		if !x.Bracketed && x.Mode != ast.HasOne {
+			in.infer(schema.Type{Kind: schema.KindSet}, x.Values...)
+		}
+	}
+}
+
+func (in *inference) fromComparison(x ast.Expr, others ...ast.Expr) {
+	in.infer(in.typeOf(x), others...)
+	if _, isParam := ast.Bare(x).(*ast.Param); isParam && in.widest(others...).Numeric() {
+		in.infer(in.widest(others...), x)
+	}
+}
+
+func (in *inference) fromInsertedColumns(s *ast.Insert) {
+	types := map[string]schema.Type{}
+	for _, column := range s.Columns {
+		types[column.Name] = columnType(in.sch, s.Table.Name, column.Name)
+	}
+	for _, item := range StoredColumns(s.Table.Name, in.sch) {
+		types[item.Name] = item.X.Type().Type
+	}
+	for _, row := range s.Rows {
+		for i, x := range row.Values[:min(len(row.Values), len(s.Columns))] {
+			in.fromColumn(types[s.Columns[i].Name], x)
+		}
+	}
+}
+
+// fromColumn types the parameters that make up a value for a column of some type.
+func (in *inference) fromColumn(t schema.Type, x ast.Expr) {
+	in.infer(t, x)
+	// In the dialect postgresql, a wider operand would change what a division of whole numbers means.
+	if division, ok := ast.Bare(x).(*ast.Binary); !t.Numeric() || ok && division.Op == ast.OpDiv {
+		return
+	}
+	for _, part := range slices.Concat(in.numericOperands(x), branchesOf(ast.Bare(x))) {
+		in.fromColumn(keepingDecimals(in.typeOf(x), t), part)
 	}
 }
 
