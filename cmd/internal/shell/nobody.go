@@ -59,17 +59,39 @@ func whereOf(stmt ast.Stmt) ast.Expr {
 	return nil
 }
 
-// ownWhere returns the WHERE of a SELECT without its table's alias. It is nil if its names are those of a subselect or a join.
+// ownWhere returns the condition by which a SELECT chooses among the rows of its one table, without the table's alias. It is nil if there
+// is none, or if the rows are those of a subselect or a join.
 func ownWhere(s *ast.Select) ast.Expr {
-	if s.From.Name == "" || len(s.With) > 0 {
+	from := onlyTable(s)
+	if from == nil {
 		return nil
 	}
-	return ast.ReplaceColumns(s.Where, func(n *ast.Name, _ bool) ast.Expr {
-		if s.As != nil && len(n.Parts) > 1 && n.Parts[0].Name == s.As.Name {
+	members, alias := from.Members(), from.Alias
+	if members != nil && alias == nil {
+		alias = from.Table
+	}
+	where := ast.ReplaceColumns(s.Where, func(n *ast.Name, _ bool) ast.Expr {
+		if alias != nil && len(n.Parts) > 1 && n.Parts[0].Name == alias.Name {
 			return &ast.Name{Parts: n.Parts[1:]}
 		}
 		return nil
 	})
+	switch {
+	case members == nil:
+		return where
+	case where == nil:
+		return members
+	}
+	return &ast.Binary{Op: ast.OpAnd, X: members, Y: &ast.Paren{X: where}}
+}
+
+// onlyTable returns the FROM of a SELECT if it is one stored table, whose columns keep their names, and else nil.
+func onlyTable(s *ast.Select) *ast.Source {
+	from := s.Input()
+	if from == nil || from.Table == nil || len(from.Columns) > 0 || len(s.With) > 0 {
+		return nil
+	}
+	return from
 }
 
 // ofNobody says whether an answer has no rows, or is one count of 0.

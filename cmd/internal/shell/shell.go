@@ -68,7 +68,8 @@ type Shell struct {
 	spinner  *render.Spinner
 	last     *answer // the last that has rows
 	asked    string  // the last statement
-	where    string  // the condition of the last COUNT or SELECT
+	where    string  // the condition of the last COUNT or SELECT; empty if it has none that _ can stand for
+	asOf     string  // its clock, if it has one
 	params   map[string]string
 	depth    int // of \i
 	quit     bool

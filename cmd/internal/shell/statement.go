@@ -3,6 +3,7 @@ package shell
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/musterdb/muster/cmd/internal/render"
@@ -23,8 +24,8 @@ func (s *Shell) item(ctx context.Context, it item) error {
 }
 
 // statement carries out a statement.
-func (s *Shell) statement(ctx context.Context, text string) error {
-	text, err := s.substituted(text)
+func (s *Shell) statement(ctx context.Context, typed string) error {
+	text, err := s.substituted(typed)
 	if err != nil {
 		return err
 	}
@@ -32,6 +33,7 @@ func (s *Shell) statement(ctx context.Context, text string) error {
 	if err != nil {
 		return session.NamingDialect(text, err)
 	}
+	s.warnOfClock(typed, stmt)
 	s.asked = text
 	if err := s.carryOut(ctx, text, stmt); err != nil {
 		return err
@@ -58,8 +60,10 @@ func (s *Shell) remember(stmt ast.Stmt) {
 	switch stmt := stmt.(type) {
 	case *ast.Count:
 		s.where = condition(stmt.Where)
+		s.asOf = clockOf(stmt)
 	case *ast.Select:
-		s.where = condition(ownWhere(stmt))
+		s.where = conditionOfSelect(stmt)
+		s.asOf = clockOf(stmt)
 	case *ast.CreateBase:
 		if s.session.Base == "" && s.cfg.Terminal {
 			s.session.Base = stmt.Name.Name
@@ -81,6 +85,44 @@ func condition(x ast.Expr) string {
 		return "TRUE"
 	}
 	return "(" + print.Expr(ast.Bare(x)) + ")"
+}
+
+// conditionOfSelect returns what _ stands for after a SELECT, or nothing. It is TRUE only after one of all contacts, since a DELETE may follow.
+func conditionOfSelect(s *ast.Select) string {
+	where, from := ownWhere(s), onlyTable(s)
+	keepsAllContacts := from != nil && strings.EqualFold(from.Table.Name, "contacts") && s.Having == nil && s.Qualify == nil
+	if where == nil && !keepsAllContacts {
+		return ""
+	}
+	return condition(where)
+}
+
+// clockOf returns the text after the AS OF of a COUNT or a SELECT, or nothing.
+func clockOf(stmt ast.Stmt) string {
+	var asOf ast.Expr
+	switch stmt := stmt.(type) {
+	case *ast.Explain:
+		return clockOf(stmt.Stmt)
+	case *ast.Count:
+		asOf = stmt.AsOf
+	case *ast.Select:
+		asOf = stmt.AsOf
+	}
+	if asOf == nil {
+		return ""
+	}
+	return print.Expr(asOf)
+}
+
+// warnOfClock tells a statement with _ and without a clock of its own that it does not inherit one.
+func (s *Shell) warnOfClock(typed string, stmt ast.Stmt) {
+	if s.asOf == "" || clockOf(stmt) != "" {
+		return
+	}
+	tokens, _ := lex.All(typed) // it has been parsed
+	if slices.ContainsFunc(tokens, func(t lex.Token) bool { return typed[t.Start:t.End] == lastCondition }) {
+		s.note("_ does not include the AS OF %s of its query, so it may select other rows here", s.asOf)
+	}
 }
 
 // lastCondition is what stands for the last condition in a statement.
@@ -121,8 +163,8 @@ func (s *Shell) standsFor(t lex.Token, text string) (string, bool, error) {
 	switch {
 	case t.Kind == lex.Ident && word == lastCondition:
 		if s.where == "" {
-			return "", false, diag.New(diag.Name, t.Span(), "there is no condition yet that _ could stand for").
-				WithHint("_ is the condition of the last COUNT or SELECT: ask one first").In(text)
+			return "", false, diag.New(diag.Name, t.Span(), "there is no condition that _ could stand for").
+				WithHint("_ is the condition of the last COUNT or SELECT, if that has a WHERE on one table, without a join or WITH: ask one first").In(text)
 		}
 		if s.cfg.Terminal {
 			s.note("_ is %s", s.where)
