@@ -20,10 +20,75 @@ func roundingOf(b *binder) rounding {
 	return rounding{scans, b.scope.group}
 }
 
-// compared rounds any quotient that is compared with such a column itself.
+// compared rounds any quotient that is compared with such a column, or with an expression that passes its values on.
 func (r rounding) compared(x, y *operand) {
-	x.E, y.E = r.like(x.E, y.E), r.like(y.E, x.E)
+	for _, pair := range [2][2]*operand{{x, y}, {y, x}} {
+		own, other := pair[0], pair[1]
+		if r.scans == nil || !isDecimalQuotient(own.E) || plan.Size(other.E, maxRoundingNodes) >= maxRoundingNodes {
+			continue
+		}
+		if column := r.passedOn(other.E); column != nil {
+			own.E = r.like(own.E, column)
+			other.E = r.like(other.E, column) // another of its branches may be exact
+		}
+	}
 	r.combined(x, y)
+}
+
+// passedOn returns the column, of those that may be rounded, whose values an expression can have, as max(m) and coalesce(m, 0) can those
+// of m. Of several it is the one with the most decimals, and of none it is nil.
+func (r rounding) passedOn(x plan.Expr) (column plan.Expr) {
+	if r.isRoundedDecimal(x) || r.scans.MayBeRounded(floatOfNumeric(x)) {
+		return x
+	}
+	for _, source := range r.sourcesOf(x) {
+		if source == nil {
+			continue
+		}
+		if found := r.passedOn(source); found != nil && (column == nil || found.Type().Scale > column.Type().Scale) {
+			column = found
+		}
+	}
+	return column
+}
+
+// sourcesOf returns the operands from which a number takes its value without arithmetic. Some may be nil. An aggregate counts, since
+// it is the usual way to read a column that is constant within a group.
+func (r rounding) sourcesOf(x plan.Expr) (out []plan.Expr) {
+	if t := x.Type(); t.Kind != schema.KindFloat && t.Scale < typing.QuotientDecimals {
+		return nil
+	}
+	switch x := x.(type) {
+	case *plan.Cast:
+		return []plan.Expr{x.X}
+	case *plan.Case:
+		for _, when := range x.Whens {
+			out = append(out, when.Then)
+		}
+		return append(out, x.Else)
+	case *plan.Call:
+		if x.Fn == plan.FnCoalesce || x.Fn == plan.FnLeast || x.Fn == plan.FnGreatest {
+			return x.Args
+		}
+		return []plan.Expr{floatOfNumeric(x)}
+	}
+	if r.group == nil {
+		return nil
+	}
+	switch x := x.(type) {
+	case *plan.GroupRef:
+		return []plan.Expr{r.group.q.Group[x.Index]}
+	case *plan.TotalRef:
+		return []plan.Expr{r.group.q.Totals[x.Index].X}
+	case *plan.OverRef:
+		return []plan.Expr{r.group.q.Overs[x.Index].X}
+	}
+	return nil
+}
+
+func (r rounding) isRoundedDecimal(column plan.Expr) bool {
+	t := column.Type()
+	return t.Kind == schema.KindDecimal && !t.Quotient && t.Scale >= typing.QuotientDecimals && r.scans.MayBeRounded(column)
 }
 
 // combined rounds a quotient of a table, such as a named average, if the other operand reads such a column anywhere.
@@ -44,7 +109,7 @@ func (r rounding) like(value, other plan.Expr) plan.Expr {
 	switch t := other.Type(); {
 	case r.scans.MayBeRounded(floatOfNumeric(other)): // the dialect postgresql passes 15 digits on
 		return asNumeric(asFloat(value))
-	case t.Kind == schema.KindDecimal && !t.Quotient && t.Scale >= typing.QuotientDecimals && r.scans.MayBeRounded(other):
+	case r.isRoundedDecimal(other):
 		return callOf(plan.FnRound, t, value, plan.IntConst(schema.KindInt, int64(t.Scale)))
 	}
 	return value

@@ -42,6 +42,8 @@ type planner struct {
 	distinctValues map[ColumnID]float64    // at most so many, where that is known
 	shown          map[plan.Expr]plan.Expr // by an exact column; see asShown
 	neverRounded   columnSet               // the columns of tables and pieces that are known to hold no rounded quotient
+	rounded        columnSet               // those that are known to hold some; see noteRounding
+	warnings       []diag.Warning
 }
 
 // relation is the rows of a table, a join or a SELECT, with the names of their columns.
@@ -71,6 +73,7 @@ type namedSelect struct {
 func newPlanner(ctx context.Context, sch *schema.Schema, opt bind.Options) *planner {
 	p := &planner{ctx: ctx, sch: sch, opt: opt, distinctValues: map[ColumnID]float64{}, shown: map[plan.Expr]plan.Expr{}}
 	p.neverRounded = columnSet{}
+	p.rounded = columnSet{}
 	p.Plan = &Plan{planner: p}
 	return p
 }
@@ -151,6 +154,9 @@ func (p *planner) columnForAll(name string, values []typing.Operand, in string) 
 	}
 	id := p.newColumn(name, t)
 	p.binder.TypeLikeAll(p.ref(id), values)
+	for _, value := range values {
+		p.noteRounding(id, value.E)
+	}
 	return id, err
 }
 
@@ -165,6 +171,7 @@ func (p *planner) columnFor(item plan.Item) ColumnID {
 func (p *planner) columnOfPiece(item plan.Item) ColumnID {
 	id := p.columnFor(item)
 	isFloatQuotient := item.X.Type().Kind == schema.KindFloat && item.SQLType == plan.SQLNumeric
+	p.noteRounding(id, item.X)
 	p.neverRounded[id] = !item.X.Type().Quotient && !isFloatQuotient
 	return id
 }

@@ -216,6 +216,7 @@ func (b *selectBuilder) build() (relation, error) {
 	}
 	columns = append(columns, b.project(values[b.Visible:], b.Items[b.Visible:])...)
 	b.orderAndLimit(columns)
+	b.warnOfRounding()
 	r := relation{op: b.op}
 	for i, item := range b.Items[:b.Visible] {
 		b.binder.CastLike(b.ref(columns[i]), item.X)
@@ -361,6 +362,7 @@ func (b *selectBuilder) project(values []plan.Expr, items []plan.Item) []ColumnI
 		sameType := plain && x == b.ref(id) && b.binder.Item("", x).SQLType == items[i].SQLType
 		if !sameType || !own[id] || x.Type().Quotient {
 			id = b.columnFor(items[i])
+			b.noteRounding(id, x)
 			project.Assignments = append(project.Assignments, Assignment{id, x})
 		}
 		columns[i] = id

@@ -103,6 +103,9 @@ func (p *planner) subqueryColumn(sub *Subquery) plan.Expr {
 	id := p.newColumn("the subquery", t)
 	p.Columns[id].Subquery = sub
 	p.neverRounded[id] = p.neverRounded[sub.Result]
+	if sub.Kind == ScalarSubquery {
+		p.noteRounding(id, p.ref(sub.Result))
+	}
 	return p.ref(id)
 }
 
