@@ -58,3 +58,95 @@ func TestRollbackKeepsAWithdrawalFromBeforeTheUpgrade(t *testing.T) {
 	waysBack["rollback"](f, id)
 	f.reaches("b")
 }
+
+func TestRollbackKeepsNoesOutsideOfAttributes(t *testing.T) {
+	for _, c := range []struct{ consent, no string }{
+		{"last(answer).given", "TRACK answer FOR 'b' (given = FALSE)"},
+		{"DID answer AND NOT DID open", "TRACK open FOR 'b'"},
+		{"IN SEGMENT members", "ALTER SEGMENT members REMOVE 'b'"},
+		{"ok AND email NOT IN LIST dnc", "ALTER LIST dnc ADD 'b@x.example'"},
+		{"REACHABLE BY other AND NOT DID open", "TRACK open FOR 'b'"},
+	} {
+		t.Run(c.consent, func(t *testing.T) {
+			f := newRestoring(t)
+			f.do("CREATE EVENT answer (given BOOL) ID event_id; TRACK answer FOR contacts WHERE ok ID 'first' (given = TRUE)")
+			f.do("CREATE LIST dnc ('listed@x.example'); CREATE STATIC SEGMENT members AS ok; CREATE CHANNEL other ADDRESS email CONSENT (ok)")
+			f.do("CREATE OR REPLACE CHANNEL mail ADDRESS email CONSENT (" + c.consent + ")")
+			id := f.backUpBase("")
+			f.pass(time.Second)
+			f.do(c.no)
+			// These mistakes are nobody's no.
+			f.do("DELETE FROM answer WHERE contact = 'a'; UPSERT CONTACT 'a' SET email = NULL; UPSERT CONTACT 'twin' SET email = 'listed@x.example'")
+			f.warns(f.restore(node.OnlineRestore{Replace: true}), `(1, beginning with ["b"])`)
+			f.do("UPSERT CONTACT 'b' SET ok = TRUE")
+			f.reaches("a", "twin")
+			waysBack["undrop"](f, id)
+			f.reaches("a", "twin")
+			f.do("SUBSCRIBE CONTACT 'b' TO mail")
+			f.reaches("a", "b", "twin")
+		})
+	}
+}
+
+func TestRefusalsFollowRestoredAddresses(t *testing.T) {
+	forWaysBack(t, func(f *restoring, goBack func(string)) {
+		f.addConsenting("shifted", "nulled", "moved", "housemate")
+		f.do("UNSUBSCRIBE CONTACTS WHERE (id IN ('shifted', 'moved')) FROM mail; UPSERT CONTACT 'moved' SET email = 'housemate@y.example'")
+		id := f.backUpBase("")
+		f.pass(time.Second)
+		f.do("UPDATE contacts SET email = 'b@x.example' WHERE id IN ('shifted', 'moved', 'no')")
+		f.do("UPSERT CONTACT 'nulled' SET email = NULL; UNSUBSCRIBE ADDRESS 'nulled@y.example' FROM mail")
+		goBack(id)
+		f.do("UPSERT CONTACT 'nulled' SET email = 'new@y.example'")
+		f.reaches("a", "b", "twin")
+	})
+}
+
+func TestUndoneMergeSpreadsNoLaterRefusal(t *testing.T) {
+	forWaysBack(t, func(f *restoring, goBack func(string)) {
+		f.addConsenting("source", "target", "early1", "early2")
+		id := f.backUpBase("")
+		f.do("MERGE CONTACT 'source' INTO 'target'; MERGE CONTACT 'early1' INTO 'early2'; UNSUBSCRIBE CONTACT 'early2' FROM mail")
+		f.pass(time.Second)
+		waysBack["rollback"](f, id)
+		f.pass(time.Second)
+		f.do("UNSUBSCRIBE CONTACT 'target' FROM mail")
+		goBack(id)
+		f.reaches("a", "b", "source", "twin")
+	})
+}
+
+func TestRollingForwardBringsAMergeBack(t *testing.T) {
+	f := newRestoring(t)
+	f.addConsenting("source", "target", "erased")
+	separate := f.backUpBase("")
+	f.pass(time.Second)
+	f.do("MERGE CONTACT 'source' INTO 'target'; MERGE CONTACT 'erased' INTO 'heir'")
+	merged := f.backUpBase("")
+	f.pass(time.Second)
+	waysBack["rollback"](f, separate)
+	f.do("DELETE CONTACT 'erased' NOW")
+	f.warns(f.restore(node.OnlineRestore{Backup: merged, Replace: true}), `(1, beginning with ["heir"])`)
+	f.pass(time.Second)
+	f.do("UNSUBSCRIBE CONTACT 'target' FROM mail")
+	waysBack["undrop"](f, separate)
+	f.reaches("a", "b", "twin")
+}
+
+func TestRestoreNamesLaterRolesAndSchedules(t *testing.T) {
+	for _, last := range []string{"COUNT TRUE", "DROP BASE shop"} {
+		t.Run(last, func(t *testing.T) {
+			f := newRestoring(t)
+			f.do("CREATE CAMPAIGN w FOR TRUE WITH (channel = mail, at = now() + 1d); SEND CAMPAIGN w")
+			f.backUpBase("")
+			f.do("CREATE EVENT bye WITH (role = unsubscribed); ALTER CAMPAIGN w SET (at = now() + 9d)")
+			f.do(last)
+			done := f.restore(node.OnlineRestore{Replace: true})
+			f.warns(done, "the event type bye")
+			f.warns(done, "was rescheduled")
+			if len(done.Resume) > 0 {
+				t.Errorf("the restore offers %q", done.Resume)
+			}
+		})
+	}
+}

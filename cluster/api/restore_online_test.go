@@ -15,6 +15,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/backup"
+	"github.com/musterdb/muster/cluster/consent"
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/storage/schema"
@@ -27,7 +28,11 @@ type restoring struct {
 	store string
 }
 
-func newRestoring(t *testing.T) *restoring { return &restoring{newChanneled(t), t.TempDir()} }
+func newRestoring(t *testing.T) *restoring {
+	f := &restoring{newChanneled(t), t.TempDir()}
+	f.cfg.RestoreObserver = consent.NewObserver
+	return f
+}
 
 func (f *restoring) check(err error) {
 	f.Helper()

@@ -21,6 +21,8 @@ const (
 	TriggerSubject   SubjectKind = "trigger"
 	CampaignSubject  SubjectKind = "campaign"
 	SourceSubject    SubjectKind = "source"
+	// EventSubject is an event type with the role unsubscribed. A restore only warns of it.
+	EventSubject SubjectKind = "event type"
 	// ErasedTenantSubject has a store delete all protections of the tenant.
 	ErasedTenantSubject SubjectKind = "erased tenant"
 )
@@ -54,6 +56,10 @@ type Protection struct {
 	Paused    bool          `json:"paused,omitempty"`
 	Ended     CampaignState `json:"ended,omitempty"`
 	CheckedBy string        `json:"checked_by,omitempty"` // the declared channel of a trigger
+	// RescheduledAt is the PlanClock of a campaign whose time was changed after SEND.
+	RescheduledAt int64 `json:"rescheduled_at,omitempty"`
+
+	Meaning schema.Meaning `json:"meaning,omitzero"` // of an event type
 }
 
 // Protections returns the state of all subjects of a base but its refusals and its drafts.
@@ -83,6 +89,13 @@ func (c *Catalog) protections(base schema.BaseID) (all []Protection) {
 			Reads:      meaningsReadBy(&ch, sch),
 		})
 	}
+	for i := range sch.Events {
+		ev := &sch.Events[i]
+		if slices.ContainsFunc(ev.Meaning.ByRole(), func(r schema.RoleValues) bool { return r.Role == schema.RoleUnsubscribed }) {
+			meaning := schema.Meaning{Role: ev.Meaning.Role, RoleBy: ev.Meaning.RoleBy, IgnoreIf: ev.Meaning.IgnoreIf}
+			all = append(all, Protection{Subject: Subject{Kind: EventSubject, Name: ev.Name}, Meaning: meaning})
+		}
+	}
 	pausedCampaigns := map[string]bool{}
 	for _, t := range c.st.Triggers[base] {
 		if t.Campaign != nil {
@@ -97,6 +110,9 @@ func (c *Catalog) protections(base schema.BaseID) (all []Protection) {
 	}
 	for _, one := range c.st.Campaigns[base] {
 		p := Protection{Subject: one.Subject(), Paused: pausedCampaigns[one.Name]}
+		if one.Plan > 1 {
+			p.RescheduledAt = one.PlanClock
+		}
 		if one.Ended() {
 			p.Ended = one.State
 		}

@@ -21,6 +21,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
+	"github.com/musterdb/muster/cluster/consent"
 	"github.com/musterdb/muster/cluster/node"
 )
 
@@ -170,6 +171,7 @@ func (c *Cluster) TryRestart(i int) error {
 	if os.Getenv("MUSTER_TEST_LOG") != "" {
 		cfg.Logger = slog.New(slog.NewTextHandler(os.Stderr, nil)).With("on", Name(i))
 	}
+	cfg.RestoreObserver = consent.NewObserver
 	if c.opt.Configure != nil {
 		c.opt.Configure(i, &cfg)
 	}

@@ -122,19 +122,7 @@ func (ch *channel) scan(ctx context.Context, where plan.Expr, visit func(id stri
 	ctx = linearizable(ctx)
 	for {
 		sch := ch.boundTo
-		q, err := bind.Rows(bind.ContactsTable, nil, sch, bind.Options{Clock: ch.address.Env.Clock})
-		if err != nil {
-			return err
-		}
-		q.Items = append(q.Items, plan.Item{X: ch.address.Text}, plan.Item{X: ch.consent.Yes}, plan.Item{X: ch.consent.No})
-		q.Visible = len(q.Items)
-		q.Where = where
-		begun := false
-		err = ch.node.Select(ctx, q, sch, func(rec arrow.Record) error {
-			begun = true
-			visitRows(rec, visit)
-			return nil
-		})
+		begun, err := ch.scanOnce(ctx, ch.consent, where, visit)
 		if begun || !node.IsOutdated(ctx, ch.node, sch, err) || ch.schema() == sch {
 			return err
 		}
@@ -142,6 +130,23 @@ func (ch *channel) scan(ctx context.Context, where plan.Expr, visit func(id stri
 			return err
 		}
 	}
+}
+
+// scanOnce is scan by any consent that is bound to the channel's schema. It fails if that is outdated.
+func (ch *channel) scanOnce(ctx context.Context, consent channelplan.Consent, where plan.Expr, visit func(id string, c contact)) (begun bool, _ error) {
+	q, err := bind.Rows(bind.ContactsTable, nil, ch.boundTo, bind.Options{Clock: ch.address.Env.Clock})
+	if err != nil {
+		return false, err
+	}
+	q.Items = append(q.Items, plan.Item{X: ch.address.Text}, plan.Item{X: consent.Yes}, plan.Item{X: consent.No})
+	q.Visible = len(q.Items)
+	q.Where = where
+	err = ch.node.Select(linearizable(ctx), q, ch.boundTo, func(rec arrow.Record) error {
+		begun = true
+		visitRows(rec, visit)
+		return nil
+	})
+	return begun, err
 }
 
 func visitRows(rec arrow.Record, visit func(id string, c contact)) {

@@ -13,6 +13,9 @@ import (
 // Observer records the choices in all writes of a node. It implements node.WriteObserver.
 type Observer struct{ Node *node.Node }
 
+// NewObserver is for node.Config.RestoreObserver.
+func NewObserver(n *node.Node) node.WriteObserver { return Observer{Node: n} }
+
 // Writer is one that records its choices itself, so that the events in its rows are no further ones.
 type Writer uint8
 

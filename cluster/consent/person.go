@@ -49,7 +49,7 @@ func (r Record) Merge(ctx context.Context, source, target string, dropped channe
 }
 
 func (e *edit) noteMerger(source, target string) {
-	e.add(personKey(source), tables.Choice{Kind: tables.Merger, Person: personKey(target), Time: e.clock})
+	e.add(personKey(source), e.choices(personKey(source)).NewMerger(personKey(target), e.clock))
 }
 
 // carry copies the choices of one person to another. A SUBSCRIBE stays behind with what it has lifted, since it was not about the target.

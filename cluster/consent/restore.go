@@ -25,6 +25,7 @@ type comparison struct {
 func (o Observer) CompareConsents(ctx context.Context, present, restored *schema.Schema, inBackup func(name string) *tables.Table) (_ node.ConsentChanges, err error) {
 	c := &comparison{present: Of(o.Node, present), restored: Of(o.Node, restored)}
 	c.changes.Renewed = map[string][]string{}
+	c.changes.Unsubscribed = map[string][]string{}
 	for i := range restored.Channels {
 		definition := &restored.Channels[i]
 		err = cmp.Or(err, c.compareChannel(ctx, definition, inBackup(definition.Name)))
@@ -85,6 +86,7 @@ func (c *comparison) compareChannel(ctx context.Context, definition *schema.Segm
 			c.changes.Renewed[e.name] = append(c.changes.Renewed[e.name], strings.Clone(id))
 		}
 	})
+	err = cmp.Or(err, c.keepUnwatchedNoes(ctx, e, present, restored, persons))
 	c.changes.Missing = append(c.changes.Missing, catalog.ChangeOfRefusals(e.name, e.rows()))
 	return err
 }
@@ -108,6 +110,7 @@ func (e *edit) wasRenewed(c contact, inBackup *tables.Table) bool {
 func (c *comparison) findMergers(ctx context.Context) error {
 	slices.Sort(c.absent)
 	e := c.restored.newEdit(commonTable)
+	e.clock-- // these merges precede the restore, which may undo them in this very millisecond
 	for ids := range slices.Chunk(slices.Compact(c.absent), ReportsAtOnce) {
 		current, err := identity.Of(c.present.node, c.present.schema()).Current(linearizable(ctx), ids)
 		if err != nil {

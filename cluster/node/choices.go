@@ -21,6 +21,8 @@ type WriteObserver interface {
 	BeforeErasure(ctx context.Context, sch *schema.Schema, ids [][]byte) error
 	// CompareConsents finds the noes that a restore would undo.
 	CompareConsents(ctx context.Context, present, restored *schema.Schema, inBackup func(name string) *tables.Table) (ConsentChanges, error)
+	// FollowAddresses finds what the restored addresses mean for the refusals since the backup. It changes nothing.
+	FollowAddresses(ctx context.Context, restored *schema.Schema, inBackup func(name string) *tables.Table) ([]AddressChanges, error)
 }
 
 // ConsentChanges is the result of WriteObserver.CompareConsents.
@@ -32,6 +34,19 @@ func (h host) CompareConsents(ctx context.Context, present, restored *schema.Sch
 		return ConsentChanges{}, errors.New("this node records no choices")
 	}
 	return (*o).CompareConsents(ctx, present, restored, inBackup)
+}
+
+// AddressChanges is the result of WriteObserver.FollowAddresses for one channel.
+type AddressChanges = backups.AddressChanges
+
+func (h host) FollowAddresses(ctx context.Context, restored *schema.Schema, inBackup func(name string) *tables.Table) ([]AddressChanges, error) {
+	if o := h.n.observer.Load(); o != nil {
+		return (*o).FollowAddresses(ctx, restored, inBackup)
+	}
+	if h.n.cfg.RestoreObserver == nil {
+		return nil, errors.New("this node records no choices")
+	}
+	return h.n.cfg.RestoreObserver(h.n).FollowAddresses(ctx, restored, inBackup)
 }
 
 // ObserveWrites sets the observer of a node.

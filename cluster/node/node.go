@@ -80,6 +80,9 @@ type Config struct {
 	// previous release can still be started.
 	ManualFinalize bool
 
+	// RestoreObserver makes the observer for the restore of a folder, which runs before ObserveWrites can be called.
+	RestoreObserver func(*Node) WriteObserver
+
 	behaviours []replica.Behaviour // of the versions of the cluster; tests know more than the program
 	offline    bool                // a tool has opened the folder: no trigger is delivered, and no backup is made
 }

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/consent"
 	"github.com/musterdb/muster/cluster/intake/source/kafka"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/transport/certs"
@@ -113,6 +114,7 @@ func Start(cfg Config) (_ *Server, err error) {
 	if cfg.AnswerEarly { // before the node, whose recovery may take minutes
 		s.serve()
 	}
+	cfg.Node.RestoreObserver = consent.NewObserver
 	if s.node, err = node.Open(cfg.Node); err != nil {
 		return nil, errors.Join(err, s.stopFrontends(0))
 	}

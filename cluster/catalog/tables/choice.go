@@ -22,12 +22,13 @@ const (
 	Subscribe  // the statement
 	OptIn      // the person's own, as a provider reports it
 	Unblock
-	Consent   // the attributes of the consent say yes
-	Erasure   // is not stored, but takes its person out of a row
-	Departure // its person has left the address, and takes the refusals along that they had brought
-	SignUp    // an opt-in to a topic that is a whole mailing list, which also ends the blocks of its origin
-	Return    // an opt-in from loaded history, which lifts only the unsubscribes of its own origin and topic
-	Merger    // the person of the row was merged into Person. Only a restore reads it
+	Consent    // the attributes of the consent say yes
+	Erasure    // is not stored, but takes its person out of a row
+	Departure  // its person has left the address, and takes the refusals along that they had brought
+	SignUp     // an opt-in to a topic that is a whole mailing list, which also ends the blocks of its origin
+	Return     // an opt-in from loaded history, which lifts only the unsubscribes of its own origin and topic
+	Merger     // the person of the row was merged into Person. Only a restore reads it
+	Separation // a restore has undone the earlier Merger with the same Person
 	endOfKinds
 )
 
@@ -39,6 +40,8 @@ const (
 	ReasonWithdrawn  = "withdrawn"
 	ReasonDeclined   = "declined" // a false consent at a shared address, which was never seen true
 	ReasonMerged     = "merged"   // a withdrawal under a former id, which the contact's own attributes do not show
+	// ReasonKeptByRestore is that of a no in events, objects or lists that a restore has discarded. Its time is that of the restore.
+	ReasonKeptByRestore = "kept by restore"
 )
 
 // KindOfRefusal returns the kind that a reason stands for.

@@ -68,7 +68,7 @@ func (t *Table) recipientValue(r scalar.Recipient, column int) (v schema.Value) 
 		return schema.Value{Kind: schema.KindBool, I: int64(min(1, len(refusals)))}
 	}
 	for _, c := range refusals {
-		if c.Kind == Unsubscribe && c.Reason != ReasonMerged || c.Kind == Complaint {
+		if c.Kind == Unsubscribe && c.Reason != ReasonMerged && c.Reason != ReasonKeptByRestore || c.Kind == Complaint {
 			v = schema.Value{Kind: schema.KindTimestamp, I: max(v.I, c.Time)}
 		}
 	}

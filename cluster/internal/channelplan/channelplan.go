@@ -3,6 +3,7 @@
 package channelplan
 
 import (
+	"math"
 	"slices"
 
 	"github.com/musterdb/muster/engine/scalar"
@@ -80,6 +81,54 @@ func BindDroppedConsent(ch *schema.Segment, address Address, dropped Dropped, sc
 		no = append(no, allOf(&plan.Not{X: term}, anyOf(anyAnswered(answers), truth(readsObjects(term, dropped.Objects)))))
 	}
 	return Consent{isTrue(allOf(yes...)), isTrue(anyOf(no...)), len(no) == 1}, err
+}
+
+// BindWholeConsent binds all terms of a channel's consent as Yes. No is never true.
+func BindWholeConsent(ch *schema.Segment, sch *schema.Schema, opt bind.Options) (Consent, error) {
+	terms, _, err := bindTerms(ch, sch, opt)
+	return Consent{Yes: isTrue(allOf(terms...)), No: isTrue(truth(false))}, err
+}
+
+// UnwatchedTerm is a term of a consent that can become false without a write of attributes: by an event, an object or a list.
+type UnwatchedTerm struct {
+	Consent      // Yes is never true
+	ReadsAddress bool
+}
+
+// BindUnwatchedTerms binds the terms that BindConsent leaves out, if they can say no.
+func BindUnwatchedTerms(ch *schema.Segment, address Address, sch *schema.Schema, opt bind.Options) (terms []UnwatchedTerm, _ error) {
+	now, later, err := bindTerms(ch, sch, opt)
+	ofAddress := Attributes(address.Text)
+	for _, term := range now {
+		isWatched := slices.ContainsFunc(later, func(other plan.Expr) bool { return isStored(term, other) })
+		if isWatched || onlyAwaitsEvents(term, sch) || onlyChecksRefusals(term) {
+			continue
+		}
+		terms = append(terms, UnwatchedTerm{
+			Consent:      Consent{Yes: isTrue(truth(false)), No: isTrue(&plan.Not{X: term})},
+			ReadsAddress: slices.ContainsFunc(Attributes(term), func(a plan.Attr) bool { return slices.Contains(ofAddress, a) }),
+		})
+	}
+	return terms, err
+}
+
+// onlyAwaitsEvents says whether a term is like DID subscribe. No event makes that false, so it then means "never asked".
+func onlyAwaitsEvents(term plan.Expr, sch *schema.Schema) bool {
+	did, ok := term.(*plan.Did)
+	if !ok || did.Max != math.MaxUint64 || did.Without != nil || did.Window.Own != nil {
+		return false
+	}
+	return !slices.ContainsFunc(sch.Events, func(ev schema.EventType) bool { return ev.Object && ev.ID == did.Sel.Events[0] })
+}
+
+// onlyChecksRefusals says whether a term is the part of REACHABLE BY that reads the record of another channel.
+func onlyChecksRefusals(term plan.Expr) bool {
+	not, ok := term.(*plan.Not)
+	if !ok {
+		return false
+	}
+	look, ok := not.X.(*plan.Look)
+	return ok && look.Column == schema.RecipientRefusedColumn
 }
 
 // neverAsked are the texts that are no answer, besides null. The words are those that the preset for Shopify stores.

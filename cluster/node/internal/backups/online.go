@@ -60,7 +60,8 @@ type onlineRestore struct {
 	protector    *protector
 	persons      []int64 // of a copy: the scalar.PersonKey of each contact
 	consents     ConsentChanges
-	hasAllNoes   bool // the consents of all channels were compared with those of original
+	publishedAt  int64 // ms; no later than the first write to the new base
+	hasAllNoes   bool  // the consents of all channels were compared with those of original
 }
 
 // publishAttempts is how often a restore catches up with the erasures that came meanwhile.
@@ -238,6 +239,7 @@ func (o *onlineRestore) publish(ctx context.Context) error {
 		if err := o.protector.keep(ctx, o.presentProtections()); err != nil {
 			return err
 		}
+		o.publishedAt = o.member.Clock()
 		if err := o.propose(ctx, catalog.OpPublishRestore, change); !errors.Is(err, catalog.ErrStale) {
 			return err
 		}
@@ -272,6 +274,13 @@ func (o *onlineRestore) replay(ctx context.Context, later backup.Ledger) error {
 		return err
 	}
 	entries := byBase(later)
+	warning, err := o.describeHeirs(ctx, o.target, o.source.from.Salt, entries[o.source.base.LedgerID()])
+	if err != nil {
+		return err
+	}
+	if warning != "" {
+		o.protector.note("%s", warning)
+	}
 	for _, b := range o.bases() {
 		if err := o.replayEntries(ctx, b.to, o.source.from.Salt, entries[b.from.LedgerID()]); err != nil {
 			return err

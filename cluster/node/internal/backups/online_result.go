@@ -11,14 +11,14 @@ import (
 )
 
 // unrecordedNoes is the warning of a restore that has only the ledger to go by.
-const unrecordedNoes = "a consent that became false after the backup is true again, unless a channel saw it turn from true to false; load the present consents before you send"
+const unrecordedNoes = "a consent that became false after the backup is true again, unless a channel saw its attributes turn from true to false; load the present consents before you send"
 
 // result tells the operator what is left to do.
 func (o *onlineRestore) result() RestoredBase {
 	done := RestoredBase{Backup: o.source.from.ID, Base: o.job.As, Spread: o.target.Options.Spread}
 	o.describeTriggers(&done)
 	o.describeSources(&done)
-	o.describeRenewals(&done)
+	o.describeConsents(&done)
 	done.Warnings = append(done.Warnings, o.protector.notes...)
 	if o.original != nil && o.replaces == 0 {
 		done.warn("this is a copy of %s: erasures and unsubscribes there do not reach it, and its triggers would mail the same people", phrase.Name(o.original.Name))

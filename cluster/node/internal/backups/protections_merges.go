@@ -61,8 +61,44 @@ func (pr *protector) keepInFolder(ctx context.Context, later []catalog.Protectio
 			return err
 		}
 	}
-	if err := pr.keepRefusalsOfMerged(ctx, refusalsOf(pr.cat, pr.base), changed); err != nil {
+	inBackup := refusalsOf(pr.cat, pr.base)
+	restoredAt := pr.member.Clock()
+	if err := pr.keepRefusalsOfMerged(ctx, inBackup, changed); err != nil {
 		return err
 	}
-	return pr.keep(ctx, later)
+	if err := pr.keep(ctx, later); err != nil {
+		return err
+	}
+	if err := pr.recordRestoredMergers(ctx, inBackup, restoredAt); err != nil {
+		return err
+	}
+	return pr.followAddresses(ctx, inBackup)
+}
+
+// recordRestoredMergers tells later restores who is one person from now on. It follows keepRefusalsOfMerged in a base that writes to
+// the ledger.
+func (pr *protector) recordRestoredMergers(ctx context.Context, inBackup refusalTables, restoredAt int64) error {
+	now := refusalsOf(pr.cat, pr.base)
+	changes := tables.RestoredMergers(inBackup.named(tables.CommonRefusals), now.named(tables.CommonRefusals), restoredAt)
+	sources := slices.Sorted(maps.Keys(changes))
+	// The ledger first gets what the sources have inherited, which a clock that is ahead may have dated after the separation.
+	channels := slices.DeleteFunc(slices.Sorted(maps.Keys(now)), func(name string) bool { return name == tables.CommonRefusals })
+	for _, name := range append(channels, tables.CommonRefusals) {
+		var rows []tables.Row
+		for _, source := range sources {
+			choices := now.named(name).Choices(source)
+			if name == tables.CommonRefusals {
+				choices = choices.With(changes[source]...)
+			}
+			if len(choices.All) > 0 {
+				rows = append(rows, choices.Row(source))
+			}
+		}
+		p := catalog.ChangeOfRefusals(name, rows)
+		p.IsNew = true
+		if err := pr.keepRefusals(ctx, nil, p); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -112,7 +112,19 @@ func (pr *protector) keep(ctx context.Context, later []catalog.Protection) error
 	if err := pr.maskLaterNames(ctx, later); err != nil {
 		return err
 	}
+	pr.noteLostRoles(later)
 	return pr.keepStops(ctx, catalog.BySubject(later))
+}
+
+// noteLostRoles includes the dropped ones, since it may be an earlier try of this restore that has dropped them.
+func (pr *protector) noteLostRoles(later []catalog.Protection) {
+	restored := catalog.BySubject(pr.cat.Protections(pr.base))
+	for _, p := range later {
+		if p.Kind == catalog.EventSubject && p.Meaning != restored[p.Subject].Meaning {
+			pr.note("the event type %s has lost the role that it got after the backup (%s), so its new events may unsubscribe nobody; "+
+				"declare the role again before more of them arrive", phrase.Name(p.Name), p.Meaning.Role)
+		}
+	}
 }
 
 func creationOrder(p catalog.Protection) uint64 {
@@ -211,6 +223,8 @@ func (pr *protector) keepStops(ctx context.Context, later map[catalog.Subject]ca
 			why = "was put on the channel " + phrase.Name(checkedBy) + " after the backup"
 		} else if pr.closed[channel] {
 			why = "is on the channel " + phrase.Name(channel)
+		} else if why == "" && pr.wasRescheduled(later[subject]) {
+			why = "was rescheduled after the backup, and has its old time again"
 		}
 		if err := pr.pause(ctx, subject, t.IsStopped(), why); err != nil {
 			return err
@@ -235,6 +249,11 @@ func (pr *protector) keepStops(ctx context.Context, later map[catalog.Subject]ca
 		}
 	}
 	return nil
+}
+
+func (pr *protector) wasRescheduled(p catalog.Protection) bool {
+	c, _ := pr.cat.Campaign(pr.base, p.Name)
+	return c != nil && !c.Ended() && p.RescheduledAt > c.PlanClock
 }
 
 // senderOf returns a trigger's campaign, or else the trigger.

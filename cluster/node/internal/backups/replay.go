@@ -46,6 +46,15 @@ func (rs *Restorer) replayErasures(ctx context.Context, stored storedLedger) err
 	}
 	entries := byBase(later)
 	for _, sch := range rs.cat.Bases() {
+		warning, err := rs.describeHeirs(ctx, sch, salt, entries[sch.LedgerID()])
+		if err != nil {
+			return err
+		}
+		if warning != "" {
+			rs.cfg.Logger.Warn(warning, "base", sch.Name)
+		}
+	}
+	for _, sch := range rs.cat.Bases() {
 		if err := rs.replayEntries(ctx, sch, salt, entries[sch.LedgerID()]); err != nil {
 			return err
 		}
@@ -73,16 +82,8 @@ func byBase(ledger backup.Ledger) map[schema.BaseID][]backup.Erasure {
 
 // replayEntries repeats in a base the entries that a ledger has under one id.
 func (rs *Restorer) replayEntries(ctx context.Context, sch *schema.Schema, salt backup.Salt, entries []backup.Erasure) error {
-	q := erasedQuery{Base: sch.Base, Salt: salt}
-	var tombstones []backup.Erasure
-	for _, e := range entries {
-		if e.Kind() == backup.ErasedContact || e.Kind() == backup.ErasedEarlier {
-			q.LedgerID = e.Base()
-			q.Hashes = append(q.Hashes, e.Contact())
-		} else if e.Kind() != backup.ErasedBase {
-			tombstones = append(tombstones, e)
-		}
-	}
+	q := queryOfErased(sch.Base, salt, entries)
+	tombstones := slices.DeleteFunc(slices.Clone(entries), func(e backup.Erasure) bool { return erasesContact(e) || e.Kind() == backup.ErasedBase })
 	// Tombstones go first, so that the deletions below find the original times in them.
 	if err := rs.replayTombstones(ctx, sch, salt, tombstones); err != nil {
 		return fmt.Errorf("repeat the tombstones and suppressions that base %s got after the backup: %w", rs.cat.ShownName(sch), err)
@@ -219,6 +220,22 @@ type erasedQuery struct {
 	LedgerID uint32 // that the hashes were made with
 	Salt     backup.Salt
 	Hashes   []backup.ContactHash
+}
+
+func erasesContact(e backup.Erasure) bool {
+	return e.Kind() == backup.ErasedContact || e.Kind() == backup.ErasedEarlier
+}
+
+// queryOfErased takes the entries that a ledger has under one id.
+func queryOfErased(base schema.BaseID, salt backup.Salt, entries []backup.Erasure) erasedQuery {
+	q := erasedQuery{Base: base, Salt: salt}
+	for _, e := range entries {
+		if erasesContact(e) {
+			q.LedgerID = e.Base()
+			q.Hashes = append(q.Hashes, e.Contact())
+		}
+	}
+	return q
 }
 
 func (q erasedQuery) wanted() map[backup.ContactHash]bool {

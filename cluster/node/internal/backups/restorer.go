@@ -32,6 +32,7 @@ const (
 	branchCall       rpc.GroupCall[none, none]            = "branch-feeds"
 	findErasedCall   rpc.GroupCall[erasedQuery, [][]byte] = "find-erased"
 	findAliasesCall  rpc.GroupCall[erasedQuery, [][]byte] = "find-aliases"
+	findHeirsCall    rpc.GroupCall[erasedQuery, [][]byte] = "find-heirs"
 )
 
 // restoredName is an empty file in a folder that was made of a backup, until the restore is complete.
@@ -60,6 +61,7 @@ func NewRestorer(cfg Config, host Host) *Restorer {
 	rpc.HandleGroup(rs.router, branchCall, host.DataReplica, branchHere)
 	rpc.HandleGroup(rs.router, findErasedCall, host.DataReplica, findErasedHere)
 	rpc.HandleGroup(rs.router, findAliasesCall, host.DataReplica, findAliasesHere)
+	rpc.HandleGroup(rs.router, findHeirsCall, host.DataReplica, findHeirsHere)
 	return rs
 }
 

@@ -1,0 +1,76 @@
+package consent
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// A restore moves contacts back to their old addresses without a write. The choices since the backup must follow as if there were one.
+
+// FollowAddresses implements node.WriteObserver. With an error it returns the changes of the other channels nevertheless.
+func (o Observer) FollowAddresses(ctx context.Context, restored *schema.Schema, inBackup func(name string) *tables.Table) (all []node.AddressChanges, _ error) {
+	channels, err := Of(o.Node, restored).channels()
+	for _, ch := range channels {
+		changes, failure := ch.followAddresses(ctx, inBackup(ch.definition.Name))
+		if failure == nil {
+			all = append(all, changes)
+		}
+		err = cmp.Or(err, failure)
+	}
+	return all, err
+}
+
+func (ch *channel) followAddresses(ctx context.Context, inBackup *tables.Table) (changes node.AddressChanges, _ error) {
+	e := ch.newEdit(ch.definition.Name)
+	var returned []scalar.Recipient
+	err := ch.scan(ctx, nil, func(_ string, c contact) {
+		e.linkLaterRefusals(c.Recipient, inBackup)
+		changes.EndedStays += e.endLaterStays(c.Recipient, inBackup)
+		if c.answer == no { // otherwise the decline is all that is left of a no
+			e.liftOutdatedDecline(c)
+		}
+		if slices.ContainsFunc(e.choices(c.Person).All, func(old tables.Choice) bool { return old.Stay != 0 && old.Address == c.Address.Key }) {
+			returned = append(returned, c.Recipient)
+		}
+	})
+	// This comes last, because the target of an undone merge also ends the stays of its source.
+	for _, r := range returned {
+		e.bringRefusals(r, true)
+	}
+	changes.Refusals = catalog.ChangeOfRefusals(e.name, e.rows())
+	return changes, err
+}
+
+// linkLaterRefusals gives a person the refusals since a backup that name only their address.
+func (e *edit) linkLaterRefusals(r scalar.Recipient, inBackup *tables.Table) {
+	for _, c := range e.standing(r).Address.Standing(r.Address.Medium) {
+		if c.Person == 0 && !c.IsConsentValue() && !inBackup.Standing(r).Address.Knows(c) {
+			e.record(c, r)
+		}
+	}
+}
+
+// endLaterStays ends the refusals that a person has brought to other addresses since a backup, and counts these stays.
+func (e *edit) endLaterStays(r scalar.Recipient, inBackup *tables.Table) (ended int) {
+	for _, c := range e.choices(r.Person).All {
+		if c.Stay == 0 || c.Address == r.Address.Key {
+			continue
+		}
+		isOver := c.Stay < e.choices(c.Address).CurrentStay(c.Person)
+		isOld := slices.ContainsFunc(inBackup.Choices(c.Address).All, func(old tables.Choice) bool {
+			return old.Person == c.Person && old.Stay == c.Stay
+		})
+		if !isOver && !isOld {
+			e.add(c.Address, tables.Choice{Kind: tables.Departure, Person: c.Person, Stay: c.Stay})
+			ended++
+		}
+	}
+	return ended
+}
