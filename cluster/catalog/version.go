@@ -119,6 +119,9 @@ const VersionOfHolds = 12
 // protections.
 const VersionOfProtections = 12
 
+// VersionOfBatchLabels is the first version of the cluster whose programs know schema.Form.BatchLabel.
+const VersionOfBatchLabels = 12
+
 // VersionOfOrder is the first version of the cluster with the order of messages, tombstones and suppressions.
 const VersionOfOrder = 6
 
@@ -185,6 +188,8 @@ func (c *Command) NeedsVersion() uint64 {
 		return VersionOfKeyTypes
 	case c.Table != nil && (tables.IsExtended(c.Table.Rows) || c.Table.Table != nil && c.Table.Table.Inferred):
 		return VersionOfConditions
+	case c.Schema != nil && slices.ContainsFunc(c.Schema.Events, hasBatchLabel):
+		return VersionOfBatchLabels
 	case c.storesText(hasNewTimeSpelling):
 		return VersionOfTimeSpellings
 	case c.Restore != nil, c.Schema != nil && c.Schema.Options.Frozen:
@@ -323,4 +328,8 @@ func (c *Command) storesText(matches func(string) bool) bool {
 		return matches(string(definition))
 	}
 	return false
+}
+
+func hasBatchLabel(e schema.EventType) bool {
+	return slices.ContainsFunc(e.Props, func(p schema.Property) bool { return p.Form.BatchLabel })
 }

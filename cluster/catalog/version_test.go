@@ -175,3 +175,10 @@ func TestCurrenciesNeedTheirVersion(t *testing.T) {
 		}
 	}
 }
+
+func TestBatchLabelsNeedTheirVersion(t *testing.T) {
+	sch := &schema.Schema{Events: []schema.EventType{{Props: []schema.Property{{Form: schema.Form{BatchLabel: true}}}}}}
+	if got := (&Command{Op: OpExtend, Schema: sch}).NeedsVersion(); got != VersionOfBatchLabels {
+		t.Errorf("a batch label needs version %d", got)
+	}
+}

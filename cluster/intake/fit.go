@@ -24,9 +24,13 @@ const fitRounds = 3
 // A number may still have too many digits for its type. The caller can then call Fit again with TEXT for that field.
 func (w *Writer) Fit(ctx context.Context, base, target string, fields []write.Field) (*schema.Schema, error) {
 	wanted := append([]write.Field(nil), fields...)
-	if w.node.Catalog().ClusterVersion() < catalog.VersionOfCurrencies {
-		for i := range wanted {
+	version := w.node.Catalog().ClusterVersion()
+	for i := range wanted {
+		if version < catalog.VersionOfCurrencies {
 			wanted[i].Form.Currencies = ""
+		}
+		if version < catalog.VersionOfBatchLabels {
+			wanted[i].Form.BatchLabel = false
 		}
 	}
 	for round := 1; ; round++ {

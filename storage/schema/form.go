@@ -21,6 +21,9 @@ type Form struct {
 	// Was is the type that a TEXT had before it widened by itself. A text that is a value of that type is stored as
 	// the values of that time were printed, so that one value has one spelling.
 	Was Type `json:",omitzero"`
+
+	// BatchLabel says that a COPY has found the property to label its batches; since version 12 of the cluster.
+	BatchLabel bool `json:",omitempty"`
 }
 
 // Words are how TRUE and FALSE are spelt, such as yes and no. The zero Words are true and false.
@@ -79,6 +82,7 @@ func (f Form) With(other Form) Form {
 	f.Separators = union(f.Separators, other.Separators, "\t\n !#$%&'*+,-./:;=?@\\^_|~w")
 	f.Nulls = withWords(f.Nulls, other.Nulls, MaxNullWords)
 	f.Currencies = withWords(f.Currencies, other.Currencies, MaxCurrencies)
+	f.BatchLabel = f.BatchLabel || other.BatchLabel
 	if f.Words == (Words{}) && other.Words.valid() {
 		f.Words = other.Words
 	}
