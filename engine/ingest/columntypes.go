@@ -31,6 +31,7 @@ func (im *Import) typeColumns(d *decision) error {
 			d.columns[i].Reads = found[i].Beside(t.typ)
 		default:
 			d.columns[i].Reads = t.x.Type().Type
+			d.columns[i].Declared = true
 		}
 	}
 	return im.bindWithEmptyDates(d.columns, func() error { return im.bind(d) })
@@ -43,6 +44,7 @@ func withTypes(columns []bind.Column, found []tabular.Finding) []bind.Column {
 		c.Infer = f.Type
 		c.Reads = f.Type
 		c.Zone = f.Form.Zone
+		c.HasTimesOfDay = f.HasTimesOfDay()
 		c.Empty = c.Empty || !f.Type.Storable() && f.Reason != ""
 		if c.Type.Kind == schema.KindDecimal {
 			c.Type = f.Type

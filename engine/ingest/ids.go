@@ -18,6 +18,10 @@ import (
 func (t *mappedBatch) normaliseIDs() {
 	t.checkUnrounded(t.m.key)
 	t.checkUnrounded(t.m.event)
+	if t.m.plan.Event != nil {
+		t.countUnmended(t.m.key)
+		t.countUnmended(t.m.event)
+	}
 	if t.m.integerKeys {
 		t.normaliseKeys()
 	}
@@ -49,6 +53,25 @@ func (t *mappedBatch) normaliseIDs() {
 		}
 	}
 	t.ids.Texts = plain
+}
+
+// countUnmended counts the ids of objects or events that would be normalised if they were those of contacts. They stay as written,
+// because earlier loads have stored them so, and those rows would be doubled.
+func (t *mappedBatch) countUnmended(c *projection) {
+	if c == nil || c.column < 0 || c.column >= len(t.b.Columns) {
+		return
+	}
+	from := &t.b.Columns[c.column]
+	for i := 0; from.Untyped && i < t.b.Rows; i++ {
+		cell := from.Texts.At(i)
+		if !tabular.MayMend(cell) {
+			continue
+		}
+		id, _, _ := tabular.PlainID(cell)
+		if len(id) > 0 && len(id) < len(cell) {
+			t.mended[unmendedIDs].add(cell)
+		}
+	}
 }
 
 // spelledInteger matches numbers such as 123.0 and 1,001. One with leading zeros is a code.

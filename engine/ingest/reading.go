@@ -47,6 +47,11 @@ func targetsOf(p *write.MappingPlan) []target {
 	return out
 }
 
+// Sets says whether a mapping sets an attribute, a property or a column of a look-up.
+func Sets(p *write.MappingPlan, name string) bool {
+	return slices.ContainsFunc(targetsOf(p), func(t target) bool { return t.name == name })
+}
+
 // numKeyTargets is how many targets allTargets adds at most.
 const numKeyTargets = 5
 

@@ -107,15 +107,18 @@ const (
 	blankIDs = iota
 	decimalIDs
 	groupedIDs
+	unmendedIDs
 	integerKeys
 	paddedKeys
 	respeltTexts
 )
 
 var repairNotes = [...]struct{ noun, says string }{
-	blankIDs:     {"id", "the blanks round %s such as %s were left out; ids = 'exact' takes them as they are written"},
-	decimalIDs:   {"id", "the decimals of %s such as %s were left out; ids = 'exact' takes them as they are written"},
-	groupedIDs:   {"id", "the marks in %s such as %s were kept; if they stand between thousands, these are other contacts than those without them"},
+	blankIDs:   {"id", "the blanks round %s such as %s were left out; ids = 'exact' takes them as they are written"},
+	decimalIDs: {"id", "the decimals of %s such as %s were left out; ids = 'exact' takes them as they are written"},
+	groupedIDs: {"id", "the marks in %s such as %s were kept; if they stand between thousands, these are other contacts than those without them"},
+	unmendedIDs: {"id", "the decimals or blanks of %s such as %s were kept, so these are other objects or events than those without them; " +
+		"to leave them out, map the id with CAST(CAST(… AS INT) AS TEXT) or trim(…)"},
 	integerKeys:  {"key", "the spelling of %s such as %s became that of a plain integer; ids = 'exact' takes them as they are written"},
 	paddedKeys:   {"key", "the leading zeros of %s such as %s were kept, so no INT property finds these rows; to join them, map the key with CAST(… AS INT)"},
 	respeltTexts: {"text", "the spelling of %s such as %s became that of the values from before the column was a TEXT"},
@@ -145,6 +148,8 @@ func (t *repairCounts) notes(canAlterType bool) (out []string) {
 	for i, note := range repairNotes {
 		if i == respeltTexts && canAlterType {
 			note.says += "; ALTER … TYPE TEXT ends that"
+		} else if i == respeltTexts {
+			note.says += "; to keep the file's spelling, drop the look-up and load it again"
 		}
 		if t[i].n > 0 {
 			out = append(out, fmt.Sprintf(note.says, phrase.Counted(t[i].n, note.noun), t[i].example))

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
@@ -53,7 +54,8 @@ func (im *Import) notesOnOperands(operands []plan.Expr, ordered bool) (notes []s
 	}
 	hasDate := slices.ContainsFunc(operands, isDateText)
 	mayHaveValues := func(i int) bool { return im.found[i].Type.Kind != schema.KindText || im.found[i].Reason != "" }
-	if !hasDate && (!ordered || len(columns) < 2 || !slices.ContainsFunc(columns, mayHaveValues)) {
+	ordersNumbers := ordered && !hasDate && slices.ContainsFunc(operands, isNumberText) && slices.ContainsFunc(operands, im.isColumnOfNumbers)
+	if !hasDate && !ordersNumbers && (!ordered || len(columns) < 2 || !slices.ContainsFunc(columns, mayHaveValues)) {
 		return nil
 	}
 	for _, i := range columns {
@@ -68,6 +70,8 @@ func (im *Import) notesOnOperands(operands []plan.Expr, ordered bool) (notes []s
 			why = "in its spelling " + f.Reason
 		case f.Type.Numeric() && slices.ContainsFunc(operands, isDashedDate):
 			why = "because it has numbers, not dates"
+		case ordersNumbers:
+			why = "because the number is in quotes"
 		default:
 			continue
 		}
@@ -75,6 +79,16 @@ func (im *Import) notesOnOperands(operands []plan.Expr, ordered bool) (notes []s
 			f.Name, why, phrase.Name(f.Name)))
 	}
 	return notes
+}
+
+func isNumberText(x plan.Expr) bool {
+	constant, isConstant := plan.AsConst(x)
+	return isConstant && bind.IsPlainNumber(constant.Value.S)
+}
+
+func (im *Import) isColumnOfNumbers(x plan.Expr) bool {
+	column, isColumn := x.(*plan.Prop)
+	return isColumn && im.decision.columns[ColumnOf(column)].Reads.Numeric()
 }
 
 // isDashedDate excludes dates such as '20260105', which may be meant as digits.

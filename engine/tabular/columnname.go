@@ -75,8 +75,8 @@ func appendWords(out []byte, name string) []byte {
 
 var offsetInName = regexp.MustCompile(`(?i)(?:utc|gmt) ?([+-])(\d\d?)(?::?(\d\d))?`)
 
-// zoneInName returns the zone that a name such as "Created date (UTC)", createdUtc or "Time (GMT+2)" gives its times, or nil.
-func zoneInName(name string) *calendar.Zone {
+// ZoneInName returns the zone that a name such as "Created date (UTC)", createdUtc or "Time (GMT+2)" gives its times, or nil.
+func ZoneInName(name string) *calendar.Zone {
 	if !hasWord(name, []string{"utc", "gmt"}) {
 		return nil
 	}

@@ -2,6 +2,7 @@ package tabular
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/musterdb/muster/query/calendar"
 )
@@ -9,11 +10,12 @@ import (
 // dayEvidence infers a column's date format. Some cells are ambiguous: 46024 may be a spreadsheet's serial date, and 19.07.26 a
 // version. For these the column's name is the better evidence.
 type dayEvidence struct {
-	named  bool           // the column is called like one of days or times
-	orders calendar.Order // each of which is the only one of day first and month first by which some cell is a date
-	open   exampleCell    // the first date that is another day by the other order
-	joint  byte           // between the numbers of dates whose year is not first
-	clock  bool           // some date has a time of day
+	named       bool           // the column is called like one of days or times
+	orders      calendar.Order // each of which is the only one of day first and month first by which some cell is a date
+	open        exampleCell    // the first date that is another day by the other order
+	joint       byte           // between the numbers of dates whose year is not first
+	clock       bool           // some date has a time of day
+	offMidnight bool           // one of those times is not 00:00; only known of columns that are computed with
 
 	counted bool        // some cell is digits alone, which no option makes a date: 20260719, or seconds since 1970
 	vague   exampleCell // the first date whose year has two digits, and that is no date for certain
@@ -36,6 +38,9 @@ func yearFirst(text string) bool { return len(text) >= 10 && text[4] == '-' && t
 
 // cell observes a cell and says whether it is a date.
 func (d *dayEvidence) cell(e *Evidence, text string) bool {
+	if e.use.Computed && !d.offMidnight {
+		d.offMidnight = isOffMidnight(text)
+	}
 	if yearFirst(text) && e.form.Dates == nil {
 		if e.use.Declared && !e.use.Computed {
 			return true // it shows no order, and no type is asked for
@@ -68,6 +73,26 @@ func (d *dayEvidence) cell(e *Evidence, text string) bool {
 	d.spelt(e, text, how)
 	return true
 }
+
+// isOffMidnight says whether the first clock in a text, such as 09:30:00, has a digit other than 0. 12:00 AM is a midnight too.
+func isOffMidnight(text string) bool {
+	const clockCharacters = "0123456789:"
+	colon := strings.IndexByte(text, ':')
+	if colon < 0 {
+		return false
+	}
+	before := strings.TrimRight(text[:colon], clockCharacters)
+	after := strings.TrimLeft(text[colon:], clockCharacters)
+	clock := text[len(before) : len(text)-len(after)]
+	if strings.ContainsAny(after, "aA") {
+		clock = strings.TrimPrefix(clock, "12")
+	}
+	followsDate := strings.HasSuffix(before, " ") || strings.HasSuffix(before, "T")
+	return followsDate && strings.Trim(clock, "0:") != ""
+}
+
+// HasTimesOfDay says whether a column that is computed with has a time other than midnight, as it is written.
+func (f *Finding) HasTimesOfDay() bool { return f.evidence != nil && f.evidence.days.offMidnight }
 
 func (d *dayEvidence) count(clock bool) bool {
 	d.counted, d.clock = true, d.clock || clock

@@ -33,7 +33,7 @@ const wholeCell = 0xff
 
 // of returns the form of a column of that name.
 func (f *Form) of(name string) *Form {
-	zone := zoneInName(name)
+	zone := ZoneInName(name)
 	if zone == nil || f != nil && f.Zone != nil {
 		return f
 	}

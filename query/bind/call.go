@@ -330,6 +330,9 @@ func (b *binder) dateTruncArguments(args []operand) (plan.Type, error) {
 		}
 		return none, e.WithHint("the units are %s", phrase.List(calendar.UnitNames()))
 	}
+	if cellTextsOf(b, args[1]).staysDate {
+		typeCellsAs(b, &args[1], schema.KindDate)
+	}
 	if typing.IsText(args[1].E) || isFileText(b, args[1].E) {
 		if err := b.coerce(&args[1], plan.Of(schema.KindTimestamp)); err != nil {
 			return none, err

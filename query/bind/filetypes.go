@@ -23,6 +23,9 @@ type cellTexts struct {
 	shown     schema.Type // the same by their cells alone
 	zone      *calendar.Zone
 	constants []string
+
+	// Each of these holds if it does for one of the columns.
+	declared, hasTimesOfDay, staysDate bool
 }
 
 // cellTextsOf describes the operands that are texts.
@@ -53,6 +56,9 @@ func (c *cellTexts) add(e plan.Expr, columns []Column) {
 		c.reads = schema.Widen(c.reads, column.Reads)
 		c.shown = schema.Widen(c.shown, column.Infer)
 		c.zone = cmp.Or(c.zone, column.Zone)
+		c.declared = c.declared || column.Declared
+		c.hasTimesOfDay = c.hasTimesOfDay || column.HasTimesOfDay
+		c.staysDate = c.staysDate || column.StaysDate
 		return
 	}
 	alternatives := alternativesOf(e)
@@ -110,18 +116,24 @@ func typeCellsAs(b *binder, o *operand, kind schema.Kind) {
 	}
 }
 
-// typeCastCells reads timestamps as such before a cast to DATE, because a text with a time of day is no DATE. A midnight keeps
-// the day that is written, whatever its zone: many programs export dates that way.
+// typeCastCells reads timestamps as such before a cast to DATE, because a text with a time of day is no DATE. A column of midnights
+// keeps the days that are written, whatever their zone: many programs export dates that way.
 func typeCastCells(b *binder, x *ast.TryCast, o *operand) {
 	if x.Type.Name != "DATE" {
 		return
 	}
 	cells := cellTextsOf(b, *o)
 	hasBadCells := cells.shown.Kind == schema.KindText
-	if cells.shown.Kind == schema.KindTimestamp || hasBadCells && cells.reads.Kind == schema.KindTimestamp {
-		date := plan.Of(schema.KindDate)
-		instant := &plan.Cast{X: o.E, T: plan.Of(schema.KindTimestamp), Must: x.Strict}
-		o.E = callOf(plan.FnCoalesce, date, &plan.Cast{X: o.E, T: date}, &plan.Cast{X: instant, T: date})
+	// Before the survey, a bare cast would pass for a copied column, whose type nobody asks for.
+	isUnknown := cells.shown.Kind == schema.KindNull && isFileText(b, o.E)
+	mayHaveTimes := isUnknown || cells.shown.Kind == schema.KindTimestamp || hasBadCells && cells.reads.Kind == schema.KindTimestamp
+	date := plan.Of(schema.KindDate)
+	day := &plan.Cast{X: &plan.Cast{X: o.E, T: plan.Of(schema.KindTimestamp), Must: x.Strict}, T: date}
+	switch {
+	case cells.hasTimesOfDay && (mayHaveTimes || isFileText(b, o.E)):
+		o.E = day
+	case mayHaveTimes:
+		o.E = callOf(plan.FnCoalesce, date, &plan.Cast{X: o.E, T: date}, day)
 	}
 }
 
@@ -138,7 +150,10 @@ func typeComparedCells(b *binder, operands []operand, ordered bool) error {
 		}
 	}
 	for _, text := range cells.constants {
-		// A number in quotes is a text, as in version = '1.10' or zip >= '8'.
+		if ordered && cells.declared && to.Numeric() && IsPlainNumber(text) {
+			continue
+		}
+		// Any other number in quotes is a text, as in version = '1.10' or zip >= '8'.
 		if !isTimeType(to) {
 			return nil
 		}
@@ -156,6 +171,11 @@ func typeComparedCells(b *binder, operands []operand, ordered bool) error {
 	return cells.castAll(b, operands, to)
 }
 
+var plainNumber = regexp.MustCompile(`^-?\d+(\.\d+)?$`)
+
+// IsPlainNumber says whether a text is digits, with at most a minus and a decimal point.
+func IsPlainNumber(text string) bool { return plainNumber.MatchString(text) }
+
 // yearLast matches dates that have no useful order as texts.
 var yearLast = regexp.MustCompile(`^\d\d?[./-]\d\d?[./-]\d{4}`)
 
@@ -169,6 +189,8 @@ func (c *cellTexts) castAll(b *binder, operands []operand, to schema.Type) (err 
 		case o.E.Type().Kind != schema.KindText, hasType && isFileText(b, o.E):
 		case !isConstant || constant.Value.Null():
 			c.cast(o, to)
+		case to.Numeric():
+			o.E, err = constantAs(*o, constant.Value.S, typing.AnyNumber)
 		case to.Kind == schema.KindTimestamp:
 			var ms int64
 			ms, _, err = c.zone.ParseInstant(constant.Value.S)

@@ -33,6 +33,10 @@ type Column struct {
 	// Comparisons use it. The zero Type leaves them texts.
 	Reads schema.Type
 	Zone  *calendar.Zone // of its times that name none; nil: that of the base
+
+	Declared      bool // Reads is a declared type
+	HasTimesOfDay bool // some cell has a time other than midnight
+	StaysDate     bool // date_trunc reads its dates as such, and not as timestamps
 }
 
 // column binds a name of a file's header. The plan's property id is the column's index.

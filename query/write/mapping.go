@@ -269,9 +269,14 @@ func (m *mapper) overTexts(x ast.Expr, failure error) (_ typing.Operand, isValid
 	if known, ok := errors.AsType[*diag.Error](failure); !ok || known.SQLState == diag.InvalidDatetimeFormat {
 		return typing.Operand{}, false
 	}
+	return m.rebind(x, func(c *bind.Column) { c.Reads = schema.Type{} })
+}
+
+// rebind binds an expression over changed columns.
+func (m *mapper) rebind(x ast.Expr, change func(*bind.Column)) (_ typing.Operand, isValid bool) {
 	columns := slices.Clone(m.columns)
 	for i := range columns {
-		columns[i].Reads = schema.Type{}
+		change(&columns[i])
 	}
 	v, err := bind.OverColumns(columns, m.sch, m.opt)
 	if err != nil {
@@ -291,6 +296,13 @@ func (m *mapper) assignedValue(name string, t schema.Type, inferred bool, o typi
 		wider := Field{Name: name, Type: schema.Widen(t, column.T.Type)}
 		if wider.Type == t || Stays(m.sch, m.stmt.Target.Name, wider, m.opt) == "" {
 			return &plan.Cast{X: column, T: plan.Type{Type: t}, Must: true}, nil
+		}
+	}
+	// date_trunc makes a TIMESTAMP of a text, but inferMapped has seen a column of dates. An outline has no types yet.
+	if t.Kind == schema.KindDate {
+		day, isValid := m.rebind(o.X, func(c *bind.Column) { c.StaysDate = c.Infer == t || !c.Infer.Storable() })
+		if isValid && day.E.Type().Kind == schema.KindDate {
+			return m.Assigned(name, t, day)
 		}
 	}
 	if asText, isValid := m.overTexts(o.X, err); isValid {

@@ -138,6 +138,18 @@ func (m *mapper) inOtherLetters(mentioned map[string]bool) map[string]string {
 	return out
 }
 
+// FieldFor returns the field to which * would map a column, or nothing if there is none or several could be meant.
+func FieldFor(column string, fields []string) string {
+	if slices.Contains(fields, column) {
+		return column
+	}
+	alike := slices.DeleteFunc(slices.Clone(fields), func(field string) bool { return words(field) != words(column) })
+	if len(alike) != 1 {
+		return ""
+	}
+	return alike[0]
+}
+
 // words returns a name in small letters with one mark between its words.
 func words(name string) string {
 	return strings.Map(func(r rune) rune {
