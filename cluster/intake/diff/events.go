@@ -30,6 +30,7 @@ type events struct {
 	hasID       bool          // the type has an ID
 	idName      string        // of that ID
 	keptSince   int64         // ms: KEEP removes the events before; 0 without it
+	knownLabels []string      // the batch labels that the type remembers
 	part        *earlierParts // nil unless the COPY is one of several
 
 	// These grow while the file is read.
@@ -70,6 +71,11 @@ func (e *events) begin(ctx context.Context, sch *schema.Schema) error {
 	e.idName = "event_id"
 	if id, ok := event.PropByID(event.IDProp); ok {
 		e.idName = id.Name
+	}
+	for _, prop := range event.Props {
+		if prop.Form.BatchLabel {
+			e.knownLabels = append(e.knownLabels, prop.Name)
+		}
 	}
 	if event.Keep > 0 {
 		e.keptSince = time.Now().Add(-event.Keep).UnixMilli()

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/engine/exec/match"
+	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 )
@@ -203,7 +204,16 @@ func (s *labelSearch) isLaterExport(ctx context.Context, labels match.ColumnSet,
 	// All orders go on after the paid ones too, but also lie between them.
 	fillsGaps := !nearlyAll(pairs.all+own, s.heldRows-fromLastPair)
 	hasKeyOrRange := o.HasKey() || !o.replaceRange.Empty()
-	if later > 0 && (hasKeyOrRange || !fillsGaps) {
+	continues := later > 0 && (hasKeyOrRange || !fillsGaps)
+	// Corrections give all events the newest label. Only the type can then tell an export without new rows from a second state.
+	if o.rows == ast.RowsCorrected && (own == 0 || s.afterCutOff) {
+		unknown := s.unknownLabels(labels)
+		if continues || len(unknown) == 0 {
+			s.tally.NewLabels = unknown
+			return true, nil
+		}
+	}
+	if continues {
 		return true, nil
 	}
 
@@ -217,6 +227,16 @@ func (s *labelSearch) isLaterExport(ctx context.Context, labels match.ColumnSet,
 		return false, s.askAboutConstant(labels)
 	}
 	return true, nil
+}
+
+// unknownLabels names the labels that the type does not remember.
+func (e *events) unknownLabels(labels match.ColumnSet) (names []string) {
+	for c := range labels.All() {
+		if name := e.columns[c].Name; !slices.Contains(e.knownLabels, name) {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // repeatsSeveralBatches says whether the equal rows match events under more than one label value, as in an export with no new

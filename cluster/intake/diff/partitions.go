@@ -49,17 +49,28 @@ func (e *events) commonPartitionValue(column Column) schema.Value {
 	return schema.Value{}
 }
 
-// scopePartitions makes a constant of each folder that cannot be a date or the number of a run, if all stored events have its column.
-func (e *events) scopePartitions(ctx context.Context, event *schema.EventType) error {
-	if e.hasID || e.Options.HasKey() || !e.Options.replaceRange.Empty() || e.Options.AllNew() {
-		return nil
+// namesSource says whether a folder that all files share may limit the load to its own events.
+func (e *events) namesSource(partition string, value schema.Value) bool {
+	o := &e.Options
+	switch {
+	case value.Null(), e.hasID, o.AllNew():
+		return false
+	case !o.replaceRange.Empty():
+		return slices.Contains(o.key, partition)
 	}
+	// Digits may be a date or the number of a run.
+	return !o.HasKey() && value.Kind == schema.KindText && !strings.ContainsAny(value.S, digits)
+}
+
+// scopePartitions makes a constant of each folder that names a source, if all stored events have its column.
+func (e *events) scopePartitions(ctx context.Context, event *schema.EventType) error {
 	for _, p := range e.Partitions {
 		prop, _ := event.Prop(p.Name)
-		if prop.Type.Kind != schema.KindText || p.Value == "" || strings.ContainsAny(p.Value, digits) {
+		value := e.commonPartitionValue(Column{Name: p.Name, Type: prop.Type})
+		if !e.namesSource(p.Name, value) {
 			continue
 		}
-		scoped := e.Options.scope.with(p.Name, schema.Value{Kind: schema.KindText, S: p.Value})
+		scoped := e.Options.scope.with(p.Name, value)
 		stored, err := e.count(ctx, scoped, match.Always)
 		if err != nil {
 			return err

@@ -108,7 +108,7 @@ func (p *pass) columnOfSource(ctx context.Context, listed int64) (string, error)
 func (p *pass) partitionOfSource(ctx context.Context, listed, unlabelled int64) (string, error) {
 	for _, column := range slices.Concat(p.columns, p.folders) {
 		value := p.commonPartitionValue(column)
-		if value.Null() {
+		if value.Null() || p.Options.scope.has(column.Name) {
 			continue
 		}
 		alike, err := p.count(ctx, p.Options.scope.with(column.Name, value), p.Options.replaceRange)
@@ -117,7 +117,9 @@ func (p *pass) partitionOfSource(ctx context.Context, listed, unlabelled int64) 
 		}
 		others := listed - alike.Count - max(0, alike.Unlabelled-unlabelled)
 		lost := min(others, p.tally.Removed)
-		if p.losesSource(lost, others-lost, listed) {
+		// A new export has no events yet, and repeats some of the others. A reloaded partition does neither.
+		losesAllOthers := alike.Count > 0 && lost > 0 && lost == others && !p.afterCutOff
+		if losesAllOthers || p.losesSource(lost, others-lost, listed) {
 			return phrase.Name(column.Name), nil
 		}
 	}

@@ -14,6 +14,8 @@ type Tally struct {
 	Counted bool
 	// Rows is the value of that option under which an undeclared load has the same outcome; empty if there is none.
 	Rows string
+	// NewLabels are the batch labels that the event type should remember.
+	NewLabels []string
 
 	events      bool
 	dryRun      bool

@@ -130,3 +130,31 @@ func TestOnePartitionLeavesTheOthers(t *testing.T) {
 		}
 	}
 }
+
+func TestRangeOfOnePartitionSparesASmallOne(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	for _, folder := range []string{"a/store=s", "b/store=", "c/Store=s"} {
+		s.ask("DROP EVENT IF EXISTS buy")
+		s.file(folder+"1/p.csv", head+orders(0, 40))
+		s.file(folder+"2/p.csv", head+orders(40, 42))
+		if strings.Contains(folder, "Store") {
+			s.ask("CREATE EVENT buy (store TEXT)")
+		}
+		s.says("COPY buy FROM '@/" + filepath.Dir(folder) + "'")
+		load := "COPY buy FROM '@/" + folder + "1' WITH ("
+		s.says(load+"rows = 'corrected', key = (n))", "40 already in")
+		s.asks(load+replacesAll+")", "all rows have one value of store")
+		s.file(folder+"1/p.csv", head+orders(1, 40))
+		s.says(load + replacesAll + ", key = (store, n))")
+		s.is("SELECT count(store) FROM buy GROUP BY store ORDER BY store", "39\n2")
+	}
+}
+
+func TestNamedFolderOfContactsIsReported(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, "UPSERT CONTACT 'a' SET country = 'FR'")
+	s.file("c/Country=DE/p.csv", "id,n\na,1\n")
+	s.says("COPY contacts FROM '@/c/Country=DE'", "(*, country = 'DE')")
+	s.is("SELECT country FROM contacts", "FR")
+}

@@ -193,3 +193,20 @@ func TestNightsUnderBatchLabels(t *testing.T) {
 		s.is("SELECT count(*), count(DISTINCT no) FROM buy GROUP BY store", fmt.Sprintf("%d,%[1]d\n%[1]d,%[1]d", c.want))
 	}
 }
+
+// Corrections give all events the newest label, so the events alone do not show that it is one.
+func TestLabelledCorrectionsWithoutNewRows(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	for _, create := range []string{"COUNT", "CREATE EVENT buy (batch TEXT)"} {
+		s.ask("DROP EVENT IF EXISTS buy")
+		s.ask(create)
+		for night, rows := range []int{20, 40, 40, 40, 60} {
+			s.file("o.csv", head+orders(0, rows))
+			s.says(fmt.Sprintf("%s (*, batch = 'n%d') WITH (rows = 'corrected')", copyBuy, night))
+			s.is("SELECT batch, count(*) FROM buy GROUP BY 1", fmt.Sprintf("n%d,%d", night, rows))
+		}
+		s.says(copyBuy+" (*, batch = 'again') WITH (rows = 'corrected', key = (n))", "0 new")
+		s.says(copyBuy+" (*, batch = 'other') WITH (key = (batch, n))", "60 rows in")
+	}
+}

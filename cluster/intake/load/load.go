@@ -44,6 +44,7 @@ import (
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -502,6 +503,7 @@ func (l *loader) run(ctx context.Context) error {
 	}
 	if failed == nil {
 		l.addWarnings()
+		l.rememberLabels(ctx)
 		if l.step != nil {
 			l.step.hold(ctx, l.operation)
 			return l.advance(ctx, nil, true)
@@ -527,11 +529,26 @@ func (l *loader) run(ctx context.Context) error {
 	return l.interrupted(failed)
 }
 
+// rememberLabels stores the batch labels that the comparison has found. The rows are in, so a failure is only reported.
+func (l *loader) rememberLabels(ctx context.Context) {
+	if l.tally == nil || l.dryRun {
+		return
+	}
+	for _, name := range l.tally.NewLabels {
+		label := write.Field{Name: name, Form: schema.Form{BatchLabel: true}}
+		_, err := l.Client.Fit(ctx, l.Base, l.Stmt.Target.Name, []write.Field{label})
+		if err != nil {
+			l.report.note(fmt.Sprintf("%s could not be remembered as the label of a batch: %v", phrase.Name(name), err))
+		}
+	}
+}
+
 // addWarnings adds warnings about input that may have been misinterpreted.
 func (l *loader) addWarnings() {
 	l.repeated.tell(l.report)
 	l.widening.tell(l.report)
 	l.noteZones()
+	l.noteNamedFolders()
 	for _, name := range l.reader.Unfilled(l.mapping.options.Keys) {
 		l.report.notes = append(l.report.notes, "no row of the file has a value for "+phrase.Name(name))
 	}

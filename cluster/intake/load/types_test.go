@@ -240,3 +240,72 @@ func TestFilteredRowsAreNotRejected(t *testing.T) {
 	s.file("c.csv", "id,n\na,1\nb,2\n")
 	s.says("COPY contacts FROM '@/c.csv' WHERE n > 5", "0 rows in (", "2 left out by WHERE")
 }
+
+func TestDaysOfColumns(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, "DROP BASE shop", "CREATE BASE shop WITH (timezone = 'America/New_York')")
+	const hourly = "a,2026-03-10T00:00:00Z\nb,2026-03-10T01:00:00Z"
+	for _, c := range []struct{ x, rows, want string }{
+		{"CAST(x AS DATE)", hourly, "2026-03-09"},
+		{"TRY_CAST(x AS DATE)", hourly, "2026-03-09"},
+		{"date(x)", "a,2026-03-09 10:30:00", "2026-03-09"},
+		{"date(x)", "a,2026-03-10T00:00:00Z", "2026-03-10"},
+		{"TRY_CAST(x AS DATE)", hourly + "\nc,soon", "2026-03-09"},
+		{"date(x)", "a,2026-03-10T00:00:00+02:00", "2026-03-10"},
+		{"date(x)", "a,19.03.2026", "2026-03-19"},
+		{"date(x)", "a,20260319", "2026-03-19"},
+		{"date_trunc('month', x)", "a,2026-07-19", "2026-07-01"},
+	} {
+		for _, create := range []string{"COUNT", "CREATE ATTRIBUTE d DATE"} {
+			s.ask("DROP ATTRIBUTE IF EXISTS d")
+			s.ask(create)
+			for _, rows := range []string{c.rows, "a,", c.rows} {
+				s.file("c.csv", "id,x\n"+rows)
+				s.says("COPY contacts FROM '@/c.csv' (*, d = " + c.x + ")")
+			}
+			s.is("SELECT d FROM contacts WHERE id = 'a'", c.want)
+		}
+	}
+	s.typedFile("d.arrows", arrow.FixedWidthTypes.Timestamp_ms, `{"id":"a","x":"2026-01-06T10:00:00Z"}`)
+	s.says("COPY contacts FROM '@/d.arrows' (*, typed = date(x))")
+	s.is("SELECT typed FROM contacts WHERE id = 'a'", "2026-01-06")
+}
+
+func TestQuotedNumberAgainstADeclaredOne(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, "CREATE ATTRIBUTE total DECIMAL(2)")
+	s.file("c.csv", "id,total,n\na,5.00,5\nb,100.00,100\n")
+	for _, where := range []string{"total > '20'", "total BETWEEN '20.5' AND '600'"} {
+		s.says("COPY contacts FROM '@/c.csv' WHERE "+where, "1 left out")
+		s.is("SELECT id FROM contacts", "b")
+	}
+	s.says("COPY contacts FROM '@/c.csv' WHERE n > '20'", "n was compared as text")
+}
+
+func TestFilterAndRangeShareTheirBounds(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	file := "contact,at_utc,n\n"
+	for i := range 96 {
+		file += fmt.Sprintf("a,2026-03-%02d %02d:07:03,%d\n", 9+i/24, i%24, i)
+	}
+	s.file("o.csv", file)
+	const load = copyBuy + " (*, time = at_utc)"
+	for _, zone := range []string{"Europe/Berlin", "America/New_York"} {
+		s.ask("DROP BASE shop")
+		s.ask("CREATE BASE shop WITH (timezone = '" + zone + "')")
+		s.says(load)
+		s.says(load + " WHERE at_utc >= '2026-03-10' AND at_utc < '2026-03-12' WITH (replace_since = '2026-03-10', replace_before = '2026-03-12')")
+		s.is("SELECT count(*) FROM buy", "96")
+	}
+}
+
+func TestUnmendedIDsAreReported(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, "CREATE OBJECT sub (n INT)")
+	s.file("o.csv", "contact,id,n\na,11.0,5\n")
+	s.says("COPY sub FROM '@/o.csv' (*, id = CAST(CAST(id AS INT) AS TEXT))")
+	s.is("SELECT id FROM sub", "11")
+	s.says("COPY sub FROM '@/o.csv'", "other objects or events")
+	s.says(copyBuy+" (*, event_id = id, time = now())", "other objects or events")
+}
