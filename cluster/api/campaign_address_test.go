@@ -32,6 +32,16 @@ func TestAnAddressIsInTheTestOrInTheRest(t *testing.T) {
 	f.answers("SELECT count(DISTINCT contact.email) FROM sent", "100")
 }
 
+func TestWhoWasNotSentACampaignHasAnotherAddress(t *testing.T) {
+	f := newSharing(t)
+	f.do("CREATE CAMPAIGN early FOR n < 60 WITH (channel = mail); SEND CAMPAIGN early")
+	f.awaitNoTriggers()
+	f.pass(time.Minute)
+	f.do("CREATE CAMPAIGN c FOR n >= 0 AND DID NOT sent[campaign = 'early'] WITH (channel = mail); SEND CAMPAIGN c")
+	f.becomes("done")
+	f.answers("SELECT count(*), count(DISTINCT contact.email) FROM sent", "100 | 100")
+}
+
 func TestNoMergeGivesTheRestToSomebodyInTheTest(t *testing.T) {
 	f := newSharing(t)
 	f.do("CREATE CAMPAIGN test FOR n < 40 AND n % 2 = 0 WITH (channel = mail, split = (a = 49, b = 50)); SEND CAMPAIGN test")

@@ -24,10 +24,11 @@ const PlanEvent = catalog.PlanEvent
 // Plan writes the statements that send one state of a campaign.
 type Plan struct {
 	Base
-	Campaign *catalog.Campaign
-	options  *Options
-	excluded []string // the campaigns whose plans the audience leaves out
-	zones    []string // the spellings that readZones has found
+	Campaign      *catalog.Campaign
+	options       *Options
+	excluded      []string // the campaigns whose plans the audience leaves out
+	excludedMails []string // those whose mails it leaves out
+	zones         []string // the spellings that readZones has found
 }
 
 // PlanOf returns the plan of a campaign.
@@ -41,7 +42,9 @@ func (b Base) PlanOf(c *catalog.Campaign) (*Plan, error) {
 		return nil, err
 	}
 	b.Options = b.WithoutParameters()
-	return &Plan{Base: b, Campaign: c, options: ReadOptions(stmt.Options, nil), excluded: excludedPlans(stmt.Audience)}, nil
+	p := &Plan{Base: b, Campaign: c, options: ReadOptions(stmt.Options, nil), excluded: excludedCampaigns(stmt.Audience, PlanEvent)}
+	p.excludedMails = excludedCampaigns(stmt.Audience, p.Record())
+	return p, nil
 }
 
 // Record returns the event type of the campaign's mails.

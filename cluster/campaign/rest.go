@@ -10,31 +10,32 @@ import (
 )
 
 // An audience with the term DID NOT campaign_plan[campaign = 'test'] leaves out the addresses of that plan, and not only its contacts.
-// While the claims of a test are kept, the senders see to that, however addresses change. Otherwise the census does.
+// While the claims of a test are kept, the senders see to that, however addresses change. Otherwise the census does, as it does for
+// DID NOT sent[campaign = 'test'].
 
-// excludedPlans returns the campaigns of all such terms that a condition joins by AND.
-func excludedPlans(x ast.Expr) []string {
+// excludedCampaigns returns those of all such terms about one event type that a condition joins by AND.
+func excludedCampaigns(x ast.Expr, event string) []string {
 	switch x := ast.Bare(x).(type) {
 	case *ast.Binary:
 		if x.Op == ast.OpAnd {
-			return append(excludedPlans(x.X), excludedPlans(x.Y)...)
+			return append(excludedCampaigns(x.X, event), excludedCampaigns(x.Y, event)...)
 		}
 	case *ast.Unary:
 		if did, ok := ast.Bare(x.X).(*ast.Did); ok && x.Op == ast.OpNot && !did.Not && !did.Never {
-			return wholePlan(did)
+			return wholeCampaign(did, event)
 		}
 	case *ast.Did:
 		if x.Not || x.Never {
-			return wholePlan(x)
+			return wholeCampaign(x, event)
 		}
 	}
 	return nil
 }
 
-// wholePlan returns the campaign whose plan a DID is about, if it asks nothing else.
-func wholePlan(did *ast.Did) []string {
+// wholeCampaign returns the campaign whose events of a type a DID is about, if it asks nothing else.
+func wholeCampaign(did *ast.Did, event string) []string {
 	sel := did.Sel
-	if did.Freq != nil || did.Window != nil || did.Without != nil || sel.Per != nil || len(sel.Events) != 1 || sel.Events[0].Name != PlanEvent {
+	if did.Freq != nil || did.Window != nil || did.Without != nil || sel.Per != nil || len(sel.Events) != 1 || sel.Events[0].Name != event {
 		return nil
 	}
 	filter, ok := ast.Bare(sel.Filter).(*ast.Binary)
@@ -43,7 +44,7 @@ func wholePlan(did *ast.Did) []string {
 	}
 	property, isName := filter.X.(*ast.Name)
 	value, isLiteral := filter.Y.(*ast.Literal)
-	if !isName || !isLiteral || ast.Dotted(property.Parts) != "campaign" {
+	if !isName || !isLiteral || value.Kind != ast.LitText || ast.Dotted(property.Parts) != "campaign" {
 		return nil
 	}
 	return []string{value.Text}
@@ -95,6 +96,9 @@ func (p *Plan) inExcludedPlans() string {
 		} else if test, _ := p.Node.Catalog().Campaign(p.Campaign.Base, name); test != nil && test.Options["holdout"] != "" {
 			each = append(each, fmt.Sprintf("DID %s[campaign = %s AND held]", PlanEvent, Text(name))) // who claim nothing
 		}
+	}
+	for _, name := range p.excludedMails {
+		each = append(each, fmt.Sprintf("DID %s[campaign = %s]", Name(p.Record()), Text(name)))
 	}
 	return AnyOf(each...)
 }

@@ -72,7 +72,16 @@ func (e Events) Unattributed() Events {
 	if e.CampaignBy.Name == "" {
 		return e
 	}
-	return e.Where(Name(e.CampaignBy.Name) + " IS NULL")
+	return e.Where(e.NamesNoCampaign(""))
+}
+
+// NamesNoCampaign returns the condition of Unattributed, with a prefix before the property.
+func (e Events) NamesNoCampaign(prefix string) string {
+	property := prefix + Name(e.CampaignBy.Name)
+	if e.CampaignBy.Type.Kind == schema.KindText {
+		return AnyOf(property+" IS NULL", property+" = ''")
+	}
+	return property + " IS NULL"
 }
 
 // IsPlan says whether the events are the recipients of campaigns: those of SEND CAMPAIGN, or of a TRACK planned with the same properties.

@@ -44,7 +44,7 @@ func (r *reporter) credits(m mailing, e campaign.Events) string {
 	}
 	if e.CampaignBy.Name != "" {
 		named := campaignOf(e, "this_event.")
-		ways := []string{"(" + named + " IS NULL AND " + credited + ")", "(" + r.isNamed(m, named) + ")"}
+		ways := []string{"(" + e.NamesNoCampaign("this_event.") + " AND " + credited + ")", "(" + r.isNamed(m, named) + ")"}
 		if shared := r.sharedBy(m, duplicates); shared != nil {
 			earliest := mailTimeOf(shared[0])
 			if m.stored != nil { // see earliestReaction
