@@ -16,15 +16,16 @@ import (
 func TestANoHolds(t *testing.T) {
 	f := newMailing(t)
 	const (
-		channel = "CREATE CHANNEL mail ADDRESS email CONSENT (ok);"
-		moves   = "UPSERT CONTACT 'a' SET email = 'new@x';"
-		refuses = "UNSUBSCRIBE CONTACT 'a' FROM mail;"
-		saysNo  = "UPSERT CONTACT 'a' SET ok = FALSE;"
-		saysYes = "UPSERT CONTACT 'a' SET ok = TRUE;"
-		bye     = "CREATE EVENT bye (campaign TEXT) WITH (role = unsubscribed);"
-		listed  = "UNSUBSCRIBE ADDRESS 'a@x' FROM mail AT '2020-01-01';"
-		strays  = "UPSERT CONTACT 'a' SET email = 'b@x';"
-		arrives = "UPSERT CONTACT 'c' SET email = 'c@x', ok = TRUE;"
+		channel     = "CREATE CHANNEL mail ADDRESS email CONSENT (ok);"
+		moves       = "UPSERT CONTACT 'a' SET email = 'new@x';"
+		refuses     = "UNSUBSCRIBE CONTACT 'a' FROM mail;"
+		saysNo      = "UPSERT CONTACT 'a' SET ok = FALSE;"
+		saysYes     = "UPSERT CONTACT 'a' SET ok = TRUE;"
+		bye         = "CREATE EVENT bye (campaign TEXT) WITH (role = unsubscribed);"
+		doubleOptIn = "UPDATE contacts SET known = email WHERE TRUE; CREATE CHANNEL mail ADDRESS email CONSENT (known = email);"
+		listed      = "UNSUBSCRIBE ADDRESS 'a@x' FROM mail AT '2020-01-01';"
+		strays      = "UPSERT CONTACT 'a' SET email = 'b@x';"
+		arrives     = "UPSERT CONTACT 'c' SET email = 'c@x', ok = TRUE;"
 	)
 	// At first a, twin and b consent, and the first two share an address.
 	for name, c := range map[string]struct{ history, reachable string }{
@@ -53,7 +54,13 @@ func TestANoHolds(t *testing.T) {
 		"refused there too":            {channel + refuses + strays + refuses + moves, ""},
 		"erased there":                 {channel + refuses + strays + "DELETE CONTACT 'a' NOW", ""},
 		"erased after the correction":  {channel + refuses + strays + moves + "DELETE CONTACT 'a' NOW", "b"},
-		"never confirmed":              {"UPDATE contacts SET known = email WHERE TRUE; CREATE CHANNEL mail ADDRESS email CONSENT (known = email);" + strays + moves, "b twin"},
+
+		"never confirmed":               {doubleOptIn + strays + moves, "b twin"},
+		"not yet confirmed":             {doubleOptIn + strays, "b twin"},
+		"the same in a file's row":      {doubleOptIn + "UPSERT CONTACT 'a' SET email = 'b@x', known = 'a@x'; DELETE CONTACT 'a'", "b twin"},
+		"merged into who has confirmed": {doubleOptIn + strays + "MERGE CONTACT 'a' INTO 'b'", "b twin"},
+		"confirmed again":               {doubleOptIn + strays + "UPSERT CONTACT 'a' SET known = 'b@x'", "a b twin"},
+		"a confirmation is revoked":     {doubleOptIn + "UPSERT CONTACT 'a' SET known = 'revoked'", "b"},
 
 		"a withdrawal":                     {channel + saysNo, "b"},
 		"by an UPDATE":                     {channel + "UPDATE contacts SET ok = NOT ok WHERE id = 'a'", "b"},
@@ -73,6 +80,8 @@ func TestANoHolds(t *testing.T) {
 		"of another consent":               {channel + saysNo + "ALTER CHANNEL mail CONSENT (TRUE)", "a b twin"},
 		"an expiry":                        {"UPDATE contacts SET since = now() WHERE TRUE; CREATE CHANNEL mail ADDRESS email CONSENT (since > now() - 9d); UPSERT CONTACT 'a' SET since = now() - 10d", "b twin"},
 		"a merged no outlasts a stale yes": {channel + saysNo + "MERGE CONTACT 'a' INTO 'b'; UPSERT CONTACT 'b' SET ok = NULL; UPSERT CONTACT 'b' SET ok = TRUE", ""},
+		"lifted before the merge":          {channel + saysNo + "SUBSCRIBE CONTACT 'twin' TO mail; MERGE CONTACT 'a' INTO 'twin'", "b twin"},
+		"lifted for another address":       {channel + saysNo + "SUBSCRIBE CONTACT 'twin' TO mail; MERGE CONTACT 'a' INTO 'b'", "twin"},
 		"taken back after merges":          {channel + saysNo + "MERGE CONTACT 'a' INTO 'c'; UPSERT CONTACT 'c' SET ok = TRUE", "b c twin"},
 
 		"an event":             {channel + bye + "TRACK bye FOR 'a';" + moves, "b"},
@@ -81,6 +90,8 @@ func TestANoHolds(t *testing.T) {
 		"back after an event":  {channel + bye + "TRACK bye FOR 'a'; SUBSCRIBE CONTACT 'a' TO mail; MERGE CONTACT 'a' INTO 'b'", "b twin"},
 		"of another channel": {channel + bye + "CREATE CHANNEL push ADDRESS id CONSENT (TRUE)" + f.to +
 			"; CREATE CAMPAIGN x FOR TRUE WITH (channel = push); TRACK bye FOR 'a' (campaign = 'x')", "a b twin"},
+		"of one of a campaign's channels": {channel + bye + "CREATE CHANNEL push ADDRESS id CONSENT (TRUE);" +
+			"CREATE CAMPAIGN x FOR TRUE WITH (channel = mail, fallback = push); TRACK bye FOR 'a' (campaign = 'x', channel = 'push'); TRACK bye FOR 'b' (campaign = 'x')", "a twin"},
 		"of a follow-up": {channel + bye + "CREATE CHANNEL push ADDRESS id CONSENT (TRUE); CREATE CAMPAIGN x FOR TRUE WITH (channel = push);" +
 			"CREATE EVENT click; CREATE TRIGGER t ON EVENT click" + f.to + " WITH (channel = mail); TRACK bye FOR 'a' (campaign = 'x', trigger = 't')", "b"},
 	} {

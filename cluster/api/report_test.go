@@ -172,6 +172,28 @@ func TestRefusalBelongsToOneMail(t *testing.T) {
 	f.reports("REPORT CAMPAIGNS WITH (attribution = last_mail)", []int{reportUnsubscribed}, "2", "1", "3")
 }
 
+func TestARepeatedRefusalCountsFromItsFirstTime(t *testing.T) {
+	f := newCampaigning(t)
+	f.do("CREATE CAMPAIGN c FOR n < 5 WITH (channel = mail); SEND CAMPAIGN c")
+	f.becomes("done")
+	for range 3 {
+		f.pass(5 * 24 * time.Hour)
+		f.do("UNSUBSCRIBE ADDRESS 'c0@example.com' FROM mail; UNSUBSCRIBE CONTACT 'c1' FROM mail")
+		f.reports("REPORT CAMPAIGN c", []int{reportUnsubscribed}, "2")
+	}
+	f.do("SUBSCRIBE ADDRESS 'c0@example.com' TO mail AT now() - 1d")
+	f.answers("COUNT n = 0 AND REACHABLE BY mail", "0")
+}
+
+func TestAnEmptyCampaignIsNoName(t *testing.T) {
+	f := newCampaigning(t)
+	f.do("CREATE CAMPAIGN c FOR n < 5 WITH (channel = mail); SEND CAMPAIGN c")
+	f.becomes("done")
+	f.pass(time.Hour)
+	f.do("TRACK open FOR 'c0' (campaign = ''); TRACK open FOR 'c1' (campaign = 'other')")
+	f.reports("REPORT CAMPAIGN c", []int{reportOpened}, "1")
+}
+
 func TestReportWarnsOfCurrencies(t *testing.T) {
 	f := newCampaigning(t)
 	f.do("TRACK open FOR 'c0' AT now() - 365d (campaign = 'c'); CREATE CAMPAIGN c FOR n = 0 WITH (channel = mail); SEND CAMPAIGN c")

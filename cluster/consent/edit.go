@@ -111,7 +111,7 @@ func (e *edit) asLatest(c tables.Choice, recipients ...scalar.Recipient) tables.
 func (e *edit) link(r scalar.Recipient) {
 	s := e.standing(r)
 	for _, c := range s.Person.All {
-		if c.Address == 0 && c.Covers(r.Address.Medium) {
+		if c.Address == 0 && c.Covers(r.Address.Medium) && !c.IsUnconfirmed() {
 			e.record(c, r)
 			s = e.standing(r)
 		}
@@ -142,7 +142,7 @@ func (e *edit) bringRefusals(r scalar.Recipient, untilDeparture bool) {
 				wasBrought = wasBrought || other.Stay != 0
 			}
 		}
-		if isLasting || r.Address.Key == 0 {
+		if isLasting || r.Address.Key == 0 || c.IsUnconfirmed() {
 			continue
 		}
 		// The refusal may be that of a former housemate. Under that id, its end would also lift what they have said here themselves.

@@ -152,11 +152,15 @@ func (c *choiceEvents) channelsNamed(property func(name string) string) []string
 	if ofTrigger := c.channelsOfMail(property("trigger")); len(ofTrigger) > 0 && !slices.Contains(channels, ofTrigger[0]) {
 		channels = ofTrigger
 	}
-	// This property may also say where the person has answered, so it narrows nothing.
-	if ch, isDeclared := c.base.Channel(strings.ToLower(property("channel"))); isDeclared && channels != nil {
-		channels = append(slices.Clip(channels), ch.Name)
+	// This property may also say where the person has answered, so it narrows only to a channel of that mail.
+	ch, isDeclared := c.base.Channel(strings.ToLower(property("channel")))
+	switch {
+	case !isDeclared, channels == nil:
+		return channels
+	case slices.Contains(channels, ch.Name):
+		return []string{ch.Name}
 	}
-	return channels
+	return append(slices.Clip(channels), ch.Name)
 }
 
 // channelsOfMail returns the declared channels of a campaign or a trigger, or nil if there is none of that name.

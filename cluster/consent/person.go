@@ -70,11 +70,11 @@ func (ch *channel) merge(ctx context.Context, e *edit, sourceID, targetID string
 		return false, err
 	}
 	hasRefused := e.standing(target.Recipient).Deciding(false).Refuses()
-	isTargetsNo := ch.repeatsOptOut(e, source, target)
+	isSettled := ch.isSettledNo(e, source, target)
 	e.link(source.Recipient)
 	e.carry(sourceID, targetID)
 	switch {
-	case isOverruled && !isTargetsNo:
+	case isOverruled && !isSettled:
 		c := e.withdrawAs(source.Person, target.Recipient, tables.ReasonMerged)
 		e.record(c, scalar.Recipient{Person: target.Person, Address: source.Address})
 	case source.answer != no, !ch.hasPersons():
@@ -89,18 +89,13 @@ func (ch *channel) merge(ctx context.Context, e *edit, sourceID, targetID string
 	return !hasRefused && e.standing(target.Recipient).Deciding(false).Refuses(), nil
 }
 
-// repeatsOptOut says whether a contact's no is only the opt-out of another, which a shop has written to all at their address.
-func (ch *channel) repeatsOptOut(e *edit, c, author contact) bool {
-	if !ch.consent.IsOneTerm || c.answer != no || e.recordedAnswer(c.Person, c.Person) == no {
-		return false
-	}
-	refusals := e.choices(c.Person).Standing(c.Address.Medium)
-	if len(refusals) != 1 || refusals[0].Person != 0 || !ch.isShop(refusals[0].Origin) {
-		return false
-	}
-	return slices.ContainsFunc(e.choices(author.Person).All, func(own tables.Choice) bool {
-		return own.Person != 0 && isSameChoice(own, refusals[0])
-	})
+// isSettledNo says whether the record knows the no of a merge's source, and still lets the target be mailed at the same address. Then
+// that no has been lifted, or was only a missing confirmation.
+func (ch *channel) isSettledNo(e *edit, source, target contact) bool {
+	isWholeAnswer := source.answer == no && (ch.consent.IsOneTerm || ch.consent.IsConfirmation)
+	isAtSameAddress := source.Address.Key == target.Address.Key && source.Address.Key != 0
+	isKnown := slices.ContainsFunc(e.choices(source.Person).All, tables.Choice.Refuses)
+	return isWholeAnswer && isAtSameAddress && isKnown && e.standing(target.Recipient).Refusals() == nil
 }
 
 // overrules says whether the target consents only because the merge drops the source's no.

@@ -177,7 +177,7 @@ func (e *edit) addReport(report *Report, holders []contact) {
 	for _, id := range report.Others {
 		recipients = append(recipients, scalar.Recipient{Person: personKey(id), Address: report.At})
 	}
-	for i := 0; i < len(holders) && report.isForHolders() && !e.isRepeated(report); i++ {
+	for i := 0; i < len(holders) && report.isForHolders() && !e.isStoredAtAddress(report); i++ {
 		recipients = append(recipients, holders[i].Recipient)
 	}
 
@@ -195,6 +195,7 @@ func (e *edit) addReport(report *Report, holders []contact) {
 	}
 	if report.IsLatest {
 		c = e.asLatest(c, recipients...)
+		c.IsRepeat = c.IsReaction() && slices.ContainsFunc(e.standing(recipients[0]).Refusals(), tables.Choice.IsReaction)
 	} else if c.Refuses() && c.Origin != "" {
 		c = e.asLatestInSecond(c, recipients[0])
 	}
@@ -219,16 +220,11 @@ func (e *edit) addReport(report *Report, holders []contact) {
 	}
 }
 
-// isRepeated says whether an address has a dated refusal already. That has gone to the holders of the time, and is not about later ones.
-func (e *edit) isRepeated(report *Report) bool {
+// isStoredAtAddress says whether an address has a dated refusal already. That has gone to the holders of the time, and is not about later ones.
+func (e *edit) isStoredAtAddress(report *Report) bool {
 	return report.Refuses() && !report.IsLatest && slices.ContainsFunc(e.stored.Choices(report.At.Key).All, func(old tables.Choice) bool {
-		return old.Person == 0 && isSameChoice(old, report.Choice)
+		return old.Person == 0 && old.Kind == report.Kind && old.Time == report.Time && old.Origin == report.Origin && old.Topic == report.Topic
 	})
-}
-
-// isSameChoice ignores under which person and address two choices are stored.
-func isSameChoice(a, b tables.Choice) bool {
-	return a.Kind == b.Kind && a.Time == b.Time && a.Origin == b.Origin && a.Topic == b.Topic
 }
 
 // shareWithHousemate gives a person's refusal to another contact at its address. The copy names nobody. Otherwise it would pass for

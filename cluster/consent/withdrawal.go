@@ -76,6 +76,12 @@ func (ch *channel) withdraw(e *edit, r scalar.Recipient, isNew bool) {
 	e.record(c, r)
 }
 
+// noteUnconfirmed keeps a restore from mailing a person at the address that they have left. Nobody has said no at the new one.
+func (ch *channel) noteUnconfirmed(e *edit, person int64) {
+	c := tables.Choice{Kind: tables.Withdrawal, Reason: tables.ReasonUnconfirmed, Topic: ch.consentTopic(), Person: person}
+	e.add(person, e.asLatest(c, scalar.Recipient{Person: person}))
+}
+
 // predatesWithdrawal says whether the message at hand was made before a person's consent was last withdrawn.
 func (e *edit) predatesWithdrawal(person int64) bool {
 	return e.messageTime != 0 && slices.ContainsFunc(e.choices(person).All, func(c tables.Choice) bool {

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/internal/channelplan"
-	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/plan"
 )
 
@@ -144,8 +143,8 @@ func (w *consentWrite) follow(e *edit, was, is contact, writesConsent, writesAns
 	case is.answer == yes && was.answer != no && e.predatesWithdrawal(is.Person):
 	case is.answer == yes && w.writer != Provider:
 		e.consent(is.Recipient, was.answer != yes && w.writer != Merge)
-	case isWithdrawal && !writesAnswer: // the new address is not confirmed, and nobody has said no there
-		w.withdraw(e, scalar.Recipient{Person: is.Person}, true)
+	case isWithdrawal && (!writesAnswer || w.consent.IsConfirmation && is.Address.Key != was.Address.Key):
+		w.noteUnconfirmed(e, is.Person)
 	case is.answer == no && (was.answer == yes || e.recordedAnswer(is.Person, is.Person) == yes):
 		w.withdraw(e, is.Recipient, was.answer == yes)
 	}

@@ -40,6 +40,8 @@ const (
 	ReasonWithdrawn  = "withdrawn"
 	ReasonDeclined   = "declined" // a false consent at a shared address, which was never seen true
 	ReasonMerged     = "merged"   // a withdrawal under a former id, which the contact's own attributes do not show
+	// ReasonUnconfirmed is that of a consent which only a new address has made false. It stays with the person, and with no address.
+	ReasonUnconfirmed = "unconfirmed"
 	// ReasonKeptByRestore is that of a no in events, objects or lists that a restore has discarded. Its time is that of the restore.
 	ReasonKeptByRestore = "kept by restore"
 )
@@ -70,6 +72,8 @@ type Choice struct {
 	Person int64
 	// Stay is set if the person has only brought the refusal from another address. It numbers their stays at this one, from 1.
 	Stay int64
+	// IsRepeat says that it has no date of its own, and that another refusal stood already. Reports keep the time of that one.
+	IsRepeat bool
 
 	// These are kept only in the row of a person. Address is 0 while none is known.
 	Address int64
@@ -92,6 +96,14 @@ func (c Choice) IsConsentValue() bool {
 
 // IsDeclined says whether the choice lasts only while its contact has that address and that consent.
 func (c Choice) IsDeclined() bool { return c.Kind == Withdrawal && c.Reason == ReasonDeclined }
+
+// IsUnconfirmed says whether the choice has ReasonUnconfirmed.
+func (c Choice) IsUnconfirmed() bool { return c.Kind == Withdrawal && c.Reason == ReasonUnconfirmed }
+
+// IsReaction says whether reports count the choice as an unsubscribe.
+func (c Choice) IsReaction() bool {
+	return c.Kind == Unsubscribe && c.Reason != ReasonMerged && c.Reason != ReasonKeptByRestore || c.Kind == Complaint
+}
 
 // IsFromProvider says whether Origin names a source.
 func (c Choice) IsFromProvider() bool { return c.Origin != "" && c.Origin != UnknownOrigin }
@@ -129,7 +141,7 @@ func (c Choice) lifts(refusal Choice, inRowOfPerson bool) bool {
 
 // replaces says whether a choice makes another needless: it says the same, no earlier.
 func (c Choice) replaces(other Choice) bool {
-	if c.Stay != 0 && (other.Stay == 0 || other.Stay > c.Stay) {
+	if c.Stay != 0 && (other.Stay == 0 || other.Stay > c.Stay) || c.IsRepeat && !other.IsRepeat {
 		return false
 	}
 	// The upgrade finds the event of which an older release has kept only the time.
@@ -210,7 +222,7 @@ func (cs Choices) With(more ...Choice) Choices {
 
 func latestFirst(a, b Choice) int {
 	return cmp.Or(cmp.Compare(b.Time, a.Time), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Person, b.Person), cmp.Compare(a.Address, b.Address),
-		cmp.Compare(a.Medium, b.Medium), cmp.Compare(a.Origin, b.Origin), cmp.Compare(a.Topic, b.Topic))
+		cmp.Compare(a.Medium, b.Medium), cmp.Compare(a.Origin, b.Origin), cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Stay, b.Stay))
 }
 
 // without returns what the erasure of a person leaves: their standing refusals and opt-ins, as those of the address.

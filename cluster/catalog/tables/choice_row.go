@@ -22,14 +22,20 @@ const UpgradedKey = -1
 // MaxChoiceText bounds the reason, the origin and the topic of a choice, in bytes. A full row then fits into schema.MaxTableRow.
 const MaxChoiceText = 200
 
-// stayFollows is a flag in the first byte of a choice, beside its kind and medium.
-const stayFollows = 1 << 7
+// The flags in the first byte of a choice, above its kind and medium.
+const (
+	isRepeat    = 1 << 6
+	stayFollows = 1 << 7
+)
 
 // Encode returns the choices as a text of letters, digits, - and _.
 func (cs Choices) Encode() string {
 	var e section.Encoder
 	for _, c := range cs.All {
 		head := byte(c.Kind) | byte(c.Medium)<<4
+		if c.IsRepeat {
+			head |= isRepeat
+		}
 		if c.Stay == 0 {
 			e.Byte(head)
 		} else {
@@ -52,7 +58,7 @@ func DecodeChoices(encoded string) (all []Choice, ok bool) {
 	d := section.NewDecoder(bytes)
 	for d.Left() > 0 && d.Err() == nil {
 		head := d.Byte()
-		c := Choice{Kind: ChoiceKind(head & 15), Medium: scalar.Medium((head &^ stayFollows) >> 4)}
+		c := Choice{Kind: ChoiceKind(head & 15), Medium: scalar.Medium(head >> 4 & 3), IsRepeat: head&isRepeat != 0}
 		if head&stayFollows != 0 {
 			c.Stay = int64(d.Uint())
 		}

@@ -67,8 +67,10 @@ func (t *Table) recipientValue(r scalar.Recipient, column int) (v schema.Value) 
 	if column == schema.RecipientRefusedColumn {
 		return schema.Value{Kind: schema.KindBool, I: int64(min(1, len(refusals)))}
 	}
+	refusals = slices.DeleteFunc(refusals, func(c Choice) bool { return !c.IsReaction() })
+	hasFirst := slices.ContainsFunc(refusals, func(c Choice) bool { return !c.IsRepeat })
 	for _, c := range refusals {
-		if c.Kind == Unsubscribe && c.Reason != ReasonMerged && c.Reason != ReasonKeptByRestore || c.Kind == Complaint {
+		if !c.IsRepeat || !hasFirst {
 			v = schema.Value{Kind: schema.KindTimestamp, I: max(v.I, c.Time)}
 		}
 	}

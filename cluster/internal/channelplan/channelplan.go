@@ -42,6 +42,8 @@ type Consent struct {
 	Yes, No plan.Expr
 	// IsOneTerm says that No cannot come of a further requirement, such as an age or a confirmation that is still missing.
 	IsOneTerm bool
+	// IsConfirmation says that the only term equates the address with a confirmed one, as a double opt-in does.
+	IsConfirmation bool
 }
 
 // Dropped is the data that a merge does not give to its target.
@@ -65,7 +67,18 @@ func BindConsent(ch *schema.Segment, address Address, sch *schema.Schema, opt bi
 			no = append(no, allOf(&plan.Not{X: term}, anyAnswered(answers)))
 		}
 	}
-	return Consent{isTrue(allOf(yes...)), isTrue(anyOf(no...)), len(no) == 1}, err
+	consent := Consent{Yes: isTrue(allOf(yes...)), No: isTrue(anyOf(no...))}
+	if len(yes) == 1 {
+		consent.IsConfirmation = isConfirmation(yes[0], address)
+		consent.IsOneTerm = !consent.IsConfirmation
+	}
+	return consent, err
+}
+
+func isConfirmation(term plan.Expr, address Address) bool {
+	isAddress := func(x plan.Expr) bool { return slices.Equal(Attributes(x), Attributes(address.Text)) }
+	equation, ok := term.(*plan.Cmp)
+	return ok && equation.Op == plan.Eq && address.IsStored && (isAddress(equation.X) || isAddress(equation.Y))
 }
 
 // BindDroppedConsent is BindConsent for a merge. Yes is the whole consent. No says that a term is false which reads something dropped.
@@ -80,7 +93,7 @@ func BindDroppedConsent(ch *schema.Segment, address Address, dropped Dropped, sc
 		answers := slices.DeleteFunc(answersIn(term, address), func(a plan.Attr) bool { return !slices.Contains(dropped.Attrs, a.ID) })
 		no = append(no, allOf(&plan.Not{X: term}, anyOf(anyAnswered(answers), truth(readsObjects(term, dropped.Objects)))))
 	}
-	return Consent{isTrue(allOf(yes...)), isTrue(anyOf(no...)), len(no) == 1}, err
+	return Consent{Yes: isTrue(allOf(yes...)), No: isTrue(anyOf(no...))}, err
 }
 
 // BindWholeConsent binds all terms of a channel's consent as Yes. No is never true.
