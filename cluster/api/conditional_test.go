@@ -115,6 +115,31 @@ func TestConcurrentTransferCountsOnce(t *testing.T) {
 	}
 }
 
+func TestGuardedIncrementCountsOnce(t *testing.T) {
+	t.Parallel()
+	s := openService(t)
+	converse(t, s, `UPSERT CONTACT 'a' SET k = 1
+UPSERT OBJECT card '1' FOR 'a' (n = 0, k = 10, done = FALSE)
+CREATE LOOKUP product (n INT, k INT, done BOOL) KEY sku
+INSERT INTO product (sku, k) VALUES ('1', 10)`)
+	for _, table := range []string{"card", "product"} {
+		for _, sum := range []string{"n + k", "n + 10", "k + coalesce(n, 0)"} {
+			mustDo(t, s, "UPDATE "+table+" SET n = 0, done = FALSE WHERE TRUE")
+			text := "UPDATE " + table + " SET n = " + sum + ", done = TRUE WHERE NOT done"
+			var writers sync.WaitGroup
+			for range 4 {
+				writers.Go(func() {
+					if _, err := s.Query(t.Context(), Request{Base: "shop", Text: text}, noAnswer{}); err != nil {
+						t.Error(err)
+					}
+				})
+			}
+			writers.Wait()
+			converse(t, s, "SELECT n FROM "+table+" => 10")
+		}
+	}
+}
+
 // slowBody calls a function before it gives its first byte.
 type slowBody struct {
 	rows   *strings.Reader

@@ -61,6 +61,7 @@ func conditionalHandler[S ast.Stmt, Plan any](rule policy.Rule, bindScan func(*e
 		if c == nil {
 			return scan(x, ctx, stmt)
 		}
+		x.wholeUpdate, _ = ast.Stmt(stmt).(*ast.Update)
 		c.scan = func(where ast.Expr) error { return runPart(x, ctx, write.WithCondition(stmt, where).(S), scan) }
 		return c.run(ctx)
 	}

@@ -313,6 +313,7 @@ type execution struct {
 	planMemory  *planMemory
 	clock       int64          // the statement's now(), ms
 	boundSchema *schema.Schema // the schema under which the statement was last bound
+	wholeUpdate *ast.Update    // see bind.Options
 
 	warnedOfDialect bool
 	onDifference    func(diag.Warning) // if it is not nil, it gets the warnings of bind.Options.Differs in place of the caller

@@ -42,6 +42,7 @@ func (x *execution) update(ctx context.Context, stmt *ast.Update) error {
 
 // boundUpdate binds UPDATE, and checks the caller's access. That comes before any attribute is added for it.
 func (x *execution) boundUpdate(stmt *ast.Update, sch *schema.Schema, opt bind.Options) (*write.UpdatePlan, error) {
+	opt.WholeUpdate = x.wholeUpdate
 	p, err := write.Update(stmt, sch, opt)
 	if err != nil {
 		return nil, err

@@ -47,6 +47,8 @@ type Options struct {
 	// ChangedTable, unless it is empty, is the name of the rows that a write selects. A subquery must put it before their columns. By the
 	// rules of SQL a mistaken name, as in id IN (SELECT id FROM purchase), would silently select all rows.
 	ChangedTable string
+	// WholeUpdate is optional. It is the UPDATE as it was written, if the one that is bound has a list of ids in place of its condition.
+	WholeUpdate *ast.Update
 	// Budget is optional. It is charged as the plan grows.
 	Budget Budget
 

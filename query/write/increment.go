@@ -1,21 +1,92 @@
 package write
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/musterdb/muster/query/ast"
-	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// incrementOf recognises a sum that adds to the assigned column, such as n + x, x + coalesce(n, 0) or n + x - y. It returns the second
-// value from which the shard's addend follows (see KeyedSet.Adds), or nil for any other expression.
+// increments decides which sums of an UPDATE the shard adds. Any other is stored as it was computed from the snapshot.
 //
-// changes says whether the statement changes an addend. Then the sum is no increment: concurrent runs of SET n = n + k, k = 0 would each
-// add the k that only one of them should find.
-func incrementOf(t schema.Type, x ast.Expr, isColumn, changes func(ast.Expr) bool) ast.Expr {
+// The shard tests nothing again. So if it added for SET n = n + k, k = 0, or for SET n = n + 1, done = TRUE WHERE NOT done, concurrent runs
+// would each add what only one of them should. Such sums are stored, at the price that one run may overwrite another.
+//
+// A contact's balance is the exception, since SET n = n - 1 WHERE n > 0 must lose no debit: see keyed and updater.change.
+type increments struct {
+	sch        *schema.Schema
+	ofContacts bool
+	assigned   map[string]bool // without the key, which stays
+	others     map[string]bool // the names of tables whose columns cannot be assigned ones
+	guarded    bool            // WHERE or FROM may read an assigned column
+}
+
+func incrementsOf(s *ast.Update, sch *schema.Schema, key []string) *increments {
+	in := &increments{sch: sch, ofContacts: s.Table.Name == bind.ContactsTable, assigned: map[string]bool{}, others: map[string]bool{}}
+	for _, a := range s.Set {
+		name := ast.Dotted(a.Name.Parts)
+		in.assigned[name] = !slices.Contains(key, name)
+	}
+	var readsItself, hidesNames bool
+	for _, source := range sourcesOf(s) {
+		readsItself = readsItself || source.Table != nil && source.Table.Name == s.Table.Name
+		hidesNames = hidesNames || len(source.Columns) > 0 || source.Join != nil && (source.Join.Natural || len(source.Join.Using) > 0)
+		if name := cmp.Or(source.Alias, source.Table); name != nil {
+			in.others[name.Name] = true
+		}
+	}
+	delete(in.others, cmp.Or(s.As, &s.Table).Name)
+	if readsItself {
+		clear(in.others)
+	}
+	conditions := ast.Expressions(&ast.Update{From: s.From, Where: s.Where})
+	in.guarded = readsItself && hidesNames || slices.ContainsFunc(conditions, in.mayReadAssigned)
+	return in
+}
+
+// sourcesOf returns the tables and joins of an UPDATE's FROM and of its subqueries.
+func sourcesOf(s *ast.Update) (all []*ast.Source) {
+	var add func(*ast.Source)
+	add = func(source *ast.Source) {
+		if source == nil {
+			return
+		}
+		all = append(all, source)
+		if source.Join != nil {
+			add(source.Join.Left)
+			add(source.Join.Right)
+		}
+	}
+	for _, q := range slices.Concat(ast.Selects(s), ast.Selects(&ast.Select{Source: s.From})) {
+		add(q.Input())
+	}
+	return all
+}
+
+// keyed is of for a KeyedUpdate, in which a contact's exact n + x or n - x is always added.
+func (in *increments) keyed(t schema.Type, x ast.Expr, isColumn func(ast.Expr) bool) ast.Expr {
+	if sum := sumOf(t, x); sum != nil && in.ofContacts && t.Kind != schema.KindFloat && isColumn(sum.X) {
+		return sum.X
+	}
+	return in.of(t, x, isColumn)
+}
+
+// sumOf returns an expression if it is a sum or a difference for a numeric column, and else nil.
+func sumOf(t schema.Type, x ast.Expr) *ast.Binary {
 	sum, ok := ast.Bare(x).(*ast.Binary)
 	if !ok || !t.Numeric() || sum.Op != ast.OpAdd && sum.Op != ast.OpSub {
+		return nil
+	}
+	return sum
+}
+
+// of recognises a sum that the shard adds to the assigned column, such as n + x, x + coalesce(n, 0) or n + x - y. It returns the second
+// value from which the shard's addend follows (see KeyedSet.Adds), or nil for any other expression.
+func (in *increments) of(t schema.Type, x ast.Expr, isColumn func(ast.Expr) bool) ast.Expr {
+	sum := sumOf(t, x)
+	if sum == nil || in.guarded {
 		return nil
 	}
 	old, addend := sum.X, sum.Y
@@ -27,9 +98,9 @@ func incrementOf(t schema.Type, x ast.Expr, isColumn, changes func(ast.Expr) boo
 	case !isDirect && t.Kind == schema.KindFloat: // adding FLOATs in another order would change their sum
 		return nil
 	case !isDirect:
-		old = incrementOf(t, old, isColumn, changes)
+		old = in.of(t, old, isColumn)
 	}
-	if old == nil || changes(addend) {
+	if old == nil || in.mayReadAssigned(addend) {
 		return nil
 	}
 	if t.Kind != schema.KindFloat {
@@ -39,33 +110,37 @@ func incrementOf(t schema.Type, x ast.Expr, isColumn, changes func(ast.Expr) boo
 	return &ast.Binary{Op: sum.Op, OpAt: sum.OpAt, X: zero, Y: addend}
 }
 
-// readsAssigned says whether an expression names a column that some assignments set.
-func (t *Target) readsAssigned(x ast.Expr, set []ast.Assign) (reads bool) {
-	ast.WalkOwn(x, func(x ast.Expr) bool {
-		if n, isName := x.(*ast.Name); isName {
-			reads = reads || assigns(set, ast.Dotted(t.unqualified(n).Parts))
+// mayReadAssigned says whether an expression names an assigned column, or something that may stand for one, such as a segment.
+func (in *increments) mayReadAssigned(x ast.Expr) (reads bool) {
+	ast.Walk(x, func(x ast.Expr) bool {
+		switch x := x.(type) {
+		case *ast.Name:
+			reads = reads || in.mayBeAssigned(x.Parts)
+		case *ast.Aggregate:
+			argument, isName := x.Argument().(*ast.Name)
+			reads = reads || isName && in.mayBeAssigned(argument.Parts) || in.mayBeAssigned(x.Prop) || in.mayBeAssigned(x.Pick)
+		case *ast.LookupValue, *ast.EventProp:
+			reads = reads || !in.ofContacts
+		case *ast.InSegment, *ast.Transition, *ast.Reachable, *ast.Same, *ast.KnownFor:
+			reads = true
 		}
 		return !reads
 	})
 	return reads
 }
 
-// readsAssigned says whether an expression, which may be nil, reads an attribute that the statement sets.
-func (u *updater) readsAssigned(x plan.Expr) (reads bool) {
-	if x == nil {
-		return false
+// mayBeAssigned says whether a name, however it is qualified, is that of an assigned column, a named value or a waterfall.
+func (in *increments) mayBeAssigned(parts []ast.Ident) bool {
+	for i := range parts {
+		name := ast.Dotted(parts[i:])
+		_, isValue := in.sch.Value(name)
+		segment, isSegment := in.sch.Segment(name)
+		isOfOther := i > 0 && in.others[parts[i-1].Name]
+		if isValue || isSegment && segment.Waterfall() || in.assigned[name] && !isOfOther {
+			return true
+		}
 	}
-	plan.Walk(x, func(x plan.Expr) {
-		attr, isAttr := x.(*plan.Attr)
-		reads = reads || isAttr && u.assigned[attr.ID]
-	})
-	return reads
-}
-
-// changes is for incrementOf. It binds the addend, to see what its named values read.
-func (u *updater) changes(addend ast.Expr) bool {
-	o, err := u.Operand(addend)
-	return err != nil || u.readsAssigned(o.E)
+	return false
 }
 
 func assigns(set []ast.Assign, column string) bool {

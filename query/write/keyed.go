@@ -34,7 +34,7 @@ func (t *Target) Update(set []ast.Assign, joined *ast.Source, where ast.Expr) (*
 		return nil, updatable(&ast.Update{Table: t.name}, t.Schema, t.binder.dialect)
 	}
 	out := &KeyedUpdate{Rows: t.SelectKeys(joined, where, nil)}
-	changes := func(addend ast.Expr) bool { return t.readsAssigned(addend, set) }
+	adding := incrementsOf(&ast.Update{Table: t.name, As: t.alias, Set: set, From: joined, Where: where}, t.Schema, t.Key())
 	for _, a := range set {
 		column, err := t.column(a.Name)
 		if err != nil {
@@ -48,11 +48,15 @@ func (t *Target) Update(set []ast.Assign, joined *ast.Source, where ast.Expr) (*
 			s, err = t.keyedEdit(out.Rows, column, edit)
 		case t.isConstant(a.X):
 			s.Constant, err = t.constant(column, a.X)
-		case incrementOf(column.Type, a.X, isAssigned, changes) != nil:
+		case sumOf(column.Type, a.X) != nil:
 			sum := t.countingFromZero(a.X, isAssigned)
-			s.Adds = true
 			s.Item = addItem(out.Rows, t.binder.selectedFor(column.Type, sum))
-			addItem(out.Rows, incrementOf(column.Type, sum, isAssigned, changes))
+			// If the sum counts from 0, so must its old value.
+			isOld := func(x ast.Expr) bool { return isAssigned(withoutZeroDefault(x)) }
+			s.Adds = adding.keyed(column.Type, a.X, isAssigned) != nil
+			if s.Adds {
+				addItem(out.Rows, adding.keyed(column.Type, sum, isOld))
+			}
 		default:
 			s.Item = addItem(out.Rows, t.binder.selectedFor(column.Type, a.X))
 		}

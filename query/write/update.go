@@ -1,6 +1,7 @@
 package write
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 
@@ -48,12 +49,13 @@ func Update(s *ast.Update, sch *schema.Schema, opt bind.Options) (*UpdatePlan, e
 	if err := bind.CheckParameters(s, opt.Params); err != nil {
 		return nil, err
 	}
+	adding := incrementsOf(cmp.Or(opt.WholeUpdate, s), sch, nil)
 	flat, err := bind.Flatten(s, sch)
 	if err != nil {
 		return nil, err
 	}
 	s = flat.(*ast.Update)
-	u := &updater{binder: binder{sch: sch, clock: opt.Clock, dialect: opt.Dialect}}
+	u := &updater{binder: binder{sch: sch, clock: opt.Clock, dialect: opt.Dialect}, adding: adding}
 	if u.Values, err = bind.OverContact(sch, opt); err != nil {
 		return nil, err
 	}
@@ -61,12 +63,6 @@ func Update(s *ast.Update, sch *schema.Schema, opt bind.Options) (*UpdatePlan, e
 		return nil, err
 	}
 	u.After(u.out.Rows)
-	u.assigned = map[schema.AttrID]bool{}
-	for _, a := range s.Set {
-		if attr, exists := sch.Attr(ast.Dotted(a.Name.Parts)); exists {
-			u.assigned[attr.ID] = true
-		}
-	}
 	for _, a := range s.Set {
 		if err := u.assign(a); err != nil {
 			return nil, err
@@ -101,8 +97,8 @@ func updatable(s *ast.Update, sch *schema.Schema, dialect ast.Dialect) error {
 // updater binds the assignments of one UPDATE.
 type updater struct {
 	binder
-	out      UpdatePlan
-	assigned map[schema.AttrID]bool
+	out    UpdatePlan
+	adding *increments
 }
 
 func (u *updater) assign(a ast.Assign) error {
@@ -142,8 +138,7 @@ func (u *updater) assign(a ast.Assign) error {
 	if err := u.row(attr, o); err != nil {
 		return err
 	}
-	// A statement that changes its own condition may be meant to take effect once, as SET n = n + k, done = TRUE WHERE NOT done is.
-	if next := incrementOf(attr.Type, a.X, isAssigned, u.changes); next != nil && !u.readsAssigned(u.out.Rows.Where) {
+	if next := u.adding.of(attr.Type, a.X, isAssigned); next != nil {
 		return u.markIncrement(attr, next)
 	}
 	return nil
