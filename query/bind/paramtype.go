@@ -116,7 +116,10 @@ var kindsOfArguments = map[plan.Argument]schema.Kind{
 // Options.Types after binding the statement with its Samples.
 func ParameterTypes(stmt ast.Stmt, sch *schema.Schema, bound map[ast.Span]plan.Type) map[string]schema.Type {
 	target, assigns := assignments(stmt)
-	in := &inference{sch: sch, target: target, bound: bound, derived: map[ast.Expr]schema.Type{}, params: map[string]schema.Type{}}
+	in := &inference{
+		sch: sch, target: target, bound: bound, params: map[string]schema.Type{},
+		derived: map[ast.Expr]schema.Type{}, operands: map[ast.Expr][]ast.Expr{}, spans: map[ast.Expr]ast.Span{},
+	}
 	// Branches come first, so that any other place overrules them.
 	for _, visit := range []func(ast.Expr){in.fromBranches, in.fromOperands} {
 		for _, x := range ast.Expressions(stmt) {
@@ -144,11 +147,28 @@ func ParameterTypes(stmt ast.Stmt, sch *schema.Schema, bound map[ast.Span]plan.T
 
 // inference finds the types of the parameters of one statement.
 type inference struct {
-	sch     *schema.Schema
-	target  string // the table that is assigned to, if any
-	bound   map[ast.Span]plan.Type
-	derived map[ast.Expr]schema.Type // spares a long sum quadratic time
-	params  map[string]schema.Type
+	sch    *schema.Schema
+	target string // the table that is assigned to, if any
+	bound  map[ast.Span]plan.Type
+	params map[string]schema.Type
+
+	// These remember results, each of which would else walk all of a long sum again.
+	derived  map[ast.Expr]schema.Type
+	operands map[ast.Expr][]ast.Expr
+	spans    map[ast.Expr]ast.Span
+}
+
+func (in *inference) spanOf(x ast.Expr) ast.Span {
+	binary, ok := x.(*ast.Binary)
+	if !ok {
+		return x.Span()
+	}
+	span, known := in.spans[x]
+	if !known {
+		span = in.spanOf(binary.X).To(in.spanOf(binary.Y))
+		in.spans[x] = span
+	}
+	return span
 }
 
 // infer gives a type to those of some expressions that are parameters.
@@ -170,7 +190,7 @@ func keepingDecimals(earlier, later schema.Type) schema.Type {
 
 // typeOf returns the type of an expression. Of one that was not bound, such as an inserted value, it knows only types that take no text.
 func (in *inference) typeOf(x ast.Expr) schema.Type {
-	if t := in.bound[x.Span()]; t.Kind != schema.KindNull {
+	if t := in.bound[in.spanOf(x)]; t.Kind != schema.KindNull {
 		return t.Type
 	}
 	t, known := in.derived[x]
@@ -222,7 +242,10 @@ func (in *inference) widest(xs ...ast.Expr) (out schema.Type) {
 
 // numericOperands returns the operands of arithmetic on numbers and parameters, and nil for any other expression.
 func (in *inference) numericOperands(x ast.Expr) []ast.Expr {
-	var operands []ast.Expr
+	operands, known := in.operands[x]
+	if known {
+		return operands
+	}
 	switch x := ast.Bare(x).(type) {
 	case *ast.Unary:
 		if x.Op == ast.OpNeg {
@@ -236,9 +259,11 @@ func (in *inference) numericOperands(x ast.Expr) []ast.Expr {
 	for _, operand := range operands {
 		_, isParam := ast.Bare(operand).(*ast.Param)
 		if !isParam && !in.typeOf(operand).Numeric() && in.numericOperands(operand) == nil {
-			return nil
+			operands = nil
+			break
 		}
 	}
+	in.operands[x] = operands
 	return operands
 }
 
