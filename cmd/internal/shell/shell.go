@@ -66,10 +66,10 @@ type Shell struct {
 	out      io.Writer // of the answers: Out, or the file of \o
 	file     *os.File  // of \o
 	spinner  *render.Spinner
-	last     *answer // the last that has rows
-	asked    string  // the last statement
-	where    string  // the condition of the last COUNT or SELECT; empty if it has none that _ can stand for
-	asOf     string  // its clock, if it has one
+	last     *answer   // the last that has rows
+	asked    string    // the last statement
+	where    selection // what _ stands for
+	asOf     string    // its clock, if it has one
 	params   map[string]string
 	depth    int // of \i
 	quit     bool

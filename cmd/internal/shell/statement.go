@@ -59,11 +59,13 @@ func (s *Shell) carryOut(ctx context.Context, text string, stmt ast.Stmt) error 
 func (s *Shell) remember(stmt ast.Stmt) {
 	switch stmt := stmt.(type) {
 	case *ast.Count:
-		s.where = condition(stmt.Where)
+		s.where = selection{table: contactsTable, where: stmt.Where}
 		s.asOf = clockOf(stmt)
 	case *ast.Select:
-		s.where = conditionOfSelect(stmt)
+		s.where = selectionOf(stmt)
 		s.asOf = clockOf(stmt)
+	case *ast.CopyTo:
+		s.remember(stmt.Query)
 	case *ast.CreateBase:
 		if s.session.Base == "" && s.cfg.Terminal {
 			s.session.Base = stmt.Name.Name
@@ -87,22 +89,14 @@ func condition(x ast.Expr) string {
 	return "(" + print.Expr(ast.Bare(x)) + ")"
 }
 
-// conditionOfSelect returns what _ stands for after a SELECT, or nothing. It is TRUE only after one of all contacts, since a DELETE may follow.
-func conditionOfSelect(s *ast.Select) string {
-	where, from := ownWhere(s), onlyTable(s)
-	keepsAllContacts := from != nil && strings.EqualFold(from.Table.Name, "contacts") && s.Having == nil && s.Qualify == nil
-	if where == nil && !keepsAllContacts {
-		return ""
-	}
-	return condition(where)
-}
-
 // clockOf returns the text after the AS OF of a COUNT or a SELECT, or nothing.
 func clockOf(stmt ast.Stmt) string {
 	var asOf ast.Expr
 	switch stmt := stmt.(type) {
 	case *ast.Explain:
 		return clockOf(stmt.Stmt)
+	case *ast.CopyTo:
+		return clockOf(stmt.Query)
 	case *ast.Count:
 		asOf = stmt.AsOf
 	case *ast.Select:
@@ -162,14 +156,11 @@ func (s *Shell) standsFor(t lex.Token, text string) (string, bool, error) {
 	word := text[t.Start:t.End]
 	switch {
 	case t.Kind == lex.Ident && word == lastCondition:
-		if s.where == "" {
-			return "", false, diag.New(diag.Name, t.Span(), "there is no condition that _ could stand for").
-				WithHint("_ is the condition of the last COUNT or SELECT, if that has a WHERE on one table, without a join or WITH: ask one first").In(text)
+		where, err := s.where.at(t.Span(), text)
+		if err == nil && s.cfg.Terminal {
+			s.note("_ is %s", where)
 		}
-		if s.cfg.Terminal {
-			s.note("_ is %s", s.where)
-		}
-		return s.where, true, nil
+		return where, true, err
 	case t.Kind == lex.Param:
 		if value, ok := s.params[word[1:]]; ok {
 			return value, true, nil

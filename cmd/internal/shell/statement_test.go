@@ -35,7 +35,7 @@ func TestLastConditionIsNeverWiderThanItsQuery(t *testing.T) {
 		"SELECT contact FROM buy": refused,
 		"SELECT 1":                refused,
 	} {
-		s := &Shell{where: "(earlier)"}
+		s := &Shell{where: selection{table: contactsTable}}
 		s.remember(mustParse(t, text))
 		if got, err := s.substituted("_"); got != want || (err != nil) != (want == refused) {
 			t.Errorf("%s: %q (%v), want %q", text, got, err, want)
@@ -51,6 +51,35 @@ func TestLastConditionWarnsOfItsClock(t *testing.T) {
 		s.warnOfClock(text, mustParse(t, text))
 		if strings.Contains(said.String(), "AS OF '2025-06-01'") != warns {
 			t.Errorf("%s: %q", text, said.String())
+		}
+	}
+}
+
+func TestLastConditionKeepsItsTable(t *testing.T) {
+	const (
+		refused    = ""
+		ofBuy      = "SELECT contact FROM buy WHERE n = 1"
+		correlated = "SELECT id FROM contacts c WHERE EXISTS (SELECT 1 FROM buy WHERE contact = c.id)"
+	)
+	for _, c := range []struct{ first, then, want string }{
+		{"COPY (SELECT id FROM contacts WHERE n = 1) TO 'x.csv'", "DELETE FROM contacts WHERE _", "(n = 1)"},
+		{ofBuy, "SELECT id FROM contacts WHERE _", refused},
+		{ofBuy, "DELETE FROM contacts WHERE _", refused},
+		{ofBuy, "CREATE SEGMENT s AS _", refused},
+		{ofBuy, "DELETE FROM buy WHERE _", "(n = 1)"},
+		{ofBuy, "COUNT DID buy[_]", "(n = 1)"},
+		{ofBuy, "COUNT id IN (SELECT contact FROM buy WHERE _)", "(n = 1)"},
+		{"COUNT n = 1", "DELETE FROM buy WHERE _", refused},
+		{"COUNT n = 1", "SELECT n FROM buy WHERE contact IN (_)", "(n = 1)"},
+		{"COUNT DID buy", "SELECT n FROM buy WHERE _", "(DID buy)"},
+		{correlated, "COUNT _", "= contacts.id"},
+		{correlated, "SELECT id FROM contacts c WHERE _", "= c.id"},
+		{strings.Replace(correlated, "buy", "buy, contacts", 1), "COUNT _", "= c.id"},
+	} {
+		s := &Shell{where: selection{table: contactsTable}}
+		s.remember(mustParse(t, c.first))
+		if got, err := s.substituted(c.then); !strings.Contains(got, c.want) || (err != nil) != (c.want == refused) {
+			t.Errorf("%s; %s: %q (%v), want %q", c.first, c.then, got, err, c.want)
 		}
 	}
 }
