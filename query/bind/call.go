@@ -142,6 +142,12 @@ func (b *binder) truncated(unit string, c *plan.Const) plan.Expr {
 
 // unknownFunctionError reports a call that cannot be bound, with the most specific hint available.
 func (b *binder) unknownFunctionError(x *ast.Call) error {
+	if x.Fn.Name == "like_escape" {
+		return diag.New(diag.Invalid, x.At, "ESCAPE needs a pattern in quotes").WithHint("write LIKE '100!%%' ESCAPE '!', or use the dialect postgresql")
+	}
+	if x.Fn.Name == "array" && b.postgres() {
+		return notInDialect(x.At, "an array in this place").WithHint("%s", typing.WholeSetHint("tags"))
+	}
 	if x.Fn.Name == "version" {
 		return diag.New(diag.Invalid, x.At, "version(…) stands in a comparison").WithHint("write version(app) < version('2.10.1')")
 	}

@@ -187,7 +187,7 @@ func (b *binder) coerceText(o *operand, s string, kind schema.Kind) error {
 		v, _, err = calendar.ParseDate(s)
 		// PostgreSQL cuts the time off, whatever its zone is.
 		if err != nil && b.postgres() {
-			v, _, _, err = calendar.ParseWallClock(s)
+			v, _, _, err = calendar.ParseWallClock(calendar.TrimOffsetOfDay(s))
 		}
 	default:
 		v, err = b.readInstant(s)

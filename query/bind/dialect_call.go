@@ -60,6 +60,7 @@ func init() {
 		"format":         {1, plan.ManyArguments, 0, (*binder).postgresFormat},
 		"textcat":        {2, plan.ManyArguments, 1, (*binder).postgresConcat},
 		"regexp_replace": {3, 4, 0, (*binder).postgresRegexpReplace},
+		"like_escape":    {2, 2, 0, (*binder).postgresLikeEscape},
 		"trim":           {1, 2, 0, (*binder).postgresTrim},
 		"substring":      {2, 3, 0, (*binder).postgresSubstring},
 		"left":           namedFunction(plan.NamedLeft, text, nil, text, number),

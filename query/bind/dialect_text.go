@@ -90,6 +90,32 @@ func (b *binder) postgresMatch(test *plan.Match, at ast.Span) (err error) {
 	return err
 }
 
+// postgresLikeEscape binds like_escape(pattern, character), which returns the pattern with the backslash as its escape character.
+func (b *binder) postgresLikeEscape(x *ast.Call, args []operand) (plan.Expr, error) {
+	pattern := args[0]
+	escape, err := fixedText(x, args[1])
+	switch {
+	case err != nil:
+		return nil, err
+	case len([]rune(escape)) > 1:
+		return nil, diag.New(diag.Invalid, x.At, "ESCAPE takes one character").WithHint("write LIKE '100!%%' ESCAPE '!'")
+	case escape == `\` || pattern.E.Type().Kind != schema.KindText: // LIKE deals with a null, and refuses other types
+		return pattern.E, nil
+	}
+	// An escape character at the end becomes a lone backslash, which LIKE refuses.
+	needsBackslash := `()(\\)`
+	if escape != "" {
+		needsBackslash = "(?s)" + regexp.QuoteMeta(escape) + `(.?)|(\\)`
+	}
+	if typing.IsText(pattern.E) {
+		written := pattern.E.(*plan.Const).Value.S
+		if len(written) <= maxPattern { // nested calls could double it without end
+			return b.typed(plan.TextConst(regexp.MustCompile(needsBackslash).ReplaceAllString(written, `\$1$2`)), plainType), nil
+		}
+	}
+	return plan.NamedRegexpReplace.Call(textType, pattern.E, plan.TextConst(needsBackslash), plan.TextConst(`\\\1\2`), boolConst(true)), nil
+}
+
 // unicodeClasses are the classes of characters that go beyond ASCII in PostgreSQL, and not in RE2.
 var unicodeClasses = map[string]string{`\w`: `\pL\p{Nd}_`, "[:alpha:]": `\pL`, "[:alnum:]": `\pL\p{Nd}`, "[:upper:]": `\p{Lu}`, "[:lower:]": `\p{Ll}`}
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 )
@@ -75,6 +76,11 @@ func ParseWallClock(s string) (day, ofDay int64, p Precision, err error) {
 	m, err := parse(s)
 	return m.day, m.ofDay, m.precision, err
 }
+
+var dayWithOffset = regexp.MustCompile(`^(\d{4}-\d\d-\d\d) [+-][\d:]+$`)
+
+// TrimOffsetOfDay returns the day of 2026-04-01 +02, which is how JDBC sends a date, and any other text as it is.
+func TrimOffsetOfDay(s string) string { return dayWithOffset.ReplaceAllString(s, "$1") }
 
 // PlainForm says whether a text is a date in one of the Forms, perhaps with a T. Only those make an untyped text a DATE or a
 // TIMESTAMP: 20260401 is as likely an id.

@@ -141,13 +141,18 @@ func compareArrays(x ast.Expr, operator string, y ast.Expr, at ast.Span) (ast.Ex
 	return &ast.SubsetOf{X: x, Y: callAt("set", elements, y.Span()), At: at}, err
 }
 
-// tree returns LIKE with an escape character as MATCHES.
+// tree returns LIKE with an escape character as MATCHES. A pattern that is no literal is left to like_escape, as in PostgreSQL.
 func (r *sqlEscapeRule) tree(like *ast.Binary) (ast.Expr, error) {
 	at := like.Y.Span().To(spanOf(r.Character))
 	characters := []rune(lex.Unquote(r.Character.Value))
 	pattern := literalOf(like.Y, ast.LitText)
-	if pattern == nil || len(characters) > 1 {
-		return nil, syntax(at, "ESCAPE takes one character, after a pattern in quotes").hint("write LIKE '100!%%' ESCAPE '!'")
+	if len(characters) > 1 {
+		return nil, syntax(at, "ESCAPE takes one character").hint("write LIKE '100!%%' ESCAPE '!'")
+	}
+	if pattern == nil {
+		escape := &ast.Literal{Kind: ast.LitText, Text: string(characters), At: spanOf(r.Character)}
+		like.Y = callAt("like_escape", []ast.Expr{like.Y, escape}, at)
+		return like, nil
 	}
 	const none = -1
 	expression, ok := lex.LikeAsRegexp(pattern.Text, append(characters, none)[0], like.Op == ast.OpILike)

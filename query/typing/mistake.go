@@ -53,6 +53,11 @@ func Mismatch(op ast.Op, l, r Operand) error {
 	return e
 }
 
+// WholeSetHint says what to write in place of a comparison of a SET with an array.
+func WholeSetHint(set string) string {
+	return fmt.Sprintf("test a whole SET as in cardinality(%s) = 0, or in the dialect postgresql %[1]s @> '{a,b}' AND %[1]s <@ '{a,b}'", set)
+}
+
 // mismatchHint says how to write a comparison so that it asks what was meant, with the value that was written. What
 // is only an example begins with "as in".
 func mismatchHint(op ast.Op, l, r Operand) string {
@@ -64,6 +69,8 @@ func mismatchHint(op ast.Op, l, r Operand) string {
 		return "write " + x + " IN " + y
 	case list && c.Kind == schema.KindSet && op == ast.OpNe:
 		return "write " + x + " NOT IN " + y
+	case a.Kind == schema.KindSet && IsText(r.E) && strings.HasPrefix(r.E.(*plan.Const).Value.S, "{"):
+		return WholeSetHint(x)
 	case a.Kind == schema.KindSet && c.Kind == schema.KindText:
 		if op == ast.OpNe {
 			return "write NOT " + x + " HAS " + y

@@ -80,11 +80,8 @@ func instantOf(ms int64) (schema.Value, error) {
 	return schema.Value{Kind: schema.KindTimestamp, I: ms}, nil
 }
 
-// dayWithZone is how JDBC sends a date.
-var dayWithZone = regexp.MustCompile(`^(\d{4}-\d\d-\d\d) [+-][\d:]+$`)
-
 func (f Format) textInstant(text string) (schema.Value, error) {
-	ms, _, err := f.Zone.ParseInstant(dayWithZone.ReplaceAllString(text, "$1"))
+	ms, _, err := f.Zone.ParseInstant(calendar.TrimOffsetOfDay(text))
 	if err != nil {
 		return schema.Value{}, errors.New("is not an instant such as 2026-04-01 10:00:00+02")
 	}
