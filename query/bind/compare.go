@@ -136,6 +136,10 @@ func (b *binder) supertype(operands []operand) plan.Type {
 			out = t
 		}
 	}
+	// Cells with a time of day are no DATEs, so they count as the timestamps that they are.
+	if out.Kind == schema.KindDate && areTimestampCells(b, operands) {
+		return plan.Of(schema.KindTimestamp)
+	}
 	return out
 }
 

@@ -91,6 +91,12 @@ func isTimeType(t schema.Type) bool {
 	return t.Kind == schema.KindDate || t.Kind == schema.KindTimestamp
 }
 
+// areTimestampCells says whether some operand is a column with times of day, which is not stored as a DATE.
+func areTimestampCells(b *binder, operands []operand) bool {
+	cells := cellTextsOf(b, operands...)
+	return cells.hasTimesOfDay && cells.reads.Kind != schema.KindDate
+}
+
 // cast reads an operand as a type. If the survey has found only such values, any other cell is a word for no value and becomes null.
 // Otherwise it rejects its row.
 func (c *cellTexts) cast(o *operand, to schema.Type) {
