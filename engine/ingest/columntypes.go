@@ -138,6 +138,11 @@ func (im *Import) hasIntegerKeys(p *write.MappingPlan) bool {
 	return im.sch.KeyKindFor(p.Table.Key) == schema.KindInt || p.Table.KeyKind == schema.KindInt
 }
 
+// hasUndecidedKeys says whether neither a declaration nor a property tells if the keys of a look-up are numbers.
+func (im *Import) hasUndecidedKeys(p *write.MappingPlan) bool {
+	return p.Table != nil && !p.Table.ExactKeys && p.Table.KeyKind != schema.KindInt && im.sch.KeyKindFor(p.Table.Key) == schema.KindNull
+}
+
 // UsesBaseZone says whether the mapping reads the column, and neither an option nor the column's name gives it a time zone.
 func (im *Import) UsesBaseZone(column string) bool {
 	i := slices.IndexFunc(im.found, func(f tabular.Finding) bool { return f.Name == column && f.Form.Zone == nil })

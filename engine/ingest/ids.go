@@ -19,8 +19,11 @@ func (t *mappedBatch) normaliseIDs() {
 	t.checkUnrounded(t.m.key)
 	t.checkUnrounded(t.m.event)
 	if t.m.plan.Event != nil {
-		t.countUnmended(t.m.key)
-		t.countUnmended(t.m.event)
+		t.countUnmended(t.m.key, unmendedIDs)
+		t.countUnmended(t.m.event, unmendedIDs)
+	}
+	if t.m.undecidedKeys {
+		t.countUnmended(t.m.key, unmendedKeys)
 	}
 	if t.m.integerKeys {
 		t.normaliseKeys()
@@ -55,9 +58,9 @@ func (t *mappedBatch) normaliseIDs() {
 	t.ids.Texts = plain
 }
 
-// countUnmended counts the ids of objects or events that would be normalised if they were those of contacts. They stay as written,
+// countUnmended counts the ids or keys that would be normalised if they were those of contacts. They stay as written,
 // because earlier loads have stored them so, and those rows would be doubled.
-func (t *mappedBatch) countUnmended(c *projection) {
+func (t *mappedBatch) countUnmended(c *projection, note int) {
 	if c == nil || c.column < 0 || c.column >= len(t.b.Columns) {
 		return
 	}
@@ -69,7 +72,7 @@ func (t *mappedBatch) countUnmended(c *projection) {
 		}
 		id, _, _ := tabular.PlainID(cell)
 		if len(id) > 0 && len(id) < len(cell) {
-			t.mended[unmendedIDs].add(cell)
+			t.mended[note].add(cell)
 		}
 	}
 }

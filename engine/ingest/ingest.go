@@ -50,10 +50,11 @@ type Mapper struct {
 
 // rules are the settings that an Import passes to its Mapper along with the plan.
 type rules struct {
-	forms       []*tabular.Form // of the columns
-	exactIDs    bool
-	integerKeys bool // of a look-up
-	rounds      bool // see Config.Rounds
+	forms         []*tabular.Form // of the columns
+	exactIDs      bool
+	integerKeys   bool // of a look-up
+	undecidedKeys bool // of a look-up
+	rounds        bool // see Config.Rounds
 	// way, if set, returns a hint for a value that the field rejects but that the type holds could store.
 	retypeHint func(name string, holds schema.Type) string
 }

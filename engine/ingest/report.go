@@ -110,6 +110,7 @@ const (
 	unmendedIDs
 	integerKeys
 	paddedKeys
+	unmendedKeys
 	respeltTexts
 )
 
@@ -121,6 +122,7 @@ var repairNotes = [...]struct{ noun, says string }{
 		"to leave them out, map the id with CAST(CAST(… AS INT) AS TEXT) or trim(…)"},
 	integerKeys:  {"key", "the spelling of %s such as %s became that of a plain integer; ids = 'exact' takes them as they are written"},
 	paddedKeys:   {"key", "the leading zeros of %s such as %s were kept, so no INT property finds these rows; to join them, map the key with CAST(… AS INT)"},
+	unmendedKeys: {"key", "the decimals or blanks of %s such as %s were kept, so no INT finds these rows; to join them, map the key with CAST(… AS INT)"},
 	respeltTexts: {"text", "the spelling of %s such as %s became that of the values from before the column was a TEXT"},
 }
 
