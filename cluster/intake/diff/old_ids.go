@@ -42,6 +42,7 @@ type OldIDs struct {
 	followed int64 // rows
 	dryRun   bool
 	fills    bool // they are rows of contacts
+	objects  ownObjects
 }
 
 // BeginOldIDs must precede whatever a COPY asks about contacts. It returns nil for a look-up, and with the option reuse_ids.
@@ -113,8 +114,12 @@ func (o *OldIDs) Follow(ctx context.Context, batch *tabular.Batch, mapped *inges
 		return 0, nil
 	}
 	pasts, err := o.pastsOf(ctx, mapped.Part)
-	if err != nil || len(pasts) == 0 {
+	if err != nil {
 		return 0, err
+	}
+	if len(pasts) == 0 {
+		o.objects.prefer(mapped.Part, nil)
+		return 0, nil
 	}
 	if err := o.extendMerges(ctx, mapped.Part, pasts); err != nil {
 		return 0, err
@@ -145,6 +150,7 @@ func (o *OldIDs) Follow(ctx context.Context, batch *tabular.Batch, mapped *inges
 		return []byte(contact)
 	})
 	o.followed += int64(len(followed))
+	o.objects.prefer(mapped.Part, followed)
 	if contacts != nil {
 		if err := o.tellConsents(ctx, contacts, followed, formerIDs); err != nil {
 			return 0, err
@@ -234,6 +240,9 @@ func (o *OldIDs) Notes() []string {
 	text := counted(o.followed, "row has the id of a merged contact, and belongs", "rows have the ids of merged contacts, and belong") + " to the merge target"
 	if o.fills {
 		text += ", of which only empty attributes are filled"
+	}
+	if o.objects.yielded > 0 {
+		text += "; " + counted(o.objects.yielded, "row", "rows") + " changed nothing, because the target has its own row for that object"
 	}
 	return []string{text + "; the option reuse_ids creates such contacts again"}
 }

@@ -105,3 +105,14 @@ func TestARowUnderAMergedIDCanWithdrawConsent(t *testing.T) {
 	s.ask("SUBSCRIBE CONTACT '1' TO mail")
 	night("false", "1")
 }
+
+func TestARedirectedObjectYieldsToTheTargetsRow(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, "CREATE OBJECT pet (n INT, name TEXT)", "UPSERT CONTACT 'a' SET x = 1", "UPSERT CONTACT 'b' SET x = 1", "MERGE CONTACT 'a' INTO 'b'")
+	const own, redirected = "b,1,2,Rex\n", "a,1,1,Tom\n"
+	for night, rows := range []string{own + redirected, redirected + own, own + strings.Repeat("c,1,1,\n", tabular.BatchRows) + redirected} {
+		s.file("o.csv", fmt.Sprintf("contact,id,n,name\n%sa,2,%d,Kit\n", rows, night))
+		s.says("COPY pet FROM '@/o.csv'")
+		s.is("SELECT n, name FROM pet WHERE contact = 'b' ORDER BY id", fmt.Sprintf("2,Rex\n%d,Kit", night))
+	}
+}
