@@ -285,12 +285,16 @@ func (e *events) finish(ctx context.Context, write Write, leftOut LeftOut) error
 	if err := e.spareLooseStart(ctx); err != nil {
 		return err
 	}
+	edges := e.spareZoneEdges()
 	e.noteOverlappingFiles()
 	p, err := e.compare(ctx)
 	if err != nil {
 		return err
 	}
 	if !o.replaceRange.Empty() {
+		if err := e.noteZoneEdges(ctx, edges); err != nil {
+			return err
+		}
 		if err := p.pairRange(ctx); err != nil {
 			return err
 		}

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/engine/exec/match"
-	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 )
@@ -177,6 +176,9 @@ func (e *events) labelsAmong(ctx context.Context, candidates match.ColumnSet) (_
 	switch {
 	case labels&^e.partitionColumns() == 0:
 		isBatch = repeats || s.mayRepeatOtherFolder(pairs, others)
+	case len(e.unknownLabels(labels)) == 0:
+		// An earlier load has shown what the constant means, so a few corrections or a quiet night need not show it again.
+		isBatch = repeats || s.keyIdentifies() || s.sharesIdentity(pairs)
 	case isBatch:
 		isBatch, err = s.isLaterExport(ctx, labels, later, own.Count)
 	}
@@ -205,15 +207,11 @@ func (s *labelSearch) isLaterExport(ctx context.Context, labels match.ColumnSet,
 	fillsGaps := !nearlyAll(pairs.all+own, s.heldRows-fromLastPair)
 	hasKeyOrRange := o.HasKey() || !o.replaceRange.Empty()
 	continues := later > 0 && (hasKeyOrRange || !fillsGaps)
-	// Corrections give all events the newest label. Only the type can then tell an export without new rows from a second state.
-	if o.rows == ast.RowsCorrected && (own == 0 || s.afterCutOff) {
-		unknown := s.unknownLabels(labels)
-		if continues || len(unknown) == 0 {
-			s.tally.NewLabels = unknown
-			return true, nil
-		}
-	}
 	if continues {
+		// Only the type can tell a later export without new rows from a second state. A value that has events is weaker evidence.
+		if own == 0 || s.afterCutOff {
+			s.tally.NewLabels = s.unknownLabels(labels)
+		}
 		return true, nil
 	}
 
@@ -227,6 +225,11 @@ func (s *labelSearch) isLaterExport(ctx context.Context, labels match.ColumnSet,
 		return false, s.askAboutConstant(labels)
 	}
 	return true, nil
+}
+
+// sharesIdentity says whether some row has the instant of its event, and the values that identify it.
+func (s *labelSearch) sharesIdentity(pairs crossPairs) bool {
+	return pairs.corrected > 0 || pairs.equal > 0 && s.file.singlesOut(s.scopeColumns())
 }
 
 // unknownLabels names the labels that the type does not remember.

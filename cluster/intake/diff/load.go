@@ -72,9 +72,6 @@ func Begin(ctx context.Context, cfg Config, sch *schema.Schema) (*Load, error) {
 // them all.
 func (l *Load) Add(ctx context.Context, batch *tabular.Batch, mapped *ingest.Result, plan *write.MappingPlan) (change.Part, error) {
 	if l.events != nil && !l.events.Options.replaceRange.Empty() {
-		if plan != nil && l.events.heldRows == 0 { // once rows are held, a pass reads the range
-			l.events.Options.narrowToFilter(plan.Where)
-		}
 		if err := l.events.noteRejected(ctx, mapped); err != nil {
 			l.failed = err
 			return nil, err

@@ -22,7 +22,7 @@ type Options struct {
 
 	replaceByID  bool
 	replaceRange match.Span // empty if no range is replaced
-	inTimeZone   match.Span // that range in the zone that the name of the time column gives; empty without one
+	inOtherZone  match.Span // that range in another zone by which the rows may have been chosen; empty without one
 	allowEmpty   bool       // a file without rows may empty the range
 	allowRemoval bool       // a file that looks incomplete may replace it
 	reuseIDs     bool       // rows create contacts again that were merged away or erased
@@ -117,9 +117,7 @@ func OptionsOf(stmt *ast.CopyFrom, sch *schema.Schema, fileZone *calendar.Zone, 
 			return o, err
 		}
 		o.replaceRange = span
-		if fileZone == nil {
-			o.inTimeZone = values.rangeInTimeZone(stmt)
-		}
+		o.inOtherZone = values.rangeIn(otherZone(stmt, fileZone, o.zone), stmt)
 	}
 	if o.replaceByID {
 		if err := checkReplaces(ofID, stmt, sch); err != nil {

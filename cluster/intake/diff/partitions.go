@@ -19,6 +19,8 @@ import (
 type Partition struct {
 	Name  string
 	Value string // empty unless all files have the same
+	// Chosen has the values of the files if the load may be of only some partitions, and is empty if it is of the whole table.
+	Chosen []string
 }
 
 func (e *events) isPartition(name string) bool {
@@ -34,19 +36,32 @@ func (e *events) partitionColumns() (set match.ColumnSet) {
 	return set
 }
 
-// commonPartitionValue returns the text or whole number that the paths of all files have for a column, or null.
-func (e *events) commonPartitionValue(column Column) schema.Value {
-	for _, p := range e.Partitions {
-		number, err := strconv.ParseInt(p.Value, 10, 64)
-		switch {
-		case p.Name != column.Name, p.Value == "":
-		case column.Type.Kind == schema.KindText:
-			return schema.Value{Kind: schema.KindText, S: p.Value}
-		case column.Type.Kind == schema.KindInt && err == nil:
-			return schema.Value{Kind: schema.KindInt, I: number}
-		}
+// partitionValue returns the text or whole number that a folder has for a column of some type, or null.
+func partitionValue(text string, typ schema.Type) schema.Value {
+	number, err := strconv.ParseInt(text, 10, 64)
+	switch {
+	case text == "":
+	case typ.Kind == schema.KindText:
+		return schema.Value{Kind: schema.KindText, S: text}
+	case typ.Kind == schema.KindInt && err == nil:
+		return schema.Value{Kind: schema.KindInt, I: number}
 	}
 	return schema.Value{}
+}
+
+// chosenValues returns the values of Partition.Chosen for a column.
+func (e *events) chosenValues(column Column) (values []schema.Value) {
+	for _, p := range e.Partitions {
+		if p.Name != column.Name {
+			continue
+		}
+		for _, text := range p.Chosen {
+			if value := partitionValue(text, column.Type); !value.Null() {
+				values = append(values, value)
+			}
+		}
+	}
+	return values
 }
 
 // namesSource says whether a folder that all files share may limit the load to its own events.
@@ -66,7 +81,7 @@ func (e *events) namesSource(partition string, value schema.Value) bool {
 func (e *events) scopePartitions(ctx context.Context, event *schema.EventType) error {
 	for _, p := range e.Partitions {
 		prop, _ := event.Prop(p.Name)
-		value := e.commonPartitionValue(Column{Name: p.Name, Type: prop.Type})
+		value := partitionValue(p.Value, prop.Type)
 		if !e.namesSource(p.Name, value) {
 			continue
 		}
@@ -97,8 +112,7 @@ func (e *events) originOfPartition(name string) origin {
 
 // mayRepeatOtherFolder says whether the rows mirror the events of other folders, or share with any of them what identifies it.
 func (s *labelSearch) mayRepeatOtherFolder(pairs crossPairs, others int64) bool {
-	isIdentified := pairs.corrected > 0 || pairs.equal > 0 && s.file.singlesOut(s.scopeColumns())
-	return nearlyAll(pairs.all, others) || isIdentified || most(pairs.timeOfDay, pairs.all)
+	return nearlyAll(pairs.all, others) || s.sharesIdentity(pairs) || most(pairs.timeOfDay, pairs.all)
 }
 
 func (p *pass) noteIgnoredPartitions() {

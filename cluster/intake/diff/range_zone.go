@@ -1,30 +1,47 @@
 package diff
 
 import (
+	"context"
+
 	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
-	"github.com/musterdb/muster/query/plan"
-	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/query/calendar"
 )
 
-// WHERE reads '2026-03-10' in the zone of a column such as created_utc, and replace_since reads it in that of the base. The events
-// between the two instants are in the file, and must not be removed.
+// An export or a WHERE may begin '2026-03-10' in one zone, while replace_since reads it in another. The rows then lack the hours between
+// the two instants, and no later range would bring their events back.
 
-// rangeInTimeZone computes Options.inTimeZone.
-func (c constants) rangeInTimeZone(stmt *ast.CopyFrom) match.Span {
-	c.zone = nil
+// otherZone returns a zone by which the rows may have been chosen, and in which the range is not read. It is nil if there is none.
+func otherZone(stmt *ast.CopyFrom, ofFile, ofBase *calendar.Zone) *calendar.Zone {
+	switch {
+	case ofFile == nil:
+		return zoneOfTimeColumn(stmt)
+	case stmt.Where != nil: // a DATE begins at the base's midnight
+		return ofBase
+	}
+	return nil
+}
+
+// zoneOfTimeColumn returns the zone in a name such as created_utc, or nil.
+func zoneOfTimeColumn(stmt *ast.CopyFrom) (zone *calendar.Zone) {
 	for _, assign := range stmt.Map {
 		if ast.Dotted(assign.Name.Parts) != "time" {
 			continue
 		}
 		ast.Walk(assign.X, func(x ast.Expr) bool {
-			if column, isColumn := x.(*ast.Name); isColumn && c.zone == nil {
-				c.zone = tabular.ZoneInName(ast.Dotted(column.Parts))
+			if column, isColumn := x.(*ast.Name); isColumn && zone == nil {
+				zone = tabular.ZoneInName(ast.Dotted(column.Parts))
 			}
 			return true
 		})
 	}
+	return zone
+}
+
+// rangeIn reads the range to replace in a zone. It is empty if the zone is nil.
+func (c constants) rangeIn(zone *calendar.Zone, stmt *ast.CopyFrom) match.Span {
+	c.zone = zone
 	if c.zone == nil {
 		return match.Span{}
 	}
@@ -44,24 +61,45 @@ func (c constants) rangeInTimeZone(stmt *ast.CopyFrom) match.Span {
 	return span
 }
 
-// narrowToFilter moves a bound of the range inwards if WHERE has read the same bound in the zone of the time column.
-func (o *Options) narrowToFilter(where plan.Expr) {
-	if where == nil || o.inTimeZone.Empty() {
-		return
+// spareZoneEdges moves each bound of the range inwards to its other reading, unless the rows go on beyond that. It returns the spans
+// that the range has lost.
+func (e *events) spareZoneEdges() []match.Span {
+	written := e.Options.replaceRange
+	other := e.Options.inOtherZone
+	if other.Empty() || e.span.Empty() && e.Stmt.Where == nil {
+		return nil
 	}
-	narrowed := o.replaceRange
-	plan.VisitExpr(where, func(x plan.Expr) {
-		bound, isConstant := plan.AsConst(x)
-		switch {
-		case !isConstant, bound.Value.Kind != schema.KindTimestamp:
-		case bound.Value.I == o.inTimeZone.From:
-			narrowed.From = max(narrowed.From, bound.Value.I)
-		case bound.Value.I == o.inTimeZone.To:
-			narrowed.To = min(narrowed.To, bound.Value.I)
-		}
-	})
+	narrowed := written
+	if e.span.Empty() || e.span.From >= other.From {
+		narrowed.From = max(written.From, other.From)
+	}
+	if e.span.Empty() || e.span.To-1 <= other.To { // BETWEEN includes the bound itself
+		narrowed.To = min(written.To, max(other.To, e.span.To))
+	}
 	// An empty range would mean that there is none, and skip its checks.
-	if !narrowed.Empty() {
-		o.replaceRange = narrowed
+	if narrowed.Empty() {
+		return nil
 	}
+	e.Options.replaceRange = narrowed
+	return []match.Span{{From: written.From, To: narrowed.From}, {From: narrowed.To, To: written.To}}
+}
+
+// noteZoneEdges reports the events that were spared. It must follow the comparison, which takes batch labels out of the scope.
+func (e *events) noteZoneEdges(ctx context.Context, edges []match.Span) error {
+	var kept int64
+	for _, edge := range edges {
+		if !edge.Overlaps(e.stored) {
+			continue
+		}
+		stored, err := e.count(ctx, e.Options.scope, edge)
+		if err != nil {
+			return err
+		}
+		kept += stored.Count
+	}
+	if kept > 0 {
+		e.tally.note(counted(kept, "stored event at the edge of the range was", "stored events at the edge of the range were") +
+			" kept, because the file's days and the base's begin at different times; for an exact bound, write it like '2026-01-31T00:00:00Z'")
+	}
+	return nil
 }

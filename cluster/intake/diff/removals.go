@@ -55,11 +55,15 @@ func (p *pass) checkRemovals(ctx context.Context) error {
 	case p.inRange == 0: // allow_empty has said so
 		return nil
 	}
-	column, err := p.columnOfSource(ctx, listed)
+	source, err := p.columnOfSource(ctx, listed)
+	column := phrase.Name(source)
 	switch {
 	case err != nil:
 		return err
-	case column != "":
+	case slices.ContainsFunc(p.Partitions, func(folder Partition) bool { return folder.Name == source && len(folder.Chosen) > 1 }):
+		return refuse("the paths name only some values of "+column+", and the range also has others",
+			"load the folder above them, or each partition in its own COPY with a constant: (*, "+column+" = '…')")
+	case source != "":
 		return refuse("all rows have one value of "+column+", and the range also has others", "to replace one source, name it by a constant: (*, "+column+" = '…')")
 	case 2*removed > listed && removed > 1, 5*removed > listed && removed > fewEvents:
 		return refuse("the file may have been cut short", isWhole)
@@ -98,7 +102,7 @@ func (p *pass) columnOfSource(ctx context.Context, listed int64) (string, error)
 		kept := corrected.count + min(p.identified, p.tally.Replaced)
 		lost := listed - alike.Count - nulls - kept
 		if p.losesSource(lost, kept, listed) {
-			return phrase.Name(column.Name), nil
+			return column.Name, nil
 		}
 	}
 	return p.partitionOfSource(ctx, listed, own.Unlabelled)
@@ -107,20 +111,25 @@ func (p *pass) columnOfSource(ctx context.Context, listed int64) (string, error)
 // partitionOfSource is columnOfSource for the columns of the paths. A folder may name an export, so only removed events are lost.
 func (p *pass) partitionOfSource(ctx context.Context, listed, unlabelled int64) (string, error) {
 	for _, column := range slices.Concat(p.columns, p.folders) {
-		value := p.commonPartitionValue(column)
-		if value.Null() || p.Options.scope.has(column.Name) {
+		values := p.chosenValues(column)
+		if len(values) == 0 || p.Options.scope.has(column.Name) {
 			continue
 		}
-		alike, err := p.count(ctx, p.Options.scope.with(column.Name, value), p.Options.replaceRange)
-		if err != nil {
-			return "", err
+		var alike, nulls int64
+		for _, value := range values {
+			stored, err := p.count(ctx, p.Options.scope.with(column.Name, value), p.Options.replaceRange)
+			if err != nil {
+				return "", err
+			}
+			alike += stored.Count
+			nulls = max(nulls, stored.Unlabelled-unlabelled)
 		}
-		others := listed - alike.Count - max(0, alike.Unlabelled-unlabelled)
+		others := listed - alike - nulls
 		lost := min(others, p.tally.Removed)
 		// A new export has no events yet, and repeats some of the others. A reloaded partition does neither.
-		losesAllOthers := alike.Count > 0 && lost > 0 && lost == others && !p.afterCutOff
+		losesAllOthers := alike > 0 && lost > 0 && lost == others && !p.afterCutOff
 		if losesAllOthers || p.losesSource(lost, others-lost, listed) {
-			return phrase.Name(column.Name), nil
+			return column.Name, nil
 		}
 	}
 	return "", nil

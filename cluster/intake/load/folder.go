@@ -180,7 +180,7 @@ func (l *loader) placePartitions(ctx context.Context, sch *schema.Schema) {
 		}
 		name, why := l.tryPartition(ctx, sch, p)
 		if why == "" {
-			l.partitions = append(l.partitions, diff.Partition{Name: name, Value: l.commonValue(p)})
+			l.partitions = append(l.partitions, diff.Partition{Name: name, Value: l.commonValue(p), Chosen: l.chosenValues(p)})
 			continue
 		}
 		l.mapping.unplaced = append(l.mapping.unplaced, p.Name)
@@ -195,6 +195,25 @@ func (l *loader) commonValue(p tabular.Partition) string {
 		return ""
 	}
 	return values[0]
+}
+
+// chosenValues computes diff.Partition.Chosen.
+func (l *loader) chosenValues(p tabular.Partition) []string {
+	takesAll := func(file *ast.Literal) bool { return !choosesPartition(file.Text, p.Name) }
+	if l.commonValue(p) == "" && slices.ContainsFunc(l.Stmt.Files(), takesAll) {
+		return nil
+	}
+	return slices.Compact(slices.Sorted(maps.Values(p.Values)))
+}
+
+// choosesPartition says whether a path as it is written names values of a column, as store=a and store=[ab] do.
+func choosesPartition(written, column string) bool {
+	for name, value := range partitionsIn(written) {
+		if strings.EqualFold(name, column) && !strings.ContainsAny(value, "*?") {
+			return true
+		}
+	}
+	return false
 }
 
 // tryPartition maps one dry-run row for each partition value. It returns the destination field, or the reason why there is none.

@@ -158,3 +158,24 @@ func TestNamedFolderOfContactsIsReported(t *testing.T) {
 	s.says("COPY contacts FROM '@/c/Country=DE'", "(*, country = 'DE')")
 	s.is("SELECT country FROM contacts", "FR")
 }
+
+func TestRangeOfSeveralPartitionsSparesTheRest(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.file("h/store=a/p.csv", head+orders(0, 20))
+	s.file("h/store=c/p.csv", head+orders(20, 22))
+	s.file("h/store=b/p.csv", head+orders(22, 40))
+	s.says("COPY buy FROM '@/h'")
+	for _, source := range []string{"'@/h/store=a', '@/h/store=b'", "'@/h/store=[ab]/*'"} {
+		for _, options := range []string{replacesAll, replacesAll + ", key = (store, n)"} {
+			s.asks("COPY buy FROM "+source+" WITH ("+options+")", "only some values of store")
+		}
+	}
+	// A partition that the whole table has lost is to go.
+	if err := os.RemoveAll(filepath.Join(s.dir, "h/store=c")); err != nil {
+		t.Fatal(err)
+	}
+	s.says("COPY buy FROM '@/h/store=*' WITH ("+replacesAll+")", "2 stored events removed")
+	s.file("h/store=a/p.csv", head+orders(1, 20))
+	s.says("COPY buy FROM '@/h/store=a', '@/h/store=b' WITH ("+replacesAll+")", "1 stored event removed")
+}

@@ -210,3 +210,36 @@ func TestLabelledCorrectionsWithoutNewRows(t *testing.T) {
 		s.says(copyBuy+" (*, batch = 'other') WITH (key = (batch, n))", "60 rows in")
 	}
 }
+
+func TestRememberedLabelNeedsLittleEvidence(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	sales := func(from, to, surcharge int) (rows string) {
+		for i := from; i < to; i++ {
+			rows += fmt.Sprintf("c%d,2026-01-05T10:%02[1]d:07,%[1]d,%d\n", i, 3*i+surcharge)
+		}
+		return rows
+	}
+	for _, c := range []struct{ name, options, label, rows, want string }{
+		{"corrections and new orders", byKey, "wed", sales(30, 35, 1) + sales(40, 50, 0), "50"},
+		{"one correction", byKey, "wed", sales(30, 31, 1), "40"},
+		{"all amounts restated", byKey + ", replace_since = '2026-01-05 10:10'", "wed", sales(10, 40, 1), "40"},
+		{"a label used again", "rows = 'corrected'", "mon", sales(25, 40, 0), "40"},
+		{"a quiet night", "rows = 'repeat'", "wed", sales(25, 40, 0), "40"},
+		{"an undeclared quiet night", "triggers", "wed", sales(25, 40, 0), "40"},
+		{"a file that repeats nothing", "replace_since = '2026-01-05 10:10'", "other", sales(50, 55, 0), "45"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			s.t = t
+			load := func(label, rows string) {
+				s.file("o.csv", "contact,time,no,eur\n"+rows)
+				s.says(copyBuy + " (*, batch = '" + label + "') WITH (" + c.options + ")")
+			}
+			s.ask("DROP EVENT IF EXISTS buy")
+			load("mon", sales(0, 20, 0))
+			load("tue", sales(10, 40, 0))
+			load(c.label, c.rows)
+			s.is("SELECT count(*) FROM buy", c.want)
+		})
+	}
+}

@@ -309,3 +309,62 @@ func TestUnmendedIDsAreReported(t *testing.T) {
 	s.says("COPY sub FROM '@/o.csv'", "other objects or events")
 	s.says(copyBuy+" (*, event_id = id, time = now())", "other objects or events")
 }
+
+func TestRangeKeepsWhatAnotherZoneLeavesOut(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	export := func(from, to int) {
+		file := "contact,at_utc,n\n"
+		for i := from; i < to; i++ {
+			file += fmt.Sprintf("a,2026-07-%02d %02d:07:03,%d\n", 9+i/24, i%24, i)
+		}
+		s.file("o.csv", file)
+	}
+	const load = copyBuy + " (*, time = at_utc) "
+	for _, c := range []struct {
+		zone       string
+		from, to   int
+		rest, want string
+	}{
+		{"Europe/Berlin", 24, 96, "WITH (replace_since = '2026-07-10')", "2 stored events at the edge"},
+		{"Europe/Berlin", 23, 96, "WITH (replace_since = '2026-07-10')", "1 stored event removed"},
+		{"Europe/Berlin", 24, 96, "WITH (replace_since = '2026-07-10T00:00:00+02:00')", "2 stored events removed"},
+		{"America/New_York", 0, 72, "WITH (replace_before = '2026-07-12')", "4 stored events at the edge"},
+		{"America/New_York", 0, 96, "WHERE date(at_utc) >= '2026-07-10' WITH (replace_since = '2026-07-10', timezone = 'UTC')", "4 stored events at the edge"},
+		{"America/New_York", 28, 96, "WITH (replace_since = '2026-07-10', timezone = 'UTC')", "4 stored events removed"},
+	} {
+		s.ask("DROP BASE shop")
+		s.ask("CREATE BASE shop WITH (timezone = '" + c.zone + "')")
+		export(0, 96)
+		s.says(load)
+		export(c.from, c.to)
+		s.says(load+c.rest, c.want)
+		if !strings.Contains(c.want, "removed") {
+			s.is("SELECT count(*) FROM buy", "96")
+		}
+	}
+}
+
+func TestTimestampCellsBesideADate(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.file("o.csv", "contact,time,day\na,2026-01-19 10:00,2026-01-19\nb,2026-03-01 11:00,2026-02-01\n")
+	for _, where := range []string{
+		"time < DATE '2026-03-01'", "time < day + 1d", "least(time, today()) < '2026-02-01'", "coalesce(time, today()) < '2026-02-01'",
+		"time BETWEEN DATE '2026-01-19' AND DATE '2026-02-01'",
+	} {
+		s.ask("DROP EVENT IF EXISTS buy")
+		s.says(copyBuy + " WHERE " + where)
+		s.is("SELECT contact FROM buy", "a")
+	}
+}
+
+func TestDecimalsOfUndecidedKeysAreReported(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, "UPSERT CONTACT 'a' SET firm = 1", "CREATE LOOKUP company (plan TEXT) KEY firm")
+	s.file("l.csv", "firm,plan\n1.0,pro\n")
+	s.says("COPY company FROM '@/l.csv'", "no INT finds these rows")
+	s.says("COPY inferred FROM '@/l.csv' WITH (lookup_key = 'firm')", "no INT finds these rows")
+	s.says("COPY company FROM '@/l.csv' (*, firm = CAST(firm AS INT))")
+	s.is("COUNT company[firm].plan = 'pro'", "1")
+}
