@@ -416,6 +416,9 @@ func (c *Chunk) dropCell(i int) {
 	case Floats:
 		c.f64()[i] = 0
 	case Plain:
+		if c.heap.dirty() { // a base at its quota gets no write that would do this
+			c.compactTexts(-1)
+		}
 		c.dropText(i)
 	case Sets:
 		c.dropSet(i)

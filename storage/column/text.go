@@ -298,7 +298,7 @@ func (c *Chunk) dropText(i int) {
 	}
 }
 
-// compactTexts writes the entries of all rows but one, which is about to be written, into a new heap.
+// compactTexts writes the entries of all rows but one, which is about to be written, into a new heap. -1 leaves none out.
 func (c *Chunk) compactTexts(but int) {
 	old := c.heap
 	c.heap = heap{}

@@ -12,6 +12,7 @@ import (
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/section"
+	"github.com/musterdb/muster/storage/slab"
 	"github.com/musterdb/muster/storage/testseed"
 )
 
@@ -226,4 +227,28 @@ func BenchmarkPlainTexts(b *testing.B) {
 			}
 		}
 	})
+}
+
+func TestNulledTextsReleaseTheirMemory(t *testing.T) {
+	const rows, keptEvery = 10_000, 10
+	textOf := func(i int) string { return fmt.Sprintf("%060d", i) }
+	c := NewPlain(slab.NewArena(slab.New()))
+	defer c.Free()
+	for i := range rows {
+		c.AppendText([]byte(textOf(i)))
+	}
+	full := c.Bytes()
+	for i := range rows {
+		if i%keptEvery != 0 {
+			c.SetNull(i)
+		}
+	}
+	if left := c.Bytes(); left > full/2 {
+		t.Errorf("a tenth of the texts takes %d of %d bytes", left, full)
+	}
+	for i := 0; i < rows; i += keptEvery {
+		if got := string(c.Text(i)); got != textOf(i) {
+			t.Fatalf("row %d has %q", i, got)
+		}
+	}
 }
