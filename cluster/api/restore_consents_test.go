@@ -150,3 +150,19 @@ func TestRestoreNamesLaterRolesAndSchedules(t *testing.T) {
 		})
 	}
 }
+
+func TestRollbackNamesThoseWhoTookOverAnOlderRefusal(t *testing.T) {
+	f := newRestoring(t)
+	f.addConsenting("heir", "refuser", "moved")
+	f.do("UNSUBSCRIBE ADDRESS 'b@x.example', 'moved@y.example' FROM mail; UPSERT CONTACT 'moved' SET email = 'new@y.example'")
+	f.backUpBase("shop")
+	f.pass(time.Second)
+	for _, email := range []string{"NULL", "'b@x.example'"} {
+		f.do("UPDATE contacts SET email = " + email + " WHERE id IN ('heir', 'refuser', 'moved')")
+	}
+	f.do("UNSUBSCRIBE CONTACT 'refuser' FROM mail")
+	f.warns(f.restore(node.OnlineRestore{Replace: true}), `another address (1, beginning with ["heir"])`)
+	f.reaches("a", "twin")
+	f.do("SUBSCRIBE CONTACT 'heir' TO mail")
+	f.reaches("a", "heir", "twin")
+}
