@@ -105,6 +105,12 @@ func (n *Node) frees(cmd *catalogCommand) bool {
 	if cmd.Op == catalog.OpDropVersions || cmd.Op == catalog.OpAddIdentities || cmd.Op == catalog.OpNoteErasure { // each is a step of an erasure
 		return true
 	}
+	if cmd.Suppression != nil { // a step of an erasure with SUPPRESS
+		return len(cmd.Suppression.Lift) == 0
+	}
+	if cmd.Principal != nil { // access can be taken away, and a leaked password replaced, but nobody is added
+		return cmd.Principal.Revision != 0
+	}
 	if cmd.Stops() || cmd.Op == catalog.OpKeepProtection || storesRefusals(n.cat.BaseByID(cmd.Base), cmd.Table) {
 		return true
 	}
