@@ -122,3 +122,42 @@ func TestFreezeFromBeforeTheUpgradeThaws(t *testing.T) {
 	f.do("ALTER BASE shop WITH (frozen = false)")
 	f.hasOnlyStoppedSenders()
 }
+
+func TestMailWaitsForTheUpgradeOfRefusals(t *testing.T) {
+	for _, ending := range []string{"thaw", "move"} {
+		t.Run(ending, func(t *testing.T) {
+			testseed.SkipIfQuick(t)
+			f := newRestoringAtVersion11(t)
+			f.do("CREATE EVENT bye WITH (role = unsubscribed); TRACK bye FOR 'a'; UPSERT CONTACT 'a' SET email = 'moved@x.example'")
+			f.do("CREATE CAMPAIGN w FOR TRUE WITH (channel = mail, at = now() + 1h); SEND CAMPAIGN w")
+			f.do("ALTER BASE shop WITH (frozen = true)")
+			f.backUpBase("shop")
+			f.pass(2 * time.Hour)
+			if ending == "thaw" {
+				f.finalize()
+				f.do("ALTER BASE shop WITH (frozen = false)")
+			} else {
+				f.cfg.Dir = t.TempDir()
+				f.finalize()
+				f.resume(f.restore(node.OnlineRestore{Replace: true}))
+			}
+			const oneSentOneHeldBack = "done | 1 | 2 | 0 | 0 | 1 | 1 |"
+			if !fixture.Eventually(func() bool { return strings.Contains(f.do("SHOW CAMPAIGNS"), oneSentOneHeldBack) }) {
+				t.Error(f.do("SHOW CAMPAIGNS"))
+			}
+		})
+	}
+}
+
+func TestFullDiskAllowsSuppressingAndRevoking(t *testing.T) {
+	f := newChanneled(t)
+	f.do("CREATE TOKEN leaked ROLES read, export ON shop")
+	var disk atomic.Int64 // GiB in use, of 100
+	f.cfg.Disk = replica.DiskConfig{Watermark: 20 << 30, Ballast: -1, Every: -1, Free: func(string) (uint64, error) { return uint64(100-disk.Load()) << 30, nil }}
+	f.restart()
+	disk.Store(90)
+	f.refuses("CREATE TOKEN another ROLES read ON shop", "disk")
+	f.do("DELETE CONTACT 'b' NOW SUPPRESS (id, email)")
+	f.answers("COUNT id = 'b'", "0")
+	f.do("REVOKE export ON shop FROM leaked; DROP TOKEN leaked")
+}

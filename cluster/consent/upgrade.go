@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
@@ -46,7 +45,7 @@ func (r Record) Upgrade(ctx context.Context) error {
 	})
 }
 
-func (r Record) isUpgraded() bool { return r.table(commonTable).Has(strconv.Itoa(tables.UpgradedKey)) }
+func (r Record) isUpgraded() bool { return r.table(commonTable).IsUpgraded() }
 
 // upgradeChannels is Upgrade for a base with channels. Any other can wait for its first choice.
 func (r Record) upgradeChannels(ctx context.Context) error {
@@ -112,22 +111,25 @@ func (e *edit) withoutLifted(reports []Report) []Report {
 	})
 }
 
-// UpgradeAll upgrades the bases with channels as soon as the cluster's version allows it. One that is restored later is upgraded by its
-// first write.
+// UpgradeAll upgrades the bases with channels as soon as the cluster's version allows it. It runs until ctx ends, because an older base
+// may be thawed or restored at any time, and its mails wait for this.
 func UpgradeAll(ctx context.Context, n *node.Node, log *slog.Logger) {
 	const firstPause, longestPause = time.Second, time.Minute
 	for pause := firstPause; ; {
-		isAllowed := n.Catalog().ClusterVersion() >= catalog.VersionOfChoices
 		var failure error
 		for _, sch := range n.Catalog().Bases() {
-			failure = cmp.Or(failure, Of(n, sch).upgradeChannels(ctx))
+			if !sch.Options.Frozen && !catalog.IsHidden(sch.Name) {
+				failure = cmp.Or(failure, Of(n, sch).upgradeChannels(ctx))
+			}
 		}
-		if isAllowed && failure == nil || ctx.Err() != nil {
+		if ctx.Err() != nil {
 			return
 		}
 		if failure != nil {
 			log.Warn("the refusals of a base are not upgraded yet, and will be tried again", "error", failure)
 			pause = min(2*pause, longestPause)
+		} else {
+			pause = firstPause
 		}
 		select {
 		case <-ctx.Done():

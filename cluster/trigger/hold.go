@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -25,6 +26,9 @@ func (d *Dispatcher) holdOf(ctx context.Context, base schema.BaseID) string {
 	if d.isFrozen(base) {
 		return catalog.PausedByFreeze
 	}
+	if d.awaitsUpgrade(base) {
+		return "the base's refusals from an older release are being upgraded"
+	}
 	if err := d.host.CheckRoom(ctx, base); err != nil {
 		return errorText(err)
 	}
@@ -34,6 +38,15 @@ func (d *Dispatcher) holdOf(ctx context.Context, base schema.BaseID) string {
 func (d *Dispatcher) isFrozen(base schema.BaseID) bool {
 	sch := d.catalog.BaseByID(base)
 	return sch != nil && sch.Options.Frozen
+}
+
+// awaitsUpgrade says whether a base may have opt-outs that its channels do not know yet. consent.UpgradeAll ends that.
+func (d *Dispatcher) awaitsUpgrade(base schema.BaseID) bool {
+	sch := d.catalog.BaseByID(base)
+	if sch == nil || len(sch.Channels) == 0 || d.catalog.ClusterVersion() < catalog.VersionOfChoices {
+		return false
+	}
+	return !d.catalog.Tables(sch).Table(sch.Refusals(tables.CommonRefusals)).IsUpgraded()
 }
 
 // awaitRelease returns when a trigger's base may send, or ctx has ended. Meanwhile a paused sender reads on, so that SHOW can tell what

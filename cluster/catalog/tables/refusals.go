@@ -35,6 +35,9 @@ func keyOfRefusals(key string) int64 {
 // Choices returns those about an address, or of a person.
 func (t *Table) Choices(key int64) Choices { return choicesIn(t.rows(), key).Choices }
 
+// IsUpgraded says whether the table CommonRefusals has the row UpgradedKey.
+func (t *Table) IsUpgraded() bool { return t.Has(strconv.Itoa(UpgradedKey)) }
+
 // AllChoices yields all rows, in an order that depends on their keys alone.
 func (t *Table) AllChoices() iter.Seq2[int64, Choices] {
 	return func(yield func(int64, Choices) bool) {
