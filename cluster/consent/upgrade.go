@@ -115,12 +115,16 @@ func (e *edit) withoutLifted(reports []Report) []Report {
 // may be thawed or restored at any time, and its mails wait for this.
 func UpgradeAll(ctx context.Context, n *node.Node, log *slog.Logger) {
 	const firstPause, longestPause = time.Second, time.Minute
+	// Listing thousands of bases every second would keep an idle server busy, so this waits for a change of the catalog.
+	var isComplete bool
+	var checked uint64
 	for pause := firstPause; ; {
 		var failure error
-		for _, sch := range n.Catalog().Bases() {
-			if !sch.Options.Frozen && !catalog.IsHidden(sch.Name) {
-				failure = cmp.Or(failure, Of(n, sch).upgradeChannels(ctx))
-			}
+		revision := n.Catalog().Revision()
+		if (!isComplete || revision != checked) && n.Catalog().ClusterVersion() >= catalog.VersionOfChoices {
+			failure = upgradeActiveBases(ctx, n)
+			isComplete = failure == nil
+			checked = revision
 		}
 		if ctx.Err() != nil {
 			return
@@ -137,4 +141,13 @@ func UpgradeAll(ctx context.Context, n *node.Node, log *slog.Logger) {
 		case <-time.After(pause):
 		}
 	}
+}
+
+func upgradeActiveBases(ctx context.Context, n *node.Node) (failure error) {
+	for _, sch := range n.Catalog().Bases() {
+		if catalog.IsActive(sch) {
+			failure = cmp.Or(failure, Of(n, sch).upgradeChannels(ctx))
+		}
+	}
+	return failure
 }
