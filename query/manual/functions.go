@@ -326,6 +326,11 @@ var FunctionSections = []Section{
 				"json_build_object('age', age)", "{\"age\" : 34}",
 			),
 			entry("last_value", "last_value(x) OVER (…)", "The value in the last row of the frame.", "last_value(age) OVER (ORDER BY age)", "34"),
+			entry(
+				"like_escape", "like_escape(pattern, character)",
+				"Rewrites a LIKE pattern that has another escape character, as ESCAPE does.",
+				"'5%' LIKE like_escape('5!%', '!')", "true",
+			),
 			entry("log", "log([base,] x)", "The logarithm, to base 10 by default.", "log(100)", "2"),
 			entry("log10", "log10(x)", "The logarithm to base 10.", "log10(100)", "2"),
 			entry("lpad", "lpad(text, length [, fill])", "Pads a string on the left, with spaces by default.", "lpad('7', 3, '0')", "007"),
