@@ -182,6 +182,9 @@ func TestFault41GuardsSurviveKills(t *testing.T) {
 	if n := len(box.of("braked")); n > mailBrake {
 		t.Errorf("%d mails have passed the brake", n)
 	}
+	// After quick restarts, the rate alone holds back more mails than awaitQuiet would wait for.
+	unsent := rounds*cohortSize*entries - len(box.of("paced"))
+	time.Sleep(time.Duration(unsent/mailRate) * ratePeriod)
 	awaitQuiet(c, rounds)
 	box.check(t, cohorts)
 	t.Logf("%d mails, and %d repetitions with their keys", len(box.mails), box.repeats)
