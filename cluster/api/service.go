@@ -270,6 +270,10 @@ func (x *execution) execute(ctx context.Context, t *parsed) (err error) {
 			break
 		}
 	}
+	// What was written may be in the restored base, so such a statement must not be told to repeat itself.
+	if err != nil && rowsChanged(&x.written) == 0 {
+		return node.ExplainDropped(ctx, x.node, x.boundSchema, err)
+	}
 	// A sink that has buffered the answer writes it now, while the time limit and KILL still apply.
 	if to, ok := x.to.Sink.(Ender); ok && err == nil {
 		return to.End(ctx)

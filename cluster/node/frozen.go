@@ -2,10 +2,12 @@ package node
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -46,6 +48,15 @@ func (n *Node) explainReplaced(ctx context.Context, sch *schema.Schema, err erro
 		return err
 	}
 	return errReplaced
+}
+
+// ExplainDropped returns an error that clients retry if a shard has found a statement's base dropped, and a restore has replaced it. The
+// error may have come from another node, so only its text identifies it.
+func ExplainDropped(ctx context.Context, n *Node, sch *schema.Schema, err error) error {
+	if known, ok := errors.AsType[*diag.Error](err); !ok || sch == nil || known.Msg != fsm.ErrBaseDropped.Msg {
+		return err
+	}
+	return n.explainReplaced(ctx, sch, err)
 }
 
 var errReplaced = diag.New(diag.Unavailable, diag.Span{}, "the base was replaced from a backup while the statement ran").WithHint("repeat the statement")
