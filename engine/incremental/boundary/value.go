@@ -31,6 +31,9 @@ func valueOf(v scalar.Value, t plan.Type) value {
 		if den, _ = exact.FromBig(reduced.Denom()); reduced.IsInt() {
 			v.Num = exact.Decimal(num, 0)
 		}
+		if v.IsNumber() { // a duration keeps its kind
+			v = scalar.Number(v.Num)
+		}
 	}
 	if (t.Kind == schema.KindInt || t.Kind == schema.KindDecimal) && !t.Quotient && !v.Num.Quotient() {
 		if i, ok := v.Num.Fits(t.Scale); ok {
