@@ -82,6 +82,10 @@ func TestCountsAtCounterWidths(t *testing.T) {
 			run.Ops = append(run.Ops, random.Op{Kind: random.Track, NowMS: run.Clock(), Event: ev})
 		}
 		sc := makeScenario(r, run, 6)
+		// A random statement may aggregate the contact's events for each of them, which takes the oracle quadratic time.
+		if n > 256 {
+			sc.statements = nil
+		}
 		sc.quieten(2)
 		sc.spread, sc.batch = 1, 5000
 		name := `"` + et.Name + `"`
