@@ -307,6 +307,9 @@ func (c *compiler) eventAggregate(a *ast.Aggregate, fn string, sc scope) (node, 
 		f, err = c.nthMode(a, prop, sel)
 	}
 	return node{t: t, ev: func(en *env) val {
+		if a.Arg != nil && sc.row != nil {
+			sel.checkOverflow(en, prop)
+		}
 		r := win(en)
 		if r.none {
 			return null

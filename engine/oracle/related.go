@@ -87,6 +87,16 @@ func (c *compiler) calculated(a *ast.Aggregate, fn string, sel selector, sc scop
 	return asHeld(x), err
 }
 
+// checkOverflow computes a calculation for all of the contact's events of the selector's types. A join may do so before it knows which
+// of them belong to a row (rule 4.8).
+func (s selector) checkOverflow(en *env, calculation node) {
+	for _, e := range slices.Concat(en.c.ordered(), en.c.objects) {
+		if s.holds(e) {
+			en.readOf(calculation, e)
+		}
+	}
+}
+
 // asHeld is a value as a property would hold it: rounded if it is a quotient, and an overflow beyond 64 bits.
 func asHeld(x node) node {
 	if x.t.exact || x.t.scale > schema.MaxScale {
