@@ -11,6 +11,10 @@ func TestMergeKeepsANo(t *testing.T) {
 	const saidNo, refused = "UPSERT CONTACT 'from#' SET ok = FALSE", "UNSUBSCRIBE CONTACT 'from#' FROM mail AT now() - 1h"
 	// The word is what the target has afterwards: reachable, consent, refused and the reason.
 	const reachable, merged = "true | true | false", "false | true | true | merged"
+	const (
+		lifted  = saidNo + ", email = 'INTO#'; SUBSCRIBE CONTACT 'into#' TO mail; "
+		letters = "UPSERT OBJECT letter 'l' FOR 'into#' (wanted = TRUE); UPSERT OBJECT letter 'l' FOR 'from#' "
+	)
 	for name, c := range map[string]struct{ consent, given, word string }{
 		"a false consent":       {"ok", saidNo, merged},
 		"at the same address":   {"ok", saidNo + ", email = 'INTO#'", merged},
@@ -20,6 +24,9 @@ func TestMergeKeepsANo(t *testing.T) {
 		"in an object":          {"count(letter[wanted]) > 0", "UPSERT OBJECT letter 'l' FOR 'from#' (wanted = FALSE); UPSERT OBJECT letter 'l' FOR 'into#' (wanted = TRUE)", merged},
 		"a refusal":             {"ok", refused + " REASON 'phoned'", "false | true | true | phoned"},
 		"the own reason stays":  {"ok", saidNo + "; UNSUBSCRIBE CONTACT 'into#' FROM mail AT now() - 1d", "true | unsubscribed"},
+
+		"the only no is lifted":     {"ok AND count(letter[wanted]) > 0", lifted + letters + "(wanted = TRUE)", reachable},
+		"one of two noes is lifted": {"ok AND count(letter[wanted]) > 0", lifted + letters + "(wanted = FALSE)", merged},
 
 		"an unknown consent":   {"coalesce(ok, FALSE)", "UPSERT CONTACT 'from#' SET ok = NULL", reachable},
 		"never asked":          {"state = 'in'", "UPSERT CONTACT 'from#' SET state = 'not_subscribed'; UPSERT CONTACT 'into#' SET state = 'in'", reachable},

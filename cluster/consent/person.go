@@ -9,7 +9,9 @@ import (
 	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/internal/channelplan"
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // What merges and erasures do to the choices of a person.
@@ -65,16 +67,18 @@ func (e *edit) carry(source, target string) {
 // merge returns whether the target refuses now, and has not before.
 func (ch *channel) merge(ctx context.Context, e *edit, sourceID, targetID string, both []contact, dropped channelplan.Dropped) (bool, error) {
 	source, target := both[0], both[1]
+	if ch.isSettledNo(e, source, target) {
+		dropped = ch.withoutAnswer(dropped)
+	}
 	isOverruled, err := ch.overrules(ctx, sourceID, targetID, dropped)
 	if err != nil {
 		return false, err
 	}
 	hasRefused := e.standing(target.Recipient).Deciding(false).Refuses()
-	isSettled := ch.isSettledNo(e, source, target)
 	e.link(source.Recipient)
 	e.carry(sourceID, targetID)
 	switch {
-	case isOverruled && !isSettled:
+	case isOverruled:
 		c := e.withdrawAs(source.Person, target.Recipient, tables.ReasonMerged)
 		e.record(c, scalar.Recipient{Person: target.Person, Address: source.Address})
 	case source.answer != no, !ch.hasPersons():
@@ -96,6 +100,15 @@ func (ch *channel) isSettledNo(e *edit, source, target contact) bool {
 	isAtSameAddress := source.Address.Key == target.Address.Key && source.Address.Key != 0
 	isKnown := slices.ContainsFunc(e.choices(source.Person).All, tables.Choice.Refuses)
 	return isWholeAnswer && isAtSameAddress && isKnown && e.standing(target.Recipient).Refusals() == nil
+}
+
+// withoutAnswer leaves out the attributes whose no the record follows. The other dropped data may hold a no that it has never seen.
+func (ch *channel) withoutAnswer(dropped channelplan.Dropped) channelplan.Dropped {
+	answer := channelplan.Attributes(ch.consent.No)
+	dropped.Attrs = slices.DeleteFunc(slices.Clone(dropped.Attrs), func(id schema.AttrID) bool {
+		return slices.ContainsFunc(answer, func(a plan.Attr) bool { return a.ID == id })
+	})
+	return dropped
 }
 
 // overrules says whether the target consents only because the merge drops the source's no.
