@@ -143,6 +143,17 @@ func (im *Import) hasUndecidedKeys(p *write.MappingPlan) bool {
 	return p.Table != nil && !p.Table.ExactKeys && p.Table.KeyKind != schema.KindInt && im.sch.KeyKindFor(p.Table.Key) == schema.KindNull
 }
 
+// joinsIntegers says whether an INT may point to the keys of a look-up. Unlike a property, an attribute is not tied to a key by its
+// name, so it is only a reason for a warning.
+func (im *Import) joinsIntegers(p *write.MappingPlan) bool {
+	if !im.hasUndecidedKeys(p) {
+		return im.hasIntegerKeys(p)
+	}
+	_, direct := directColumn(p.Key)
+	attr, _ := im.sch.Attr(p.Table.Key)
+	return direct && attr.Type.Kind == schema.KindInt
+}
+
 // UsesBaseZone says whether the mapping reads the column, and neither an option nor the column's name gives it a time zone.
 func (im *Import) UsesBaseZone(column string) bool {
 	i := slices.IndexFunc(im.found, func(f tabular.Finding) bool { return f.Name == column && f.Form.Zone == nil })

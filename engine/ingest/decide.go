@@ -63,7 +63,7 @@ func (im *Import) decide() (*decision, error) {
 		return nil, err
 	}
 	way := func(name string, holds schema.Type) string { return im.retypeHint(d, name, holds) }
-	settings := rules{forms, im.cfg.Dialect.ExactIDs, im.hasIntegerKeys(d.plan), im.hasUndecidedKeys(d.plan), im.cfg.Rounds, way}
+	settings := rules{forms, im.cfg.Dialect.ExactIDs, im.hasIntegerKeys(d.plan), im.hasUndecidedKeys(d.plan), im.joinsIntegers(d.plan), im.cfg.Rounds, way}
 	d.mapper, err = newMapper(d.plan, im.cfg.Options(im.sch).Clock, zone, settings)
 	return d, err
 }

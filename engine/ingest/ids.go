@@ -28,6 +28,9 @@ func (t *mappedBatch) normaliseIDs() {
 	if t.m.integerKeys {
 		t.normaliseKeys()
 	}
+	if t.m.joinsIntegers {
+		t.countPaddedKeys()
+	}
 	if t.ids == nil || t.m.plan.ByText || !t.needsNormalising() {
 		return
 	}
@@ -83,6 +86,14 @@ var spelledInteger = regexp.MustCompile(`^ *-?(0|[1-9]\d*)([., ]\d+)* *$`)
 // paddedInteger matches such a code. It stays a text, because texts may point to it.
 var paddedInteger = regexp.MustCompile(`^0\d+$`)
 
+func (t *mappedBatch) countPaddedKeys() {
+	for i := range t.b.Rows {
+		if key := t.keys.Text(i); bytes.HasPrefix(key, []byte("0")) && paddedInteger.Match(key) {
+			t.mended[paddedKeys].add(key)
+		}
+	}
+}
+
 // normaliseKeys rewrites whole-number look-up keys as canonical digits, so that INT properties join with them.
 func (t *mappedBatch) normaliseKeys() {
 	var plain change.Strings
@@ -90,9 +101,6 @@ func (t *mappedBatch) normaliseKeys() {
 		key := t.keys.Text(i)
 		if bytes.ContainsAny(key, "., ") && spelledInteger.Match(key) {
 			key = t.integerKey(i, key)
-		}
-		if bytes.HasPrefix(key, []byte("0")) && paddedInteger.Match(key) {
-			t.mended[paddedKeys].add(key)
 		}
 		plain.Append(key)
 	}

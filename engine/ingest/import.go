@@ -283,6 +283,7 @@ func (im *Import) mapWithWidening(ctx context.Context, b *tabular.Batch) (res Re
 		res = im.decision.mapper.Map(b)
 		widens := im.requestWidening(res.misfits)
 		if !widens {
+			im.watchMidnights(b)
 			return res, nil
 		}
 		im.decision = nil

@@ -54,6 +54,7 @@ type rules struct {
 	exactIDs      bool
 	integerKeys   bool // of a look-up
 	undecidedKeys bool // of a look-up
+	joinsIntegers bool // an INT may point to its keys
 	rounds        bool // see Config.Rounds
 	// way, if set, returns a hint for a value that the field rejects but that the type holds could store.
 	retypeHint func(name string, holds schema.Type) string

@@ -34,7 +34,8 @@ type reportState struct {
 	beside        string // an existing event type whose name resembles the new one's
 	mended        repairCounts
 	nullWords     nullWords
-	countedTo     int64 // the last row of the batches that were counted
+	midnights     map[string]midnightEvidence // by the name of the column
+	countedTo     int64                       // the last row of the batches that were counted
 }
 
 // count adds the counts of a batch, once however often it is drafted and mapped.
@@ -64,6 +65,7 @@ func (im *Import) Report() Report {
 		r.Notes = append(r.Notes, im.found[i].Notes()...)
 	}
 	r.Notes = append(r.Notes, im.notesOnTextComparisons()...)
+	r.Notes = append(r.Notes, im.report.notesOnMidnights()...)
 	r.Notes = append(r.Notes, im.report.mended.notes(p.Table == nil)...)
 	r.Notes = append(r.Notes, im.report.nullWords.notes()...)
 	return r
@@ -121,7 +123,7 @@ var repairNotes = [...]struct{ noun, says string }{
 	unmendedIDs: {"id", "the decimals or blanks of %s such as %s were kept, so these are other objects or events than those without them; " +
 		"to leave them out, map the id with CAST(CAST(… AS INT) AS TEXT) or trim(…)"},
 	integerKeys:  {"key", "the spelling of %s such as %s became that of a plain integer; ids = 'exact' takes them as they are written"},
-	paddedKeys:   {"key", "the leading zeros of %s such as %s were kept, so no INT property finds these rows; to join them, map the key with CAST(… AS INT)"},
+	paddedKeys:   {"key", "the leading zeros of %s such as %s were kept, so no INT finds these rows; to join them, map the key with CAST(… AS INT)"},
 	unmendedKeys: {"key", "the decimals or blanks of %s such as %s were kept, so no INT finds these rows; to join them, map the key with CAST(… AS INT)"},
 	respeltTexts: {"text", "the spelling of %s such as %s became that of the values from before the column was a TEXT"},
 }

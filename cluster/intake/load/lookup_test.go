@@ -119,7 +119,7 @@ func TestKeysThatStayTexts(t *testing.T) {
 	s.file("p.csv", "sku,n\n2,1\n2.0,2\n")
 	s.says("COPY declared FROM '@/p.csv'", "2 rows created")
 	s.file("p.csv", "sku,n\n000123,1\n")
-	s.says("COPY padded FROM '@/p.csv' WITH (lookup_key = sku)", "no INT property finds these rows")
+	s.says("COPY padded FROM '@/p.csv' WITH (lookup_key = sku)", "no INT finds these rows")
 	s.says("COPY p FROM '@/p.csv' (*, sku = CAST(sku AS INT)) WITH (lookup_key = sku)")
 	s.is("SELECT p.n FROM buy", "1")
 }
