@@ -39,6 +39,7 @@ type events struct {
 	folders     []Column   // the partition columns among those
 	hasIDs      bool       // a held row has an event id
 	span        match.Span // of all rows
+	hasUTCTimes bool       // some are written in UTC; only known if Options.inUTC is set
 	passed      int64      // rows that were not held
 	heldRows    int64
 	inExtent    int64        // held rows that may share a minute with a stored event
@@ -117,6 +118,10 @@ func (e *events) add(ctx context.Context, batch *tabular.Batch, mapped *ingest.R
 		return nil, diag.New(diag.Conflict, diag.Span{}, "the event type was dropped while the load ran").WithHint("run the COPY again")
 	}
 	e.noteTimes(track.Times)
+	if !e.hasUTCTimes && !e.Options.inUTC.Empty() {
+		kept := mapped.Kept(batch)
+		e.hasUTCTimes = len(kept) > 0 && isWrittenInUTC(plan.Time, batch, kept[0])
+	}
 	block := heldBlock{firstRow: batch.First, columns: e.columnsOf(track, plan)}
 	block.folders = e.foldersOf(track, plan)
 

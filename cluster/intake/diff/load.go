@@ -30,6 +30,8 @@ type Config struct {
 	Partitions []Partition
 	// StartsLoosely says that the source has computed the start of the range to replace by its own clock and zone.
 	StartsLoosely bool
+	// SharesBounds says that the source was given the exact bounds of that range.
+	SharesBounds bool
 	// Extent, if set, is the extent seen by the run that this one resumes. All rows of that run lay outside it.
 	Extent *match.Span
 	Memory reserve.Account // may be nil

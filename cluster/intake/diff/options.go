@@ -23,6 +23,7 @@ type Options struct {
 	replaceByID  bool
 	replaceRange match.Span // empty if no range is replaced
 	inOtherZone  match.Span // that range in another zone by which the rows may have been chosen; empty without one
+	inUTC        match.Span // that range in UTC; empty if the statement names a zone
 	allowEmpty   bool       // a file without rows may empty the range
 	allowRemoval bool       // a file that looks incomplete may replace it
 	reuseIDs     bool       // rows create contacts again that were merged away or erased
@@ -118,6 +119,9 @@ func OptionsOf(stmt *ast.CopyFrom, sch *schema.Schema, fileZone *calendar.Zone, 
 		}
 		o.replaceRange = span
 		o.inOtherZone = values.rangeIn(otherZone(stmt, fileZone, o.zone), stmt)
+		if fileZone == nil && o.inOtherZone.Empty() {
+			o.inUTC = values.rangeIn(calendar.UTC, stmt)
+		}
 	}
 	if o.replaceByID {
 		if err := checkReplaces(ofID, stmt, sch); err != nil {

@@ -73,8 +73,12 @@ func (e *events) namesSource(partition string, value schema.Value) bool {
 	case !o.replaceRange.Empty():
 		return slices.Contains(o.key, partition)
 	}
-	// Digits may be a date or the number of a run.
-	return !o.HasKey() && value.Kind == schema.KindText && !strings.ContainsAny(value.S, digits)
+	return !o.HasKey() && !mayNumberExport(value)
+}
+
+// mayNumberExport says whether a folder's value has digits, which may be a date or the number of a run.
+func mayNumberExport(value schema.Value) bool {
+	return value.Kind != schema.KindText || strings.ContainsAny(value.S, digits)
 }
 
 // scopePartitions makes a constant of each folder that names a source, if all stored events have its column.

@@ -2,11 +2,15 @@ package diff
 
 import (
 	"context"
+	"regexp"
 
 	"github.com/musterdb/muster/engine/exec/match"
+	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // An export or a WHERE may begin '2026-03-10' in one zone, while replace_since reads it in another. The rows then lack the hours between
@@ -61,14 +65,25 @@ func (c constants) rangeIn(zone *calendar.Zone, stmt *ast.CopyFrom) match.Span {
 	return span
 }
 
-// spareZoneEdges moves each bound of the range inwards to its other reading, unless the rows go on beyond that. It returns the spans
-// that the range has lost.
+// spareZoneEdges narrows the range to its other reading. It returns the spans that the range has lost.
 func (e *events) spareZoneEdges() []match.Span {
 	written := e.Options.replaceRange
 	other := e.Options.inOtherZone
 	if other.Empty() || e.span.Empty() && e.Stmt.Where == nil {
 		return nil
 	}
+	narrowed := e.narrowedTo(other)
+	// An empty range would mean that there is none, and skip its checks.
+	if narrowed.Empty() {
+		return nil
+	}
+	e.Options.replaceRange = narrowed
+	return []match.Span{{From: written.From, To: narrowed.From}, {From: narrowed.To, To: written.To}}
+}
+
+// narrowedTo returns the range with each bound moved inwards to another reading, unless the rows go on beyond that.
+func (e *events) narrowedTo(other match.Span) match.Span {
+	written := e.Options.replaceRange
 	narrowed := written
 	if e.span.Empty() || e.span.From >= other.From {
 		narrowed.From = max(written.From, other.From)
@@ -76,12 +91,35 @@ func (e *events) spareZoneEdges() []match.Span {
 	if e.span.Empty() || e.span.To-1 <= other.To { // BETWEEN includes the bound itself
 		narrowed.To = min(written.To, max(other.To, e.span.To))
 	}
-	// An empty range would mean that there is none, and skip its checks.
-	if narrowed.Empty() {
-		return nil
+	return narrowed
+}
+
+// coveredByUTCDays returns the part of the range that the file covers if it is an export of days in UTC. Exports of the base's days
+// write their times in UTC too, and their cancelled events must go. So this only leads to a warning.
+func (e *events) coveredByUTCDays() match.Span {
+	if !e.hasUTCTimes || e.SharesBounds {
+		return match.Always
 	}
-	e.Options.replaceRange = narrowed
-	return []match.Span{{From: written.From, To: narrowed.From}, {From: narrowed.To, To: written.To}}
+	return e.narrowedTo(e.Options.inUTC)
+}
+
+const adviceForUTCDays = "if the export is of days in UTC, add timezone = 'UTC'"
+
+// timeInUTC matches a time with the offset 0, and Unix time.
+var timeInUTC = regexp.MustCompile(`(?i)(\dZ|UTC|GMT|\+00(:?00)?|^\d{10,}(\.\d+)?) *$`)
+
+// isWrittenInUTC says whether a row's time comes from a cell in UTC, or from a typed instant.
+func isWrittenInUTC(time plan.Expr, batch *tabular.Batch, row int) (found bool) {
+	plan.Walk(time, func(x plan.Expr) {
+		prop, isColumn := x.(*plan.Prop)
+		if found || !isColumn || ingest.ColumnOf(prop) >= len(batch.Columns) {
+			return
+		}
+		column := &batch.Columns[ingest.ColumnOf(prop)]
+		cell := column.Value(row, calendar.UTC)
+		found = cell.Kind == schema.KindTimestamp && !column.Local || cell.Kind == schema.KindText && timeInUTC.MatchString(cell.S)
+	})
+	return found
 }
 
 // noteZoneEdges reports the events that were spared. It must follow the comparison, which takes batch labels out of the scope.

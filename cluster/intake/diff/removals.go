@@ -38,6 +38,12 @@ func (p *pass) checkRemovals(ctx context.Context) error {
 	removed := counts[unpaired]
 	listed := counts[unpaired] + counts[alreadyIn]
 	p.tally.Removed = removed
+	isWhole := "check that the file is whole, and that the range is that of the export"
+	if p.beyondUTCDays > 0 {
+		isWhole += "; " + adviceForUTCDays
+		p.tally.note(counted(p.beyondUTCDays, "removed event", "removed events") + " lay between the range's bound in the base's time zone and in UTC, " +
+			"where the file has no rows; " + adviceForUTCDays + ", and load those hours again")
+	}
 	if removed+p.tally.Replaced == 0 || p.Options.allowRemoval {
 		return nil
 	}
@@ -46,7 +52,6 @@ func (p *pass) checkRemovals(ctx context.Context) error {
 			phrase.Thousands(removed), counted(listed, "stored event", "stored events"), phrase.Thousands(p.tally.Replaced), why).
 			WithHint("%s; if they are to go, add the option allow_removal", way)}
 	}
-	const isWhole = "check that the file is whole, and that the range is that of the export"
 	switch {
 	case p.part.overlaps(p.Options.replaceRange):
 		return refuse("an earlier COPY of the transaction has rows there", "send all rows of a range in one COPY")
@@ -126,10 +131,17 @@ func (p *pass) partitionOfSource(ctx context.Context, listed, unlabelled int64) 
 		}
 		others := listed - alike - nulls
 		lost := min(others, p.tally.Removed)
-		// A new export has no events yet, and repeats some of the others. A reloaded partition does neither.
-		losesAllOthers := alike > 0 && lost > 0 && lost == others && !p.afterCutOff
-		if losesAllOthers || p.losesSource(lost, others-lost, listed) {
+		// A new export has no events yet, and repeats some of the others. A reloaded partition has events, and a new one repeats none.
+		repeatsNothing := p.tally.AlreadyIn+p.tally.Differing+p.tally.Replaced == 0
+		isSource := alike > 0 || repeatsNothing && !slices.ContainsFunc(values, mayNumberExport)
+		losesAllOthers := lost > 0 && lost == others && !p.afterCutOff
+		if isSource && losesAllOthers || p.losesSource(lost, others-lost, listed) {
 			return column.Name, nil
+		}
+		if repeatsNothing && losesAllOthers {
+			name := phrase.Name(column.Name)
+			p.tally.note(counted(lost, "removed event", "removed events") + " had another value of " + name + ", since a folder may name an export; " +
+				"if it names a source, load the folder above again, and from now on write (*, " + name + " = …)")
 		}
 	}
 	return "", nil

@@ -179,3 +179,26 @@ func TestRangeOfSeveralPartitionsSparesTheRest(t *testing.T) {
 	s.file("h/store=a/p.csv", head+orders(1, 20))
 	s.says("COPY buy FROM '@/h/store=a', '@/h/store=b' WITH ("+replacesAll+")", "1 stored event removed")
 }
+
+func TestRangeOfANewPartitionSparesALoneEvent(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	const fromOrder10 = " WITH (replace_since = '2023-11-14 22:23')"
+	prepare := func(old, next, rows string) string {
+		s.ask("DROP EVENT IF EXISTS buy")
+		s.file(old+"/p.csv", head+orders(0, 11))
+		s.says("COPY buy FROM '@/" + filepath.Dir(old) + "'")
+		s.file(next+"/p.csv", head+rows)
+		return "COPY buy FROM '@/" + next + "'"
+	}
+	load := prepare("a/store=x", "a/store=y", orders(11, 20))
+	s.asks(load+fromOrder10, "all rows have one value of store")
+	s.says(load + " (*, store = 'y')" + fromOrder10)
+	s.has(20)
+
+	// These folders may name exports, from which a cancelled order has gone.
+	load = prepare("b/run=1", "b/run=2", orders(11, 20))
+	s.says(load+fromOrder10, "1 stored event removed", "another value of run")
+	load = prepare("c/export=full", "c/export=delta", orders(5, 10)+orders(11, 20))
+	s.says(load+fromOrder10, "1 stored event removed")
+}

@@ -368,3 +368,88 @@ func TestDecimalsOfUndecidedKeysAreReported(t *testing.T) {
 	s.says("COPY company FROM '@/l.csv' (*, firm = CAST(firm AS INT))")
 	s.is("COUNT company[firm].plan = 'pro'", "1")
 }
+
+// warns runs a COPY, and checks whether its report has some words.
+func (s *shop) warns(text, words string, want bool) {
+	s.t.Helper()
+	report, err := s.copy(s.t.Context(), text)
+	if err != nil || strings.Contains(fmt.Sprintf("%+v", report), words) != want {
+		s.t.Errorf("%s: %+v, %v\nshould say %q: %v", text, report, err, words, want)
+	}
+}
+
+func TestRemovalsBetweenTwoMidnightsAreReported(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	export := func(offset string, from, to int) {
+		file := head
+		for i := from; i < to; i++ {
+			file += fmt.Sprintf("a,2026-07-%02dT%02d:07:03%s,%d\n", 9+i/24, i%24, offset, i)
+		}
+		s.file("o.csv", file)
+	}
+	begin := func(zone, offset string) {
+		s.ask("DROP BASE shop")
+		s.ask("CREATE BASE shop WITH (timezone = '" + zone + "')")
+		export(offset, 0, 96)
+		s.says(copyBuy)
+	}
+	const since = "replace_since = '2026-07-10'"
+	for _, c := range []struct {
+		zone, offset string
+		from, to     int
+		options      string
+		warns        bool
+		events       int
+	}{
+		{"Europe/Berlin", "Z", 24, 96, since, true, 94},
+		{"America/New_York", "+00:00", 0, 72, "replace_before = '2026-07-12'", true, 92},
+		{"Europe/Berlin", "Z", 24, 96, since + ", timezone = 'UTC'", false, 96},
+		{"Europe/Berlin", "Z", 24, 96, "replace_since = '2026-07-10T00:00:00+02:00'", false, 94},
+		{"Europe/Berlin", "Z", 23, 96, since, false, 95},
+		{"Europe/Berlin", "+02:00", 26, 96, since, false, 94},
+		{"Europe/Berlin", "", 26, 96, since, false, 94},
+		{"UTC", "Z", 26, 96, since, false, 94},
+	} {
+		begin(c.zone, c.offset)
+		export(c.offset, c.from, c.to)
+		s.warns(copyBuy+" WITH ("+c.options+")", "timezone = 'UTC'", c.warns)
+		s.has(c.events)
+	}
+	begin("Asia/Tokyo", "Z")
+	export("Z", 24, 96)
+	s.asks(copyBuy+" WITH ("+since+")", "timezone = 'UTC'")
+}
+
+func TestTypedMidnightsOnTheDayBeforeAreReported(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	for _, c := range []struct {
+		zone, x, second, want string
+		warns                 bool
+	}{
+		{"America/New_York", "CAST(x AS DATE)", `"2026-03-11T00:00:00Z"`, "2026-03-09", true},
+		{"America/New_York", "date(x)", "null", "2026-03-09", true},
+		{"America/New_York", "CAST(x + 12h AS DATE)", "null", "2026-03-10", false},
+		{"America/New_York", "date(x)", `"2026-03-10T01:00:00Z"`, "2026-03-09", false},
+		{"Europe/Berlin", "date(x)", "null", "2026-03-10", false},
+	} {
+		s.ask("DROP BASE shop")
+		s.ask("CREATE BASE shop WITH (timezone = '" + c.zone + "')")
+		s.typedFile("d.arrows", arrow.FixedWidthTypes.Timestamp_ms, `{"id":"a","x":"2026-03-10T00:00:00Z"},{"id":"b","x":`+c.second+"}")
+		for range 2 { // the second load needs no survey
+			s.warns("COPY contacts FROM '@/d.arrows' (*, d = "+c.x+")", "CAST(x + 12h AS DATE)", c.warns)
+			s.is("SELECT d FROM contacts WHERE id = 'a'", c.want)
+		}
+	}
+}
+
+func TestPaddedKeysBesideAnIntegerAttributeAreReported(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, "UPSERT CONTACT 'a' SET firm = 7, zip = '00501'")
+	s.file("l.csv", "firm,zip,plan\n007,00501,pro\n")
+	s.warns("COPY town FROM '@/l.csv' WITH (lookup_key = 'zip')", "no INT", false)
+	s.warns("COPY company FROM '@/l.csv' WITH (lookup_key = 'firm')", "no INT", true)
+	s.warns("COPY company FROM '@/l.csv' (*, firm = CAST(firm AS INT))", "no INT", false)
+	s.is("COUNT company[firm].plan = 'pro' AND town[zip].plan = 'pro'", "1")
+}
