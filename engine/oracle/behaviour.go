@@ -367,6 +367,9 @@ func (c *compiler) fold(fn string, prop node, a *ast.Aggregate) (typ, folder, er
 	if fn == "count" && prop.ev != nil {
 		fn = "distinct"
 	}
+	if fn == "distinct" && prop.t.kind == kSet {
+		return typ{}, nil, diag.New(diag.Type, a.At, "there is no distinct of a SET")
+	}
 	read := func(en *env, e *event) val { return en.readOf(prop, e) }
 	switch fn {
 	case "count":
