@@ -160,4 +160,5 @@ func TestFullDiskAllowsSuppressingAndRevoking(t *testing.T) {
 	f.do("DELETE CONTACT 'b' NOW SUPPRESS (id, email)")
 	f.answers("COUNT id = 'b'", "0")
 	f.do("REVOKE export ON shop FROM leaked; DROP TOKEN leaked")
+	f.do("ALTER BASE shop WITH (quota = 1MB)")
 }

@@ -119,6 +119,9 @@ func (n *Node) frees(cmd *catalogCommand) bool {
 		if !ok {
 			return false
 		}
+		if cmd.Schema.Options.Quota != now.Options.Quota { // a quota stops the base that fills the disk
+			return true
+		}
 		whole := *cmd.Schema
 		whole.Segments = now.Segments // the command leaves them out and the catalog keeps them
 		return drops(now, &whole)
