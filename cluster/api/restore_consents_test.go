@@ -151,18 +151,66 @@ func TestRestoreNamesLaterRolesAndSchedules(t *testing.T) {
 	}
 }
 
-func TestRollbackNamesThoseWhoTookOverAnOlderRefusal(t *testing.T) {
-	f := newRestoring(t)
-	f.addConsenting("heir", "refuser", "moved")
-	f.do("UNSUBSCRIBE ADDRESS 'b@x.example', 'moved@y.example' FROM mail; UPSERT CONTACT 'moved' SET email = 'new@y.example'")
-	f.backUpBase("shop")
-	f.pass(time.Second)
-	for _, email := range []string{"NULL", "'b@x.example'"} {
-		f.do("UPDATE contacts SET email = " + email + " WHERE id IN ('heir', 'refuser', 'moved')")
+// reload deletes contacts, and writes them again with another address.
+func (f *restoring) reload(address string, ids ...string) {
+	for _, id := range ids {
+		f.do("DELETE CONTACT '" + id + "'; UPSERT CONTACT '" + id + "' SET ok = TRUE, email = '" + address + "'")
 	}
-	f.do("UNSUBSCRIBE CONTACT 'refuser' FROM mail")
-	f.warns(f.restore(node.OnlineRestore{Replace: true}), `another address (1, beginning with ["heir"])`)
+}
+
+func TestRestoreUndoesTheAdoptionOfAnOlderRefusal(t *testing.T) {
+	forWaysBack(t, func(f *restoring, goBack func(string)) {
+		f.addConsenting("owner", "heir", "corrected", "refuser", "withdrawer", "late", "moved")
+		f.do("UNSUBSCRIBE CONTACT 'owner' FROM mail; UNSUBSCRIBE ADDRESS 'b@x.example', 'moved@y.example', 'twice@y.example' FROM mail")
+		f.do("UPSERT CONTACT 'moved' SET email = 'new@y.example'; CREATE LIVE SEGMENT s AS REACHABLE BY mail")
+		id := f.backUpBase("")
+		f.pass(time.Second)
+		f.reload("heir@y.example", "owner")
+		f.reload("owner@y.example", "heir")
+		f.reload("b@x.example", "corrected", "refuser", "withdrawer", "moved")
+		f.reload("twice@y.example", "late")
+		f.do("UPSERT CONTACT 'corrected' SET email = 'corrected@y.example'; UPSERT CONTACT 'withdrawer' SET ok = FALSE")
+		f.do("UNSUBSCRIBE CONTACT 'refuser' FROM mail; UNSUBSCRIBE ADDRESS 'twice@y.example' FROM mail")
+		f.backUpBase("") // it compacts the ledger
+		goBack(id)
+		f.reaches("a", "corrected", "heir", "twin")
+		f.do("UPDATE contacts SET ok = FALSE WHERE NOT IN SEGMENT s AND REACHABLE BY mail") // nobody, if the segment has followed
+		f.do("UPSERT CONTACT 'withdrawer' SET ok = TRUE; UPSERT CONTACT 'owner' SET email = 'other@y.example'")
+		f.reaches("a", "corrected", "heir", "twin", "withdrawer")
+	})
+}
+
+func TestEachRollbackFindsItsOwnAdoptions(t *testing.T) {
+	f := newRestoring(t)
+	f.addConsenting("heir", "opener", "renewed")
+	f.do("CREATE OR REPLACE CHANNEL mail ADDRESS email CONSENT (ok AND NOT DID open)")
+	f.do("UNSUBSCRIBE ADDRESS 'b@x.example' FROM mail; UPSERT CONTACT 'blank' SET ok = TRUE")
+	before := f.backUpBase("")
+	f.pass(time.Second)
+	f.do("UPSERT CONTACT 'renewed' SET ok = FALSE; UPSERT CONTACT 'renewed' SET email = NULL")
+	f.do("UPSERT CONTACT 'renewed' SET ok = TRUE, email = 'b@x.example'")
+	f.reload("b@x.example", "heir", "opener", "blank")
+	f.do("TRACK open FOR 'opener'; UPSERT CONTACT 'heir' SET email = 'new@y.example'")
+	after := f.backUpBase("")
+	done := f.restore(node.OnlineRestore{Backup: before, Replace: true})
+	f.warns(done, `another address (1, beginning with ["blank"])`)
+	f.warns(done, `after the backup (1, beginning with ["renewed"])`)
+	f.warns(done, `(3, beginning with ["heir" "opener" "renewed"])`)
+	f.reaches("a", "heir", "renewed", "twin")
+	waysBack["rollback"](f, after)
 	f.reaches("a", "twin")
-	f.do("SUBSCRIBE CONTACT 'heir' TO mail")
-	f.reaches("a", "heir", "twin")
+	waysBack["rollback"](f, before)
+	f.reaches("a", "heir", "renewed", "twin")
+}
+
+func TestRestoreKeepsTheNoesOfALaterRole(t *testing.T) {
+	forWaysBack(t, func(f *restoring, goBack func(string)) {
+		f.addConsenting("early", "between", "late")
+		f.do("CREATE EVENT bye; TRACK bye FOR 'early'")
+		id := f.backUpBase("")
+		f.pass(time.Second)
+		f.do("TRACK bye FOR 'between'; ALTER EVENT bye WITH (role = unsubscribed); TRACK bye FOR 'late'")
+		goBack(id)
+		f.reaches("a", "b", "twin")
+	})
 }

@@ -81,7 +81,7 @@ func (r Record) Import(ctx context.Context, table string, texts []string) error 
 		digits, encoded, _ := strings.Cut(strings.TrimPrefix(text, dumpedMark), ":")
 		key, err := strconv.ParseInt(digits, 10, 64)
 		choices, ok := tables.DecodeChoices(encoded)
-		if err != nil || !ok || slices.ContainsFunc(choices, func(c tables.Choice) bool { return c.Kind == tables.Erasure }) {
+		if err != nil || !ok || slices.ContainsFunc(choices, tables.Choice.Removes) {
 			return diag.New(diag.Invalid, diag.Span{}, "value %d is not a row of refusals as SHOW DEFINITIONS writes it", i+1).
 				WithHint("dump the base again, and write plain addresses in a statement of their own")
 		}

@@ -62,7 +62,7 @@ func (e *edit) linkLaterRefusals(r scalar.Recipient, inBackup *tables.Table) {
 }
 
 // hasOnlyAdoptedRefusals says whether a person refuses only by what other addresses had refused before a backup, and they have taken over
-// since. These refusals must stand: the record cannot tell a mistaken address from a second one of the same person.
+// since. These are the adoptions that the restore could not undo.
 func (e *edit) hasOnlyAdoptedRefusals(r scalar.Recipient, inBackup *tables.Table) bool {
 	if !e.has(r.Person) || inBackup.Refuses(r) {
 		return false

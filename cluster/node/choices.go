@@ -21,6 +21,8 @@ type WriteObserver interface {
 	BeforeErasure(ctx context.Context, sch *schema.Schema, ids [][]byte) error
 	// CompareConsents finds the noes that a restore would undo.
 	CompareConsents(ctx context.Context, present, restored *schema.Schema, inBackup func(name string) *tables.Table) (ConsentChanges, error)
+	// FindAdoptions finds the refusals that contacts have only by writes since the backup. It changes nothing.
+	FindAdoptions(ctx context.Context, restored *schema.Schema, inBackup func(name string) *tables.Table) ([]Adoptions, error)
 	// FollowAddresses finds what the restored addresses mean for the refusals since the backup. It changes nothing.
 	FollowAddresses(ctx context.Context, restored *schema.Schema, inBackup func(name string) *tables.Table) ([]AddressChanges, error)
 }
@@ -40,13 +42,33 @@ func (h host) CompareConsents(ctx context.Context, present, restored *schema.Sch
 type AddressChanges = backups.AddressChanges
 
 func (h host) FollowAddresses(ctx context.Context, restored *schema.Schema, inBackup func(name string) *tables.Table) ([]AddressChanges, error) {
+	o, err := h.restoreObserver()
+	if err != nil {
+		return nil, err
+	}
+	return o.FollowAddresses(ctx, restored, inBackup)
+}
+
+// Adoptions is the result of WriteObserver.FindAdoptions for one channel.
+type Adoptions = backups.Adoptions
+
+func (h host) FindAdoptions(ctx context.Context, restored *schema.Schema, inBackup func(name string) *tables.Table) ([]Adoptions, error) {
+	o, err := h.restoreObserver()
+	if err != nil {
+		return nil, err
+	}
+	return o.FindAdoptions(ctx, restored, inBackup)
+}
+
+// restoreObserver also serves a node that is still starting.
+func (h host) restoreObserver() (WriteObserver, error) {
 	if o := h.n.observer.Load(); o != nil {
-		return (*o).FollowAddresses(ctx, restored, inBackup)
+		return *o, nil
 	}
 	if h.n.cfg.RestoreObserver == nil {
 		return nil, errors.New("this node records no choices")
 	}
-	return h.n.cfg.RestoreObserver(h.n).FollowAddresses(ctx, restored, inBackup)
+	return h.n.cfg.RestoreObserver(h.n), nil
 }
 
 // ObserveWrites sets the observer of a node.

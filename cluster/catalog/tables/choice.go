@@ -29,6 +29,7 @@ const (
 	Return     // an opt-in from loaded history, which lifts only the unsubscribes of its own origin and topic
 	Merger     // the person of the row was merged into Person. Only a restore reads it
 	Separation // a restore has undone the earlier Merger with the same Person
+	Retraction // is not stored, but takes the unsubscribe or complaint with its other fields out of a row
 	endOfKinds
 )
 
@@ -82,6 +83,9 @@ type Choice struct {
 
 // Refuses says whether the choice is a refusal.
 func (c Choice) Refuses() bool { return c.Kind >= Unsubscribe && c.Kind <= Withdrawal }
+
+// Removes says whether the choice only takes others out of a row.
+func (c Choice) Removes() bool { return c.Kind == Erasure || c.Kind == Retraction }
 
 // IsOptIn says whether the choice is a person's own yes, with a date.
 func (c Choice) IsOptIn() bool { return c.Kind == OptIn || c.Kind == SignUp || c.Kind == Return }
@@ -154,6 +158,12 @@ func (c Choice) replaces(other Choice) bool {
 		(isSameAddress || addsAddress) && c.Time >= other.Time
 }
 
+// retracts says whether a Retraction removes a choice.
+func (c Choice) retracts(other Choice) bool {
+	c.Kind = other.Kind
+	return c == other && (other.Kind == Unsubscribe || other.Kind == Complaint)
+}
+
 // Choices is the content of a row. It is never changed in place.
 type Choices struct {
 	OfPerson bool
@@ -211,6 +221,8 @@ func (cs Choices) With(more ...Choice) Choices {
 		switch {
 		case c.Kind == Erasure:
 			cs = cs.without(c.Person)
+		case c.Kind == Retraction:
+			cs.All = slices.DeleteFunc(slices.Clone(cs.All), c.retracts)
 		case !slices.ContainsFunc(cs.All, func(stored Choice) bool { return stored.replaces(c) }):
 			cs.All = append(slices.DeleteFunc(slices.Clone(cs.All), c.replaces), c)
 			slices.SortFunc(cs.All, latestFirst)

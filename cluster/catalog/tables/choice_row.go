@@ -86,6 +86,12 @@ func ErasureRow(key, person int64) Row {
 	return Choices{All: []Choice{{Kind: Erasure, Person: person}}}.Row(key)
 }
 
+// RetractionRow returns the change that takes one unsubscribe or complaint out of the row with a key.
+func RetractionRow(key int64, refusal Choice) Row {
+	refusal.Kind = Retraction
+	return Choices{All: []Choice{refusal}}.Row(key)
+}
+
 // PlainRow returns the row of an address as the data formats before 16 have it.
 func (cs Choices) PlainRow(key int64) Row {
 	deciding := Standing{Address: cs}.Deciding(true)

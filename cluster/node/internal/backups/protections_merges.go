@@ -52,12 +52,17 @@ func (pr *protector) keepRefusalsOfMerged(ctx context.Context, inBackup, later r
 // is begun again cannot tell the rows of keep from those of the backup.
 func (pr *protector) keepInFolder(ctx context.Context, later []catalog.Protection) (err error) {
 	changed := refusalTables{}
-	for _, p := range catalog.MergeProtections(later) {
+	later = catalog.MergeProtections(later)
+	for i, p := range later {
 		if p.Kind != catalog.RefusalsSubject {
 			continue
 		}
 		changed[p.Name], err = p.ChangedRows()
 		if err != nil {
+			return err
+		}
+		// A replay that is begun again would take a refusal for adopted if only its address had it.
+		if err := later[i].PutPersonsFirst(); err != nil {
 			return err
 		}
 	}
@@ -70,6 +75,9 @@ func (pr *protector) keepInFolder(ctx context.Context, later []catalog.Protectio
 		return err
 	}
 	if err := pr.recordRestoredMergers(ctx, inBackup, restoredAt); err != nil {
+		return err
+	}
+	if err := pr.undoAdoptions(ctx, inBackup); err != nil {
 		return err
 	}
 	return pr.followAddresses(ctx, inBackup)

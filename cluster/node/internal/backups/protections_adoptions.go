@@ -1,0 +1,43 @@
+package backups
+
+import (
+	"context"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/query/phrase"
+)
+
+// Adoptions are the older refusals of other addresses that writes since a backup have given to contacts, on one channel.
+type Adoptions struct {
+	Contacts    []string
+	Retractions catalog.Protection
+}
+
+// undoAdoptions needs the later channels and refusals in the base. The ledger must not get its changes, since a later backup may have
+// those writes.
+func (pr *protector) undoAdoptions(ctx context.Context, inBackup refusalTables) (err error) {
+	sch := pr.cat.BaseByID(pr.base)
+	if !hasChannels(sch) {
+		return nil
+	}
+	pr.adoptions, err = pr.host.FindAdoptions(ctx, sch, inBackup.named)
+	if err != nil { // all refusals stand, so this must not keep a server from starting
+		pr.note("the restored addresses could not be read, so contacts keep the refusals of the addresses that they got after the backup: %v", err)
+	}
+	for _, found := range pr.adoptions {
+		pr.note("after the backup, some contacts got an address that had already refused the channel %s (%s); "+
+			"they have their old addresses again, without that refusal, so UNSUBSCRIBE those who own both",
+			phrase.Name(found.Retractions.Name), describeContacts(found.Contacts))
+	}
+	return pr.retractAdoptions(ctx)
+}
+
+// retractAdoptions removes those that undoAdoptions has found.
+func (pr *protector) retractAdoptions(ctx context.Context) error {
+	for _, found := range pr.adoptions {
+		if err := pr.keepRefusals(ctx, nil, found.Retractions); err != nil {
+			return err
+		}
+	}
+	return nil
+}
