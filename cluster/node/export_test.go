@@ -15,6 +15,7 @@ import (
 	"github.com/musterdb/muster/cluster/node/internal/backups"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
+	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -32,6 +33,31 @@ func (s slowFragment) Hold(ctx context.Context, q backups.HoldRequest) error {
 func (s slowFragment) Pin(ctx context.Context) error {
 	time.Sleep(s.delay)
 	return s.Fragment.Pin(ctx)
+}
+
+// DuringEndOfConversion makes an attribute a DECIMAL(1), and calls f while the catalog has finished that, but the groups have not heard so.
+func (n *Node) DuringEndOfConversion(ctx context.Context, sch *schema.Schema, attr schema.AttrID, f func() error) error {
+	n.schemas.ddl.Lock(sch.Base)
+	defer n.schemas.ddl.Unlock(sch.Base)
+	next := sch.Clone()
+	next.Convert(schema.Conversion{From: uint32(attr), Type: schema.Type{Kind: schema.KindDecimal, Scale: 1}})
+	begun, err := n.schemas.replace(ctx, sch, next, command.Producer{})
+	if err != nil {
+		return err
+	}
+	if _, err := n.schemas.propagateSchema(ctx, groupsOfBase(begun), begun, false); err != nil {
+		return err
+	}
+	next = begun.Clone()
+	next.FinishConversions()
+	req, err := n.schemas.changeTo(ctx, begun, next)
+	if err != nil {
+		return err
+	}
+	if _, err := n.writeCatalogHere(ctx, req.Command); err != nil {
+		return err
+	}
+	return f()
 }
 
 // CutContents is what a cut has of a base.

@@ -127,7 +127,8 @@ func (c *Copy) Add(index int, data *engine.Shard, tracked *live.Shard) error {
 	return storage.Export(data.OwnView(), s.routeOf, senders)
 }
 
-// schemaOf returns the schema under which the contacts of a source are sent. A pending change of types is taken back.
+// schemaOf returns the schema under which the contacts of a source are sent. A pending change of types is taken back. If the
+// catalog has finished it, the target converts the values again when it gets the catalog's schema.
 func (c *Copy) schemaOf(data *engine.Shard, hasDefinitions bool) (*schema.Schema, error) {
 	// A shard without live segments may lag far behind the catalog. One with some must stay as its definitions know it, and the
 	// catalog's leader updates both later.
@@ -139,10 +140,6 @@ func (c *Copy) schemaOf(data *engine.Shard, hasDefinitions bool) (*schema.Schema
 		}
 	}
 	sch := data.OwnView().Schema().Clone()
-	if sch.Converting() && !c.From.Converting() {
-		return nil, diag.New(diag.Conflict, diag.Span{}, "this backup was taken just as a change of types ended").
-			WithHint("choose another one, or restore it into a data folder and back that up")
-	}
 	sch.UndoConversions()
 	sch.Base = c.To.Base
 	sch.Name = c.To.Name
