@@ -46,6 +46,7 @@ func TestANoHolds(t *testing.T) {
 		"a bounce is respelled":      {channel + "UNSUBSCRIBE ADDRESS 'b@x' FROM mail REASON 'bounced'; CREATE ATTRIBUTE long AS concat(email, '.example'); ALTER CHANNEL mail ADDRESS long", "a twin"},
 		"an erasure":                 {channel + refuses + "DELETE CONTACT 'a' NOW;" + moves + saysYes, "a b"},
 
+		"a stranger has subscribed":    {channel + "UNSUBSCRIBE CONTACT 'a' FROM mail AT now() - 1h; SUBSCRIBE ADDRESS 'c@x' TO mail; UPSERT CONTACT 'a' SET email = NULL; UPSERT CONTACT 'a' SET email = 'c@x'", "b"},
 		"a wrong address is corrected": {channel + refuses + strays + moves, "b"},
 		"it is cleared first":          {channel + refuses + strays + "UPSERT CONTACT 'a' SET email = NULL;" + moves, "b"},
 		"it is only cleared":           {channel + refuses + strays + "UPSERT CONTACT 'a' SET email = NULL", ""},

@@ -121,11 +121,22 @@ func (e *edit) link(r scalar.Recipient) {
 			e.record(c, r)
 		}
 	}
+	// The address may have subscribed as somebody else's. Older releases did not record whose it was.
+	if !e.isUpgrade && e.refusesElsewhere(r) {
+		return
+	}
 	for _, c := range s.Address.All {
 		if c.Kind == tables.Subscribe && c.Person == 0 && s.Person.All != nil {
 			e.record(c, r)
 		}
 	}
+}
+
+// refusesElsewhere says whether a person has a standing refusal that was made at another address.
+func (e *edit) refusesElsewhere(r scalar.Recipient) bool {
+	return slices.ContainsFunc(e.choices(r.Person).Standing(r.Address.Medium), func(c tables.Choice) bool {
+		return c.Address != 0 && c.Address != r.Address.Key && c.Address != r.Address.Spelled && !c.IsDeclined()
+	})
 }
 
 // readdress gives a person's standing refusals to the address that they have now, since a mail to any contact there would reach them.

@@ -30,6 +30,8 @@ type Report struct {
 	Contact string
 	// Others are further contacts with whom it stays.
 	Others []string
+
+	isForFormerAddress bool // Contact has another one than At on the channel at hand
 }
 
 // Outcome counts the addresses of some reports for one channel.
@@ -122,9 +124,11 @@ func (r Record) addReports(ctx context.Context, e *edit, all []Report, outcome *
 	for i := range reports {
 		report := &reports[i]
 		if report.Contact != "" {
-			if own := rest[0].Address; report.At.Key == 0 && report.Covers(own.Medium) {
+			own := rest[0].Address
+			if report.At.Key == 0 && report.Covers(own.Medium) {
 				report.At = own
 			}
+			report.isForFormerAddress = own.Key != 0 && own.Key != report.At.Key
 			rest = rest[1:]
 		}
 		// Without an index, only a statement is worth a scan of the base.
@@ -202,7 +206,11 @@ func (e *edit) addReport(report *Report, holders []contact) {
 	// The address may have subscribed since, before anybody knew whose it is.
 	lifter, lifted := e.standing(recipients[0]).Address.Lifter(c, report.At.Medium)
 	if c.Refuses() && lifted && lifter.Kind == tables.Subscribe {
-		return
+		if !report.isForFormerAddress {
+			return
+		}
+		// If the contact was still there at that time, their own row has the SUBSCRIBE too.
+		recipients = recipients[:1]
 	}
 	for _, r := range recipients {
 		if c.Refuses() && c.Person != 0 && c.Person != r.Person {
