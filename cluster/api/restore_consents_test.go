@@ -214,3 +214,26 @@ func TestRestoreKeepsTheNoesOfALaterRole(t *testing.T) {
 		f.reaches("a", "b", "twin")
 	})
 }
+
+func TestRestoreKeepsTheNoThatAMergeTargetHasInherited(t *testing.T) {
+	forWaysBack(t, func(f *restoring, goBack func(string)) {
+		f.addConsenting("source", "target")
+		f.do("UNSUBSCRIBE ADDRESS 'source@y.example' FROM mail")
+		id := f.backUpBase("")
+		f.pass(time.Second)
+		f.do("UPSERT CONTACT 'target' SET email = 'source@y.example'; MERGE CONTACT 'source' INTO 'target'")
+		goBack(id)
+		f.reaches("a", "b", "twin")
+	})
+}
+
+func TestMergeLiftsNoWithdrawalThatARollbackHasKept(t *testing.T) {
+	f := newRestoring(t)
+	f.addConsenting("source", "target")
+	f.backUpBase("shop")
+	f.pass(time.Second)
+	f.do("UPSERT CONTACT 'target' SET ok = FALSE")
+	f.restore(node.OnlineRestore{Replace: true})
+	f.do("MERGE CONTACT 'source' INTO 'target'")
+	f.reaches("a", "b", "twin")
+}

@@ -72,7 +72,10 @@ func (e *edit) hasOnlyAdoptedRefusals(r scalar.Recipient, inBackup *tables.Table
 	for _, c := range refusals {
 		isCopy := func(other tables.Choice) bool { return other.Kind == c.Kind && other.Time == c.Time }
 		if c.Person == 0 && c.Address != r.Address.Key && slices.ContainsFunc(inBackup.Choices(c.Address).All, isCopy) {
-			others = slices.DeleteFunc(others, isCopy)
+			others = slices.DeleteFunc(others, func(other tables.Choice) bool {
+				isOwn := other.Person != 0 && other.Stay == 0
+				return isCopy(other) && !isOwn
+			})
 		}
 	}
 	return len(refusals) > 0 && len(others) == 0

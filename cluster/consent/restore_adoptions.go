@@ -31,10 +31,11 @@ func (o Observer) FindAdoptions(ctx context.Context, restored *schema.Schema, in
 
 func (ch *channel) findAdoptions(ctx context.Context, inBackup *tables.Table) (found node.Adoptions, _ error) {
 	table := ch.table(ch.definition.Name)
+	isMerged := ch.mergedPersons()
 	var rows []tables.Row
 	err := ch.scan(ctx, nil, func(id string, c contact) {
 		adopted := adoptedRefusals(c.Recipient, table, inBackup)
-		if len(adopted) == 0 || ch.mustKeep(c.Recipient, adopted) {
+		if len(adopted) == 0 || isMerged[c.Person] || ch.mustKeep(c.Recipient, adopted) {
 			return
 		}
 		found.Contacts = append(found.Contacts, strings.Clone(id))
@@ -92,9 +93,19 @@ func (ch *channel) mustKeep(r scalar.Recipient, adopted []tables.Choice) bool {
 		return true
 	}
 	// No withdrawal is recorded while a shop's opt-out stands.
-	if slices.ContainsFunc(adopted, func(c tables.Choice) bool { return ch.isShop(c.Origin) }) {
-		return true
+	return slices.ContainsFunc(adopted, func(c tables.Choice) bool { return ch.isShop(c.Origin) })
+}
+
+// mergedPersons returns the sources and the targets of the recorded merges. What one has inherited from the other looks like an adoption.
+func (r Record) mergedPersons() map[int64]bool {
+	merged := map[int64]bool{}
+	for source, choices := range r.table(commonTable).AllChoices() {
+		for _, c := range choices.All {
+			if c.Kind == tables.Merger {
+				merged[source] = true
+				merged[c.Person] = true
+			}
+		}
 	}
-	// What the source of an undone merge inherits has no address, so a refusal with one can take its place.
-	return slices.ContainsFunc(ch.table(commonTable).Choices(r.Person).All, func(c tables.Choice) bool { return c.Kind == tables.Merger })
+	return merged
 }

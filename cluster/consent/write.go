@@ -141,6 +141,8 @@ func (w *consentWrite) follow(e *edit, was, is contact, writesConsent, writesAns
 	case !writesConsent:
 	// A restore forgets when values were written, so the shard may take a message that is older than the no.
 	case is.answer == yes && was.answer != no && e.predatesWithdrawal(is.Person):
+	// A merge only repeats the target's yes, which a restore may have brought back after its withdrawal.
+	case is.answer == yes && was.answer == yes && w.writer == Merge:
 	case is.answer == yes && w.writer != Provider:
 		e.consent(is.Recipient, was.answer != yes && w.writer != Merge)
 	case isWithdrawal && (!writesAnswer || w.consent.IsConfirmation && is.Address.Key != was.Address.Key):
