@@ -24,6 +24,8 @@ type decision struct {
 	deniedTypes map[string]schema.Type
 	// causes holds, per field, the cell that forces it to TEXT or SET.
 	causes map[string]string
+	// castToDate lists the columns that the mapping casts directly to DATE.
+	castToDate []int
 }
 
 func (d *decision) changes() bool { return d.createsTable || len(d.fields) > 0 }
@@ -54,6 +56,7 @@ func (im *Import) decide() (*decision, error) {
 		return nil, err
 	}
 	im.found = found
+	d.castToDate = columnsCastToDate(im.allTargets(d.plan))
 	forms := make([]*tabular.Form, len(found))
 	for i := range found {
 		forms[i] = found[i].Form

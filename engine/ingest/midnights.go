@@ -25,7 +25,7 @@ type midnightEvidence struct {
 func (im *Import) watchMidnights(b *tabular.Batch) {
 	for i := range b.Columns {
 		column := &b.Columns[i]
-		if column.Untyped || column.Type.Kind != schema.KindTimestamp || !im.castsToDate(i) {
+		if column.Untyped || column.Type.Kind != schema.KindTimestamp || !slices.Contains(im.decision.castToDate, i) {
 			continue
 		}
 		zone, err := bind.Zone(im.sch)
@@ -46,20 +46,17 @@ func (im *Import) watchMidnights(b *tabular.Batch) {
 	}
 }
 
-// castsToDate says whether the mapping casts a column itself to DATE.
-func (im *Import) castsToDate(column int) (found bool) {
-	if im.Plan() == nil {
-		return false
-	}
-	for _, t := range im.allTargets(im.Plan()) {
+func columnsCastToDate(targets []target) (columns []int) {
+	for _, t := range targets {
 		plan.VisitExpr(t.x, func(x plan.Expr) {
 			if cast, isCast := x.(*plan.Cast); isCast && cast.T.Kind == schema.KindDate {
-				i, direct := directColumn(cast.X)
-				found = found || direct && i == column
+				if i, direct := directColumn(cast.X); direct {
+					columns = append(columns, i)
+				}
 			}
 		})
 	}
-	return found
+	return columns
 }
 
 func (t *reportState) notesOnMidnights() (notes []string) {
