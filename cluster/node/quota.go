@@ -128,7 +128,8 @@ func (n *Node) checkQuotaOfRows(ctx context.Context, sch *schema.Schema, id sche
 
 func quotaError(sch *schema.Schema, used int64) error {
 	return diag.New(diag.Unavailable, diag.Span{}, "the base holds %.1f MiB and has a quota of %d MiB, so writes are refused", float64(used)/(1<<20), sch.Options.Quota>>20).
-		WithHint("reads, deletes and UNSUBSCRIBE still work; delete data, or have an administrator run ALTER BASE … WITH (quota = …)").Because(diag.QuotaExceeded)
+		WithHint("reads, deletes and UNSUBSCRIBE still work; have an administrator run ALTER BASE … WITH (quota = …), " +
+			"or delete much of the data: a small deletion may free nothing").Because(diag.QuotaExceeded)
 }
 
 // EstimatedUsage returns the bytes that count towards a base's quota, without a call. Contacts are spread by a hash, so the shards that
