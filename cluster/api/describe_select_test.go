@@ -43,3 +43,22 @@ func TestDescribeEqualsSelect(t *testing.T) {
 		mustDo(t, s, "DROP ATTRIBUTE v")
 	}
 }
+
+// TestDescribeOfStoredEqualsComputed compares the counts of a median with those of GROUP BY.
+func TestDescribeOfStoredEqualsComputed(t *testing.T) {
+	t.Parallel()
+	s := openService(t)
+	manyContacts(t, s, 300)
+	statistics := func(name string) string {
+		described := mustDo(t, s, "DESCRIBE "+name)
+		return strings.Join(regexp.MustCompile(`(?m)^(values|distinct|min|max|top) .*`).FindAllString(described, -1), "\n")
+	}
+	for _, expression := range []string{"(n - 150) * 10000000000000000", "mod(n * n, 41) * 1000.50", "sqrt(mod(n, 70)) - 3", "nullif(mod(n, 3), 1) * 99999"} {
+		mustDo(t, s, "CREATE ATTRIBUTE computed AS "+expression)
+		mustDo(t, s, "UPDATE contacts SET kept = computed WHERE TRUE")
+		if got, want := statistics("kept"), statistics("computed"); got != want || want == "" {
+			t.Errorf("%s has\n%s\nwant\n%s", expression, got, want)
+		}
+		converse(t, s, "DROP ATTRIBUTE computed\nDROP ATTRIBUTE kept")
+	}
+}

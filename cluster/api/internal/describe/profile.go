@@ -12,6 +12,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/apache/arrow/go/v17/arrow/decimal128"
 
+	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/diag"
@@ -131,17 +132,30 @@ func (p *profiler) profile(ctx context.Context, col *profiled, rows int64) error
 	case plan.IsContact(col.x): // contacts are counted chunk by chunk, without memory for each
 		return p.byAggregates(ctx, col)
 	}
-	skipsGroups, err := p.prefersAggregates(ctx, col)
-	if err != nil {
+	hasMany, err := p.mayHaveManyNumbers(ctx, col)
+	switch {
+	case err != nil:
 		return err
+	case hasMany && p.top != topOfOne: // an overview shows no frequent values of such a column
+		return p.byAggregates(ctx, col)
+	case hasMany && col.isStored():
+		err = p.byMedian(ctx, col)
+	default:
+		err = p.byGroups(ctx, col)
 	}
-	if !skipsGroups {
-		// If the groups exceed the memory, plain aggregates still give all but the frequent values.
-		if err := p.byGroups(ctx, col); !isLimit(err) {
-			return err
-		}
+	// If the counts exceed the memory, plain aggregates still give all but the frequent values.
+	if isLimit(err) {
+		return p.byAggregates(ctx, col)
 	}
-	return p.byAggregates(ctx, col)
+	return err
+}
+
+func (c *profiled) isStored() bool {
+	switch c.x.(type) {
+	case *plan.Attr, *plan.Prop:
+		return true
+	}
+	return false
 }
 
 func notNull(col *profiled) plan.Expr { return &plan.Not{X: &plan.IsNull{X: col.x}} }
@@ -206,6 +220,33 @@ func (p *profiler) byGroups(ctx context.Context, col *profiled) error {
 	return nil
 }
 
+// byMedian takes all statistics of stored numbers or times from the counts that their median collects. Those are kept in an array
+// where the values lie close together, which is faster than a table of groups, and no row is made for each value.
+func (p *profiler) byMedian(ctx context.Context, col *profiled) error {
+	q := p.base(col)
+	q.Totals = []plan.Total{{Fn: plan.TotalMedian, Percent: 50, X: col.x, T: col.x.Type()}}
+	if err := p.permit(q); err != nil {
+		return err
+	}
+	col.hasTop = true
+	var f aggregate.Frequencies
+	err := p.Node.Groups(ctx, q, p.sch, func(t *aggregate.Table) (err error) {
+		f, err = t.MedianFrequencies(0, 0, p.top)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	col.values = int64(f.Rows)
+	col.distinct = f.Distinct
+	col.min = cellText(f.Min)
+	col.max = cellText(f.Max)
+	for _, x := range f.Top {
+		col.top = append(col.top, topValue{string(x.Value.Append(nil)), int64(x.Rows)})
+	}
+	return nil
+}
+
 // offerTop puts a value after those that are at least as frequent, and keeps the first limit of them.
 func (c *profiled) offerTop(values arrow.Array, i int, count int64, limit int) {
 	if len(c.top) == limit && count <= c.top[limit-1].count {
@@ -216,10 +257,9 @@ func (c *profiled) offerTop(values arrow.Array, i int, count int64, limit int) {
 	c.top = c.top[:min(limit, len(c.top))]
 }
 
-// prefersAggregates says whether a column of an overview may have many different numbers or times. Its frequent values are then not
-// shown, and count(DISTINCT …) is faster than GROUP BY.
-func (p *profiler) prefersAggregates(ctx context.Context, col *profiled) (bool, error) {
-	if kind := col.typ.Kind; p.top == topOfOne || kind == schema.KindText || kind == schema.KindKey || kind == schema.KindBool {
+// mayHaveManyNumbers says whether a column may have many different numbers or times, for which GROUP BY is slow.
+func (p *profiler) mayHaveManyNumbers(ctx context.Context, col *profiled) (bool, error) {
+	if kind := col.typ.Kind; kind == schema.KindText || kind == schema.KindKey || kind == schema.KindBool {
 		return false, nil
 	}
 	a, ok := col.x.(*plan.Attr)
