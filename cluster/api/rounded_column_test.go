@@ -39,6 +39,7 @@ func TestRoundedColumnsWarnWhereTheyMislead(t *testing.T) {
 	s := openService(t)
 	converse(t, s, thirds)
 	const shares = "WITH s AS (SELECT contact, count(*) / sum(count(*)) OVER () AS part FROM buy GROUP BY 1) "
+	const having = withAverages + "SELECT 1 FROM buy b JOIN a USING (sku) GROUP BY b.sku, m HAVING "
 	// The hint's remedy.
 	converse(t, s, "SELECT sum(part) > 0.999999999 FROM (SELECT contact, CAST(count(*) / sum(count(*)) OVER () AS FLOAT) AS part FROM buy GROUP BY 1) s => true")
 	for text, warns := range map[string]bool{
@@ -48,6 +49,11 @@ func TestRoundedColumnsWarnWhereTheyMislead(t *testing.T) {
 		shares + "SELECT max(part), sum(CASE WHEN part > 0 THEN 1 END) FROM s":                       false,
 		withAverages + "SELECT 1 FROM a JOIN a b ON a.m = b.finer":                                   true,
 		withAverages + "SELECT sum(a.total) FROM a JOIN a b ON a.m = b.m":                            false,
+
+		having + "avg(qty) - m > 0": true,
+		having + "m / avg(qty) < 1": true,
+		having + "avg(qty) > m":     false,
+		having + "sum(qty) - m > 0": false,
 
 		strings.Replace(shares, "count(*)", "CAST(count(*) AS FLOAT)", 1) + "SELECT sum(part) FROM s": false,
 	} {

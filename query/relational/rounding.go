@@ -84,6 +84,8 @@ func (p *planner) warnOfComparison(x plan.Expr) {
 	if !ok {
 		return
 	}
+	p.warnOfResidue(comparison.X)
+	p.warnOfResidue(comparison.Y)
 	left, right := p.roundedIn(comparison.X), p.roundedIn(comparison.Y)
 	if left != nil && right != nil && left.Type().Scale != right.Type().Scale {
 		p.warn(diag.Warning{
@@ -91,6 +93,25 @@ func (p *planner) warnOfComparison(x plan.Expr) {
 			Hint: "write round(…, 6) around both quotients in their subqueries",
 		})
 	}
+}
+
+// warnOfResidue warns of a compared difference or ratio of an exact quotient and a rounded one. If the two were equal, the rounding
+// alone decides the comparison.
+func (p *planner) warnOfResidue(compared plan.Expr) {
+	plan.Walk(compared, func(x plan.Expr) {
+		both, ok := x.(*plan.Arith)
+		if !ok || both.Op != plan.Sub && both.Op != plan.Div {
+			return
+		}
+		for _, pair := range [2][2]plan.Expr{{both.X, both.Y}, {both.Y, both.X}} {
+			if id, isColumn := ColumnOf(pair[0]); isColumn && p.rounded[id] && !pair[0].Type().Quotient && pair[1].Type().Quotient {
+				p.warn(diag.Warning{
+					Msg:  "a subquery has rounded the quotients of " + phrase.Short(p.Columns[id].Ref.Name) + ", so in arithmetic they differ from equal ones",
+					Hint: "compare the two directly, as in x > y instead of x - y > 0",
+				})
+			}
+		}
+	})
 }
 
 // warn keeps the first warning of each kind.
