@@ -18,12 +18,12 @@ import (
 )
 
 // Events have no key, so only a scan can delete them. A test with a subquery that the scan cannot evaluate is decided by a query first.
-// If it reads one column of the event, that query finds the column's values that pass, and the scan deletes by those. So the test means
+// If it reads only columns of the event, that query finds their values that pass, and the scan deletes by those. So the test means
 // exactly what it does in a SELECT. The scan refuses any other such test.
 
 // decidedTest is a test that a query decides.
 type decidedTest struct {
-	column  ast.Expr    // TRUE if it reads none
+	column  ast.Expr    // see decidingColumn
 	passing *writeQuery // the distinct values of column, among the events that are to be deleted
 }
 
@@ -41,7 +41,7 @@ func (c *keyedChange) planTests(stmt ast.Stmt, condition ast.Expr, opt bind.Opti
 		return err
 	}
 	rows := write.ChangedRows(alone)
-	column, err := c.onlyColumn(rows, opt)
+	column, err := c.decidingColumn(rows, opt)
 	if column == nil || err != nil {
 		return err
 	}
@@ -55,19 +55,20 @@ func (c *keyedChange) planTests(stmt ast.Stmt, condition ast.Expr, opt bind.Opti
 	return err
 }
 
-// onlyColumn returns the stored column on which the condition of some rows depends, TRUE if there is none, or nil if it depends on more.
-func (c *keyedChange) onlyColumn(rows *ast.Select, opt bind.Options) (column ast.Expr, failed error) {
+// decidingColumn returns the stored column on which the condition of some rows depends, TRUE if there is none, or a text that stands
+// for several. It is nil if the condition depends on more.
+func (c *keyedChange) decidingColumn(rows *ast.Select, opt bind.Options) (_ ast.Expr, failed error) {
 	sch, table := c.target.Schema, cmp.Or(rows.As, &rows.From).Name
 	stored := bind.StoredColumns(rows.From.Name, sch)
-	column = &ast.Literal{Kind: ast.LitBool, Text: "TRUE", At: rows.Where.Span()}
-	read := map[string]bool{}
+	read := map[string]ast.Expr{}
+	haveExactTexts := true
 	readsMore := false
 	ast.WalkOwn(rows.Where, func(x ast.Expr) bool {
 		if n, ok := x.(*ast.Name); ok {
 			name := strings.TrimPrefix(ast.Dotted(n.Parts), table+".")
-			if slices.ContainsFunc(stored, func(item plan.Item) bool { return item.Name == name }) {
-				column = n
-				read[name] = true
+			if i := slices.IndexFunc(stored, func(item plan.Item) bool { return item.Name == name }); i >= 0 {
+				read[name] = n
+				haveExactTexts = haveExactTexts && slices.Contains(kindsWithExactTexts, stored[i].X.Type().Kind)
 			} else if ast.ClockFunction(n) == "" {
 				readsMore = true
 			}
@@ -80,10 +81,34 @@ func (c *keyedChange) onlyColumn(rows *ast.Select, opt bind.Options) (column ast
 		readsMore = readsMore || typing.AsksContact(x) || len(ast.Selectors(x)) > 0
 		return !readsMore
 	})
-	if readsMore || len(read) > 1 {
+	if readsMore || len(read) > 1 && !haveExactTexts {
 		return nil, failed
 	}
-	return column, failed
+	return asOneColumn(read, rows.Where.Span()), failed
+}
+
+// kindsWithExactTexts are those whose different values are cast to different texts.
+var kindsWithExactTexts = []schema.Kind{
+	schema.KindText, schema.KindInt, schema.KindDecimal, schema.KindBool, schema.KindDate, schema.KindTimestamp,
+}
+
+// asOneColumn returns a value that two rows share only if they share all of some columns.
+func asOneColumn(columns map[string]ast.Expr, at ast.Span) ast.Expr {
+	names := slices.Sorted(maps.Keys(columns))
+	switch len(names) {
+	case 0:
+		return &ast.Literal{Kind: ast.LitBool, Text: "TRUE", At: at}
+	case 1:
+		return columns[names[0]]
+	}
+	// Each text follows its length, so no character is special. Of a null only the colon remains.
+	joined := &ast.Call{Fn: ast.Ident{Name: "concat", At: at}, At: at}
+	for _, name := range names {
+		text := &ast.TryCast{Strict: true, X: columns[name], Type: ast.TypeName{Name: schema.KindText.String(), At: at}, At: at}
+		length := &ast.Call{Fn: ast.Ident{Name: "length", At: at}, Args: []ast.Expr{text}, At: at}
+		joined.Args = append(joined.Args, length, &ast.Literal{Kind: ast.LitText, Text: ":", At: at}, text)
+	}
+	return joined
 }
 
 // scanDecided runs the queries of the tests, and then deletes the events. The values become parameters, so they keep their types.

@@ -135,6 +135,7 @@ func TestWritesTakeTheSubqueriesOfReads(t *testing.T) {
 		SELECT id FROM contacts ORDER BY id => b; c`)
 	for condition, left := range map[string]string{
 		"amount IN (SELECT b.amount" + pairs + ")":                                                 "3 | 15",
+		"amount + paid IN (SELECT b.amount * 2" + pairs + ")":                                      "3 | 15",
 		"coupon IN (SELECT a.coupon" + pairs + ")":                                                 "3 | 25",
 		"amount / 3 > (SELECT max(a.amount / 3)" + pairs + ")":                                     "3 | 15",
 		"coalesce(amount, 20) IN (SELECT b.amount" + pairs + ")":                                   "2 | 15",
@@ -148,7 +149,6 @@ func TestWritesTakeTheSubqueriesOfReads(t *testing.T) {
 		converse(t, shopToJoin(t), "DELETE FROM buy WHERE "+condition+"\nSELECT count(*), sum(amount) FROM buy => "+left)
 	}
 	converse(t, shopToJoin(t), `DELETE FROM buy WHERE EXISTS (SELECT 1`+pairs+` WHERE b.sku = buy.sku) => SYNTAX
-		DELETE FROM buy WHERE amount + paid IN (SELECT b.amount * 2`+pairs+`) => SYNTAX
 		SELECT count(*) FROM buy => 4`)
 }
 

@@ -77,7 +77,11 @@ func refuseGeneralForms(s *ast.Select) (err error) {
 	for _, x := range append(s.Clauses(), joinConditions(s.Source)...) {
 		contains(x, func(x ast.Expr) bool {
 			if form := ast.GeneralForm(x); form != "" && err == nil {
-				err = notOnePlan(x.Span(), "only a SELECT can have %s", form).WithHint("ask it in a SELECT of its own")
+				hint := "ask it in a SELECT of its own"
+				if ast.CallOf(x, ast.RowConstructor) != nil {
+					hint += ", and list its rows here: (a, b) IN ((1, 2), (3, 4))"
+				}
+				err = notOnePlan(x.Span(), "only a SELECT can have %s", form).WithHint("%s", hint)
 			}
 			return err != nil
 		})
