@@ -86,17 +86,21 @@ func (x *execution) insert(ctx context.Context, stmt *ast.Insert) error {
 		return err
 	}
 	store := in.create
+	var footprint *write.Footprint
 	switch {
 	case write.ComputesUpdates(in.conflict):
 		store = in.createOrCompute
+		footprint = in.bound.ConflictFootprint(in.values)
 	case in.conflict != nil && len(in.conflict.Set) > 0:
 		store = in.createOrOverwrite
 	}
-	stored, err := store(ctx)
-	if err == nil {
-		err = in.answer(ctx, stored)
-	}
-	return x.afterRows(err, "stored")
+	return x.inTurn(ctx, footprint, func() error {
+		stored, err := store(ctx)
+		if err == nil {
+			err = in.answer(ctx, stored)
+		}
+		return x.afterRows(err, "stored")
+	})
 }
 
 // evaluate computes values and rows.

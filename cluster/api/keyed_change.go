@@ -48,7 +48,7 @@ func conditionalHandler[S ast.Stmt, Plan any](rule policy.Rule, bindScan func(*e
 		}
 		return err
 	}
-	run := func(x *execution, ctx context.Context, stmt S) error {
+	bindAndRun := func(x *execution, ctx context.Context, stmt S) error {
 		sch, err := x.schema()
 		if err != nil {
 			return err
@@ -64,6 +64,9 @@ func conditionalHandler[S ast.Stmt, Plan any](rule policy.Rule, bindScan func(*e
 		x.wholeUpdate, _ = ast.Stmt(stmt).(*ast.Update)
 		c.scan = func(where ast.Expr) error { return runPart(x, ctx, write.WithCondition(stmt, where).(S), scan) }
 		return c.run(ctx)
+	}
+	run := func(x *execution, ctx context.Context, stmt S) error {
+		return x.inTurn(ctx, x.footprintOf(stmt), func() error { return bindAndRun(x, ctx, stmt) })
 	}
 	return handler[S]{rule: rule, check: check, run: run, checkAtPrepare: true, readsFirst: true}
 }

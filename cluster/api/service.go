@@ -58,6 +58,7 @@ type Service struct {
 	metrics          *Metrics
 	traffic          telemetry.Traffic
 	running          statementRegistry
+	updates          updateQueue
 	watches          watchQuota
 	connectionMemory connectionMemory
 	prepared         *preparedCache

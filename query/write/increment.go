@@ -12,7 +12,8 @@ import (
 // increments decides which sums of an UPDATE the shard adds. Any other is stored as it was computed from the snapshot.
 //
 // The shard tests nothing again. So if it added for SET n = n + k, k = 0, or for SET n = n + 1, done = TRUE WHERE NOT done, concurrent runs
-// would each add what only one of them should. Such sums are stored, at the price that one run may overwrite another.
+// on different nodes (see Footprint) would each add what only one of them should. Such sums are stored, at the price that one run may
+// overwrite another.
 //
 // A contact's balance is the exception, since SET n = n - 1 WHERE n > 0 must lose no debit: see keyed and updater.change.
 type increments struct {
