@@ -79,7 +79,7 @@ func refuseGeneralForms(s *ast.Select) (err error) {
 			if form := ast.GeneralForm(x); form != "" && err == nil {
 				hint := "ask it in a SELECT of its own"
 				if ast.CallOf(x, ast.RowConstructor) != nil {
-					hint += ", and list its rows here: (a, b) IN ((1, 2), (3, 4))"
+					hint += ", and list its rows here: (a, b) IN ((1, 2), (3, 4)); for a KEY list the original text, not its hash"
 				}
 				err = notOnePlan(x.Span(), "only a SELECT can have %s", form).WithHint("%s", hint)
 			}
