@@ -3,7 +3,6 @@ package catalog
 import (
 	"reflect"
 	"slices"
-	"strconv"
 
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/storage/schema"
@@ -49,24 +48,6 @@ func (p *Protection) ChangedRows() (*tables.Table, error) {
 	}
 	changed, _, err := NoRefusals().ApplyWords(&tables.Change{Rows: rows}, 0)
 	return changed, err
-}
-
-// PutPersonsFirst moves the rows of persons ahead of those of addresses. Their result stays the same.
-func (p *Protection) PutPersonsFirst() error {
-	rows, err := decodeRows(p.Rows)
-	if err != nil {
-		return err
-	}
-	var ofPersons, others []tables.Row
-	for _, r := range rows {
-		if key, _ := strconv.ParseInt(r.Key, 10, 64); key < tables.UpgradedKey {
-			ofPersons = append(ofPersons, r)
-		} else {
-			others = append(others, r)
-		}
-	}
-	p.Rows = encodeRows(append(ofPersons, others...))
-	return nil
 }
 
 // NoRefusals returns an empty table of refusals.

@@ -43,12 +43,8 @@ func TestCompactedRowsBringEveryBackupUpToDate(t *testing.T) {
 	for backedUp := range len(history) + 1 {
 		later := compacted
 		check(later.OmitStoredRows(tableOf(history[:backedUp])))
-		check(later.PutPersonsFirst())
 		rows, err := decodeRows(later.Rows)
 		check(err)
-		if i := slices.IndexFunc(rows, func(r tables.Row) bool { return r.Key == "3" }); i >= 0 && i < len(rows)-1 {
-			t.Errorf("the address precedes a person in %v", rows)
-		}
 		if got, want := tableOf(slices.Concat(history[:backedUp], rows)).Words(), tableOf(history).Words(); !reflect.DeepEqual(got, want) {
 			t.Errorf("a backup after %d changes becomes %v; want %v", backedUp, got, want)
 		}

@@ -97,7 +97,7 @@ func (r Record) linkAll(ctx context.Context, e *edit, definition *schema.Segment
 	err := ch.scan(ctx, nil, func(_ string, c contact) {
 		if c.Address.Key != 0 {
 			addresses = append(addresses, c.Address.Key)
-			e.link(c.Recipient)
+			e.link(c.Recipient, false)
 		}
 		if also != nil {
 			also(c)

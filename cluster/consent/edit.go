@@ -107,8 +107,9 @@ func (e *edit) asLatest(c tables.Choice, recipients ...scalar.Recipient) tables.
 	return c
 }
 
-// link completes the choices from when only the address of a recipient was known, or only the person.
-func (e *edit) link(r scalar.Recipient) {
+// link completes the choices from when only the address of a recipient was known, or only the person. byWrite says that a
+// write has just given them the address, so they did not have it when it refused.
+func (e *edit) link(r scalar.Recipient, byWrite bool) {
 	s := e.standing(r)
 	for _, c := range s.Person.All {
 		if c.Address == 0 && c.Covers(r.Address.Medium) && !c.IsUnconfirmed() {
@@ -118,7 +119,7 @@ func (e *edit) link(r scalar.Recipient) {
 	}
 	for _, c := range s.Address.Standing(s.Medium) {
 		if c.Person == 0 && !c.IsConsentValue() {
-			e.record(c, r)
+			e.linkRefusal(c, r, byWrite)
 		}
 	}
 	// The address may have subscribed as somebody else's. Older releases did not record whose it was.
@@ -130,6 +131,20 @@ func (e *edit) link(r scalar.Recipient) {
 			e.record(c, r)
 		}
 	}
+}
+
+// linkRefusal gives a person a refusal of their address. One that they have adopted before remains an adoption.
+func (e *edit) linkRefusal(c tables.Choice, r scalar.Recipient, isAdoption bool) {
+	e.record(c, scalar.Recipient{Address: r.Address}) // it may be stored under only one spelling
+	if c.IsOfAddress() {
+		return
+	}
+	c.Address = r.Address.Key
+	c.Medium = r.Address.Medium
+	adopted := c
+	adopted.IsAdopted = true
+	c.IsAdopted = isAdoption || slices.Contains(e.choices(r.Person).All, adopted)
+	e.add(r.Person, c)
 }
 
 // refusesElsewhere says whether a person has a standing refusal that was made at another address.
@@ -161,6 +176,7 @@ func (e *edit) bringRefusals(r scalar.Recipient, untilDeparture bool) {
 			c.Person = r.Person
 		}
 		c.Stay = 0
+		c.IsAdopted = false
 		if untilDeparture || wasBrought {
 			c.Stay = e.standing(r).Address.CurrentStay(c.Person)
 		}

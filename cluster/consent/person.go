@@ -57,11 +57,17 @@ func (e *edit) noteMerger(source, target string) {
 // carry copies the choices of one person to another. A SUBSCRIBE stays behind with what it has lifted, since it was not about the target.
 func (e *edit) carry(source, target string) {
 	choices := e.choices(personKey(source)).WithoutMergers()
-	e.add(personKey(target), slices.DeleteFunc(slices.Clone(choices.All), func(c tables.Choice) bool {
-		return c.Kind == tables.Subscribe || c.Refuses() && slices.ContainsFunc(choices.All, func(later tables.Choice) bool {
+	var carried []tables.Choice
+	for _, c := range choices.All {
+		isLifted := c.Refuses() && slices.ContainsFunc(choices.All, func(later tables.Choice) bool {
 			return later.Kind == tables.Subscribe && later.Time > c.Time
 		})
-	})...)
+		if c.Kind != tables.Subscribe && !isLifted {
+			c.IsAdopted = false // the merge declares that the address is the target's too
+			carried = append(carried, c)
+		}
+	}
+	e.add(personKey(target), carried...)
 }
 
 // merge returns whether the target refuses now, and has not before.
@@ -75,7 +81,7 @@ func (ch *channel) merge(ctx context.Context, e *edit, sourceID, targetID string
 		return false, err
 	}
 	hasRefused := e.standing(target.Recipient).Deciding(false).Refuses()
-	e.link(source.Recipient)
+	e.link(source.Recipient, false)
 	e.carry(sourceID, targetID)
 	switch {
 	case isOverruled:

@@ -33,6 +33,7 @@ func (s Stay) Copies(c tables.Choice, channels []string) (copies []Report) {
 		return nil
 	}
 	c.Medium = scalar.Email
+	c.IsAdopted = false
 	for _, contact := range s.Contacts {
 		copies = append(copies, Report{Choice: c, Channels: channels, Contact: contact})
 	}

@@ -231,7 +231,8 @@ func (e *edit) addReport(report *Report, holders []contact) {
 // isStoredAtAddress says whether an address has a dated refusal already. That has gone to the holders of the time, and is not about later ones.
 func (e *edit) isStoredAtAddress(report *Report) bool {
 	return report.Refuses() && !report.IsLatest && slices.ContainsFunc(e.stored.Choices(report.At.Key).All, func(old tables.Choice) bool {
-		return old.Person == 0 && old.Kind == report.Kind && old.Time == report.Time && old.Origin == report.Origin && old.Topic == report.Topic
+		isOriginal := old.Person == 0 && !old.IsAdopted
+		return isOriginal && old.Kind == report.Kind && old.Time == report.Time && old.Origin == report.Origin && old.Topic == report.Topic
 	})
 }
 

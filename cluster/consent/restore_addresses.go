@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strings"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/tables"
@@ -31,14 +30,11 @@ func (o Observer) FollowAddresses(ctx context.Context, restored *schema.Schema, 
 func (ch *channel) followAddresses(ctx context.Context, inBackup *tables.Table) (changes node.AddressChanges, _ error) {
 	e := ch.newEdit(ch.definition.Name)
 	var returned []scalar.Recipient
-	err := ch.scan(ctx, nil, func(id string, c contact) {
+	err := ch.scan(ctx, nil, func(_ string, c contact) {
 		e.linkLaterRefusals(c.Recipient, inBackup)
 		changes.EndedStays += e.endLaterStays(c.Recipient, inBackup)
 		if c.answer == no { // otherwise the decline is all that is left of a no
 			e.liftOutdatedDecline(c)
-		}
-		if e.hasOnlyAdoptedRefusals(c.Recipient, inBackup) {
-			changes.Adopters = append(changes.Adopters, strings.Clone(id))
 		}
 		if slices.ContainsFunc(e.choices(c.Person).All, func(old tables.Choice) bool { return old.Stay != 0 && old.Address == c.Address.Key }) {
 			returned = append(returned, c.Recipient)
@@ -56,29 +52,9 @@ func (ch *channel) followAddresses(ctx context.Context, inBackup *tables.Table) 
 func (e *edit) linkLaterRefusals(r scalar.Recipient, inBackup *tables.Table) {
 	for _, c := range e.standing(r).Address.Standing(r.Address.Medium) {
 		if c.Person == 0 && !c.IsConsentValue() && !inBackup.Standing(r).Address.Knows(c) {
-			e.record(c, r)
+			e.linkRefusal(c, r, false)
 		}
 	}
-}
-
-// hasOnlyAdoptedRefusals says whether a person refuses only by what other addresses had refused before a backup, and they have taken over
-// since. These are the adoptions that the restore could not undo.
-func (e *edit) hasOnlyAdoptedRefusals(r scalar.Recipient, inBackup *tables.Table) bool {
-	if !e.has(r.Person) || inBackup.Refuses(r) {
-		return false
-	}
-	refusals := e.standing(r).Refusals()
-	others := slices.Clone(refusals)
-	for _, c := range refusals {
-		isCopy := func(other tables.Choice) bool { return other.Kind == c.Kind && other.Time == c.Time }
-		if c.Person == 0 && c.Address != r.Address.Key && slices.ContainsFunc(inBackup.Choices(c.Address).All, isCopy) {
-			others = slices.DeleteFunc(others, func(other tables.Choice) bool {
-				isOwn := other.Person != 0 && other.Stay == 0
-				return isCopy(other) && !isOwn
-			})
-		}
-	}
-	return len(refusals) > 0 && len(others) == 0
 }
 
 // endLaterStays ends the refusals that a person has brought to other addresses since a backup, and counts these stays.

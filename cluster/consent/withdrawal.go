@@ -59,7 +59,8 @@ func (ch *channel) withdraw(e *edit, r scalar.Recipient, isNew bool) {
 	// A shop writes its opt-outs into the consent too, and they have better dates.
 	known := e.choices(r.Person).All
 	if isNew || recorded == yes {
-		known = e.choices(r.Person).Standing(r.Address.Medium)
+		// A restore may take an adopted one away, with the copies at later addresses.
+		known = slices.DeleteFunc(e.choices(r.Person).Standing(r.Address.Medium), func(c tables.Choice) bool { return c.IsAdopted || c.Stay != 0 })
 	}
 	if slices.ContainsFunc(known, func(c tables.Choice) bool {
 		return c.Kind == tables.Unsubscribe && ch.isShop(c.Origin) && c.Covers(r.Address.Medium)

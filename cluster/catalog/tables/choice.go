@@ -29,7 +29,7 @@ const (
 	Return     // an opt-in from loaded history, which lifts only the unsubscribes of its own origin and topic
 	Merger     // the person of the row was merged into Person. Only a restore reads it
 	Separation // a restore has undone the earlier Merger with the same Person
-	Retraction // is not stored, but takes the unsubscribe or complaint with its other fields out of a row
+	Retraction // is not stored, but takes the refusal with its other fields out of a row
 	endOfKinds
 )
 
@@ -75,6 +75,9 @@ type Choice struct {
 	Stay int64
 	// IsRepeat says that it has no date of its own, and that another refusal stood already. Reports keep the time of that one.
 	IsRepeat bool
+	// IsAdopted says that the row has a refusal only by a write of contacts, which a restore can undo. A person adopts those of their
+	// first address, and an address those that a deleted contact had brought.
+	IsAdopted bool
 
 	// These are kept only in the row of a person. Address is 0 while none is known.
 	Address int64
@@ -145,6 +148,10 @@ func (c Choice) lifts(refusal Choice, inRowOfPerson bool) bool {
 
 // replaces says whether a choice makes another needless: it says the same, no earlier.
 func (c Choice) replaces(other Choice) bool {
+	// An adoption may be undone, so nothing else must depend on it.
+	if c.IsAdopted {
+		return c == other
+	}
 	if c.Stay != 0 && (other.Stay == 0 || other.Stay > c.Stay) || c.IsRepeat && !other.IsRepeat {
 		return false
 	}
@@ -161,7 +168,7 @@ func (c Choice) replaces(other Choice) bool {
 // retracts says whether a Retraction removes a choice.
 func (c Choice) retracts(other Choice) bool {
 	c.Kind = other.Kind
-	return c == other && (other.Kind == Unsubscribe || other.Kind == Complaint)
+	return c == other && other.Refuses()
 }
 
 // Choices is the content of a row. It is never changed in place.
@@ -203,8 +210,8 @@ func (cs Choices) CurrentStay(person int64) int64 {
 	return 1
 }
 
-// standingAnywhere is Standing for all media. It may have a refusal more than once.
-func (cs Choices) standingAnywhere() []Choice {
+// StandingAnywhere is Standing for all media. It may have a refusal more than once.
+func (cs Choices) StandingAnywhere() []Choice {
 	if !cs.OfPerson {
 		return cs.Standing(scalar.OtherMedium)
 	}
@@ -234,7 +241,8 @@ func (cs Choices) With(more ...Choice) Choices {
 
 func latestFirst(a, b Choice) int {
 	return cmp.Or(cmp.Compare(b.Time, a.Time), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Person, b.Person), cmp.Compare(a.Address, b.Address),
-		cmp.Compare(a.Medium, b.Medium), cmp.Compare(a.Origin, b.Origin), cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Stay, b.Stay))
+		cmp.Compare(a.Medium, b.Medium), cmp.Compare(a.Origin, b.Origin), cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Stay, b.Stay),
+		cmp.Compare(a.flags(), b.flags()), cmp.Compare(a.Reason, b.Reason))
 }
 
 // without returns what the erasure of a person leaves: their standing refusals and opt-ins, as those of the address.
@@ -243,12 +251,13 @@ func (cs Choices) without(person int64) Choices {
 	if cs.OfPerson {
 		return left
 	}
-	standing := cs.standingAnywhere()
+	standing := cs.StandingAnywhere()
 	for _, c := range cs.All {
 		switch {
 		case c.Person != person:
 			left = left.With(c)
 		case c.IsOptIn(), slices.Contains(standing, c) && !c.IsDeclined():
+			c.IsAdopted = c.Stay != 0
 			c.Person = 0
 			c.Stay = 0
 			left = left.With(c)
@@ -266,7 +275,7 @@ func (cs Choices) bounded() Choices {
 	if len(cs.All) <= maxChoices {
 		return cs
 	}
-	standing := cs.standingAnywhere()
+	standing := cs.StandingAnywhere()
 	cs.All = slices.DeleteFunc(cs.All, func(c Choice) bool { return !slices.Contains(standing, c) })
 	if len(cs.All) > maxChoices {
 		latestOfOldest := cs.All[maxChoices-1]

@@ -22,26 +22,59 @@ const UpgradedKey = -1
 // MaxChoiceText bounds the reason, the origin and the topic of a choice, in bytes. A full row then fits into schema.MaxTableRow.
 const MaxChoiceText = 200
 
-// The flags in the first byte of a choice, above its kind and medium.
+// The flags of a choice. Its first byte has the first two, above its kind and medium. The others are rare, and follow a stay of 0.
 const (
 	isRepeat    = 1 << 6
 	stayFollows = 1 << 7
+	isAdopted   = 1 << 8
 )
+
+func (c Choice) flags() (flags uint16) {
+	if c.IsRepeat {
+		flags |= isRepeat
+	}
+	if c.IsAdopted {
+		flags |= isAdopted
+	}
+	if c.Stay != 0 || flags>>8 != 0 {
+		flags |= stayFollows
+	}
+	return flags
+}
+
+// encodeHead writes all that precedes the time.
+func (c Choice) encodeHead(e *section.Encoder) {
+	flags := c.flags()
+	e.Byte(byte(c.Kind) | byte(c.Medium)<<4 | byte(flags))
+	if rare := byte(flags >> 8); rare != 0 {
+		e.Uint(0)
+		e.Byte(rare)
+	}
+	if flags&stayFollows != 0 {
+		e.Uint(uint64(c.Stay))
+	}
+}
+
+func decodeHead(d *section.Decoder) Choice {
+	head := uint16(d.Byte())
+	c := Choice{Kind: ChoiceKind(head & 15), Medium: scalar.Medium(head >> 4 & 3)}
+	if head&stayFollows != 0 {
+		c.Stay = int64(d.Uint())
+		if c.Stay == 0 {
+			head |= uint16(d.Byte()) << 8
+			c.Stay = int64(d.Uint())
+		}
+	}
+	c.IsRepeat = head&isRepeat != 0
+	c.IsAdopted = head&isAdopted != 0
+	return c
+}
 
 // Encode returns the choices as a text of letters, digits, - and _.
 func (cs Choices) Encode() string {
 	var e section.Encoder
 	for _, c := range cs.All {
-		head := byte(c.Kind) | byte(c.Medium)<<4
-		if c.IsRepeat {
-			head |= isRepeat
-		}
-		if c.Stay == 0 {
-			e.Byte(head)
-		} else {
-			e.Byte(head | stayFollows)
-			e.Uint(uint64(c.Stay))
-		}
+		c.encodeHead(&e)
 		e.Uint(uint64(c.Time))
 		e.Uint(uint64(-c.Person))
 		e.Uint(uint64(c.Address))
@@ -57,11 +90,7 @@ func DecodeChoices(encoded string) (all []Choice, ok bool) {
 	bytes, err := base64.RawURLEncoding.DecodeString(encoded)
 	d := section.NewDecoder(bytes)
 	for d.Left() > 0 && d.Err() == nil {
-		head := d.Byte()
-		c := Choice{Kind: ChoiceKind(head & 15), Medium: scalar.Medium(head >> 4 & 3), IsRepeat: head&isRepeat != 0}
-		if head&stayFollows != 0 {
-			c.Stay = int64(d.Uint())
-		}
+		c := decodeHead(d)
 		c.Time = int64(d.Uint())
 		c.Person = -int64(d.Uint())
 		c.Address = int64(d.Uint())
@@ -78,7 +107,7 @@ func DecodeChoices(encoded string) (all []Choice, ok bool) {
 
 // Row returns the row of some choices, of which there is at least one.
 func (cs Choices) Row(key int64) Row {
-	return refusalRow(key, len(cs.standingAnywhere()) > 0, encodedMark+cs.Encode(), cs.All[0].Time)
+	return refusalRow(key, len(cs.StandingAnywhere()) > 0, encodedMark+cs.Encode(), cs.All[0].Time)
 }
 
 // ErasureRow returns the change that takes a person out of the row with a key.
@@ -86,7 +115,7 @@ func ErasureRow(key, person int64) Row {
 	return Choices{All: []Choice{{Kind: Erasure, Person: person}}}.Row(key)
 }
 
-// RetractionRow returns the change that takes one unsubscribe or complaint out of the row with a key.
+// RetractionRow returns the change that takes one refusal out of the row with a key.
 func RetractionRow(key int64, refusal Choice) Row {
 	refusal.Kind = Retraction
 	return Choices{All: []Choice{refusal}}.Row(key)

@@ -127,10 +127,11 @@ func (m Mergers) RefusalsOfSources(backup, later *Table) (rows []Row) {
 
 // newRefusals returns those of a person that stand and that a backup lacks, without their addresses.
 func newRefusals(backup, later Choices) (refusals []Choice) {
-	for _, c := range backup.With(later.All...).standingAnywhere() {
+	for _, c := range backup.With(later.All...).StandingAnywhere() {
 		if !backup.Knows(c) && !c.IsDeclined() {
 			c.Address = 0
 			c.Stay = 0
+			c.IsAdopted = false
 			refusals = append(refusals, c)
 		}
 	}

@@ -26,6 +26,7 @@ func randomChoice(r *rand.Rand, kinds ChoiceKind, keys int64) Row {
 	c := Choice{Kind: 1 + ChoiceKind(r.IntN(int(kinds))), Time: r.Int64N(9), Person: -r.Int64N(2), Address: r.Int64N(2), Topic: "t"[:r.IntN(2)]}
 	c.Stay = r.Int64N(3)
 	c.IsRepeat = r.IntN(4) == 0
+	c.IsAdopted = r.IntN(8) == 0
 	return Choices{OfPerson: key < 0, All: []Choice{c}}.Row(key)
 }
 
@@ -72,10 +73,10 @@ func TestAFullRowLiftsNothing(t *testing.T) {
 	for i := int64(1); i < persons; i++ {
 		row = row.With(Choice{Kind: OptIn, Time: persons, Person: -1 - i})
 	}
-	if len(row.All) > maxChoices || len(row.standingAnywhere()) == 0 {
-		t.Errorf("the row has %d choices, of which these stand: %v", len(row.All), row.standingAnywhere())
+	if len(row.All) > maxChoices || len(row.StandingAnywhere()) == 0 {
+		t.Errorf("the row has %d choices, of which these stand: %v", len(row.All), row.StandingAnywhere())
 	}
-	if left := row.With(Choice{Kind: Subscribe, Time: persons}).standingAnywhere(); left != nil {
+	if left := row.With(Choice{Kind: Subscribe, Time: persons}).StandingAnywhere(); left != nil {
 		t.Errorf("SUBSCRIBE leaves %v", left)
 	}
 }

@@ -12,8 +12,6 @@ type AddressChanges struct {
 	Refusals catalog.Protection
 	// EndedStays counts how often a contact has left an address to which it had brought refusals.
 	EndedStays int
-	// Adopters are the contacts who refuse only because they have taken over another address's older refusal since the backup.
-	Adopters []string
 }
 
 // followAddresses needs the later channels and refusals in the base. The ledger does not get its changes, since each restore finds its own.
@@ -29,10 +27,6 @@ func (pr *protector) followAddresses(ctx context.Context, inBackup refusalTables
 	for _, changes := range all {
 		if err := pr.keepRefusals(ctx, sch, changes.Refusals); err != nil {
 			return err
-		}
-		if len(changes.Adopters) > 0 {
-			pr.note("some contacts stay unsubscribed from %s only because, after the backup, they took over the older refusal of another address (%s); "+
-				"SUBSCRIBE those to whom that address never belonged", phrase.Name(changes.Refusals.Name), describeContacts(changes.Adopters))
 		}
 		if changes.EndedStays > 0 {
 			pr.note("changes of address are undone for contacts who refuse the channel %s (%d); they no longer block others at the later addresses",

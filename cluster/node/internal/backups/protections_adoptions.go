@@ -7,9 +7,9 @@ import (
 	"github.com/musterdb/muster/query/phrase"
 )
 
-// Adoptions are the older refusals of other addresses that writes since a backup have given to contacts, on one channel.
+// Adoptions are the refusals that writes since a backup have passed between contacts and addresses, on one channel.
 type Adoptions struct {
-	Contacts    []string
+	Contacts    []string // those who lose the refusal of another address
 	Retractions catalog.Protection
 }
 
@@ -25,6 +25,9 @@ func (pr *protector) undoAdoptions(ctx context.Context, inBackup refusalTables) 
 		pr.note("the restored addresses could not be read, so contacts keep the refusals of the addresses that they got after the backup: %v", err)
 	}
 	for _, found := range pr.adoptions {
+		if found.Contacts == nil {
+			continue
+		}
 		pr.note("after the backup, some contacts got an address that had already refused the channel %s (%s); "+
 			"they have their old addresses again, without that refusal, so UNSUBSCRIBE those who own both",
 			phrase.Name(found.Retractions.Name), describeContacts(found.Contacts))

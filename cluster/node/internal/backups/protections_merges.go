@@ -53,16 +53,12 @@ func (pr *protector) keepRefusalsOfMerged(ctx context.Context, inBackup, later r
 func (pr *protector) keepInFolder(ctx context.Context, later []catalog.Protection) (err error) {
 	changed := refusalTables{}
 	later = catalog.MergeProtections(later)
-	for i, p := range later {
+	for _, p := range later {
 		if p.Kind != catalog.RefusalsSubject {
 			continue
 		}
 		changed[p.Name], err = p.ChangedRows()
 		if err != nil {
-			return err
-		}
-		// A replay that is begun again would take a refusal for adopted if only its address had it.
-		if err := later[i].PutPersonsFirst(); err != nil {
 			return err
 		}
 	}
