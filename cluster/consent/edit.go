@@ -91,7 +91,8 @@ func (e *edit) record(c tables.Choice, r scalar.Recipient) {
 
 // asLatest dates a choice so that it overrules those of some recipients, whatever the clocks say. A refusal wins at equal times.
 func (e *edit) asLatest(c tables.Choice, recipients ...scalar.Recipient) tables.Choice {
-	c.Time = min(cmp.Or(e.messageTime, e.clock), e.clock)
+	madeAt := min(cmp.Or(e.messageTime, e.clock), e.clock)
+	c.Time = madeAt
 	for _, r := range recipients {
 		s := e.standing(r)
 		for _, old := range slices.Concat(s.Address.All, s.Person.All) {
@@ -103,6 +104,9 @@ func (e *edit) asLatest(c tables.Choice, recipients ...scalar.Recipient) tables.
 				c.Time = max(c.Time, old.Time+1)
 			}
 		}
+	}
+	if e.messageTime != 0 && c.Refuses() {
+		c.Postdated = c.Time - madeAt
 	}
 	return c
 }

@@ -32,6 +32,23 @@ func TestOnlyALaterMessageLiftsAWithdrawalAfterARestore(t *testing.T) {
 	}
 }
 
+func TestALateNoOverrulesAValueButNoLaterOptIn(t *testing.T) {
+	ann := scalar.RecipientOf("ann", "ann@example.com")
+	write := &consentWrite{channel: &channel{topic: "ok"}}
+	for _, restored := range []contact{{ann, yes}, {}} {
+		for optedIn, stands := range map[int64]bool{20: true, 30: true, 40: false} {
+			e := emptyEdit()
+			e.add(ann.Person, tables.Choice{Kind: tables.Consent, Person: ann.Person, Time: 50})
+			e.messageTime = 30
+			write.follow(e, restored, contact{ann, no}, true, true)
+			e.record(tables.Choice{Kind: tables.OptIn, Person: ann.Person, Time: optedIn}, ann)
+			if e.refuses(ann) != stands {
+				t.Errorf("%+v after an opt-in of %d: the no of 30 stands: %t", restored, optedIn, !stands)
+			}
+		}
+	}
+}
+
 func TestASubscriptionLiftsNothingOfAFormerHousemate(t *testing.T) {
 	e := emptyEdit()
 	ann := scalar.RecipientOf("ann", "ann@example.com")

@@ -60,7 +60,7 @@ func (e *edit) carry(source, target string) {
 	var carried []tables.Choice
 	for _, c := range choices.All {
 		isLifted := c.Refuses() && slices.ContainsFunc(choices.All, func(later tables.Choice) bool {
-			return later.Kind == tables.Subscribe && later.Time > c.Time
+			return later.Kind == tables.Subscribe && later.Time > c.MadeAt()
 		})
 		if c.Kind != tables.Subscribe && !isLifted {
 			c.IsAdopted = false // the merge declares that the address is the target's too

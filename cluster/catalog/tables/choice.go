@@ -78,11 +78,16 @@ type Choice struct {
 	// IsAdopted says that the row has a refusal only by a write of contacts, which a restore can undo. A person adopts those of their
 	// first address, and an address those that a deleted contact had brought.
 	IsAdopted bool
+	// Postdated is by how many ms the Time of a message's no was moved, so that it follows the true consent that it has replaced.
+	Postdated int64
 
 	// These are kept only in the row of a person. Address is 0 while none is known.
 	Address int64
 	Medium  scalar.Medium
 }
+
+// MadeAt returns the time that counts against dated choices.
+func (c Choice) MadeAt() int64 { return c.Time - c.Postdated }
 
 // Refuses says whether the choice is a refusal.
 func (c Choice) Refuses() bool { return c.Kind >= Unsubscribe && c.Kind <= Withdrawal }
@@ -123,7 +128,7 @@ func (c Choice) lifts(refusal Choice, inRowOfPerson bool) bool {
 	if c.Kind == Departure {
 		return c.Person == refusal.Person && refusal.Stay != 0 && refusal.Stay <= c.Stay
 	}
-	if c.Time <= refusal.Time {
+	if c.Time <= refusal.MadeAt() || c.Kind == Consent && c.Time <= refusal.Time {
 		return false
 	}
 	isOwn := c.Person == refusal.Person || inRowOfPerson && c.Person != 0
@@ -162,7 +167,7 @@ func (c Choice) replaces(other Choice) bool {
 	isSameAddress := c.Address == other.Address && c.Medium == other.Medium
 	addsAddress := other.Address == 0 && c.Address != 0 && other.Covers(c.Medium)
 	return c.Kind == other.Kind && c.Person == other.Person && c.Origin == other.Origin && c.Topic == other.Topic &&
-		(isSameAddress || addsAddress) && c.Time >= other.Time
+		(isSameAddress || addsAddress) && c.Time >= other.Time && c.MadeAt() >= other.MadeAt()
 }
 
 // retracts says whether a Retraction removes a choice.
@@ -242,7 +247,7 @@ func (cs Choices) With(more ...Choice) Choices {
 func latestFirst(a, b Choice) int {
 	return cmp.Or(cmp.Compare(b.Time, a.Time), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Person, b.Person), cmp.Compare(a.Address, b.Address),
 		cmp.Compare(a.Medium, b.Medium), cmp.Compare(a.Origin, b.Origin), cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Stay, b.Stay),
-		cmp.Compare(a.flags(), b.flags()), cmp.Compare(a.Reason, b.Reason))
+		cmp.Compare(a.flags(), b.flags()), cmp.Compare(a.Postdated, b.Postdated), cmp.Compare(a.Reason, b.Reason))
 }
 
 // without returns what the erasure of a person leaves: their standing refusals and opt-ins, as those of the address.

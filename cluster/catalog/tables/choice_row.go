@@ -27,6 +27,7 @@ const (
 	isRepeat    = 1 << 6
 	stayFollows = 1 << 7
 	isAdopted   = 1 << 8
+	isPostdated = 1 << 9
 )
 
 func (c Choice) flags() (flags uint16) {
@@ -35,6 +36,9 @@ func (c Choice) flags() (flags uint16) {
 	}
 	if c.IsAdopted {
 		flags |= isAdopted
+	}
+	if c.Postdated != 0 {
+		flags |= isPostdated
 	}
 	if c.Stay != 0 || flags>>8 != 0 {
 		flags |= stayFollows
@@ -53,6 +57,9 @@ func (c Choice) encodeHead(e *section.Encoder) {
 	if flags&stayFollows != 0 {
 		e.Uint(uint64(c.Stay))
 	}
+	if flags&isPostdated != 0 {
+		e.Uint(uint64(c.Postdated))
+	}
 }
 
 func decodeHead(d *section.Decoder) Choice {
@@ -64,6 +71,9 @@ func decodeHead(d *section.Decoder) Choice {
 			head |= uint16(d.Byte()) << 8
 			c.Stay = int64(d.Uint())
 		}
+	}
+	if head&isPostdated != 0 {
+		c.Postdated = int64(d.Uint())
 	}
 	c.IsRepeat = head&isRepeat != 0
 	c.IsAdopted = head&isAdopted != 0
@@ -97,7 +107,7 @@ func DecodeChoices(encoded string) (all []Choice, ok bool) {
 		c.Reason = string(d.Bytes(MaxChoiceText))
 		c.Origin = string(d.Bytes(MaxChoiceText))
 		c.Topic = string(d.Bytes(MaxChoiceText))
-		if c.Kind == 0 || c.Kind >= endOfKinds || c.Medium > scalar.Phone || c.Person > 0 || c.Address < 0 || c.Stay < 0 {
+		if c.Kind == 0 || c.Kind >= endOfKinds || c.Medium > scalar.Phone || c.Person > 0 || c.Address < 0 || c.Stay < 0 || c.Postdated < 0 {
 			return nil, false
 		}
 		all = append(all, c)

@@ -26,6 +26,7 @@ func randomChoice(r *rand.Rand, kinds ChoiceKind, keys int64) Row {
 	c := Choice{Kind: 1 + ChoiceKind(r.IntN(int(kinds))), Time: r.Int64N(9), Person: -r.Int64N(2), Address: r.Int64N(2), Topic: "t"[:r.IntN(2)]}
 	c.Stay = r.Int64N(3)
 	c.IsRepeat = r.IntN(4) == 0
+	c.Postdated = r.Int64N(4) / 3
 	c.IsAdopted = r.IntN(8) == 0
 	return Choices{OfPerson: key < 0, All: []Choice{c}}.Row(key)
 }
