@@ -80,3 +80,18 @@ func TestRestoreTellsAnAdoptionFromAChoice(t *testing.T) {
 		f.reaches("a", "b", "blank", "merged", "twin")
 	})
 }
+
+func TestRollbackGivesADeletedContactNoNoOfTheNextHolder(t *testing.T) {
+	for consent, no := range map[string]string{"ok": "UPSERT CONTACT 'holder' SET ok = FALSE", "ok AND NOT DID open": "TRACK open FOR 'holder'"} {
+		t.Run(consent, func(t *testing.T) {
+			f := newRestoring(t)
+			f.addConsenting("holder")
+			f.do("CREATE OR REPLACE CHANNEL mail ADDRESS email CONSENT (" + consent + ")")
+			id := f.backUpBase("")
+			f.pass(time.Second)
+			f.do(no + "; DELETE CONTACT 'b'; UPSERT CONTACT 'holder' SET email = 'b@x.example'")
+			waysBack["rollback"](f, id)
+			f.reaches("a", "b", "twin")
+		})
+	}
+}

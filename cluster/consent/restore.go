@@ -42,15 +42,39 @@ func (keys sortedKeys) has(key int64) bool {
 	return found
 }
 
-// readNoes returns all persons, and the persons and addresses whose consent says no.
-func (ch *channel) readNoes(ctx context.Context) (persons, noes sortedKeys, _ error) {
+// addressBook has the keys of the contacts that have an address, sorted by person.
+type addressBook []addressEntry
+
+type addressEntry struct{ person, address int64 }
+
+func byPerson(a, b addressEntry) int { return cmp.Compare(a.person, b.person) }
+
+func (ch *channel) readAddressBook(ctx context.Context) (book addressBook, _ error) {
+	err := ch.scan(ctx, nil, func(_ string, c contact) {
+		if c.Address.Key != 0 {
+			book = append(book, addressEntry{c.Person, c.Address.Key})
+		}
+	})
+	slices.SortFunc(book, byPerson)
+	return book, err
+}
+
+// hasElsewhere says whether the book has a contact under another address.
+func (book addressBook) hasElsewhere(c contact) bool {
+	i, found := slices.BinarySearchFunc(book, addressEntry{person: c.Person}, byPerson)
+	return found && book[i].address != c.Address.Key
+}
+
+// readNoes returns all persons, and the persons and addresses whose consent says no. The no of an address stands for a deleted contact
+// that is back under another id, which cannot be one that the backup has elsewhere.
+func (ch *channel) readNoes(ctx context.Context, inBackup addressBook) (persons, noes sortedKeys, _ error) {
 	err := ch.scan(ctx, nil, func(_ string, c contact) {
 		persons = append(persons, c.Person)
 		if c.answer != no {
 			return
 		}
 		noes = append(noes, c.Person)
-		if c.Address.Key != 0 && ch.consent.IsOneTerm {
+		if c.Address.Key != 0 && ch.consent.IsOneTerm && !inBackup.hasElsewhere(c) {
 			noes = append(noes, c.Address.Key)
 		}
 	})
@@ -65,7 +89,11 @@ func (c *comparison) compareChannel(ctx context.Context, definition *schema.Segm
 	if err := cmp.Or(present.bind(), restored.bind()); err != nil {
 		return err
 	}
-	persons, noes, err := present.readNoes(ctx)
+	addresses, err := restored.readAddressBook(ctx)
+	if err != nil {
+		return err
+	}
+	persons, noes, err := present.readNoes(ctx, addresses)
 	if err != nil {
 		return err
 	}
@@ -86,7 +114,7 @@ func (c *comparison) compareChannel(ctx context.Context, definition *schema.Segm
 			c.changes.Renewed[e.name] = append(c.changes.Renewed[e.name], strings.Clone(id))
 		}
 	})
-	err = cmp.Or(err, c.keepUnwatchedNoes(ctx, e, present, restored, persons))
+	err = cmp.Or(err, c.keepUnwatchedNoes(ctx, e, present, restored, persons, addresses))
 	c.changes.Missing = append(c.changes.Missing, catalog.ChangeOfRefusals(e.name, e.rows()))
 	return err
 }

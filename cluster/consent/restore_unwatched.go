@@ -24,7 +24,7 @@ func (ch *channel) optionsAt(clock int64) bind.Options {
 	return bind.Options{Clock: clock, Tables: ch.node.Tables(ch.boundTo)}
 }
 
-func (ch *channel) readUnwatchedNoes(ctx context.Context, clock int64) (unwatchedNoes, error) {
+func (ch *channel) readUnwatchedNoes(ctx context.Context, clock int64, inBackup addressBook) (unwatchedNoes, error) {
 	noes := unwatchedNoes{onlyAt: map[int64]int64{}}
 	terms, err := channelplan.BindUnwatchedTerms(ch.definition, ch.address, ch.boundTo, ch.optionsAt(clock))
 	if err != nil {
@@ -35,7 +35,7 @@ func (ch *channel) readUnwatchedNoes(ctx context.Context, clock int64) (unwatche
 			if c.answer != no {
 				return
 			}
-			if c.Address.Key != 0 {
+			if c.Address.Key != 0 && (term.ReadsAddress || !inBackup.hasElsewhere(c)) {
 				noes.keys = append(noes.keys, c.Address.Key)
 			}
 			if !term.ReadsAddress {
@@ -61,9 +61,9 @@ func (noes unwatchedNoes) has(c contact, isAbsent bool) bool {
 }
 
 // keepUnwatchedNoes reads both bases at one clock, so that an expiry is no difference. persons are those of the present base.
-func (c *comparison) keepUnwatchedNoes(ctx context.Context, e *edit, present, restored *channel, persons sortedKeys) error {
+func (c *comparison) keepUnwatchedNoes(ctx context.Context, e *edit, present, restored *channel, persons sortedKeys, inBackup addressBook) error {
 	clock := present.node.Clock(present.boundTo)
-	noes, err := present.readUnwatchedNoes(ctx, clock)
+	noes, err := present.readUnwatchedNoes(ctx, clock, inBackup)
 	if err != nil || len(noes.keys) == 0 {
 		return err
 	}
