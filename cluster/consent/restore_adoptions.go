@@ -30,29 +30,30 @@ func (o Observer) FindAdoptions(ctx context.Context, restored *schema.Schema, in
 func (ch *channel) findAdoptions(ctx context.Context, inBackup *tables.Table) (found node.Adoptions, _ error) {
 	table := ch.table(ch.definition.Name)
 	var rows []tables.Row
+	retract := func(key int64, refusals []tables.Choice) {
+		for _, c := range refusals {
+			rows = append(rows, tables.RetractionRow(key, c))
+		}
+	}
 	err := ch.scan(ctx, nil, func(id string, c contact) {
 		choices := table.Choices(c.Person)
 		if choices.All == nil {
 			return
 		}
 		adopted := adoptedByPerson(choices, inBackup.Choices(c.Person))
-		for _, refusal := range adopted {
-			if refusal.Stay != 0 {
-				rows = append(rows, tables.RetractionRow(refusal.Address, refusal))
-			} else if refusal.Address != c.Address.Key {
+		for _, refusal := range choices.All {
+			isUndone := slices.Contains(adopted.All, refusal)
+			isElsewhere := refusal.Address != c.Address.Key
+			if refusal.Stay != 0 && (isUndone || isElsewhere) {
+				there := table.Choices(refusal.Address)
+				retract(refusal.Address, broughtBy(c.Person, there, adopted))
+				retract(refusal.Address, adoptedByAddress(there, inBackup.Choices(refusal.Address), choices))
+			}
+			if refusal.IsAdopted && isUndone && isElsewhere {
 				found.Contacts = append(found.Contacts, strings.Clone(id))
 			}
-			rows = append(rows, tables.RetractionRow(c.Person, refusal))
 		}
-		for _, refusal := range choices.All {
-			isUndone := refusal.Address != c.Address.Key || slices.Contains(adopted, refusal)
-			if refusal.Stay == 0 || !isUndone {
-				continue
-			}
-			for _, left := range adoptedByAddress(table.Choices(refusal.Address), inBackup.Choices(refusal.Address), choices) {
-				rows = append(rows, tables.RetractionRow(refusal.Address, left))
-			}
-		}
+		retract(c.Person, adopted.All)
 	})
 	found.Retractions = catalog.ChangeOfRefusals(ch.definition.Name, rows)
 	return found, err
@@ -60,7 +61,7 @@ func (ch *channel) findAdoptions(ctx context.Context, inBackup *tables.Table) (f
 
 // adoptedByPerson returns the refusals that a person has adopted since a backup, and the copies that they have brought to further
 // addresses. It returns none if the person also refuses by choice, since those copies may then stand for both.
-func adoptedByPerson(choices, inBackup tables.Choices) []tables.Choice {
+func adoptedByPerson(choices, inBackup tables.Choices) tables.Choices {
 	refusals := slices.DeleteFunc(choices.StandingAnywhere(), tables.Choice.IsConsentValue)
 	var adopted tables.Choices
 	for _, c := range refusals {
@@ -71,10 +72,20 @@ func adoptedByPerson(choices, inBackup tables.Choices) []tables.Choice {
 	for _, c := range refusals {
 		isBrought := c.Stay != 0 && adopted.Knows(c)
 		if !isBrought && !slices.Contains(adopted.All, c) {
-			return nil
+			return tables.Choices{}
 		}
 	}
-	return refusals
+	return tables.Choices{All: refusals}
+}
+
+// broughtBy returns the copies of some refusals that a person has brought to an address. Their own row names only the latest.
+func broughtBy(person int64, ofAddress, refusals tables.Choices) (brought []tables.Choice) {
+	for _, c := range ofAddress.All {
+		if c.Person == person && c.Stay != 0 && refusals.Knows(c) {
+			brought = append(brought, c)
+		}
+	}
+	return brought
 }
 
 // adoptedByAddress returns the refusals that a person has brought to an address since a backup, and has left there by a deletion.
