@@ -95,3 +95,21 @@ func TestRollbackGivesADeletedContactNoNoOfTheNextHolder(t *testing.T) {
 		})
 	}
 }
+
+func TestRestoreUndoesOnlyWhatItsBackupShowsAsAMistake(t *testing.T) {
+	forWaysBack(t, func(f *restoring, goBack func(string)) {
+		f.addConsenting("mover", "refuser", "repeater")
+		f.do("UNSUBSCRIBE CONTACT 'refuser' FROM mail; UNSUBSCRIBE ADDRESS 'repeater@y.example' FROM mail")
+		f.do("UPSERT CONTACT 'repeater' SET email = 'b@x.example'; UPSERT CONTACT 'repeater' SET email = 'repeater@y.example'")
+		id := f.backUpBase("")
+		f.pass(time.Second)
+		f.do("UNSUBSCRIBE ADDRESS 'unknown@y.example' FROM mail")
+		f.reload("unknown@y.example", "mover")
+		f.do("UPSERT CONTACT 'refuser' SET email = 'renumbered@y.example'; DELETE CONTACT 'refuser'")
+		f.do("UPSERT CONTACT 'repeater' SET email = 'b@x.example'; DELETE CONTACT 'repeater'")
+		f.do("UPSERT CONTACT 'new' SET email = 'repeater@y.example'")
+		goBack(id)
+		f.addConsenting("new", "renumbered")
+		f.reaches("a", "b", "new", "twin")
+	})
+}

@@ -76,7 +76,7 @@ type Choice struct {
 	// IsRepeat says that it has no date of its own, and that another refusal stood already. Reports keep the time of that one.
 	IsRepeat bool
 	// IsAdopted says that the row has a refusal only by a write of contacts, which a restore can undo. A person adopts those of their
-	// first address, and an address those that a deleted contact had brought.
+	// first address, and an address those that a deleted contact had brought. A copy for any other reason has no mark.
 	IsAdopted bool
 	// Postdated is by how many ms the Time of a message's no was moved, so that it follows the true consent that it has replaced.
 	Postdated int64
@@ -128,6 +128,7 @@ func (c Choice) lifts(refusal Choice, inRowOfPerson bool) bool {
 	if c.Kind == Departure {
 		return c.Person == refusal.Person && refusal.Stay != 0 && refusal.Stay <= c.Stay
 	}
+	// The values of a consent follow each other as they were written, and all other choices as they were made.
 	if c.Time <= refusal.MadeAt() || c.Kind == Consent && c.Time <= refusal.Time {
 		return false
 	}

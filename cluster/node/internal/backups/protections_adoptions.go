@@ -9,7 +9,8 @@ import (
 
 // Adoptions are the refusals that writes since a backup have passed between contacts and addresses, on one channel.
 type Adoptions struct {
-	Contacts    []string // those who lose the refusal of another address
+	Undone      []string // the contacts that lose the refusal of another address
+	Kept        []string // those that keep one, because it may be their own
 	Retractions catalog.Protection
 }
 
@@ -25,12 +26,15 @@ func (pr *protector) undoAdoptions(ctx context.Context, inBackup refusalTables) 
 		pr.note("the restored addresses could not be read, so contacts keep the refusals of the addresses that they got after the backup: %v", err)
 	}
 	for _, found := range pr.adoptions {
-		if found.Contacts == nil {
-			continue
+		channel := phrase.Name(found.Retractions.Name)
+		if found.Undone != nil {
+			pr.note("after the backup, some contacts got an address that had already refused the channel %s (%s); "+
+				"unless a merge has passed that refusal on, they no longer have it, so UNSUBSCRIBE those who own the address", channel, describeContacts(found.Undone))
 		}
-		pr.note("after the backup, some contacts got an address that had already refused the channel %s (%s); "+
-			"they have their old addresses again, without that refusal, so UNSUBSCRIBE those who own both",
-			phrase.Name(found.Retractions.Name), describeContacts(found.Contacts))
+		if found.Kept != nil {
+			pr.note("some contacts stay unsubscribed from %s only because, after the backup, they took over the refusal of another address (%s); "+
+				"SUBSCRIBE those to whom that address never belonged", channel, describeContacts(found.Kept))
+		}
 	}
 	return pr.retractAdoptions(ctx)
 }
