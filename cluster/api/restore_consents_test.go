@@ -239,3 +239,15 @@ func TestMergeLiftsNoWithdrawalThatARollbackHasKept(t *testing.T) {
 	f.do("MERGE CONTACT 'source' INTO 'target'")
 	f.reaches("a", "b", "twin")
 }
+
+func TestATrueConsentLiftsTheWithdrawalOfARestoredContact(t *testing.T) {
+	forWaysBack(t, func(f *restoring, goBack func(string)) {
+		id := f.backUpBase("")
+		f.pass(time.Second)
+		f.do("UPSERT CONTACT 'b' SET ok = FALSE; DELETE CONTACT 'b'")
+		goBack(id)
+		f.reaches("a", "twin")
+		f.do("UPSERT CONTACT 'b' SET ok = TRUE")
+		f.reaches("a", "b", "twin")
+	})
+}

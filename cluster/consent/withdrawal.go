@@ -123,15 +123,20 @@ func (e *edit) noteEarlierConsent(person int64) {
 // consent records the yes of a contact, if that lifts anything. isNew says that it has not consented until now, and then the yes
 // also replaces the noes under its former ids that its own consent has stood for.
 func (e *edit) consent(r scalar.Recipient, isNew bool) {
-	if e.recordedAnswer(r.Person, r.Person) == no {
+	hadWithdrawn := e.recordedAnswer(r.Person, r.Person) == no
+	if hadWithdrawn {
 		e.consentAs(r.Person, r.Person, "")
+	}
+	// The withdrawal of a deleted contact ends with the next consent at its address. If a restore has brought that contact back, its
+	// consent is true already, and is only written again.
+	endsNow := func(c tables.Choice) bool {
+		return c.Person == 0 && c.IsConsentValue() && (isNew || hadWithdrawn && e.choices(r.Person).Knows(c))
+	}
+	if slices.ContainsFunc(e.choices(r.Address.Key).Standing(r.Address.Medium), endsNow) {
+		e.add(r.Address.Key, e.asLatest(tables.Choice{Kind: tables.Consent}, r))
 	}
 	if !isNew {
 		return
-	}
-	// The withdrawal of a deleted contact ends with the next consent at its address.
-	if slices.ContainsFunc(e.choices(r.Address.Key).Standing(r.Address.Medium), func(c tables.Choice) bool { return c.Person == 0 && c.IsConsentValue() }) {
-		e.add(r.Address.Key, e.asLatest(tables.Choice{Kind: tables.Consent}, r))
 	}
 	for _, c := range e.choices(r.Person).Standing(r.Address.Medium) {
 		if c.IsConsentValue() {
