@@ -113,3 +113,17 @@ func TestRestoreUndoesOnlyWhatItsBackupShowsAsAMistake(t *testing.T) {
 		f.reaches("a", "b", "new", "twin")
 	})
 }
+
+func TestRestoreUndoesTheSameMixUpAgain(t *testing.T) {
+	forWaysBack(t, func(f *restoring, goBack func(string)) {
+		f.addConsenting("refuser")
+		f.do("UNSUBSCRIBE CONTACT 'refuser' FROM mail")
+		for _, restore := range []func(string){func(id string) { waysBack["rollback"](f, id) }, goBack} {
+			id := f.backUpBase("")
+			f.pass(time.Second)
+			f.reload("b@x.example", "refuser")
+			restore(id)
+			f.reaches("a", "b", "twin")
+		}
+	})
+}

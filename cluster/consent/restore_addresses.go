@@ -64,7 +64,8 @@ func (e *edit) endLaterStays(r scalar.Recipient, inBackup *tables.Table) (ended 
 			continue
 		}
 		isOver := c.Stay < e.choices(c.Address).CurrentStay(c.Person)
-		isOld := slices.ContainsFunc(inBackup.Choices(c.Address).All, func(old tables.Choice) bool {
+		// After a deletion the stays are numbered anew, so one that had ended may have the same number.
+		isOld := slices.ContainsFunc(inBackup.Choices(c.Address).StandingAnywhere(), func(old tables.Choice) bool {
 			return old.Person == c.Person && old.Stay == c.Stay
 		})
 		if !isOver && !isOld {
