@@ -122,9 +122,6 @@ const VersionOfProtections = 12
 // VersionOfBatchLabels is the first version of the cluster whose programs know schema.Form.BatchLabel.
 const VersionOfBatchLabels = 12
 
-// VersionOfLoadTurns is the first version of the cluster in which the loads into an event type take turns.
-const VersionOfLoadTurns = 12
-
 // VersionOfOrder is the first version of the cluster with the order of messages, tombstones and suppressions.
 const VersionOfOrder = 6
 

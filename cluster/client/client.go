@@ -329,8 +329,6 @@ type Block struct {
 	Replaces bool // the change may remove events
 	// Horizon is what the server has told of merges and erasures when the load began. It may be zero.
 	Horizon [schema.Groups]int64
-	// Turn, unless it is 0, is the run that must still have the turn of the event type.
-	Turn uint64
 }
 
 // Written is what a block did.
@@ -399,9 +397,6 @@ func (c *Client) sendChange(ctx context.Context, base string, b Block, which str
 	}
 	if b.Replaces {
 		path += "&replaces=true"
-	}
-	if b.Turn != 0 {
-		path += "&turn=" + strconv.FormatUint(b.Turn, 10)
 	}
 	if b.Horizon != [schema.Groups]int64{} {
 		horizon, _ := json.Marshal(b.Horizon) // numbers

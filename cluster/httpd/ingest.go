@@ -280,14 +280,6 @@ func (s *server) block(w http.ResponseWriter, r *http.Request) {
 		fail(w, diag.New(diag.Invalid, diag.Span{}, "the horizon of a block is a JSON array of integers"))
 		return
 	}
-	if q.Has("turn") {
-		block.Event = r.PathValue("type")
-		block.Turn, err = strconv.ParseUint(q.Get("turn"), 10, 64)
-		if err != nil {
-			fail(w, diag.New(diag.Invalid, diag.Span{}, "the turn of a block is an integer"))
-			return
-		}
-	}
 	if lookup != "" {
 		res, err := s.session(r).LoadRows(r.Context(), r.PathValue("base"), lookup, block)
 		answerJSON(w, res, err)

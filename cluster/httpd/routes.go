@@ -63,7 +63,6 @@ var parameters = map[string]string{
 	writeKeyParam:     "For tracking SDKs: the key of the source, unless Authorization has it.",
 	"blocks":          "For COPY: the body has several blocks.",
 	"horizon":         "For COPY: which merges and erasures the ids in the blocks reflect.",
-	"turn":            "For COPY: the run that must still have the turn of the event type.",
 	"replaces":        "For COPY: the blocks may remove events.",
 	"schema":          "For COPY: the version of the schema.",
 	idempotencyHeader: "The write takes effect once, however often it is sent with this key.",
@@ -128,7 +127,7 @@ func statementAnswer() content {
 func batchRoute(path, name, of string, handle func(*server, http.ResponseWriter, *http.Request)) route {
 	return route{
 		pattern: "POST /v1/bases/{base}/" + path, name: name, summary: "Store a batch of " + of, handle: handle, bulk: true,
-		params: slices.Concat([]string{idempotencyHeader, batchHeader}, whoseParams, effectParams, tabular.DialectOptions(), []string{"load", "block", "blocks", "schema", "replaces", "horizon", "turn"}),
+		params: slices.Concat([]string{idempotencyHeader, batchHeader}, whoseParams, effectParams, tabular.DialectOptions(), []string{"load", "block", "blocks", "schema", "replaces", "horizon"}),
 		body:   rowsBody, answer: anyOf{intake.Result{}, []intake.Result{}}, others: map[int]any{http.StatusUnprocessableEntity: intake.Result{}},
 	}
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Compare answers what a COPY asks about the stored rows of its target. It changes no row.
+// Compare answers what a COPY asks about the stored rows of its target. It changes nothing.
 func (w *Writer) Compare(ctx context.Context, base string, q *diff.Question) (*diff.Answer, error) {
 	sch, err := w.node.Schema(base)
 	if err != nil {
@@ -30,9 +30,6 @@ func (w *Writer) Compare(ctx context.Context, base string, q *diff.Question) (*d
 	switch q.Kind {
 	case diff.AskHorizon, diff.AskFilter, diff.AskPasts, diff.AskTargets, diff.AskExtend, diff.AskConsent:
 		return c.identities(ctx)
-	case diff.AskTurn:
-		granted, err := w.claimTurn(ctx, sch, q.Target, q.Turn)
-		return &diff.Answer{TurnDenied: !granted}, err
 	}
 	if err := c.prepare(); err != nil {
 		return nil, err

@@ -2,15 +2,10 @@ package intake
 
 import (
 	"context"
-	"errors"
-	"io"
-	"io/fs"
-	"os"
 
 	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/ast"
-	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/print"
 	"github.com/musterdb/muster/storage/change"
 )
@@ -39,19 +34,12 @@ func (in *upload) beginCopy(ctx context.Context, req *Request) (done func(), _ e
 		return nil, err
 	}
 	options, err := diff.OptionsOf(in.stmt, sch, in.dialect.Zone, in.options(sch))
-	in.storesAll = c.Again || options.AllNew()
-	if err == nil && in.turn == nil && diff.HasEvents(sch, req.Target) && !in.storesAll && !req.Effects.DryRun {
-		in.turn, err = diff.TakeTurn(ctx, c.Ask, req.Target, 0, func() error { return in.drainBody(req) })
-		if err != nil {
-			return nil, err
-		}
-		return in.beginCopy(ctx, req) // the load before may have changed the schema
-	}
 	if err == nil {
 		in.oldIDs, err = diff.BeginOldIDs(ctx, in.stmt, sch, &options, c.Ask, req.Effects.DryRun)
 	}
 	// Later parts must know the rows of one that is not compared.
 	isRemembered := c.Parts != nil && req.Event
+	in.storesAll = c.Again || options.AllNew()
 	if err != nil || in.storesAll && !isRemembered {
 		return func() {}, err
 	}
@@ -69,41 +57,6 @@ func (in *upload) beginCopy(ctx context.Context, req *Request) (done func(), _ e
 		done()
 	}
 	return done, err
-}
-
-// drainBody moves the body into a temporary file without a name.
-func (in *upload) drainBody(req *Request) (err error) {
-	in.drained, err = os.CreateTemp("", "muster-")
-	if err == nil {
-		err = os.Remove(in.drained.Name())
-	}
-	var size int64
-	if err == nil {
-		size, err = io.Copy(in.drained, req.Body)
-	}
-	if ofDisk, ok := errors.AsType[*fs.PathError](err); ok {
-		return diag.New(diag.Unavailable, diag.Span{}, "the COPY must wait for another, and the server cannot keep its rows: %v; no row is in", ofDisk.Err).
-			WithHint("give the server a folder with room in TMPDIR, or run one COPY after the other")
-	}
-	if err != nil {
-		return Unreadable(err)
-	}
-	// Hiding ReadAt makes the rows be read as if they had not waited.
-	req.Body = struct{ io.Reader }{io.NewSectionReader(in.drained, 0, size)}
-	return nil
-}
-
-// endTurn must follow the last write.
-func (in *upload) endTurn(ctx context.Context) {
-	if in.drained != nil {
-		_ = in.drained.Close()
-	}
-	if in.torn {
-		in.turn.Abandon()
-	} else {
-		in.turn.Release(ctx)
-	}
-	in.total.Notes = append(in.total.Notes, in.turn.Notes(in.total.Events > 0)...)
 }
 
 // finishCopy writes what the comparison has held back, once all other rows are written.

@@ -11,7 +11,6 @@ import (
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/identity"
-	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/engine/reserve"
@@ -131,9 +130,6 @@ type Block struct {
 	Replaces bool // it may remove events
 	// Horizon is that of its load. Without one, the rows are stored under their ids whatever has happened to those.
 	Horizon node.Horizon
-	// Turn, unless it is 0, is the run that must still have the turn of the type Event.
-	Turn  uint64
-	Event string
 }
 
 // LoadBlocks writes blocks of one load in order. It is idempotent. After an error some blocks may be committed; resending them one
@@ -149,9 +145,6 @@ func (w *Writer) LoadBlocks(ctx context.Context, base string, blocks []Block) ([
 		}
 	}
 	if len(blocks) > 0 {
-		if err := w.checkTurn(ctx, sch, blocks[0]); err != nil {
-			return nil, err
-		}
 		ctx = w.withLoad(ctx, sch, blocks[0])
 		ctx = identity.Of(w.node, sch).ResolvedAt(ctx, blocks[0].Horizon, identity.FillGaps)
 	}
@@ -266,23 +259,6 @@ func (w *Writer) checkLoad(sch *schema.Schema, producer uint64) error {
 			WithHint("load only the missing rows, or delete what it has stored and run it with AGAIN")
 	}
 	return nil
-}
-
-// checkTurn refuses a block that arrives after another load has gone ahead. Only the server can tell: a client may be suspended in the
-// middle of a request.
-func (w *Writer) checkTurn(ctx context.Context, sch *schema.Schema, b Block) error {
-	if b.Turn == 0 {
-		return nil
-	}
-	granted, err := w.claimTurn(ctx, sch, b.Event, node.TurnClaim{Step: node.RenewTurn, Run: b.Turn})
-	if err == nil && !granted {
-		return diff.ErrTurnLost
-	}
-	return err
-}
-
-func (w *Writer) claimTurn(ctx context.Context, sch *schema.Schema, event string, claim node.TurnClaim) (bool, error) {
-	return w.node.ClaimTurn(ctx, loadKey(sch, diff.KeyPrefix(event)), claim)
 }
 
 // checkFieldsExist checks that the schema still has everything that ch writes to. If not, it describes what was dropped.

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 
@@ -106,7 +105,6 @@ func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
 		return nil, err
 	}
 	in := &upload{Writer: w, base: req.Base, step: req.Step, stmt: stmt, key: req.BatchKey, ownKey: req.KeyOfBody, dialect: req.Options.Dialect, total: &Result{}}
-	defer in.endTurn(ctx)
 	endCopy, err := in.beginCopy(ctx, &req) // first, so that a wrong option is refused before the client sends rows
 	if err != nil {
 		return nil, err
@@ -116,9 +114,7 @@ func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	opened := in.turn.MayStall()
 	r, done, err := w.ReadRows(req.Body, req.Options)
-	opened()
 	if err != nil {
 		return nil, Unreadable(err)
 	}
@@ -164,9 +160,7 @@ func (w *Writer) ReadRows(body io.Reader, opt tabular.Options) (r *tabular.Reade
 
 func (in *upload) readAll(ctx context.Context) error {
 	for number := uint64(0); ; number++ {
-		done := in.turn.MayStall()
 		b, err := in.reader.Next()
-		done()
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
@@ -288,8 +282,6 @@ type upload struct {
 	oldIDs    *diff.OldIDs // nil unless the rows are those of a COPY
 	compared  *diff.Load   // nil unless the rows are compared with the stored ones
 	storesAll bool         // compared only remembers them for later parts
-	turn      *diff.Turn   // nil unless they are events that are compared
-	drained   *os.File     // the body, if the COPY had to wait for its turn
 
 	backlog *backlog // for a bulk upload; until it is drained, total includes queued rows
 

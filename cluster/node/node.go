@@ -132,7 +132,6 @@ type Node struct {
 	sessions     [placement.Groups]producerSessions
 	gatherer     gatherer
 	senders      senders
-	loadTurns    loadTurns
 	pendingBytes atomic.Int64  // of commands that have no outcome yet
 	pacedLoads   chan struct{} // a slot for each entry in flight of a load beside live segments
 	loadingUntil atomic.Int64  // by Config.Elapsed

@@ -45,7 +45,6 @@ func (n *Node) serveWrites() {
 	handleGroup(n, writeCall, n.writeHere)
 	handleGroup(n, claimCall, n.claimHere)
 	handleGroup(n, compareCall, n.compareHere)
-	turnCall.Handle(n.router, n.claimTurnHere)
 	bundleCall.Handle(n.router, n.writeBundleHere)
 	catalogWriteCall.Handle(n.router, n.writeCatalogHere)
 }

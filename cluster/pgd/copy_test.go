@@ -140,15 +140,3 @@ func TestCopyIsRewordedWithItsOptions(t *testing.T) {
 		t.Errorf("got %s, %v", got, err)
 	}
 }
-
-func TestCopiesAtOnceTakeTurns(t *testing.T) {
-	s := newServer(t, Config{})
-	s.local("CREATE EVENT visit (n INT)")
-	const statement = "COPY visit (contact, time, n) FROM STDIN CSV"
-	rows := &pgproto3.CopyData{Data: []byte("a,2026-01-02T03:04:05Z,1\nb,2026-01-02T03:04:06Z,2\n")}
-	first, second := s.connect(), s.connect()
-	first.script(statement, "CopyInResponse")
-	second.script(statement, "CopyInResponse") // one thread may feed both
-	first.expect("COPY 2 Z:I", rows, &pgproto3.CopyDone{})
-	second.expect("NOTICE(0 new, 2 already in… Z:I", rows, &pgproto3.CopyDone{})
-}

@@ -30,7 +30,7 @@
 //   - A stored event is removed in the same command that stores its replacement.
 //   - A load that replaces changes nothing unless the whole file could be read.
 //
-// The comparison is not atomic with the writes, so the caller holds the [Turn] of the event type during both (turn.go).
+// The comparison is not atomic with the writes. Two overlapping files that load at the same time may both store an event.
 //
 // # Contacts, objects and look-ups
 //

@@ -48,8 +48,6 @@ type Question struct {
 
 	// Horizon is that of the COPY. The rows are compared where later merges have put their events.
 	Horizon node.Horizon `json:"horizon,omitzero"`
-
-	Turn node.TurnClaim `json:"turn,omitzero"`
 }
 
 // Column is a match.Column by its name.
@@ -104,8 +102,6 @@ type Answer struct {
 	NextShard int  // of Next
 	CutOff    bool // with the extent: the newest load into the type has not finished
 	Withheld  bool // with effects or Show: the caller may not read, so there are none. With pasts: the server keeps none
-
-	TurnDenied bool
 
 	Pasts   map[string]identity.Past
 	Horizon node.Horizon

@@ -194,7 +194,10 @@ func (l *loader) openCompared(ctx context.Context) (*client.Load, error) {
 	if l.dryRun {
 		return &client.Load{}, nil
 	}
-	key := l.comparedKey()
+	key := l.fileKey()
+	if l.findsContactsOfEvents() {
+		key = l.statementKey()
+	}
 	seen, err := l.Client.OpenLoad(ctx, l.Base, key, false)
 	if err != nil {
 		return nil, err
@@ -245,7 +248,7 @@ func (l *loader) ask(ctx context.Context, q *diff.Question) (answer *diff.Answer
 		return err
 	})
 	switch {
-	case (q.Kind == diff.AskPasts || q.Kind == diff.AskHorizon || q.Kind == diff.AskTurn) && (isUnknownRoute(err) || isUnknownQuestion(err)): // an older server
+	case (q.Kind == diff.AskPasts || q.Kind == diff.AskHorizon) && (isUnknownRoute(err) || isUnknownQuestion(err)): // an older server
 		return &diff.Answer{Withheld: true}, nil
 	case !isUnknownRoute(err):
 		return answer, err
@@ -285,14 +288,6 @@ func (l *loader) statementKey() string {
 		rest = append(rest, print.Expr(l.Stmt.Where)...)
 	}
 	return fmt.Sprintf("%s-%016x", key, xxh3.Hash(rest))
-}
-
-// comparedKey is the key of a compared run's record.
-func (l *loader) comparedKey() string {
-	if l.findsContactsOfEvents() {
-		return l.statementKey()
-	}
-	return l.fileKey()
 }
 
 // fileKey identifies a compared load by its file's location.

@@ -6,7 +6,7 @@
 // A load is a record in the catalog, and a run is one attempt to complete it.
 //
 //  1. Fetch the input. Remote sources are spooled completely first (remote.go).
-//  2. Wait for other loads into the event type (turn.go). Open the record, and resume an interrupted run if possible (begin.go).
+//  2. Open the record, and resume an interrupted run if possible (begin.go).
 //  3. Read and map the rows in blocks. cluster/intake/diff drops those that are already stored (read.go).
 //  4. Announce each block's hash to the catalog, with a checkpoint of the committed blocks.
 //  5. Send the blocks on parallel senders, partitioned by contact (senders.go).
@@ -137,23 +137,6 @@ func copyInput(ctx context.Context, cfg Config, file *input, report *Report) err
 	defer cfg.Progress.Done()
 	op := &operation{client: cfg.Client, base: cfg.Base}
 	defer op.close()
-	var notes []string
-	for lost := 0; ; lost++ {
-		err := copyInOneTurn(ctx, cfg, file, report, op)
-		notes = append(notes, op.endTurn(ctx, err)...)
-		if isTurnLost(err) && lost < maxLostTurns {
-			report.restart()
-			continue
-		}
-		report.notes = append(report.notes, notes...)
-		if err != nil {
-			op.endAfter(ctx, err, report)
-		}
-		return cfg.withStatementText(err)
-	}
-}
-
-func copyInOneTurn(ctx context.Context, cfg Config, file *input, report *Report, op *operation) error {
 	l := newLoader(cfg, file, report, op)
 	err := l.load(ctx)
 	// A changed file invalidates the checkpoint, so the load starts over.
@@ -175,7 +158,10 @@ func copyInOneTurn(ctx context.Context, cfg Config, file *input, report *Report,
 		l.comparedBy = compared
 		err = l.load(ctx)
 	}
-	return err
+	if err != nil {
+		op.endAfter(ctx, err, report)
+	}
+	return l.withStatementText(err)
 }
 
 // errFileChanged stops a positional resume at the first block whose hash differs from the announced one.
@@ -223,12 +209,11 @@ type loader struct {
 	uncounted   string       // a note on why it cannot, if any
 	dryRunSpool *dryRunSpool // set only in the run that counts them
 
-	file        *input
-	readsStream bool             // the file cannot be read again
-	partitions  []diff.Partition // the names that * fills from the paths
-	hasEvents   bool             // the rows are events
-	replace     diff.Options     // what the statement says of stored events
-	hasSought   bool             // the run has looked up contacts at least once
+	file       *input
+	partitions []diff.Partition // the names that * fills from the paths
+	hasEvents  bool             // the rows are events
+	replace    diff.Options     // what the statement says of stored events
+	hasSought  bool             // the run has looked up contacts at least once
 
 	// These say how the run relates to earlier ones (begin.go).
 	cutOff      *client.Load // an interrupted positional load of this file, if any
@@ -325,12 +310,6 @@ func (l *loader) open(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	if l.needsTurn(opt) {
-		if err := l.takeTurn(ctx); err != nil {
-			return err
-		}
-		return l.open(ctx) // the load before may have changed the schema
-	}
 	// This fixes the merge horizon, so it must precede every request about contacts.
 	l.oldIDs, err = diff.BeginOldIDs(ctx, l.Stmt, sch, &l.replace, l.ask, opt.DryRun || l.isPreflight)
 	if err != nil {
@@ -342,7 +321,12 @@ func (l *loader) open(ctx context.Context) (err error) {
 	if err := l.findInterrupted(ctx); err != nil {
 		return err
 	}
-	l.reader, err = l.openReader(opt)
+	if l.cutOff != nil { // the file is read once more if it turns out to have changed
+		if err := l.file.makeRereadable(); err != nil {
+			return err
+		}
+	}
+	l.reader, err = l.file.openAll(opt.Options)
 	if err != nil {
 		return err
 	}
@@ -362,19 +346,6 @@ func (l *loader) open(ctx context.Context) (err error) {
 		return l.beginComparison(ctx, sch, nil)
 	}
 	return l.start(ctx, sch)
-}
-
-func (l *loader) openReader(opt options) (rowReader, error) {
-	if l.file.isStream() {
-		defer l.operation.turn.MayStall()()
-	}
-	if l.cutOff != nil { // the file is read once more if it turns out to have changed
-		if err := l.file.makeRereadable(); err != nil {
-			return nil, err
-		}
-	}
-	l.readsStream = l.file.isStream()
-	return l.file.openAll(opt.Options)
 }
 
 // prepareEffects asks the server what triggers = false and dry_run need to know before the file is read.
@@ -769,7 +740,6 @@ func reason(bad tabular.RowError) string {
 
 // acknowledge accounts for a committed block and frees its memory. w is the server's result, or nil if nothing was sent.
 func (l *loader) acknowledge(b block, w *client.Written) error {
-	defer l.operation.turn.MayStall()() // nobody may be reading the progress or the rejected rows
 	rejected := uint64(len(b.rejected))
 	if w != nil {
 		w = b.withoutListed(w)
@@ -804,10 +774,9 @@ func (l *loader) acknowledge(b block, w *client.Written) error {
 // wire returns the request for a block, and marks the operation as having written.
 func (l *loader) wire(b block, change []byte) client.Block {
 	l.operation.wrote.Store(true)
-	l.operation.wroteInTurn.Store(true)
 	return client.Block{
 		Target: b.target, Producer: l.session.Producer, Number: b.number, Schema: b.schema, Change: change,
-		Silent: l.operation.running.Silent, Replaces: l.replace.Replaces(), Horizon: l.oldIDs.Horizon(), Turn: l.requiredTurn(),
+		Silent: l.operation.running.Silent, Replaces: l.replace.Replaces(), Horizon: l.oldIDs.Horizon(),
 	}
 }
 

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/client"
-	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/query/diag"
 )
@@ -26,9 +25,6 @@ type operation struct {
 	base    string
 	running client.Running
 	wrote   atomic.Bool // something was sent since it began
-
-	turn        *diff.Turn // nil unless the rows are events that are compared
-	wroteInTurn atomic.Bool
 
 	stop    context.CancelFunc // nil unless it has begun
 	keeping sync.WaitGroup

@@ -51,9 +51,7 @@ func (l *loader) readAll(ctx context.Context, out chan<- block) {
 func (l *loader) readFile(ctx context.Context, emit func(block) error) error {
 	var pacer yield.Pacer
 	for first := int64(1); ; {
-		done := l.operation.turn.MayStall()
 		batch, err := l.reader.Next()
-		done()
 		switch {
 		case errors.Is(err, io.EOF) && l.mapped < uint64(len(l.session.Hashes)):
 			return errFileChanged

@@ -39,7 +39,6 @@ type shop struct {
 	dies, dead atomic.Bool
 	between    atomic.Pointer[interceptor]
 	later      atomic.Int64 // by how many ms the server's clock is ahead
-	stalled    atomic.Int64 // by how many ns its Elapsed is ahead
 
 	node     *node.Node
 	receiver string      // the URL that triggers may post to
@@ -83,12 +82,7 @@ func newShop(t *testing.T, statements ...string) *shop {
 	t.Helper()
 	s := &shop{t: t, dir: t.TempDir(), posted: make(chan string, 100)}
 	receiver := fixture.NewReceiver(t, s.ServeHTTP)
-	began := time.Now()
-	n := fixture.OpenNode(t, node.Config{
-		TriggerGuard: receiver.Guard,
-		Clock:        func() int64 { return time.Now().UnixMilli() + s.later.Load() },
-		Elapsed:      func() time.Duration { return time.Since(began) + time.Duration(s.stalled.Load()) },
-	})
+	n := fixture.OpenNode(t, node.Config{TriggerGuard: receiver.Guard, Clock: func() int64 { return time.Now().UnixMilli() + s.later.Load() }})
 	s.node, s.receiver = n, receiver.URL
 	handler := NewHandler(n)
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
