@@ -35,9 +35,8 @@ func (r *windowRule) checkRange(c checker) error {
 	case r.Before != nil:
 		return r.Before.check(c)
 	case r.Since != nil:
-		p := c.at(r.Since.start)
-		if p.tok.Type == tokMeasure {
-			return p.expected("an instant after SINCE").hint("write WITHIN %s", p.tok.Value)
+		if duration := literalOf(r.Since.value, ast.LitDuration); duration != nil {
+			return c.at(r.Since.start).expected("an instant after SINCE").hint("write WITHIN %s", duration.Text)
 		}
 		return r.Since.check(c)
 	case r.During != nil:
@@ -111,7 +110,7 @@ func (r *periodRule) checkInstants(c checker) error {
 	switch {
 	case p.word == lex.Next && unitNamed(p.ahead(1).Value) != "":
 		return p.expected("a period after DURING").hint("what is to come is asked by WITHIN NEXT 7d")
-	case p.tok.Type == tokMeasure, p.tok.Type == tokInt:
+	case literalOf(r.From.value, ast.LitDuration) != nil, p.tok.Type == tokInt:
 		return p.expected("a period after DURING").hint("%s", p.lengthAfterDuring())
 	}
 	return cmp.Or(r.To, r.From).check(c)
