@@ -84,6 +84,7 @@ func (t turn) correctOrder() bool {
 	if o == nil {
 		return false
 	}
+	t.sleep(10 * time.Millisecond) // closer updates from Shopify may have the same version
 	o.total++
 	if !o.isOfGuest {
 		t.report(t.orderMessage("orders/updated", o))
