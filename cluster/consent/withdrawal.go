@@ -63,7 +63,7 @@ func (ch *channel) withdraw(e *edit, r scalar.Recipient, isNew bool) {
 		known = slices.DeleteFunc(e.choices(r.Person).Standing(r.Address.Medium), func(c tables.Choice) bool { return c.IsAdopted || c.Stay != 0 })
 	}
 	if slices.ContainsFunc(known, func(c tables.Choice) bool {
-		return c.Kind == tables.Unsubscribe && ch.isShop(c.Origin) && c.Covers(r.Address.Medium)
+		return ch.isOptOutAtShop(c) && c.Covers(r.Address.Medium)
 	}) {
 		return
 	}

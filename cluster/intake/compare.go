@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/musterdb/muster/cluster/consent"
 	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/exec/match"
@@ -321,5 +322,14 @@ func (c *comparison) effects(ctx context.Context) (*diff.Answer, error) {
 			all.Effects[rowsOf[shard][i]] = effect
 		}
 	}
-	return all, nil
+	if !isUpsert {
+		return all, nil
+	}
+	unrecorded, err := consent.Of(c.node, c.sch).UnrecordedWithdrawals(ctx, change.ContactIDs(upsert))
+	for _, row := range unrecorded {
+		if all.Effects[row] == match.Keeps {
+			all.Effects[row] = match.Completes
+		}
+	}
+	return all, err
 }

@@ -15,7 +15,8 @@ type Effect = byte
 const (
 	Creates Effect = iota
 	Changes
-	Keeps // the record has the row's values already
+	Keeps     // the record has the row's values already
+	Completes // the same, but the write that stored them was cut off, so the row must be sent
 )
 
 // contacts returns the effect of each row. contacts has the shard row of each, or NoContact.
