@@ -81,6 +81,16 @@ func TestShuffled(t *testing.T) {
 	}
 }
 
+func TestColumnAliasAfterDidSurvivesPrinting(t *testing.T) {
+	for _, column := range []string{"NOT DID a AS OF", "vip OR DID a WITHIN 3d AS of", "NOT DID a b"} {
+		s, err := Statement("SELECT id, " + column + " FROM contacts")
+		if err != nil {
+			t.Fatalf("%s: %v", column, err)
+		}
+		law(t, s)
+	}
+}
+
 func shuffled(r *rand.Rand, texts []string) string {
 	words := wordsOf(texts[r.IntN(len(texts))])
 	for range 1 + r.IntN(3) {

@@ -9,6 +9,7 @@ import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/lex"
+	"github.com/musterdb/muster/query/print"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -407,6 +408,10 @@ func (p *parser) item() (i ast.Item, err error) {
 			return i, err
 		}
 		i.Alias = &alias
+		// The clause has left this AS alone, as it does AS OF. Once printed, the alias would name its event.
+		if print.EndsInDid(i.X) {
+			i.X = bracketed(i.X)
+		}
 	} else if p.postgres() {
 		i.Alias = p.postgresAlias(i.X, p.spanSince(start))
 	}

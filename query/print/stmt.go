@@ -190,7 +190,7 @@ func (p *printer) item(i ast.Item) {
 
 // inBrackets tells whether a column needs brackets: in a select list a DID clause has them, and where one ends
 // the column AS would name its event.
-func inBrackets(i ast.Item) bool { return beginsWithDid(i.X) || i.Alias != nil && endsInDid(i.X) }
+func inBrackets(i ast.Item) bool { return beginsWithDid(i.X) || i.Alias != nil && EndsInDid(i.X) }
 
 func beginsWithDid(x ast.Expr) bool {
 	for {
@@ -208,8 +208,8 @@ func beginsWithDid(x ast.Expr) bool {
 	}
 }
 
-// endsInDid tells whether the text of a condition ends in a DID clause without WITHOUT.
-func endsInDid(x ast.Expr) bool {
+// EndsInDid tells whether the text of a condition ends in a DID clause without WITHOUT.
+func EndsInDid(x ast.Expr) bool {
 	for {
 		switch y := x.(type) {
 		case *ast.Did:
