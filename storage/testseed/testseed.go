@@ -3,8 +3,8 @@
 // Two variables of the environment decide:
 //
 //   - MUSTER_SEED repeats a failure. It overrides every other seed, and a test that tries many seeds tries only this one.
-//   - MUSTER_COMMIT_SEED stands in for chance. `make test` and the gate derive it from the commit, so that a commit gets the
-//     same verdict each time. It narrows no test, and leaves alone those that have a fixed seed.
+//   - MUSTER_COMMIT_SEED stands in for chance. `make test` and the gate set it to the seed that is committed in .ci/seed, and
+//     `make search` to new ones. It narrows no test, and leaves alone those that have a fixed seed.
 //
 // With neither, as in the long targets and a bare `go test`, each run draws new seeds. Both are read while a test runs, so
 // Go's cache of test results knows them.
@@ -13,6 +13,7 @@
 package testseed
 
 import (
+	"iter"
 	"math/rand/v2"
 	"os"
 	"strconv"
@@ -38,6 +39,22 @@ func Several(t testing.TB, n int) []uint64 {
 		seeds[i] = first + uint64(i)
 	}
 	return seeds
+}
+
+// Each yields n consecutive seeds, of which Draw gives the first, or only MUSTER_SEED. It logs each, and ends once the test has failed.
+func Each(t testing.TB, n int) iter.Seq[uint64] {
+	return func(yield func(uint64) bool) {
+		_, given := Given(t)
+		first := Draw(t)
+		if !yield(first) || given {
+			return
+		}
+		for i := 1; i < n && !t.Failed(); i++ {
+			if !yield(Or(t, first+uint64(i))) {
+				return
+			}
+		}
+	}
 }
 
 // Or returns MUSTER_SEED, or else the usual seed, and logs it. It is for a test whose expected figures were recorded with that seed.

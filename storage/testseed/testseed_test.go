@@ -1,6 +1,9 @@
 package testseed
 
-import "testing"
+import (
+	"slices"
+	"testing"
+)
 
 func TestWhichSeedWins(t *testing.T) {
 	const fixed = 3
@@ -27,5 +30,15 @@ func TestSeedsAreNewWithoutEither(t *testing.T) {
 	t.Setenv("MUSTER_COMMIT_SEED", "")
 	if first, second := Draw(t), Draw(t); first == second {
 		t.Errorf("both seeds are %d, want two different ones", first)
+	}
+}
+
+func TestEachYieldsItsCountOrTheGivenSeed(t *testing.T) {
+	t.Setenv("MUSTER_COMMIT_SEED", "5")
+	for given, want := range map[string][]uint64{"": {5, 6, 7}, "9": {9}} {
+		t.Setenv("MUSTER_SEED", given)
+		if got := slices.Collect(Each(t, 3)); !slices.Equal(got, want) {
+			t.Errorf("MUSTER_SEED=%s: got %v, want %v", given, got, want)
+		}
 	}
 }
