@@ -122,6 +122,9 @@ const VersionOfProtections = 12
 // VersionOfBatchLabels is the first version of the cluster whose programs know schema.Form.BatchLabel.
 const VersionOfBatchLabels = 12
 
+// VersionOfDeclaredLabels is the first version of the cluster under which an event type declares batch labels and sources.
+const VersionOfDeclaredLabels = 13
+
 // VersionOfOrder is the first version of the cluster with the order of messages, tombstones and suppressions.
 const VersionOfOrder = 6
 
@@ -182,6 +185,8 @@ const VersionOfCopyDefaults = 9
 // NeedsVersion returns the first version of the cluster whose programs know the command.
 func (c *Command) NeedsVersion() uint64 {
 	switch {
+	case c.Schema != nil && slices.ContainsFunc(c.Schema.Events, declaresLabelsOrSources):
+		return VersionOfDeclaredLabels
 	case c.Tenant != "", c.Protection != nil:
 		return VersionOfProtections
 	case c.Table != nil && c.Table.Table != nil && c.Table.Table.KeyKind != schema.KindNull:
@@ -332,4 +337,8 @@ func (c *Command) storesText(matches func(string) bool) bool {
 
 func hasBatchLabel(e schema.EventType) bool {
 	return slices.ContainsFunc(e.Props, func(p schema.Property) bool { return p.Form.BatchLabel })
+}
+
+func declaresLabelsOrSources(e schema.EventType) bool {
+	return len(e.Copy.BatchLabels) > 0 || len(e.Copy.Sources) > 0
 }

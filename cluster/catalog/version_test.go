@@ -182,3 +182,12 @@ func TestBatchLabelsNeedTheirVersion(t *testing.T) {
 		t.Errorf("a batch label needs version %d", got)
 	}
 }
+
+func TestDeclaredLabelsNeedTheirVersion(t *testing.T) {
+	for _, declared := range []schema.CopyDefaults{{BatchLabels: []string{"run"}}, {Sources: []string{"store"}}} {
+		sch := &schema.Schema{Events: []schema.EventType{{Copy: declared}}}
+		if got := (&Command{Op: OpExtend, Schema: sch}).NeedsVersion(); got != VersionOfDeclaredLabels {
+			t.Errorf("%+v needs version %d", declared, got)
+		}
+	}
+}

@@ -21,12 +21,24 @@ const (
 // RoleOptions are all of these.
 var RoleOptions = []string{OptionRole, OptionRoleBy, OptionCampaignBy, OptionAmountBy, OptionIgnoreIf, OptionPassive}
 
+// The options by which an event type says what a constant of a COPY, or a folder's name, means. Their Lists have names of properties
+// as texts.
+const (
+	OptionBatchLabels = "batch_labels"
+	OptionSources     = "sources"
+)
+
+// ListsProperties says whether the value of an option is a list of properties.
+func ListsProperties(option string) bool {
+	return option == OptionKey || option == OptionBatchLabels || option == OptionSources
+}
+
 // The options of [AlterOptions], by what it names. CREATE takes them too.
 var (
 	DescriptionOptions = []string{OptionDescription, OptionLabels} // a segment or a waterfall
 	LookupOptions      = []string{OptionInferred}
-	AttributeOptions   = []string{OptionDisplayName, OptionInferred}                                // an attribute or a property
-	EventOptions       = append([]string{OptionDisplayName, OptionRows, OptionKey}, RoleOptions...) // an event type or a type of objects
+	AttributeOptions   = []string{OptionDisplayName, OptionInferred}                                                                  // an attribute or a property
+	EventOptions       = append([]string{OptionDisplayName, OptionRows, OptionKey, OptionBatchLabels, OptionSources}, RoleOptions...) // an event type or a type of objects
 )
 
 // ValueOptions are the options of CREATE ATTRIBUTE … AS.

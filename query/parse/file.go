@@ -136,8 +136,8 @@ func (p *parser) fileOption(known []string) (ast.Option, error) {
 	switch name := strings.ToLower(identOf(word).Name); {
 	case name == ast.OptionLabels && word.Type != tokText:
 		readOption = p.labels
-	case name == ast.OptionKey && word.Type != tokText:
-		readOption = p.keyOption
+	case ast.ListsProperties(name) && word.Type != tokText:
+		readOption = p.propertiesOption
 	case name == ast.OptionReplaceSince, name == ast.OptionReplaceBefore:
 		readOption = p.optionOrExpression
 	case ast.TakesParameter(name):
@@ -165,8 +165,8 @@ func (p *parser) optionOrExpression() (o ast.Option, err error) {
 	return o, err
 }
 
-// keyOption reads key = ( [ name { , name } ] ). A name may be written as a text.
-func (p *parser) keyOption() (ast.Option, error) {
+// propertiesOption reads option = ( [ name { , name } ] ). A name may be written as a text.
+func (p *parser) propertiesOption() (ast.Option, error) {
 	return p.listOption(func(p *parser) (ast.Expr, error) {
 		if p.tok.Type == tokText {
 			return p.file()

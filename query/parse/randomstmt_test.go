@@ -314,8 +314,9 @@ func (g *generator) fileOptions(known []string) (out []ast.Option) {
 	for _, name := range known {
 		if g.one(5) {
 			o := ast.Option{Key: ast.Ident{Name: name}, Value: []string{"", "x", "12", "DD.MM.YYYY", "it's", "true", "NULL"}[g.IntN(7)]}
-			if name == ast.OptionKey {
+			if ast.ListsProperties(name) {
 				o = ast.KeyOption([]string{"no", "it's"}[:g.IntN(3)]...)
+				o.Key.Name = name
 			}
 			if name == ast.OptionReplaceSince && g.one(2) {
 				o = ast.Option{Key: o.Key, X: &ast.Call{Fn: ast.Ident{Name: "today"}}}

@@ -88,8 +88,7 @@ func rememberCopyDefaults(ev *schema.EventType, options []ast.Option) (err error
 		return nil
 	}
 	if ev.Object {
-		return diag.New(diag.Invalid, options[i].At, "%s is an option for events", options[i].Key.Name).
-			WithHint("leave it out: a row overwrites the object that has its id")
+		return notForObjects(options[i])
 	}
 	ev.Copy, err = Declared(ev, options)
 	if err != nil {
@@ -101,6 +100,11 @@ func rememberCopyDefaults(ev *schema.EventType, options []ast.Option) (err error
 		}
 	}
 	return nil
+}
+
+func notForObjects(o ast.Option) error {
+	return diag.New(diag.Invalid, o.At, "%s is an option for events", o.Key.Name).
+		WithHint("leave it out: a row overwrites the object that has its id")
 }
 
 // keyInTheWay refuses a change of an event type that its remembered key would not survive.

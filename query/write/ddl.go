@@ -512,6 +512,7 @@ func dropProperty(s *ast.AlterEvent, out *schema.Schema, ev *schema.EventType, s
 		return nil, err
 	}
 	ev.Props = slices.Delete(ev.Props, i, i+1)
+	undeclareConstant(ev, s.Drop.Name)
 	return out, nil
 }
 

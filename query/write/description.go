@@ -129,10 +129,13 @@ func describeEvent(ev *schema.EventType, options []ast.Option) error {
 	if err := rememberCopyDefaults(ev, options); err != nil {
 		return err
 	}
+	if err := declareConstants(ev, options); err != nil {
+		return err
+	}
 	if err := declareMeaning(ev, options); err != nil {
 		return err
 	}
-	others := slices.DeleteFunc(slices.Clone(options), func(o ast.Option) bool { return DeclaresRows(o) || declaresMeaning(o) })
+	others := slices.DeleteFunc(slices.Clone(options), func(o ast.Option) bool { return DeclaresRows(o) || declaresConstants(o) || declaresMeaning(o) })
 	return setFieldOptions(&ev.DisplayName, new(bool), "", others)
 }
 

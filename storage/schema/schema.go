@@ -184,14 +184,27 @@ type EventType struct {
 	Meaning Meaning `json:",omitzero"`
 }
 
-// CopyDefaults are the options rows and key of COPY, as an event type remembers them.
+// CopyDefaults are what an event type declares about its loads. The lists are never changed in place.
 type CopyDefaults struct {
 	Rows string   `json:",omitempty"` // empty for auto
-	Key  []string `json:",omitempty"` // names of properties, or time; never changed in place
+	Key  []string `json:",omitempty"` // names of properties, or time
+
+	// These name properties that a load fills from a constant or a folder's name. No property is in both. They need version 13 of
+	// the cluster.
+	BatchLabels []string `json:",omitempty"` // a row matches stored events whatever their value
+	Sources     []string `json:",omitempty"` // a row matches only stored events with its own value
 }
 
 // IsZero says whether nothing is declared.
-func (c CopyDefaults) IsZero() bool { return c.Rows == "" && len(c.Key) == 0 }
+func (c CopyDefaults) IsZero() bool { return c.Equal(CopyDefaults{}) }
+
+// Equal says whether both declare the same.
+func (c CopyDefaults) Equal(other CopyDefaults) bool {
+	return c.Rows == other.Rows &&
+		slices.Equal(c.Key, other.Key) &&
+		slices.Equal(c.BatchLabels, other.BatchLabels) &&
+		slices.Equal(c.Sources, other.Sources)
+}
 
 // ObjectID is the name of the first property of a type of objects, a TEXT.
 const ObjectID = "id"

@@ -22,7 +22,7 @@ CREATE OBJECT pet (species TEXT, born DATE) WITH (display_name = 'Pet');
 CREATE EVENT sent (message TEXT, "add" INT, "with" INT, "drop" INT, id TEXT) ID event_id KEEP 36h;
 CREATE EVENT "order placed" (n INT);
 CREATE EVENT "mail.out";
-CREATE EVENT credit (no INT) WITH (rows = 'repeat', key = (no, time));
+CREATE EVENT credit (no INT, run TEXT, "sold in" TEXT) WITH (rows = 'repeat', key = (no, time), batch_labels = (run), sources = ("sold in"));
 CREATE OBJECT "thing";
 ALTER EVENT "order placed" ID n;
 ALTER EVENT purchase amount WITH (display_name = 'Value', inferred);

@@ -230,7 +230,24 @@ func (x *Statement) overview(ctx context.Context, p *profiler, what string, cols
 			rows[i] = append(rows[i], ev.DisplayName)
 		}
 	}
+	if ev, ok := p.sch.EventByID(p.from); ok && len(ev.Copy.BatchLabels)+len(ev.Copy.Sources) > 0 {
+		columns = append(columns, column{"declared_as", textColumn})
+		for i, c := range cols {
+			rows[i] = append(rows[i], declaredAs(ev.Copy, c.name))
+		}
+	}
 	return x.namedTable(columns, rows, displayNames)
+}
+
+// declaredAs returns what a property means to COPY, or nil.
+func declaredAs(declared schema.CopyDefaults, property string) any {
+	switch {
+	case slices.Contains(declared.BatchLabels, property):
+		return "batch label"
+	case slices.Contains(declared.Sources, property):
+		return "source"
+	}
+	return nil
 }
 
 // topText writes the frequent values with their counts and shares of the values: PL 120 (60 %), DE 80 (40 %).

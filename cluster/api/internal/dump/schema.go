@@ -63,6 +63,12 @@ func (s *script) eventTypes() {
 		if len(ev.Copy.Key) > 0 {
 			with.add(ast.OptionKey, list(ev.Copy.Key, name))
 		}
+		if len(ev.Copy.BatchLabels) > 0 {
+			with.add(ast.OptionBatchLabels, list(ev.Copy.BatchLabels, name))
+		}
+		if len(ev.Copy.Sources) > 0 {
+			with.add(ast.OptionSources, list(ev.Copy.Sources, name))
+		}
 		with.addMeaning(ev.Meaning)
 		s.statement("CREATE ", kind.String(), " ", name(ev.Name), when(len(declared) > 0, " "+properties),
 			when(ev.HasID && !ev.Object, " ID "+name(cmp.Or(idProperty.Name, "event_id"))),
