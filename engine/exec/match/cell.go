@@ -174,6 +174,16 @@ func (s *Spec) IdentityOf(part *change.Track, row int, cells []uint64) uint64 {
 	return digest
 }
 
+// ScopeOf returns one hash of the cells that a row has in the columns of the scope.
+func (s *Spec) ScopeOf(cells []uint64) (digest uint64) {
+	for c, col := range s.Columns {
+		if col.Scope {
+			digest = Fold(digest, cells[c])
+		}
+	}
+	return digest
+}
+
 func (s *Spec) keySeed(ms int64) uint64 {
 	if s.TimeInKey {
 		return intCell(ms)

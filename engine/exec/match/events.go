@@ -1,6 +1,7 @@
 package match
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/musterdb/muster/storage/change"
@@ -117,6 +118,10 @@ type matcher struct {
 	hasEqual   []bool  // a row has its instant and its values
 	takenAt    []uint8 // the least distance of a row whose nearest event it is; 0 if there is none
 
+	// These are the memory of splitByScope.
+	scopes     []scopedRows
+	scopedHits []int32
+
 	answer Answer
 }
 
@@ -201,21 +206,56 @@ func (m *matcher) answerAll() {
 		hits, rows := hitsOf.at(k), rowsOf.at(k)
 		identified := k < m.idKeys
 		// A contact has one event with each ID, whichever source it came from.
-		if scoped && len(hits) > 0 && (!identified || m.spec.ByKey) {
-			hits = slices.DeleteFunc(hits, func(h int32) bool { return !m.checkScope(rows[0], h) })
-			if len(hits) == 0 {
-				m.answer.Count += int64(len(rows))
-			}
-		}
-		if len(hits) == 0 {
+		if !scoped || len(hits) == 0 || identified && !m.spec.ByKey {
+			group.answerKey(rows, hits, identified)
 			continue
 		}
-		if !identified {
-			m.setAside(rows, hits)
+		for _, one := range m.splitByScope(rows, hits) {
+			if len(one.hits) == 0 {
+				m.answer.Count += int64(len(one.rows))
+			}
+			group.answerKey(one.rows, one.hits, identified)
 		}
-		group.reset(hits, identified)
-		group.answerRows(rows)
 	}
+}
+
+// answerKey makes one group of some rows and their stored events, if there are any.
+func (g *eventGroup) answerKey(rows, hits []int32, identified bool) {
+	if len(hits) == 0 {
+		return
+	}
+	if !identified {
+		g.setAside(rows, hits)
+	}
+	g.reset(hits, identified)
+	g.answerRows(rows)
+}
+
+// scopedRows is the rows of one key that have the same scope, and the stored events in that scope.
+type scopedRows struct{ rows, hits []int32 }
+
+// splitByScope divides the rows and the hits of one key. An event without a value is in every scope. The result is valid until the
+// next call.
+func (m *matcher) splitByScope(rows, hits []int32) []scopedRows {
+	scopeOf := func(row int32) uint64 { return m.spec.ScopeOf(m.rows.of(int(row))) }
+	slices.SortStableFunc(rows, func(a, b int32) int { return cmp.Compare(scopeOf(a), scopeOf(b)) })
+	m.scopes = m.scopes[:0]
+	m.scopedHits = m.scopedHits[:0]
+	for len(rows) > 0 {
+		end := 1
+		for end < len(rows) && scopeOf(rows[end]) == scopeOf(rows[0]) {
+			end++
+		}
+		first := len(m.scopedHits)
+		for _, h := range hits {
+			if m.checkScope(rows[0], h) {
+				m.scopedHits = append(m.scopedHits, h)
+			}
+		}
+		m.scopes = append(m.scopes, scopedRows{rows[:end], m.scopedHits[first:]})
+		rows = rows[end:]
+	}
+	return m.scopes
 }
 
 func (m *matcher) timeOf(h int32) int64 { return m.hits[h].time }

@@ -20,12 +20,15 @@ type Column struct {
 	ID uint32
 	// Type is the one in which values are compared. Those of another type are converted as a change of type would.
 	Type schema.Type
-	// Scope says that all rows have the same value, and that a stored event with another one is no counterpart of any.
+	// Scope says that a stored event with another value than a row's is no counterpart of that row. Before data format 17, all rows
+	// must have the same value.
 	Scope bool
 	// Key says that the column is a part of the key. See Spec.ByKey.
 	Key bool
 	// Aside says that the column is not compared among the events of a minute. It still limits the scope.
 	Aside bool
+	// Surveyed marks the columns that a Survey is about.
+	Surveyed bool
 }
 
 // Spec says how rows are compared. In the rows themselves, the ID of a change.Column is its index in Columns.

@@ -31,6 +31,8 @@ type Question struct {
 	Show bool
 	// EventIDs are hashes of ids, or with Spec.ByKey of keys, that are looked for under any contact.
 	EventIDs []uint64
+	// Survey makes AskCount fill Answer.Found instead. A program before data format 17 ignores it, and so finds nothing.
+	Survey Survey
 
 	Events   []*change.Track
 	Contacts *change.Upsert
@@ -59,6 +61,8 @@ type Answer struct {
 	// These come with StoredIDs since data format 16, and only for a question with Spec.Hashes.
 	StoredTimes []int64
 	SampledIDs  []uint64
+
+	Found bool // the shard has what the Survey looks for
 }
 
 // Add adds the rows of a part to a question.
@@ -94,6 +98,8 @@ func (s Shard) Answer(q *Question, contacts []uint32) (a Answer, err error) {
 	case q.Kind == AskExtent:
 		a.Extent = s.extent(event)
 		s.findIdentities(q, &a)
+	case q.Kind == AskCount && q.Survey != "":
+		a.Found, err = s.survey(q)
 	case q.Kind == AskCount:
 		a.Count, a.Unlabelled = s.count(q)
 	case q.Kind == AskList:
