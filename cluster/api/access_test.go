@@ -25,53 +25,6 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// newToken carries out CREATE TOKEN with the rest of the statement, and returns the secret.
-func newToken(t *testing.T, root *Session, rest string) auth.Credentials {
-	t.Helper()
-	_, secret, _ := strings.Cut(mustDo(t, root, "CREATE TOKEN "+rest), "now: ")
-	return auth.Credentials{Token: secret}
-}
-
-func loggedIn(t *testing.T, root *Session, c auth.Credentials) *Session {
-	t.Helper()
-	s, err := root.Login(t.Context(), c, "127.0.0.1:1")
-	if err != nil {
-		t.Fatal(err)
-	}
-	return s
-}
-
-func withToken(t *testing.T, root *Session, rest string) *Session {
-	t.Helper()
-	return loggedIn(t, root, newToken(t, root, rest))
-}
-
-// converse carries out lines of "statement => answer". The answer has ; between rows, or is the code of an error. Without => the
-// statement must succeed, and with "in pieces" it must do so without being rewritten into one plan.
-func converse(t *testing.T, s *Session, lines string) {
-	t.Helper()
-	for line := range strings.Lines(strings.TrimSpace(lines)) {
-		text, want, compare := strings.Cut(strings.TrimSpace(line), " =>")
-		to, err := do(s, text)
-		got := strings.ReplaceAll(to.String(), "\n", "; ")
-		if c, _ := code(err); err != nil {
-			got = string(c)
-		} else if want == " in pieces" && strings.Contains(mustDo(t, s, "EXPLAIN "+text), "in the shards: ") {
-			continue
-		}
-		if compare && got != strings.TrimSpace(want) || !compare && err != nil {
-			t.Errorf("%s\n  is %s (%v)\nwant%s", text, got, err, want)
-		}
-	}
-}
-
-func wantCode(t *testing.T, err error, want diag.Code) {
-	t.Helper()
-	if !hasCode(err, want) {
-		t.Errorf("%v, want %s", err, want)
-	}
-}
-
 func TestMinimum(t *testing.T) {
 	t.Parallel()
 	root := openService(t)
@@ -191,8 +144,6 @@ func holdWatch(t *testing.T, s *Session) *heldWatch {
 	return w
 }
 
-const watchable = "UPSERT CONTACT 'c' SET n = 0, city = 'x'\nCREATE LIVE SEGMENT big AS n > 5"
-
 func TestAWatchEndsWithItsAccess(t *testing.T) {
 	const enters = "\nUPSERT CONTACT 'c' SET n = 9"
 	for text, want := range map[string]diag.Code{
@@ -230,8 +181,8 @@ func TestExportsAndLimits(t *testing.T) {
 	const all = "SELECT id FROM contacts"
 	reader := withToken(t, root, "r ROLES read ON shop")
 	converse(t, reader, all+" LIMIT 10000\n"+all+" LIMIT 10001 => FORBIDDEN\nSELECT id, count(*) FROM contacts GROUP BY id LIMIT 1")
-	if to, _ := do(reader, all); len(to.rows) > policy.MaxReadRows {
-		t.Errorf("%d rows left without the role export", len(to.rows))
+	if to, _ := do(reader, all); len(to.Rows) > policy.MaxReadRows {
+		t.Errorf("%d rows left without the role export", len(to.Rows))
 	}
 
 	exporter := withToken(t, root, "e ROLES export ON shop")
@@ -239,14 +190,14 @@ func TestExportsAndLimits(t *testing.T) {
 	if got := mustDo(t, root, "SHOW AUDIT OF e"); !strings.Contains(got, "SELECT | started") || !strings.Contains(got, "e | 127.0.0.1 | shop | SELECT | ok | 1 | 70000 | 0 | "+all) {
 		t.Errorf("the audit log has\n%s", got)
 	}
-	_, err := exporter.Query(t.Context(), Request{Base: "shop", Text: all}, &answers{during: func() { converse(t, root, "DROP TOKEN e") }})
+	_, err := exporter.Query(t.Context(), Request{Base: "shop", Text: all}, &answers{During: func() { converse(t, root, "DROP TOKEN e") }})
 	wantCode(t, err, diag.Unauthenticated)
 
 	converse(t, withToken(t, root, "m ROLES export ON shop WITH (memory = 1MB)"), `COUNT => 70000
 		SELECT upper(id), count(*) FROM contacts GROUP BY 1 LIMIT 1 => LIMIT
 		SELECT id, n, created_at FROM contacts ORDER BY n => LIMIT`)
 
-	slow := &answers{during: func() { time.Sleep(200 * time.Millisecond) }}
+	slow := &answers{During: func() { time.Sleep(200 * time.Millisecond) }}
 	_, err = withToken(t, root, "t ROLES export ON shop WITH (time = 1ms)").Query(t.Context(), Request{Base: "shop", Text: all}, slow)
 	wantCode(t, err, diag.Limit)
 
@@ -432,7 +383,7 @@ func BenchmarkCountWithToken(b *testing.B) {
 	} {
 		said, _ = do(svc.Local(), text)
 	}
-	_, secret, _ := strings.Cut(said.message, "now: ")
+	_, secret, _ := strings.Cut(said.Text, "now: ")
 	for name, token := range map[string]string{"without": "", "with": secret} {
 		b.Run(name, func(b *testing.B) {
 			b.ReportAllocs()

@@ -35,8 +35,8 @@ func TestCountsAreRows(t *testing.T) {
 		if _, err := s.Query(t.Context(), Request{Base: "shop", Text: "SELECT id FROM contacts WHERE " + cond}, rows); err != nil {
 			t.Fatalf("%s: %v", cond, err)
 		}
-		if got := mustDo(t, s, "COUNT "+cond); got != strconv.Itoa(len(rows.rows)) || len(rows.rows) == 0 {
-			t.Errorf("%s: %s, but %d rows", cond, got, len(rows.rows))
+		if got := mustDo(t, s, "COUNT "+cond); got != strconv.Itoa(len(rows.Rows)) || len(rows.Rows) == 0 {
+			t.Errorf("%s: %s, but %d rows", cond, got, len(rows.Rows))
 		}
 	}
 }

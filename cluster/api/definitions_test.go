@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
@@ -19,7 +18,6 @@ import (
 	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
-	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/storage/schema"
@@ -251,22 +249,6 @@ func TestDefinitionsNeedAllThatTheyShow(t *testing.T) {
 	mustDo(t, root, "CREATE ATTRIBUTE email TEXT PERSONAL")
 	converse(t, both, "SHOW DEFINITIONS => FORBIDDEN")
 	converse(t, withToken(t, root, "p ROLES define, export, personal ON shop"), "SHOW DEFINITIONS")
-}
-
-func TestDefinitionsSayWhatCannotBeMadeAgain(t *testing.T) {
-	f := newMailing(t)
-	since := "brief SINCE '" + calendar.FormatTimestamp(f.now.Load()) + "'"
-	f.do("CREATE EVENT brief KEEP 2d; CREATE LIVE SEGMENT fine AS DID brief WITHIN 1d; CREATE LIVE SEGMENT aged AS DID " + since)
-	f.do("CREATE ATTRIBUTE n AS count(" + since + "); CREATE WATERFALL w AS a: DID " + since + ", b")
-	f.do("CREATE TRIGGER t ON EVENT open WHERE DID " + since + f.to + "; CREATE TRIGGER u ON SEGMENT fine" + f.to + " WITH (fields = (count(" + since + ") AS c))")
-	if script := f.do("SHOW DEFINITIONS"); strings.Contains(script, "Warning") {
-		t.Errorf("a valid definition has a warning:\n%s", script)
-	}
-	f.pass(72 * time.Hour)
-	script := f.do("SHOW DEFINITIONS")
-	if strings.Count(script, "-- Warning: the script stops at the ") != 5 || !strings.Contains(script, "aged, until you change that: the window reaches back") {
-		t.Errorf("want a warning for each of five definitions:\n%s", script)
-	}
 }
 
 func TestDropIfExists(t *testing.T) {

@@ -1,12 +1,8 @@
 package api
 
 import (
-	"bytes"
 	"encoding/binary"
 	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -14,25 +10,6 @@ import (
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
 )
-
-// found returns the files below a folder that hold some bytes.
-func found(t *testing.T, dir string, what []byte) (files []string) {
-	t.Helper()
-	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() {
-			return err
-		}
-		text, err := os.ReadFile(path)
-		if bytes.Contains(text, what) {
-			files = append(files, path)
-		}
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return files
-}
 
 // TestEraseNow deletes a contact with NOW that shares its chunk with others and has many events: none of its
 // texts is left in any file, and everything else is as it was, now and after a restart.

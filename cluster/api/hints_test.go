@@ -1,12 +1,8 @@
 package api
 
 import (
-	"context"
-	"errors"
 	"strings"
 	"testing"
-
-	"github.com/musterdb/muster/query/diag"
 )
 
 // TestHintsMeanWhatWasWritten follows hints: what «» hold must stand in the hint of the mistake, and the statement with
@@ -100,19 +96,6 @@ func TestHintsMeanWhatWasWritten(t *testing.T) {
 			t.Errorf("%s\n  followed: %s%s%s\n  is %v, %v; want %s", c[0], before, piece, after, got, err, c[2])
 		}
 	}
-}
-
-// hintOf returns the hint of a statement's error, or those of its warnings.
-func hintOf(s *Session, text string) string {
-	stats, err := s.Query(context.Background(), Request{Base: "shop", Text: text}, &answers{})
-	if known, ok := errors.AsType[*diag.Error](err); ok {
-		return known.Hint
-	}
-	hints := ""
-	for _, w := range stats.Warnings {
-		hints += w.Hint + "\n"
-	}
-	return hints
 }
 
 // TestSkippedDay: of a day that the base's zone passed over the error says so, not that dates are in the wrong order.

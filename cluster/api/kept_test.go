@@ -1,10 +1,8 @@
 package api
 
 import (
-	"errors"
 	"fmt"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
@@ -64,32 +62,4 @@ func TestPositionsAmongThinnedTransitions(t *testing.T) {
 	flood()
 	before.mustResume()
 	before.check()
-}
-
-func TestPausedTriggerKeepsItsPlace(t *testing.T) {
-	t.Parallel()
-	f := newTriggered(t)
-	f.close()
-	f.cfg.FeedBytes = 4 << 10
-	f.open()
-	manyContacts(t, f.s, 400)
-	for i := range 8 {
-		f.do(fmt.Sprintf("CREATE LIVE SEGMENT busy%d AS n < 200 - %[1]d", i))
-	}
-	f.do("CREATE TRIGGER t" + f.post + "; PAUSE TRIGGER t")
-	f.do("UPDATE contacts SET age = 20 WHERE n < 400") // more than an equal share
-	flood := func(update string, times int) { f.do(strings.Repeat(update+"; ", times) + "COUNT") }
-	flood("UPDATE contacts SET n = 399 - n WHERE n < 400", 4)
-	f.close()
-	f.open()
-	flood("UPDATE contacts SET n = 399 - n WHERE n < 400", 4)
-	f.do("RESUME TRIGGER t")
-	f.shows("active | 400 | 0 |")
-
-	f.do("PAUSE TRIGGER t")
-	flood("UPDATE contacts SET age = 30 - age WHERE n < 400", 10) // more than its own bound
-	_, err := do(f.s, "RESUME TRIGGER t")
-	if refusal, ok := errors.AsType[*diag.Error](err); !ok || refusal.Code != diag.PositionExpired || !strings.Contains(refusal.Hint, "FROM NOW sends nothing twice") {
-		t.Errorf("resuming beyond the bound: %v", err)
-	}
 }

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -172,18 +171,6 @@ func TestLiveSegmentsFollowNamedValues(t *testing.T) {
 	s.shows("DROP ATTRIBUTE score", `used by the trigger "t"`, "RENAME ATTRIBUTE score TO s", `used by the trigger "t"`)
 }
 
-func TestFieldsOfNamedValuesAndLookups(t *testing.T) {
-	t.Parallel()
-	f := newTriggered(t)
-	f.do("CREATE LOOKUP level (title TEXT) KEY code; UPSERT LOOKUP level '10' (title = 'ten'); CREATE ATTRIBUTE double AS score * 2")
-	f.do("CREATE TRIGGER t" + f.post + " WITH (fields = (age, double))")
-	f.do("UPSERT CONTACT 'a' SET age = 20, score = 5")
-	f.receives(1, `a:entered{"age":20,"double":10}`)
-	f.do("CREATE OR REPLACE TRIGGER t" + f.post + " WITH (fields = (level[double].title AS title))")
-	f.do("UPSERT CONTACT 'a' SET age = 2")
-	f.receives(2, `a:left{"title":"ten"}`)
-}
-
 func TestALookupTakesAnyValue(t *testing.T) {
 	t.Parallel()
 	s := shopWithValues(t)
@@ -209,50 +196,6 @@ func TestALookupTakesAnyValue(t *testing.T) {
 		"SELECT product.name FROM contacts", "last(open).product.name", "COUNT company.plan = 'gold'", "company[firm].plan",
 		"CREATE LOOKUP region (zone TEXT) KEY code", "created", "COUNT region.zone = 'x'", "no event has its key code",
 		"SELECT values(open[sku = last(open).sku].sku) FROM contacts", "values(open.sku SINCE last(open).time)")
-}
-
-func TestGuardsReadNamedValues(t *testing.T) {
-	t.Parallel()
-	f := newClocked(t)
-	f.do("CREATE EVENT open; CREATE ATTRIBUTE firm TEXT; CREATE LOOKUP company (zone TEXT) KEY firm; UPSERT LOOKUP company 'far' (zone = 'Asia/Tokyo')")
-	f.do("CREATE ATTRIBUTE most AS CASE WHEN DID open WITHIN 1d THEN 2 ELSE 1 END; CREATE ATTRIBUTE home AS company[firm].zone; CREATE SEGMENT vip AS age > 90")
-	f.do("CREATE TRIGGER t" + f.entered + " WITH (cap = most PER 7d, hours = '09:00-20:00', zone = home)")
-	f.do("TRACK open FOR 'keen'; UPSERT CONTACT 'asleep' SET firm = 'far'")
-	f.reenter("keen", "cool", "asleep")
-	f.gets(2, "cool:entered", "keen:entered")
-	f.shows("hours 1")
-	f.backUp()()
-	f.reenter("keen", "cool")
-	f.gets(3, "keen:entered")
-	f.shows("cap 1")
-	f.do("CREATE OR REPLACE ATTRIBUTE most AS CASE WHEN IN SEGMENT vip THEN 9 ELSE 7 / 2 END")
-	f.reenter("cool")
-	f.gets(4, "cool:entered")
-	f.refuses("DROP ATTRIBUTE most", "has the caps of the trigger")
-	f.refuses("RENAME ATTRIBUTE home TO h", "has the zones")
-	f.refuses("CREATE OR REPLACE ATTRIBUTE most AS 'many'", "would be TEXT")
-	f.refuses("CREATE OR REPLACE ATTRIBUTE most AS ntile(3, age)", "compares contacts")
-	f.refuses("CREATE OR REPLACE SEGMENT vip AS IN TOP 1 BY age", "compares contacts")
-	f.do("DROP TRIGGER t; CREATE OR REPLACE ATTRIBUTE most AS ntile(3, age)")
-	f.refuses("CREATE TRIGGER t"+f.entered+" WITH (cap = most PER 7d)", "compares contacts")
-}
-
-func TestASendFiresTriggersOnEvents(t *testing.T) {
-	t.Parallel()
-	f := newClocked(t)
-	f.do("CREATE EVENT planned (hour INT) ID event_id; CREATE ATTRIBUTE twice AS age * 2; CREATE ATTRIBUTE wanted AS twice > 30")
-	f.set(20, "a")
-	f.set(10, "b")
-	f.do("CREATE TRIGGER t ON EVENT planned WHERE wanted " + f.post[strings.Index(f.post, "POST"):] + " WITH (fields = (hour, twice))")
-	f.do("TRACK planned FOR contacts WHERE TRUE ID 'w' (hour = age - 11); TRACK planned FOR contacts WHERE TRUE ID 'w' (hour = 0 * age) AGAIN")
-	f.shows("active | 2 | 0 | 0 |") // a, and the fixture's contact old
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if len(f.received) != 2 || !slices.Contains(f.received, `a:event{"hour":9,"twice":40}`) {
-		t.Errorf("received %q", f.received)
-	}
-	f.refuses("DROP ATTRIBUTE wanted", `used by the trigger "t"`)
-	f.refuses("CREATE OR REPLACE ATTRIBUTE wanted AS 'yes'", "trigger t")
 }
 
 func TestANamedValueThatFailsIsNullWhereItIsNotNamed(t *testing.T) {
@@ -289,28 +232,6 @@ func TestANamedValueThatFailsIsNullWhereItIsNotNamed(t *testing.T) {
 			if _, err := do(s.Session, read); err == nil || !strings.Contains(err.Error(), c.why) {
 				t.Errorf("with %s, %s ends with %v", c.value, read, err)
 			}
-		}
-	}
-}
-
-func TestAReplacementNamesTheTriggersThatItMakesPersonal(t *testing.T) {
-	f := newMailing(t)
-	f.do("CREATE ATTRIBUTE secret TEXT PERSONAL; CREATE ATTRIBUTE inner_name AS id; CREATE ATTRIBUTE greeting AS upper(inner_name)")
-	f.do("CREATE SEGMENT plain AS TRUE; CREATE LIVE SEGMENT outer_one AS IN SEGMENT plain; CREATE LIVE SEGMENT everybody AS TRUE; CREATE WATERFALL w AS a: id = 'a', b")
-	f.do("CREATE TRIGGER by_field ON SEGMENT everybody" + f.to + " WITH (fields = (greeting)); CREATE TRIGGER by_where ON EVENT open WHERE greeting > 'A'" + f.to)
-	f.do("CREATE TRIGGER by_segment ON SEGMENT outer_one" + f.to + "; CREATE TRIGGER by_part ON EVENT open" + f.to + " WITH (fields = (contact IN (IN SEGMENT w.a) AS a))")
-	for definition, triggers := range map[string]string{
-		"ATTRIBUTE inner_name AS coalesce(secret, id)": "by_field, by_where",
-		"SEGMENT plain AS secret > 'm'":                "by_segment",
-		"WATERFALL w AS a: secret > 'm', b":            "by_part",
-	} {
-		for _, options := range []string{" WITH (dry_run)", ""} {
-			if got := f.do("CREATE OR REPLACE " + definition + options); !strings.HasSuffix(got, "DROP TRIGGER: "+triggers) {
-				t.Errorf("%s%s answers %s", definition, options, got)
-			}
-		}
-		if got := f.do("CREATE OR REPLACE " + definition); strings.Contains(got, "PERSONAL") {
-			t.Errorf("%s, once more, answers %s", definition, got)
 		}
 	}
 }

@@ -64,8 +64,8 @@ func TestOrderOfASubselectBreaksTies(t *testing.T) {
 	const spenders = "(SELECT contact, sum(amount) FROM buy GROUP BY 1 ORDER BY 2 DESC) t"
 	s := shopWithTies(t)
 	got, err := do(s, "SELECT row_number() OVER (ORDER BY n) FROM (SELECT item, count(*) AS n FROM buy GROUP BY 1 ORDER BY 1 DESC) t")
-	if err != nil || got.names[0] != "row_number() OVER (ORDER BY count(*))" || got.rows[0] != "1" {
-		t.Errorf("got %v: %v, %v", got.names, got.rows, err)
+	if err != nil || got.Names[0] != "row_number() OVER (ORDER BY count(*))" || got.Rows[0] != "1" {
+		t.Errorf("got %v: %v, %v", got.Names, got.Rows, err)
 	}
 	converse(t, s, `SELECT contact, row_number() OVER () FROM `+spenders+` => b | 1; a | 2
 		SELECT DISTINCT ON (t.contact) t.item FROM (SELECT * FROM buy ORDER BY time DESC) t JOIN buy b USING (contact) ORDER BY t.contact => late; x
@@ -179,8 +179,8 @@ func TestRepeatedNamesOfAJoinAreQualified(t *testing.T) {
 		"SELECT * FROM (SELECT a.item, b.item FROM buy a, buy b) t":  "t.a.item t.b.item",
 	} {
 		got, err := do(s, text)
-		if err != nil || strings.Join(got.names, " ") != want {
-			t.Errorf("%s: got %v, %v, want %s", text, got.names, err, want)
+		if err != nil || strings.Join(got.Names, " ") != want {
+			t.Errorf("%s: got %v, %v, want %s", text, got.Names, err, want)
 		}
 	}
 	converse(t, s, "SELECT a.item AS x, b.item AS x FROM buy a, buy b => INVALID")
@@ -194,8 +194,8 @@ func TestRangeWithManyRowsIsStreamed(t *testing.T) {
 	converse(t, s, `CREATE EVENT buy (n INT)
 		INSERT INTO buy (contact, n) SELECT 'a', i FROM generate_series(1, 100) g(i)`)
 	got, err := do(s, pairs)
-	if err != nil || len(got.rows) != 10_000 {
-		t.Errorf("%d rows, %v", len(got.rows), err)
+	if err != nil || len(got.Rows) != 10_000 {
+		t.Errorf("%d rows, %v", len(got.Rows), err)
 	}
 }
 

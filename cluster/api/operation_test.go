@@ -5,12 +5,15 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/intake"
+	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/write"
 )
@@ -200,4 +203,34 @@ func TestOperationsBeforeTheUpgradeIsFinal(t *testing.T) {
 		"CREATE OR REPLACE LIST l (1)", "list l replaced",
 	)
 	r.has("all that", "+b/")
+}
+
+// TestOperationOutlastsAFreeze tells by the operations of a second base that enough time has passed.
+func TestOperationOutlastsAFreeze(t *testing.T) {
+	t.Parallel()
+	var elapsed atomic.Int64
+	const segment, entered = "CREATE LIVE SEGMENT one AS n = 1", "COUNT ENTERED SEGMENT one WITHIN 1h"
+	s := newRecordedShop(t, node.Config{Elapsed: func() time.Duration { return time.Duration(elapsed.Load()) }}, segment)
+	under := node.WithOperation(t.Context(), live.Operation{ID: 7, Cause: transition.Load})
+	s.runUnder(under, "UPSERT CONTACT 'a' SET n = 1")
+	s.runUnder(t.Context(), "ALTER BASE shop WITH (frozen = true)", "RENAME BASE shop TO moving", "CREATE BASE shop", "CREATE ATTRIBUTE n INT", segment)
+	awaitEntered := func(want string) {
+		t.Helper()
+		for end := time.Now().Add(time.Minute); s.answer(entered) != want; time.Sleep(20 * time.Millisecond) {
+			elapsed.Add(int64(5 * time.Second))
+			if time.Now().After(end) {
+				t.Fatal("an operation is not given up")
+			}
+		}
+	}
+	for _, id := range []string{"1", "2"} {
+		s.runUnder(under, "UPSERT CONTACT '"+id+"' SET n = 1")
+		awaitEntered(id)
+	}
+	s.runUnder(t.Context(), "DROP BASE shop", "RENAME BASE moving TO shop")
+	if s.answer(entered) != "0" {
+		t.Error("a half-loaded contact has entered while its load could not go on")
+	}
+	s.runUnder(t.Context(), "ALTER BASE shop WITH (frozen = false)")
+	awaitEntered("1")
 }

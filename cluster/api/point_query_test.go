@@ -31,7 +31,7 @@ func bothWays(t *testing.T, s *Session, text string) string {
 	for range 2 {
 		got := &typed{}
 		stats, err := s.Query(t.Context(), req, got)
-		if fmt.Sprint(err) != fmt.Sprint(fail) || got.types != slow.types || !slices.Equal(got.rows, slow.rows) ||
+		if fmt.Sprint(err) != fmt.Sprint(fail) || got.types != slow.types || !slices.Equal(got.Rows, slow.Rows) ||
 			stats.Rows != want.Rows || stats.Clock < want.Clock || len(stats.Warnings) != len(want.Warnings) {
 			t.Errorf("%s: %v, %v, %v; want %v, %v, %v", text, got, stats, err, slow, want, fail)
 		}

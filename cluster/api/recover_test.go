@@ -32,15 +32,6 @@ func (f folder) with(recover bool, base string, statements ...string) (answers [
 	return answers
 }
 
-func mustAsk(t *testing.T, s *Session, base, text string) string {
-	t.Helper()
-	to := &answers{}
-	if _, err := s.Query(context.Background(), Request{Base: base, Text: text}, to); err != nil {
-		t.Fatalf("%s: %v", text, err)
-	}
-	return to.String()
-}
-
 // refused starts the folder twice and wants both starts refused with all of the words.
 func (f folder) refused(words ...string) {
 	f.t.Helper()
@@ -55,27 +46,6 @@ func (f folder) refused(words ...string) {
 			}
 		}
 	}
-}
-
-// put copies a part of one data folder over that of another.
-func put(t *testing.T, to, from, part string) {
-	t.Helper()
-	if err := os.RemoveAll(filepath.Join(to, part)); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.CopyFS(filepath.Join(to, part), os.DirFS(filepath.Join(from, part))); err != nil {
-		t.Fatal(err)
-	}
-}
-
-// copied returns a copy of a data folder.
-func copied(t *testing.T, dir string) string {
-	t.Helper()
-	to := t.TempDir()
-	if err := os.CopyFS(to, os.DirFS(dir)); err != nil {
-		t.Fatal(err)
-	}
-	return to
 }
 
 // forget takes away what tells a start how far the groups were: a folder of before there was that has none.

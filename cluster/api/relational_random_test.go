@@ -381,14 +381,14 @@ func TestRandomSelectsAgainstSQLite(t *testing.T) {
 			want = append(want, strings.ReplaceAll(strings.Join(row, " | "), "NULL", "null"))
 		}
 		if !ordered {
-			slices.Sort(got.rows)
+			slices.Sort(got.Rows)
 			slices.Sort(want)
 		}
 		stmt, _ := parse.Statement(text)
 		_, refusal := bind.Query(stmt, sch, bind.Options{Tables: s.node.Tables(sch)})
-		if !slices.Equal(got.rows, want) {
+		if !slices.Equal(got.Rows, want) {
 			failures++
-			t.Errorf("%s\none plan: %v\n got %q\nwant %q", text, refusal == nil, got.rows, want)
+			t.Errorf("%s\none plan: %v\n got %q\nwant %q", text, refusal == nil, got.Rows, want)
 		}
 		if refusal != nil {
 			withOperators++
@@ -415,8 +415,8 @@ func sameForCaller(t *testing.T, r *rand.Rand, first, second *Session) {
 		var outcomes []string
 		for _, s := range []*Session{first, second} {
 			got, err := do(s, text)
-			slices.Sort(got.rows)
-			outcomes = append(outcomes, fmt.Sprint(got.rows, err))
+			slices.Sort(got.Rows)
+			outcomes = append(outcomes, fmt.Sprint(got.Rows, err))
 			if err == nil {
 				answered++
 			}

@@ -246,7 +246,7 @@ func TestOperatorsStop(t *testing.T) {
 	manyContacts(t, s, 2000)
 	ctx, cancel := context.WithCancel(t.Context())
 	const text = "SELECT n FROM contacts, (SELECT 1 AS x FROM contacts LIMIT 40) few UNION ALL SELECT count(*) FROM contacts a, contacts b, contacts c"
-	_, err := s.Query(ctx, Request{Base: "shop", Text: text}, &answers{during: cancel})
+	_, err := s.Query(ctx, Request{Base: "shop", Text: text}, &answers{During: cancel})
 	wantCode(t, err, diag.Canceled)
 }
 

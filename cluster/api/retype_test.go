@@ -10,6 +10,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/cluster/intake"
+	"github.com/musterdb/muster/cluster/internal/apitest"
 	"github.com/musterdb/muster/cluster/node"
 )
 
@@ -77,7 +78,7 @@ func TestReadersDuringTypeChanges(t *testing.T) {
 
 // slowSink takes its time from the first record on.
 type slowSink struct {
-	keepSink
+	apitest.CompactAnswer
 	first func()
 }
 
@@ -86,7 +87,7 @@ func (s *slowSink) Record(r arrow.Record) error {
 		s.first()
 		s.first = nil
 	}
-	return s.keepSink.Record(r)
+	return s.CompactAnswer.Record(r)
 }
 
 // TestChangesUnderAnAnswer: an attribute gets another type, and then is dropped, while an answer that asks for it leaves.
@@ -97,8 +98,8 @@ func TestChangesUnderAnAnswer(t *testing.T) {
 	s := filledShop(t, contacts)
 	for _, change := range []string{"ALTER ATTRIBUTE n TYPE TEXT", "DROP ATTRIBUTE n"} {
 		to := &slowSink{first: func() { must(t, s, "shop", change) }}
-		if _, err := s.Query(context.Background(), Request{Base: "shop", Text: "SELECT id, n FROM contacts WHERE n IS NOT NULL"}, to); err != nil || len(to.rows) != contacts {
-			t.Errorf("%s in the middle: %d rows, %v", change, len(to.rows), err)
+		if _, err := s.Query(context.Background(), Request{Base: "shop", Text: "SELECT id, n FROM contacts WHERE n IS NOT NULL"}, to); err != nil || len(to.Rows) != contacts {
+			t.Errorf("%s in the middle: %d rows, %v", change, len(to.Rows), err)
 		}
 	}
 }

@@ -8,116 +8,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/apache/arrow/go/v17/arrow"
-
-	"github.com/musterdb/muster/cluster/clustertest/fixture"
-	"github.com/musterdb/muster/cluster/intake"
-	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/complete"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/storage/testseed"
 )
-
-// answers is a sink that keeps an answer as text, a row a line with cells between bars.
-type answers struct {
-	names   []string
-	rows    []string
-	message string
-	during  func() // called with each record
-}
-
-func (a *answers) Begin(s *arrow.Schema) error {
-	for _, f := range s.Fields() {
-		a.names = append(a.names, f.Name)
-	}
-	return nil
-}
-
-func (a *answers) Record(r arrow.Record) error {
-	for i := range int(r.NumRows()) {
-		var cells []string
-		for _, c := range r.Columns() {
-			cells = append(cells, cellText(c, i))
-		}
-		a.rows = append(a.rows, strings.Join(cells, " | "))
-	}
-	if a.during != nil {
-		a.during()
-	}
-	return nil
-}
-
-func cellText(c arrow.Array, i int) string {
-	if c.IsNull(i) {
-		return "null"
-	}
-	return c.ValueStr(i)
-}
-
-func (a *answers) Message(text string) error {
-	a.message = text
-	return nil
-}
-
-// String returns the message, or the rows.
-func (a *answers) String() string {
-	if a.message != "" {
-		return a.message
-	}
-	return strings.Join(a.rows, "\n")
-}
-
-// openService returns a service of an ephemeral node with the base shop.
-func openService(t testing.TB) *Session {
-	t.Helper()
-	n := fixture.Node(t, node.Config{})
-	s := New(n, Config{}).Local()
-	if _, err := do(s, "CREATE BASE shop"); err != nil {
-		t.Fatal(err)
-	}
-	return s
-}
-
-// do carries out a statement over shop.
-func do(s *Session, text string) (*answers, error) {
-	to := &answers{}
-	dialect, _ := s.Dialect()
-	_, err := s.Query(context.Background(), Request{Base: "shop", Text: text, Dialect: dialect}, to)
-	return to, err
-}
-
-func mustDo(t *testing.T, s *Session, text string) string {
-	t.Helper()
-	to, err := do(s, text)
-	if err != nil {
-		t.Fatalf("%s: %v", text, err)
-	}
-	return to.String()
-}
-
-// code returns an error's code and its message.
-func code(err error) (diag.Code, string) {
-	var known *diag.Error
-	if !errors.As(err, &known) {
-		return "", fmt.Sprint(err)
-	}
-	return known.Code, known.Msg
-}
-
-// manyContacts makes contacts c0 … with an attribute n.
-func manyContacts(t *testing.T, s *Session, contacts int) {
-	t.Helper()
-	var b strings.Builder
-	b.WriteString("id,n\n")
-	for i := range contacts {
-		fmt.Fprintf(&b, "c%d,%d\n", i, i)
-	}
-	mustDo(t, s, "CREATE ATTRIBUTE n INT")
-	_, err := s.Ingest(context.Background(), intake.Request{Base: "shop", Target: "contacts", Body: strings.NewReader(b.String()), Options: tabular.Options{Format: tabular.CSV}})
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 func TestShowQueriesAndKill(t *testing.T) {
 	s := openService(t)
@@ -132,7 +28,7 @@ func TestShowQueriesAndKill(t *testing.T) {
 	}
 	begun, goOn := make(chan struct{}), make(chan struct{})
 	first := true
-	to := &answers{during: func() {
+	to := &answers{During: func() {
 		if first {
 			first = false
 			close(begun)
@@ -160,7 +56,7 @@ func TestShowQueriesAndKill(t *testing.T) {
 	if c != diag.Canceled || msg != "killed by KILL "+cells[0] {
 		t.Errorf("the killed statement answers %s %s", c, msg)
 	}
-	if len(to.rows) >= 300_000 {
+	if len(to.Rows) >= 300_000 {
 		t.Error("it answered all rows all the same")
 	}
 	if got := mustDo(t, s, "SHOW QUERIES"); got != "" {
@@ -215,5 +111,34 @@ func TestPreparedStatementsAreForgotten(t *testing.T) {
 	}
 	if s.prepared.byID.bytes > maxPreparedBytes {
 		t.Errorf("they take %d bytes", s.prepared.byID.bytes)
+	}
+}
+
+func TestSecretsStayOutOfQueriesAndLogs(t *testing.T) {
+	t.Parallel()
+	const text = "CREATE TRIGGER t ON SEGMENT s POST 'hidden' WITH (secret = 'hidden')"
+	for _, shown := range []string{shortened(text), complete.WithoutValues(text), complete.WithoutValues(strings.Repeat(" ", 2002-len(text)) + text)} {
+		if strings.Contains(shown, "hid") {
+			t.Errorf("%q is shown", shown)
+		}
+	}
+}
+
+func TestKillEndsBinding(t *testing.T) {
+	t.Parallel()
+	s := openService(t)
+	mustDo(t, s, "CREATE ATTRIBUTE age INT")
+	text := "COUNT age IN (1" + strings.Repeat(",1", 50_000) + ")"
+	ctx, kill := context.WithCancel(t.Context())
+	_, memory, reserveErr := s.reserveForPlan(ctx, "shop", text, parsedTokenBytes)
+	defer memory.close()
+	kill()
+	stmt, parseErr := parse.Statement(text)
+	sch, schemaErr := s.node.Schema("shop")
+	if err := errors.Join(reserveErr, parseErr, schemaErr); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := bind.Query(stmt, sch, bind.Options{Budget: memory}); !errors.Is(err, context.Canceled) {
+		t.Errorf("binding ends with %v", err)
 	}
 }

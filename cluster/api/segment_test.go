@@ -8,22 +8,6 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
-// says carries out statements and compares what each answers.
-func says(t *testing.T, s *Session, cases ...string) {
-	t.Helper()
-	for i := 0; i < len(cases); i += 2 {
-		to, err := do(s, cases[i])
-		got := to.String()
-		if err != nil {
-			c, msg := code(err)
-			got = fmt.Sprintf("%s: %s", c, msg)
-		}
-		if got != cases[i+1] {
-			t.Errorf("%s\n got %s\nwant %s", cases[i], got, cases[i+1])
-		}
-	}
-}
-
 func TestSegments(t *testing.T) {
 	t.Parallel()
 	s := openService(t)

@@ -127,21 +127,6 @@ func TestAResumedSendDoesNotSeeWhatItHasCaused(t *testing.T) {
 	}
 }
 
-// TestAResumedSendDoesNotSeeItsMails has a clock that stands still, so the mail is recorded at the very time of the send.
-func TestAResumedSendDoesNotSeeItsMails(t *testing.T) {
-	f := newMailing(t)
-	f.do("CREATE EVENT offer (size DECIMAL(1)) ID event_id; CREATE LIVE SEGMENT offered AS DID offer")
-	f.do("CREATE TRIGGER t ON SEGMENT offered ENTERED" + f.to + " WITH (record = sent)")
-	f.do("UPSERT CONTACT 'a' SET n = 9000000000000000000; UPSERT CONTACT 'b' SET n = 2; UPSERT CONTACT 'c' SET n = 1")
-	const send = "TRACK offer FOR contacts WHERE IN TOP 2 BY n AMONG DID NOT sent ID 'w' (size = n * 0.5)"
-	f.refuses(send, "got no event")
-	f.pass(time.Millisecond)
-	f.gets(1, "b:entered")
-	f.answers("COUNT last(sent).time = last(offer).time", "1")
-	f.do("UPSERT CONTACT 'a' SET n = 3; " + send)
-	f.answers("SELECT contact FROM offer ORDER BY 1", "a", "b")
-}
-
 func TestARepeatedAgainDoesTheRest(t *testing.T) {
 	t.Parallel()
 	s := shopOfTwelve(t)
@@ -243,16 +228,4 @@ func TestASendMovesLiveSegments(t *testing.T) {
 	r := s.record("due")
 	s.run("TRACK planned FOR contacts WHERE TRUE ID 'w' (m = n)")
 	r.has("a send", "+b")
-}
-
-func TestSendsAndNamedValuesWaitForTheirVersion(t *testing.T) {
-	t.Parallel()
-	f := newClockedAtVersion6(t)
-	f.do("CREATE LOOKUP level (title TEXT) KEY code; CREATE EVENT planned ID event_id")
-	for _, text := range []string{
-		"TRACK planned FOR contacts WHERE TRUE ID 'w'", "CREATE ATTRIBUTE v AS age", "CREATE SEGMENT s AS level[age].title = 'x'",
-		"CREATE TRIGGER t" + f.entered + " WITH (fields = (level[age].title))",
-	} {
-		f.refuses(text, "version 8")
-	}
 }

@@ -43,10 +43,10 @@ func benchService(b *testing.B) (s *Session, base string) {
 func someContact(b *testing.B, s *Session, base string) string {
 	b.Helper()
 	to := &answers{}
-	if _, err := s.Query(b.Context(), Request{Base: base, Text: "SELECT id FROM contacts LIMIT 1"}, to); err != nil || len(to.rows) != 1 {
-		b.Fatal(err, to.rows)
+	if _, err := s.Query(b.Context(), Request{Base: base, Text: "SELECT id FROM contacts LIMIT 1"}, to); err != nil || len(to.Rows) != 1 {
+		b.Fatal(err, to.Rows)
 	}
-	return to.rows[0]
+	return to.Rows[0]
 }
 
 // BenchmarkStatement carries out statements whose cost is that of their way, from text to answer, as far as the base

@@ -11,9 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/apache/arrow/go/v17/arrow"
-	"github.com/apache/arrow/go/v17/arrow/array"
-
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/intake"
@@ -23,38 +20,6 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/testseed"
 )
-
-// keepSink keeps an answer as text.
-type keepSink struct {
-	rows    []string
-	message string
-}
-
-func (k *keepSink) Begin(*arrow.Schema) error { return nil }
-func (k *keepSink) Message(text string) error { k.message = text; return nil }
-func (k *keepSink) Record(r arrow.Record) error {
-	for i := range int(r.NumRows()) {
-		cells := make([]string, r.NumCols())
-		for c := range cells {
-			cells[c] = r.Column(c).ValueStr(i)
-			if r.Column(c).IsNull(i) {
-				cells[c] = array.NullValueStr
-			}
-		}
-		k.rows = append(k.rows, strings.Join(cells, "|"))
-	}
-	return nil
-}
-
-// ask carries out a statement and returns its rows, or its message.
-func ask(s *Session, base, text string) (string, error) {
-	k := &keepSink{}
-	_, err := s.Query(context.Background(), Request{Base: base, Text: text}, k)
-	if k.message != "" {
-		return k.message, err
-	}
-	return strings.Join(k.rows, "\n"), err
-}
 
 func must(t testing.TB, s *Session, base, text string) string {
 	t.Helper()

@@ -1,0 +1,59 @@
+package scenario_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/musterdb/muster/cluster/node"
+)
+
+func TestCampaignMakesNobodyActive(t *testing.T) {
+	f := newCampaigning(t)
+	f.do("TRACK sent FOR 'c1' (subject = 'x', size = 3); CREATE LIVE SEGMENT dormant AS DID NOT ANY EVENT WITHIN 30d")
+	f.do("CREATE LIVE SEGMENT odd AS DID ANY EVENT[subject = 'x'] OR sum(ANY EVENT.size) > 0; CREATE TRIGGER t ON SEGMENT dormant" + f.to)
+	f.answers("COUNT IN SEGMENT dormant", "199")
+	f.do("CREATE CAMPAIGN c FOR n < 3 WITH (channel = mail)")
+	f.warns("SEND CAMPAIGN c", "[]")
+	f.becomes("done")
+	f.arrived(3)
+	f.pass(time.Hour)
+	f.answers("COUNT IN SEGMENT dormant AND NOT IN SEGMENT odd", "200")
+	f.do("TRACK open FOR 'c2'")
+	f.gets(1, "c2:left")
+
+	f.do("CREATE CAMPAIGN d FOR FALSE WITH (channel = mail, record = letter)")
+	f.warns("SEND CAMPAIGN d", "passive events letter")
+	f.warns("CREATE SEGMENT active AS DID ANY EVENT", "in active also counts the passive events letter,")
+}
+
+func TestAnyEventWithoutOtherTypes(t *testing.T) {
+	t.Parallel()
+	f := newClocked(t)
+	f.do("TRACK campaign_plan FOR 'old' (campaign = 'c', size = 1)")
+	for range 2 {
+		for _, condition := range []string{
+			"DID ANY EVENT[campaign = 'c']", "sum(ANY EVENT.size) > 0", "last(ANY EVENT).campaign = 'c'", "mode(ANY EVENT.campaign) = 'c'",
+			"DID ANY EVENT PER campaign", "distinct(ANY EVENT.campaign) > 0", "DID SEQUENCE (ANY EVENT THEN ANY EVENT)", "count(ANY EVENT) > count(campaign_plan)",
+		} {
+			f.do("CREATE OR REPLACE LIVE SEGMENT s AS " + condition)
+			if got := f.do("COUNT IN SEGMENT s OR " + condition); got != f.do("COUNT FALSE") {
+				t.Errorf("%s counts %s", condition, got)
+			}
+		}
+		f.do("TRACK visit FOR 'old'")
+	}
+}
+
+func TestAnyEventChangesSilentlyAtTheUpgrade(t *testing.T) {
+	t.Parallel()
+	f := &mailing{clocked: newClockedAtVersion6(t)}
+	f.do("TRACK campaign_plan FOR 'a'; TRACK visit FOR 'b'; CREATE OR REPLACE LIVE SEGMENT adult AS NEVER DID ANY EVENT; CREATE TRIGGER t" + f.post)
+	f.answers("COUNT IN SEGMENT adult OR NEVER DID ANY EVENT", "0")
+	if _, err := f.node.Operate(t.Context(), node.Operation{Op: "finalize"}); err != nil {
+		t.Fatal(err)
+	}
+	f.restart()
+	f.answers("COUNT IN SEGMENT adult AND NEVER DID ANY EVENT", "1")
+	f.do("TRACK visit FOR 'a'")
+	f.gets(1, "a:left")
+}
