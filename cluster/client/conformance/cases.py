@@ -349,6 +349,17 @@ class Writer(Case):
         self.assertEqual(len(self.fails("REJECTED", "close")["rejected"]), 1)
         self.assertEqual(self.ask("SELECT id FROM contacts ORDER BY id"), [["a"], ["e"]])
 
+    @unittest.skipIf(LANGUAGE == "browser", "its console is not in the log")
+    def test_rejections_that_no_callback_takes_are_logged(self) -> None:
+        self.writer(table="contacts", callback=True)
+        self.do("add", rows=[{"id": "a", "n": "for the callback"}])
+        self.do("close")
+        self.writer(table="contacts")
+        self.do("add", rows=[{"id": "a", "n": "for the log"}])
+        self.fails("REJECTED", "close")
+        self.assertRegex(self.driver.log.read_text(), "rejected rows: 1; .*for the log")
+        self.assertNotIn("for the callback", self.driver.log.read_text())
+
     def test_every_rejected_row_reaches_the_callback(self) -> None:
         self.writer(table="contacts", batch_rows=2000, callback=True)
         self.do("add", rows=[{"id": f"c{i}", "n": "x"} for i in range(1002)])

@@ -96,6 +96,8 @@ class Mailbox(Handler):
 
 
 class Driver(Listener):
+    log: Path  # has what the program prints
+
     def __init__(self) -> None:
         super().__init__(("127.0.0.1", 0), Mailbox)
         self.commands: queue.Queue[dict[str, Any]] = queue.Queue()
@@ -131,10 +133,11 @@ def command_of(language: str, url: str) -> list[str]:
 def drive(language: str) -> Iterator[Driver]:
     driver = Driver()
     with TemporaryDirectory(ignore_cleanup_errors=True) as name, running(command_of(language, driver.url), Path(name)):
+        driver.log = Path(name) / "log"
         try:
             driver.reply()
             yield driver
         finally:
             if driver.stuck:
-                print((Path(name) / "log").read_text(), file=sys.stderr)
+                print(driver.log.read_text(), file=sys.stderr)
             driver.stop()

@@ -293,6 +293,9 @@ func (w *Writer) reportNotes(said batchReport) {
 // report returns the rejections that OnRejected has not taken.
 func (w *Writer) report(rejected []Rejection) []Rejection {
 	if w.options.OnRejected == nil {
+		if len(rejected) > 0 { // a program may never call Flush
+			slog.Warn(fmt.Sprintf("muster: rejected rows: %d; the first because %s", len(rejected), rejected[0].Reason))
+		}
 		return rejected
 	}
 	for _, rejection := range rejected {

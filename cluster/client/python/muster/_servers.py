@@ -11,6 +11,8 @@ import time
 from http.client import HTTPConnection, HTTPSConnection
 from urllib.parse import urlsplit
 
+from ._fork import reset_after_fork
+
 CONNECT_SECONDS = 10
 IDLE_SECONDS = 50  # less than the server's minute
 MAX_IDLE_CONNECTIONS = 8
@@ -50,6 +52,10 @@ class Server:
         self._host, self._port = parts.hostname, parts.port or (443 if self._tls else 80)
         self._lock = threading.Lock()
         self._idle: list[tuple[HTTPConnection, float, int]] = []  # since when, and of which process
+        reset_after_fork(self)
+
+    def _after_fork(self) -> None:
+        self._lock = threading.Lock()  # a thread of the parent may have held it
 
     def connect(self) -> HTTPConnection:
         with self._lock:

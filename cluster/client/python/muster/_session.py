@@ -4,6 +4,8 @@ import base64
 import re
 import threading
 
+from ._fork import reset_after_fork
+
 VERSION = b"\x01"
 VARINT = re.compile(rb"[\x80-\xff]*[\x00-\x7f]")
 
@@ -14,6 +16,10 @@ class Session:
     def __init__(self) -> None:
         self.token = ""
         self._lock = threading.Lock()
+        reset_after_fork(self)
+
+    def _after_fork(self) -> None:
+        self._lock = threading.Lock()  # a thread of the parent may have held it
 
     def join(self, token: str) -> None:
         if not token:

@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ._errors import MusterError, Rejection, WriteError
+from ._fork import reset_after_fork
 from ._report import Note, Totals, notes_of
 from ._transport import NDJSON, Request, Transport
 from ._values import encode
@@ -24,7 +25,7 @@ log = logging.getLogger("muster")
 
 @dataclass
 class Batch:
-    key: str = field(default_factory=lambda: secrets.token_hex(16))
+    key: str = ""  # drawn with the first row, so that no two processes inherit the same
     rows: list[str] = field(default_factory=list)
     size: int = 0  # bytes
     due: float = 0  # when it leaves even if it is not full, on the monotonic clock
@@ -35,6 +36,8 @@ class Writer:
 
     It holds two batches: one that fills, and one under way, which keeps its rows and its key until the server has answered it.
     If that one fails, sending stops, and the next call raises a WriteError. The call after that sends the batch again.
+
+    In a forked process it starts empty. The rows from before the fork are the parent's to send.
     """
 
     def __init__(
@@ -52,15 +55,23 @@ class Writer:
         self._transport, self._path, self._silence = transport, path, silence
         self._batch_rows, self._linger, self._on_rejected = batch_rows, linger, on_rejected
         self._on_note = on_note or log_note
+        self._closed = False  # guarded by _changed
+        self._start_empty()
+        reset_after_fork(self)
+
+    def _start_empty(self) -> None:
         self._noted: set[Note] = set()  # of the thread that sends
         self._changed = threading.Condition()  # guards all below
         self._totals = Totals()
         self._filling = Batch()
         self._under_way: Batch | None = None
         self._added = self._answered = 0  # rows
-        self._sending = self._closed = False
+        self._sending = False
         self._failure: Exception | None = None  # that no call has raised yet
         self._rejected: list[Rejection] = []  # likewise
+
+    def _after_fork(self) -> None:
+        self._start_empty()
 
     def add(self, row: Mapping[str, object]) -> None:
         """Takes a row, and blocks while both batches are full. If it raises, it has not taken the row."""
@@ -80,6 +91,7 @@ class Writer:
                 self._start_sending()
                 self._changed.wait()
             if not self._filling.rows:
+                self._filling.key = secrets.token_hex(16)
                 self._filling.due = time.monotonic() + self._linger
             self._filling.rows.append(line)
             self._filling.size += len(line) + 1
@@ -125,7 +137,7 @@ class Writer:
         failure, rejected = self._failure, self._rejected
         self._failure, self._rejected = None, []
         if failure is None:
-            error = WriteError("REJECTED", f"rejected rows: {len(rejected)}; the first because {rejected[0].reason}", "the error lists them")
+            error = WriteError("REJECTED", summary_of(rejected), "the error lists them")
         elif isinstance(failure, MusterError):
             error = WriteError(failure.code, failure.message, failure.hint, failure.status)
             error.reason = failure.reason
@@ -154,6 +166,8 @@ class Writer:
                     self._failure, self._sending = failure, False
                     self._changed.notify_all()
                 return
+            if unreported:  # a program may never call flush
+                log.warning("%s", summary_of(unreported))
             with self._changed:
                 self._under_way = None
                 self._answered += len(batch.rows)
@@ -209,6 +223,10 @@ class Writer:
 
 def log_note(note: Note) -> None:
     log.warning("%s", note.message)
+
+
+def summary_of(rejected: list[Rejection]) -> str:
+    return f"rejected rows: {len(rejected)}; the first because {rejected[0].reason}"
 
 
 def rejections_of(answer: Mapping[str, Any], rows: list[str]) -> list[Rejection]:

@@ -140,7 +140,7 @@ export class Writer {
   }
 
   #takeError(): WriteError {
-    const message = `rejected rows: ${String(this.#rejected.length)}; the first because ${this.#rejected[0]?.reason ?? ""}`;
+    const message = summaryOf(this.#rejected);
     const error = new WriteError(this.#failure ?? { code: "REJECTED", message, hint: "the error lists them" }, this.#failure?.status);
     error.rejected = this.#rejected;
     error.unconfirmed = [...(this.#underWay?.rows ?? []), ...this.#filling.rows];
@@ -210,17 +210,25 @@ export class Writer {
     }
   }
 
-  /** Keeps the rejections that onRejected does not take. */
+  /** Keeps the rejections that onRejected does not take, and logs them, since a program may never call flush. */
   async #report(rejected: Rejection[]): Promise<void> {
+    const untaken: Rejection[] = [];
     for (const rejection of rejected) {
       try {
         if (this.options.onRejected) await this.options.onRejected(rejection);
-        else this.#rejected.push(rejection);
+        else untaken.push(rejection);
       } catch {
-        this.#rejected.push(rejection);
+        untaken.push(rejection);
       }
     }
+    if (untaken.length === 0) return;
+    console.warn(`muster: ${summaryOf(untaken)}`);
+    this.#rejected = this.#rejected.concat(untaken);
   }
+}
+
+function summaryOf(rejected: Rejection[]): string {
+  return `rejected rows: ${String(rejected.length)}; the first because ${rejected[0]?.reason ?? ""}`;
 }
 
 function logNote(note: Note): void {
