@@ -10,9 +10,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Stripe keeps no order, so a charge may come before its customer, and a dispute before its charge. Such a record is parked with a
-// reason that names what it waits for, and is sent again when that comes. Both requests write first and then look for the other, so if
-// they race, one of them finds it. The reasons are stored, and must not change.
+// Providers keep no order, so a charge or a consent to text messages may come before its customer, and a dispute before its charge. Such
+// a record is parked with a reason that names what it waits for, and is sent again when that comes. Both requests write first and then
+// look for the other, so if they race, one of them finds it. The reasons are stored, and must not change.
 
 func awaitsCustomer(id string) string {
 	return fmt.Sprintf("the contact is empty, and the customer %.100q is not known; the record is stored when they are", id)
@@ -38,16 +38,22 @@ func (w *presetWrite) await(msg *providerMessage, reason string) {
 
 // noteArrivals lists the reasons that the stored messages may have removed.
 func (w *presetWrite) noteArrivals() {
-	if !w.NeedsEarlier || !w.remembers {
-		return
-	}
 	for _, msg := range w.messages {
-		if msg.Customer != "" && !msg.isDone {
-			w.awaited = append(w.awaited, awaitsCustomer(msg.Customer))
+		if msg.isDone {
+			continue
 		}
-		if msg.Entity.ID != "" && !msg.isDone {
+		w.noteCustomer(msg)
+		if msg.Entity.ID != "" && w.NeedsEarlier && w.remembers {
 			w.awaited = append(w.awaited, awaitsCharge(msg.Entity.ID), awaitsFailedRefund(msg.Entity.ID))
 		}
+	}
+}
+
+// noteCustomer has the records sent again that wait for the customer of a message, whose contact is known now.
+func (w *presetWrite) noteCustomer(msg *providerMessage) {
+	mayBeAwaited := w.NeedsEarlier || w.prefersAddress()
+	if mayBeAwaited && w.remembers && msg.Customer != "" {
+		w.awaited = append(w.awaited, awaitsCustomer(msg.Customer))
 	}
 }
 

@@ -20,6 +20,9 @@ import (
 //  2. The contact that its customer is known to be (preset_customer.go).
 //  3. The contact that has its address, or one that is made of it.
 //  4. The owner of its order or charge.
+//
+// Only a record that can carry what the source finds contacts by may create a contact, or link a customer to one. The others wait for
+// their customer (preset_await.go).
 
 // evaluateFor computes one of the source's expressions for some messages.
 func (w *presetWrite) evaluateFor(ctx context.Context, stmt *ast.CopyFrom, messages []*providerMessage) ([]outcome, error) {
@@ -120,6 +123,14 @@ func (msg *providerMessage) needsContact() bool { return msg.Owner == "" && !msg
 
 func (w *presetWrite) findsByAddress() bool { return w.src.FindsBy != "" && w.options.ByEmail }
 
+// prefersAddress is also true of coalesce(email, contact), whose second value is meant for customers without an address.
+func (w *presetWrite) prefersAddress() bool { return slices.Index(w.contactKeys, preset.KeyEmail) == 0 }
+
+// cannotNameContact says whether only another record of its customer can show whose a message is.
+func (w *presetWrite) cannotNameContact(msg *providerMessage) bool {
+	return msg.OmitsEmail && msg.Customer != "" && w.prefersAddress()
+}
+
 func (w *presetWrite) addressAttribute() string {
 	if w.findsByAddress() {
 		return w.src.FindsBy
@@ -133,7 +144,9 @@ func (w *presetWrite) lookUp(ctx context.Context) error {
 	if err := w.lookUpBy(ctx, asText(new(nameOf(preset.KeyContact))), w.those(hasSendersID)); err != nil {
 		return err
 	}
-	others := w.those(func(msg *providerMessage) bool { return msg.needsContact() && !hasSendersID(msg) && !msg.OnlyOfEntity })
+	others := w.those(func(msg *providerMessage) bool {
+		return msg.needsContact() && !hasSendersID(msg) && !msg.OnlyOfEntity && !w.cannotNameContact(msg)
+	})
 	if err := w.lookUpBy(ctx, w.spec.contactCopy(), others); err != nil || !w.findsByAddress() {
 		return err
 	}
@@ -258,7 +271,7 @@ func (w *presetWrite) createStrangers(ctx context.Context) error {
 		switch {
 		case msg.lookup.lookupValue != "":
 			strangers = append(strangers, stranger{at: i, address: strings.TrimSpace(msg.lookup.lookupValue), id: msg.Contact, time: msg.earliest()})
-		case !msg.Incidental && ValidID(msg.Contact): // the provider knows no address
+		case !msg.Incidental && !w.cannotNameContact(msg) && ValidID(msg.Contact): // the provider knows no address
 			msg.Owner = msg.Contact
 		}
 	}
@@ -329,6 +342,7 @@ func (w *presetWrite) parkNotice(msg *providerMessage) {
 	switch {
 	case msg.Owner != "":
 		w.parkMessage(msg, msg.Owner, msg.Notice)
+		w.noteCustomer(msg)
 	case msg.lookup.several:
 		w.parkMessage(msg, msg.lookup.text, msg.Notice+"; several contacts have the address, and this is one of them")
 	case w.src.CreatesByAddress():
@@ -358,7 +372,7 @@ func (w *presetWrite) giveUp(msg *providerMessage) {
 		}
 	case !w.namesNobody(msg) && msg.lookup.reason != "":
 		w.parkMessage(msg, "", "the contact has no value: "+msg.lookup.reason)
-	case msg.Incidental && msg.Customer != "":
+	case msg.Incidental && msg.Customer != "", w.cannotNameContact(msg):
 		w.await(msg, awaitsCustomer(msg.Customer))
 	default:
 		w.parkMessage(msg, "", "the contact is empty")

@@ -172,6 +172,8 @@ func (w *presetWrite) mergeCustomer(ctx context.Context, gone, kept *providerMes
 		w.counts.Unmatched++
 		return nil
 	}
+	w.noteCustomer(gone)
+	w.noteCustomer(kept)
 	if exist[0] && gone.Owner != "" && gone.Owner != into {
 		if err := w.entities.MoveAll(ctx, gone.Owner, into); err != nil {
 			return err

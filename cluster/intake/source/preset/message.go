@@ -41,6 +41,8 @@ type Person struct {
 	FormerEmail string // what the message has changed Email from
 	// Incidental says that Contact and Email are those of one payment, and need not be the customer's own.
 	Incidental bool
+	// OmitsEmail says that this kind of record has no address, even if the customer has one.
+	OmitsEmail bool
 }
 
 // Entity is something that a provider reports again whenever it changes. It belongs to one contact at a time.

@@ -54,6 +54,11 @@ func shopifyPerson(id value, emails ...value) Person {
 	return Person{Customer: id.text(), Contact: id.text(), Email: firstText(emails...)}
 }
 
+// shopifyReference is the person of a topic that never has an email address.
+func shopifyReference(id string) Person {
+	return Person{Customer: id, Contact: id, OmitsEmail: true}
+}
+
 // shopifyBuyer prefers the customer's own address to the one that was given for an order.
 func shopifyBuyer(r value) Person {
 	return shopifyPerson(r.at("customer", "id"), r.at("customer", "email"), r.at("email"))
@@ -79,7 +84,7 @@ func shopify(t *translation, r value) error {
 		shopifyCustomer(t, shopifyPerson(r.at("customer_id"), email), at, r, keys{KeyEmail: email})
 	case "customers_marketing_consent/update":
 		at := firstInstant(triggeredAt, r.at("sms_marketing_consent", "consent_updated_at"))
-		shopifyCustomer(t, shopifyPerson(value{firstText(r.at("customer_id"), r.at("id"))}), at, r, keys{"phone": r.at("phone")})
+		shopifyCustomer(t, shopifyReference(firstText(r.at("customer_id"), r.at("id"))), at, r, keys{"phone": r.at("phone")})
 	case "customers/delete":
 		shopifyNotice(t, r, NoticeOfDeletion)
 	case "customers/redact":
@@ -143,7 +148,9 @@ func IsNeverAsked(state string) bool {
 
 func shopifyNotice(t *translation, r value, notice string) {
 	id := value{firstText(r.at("customer", "id"), r.at("id"))}
-	t.begin(Message{Person: shopifyPerson(id, r.at("customer", "email"), r.at("email")), Notice: notice})
+	who := shopifyPerson(id, r.at("customer", "email"), r.at("email"))
+	who.OmitsEmail = who.Email == "" && notice == NoticeOfDeletion
+	t.begin(Message{Person: who, Notice: notice})
 }
 
 func shopifyMerge(t *translation, r value) error {
@@ -155,7 +162,7 @@ func shopifyMerge(t *translation, r value) error {
 		if id == "" {
 			return notOf("Shopify's merges", key)
 		}
-		t.begin(Message{Person: shopifyPerson(value{id}), MergedIntoPrevious: i > 0})
+		t.begin(Message{Person: shopifyReference(id), MergedIntoPrevious: i > 0})
 	}
 	return nil
 }

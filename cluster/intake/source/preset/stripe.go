@@ -62,6 +62,7 @@ func stripe(t *translation, r value) error {
 		return stripeDispute(t, r, m)
 	case "customer.subscription":
 		m.Person = stripePayer(t, object)
+		m.OmitsEmail = m.Email == "" // only an expanded customer has one
 		m.Entity = Entity{stripeSubscriptions, object.at("id").text()}
 		t.begin(m)
 		item := object.at("items", "data").first()
