@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/consent"
 	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/cluster/node"
@@ -239,10 +240,13 @@ func allDetailed(answers []match.Answer) bool {
 // totals answers with the extent or the count.
 func (c *comparison) totals(ctx context.Context) (*diff.Answer, error) {
 	q := &match.Question{Kind: c.question.Kind, Spec: c.spec, Span: c.question.Span, Scope: c.question.Scope, EventIDs: c.question.EventIDs}
+	q.Survey = c.question.Survey
 	answers, err := c.askShards(ctx, func(int) *match.Question { return q })
 	all := &diff.Answer{CutOff: c.node.Catalog().NewestLoadIsCutOff(loadKey(c.sch, diff.KeyPrefix(c.question.Target)))}
 	all.Detailed = allDetailed(answers)
+	all.CanDeclare = c.node.NeedVersion(catalog.VersionOfDeclaredLabels) == nil
 	for i := range answers {
+		all.Found = all.Found || answers[i].Found
 		all.StoredIDs = append(all.StoredIDs, answers[i].StoredIDs...)
 		all.StoredTimes = append(all.StoredTimes, answers[i].StoredTimes...)
 		all.SampledIDs = append(all.SampledIDs, answers[i].SampledIDs...)

@@ -36,10 +36,11 @@ type candidateFetch struct {
 	outOfScope int64 // rows whose candidates all have another value for a constant of the statement
 
 	// The spill stage owns these.
-	entries *spill // rows and their candidates
-	answers uint32
-	decoded change.Memory
-	cells   []uint64
+	entries     *spill // rows and their candidates
+	answers     uint32
+	decoded     change.Memory
+	cells       []uint64
+	sourceCells []uint64
 	// added counts for each column the rows that have a value where their most similar event has none, less those that differ otherwise.
 	added [match.LastBit + 1]int64
 }
@@ -137,12 +138,15 @@ func (p *pass) fetchUpTo(ctx context.Context, end int) error {
 	q.Lead = p.lead
 	for c := range q.Columns {
 		q.Columns[c].Aside = p.aside.Has(c) || p.ignoresLabel(c)
-		if p.search != nil && p.search.candidates.Has(c) {
+		if p.search != nil && p.search.candidates.Has(c) && p.isUndeclaredConstant(q.Columns[c]) {
 			q.Columns[c].Scope = false
 		}
 	}
 	if p.comparesFolders {
 		q.Columns = append(q.Columns, p.folders...)
+	}
+	if p.triedSource != "" {
+		q.Columns = p.withTriedSource(q.Columns)
 	}
 	var numbers []int // of the question's blocks among the held ones
 	var span match.Span
@@ -245,9 +249,13 @@ func (p *pass) spillAnswer(q *Question, numbers []int, found *match.Answer) erro
 		}
 		track := part.(*change.Track)
 		identityOf := p.identitiesOf(&spec, track, block.Columns)
+		sourceOf := p.sourcesOf(&spec, track, block.Columns)
 		for i, ms := range track.Times {
 			next := entry{contact: xxh3.Hash(track.Contact(i)), at: identityOf(i), time: ms, position: positionOf(numbers[b], i), answer: p.answers, kind: rowByID}
-			if err := p.spillRow(&next, found, row, spilled); err != nil {
+			if spec.ByKey { // each source has keys of its own, while IDs are common to all
+				next.at += sourceOf(i)
+			}
+			if err := p.spillRow(&next, sourceOf(i), found, row, spilled); err != nil {
 				return err
 			}
 			row++
@@ -257,7 +265,7 @@ func (p *pass) spillAnswer(q *Question, numbers []int, found *match.Answer) erro
 }
 
 // spillRow adds the entries of one row, and those of its group's stored events unless they are spilled. next has the row's id, or 0.
-func (p *pass) spillRow(next *entry, answer *match.Answer, row int, spilled []bool) error {
+func (p *pass) spillRow(next *entry, source uint64, answer *match.Answer, row int, spilled []bool) error {
 	found, details := &answer.Candidates, &answer.Details
 	group := found.Group[row]
 	if group == match.NoGroup || !found.ByID[group] {
@@ -271,7 +279,7 @@ func (p *pass) spillRow(next *entry, answer *match.Answer, row int, spilled []bo
 			return nil
 		}
 		next.kind = rowByMinute
-		next.at = match.Lookup{Lead: p.lead}.MinuteOf(next.time)
+		next.at = match.Lookup{Lead: p.lead}.MinuteOf(next.time) + source
 	}
 	if found.Twin[row] {
 		next.flags = twin

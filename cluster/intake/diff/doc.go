@@ -8,6 +8,7 @@
 //   - A row's candidates are its contact's stored events in the same minute, or with the same ID or key.
 //   - A pair is a row matched with one candidate. A conflict is a pair whose values differ.
 //   - The scope is the statement's constants, such as store = 'Paris'. It restricts which stored events are compared.
+//   - A source is a constant or a folder that is in the scope, and a batch label is one that is not (meaning.go).
 //   - A repeat is a file that exports stored events again, as opposed to another part of the same table.
 //
 // # Events

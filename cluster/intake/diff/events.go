@@ -25,12 +25,15 @@ type events struct {
 	memory *reserve.Budget
 
 	// These are known before the first row.
-	stored      match.Span    // the extent of the stored events
-	afterCutOff bool          // an interrupted load may have stored any subset of this file
-	hasID       bool          // the type has an ID
-	idName      string        // of that ID
-	keptSince   int64         // ms: KEEP removes the events before; 0 without it
-	knownLabels []string      // the batch labels that the type remembers
+	stored      match.Span          // the extent of the stored events
+	afterCutOff bool                // an interrupted load may have stored any subset of this file
+	hasID       bool                // the type has an ID
+	idName      string              // of that ID
+	keptSince   int64               // ms: KEEP removes the events before; 0 without it
+	knownLabels []string            // the batch labels that the type remembers
+	declared    schema.CopyDefaults // by the type
+	sources     []string            // those that the type declares, and later the folders that turn out to be some
+	storedProps []schema.Property
 	part        *earlierParts // nil unless the COPY is one of several
 
 	// These grow while the file is read.
@@ -54,15 +57,17 @@ type events struct {
 
 	passes         []*pass         // the first begins while the file is read
 	profiled       *profile        // nil until it is needed
-	labels         match.ColumnSet // the constants that have turned out to be batch labels
+	labels         match.ColumnSet // the compared columns that are batch labels
 	possibleLabels match.ColumnSet // those for which the evidence falls short
 	byFolder       folderPairs
+	rowSources     []scope // see collectSources
 	listing
 	tally Tally
 }
 
 func (e *events) begin(ctx context.Context, sch *schema.Schema) error {
 	e.tally = Tally{events: true, dryRun: e.DryRun}
+	e.rowSources = []scope{{}}
 	e.newPass()
 	event, exists := sch.Event(e.Stmt.Target.Name)
 	if !exists {
@@ -81,6 +86,7 @@ func (e *events) begin(ctx context.Context, sch *schema.Schema) error {
 	if event.Keep > 0 {
 		e.keptSince = time.Now().Add(-event.Keep).UnixMilli()
 	}
+	e.applyDeclarations(event)
 	if err := e.scopePartitions(ctx, event); err != nil {
 		return err
 	}
@@ -262,10 +268,7 @@ func (e *events) columnsOf(track *change.Track, plan *write.MappingPlan) []int {
 
 // column returns the index of a property among the compared ones, or NotCompared.
 func (e *events) column(name string, typ schema.Type) int {
-	from := originOf(e.Stmt, name)
-	if e.isPartition(name) {
-		from = e.originOfPartition(name)
-	}
+	from := e.originOfColumn(name)
 	if from == fromLoad {
 		if !slices.Contains(e.ignored, name) {
 			e.ignored = append(e.ignored, name)
@@ -277,6 +280,9 @@ func (e *events) column(name string, typ schema.Type) int {
 		i = len(e.columns)
 		e.columns = append(e.columns, Column{Name: name, Scope: from == fromConstant, Key: slices.Contains(e.Options.key, name)})
 	}
+	if e.isDeclaredLabel(name) && i < match.LastBit { // other columns share the last bit
+		e.labels |= match.SetOf(i)
+	}
 	e.columns[i].Type = typ
 	return i
 }
@@ -286,6 +292,9 @@ func (e *events) finish(ctx context.Context, write Write, leftOut LeftOut) error
 	if e.inRange == 0 && !o.replaceRange.Empty() && !o.allowEmpty {
 		return diag.New(diag.Invalid, diag.Span{}, "no row of the file that fits lies in the range, so all events of the range would be removed; nothing was changed").
 			WithHint("if that is meant, add the option allow_empty")
+	}
+	if err := e.collectSources(); err != nil {
+		return err
 	}
 	if err := e.spareLooseStart(ctx); err != nil {
 		return err
@@ -338,6 +347,29 @@ func (e *events) compare(ctx context.Context) (*pass, error) {
 	// Labels change the scope and hence the pairs, so they must be found before the pairs are judged.
 	first, err := e.withoutBatchLabels(ctx, e.passes[0])
 	if err != nil {
+		return nil, err
+	}
+	// Only the final pairs show whether it matters what a folder means. Each round but the last makes one folder a source.
+	unsettled := e.tally
+	for {
+		p, err := e.judgeAndSettle(ctx, first)
+		if err != nil {
+			return nil, err
+		}
+		hasNewSource, err := p.decideFolders(ctx)
+		if err != nil || !hasNewSource {
+			return p, err
+		}
+		e.tally = unsettled
+		first = e.newPass()
+		if err := first.run(ctx); err != nil {
+			return nil, err
+		}
+	}
+}
+
+func (e *events) judgeAndSettle(ctx context.Context, first *pass) (*pass, error) {
+	if err := first.checkEventsWithoutSource(); err != nil {
 		return nil, err
 	}
 	p, ruling, err := e.judge(ctx, first)

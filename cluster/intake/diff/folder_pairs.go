@@ -69,7 +69,7 @@ func (e *events) foldersOf(track *change.Track, plan *write.MappingPlan) []int {
 	folders := slices.Repeat([]int{NotCompared}, len(track.Props))
 	for i, prop := range track.Props {
 		name := names[prop.ID]
-		if !e.isPartition(name) || e.originOfPartition(name) != fromLoad {
+		if !e.isPartition(name) || e.originOfColumn(name) != fromLoad {
 			continue
 		}
 		at := slices.IndexFunc(e.folders, func(c Column) bool { return c.Name == name })
@@ -85,7 +85,7 @@ func (e *events) foldersOf(track *change.Track, plan *write.MappingPlan) []int {
 
 // comparedColumns returns Block.Columns for a held block.
 func (p *pass) comparedColumns(block *heldBlock) []int {
-	if !p.comparesFolders {
+	if !p.comparesFolders && p.triedSource == "" {
 		return block.columns
 	}
 	columns := slices.Clone(block.columns)

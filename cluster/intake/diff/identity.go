@@ -63,6 +63,9 @@ func (p *pass) noteSharedIDs(ctx context.Context) error {
 	if !p.isIdentified() || spec.TimeInKey || p.stored.Empty() {
 		return nil
 	}
+	for c, column := range p.columns {
+		spec.Columns[c].Key = p.identifiesAcrossContacts(column)
+	}
 	ids, places, err := p.idsOfNewRows(&spec)
 	if err != nil || len(ids) == 0 {
 		return err
@@ -99,11 +102,19 @@ func (p *pass) noteSharedIDs(ctx context.Context) error {
 	return err
 }
 
+// identifiesAcrossContacts says whether a column is in the key, or tells the sources of the rows apart, which one scope cannot.
+func (e *events) identifiesAcrossContacts(column Column) bool {
+	return column.Key || column.Scope && len(e.rowSources) > 1
+}
+
 // questionAboutOwners asks which of some identities any contact has. Each source has keys of its own, while IDs are common to all.
 func (p *pass) questionAboutOwners(ids []uint64) *Question {
 	q := &Question{Kind: match.AskExtent, Target: p.Stmt.Target.Name, EventIDs: ids, Hashes: p.Options.correctsIdentified()}
 	if p.Options.HasKey() {
-		key := slices.DeleteFunc(slices.Clone(p.columns), func(c Column) bool { return !c.Key })
+		key := slices.DeleteFunc(slices.Clone(p.columns), func(c Column) bool { return !p.identifiesAcrossContacts(c) })
+		for i := range key {
+			key[i].Key = true
+		}
 		q.ByKey = true
 		q.Scope = p.Options.scope.values
 		q.Columns = slices.Concat(p.Options.scope.columns, key)

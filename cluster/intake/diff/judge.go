@@ -152,8 +152,10 @@ func (j *judgement) followDeclaration() error {
 	j.ruling.rounded = !j.followAtOneDelay() && (j.equalRounded.count > 0 || j.covers(roundedConflicts.count))
 	j.ruling.corrections = map[pattern]bool{}
 	if j.Options.rows == ast.RowsOverlap {
+		// A pair differs in a folder of the scope only if its event was stored without that column.
+		addedFolders := j.scopeColumns() & j.partitionColumns()
 		for how := range j.patterns {
-			j.ruling.corrections[how] = !how.flags.has(loose) && how.differing&^j.labels == 0
+			j.ruling.corrections[how] = !how.flags.has(loose) && how.differing&^j.labels&^addedFolders == 0
 		}
 		return nil
 	}

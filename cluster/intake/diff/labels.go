@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/engine/exec/match"
-	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 )
 
@@ -14,8 +13,8 @@ import (
 // written alike, but only a batch repeats the events that are stored under another value. Such a constant is a batch label. It leaves
 // the scope, and is compared as a column of the file is.
 //
-// A constant that is a part of the key is never a label.
-// Mistaking a source for a batch loses events. So an ambiguous constant counts as a source, and a note says so.
+// This file finds the undeclared constants under which a file looks like another batch. That proves nothing, so meaning.go decides
+// about them. All other constants count as sources, and a note says so if the rows resemble stored events.
 
 // labelSearch counts the pairs of a pass whose scope lacks some constants.
 type labelSearch struct {
@@ -25,24 +24,27 @@ type labelSearch struct {
 	key        match.ColumnSet // the columns of the file that are in the key
 	numbers    match.ColumnSet // the numeric columns of the file
 	timeInKey  bool
+	continues  bool                           // a new value goes on after the stored events, so the type should remember a label
 	pairs      map[match.ColumnSet]crossPairs // by the candidates in which they differ
 }
 
 // crossPairs counts the pairs of a row and an event with other constants.
 type crossPairs struct {
 	all          int64
-	example      entry // an equal pair
-	latest       int64 // the time of the last row, in ms
-	sameInstant  int64 // only these are evidence: a refund has the key and the values of its sale
-	timeOfDay    int64 // that instant is too exact to be shared by chance
-	equal        int64 // they have the same instant and values
-	otherNumbers int64 // they differ in an amount or a quantity
-	corrected    int64 // they have the same instant, and the same key or identifying values
+	byMinute     int64      // they share no id or key
+	span         match.Span // of their events
+	example      entry      // an equal pair
+	latest       int64      // the time of the last row, in ms
+	sameInstant  int64      // only these are evidence: a refund has the key and the values of its sale
+	timeOfDay    int64      // that instant is too exact to be shared by chance
+	equal        int64      // they have the same instant and values
+	otherNumbers int64      // they differ in an amount or a quantity
+	corrected    int64      // they have the same instant, and the same key or identifying values
 }
 
 // withoutBatchLabels returns the first pass, or if the statement has labels a new one whose scope lacks them.
 func (e *events) withoutBatchLabels(ctx context.Context, first *pass) (*pass, error) {
-	if first.undetailed || !first.mayHaveLabels() {
+	if first.undetailed || e.undeclaredConstants() == 0 || !first.mayHaveLabels() {
 		return first, nil
 	}
 	labels, err := e.findBatchLabels(ctx)
@@ -53,16 +55,16 @@ func (e *events) withoutBatchLabels(ctx context.Context, first *pass) (*pass, er
 		e.notePossibleLabels()
 		return first, nil
 	}
-	e.labels = labels
+	e.labels |= labels
 	e.Options.scope = e.scopeWithout(labels)
 	for c := range e.columns {
-		if column := &e.columns[c]; column.Scope && labels.Has(c) {
+		if column := &e.columns[c]; e.isUndeclaredConstant(*column) && labels.Has(c) {
 			column.Scope = false
 			if e.isPartition(column.Name) {
 				continue
 			}
 			e.tally.note("the rows repeat stored events with another value of " + phrase.Name(column.Name) +
-				", so it counts as the label of a batch; " + adviceForSource(column.Name))
+				", so it counts as the label of a batch; " + e.adviceForSource(column.Name))
 		}
 	}
 	next := e.newPass()
@@ -73,14 +75,10 @@ func (e *events) notePossibleLabels() {
 	for c, column := range e.columns {
 		if column.Scope && e.possibleLabels.Has(c) && !e.isPartition(column.Name) {
 			e.tally.note("the rows resemble stored events with another value of " + phrase.Name(column.Name) +
-				", which counts as the name of a source, so both are kept; " + adviceForBatch + "; " +
-				adviceForSource(column.Name))
+				", which counts as the name of a source, so both are kept; if it labels a batch, run " + e.labelStatement(column.Name) + "; " +
+				e.adviceForSource(column.Name))
 		}
 	}
-}
-
-func adviceForSource(constant string) string {
-	return "if it names a source, write key = (" + phrase.Name(constant) + ", …) with the columns that identify an event"
 }
 
 // ignoresLabel says whether a column is a label that is not compared at all, so that the rest of the file is judged as without it.
@@ -104,7 +102,7 @@ func (p *pass) mayHaveLabels() bool {
 // findBatchLabels tries each constant alone before all together, so that a source beside a label keeps the rows from meeting the events
 // of other sources.
 func (e *events) findBatchLabels(ctx context.Context) (match.ColumnSet, error) {
-	constants := e.scopeColumns() &^ e.keyColumns()
+	constants := e.undeclaredConstants()
 	for c := range constants.All() {
 		labels, err := e.labelsAmong(ctx, match.SetOf(c))
 		if err != nil || labels != 0 {
@@ -115,6 +113,30 @@ func (e *events) findBatchLabels(ctx context.Context) (match.ColumnSet, error) {
 		return 0, nil
 	}
 	return e.labelsAmong(ctx, constants)
+}
+
+// undeclaredConstants returns the columns of the scope that neither the type nor the key makes a source.
+func (e *events) undeclaredConstants() (set match.ColumnSet) {
+	for c, column := range e.columns {
+		if e.isUndeclaredConstant(column) {
+			set |= match.SetOf(c)
+		}
+	}
+	return set
+}
+
+func (e *events) isUndeclaredConstant(column Column) bool {
+	return column.Scope && !column.Key && !e.isSource(column.Name)
+}
+
+// constantsIn names the undeclared constants of a set. In a wide file they share their bit with other columns.
+func (e *events) constantsIn(set match.ColumnSet) (names []string) {
+	for c, column := range e.columns {
+		if set.Has(c) && e.isUndeclaredConstant(column) {
+			names = append(names, column.Name)
+		}
+	}
+	return names
 }
 
 func (e *events) keyColumns() (set match.ColumnSet) {
@@ -182,13 +204,40 @@ func (e *events) labelsAmong(ctx context.Context, candidates match.ColumnSet) (_
 	case isBatch:
 		isBatch, err = s.isLaterExport(ctx, labels, later, own.Count)
 	}
+	if isBatch && err == nil {
+		isBatch, err = s.confirmLabels(ctx, labels)
+	}
 	if isBatch || err != nil {
 		return labels, err
 	}
-	if repeats || 2*pairs.all >= min(others, e.overlapping) {
+	if !s.matchesOnlyByID(pairs) && (repeats || 2*pairs.all >= min(others, e.overlapping)) {
 		e.possibleLabels |= labels
 	}
 	return 0, nil
+}
+
+// confirmLabels says whether constants that look like batch labels are some, or refuses the load.
+func (s *labelSearch) confirmLabels(ctx context.Context, labels match.ColumnSet) (bool, error) {
+	pairs := s.pairs[labels]
+	doubtful, err := s.withoutEvidentLabels(ctx, s.constantsIn(labels), pairs.span)
+	if err != nil {
+		return false, err
+	}
+	if len(doubtful) == 0 {
+		if s.continues {
+			s.tally.NewLabels = s.unknownLabels(labels)
+		}
+		return true, nil
+	}
+	if s.matchesOnlyByID(pairs) {
+		return false, nil
+	}
+	return false, s.requireCopies(ctx, doubtful)
+}
+
+// matchesOnlyByID says whether both meanings store the same, because an ID finds its event under any value.
+func (s *labelSearch) matchesOnlyByID(pairs crossPairs) bool {
+	return s.hasID && pairs.byMinute == 0 && s.Options.replaceRange.Empty()
 }
 
 // isLaterExport tells a batch from a second state of the same things, such as 'paid' after 'ordered'. Both repeat the stored events.
@@ -209,9 +258,7 @@ func (s *labelSearch) isLaterExport(ctx context.Context, labels match.ColumnSet,
 	continues := later > 0 && (hasKeyOrRange || !fillsGaps)
 	if continues {
 		// Only the type can tell a later export without new rows from a second state. A value that has events is weaker evidence.
-		if own == 0 || s.afterCutOff {
-			s.tally.NewLabels = s.unknownLabels(labels)
-		}
+		s.continues = own == 0 || s.afterCutOff
 		return true, nil
 	}
 
@@ -222,7 +269,7 @@ func (s *labelSearch) isLaterExport(ctx context.Context, labels match.ColumnSet,
 	case !hasKeyOrRange, own > 0 && !s.afterCutOff:
 		return false, nil
 	case o.replaceRange.Empty() && pairs.equal == pairs.all && own == 0:
-		return false, s.askAboutConstant(labels)
+		return false, s.requireCopies(ctx, s.unknownLabels(labels))
 	}
 	return true, nil
 }
@@ -234,8 +281,8 @@ func (s *labelSearch) sharesIdentity(pairs crossPairs) bool {
 
 // unknownLabels names the labels that the type does not remember.
 func (e *events) unknownLabels(labels match.ColumnSet) (names []string) {
-	for c := range labels.All() {
-		if name := e.columns[c].Name; !slices.Contains(e.knownLabels, name) {
+	for _, name := range e.constantsIn(labels) {
+		if !slices.Contains(e.knownLabels, name) {
 			names = append(names, name)
 		}
 	}
@@ -266,16 +313,6 @@ func (s *labelSearch) repeatsSeveralBatches(ctx context.Context, labels match.Co
 	return ofBatch.Count < pairs.equal && nearlyAll(pairs.all, others), err
 }
 
-// askAboutConstant returns the error for rows that are duplicates by their key but new events by a constant.
-func (s *labelSearch) askAboutConstant(labels match.ColumnSet) error {
-	name := s.columns[slices.Collect(labels.All())[0]].Name
-	return unclear{diag.New(diag.Invalid, diag.Span{}, "%s stored events in all but %s, which is no part of the key; nothing was changed",
-		counted(s.pairs[labels].equal, "row equals", "rows equal"), phrase.Name(name)).
-		WithHint("%s; %s", adviceForSource(name), adviceForBatch)}
-}
-
-const adviceForBatch = "if it labels a batch, leave it out or write loaded = now() in its place"
-
 func (s *labelSearch) add(row, event *entry) {
 	constants := row.differing & s.candidates
 	if constants == 0 {
@@ -287,7 +324,12 @@ func (s *labelSearch) add(row, event *entry) {
 	}
 	pairs := s.pairs[constants]
 	pairs.all++
-	if row.differing&s.numbers&^s.file.counters != 0 {
+	pairs.span = pairs.span.Union(match.Span{From: event.time, To: event.time + 1})
+	if row.kind == rowByMinute {
+		pairs.byMinute++
+	}
+	differing := row.differing &^ s.labels
+	if differing&s.numbers&^s.file.counters != 0 {
 		pairs.otherNumbers++
 	}
 	pairs.latest = max(pairs.latest, row.time)
@@ -297,7 +339,7 @@ func (s *labelSearch) add(row, event *entry) {
 			pairs.timeOfDay++
 		}
 		switch {
-		case row.differing == constants:
+		case differing == constants:
 			pairs.equal++
 			pairs.example = *row
 		case s.keyIdentifies(), s.file.singlesOut(row.differing | s.scopeColumns()):

@@ -98,7 +98,8 @@ func (l *Load) MayRefuse() bool {
 	if l == nil || l.events == nil || l.events.stored.Empty() {
 		return false
 	}
-	return l.events.Options.rows == "" || l.events.Options.Replaces() || len(l.events.Options.scope.columns) > 0
+	e := l.events
+	return e.Options.rows == "" || e.Options.Replaces() || len(e.Options.scope.columns)+len(e.Partitions)+len(e.sources) > 0
 }
 
 // FollowsCutOff says whether an earlier load into the type was cut off. The rows must be events.

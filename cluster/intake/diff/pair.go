@@ -21,6 +21,8 @@ type pass struct {
 	search *labelSearch
 	// comparesFolders marks the pass that fills events.byFolder.
 	comparesFolders bool
+	// triedSource names a folder that only this pass takes for a source. It is empty in all others.
+	triedSource string
 
 	candidateFetch
 	evidence
@@ -30,6 +32,9 @@ type pass struct {
 	// unequal has the pairs that differ in time or values, by held block: each is its row's entry with the event's time and class.
 	unequal *spill
 	claims  *spill // see listing; nil unless a range is replaced
+
+	pairedSpan     match.Span // of the paired events
+	keptUnlabelled int64      // pairs whose event lacks a value of the scope, and is not replaced
 
 	knowsMerges bool // the server has answered checkMerges
 
@@ -210,6 +215,10 @@ func (p *pass) pair(r rule, row, event *entry) error {
 		pair.column = uint16(bits.TrailingZeros64(uint64(p.aside)))
 	}
 	p.verdicts.set(row.position, v)
+	p.pairedSpan = p.pairedSpan.Union(match.Span{From: event.time, To: event.time + 1})
+	if event.flags.has(unlabelled) && v != replaces {
+		p.keptUnlabelled++
+	}
 	if p.comparesFolders {
 		p.byFolder.record(&pair)
 		return nil

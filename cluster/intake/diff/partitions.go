@@ -13,14 +13,16 @@ import (
 )
 
 // A folder may name a source, as campaign=spring does, or an export, as dt=2026-01-05 does. Earlier releases stored events without
-// partition columns, and these columns must not cause duplicates. So an ambiguous folder counts as an export, and a note says so.
+// partition columns, and these columns must not cause duplicates. So an undeclared folder is first compared as an export. If the outcome
+// depends on that, folder_meaning.go has it decided.
 
 // Partition is a property that is filled from the paths of the files.
 type Partition struct {
 	Name  string
 	Value string // empty unless all files have the same
 	// Chosen has the values of the files if the load may be of only some partitions, and is empty if it is of the whole table.
-	Chosen []string
+	Chosen  []string
+	IsDated bool // each value contains a date
 }
 
 func (e *events) isPartition(name string) bool {
@@ -68,7 +70,7 @@ func (e *events) chosenValues(column Column) (values []schema.Value) {
 func (e *events) namesSource(partition string, value schema.Value) bool {
 	o := &e.Options
 	switch {
-	case value.Null(), e.hasID, o.AllNew():
+	case value.Null(), e.hasID, o.AllNew(), e.isDeclaredLabel(partition):
 		return false
 	case !o.replaceRange.Empty():
 		return slices.Contains(o.key, partition)
@@ -81,11 +83,15 @@ func mayNumberExport(value schema.Value) bool {
 	return value.Kind != schema.KindText || strings.ContainsAny(value.S, digits)
 }
 
-// scopePartitions makes a constant of each folder that names a source, if all stored events have its column.
+// scopePartitions makes a constant of each folder that names a source. Unless that is declared, all stored events must have its column.
 func (e *events) scopePartitions(ctx context.Context, event *schema.EventType) error {
 	for _, p := range e.Partitions {
 		prop, _ := event.Prop(p.Name)
 		value := partitionValue(p.Value, prop.Type)
+		if e.isSource(p.Name) && !value.Null() {
+			e.Options.scope = e.Options.scope.with(p.Name, value)
+			continue
+		}
 		if !e.namesSource(p.Name, value) {
 			continue
 		}
@@ -124,9 +130,9 @@ func (p *pass) noteIgnoredPartitions() {
 		return
 	}
 	for _, partition := range p.Partitions {
-		if !p.Options.scope.has(partition.Name) {
+		if !p.Options.scope.has(partition.Name) && !p.isSource(partition.Name) && !p.isDeclaredLabel(partition.Name) {
 			p.tally.note("rows were matched with stored events whatever their " + phrase.Name(partition.Name) +
-				", since a folder may name an export; " + adviceForSource(partition.Name))
+				", since a folder may name an export; " + p.adviceForSource(partition.Name))
 		}
 	}
 }

@@ -40,6 +40,7 @@ type Question struct {
 	Scope  []schema.Value `json:"scope,omitempty"`
 	Span   match.Span     `json:"span"`
 	Cursor Cursor         `json:"cursor"`
+	Survey match.Survey   `json:"survey,omitempty"`
 
 	EventIDs []uint64 `json:"event_ids,omitempty"`
 
@@ -57,13 +58,15 @@ type Column struct {
 	Scope bool        `json:"scope,omitempty"`
 	Key   bool        `json:"key,omitempty"`
 	Aside bool        `json:"aside,omitempty"`
+
+	Surveyed bool `json:"surveyed,omitempty"`
 }
 
 // Spec returns how the rows are compared, without the ids of the type and the columns.
 func (q *Question) Spec() match.Spec {
 	spec := match.Spec{ByID: q.ByID, CompareIDs: q.CompareIDs, Hashes: q.Hashes, Lookup: q.Lookup}
 	for _, c := range q.Columns {
-		spec.Columns = append(spec.Columns, match.Column{Type: c.Type, Scope: c.Scope, Key: c.Key, Aside: c.Aside})
+		spec.Columns = append(spec.Columns, match.Column{Type: c.Type, Scope: c.Scope, Key: c.Key, Aside: c.Aside, Surveyed: c.Surveyed})
 	}
 	return spec
 }
@@ -102,6 +105,8 @@ type Answer struct {
 	NextShard int  // of Next
 	CutOff    bool // with the extent: the newest load into the type has not finished
 	Withheld  bool // with effects or Show: the caller may not read, so there are none. With pasts: the server keeps none
+	// CanDeclare comes with a count. It says that all nodes know declared labels and sources, and scope each row by its own values.
+	CanDeclare bool
 
 	Pasts   map[string]identity.Past
 	Horizon node.Horizon

@@ -91,7 +91,7 @@ func (p *pass) columnOfSource(ctx context.Context, listed int64) (string, error)
 	for c, column := range p.columns {
 		kind := file.firstValues[c].Kind
 		mayName := kind == schema.KindText || kind == schema.KindInt && p.heldRows > 1
-		if column.Scope || p.labels.Has(c) || p.isPartition(column.Name) || file.varying.Has(c) || !mayName {
+		if column.Scope || p.labels.Has(c) || p.isDeclaredLabel(column.Name) || p.isPartition(column.Name) || file.varying.Has(c) || !mayName {
 			continue
 		}
 		alike, err := p.count(ctx, p.Options.scope.with(column.Name, file.firstValues[c]), p.Options.replaceRange)
@@ -117,7 +117,7 @@ func (p *pass) columnOfSource(ctx context.Context, listed int64) (string, error)
 func (p *pass) partitionOfSource(ctx context.Context, listed, unlabelled int64) (string, error) {
 	for _, column := range slices.Concat(p.columns, p.folders) {
 		values := p.chosenValues(column)
-		if len(values) == 0 || p.Options.scope.has(column.Name) {
+		if len(values) == 0 || p.Options.scope.has(column.Name) || p.isSource(column.Name) || p.isDeclaredLabel(column.Name) {
 			continue
 		}
 		var alike, nulls int64
@@ -141,7 +141,7 @@ func (p *pass) partitionOfSource(ctx context.Context, listed, unlabelled int64) 
 		if repeatsNothing && losesAllOthers {
 			name := phrase.Name(column.Name)
 			p.tally.note(counted(lost, "removed event", "removed events") + " had another value of " + name + ", since a folder may name an export; " +
-				"if it names a source, load the folder above again, and from now on write (*, " + name + " = …)")
+				p.adviceForSource(column.Name) + ", and load the folder above again")
 		}
 	}
 	return "", nil

@@ -37,20 +37,10 @@ func (p *pass) claim(event *entry) error {
 
 // pairRange lists the range, and gives the events that rows have claimed their verdict.
 func (p *pass) pairRange(ctx context.Context) (err error) {
-	q := p.Options.scope.question(match.AskList, p.Stmt.Target.Name, p.Options.replaceRange)
-	for more := !p.stored.Empty(); more; {
-		answer, err := p.Ask(ctx, q)
-		if err != nil {
+	for _, source := range p.rowSources {
+		if err := p.listRange(ctx, p.Options.scope.and(source)); err != nil {
 			return err
 		}
-		if !answer.Detailed && len(q.Scope) > 0 {
-			return errOlderNode
-		}
-		if err := p.holdPage(&answer.Page); err != nil {
-			return err
-		}
-		q.Cursor = Cursor{answer.NextShard, answer.Next}
-		more = answer.More
 	}
 	p.listedVerdicts, err = newVerdictTable(&p.listed, p.memory)
 	if err != nil {
@@ -75,6 +65,25 @@ func (p *pass) pairRange(ctx context.Context) (err error) {
 		}
 		return nil
 	})
+}
+
+func (p *pass) listRange(ctx context.Context, of scope) error {
+	q := of.question(match.AskList, p.Stmt.Target.Name, p.Options.replaceRange)
+	for more := !p.stored.Empty(); more; {
+		answer, err := p.Ask(ctx, q)
+		if err != nil {
+			return err
+		}
+		if !answer.Detailed && len(q.Scope) > 0 {
+			return errOlderNode
+		}
+		if err := p.holdPage(&answer.Page); err != nil {
+			return err
+		}
+		q.Cursor = Cursor{answer.NextShard, answer.Next}
+		more = answer.More
+	}
+	return nil
 }
 
 func (p *pass) holdPage(page *change.DeleteEvents) error {

@@ -31,6 +31,16 @@ func (s scope) with(name string, value schema.Value) scope {
 	return scope{append(slices.Clip(s.columns), column), append(slices.Clip(s.values), value)}
 }
 
+// without returns the scope without some constants.
+func (s scope) without(isDropped func(name string) bool) (rest scope) {
+	for i, constant := range s.columns {
+		if !isDropped(constant.Name) {
+			rest = rest.with(constant.Name, s.values[i])
+		}
+	}
+	return rest
+}
+
 func (s scope) has(name string) bool {
 	return slices.ContainsFunc(s.columns, func(c Column) bool { return c.Name == name })
 }
@@ -40,11 +50,26 @@ func (s scope) question(kind match.Kind, target string, span match.Span) *Questi
 	return &Question{Kind: kind, Target: target, Span: span, Columns: s.columns, Scope: s.values}
 }
 
-func (e *events) count(ctx context.Context, of scope, span match.Span) (*Answer, error) {
-	return e.Ask(ctx, of.question(match.AskCount, e.Stmt.Target.Name, span))
+// and returns the scope that has the constants of both.
+func (s scope) and(other scope) scope {
+	return scope{slices.Concat(s.columns, other.columns), slices.Concat(s.values, other.values)}
 }
 
-// scopeColumns returns the compared columns that are constants.
+// count counts the events of a scope among those of the rows' sources.
+func (e *events) count(ctx context.Context, of scope, span match.Span) (*Answer, error) {
+	total := &Answer{}
+	for _, source := range e.rowSources {
+		counted, err := e.Ask(ctx, of.and(source).question(match.AskCount, e.Stmt.Target.Name, span))
+		if err != nil {
+			return nil, err
+		}
+		total.Count += counted.Count
+		total.Unlabelled = max(total.Unlabelled, counted.Unlabelled) // each source has counted them
+	}
+	return total, nil
+}
+
+// scopeColumns returns the compared columns that are constants or sources.
 func (e *events) scopeColumns() (set match.ColumnSet) {
 	for c, column := range e.columns {
 		if column.Scope {
@@ -55,14 +80,11 @@ func (e *events) scopeColumns() (set match.ColumnSet) {
 }
 
 // scopeWithout returns the scope of the statement without some of the compared columns.
-func (e *events) scopeWithout(dropped match.ColumnSet) (rest scope) {
-	for i, constant := range e.Options.scope.columns {
-		c := slices.IndexFunc(e.columns, func(column Column) bool { return strings.EqualFold(column.Name, constant.Name) })
-		if c < 0 || !dropped.Has(c) {
-			rest = rest.with(constant.Name, e.Options.scope.values[i])
-		}
-	}
-	return rest
+func (e *events) scopeWithout(dropped match.ColumnSet) scope {
+	names := e.constantsIn(dropped)
+	return e.Options.scope.without(func(constant string) bool {
+		return slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, constant) })
+	})
 }
 
 // constants evaluates the expressions of a statement that read no column.
@@ -149,6 +171,24 @@ const (
 	fromConstant        // such as campaign = 'one'; events with another value are other events
 	fromLoad            // now(), today() or row_number(), which describe the load rather than the event
 )
+
+// originOfColumn is originOf under the type's declarations, and also for folders. A source counts as a constant, though each row may
+// have its own.
+func (e *events) originOfColumn(name string) origin {
+	from := originOf(e.Stmt, name)
+	switch {
+	case from == fromLoad:
+	case e.isSource(name):
+		return fromConstant
+	case e.isPartition(name):
+		return e.originOfPartition(name)
+	case e.isDeclaredLabel(name) && e.Options.Replaces(): // the event gets the new label
+		return fromFile
+	case e.isDeclaredLabel(name):
+		return fromLoad
+	}
+	return from
+}
 
 func originOf(stmt *ast.CopyFrom, name string) origin {
 	for _, assign := range stmt.Map {

@@ -54,6 +54,18 @@ func (t verdictTable) markRepeats(rows []entry) {
 	}
 }
 
+// anyWith says whether a condition holds for the verdicts that some row has in two tables.
+func (t verdictTable) anyWith(other verdictTable, holds func(here, there verdict) bool) bool {
+	for block := range t {
+		for row := range t[block] {
+			if at := positionOf(block, row); holds(t.of(at), other.of(at)) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // rowsWith returns the rows of a block that have one of some verdicts.
 func (t verdictTable) rowsWith(block int, wanted ...verdict) (rows []uint32) {
 	for row, v := range t[block] {

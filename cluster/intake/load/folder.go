@@ -13,6 +13,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/musterdb/muster/cluster/intake/diff"
+	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
@@ -180,7 +181,7 @@ func (l *loader) placePartitions(ctx context.Context, sch *schema.Schema) {
 		}
 		name, why := l.tryPartition(ctx, sch, p)
 		if why == "" {
-			l.partitions = append(l.partitions, diff.Partition{Name: name, Value: l.commonValue(p), Chosen: l.chosenValues(p)})
+			l.partitions = append(l.partitions, diff.Partition{Name: name, Value: l.commonValue(p), Chosen: l.chosenValues(p), IsDated: isDated(p)})
 			continue
 		}
 		l.mapping.unplaced = append(l.mapping.unplaced, p.Name)
@@ -195,6 +196,20 @@ func (l *loader) commonValue(p tabular.Partition) string {
 		return ""
 	}
 	return values[0]
+}
+
+// isDated says whether a partition has values, and each contains a date.
+func isDated(p tabular.Partition) (dated bool) {
+	for _, text := range p.Values {
+		if text == "" {
+			continue
+		}
+		if !match.ContainsDate(schema.Value{Kind: schema.KindText, S: text}) {
+			return false
+		}
+		dated = true
+	}
+	return dated
 }
 
 // chosenValues computes diff.Partition.Chosen.

@@ -60,11 +60,11 @@ func TestFolderNamesASourceOrAnExport(t *testing.T) {
 		for _, folder := range []string{"a", "b", "b", "c"} {
 			s.says(load(folder))
 		}
-		s.says(load("d"), "0 new", "whatever their export")
+		s.asks(load("d"), "batch_labels = (export)")
 		s.is("SELECT count(*) FROM buy GROUP BY campaign ORDER BY 1", "2\n2\n20")
 		s.ask("DELETE FROM buy WHERE export IS NULL")
 		s.says(load("c"), "0 new")
-		s.says(load("d"), "0 new", "whatever their export")
+		s.answers(load("d"), asLabel, "0 new")
 	}
 }
 
@@ -125,7 +125,7 @@ func TestOnePartitionLeavesTheOthers(t *testing.T) {
 		load := "COPY " + folder + " FROM '@/" + folder
 		s.says(load + "'")
 		for _, part := range []string{"*1", store + "1", store + "1/p.csv"} {
-			s.says(load+"/"+part+"' WITH ("+replacesAll+")", "error:", "all rows have one value of "+folder)
+			s.says(load+"/"+part+"' WITH ("+replacesAll+")", "error:", "sources = ("+folder)
 			s.says(load+"/"+part+"' WITH (rows = 'corrected')", "40 already in")
 		}
 	}
@@ -144,7 +144,7 @@ func TestRangeOfOnePartitionSparesASmallOne(t *testing.T) {
 		s.says("COPY buy FROM '@/" + filepath.Dir(folder) + "'")
 		load := "COPY buy FROM '@/" + folder + "1' WITH ("
 		s.says(load+"rows = 'corrected', key = (n))", "40 already in")
-		s.asks(load+replacesAll+")", "all rows have one value of store")
+		s.asks(load+replacesAll+")", "sources = (store)")
 		s.file(folder+"1/p.csv", head+orders(1, 40))
 		s.says(load + replacesAll + ", key = (store, n))")
 		s.is("SELECT count(store) FROM buy GROUP BY store ORDER BY store", "39\n2")
@@ -167,9 +167,8 @@ func TestRangeOfSeveralPartitionsSparesTheRest(t *testing.T) {
 	s.file("h/store=b/p.csv", head+orders(22, 40))
 	s.says("COPY buy FROM '@/h'")
 	for _, source := range []string{"'@/h/store=a', '@/h/store=b'", "'@/h/store=[ab]/*'"} {
-		for _, options := range []string{replacesAll, replacesAll + ", key = (store, n)"} {
-			s.asks("COPY buy FROM "+source+" WITH ("+options+")", "only some values of store")
-		}
+		s.asks("COPY buy FROM "+source+" WITH ("+replacesAll+")", "sources = (store)")
+		s.asks("COPY buy FROM "+source+" WITH ("+replacesAll+", key = (store, n))", "only some values of store")
 	}
 	// A partition that the whole table has lost is to go.
 	if err := os.RemoveAll(filepath.Join(s.dir, "h/store=c")); err != nil {
@@ -192,13 +191,23 @@ func TestRangeOfANewPartitionSparesALoneEvent(t *testing.T) {
 		return "COPY buy FROM '@/" + next + "'"
 	}
 	load := prepare("a/store=x", "a/store=y", orders(11, 20))
-	s.asks(load+fromOrder10, "all rows have one value of store")
+	s.asks(load+fromOrder10, "sources = (store)")
 	s.says(load + " (*, store = 'y')" + fromOrder10)
 	s.has(20)
 
 	// These folders may name exports, from which a cancelled order has gone.
-	load = prepare("b/run=1", "b/run=2", orders(11, 20))
+	load = prepare("b/run=20260105", "b/run=20260106", orders(11, 20))
 	s.says(load+fromOrder10, "1 stored event removed", "another value of run")
 	load = prepare("c/export=full", "c/export=delta", orders(5, 10)+orders(11, 20))
-	s.says(load+fromOrder10, "1 stored event removed")
+	s.answers(load+fromOrder10, asLabel, "1 stored event removed")
+}
+
+func TestRangeOfADatedPartitionSparesTheOthers(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.file("d/run=20260105/p.csv", head+orders(0, 40))
+	s.file("d/run=20260106/p.csv", head+orders(40, 42))
+	s.says("COPY buy FROM '@/d'")
+	s.asks("COPY buy FROM '@/d/run=20260105' WITH ("+replacesAll+")", "all rows have one value of run")
+	s.says("COPY buy FROM '@/d/run=20260105'", "0 new", "whatever their run")
 }

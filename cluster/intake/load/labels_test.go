@@ -14,7 +14,7 @@ const (
 	byKey       = "rows = 'corrected', key = (no)"
 )
 
-func TestConstantNamesABatchOrASource(t *testing.T) {
+func TestDatedConstantNamesABatchOrASource(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	for _, c := range []struct{ name, columns, first, second, options, want string }{
@@ -44,10 +44,10 @@ func TestConstantNamesABatchOrASource(t *testing.T) {
 			s.ask("DROP EVENT IF EXISTS buy")
 			asLines := strings.NewReplacer(" ", "\n", ",0", ",2026-01-0")
 			s.file("o.csv", asLines.Replace("contact,time"+c.columns+" "+c.first))
-			s.says(copyBuy + " (*, tag = 'one')")
+			s.says(copyBuy + " (*, tag = 'one 2026-02-01')")
 			s.file("o.csv", asLines.Replace("contact,time"+c.columns+" "+c.second))
-			s.says(copyBuy + " (*, tag = 'two') WITH (" + c.options + ")")
-			s.is("SELECT tag, count(*) FROM buy GROUP BY 1 ORDER BY 1", asLines.Replace(c.want))
+			s.says(copyBuy + " (*, tag = 'two 2026-02-02') WITH (" + c.options + ")")
+			s.is("SELECT split_part(tag, ' ', 1), count(*) FROM buy GROUP BY 1 ORDER BY 1", asLines.Replace(c.want))
 		})
 	}
 }
@@ -64,7 +64,7 @@ func TestSecondStateOfTheSameRowsIsNoBatch(t *testing.T) {
 		s.ask("DROP EVENT IF EXISTS buy")
 		s.file("o.csv", head+orders(0, 12))
 		s.says(load("ordered", options))
-		s.asks(load("paid", keyed), "key = (state, …)")
+		s.asks(load("paid", keyed), "sources = (state)")
 		s.says(load("paid", options), "both are kept")
 		s.says(load("shipped", options), "both are kept")
 	}
@@ -81,10 +81,10 @@ func TestUndeclaredNightsUnderBatchLabels(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	s.file("o.csv", head+orders(0, 20))
-	s.says(copyBuy + " (*, batch = 'mon')")
-	s.says(copyBuy+" (*, batch = 'tue') WITH (dry_run)", "both are kept", "ALTER EVENT buy WITH (rows = 'overlap')")
+	s.says(copyBuy + " (*, batch = '2026-02-01')")
+	s.says(copyBuy+" (*, batch = '2026-02-02') WITH (dry_run)", "both are kept", "ALTER EVENT buy WITH (rows = 'overlap')")
 	s.file("o.csv", head+orders(10, 30))
-	for _, batch := range []string{"tue", "tue", "wed"} {
+	for _, batch := range []string{"2026-02-02", "2026-02-02", "2026-02-03"} {
 		s.says(copyBuy+" (*, batch = '"+batch+"')", "the label of a batch", "ALTER EVENT buy WITH (rows = 'repeat')")
 		s.is("SELECT count(*) FROM buy", "30")
 	}
@@ -140,10 +140,10 @@ func TestBatchLabelNeedsStrongEvidence(t *testing.T) {
 	} {
 		s.ask("DROP EVENT IF EXISTS buy")
 		s.file("o.csv", "contact,time,"+c.columns+"\n"+c.first)
-		s.says(copyBuy + " (*, tag = 'A') WITH (" + c.options + ")")
+		s.says(copyBuy + " (*, tag = '2026-02-01') WITH (" + c.options + ")")
 		s.file("o.csv", "contact,time,"+c.columns+"\n"+c.second)
 		t.Log(c.name)
-		report, err := s.copy(t.Context(), copyBuy+" (*, tag = 'B') WITH ("+c.options+")")
+		report, err := s.copy(t.Context(), copyBuy+" (*, tag = '2026-02-02') WITH ("+c.options+")")
 		said := fmt.Sprintf("%+v", report)
 		if err != nil || !strings.Contains(said, c.note) || strings.Contains(said, "WITH ("+c.options+")") {
 			t.Errorf("want %q and no advice to write the same options: %s, %v", c.note, said, err)
@@ -187,7 +187,7 @@ func TestNightsUnderBatchLabels(t *testing.T) {
 					}
 				}
 				s.file("o.csv", file)
-				s.says(fmt.Sprintf("%s (*, store = %d, batch = 'night %d') WITH (%s)", copyBuy, store, night, options))
+				s.says(fmt.Sprintf("%s (*, store = %d, batch = '2026-02-1%d') WITH (%s)", copyBuy, store, night, options))
 			}
 		}
 		s.is("SELECT count(*), count(DISTINCT no) FROM buy GROUP BY store", fmt.Sprintf("%d,%[1]d\n%[1]d,%[1]d", c.want))
@@ -203,8 +203,8 @@ func TestLabelledCorrectionsWithoutNewRows(t *testing.T) {
 		s.ask(create)
 		for night, rows := range []int{20, 40, 40, 40, 60} {
 			s.file("o.csv", head+orders(0, rows))
-			s.says(fmt.Sprintf("%s (*, batch = 'n%d') WITH (rows = 'corrected')", copyBuy, night))
-			s.is("SELECT batch, count(*) FROM buy GROUP BY 1", fmt.Sprintf("n%d,%d", night, rows))
+			s.says(fmt.Sprintf("%s (*, batch = 'of 2026-02-1%d') WITH (rows = 'corrected')", copyBuy, night))
+			s.is("SELECT batch, count(*) FROM buy GROUP BY 1", fmt.Sprintf("of 2026-02-1%d,%d", night, rows))
 		}
 		s.says(copyBuy+" (*, batch = 'again') WITH (rows = 'corrected', key = (n))", "0 new")
 		s.says(copyBuy+" (*, batch = 'other') WITH (key = (batch, n))", "60 rows in")
@@ -224,7 +224,7 @@ func TestRememberedLabelNeedsLittleEvidence(t *testing.T) {
 		{"corrections and new orders", byKey, "wed", sales(30, 35, 1) + sales(40, 50, 0), "50"},
 		{"one correction", byKey, "wed", sales(30, 31, 1), "40"},
 		{"all amounts restated", byKey + ", replace_since = '2026-01-05 10:10'", "wed", sales(10, 40, 1), "40"},
-		{"a label used again", "rows = 'corrected'", "mon", sales(25, 40, 0), "40"},
+		{"a label used again", "rows = 'corrected'", "of 2026-02-01", sales(25, 40, 0), "40"},
 		{"a quiet night", "rows = 'repeat'", "wed", sales(25, 40, 0), "40"},
 		{"an undeclared quiet night", "triggers", "wed", sales(25, 40, 0), "40"},
 		{"a file that repeats nothing", "replace_since = '2026-01-05 10:10'", "other", sales(50, 55, 0), "45"},
@@ -236,8 +236,8 @@ func TestRememberedLabelNeedsLittleEvidence(t *testing.T) {
 				s.says(copyBuy + " (*, batch = '" + label + "') WITH (" + c.options + ")")
 			}
 			s.ask("DROP EVENT IF EXISTS buy")
-			load("mon", sales(0, 20, 0))
-			load("tue", sales(10, 40, 0))
+			load("of 2026-02-01", sales(0, 20, 0))
+			load("of 2026-02-02", sales(10, 40, 0))
 			load(c.label, c.rows)
 			s.is("SELECT count(*) FROM buy", c.want)
 		})

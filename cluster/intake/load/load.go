@@ -303,7 +303,8 @@ func (l *loader) open(ctx context.Context) (err error) {
 		return err
 	}
 	l.hasEvents = diff.HasEvents(sch, l.Stmt.Target.Name)
-	if event, exists := sch.Event(l.Stmt.Target.Name); exists && l.hasEvents {
+	event, exists := sch.Event(l.Stmt.Target.Name)
+	if exists && l.hasEvents {
 		l.file.addStoredPartitions(event)
 	}
 	l.replace, err = diff.OptionsOf(l.Stmt, sch, opt.Dialect.Zone, l.optionsAtStart())
@@ -321,7 +322,8 @@ func (l *loader) open(ctx context.Context) (err error) {
 	if err := l.findInterrupted(ctx); err != nil {
 		return err
 	}
-	if l.cutOff != nil { // the file is read once more if it turns out to have changed
+	// The file is read once more if it has changed since an interrupted run, and by the preflight of a load that may be refused.
+	if l.cutOff != nil || exists && l.replace.MayAskForMeaning(event) {
 		if err := l.file.makeRereadable(); err != nil {
 			return err
 		}

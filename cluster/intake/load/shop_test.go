@@ -214,7 +214,7 @@ func (s *shop) asks(text string, words ...string) (choices []string) {
 		}
 	}
 	for line := range strings.Lines(err.Error()) {
-		if strings.HasPrefix(line, "    COPY ") {
+		if strings.HasPrefix(line, "    COPY ") || strings.HasPrefix(line, "    ALTER ") {
 			choices = append(choices, strings.Trim(line, " ;\n"))
 		}
 	}
