@@ -84,14 +84,15 @@ clean:            ## removes the program, packages, the built console and the si
 	rm -rf muster dist _site $(SITE)
 
 ##@ Test
-.PHONY: test test-promises test-kills test-thorough test-long test-rest race invariants ratios test-clients cross arm64
+.PHONY: test test-cases test-promises test-kills test-thorough test-long test-rest race invariants ratios test-clients cross arm64
 
 test_files = $$(git ls-files '*_test.go' ':!*/testdata/*' $(foreach m,$(shell git ls-files '*/go.mod'),':!$(dir $m)'))
 
 if_quick = $(if $(filter 1,$(MUSTER_QUICK)),$1)
 
-# The short targets give a commit the same verdict each time. The long ones draw new seeds, and so find new faults.
-test test-promises test-kills test-rest ratios: export MUSTER_COMMIT_SEED ?= $(shell sh .ci/seed)
+# These targets judge a change, so they draw the same cases each time. `make search` and the long ones draw new seeds.
+test test-promises test-kills test-rest ratios: export MUSTER_COMMIT_SEED ?= $(shell cat .ci/seed)
+SLICE ?= $(shell sh .ci/slice)
 
 # go test would also compile the packages that have no tests, such as the generator of assembly with its large library.
 test: export MUSTER_QUICK ?= 1
@@ -100,8 +101,11 @@ test:             ## runs the short tests: no kills, process faults, benchmarks,
 	GOGC=300 $(call if_quick,TMPDIR="$$(sh .ci/scratch)") \
 	$(GO) test $(RARE_GC) $(call if_quick,-tags quick) -short -vet=off -timeout 30m $(addprefix -p ,$(TEST_JOBS)) $(TEST_FLAGS) $$tested
 
-test-promises:    ## the long tests of the gate: those that promises.md marks CI, the manual's examples, and the commit's slice of the others
-	@long=$$($(GO) run ./cmd/internal/house/gate choose $(MUSTER_COMMIT_SEED) $(test_files)) && \
+test-cases:       ## runs make test without cached results, and prints each test's verdict and seeds, sorted; two runs must print the same
+	@$(MAKE) -s test TEST_FLAGS='-json -count=1' | $(GO) run ./cmd/internal/house/gate cases
+
+test-promises:    ## the long tests of the gate: those that promises.md marks CI, the manual's examples, and one SLICE (0 to 5) of the others
+	@long=$$($(GO) run ./cmd/internal/house/gate choose $(SLICE) $(test_files)) && \
 	$(GO) test -tags sqlite -vet=off -timeout 30m $(addprefix -p ,$(TEST_JOBS)) $(TEST_FLAGS) $$long
 
 test-kills:       ## kill -9 of a server during loads, writes and changes of types

@@ -5,7 +5,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"strconv"
 	"strings"
 	"testing"
 )
@@ -42,33 +41,38 @@ func TestMakeHelp(t *testing.T) {
 	}
 }
 
-// TestSeedFollowsFromTheCommit runs .ci/seed in a repository, and in a copy of the tree inside that repository.
-func TestSeedFollowsFromTheCommit(t *testing.T) {
-	script := readText(t, filepath.Join("..", "..", "..", ".ci", "seed"))
+// TestSliceFollowsFromTheFiles runs .ci/slice in a repository, and in a copy of the tree inside that repository.
+func TestSliceFollowsFromTheFiles(t *testing.T) {
+	script := readText(t, filepath.Join("..", "..", "..", ".ci", "slice"))
 	repository := t.TempDir()
 	archive := filepath.Join(repository, "archive")
 	for _, tree := range []string{repository, archive} {
 		if err := os.MkdirAll(filepath.Join(tree, ".ci"), 0o755); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.WriteFile(filepath.Join(tree, ".ci", "seed"), []byte(script), 0o644); err != nil {
+		if err := os.WriteFile(filepath.Join(tree, ".ci", "slice"), []byte(script), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
 	runIsolated(t, repository, "git", "init", "--quiet")
-	if got := runIsolated(t, repository, "sh", ".ci/seed"); got != "1" {
-		t.Errorf("before the first commit the seed is %s, want 1", got)
+	if got := runIsolated(t, repository, "sh", ".ci/slice"); got != "1" {
+		t.Errorf("before the first commit the slice is %s, want 1", got)
 	}
-	runIsolated(t, repository, "git", "-c", "user.name=A", "-c", "user.email=a@example.com", "commit", "--quiet", "--allow-empty", "--message", "first")
-	want, err := strconv.ParseUint(runIsolated(t, repository, "git", "rev-parse", "HEAD")[:10], 16, 64)
-	if err != nil {
-		t.Fatal(err)
+	sliceAfterCommit := func(args ...string) string {
+		commit := []string{"-c", "user.name=A", "-c", "user.email=a@example.com", "commit", "--quiet", "--allow-empty"}
+		runIsolated(t, repository, "git", append(commit, args...)...)
+		return runIsolated(t, repository, "sh", ".ci/slice")
 	}
-	if got := runIsolated(t, repository, "sh", ".ci/seed"); got != strconv.FormatUint(want, 10) {
-		t.Errorf("the seed is %s, want %d", got, want)
+	first := sliceAfterCommit("--message", "first")
+	if got := sliceAfterCommit("--amend", "--message", "reworded"); got != first {
+		t.Errorf("rewording the commit has changed the slice from %s to %s", first, got)
 	}
-	if got := runIsolated(t, archive, "sh", ".ci/seed"); got != "1" {
-		t.Errorf("a tree without .git has the seed %s, want 1", got)
+	runIsolated(t, repository, "git", "add", ".ci")
+	if got := sliceAfterCommit("--message", "second"); got == first {
+		t.Errorf("the slice is still %s with other files", got)
+	}
+	if got := runIsolated(t, archive, "sh", ".ci/slice"); got != "1" {
+		t.Errorf("a tree without .git has the slice %s, want 1", got)
 	}
 }
 

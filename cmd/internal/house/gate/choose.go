@@ -27,9 +27,9 @@ var measuring = []string{"TestFloods", "TestSteadyMemory", "TestThousandBases"}
 const sliceCount = 6
 
 // choose returns the long tests that are required, and one slice of the others.
-func choose(long testSet, required []string, seed uint64) testSet {
+func choose(long testSet, required []string, slice uint64) testSet {
 	chosen := testSet{}
-	turn := seed
+	turn := slice
 	for _, name := range slices.Sorted(maps.Keys(long)) {
 		switch {
 		case slices.Contains(required, name):

@@ -26,6 +26,11 @@ func (s testSet) arguments() string {
 // findLong returns the tests of some files that -short leaves out or shortens: those that ask testing.Short or twin.NeedSQLite,
 // themselves or through helpers of their package.
 func findLong(files []string) (testSet, error) {
+	return findTests(files, "long", ".Short", ".NeedSQLite")
+}
+
+// findTests returns the tests of some files that reach one of some names. kind describes them in an error.
+func findTests(files []string, kind string, names ...string) (testSet, error) {
 	packages := map[string]callers{}
 	for _, name := range files {
 		file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.SkipObjectResolution)
@@ -38,22 +43,23 @@ func findLong(files []string) (testSet, error) {
 		}
 		packages[dir].add(file)
 	}
-	long := testSet{}
+	found := testSet{}
 	for dir, calls := range packages {
-		for _, name := range calls.testsThatReach(".Short", ".NeedSQLite") {
-			long[name] = append(long[name], dir)
+		for _, name := range calls.testsThatReach(slices.Clone(names)...) {
+			found[name] = append(found[name], dir)
 		}
 	}
-	if len(long) == 0 {
-		return nil, fmt.Errorf("none of %d files has a long test", len(files))
+	if len(found) == 0 {
+		return nil, fmt.Errorf("none of %d files has a %s test", len(files), kind)
 	}
-	return long, nil
+	return found, nil
 }
 
 // callers has, for each name that is used in the tests of one package, the functions that use it.
 type callers map[string][]string
 
-// add notes the calls of a file's functions. A method, or a function of another package, has a point before its name.
+// add notes the calls of a file's functions. A method, or a function of another package, has a point before its name,
+// and is noted once more with what stands before the point.
 func (c callers) add(file *ast.File) {
 	for _, decl := range file.Decls {
 		fn, ok := decl.(*ast.FuncDecl)
@@ -69,6 +75,10 @@ func (c callers) add(file *ast.File) {
 			switch n := n.(type) {
 			case *ast.SelectorExpr:
 				c["."+n.Sel.Name] = append(c["."+n.Sel.Name], caller)
+				if owner, ok := n.X.(*ast.Ident); ok {
+					qualified := owner.Name + "." + n.Sel.Name
+					c[qualified] = append(c[qualified], caller)
+				}
 				ast.Inspect(n.X, visit)
 				return false
 			case *ast.Ident:

@@ -1,5 +1,5 @@
 // Command gate chooses the long tests of the gate, and checks in the output of `go test -json` that the promised tests have passed.
-// It runs in the root of the repository, and runs no test itself.
+// It also searches for faults with new seeds. It runs in the root of the repository.
 package main
 
 import (
@@ -12,9 +12,12 @@ import (
 
 const usage = `usage:
   gate long FILE...          the arguments of go test for all long tests in the files
-  gate choose SEED FILE...   the same for the required ones, and the seed's slice of the others
+  gate choose SLICE FILE...  the same for the required ones, and one slice of the others
   gate print                 turns the output of go test -json into that of go test
-  gate check                 fails unless that output shows that every required test has passed`
+  gate check                 fails unless that output shows that every required test has passed
+  gate cases                 lists the verdict and the seeds of each test in that output
+  gate search TIME FOLDER FILE...
+                             runs the random tests in the files with new seeds, and saves each failure in the folder`
 
 func main() {
 	if err := run(os.Args[1:], os.Stdin, os.Stdout); err != nil {
@@ -33,6 +36,10 @@ func run(args []string, in io.Reader, out io.Writer) error {
 		return printResults(in, out)
 	case len(args) == 1 && args[0] == "check":
 		return check(in, out)
+	case len(args) == 1 && args[0] == "cases":
+		return printCases(in, out, os.Stderr)
+	case len(args) > 3 && args[0] == "search":
+		return searchFor(args[1], args[2], args[3:], out)
 	}
 	return errors.New(usage)
 }
@@ -46,10 +53,10 @@ func printLong(files []string, out io.Writer) error {
 	return nil
 }
 
-func printChosen(seedText string, files []string, out io.Writer) error {
-	seed, err := strconv.ParseUint(seedText, 10, 64)
+func printChosen(sliceText string, files []string, out io.Writer) error {
+	slice, err := strconv.ParseUint(sliceText, 10, 64)
 	if err != nil {
-		return fmt.Errorf("%q is not a seed; .ci/seed prints that of the commit", seedText)
+		return fmt.Errorf("%q is not the number of a slice; .ci/slice prints that of the commit", sliceText)
 	}
 	long, err := findLong(files)
 	if err != nil {
@@ -59,7 +66,7 @@ func printChosen(seedText string, files []string, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintln(out, choose(long, required, seed).arguments())
+	fmt.Fprintln(out, choose(long, required, slice).arguments())
 	return nil
 }
 
