@@ -20,13 +20,14 @@ type nightlyJob struct {
 const (
 	exportedDays   = 3
 	replacesExport = "replace_since = '$SINCE'"
-	batchLabel     = "(*, batch = 'night-$NIGHT.csv')"
+	batchLabel     = "(*, batch = 'since-$SINCE.csv')"
 )
 
 var nightlyJobs = []nightlyJob{
 	{name: "label-and-range", export: withoutCancelled, load: load{list: batchLabel, option: replacesExport}},
 	{name: "label-and-key", keyword: "rows", export: shippedNextDay, load: load{list: batchLabel, option: "rows = 'corrected', key = (order_no)"}},
 	{name: "label-alone", load: load{list: batchLabel}},
+	{name: "undated-label", export: withoutCancelled, load: load{list: "(*, batch = 'night-$NIGHT.csv')", option: replacesExport}},
 	{name: "status", export: shippedNextDay},
 	{name: "changed-orders", export: func(recent table, night int) table {
 		return slices.DeleteFunc(shippedNextDay(recent, night).during(night-2, night), func(r row) bool { return r["status"] == "shipped" && r["sku"] > "p2" })
