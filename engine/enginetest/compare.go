@@ -19,7 +19,8 @@ type Verdict uint8
 const (
 	Same     Verdict = iota // equal answers
 	Refused                 // both refuse
-	Skipped                 // not comparable: an overflow in the oracle, or not in this version
+	Skipped                 // not comparable: the oracle overflows, and the engine need not
+	Excused                 // only the engine refuses: not in this version, or a quotient's terms may be too large. Callers must limit these
 	Differed                // an error says how
 )
 
@@ -30,10 +31,12 @@ const (
 func Judge(o *script.Oracle, statement string, clockMS int64, got oracle.Answer, gotErr error) (Verdict, error) {
 	want, wantErr := o.Eval(statement, clockMS)
 	switch w, g := CodeOf(wantErr), CodeOf(gotErr); {
-	case w == diag.Overflow && (g == "" || g == diag.Overflow), g == diag.NotYet, w == "" && g == diag.Overflow && divides(statement):
+	case w == diag.Overflow && (g == "" || g == diag.Overflow):
 		return Skipped, nil
 	case w == "" && g == diag.Overflow && overflowsInADroppedGroup(o, statement, clockMS):
 		return Skipped, nil
+	case w == "" && (g == diag.NotYet || g == diag.Overflow && divides(statement)):
+		return Excused, nil
 	case (w == "") != (g == ""), strings.HasPrefix(string(g), "no code"):
 		return Differed, fmt.Errorf("want error %q (%v), got %q (%v)", w, wantErr, g, gotErr) //nolint:errorlint // a report; one of the two may be nil
 	case wantErr != nil:

@@ -1,6 +1,7 @@
 package enginetest_test
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -79,8 +80,8 @@ func shuffled(t *testing.T, block string, contacts int, rng *rand.Rand) (asked, 
 	}
 	for _, q := range questions {
 		got, err := base.Eval(q.statement, q.clock)
-		if _, err := enginetest.Judge(db, q.statement, q.clock, got, err); err != nil {
-			t.Errorf("%s\n%v", q.statement, err)
+		if verdict, difference := enginetest.Judge(db, q.statement, q.clock, got, err); difference != nil || verdict == enginetest.Excused {
+			t.Errorf("%s\n%v", q.statement, cmp.Or(difference, err))
 		}
 		if n := len(got.IDs); n > 0 && n < contacts {
 			telling++

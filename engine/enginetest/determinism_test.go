@@ -9,7 +9,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/musterdb/muster/engine/enginetest"
 	"github.com/musterdb/muster/engine/oracle"
@@ -77,15 +76,9 @@ func TestDeterminism(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it takes several seconds")
 	}
-	seed, given := firstSeed(t)
-	t.Logf("seed %d", seed)
-	end := time.Now().Add(500 * time.Millisecond)
-	for s := seed; ; s++ {
+	for s := range testseed.Each(t, 1) {
 		deterministic(t, newScenario(s, 40))
 		deterministic(t, newWhole(s, 40))
-		if given || t.Failed() || time.Now().After(end) {
-			return
-		}
 	}
 }
 

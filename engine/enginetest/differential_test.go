@@ -1,8 +1,8 @@
 package enginetest_test
 
 import (
+	"iter"
 	"os"
-	"strconv"
 	"testing"
 	"time"
 
@@ -12,50 +12,27 @@ import (
 	"github.com/musterdb/muster/storage/testseed"
 )
 
-// firstSeed draws a seed, and says whether it is MUSTER_SEED, after which a test tries no other.
-func firstSeed(t testing.TB) (seed uint64, given bool) {
-	_, given = testseed.Given(t)
-	return testseed.Draw(t), given
-}
+func isSoak() bool { return os.Getenv("MUSTER_SOAK") == "1" }
 
-// budget is how long a random test goes on: with MUSTER_SOAK=1 four hundred times as long, so that those of
-// this package together take an hour.
-func budget(short time.Duration) time.Duration {
-	if os.Getenv("MUSTER_SOAK") == "1" {
-		return 400 * short
+// seeds yields a seed for each of so many bases, or fewer in a quick run. MUSTER_SOAK=1 takes four hundred times as many, so that the
+// tests of this package together take about an hour.
+func seeds(t testing.TB, bases int) iter.Seq[uint64] {
+	if isSoak() {
+		return testseed.Each(t, 400*bases)
 	}
-	return time.Duration(testseed.Rounds(int(short)))
+	return testseed.Each(t, testseed.Rounds(bases))
 }
 
 const statementsPerBase = 150
 
-// TestDifferential holds the engine to the oracle on random bases: with MUSTER_SEED the base of that seed
-// alone, else as many as the time allows.
+// TestDifferential holds the engine to the oracle on random bases.
 func TestDifferential(t *testing.T) {
-	differential(t, newQuota(1500*time.Millisecond), newScenario)
-}
-
-// quota is how long a random test goes on, or with MUSTER_SELECTS how many statements it asks at least.
-type quota struct {
-	end   time.Time
-	least int
-}
-
-func newQuota(long time.Duration) quota {
-	least, _ := strconv.Atoi(os.Getenv("MUSTER_SELECTS"))
-	return quota{time.Now().Add(budget(long)), least}
-}
-
-func (q quota) met(asked int) bool {
-	if q.least > 0 {
-		return asked >= q.least
-	}
-	return time.Now().After(q.end)
+	differential(t, 2, newScenario)
 }
 
 // TestSelects does so with SELECTs alone: groups, totals, events as a table.
 func TestSelects(t *testing.T) {
-	differential(t, newQuota(1500*time.Millisecond), newSelects)
+	differential(t, 2, newSelects)
 }
 
 // TestWhole does so with the whole language: sequences, populations, objects, look-ups, lists, segments, zones.
@@ -63,27 +40,18 @@ func TestWhole(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it takes several seconds")
 	}
-	differential(t, newQuota(4*time.Second), newWhole)
+	differential(t, 6, newWhole)
 }
 
-func differential(t *testing.T, enough quota, scenarioOf func(seed uint64, statements int) *scenario) {
-	seed, given := firstSeed(t)
+func differential(t *testing.T, bases int, scenarioOf func(seed uint64, statements int) *scenario) {
 	var sum tally
-	bases, bad := 0, 0
-	for s := seed; ; s++ {
-		sc := scenarioOf(s, statementsPerBase)
+	for seed := range seeds(t, bases) {
+		sc := scenarioOf(seed, statementsPerBase)
 		if d := sc.play(&sum); d != nil {
 			report(t, sc, d)
-			if bad++; bad > 3 {
-				break
-			}
-		}
-		bases++
-		if asked := sum[enginetest.Same] + sum[enginetest.Refused]; given || enough.met(asked) {
-			break
 		}
 	}
-	t.Logf("seeds from %d: %d bases, %v", seed, bases, sum)
+	t.Log(sum)
 }
 
 // TestMistakesHaveOneCode compares the codes of statements with one mistake each.

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/musterdb/muster/engine/oracle/twin"
 	"github.com/musterdb/muster/query/bind"
@@ -14,9 +13,8 @@ import (
 // TestJoinsAgainstSQLite asks random joins on the contact and to a look-up. Most must be one plan, and each of those has SQLite's answer.
 func TestJoinsAgainstSQLite(t *testing.T) {
 	twin.NeedSQLite(t)
-	seed, given := firstSeed(t)
-	enough, asked, answered := newQuota(time.Second), 0, 0
-	for s := seed; ; s++ {
+	asked, answered := 0, 0
+	for s := range seeds(t, 2) {
 		w := newTwins(t, s, twin.SQLite)
 		db := twin.OpenSQLite(t, w.ForJoins())
 		for range twinsPerBase {
@@ -37,11 +35,8 @@ func TestJoinsAgainstSQLite(t *testing.T) {
 		}
 		w.engine.Close()
 		_ = db.Close()
-		if given || t.Failed() || enough.met(asked) {
-			break
-		}
 	}
-	t.Logf("seeds from %d: %d of %d joins are one plan", seed, answered, asked)
+	t.Logf("%d of %d joins are one plan", answered, asked)
 	if answered*2 < asked {
 		t.Error("want half of them at least")
 	}

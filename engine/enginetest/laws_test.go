@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/musterdb/muster/engine/enginetest"
 	"github.com/musterdb/muster/engine/oracle"
@@ -26,16 +25,11 @@ type court struct {
 // TestLaws holds what every answer must obey: A is A AND B with A AND NOT B where B is never unknown, the parts of a
 // waterfall make the whole, TOP n has n members, AS OF now() changes nothing, the ids are as many as COUNT says.
 func TestLaws(t *testing.T) {
-	seed, given := firstSeed(t)
-	end := time.Now().Add(budget(time.Second))
 	held := 0
-	for s := seed; ; s++ {
+	for s := range seeds(t, 2) {
 		held += newCourt(t, s).sit(40)
-		if given || t.Failed() || time.Now().After(end) {
-			break
-		}
 	}
-	t.Logf("seeds from %d: %d laws held", seed, held)
+	t.Logf("%d laws held", held)
 }
 
 func newCourt(t *testing.T, seed uint64) *court {

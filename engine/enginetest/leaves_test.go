@@ -6,12 +6,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/musterdb/muster/engine/enginetest"
 	"github.com/musterdb/muster/engine/exec/cache"
 	"github.com/musterdb/muster/engine/oracle/script"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestLeavesHold asks the same statements again and again while a base's history is written and the clock moves: with
@@ -25,13 +25,12 @@ func TestLeavesHold(t *testing.T) {
 	})
 }
 
-// overHistories plays random histories, with so many statements each, until the time is up and leaves were used enough.
+// overHistories plays random histories, with so many statements each, until leaves were used enough.
 func overHistories(t *testing.T, statements int, play func(*scenario) (cache.Stats, error), enough func(cache.Stats) bool) {
 	t.Helper()
-	seed, given := firstSeed(t)
-	t.Logf("seed %d", seed)
 	var sum cache.Stats
-	for end := time.Now().Add(budget(time.Second)); ; seed++ {
+	const mostSeeds = 200
+	for seed := range testseed.Each(t, mostSeeds) {
 		for _, sc := range []*scenario{newScenario(seed, statements), newWhole(seed, statements)} {
 			s, err := play(sc)
 			if err != nil {
@@ -39,11 +38,14 @@ func overHistories(t *testing.T, statements int, play func(*scenario) (cache.Sta
 			}
 			addStats(&sum, s)
 		}
-		if given || enough(sum) && time.Now().After(end) {
+		if enough(sum) && !isSoak() {
 			break
 		}
 	}
 	t.Logf("%+v", sum)
+	if _, isRepeat := testseed.Given(t); !isRepeat && !enough(sum) {
+		t.Error("the histories have hardly used the cache")
+	}
 }
 
 // counts returns the statements that are a COUNT.
@@ -95,7 +97,7 @@ func (p *player) again(r *rand.Rand, text string, clock int64) error {
 		}
 		if r.IntN(20) == 0 {
 			kept, err := p.base.Eval(text, at)
-			if _, err := enginetest.Judge(p.oracle, text, at, kept, err); err != nil {
+			if err := p.tally.judge(p.oracle, text, at, kept, err); err != nil {
 				return fmt.Errorf("%s at %d: %w", text, at, err)
 			}
 		}

@@ -4,10 +4,13 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"strings"
+	"testing"
 
 	"github.com/musterdb/muster/engine/enginetest"
+	"github.com/musterdb/muster/engine/oracle"
 	"github.com/musterdb/muster/engine/oracle/random"
 	"github.com/musterdb/muster/engine/oracle/script"
+	"github.com/musterdb/muster/query/diag"
 )
 
 // stepKind is what a step of a scenario does.
@@ -121,7 +124,41 @@ func (d *difference) Error() string {
 type tally [enginetest.Differed + 1]int
 
 func (t tally) String() string {
-	return fmt.Sprintf("%d statements equal, %d refused by both, %d not comparable", t[enginetest.Same], t[enginetest.Refused], t[enginetest.Skipped])
+	return fmt.Sprintf("%d statements equal, %d refused by both, %d not comparable, %d excused",
+		t[enginetest.Same], t[enginetest.Refused], t[enginetest.Skipped], t[enginetest.Excused])
+}
+
+// judge counts the verdict of enginetest.Judge. An excuse is unproven, so one beyond a small share counts as a difference.
+func (t *tally) judge(o *script.Oracle, text string, clock int64, got oracle.Answer, gotErr error) error {
+	verdict, err := enginetest.Judge(o, text, clock, got, gotErr)
+	t[verdict]++
+	if verdict == enginetest.Excused && t[verdict] > spareExcuses+t[enginetest.Same]/answersPerExcuse {
+		return fmt.Errorf("the engine refuses too much of what the oracle answers (%v): %w", t, gotErr)
+	}
+	return err
+}
+
+// About one in a hundred statements of the whole language has a window that limits.md lists as unsupported.
+const (
+	spareExcuses     = 5
+	answersPerExcuse = 50
+)
+
+func TestExcusesAreLimited(t *testing.T) {
+	o := &script.Oracle{}
+	run := random.New(1, sizes[0])
+	if err := run.Ops[0].Apply(o); err != nil { // the schema
+		t.Fatal(err)
+	}
+	for _, code := range []diag.Code{diag.NotYet, diag.Overflow} {
+		var sum tally
+		for earlier := range spareExcuses + 1 {
+			err := sum.judge(o, "COUNT 1 / 2 > 0", run.Clock(), oracle.Answer{}, diag.New(code, diag.Span{}, "refused"))
+			if (err == nil) != (earlier < spareExcuses) {
+				t.Errorf("%s after %d excuses: %v", code, earlier, err)
+			}
+		}
+	}
 }
 
 // snapshot is a pin with what the oracle said of it.
@@ -168,9 +205,7 @@ func (sc *scenario) play(t *tally) *difference {
 			}
 		}
 		got, err := p.base.Eval(text, sc.clock)
-		v, err := enginetest.Judge(p.oracle, text, sc.clock, got, err)
-		t[v]++
-		if err != nil {
+		if err := t.judge(p.oracle, text, sc.clock, got, err); err != nil {
 			return &difference{text, err}
 		}
 	}
@@ -204,7 +239,7 @@ func (p *player) pin(s step) error {
 	p.pins = append(p.pins, snap)
 	for _, text := range s.ask {
 		live, err := p.base.Eval(text, s.stamp)
-		if _, err := enginetest.Judge(p.oracle, text, s.stamp, live, err); err != nil {
+		if err := p.tally.judge(p.oracle, text, s.stamp, live, err); err != nil {
 			return fmt.Errorf("%s: %w", text, err)
 		}
 		snap.verdicts = append(snap.verdicts, func() (enginetest.Verdict, error) {

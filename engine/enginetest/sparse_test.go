@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"testing"
-	"time"
 
 	"github.com/musterdb/muster/engine/enginetest"
 	"github.com/musterdb/muster/engine/oracle"
@@ -18,7 +17,7 @@ import (
 
 // TestMostlyEmptyAttributes is TestDifferential and TestSelects on bases in which most chunks of attributes are sparse.
 func TestMostlyEmptyAttributes(t *testing.T) {
-	differential(t, newQuota(time.Second), func(seed uint64, statements int) *scenario {
+	differential(t, 2, func(seed uint64, statements int) *scenario {
 		r := rand.New(rand.NewPCG(seed, 0x737061727365))
 		run := random.New(seed, random.Size{Contacts: 400, Writes: 2000, Large: 10, MostlyEmpty: true})
 		sc := makeScenario(r, run, statements/2)

@@ -8,7 +8,6 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/musterdb/muster/engine/enginetest"
 	"github.com/musterdb/muster/engine/oracle"
@@ -63,9 +62,8 @@ func (w *twins) answer(t *testing.T, text string) [][]string {
 // TestAgainstSQLite asks engine, oracle and SQLite the same.
 func TestAgainstSQLite(t *testing.T) {
 	twin.NeedSQLite(t)
-	seed, given := firstSeed(t)
-	enough, asked, several := newQuota(time.Second), 0, 0
-	for s := seed; ; s++ {
+	asked, several := 0, 0
+	for s := range seeds(t, 2) {
 		w := newTwins(t, s, twin.SQLite)
 		db := twin.OpenSQLite(t, w.SQL)
 		for range twinsPerBase {
@@ -80,11 +78,8 @@ func TestAgainstSQLite(t *testing.T) {
 		}
 		w.engine.Close()
 		_ = db.Close()
-		if given || t.Failed() || enough.met(asked) {
-			break
-		}
 	}
-	t.Logf("seeds from %d: %d statements, of which %d have several rows", seed, asked, several)
+	t.Logf("%d statements, of which %d have several rows", asked, several)
 }
 
 // question is a line of the file that testdata/askduck.py reads: statements to run, or one to ask with the
@@ -106,9 +101,8 @@ func TestAgainstDuckDB(t *testing.T) {
 	if err := exec.Command(python, "-c", "import duckdb").Run(); err != nil {
 		t.Skipf("SKIPPED: %s has no module duckdb (%v); pip install duckdb, and set MUSTER_PYTHON", python, err)
 	}
-	seed, given := firstSeed(t)
-	enough, asked := newQuota(time.Second), 0
-	for s := seed; ; s++ {
+	asked := 0
+	for s := range seeds(t, 2) {
 		w := newTwins(t, s, twin.DuckDB)
 		var file bytes.Buffer
 		lines := json.NewEncoder(&file)
@@ -132,9 +126,6 @@ func TestAgainstDuckDB(t *testing.T) {
 		} else if text != "" {
 			t.Logf("seed %d: %s", s, text)
 		}
-		if given || t.Failed() || enough.met(asked) {
-			break
-		}
 	}
-	t.Logf("seeds from %d: %d statements", seed, asked)
+	t.Logf("%d statements", asked)
 }
