@@ -74,6 +74,20 @@ func TestOnlyAnUnusedExpressionMayBeRefusedInOneWay(t *testing.T) {
 	}
 }
 
+func TestTiesUnderTimeDescKeepTheirReleasedAnswers(t *testing.T) {
+	testseed.SkipIfQuick(t)
+	w, _ := startShops(t, newTally(), recordedSeed, recordedZone)
+	w.everywhere(threePurchases)
+	const ranked = "SELECT amount FROM (SELECT amount, row_number() OVER (PARTITION BY contact ORDER BY time DESC) AS r FROM buy WHERE contact = 'x') t WHERE "
+	for filter, want := range map[string]string{"r = 1": "|2", "r <= 2": "|1|1"} {
+		for _, d := range w.deployments {
+			if got := strings.Join(w.must(d, ranked+filter).rows, ""); got != want {
+				t.Errorf("%s, %s: got %s, want %s", filter, d.name, got, want)
+			}
+		}
+	}
+}
+
 // report fails if so many runs were excused that the others show too little.
 func (c *tally) report(t *testing.T, isFull bool) {
 	t.Logf("%d statements in %d runs; answered by dialect: %v", c.statements, c.runs, c.answered)
@@ -151,7 +165,7 @@ func (w *ways) checkForm(text string, preferMuster bool) {
 	if preferMuster && !w.run(w.usual(), queryCase{text: implicit}).isRefused() {
 		dialect = ast.Muster
 	}
-	got := w.check(queryCase{text: implicit, dialect: dialect})
+	got := w.check(queryCase{text: implicit, dialect: dialect, nestedAs: whenNested(text)})
 	if implicit != explicit {
 		w.sameRows(implicit, explicit, got, w.run(w.usual(), queryCase{text: explicit, dialect: dialect}))
 	}

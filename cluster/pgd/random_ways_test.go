@@ -19,6 +19,18 @@ func tieBreakers(text string) (implicit, explicit string) {
 	return impliedKeys.ReplaceAllString(text, ""), impliedKeys.ReplaceAllString(text, "$1")
 }
 
+// latestArrival is ORDER BY time DESC where it chooses one event of each contact. Flattening makes that last(…), which takes the latest
+// arrival of simultaneous events. The operators take the earliest. Both answers are released, so each is demanded.
+const latestArrival = "time DESC‹, time, n DESC›"
+
+// whenNested returns the statement that a form means to the operators, or "" if flattening does not change its meaning.
+func whenNested(text string) string {
+	if !strings.Contains(text, latestArrival) {
+		return ""
+	}
+	return strings.ReplaceAll(text, latestArrival, "time DESC, n")
+}
+
 // simultaneousEvents returns INSERTs of events that arrive out of order, and of which many differ only by their arrival.
 func simultaneousEvents(seed uint64) (inserts []string) {
 	r := rand.New(rand.NewPCG(seed, 3))
@@ -43,11 +55,12 @@ func init() {
 
 var thresholdRules = map[string][]string{
 	// With texts of these lengths, the rows of a small shop are on either side of what the budgets allow a broadcast and a CTE.
-	"width":  {"8", "300", "600", "1000", "2000", "4000"},
-	"padded": {"rpad(contact, {width}, 'x')"},
-	"tied":   {"gift", "sku", "amount > 20", "amount % 3", "date_trunc('year', time)"},
-	// ORDER BY time DESC alone may become last(…), which takes the latest arrival of simultaneous events.
-	"tiedOrder":  {"{tied}{direction}", "{tied}{direction}", "{tied}{direction}, {tied}", "time", "time DESC, {tied}"},
+	"width":      {"8", "300", "600", "1000", "2000", "4000"},
+	"padded":     {"rpad(contact, {width}, 'x')"},
+	"tied":       {"gift", "sku", "amount > 20", "amount % 3", "date_trunc('year', time)"},
+	"tiedOrder":  {"{otherOrder}", "{otherOrder}", "{otherOrder}", "time DESC"},
+	"orderOfOne": {"{otherOrder}‹, time, n›", "{otherOrder}‹, time, n›", latestArrival},
+	"otherOrder": {"{tied}{direction}", "{tied}{direction}", "{tied}{direction}, {tied}", "time", "time DESC, {tied}"},
 	"owner":      {"contact", "contact", "sku", "gift"},
 	"some":       {"", "", " WHERE amount > {small}", " WHERE gift", " WHERE n % 3 > 0"},
 	"byPosition": {"row_number()", "lag(n)", "lead(n, 2)", "first_value(n)", "ntile(3)"},
@@ -73,14 +86,14 @@ var thresholdForms = []sqlForm{
 	{"ties", []sqlTable{eventsTable}, []string{
 		"SELECT n FROM buy{where} ORDER BY {tiedOrder}‹, contact, time, n› LIMIT 20",
 		"SELECT n, count(*) OVER (PARTITION BY {owner}) FROM buy{some} ORDER BY {tiedOrder}‹, contact, time, n› LIMIT 20",
-		"SELECT DISTINCT ON (contact) n FROM buy{some} ORDER BY contact, {tiedOrder}‹, time, n›",
+		"SELECT DISTINCT ON (contact) n FROM buy{some} ORDER BY contact, {orderOfOne}",
 		"SELECT DISTINCT ON (sku) n FROM buy{some} ORDER BY sku, {tiedOrder}‹, contact, time, n›",
-		"SELECT id, (SELECT n FROM buy WHERE contact = c.id ORDER BY {tiedOrder}‹, time, n› LIMIT 1) FROM contacts c ORDER BY id",
+		"SELECT id, (SELECT n FROM buy WHERE contact = c.id ORDER BY {orderOfOne} LIMIT 1) FROM contacts c ORDER BY id",
 		"SELECT v.n, (SELECT n FROM buy WHERE sku = v.page ORDER BY {tiedOrder}‹, contact, time, n› LIMIT 1 OFFSET 1) FROM visit v ORDER BY 1",
 		"SELECT id, b.n FROM contacts c, LATERAL (SELECT n FROM buy WHERE contact = c.id ORDER BY {tiedOrder}‹, time, n› LIMIT 2) b ORDER BY 1, 2",
 		"SELECT n, {byPosition} OVER (PARTITION BY {owner} ORDER BY {tiedOrder}‹, contact, time, n›) FROM buy{some} ORDER BY n",
 		"SELECT n, sum(n) OVER (ORDER BY {tiedOrder}‹, contact, time, n› ROWS 2 PRECEDING) FROM buy{some} ORDER BY n",
-		"SELECT n FROM (SELECT n, row_number() OVER (PARTITION BY contact ORDER BY {tiedOrder}‹, time, n›) AS place FROM buy{some}) t WHERE place = 1 ORDER BY n",
+		"SELECT n FROM (SELECT n, row_number() OVER (PARTITION BY contact ORDER BY {orderOfOne}) AS place FROM buy{some}) t WHERE place = 1 ORDER BY n",
 		"SELECT {owner}, string_agg(n::text, ',' ORDER BY {tiedOrder}‹, contact, time, n›) FROM buy{some} GROUP BY 1 ORDER BY 1",
 		"SELECT {owner}, string_agg(n::text, ','‹ ORDER BY amount, n DESC›) FROM (SELECT * FROM buy{some} ORDER BY amount, n DESC) t GROUP BY 1 ORDER BY 1",
 		"SELECT DISTINCT ON (contact) n FROM (SELECT * FROM buy{some} ORDER BY n DESC) t ORDER BY contact, {tiedOrder}‹, n DESC›",

@@ -60,11 +60,14 @@ type queryCase struct {
 	text      string
 	dialect   ast.Dialect
 	unordered bool
+	// nestedAs, if not empty, is the statement whose answer this one has when it is not flattened.
+	nestedAs string
 }
 
 // outcome is what a statement has given in one way. It is an api.Sink.
 type outcome struct {
 	columns, types, rows []string
+	cells                [][]string // of the rows
 	err                  error
 	asked                []fastpath.Path
 }
@@ -84,15 +87,16 @@ func (o *outcome) Message(text string) error {
 
 func (o *outcome) Record(rec arrow.Record) error {
 	for row := range int(rec.NumRows()) {
-		var line strings.Builder
+		var cells []string
 		for _, c := range rec.Columns() {
 			cell := c.ValueStr(row)
 			if cell == "-0" { // zero's sign is no part of the language
 				cell = "0"
 			}
-			line.WriteString("|" + cell)
+			cells = append(cells, cell)
 		}
-		o.rows = append(o.rows, line.String())
+		o.rows = append(o.rows, "|"+strings.Join(cells, "|"))
+		o.cells = append(o.cells, cells)
 	}
 	return nil
 }
@@ -191,6 +195,7 @@ func (w *ways) run(how way, s queryCase) *outcome {
 	}
 	if s.unordered {
 		slices.Sort(o.rows)
+		slices.SortFunc(o.cells, slices.Compare)
 	}
 	return o
 }
@@ -293,9 +298,6 @@ func (c *crossCheck) countSwitch(p fastpath.Path, got *outcome) {
 	}
 }
 
-// quotientInSubquery matches a statement that may have a quotient in a subquery's column. The operators round it, and unnesting does not.
-var quotientInSubquery = regexp.MustCompile(`\(SELECT .*(/|avg\(|epoch)`)
-
 func (c *crossCheck) compare(how way) *outcome {
 	want := c.want
 	got := c.run(how, c.queryCase)
@@ -303,8 +305,11 @@ func (c *crossCheck) compare(how way) *outcome {
 		c.cachedIn = how.deployment
 	}
 	c.budgeted[how.budget]++
-	bothAnswer := got.err == nil && want.err == nil
 	leftNested := slices.Contains(how.off, fastpath.Unnest) && slices.Contains(got.asked, fastpath.Unnest)
+	if leftNested && c.nestedAs != "" {
+		want = c.run(c.usual(), queryCase{text: c.nestedAs, dialect: c.dialect})
+	}
+	bothAnswer := got.err == nil && want.err == nil
 	// Muster's dialect names a column without an alias by its expression, which unnesting has rewritten.
 	sameNames := slices.Equal(got.columns, want.columns) || leftNested && c.dialect == ast.Muster
 	switch {
@@ -314,7 +319,7 @@ func (c *crossCheck) compare(how way) *outcome {
 		c.limited[how.budget]++
 	case got.failsOnValue() && want.err == nil, got.err == nil && want.failsOnValue():
 		c.skippedValues++
-	case bothAnswer && leftNested && quotientInSubquery.MatchString(c.text):
+	case bothAnswer && leftNested && sameNames && c.differsByRounding(how, got):
 		c.rounded++
 	case leftNested && want.err == nil && c.refusesUnusedExpression(got.err):
 		c.skippedValues++
