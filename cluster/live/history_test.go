@@ -119,13 +119,14 @@ func (b *base) checkDue(since int64, earlier int) {
 		if !seg.Live() || b.relative[seg.ID] || b.computed[seg.ID] || b.movesInSteps(seg) || b.hasTooManyDecimals(seg) {
 			continue
 		}
-		// Known limits after a leap of the clock: a month may have had another length, and only the latest templates are searched.
-		if b.now-since > day && followsTheCalendar.MatchString(seg.Text) {
-			continue
-		}
+		// See TestKnownIssueDueAfterDowntime. Even then, the due time must lie within the leap.
+		mayBeInexact := b.now-since > day && followsTheCalendar.MatchString(seg.Text)
 		for id, moves := range b.recorded[seg.ID] {
 			last := moves[len(moves)-1]
 			if last.cause != transition.Time || last.stamp != b.now || last.number < earlier || last.due <= since+1000 && (last.due > since || b.wentBack) {
+				continue
+			}
+			if mayBeInexact && last.due > since && last.due <= b.now {
 				continue
 			}
 			for clock, want := range map[int64]bool{last.due - 1: !last.entered, last.due: last.entered} {

@@ -1,0 +1,39 @@
+package scenario_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
+	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
+)
+
+// After a leap of the clock, a month is measured by its length at the end of the leap, and only the latest hours are searched.
+func TestKnownIssueDueAfterDowntime(t *testing.T) {
+	testseed.SkipIfQuick(t)
+	for _, c := range []struct{ condition, right, today string }{
+		{"DID buy WITHIN 1mo", "Aug 1 12:00", "Jul 31 12:00"},
+		{"DID buy WITHIN 1d AND local_hour(zone) >= 0", "Jul 2 12:00", "Oct 8 04:00"},
+	} {
+		t.Run(c.condition, func(t *testing.T) {
+			f := newClocked(t) // at noon on 1 July
+			f.do("UPSERT CONTACT 'a' SET zone = 'UTC'; TRACK buy FOR 'a'; CREATE LIVE SEGMENT recent AS " + c.condition)
+			sch, _ := f.node.Schema("shop")
+			recent, _ := sch.Segment("recent")
+			watch, err := f.node.Subscribe(t.Context(), sch, node.SubscribeOptions{Segments: []schema.SegmentID{recent.ID}})
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer watch.Close()
+			f.pass(100 * 24 * time.Hour)
+			var left []node.Transition
+			fixture.Await(t, "the contact leaves", func() bool {
+				left, err = watch.Poll(t.Context(), 1)
+				return err == nil && len(left) > 0 && !left[0].Entered
+			})
+			fixture.KnownIssue(t, time.UnixMilli(left[0].Due).UTC().Format("Jan 2 15:04"), c.right, c.today)
+		})
+	}
+}
