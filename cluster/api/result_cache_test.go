@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -29,7 +28,6 @@ type twins struct {
 	t           *testing.T
 	kept, fresh *Session
 	clock       atomic.Int64
-	calm        sync.RWMutex // held for writing where nothing may happen meanwhile
 }
 
 func newTwins(t *testing.T, leaves int64) *twins {
@@ -112,8 +110,6 @@ func (w *twins) define(r *rand.Rand) {
 
 // compare asks both nodes the whole dashboard, under clocks forward and back.
 func (w *twins) compare(r *rand.Rand) {
-	w.calm.Lock()
-	defer w.calm.Unlock()
 	if r.IntN(4) == 0 {
 		w.define(r)
 	}
@@ -141,34 +137,19 @@ func TestLeavesUnderLoad(t *testing.T) {
 		t.Run(fmt.Sprint(leaves>>10, " KiB"), func(t *testing.T) {
 			t.Parallel()
 			w := newTwins(t, leaves)
-			stop := make(chan struct{})
-			var wg sync.WaitGroup
 			seed := testseed.Draw(t)
-			loop := func(stream uint64, f func(r *rand.Rand)) {
-				wg.Go(func() {
-					for r := rand.New(rand.NewPCG(seed, stream)); ; {
-						select {
-						case <-stop:
-							return
-						default:
-						}
-						w.calm.RLock()
-						f(r)
-						w.calm.RUnlock()
-					}
-				})
-			}
+			workers := &crowd{seed: seed}
 			for writer := range 3 {
 				w.load(rand.New(rand.NewPCG(seed+1, uint64(writer))), writer)
-				loop(uint64(writer), func(r *rand.Rand) {
+				workers.add(15, func(r *rand.Rand) {
 					if r.IntN(100) == 0 {
 						w.load(r, writer)
 					}
 					w.change(r, writer)
 				})
 			}
-			for asker := range 3 {
-				loop(uint64(10+asker), func(r *rand.Rand) {
+			for range 3 {
+				workers.add(50, func(r *rand.Rand) {
 					w.clock.Add(r.Int64N(1 << uint(r.IntN(18))))
 					if _, err := ask(w.kept, "shop", "COUNT "+dashboard[r.IntN(len(dashboard))]); err != nil {
 						t.Error(err)
@@ -176,19 +157,13 @@ func TestLeavesUnderLoad(t *testing.T) {
 				})
 			}
 			r := rand.New(rand.NewPCG(seed, 99))
-			used := func() bool {
-				got := w.kept.CacheStats()
-				return got.Kept > 0 && got.Updated > 0 && got.Made > 0 && (got.Evicted > 0 || leaves > 1<<20)
-			}
-			begin, rounds := time.Now(), 0
-			for ; !t.Failed() && (time.Since(begin) < stormTime(t) || !used() && time.Since(begin) < time.Minute); rounds++ {
-				time.Sleep(20 * time.Millisecond)
+			for range stormRounds() {
+				workers.runRound()
 				w.compare(r)
 			}
-			close(stop)
-			wg.Wait()
-			t.Logf("%d rounds, %+v", rounds, w.kept.CacheStats())
-			if !used() && !t.Failed() {
+			got := w.kept.CacheStats()
+			t.Logf("%+v", got)
+			if got.Kept == 0 || got.Updated == 0 || got.Made == 0 || got.Evicted == 0 && leaves < 1<<20 {
 				t.Error("leaves were hardly used")
 			}
 		})

@@ -7,7 +7,6 @@ import (
 	"math/rand/v2"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -50,22 +49,11 @@ func TestStorm(t *testing.T) {
 	for _, base := range []string{"a", "b"} {
 		must(t, s, "", "CREATE BASE "+base+" WITH (spread = 4)")
 	}
-	stop := make(chan struct{})
-	var wg sync.WaitGroup
-	var done atomic.Int64
-	loop := func(f func(r *rand.Rand) error) {
-		stream := uint64(done.Add(1))
-		wg.Go(func() {
-			r := rand.New(rand.NewPCG(seed, stream))
-			for {
-				select {
-				case <-stop:
-					return
-				default:
-				}
-				if err := f(r); !expected(err) {
-					t.Errorf("worker %d: %v", seed, err)
-				}
+	workers := &crowd{seed: seed}
+	loop := func(steps int, f func(r *rand.Rand) error) {
+		workers.add(steps, func(r *rand.Rand) {
+			if err := f(r); !expected(err) {
+				t.Error(err)
 			}
 		})
 	}
@@ -81,12 +69,12 @@ func TestStorm(t *testing.T) {
 			return nil
 		}
 	}
-	loop(statement("COUNT city = 'city 7'", "COUNT DID buy AT LEAST 1 TIMES WITHIN 30d", "COUNT tags HAS 'vip' OR city LIKE '%1%'", "COUNT id = 'c5'"))
-	loop(statement("SELECT id, city, count(buy) FROM contacts WHERE city IS NOT NULL", "SELECT id, city FROM contacts WHERE city <> 'x' ORDER BY city LIMIT 10", "SHOW STORAGE"))
-	loop(statement("SELECT contact, time, what FROM buy WHERE what <> 'x'", "SHOW ATTRIBUTES", "SHOW BASES"))
-	loop(statement("UPSERT CONTACT 'c%d' SET city = 'city %d', tags = 'vip'", "TRACK buy FOR 'c%d' (what = 'w%d')"))
-	loop(statement("UPSERT CONTACT 'c%d' SET n = %d", "DELETE CONTACT 'c%d' -- %d"))
-	loop(func(r *rand.Rand) error {
+	loop(100, statement("COUNT city = 'city 7'", "COUNT DID buy AT LEAST 1 TIMES WITHIN 30d", "COUNT tags HAS 'vip' OR city LIKE '%1%'", "COUNT id = 'c5'"))
+	loop(30, statement("SELECT id, city, count(buy) FROM contacts WHERE city IS NOT NULL", "SELECT id, city FROM contacts WHERE city <> 'x' ORDER BY city LIMIT 10", "SHOW STORAGE"))
+	loop(30, statement("SELECT contact, time, what FROM buy WHERE what <> 'x'", "SHOW ATTRIBUTES", "SHOW BASES"))
+	loop(30, statement("UPSERT CONTACT 'c%d' SET city = 'city %d', tags = 'vip'", "TRACK buy FOR 'c%d' (what = 'w%d')"))
+	loop(30, statement("UPSERT CONTACT 'c%d' SET n = %d", "DELETE CONTACT 'c%d' -- %d"))
+	loop(4, func(r *rand.Rand) error {
 		var rows strings.Builder
 		for range 200 {
 			fmt.Fprintf(&rows, `{"id":"c%d","city":"city %d","x%d":1}`+"\n", r.IntN(3000), r.IntN(3000), r.IntN(3))
@@ -94,12 +82,8 @@ func TestStorm(t *testing.T) {
 		_, err := s.Ingest(context.Background(), intake.Request{Base: "a", Target: "contacts", Body: strings.NewReader(rows.String())})
 		return err
 	})
-	loop(func(r *rand.Rand) error {
-		defer time.Sleep(20 * time.Millisecond)
-		return statement("DROP ATTRIBUTE city", "DROP ATTRIBUTE n", "DROP EVENT buy", "CREATE EVENT buy (what TEXT) KEEP 30d", "ALTER EVENT buy DROP what")(r)
-	})
-	loop(func(*rand.Rand) error {
-		time.Sleep(60 * time.Millisecond)
+	loop(3, statement("DROP ATTRIBUTE city", "DROP ATTRIBUTE n", "DROP EVENT buy", "CREATE EVENT buy (what TEXT) KEEP 30d", "ALTER EVENT buy DROP what"))
+	loop(1, func(*rand.Rand) error {
 		for _, text := range []string{"DROP BASE b", "CREATE BASE b WITH (spread = 4)", "DELETE CONTACT 'c1' NOW"} {
 			if _, err := ask(s, "a", text); !expected(err) {
 				return err
@@ -107,12 +91,9 @@ func TestStorm(t *testing.T) {
 		}
 		return nil
 	})
-	time.Sleep(stormTime(t))
-	for end := time.Now().Add(time.Minute); s.CacheStats().Made == 0 && time.Now().Before(end); {
-		time.Sleep(20 * time.Millisecond)
+	for range stormRounds() {
+		workers.runRound()
 	}
-	close(stop)
-	wg.Wait()
 	if got := s.CacheStats(); got.Made == 0 {
 		t.Errorf("no answer was kept: %+v", got)
 	}
@@ -121,11 +102,35 @@ func TestStorm(t *testing.T) {
 	}
 }
 
-func stormTime(t *testing.T) time.Duration {
+func stormRounds() int {
 	if testing.Short() {
-		return time.Second
+		return 6
 	}
-	return 3 * time.Second
+	return 24
+}
+
+// crowd runs workers side by side. Each has its own generator and a fixed number of steps in a round, so only their interleaving
+// depends on the machine.
+type crowd struct {
+	seed    uint64
+	workers []func()
+}
+
+func (c *crowd) add(steps int, step func(*rand.Rand)) {
+	r := rand.New(rand.NewPCG(c.seed, uint64(len(c.workers))))
+	c.workers = append(c.workers, func() {
+		for range steps {
+			step(r)
+		}
+	})
+}
+
+func (c *crowd) runRound() {
+	var wg sync.WaitGroup
+	for _, work := range c.workers {
+		wg.Go(work)
+	}
+	wg.Wait()
 }
 
 // TestSchemaChangesAtOnce makes attributes from many connections: each is there once, under an id of its own.

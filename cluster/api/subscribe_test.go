@@ -144,7 +144,7 @@ func TestSubscriberResumesAnywhere(t *testing.T) {
 	t.Parallel()
 	seed := testseed.Draw(t)
 	rng := rand.New(rand.NewPCG(seed, 0))
-	for spread, contacts := range map[int]int{1: 66_000, 16: 150} {
+	for spread, contacts := range testseed.InOrder(map[int]int{1: 66_000, 16: 150}) {
 		s := liveShop(t, node.Config{}, spread, contacts)
 		for range 3 {
 			m := newMirror(t, s, "high", "low")

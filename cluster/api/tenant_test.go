@@ -3,7 +3,8 @@ package api
 import (
 	"bytes"
 	"context"
-	"crypto/rand"
+	"crypto/sha256"
+	"encoding/base32"
 	"errors"
 	"fmt"
 	"io"
@@ -37,6 +38,7 @@ type platform struct {
 	session *Session
 	skipped atomic.Int64 // is added to the node's clocks
 	used    atomic.Int64 // percent of its memory
+	texts   int          // made by newText
 }
 
 func openPlatform(t *testing.T, dir string) *platform {
@@ -229,13 +231,20 @@ func reasonOfRefusal(err error) diag.Reason {
 	return ""
 }
 
+// newText returns 26 letters and digits that do not compress. Every run gets the same series.
+func (p *platform) newText() string {
+	p.texts++
+	sum := sha256.Sum256(fmt.Append(nil, p.texts))
+	return base32.StdEncoding.EncodeToString(sum[:])[:26]
+}
+
 // bulkyRows returns about 100 KB of contacts.
-func bulkyRows() string {
+func (p *platform) bulkyRows() string {
 	var rows strings.Builder
 	for range 200 {
-		fmt.Fprintf(&rows, `{"id":%q,"note":"`, rand.Text())
+		fmt.Fprintf(&rows, `{"id":%q,"note":"`, p.newText())
 		for range 20 {
-			rows.WriteString(rand.Text())
+			rows.WriteString(p.newText())
 		}
 		rows.WriteString("\"}\n")
 	}
@@ -249,7 +258,7 @@ func TestQuotaOfABase(t *testing.T) {
 	p.run("", "ALTER BASE a WITH (quota = 8MB)")
 	var err error
 	for i := 0; i < 300 && err == nil; i++ {
-		err = p.upload("a", bulkyRows())
+		err = p.upload("a", p.bulkyRows())
 	}
 	if reasonOfRefusal(err) != diag.QuotaExceeded {
 		t.Fatalf("uploads end with %v", err)
@@ -261,7 +270,7 @@ func TestQuotaOfABase(t *testing.T) {
 	}
 	p.want("a", "COUNT TRUE", fmt.Sprint(contacts))
 	p.run("a", "UPSERT CONTACT 'a-id-01' SET n = -1")
-	p.check(p.upload("b", bulkyRows()))
+	p.check(p.upload("b", p.bulkyRows()))
 
 	p.run("", "ALTER BASE a WITH (quota = 1MB)")
 	p.restart()
@@ -272,7 +281,7 @@ func TestQuotaOfABase(t *testing.T) {
 	}
 	p.run("a", "DELETE FROM contacts WHERE n < 5 NOW SUPPRESS (email)")
 	p.run("", "ALTER BASE a WITH (quota = none)")
-	p.check(p.upload("a", bulkyRows()))
+	p.check(p.upload("a", p.bulkyRows()))
 
 	for text, scope := range map[string]policy.Rule{"quota = none": policy.Server(""), "widen_to_text = true": policy.Base("", auth.Define)} {
 		stmt, err := parse.Statement("ALTER BASE a WITH (" + text + ")")
@@ -301,10 +310,10 @@ func TestOptOutPassesWhileAnotherTenantFillsTheServer(t *testing.T) {
 		}
 	}
 	for range 10 {
-		p.check(p.upload("a", bulkyRows()))
+		p.check(p.upload("a", p.bulkyRows()))
 	}
 	p.used.Store(85)
-	awaitRefusal(func() error { return p.upload("a", bulkyRows()) })
+	awaitRefusal(func() error { return p.upload("a", p.bulkyRows()) })
 	if small("a")() == nil {
 		t.Error("the largest base has a reserve without a quota")
 	}

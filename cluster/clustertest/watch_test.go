@@ -157,10 +157,11 @@ func (c *Cluster) watchSteadily(name string, i int, opt node.SubscribeOptions, m
 // watchRoaming takes its position to another node after each batch.
 func (c *Cluster) watchRoaming(name string, at node.Position, most int) *tally {
 	y := newTally(c.t, name)
+	random := rand.New(rand.NewPCG(testseed.Draw(c.t), uint64(most)))
 	inBackground(c.t, func(ctx context.Context) {
 		time.Sleep(30 * time.Millisecond)
 		running := c.Running()
-		i := running[rand.N(len(running))]
+		i := running[random.IntN(len(running))]
 		n := c.Node(i)
 		if n == nil {
 			return

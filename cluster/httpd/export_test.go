@@ -11,6 +11,7 @@ import (
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // hookedWriter calls a function before the first bytes of an answer leave.
@@ -36,8 +37,9 @@ func TestLongAnswersAndAccess(t *testing.T) {
 	d := &frontend{t, srv.URL}
 	d.must("", "CREATE BASE shop")
 	rows := []byte("id,a,b\n")
+	random := rand.New(rand.NewPCG(testseed.Draw(t), 0))
 	for i := range 12_000 {
-		rows = fmt.Appendf(rows, "c%d,x%x,x%x\n", i, rand.Uint64(), rand.Uint64())
+		rows = fmt.Appendf(rows, "c%d,x%x,x%x\n", i, random.Uint64(), random.Uint64())
 	}
 	if r := d.send(http.MethodPost, "/v1/bases/shop/contacts", strings.NewReader(string(rows)), "Content-Type", "text/csv"); r.status != http.StatusOK {
 		t.Fatal(r.body)

@@ -108,7 +108,7 @@ func TestHostileColumnar(t *testing.T) {
 	r := rand.New(rand.NewPCG(seed, 0))
 	most := peak(func() {
 		for range 300 {
-			for contentType, whole := range map[string][]byte{arrowType: stream, parquetType: file} {
+			for contentType, whole := range testseed.InOrder(map[string][]byte{arrowType: stream, parquetType: file}) {
 				d.mangled(contentType, bytes.Clone(whole), r)
 			}
 		}

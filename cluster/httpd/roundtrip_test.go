@@ -25,11 +25,11 @@ func randomText(r *rand.Rand) string {
 func randomContact(r *rand.Rand, id string) map[string]any {
 	c := map[string]any{"id": id}
 	at := time.UnixMilli(r.Int64N(4e12)).UTC()
-	for name, v := range map[string]any{
+	for name, v := range testseed.InOrder(map[string]any{
 		"b": r.IntN(2) == 0, "i": json.Number(fmt.Sprint(r.Int64() - r.Int64())), "f": r.NormFloat64() * 1e10,
 		"d": json.Number(fmt.Sprintf("%d.%03d", r.IntN(1e9), r.IntN(1000))), "t": randomText(r), "day": at.Format("2006-01-02"),
 		"at": at.Format("2006-01-02T15:04:05.000Z"), "s": []string{"x" + randomText(r), "y" + randomText(r)}[:r.IntN(3)],
-	} {
+	}) {
 		if r.IntN(5) > 0 {
 			c[name] = v
 		}

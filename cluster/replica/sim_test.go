@@ -74,7 +74,7 @@ var (
 func simulate(t *testing.T, options simOptions, test func(*sim)) {
 	seed := testseed.Draw(t)
 	synctest.Test(t, func(t *testing.T) {
-		s := &sim{T: t, simOptions: options, network: newSimNetwork(), random: rand.New(rand.NewPCG(seed, 0))}
+		s := &sim{T: t, simOptions: options, network: newSimNetwork(seed), random: rand.New(rand.NewPCG(seed, 0))}
 		defer s.close()
 		s.start(s.addNode(), func(c *Config) { c.Join = false })
 		s.join(s.addNode())

@@ -20,13 +20,20 @@ type simNetwork struct {
 	listeners map[string]*simListener
 	isolated  map[string]bool
 	healed    chan struct{}
+	jitter    *rand.Rand
 }
 
 // simLatency is the longest time that a write takes; the shortest is half of it.
 const simLatency = time.Millisecond
 
-func newSimNetwork() *simNetwork {
-	return &simNetwork{listeners: map[string]*simListener{}, isolated: map[string]bool{}, healed: make(chan struct{})}
+func newSimNetwork(seed uint64) *simNetwork {
+	return &simNetwork{listeners: map[string]*simListener{}, isolated: map[string]bool{}, healed: make(chan struct{}), jitter: rand.New(rand.NewPCG(seed, 1))}
+}
+
+func (n *simNetwork) latency() time.Duration {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return simLatency - time.Duration(n.jitter.Int64N(int64(simLatency/2)))
 }
 
 // isolate cuts nodes from the others, but not from each other.
@@ -111,7 +118,7 @@ type simConn struct {
 
 func (c *simConn) Write(p []byte) (int, error) {
 	c.network.writes.Add(1)
-	time.Sleep(simLatency - rand.N(simLatency/2))
+	time.Sleep(c.network.latency())
 	if healed := c.network.cut(c.from, c.to); healed != nil {
 		select {
 		case <-healed:

@@ -42,7 +42,7 @@ func randomValues(r *rand.Rand) map[string]any {
 		"day": at.Format(time.DateOnly), "at": at.Format("2006-01-02T15:04:05.000Z"),
 		"s": []string{"x" + awkwardText(r), "y" + awkwardText(r), awkwardText(r) + "z"}[:r.IntN(4)],
 	}
-	for name := range all {
+	for name := range testseed.InOrder(all) {
 		if r.IntN(5) == 0 {
 			all[name] = nil
 		}

@@ -295,8 +295,9 @@ func TestPlaceFarBehindTheDictionary(t *testing.T) {
 
 func TestFileInMemoryStaysCounted(t *testing.T) {
 	values := make([]int64, 3<<17) // 3 MiB, as one page
+	random := rand.New(rand.NewSource(int64(testseed.Draw(t))))
 	for i := range values {
-		values[i] = rand.Int63()
+		values[i] = random.Int63()
 	}
 	data := parquetOf(t, 1, 1, intLeaf, writeInts(values), parquet.WithDictionaryDefault(false), parquet.WithDataPageSize(16<<20))
 	r, err := NewReader(bytes.NewReader(data), Options{Account: &pool{8 << 20}}) // without a size it is a stream

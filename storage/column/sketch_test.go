@@ -15,7 +15,7 @@ import (
 // and taken away, in a copy, and after an encoding that drops it.
 func TestSketch(t *testing.T) {
 	rng := rand.New(rand.NewPCG(testseed.Draw(t), 7))
-	for name, c := range map[string]struct {
+	for name, c := range testseed.InOrder(map[string]struct {
 		typ   schema.Type
 		value func() int64
 	}{
@@ -28,7 +28,7 @@ func TestSketch(t *testing.T) {
 		}},
 		"times in ms": {schema.Type{Kind: schema.KindTimestamp}, func() int64 { return 1_700_000_000_000 - rng.Int64N(1<<36) }},
 		"64 bits":     {schema.Type{Kind: schema.KindInt}, func() int64 { return int64(rng.Uint64()) }},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			arena := slab.NewArena(slab.New())
 			x := New(arena, c.typ, nil)

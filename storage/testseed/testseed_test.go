@@ -25,10 +25,15 @@ func TestWhichSeedWins(t *testing.T) {
 	}
 }
 
+// unlogged keeps new seeds out of the log, which `make test-cases` compares between runs.
+type unlogged struct{ testing.TB }
+
+func (unlogged) Logf(string, ...any) {}
+
 func TestSeedsAreNewWithoutEither(t *testing.T) {
 	t.Setenv("MUSTER_SEED", "")
 	t.Setenv("MUSTER_COMMIT_SEED", "")
-	if first, second := Draw(t), Draw(t); first == second {
+	if first, second := Draw(unlogged{t}), Draw(unlogged{t}); first == second {
 		t.Errorf("both seeds are %d, want two different ones", first)
 	}
 }

@@ -42,10 +42,10 @@ func TestDifferential(t *testing.T) {
 	for _, file := range files {
 		t.Run(filepath.Base(file), func(t *testing.T) { d.script(t, file) })
 	}
-	for end := time.Now().Add(max(long, 4*time.Second)); !t.Failed(); seed++ {
-		if t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { d.random(t, seed) }); time.Now().After(end) {
-			break
-		}
+	const leastBases = 2
+	end := time.Now().Add(long)
+	for i := uint64(0); !t.Failed() && (i < leastBases || time.Now().Before(end)); i++ {
+		t.Run(fmt.Sprint("seed ", seed+i), func(t *testing.T) { d.random(t, seed+i) })
 	}
 	moved := stop()
 	t.Logf("%d bases, %d writes and %d questions (%d found something), %d more refused by both; meanwhile %v", d.bases, d.writes, d.questions, d.found, d.refused, moved)

@@ -22,7 +22,7 @@ func TestStoredColumn(t *testing.T) {
 	t.Parallel()
 	seed := testseed.Draw(t)
 	rng := rand.New(rand.NewPCG(seed, 0))
-	for typ, choices := range map[schema.Type][]string{
+	for typ, choices := range testseed.InOrder(map[schema.Type][]string{
 		{Kind: schema.KindInt}:               {"0", "-7", "123456789012"},
 		{Kind: schema.KindDecimal, Scale: 2}: {`"1.25"`, `"-3"`, `"1e17"`, `"-1e17"`},
 		{Kind: schema.KindFloat}:             {"0.5", "-1e300"},
@@ -31,7 +31,7 @@ func TestStoredColumn(t *testing.T) {
 		{Kind: schema.KindTimestamp}:         {"1", "1790000000000"},
 		{Kind: schema.KindKey}:               {"1", "77"},
 		{Kind: schema.KindText}:              {`"ü"`, `"some text"`, `"x"`},
-	} {
+	}) {
 		of := answer.ArrowType(plan.Type{Type: typ})
 		if typ.Kind == schema.KindDecimal {
 			of = &arrow.Decimal128Type{Precision: 38, Scale: 2}

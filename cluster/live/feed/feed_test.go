@@ -176,7 +176,7 @@ func TestReadFromEveryNumberAndInstant(t *testing.T) {
 // TestReplicasWriteTheSameFiles: one replica takes checkpoints, crashes, and replays from one of the last two.
 func TestReplicasWriteTheSameFiles(t *testing.T) {
 	rng := random(t)
-	for keep, n := range map[int64]int{16 << 10: 3000, 600 << 10: 40_000} {
+	for keep, n := range testseed.InOrder(map[int64]int{16 << 10: 3000, 600 << 10: 40_000}) {
 		contacts := someContacts(rng, n)
 		apply := func(f *Feed, i int) {
 			if add(f, contacts[i:i+1]); i%(n/3) == n/4 {

@@ -63,7 +63,7 @@ var spreads = map[string]func(r *rand.Rand, i int) int64{
 func TestPiles(t *testing.T) {
 	rng := seeded(t)
 	q := percentiles(1, 25, 50, 90, 100)
-	for name, spread := range spreads {
+	for name, spread := range testseed.InOrder(spreads) {
 		for _, n := range []int{1, 63, 65, 700, 20_000} {
 			words := make([]int64, n)
 			for i := range words {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // distinctQuery groups by an INT, and counts the different values of a stored and of a computed one.
@@ -59,12 +60,12 @@ func tableOfDistinct(t *testing.T, rng *rand.Rand, groups float64, draw func(bat
 // TestDistinctWords compares with a map, while lists become sets, bits become tables, and tables are joined and sent.
 func TestDistinctWords(t *testing.T) {
 	rng := seeded(t)
-	for name, draw := range map[string]func(batch int) int64{
+	for name, draw := range testseed.InOrder(map[string]func(batch int) int64{
 		"unique":      func(int) int64 { return int64(rng.Uint64()) },
 		"few":         func(int) int64 { return rng.Int64N(40) },
 		"around zero": func(int) int64 { return rng.Int64N(3000) - 1500 },
 		"rising":      func(batch int) int64 { return rng.Int64N(500) << (batch / 20) },
-	} {
+	}) {
 		for _, groups := range []float64{1, 9, 20_000} {
 			pairs := map[[2]int64]bool{}
 			all := tableOfDistinct(t, rng, groups, draw, pairs)
@@ -94,7 +95,7 @@ func TestDistinctWords(t *testing.T) {
 func TestDistinctWordsKeepTheBudget(t *testing.T) {
 	rng := seeded(t)
 	for _, groups := range []int64{1, 1000} {
-		for values, fits := range map[int64]bool{10: true, math.MaxInt64: false} {
+		for values, fits := range testseed.InOrder(map[int64]bool{10: true, math.MaxInt64: false}) {
 			table := New(distinctQuery(), 2<<20)
 			var keys, words [ProbeBatch]int64
 			var err error

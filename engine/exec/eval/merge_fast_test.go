@@ -16,6 +16,7 @@ import (
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/slab"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // oneByOne makes of a condition one that is asked row by row.
@@ -67,7 +68,7 @@ func classShard(t *testing.T, rng *rand.Rand, contacts, categories int) *storage
 		up.IDs.AppendString(strconv.Itoa(i))
 	}
 	evaltest.Apply(t, s, up)
-	for e, cat := range map[schema.EventID]schema.PropID{evaltest.EventBuy: evaltest.PropCat, evaltest.EventView: evaltest.PropViewCat} {
+	for e, cat := range testseed.InOrder(map[schema.EventID]schema.PropID{evaltest.EventBuy: evaltest.PropCat, evaltest.EventView: evaltest.PropViewCat}) {
 		tr := &change.Track{Stamp: evaltest.Clock, Event: e}
 		var values []schema.Value
 		for range contacts * 6 {

@@ -491,9 +491,9 @@ func TestGroupLimits(t *testing.T) {
 		Totals: []plan.Total{{Fn: plan.TotalMedian, Percent: 50, X: evaltest.Attr(evaltest.AttrUnique), T: evaltest.Attr(evaltest.AttrUnique).T}},
 	}
 	rng := rand.New(rand.NewPCG(seed, 2))
-	for name, q := range map[string]*plan.Query{
+	for name, q := range testseed.InOrder(map[string]*plan.Query{
 		"too many groups": byID, "count(DISTINCT …) over too many values": distinct, "median(…) over too many values": median,
-	} {
+	}) {
 		_, err := grouped(t, rng, q, []*storage.Shard{s}, 50_000)
 		evaltest.WantCode(t, err, diag.Limit)
 		if got := err.Error(); len(got) < len(name) || got[:len(name)] != name {

@@ -81,12 +81,12 @@ func TestCandidatesAgainstAScan(t *testing.T) {
 	stored := randomEvents(r, 300)
 	ask, columns := shardOf(t, stored)
 	some := match.Span{From: 100_000, To: 200_000}
-	for lookup, meet := range map[match.Lookup]func(row, e event) bool{
+	for lookup, meet := range testseed.InOrder(map[match.Lookup]func(row, e event) bool{
 		{}:                          func(row, e event) bool { return row.time/60_000 == e.time/60_000 },
 		{Lead: 30_000}:              func(row, e event) bool { return (row.time+30_000)/60_000 == (e.time+30_000)/60_000 },
 		{ByKey: true, Within: some}: func(row, e event) bool { return row.values[1] == e.values[1] && some.Has(e.time) },
 		{ByKey: true, TimeInKey: true, Within: match.Always}: func(row, e event) bool { return row.values[1] == e.values[1] && row.time == e.time },
-	} {
+	}) {
 		for _, row := range randomEvents(r, 100) {
 			row.values[0] = 1
 			var want []int64

@@ -20,6 +20,7 @@ import (
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/slab"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // The tests hold what Resolve finds against plain contacts that are sorted and gone through one by one.
@@ -142,7 +143,7 @@ func newWorld(t testing.TB, rng *rand.Rand, n, spread int) *world {
 		if _, twice := w.of[c.id]; twice {
 			c.id = fmt.Sprint(c.id, "00", i)
 		}
-		for id := range attrTypes {
+		for id := range testseed.InOrder(attrTypes) {
 			c.attrs[id] = randomAttr(rng, id)
 		}
 		for range rng.IntN(4) {

@@ -79,7 +79,7 @@ func TestOverall(t *testing.T) {
 		t.Skip("it takes several seconds")
 	}
 	worlds(t, func(t *testing.T, rng *rand.Rand, w *world, l limits) {
-		for name, by := range bys() {
+		for name, by := range testseed.InOrder(bys()) {
 			for fn := plan.OverallCount; fn <= plan.OverallStddev; fn++ {
 				k := by.Type().Kind
 				adds := fn == plan.OverallSum || fn == plan.OverallAvg || fn == plan.OverallStddev

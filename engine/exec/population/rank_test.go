@@ -108,7 +108,7 @@ func amongSome(rng *rand.Rand) plan.Expr {
 
 func TestTop(t *testing.T) {
 	worlds(t, func(t *testing.T, rng *rand.Rand, w *world, l limits) {
-		for name, by := range bys() {
+		for name, by := range testseed.InOrder(bys()) {
 			x := &plan.Top{Ranked: plan.Ranked{Among: amongSome(rng), By: by}, Bottom: rng.IntN(2) == 0}
 			sorted := w.ranked(t, &x.Ranked, !x.Bottom)
 			var n int
@@ -139,7 +139,7 @@ func TestTop(t *testing.T) {
 
 func TestNtile(t *testing.T) {
 	worlds(t, func(t *testing.T, rng *rand.Rand, w *world, l limits) {
-		for name, by := range bys() {
+		for name, by := range testseed.InOrder(bys()) {
 			parts := 1 + rng.IntN(1+[]int{4, 12, 300, 2*len(w.contacts) + 1}[rng.IntN(4)])
 			x := &plan.Ntile{Ranked: plan.Ranked{Among: amongSome(rng), By: by}, Desc: rng.IntN(2) == 0, N: uint64(parts)}
 			sorted := w.ranked(t, &x.Ranked, x.Desc)

@@ -165,7 +165,7 @@ func TestSearchesTakeWholeStrides(t *testing.T) {
 	rng := rand.New(rand.NewPCG(testseed.Draw(t), 0))
 	d, w := urlDict(t, rng, 20_000, column.NewPackedDict), new(Stack)
 	const strideCodes = 64 * strideWords
-	for pattern, whole := range map[string]bool{"77/bags": true, "/": false} {
+	for pattern, whole := range testseed.InOrder(map[string]bool{"77/bags": true, "/": false}) {
 		m, err := text.NewMatcher(plan.Contains, pattern)
 		if err != nil {
 			t.Fatal(err)
