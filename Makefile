@@ -275,7 +275,7 @@ soak-cluster:     ## three nodes do everything at once; their memory, disk, file
 	MUSTER_SOAK_CLUSTER=$(or $(FOR),1h) $(GO) test -count=1 -timeout 0 -v -run 'TestSoakLevelsOff$$' ./cluster/clustertest/chaos
 
 ##@ Faults
-.PHONY: chaos simulate simulate-world simulate-processes chaos-feeds chaos-disks chaos-sick kill-living kill-guards kill-identity
+.PHONY: chaos simulate simulate-world search-world replay-world simulate-processes chaos-feeds chaos-disks chaos-sick kill-living kill-guards kill-identity
 
 chaos:            ## every fault test of the cluster with all its rounds; SCALE=0.2 takes a fifth of the rounds on real processes
 	MUSTER_CHAOS=1 MUSTER_CHAOS_SCALE=$(SCALE) $(GO) test -p 1 -parallel 3 -count=1 -timeout 1h -v -run '^TestFault[0-9]' \
@@ -285,9 +285,17 @@ simulate:         ## the faults of a group of three in virtual time, at full siz
 	MUSTER_CHAOS=1 $(GO) test -count=1 -timeout 30m -run 'TestFault[0-9]|TestFailoverTime' ./cluster/replica
 
 # The nodes' files are kept in memory where that is possible, since most of the time would go into syncing them.
-simulate-world:   ## drawn histories of a shop against seven laws, in virtual time, for five minutes or FOR=1h; NODES=One or Three; ARGS
-	@dir=$$(mktemp -d /dev/shm/muster.XXXXXX 2>/dev/null || mktemp -d) && trap 'rm -rf "$$dir"' EXIT && cd cluster/clustertest/world && \
-	$(GO) test -vet=off -count=1 -timeout 0 -parallel 2 -exec "env GOGC=400 TMPDIR=$$dir" -run 'TestWorldOn$(NODES)' -for $(or $(FOR),5m) $(ARGS)
+world_test = dir=$$(mktemp -d /dev/shm/muster.XXXXXX 2>/dev/null || mktemp -d) && trap 'rm -rf "$$dir"' EXIT && cd cluster/clustertest/world && \
+	$(GO) test -vet=off -count=1 -timeout 0 -parallel 2 -exec "env GOGC=400 TMPDIR=$$dir"
+
+simulate-world:   ## the committed and saved histories of a shop against seven laws, in virtual time; NODES=One or Three; ARGS
+	@$(world_test) -run 'TestWorldOn$(NODES)$(if $(NODES),,|TestSavedHistories)' -all $(ARGS)
+
+search-world:     ## new histories for five minutes or FOR=1h; saves each failure in bin/world-failures; NODES=One or Three; ARGS
+	@$(world_test) -run 'TestSearch$(if $(NODES),On$(NODES))' -for $(or $(FOR),5m) -save '$(CURDIR)/bin/world-failures' $(ARGS)
+
+replay-world:     ## plays the file HISTORY again, and prints what happens; ARGS
+	@$(world_test) -run TestReplay -history '$(abspath $(or $(HISTORY),$(error name the file of a history with HISTORY=FILE)))' $(ARGS)
 
 simulate-processes: ## the same world on real servers, with HISTORIES=5 on one node and on three; a minute or two each
 	MUSTER_WORLD_HISTORIES=$(or $(HISTORIES),5) $(GO) test -count=1 -timeout 0 -v -run TestWorldOfProcesses ./cluster/clustertest/chaos

@@ -73,7 +73,7 @@ func TestWorldOfProcesses(t *testing.T) {
 			return world.Run(t, &realServers{t: t, nodes: nodes}, h)
 		}}
 		for seed := first; seed < first+histories; seed++ {
-			t.Run(fmt.Sprint(nodes, " nodes, seed ", seed), func(t *testing.T) { e.Explore(t, seed) })
+			t.Run(fmt.Sprint(nodes, " nodes, seed ", seed), func(t *testing.T) { e.Explore(t, world.Draw(seed, nodes)) })
 		}
 		t.Log(e.Summary())
 	}

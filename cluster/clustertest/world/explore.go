@@ -2,6 +2,9 @@ package world
 
 import (
 	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -12,60 +15,62 @@ import (
 type Explorer struct {
 	// Play runs a history on a new deployment.
 	Play func(t *testing.T, h History) Outcome
-	// Shortening is how long it may try to shorten a history that has failed.
-	Shortening time.Duration
+	// Shortening is how many plays it may spend on shortening a history that has failed.
+	Shortening int
+	// Folder is where it saves such a history. Without one, the history goes to the test's log.
+	Folder string
 
-	histories int
-	judged    [laws + 1]int
-	met       map[[2]string]bool
+	histories, failures int
+	judged              [laws + 1]int
+	met                 map[[2]string]bool
 }
 
-// Explore plays the history of a seed. A violation fails the test.
-func (e *Explorer) Explore(t *testing.T, seed uint64) {
+// Explore plays a history. A violation fails the test, but does not stop it.
+func (e *Explorer) Explore(t *testing.T, h History) {
 	t.Helper()
-	h := Draw(seed)
 	outcome := e.Play(t, h)
 	e.count(outcome)
-	failures := outcome.Violations
-	if len(failures) == 0 {
-		return
+	if len(outcome.Violations) > 0 {
+		first := outcome.Violations[0]
+		t.Errorf("%s: %s\n%s", h.name(), first, e.keep(t, h, outcome, first))
 	}
-	// A shorter history may end the process, so this cannot wait for the test's log.
-	fmt.Printf("seed %d fails, and is being shortened: %s\n", seed, failures[0])
-	isAlike := func(v Violation) bool { return v.symptom == failures[0].symptom }
-	deadline := time.Now().Add(e.Shortening)
+}
+
+// keep shortens a history while it shows the symptom of a violation. It returns where it has saved the result, or else its text.
+func (e *Explorer) keep(t *testing.T, h History, outcome Outcome, violation Violation) string {
+	plays := 0
 	h = shorten(h, func(shorter History) bool {
-		if time.Now().After(deadline) {
+		plays++
+		if plays > e.Shortening {
 			return false
 		}
 		again := e.Play(t, shorter)
-		if !slices.ContainsFunc(again.Violations, isAlike) {
+		if !slices.ContainsFunc(again.Violations, violation.isLike) {
 			return false
 		}
 		outcome = again
 		return true
 	})
-	t.Errorf("MUSTER_SEED=%d: %s\nin %d of %d steps, with the settings %q:\n%s",
-		seed, where(outcome.Violations, isAlike)[0], len(h.steps), stepsInHistory, h.settings, strings.Join(outcome.Transcript, "\n"))
-}
-
-// shorten leaves out ever smaller runs of steps, and then settings, as long as the history still fails.
-func shorten(h History, stillFails func(History) bool) History {
-	h.steps = leaveOut(h.steps, func(steps []step) bool { return stillFails(History{h.Seed, h.settings, steps}) })
-	h.settings = leaveOut(h.settings, func(settings []string) bool { return stillFails(History{h.Seed, settings, h.steps}) })
-	return h
-}
-
-func leaveOut[T any](all []T, isEnough func([]T) bool) []T {
-	for run := (len(all) + 1) / 2; run > 0; run /= 2 {
-		for end := len(all); end > 0; end -= run {
-			fewer := slices.Concat(all[:max(0, end-run)], all[end:])
-			if isEnough(fewer) {
-				all = fewer
-			}
-		}
+	text := describe(h, outcome)
+	if e.Folder == "" {
+		return text
 	}
-	return all
+	path := filepath.Join(e.Folder, violation.Symptom+"-"+h.name()+".txt")
+	err := os.MkdirAll(e.Folder, 0o750)
+	if err == nil {
+		err = os.WriteFile(path, []byte(text), 0o600)
+	}
+	if err != nil {
+		return fmt.Sprintf("the history is not saved: %v\n%s", err, text)
+	}
+	return fmt.Sprintf("%d steps are saved in %s", len(h.steps), path)
+}
+
+// describe returns the text of a history with its violations, and its transcript as a comment.
+func describe(h History, outcome Outcome) string {
+	h.violates = outcome.verdict()
+	transcript := "\n" + strings.Join(outcome.Transcript, "\n")
+	return h.String() + strings.ReplaceAll(transcript, "\n", "\n# ") + "\n"
 }
 
 // meetingDistance is how close two features must have been at work to have met. A mail waits about that long.
@@ -76,21 +81,38 @@ func (e *Explorer) count(outcome Outcome) {
 		e.met = map[[2]string]bool{}
 	}
 	e.histories++
+	if len(outcome.Violations) > 0 {
+		e.failures++
+	}
 	for law, cases := range outcome.Judged {
 		e.judged[law] += cases
 	}
-	for _, a := range outcome.happenings {
-		for _, b := range outcome.happenings {
-			if a.overlaps(b.began.Add(-meetingDistance), b.ended.Add(meetingDistance)) {
-				e.met[[2]string{a.feature, b.feature}] = true
-			}
-		}
+	for _, pair := range outcome.Met {
+		e.met[pair] = true
 	}
 }
 
-// Summary says how many cases each law has judged, and which pairs of features never met.
+// meetings returns the pairs of features that were at work together.
+func meetings(all []happening) [][2]string {
+	met := map[[2]string]bool{}
+	for _, a := range all {
+		for _, b := range all {
+			if a.overlaps(b.began.Add(-meetingDistance), b.ended.Add(meetingDistance)) {
+				met[[2]string{a.feature, b.feature}] = true
+			}
+		}
+	}
+	return slices.Collect(maps.Keys(met))
+}
+
+// Summary says how many histories have failed, how many cases each law has judged, and which pairs of features never met.
 func (e *Explorer) Summary() string {
-	return fmt.Sprintf("%d histories; the cases of laws 1 to %d: %v\n%s", e.histories, laws, e.judged[1:], e.unmetPairs())
+	rate := 1000 * float64(e.failures) / float64(max(e.histories, 1))
+	return strings.Join([]string{
+		fmt.Sprintf("%d of %d histories failed: %.1f failures per thousand", e.failures, e.histories, rate),
+		fmt.Sprintf("the cases of laws 1 to %d: %v", laws, e.judged[1:]),
+		e.unmetPairs(),
+	}, "\n")
 }
 
 func (e *Explorer) unmetPairs() string {

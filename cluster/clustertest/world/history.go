@@ -1,6 +1,7 @@
 package world
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -88,11 +89,31 @@ var actions = []action{
 	{"full-disk", machines, 1, turn.fillDisks},
 }
 
+// actionNamed returns nil if there is none.
+func actionNamed(name string) *action {
+	for i := range actions {
+		if actions[i].name == name {
+			return &actions[i]
+		}
+	}
+	return nil
+}
+
 // History is what happens in one run.
 type History struct {
-	Seed     uint64
+	Nodes    int
+	Seed     uint64 // of the choices that belong to no step
 	settings []string
 	steps    []step
+	// violates is the verdict with which the history was saved.
+	violates []string
+}
+
+func (h History) name() string { return fmt.Sprintf("seed-%d-nodes-%d", h.Seed, h.Nodes) }
+
+// has says whether the history has a setting, or a step with an action.
+func (h History) has(feature string) bool {
+	return slices.Contains(h.settings, feature) || slices.ContainsFunc(h.steps, func(s step) bool { return s.action.name == feature })
 }
 
 type step struct {
@@ -104,9 +125,9 @@ type step struct {
 
 // Draw returns the history of a seed. It has only some of the features: with all of them, few people would stay reachable, and
 // few facts would outlast the restores.
-func Draw(seed uint64) History {
+func Draw(seed uint64, nodes int) History {
 	random := rand.New(rand.NewPCG(seed, 0))
-	h := History{Seed: seed}
+	h := History{Nodes: nodes, Seed: seed}
 	for _, setting := range settings {
 		if random.IntN(5) < 2 {
 			h.settings = append(h.settings, setting)

@@ -31,10 +31,9 @@ func (f forgetful) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // scripted returns a history in which one customer takes some steps, well apart.
 func scripted(seed uint64, script string) History {
-	h := History{Seed: seed}
+	h := History{Nodes: 1, Seed: seed}
 	for i, name := range strings.Fields(script) {
-		index := slices.IndexFunc(actions, func(a action) bool { return a.name == name })
-		h.steps = append(h.steps, step{action: &actions[index], person: 1, at: time.Duration(i+1) * 3 * time.Second, seed: seed + uint64(i)})
+		h.steps = append(h.steps, step{action: actionNamed(name), person: 1, at: time.Duration(i+1) * 3 * time.Second, seed: seed + uint64(i)})
 	}
 	return h
 }
@@ -58,7 +57,7 @@ func TestEveryLawCanFail(t *testing.T) {
 			fixture.InVirtualTime(t, func(t *testing.T) {
 				outcome := Run(t, forgetful{newVirtual(t, 1), regexp.MustCompile(c.forgets)}, h)
 				failures := outcome.Violations
-				if !slices.ContainsFunc(failures, func(v Violation) bool { return v.symptom == c.want }) {
+				if !slices.ContainsFunc(failures, func(v Violation) bool { return v.Law == c.want.law && v.Symptom == c.want.name }) {
 					t.Errorf("the failures are %q, after\n%s", failures, strings.Join(outcome.Transcript, "\n"))
 				}
 			})

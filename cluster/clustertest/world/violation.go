@@ -2,6 +2,7 @@ package world
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -60,9 +61,10 @@ func (c circumstances) with(word string, applies bool) circumstances {
 
 // Violation is a case in which Muster has broken a law.
 type Violation struct {
-	symptom       symptom
-	circumstances circumstances
-	detail        string
+	Law           int // 0 if Muster has not let the history go on
+	Symptom       string
+	Circumstances []string
+	Detail        string
 }
 
 func (w *world) violate(s symptom, c circumstances, format string, args ...any) {
@@ -70,17 +72,31 @@ func (w *world) violate(s symptom, c circumstances, format string, args ...any) 
 		s.law = lawOfRestores
 	}
 	c = slices.Compact(slices.Sorted(slices.Values(c)))
-	w.Violations = append(w.Violations, Violation{s, c, fmt.Sprintf(format, args...)})
+	w.Violations = append(w.Violations, Violation{s.law, s.name, c, fmt.Sprintf(format, args...)})
 }
 
-// signature returns the symptom and its circumstances.
-func (v Violation) signature() []string { return append([]string{v.symptom.name}, v.circumstances...) }
+func (v Violation) isLike(other Violation) bool {
+	return v.Law == other.Law && v.Symptom == other.Symptom
+}
 
-// String has the law, the signature and the case.
+// String has the law, the symptom, its circumstances and the case, in one line.
 func (v Violation) String() string {
-	text := strings.Join(v.signature(), " ") + ": " + v.detail
-	if v.symptom.law == 0 {
+	signature := append([]string{v.Symptom}, v.Circumstances...)
+	text := strings.Join(signature, " ") + ": " + strings.Join(strings.Fields(v.Detail), " ")
+	if v.Law == 0 {
 		return text
 	}
-	return fmt.Sprintf("law %d, %s", v.symptom.law, text)
+	return fmt.Sprintf("law %d, %s", v.Law, text)
+}
+
+// varyingDetails are the keys of mails and the readings of the clock, which differ between two plays of a history.
+var varyingDetails = regexp.MustCompile(`(,| under the) key [\w-]+| (at|of) \d+\.\d{3}\b`)
+
+// verdict returns the violations in a form by which two plays can be compared.
+func (o Outcome) verdict() (lines []string) {
+	for _, v := range o.Violations {
+		lines = append(lines, varyingDetails.ReplaceAllString(v.String(), ""))
+	}
+	slices.Sort(lines)
+	return slices.Compact(lines)
 }

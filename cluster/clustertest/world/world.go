@@ -51,6 +51,7 @@ type world struct {
 	// interruptions are the periods in which a request of Muster or to it may have been cut off.
 	interruptions []*period
 
+	happenings []happening
 	Outcome
 }
 
@@ -60,8 +61,9 @@ type Outcome struct {
 	// Transcript has the statements, requests, faults and mails in the order of their beginnings.
 	Transcript []string
 	// Judged counts the cases to which each law applied, by its number.
-	Judged     [laws + 1]int
-	happenings []happening
+	Judged [laws + 1]int
+	// Met has the pairs of features that were at work together.
+	Met [][2]string
 }
 
 // happening is a feature at work.
@@ -117,7 +119,7 @@ const longestHistory = 30 * time.Minute
 // hang ends the process with the stacks of all goroutines.
 func hang(h History) {
 	debug.SetTraceback("all")
-	panic(fmt.Sprintf("MUSTER_SEED=%d: the history has not ended after %s", h.Seed, longestHistory))
+	panic(fmt.Sprintf("this history has not ended after %s:\n%s", longestHistory, h))
 }
 
 // Run plays a history on a deployment that has not been opened yet.
@@ -143,6 +145,7 @@ func Run(t testing.TB, d Deployment, h History) Outcome {
 	w.finish()
 	stopAudits()
 	w.judge()
+	w.Met = meetings(w.happenings)
 	return w.Outcome
 }
 

@@ -3,65 +3,138 @@ package world
 import (
 	"flag"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/storage/testseed"
 )
 
-var (
-	duration   = flag.Duration("for", 0, "how long to play histories; without it, one is played")
-	shortening = flag.Duration("shorten", time.Minute, "how long to shorten a history that fails")
-	wanted     = flag.String("with", "", "features, such as 'erase load': seeds whose histories lack one are skipped")
-	keepGoing  = flag.Bool("keep-going", false, "do not stop at the first history that fails")
-)
+// These tests judge a change, so they play the same histories on every machine. New ones are for search_test.go.
 
-func TestWorldOnOneNode(t *testing.T) { explore(t, 1) }
+var playsAll = flag.Bool("all", false, "play all committed seeds, and not only the first")
+
+// firstCommittedSeed is the world's own, because its histories must be played several times before another one is committed.
+const firstCommittedSeed = 1000
+
+// committedCounts has the number of seeds by the number of nodes.
+var committedCounts = map[int]uint64{1: 40, 3: 10}
+
+// openRaces has the two sides of each open fault that depends on timing. A side is any of some features.
+var openRaces = [][2][]string{
+	{{"alter"}, {"merge", "log-in", "refuse-at-shop"}}, // open/race-merge-during-reschedule.txt; a refusal in the browser logs in
+	{{"alter"}, {"cancel"}},                            // open/race-cancel-after-reschedule.txt
+	{{lateChannel}, {ownConsent}},                      // open/race-webhook-during-source-replacement.txt
+}
+
+// withoutOpenRaces leaves out one side of each race that a history could meet. Keeping the sides apart in time would not do, since a
+// fault can delay any step.
+func withoutOpenRaces(h History) History {
+	for _, sides := range openRaces {
+		if slices.ContainsFunc(sides[0], h.has) && slices.ContainsFunc(sides[1], h.has) {
+			omitted := sides[h.Seed%2]
+			h.steps = where(h.steps, func(s step) bool { return !slices.Contains(omitted, s.action.name) })
+			h.settings = where(h.settings, func(setting string) bool { return !slices.Contains(omitted, setting) })
+		}
+	}
+	return h
+}
+
+// committedHistories gives each number of nodes its own seeds.
+func committedHistories(nodes int) (all []History) {
+	for i := range committedCounts[nodes] {
+		all = append(all, withoutOpenRaces(Draw(firstCommittedSeed*uint64(nodes)+i, nodes)))
+	}
+	return all
+}
+
+func playVirtually(t *testing.T, h History) (outcome Outcome) {
+	fixture.InVirtualTime(t, func(t *testing.T) { outcome = Run(t, newVirtual(t, h.Nodes), h) })
+	return outcome
+}
+
+func TestWorldOnOneNode(t *testing.T) { playCommitted(t, 1) }
 
 func TestWorldOnThreeNodes(t *testing.T) {
 	testseed.SkipIfQuick(t)
-	explore(t, 3)
+	playCommitted(t, 3)
 }
 
-func explore(t *testing.T, nodes int) {
+func playCommitted(t *testing.T, nodes int) {
 	t.Parallel()
-	e := &Explorer{Shortening: *shortening, Play: func(t *testing.T, h History) (outcome Outcome) {
-		fixture.InVirtualTime(t, func(t *testing.T) { outcome = Run(t, newVirtual(t, nodes), h) })
-		return outcome
-	}}
-	_, isRepeat := testseed.Given(t)
-	end := time.Now().Add(*duration)
-	for seed := testseed.Draw(t); ; seed++ {
-		if !isRepeat {
-			seed = nextWanted(t, seed)
+	histories := committedHistories(nodes)
+	if !*playsAll {
+		histories = histories[:1]
+	}
+	if seed, isGiven := testseed.Given(t); isGiven {
+		histories = []History{withoutOpenRaces(Draw(seed, nodes))}
+	}
+	e := &Explorer{Play: playVirtually, Shortening: *shortening, Folder: *failureFolder}
+	for _, h := range histories {
+		if *playsAll { // a panic of a node ends the process, with the test's log unwritten
+			fmt.Printf("%s: MUSTER_SEED=%d\n", t.Name(), h.Seed)
 		}
-		if *duration > 0 { // a panic of a node ends the process, with the test's log unwritten
-			fmt.Printf("%s: seed %d\n", t.Name(), seed)
-		}
-		passed := t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { e.Explore(t, seed) })
-		if isRepeat || time.Now().After(end) || !passed && !*keepGoing {
-			break
+		passed := t.Run(h.name(), func(t *testing.T) { e.Explore(t, h) })
+		if !passed {
+			e.Shortening = 0 // the next failures most likely have the same cause
 		}
 	}
-	if *duration > 0 {
+	if *playsAll {
 		fmt.Printf("%s: %s\n", t.Name(), e.Summary())
 	}
 }
 
-// nextWanted returns the first seed from one on whose history has all wanted features.
-func nextWanted(t *testing.T, first uint64) uint64 {
-	for seed := first; seed < first+100_000; seed++ {
-		h := Draw(seed)
-		lacks := func(feature string) bool {
-			return !slices.Contains(h.settings, feature) && !slices.ContainsFunc(h.steps, func(s step) bool { return s.action.name == feature })
-		}
-		if !slices.ContainsFunc(strings.Fields(*wanted), lacks) {
-			return seed
+func readHistory(t *testing.T, path string) History {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	h, err := ParseHistory(string(text))
+	if err != nil {
+		t.Fatalf("%s: %v", path, err)
+	}
+	return h
+}
+
+// savedIn returns the paths of the histories in a folder of testdata.
+func savedIn(folder string) []string {
+	paths, _ := filepath.Glob(filepath.Join("testdata", folder, "*.txt")) // the pattern is well formed
+	return paths
+}
+
+// isRace says whether an open history fails only under some schedules of goroutines. Only the search plays those.
+func isRace(path string) bool { return strings.HasPrefix(filepath.Base(path), "race-") }
+
+// TestSavedHistories demands exactly the recorded violations of the open histories, and none of the others.
+func TestSavedHistories(t *testing.T) {
+	t.Parallel()
+	paths := slices.Concat(slices.DeleteFunc(savedIn("open"), isRace), savedIn("passing"))
+	for _, path := range testseed.Sample(t, paths) {
+		t.Run(filepath.Base(path), func(t *testing.T) {
+			h := readHistory(t, path)
+			outcome := playVirtually(t, h)
+			switch got := outcome.verdict(); {
+			case slices.Equal(got, h.violates):
+			case len(got) == 0:
+				t.Errorf("%s no longer fails. If its fault is fixed, move it to testdata/passing without its violations, and update known-issues.md", path)
+			default:
+				t.Errorf("%s has the recorded violations %q, but plays as\n%s", path, h.violates, describe(h, outcome))
+			}
+		})
+	}
+}
+
+func TestOnlyOpenFaultsRecordViolations(t *testing.T) {
+	for _, path := range savedIn("*") {
+		folder := filepath.Base(filepath.Dir(path))
+		violates := readHistory(t, path).violates
+		isOpen := folder == "open"
+		if isOpen != (len(violates) > 0) || !isOpen && folder != "passing" {
+			t.Errorf("%s belongs in open if it has violations, and otherwise in passing. It has: %s", path, strings.Join(violates, "; "))
 		}
 	}
-	t.Fatalf("no history has %q; history.go lists the features", *wanted)
-	return 0
 }
