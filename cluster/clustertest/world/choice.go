@@ -76,7 +76,7 @@ func (w *world) factsOfRecord(a *account, way string, undated bool) []*fact {
 	if a != a.owner.main {
 		return []*fact{&c.fact}
 	}
-	return []*fact{&c.fact, a.owner.reportAddress(r.address, r.movedAt, undated)}
+	return []*fact{&c.fact, a.owner.reportAddress(addressClaim{claim: claim{at: r.movedAt, undated: undated}, address: r.address})}
 }
 
 func (t turn) refuseAtSupport() bool {

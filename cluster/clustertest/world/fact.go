@@ -46,8 +46,6 @@ type rollback struct {
 	period
 	kind   string
 	backup *period
-	// keepsNoes says that its answer has promised to keep every false consent.
-	keepsNoes bool
 }
 
 // rollbacksOver returns the kinds of the restores, up to some time, that may have discarded what happened in a period.

@@ -26,6 +26,9 @@ const (
 
 var settings = []string{wideSpread, lateChannel, oldGuests, ownConsent, lateMessages, slowProvider, flakyProvider, invoicesWithID}
 
+// hastyResume is a setting that only saved histories have: after a restore, the operator does not wait until all nodes are ready.
+const hastyResume = "hasty-resume"
+
 // role is who takes a step. Each role, and each person, does one thing at a time.
 type role int
 

@@ -61,7 +61,7 @@ func (h *History) parseLine(line string) (err error) {
 	case "seed":
 		h.Seed, err = strconv.ParseUint(rest, 10, 64)
 	case "setting":
-		if !slices.Contains(settings, rest) {
+		if !slices.Contains(settings, rest) && rest != hastyResume {
 			return errors.New("there is no such setting; history.go lists them")
 		}
 		h.settings = append(h.settings, rest)

@@ -98,9 +98,11 @@ type due struct {
 	person   *person
 	from, to time.Time // when it may have been sent
 	arrived  bool
+	// mayHaveInherited says that the history has the cause of the open fault inheritedRefusal.
+	mayHaveInherited bool
 }
 
-func (d due) isMissing() bool { return !d.arrived }
+func (d due) isMissing() bool { return !d.arrived && !d.mayHaveInherited }
 
 // dues returns the mails of those who were reachable for all of the time in which the mail may have been sent.
 func (w *world) dues() []due {
@@ -108,8 +110,9 @@ func (w *world) dues() []due {
 	all = append(all, w.welcomeDues()...)
 	mails := w.shopMails()
 	for i, d := range all {
+		all[i].mayHaveInherited = slices.ContainsFunc(w.refusalsOfOthers(d.person, d.to), func(r *choice) bool { return w.mayInherit(d.person, r, d.to) })
 		all[i].arrived = slices.ContainsFunc(mails, func(m *mail) bool {
-			reaches := m.account.owner == d.person || d.mailing.isCampaign() && d.person.hasHad(m.address)
+			reaches := m.account.owner == d.person || d.mailing.isCampaign() && w.mayReadAt(d.person, m.address, d.from, d.to)
 			return reaches && m.isTaken && m.mailing.letter() == d.mailing.letter() && m.subject == d.subject
 		})
 	}
@@ -150,7 +153,7 @@ func (w *world) welcomeDues() (all []due) {
 		if p.signUp == nil || p.isErased() || !w.knows(&p.signUp.fact, now, now) || !w.welcome.started.acknowledgedBy(p.signUp.at) {
 			continue
 		}
-		if len(w.refusalsAround(p, now)) > 0 {
+		if len(w.refusalsBy(p, now)) > 0 || w.sharesRefusedAddress(p, p.signUp.at, now) {
 			continue
 		}
 		for step := range welcomeSteps {
@@ -160,27 +163,15 @@ func (w *world) welcomeDues() (all []due) {
 	return all
 }
 
-// refusalsAround returns all refusals that Muster may connect with a person.
-func (w *world) refusalsAround(p *person, by time.Time) []*choice {
-	// A refusal that names only an address stays with all who live there, and moves on with them.
-	connected := []*person{p}
-	for i := 0; i < len(connected); i++ {
-		connected = append(connected, where(w.people, func(other *person) bool {
-			return other.livesWith(connected[i]) && !slices.Contains(connected, other)
-		})...)
-	}
-	return where(w.choices, func(r *choice) bool { return r.isRefusal() && r.sentBy(by) && slices.Contains(connected, r.person) })
-}
-
 // isReachable says whether the choices leave no doubt that a person wanted a mail, and Muster knew it.
 func (w *world) isReachable(d due) bool {
 	p := d.person
 	known := where(w.choices, func(c *choice) bool { return c.person == p && w.knows(&c.fact, d.from, d.to) })
 	hasAgreed := slices.ContainsFunc(known, func(c *choice) bool { return c.wish == optIn && c.account == p.main })
-	if !hasAgreed || p.main.erased.sentBy(d.to) {
+	if !hasAgreed || p.main.erased.sentBy(d.to) || w.sharesRefusedAddress(p, d.from, d.to) {
 		return false
 	}
-	for _, r := range w.refusalsAround(p, d.to) {
+	for _, r := range w.refusalsBy(p, d.to) {
 		// A consent that is a value is taken back where it was given: at the shop.
 		isTakenBack := slices.ContainsFunc(known, func(c *choice) bool {
 			isDated := c.way == byShop || c.wish == subscribe && (r.way == byStatement || r.way == byProvider)
@@ -189,7 +180,7 @@ func (w *world) isReachable(d due) bool {
 			return isDated && !isApart && c.takesBack(r) && !r.mayFollow(c.at)
 		})
 		isKnownAsOwn := r.account == nil || r.account != p.guest && w.knowsAsOne(r.account, p.main, d.from) && w.knowsAsOne(r.account, p.main, d.to)
-		isOwn := r.person == p && isKnownAsOwn && !p.hasMoved()
+		isOwn := isKnownAsOwn && !p.hasMoved()
 		isLeftBehind := r.wish == bounce && w.hasLeft(p, r.address, d.from, d.to)
 		if !isLeftBehind && (!isOwn || !isTakenBack) {
 			return false
@@ -198,20 +189,15 @@ func (w *world) isReachable(d due) bool {
 	return true
 }
 
-// hasLeft says whether Muster must have known for all of some time that an address is not the person's.
-func (w *world) hasLeft(p *person, address string, from, to time.Time) bool {
-	return !slices.ContainsFunc(p.whereabouts, func(old *addressClaim) bool {
-		return old.address == address && old.sentBy(to) && !slices.ContainsFunc(p.whereabouts, func(newer *addressClaim) bool {
-			return newer.address != address && p.signUp == nil && w.replaces(&newer.claim, &old.claim, from, to)
-		})
-	})
-}
-
 func (w *world) judgeDues() {
 	for _, d := range w.dues() {
 		w.Judged[lawOfDelivery]++
-		if d.isMissing() {
-			refusals := w.refusalsAround(d.person, d.to)
+		switch {
+		case d.arrived:
+		case d.mayHaveInherited:
+			w.tolerate(inheritedRefusal, "%s never got %s %s", d.person.main.id, d.mailing.name, d.subject)
+		default:
+			refusals := w.refusalsBy(d.person, d.to)
 			c := w.circumstancesOfMail(d.mailing, d.person).
 				with(halfMerged, w.isHalfMerged(d.person)).
 				with("came-back", len(refusals) > 0).

@@ -32,18 +32,19 @@ func (w *world) refusalsAgainst(a *account, address string, from, to time.Time) 
 		return (isOfPerson || isOfAddress) && !slices.ContainsFunc(w.choices, func(c *choice) bool {
 			// Somebody else at the address can take back only a refusal that names nobody.
 			isEntitled := c.person == r.person || c.address == address && (r.account == nil || r.person.isErased() || c.wish == subscribe)
-			return isEntitled && c.sentBy(to) && c.takesBack(r) && mayOverrule(c, r)
+			return isEntitled && c.sentBy(to) && c.takesBack(r) && w.mayOverrule(c, r)
 		})
 	})
 }
 
-// rollbacksKeep says whether each restore has brought back the yes of an account, and has promised to keep its no.
+// rollbacksKeep says whether each restore has brought back the yes of an account, and could still read its no in the base that it replaced.
 func (w *world) rollbacksKeep(r *choice, a *account) bool {
 	return r.account == a && !r.person.wasMerged() && !slices.ContainsFunc(w.rollbacks, func(back *rollback) bool {
 		hasYes := slices.ContainsFunc(w.choices, func(c *choice) bool {
 			return c.account == a && c.wish == optIn && w.knows(&c.fact, back.backup.began, back.backup.began)
 		})
-		return !back.keepsNoes || !hasYes || !r.acknowledgedBy(back.began) || r.sentBy(back.backup.ended)
+		canReadNo := back.kind == rolledBack && w.channel.acknowledgedBy(back.began)
+		return !canReadNo || !hasYes || !r.acknowledgedBy(back.began) || r.sentBy(back.backup.ended)
 	})
 }
 
@@ -79,12 +80,24 @@ func (w *world) isPlainValue(r *choice) bool {
 
 // mayOverrule says whether Muster may take a choice for later than a refusal. A stale row of a file looks like a new consent
 // only if the refusal was a value of that same attribute, perhaps through a merge.
-func mayOverrule(c, refusal *choice) bool {
+func (w *world) mayOverrule(c, refusal *choice) bool {
 	isValue := refusal.way == asAttribute || refusal.way == byShop && refusal.address == ""
-	if isValue && (c.account == refusal.account || c.person == refusal.person && c.person.wasMerged()) {
+	if isValue && (c.account == refusal.account || c.person == refusal.person && w.mayMeetInMerge(c, refusal)) {
 		return c.mayFollow(refusal.at)
 	}
 	return c.at.After(refusal.at.Add(-clockResolution))
+}
+
+// mayMeetInMerge says whether a merge may have made the choices of two accounts the values of one attribute. It has not if the channel
+// knew both before the support merged the guest: that merge is no new consent.
+func (w *world) mayMeetInMerge(c, refusal *choice) bool {
+	guest := c.person.guest
+	if refusal.account != guest || !guest.merged.wasSent() {
+		return c.person.wasMerged()
+	}
+	merged := guest.merged.firstSent()
+	knewBoth := w.channel.acknowledgedBy(merged) && w.knows(&refusal.fact, merged, time.Now()) && !anyOverlaps(c.deliveries, merged, time.Now())
+	return !knewBoth
 }
 
 // foundNoRoom says whether Muster was turning a refusal down for want of space. A base that cannot store a no must not send.

@@ -48,7 +48,7 @@ func TestEveryLawCanFail(t *testing.T) {
 		{mailDuringHold, "pause sign-up buy correct-order mask", "^PAUSE"},
 		{erasedIsBack, "erase", "^DELETE CONTACT"},
 		{mergedIsBack, "buy-as-guest load merge", "^MERGE"},
-		{wrongOrder, "buy correct-order correct-order", `"created_at":"[^"]*:04Z".*"updated_at":"[^"]*:10Z"`},
+		{wrongOrder, "buy correct-order correct-order", `"created_at":"[^"]*:05Z".*"updated_at":"[^"]*:11Z"`},
 		{wrongReport, "", "^REPORT"},
 		{maskLifted, "mask", "PERSONAL$"},
 	}) {

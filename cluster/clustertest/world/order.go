@@ -31,10 +31,11 @@ type orderReport struct {
 	event   string
 	account *account
 	total   int
+	madeAt  time.Time
 }
 
 func (o *order) reportTo(event string) *fact {
-	r := &orderReport{event: event, account: o.account, total: o.total}
+	r := &orderReport{event: event, account: o.account, total: o.total, madeAt: time.Now()}
 	o.reports = append(o.reports, r)
 	return &r.fact
 }
@@ -84,7 +85,6 @@ func (t turn) correctOrder() bool {
 	if o == nil {
 		return false
 	}
-	t.sleep(10 * time.Millisecond) // closer updates from Shopify may have the same version
 	o.total++
 	if !o.isOfGuest {
 		t.report(t.orderMessage("orders/updated", o))

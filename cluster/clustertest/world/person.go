@@ -52,7 +52,8 @@ func (r *record) consent() string {
 
 type addressClaim struct {
 	claim
-	address string
+	address    string
+	isFromForm bool // and not from the shop
 }
 
 func (w *world) newPerson(number int) *person {
@@ -111,9 +112,8 @@ func (w *world) isHalfMerged(p *person) bool {
 	})
 }
 
-func (p *person) reportAddress(address string, at time.Time, undated bool) *fact {
-	c := &addressClaim{claim{at: at, undated: undated}, address}
-	p.whereabouts = append(p.whereabouts, c)
+func (p *person) reportAddress(c addressClaim) *fact {
+	p.whereabouts = append(p.whereabouts, &c)
 	return &c.fact
 }
 
@@ -138,7 +138,8 @@ func (t turn) signUp() bool {
 	}
 	p.signUp = t.noteChoice(choice{wish: optIn, way: asAttribute, account: p.browsesAs(), address: p.address()})
 	traits := fmt.Sprintf(`"type":"identify","traits":{"email":%q,%q:"subscribed","news":true}`, p.address(), t.consentColumn())
-	t.report(t.fromBrowser(p, traits, &p.signUp.fact, p.reportAddress(p.address(), time.Now(), false)))
+	address := p.reportAddress(addressClaim{claim: claim{at: time.Now()}, address: p.address(), isFromForm: true})
+	t.report(t.fromBrowser(p, traits, &p.signUp.fact, address))
 	return true
 }
 

@@ -51,14 +51,14 @@ func (w *world) anyNode() int { return w.random.IntN(w.deployment.Nodes()) }
 // attempt sends a request once, to any node.
 func (w *world) attempt(r request) (answer string, err error) {
 	url := w.deployment.URL(w.anyNode()) + r.path
-	w.outside(func() { answer, err = w.post(url, r) })
+	w.outside(func() { answer, err = w.call(http.MethodPost, url, r) })
 	return answer, err
 }
 
-func (w *world) post(url string, r request) (string, error) {
+func (w *world) call(method, url string, r request) (string, error) {
 	ctx, cancel := context.WithTimeout(w.ctx, requestTimeout)
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, url, strings.NewReader(r.body))
+	req, err := http.NewRequestWithContext(ctx, method, url, strings.NewReader(r.body))
 	if err != nil {
 		return "", err
 	}

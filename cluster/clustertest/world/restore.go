@@ -3,9 +3,9 @@ package world
 import (
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -24,9 +24,8 @@ type storedBackup struct {
 
 // backupAnswer has what the world reads of the answers to backups and restores.
 type backupAnswer struct {
-	ID       string
-	Resume   []string
-	Warnings []string
+	ID     string
+	Resume []string
 }
 
 func backupRequest(path, body string) request {
@@ -75,10 +74,7 @@ func (t turn) dropAndRestore() bool {
 }
 
 func (t turn) replaceBase() (printed []string) {
-	r := t.rollbacks[len(t.rollbacks)-1]
-	answer := readBackupAnswer(t.must(t.lastBackup.restoreRequest(`"replace":true`)))
-	r.keepsNoes = r.kind == rolledBack && strings.Contains(strings.Join(answer.Warnings, "\n"), "consent stays refused")
-	return answer.Resume
+	return readBackupAnswer(t.must(t.lastBackup.restoreRequest(`"replace":true`))).Resume
 }
 
 func (t turn) restoreServer() bool {
@@ -86,13 +82,37 @@ func (t turn) restoreServer() bool {
 		defer t.enter(t.busy[machines])()
 		t.note("all nodes are replaced by the newest backup, and start with --pause-triggers")
 		t.outside(func() { t.deployment.Restore(t.lastBackup.store) })
+		if t.has(hastyResume) {
+			t.awaitFirstAnswer()
+			return nil
+		}
 		// The manual asks for this: until then the new server does not write its erasures to the store.
 		t.backUp()
-		// Each node pauses all triggers when it begins to serve, which would undo an early RESUME.
-		t.sleep(2*time.Second + t.deployment.Transit())
+		t.awaitReadiness()
 		return nil
 	})
 	return true
+}
+
+func (w *world) awaitFirstAnswer() {
+	for began := time.Now(); time.Since(began) < patience; w.sleep(5 * time.Millisecond) {
+		if w.glance(statementIn(shopBase, "SHOW TRIGGERS")) != nil {
+			return
+		}
+	}
+}
+
+// awaitReadiness waits for /readyz of all nodes. Each pauses all triggers as a part of its start, which would undo an earlier RESUME.
+func (w *world) awaitReadiness() {
+	for node := range w.deployment.Nodes() {
+		err := w.persist(fmt.Sprint("GET /readyz of node ", node), nil, func() (err error) {
+			w.outside(func() { _, err = w.call(http.MethodGet, w.deployment.URL(node)+"/readyz", request{}) })
+			return err
+		})
+		if err != nil {
+			w.violate(requestFailed, nil, "node %d does not get ready: %s", node, err)
+		}
+	}
 }
 
 // restoreShop goes back to the last backup. The operator then runs the statements that the restore has printed, and starts
@@ -137,9 +157,10 @@ func (t turn) reshard() bool {
 	defer t.interrupt()()
 	t.setFrozen(true)
 	frozen := t.backUpTo(fmt.Sprint("move", t.newID()))
-	// With its id, a request that is repeated would replace the base once more, and discard the writes in between.
+	// The manual's steps name no backup. An id would ask for the writes since to be discarded.
 	frozen.id = ""
-	answer, err := t.try(frozen.restoreRequest(fmt.Sprintf(`"replace":true,"spread":%d`, pick(t.random, []int{1, 4}))))
+	restore := frozen.restoreRequest(fmt.Sprintf(`"replace":true,"spread":%d`, pick(t.random, []int{1, 4})))
+	answer, err := t.try(restore)
 	// Either the spread was refused, or the answer was lost and everything is paused.
 	if err != nil {
 		t.setFrozen(false)
@@ -148,6 +169,10 @@ func (t turn) reshard() bool {
 	}
 	for _, statement := range readBackupAnswer(answer).Resume {
 		t.tryRun(statement)
+	}
+	// That makes the request safe to repeat, as an operator would after a lost answer.
+	if _, err := t.attempt(restore); err == nil {
+		t.violate(repeatedReshard, nil, "the same request has replaced the base again")
 	}
 	return true
 }

@@ -37,6 +37,7 @@ var (
 	missingOrder     = symptom{lawOfOrders, "missing-order"}
 	doubledOrder     = symptom{lawOfOrders, "doubled-order"}
 	wrongOrder       = symptom{lawOfOrders, "wrong-order"}
+	repeatedReshard  = symptom{lawOfOrders, "repeated-reshard"}
 	recordedUnposted = symptom{lawOfReports, "recorded-unposted"}
 	postedUnrecorded = symptom{lawOfReports, "posted-unrecorded"}
 	wrongReport      = symptom{lawOfReports, "wrong-report"}
@@ -44,6 +45,14 @@ var (
 	maskLifted       = symptom{lawOfRestores, "mask-lifted"}
 	requestFailed    = symptom{0, "request-failed"}
 	neverAtRest      = symptom{0, "never-at-rest"}
+)
+
+// The open faults that too many histories meet. Each is tolerated only where the history proves its cause, and has a file of its name in
+// testdata/open. Its fix deletes it here.
+var (
+	inheritedRefusal = symptom{lawOfDelivery, "inherited-refusal"}
+	closeUpdates     = symptom{lawOfOrders, "close-shopify-updates"}
+	cancelOfDone     = symptom{lawOfRestores, "cancel-of-done-campaign"}
 )
 
 // circumstances are words for what happened around a violation.
@@ -75,6 +84,10 @@ func (w *world) violate(s symptom, c circumstances, format string, args ...any) 
 	w.Violations = append(w.Violations, Violation{s.law, s.name, c, fmt.Sprintf(format, args...)})
 }
 
+func (w *world) tolerate(s symptom, format string, args ...any) {
+	w.Tolerated = append(w.Tolerated, Violation{Law: s.law, Symptom: s.name, Detail: fmt.Sprintf(format, args...)})
+}
+
 func (v Violation) isLike(other Violation) bool {
 	return v.Law == other.Law && v.Symptom == other.Symptom
 }
@@ -92,9 +105,9 @@ func (v Violation) String() string {
 // varyingDetails are the keys of mails and the readings of the clock, which differ between two plays of a history.
 var varyingDetails = regexp.MustCompile(`(,| under the) key [\w-]+| (at|of) \d+\.\d{3}\b`)
 
-// verdict returns the violations in a form by which two plays can be compared.
+// verdict returns the violations, tolerated or not, in a form by which two plays can be compared.
 func (o Outcome) verdict() (lines []string) {
-	for _, v := range o.Violations {
+	for _, v := range slices.Concat(o.Violations, o.Tolerated) {
 		lines = append(lines, varyingDetails.ReplaceAllString(v.String(), ""))
 	}
 	slices.Sort(lines)

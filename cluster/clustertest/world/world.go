@@ -58,6 +58,8 @@ type world struct {
 // Outcome is what a run has shown.
 type Outcome struct {
 	Violations []Violation
+	// Tolerated has the violations that are proven cases of an open fault.
+	Tolerated []Violation
 	// Transcript has the statements, requests, faults and mails in the order of their beginnings.
 	Transcript []string
 	// Judged counts the cases to which each law applied, by its number.
@@ -140,6 +142,8 @@ func Run(t testing.TB, d Deployment, h History) Outcome {
 	if len(w.Violations) > 0 {
 		return w.Outcome
 	}
+	// Steps count from a whole second, so providers round their times alike however long the opening has taken.
+	w.sleep(time.Until(time.Now().Truncate(time.Second).Add(time.Second)))
 	stopAudits := w.startAudits()
 	w.play()
 	w.finish()
@@ -209,9 +213,9 @@ func (w *world) finish() {
 		if m.isPaused() && !m.isCancelled() {
 			w.resume(m)
 		}
-		// A campaign that was done before its CANCEL comes back from a rollback as paused.
-		if m.isCancelled() && len(w.rollbacks) > 0 {
-			w.tryRun("CANCEL " + m.String())
+		if m.wasDoneAtCancel && w.restoredOver(&m.holds[len(m.holds)-1].fact, time.Now()) != nil && w.stateOf(m) == "paused" {
+			w.tolerate(cancelOfDone, "%s is paused after a restore, though it was cancelled", m.name)
+			w.run("CANCEL " + m.String())
 		}
 	}
 	// The last campaign puts every refusal and every consent to the test.

@@ -1,0 +1,85 @@
+package world
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// Who had which address when, by the reports that Muster has got, and whom a refusal concerns for that reason.
+
+// hasLeft says whether Muster must have known for all of some time that an address is not the person's.
+func (w *world) hasLeft(p *person, address string, from, to time.Time) bool {
+	return !slices.ContainsFunc(p.whereabouts, func(old *addressClaim) bool {
+		return old.address == address && old.sentBy(to) && !slices.ContainsFunc(p.whereabouts, func(newer *addressClaim) bool {
+			// A form may have been filled in under another account than the shop's.
+			areOfShop := !old.isFromForm && !newer.isFromForm
+			return newer.address != address && areOfShop && w.replaces(&newer.claim, &old.claim, from, to)
+		})
+	})
+}
+
+func (p *person) wasGuestAt(address string) bool {
+	return p.guest.record != nil && p.guest.record.address == address
+}
+
+// mayReadAt says whether any account of a person may have had an address within some time.
+func (w *world) mayReadAt(p *person, address string, from, to time.Time) bool {
+	return p.wasGuestAt(address) || !w.hasLeft(p, address, from, to)
+}
+
+func (w *world) refusalsBy(p *person, by time.Time) []*choice {
+	return where(w.choices, func(r *choice) bool { return r.isRefusal() && r.sentBy(by) && r.person == p })
+}
+
+func (w *world) refusalsOfOthers(p *person, by time.Time) []*choice {
+	return where(w.choices, func(r *choice) bool { return r.isRefusal() && r.sentBy(by) && r.person != p })
+}
+
+// sharesRefusedAddress says whether, within some time, a person may have had an address that is refused because of somebody else.
+func (w *world) sharesRefusedAddress(p *person, from, to time.Time) bool {
+	present := where(p.addresses, func(address string) bool { return !w.hasLeft(p, address, from, to) })
+	for _, address := range present {
+		housemates := where(w.people, func(other *person) bool { return other != p && w.mayReadAt(other, address, from, to) })
+		for _, r := range w.refusalsOfOthers(p, to) {
+			bringsIt := func(other *person) bool { return other == r.person && r.wish != bounce || w.mayInherit(other, r, to) }
+			if w.wasMadeAt(r, address) || slices.ContainsFunc(housemates, bringsIt) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// wasMadeAt says whether a refusal names an address, or an account that may have had it then.
+func (w *world) wasMadeAt(r *choice, address string) bool {
+	return r.address == address || r.wish != bounce && r.account != nil && w.hadOnArrival(r.person, address, r)
+}
+
+// hadOnArrival says whether a person may have had an address when a refusal arrived, or while that waited for the channel.
+func (w *world) hadOnArrival(p *person, address string, r *choice) bool {
+	return slices.ContainsFunc(r.deliveries, func(d *period) bool {
+		end := cmp.Or(d.ended, time.Now())
+		if !w.channel.acknowledgedBy(end) {
+			end = cmp.Or(w.channel.deliveries[0].ended, time.Now())
+		}
+		return w.mayReadAt(p, address, d.began, end)
+	})
+}
+
+// mayInherit proves the cause of inheritedRefusal: an opt-out or a complaint names no contact that exists, and the person had its address
+// when it arrived, or began with that address. Whoever moves in later and out again is owed their mail.
+func (w *world) mayInherit(p *person, r *choice, by time.Time) bool {
+	namesNobody := r.account == nil || r.person.main.erased.sentBy(by)
+	return namesNobody && r.wish != bounce && slices.ContainsFunc(p.addresses, func(address string) bool {
+		return w.wasMadeAt(r, address) && (w.hadOnArrival(p, address, r) || w.mayHaveBegunAt(p, address, by))
+	})
+}
+
+// mayHaveBegunAt says whether an address may be the first that Muster has stored for an account of a person.
+func (w *world) mayHaveBegunAt(p *person, address string, by time.Time) bool {
+	return slices.ContainsFunc(p.whereabouts, func(c *addressClaim) bool {
+		isEarlier := func(other *addressClaim) bool { return !other.isFromForm && w.knows(&other.fact, c.firstSent(), by) }
+		return c.address == address && c.sentBy(by) && (c.isFromForm || !slices.ContainsFunc(p.whereabouts, isEarlier))
+	})
+}
