@@ -275,7 +275,7 @@ soak-cluster:     ## three nodes do everything at once; their memory, disk, file
 	MUSTER_SOAK_CLUSTER=$(or $(FOR),1h) $(GO) test -count=1 -timeout 0 -v -run 'TestSoakLevelsOff$$' ./cluster/clustertest/chaos
 
 ##@ Faults
-.PHONY: chaos simulate simulate-world search-world replay-world simulate-processes chaos-feeds chaos-disks chaos-sick kill-living kill-guards kill-identity
+.PHONY: chaos simulate simulate-world search-world replay-world simulate-plants simulate-processes chaos-feeds chaos-disks chaos-sick kill-living kill-guards kill-identity
 
 chaos:            ## every fault test of the cluster with all its rounds; SCALE=0.2 takes a fifth of the rounds on real processes
 	MUSTER_CHAOS=1 MUSTER_CHAOS_SCALE=$(SCALE) $(GO) test -p 1 -parallel 3 -count=1 -timeout 1h -v -run '^TestFault[0-9]' \
@@ -296,6 +296,9 @@ search-world:     ## new histories for five minutes or FOR=1h; saves each failur
 
 replay-world:     ## plays the file HISTORY again, and prints what happens; ARGS
 	@$(world_test) -run TestReplay -history '$(abspath $(or $(HISTORY),$(error name the file of a history with HISTORY=FILE)))' $(ARGS)
+
+simulate-plants:  ## plants a fault for each law, which the saved histories must catch, or with AGAINST=drawn the committed seeds
+	cd cluster/clustertest/world && $(GO) test -vet=off -count=1 -timeout 0 -run TestPlantedFaults -plants $(or $(AGAINST),saved)
 
 simulate-processes: ## the same world on real servers, with HISTORIES=5 on one node and on three; a minute or two each
 	MUSTER_WORLD_HISTORIES=$(or $(HISTORIES),5) $(GO) test -count=1 -timeout 0 -v -run TestWorldOfProcesses ./cluster/clustertest/chaos

@@ -1,0 +1,109 @@
+package world
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+var plantedAgainst = flag.String("plants", "", "plant faults, and demand that the gate's histories catch them: 'saved' ones, or 'drawn' ones")
+
+// plant is a fault that is put into a copy of a source file: a function returns at once.
+type plant struct {
+	name string // also of the history in testdata/passing that catches it
+	law  int
+	// file is relative to the folder cluster. function is the beginning of a declaration there, after "func".
+	file, function, returns string
+}
+
+var plants = []plant{
+	{"refusal-before-a-delayed-mail", lawOfRefusals, "trigger/handover.go", "(s *sender) whyBarred(", "r.Barred"},
+	{"merge-of-a-refusing-guest", lawOfRefusals, "identity/merge/choices.go", "(m *merger) carryChoices(", "nil"},
+	{"refuser-moves-in-and-out", lawOfDelivery, "consent/edit.go", "(e *edit) depart(", ""},
+	{"housemate-of-a-refuser-moves-out", lawOfDelivery, "consent/report.go", "(r *Report) isForHolders(", "true"},
+	{"cancel-of-a-waiting-campaign", lawOfHolds, "campaign/runner_define.go", "(r Runner) stop(", `r.confirm(nil, "stopped")`},
+	{"old-export-after-an-erasure", lawOfIdentity, "identity/deletion.go", "(r Registry) leaveTombstones(", "nil"},
+	{"outdated-order-comes-again", lawOfOrders, "intake/source/preset/shopify.go", "shopifyVersion(", `milliseconds(r.at("created_at").instant())`},
+	{"purchase-after-several-mails", lawOfReports, "campaign/report/credit.go", "(r *reporter) wins(", `""`},
+	{"pause-before-a-rollback", lawOfRestores, "node/internal/backups/protections_replay.go", "(pr *protector) keepStops(", "nil"},
+}
+
+// plantVariable names the plant that is active, so that one build serves for all.
+const plantVariable = "MUSTER_WORLD_PLANT"
+
+func (p plant) insertInto(t *testing.T, source string) string {
+	before, rest, found := strings.Cut(source, "\nfunc "+p.function)
+	if !found {
+		t.Fatalf("%s has no func %s…) any more; plant %s in its successor", p.file, p.function, p.name)
+	}
+	signature, body, _ := strings.Cut(rest, " {")
+	fault := fmt.Sprintf("if plantos.Getenv(%q) == %q { return %s };", plantVariable, p.name, p.returns)
+	if !strings.Contains(before, "import plantos") {
+		before = strings.Replace(before, "\nimport ", "\nimport plantos \"os\"; import ", 1)
+	}
+	return before + "\nfunc " + p.function + signature + " {" + fault + body
+}
+
+// buildWithPlants returns the path of a test binary. An overlay leaves the source tree as it is.
+func buildWithPlants(t *testing.T) string {
+	folder := t.TempDir()
+	copies := map[string]string{}
+	for _, p := range plants {
+		original := filepath.Join("..", "..", p.file)
+		source, err := os.ReadFile(cmp.Or(copies[original], original))
+		if err != nil {
+			t.Fatal(err)
+		}
+		copies[original] = filepath.Join(folder, p.name+".go")
+		writeFile(t, copies[original], p.insertInto(t, string(source)))
+	}
+	overlay := filepath.Join(folder, "overlay.json")
+	writeJSON(t, overlay, map[string]any{"Replace": copies})
+	binary := filepath.Join(folder, "planted.test")
+	output, err := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-overlay", overlay, "-o", binary).CombinedOutput()
+	if err != nil {
+		t.Fatalf("%v\n%s", err, output)
+	}
+	return binary
+}
+
+// TestPlantedFaultsAreCaught demands a violation of each plant's own law, in a history that passes without the plant.
+func TestPlantedFaultsAreCaught(t *testing.T) {
+	if *plantedAgainst == "" {
+		t.Skip("make simulate-plants runs it")
+	}
+	binary := buildWithPlants(t)
+	for _, p := range plants {
+		t.Run(p.name, func(t *testing.T) { p.demandCatch(t, binary) })
+	}
+}
+
+func (p plant) histories(t *testing.T) []History {
+	if *plantedAgainst == "drawn" {
+		return slices.Concat(committedHistories(1), committedHistories(3))
+	}
+	return []History{readHistory(t, filepath.Join("testdata", "passing", p.name+".txt"))}
+}
+
+func (p plant) demandCatch(t *testing.T, binary string) {
+	sound := program{path: binary}
+	faulty := program{path: binary, environment: []string{plantVariable + "=" + p.name}}
+	for i, h := range p.histories(t) {
+		caught := where(faulty.play(t, h).Violations, func(v Violation) bool { return v.Law == p.law })
+		if len(caught) == 0 {
+			continue
+		}
+		if others := sound.play(t, h).Violations; len(others) > 0 {
+			t.Fatalf("%s fails without the plant too: %s", h.name(), others[0])
+		}
+		fmt.Printf("%s is caught by %s history %d: %s\n", p.name, *plantedAgainst, i+1, caught[0])
+		return
+	}
+	t.Errorf("no %s history shows a violation of law %d", *plantedAgainst, p.law)
+}
