@@ -21,7 +21,10 @@ var alsoRequired = []string{
 }
 
 // measuring are the long tests that judge time or resident memory. The gate shares its machine, so no slice has them.
-var measuring = []string{"TestFloods", "TestSteadyMemory", "TestThousandBases"}
+var measuring = []string{
+	"TestFloods", "TestSteadyMemory", "TestThousandBases",
+	"TestKnownIssueChannelsSlowLoads", "TestKnownIssueDroppedBasesKeepMemory", "TestKnownIssueRollbackDoesNotFit", "TestKnownIssueStartExceedsMemory",
+}
 
 // sliceCount is the number of slices into which the other long tests are dealt.
 const sliceCount = 6
