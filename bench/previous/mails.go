@@ -82,11 +82,23 @@ func channelScenarios() (all []scenario) {
 	add("merge-and-erasure", do("MERGE CONTACT 'd' INTO 'c'"), do("UNSUBSCRIBE CONTACT 'b' FROM mail; DELETE CONTACT 'b' NOW"),
 		do("UPSERT CONTACT 'e' SET email = 'b@example.com', ok = TRUE"))
 
+	add("corrected-address", do("UNSUBSCRIBE ADDRESS 'b@example.com' FROM mail; UPSERT CONTACT 'e' SET email = 'b@example.com', ok = TRUE"),
+		do("UPSERT CONTACT 'e' SET email = 'e@example.com'"))
+	add("corrected-bounce", do("UNSUBSCRIBE ADDRESS 'b@example.com' FROM mail REASON 'hard bounce'"),
+		do("UPSERT CONTACT 'b' SET email = 'new@example.com'"))
+	add("guest-row", do("UPSERT CONTACT 'guest' SET email = 'b@example.com', ok = FALSE"))
+	add("new-account", do("UPSERT CONTACT 'b' SET ok = FALSE"), do("UPSERT CONTACT 'e' SET email = 'b@example.com', ok = TRUE"))
+	add("role-of-stored-events", do("TRACK left_list FOR 'b' AT '"+dayText(0)+"'"), do("ALTER EVENT left_list WITH (role = unsubscribed)"))
+
 	mailEvent := func(kind, contact string) step {
 		return post(object{"event": kind, "contact_id": contact, "email": contact + "@example.com", "timestamp": firstDay.Unix(), "sg_event_id": kind})
 	}
 	add("sendgrid", createSource(feed{source: "WEBHOOK INTO mailed WITH (preset = sendgrid)"}),
 		mailEvent("spamreport", "a"), mailEvent("deferred", "b"), mailEvent("bounce", "c"))
+	add("later-channel", createSource(feed{source: "WEBHOOK INTO mailed WITH (preset = sendgrid)"}), mailEvent("unsubscribe", "b"),
+		do("CREATE OR REPLACE SOURCE s WEBHOOK INTO mailed WITH (preset = sendgrid, channel = mail)"),
+		do("CREATE CHANNEL service ADDRESS email CONSENT (TRUE)"),
+		statement(shopBase, "SELECT id FROM contacts WHERE REACHABLE BY service ORDER BY id"))
 
 	// Without a time, a record counts as made when it arrives.
 	payer := object{"id": "cus_1", "email": "b@example.com"}
