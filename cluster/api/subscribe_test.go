@@ -141,6 +141,7 @@ func (m *mirror) check() {
 
 // TestSubscriberResumesAnywhere writes between all reads, also while members are listed across groups and chunks.
 func TestSubscriberResumesAnywhere(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	seed := testseed.Draw(t)
 	rng := rand.New(rand.NewPCG(seed, 0))

@@ -46,7 +46,7 @@ func TestWhole(t *testing.T) {
 func differential(t *testing.T, bases int, scenarioOf func(seed uint64, statements int) *scenario) {
 	var sum tally
 	for seed := range seeds(t, bases) {
-		sc := scenarioOf(seed, statementsPerBase)
+		sc := scenarioOf(seed, testseed.Rounds(statementsPerBase))
 		if d := sc.play(&sum); d != nil {
 			report(t, sc, d)
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/musterdb/muster/engine/oracle"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestRepeats has events that mostly repeat the one before them, and otherwise differ from it in one part only.
@@ -34,7 +35,7 @@ func TestRepeats(t *testing.T) {
 		}
 		w.both(func(target oracle.Target) error { return target.Track(ev, w.now) })
 	}
-	for _, terms := range []string{"page", "n", "contact, sid", "weekday(time), hour(time)", "day(first(visit).time), n % 2"} {
+	for _, terms := range testseed.Sample(t, []string{"page", "n", "contact, sid", "weekday(time), hour(time)", "day(first(visit).time), n % 2"}) {
 		for _, totals := range []string{
 			"count(DISTINCT contact)", "count(DISTINCT n)", "min(time), max(time)",
 			"count(*), count(DISTINCT n), sum(n), count(DISTINCT sid), max(time), count(DISTINCT contact), median(n)",

@@ -69,14 +69,14 @@ func TestShuffled(t *testing.T) {
 	r := rand.New(rand.NewPCG(seed, 2))
 	texts := samples(t)
 	var parsed int
-	for range 20_000 {
+	for range testseed.Rounds(20_000) {
 		text := shuffled(r, texts)
 		if _, err := Statement(text); err == nil {
 			parsed++
 		}
 		checkStatement(t, text)
 	}
-	if parsed < 500 {
+	if parsed < testseed.Rounds(500) {
 		t.Errorf("only %d of the texts are statements; the test tests little", parsed)
 	}
 }

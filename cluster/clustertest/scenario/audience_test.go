@@ -216,6 +216,7 @@ func (f *audienceRecipe) lags() bool {
 }
 
 func TestAudienceRecipe(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	const setUp, triggers, firstMembers, followAddresses, forget, erase = 0, 1, 2, 3, 4, 5
 	rng := rand.New(rand.NewPCG(testseed.Draw(t), 0))

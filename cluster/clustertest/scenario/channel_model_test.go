@@ -143,6 +143,7 @@ func transitionsTo(is, was []string) (all []string) {
 }
 
 func TestReachableAgreesWithAModel(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	const steps = 300
 	f := newMailing(t)
 	f.do("DELETE CONTACT 'old'; CREATE ATTRIBUTE email TEXT; CREATE ATTRIBUTE ok BOOL; CREATE ATTRIBUTE small AS lower(email)")

@@ -170,6 +170,7 @@ func TestSharedAddressesAreFoundInLargeBatches(t *testing.T) {
 
 // The parts of a load are written side by side, so each finds the contacts of the others before or after their change.
 func TestDeclinesFollowConcurrentWrites(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	const writers, contacts, addresses, nights = 8, 400, 200, 6
 	f := newMailing(t)
 	f.do("DROP BASE shop; CREATE BASE shop WITH (spread = 4); UPSERT CONTACT 'a' SET email = '', ok = TRUE; CREATE CHANNEL mail ADDRESS email CONSENT (ok)")

@@ -11,6 +11,7 @@ import (
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 const (
@@ -41,6 +42,7 @@ func withKeyType(t *testing.T, keyType string, test func(*testing.T, *api.Sessio
 }
 
 func TestLookupKeyServesAsNumberAndText(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	for _, keyType := range []string{"INT", "TEXT"} {
 		withKeyType(t, keyType, func(t *testing.T, s *api.Session) {
