@@ -86,7 +86,8 @@ clean:            ## removes the program, packages, the built console and the si
 ##@ Test
 .PHONY: test test-cases test-promises test-kills test-thorough test-long test-rest race invariants ratios test-clients cross arm64
 
-test_files = $$(git ls-files '*_test.go' ':!*/testdata/*' $(foreach m,$(shell git ls-files '*/go.mod'),':!$(dir $m)'))
+other_modules = $(foreach m,$(shell git ls-files '*/go.mod'),':!$(dir $m)')
+test_files = $$(git ls-files '*_test.go' ':!*/testdata/*' $(other_modules))
 
 if_quick = $(if $(filter 1,$(MUSTER_QUICK)),$1)
 
@@ -95,9 +96,11 @@ test test-promises test-kills test-rest ratios: export MUSTER_COMMIT_SEED ?= $(s
 SLICE ?= $(shell sh .ci/slice)
 
 # go test would also compile the packages that have no tests, such as the generator of assembly with its large library.
+# The quick form also leaves out chaos, whose short tests only check its own tools.
 test: export MUSTER_QUICK ?= 1
 test:             ## runs the short tests: no kills, process faults, benchmarks, tmux or SQLite; MUSTER_QUICK=0 for as many rounds as the gate has
 	@tested=$$($(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' $(PKGS)) && \
+	$(call if_quick,tested=$$(echo "$$tested" | sed '/clustertest.chaos$$/d') &&) \
 	GOGC=300 $(call if_quick,TMPDIR="$$(sh .ci/scratch)") \
 	$(GO) test $(RARE_GC) $(call if_quick,-tags quick) -short -vet=off -timeout 30m $(addprefix -p ,$(TEST_JOBS)) $(TEST_FLAGS) $$tested
 
@@ -236,7 +239,16 @@ console-program: console ## bin/muster with the console, for its tests
 	$(GO) build -ldflags='-s -w' -o bin/muster ./cmd/muster
 
 ##@ Long tests, with new seeds; a failure names the MUSTER_SEED that repeats it
-.PHONY: soak fuzz fuzz-frontends matrix damage walk-living model-guards differential-cluster shops-year soak-tenants waiting-mails soak-cluster
+.PHONY: search search-tests soak fuzz fuzz-frontends matrix damage walk-living model-guards differential-cluster shops-year soak-tenants waiting-mails soak-cluster
+
+search:           ## search-tests and search-world side by side, for five minutes or FOR=1h; saves each failure, and prints their rate
+	@$(MAKE) --no-print-directory --keep-going -j2 search-tests search-world
+
+# The simulation has a search of its own, and one test of chaos would outlast a whole search.
+searched_files = $$(git ls-files '*_test.go' ':!*/testdata/*' ':!cluster/clustertest/world' ':!cluster/clustertest/chaos' $(other_modules) | grep '^$(IN)')
+
+search-tests:     ## the random tests in turns, or those IN=engine; saves each failure in bin/test-failures; FOR leaves out the time to compile
+	@$(GO) run ./cmd/internal/house/gate search $(or $(FOR),5m) bin/test-failures $(searched_files)
 
 soak:             ## kill -9 rounds of a load, and random bases against the oracle, for an hour
 	MUSTER_SOAK=1 $(GO) test -tags sqlite -count=1 -timeout 2h ./cmd/muster ./engine/...

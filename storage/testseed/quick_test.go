@@ -7,10 +7,10 @@ import (
 )
 
 func TestOnlyAQuickRunLeavesAnythingOut(t *testing.T) {
-	for quick, want := range map[string]struct {
+	for quick, want := range InOrder(map[string]struct {
 		rounds, cases int
 		runs          bool
-	}{"": {11, 10, true}, "0": {11, 10, true}, "1": {3, 2, false}} {
+	}{"": {11, 10, true}, "0": {11, 10, true}, "1": {3, 2, false}}) {
 		t.Setenv("MUSTER_QUICK", quick)
 		ran := false
 		t.Run("large", func(t *testing.T) {

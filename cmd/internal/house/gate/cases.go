@@ -30,6 +30,7 @@ func printCases(in io.Reader, out, progress io.Writer) error {
 				seeds[name] = append(seeds[name], match[1])
 			}
 		case "pass", "skip", "fail":
+			slices.Sort(seeds[name])
 			lines = append(lines, fmt.Sprintln(name, e.Action, seeds[name]))
 			failed = failed || e.Action == "fail"
 		}
