@@ -1,13 +1,11 @@
 package catalog
 
 import (
-	"cmp"
 	"maps"
 	"reflect"
 	"slices"
 	"sort"
 
-	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -126,9 +124,7 @@ func (c *Catalog) logAllProtections(stamp int64) {
 			if !t.Refusals {
 				continue
 			}
-			rows := c.rows[sch.Base][t.ID].Words().Rows
-			slices.SortStableFunc(rows, func(a, b tables.Row) int { return cmp.Compare(a.Key, b.Key) }) // all replicas must log the same
-			for _, piece := range encodeRows(rows) {
+			for _, piece := range encodeRows(rowsByKey(c.rows[sch.Base][t.ID])) { // all replicas must log the same
 				c.logProtections(stamp, sch, Protection{Subject: Subject{Kind: RefusalsSubject, Name: t.Name}, Rows: [][]byte{piece}})
 			}
 		}

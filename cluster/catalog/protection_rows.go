@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"iter"
 	"reflect"
 	"slices"
 
@@ -8,27 +9,51 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// A protection may have all refusals of a base. Decoded rows take several times the memory of their table, so only one piece is decoded
+// at a time.
+
 // pieceBytes keeps a piece of Protection.Rows within one command.
 const pieceBytes = 256 << 10
 
 // ChangeOfRefusals returns the protection that applies rows to a table of refusals.
 func ChangeOfRefusals(table string, rows []tables.Row) Protection {
-	return Protection{Subject: Subject{Kind: RefusalsSubject, Name: table}, Rows: encodeRows(rows)}
+	return Protection{Subject: Subject{Kind: RefusalsSubject, Name: table}, Rows: encodeRows(slices.Values(rows))}
 }
 
-func encodeRows(rows []tables.Row) (pieces [][]byte) {
-	for len(rows) > 0 {
-		n, size := 0, 0
-		for n < min(len(rows), tables.MaxChangeRows) && size < pieceBytes {
-			size += rows[n].Size()
-			n++
-		}
-		pieces = append(pieces, (&tables.Change{Rows: rows[:n]}).Encode())
-		rows = rows[n:]
+// pieceEncoder cuts rows into the pieces of Protection.Rows.
+type pieceEncoder struct {
+	pieces    [][]byte
+	open      tables.Change
+	openBytes int
+}
+
+func (e *pieceEncoder) add(r tables.Row) {
+	e.open.Rows = append(e.open.Rows, r)
+	e.openBytes += r.Size()
+	if len(e.open.Rows) == tables.MaxChangeRows || e.openBytes >= pieceBytes {
+		e.flush()
 	}
-	return pieces
 }
 
+// flush ends the open piece, and returns all.
+func (e *pieceEncoder) flush() [][]byte {
+	if len(e.open.Rows) > 0 {
+		e.pieces = append(e.pieces, e.open.Encode())
+		e.open.Rows = e.open.Rows[:0]
+		e.openBytes = 0
+	}
+	return e.pieces
+}
+
+func encodeRows(rows iter.Seq[tables.Row]) [][]byte {
+	var e pieceEncoder
+	for r := range rows {
+		e.add(r)
+	}
+	return e.flush()
+}
+
+// decodeRows is for the pieces of one command.
 func decodeRows(pieces [][]byte) (rows []tables.Row, _ error) {
 	for _, piece := range pieces {
 		ch, err := tables.Decode(piece)
@@ -40,14 +65,51 @@ func decodeRows(pieces [][]byte) (rows []tables.Row, _ error) {
 	return rows, nil
 }
 
+// filterRows returns the pieces of the rows that pass a test.
+func filterRows(pieces [][]byte, keeps func(tables.Row) bool) ([][]byte, error) {
+	var kept pieceEncoder
+	for _, piece := range pieces {
+		ch, err := tables.Decode(piece)
+		if err != nil {
+			return nil, err
+		}
+		for _, r := range ch.Rows {
+			if keeps(r) {
+				kept.add(r)
+			}
+		}
+	}
+	return kept.flush(), nil
+}
+
+// rowsByKey yields the rows of a table of refusals in the order of their keys as texts.
+func rowsByKey(t *tables.Table) iter.Seq[tables.Row] {
+	return func(yield func(tables.Row) bool) {
+		keys := t.Keys(t.Len())
+		slices.Sort(keys)
+		for _, key := range keys {
+			r, _ := t.RefusalRow(key)
+			if !yield(r) {
+				return
+			}
+		}
+	}
+}
+
 // ChangedRows returns a table with only the rows that a protection changes.
 func (p *Protection) ChangedRows() (*tables.Table, error) {
-	rows, err := decodeRows(p.Rows)
-	if err != nil {
-		return nil, err
+	changed := NoRefusals()
+	for _, piece := range p.Rows {
+		ch, err := tables.Decode(piece)
+		if err != nil {
+			return nil, err
+		}
+		changed, _, err = changed.ApplyWords(ch, 0)
+		if err != nil {
+			return nil, err
+		}
 	}
-	changed, _, err := NoRefusals().ApplyWords(&tables.Change{Rows: rows}, 0)
-	return changed, err
+	return changed, nil
 }
 
 // NoRefusals returns an empty table of refusals.
@@ -55,44 +117,39 @@ func NoRefusals() *tables.Table { return tables.New(schema.NewRefusals(0, "", 0)
 
 // CompactRows replaces the changes of a table of refusals by their result, which has nothing that an erasure has removed.
 func (p *Protection) CompactRows() error {
-	rows, err := decodeRows(p.Rows)
-	if err != nil {
-		return err
-	}
-	empty := NoRefusals()
-	result, _, err := empty.ApplyWords(&tables.Change{Rows: rows}, 0)
+	result, err := p.ChangedRows()
 	if err != nil {
 		return err
 	}
 	// A row that stores nothing by itself removes one. It stays, ahead of the result, because a backup may have what it removes.
-	removals := slices.DeleteFunc(rows, func(r tables.Row) bool {
+	empty := NoRefusals()
+	removals, err := filterRows(p.Rows, func(r tables.Row) bool {
 		if r.Cells[schema.RefusedColumn].Value.I != 0 { // most rows need no trial
-			return true
+			return false
 		}
 		alone, _, err := empty.ApplyWords(&tables.Change{Rows: []tables.Row{r}}, 0)
-		return err == nil && alone.Len() > 0
+		return err != nil || alone.Len() == 0
 	})
-	p.Rows = slices.Concat(encodeRows(removals), encodeRows(result.Words().Rows))
+	if err != nil {
+		return err
+	}
+	p.Rows = slices.Concat(removals, encodeRows(result.RefusalRows()))
 	return nil
 }
 
 // OmitStoredRows leaves out the rows that would not change a table of refusals, because it has just these.
 func (p *Protection) OmitStoredRows(stored *tables.Table) error {
-	rows, err := decodeRows(p.Rows)
+	isChanged := map[string]bool{} // by an earlier row
+	needed, err := filterRows(p.Rows, func(r tables.Row) bool {
+		old, exists := stored.RefusalRow(r.Key)
+		if exists && !reflect.DeepEqual(old, r) {
+			isChanged[old.Key] = true
+		}
+		return !exists || isChanged[r.Key]
+	})
 	if err != nil {
 		return err
 	}
-	untouched := map[string]tables.Row{}
-	for _, r := range stored.Words().Rows {
-		untouched[r.Key] = r
-	}
-	var needed []tables.Row
-	for _, r := range rows {
-		if !reflect.DeepEqual(untouched[r.Key], r) {
-			delete(untouched, r.Key)
-			needed = append(needed, r)
-		}
-	}
-	p.Rows = encodeRows(needed)
+	p.Rows = needed
 	return nil
 }

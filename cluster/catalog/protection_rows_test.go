@@ -35,7 +35,7 @@ func TestCompactedRowsBringEveryBackupUpToDate(t *testing.T) {
 		check(err)
 		return table
 	}
-	compacted := Protection{Rows: encodeRows(history)}
+	compacted := Protection{Rows: encodeRows(slices.Values(history))}
 	check(compacted.CompactRows())
 	if bytes.Contains(slices.Concat(compacted.Rows...), []byte("secret")) {
 		t.Error("the row of an erased person is kept")

@@ -153,13 +153,39 @@ func isLaterWord(c, old Choice) bool {
 }
 
 // Words returns all rows of a table of refusals, for ApplyWords of another.
-func (t *Table) Words() *Change {
-	words := &Change{}
-	t.EachRow(func(values []schema.Value) bool {
-		cells := values[1:]
-		refused := cells[schema.RefusedColumn].I != 0
-		words.Rows = append(words.Rows, refusalRow(keyOfRefusals(values[0].S), refused, cells[schema.RefusalReasonColumn].S, cells[schema.RefusalTimeColumn].I))
-		return true
-	})
-	return words
+func (t *Table) Words() *Change { return &Change{Rows: slices.Collect(t.RefusalRows())} }
+
+// RefusalRows yields the rows of Words. A Row takes several times the memory of a stored one, so callers should not collect them.
+func (t *Table) RefusalRows() iter.Seq[Row] {
+	return func(yield func(Row) bool) {
+		r := t.rows()
+		r.all(func(e entry) bool { return yield(r.refusalRow(e)) })
+	}
+}
+
+// RefusalRow returns the row of Words that has a key.
+func (t *Table) RefusalRow(key string) (_ Row, exists bool) {
+	r := t.rows()
+	e := r.get(key)
+	if !e.exists() {
+		return Row{}, false
+	}
+	return r.refusalRow(e), true
+}
+
+func (r *Rows) refusalRow(e entry) Row {
+	refused := r.cell(e, schema.RefusedColumn).I != 0
+	return refusalRow(keyOfRefusals(r.key(e)), refused, r.cell(e, schema.RefusalReasonColumn).S, r.cell(e, schema.RefusalTimeColumn).I)
+}
+
+// PlainKeys returns the keys of the rows that have the form from before data format 16.
+func (t *Table) PlainKeys() (keys []int64) {
+	r := t.rows()
+	for e := range r.all {
+		key := keyOfRefusals(r.key(e))
+		if readChoices(key, func(column int) schema.Value { return r.cell(e, column) }).isPlain {
+			keys = append(keys, key)
+		}
+	}
+	return keys
 }
