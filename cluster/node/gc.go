@@ -21,11 +21,19 @@ const maxBallast = 128 << 20
 //
 // The ballast counts as live, and so keeps 64 MiB between collections while the heap is small. Without it, short statements
 // would spend a quarter of their time on hundreds of collections a second.
-func TuneCollector() {
+func TuneCollector() { TuneCollectorWithin(0) }
+
+// TuneCollectorWithin is TuneCollector for a process with a limit of memory in bytes, or 0. Below 1 GiB it keeps less garbage, which
+// counts against that limit as data does.
+func TuneCollectorWithin(memory int64) {
 	tuned.Do(func() {
 		if os.Getenv("GOGC") == "" {
 			debug.SetGCPercent(50)
-			ballast = reserveAddresses(ballastFor(debug.SetMemoryLimit(-1)))
+			size := ballastFor(debug.SetMemoryLimit(-1))
+			if memory > 0 {
+				size = min(size, memory/8)
+			}
+			ballast = reserveAddresses(size)
 			runtime.KeepAlive(ballast)
 		}
 	})

@@ -231,12 +231,12 @@ func (c *serveCmd) configureNode(ctx context.Context, s *serving) error {
 			return err
 		}
 	}
-	node.TuneCollector()
 	s.cfg.Node = node.Config{
 		Dir: c.Data, Logger: s.logger, Fatal: fatal(s.logger), Leaves: int64(c.Leaves) << 20, Recover: c.Recover,
 		Memory:    cmp.Or(int64(c.Memory)<<20, admission.SystemMemory()),
 		FeedBytes: int64(c.Transitions) << 20 / schema.Groups, TriggerGuard: guard, PauseTriggers: c.PauseTriggers,
 	}
+	node.TuneCollectorWithin(s.cfg.Node.Memory)
 	s.cfg.Node.Certificates = func() []certs.End { return s.security.ends(c.Cluster.Peer != "") }
 	s.cfg.Node.Disk.Watermark = uint64(c.MinFreeDisk) << 20
 	if err := c.Backups.configure(&s.cfg.Node); err != nil {
