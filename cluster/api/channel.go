@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/musterdb/muster/cluster/api/internal/describe"
@@ -160,7 +161,7 @@ func (x *execution) putChannel(ctx context.Context, bound func(*schema.Schema) (
 	if err != nil {
 		return err
 	}
-	_, err = x.node.PutChannel(op.countingContext(ctx), sch.Name, func(now *schema.Schema) (*schema.Segment, *catalog.Channel, error) {
+	next, err := x.node.PutChannel(op.countingContext(ctx), sch.Name, func(now *schema.Schema) (*schema.Segment, *catalog.Channel, error) {
 		c, err = bound(now)
 		if err != nil {
 			return nil, nil, err
@@ -174,11 +175,28 @@ func (x *execution) putChannel(ctx context.Context, bound func(*schema.Schema) (
 	if err != nil {
 		return err
 	}
+	if definition, exists := next.Channel(c.definition.Name); exists && isRedefined {
+		warnOfUnappliedEvents(ctx, x, next, next.Events, []schema.Segment{*definition})
+	}
 	answer := x.channelAnswer(c, sch) + got.Text(false)
 	if c.newSecret {
 		answer += "; its secret" + protocol.SecretFollows + c.channel.Secret
 	}
 	return x.to.Message(answer)
+}
+
+// warnOfUnappliedEvents tells the caller as much of consent.Record.UnappliedEvents as it may know.
+func warnOfUnappliedEvents(ctx context.Context, x *execution, sch *schema.Schema, types []schema.EventType, channels []schema.Segment) {
+	p := x.policy(sch)
+	readable := slices.DeleteFunc(slices.Clone(channels), func(ch schema.Segment) bool { return !p.Roles.Has(auth.Read) || p.Mask.Segment(ch.ID) })
+	for _, w := range consent.Of(x.node, sch).UnappliedEvents(ctx, types, readable) {
+		x.addWarning(w)
+	}
+	for _, ev := range types {
+		if consent.HasRole(ev) && len(readable) < len(channels) {
+			x.addWarning(consent.UncountedEvents(ev.Name, "to count their contacts, declare the role again as a user with the roles read and personal"))
+		}
+	}
 }
 
 // channelAnswer says what a statement has done, and names the triggers that the channel governs.

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/consent"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/phrase"
@@ -24,10 +23,8 @@ func (x *execution) alterOptions(ctx context.Context, stmt *ast.AlterOptions) er
 	sch, err := changeSchema(ctx, x, stmt, edit)
 	changesRoles := slices.ContainsFunc(stmt.Options, func(o ast.Option) bool { return slices.Contains(ast.RoleOptions, strings.ToLower(o.Key.Name)) })
 	if err == nil && stmt.Kind == ast.KindEvent && changesRoles {
-		var found bool
-		found, err = consent.Of(x.node, sch).StoreEvents(ctx, stmt.Name.Name)
-		if found {
-			x.warnOf("the stored events with the role unsubscribed are refusals now; SUBSCRIBE lifts them, and another role does not")
+		if ev, exists := sch.Event(stmt.Name.Name); exists {
+			warnOfUnappliedEvents(ctx, x, sch, []schema.EventType{*ev}, sch.Channels)
 		}
 	}
 	return x.confirm(err, "%s %s changed", kindName(stmt.Kind), stmt.Name.Name)

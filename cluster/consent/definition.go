@@ -15,20 +15,36 @@ import (
 
 // BeforeDefinition gives a channel its table and all refusals, before the definition lets any trigger send by them.
 func (r Record) BeforeDefinition(ctx context.Context, definition *schema.Segment) error {
-	if err := cmp.Or(r.Upgrade(ctx), r.createTable(ctx, definition.Name)); err != nil {
+	if err := r.awaitUpgrade(ctx); err != nil {
+		return err
+	}
+	if err := r.createTable(ctx, definition.Name); err != nil {
+		return err
+	}
+	ch := &channel{Record: r, definition: definition}
+	if err := ch.bind(); err != nil {
 		return err
 	}
 	if !r.hasPersons() {
-		return r.completeTable(ctx, definition.Name, definition, true)
+		return ch.addProviderHistory(ctx)
 	}
-	_, isDeclared := r.base.Channel(definition.Name)
-	return r.edit(ctx, definition.Name, func(e *edit) error {
-		for key, choices := range r.table(commonTable).AllChoices() {
-			if key != tables.UpgradedKey && !isDeclared {
-				e.add(key, choices.WithoutMergers().All...)
-			}
+	if _, isDeclared := r.base.Channel(definition.Name); !isDeclared {
+		if err := r.copyCommonChoices(ctx, definition.Name); err != nil {
+			return err
 		}
-		return r.linkAll(ctx, e, definition, nil)
+	}
+	return ch.linkAll(ctx, func(e *edit, c contact) { e.linkStored(c) })
+}
+
+func (r Record) copyCommonChoices(ctx context.Context, table string) error {
+	var keys []int64
+	for key := range r.table(commonTable).AllChoices() {
+		if key != tables.UpgradedKey {
+			keys = append(keys, key)
+		}
+	}
+	return r.editKeys(ctx, table, keys, func(e *edit, key int64) {
+		e.add(key, r.table(commonTable).Choices(key).WithoutMergers().All...)
 	})
 }
 
@@ -46,7 +62,7 @@ func (r Record) AfterDefinitions(ctx context.Context) error {
 			old.boundTo = ch.boundTo // the same attributes have the same ids there
 		}
 		if old == nil || old.consentTopic() != ch.consentTopic() || !old.hasAddressOf(ch) {
-			err = cmp.Or(err, r.edit(ctx, ch.definition.Name, func(e *edit) error { return ch.succeed(ctx, e, old) }))
+			err = cmp.Or(err, ch.succeed(ctx, old))
 		}
 	}
 	return err
@@ -58,10 +74,11 @@ func (ch *channel) hasAddressOf(other *channel) bool {
 
 // succeed records what was written while the definition was stored, moves refusals to the new addresses, and lifts the withdrawals that
 // were only those of another consent. old may be nil.
-func (ch *channel) succeed(ctx context.Context, e *edit, old *channel) error {
+func (ch *channel) succeed(ctx context.Context, old *channel) error {
 	// An address that is computed from the same attributes is another spelling, and as dead as before.
 	blocks := map[int64][]tables.Choice{}
 	if old != nil && !old.hasAddressOf(ch) && slices.Equal(channelplan.Attributes(old.address.Text), channelplan.Attributes(ch.address.Text)) {
+		e := ch.newEdit(ch.definition.Name)
 		err := old.scan(ctx, nil, func(_ string, c contact) {
 			for _, refusal := range e.standing(c.Recipient).Refusals() {
 				if refusal.IsOfAddress() {
@@ -73,7 +90,8 @@ func (ch *channel) succeed(ctx context.Context, e *edit, old *channel) error {
 			return err
 		}
 	}
-	return ch.linkAll(ctx, e, ch.definition, func(c contact) {
+	return ch.linkAll(ctx, func(e *edit, c contact) {
+		e.linkStored(c)
 		isOutdated := slices.ContainsFunc(e.choices(c.Person).Standing(c.Address.Medium), func(old tables.Choice) bool {
 			return old.Kind == tables.Withdrawal && old.Person == c.Person && old.Topic != ch.consentTopic()
 		})
@@ -87,38 +105,53 @@ func (ch *channel) succeed(ctx context.Context, e *edit, old *channel) error {
 	})
 }
 
-// linkAll records what would follow if all contacts were written now. also may be nil.
-func (r Record) linkAll(ctx context.Context, e *edit, definition *schema.Segment, also func(contact)) error {
-	ch := &channel{Record: r, definition: definition}
-	if err := ch.bind(); err != nil {
+// linkStored is link for a contact that has had its address for some time.
+func (e *edit) linkStored(c contact) {
+	if c.Address.Key != 0 {
+		e.link(c.Recipient, false)
+	}
+}
+
+// linkAll records what would follow if all contacts were written now: what link adds for each, and its no if it shares its address.
+func (ch *channel) linkAll(ctx context.Context, link func(*edit, contact)) error {
+	shared, err := ch.sharedAddresses(ctx)
+	if err != nil {
 		return err
 	}
-	var addresses []int64
-	err := ch.scan(ctx, nil, func(_ string, c contact) {
-		if c.Address.Key != 0 {
-			addresses = append(addresses, c.Address.Key)
-			e.link(c.Recipient, false)
-		}
-		if also != nil {
-			also(c)
-		}
-	})
-	if err != nil || !r.hasPersons() || !ch.consent.IsOneTerm {
-		return err
-	}
-	slices.Sort(addresses)
-	shared := map[int64]bool{}
-	for i := 1; i < len(addresses); i++ {
-		if addresses[i] == addresses[i-1] {
-			shared[addresses[i]] = true
-		}
-	}
-	if len(shared) == 0 {
-		return nil
-	}
-	return ch.scan(ctx, nil, func(_ string, c contact) {
-		if c.answer == no && shared[c.Address.Key] {
+	return ch.editContacts(ctx, func(e *edit, c contact) {
+		link(e, c)
+		if _, isShared := slices.BinarySearch(shared, c.Address.Key); isShared && c.answer == no {
 			ch.withdraw(e, c.Recipient, false)
 		}
 	})
+}
+
+// sharedAddresses returns the sorted keys of the addresses at which one contact's no would block another.
+func (ch *channel) sharedAddresses(ctx context.Context) (shared []int64, _ error) {
+	if !ch.hasPersons() || !ch.consent.IsOneTerm {
+		return nil, nil
+	}
+	var declined []int64
+	err := ch.scan(ctx, nil, func(_ string, c contact) {
+		if c.answer == no && c.Address.Key != 0 {
+			declined = append(declined, c.Address.Key)
+		}
+	})
+	if err != nil || declined == nil {
+		return nil, err
+	}
+	slices.Sort(declined)
+	hasHolder := make([]bool, len(declined))
+	err = ch.scan(ctx, nil, func(_ string, c contact) {
+		i, isDeclined := slices.BinarySearch(declined, c.Address.Key)
+		if !isDeclined {
+			return
+		}
+		if hasHolder[i] {
+			shared = append(shared, c.Address.Key)
+		}
+		hasHolder[i] = true
+	})
+	slices.Sort(shared)
+	return slices.Compact(shared), err
 }

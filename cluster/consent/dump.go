@@ -90,7 +90,7 @@ func (r Record) Import(ctx context.Context, table string, texts []string) error 
 	if err := r.node.NeedVersion(catalog.VersionOfChoices); err != nil {
 		return err
 	}
-	if err := cmp.Or(r.Upgrade(ctx), r.createTable(ctx, table)); err != nil {
+	if err := cmp.Or(r.open(ctx), r.createTable(ctx, table)); err != nil {
 		return err
 	}
 	return r.editAll(ctx, func(e *edit) error {

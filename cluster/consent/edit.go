@@ -18,8 +18,8 @@ type edit struct {
 	messageTime int64
 	// bySpelling says that some node may look for a phone number only as it is spelled.
 	bySpelling bool
-	// isUpgrade says that the consents have had their values for an unknown time.
-	isUpgrade bool
+	// isUpgrading says that the record may lack what an older release has left: see upgrade.go.
+	isUpgrading bool
 }
 
 func (e *edit) choices(key int64) tables.Choices {
@@ -126,8 +126,8 @@ func (e *edit) link(r scalar.Recipient, byWrite bool) {
 			e.linkRefusal(c, r, byWrite)
 		}
 	}
-	// The address may have subscribed as somebody else's. Older releases did not record whose it was.
-	if !e.isUpgrade && e.refusesElsewhere(r) {
+	// The address may have subscribed as somebody else's.
+	if e.refusesElsewhere(r) {
 		return
 	}
 	for _, c := range s.Address.All {

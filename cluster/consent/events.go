@@ -2,20 +2,13 @@ package consent
 
 import (
 	"cmp"
-	"context"
 	"slices"
 	"strings"
-
-	"github.com/apache/arrow/go/v17/arrow"
-	"github.com/apache/arrow/go/v17/arrow/array"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/intake/source/preset"
 	"github.com/musterdb/muster/engine/scalar"
-	"github.com/musterdb/muster/query/bind"
-	"github.com/musterdb/muster/query/lex"
-	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -35,10 +28,8 @@ type choiceEvents struct {
 type eventReading uint8
 
 const (
-	loadedEvents    eventReading = iota // of statements and files
-	sentEvents                          // of other sources, whose keys may be public, so they lift nothing
-	eventsOfNewRole                     // stored ones, whose provider has recorded its choices
-	eventsOfUpgrade                     // stored ones, which count as their provider's, with opt-ins and bounces
+	loadedEvents eventReading = iota // of statements and files
+	sentEvents                       // of other sources, whose keys may be public, so they lift nothing
 )
 
 // providerKind is the property that tells a mail provider's events apart.
@@ -46,7 +37,7 @@ const providerKind = "kind"
 
 // choiceEventsOf returns nil for a type whose events are no choices.
 func (r Record) choiceEventsOf(ev *schema.EventType, reading eventReading) *choiceEvents {
-	c := choiceEvents{Record: r, event: ev, reading: reading}
+	c := choiceEvents{Record: r, event: ev, role: unsubscribedRole(ev), reading: reading}
 	if _, isOfMails := ev.Prop("permanent"); isOfMails {
 		for _, src := range r.node.Catalog().Sources(r.base.Base) {
 			if p := presetOf(src); p != nil && !p.HasCustomers() && src.Target == ev.Name {
@@ -54,26 +45,10 @@ func (r Record) choiceEventsOf(ev *schema.EventType, reading eventReading) *choi
 			}
 		}
 	}
-	for _, role := range ev.Meaning.ByRole() {
-		if role.Role == schema.RoleUnsubscribed {
-			c.role = new(role)
-			break
-		}
-	}
 	if c.providers == nil && c.role == nil {
 		return nil
 	}
 	return new(c)
-}
-
-// properties returns those that appendReport may ask for.
-func (c *choiceEvents) properties() []string {
-	all := []string{c.event.Meaning.RoleBy, c.event.Meaning.IgnoreIf, c.campaignBy(), "trigger", "channel", providerKind, "reason", "permanent", "topic"}
-	slices.Sort(all)
-	return slices.DeleteFunc(slices.Compact(all), func(name string) bool {
-		_, exists := c.event.Prop(name)
-		return !exists
-	})
 }
 
 func (c *choiceEvents) campaignBy() string { return cmp.Or(c.event.Meaning.CampaignBy, "campaign") }
@@ -85,7 +60,7 @@ func (c *choiceEvents) appendReport(reports []Report, contact []byte, time int64
 	var found []Report
 	if c.providers != nil && slices.Contains(preset.KindsWithChoices, property(providerKind)) {
 		found = c.reportsOfProviders(property, hasRole)
-		hasRole = hasRole && found == nil && (c.reading == loadedEvents || c.reading == sentEvents)
+		hasRole = hasRole && found == nil
 	}
 	if hasRole {
 		refusal := tables.Choice{Kind: tables.Unsubscribe, Reason: string(schema.RoleUnsubscribed)}
@@ -99,16 +74,19 @@ func (c *choiceEvents) appendReport(reports []Report, contact []byte, time int64
 	return reports
 }
 
+// choiceOfProvider reads an event of a mail provider. The reason is empty if that is no choice.
+func choiceOfProvider(property func(name string) string) preset.Choice {
+	reason := preset.ReasonOfMail(property(providerKind), property("reason"), property("permanent") == "true")
+	return preset.Choice{Reason: reason, Topic: property("topic")}
+}
+
 // reportsOfProviders reads an event as a part of the providers' history, so that their later opt-ins lift its refusal.
 func (c *choiceEvents) reportsOfProviders(property func(name string) string, hasRole bool) (reports []Report) {
-	choice := preset.Choice{Topic: property("topic")}
-	choice.Reason = preset.ReasonOfMail(property(providerKind), property("reason"), property("permanent") == "true")
+	choice := choiceOfProvider(property)
 	first := FromProvider(c.providers[0], choice)
 	switch {
-	case choice.Reason == "", c.reading == eventsOfNewRole:
+	case choice.Reason == "":
 		return nil
-	case c.reading == eventsOfUpgrade:
-		return []Report{first}
 	case first.IsOfAddress(): // the event does not say which address that was
 		return nil
 	case first.IsOptIn():
@@ -209,75 +187,4 @@ func textOf(v schema.Value) string {
 		return ""
 	}
 	return string(scalar.AppendText(nil, v))
-}
-
-// StoreEvents records the stored events of a type that has got the role unsubscribed.
-func (r Record) StoreEvents(ctx context.Context, event string) (found bool, _ error) {
-	ev, exists := r.schema().Event(event)
-	if !exists {
-		return false, nil
-	}
-	events := r.choiceEventsOf(ev, eventsOfNewRole)
-	if events == nil || events.role == nil {
-		return false, nil
-	}
-	reports, err := events.appendStored(ctx, nil)
-	if err == nil {
-		_, err = r.Store(ctx, reports)
-	}
-	return len(reports) > 0, err
-}
-
-// appendStored appends the choices among the stored events.
-func (c *choiceEvents) appendStored(ctx context.Context, reports []Report) ([]Report, error) {
-	names := c.properties()
-	columns := []string{"contact", "time"}
-	for _, name := range names {
-		columns = append(columns, lex.Quote(name, '"'))
-	}
-	text := "SELECT " + strings.Join(columns, ", ") + " FROM " + lex.Quote(c.event.Name, '"')
-	var conditions []string
-	if c.role != nil {
-		conditions = append(conditions, c.mayBeAmong(c.event.Meaning.RoleBy, c.role.Values))
-	}
-	if c.providers != nil {
-		conditions = append(conditions, c.mayBeAmong(providerKind, preset.KindsWithChoices))
-	}
-	text += " WHERE " + strings.Join(conditions, " OR ")
-	stmt, err := parse.Statement(text)
-	if err != nil {
-		return nil, err
-	}
-	sch := c.schema()
-	q, err := bind.Query(stmt, sch, bind.Options{Clock: c.node.Clock(sch), Tables: c.node.Tables(sch)})
-	if err != nil {
-		return nil, err
-	}
-	err = c.node.Select(linearizable(ctx), q, sch, func(rec arrow.Record) error {
-		contacts, times := rec.Column(0).(*array.String), rec.Column(1).(*array.Timestamp)
-		properties := rec.Columns()[2:]
-		for row := range contacts.Len() {
-			reports = c.appendReport(reports, []byte(contacts.Value(row)), int64(times.Value(row)), func(name string) string {
-				i := slices.Index(names, name)
-				if i < 0 || properties[i].IsNull(row) {
-					return ""
-				}
-				return strings.Clone(properties[i].ValueStr(row))
-			})
-		}
-		return nil
-	})
-	return reports, err
-}
-
-// mayBeAmong returns a condition that holds at least for the events in which a property has one of some values.
-func (c *choiceEvents) mayBeAmong(property string, values []string) string {
-	if p, _ := c.event.Prop(property); p.Type.Kind != schema.KindText || len(values) == 0 {
-		return "TRUE"
-	}
-	var quoted []string
-	for _, value := range values {
-		quoted = append(quoted, lex.Quote(value, '\''))
-	}
-	return lex.Quote(property, '"') + " IN (" + strings.Join(quoted, ", ") + ")"
 }

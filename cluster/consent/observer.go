@@ -43,9 +43,6 @@ func (o Observer) BeforeWrite(ctx context.Context, sch *schema.Schema, parts []c
 	if !slices.ContainsFunc(parts, change.AddsData) {
 		return func() error { return r.followDeletions(ctx, parts) }, nil
 	}
-	if err := r.upgradeChannels(ctx); err != nil {
-		return nil, err
-	}
 	// An event counts before it is stored: it may fire a trigger, and a repeated load leaves stored events out.
 	var events []Report
 	if writerOf(ctx) == 0 {

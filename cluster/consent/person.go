@@ -19,7 +19,7 @@ import (
 // Merge gives the choices of a contact to its merge target, while both exist. It returns on how many channels the target refuses by
 // that. The source keeps its row, because a restore may bring it back.
 func (r Record) Merge(ctx context.Context, source, target string, dropped channelplan.Dropped) (refusing uint64, _ error) {
-	if err := r.upgradeChannels(ctx); err != nil {
+	if err := r.awaitHistoryOf(ctx, source); err != nil {
 		return 0, err
 	}
 	hasAddress := false

@@ -88,7 +88,10 @@ func (r Record) edit(ctx context.Context, name string, apply func(*edit) error) 
 }
 
 func (r Record) newEdit(name string) *edit {
-	return &edit{name: name, stored: r.table(name), changed: map[int64]tables.Choices{}, clock: r.node.Clock(r.base), bySpelling: !r.hasPersons()}
+	return &edit{
+		name: name, stored: r.table(name), changed: map[int64]tables.Choices{}, clock: r.node.Clock(r.base),
+		bySpelling: !r.hasPersons(), isUpgrading: r.needsUpgrade(),
+	}
 }
 
 // rows returns the changed ones, in a form that all nodes read.

@@ -49,7 +49,7 @@ func (r Record) Store(ctx context.Context, reports []Report) (total Outcome, _ e
 		return total, nil
 	}
 	// The stored choices decide the times of these, and a channel may just have been declared through another node.
-	if err := cmp.Or(r.node.SyncCatalog(ctx), r.Upgrade(ctx)); err != nil {
+	if err := cmp.Or(r.node.SyncCatalog(ctx), r.open(ctx)); err != nil {
 		return total, err
 	}
 	for some := range slices.Chunk(reports, ReportsAtOnce) {

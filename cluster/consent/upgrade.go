@@ -3,111 +3,200 @@ package consent
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"log/slog"
-	"maps"
 	"slices"
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/incremental/transition"
+	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A base from before data format 16 has the refusals of addresses, and events. The upgrade finds the persons and the choices in these.
-// It only adds to the record, so it may be repeated, and several nodes may do it at once. A new base takes the same way.
+// A base from before data format 16 has the refusals of addresses, and the events of providers. The upgrade finds the persons in these.
+//
+//   - The catalog's leader runs it, a page at a time. The base sends no mail until the common table has tables.UpgradedKey.
+//   - It only adds what the record lacks. So it needs no cursor: after a crash or an election, it skips the contacts that are done.
+//   - Writes go on. One that may change an address first links its own contacts, since nothing else remembers their old addresses.
+//
+// A base without channels is upgraded by its first choice instead. A new base takes that way too.
 
-// Upgrade completes the record, unless that is done or the cluster's version does not allow it yet.
-func (r Record) Upgrade(ctx context.Context) error {
-	if r.isUpgraded() || !r.hasPersons() {
+func (r Record) needsUpgrade() bool { return r.hasPersons() && !r.table(commonTable).IsUpgraded() }
+
+// isUpgradedByLeader says whether UpgradeAll has work in the base.
+func (r Record) isUpgradedByLeader() bool {
+	sch := r.node.Catalog().BaseByID(r.base.Base)
+	return catalog.IsActive(sch) && len(sch.Channels) > 0 && r.needsUpgrade()
+}
+
+// open makes the record ready for new choices.
+func (r Record) open(ctx context.Context) error {
+	switch {
+	case !r.needsUpgrade():
 		return nil
+	case r.isUpgradedByLeader():
+		return r.createTable(ctx, commonTable)
 	}
 	unlock := node.LockUpgrade(r.node, r.base.Base)
 	defer unlock()
-	if err := cmp.Or(r.node.SyncCatalog(ctx), r.createTable(ctx, commonTable)); err != nil || r.isUpgraded() {
+	if err := r.convertTables(ctx, nil); err != nil {
 		return err
 	}
-	// Nobody has done anything to leave a segment, so no trigger fires.
-	ctx = node.WithOperation(ctx, live.Operation{Cause: transition.Definition, Silent: true})
-	names := tableNames(r.schema())
-	for _, name := range names {
-		definition, _ := r.schema().Channel(name)
-		if err := r.completeTable(ctx, name, definition, len(names) == 1); err != nil {
+	return r.markUpgraded(ctx)
+}
+
+// awaitUpgrade returns when the record is complete, or the cluster's version does not allow that yet.
+func (r Record) awaitUpgrade(ctx context.Context) error {
+	const pollEvery = 50 * time.Millisecond
+	for r.isUpgradedByLeader() {
+		if err := wait.For(ctx, pollEvery); err != nil {
+			return fmt.Errorf("waiting for the upgrade of the base's refusals: %w", err)
+		}
+	}
+	return r.open(ctx)
+}
+
+// awaitHistoryOf keeps a merge from deleting a contact whose events the upgrade still needs. It finds them under that id alone.
+func (r Record) awaitHistoryOf(ctx context.Context, id string) error {
+	if !r.isUpgradedByLeader() {
+		return nil
+	}
+	h, err := r.readHistory(ctx, inTexts("contact", []string{id}), nil)
+	switch {
+	case err != nil:
+		return err
+	case len(h.entries) > 0:
+		return r.awaitUpgrade(ctx)
+	}
+	return r.open(ctx)
+}
+
+// silently returns the context for the changes of an upgrade. Nobody has done anything to leave a segment, so no trigger fires.
+func silently(ctx context.Context) context.Context {
+	return node.WithOperation(ctx, live.Operation{Cause: transition.Definition, Silent: true})
+}
+
+// linkAhead gives the contacts of a write the refusals of their addresses, if the upgrade may not have done that yet.
+func (ch *channel) linkAhead(ctx context.Context, contacts []contact) error {
+	if !ch.needsUpgrade() {
+		return nil
+	}
+	return ch.edit(silently(ctx), ch.definition.Name, func(e *edit) error {
+		for _, c := range contacts {
+			e.linkStored(c)
+			e.keepSubscription(c)
+		}
+		return nil
+	})
+}
+
+// keepSubscription gives a person without choices the SUBSCRIBE of their address. It may lift an event that the upgrade has yet to add.
+func (e *edit) keepSubscription(c contact) {
+	if e.has(c.Person) {
+		return
+	}
+	for _, choice := range e.standing(c.Recipient).Address.All {
+		if choice.Kind == tables.Subscribe && choice.Person == 0 {
+			e.record(choice, c.Recipient)
+		}
+	}
+}
+
+// convertTables completes all tables. memory may be nil.
+func (r Record) convertTables(ctx context.Context, memory reserve.Account) error {
+	if err := cmp.Or(r.node.SyncCatalog(ctx), r.createTable(ctx, commonTable)); err != nil || !r.needsUpgrade() {
+		return err
+	}
+	h, err := r.readHistory(ctx, "TRUE", memory)
+	if err != nil {
+		return err
+	}
+	for _, name := range tableNames(r.schema()) {
+		if err := r.convertTable(silently(ctx), name, h); err != nil {
 			return err
 		}
 	}
-	return r.edit(ctx, commonTable, func(e *edit) error {
+	return nil
+}
+
+func (r Record) convertTable(ctx context.Context, name string, h *history) error {
+	// Written again, a row gets today's form, in which it matches all spellings of a phone number.
+	err := r.editKeys(ctx, name, r.table(name).PlainKeys(), func(e *edit, key int64) {
+		if e.has(key) {
+			e.changed[key] = e.choices(key)
+		}
+	})
+	if err != nil {
+		return err
+	}
+	ch, err := r.declared(name)
+	if err != nil {
+		return err
+	}
+	if ch == nil {
+		return r.convertWithoutAddresses(ctx, name, h)
+	}
+	survivors, err := ch.findSurvivors(ctx, h)
+	if err != nil {
+		return err
+	}
+	return ch.linkAll(ctx, func(e *edit, c contact) {
+		if !survivors.hasSubscribed(h, c.Person, name) {
+			h.addTo(e, c, false)
+		}
+		e.linkStored(c)
+		e.completeDecline(c)
+	})
+}
+
+// convertWithoutAddresses gives the persons their history in the common table, or in that of a dropped channel.
+func (r Record) convertWithoutAddresses(ctx context.Context, name string, h *history) error {
+	if len(h.entries) == 0 {
+		return nil
+	}
+	everybody := &channel{Record: r, definition: &schema.Segment{Name: name, Address: "id", Text: "TRUE"}}
+	if err := everybody.bind(); err != nil {
+		return err
+	}
+	var survivors survivors
+	if name != commonTable { // which no SUBSCRIBE changes
+		var err error
+		survivors, err = everybody.findSurvivors(ctx, h)
+		if err != nil {
+			return err
+		}
+	}
+	isOnlyTable := len(tableNames(r.schema())) == 1
+	return everybody.editContacts(ctx, func(e *edit, c contact) {
+		c.Address = scalar.Address{}
+		if name == commonTable || !survivors.hasSubscribed(h, c.Person, name) {
+			h.addTo(e, c, isOnlyTable)
+		}
+	})
+}
+
+// completeDecline gives an address the decline that an interrupted upgrade has stored only under its person.
+func (e *edit) completeDecline(c contact) {
+	if c.answer != no {
+		return
+	}
+	for _, refusal := range e.choices(c.Person).Standing(c.Address.Medium) {
+		if refusal.IsDeclined() && refusal.Address == c.Address.Key {
+			e.record(refusal, c.Recipient)
+		}
+	}
+}
+
+func (r Record) markUpgraded(ctx context.Context) error {
+	return r.edit(silently(ctx), commonTable, func(e *edit) error {
 		e.add(tables.UpgradedKey, tables.Choice{Kind: tables.Consent})
 		return nil
-	})
-}
-
-func (r Record) isUpgraded() bool { return r.table(commonTable).IsUpgraded() }
-
-// upgradeChannels is Upgrade for a base with channels. Any other can wait for its first choice.
-func (r Record) upgradeChannels(ctx context.Context) error {
-	if len(r.base.Channels) == 0 {
-		return nil
-	}
-	return r.Upgrade(ctx)
-}
-
-// completeTable adds the stored events to a table, and links its choices by a definition, which may be nil. isAlone says that no table
-// has got the providers' choices when they came, with their addresses.
-func (r Record) completeTable(ctx context.Context, name string, definition *schema.Segment, isAlone bool) (err error) {
-	var reports []Report
-	types := r.schema().Events
-	for i := range types {
-		if events := r.choiceEventsOf(&types[i], eventsOfUpgrade); events != nil {
-			reports, err = events.appendStored(ctx, reports)
-			if err != nil {
-				return err
-			}
-		}
-	}
-	return r.edit(ctx, name, func(e *edit) error {
-		maps.Insert(e.changed, e.stored.AllChoices()) // written again, they get today's form
-		e.isUpgrade = true
-		reports = slices.DeleteFunc(reports, func(report Report) bool { return !report.isFor(name) })
-		if !isAlone {
-			reports = slices.DeleteFunc(e.withoutLifted(reports), func(report Report) bool { return report.IsOfAddress() })
-		}
-		for _, report := range reports {
-			// A provider's event was stored for all who had its address.
-			if report.IsFromProvider() {
-				report.Others = []string{report.Contact}
-				report.Contact = ""
-			}
-			e.addReport(&report, nil)
-		}
-		if definition == nil {
-			return nil
-		}
-		return r.linkAll(ctx, e, definition, nil)
-	})
-}
-
-// withoutLifted leaves out the providers' events of each contact whose last is a refusal that a channel has for no address any more. A
-// SUBSCRIBE has followed it.
-func (e *edit) withoutLifted(reports []Report) []Report {
-	refusedAt := map[int64]bool{}
-	for _, choices := range e.stored.AllChoices() {
-		for _, c := range choices.Standing(scalar.Email) {
-			refusedAt[c.Time] = true
-		}
-	}
-	last := map[string]tables.Choice{}
-	for _, report := range reports {
-		if report.IsFromProvider() && report.Time >= last[report.Contact].Time {
-			last[report.Contact] = report.Choice
-		}
-	}
-	return slices.DeleteFunc(reports, func(report Report) bool {
-		c := last[report.Contact]
-		return report.IsFromProvider() && c.Refuses() && !refusedAt[c.Time] && e.name != commonTable
 	})
 }
 
@@ -122,7 +211,7 @@ func UpgradeAll(ctx context.Context, n *node.Node, log *slog.Logger) {
 		var failure error
 		revision := n.Catalog().Revision()
 		if (!isComplete || revision != checked) && n.Catalog().ClusterVersion() >= catalog.VersionOfChoices {
-			failure = upgradeActiveBases(ctx, n)
+			failure = upgradeActiveBases(ctx, n, log)
 			isComplete = failure == nil
 			checked = revision
 		}
@@ -143,11 +232,46 @@ func UpgradeAll(ctx context.Context, n *node.Node, log *slog.Logger) {
 	}
 }
 
-func upgradeActiveBases(ctx context.Context, n *node.Node) (failure error) {
+// upgradeActiveBases begins with the small ones, so that their mails do not wait for a large one.
+func upgradeActiveBases(ctx context.Context, n *node.Node, log *slog.Logger) (failure error) {
+	var records []Record
 	for _, sch := range n.Catalog().Bases() {
-		if catalog.IsActive(sch) {
-			failure = cmp.Or(failure, Of(n, sch).upgradeChannels(ctx))
+		if r := Of(n, sch); r.isUpgradedByLeader() {
+			records = append(records, r)
+		}
+	}
+	slices.SortFunc(records, func(a, b Record) int { return cmp.Compare(a.rowCount(), b.rowCount()) })
+	for _, r := range records {
+		if err := r.upgrade(ctx, log.With("base", r.base.Name)); err != nil {
+			failure = cmp.Or(failure, fmt.Errorf("base %s: %w", r.base.Name, err))
 		}
 	}
 	return failure
+}
+
+func (r Record) rowCount() (rows int) {
+	for _, name := range tableNames(r.schema()) {
+		rows += r.table(name).Len()
+	}
+	return rows
+}
+
+// upgrade fails like a statement if memory runs out. The next attempt goes on from there.
+func (r Record) upgrade(ctx context.Context, log *slog.Logger) error {
+	unlock := node.LockUpgrade(r.node, r.base.Base)
+	defer unlock()
+	log.Info("upgrading the refusals of an older release; mails wait for that", "rows", r.rowCount())
+	if err := r.node.WithMemory(ctx, r.base, r.convertTables); err != nil {
+		return err
+	}
+	// This precedes the mark, so that no crash can lose it.
+	sch := r.schema()
+	for _, w := range r.UnappliedEvents(ctx, sch.Events, sch.Channels) {
+		log.Warn(w.Msg, "hint", w.Hint)
+	}
+	if err := r.markUpgraded(ctx); err != nil {
+		return err
+	}
+	log.Info("the refusals are upgraded", "rows", r.rowCount())
+	return nil
 }

@@ -71,7 +71,9 @@ func (ch *channel) withdraw(e *edit, r scalar.Recipient, isNew bool) {
 	if !isNew && recorded != yes {
 		c.Reason = tables.ReasonDeclined
 	}
-	if e.isUpgrade { // every subscription that the older release has honoured still counts
+	// The consent may have been false for years, and every subscription that the older release has honoured still counts.
+	if e.isUpgrading && c.IsDeclined() {
+		c.Postdated = 0
 		c.Time = 0
 	}
 	e.record(c, r)
@@ -147,7 +149,7 @@ func (e *edit) consent(r scalar.Recipient, isNew bool) {
 
 // StoreFormerRows records the consents in rows under the ids of merged contacts, which only fill the gaps of their targets.
 func (r Record) StoreFormerRows(ctx context.Context, rows *change.Upsert) error {
-	if err := cmp.Or(r.node.SyncCatalog(ctx), r.upgradeChannels(ctx)); err != nil {
+	if err := r.node.SyncCatalog(ctx); err != nil {
 		return err
 	}
 	channels, err := r.channels()

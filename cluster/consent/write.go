@@ -29,6 +29,9 @@ func (w *consentWrite) begin(ctx context.Context, isLoad bool) error {
 	if err != nil {
 		return err
 	}
+	if err := w.linkAhead(ctx, w.before); err != nil {
+		return err
+	}
 	var decliners []string
 	err = w.edit(ctx, w.definition.Name, func(e *edit) (err error) {
 		var newAddresses []int64

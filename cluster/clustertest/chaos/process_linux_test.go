@@ -95,6 +95,10 @@ func start(nodes ...*process) {
 	for _, p := range nodes {
 		p.launch()
 	}
+	awaitReady(nodes...)
+}
+
+func awaitReady(nodes ...*process) {
 	for _, p := range nodes {
 		eventually(p.t, p.name+" to be ready", func() error {
 			if !p.alive() {
@@ -135,13 +139,20 @@ func (p *process) stop() {
 
 // mebibytes returns a line of /proc/PID/status, such as VmRSS.
 func (p *process) mebibytes(field string) int {
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.pid.Load()))
+	mebibytes, err := mebibytesOf(int(p.pid.Load()), field)
 	must(p.t, err)
+	return mebibytes
+}
+
+func mebibytesOf(pid int, field string) (int, error) {
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
+	if err != nil {
+		return 0, err
+	}
 	_, rest, _ := strings.Cut(string(status), field+":")
 	var kB int
 	_, err = fmt.Sscan(rest, &kB)
-	must(p.t, err)
-	return kB >> 10
+	return kB >> 10, err
 }
 
 var httpClient = &http.Client{Timeout: slack(requestTimeout), Transport: &http.Transport{MaxIdleConnsPerHost: 1024}}

@@ -87,7 +87,7 @@ func TestANoHolds(t *testing.T) {
 
 		"an event":             {channel + bye + "TRACK bye FOR 'a';" + moves, "b"},
 		"an early event":       {bye + "TRACK bye FOR 'a'; TRACK bye FOR 'c';" + channel + arrives, "b"},
-		"a role that is later": {channel + "CREATE EVENT e (k TEXT); TRACK e FOR 'a' (k = 'in'); TRACK e FOR 'b' (k = 'out'); ALTER EVENT e WITH (role_by = k, role = 'unsubscribed: out')", "a twin"},
+		"a role that is later": {channel + "CREATE EVENT e (k TEXT); TRACK e FOR 'a' (k = 'in'); TRACK e FOR 'b' (k = 'out'); ALTER EVENT e WITH (role_by = k, role = 'unsubscribed: out')", "a b twin"},
 		"back after an event":  {channel + bye + "TRACK bye FOR 'a'; SUBSCRIBE CONTACT 'a' TO mail; MERGE CONTACT 'a' INTO 'b'", "b twin"},
 		"of another channel": {channel + bye + "CREATE CHANNEL push ADDRESS id CONSENT (TRUE)" + f.to +
 			"; CREATE CAMPAIGN x FOR TRUE WITH (channel = push); TRACK bye FOR 'a' (campaign = 'x')", "a b twin"},
@@ -141,7 +141,8 @@ func TestRefusalsAreUpgradedWithoutAMail(t *testing.T) {
 	f.cfg.ManualFinalize = false
 	f.restart()
 	f.do("UPSERT CONTACT 'a' SET email = 'new@x'")
-	f.reaches("d", "e")
+	f.awaitUpgrade("shop")
+	f.reaches("b", "d", "e") // the upgrade makes no refusal of a stored event
 	f.do("UNSUBSCRIBE CONTACT 'd' FROM mail")
 	f.gets(1, "d:left")
 }

@@ -128,7 +128,7 @@ func TestMailWaitsForTheUpgradeOfRefusals(t *testing.T) {
 		t.Run(ending, func(t *testing.T) {
 			testseed.SkipIfQuick(t)
 			f := newRestoringAtVersion11(t)
-			f.do("CREATE EVENT bye WITH (role = unsubscribed); TRACK bye FOR 'a'; UPSERT CONTACT 'a' SET email = 'moved@x.example'")
+			f.do("UNSUBSCRIBE ADDRESS '+48600100200' FROM mail; UPSERT CONTACT 'a' SET email = '+48 600 100 200'") // only the upgrade matches them
 			f.do("CREATE CAMPAIGN w FOR TRUE WITH (channel = mail, at = now() + 1h); SEND CAMPAIGN w")
 			f.do("ALTER BASE shop WITH (frozen = true)")
 			f.backUpBase("shop")

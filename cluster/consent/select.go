@@ -1,0 +1,74 @@
+package consent
+
+import (
+	"context"
+	"strings"
+
+	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/apache/arrow/go/v17/arrow/array"
+
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/lex"
+	"github.com/musterdb/muster/query/parse"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Reading stored events by SELECT statements.
+
+// selectedRow is a row of an answer. It is valid while it is visited, and so are its texts.
+type selectedRow struct {
+	record arrow.Record
+	row    int
+}
+
+// text returns a column's value as a text. That is empty for null, and if the answer has no such column.
+func (s selectedRow) text(column string) string {
+	for i, values := range s.record.Columns() {
+		if s.record.ColumnName(i) == column && values.IsValid(s.row) {
+			return values.ValueStr(s.row)
+		}
+	}
+	return ""
+}
+
+// time returns the first column, in ms.
+func (s selectedRow) time() int64 { return int64(s.record.Column(0).(*array.Timestamp).Value(s.row)) }
+
+// selectRows visits the rows of a statement. No mask applies.
+func (r Record) selectRows(ctx context.Context, statement string, visit func(selectedRow) error) error {
+	stmt, err := parse.Statement(statement)
+	if err != nil {
+		return err
+	}
+	sch := r.schema()
+	q, err := bind.Query(stmt, sch, bind.Options{Clock: r.node.Clock(sch), Tables: r.node.Tables(sch)})
+	if err != nil {
+		return err
+	}
+	return r.node.Select(linearizable(ctx), q, sch, func(record arrow.Record) error {
+		for row := range int(record.NumRows()) {
+			if err := visit(selectedRow{record, row}); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// propertyAsText returns an expression with the value of a property as a text. That is empty for null, and if the type lacks the property.
+func propertyAsText(ev *schema.EventType, name string) string {
+	if _, exists := ev.Prop(name); !exists {
+		return "''"
+	}
+	return "concat(" + phrase.WholeName(name) + ", '')"
+}
+
+// inTexts returns the condition that an expression is one of some texts.
+func inTexts(expression string, texts []string) string {
+	quoted := make([]string, len(texts))
+	for i, text := range texts {
+		quoted[i] = lex.Quote(text, '\'')
+	}
+	return expression + " IN (" + strings.Join(quoted, ", ") + ")"
+}
