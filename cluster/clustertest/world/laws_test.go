@@ -39,7 +39,8 @@ func scripted(seed uint64, script string) History {
 }
 
 func TestEveryLawCanFail(t *testing.T) {
-	for _, c := range testseed.Sample(t, []struct {
+	testseed.SkipIfQuick(t)
+	for _, c := range []struct {
 		want            symptom
 		script, forgets string
 	}{
@@ -51,7 +52,7 @@ func TestEveryLawCanFail(t *testing.T) {
 		{wrongOrder, "buy correct-order correct-order", `"created_at":"[^"]*:05Z".*"updated_at":"[^"]*:11Z"`},
 		{wrongReport, "", "^REPORT"},
 		{maskLifted, "mask", "PERSONAL$"},
-	}) {
+	} {
 		t.Run(c.want.name, func(t *testing.T) {
 			h := scripted(testseed.Draw(t), c.script)
 			fixture.InVirtualTime(t, func(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 
 // These tests judge a change, so they play the same histories on every machine. New ones are for search_test.go.
 
-var playsAll = flag.Bool("all", false, "play all committed seeds, and not only the first")
+var playsAll = flag.Bool("all", false, "play all committed seeds, and not only one")
 
 // firstCommittedSeed is the world's own, because its histories must be played several times before another one is committed.
 const firstCommittedSeed = 1000
@@ -67,7 +67,8 @@ func playCommitted(t *testing.T, nodes int) {
 	t.Parallel()
 	histories := committedHistories(nodes)
 	if !*playsAll {
-		histories = histories[:1]
+		const ofUsualCost = 2 // the first takes twice as long
+		histories = []History{histories[ofUsualCost]}
 	}
 	if seed, isGiven := testseed.Given(t); isGiven {
 		histories = []History{withoutOpenRaces(Draw(seed, nodes))}
