@@ -30,7 +30,7 @@ var everydayBounds = map[string]float64{
 	"last category": 80, "favourite": 240, "morning readers": 125, "after sign-up": 18, "after first click": 105, "rfm": 400, "funnel": 45,
 	"cart not bought": 16, "ltv per order": 20, "near a place": 70, "birthday": 75, "domain": 12, "contains": 25, "lower": 31, "pattern": 70,
 	"listed ids": 500, "static segments": 10, "same city": 18, "by department": 26, "percentiles": 110, "country and plan": 40, "age bands": 30,
-	"top spenders": 40, "weekly revenue": 180, "send time": 380, "top 100": 70, "sorted export": 240, "export of totals": 130, "describe": 80,
+	"top spenders": 40, "weekly revenue": 180, "send time": 380, "top 100": 70, "sorted export": 240, "export of totals": 130, "describe": 50,
 	"best hour": 600, "second favourite": 400, "spend per category": 300, "carts bought": 400, "last touch": 600,
 	"update": 230, "filtered totals": 60, "histogram": 70, "distinct rows": 100, "by tag": 100, "best of each": 60, "experiment": 300,
 	"funnel with times": 280, "affinity": 550, "waterfall column": 140,
