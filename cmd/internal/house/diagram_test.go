@@ -80,7 +80,7 @@ func shownFolders(layerNumber int) (shown []string) {
 		if ancestorLayer == layerNumber || ancestorLayer < 0 {
 			folder = ancestor
 		}
-		isHelper := strings.Contains(ancestor, "test") || path.Base(folder) == "internal"
+		isHelper := strings.Contains(folder, "test") || path.Base(folder) == "internal"
 		if !isHelper && !slices.Contains(shown, folder) {
 			shown = append(shown, folder)
 		}
