@@ -29,3 +29,12 @@ func (c BulkCores) take() (release func()) {
 	}
 	return func() {}
 }
+
+// await is take for work that no client waits for, and which therefore never goes ahead without a core.
+func (c BulkCores) await() (release func()) {
+	if c == nil {
+		return func() {}
+	}
+	c <- struct{}{}
+	return func() { <-c }
+}

@@ -219,6 +219,9 @@ func noEOF(err error) error {
 // Restore replaces the group's state by that of an image. The new shards are built beside the old ones, which stay if the image is
 // damaged.
 func (m *Machine) Restore(r io.Reader) error {
+	// Each group's image has all tables that its live segments read. More groups at once than cores would only hold more copies.
+	release := sync.OnceFunc(m.cfg.BulkCores.await())
+	defer release()
 	fresh := New(m.cfg)
 	images, err := fresh.read(r, func(base schema.BaseID) bool { return !m.skips(base) })
 	var received bool
@@ -236,6 +239,7 @@ func (m *Machine) Restore(r io.Reader) error {
 		fresh.Close()
 		return fmt.Errorf("read the image of a group: %w", err)
 	}
+	release() // closing a shard waits for its readers
 	// Swap first and close second, so that no new reader finds a closed shard.
 	m.mu.Lock()
 	old := m.shards

@@ -7,6 +7,8 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/musterdb/muster/storage/slab"
 	"github.com/musterdb/muster/storage/testseed"
@@ -41,6 +43,21 @@ func TestPieces(t *testing.T) {
 	if _, err := io.ReadAll(&pieceReader{r: bytes.NewReader([]byte{0xff, 0xff, 0xff, 0x7f, 1})}); err == nil || !strings.Contains(err.Error(), "longer") {
 		t.Errorf("a piece of 2 GB: %v", err)
 	}
+}
+
+func TestImageIsReadOnlyOnAFreeCore(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cores := make(BulkCores, 1)
+		release := cores.await()
+		image := strings.NewReader("cut")
+		go New(Config{Alloc: slab.New(), BulkCores: cores}).Restore(image)
+		time.Sleep(time.Hour)
+		if image.Len() == 0 {
+			t.Error("the image was read while the only core was taken")
+		}
+		release()
+		cores.await()() // it hangs unless the failed restore has given the core back
+	})
 }
 
 // TestHostileImage restores a group from bytes that are no image: an error, and what was there stays.
