@@ -102,7 +102,9 @@ func (b *choiceBatch) store(ctx context.Context, record consent.Record) (total c
 	slices.SortFunc(b.subjects, func(x, y choiceSubject) int {
 		return cmp.Or(cmp.Compare(x.address.Key, y.address.Key), cmp.Compare(y.time, x.time))
 	})
-	for some := range slices.Chunk(b.subjects, consent.ReportsAtOnce) {
+	for rest := b.subjects; len(rest) > 0; {
+		some := firstAddressesOf(rest)
+		rest = rest[len(some):]
 		reports := make([]consent.Report, len(some))
 		for i, subject := range some {
 			reports[i] = b.common
@@ -118,6 +120,16 @@ func (b *choiceBatch) store(ctx context.Context, record consent.Record) (total c
 		total.Unmatched += outcome.Unmatched
 	}
 	return total, nil
+}
+
+// firstAddressesOf returns as many of some sorted subjects as are stored at once. It divides no address that fits.
+func firstAddressesOf(subjects []choiceSubject) []choiceSubject {
+	if len(subjects) <= consent.ReportsAtOnce {
+		return subjects
+	}
+	next := subjects[consent.ReportsAtOnce].address.Key
+	end := slices.IndexFunc(subjects, func(s choiceSubject) bool { return s.address.Key == next })
+	return subjects[:cmp.Or(end, consent.ReportsAtOnce)]
 }
 
 func (b *choiceBatch) answer(stmt *ast.Subscription, channel string, overruled int) string {

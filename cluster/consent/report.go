@@ -40,8 +40,8 @@ type Outcome struct {
 	Unmatched int // no contact has them
 }
 
-// ReportsAtOnce bounds the ids of one read, and the rows of one edit.
-const ReportsAtOnce = 1 << 17
+// ReportsAtOnce bounds the ids of one read, and the rows of one edit. A report takes about 2 KiB while it is stored.
+const ReportsAtOnce = 1 << 14
 
 // Store records some reports, which it may change.
 func (r Record) Store(ctx context.Context, reports []Report) (total Outcome, _ error) {
