@@ -101,7 +101,7 @@ function Form({ initial, stored, previous, purchases = [] }: FormProps) {
   const ownReceiver = stored && !followsChannel(stored) ? stored.receiver : undefined;
   const [step, setStep] = useState<'editing' | 'refused' | 'reviewing'>('editing');
   const { on } = draft;
-  const made = useMadeSegments(draft.options, purchases, on.kind === 'segment' ? on.schedule : undefined);
+  const made = useMadeSegments(draft.options, channel, purchases, on.kind === 'segment' ? on.schedule : undefined);
   const today = formatTime(new Date().toISOString(), useZone()).slice(0, 10);
   const segment = on.kind === 'segment' ? (on.made ? made[on.made] : segments).find(({ name }) => name === on.segment) : undefined;
   // Who stops matching would leave the narrower segment, so it fits only a trigger for entering.

@@ -1,5 +1,6 @@
 // The occasions that need no stored segment, because the trigger makes its own: a sign-up, an anniversary and a schedule.
 import { quoteName, quoteText, useSchema, useZone } from '../../api';
+import { reachableBy, type Channel } from '../../mail/channels';
 import { clockOf } from '../../mail/hours';
 import type { Options } from '../../mail/options';
 import { namePattern } from '../../mail/text';
@@ -37,7 +38,12 @@ export function anniversaryCondition(date: string, clock: string | undefined, ba
 const daysAhead = [1, 3, 5, 7, 14];
 
 /** The segments that a new trigger with these options could make, the likeliest first. */
-export function useMadeSegments(options: Options, purchases: string[], schedule = usualSchedule): Record<Made, Candidate[]> {
+export function useMadeSegments(
+  options: Options,
+  channel: Channel | undefined,
+  purchases: string[],
+  schedule = usualSchedule,
+): Record<Made, Candidate[]> {
   const [names, zone, schema] = [useNames(), useZone(), useSchema().data];
   const dates = (schema?.attributes ?? []).filter(({ type }) => type === 'DATE' || type === 'TIMESTAMP').map(({ name }) => name);
   const clock = options.hours ? options.zone : clockOf(schema);
@@ -56,6 +62,11 @@ export function useMadeSegments(options: Options, purchases: string[], schedule 
       `anniversary(${quoteName(name)}) = today() + ${days}d`,
       `Each year ${formatCount(days, 'day')} before the day of “${names.attribute(name)}”, by the calendar of ${zone}.`,
     );
+  // A contact is often stored before it has an address or has confirmed. If it entered then, its only welcome would be held back.
+  const newcomers = (name: string, date: string, words: string) =>
+    channel
+      ? made(name, `${date} SINCE ${today} AND ${reachableBy(channel.name)}`, `${words}, as soon as “${channel.name}” may reach them.`)
+      : made(name, `${date} SINCE ${today}`, `${words}.`);
   return {
     schedule: [scheduleSegment(schedule, zone)],
     anniversary: [
@@ -64,18 +75,14 @@ export function useMadeSegments(options: Options, purchases: string[], schedule 
       onTheDay('Created at', 'created_at'),
       ...dates.filter(isBirthday).flatMap((name) => daysAhead.map((days) => ahead(name, days))),
     ],
-    // The day is fixed, so nobody leaves while a later step waits.
+    // The day is fixed, so time makes nobody leave while a later step waits.
     signUp: [
       ...dates
         .filter((name) => /sign(ed)?.?up|regist|joined/i.test(name))
         .map((name) =>
-          made(
-            `New by ${names.attribute(name)}`,
-            `${quoteName(name)} SINCE ${today}`,
-            `Contacts whose “${names.attribute(name)}” is today or later.`,
-          ),
+          newcomers(`New by ${names.attribute(name)}`, quoteName(name), `Contacts whose “${names.attribute(name)}” is today or later`),
         ),
-      made('New contacts', `created_at SINCE ${today}`, 'Contacts who are first stored here today or later.'),
+      newcomers('New contacts', 'created_at', 'Contacts who are first stored here today or later'),
     ],
   };
 }
