@@ -1,6 +1,20 @@
 // Who is mailed follows from what was declared, and from no name.
 import { createBase, dropIfThere, expect, expectAccessible, screenshots } from './harness';
-import { button, expectSoon, field, figure, guard, mailChannel, people, pickFile, region, saveAndSend, test } from './mailing';
+import {
+  assign,
+  button,
+  expectSoon,
+  field,
+  figure,
+  guard,
+  mailChannel,
+  people,
+  pickFile,
+  region,
+  saveAndSend,
+  start,
+  test,
+} from './mailing';
 import { choose } from './reading';
 
 test.afterEach(() => dropIfThere('BASE consent'));
@@ -124,4 +138,42 @@ test('an unsubscribe event counts without a place in the consent', async ({ page
   await region(page, 'Who may be reached').getByRole('link', { name: '1', exact: true }).click();
   await expect(page.getByRole('table', { name: 'Members' }).locator('tbody tr')).toHaveText([/cy@/]);
   await screenshots(page, 'reachable');
+});
+
+test('labelling stored events as unsubscribes stops no mail, and offers the statement that would', async ({ page }) => {
+  const client = await createBase(
+    'consent',
+    "UPSERT CONTACT 'a' SET email = 'a@mail.example', opt_in = TRUE",
+    mailChannel(),
+    "TRACK farewell FOR 'a' AT '2024-01-01'",
+  );
+  const reachable = async () => (await client.query('COUNT REACHABLE BY mail')).rows[0]?.[0];
+  await page.goto('/#/campaigns?base=consent');
+  await assign(page, { Event: 'Farewell', 'It means': 'an unsubscribe' });
+  const warnings = region(page, 'Warnings');
+  await expect(warnings).toContainText('still reaches 1 contact');
+  await expectAccessible(page);
+  await screenshots(page, 'warnings');
+  expect(await reachable()).toBe('1');
+  await client.query(await warnings.locator('code').innerText());
+  expect(await reachable()).toBe('0');
+  await button(page, 'Dismiss').click();
+  await expect(warnings).toHaveCount(0);
+});
+
+test('a welcome reaches those who confirm or get their address after they were stored', async ({ page, receiver }) => {
+  const client = await createBase('consent', 'CREATE ATTRIBUTE email TEXT', 'CREATE ATTRIBUTE opt_in BOOL', mailChannel(receiver.url));
+  await page.goto('/#/triggers/new?base=consent');
+  await field(page, 'Name').fill('Welcome');
+  await choose(page, 'When a contact', 'signs up or is new');
+  await start(page);
+  const signUp = (id: string) => client.query(`UPSERT CONTACT '${id}' SET email = '${id}@mail.example', opt_in = TRUE`);
+  await client.query("UPSERT CONTACT 'late' SET email = 'late@mail.example'");
+  await client.query("TRACK visit FOR 'visitor'");
+  // Once this mail has come, the trigger has dealt with the two writes before it.
+  await signUp('prompt');
+  await expectSoon(receiver.contacts, ['prompt']);
+  await signUp('late');
+  await signUp('visitor');
+  await expectSoon(() => receiver.contacts().toSorted(), ['late', 'prompt', 'visitor']);
 });

@@ -1,7 +1,7 @@
 import { parseAnswer, type Answer } from './answer';
 import { errorOf, unreachable } from './error';
 import { parseExact, stringifyExact, type Exact } from './exact';
-import type { Checked, Completions, Schema } from './types';
+import type { Checked, Completions, Schema, Warning } from './types';
 
 /** Sends a request to a server and adds the login. The path begins with /v1/. */
 export type Send = (path: string, init: RequestInit) => Promise<Response>;
@@ -23,7 +23,13 @@ export class Client {
   constructor(
     readonly send: Send,
     readonly base: string,
+    private readonly onWarnings?: (warnings: Warning[]) => void,
   ) {}
+
+  /** Returns a client that reports the warnings of its statements to this listener alone. */
+  reportingTo(onWarnings: (warnings: Warning[]) => void): Client {
+    return new Client(this.send, this.base, onWarnings);
+  }
 
   /** Returns an answer with a status of 2xx, whose body is not read yet. */
   async request(path: string, init: RequestInit = {}): Promise<Response> {
@@ -48,7 +54,9 @@ export class Client {
 
   async query(statement: string, { params, signal }: QueryOptions = {}): Promise<Answer> {
     const path = this.inBase('/v1/query', { dialect: 'muster' });
-    return parseAnswer(statement, await this.text(path, posting({ statement, params }, signal)));
+    const answer = parseAnswer(statement, await this.text(path, posting({ statement, params }, signal)));
+    if (answer.warnings.length > 0) this.onWarnings?.(answer.warnings);
+    return answer;
   }
 
   /** Runs a statement and returns its answer unread, in a format such as csv, or ndjson for a WATCH. */

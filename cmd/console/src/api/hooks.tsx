@@ -3,7 +3,7 @@ import type { Answer } from './answer';
 import type { Client, Params } from './client';
 import { asRequestError, type RequestError } from './error';
 import { stringifyExact } from './exact';
-import type { Schema } from './types';
+import type { Schema, Warning } from './types';
 
 /** Something that is asked of the server. */
 export interface Remote<T> {
@@ -13,6 +13,8 @@ export interface Remote<T> {
    */
   data: T | undefined;
   error: RequestError | undefined;
+  /** Those of all statements behind `data`. */
+  warnings: Warning[];
   pending: boolean;
   reload: () => void;
 }
@@ -84,7 +86,7 @@ export function useRemote<T>(
   const { client, revision } = provided(useContext(ConnectionContext));
   const [attempt, setAttempt] = useState(0);
   const request = useMemo(() => (key === null ? null : { key, client, revision, attempt }), [key, client, revision, attempt]);
-  const [settled, setSettled] = useState<{ request: { key: string }; data?: T; error?: RequestError }>();
+  const [settled, setSettled] = useState<{ request: { key: string }; data?: T; warnings?: Warning[]; error?: RequestError }>();
   const newestLoad = useRef(load);
   useEffect(() => {
     newestLoad.current = load;
@@ -95,8 +97,10 @@ export function useRemote<T>(
     const abort = new AbortController();
     let timer: ReturnType<typeof setTimeout> | undefined;
     const ask = async () => {
-      const outcome = await newestLoad.current(request.client, abort.signal).then(
-        (data) => ({ data }),
+      const warnings: Warning[] = [];
+      const collecting = request.client.reportingTo((more) => warnings.push(...more));
+      const outcome = await newestLoad.current(collecting, abort.signal).then(
+        (data) => ({ data, warnings }),
         (thrown: unknown) => ({ error: asRequestError(thrown) }),
       );
       if (abort.signal.aborted) return;
@@ -113,9 +117,9 @@ export function useRemote<T>(
 
   const reload = useCallback(() => setAttempt((n) => n + 1), []);
   return useMemo(() => {
-    if (request === null) return { data: undefined, error: undefined, pending: false, reload };
+    if (request === null) return { data: undefined, error: undefined, warnings: [], pending: false, reload };
     const pending = settled?.request !== request;
-    return { data: settled?.data, error: pending ? undefined : settled?.error, pending, reload };
+    return { data: settled?.data, error: pending ? undefined : settled?.error, warnings: settled?.warnings ?? [], pending, reload };
   }, [request, settled, reload]);
 }
 

@@ -1,6 +1,7 @@
 import { useEffect, useMemo, useState, type ReactNode } from 'react';
 import { Client, ClientProvider, useRefresh, useRemote, useSchema, type Whoami } from '../api';
 import { Dialog, ErrorNote, Loading, Notice, sentence, useRoute } from '../ui';
+import { showWarnings } from './ChangeWarnings';
 import { Frame } from './Frame';
 import { LoginForm } from './Login';
 import { onLoginRefused, send, whoamiPath } from './session';
@@ -9,7 +10,7 @@ const retryMs = 3000;
 
 export function App() {
   const base = useRoute().params.get('base') ?? '';
-  const client = useMemo(() => new Client(send, base), [base]);
+  const client = useMemo(() => new Client(send, base, showWarnings), [base]);
   // Another base begins with a new provider, so that no answer of the last one shows. The caller stays the same.
   const [who, setWho] = useState<Whoami>();
   return (

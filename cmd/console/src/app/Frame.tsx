@@ -1,6 +1,7 @@
 import { Component, Suspense, useEffect, useMemo, useRef, type ReactNode } from 'react';
 import { AccessContext, accessOf, useAccess, useSchema, type Whoami } from '../api';
 import { Button, Card, Empty, Loading, Page, Plain, href, navigate, useRoute } from '../ui';
+import { ChangeWarnings } from './ChangeWarnings';
 import { Welcome } from './NewBase';
 import { pages, type PageEntry } from './pages';
 import { Sidebar } from './Sidebar';
@@ -45,6 +46,7 @@ export function Frame({ who, base, renewing }: FrameProps) {
       <div className="frame">
         <Sidebar {...{ who, base, offered }} onSkip={() => main.current?.focus()} />
         <main ref={main} tabIndex={-1}>
+          <ChangeWarnings />
           <Boundary key={route.page}>
             <Suspense fallback={<Loading />}>{content()}</Suspense>
           </Boundary>

@@ -63,7 +63,7 @@ function Assign({ roles, first = '', onClose }: { roles: EventRole[]; first?: st
       statement={`ALTER EVENT ${quoteName(event)} WITH (${assignments(changes).join(', ')})`}
       onClose={onClose}
     >
-      <p className="muted">Reports and Home go by what you say here. It changes no data.</p>
+      <p className="muted">Reports and Home go by what you say here. Stored events stay as they are.</p>
       <Select label="Event" options={events} value={event || null} onChange={choose} />
       {second && <Notice>A property gives this event several meanings. The statement ALTER EVENT changes them.</Notice>}
       {stored && !second && (
@@ -74,7 +74,10 @@ function Assign({ roles, first = '', onClose }: { roles: EventRole[]; first?: st
             role !== 'none' &&
             property('Campaign is in', 'campaign_by', stored.campaignBy || 'campaign', (type) => type === 'TEXT' || type === 'INT')}
           {role === 'unsubscribed' && (
-            <Notice tone="warning">That only counts it. To stop mail after it, add it to the channel’s consent.</Notice>
+            <Notice tone="warning">
+              From now on, each such event unsubscribes its contact, also when it comes from a file. Stored events only count in reports.
+              After saving, you are told how many of their contacts still get mail.
+            </Notice>
           )}
           <Checkbox
             isSelected={!isAlwaysPassive && !isPassive}

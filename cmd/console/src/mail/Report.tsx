@@ -2,7 +2,6 @@
 import { useState, type ReactNode } from 'react';
 import { quoteName, quoteText, records, textOf, useQuery, useSchema, type Row } from '../api';
 import { Card, ContactsLink, Loaded, Notice, Plain, Select, Table, formatCount, type Option } from '../ui';
-import { Warnings } from '../ui/Warnings';
 import { AssignEvents } from './AssignEvents';
 import { DaysField, useDays } from './days';
 import { Several } from './inputs';
@@ -38,7 +37,6 @@ export function Report({ subject, splits, isSending, children }: Props) {
         <Loaded remote={report}>
           {() => (row ? <Results row={row} days={days} /> : <p className="muted">No mail is recorded yet.</p>)}
         </Loaded>
-        {report.data && <Warnings warnings={report.data.warnings.filter(({ message }) => message.includes('shared addresses'))} />}
       </Card>
       {row && (
         <>

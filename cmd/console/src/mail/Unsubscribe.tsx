@@ -1,5 +1,4 @@
 import { useState, type ReactNode } from 'react';
-import type { Change } from '../api';
 import { Loaded, Select } from '../ui';
 import { ChangeDialog } from './ChangeDialog';
 import { ConsentQuestion, Unchecked } from './Channels';
@@ -11,13 +10,12 @@ interface Props {
   who: string;
   /** The channel, as a statement has it, unless the user is to choose. */
   from?: string;
-  onWarnings?: Change['onWarnings'];
   onDone?: () => void;
   onClose: () => void;
   children?: ReactNode;
 }
 
-export function Unsubscribe({ who, from, onWarnings, children, ...dialog }: Props) {
+export function Unsubscribe({ who, from, children, ...dialog }: Props) {
   const channels = useChannels();
   const [channel = onlyChannel(channels.data), setChannel] = useState(from);
   return (
@@ -25,7 +23,7 @@ export function Unsubscribe({ who, from, onWarnings, children, ...dialog }: Prop
       {...dialog}
       submitLabel="Unsubscribe"
       isDisabled={!channel}
-      change={{ statement: `UNSUBSCRIBE ${who} FROM ${channel ?? '…'}`, onWarnings, settle: 'repeat' }}
+      change={{ statement: `UNSUBSCRIBE ${who} FROM ${channel ?? '…'}`, settle: 'repeat' }}
     >
       {children}
       <ConsentQuestion />

@@ -1,6 +1,6 @@
 // How the rows of a REPORT are shown.
 import { quoteName, textOf, useQuery, useSchema, type Cell, type Row } from '../api';
-import { ContactsLink, Notice, formatCount, formatNumber, type TableColumn } from '../ui';
+import { ContactsLink, formatCount, formatNumber, type TableColumn } from '../ui';
 import { typeOf, useRoles, withRole } from './roles';
 
 const titles = { sent: 'Sent', opened: 'Opened', clicked: 'Clicked', bought: 'Bought', unsubscribed: 'Unsubscribed' };
@@ -74,35 +74,30 @@ export function ResultFigures({ row }: { row: Row }) {
   const currencies = useCurrencies();
   const unit = currencies.length === 1 ? ` ${currencies.join()}` : '';
   return (
-    <>
-      <dl className="figures">
-        {countedIn([row]).map(([of, title]) => (
-          <div key={of}>
-            <dt className="label">{title}</dt>
-            <dd>
-              <Contacts row={row} of={of} />
-            </dd>
-            <dd className="muted small">{of === 'sent' ? formatCount(textOf(row.mails), 'mail') : shareOf(row, of)}</dd>
-          </div>
-        ))}
-        {row.revenue && (
-          <div>
-            <dt className="label">Revenue</dt>
-            <dd>{money(row.revenue) + unit}</dd>
-            <dd className="muted small">{money(row.revenue_per_mail) + unit} per mail</dd>
-          </div>
-        )}
-        {row.all_revenue && (
-          <div>
-            <dt className="label">All revenue</dt>
-            <dd>{money(row.all_revenue) + unit}</dd>
-            <dd className="muted small">{percent(Number(row.revenue) / Number(row.all_revenue))} after a mail, before refunds</dd>
-          </div>
-        )}
-      </dl>
-      {currencies.length > 1 && (
-        <Notice tone="warning">Purchases are in several currencies, and revenue adds their amounts as they are.</Notice>
+    <dl className="figures">
+      {countedIn([row]).map(([of, title]) => (
+        <div key={of}>
+          <dt className="label">{title}</dt>
+          <dd>
+            <Contacts row={row} of={of} />
+          </dd>
+          <dd className="muted small">{of === 'sent' ? formatCount(textOf(row.mails), 'mail') : shareOf(row, of)}</dd>
+        </div>
+      ))}
+      {row.revenue && (
+        <div>
+          <dt className="label">Revenue</dt>
+          <dd>{money(row.revenue) + unit}</dd>
+          <dd className="muted small">{money(row.revenue_per_mail) + unit} per mail</dd>
+        </div>
       )}
-    </>
+      {row.all_revenue && (
+        <div>
+          <dt className="label">All revenue</dt>
+          <dd>{money(row.all_revenue) + unit}</dd>
+          <dd className="muted small">{percent(Number(row.revenue) / Number(row.all_revenue))} after a mail, before refunds</dd>
+        </div>
+      )}
+    </dl>
   );
 }

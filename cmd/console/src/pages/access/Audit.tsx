@@ -1,7 +1,6 @@
 import { useState } from 'react';
 import { quoteName, records, textOf, useQuery, useZone, type Row } from '../../api';
 import { Badge, Button, Card, Empty, Loaded, Plain, Table, Value, formatCount, visibleLines, type TableColumn } from '../../ui';
-import { Warnings } from '../../ui/Warnings';
 
 const firstEntries = 100;
 const maxEntries = 10_000;
@@ -67,7 +66,6 @@ export function Audit() {
       <Loaded remote={entries}>
         {(answer) => (
           <>
-            <Warnings warnings={answer.warnings} />
             {answer.rows.length === 0 ? (
               <Empty title="Nothing is recorded yet">The log has the requests of tokens and users, and failed logins.</Empty>
             ) : (

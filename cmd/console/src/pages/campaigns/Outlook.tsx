@@ -1,7 +1,6 @@
 // Whom a draft would reach, by the server's dry run.
 import { quoteName, records, textOf, useQuery, useZone, type Answer, type Remote, type Row } from '../../api';
 import { Figures, Plain, Table, Value, formatNumber, type TableColumn } from '../../ui';
-import { Warnings } from '../../ui/Warnings';
 
 export const useOutlook = (name: string): Remote<Answer> => useQuery(`SEND CAMPAIGN ${quoteName(name)} WITH (dry_run)`);
 
@@ -29,7 +28,6 @@ export function Outlook({ answer }: { answer: Answer }) {
     <>
       <Figures figures={figures.map(({ column, ...words }) => ({ ...words, value: formatNumber(totalOf(answer, column)) }))} />
       {rows.length > 0 && <Table label="Recipients" columns={columns} rows={rows} />}
-      <Warnings warnings={answer.warnings} />
     </>
   );
 }

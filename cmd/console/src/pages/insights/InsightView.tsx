@@ -4,7 +4,6 @@ import { useRemote, type Answer } from '../../api';
 import { Button, Card, ContactsLink, Empty, LinkButton, Loaded, MenuButton, Notice, download, formatNumber, visible } from '../../ui';
 import { csvOf, type Sheet } from '../../ui/csv';
 import { MovingDaysContext, type MovingDays } from '../../ui/movingDays';
-import { Warnings } from '../../ui/Warnings';
 import { cautionsOf, type Measured } from './cautions';
 import { PinnedContext } from './form';
 import { SaveInsight } from './SaveInsight';
@@ -68,8 +67,7 @@ export function InsightView<Question>(props: InsightViewProps<Question>) {
       question === undefined ? nothingFits : draw(question, ask),
       measured ? cautionsOf(measured, ask) : [],
     ]);
-    const warnings = answers.flatMap((answer) => answer.warnings);
-    return { ...result, cautions, warnings, statements: answers.map(({ statement }) => statement).join(';\n\n') };
+    return { ...result, cautions, statements: answers.map(({ statement }) => statement).join(';\n\n') };
   });
   const isFinished = filters.every(({ unfinished }) => unfinished.length === 0);
   const sheet = isFinished && !drawn.pending ? drawn.data?.sheet : undefined;
@@ -111,9 +109,8 @@ export function InsightView<Question>(props: InsightViewProps<Question>) {
         {!isFinished && <Notice tone="warning">A condition is unfinished, and these numbers are without it. Finish or remove it.</Notice>}
         {question === undefined && instead}
         <Loaded remote={drawn}>
-          {({ conclusion, picture, cautions, warnings }) => (
+          {({ conclusion, picture, cautions }) => (
             <MovingDaysContext value={moving}>
-              <Warnings warnings={warnings} />
               {cautions.map((caution) => (
                 <Notice key={caution} tone="warning">
                   {visible(caution)}

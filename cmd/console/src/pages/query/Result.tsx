@@ -8,12 +8,12 @@ import {
   MenuButton,
   Notice,
   Tabs,
+  Warnings,
   download,
   formatCount,
   formatNumber,
   visibleLines,
 } from '../../ui';
-import { Warnings } from '../../ui/Warnings';
 import { Chart } from './Chart';
 import { maxWatched, type Shown } from './read';
 import type { Run } from './run';
@@ -63,9 +63,12 @@ function Rows({ answer }: { answer: Shown }) {
 export function Result({ run: { state, answer, error } }: { run: Run }) {
   if (state === 'done' && answer?.message !== undefined) {
     return (
-      <Notice tone="good">
-        <pre className="message">{visibleLines(answer.message)}</pre>
-      </Notice>
+      <>
+        <Notice tone="good">
+          <pre className="message">{visibleLines(answer.message)}</pre>
+        </Notice>
+        <Warnings warnings={answer.warnings} />
+      </>
     );
   }
   if (state === 'done' && answer) return <Rows answer={answer} />;

@@ -5,7 +5,7 @@ import { byLastMail, useResultColumns } from '../../mail/numbers';
 import { resultsEveryMs } from '../../mail/Report';
 import { StateBadge } from '../../mail/StateBadge';
 import { triggerLink, useTriggers, type Stored } from '../../mail/triggers';
-import { Card, Empty, ErrorNote, LinkButton, Loaded, Page, Plain, Table, href, type TableColumn } from '../../ui';
+import { Card, Empty, ErrorNote, LinkButton, Loaded, Page, Plain, Table, Warnings, href, type TableColumn } from '../../ui';
 import { everyMs } from './Messages';
 import { Occasion } from './Summary';
 import { countText, waitingBound, waitingText } from './waiting';
@@ -65,6 +65,7 @@ function Triggers({ all }: { all: Stored[] }) {
     <>
       <Table label="Triggers" columns={[...columns, ...results]} rows={rows} />
       {report.error && <ErrorNote error={report.error} />}
+      <Warnings warnings={report.warnings} />
       {flows.length > 0 && (
         <p className="muted small">
           “Delivered” counts all messages. The results count the contacts who were mailed in the last {reportDays} days.

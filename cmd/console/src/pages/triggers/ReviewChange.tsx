@@ -4,7 +4,6 @@ import { ChangeDialog } from '../../mail/ChangeDialog';
 import { guardSentences } from '../../mail/guards';
 import { triggerIs, useTriggers, type Definition } from '../../mail/triggers';
 import { Figures, Loaded, Notice, Plain, formatCount, formatNumber, sentence, useNames } from '../../ui';
-import { Warnings } from '../../ui/Warnings';
 import { whereOf } from './conditions';
 import { alteration, type Draft } from './draft';
 import { recordDeclarations } from './record';
@@ -86,7 +85,7 @@ function Differences({ before, after }: { before: Draft; after: Draft }) {
   );
 }
 
-function Release({ answer: { effects, warnings } }: { answer: Answer }) {
+function Release({ answer: { effects } }: { answer: Answer }) {
   const release = effects?.release;
   return (
     <>
@@ -113,7 +112,6 @@ function Release({ answer: { effects, warnings } }: { answer: Answer }) {
       {release?.notes?.map((remark) => (
         <Notice key={remark}>{sentence(remark)}</Notice>
       ))}
-      <Warnings warnings={warnings} />
     </>
   );
 }

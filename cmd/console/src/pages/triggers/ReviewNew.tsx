@@ -6,7 +6,6 @@ import { SecretDialog, newSecret } from '../../mail/Secret';
 import { triggerIs, useTriggers, type Schedule, type Definition } from '../../mail/triggers';
 import { Checkbox, Loaded, Notice, Plain, formatCount, useNames } from '../../ui';
 import { ContactsLink } from '../../ui/ContactsLink';
-import { Warnings } from '../../ui/Warnings';
 import { creation, type Draft } from './draft';
 import { recordDeclarations } from './record';
 import { audienceOf } from './schedule';
@@ -97,7 +96,7 @@ export function ReviewNew({ draft, preparation, ignoresConsent, onSaved, onClose
           <Plain>{preparation.words}</Plain>
         </Notice>
       )}
-      <Loaded remote={trial}>{({ warnings }) => <Warnings warnings={warnings} />}</Loaded>
+      <Loaded remote={trial}>{() => null}</Loaded>
       <Checkbox isSelected={testsFirst} onChange={setTestsFirst}>
         Let me send a test before it starts
       </Checkbox>

@@ -1,7 +1,6 @@
 import { useAccess, useRemote, type Column } from '../../../api';
 import { Card, ContactsLink, Empty, Loaded, Notice, formatCount, formatNumber, formatShare } from '../../../ui';
 import { Bars } from '../../../ui/charts';
-import { Warnings } from '../../../ui/Warnings';
 import { distributionOf } from './distribution';
 
 interface Props {
@@ -25,7 +24,7 @@ export function DistributionCard({ table, noun, column, words }: Props) {
     <Card title={title} statement={remote.data?.statement}>
       {lacking && <Notice>To see these values you need the role {lacking}.</Notice>}
       <Loaded remote={remote}>
-        {({ parts, total, cut, warnings }) => {
+        {({ parts, total, cut }) => {
           const bars = parts.map(({ label, count, condition }) => {
             const number = formatNumber(count);
             const share = total ? <span className="data-share muted">{formatShare(count / total)}</span> : null;
@@ -49,7 +48,6 @@ export function DistributionCard({ table, noun, column, words }: Props) {
           return (
             <>
               {bars.length > 0 ? <Bars label={title} bars={bars} /> : <Empty title="There are no values to show" />}
-              <Warnings warnings={warnings} />
               <p className="muted small">
                 {total !== null && `Of ${formatCount(total, noun)}.`} {cut && 'There are more values than these.'}
               </p>

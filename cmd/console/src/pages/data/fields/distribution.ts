@@ -1,4 +1,4 @@
-import { isNumeric, numberOf, quoteName, quoteText, textOf, type Answer, type Client, type Column, type Warning } from '../../../api';
+import { isNumeric, numberOf, quoteName, quoteText, textOf, type Answer, type Client, type Column } from '../../../api';
 import { formatCell, formatNumber } from '../../../ui/format';
 
 /** How many rows have which values of a column. */
@@ -10,7 +10,6 @@ export interface Distribution {
   parts: { label: string; count: number; condition?: string }[];
   /** There are more values than parts. */
   cut: boolean;
-  warnings: Warning[];
 }
 
 const mostParts = 16;
@@ -87,7 +86,7 @@ export async function distributionOf(client: Client, from: string, column: Colum
   const order = grouping.ordered ? '1' : `2 DESC${column.type === 'KEY' ? '' : ', 1'}`;
   const limit = grouping.ordered ? 100 : mostParts;
   const statement = `SELECT ${grouping.term}, count(*) FROM ${table} GROUP BY 1 ORDER BY ${order} LIMIT ${limit + 1}`;
-  const { rows, warnings } = await ask(statement);
+  const { rows } = await ask(statement);
   const { condition = (key: string) => equalTo(grouping.term, key) } = grouping;
   const withoutValue = column.type === 'SET' ? undefined : `${quoteName(column.name)} IS NULL`;
   const parts = rows.slice(0, limit).map(([key, count]) => ({
@@ -95,5 +94,5 @@ export async function distributionOf(client: Client, from: string, column: Colum
     label: key === null ? '(no value)' : grouping.label(textOf(key)),
     count: numberOf(count) ?? 0,
   }));
-  return { statement, total: numberOf(all.rows[0]?.[0]), parts, cut: rows.length > limit, warnings };
+  return { statement, total: numberOf(all.rows[0]?.[0]), parts, cut: rows.length > limit };
 }

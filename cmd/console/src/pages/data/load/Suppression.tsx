@@ -1,8 +1,7 @@
 import { useState } from 'react';
-import { RequestError, quoteText, useRemote, type Warning } from '../../../api';
+import { RequestError, quoteText, useRemote } from '../../../api';
 import { Unsubscribe } from '../../../mail/Unsubscribe';
 import { Button, Card, Loaded, Notice, Plain, Select, formatCount } from '../../../ui';
-import { Warnings } from '../../../ui/Warnings';
 import { cellsOf, textOfFile, valuesIn, type Cells } from '../../segments/lists/cells';
 
 /** A heading, or a word such as n/a, is neither an e-mail address nor a telephone number. */
@@ -42,17 +41,9 @@ function Addresses({ rows }: { rows: Cells }) {
   const likely = columns.filter((_, i) => columns.length === 1 || rows.some((row) => row[i]?.includes('@')));
   const [column, setColumn] = useState(likely.length === 1 ? likely[0]?.id : undefined);
   const [step, setStep] = useState<'asking' | 'done'>();
-  const [warnings, setWarnings] = useState<Warning[]>([]);
   const addresses = [...new Set(rows.flatMap((row) => valuesIn(row[Number(column)] ?? '')).filter(mayBeAddress))];
   const counted = formatCount(addresses.length, 'address', 'addresses');
-  if (step === 'done') {
-    return (
-      <>
-        <Notice tone="good">{counted} unsubscribed.</Notice>
-        <Warnings warnings={warnings} />
-      </>
-    );
-  }
+  if (step === 'done') return <Notice tone="good">{counted} unsubscribed.</Notice>;
   return (
     <>
       <div className="row fields">
@@ -66,7 +57,6 @@ function Addresses({ rows }: { rows: Cells }) {
         <Unsubscribe
           title={`Unsubscribe ${counted}?`}
           who={`ADDRESS ${addresses.map(quoteText).join(', ')}`}
-          onWarnings={setWarnings}
           onDone={() => setStep('done')}
           onClose={() => setStep(undefined)}
         >

@@ -2,7 +2,6 @@ import { Plus } from 'lucide-react';
 import { useState } from 'react';
 import { records, textOf, useAccess, useQuery, type Row, type Schema } from '../../../api';
 import { Card, Empty, LinkButton, Loaded, href, navigate } from '../../../ui';
-import { Warnings } from '../../../ui/Warnings';
 import { Tile } from '../Tile';
 import { Connect } from './Connect';
 import { blankDefinition, definitionOf } from './definition';
@@ -38,7 +37,6 @@ export function Sources({ schema, path: [view, name] }: { schema: Schema; path: 
           return <Gallery rows={rows} chosen={name} schema={schema} onCreated={onCreated} />;
         return (
           <>
-            <Warnings warnings={answer.warnings} />
             <ConsentApart />
             <List rows={rows} schema={schema} mayChange={mayChange} />
           </>
