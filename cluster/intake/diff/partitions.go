@@ -18,8 +18,9 @@ import (
 
 // Partition is a property that is filled from the paths of the files.
 type Partition struct {
-	Name  string
-	Value string // empty unless all files have the same
+	Name   string
+	Value  string   // empty unless all files have the same
+	Values []string // of all files, also of those without rows
 	// Chosen has the values of the files if the load may be of only some partitions, and is empty if it is of the whole table.
 	Chosen  []string
 	IsDated bool // each value contains a date

@@ -1,6 +1,7 @@
 package diff
 
 import (
+	"reflect"
 	"slices"
 
 	"github.com/musterdb/muster/engine/exec/match"
@@ -11,7 +12,7 @@ import (
 )
 
 // One load may have rows of several sources, as a folder with store=1 and store=2 does. Each row then meets only the events of its own
-// source, and a range is replaced only in the sources that have rows.
+// source, and a range is replaced only in the sources that have rows or a folder.
 
 // collectSources reads from the held rows the sources that are no constants. If all rows agree, their values join the scope.
 // Otherwise rowSources gets each combination. It has one empty scope if nothing is left to tell apart.
@@ -27,11 +28,34 @@ func (e *events) collectSources() (err error) {
 		return nil
 	}
 	e.rowSources, err = e.distinctValues(names...)
+	// A WHERE may have chosen among the folders, and then the others are not empty.
+	if len(names) == 1 && !e.Options.replaceRange.Empty() && e.Stmt.Where == nil {
+		e.addEmptyFolders(names[0])
+	}
 	if len(e.rowSources) == 1 {
 		e.Options.scope = e.Options.scope.and(e.rowSources[0])
 		e.rowSources = []scope{{}}
 	}
 	return err
+}
+
+// addEmptyFolders adds the sources whose files have no rows. A range is replaced there too.
+func (e *events) addEmptyFolders(name string) {
+	folder := slices.IndexFunc(e.Partitions, func(p Partition) bool { return p.Name == name })
+	prop := slices.IndexFunc(e.storedProps, func(p schema.Property) bool { return p.Name == name })
+	if folder < 0 || prop < 0 {
+		return
+	}
+	for _, text := range e.Partitions[folder].Values {
+		value := partitionValue(text, e.storedProps[prop].Type)
+		mayHaveRows := func(source scope) bool {
+			known := source.values[0]
+			return !known.Null() && (known.Type() != value.Type() || reflect.DeepEqual(known, value))
+		}
+		if !value.Null() && !slices.ContainsFunc(e.rowSources, mayHaveRows) {
+			e.rowSources = append(e.rowSources, scope{}.with(name, value))
+		}
+	}
 }
 
 // distinctValues returns each combination of values that the held rows have in some compared columns or folders.

@@ -181,7 +181,7 @@ func (l *loader) placePartitions(ctx context.Context, sch *schema.Schema) {
 		}
 		name, why := l.tryPartition(ctx, sch, p)
 		if why == "" {
-			l.partitions = append(l.partitions, diff.Partition{Name: name, Value: l.commonValue(p), Chosen: l.chosenValues(p), IsDated: isDated(p)})
+			l.partitions = append(l.partitions, diff.Partition{Name: name, Value: l.commonValue(p), Values: distinctValues(p), Chosen: l.chosenValues(p), IsDated: isDated(p)})
 			continue
 		}
 		l.mapping.unplaced = append(l.mapping.unplaced, p.Name)
@@ -218,6 +218,10 @@ func (l *loader) chosenValues(p tabular.Partition) []string {
 	if l.commonValue(p) == "" && slices.ContainsFunc(l.Stmt.Files(), takesAll) {
 		return nil
 	}
+	return distinctValues(p)
+}
+
+func distinctValues(p tabular.Partition) []string {
 	return slices.Compact(slices.Sorted(maps.Values(p.Values)))
 }
 
