@@ -2,6 +2,7 @@ package consent
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"strings"
 
@@ -153,7 +154,7 @@ func (r Record) channelsOfMail(name string) []string {
 }
 
 // reportsOfEvents returns the choices among the events of a write.
-func (r Record) reportsOfEvents(parts []change.Part) (reports []Report) {
+func (r Record) reportsOfEvents(ctx context.Context, parts []change.Part) (all []Report, _ error) {
 	for _, part := range parts {
 		track, ok := part.(*change.Track)
 		if !ok {
@@ -168,7 +169,11 @@ func (r Record) reportsOfEvents(parts []change.Part) (reports []Report) {
 			reading = sentEvents
 		}
 		events := r.choiceEventsOf(ev, reading)
-		for row := 0; events != nil && row < track.Rows(); row++ {
+		if events == nil {
+			continue
+		}
+		var reports []Report
+		for row := range track.Rows() {
 			reports = events.appendReport(reports, track.Contact(row), track.Times[row], func(name string) string {
 				p, exists := ev.Prop(name)
 				i := slices.IndexFunc(track.Props, func(c change.Column) bool { return c.ID == uint32(p.ID) })
@@ -178,8 +183,13 @@ func (r Record) reportsOfEvents(parts []change.Part) (reports []Report) {
 				return textOf(track.Props[i].Stored(row))
 			})
 		}
+		reports, err := events.withoutStored(ctx, reports)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, reports...)
 	}
-	return reports
+	return all, nil
 }
 
 func textOf(v schema.Value) string {

@@ -46,7 +46,11 @@ func (o Observer) BeforeWrite(ctx context.Context, sch *schema.Schema, parts []c
 	// An event counts before it is stored: it may fire a trigger, and a repeated load leaves stored events out.
 	var events []Report
 	if writerOf(ctx) == 0 {
-		events = r.reportsOfEvents(parts)
+		var err error
+		events, err = r.reportsOfEvents(ctx, parts)
+		if err != nil {
+			return nil, err
+		}
 	}
 	if _, err := r.Store(ctx, slices.Clone(events)); err != nil {
 		return nil, err

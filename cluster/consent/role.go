@@ -1,13 +1,13 @@
 package consent
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
 	"math"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/intake/source/preset"
@@ -31,6 +31,34 @@ func unsubscribedRole(ev *schema.EventType) *schema.RoleValues {
 		}
 	}
 	return nil
+}
+
+// withoutStored leaves out the role's reports of events that are only repeated or corrected. A refusal is recorded before its event, so
+// such an event either has one already, or is older than the role.
+func (c *choiceEvents) withoutStored(ctx context.Context, reports []Report) ([]Report, error) {
+	type refusal struct {
+		contact, channels string
+		time              int64
+	}
+	refusalOf := func(r Report) refusal { return refusal{r.Contact, fmt.Sprintf("%q", r.Channels), r.Time} }
+	isStored := map[refusal]bool{}
+	ofRole := slices.DeleteFunc(slices.Clone(reports), Report.IsFromProvider)
+	for page := range slices.Chunk(ofRole, pageSize) {
+		earliest := slices.MinFunc(page, func(a, b Report) int { return cmp.Compare(a.Time, b.Time) })
+		statement := c.selectEvents(inTexts("contact", contactsOf(page)) + " AND time >= " + instant(earliest.Time))
+		err := c.selectRows(ctx, statement, func(row selectedRow) error {
+			for _, stored := range c.appendReport(nil, []byte(row.text("contact")), row.time(), row.text) {
+				if !stored.IsFromProvider() {
+					isStored[refusalOf(stored)] = true
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return slices.DeleteFunc(reports, func(r Report) bool { return !r.IsFromProvider() && isStored[refusalOf(r)] }), nil
 }
 
 // UnappliedEvents warns of the contacts whom some channels reach although they have a stored event with the role unsubscribed. Each hint
@@ -87,7 +115,7 @@ func (c *choiceEvents) countUnapplied(ctx context.Context, ch *schema.Segment) (
 	}
 
 	// With the time of the last event, the statement undoes no later subscription, and counts for no later campaign.
-	at := time.UnixMilli(latest).UTC().Format(time.RFC3339Nano)
+	at := instant(latest)
 	whom := "them"
 	if undone := slices.DeleteFunc(returns, func(returned int64) bool { return returned > latest }); len(undone) > 0 {
 		whom += fmt.Sprintf(", and %s with a later subscription", phrase.Counted(uint64(len(undone)), "other contact"))
@@ -95,7 +123,7 @@ func (c *choiceEvents) countUnapplied(ctx context.Context, ch *schema.Segment) (
 	return &diag.Warning{
 		Msg: fmt.Sprintf("the channel %s still reaches %s with a stored event of %s that has the role unsubscribed; only new events become refusals",
 			phrase.Name(ch.Name), phrase.Counted(concerned, "contact"), phrase.Name(c.event.Name)),
-		Hint: fmt.Sprintf("to unsubscribe %s, run: UNSUBSCRIBE CONTACTS WHERE (%s) FROM %s AT '%s'", whom, condition, channel, at),
+		Hint: fmt.Sprintf("to unsubscribe %s, run: UNSUBSCRIBE CONTACTS WHERE (%s) FROM %s AT %s", whom, condition, channel, at),
 	}, nil
 }
 
@@ -130,12 +158,7 @@ func (c *choiceEvents) excludeOtherChannels(ctx context.Context, channel string,
 	if len(names) == 0 {
 		return nil, nil
 	}
-	columns := make([]string, len(names))
-	for i, name := range names {
-		columns[i] = phrase.WholeName(name)
-	}
-	condition := strings.Join(append([]string{"TRUE"}, terms...), " AND ")
-	statement := fmt.Sprintf("SELECT %s FROM %s WHERE %s", strings.Join(columns, ", "), phrase.WholeName(c.event.Name), condition)
+	statement := c.selectEvents(strings.Join(append([]string{"TRUE"}, terms...), " AND "))
 
 	found := map[string]bool{}
 	err := c.selectRows(ctx, statement, func(row selectedRow) error {

@@ -2,11 +2,14 @@ package consent
 
 import (
 	"context"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 
+	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/lex"
 	"github.com/musterdb/muster/query/parse"
@@ -41,20 +44,46 @@ func (r Record) selectRows(ctx context.Context, statement string, visit func(sel
 	if err != nil {
 		return err
 	}
-	sch := r.schema()
-	q, err := bind.Query(stmt, sch, bind.Options{Clock: r.node.Clock(sch), Tables: r.node.Tables(sch)})
-	if err != nil {
-		return err
-	}
-	return r.node.Select(linearizable(ctx), q, sch, func(record arrow.Record) error {
-		for row := range int(record.NumRows()) {
-			if err := visit(selectedRow{record, row}); err != nil {
-				return err
-			}
+	ctx = linearizable(ctx)
+	for {
+		sch := r.schema()
+		q, err := bind.Query(stmt, sch, bind.Options{Clock: r.node.Clock(sch), Tables: r.node.Tables(sch), PastRetention: true})
+		if err != nil {
+			return err
 		}
-		return nil
-	})
+		begun := false
+		err = r.node.Select(ctx, q, sch, func(record arrow.Record) error {
+			begun = true
+			for row := range int(record.NumRows()) {
+				if err := visit(selectedRow{record, row}); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+		if begun || !node.IsOutdated(ctx, r.node, sch, err) || r.schema() == sch {
+			return err
+		}
+	}
 }
+
+// selectEvents returns a statement that reads all that makes the events of a condition choices.
+func (c *choiceEvents) selectEvents(condition string) string {
+	meaning := &c.event.Meaning
+	columns := []string{"time", "contact"}
+	for _, name := range []string{meaning.RoleBy, meaning.IgnoreIf, c.campaignBy(), "trigger", "channel", providerKind, "reason", "permanent", "topic"} {
+		if _, exists := c.event.Prop(name); exists && !slices.Contains(columns, phrase.WholeName(name)) {
+			columns = append(columns, phrase.WholeName(name))
+		}
+	}
+	if c.event.HasID {
+		columns = append(columns, "event_id")
+	}
+	return "SELECT " + strings.Join(columns, ", ") + " FROM " + phrase.WholeName(c.event.Name) + " WHERE " + condition
+}
+
+// instant returns the literal of a time in ms.
+func instant(ms int64) string { return "'" + time.UnixMilli(ms).UTC().Format(time.RFC3339Nano) + "'" }
 
 // propertyAsText returns an expression with the value of a property as a text. That is empty for null, and if the type lacks the property.
 func propertyAsText(ev *schema.EventType, name string) string {

@@ -135,6 +135,9 @@ func (r Record) convertTable(ctx context.Context, name string, h *history) error
 	if err != nil {
 		return err
 	}
+	if err := r.shareBlocks(ctx, name, h); err != nil {
+		return err
+	}
 	ch, err := r.declared(name)
 	if err != nil {
 		return err

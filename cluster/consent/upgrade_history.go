@@ -3,7 +3,6 @@ package consent
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"sort"
 	"strings"
@@ -14,7 +13,6 @@ import (
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/intake/source/preset"
 	"github.com/musterdb/muster/engine/reserve"
-	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -45,28 +43,14 @@ func (r Record) providerEvents() (all []*choiceEvents) {
 	return all
 }
 
-// selectHistory returns the statement that reads those of a provider's events that may be choices, and meet a condition.
-func (c *choiceEvents) selectHistory(condition string) string {
-	columns := []string{"time", "contact"}
-	for _, name := range []string{providerKind, "reason", "permanent", "topic"} {
-		if _, exists := c.event.Prop(name); exists {
-			columns = append(columns, phrase.WholeName(name))
-		}
-	}
-	if c.event.HasID {
-		columns = append(columns, "event_id")
-	}
-	return fmt.Sprintf("SELECT %s FROM %s WHERE %s AND %s",
-		strings.Join(columns, ", "), phrase.WholeName(c.event.Name), inTexts(providerKind, preset.KindsWithChoices), condition)
-}
-
 // readHistory reads the events that meet a condition. memory may be nil.
 func (r Record) readHistory(ctx context.Context, condition string, memory reserve.Account) (*history, error) {
 	h := &history{}
 	lease := reserve.Lease{Account: memory}
 	for _, events := range r.providerEvents() {
 		numbers := map[preset.Choice]int32{}
-		err := r.selectRows(ctx, events.selectHistory(condition), func(row selectedRow) error {
+		statement := events.selectEvents(inTexts(providerKind, preset.KindsWithChoices) + " AND " + condition)
+		err := r.selectRows(ctx, statement, func(row selectedRow) error {
 			choice := choiceOfProvider(row.text)
 			if choice.Reason == "" {
 				return nil
@@ -161,6 +145,34 @@ func isOvertaken(choice tables.Choice, own tables.Choices, c contact) bool {
 		isElsewhere := stored.Address != 0 && stored.Address != c.Address.Key
 		return stored.Time == choice.Time && stored.Kind == choice.Kind && (stored.Person != 0 || isElsewhere)
 	})
+}
+
+// shareBlocks copies the providers' blocks from a channel's table into the common one, for later channels. Only the table has their
+// addresses, and only the history says that they were for all channels.
+func (r Record) shareBlocks(ctx context.Context, table string, h *history) error {
+	var times []int64
+	for _, entry := range h.entries {
+		if meaning := &h.meanings[entry.meaning]; meaning.Kind == tables.Block && meaning.isFor(commonTable) {
+			times = append(times, entry.time)
+		}
+	}
+	if times == nil || table == commonTable {
+		return nil
+	}
+	slices.Sort(times)
+	blocksIn := func(choices tables.Choices) []tables.Choice {
+		return slices.DeleteFunc(choices.StandingAnywhere(), func(c tables.Choice) bool {
+			_, isReported := slices.BinarySearch(times, c.Time)
+			return c.Kind != tables.Block || c.Origin != tables.UnknownOrigin || !isReported
+		})
+	}
+	var keys []int64
+	for key, choices := range r.table(table).AllChoices() {
+		if len(blocksIn(choices)) > 0 {
+			keys = append(keys, key)
+		}
+	}
+	return r.editKeys(ctx, commonTable, keys, func(e *edit, key int64) { e.add(key, blocksIn(r.table(table).Choices(key))...) })
 }
 
 // addProviderHistory gives a new channel what providers have reported before it, while no common table has that.

@@ -240,3 +240,24 @@ func TestHalfConvertedRefusalsAreCompleted(t *testing.T) {
 		t.Errorf("%q are reachable; want nobody", got)
 	}
 }
+
+func TestChannelAfterTheUpgradeKnowsEarlierBounces(t *testing.T) {
+	f := newUpgrading(t)
+	f.create("old", "post bounce a b; move b corrected; UNSUBSCRIBE CONTACT 'c' FROM mail REASON 'bounced'")
+	f.finalize()
+	f.begin("old")()
+	if got := f.play("old", "CREATE CHANNEL offers ADDRESS email CONSENT (ok); SELECT id FROM contacts WHERE NOT REACHABLE BY offers"); strings.TrimSpace(got) != "a" {
+		t.Errorf("the new channel does not reach %q; want a", got)
+	}
+}
+
+// The old table has neither the address of an event, nor a SUBSCRIBE that a bounce has followed.
+func TestKnownIssueUpgradeBlocksAMovedSubscriber(t *testing.T) {
+	testseed.SkipIfQuick(t)
+	_, after := newUpgrading(t).outcomes([]upgradeCase{
+		{before: "post unsubscribe a b; SUBSCRIBE CONTACT 'a' TO mail; move a new; move b other"},
+		{before: "post unsubscribe a; SUBSCRIBE CONTACT 'a' TO mail; post bounce a; move a new"},
+	})
+	fixture.KnownIssue(t, after[0], "a c", "c")
+	fixture.KnownIssue(t, after[1], "a b c", "b c")
+}
