@@ -211,7 +211,8 @@ func TestRestoreKeepsTheNoesOfALaterRole(t *testing.T) {
 		f.do("CREATE EVENT bye; TRACK bye FOR 'early'")
 		id := f.backUpBase("")
 		f.pass(time.Second)
-		f.do("TRACK bye FOR 'between'; ALTER EVENT bye WITH (role = unsubscribed); TRACK bye FOR 'late'")
+		f.do("TRACK bye FOR 'between'; ALTER EVENT bye WITH (role = unsubscribed)")
+		f.do("UNSUBSCRIBE CONTACTS WHERE (DID bye AND REACHABLE BY mail) FROM mail; TRACK bye FOR 'late'") // the role alone applies no stored event
 		goBack(id)
 		f.reaches("a", "b", "twin")
 	})
