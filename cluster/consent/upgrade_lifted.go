@@ -13,10 +13,11 @@ import (
 //
 // If such a row could be that of several people who have all moved, nothing says whose it is. They all keep their refusals.
 
-// survivors says which refusals of a history a table still has. Both lists are sorted.
+// survivors says which refusals of a history a table still has. All lists are sorted.
 type survivors struct {
 	messages       []uint64 // the fingerprints of those that were found at the address of a contact
 	unclaimedTimes []int64  // of the refusals at all other addresses
+	newBlockTimes  []int64  // of the blocks that providers have reported during the upgrade
 }
 
 // fingerprint is the same for all copies of a provider's message.
@@ -42,6 +43,11 @@ func (ch *channel) findSurvivors(ctx context.Context, h *history) (s survivors, 
 	}
 	slices.Sort(claimed)
 	for key, choices := range ch.table(name).AllChoices() {
+		for _, c := range choices.All {
+			if c.Kind == tables.Block && c.IsFromProvider() {
+				s.newBlockTimes = append(s.newBlockTimes, c.Time)
+			}
+		}
 		if _, isClaimed := slices.BinarySearch(claimed, key); isClaimed || choices.OfPerson {
 			continue
 		}
@@ -51,6 +57,7 @@ func (ch *channel) findSurvivors(ctx context.Context, h *history) (s survivors, 
 	}
 	slices.Sort(s.messages)
 	slices.Sort(s.unclaimedTimes)
+	slices.Sort(s.newBlockTimes)
 	return s, nil
 }
 
@@ -71,7 +78,11 @@ func addressesRefusedAt(table *tables.Table, c contact, time int64) (keys []int6
 
 // hasSubscribed says whether the last event of a person is a refusal that the table has lost. Then none of their events count.
 func (s survivors) hasSubscribed(h *history, person int64, table string) bool {
-	entries := h.of(person, table)
+	// A new block has replaced nothing, so it says nothing about the events before it.
+	entries := slices.DeleteFunc(h.of(person, table), func(entry historyEntry) bool {
+		_, isNew := slices.BinarySearch(s.newBlockTimes, entry.time)
+		return isNew && h.choice(entry).Kind == tables.Block
+	})
 	if len(entries) == 0 || !h.choice(entries[0]).Refuses() {
 		return false
 	}

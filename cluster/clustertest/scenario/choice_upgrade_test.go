@@ -150,6 +150,7 @@ func TestUpgradeFindsThePersonsOfRefusals(t *testing.T) {
 		{"post unsubscribe a; move a new", returns + "move a third", "a b c"},
 		{"post unsubscribe a; move a new;" + returns, "move a third", "a b c"},
 		{"post unsubscribe a", "move a b; move a new", "b c"},
+		{"post unsubscribe a;" + returns + "move a new", "post bounce new; move a third", "a b c"},
 		{"post bounce a; move a new", "", "a b c"},
 		{leaves, "move a new", "b c"},
 		{leaves + "SUBSCRIBE ADDRESS 'new@x.example' TO mail", "move a new", "b c"},
