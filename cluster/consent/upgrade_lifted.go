@@ -76,17 +76,23 @@ func addressesRefusedAt(table *tables.Table, c contact, time int64) (keys []int6
 	return keys
 }
 
-// hasSubscribed says whether the last event of a person is a refusal that the table has lost. Then none of their events count.
+func (s survivors) has(entry historyEntry) bool {
+	_, isAtAddress := slices.BinarySearch(s.messages, entry.fingerprint())
+	_, mayBeAtFormerAddress := slices.BinarySearch(s.unclaimedTimes, entry.time)
+	return isAtAddress || mayBeAtFormerAddress
+}
+
+// hasSubscribed says whether the last wish of a person is a refusal that the table has lost, and not to a block. Then none of their
+// events count.
 func (s survivors) hasSubscribed(h *history, person int64, table string) bool {
-	// A new block has replaced nothing, so it says nothing about the events before it.
-	entries := slices.DeleteFunc(h.of(person, table), func(entry historyEntry) bool {
-		_, isNew := slices.BinarySearch(s.newBlockTimes, entry.time)
-		return isNew && h.choice(entry).Kind == tables.Block
-	})
-	if len(entries) == 0 || !h.choice(entries[0]).Refuses() {
-		return false
+	for _, entry := range h.of(person, table) {
+		if choice := h.choice(entry); choice.Kind != tables.Block {
+			return choice.Refuses() && !s.has(entry)
+		}
+		// An old block may have taken the row of the refusal before it. A new one has replaced nothing.
+		if _, isNew := slices.BinarySearch(s.newBlockTimes, entry.time); !isNew && s.has(entry) {
+			return false
+		}
 	}
-	_, isAtAddress := slices.BinarySearch(s.messages, entries[0].fingerprint())
-	_, mayBeAtFormerAddress := slices.BinarySearch(s.unclaimedTimes, entries[0].time)
-	return !isAtAddress && !mayBeAtFormerAddress
+	return false
 }
