@@ -64,7 +64,7 @@ var Declarations = []string{
 	"CREATE EVENT add_to_cart (product TEXT, category TEXT, price DECIMAL(2))",
 	"CREATE EVENT purchase (order_id KEY, product TEXT, category TEXT, amount DECIMAL(2), items INT, coupon BOOL) ID order_id",
 	"CREATE EVENT click (campaign TEXT)",
-	"CREATE EVENT unsubscribe (campaign TEXT)",
+	"CREATE EVENT unsubscribe (campaign TEXT) WITH (role = unsubscribed)", // a later role would make no refusals of the history
 	"CREATE EVENT held_out (campaign TEXT)",
 	"CREATE EVENT sms (campaign TEXT)",
 	"CREATE EVENT order_line (order_id KEY, product TEXT, category TEXT, quantity INT, amount DECIMAL(2), article_id INT)",
@@ -115,7 +115,6 @@ var Campaigns = []string{
 	"ALTER EVENT open WITH (role = opened)",
 	"ALTER EVENT click WITH (role = clicked)",
 	"ALTER EVENT purchase WITH (role = bought)",
-	"ALTER EVENT unsubscribe WITH (role = unsubscribed)",
 	"ALTER EVENT held_out WITH (role = held_out)",
 	"ALTER EVENT sms WITH (passive = TRUE)",
 	"CREATE ATTRIBUTE mobile AS CASE WHEN sms_opt_in THEN replace(id, 'c', '+999 ') END",
