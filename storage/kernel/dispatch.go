@@ -35,7 +35,7 @@ type version struct {
 
 	spells  bool // it has the kernels of a Speller
 	expands bool // and that of an Expansion
-	takes   bool // and those of take.go and runstarts.go
+	takes   bool // and those of take.go, masks.go and runstarts.go
 	unpacks bool // and ExtractField and RepeatRuns
 
 	setRows func(out *[RowWords]uint64, rows []uint16)

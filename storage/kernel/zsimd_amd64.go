@@ -202,6 +202,16 @@ func numberRunsAVX2(dst *uint32, starts *uint64, n int, bitsUpTo *[256][8]uint8)
 //go:noescape
 func setRowsBTS(out *[1024]uint64, rows *uint16, n int)
 
+// setMaskBitsBTS sets bit x[i] modulo 32 of masks[rows[i]], for n > 0 times 8 rows.
+//
+//go:noescape
+func setMaskBitsBTS(masks *uint32, rows *uint16, x *uint8, n int)
+
+// countMaskBitsAVX2 counts the bits of each mask, for n > 0 times 32 masks.
+//
+//go:noescape
+func countMaskBitsAVX2(dst *uint8, masks *uint32, n int)
+
 // rows32AVX2 writes first + i for each bit i set in x, for n > 0 words. Up to 8 more values behind the last are written over.
 //
 //go:noescape

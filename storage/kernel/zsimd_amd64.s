@@ -3281,6 +3281,145 @@ setRowsBTS:
 	JNZ     setRowsBTS
 	RET
 
+// func setMaskBitsBTS(masks *uint32, rows *uint16, x *uint8, n int)
+TEXT ·setMaskBitsBTS(SB), NOSPLIT, $0-32
+	MOVQ masks+0(FP), AX
+	MOVQ rows+8(FP), CX
+	MOVQ x+16(FP), DX
+	MOVQ n+24(FP), BX
+
+setMaskBitsBTS:
+	MOVQ    (CX), SI
+	MOVQ    8(CX), DI
+	MOVQ    (DX), R8
+	MOVWLZX SI, R9
+	SHRQ    $0x10, SI
+	MOVL    (AX)(R9*4), R10
+	BTSL    R8, R10
+	MOVL    R10, (AX)(R9*4)
+	SHRQ    $0x08, R8
+	MOVWLZX SI, R9
+	SHRQ    $0x10, SI
+	MOVL    (AX)(R9*4), R10
+	BTSL    R8, R10
+	MOVL    R10, (AX)(R9*4)
+	SHRQ    $0x08, R8
+	MOVWLZX SI, R9
+	SHRQ    $0x10, SI
+	MOVL    (AX)(R9*4), R10
+	BTSL    R8, R10
+	MOVL    R10, (AX)(R9*4)
+	SHRQ    $0x08, R8
+	MOVWLZX SI, R9
+	SHRQ    $0x10, SI
+	MOVL    (AX)(R9*4), SI
+	BTSL    R8, SI
+	MOVL    SI, (AX)(R9*4)
+	SHRQ    $0x08, R8
+	MOVWLZX DI, SI
+	SHRQ    $0x10, DI
+	MOVL    (AX)(SI*4), R9
+	BTSL    R8, R9
+	MOVL    R9, (AX)(SI*4)
+	SHRQ    $0x08, R8
+	MOVWLZX DI, SI
+	SHRQ    $0x10, DI
+	MOVL    (AX)(SI*4), R9
+	BTSL    R8, R9
+	MOVL    R9, (AX)(SI*4)
+	SHRQ    $0x08, R8
+	MOVWLZX DI, SI
+	SHRQ    $0x10, DI
+	MOVL    (AX)(SI*4), R9
+	BTSL    R8, R9
+	MOVL    R9, (AX)(SI*4)
+	SHRQ    $0x08, R8
+	MOVWLZX DI, SI
+	SHRQ    $0x10, DI
+	MOVL    (AX)(SI*4), DI
+	BTSL    R8, DI
+	MOVL    DI, (AX)(SI*4)
+	SHRQ    $0x08, R8
+	ADDQ    $0x10, CX
+	ADDQ    $0x08, DX
+	DECQ    BX
+	JNZ     setMaskBitsBTS
+	RET
+
+// func countMaskBitsAVX2(dst *uint8, masks *uint32, n int)
+// Requires: AVX, AVX2
+TEXT ·countMaskBitsAVX2(SB), NOSPLIT, $0-24
+	MOVQ         dst+0(FP), AX
+	MOVQ         masks+8(FP), CX
+	MOVQ         n+16(FP), DX
+	VMOVDQU      countMaskBitsAVX2Table<>+0(SB), Y0
+	VMOVDQU      countMaskBitsAVX2Order<>+0(SB), Y1
+	MOVQ         $0x0f0f0f0f0f0f0f0f, BX
+	VMOVQ        BX, X2
+	VPBROADCASTQ X2, Y2
+	MOVQ         $0x0101010101010101, BX
+	VMOVQ        BX, X3
+	VPBROADCASTQ X3, Y3
+
+countMaskBitsAVX2:
+	VMOVDQU    (CX), Y4
+	VPSRLW     $0x04, Y4, Y5
+	VPAND      Y2, Y4, Y4
+	VPSHUFB    Y4, Y0, Y4
+	VPAND      Y2, Y5, Y5
+	VPSHUFB    Y5, Y0, Y5
+	VPADDB     Y5, Y4, Y4
+	VMOVDQU    32(CX), Y5
+	VPSRLW     $0x04, Y5, Y6
+	VPAND      Y2, Y5, Y5
+	VPSHUFB    Y5, Y0, Y5
+	VPAND      Y2, Y6, Y6
+	VPSHUFB    Y6, Y0, Y6
+	VPADDB     Y6, Y5, Y5
+	VPMADDUBSW Y3, Y4, Y4
+	VPMADDUBSW Y3, Y5, Y5
+	VPACKUSWB  Y5, Y4, Y4
+	VMOVDQU    64(CX), Y5
+	VPSRLW     $0x04, Y5, Y6
+	VPAND      Y2, Y5, Y5
+	VPSHUFB    Y5, Y0, Y5
+	VPAND      Y2, Y6, Y6
+	VPSHUFB    Y6, Y0, Y6
+	VPADDB     Y6, Y5, Y5
+	VMOVDQU    96(CX), Y6
+	VPSRLW     $0x04, Y6, Y7
+	VPAND      Y2, Y6, Y6
+	VPSHUFB    Y6, Y0, Y6
+	VPAND      Y2, Y7, Y7
+	VPSHUFB    Y7, Y0, Y7
+	VPADDB     Y7, Y6, Y6
+	VPMADDUBSW Y3, Y5, Y5
+	VPMADDUBSW Y3, Y6, Y6
+	VPACKUSWB  Y6, Y5, Y5
+	VPMADDUBSW Y3, Y4, Y4
+	VPMADDUBSW Y3, Y5, Y5
+	VPACKUSWB  Y5, Y4, Y4
+	VPERMD     Y4, Y1, Y4
+	VMOVDQU    Y4, (AX)
+	SUBQ       $-128, CX
+	ADDQ       $0x20, AX
+	DECQ       DX
+	JNZ        countMaskBitsAVX2
+	VZEROUPPER
+	RET
+
+DATA countMaskBitsAVX2Table<>+0(SB)/8, $0x0302020102010100
+DATA countMaskBitsAVX2Table<>+8(SB)/8, $0x0403030203020201
+DATA countMaskBitsAVX2Table<>+16(SB)/8, $0x0302020102010100
+DATA countMaskBitsAVX2Table<>+24(SB)/8, $0x0403030203020201
+GLOBL countMaskBitsAVX2Table<>(SB), RODATA|NOPTR, $32
+
+DATA countMaskBitsAVX2Order<>+0(SB)/8, $0x0000000400000000
+DATA countMaskBitsAVX2Order<>+8(SB)/8, $0x0000000500000001
+DATA countMaskBitsAVX2Order<>+16(SB)/8, $0x0000000600000002
+DATA countMaskBitsAVX2Order<>+24(SB)/8, $0x0000000700000003
+GLOBL countMaskBitsAVX2Order<>(SB), RODATA|NOPTR, $32
+
 // func rows32AVX2(out *uint32, x *uint64, n int, first uint32)
 // Requires: AVX, AVX2, BMI, POPCNT
 TEXT ·rows32AVX2(SB), NOSPLIT, $0-28

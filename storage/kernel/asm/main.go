@@ -44,6 +44,8 @@ func main() {
 	markChanges256()
 	numberRuns256()
 	setRows()
+	setMaskBits()
+	countMaskBits256()
 	listRows("rows32AVX2", 8, byBytes, end)
 	listRows("rows32AVX512", 16, compressed, end)
 	locate256()
