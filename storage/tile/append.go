@@ -49,6 +49,7 @@ type scratch struct {
 	times  []int64    // of a block that is being copied
 	ops    [][]lifeOp // for drafts to use
 	ranges []eventRange
+	sorter TimeSorter
 	packer intpack.Packer
 	packed []uint64 // the vectors of a block that is being packed
 }
@@ -417,6 +418,7 @@ func (tx *Tx) appendRun(d *draft, slot int, b *Batch, cols []values, run []uint3
 	d.todo = min(d.todo, h.span)
 	h.n += uint32(len(run))
 	h.putTimes(at, b, run)
+	h.noteOrder(at)
 	if h.has(flagIDs) {
 		h.putIDs(at, b.IDs, run)
 	}

@@ -45,11 +45,12 @@ type header struct {
 }
 
 const (
-	flagIDs     = 1 << iota // the block keeps id hashes
-	flagPending             // owned by the open Tx: may be changed
-	flagOwnMem              // mem was allocated by the open Tx
-	flagMerged              // Settle made its span, so it is split only at splitMergedAt
-	flagPacked              // its vectors are packed where that pays
+	flagIDs      = 1 << iota // the block keeps id hashes
+	flagPending              // owned by the open Tx: may be changed
+	flagOwnMem               // mem was allocated by the open Tx
+	flagMerged               // Settle made its span, so it is split only at splitMergedAt
+	flagPacked               // its vectors are packed where that pays
+	flagUnsorted             // some event is earlier than the one before it (timeorder.go)
 
 	storedFlags = flagIDs | flagMerged | flagPacked // those that an image has
 )
@@ -77,8 +78,17 @@ const (
 
 func (l *vector) empty() bool { return l.flags&vectorSome == 0 }
 
+// publishedMin is the lower bound that chunks and images have. For codes it is 0: an older program that reads the image would not
+// lower it when it appends.
+func (l *vector) publishedMin(kind schema.Kind) int64 {
+	if kind == schema.KindText {
+		return 0
+	}
+	return l.min
+}
+
 // Block is one block as a reader sees it: a small value, valid as long as the view it came from. Its
-// slices alias the shard's memory and are read only. Index order is arrival order.
+// slices alias the shard's memory and are read only. Events of one instant lie in their order of arrival; see InTimeOrder.
 type Block struct{ h *header }
 
 // Start returns the first ms of the block's span, 0 of objects.
@@ -238,7 +248,7 @@ func (b Block) PropHeader(p schema.PropID, c *column.Chunk) bool {
 }
 
 // PropBounds returns bounds of the values of an INT, DECIMAL, DATE or TIMESTAMP property as Chunk.MinMax does, without the
-// values; ok is false if all are null.
+// values, and bounds of the codes of a TEXT; ok is false if all are null.
 func (b Block) PropBounds(p schema.PropID) (lo, hi int64, ok bool) {
 	l := b.h.vectorOf(p)
 	if l == nil {
@@ -265,7 +275,7 @@ func (h *header) alias(l *vector, p *propInfo, c *column.Chunk, allocate func(wo
 // alias makes c a view of n unpacked values in the vector's form.
 func (l *vector) alias(p *propInfo, c *column.Chunk, n int, values, valid []uint64) {
 	c.Alias(column.Alias{Type: p.typ, Dict: p.texts, Sets: p.sets, Len: n, Width: int(l.width), Base: l.base,
-		Lo: l.min, Hi: l.max, Values: unsafe.Pointer(unsafe.SliceData(values)), Valid: valid})
+		Lo: l.publishedMin(p.typ.Kind), Hi: l.max, Values: unsafe.Pointer(unsafe.SliceData(values)), Valid: valid})
 }
 
 // validity returns the bits of the values that are not null, or nil if the vector has none.

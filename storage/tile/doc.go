@@ -29,8 +29,9 @@
 // their length never change, so a pin needs to copy the lists of tiles only; slab.Arena keeps the memory
 // that a pin can see until its release.
 //
-// Within a block, events lie in their order of arrival, not of time. The total order of a contact's events is time, event
-// type, arrival; whatever rewrites a block must keep the order of arrival.
+// The total order of a contact's events is time, event type, arrival. Events are appended to a block as they arrive, and Settle
+// sorts it by time (timeorder.go). Whatever rewrites a block must keep the order of the events of one instant. Replicas need not
+// agree on the order of the others.
 //
 // # Properties
 //

@@ -198,7 +198,7 @@ func (w *imageWriter) writeVector(h *header, l *vector, slot int) {
 	w.u8(stored.width)
 	w.u8(stored.flags)
 	w.u64(uint64(stored.base))
-	w.u64(uint64(stored.min))
+	w.u64(uint64(stored.publishedMin(h.info.props[l.slot].typ.Kind)))
 	w.u64(uint64(stored.max))
 	if stored.packed > 0 {
 		w.u32(stored.packed)

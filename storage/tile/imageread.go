@@ -385,7 +385,7 @@ func (l *vector) suits(kind schema.Kind) bool {
 }
 
 // checkVector holds that values lie within the vector's bounds, codes within their dictionary, that null cells
-// are 0 and that no bit lies beyond the last event.
+// are 0 and that no bit lies beyond the last event. It also finds the least code of a TEXT.
 func (r *imageReader) checkVector(tx *Tx, h *header, l *vector) {
 	p, c := &h.info.props[l.slot], &tx.s.scr.cells
 	if l.packed > 0 && (!h.has(flagPacked) || !l.canPack(p.typ.Kind) || !h.packedArray(l).Valid()) {
@@ -401,10 +401,19 @@ func (r *imageReader) checkVector(tx *Tx, h *header, l *vector) {
 	} else if p.texts != nil {
 		limit = int64(p.texts.Len()) - 1
 	}
-	if p.typ.Kind != schema.KindFloat && l.max <= limit && h.withinBounds(l, &c.unpacked) {
-		return
+	least, isRight := h.leastWithinBounds(l, c)
+	if !isRight || p.typ.Kind == schema.KindFloat || l.max > limit {
+		c.load(h, l, tx.s.scr.all(int(h.n)))
+		least = r.checkCells(c, p, l, limit)
 	}
-	c.load(h, l, tx.s.scr.all(int(h.n)))
+	if p.typ.Kind == schema.KindText {
+		l.min = least
+	}
+}
+
+// checkCells checks a vector's values one by one, and returns the least of its integers.
+func (r *imageReader) checkCells(c *cells, p *propInfo, l *vector, limit int64) (least int64) {
+	least = l.max
 	for i, v := range c.v {
 		x := int64(v + uint64(l.base))
 		switch {
@@ -419,42 +428,30 @@ func (r *imageReader) checkVector(tx *Tx, h *header, l *vector) {
 			}
 		case x < l.min || x > l.max || x > limit:
 			r.fail("property %d: %d is not within its bounds", p.id, x)
+		default:
+			least = min(least, x)
 		}
 	}
 	if p.texts != nil && l.max > limit {
 		r.fail("property %d: bound %d is beyond the dictionary", p.id, l.max)
 	}
+	return least
 }
 
-// withinBounds says whether a vector of integers has no nulls and all lie within its bounds. It may say no of vectors that are
-// right.
-func (h *header) withinBounds(l *vector, memory *buffer) bool {
-	if l.flags&vectorNulls != 0 || l.empty() || l.min > l.max {
-		return false
+// leastWithinBounds returns the least value of a vector of integers, if it has no nulls and all lie within its bounds. It may
+// return false of vectors that are right.
+func (h *header) leastWithinBounds(l *vector, c *cells) (least int64, ok bool) {
+	if l.flags&vectorNulls != 0 || l.empty() || l.width == widthBits {
+		return 0, false
 	}
-	least, span := uint64(l.min)-uint64(l.base), uint64(l.max)-uint64(l.min)
-	switch words := h.unpacked(l, memory.allocate); l.width {
-	case 0:
-		return -least <= span
-	case 1:
-		return allWithin(kernel.Lanes[uint8](words)[:h.n], least, span)
-	case 2:
-		return allWithin(kernel.Lanes[uint16](words)[:h.n], least, span)
-	case 4:
-		return allWithin(kernel.Lanes[uint32](words)[:h.n], least, span)
-	case 8:
-		return allWithin(words[:h.n], least, span)
+	lo, hi := l.base, l.base
+	if l.width > 0 {
+		c.loadAllValues(h, l)
+		lo, hi = kernel.Bounds(kernel.Lanes[int64](c.v))
+		lo += l.base
+		hi += l.base
 	}
-	return false
-}
-
-func allWithin[T uint8 | uint16 | uint32 | uint64](v []T, least, span uint64) bool {
-	for _, x := range v {
-		if uint64(x)-least > span { // wraps where x is less
-			return false
-		}
-	}
-	return true
+	return lo, l.min <= lo && lo <= hi && hi <= l.max // lo is above hi if only some sums have wrapped round
 }
 
 func tailBits(words []uint64, n int) bool {
@@ -469,6 +466,7 @@ func (r *imageReader) checkTimes(h *header, c *census) {
 	} else {
 		h.min, h.max = slices.Min(times), slices.Max(times)
 	}
+	h.noteOrder(0)
 	if h.info.object {
 		for i, row := range h.rows() {
 			if times[i] != placeOf(uint32(row)) {

@@ -156,6 +156,9 @@ func (l *vector) fit(kind schema.Kind, s stats, fresh bool) bool {
 	case kind == schema.KindFloat && s.some:
 		l.fitFloat(s)
 	case kind == schema.KindText || kind == schema.KindSet:
+		if kind == schema.KindText && s.some && (l.empty() || s.min < l.min) {
+			l.min = s.min
+		}
 		l.max = max(l.max, s.max)
 		l.width = max(l.width, 1, widthFor(uint64(l.max)))
 	case s.some && l.empty():

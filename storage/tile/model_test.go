@@ -278,6 +278,12 @@ func checkBlock(t testing.TB, where string, b Block, e *schema.EventType, want [
 		order[i] = i
 	}
 	slices.SortStableFunc(order, func(x, y int) int { return int(b.Time(x) - b.Time(y)) })
+	if b.InTimeOrder() != slices.IsSorted(order) {
+		t.Fatalf("%s: InTimeOrder is %v", where, b.InTimeOrder())
+	}
+	if got := new(TimeSorter).Order(b); !slices.EqualFunc(got, order, func(x uint32, y int) bool { return int(x) == y }) {
+		t.Fatalf("%s: the order is %v, want %v", where, got, order)
+	}
 	if b.MinTime() != want[0].ms || b.MaxTime() != want[len(want)-1].ms {
 		t.Fatalf("%s: bounds %d %d, want %d %d", where, b.MinTime(), b.MaxTime(), want[0].ms, want[len(want)-1].ms)
 	}
@@ -325,6 +331,11 @@ func checkBounds(t testing.TB, where string, b Block, p schema.Property, c *colu
 	lo, hi, some := b.PropBounds(p.ID)
 	if some != (c != nil) {
 		t.Fatalf("%s: some of it is %v", where, some)
+	}
+	for i := 0; some && p.Type.Kind == schema.KindText && i < c.Len(); i++ {
+		if code := int64(c.Code(i)); !c.Null(i) && (code < lo || code > hi) {
+			t.Fatalf("%s: code %d is not from %d to %d", where, code, lo, hi)
+		}
 	}
 	if !some || p.Type.Kind != schema.KindInt {
 		return

@@ -41,8 +41,9 @@ func (b *buffer) allocate(words int) []uint64 {
 
 func onHeap(words int) []uint64 { return make([]uint64, words) }
 
-// pack writes block i anew without spare room or dropped properties, and packs the vectors for which that pays.
+// pack writes block i anew in time order, without spare room or dropped properties, and packs the vectors for which that pays.
 func (tx *Tx) pack(d *draft, i int) {
+	tx.sort(d, i)
 	h, scr := d.blocks[i].h, tx.s.scr
 	sp := spec{span: h.span, k: h.k, cap: int(h.n), ids: h.has(flagIDs), res: h.resw > 0, vectors: h.addVectors(d.info, nil)}
 	sp.vectors = slices.Clone(sp.vectors) // without spare capacity
@@ -71,6 +72,9 @@ func (tx *Tx) pack(d *draft, i int) {
 func (s *scratch) packVector(l *vector, h *header, kind schema.Kind) {
 	c := &s.cells
 	c.loadAllValues(h, h.vector(l.slot))
+	if kind == schema.KindText && l.flags&vectorNulls == 0 {
+		l.min, l.max = kernel.Bounds(kernel.Lanes[int64](c.v)) // the parts of a split block have the bounds of the whole
+	}
 	base := l.base
 	if l.flags&vectorNulls != 0 && kind != schema.KindText && l.width < 8 && l.min > base {
 		// Nulls are stored as 0, so the room below the least value would cost bits.

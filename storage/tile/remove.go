@@ -47,7 +47,7 @@ type lostEvent struct {
 	hash, serial uint64
 }
 
-// Remove removes events and returns how many it found. What is left keeps its order of arrival. It copies
+// Remove removes events and returns how many it found. What is left keeps its total order. It copies
 // the blocks that hold them, whatever else is in there.
 func (tx *Tx) Remove(r *Removal) (removed int) {
 	t := findType(tx.types, r.Event)

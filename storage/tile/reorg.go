@@ -44,6 +44,7 @@ func (tx *Tx) take(g *header, src source) {
 	} else {
 		g.takeTimes(at, h.times(&scr.times), sel.events)
 	}
+	g.noteOrder(at)
 	if ids := g.ids(); ids != nil {
 		if from := h.ids(); from != nil {
 			copySelected(ids[at:], from, sel)

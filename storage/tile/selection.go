@@ -2,7 +2,7 @@ package tile
 
 import "github.com/musterdb/muster/storage/kernel"
 
-// selection is ascending events of a block that are to be copied.
+// selection is events of a block, in the order in which they are to be copied.
 type selection struct {
 	events []uint32
 	ranges []eventRange // the same events; nil if ranges would be too short to pay

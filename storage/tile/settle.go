@@ -2,7 +2,7 @@ package tile
 
 import "github.com/musterdb/muster/storage/change"
 
-// settler finds the blocks that Settle merges or packs. It looks only at what replicas agree on: times and numbers of events.
+// settler finds the blocks that Settle merges or packs. For that it looks only at what replicas agree on: times and numbers of events.
 type settler struct {
 	change.Settling
 	sealed int64 // spans of 2^16 s before this one expect no more events
@@ -12,10 +12,12 @@ func newSettler(stamp int64, how change.Settling) settler {
 	return settler{how, stamp/sealAfter - 1}
 }
 
-// Settle merges old blocks into large ones and packs their properties, for about budget events. It reports whether work is left
-// at this stamp (ms).
+// Settle merges old blocks into large ones, sorts them by time and packs their properties, for about budget events. It reports whether
+// work is left at this stamp (ms).
 func (tx *Tx) Settle(stamp int64, how change.Settling, budget int) (left bool) {
 	s := newSettler(stamp, how)
+	// Replicas of different versions have different blocks to sort, so sorting must not decide how far merging gets.
+	sortBudget := budget
 	for i := range tx.types {
 		t := &tx.types[i]
 		for c, tile := range t.tiles {
@@ -27,9 +29,10 @@ func (tx *Tx) Settle(stamp int64, how change.Settling, budget int) (left bool) {
 			if budget <= 0 {
 				return true
 			}
+			sortBudget = tx.sortTile(tx.draft(t, c), s, sortBudget)
 		}
 	}
-	return false
+	return sortBudget <= 0
 }
 
 // NeedsSettle reports whether Settle would change a block.
@@ -53,7 +56,7 @@ func (s settler) hasWork(t *Tile) bool {
 		return false
 	}
 	for i, b := range t.blocks {
-		if end, _ := s.family(t.blocks, i); end > i+1 || s.packs(b.h) {
+		if end, _ := s.family(t.blocks, i); end > i+1 || s.packs(b.h) || s.sorts(b.h) {
 			return true
 		}
 	}
@@ -73,6 +76,30 @@ func (tx *Tx) settleTile(d *draft, s settler, budget int) int {
 		}
 	}
 	return budget
+}
+
+// sortTile sorts the blocks that are too small to be packed, and those that an older program has packed.
+func (tx *Tx) sortTile(d *draft, s settler, budget int) int {
+	for i := 0; i < len(d.blocks) && budget > 0; i++ {
+		h := d.blocks[i].h
+		if !s.sorts(h) {
+			continue
+		}
+		budget -= int(h.n)
+		if h.has(flagPacked) {
+			tx.pack(d, i)
+		} else {
+			tx.sort(d, i)
+		}
+	}
+	return budget
+}
+
+// sortFrom is the size from which a block's order is worth an entry of the log.
+const sortFrom = 128
+
+func (s settler) sorts(h *header) bool {
+	return h.has(flagUnsorted) && h.n >= sortFrom && int64(spanOf(h.max)) < s.sealed
 }
 
 func (s settler) packs(h *header) bool {

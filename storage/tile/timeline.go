@@ -45,6 +45,7 @@ func (v *View) Timeline(dst []Ref, row uint32) []Ref {
 // types, times, ids and properties that are not null, and of the order of those of one type and time. A
 // row without events gets nothing added. Rows at or beyond len(sums) are left out.
 func (v *View) AddHashes(chunk int, sums []uint64) {
+	var sorter TimeSorter
 	rolling := make([]uint64, len(sums))
 	for i := range v.types {
 		t := v.Tile(v.types[i].info.id, chunk)
@@ -53,7 +54,7 @@ func (v *View) AddHashes(chunk int, sums []uint64) {
 		}
 		clear(rolling)
 		for _, b := range t.blocks {
-			b.h.roll(rolling, v.types[i].info)
+			b.h.roll(rolling, v.types[i].info, &sorter)
 		}
 		for row, h := range rolling {
 			if h != 0 {
@@ -72,7 +73,7 @@ func mix(x uint64) uint64 {
 }
 
 // roll takes the block's events, by time and arrival, into the rows' hashes.
-func (h *header) roll(rolling []uint64, now *typeInfo) {
+func (h *header) roll(rolling []uint64, now *typeInfo, sorter *TimeSorter) {
 	sums := make([]uint64, h.n)
 	h.contents(sums, nil, now)
 	if h.info.object {
@@ -80,39 +81,9 @@ func (h *header) roll(rolling []uint64, now *typeInfo) {
 		return
 	}
 	rows := h.rows()
-	for _, e := range h.byTime() {
+	for _, e := range sorter.Order(Block{h}) {
 		if r := int(rows[e]); r < len(rolling) {
 			rolling[r] = mix(rolling[r]*0x9E3779B97F4A7C15+sums[e]+mix(uint64(h.time(int(e))))) | 1
 		}
 	}
-}
-
-// byTime returns the block's events in order of time, then arrival. It is a radix sort, because every replica hashes all its blocks
-// again and again.
-func (h *header) byTime() []uint32 {
-	order, times := make([]uint32, h.n), make([]int64, h.n)
-	for i := range order {
-		order[i], times[i] = uint32(i), h.time(i)
-	}
-	if slices.IsSorted(times) {
-		return order
-	}
-	first, next := slices.Min(times), make([]uint32, h.n)
-	for span, shift := slices.Max(times)-first, 0; span>>shift > 0; shift += 8 {
-		var starts [256]uint32
-		for _, t := range times {
-			starts[byte((t-first)>>shift)]++
-		}
-		sum := uint32(0)
-		for digit, count := range starts {
-			starts[digit], sum = sum, sum+count
-		}
-		for _, e := range order {
-			at := &starts[byte((times[e]-first)>>shift)]
-			next[*at] = e
-			*at++
-		}
-		order, next = next, order
-	}
-	return order
 }
