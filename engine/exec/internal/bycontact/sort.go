@@ -1,0 +1,72 @@
+// Package bycontact brings the events of a chunk, which are stored in time order, into the order of their contacts.
+//
+// It is a stable counting sort, in steps, so that a caller can feed it block by block and copy only the columns that it needs:
+//
+//  1. Count the events of each contact, as kernel.Count32 does.
+//  2. [ToStarts] turns the counts into the place of each contact's first event.
+//  3. For each block in order, [Place] says where its events go, and [Scatter] puts a column there.
+//
+// Afterwards the array has the end of each contact's events, from which [Repeat] makes the column of contacts.
+package bycontact
+
+import "github.com/musterdb/muster/storage/kernel"
+
+// ToStarts replaces each count by the sum of those before it, and returns the sum of all.
+func ToStarts(counts []uint32) (total uint32) {
+	for contact, count := range counts {
+		counts[contact] = total
+		total += count
+	}
+	return total
+}
+
+// The loops are not inlined, because within a large caller their variables would not stay in registers.
+
+// Place gives each of some events the next place of its contact.
+//
+//go:noinline
+func Place(places []uint32, contacts []uint16, next *[kernel.Rows]uint32) {
+	places = places[:len(contacts)]
+	_ = next[0]
+	for i, contact := range contacts {
+		place := next[contact]
+		next[contact] = place + 1
+		places[i] = place
+	}
+}
+
+// Scatter sets dst[places[i]] = base + values[i] for all of places.
+//
+//go:noinline
+func Scatter[To, From kernel.Integer](dst []To, values []From, base To, places []uint32) {
+	values = values[:len(places)]
+	for i, place := range places {
+		dst[place] = base + To(values[i])
+	}
+}
+
+// RepeatSlack is how many elements after its result Repeat may overwrite.
+const RepeatSlack = 16
+
+// Repeat writes the contact of each event of some neighbouring contacts. The events of first begin at the place start, and those of
+// first+i end at ends[i]. dst begins at start too, and has RepeatSlack elements to spare.
+//
+//go:noinline
+func Repeat(dst []uint16, first uint16, start uint32, ends []uint32) {
+	at := uint32(0)
+	for i, end := range ends {
+		c := first + uint16(i)
+		four := [4]uint16{c, c, c, c}
+		end -= start
+		// Writing more than most contacts have spares a branch that could not be predicted.
+		for more := true; more; more = at < end {
+			some := (*[RepeatSlack]uint16)(dst[at:])
+			*(*[4]uint16)(some[0:]) = four
+			*(*[4]uint16)(some[4:]) = four
+			*(*[4]uint16)(some[8:]) = four
+			*(*[4]uint16)(some[12:]) = four
+			at += RepeatSlack
+		}
+		at = end
+	}
+}
