@@ -94,15 +94,9 @@ func valueIn(v *View, a schema.Attribute, row uint32) schema.Value {
 }
 
 func eventsOf(v *View, event schema.EventID, row uint32) (out []string) {
-	t := v.Tile(event, int(row>>16))
-	if t == nil {
-		return nil
-	}
-	for _, b := range t.Blocks() {
-		for i, r := range b.Rows() {
-			if r == uint16(row) {
-				out = append(out, fmt.Sprint(b.Time(i), b.Prop(schema.FirstPropID).Int(i)))
-			}
+	for _, e := range v.Events.Timeline(nil, row) {
+		if e.Event == event {
+			out = append(out, fmt.Sprint(e.Time, e.Block.Prop(schema.FirstPropID).Int(e.Index)))
 		}
 	}
 	return out
