@@ -28,6 +28,7 @@ type Dict struct {
 	head     plainTexts
 	mem      atomic.Int64 // bytes that the dictionary takes, without what is retired
 	forgot   atomic.Bool  // Forget has taken a text out
+	derived  atomic.Pointer[Derived]
 
 	// The rest is the writer's.
 	indexed int      // codes in the hash table: all that are not gone
@@ -159,6 +160,7 @@ func (d *Dict) FreeExcept(other *Dict) {
 		return
 	}
 	d.freed = true
+	d.dropDerived(noMoreDerived, other)
 	d.head.eachAllocation(d.alloc.Free)
 	if index := d.index.Load(); index != nil {
 		slab.Release(d.alloc, index.slots)

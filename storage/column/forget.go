@@ -61,6 +61,7 @@ func (d *Dict) Forget(used []uint64) {
 		d.gone = gone // never changed in place: marks share it
 		d.forgot.Store(true)
 		d.rehash(d.n.Load())
+		d.dropDerived(nil, nil)
 	}
 }
 
