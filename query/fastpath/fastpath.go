@@ -29,6 +29,7 @@ const (
 	SumComparison        Path = "sum comparison"        // a contact's sum is compared in machine integers
 	CommonSubexpressions Path = "common subexpressions" // a repeated condition on events is evaluated once
 	SharedProgram        Path = "shared program"        // a COUNT is compiled once for all shards
+	NodeCodes            Path = "node codes"            // a text that several shards have is tested, computed and interned once
 	ResultCache          Path = "result cache"          // the matches of a frequent condition are kept
 	WindowPruning        Path = "window pruning"        // events outside the windows of all contacts are skipped
 	KeyRange             Path = "key range"             // events outside the range of the probing keys are skipped
@@ -58,7 +59,7 @@ const (
 // All lists every fast path.
 var All = []Path{
 	Unnest, Decorrelation, Shipping, Broadcast, SharedCTE, LookupJoin, PointQuery,
-	Vectors, StoredComparison, AggregateComparison, SumComparison, CommonSubexpressions, SharedProgram, ResultCache,
+	Vectors, StoredComparison, AggregateComparison, SumComparison, CommonSubexpressions, SharedProgram, NodeCodes, ResultCache,
 	WindowPruning, KeyRange, AntiJoin, BackwardMatcher, LastNBitmask, DirectPer, FunnelByBlocks,
 	DenseGroups, Lanes, FilteredCount, GroupsPerContact, GroupsByChunk, TopGroups, LocalDistinct, TopRows, DirectIndex, RangeJoin, Reduction,
 	Repeats,
