@@ -19,6 +19,7 @@ import (
 // Count returns how many rows of the shards satisfy a plan's condition, which the pool's workers find out. What the
 // shards have in common is compiled once.
 func Count(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sch *schema.Schema) (total uint64, err error) {
+	refreshCodes(ctx, pool, shards, q, sch)
 	a := asked[*eval.Program]{q, sch, new(eval.Common).Compile}
 	var sum atomic.Uint64
 	err = pool.Each(ctx, len(shards), func(ctx context.Context, i int) error {
@@ -107,6 +108,7 @@ func (s *Shard) SelectIntegerIDs(ctx context.Context, q *plan.Query, sch *schema
 // Ranked hands the rows that each shard has of an ordered plan to emit, as Select does, from the pool's workers. The shards share
 // the bound of a limit, so together they may hand over fewer rows than each would alone.
 func Ranked(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sch *schema.Schema, emit func(shard int, rec arrow.Record) error) error {
+	refreshCodes(ctx, pool, shards, q, sch)
 	a, bound := asked[*rows.Program]{q, sch, rows.Compile}, &order.Bound{}
 	return pool.Each(ctx, len(shards), func(ctx context.Context, i int) error {
 		add := func(rec arrow.Record) error { return emit(i, rec) }

@@ -20,6 +20,7 @@ import (
 // A worker adds shard after shard to one table, so that a group that is in all shards is made once for each
 // worker and not once for each shard; the tables are joined pairwise by the workers as well.
 func GroupTable(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sch *schema.Schema) (*aggregate.Table, error) {
+	refreshCodes(ctx, pool, shards, q, sch)
 	if q.Input != nil {
 		return groupSubtree(ctx, pool, shards, q, sch)
 	}

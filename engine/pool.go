@@ -11,6 +11,7 @@ import (
 
 	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/exec/vector"
+	"github.com/musterdb/muster/engine/internal/nodecodes"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -34,6 +35,8 @@ type Pool struct {
 	tenants map[schema.BaseID]*tenant
 	busy    int // tenants that wait
 	place   int // the task that was handed out last
+
+	codes nodecodes.Store // of the shards that the workers read
 }
 
 // slice is how long a task may keep its worker while other statements wait.

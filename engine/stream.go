@@ -79,6 +79,7 @@ func Stream[T any](ctx context.Context, pool *Pool, shards []*Shard, q *plan.Que
 // Records is Stream of records. Each is valid during the call of use, and longer if it is retained.
 func Records(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sch *schema.Schema, use func(arrow.Record) error) error {
 	if q.Input != nil {
+		refreshCodes(ctx, pool, shards, q, sch)
 		return streamSubtree(ctx, pool, shards, q, sch, use)
 	}
 	s := newStream(ctx, pool, shards, q, sch, func(b *gather.Batch) (arrow.Record, error) { return b.Take(), nil })
@@ -91,6 +92,7 @@ func Records(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sc
 // LentRecords is Records for a use that keeps nothing of a record, not even by Retain. A few batches then serve all rows.
 func LentRecords(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sch *schema.Schema, use func(arrow.Record) error) error {
 	if q.Input != nil {
+		refreshCodes(ctx, pool, shards, q, sch)
 		return streamSubtree(ctx, pool, shards, q, sch, use)
 	}
 	s := newStream(ctx, pool, shards, q, sch, func(b *gather.Batch) (*gather.Batch, error) { return b, nil })

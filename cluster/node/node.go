@@ -175,6 +175,7 @@ func Open(cfg Config) (*Node, error) {
 	}
 	n.watchReached()
 	n.pool = engine.NewTimedPool(n.cfg.Workers, n.cfg.Elapsed)
+	n.pool.SizeCodesBy(n.alloc)
 	n.retention = newRetentionClock(n.cfg.Clock(), n.newestBefore(), n.cfg.Elapsed())
 	n.maintenance = startMaintenance(n)
 	// The first measurement comes before the first write, which is checked against it.

@@ -49,6 +49,7 @@ type Stats struct {
 type fragmentStats struct {
 	Shards       []storage.Stats
 	Leaves, Live int64 // bytes of kept answers, and of the events that live segments cache
+	Codes        int64 // bytes of the node codes
 	Guards       guard.Usage
 }
 
@@ -59,6 +60,7 @@ var statsInspection = inspection[none, fragmentStats]{"stats", func(_ context.Co
 			st.Guards.Add(s.Guards().Usage())
 		}
 	}
+	st.Codes = in.n.pool.CodeBytes(in.schema.Base)
 	err = in.eachShard(func(s *engine.Shard) {
 		st.Shards = append(st.Shards, s.Stats())
 		st.Leaves = st.Leaves + s.Leaves()
@@ -77,6 +79,7 @@ func (n *Node) Stats(ctx context.Context, sch *schema.Schema) (Stats, error) {
 		all.Shards = append(all.Shards, s.Shards...)
 		all.Leaves += s.Leaves
 		all.Live += s.Live
+		all.Codes += s.Codes
 		all.Guards.Add(s.Guards)
 	}
 	st := Stats{Events: map[schema.EventID]int64{}, Usage: n.usage(sch, all)}
@@ -151,6 +154,9 @@ func (n *Node) usage(sch *schema.Schema, all fragmentStats) []Usage {
 	}
 	if st.ValueIndexes > 0 {
 		out = append(out, Usage{"index", "addresses", st.ValueIndexes})
+	}
+	if all.Codes > 0 {
+		out = append(out, Usage{"index", "node codes", all.Codes})
 	}
 	if st.Order > 0 {
 		out = append(out, Usage{"order", "write times and ids of messages", st.Order})

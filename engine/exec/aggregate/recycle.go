@@ -32,6 +32,7 @@ func (t *Table) Recycle() {
 		recycleStates(agg)
 	}
 	t.keys.Free()
+	t.memos.release()
 	for i := range t.terms {
 		recycle.Free(&t.terms[i].integers)
 		t.terms[i].words.Free()

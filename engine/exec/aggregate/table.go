@@ -40,6 +40,7 @@ type Table struct {
 	lease  reserve.Lease
 
 	scratch *keyScratch
+	memos   memos
 }
 
 // maxBudget keeps a table's ordinals and text offsets within 32 bits.
@@ -201,7 +202,10 @@ func (t *Table) checkBudget() error {
 }
 
 // Release gives back the memory that the table has reserved. It must not be used afterwards.
-func (t *Table) Release() { t.lease.Release() }
+func (t *Table) Release() {
+	t.lease.Release()
+	t.memos.release()
+}
 
 // AddCount adds n to aggregate i of a slot, which must be a count or satisfy IsDistinctContacts.
 func (t *Table) AddCount(i int, slot int32, n uint64) { t.aggregators[i].(*count).n[slot] += n }

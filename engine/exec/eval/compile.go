@@ -246,10 +246,10 @@ func orOf(terms []node) node {
 // leaf compiles a condition that has a specialised node. It returns nil if there is none.
 func (c *compiler) leaf(x plan.Expr, in scope, negated bool) (node, error) {
 	if n, err := c.textCondition(x, negated); n != nil || err != nil {
-		return n, err
+		return c.nameTest(n, x, negated), err
 	}
 	if n := c.lookedUpText(x, negated); n != nil {
-		return n, nil
+		return c.nameTest(n, x, negated), nil
 	}
 	switch x := x.(type) {
 	case *plan.Const:

@@ -158,3 +158,11 @@ func (c *compiler) textNode(operand textOperand, t *text.Test, negated bool) nod
 	col, _ := c.column(operand.source)
 	return c.textLeaf(col, t, negated)
 }
+
+// nameTest lets the shards share the results of a condition's node, if that is a textLeaf. It returns the node.
+func (c *compiler) nameTest(n node, x plan.Expr, negated bool) node {
+	if l, ok := n.(*textLeaf); ok {
+		l.name = testName{condition: x, negated: negated, clock: c.env.Clock}
+	}
+	return n
+}

@@ -4,8 +4,11 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"github.com/musterdb/muster/engine/exec/vector"
+	"github.com/musterdb/muster/engine/internal/nodecodes"
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/engine/scalar/text"
+	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
@@ -17,9 +20,34 @@ type textLeaf struct {
 	Column
 	test    *text.Test
 	negated bool
+	name    testName // zero if shards do not share its results
+
 	// manyValues is set for a property whose dictionary is so large that texts are tested lazily, as their codes occur.
 	manyValues bool
 	filters    atomic.Pointer[dictFilters] // one for each dictionary seen, since shards and event types may have their own
+}
+
+// testName identifies the same test in the programs of different shards.
+type testName struct {
+	condition plan.Expr
+	negated   bool
+	clock     int64
+	space     *nodecodes.Space
+}
+
+// sharing returns the results that the statement has of the same texts in other shards.
+func (l *textLeaf) sharing(w *Worker, d *column.Dict) scan.Sharing {
+	if l.name.condition == nil || l.test.List() != nil {
+		return scan.Sharing{}
+	}
+	codes := nodecodes.Of(d)
+	if codes == nil {
+		return scan.Sharing{}
+	}
+	name := l.name
+	name.space = codes.Space()
+	results := vector.Shared(w.ctx, name, func() scan.SharedResults { return scan.NewSharedResults(codes) })
+	return scan.Sharing{Codes: codes, Results: results}
 }
 
 // dictFilters is a list that grows at its head, so that workers add to it without a lock.
@@ -83,7 +111,7 @@ func (l *textLeaf) filter(w *Worker, c *column.Chunk) (*scan.DictFilter, error) 
 		}
 		if made == nil {
 			var err error
-			made, err = scan.NewDictFilter(w.ctx, &w.Stack, c.Dict(), l.test)
+			made, err = scan.NewDictFilter(w.ctx, &w.Stack, c.Dict(), l.test, l.sharing(w, c.Dict()))
 			if err != nil {
 				return nil, err
 			}

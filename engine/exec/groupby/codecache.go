@@ -15,8 +15,11 @@ import (
 )
 
 // codeCache maps dictionary codes to the table's ordinals. A text is thus decoded and hashed, or a function of it computed,
-// once for each distinct code. The zero value is empty.
+// once for each distinct code.
 type codeCache struct {
+	of     ordinalsOf
+	shared nodeOrdinals
+
 	dict  vector.Dictionary
 	known []int32 // by code: the ordinal plus 1, or 0 if the code has not occurred
 
@@ -38,37 +41,43 @@ func (c *codeCache) intern(g *grouper, ordinals []int32, v *vector.Vector, rows 
 	}
 	defer g.w.Release(g.w.Mark())
 	if v.Dict != c.dict || !v.Dict.Lasting() {
-		c.reset(g, v.Dict)
+		c.reset(g, v)
 	}
+	onLocalMiss := func(rows []uint32) error { return c.shared.intern(g, ordinals, v, rows, onMiss) }
 	if c.sparse != nil {
 		codes, err := c.sparseCodes(g, v, rows)
 		if err != nil {
 			return err
 		}
-		return internByCode(g, c.known, ordinals, codes, rows, onMiss)
+		return internByCode(g, c.known, ordinals, codes, rows, onLocalMiss)
 	}
+	isNew := len(c.known) == 0
 	if err := c.extend(g, v.Dict.Len()); err != nil {
 		return err
+	}
+	if isNew && g.candidates == nil && len(c.known) <= 2*g.prog.rows { // most codes will come, and a miss costs several times as much
+		c.shared.recallAll(c.known)
 	}
 	if base := v.Base(); base >= 0 && base < int64(len(c.known)) {
 		switch v.Width() {
 		case 1:
-			return internByCode(g, c.known[base:], ordinals, v.U8(), rows, onMiss)
+			return internByCode(g, c.known[base:], ordinals, v.U8(), rows, onLocalMiss)
 		case 2:
-			return internByCode(g, c.known[base:], ordinals, v.U16(), rows, onMiss)
+			return internByCode(g, c.known[base:], ordinals, v.U16(), rows, onLocalMiss)
 		case 4:
-			return internByCode(g, c.known[base:], ordinals, v.U32(), rows, onMiss)
+			return internByCode(g, c.known[base:], ordinals, v.U32(), rows, onLocalMiss)
 		}
 	}
-	return internByCode(g, c.known, ordinals, g.w.Ints(v), rows, onMiss)
+	return internByCode(g, c.known, ordinals, g.w.Ints(v), rows, onLocalMiss)
 }
 
-// reset empties the cache, and chooses the array or the sparse form for dict.
-func (c *codeCache) reset(g *grouper, dict vector.Dictionary) {
-	c.dict = dict
+// reset empties the cache, and chooses the array or the sparse form for a vector's dictionary.
+func (c *codeCache) reset(g *grouper, v *vector.Vector) {
+	c.dict = v.Dict
+	c.shared = g.nodeOrdinals(c.of, v.Stored())
 	c.known = c.known[:0]
 	c.sparse = nil
-	size := dict.Len()
+	size := v.Dict.Len()
 	if size > max(cheapCodes, codesPerRow*g.prog.rows) || 4*int64(size) > g.cacheBudget()/2 {
 		c.sparse = &hashtable.Table[int64]{}
 	}
@@ -77,7 +86,7 @@ func (c *codeCache) reset(g *grouper, dict vector.Dictionary) {
 // release empties the cache and recycles its array.
 func (c *codeCache) release() {
 	recycle.Free(&c.known)
-	*c = codeCache{}
+	*c = codeCache{of: c.of}
 }
 
 // extend makes room for the given number of codes.

@@ -40,9 +40,7 @@ func (t *term) internComputed(g *grouper, codes []int) error {
 	k := t.encoder
 	s := &g.w.Scratch
 	defer s.Release(s.Mark())
-	if t.known == nil {
-		t.known = make([]int32, k.codes)
-	}
+	t.makeKnown(g)
 	uncached := vector.Buffer[uint32](s, len(codes))[:0]
 	values := vector.Buffer[int64](s, len(codes))[:0]
 	for _, code := range codes {

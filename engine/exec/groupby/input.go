@@ -38,6 +38,7 @@ func (g *grouper) resetAggregateInputs() {
 	g.aggInputs = make([]aggregateInput, len(q.Totals))
 	for i := range g.aggInputs {
 		g.aggInputs[i] = aggregateInput{rowExpr: &g.prog.aggregates[i], aggIndex: i, fn: q.Totals[i].Fn, isShared: g.table.SharesInput(i)}
+		g.aggInputs[i].texts.of = ordinalsOf{aggregateValue, i}
 		if aggregate.IsDistinctContacts(&q.Totals[i]) && q.From != 0 {
 			g.aggInputs[i].pairs = &contactPairs{}
 		}

@@ -7,6 +7,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/engine/exec/vector"
+	"github.com/musterdb/muster/engine/internal/nodecodes"
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/storage/schema"
@@ -26,15 +27,18 @@ type term struct {
 	isCoded bool              // the chunk table stores its codes instead of ordinals
 	dict    vector.Dictionary // of these codes, once a row has had a text
 
-	known []int32          // by the code of the encoder: the ordinal plus 1, or 0 until it is needed
-	sets  map[string]int32 // for a stored SET: ordinals by the list of codes, so that each distinct set is sorted once
-	elems []string         // scratch
+	known  []int32          // by the code of the encoder: the ordinal plus 1, or 0 until it is needed
+	shared nodeOrdinals     // for the same codes, if they are those of a dictionary
+	sets   map[string]int32 // for a stored SET: ordinals by the list of codes, so that each distinct set is sorted once
+	elems  []string         // scratch
 }
 
 func (g *grouper) newTerms() {
 	g.terms = make([]term, len(g.prog.terms))
 	for i := range g.terms {
 		g.terms[i] = term{rowExpr: &g.prog.terms[i], index: i}
+		g.terms[i].texts.of = ordinalsOf{termValue, i}
+		g.terms[i].inputs.of = ordinalsOf{termInput, i}
 	}
 	if g.prog.unnest >= 0 {
 		g.unnested = &unnested{}
@@ -55,7 +59,7 @@ func (g *grouper) dropOrdinalCaches() {
 	}
 	for i := range g.terms {
 		t := &g.terms[i]
-		clear(t.known)
+		t.known = nil
 		clear(t.sets)
 	}
 	for i := range g.aggInputs {
@@ -79,9 +83,7 @@ func (g *grouper) releaseCodeCaches() {
 // internCode returns the ordinal of the term's value for a code of its encoder.
 func (t *term) internCode(g *grouper, code int) (n int32, err error) {
 	k := t.encoder
-	if t.known == nil {
-		t.known = make([]int32, k.codes)
-	}
+	t.makeKnown(g)
 	if n := t.known[code]; n > 0 {
 		return n - 1, nil
 	}
@@ -97,10 +99,28 @@ func (t *term) internCode(g *grouper, code int) (n int32, err error) {
 		}
 		n, err = g.table.Intern(t.index, g.key)
 	}
-	if err == nil {
-		t.known[code] = n + 1
+	if err != nil {
+		return 0, err
 	}
-	return n, err
+	t.known[code] = n + 1
+	if code != k.nullCode() {
+		t.shared.record(uint32(code), n)
+		nodecodes.NoteReads(k.dict, 1)
+	}
+	return n, nil
+}
+
+// makeKnown makes the array by the code of the encoder, unless it is there.
+func (t *term) makeKnown(g *grouper) {
+	if t.known != nil {
+		return
+	}
+	k := t.encoder
+	t.known = make([]int32, k.codes)
+	t.shared = g.nodeOrdinals(ordinalsOf{termInput, t.index}, k.dict)
+	if k.dict != nil {
+		t.shared.recallAll(t.known[:k.nullCode()])
+	}
 }
 
 // internCodes calls internCode for at most slotBatch codes.
@@ -176,9 +196,7 @@ func fill(ordinals []int32, mask []uint64, n int32) {
 
 // internEncoded interns the term once for each code of its encoder.
 func (t *term) internEncoded(g *grouper, codes []uint16, rows []uint32, ordinals []int32) error {
-	if t.known == nil {
-		t.known = make([]int32, t.encoder.codes)
-	}
+	t.makeKnown(g)
 	return internByCode(g, t.known, ordinals, codes, rows, func(firstRows []uint32) error {
 		var fresh [slotBatch]int
 		for subset := range slices.Chunk(firstRows, slotBatch) {

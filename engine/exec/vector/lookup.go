@@ -61,6 +61,7 @@ type SharedLookups struct {
 	context.Context
 	mu        sync.Mutex
 	functions map[functionName]*rowFunction
+	values    sync.Map // of Shared
 }
 
 type sharedLookupsKey struct{}

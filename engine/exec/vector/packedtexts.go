@@ -52,15 +52,15 @@ func (v *Vector) isPacked() bool {
 // texts of these into the CPU cache.
 func (v *Vector) TextCodes(buf *[column.FetchCodes]uint32, rows []uint32) []uint32 {
 	codes := buf[:min(len(rows), len(buf))]
-	v.takeCodes(codes, rows)
+	v.TakeCodes(codes, rows)
 	if v.isPacked() {
 		v.Stored().Fetch(codes)
 	}
 	return codes
 }
 
-// takeCodes fills codes with those of the first of some rows of a TEXT.
-func (v *Vector) takeCodes(codes, rows []uint32) {
+// TakeCodes fills codes with those of the first of some rows of a TEXT.
+func (v *Vector) TakeCodes(codes, rows []uint32) {
 	switch v.width {
 	case 2:
 		takeCodes(codes, v.U16(), v.base, rows)
@@ -94,7 +94,7 @@ func (s *Scratch) TakeTexts(v *Vector, rows []uint32) *Vector {
 		return nil
 	}
 	texts, stored := s.newTexts(), Buffer[uint32](s, len(rows))
-	v.takeCodes(stored, rows)
+	v.TakeCodes(stored, rows)
 	texts.bytes, texts.ends = d.AppendTexts(texts.bytes, texts.ends, stored, maxTextsBytes+1)
 	if texts.full() {
 		return nil

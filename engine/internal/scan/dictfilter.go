@@ -5,6 +5,7 @@ import (
 	"iter"
 	"sync/atomic"
 
+	"github.com/musterdb/muster/engine/internal/nodecodes"
 	"github.com/musterdb/muster/engine/scalar/text"
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
@@ -16,9 +17,10 @@ import (
 // shows it, and the result is kept. Once testing the remaining codes costs less than the look-ups of results have cost so
 // far, they are tested too. The filter is then a complete CodeSet, which the vector kernels scan.
 type DictFilter struct {
-	dict *column.Dict
-	size int // the codes that the dictionary had when the filter was made
-	test *text.Test
+	dict    *column.Dict
+	size    int // the codes that the dictionary had when the filter was made
+	test    *text.Test
+	sharing Sharing
 
 	complete atomic.Pointer[CodeSet]
 	testers  atomic.Pointer[codeTester] // a list that grows at its head
@@ -33,14 +35,12 @@ const (
 	lookupsPerTest = 16
 	// clearedPerTest is about for how many codes the results are cleared in the time of one test.
 	clearedPerTest = 1024
-	// textsPerCheck is how many texts are tested between two looks at the context.
-	textsPerCheck = 64
 )
 
 // NewDictFilter returns a filter of the codes that a dictionary has now. It is complete at once where that is cheap: the
 // dictionary is small, or the test is a list whose texts can be looked up in it.
-func NewDictFilter(ctx context.Context, w *Stack, d *column.Dict, t *text.Test) (*DictFilter, error) {
-	f := &DictFilter{dict: d, size: d.Len(), test: t}
+func NewDictFilter(ctx context.Context, w *Stack, d *column.Dict, t *text.Test, sharing Sharing) (*DictFilter, error) {
+	f := &DictFilter{dict: d, size: d.Len(), test: t, sharing: sharing}
 	if list := t.List(); list != nil && len(list.Texts()) <= f.size {
 		f.complete.Store(codesOfList(d, f.size, list))
 		return f, nil
@@ -115,13 +115,17 @@ func (t *codeTester) completeInPlace(ctx context.Context, s *textScratch, set *C
 	if t.size > ManyTexts && t.test.Shortcuts().PassesWhole != nil {
 		test = t.test.Shortcuts().PassesWhole
 	}
-	for code := range uint32(t.size) {
-		known, passes := t.result(code)
-		if passes || !known && test(s.reader.Text(t.dict, code)) {
-			set.Add(code)
+	nodecodes.NoteReads(t.dict, t.size)
+	for word := range kernel.Words(t.size) {
+		known, passed := t.results(word)
+		for i := range BitsOf(t.codesOfWord(word) &^ known) {
+			code := uint32(word<<6 + i)
+			passes := bit(test(s.reader.Text(t.dict, code)))
+			t.sharing.record([]uint32{code}, passes)
+			passed |= passes << i
 		}
-		if code%textsPerCheck != 0 {
-			continue
+		for i := range BitsOf(passed) {
+			set.Add(uint32(word<<6 + i))
 		}
 		if err := Ended(ctx); err != nil {
 			return err

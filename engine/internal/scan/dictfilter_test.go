@@ -113,7 +113,7 @@ func TestDictFilter(t *testing.T) {
 	for _, size := range []int{200, 1500, 70_000} {
 		d := urlDict(t, rng, size, []func(*slab.Arena) *column.Dict{column.NewDict, column.NewPackedDict}[rng.IntN(2)])
 		for round := range 12 {
-			f, err := NewDictFilter(t.Context(), new(Stack), d, randomTest(t, rng))
+			f, err := NewDictFilter(t.Context(), new(Stack), d, randomTest(t, rng), Sharing{})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -144,7 +144,7 @@ func TestDictFilterTestsWhatRowsShow(t *testing.T) {
 		read++
 		return true
 	})
-	f, err := NewDictFilter(t.Context(), w, d, test)
+	f, err := NewDictFilter(t.Context(), w, d, test, Sharing{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -170,7 +170,7 @@ func TestSearchesTakeWholeStrides(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		f, err := NewDictFilter(t.Context(), w, d, text.Chain{}.Matches(m))
+		f, err := NewDictFilter(t.Context(), w, d, text.Chain{}.Matches(m), Sharing{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -217,7 +217,7 @@ func TestPackedTextsAreSearched(t *testing.T) {
 			t.Fatal(err)
 		}
 		test := text.Chain{}.Matches(m)
-		f, err := NewDictFilter(t.Context(), w, d, test)
+		f, err := NewDictFilter(t.Context(), w, d, test, Sharing{})
 		if err != nil || len(literalSearches(d, test)) == 0 || test.Shortcuts().LiteralsDecide != tc.decides {
 			t.Fatalf("%s: the shortcuts are %+v (%v)", tc.pattern, test.Shortcuts(), err)
 		}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"github.com/musterdb/muster/engine/internal/nodecodes"
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
 )
@@ -152,7 +153,7 @@ func lookUp[T uint8 | uint16 | uint32](out []uint64, codes []T, rows, set []uint
 // wantAll makes all codes of a stride wanted.
 func (t *codeTester) wantAll(k int) {
 	for word := k * strideWords; word < min((k+1)*strideWords, kernel.Words(t.size)); word++ {
-		t.wanted[word] = ^uint64(0) >> max(64*(word+1)-t.size, 0)
+		t.wanted[word] = t.codesOfWord(word)
 	}
 	t.strides[k].wantedWords = ^uint64(0)
 }
@@ -160,6 +161,7 @@ func (t *codeTester) wantAll(k int) {
 // testWanted tests the wanted codes. In ascending order their texts lie in few segments, and follow each other in memory.
 func (t *codeTester) testWanted(ctx context.Context, s *textScratch) error {
 	room, n := &s.batch, 0
+	recalled, recalledPassing := 0, 0
 	for k := range t.strides {
 		stride := &t.strides[k]
 		if stride.wantedWords != 0 && stride.tested >= sweepFrom && t.searchesRuleOutMost() {
@@ -170,7 +172,12 @@ func (t *codeTester) testWanted(ctx context.Context, s *textScratch) error {
 			wanted := t.wanted[word] &^ (t.failing[word] | t.passing[word])
 			t.wanted[word] = 0
 			stride.tested += bits.OnesCount64(wanted)
-			for ; wanted != 0; wanted &= wanted - 1 {
+			known, passed := t.sharing.recall(word, wanted)
+			t.passing[word] |= passed
+			t.failing[word] |= known &^ passed
+			recalled += bits.OnesCount64(known)
+			recalledPassing += bits.OnesCount64(passed)
+			for wanted &^= known; wanted != 0; wanted &= wanted - 1 {
 				room[n%len(room)] = uint32(word<<6 + bits.TrailingZeros64(wanted))
 				n++
 			}
@@ -185,12 +192,16 @@ func (t *codeTester) testWanted(ctx context.Context, s *textScratch) error {
 		}
 	}
 	t.testAndKeep(s, room[:n])
+	t.tested.Add(int64(recalled))
+	t.passed.Add(int64(recalledPassing))
 	return Ended(ctx)
 }
 
 // testAndKeep is testCodes that keeps the results.
 func (t *codeTester) testAndKeep(s *textScratch, codes []uint32) {
 	passed := t.testCodes(s, codes)
+	t.sharing.record(codes, passed)
+	nodecodes.NoteReads(t.dict, len(codes))
 	failing := t.failing
 	for _, code := range codes {
 		failing[code>>6] |= 1 << (code & 63)
@@ -244,11 +255,14 @@ func (t *codeTester) testCodes(s *textScratch, codes []uint32) (passed uint64) {
 	return passed
 }
 
-// result says whether a code has been tested, and whether it has passed.
-func (t *codeTester) result(code uint32) (known, passes bool) {
+// results returns those of the 64 codes of a word that this or another shard has tested, and those that have passed.
+func (t *codeTester) results(word int) (known, passed uint64) {
+	known, passed = t.sharing.recall(word, t.codesOfWord(word))
 	if t.passing == nil {
-		return false, false
+		return known, passed
 	}
-	passes = t.passing[code>>6]>>(code&63)&1 != 0
-	return passes || t.failing[code>>6]>>(code&63)&1 != 0, passes
+	return known | t.failing[word] | t.passing[word], passed | t.passing[word]
 }
+
+// codesOfWord returns a bit for each of the 64 codes of a word that the filter has.
+func (f *DictFilter) codesOfWord(word int) uint64 { return ^uint64(0) >> max(64*(word+1)-f.size, 0) }
