@@ -24,10 +24,11 @@ type batch struct {
 	keys    [][]int64 // by column: the caller's memory, or a buffer
 	buffers []*[batchRows]int64
 
-	positions, hashes [batchRows]uint64
-	ordinals          [batchRows]int32
-	bits              [batchRows / 64]uint64
-	pending, newRows  rowList
+	positions, hashes          [batchRows]uint64
+	words                      [batchRows]int64
+	ordinals                   [batchRows]int32
+	bits, wrong                [batchRows / 64]uint64
+	pending, newRows, suspects rowList
 
 	starts [batchRows / 64]uint64 // of the runs of equal keys
 	heads  rowList                // the first row of each run
@@ -77,10 +78,20 @@ func loadRows[T Value](b *batch, columns [][]T, rows []uint32) {
 	b.len = len(rows)
 	for i, values := range columns {
 		keys := b.buffers[i][:len(rows)]
-		for k, row := range rows {
-			keys[k] = int64(values[row])
-		}
+		takeValues(keys, values, rows)
 		b.keys[i] = keys
+	}
+}
+
+// takeValues is kernel.Take between two types.
+func takeValues[To, From Value](dst []To, values []From, rows []uint32) {
+	if bytesOf[To](1) == bytesOf[From](1) {
+		kernel.Take(dst, viewAs[To](values), rows)
+		return
+	}
+	last := uint32(len(values) - 1)
+	for k, row := range rows {
+		dst[k] = To(values[min(row, last)])
 	}
 }
 

@@ -125,20 +125,52 @@ func (l layout) resembles(other layout) bool {
 	return l.kind == other.kind && (l.kind != leading || l.fields[0].column == other.fields[0].column)
 }
 
-// pack sets the position of each key.
-func (l layout) pack(positions []uint64, keys [][]int64) {
-	l.fields[0].setDigits(positions, keys[l.fields[0].column])
+// pack sets the position of each key of a batch.
+func (l layout) pack(positions []uint64, b *batch) {
+	sums, digits := viewAs[int64](positions), b.words[:b.len]
+	first := l.fields[0]
+	first.setDigits(sums, b.keys[first.column], b)
+	packed := first.codes()
 	for _, f := range l.fields[1:] {
-		f.appendDigits(positions, keys[f.column])
+		if max(packed, f.codes()) > math.MaxInt32 {
+			f.appendDigits(positions, b.keys[f.column])
+		} else {
+			kernel.Mul32(sums, sums, fill(digits, int64(f.codes())))
+			f.setDigits(digits, b.keys[f.column], b)
+			kernel.Add(sums, sums, digits)
+		}
+		packed *= f.codes()
 	}
 }
 
-//go:noinline
-func (r valueRange) setDigits(positions []uint64, values []int64) {
-	for i, value := range values[:len(positions)] {
-		positions[i] = r.code(value)
+// setDigits sets the code of each value.
+func (r valueRange) setDigits(digits, values []int64, b *batch) {
+	if r.first == 0 {
+		copy(digits, values)
+	} else {
+		kernel.Sub(digits, values, fill(digits, r.first))
+	}
+	outside := b.bitmap()
+	clear(outside)
+	if r.size > 0 {
+		kernel.Range64(outside, viewAs[uint64](digits), 0, uint64(r.size-1))
+	}
+	kernel.NotOf(outside, outside, b.len)
+	for w, word := range outside {
+		for ; word != 0; word &= word - 1 {
+			row := w<<6 + bits.TrailingZeros64(word)
+			digits[row] = int64(r.code(values[row]))
+		}
 	}
 }
+
+// fill sets at most batchRows words to one value.
+func fill(words []int64, value int64) []int64 {
+	kernel.Widen8(words, zeroBytes[:len(words)], value)
+	return words
+}
+
+var zeroBytes [batchRows]uint8
 
 //go:noinline
 func (r valueRange) appendDigits(positions []uint64, values []int64) {
@@ -307,7 +339,7 @@ func (t *Table[T]) reinsert(m Memory, b *batch, first int) error {
 		rows = kernel.AppendRowsFrom(b.pending[:0], b.bitmap(), 0)
 	}
 	if t.layout.hasArray() {
-		t.layout.pack(b.positions[:b.len], b.keys)
+		t.layout.pack(b.positions[:b.len], b)
 		collided := b.pending[:0]
 		for _, row := range rows {
 			if cell := &t.array[b.positions[row]]; *cell == 0 && !t.layout.isOutlier(b.positions[row]) {

@@ -1,6 +1,10 @@
 package hashtable
 
-import "github.com/musterdb/muster/storage/kernel"
+import (
+	"math"
+
+	"github.com/musterdb/muster/storage/kernel"
+)
 
 // lookUp cuts the rows of Intern or Find into batches.
 func (t *Table[T]) lookUp(m Memory, ordinals []int32, keys [][]T, rows []uint32, adds bool, newRows *[]uint32) error {
@@ -28,9 +32,7 @@ func (t *Table[T]) lookUp(m Memory, ordinals []int32, keys [][]T, rows []uint32,
 			}
 		}
 		if newRows != nil {
-			for i, k := range added {
-				added[i] = some[k]
-			}
+			kernel.Take(added, some, added)
 			*newRows = append(*newRows, added...)
 		}
 	}
@@ -44,22 +46,26 @@ func (t *Table[T]) lookUpRuns(m Memory, b *batch, ordinals []int32, adds bool) (
 	if hasRuns {
 		found = b.ofRuns[:b.len]
 	}
-	if adds {
+	switch {
+	case t.isSmall && adds:
+		newRows, err = t.internSmall(m, b, found)
+	case t.isSmall:
+		t.findSmall(b, found)
+	case adds:
 		newRows, err = t.internBatch(m, b, found)
-	} else {
+	default:
 		err = t.findBatch(m, b, found)
 	}
 	if hasRuns {
 		kernel.SpreadRuns(ordinals, found, b.starts[:])
-		for i, run := range newRows {
-			newRows[i] = b.heads[run]
-		}
+		kernel.Take(newRows, b.heads[:], newRows)
 	}
 	return newRows, err
 }
 
 func (t *Table[T]) internBatch(m Memory, b *batch, ordinals []int32) (newRows []uint32, _ error) {
-	rows := t.searchArray(b, ordinals)
+	defer func() { t.mostlyNew = 8*len(newRows) > b.len }()
+	rows := t.rowsToIntern(b, ordinals)
 	if len(rows) == 0 {
 		t.rows += b.len
 		return nil, nil
@@ -70,12 +76,18 @@ func (t *Table[T]) internBatch(m Memory, b *batch, ordinals []int32) (newRows []
 		if err := t.rebuild(m, best); err != nil {
 			return nil, err
 		}
-		rows = t.searchArray(b, ordinals)
+		rows = t.rowsToIntern(b, ordinals)
 	}
 	if !t.layout.hasArray() || t.layout.kind == leading && t.index.len > 0 {
 		t.hash(b, rows)
 		t.searchIndex(b, ordinals, rows)
 		rows = b.missing(ordinals)
+	}
+	// Up to one collision in a few batches, taking a batch back costs less than comparing each key as it comes.
+	if t.layout.kind == leading && t.index.len <= t.len/(4*batchRows) {
+		if added, ok, err := t.internLeading(m, b, ordinals, rows); ok || err != nil {
+			return added, err
+		}
 	}
 	if t.layout.kind != direct {
 		if err := t.index.Reserve(m, len(rows), t.len+len(rows)); err != nil {
@@ -86,20 +98,34 @@ func (t *Table[T]) internBatch(m Memory, b *batch, ordinals []int32) (newRows []
 	case len(rows) == 0:
 		return nil, nil
 	case t.layout.kind == direct:
-		newRows = t.internPositions(b, ordinals, rows)
+		newRows = b.internPositions(t.array, ordinals, rows, int32(t.len))
 	case t.indexHasWholeKeys():
 		newRows = t.index.internHashes(ordinals, b.hashes[:], rows, b.newRows[:0], t.len)
 	default:
 		newRows = t.internComparing(b, ordinals, rows)
 	}
+	return newRows, t.appendKeys(m, b, newRows)
+}
+
+// rowsToIntern is searchArray, unless the search would spare few rows. It then only sets the positions.
+func (t *Table[T]) rowsToIntern(b *batch, ordinals []int32) []uint32 {
+	if !t.mostlyNew || !t.layout.hasArray() || t.index.len > 0 {
+		return t.searchArray(b, ordinals)
+	}
+	t.layout.pack(b.positions[:b.len], b)
+	return allRows[:b.len]
+}
+
+// appendKeys gives the keys of some rows the next ordinals.
+func (t *Table[T]) appendKeys(m Memory, b *batch, newRows []uint32) error {
 	if err := t.reserveKeys(m, t.len+len(newRows)); err != nil {
-		return nil, err
+		return err
 	}
 	for i, values := range b.keys {
 		t.columns[i] = appendRows(t.columns[i], values, newRows)
 	}
 	t.len += len(newRows)
-	return newRows, nil
+	return nil
 }
 
 func (t *Table[T]) findBatch(m Memory, b *batch, ordinals []int32) (err error) {
@@ -166,10 +192,10 @@ func (t *Table[T]) searchArray(b *batch, ordinals []int32) []uint32 {
 		copy(ordinals, noneFound[:])
 		return allRows[:b.len]
 	}
-	t.layout.pack(b.positions[:b.len], b.keys)
+	t.layout.pack(b.positions[:b.len], b)
 	complete := kernel.Translate(ordinals, t.array, b.positions[:b.len], -1)
 	if t.layout.kind == leading {
-		t.verify(b, ordinals, allRows[:b.len], t.layout.fields[0].column)
+		t.verify(b, ordinals, t.layout.fields[0].column)
 	} else if complete {
 		return nil
 	}
@@ -180,7 +206,7 @@ func (t *Table[T]) searchArray(b *batch, ordinals []int32) []uint32 {
 func (t *Table[T]) hash(b *batch, rows []uint32) {
 	hashes := b.hashes[:b.len]
 	if t.layout.kind == packed {
-		t.layout.pack(hashes, b.keys)
+		t.layout.pack(hashes, b)
 		hashPositions(hashes, t.hashMask)
 		return
 	}
@@ -208,23 +234,36 @@ func (t *Table[T]) searchIndex(b *batch, ordinals []int32, rows []uint32) {
 	t.index.Prefetch(b.hashes[:], rows)
 	t.index.guess(ordinals, b.hashes[:], rows)
 	if !t.indexHasWholeKeys() {
-		t.verify(b, ordinals, rows, -1)
+		t.verify(b, ordinals, -1)
 	}
 }
 
-// verify takes back the ordinals that belong to other keys. One column may be known to be equal.
-func (t *Table[T]) verify(b *batch, ordinals []int32, rows []uint32, equalColumn int) {
+// verify takes back the ordinals that belong to other keys, and reports whether there were none. One column may be known to be equal.
+func (t *Table[T]) verify(b *batch, ordinals []int32, equalColumn int) bool {
+	ordinals = ordinals[:b.len]
+	found, wrong := b.bitmap(), b.wrong[:kernel.Words(b.len)]
+	kernel.Range32(found, viewAs[uint32](ordinals), 0, math.MaxInt32)
+	areFew := 4*kernel.Count(found) < b.len
+	allEqual := true
 	for i, stored := range t.columns {
 		if i == equalColumn || len(stored) == 0 {
 			continue
 		}
-		values := b.keys[i]
-		for _, row := range rows {
-			ordinal := ordinals[row]
-			differs := int64(stored[ordinal&^(ordinal>>31)]) != values[row]
-			ordinals[row] = ordinal | -int32(kernel.Bit(differs))
+		copy(wrong, found)
+		if !areFew {
+			takeValues(b.words[:b.len], stored, viewAs[uint32](ordinals))
+			kernel.Equal(wrong, b.words[:b.len], b.keys[i])
+			kernel.NotOf(wrong, wrong, b.len)
+			kernel.And(wrong, found)
+		}
+		for _, row := range kernel.AppendRowsFrom(b.suspects[:0], wrong, 0) {
+			if ordinal := ordinals[row]; ordinal != NotFound && int64(stored[ordinal]) != b.keys[i][row] {
+				ordinals[row] = NotFound
+				allEqual = false
+			}
 		}
 	}
+	return allEqual
 }
 
 // isKeyOf reports whether a row has the key of an ordinal, which may be one that the batch has added.
@@ -238,18 +277,44 @@ func (t *Table[T]) isKeyOf(b *batch, ordinal int32, row uint32) bool {
 	return true
 }
 
-// internPositions finds or adds some rows in the direct layout, and returns the new ones.
-func (t *Table[T]) internPositions(b *batch, ordinals []int32, rows []uint32) []uint32 {
-	newRows, array := b.newRows[:0], t.array
+// internPositions finds or adds some rows by their positions alone, and returns the new ones. No branch depends on whether one is.
+//
+//go:noinline
+func (b *batch) internPositions(array, ordinals []int32, rows []uint32, earlier int32) []uint32 {
+	added := int32(0)
 	for _, row := range rows {
-		cell := &array[b.positions[row]]
-		if *cell == 0 {
-			newRows = append(newRows, row)
-			*cell = int32(t.len + len(newRows))
-		}
-		ordinals[row] = *cell - 1
+		cell := &array[b.positions[row%batchRows]]
+		isNew := (*cell - 1) >> 31 // all bits or none
+		b.newRows[added&(batchRows-1)] = row
+		added -= isNew
+		number := *cell | (earlier+added)&isNew
+		*cell = number
+		ordinals[row] = number - 1
 	}
-	return newRows
+	return b.newRows[:added]
+}
+
+// internLeading adds some rows in the leading layout as if no two keys had one position. If two have, it takes them back, and is false.
+func (t *Table[T]) internLeading(m Memory, b *batch, ordinals []int32, rows []uint32) (newRows []uint32, ok bool, _ error) {
+	newRows = b.internPositions(t.array, ordinals, rows, int32(t.len))
+	if err := t.appendKeys(m, b, newRows); err != nil {
+		return nil, false, err
+	}
+	if len(newRows) == len(rows) || t.verify(b, ordinals, t.layout.fields[0].column) {
+		return newRows, true, nil
+	}
+	for _, row := range newRows {
+		t.array[b.positions[row]] = 0
+	}
+	t.dropLastKeys(len(newRows))
+	return nil, false, nil
+}
+
+func (t *Table[T]) dropLastKeys(keys int) {
+	t.len -= keys
+	for i := range t.columns {
+		t.columns[i] = t.columns[i][:t.len]
+	}
 }
 
 // internComparing is internPositions where neither a position nor a hash tells keys apart.

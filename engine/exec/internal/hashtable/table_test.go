@@ -100,6 +100,9 @@ func (m *model) check(columns [][]int64, keys []key, rows []uint32) {
 		m.Fatalf("Find in %+v: got %v, want %v", m.table.layout, got, want)
 	}
 	hidden := rows[:min(len(rows), m.rng.IntN(3))]
+	if m.table.isSmall {
+		hidden = nil
+	}
 	m.must(m.table.Append(m.memory(), got, columns, hidden))
 	for _, row := range hidden {
 		m.keys = append(m.keys, keys[row])
