@@ -53,6 +53,9 @@ const (
 	DirectIndex      Path = "direct index"       // hash tables find small keys in an array
 	Repeats          Path = "repeats"            // neighbouring rows with one key are aggregated together
 	RangeJoin        Path = "range join"         // a join searches its bounds instead of testing each pair
+	TopRanks         Path = "top ranks"          // a window sorts only the rows whose rank may pass the filter above it
+	DistinctKeys     Path = "distinct keys"      // the shards group the keys of IN and EXISTS
+	Morsels          Path = "morsels"            // scans sort by contact, and operators run for a few contacts at a time
 	Reduction        Path = "reduction"          // the keys of few outer rows filter the rows of a subquery
 )
 
@@ -62,7 +65,7 @@ var All = []Path{
 	Vectors, StoredComparison, AggregateComparison, SumComparison, CommonSubexpressions, SharedProgram, NodeCodes, ResultCache,
 	WindowPruning, KeyRange, AntiJoin, BackwardMatcher, LastNBitmask, DirectPer, FunnelByBlocks,
 	DenseGroups, Lanes, FilteredCount, GroupsPerContact, GroupsByChunk, TopGroups, LocalDistinct, TopRows, DirectIndex, RangeJoin, Reduction,
-	Repeats,
+	Repeats, Morsels, TopRanks, DistinctKeys,
 }
 
 // pathSwitch is the state of one path during a call of Without.

@@ -159,10 +159,21 @@ func (d *distributor) placeOnce(op Operator, ordered bool) Operator {
 	return withInputs(op, func(input Operator) Operator { return d.place(input, seesOrder(op, ordered)) })
 }
 
-// broadcast returns the input of an index as rows that are computed beforehand. Its join reads them wherever it runs in the end.
-func (d *distributor) broadcast(index *Index) *Broadcast {
-	if known := d.broadcasts[index]; known != nil {
+// maxBroadcastRows bounds the estimated rows of a Broadcast. A larger input goes straight into its index on the node that was asked.
+const maxBroadcastRows = 200_000
+
+// broadcast returns the right side of a join as rows that are computed beforehand, or nil if they are too many. The join reads them
+// wherever it runs in the end.
+func (d *distributor) broadcast(join *Join) *Broadcast {
+	index := join.Right.(*Index)
+	if known, isKnown := d.broadcasts[index]; isKnown {
 		return known
+	}
+	isLarge := d.estimateRows(index.Input) > maxBroadcastRows
+	keyRunner, readsKeys := d.runner.(KeyRunner)
+	readsKeys = readsKeys && join.KeyScan() != nil
+	if isLarge && !readsKeys || !fastpath.On(fastpath.Broadcast) {
+		return nil
 	}
 	b := &Broadcast{Columns: index.Columns}
 	d.broadcasts[index] = b
@@ -172,10 +183,18 @@ func (d *distributor) broadcast(index *Index) *Broadcast {
 	input := d.place(index.Input, index.IsOrdered)
 	b.Number = len(d.Broadcasts)
 	d.Broadcasts = append(d.Broadcasts, input)
-	if d.runner != nil && d.failed == nil {
+	switch {
+	case d.runner == nil || d.failed != nil:
+	case readsKeys:
+		var areFew bool
+		d.shares[b], areFew, d.failed = keyRunner.ComputeKeys(join, b, isLarge)
+		if !areFew {
+			d.broadcasts[index] = nil
+		}
+	default:
 		d.shares[b], d.failed = d.runner.ComputeBroadcast(b)
 	}
-	return b
+	return d.broadcasts[index]
 }
 
 // canTravel says whether all that a subtree needs can be sent with it: the rows of its broadcasts, and the values of its parameters.

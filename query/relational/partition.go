@@ -4,7 +4,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -225,11 +224,10 @@ func partitionAppend(left, right *partitioned, ordered bool) *partitioned {
 	return out
 }
 
-// maxBroadcastRows bounds the estimated rows of a Broadcast. A larger input goes straight into its index on the node that was asked.
-const maxBroadcastRows = 200_000
-
 // partitionJoin changes op, which is a copy.
 func (d *distributor) partitionJoin(op *Join, left *partitioned, original *Index) *partitioned {
+	planned := *op
+	planned.Right = original
 	index := *original
 	op.Right = &index
 	out := left.with(op)
@@ -240,10 +238,14 @@ func (d *distributor) partitionJoin(op *Join, left *partitioned, original *Index
 	right := d.partition(index.Input, index.IsOrdered)
 	if !isOnContact(&index, left, right) {
 		// No range could tell that a broadcast row has no partner in any other.
-		if op.KeepRight || index.Correlated || d.estimateRows(index.Input) > maxBroadcastRows || !fastpath.On(fastpath.Broadcast) {
+		if op.KeepRight || index.Correlated {
 			return nil
 		}
-		index.Input = d.broadcast(original)
+		rows := d.broadcast(&planned)
+		if rows == nil {
+			return nil
+		}
+		index.Input = rows
 		return out
 	}
 	index.Input = right.op
