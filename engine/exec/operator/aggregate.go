@@ -2,6 +2,7 @@ package operator
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/musterdb/muster/engine/exec/aggregate"
@@ -33,9 +34,14 @@ type grouper struct {
 	results   *groupResults
 	columns   []values
 
-	table  *aggregate.Table
-	held   *holding
-	slotOf []int32 // of a partial Aggregate: by the number of a key
+	table    *aggregate.Table
+	ownTable *aggregate.Table // unless it is partial; a shard keeps it for the next run
+	held     *holding
+	slotOf   []int32 // of a partial Aggregate: by the number of a key
+
+	morsel int // of a partial Aggregate: morselRun.morsels at its last batch
+
+	shared map[tableTexts]*sharedTexts // likewise
 
 	// Scratch for a partial Aggregate.
 	slots       []int32
@@ -45,9 +51,10 @@ type grouper struct {
 
 // total says how the values of a total reach its state.
 type total struct {
-	place   int             // in the input; −1 for count(*)
-	seen    *keyCoder       // the groups and values so far, if only different ones are added; else nil
-	repeats *vector.Repeats // of any other distinct count
+	place    int             // in the input; −1 for count(*)
+	seen     *keyCoder       // the groups and values so far, if only different ones are added; else nil
+	contacts *contactSets    // in the place of seen, for one of the ContactCounts
+	repeats  *vector.Repeats // of any other distinct count
 }
 
 var intType = plan.Of(schema.KindInt)
@@ -76,6 +83,7 @@ func tableQuery(op *relational.Aggregate) *plan.Query {
 
 func (e *execution) newGrouper(op *relational.Aggregate, wanted []relational.ColumnID) (*grouper, layout) {
 	g := &grouper{Aggregate: op, e: e, query: tableQuery(op), unnest: -1, held: e.newHolding(), results: e.newGroupResults(op.Results)}
+	g.shared = map[tableTexts]*sharedTexts{}
 	var exprs []plan.Expr
 	out := layoutOf()
 	for i, term := range op.Terms {
@@ -116,6 +124,9 @@ func (e *execution) newGrouper(op *relational.Aggregate, wanted []relational.Col
 			g.totals[i].repeats = new(vector.Repeats)
 		}
 	}
+	for _, i := range op.ContactCounts {
+		g.totals[i].contacts = newContactSets(e)
+	}
 	for i := range op.Ordered {
 		g.ordered = append(g.ordered, e.newOrderedTotal(&op.Ordered[i], &exprs))
 		out.add(op.Ordered[i].Column)
@@ -123,17 +134,27 @@ func (e *execution) newGrouper(op *relational.Aggregate, wanted []relational.Col
 	for _, result := range op.Results {
 		out.add(result.Column)
 	}
+	if e.shard != nil {
+		e.shard.atClose = append(e.shard.atClose, g.freeTable)
+	}
 	g.input = e.evaluated(op.Input, exprs)
 	return g, out
 }
 
-func (g *grouper) produce(next consumer) error {
+func (g *grouper) produce(next consumer) (err error) {
 	e := g.e
-	table := aggregate.New(g.query, e.Budget)
-	table.ReserveFrom(e.memory)
-	defer table.Release()
-	defer table.Recycle()
-	defer g.reset()
+	if g.ownTable == nil {
+		g.ownTable = aggregate.New(g.query, e.Budget)
+		g.ownTable.ReserveFrom(e.memory)
+	}
+	table := g.ownTable
+	defer func() {
+		if err != nil || e.shard == nil || !table.Clear() {
+			g.freeTable()
+		}
+	}()
+	g.restart()
+	defer g.restart()
 	if err := g.addTo(table); err != nil {
 		return err
 	}
@@ -150,11 +171,11 @@ func (g *grouper) produce(next consumer) error {
 		}
 	}
 	return e.inBatches(groups, maxBatchRows, func(from, rows int) error {
-		slots := e.rowsFrom(from, rows)
 		if g.firstRows.rows == 0 {
-			slots[0] = noRow
+			g.columns = append(g.columns[:0], g.firstRows.take([]uint32{noRow}, len(g.stored)).columns...)
+		} else {
+			g.columns = append(g.columns[:0], g.firstRows.slice(from, rows, len(g.stored)).columns...)
 		}
-		g.columns = append(g.columns[:0], g.firstRows.take(slots, len(g.stored)).columns...)
 		for _, total := range g.ordered {
 			g.columns = append(g.columns, e.ofBoxed(e.plan.Columns[total.Column].Ref.T, total.results[from:from+rows]))
 		}
@@ -162,7 +183,15 @@ func (g *grouper) produce(next consumer) error {
 	})
 }
 
-// addTo reads the input into a table. reset must follow.
+func (g *grouper) freeTable() {
+	if g.ownTable != nil {
+		g.ownTable.Recycle()
+		g.ownTable.Release()
+		g.ownTable = nil
+	}
+}
+
+// addTo reads the input into a table. restart must follow.
 func (g *grouper) addTo(table *aggregate.Table) error {
 	g.table = table
 	if g.unnest >= 0 {
@@ -171,14 +200,24 @@ func (g *grouper) addTo(table *aggregate.Table) error {
 	return g.input(g.add)
 }
 
-func (g *grouper) reset() {
+func (g *grouper) restart() {
 	g.table = nil
-	g.keys.reset()
-	g.firstRows.reset()
+	if !g.Partial {
+		noteScattered(g.e, g.keys.table.Hashed())
+	}
+	g.keys.restart()
+	g.firstRows.restart()
 	g.slotOf = g.slotOf[:0]
 	for _, t := range g.totals {
-		if t.seen != nil {
-			t.seen.reset()
+		if t.seen == nil {
+			continue
+		}
+		if !g.Partial || t.contacts != nil {
+			noteScattered(g.e, t.seen.table.Hashed())
+		}
+		t.seen.restart()
+		if t.contacts != nil {
+			t.contacts.bits = t.contacts.bits[:0]
 		}
 	}
 	for _, t := range g.ordered {
@@ -215,6 +254,7 @@ func (g *grouper) add(b batch) error {
 		return err
 	}
 	if g.Partial {
+		g.forgetPastContacts()
 		slots, err = g.slotsByValues(b, slots, newRows)
 	} else {
 		err = g.addGroups(b, newRows)
@@ -246,84 +286,9 @@ func (g *grouper) addGroups(b batch, firstRows []uint32) error {
 	return cmp.Or(g.firstRows.add(batch{len(firstRows), g.columns}), g.table.Extend(g.keys.len))
 }
 
-// slotsByValues turns the numbers of keys into the slots of a partial table.
-func (g *grouper) slotsByValues(b batch, numbers []int32, newRows []uint32) ([]int32, error) {
-	e := g.e
-	if err := makeRoom(g.held, &g.slotOf, len(newRows)); err != nil {
-		return nil, err
-	}
-	for rows := range slices.Chunk(newRows, aggregate.ProbeBatch) {
-		for i := range g.Terms {
-			if err := g.numberTerm(i, e.take(b.columns[i], rows), len(rows)); err != nil {
-				return nil, err
-			}
-		}
-		g.slots = slices.Grow(g.slots[:0], len(rows))
-		slots, err := g.table.Slots(g.slots[:len(rows)], g.termNumbers, allRows[:len(rows)])
-		if err != nil {
-			return nil, err
-		}
-		g.slotOf = append(g.slotOf, slots[:len(rows)]...)
-	}
-	if len(g.Terms) > 0 {
-		kernel.Take(numbers, g.slotOf, numbers)
-	}
-	return numbers, nil
-}
-
-// numberTerm sets termNumbers to what the table calls the values of a term.
-func (g *grouper) numberTerm(term int, v values, rows int) (err error) {
-	e, t := g.e, g.Terms[term].X.Type()
-	numbers := slices.Grow(g.termNumbers[term][:0], rows)[:rows]
-	g.termNumbers[term] = numbers
-	isVector := v.isWords(t) && (t.Kind == schema.KindText || hasOrderedWords(t))
-	for row := 0; row < rows && err == nil; row++ {
-		if !isVector || v.isNull(row) {
-			e.key = aggregate.AppendValue(e.key[:0], e.valueAt(v, row), t)
-			numbers[row], err = g.table.Intern(term, e.key)
-		}
-	}
-	switch {
-	case err != nil || !isVector:
-		return err
-	case t.Kind == schema.KindText:
-		return g.numberTexts(v.vector, e.knownRows(v, rows), numbers, term, g.table.InternTexts)
-	}
-	return g.table.InternWords(term, numbers, e.scratch.Ints(v.vector), e.knownRows(v, rows))
-}
-
-// numberTexts has a term or a total of the table set the numbers of the texts of some rows.
-func (g *grouper) numberTexts(v *vector.Vector, rows []uint32, numbers []int32, of int, number func(int, []int32, *aggregate.TextBatch) error) error {
-	e := g.e
-	codes := e.rowList(len(rows))
-	for _, row := range rows {
-		codes = append(codes, uint32(v.Int(int(row))))
-	}
-	e.codes = slices.Grow(e.codes[:0], aggregate.ProbeBatch)[:aggregate.ProbeBatch]
-	for from := 0; from < len(rows); from += g.texts.Len() {
-		g.texts.Reset()
-		for _, text := range e.texts.read(v.Dict, codes[from:]) {
-			if !g.texts.Full() {
-				g.texts.Add(text)
-			}
-		}
-		if err := number(of, e.codes, &g.texts); err != nil {
-			return err
-		}
-		for i, row := range rows[from:][:g.texts.Len()] {
-			numbers[row] = e.codes[i]
-		}
-	}
-	return nil
-}
-
 // ofSlots returns slots as a column.
 func (e *execution) ofSlots(slots []int32) values {
-	words := vector.Buffer[int64](&e.scratch, len(slots))
-	for i, slot := range slots {
-		words[i] = int64(slot)
-	}
-	return e.ofWords(intType, words, nil)
+	return values{vector: vector.OfCounts(&e.scratch, asRows(slots), math.MaxInt32)}
 }
 
 // countedRows lists the rows whose values a total takes.
@@ -341,11 +306,22 @@ func (g *grouper) countedRows(t total, b batch, slots []int32) ([]uint32, error)
 	if t.seen == nil {
 		return g.e.knownRows(v, b.rows), nil
 	}
+	if t.contacts != nil {
+		if t.contacts.suits(v, g.table.Len()) {
+			return t.contacts.add(v, slots), nil
+		}
+		if err := t.contacts.giveUp(t.seen); err != nil {
+			return nil, err
+		}
+	}
 	keys := []values{v, {}}
 	if len(g.Terms) > 0 {
 		keys[1] = g.e.ofSlots(slots)
 	}
 	_, newRows, err := t.seen.number(batch{b.rows, keys})
+	if v.vector != nil && v.vector.Valid == nil {
+		return newRows, err
+	}
 	return slices.DeleteFunc(newRows, func(row uint32) bool { return v.isNull(int(row)) }), err
 }
 
@@ -371,7 +347,7 @@ func (g *grouper) addTotal(i int, b batch, slots []int32) error {
 		}
 	case table.CountsTexts(i):
 		numbers := g.totals[i].seen.numbers // that table has no more use for them
-		err = g.numberTexts(v.vector, rows, numbers, i, table.InternDistinct)
+		err = g.numberTexts(v.vector, rows, numbers, tableTexts{table: table, index: i, isTotal: true})
 		if err == nil {
 			err = table.AddDistinct(i, slots, numbers, rows)
 		}

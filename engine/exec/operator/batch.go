@@ -33,8 +33,8 @@ const (
 	noRow = math.MaxUint32
 )
 
-// allRows lists the rows of a batch.
-var allRows = func() (rows [maxBatchRows]uint32) {
+// allRows lists the rows of a batch, or of a morsel.
+var allRows = func() (rows [maxMorselRows]uint32) {
 	for i := range rows {
 		rows[i] = uint32(i)
 	}
@@ -87,9 +87,12 @@ func (e *execution) allBits(rows int) []uint64 {
 	return bits
 }
 
-func clearBit(bits []uint64, i int) { bits[i>>6] &^= 1 << (i & 63) }
-
-func hasBit(bits []uint64, i uint32) bool { return bits[i>>6]>>(i&63)&1 != 0 }
+// noBits returns an empty set with room for so many rows.
+func noBits(e *execution, rows int) []uint64 {
+	bits := vector.Buffer[uint64](&e.scratch, kernel.Words(rows))
+	clear(bits)
+	return bits
+}
 
 // rowList returns an empty list with room for so many rows.
 func (e *execution) rowList(rows int) []uint32 {
@@ -127,8 +130,7 @@ func (e *execution) nullBits(v values, rows int) []uint64 {
 // ofWords returns a column that refers to some integers of a type. valid is nil if none is null.
 func (e *execution) ofWords(t plan.Type, words []int64, valid []uint64) values {
 	if t.Kind == schema.KindBool {
-		bits := vector.Buffer[uint64](&e.scratch, kernel.Words(len(words)))
-		clear(bits)
+		bits := noBits(e, len(words))
 		for i, word := range words {
 			bits[i>>6] |= uint64(word&1) << (i & 63)
 		}

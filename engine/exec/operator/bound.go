@@ -1,9 +1,11 @@
 package operator
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
+	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/plan"
@@ -23,9 +25,10 @@ type bound struct {
 	probing      *expression
 	values       *rowStore // of indexed, by row
 	order        *ordering
-	ascending    []int64 // the same by position, each xor inverted
-	inverted     int64   // all bits if the values descend in the order of the index, and else none
-	isSearchable bool    // in the index as it is built now
+	ascending    []int64  // the same by position plus 1, each xor inverted
+	cursors      []uint32 // by key: the position that narrow found last
+	inverted     int64    // all bits if the values descend in the order of the index, and else none
+	isSearchable bool     // in the index as it is built now
 }
 
 // boundOf returns a condition as a bound, or nil.
@@ -46,6 +49,8 @@ func (e *execution) boundOf(condition *expression, left, right layout) *bound {
 	b := &bound{condition: condition, op: op, indexed: e.newExpression(indexed, right), probing: e.newExpression(probing, left)}
 	b.order = e.newOrdering([]plan.OverOrder{{X: indexed}}, &columns)
 	b.values = e.newStore(typesOf(columns))
+	recycleAtClose(e, &b.ascending)
+	recycleAtClose(e, &b.cursors)
 	return b
 }
 
@@ -75,6 +80,9 @@ func (ix *index) readBounds() error {
 		c := &b.values.columns[0]
 		b.isSearchable = b.isSearchable && c.isOrdered()
 		for row := range scan.RowsOf(c.nulls) {
+			if err := ix.clusters.listKeys(ix.held); err != nil {
+				return err
+			}
 			ix.clusters.keyOf[row] = notFound
 			hasNulls = true
 		}
@@ -99,7 +107,8 @@ func (ix *index) sortByBounds() (err error) {
 		if !b.isSearchable || err != nil {
 			continue
 		}
-		err = zeroed(ix.held, &b.ascending, len(ix.clusters.rows))
+		err = cmp.Or(resizeRecycling(ix.held, &b.ascending, len(ix.clusters.rows)+ascendingPadding), resizeRecycling(ix.held, &b.cursors, ix.keys.len))
+		copy(b.cursors, ix.clusters.starts)
 		b.isSearchable = err == nil && (b.ascends(&ix.clusters, 0) || b.ascends(&ix.clusters, -1))
 		b.values.reset()
 	}
@@ -109,63 +118,81 @@ func (ix *index) sortByBounds() (err error) {
 // ascends fills ascending, and says whether it deserves its name within each key.
 func (b *bound) ascends(c *clusters, inverted int64) bool {
 	b.inverted = inverted
-	words := b.values.columns[0].words
-	for position, row := range c.rows {
-		b.ascending[position] = words[row] ^ inverted
+	e, ascending := b.probing.e, b.ascending[1:][:len(c.rows)]
+	kernel.Take(ascending, b.values.columns[0].words, c.rows)
+	for i := 0; i < len(ascending) && inverted != 0; i++ {
+		ascending[i] ^= inverted
 	}
-	for key, end := range c.starts[1:] {
-		if !slices.IsSorted(b.ascending[c.starts[key]:end]) {
+	defer e.release(e.mark())
+	falls := e.allBits(maxBatchRows)
+	starts := c.starts
+	for from := 0; from < len(ascending); from += maxBatchRows {
+		to := min(from+maxBatchRows, len(ascending))
+		falls = falls[:kernel.Words(to-from)]
+		kernel.Greater(falls, b.ascending[from:to], ascending[from:to])
+		for ; int(starts[0]) < to; starts = starts[1:] {
+			clearBit(falls, int(starts[0])-from)
+		}
+		if kernel.Any(falls) {
 			return false
 		}
 	}
 	return true
 }
 
-// narrow shortens some matches to the positions that satisfy the bound, and drops the empty ones. It is false if the bound must be tested
-// instead.
-func (b *bound) narrow(left batch, matches []match) (_ []match, ok bool) {
-	if !b.isSearchable || len(matches) == 0 {
-		return matches, false
+// limitsOf returns the values of the probing side, and clears the rows for which they are null. It is nil if the bound must be tested instead.
+func (b *bound) limitsOf(left batch, rows []uint64) *vector.Vector {
+	if !b.isSearchable || !kernel.Any(rows) {
+		return nil
 	}
 	v, evaluated, _ := b.probing.evaluate(left, nil)
 	if evaluated < left.rows || !v.isWords(b.probing.x.Type()) {
-		return matches, false
+		return nil
 	}
+	if v.vector.Valid != nil {
+		kernel.And(rows, v.vector.Valid)
+	}
+	return v.vector
+}
+
+// narrow shortens the ranges of positions of some keys to those that satisfy the bound. Probes come nearly in the order of their times, so
+// the answer for a key is mostly its last one, or one of the next two.
+func (b *bound) narrow(starts, keys []uint32, limits []int64, from, to []uint32) {
 	op := b.op
 	if b.inverted != 0 {
 		op = op.Flipped()
 	}
-	afterEqual := op == plan.Gt || op == plan.Le
+	afterEqual := int64(kernel.Bit(op == plan.Gt || op == plan.Le))
 	isLower := op == plan.Gt || op == plan.Ge
-	limits := b.probing.e.scratch.Ints(v.vector)
-	if nulls := b.probing.e.nullBits(v, left.rows); kernel.Any(nulls) {
-		matches = slices.DeleteFunc(matches, func(m match) bool { return hasBit(nulls, m.row) })
-	}
-	count := uint64(0)
-	var searched match // the rows of one order ask the same, one after the other
-	var position uint32
-	for _, m := range matches {
-		if m.from != searched.from || m.to != searched.to || limits[m.row] != limits[searched.row] {
-			position = m.from + countBelow(b.ascending[m.from:m.to], limits[m.row]^b.inverted, afterEqual)
-			searched = m
+	for i, key := range keys {
+		start, end := starts[key], starts[key+1]
+		at := end
+		if limit := limits[i] ^ b.inverted; limit <= math.MaxInt64-afterEqual {
+			limit += afterEqual
+			at = b.cursors[key]
+			near := b.ascending[at:][:ascendingPadding] // from the position before at
+			isPast := kernel.Bit(at > start) & kernel.Bit(near[0] >= limit)
+			first := kernel.Bit(near[1] < limit)
+			second := first & kernel.Bit(near[2] < limit)
+			at = min(at+uint32(first+second), end)
+			if isPast|second&kernel.Bit(near[3] < limit)&kernel.Bit(at < end) != 0 {
+				at = start + countBelow(b.ascending[1+start:1+end], limit)
+			}
+			b.cursors[key] = at
 		}
 		if isLower {
-			m.from = position
+			from[i] = max(from[i], at)
 		} else {
-			m.to = position
+			to[i] = min(to[i], at)
 		}
-		matches[count] = m
-		count += kernel.Bit(m.from < m.to)
 	}
-	return matches[:count], true
 }
 
-// countBelow returns how many of some ascending values are less than a limit, or with orEqual not greater. It does not branch on them.
-func countBelow(ascending []int64, limit int64, orEqual bool) uint32 {
-	if len(ascending) == 0 || orEqual && limit == math.MaxInt64 {
-		return uint32(len(ascending))
-	}
-	limit += int64(kernel.Bit(orEqual))
+// ascendingPadding is one element before the first position and three after the last, which narrow reads without a test.
+const ascendingPadding = 4
+
+// countBelow returns how many of one or more ascending values are less than a limit. It does not branch on them.
+func countBelow(ascending []int64, limit int64) uint32 {
 	first := uint64(0)
 	for size := uint64(len(ascending)); size > 1; size -= size / 2 {
 		first += size / 2 & -kernel.Bit(ascending[first+size/2] < limit)

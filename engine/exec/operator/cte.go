@@ -6,7 +6,7 @@ import (
 	"github.com/musterdb/muster/query/relational"
 )
 
-// materialised is the rows of a CTE. They are computed once, or in a shard once for each range of contacts.
+// materialised is the rows of a CTE. They are computed once, or in a shard once for each range of contacts or morsel.
 type materialised struct {
 	e    *execution
 	cte  *relational.CTE
@@ -46,15 +46,14 @@ func (m *materialised) fill() error {
 	if m.isFilled || m.isTooLarge {
 		return nil
 	}
-	m.rows.reset()
+	m.rows.restart()
 	tooLarge := newEnough()
 	err := m.compute(func(b batch) error {
 		if m.rows.add(b) == nil && m.rows.bytes() <= m.e.Budget/8 {
 			return nil
 		}
 		m.isTooLarge = true
-		m.rows.reset()
-		m.rows.held.release()
+		m.rows.free()
 		m.rows = nil
 		return tooLarge
 	})

@@ -1,6 +1,7 @@
 // Package operator runs the plans of package relational: it joins, filters, groups and sorts batches of rows. The same operators run on
-// the node that was asked, over the answers of the shards, and in the shards, over one range of contacts at a time (shard.go). Expressions
-// are those of package vector, with package scalar behind it, and the states of totals are those of package aggregate.
+// the node that was asked, over the answers of the shards, and in the shards, over one range of contacts at a time (shard.go), or one
+// morsel of it (morsel.go). Expressions are those of package vector, with package scalar behind it, and the states of
+// totals are those of package aggregate.
 //
 // Execution is push-based. An operator is compiled for the columns that its consumer wants, and calls that consumer with one batch after
 // another. A column of a batch is a vector, or else boxed values where a vector has no place for them: sets, and numbers beyond 64 bits.
@@ -10,7 +11,8 @@
 //
 //   - A batch is valid only during the call that gets it. Its memory is a stack, which each operator marks before it computes, and
 //     releases after its consumer has returned. Whatever must last is copied into a rowStore.
-//   - Only indexes, groups, windows and sorts keep rows. They reserve their memory from one account, and fail when that is used up.
+//   - Only indexes, groups, windows, sorts and sorted scans keep rows. They reserve their memory from one account. When that is used up, a
+//     scan goes on unsorted, and the others fail.
 //   - If an expression fails for a row, the rows before it are passed on first. So a LIMIT that these satisfy hides the error, however
 //     the rows were batched.
 //   - A column that no operator below writes is one of an outer row. Correlated subqueries and lateral joins run once for each such row.

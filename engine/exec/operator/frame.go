@@ -21,8 +21,10 @@ type windowFunction struct {
 	// These are places in the store, or −1. The last three are of a frame by RANGE.
 	of, otherwise, key, first, last int
 
-	isBoxed      bool // in this run
-	boxedResults *rowStore
+	partitionStart int  // the position of the partition at hand
+	isInOrder      bool // in this run; see clusters
+	isBoxed        bool // in this run
+	boxedResults   *rowStore
 	windowArrays
 }
 
@@ -31,6 +33,7 @@ type windowArrays struct {
 	picked []uint32 // of a function that returns the value of another row: that row, or noRow. If it is boxed: the row in boxedResults
 	counts []int64  // ranks, or how many values a frame has
 	sums   []int64
+	totals []int64  // by partition; see computeWhole
 	best   []uint32 // the positions that no later one beats; the first within the frame has its least or greatest value
 }
 
@@ -49,6 +52,14 @@ func (w *windower) newFunction(over *plan.Over, frame *plan.RangeFrame, order *o
 }
 
 func (f *windowFunction) column(place int) *storedColumn { return &f.w.rows.columns[place] }
+
+// argument returns the values that the function reads. Those of count(*) are never null.
+func (f *windowFunction) argument() *storedColumn {
+	if f.of < 0 {
+		return &storedColumn{}
+	}
+	return f.column(f.of)
+}
 
 // picksRows says whether each result is the value of some row.
 func (f *windowFunction) picksRows() bool {
@@ -98,21 +109,37 @@ func (f *windowFunction) begin() error {
 	return resizeRecycling(held, &f.counts, rows)
 }
 
-// compute sets the results of the rows of a partition, which the ordering has just sorted.
-func (f *windowFunction) compute(rows []uint32) error {
+// compute sets the results of all rows, whose partitions the ordering has just sorted.
+func (f *windowFunction) compute(partitions *clusters) error {
+	f.isInOrder = partitions.isInOrder
+	if err := f.begin(); err != nil || !f.isBoxed && f.computeRunning(partitions) {
+		return err
+	}
+	unchecked := 0 // rows since the context was looked at
+	for key := range len(partitions.starts) - 1 {
+		rows := partitions.rowsOf(key)
+		f.partitionStart = int(partitions.starts[key])
+		err := f.computePartition(rows)
+		unchecked += len(rows)
+		if err == nil && unchecked > maxBatchRows {
+			unchecked = 0
+			err = f.w.e.ctx.Err()
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (f *windowFunction) computePartition(rows []uint32) error {
 	if f.isBoxed {
 		return f.computeBoxed(rows)
 	}
 	switch f.Fn {
-	case plan.OverRowNumber, plan.OverRank, plan.OverDenseRank:
-		f.rank(rows)
 	case plan.OverNtile:
 		for i, row := range rows {
 			f.counts[row] = int64(answer.TileOf(i, len(rows), int(f.N)))
-		}
-	case plan.OverShift:
-		for i, row := range rows {
-			f.picked[row] = rowAt(rows, int64(i)+f.N)
 		}
 	case plan.OverMin, plan.OverMax:
 		return f.pickExtremes(rows)
@@ -131,20 +158,6 @@ func rowAt(rows []uint32, position int64) uint32 {
 	return noRow
 }
 
-func (f *windowFunction) rank(rows []uint32) {
-	var rank int64
-	for i, row := range rows {
-		switch {
-		case f.Fn != plan.OverRowNumber && f.order.isPeer[i]:
-		case f.Fn == plan.OverDenseRank:
-			rank++
-		default:
-			rank = int64(i + 1)
-		}
-		f.counts[row] = rank
-	}
-}
-
 // frame is the positions of a partition that one row sees. Both its ends only move forward.
 type frame struct{ from, to, afterPeers int }
 
@@ -160,8 +173,9 @@ func (f *windowFunction) moveFrame(fr *frame, rows []uint32, position int) {
 		}
 		return
 	}
-	for fr.afterPeers <= position || fr.afterPeers < len(rows) && f.order.isPeer[fr.afterPeers] {
-		fr.afterPeers++
+	if f.Peers && fr.afterPeers <= position {
+		start := f.partitionStart
+		fr.afterPeers = nextSet(f.order.peerStarts, start+position+1, start+len(rows)) - start
 	}
 	fr.from, fr.to = answer.FrameOf(f.Over, position, fr.afterPeers, len(rows))
 }
@@ -214,10 +228,7 @@ func (f *windowFunction) pickExtremes(rows []uint32) error {
 
 // addUp computes counts and sums. Each row enters the frame once, and leaves it once.
 func (f *windowFunction) addUp(rows []uint32) {
-	c := &storedColumn{}
-	if f.of >= 0 {
-		c = f.column(f.of)
-	}
+	c := f.argument()
 	hasSums := f.Fn != plan.OverCount
 	var count, sum int64
 	add := func(row uint32, times int64) {
@@ -291,6 +302,9 @@ func (f *windowFunction) resultsOf(from, rows int) values {
 		return e.takeStored(&f.boxedResults.columns[0], f.picked[from:from+rows])
 	case f.otherwise >= 0:
 		return f.pickedOrElse(from, rows)
+	case f.Fn == plan.OverShift && f.isInOrder && f.column(f.of).isOrdered() && f.N >= int64(-from) && f.N <= int64(f.w.rows.rows-from-rows):
+		c := f.column(f.of)
+		return e.ofWords(c.typ, c.words[from+int(f.N):][:rows], e.validRows(c, f.picked[from:from+rows]))
 	case f.picksRows():
 		return e.takeStored(f.column(f.of), f.picked[from:from+rows])
 	case f.Fn != plan.OverSum && f.Fn != plan.OverAvg:
@@ -298,12 +312,8 @@ func (f *windowFunction) resultsOf(from, rows int) values {
 	}
 	counts := f.counts[from : from+rows]
 	valid := e.allBits(rows)
-	for i, count := range counts {
-		if count == 0 {
-			clearBit(valid, i)
-			counts[i] = 1 // a denominator must be positive
-		}
-	}
+	kernel.RangeI64(valid, counts, 1, math.MaxInt64)
+	setNulls(counts, valid, 1) // a denominator must be positive
 	v := e.ofWords(f.T, f.sums[from:from+rows], valid)
 	if f.Fn == plan.OverAvg {
 		v.vector.Scale = f.X.Type().Scale

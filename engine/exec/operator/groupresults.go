@@ -2,6 +2,7 @@ package operator
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/answer"
@@ -47,10 +48,8 @@ func (e *execution) termsAndResults(op *relational.Aggregate) (*groupResults, la
 
 // produce appends the results to a batch of the groups from a slot on, and passes it on.
 func (r *groupResults) produce(table *aggregate.Table, from int, b batch, next consumer) error {
-	r.slots = r.slots[:0]
-	for i := range b.rows {
-		r.slots = append(r.slots, int32(from+i))
-	}
+	r.slots = slices.Grow(r.slots[:0], b.rows)[:b.rows]
+	countFrom(asRows(r.slots), from)
 	return r.produceSlots(table, b, next)
 }
 

@@ -104,9 +104,14 @@ func (ix *index) build() error {
 		return nil
 	}
 	e := ix.e
-	ix.rows.reset()
-	ix.keys.reset()
-	ix.clusters.keyOf = ix.clusters.keyOf[:0]
+	if ix.isPerRun {
+		ix.rows.restart()
+		ix.keys.restart()
+	} else {
+		ix.rows.reset()
+		ix.keys.reset()
+	}
+	ix.clusters.reset()
 	ix.nullRows = ix.nullRows[:0]
 	err := ix.input(func(b batch) error {
 		defer e.release(e.mark())
@@ -123,8 +128,9 @@ func (ix *index) build() error {
 			}
 			numbers = numbers[:len(newRows)]
 			b = batch{len(newRows), e.takeAll(nil, b.columns[:len(ix.rows.columns)], newRows)}
+			newRows = allRows[:b.rows]
 		}
-		return cmp.Or(ix.clusters.add(ix.held, numbers), ix.rows.add(b))
+		return cmp.Or(ix.clusters.add(ix.held, numbers, newRows), ix.rows.add(b))
 	})
 	if err != nil {
 		return err
@@ -135,25 +141,26 @@ func (ix *index) build() error {
 	if err := ix.readBounds(); err != nil {
 		return err
 	}
+	if ix.isPerRun {
+		noteScattered(e, ix.keys.table.Hashed())
+	}
 	ix.isBuilt = true
 	return ix.sortByBounds()
 }
 
 // sortClusters sorts the rows of each key.
-func (ix *index) sortClusters(order *ordering, store *rowStore) (err error) {
+func (ix *index) sortClusters(order *ordering, store *rowStore) error {
 	defer order.release()
-	for key := 0; key < ix.keys.len && err == nil; key++ {
-		if rows := ix.clusters.rowsOf(key); len(rows) > 1 {
-			err = order.sort(store, rows, len(rows))
-		}
-	}
-	return err
+	return order.sort(store, &ix.clusters, len(ix.clusters.rows))
 }
 
 // leaveOutNulls keeps the rows with a null key from being found, since null equals nothing.
 func (ix *index) leaveOutNulls() error {
 	if !ix.keys.mayHaveNulls {
 		return nil
+	}
+	if err := ix.clusters.listKeys(ix.held); err != nil {
+		return err
 	}
 	for row, key := range ix.clusters.keyOf {
 		if !ix.keys.hasNull(int(key)) {
@@ -173,28 +180,20 @@ func (ix *index) leaveOutNulls() error {
 // match is a probing row, and the positions in clusters.rows that may be its partners.
 type match struct{ row, from, to uint32 }
 
-// find returns the matches of those rows of some probes whose keys the index has. It uses the memory of room.
-func (ix *index) find(probes batch, room []match) ([]match, error) {
-	numbers, err := ix.keys.find(ix.hashInexact(probes, ix.Probes, ix.Keys))
-	if err != nil {
-		return nil, err
-	}
-	rows := kernel.AppendRowsFrom(ix.e.rowList(len(numbers)), ix.e.foundBits(numbers), 0)
-	matches := slices.Grow(room[:0], len(rows))[:len(rows)]
-	starts := ix.clusters.starts
-	for i, row := range rows {
-		key := numbers[row]
-		matches[i] = match{row, starts[key], starts[key+1]}
-	}
-	return matches, nil
+// find returns the number of each probe's key, or notFound.
+func (ix *index) find(probes batch) ([]int32, error) {
+	return ix.keys.find(ix.hashInexact(probes, ix.Probes, ix.Keys))
 }
 
 // foundBits returns a bit for each number that is not notFound.
 func (e *execution) foundBits(numbers []int32) []uint64 {
 	found := e.allBits(len(numbers))
-	kernel.Range32(found, arrow.GetData[uint32](arrow.GetBytes(numbers)), 0, math.MaxInt32)
+	kernel.Range32(found, asRows(numbers), 0, math.MaxInt32)
 	return found
 }
+
+// asRows returns the same memory as a list of rows, in which notFound is noRow.
+func asRows(numbers []int32) []uint32 { return arrow.GetData[uint32](arrow.GetBytes(numbers)) }
 
 // lookUp is the producer of an index that is not the side of a join. Its probes are of the outer row.
 func (e *execution) lookUp(op *relational.Index, wanted []relational.ColumnID) producer {
@@ -210,7 +209,6 @@ func (e *execution) lookUp(op *relational.Index, wanted []relational.ColumnID) p
 	for i := range boxed {
 		probes.columns = append(probes.columns, values{boxed: boxed[i : i+1]})
 	}
-	var matches []match
 	return func(next consumer) (err error) {
 		defer e.release(e.mark())
 		if err := ix.build(); err != nil {
@@ -225,9 +223,9 @@ func (e *execution) lookUp(op *relational.Index, wanted []relational.ColumnID) p
 				return ix.produceUnknown(false, next)
 			}
 		}
-		matches, err = ix.find(probes, matches)
-		if err == nil && len(matches) > 0 {
-			err = ix.produce(ix.clusters.rows[matches[0].from:matches[0].to], next)
+		numbers, err := ix.find(probes)
+		if err == nil && numbers[0] != notFound {
+			err = ix.produce(ix.clusters.rowsOf(int(numbers[0])), next)
 		}
 		if err != nil {
 			return err

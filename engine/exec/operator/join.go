@@ -1,9 +1,12 @@
 package operator
 
 import (
+	"bytes"
 	"cmp"
 	"math"
 	"slices"
+
+	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/query/plan"
@@ -73,6 +76,7 @@ func (e *execution) newJoiner(op *relational.Join, wanted []relational.ColumnID)
 		}
 	}
 	j.right.keepsFirstRows = op.MaxPartners == 1 && len(conditions)+len(right.Order) == 0
+	keyScanOf(e, op)
 	if maxRows := e.plan.ReductionLimit(op); maxRows > 0 && !j.right.isPerRun {
 		j.reduce(maxRows)
 	}
@@ -122,7 +126,7 @@ func (j *joiner) probe(left batch) (err error) {
 		return err
 	}
 	probes := batch{left.rows, left.columns[len(j.leftLayout.ids):]}
-	j.matches, err = j.right.find(probes, j.matches)
+	numbers, err := j.right.find(probes)
 	if err != nil {
 		return err
 	}
@@ -138,13 +142,10 @@ func (j *joiner) probe(left batch) (err error) {
 		}
 	}
 	j.tested = append(j.tested[:0], j.conditions...)
-	j.unlisted = j.matches
-	for _, b := range j.right.bounds {
-		if narrowed, ok := b.narrow(left, j.unlisted); ok {
-			j.unlisted = narrowed
-			j.tested = slices.DeleteFunc(j.tested, func(x *expression) bool { return x == b.condition })
-		}
+	if j.right.clusters.areSingle() && left.rows <= firstBatchRows(j.tested) {
+		return j.joinSingles(numbers)
 	}
+	j.findMatches(numbers)
 	for size := firstBatchRows(j.tested); err == nil && int(j.settled) < left.rows; size *= 2 {
 		size = min(size, e.batchRows)
 		mark := e.mark()
@@ -154,30 +155,130 @@ func (j *joiner) probe(left batch) (err error) {
 	return err
 }
 
+// findMatches sets the matches of the keys that were found. It takes the bounds that it can search out of the tested conditions.
+func (j *joiner) findMatches(numbers []int32) {
+	e, starts := j.e, j.right.clusters.starts
+	found := e.foundBits(numbers)
+	limits := make([]*vector.Vector, 0, 2)
+	for _, b := range j.right.bounds {
+		v := b.limitsOf(j.batch, found)
+		limits = append(limits, v)
+		if v != nil {
+			j.tested = slices.DeleteFunc(j.tested, func(x *expression) bool { return x == b.condition })
+		}
+	}
+
+	// The lines of an order ask the same, one after the other, so only the first of each run is searched for.
+	runs := noBits(e, len(numbers))
+	kernel.MarkChanges(runs, numbers)
+	for _, v := range limits {
+		if v != nil {
+			v.MarkChanges(runs)
+		}
+	}
+	kernel.And(found, runs)
+	heads := kernel.AppendRowsFrom(e.rowList(len(numbers)), found, 0)
+	keys, from, to := e.rowList(len(heads))[:len(heads)], e.rowList(len(heads))[:len(heads)], e.rowList(len(heads))[:len(heads)]
+	kernel.Take(keys, asRows(numbers), heads)
+	kernel.Take(from, starts, keys)
+	kernel.Take(to, starts[1:], keys)
+	for i, v := range limits {
+		if v != nil {
+			j.right.bounds[i].narrow(starts, keys, e.scratch.Ints(vector.Take(&e.scratch, v, heads)), from, to)
+		}
+	}
+
+	matches, count := slices.Grow(j.matches[:0], len(numbers))[:len(numbers)], 0
+	for _, i := range nonEmpty(keys, from, to) {
+		m := match{heads[i], from[i], to[i]}
+		for more := true; more; more = int(m.row) < len(numbers) && !hasBit(runs, m.row) {
+			matches[count] = m
+			count++
+			m.row++
+		}
+	}
+	j.matches = matches[:count]
+	j.unlisted = j.matches
+}
+
+// nonEmpty lists, in room, the ranges that begin before their end.
+//
+//go:noinline
+func nonEmpty(room, from, to []uint32) []uint32 {
+	count := uint64(0)
+	for i, end := range to[:len(from)] {
+		room[count] = uint32(i)
+		count += kernel.Bit(from[i] < end)
+	}
+	return room[:count]
+}
+
+// joinSingles joins a batch to an index whose keys are unique, so that their numbers are the partners.
+func (j *joiner) joinSingles(numbers []int32) error {
+	e := j.e
+	j.unlisted = nil
+	if j.KeepLeft && !j.KeepRight && !j.Anti && len(j.tested) == 0 {
+		return j.emit(allRows[:len(numbers)], asRows(numbers))
+	}
+	leftRows := kernel.AppendRowsFrom(e.rowList(len(numbers)), e.foundBits(numbers), 0)
+	rightRows := asRows(numbers)
+	if len(leftRows) < len(numbers) {
+		rightRows = e.rowList(len(leftRows))[:len(leftRows)]
+		kernel.Take(rightRows, asRows(numbers), leftRows)
+	}
+	return j.joinPairs(leftRows, rightRows)
+}
+
+// takeLeft returns a column of the left side for some pairs.
+func (j *joiner) takeLeft(place int, rows []uint32) values {
+	if bytes.Equal(arrow.GetBytes(rows), arrow.GetBytes(allRows[:j.batch.rows])) {
+		return j.batch.columns[place]
+	}
+	return j.e.take(j.batch.columns[place], rows)
+}
+
 // listPairs takes at most so many pairs out of the matches that are not listed yet.
 func (j *joiner) listPairs(most int) (leftRows, rightRows []uint32) {
-	leftRows, rightRows = j.e.rowList(most)[:most], j.e.rowList(most)[:most]
-	indexed, matches := j.right.clusters.rows, j.unlisted
 	longest := uint32(math.MaxInt32)
 	if len(j.tested) == 0 {
 		longest = j.maxPartners
 	}
-	count := 0
-	for i, m := range matches {
-		at, end := m.from, min(m.to, m.from+longest)
-		for ; at < end && count < most; at++ {
-			leftRows[count] = m.row
-			rightRows[count] = indexed[at]
-			count++
-		}
-		if at < end {
-			matches[i].from = at
-			j.unlisted = matches[i:]
-			return leftRows, rightRows
-		}
+	leftRows, rightRows = j.e.rowList(most), j.e.rowList(most)
+	var count int
+	count, j.unlisted = expandMatches(leftRows[:most+expandStride], rightRows[:most+expandStride], j.unlisted, longest)
+	leftRows, rightRows = leftRows[:count], rightRows[:count]
+	if !j.right.clusters.isInOrder {
+		kernel.Take(rightRows, j.right.clusters.rows, rightRows)
 	}
-	j.unlisted = nil
-	return leftRows[:count], rightRows[:count]
+	return leftRows, rightRows
+}
+
+// expandStride is how many pairs are written at once. Most matches have no more, so their number takes no branch.
+const expandStride = 4
+
+// expandMatches lists the first longest pairs of each match, until the lists have only expandStride places left.
+//
+//go:noinline
+func expandMatches(rows, positions []uint32, matches []match, longest uint32) (count int, rest []match) {
+	positions = positions[:len(rows)]
+	for i := range matches {
+		m := &matches[i]
+		row, at := m.row, m.from
+		wanted := count + int(min(m.to-at, longest))
+		end := min(wanted, len(rows)-expandStride)
+		for k := count; k < end; k += expandStride {
+			r, p := rows[k:k+expandStride:len(rows)], positions[k:k+expandStride:len(rows)]
+			r[0], r[1], r[2], r[3] = row, row, row, row
+			p[0], p[1], p[2], p[3] = at, at+1, at+2, at+3
+			at += expandStride
+		}
+		if end < wanted {
+			m.from += uint32(end - count)
+			return end, matches[i:]
+		}
+		count = end
+	}
+	return count, nil
 }
 
 // joinPairs tests some pairs, and passes on what follows from them.
@@ -242,7 +343,7 @@ func (j *joiner) test(leftRows, rightRows []uint32) (_, _ []uint32, _ error) {
 			switch v := &pairs.columns[read.place]; {
 			case v.vector != nil || v.boxed != nil:
 			case read.place < firstRight:
-				*v = j.e.take(j.batch.columns[read.place], leftRows)
+				*v = j.takeLeft(read.place, leftRows)
 			default:
 				*v = j.e.takeStored(&j.right.rows.columns[read.place-firstRight], rightRows)
 			}
@@ -295,7 +396,7 @@ func (j *joiner) emit(leftRows, rightRows []uint32) error {
 		if leftRows == nil {
 			j.columns = append(j.columns, j.e.nulls(len(rightRows)))
 		} else {
-			j.columns = append(j.columns, j.e.take(j.batch.columns[i], leftRows))
+			j.columns = append(j.columns, j.takeLeft(i, leftRows))
 		}
 	}
 	j.columns = append(j.columns, j.right.rows.take(rightRows, j.rightWanted).columns...)

@@ -4,7 +4,9 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/engine/exec/internal/hashtable"
+	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/kernel"
 )
 
 // keyCoder numbers the different combinations of some values from 0, in the order in which they first come. Values are equal as GROUP BY
@@ -20,12 +22,14 @@ type keyCoder struct {
 	// mayHaveNulls is false only if no key has a null.
 	mayHaveNulls bool
 
-	table  hashtable.Table[int64]
-	failed error // of the table, which is of no use then until reset
+	table      hashtable.Table[int64]
+	expectsFew bool  // keys before the next reset
+	failed     error // of the table, which is of no use then until reset
 
 	// These are of the batch at hand.
 	words   [][]int64 // by column
 	numbers []int32
+	taken   []values
 }
 
 type keyColumn struct {
@@ -55,10 +59,19 @@ func (e *execution) newKeyCoder(types []plan.Type) *keyCoder {
 }
 
 // reset forgets all keys.
-func (t *keyCoder) reset() {
+func (t *keyCoder) reset() { t.empty((*textCoder).reset) }
+
+// restart is reset for an operator that may run for each morsel. It must come before each run.
+func (t *keyCoder) restart() {
+	t.empty((*textCoder).restart)
+	t.expectsFew = inMorsels(t.e)
+}
+
+func (t *keyCoder) empty(resetTexts func(*textCoder)) {
+	t.expectsFew = false
 	for i := range t.columns {
 		c := &t.columns[i]
-		c.texts.reset()
+		resetTexts(&c.texts)
 		c.boxes = internedTexts{}
 	}
 	if t.failed == nil && t.held.isWorthKeeping() {
@@ -73,7 +86,55 @@ func (t *keyCoder) reset() {
 }
 
 // number returns the number of each row's key until the next call, and lists the rows whose keys are new.
-func (t *keyCoder) number(keys batch) (numbers []int32, newRows []uint32, _ error) {
+func (t *keyCoder) number(keys batch) (numbers []int32, newRows []uint32, err error) {
+	starts, heads := t.longRuns(keys)
+	if heads == nil {
+		return t.numberEach(keys)
+	}
+	numbers, newRows, err = t.numberEach(t.take(keys, heads))
+	if err != nil {
+		return nil, nil, err
+	}
+	kernel.Take(newRows, heads, newRows)
+	return t.spread(numbers, starts, keys.rows), newRows, nil
+}
+
+// longRuns marks and lists the first row of each run of equal keys, before their columns are widened. It returns nil if runs are short.
+func (t *keyCoder) longRuns(keys batch) (starts []uint64, heads []uint32) {
+	const minRows, minRun = 64, 4
+	if keys.rows < minRows || len(t.columns) == 0 {
+		return nil, nil
+	}
+	starts = noBits(t.e, keys.rows)
+	for _, v := range keys.columns[:len(t.columns)] {
+		if v.vector == nil {
+			return nil, nil
+		}
+		v.vector.MarkChanges(starts)
+		kernel.Trim(starts, keys.rows)
+		if minRun*kernel.Count(starts) > keys.rows {
+			return nil, nil
+		}
+	}
+	if !fastpath.On(fastpath.Repeats) {
+		return nil, nil
+	}
+	return starts, kernel.AppendRowsFrom(t.e.rowList(keys.rows), starts, 0)
+}
+
+func (t *keyCoder) take(keys batch, rows []uint32) batch {
+	t.taken = t.e.takeAll(t.taken[:0], keys.columns[:len(t.columns)], rows)
+	return batch{len(rows), t.taken}
+}
+
+// spread turns the numbers of runs into those of their rows.
+func (t *keyCoder) spread(numbers []int32, starts []uint64, rows int) []int32 {
+	ofRuns := append(t.e.rowList(len(numbers)), asRows(numbers)...)
+	kernel.SpreadRuns(asRows(t.numbersFor(rows)), ofRuns, starts)
+	return t.numbers
+}
+
+func (t *keyCoder) numberEach(keys batch) (numbers []int32, newRows []uint32, _ error) {
 	if err := t.readWords(keys, true); err != nil {
 		return nil, nil, err
 	}
@@ -84,6 +145,9 @@ func (t *keyCoder) number(keys batch) (numbers []int32, newRows []uint32, _ erro
 		t.len = 1
 		return numbers, newRows, nil
 	}
+	if t.expectsFew && t.len == 0 {
+		t.table.ExpectFew(t.held.memory())
+	}
 	newRows = t.e.rowList(keys.rows)
 	t.failed = t.table.Intern(t.held.memory(), numbers, t.words, allRows[:keys.rows], &newRows)
 	t.len = t.table.Len()
@@ -92,6 +156,18 @@ func (t *keyCoder) number(keys batch) (numbers []int32, newRows []uint32, _ erro
 
 // find is number for a table that is complete. A key that it lacks gets notFound.
 func (t *keyCoder) find(keys batch) ([]int32, error) {
+	starts, heads := t.longRuns(keys)
+	if heads == nil {
+		return t.findEach(keys)
+	}
+	numbers, err := t.findEach(t.take(keys, heads))
+	if err != nil {
+		return nil, err
+	}
+	return t.spread(numbers, starts, keys.rows), nil
+}
+
+func (t *keyCoder) findEach(keys batch) ([]int32, error) {
 	if err := t.readWords(keys, false); err != nil {
 		return nil, err
 	}

@@ -71,7 +71,7 @@ func (t *orderedTotal) add(b batch, slots []int32) (err error) {
 		return err
 	}
 	columns = e.takeAll(nil, columns, rows)
-	for _, slot := range columns[slotColumn].vector.I64() {
+	for _, slot := range columns[slotColumn].vector.U32() {
 		if err := extend(t.held, &t.counts, int(slot)+1); err != nil {
 			return err
 		}

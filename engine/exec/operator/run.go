@@ -61,7 +61,7 @@ func Run(ctx context.Context, p *relational.Plan, cfg Config, emit func(arrow.Re
 		return err
 	}
 	defer e.memory.releaseAll()
-	if err := p.Place(e); err != nil {
+	if err := p.Place(placer{e}); err != nil {
 		return err
 	}
 	columns := make([]relational.ColumnID, len(p.Answer))
@@ -106,6 +106,7 @@ type execution struct {
 	broadcasts      map[int][]*rowStore                  // by their Number; see ComputeBroadcast
 	parameters      map[relational.ColumnID]scalar.Value // see ComputeParameter
 	keyFilters      map[*relational.Scan][]plan.Expr     // while a reduction reads the piece
+	keyScans        map[*relational.Scan]*keyScan
 	// preparations compute what is needed only once. Each comes after those that it depends on.
 	preparations []func() error
 	joined       int64 // see Config.Joined
@@ -120,10 +121,12 @@ func newExecution(ctx context.Context, p *relational.Plan, cfg Config, m *memory
 		row: make([]scalar.Value, len(p.Columns)), computedColumns: map[relational.ColumnID]evaluator{}, recursions: map[relational.ColumnID]*recursion{},
 	}
 	e.env.Overall = cfg.merged.Overall
+	e.batchRows = maxBatchRows // until prepare knows the width
 	e.ctes = map[*relational.CTE]*materialised{}
 	e.broadcasts = map[int][]*rowStore{}
 	e.parameters = map[relational.ColumnID]scalar.Value{}
 	e.keyFilters = map[*relational.Scan][]plan.Expr{}
+	e.keyScans = map[*relational.Scan]*keyScan{}
 	e.batchTexts = e.newHolding()
 	return e, err
 }
@@ -198,7 +201,7 @@ func (e *execution) compile(op relational.Operator, wanted []relational.ColumnID
 		g, columns := e.newGrouper(op, wanted)
 		produce, has = g.produce, columns
 	case *relational.Window:
-		produce, has = e.window(op, wanted)
+		produce, has = e.window(op, wanted, 0)
 	case *relational.Sort:
 		produce = e.sort(op, wanted)
 	case *relational.Limit:
@@ -207,6 +210,9 @@ func (e *execution) compile(op relational.Operator, wanted []relational.ColumnID
 		produce = e.append(op, wanted)
 	default:
 		e.failed = fmt.Errorf("there is no operator %T", op)
+	}
+	if e.shard != nil && op == e.shard.morsels.root {
+		produce = e.shard.morsels.each(produce)
 	}
 	return e.counted(op, e.arranged(produce, has, wanted))
 }

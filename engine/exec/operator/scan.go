@@ -18,7 +18,7 @@ import (
 
 func (e *execution) scan(op *relational.Scan) producer {
 	if e.shard != nil {
-		return e.scanRange(op)
+		return e.shard.morsels.scan(op)
 	}
 	query := e.queryOf(op)
 	types := typesOf(e.refs(op.Columns))
@@ -26,6 +26,9 @@ func (e *execution) scan(op *relational.Scan) producer {
 		q, err := query()
 		if err != nil {
 			return err
+		}
+		if keys := e.keyScans[op]; keys != nil && len(e.keyFilters[op]) == 0 {
+			return keys.read(q, types, next)
 		}
 		q = withConditions(q, e.keyFilters[op])
 		return e.readPiece(e.withExactItems(q, types), types, next)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/answer"
+	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/engine/scalar/text"
 	"github.com/musterdb/muster/query/plan"
@@ -38,6 +39,7 @@ type Fragment struct {
 type shardRun struct {
 	subtree  *relational.Subtree
 	contacts Range // at hand
+	morsels  *morselRun
 	rows     producer
 	groups   *grouper // in the place of rows, of a partial Aggregate
 	atClose  []func()
@@ -51,21 +53,24 @@ func NewFragment(ctx context.Context, q *plan.Query) (*Fragment, error) {
 	}
 	f := &Fragment{query: q, subtree: subtree, plan: subtree.Plan(q), scans: map[*relational.Scan]*plan.Query{}}
 	f.memory = newMemory(answer.GroupBudgetOf(q), reserve.From(ctx))
+	scans := relational.Leaves[*relational.Scan](subtree.Root)
+	widest := 0
+	for _, scan := range scans {
+		widest = max(widest, len(scan.Columns))
+	}
+	const bytesPerCell, cellsOfOperators = 12, 4
+	f.rangeRows = max(1, int(f.rangeBytes())/(bytesPerCell*(widest+cellsOfOperators)))
 	e, err := f.newExecution(ctx)
 	if err != nil {
 		return nil, err
 	}
 	f.idle = append(f.idle, e)
-	widest := 0
-	for _, scan := range relational.Leaves[*relational.Scan](subtree.Root) {
-		widest = max(widest, len(scan.Columns))
+	for _, scan := range scans {
 		f.scans[scan], err = e.queryOf(scan)()
 		if err != nil {
 			return nil, err
 		}
 	}
-	const bytesPerCell, cellsOfOperators = 12, 4
-	f.rangeRows = max(1, int(f.rangeBytes())/(bytesPerCell*(widest+cellsOfOperators)))
 	return f, nil
 }
 
@@ -76,6 +81,9 @@ func (f *Fragment) rangeBytes() int64 { return max(1, min(32<<20, f.memory.budge
 // Parallelism returns for how many ranges at once the budget has room, with as much again to spare.
 func (f *Fragment) Parallelism() int { return int(max(1, f.memory.budget/(2*f.rangeBytes()))) }
 
+// spareScratch has the stacks of executions that have ended.
+var spareScratch = sync.Pool{New: func() any { return new(vector.Scratch) }}
+
 // Close releases the memory of the operators.
 func (f *Fragment) Close() {
 	f.mu.Lock()
@@ -84,6 +92,8 @@ func (f *Fragment) Close() {
 		for _, free := range e.shard.atClose {
 			free()
 		}
+		spare := e.scratch
+		spareScratch.Put(&spare)
 	}
 	f.idle = nil
 	f.memory.releaseAll()
@@ -94,7 +104,8 @@ func (f *Fragment) newExecution(ctx context.Context) (*execution, error) {
 	if err != nil {
 		return nil, err
 	}
-	e.shard = &shardRun{subtree: f.subtree}
+	e.scratch = *spareScratch.Get().(*vector.Scratch)
+	e.shard = &shardRun{subtree: f.subtree, morsels: newMorselRun(e, f.subtree.Root, f.rangeRows)}
 	if _, err := e.decode(text.Bytes(f.subtree.Arguments), f.subtree.Parameters); err != nil {
 		return nil, err
 	}
@@ -124,10 +135,6 @@ func (f *Fragment) run(ctx context.Context, contacts Range, use func(*execution)
 	if before := e.shard.contacts.chunk; before == nil || before.shard != contacts.chunk.shard {
 		e.generation++
 	}
-	for _, cte := range e.ctes {
-		cte.isFilled = false
-	}
-	e.recomputed = 0
 	e.ctx = ctx
 	e.shard.contacts = contacts
 	err = answer.Failure(use(e))
@@ -142,7 +149,7 @@ func (f *Fragment) run(ctx context.Context, contacts Range, use func(*execution)
 func (f *Fragment) GroupInto(ctx context.Context, contacts Range, table *aggregate.Table) error {
 	table.ReserveFrom(f.memory.account)
 	return f.run(ctx, contacts, func(e *execution) error {
-		defer e.shard.groups.reset()
+		defer e.shard.groups.restart()
 		return e.shard.groups.addTo(table)
 	})
 }

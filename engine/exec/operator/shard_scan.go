@@ -3,7 +3,6 @@ package operator
 import (
 	"cmp"
 	"context"
-	"math"
 	"slices"
 	"strings"
 
@@ -11,7 +10,6 @@ import (
 	"github.com/musterdb/muster/engine/exec/cache"
 	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/engine/exec/vector"
-	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/relational"
@@ -67,24 +65,58 @@ const maxComputedVectors = 32
 // Chunks returns the number of the shard's chunks.
 func (s *ShardScans) Chunks() int { return s.view.Chunks() }
 
+// MayTakeLong says that operators must not run under the latch of a shard.
+func (s *ShardScans) MayTakeLong() bool { return true }
+
 // chunkScans has the rows of one chunk that satisfy the condition of each scan.
 type chunkScans struct {
 	shard    *ShardScans
 	number   int
 	ids      *contactIDs
-	matching map[*relational.Scan][][]uint64 // by source; nil where there are none
-	rows     map[*relational.Scan]int        // how many these are
+	matching map[*relational.Scan][]matchingRows // by source
+	rows     map[*relational.Scan]int            // how many these are
+}
+
+// matchingRows is those of one source.
+type matchingRows struct {
+	contacts []uint16 // of all its rows
+	rows     []uint64 // nil if none matches
 }
 
 // Range is some neighbouring contacts of a chunk, from first to last.
 type Range struct {
 	chunk       *chunkScans
 	first, last uint16
+	rows        int // of all scans together
+}
+
+func (r Range) len() int { return int(r.last-r.first) + 1 }
+
+// countRows sets how many rows each contact of the range has in a scan.
+func (r Range) countRows(op *relational.Scan, counts *[kernel.Rows]uint32) {
+	clear(counts[r.first:][:r.len()])
+	var rows []uint64
+	for _, source := range r.chunk.matching[op] {
+		if source.rows != nil {
+			rows = slices.Grow(rows[:0], len(source.rows))[:len(source.rows)]
+			kernel.Count32Sel(counts, source.contacts, r.rowsOf(source, rows))
+		}
+	}
+}
+
+// rowsOf returns those of the rows of a source that are in the range, maybe in room. They are read only.
+func (r Range) rowsOf(source matchingRows, room []uint64) []uint64 {
+	if r.len() == r.chunk.shard.view.ChunkLen(r.chunk.number) {
+		return source.rows
+	}
+	kernel.Range16(room, source.contacts, r.first, r.last)
+	kernel.And(room, source.rows)
+	return room
 }
 
 // Ranges evaluates the conditions of the scans over a chunk, and cuts it into ranges of about equally many rows.
 func (s *ShardScans) Ranges(ctx context.Context, number int) ([]Range, error) {
-	chunk := &chunkScans{shard: s, number: number, matching: map[*relational.Scan][][]uint64{}, rows: map[*relational.Scan]int{}}
+	chunk := &chunkScans{shard: s, number: number, matching: map[*relational.Scan][]matchingRows{}, rows: map[*relational.Scan]int{}}
 	total := 0
 	for scan, p := range s.programs {
 		err := p.eachSource(ctx, number, func(_ *eval.Worker, c *eval.SourceCursor, _ int) error {
@@ -95,7 +127,7 @@ func (s *ShardScans) Ranges(ctx context.Context, number int) ([]Range, error) {
 			}
 			total += count
 			chunk.rows[scan] += count
-			chunk.matching[scan] = append(chunk.matching[scan], slices.Clone(rows))
+			chunk.matching[scan] = append(chunk.matching[scan], matchingRows{contactsOf(c.Source()), slices.Clone(rows)})
 			return err
 		})
 		if err != nil {
@@ -106,38 +138,34 @@ func (s *ShardScans) Ranges(ctx context.Context, number int) ([]Range, error) {
 		return nil, nil
 	}
 	chunk.ids = &contactIDs{new(vector.Scratch).OfIDs(s.view.IDColumn(number), s.view.ChunkLen(number)).Dict}
-	ranges := []Range{{chunk, 0, math.MaxUint16}}
+	all := Range{chunk: chunk, last: uint16(s.view.ChunkLen(number) - 1), rows: total}
 	if total <= s.fragment.rangeRows {
-		return ranges, nil
+		return []Range{all}, nil
 	}
-	counts, err := chunk.rowsByContact(ctx)
+	return all.cut(s.fragment.rangeRows), nil
+}
+
+// cut divides the range of a whole chunk.
+func (r Range) cut(maxRows int) []Range {
+	totals, counts := make([]int, r.len()), new([kernel.Rows]uint32)
+	for op := range r.chunk.matching {
+		r.countRows(op, counts)
+		for contact := range totals {
+			totals[contact] += int(counts[contact])
+		}
+	}
+	ranges := []Range{r}
 	rows := 0
-	for contact, count := range counts {
-		if rows > 0 && count > 0 && rows+count > s.fragment.rangeRows {
+	for contact, count := range totals {
+		if rows > 0 && count > 0 && rows+count > maxRows {
 			ranges[len(ranges)-1].last = uint16(contact - 1)
-			ranges = append(ranges, Range{chunk, uint16(contact), math.MaxUint16})
+			ranges = append(ranges, Range{chunk: r.chunk, first: uint16(contact), last: r.last})
 			rows = 0
 		}
 		rows += count
+		ranges[len(ranges)-1].rows = rows
 	}
-	return ranges, err
-}
-
-func (c *chunkScans) rowsByContact(ctx context.Context) ([]int, error) {
-	counts := make([]int, c.shard.view.ChunkLen(c.number))
-	for op, p := range c.shard.programs {
-		err := p.eachSource(ctx, c.number, func(_ *eval.Worker, cursor *eval.SourceCursor, i int) error {
-			contacts := contactsOf(cursor.Source())
-			for row := range scan.RowsOf(c.matching[op][i]) {
-				counts[contacts[row]]++
-			}
-			return nil
-		})
-		if err != nil {
-			return nil, err
-		}
-	}
-	return counts, nil
+	return ranges
 }
 
 // eachSource calls use for the contacts of a chunk, or for each of its blocks of events, which are numbered from 0.
@@ -176,7 +204,7 @@ func contactsOf(s *eval.Source) []uint16 {
 	return chunkRows[:s.Len()]
 }
 
-// scanRange is the producer of a Scan in a shard.
+// scanRange produces the rows of a Scan in the range at hand, in their stored order.
 func (e *execution) scanRange(op *relational.Scan) producer {
 	r := &sourceReader{e: e, types: typesOf(e.refs(op.Columns)), whole: make([]*vector.Vector, len(op.Columns))}
 	return func(next consumer) error {
@@ -184,15 +212,12 @@ func (e *execution) scanRange(op *relational.Scan) producer {
 		matching := contacts.chunk.matching[op]
 		r.scanProgram = contacts.chunk.shard.programs[op]
 		return r.eachSource(e.ctx, contacts.chunk.number, func(w *eval.Worker, c *eval.SourceCursor, i int) error {
-			if matching[i] == nil {
+			if matching[i].rows == nil {
 				return nil
 			}
 			r.worker = w
 			r.source = c.Source()
-			rows := w.Words(r.source.Len())
-			kernel.Range16(rows, contactsOf(r.source), contacts.first, contacts.last)
-			kernel.And(rows, matching[i])
-			return r.produce(rows, next)
+			return r.produce(contacts.rowsOf(matching[i], w.Words(r.source.Len())), next)
 		})
 	}
 }
@@ -223,7 +248,11 @@ func (r *sourceReader) produce(rows []uint64, next consumer) error {
 			return answer.Failure(err)
 		}
 	}
-	for list := kernel.AppendRowsFrom(e.rowList(count), rows, 0); len(list) > 0; {
+	list := allRows[:min(count, len(allRows))]
+	if len(list) < r.source.Len() {
+		list = kernel.AppendRowsFrom(e.rowList(count), rows, 0)
+	}
+	for len(list) > 0 {
 		mark := e.mark()
 		b, err := r.batchOf(list[:min(len(list), e.batchRows)])
 		if b.rows > 0 {
@@ -244,10 +273,7 @@ func (r *sourceReader) readWhole(i int, rows []uint64, count int) (err error) {
 	var v *vector.Vector
 	switch {
 	case item.IsID:
-		ids := r.e.shard.contacts.chunk.ids
-		v = vector.OfCounts(&w.Scratch, contactsOf(r.source), uint64(ids.Len()-1))
-		v.Kind = schema.KindText
-		v.Dict = ids
+		v = r.e.shard.contacts.chunk.ids.vectorOf(&w.Scratch, contactsOf(r.source))
 	case item.IsTime && 4*count < r.source.Len(): // decoding all times would cost more than decoding these one by one
 	case r.vectors[i] != nil:
 		v, err = r.vectors[i].Read(w, r.source, rows)

@@ -51,11 +51,18 @@ func (e *execution) newBorrowingStore(types []plan.Type) *rowStore {
 }
 
 // reset forgets all rows.
-func (s *rowStore) reset() {
-	keeps := s.held.isWorthKeeping()
+func (s *rowStore) reset() { s.empty(s.held.isWorthKeeping(), (*textCoder).reset) }
+
+// restart is reset for an operator that may run for each morsel. It must come before each run.
+func (s *rowStore) restart() { s.empty(s.held.isWorthKeeping(), (*textCoder).restart) }
+
+// free is reset that keeps no memory.
+func (s *rowStore) free() { s.empty(false, (*textCoder).reset) }
+
+func (s *rowStore) empty(keeps bool, resetTexts func(*textCoder)) {
 	for i := range s.columns {
 		c := &s.columns[i]
-		c.texts.reset()
+		resetTexts(&c.texts)
 		empty := storedColumn{typ: c.typ, texts: c.texts}
 		if keeps {
 			empty.words = c.words[:0]
@@ -100,8 +107,9 @@ func (s *rowStore) addColumn(c *storedColumn, v values, rows int) error {
 		}
 		return nil
 	}
-	c.words = append(c.words, s.e.scratch.Ints(v.vector)...)
+	c.words = c.words[:s.rows+rows]
 	added := c.words[s.rows:]
+	v.vector.ReadInts(added)
 	setNulls(added, v.vector.Valid, c.nullWord())
 	if c.typ.Kind != schema.KindText {
 		return nil
@@ -262,9 +270,18 @@ func (e *execution) takeStored(c *storedColumn, rows []uint32) values {
 			setNulls(words, valid, 0)
 		}
 	}
-	v := e.ofWords(c.typ, words, valid)
-	v.vector.Dict = c.texts.dictionary()
-	return v
+	return c.ofWords(e, words, valid)
+}
+
+// ofWords returns some words of the column as values.
+func (c *storedColumn) ofWords(e *execution, words []int64, valid []uint64) values {
+	dict := c.texts.dictionary()
+	if dict == nil {
+		return e.ofWords(c.typ, words, valid)
+	}
+	v := e.scratch.OfInts(schema.KindText, words, valid, 0, int64(dict.Len()-1))
+	v.Dict = dict
+	return values{vector: v}
 }
 
 // validRows returns a bit for each of some rows that is neither noRow nor null, or nil if all are.
@@ -310,18 +327,20 @@ func (s *rowStore) slice(from, rows, columns int) batch {
 			s.taken = append(s.taken, e.takeStored(c, e.rowsFrom(from, rows)))
 			continue
 		}
-		v := e.ofWords(c.typ, append(vector.Buffer[int64](&e.scratch, rows)[:0], c.words[from:from+rows]...), nil)
-		v.vector.Dict = c.texts.dictionary()
-		s.taken = append(s.taken, v)
+		s.taken = append(s.taken, c.ofWords(e, c.words[from:from+rows], nil))
 	}
 	return batch{rows, s.taken}
 }
 
 // rowsFrom lists so many rows from one on.
 func (e *execution) rowsFrom(from, rows int) []uint32 {
-	list := e.rowList(rows)[:rows]
-	for i := range list {
-		list[i] = uint32(from + i)
+	return countFrom(e.rowList(rows)[:rows], from)
+}
+
+// countFrom fills a list with the numbers from one on.
+func countFrom(list []uint32, first int) []uint32 {
+	for i := copy(list, allRows[min(first, len(allRows)):]); i < len(list); i++ {
+		list[i] = uint32(first + i)
 	}
 	return list
 }

@@ -15,7 +15,13 @@ import (
 func (e *execution) filter(op *relational.Filter, wanted []relational.ColumnID) (producer, layout) {
 	in := e.inputLayout(op.Input, wanted, op.Conditions...)
 	out := e.inputLayout(op.Input, wanted)
-	input := e.compile(op.Input, in.ids)
+	var input producer
+	if window, ranks := topRanksOf(op); window != nil {
+		ranked, has := e.window(window, in.ids, ranks)
+		input = e.counted(window, e.arranged(ranked, has, in.ids))
+	} else {
+		input = e.compile(op.Input, in.ids)
+	}
 	conditions := e.newExpressions(op.Conditions, in)
 	first := firstBatchRows(conditions)
 	var columns []values

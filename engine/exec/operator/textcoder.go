@@ -14,10 +14,18 @@ type textCoder struct {
 	borrowed vector.Dictionary // whose codes are in use; nil once there is interned
 	interned *internedTexts
 
-	translated  vector.Dictionary // the last one with stable codes that was read
-	translation []int32           // by its codes: the interned code plus 2, 1 if the text was not found, 0 if it was not read yet
+	translations []translation // of the last dictionaries with stable codes that were read
+	keptFor      int           // morselRun.ranges while the codes last from one morsel to the next; else 0
 
+	// These serve searches, after all texts have been added.
+	shared sharedTexts
 	filter textFilter
+}
+
+// translation has, by the codes of a dictionary, the interned code plus 2, 1 if the text was not found, or 0 if it was not read yet.
+type translation struct {
+	of    vector.Dictionary
+	codes []int32
 }
 
 // dictionary returns the dictionary of the codes so far, or nil.
@@ -31,6 +39,18 @@ func (c *textCoder) dictionary() vector.Dictionary {
 func (c *textCoder) reset() {
 	c.held.release()
 	*c = textCoder{held: c.held}
+}
+
+// restart is reset, except that the morsels of a range share their codes while these take little memory. Each would else read the same
+// texts again.
+func (c *textCoder) restart() {
+	e := c.held.e
+	if !inMorsels(e) {
+		c.reset()
+	} else if current := e.shard.morsels.ranges; c.keptFor != current || c.held.bytes > e.Budget/64 {
+		c.reset()
+		c.keptFor = current
+	}
 }
 
 // takesCodesOf says whether the codes of a dictionary can be used as they are.
@@ -65,7 +85,7 @@ func (c *textCoder) translate(e *execution, dict vector.Dictionary, codes []int6
 		if translation == nil {
 			err = c.translateEach(e, dict, some, adds)
 		} else {
-			err = c.translateOnce(e, dict, some, adds)
+			err = c.translateOnce(e, dict, translation, some, adds)
 		}
 		e.release(mark)
 	}
@@ -91,8 +111,7 @@ func (c *textCoder) translateEach(e *execution, dict vector.Dictionary, codes []
 }
 
 // translateOnce reads only the texts that the translation lacks.
-func (c *textCoder) translateOnce(e *execution, dict vector.Dictionary, codes []int64, adds bool) error {
-	translation := c.translation
+func (c *textCoder) translateOnce(e *execution, dict vector.Dictionary, translation []int32, codes []int64, adds bool) error {
 	unread, count := e.rowList(len(codes))[:len(codes)], uint64(0)
 	for _, code := range codes {
 		if code >= 0 {
@@ -115,18 +134,22 @@ func (c *textCoder) translateOnce(e *execution, dict vector.Dictionary, codes []
 }
 
 // codesOf returns the interned codes for some of another dictionary, until the next call.
-func (c *textCoder) codesOf(e *execution, dict vector.Dictionary, codes []uint32, adds bool) (_ []int32, err error) {
-	interned := c.dictionary().(*internedTexts)
+func (c *textCoder) codesOf(e *execution, dict vector.Dictionary, codes []uint32, adds bool) ([]int32, error) {
 	e.codes = slices.Grow(e.codes[:0], len(codes))[:len(codes)]
-	stored := (&vector.Vector{Dict: dict}).Stored()
-	if !adds && stored != nil && c.filter.pays(interned) {
-		return e.codes, c.findFiltered(e, dict, stored, codes)
+	if adds {
+		return e.codes, c.numberAll(e, dict, codes, e.codes, true)
 	}
-	err = c.numberAll(e, dict, codes, e.codes, adds)
-	if !adds {
-		c.filter.note(len(codes), kernel.Count(e.foundBits(e.codes)))
+	return e.codes, c.shared.number(c.held, dict, codes, e.codes, func(codes []uint32, own []int32) error { return c.find(e, dict, codes, own) })
+}
+
+// find sets the interned codes for some of another dictionary, or notFound.
+func (c *textCoder) find(e *execution, dict vector.Dictionary, codes []uint32, own []int32) error {
+	if stored := (&vector.Vector{Dict: dict}).Stored(); stored != nil && c.filter.pays(c.dictionary().(*internedTexts)) {
+		return c.findFiltered(e, dict, stored, codes, own)
 	}
-	return e.codes, err
+	err := c.numberAll(e, dict, codes, own, false)
+	c.filter.note(len(codes), kernel.Count(e.foundBits(own)))
+	return err
 }
 
 func (c *textCoder) numberAll(e *execution, dict vector.Dictionary, codes []uint32, own []int32, adds bool) (err error) {
@@ -146,10 +169,17 @@ func (c *textCoder) translationOf(dict vector.Dictionary) ([]int32, error) {
 	if !hasStableCodes(dict) || int64(dict.Len()) > min(maxTranslated, c.held.e.Budget/256) {
 		return nil, nil
 	}
-	if dict != c.translated {
-		c.translated = dict
-		c.translation = c.translation[:0]
+	at := slices.IndexFunc(c.translations, func(t translation) bool { return t.of == dict })
+	if at < 0 {
+		// Only morsels come back to a dictionary: each has both sides of a join, and all parts of a union.
+		if len(c.translations) == 0 || c.keptFor != 0 && len(c.translations) < maxTranslations {
+			c.translations = append(c.translations, translation{})
+		}
+		at = len(c.translations) - 1
+		c.translations[at] = translation{dict, c.translations[at].codes[:0]}
 	}
-	err := extend(c.held, &c.translation, dict.Len())
-	return c.translation, err
+	err := extend(c.held, &c.translations[at].codes, dict.Len())
+	return c.translations[at].codes, err
 }
+
+const maxTranslations = 16

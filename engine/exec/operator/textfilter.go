@@ -67,8 +67,8 @@ func (f *textFilter) candidates(e *execution, stored *column.Dict, codes []uint3
 	return kernel.AppendRowsFrom(places[:0], passing, 0)
 }
 
-// findFiltered is codesOf that adds nothing, for a dictionary that is stored.
-func (c *textCoder) findFiltered(e *execution, dict vector.Dictionary, stored *column.Dict, codes []uint32) error {
+// findFiltered is find for a dictionary that is stored.
+func (c *textCoder) findFiltered(e *execution, dict vector.Dictionary, stored *column.Dict, codes []uint32, own []int32) error {
 	f := &c.filter
 	if err := f.build(c.held, c.dictionary().(*internedTexts)); err != nil {
 		return err
@@ -78,11 +78,11 @@ func (c *textCoder) findFiltered(e *execution, dict vector.Dictionary, stored *c
 	candidates := e.rowList(len(places))[:len(places)]
 	kernel.Take(candidates, codes, places)
 	err := c.numberAll(e, dict, candidates, scan.Sized(&f.own, len(places)), false)
-	for i := range e.codes {
-		e.codes[i] = notFound
+	for i := range own {
+		own[i] = notFound
 	}
 	for i, place := range places {
-		e.codes[place] = f.own[i]
+		own[place] = f.own[i]
 	}
 	return err
 }

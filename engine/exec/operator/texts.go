@@ -12,6 +12,7 @@ import (
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scalar/text"
 	"github.com/musterdb/muster/storage/column"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // The dictionaries that operators make. None is Lasting, since package vector would keep tables of them for the whole statement.
@@ -56,6 +57,13 @@ func (d *listedTexts) Text(row int, _ *column.TextBuffer) []byte { return d.text
 
 // contactIDs is the ids of a chunk. The code of a contact is its row, in all tables.
 type contactIDs struct{ vector.Dictionary }
+
+func (d *contactIDs) vectorOf(scratch *vector.Scratch, contacts []uint16) *vector.Vector {
+	v := vector.OfCounts(scratch, contacts, uint64(d.Len()-1))
+	v.Kind = schema.KindText
+	v.Dict = d
+	return v
+}
 
 // internedTexts numbers different texts from 0.
 type internedTexts struct {

@@ -1,6 +1,7 @@
 package operator
 
 import (
+	"cmp"
 	"reflect"
 	"slices"
 
@@ -9,7 +10,7 @@ import (
 )
 
 // windower runs a Window. It keeps all rows, clusters them by partition, sorts each partition, and computes the functions over it
-// (frame.go). The rows are then passed on in their own order.
+// (running.go, frame.go). The rows are then passed on in their own order.
 type windower struct {
 	e         *execution
 	input     producer // the wanted columns, what the functions read, and last the terms of the partitions, which are not kept
@@ -31,7 +32,8 @@ type window struct {
 	functions []*windowFunction
 }
 
-func (e *execution) window(op *relational.Window, wanted []relational.ColumnID) (producer, layout) {
+// window compiles a Window. topRanks is 0, or the result of topRanksOf.
+func (e *execution) window(op *relational.Window, wanted []relational.ColumnID, topRanks int) (producer, layout) {
 	out := e.inputLayout(op.Input, wanted)
 	w := &windower{e: e, wanted: len(out.ids), held: e.newHolding()}
 	exprs := e.refs(out.ids)
@@ -43,6 +45,7 @@ func (e *execution) window(op *relational.Window, wanted []relational.ColumnID) 
 		if at < 0 {
 			at = len(w.windows)
 			order := e.newOrdering(slices.Concat(over.Order, op.Ties), &exprs)
+			order.topRanks = topRanks
 			order.peerKeys = len(over.Order)
 			w.windows = append(w.windows, &window{over: over, order: order, keys: e.newKeyCoder(typesOf(over.Partition))})
 		}
@@ -60,12 +63,16 @@ func (e *execution) window(op *relational.Window, wanted []relational.ColumnID) 
 		window.firstTerm = len(exprs)
 		exprs = append(exprs, window.over.Partition...)
 	}
+	if e.shard != nil {
+		e.shard.morsels.noteWindow(op.Input)
+	}
 	w.input = e.evaluated(op.Input, exprs)
 	return w.produce, out
 }
 
 func (w *windower) produce(next consumer) error {
-	defer w.reset()
+	w.restart()
+	defer w.restart()
 	if err := w.input(w.add); err != nil {
 		return err
 	}
@@ -86,54 +93,49 @@ func (w *windower) produce(next consumer) error {
 func (w *windower) add(b batch) error {
 	defer w.e.release(w.e.mark())
 	for _, window := range w.windows {
-		numbers, _, err := window.keys.number(batch{b.rows, b.columns[window.firstTerm:]})
+		numbers, newRows, err := window.keys.number(batch{b.rows, b.columns[window.firstTerm:]})
 		if err != nil {
 			return err
 		}
-		if err := window.clusters.add(w.held, numbers); err != nil {
+		if err := window.clusters.add(w.held, numbers, newRows); err != nil {
 			return err
 		}
 	}
 	return w.rows.add(b)
 }
 
-func (w *windower) compute(window *window) error {
+func (w *windower) compute(window *window) (err error) {
+	if keyOf := window.clusters.keyOf; len(keyOf) > 0 && window.hasOnlyWholeFrames() {
+		for i := 0; i < len(window.functions) && err == nil; i++ {
+			err = cmp.Or(window.functions[i].computeWhole(keyOf, window.keys.len), w.e.ctx.Err())
+		}
+		return err
+	}
 	if err := window.clusters.build(w.held, window.keys.len); err != nil {
 		return err
 	}
-	for _, f := range window.functions {
-		if err := f.begin(); err != nil {
-			return err
-		}
+	partitions := &window.clusters
+	if !partitions.isInOrder {
+		noteScattered(w.e, w.rows.rows)
 	}
-	unchecked := 0 // rows since the context was looked at
-	for key := range window.keys.len {
-		rows := window.clusters.rowsOf(key)
-		if err := window.order.sort(w.rows, rows, len(rows)); err != nil {
+	if err := window.order.sort(w.rows, partitions, w.rows.rows); err != nil {
+		return err
+	}
+	for _, f := range window.functions {
+		if err := cmp.Or(f.compute(partitions), w.e.ctx.Err()); err != nil {
 			return err
-		}
-		for _, f := range window.functions {
-			err := f.compute(rows)
-			unchecked += len(rows)
-			if err == nil && unchecked > maxBatchRows {
-				unchecked = 0
-				err = w.e.ctx.Err()
-			}
-			if err != nil {
-				return err
-			}
 		}
 	}
 	return nil
 }
 
-func (w *windower) reset() {
-	w.rows.reset()
+func (w *windower) restart() {
+	w.rows.restart()
 	keeps := w.held.isWorthKeeping()
 	for _, window := range w.windows {
-		window.keys.reset()
+		window.keys.restart()
 		window.order.release()
-		window.clusters.keyOf = window.clusters.keyOf[:0]
+		window.clusters.reset()
 		if !keeps {
 			window.clusters = clusters{}
 		}

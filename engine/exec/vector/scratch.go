@@ -219,6 +219,9 @@ func (s *Scratch) Ints(v *Vector) []int64 {
 	return out
 }
 
+// ReadInts is [Scratch.Ints] into the caller's memory, which has an element for each row.
+func (v *Vector) ReadInts(dst []int64) { widen(dst, v) }
+
 func widen(dst []int64, v *Vector) {
 	switch {
 	case v.Kind == schema.KindBool:
