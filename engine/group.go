@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/exec/groupby"
+	"github.com/musterdb/muster/engine/internal/nodecodes"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"
@@ -44,48 +45,66 @@ func GroupTable(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query,
 // FinalGroupTable is GroupTable of all shards that a statement reads. The table may lack groups that are not in the answer, and
 // its states may be final. So it serves to make the answer, but not to be joined or sent. See groupby.Speculation.
 func FinalGroupTable(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sch *schema.Schema) (*aggregate.Table, error) {
-	sample := func(prop schema.PropID) groupby.TextSample { return sampleTexts(shards, q.From, prop) }
-	for sp := groupby.Speculate(q, len(shards), sample); sp != nil; sp = sp.Next() {
-		table, err := speculate(ctx, pool, shards, asked[*groupby.Program]{q, sch, groupby.Compile}, sp)
+	if len(shards) == 0 || !groupby.MaySpeculate(q) || !shards[0].maySpeculate(q, sch) {
+		return GroupTable(ctx, pool, shards, q, sch)
+	}
+	refreshCodes(ctx, pool, shards, q, sch)
+	pins, err := pinAll(shards)
+	if err != nil {
+		return nil, err
+	}
+	defer pins.release()
+	programs := make([]*groupby.Program, len(pins))
+	err = pool.Each(ctx, len(pins), func(_ context.Context, i int) (err error) {
+		programs[i], err = groupby.Compile(q, sch, pins[i].View(), pins[i].known, pins[i].leaves)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	update := func(prop schema.PropID) []*nodecodes.Map {
+		codes, _ := pins.updateCodes(ctx, pool, sch.Base, textColumn{event: q.From, prop: prop}) // the general way needs none
+		return codes
+	}
+	for sp := groupby.Speculate(programs, update); sp != nil; sp = sp.Next() {
+		table, err := speculate(ctx, pool, len(shards), sp)
 		if table != nil || err != nil {
 			return table, err
 		}
 	}
+	pins.release()
 	return GroupTable(ctx, pool, shards, q, sch)
 }
 
-// speculate takes the shards through the steps of a speculation, and returns its table; nil if it does not hold.
-func speculate(ctx context.Context, pool *Pool, shards []*Shard, a asked[*groupby.Program], sp *groupby.Speculation) (*aggregate.Table, error) {
-	defer sp.Release()
-	pins := make([]*Pin, len(shards))
-	defer func() {
-		for _, pin := range pins {
-			if pin != nil {
-				pin.Release()
-			}
-		}
-	}()
-	err := pool.Each(ctx, len(shards), func(ctx context.Context, i int) error {
-		if sp.Abandoned() {
-			return nil
-		}
-		pin, err := shards[i].pinForStatement()
-		if err != nil {
-			return err
-		}
-		pins[i] = pin
-		return a.compiled(pin.View(), pin.known, pin.leaves, func(p *groupby.Program) error { return sp.Prepare(ctx, i, p) })
-	})
-	if err != nil || sp.Abandoned() {
-		return nil, err
+// maySpeculate reports whether the shard's keys have many values. An error is left to the general way, which meets it again.
+func (s *Shard) maySpeculate(q *plan.Query, sch *schema.Schema) (may bool) {
+	try := func(v *storage.View) error {
+		p, err := groupby.Compile(q, sch, v, s.known, nil)
+		may = err == nil && p.MaySpeculate()
+		return err
 	}
-	if err := sp.Choose(ctx); err != nil {
-		return nil, err
-	}
+	_ = Guarded(func() error { return s.Read(try) })
+	return may
+}
 
+// speculate takes so many shards through the steps of a speculation, and returns its table; nil if it does not hold.
+func speculate(ctx context.Context, pool *Pool, shards int, sp *groupby.Speculation) (*aggregate.Table, error) {
+	defer sp.Release()
+	if sp.Weighs() {
+		err := pool.Each(ctx, shards, func(ctx context.Context, i int) error {
+			if sp.Abandoned() {
+				return nil
+			}
+			return sp.Weigh(ctx, i)
+		})
+		if err != nil || sp.Abandoned() {
+			return nil, err
+		}
+		sp.Choose()
+	}
 	tables := groupTables{newTable: sp.NewTable}
 	defer tables.release()
-	err = tables.fill(ctx, pool, len(shards), func(ctx context.Context, i int, table *aggregate.Table) error {
+	err := tables.fill(ctx, pool, shards, func(ctx context.Context, i int, table *aggregate.Table) error {
 		if sp.Abandoned() {
 			return nil
 		}
@@ -94,9 +113,7 @@ func speculate(ctx context.Context, pool *Pool, shards []*Shard, a asked[*groupb
 	if err != nil || sp.Abandoned() {
 		return nil, err
 	}
-	if err := sp.Reconcile(ctx); err != nil {
-		return nil, err
-	}
+
 	table, err := tables.join(ctx, pool)
 	if err != nil {
 		return nil, err
@@ -106,44 +123,6 @@ func speculate(ctx context.Context, pool *Pool, shards []*Shard, a asked[*groupb
 		return nil, nil
 	}
 	return table, nil
-}
-
-// sampleTexts looks up some texts of a property's dictionary in the first shard in that of the second. A shard that is closed counts
-// as empty: reading it will report that.
-func sampleTexts(shards []*Shard, event schema.EventID, prop schema.PropID) (sample groupby.TextSample) {
-	if len(shards) == 0 {
-		return sample
-	}
-	const sampled = 32
-	var texts [][]byte
-	_ = shards[0].Read(func(v *storage.View) error {
-		d := v.Events.Texts(event, prop)
-		if d == nil || !d.Packs() {
-			return nil
-		}
-		// The first codes are left out: a text such as "unknown" comes early.
-		step := d.Len() / (sampled + 1)
-		for i := range sampled {
-			if text := d.AppendText(nil, uint32((i+1)*step)); len(text) > 0 {
-				texts = append(texts, text)
-			}
-		}
-		return nil
-	})
-	sample.Texts = len(texts)
-	if len(shards) == 1 || len(texts) == 0 {
-		return sample
-	}
-	_ = shards[1].Read(func(v *storage.View) error {
-		d := v.Events.Texts(event, prop)
-		for i := 0; i < len(texts) && d != nil; i++ {
-			if _, ok := d.Code(texts[i]); ok {
-				sample.Shared++
-			}
-		}
-		return nil
-	})
-	return sample
 }
 
 // Groups hands the shard's groups of a grouped plan to emit, in records of aggregate.Schema. emit must not wait.

@@ -1,13 +1,10 @@
 package aggregate
 
 import (
-	"math"
 	"slices"
-	"unsafe"
 
 	"github.com/musterdb/muster/engine/internal/recycle"
 	"github.com/musterdb/muster/engine/internal/scan"
-	"github.com/musterdb/muster/storage/kernel"
 )
 
 // OrdinalSets keeps a set of ordinals for each slot, for count(DISTINCT x). The zero value is empty.
@@ -50,17 +47,6 @@ func (d *OrdinalSets) Recycle() {
 func (d *OrdinalSets) grow(slots int) {
 	d.others.sets = extended(d.others.sets, slots)
 	d.n = extended(d.n, slots)
-}
-
-// AppendMembers appends the ordinals that any slot has, in ascending order.
-func (d *OrdinalSets) AppendMembers(dst []uint32) []uint32 {
-	var has [64]uint64
-	for first := 0; first < len(d.owner); first += 64 * len(has) {
-		owners := d.owner[first:min(first+64*len(has), len(d.owner))]
-		kernel.Range32(has[:], unsafe.Slice((*uint32)(unsafe.Pointer(&owners[0])), len(owners)), 1, math.MaxInt32)
-		dst = kernel.AppendRowsFrom(dst, has[:kernel.Words(len(owners))], uint32(first))
-	}
-	return dst
 }
 
 // Add adds ordinals[row] to slots[row] for each of the rows, and returns the growth in bytes.

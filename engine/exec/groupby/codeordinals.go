@@ -33,18 +33,6 @@ func (c *codeOrdinals) code(ordinal int) uint32 {
 	return uint32(ordinal)
 }
 
-// codes maps ordinals back to codes. The result may alias the argument.
-func (c *codeOrdinals) codes(ordinals []uint32) []uint32 {
-	if c.sparse == nil {
-		return ordinals
-	}
-	codes := make([]uint32, len(ordinals))
-	for i, ordinal := range ordinals {
-		codes[i] = c.code(int(ordinal))
-	}
-	return codes
-}
-
 // begin chooses between the direct and the sparse form on its first call.
 func (c *codeOrdinals) begin(g *grouper, v *vector.Vector) {
 	if c.dict != nil {
@@ -66,7 +54,7 @@ func (c *codeOrdinals) intern(g *grouper, v *vector.Vector, rows []uint32) ([]in
 		g.widenCodes(ordinals, v, 0)
 		return ordinals, nil
 	}
-	memory := hashtable.Memory{Charge: g.chargeStep, Spare: g.table.Budget() / 256} // each shard keeps one
+	memory := hashtable.Memory{Charge: g.chargeStep, Spare: g.table.Budget() / 256}
 	return ordinals, c.sparse.Intern(memory, ordinals, [][]int64{g.w.Ints(v)}, rows, nil)
 }
 
@@ -87,12 +75,4 @@ func widen[C aggregate.Word](ordinals []int32, codes []C, base int64) {
 	for i, code := range codes {
 		ordinals[i] = int32(base + int64(code))
 	}
-}
-
-// bytes returns the memory of the ordinals.
-func (c *codeOrdinals) bytes() int64 {
-	if c.sparse == nil {
-		return 0
-	}
-	return c.sparse.Bytes()
 }

@@ -87,9 +87,7 @@ type scratch struct {
 	batchOrdinals [aggregate.ProbeBatch]int32
 	text          column.TextBuffer
 
-	// For a Speculation, indexed by code.
-	weights []int64
-	reader  column.TextReader
+	reader column.TextReader
 }
 
 // scratches keeps the scratch of groupers that have ended.
@@ -108,8 +106,7 @@ func (g *grouper) close() {
 	for _, b := range g.bufs[:g.bufsUsed] {
 		clear(b.parts[:cap(b.parts)]) // they alias the view's memory
 	}
-	if max(cap(g.weights), cap(g.list)) > maxPooledCodes {
-		g.weights = nil
+	if cap(g.list) > maxPooledCodes {
 		g.list = nil
 	}
 	g.bufsUsed = 0

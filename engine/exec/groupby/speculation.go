@@ -9,78 +9,110 @@ import (
 
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/answer"
+	"github.com/musterdb/muster/engine/internal/nodecodes"
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Speculation is a cheaper way to answer a statement over large dictionaries. Each shard works on its own codes and puts few texts
+// Speculation is a cheaper way to answer a statement over keys with many values. Each shard works on its own codes and puts few values
 // into the table: see topGroups and localDistinct. Whether that gives the exact answer may depend on the data, so it is verified.
 //
 // All shards of the statement must take part, so they must be in one process. Their programs must stay valid until the end. The
 // steps are these, and the shards may take theirs at the same time:
 //
-//  1. Prepare, for each shard.
-//  2. Choose.
-//  3. GroupInto, for each shard, with tables of NewTable.
-//  4. Reconcile, and then the caller joins the tables.
-//  5. Verify. Nothing in the table may be used before that.
+//  1. If it Weighs: Weigh, for each shard, and then Choose.
+//  2. GroupInto, for each shard, with tables of NewTable, which the caller then joins.
+//  3. Verify. Nothing in the table may be used before that.
 type Speculation struct {
-	query  *plan.Query
-	shards []speculatingShard
-	top    *topGroups // nil if no groups are pruned
-	local  []int      // the aggregates that are a localDistinct
+	query    *plan.Query
+	programs []*Program // by shard
+	top      *topGroups // nil if no groups are pruned
+	local    []localCount
 
 	abandoned atomic.Bool // set when it cannot succeed or would be slower
 
-	mu    sync.Mutex // guards the fields below, and the candidates in top
+	mu    sync.Mutex // guards the fields below
 	bytes int64      // that the shards keep from step to step
 	lease reserve.Lease
 }
 
-// speculatingShard is what a shard keeps from step to step.
-type speculatingShard struct {
-	prog     *Program
-	narrowed *candidateRows   // of top
-	distinct []*localDistinct // one for each of local
-}
+// UpdateCodes returns each shard's map of a TEXT property, as nodecodes.Store.Update does, or nil if it cannot.
+type UpdateCodes func(schema.PropID) []*nodecodes.Map
 
-// TextSample describes a sample of one shard's dictionary for a property. It is zero for a small dictionary.
-type TextSample struct {
-	Texts  int // the sample size
-	Shared int // how many sampled texts another shard has too
-}
-
-// Speculate chooses a speculation for a grouped statement. It returns nil if none is likely to save time.
-func Speculate(q *plan.Query, shards int, sample func(schema.PropID) TextSample) *Speculation {
-	if q.From == 0 || hasContactTerm(q) { // groups of contacts finish in their chunk anyway
-		return nil
+// MaySpeculate reports whether a grouped statement has a form for which a speculation exists.
+func MaySpeculate(q *plan.Query) bool {
+	if q.From == 0 || q.Input != nil || hasContactTerm(q) { // groups of contacts finish in their chunk anyway
+		return false
 	}
-	sampleOf := func(x plan.Expr) TextSample {
-		prop, ok := x.(*plan.Prop)
-		if !ok || prop.T.Kind != schema.KindText || prop.ByEvent[q.From] < schema.FirstPropID {
-			return TextSample{}
+	return findRanking(q) != nil || slices.ContainsFunc(q.Totals, countsStoredTexts)
+}
+
+// MaySpeculate reports whether the shard's keys have enough values for a speculation. Its statement must satisfy MaySpeculate.
+func (p *Program) MaySpeculate() bool {
+	return p.findTopGroups() != nil || slices.ContainsFunc(p.Query().Totals, p.countsManyTexts)
+}
+
+// Speculate chooses a speculation for the programs of all shards. It returns nil if none is likely to save time. Shards are much
+// alike, so the first stands for all.
+func Speculate(programs []*Program, update UpdateCodes) *Speculation {
+	first := programs[0]
+	codesOf := func(x plan.Expr) []*nodecodes.Map {
+		if len(programs) > 1 && !first.paysForCodes(x, len(programs)) {
+			return nil
 		}
-		return sample(prop.ByEvent[q.From])
+		return update(x.(*plan.Prop).ByEvent[first.Query().From])
 	}
-	var local []int
-	for i, t := range q.Totals {
-		if t.Fn != plan.TotalDistinct {
+	top := first.findTopGroups()
+	if top != nil && top.keys == byNodeCode {
+		top.codes = codesOf(first.Query().Group[top.term])
+		if top.codes == nil {
+			top = nil
+		}
+	}
+	var local []localCount
+	for i, t := range first.Query().Totals {
+		if !first.countsManyTexts(t) {
 			continue
 		}
-		if s := sampleOf(t.X); s.Texts > 0 && s.Shared == 0 && fastpath.On(fastpath.LocalDistinct) {
-			local = append(local, i)
+		codes := codesOf(t.X)
+		if codes != nil && codes[0].Len()*textsPerSharedText <= first.manyTexts(t.X).Len()*len(programs) {
+			local = append(local, localCount{i, codes})
 		}
 	}
-	return newSpeculation(q, shards, findTopGroups(q, sampleOf), local)
+	return newSpeculation(programs, top, local)
 }
 
-func newSpeculation(q *plan.Query, shards int, top *topGroups, local []int) *Speculation {
+// manyTexts returns the dictionary of a TEXT property if it is large, and nil for any other expression.
+func (p *Program) manyTexts(x plan.Expr) *column.Dict {
+	prop, ok := x.(*plan.Prop)
+	if !ok || prop.T.Kind != schema.KindText {
+		return nil
+	}
+	if d := p.View().Events.Texts(p.Query().From, prop.ByEvent[p.Query().From]); d != nil && d.Packs() {
+		return d
+	}
+	return nil
+}
+
+// paysForCodes reports whether the statement should have the node codes of a property with manyTexts updated. It must if its texts
+// might not fit into a table.
+func (p *Program) paysForCodes(x plan.Expr, shards int) bool {
+	const bytesPerGroup = 1 << 10
+	mayNotFit := int64(p.rows*shards)*bytesPerGroup > answer.GroupBudgetOf(p.Query())
+	return (mayNotFit || nodecodes.Pays(nodecodes.Missing(p.manyTexts(x)), p.rows)) && fastpath.On(fastpath.NodeCodes)
+}
+
+func newSpeculation(programs []*Program, top *topGroups, local []localCount) *Speculation {
 	if top == nil && len(local) == 0 {
 		return nil
 	}
-	return &Speculation{query: q, shards: make([]speculatingShard, shards), top: top, local: local}
+	if top != nil {
+		top.shards = make([]*weighedShard, len(programs))
+	}
+	return &Speculation{query: programs[0].Query(), programs: programs, top: top, local: local}
 }
 
 // Abandoned reports whether the speculation has failed already, so that further steps are of no use.
@@ -91,19 +123,13 @@ func (sp *Speculation) Next() *Speculation {
 	if sp.top == nil {
 		return nil
 	}
-	return newSpeculation(sp.query, len(sp.shards), sp.top.next(), sp.local)
+	return newSpeculation(sp.programs, sp.top.next(), sp.local)
 }
 
 // Release gives back the memory that the shards keep.
 func (sp *Speculation) Release() {
-	for _, s := range sp.shards {
-		if s.narrowed != nil {
-			s.narrowed.hashes.recycle()
-		}
-		for _, d := range s.distinct {
-			d.hashes.recycle()
-			d.sets.Recycle()
-		}
+	if sp.top != nil {
+		sp.top.recycle()
 	}
 	sp.lease.Release()
 }
@@ -120,26 +146,22 @@ func (sp *Speculation) recordOutcome(err error) error {
 	return answer.Failure(err)
 }
 
-// Prepare takes the program of a shard, and weighs its codes if groups are to be dropped.
-func (sp *Speculation) Prepare(ctx context.Context, shard int, p *Program) (err error) {
-	s := &sp.shards[shard]
-	s.prog = p
-	if sp.top == nil {
-		return nil
-	}
-	g := p.newGrouper(ctx, sp.NewTable())
+// Weighs reports whether groups are to be dropped, which takes a first pass.
+func (sp *Speculation) Weighs() bool { return sp.top != nil }
+
+// Weigh is the first pass over a shard.
+func (sp *Speculation) Weigh(ctx context.Context, shard int) error {
+	g := sp.programs[shard].newGrouper(ctx, sp.NewTable())
 	defer g.close()
 	g.speculation = sp
-	s.narrowed, err = sp.top.weighShard(g)
-	return sp.recordOutcome(err)
+	return sp.recordOutcome(sp.top.weighShard(g, shard))
 }
 
 // Choose selects the candidate groups.
-func (sp *Speculation) Choose(ctx context.Context) error {
-	if sp.top == nil {
-		return nil
+func (sp *Speculation) Choose() {
+	if !sp.top.choose() {
+		sp.abandoned.Store(true)
 	}
-	return sp.recordOutcome(sp.top.choose(ctx, sp.shards))
 }
 
 // NewTable returns an empty table for the shards to add to. It can be joined with others of the speculation, but not be sent.
@@ -148,51 +170,37 @@ func (sp *Speculation) Choose(ctx context.Context) error {
 func (sp *Speculation) NewTable() *aggregate.Table {
 	q := *sp.query
 	q.Totals = slices.Clone(q.Totals)
-	for _, i := range sp.local {
-		q.Totals = append(q.Totals, q.Totals[i])
-		q.Totals[i].Fn = plan.TotalCount
+	for _, local := range sp.local {
+		q.Totals = append(q.Totals, q.Totals[local.aggIndex])
+		q.Totals[local.aggIndex].Fn = plan.TotalCount
 	}
 	return aggregate.New(&q, answer.GroupBudgetOf(&q))
 }
 
 // GroupInto adds the groups of a shard to a table.
-func (sp *Speculation) GroupInto(ctx context.Context, shard int, t *aggregate.Table) error {
-	s := &sp.shards[shard]
-	g := s.prog.newGrouper(ctx, t)
+func (sp *Speculation) GroupInto(ctx context.Context, shard int, t *aggregate.Table) (err error) {
+	g := sp.programs[shard].newGrouper(ctx, t)
 	defer g.close()
 	g.speculation = sp
-	g.candidates = s.narrowed
-	if sp.top != nil && sp.top.byHash {
-		if err := s.narrowed.keepHashes(g, &g.terms[sp.top.term], sp.top.chosen); err != nil {
+	if sp.top != nil && sp.top.isAnswer {
+		return sp.recordOutcome(sp.top.addWeights(g, shard))
+	}
+	if sp.top != nil {
+		g.candidates, err = sp.top.candidateRows(g, shard)
+		if err != nil {
 			return sp.recordOutcome(err)
 		}
 	}
-	for k, i := range sp.local {
-		d := &localDistinct{table: t, aggIndex: i, sharedAggregate: len(sp.query.Totals) + k}
-		s.distinct = append(s.distinct, d)
-		g.aggInputs[i].local = d
+	for k, local := range sp.local {
+		g.aggInputs[local.aggIndex].local = &localDistinct{aggIndex: local.aggIndex, sharedAggregate: len(sp.query.Totals) + k, codes: local.codes[shard]}
 	}
 	return sp.recordOutcome(g.run())
 }
 
-// Reconcile finds the texts that several shards have counted, and has the tables count these by their texts instead.
-func (sp *Speculation) Reconcile(ctx context.Context) error {
-	for k := range sp.local {
-		var counts []*localDistinct
-		for _, s := range sp.shards {
-			counts = append(counts, s.distinct[k])
-		}
-		if err := reconcile(ctx, counts); err != nil {
-			return answer.Failure(err)
-		}
-	}
-	return nil
-}
-
 // Verify completes the aggregates of the joined table, and reports whether it gives the exact answer.
 func (sp *Speculation) Verify(t *aggregate.Table) bool {
-	for k, i := range sp.local {
-		counts := t.Counts(i)
+	for k, local := range sp.local {
+		counts := t.Counts(local.aggIndex)
 		for slot, n := range t.DistinctCounts(len(sp.query.Totals) + k) {
 			counts[slot] += n
 		}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/engine/exec/internal/evaltest"
+	"github.com/musterdb/muster/engine/internal/nodecodes"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -45,8 +46,7 @@ func TestDroppedGroupThatTiesFailsTheSpeculation(t *testing.T) {
 	const frequent, keptTotal = 20, 5
 	q := bound(t, "SELECT cat, count(DISTINCT qty) FROM view GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT 1")
 	for _, droppedTotal := range []int{keptTotal - 1, keptTotal, keptTotal + 1} {
-		sp := Speculate(q, 1, func(schema.PropID) TextSample { return TextSample{Texts: 100, Shared: 100} })
-		t.Cleanup(sp.Release)
+
 		categories := []viewedCategory{{"a", droppedTotal, droppedTotal}}
 		for i := range frequent {
 			categories = append(categories, viewedCategory{fmt.Sprint("frequent", i), 4 * keptTotal, keptTotal})
@@ -59,8 +59,12 @@ func TestDroppedGroupThatTiesFailsTheSpeculation(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		sp := Speculate([]*Program{p}, func(schema.PropID) []*nodecodes.Map { return []*nodecodes.Map{nil} })
+		t.Cleanup(sp.Release)
 		table := sp.NewTable()
-		err = errors.Join(sp.Prepare(t.Context(), 0, p), sp.Choose(t.Context()), sp.GroupInto(t.Context(), 0, table), table.Complete())
+		err = sp.Weigh(t.Context(), 0)
+		sp.Choose()
+		err = errors.Join(err, sp.GroupInto(t.Context(), 0, table), table.Complete())
 		if err != nil || sp.Abandoned() || table.Len() != frequent {
 			t.Fatalf("%d groups were made, want only the frequent ones (%v)", table.Len(), err)
 		}

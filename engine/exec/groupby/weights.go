@@ -2,80 +2,68 @@ package groupby
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
-	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/engine/exec/vector"
-	"github.com/musterdb/muster/engine/internal/scan"
-	"github.com/musterdb/muster/engine/scalar/text"
-	"github.com/musterdb/muster/storage/column"
+	"github.com/musterdb/muster/engine/internal/recycle"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// This file is one shard's part of topGroups. A row weighs 1, or max(1, value) for a sum. So a code has a positive weight
-// exactly if it occurs.
+// This file is the first pass of topGroups over one shard. A row weighs 1, or max(1, value) for a sum. So a value has a positive
+// weight exactly if it occurs.
 
-// maxWeight is where weights saturate, so that their sum over all shards fits 64 bits. A saturated weight is not an upper
-// bound.
+// maxWeight is where weights saturate, so that adding two cannot overflow. A key of that weight is always kept.
 const maxWeight = 1 << 57
 
-// weigher is the first pass over a shard.
+// weigher weighs the rows of a shard by the ordinal of their code, or by the key of their integer.
 type weigher struct {
+	*weighedShard
 	top      *topGroups
 	g        *grouper
-	column   *eval.Column
 	ordinals codeOrdinals
-	weights  []int64        // by ordinal
-	matches  []matchingRows // by source
 
-	matchBytes int64
+	// Only one of these is used. Counts are narrow, so that twice as many stay in the CPU cache.
+	isCounting bool
+	counts     []uint32
+	weights    []int64
 }
 
-// matchingRows is the rows of a source that satisfy the condition.
-type matchingRows struct {
-	rows []uint64 // nil if there are none
-	// If bounded, no row is null and no code is below least. A block mostly has new ids, so its codes have a narrow range.
-	least   uint32
-	bounded bool
-}
-
-// weighShard weighs the shard's codes and reports its heaviest texts or its hashes. It returns the matching rows; the codes
-// to keep are added later.
-func (top *topGroups) weighShard(g *grouper) (*candidateRows, error) {
+// weighShard adds the weights of a shard to the sums, and notes what the second pass needs.
+func (top *topGroups) weighShard(g *grouper, shard int) error {
 	term := &g.prog.terms[top.term]
-	w := &weigher{top: top, g: g, column: term.Stored, weights: g.weights[:0]}
-	defer func() { g.weights = w.weights }()
+	w := &weigher{weighedShard: &weighedShard{prog: g.prog, column: term.Stored}, top: top, g: g}
+	defer recycle.Free(&w.counts)
+	defer recycle.Free(&w.weights)
+	top.shards[shard] = w.weighedShard
+	w.isCounting = isCount(&g.prog.Query().Totals[top.aggIndex])
 	if term.function != nil {
 		if input, isStored := term.function.input.Column(); isStored {
 			w.column = &input
 		}
 	}
-	hasFewTexts := term.encoder != nil && g.prog.Dense() && term.encoder.codes*rowsPerValue <= g.prog.rows
-	if w.column == nil || hasFewTexts {
-		return nil, errAbandoned
+	if w.column == nil || g.prog.rows > math.MaxInt32 {
+		return errAbandoned
 	}
-	if err := w.weighAll(); err != nil {
-		return nil, err
+	if top.keys == byIntegerHash {
+		if err := top.sums.begin(g, hashKeysFor(g, g.prog.rows/2), nil); err != nil {
+			return err
+		}
 	}
-	rows := &candidateRows{
-		matches: w.matches,
-		column:  w.column,
-		dict:    w.ordinals.dict,
-		texts:   w.ordinals.texts,
-		size:    w.ordinals.size,
+	if err := g.eachSource(w.weighMatches); err != nil {
+		return err
 	}
-	rows.codes = scan.NewCodeSet(rows.size)
-	if err := g.speculation.chargeRetained(g, w.matchBytes+int64(rows.size/8)); err != nil {
-		return nil, err
+	w.texts = w.ordinals.texts
+	w.size = w.ordinals.size
+	switch top.keys {
+	case byNodeCode:
+		return w.reportTexts(top.codes[shard])
+	case byResultHash:
+		return w.reportResults(term.function)
 	}
-	if !top.byHash {
-		return rows, w.reportHeaviest()
-	}
-	var err error
-	rows.hashes, err = w.listHashes()
-	return rows, err
+	return w.reportIntegers()
 }
 
 // eachSource calls f with a cursor at each source of the shard, and with its position among them.
@@ -97,124 +85,143 @@ func (g *grouper) eachSource(f func(c *eval.SourceCursor, position int) error) e
 	return nil
 }
 
-// weighAll records the rows that satisfy the condition, so that it is evaluated once, and weighs them.
-func (w *weigher) weighAll() error {
-	return w.g.eachSource(func(c *eval.SourceCursor, _ int) error {
-		rows, err := c.Matching()
-		if err != nil || !kernel.Any(rows) {
-			w.matches = append(w.matches, matchingRows{})
+// weighMatches weighs the rows of a source that satisfy the condition. It records them, so that this is evaluated once.
+func (w *weigher) weighMatches(c *eval.SourceCursor, _ int) error {
+	rows, err := c.Matching()
+	if err != nil || !kernel.Any(rows) {
+		w.matches = append(w.matches, nil)
+		return err
+	}
+	if !w.top.isAnswer {
+		if err := w.g.speculation.chargeRetained(w.g, 8*int64(len(rows))); err != nil {
 			return err
 		}
-		w.matchBytes += 8 * int64(len(rows))
-		if err := w.g.chargeStep(8 * int64(len(rows))); err != nil {
-			return err
-		}
-		w.matches = append(w.matches, matchingRows{rows: slices.Clone(rows)})
-		return w.weigh(c.Source(), rows)
-	})
+		w.matches = append(w.matches, slices.Clone(rows))
+	}
+	return w.weigh(c.Source(), rows)
 }
 
 // weigh adds the weights of the given rows of a source. The group of null needs none, since it is always kept.
-func (w *weigher) weigh(s *eval.Source, mask []uint64) error {
+func (w *weigher) weigh(s *eval.Source, matching []uint64) error {
 	g := w.g
-	summed, err := w.readAggregates(s, mask)
+	summed, err := w.readAggregates(s, matching)
 	if err != nil {
 		return err
 	}
-	texts := g.w.OfColumn(g.w.Column(s, w.column), s.Len())
-	mask = g.w.Both(s.Len(), mask, texts.Valid)
-	if !kernel.Any(mask) {
+	v := g.w.OfColumn(g.w.Column(s, w.column), s.Len())
+	mask := g.w.Both(s.Len(), matching, v.Valid)
+	n := kernel.Count(mask)
+	w.nulls += kernel.Count(matching) - n
+	if n == 0 {
 		return nil
 	}
-	w.ordinals.begin(g, texts)
-
-	// If every row counts and nothing is null, no selection vector is needed.
-	if (summed == nil || summed.Valid == nil) && w.ordinals.sparse == nil && texts.Width() >= 2 && kernel.Count(mask) == s.Len() {
-		return w.weighAllRows(texts, summed)
+	var rows []uint32
+	if n < s.Len() {
+		rows = g.selected(s, mask, &g.list).list
 	}
-	rows := g.selected(s, mask, &g.list).list
-	ordinals, err := w.ordinals.intern(g, texts, rows)
+	if w.top.keys == byIntegerHash {
+		return addWeights(w, len(w.top.sums.byKey), w.top.sums.keysOfIntegers(g, v), rows, summed)
+	}
+	w.ordinals.begin(g, v)
+	if w.ordinals.sparse == nil && v.Base() == 0 {
+		switch v.Width() {
+		case 2:
+			return addWeights(w, w.ordinals.len(), v.U16(), rows, summed)
+		case 4:
+			return addWeights(w, w.ordinals.len(), v.U32(), rows, summed)
+		}
+	}
+	ordinals, err := w.ordinals.intern(g, v, g.selected(s, mask, &g.list).list)
 	if err != nil {
 		return err
 	}
-	if err := w.grow(); err != nil {
+	return addWeights(w, w.ordinals.len(), ordinals, rows, summed)
+}
+
+// addWeights adds the weight of each of the rows (nil selects all) to that of its ordinal, which is below size.
+func addWeights[O kernel.Integer](w *weigher, size int, ordinals []O, rows []uint32, summed *vector.Vector) error {
+	if w.isCounting {
+		if err := growWeights(w.g, &w.counts, size); err != nil {
+			return err
+		}
+		countOrdinals(w.counts, ordinals, rows)
+		return nil
+	}
+	if err := growWeights(w.g, &w.weights, size); err != nil {
 		return err
 	}
-	weights := w.weights
+	sumOrdinals(w.weights, ordinals, rows, w.valuesOf(summed, len(ordinals)))
+	return nil
+}
+
+// valuesOf returns the integers of n rows, with 0 for null. summed is nil if all are null.
+func (w *weigher) valuesOf(summed *vector.Vector, n int) []int64 {
+	if summed != nil && summed.Valid == nil {
+		return w.g.w.Ints(summed)
+	}
+	values := vector.Buffer[int64](&w.g.w.Scratch, n)
+	clear(values)
 	if summed == nil {
-		for _, row := range rows {
-			weights[ordinals[row]]++
-		}
-		return nil
+		return values
 	}
-
-	// A weight is an upper bound, so a null or negative value still weighs 1.
-	values := g.w.Ints(summed)
-	for _, row := range rows {
-		weight := int64(1)
-		if !summed.Null(int(row)) {
-			weight = min(max(values[row], 1), maxWeight)
-		}
-		weights[ordinals[row]] = min(weights[ordinals[row]]+weight, maxWeight)
+	for i, value := range w.g.w.Ints(summed)[:n] {
+		values[i] = value & -int64(summed.Valid[i>>6]>>(i&63)&1)
 	}
-	return nil
+	return values
 }
 
-// weighAllRows is the fast path of weigh: all rows are selected, none is null, and codes index the weights directly.
-func (w *weigher) weighAllRows(texts, summed *vector.Vector) error {
-	if err := w.grow(); err != nil {
-		return err
-	}
-	var values []int64
-	if summed != nil {
-		values = w.g.w.Ints(summed)
-	}
-	var least int64
-	switch texts.Width() {
-	case 2:
-		least = texts.Base() + weighWords(w.weights[texts.Base():], texts.U16(), values)
-	case 4:
-		least = texts.Base() + weighWords(w.weights[texts.Base():], texts.U32(), values)
-	default:
-		least = weighWords(w.weights, texts.I64(), values)
-	}
-	source := &w.matches[len(w.matches)-1]
-	source.least = uint32(least)
-	source.bounded = true
-	return nil
-}
-
-// weighWords adds the rows' weights, which are 1 if values is nil. It returns the smallest code. codes must not be empty.
-//
 //go:noinline
-func weighWords[C aggregate.Word](weights []int64, codes []C, values []int64) int64 {
-	least := int64(codes[0])
-	if values == nil {
-		for _, code := range codes {
-			weights[code]++
-			least = min(least, int64(code))
+func countOrdinals[O kernel.Integer](counts []uint32, ordinals []O, rows []uint32) {
+	if rows != nil {
+		for _, row := range rows {
+			counts[ordinals[row]]++
 		}
-		return least
+		return
 	}
-	for i, value := range values[:len(codes)] {
-		code := int64(codes[i])
-		weights[code] = min(weights[code]+min(max(value, 1), maxWeight), maxWeight)
-		least = min(least, code)
+	// Four are read before one is counted, since a load may have to wait for the addresses of all stores before it.
+	for ; len(ordinals) >= 4; ordinals = ordinals[4:] {
+		a, b, c, d := ordinals[0], ordinals[1], ordinals[2], ordinals[3]
+		counts[a]++
+		counts[b]++
+		counts[c]++
+		counts[d]++
 	}
-	return least
+	for _, ordinal := range ordinals {
+		counts[ordinal]++
+	}
 }
 
-// grow gives each ordinal a weight.
-func (w *weigher) grow() error {
-	more := w.ordinals.len() - len(w.weights)
-	if err := w.g.chargeStep(2 * 8 * int64(more)); err != nil {
+//go:noinline
+func sumOrdinals[O kernel.Integer](weights []int64, ordinals []O, rows []uint32, values []int64) {
+	add := func(ordinal O, value int64) {
+		weights[ordinal] = int64(min(uint64(weights[ordinal])+uint64(max(value, 1)), maxWeight))
+	}
+	if rows != nil {
+		for _, row := range rows {
+			add(ordinals[row], values[row])
+		}
+		return
+	}
+	for i, value := range values[:len(ordinals)] {
+		add(ordinals[i], value)
+	}
+}
+
+// growWeights gives each of size ordinals a weight.
+func growWeights[W uint32 | int64](g *grouper, weights *[]W, size int) error {
+	more := size - len(*weights)
+	if err := g.chargeStep(2 * 8 * int64(more)); err != nil {
 		return err
 	}
-	w.weights = append(w.weights, make([]int64, more)...)
+	if *weights == nil {
+		*weights = recycle.Make[W](size)
+	} else {
+		*weights = append(*weights, make([]W, more)...)
+	}
 	return nil
 }
 
-// readAggregates returns the values that rows are weighed by, or nil if each weighs 1.
+// readAggregates returns the values that rows are weighed by, or nil if there are none.
 //
 // It evaluates every computed argument, because an error in a dropped row must still fail the statement. Getting a vector
 // proves that no row fails.
@@ -238,133 +245,4 @@ func (w *weigher) readAggregates(s *eval.Source, mask []uint64) (summed *vector.
 		}
 	}
 	return summed, nil
-}
-
-// takeWeights compacts the weights in place. It returns the ascending ordinals that occur and their weights, valid until the
-// grouper closes.
-func (w *weigher) takeWeights() (ordinals []uint32, weights []int64) {
-	g := w.g
-	defer g.w.Release(g.w.Mark())
-	used := g.w.Words(len(w.weights))
-	kernel.RangeI64(used, w.weights, 1, maxWeight)
-	g.list = kernel.AppendRowsFrom(g.list[:0], used, 0)
-	for i, ordinal := range g.list {
-		w.weights[i] = w.weights[ordinal]
-	}
-	return g.list, w.weights[:len(g.list)]
-}
-
-// reportHeaviest adds the shard's heaviest texts to the shared candidates.
-func (w *weigher) reportHeaviest() error {
-	const namedBytes = 96 // of a text in the map, without its bytes
-	top := w.top
-	sp := w.g.speculation
-	ordinals, weights := w.takeWeights()
-	first := topN{n: top.limit}
-	first.add(weights)
-	atLimit := first.nth(top.limit)
-	heaviest := topN{n: top.candidates()}
-	if top.isTight { // weights rank like the aggregates, so much lighter texts need not be reported
-		heaviest.bound = atLimit / 4
-	}
-	heaviest.add(weights)
-	others := max(heaviest.nth(heaviest.n), heaviest.bound)
-	// Contacts are spread evenly, so a text that does not stand out in this shard will not stand out overall.
-	if others >= maxWeight || atLimit < others+(others+1)/2 {
-		return errAbandoned
-	}
-	bytes := int64(0)
-	heavy := make([]namedText, 0, heaviest.n)
-	for i, weight := range weights {
-		if weight <= others {
-			continue
-		}
-		w.g.key = w.ordinals.dict.AppendText(w.g.key[:0], w.ordinals.code(int(ordinals[i])))
-		if err := w.g.chargeStep(namedBytes + int64(len(w.g.key))); err != nil {
-			return err
-		}
-		heavy = append(heavy, namedText{text: string(w.g.key), weight: weight, unnamed: others})
-		bytes += namedBytes + int64(len(w.g.key))
-	}
-	if err := sp.chargeRetained(w.g, bytes); err != nil {
-		return err
-	}
-
-	sp.mu.Lock()
-	defer sp.mu.Unlock()
-	top.unnamed += others
-	for i := range heavy {
-		own := &heavy[i]
-		t := top.named[own.text]
-		if t == nil {
-			top.named[own.text] = own
-			continue
-		}
-		t.weight += own.weight
-		t.unnamed += own.unnamed
-	}
-	return nil
-}
-
-// candidateRows selects the matching rows of a shard in which a column is null or has one of the chosen codes.
-type candidateRows struct {
-	matches []matchingRows // as in weigher
-	column  *eval.Column
-	dict    *column.Dict      // of the column; nil if none of the rows has a text
-	texts   vector.Dictionary // dict as a vector.Dictionary
-	size    int               // the rows have codes below it
-	codes   *scan.CodeSet
-	hashes  *hashList // of a choice by hash
-}
-
-// keepTexts adds the codes of some different texts. It returns false if one may have been missed.
-func (n *candidateRows) keepTexts(texts []*namedText) bool {
-	if n.dict == nil {
-		return true
-	}
-	for _, t := range texts {
-		code, ok := n.dict.Code(text.Bytes(t.text))
-		if ok && int(code) < n.size {
-			n.codes.Add(code)
-		}
-	}
-	return !n.dict.HasForgotten()
-}
-
-// keepHashes adds the codes whose hashes pass the filter. If the term is a function, it precomputes it for them.
-func (n *candidateRows) keepHashes(g *grouper, t *term, chosen *hashFilter) error {
-	n.hashes.eachPassing(chosen, n.codes.Add)
-	if t.function == nil || n.dict == nil {
-		return nil
-	}
-	if err := g.chargeStep(4 * int64(n.codes.Passed)); err != nil {
-		return err
-	}
-	g.list = n.codes.AppendTo(g.list[:0])
-	return t.precompute(g, n.texts, g.list)
-}
-
-// each calls f with the rows of each source that has some.
-func (n *candidateRows) each(g *grouper, f func(s *eval.Source, rows []uint64) error) error {
-	return g.eachSource(func(c *eval.SourceCursor, position int) error {
-		s := c.Source()
-		matching := &n.matches[position]
-		rows := matching.rows
-		if rows == nil {
-			return nil
-		}
-		if texts := g.w.Column(s, n.column); texts != nil && texts.Enc() != column.AllNull {
-			_, limit, ok := texts.MinMax()
-			if ok && matching.bounded && n.codes.LacksAll(matching.least, uint32(limit)) {
-				return nil
-			}
-			dropped := g.w.Words(s.Len())
-			scan.Settle(dropped, s.Len(), texts, scan.TestCodes(&g.w.Stack, dropped, texts, n.codes), true)
-			kernel.AndNot(rows, dropped)
-		}
-		if !kernel.Any(rows) {
-			return nil
-		}
-		return f(s, rows)
-	})
 }

@@ -83,3 +83,23 @@ func (m *Map) Code(code uint32) uint32 {
 	}
 	return shared
 }
+
+// Codes sets dst[i] to the Code of codes[i]. dst may be codes.
+func (m *Map) Codes(dst, codes []uint32) {
+	dst = dst[:len(codes)]
+	if m.End() == 0 {
+		clear(dst)
+		return
+	}
+	entries, limit := m.codes, m.limit
+	for i, code := range codes {
+		shared := uint32(None)
+		if int(code) < len(entries) {
+			shared = entries[code].Load()
+		}
+		if shared >= limit {
+			shared = None
+		}
+		dst[i] = shared
+	}
+}

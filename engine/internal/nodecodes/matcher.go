@@ -160,7 +160,7 @@ func (m *matcher) matchWith(i, other int, open *openTexts) error {
 	m.dicts[other].Codes(open.bytes, offsets[:], found[:len(open.codes)])
 	left := 0
 	for k, code := range open.codes {
-		if int(found[k]) < covered {
+		if int(found[k]) < covered && (offsets[k] < offsets[k+1] || m.isEmptyText(i, code)) {
 			if err := m.join(i, code, other, found[k]); err != nil {
 				return err
 			}
@@ -173,6 +173,12 @@ func (m *matcher) matchWith(i, other int, open *openTexts) error {
 	}
 	open.codes = open.codes[:left]
 	return nil
+}
+
+// isEmptyText tells the code of the empty text from those of swept texts, which read the same.
+func (m *matcher) isEmptyText(i int, code uint32) bool {
+	empty, ok := m.dicts[i].Code(nil)
+	return ok && empty == code
 }
 
 // join gives a code of dictionary i the node code of its twin in another, which may get its first.

@@ -200,3 +200,14 @@ func TestReadsPayForAnUpdate(t *testing.T) {
 		t.Error("the update was not claimed once")
 	}
 }
+
+func TestSweptCodesAreNoEmptyTexts(t *testing.T) {
+	s := newShards(t, &Store{}, 1, 10)
+	s.dicts[1] = s.dicts[1].Without(nil, column.SweepAll)
+	s.dicts[0].Add(nil)
+	empty := s.dicts[1].Add(nil)
+	s.update()
+	if m := Of(s.dicts[1]); m.Code(0) != None || m.Code(empty) == None {
+		t.Errorf("a swept code has the node code %d, and the empty text %d", m.Code(0), m.Code(empty))
+	}
+}
