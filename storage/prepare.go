@@ -206,6 +206,7 @@ func (p *Prepared) Each() []change.Result { return p.each }
 // shard's owner does, with readers kept out: else a replica that was restored from an image would give later
 // texts other codes.
 func (s *Shard) Settle() {
+	s.pinnedCols.Store(nil)
 	for i := range s.cols {
 		if col := &s.cols[i]; col.dict != nil {
 			col.dict.Reclaim()

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"sync/atomic"
+	"weak"
 
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
@@ -24,6 +25,8 @@ type Shard struct {
 	records bool // RecordEffects
 
 	lastMark atomic.Int64 // derived from the watermarks (marks.go)
+
+	pinnedCols atomic.Pointer[weak.Pointer[[]attrColumn]] // see pinColumns; Settle, which ends each change, clears it
 }
 
 // New returns an empty shard with a base's schema. All shards of a process share an Allocator.

@@ -3,6 +3,7 @@ package storage
 import (
 	"slices"
 	"sort"
+	"weak"
 
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
@@ -220,14 +221,8 @@ func (s *Shard) pinWith(pinEvents func() *tile.View) *Pin {
 	v.watermarks.index = nil
 	v.live = append([]liveBits(nil), v.live...)
 	v.ids = append([]*IDs(nil), v.ids...)
-	v.cols = append([]attrColumn(nil), v.cols...)
-	// A base may have hundreds of attributes, whose short lists share one allocation.
-	chunks := make([]column.AttrChunk, 0, len(v.cols)*v.Chunks())
-	stamps := make([]uint64, 0, (len(v.cols)+len(v.marks))*v.Chunks())
-	for i := range v.cols {
-		v.cols[i].chunks = copyInto(&chunks, v.cols[i].chunks)
-		v.cols[i].changed = copyInto(&stamps, v.cols[i].changed)
-	}
+	v.cols = s.pinColumns()
+	stamps := make([]uint64, 0, len(v.marks)*v.Chunks())
 	v.marks = append([]eventMarks(nil), v.marks...)
 	for i := range v.marks {
 		v.marks[i].at = copyInto(&stamps, v.marks[i].at)
@@ -237,6 +232,26 @@ func (s *Shard) pinWith(pinEvents func() *tile.View) *Pin {
 	v.free = append([]uint32(nil), v.free...)
 	v.Events = pinEvents()
 	return p
+}
+
+// pinColumns returns a copy of the attributes' headers. A base may have hundreds, so the pins between two changes share one copy. It is
+// held weakly, and costs an idle shard nothing.
+func (s *Shard) pinColumns() []attrColumn {
+	if last := s.pinnedCols.Load(); last != nil {
+		if cols := last.Value(); cols != nil {
+			return *cols
+		}
+	}
+	cols := append([]attrColumn(nil), s.cols...)
+	// Their short lists share one allocation.
+	chunks := make([]column.AttrChunk, 0, len(cols)*s.Chunks())
+	stamps := make([]uint64, 0, len(cols)*s.Chunks())
+	for i := range cols {
+		cols[i].chunks = copyInto(&chunks, cols[i].chunks)
+		cols[i].changed = copyInto(&stamps, cols[i].changed)
+	}
+	s.pinnedCols.Store(new(weak.Make(&cols)))
+	return cols
 }
 
 // copyInto appends a list to room, and returns the copy; nil for an empty list.

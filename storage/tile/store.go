@@ -178,9 +178,15 @@ func (s *Store) Pin() *View {
 // PinForReading is Pin for a caller that writes no image: it does not note how far each dictionary is.
 func (s *Store) PinForReading() *View {
 	v := &View{types: append([]eventType(nil), s.types...), released: s.released}
+	all := 0
+	for i := range v.types {
+		all += len(v.types[i].tiles)
+	}
+	tiles := make([]*Tile, 0, all) // the short lists of all types share one allocation
 	for i := range v.types {
 		t := &v.types[i]
-		t.tiles = append([]*Tile(nil), t.tiles...)
+		tiles = append(tiles, t.tiles...)
+		t.tiles = slices.Clip(tiles[len(tiles)-len(t.tiles):])
 	}
 	return v
 }
