@@ -11,7 +11,8 @@
 //
 // Of the statement's budget, half is for the pairs of one pass, a quarter for the values, and a quarter for the result. The first
 // pass tells what the pairs of each value take, so no table grows and no pass begins again. As in other statements, each worker may
-// hold the budget in gathered events.
+// hold the budget in gathered events. The first pass also records the units for the others, as far as another quarter suffices
+// (recording.go).
 //
 // # Several nodes
 //
@@ -43,6 +44,8 @@ type run struct {
 	ctx   context.Context
 	query *plan.Query
 	items items
+
+	recordings []recording // by view
 }
 
 // Find counts the pairs of a plan. The result of a share that is not the first has no rows. Its memory stays reserved from the
@@ -50,6 +53,11 @@ type run struct {
 func Find(ctx context.Context, share Share, q *plan.Query) (*Result, error) {
 	r := &run{Share: share, ctx: ctx, query: q}
 	r.items.memory = r.allowance(4)
+	r.recordings = make([]recording, len(r.Views))
+	for i := range r.recordings {
+		r.recordings[i].memory = r.allowance(recordedShare * int64(len(r.Views)))
+		defer r.recordings[i].release()
+	}
 	result, err := r.find()
 	return result, answer.Failure(err)
 }

@@ -61,8 +61,13 @@ func (t *items) sort(ctx context.Context) error {
 // countItems is the first pass.
 func (r *run) countItems() error {
 	var mu sync.Mutex
-	err := r.eachShard(func(u *reader) error {
-		itemCounts, units, err := u.countItems()
+	err := r.Pool.Each(r.ctx, len(r.Views), func(ctx context.Context, shard int) error {
+		u, err := r.newReader(ctx, shard)
+		if err != nil {
+			return err
+		}
+		defer u.close()
+		itemCounts, units, err := u.countItems(&r.recordings[shard])
 		mu.Lock()
 		defer mu.Unlock()
 		r.items.units += units
@@ -80,18 +85,20 @@ func (r *run) countItems() error {
 	return err
 }
 
-// countItems returns the itemCounts of a shard, by the reader's numbers, and how many units it has.
-func (u *reader) countItems() (itemCounts []itemCount, units uint64, err error) {
+// countItems returns the itemCounts of a shard, by the reader's numbers, and how many units it has. It records these.
+func (u *reader) countItems(recorded *recording) (itemCounts []itemCount, units uint64, err error) {
 	err = u.each(func(items int) error {
 		itemCounts = append(itemCounts, make([]itemCount, items-len(itemCounts))...)
 		return nil
 	}, func(unit []uint32) error {
 		units++
+		recorded.add(unit)
 		for _, item := range unit {
 			itemCounts[item].units++
 			itemCounts[item].partners += uint64(len(unit) - 1)
 		}
 		return nil
 	})
+	recorded.end(u.items.values)
 	return itemCounts, units, err
 }

@@ -1,6 +1,7 @@
 package affinity
 
 import (
+	"context"
 	"slices"
 	"sync"
 )
@@ -151,13 +152,13 @@ func (r *run) countPairs(table *pairs) error {
 		return nil
 	}
 	var mu sync.Mutex
-	err := r.eachShard(func(u *reader) error {
+	err := r.eachShard(func(ctx context.Context, u unitSource) error {
 		if table.cells+len(table.rows)*pairRowBytes/cellBytes > int(min(fewCells, r.Budget/64)) {
-			return u.addPairs(&r.items, table)
+			return addPairs(ctx, u, &r.items, table)
 		}
 		own := r.items.emptyPairs(int(table.from), int(table.from)+len(table.rows))
 		own.alone = true
-		if err := u.addPairs(&r.items, own); err != nil {
+		if err := addPairs(ctx, u, &r.items, own); err != nil {
 			return err
 		}
 		mu.Lock()
@@ -174,12 +175,12 @@ func (r *run) countPairs(table *pairs) error {
 }
 
 // addPairs adds the units of a shard to a table.
-func (u *reader) addPairs(all *items, table *pairs) error {
+func addPairs(ctx context.Context, u unitSource, all *items, table *pairs) error {
 	var numbers []uint32 // those of all, by the reader's
 	unchecked := 0
 	return u.each(func(items int) error {
 		for len(numbers) < items {
-			n, ok := all.find(u.items.at(uint32(len(numbers))))
+			n, ok := all.find(u.value(uint32(len(numbers))))
 			if !ok {
 				return errChanged()
 			}
@@ -201,6 +202,6 @@ func (u *reader) addPairs(all *items, table *pairs) error {
 			return nil
 		}
 		unchecked = 0
-		return u.ctx.Err()
+		return ctx.Err()
 	})
 }

@@ -61,15 +61,18 @@ type reader struct {
 // errManyDictionaries says that the texts after PER must be numbered.
 var errManyDictionaries = errors.New("the texts of the units come from several dictionaries")
 
-// eachShard has the workers call read with a reader of each shard.
-func (r *run) eachShard(read func(*reader) error) error {
+// eachShard has the workers call read with the units of each shard, after the first pass.
+func (r *run) eachShard(read func(context.Context, unitSource) error) error {
 	return r.Pool.Each(r.ctx, len(r.Views), func(ctx context.Context, shard int) error {
+		if recorded := &r.recordings[shard]; !recorded.isLost {
+			return read(ctx, recorded)
+		}
 		u, err := r.newReader(ctx, shard)
 		if err != nil {
 			return err
 		}
 		defer u.close()
-		return read(u)
+		return read(ctx, u)
 	})
 }
 
@@ -103,8 +106,8 @@ func (u *reader) close() {
 	}
 }
 
-// each calls use with the different items of each unit, which it may change. Before it hands over an item, it has called grown with
-// a number of items that is above it.
+func (u *reader) value(item uint32) []byte { return u.items.at(item) }
+
 func (u *reader) each(grown func(items int) error, use func(unit []uint32) error) error {
 	for chunk := range u.chunks {
 		clear(u.among[:])
@@ -283,25 +286,27 @@ func (u *reader) sortByRow(from, to int) {
 
 // sortByUnit is quick for the usual events, which are in order or nearly so.
 func sortByUnit(events []entry) {
-	const few = 24
-	if len(events) > few {
-		slices.SortFunc(events, func(a, b entry) int { return cmp.Compare(a.unit, b.unit) })
-		return
-	}
-	for i := 1; i < len(events); i++ {
+	const movesPerEvent = 12 // beyond which insertion is given up
+	moves := movesPerEvent * len(events)
+	for i := 1; i < len(events) && moves >= 0; i++ {
 		for k := i; k > 0 && events[k-1].unit > events[k].unit; k-- {
 			events[k-1], events[k] = events[k], events[k-1]
+			moves--
 		}
+	}
+	if moves < 0 {
+		slices.SortFunc(events, func(a, b entry) int { return cmp.Compare(a.unit, b.unit) })
 	}
 }
 
 // firstUnit sets u.unit to the different items of the first unit of some events, and returns how many events it has.
 func (u *reader) firstUnit(events []entry) (n int) {
-	unit := u.unit[:0]
-	for ; n < len(events) && events[n].unit == events[0].unit; n++ {
-		if item := events[n].item; !u.inUnit[item] {
-			u.inUnit[item], unit = true, append(unit, item)
-		}
+	unit, inUnit := u.unit[:0], u.inUnit
+	for ; n < len(events) && events[n].unit == events[0].unit; n++ { // which items repeat is unpredictable, so there is no branch on it
+		item := events[n].item
+		unit = append(unit, item)
+		unit = unit[:len(unit)-int(kernel.Bit(inUnit[item]))]
+		inUnit[item] = true
 	}
 	for _, item := range unit {
 		u.inUnit[item] = false
