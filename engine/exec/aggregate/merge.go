@@ -6,9 +6,7 @@ import "slices"
 func (t *Table) MergeTable(other *Table) error {
 	defer other.Release()
 	defer other.Recycle()
-	if err := other.compactLogs(); err != nil {
-		return err
-	}
+	logs := other.detachLogs()
 	if err := t.boundDeferral(other.used); err != nil {
 		return err
 	}
@@ -25,11 +23,15 @@ func (t *Table) MergeTable(other *Table) error {
 		for i := range n {
 			from[i] = int32(first + i)
 		}
-		if err := j.add(from[:n]); err != nil {
+		slots, err := j.add(from[:n])
+		if err != nil {
 			return err
 		}
+		for _, log := range logs {
+			copy(log.newSlots[first:], slots)
+		}
 	}
-	return nil
+	return t.attachLogs(logs)
 }
 
 // Decoder translates at most ProbeBatch codes of a chunk table's term. It sets ordinals[i] to the destination table's
@@ -44,7 +46,7 @@ func (t *Table) MergeSlots(other *Table, slots []int32, decode Decoder) error {
 		return err
 	}
 	for batch := range slices.Chunk(slots, ProbeBatch) {
-		if err := j.add(batch); err != nil {
+		if _, err := j.add(batch); err != nil {
 			return err
 		}
 	}
@@ -129,8 +131,8 @@ func (j *tableMerger) adoptContacts() error {
 	return t.growSlots()
 }
 
-// add copies the groups of at most ProbeBatch slots.
-func (j *tableMerger) add(from []int32) error {
+// add copies the groups of at most ProbeBatch slots, and returns their new slots until the next call.
+func (j *tableMerger) add(from []int32) ([]int32, error) {
 	t := j.to
 	s := t.scratchFor(len(from))
 	old := j.old[:len(from)]
@@ -141,7 +143,7 @@ func (j *tableMerger) add(from []int32) error {
 			translate = j.decode
 		}
 		if err := translate(term, s.numbers[term], old); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	findSlots := t.Slots
@@ -151,14 +153,14 @@ func (j *tableMerger) add(from []int32) error {
 	}
 	slots, err := findSlots(s.slots, s.numbers, firstRows[:len(from)])
 	if err != nil {
-		return err
+		return nil, err
 	}
 	for i, agg := range t.aggregators {
 		if err := t.chargeAggregate(i, agg.mergeFrom(slots, j.from.aggregators[i], from)); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	return nil
+	return slots, nil
 }
 
 // translate maps the source ordinals in old to destination ordinals, and interns the values that are new there.

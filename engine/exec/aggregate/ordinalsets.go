@@ -1,10 +1,13 @@
 package aggregate
 
 import (
+	"math"
 	"slices"
+	"unsafe"
 
 	"github.com/musterdb/muster/engine/internal/recycle"
 	"github.com/musterdb/muster/engine/internal/scan"
+	"github.com/musterdb/muster/storage/kernel"
 )
 
 // OrdinalSets keeps a set of ordinals for each slot, for count(DISTINCT x). The zero value is empty.
@@ -16,7 +19,7 @@ type OrdinalSets struct {
 	others pairLog  // the members that their slots do not own
 	n      []uint64 // by slot: its size, without the uncompacted part of others
 
-	before []int32 // scratch: the previous owner for each row of a batch
+	claims *claims // scratch
 }
 
 // The memory charged for each slot and each ordinal, including scratch.
@@ -49,6 +52,17 @@ func (d *OrdinalSets) grow(slots int) {
 	d.n = extended(d.n, slots)
 }
 
+// AppendMembers appends the ordinals that any slot has, in ascending order.
+func (d *OrdinalSets) AppendMembers(dst []uint32) []uint32 {
+	var has [64]uint64
+	for first := 0; first < len(d.owner); first += 64 * len(has) {
+		owners := d.owner[first:min(first+64*len(has), len(d.owner))]
+		kernel.Range32(has[:], unsafe.Slice((*uint32)(unsafe.Pointer(&owners[0])), len(owners)), 1, math.MaxInt32)
+		dst = kernel.AppendRowsFrom(dst, has[:kernel.Words(len(owners))], uint32(first))
+	}
+	return dst
+}
+
 // Add adds ordinals[row] to slots[row] for each of the rows, and returns the growth in bytes.
 func (d *OrdinalSets) Add(slots, ordinals []int32, rows []uint32) int64 {
 	before := d.others.bytes()
@@ -57,12 +71,8 @@ func (d *OrdinalSets) Add(slots, ordinals []int32, rows []uint32) int64 {
 		d.addToSets(slots, ordinals, rows)
 		return d.others.bytes() - before
 	}
-	for batch := range slices.Chunk(rows, ProbeBatch) {
-		d.before = withCapacity(d.before, len(batch))[:len(batch)]
-		claimOrdinals(d.owner, d.before, slots, ordinals, batch)
-		if countClaimed(d.n, d.before, slots, batch) {
-			d.logUnowned(slots, ordinals, batch)
-		}
+	for batch := range slices.Chunk(rows, claimBatch) {
+		d.addBatch(slots, ordinals, batch)
 		if d.others.shouldCompact(len(d.owner)) {
 			d.others.compact(d.n, len(d.owner))
 		}
@@ -70,47 +80,58 @@ func (d *OrdinalSets) Add(slots, ordinals []int32, rows []uint32) int64 {
 	return d.others.bytes() - before
 }
 
-// Neither which ordinals are new nor who owns them can be predicted. The next three loops have no branch on that, and are so short that
-// their variables stay in registers, which inlining would undo.
+// claims has what became of the ordinal of each row of a batch: 0 if its slot owned it, claimed, or else a positive int32.
+type claims struct {
+	outcomes [claimBatch]uint32
+	found    [claimBatch / 64]uint64
+	rows     [claimBatch + 64]uint32
+}
 
-// claimOrdinals makes each row's slot the owner of its ordinal, unless that has one. It sets before to the previous owners.
+const (
+	claimBatch = 512
+	claimed    = math.MaxUint32
+)
+
+// rowsWith returns the indexes of those of n rows whose outcome is in a range, until the next call.
+func (c *claims) rowsWith(n int, lo, hi uint32) []uint32 {
+	found := c.found[:kernel.Words(n)]
+	kernel.Range32(found, c.outcomes[:n], lo, hi)
+	return kernel.AppendRowsFrom(c.rows[:0], found, 0)
+}
+
+// addBatch counts the ordinals that are new, and logs those that another slot owns.
+func (d *OrdinalSets) addBatch(slots, ordinals []int32, rows []uint32) {
+	if d.claims == nil {
+		d.claims = new(claims)
+	}
+	claimOrdinals(d.claims.outcomes[:], d.owner, slots, ordinals, rows)
+	n := d.n
+	for _, i := range d.claims.rowsWith(len(rows), claimed, claimed) {
+		n[slots[rows[i]]]++
+	}
+	unowned := d.claims.rowsWith(len(rows), 1, math.MaxInt32)
+	enlarge(&d.others.pairs, len(d.others.pairs)+len(unowned))
+	log := d.others.pairs
+	for _, i := range unowned {
+		log = append(log, slotOrdinal{slots[rows[i]], ordinals[rows[i]]})
+	}
+	d.others.pairs = log
+}
+
+// claimOrdinals makes each row's slot the owner of its ordinal, unless that has one. It has no branch on that, which could not be
+// predicted. Inlined, its variables would not stay in registers.
 //
 //go:noinline
-func claimOrdinals(owner, before, slots, ordinals []int32, rows []uint32) {
-	before = before[:len(rows)]
+func claimOrdinals(outcomes []uint32, owner, slots, ordinals []int32, rows []uint32) {
+	outcomes = outcomes[:len(rows)]
 	for i, row := range rows {
 		own := slots[row] + 1
 		first := &owner[ordinals[row]]
-		before[i] = *first
-		*first = before[i] | own&((before[i]-1)>>31)
+		before := *first
+		isNew := (before - 1) >> 31
+		*first = before | own&isNew
+		outcomes[i] = uint32(before ^ own | isNew)
 	}
-}
-
-// countClaimed counts the newly claimed ordinals, and reports whether any row's ordinal belongs to another slot.
-//
-//go:noinline
-func countClaimed(n []uint64, before, slots []int32, rows []uint32) bool {
-	var others int32
-	for i, first := range before[:len(rows)] {
-		slot := slots[rows[i]]
-		isNew := (first - 1) >> 31
-		n[slot] -= uint64(isNew)
-		others |= (first ^ (slot + 1)) &^ isNew
-	}
-	return others != 0
-}
-
-// logUnowned records the rows whose ordinals another slot owns.
-func (d *OrdinalSets) logUnowned(slots, ordinals []int32, rows []uint32) {
-	logged := len(d.others.pairs)
-	enlarge(&d.others.pairs, logged+len(rows))
-	log := d.others.pairs[:logged+len(rows)]
-	for i, first := range d.before[:len(rows)] {
-		slot := slots[rows[i]]
-		log[logged] = slotOrdinal{slot, ordinals[rows[i]]}
-		logged += int(min(uint32((first^(slot+1))&^((first-1)>>31)), 1))
-	}
-	d.others.pairs = log[:logged]
 }
 
 // Within these limits a bitmap for every slot is small, and faster than the log.

@@ -1,10 +1,12 @@
 package aggregate
 
 import (
+	"math"
 	"math/bits"
 	"slices"
 
 	"github.com/musterdb/muster/engine/internal/recycle"
+	"github.com/musterdb/muster/storage/kernel"
 )
 
 // wordLog keeps a set of 64-bit values for each slot. Adding only appends to a log. Compaction sorts the log by slot, so
@@ -28,7 +30,8 @@ type wordLog struct {
 }
 
 const (
-	maxList      = 1024          // a slot with more values, counting duplicates in the log, gets an intSet
+	maxList      = 1024          // a slot with more values, counting duplicates in the log, may get an intSet
+	logPerListed = 8             // how much longer than the lists the log may get, up to compactAfter
 	logSlotBytes = 4 + 4 + 8 + 4 // including the scratch of compact
 )
 
@@ -41,16 +44,25 @@ func (l *wordLog) grow(slots int) {
 // growth returns the change in bytes since the last call, including the copy that compact makes. It may be negative.
 func (l *wordLog) growth() int64 {
 	before := l.reported
-	l.reported = (4+8+8)*int64(cap(l.words)) + 8*int64(cap(l.lists)+len(l.lists)) + l.setBytes
+	l.reported = (4+8+8)*int64(cap(l.words)) + 8*int64(cap(l.lists)+len(l.lists)+cap(l.table)) + l.setBytes
 	return l.reported - before
 }
 
 // extend makes the log longer by n entries, and returns them to be filled.
 func (l *wordLog) extend(n int) ([]int32, []uint64) {
+	l.compactBefore(n, max(maxList*len(l.n), logPerListed*len(l.lists)))
+	return l.lengthen(n)
+}
+
+// compactBefore compacts the log if n more entries would make it longer than wanted, or than compactAfter.
+func (l *wordLog) compactBefore(n, wanted int) {
 	// Compaction visits every slot and list, so the log must be long enough to amortise that.
-	if len(l.words)+n > max(min(l.compactAfter, maxList*len(l.n)), len(l.lists)/4, len(l.n)/2) {
+	if len(l.words)+n > max(min(l.compactAfter, wanted), len(l.lists)/4, len(l.n)/2) {
 		l.compact()
 	}
+}
+
+func (l *wordLog) lengthen(n int) ([]int32, []uint64) {
 	from := len(l.words)
 	enlarge(&l.slots, from+n)
 	enlarge(&l.words, from+n)
@@ -77,7 +89,8 @@ func (l *wordLog) addTo(slot int32, words ...uint64) int64 {
 		l.addToSet(slot, words)
 		return l.growth()
 	}
-	toSlots, toWords := l.extend(len(words))
+	l.compactBefore(len(words), l.compactAfter)
+	toSlots, toWords := l.lengthen(len(words))
 	for i, word := range words {
 		toSlots[i] = slot
 		toWords[i] = word
@@ -125,6 +138,11 @@ func (l *wordLog) compact() {
 func (l *wordLog) distribute() {
 	sorted, ends := l.sortBySlot()
 	defer recycle.Free(&ends)
+	// A set is filled anew each time it doubles. While the lists grow faster than that, it is cheaper to deduplicate them whole.
+	longest := maxList
+	if len(sorted) <= l.compactAfter {
+		longest = max(maxList, l.compactAfter/2)
+	}
 	kept := 0
 	from := uint32(0)
 	for slot, to := range ends {
@@ -134,12 +152,14 @@ func (l *wordLog) distribute() {
 		case l.large[slot] != 0:
 			l.addToSet(int32(slot), words)
 			continue
-		case len(words) > maxList:
+		case len(words) > longest:
 			l.addToSet(int32(slot), words[known:])
 			continue
 		case len(words) > max(known, 1):
+			logged := len(words) - known
 			words = l.deduplicate(words, known)
-			if bitsAreSmaller(words) {
+			mostlyRepeats := known+logged > maxList && len(words)-known < logged/2
+			if mostlyRepeats || bitsAreSmaller(words) {
 				l.addToSet(int32(slot), words[known:])
 				continue
 			}
@@ -185,7 +205,7 @@ func (l *wordLog) sortBySlot() (sorted []uint64, ends []uint32) {
 	return sorted, ends
 }
 
-// deduplicate removes duplicates from at most maxList values, in place. words[:known] are already distinct.
+// deduplicate removes duplicates in place. words[:known] are already distinct.
 func (l *wordLog) deduplicate(words []uint64, known int) []uint64 {
 	const searched = 12 // new words, up to which a linear search for each beats hashing all
 	if len(words)-known <= searched {
@@ -198,6 +218,9 @@ func (l *wordLog) deduplicate(words []uint64, known int) []uint64 {
 		return unique
 	}
 	l.table = l.table[:0]
+	if len(words) > maxList {
+		return l.deduplicateMany(words)
+	}
 	resize(&l.table, 4<<bits.Len(uint(len(words)-1)))
 	set := intSet{table: l.table}
 	unique := words[:0]
@@ -207,6 +230,34 @@ func (l *wordLog) deduplicate(words []uint64, known int) []uint64 {
 		}
 	}
 	return unique
+}
+
+// deduplicateMany is deduplicate for a list whose hash table would not stay in the CPU cache. Two bitmaps of hashes find the few values
+// that may occur twice, and only these go into a set.
+func (l *wordLog) deduplicateMany(words []uint64) []uint64 {
+	size := 1 << bits.Len(uint(len(words)/4))
+	resize(&l.table, 2*size)
+	once, twice := l.table[:size], l.table[size:]
+	mask := uint64(size - 1)
+	for _, word := range words {
+		hash := hashInt(word)
+		at, bit := hash>>6&mask, uint64(1)<<(hash&63)
+		twice[at] |= once[at] & bit
+		once[at] |= bit
+	}
+	set := intSet{table: recycle.Make[uint64](4 << bits.Len(uint(kernel.Count(twice))))}
+	defer recycle.Free(&set.table)
+	kept := 0
+	for _, word := range words {
+		hash := hashInt(word)
+		isNew := true
+		if twice[hash>>6&mask]>>(hash&63)&1 != 0 {
+			isNew, _ = set.add(word, math.MaxUint64)
+		}
+		words[kept] = word
+		kept += int(kernel.Bit(isNew))
+	}
+	return words[:kept]
 }
 
 // take removes and returns up to len(buf) members of a slot. Nothing may be added afterwards.
@@ -224,7 +275,7 @@ func (l *wordLog) take(slot int32, buf []uint64) (members []uint64) {
 
 // mergeLog moves the members of from[i] in another log to slots[i], and returns the growth in bytes.
 func (l *wordLog) mergeLog(slots []int32, other *wordLog, from []int32) (growth int64) {
-	var buf [2 * maxList]uint64
+	var buf [maxList]uint64
 	left := other.counts()
 	for i, slot := range slots {
 		for left[from[i]] > 0 {
@@ -238,6 +289,7 @@ func (l *wordLog) recycle() {
 	recycle.Free(&l.slots)
 	recycle.Free(&l.words)
 	recycle.Free(&l.lists)
+	recycle.Free(&l.table)
 	recycle.Free(&l.starts)
 	recycle.Free(&l.large)
 	recycle.Free(&l.n)
@@ -253,6 +305,41 @@ func wordLogOf(agg aggregator) *wordLog {
 		return &y.wordLog
 	case *computedDistinct:
 		return &y.words
+	}
+	return nil
+}
+
+// detachedLog is the uncompacted log of a table that is being merged. It is deduplicated once, with that of the other table.
+type detachedLog struct {
+	aggIndex int
+	slots    []int32
+	words    []uint64
+	newSlots []int32 // by the old slot; it takes the place of the scratch of compact
+}
+
+func (t *Table) detachLogs() (logs []detachedLog) {
+	for i, agg := range t.aggregators {
+		if l := wordLogOf(agg); l != nil && len(l.words) > 0 {
+			logs = append(logs, detachedLog{aggIndex: i, slots: l.slots, words: l.words, newSlots: make([]int32, t.Len())})
+			l.slots = nil
+			l.words = nil
+		}
+	}
+	return logs
+}
+
+func (t *Table) attachLogs(logs []detachedLog) error {
+	for _, log := range logs {
+		l := wordLogOf(t.aggregators[log.aggIndex])
+		l.compactBefore(len(log.words), l.compactAfter)
+		slots, words := l.lengthen(len(log.words))
+		kernel.Take(slots, log.newSlots, log.slots)
+		copy(words, log.words)
+		recycle.Free(&log.slots)
+		recycle.Free(&log.words)
+		if err := t.chargeAggregate(log.aggIndex, l.growth()); err != nil {
+			return err
+		}
 	}
 	return nil
 }
