@@ -46,7 +46,7 @@ func (l *textLeaf) sharing(w *Worker, d *column.Dict) scan.Sharing {
 	}
 	name := l.name
 	name.space = codes.Space()
-	results := vector.Shared(w.ctx, name, func() scan.SharedResults { return scan.NewSharedResults(codes) })
+	results := vector.Shared(w.ctx, name, func() *scan.SharedResults { return scan.NewSharedResults(codes) })
 	return scan.Sharing{Codes: codes, Results: results}
 }
 

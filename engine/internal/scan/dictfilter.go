@@ -116,17 +116,26 @@ func (t *codeTester) completeInPlace(ctx context.Context, s *textScratch, set *C
 		test = t.test.Shortcuts().PassesWhole
 	}
 	nodecodes.NoteReads(t.dict, t.size)
-	for word := range kernel.Words(t.size) {
-		known, passed := t.results(word)
-		for i := range BitsOf(t.codesOfWord(word) &^ known) {
-			code := uint32(word<<6 + i)
-			passes := bit(test(s.reader.Text(t.dict, code)))
-			t.sharing.record([]uint32{code}, passes)
-			passed |= passes << i
+	for first := 0; first < t.size; first += 64 {
+		codes := s.batch[:min(64, t.size-first)]
+		for i := range codes {
+			codes[i] = uint32(first + i)
 		}
-		for i := range BitsOf(passed) {
-			set.Add(uint32(word<<6 + i))
+		results := s.results[:len(codes)]
+		clear(results)
+		if t.sharing.Codes != nil {
+			t.sharing.recall(results, codes, s.shared[:len(codes)])
 		}
+		passed := uint64(0)
+		for i, code := range codes {
+			known, passes := t.result(code)
+			known = known || results[i] != 0
+			if passes || results[i]&resultPasses != 0 || !known && test(s.reader.Text(t.dict, code)) {
+				set.Add(code)
+				passed |= 1 << i
+			}
+		}
+		t.sharing.record(codes, passed)
 		if err := Ended(ctx); err != nil {
 			return err
 		}

@@ -37,6 +37,7 @@ type stride struct {
 
 const (
 	strideWords = 64
+	strideCodes = 64 * strideWords
 	// sweepFrom is the number of tested codes from which on a stride is searched whole. In the order of their codes texts take a
 	// fraction of the time, and the rows that show them later find results.
 	sweepFrom = 64 * strideWords / 6
@@ -153,64 +154,96 @@ func lookUp[T uint8 | uint16 | uint32](out []uint64, codes []T, rows, set []uint
 // wantAll makes all codes of a stride wanted.
 func (t *codeTester) wantAll(k int) {
 	for word := k * strideWords; word < min((k+1)*strideWords, kernel.Words(t.size)); word++ {
-		t.wanted[word] = t.codesOfWord(word)
+		t.wanted[word] = ^uint64(0) >> max(64*(word+1)-t.size, 0)
 	}
 	t.strides[k].wantedWords = ^uint64(0)
 }
 
 // testWanted tests the wanted codes. In ascending order their texts lie in few segments, and follow each other in memory.
 func (t *codeTester) testWanted(ctx context.Context, s *textScratch) error {
-	room, n := &s.batch, 0
-	recalled, recalledPassing := 0, 0
+	codes := s.batch[:0]
 	for k := range t.strides {
 		stride := &t.strides[k]
-		if stride.wantedWords != 0 && stride.tested >= sweepFrom && t.searchesRuleOutMost() {
+		if stride.wantedWords == 0 {
+			continue
+		}
+		if stride.tested >= sweepFrom && t.searchesRuleOutMost() {
 			t.wantAll(k)
 		}
-		for ; stride.wantedWords != 0; stride.wantedWords &= stride.wantedWords - 1 {
-			word := k*strideWords + bits.TrailingZeros64(stride.wantedWords)
-			wanted := t.wanted[word] &^ (t.failing[word] | t.passing[word])
-			t.wanted[word] = 0
-			stride.tested += bits.OnesCount64(wanted)
-			known, passed := t.sharing.recall(word, wanted)
-			t.passing[word] |= passed
-			t.failing[word] |= known &^ passed
-			recalled += bits.OnesCount64(known)
-			recalledPassing += bits.OnesCount64(passed)
-			for wanted &^= known; wanted != 0; wanted &= wanted - 1 {
-				room[n%len(room)] = uint32(word<<6 + bits.TrailingZeros64(wanted))
-				n++
-			}
-			if n < 64 {
-				continue
-			}
-			t.testAndKeep(s, room[:64])
-			n = copy(room[:], room[64:n])
+		waiting := len(codes)
+		codes = t.takeWanted(codes, k)
+		codes = codes[:waiting+t.recall(s, codes[waiting:])]
+		for ; len(codes) >= 64; codes = codes[64:] {
+			t.testAndKeep(s, codes[:64])
 			if err := Ended(ctx); err != nil {
+				clear(t.failing) // it has codes that were not tested
 				return err
 			}
 		}
+		codes = append(s.batch[:0], codes...)
 	}
-	t.testAndKeep(s, room[:n])
-	t.tested.Add(int64(recalled))
-	t.passed.Add(int64(recalledPassing))
+	t.testAndKeep(s, codes)
 	return Ended(ctx)
 }
 
-// testAndKeep is testCodes that keeps the results.
+// takeWanted appends the wanted codes of stride k that have no result. They count as failing until they pass.
+func (t *codeTester) takeWanted(codes []uint32, k int) []uint32 {
+	stride := &t.strides[k]
+	from, to := k*strideWords+bits.TrailingZeros64(stride.wantedWords), k*strideWords+bits.Len64(stride.wantedWords)
+	wanted := t.wanted[from:to]
+	kernel.AndNot(wanted, t.failing[from:to])
+	kernel.AndNot(wanted, t.passing[from:to])
+	kernel.Or(t.failing[from:to], wanted)
+	before := len(codes)
+	codes = kernel.AppendRowsFrom(codes, wanted, uint32(from<<6))
+	clear(wanted)
+	stride.wantedWords = 0
+	stride.tested += len(codes) - before
+	return codes
+}
+
+// recall keeps the results that other shards have for some codes of a stride. It moves the other codes to the front, and returns
+// their number.
+func (t *codeTester) recall(s *textScratch, codes []uint32) int {
+	if t.sharing.Codes == nil || len(codes) == 0 {
+		return len(codes)
+	}
+	results, shared, found := s.results[:len(codes)], s.shared[:len(codes)], s.found[:kernel.Words(len(codes))]
+	t.sharing.recall(results, codes, shared)
+	kernel.Range8(found, results, resultKnown|resultPasses, resultKnown|resultPasses)
+	t.passed.Add(int64(kernel.Count(found)))
+	for i := range RowsOf(found) {
+		t.pass(codes[i])
+	}
+	kernel.Range8(found, results, 0, 0)
+	unknown := kernel.AppendRowsFrom(shared[:0], found, 0)
+	t.tested.Add(int64(len(codes) - len(unknown)))
+	kernel.Take(unknown, codes, unknown)
+	return copy(codes, unknown)
+}
+
+func (t *codeTester) pass(code uint32) {
+	t.passing[code>>6] |= 1 << (code & 63)
+	t.failing[code>>6] &^= 1 << (code & 63)
+}
+
+// testAndKeep is testCodes that keeps the results of codes from takeWanted.
 func (t *codeTester) testAndKeep(s *textScratch, codes []uint32) {
 	passed := t.testCodes(s, codes)
 	t.sharing.record(codes, passed)
 	nodecodes.NoteReads(t.dict, len(codes))
-	failing := t.failing
-	for _, code := range codes {
-		failing[code>>6] |= 1 << (code & 63)
-	}
 	for i := range BitsOf(passed) {
-		word, bit := codes[i]>>6, uint64(1)<<(codes[i]&63)
-		t.passing[word] |= bit
-		failing[word] &^= bit
+		t.pass(codes[i])
 	}
+}
+
+// result says whether a code has been tested, and whether it has passed.
+func (t *codeTester) result(code uint32) (known, passes bool) {
+	if t.passing == nil {
+		return false, false
+	}
+	passes = t.passing[code>>6]>>(code&63)&1 != 0
+	return passes || t.failing[code>>6]>>(code&63)&1 != 0, passes
 }
 
 // searchesRuleOutMost says whether the texts so far were mostly not read, as far as their results tell.
@@ -254,15 +287,3 @@ func (t *codeTester) testCodes(s *textScratch, codes []uint32) (passed uint64) {
 	t.passed.Add(int64(bits.OnesCount64(passed)))
 	return passed
 }
-
-// results returns those of the 64 codes of a word that this or another shard has tested, and those that have passed.
-func (t *codeTester) results(word int) (known, passed uint64) {
-	known, passed = t.sharing.recall(word, t.codesOfWord(word))
-	if t.passing == nil {
-		return known, passed
-	}
-	return known | t.failing[word] | t.passing[word], passed | t.passing[word]
-}
-
-// codesOfWord returns a bit for each of the 64 codes of a word that the filter has.
-func (f *DictFilter) codesOfWord(word int) uint64 { return ^uint64(0) >> max(64*(word+1)-f.size, 0) }

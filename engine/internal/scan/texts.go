@@ -16,11 +16,16 @@ type textScratch struct {
 	reader   column.TextReader
 	rows     [3 * 64]uint32 // fewer than two words' rows, and room for the kernel that lists them
 	ends     [64]int32
-	codes    []uint32       // of a dictionary, which are to be tested
-	batch    [2 * 64]uint32 // likewise
-	open     [64]uint32     // those of them that must be read
-	joined   []byte         // the texts of some of them
-	places   []uint64       // a bit for each byte of joined: a needle may begin there
+	codes    []uint32                   // of a dictionary, which are to be tested
+	batch    [strideCodes + 2*64]uint32 // likewise: those of a stride, some of the one before, and room for the kernel
+	open     [64]uint32                 // those of them that must be read
+	joined   []byte                     // the texts of some of them
+	places   []uint64                   // a bit for each byte of joined: a needle may begin there
+
+	// For the codes of a stride:
+	shared  [strideCodes + 64]uint32 // their node codes
+	results [strideCodes]uint8
+	found   [strideWords]uint64
 }
 
 // Texts returns the stack's buffers for testing texts.
