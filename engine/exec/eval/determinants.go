@@ -18,6 +18,8 @@ func (d *Determinants) Add(v *Values) bool {
 			d.Time = true
 		case *columnInput:
 			d.Properties = append(d.Properties, &in.Column)
+		case *matchInput:
+			d.Properties = append(d.Properties, &in.leaf.Column)
 		default:
 			return false
 		}

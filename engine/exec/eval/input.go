@@ -35,6 +35,8 @@ func (c *compiler) input(x plan.Expr, in scope) (input, error) {
 			return c.contactInput(&columnInput{col}, in), nil
 		}
 		return c.contactInput(idInput{}, in), nil
+	case *plan.Match:
+		return c.matchInput(x), nil
 	case *plan.Related:
 		if isAggregate(x) {
 			return c.related(x)

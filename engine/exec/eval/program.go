@@ -206,6 +206,9 @@ func (w *Worker) hasRoomFor(bytes int64) bool {
 // Unreserve undoes Reserve.
 func (w *Worker) Unreserve(bytes int64) { w.usedBytes -= bytes }
 
+// Context returns that of the worker's run.
+func (w *Worker) Context() context.Context { return w.ctx }
+
 // Err returns the error of the context of the worker's run.
 func (w *Worker) Err() error { return w.ctx.Err() }
 

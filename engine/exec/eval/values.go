@@ -23,7 +23,7 @@ const maxAggregates = 32
 func (b *Builder) Values(x plan.Expr) (*Values, error) { return b.c.values(x, b.scope(), b.env) }
 
 func (c *compiler) values(x plan.Expr, in scope, env scalar.Env) (*Values, error) {
-	e := vector.Compile(x, env)
+	e := vector.CompileWithout(x, env, func(m *plan.Match) bool { return in == eventScope && c.matchesPackedTexts(m) })
 	if e == nil {
 		return nil, nil
 	}
@@ -68,13 +68,10 @@ func (v *Values) PaysToTake(s *Source, rows int) bool {
 // ReadTaken is like Read, but first compacts the inputs to the selection vector list. Element i of the result belongs to
 // list[i].
 func (v *Values) ReadTaken(w *Worker, s *Source, rows []uint64, list []uint32) (*vector.Vector, error) {
-	inputs, err := v.readInputs(w, s, rows)
+	inputs, err := v.readInputsBy(w, func(in input) (*vector.Vector, error) { return readTaken(in, w, s, rows, list) })
 	defer w.endInputs(inputs)
 	if len(inputs) < len(v.inputs) {
 		return nil, err
-	}
-	for i := range inputs {
-		inputs[i] = vector.Take(&w.Scratch, inputs[i], list)
 	}
 	all := w.Words(len(list))
 	kernel.Fill(all, len(list))
@@ -82,6 +79,24 @@ func (v *Values) ReadTaken(w *Worker, s *Source, rows []uint64, list []uint32) (
 		return out, nil
 	}
 	return nil, w.ctx.Err()
+}
+
+// readTaken reads an input for the listed rows. The value of a contact is fetched for these events only.
+func readTaken(in input, w *Worker, s *Source, rows []uint64, list []uint32) (*vector.Vector, error) {
+	if ofContact, ok := in.(*broadcastInput); ok {
+		v, err := w.memoVector(ofContact.inner, s.chunk)
+		if v == nil || err != nil {
+			return nil, err
+		}
+		contacts := vector.Buffer[uint16](&w.Scratch, len(list))
+		kernel.Take(contacts, s.block.Rows(), list)
+		return vector.Take(&w.Scratch, v, contacts), nil
+	}
+	v, err := in.read(w, s, rows)
+	if v == nil || err != nil {
+		return nil, err
+	}
+	return vector.Take(&w.Scratch, v, list), nil
 }
 
 // test sets out to the rows whose value equals want. It returns false where Read would return nil.
@@ -103,10 +118,14 @@ func (v *Values) test(w *Worker, s *Source, rows []uint64, want bool, out []uint
 // Inputs are read eagerly, even for rows that CASE or AND would skip. So an input's error is dropped here: the row-by-row
 // path reports it if it is real.
 func (v *Values) readInputs(w *Worker, s *Source, rows []uint64) ([]*vector.Vector, error) {
+	return v.readInputsBy(w, func(in input) (*vector.Vector, error) { return in.read(w, s, rows) })
+}
+
+func (v *Values) readInputsBy(w *Worker, readOne func(input) (*vector.Vector, error)) ([]*vector.Vector, error) {
 	first := len(w.inputs)
 	used := w.usedBytes
 	for _, in := range v.inputs {
-		read, err := in.read(w, s, rows)
+		read, err := readOne(in)
 		if read == nil || err != nil {
 			w.usedBytes = used
 			return w.inputs[first:], w.ctx.Err()

@@ -79,8 +79,13 @@ func isStoredSet(x plan.Expr) bool {
 
 // Compile prepares an expression; nil if it has no vector path. That is so for a SET, for a very large expression, and for
 // one that engine/scalar refuses.
-func Compile(x plan.Expr, env scalar.Env) *Expr {
-	e := newCompiler(x.Type(), env).whole(x)
+func Compile(x plan.Expr, env scalar.Env) *Expr { return CompileWithout(x, env, nil) }
+
+// CompileWithout is Compile that leaves the patterns for which isTested is true to the caller, as inputs.
+func CompileWithout(x plan.Expr, env scalar.Env, isTested func(*plan.Match) bool) *Expr {
+	c := newCompiler(x.Type(), env)
+	c.isTested = isTested
+	e := c.whole(x)
 	// Callers rely on the vector of a stored property, so that one has no switch.
 	_, isProperty := x.(*plan.Prop)
 	if e == nil || !isProperty && !fastpath.On(fastpath.Vectors) {
@@ -116,6 +121,7 @@ type compiler struct {
 	nodes     int
 	table     *tabulated // that the current part lies in
 	failed    bool
+	isTested  func(*plan.Match) bool // may be nil
 
 	lookups map[plan.Expr][]*plan.Look // of each part that depends on one row of a look-up alone: what it reads of that row
 	columns []*plan.Look               // the inputs, if the rows are those of a look-up
@@ -124,6 +130,9 @@ type compiler struct {
 func (c *compiler) isInput(x plan.Expr) bool {
 	if look, ok := x.(*plan.Look); ok {
 		return slices.Contains(c.columns, look)
+	}
+	if match, ok := x.(*plan.Match); ok {
+		return c.isTested != nil && c.isTested(match)
 	}
 	return IsInput(x)
 }
