@@ -32,7 +32,7 @@ func (d *denseGrouper) newAccumulator(f *aggregateInput) accumulator {
 	base := baseAccumulator{d: d, aggIndex: f.aggIndex}
 	switch {
 	case f.pairs != nil && d.codes <= d.g.accumulatorLimit(maxContactBitmaps):
-		return &contactAccumulator{baseAccumulator: base, byCode: make([]*rowBits, d.codes), bySlot: map[int32]*rowBits{}, chunk: -1}
+		return &contactAccumulator{baseAccumulator: base, input: f, byCode: make([]*rowBits, d.codes), bySlot: map[int32]*rowBits{}, chunk: -1}
 	case f.pairs == nil && f.Scalar == nil:
 		return &rowsAccumulator{base}
 	case f.isShared:
@@ -99,16 +99,7 @@ func (acc *tableAccumulator) begin(s *eval.Source, rows []uint64) error {
 func (acc *tableAccumulator) end() { acc.input.end(acc.d.g) }
 
 func (acc *tableAccumulator) add(s *eval.Source, part *codedRows, _ int) error {
-	heads, areFewer := acc.input.withoutRepeats(acc.d.g, s, part.mask, func(starts []uint64) {
-		kernel.MarkChanges(starts, part.u8)
-		kernel.MarkChanges(starts, part.u16)
-	})
-	if areFewer {
-		acc.d.heads = codedRows{mask: heads, u8: part.u8, u16: part.u16, offset: part.offset}
-		acc.d.slotted = nil
-		part = &acc.d.heads
-	}
-	rows, slots, err := acc.d.slotsOf(s, part)
+	rows, slots, err := acc.d.slotsOf(s, acc.d.withoutRepeats(acc.input, s, part))
 	if err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/eval"
+	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/storage/kernel"
 )
 
@@ -16,6 +17,7 @@ import (
 // share a bitmap.
 type contactAccumulator struct {
 	baseAccumulator
+	input  *aggregateInput
 	byCode []*rowBits         // nil if the code has not occurred in the chunk
 	bySlot map[int32]*rowBits // the same bitmaps by slot
 	chunk  int
@@ -42,9 +44,10 @@ func (acc *contactAccumulator) count() {
 	if len(acc.bySlot) == 0 {
 		return
 	}
+	words := kernel.Words(acc.d.g.prog.View().ChunkLen(acc.chunk))
 	for slot, b := range acc.bySlot {
-		acc.d.g.table.AddCount(acc.aggIndex, slot, uint64(kernel.Count(b[:])))
-		clear(b[:])
+		acc.d.g.table.AddCount(acc.aggIndex, slot, uint64(kernel.Count(b[:words])))
+		clear(b[:words])
 		emptyRowBits.Put(b)
 	}
 	clear(acc.bySlot)
@@ -68,6 +71,8 @@ func (acc *contactAccumulator) bits(code int) (*rowBits, error) {
 }
 
 func (acc *contactAccumulator) add(s *eval.Source, part *codedRows, _ int) error {
+	part = acc.d.withoutRepeats(acc.input, s, part)
+	acc.d.slotted = nil // its rows are listed in the same buffer
 	contacts := s.Block().Rows()
 	switch g := acc.d.g; {
 	case part.u8 != nil:
@@ -106,16 +111,27 @@ func (acc *contactAccumulator) flush(int, int32) error {
 	return nil
 }
 
-// contactPairs counts distinct contacts for any number of groups. It lists a (slot, contact) pair for each event of the
-// chunk, and sorts them by contact. A pair is then a duplicate if its slot saw the same contact last.
+// contactPairs counts distinct contacts for any number of groups.
+//
+// The first slots, which mostly are the largest groups, have a bitmap of the chunk's contacts. For the others it lists a
+// (slot, contact) pair for each event, and sorts them by contact. A pair is then a duplicate if its slot saw the same contact last.
 type contactPairs struct {
 	*pairScratch
-	chunk  int
-	unique int // how many pairs were left when repeats were last dropped
-	held   int // bytes that are reserved
+	chunk      int
+	words      int // of a bitmap
+	maxBitmaps int // the slots below it have one
+	unique     int // how many pairs were left when repeats were last dropped
+	held       int // bytes that are reserved
 }
 
+// The bitmaps of a contactPairs take at most maxBitmapWords, and wordsPerEvent for each event of the chunk.
+const (
+	maxBitmapWords = 1 << 19
+	wordsPerEvent  = 2
+)
+
 type pairScratch struct {
+	bitmaps      []uint64 // slot after slot
 	pairs, spare []uint64 // slot<<16 | the contact's row
 	last         []uint32 // by slot: the last contact's row plus 1
 }
@@ -134,24 +150,51 @@ func (c *contactPairs) add(g *grouper, aggIndex int, s *eval.Source, events []ui
 	}
 	if c.pairScratch == nil {
 		c.pairScratch = pairScratches.Get().(*pairScratch)
+		c.words = kernel.Words(g.prog.View().ChunkLen(c.chunk))
+		affordable := int(g.prog.Budget()/256) / len(g.aggInputs)
+		c.maxBitmaps = min(maxBitmapWords, wordsPerEvent*g.prog.rows/g.prog.Chunks(), affordable) / c.words
 	}
 	if len(c.pairs) > max(minPairsToDeduplicate, 2*c.unique) {
 		c.deduplicate(g.table.Len())
 	}
 	from := len(c.pairs)
-	if need := 2*8*(from+len(events)) + 4*g.table.Len(); need > c.held {
+	words := min(g.table.Len(), c.maxBitmaps) * c.words
+	if need := 2*8*(from+len(events)) + 4*g.table.Len() + 8*words; need > c.held {
 		if err := g.charge(need - c.held); err != nil {
 			return err
 		}
 		c.held = need
 	}
-	pairs := slices.Grow(c.pairs, len(events))
-	contacts := s.Block().Rows()
-	for _, i := range events {
-		pairs = append(pairs, uint64(slots[i])<<16|uint64(contacts[i]))
+	c.bitmaps = append(c.bitmaps, make([]uint64, words-len(c.bitmaps))...)
+	if g.table.Len() > c.maxBitmaps {
+		events = c.listPairs(vector.Buffer[uint32](&g.w.Scratch, len(events)), s.Block().Rows(), slots, events)
 	}
-	c.pairs = pairs
+	markPairs(c.bitmaps, c.words, s.Block().Rows(), slots, events)
 	return nil
+}
+
+// listPairs lists the events whose slots have no bitmap. It returns the others in buf, which must be as long as events.
+func (c *contactPairs) listPairs(buf []uint32, contacts []uint16, slots []int32, events []uint32) []uint32 {
+	listed, others := len(c.pairs), 0
+	pairs := slices.Grow(c.pairs, len(events))[:listed+len(events)]
+	maxBitmaps := int32(c.maxBitmaps)
+	for _, i := range events { // branch-free, because the slots are unpredictable
+		hasBitmap := int(kernel.Bit(slots[i] < maxBitmaps))
+		pairs[listed] = uint64(slots[i])<<16 | uint64(contacts[i])
+		buf[others] = i
+		listed += 1 - hasBitmap
+		others += hasBitmap
+	}
+	c.pairs = pairs[:listed]
+	return buf[:others]
+}
+
+//go:noinline
+func markPairs(bitmaps []uint64, words int, contacts []uint16, slots []int32, events []uint32) {
+	for _, i := range events {
+		contact := contacts[i]
+		bitmaps[int(slots[i])*words+int(contact>>6)] |= 1 << (contact & 63)
+	}
 }
 
 // deduplicate removes duplicate pairs.
@@ -183,6 +226,10 @@ func (c *contactPairs) count(t *aggregate.Table, aggIndex int) {
 	for _, p := range c.pairs {
 		n[p>>16]++
 	}
+	for slot := range len(c.bitmaps) / c.words {
+		n[slot] += uint64(kernel.Count(c.bitmaps[slot*c.words:][:c.words]))
+	}
+	c.bitmaps = c.bitmaps[:0]
 	c.pairs = c.pairs[:0]
 	if cap(c.pairs) <= minPairsToDeduplicate {
 		pairScratches.Put(c.pairScratch)

@@ -74,3 +74,17 @@ func (f *aggregateInput) rowsToAdd(g *grouper, s *eval.Source, rows selection, s
 	list := vector.Buffer[uint32](&g.w.Scratch, s.Len()+64)
 	return g.selected(s, heads, &list)
 }
+
+// withoutRepeats returns the rows of a part that an aggregate needs, until the next call.
+func (d *denseGrouper) withoutRepeats(f *aggregateInput, s *eval.Source, part *codedRows) *codedRows {
+	heads, areFewer := f.withoutRepeats(d.g, s, part.mask, func(starts []uint64) {
+		kernel.MarkChanges(starts, part.u8)
+		kernel.MarkChanges(starts, part.u16)
+	})
+	if !areFewer {
+		return part
+	}
+	d.heads = codedRows{mask: heads, u8: part.u8, u16: part.u16, offset: part.offset}
+	d.slotted = nil
+	return &d.heads
+}
