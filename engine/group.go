@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/apache/arrow/go/v17/arrow"
 
@@ -30,11 +31,19 @@ func GroupTable(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query,
 		table.AllowDeferral()
 		return table
 	}}
+	a := asked[*groupby.Program]{q, sch, new(groupby.Common).Compile}
+	var isLong atomic.Bool // a shard needed a pin, so the others need not compile the plan twice to find that out
 	err := t.fill(ctx, pool, len(shards), func(ctx context.Context, i int, table *aggregate.Table) error {
 		if err := table.BoundDeferral(); err != nil {
 			return err
 		}
-		return shards[i].GroupInto(ctx, q, sch, table)
+		if isLong.Load() {
+			return a.pinned(shards[i], func(p *groupby.Program) error { return p.GroupInto(ctx, table) })
+		}
+		return a.answer(ctx, shards[i], func(ctx context.Context, p *groupby.Program) error {
+			isLong.Store(p.MayTakeLong())
+			return p.GroupInto(ctx, table)
+		})
 	})
 	if err != nil {
 		return nil, err
@@ -54,9 +63,10 @@ func FinalGroupTable(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Q
 		return nil, err
 	}
 	defer pins.release()
+	common := new(groupby.Common)
 	programs := make([]*groupby.Program, len(pins))
 	err = pool.Each(ctx, len(pins), func(_ context.Context, i int) (err error) {
-		programs[i], err = groupby.Compile(q, sch, pins[i].View(), pins[i].known, pins[i].leaves)
+		programs[i], err = common.Compile(q, sch, pins[i].View(), pins[i].known, pins[i].leaves)
 		return err
 	})
 	if err != nil {

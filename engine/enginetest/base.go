@@ -303,3 +303,6 @@ var _ oracle.Target = (*Base)(nil)
 
 // Leaves says how the answers that are kept were used.
 func (b *Base) Leaves() cache.Stats { return b.leaves.Stats() }
+
+// CodeBytes returns the memory of the node codes.
+func (b *Base) CodeBytes() int64 { return b.pool.CodeBytes(b.schema.Base) }

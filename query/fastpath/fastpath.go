@@ -47,7 +47,7 @@ const (
 	FilteredCount    Path = "filtered count"     // count(*) FILTER scans the stored form
 	GroupsPerContact Path = "groups per contact" // GROUP BY contact becomes a SELECT over contacts
 	GroupsByChunk    Path = "groups by chunk"    // groups that include the contact are finished with their chunk
-	TopGroups        Path = "top groups"         // only the texts that may pass LIMIT or HAVING are grouped
+	TopGroups        Path = "top groups"         // only the keys that may pass LIMIT or HAVING are grouped
 	LocalDistinct    Path = "local distinct"     // each shard counts its own distinct codes
 	TopRows          Path = "top rows"           // rows beyond the LIMIT are dropped before they are copied
 	DirectIndex      Path = "direct index"       // hash tables find small keys in an array

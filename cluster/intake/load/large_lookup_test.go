@@ -36,6 +36,8 @@ func TestLargeLookupAnswersAsCopiedColumns(t *testing.T) {
 			"COUNT DID SEQUENCE (line AS a THEN line[product.price = a.price])",
 			"COUNT values(line.product.kind) HAS ALL ('kind 1', 'kind 2')",
 			"SELECT upper(product.kind), sum(product.price * units), count(DISTINCT product.price) FROM line GROUP BY 1 ORDER BY 1",
+			"SELECT product.kind, units, count(*), count(DISTINCT contact) FROM line GROUP BY 1, 2 ORDER BY 1, 2",
+			"SELECT product.price, product.kind, time, min(units) FROM line WHERE units = 1 GROUP BY 1, 2, 3 ORDER BY 1, 2, 3",
 			"SELECT id, mode(line.product.kind), last(line).product.price FROM contacts ORDER BY id",
 			"SELECT count(*) FROM line WHERE product.kind IS NULL",
 			"AFFINITY line.product.kind LIMIT 2",

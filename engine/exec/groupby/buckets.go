@@ -2,6 +2,7 @@ package groupby
 
 import (
 	"math"
+	"sync"
 
 	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/engine/internal/scan"
@@ -20,6 +21,11 @@ type timeBuckets struct {
 	end   int64   // the span's last instant
 	shift uint    // first[(ms-start[0])>>shift] is the bucket at which the search for ms starts
 	first []uint32
+
+	// If the buckets are those of a Common:
+	isShared bool
+	unit     calendar.Unit
+	foldings sync.Map // by the first term of an axis
 }
 
 // canEncode reports whether an expression of one column can have an encoder. A timestamp may be used only through date
@@ -34,20 +40,24 @@ func canEncode(x, col plan.Expr) bool {
 
 // initTimeBuckets builds the buckets for expressions of a timestamp. It returns false if they use it outside date functions,
 // or need more than limit buckets.
-func (k *encoder) initTimeBuckets(xs []plan.Expr, col plan.Expr, p *eval.Program, limit int) bool {
+func (k *encoder) initTimeBuckets(xs []plan.Expr, col plan.Expr, c compiler, limit int) bool {
 	unit, ok := finestUnit(xs, col)
 	if !ok {
 		return false
 	}
-	lo, hi, found, ok := k.timeSpan(p)
+	lo, hi, found, ok := k.timeSpan(c.Program)
 	if !ok {
 		return false
 	}
 	k.buckets = &timeBuckets{}
-	if found {
-		ok = k.buckets.build(p.Env().Zone, unit, lo, hi, min(limit, maxCodes-1))
+	common := c.prog.common
+	if !k.time { // other columns have no common span, and may have instants at the ends of the calendar
+		common = nil
 	}
-	return ok && k.setCardinality(len(k.buckets.start))
+	if found {
+		k.buckets = common.timeBuckets(c.Env().Zone, unit, lo, hi, min(limit, maxCodes-1))
+	}
+	return k.buckets != nil && k.setCardinality(len(k.buckets.start))
 }
 
 // finestUnit returns a unit within which expressions over an instant do not change.

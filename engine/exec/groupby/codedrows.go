@@ -1,8 +1,11 @@
 package groupby
 
 import (
+	"math"
+
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/eval"
+	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
@@ -73,6 +76,8 @@ type codeBufs struct {
 	chunk   int      // the chunk that contact is valid for, or -1
 	parts   []codedRows
 	src     eval.Source
+
+	bytes, contactBytes []uint8 // codes and contact, where they fit
 }
 
 // encode returns the codes of the selected rows (nil selects all), as disjoint parts. They alias the worker's scratch, b or
@@ -81,23 +86,42 @@ func (k *encoder) encode(w *eval.Worker, s *eval.Source, rows []uint64, b *codeB
 	switch {
 	case k.cond != nil:
 		b.parts, err = k.cond.encode(w, s, rows, b.parts[:0])
+	case k.lookup != nil:
+		b.parts = append(b.parts[:0], k.lookup.encode(w, s, &k.col, rows, b))
 	case k.time:
 		b.parts = k.buckets.encodeBlock(w, s.Block(), rows, b, b.parts[:0])
 	case !k.contact:
 		b.parts = k.encodeColumn(w, s, rows, b)
 	default:
-		// Events grouped by an attribute: encode the chunk's contacts once, and gather the codes for each block.
-		if b.chunk != s.Chunk() {
-			b.chunk = s.Chunk()
-			b.src = w.Contacts(s.Chunk())
-			clear(scan.Sized(&b.contact, kernel.Rows))
-			combine(b.contact[:b.src.Len()], k.encodeColumn(w, &b.src, nil, b), 1)
-		}
-		codes := scan.Sized(&b.codes, s.Len())
-		kernel.Take(codes, b.contact[:kernel.Rows], s.Block().Rows())
-		b.parts = append(b.parts[:0], codedRows{mask: rows, u16: codes})
+		part := k.encodeContacts(w, s, rows, b)
+		b.parts = append(b.parts[:0], part)
 	}
 	return b.parts, err
+}
+
+// encodeContacts encodes events by an attribute. It encodes the chunk's contacts once, and gathers the codes for each block. They are
+// bytes if they fit, because neighbouring events often have one contact, and only bytes have several lanes.
+func (k *encoder) encodeContacts(w *eval.Worker, s *eval.Source, rows []uint64, b *codeBufs) codedRows {
+	isNarrow := k.codes <= math.MaxUint8+1
+	if b.chunk != s.Chunk() {
+		b.chunk = s.Chunk()
+		b.src = w.Contacts(s.Chunk())
+		b.contact = append(b.contact[:0], make([]uint16, b.src.Len())...)
+		combine(b.contact, k.encodeColumn(w, &b.src, nil, b), 1)
+		if isNarrow {
+			b.contactBytes = scan.Sized(&b.contactBytes, b.src.Len())
+			kernel.LowBits8(b.contactBytes, w.Ints(vector.OfCounts(&w.Scratch, b.contact, math.MaxUint8)), 0)
+		}
+	}
+	part := codedRows{mask: rows}
+	if isNarrow {
+		part.u8 = scan.Sized(&b.bytes, s.Len())
+		kernel.Take(part.u8, b.contactBytes, s.Block().Rows())
+	} else {
+		part.u16 = scan.Sized(&b.codes, s.Len())
+		kernel.Take(part.u16, b.contact, s.Block().Rows())
+	}
+	return part
 }
 
 // flatten returns the code of each of the rows (nil selects all) of a source, in b.

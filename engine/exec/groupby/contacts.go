@@ -27,7 +27,11 @@ func hasContactTerm(q *plan.Query) bool { return slices.ContainsFunc(q.Group, pl
 func (g *grouper) runByContact() error {
 	defer g.releaseChunkTable()
 	chunk := -1 // of the last source
-	err := g.eachMatch(func(s *eval.Source, rows []uint64) error {
+	each := (*grouper).eachMatch
+	if rare := g.prog.findRareGroups(); rare != nil {
+		each = rare.each
+	}
+	err := each(g, func(s *eval.Source, rows []uint64) error {
 		if chunk != s.Chunk() {
 			if err := g.endChunk(chunk); err != nil {
 				return err

@@ -38,8 +38,12 @@ type axis struct {
 	bufs   *codeBufs
 	size   int
 	stride int
-	// An axis is folded if many codes give the same term values, as the hours of a year do for hour(time). Such codes form
-	// one class, and the axis has one position for each class.
+	folding
+}
+
+// folding is that of an axis on which many codes give the same term values, as the hours of a year do for hour(time). Such codes form
+// one class, and the axis has one position for each class.
+type folding struct {
 	class []uint16 // by code; nil if it is not folded
 	first []uint32 // by class: a representative code
 }
@@ -113,6 +117,20 @@ func (a *axis) fold(g *grouper) {
 	if a.cond != nil || a.codes > g.prog.rows || slices.ContainsFunc(a.terms, func(i int) bool { return !a.needsEvaluation(g.terms[i].rowExpr) }) {
 		return
 	}
+	if a.buckets == nil {
+		a.computeClasses(g)
+	} else if known, ok := a.buckets.foldings.Load(a.terms[0]); ok {
+		a.folding = known.(folding)
+	} else {
+		a.computeClasses(g)
+		a.buckets.foldings.Store(a.terms[0], a.folding)
+	}
+	if a.class != nil {
+		a.size = len(a.first)
+	}
+}
+
+func (a *axis) computeClasses(g *grouper) {
 	if a.internAllComputed(g) != nil {
 		return
 	}
@@ -147,7 +165,7 @@ func (a *axis) setClasses(g *grouper, ordinals [][]int32) {
 		a.first = nil
 		return
 	}
-	a.size = classes.Len()
+
 	a.class = make([]uint16, a.codes)
 	for code, number := range numbers {
 		a.class[code] = uint16(number)

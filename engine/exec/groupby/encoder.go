@@ -24,7 +24,7 @@ const (
 )
 
 // encoder assigns each row a small integer code, without evaluating an expression for the row. A code represents a value of
-// one column, a time bucket, the truth value of a condition, or a set that contains the row.
+// one column, also of a look-up, a time bucket, the truth value of a condition, or a set that contains the row.
 //
 // All GROUP BY terms that depend only on the same column share its encoder, and are evaluated once for each code. Different
 // codes may therefore belong to the same group.
@@ -35,12 +35,13 @@ type encoder struct {
 	// contact is set for a contact attribute in a statement over events.
 	contact bool
 
-	dict    *column.Dict // of a TEXT
-	lo      int64        // of a column of integers: the value of code 0
-	buckets *timeBuckets // of instants
-	codes   int          // the number of codes; null, if possible, is the last
-	cond    *condEncoder // of a condition, which has no column
-	sets    *setEncoder  // for plan.InSets, which has no column either
+	dict    *column.Dict   // of a TEXT
+	lo      int64          // of a column of integers: the value of code 0
+	buckets *timeBuckets   // of instants
+	codes   int            // the number of codes; null, if possible, is the last
+	cond    *condEncoder   // of a condition, which has no column
+	sets    *setEncoder    // for plan.InSets, which has no column either
+	lookup  *lookupEncoder // of a column of a look-up, whose key is col
 }
 
 // nullCode returns the code of null, or -1 if no row can be null.
@@ -61,7 +62,7 @@ func (c compiler) assignTermEncoders() error {
 	}
 	var columns []column
 
-	// Conditions and sets get their own encoders. Other terms are collected by the single column that they read.
+	// Conditions, sets and look-ups get their own encoders. Other terms are collected by the single column that they read.
 	for i, x := range terms {
 		if i == p.unnest {
 			continue
@@ -69,6 +70,9 @@ func (c compiler) assignTermEncoders() error {
 		k, err := c.predicateEncoder(x)
 		if err != nil {
 			return err
+		}
+		if k == nil {
+			k = c.lookupEncoder(x)
 		}
 		if k != nil {
 			p.addEncoder(k, []int{i})
@@ -149,7 +153,7 @@ func (c compiler) columnEncoder(col plan.Expr, xs []plan.Expr) *encoder {
 	}
 	switch col.Type().Kind {
 	case schema.KindTimestamp:
-		ok = k.initTimeBuckets(xs, col, c.Program, max(cheapCodes, c.prog.rows/rowsPerBucket))
+		ok = k.initTimeBuckets(xs, col, c, max(cheapCodes, c.prog.rows/rowsPerBucket))
 	case schema.KindText:
 		ok = k.initDictionary(c.Program)
 	case schema.KindBool, schema.KindInt, schema.KindDate, schema.KindDecimal:
@@ -249,6 +253,8 @@ func (k *encoder) appendKey(dst []byte, x *rowExpr, code int) ([]byte, error) {
 		return aggregate.AppendValue(dst, v, x.Type), err
 	case code == k.nullCode():
 		return aggregate.AppendNull(dst), nil
+	case k.lookup != nil && k.lookup.values.Texts != nil:
+		return aggregate.AppendText(dst, k.lookup.values.Texts.Value(int(k.lo)+code)), nil
 	case k.dict != nil:
 		return aggregate.AppendText(dst, k.dict.Text(uint32(code))), nil
 	}
@@ -260,7 +266,7 @@ func (k *encoder) needsEvaluation(x *rowExpr) bool {
 	if k.cond != nil || k.sets != nil {
 		return k.cond != nil && k.cond.member != nil
 	}
-	return x.Stored == nil
+	return x.Stored == nil && k.lookup == nil
 }
 
 // value returns the column's value that a code represents.
@@ -287,4 +293,15 @@ func (k *encoder) integer(code int) int64 {
 		return k.buckets.start[code]
 	}
 	return k.lo + int64(code)
+}
+
+// sharedSource returns what defines the codes if other shards may have the same ones, and else nil.
+func (k *encoder) sharedSource() any {
+	switch {
+	case k.lookup != nil:
+		return k.lookup.values
+	case k.buckets != nil && k.buckets.isShared:
+		return k.buckets
+	}
+	return nil
 }

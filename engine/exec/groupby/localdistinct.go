@@ -66,8 +66,11 @@ func (d *localDistinct) flush(g *grouper) error {
 // countSharedByText moves the texts that other shards have too from the count of codes to that of texts.
 func (d *localDistinct) countSharedByText(g *grouper) (err error) {
 	shared := make([]uint64, kernel.Words(d.ordinals.len()))
-	for ordinal := range d.ordinals.len() {
-		shared[ordinal>>6] |= kernel.Bit(d.codes.Code(d.ordinals.code(ordinal)) != nodecodes.None) << (ordinal & 63)
+	g.list = d.sets.AppendMembers(g.list[:0])
+	for _, ordinal := range g.list {
+		if d.codes.Code(d.ordinals.code(int(ordinal))) != nodecodes.None {
+			shared[ordinal>>6] |= 1 << (ordinal & 63)
+		}
 	}
 	counts := g.table.Counts(d.aggIndex)
 	d.sets.TakeMarked(shared, func(slot, ordinal int32) {

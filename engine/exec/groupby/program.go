@@ -1,6 +1,8 @@
 package groupby
 
 import (
+	"slices"
+
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/exec/cache"
@@ -23,6 +25,7 @@ type Program struct {
 	rows       int         // an estimate of the rows that the statement reads
 
 	determinants *eval.Determinants // nil unless repeats may be dropped
+	common       *Common            // may be nil
 }
 
 // rowExpr is a compiled GROUP BY term or aggregate argument, with the fast paths that apply to it.
@@ -49,9 +52,14 @@ func Compile(q *plan.Query, sch *schema.Schema, v *storage.View, known eval.Know
 	if err != nil {
 		return nil, err
 	}
-	p := &Program{terms: make([]rowExpr, len(q.Group)), aggregates: make([]rowExpr, len(q.Totals)), unnest: -1, rows: rowsRead(b.Program)}
+	return compileWith(b, nil)
+}
+
+func compileWith(b *eval.Builder, common *Common) (*Program, error) {
+	q := b.Query()
+	p := &Program{terms: make([]rowExpr, len(q.Group)), aggregates: make([]rowExpr, len(q.Totals)), unnest: -1, rows: rowsRead(b.Program), common: common}
 	c := compiler{b, p}
-	err = c.compileTerms()
+	err := c.compileTerms()
 	if err == nil {
 		err = c.compileAggregates()
 	}
@@ -108,6 +116,9 @@ func (c compiler) compileTerms() (err error) {
 			t.values, err = c.Values(x)
 			if err != nil {
 				return err
+			}
+			if t.values != nil && t.values.OnlyMatches() {
+				continue
 			}
 			t.function, err = c.textFunction(x)
 			if err != nil {
@@ -171,5 +182,6 @@ func (p *Program) MayTakeLong() bool {
 			return true
 		}
 	}
-	return p.Program.MayTakeLong() || !p.Dense()
+	looksUp := slices.ContainsFunc(p.encoders, func(k *encoder) bool { return k.lookup != nil })
+	return p.Program.MayTakeLong() || !p.Dense() || looksUp
 }

@@ -116,6 +116,12 @@ func (t *term) makeKnown(g *grouper) {
 		return
 	}
 	k := t.encoder
+	if source := k.sharedSource(); source != nil && g.table == g.result {
+		t.known = g.table.Memo([2]any{source, t.index}, k.codes)
+	}
+	if t.known != nil {
+		return
+	}
 	t.known = make([]int32, k.codes)
 	t.shared = g.nodeOrdinals(ordinalsOf{termInput, t.index}, k.dict)
 	if k.dict != nil {
@@ -176,7 +182,15 @@ func (t *term) intern(g *grouper, s *eval.Source, rows selection, set int, ordin
 
 // evaluate computes the term for each row and interns the results.
 func (t *term) evaluate(g *grouper, s *eval.Source, rows selection, ordinals []int32) error {
-	if t.values != nil {
+	if t.values != nil && t.values.PaysToTake(s, 2*len(rows.list)) {
+		v, err := t.values.ReadTaken(g.w, s, rows.mask, rows.list)
+		if err != nil {
+			return err
+		}
+		if v != nil {
+			return t.internResults(g, v, rows.list, ordinals)
+		}
+	} else if t.values != nil {
 		v, err := t.values.Read(g.w, s, rows.mask)
 		if err != nil {
 			return err

@@ -67,22 +67,26 @@ func (top *topGroups) weighShard(g *grouper, shard int) error {
 }
 
 // eachSource calls f with a cursor at each source of the shard, and with its position among them.
-func (g *grouper) eachSource(f func(c *eval.SourceCursor, position int) error) error {
-	position := 0
-	for chunk := range g.prog.Chunks() {
-		if err := g.w.Begin(g.ctx); err != nil {
-			return err
-		}
-		for c := g.w.Sources(chunk); c.Next(); position++ {
-			mark := g.w.Mark()
-			err := f(c, position)
-			g.w.Release(mark)
-			if err != nil {
-				return err
-			}
-		}
+func (g *grouper) eachSource(f func(c *eval.SourceCursor, position int) error) (err error) {
+	position := -1
+	for chunk := 0; chunk < g.prog.Chunks() && err == nil; chunk++ {
+		err = g.eachSourceOf(chunk, func(c *eval.SourceCursor) error {
+			position++
+			return f(c, position)
+		})
 	}
-	return nil
+	return err
+}
+
+// eachSourceOf calls f with a cursor at each source of a chunk.
+func (g *grouper) eachSourceOf(chunk int, f func(c *eval.SourceCursor) error) error {
+	err := g.w.Begin(g.ctx)
+	for c := g.w.Sources(chunk); err == nil && c.Next(); {
+		mark := g.w.Mark()
+		err = f(c)
+		g.w.Release(mark)
+	}
+	return err
 }
 
 // weighMatches weighs the rows of a source that satisfy the condition. It records them, so that this is evaluated once.
@@ -150,22 +154,22 @@ func addWeights[O kernel.Integer](w *weigher, size int, ordinals []O, rows []uin
 	if err := growWeights(w.g, &w.weights, size); err != nil {
 		return err
 	}
-	sumOrdinals(w.weights, ordinals, rows, w.valuesOf(summed, len(ordinals)))
+	sumOrdinals(w.weights, ordinals, rows, w.g.intsOrZeros(summed, len(ordinals)))
 	return nil
 }
 
-// valuesOf returns the integers of n rows, with 0 for null. summed is nil if all are null.
-func (w *weigher) valuesOf(summed *vector.Vector, n int) []int64 {
-	if summed != nil && summed.Valid == nil {
-		return w.g.w.Ints(summed)
+// intsOrZeros returns the integers of n rows, with 0 for null. v may be nil if all are null.
+func (g *grouper) intsOrZeros(v *vector.Vector, n int) []int64 {
+	if v != nil && v.Valid == nil {
+		return g.w.Ints(v)[:n]
 	}
-	values := vector.Buffer[int64](&w.g.w.Scratch, n)
-	clear(values)
-	if summed == nil {
+	values := vector.Buffer[int64](&g.w.Scratch, n)
+	if v == nil || v.Kind == schema.KindNull {
+		clear(values)
 		return values
 	}
-	for i, value := range w.g.w.Ints(summed)[:n] {
-		values[i] = value & -int64(summed.Valid[i>>6]>>(i&63)&1)
+	for i, value := range g.w.Ints(v)[:n] {
+		values[i] = value & -int64(v.Valid[i>>6]>>(i&63)&1)
 	}
 	return values
 }

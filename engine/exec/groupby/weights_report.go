@@ -144,7 +144,11 @@ func (w *weigher) reportResults(function *textFunction) error {
 	texts := w.occurring()
 	nodeCodes := nodecodes.Of(w.ordinals.dict)
 	nodecodes.NoteReads(w.ordinals.dict, texts)
-	err := cmp.Or(top.sums.begin(w.g, hashKeysFor(w.g, texts*len(top.shards)/2), nodeCodes), w.g.speculation.chargeRetained(w.g, 2*4*int64(texts)))
+	results := texts * len(top.shards) / 2
+	if nodeCodes.Len() > w.size { // the shards have much the same texts
+		results = 2 * texts
+	}
+	err := cmp.Or(top.sums.begin(w.g, hashKeysFor(w.g, results), nodeCodes), w.g.speculation.chargeRetained(w.g, 2*4*int64(texts)))
 	if err != nil {
 		return err
 	}

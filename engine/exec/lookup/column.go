@@ -25,6 +25,7 @@ type Column struct {
 	valid []uint64 // the buffers of Values
 	data  []byte
 	width int // of a value in bits
+	codes lazy[[]uint16]
 }
 
 // What a row and a changed row take at most while a column is built, besides the result.
@@ -220,5 +221,27 @@ func (c *Column) bytes() int64 {
 	if c.Texts != nil {
 		total += c.Texts.Data().SizeInBytes()
 	}
+	if codes := c.codes.built.Load(); codes != nil {
+		total += 2 * uint64(len(*codes))
+	}
 	return int64(total)
+}
+
+// Codes returns each row's integer less Lo, and Hi - Lo + 1 for null. That must fit 16 bits. It is nil in the same cases as Table.Index.
+func (c *Column) Codes(d Demand) []uint16 {
+	rows := c.Values.Len()
+	built := c.codes.get(rows, d, func(memory *Budget) *[]uint16 {
+		if !memory.Take(2 * rows) {
+			return nil
+		}
+		codes := slices.Repeat([]uint16{uint16(c.Hi - c.Lo + 1)}, rows)
+		for row := range scan.RowsOf(c.valid) {
+			codes[row] = uint16(c.word(uint32(row)) - c.Lo)
+		}
+		return &codes
+	})
+	if built == nil {
+		return nil
+	}
+	return *built
 }

@@ -96,6 +96,18 @@ func (t *Table) Column(number int, d Demand) *Column {
 	return nil
 }
 
+// BuiltColumn is Column that neither builds nor waits. number must not be KeyColumn.
+func (t *Table) BuiltColumn(number int) *Column {
+	switch all := t.columns.built.Load(); {
+	case all == nil:
+		return nil
+	case all.scan == nil:
+		return all.columns[number]
+	default:
+		return all.projected[number].built.Load()
+	}
+}
+
 // Texts yields the distinct values of a TEXT column. It yields nothing of a large look-up whose last changes no statement has needed.
 func (t *Table) Texts(number int) iter.Seq[string] {
 	return func(yield func(string) bool) {

@@ -212,6 +212,14 @@ func (b *batch) takeRows(v *Vector, rows []uint32) *Vector {
 	return out
 }
 
+// LookupRows returns the row of each of some INT or TEXT keys in a look-up. One that is not wanted gets any row.
+func (s *Scratch) LookupRows(ctx context.Context, index *lookup.Index, keys *Vector, wanted []uint64) []uint32 {
+	b := s.begin(ctx, nil, wanted)
+	b.n = keys.n
+	b.wanted = wanted
+	return b.rowsOfKeys(index, keys)
+}
+
 // rowsOfKeys returns the row of each key. One that is not wanted gets any row.
 func (b *batch) rowsOfKeys(index *lookup.Index, keys *Vector) []uint32 {
 	rows := Buffer[uint32](b.Scratch, b.n)
