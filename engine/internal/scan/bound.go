@@ -44,8 +44,8 @@ func firstInt(ok func(int64) bool) (v int64, none bool) {
 // IntSpan returns the integers v with v/10^scale op c, exactly, whatever form c has. Ne gives the span of
 // Eq: the caller turns its polarity.
 func IntSpan(op plan.CmpOp, c exact.Number, scale uint8) Span {
-	if v, ok := c.Fits(scale); ok && v < math.MaxInt64 {
-		return spanOf(op, v, false, v+1, false)
+	if v, ok := c.Fits(scale); ok {
+		return spanOf(op, v, false, v+1, v == math.MaxInt64)
 	}
 	at := func(v int64) exact.Number { return exact.Decimal(exact.Int(v), scale) }
 	least, noLeast := firstInt(func(v int64) bool { return exact.Cmp(at(v), c) >= 0 }) // first ≥ c
