@@ -5,7 +5,9 @@ import (
 	"reflect"
 
 	"github.com/musterdb/muster/engine/exec/vector"
+	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/kernel"
@@ -21,6 +23,7 @@ type aggregate struct {
 	arg           *Values // of an event; nil for count
 	reads         *Column // set if arg is a stored column
 	known         node    // the contacts whose window bounds are not null; nil if all share the window
+	enough        int64   // of a distinct count in a comparison: from this value on the result is the same. 0 if none is known
 	uses          int     // its occurrences in the statement
 	rowByRowTerms int     // terms in it that are evaluated row by row
 }
@@ -65,6 +68,27 @@ func (c *compiler) aggregate(x *plan.Agg) (*aggregate, error) {
 		c.aggregates = append(c.aggregates, a)
 	}
 	return a, nil
+}
+
+// noteEnough tells a distinct count that is compared with a constant how far it needs to count.
+func (c *compiler) noteEnough(x plan.Expr, values *Values) {
+	comparison, ok := x.(*plan.Cmp)
+	if !ok || len(values.inputs) != 1 {
+		return
+	}
+	a, ok := values.inputs[0].(*aggregate)
+	if !ok || a.original.Fn != plan.AggDistinct || comparison.X != plan.Expr(a.original) {
+		return
+	}
+	if v, ok := c.constant(comparison.Y); ok && v.IsNumber() && fastpath.On(fastpath.AggregateComparison) {
+		op := plan.Gt
+		if comparison.Op == plan.Ge || comparison.Op == plan.Lt {
+			op = plan.Ge
+		}
+		if same := scan.IntSpan(op, v.Num, 0); !same.Empty() {
+			a.enough = max(same.Lo, 0)
+		}
+	}
 }
 
 // maxEventsUnderLatch is the number of events whose distinct values can be counted in about a millisecond.
@@ -123,6 +147,10 @@ func (c *compiler) argument(a *aggregate) (err error) {
 
 func (a *aggregate) isLastTime() bool { return isTimeAggregate(a.original, plan.AggLast, plan.AggMax) }
 
+func (a *aggregate) isExtremeTime() bool {
+	return isTimeAggregate(&a.normalised, plan.AggMin, plan.AggMax)
+}
+
 func (a *aggregate) cost() int {
 	if a.normalised.Fn >= plan.AggMedian {
 		return 2000 + a.sel.cost()
@@ -155,9 +183,8 @@ func (a *aggregate) compute(w *Worker, s *Source, rows []uint64) (*vector.Vector
 		Most:         maxEventsPerRow(w, a.sel, a.original.Window, s.chunk),
 		OneType:      len(a.sel.events) == 1,
 		Wanted:       rows,
+		Enough:       a.enough * int64(kernel.Bit(a.uses == 1)),
 		Done:         w.done,
-		About:        a.sel.estimateEvents(w, a.original.Window, s.chunk),
-		Texts:        a.storedTexts(w),
 		Each:         func(f func(*vector.Block) error) error { return a.eachBlock(w, s.chunk, wanted, false, f) },
 		EachBackward: func(f func(*vector.Block) error) error { return a.eachBlock(w, s.chunk, wanted, true, f) },
 		Reserve: func(bytes int64) error {
@@ -178,19 +205,6 @@ func (a *aggregate) compute(w *Worker, s *Source, rows []uint64) (*vector.Vector
 		return nil, err
 	}
 	return w.Restrict(v, known), nil
-}
-
-// storedTexts returns the size of the largest dictionary of the argument; 0 if that is no stored TEXT.
-func (a *aggregate) storedTexts(w *Worker) (n int) {
-	if a.reads == nil {
-		return 0
-	}
-	for event, prop := range a.reads.Props {
-		if d := w.view.Events.Texts(event, prop); d != nil {
-			n = max(n, d.Len())
-		}
-	}
-	return n
 }
 
 // eachBlock implements vector.Events.Each and EachBackward. It releases the worker's stack after each block.
@@ -230,6 +244,13 @@ func (a *aggregate) readArgument(w *Worker, s *Source, block *vector.Block) (err
 		return nil
 	}
 	rows := block.Taken
+	if a.isExtremeTime() && rows != nil && 3*kernel.Count(rows) < s.n {
+		events := w.list(rows)
+		times := s.block.TimesAt(vector.Buffer[int64](&w.Scratch, len(events)), events)
+		values := w.OfInts(schema.KindTimestamp, times, nil, s.block.MinTime(), s.block.MaxTime())
+		*block = vector.Block{Rows: valuesAt(w, block.Rows, events), Values: values}
+		return nil
+	}
 	if rows == nil {
 		rows = w.Words(s.n)
 		kernel.Fill(rows, s.n)

@@ -31,6 +31,7 @@ func (c *compiler) general(x plan.Expr, in scope, negated bool) (node, error) {
 	if values == nil || err != nil {
 		return fallback, err
 	}
+	c.noteEnough(x, values)
 	return &vectorNode{values: values, want: !negated, fallback: fallback}, nil
 }
 

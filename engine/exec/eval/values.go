@@ -156,3 +156,13 @@ func (v *Values) Column() (Column, bool) {
 	}
 	return Column{}, false
 }
+
+// valuesAt returns the values at ascending positions, on the stack unless they are all. It returns nil of nil.
+func valuesAt[T uint16 | int64](w *Worker, values []T, positions []uint32) []T {
+	if values == nil || len(values) == len(positions) {
+		return values
+	}
+	some := vector.Buffer[T](&w.Scratch, len(positions))
+	kernel.Take(some, values, positions)
+	return some
+}

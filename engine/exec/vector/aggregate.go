@@ -3,7 +3,6 @@ package vector
 import (
 	"errors"
 	"math"
-	"math/bits"
 
 	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/query/plan"
@@ -15,10 +14,9 @@ import (
 type Events struct {
 	Contacts int      // rows of the chunk
 	Most     uint64   // no contact has more events
-	About    int      // how many events there are
-	Texts    int      // the size of the dictionary, if the argument is a stored TEXT
 	OneType  bool     // all are of one event type
 	Wanted   []uint64 // the contacts that the result must be right for
+	Enough   int64    // if not 0, a distinct count above it may be cut to any number from it on
 	// Each calls f with one block after the other, in the order of event types and then of time, until f returns an error.
 	// It may be called again.
 	Each func(f func(*Block) error) error
@@ -30,7 +28,7 @@ type Events struct {
 	Done <-chan struct{}
 }
 
-// Block is events in their order of arrival.
+// Block is events. Those of one instant are in their order of arrival.
 type Block struct {
 	Rows   []uint16                       // of their contacts
 	Taken  []uint64                       // those that count; nil: all
@@ -44,8 +42,8 @@ var ErrGaveUp = errors.New("the values have no vector")
 // Aggregate computes an aggregate for each contact of a chunk. It supports count, sum, avg, min, max, first, last, distinct,
 // median, mode, largest and smallest; the others are derived from these.
 //
-// Most take one pass over the events, into per-contact accumulators that fit the CPU cache. The rest first group the values by
-// contact (sorted.go).
+// Most take one pass over the events, into per-contact accumulators that fit the CPU cache. The rest first gather the values
+// (gathered.go).
 func (s *Scratch) Aggregate(a *plan.Agg, events *Events) (*Vector, error) {
 	if a.Fn == plan.AggCount {
 		return s.count(events)
@@ -68,6 +66,9 @@ func (s *Scratch) Aggregate(a *plan.Agg, events *Events) (*Vector, error) {
 			return v, err
 		}
 		s.Release(mark)
+		return f.distinct(a)
+	case a.Fn == plan.AggMode:
+		return f.mode(a)
 	}
 	return f.sorted(a)
 }
@@ -96,8 +97,6 @@ type fold struct {
 
 	ignoresRepeats bool
 	repeats        Repeats
-
-	blockLo, earlierHi int64 // bounds of the words of the last block, and of those before it
 }
 
 // hasType says whether the values of a block are in the form of the argument's type.
@@ -136,8 +135,6 @@ func (f *fold) words(v *Vector, rows []uint64) ([]int64, error) {
 	default:
 		words, lo, hi = f.Ints(v), v.Lo, v.Hi
 	}
-	f.blockLo = lo
-	f.earlierHi = f.hi
 	f.lo = min(f.lo, lo)
 	f.hi = max(f.hi, hi)
 	return words, nil
@@ -180,7 +177,7 @@ func (f *fold) filterUnwanted(quarters int) {
 
 // taken returns the events of a block that are looked at; nil is all.
 func (f *fold) taken(b *Block) []uint64 {
-	if f.wanted == nil {
+	if f.wanted == nil || f.repeats.kept < f.repeats.seen/4 { // dropping so many repeats costs less
 		return b.Taken
 	}
 	return f.Both(len(b.Rows), b.Taken, takeBits(f.Scratch, f.wanted[:], b.Rows, 0))
@@ -188,6 +185,17 @@ func (f *fold) taken(b *Block) []uint64 {
 
 // each calls visit with the contacts and words of the events that are taken and not null, block by block.
 func (f *fold) each(visit func(rows []uint16, words []int64) error) error {
+	return f.eachVector(func(rows []uint16, values *Vector) error {
+		words, err := f.words(values, nil)
+		if err != nil {
+			return err
+		}
+		return visit(rows, words)
+	})
+}
+
+// eachVector is each with the values as they are stored.
+func (f *fold) eachVector(visit func(rows []uint16, values *Vector) error) error {
 	return f.Each(func(b *Block) error {
 		if b.Values.Kind == schema.KindNull {
 			return nil
@@ -211,11 +219,7 @@ func (f *fold) each(visit func(rows []uint16, words []int64) error) error {
 			values.Valid = nil
 			values = Take(f.Scratch, values, events)
 		}
-		words, err := f.words(values, nil)
-		if err != nil {
-			return err
-		}
-		return visit(contacts, words)
+		return visit(contacts, values)
 	})
 }
 
@@ -241,61 +245,4 @@ func (f *fold) extreme(greatest bool) (*Vector, error) {
 		return nil
 	})
 	return f.values(best[:], have), err
-}
-
-var errManyValues = errors.New("the values do not fit the bits of a word")
-
-// distinctByBits counts distinct values in a 64-bit mask per contact. The values must fit a window of 64, as the codes of a
-// small dictionary do. For values that rise from block to block, such as days, the window slides: bits that leave it are counted
-// and reused.
-func (f *fold) distinctByBits() (*Vector, error) {
-	seen, counts := places[uint64](f.Scratch, f.Contacts)[:], places[uint32](f.Scratch, f.Contacts)[:f.Contacts]
-	count := func(keep uint64) {
-		for r, word := range seen[:len(counts)] {
-			counts[r] += uint32(bits.OnesCount64(word &^ keep))
-			seen[r] = word & keep
-		}
-	}
-	counted := int64(math.MinInt64) // values below it are in counts
-	err := f.each(func(rows []uint16, words []int64) error {
-		if f.blockLo < counted || uint64(f.hi-f.blockLo) >= 64 {
-			return errManyValues
-		}
-		if uint64(f.hi-max(f.lo, counted)) >= 64 {
-			const behind = 2 // days, by which the bounds of a block lag where the clocks change
-			counted = f.hi - min(63, f.hi-f.blockLo+behind)
-			count(bitsBetween(counted, f.earlierHi))
-		}
-		for i, word := range words[:len(rows)] {
-			(*[kernel.Rows]uint64)(seen)[rows[i]] |= 1 << (word & 63)
-		}
-		return nil
-	})
-	if err != nil {
-		return nil, err
-	}
-	for w, wanted := range f.Wanted {
-		if wanted != 0 {
-			from, to := w<<6+bits.TrailingZeros64(wanted), w<<6+bits.Len64(wanted)
-			addBitCounts(counts[from:to], seen[from:to])
-		}
-	}
-	return OfCounts(f.Scratch, counts, f.Most), nil
-}
-
-// addBitCounts is not inlined, because its caller would spill registers in each round.
-//
-//go:noinline
-func addBitCounts(counts []uint32, masks []uint64) {
-	for i, mask := range masks[:len(counts)] {
-		counts[i] += uint32(bits.OnesCount64(mask))
-	}
-}
-
-// bitsBetween returns the bits of the values from lo to hi, which are at most 64.
-func bitsBetween(lo, hi int64) uint64 {
-	if lo > hi {
-		return 0
-	}
-	return bits.RotateLeft64(math.MaxUint64>>(63-(hi-lo)), int(lo&63))
 }

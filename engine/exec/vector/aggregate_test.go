@@ -29,7 +29,20 @@ const contacts = 20
 // aggregate returns an aggregate of blocks, which it compares with engine/scalar; nil if it gives up.
 func aggregate(t *testing.T, fn plan.AggFn, kind schema.Kind, blocks []block) *vector.Vector {
 	t.Helper()
-	a, s := &plan.Agg{Fn: fn, Prop: &plan.Prop{T: plan.Of(kind)}}, new(vector.Scratch)
+	return aggregateWithin(t, &plan.Agg{Fn: fn, Prop: &plan.Prop{T: plan.Of(kind)}}, blocks, math.MaxInt64)
+}
+
+// aggregateWithin is aggregate with a budget of bytes.
+func aggregateWithin(t *testing.T, a *plan.Agg, blocks []block, budget int64) *vector.Vector {
+	t.Helper()
+	fn, kind, s := a.Fn, a.Prop.T.Kind, new(vector.Scratch)
+	reserve := func(bytes int64) error {
+		budget -= bytes
+		if budget < 0 {
+			return errors.New("over the budget")
+		}
+		return nil
+	}
 	byContact, most := make([][]schema.Value, contacts), 0
 	for _, b := range blocks {
 		for i, r := range b.rows {
@@ -40,7 +53,7 @@ func aggregate(t *testing.T, fn plan.AggFn, kind schema.Kind, blocks []block) *v
 	all := make([]uint64, 1)
 	kernel.Fill(all, contacts)
 	got, err := s.Aggregate(a, &vector.Events{
-		Contacts: contacts, Most: uint64(most), Wanted: all, Reserve: func(int64) error { return nil },
+		Contacts: contacts, Most: uint64(most), Wanted: all, Reserve: reserve,
 		Each: func(f func(*vector.Block) error) error {
 			for _, b := range blocks {
 				if err := f(&vector.Block{Rows: b.rows, Values: s.OfInts(kind, b.values, nil, slices.Min(b.values), slices.Max(b.values))}); err != nil {
@@ -85,6 +98,32 @@ func TestDistinctOfRisingValues(t *testing.T) {
 			}
 			return start + int64(k)*step + rng.Int64N(width)
 		}))
+	}
+}
+
+// TestGatheredValues has values that lie close together and far apart, in runs or not, and with memory only for a sort.
+func TestGatheredValues(t *testing.T) {
+	const bytesToSort = 22
+	rng := evaltest.Rand(t)
+	for range 60 {
+		base, values, shift := []int64{0, -7, math.MaxInt64}[rng.IntN(3)], 1+rng.Int64N(1+rng.Int64N(200)), []int{0, 5, 40}[rng.IntN(3)]
+		blocks := randomBlocks(rng, 1+rng.IntN(40), func(int) int64 { return base - rng.Int64N(values)<<shift })
+		events, hasRuns := int64(0), rng.IntN(2) == 0
+		for _, b := range blocks {
+			events += int64(len(b.rows))
+			for i := 1; hasRuns && i < len(b.rows); i++ {
+				if rng.IntN(4) > 0 {
+					b.rows[i], b.values[i] = b.rows[i-1], b.values[i-1]
+				}
+			}
+		}
+		budget := []int64{events * bytesToSort, math.MaxInt64}[rng.IntN(2)]
+		for _, a := range []plan.Agg{{Fn: plan.AggDistinct}, {Fn: plan.AggMode}, {Fn: plan.AggMode, Strict: true}, {Fn: plan.AggMedian}, {Fn: plan.AggLargest, N: 3}} {
+			a.Prop = &plan.Prop{T: plan.Of(schema.KindInt)}
+			if aggregateWithin(t, &a, blocks, budget) == nil {
+				t.Fatalf("aggregate %d gave up", a.Fn)
+			}
+		}
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/storage/column"
+	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -124,6 +125,9 @@ func (v *Vector) constant() bool { return v.width == 0 && v.Kind != schema.KindB
 
 // Bounds returns the least and the greatest of the words that are valid. lo is above hi if none is.
 func Bounds(words []int64, valid []uint64) (lo, hi int64) {
+	if kernel.Count(valid) == len(words) {
+		return kernel.Bounds(words)
+	}
 	lo, hi = math.MaxInt64, math.MinInt64
 	for k, some := range valid {
 		if some == math.MaxUint64 {
