@@ -1,6 +1,7 @@
 package eval
 
 import (
+	"math"
 	"sort"
 
 	"github.com/musterdb/muster/engine/exec/eventindex"
@@ -107,6 +108,7 @@ type indexSpec struct {
 	win       plan.Window
 	keys      []*eventExpr
 	columns   []*eventExpr
+	fields    eventindex.Fields
 	minEvents int // a contact's key with fewer events can be dropped
 }
 
@@ -125,12 +127,11 @@ type chunkIndex struct {
 	partitions   []partition           // of the events that are taken
 	entryBytes   int64
 
-	keys, columns []*eventindex.Coder
-	pairs         map[[2]int64]int64 // interns pairs of keys, to combine several keys into one word
-	read          []wordColumn       // scratch
-	matchValues   []int64
-	probes        []eventindex.Probe
-	found         []eventindex.Range
+	keys, columns  []*eventindex.Coder
+	pairs          map[[2]int64]int64 // interns pairs of keys, to combine several keys into one word
+	read           []wordColumn       // scratch
+	matchValues    []int64
+	bundles, found []eventindex.Range
 }
 
 // partition is a range of contact rows whose events are sorted together.
@@ -227,6 +228,35 @@ func (x *chunkIndex) selectEvents(w *Worker, sel *selector, win plan.Window, chu
 	return nil
 }
 
+// dropRareContacts unselects the events of the contacts that have fewer than least, if the average contact has.
+func (x *chunkIndex) dropRareContacts(w *Worker, chunk, least int) {
+	const rowsPerEvent = 32 // are cleared and tested in the time that an event takes
+	contacts, events := w.view.ChunkLen(chunk), kernel.Count(x.taken)
+	if least < 2 || events > least*contacts || events*rowsPerEvent < contacts {
+		return
+	}
+	defer w.Release(w.Mark())
+	frequent := w.RowBits()
+	kernel.Range32(frequent[:], x.countByContact(w, contacts), uint32(least), math.MaxUint32)
+	for _, b := range x.blocks {
+		mark := w.Mark()
+		ofFrequent := w.Words(b.block.Len())
+		kernel.GatherBits(ofFrequent, frequent, b.block.Rows())
+		kernel.And(x.takenOf(b), ofFrequent)
+		w.Release(mark)
+	}
+}
+
+// countByContact returns the number of selected events of each contact, on the worker's stack.
+func (x *chunkIndex) countByContact(w *Worker, contacts int) []uint32 {
+	counts := vector.Buffer[uint32](&w.Scratch, kernel.Rows)
+	clear(counts[:contacts])
+	for _, b := range x.blocks {
+		kernel.Count32Sel((*[kernel.Rows]uint32)(counts), b.block.Rows(), x.takenOf(b))
+	}
+	return counts[:contacts]
+}
+
 // eventsOfAny is eventsOf, with nil for all contacts.
 func (c *cursor) eventsOfAny(contacts *[kernel.RowWords]uint64) ([]uint64, error) {
 	if contacts == nil {
@@ -250,16 +280,8 @@ func (x *chunkIndex) cutPartitions(w *Worker, chunk int) {
 	}
 
 	// Count each contact's events, and cut wherever a partition would exceed the limit.
-	acc := w.pushAccumulators()
-	defer w.popAccumulators()
-	if acc.u32 == nil {
-		acc.u32 = new([kernel.Rows]uint32)
-	}
-	counts := acc.u32[:contacts]
-	clear(counts)
-	for _, b := range x.blocks {
-		kernel.Count32Sel(acc.u32, b.block.Rows(), x.takenOf(b))
-	}
+	defer w.Release(w.Mark())
+	counts := x.countByContact(w, contacts)
 	x.partitions = x.partitions[:0]
 	var p partition
 	for _, n := range counts {
@@ -292,12 +314,14 @@ func (x *chunkIndex) fill(w *Worker, chunk int, partitions []partition) error {
 		events += p.events
 		largest = max(largest, p.events)
 	}
-	keyed := len(x.keys) > 0
-	x.entryBytes = eventindex.Bytes(events, largest, len(x.columns), w.view.ChunkLen(chunk), keyed)
+	x.entryBytes = eventindex.Bytes(events, largest, len(x.columns), w.view.ChunkLen(chunk), x.spec.fields)
 	if err := x.chargeMemory(w); err != nil {
 		return err
 	}
-	x.Reset(events, keyed, x.columns)
+	x.Reset(events, x.spec.fields, x.columns)
+	if len(x.keys) == 1 {
+		x.keys[0].KeptIn(&x.Keys)
+	}
 	s := w.pushSource()
 	defer w.popSource()
 	for _, p := range partitions {
@@ -307,7 +331,7 @@ func (x *chunkIndex) fill(w *Worker, chunk int, partitions []partition) error {
 				return err
 			}
 		}
-		x.Sort(p.from, p.to, x.spec.minEvents)
+		x.Sort(p.from, p.to)
 	}
 	return nil
 }
@@ -319,7 +343,9 @@ func (x *chunkIndex) sourceAt(chunk, i int) Source {
 	if i+1 < len(x.blocks) {
 		s.ahead = x.blocks[i+1].block
 		s.ahead.Fetch(0)
-		s.ahead.FetchTimes()
+		if x.spec.fields.Times {
+			s.ahead.FetchTimes()
+		}
 	}
 	return s
 }
@@ -338,14 +364,14 @@ func (x *chunkIndex) add(w *Worker, s *Source, b numberedBlock, p partition) err
 	if err != nil {
 		return err
 	}
-	batch := w.batchOf(b, keys)
+	batch := w.batchOf(b, keys, x.spec.fields.Times)
 	x.Add(&batch)
 	for k, value := range x.spec.columns {
 		read, err := value.read(w, s, keys.valid, x.columns[k])
 		if err != nil {
 			return err
 		}
-		x.Columns[k].Add(batch.Events, read.values, read.valid)
+		x.Columns[k].Add(&batch, read.values, read.valid)
 	}
 	if err := w.Err(); err != nil {
 		return err
@@ -354,14 +380,14 @@ func (x *chunkIndex) add(w *Worker, s *Source, b numberedBlock, p partition) err
 }
 
 // batchOf returns the events of a block that have keys, on the stack.
-func (w *Worker) batchOf(b numberedBlock, keys wordColumn) eventindex.Batch {
-	return eventindex.Batch{
-		Events:   w.list(keys.valid),
-		FirstRef: b.first,
-		Contacts: b.block.Rows(),
-		Keys:     keys.values,
-		Times:    w.Ints(w.OfTimes(b.block)),
+func (w *Worker) batchOf(b numberedBlock, keys wordColumn, withTimes bool) eventindex.Batch {
+	batch := eventindex.Batch{Events: w.list(keys.valid), FirstRef: b.first, Contacts: b.block.Rows(), Keys: keys.values}
+	batch.IsWhole = len(batch.Events) == b.block.Len() && b.block.InTimeOrder()
+	w.timeSorter.Sort(b.block, batch.Events)
+	if withTimes {
+		batch.Times = w.Ints(w.OfTimes(b.block))
 	}
+	return batch
 }
 
 // list converts a bitmap to a selection vector on the worker's stack.
@@ -370,12 +396,10 @@ func (w *Worker) list(rows []uint64) []uint32 {
 	return kernel.AppendRowsFrom(vector.Buffer[uint32](&w.Scratch, kernel.Count(rows)+spare)[:0], rows, 0)
 }
 
-// readKeys combines all keys of each event into one word. It is null if any key is null, and 0 if there are no keys.
+// readKeys combines all keys of each event into one word. It is null if any key is null. Without keys there are no words.
 func (x *chunkIndex) readKeys(w *Worker, s *Source, rows []uint64, keys []*eventExpr) (all wordColumn, err error) {
 	if len(keys) == 0 {
-		all = wordColumn{vector.Buffer[int64](&w.Scratch, s.n), rows}
-		clear(all.values)
-		return all, nil
+		return wordColumn{valid: rows}, nil
 	}
 	all, err = keys[0].read(w, s, rows, x.keys[0])
 	for k := 1; k < len(keys) && err == nil; k++ {

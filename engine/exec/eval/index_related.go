@@ -1,12 +1,14 @@
 package eval
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
 	"github.com/musterdb/muster/engine/exec/eval/internal/rewrite"
 	"github.com/musterdb/muster/engine/exec/eventindex"
 	"github.com/musterdb/muster/engine/exec/vector"
+	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/plan"
@@ -57,10 +59,20 @@ func (c *compiler) related(x *plan.Related) (*related, error) {
 		if err := c.initRelated(n, x.X); err != nil {
 			return nil, err
 		}
+		n.fields = n.neededFields()
 	}
 	c.relations[x] = n
 	c.relationsByText[key] = n
 	return n, nil
+}
+
+func (n *related) neededFields() eventindex.Fields {
+	orderMatters := n.needsPairs() || len(n.columns) > 0
+	return eventindex.Fields{
+		Keys:  len(n.keys) > 0,
+		Times: len(n.bounds) > 0 || orderMatters && len(n.sel.events) > 1,
+		Refs:  n.needsPairs(),
+	}
 }
 
 // initRelated splits the subquery into the inner selector, the join keys, the time bounds and the residual filter.
@@ -238,17 +250,17 @@ func (c *compiler) addBound(n *related, at plan.Expr, b timeBound) (err error) {
 
 var instants = eventindex.NewCoder(schema.Type{Kind: schema.KindTimestamp})
 
-// anyTimeOf returns the probe for all events of a contact that have a key.
-func anyTimeOf(contact uint16, key int64) eventindex.Probe {
-	return eventindex.Probe{Contact: contact, Key: key, From: math.MinInt64, To: math.MaxInt64}
-}
-
-// narrow restricts a probe by the bound, whose value for this row is at.
-func (b *timeBound) narrow(p *eventindex.Probe, at int64) {
+// narrow restricts the times from from[i] to to[i] by the bound, whose value for that row is at[i].
+func (b *timeBound) narrow(from, to, at []int64) {
+	gap := int64(kernel.Bit(b.isExclusive))
 	if b.isUpper {
-		p.To = min(p.To, max(at, math.MinInt64+1)-int64(kernel.Bit(b.isExclusive)))
-	} else {
-		p.From = max(p.From, min(at, math.MaxInt64-1)+int64(kernel.Bit(b.isExclusive)))
+		for i, time := range at[:len(to)] {
+			to[i] = min(to[i], max(time, math.MinInt64+1)-gap)
+		}
+		return
+	}
+	for i, time := range at[:len(from)] {
+		from[i] = max(from[i], min(time, math.MaxInt64-1)+gap)
 	}
 }
 
@@ -287,14 +299,15 @@ func (n *related) build(w *Worker, x *chunkIndex, chunk int) error {
 	if err == nil {
 		err = x.fill(w, chunk, x.partitions)
 	}
-	if err == nil && len(n.keys) > 0 && w.hasRoomFor(x.KeyTableBytes()) && x.MakeKeyTable() {
-		x.entryBytes += x.KeyTableBytes()
+	if err == nil {
+		x.entryBytes += x.FindBytes()
 		err = x.chargeMemory(w)
 	}
 	if err != nil {
 		x.drop(w)
 		return err
 	}
+	x.PrepareFind(w.view.ChunkLen(chunk))
 	x.chunk = chunk
 	return nil
 }
@@ -312,7 +325,7 @@ func (b *timeBound) narrowWindow(win, rows plan.Window) plan.Window {
 }
 
 // probe returns the outer events whose window is not null, and the index range that each matches. The results are valid
-// until the next call, and the first is on the worker's stack.
+// until the next call, and the first is on the worker's stack. x.bundles has the bundles of the ranges.
 func (n *related) probe(w *Worker, s *Source, rows []uint64, x *chunkIndex) ([]uint32, []eventindex.Range, error) {
 	keys, err := x.readKeys(w, s, rows, n.rowKeys)
 	if err != nil {
@@ -333,24 +346,10 @@ func (n *related) probe(w *Worker, s *Source, rows []uint64, x *chunkIndex) ([]u
 		}
 	}
 
-	// Build one probe for each row, and narrow it by each bound.
 	events := w.list(known)
-	contacts := s.block.Rows()
-	x.probes = slices.Grow(x.probes[:0], len(events))
-	x.found = slices.Grow(x.found[:0], len(events))
-	probes := x.probes[:len(events)]
-	found := x.found[:len(events)]
-	for k, i := range events {
-		probes[k] = anyTimeOf(contacts[i], keys.values[i])
-	}
-	for b := range n.bounds {
-		bound := n.bounds[b]
-		at := x.read[b].values
-		for k, i := range events {
-			bound.narrow(&probes[k], at[i])
-		}
-	}
-	x.Find(found, probes)
+	x.bundles = slices.Grow(x.bundles[:0], len(events))[:len(events)]
+	x.Find(x.bundles, valuesAt(w, s.block.Rows(), events), valuesAt(w, keys.values, events))
+	found := n.withinBounds(w, x, events)
 
 	// A null key or bound matches nothing, whatever its probe found.
 	if kernel.Count(probing) < len(events) {
@@ -363,6 +362,21 @@ func (n *related) probe(w *Worker, s *Source, rows []uint64, x *chunkIndex) ([]u
 	return events, found, w.Err()
 }
 
+// withinBounds narrows the bundles of some outer events by the values of their bounds, which are in x.read.
+func (n *related) withinBounds(w *Worker, x *chunkIndex, events []uint32) []eventindex.Range {
+	if len(n.bounds) == 0 {
+		return x.bundles
+	}
+	from := vector.Fill(vector.Buffer[int64](&w.Scratch, len(events)), math.MinInt64)
+	to := vector.Fill(vector.Buffer[int64](&w.Scratch, len(events)), math.MaxInt64)
+	for b := range n.bounds {
+		n.bounds[b].narrow(from, to, valuesAt(w, x.read[b].values, events))
+	}
+	x.found = slices.Grow(x.found[:0], len(events))[:len(events)]
+	x.Narrow(x.found, x.bundles, from, to)
+	return x.found
+}
+
 // each calls f with each outer event and the aggregate of its range.
 func (n *related) each(w *Worker, s *Source, x *chunkIndex, events []uint32, found []eventindex.Range, f func(int, eventindex.Result)) error {
 	if !n.needsPairs() && len(n.columns) == 0 {
@@ -372,12 +386,11 @@ func (n *related) each(w *Worker, s *Source, x *chunkIndex, events []uint32, fou
 		return x.chargeMemory(w)
 	}
 	r := &pairRow{Row: w.Row(nil), outer: w.Row(nil)}
-	contacts := s.block.Rows()
 	for k, i := range events {
 		if n.needsPairs() {
 			r.outer.MoveTo(s, int(i))
 		}
-		result, err := n.result(x, r, x.Run(int(contacts[i])), found[k])
+		result, err := n.result(x, r, x.bundles[k], found[k])
 		if err != nil {
 			return err
 		}
@@ -438,7 +451,9 @@ func (n *related) countMatches(x *chunkIndex, r *pairRow, found eventindex.Range
 		if n.agg.Fn == plan.AggLast {
 			position = found.Hi - 1 - k
 		}
-		x.moveTo(&r.Row, x.Refs[position])
+		if n.needsPairs() {
+			x.moveTo(&r.Row, x.Refs[position])
+		}
 		if n.residual != nil {
 			fits, err = n.residual.Test(r)
 		}
@@ -556,6 +571,9 @@ func (n *relatedNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 		copy(out, alive)
 	}
 	defer w.Release(w.Mark())
+	if n.isSemiJoin() {
+		return n.flipWithPartners(w, s, x, alive, out)
+	}
 	events, found, err := n.probe(w, s, alive, x)
 	if err != nil {
 		return err
@@ -573,6 +591,34 @@ func (n *relatedNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 	return x.chargeMemory(w)
 }
 
+// isSemiJoin reports whether all that matters is whether some event has the row's keys.
+func (n *relatedNode) isSemiJoin() bool {
+	someOrNone := n.did.Min == 1 && n.did.Max == math.MaxUint64 || n.did.Min == 0 && n.did.Max == 0
+	return someOrNone && n.fields == eventindex.Fields{Keys: true}
+}
+
+// flipWithPartners flips the bits of the rows whose keys some event has.
+func (n *relatedNode) flipWithPartners(w *Worker, s *Source, x *chunkIndex, alive, out []uint64) error {
+	keys, err := x.readKeys(w, s, alive, n.rowKeys)
+	if err != nil {
+		return err
+	}
+	has := w.Words(s.n)
+	if 2*kernel.Count(keys.valid) > s.n {
+		x.Has(has, s.block.Rows(), keys.values)
+		for k, word := range has {
+			out[k] ^= word & keys.valid[k]
+		}
+		return cmp.Or(w.Err(), x.chargeMemory(w))
+	}
+	events := w.list(keys.valid)
+	x.Has(has, valuesAt(w, s.block.Rows(), events), valuesAt(w, keys.values, events))
+	for k := range scan.RowsOf(has[:kernel.Words(len(events))]) {
+		out[events[k]>>6] ^= 1 << (events[k] & 63)
+	}
+	return cmp.Or(w.Err(), x.chargeMemory(w))
+}
+
 // Related evaluates a correlated subquery for the current event.
 func (r *Row) Related(of *plan.Related) (scalar.Value, error) {
 	n := r.w.prog.relations[of]
@@ -580,7 +626,7 @@ func (r *Row) Related(of *plan.Related) (scalar.Value, error) {
 	if err != nil {
 		return scalar.Value{}, err
 	}
-	found, known, err := n.probeOne(x, r)
+	bundle, found, known, err := n.probeOne(x, r)
 	if err != nil {
 		return scalar.Value{}, err
 	}
@@ -589,7 +635,7 @@ func (r *Row) Related(of *plan.Related) (scalar.Value, error) {
 		if n.agg.Fn == plan.AggValues {
 			return n.values(x, pair, found)
 		}
-		result, err = n.result(x, pair, x.Run(r.row), found)
+		result, err = n.result(x, pair, bundle, found)
 	}
 	if err == nil {
 		err = x.chargeMemory(r.w)
@@ -601,27 +647,31 @@ func (r *Row) Related(of *plan.Related) (scalar.Value, error) {
 }
 
 // probeOne is probe for a single event. known is false if its window is null.
-func (n *related) probeOne(x *chunkIndex, r *Row) (_ eventindex.Range, known bool, err error) {
+func (n *related) probeOne(x *chunkIndex, r *Row) (bundle, found eventindex.Range, known bool, err error) {
 	key, canMatch, err := x.keyAt(r, n.rowKeys)
 	if err != nil {
-		return eventindex.Range{}, false, err
+		return bundle, found, false, err
 	}
-	probe := [1]eventindex.Probe{anyTimeOf(uint16(r.row), key)}
+	from, to := []int64{math.MinInt64}, []int64{math.MaxInt64}
 	known = true
 	for _, b := range n.bounds {
 		at, valid, err := b.at.at(r, instants)
 		if err != nil {
-			return eventindex.Range{}, false, err
+			return bundle, found, false, err
 		}
-		b.narrow(&probe[0], at)
+		b.narrow(from, to, []int64{at})
 		canMatch = canMatch && valid
 		known = known && (valid || !b.isWindowBound)
 	}
-	var found [1]eventindex.Range
+	ranges := make([]eventindex.Range, 1)
 	if canMatch {
-		x.Find(found[:], probe[:])
+		x.Find(ranges, []uint16{uint16(r.row)}, []int64{key})
 	}
-	return found[0], known, nil
+	bundle = ranges[0]
+	if len(n.bounds) > 0 {
+		x.Narrow(ranges, ranges, from, to)
+	}
+	return bundle, ranges[0], known, nil
 }
 
 // values returns the SET of a range.

@@ -14,8 +14,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// summary evaluates a plan.Summary, as in PER order_id HAVING …. It groups each contact's events by a key, so that a group
-// is a range of the index, and evaluates an expression over each group's aggregates.
+// summary evaluates a plan.Summary, as in PER order_id HAVING …. It groups each contact's events by a key, and
+// evaluates an expression over each group's aggregates.
 type summary struct {
 	indexSpec
 	aggregates []groupAggregate
@@ -37,6 +37,7 @@ func (c *compiler) summary(sel *plan.Selector, win plan.Window, key plan.Expr, x
 	if err != nil {
 		return nil, err
 	}
+	m.fields = eventindex.Fields{Keys: true, Times: len(m.sel.events) > 1, Refs: true}
 	m.keys[0], err = c.eventExpr(key, c.env)
 	if err != nil || x.X == nil {
 		return m, err
@@ -96,55 +97,73 @@ func (c *compiler) summaryInputs(m *summary, e *vector.Expr) (err error) {
 	return nil
 }
 
-// groupBatch holds the groups of consecutive contacts.
+// groupBatch holds consecutive groups.
 type groupBatch struct {
 	*chunkIndex
-	chunk    int
-	bounds   []uint32 // group i is the entries from bounds[i] up to bounds[i+1]
-	contacts []uint16 // of each group
+	chunk     int
+	direct    *eventindex.DirectGroups // nil if the groups are the bundles of the index
+	first     int                      // the number of the first group
+	contacts  []uint16                 // of each group
+	groupKeys []int64
 }
 
-// groupBatchEvents is the number of events after which a batch takes no further contact.
-const groupBatchEvents = 4096
+// groupBatchLen is the number of groups after which a batch takes no further contact.
+const groupBatchLen = 2048
 
-// each calls f with batches of the groups of the selected events. It releases the worker's stack after each call.
+// each calls f with batches of the groups of the selected events. It releases the worker's stack after each call. If f returns
+// errNeedsSort, it gets all groups again, from the index.
 func (m *summary) each(w *Worker, x *chunkIndex, chunk int, f func(*groupBatch) error) error {
+	if err := m.eachDirectly(w, x, chunk, f); !errors.Is(err, errNeedsSort) {
+		return err
+	}
+	x.keys = codersOf(m.keys)
 	b := &groupBatch{chunkIndex: x, chunk: chunk}
 	for i := range x.partitions {
 		if err := x.fill(w, chunk, x.partitions[i:i+1]); err != nil {
 			return err
 		}
-		for next, mark := uint32(0), w.Mark(); int(next) < x.Len(); w.Release(mark) {
-			next = b.moveTo(next)
-			if err := w.Err(); err != nil {
-				return err
-			}
-			if err := f(b); err != nil {
-				return err
-			}
+		if err := m.inBatches(w, b, x.Contacts, x.Keys, f); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-// moveTo makes b the batch of groups that begins at an entry, and returns the entry after it.
-func (b *groupBatch) moveTo(first uint32) uint32 {
-	b.bounds = b.Bundles(b.bounds, first, groupBatchEvents)
-	b.contacts = slices.Grow(b.contacts[:0], len(b.bounds))[:len(b.bounds)-1]
-	contacts := b.contacts
-	ofEntries := b.Contacts
-	for i, entry := range b.bounds[:len(contacts)] {
-		contacts[i] = ofEntries[entry]
+func (m *summary) inBatches(w *Worker, b *groupBatch, contacts []uint16, keys []int64, f func(*groupBatch) error) error {
+	mark := w.Mark()
+	for b.first = 0; b.first < len(contacts); b.first += b.len() {
+		end := min(b.first+groupBatchLen, len(contacts))
+		for m.fields.ByContact && end < len(contacts) && contacts[end] == contacts[end-1] {
+			end++
+		}
+		b.contacts = contacts[b.first:end]
+		b.groupKeys = keys[b.first:end]
+		err := w.Err()
+		if err == nil {
+			err = f(b)
+		}
+		w.Release(mark)
+		if err != nil {
+			return err
+		}
 	}
-	return b.bounds[b.len()]
+	return nil
 }
 
 func (b *groupBatch) len() int { return len(b.contacts) }
 
-func (b *groupBatch) key(i int) int64 { return b.Keys[b.bounds[i]] }
+func (b *groupBatch) key(i int) int64 { return b.groupKeys[i] }
+
+// firstEvent returns the number of a group's first event.
+func (b *groupBatch) firstEvent(i int) uint32 {
+	if b.direct != nil {
+		return b.direct.FirstRefs[b.first+i]
+	}
+	return b.Refs[b.Bounds[b.first+i]]
+}
 
 func (b *groupBatch) aggregate(t groupAggregate, i int) (eventindex.Result, error) {
-	r := eventindex.Range{Lo: b.bounds[i], Hi: b.bounds[i+1]}
+	r := eventindex.Range{Lo: b.Bounds[b.first+i], Hi: b.Bounds[b.first+i+1]}
 	if t.column < 0 {
 		return eventindex.Count(r.Len()), nil
 	}
@@ -165,34 +184,30 @@ func (x *chunkIndex) coderOf(t groupAggregate) *eventindex.Coder {
 	return x.columns[t.column]
 }
 
-// groupVectors provides the key and the aggregates of a batch of groups as vectors. A method returns nil if the values have
-// no vector form.
-type groupVectors interface {
-	keyVector(w *Worker, all []uint64) *vector.Vector
-	aggregateVector(w *Worker, k int, t groupAggregate) *vector.Vector
-}
-
 func (b *groupBatch) keyVector(w *Worker, all []uint64) *vector.Vector {
-	keys := vector.Buffer[int64](&w.Scratch, b.len())
-	for i := range keys {
-		keys[i] = b.key(i)
-	}
+	keys := append(vector.Buffer[int64](&w.Scratch, b.len())[:0], b.groupKeys...)
 	return b.keys[0].Vector(&w.Scratch, keys, all)
 }
 
-func (b *groupBatch) aggregateVector(w *Worker, _ int, t groupAggregate) *vector.Vector {
+// aggregateVector returns nil if the values have no vector form.
+func (b *groupBatch) aggregateVector(w *Worker, k int, t groupAggregate) *vector.Vector {
+	if b.direct != nil {
+		out := b.direct.Results(&w.Scratch, k, b.first, b.first+b.len())
+		return out.Vector(&w.Scratch, b.coderOf(t))
+	}
 	out := eventindex.NewResults(&w.Scratch, t.Agg, b.len())
-	if out.SetAll(&w.Scratch, b.columnOf(t), t.Agg, b.bounds) != nil {
+	if out.SetAll(&w.Scratch, b.columnOf(t), t.Agg, b.Bounds[b.first:][:b.len()+1]) != nil {
 		return nil
 	}
 	return out.Vector(&w.Scratch, b.coderOf(t))
 }
 
-// values returns the expression's value for the groups of the given contacts, or nil if they must be evaluated one by one.
-func (m *summary) values(w *Worker, chunk int, contacts []uint16, b groupVectors) *vector.Vector {
+// values returns the expression's value for some groups, or nil if they must be evaluated one by one.
+func (m *summary) values(w *Worker, b *groupBatch) *vector.Vector {
 	if m.expr == nil {
 		return nil
 	}
+	contacts := b.contacts
 	all := w.Words(len(contacts))
 	kernel.Fill(all, len(contacts))
 	inputs := make([]*vector.Vector, len(m.inputs))
@@ -203,7 +218,7 @@ func (m *summary) values(w *Worker, chunk int, contacts []uint16, b groupVectors
 		case *plan.TotalRef:
 			inputs[k] = b.aggregateVector(w, x.Index, m.aggregates[x.Index])
 		default:
-			if v, err := w.memoVector(m.inputs[k], chunk); v != nil && err == nil {
+			if v, err := w.memoVector(m.inputs[k], b.chunk); v != nil && err == nil {
 				inputs[k] = vector.Take(&w.Scratch, v, contacts)
 			}
 		}
@@ -221,7 +236,10 @@ func (m *summary) passingGroups(w *Worker, b *groupBatch) ([]uint64, error) {
 	if m.scalar == nil {
 		return out, nil
 	}
-	v := m.values(w, b.chunk, b.contacts, b)
+	v := m.values(w, b)
+	if v == nil && b.direct != nil {
+		return nil, errNeedsSort
+	}
 	if v == nil {
 		return out, m.passingGroupsRowByRow(w, b, out)
 	}
@@ -363,28 +381,21 @@ func (n *leadsNode) find(w *Worker, x *chunkIndex, chunk int) error {
 	if err := x.selectEvents(w, sel, n.win, chunk, x.demand.contacts[:]); err != nil {
 		return err
 	}
+	x.dropRareContacts(w, chunk, n.minEvents)
 	leading := make([]uint64, len(x.taken))
-	err := n.leadingDirectly(w, x, chunk, leading)
-	if errors.Is(err, errNeedsSort) {
-		err = n.leadingBySorting(w, x, chunk, leading)
-	}
+	err := n.each(w, x, chunk, func(b *groupBatch) error {
+		passing, err := n.passingGroups(w, b)
+		for i := range scan.RowsOf(passing) {
+			number := b.firstEvent(i)
+			leading[number>>6] |= 1 << (number & 63)
+		}
+		return err
+	})
 	if err == nil {
 		copy(x.taken, leading)
 		x.chunk = chunk
 	}
 	return err
-}
-
-// leadingBySorting is the general form of leadingDirectly: it groups by sorting.
-func (m *summary) leadingBySorting(w *Worker, x *chunkIndex, chunk int, leading []uint64) error {
-	return m.each(w, x, chunk, func(b *groupBatch) error {
-		passing, err := m.passingGroups(w, b)
-		for i := range scan.RowsOf(passing) {
-			number := b.Refs[b.bounds[i]]
-			leading[number>>6] |= 1 << (number & 63)
-		}
-		return err
-	})
 }
 
 // rankedInput is a plan.Agg with a Rank: the key of each contact's n-th group in some order.
@@ -399,6 +410,7 @@ func (c *compiler) ranked(x *plan.Agg, in scope) (input, error) {
 	if err != nil || m.expr == nil {
 		return nil, err
 	}
+	m.fields.ByContact = true
 	return c.contactInput(&rankedInput{m, x.Rank.N, x.Rank.By.X.Type().Type}, in), nil
 }
 
@@ -414,7 +426,7 @@ func (in *rankedInput) read(w *Worker, s *Source, rows []uint64) (*vector.Vector
 		return nil, err
 	}
 	err := in.each(w, x, s.chunk, func(b *groupBatch) error {
-		if !rank.reset(w, b, in.values(w, b.chunk, b.contacts, b), in.by) {
+		if !rank.reset(w, b, in.values(w, b), in.by) {
 			return vector.ErrGaveUp
 		}
 		for lo, hi := 0, 0; lo < len(b.contacts); lo = hi {
@@ -439,6 +451,8 @@ type ranking struct {
 	by    wordColumn
 	coder *eventindex.Coder // of by
 	order []int
+
+	isPlain bool // by has no nulls, and its words are in the order of its values
 }
 
 // reset loads the sort values of a batch. It returns false if they have no 64-bit encoding.
@@ -452,6 +466,7 @@ func (r *ranking) reset(w *Worker, b *groupBatch, v *vector.Vector, t schema.Typ
 	r.coder = eventindex.NewCoder(t)
 	r.by = wordColumn{valid: w.Both(v.Len(), all, v.Valid)}
 	r.by.values, ok = r.coder.Words(&w.Scratch, v, r.by.valid)
+	r.isPlain = t.Kind != schema.KindText && kernel.Count(r.by.valid) == v.Len()
 	return ok || v.Kind == schema.KindNull
 }
 
@@ -467,11 +482,28 @@ func (r *ranking) compare(i, k int) int {
 	return r.keys[0].Compare(r.key(i), r.key(k))
 }
 
+// top returns the first of the groups from lo up to hi.
+func (r *ranking) top(lo, hi int) int {
+	best := lo
+	for i := lo + 1; i < hi; i++ {
+		if r.isPlain && r.by.values[i] < r.by.values[best] {
+			continue
+		}
+		if r.compare(i, best) < 0 {
+			best = i
+		}
+	}
+	return best
+}
+
 // maxInsertionRank is the largest rank that is found by insertion into a short list instead of a full sort.
 const maxInsertionRank = 8
 
 // nth returns the n-th, from 1 on, of the groups from lo up to hi.
 func (r *ranking) nth(lo, hi, n int) int {
+	if n == 1 {
+		return r.top(lo, hi)
+	}
 	r.order = r.order[:0]
 	for i := lo; i < hi; i++ {
 		r.order = append(r.order, i)

@@ -32,7 +32,8 @@ func (k keyRange) narrow(w *Worker, sel *selector, chunk int, events []schema.Ev
 		span = k.widen(span, &c)
 	}
 	narrowed := *sel
-	narrowed.filter = &spanLeaf{Column: Column{Props: k.inner}, Span: span}
+	narrowed.keys = &spanLeaf{Column: Column{Props: k.inner}, Span: span}
+	narrowed.filter = narrowed.keys
 	if sel.filter != nil {
 		narrowed.filter = &andNode{terms: []node{narrowed.filter, sel.filter}}
 	}
@@ -40,10 +41,13 @@ func (k keyRange) narrow(w *Worker, sel *selector, chunk int, events []schema.Ev
 }
 
 // widen returns a span that also holds the keys of a block's events in the window. The bounds that the block keeps are too wide
-// for this: those of texts begin at code 0.
+// for this: they may be those of a block that it was split from.
 func (k keyRange) widen(span scan.Span, c *cursor) scan.Span {
 	w := c.w
 	n := c.block.Len()
+	if lo, hi, ok := c.block.PropBounds(k.probing[c.event]); !ok || span.Lo <= lo && hi <= span.Hi {
+		return span
+	}
 	defer w.Release(w.Mark())
 	keys := w.OfColumn(w.prop(c, &Column{Props: k.probing}), n)
 	within := w.Words(n)

@@ -2,6 +2,7 @@ package eval
 
 import (
 	"fmt"
+	"maps"
 	"strconv"
 	"testing"
 
@@ -81,24 +82,37 @@ func TestFewTextsAreCountedUnderTheLatch(t *testing.T) {
 	}
 }
 
-// TestIDsAreTallied has PER tally the bundles of ids, and sort those of a key that all contacts have.
-func TestIDsAreTallied(t *testing.T) {
+// TestKeyRangeSkipsBlocks has PER on a few days in the middle of a history of rising ids.
+func TestKeyRangeSkipsBlocks(t *testing.T) {
 	s := pagesShard(t)
-	for key, tallied := range map[string]bool{"cat": true, "qty": false} {
-		w := programOf(t, s, "COUNT DID view PER "+key+" [sum(qty) > 100]").Worker()
-		if _, err := w.Count(t.Context(), 0); err != nil || len(w.indexes) != 1 {
-			t.Fatal(err, len(w.indexes))
+	evaltest.Apply(t, s, &change.Maintain{Stamp: evaltest.Clock + 3*evaltest.Day, Settling: change.Settling{PackFrom: 1}})
+	w := programOf(t, s, "COUNT DID view PER cat [sum(qty) > 100] BETWEEN 52d AND 50d AGO").Worker()
+	defer w.Close()
+	did := w.prog.where.(*didNode)
+	per := did.sel.filter.(*leadsNode)
+	events := 0
+	for c := w.cursor(per.keyRange.narrow(w, per.sel, 0, did.sel.events, did.win), per.win, 0); c.advance(); {
+		events += c.block.Len()
+	}
+	if events == 0 || events > 15*pagesADay {
+		t.Errorf("%d events are walked for two days of %d each", events, pagesADay)
+	}
+}
+
+// TestDistinctStopsAtEnough compares a count that may stop with one that may not.
+func TestDistinctStopsAtEnough(t *testing.T) {
+	s := classShard(t, evaltest.Rand(t), 1000, 300)
+	ids := func(condition string) map[string]bool {
+		q, err := bound("COUNT " + condition)
+		if err != nil {
+			t.Fatal(err)
 		}
-		for of, x := range w.indexes {
-			m := &summary{indexSpec: *of}
-			if err := x.selectEvents(w, m.sel, m.win, 0, w.alive(0)); err != nil {
-				t.Fatal(err)
-			}
-			if err := m.leadingDirectly(w, x, 0, make([]uint64, len(x.taken))); (err == nil) != tallied {
-				t.Errorf("PER %s: %v", key, err)
-			}
+		return matchingIDs(t, &s.View, q.Where)
+	}
+	for _, test := range []string{">= 2", "> 2", "= 2", "<> 1", "< 3", "<= 2", "> 1.5", "> -1", ">= 1 AND distinct(view.cat) < 4"} {
+		if got, want := ids("distinct(view.cat) "+test), ids("distinct(view.cat) + 0 "+test); !maps.Equal(got, want) {
+			t.Errorf("%s: %d contacts, want %d", test, len(got), len(want))
 		}
-		w.Close()
 	}
 }
 

@@ -17,6 +17,7 @@ type selector struct {
 	filter node                     // nil means all events
 	keep   map[schema.EventID]int64 // the retention cutoff of each type; see plan.Selector.Keep
 	times  *scan.Span               // a time range that filter implies; may be nil
+	keys   *spanLeaf                // a range of a property that filter implies; may be nil
 	pruner *windowPruner            // set if filter includes a per-contact window
 
 	onlyWindowCosts bool // only that window makes the filter costly, so skipping contacts saves little
@@ -101,7 +102,8 @@ func (w *Worker) pendingOf(sel *selector, contacts []uint64) *[kernel.RowWords]u
 		return nil
 	}
 	mostContacts := 2*kernel.Count(contacts) > 64*len(contacts)
-	if mostContacts && sel.onlyWindowCosts {
+	_, isPer := sel.filter.(*leadsNode) // it costs once for the chunk, not for each event
+	if mostContacts && (sel.onlyWindowCosts || isPer) {
 		return nil
 	}
 	wanted := w.RowBits()
@@ -132,7 +134,7 @@ func (c *cursor) advance() bool {
 		if len(c.rest) > 0 && c.rest[0].MinTime() <= c.win.To {
 			c.block = c.rest[0]
 			c.rest = c.rest[1:]
-			if c.block.MaxTime() >= c.win.From {
+			if c.block.MaxTime() >= c.win.From && c.mayHaveKeys() {
 				c.prefetch(0)
 				return true
 			}
@@ -142,6 +144,16 @@ func (c *cursor) advance() bool {
 			return false
 		}
 	}
+}
+
+// mayHaveKeys reports whether the block's bounds meet the selector's range of keys.
+func (c *cursor) mayHaveKeys() bool {
+	keys := c.sel.keys
+	if keys == nil {
+		return true
+	}
+	lo, hi, ok := c.block.PropBounds(keys.Props[c.event])
+	return ok && lo <= keys.Hi && keys.Lo <= hi
 }
 
 // retreat is advance from the last block to the first, for a selector of one type.

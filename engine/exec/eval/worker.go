@@ -12,6 +12,7 @@ import (
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/tile"
 )
 
 // Worker evaluates one program in one goroutine. Its scratch memory is kept from chunk to chunk, and after
@@ -49,6 +50,8 @@ type scratch struct {
 	leaf  column.Chunk // of ColumnOnStack
 	props propReaders
 	texts column.TextReader
+
+	timeSorter tile.TimeSorter
 
 	merges  []*mergeScratch // used as a stack
 	mergeAt int

@@ -17,7 +17,9 @@ import (
 type Column struct {
 	*Coder
 	words []int64
-	nulls []bool
+	nulls []uint8 // 1 where the value is null
+
+	hasNulls bool
 
 	some      []int64             // scratch
 	long      map[uint32]*longRun // by the beginning of the run
@@ -25,24 +27,25 @@ type Column struct {
 	longBytes int64
 }
 
-// Add appends the values of the events of a Batch. words and valid are indexed by the elements of events. None of the other events
-// is valid.
-func (c *Column) Add(events []uint32, words []int64, valid []uint64) {
+// Add appends the values of the events of a Batch. words and valid are indexed by the elements of its Events. None of the other
+// events is valid.
+func (c *Column) Add(b *Batch, words []int64, valid []uint64) {
 	before := len(c.words)
-	c.words = appendSome(c.words, words, events)
+	c.words = appendEvents(c.words, words, b)
 	c.nulls = c.nulls[:len(c.words)]
 	nulls := c.nulls[before:]
-	if kernel.Count(valid) == len(events) {
+	if kernel.Count(valid) == len(b.Events) {
 		clear(nulls)
 		return
 	}
-	for i, event := range events {
-		nulls[i] = valid[event>>6]>>(event&63)&1 == 0
+	c.hasNulls = true
+	for i, event := range b.Events {
+		nulls[i] = uint8(^valid[event>>6] >> (event & 63) & 1)
 	}
 }
 
 // At returns the value of an entry.
-func (c *Column) At(place uint32) (word int64, null bool) { return c.words[place], c.nulls[place] }
+func (c *Column) At(place uint32) (word int64, null bool) { return c.words[place], c.nulls[place] != 0 }
 
 // Result is an aggregate of some events.
 type Result struct {
@@ -70,7 +73,7 @@ func (c *Column) atEnd(last bool, r Range) Result {
 	case last:
 		r.Lo = r.Hi - 1
 	}
-	return Result{Known: !c.nulls[r.Lo], Word: c.words[r.Lo]}
+	return Result{Known: c.nulls[r.Lo] == 0, Word: c.words[r.Lo]}
 }
 
 // Known returns the words of a range that are not null. They may be changed, and last until the next call.
@@ -79,7 +82,7 @@ func (c *Column) Known(r Range) []int64 {
 	n, nulls := uint64(0), c.nulls[r.Lo:r.Hi]
 	for i, word := range c.words[r.Lo:r.Hi] {
 		c.some[n] = word
-		n += kernel.Bit(!nulls[i])
+		n += kernel.Bit(nulls[i] == 0)
 	}
 	return c.some[:n]
 }
@@ -105,18 +108,7 @@ func (c *Coder) OfWords(a *plan.Agg, words []int64) (Result, error) {
 		return c.mode(words, a.Strict), nil
 	}
 	c.sort(words)
-	return Result{Known: true, Word: words[placeOf(a, n)]}, nil
-}
-
-// placeOf returns which of n values, in their order, an aggregate is.
-func placeOf(a *plan.Agg, n int) int {
-	switch a.Fn {
-	case plan.AggMedian:
-		return (n - 1) / 2
-	case plan.AggMax, plan.AggLargest:
-		return n - max(int(a.N), 1)
-	}
-	return max(int(a.N), 1) - 1
+	return Result{Known: true, Word: words[vector.PlaceOf(a, n)]}, nil
 }
 
 func (c *Coder) sort(words []int64) {
@@ -288,14 +280,17 @@ func (out *Results) SetEnds(c *Column, last bool, rows []uint32, ranges []Range)
 			place = r.Hi - 1
 		}
 		place = min(place, uint32(len(words)-1)) // that of an empty range may lie outside
-		known := kernel.Bit(r.Lo < r.Hi) & kernel.Bit(!nulls[place])
+		known := kernel.Bit(r.Lo < r.Hi)
+		if c.hasNulls {
+			known &^= uint64(nulls[place])
+		}
 		row := rows[i]
 		out.words[row] = words[place] & -int64(known)
 		out.valid[row>>6] |= known << (row & 63)
 	}
 }
 
-// SetAll sets all results to the aggregates of ranges that follow each other, as Index.Bundles gives them. Without a column it
+// SetAll sets all results to the aggregates of ranges that follow each other, as Index.Bounds has them. Without a column it
 // counts the entries.
 func (out *Results) SetAll(s *vector.Scratch, c *Column, a *plan.Agg, bounds []uint32) error {
 	if c == nil {
@@ -329,7 +324,7 @@ func (out *Results) setSums(s *vector.Scratch, c *Column, bounds []uint32) bool 
 	sums, counts := vector.Buffer[int64](s, len(words)+1), vector.Buffer[uint32](s, len(words)+1)
 	sum, count, magnitudes := int64(0), uint32(0), int64(0)
 	for i, word := range words {
-		known := int64(kernel.Bit(!nulls[i]))
+		known := int64(kernel.Bit(nulls[i] == 0))
 		sums[i], counts[i], word = sum, count, word&-known
 		sum, count, magnitudes = sum+word, count+uint32(known), magnitudes|(word^word>>63)
 	}

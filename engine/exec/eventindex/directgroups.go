@@ -5,50 +5,37 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/musterdb/muster/engine/exec/internal/pairtable"
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// DirectGroups has counts, sums and extremes of the bundles of a chunk: of the events that have one contact and one key. Unlike an Index it
-// keeps and sorts no event. It numbers the bundles as they come, by the low bits of their keys, and so suits keys that mostly belong to
-// one contact (see keytable.go). It is of one goroutine.
+// DirectGroups has counts, sums and extremes of the bundles of a chunk. It gets an entry for each event, or for each run of neighbours
+// of one bundle, such as the lines of an order. Finish then folds the entries of a bundle into its first. It is of one goroutine.
 type DirectGroups struct {
-	// By the number of a bundle:
+	// By entry, and after Finish by bundle:
 	Contacts  []uint16
 	Keys      []int64
 	FirstRefs []uint32 // of its first event in total order
-	firstAt   []int64  // the time of that event
+	firstAt   []int64  // the time of that event; empty if the batches have no times
+	sizes     []uint32 // its events
 	totals    []directAggregate
 
-	latest int64 // the time of any event
+	events    int      // at most so many are added
+	joinsRuns bool     // no aggregate needs the single values
+	runs      []uint32 // where the runs of the last batch begin among its events, and then their number; empty if it has none
 
-	slots              []uint32 // the number of a bundle plus 1, or 0
-	numbers            []uint32 // of the events that were added last
-	events, collisions int
-
-	someWords    []int64 // scratch
-	someContacts []uint16
-	held, spare  []uint32
-	begin        []uint64
-	runs         eventRuns
-}
-
-// directAggregate is an aggregate of each bundle.
-type directAggregate struct {
-	*plan.Agg
-	words  []int64  // the sum or the extreme
-	counts []uint32 // of the values that are not null
-
-	// isCounted is false while counts tell only which bundles have a value: none was null, and the aggregate needs no more.
-	isCounted bool
+	pairs  pairtable.Table
+	bitmap []uint64 // until Finish: where the runs begin
+	sortScratch
 }
 
 // CanAggregateDirectly says whether a DirectGroups computes an aggregate of values of a type.
 func CanAggregateDirectly(a *plan.Agg, of schema.Type) bool {
 	switch a.Fn {
-	case plan.AggCount:
+	case plan.AggCount, plan.AggDistinct:
 		return true
 	case plan.AggSum, plan.AggAvg:
 		return formOf(a) >= asSum
@@ -60,27 +47,27 @@ func CanAggregateDirectly(a *plan.Agg, of schema.Type) bool {
 
 var directGroupsPool = sync.Pool{New: func() any { return new(DirectGroups) }}
 
-// DirectGroupsBytes returns the memory of a DirectGroups of so many events and aggregates.
+// DirectGroupsBytes returns the most memory of a DirectGroups of so many events and aggregates.
 func DirectGroupsBytes(events, aggregates int) int64 {
-	const bundle, total = 2 + 8 + 4 + 8, 8 + 4
-	return int64(events)*int64(bundle+total*aggregates) + 4*int64(slotsFor(events))
+	const entry, total = 2 + 8 + 4 + 8 + 4, 8 + 4
+	return int64(events)*int64(entry+sortBytes+total*aggregates) + pairtable.Bytes(events)
 }
 
 // NewDirectGroups returns an empty DirectGroups for at most so many events.
 func NewDirectGroups(events int, aggregates []*plan.Agg) *DirectGroups {
 	t := directGroupsPool.Get().(*DirectGroups)
-	t.events, t.collisions = 0, 0
-	t.latest = math.MinInt64
-	t.slots = sized(t.slots, slotsFor(events))
-	clear(t.slots)
+	t.events = events
 	t.Contacts = sized(t.Contacts, events)[:0]
 	t.Keys = sized(t.Keys, events)[:0]
 	t.FirstRefs = sized(t.FirstRefs, events)[:0]
-	t.firstAt = sized(t.firstAt, events)[:0]
+	t.sizes = sized(t.sizes, events)[:0]
+	t.firstAt = t.firstAt[:0]
 	t.totals = sized(t.totals, len(aggregates))
+	t.joinsRuns = true
 	for i, a := range aggregates {
 		total := &t.totals[i]
-		*total = directAggregate{a, sized(total.words, events)[:0], sized(total.counts, events)[:0], a.Fn == plan.AggCount || a.Fn == plan.AggAvg}
+		*total = directAggregate{a, total.words[:0], total.nulls[:0]}
+		t.joinsRuns = t.joinsRuns && a.Fn != plan.AggDistinct
 	}
 	return t
 }
@@ -95,251 +82,105 @@ func (t *DirectGroups) Close() {
 	}
 }
 
-// Len returns the number of bundles.
+// Len returns the number of entries, and after Finish that of bundles.
 func (t *DirectGroups) Len() int { return len(t.Keys) }
 
-// Add adds events, whose Refs are above all earlier ones. Each aggregate must then get their values by AddValues. It returns false if
-// the keys do not suit a DirectGroups, which is of no use then.
-func (t *DirectGroups) Add(b *Batch) bool {
-	t.events += len(b.Events)
-	if !t.runs.find(b) {
-		return t.number(b)
+// Add adds events, whose Refs are above all earlier ones. Batches without Times must follow each other in time. Each aggregate with an
+// argument must then get their values by AddValues.
+func (t *DirectGroups) Add(b *Batch) {
+	entries, before := *b, t.Len()
+	if t.findRuns(b) {
+		t.places = sized(t.places, len(t.runs)-1)
+		kernel.Take(t.places, b.Events, t.runs[:len(t.places)])
+		entries.Events = t.places
+		entries.IsWhole = false
 	}
-	heads := *b
-	heads.Events = t.runs.heads
-	if !t.number(&heads) {
+	t.Contacts = appendEvents(t.Contacts, b.Contacts, &entries)
+	t.Keys = appendEvents(t.Keys, b.Keys, &entries)
+	t.FirstRefs = appendRefs(t.FirstRefs, &entries)
+	if b.Times != nil {
+		t.firstAt = appendEvents(slices.Grow(t.firstAt, t.events-before), b.Times, &entries)
+	}
+	t.sizes = t.sizes[:t.Len()]
+	sizes, runs := t.sizes[before:], t.runs
+	if len(runs) == 0 {
+		vector.Fill(sizes, 1)
+		return
+	}
+	for i := range sizes {
+		sizes[i] = runs[i+1] - runs[i]
+	}
+}
+
+// findRuns sets t.runs. It leaves them empty and returns false if they are too short to pay.
+func (t *DirectGroups) findRuns(b *Batch) bool {
+	n := len(b.Events)
+	t.runs = t.runs[:0]
+	if !t.joinsRuns {
 		return false
 	}
-	t.held = sized(t.held, len(b.Events))
-	kernel.SpreadRuns(t.held, t.numbers, t.runs.starts)
-	t.numbers, t.held = t.held, t.numbers
-	return true
-}
-
-// number finds or begins the bundle of each event, and returns what Add does.
-func (t *DirectGroups) number(b *Batch) bool {
-	const headStart = 16 // collisions
-	before := t.Len()
-	keys, contacts := chosen(&t.someWords, b.Keys, b.Events), chosen(&t.someContacts, b.Contacts, b.Events)
-	t.numbers = sized(t.numbers, len(keys))
-	t.held = sized(t.held, len(keys))
-	n := claimSlots(t.slots, t.numbers, t.held, keys, uint32(before))
-	t.Keys, t.Contacts = t.Keys[:n], t.Contacts[:n]
-	firsts := t.nameBundles(keys, contacts, uint32(before))
-	if !t.allInTheirBundles(keys, contacts) && !t.renumber(keys, contacts, t.events/8+headStart) {
+	t.bitmap = sized(t.bitmap, kernel.Words(n))
+	clear(t.bitmap)
+	kernel.MarkChanges(t.bitmap, ofEvents(&t.spare16, b.Contacts, b))
+	if kernel.Count(t.bitmap) >= n*3/4 {
 		return false
 	}
-	t.FirstRefs = t.FirstRefs[:t.Len()]
-	times := chosen(&t.someWords, b.Times, b.Events)
-	// Events mostly come in the order of time. The one that begins a bundle is then its first.
-	if len(times) > 0 && times[0] >= t.latest && t.Len() == int(n) && slices.IsSorted(times) {
-		t.latest = times[len(times)-1]
-		t.firstAt = t.firstAt[:n]
-		kernel.Take(t.firstAt[before:], times, firsts)
-		for i, first := range firsts {
-			t.FirstRefs[before+i] = b.FirstRef + b.Events[first]
-		}
-		return true
+	kernel.MarkChanges(t.bitmap, ofEvents(&t.spare64, b.Keys, b))
+	if kernel.Count(t.bitmap) >= n*3/4 {
+		return false
 	}
-	t.firstAt = extended(t.firstAt, t.Len(), math.MaxInt64)
-	t.noteFirsts(times, b.Events, b.FirstRef)
+	t.runs = append(kernel.AppendRowsFrom(t.runs, t.bitmap, 0), uint32(n))
 	return true
 }
 
-// chosen returns the values at some ascending places. They lie in a buffer unless they are all.
-func chosen[T kernel.Plain](buffer *[]T, values []T, places []uint32) []T {
-	if len(places) == len(values) {
-		return values
-	}
-	*buffer = sized(*buffer, len(places))
-	kernel.Take(*buffer, values, places)
-	return *buffer
-}
-
-// Which events begin a bundle cannot be predicted. So the loops over events have no branch on that, and each is so short that its
-// variables stay in registers.
-
-// claimSlots sets numbers to the bundles in the slots of some keys. A free slot gets the next number after n, which it returns.
-// It sets held to what the slots had before.
-//
-//go:noinline
-func claimSlots(slots, numbers, held []uint32, keys []int64, n uint32) uint32 {
-	mask := int64(len(slots) - 1)
-	held = held[:len(numbers)]
-	for i, key := range keys[:len(numbers)] {
-		slot := &slots[key&mask]
-		before := *slot
-		held[i] = before
-		isFree := uint32((int64(before) - 1) >> 63)
-		n -= isFree
-		taken := before | n&isFree
-		*slot = taken
-		numbers[i] = taken - 1
-	}
-	return n
-}
-
-// nameBundles gives each bundle from a number on the key and the contact of the event that begins it, and returns the places of these.
-func (t *DirectGroups) nameBundles(keys []int64, contacts []uint16, from uint32) []uint32 {
-	t.begin = sized(t.begin, kernel.Words(len(keys)))
-	kernel.Range32(t.begin, t.held, 0, 0)
-	t.spare = kernel.AppendRowsFrom(t.spare[:0], t.begin, 0)
-	kernel.Take(t.Keys[from:], keys, t.spare)
-	kernel.Take(t.Contacts[from:], contacts, t.spare)
-	return t.spare
-}
-
-func (t *DirectGroups) allInTheirBundles(keys []int64, contacts []uint16) bool {
-	ofBundles, theirContacts := t.Keys, t.Contacts[:len(t.Keys)]
-	keys, contacts = keys[:len(t.numbers)], contacts[:len(t.numbers)]
-	for i, number := range t.numbers {
-		if ofBundles[number] != keys[i] || theirContacts[number] != contacts[i] {
-			return false
+// Finish makes bundles of the entries, and drops those with fewer events than least. All contacts are below chunkLen.
+func (t *DirectGroups) Finish(chunkLen, least int) {
+	for i := range t.totals {
+		if total := &t.totals[i]; total.Fn == plan.AggDistinct {
+			t.markFirstValues(total, chunkLen)
 		}
 	}
-	return true
+	t.pairs.Build(chunkLen, t.Contacts, t.Keys)
+	pairtable.AddUp(&t.pairs, t.sizes)
+	if len(t.firstAt) > 0 {
+		t.findFirstEvents()
+	}
+	t.bitmap = sized(t.bitmap, len(t.pairs.Heads()))
+	kernel.Range32(t.bitmap, t.sizes, uint32(least), math.MaxUint32)
+	kernel.And(t.bitmap, t.pairs.Heads())
+	t.places = kernel.AppendRowsFrom(t.places[:0], t.bitmap, 0)
+	for i := range t.totals {
+		total := &t.totals[i]
+		total.fold(&t.pairs)
+		total.words = pairtable.Keep(total.words, t.places)
+		total.nulls = pairtable.Keep(total.nulls, t.places)
+	}
+	t.Contacts = pairtable.Keep(t.Contacts, t.places)
+	t.Keys = pairtable.Keep(t.Keys, t.places)
+	t.FirstRefs = pairtable.Keep(t.FirstRefs, t.places)
+	t.sizes = pairtable.Keep(t.sizes, t.places)
 }
 
-// renumber finds the bundles of the events whose slots another one has. It returns false once there have been more than a limit.
-func (t *DirectGroups) renumber(keys []int64, contacts []uint16, limit int) bool {
-	for i, number := range t.numbers {
-		if t.Keys[number] == keys[i] && t.Contacts[number] == contacts[i] {
-			continue
-		}
-		if t.collisions++; t.collisions > limit {
-			return false
-		}
-		slot := t.otherSlot(keys[i], contacts[i])
-		if *slot == 0 {
-			t.Keys, t.Contacts = append(t.Keys, keys[i]), append(t.Contacts, contacts[i])
-			*slot = uint32(t.Len())
-		}
-		t.numbers[i] = *slot - 1
-	}
-	return true
-}
-
-func (t *DirectGroups) noteFirsts(times []int64, events []uint32, firstRef uint32) {
-	firstAt, firstRefs := t.firstAt, t.FirstRefs[:len(t.firstAt)]
-	times, events = times[:len(t.numbers)], events[:len(t.numbers)]
-	for i, number := range t.numbers {
-		at, ref := firstAt[number], firstRefs[number]
-		earlier := -uint32(kernel.Bit(times[i] < at))
-		firstAt[number] = min(at, times[i])
-		firstRefs[number] = ref ^ (ref^(firstRef+events[i]))&earlier
-	}
-	for _, time := range times {
-		t.latest = max(t.latest, time)
-	}
-}
-
-// extended lengthens a slice that has the capacity, and sets the new elements to a value.
-func extended[T any](values []T, n int, value T) []T {
-	before := len(values)
-	values = values[:n]
-	for i := before; i < n; i++ {
-		values[i] = value
-	}
-	return values
-}
-
-// otherSlot returns the slot of a bundle whose first choice another one has, or the free slot that it gets.
-func (t *DirectGroups) otherSlot(key int64, contact uint16) *uint32 {
-	// Neighbouring keys fill long runs of slots, so the tries lie far apart. An odd distance reaches all slots, and half are free.
-	hash := kernel.Mix(kernel.Mix(uint64(key)) + uint64(contact))
-	for at, distance := hash, hash>>32|1; ; at += distance {
-		slot := &t.slots[at&uint64(len(t.slots)-1)]
-		if *slot == 0 || t.Keys[*slot-1] == key && t.Contacts[*slot-1] == contact {
-			return slot
+func (t *DirectGroups) findFirstEvents() {
+	for repeats := range t.pairs.EachRepeats {
+		for _, i := range repeats {
+			if first := t.pairs.Firsts[i]; t.firstAt[i] < t.firstAt[first] {
+				t.firstAt[first] = t.firstAt[i]
+				t.FirstRefs[first] = t.FirstRefs[i]
+			}
 		}
 	}
 }
 
-// AddValues adds the values of the events that were added last to aggregate k. words and valid are indexed by the elements of events;
-// count(*) has no words. It returns false if 64 bits may not suffice for a sum.
-func (t *DirectGroups) AddValues(k int, events []uint32, words []int64, valid []uint64) bool {
-	total := &t.totals[k]
-	numbers := t.numbers[:len(events)]
-	if kernel.Count(valid) < len(events) {
-		events, numbers = t.withValues(events, valid)
-		total.isCounted = true
-	}
-	if total.isCounted {
-		counts := extended(total.counts, t.Len(), 0)
-		for _, number := range numbers {
-			counts[number]++
-		}
-		total.counts = counts
-	} else {
-		total.counts = extended(total.counts, t.Len(), 1)
-	}
-	if total.Fn == plan.AggCount {
-		return true
-	}
-	words = chosen(&t.someWords, words, events)[:len(numbers)]
-	switch total.Fn {
-	case plan.AggMin:
-		total.words = extended(total.words, t.Len(), math.MaxInt64)
-		for i, number := range numbers {
-			total.words[number] = min(total.words[number], words[i])
-		}
-	case plan.AggMax:
-		total.words = extended(total.words, t.Len(), math.MinInt64)
-		for i, number := range numbers {
-			total.words[number] = max(total.words[number], words[i])
-		}
-	default:
-		total.words = extended(total.words, t.Len(), 0)
-		return addSums(total.words, numbers, words)
-	}
-	return true
-}
-
-// addSums returns false if a sum has overflowed.
-//
-//go:noinline
-func addSums(sums []int64, numbers []uint32, words []int64) bool {
-	var overflows int64
-	for i, word := range words[:len(numbers)] {
-		before := sums[numbers[i]]
-		sum := before + word
-		overflows |= (before ^ sum) & (word ^ sum)
-		sums[numbers[i]] = sum
-	}
-	return overflows >= 0
-}
-
-// withValues returns those of the events that were added last which are valid, and their bundles. They last until the next call.
-func (t *DirectGroups) withValues(events []uint32, valid []uint64) (someEvents, numbers []uint32) {
-	t.spare = sized(t.spare, 2*len(events))
-	someEvents, numbers = t.spare[:len(events)], t.spare[len(events):]
-	n := uint64(0)
-	for k, event := range events {
-		someEvents[n], numbers[n] = event, t.numbers[k]
-		n += valid[event>>6] >> (event & 63) & 1
-	}
-	return someEvents[:n], numbers[:n]
-}
-
-// Results returns aggregate k of the bundles from one up to another.
-func (t *DirectGroups) Results(s *vector.Scratch, k, from, to int) Results {
-	total := &t.totals[k]
-	out, counts := NewResults(s, total.Agg, to-from), total.counts[from:to]
-	if out.form == asCount {
-		widen(out.words, counts)
-		kernel.Fill(out.valid, len(counts))
-		return out
-	}
-	copy(out.words, total.words[from:to])
-	kernel.Range32(out.valid, counts, 1, math.MaxUint32)
-	if out.form == asMean {
-		widen(out.counts, counts)
-	}
-	return out
-}
-
-func widen(words []int64, counts []uint32) {
-	for i, count := range counts {
-		words[i] = int64(count)
+// SortByContact puts the bundles of each contact together, after Finish.
+func (t *DirectGroups) SortByContact(chunkLen int) {
+	t.placeByContact(t.Contacts, 0, chunkLen)
+	moveTail(&t.Contacts, &t.spare16, t.places)
+	moveTail(&t.Keys, &t.spare64, t.places)
+	moveTail(&t.FirstRefs, &t.spare32, t.places)
+	moveTail(&t.sizes, &t.spare32, t.places)
+	for i := range t.totals {
+		moveTail(&t.totals[i].words, &t.spare64, t.places)
+		moveTail(&t.totals[i].nulls, &t.spare32, t.places)
 	}
 }

@@ -10,13 +10,12 @@ import (
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/plan"
-	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/testseed"
 )
 
 func directAggregates() (aggregates []*plan.Agg) {
-	for _, fn := range []plan.AggFn{plan.AggCount, plan.AggSum, plan.AggAvg, plan.AggMin, plan.AggMax} {
+	for _, fn := range []plan.AggFn{plan.AggCount, plan.AggSum, plan.AggAvg, plan.AggMin, plan.AggMax, plan.AggDistinct} {
 		aggregates = append(aggregates, &plan.Agg{Fn: fn, T: plan.Of(schema.KindInt)})
 	}
 	return aggregates
@@ -25,23 +24,21 @@ func directAggregates() (aggregates []*plan.Agg) {
 // directOf adds events in random batches. It returns nil if DirectGroups gives up.
 func directOf(rng *rand.Rand, all *Batch, values []int64, isNull []bool) *DirectGroups {
 	aggregates := directAggregates()
-	t := NewDirectGroups(len(all.Events), aggregates)
-	for rest := all.Events; len(rest) > 0; {
-		b := *all
-		b.Events = rest[:min(len(rest), rng.IntN(300))]
-		rest = rest[len(b.Events):]
-		valid := make([]uint64, kernel.Words(len(values)))
-		for _, i := range b.Events {
-			valid[i>>6] |= kernel.Bit(!isNull[i]) << (i & 63)
-		}
-		ok := t.Add(&b)
+	aggregates = aggregates[:len(aggregates)-rng.IntN(2)] // without distinct, runs are joined
+	t, ok := NewDirectGroups(len(all.Events), aggregates), true
+	eachBatch(rng, all, func(i uint32) bool { return isNull[i] }, func(b *Batch, valid []uint64) {
+		t.Add(b)
 		for k := range aggregates {
-			ok = ok && t.AddValues(k, b.Events, values, valid)
+			ok = ok && t.AddValues(k, b, values, valid)
 		}
-		if !ok {
-			t.Close()
-			return nil
-		}
+	})
+	if !ok {
+		t.Close()
+		return nil
+	}
+	t.Finish(40, 0)
+	if rng.IntN(2) == 0 {
+		t.SortByContact(40)
 	}
 	return t
 }
@@ -49,10 +46,8 @@ func directOf(rng *rand.Rand, all *Batch, values []int64, isNull []bool) *Direct
 // TestDirectGroups compares the bundles with lists of their events.
 func TestDirectGroups(t *testing.T) {
 	rng := rand.New(rand.NewPCG(testseed.Draw(t), 0))
-	grouped := 0
 	for range 200 {
 		b := randomEvents(rng, 1+rng.IntN(40))
-		giveIDs(rng, b)
 		if rng.IntN(2) == 0 { // in the order of time, but for a step back
 			slices.Sort(b.Times[:len(b.Times)/2])
 			slices.Sort(b.Times[len(b.Times)/2:])
@@ -62,19 +57,14 @@ func TestDirectGroups(t *testing.T) {
 		}
 		values, isNull, firstNull := make([]int64, len(b.Keys)), make([]bool, len(b.Keys)), rng.IntN(3000)
 		for i := range values {
-			values[i], isNull[i] = rng.Int64N(200)-100, i >= firstNull && rng.IntN(3) == 0
+			values[i], isNull[i] = (rng.Int64N(20)-10)<<(firstNull%40), i >= firstNull && rng.IntN(3) == 0
 		}
 		if rng.IntN(2) == 0 {
 			b.Events = slices.DeleteFunc(b.Events, func(uint32) bool { return rng.IntN(5) == 0 })
 		}
-		if direct := directOf(rng, b, values, isNull); direct != nil {
-			grouped++
-			checkDirectGroups(t, direct, b, values, isNull)
-			direct.Close()
-		}
-	}
-	if grouped < 150 {
-		t.Errorf("only %d of 200 lists of ids were grouped", grouped)
+		direct := directOf(rng, b, values, isNull)
+		checkDirectGroups(t, direct, b, values, isNull)
+		direct.Close()
 	}
 }
 
@@ -126,7 +116,7 @@ func checkTotals(t *testing.T, direct *DirectGroups, number int, words []int64) 
 	t.Helper()
 	s := &directScratch
 	defer s.Release(s.Mark())
-	for k, a := range directAggregates() {
+	for k, a := range directAggregates()[:len(direct.totals)] {
 		result, _ := integers.OfWords(a, words)
 		want, err := result.Value(a, integers)
 		results := direct.Results(s, k, number, number+1)
@@ -145,11 +135,5 @@ func TestDirectGroupsGivesUp(t *testing.T) {
 	}
 	if directOf(rng, b, slices.Repeat([]int64{math.MaxInt64/n + 1}, n), make([]bool, n)) != nil {
 		t.Error("a sum beyond 64 bits was grouped")
-	}
-	for i := range n {
-		b.Contacts[i] = uint16(i)
-	}
-	if directOf(rng, b, make([]int64, n), make([]bool, n)) != nil {
-		t.Error("a key of all contacts was grouped")
 	}
 }

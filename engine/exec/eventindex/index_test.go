@@ -16,6 +16,7 @@ import (
 func randomEvents(rng *rand.Rand, contacts int) *Batch {
 	keys := []func(i int) int64{
 		func(int) int64 { return 0 },
+		func(i int) int64 { return int64(i) },
 		func(int) int64 { return rng.Int64N(5) },
 		func(i int) int64 { return int64(i/3) + rng.Int64N(9) },
 		func(int) int64 { return rng.Int64N(400) - 200 },
@@ -50,147 +51,97 @@ func giveIDs(rng *rand.Rand, b *Batch) {
 	}
 }
 
-// entry is what an index holds of an event.
+// entry names a bundle.
 type entry struct {
-	contact   uint16
-	key, time int64
-	ref       uint32
+	contact uint16
+	key     int64
 }
 
-func entriesOf(x *Index) (entries []entry) {
-	for i := range x.Len() {
-		e := entry{contact: x.Contacts[i], time: x.Times[i], ref: x.Refs[i]}
-		if x.keyed {
-			e.key = x.Keys[i]
+// eachBatch cuts events into random batches, each in time order, with a bit for those that are not null.
+func eachBatch(rng *rand.Rand, all *Batch, isNull func(event uint32) bool, f func(b *Batch, valid []uint64)) {
+	for rest := all.Events; len(rest) > 0; {
+		b := *all
+		b.Events = slices.Clone(rest[:min(len(rest), rng.IntN(300))])
+		rest = rest[len(b.Events):]
+		sortByTime(b.Events, all)
+		valid := make([]uint64, kernel.Words(len(all.Times)))
+		for _, i := range b.Events {
+			valid[i>>6] |= kernel.Bit(!isNull(i)) << (i & 63)
 		}
-		entries = append(entries, e)
+		f(&b, valid)
 	}
-	return entries
 }
 
-// indexOf indexes events in random pieces. Each event has its Ref as its value, which is null where that is a multiple of 7.
-func indexOf(rng *rand.Rand, all *Batch, contacts int, keyed bool, least int) *Index {
+func sortByTime(events []uint32, of *Batch) {
+	slices.SortStableFunc(events, func(i, k uint32) int { return cmp.Compare(of.Times[i], of.Times[k]) })
+}
+
+// indexOf indexes events in random pieces. Each event has its time as its value, but every seventh has null.
+func indexOf(rng *rand.Rand, all *Batch, contacts int, fields Fields) *Index {
 	x := New()
-	x.Reset(len(all.Events), keyed, []*Coder{NewCoder(schema.Type{Kind: schema.KindInt})})
+	x.Reset(len(all.Events), fields, []*Coder{NewCoder(schema.Type{Kind: schema.KindInt})})
 	for from := 0; from < contacts; {
 		to := min(from+1+rng.IntN(2*contacts), contacts)
-		b := *all
-		b.Events = nil
-		refs, valid := make([]int64, len(all.Times)), make([]uint64, kernel.Words(len(all.Times)))
-		for _, i := range all.Events {
-			if contact := int(all.Contacts[i]); from <= contact && contact < to {
-				b.Events = append(b.Events, i)
-				refs[i] = int64(b.FirstRef + i)
-				valid[i>>6] |= kernel.Bit(refs[i]%7 != 0) << (i & 63)
-			}
-		}
-		x.Add(&b)
-		x.Columns[0].Add(b.Events, refs, valid)
-		x.Sort(from, to, least)
+		piece := *all
+		piece.Events = slices.DeleteFunc(slices.Clone(all.Events), func(i uint32) bool { return int(all.Contacts[i]) < from || int(all.Contacts[i]) >= to })
+		eachBatch(rng, &piece, func(i uint32) bool { return i%7 == 0 }, func(b *Batch, valid []uint64) {
+			x.Add(b)
+			x.Columns[0].Add(b, b.Times, valid)
+		})
+		x.Sort(from, to)
 		from = to
 	}
+	x.PrepareFind(contacts)
 	return x
 }
 
-func sortedEntries(b *Batch, keyed bool) (entries []entry) {
-	for _, i := range b.Events {
-		entries = append(entries, entry{b.Contacts[i], b.Keys[i] * int64(kernel.Bit(keyed)), b.Times[i], b.FirstRef + i})
-	}
-	slices.SortStableFunc(entries, func(a, b entry) int {
-		return cmp.Or(cmp.Compare(a.contact, b.contact), cmp.Compare(a.key, b.key), cmp.Compare(a.time, b.time))
-	})
-	return entries
-}
-
-// TestSortAndFind compares an index with a sorted list of its events.
+// TestSortAndFind compares the ranges of an index with a search of its events.
 func TestSortAndFind(t *testing.T) {
 	rng := rand.New(rand.NewPCG(testseed.Draw(t), 0))
-	tables := 0
 	for range 200 {
-		contacts, keyed := 1+rng.IntN(40), rng.IntN(4) > 0
+		contacts := 1 + rng.IntN(40)
+		fields := Fields{Keys: rng.IntN(4) > 0, Times: true, Refs: true, ByContact: rng.IntN(2) == 0}
 		b := randomEvents(rng, contacts)
 		if rng.IntN(2) == 0 { // as events whose key is null do
 			b.Events = slices.DeleteFunc(b.Events, func(uint32) bool { return rng.IntN(5) == 0 })
 		}
-		x, want := indexOf(rng, b, contacts, keyed, 0), sortedEntries(b, keyed)
-		if !slices.Equal(entriesOf(x), want) {
-			t.Fatalf("%d entries are not in order", len(want))
+		x := indexOf(rng, b, contacts, fields)
+		if x.Len() != len(b.Events) || fields.ByContact && !slices.IsSorted(x.Contacts) {
+			t.Fatalf("%d entries of %d events, or contacts are mixed", x.Len(), len(b.Events))
 		}
-		for place, e := range want {
-			if word, null := x.Columns[0].At(uint32(place)); word != int64(e.ref) || null != (e.ref%7 == 0) {
-				t.Fatalf("event %d has the value %d, null: %v", e.ref, word, null)
-			}
-		}
-		checkFind(t, rng, x, want, contacts)
-		if keyed && x.MakeKeyTable() {
-			tables++
-			checkFind(t, rng, x, want, contacts)
+		for range min(len(b.Events), 30) {
+			checkFind(t, rng, x, b, contacts)
 		}
 		x.Close()
 	}
-	if tables == 0 {
-		t.Error("no keys suited a table")
-	}
 }
 
-func checkFind(t *testing.T, rng *rand.Rand, x *Index, entries []entry, contacts int) {
-	var probes []Probe
-	for range min(len(entries), 50) {
-		near := entries[rng.IntN(len(entries))]
-		p := Probe{Contact: near.contact, Key: near.key - rng.Int64N(5)/4, From: near.time - rng.Int64N(30), To: near.time + rng.Int64N(30) - 3}
-		switch rng.IntN(8) {
-		case 2:
-			p.Key += 1 << 41
-		case 0:
-			p.Contact = uint16(rng.IntN(contacts))
-		case 1:
-			p.From, p.To = math.MinInt64, math.MaxInt64
-		}
-		probes = append(probes, p)
+func checkFind(t *testing.T, rng *rand.Rand, x *Index, b *Batch, contacts int) {
+	near := rng.IntN(len(b.Times))
+	contact, key := b.Contacts[near], b.Keys[near]-rng.Int64N(5)/4
+	from, to := b.Times[near]-rng.Int64N(30), b.Times[near]+rng.Int64N(30)-3
+	switch rng.IntN(6) {
+	case 0:
+		contact = uint16(rng.IntN(contacts))
+	case 1:
+		from, to = math.MinInt64, math.MaxInt64
+	case 2:
+		key += 1 << 41
 	}
-	found := make([]Range, len(probes))
-	x.Find(found, probes)
-	for i, p := range probes {
-		want := slices.DeleteFunc(slices.Clone(entries), func(e entry) bool {
-			return e.contact != p.Contact || x.keyed && e.key != p.Key || e.time < p.From || e.time > p.To
-		})
-		if !slices.Equal(entries[found[i].Lo:found[i].Hi], want) {
-			t.Fatalf("%+v: %d events, want %d", p, found[i].Len(), len(want))
-		}
+	found := make([]Range, 1)
+	x.Find(found, []uint16{contact}, []int64{key})
+	x.Narrow(found, found, []int64{from}, []int64{to})
+	want := slices.DeleteFunc(slices.Clone(b.Events), func(i uint32) bool {
+		return b.Contacts[i] != contact || x.fields.Keys && b.Keys[i] != key || b.Times[i] < from || b.Times[i] > to
+	})
+	sortByTime(want, b)
+	if found[0].Len() != len(want) {
+		t.Fatalf("contact %d, key %d: %d events, want %d", contact, key, found[0].Len(), len(want))
 	}
-}
-
-// TestSortDropsOnlyRareKeys checks that the events of a contact and a key stay or go together, and stay if they are enough.
-func TestSortDropsOnlyRareKeys(t *testing.T) {
-	rng := rand.New(rand.NewPCG(testseed.Draw(t), 0))
-	type bundle struct {
-		contact uint16
-		key     int64
-	}
-	dropped := 0
-	for range 200 {
-		contacts, least := 1+rng.IntN(1+rng.IntN(40)), []int{2, 3, 10, 255, 256, 300}[rng.IntN(6)]
-		b := randomEvents(rng, contacts)
-		x := indexOf(rng, b, contacts, true, least)
-		got, all := entriesOf(x), sortedEntries(b, true)
-		sizes, kept := map[bundle]int{}, map[bundle]bool{}
-		for _, e := range all {
-			sizes[bundle{e.contact, e.key}]++
+	for k, i := range want {
+		place := found[0].Lo + uint32(k)
+		if word, null := x.Columns[0].At(place); x.Refs[place] != b.FirstRef+i || word != b.Times[i] || null != (i%7 == 0) {
+			t.Fatalf("entry %d is not event %d", place, i)
 		}
-		for _, e := range got {
-			kept[bundle{e.contact, e.key}] = true
-		}
-		dropped += len(all) - len(got)
-		want := slices.DeleteFunc(all, func(e entry) bool {
-			of := bundle{e.contact, e.key}
-			return sizes[of] < least && !kept[of]
-		})
-		if !slices.Equal(got, want) {
-			t.Fatalf("at least %d: %d entries, want %d", least, len(got), len(want))
-		}
-		x.Close()
-	}
-	if dropped == 0 {
-		t.Error("no event was dropped")
 	}
 }

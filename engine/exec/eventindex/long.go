@@ -3,6 +3,7 @@ package eventindex
 import (
 	"slices"
 
+	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
@@ -68,14 +69,14 @@ func (c *Column) Within(a *plan.Agg, run, r Range) (Result, error) {
 		sum, _ := l.sums[hi].Sub(l.sums[lo])
 		return Result{Known: true, Word: int64(n), sum: sum}, nil
 	default:
-		return Result{Known: true, Word: l.distinct[l.numbers.nth(lo, hi, uint32(placeOf(a, n)))]}, nil
+		return Result{Known: true, Word: l.distinct[l.numbers.nth(lo, hi, uint32(vector.PlaceOf(a, n)))]}, nil
 	}
 }
 
 func (c *Column) newLongRun(a *plan.Agg, run Range) *longRun {
 	l := &longRun{before: make([]uint32, run.Len()+1), words: slices.Clone(c.Known(run))}
 	for i, null := range c.nulls[run.Lo:run.Hi] {
-		if l.before[i+1] = l.before[i]; !null {
+		if l.before[i+1] = l.before[i]; null == 0 {
 			l.before[i+1]++
 		}
 	}

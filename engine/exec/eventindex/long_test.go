@@ -31,8 +31,10 @@ func TestWithinIsOf(t *testing.T) {
 			for range 40 {
 				contact, lo, hi := r.IntN(2), r.Int64N(1000), r.Int64N(1000)
 				found := make([]Range, 1)
-				x.Find(found, []Probe{{Contact: uint16(contact), From: min(lo, hi), To: max(lo, hi)}})
-				run, part := x.Run(contact), found[0]
+				x.Find(found, []uint16{uint16(contact)}, nil)
+				run := found[0]
+				x.Narrow(found, found, []int64{min(lo, hi)}, []int64{max(lo, hi)})
+				part := found[0]
 				want, _ := x.Columns[0].Of(&a, part)
 				if got, err := x.Columns[0].Within(&a, run, part); err != nil || got != want {
 					t.Fatalf("%v of %v in %v: %+v, %v; want %+v", a.Fn, kind, part, got, err, want)
@@ -50,14 +52,14 @@ func filled(r *rand.Rand, kind schema.Kind, value func() schema.Value, counts ..
 	for _, n := range counts {
 		events += int(n)
 	}
-	x.Reset(events, false, []*Coder{coder})
+	x.Reset(events, Fields{Times: true}, []*Coder{coder})
 	for contact, n := range counts {
 		for ref := range n {
 			b := &Batch{Events: []uint32{0}, FirstRef: ref, Contacts: []uint16{uint16(contact)}, Times: []int64{r.Int64N(1000)}}
 			x.Add(b)
-			x.Columns[0].Add(b.Events, []int64{coder.Word(value())}, []uint64{min(r.Uint64N(10), 1)})
+			x.Columns[0].Add(b, []int64{coder.Word(value())}, []uint64{min(r.Uint64N(10), 1)})
 		}
 	}
-	x.Sort(0, len(counts), 0)
+	x.Sort(0, len(counts))
 	return x
 }
