@@ -34,7 +34,7 @@ const (
 	WindowPruning        Path = "window pruning"        // events outside the windows of all contacts are skipped
 	KeyRange             Path = "key range"             // events outside the range of the probing keys are skipped
 	AntiJoin             Path = "anti-join"             // WITHOUT takes two passes
-	BackwardMatcher      Path = "backward matcher"      // a sequence takes one pass for each step
+	ForwardMatcher       Path = "forward matcher"       // a sequence merges the events of its steps in time order
 	LastNBitmask         Path = "last n bitmask"        // OF LAST keeps its keys as bits
 	DirectPer            Path = "direct PER"            // PER aggregates without sorting
 	FunnelByBlocks       Path = "funnel by blocks"      // a funnel takes one pass for each step
@@ -63,7 +63,7 @@ const (
 var All = []Path{
 	Unnest, Decorrelation, Shipping, Broadcast, SharedCTE, LookupJoin, PointQuery,
 	Vectors, StoredComparison, AggregateComparison, SumComparison, CommonSubexpressions, SharedProgram, NodeCodes, ResultCache,
-	WindowPruning, KeyRange, AntiJoin, BackwardMatcher, LastNBitmask, DirectPer, FunnelByBlocks,
+	WindowPruning, KeyRange, AntiJoin, ForwardMatcher, LastNBitmask, DirectPer, FunnelByBlocks,
 	DenseGroups, Lanes, FilteredCount, GroupsPerContact, GroupsByChunk, TopGroups, LocalDistinct, TopRows, DirectIndex, RangeJoin, Reduction,
 	Repeats, Morsels, TopRanks, DistinctKeys,
 }

@@ -49,7 +49,7 @@
 // These jobs are one package because the language nests them in each other. A sequence has filters, a filter may have a correlated
 // subquery, and that has aggregates with filters again. So each job calls the compiler for its parts, and evaluates them on the same
 // worker's stack. As packages they would import each other. What needs neither compiler nor worker has its own package: rewrite,
-// eventlist, eventindex, scan, vector and scalar.
+// eventlist, eventindex, pairtable, scan, vector and scalar.
 //
 //   - compile*, program*: from the plan to the tree.
 //   - node*: the kinds of nodes, each with the compiler code that creates it.

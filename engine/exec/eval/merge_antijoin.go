@@ -2,18 +2,19 @@ package eval
 
 import (
 	"math"
+	"slices"
 
 	"github.com/musterdb/muster/engine/exec/eval/internal/eventlist"
+	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/internal/scan"
-	"github.com/musterdb/muster/engine/internal/sequence"
 	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// antiJoin evaluates DID a WITHOUT b in two passes. It lists the events of b, and then counts the events of a for which the
-// list has no other event with the same key.
+// antiJoin evaluates DID a WITHOUT b in two passes. It notes the pairs of a contact and a key that the events of b have, and counts
+// the events of a whose pair has no other event. Only the side with fewer events is listed.
 type antiJoin struct {
 	eventMerge *eventMerge
 	keyed      bool     // if false, any other event is a match
@@ -39,26 +40,33 @@ func newAntiJoin(merge *eventMerge, x *plan.Did, l *link) mergeFastPath {
 }
 
 func (u *antiJoin) decide(w *Worker, s *Source, undecided, out []uint64, negated bool) error {
-	p := u.eventMerge.beginPasses(w, s, undecided)
-	defer w.popMerge()
-	counts := scan.Sized(&p.counts, s.n)
-	done, err := u.countByClasses(&p, s, counts)
-	if !done && err == nil {
-		err = u.countByList(&p, s, undecided, counts)
+	listed := 0
+	if u.keyed && !u.hasClasses() {
+		counted, against := &u.eventMerge.parts[0], &u.eventMerge.parts[1]
+		listed = min(counted.sel.estimateEvents(w, counted.win, s.chunk), against.sel.estimateEvents(w, against.win, s.chunk))
 	}
-	if u.min <= math.MaxUint32 {
-		kernel.Range32(p.found[:], counts, uint32(u.min), uint32(min(u.max, math.MaxUint32)))
-	}
-	p.finish(undecided, out, negated)
-	return err
+	return u.eventMerge.inPasses(w, s, listed, undecided, out, negated, func(p *passes) error {
+		counts := scan.Sized(&p.counts, s.n)
+		done, err := u.countByClasses(p, s, counts)
+		if !done && err == nil {
+			clear(counts)
+			err = u.countByLists(p, s)
+		}
+		if u.min <= math.MaxUint32 {
+			kernel.Range32(p.found[:], counts, uint32(u.min), uint32(min(u.max, math.MaxUint32)))
+		}
+		return err
+	})
 }
+
+func (u *antiJoin) hasClasses() bool { return u.classes && u.eventMerge.classesDiffer }
 
 // countByClasses counts the unmatched events with a bit mask of keys for each row instead of a list. It returns false if
 // there are too many distinct keys.
 func (u *antiJoin) countByClasses(p *passes, s *Source, counts []uint32) (done bool, err error) {
 	w := p.w
 	merge := u.eventMerge
-	if !u.classes || !merge.classesDiffer {
+	if !u.hasClasses() {
 		return false, nil
 	}
 	values := &w.pushMerge().lastNState().values
@@ -88,54 +96,126 @@ func (u *antiJoin) countByClasses(p *passes, s *Source, counts []uint32) (done b
 	return true, nil
 }
 
-// countByList counts the unmatched events of the given rows, stopping for a row once its result is decided.
-func (u *antiJoin) countByList(p *passes, s *Source, subset []uint64, counts []uint32) error {
-	clear(counts)
-	if err := u.exists.eval(p.w, s, subset, p.pending[:len(subset)]); err != nil {
-		return err
-	}
-	against := p.list(0)
-	spec := pass{part: 1, keyed: u.keyed, fills: against}
+// countByLists sets p.counts to the unmatched events of the pending rows. It may stop for a row once its result is decided.
+func (u *antiJoin) countByLists(p *passes, s *Source) error {
+	counted, against := p.passOf(0), p.passOf(1)
+	counted.keepsUnpaired = true
 	if u.keyed {
-		counted := &u.eventMerge.parts[0]
-		spec.sel = u.keys.narrow(p.w, u.eventMerge.parts[1].sel, s.chunk, counted.sel.events, counted.win)
+		counted.keyed = true
+		against.keyed = true
+		against.sel = u.keys.narrow(p.w, against.sel, s.chunk, counted.sel.events, counted.win)
+		if p.eventsInBlocks(counted) <= p.eventsInBlocks(against) {
+			return u.listCounted(p, counted, against)
+		}
 	}
-	if err := p.listAll(spec); err != nil {
+	return u.streamCounted(p, s, counted, against)
+}
+
+// eventsInBlocks returns the number of events of the blocks that a pass reads.
+func (p *passes) eventsInBlocks(spec pass) (events int) {
+	for c := p.w.cursor(spec.sel, spec.win, p.chunk); c.advance(); {
+		events += c.block.Len()
+	}
+	return events
+}
+
+func (u *antiJoin) listCounted(p *passes, counted, against pass) error {
+	if err := p.run(counted); err != nil {
 		return err
 	}
-	enough := u.max + 1 // the count from which further events change nothing
+	p.pending.SetTo(counted.list.Rows)
+	p.resetPartners(counted.list.Len() + 1)
+	against.drain = p.addPartners
+	if err := p.run(against); err != nil {
+		return err
+	}
+	u.count(p, counted.list)
+	return nil
+}
+
+func (u *antiJoin) streamCounted(p *passes, s *Source, counted, against pass) error {
+	w := p.w
+	defer w.Release(w.Mark())
+	rows := w.Words(s.n)
+	copy(rows, p.pending[:])
+	if err := u.exists.eval(w, s, rows, p.pending[:len(rows)]); err != nil {
+		return err
+	}
+	if !u.keyed {
+		p.resetPartners(s.n)
+		against.drain = p.addPartners
+	}
+	if err := p.run(against); err != nil {
+		return err
+	}
+	if u.keyed {
+		p.resetPartners(against.list.Len() + 1)
+		p.addPartners(against.list)
+	}
+	const rowsPerEvent = 32 // are tested in the time that an event takes
+	events := 0
+	counted.drain = func(l *eventlist.List) {
+		events += l.Len()
+		u.count(p, l)
+		if events*rowsPerEvent > s.n {
+			u.dropDecided(p)
+			events = 0
+		}
+	}
+	return p.run(counted)
+}
+
+func (p *passes) resetPartners(pairs int) {
+	p.partners = vector.Fill(slices.Grow(p.partners[:0], pairs)[:pairs], eventlist.NoRef)
+}
+
+// pairsOf returns the pairs of a list. Without keys, the contacts stand for them.
+func pairsOf(l *eventlist.List) []uint32 {
+	for _, row := range l.Rows[len(l.Pairs):] {
+		l.Pairs = append(l.Pairs, uint32(row))
+	}
+	return l.Pairs
+}
+
+func (p *passes) addPartners(l *eventlist.List) {
+	partners := p.partners
+	for k, pair := range pairsOf(l) {
+		if p.repeats {
+			eventlist.AddRef(&partners[pair], l.Refs[k])
+		} else {
+			partners[pair] = eventlist.ManyRefs // none is a counted event
+		}
+	}
+}
+
+// count counts the events of a list that have no partner. It overwrites their rows.
+func (u *antiJoin) count(p *passes, l *eventlist.List) {
+	w, pairs := p.w, pairsOf(l)
+	defer w.Release(w.Mark())
+	partners := vector.Buffer[int64](&w.Scratch, len(pairs))
+	kernel.Take(partners, p.partners, pairs)
+	alone := vector.Buffer[uint64](&w.Scratch, kernel.Words(len(pairs)))
+	others := vector.Buffer[uint64](&w.Scratch, len(alone))
+	kernel.RangeI64(alone, partners, eventlist.NoRef, eventlist.NoRef)
+	if p.repeats {
+		kernel.Equal(others, partners, l.Refs)
+		kernel.Or(alone, others)
+	}
+	if u.keyed && !u.eventMerge.keysAreExact() {
+		kernel.NotOf(others, alone, len(pairs))
+		kernel.SetRowsSel(p.deferred.Words(), l.Rows, others)
+	}
+	kernel.Count32((*[kernel.Rows]uint32)(p.counts[:kernel.Rows]), kernel.Compact(l.Rows, l.Rows, alone))
+}
+
+// dropDecided takes the rows out of the pending ones for which further events change nothing.
+func (u *antiJoin) dropDecided(p *passes) {
+	defer p.w.Release(p.w.Mark())
+	enough := u.max + 1
 	if u.max == math.MaxUint64 {
 		enough = u.min
 	}
-	return p.each(pass{part: 0, keyed: u.keyed}, func(rows []uint16, events []sequence.Event) {
-		for k, row := range rows {
-			if u.hasMatch(p, against, row, &events[k]) {
-				continue
-			}
-			counts[row]++
-			if uint64(counts[row]) >= enough {
-				p.pending.Remove(row)
-			}
-		}
-	})
-}
-
-// hasMatch reports whether the list has another event that matches e. It defers the row if it cannot tell cheaply.
-func (u *antiJoin) hasMatch(p *passes, against *eventlist.List, row uint16, e *sequence.Event) bool {
-	if u.keyed && e.Fits&sequence.HasKey == 0 {
-		return false
-	}
-	events := against.Of(row)
-	for i := range events {
-		other := &events[i]
-		fits := other.Key == e.Key && other.Ref != e.Ref
-		if i == maxProbeLength || fits && u.keyed && !u.eventMerge.keysAreExact() {
-			p.deferRow(row)
-			return true
-		}
-		if fits {
-			return true
-		}
-	}
-	return false
+	decided := p.w.Words(p.chunkLen)
+	kernel.Range32(decided, p.counts[:p.chunkLen], uint32(min(enough, math.MaxUint32)), math.MaxUint32)
+	kernel.AndNot(p.pending[:len(decided)], decided)
 }

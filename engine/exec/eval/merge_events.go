@@ -334,8 +334,5 @@ func (merge *mergeScratch) forget() {
 	l := &merge.rows
 	clear(l.blocks[:cap(l.blocks)])
 	l.merge = nil
-	if merge.passes != nil {
-		clear(merge.passes.firstRefs)
-	}
 	merge.row = mergedRow{Row: Row{inWindow: merge.row.inWindow}, keys: merge.row.keys, last: merge.row.last}
 }

@@ -1,11 +1,8 @@
 package eval
 
 import (
-	"math/bits"
-	"slices"
-
 	"github.com/musterdb/muster/engine/exec/eventindex"
-	"github.com/musterdb/muster/engine/internal/scan"
+	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/internal/sequence"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scalar/text"
@@ -189,76 +186,49 @@ func (k *textKeys) fill(d *column.Dict, numbers *keyNumbers) {
 
 // setKeys sets the keys of events of a block. first is the Ref of the block's first event.
 func (t *mergeType) setKeys(w *Worker, b tile.Block, first uint32, events []sequence.Event) {
-	if len(events) == 0 {
-		return
+	defer w.Release(w.Mark())
+	positions := vector.Buffer[uint32](&w.Scratch, len(events))
+	for k := range events {
+		positions[k] = events[k].Ref - first
 	}
-	c := w.props.all(b, t.key)
-	if c == nil {
-		return
-	}
-	hasAllValues := c.Valid() == nil && c.Len() >= b.Len()
-	var buf [64]uint32
-	var keys [64]uint64
-	for subset := range slices.Chunk(events, len(buf)) {
-		positions := buf[:len(subset)]
-		for k := range subset {
-			positions[k] = subset[k].Ref - first
-		}
-		haveValue := ^uint64(0) >> (64 - len(subset))
-		if !hasAllValues {
-			haveValue = withValues(c, positions)
-			positions = scan.AppendChosen(positions[:0], positions, haveValue)
-		}
-		t.readKeys(w, keys[:len(positions)], c, positions)
-		for _, key := range keys[:len(positions)] {
-			e := &subset[bits.TrailingZeros64(haveValue)]
-			e.Fits |= sequence.HasKey
-			e.Key = key
-			haveValue &= haveValue - 1
+	keys, keyless := t.keysAt(w, b, positions)
+	for k, key := range keys {
+		if keyless == nil || keyless[k>>6]>>(k&63)&1 == 0 {
+			events[k].Fits |= sequence.HasKey
+			events[k].Key = uint64(key)
 		}
 	}
 }
 
-// withValues returns a bit for each of at most 64 positions at which a property is not null.
-func withValues(c *column.Chunk, positions []uint32) (have uint64) {
-	for k, position := range positions {
-		have |= kernel.Bit(int(position) < c.Len() && !c.Null(int(position))) << (k & 63)
+// keysAt returns the keys of some events of a block, and a bit for each whose key is null or else nil. Both are on the worker's stack.
+func (t *mergeType) keysAt(w *Worker, b tile.Block, positions []uint32) (keys []int64, keyless []uint64) {
+	n := len(positions)
+	if n == 0 {
+		return nil, nil
 	}
-	return have
-}
-
-// readKeys sets keys[k] to the key of the value at positions[k], which is not null.
-func (t *mergeType) readKeys(w *Worker, keys []uint64, c *column.Chunk, positions []uint32) {
-	switch {
-	case c.Type().Kind != schema.KindText:
-		for k, position := range positions {
-			keys[k] = uint64(c.Int(int(position)))
+	stored := w.props.all(b, t.key)
+	keys = vector.Buffer[int64](&w.Scratch, n)
+	if stored == nil {
+		keyless = w.Words(n)
+		kernel.Fill(keyless, n)
+		return vector.Fill(keys, 0), keyless
+	}
+	values := vector.Take(&w.Scratch, w.OfColumn(stored, b.Len()), positions)
+	if values.Valid != nil {
+		keyless = w.Words(n)
+		kernel.NotOf(keyless, values.Valid, n)
+	}
+	switch words := w.Ints(values); {
+	case len(t.texts.table) > 0:
+		kernel.Take(keys, kernel.Lanes[int64](t.texts.table), words)
+	case t.texts.hashed:
+		for k, code := range words {
+			if !values.Null(k) {
+				keys[k] = int64(scalar.HashKey(w.texts.Text(stored.Dict(), uint32(code))))
+			}
 		}
-		return
-	case c.Enc() == column.Codes && c.Width() == 1:
-		takeCodes(keys, c.U8(), positions)
-	case c.Enc() == column.Codes && c.Width() == 2:
-		takeCodes(keys, c.U16(), positions)
-	case c.Enc() == column.Codes && c.Width() == 4:
-		takeCodes(keys, c.U32(), positions)
 	default:
-		for k, position := range positions {
-			keys[k] = uint64(c.Code(int(position)))
-		}
+		keys = words
 	}
-	if table := t.texts.table; table != nil {
-		for k, code := range keys {
-			keys[k] = table[code]
-		}
-	} else if t.texts.hashed {
-		for k, code := range keys {
-			keys[k] = scalar.HashKey(w.texts.Text(c.Dict(), uint32(code)))
-		}
-	}
-}
-
-func takeCodes[T uint8 | uint16 | uint32](keys []uint64, codes []T, positions []uint32) {
-	for k, position := range positions {
-		keys[k] = uint64(codes[position])
-	}
+	return keys, keyless
 }

@@ -2,9 +2,13 @@ package eval
 
 import (
 	"cmp"
+	"errors"
+	"math"
 	"slices"
 
 	"github.com/musterdb/muster/engine/exec/eval/internal/eventlist"
+	"github.com/musterdb/muster/engine/exec/internal/pairtable"
+	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/engine/internal/sequence"
 	"github.com/musterdb/muster/storage/kernel"
@@ -12,32 +16,28 @@ import (
 	"github.com/musterdb/muster/storage/tile"
 )
 
-// Sequences and WITHOUT are mostly evaluated as a series of semi-joins, without gathering all events of a contact. One pass
-// lists a selector's events by row, and the next streams another selector's blocks against that list. Only rows with a
-// listed event stay pending, so each pass reads fewer events. Rows that the passes cannot decide are deferred to the
-// row-by-row path.
-
-// maxProbeLength limits the listed events that one event is compared with. Beyond it, deferring the row is cheaper. Tests
-// change it.
-var maxProbeLength = 256
+// Sequences and WITHOUT are mostly evaluated as a series of semi-joins, without gathering all events of a contact. A pass lists
+// the events of one selector. It reads only the contacts, keys and times that the passes before it have left possible. Rows that the
+// lists cannot decide are deferred to the row-by-row path.
 
 // passScratch is the memory of the passes over one chunk.
 type passScratch struct {
-	lists    []*eventlist.List
-	pending  eventlist.RowSet // rows whose events the current pass reads
-	unsure   eventlist.RowSet // rows whose match may be a false positive
-	deferred eventlist.RowSet // rows whose result is not known at all
+	lists    [sequence.MaxSteps]eventlist.List // by part
+	pending  eventlist.RowSet                  // rows whose events the next pass reads
+	unsure   eventlist.RowSet                  // rows whose match may be a false positive
+	deferred eventlist.RowSet                  // rows whose result is not known at all
 	found    eventlist.RowSet
-	near     eventlist.Window
+	tied     eventlist.RowSet // rows that may have a match which was not found
+	near     eventlist.RowSet // of neighbours.rowsNear
+	merger   eventlist.Merger
 	counts   []uint32 // by row
+	partners []int64  // by pair
 
-	blocks    []cursor // of the current pass
-	positions []uint32 // of the events of a block that a pass reads
-	rows      []uint16
-	times     []int64
-	events    []sequence.Event
-
-	firstRefs map[*uint16]uint32 // of blocks, by the address of their rows
+	// Of the events of the first pass with keys:
+	pairs   pairtable.Table
+	keys    []int64
+	keyRows []uint16
+	keyless []uint32 // the positions of those whose key is null
 }
 
 // passes is one run of passes over a chunk.
@@ -46,25 +46,60 @@ type passes struct {
 	w          *Worker
 	eventMerge *eventMerge
 	chunk      int
+	chunkLen   int
 	repeats    bool // two parts share an event type
-	nextRef    uint32
+	hasPairs   bool // pairs is built
 	listed     int  // the events that finished passes have listed
-	isNear     bool // near has the events around the current block
 }
 
-// beginPasses starts passes over the given rows. The caller must call w.popMerge afterwards.
-func (merge *eventMerge) beginPasses(w *Worker, s *Source, subset []uint64) passes {
+// errListsFull means that the lists of a run have more than mergePartition events.
+var errListsFull = errors.New("the events are too many to be listed")
+
+// inPasses implements mergeFastPath.decide with a function that finds the matches among the pending rows. It divides the rows so
+// that about so many listed events fit.
+func (merge *eventMerge) inPasses(w *Worker, s *Source, events int, undecided, out []uint64, negated bool, match func(*passes) error) error {
+	defer w.Release(w.Mark())
 	memory := w.pushMerge()
+	defer w.popMerge()
 	if memory.passes == nil {
-		memory.passes = &passScratch{firstRefs: map[*uint16]uint32{}}
+		memory.passes = new(passScratch)
 	}
-	p := passes{passScratch: memory.passes, w: w, eventMerge: merge, chunk: s.chunk, repeats: merge.repeats()}
-	clear(p.unsure[:])
-	clear(p.deferred[:])
-	clear(p.found[:])
-	clear(p.firstRefs)
-	p.setPending(subset)
-	return p
+	rows := w.Words(s.n)
+	partitions := 1 + events/mergePartition
+	for i := range partitions {
+		copy(rows, undecided)
+		keepRows(rows, s.n*i/partitions, s.n*(i+1)/partitions)
+		p := passes{passScratch: memory.passes, w: w, eventMerge: merge, chunk: s.chunk, chunkLen: s.n, repeats: merge.repeats()}
+		p.begin(rows)
+		switch err := match(&p); {
+		case err == nil:
+			p.finish(rows, undecided, out, negated)
+		case !errors.Is(err, errListsFull):
+			return err
+		}
+	}
+	return nil
+}
+
+func (p *passes) begin(rows []uint64) {
+	clear(p.unsure[:len(rows)])
+	clear(p.deferred[:len(rows)])
+	clear(p.found[:len(rows)])
+	clear(p.tied[:len(rows)])
+	clear(p.pending[copy(p.pending[:], rows):])
+}
+
+// finish takes those of some rows out of undecided that are decided, and sets the matching ones in out.
+func (p *passes) finish(rows, undecided, out []uint64, negated bool) {
+	for i, some := range rows {
+		matching := p.found[i]
+		decided := some &^ (p.deferred[i] | matching&p.unsure[i] | p.tied[i]&^matching)
+		if negated {
+			matching = ^matching
+		}
+		undecided[i] &^= decided
+		out[i] |= decided & matching
+	}
 }
 
 // repeats reports whether two parts have a type in common, so that an event may be in two lists.
@@ -72,224 +107,196 @@ func (merge *eventMerge) repeats() bool {
 	return slices.ContainsFunc(merge.types, func(t mergeType) bool { return len(t.parts) > 1 })
 }
 
-// setPending sets the rows that the next pass reads.
-func (p *passes) setPending(rows []uint64) {
-	clear(p.pending[copy(p.pending[:], rows):])
-	kernel.AndNot(p.pending[:], p.deferred[:])
-}
-
-// deferRow leaves a row to the row-by-row path.
-func (p *passes) deferRow(row uint16) {
-	p.deferred.Add(row)
-	p.pending.Remove(row)
-}
-
-// list returns the i-th list, empty.
-func (p *passes) list(i int) *eventlist.List {
-	for len(p.lists) <= i {
-		p.lists = append(p.lists, new(eventlist.List))
-	}
-	p.lists[i].Reset()
-	return p.lists[i]
-}
-
 // pass describes one pass over the events of a part.
 type pass struct {
-	part  int
-	sel   *selector // a narrower replacement for the part's, or nil
-	keyed bool      // events come with their keys
+	mergeInput
+	list  *eventlist.List
+	timed bool // the list has times, and is in their order
 
-	// fills is the list that receives the events, or nil. If all lists together exceed mergePartition events, the pending
-	// rows are deferred.
-	fills *eventlist.List
-	// onlyLatest is set if each row's latest event is enough. Blocks are then read newest first.
-	onlyLatest bool
+	// keyed lists have pairs, which the first such pass of a run numbers. An event with another pair, or with a null key, is
+	// dropped, unless keepsUnpaired gives it noPair.
+	keyed, keepsUnpaired bool
 
-	// followedBy lets the pass skip events that no event of this list follows within the span. It may be nil.
-	followedBy *eventlist.List
-	within     sequence.Span
-	// keyIn lets the pass skip events whose row and key are not in this list. It may be nil.
-	keyIn *eventlist.List
+	// With either, only the first or the last block in which a row has an event is needed. They are for one event type.
+	onlyEarliest, onlyLatest bool
+
+	near *neighbours // may be nil
+
+	// drain, if not nil, is called after each block, and the list is emptied. It may clear pending rows.
+	drain func(*eventlist.List)
 }
 
-// each calls f with the events of pending rows, block by block. f may clear pending rows.
-func (p *passes) each(spec pass, f func(rows []uint16, events []sequence.Event)) error {
-	blocks := p.blocksOf(spec)
-	defer clear(blocks) // they alias the view's memory
-	if spec.followedBy != nil {
-		p.near.Begin(spec.followedBy)
+// passOf returns the plainest pass over a part.
+func (p *passes) passOf(part int) pass {
+	return pass{mergeInput: p.eventMerge.parts[part], list: &p.lists[part]}
+}
+
+// neighbours restricts a pass to the events whose contact has a listed event at most so many ms before or after them.
+type neighbours struct {
+	list          *eventlist.List
+	before, after int64
+	covered       scan.Span // the times for which passScratch.near has the rows
+}
+
+// rowsNear returns the rows that may have such an event in a block.
+func (n *neighbours) rowsNear(b tile.Block, rows *eventlist.RowSet) *eventlist.RowSet {
+	if b.MinTime() < n.covered.Lo || b.MaxTime() > n.covered.Hi {
+		// Covering further blocks ensures that each listed event is looked at only a few times.
+		n.covered = scan.Span{Lo: b.MinTime(), Hi: b.MaxTime() + n.before + n.after}
+		rows.SetTo(n.list.RowsBetween(n.covered.Lo-n.before, n.covered.Hi+n.after))
 	}
-	satisfied := 0
-	for i := range blocks {
-		c := &blocks[i]
-		key := schema.PropID(0)
-		if spec.keyed {
-			key = p.eventMerge.typeOf(c.event).key
-		}
-		if i+1 < len(blocks) {
-			blocks[i+1].block.Fetch(key)
-		}
-		// Filter by row and by key first, so that times are decoded only for the survivors.
-		if err := p.pick(c, p.candidateRows(c.block, spec)); err != nil {
+	return rows
+}
+
+// run fills a pass's list with the events of the pending rows.
+func (p *passes) run(spec pass) error {
+	w, l := p.w, spec.list
+	l.Reset()
+	buildsPairs := spec.keyed && !p.hasPairs
+	if buildsPairs {
+		p.keys = p.keys[:0]
+		p.keyless = p.keyless[:0]
+	}
+	c := w.cursorFor(spec.sel, spec.win, p.chunk, p.pending.Words())
+	for spec.onlyLatest && c.retreat() || !spec.onlyLatest && c.advance() {
+		before := l.Len()
+		if err := p.readBlock(&spec, &c); err != nil {
 			return err
 		}
-		if spec.keyIn != nil {
-			p.keepKeysIn(spec.keyIn, c)
-		}
-		if len(p.positions) == 0 {
-			continue
-		}
-		if first := p.read(c); key != 0 {
-			p.eventMerge.typeOf(c.event).setKeys(p.w, c.block, first, p.events)
-		}
-		l := spec.fills
-		if l != nil {
-			l.BeginBlock(c.block.MinTime(), c.block.MaxTime())
-		}
-		f(p.rows, p.events)
-		if l != nil && p.listed+l.Len() > mergePartition {
-			kernel.Or(p.deferred[:], p.pending[:])
-			clear(p.pending[:])
-			break
-		}
-		if spec.onlyLatest && i+1 < len(blocks) {
-			satisfied = p.dropLaterThan(blocks[i+1].block.MaxTime(), l, satisfied)
-		}
-	}
-	if spec.fills != nil {
-		p.listed += spec.fills.Len()
-	}
-	return p.w.ctx.Err()
-}
-
-// keepKeysIn drops the picked events that the list's Bloom filter rejects.
-func (p *passes) keepKeysIn(l *eventlist.List, c *cursor) {
-	t := p.eventMerge.typeOf(c.event)
-	if len(p.positions) == 0 {
-		return
-	}
-	values := p.w.props.all(c.block, t.key)
-	if values == nil {
-		p.positions = p.positions[:0]
-		return
-	}
-	hasAllValues := values.Valid() == nil && values.Len() >= c.block.Len()
-	kept := p.positions[:0]
-	var keys [64]uint64
-	for subset := range slices.Chunk(p.positions, len(keys)) {
-		if !hasAllValues {
-			subset = scan.AppendChosen(subset[:0], subset, withValues(values, subset))
-		}
-		t.readKeys(p.w, keys[:len(subset)], values, subset)
-		kept = scan.AppendChosen(kept, subset, l.MayHave(c.block.Rows(), subset, keys[:]))
-	}
-	p.positions = kept
-}
-
-// dropLaterThan clears the pending bit for listed events, starting at position, while they are later than time. It returns
-// the position reached.
-func (p *passes) dropLaterThan(time int64, l *eventlist.List, position int) int {
-	for ; position < l.Len(); position++ {
-		row, at := l.At(position)
-		if at <= time {
-			break
-		}
-		p.pending.Remove(row)
-	}
-	return position
-}
-
-// blocksOf returns a cursor at each block of a pass, in the order of time, or against it for onlyLatest.
-func (p *passes) blocksOf(spec pass) []cursor {
-	of := &p.eventMerge.parts[spec.part]
-	p.blocks = p.blocks[:0]
-	for c := p.w.cursorFor(cmp.Or(spec.sel, of.sel), of.win, p.chunk, (*[kernel.RowWords]uint64)(&p.pending)); c.advance(); {
-		p.blocks = append(p.blocks, c)
-	}
-	switch {
-	case len(of.sel.events) > 1 && spec.onlyLatest:
-		slices.SortFunc(p.blocks, func(a, b cursor) int { return cmp.Compare(b.block.MaxTime(), a.block.MaxTime()) })
-	case len(of.sel.events) > 1:
-		slices.SortFunc(p.blocks, func(a, b cursor) int { return cmp.Compare(a.block.MinTime(), b.block.MinTime()) })
-	case spec.onlyLatest:
-		slices.Reverse(p.blocks)
-	}
-	return p.blocks
-}
-
-// candidateRows returns the rows to read in a block. If few events could follow the block, these are only their rows.
-func (p *passes) candidateRows(b tile.Block, spec pass) *eventlist.RowSet {
-	p.isNear = spec.followedBy != nil && !spec.onlyLatest && p.near.MoveTo(b.MinTime(), spec.within.Horizon(b.MaxTime()), 8*b.Len())
-	if p.isNear {
-		return &p.near.Rows
-	}
-	return &p.pending
-}
-
-// pick sets p.positions to the block's events that match the selector and belong to pending rows.
-func (p *passes) pick(c *cursor, pending *eventlist.RowSet) error {
-	w := p.w
-	defer w.Release(w.Mark())
-	wanted, err := c.eventsOf((*[kernel.RowWords]uint64)(pending))
-	if err != nil {
-		return err
-	}
-	p.positions = kernel.AppendRowsFrom(p.positions[:0], wanted, 0)
-	return scan.Ended(w.ctx)
-}
-
-// read sets the rows, times and refs of the events that were picked, and returns the ref of the block's first event.
-func (p *passes) read(c *cursor) (first uint32) {
-	b := c.block
-	rows := b.Rows()
-	first = p.nextRef
-	known := false
-	if p.repeats {
-		first, known = p.firstRefs[&rows[0]]
-		if !known {
-			first = p.nextRef
-			p.firstRefs[&rows[0]] = p.nextRef
-		}
-	}
-	if !known {
-		p.nextRef += uint32(len(rows))
-	}
-	n := len(p.positions)
-	p.rows = slices.Grow(p.rows[:0], n)[:n]
-	p.events = slices.Grow(p.events[:0], n)[:n]
-	picked := p.rows
-	events := p.events
-	times := b.TimesAt(scan.Sized(&p.times, n), p.positions)
-	for k, i := range p.positions {
-		picked[k] = rows[i]
-		events[k] = sequence.Event{Time: times[k], Ref: first + i}
-	}
-	return first
-}
-
-// listAll fills a pass's list with all of its events; if keyed, with those that have a key.
-func (p *passes) listAll(spec pass) error {
-	pending := p.pending
-	defer p.setPending(pending[:]) // restore the rows that onlyLatest clears
-	err := p.each(spec, func(rows []uint16, events []sequence.Event) {
-		for k, row := range rows {
-			if e := &events[k]; !spec.keyed || e.Fits&sequence.HasKey != 0 {
-				spec.fills.Add(row, e, e.Time)
+		switch {
+		case spec.drain != nil:
+			spec.drain(l)
+			l.Reset()
+		case p.listed+l.Len() > mergePartition:
+			return errListsFull
+		case spec.onlyEarliest || spec.onlyLatest:
+			for _, row := range l.Rows[before:] {
+				p.pending.Remove(row)
 			}
 		}
-	})
-	spec.fills.Finish()
-	return err
+	}
+	p.listed += l.Len()
+	if buildsPairs {
+		p.buildPairs(l)
+	}
+	if spec.onlyLatest {
+		l.Reverse()
+	} else if spec.timed && len(spec.sel.events) > 1 {
+		l.SortByTime()
+	}
+	return w.Err()
 }
 
-// finish moves the decided rows out of undecided, and sets the matching ones in out.
-func (p *passes) finish(undecided, out []uint64, negated bool) {
-	for i, rows := range undecided {
-		undecided[i] = rows & (p.deferred[i] | p.found[i]&p.unsure[i])
-		matching := p.found[i]
-		if negated {
-			matching = ^matching
-		}
-		out[i] |= rows &^ undecided[i] & matching
+// noPair returns the number after those of all pairs.
+func (p *passes) noPair() uint32 { return uint32(len(p.keys)) }
+
+func (p *passes) buildPairs(l *eventlist.List) {
+	p.keyRows = append(p.keyRows[:0], l.Rows...)
+	p.pairs.Build(p.chunkLen, p.keyRows, p.keys)
+	p.hasPairs = true
+	l.Pairs = append(l.Pairs, p.pairs.Firsts...)
+	for _, position := range p.keyless {
+		l.Pairs[position] = p.noPair()
 	}
+}
+
+// readBlock appends the events of a block. It filters by row and by key first, so that times are decoded only for the survivors.
+func (p *passes) readBlock(spec *pass, c *cursor) error {
+	w, l, b := p.w, spec.list, c.block
+	defer w.Release(w.Mark())
+	taken, err := c.eventsOfAny(p.rowsToRead(spec, b))
+	if err != nil || !kernel.Any(taken) {
+		return cmp.Or(err, w.Check())
+	}
+	positions := w.list(taken)
+	if spec.timed {
+		b.FetchTimes()
+		w.timeSorter.Sort(b, positions)
+	}
+	if spec.onlyLatest {
+		slices.Reverse(positions)
+	}
+	if spec.keyed {
+		positions = p.readPairs(spec, c, positions)
+	}
+	kernel.Take(eventlist.Extend(&l.Rows, len(positions)), b.Rows(), positions)
+	if spec.timed {
+		readTimes(w, eventlist.Extend(&l.Times, len(positions)), b, positions)
+	}
+	if p.repeats {
+		kernel.Widen32(eventlist.Extend(&l.Refs, len(positions)), positions, p.firstRef(c))
+	}
+	return w.Check()
+}
+
+// rowsToRead returns nil for all rows.
+func (p *passes) rowsToRead(spec *pass, b tile.Block) *[kernel.RowWords]uint64 {
+	switch {
+	case spec.near != nil:
+		return spec.near.rowsNear(b, &p.near).Words()
+	case p.pending[0] == math.MaxUint64 && kernel.Count(p.pending[:kernel.Words(p.chunkLen)]) == p.chunkLen:
+		return nil
+	}
+	return p.pending.Words()
+}
+
+// readTimes decodes all times of a block by vectors if many are needed.
+func readTimes(w *Worker, dst []int64, b tile.Block, positions []uint32) {
+	if 2*len(positions) > b.Len() {
+		kernel.Take(dst, w.Ints(w.OfTimes(b)), positions)
+	} else {
+		b.TimesAt(dst, positions)
+	}
+}
+
+// firstRef returns the Ref of a block's first event, from its type and the 16 bits of its span. The objects of a contact lie in
+// one block.
+func (p *passes) firstRef(c *cursor) int64 {
+	typ := slices.IndexFunc(p.eventMerge.types, func(t mergeType) bool { return t.event == c.event })
+	span := c.block.Start() / 1000 >> schema.SecondsPerUnitLog2
+	return int64(typ)<<48 | span<<32
+}
+
+// readPairs appends the pairs of some events of a block, or their keys if the pairs are yet to be built. It returns the events that
+// stay.
+func (p *passes) readPairs(spec *pass, c *cursor, positions []uint32) []uint32 {
+	w, l := p.w, spec.list
+	t := p.eventMerge.typeOf(c.event)
+	if c.ahead != (tile.Block{}) {
+		c.ahead.FetchValues(t.key)
+	}
+	keys, keyless := t.keysAt(w, c.block, positions)
+	if keyless != nil && !spec.keepsUnpaired {
+		kernel.NotOf(keyless, keyless, len(positions))
+		kept := w.list(keyless)
+		positions = pairtable.Keep(positions, kept)
+		keys = pairtable.Keep(keys, kept)
+		keyless = nil
+	}
+	if !p.hasPairs {
+		p.keyless = kernel.AppendRowsFrom(p.keyless, keyless, uint32(len(p.keys)))
+		p.keys = append(p.keys, keys...)
+		return positions
+	}
+
+	rows := vector.Buffer[uint16](&w.Scratch, len(positions))
+	pairs := vector.Buffer[uint32](&w.Scratch, len(positions))
+	kernel.Take(rows, c.block.Rows(), positions)
+	p.pairs.Find(pairs, rows, keys)
+	for i := range scan.RowsOf(keyless) {
+		pairs[i] = pairtable.Absent
+	}
+	if spec.keepsUnpaired {
+		for i, pair := range pairs {
+			pairs[i] = min(pair, p.noPair())
+		}
+	} else {
+		paired := w.Words(len(pairs))
+		kernel.Range32(paired, pairs, 0, pairtable.Absent-1)
+		kept := w.list(paired)
+		positions = pairtable.Keep(positions, kept)
+		pairs = pairtable.Keep(pairs, kept)
+	}
+	l.Pairs = append(l.Pairs, pairs...)
+	return positions
 }

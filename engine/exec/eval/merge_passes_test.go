@@ -99,9 +99,9 @@ func randomPasses(rng *rand.Rand) plan.Expr {
 }
 
 // TestPasses holds sequences and WITHOUT that are answered in passes against the same with each contact's events put in order:
-// also with walks and lists that are cut short, and with keys that are not trusted.
+// also with lists that are cut short, and with keys that are not trusted.
 func TestPasses(t *testing.T) {
-	defer func(walk, piece int) { maxProbeLength, mergePartition = walk, piece }(maxProbeLength, mergePartition)
+	defer func(piece int) { mergePartition = piece }(mergePartition)
 	rng := evaltest.Rand(t)
 	asked, left := 0, 0
 	for _, contacts := range []int{60, 60, 60, 60, 60, 60, 60, 60, 1500} { // the last has many blocks
@@ -109,11 +109,11 @@ func TestPasses(t *testing.T) {
 		for range testseed.Rounds(250 - contacts/12) {
 			x := randomPasses(rng)
 			where := oneOf[plan.Expr](rng, x, &plan.Not{X: x})
-			maxProbeLength, mergePartition = 256, 1<<20
+			mergePartition = 1 << 20
 			want, _ := passedBits(t, s, where, func(j *eventMerge) { j.fastPath = nil })
 			got, open := passedBits(t, s, where, func(*eventMerge) {})
 			asked, left = asked+s.ChunkLen(0), left+open
-			maxProbeLength, mergePartition = oneOf(rng, 1, 2, 256), oneOf(rng, contacts, 3*contacts, 1<<20, 1<<20)
+			mergePartition = oneOf(rng, contacts, 3*contacts, 1<<20, 1<<20)
 			cut, _ := passedBits(t, s, where, func(j *eventMerge) { j.keysMayCollide = j.keysMayCollide || rng.IntN(2) == 0 })
 			if !slices.Equal(got, want) || !slices.Equal(cut, want) {
 				t.Fatalf("%d rows by passes, %d by short ones, %d in order: %s", kernel.Count(got), kernel.Count(cut), kernel.Count(want), evaltest.Show(where))

@@ -48,6 +48,11 @@ func (c *compiler) sequence(x *plan.Sequence) (*eventMerge, error) {
 	} else {
 		merge.collectTypes(nil, x.Clock)
 	}
+	merge.chooseKeys(c.view, a.links)
+	merge.fastPath = newForwardMatcher(merge, x, chain, c.zone())
+	if merge.fastPath != nil {
+		return merge, nil
+	}
 
 	// Every positive step needs an event, which bitmaps can test cheaply.
 	for i, s := range x.Steps {
@@ -56,8 +61,6 @@ func (c *compiler) sequence(x *plan.Sequence) (*eventMerge, error) {
 		}
 	}
 	slices.SortStableFunc(merge.prefilters, func(a, b prefilter) int { return a.did.cost() - b.did.cost() })
-	merge.chooseKeys(c.view, a.links)
-	merge.fastPath = newBackwardMatcher(merge, x, chain, c.zone())
 	return merge, nil
 }
 

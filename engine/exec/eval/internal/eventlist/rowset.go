@@ -15,3 +15,12 @@ func (b *RowSet) Add(row uint16) { b[row>>6] |= 1 << (row & 63) }
 
 // Remove deletes a row.
 func (b *RowSet) Remove(row uint16) { b[row>>6] &^= 1 << (row & 63) }
+
+// Words returns the set as the kernels take it.
+func (b *RowSet) Words() *[kernel.RowWords]uint64 { return (*[kernel.RowWords]uint64)(b) }
+
+// SetTo makes the set that of some rows.
+func (b *RowSet) SetTo(rows []uint16) {
+	clear(b[:])
+	kernel.SetRows(b.Words(), rows)
+}
