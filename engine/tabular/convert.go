@@ -34,6 +34,9 @@ func Convert(c *Column, rows int, id uint32, t schema.Type, zone *calendar.Zone)
 		cv.out.Texts = change.Strings{Off: slices.Clone(c.Texts.Off[:rows+1]), Bytes: slices.Clone(c.Texts.Bytes[:c.Texts.Off[rows]])}
 		return cv.out, nil
 	}
+	if rows > 0 && cv.convertWhole() {
+		return cv.out, nil
+	}
 	// No Survey has decided the form, so it is inferred from these rows alone.
 	if c.Form == nil || !c.Form.decided {
 		var e Evidence

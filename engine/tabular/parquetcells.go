@@ -310,6 +310,11 @@ func whole[T int32 | int64](to func(int64) (cell int64, reason string)) cellWrit
 		return why
 	}
 	all := func(c *Column, row int, vals []T) bool {
+		if same, ok := any(vals).([]int64); ok && to == nil {
+			c.Ints = append(c.Ints, same...)
+			c.markAll(row, len(vals))
+			return true
+		}
 		cells := c.Ints
 		for _, v := range vals {
 			cell := int64(v)
