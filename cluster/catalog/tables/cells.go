@@ -16,9 +16,13 @@ import (
 // KEY as 8 bytes, TEXT as length and bytes, SET as number, lengths and bytes. Lengths and numbers are varints.
 type row string
 
+// usualRowBytes is the room on the stack in which a row is put together.
+const usualRowBytes = 256
+
 // newRow returns the bytes of a row.
 func newRow(key string, cells []schema.Value) row {
-	b := appendRowHead(make([]byte, 0, len(key)+16*len(cells)+8), key, len(cells))
+	var room [usualRowBytes]byte
+	b := appendRowHead(room[:0], key, len(cells))
 	for i := range cells {
 		b = appendCell(b, &cells[i])
 	}

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -104,7 +105,20 @@ func (r *Row) append(b []byte) []byte {
 }
 
 // Size returns how many bytes the row takes in a change at most.
-func (r *Row) Size() int { return len(r.appendExtension(r.append(nil))) }
+func (r *Row) Size() int {
+	var room [usualRowBytes]byte
+	return len(r.appendExtension(r.append(room[:0])))
+}
+
+// roomForCells returns an empty slice for the cells of a row, behind those of the row before if they fit there. So many rows
+// share an allocation.
+func roomForCells(before []Cell, cells, rowsLeft int) []Cell {
+	const shared = 256 // cells
+	if cap(before)-len(before) >= cells {
+		return before[len(before):]
+	}
+	return make([]Cell, 0, max(cells, min(cells*rowsLeft, shared)))
+}
 
 // Decode reads the bytes of a change, all of them, which the change aliases.
 func Decode(b []byte) (*Change, error) {
@@ -123,8 +137,10 @@ func Decode(b []byte) (*Change, error) {
 	if n > MaxChangeRows {
 		rd.fail("%d rows; a change has at most %d", n, MaxChangeRows)
 	}
+	c.Rows = slices.Grow(c.Rows, int(min(n, uint64(len(rd.b)-rd.at))))
+	var cells []Cell
 	for ; n > 0 && rd.err == nil; n-- {
-		c.Rows = append(c.Rows, rd.changed())
+		c.Rows = append(c.Rows, rd.changed(&cells, int(n)))
 		if c.Extended {
 			rd.extension(&c.Rows[len(c.Rows)-1])
 		}
@@ -135,12 +151,17 @@ func Decode(b []byte) (*Change, error) {
 	return c, rd.err
 }
 
-func (r *reader) changed() Row {
+// changed reads a row. cells has those of the row before, and gets its own.
+func (r *reader) changed(cells *[]Cell, rowsLeft int) Row {
 	out := Row{Key: r.text()}
 	n := r.uvarint()
 	if n > schema.MaxProps {
 		r.fail("%d cells", n)
 	}
+	if n == 0 || r.err != nil {
+		return out
+	}
+	out.Cells = roomForCells(*cells, int(n), rowsLeft)
 	for ; n > 0 && r.err == nil; n-- {
 		column := r.uvarint()
 		if column >= schema.MaxProps {
@@ -148,6 +169,8 @@ func (r *reader) changed() Row {
 		}
 		out.Cells = append(out.Cells, Cell{Column: int(column), Value: r.cell()})
 	}
+	*cells = out.Cells
+	out.Cells = slices.Clip(out.Cells)
 	return out
 }
 
@@ -225,7 +248,8 @@ func (t *Table) apply(e *Edit, c *Change, r *Row, done *Done) error {
 
 // merged returns a row as it is after its change.
 func (t *Table) merged(now *Rows, r *Row) (row, error) {
-	cells := make([]schema.Value, len(t.types))
+	var room [8]schema.Value
+	cells := slices.Grow(room[:0], len(t.types))[:len(t.types)]
 	if len(r.Cells) < len(t.types) || r.If == change.MustExist {
 		now.readCells(now.get(r.Key), cells)
 	}

@@ -18,7 +18,7 @@ func (t *Table) WriteTo(w io.Writer) (int64, error) {
 	head := binary.LittleEndian.AppendUint64(nil, t.version)
 	head = binary.AppendUvarint(head, uint64(t.rows().n))
 	total, err := w.Write(head)
-	var buf []byte
+	var buf, r []byte
 	flush := func() {
 		if err == nil {
 			var n int
@@ -29,7 +29,7 @@ func (t *Table) WriteTo(w io.Writer) (int64, error) {
 	}
 	rows := t.rows()
 	rows.all(func(e entry) bool {
-		r := rows.encoded(e)
+		r = rows.appendEncoded(r[:0], e)
 		buf = append(binary.AppendUvarint(buf, uint64(len(r))), r...)
 		if len(buf) >= 1<<16 {
 			flush()

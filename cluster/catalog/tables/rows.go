@@ -118,13 +118,20 @@ func (r *Rows) encoded(e entry) row {
 	if e.settled == 0 {
 		return e.changed
 	}
-	var room [256]byte
-	b := appendRowHead(room[:0], r.key(e), len(r.base.types))
+	var room [usualRowBytes]byte
+	return row(r.appendEncoded(room[:0], e))
+}
+
+func (r *Rows) appendEncoded(b []byte, e entry) []byte {
+	if e.settled == 0 {
+		return append(b, e.changed...)
+	}
+	b = appendRowHead(b, r.key(e), len(r.base.types))
 	for column := range r.base.types {
 		v := r.cell(e, column)
 		b = appendCell(b, &v)
 	}
-	return row(b)
+	return b
 }
 
 // all yields the rows in the order of their hashes, then keys.
@@ -133,8 +140,9 @@ func (r *Rows) all(yield func(entry) bool) {
 	if r.base.columns != nil {
 		settled = r.base.columns.Order()
 	}
+	keys := settledKeys{columns: r.base.columns}
 	for changed := range r.root.all {
-		before, isReplaced := r.base.search(settled, changed)
+		before, isReplaced := keys.search(settled, changed)
 		if !yieldSettled(settled[:before], yield) {
 			return
 		}
@@ -158,15 +166,33 @@ func yieldSettled(rows []uint32, yield func(entry) bool) bool {
 	return true
 }
 
+// settledKeys keeps the last hashes of settled keys, because the searches for neighbouring changed rows look at the same ones.
+type settledKeys struct {
+	columns *lookup.Columns
+	numbers [16]uint32 // 0 is no row
+	hashes  [16]uint64
+}
+
+func (s *settledKeys) hash(number uint32) uint64 {
+	slot := int(number) % len(s.numbers)
+	if s.numbers[slot] != number {
+		s.numbers[slot] = number
+		s.hashes[slot] = Hash(s.columns.Key(number))
+	}
+	return s.hashes[slot]
+}
+
 // search returns how many of some settled rows come before a changed one, and whether the next has its key. It gallops from the first.
-func (b *base) search(settled []uint32, changed row) (before int, found bool) {
+func (s *settledKeys) search(settled []uint32, changed row) (before int, found bool) {
 	if len(settled) == 0 {
 		return 0, false
 	}
 	key := changed.key()
 	compare := func(number uint32, hash uint64) int {
-		own := b.columns.Key(number)
-		return cmp.Or(cmp.Compare(Hash(own), hash), strings.Compare(own, key))
+		if own := s.hash(number); own != hash {
+			return cmp.Compare(own, hash)
+		}
+		return strings.Compare(s.columns.Key(number), key)
 	}
 	hash, end := Hash(key), 1
 	for end < len(settled) && compare(settled[end-1], hash) < 0 {

@@ -46,8 +46,15 @@ func (t *Table) SettleIfLarge() {
 	}
 }
 
-// settleAfter is SettleIfLarge once for each doubling of the overlay.
+// loadedRows is the number of new rows from which a change is taken for a part of a load.
+const loadedRows = 1024
+
+// settleAfter is SettleIfLarge once for each doubling of the overlay. A table that is being loaded waits until it has doubled
+// itself, because each settlement copies all rows.
 func (t *Table) settleAfter(before *Rows) {
+	if r := t.rows(); r.n-before.n >= loadedRows && 2*r.overlayRows < r.n {
+		return
+	}
 	if bits.Len(uint(t.rows().overlayRows)) > bits.Len(uint(before.overlayRows)) {
 		t.SettleIfLarge()
 	}
