@@ -107,7 +107,7 @@ func (ix *index) sortByBounds() (err error) {
 		if !b.isSearchable || err != nil {
 			continue
 		}
-		err = cmp.Or(resizeRecycling(ix.held, &b.ascending, len(ix.clusters.rows)+ascendingPadding), resizeRecycling(ix.held, &b.cursors, ix.keys.len))
+		err = cmp.Or(resizeRecycling(ix.held, &b.ascending, len(ix.clusters.rows)+1), resizeRecycling(ix.held, &b.cursors, ix.keys.len))
 		copy(b.cursors, ix.clusters.starts)
 		b.isSearchable = err == nil && (b.ascends(&ix.clusters, 0) || b.ascends(&ix.clusters, -1))
 		b.values.reset()
@@ -149,47 +149,59 @@ func (b *bound) limitsOf(left batch, rows []uint64) *vector.Vector {
 	if evaluated < left.rows || !v.isWords(b.probing.x.Type()) {
 		return nil
 	}
+	if v.vector.Lo == math.MinInt64 || v.vector.Hi == math.MaxInt64 { // narrow needs the next integer
+		return nil
+	}
 	if v.vector.Valid != nil {
 		kernel.And(rows, v.vector.Valid)
 	}
 	return v.vector
 }
 
-// narrow shortens the ranges of positions of some keys to those that satisfy the bound. Probes come nearly in the order of their times, so
-// the answer for a key is mostly its last one, or one of the next two.
+// narrow shortens the ranges of positions of some keys to those that satisfy the bound. It overwrites limits.
 func (b *bound) narrow(starts, keys []uint32, limits []int64, from, to []uint32) {
 	op := b.op
 	if b.inverted != 0 {
 		op = op.Flipped()
 	}
 	afterEqual := int64(kernel.Bit(op == plan.Gt || op == plan.Le))
-	isLower := op == plan.Gt || op == plan.Ge
-	for i, key := range keys {
-		start, end := starts[key], starts[key+1]
-		at := end
-		if limit := limits[i] ^ b.inverted; limit <= math.MaxInt64-afterEqual {
-			limit += afterEqual
-			at = b.cursors[key]
-			near := b.ascending[at:][:ascendingPadding] // from the position before at
-			isPast := kernel.Bit(at > start) & kernel.Bit(near[0] >= limit)
-			first := kernel.Bit(near[1] < limit)
-			second := first & kernel.Bit(near[2] < limit)
-			at = min(at+uint32(first+second), end)
-			if isPast|second&kernel.Bit(near[3] < limit)&kernel.Bit(at < end) != 0 {
-				at = start + countBelow(b.ascending[1+start:1+end], limit)
-			}
-			b.cursors[key] = at
+	for i, limit := range limits {
+		limits[i] = (limit ^ b.inverted) + afterEqual
+	}
+	b.seek(starts, keys, limits)
+	if op == plan.Gt || op == plan.Ge {
+		for i, at := range limits[:len(from)] {
+			from[i] = max(from[i], uint32(at))
 		}
-		if isLower {
-			from[i] = max(from[i], at)
-		} else {
-			to[i] = min(to[i], at)
-		}
+		return
+	}
+	for i, at := range limits[:len(to)] {
+		to[i] = min(to[i], uint32(at))
 	}
 }
 
-// ascendingPadding is one element before the first position and three after the last, which narrow reads without a test.
-const ascendingPadding = 4
+// seek replaces each limit by the first position of its key whose value is not less. Probes come nearly in the order of their times, so
+// that is mostly the key's last answer, or a few steps after it.
+//
+//go:noinline
+func (b *bound) seek(starts, keys []uint32, limits []int64) {
+	const maxSteps = 8
+	ascending, cursors := b.ascending[1:], b.cursors
+	for i, key := range keys[:len(limits)] {
+		at, end, limit := cursors[key], starts[key+1], limits[i]
+		if start := starts[key]; at > start && ascending[at-1] >= limit {
+			at = start + countBelow(ascending[start:at], limit)
+		}
+		for far := at + maxSteps; at < end && ascending[at] < limit; at++ {
+			if at == far {
+				at += countBelow(ascending[at:end], limit)
+				break
+			}
+		}
+		cursors[key] = at
+		limits[i] = int64(at)
+	}
+}
 
 // countBelow returns how many of one or more ascending values are less than a limit. It does not branch on them.
 func countBelow(ascending []int64, limit int64) uint32 {
