@@ -9,7 +9,12 @@
 // Afterwards the array has the end of each contact's events, from which [Repeat] makes the column of contacts.
 package bycontact
 
-import "github.com/musterdb/muster/storage/kernel"
+import (
+	"encoding/binary"
+	"unsafe"
+
+	"github.com/musterdb/muster/storage/kernel"
+)
 
 // ToStarts replaces each count by the sum of those before it, and returns the sum of all.
 func ToStarts(counts []uint32) (total uint32) {
@@ -55,16 +60,15 @@ const RepeatSlack = 16
 func Repeat(dst []uint16, first uint16, start uint32, ends []uint32) {
 	at := uint32(0)
 	for i, end := range ends {
-		c := first + uint16(i)
-		four := [4]uint16{c, c, c, c}
+		four := uint64(first+uint16(i)) * 0x0001_0001_0001_0001
 		end -= start
 		// Writing more than most contacts have spares a branch that could not be predicted.
 		for more := true; more; more = at < end {
-			some := (*[RepeatSlack]uint16)(dst[at:])
-			*(*[4]uint16)(some[0:]) = four
-			*(*[4]uint16)(some[4:]) = four
-			*(*[4]uint16)(some[8:]) = four
-			*(*[4]uint16)(some[12:]) = four
+			some := (*[2 * RepeatSlack]byte)(unsafe.Pointer((*[RepeatSlack]uint16)(dst[at:])))
+			binary.NativeEndian.PutUint64(some[0:], four)
+			binary.NativeEndian.PutUint64(some[8:], four)
+			binary.NativeEndian.PutUint64(some[16:], four)
+			binary.NativeEndian.PutUint64(some[24:], four)
 			at += RepeatSlack
 		}
 		at = end
