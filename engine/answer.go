@@ -22,8 +22,10 @@ func Count(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sch 
 	refreshCodes(ctx, pool, shards, q, sch)
 	a := asked[*eval.Program]{q, sch, new(eval.Common).Compile}
 	var sum atomic.Uint64
-	err = pool.Each(ctx, len(shards), func(ctx context.Context, i int) error {
-		n, err := shards[i].count(ctx, a)
+	tasks := splitShards(shards, q, pool.workers)
+	defer tasks.release()
+	err = pool.Each(ctx, len(tasks), func(ctx context.Context, i int) error {
+		n, err := tasks[i].count(ctx, a)
 		sum.Add(n)
 		return err
 	})
@@ -32,15 +34,23 @@ func Count(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sch 
 
 // Count returns how many rows of the shard satisfy the plan's condition.
 func (s *Shard) Count(ctx context.Context, q *plan.Query, sch *schema.Schema) (n uint64, err error) {
-	return s.count(ctx, asked[*eval.Program]{q, sch, eval.CompileWithCache})
+	return shardTask{shard: s}.count(ctx, asked[*eval.Program]{q, sch, eval.CompileWithCache})
 }
 
-func (s *Shard) count(ctx context.Context, a asked[*eval.Program]) (n uint64, err error) {
-	err = a.answer(ctx, s, func(ctx context.Context, p *eval.Program) error {
-		n, err = p.Count(ctx)
-		return err
+func (t shardTask) count(ctx context.Context, a asked[*eval.Program]) (total uint64, err error) {
+	err = a.answerTask(ctx, t, func(ctx context.Context, p *eval.Program) error {
+		w := p.Worker()
+		defer w.Close()
+		for chunk := range t.chunks(p.Chunks()) {
+			n, err := w.Count(ctx, chunk)
+			if err != nil {
+				return err
+			}
+			total += n
+		}
+		return nil
 	})
-	return n, err
+	return total, err
 }
 
 // Select hands the shard's rows of a plan to emit, which may be slow: the shard is pinned meanwhile,

@@ -33,16 +33,21 @@ func GroupTable(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query,
 	}}
 	a := asked[*groupby.Program]{q, sch, new(groupby.Common).Compile}
 	var isLong atomic.Bool // a shard needed a pin, so the others need not compile the plan twice to find that out
-	err := t.fill(ctx, pool, len(shards), func(ctx context.Context, i int, table *aggregate.Table) error {
+	tasks := splitShards(shards, q, pool.workers)
+	defer tasks.release()
+	err := t.fill(ctx, pool, len(tasks), func(ctx context.Context, i int, table *aggregate.Table) error {
 		if err := table.BoundDeferral(); err != nil {
 			return err
 		}
-		if isLong.Load() {
-			return a.pinned(shards[i], func(p *groupby.Program) error { return p.GroupInto(ctx, table) })
+		group := func(ctx context.Context, p *groupby.Program) error {
+			return p.GroupChunksInto(ctx, tasks[i].chunks(p.Chunks()), table)
 		}
-		return a.answer(ctx, shards[i], func(ctx context.Context, p *groupby.Program) error {
+		if isLong.Load() {
+			return a.pinnedTask(tasks[i], func(p *groupby.Program) error { return group(ctx, p) })
+		}
+		return a.answerTask(ctx, tasks[i], func(ctx context.Context, p *groupby.Program) error {
 			isLong.Store(p.MayTakeLong())
-			return p.GroupInto(ctx, table)
+			return group(ctx, p)
 		})
 	})
 	if err != nil {

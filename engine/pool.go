@@ -16,7 +16,7 @@ import (
 )
 
 // Pool is a fixed set of workers, one for each core, that all statements share. The tasks of a statement are
-// its shards. A worker serves the tenant that has had the least of the workers' time since it came, and of its
+// its shards, or parts of them (split.go). A worker serves the tenant that has had the least of the workers' time since it came, and of its
 // statements again the one that has had the least. A task that takes longer than a slice lets others go first (see turn): a light
 // statement is answered among heavy ones, no heavy one is put off for ever, and a tenant gains nothing by asking much at once.
 //

@@ -10,9 +10,12 @@ import (
 
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/answer"
+	"github.com/musterdb/muster/engine/exec/cache"
+	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/engine/exec/operator"
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -26,9 +29,15 @@ func groupSubtree(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Quer
 	}
 	defer f.Close()
 	tables := groupTables{newTable: func() *aggregate.Table { return aggregate.New(q, answer.GroupBudgetOf(q)) }}
-	for some := range slices.Chunk(shards, f.Parallelism()) {
+	open := func(_ *plan.Query, sch *schema.Schema, v *storage.View, _ eval.Known, leaves *cache.Set) (*operator.ShardScans, error) {
+		return f.Open(sch, v, leaves)
+	}
+	a := asked[*operator.ShardScans]{q, sch, open}
+	tasks := splitShards(shards, q, pool.workers)
+	defer tasks.release()
+	for some := range slices.Chunk(tasks, f.Parallelism()) {
 		err := tables.fill(ctx, pool, len(some), func(ctx context.Context, i int, table *aggregate.Table) error {
-			return some[i].groupRanges(ctx, f, sch, table)
+			return a.pinnedTask(some[i], func(scans *operator.ShardScans) error { return some[i].groupRanges(ctx, f, scans, table) })
 		})
 		if err != nil {
 			return nil, err
@@ -37,21 +46,17 @@ func groupSubtree(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Quer
 	return tables.join(ctx, pool)
 }
 
-func (s *Shard) groupRanges(ctx context.Context, f *operator.Fragment, sch *schema.Schema, table *aggregate.Table) error {
-	pin, err := s.pinForStatement()
-	if err != nil {
-		return err
-	}
-	defer pin.Release()
-	scans, err := f.Open(sch, pin.View(), pin.leaves)
-	for chunk := 0; err == nil && chunk < scans.Chunks(); chunk++ {
-		var ranges []operator.Range
-		ranges, err = scans.Ranges(ctx, chunk)
+func (t shardTask) groupRanges(ctx context.Context, f *operator.Fragment, scans *operator.ShardScans, table *aggregate.Table) error {
+	for chunk := range t.chunks(scans.Chunks()) {
+		ranges, err := scans.Ranges(ctx, chunk)
 		for i := 0; err == nil && i < len(ranges); i++ {
 			err = f.GroupInto(ctx, ranges[i], table)
 		}
+		if err != nil {
+			return err
+		}
 	}
-	return err
+	return nil
 }
 
 // subtreeStream is Records of such a plan. The workers run as many ranges at once as they are, and the caller's goroutine then hands out

@@ -2,6 +2,7 @@ package eval
 
 import (
 	"context"
+	"iter"
 
 	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/query/diag"
@@ -113,7 +114,21 @@ func (c *SourceCursor) Matching() ([]uint64, error) {
 
 // EachSource calls f with the rows of every source that satisfy the condition, until f says stop.
 func (w *Worker) EachSource(ctx context.Context, f func(s *Source, rows []uint64) (stop bool, err error)) error {
-	for chunk := range w.prog.Chunks() {
+	return w.EachSourceIn(ctx, w.prog.AllChunks, f)
+}
+
+// AllChunks yields the number of each chunk.
+func (p *Program) AllChunks(yield func(chunk int) bool) {
+	for chunk := range p.Chunks() {
+		if !yield(chunk) {
+			return
+		}
+	}
+}
+
+// EachSourceIn is EachSource for some chunks.
+func (w *Worker) EachSourceIn(ctx context.Context, chunks iter.Seq[int], f func(s *Source, rows []uint64) (stop bool, err error)) error {
+	for chunk := range chunks {
 		if err := w.Begin(ctx); err != nil {
 			return err
 		}

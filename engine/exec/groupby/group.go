@@ -2,6 +2,7 @@ package groupby
 
 import (
 	"context"
+	"iter"
 	"sync"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -30,13 +31,19 @@ func (p *Program) Groups(ctx context.Context, emit func(arrow.Record) error) err
 // GroupInto adds the shard's groups to a table of the same plan, which may already hold other shards' groups. Within one
 // process this avoids serialising them.
 func (p *Program) GroupInto(ctx context.Context, t *aggregate.Table) error {
+	return p.GroupChunksInto(ctx, p.AllChunks, t)
+}
+
+// GroupChunksInto is GroupInto for some ascending chunks.
+func (p *Program) GroupChunksInto(ctx context.Context, chunks iter.Seq[int], t *aggregate.Table) error {
 	g := p.newGrouper(ctx, t)
+	g.chunks = chunks
 	defer g.close()
 	return answer.Failure(g.run())
 }
 
 func (p *Program) newGrouper(ctx context.Context, t *aggregate.Table) *grouper {
-	g := &grouper{ctx: ctx, prog: p, w: p.Worker(), table: t, result: t, scratch: scratches.Get().(*scratch)}
+	g := &grouper{ctx: ctx, prog: p, chunks: p.AllChunks, w: p.Worker(), table: t, result: t, scratch: scratches.Get().(*scratch)}
 	t.ReserveFrom(reserve.From(ctx))
 	g.lease.Account = reserve.From(ctx)
 	g.newTerms()
@@ -50,6 +57,8 @@ type grouper struct {
 	ctx  context.Context
 	prog *Program
 	w    *eval.Worker
+	// chunks can be iterated only once, since other workers may be taking from the same ones.
+	chunks iter.Seq[int]
 	// result is the caller's table, and table is the one that rows are added to. They differ if that is a chunk table.
 	result    *aggregate.Table
 	table     *aggregate.Table
@@ -174,7 +183,7 @@ func (g *grouper) eachMatch(f func(s *eval.Source, rows []uint64) error) error {
 	if g.candidates != nil {
 		return g.candidates.each(g, f)
 	}
-	return g.w.EachSource(g.ctx, func(s *eval.Source, rows []uint64) (bool, error) {
+	return g.w.EachSourceIn(g.ctx, g.chunks, func(s *eval.Source, rows []uint64) (bool, error) {
 		defer g.w.Release(g.w.Mark())
 		return false, f(s, g.withoutRepeats(s, rows))
 	})

@@ -72,7 +72,7 @@ func (r *rareGroups) each(g *grouper, f func(s *eval.Source, rows []uint64) erro
 	r.hashes = recycle.Dirty[uint32](events)
 	defer recycle.Free(&r.counts)
 	defer recycle.Free(&r.hashes)
-	for chunk := range g.prog.Chunks() {
+	for chunk := range g.chunks {
 		if err := r.count(g, chunk); err != nil {
 			return err
 		}
