@@ -69,7 +69,7 @@ func refreshCodes(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Quer
 		return
 	}
 	columns := appendTextColumns(nil, q)
-	if len(columns) == 0 {
+	if len(columns) == 0 || mayOmitShards(q) {
 		return
 	}
 	err := shards[0].Read(func(v *storage.View) error {
@@ -87,6 +87,14 @@ func refreshCodes(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Quer
 	for _, c := range columns {
 		_, _ = pins.updateCodes(ctx, pool, sch.Base, c)
 	}
+}
+
+// mayOmitShards reports whether a plan names so few contacts that it may read only some shards. Codes that were made for these would
+// displace those of all.
+func mayOmitShards(q *plan.Query) bool {
+	const idsPerShard = 16
+	ids, ok := q.Asks()
+	return ok && len(ids) <= idsPerShard*schema.Groups
 }
 
 // pinnedShards has a pin of each shard of a statement.

@@ -59,7 +59,7 @@ func GroupTable(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query,
 // FinalGroupTable is GroupTable of all shards that a statement reads. The table may lack groups that are not in the answer, and
 // its states may be final. So it serves to make the answer, but not to be joined or sent. See groupby.Speculation.
 func FinalGroupTable(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sch *schema.Schema) (*aggregate.Table, error) {
-	if len(shards) == 0 || !groupby.MaySpeculate(q) || !shards[0].maySpeculate(q, sch) {
+	if len(shards) == 0 || !groupby.MaySpeculate(q) || len(shards) > 1 && mayOmitShards(q) || !shards[0].maySpeculate(q, sch) {
 		return GroupTable(ctx, pool, shards, q, sch)
 	}
 	refreshCodes(ctx, pool, shards, q, sch)

@@ -49,6 +49,10 @@ func TestNodeCodes(t *testing.T) {
 			"SELECT page, count(*) FROM visit GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT 5",
 			"SELECT sid, sum(n) FROM visit GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT 5")
 	}
+	w.judge("SELECT page, count(*) FROM visit WHERE contact IN ('c1', 'c2', 'c3', 'c4', 'c5', 'c6') GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT 5")
+	if w.base.CodeBytes() != 0 {
+		t.Error("a statement about a few contacts has made codes")
+	}
 	w.judge(patterns)
 	check()
 	if w.base.CodeBytes() == 0 {

@@ -60,10 +60,11 @@ func (p *Program) MaySpeculate() bool {
 func Speculate(programs []*Program, update UpdateCodes) *Speculation {
 	first := programs[0]
 	codesOf := func(x plan.Expr) []*nodecodes.Map {
-		if len(programs) > 1 && !first.paysForCodes(x, len(programs)) {
+		prop := x.(*plan.Prop).ByEvent[first.Query().From]
+		if len(programs) > 1 && !paysForCodes(programs, prop) {
 			return nil
 		}
-		return update(x.(*plan.Prop).ByEvent[first.Query().From])
+		return update(prop)
 	}
 	top := first.findTopGroups()
 	if top != nil && top.keys == byNodeCode {
@@ -97,12 +98,21 @@ func (p *Program) manyTexts(x plan.Expr) *column.Dict {
 	return nil
 }
 
-// paysForCodes reports whether the statement should have the node codes of a property with manyTexts updated. It must if its texts
+// paysForCodes reports whether a statement should have the node codes of a property with manyTexts updated. It must if its texts
 // might not fit into a table.
-func (p *Program) paysForCodes(x plan.Expr, shards int) bool {
+func paysForCodes(programs []*Program, prop schema.PropID) bool {
 	const bytesPerGroup = 1 << 10
-	mayNotFit := int64(p.rows*shards)*bytesPerGroup > answer.GroupBudgetOf(p.Query())
-	return (mayNotFit || nodecodes.Pays(nodecodes.Missing(p.manyTexts(x)), p.rows)) && fastpath.On(fastpath.NodeCodes)
+	q := programs[0].Query()
+	var dicts []*column.Dict
+	rows := 0
+	for _, p := range programs {
+		rows += p.rows
+		if d := p.View().Events.Texts(q.From, prop); d != nil {
+			dicts = append(dicts, d)
+		}
+	}
+	mayNotFit := int64(rows)*bytesPerGroup > answer.GroupBudgetOf(q)
+	return (mayNotFit || nodecodes.Pays(nodecodes.Missing(dicts), rows)) && fastpath.On(fastpath.NodeCodes)
 }
 
 func newSpeculation(programs []*Program, top *topGroups, local []localCount) *Speculation {

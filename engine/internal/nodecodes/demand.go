@@ -1,6 +1,7 @@
 package nodecodes
 
 import (
+	"slices"
 	"sync/atomic"
 
 	"github.com/musterdb/muster/query/fastpath"
@@ -69,17 +70,30 @@ func ClaimUpdate(d *column.Dict) bool {
 	}
 	s := stateOf(d)
 	reads := s.reads.Load()
-	missing := Missing(d)
+	missing := uncovered(d)
 	isStale := missing*staleShare > d.Len()
 	return isStale && Pays(missing, int(reads)) && fastpath.On(fastpath.NodeCodes) && s.reads.CompareAndSwap(reads, 0)
 }
 
-// Missing returns how many texts of a dictionary an update would match.
-func Missing(d *column.Dict) int {
+func uncovered(d *column.Dict) int {
 	if m := keptMap(d); m != nil {
 		return d.Len() - m.covered
 	}
 	return d.Len()
+}
+
+// Missing returns how many texts an update of one or more dictionaries would match. That is all, unless exactly these have a Space.
+func Missing(dicts []*column.Dict) (texts int) {
+	first := keptMap(dicts[0])
+	isKept := first != nil && slices.EqualFunc(dicts, first.space.states, func(d *column.Dict, s *dictState) bool { return d.Derived() == s })
+	for _, d := range dicts {
+		if isKept {
+			texts += uncovered(d)
+		} else {
+			texts += d.Len()
+		}
+	}
+	return texts
 }
 
 // Pays reports whether so many reads justify matching the missing texts.

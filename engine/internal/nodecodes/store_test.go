@@ -89,6 +89,9 @@ func TestEqualTextsHaveEqualCodes(t *testing.T) {
 		s.update()
 	}
 	checkFirst()
+	if all, some := Missing(s.dicts), Missing(s.dicts[:2]); all != 0 || some != s.dicts[0].Len()+s.dicts[1].Len() {
+		t.Errorf("%d texts are missing of all dictionaries, and %d of two", all, some)
+	}
 }
 
 func TestCodesBesideAWriter(t *testing.T) {
@@ -105,7 +108,7 @@ func TestCancelledUpdateIsContinued(t *testing.T) {
 	s := newShards(t, &Store{}, 1, 500)
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
-	if maps, err := s.updateUntil(ended); maps != nil || err == nil || Missing(s.dicts[1]) == 0 {
+	if maps, err := s.updateUntil(ended); maps != nil || err == nil || Missing(s.dicts) == 0 {
 		t.Fatalf("a cancelled update went on, with the error %v", err)
 	}
 	s.update()
