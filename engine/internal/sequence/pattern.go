@@ -73,9 +73,6 @@ func (s Span) otherEnd(from int64) int64 {
 	return from + s.d.MS
 }
 
-// Horizon returns an instant that no span which begins at from or earlier ends after.
-func (s Span) Horizon(from int64) int64 { return min(s.End(from), forever-s.slack()) + s.slack() }
-
 // slack is how much later an earlier instant's end may be: months step the local calendar, whose clocks jump.
 func (s Span) slack() int64 {
 	if s.d == nil || s.d.Months == 0 {
