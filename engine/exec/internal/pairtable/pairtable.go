@@ -85,10 +85,23 @@ func (t *Table) Build(chunkLen int, contacts []uint16, keys []int64) {
 	switch {
 	case keyRange <= most/max(chunkLen, 1):
 		t.fillDensely(keyRange, chunkLen)
-	case keyRange >= n/16 && t.fillByKeys(min(keyRange, most)):
+	case keyRange >= n/16 && uint64(hi-lo)/4 < uint64(most) && !t.contactsShareKeys() && t.fillByKeys(min(keyRange, most)):
 	default:
 		t.fillByHashes()
 	}
+}
+
+// contactsShareKeys looks at the first events, to spare fillByKeys most attempts that would fail.
+func (t *Table) contactsShareKeys() bool {
+	const sample, tolerated = 128, 3
+	var last [256]uint8 // by the low byte of a key: an event
+	shared := uint64(0)
+	for i, key := range t.keys[:min(len(t.keys), sample)] {
+		other := last[uint8(key)]
+		shared += kernel.Bit(t.keys[other] == key) & kernel.Bit(t.contacts[other] != t.contacts[i])
+		last[uint8(key)] = uint8(i)
+	}
+	return shared > tolerated
 }
 
 // reset frees so many slots. It returns the factor that leads from one to the next, and skips at most one on its way round.
