@@ -118,7 +118,7 @@ func reach(spans ...sequence.Span) int64 {
 }
 
 // busyContact is the mean number of events from which many contacts are expected to match in a part of the window.
-const busyContact = 2
+const busyContact = 4
 
 func (m *forwardMatcher) decide(w *Worker, s *Source, undecided, out []uint64, negated bool) error {
 	events := m.mostListed(w, s.chunk)
