@@ -184,6 +184,8 @@ func (a *aggregate) compute(w *Worker, s *Source, rows []uint64) (*vector.Vector
 		OneType:      len(a.sel.events) == 1,
 		Wanted:       rows,
 		Enough:       a.enough * int64(kernel.Bit(a.uses == 1)),
+		About:        a.sel.estimateEvents(w, a.original.Window, s.chunk),
+		Texts:        a.storedTexts(w),
 		Done:         w.done,
 		Each:         func(f func(*vector.Block) error) error { return a.eachBlock(w, s.chunk, wanted, false, f) },
 		EachBackward: func(f func(*vector.Block) error) error { return a.eachBlock(w, s.chunk, wanted, true, f) },
@@ -205,6 +207,19 @@ func (a *aggregate) compute(w *Worker, s *Source, rows []uint64) (*vector.Vector
 		return nil, err
 	}
 	return w.Restrict(v, known), nil
+}
+
+// storedTexts returns the size of the largest dictionary of the argument; 0 if that is no stored TEXT.
+func (a *aggregate) storedTexts(w *Worker) (n int) {
+	if a.reads == nil {
+		return 0
+	}
+	for event, prop := range a.reads.Props {
+		if d := w.view.Events.Texts(event, prop); d != nil {
+			n = max(n, d.Len())
+		}
+	}
+	return n
 }
 
 // eachBlock implements vector.Events.Each and EachBackward. It releases the worker's stack after each block.

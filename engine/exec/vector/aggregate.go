@@ -14,6 +14,8 @@ import (
 type Events struct {
 	Contacts int      // rows of the chunk
 	Most     uint64   // no contact has more events
+	About    int      // how many events there are
+	Texts    int      // the size of the dictionary, if the argument is a stored TEXT
 	OneType  bool     // all are of one event type
 	Wanted   []uint64 // the contacts that the result must be right for
 	Enough   int64    // if not 0, a distinct count above it may be cut to any number from it on
@@ -66,9 +68,14 @@ func (s *Scratch) Aggregate(a *plan.Agg, events *Events) (*Vector, error) {
 			return v, err
 		}
 		s.Release(mark)
-		return f.distinct(a)
+		return f.distinct()
 	case a.Fn == plan.AggMode:
-		return f.mode(a)
+		mark := s.Mark()
+		if v, err := f.modeOfRuns(a.Strict); !errors.Is(err, errNoRuns) {
+			return v, err
+		}
+		s.Release(mark)
+		f.wanted = nil // it was on the stack
 	}
 	return f.sorted(a)
 }
@@ -177,11 +184,14 @@ func (f *fold) filterUnwanted(quarters int) {
 
 // taken returns the events of a block that are looked at; nil is all.
 func (f *fold) taken(b *Block) []uint64 {
-	if f.wanted == nil || f.repeats.kept < f.repeats.seen/4 { // dropping so many repeats costs less
+	if f.wanted == nil || f.mostlyRepeats() {
 		return b.Taken
 	}
 	return f.Both(len(b.Rows), b.Taken, takeBits(f.Scratch, f.wanted[:], b.Rows, 0))
 }
+
+// mostlyRepeats reports whether so many events are dropped as repeats that looking their contacts up first would not pay.
+func (f *fold) mostlyRepeats() bool { return f.repeats.kept < f.repeats.seen/4 }
 
 // each calls visit with the contacts and words of the events that are taken and not null, block by block.
 func (f *fold) each(visit func(rows []uint16, words []int64) error) error {

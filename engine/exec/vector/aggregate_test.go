@@ -103,7 +103,7 @@ func TestDistinctOfRisingValues(t *testing.T) {
 
 // TestGatheredValues has values that lie close together and far apart, in runs or not, and with memory only for a sort.
 func TestGatheredValues(t *testing.T) {
-	const bytesToSort = 22
+	const bytesToSort = 18
 	rng := evaltest.Rand(t)
 	for range 60 {
 		base, values, shift := []int64{0, -7, math.MaxInt64}[rng.IntN(3)], 1+rng.Int64N(1+rng.Int64N(200)), []int{0, 5, 40}[rng.IntN(3)]
@@ -170,6 +170,7 @@ func TestModeOfFewTexts(t *testing.T) {
 		blocks := randomBlocks(rng, 20, func(int) int64 { return rng.Int64N(int64(len(dict))) })
 		byContact := make([][]schema.Value, contacts)
 		each := func(f func(*vector.Block) error) error {
+			clear(byContact)
 			for _, b := range blocks {
 				for i, r := range b.rows {
 					byContact[r] = append(byContact[r], evaltest.TextValue(string(dict[b.values[i]])))

@@ -4,9 +4,10 @@ import (
 	"errors"
 	"math"
 	"math/bits"
+	"slices"
 
-	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 var errManyValues = errors.New("the values do not fit the bits of a word")
@@ -18,6 +19,7 @@ type valueMasks struct {
 	*fold
 	narrow   *[kernel.Rows]uint32 // once the masks are wide: the counts of the bits that have left them
 	wide     *[kernel.Rows]uint64
+	few      []uint32 // the wanted contacts if they are few. The narrow masks of the others then hold anything
 	isWide   bool
 	from, to int64 // bounds of the values in the masks
 	hasSlid  bool  // values below from have been counted
@@ -26,15 +28,13 @@ type valueMasks struct {
 // distinctByBits counts distinct values in masks, or returns errManyValues.
 func (f *fold) distinctByBits() (*Vector, error) {
 	m := valueMasks{fold: f, from: math.MaxInt64, to: math.MinInt64}
-	m.narrow = places[uint32](f.Scratch, f.Contacts)
+	m.beginNarrow()
 	m.wide = places[uint64](f.Scratch, 0)
 	if err := f.eachVector(m.add); err != nil {
 		return nil, err
 	}
 	if !m.isWide {
-		counts := Buffer[uint8](f.Scratch, f.Contacts)
-		kernel.CountMaskBits(counts, m.narrow[:f.Contacts])
-		return OfCounts(f.Scratch, counts, f.Most), nil
+		return OfCounts(f.Scratch, m.countNarrow(), f.Most), nil
 	}
 	for w, wanted := range f.Wanted {
 		if wanted != 0 {
@@ -43,6 +43,32 @@ func (f *fold) distinctByBits() (*Vector, error) {
 		}
 	}
 	return OfCounts(f.Scratch, m.narrow[:f.Contacts], f.Most), nil
+}
+
+func (m *valueMasks) beginNarrow() {
+	const masksPerLine = 16 // of the CPU cache
+	m.narrow = places[uint32](m.Scratch, 0)
+	if kernel.Count(m.Wanted)*masksPerLine > m.Contacts {
+		clear(m.narrow[:m.Contacts])
+		return
+	}
+	m.few = m.list(m.Wanted)
+	for _, row := range m.few {
+		m.narrow[row] = 0
+	}
+}
+
+func (m *valueMasks) countNarrow() []uint8 {
+	counts := Buffer[uint8](m.Scratch, m.Contacts)
+	if m.few == nil {
+		kernel.CountMaskBits(counts, m.narrow[:m.Contacts])
+		return counts
+	}
+	clear(counts)
+	for _, row := range m.few {
+		counts[row] = uint8(bits.OnesCount32(m.narrow[row]))
+	}
+	return counts
 }
 
 func (m *valueMasks) add(rows []uint16, v *Vector) error {
@@ -67,7 +93,9 @@ func (m *valueMasks) add(rows []uint16, v *Vector) error {
 // lowBytes returns the lowest byte of each word of a block, and bounds of the words.
 func (m *valueMasks) lowBytes(v *Vector) (low []uint8, lo, hi int64, err error) {
 	if v.width == 1 && v.base == 0 && v.Hi < 32 && m.texts != nil && v.Dict == Dictionary(m.texts.stored) {
-		m.wanted = nil                 // looking a contact up would cost as much as setting its bit
+		if m.few == nil {
+			m.wanted = nil // looking the contacts up would cost as much as it saves
+		}
 		return v.U8(), v.Lo, v.Hi, nil // these codes are their words
 	}
 	words, err := m.words(v, nil)
@@ -102,12 +130,13 @@ func (m *valueMasks) cover(lo, hi int64) bool {
 func (m *valueMasks) widen() {
 	m.isWide = true
 	used, wide := bitsBetween(m.from, m.to), m.wide[:m.Contacts]
-	if used == 0 {
-		clear(wide)
-		return
-	}
-	for r, mask := range m.narrow[:len(wide)] {
-		wide[r] = (uint64(mask)<<32 | uint64(mask)) & used
+	clear(wide)
+	for w := 0; used != 0 && w < len(m.Wanted); w++ {
+		for wanted := m.Wanted[w]; wanted != 0; wanted &= wanted - 1 {
+			row := w<<6 + bits.TrailingZeros64(wanted)
+			mask := uint64(m.narrow[row])
+			wide[row] = (mask<<32 | mask) & used
+		}
 	}
 	clear(m.narrow[:m.Contacts])
 }
@@ -130,50 +159,59 @@ func bitsBetween(lo, hi int64) uint64 {
 	return bits.RotateLeft64(math.MaxUint64>>(63-(hi-lo)), int(lo&63))
 }
 
-// distinct counts the events that are the first with their contact and value.
-func (f *fold) distinct(a *plan.Agg) (*Vector, error) {
+// distinct counts values that do not fit masks. Most ids are counted as they come, and the other words are sorted by contact.
+func (f *fold) distinct() (*Vector, error) {
 	g := f.beginGathering()
 	defer g.end()
+	owners, bounds := f.firstOwners(), f.newLowerBounds()
 	repeats := repeatFilter{last: places[int64](f.Scratch, f.Contacts)}
-	bounds := f.newLowerBounds()
 	err := f.each(func(rows []uint16, words []int64) error {
+		rows, words = owners.drop(f.Scratch, rows, words)
+		if len(rows) == 0 {
+			return nil
+		}
 		rows, words = repeats.drop(f.Scratch, rows, words)
 		bounds.add(rows, words)
 		return g.add(f, rows, words)
 	})
-	if err != nil {
-		return nil, err
+	counts := places[int64](f.Scratch, f.Contacts)
+	if err == nil && len(g.rows) > 0 {
+		err = f.countGathered(counts, g)
 	}
-	if lo, n := g.narrowRange(maxStamps); n > 0 {
-		return f.distinctByStamps(g, lo, n)
-	}
-	if !g.findPairs(f) {
-		return f.contactByContact(a, g)
-	}
-	counts := f.newCounter(f.Events)
-	counts.add(kernel.Compact(g.rows, g.rows, g.pairs.Heads()), nil)
-	return counts.vector(), nil
+	owners.addTo(counts)
+	return f.OfInts(schema.KindInt, counts[:f.Contacts], nil, 0, int64(f.Most)), err
 }
 
-// maxStamps bounds the scratch of distinctByStamps.
-const maxStamps = 1 << 19
-
-// distinctByStamps sorts the words by contact. Each of the n possible ones from lo on gets the stamp of the last contact that
-// had it, so nothing is cleared between contacts.
-func (f *fold) distinctByStamps(g *gathered, lo int64, n int) (*Vector, error) {
-	have, counts := f.emptyContactSet(), places[uint32](f.Scratch, f.Contacts)
+// countGathered sets the number of distinct words of the contacts that have some.
+func (f *fold) countGathered(counts *[kernel.Rows]int64, g *gathered) error {
+	const maxStamps = 1 << 19 // bounds the scratch
+	have := f.emptyContactSet()
 	ends, err := g.sortByContact(f, have)
 	if err != nil {
-		return nil, err
+		return err
 	}
+	lo, n := g.narrowRange(maxStamps)
 	stamps, start := zeros[uint32](f.Scratch, n), uint32(0)
 	for _, row := range f.list(have[:kernel.Words(f.Contacts)]) {
-		counts[row] = stampNew(stamps, g.byContact[start:ends[row]], lo, row+1)
+		switch words := g.byContact[start:ends[row]]; {
+		case n > 0:
+			counts[row] = int64(stampNew(stamps, words, lo, row+1))
+		case paysToTally(words):
+			mark := f.Mark()
+			different, _ := f.tally(words)
+			counts[row] = int64(len(different))
+			f.Release(mark)
+		default:
+			sortWords(words)
+			counts[row] = int64(len(slices.Compact(words)))
+		}
 		start = ends[row]
 	}
-	return OfCounts(f.Scratch, counts[:f.Contacts], f.Most), nil
+	return nil
 }
 
+// stampNew gives some words from lo on a contact's stamp, and counts those that had another. So nothing is cleared between contacts.
+//
 //go:noinline
 func stampNew(stamps []uint32, words []int64, lo int64, stamp uint32) (count uint32) {
 	for _, word := range words {
@@ -205,7 +243,7 @@ func (f *fold) newLowerBounds() lowerBounds {
 
 func (b *lowerBounds) add(rows []uint16, words []int64) {
 	const masksPerEvent = 8 // are counted in a fraction of an event's time
-	if b.masks == nil {
+	if b.masks == nil || b.mostlyRepeats() {
 		return
 	}
 	low := Buffer[uint8](b.Scratch, len(words))

@@ -6,7 +6,6 @@ import (
 	"sync"
 
 	"github.com/musterdb/muster/engine/exec/internal/bycontact"
-	"github.com/musterdb/muster/engine/exec/internal/pairtable"
 	"github.com/musterdb/muster/storage/kernel"
 )
 
@@ -16,8 +15,7 @@ type gathered struct {
 	rows  []uint16
 	words []int64
 
-	pairs     pairtable.Table // of distinct and mode, if the words lie far apart
-	counts    []uint32        // of mode
+	counts    []uint32 // of modeOfRuns
 	byContact []int64
 }
 
@@ -48,17 +46,6 @@ func (g *gathered) add(f *fold, rows []uint16, words []int64) error {
 	g.rows = append(g.rows, rows...)
 	g.words = append(g.words, words[:len(rows)]...)
 	return nil
-}
-
-// findPairs builds g.pairs, or returns false if there is no memory for that. Sorting needs less.
-func (g *gathered) findPairs(f *fold) bool {
-	bytes := pairtable.Bytes(len(g.rows))
-	if f.Reserve(bytes) != nil {
-		_ = f.Reserve(-bytes) // the next reservation fails too, if this does
-		return false
-	}
-	g.pairs.Build(f.Contacts, g.rows, g.words)
-	return true
 }
 
 // narrowRange returns the least word, and how many there are up to the greatest. That is 0 if they are more than a limit, or so many

@@ -22,16 +22,16 @@ func (f *fold) sorted(a *plan.Agg) (*Vector, error) {
 	if err != nil {
 		return nil, err
 	}
-	return f.contactByContact(a, g)
-}
-
-func (f *fold) contactByContact(a *plan.Agg, g *gathered) (*Vector, error) {
 	out, have := places[int64](f.Scratch, f.Contacts), f.emptyContactSet()
 	ends, err := g.sortByContact(f, have)
 	if err != nil {
 		return nil, err
 	}
 	f.rankTexts(len(g.words))
+	if a.Fn == plan.AggMode && !a.Strict && f.ranks != nil && len(f.ranks) <= 1<<modeCodeBits {
+		f.modesOfCodes(out, have, g.byContact, ends)
+		return f.values(out[:], have), nil
+	}
 	start := uint32(0)
 	for r := range scan.RowsOf(have[:]) {
 		word, known, err := f.ofContact(a, g.byContact[start:ends[r]])
@@ -43,9 +43,6 @@ func (f *fold) contactByContact(a *plan.Agg, g *gathered) (*Vector, error) {
 			have[r>>6] &^= 1 << (r & 63)
 		}
 	}
-	if a.Fn == plan.AggDistinct {
-		return f.OfInts(schema.KindInt, out[:f.Contacts], nil, 0, int64(f.Most)), nil
-	}
 	return f.values(out[:], have), nil
 }
 
@@ -55,17 +52,13 @@ func (f *fold) ofContact(a *plan.Agg, words []int64) (word int64, known bool, er
 	switch {
 	case a.Fn == plan.AggSum || a.Fn == plan.AggAvg:
 		return floatAggregate(a, words)
-	case a.Fn == plan.AggDistinct:
-		sortWords(words)
-		return int64(len(slices.Compact(words))), true, nil
-	case a.Fn == plan.AggMode:
-		sortWords(words)
-		word, tied := f.modeOfSorted(words)
-		return word, !tied || !a.Strict, nil
 	case a.N > uint64(n):
 		return 0, false, nil
 	case n == 1:
 		return words[0], true, nil
+	case a.Fn == plan.AggMode:
+		word, tied := f.mode(words)
+		return word, !tied || !a.Strict, nil
 	case f.texts == nil:
 		return nthWord(words, PlaceOf(a, n)), true, nil
 	case a.Fn == plan.AggMax:
@@ -89,8 +82,8 @@ func PlaceOf(a *plan.Agg, n int) int {
 	return max(int(a.N), 1) - 1
 }
 
-// fewWords are sorted faster than they are partitioned.
-const fewWords = 8
+// fewWords are sorted faster than they are partitioned or hashed.
+const fewWords = 12
 
 // nthWord returns the word that a sort would put at a place, and reorders them. After too many poor pivots it sorts the rest.
 func nthWord(words []int64, place int) int64 {
