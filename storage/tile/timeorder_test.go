@@ -55,6 +55,9 @@ func TestOrderDoesNotChangeLayout(t *testing.T) {
 		b.h.flags |= flagPacked
 	}
 	newer.settleBy(stamp, change.Settling{PackFrom: 1})
+	for _, w := range []*world{older, newer} { // work that must not wait for the sorting before it
+		w.blocks()[len(w.blocks())-1].h.flags &^= flagPacked
+	}
 	alike := func(a, b Block) bool {
 		return a.Start() == b.Start() && a.End() == b.End() && a.h.flags&storedFlags == b.h.flags&storedFlags
 	}
