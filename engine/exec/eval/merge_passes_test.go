@@ -125,6 +125,31 @@ func TestPasses(t *testing.T) {
 	}
 }
 
+// TestSpanningFromForbiddenStart has two views. The sequence is too long from the first, and a forbidden event follows the second.
+func TestSpanningFromForbiddenStart(t *testing.T) {
+	const buy, view, rare = evaltest.EventBuy, evaltest.EventView, evaltest.EventRare
+	s := storage.New(slab.New(), evaltest.Schema())
+	t.Cleanup(s.Free)
+	for event, ticks := range [][]int64{view: {0, 5}, rare: {6}, buy: {8, 12}} {
+		for _, at := range ticks {
+			tr := &change.Track{Stamp: evaltest.Clock, Event: schema.EventID(event), Times: []int64{evaltest.Clock + (at-20)*tick}}
+			tr.IDs.AppendString("1")
+			evaltest.Apply(t, s, tr)
+		}
+	}
+	of := func(event schema.EventID) *plan.Selector { return &plan.Selector{Events: []schema.EventID{event}} }
+	x := &plan.Sequence{
+		Clock: evaltest.Clock, Window: plan.Window{To: evaltest.Clock}, Events: []schema.EventID{buy, view, rare},
+		Steps: []plan.Step{{Sel: of(view)}, {Sel: of(rare), Not: true, Within: &calendar.Duration{MS: tick}}, {Sel: of(buy)}, {Sel: of(buy)}},
+	}
+	for ticks, want := range map[int64]int{11: 0, 12: 1} {
+		x.Spanning = &calendar.Duration{MS: ticks * tick}
+		if got := len(matchingIDs(t, &s.View, x)); got != want {
+			t.Errorf("spanning %d ticks: %d contacts, want %d", ticks, got, want)
+		}
+	}
+}
+
 // TestTextKeys compares the model with event merges whose keys are numbers from a table, codes of one dictionary, and hashes.
 func TestTextKeys(t *testing.T) {
 	defer func(n int) { maxKeyTable = n }(maxKeyTable)
