@@ -33,7 +33,12 @@ func groupSubtree(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Quer
 		return f.Open(sch, v, leaves)
 	}
 	a := asked[*operator.ShardScans]{q, sch, open}
-	tasks := splitShards(shards, q, pool.workers)
+	// The workers share one budget, so a caller whose memory is limited gets no more of them than there are shards.
+	workers := pool.workers
+	if answer.GroupBudgetOf(q) < answer.DefaultGroupBudget {
+		workers = 1
+	}
+	tasks := splitShards(shards, q, workers)
 	defer tasks.release()
 	for some := range slices.Chunk(tasks, f.Parallelism()) {
 		err := tables.fill(ctx, pool, len(some), func(ctx context.Context, i int, table *aggregate.Table) error {

@@ -146,7 +146,9 @@ func (t *keyCoder) numberEach(keys batch) (numbers []int32, newRows []uint32, _ 
 		return numbers, newRows, nil
 	}
 	if t.expectsFew && t.len == 0 {
-		t.table.ExpectFew(t.held.memory())
+		memory := t.held.memory()
+		memory.Spare /= 8 // each operator of each worker asks for such an index
+		t.table.ExpectFew(memory)
 	}
 	newRows = t.e.rowList(keys.rows)
 	t.failed = t.table.Intern(t.held.memory(), numbers, t.words, allRows[:keys.rows], &newRows)
