@@ -3,6 +3,7 @@ package operator
 import (
 	"cmp"
 	"errors"
+	"slices"
 
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
@@ -53,7 +54,7 @@ func (s *keyScan) read(q *plan.Query, types []plan.Type, next consumer) error {
 	return s.e.readPiece(q, types, next)
 }
 
-// readFew reads the first rows, and then the groups if a tenth of those were repeats.
+// readFew reads the first rows, and then the groups if enough of those were repeats.
 func (s *keyScan) readFew(q *plan.Query, types []plan.Type, next consumer) (isComplete bool, _ error) {
 	e := s.e
 	sample := *q
@@ -66,7 +67,12 @@ func (s *keyScan) readFew(q *plan.Query, types []plan.Type, next consumer) (isCo
 	})
 	different := keys.len
 	keys.reset()
-	if isComplete = int64(rows) < sample.Limit; err != nil || isComplete || 10*different > 9*rows {
+	// Integers travel at little cost, so grouping them pays only if most repeat, or if it lets the join run in the shards.
+	maxDifferent := rows / 2
+	if s.mustBeFew || slices.ContainsFunc(types, func(t plan.Type) bool { return t.Kind == schema.KindText }) {
+		maxDifferent = rows * 9 / 10
+	}
+	if isComplete = int64(rows) < sample.Limit; err != nil || isComplete || different > maxDifferent {
 		return isComplete, err
 	}
 

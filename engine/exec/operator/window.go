@@ -116,7 +116,7 @@ func (w *windower) compute(window *window) (err error) {
 	}
 	partitions := &window.clusters
 	if !partitions.isInOrder {
-		noteScattered(w.e, w.rows.rows)
+		noteScattered(w.e, w.rows.rows/4) // to cluster a row costs far less than to hash it
 	}
 	if err := window.order.sort(w.rows, partitions, w.rows.rows); err != nil {
 		return err
