@@ -42,8 +42,13 @@ func TestKeysWithOneFingerprintDiffer(t *testing.T) {
 
 func TestRareCollisionsOfALeadingColumn(t *testing.T) {
 	m := newModel(t, 1<<30)
-	m.feed(40, func(rng *rand.Rand, n int64) key { return key{n / 2 * 1e14, n / 2, rng.Int64N(2000) / 1999} })
-	if m.table.layout.kind != leading {
-		t.Errorf("the layout is %+v", m.table.layout)
+	m.feed(20, func(_ *rand.Rand, n int64) key { return key{n * 1e14, n, 0} })
+	if m.table.layout.kind != leading || m.table.Hashed() > 0 {
+		t.Fatalf("the layout is %+v, with %d collisions", m.table.layout, m.table.Hashed())
+	}
+	// The first key is new and must be taken back, since the second has its position.
+	keys := []key{{0, 0, 0}, {0, 0, 1}}
+	for range 2 {
+		m.check([][]int64{{0, 0}, {0, 0}, {0, 1}}, keys, []uint32{0, 1})
 	}
 }
