@@ -39,16 +39,8 @@ func (s *Shard) Count(ctx context.Context, q *plan.Query, sch *schema.Schema) (n
 
 func (t shardTask) count(ctx context.Context, a asked[*eval.Program]) (total uint64, err error) {
 	err = a.answerTask(ctx, t, func(ctx context.Context, p *eval.Program) error {
-		w := p.Worker()
-		defer w.Close()
-		for chunk := range t.chunks(p.Chunks()) {
-			n, err := w.Count(ctx, chunk)
-			if err != nil {
-				return err
-			}
-			total += n
-		}
-		return nil
+		total, err = p.CountChunks(ctx, t.chunks(p.Chunks()))
+		return err
 	})
 	return total, err
 }

@@ -2,6 +2,7 @@ package eval
 
 import (
 	"context"
+	"iter"
 	"slices"
 
 	"github.com/musterdb/muster/engine/exec/answer"
@@ -117,11 +118,14 @@ func (p *Program) Chunks() int { return p.view.Chunks() }
 
 // Count returns the number of contacts, or of events in a statement over an event type, that satisfy the
 // condition. It checks ctx once a chunk and about every thousand rows where rows are evaluated one by one.
-func (p *Program) Count(ctx context.Context) (uint64, error) {
+func (p *Program) Count(ctx context.Context) (uint64, error) { return p.CountChunks(ctx, p.AllChunks) }
+
+// CountChunks is Count for some chunks.
+func (p *Program) CountChunks(ctx context.Context, chunks iter.Seq[int]) (uint64, error) {
 	w := p.Worker()
 	defer w.Close()
 	total := uint64(0)
-	for chunk := range p.Chunks() {
+	for chunk := range chunks {
 		n, err := w.Count(ctx, chunk)
 		if err != nil {
 			return 0, err
