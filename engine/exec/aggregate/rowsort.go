@@ -1,5 +1,7 @@
 package aggregate
 
+import "github.com/musterdb/muster/engine/exec/internal/bycontact"
+
 // SortByRow is a stable radix sort by the low 16 bits, which hold a contact's row. spare must be as long as entries. It
 // makes two passes of one byte, because 256 counters fit the L1 cache and 65,536 do not.
 func SortByRow(entries, spare []uint64) {
@@ -8,8 +10,8 @@ func SortByRow(entries, spare []uint64) {
 		byLow[uint8(e)]++
 		byHigh[uint8(e>>8)]++
 	}
-	toStarts(&byLow)
-	toStarts(&byHigh)
+	bycontact.ToStarts(byLow[:])
+	bycontact.ToStarts(byHigh[:])
 	for _, e := range entries {
 		at := byLow[uint8(e)]
 		byLow[uint8(e)] = at + 1
@@ -19,14 +21,5 @@ func SortByRow(entries, spare []uint64) {
 		at := byHigh[uint8(e>>8)]
 		byHigh[uint8(e>>8)] = at + 1
 		entries[at] = e
-	}
-}
-
-// toStarts replaces each count by the sum of those before it.
-func toStarts(counts *[256]uint32) {
-	sum := uint32(0)
-	for i, n := range counts {
-		counts[i] = sum
-		sum += n
 	}
 }
