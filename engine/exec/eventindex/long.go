@@ -76,7 +76,8 @@ func (c *Column) Within(a *plan.Agg, run, r Range) (Result, error) {
 func (c *Column) newLongRun(a *plan.Agg, run Range) *longRun {
 	l := &longRun{before: make([]uint32, run.Len()+1), words: slices.Clone(c.Known(run))}
 	for i, null := range c.nulls[run.Lo:run.Hi] {
-		if l.before[i+1] = l.before[i]; null == 0 {
+		l.before[i+1] = l.before[i]
+		if null == 0 {
 			l.before[i+1]++
 		}
 	}
