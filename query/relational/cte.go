@@ -28,6 +28,7 @@ func (o *CTEScan) parts() ([]*Operator, []plan.Expr, []ColumnID) { return nil, n
 type sharedSelect struct {
 	*CTE
 	fields []field
+	ties   []plan.OverOrder // by its Columns, of which those after the fields serve only for that
 	// These collect what its readers need while they are pruned.
 	readers []*CTEScan
 	needed  columnSet
@@ -71,12 +72,18 @@ func (p *planner) namedTable(named *namedSelect) (relation, error) {
 	if err != nil || p.tableNames[named.Name.Name] < 2 || !p.isWorthSharing(r.op) || !fastpath.On(fastpath.SharedCTE) {
 		return r, err
 	}
+	ties := p.tieKeys(r.op)
 	cte := &CTE{Name: named.Name.Name, Input: p.pushDown(r.op, nil)}
 	cte.Rows = p.estimateRows(cte.Input)
 	for _, f := range r.fields {
 		cte.Columns = append(cte.Columns, f.column)
 	}
-	named.shared = &sharedSelect{CTE: cte, fields: r.fields, needed: columnSet{}}
+	for _, tie := range ties {
+		if id, _ := ColumnOf(tie.X); !slices.Contains(cte.Columns, id) {
+			cte.Columns = append(cte.Columns, id)
+		}
+	}
+	named.shared = &sharedSelect{CTE: cte, fields: r.fields, ties: ties, needed: columnSet{}}
 	p.shared = append(p.shared, named.shared)
 	return p.readCTE(named.shared), nil
 }
@@ -107,6 +114,14 @@ func (p *planner) readCTE(shared *sharedSelect) relation {
 		p.neverRounded[r.fields[i].column] = p.neverRounded[f.column]
 		p.noteRounding(r.fields[i].column, p.ref(f.column))
 		scan.Columns = append(scan.Columns, r.fields[i].column)
+	}
+	for _, id := range shared.Columns[len(r.fields):] {
+		scan.Columns = append(scan.Columns, p.newColumn("", p.ref(id).Type()))
+	}
+	for _, tie := range shared.ties {
+		id, _ := ColumnOf(tie.X)
+		tie.X = p.ref(scan.Columns[slices.Index(shared.Columns, id)])
+		p.ties[scan] = append(p.ties[scan], tie)
 	}
 	return r
 }

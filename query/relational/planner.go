@@ -44,6 +44,8 @@ type planner struct {
 	neverRounded   columnSet               // the columns of tables and pieces that are known to hold no rounded quotient
 	rounded        columnSet               // those that are known to hold some; see noteRounding
 	warnings       []diag.Warning
+
+	ties map[Operator][]plan.OverOrder // the tableKeys of each CTEScan, and of each Append that has been asked for them
 }
 
 // relation is the rows of a table, a join or a SELECT, with the names of their columns.
@@ -74,6 +76,7 @@ func newPlanner(ctx context.Context, sch *schema.Schema, opt bind.Options) *plan
 	p := &planner{ctx: ctx, sch: sch, opt: opt, distinctValues: map[ColumnID]float64{}, shown: map[plan.Expr]plan.Expr{}}
 	p.neverRounded = columnSet{}
 	p.rounded = columnSet{}
+	p.ties = map[Operator][]plan.OverOrder{}
 	p.Plan = &Plan{planner: p}
 	return p
 }

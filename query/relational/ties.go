@@ -42,12 +42,81 @@ func (p *planner) tieKeys(op Operator) (keys []plan.OverOrder) {
 	case *Join:
 		keys = p.ordersBelow(op)
 	}
-	for _, scan := range rowScans(op) {
-		for _, x := range p.tieBreakers(scan.Query) {
-			keys = append(keys, plan.OverOrder{X: p.exactColumn(scan, plan.Item{X: x})})
+	return append(keys, p.tableKeys(op)...)
+}
+
+// tableKeys returns the keys of the tables whose rows an operator passes on.
+func (p *planner) tableKeys(op Operator) (keys []plan.OverOrder) {
+	switch op := op.(type) {
+	case *Scan:
+		for _, scan := range rowScans(op) {
+			for _, x := range p.tieBreakers(scan.Query) {
+				keys = append(keys, plan.OverOrder{X: p.exactColumn(scan, plan.Item{X: x})})
+			}
+		}
+	case *Append:
+		return p.unionKeys(op)
+	case *CTEScan:
+		return p.ties[op]
+	case *Filter, *Project, *Window, *Sort, *Limit, *Join, *LateralJoin:
+		for _, input := range Inputs(op) {
+			keys = append(keys, p.tableKeys(input)...)
 		}
 	}
 	return keys
+}
+
+// unionKeys has both sides of UNION ALL write their keys into common columns. The first key numbers the branches.
+func (p *planner) unionKeys(op *Append) []plan.OverOrder {
+	left, isLeftOpen := op.Left.(*Project)
+	right, isRightOpen := op.Right.(*Project)
+	if keys, isKnown := p.ties[op]; isKnown || !isLeftOpen || !isRightOpen {
+		return keys
+	}
+	p.ties[op] = nil
+	leftKeys, rightKeys := p.tieKeys(left), p.tieKeys(right)
+	if len(leftKeys)+len(rightKeys) == 0 {
+		return nil
+	}
+
+	// A chain of unions needs one such number, since the right side's is above all that were given out before.
+	var leftBranch plan.Expr = plan.IntConst(schema.KindInt, 0)
+	if _, isChain := left.Input.(*Append); isChain && len(leftKeys) > 0 {
+		leftBranch = leftKeys[0].X
+		leftKeys = leftKeys[1:]
+	}
+	rightBranch := plan.IntConst(schema.KindInt, int64(len(p.Columns)))
+	keys := []plan.OverOrder{{X: p.commonColumn(left, right, leftBranch, rightBranch)}}
+
+	// A key is null on the side that has nothing like it.
+	for _, key := range leftKeys {
+		other := Constant(schema.Value{}, key.X.Type())
+		if len(rightKeys) > 0 && rightKeys[0].X.Type() == key.X.Type() && rightKeys[0].Desc == key.Desc {
+			other = rightKeys[0].X
+			rightKeys = rightKeys[1:]
+		}
+		key.X = p.commonColumn(left, right, key.X, other)
+		keys = append(keys, key)
+	}
+	for _, key := range rightKeys {
+		key.X = p.commonColumn(left, right, Constant(schema.Value{}, key.X.Type()), key.X)
+		keys = append(keys, key)
+	}
+	p.ties[op] = keys
+	return keys
+}
+
+// commonColumn returns a column to which each side of a union assigns a value. It adds one if there is none.
+func (p *planner) commonColumn(left, right *Project, leftValue, rightValue plan.Expr) plan.Expr {
+	for _, a := range left.Assignments {
+		if a.X == leftValue && slices.Contains(right.Assignments, Assignment{a.Column, rightValue}) {
+			return p.ref(a.Column)
+		}
+	}
+	id := p.newColumn("", leftValue.Type())
+	left.Assignments = append(left.Assignments, Assignment{id, leftValue})
+	right.Assignments = append(right.Assignments, Assignment{id, rightValue})
+	return p.ref(id)
 }
 
 // ordersBelow returns the sort keys of the subselects that a join reads. A join does not keep their order by itself.
