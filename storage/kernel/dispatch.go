@@ -67,7 +67,7 @@ var portable = version{
 	selective:  portableSelective,
 }
 
-// versions are those that the CPU can do, the fastest last. Files for one CPU add theirs before main.
+// versions are those that the CPU can do, the widest last. Files for one CPU add theirs before main.
 var versions = []version{portable}
 
 // active is the version that is used. It is set before main and never after, but by tests.

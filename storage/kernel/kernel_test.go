@@ -9,6 +9,8 @@ import (
 	"slices"
 	"testing"
 
+	"golang.org/x/sys/cpu"
+
 	"github.com/musterdb/muster/storage/testseed"
 )
 
@@ -91,10 +93,14 @@ func eachVersion(t *testing.T, test func(t *testing.T)) {
 	}
 }
 
-// TestBest holds that the last version is used.
+// TestBest holds that the widest version is used, except AVX-512 on the processors that it slows down.
 func TestBest(t *testing.T) {
-	if t.Logf("%s of %d", Implementation(), len(versions)); Implementation() != versions[len(versions)-1].name {
-		t.Errorf("%s is used, not %s", Implementation(), versions[len(versions)-1].name)
+	want := versions[len(versions)-1].name
+	if want == "AVX-512" && !cpu.X86.HasAVX512VBMI2 {
+		want = "AVX2"
+	}
+	if Implementation() != want {
+		t.Errorf("%s is used, not %s", Implementation(), want)
 	}
 }
 

@@ -18,6 +18,11 @@ func init() {
 		versions = append(versions, avx512)
 	}
 	active = versions[len(versions)-1]
+	// Skylake and Cascade Lake, which lack VBMI2, lower the clock of a core that uses 512-bit registers. The rest of a statement loses
+	// more by that than the kernels gain.
+	if active.name == avx512.name && !x.HasAVX512VBMI2 {
+		active = versions[len(versions)-2]
+	}
 }
 
 var avx2 = version{
