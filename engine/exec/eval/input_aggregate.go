@@ -230,7 +230,7 @@ func (a *aggregate) eachBlock(w *Worker, chunk int, wanted *[kernel.RowWords]uin
 	c := w.cursorFor(a.sel, a.original.Window, chunk, wanted)
 	for mark := w.Mark(); backward && c.retreat() || !backward && c.advance(); w.Release(mark) {
 		*s = c.source()
-		*block = vector.Block{Rows: c.block.Rows(), Times: c.block}
+		*block = vector.Block{Rows: c.block.Rows(), Times: c.block, InTimeOrder: c.block.InTimeOrder()}
 		if !c.selectsWholeBlock() {
 			taken, err := c.events()
 			if err != nil {

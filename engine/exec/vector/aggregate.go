@@ -36,6 +36,8 @@ type Block struct {
 	Taken  []uint64                       // those that count; nil: all
 	Values *Vector                        // of the aggregate's argument, which may be any expression of an event; count has none
 	Times  interface{ Time(i int) int64 } // in ms, not below 0
+
+	InTimeOrder bool // false if that is not known
 }
 
 // ErrGaveUp says that an aggregate must be evaluated by engine/scalar. Events.Each returns it if it has no values.
