@@ -41,7 +41,7 @@ func (l *textLeaf) sharing(w *Worker, d *column.Dict) scan.Sharing {
 		return scan.Sharing{}
 	}
 	codes := nodecodes.Of(d)
-	if codes == nil {
+	if codes == nil || !scan.PaysToShare(d, l.test) {
 		return scan.Sharing{}
 	}
 	name := l.name

@@ -231,7 +231,9 @@ func (t *codeTester) pass(code uint32) {
 func (t *codeTester) testAndKeep(s *textScratch, codes []uint32) {
 	passed := t.testCodes(s, codes)
 	t.sharing.record(codes, passed)
-	nodecodes.NoteReads(t.dict, len(codes))
+	if PaysToShare(t.dict, t.test) {
+		nodecodes.NoteReads(t.dict, len(codes))
+	}
 	for i := range BitsOf(passed) {
 		t.pass(codes[i])
 	}

@@ -4,6 +4,8 @@ import (
 	"sync"
 
 	"github.com/musterdb/muster/engine/internal/nodecodes"
+	"github.com/musterdb/muster/engine/scalar/text"
+	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
 )
 
@@ -27,6 +29,11 @@ func NewSharedResults(codes *nodecodes.Map) *SharedResults {
 type Sharing struct {
 	Codes   *nodecodes.Map
 	Results *SharedResults
+}
+
+// PaysToShare is false for a test that one search in packed texts decides, which costs less than to fetch a text's node code.
+func PaysToShare(d *column.Dict, t *text.Test) bool {
+	return !d.Packs() || !t.Shortcuts().LiteralsDecide
 }
 
 // recall sets results[i] to what the shards know of codes[i]. shared is scratch of the same length.
