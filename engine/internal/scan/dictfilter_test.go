@@ -38,6 +38,7 @@ func randomTest(t *testing.T, rng *rand.Rand) *text.Test {
 		op      plan.MatchOp
 		pattern string
 	}{
+		{plan.Like, "%sho_s%"}, {plan.Like, "%_/b%"},
 		{plan.Contains, "shoes"}, {plan.Contains, "7/b"}, {plan.ILike, "%KIM%"}, {plan.ILike, "shoes/1%"}, {plan.StartsWith, "es"},
 		{plan.EndsWith, "sho"}, {plan.Matches, `(bags|kim)/\d*3/`}, {plan.Matches, `^.{0,9}$`}, {plan.Contains, "@"},
 	}

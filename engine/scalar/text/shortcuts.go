@@ -50,6 +50,10 @@ func newShortcuts(t *Test) *Shortcuts {
 	} else if s.PassesParts != nil {
 		s.PassesWhole = func(text []byte) bool { return s.PassesParts(text, nil) }
 	}
+	if literal, ok := t.likeAsWritten(); ok && s.PassesWhole != nil {
+		general := s.PassesWhole
+		s.PassesWhole = func(text []byte) bool { return strings.Contains(String(text), literal) || general(text) }
+	}
 	// The results of the other functions are parts of their arguments, but for their case.
 	if !t.chain.has(plan.FnReplace) {
 		s.Literals = t.literals(t.chain.has(plan.FnLower, plan.FnUpper, plan.FnDomain))
@@ -62,6 +66,17 @@ func newShortcuts(t *Test) *Shortcuts {
 		s.Heads = t.list.heads()
 	}
 	return s
+}
+
+// likeAsWritten returns the middle of a pattern such as '%utm_source=%'. Its underscores are wildcards, but most texts that match have
+// them as written, and a search finds that several times faster than an automaton.
+func (t *Test) likeAsWritten() (literal string, ok bool) {
+	if t.matcher == nil || t.matcher.op != plan.Like || len(t.chain) > 0 {
+		return "", false
+	}
+	literal, before := strings.CutPrefix(t.matcher.pattern, "%")
+	literal, after := strings.CutSuffix(literal, "%")
+	return literal, before && after && IsASCII(Bytes(literal)) && !strings.ContainsAny(literal, `%\`)
 }
 
 // ByEnding says whether the texts with an ending pass, if that is known to be the same for every head.
