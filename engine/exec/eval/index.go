@@ -137,7 +137,8 @@ type chunkIndex struct {
 // partition is a range of contact rows whose events are sorted together.
 type partition struct {
 	from, to int
-	events   int // an upper bound
+	events   int      // an upper bound
+	only     []uint64 // some of their events, as chunkIndex.taken has them; nil means all
 }
 
 // numberedBlock is a block whose events have the numbers from first on, a multiple of 64.
@@ -272,8 +273,8 @@ var indexPartition = 1 << 20
 func (x *chunkIndex) cutPartitions(w *Worker, chunk int) {
 	contacts := w.view.ChunkLen(chunk)
 	x.partitions = append(x.partitions[:0], partition{to: contacts, events: kernel.Count(x.taken)})
-	// The scratch of a sort takes as much as its entries, so a small budget gets small partitions.
-	const budgetPerEvent, shortestPartition = 256, 4096
+	// The scratch of a sort takes more than its entries, so a small budget gets small partitions.
+	const budgetPerEvent, shortestPartition = 512, 2048
 	limit := int(min(int64(indexPartition), max(w.prog.Budget()/budgetPerEvent, shortestPartition)))
 	if x.partitions[0].events <= limit {
 		return
@@ -350,17 +351,24 @@ func (x *chunkIndex) sourceAt(chunk, i int) Source {
 	return s
 }
 
+// rowsIn returns the events of a block that belong to a partition, maybe on the stack.
+func (x *chunkIndex) rowsIn(w *Worker, b numberedBlock, p partition) []uint64 {
+	rows := x.takenOf(b)
+	if p.only != nil {
+		return p.only[b.first>>6:][:len(rows)]
+	}
+	if len(x.partitions) == 1 {
+		return rows
+	}
+	subset := w.Words(b.block.Len())
+	kernel.Range16(subset, b.block.Rows(), uint16(p.from), uint16(p.to-1))
+	return w.Both(b.block.Len(), rows, subset)
+}
+
 // add adds the events of a block that belong to a partition.
 func (x *chunkIndex) add(w *Worker, s *Source, b numberedBlock, p partition) error {
 	defer w.Release(w.Mark())
-	rows := x.takenOf(b)
-	contacts := s.block.Rows()
-	if len(x.partitions) > 1 {
-		subset := w.Words(s.n)
-		kernel.Range16(subset, contacts, uint16(p.from), uint16(p.to-1))
-		rows = w.Both(s.n, rows, subset)
-	}
-	keys, err := x.readKeys(w, s, rows, x.spec.keys)
+	keys, err := x.readKeys(w, s, x.rowsIn(w, b, p), x.spec.keys)
 	if err != nil {
 		return err
 	}

@@ -118,12 +118,20 @@ func (m *summary) each(w *Worker, x *chunkIndex, chunk int, f func(*groupBatch) 
 	}
 	x.keys = codersOf(m.keys)
 	b := &groupBatch{chunkIndex: x, chunk: chunk}
-	for i := range x.partitions {
-		if err := x.fill(w, chunk, x.partitions[i:i+1]); err != nil {
-			return err
-		}
-		if err := m.inBatches(w, b, x.Contacts, x.Keys, f); err != nil {
-			return err
+	for _, whole := range x.partitions {
+		classes := x.keyClasses(w, chunk, whole)
+		coders := codersOf(m.keys)
+		for class := range classes {
+			part, err := x.ofKeyClass(w, chunk, whole, class, classes, coders)
+			if err != nil {
+				return err
+			}
+			if err := x.fill(w, chunk, []partition{part}); err != nil {
+				return err
+			}
+			if err := m.inBatches(w, b, x.Contacts, x.Keys, f); err != nil {
+				return err
+			}
 		}
 	}
 	return nil

@@ -1,6 +1,7 @@
 package eval
 
 import (
+	"errors"
 	"math"
 
 	"github.com/musterdb/muster/engine/exec/eval/internal/eventlist"
@@ -31,15 +32,20 @@ func (r forwardRun) matchBusyFirst() error {
 	defer r.w.Release(r.w.Mark())
 	rows := r.w.RowBits()
 	*rows = r.pending
-	trial := forwardRun{r.passes, r.of, times.Hi - (times.Hi-times.Lo)/share}
-	if err := trial.match(); err != nil {
-		return err
+	// If even that overflows the lists, as a robot's events may, a shorter end is tried.
+	for length := (times.Hi - times.Lo) / share; ; length /= share {
+		err := forwardRun{r.passes, r.of, times.Hi - length}.match()
+		kernel.AndNot(rows[:kernel.Words(r.chunkLen)], r.found[:])
+		r.pending = *rows
+		r.hasPairs = false
+		r.listed = 0
+		if err == nil {
+			return r.match()
+		}
+		if !errors.Is(err, errListsFull) || length <= 0 {
+			return err
+		}
 	}
-	kernel.AndNot(rows[:kernel.Words(r.chunkLen)], r.found[:])
-	r.pending = *rows
-	r.hasPairs = false
-	r.listed = 0
-	return r.match()
 }
 
 // match lists the rarest step first, and each other one near the events of its neighbour: back to the first step, and then on
