@@ -55,7 +55,7 @@ func (c *codeCache) intern(g *grouper, ordinals []int32, v *vector.Vector, rows 
 	if err := c.extend(g, v.Dict.Len()); err != nil {
 		return err
 	}
-	if isNew && (g.speculation == nil || !g.speculation.Weighs()) && len(c.known) <= 2*g.prog.rows { // most codes will come, and a miss costs several times as much
+	if isNew && (g.speculation == nil || !g.speculation.Weighs()) && 2*len(c.known) <= g.prog.rows { // most codes will come, and a miss costs several times as much
 		c.shared.recallAll(c.known)
 	}
 	if base := v.Base(); base >= 0 && base < int64(len(c.known)) {

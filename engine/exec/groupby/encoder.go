@@ -153,7 +153,11 @@ func (c compiler) columnEncoder(col plan.Expr, xs []plan.Expr) *encoder {
 	}
 	switch col.Type().Kind {
 	case schema.KindTimestamp:
-		ok = k.initTimeBuckets(xs, col, c, max(cheapCodes, c.prog.rows/rowsPerBucket))
+		repaid := c.prog.rows / rowsPerBucket
+		if k.time && c.prog.common != nil && len(c.Query().Group) > 1 { // all shards share the buckets and their folding
+			repaid = c.prog.rows
+		}
+		ok = k.initTimeBuckets(xs, col, c, max(cheapCodes, repaid))
 	case schema.KindText:
 		ok = k.initDictionary(c.Program)
 	case schema.KindBool, schema.KindInt, schema.KindDate, schema.KindDecimal:
