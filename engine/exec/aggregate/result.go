@@ -220,8 +220,9 @@ func (t *Table) ResultWords(i int, slots []int32, out *Column) bool {
 
 func (c *Column) setCounts(counts []uint64, slots []int32) {
 	c.Words = withCapacity(c.Words, len(slots))[:len(slots)]
+	words := c.Words
 	for i, slot := range slots {
-		c.Words[i] = int64(counts[slot])
+		words[i] = int64(counts[slot])
 	}
 }
 

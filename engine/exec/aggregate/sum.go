@@ -48,20 +48,27 @@ func (s *sum) addWord(slot int32, n uint64, w int64) {
 
 // addWords adds words[row] to slots[row] for each of the rows.
 func (s *sum) addWords(slots []int32, words []int64, rows []uint32) {
-	states := s.states
-	if len(rows) == len(slots) {
-		for row, word := range words[:len(slots)] {
-			if states[slots[row]].add(1, word) {
-				s.carry(slots[row], word>>63|1)
-			}
+	for {
+		rows = addUntilWrap(s.states, slots, words, rows)
+		if len(rows) == 0 {
+			return
 		}
-		return
+		s.carry(slots[rows[0]], words[rows[0]]>>63|1)
+		rows = rows[1:]
 	}
-	for _, row := range rows {
+}
+
+// addUntilWrap adds rows until a sum wraps around, and returns those from that one on. A call within the loop would keep its variables
+// out of the registers.
+//
+//go:noinline
+func addUntilWrap(states []sumState, slots []int32, words []int64, rows []uint32) []uint32 {
+	for i, row := range rows {
 		if states[slots[row]].add(1, words[row]) {
-			s.carry(slots[row], words[row]>>63|1)
+			return rows[i:]
 		}
 	}
+	return nil
 }
 
 // carry adds a multiple of 2^64 to a slot.
