@@ -327,6 +327,12 @@ func (g *grouper) countedRows(t total, b batch, slots []int32) ([]uint32, error)
 
 func (g *grouper) addTotal(i int, b batch, slots []int32) error {
 	e, table, total := g.e, g.table, &g.query.Totals[i]
+	if t := g.totals[i]; t.contacts != nil && len(g.Terms) == 0 {
+		if added, ok := t.contacts.addToOnly(b.columns[t.place]); ok {
+			table.AddCount(i, 0, uint64(added))
+			return nil
+		}
+	}
 	rows, err := g.countedRows(g.totals[i], b, slots)
 	if err != nil || len(rows) == 0 || table.SharesInput(i) {
 		return err

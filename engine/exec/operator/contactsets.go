@@ -42,6 +42,21 @@ func (s *contactSets) add(v values, slots []int32) []uint32 {
 	return newRows[:count]
 }
 
+// addToOnly is add for an Aggregate without terms, which needs only the number of new contacts. It is false unless the rows of the
+// chunk are the bits of the set, as the kernels need.
+func (s *contactSets) addToOnly(v values) (added int, ok bool) {
+	x := v.vector
+	if !s.suits(v, 1) || x.Width() != 2 || x.Base() != 0 || x.Valid != nil || s.held.e.shard.contacts.first != 0 {
+		return 0, false
+	}
+	if makeRoom(s.held, &s.bits, kernel.RowWords-len(s.bits)) != nil {
+		return 0, false
+	}
+	before := kernel.Count(s.bits)
+	kernel.SetRows((*[kernel.RowWords]uint64)(s.bits[:kernel.RowWords]), x.U16())
+	return kernel.Count(s.bits) - before, true
+}
+
 //go:noinline
 func testAndSet(newRows []uint32, bits []uint64, rows []uint32, contacts []int64, slots []int32, stride, first int64) (count uint64) {
 	contacts = contacts[:len(slots)]

@@ -4,9 +4,11 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/engine/exec/internal/hashtable"
+	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // keyCoder numbers the different combinations of some values from 0, in the order in which they first come. Values are equal as GROUP BY
@@ -87,6 +89,9 @@ func (t *keyCoder) empty(resetTexts func(*textCoder)) {
 
 // number returns the number of each row's key until the next call, and lists the rows whose keys are new.
 func (t *keyCoder) number(keys batch) (numbers []int32, newRows []uint32, err error) {
+	if v := t.codesOf(keys); v != nil && !t.table.MostlyNew() && t.findCodes(v) {
+		return t.numbers, nil, nil
+	}
 	starts, heads := t.longRuns(keys)
 	if heads == nil {
 		return t.numberEach(keys)
@@ -97,6 +102,40 @@ func (t *keyCoder) number(keys batch) (numbers []int32, newRows []uint32, err er
 	}
 	kernel.Take(newRows, heads, newRows)
 	return t.spread(numbers, starts, keys.rows), newRows, nil
+}
+
+// codesOf returns the only column of some keys if the table can find its integers as they are, and else nil.
+func (t *keyCoder) codesOf(keys batch) *vector.Vector {
+	if len(t.columns) != 1 || t.len == 0 || t.failed != nil {
+		return nil
+	}
+	c, v := &t.columns[0], keys.columns[0].vector
+	if !keys.columns[0].isWords(c.typ) || v.Valid != nil || v.Width() == 0 || v.Len() != keys.rows {
+		return nil
+	}
+	areWords := c.typ.Kind == schema.KindInt || c.typ.Kind == schema.KindText && v.Dict == c.texts.borrowed
+	base := v.Base()
+	if v.Width() == 8 {
+		base = 0
+	}
+	if !areWords || !t.table.FindsCodes(base, v.Lo, v.Hi) {
+		return nil
+	}
+	return v
+}
+
+// findCodes sets the numbers of a result of codesOf, and says whether all were found.
+func (t *keyCoder) findCodes(v *vector.Vector) bool {
+	numbers := t.numbersFor(v.Len())
+	switch v.Width() {
+	case 1:
+		return hashtable.FindCodes(&t.table, numbers, v.U8(), v.Base())
+	case 2:
+		return hashtable.FindCodes(&t.table, numbers, v.U16(), v.Base())
+	case 4:
+		return hashtable.FindCodes(&t.table, numbers, v.U32(), v.Base())
+	}
+	return hashtable.FindCodes(&t.table, numbers, v.I64(), 0)
 }
 
 // longRuns marks and lists the first row of each run of equal keys, before their columns are widened. It returns nil if runs are short.
@@ -158,6 +197,10 @@ func (t *keyCoder) numberEach(keys batch) (numbers []int32, newRows []uint32, _ 
 
 // find is number for a table that is complete. A key that it lacks gets notFound.
 func (t *keyCoder) find(keys batch) ([]int32, error) {
+	if v := t.codesOf(keys); v != nil {
+		t.findCodes(v)
+		return t.numbers, nil
+	}
 	starts, heads := t.longRuns(keys)
 	if heads == nil {
 		return t.findEach(keys)

@@ -276,3 +276,25 @@ func BenchmarkIntern(b *testing.B) {
 		})
 	}
 }
+
+func TestFindCodesAgreesWithFind(t *testing.T) {
+	var table Table[int64]
+	if err := table.Intern(Memory{Spare: 1 << 20}, make([]int32, 4), [][]int64{{7, Null, 3, 40}}, allRows[:4], nil); err != nil {
+		t.Fatal(err)
+	}
+	const base = 2
+	if !table.FindsCodes(base, base, base+batchRows) || table.FindsCodes(-1, -1, 5) || table.FindsCodes(0, 0, 1<<32+3) {
+		t.Fatal("it must take exactly the keys that are at or above the first position, and fit 31 bits")
+	}
+	keys := make([]int64, batchRows)
+	for code := range keys {
+		keys[code] = base + int64(code)
+	}
+	got, want := make([]int32, batchRows), make([]int32, batchRows)
+	if err := table.Find(Memory{}, want, [][]int64{keys}, allRows[:]); err != nil {
+		t.Fatal(err)
+	}
+	if FindCodes(&table, got, allRows[:], base) || !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
