@@ -93,7 +93,7 @@ func (m *mapper) fields() []string {
 			m.known = append(m.known, c.Name)
 		}
 	case m.out.Event != nil && m.out.Event.Object:
-		m.known = append(fields(m.out.Event), names.Contact, schema.ObjectID)
+		m.known = append(namesWithout(fields(m.out.Event), schema.ObjectID), names.Contact, schema.ObjectID)
 	case m.out.Event != nil:
 		m.known = append(fields(m.out.Event), names.Contact, "time", "event_id")
 	default:
