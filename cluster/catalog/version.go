@@ -125,6 +125,9 @@ const VersionOfBatchLabels = 12
 // VersionOfDeclaredLabels is the first version of the cluster under which an event type declares batch labels and sources.
 const VersionOfDeclaredLabels = 13
 
+// VersionOfFolderColumns is the first version of the cluster whose programs know schema.Form.FromFolder.
+const VersionOfFolderColumns = 13
+
 // VersionOfOrder is the first version of the cluster with the order of messages, tombstones and suppressions.
 const VersionOfOrder = 6
 
@@ -187,6 +190,8 @@ func (c *Command) NeedsVersion() uint64 {
 	switch {
 	case c.Schema != nil && slices.ContainsFunc(c.Schema.Events, declaresLabelsOrSources):
 		return VersionOfDeclaredLabels
+	case c.Schema != nil && hasFolderColumns(c.Schema), c.Table != nil && c.Table.Table != nil && hasFolderColumn(*c.Table.Table):
+		return VersionOfFolderColumns
 	case c.Tenant != "", c.Protection != nil:
 		return VersionOfProtections
 	case c.Table != nil && c.Table.Table != nil && c.Table.Table.KeyKind != schema.KindNull:
@@ -337,6 +342,19 @@ func (c *Command) storesText(matches func(string) bool) bool {
 
 func hasBatchLabel(e schema.EventType) bool {
 	return slices.ContainsFunc(e.Props, func(p schema.Property) bool { return p.Form.BatchLabel })
+}
+
+func hasFolderColumns(s *schema.Schema) bool {
+	inProps := func(e schema.EventType) bool {
+		return e.TimeForm.FromFolder || slices.ContainsFunc(e.Props, func(p schema.Property) bool { return p.Form.FromFolder })
+	}
+	return slices.ContainsFunc(s.Attrs, func(a schema.Attribute) bool { return a.Form.FromFolder }) ||
+		slices.ContainsFunc(s.Events, inProps) ||
+		slices.ContainsFunc(s.Tables, hasFolderColumn)
+}
+
+func hasFolderColumn(t schema.Table) bool {
+	return slices.ContainsFunc(t.Columns, func(c schema.Column) bool { return c.Form.FromFolder })
 }
 
 func declaresLabelsOrSources(e schema.EventType) bool {

@@ -32,6 +32,9 @@ func (w *Writer) Fit(ctx context.Context, base, target string, fields []write.Fi
 		if version < catalog.VersionOfBatchLabels {
 			wanted[i].Form.BatchLabel = false
 		}
+		if version < catalog.VersionOfFolderColumns {
+			wanted[i].Form.FromFolder = false
+		}
 	}
 	for round := 1; ; round++ {
 		sch, err := w.store.ChangeSchema(ctx, base, func(now *schema.Schema) (*schema.Schema, error) {

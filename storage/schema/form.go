@@ -24,6 +24,9 @@ type Form struct {
 
 	// BatchLabel says that a COPY has found the property to label its batches; since version 12 of the cluster.
 	BatchLabel bool `json:",omitempty"`
+
+	// FromFolder says that a COPY has filled it from folders called name=value; since version 13 of the cluster.
+	FromFolder bool `json:",omitempty"`
 }
 
 // Words are how TRUE and FALSE are spelt, such as yes and no. The zero Words are true and false.
@@ -83,6 +86,7 @@ func (f Form) With(other Form) Form {
 	f.Nulls = withWords(f.Nulls, other.Nulls, MaxNullWords)
 	f.Currencies = withWords(f.Currencies, other.Currencies, MaxCurrencies)
 	f.BatchLabel = f.BatchLabel || other.BatchLabel
+	f.FromFolder = f.FromFolder || other.FromFolder
 	if f.Words == (Words{}) && other.Words.valid() {
 		f.Words = other.Words
 	}
@@ -113,7 +117,7 @@ func (f Form) after(c *Conversion, was Type) Form {
 	case c.Type.Kind != KindText && c.Type.Kind != KindSet:
 		f.Was = Type{}
 	case c.Declares:
-		return Form{}
+		return Form{FromFolder: f.FromFolder}
 	case c.Spells:
 		if f.Was = was; c.Type.Kind == KindSet {
 			return Form{Separators: "w"}
