@@ -37,6 +37,8 @@ type Column struct {
 	Declared      bool // Reads is a declared type
 	HasTimesOfDay bool // some cell has a time other than midnight
 	StaysDate     bool // date_trunc reads its dates as such, and not as timestamps
+	// MayBeDays says that no value of a TIMESTAMP is known to have a time of day, so that a DATE takes the column.
+	MayBeDays bool
 }
 
 // column binds a name of a file's header. The plan's property id is the column's index.

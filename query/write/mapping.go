@@ -292,6 +292,9 @@ func (m *mapper) assignedValue(name string, t schema.Type, inferred bool, o typi
 	if err == nil {
 		return x, nil
 	}
+	if column, ok := o.E.(*plan.Prop); ok && t.Kind == schema.KindDate && m.columns[column.ByEvent[0]].MayBeDays {
+		return &plan.Cast{X: column, T: plan.Type{Type: t}, Must: true}, nil
+	}
 	if column, ok := o.E.(*plan.Prop); ok && inferred && column.T.Storable() {
 		wider := Field{Name: name, Type: schema.Widen(t, column.T.Type)}
 		if wider.Type == t || Stays(m.sch, m.stmt.Target.Name, wider, m.opt) == "" {
