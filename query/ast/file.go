@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// OptionNull is the option that may be given several times: each is a text that stands for no value.
+// OptionNull is an option that may be given several times: each is a text that stands for no value.
 const OptionNull = "null"
 
 // The options that are not about how the file is written.
@@ -37,6 +37,9 @@ const (
 	OptionQuery         = "query"          // the SELECT that a database is asked
 	OptionDeleteMissing = "delete_missing" // how many contacts that the source lacks may be deleted
 
+	OptionStrict = "strict" // the load uses only what is declared, and fails where it would guess or warn
+	OptionAccept = "accept" // a topic of warnings that do not stop a strict load; it may be given several times
+
 	OptionRows = "rows" // what the rows are to the stored events: one of RowsValues
 	OptionKey  = "key"  // the columns that identify an event among those of its contact; its List has their names as texts
 )
@@ -62,10 +65,11 @@ func KeyOption(names ...string) Option {
 	return Option{Key: Ident{Name: OptionKey}, List: list}
 }
 
-// Whether a file names its columns, and whether its fields may hold line breaks.
+// Whether a file names its columns, and whether its fields may hold line breaks and backslash escapes.
 const (
 	optionHeader    = "header"
 	optionMultiline = "multiline"
+	optionEscapes   = "escapes"
 )
 
 // FileOptions are the options that WITH has where a statement reads a file.
@@ -73,7 +77,7 @@ var FileOptions = []string{
 	"dates", "decimal", "timezone", "encoding", OptionNull, "delimiter", optionHeader, "sets", "sheet", OptionEach, "ids",
 	"format", "json", "empty", optionMultiline, OptionOnlyEmpty, OptionOnlyExisting, OptionOnlyNew, OptionAllowEmpty, OptionDryRun, OptionTriggers,
 	OptionReplaceByID, OptionReplaceSince, OptionReplaceBefore, OptionCreateMissing, OptionSkipEmpty, OptionAddToSets,
-	OptionAllowRemoval, OptionRows, OptionKey, OptionLookupKey, OptionReuseIDs, OptionQuery, OptionDeleteMissing,
+	OptionAllowRemoval, OptionRows, OptionKey, OptionLookupKey, OptionReuseIDs, OptionQuery, OptionDeleteMissing, optionEscapes, OptionStrict, OptionAccept,
 }
 
 // DefinitionOptions are the options that WITH has behind a segment, a waterfall or a list that is not read from a file.
@@ -92,7 +96,7 @@ var ExportOptions = []string{OptionExcel, "delimiter", "decimal", "sets"}
 func IsSwitch(option string) bool {
 	switch option {
 	case optionHeader, optionMultiline, OptionDryRun, OptionTriggers, OptionExcel, OptionOnlyEmpty, OptionOnlyExisting, OptionOnlyNew, OptionAllowEmpty, OptionReplaceByID,
-		OptionInferred, OptionCreateMissing, OptionSkipEmpty, OptionAddToSets, OptionAllowRemoval, OptionReuseIDs, OptionPassive,
+		OptionInferred, OptionCreateMissing, OptionSkipEmpty, OptionAddToSets, OptionAllowRemoval, OptionReuseIDs, OptionPassive, optionEscapes, OptionStrict,
 		"widen_to_text", "frozen", "paused", "once", "park_errors", "tls", "best_hour", "next_day", "conditions", "running":
 		return true
 	}
