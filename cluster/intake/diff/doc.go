@@ -19,7 +19,7 @@
 //  2. A pass asks the shards for the candidates of the rows (ask.go), and pairs rows with stored events, each at most once
 //     (pair.go). Equal rows of one file may lie far apart, so both go through a hash partitioning on disk (spill.go).
 //  3. A pair by an ID or a key is one event. A pair by contact and time may be chance, so it counts only if the statement says
-//     so, or if the whole file is clear evidence (judge.go). If the evidence is unclear, the load asks (doubt.go).
+//     so, or if the whole file is clear evidence (guess.go). If the evidence is unclear, the load asks (doubt.go).
 //  4. [Load.Finish] hands out the changes: new rows and replacements, then removals (outcome.go, replace.go).
 //
 // Invariants:

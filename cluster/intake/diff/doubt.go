@@ -147,10 +147,10 @@ func (e *events) showEvent(ctx context.Context, pair *entry, unscoped match.Colu
 
 // describe formats an event on one line. A wide event shows its first columns and some that differ.
 func (e *events) describe(contact string, ms int64, values []schema.Value, differing match.ColumnSet) string {
-	const always, most = 6, 12
+	const always, mostCells = 6, 12
 	cells := []string{"contact " + scalar.Quote(contact), string(e.Options.zone.AppendISO(nil, ms))}
 	for c, value := range values[:min(len(values), len(e.columns))] {
-		if c >= always && (!differing.Has(c) || len(cells) >= most) {
+		if c >= always && (!differing.Has(c) || len(cells) >= mostCells) {
 			continue
 		}
 		text := string(scalar.AppendText(nil, value))

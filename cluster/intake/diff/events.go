@@ -2,7 +2,6 @@ package diff
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -344,42 +343,7 @@ func (e *events) compare(ctx context.Context) (*pass, error) {
 	if err := e.passes[0].run(ctx); err != nil {
 		return nil, err
 	}
-	// Labels change the scope and hence the pairs, so they must be found before the pairs are judged.
-	first, err := e.withoutBatchLabels(ctx, e.passes[0])
-	if err != nil {
-		return nil, err
-	}
-	// Only the final pairs show whether it matters what a folder means. Each round but the last makes one folder a source.
-	unsettled := e.tally
-	for {
-		p, err := e.judgeAndSettle(ctx, first)
-		if err != nil {
-			return nil, err
-		}
-		hasNewSource, err := p.decideFolders(ctx)
-		if err != nil || !hasNewSource {
-			return p, err
-		}
-		e.tally = unsettled
-		first = e.newPass()
-		if err := first.run(ctx); err != nil {
-			return nil, err
-		}
-	}
-}
-
-func (e *events) judgeAndSettle(ctx context.Context, first *pass) (*pass, error) {
-	if err := first.checkEventsWithoutSource(); err != nil {
-		return nil, err
-	}
-	p, ruling, err := e.judge(ctx, first)
-	if d, isUnclear := errors.AsType[*ambiguity](err); isUnclear {
-		return nil, e.askUser(ctx, d)
-	}
-	if err != nil {
-		return nil, err
-	}
-	return p, p.settle(ruling)
+	return interpreterOf(e).finalPass(ctx, e.passes[0])
 }
 
 // repeatFinder looks for the first row whose id an earlier row of its block has, among rows that pass without a comparison. The

@@ -87,3 +87,5 @@ func anyPattern(pattern) bool { return true }
 
 // sameValues returns the number of pairs with equal values.
 func (v *evidence) sameValues() int64 { return v.equal.count + v.equalRounded.count }
+
+func nearlyAll(part, whole int64) bool { return part > 0 && 10*part >= 9*whole }

@@ -96,3 +96,15 @@ func (p *pass) comparedColumns(block *heldBlock) []int {
 	}
 	return columns
 }
+
+// withTriedSource returns the columns of a question with triedSource in the scope. No further column is compared by that.
+func (p *pass) withTriedSource(columns []Column) []Column {
+	for _, folder := range p.folders {
+		folder.Aside = true
+		columns = append(columns, folder)
+	}
+	for c := range columns {
+		columns[c].Scope = columns[c].Scope || columns[c].Name == p.triedSource
+	}
+	return columns
+}

@@ -14,6 +14,13 @@ import (
 
 // This file turns a pass and its ruling into counts, notes and changes.
 
+// ruling says which pairs by contact and time are one event. The zero ruling takes all rows for new events.
+type ruling struct {
+	equal       bool // those with the same instant and values
+	rounded     bool // those with a rounded time count as if it were the same
+	corrections map[pattern]bool
+}
+
 // settle makes the verdicts final: it unpairs what the ruling rejects, and fills the tally.
 func (p *pass) settle(r ruling) (err error) {
 	var otherEvents, leftOut occurrences
@@ -64,33 +71,8 @@ func (p *pass) settle(r ruling) (err error) {
 	if p.expired > 0 {
 		t.note(counted(p.expired, "row is", "rows are") + " older than KEEP allows; no statement sees such events, and every load finds them new")
 	}
-	err = cmp.Or(p.noteOtherEvents(otherEvents, r), p.noteLeftOut(leftOut))
-	p.noteIgnoredPartitions()
-	p.proposeDeclaration(r, otherEvents.count)
-	return err
-}
-
-// proposeDeclaration names the value of rows that says what an undeclared load has had to infer.
-func (p *pass) proposeDeclaration(r ruling, otherEvents int64) {
-	if p.Options.isDeclared() || p.Options.Replaces() {
-		return
-	}
-	met := p.pairs + p.identified
-	rows := ast.RowsRepeat
-	switch {
-	case !r.equal:
-		rows = ast.RowsNew
-	case otherEvents > p.tally.Differing, met == 0:
-		rows = ast.RowsOverlap
-	}
-	if met+p.outOfScope > 0 {
-		p.tally.note(fmt.Sprintf("what the rows are to the stored events was inferred; to declare it, run ALTER EVENT %s WITH (rows = '%s')",
-			phrase.Name(p.Stmt.Target.Name), rows))
-	}
-	// A declaration also changes what rounded times, constants and a remembered key mean.
-	if min(otherEvents, p.tally.Differing) == 0 && p.equalRounded.count == 0 && p.scopeColumns() == 0 && !p.Options.HasKey() {
-		p.tally.Rows = rows
-	}
+	p.otherEvents = otherEvents.count
+	return cmp.Or(p.noteOtherEvents(otherEvents, r), p.noteLeftOut(leftOut))
 }
 
 // accepts says whether an unequal pair is one event.

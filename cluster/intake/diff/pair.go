@@ -18,7 +18,7 @@ type pass struct {
 	aside match.ColumnSet // the columns that are not compared
 	whole verdictTable    // with aside, the verdicts of the pass that compared all columns
 	// search is nil unless the pass looks for batch labels. It then only counts its pairs.
-	search *labelSearch
+	search *pairCounter
 	// comparesFolders marks the pass that fills events.byFolder.
 	comparesFolders bool
 	// triedSource names a folder that only this pass takes for a source. It is empty in all others.
@@ -34,11 +34,18 @@ type pass struct {
 	claims  *spill // see listing; nil unless a range is replaced
 
 	pairedSpan     match.Span // of the paired events
+	otherEvents    int64      // pairs that were settled as two events
 	keptUnlabelled int64      // pairs whose event lacks a value of the scope, and is not replaced
 
 	knowsMerges bool // the server has answered checkMerges
 
 	ofGroup []entry // scratch space for one group's stored events
+}
+
+// pairCounter receives the pairs of a pass that has some constants out of its scope.
+type pairCounter struct {
+	candidates match.ColumnSet // those constants
+	add        func(row, event *entry)
 }
 
 func (e *events) newPass() *pass {

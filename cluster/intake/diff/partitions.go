@@ -4,17 +4,15 @@ import (
 	"context"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/query/ast"
-	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/schema"
 )
 
 // A folder may name a source, as campaign=spring does, or an export, as dt=2026-01-05 does. Earlier releases stored events without
 // partition columns, and these columns must not cause duplicates. So an undeclared folder is first compared as an export. If the outcome
-// depends on that, folder_meaning.go has it decided.
+// depends on that, guess_folders.go has it decided.
 
 // Partition is a property that is filled from the paths of the files.
 type Partition struct {
@@ -67,24 +65,7 @@ func (e *events) chosenValues(column Column) (values []schema.Value) {
 	return values
 }
 
-// namesSource says whether a folder that all files share may limit the load to its own events.
-func (e *events) namesSource(partition string, value schema.Value) bool {
-	o := &e.Options
-	switch {
-	case value.Null(), e.hasID, o.AllNew(), e.isDeclaredLabel(partition):
-		return false
-	case !o.replaceRange.Empty():
-		return slices.Contains(o.key, partition)
-	}
-	return !o.HasKey() && !mayNumberExport(value)
-}
-
-// mayNumberExport says whether a folder's value has digits, which may be a date or the number of a run.
-func mayNumberExport(value schema.Value) bool {
-	return value.Kind != schema.KindText || strings.ContainsAny(value.S, digits)
-}
-
-// scopePartitions makes a constant of each folder that names a source. Unless that is declared, all stored events must have its column.
+// scopePartitions makes a constant of each folder that names a source.
 func (e *events) scopePartitions(ctx context.Context, event *schema.EventType) error {
 	for _, p := range e.Partitions {
 		prop, _ := event.Prop(p.Name)
@@ -93,16 +74,8 @@ func (e *events) scopePartitions(ctx context.Context, event *schema.EventType) e
 			e.Options.scope = e.Options.scope.with(p.Name, value)
 			continue
 		}
-		if !e.namesSource(p.Name, value) {
-			continue
-		}
-		scoped := e.Options.scope.with(p.Name, value)
-		stored, err := e.count(ctx, scoped, match.Always)
-		if err != nil {
+		if err := interpreterOf(e).scopeFolder(ctx, p.Name, value); err != nil {
 			return err
-		}
-		if stored.Unlabelled == 0 {
-			e.Options.scope = scoped
 		}
 	}
 	return nil
@@ -119,21 +92,4 @@ func (e *events) originOfPartition(name string) origin {
 		return fromFile
 	}
 	return fromLoad
-}
-
-// mayRepeatOtherFolder says whether the rows mirror the events of other folders, or share with any of them what identifies it.
-func (s *labelSearch) mayRepeatOtherFolder(pairs crossPairs, others int64) bool {
-	return nearlyAll(pairs.all, others) || s.sharesIdentity(pairs) || most(pairs.timeOfDay, pairs.all)
-}
-
-func (p *pass) noteIgnoredPartitions() {
-	if p.isIdentified() || p.tally.AlreadyIn+p.tally.Differing+p.tally.Replaced == 0 {
-		return
-	}
-	for _, partition := range p.Partitions {
-		if !p.Options.scope.has(partition.Name) && !p.isSource(partition.Name) && !p.isDeclaredLabel(partition.Name) {
-			p.tally.note("rows were matched with stored events whatever their " + phrase.Name(partition.Name) +
-				", since a folder may name an export; " + p.adviceForSource(partition.Name))
-		}
-	}
 }

@@ -110,41 +110,7 @@ func (p *pass) columnOfSource(ctx context.Context, listed int64) (string, error)
 			return column.Name, nil
 		}
 	}
-	return p.partitionOfSource(ctx, listed, own.Unlabelled)
-}
-
-// partitionOfSource is columnOfSource for the columns of the paths. A folder may name an export, so only removed events are lost.
-func (p *pass) partitionOfSource(ctx context.Context, listed, unlabelled int64) (string, error) {
-	for _, column := range slices.Concat(p.columns, p.folders) {
-		values := p.chosenValues(column)
-		if len(values) == 0 || p.Options.scope.has(column.Name) || p.isSource(column.Name) || p.isDeclaredLabel(column.Name) {
-			continue
-		}
-		var alike, nulls int64
-		for _, value := range values {
-			stored, err := p.count(ctx, p.Options.scope.with(column.Name, value), p.Options.replaceRange)
-			if err != nil {
-				return "", err
-			}
-			alike += stored.Count
-			nulls = max(nulls, stored.Unlabelled-unlabelled)
-		}
-		others := listed - alike - nulls
-		lost := min(others, p.tally.Removed)
-		// A new export has no events yet, and repeats some of the others. A reloaded partition has events, and a new one repeats none.
-		repeatsNothing := p.tally.AlreadyIn+p.tally.Differing+p.tally.Replaced == 0
-		isSource := alike > 0 || repeatsNothing && !slices.ContainsFunc(values, mayNumberExport)
-		losesAllOthers := lost > 0 && lost == others && !p.afterCutOff
-		if isSource && losesAllOthers || p.losesSource(lost, others-lost, listed) {
-			return column.Name, nil
-		}
-		if repeatsNothing && losesAllOthers {
-			name := phrase.Name(column.Name)
-			p.tally.note(counted(lost, "removed event", "removed events") + " had another value of " + name + ", since a folder may name an export; " +
-				p.adviceForSource(column.Name) + ", and load the folder above again")
-		}
-	}
-	return "", nil
+	return interpreterOf(p.events).lostFolder(ctx, p, listed, own.Unlabelled)
 }
 
 // losesSource judges how many of the listed events with another value than the file's are lost and kept.

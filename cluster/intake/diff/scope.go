@@ -16,7 +16,7 @@ import (
 )
 
 // scope is the constants of a statement, such as store = 'Paris'. They name the source of its rows: events with other values are
-// neither compared nor replaced. Batch labels leave it (labels.go).
+// neither compared nor replaced. Batch labels leave it (meaning.go).
 type scope struct {
 	columns []Column
 	values  []schema.Value
@@ -77,14 +77,6 @@ func (e *events) scopeColumns() (set match.ColumnSet) {
 		}
 	}
 	return set
-}
-
-// scopeWithout returns the scope of the statement without some of the compared columns.
-func (e *events) scopeWithout(dropped match.ColumnSet) scope {
-	names := e.constantsIn(dropped)
-	return e.Options.scope.without(func(constant string) bool {
-		return slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, constant) })
-	})
 }
 
 // constants evaluates the expressions of a statement that read no column.

@@ -26,22 +26,22 @@ type shift int64
 const lostPrecision shift = 1
 
 // checkShiftedTimes reports an ambiguity, or adds a note, if many rows equal stored events except for their times.
-func (j *judgement) checkShiftedTimes(ctx context.Context) error {
-	unexplained := j.nearExtent - j.sameValues()
+func (p *pass) checkShiftedTimes(ctx context.Context) error {
+	unexplained := p.nearExtent - p.sameValues()
 	// A later part would find the rows of the earlier ones.
-	if unexplained <= j.sameValues() || j.isIdentified() || !j.Options.replaceRange.Empty() || j.part.isLater() {
+	if unexplained <= p.sameValues() || p.isIdentified() || !p.Options.replaceRange.Empty() || p.part.isLater() {
 		return nil
 	}
-	q, probes, err := j.probe(unexplained)
+	q, probes, err := p.probe(unexplained)
 	if err != nil || len(probes) == 0 {
 		return err
 	}
-	answer, err := j.Ask(ctx, q)
+	answer, err := p.Ask(ctx, q)
 	if err != nil || !answer.Detailed || len(answer.Candidates.Group) != len(probes) {
 		return err
 	}
 
-	by, shifted := j.commonestShift(probes, &answer.Candidates)
+	by, shifted := p.commonestShift(probes, &answer.Candidates)
 	// An export also has new rows, and daylight saving time splits the others between two offsets.
 	if shifted.count == 0 || 5*shifted.count < int64(len(probes)) {
 		return nil
@@ -52,18 +52,18 @@ func (j *judgement) checkShiftedTimes(ctx context.Context) error {
 	}
 	finding := fmt.Sprintf("%d of %s equal a stored event but for the time: %s", shifted.count, counted(int64(len(probes)), "row tried", "rows tried"), why)
 	// A file of one instant may be the next of an hourly series.
-	if j.Options.isDeclared() || shifted.count == 1 || by != lostPrecision && !j.spansTime() {
-		j.tally.note(finding + "; counted as new")
+	if p.Options.isDeclared() || shifted.count == 1 || by != lostPrecision && !p.spansTime() {
+		p.tally.note(finding + "; counted as new")
 		return nil
 	}
 	return &ambiguity{finding: finding, example: shifted.first, shifted: true}
 }
 
 // probe samples the unpaired rows evenly. It returns a request for them, and their positions and times.
-func (j *judgement) probe(unexplained int64) (q *Question, probes []entry, _ error) {
-	reach := j.stored.Widened(probeReach)
+func (p *pass) probe(unexplained int64) (q *Question, probes []entry, _ error) {
+	reach := p.stored.Widened(probeReach)
 	var blocks []int
-	for number, block := range j.held.blocks {
+	for number, block := range p.held.blocks {
 		if block.span.Overlaps(reach) {
 			blocks = append(blocks, number)
 		}
@@ -71,22 +71,22 @@ func (j *judgement) probe(unexplained int64) (q *Question, probes []entry, _ err
 	blockStride := len(blocks)/MaxBlocks + 1
 	rowStride := int(unexplained)/blockStride/probeRows + 1
 
-	q = j.question()
-	q.Lookup = match.Lookup{ByKey: true, Within: j.span.Widened(probeReach)}
+	q = p.question()
+	q.Lookup = match.Lookup{ByKey: true, Within: p.span.Widened(probeReach)}
 	for c := range q.Columns {
 		q.Columns[c].Key = true
 	}
 	passed := 0
 	for b := 0; b < len(blocks); b += blockStride {
 		number := blocks[b]
-		track, err := j.held.track(number)
+		track, err := p.held.track(number)
 		if err != nil {
 			return nil, nil, err
 		}
 		var rows []uint32
 		for row, ms := range track.Times {
 			at := positionOf(number, row)
-			if !reach.Has(ms) || j.verdicts.of(at) != unpaired {
+			if !reach.Has(ms) || p.verdicts.of(at) != unpaired {
 				continue
 			}
 			if passed%rowStride == 0 {
@@ -96,14 +96,14 @@ func (j *judgement) probe(unexplained int64) (q *Question, probes []entry, _ err
 			passed++
 		}
 		if len(rows) > 0 {
-			q.Blocks = append(q.Blocks, Block{Columns: j.held.blocks[number].columns, Change: encode(nil, change.Pick(track, rows))})
+			q.Blocks = append(q.Blocks, Block{Columns: p.held.blocks[number].columns, Change: encode(nil, change.Pick(track, rows))})
 		}
 	}
 	return q, probes, nil
 }
 
 // commonestShift returns the shift that most rows have. A row with several is one of a regular series, and does not count.
-func (j *judgement) commonestShift(probes []entry, found *match.Candidates) (commonest shift, _ occurrences) {
+func (p *pass) commonestShift(probes []entry, found *match.Candidates) (commonest shift, _ occurrences) {
 	byShift := map[shift]occurrences{}
 	for row, probe := range probes {
 		if found.Group[row] == match.NoGroup || found.Distance[row] > 0 {
@@ -112,7 +112,7 @@ func (j *judgement) commonestShift(probes []entry, found *match.Candidates) (com
 		eventTimes := map[shift]int64{}
 		from, to := found.Events(found.Group[row])
 		for _, ms := range found.Times[from:to] {
-			if by := j.shiftOf(probe.time, ms); by != 0 {
+			if by := p.shiftOf(probe.time, ms); by != 0 {
 				eventTimes[by] = ms
 			}
 		}
@@ -132,9 +132,9 @@ func (j *judgement) commonestShift(probes []entry, found *match.Candidates) (com
 }
 
 // shiftOf returns 0 if two times have nothing to do with each other.
-func (j *judgement) shiftOf(row, event int64) shift {
+func (p *pass) shiftOf(row, event int64) shift {
 	earlier, later := min(row, event), max(row, event)
-	zone := j.Options.zone
+	zone := p.Options.zone
 	switch apart := later - earlier; {
 	case apart == 0:
 		return 0
@@ -145,3 +145,5 @@ func (j *judgement) shiftOf(row, event int64) shift {
 	}
 	return 0
 }
+
+func (e *events) spansTime() bool { return e.span.To > e.span.From+1 }

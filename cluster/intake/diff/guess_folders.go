@@ -3,13 +3,15 @@ package diff
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/musterdb/muster/engine/exec/match"
+	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/schema"
 )
 
 // An undeclared folder outside the scope has been compared as a batch label. That does no harm while each row meets only events of its own
-// folder, or events that were stored without the column. This file finds the other cases, and applies the rules of meaning.go to them.
+// folder, or events that were stored without the column. This file finds the other cases, and applies the rules of guess_meaning.go to them.
 
 // decideFolders says whether a folder has become a source, so that the rows must be compared again. It may refuse the load.
 func (p *pass) decideFolders(ctx context.Context) (hasNewSource bool, _ error) {
@@ -153,18 +155,6 @@ func (e *events) loadedFolders(name string) (values []schema.Value, _ error) {
 	return values, err
 }
 
-// withTriedSource returns the columns of a question with triedSource in the scope. No further column is compared by that.
-func (p *pass) withTriedSource(columns []Column) []Column {
-	for _, folder := range p.folders {
-		folder.Aside = true
-		columns = append(columns, folder)
-	}
-	for c := range columns {
-		columns[c].Scope = columns[c].Scope || columns[c].Name == p.triedSource
-	}
-	return columns
-}
-
 // makeSource puts a folder into the scope after its rows were held.
 func (e *events) makeSource(name string) error {
 	e.sources = append(e.sources, name)
@@ -182,4 +172,85 @@ func (e *events) makeSource(name string) error {
 		e.columns[c].Scope = e.columns[c].Scope || e.columns[c].Name == name
 	}
 	return e.collectSources()
+}
+
+// scopeFolder takes a folder for a source only if all stored events have its column.
+func (g guesser) scopeFolder(ctx context.Context, name string, value schema.Value) error {
+	if !g.namesSource(name, value) {
+		return nil
+	}
+	scoped := g.Options.scope.with(name, value)
+	stored, err := g.count(ctx, scoped, match.Always)
+	if err == nil && stored.Unlabelled == 0 {
+		g.Options.scope = scoped
+	}
+	return err
+}
+
+// namesSource says whether a folder that all files share may limit the load to its own events.
+func (e *events) namesSource(partition string, value schema.Value) bool {
+	o := &e.Options
+	switch {
+	case value.Null(), e.hasID, o.AllNew(), e.isDeclaredLabel(partition):
+		return false
+	case !o.replaceRange.Empty():
+		return slices.Contains(o.key, partition)
+	}
+	return !o.HasKey() && !mayNumberExport(value)
+}
+
+// mayNumberExport says whether a folder's value has digits, which may be a date or the number of a run.
+func mayNumberExport(value schema.Value) bool {
+	return value.Kind != schema.KindText || strings.ContainsAny(value.S, digits)
+}
+
+// mayRepeatOtherFolder says whether the rows mirror the events of other folders, or share with any of them what identifies it.
+func (s *labelSearch) mayRepeatOtherFolder(pairs crossPairs, others int64) bool {
+	return nearlyAll(pairs.all, others) || s.sharesIdentity(pairs) || most(pairs.timeOfDay, pairs.all)
+}
+
+func (p *pass) noteIgnoredPartitions() {
+	if p.isIdentified() || p.tally.AlreadyIn+p.tally.Differing+p.tally.Replaced == 0 {
+		return
+	}
+	for _, partition := range p.Partitions {
+		if !p.Options.scope.has(partition.Name) && !p.isSource(partition.Name) && !p.isDeclaredLabel(partition.Name) {
+			p.tally.note("rows were matched with stored events whatever their " + phrase.Name(partition.Name) +
+				", since a folder may name an export; " + p.adviceForSource(partition.Name))
+		}
+	}
+}
+
+// lostFolder is columnOfSource for the columns of the paths. A folder may name an export, so only removed events are lost.
+func (guesser) lostFolder(ctx context.Context, p *pass, listed, unlabelled int64) (string, error) {
+	for _, column := range slices.Concat(p.columns, p.folders) {
+		values := p.chosenValues(column)
+		if len(values) == 0 || p.Options.scope.has(column.Name) || p.isSource(column.Name) || p.isDeclaredLabel(column.Name) {
+			continue
+		}
+		var alike, nulls int64
+		for _, value := range values {
+			stored, err := p.count(ctx, p.Options.scope.with(column.Name, value), p.Options.replaceRange)
+			if err != nil {
+				return "", err
+			}
+			alike += stored.Count
+			nulls = max(nulls, stored.Unlabelled-unlabelled)
+		}
+		others := listed - alike - nulls
+		lost := min(others, p.tally.Removed)
+		// A new export has no events yet, and repeats some of the others. A reloaded partition has events, and a new one repeats none.
+		repeatsNothing := p.tally.AlreadyIn+p.tally.Differing+p.tally.Replaced == 0
+		isSource := alike > 0 || repeatsNothing && !slices.ContainsFunc(values, mayNumberExport)
+		losesAllOthers := lost > 0 && lost == others && !p.afterCutOff
+		if isSource && losesAllOthers || p.losesSource(lost, others-lost, listed) {
+			return column.Name, nil
+		}
+		if repeatsNothing && losesAllOthers {
+			name := phrase.Name(column.Name)
+			p.tally.note(counted(lost, "removed event", "removed events") + " had another value of " + name + ", since a folder may name an export; " +
+				p.adviceForSource(column.Name) + ", and load the folder above again")
+		}
+	}
+	return "", nil
 }

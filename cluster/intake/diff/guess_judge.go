@@ -6,25 +6,16 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/engine/exec/match"
-	"github.com/musterdb/muster/query/ast"
 )
 
 // This file decides whether pairs by contact and time are duplicates. docs/how-to/load-every-night.md states the rule for users.
 // Storing a paired row and dropping it both require evidence. A file with neither is refused as ambiguous.
 
 func most(part, whole int64) bool      { return part > 0 && 2*part > whole }
-func nearlyAll(part, whole int64) bool { return part > 0 && 10*part >= 9*whole }
 func hardlyAny(part, whole int64) bool { return 10*part <= whole }
 
 // manyPairs is the number of pairs from which coincidence is ruled out.
 const manyPairs = 10
-
-// ruling says which pairs by contact and time are one event. The zero ruling takes all rows for new events.
-type ruling struct {
-	equal       bool // those with the same instant and values
-	rounded     bool // those with a rounded time count as if it were the same
-	corrections map[pattern]bool
-}
 
 // judgement holds the state for deriving a ruling from a pass.
 type judgement struct {
@@ -141,32 +132,16 @@ func (j *judgement) equalPairs() occurrences {
 	return pairs
 }
 
-// lacksOnlyConstants says whether an event would equal its row if it had the constants of the statement.
-func (j *judgement) lacksOnlyConstants(how pattern) bool {
-	return how.flags.has(unlabelled) && !how.flags.has(loose) && how.differing&^j.scopeColumns() == 0
-}
-
 // followDeclaration derives the ruling from the options of the statement or event type.
 func (j *judgement) followDeclaration() error {
 	roundedConflicts := j.conflicts(func(how pattern) bool { return how.flags.has(rounded) })
 	j.ruling.rounded = !j.followAtOneDelay() && (j.equalRounded.count > 0 || j.covers(roundedConflicts.count))
-	j.ruling.corrections = map[pattern]bool{}
-	if j.Options.rows == ast.RowsOverlap {
-		// A pair differs in a folder of the scope only if its event was stored without that column.
-		addedFolders := j.scopeColumns() & j.partitionColumns()
-		for how := range j.patterns {
-			j.ruling.corrections[how] = !how.flags.has(loose) && how.differing&^j.labels&^addedFolders == 0
-		}
-		return nil
-	}
+	j.ruling.corrections = j.declaredCorrections()
 	// A range alone does not say whether events without its constants are of its source.
 	if relabelled := j.conflicts(j.lacksOnlyConstants); j.Options.rows == "" && relabelled.count > 0 {
 		if !nearlyAll(relabelled.count, j.unlabelledInSpan) || j.file.varying == 0 {
 			return j.ambiguityOf(relabelled)
 		}
-	}
-	for how := range j.patterns {
-		j.ruling.corrections[how] = !how.flags.has(unlabelled) || j.lacksOnlyConstants(how)
 	}
 	return nil
 }
@@ -243,8 +218,6 @@ func (j *judgement) extendsBeyondStored() bool {
 	beyond := j.heldRows - j.inExtent
 	return beyond >= manyPairs || !hardlyAny(beyond, j.heldRows)
 }
-
-func (e *events) spansTime() bool { return e.span.To > e.span.From+1 }
 
 // equalByChance says whether a few equal pairs are what any part of this table would have. changing are the columns in which the
 // conflicts differ.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/query/phrase"
@@ -13,7 +14,7 @@ import (
 // written alike, but only a batch repeats the events that are stored under another value. Such a constant is a batch label. It leaves
 // the scope, and is compared as a column of the file is.
 //
-// This file finds the undeclared constants under which a file looks like another batch. That proves nothing, so meaning.go decides
+// This file finds the undeclared constants under which a file looks like another batch. That proves nothing, so guess_meaning.go decides
 // about them. All other constants count as sources, and a note says so if the rows resemble stored events.
 
 // labelSearch counts the pairs of a pass whose scope lacks some constants.
@@ -81,11 +82,6 @@ func (e *events) notePossibleLabels() {
 	}
 }
 
-// ignoresLabel says whether a column is a label that is not compared at all, so that the rest of the file is judged as without it.
-func (e *events) ignoresLabel(c int) bool {
-	return e.labels.Has(c) && !e.Options.Replaces() && (e.Options.saysNothing() || e.isPartition(e.columns[c].Name))
-}
-
 // mayHaveLabels says whether enough rows have the minute, the key or the id of an event outside the scope.
 func (p *pass) mayHaveLabels() bool {
 	if p.Options.saysNothing() && p.scopeColumns()&p.partitionColumns() == 0 {
@@ -125,10 +121,6 @@ func (e *events) undeclaredConstants() (set match.ColumnSet) {
 	return set
 }
 
-func (e *events) isUndeclaredConstant(column Column) bool {
-	return column.Scope && !column.Key && !e.isSource(column.Name)
-}
-
 // constantsIn names the undeclared constants of a set. In a wide file they share their bit with other columns.
 func (e *events) constantsIn(set match.ColumnSet) (names []string) {
 	for c, column := range e.columns {
@@ -164,7 +156,7 @@ func (e *events) labelsAmong(ctx context.Context, candidates match.ColumnSet) (_
 		return 0, err
 	}
 	unscoped := e.newPass()
-	unscoped.search = s
+	unscoped.search = &pairCounter{candidates: candidates, add: s.add}
 	if err := unscoped.run(ctx); err != nil {
 		return 0, err
 	}
@@ -432,4 +424,12 @@ func (s *labelSearch) agreeBeyondChance(pairs crossPairs) bool {
 	byChance := int64(float64(pairs.sameInstant) * s.file.chanceOfEqual(s.file.varying))
 	beyond := pairs.equal - byChance
 	return beyond >= manyPairs && most(beyond, pairs.sameInstant-byChance)
+}
+
+// scopeWithout returns the scope of the statement without some of the compared columns.
+func (e *events) scopeWithout(dropped match.ColumnSet) scope {
+	names := e.constantsIn(dropped)
+	return e.Options.scope.without(func(constant string) bool {
+		return slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, constant) })
+	})
 }
