@@ -55,6 +55,9 @@ func countTableNames(s *ast.Select) map[string]int {
 	return counts
 }
 
+// maxCTETies bounds the keys that a CTE carries for ties, since each that joins two readings of another would double them.
+const maxCTETies = 8
+
 // namedTable translates one use of a name of WITH.
 func (p *planner) namedTable(named *namedSelect) (relation, error) {
 	switch {
@@ -73,6 +76,7 @@ func (p *planner) namedTable(named *namedSelect) (relation, error) {
 		return r, err
 	}
 	ties := p.tieKeys(r.op)
+	ties = ties[:min(len(ties), maxCTETies)]
 	cte := &CTE{Name: named.Name.Name, Input: p.pushDown(r.op, nil)}
 	cte.Rows = p.estimateRows(cte.Input)
 	for _, f := range r.fields {
