@@ -60,6 +60,9 @@ func (p *Prepared) existingEvents(st *trackStep, c *change.Track) *change.Track 
 
 // findExisting returns the rows of the contacts that exist, and the ascending places of the ids that nobody has.
 func (p *Prepared) findExisting(c *change.Upsert) (rows, missing []uint32) {
+	if p.found.of == c { // its precondition has left all rows in
+		return p.found.rows, nil
+	}
 	n := c.Rows()
 	integers := integerIDs(c)
 	rows = make([]uint32, 0, n)

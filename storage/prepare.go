@@ -41,7 +41,8 @@ type Prepared struct {
 	order     pendingOrder
 	raised    watermarks    // that the change enters
 	rewritten *watermarks   // take the place of the shard's; nil unless a Maintain or a SetHashKey has made them
-	dropped   change.Result // counts the rows of messages that are out of date
+	dropped   change.Result // counts the rows that are out of date
+	found     foundRows
 }
 
 // step is the prepared work of one part. It cannot fail.

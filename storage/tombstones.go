@@ -104,11 +104,14 @@ func objectKey(contact []byte, typ schema.EventID, object []byte) uint64 {
 // expiryAfter returns when a watermark expires that is entered at a stamp.
 func expiryAfter(stamp int64) int64 { return stamp + WatermarkLife.Milliseconds() }
 
-// current returns the parts of a change without the rows that are out of date by a watermark.
+// current returns the parts of a change without the rows that are out of date by a precondition or a watermark.
 func (p *Prepared) current(parts []change.Part) []change.Part {
 	var kept []change.Part // nil while it would equal the parts so far
 	for i, part := range parts {
-		rest := p.withoutErased(part)
+		rest := p.withoutStale(part, len(parts) == 1)
+		if rest != nil {
+			rest = p.withoutErased(rest)
+		}
 		if objects, ok := rest.(*change.Objects); ok {
 			rest = p.withoutOutdated(objects)
 		}

@@ -122,6 +122,9 @@ const VersionOfProtections = 12
 // VersionOfBatchLabels is the first version of the cluster whose programs know schema.Form.BatchLabel.
 const VersionOfBatchLabels = 12
 
+// VersionOfPreconditions is the first version of the cluster whose tables check the cells on which a write has decided (change.Precondition).
+const VersionOfPreconditions = 13
+
 // VersionOfDeclaredLabels is the first version of the cluster under which an event type declares batch labels and sources.
 const VersionOfDeclaredLabels = 13
 
@@ -192,6 +195,8 @@ func (c *Command) NeedsVersion() uint64 {
 		return VersionOfDeclaredLabels
 	case c.Schema != nil && hasFolderColumns(c.Schema), c.Table != nil && c.Table.Table != nil && hasFolderColumn(*c.Table.Table):
 		return VersionOfFolderColumns
+	case c.Table != nil && tables.IsChecked(c.Table.Rows):
+		return VersionOfPreconditions
 	case c.Tenant != "", c.Protection != nil:
 		return VersionOfProtections
 	case c.Table != nil && c.Table.Table != nil && c.Table.Table.KeyKind != schema.KindNull:

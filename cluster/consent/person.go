@@ -163,7 +163,9 @@ func (r Record) followDeletions(ctx context.Context, parts []change.Part) error 
 	for _, part := range parts {
 		deletion, ok := part.(*change.Delete)
 		for i := 0; ok && i < deletion.IDs.Len(); i++ {
-			ids = append(ids, deletion.IDs.At(i))
+			if id := deletion.IDs.At(i); !deletion.Precondition.Skips(string(id)) {
+				ids = append(ids, id)
+			}
 		}
 	}
 	return r.leaveToAddresses(ctx, ids, false)

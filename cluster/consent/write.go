@@ -102,6 +102,9 @@ func (w *consentWrite) end(ctx context.Context) error {
 	err = w.edit(ctx, w.definition.Name, func(e *edit) error {
 		var maybeShared []int64
 		for i, row := range w.rows {
+			if row.part.Precondition.Skips(row.id) {
+				continue
+			}
 			was, is := w.before[i], after[i]
 			if !is.exists() {
 				departed = append(departed, row)

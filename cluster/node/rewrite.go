@@ -43,7 +43,13 @@ func (n *Node) Update(ctx context.Context, q *plan.Query, sch *schema.Schema, pa
 
 // DeleteContacts is Rewrite for changes that delete the contacts. One that is gone by then is counted as Missing.
 func (n *Node) DeleteContacts(ctx context.Context, q *plan.Query, sch *schema.Schema, part func(arrow.Record) (*change.Delete, error)) (Written, error) {
-	return n.rewrite(ctx, newTask(ctx, opRewrite, q, sch), func(rec arrow.Record) (change.Part, error) { return part(rec) })
+	return n.rewrite(ctx, newTask(ctx, opRewrite, q, sch), func(rec arrow.Record) (change.Part, error) {
+		p, err := part(rec)
+		if p == nil {
+			return nil, err
+		}
+		return p, err
+	})
 }
 
 // partMaker makes the change of a batch of a plan's rows; nil changes nothing.

@@ -68,6 +68,7 @@ func changeEach(ctx context.Context, base schema.BaseID, id schema.TableID, piec
 		total.Deleted += res.Rows.Deleted
 		total.Skipped += res.Rows.Skipped
 		total.Missing += res.Rows.Missing
+		total.Stale += res.Rows.Stale
 	}
 	return total, nil
 }
@@ -135,13 +136,13 @@ func splitRows(ch *tables.Change) []*tables.Change {
 	for i := range ch.Rows {
 		s := ch.Rows[i].Size()
 		if i > from && (size+s > maxRowBytes || i-from == maxRowsOfCommand) {
-			out = append(out, &tables.Change{Delete: ch.Delete, Extended: ch.Extended, Rows: ch.Rows[from:i]})
+			out = append(out, &tables.Change{Delete: ch.Delete, Extended: ch.Extended, Checked: ch.Checked, Rows: ch.Rows[from:i]})
 			from, size = i, 0
 		}
 		size += s
 	}
 	if from < len(ch.Rows) {
-		out = append(out, &tables.Change{Delete: ch.Delete, Extended: ch.Extended, Rows: ch.Rows[from:]})
+		out = append(out, &tables.Change{Delete: ch.Delete, Extended: ch.Extended, Checked: ch.Checked, Rows: ch.Rows[from:]})
 	}
 	return out
 }

@@ -51,7 +51,23 @@ func (n *Node) Write(ctx context.Context, sch *schema.Schema, ch *change.Change,
 	if sch.Options.Frozen && change.RowCount(ch) > 0 {
 		return Written{}, catalog.ErrFrozen
 	}
-	return observed(ctx, n, sch, ch.Parts, false, func() (Written, error) { return writeAllGroups(ctx, n, sch, ch, batch) })
+	return observedWrite(ctx, n, sch, ch, func() (Written, error) { return writeAllGroups(ctx, n, sch, ch, batch) })
+}
+
+// observedWrite is observed for a change whose preconditions may skip rows, which the observer must not take for written.
+func observedWrite(ctx context.Context, n *Node, sch *schema.Schema, ch *change.Change, write func() (Written, error)) (Written, error) {
+	return observed(ctx, n, sch, ch.Parts, false, func() (Written, error) {
+		done, err := write()
+		for _, part := range ch.Parts {
+			if precondition := change.PreconditionOf(part); precondition != nil {
+				precondition.Skipped = make(map[string]bool, len(done.Stale))
+				for _, row := range done.Stale {
+					precondition.Skipped[row.Contact] = true
+				}
+			}
+		}
+		return done, err
+	})
 }
 
 func writeAllGroups(ctx context.Context, n *Node, sch *schema.Schema, ch *change.Change, batch Batch) (Written, error) {
@@ -87,6 +103,8 @@ func versionOfPart(part change.Part) uint64 {
 	t, isTrack := part.(*change.Track)
 	o, isObjects := part.(*change.Objects)
 	switch {
+	case change.PreconditionOf(part) != nil:
+		return catalog.VersionOfPreconditions
 	case isObjects && o.If != change.Always:
 		return catalog.VersionOfConditions
 	case isUpsert && u.Messages.MayRepeat:
@@ -166,7 +184,7 @@ func sum(results []Written) Written {
 
 // writeGroup is Write for a change that is all for one group.
 func (n *Node) writeGroup(ctx context.Context, id groupID, sch *schema.Schema, ch *change.Change, batch Batch) (Written, error) {
-	return observed(ctx, n, sch, ch.Parts, false, func() (Written, error) {
+	return observedWrite(ctx, n, sch, ch, func() (Written, error) {
 		w := newEncodedWrite()
 		if err := n.encodeParts(ctx, w, []groupID{id}, sch, []*change.Change{ch}, batch); err != nil {
 			return w.leftOut, err

@@ -181,9 +181,10 @@ type Upsert struct {
 	IDs     Strings
 	// IntegerIDs, unless it is nil, takes the place of IDs: row i's contact has the id that is IntegerIDs[i] in decimal digits. It needs
 	// Existing, and no Messages. An UPDATE has them, so that ids which shards keep as integers are neither printed nor parsed.
-	IntegerIDs []int64
-	Cols       []Column
-	Messages   Messages
+	IntegerIDs   []int64
+	Cols         []Column
+	Messages     Messages
+	Precondition *Precondition // needs Existing or OnlyNew; may be nil
 }
 
 // Rows returns the number of rows.
@@ -260,15 +261,16 @@ func (d *DeleteEvents) Contact(i int) []byte { return contact(&d.IDs, d.Codes, i
 // (schema.EventType.Object). A contact that does not exist is created with created_at = Stamp, unless Delete. Rows
 // apply in order, so the last row of an id wins; properties without a column, and those that are skipped, stay.
 type Objects struct {
-	Stamp    int64 // ms: the time of writing
-	Event    schema.EventID
-	Delete   bool     // the rows' objects are removed; what is not there is counted as Missing; Props is empty
-	IDs      Strings  // contact ids
-	Codes    []uint32 // if not nil, row i's contact is IDs.At(Codes[i])
-	Objects  Strings  // the object's id of each row
-	Props    []Column // without the property schema.ObjectID; Ops are OpSkip, OpSet, OpNull, and with MustExist OpAdd and OpRemove
-	Messages Messages
-	If       Condition // on each row's object; not with Delete
+	Stamp        int64 // ms: the time of writing
+	Event        schema.EventID
+	Delete       bool     // the rows' objects are removed; what is not there is counted as Missing; Props is empty
+	IDs          Strings  // contact ids
+	Codes        []uint32 // if not nil, row i's contact is IDs.At(Codes[i])
+	Objects      Strings  // the object's id of each row
+	Props        []Column // without the property schema.ObjectID; Ops are OpSkip, OpSet, OpNull, and with MustExist OpAdd and OpRemove
+	Messages     Messages
+	If           Condition     // on each row's object; not with Delete
+	Precondition *Precondition // needs If or Delete; may be nil
 }
 
 // Rows returns the number of objects.
@@ -290,7 +292,8 @@ type Delete struct {
 	Positions []int64 // as those of Messages, and only with a Tombstone; nil, or one for each id
 	// MergedIDs are ids of messages and events that each of the contacts may have had before it was merged into another. A lasting
 	// tombstone knows them as it knows the contact's own.
-	MergedIDs []uint64
+	MergedIDs    []uint64
+	Precondition *Precondition // may be nil
 }
 
 // Maintain does one bounded slice of the shard's own housekeeping at an instant: sweeps of deleted rows'
@@ -339,6 +342,7 @@ type Result struct {
 	Erased     uint64 // rows of messages that were dropped because their contact was deleted later
 	Pending    bool   // housekeeping is left to do: propose Maintain
 	Rejected   []Rejection
+	Stale      []RowKey  // the rows that their Precondition has ruled out; Missing and Skipped count some of them too
 	Misfits    []Misfits // of changes of types that made values null
 }
 
@@ -402,6 +406,7 @@ func (r *Result) Add(by *Result) {
 	r.Outdated += by.Outdated
 	r.Erased += by.Erased
 	r.Pending = r.Pending || by.Pending
+	r.Stale = append(r.Stale, by.Stale...)
 	r.Rejected = append(r.Rejected, by.Rejected...)
 	for i := range by.Misfits {
 		r.Misfits = addMisfits(r.Misfits, &by.Misfits[i])

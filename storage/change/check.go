@@ -24,6 +24,11 @@ func Validate(ch *Change) error {
 }
 
 func validatePart(p Part) error {
+	if g := PreconditionOf(p); g != nil {
+		if err := g.check(p); err != nil {
+			return err
+		}
+	}
 	if m := MessagesOf(p); m != nil {
 		if err := m.check(PartRowCount(p)); err != nil {
 			return err

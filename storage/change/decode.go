@@ -88,6 +88,8 @@ type decoder struct {
 	mem     *Memory
 	allow   func(bytes int) error // may be nil
 	err     error
+
+	isChecked bool // the part at hand has a precondition
 }
 
 func newDecoder(b []byte) *decoder { return &decoder{b: b, size: len(b), spare: maxDecoded} }
@@ -247,6 +249,8 @@ func (d *decoder) part() Part {
 		return &Delete{IfHash: d.uint(), IDs: d.strings(MaxRows)}
 	case kindDeleteWithTombstone:
 		return d.deleteWithTombstone()
+	case kindPrecondition:
+		return d.checkedPart()
 	case kindPositions:
 		return d.partWithPositions()
 	case kindMessages:

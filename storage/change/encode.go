@@ -43,8 +43,9 @@ const (
 	kindPositions     // the positions of the part that follows
 	kindCorrects      // the Track that follows has Corrects
 	kindSetHashKey
-	kindObjectsIf // an Objects with If
-	kindSettle    // a Maintain with Settling
+	kindObjectsIf    // an Objects with If
+	kindSettle       // a Maintain with Settling
+	kindPrecondition // the Precondition of the part that follows
 )
 
 // Encode appends the bytes of a valid change to dst. Equal changes have equal bytes.
@@ -95,6 +96,9 @@ func (e *encoder) bool(v bool) {
 }
 
 func (e *encoder) part(p Part) {
+	if g := PreconditionOf(p); g != nil {
+		e.precondition(g, PartRowCount(p))
+	}
 	if m := MessagesOf(p); m != nil && m.Any() {
 		e.messages(m, PartRowCount(p))
 	}

@@ -293,6 +293,9 @@ func pick(m *Memory, p Part, rows []uint32) Part {
 	if messages := MessagesOf(p); messages != nil {
 		*MessagesOf(picked) = messages.pick(m, rows)
 	}
+	if g := PreconditionOf(p); g != nil {
+		*preconditionField(picked) = &Precondition{Cells: pickColumns(m, g.Cells, rows), OnlyChecks: g.OnlyChecks}
+	}
 	return picked
 }
 
@@ -441,6 +444,9 @@ func Size(ch *Change) int {
 	size := perPart
 	for _, p := range ch.Parts {
 		size += perPart
+		if g := PreconditionOf(p); g != nil {
+			size += perPart + columnsSize(g.Cells, perColumn)
+		}
 		if m := MessagesOf(p); m != nil && m.Any() {
 			size += perPart + m.size()
 		}

@@ -87,3 +87,19 @@ func (h *header) roll(rolling []uint64, now *typeInfo, sorter *TimeSorter) {
 		}
 	}
 }
+
+// ObjectsOf returns a row's objects of one type, by their ids.
+func (v *View) ObjectsOf(event schema.EventID, row uint32) map[string]Ref {
+	found := map[string]Ref{}
+	t := v.Tile(event, int(row>>16))
+	if t == nil || !t.object || t.life.Count(uint16(row)) == 0 {
+		return found
+	}
+	b := t.blocks[t.begun(placeOf(row))-1]
+	var ids PropReader
+	for i := range placesOf(b.Rows(), uint16(row)) {
+		c, at := ids.At(b, b.h.info.props[objectSlot].id, i)
+		found[string(c.Text(at))] = Ref{Event: event, Block: b, Index: i}
+	}
+	return found
+}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -22,6 +23,8 @@ type Change struct {
 	Rows   []Row
 	// Extended gives the bytes the conditions of rows, and the edits and scales of cells. It needs data format 16, and excludes Delete.
 	Extended bool
+	// Checked has each row checked as by a change.Precondition. It needs data format 17, and Extended or Delete.
+	Checked bool
 }
 
 // Row is one row of a Change: columns without a cell stay as they are, in a new row null.
@@ -29,6 +32,7 @@ type Row struct {
 	Key   string
 	Cells []Cell // none with Delete
 	If    change.Condition
+	Read  []Cell // if the change is Checked; Edit is the operation of the precondition
 }
 
 // Cell is the value of one column, of its type; a null Value stores null.
@@ -43,8 +47,9 @@ type Done struct {
 	Created uint64 // rows
 	Updated uint64 // rows of the change whose key was there
 	Deleted uint64
-	Missing uint64 // rows to remove or to change that were not there
-	Skipped uint64 // rows to create that were there
+	Missing uint64  // rows to remove or to change that were not there
+	Skipped uint64  // rows to create that were there
+	Stale   KeyList `json:",omitempty"` // of a change that is Checked
 }
 
 // Encode returns the bytes of a change.
@@ -55,21 +60,27 @@ func (c *Change) Encode() []byte {
 	} else if c.Extended {
 		b[0] = 2
 	}
+	if c.Checked {
+		b[0] |= checkedFlag
+	}
 	b = binary.AppendUvarint(b, uint64(len(c.Rows)))
 	for i := range c.Rows {
 		b = c.Rows[i].append(b)
 		if IsExtended(b) {
 			b = c.Rows[i].appendExtension(b)
 		}
+		if c.Checked {
+			b = c.Rows[i].appendPrecondition(b)
+		}
 	}
 	return b
 }
 
 // Removes says whether the bytes are those of a change that removes rows.
-func Removes(b []byte) bool { return len(b) > 0 && b[0] == 1 }
+func Removes(b []byte) bool { return len(b) > 0 && b[0]&^checkedFlag == 1 }
 
 // IsExtended says whether the bytes are those of a change that is Extended.
-func IsExtended(b []byte) bool { return len(b) > 0 && b[0] == 2 }
+func IsExtended(b []byte) bool { return len(b) > 0 && b[0]&^checkedFlag == 2 }
 
 func (r *Row) appendExtension(b []byte) []byte {
 	b = append(b, byte(r.If))
@@ -107,7 +118,11 @@ func (r *Row) append(b []byte) []byte {
 // Size returns how many bytes the row takes in a change at most.
 func (r *Row) Size() int {
 	var room [usualRowBytes]byte
-	return len(r.appendExtension(r.append(room[:0])))
+	b := r.appendExtension(r.append(room[:0]))
+	if r.Read != nil {
+		b = r.appendPrecondition(b)
+	}
+	return len(b)
 }
 
 // roomForCells returns an empty slice for the cells of a row, behind those of the row before if they fit there. So many rows
@@ -123,12 +138,12 @@ func roomForCells(before []Cell, cells, rowsLeft int) []Cell {
 // Decode reads the bytes of a change, all of them, which the change aliases.
 func Decode(b []byte) (*Change, error) {
 	rd := &reader{b: string(b)}
-	c := &Change{}
+	c := &Change{Checked: IsChecked(b)}
 	switch flag := rd.take(1); flag {
 	case "\x00":
-	case "\x01":
+	case "\x01", "\x05":
 		c.Delete = true
-	case "\x02":
+	case "\x02", "\x06":
 		c.Extended = true
 	default:
 		rd.fail("flag %q", flag)
@@ -143,6 +158,11 @@ func Decode(b []byte) (*Change, error) {
 		c.Rows = append(c.Rows, rd.changed(&cells, int(n)))
 		if c.Extended {
 			rd.extension(&c.Rows[len(c.Rows)-1])
+		}
+		if c.Checked {
+			read := rd.changed(&cells, int(n))
+			rd.extension(&read)
+			c.Rows[len(c.Rows)-1].Read = read.Cells
 		}
 	}
 	if rd.err == nil && rd.at < len(rd.b) {
@@ -199,7 +219,12 @@ func (t *Table) Apply(c *Change, version uint64) (*Table, Done, error) {
 	before := t.rows().rebased()
 	e := before.Edit()
 	var done Done
+	var stale []byte
 	for i := range c.Rows {
+		if c.Checked && t.isStale(&e.rows, &c.Rows[i]) {
+			stale = strconv.AppendQuote(stale, c.Rows[i].Key)
+			continue
+		}
 		if err := t.apply(e, c, &c.Rows[i], &done); err != nil {
 			return nil, Done{}, err
 		}
@@ -207,6 +232,7 @@ func (t *Table) Apply(c *Change, version uint64) (*Table, Done, error) {
 			return nil, Done{}, TooManyError{}
 		}
 	}
+	done.Stale = KeyList(stale)
 	next := t.withRows(e.Done(), version)
 	next.settleAfter(before)
 	return next, done, nil
