@@ -12,6 +12,7 @@ import (
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/parse"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // Each UPDATE reads its rows, is overtaken by other statements, and only then writes.
@@ -36,7 +37,7 @@ func TestUpdateCreatesNothingAndLosesNoIncrement(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		rows, err := x.findRows(t.Context(), slow.target, slow.find, slow.sets)
+		rows, err := x.findRows(t.Context(), slow.target, slow.find, slow.sets, nil, func(rowKey, []schema.Value) bool { return true })
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -12,7 +12,6 @@ import (
 
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/identity"
-	"github.com/musterdb/muster/cluster/internal/writeback"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/query/ast"
@@ -61,22 +60,30 @@ const maxErased = 250_000
 
 // eraseContacts runs DELETE FROM contacts … NOW, given the query for the ids. It also finishes the erasures that such a statement has
 // begun before, whose contacts no condition finds any more.
-func (x *execution) eraseContacts(ctx context.Context, stmt *ast.DeleteContacts, q *plan.Query, sch *schema.Schema) error {
+func (x *execution) eraseContacts(ctx context.Context, stmt *ast.DeleteContacts, q *plan.Query, sch *schema.Schema, precondition *scanCheck) error {
 	attrs, err := write.Suppress(&ast.DeleteContact{Suppress: stmt.Suppress}, sch, bind.Options{})
 	if err != nil {
 		return err
 	}
-	ids, err := x.idsToErase(ctx, q, sch)
+	rows, err := x.rowsToErase(ctx, q, sch, precondition)
 	if err != nil {
 		return err
 	}
 	var total node.Written
-	var suppressed []string
+	suppressed := x.change.suppressed
 	var unerased error
-	for round := range slices.Chunk(ids, write.MaxDeletedIDs) {
+	for some := range slices.Chunk(rows, write.MaxDeletedIDs) {
+		round, err := freshIDs(ctx, x, sch, some)
+		if err != nil {
+			x.countWrite(total, 0)
+			return partialError(err, x.written.Deleted, "contact", "deleted")
+		}
+		if len(round) == 0 {
+			continue
+		}
 		var done node.Written
 		var names []string
-		err := x.node.BeginErasure(ctx, sch, round)
+		err = x.node.BeginErasure(ctx, sch, round)
 		if err == nil {
 			done, names, err = x.suppressAndDelete(ctx, sch, round, attrs, true, node.Batch{})
 		}
@@ -84,7 +91,7 @@ func (x *execution) eraseContacts(ctx context.Context, stmt *ast.DeleteContacts,
 		suppressed = append(suppressed, slices.DeleteFunc(names, func(name string) bool { return slices.Contains(suppressed, name) })...)
 		if err != nil && done.Deleted+done.Missing < uint64(len(round)) {
 			x.countWrite(total, 0)
-			return partialError(err, total.Deleted, "contact", "deleted")
+			return partialError(err, x.written.Deleted, "contact", "deleted")
 		}
 		// A purge that fails, as while a node is away, must not leave the contacts of the later rounds mailable.
 		unerased = cmp.Or(unerased, err)
@@ -93,38 +100,54 @@ func (x *execution) eraseContacts(ctx context.Context, stmt *ast.DeleteContacts,
 	if unerased == nil {
 		unerased = x.sources.FinishErasures(ctx, sch)
 	}
-	if unerased == nil && len(ids) == 0 { // an earlier attempt may have failed at its very last step, the purge of the catalog
+	if unerased == nil && len(rows) == 0 { // an earlier attempt may have failed at its very last step, the purge of the catalog
 		unerased = x.node.EraseNow(ctx, sch, nil)
 	}
 	if unerased != nil {
 		return unerased
 	}
-	text := phrase.Counted(total.Deleted, "contact") + " deleted"
+	x.change.suppressed = suppressed
+	x.change.message = phrase.Counted(x.written.Deleted, "contact") + " deleted"
 	if len(suppressed) > 0 {
-		text += "; suppressed: " + strings.Join(suppressed, ", ")
+		x.change.message += "; suppressed: " + strings.Join(suppressed, ", ")
 	}
-	return x.to.Message(text)
+	return nil
 }
 
-// idsToErase reads all ids before any contact is deleted, since a deletion may change whom a rank selects.
-func (x *execution) idsToErase(ctx context.Context, q *plan.Query, sch *schema.Schema) (ids []string, _ error) {
+// freshIDs returns those of some contacts whose preconditions still hold. From then on their erasure goes on, whatever is written to them.
+func freshIDs(ctx context.Context, x *execution, sch *schema.Schema, rows []keyedRow) ([]string, error) {
+	part := &change.Delete{IDs: keyColumn(rows, 0)}
+	if rows[0].read != nil {
+		part.Precondition = preconditionOfRows(rows)
+	}
+	fresh, err := withoutStale(ctx, x, sch, part)
+	if err != nil || fresh == nil {
+		return nil, err
+	}
+	return identity.ListOf(&fresh.IDs), nil
+}
+
+// rowsToErase reads all ids before any contact is deleted, since a deletion may change whom a rank selects.
+func (x *execution) rowsToErase(ctx context.Context, q *plan.Query, sch *schema.Schema, precondition *scanCheck) (rows []keyedRow, _ error) {
 	// It is the scan of a write, which sees all that was acknowledged, but it changes nobody.
 	var mu sync.Mutex
 	_, err := x.rewriteRows(ctx, x.node, q, sch, func(rec arrow.Record) (*change.Upsert, error) {
-		var found change.Delete
-		if err := writeback.ReadIDs(&found.IDs, rec); err != nil {
-			return nil, err
-		}
 		mu.Lock()
 		defer mu.Unlock()
-		ids = append(ids, identity.ListOf(&found.IDs)...)
-		if len(ids) > maxErased {
+		err := eachRow(rec, q.Items, func(values []schema.Value) error {
+			rows = append(rows, precondition.rowOf(values))
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+		if len(rows) > maxErased {
 			return nil, diag.New(diag.Limit, diag.Span{}, "one statement erases at most %d contacts, and the condition selects more", maxErased).
 				WithHint("nothing was deleted; narrow the condition, or erase the whole base with DROP BASE … NOW")
 		}
 		return nil, nil
 	})
-	return ids, err
+	return rows, err
 }
 
 // eraseBase runs DROP BASE … NOW.

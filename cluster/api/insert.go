@@ -37,7 +37,7 @@ type insertion struct {
 	values [][]schema.Value // by row and column
 	rows   []keyedRow       // one for each of values
 
-	retries int // of createOrCompute
+	retries int // of computeRound, for rows that are skipped and not named
 }
 
 // maxConflictRetries ends an INSERT whose rows keep missing, as those of a merged contact may at its target.
@@ -86,21 +86,17 @@ func (x *execution) insert(ctx context.Context, stmt *ast.Insert) error {
 		return err
 	}
 	store := in.create
-	var footprint *write.Footprint
 	switch {
 	case write.ComputesUpdates(in.conflict):
 		store = in.createOrCompute
-		footprint = in.bound.ConflictFootprint(in.values)
 	case in.conflict != nil && len(in.conflict.Set) > 0:
 		store = in.createOrOverwrite
 	}
-	return x.inTurn(ctx, footprint, func() error {
-		stored, err := store(ctx)
-		if err == nil {
-			err = in.answer(ctx, stored)
-		}
-		return x.afterRows(err, "stored")
-	})
+	stored, err := store(ctx)
+	if err == nil {
+		err = in.answer(ctx, stored)
+	}
+	return x.afterRows(err, "stored")
 }
 
 // evaluate computes values and rows.
@@ -273,57 +269,91 @@ func (in *insertion) createOrOverwrite(ctx context.Context) ([]keyedRow, error) 
 
 // createOrCompute runs a DO UPDATE that reads stored values, and returns the rows that it has written.
 func (in *insertion) createOrCompute(ctx context.Context) ([]keyedRow, error) {
-	t := in.bound.Target
 	if err := in.checkDistinctKeys(); err != nil {
 		return nil, err
 	}
+	unlock, err := lockWithoutPreconditions(ctx, in.execution, in.bound.Schema, in.bound.ConflictClause())
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
+	isWritten := map[rowKey]bool{}
+	err = untilFresh(ctx, in.execution, func(keys []rowKey) ([]rowKey, error) { return in.computeRound(ctx, keySet(keys), isWritten) })
+	return slices.DeleteFunc(slices.Clone(in.rows), func(row keyedRow) bool { return !isWritten[row.key] }), err
+}
+
+// computeRound is a rowRound for some keys, or for all if there are none. It notes the rows that it writes.
+func (in *insertion) computeRound(ctx context.Context, only, isWritten map[rowKey]bool) (stale []rowKey, _ error) {
+	t := in.bound.Target
 	if in.query == nil {
 		ctx = identity.Of(in.node, t.Schema).Updating(ctx)
 	}
-	// The keys are read first. A row that appears after that is then not created, which is noticed.
-	exists, err := in.storedKeys(ctx, t, in.rows)
+	var rows []keyedRow
+	var values [][]schema.Value
+	for i, row := range in.rows {
+		if len(only) == 0 || only[row.key] {
+			rows = append(rows, row)
+			values = append(values, in.values[i])
+		}
+	}
+	updated, exists, err := in.computeUpdates(ctx, values)
 	if err != nil {
 		return nil, err
 	}
-	updated, err := in.computeUpdates(ctx)
+	created := slices.DeleteFunc(rows, func(row keyedRow) bool { return exists[row.key] })
+	done, err := in.writeRows(ctx, t, rowWrites{updated: updated, created: created, isChecked: true})
 	if err != nil {
 		return nil, err
 	}
-	isUpdated := map[rowKey]bool{}
-	for _, row := range updated {
-		isUpdated[row.key] = true
+
+	isStale := keySet(keysOf(done.Stale))
+	var sent []rowKey
+	for _, row := range slices.Concat(updated, created) {
+		sent = append(sent, row.key)
+		if isStale[row.key] {
+			stale = append(stale, row.key)
+		}
 	}
-	created := slices.DeleteFunc(slices.Clone(in.rows), func(row keyedRow) bool { return exists[row.key] || isUpdated[row.key] })
-	done, err := in.writeRows(ctx, t, rowWrites{updated: updated, created: created})
-	switch overtaken := done.Skipped+done.Missing > 0; {
-	case err != nil:
-		return nil, err
-	case overtaken && rowsChanged(&done.Result) == 0 && in.retries < maxConflictRetries:
+	// Rows are skipped without their keys before the cluster has preconditions, and if a merge or an erasure overtakes them.
+	changed := int(rowsChanged(&done.Result))
+	if (done.Skipped+done.Missing > 0 || len(isStale) > 0) && changed+len(stale) < len(sent) {
 		in.retries++
-		return in.createOrCompute(ctx)
-	case overtaken:
-		return nil, concurrentWrite()
+		if changed > 0 || in.retries > maxConflictRetries {
+			return nil, concurrentWrite()
+		}
+		return sent, nil
 	}
-	return slices.DeleteFunc(slices.Clone(in.rows), func(row keyedRow) bool { return exists[row.key] && !isUpdated[row.key] }), nil
+	for _, key := range sent {
+		isWritten[key] = !isStale[key]
+	}
+	return stale, nil
 }
 
-func (in *insertion) computeUpdates(ctx context.Context) ([]keyedRow, error) {
-	opt := in.bindOptions(in.bound.Schema)
+// computeUpdates returns the updates for some inserted rows, and which of these exist.
+func (in *insertion) computeUpdates(ctx context.Context, values [][]schema.Value) (_ []keyedRow, exists map[rowKey]bool, _ error) {
+	t := in.bound.Target
+	opt := in.bindOptions(t.Schema)
 	opt.Params = map[string]schema.Value{}
 	maps.Copy(opt.Params, in.opt.Params)
-	values := in.values
 	if len(values) == 0 { // a row of nulls matches nothing, and has the clause checked all the same
 		values = [][]schema.Value{make([]schema.Value, len(in.bound.Columns))}
 	}
-	update, err := in.bound.ConflictUpdate(values, opt.Params)
+	update, err := in.bound.ConflictRows(values, opt.Params)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	q, err := in.planStoredQuery(update.Rows, in.bound.Schema, opt)
+	checked := checkedColumns(in.execution, t, in.bound.ConflictClause(), update.ShardEdits(), opt)
+	t.SelectChecked(update.Rows, checked)
+	q, err := in.planStoredQuery(update.Rows, t.Schema, opt)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	return in.findRows(ctx, in.bound.Target, q, update.Sets)
+	exists = map[rowKey]bool{}
+	updated, err := in.findRows(ctx, t, q, update.Sets, checked, func(key rowKey, found []schema.Value) bool {
+		exists[key] = true
+		return update.Condition == 0 || !found[update.Condition].Null()
+	})
+	return updated, exists, err
 }
 
 func (in *insertion) answer(ctx context.Context, stored []keyedRow) (err error) {
@@ -338,7 +368,7 @@ func (in *insertion) answer(ctx context.Context, stored []keyedRow) (err error) 
 	if err != nil {
 		return err
 	}
-	return in.answerReturned(in.returning, shown, message)
+	return in.answerReturned(in.returning, withoutMissing(shown), message)
 }
 
 func returnedEvents(events []keyedRow, columns []string) [][]schema.Value {

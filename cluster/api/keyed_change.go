@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"reflect"
+	"slices"
 
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/identity"
@@ -48,11 +49,7 @@ func conditionalHandler[S ast.Stmt, Plan any](rule policy.Rule, bindScan func(*e
 		}
 		return err
 	}
-	bindAndRun := func(x *execution, ctx context.Context, stmt S) error {
-		sch, err := x.schema()
-		if err != nil {
-			return err
-		}
+	bindAndRun := func(x *execution, ctx context.Context, stmt S, sch *schema.Schema) error {
 		c, err := choose(x, stmt, sch, x.bindOptions(sch))
 		if err != nil {
 			return err
@@ -61,12 +58,12 @@ func conditionalHandler[S ast.Stmt, Plan any](rule policy.Rule, bindScan func(*e
 		if c == nil {
 			return scan(x, ctx, stmt)
 		}
-		x.wholeUpdate, _ = ast.Stmt(stmt).(*ast.Update)
+		x.change.wholeUpdate, _ = ast.Stmt(stmt).(*ast.Update)
 		c.scan = func(where ast.Expr) error { return runPart(x, ctx, write.WithCondition(stmt, where).(S), scan) }
 		return c.run(ctx)
 	}
 	run := func(x *execution, ctx context.Context, stmt S) error {
-		return x.inTurn(ctx, x.footprintOf(stmt), func() error { return bindAndRun(x, ctx, stmt) })
+		return changeRows(ctx, x, stmt, func(part ast.Stmt, sch *schema.Schema) error { return bindAndRun(x, ctx, part.(S), sch) })
 	}
 	return handler[S]{rule: rule, check: check, run: run, checkAtPrepare: true, readsFirst: true}
 }
@@ -100,6 +97,7 @@ type keyedChange struct {
 	find      *writeQuery // its rows begin with the key
 	returning *returning  // may be nil
 	deletes   bool
+	checked   []write.CheckedColumn
 	sets      []write.KeyedSet         // nil if scan makes the assignments
 	ofEvents  ast.Expr                 // events have no key, so scan deletes them by this condition
 	tests     map[ast.Expr]decidedTest // the parts of ofEvents that a query decides
@@ -120,6 +118,8 @@ func (x *execution) boundKeyedChange(stmt ast.Stmt, sch *schema.Schema, opt bind
 	}
 	changed := write.ChangedRows(stmt)
 	find := t.SelectKeys(ast.JoinedTo(stmt), changed.Where, nil)
+	decidedBy := conditionOf(stmt)
+	var edits write.ShardEdits
 	switch {
 	case c.deletes && t.HasEvents():
 		c.ofEvents = write.SemiJoin(stmt.(*ast.DeleteEvents))
@@ -147,7 +147,11 @@ func (x *execution) boundKeyedChange(stmt ast.Stmt, sch *schema.Schema, opt bind
 		}
 		find = keyed.Rows
 		c.sets = keyed.Sets
+		decidedBy = update
+		edits = keyed.ShardEdits()
 	}
+	c.checked = checkedColumns(x, t, decidedBy, edits, opt)
+	t.SelectChecked(find, c.checked)
 	c.find, err = x.planStoredQuery(find, sch, opt)
 	return c, err
 }
@@ -171,17 +175,21 @@ func (c *keyedChange) run(ctx context.Context) error {
 	case c.deletes:
 		change, done = c.deleteRows, "deleted"
 	}
+	before := rowsChanged(&c.written)
 	shown, err := change(ctx)
-	changed := rowsChanged(&c.written)
+	changed := rowsChanged(&c.written) - before
 	switch {
 	case err != nil:
 		return err
 	case changed == 0:
 		shown = nil
-	case c.returning != nil && int64(len(shown)) != changed:
+	case c.returning != nil && int64(len(shown)) != changed && c.change.misfits.Count == 0:
 		return c.afterRows(concurrentWrite(), done)
 	}
-	return c.answerReturned(c.returning, shown, phrase.Counted(uint64(changed), "row")+" "+done)
+	c.change.returning = c.returning
+	c.change.shown = append(c.change.shown, shown...)
+	c.change.message = phrase.Counted(uint64(before+changed), "row") + " " + done
+	return nil
 }
 
 // afterRows adds to an error, which may be nil, how many rows the statement has changed.
@@ -192,38 +200,63 @@ func (x *execution) afterRows(err error, how string) error {
 	return partialError(err, uint64(rowsChanged(&x.written)), "row", how)
 }
 
+// findOwn returns the rows of this round.
+func (c *keyedChange) findOwn(ctx context.Context) ([]keyedRow, error) {
+	only := c.change.only // the query tells only the contacts of objects apart
+	isOwn := func(key rowKey, _ []schema.Value) bool { return len(only) == 0 || only[key] }
+	rows, err := c.findRows(ctx, c.target, c.find, c.sets, c.checked, isOwn)
+	return rows, cmp.Or(err, c.checkReturned(c.returning, len(rows)))
+}
+
+// write updates or deletes some rows, and returns the keys of the stale ones.
+func (c *keyedChange) write(ctx context.Context, rows []keyedRow) (stale map[rowKey]bool, err error) {
+	w, how := rowWrites{updated: rows, isChecked: true}, "updated"
+	if c.deletes {
+		w, how = rowWrites{deleted: rows, isChecked: true}, "deleted"
+	}
+	if c.sets != nil || !c.target.IsContacts() {
+		done, err := c.writeRows(ctx, c.target, w)
+		c.change.addStale(done.Stale)
+		return keySet(c.change.stale), c.afterRows(err, how)
+	}
+	c.change.found = make(map[string]keyedRow, len(rows))
+	for _, row := range rows {
+		c.change.found[row.key[0]] = row
+	}
+	err = c.scan(c.target.Among(firstKeys(rows)))
+	return keySet(c.change.stale), err
+}
+
 func (c *keyedChange) updateRows(ctx context.Context) (shown [][]schema.Value, _ error) {
-	rows, err := c.findRows(ctx, c.target, c.find, c.sets)
-	if err := cmp.Or(err, c.checkReturned(c.returning, len(rows))); err != nil {
-		return nil, err
-	}
-	if c.sets == nil {
-		err = c.scan(c.target.Among(firstKeys(rows)))
-	} else {
-		_, err = c.writeRows(ctx, c.target, rowWrites{updated: rows})
-		err = c.afterRows(err, "updated")
-	}
+	rows, err := c.findOwn(ctx)
 	if err != nil {
 		return nil, err
 	}
+	stale, err := c.write(ctx, rows)
+	if err != nil {
+		return nil, err
+	}
+	rows = slices.DeleteFunc(rows, func(row keyedRow) bool { return stale[row.key] })
 	shown, err = c.readReturned(ctx, c.returning, rows)
-	return shown, c.afterRows(err, "updated")
+	return withoutMissing(shown), c.afterRows(err, "updated")
 }
 
 func (c *keyedChange) deleteRows(ctx context.Context) (shown [][]schema.Value, _ error) {
-	rows, err := c.findRows(ctx, c.target, c.find, nil)
-	if err := cmp.Or(err, c.checkReturned(c.returning, len(rows))); err != nil {
+	rows, err := c.findOwn(ctx)
+	if err != nil {
 		return nil, err
 	}
 	shown, err = c.readReturned(ctx, c.returning, rows)
 	if err != nil {
 		return nil, err
 	}
-	if c.target.IsContacts() {
-		return shown, c.scan(c.target.Among(firstKeys(rows)))
+	stale, err := c.write(ctx, rows)
+	for i := range shown {
+		if stale[rows[i].key] {
+			shown[i] = nil
+		}
 	}
-	_, err = c.writeRows(ctx, c.target, rowWrites{deleted: rows})
-	return shown, c.afterRows(err, "deleted")
+	return withoutMissing(shown), err
 }
 
 func (c *keyedChange) deleteEventRows(ctx context.Context) (shown [][]schema.Value, _ error) {
@@ -239,16 +272,23 @@ func (c *keyedChange) deleteEventRows(ctx context.Context) (shown [][]schema.Val
 	return shown, c.scanDecided(ctx)
 }
 
-// findRows runs the query of a keyed change, and returns each row once, with its new values.
-func (x *execution) findRows(ctx context.Context, t *write.Target, q *writeQuery, sets []write.KeyedSet) (rows []keyedRow, err error) {
+// findRows runs the query of a keyed change, and returns each row that is wanted once, with its new values and its precondition.
+func (x *execution) findRows(ctx context.Context, t *write.Target, q *writeQuery, sets []write.KeyedSet, checked []write.CheckedColumn,
+	isWanted func(rowKey, []schema.Value) bool,
+) (rows []keyedRow, err error) {
 	positions := map[rowKey]int{}
 	err = x.scanRows(ctx, q, func(values []schema.Value) error {
-		row, err := x.updatedRow(t, keyOfRow(t, values), sets, values)
+		key := keyOfRow(t, values)
+		if !isWanted(key, values) {
+			return nil
+		}
+		row, err := x.updatedRow(t, key, sets, values)
+		row.read = readCells(checked, values)
 		i, seen := positions[row.key]
 		switch {
 		case err != nil:
 			return err
-		case seen && !reflect.DeepEqual(rows[i], row): // PostgreSQL would store any one of them
+		case seen && !reflect.DeepEqual(rows[i].cells, row.cells): // PostgreSQL would store any one of them
 			return diag.New(diag.Invalid, diag.Span{}, "the join gives one row several different values; nothing was changed").
 				WithHint("join a subselect that has one row for each key, by GROUP BY or DISTINCT ON")
 		case seen:

@@ -41,6 +41,7 @@ func eventKey(hash int64) string { return strconv.FormatInt(hash, 16) }
 type keyedRow struct {
 	key   rowKey
 	cells []cell
+	read  []cell // its precondition
 	// Only events have these.
 	time, eventID schema.Value
 }
@@ -58,6 +59,22 @@ func firstKeys(rows []keyedRow) []string {
 		found[row.key[0]] = true
 	}
 	return slices.Sorted(maps.Keys(found))
+}
+
+// keysOf returns the keys of stale rows. That of a look-up stands in the place of the contact.
+func keysOf(stale []change.RowKey) (keys []rowKey) {
+	for _, row := range stale {
+		keys = append(keys, rowKey{row.Contact, row.Object})
+	}
+	return keys
+}
+
+func keySet(keys []rowKey) map[rowKey]bool {
+	set := make(map[rowKey]bool, len(keys))
+	for _, key := range keys {
+		set[key] = true
+	}
+	return set
 }
 
 // storedKeys returns which of the keys of some rows a table has.
@@ -172,7 +189,10 @@ func writesConditionally(n *node.Node, t *write.Target) bool {
 }
 
 // rowWrites are written as one batch, which is atomic only within a group. Contacts and events are deleted by a condition instead.
-type rowWrites struct{ updated, created, deleted []keyedRow }
+type rowWrites struct {
+	updated, created, deleted []keyedRow
+	isChecked                 bool // once the cluster has preconditions
+}
 
 // writeRows writes a batch and counts it.
 func (x *execution) writeRows(ctx context.Context, t *write.Target, w rowWrites) (done node.Written, err error) {
@@ -187,9 +207,17 @@ func (x *execution) writeRows(ctx context.Context, t *write.Target, w rowWrites)
 	if len(w.deleted) > 0 || !writesConditionally(x.node, t) {
 		batches = []rowBatch{{rows: all, deletes: len(w.deleted) > 0}}
 	}
+	isChecked := w.isChecked && hasPreconditions(x.node)
 	if t.Lookup != nil {
-		changed, err := x.node.ChangeRows(ctx, t.Schema.Base, t.Lookup.ID, lookupChange(batches))
+		changed, err := x.node.ChangeRows(ctx, t.Schema.Base, t.Lookup.ID, lookupChange(batches, isChecked))
 		done.Result = change.Result{Created: changed.Created, Updated: changed.Updated, Deleted: changed.Deleted, Missing: changed.Missing, Skipped: changed.Skipped}
+		for _, key := range changed.Stale.Keys() {
+			done.Stale = append(done.Stale, change.RowKey{Contact: key})
+		}
+		if isChecked { // a row that is not accounted for has lost its result
+			done.Repeated = uint64(len(all)-len(done.Stale)) - uint64(rowsChanged(&done.Result))
+		}
+		err = cmp.Or(err, checkOutcome(done, isChecked))
 		x.written.Add(&done.Result)
 		for _, row := range w.created {
 			if warning, widens := write.WidensKey(t.Lookup, row.key[0]); widens && err == nil {
@@ -202,7 +230,7 @@ func (x *execution) writeRows(ctx context.Context, t *write.Target, w rowWrites)
 	var parts []change.Part
 	for _, b := range batches {
 		if len(b.rows) > 0 {
-			parts = append(parts, b.part(t))
+			parts = append(parts, b.part(t, isChecked))
 		}
 	}
 	done, err = x.node.Write(ctx, t.Schema, &change.Change{Parts: parts}, node.Batch{})
@@ -210,7 +238,7 @@ func (x *execution) writeRows(ctx context.Context, t *write.Target, w rowWrites)
 	if err == nil && len(done.Rejected) > 0 {
 		err = diag.New(diag.Invalid, diag.Span{}, "a row was rejected: %s", done.Rejected[0].Reason).WithHint("leave such rows out")
 	}
-	return done, err
+	return done, cmp.Or(err, checkOutcome(done, isChecked))
 }
 
 // rowBatch is rows of any table that are written under one condition.
@@ -220,14 +248,24 @@ type rowBatch struct {
 	deletes bool
 }
 
-func (b rowBatch) part(t *write.Target) change.Part {
+func (b rowBatch) part(t *write.Target, isChecked bool) change.Part {
+	var precondition *change.Precondition
+	if isChecked {
+		precondition = preconditionOfRows(b.rows)
+	}
 	switch {
 	case t.HasEvents():
 		return trackOf(t.Event, b.rows)
 	case t.Event != nil:
-		return &change.Objects{Event: t.Event.ID, If: b.onlyIf, Delete: b.deletes, IDs: keyColumn(b.rows, 0), Objects: keyColumn(b.rows, 1), Props: cellColumns(b.rows)}
+		return &change.Objects{
+			Event: t.Event.ID, If: b.onlyIf, Delete: b.deletes, Precondition: precondition,
+			IDs: keyColumn(b.rows, 0), Objects: keyColumn(b.rows, 1), Props: cellColumns(b.rows),
+		}
 	}
-	return &change.Upsert{IDs: keyColumn(b.rows, 0), Cols: cellColumns(b.rows), Existing: b.onlyIf == change.MustExist, OnlyNew: b.onlyIf == change.MustBeNew}
+	return &change.Upsert{
+		IDs: keyColumn(b.rows, 0), Cols: cellColumns(b.rows),
+		Existing: b.onlyIf == change.MustExist, OnlyNew: b.onlyIf == change.MustBeNew, Precondition: precondition,
+	}
 }
 
 func keyColumn(rows []keyedRow, i int) (texts change.Strings) {
@@ -238,10 +276,14 @@ func keyColumn(rows []keyedRow, i int) (texts change.Strings) {
 }
 
 func cellColumns(rows []keyedRow) []change.Column {
+	return columnsOf(rows, func(row *keyedRow) []cell { return row.cells })
+}
+
+func columnsOf(rows []keyedRow, cellsOf func(*keyedRow) []cell) []change.Column {
 	var values change.Rows
-	for _, row := range rows {
+	for i := range rows {
 		values.Begin()
-		for _, c := range row.cells {
+		for _, c := range cellsOf(&rows[i]) {
 			values.Put(c.column.ID, c.column.Type, c.op, c.value)
 		}
 	}
@@ -260,15 +302,18 @@ func trackOf(event *schema.EventType, rows []keyedRow) *change.Track {
 	return part
 }
 
-func lookupChange(batches []rowBatch) *tables.Change {
-	ch := &tables.Change{Delete: batches[0].deletes, Extended: batches[0].onlyIf != change.Always}
+func lookupCells(cells []cell) (out []tables.Cell) {
+	for _, c := range cells {
+		out = append(out, tables.Cell{Column: int(c.column.ID), Value: c.value, Edit: c.op})
+	}
+	return out
+}
+
+func lookupChange(batches []rowBatch, isChecked bool) *tables.Change {
+	ch := &tables.Change{Delete: batches[0].deletes, Extended: batches[0].onlyIf != change.Always, Checked: isChecked}
 	for _, b := range batches {
 		for _, row := range b.rows {
-			out := tables.Row{Key: row.key[0], If: b.onlyIf}
-			for _, c := range row.cells {
-				out.Cells = append(out.Cells, tables.Cell{Column: int(c.column.ID), Value: c.value, Edit: c.op})
-			}
-			ch.Rows = append(ch.Rows, out)
+			ch.Rows = append(ch.Rows, tables.Row{Key: row.key[0], If: b.onlyIf, Cells: lookupCells(row.cells), Read: lookupCells(row.read)})
 		}
 	}
 	// The update and the creation of one key stand together, so that a long change is hardly ever cut between them.

@@ -36,7 +36,8 @@ type planMemory struct {
 	base string
 
 	mu         sync.Mutex
-	unreserved int64 // bytes
+	counted    int64 // bytes
+	unreserved int64 // of those; negative if more is reserved
 	account    reserve.Account
 	release    func() // nil until the account is opened
 	refusal    error  // it stays, since the planner takes some errors as a reason to try another way
@@ -114,6 +115,7 @@ func (m *planMemory) Grow(nodes int) error { return m.add(int64(nodes) * planNod
 func (m *planMemory) add(bytes int64) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	m.counted += bytes
 	m.unreserved += bytes
 	if m.closed || m.refusal != nil || m.unreserved < unreservedPlanBytes {
 		return m.refusal
@@ -165,4 +167,16 @@ func (m *planMemory) close() {
 	if m.release != nil {
 		m.release()
 	}
+}
+
+// reusing runs a step whose plans and rows are dropped afterwards, so that the next one reserves their memory only once.
+func (m *planMemory) reusing(step func()) {
+	m.mu.Lock()
+	before := m.counted
+	m.mu.Unlock()
+	step()
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.unreserved -= m.counted - before
+	m.counted = before
 }

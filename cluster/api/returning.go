@@ -74,7 +74,7 @@ func (x *execution) checkReturned(r *returning, rows int) error {
 	return x.checkExport(int64(rows))
 }
 
-// readReturned reads what RETURNING shows of some rows, in their order, on which ORMs rely. r may be nil.
+// readReturned reads what RETURNING shows of some rows, in their order, on which ORMs rely. It is nil for a missing row. r may be nil.
 func (x *execution) readReturned(ctx context.Context, r *returning, rows []keyedRow) ([][]schema.Value, error) {
 	if r == nil || len(rows) == 0 {
 		return nil, nil
@@ -98,7 +98,11 @@ func (x *execution) readReturned(ctx context.Context, r *returning, rows []keyed
 		shown[i] = row[len(t.Key()):]
 		return x.holdValues(row)
 	})
-	return slices.DeleteFunc(shown, func(row []schema.Value) bool { return row == nil }), err
+	return shown, err
+}
+
+func withoutMissing(shown [][]schema.Value) [][]schema.Value {
+	return slices.DeleteFunc(shown, func(row []schema.Value) bool { return row == nil })
 }
 
 // answerReturned answers with the rows of RETURNING, or with a message if r is nil.

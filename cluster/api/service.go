@@ -58,7 +58,7 @@ type Service struct {
 	metrics          *Metrics
 	traffic          telemetry.Traffic
 	running          statementRegistry
-	updates          updateQueue
+	upgradeLocks     upgradeLocks
 	watches          watchQuota
 	connectionMemory connectionMemory
 	prepared         *preparedCache
@@ -315,7 +315,7 @@ type execution struct {
 	planMemory  *planMemory
 	clock       int64          // the statement's now(), ms
 	boundSchema *schema.Schema // the schema under which the statement was last bound
-	wholeUpdate *ast.Update    // see bind.Options
+	change      *rowChange     // of an UPDATE or a DELETE FROM that is running
 
 	warnedOfDialect bool
 	onDifference    func(diag.Warning) // if it is not nil, it gets the warnings of bind.Options.Differs in place of the caller

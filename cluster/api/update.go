@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,12 +9,12 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/cluster/internal/writeback"
-	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/typing"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -26,12 +27,18 @@ func (x *execution) update(ctx context.Context, stmt *ast.Update) error {
 		if err != nil {
 			return err
 		}
-		p, err := x.boundUpdate(stmt, sch, x.bindOptions(sch))
+		opt := x.bindOptions(sch)
+		opt.WholeUpdate = x.change.wholeUpdate
+		p, err := x.boundUpdate(stmt, sch, opt)
 		if err != nil {
 			return err
 		}
 		if len(p.NewAttrs) == 0 {
-			return x.rewrite(ctx, sch, p)
+			precondition, err := checkScan(x, sch, p.Rows, stmt, p.ShardEdits(), opt)
+			if err != nil {
+				return err
+			}
+			return x.rewrite(ctx, sch, p, precondition)
 		}
 		// Under an open schema the statement may name new attributes. They are added first, and it is then bound again with their ids.
 		if err := x.addAttributes(ctx, sch.Name, p.NewAttrs); err != nil {
@@ -42,7 +49,6 @@ func (x *execution) update(ctx context.Context, stmt *ast.Update) error {
 
 // boundUpdate binds UPDATE, and checks the caller's access. That comes before any attribute is added for it.
 func (x *execution) boundUpdate(stmt *ast.Update, sch *schema.Schema, opt bind.Options) (*write.UpdatePlan, error) {
-	opt.WholeUpdate = x.wholeUpdate
 	p, err := write.Update(stmt, sch, opt)
 	if err != nil {
 		return nil, err
@@ -59,16 +65,17 @@ func (x *execution) boundDeletion(stmt *ast.DeleteEvents, sch *schema.Schema, op
 	return q, x.policy(sch).Permit(q)
 }
 
-// rewrite applies an UPDATE to the contacts that match. It is not atomic: each batch is durable by itself.
-func (x *execution) rewrite(ctx context.Context, sch *schema.Schema, p *write.UpdatePlan) error {
+// rewrite applies an UPDATE to the contacts that match. Each batch is durable by itself.
+func (x *execution) rewrite(ctx context.Context, sch *schema.Schema, p *write.UpdatePlan, precondition *scanCheck) error {
 	consts, err := x.constants(sch, p.Sets)
 	if err != nil {
 		return err
 	}
-	var misfits writeback.Misfits
+	misfits := &x.change.misfits
+	earlierMisfits := misfits.Count
 	done, err := x.node.Update(ctx, p.Rows, sch, func(rec arrow.Record) (*change.Upsert, error) {
 		x.status.rowsChanged.Add(rec.NumRows())
-		return updatePart(p, consts, rec, &misfits)
+		return updatePart(p, consts, precondition, rec, misfits)
 	})
 	// Rows are rejected in two places: in updatePart, and by the shard, which computes n = n + 1 and checks suppressions.
 	for _, r := range done.Rejected {
@@ -79,14 +86,13 @@ func (x *execution) rewrite(ctx context.Context, sch *schema.Schema, p *write.Up
 	}
 	misfits.Count += done.Refused
 	// The batches before a failure stay, so they are counted before the error is looked at.
-	x.countWrite(done, int(misfits.Count))
-	if err == nil {
-		err = notUpdatedError(&misfits)
+	x.countWrite(done, int(misfits.Count-earlierMisfits))
+	x.change.addStale(done.Stale)
+	if err := cmp.Or(err, checkOutcome(done, precondition != nil)); err != nil {
+		return partialError(err, x.written.Updated, "contact", "updated")
 	}
-	if err != nil {
-		return partialError(err, done.Updated, "contact", "updated")
-	}
-	return x.to.Message(updatedText(done))
+	x.change.message = updatedText(&x.written)
+	return nil
 }
 
 func notUpdatedError(m *writeback.Misfits) error {
@@ -102,7 +108,7 @@ func notUpdatedError(m *writeback.Misfits) error {
 	return diag.New(code, diag.Span{}, "%s could not be changed: %s", phrase.Counted(m.Count, "contact"), m.Reason).WithHint("%s", hint)
 }
 
-func updatedText(done node.Written) string {
+func updatedText(done *change.Result) string {
 	text := phrase.Counted(done.Updated, "contact") + " updated"
 	if done.Missing > 0 {
 		text += fmt.Sprintf("; %d deleted meanwhile", done.Missing)
@@ -179,6 +185,7 @@ func (x *execution) constants(sch *schema.Schema, sets []write.Assignment) ([]co
 // deleteEvents runs DELETE FROM an event type.
 func (x *execution) deleteEvents(ctx context.Context, stmt *ast.DeleteEvents) error {
 	var total uint64
+	backOff := newBackOff()
 	for {
 		sch, err := x.schema()
 		if err != nil {
@@ -189,7 +196,8 @@ func (x *execution) deleteEvents(ctx context.Context, stmt *ast.DeleteEvents) er
 			return err
 		}
 		what := "event"
-		if ev, ok := sch.EventByID(q.From); ok {
+		ev, ok := sch.EventByID(q.From)
+		if ok {
 			what = phrase.EventKind(ev)
 		}
 		done, err := x.node.DeleteEvents(ctx, q, sch)
@@ -201,8 +209,35 @@ func (x *execution) deleteEvents(ctx context.Context, stmt *ast.DeleteEvents) er
 		}
 		// Events have no row id, and are deleted by their content. A concurrent change of a type alters that content, so if some were
 		// missed under a schema that has changed, the statement runs again.
-		if done.Missing == 0 || !x.schemaChanged(sch) {
-			return x.to.Message(phrase.Counted(total, what) + " deleted")
+		if done.Missing > 0 && x.schemaChanged(sch) {
+			continue
+		}
+		x.change.message = phrase.Counted(total, what) + " deleted"
+		if done.Missing == 0 || !ok || !ev.Object {
+			return nil
+		}
+		// So are objects, whose content is their precondition. Their keys do not come back, so all must be evaluated again.
+		if total > 0 && readsOtherRows(stmt.Where, sch) {
+			x.change.message += fmt.Sprintf("; %d changed or gone meanwhile", done.Missing)
+			return nil
+		}
+		if err := backOff.wait(ctx, int(done.Missing)); err != nil {
+			return partialError(err, total, what, "deleted")
 		}
 	}
+}
+
+// readsOtherRows says whether deleting some rows may make a condition true of further ones, as of each contact's cheapest.
+func readsOtherRows(condition ast.Expr, sch *schema.Schema) (reads bool) {
+	ast.Walk(condition, func(x ast.Expr) bool {
+		if name, ok := x.(*ast.Name); ok {
+			last := name.Parts[len(name.Parts)-1].Name
+			_, isValue := sch.Value(last)
+			_, isSegment := sch.Segment(last)
+			reads = reads || isValue || isSegment
+		}
+		reads = reads || typing.AsksContact(x) || len(ast.Selectors(x)) > 0 || ast.QueryOf(x) != nil
+		return !reads
+	})
+	return reads
 }

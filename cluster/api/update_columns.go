@@ -14,7 +14,7 @@ import (
 
 // updatePart returns the change for a batch of contacts, whose first column is the id. It works column by column. The change may
 // alias the batch, and is valid as long as that is.
-func updatePart(p *write.UpdatePlan, consts []constantAssignment, rec arrow.Record, misfits *writeback.Misfits) (*change.Upsert, error) {
+func updatePart(p *write.UpdatePlan, consts []constantAssignment, precondition *scanCheck, rec arrow.Record, misfits *writeback.Misfits) (*change.Upsert, error) {
 	n := int(rec.NumRows())
 	part := &change.Upsert{Existing: true, Cols: constantColumns(consts, n)}
 	if ids, ok := rec.Column(0).(*array.Int64); ok {
@@ -22,12 +22,10 @@ func updatePart(p *write.UpdatePlan, consts []constantAssignment, rec arrow.Reco
 	} else if err := writeback.ReadIDs(&part.IDs, rec); err != nil {
 		return nil, err
 	}
+	part.Precondition = precondition.of(part, rec)
 	refused := writeback.Refused{Misfits: misfits}
 	for _, set := range p.RowSets {
 		column := writeback.Column(uint32(set.Attr.ID), set.Attr.Type, rec.Column(set.Item), refused.Add)
-		if set.Adds {
-			column.Ops = additions(rec.Column(set.Item))
-		}
 		if set.Increments {
 			column = asIncrements(column, writeback.Column(column.ID, set.Attr.Type, rec.Column(set.Item+1), refused.Add), n)
 		}
@@ -58,17 +56,6 @@ func asIncrements(sums, next change.Column, rows int) change.Column {
 }
 
 func differenceFits(a, b int64) bool { return (a-b < a) == (b > 0) }
-
-// additions returns the operations that add some values, and skip the nulls among them.
-func additions(values arrow.Array) []change.Op {
-	ops := slices.Repeat([]change.Op{change.OpAdd}, values.Len())
-	for i := range ops {
-		if values.IsNull(i) {
-			ops[i] = change.OpSkip
-		}
-	}
-	return ops
-}
 
 // constantColumns returns the columns that make the same assignments to n contacts.
 func constantColumns(consts []constantAssignment, n int) []change.Column {

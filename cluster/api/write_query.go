@@ -96,6 +96,9 @@ func (x *execution) holdCells(row keyedRow) error {
 	for _, c := range row.cells {
 		bytes += copies * valueBytes(c.value)
 	}
+	for _, c := range row.read {
+		bytes += copies * valueBytes(c.value)
+	}
 	return x.planMemory.add(bytes)
 }
 

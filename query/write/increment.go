@@ -11,11 +11,7 @@ import (
 
 // increments decides which sums of an UPDATE the shard adds. Any other is stored as it was computed from the snapshot.
 //
-// The shard tests nothing again. So if it added for SET n = n + k, k = 0, or for SET n = n + 1, done = TRUE WHERE NOT done, concurrent runs
-// on different nodes (see Footprint) would each add what only one of them should. Such sums are stored, at the price that one run may
-// overwrite another.
-//
-// A contact's balance is the exception, since SET n = n - 1 WHERE n > 0 must lose no debit: see keyed and updater.change.
+// A sum that is added never conflicts with another. That gains nothing if the statement decides on a column that it sets.
 type increments struct {
 	sch        *schema.Schema
 	ofContacts bool
@@ -66,14 +62,6 @@ func sourcesOf(s *ast.Update) (all []*ast.Source) {
 	return all
 }
 
-// keyed is of for a KeyedUpdate, in which a contact's exact n + x or n - x is always added.
-func (in *increments) keyed(t schema.Type, x ast.Expr, isColumn func(ast.Expr) bool) ast.Expr {
-	if sum := sumOf(t, x); sum != nil && in.ofContacts && t.Kind != schema.KindFloat && isColumn(sum.X) {
-		return sum.X
-	}
-	return in.of(t, x, isColumn)
-}
-
 // sumOf returns an expression if it is a sum or a difference for a numeric column, and else nil.
 func sumOf(t schema.Type, x ast.Expr) *ast.Binary {
 	sum, ok := ast.Bare(x).(*ast.Binary)
@@ -113,35 +101,48 @@ func (in *increments) of(t schema.Type, x ast.Expr, isColumn func(ast.Expr) bool
 
 // mayReadAssigned says whether an expression names an assigned column, or something that may stand for one, such as a segment.
 func (in *increments) mayReadAssigned(x ast.Expr) (reads bool) {
-	ast.Walk(x, func(x ast.Expr) bool {
-		switch x := x.(type) {
-		case *ast.Name:
-			reads = reads || in.mayBeAssigned(x.Parts)
-		case *ast.Aggregate:
-			argument, isName := x.Argument().(*ast.Name)
-			reads = reads || isName && in.mayBeAssigned(argument.Parts) || in.mayBeAssigned(x.Prop) || in.mayBeAssigned(x.Pick)
-		case *ast.LookupValue, *ast.EventProp:
-			reads = reads || !in.ofContacts
-		case *ast.InSegment, *ast.Transition, *ast.Reachable, *ast.Same, *ast.KnownFor:
-			reads = true
-		}
-		return !reads
-	})
+	in.eachRead(x, func(name string) { reads = reads || in.assigned[name] }, func(ast.Expr) { reads = true })
 	return reads
 }
 
-// mayBeAssigned says whether a name, however it is qualified, is that of an assigned column, a named value or a waterfall.
-func (in *increments) mayBeAssigned(parts []ast.Ident) bool {
-	for i := range parts {
-		name := ast.Dotted(parts[i:])
-		_, isValue := in.sch.Value(name)
-		segment, isSegment := in.sch.Segment(name)
-		isOfOther := i > 0 && in.others[parts[i-1].Name]
-		if isValue || isSegment && segment.Waterfall() || in.assigned[name] && !isOfOther {
-			return true
+// eachRead calls column with each name in an expression that may be a column of the changed row, and definition with whatever may stand
+// for such columns.
+func (in *increments) eachRead(x ast.Expr, column func(name string), definition func(ast.Expr)) {
+	readName := func(parts []ast.Ident) {
+		for i := range parts { // however it is qualified
+			name := ast.Dotted(parts[i:])
+			_, isValue := in.sch.Value(name)
+			if segment, isSegment := in.sch.Segment(name); isValue || isSegment && segment.Waterfall() {
+				definition(&ast.Name{Parts: parts[i:]})
+			}
+			if i > 0 && in.others[parts[i-1].Name] {
+				continue
+			}
+			column(name)
+			if lookup, isLookup := in.sch.Table(parts[i].Name, false); isLookup && i+1 < len(parts) {
+				column(lookup.Key)
+			}
 		}
 	}
-	return false
+	ast.Walk(x, func(x ast.Expr) bool {
+		switch x := x.(type) {
+		case *ast.Name:
+			readName(x.Parts)
+		case *ast.Aggregate:
+			if argument, isName := x.Argument().(*ast.Name); isName {
+				readName(argument.Parts)
+			}
+			readName(x.Prop)
+			readName(x.Pick)
+		case *ast.LookupValue, *ast.EventProp:
+			if !in.ofContacts {
+				definition(x)
+			}
+		case *ast.InSegment, *ast.Transition, *ast.Reachable, *ast.Same, *ast.KnownFor:
+			definition(x)
+		}
+		return true
+	})
 }
 
 func assigns(set []ast.Assign, column string) bool {

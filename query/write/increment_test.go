@@ -20,7 +20,7 @@ func TestWhichSumsTheShardAdds(t *testing.T) {
 		"o SET n = n + 1, k = 0 FROM o a JOIN j USING (k) WHERE a.id = o.id": false,
 		"o SET n = n + (SELECT max(k) FROM o), k = 0 WHERE TRUE":             false,
 		"o SET n = n + 1 FROM segments.due d WHERE d.id = contact":           false,
-		"contacts SET n = n - j.k FROM j WHERE n >= j.k":                     true,
+		"contacts SET n = n - j.k FROM j WHERE n >= j.k":                     false,
 		"contacts SET n = coalesce(n, 0) + j.k FROM j WHERE n IS NULL":       false,
 	} {
 		stmt, err := parse.Statement("UPDATE " + text)
@@ -33,7 +33,7 @@ func TestWhichSumsTheShardAdds(t *testing.T) {
 			return ok && ast.Dotted(n.Parts) == "n"
 		}
 		rule := incrementsOf(s, &schema.Schema{}, []string{"id"})
-		if got := rule.keyed(schema.Type{Kind: schema.KindInt}, s.Set[0].X, isColumn) != nil; got != want {
+		if got := rule.of(schema.Type{Kind: schema.KindInt}, s.Set[0].X, isColumn) != nil; got != want {
 			t.Errorf("%s: %v, want %v", text, got, want)
 		}
 	}

@@ -13,6 +13,8 @@ import (
 type KeyedUpdate struct {
 	Rows *ast.Select // begins with the Key of the Target
 	Sets []KeyedSet
+	// Condition, unless it is 0, is the item that says whether a row is updated.
+	Condition int
 }
 
 // KeyedSet stores a constant, or a value of a row that was selected or is inserted.
@@ -51,11 +53,9 @@ func (t *Target) Update(set []ast.Assign, joined *ast.Source, where ast.Expr) (*
 		case sumOf(column.Type, a.X) != nil:
 			sum := t.countingFromZero(a.X, isAssigned)
 			s.Item = addItem(out.Rows, t.binder.selectedFor(column.Type, sum))
-			// If the sum counts from 0, so must its old value.
-			isOld := func(x ast.Expr) bool { return isAssigned(withoutZeroDefault(x)) }
-			s.Adds = adding.keyed(column.Type, a.X, isAssigned) != nil
-			if s.Adds {
-				addItem(out.Rows, adding.keyed(column.Type, sum, isOld))
+			if next := adding.of(column.Type, sum, isAssigned); next != nil {
+				s.Adds = true
+				addItem(out.Rows, next)
 			}
 		default:
 			s.Item = addItem(out.Rows, t.binder.selectedFor(column.Type, a.X))

@@ -97,8 +97,35 @@ func (p *InsertPlan) checkConflictKey(c *ast.OnConflict) error {
 	return nil
 }
 
-// ConflictUpdate returns DO UPDATE for at least one inserted row, as UPDATE … FROM (VALUES …) excluded. It adds the values to params.
-func (p *InsertPlan) ConflictUpdate(rows [][]schema.Value, params map[string]schema.Value) (*KeyedUpdate, error) {
+// ConflictClause returns DO UPDATE as an UPDATE, to tell what it reads.
+func (p *InsertPlan) ConflictClause() *ast.Update {
+	excluded := &ast.Source{Table: &ast.Ident{Name: excludedTable}}
+	return &ast.Update{Table: p.name, As: p.alias, Set: p.conflictSets(), From: excluded, Where: p.stmt.OnConflict.Where}
+}
+
+// ConflictRows returns DO UPDATE for at least one inserted row. It adds their values to params. Its query finds all of these rows that
+// exist, so that one reading decides whether each is created, updated or left alone.
+func (p *InsertPlan) ConflictRows(rows [][]schema.Value, params map[string]schema.Value) (*KeyedUpdate, error) {
+	update, condition, err := p.conflictJoin(rows, params)
+	if err != nil || condition == nil {
+		return update, err
+	}
+	onlyIf := func(x ast.Expr) ast.Expr {
+		return &ast.Case{Whens: []ast.When{{Cond: condition, Then: x}}, At: x.Span()}
+	}
+	// The condition may be there to keep a value from failing.
+	values := update.Rows.Items[len(p.Key()):]
+	for i := range values {
+		if _, isColumn := values[i].X.(*ast.Name); !isColumn {
+			values[i].X = onlyIf(values[i].X)
+		}
+	}
+	update.Condition = addItem(update.Rows, onlyIf(&ast.Literal{Kind: ast.LitBool, Text: "TRUE", At: condition.Span()}))
+	return update, nil
+}
+
+// conflictJoin returns DO UPDATE as UPDATE … FROM (VALUES …) excluded, and apart from that its condition, which may be nil.
+func (p *InsertPlan) conflictJoin(rows [][]schema.Value, params map[string]schema.Value) (_ *KeyedUpdate, condition ast.Expr, _ error) {
 	at := p.name.At
 	used := p.Key()
 	clause := ast.Rewrite(ast.OnConflict{Set: p.conflictSets(), Where: p.stmt.OnConflict.Where}, func(x ast.Expr) ast.Expr {
@@ -112,7 +139,7 @@ func (p *InsertPlan) ConflictUpdate(rows [][]schema.Value, params map[string]sch
 	slices.Sort(used)
 	excluded, err := p.excludedRows(slices.Compact(used), rows, params)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	// The list lets the shards find the rows by their keys, before the join.
 	var keys []string
@@ -125,10 +152,11 @@ func (p *InsertPlan) ConflictUpdate(rows [][]schema.Value, params map[string]sch
 		same := &ast.Binary{Op: ast.OpEq, X: p.keyText(column), Y: nameAt(at, excludedTable, column), OpAt: at}
 		where = &ast.Binary{Op: ast.OpAnd, X: where, Y: same, OpAt: at}
 	}
-	if clause.Where != nil {
-		where = &ast.Binary{Op: ast.OpAnd, X: where, Y: &ast.Paren{X: clause.Where, At: clause.Where.Span()}, OpAt: at}
+	update, err := p.Update(clause.Set, excluded, both(where, clause.Where))
+	if err == nil {
+		update.Rows.Where = where
 	}
-	return p.Update(clause.Set, excluded, where)
+	return update, clause.Where, err
 }
 
 // excludedRows returns some columns of the inserted rows as a table of parameters.

@@ -33,6 +33,8 @@ type RowSet struct {
 	Attr schema.Attribute // ID 0: it is among NewAttrs
 	Item int
 	// Adds says that the item is added to the attribute, which a null leaves as it is.
+	//
+	// Deprecated: It is never set; see Increments.
 	Adds bool
 	// Increments says that the item is a sum with the old value. The next item is then as for KeyedSet.Adds.
 	Increments bool
@@ -155,7 +157,7 @@ func (u *updater) markIncrement(attr schema.Attribute, next ast.Expr) error {
 	return nil
 }
 
-// change binds x = x + v and x = x - v where v is a constant; done is false where it is not.
+// change binds x = x + v and x = x - v as UPSERT does, where v is a constant; done is false where it is not.
 func (u *updater) change(attr schema.Attribute, isNew bool, op ast.Op, x ast.Expr) (done bool, err error) {
 	o, err := u.Operand(x)
 	if err != nil {
@@ -164,25 +166,10 @@ func (u *updater) change(attr schema.Attribute, isNew bool, op ast.Op, x ast.Exp
 	if _, ok := plan.AsConst(o.E); !ok || attr.ID == schema.AttrCreatedAt || !isNew && !attr.Type.Numeric() && attr.Type.Kind != schema.KindSet {
 		return false, nil
 	}
-	if u.dialect == ast.PostgreSQL && attr.Type.Numeric() {
-		if plan.Nothing(o.E) || needsCast(o.E, attr.Type) {
-			return false, nil
-		}
-		return true, u.addUnlessNull(attr, op, x)
+	if u.dialect == ast.PostgreSQL && attr.Type.Numeric() { // there a null stays null, as in any other sum
+		return false, nil
 	}
 	return true, u.constant(func(up *UpsertPlan) error { return u.upsertChange(up, attr, isNew, op, x) })
-}
-
-// addUnlessNull is change as SQL means it: a null stays null. The shard still does the adding, so concurrent statements lose nothing.
-func (u *updater) addUnlessNull(attr schema.Attribute, op ast.Op, x ast.Expr) error {
-	var up UpsertPlan
-	if err := u.upsertChange(&up, attr, false, op, x); err != nil {
-		return err
-	}
-	addend := bind.OnlyWhere(&plan.Not{X: &plan.IsNull{X: names.Attr(attr)}}, up.Sets[0].Value)
-	u.out.RowSets = append(u.out.RowSets, RowSet{Attr: attr, Item: len(u.out.Rows.Items), Adds: true})
-	u.out.Rows.Items = append(u.out.Rows.Items, plan.Item{Name: attr.Name, X: addend})
-	return nil
 }
 
 // unknownColumn is the error of the dialect postgresql, in which no write creates an attribute: it folds names, so SET optIn = FALSE would

@@ -1,0 +1,96 @@
+package api
+
+import (
+	"context"
+	"sync"
+
+	"github.com/musterdb/muster/cluster/internal/writeback"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// rowChange is what the rounds of an UPDATE or a DELETE FROM share; see row_retry.go.
+type rowChange struct {
+	// Of the round at hand:
+	only map[rowKey]bool // its rows; empty means all
+	// If a query finds the contacts and a scan changes them, found has what that query has read, and wholeUpdate is as in bind.Options.
+	found       map[string]keyedRow
+	wholeUpdate *ast.Update
+	mu          sync.Mutex // guards stale while a scan runs
+	stale       []rowKey
+
+	// The answer so far:
+	misfits    writeback.Misfits
+	suppressed []string // the names of attributes
+	returning  *returning
+	shown      [][]schema.Value
+	message    string
+	hasCounted bool // the error of the last round says how many rows are changed
+}
+
+func (c *rowChange) addStale(rows []change.RowKey) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.stale = append(c.stale, keysOf(rows)...)
+}
+
+// changeRows runs an UPDATE or a DELETE FROM, and answers. run binds and runs the statement of one round.
+func changeRows(ctx context.Context, x *execution, stmt ast.Stmt, run func(ast.Stmt, *schema.Schema) error) error {
+	c := &rowChange{}
+	x.change = c
+	update, updates := stmt.(*ast.Update)
+	how := "deleted"
+	if updates {
+		how = "updated"
+	}
+	err := untilFresh(ctx, x, func(keys []rowKey) ([]rowKey, error) {
+		sch, err := x.schema()
+		if err != nil {
+			return nil, err
+		}
+		part, err := restricted(x, stmt, sch, keys)
+		if err != nil {
+			return nil, err
+		}
+		unlock, err := lockWithoutPreconditions(ctx, x, sch, update)
+		if err != nil {
+			return nil, err
+		}
+		defer unlock()
+		c.only = keySet(keys)
+		c.found = nil
+		c.stale = nil
+		sent := x.status.rowsChanged.Load()
+		err = run(part, sch)
+		c.hasCounted = err != nil && (keys == nil || x.status.rowsChanged.Load() > sent)
+		return c.stale, err
+	})
+	if err != nil && !c.hasCounted {
+		return x.afterRows(err, how)
+	}
+	if err != nil {
+		return err
+	}
+	if err := notUpdatedError(&c.misfits); err != nil {
+		return partialError(err, x.written.Updated, "contact", how)
+	}
+	return x.answerReturned(c.returning, c.shown, c.message)
+}
+
+// restricted returns the statement for some of its rows, or for all if keys is nil.
+func restricted(x *execution, stmt ast.Stmt, sch *schema.Schema, keys []rowKey) (ast.Stmt, error) {
+	if keys == nil {
+		return stmt, nil
+	}
+	t, err := write.TargetOf(stmt, sch, x.bindOptions(sch))
+	if err != nil {
+		return nil, err
+	}
+	first := make([]string, len(keys))
+	for i, key := range keys {
+		first[i] = key[0]
+	}
+	return t.Restricted(stmt, first), nil
+}
