@@ -68,7 +68,14 @@ func (im *Import) decide() (*decision, error) {
 	way := func(name string, holds schema.Type) string { return im.retypeHint(d, name, holds) }
 	settings := rules{forms, im.cfg.Dialect.ExactIDs, im.hasIntegerKeys(d.plan), im.hasUndecidedKeys(d.plan), im.joinsIntegers(d.plan), im.cfg.Rounds, way}
 	d.mapper, err = newMapper(d.plan, im.cfg.Options(im.sch).Clock, zone, settings)
-	return d, err
+	if err != nil {
+		return d, err
+	}
+	for i := range d.mapper.projections {
+		c := &d.mapper.projections[i]
+		c.clearsAbsent = im.cfg.Snapshot && slices.ContainsFunc(c.sources, func(column int) bool { return d.columns[column].Keyed })
+	}
+	return d, nil
 }
 
 func (im *Import) findings(d *decision) []tabular.Finding {

@@ -23,6 +23,8 @@ type Config struct {
 	Skips     bool // skip bad rows instead of failing at the first
 	// Rounds rounds a number whose scale exceeds that of a type that cannot widen. Otherwise its row is rejected.
 	Rounds bool
+	// Snapshot says that each row is complete, so a key of JSON that it lacks is null. Otherwise the stored value stays.
+	Snapshot bool
 	// OnlyNamed, unless nil, says which columns * leaves out.
 	OnlyNamed func(column string) bool
 	Options   func(*schema.Schema) bind.Options

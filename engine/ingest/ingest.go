@@ -69,6 +69,8 @@ type projection struct {
 	column  int          // the input column to convert directly, or −1
 	expr    *scalar.Expr // set if column is −1
 	sources []int        // the input columns that it reads
+
+	clearsAbsent bool // see Config.Snapshot
 }
 
 // New returns the mapper of a bound mapping that has nothing left to be created. It takes ids as they are written.

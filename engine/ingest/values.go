@@ -20,7 +20,7 @@ func (t *mappedBatch) column(c *projection) change.Column {
 	form := computed
 	switch {
 	case c.column >= len(t.b.Columns): // a key of JSON that only later rows have
-		return t.buildColumn(c, func(int) (schema.Value, change.Op) { return schema.Value{}, change.OpSkip })
+		return t.buildColumn(c, func(int) (schema.Value, change.Op) { return schema.Value{}, c.opOfAbsent() })
 	case c.column >= 0:
 		col = t.converted(c)
 		form = t.b.Columns[c.column].Form
@@ -30,7 +30,19 @@ func (t *mappedBatch) column(c *projection) change.Column {
 	if c.form.Was.Kind != schema.KindNull && c.typ.Kind == schema.KindText {
 		t.respell(&col, c, form)
 	}
+	for row := 0; c.clearsAbsent && row < len(col.Ops); row++ {
+		if col.Ops[row] == change.OpSkip {
+			col.Ops[row] = change.OpNull
+		}
+	}
 	return col
+}
+
+func (c *projection) opOfAbsent() change.Op {
+	if c.clearsAbsent {
+		return change.OpNull
+	}
+	return change.OpSkip
 }
 
 // computed is the form in which Muster itself writes values.

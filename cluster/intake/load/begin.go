@@ -321,12 +321,18 @@ func assigned(name string, stmt *ast.CopyFrom) []ast.Assign {
 // optionsOf returns how the file is read under some options.
 func (l *loader) optionsOf(list []ast.Option) (options, error) {
 	opt, err := readOptions(list)
-	opt.Keys = columnsRead(l.Stmt)
+	opt.Keys = slices.DeleteFunc(columnsRead(l.Stmt), namesClock) // an empty column of that name would hide the clock
+	opt.KeysMayLack = opt.isSnapshot
 	if l.Stmt.Star {
 		opt.Except = replacedColumns(l.Stmt)
 	} else if len(l.Stmt.Map) > 0 {
-		opt.Only = opt.Keys
+		opt.Only = columnsRead(l.Stmt)
 	}
 	opt.IDs = columnsIn(slices.Concat(assigned("id", l.Stmt), assigned("contact", l.Stmt)))
 	return opt, err
+}
+
+func namesClock(column string) bool {
+	n := &ast.Name{Parts: []ast.Ident{{Name: column}}}
+	return ast.ClockFunction(n) != ""
 }

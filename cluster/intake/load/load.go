@@ -323,7 +323,8 @@ func (l *loader) open(ctx context.Context) (err error) {
 		return err
 	}
 	// The file is read once more if it has changed since an interrupted run, and by the preflight of a load that may be refused.
-	if l.cutOff != nil || exists && l.replace.MayAskForMeaning(event) {
+	// A snapshot must know the keys of its last row before it writes the first.
+	if l.cutOff != nil || opt.isSnapshot || exists && l.replace.MayAskForMeaning(event) {
 		if err := l.file.makeRereadable(); err != nil {
 			return err
 		}

@@ -38,7 +38,7 @@ type mapping struct {
 func newMapping(sch *schema.Schema, stmt *ast.CopyFrom, opt options, file *input, r rowReader, with func() bind.Options) *mapping {
 	m := &mapping{stmt: stmt, options: opt, file: file, reader: r}
 	m.rows = ingest.NewImport(ingest.Config{
-		Stmt: stmt, Dialect: opt.Dialect, Delimiter: r.Delimiter(), Skips: stmt.SkipBad,
+		Stmt: stmt, Dialect: opt.Dialect, Delimiter: r.Delimiter(), Skips: stmt.SkipBad, Snapshot: opt.isSnapshot,
 		OnlyNamed: func(column string) bool { return slices.Contains(m.unplaced, column) },
 		Options:   func(*schema.Schema) bind.Options { return with() },
 		Fit: func(ctx context.Context, fields []write.Field) (*schema.Schema, error) {

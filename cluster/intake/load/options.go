@@ -15,6 +15,7 @@ type options struct {
 	tabular.Options
 	write.Effects
 	allowEmpty bool
+	isSnapshot bool        // the rows are the whole table, as delete_missing says
 	ofContacts *ast.Option // an option that is valid only for contacts, if there is one
 	ofEvents   *ast.Option // likewise for events
 	ofCopy     *ast.Option // likewise for Copy
@@ -43,6 +44,7 @@ func readOptions(list []ast.Option) (o options, err error) {
 			o.lookupKey = &x
 		case ast.OptionQuery, ast.OptionDeleteMissing:
 			o.ofCopy = &x
+			o.isSnapshot = o.isSnapshot || x.Key.Name == ast.OptionDeleteMissing
 		case ast.OptionReuseIDs:
 			o.ofContacts = &x
 		default:
