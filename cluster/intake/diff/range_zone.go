@@ -9,6 +9,7 @@ import (
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -69,6 +70,9 @@ func (c constants) rangeIn(zone *calendar.Zone, stmt *ast.CopyFrom) match.Span {
 func (e *events) spareZoneEdges() []match.Span {
 	written := e.Options.replaceRange
 	other := e.Options.inOtherZone
+	if e.mayHaveUTCDays() {
+		other = e.Options.inUTC
+	}
 	if other.Empty() || e.span.Empty() && e.Stmt.Where == nil {
 		return nil
 	}
@@ -94,16 +98,11 @@ func (e *events) narrowedTo(other match.Span) match.Span {
 	return narrowed
 }
 
-// coveredByUTCDays returns the part of the range that the file covers if it is an export of days in UTC. Exports of the base's days
-// write their times in UTC too, and their cancelled events must go. So this only leads to a warning.
-func (e *events) coveredByUTCDays() match.Span {
-	if !e.hasUTCTimes || e.SharesBounds {
-		return match.Always
-	}
-	return e.narrowedTo(e.Options.inUTC)
+// mayHaveUTCDays says whether the file may be an export of days in UTC. Exports of the base's days write their times in UTC too, so
+// the rows cannot decide, and the events stay unless the statement does.
+func (e *events) mayHaveUTCDays() bool {
+	return e.hasUTCTimes && !e.SharesBounds && !e.Options.allowRemoval
 }
-
-const adviceForUTCDays = "if the export is of days in UTC, add timezone = 'UTC'"
 
 // timeInUTC matches a time with the offset 0, and Unix time.
 var timeInUTC = regexp.MustCompile(`(?i)(\dZ|UTC|GMT|\+00(:?00)?|^\d{10,}(\.\d+)?) *$`)
@@ -135,9 +134,13 @@ func (e *events) noteZoneEdges(ctx context.Context, edges []match.Span) error {
 		}
 		kept += stored.Count
 	}
-	if kept > 0 {
-		e.tally.note(counted(kept, "stored event at the edge of the range was", "stored events at the edge of the range were") +
-			" kept, because the file's days and the base's begin at different times; for an exact bound, write it like '2026-01-31T00:00:00Z'")
+	if kept == 0 {
+		return nil
 	}
+	why := "the file's days and the base's begin at different times; for an exact bound, write it like '2026-01-31T00:00:00Z'"
+	if e.mayHaveUTCDays() {
+		why = "the export may be of days in UTC; if it is, add timezone = 'UTC', and otherwise timezone = " + phrase.Text(e.Options.zone.Name())
+	}
+	e.tally.note(counted(kept, "stored event at the edge of the range was", "stored events at the edge of the range were") + " kept, because " + why)
 	return nil
 }

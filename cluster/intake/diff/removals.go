@@ -38,12 +38,7 @@ func (p *pass) checkRemovals(ctx context.Context) error {
 	removed := counts[unpaired]
 	listed := counts[unpaired] + counts[alreadyIn]
 	p.tally.Removed = removed
-	isWhole := "check that the file is whole, and that the range is that of the export"
-	if p.beyondUTCDays > 0 {
-		isWhole += "; " + adviceForUTCDays
-		p.tally.note(counted(p.beyondUTCDays, "removed event", "removed events") + " lay between the range's bound in the base's time zone and in UTC, " +
-			"where the file has no rows; " + adviceForUTCDays + ", and load those hours again")
-	}
+	const isWhole = "check that the file is whole, and that the range is that of the export"
 	if removed+p.tally.Replaced == 0 || p.Options.allowRemoval {
 		return nil
 	}

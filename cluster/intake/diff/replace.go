@@ -21,7 +21,6 @@ type listing struct {
 	listed         held // as changes that would remove them
 	listedVerdicts verdictTable
 	beyondFile     int64 // unclaimed events before the file's first time or after its last
-	beyondUTCDays  int64 // those of them that an export of days in UTC would lack
 }
 
 // claimKey is the same for the events of a contact that cannot be told apart.
@@ -46,7 +45,6 @@ func (p *pass) pairRange(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	covered := p.coveredByUTCDays()
 	return eachGroup(ctx, p.claims, p.memory, func(group []entry) error {
 		listed, claims := splitGroup(group)
 		// The events of a group are indistinguishable, so only the number of claims matters.
@@ -58,9 +56,6 @@ func (p *pass) pairRange(ctx context.Context) (err error) {
 			p.rejected.noteRemoval(&event)
 			if !p.span.Has(event.time) {
 				p.beyondFile++
-			}
-			if !covered.Has(event.time) {
-				p.beyondUTCDays++
 			}
 		}
 		return nil

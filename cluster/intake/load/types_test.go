@@ -378,7 +378,7 @@ func (s *shop) warns(text, words string, want bool) {
 	}
 }
 
-func TestRemovalsBetweenTwoMidnightsAreReported(t *testing.T) {
+func TestEventsBetweenTwoMidnightsAreKept(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	export := func(offset string, from, to int) {
@@ -402,8 +402,8 @@ func TestRemovalsBetweenTwoMidnightsAreReported(t *testing.T) {
 		warns        bool
 		events       int
 	}{
-		{"Europe/Berlin", "Z", 24, 96, since, true, 94},
-		{"America/New_York", "+00:00", 0, 72, "replace_before = '2026-07-12'", true, 92},
+		{"Europe/Berlin", "Z", 24, 96, since, true, 96},
+		{"America/New_York", "+00:00", 0, 72, "replace_before = '2026-07-12'", true, 96},
 		{"Europe/Berlin", "Z", 24, 96, since + ", timezone = 'UTC'", false, 96},
 		{"Europe/Berlin", "Z", 24, 96, "replace_since = '2026-07-10T00:00:00+02:00'", false, 94},
 		{"Europe/Berlin", "Z", 23, 96, since, false, 95},
@@ -418,7 +418,8 @@ func TestRemovalsBetweenTwoMidnightsAreReported(t *testing.T) {
 	}
 	begin("Asia/Tokyo", "Z")
 	export("Z", 24, 96)
-	s.asks(copyBuy+" WITH ("+since+")", "timezone = 'UTC'")
+	s.says(copyBuy+" WITH ("+since+")", "9 stored events at the edge")
+	s.has(96)
 }
 
 func TestTypedMidnightsOnTheDayBeforeAreReported(t *testing.T) {
