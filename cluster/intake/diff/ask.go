@@ -255,6 +255,9 @@ func (p *pass) spillAnswer(q *Question, numbers []int, found *match.Answer) erro
 			if spec.ByKey { // each source has keys of its own, while IDs are common to all
 				next.at += sourceOf(i)
 			}
+			if differing := found.Details.Differing; differing != nil && differing[row] != 0 {
+				next.emptied = uint8((differing[row] & emptyCells(track, block.Columns, i)).Len())
+			}
 			if err := p.spillRow(&next, sourceOf(i), found, row, spilled); err != nil {
 				return err
 			}

@@ -22,6 +22,8 @@ type evidence struct {
 	lastConflict int64                    // the latest time of their rows, in ms
 	// rivalsAgree has the columns in which an unpaired row, in a group with a conflict, agrees with its most similar event.
 	rivalsAgree match.ColumnSet
+	// rivalRows are the unpaired rows at the instant of a conflict whose row is left out. Either may be the new one.
+	rivalRows occurrences
 }
 
 // pattern is how a row and its stored event differ.

@@ -113,3 +113,13 @@ func cellsOf(dst []uint64, spec *match.Spec, compared *change.Track, zone *calen
 	spec.FillCells(dst, compared, zone)
 	return dst
 }
+
+// emptyCells returns the compared columns in which a row has no value. columns is as in a Block.
+func emptyCells(track *change.Track, columns []int, row int) (empty match.ColumnSet) {
+	for i, c := range columns {
+		if c != NotCompared && !track.Props[i].Op(row).Sets() {
+			empty |= match.SetOf(c)
+		}
+	}
+	return empty
+}

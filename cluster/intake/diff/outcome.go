@@ -72,7 +72,7 @@ func (p *pass) settle(r ruling) (err error) {
 		t.note(counted(p.expired, "row is", "rows are") + " older than KEEP allows; no statement sees such events, and every load finds them new")
 	}
 	p.otherEvents = otherEvents.count
-	return cmp.Or(p.noteOtherEvents(otherEvents, r), p.noteLeftOut(leftOut))
+	return cmp.Or(p.noteOtherEvents(otherEvents, r), p.noteLeftOut(leftOut), p.noteTies())
 }
 
 // accepts says whether an unequal pair is one event.
@@ -122,6 +122,16 @@ func (p *pass) noteLeftOut(rows occurrences) error {
 	where := p.lineOf(p.held.blocks[first.position.block()].firstRow, p.tally.FirstDiffering)
 	p.tally.note(fmt.Sprintf("%s differs from its stored event in %s, and the stored event stays; %s", where, p.columnName(first), way))
 	return nil
+}
+
+func (p *pass) noteTies() error {
+	if p.rivalRows.count == 0 || p.tally.Differing == 0 || !p.Options.isDeclared() || p.Options.rows == ast.RowsOverlap {
+		return nil
+	}
+	where, err := p.where(p.rivalRows.first.position)
+	p.tally.note(counted(p.rivalRows.count, "new row has", "new rows have") + " the contact and the time of a row that was left out, first " + where +
+		"; similarity broke the tie, so the wrong one may be stored; declare a key, or write rows = 'corrected'")
+	return err
 }
 
 // columnName names the first column in which a pair differs.

@@ -39,7 +39,8 @@ type pass struct {
 
 	knowsMerges bool // the server has answered checkMerges
 
-	ofGroup []entry // scratch space for one group's stored events
+	conflictTimes []int64 // of the rows of one group that differ from their events
+	ofGroup       []entry // scratch space for one group's stored events
 }
 
 // pairCounter receives the pairs of a pass that has some constants out of its scope.
@@ -129,6 +130,7 @@ func (p *pass) pairByRules(group []entry) (err error) {
 	if oneInstant || p.Options.replaceRange.Has(rows[0].time) { // the range is to have the file's own times
 		rules = rulesByInstant
 	}
+	p.conflictTimes = p.conflictTimes[:0]
 	equalBefore := p.equal.count
 	conflictsBefore := p.pairs - p.sameValues()
 	// The rules run from strict to loose, so an approximate match never takes an event that has an exact one.
@@ -143,11 +145,23 @@ func (p *pass) pairByRules(group []entry) (err error) {
 			p.rivalsAgree |= ^row.differing
 		}
 	}
+	p.countRivals(rows)
 	// An event just before the file begins is not one that it lacks.
 	if slices.ContainsFunc(stored, func(event entry) bool { return p.span.Has(event.time) && !event.flags.has(unlabelled) }) {
 		p.crowded += p.equal.count - equalBefore
 	}
 	return nil
+}
+
+// countRivals takes what the rules have left of a group.
+func (p *pass) countRivals(rows []entry) {
+	slices.Sort(p.conflictTimes)
+	for i := range rows {
+		row := &rows[i]
+		if _, isRival := slices.BinarySearch(p.conflictTimes, row.time); isRival && !p.wouldReplace(row, row) {
+			p.rivalRows.add(1, row)
+		}
+	}
 }
 
 // pairIdentified pairs the rows that have one id or key. A contact has one such event: the stored one, or else that of the first
@@ -222,6 +236,9 @@ func (p *pass) pair(r rule, row, event *entry) error {
 		pair.column = uint16(bits.TrailingZeros64(uint64(p.aside)))
 	}
 	p.verdicts.set(row.position, v)
+	if row.kind == rowByMinute && (pair.flags.has(loose) || row.differing&^p.labels != 0) {
+		p.conflictTimes = append(p.conflictTimes, row.time)
+	}
 	p.pairedSpan = p.pairedSpan.Union(match.Span{From: event.time, To: event.time + 1})
 	if event.flags.has(unlabelled) && v != replaces {
 		p.keptUnlabelled++

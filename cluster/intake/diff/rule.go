@@ -67,15 +67,20 @@ func (r rule) flags() entryFlags {
 	return eventRounded
 }
 
-// precedence orders rows that compete for an event: the most similar wins, then the one from the event's folder, and then the first in
-// the file. Either table may be nil.
+// precedence orders rows that compete for an event: the most similar wins, then the one from the event's folder, then the one that
+// contradicts it in the fewest values, and then the first in the file. Either table may be nil.
 type precedence struct {
 	whole    verdictTable // see pass.whole
 	byFolder verdictTable // see folderPairs
 }
 
 func (p precedence) compare(a, b *entry) int {
-	return cmp.Or(cmp.Compare(p.distance(a), p.distance(b)), cmp.Compare(p.folderRank(a), p.folderRank(b)), cmp.Compare(a.position, b.position))
+	return cmp.Or(
+		cmp.Compare(p.distance(a), p.distance(b)),
+		cmp.Compare(p.folderRank(a), p.folderRank(b)),
+		cmp.Compare(b.emptied, a.emptied),
+		cmp.Compare(a.position, b.position),
+	)
 }
 
 func (p precedence) distance(row *entry) int {

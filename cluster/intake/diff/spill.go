@@ -87,6 +87,7 @@ type entry struct {
 	answer   uint32
 	column   uint16 // the first that differs
 	distance uint8
+	emptied  uint8 // how many of the differing cells are empty in the row
 	kind     entryKind
 	flags    entryFlags
 }
@@ -127,7 +128,7 @@ func (p rowPosition) row() int              { return int(uint32(p)) }
 
 // entrySize is the bytes of an entry in a spill, and entryMemory those in a slice.
 const (
-	entrySize   = 56
+	entrySize   = 57
 	entryMemory = 64
 )
 
@@ -144,6 +145,7 @@ func (e *entry) append(dst []byte) []byte {
 	b[46] = e.distance
 	b[47] = byte(e.kind) | byte(e.flags)
 	le.PutUint64(b[48:], uint64(e.differing))
+	b[56] = e.emptied
 	return append(dst, b[:]...)
 }
 
@@ -160,6 +162,7 @@ func (e *entry) read(b *[entrySize]byte) {
 	e.kind = entryKind(b[47] & kindBits)
 	e.flags = entryFlags(b[47] &^ kindBits)
 	e.differing = match.ColumnSet(le.Uint64(b[48:]))
+	e.emptied = b[56]
 }
 
 // spillMemory is how many bytes of entries a spill buffers before it moves them to its spool.
