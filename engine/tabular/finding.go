@@ -251,7 +251,7 @@ func (f *Finding) infer() (t schema.Type, reason string) {
 		return f.inferNumbers()
 	case e.all&asBool != 0 && (e.truth.plain() || e.truth.paired()):
 		return schema.Type{Kind: schema.KindBool}, ""
-	case e.all&asBool != 0 && bits.OnesCount16(e.truth.seen) > 1:
+	case e.all&asBool != 0 && bits.OnesCount32(e.truth.seen) > 1:
 		return textType, "its words for true and false are not one pair"
 	case e.all&asSet != 0 && (e.sets.json || e.sets.several || hasWord(e.name, setWords)):
 		return schema.Type{Kind: schema.KindSet}, ""

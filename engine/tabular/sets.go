@@ -2,7 +2,9 @@ package tabular
 
 import (
 	"encoding/json"
+	"fmt"
 	"html"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -17,6 +19,9 @@ const emptyArray = "[]"
 func (f *Form) set(values []string, text string) ([]string, error) {
 	style := arrayOf(text, func(value string) { values = append(values, value) })
 	if style != noArray && (style != bareStyle || f.Sets != wholeCell) {
+		if slices.Contains(values, ellipsis) && readNumPyArray(text, func(string) {}) {
+			return nil, fmt.Errorf("%s is an array that NumPy has shortened; export it with tolist()", scalar.Quote(text))
+		}
 		return values, scalar.CheckSet(values)
 	}
 	if f.Sets == 0 {
@@ -94,7 +99,7 @@ func arrayOf(text string, value func(string)) arrayStyle {
 	style := jsonStyle
 	if !readArray(text, keep) {
 		values, style = values[:0], bareStyle
-		if !readBareArray(text, keep) {
+		if !readNumPyArray(text, keep) && !readBareArray(text, keep) {
 			values, style = values[:0], quotedStyle
 			if !readQuotedList(text, keep) {
 				return noArray
@@ -105,6 +110,29 @@ func arrayOf(text string, value func(string)) arrayStyle {
 		value(v)
 	}
 	return style
+}
+
+// ellipsis stands for the middle of a long array of NumPy.
+const ellipsis = "..."
+
+// numPyItem has no leading zeros, which a telephone number or a code in brackets may have.
+var numPyItem = regexp.MustCompile(`^(-?(0|[1-9]\d*)(\.\d*)?(e[+-]\d+)?|True|False|None|nan|\.\.\.)$`)
+
+// readNumPyArray reads numbers or booleans with only blanks between them. It calls value only if the text is such an array.
+func readNumPyArray(text string, value func(string)) bool {
+	if text[0] != '[' || text[len(text)-1] != ']' || strings.Contains(text, ",") {
+		return false
+	}
+	items := strings.Fields(text[1 : len(text)-1])
+	if len(items) < 2 || slices.ContainsFunc(items, func(item string) bool { return !numPyItem.MatchString(item) }) {
+		return false
+	}
+	for _, item := range items {
+		if item != "None" && item != "nan" {
+			value(item)
+		}
+	}
+	return true
 }
 
 // readBareArray reads an array whose values have quotes only where they need them. NULL without quotes is no value.
@@ -207,7 +235,7 @@ func readArray(text string, value func(string)) bool {
 			return true
 		}
 		s, ok = strings.CutPrefix(s, ",")
-		if !ok && !strings.HasPrefix(s, "'") { // NumPy writes no commas
+		if !ok && !strings.HasPrefix(s, "'") && !strings.HasPrefix(s, `"`) { // NumPy writes no commas
 			return false
 		}
 		s = strings.TrimLeft(s, arrayBlanks)

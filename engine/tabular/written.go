@@ -68,6 +68,9 @@ func (f *Form) word(text string, json bool, t schema.Type, zone *calendar.Zone) 
 	case schema.KindDate:
 		return f.day(text, f.zoneOr(zone))
 	case schema.KindBool:
+		if i := boolWordOf(text); i >= 0 {
+			return int64(scalar.Truth(i%2 == 0)), nil
+		}
 		b, err := scalar.ParseBool(text)
 		return int64(scalar.Truth(b)), orNull(text, err)
 	}
