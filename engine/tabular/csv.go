@@ -43,6 +43,7 @@ type csvReader struct {
 	joined      joinedLines
 	hidden      occurrences // rows that a workbook does not show
 	merged      occurrences // cells of a workbook
+	keptEscapes occurrences // cells
 	note        string      // of the file as a whole
 
 	fields []field
@@ -79,6 +80,7 @@ func newCSV(r *bufio.Reader, opt Options) (source, error) {
 	}
 	_, _ = r.Discard(l.above)
 	c.record = c.scan
+	c.slowPathOnly = c.slowPathOnly || opt.Dialect.backslash == backslashEscapes
 	if opt.Dialect.Header == HeaderNone {
 		return c, c.numberColumns(r)
 	}
@@ -91,6 +93,10 @@ func (c *csvReader) numberColumns(r *bufio.Reader) error {
 	rows := withoutComments(beginning{head, err != nil, c.quote}.rows(c.comma))
 	if len(rows) == 0 {
 		return fmt.Errorf("the file has no row in its first %d bytes", layoutBytes)
+	}
+	if c.dialect.backslash == backslashEscapes { // the sample has split at escaped separators too
+		c.parseEscaped(head[rows[0].at:], true)
+		rows[0].fields = c.fields
 	}
 	if n := len(rows[0].fields); n > maxColumns {
 		return fmt.Errorf("line 1: %d columns; the most is %d", n, maxColumns)
@@ -180,6 +186,7 @@ func (c *csvReader) fill(b *Batch) error {
 			b.addColumn(Column{Name: name, Type: schema.Type{Kind: schema.KindText}, Untyped: true, Form: c.form.of(name)})
 		}
 	}
+	defer c.countEscapes(b)
 	for !b.full() {
 		if c.addPlain(b) {
 			continue
@@ -309,6 +316,10 @@ func (c *csvReader) scan() (csvRow, error) {
 				return row, io.EOF
 			}
 			row.line, row.begins = c.lines.line, begins
+			if c.dialect.backslash == backslashEscapes && row.bad == "" { // a database writes no stray quotes, and no marks for spreadsheets
+				row.raw = c.lines.take(len(c.lines.data()) - len(data) + n)
+				return row, nil
+			}
 			var err error
 			if len(firstLine(data[:n])) < n {
 				n, err = c.checkJoined(&row, data[:n])
@@ -349,6 +360,9 @@ func (c *csvReader) skipLong() (csvRow, error) {
 
 // parseAny is parse with detection of backslash escapes. Once a record parses only with them, they apply to all later records.
 func (c *csvReader) parseAny(data []byte, eof bool) (row csvRow, n int, ok bool) {
+	if c.dialect.backslash == backslashEscapes {
+		return c.parseEscaped(data, eof)
+	}
 	if c.dialect.Multiline == MultilineNever {
 		n, ok = c.parseLine(data, eof)
 		return row, n, ok

@@ -31,8 +31,9 @@ type Dialect struct {
 	JSON       []string // columns whose cells are JSON objects, of which each key becomes a dotted column
 	Format     Format   // of a file whose name does not say it, or says another
 
-	charset  encoding.Encoding // nil: UTF-8, or what a byte-order mark says
-	encoding string
+	charset   encoding.Encoding // nil: UTF-8, or what a byte-order mark says
+	encoding  string
+	backslash backslashMode
 }
 
 // Header says whether a file names its columns.
@@ -46,7 +47,7 @@ const (
 
 // DialectOptions are the names that Set takes, but for format: a request has its Content-Type for that.
 func DialectOptions() []string {
-	return []string{"dates", "decimal", "timezone", "encoding", "null", "delimiter", "header", "sets", "sheet", "each", "ids", "json", "empty", "multiline"}
+	return []string{"dates", "decimal", "timezone", "encoding", "null", "delimiter", "header", "sets", "sheet", "each", "ids", "json", "empty", "multiline", "escapes"}
 }
 
 // Set sets one option by the name and the text that COPY … WITH has for it. null and json may be set several times.
@@ -101,6 +102,8 @@ func (d *Dialect) Set(name, value string) (err error) {
 		}
 	case "multiline":
 		err = d.setMultiline(value)
+	case "escapes":
+		err = d.setEscapes(value)
 	case "format":
 		err = d.setFormat(value)
 	default:

@@ -40,6 +40,7 @@ func (c *csvReader) notes() (notes []string) {
 		{c.left.comments, "line", "left out: %s of one field with a # in front%s"},
 		{c.left.ends, "comment", "left out: %s with a # behind the last value of a row%s"},
 		{c.empty, "cell", empty},
+		{c.keptEscapes, "cell", `kept as written: %s with \n, \t or \\%s; if a database has escaped them say escapes = true, and otherwise escapes = false`},
 		{c.joined.doubtful, "row", "loaded: %s with a cell whose lines may be rows%s; if a stray quote joins them say multiline = false"},
 		{c.hidden, "row", "loaded too: %s that the sheet hides%s; to leave out what a filter hides, copy the visible rows to a sheet of their own"},
 		{c.merged, "merged cell", "read only in the first row and column, and as null in the others: %s%s; to repeat the value, unmerge the cells and fill them"},

@@ -1,0 +1,113 @@
+package tabular
+
+import (
+	"bytes"
+	"fmt"
+	"regexp"
+
+	"github.com/musterdb/muster/engine/scalar"
+)
+
+// The text exports of MySQL, PostgreSQL and ClickHouse protect a character by a backslash instead of quotes. A path of Windows looks
+// the same, so only the option escapes has them read.
+
+// backslashMode is what that option says.
+type backslashMode uint8
+
+const (
+	backslashUnknown backslashMode = iota // it is a character, and a note tells if it may be an escape
+	backslashEscapes
+	backslashLiteral
+)
+
+// controlCharacters are the escapes that do not stand for their own second character.
+var controlCharacters = map[byte]byte{'0': 0, 'b': '\b', 'f': '\f', 'n': '\n', 'r': '\r', 't': '\t', 'v': '\v', 'Z': 0x1a}
+
+func (d *Dialect) setEscapes(value string) error {
+	on, err := scalar.ParseBool(value)
+	if err != nil {
+		return fmt.Errorf("escapes is true or false, not %q", value)
+	}
+	d.backslash = backslashLiteral
+	if on {
+		d.backslash = backslashEscapes
+	}
+	return nil
+}
+
+// parseEscaped is parse under backslashEscapes. Between tabs a quote is a character like any other.
+func (c *csvReader) parseEscaped(data []byte, eof bool) (row csvRow, n int, ok bool) {
+	c.fields = c.fields[:0]
+	c.spare = c.spare[:0]
+	start := 0
+	inQuotes := false
+	for ; n < len(data); n++ {
+		switch char := data[n]; {
+		case char == '\\' && n+1 < len(data):
+			n++
+		case char == c.quote && c.isEnclosed(data[start:]):
+			inQuotes = !inQuotes
+		case inQuotes:
+		case char == c.comma:
+			c.addEscaped(data[start:n])
+			start = n + 1
+		case char == '\n':
+			c.addEscaped(cutReturn(data[start:n]))
+			return row, n + 1, true
+		}
+	}
+	c.open = inQuotes
+	if inQuotes {
+		row.bad = "a quoted field is not closed"
+	}
+	c.addEscaped(cutReturn(data[start:]))
+	return row, n, eof
+}
+
+func (c *csvReader) isEnclosed(raw []byte) bool {
+	return c.comma != '\t' && len(raw) > 0 && raw[0] == c.quote
+}
+
+// addEscaped adds a field as it is written.
+func (c *csvReader) addEscaped(raw []byte) {
+	if string(raw) == `\N` {
+		raw = nil
+	}
+	quoted := len(raw) > 1 && c.isEnclosed(raw) && raw[len(raw)-1] == c.quote
+	if quoted {
+		raw = raw[1 : len(raw)-1]
+	}
+	kept := len(c.spare)
+	for i := 0; i < len(raw); i++ {
+		char := raw[i]
+		if i+1 < len(raw) && (char == '\\' || quoted && char == c.quote && raw[i+1] == c.quote) {
+			i++
+			char = raw[i]
+			if control, isControl := controlCharacters[char]; isControl {
+				char = control
+			}
+		}
+		c.spare = append(c.spare, char)
+	}
+	c.fields = append(c.fields, field{text: c.spare[kept:], quoted: quoted})
+}
+
+var commonEscape = regexp.MustCompile(`\\[\\nt]`)
+
+// countEscapes counts the cells of a tab-separated batch that the option would read otherwise.
+func (c *csvReader) countEscapes(b *Batch) {
+	if c.comma != '\t' || c.dialect.backslash != backslashUnknown {
+		return
+	}
+	for i := range b.Columns {
+		column := &b.Columns[i]
+		if bytes.IndexByte(column.Texts.Bytes, '\\') < 0 || !c.wanted.has(column.Name, i) {
+			continue
+		}
+		for row := range b.Rows {
+			if commonEscape.Match(column.Texts.At(row)) {
+				c.keptEscapes.add(b.Line[row])
+			}
+		}
+	}
+}
