@@ -161,7 +161,7 @@ func orderOfPattern(p *calendar.Pattern) calendar.Order {
 
 // serialDoubt asks of a new column of numbers whether they are days, if all may be.
 func (d *dayEvidence) serialDoubt(e *Evidence) *Doubt {
-	if !d.named || d.serial.text == "" || d.noSerial || e.all&asDate == 0 || e.json || e.form.Dates != nil {
+	if !d.named || d.serial.text == "" || d.noSerial || e.all&asDate == 0 || e.json || e.inPath || e.form.Dates != nil {
 		return nil
 	}
 	return d.askSerial(e, "declare "+e.name+" as one first")

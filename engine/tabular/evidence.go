@@ -183,7 +183,7 @@ func (e *Evidence) watched() family {
 
 // cell observes one cell, and returns the wanted families that it belongs to. It does not retain text.
 func (e *Evidence) cell(text string, kind CellKind) family {
-	if (text[0]-'1' > 8 || e.form.nulls != "") && (typing.MeansNoValue(text) || e.form.IsNull(text)) {
+	if (text[0]-'1' > 8 || e.form.nulls != "") && (typing.MeansNoValue(text) && !e.isWordOfPath(text) || e.form.IsNull(text)) {
 		e.noteNull(text)
 		return 0
 	}

@@ -114,6 +114,11 @@ const (
 
 func (f *Finding) decideMark(file fileConventions) {
 	e, n := f.evidence, &f.evidence.numbers
+	if e.hasPointOfPath() {
+		f.Form.Mark = scalar.Point
+		f.guessed = true
+		return
+	}
 	own := n.marks
 	if e.form.Canonical && own != scalar.Comma && n.opened == scalar.Point {
 		own = scalar.Point
@@ -268,7 +273,7 @@ func (f *Finding) inferNumbers() (t schema.Type, reason string) {
 	switch why := n.whyText(n.whole(f.Form.Mark)); {
 	case why != "":
 		return textType, why
-	case n.marks == scalar.AnyMark || e.form.Mark != 0 && n.marks&^e.form.Mark != 0:
+	case n.marks == scalar.AnyMark || e.form.Mark != 0 && n.marks&^f.Form.Mark != 0:
 		return textType, "the numbers have a decimal point and a decimal comma"
 	case n.twin.text != "" && !n.negative && n.unit == "" && n.decimals[0] == 2 && !hasWord(e.name, moneyWords):
 		return textType, fmt.Sprintf("%s and %[1]s0 would be one number", n.twin.text)

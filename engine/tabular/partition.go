@@ -3,6 +3,9 @@ package tabular
 import (
 	"maps"
 	"slices"
+	"strings"
+
+	"github.com/musterdb/muster/engine/scalar"
 )
 
 // Partition is a column whose values are in the paths of files, as in country=DE/part-0.parquet.
@@ -31,7 +34,7 @@ func (c *Chain) AddPartition(p Partition) (isNew bool) {
 // Batch returns a row for each of the partition's values.
 func (p Partition) Batch() *Batch {
 	b := &Batch{First: 1}
-	b.addColumn(Column{Name: p.Name, Type: textType, Untyped: true})
+	b.addColumn(Column{Name: p.Name, Type: textType, Untyped: true, inPath: true})
 	for _, value := range slices.Compact(slices.Sorted(maps.Values(p.Values))) {
 		b.Columns[0].textOrNull(b.Rows, []byte(value))
 		b.addRow(int64(b.Rows + 1))
@@ -57,4 +60,16 @@ func (c *Column) textOrNull(row int, text []byte) {
 	} else {
 		c.text(row, text)
 	}
+}
+
+// Programs write paths in one form, whatever their files have: numbers with a decimal point, and a word only where the value is that word.
+
+// hasPointOfPath says whether the numbers of a column are in that form.
+func (e *Evidence) hasPointOfPath() bool {
+	return e.inPath && (e.numbers.marks|e.numbers.opened)&scalar.Comma == 0
+}
+
+// isWordOfPath says whether a placeholder such as none is a value. It is not if earlier loads have stored null for it.
+func (e *Evidence) isWordOfPath(text string) bool {
+	return e.inPath && !strings.EqualFold(text, "null") && !strings.EqualFold(text, "nan") && !slices.Contains(e.use.Known.NullWords(), text)
 }

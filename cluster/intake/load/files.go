@@ -150,8 +150,11 @@ func appendFiles(paths []string, path string) ([]string, error) {
 	return paths, err
 }
 
-// isHidden is true of what parallel exports leave beside their parts, such as _SUCCESS and .part-0.crc.
-func isHidden(path string) bool { return strings.IndexAny(filepath.Base(path), "._") == 0 }
+// isHidden is true of what parallel exports leave beside their parts, such as _SUCCESS and .part-0.crc, but not of _dt=2026-01-05.
+func isHidden(path string) bool {
+	name := filepath.Base(path)
+	return name[0] == '.' || name[0] == '_' && !strings.Contains(name, "=")
+}
 
 var digits = regexp.MustCompile(`[0-9]+`)
 
