@@ -24,7 +24,7 @@ type decision struct {
 	deniedTypes map[string]schema.Type
 	// causes holds, per field, the cell that forces it to TEXT or SET.
 	causes map[string]string
-	// castToDate lists the columns that the mapping casts directly to DATE.
+	// castToDate lists the columns that the mapping casts to their days in the base's zone.
 	castToDate []int
 }
 
@@ -56,7 +56,6 @@ func (im *Import) decide() (*decision, error) {
 		return nil, err
 	}
 	im.found = found
-	d.castToDate = columnsCastToDate(im.allTargets(d.plan))
 	forms := make([]*tabular.Form, len(found))
 	for i := range found {
 		forms[i] = found[i].Form
@@ -67,7 +66,7 @@ func (im *Import) decide() (*decision, error) {
 	}
 	way := func(name string, holds schema.Type) string { return im.retypeHint(d, name, holds) }
 	settings := rules{forms, im.cfg.Dialect.ExactIDs, im.hasIntegerKeys(d.plan), im.hasUndecidedKeys(d.plan), im.joinsIntegers(d.plan), im.cfg.Rounds, way}
-	d.mapper, err = newMapper(d.plan, im.cfg.Options(im.sch).Clock, zone, settings)
+	d.mapper, err = newMapper(d.plan, im.cfg.Options(im.sch).Clock, zone, settings, im.decideDays(d))
 	if err != nil {
 		return d, err
 	}
@@ -241,7 +240,7 @@ func (im *Import) wider(d *decision, t *target, found []tabular.Finding) schema.
 		column = found[i].Beside(t.typ)
 	}
 	// A cast would cut off the time of day.
-	if i, direct := directColumn(t.x); direct && d.columns[i].Type.Kind == schema.KindTimestamp {
+	if i, direct := directColumn(t.x); direct && d.columns[i].Type.Kind == schema.KindTimestamp && (t.typ.Kind != schema.KindDate || !im.takesDays(t, i)) {
 		grown = column
 	}
 	// Numbers and times widen only after a conversion has failed, because 12.00 fits an INT. They then widen enough for the whole

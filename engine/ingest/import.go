@@ -53,6 +53,8 @@ type Import struct {
 	expects    bool               // the survey knows how outline uses the columns
 	last       boundMapping       // the mapping whose targets were last needed
 
+	midnights map[int]*midnightEvidence // by column; nil without typed timestamps
+
 	decision *decision              // nil when it must be recomputed
 	found    []tabular.Finding      // how the batches so far were read
 	grown    map[string]schema.Type // per field: the type that failed conversions need
@@ -121,6 +123,9 @@ func (im *Import) nothingParsed(b *tabular.Batch) bool {
 func (im *Import) needsSurvey() bool {
 	return im.openScales || slices.ContainsFunc(im.columns, func(c bind.Column) bool { return c.Keyed }) ||
 		slices.ContainsFunc(im.allTargets(im.outline), func(t target) bool {
+			if im.midnights != nil && im.mayGiveDays(t) {
+				return true
+			}
 			isText := func(i int) bool { return im.columns[i].Text }
 			asksTypes := im.isNew(im.outline, t.name) || isComputed(t) || im.outline.Table != nil
 			return len(t.readings) > 0 || t.form.Was.Storable() || asksTypes && slices.ContainsFunc(t.columns, isText)
@@ -163,6 +168,9 @@ func (im *Import) outlineOf(b *tabular.Batch) error {
 			im.columns[i].OnlyNamed = im.cfg.OnlyNamed != nil && im.cfg.OnlyNamed(b.Columns[i].Name)
 			im.openScales = im.openScales || b.Columns[i].OpenScale()
 		}
+	}
+	if err := im.watchMidnights(b); err != nil {
+		return err
 	}
 	err := im.bindOutline()
 	if known, ok := errors.AsType[*diag.Error](err); ok && known.Code == diag.Type {
@@ -285,7 +293,6 @@ func (im *Import) mapWithWidening(ctx context.Context, b *tabular.Batch) (res Re
 		res = im.decision.mapper.Map(b)
 		widens := im.requestWidening(res.misfits)
 		if !widens {
-			im.watchMidnights(b)
 			return res, nil
 		}
 		im.decision = nil

@@ -43,6 +43,7 @@ type Mapper struct {
 	event       *projection
 	where       *scalar.Expr // nil takes all rows
 	pool        change.Pooler
+	ofDays      []*plan.Cast // see decideDays
 
 	matches []Match // of the rows of the batch, where the plan has By
 	rules
@@ -75,11 +76,11 @@ type projection struct {
 
 // New returns the mapper of a bound mapping that has nothing left to be created. It takes ids as they are written.
 func New(p *write.MappingPlan, clock int64, zone *calendar.Zone) (*Mapper, error) {
-	return newMapper(p, clock, zone, rules{exactIDs: true})
+	return newMapper(p, clock, zone, rules{exactIDs: true}, nil)
 }
 
-func newMapper(p *write.MappingPlan, clock int64, zone *calendar.Zone, r rules) (*Mapper, error) {
-	m := &Mapper{plan: p, env: scalar.Env{Clock: clock, Zone: zone, File: file{r.forms, zone}}, rules: r}
+func newMapper(p *write.MappingPlan, clock int64, zone *calendar.Zone, r rules, ofDays []*plan.Cast) (*Mapper, error) {
+	m := &Mapper{plan: p, env: scalar.Env{Clock: clock, Zone: zone, File: file{r.forms, zone, ofDays}}, rules: r, ofDays: ofDays}
 	text := schema.Type{Kind: schema.KindText}
 	instant := schema.Type{Kind: schema.KindTimestamp}
 	var err error
@@ -127,7 +128,8 @@ func (m *Mapper) optional(name string, typ schema.Type, x plan.Expr) (*projectio
 // compile compiles a target. A bare column is converted as a vector, which avoids boxing each cell.
 func (m *Mapper) compile(id uint32, name string, typ schema.Type, x plan.Expr) (projection, error) {
 	c := projection{id: id, name: name, typ: typ, column: -1}
-	if column, ok := directColumn(x); ok {
+	cast, _ := x.(*plan.Cast)
+	if column, ok := directColumn(x); ok && !slices.Contains(m.ofDays, cast) {
 		c.column = column
 		c.sources = []int{column}
 		return c, nil

@@ -145,8 +145,9 @@ func writesPoints(x *plan.Call) bool {
 
 // file implements scalar.File. It parses texts in the formats of their source columns.
 type file struct {
-	forms []*tabular.Form
-	base  *calendar.Zone
+	forms  []*tabular.Form
+	base   *calendar.Zone
+	ofDays []*plan.Cast // see decideDays
 }
 
 func (f file) formOf(from sources) *tabular.Form {
@@ -170,6 +171,9 @@ func (f file) Zone(x plan.Expr) *calendar.Zone {
 // Reader is part of scalar.File. It parses numbers at full scale, and leaves rounding and range checks to the cast. TRY_CAST turns
 // invalid text into null, but ambiguous text is still an error.
 func (f file) Reader(cast *plan.Cast) func(scalar.Row, scalar.Value) (scalar.Value, error) {
+	if slices.Contains(f.ofDays, cast) {
+		return writtenDay(cast)
+	}
 	from, to := sourcesOf(cast.X), cast.T.Type
 	if len(from.columns) == 0 && cast.X.Type().Kind != schema.KindFloat || to.Kind == schema.KindText {
 		return nil

@@ -34,8 +34,7 @@ type reportState struct {
 	beside        string // an existing event type whose name resembles the new one's
 	mended        repairCounts
 	nullWords     nullWords
-	midnights     map[string]midnightEvidence // by the name of the column
-	countedTo     int64                       // the last row of the batches that were counted
+	countedTo     int64 // the last row of the batches that were counted
 }
 
 // count adds the counts of a batch, once however often it is drafted and mapped.
@@ -65,7 +64,7 @@ func (im *Import) Report() Report {
 		r.Notes = append(r.Notes, im.found[i].Notes()...)
 	}
 	r.Notes = append(r.Notes, im.notesOnTextComparisons()...)
-	r.Notes = append(r.Notes, im.report.notesOnMidnights()...)
+	r.Notes = append(r.Notes, im.notesOnMidnights()...)
 	r.Notes = append(r.Notes, im.report.mended.notes(p.Table == nil)...)
 	r.Notes = append(r.Notes, im.report.nullWords.notes()...)
 	return r
