@@ -20,7 +20,6 @@ import (
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
-	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -65,77 +64,10 @@ func (in *input) addMatch(part, folder, file string, hasLog func(dir string) boo
 	return nil
 }
 
-// addStoredPartitions also reads the folders that the statement names, if they are properties of the events. Reloading one partition
-// must not clear the column that loading all of them has filled.
-func (in *input) addStoredPartitions(event *schema.EventType) {
-	if !in.hasFolders() {
-		return
-	}
-	props := propertyNames(event)
-	for _, part := range in.paths() {
-		for name, value := range partitionsIn(path.Dir(part)) {
-			prop := write.FieldFor(name, props)
-			if prop == "" {
-				continue
-			}
-			if !in.hasPartition(name) {
-				name = prop
-			}
-			in.partition(name).Values[part] = value
-			in.parts = in.paths() // only a chain adds columns, even to a single file
-		}
-	}
-}
-
 func (in *input) hasFolders() bool { return in.parts != nil || in.copy == nil && !in.isStream() }
 
 func (in *input) hasPartition(name string) bool {
 	return slices.ContainsFunc(in.partitions, func(p tabular.Partition) bool { return p.Name == name })
-}
-
-func propertyNames(event *schema.EventType) (names []string) {
-	for _, prop := range event.Props {
-		names = append(names, prop.Name)
-	}
-	return names
-}
-
-// noteNamedFolders reports the folders that addStoredPartitions would read if the rows were events. Other rows keep the values that
-// their file lacks, and a path such as /srv/region=eu must not overwrite those.
-func (l *loader) noteNamedFolders() {
-	plan := l.mapping.rows.Plan()
-	if l.hasEvents || plan == nil || !l.file.hasFolders() || len(l.Stmt.Map) > 0 && !l.Stmt.Star {
-		return
-	}
-	unmapped := unmappedFields(plan, l.mapping.rows.Schema())
-	for _, part := range l.file.paths() {
-		for name, value := range partitionsIn(path.Dir(part)) {
-			field := write.FieldFor(name, unmapped)
-			if field == "" || value == "" || l.file.hasPartition(name) {
-				continue
-			}
-			l.report.note("left out: " + phrase.Name(name) + " of the path, because the statement names that folder; to store it, load the folder above, or write (*, " +
-				phrase.Name(field) + " = " + phrase.Text(value) + ")")
-			unmapped = slices.DeleteFunc(unmapped, func(other string) bool { return other == field })
-		}
-	}
-}
-
-// unmappedFields returns the target's fields that a mapping does not set.
-func unmappedFields(plan *write.MappingPlan, sch *schema.Schema) (fields []string) {
-	switch {
-	case plan.Table != nil:
-		for _, column := range plan.Table.Columns {
-			fields = append(fields, column.Name)
-		}
-	case plan.Event != nil:
-		fields = propertyNames(plan.Event)
-	default:
-		for _, attr := range sch.Attrs {
-			fields = append(fields, attr.Name)
-		}
-	}
-	return slices.DeleteFunc(fields, func(name string) bool { return ingest.Sets(plan, name) })
 }
 
 // partitionsIn yields the names and values of the folders of a path. Null is the empty text.
@@ -172,7 +104,7 @@ func (in *input) partition(name string) tabular.Partition {
 // placePartitions decides which partition columns * includes. It omits those that the target cannot store, so that a folder name
 // never fails a load.
 func (l *loader) placePartitions(ctx context.Context, sch *schema.Schema) {
-	if len(l.Stmt.Map) > 0 && !l.Stmt.Star {
+	if !l.takesAllColumns() {
 		return
 	}
 	for _, p := range l.file.onlyInPaths {

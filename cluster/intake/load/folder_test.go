@@ -34,11 +34,12 @@ func TestPathsHaveColumns(t *testing.T) {
 func TestPathsDoubleNoEvent(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
+	s.file("plain.csv", head+orders(0, 20))
 	s.file("d/dt=2026-01-05/p.csv", head+orders(0, 20))
 	s.file("e/dt=2026-01-06/p.csv", head+orders(0, 30))
 	for options, labelled := range map[string]string{"triggers": "10", "rows = 'overlap'": "10", "rows = 'corrected', key = (n)": "30", replacesAll: "30"} {
 		s.ask("DROP EVENT IF EXISTS buy")
-		for _, source := range []string{"d/dt=2026-01-05", "d", "e"} {
+		for _, source := range []string{"plain.csv", "d/dt=2026-01-05", "d", "e"} {
 			s.says("COPY buy FROM '@/" + source + "' WITH (" + options + ")")
 		}
 		s.is("SELECT count(*), count(dt) FROM buy", "30,"+labelled)
@@ -155,7 +156,7 @@ func TestNamedFolderOfContactsIsReported(t *testing.T) {
 	t.Parallel()
 	s := newShop(t, "UPSERT CONTACT 'a' SET country = 'FR'")
 	s.file("c/Country=DE/p.csv", "id,n\na,1\n")
-	s.says("COPY contacts FROM '@/c/Country=DE'", "(*, country = 'DE')")
+	s.says("COPY contacts FROM '@/c/Country=DE'", "(*, country = Country)")
 	s.is("SELECT country FROM contacts", "FR")
 }
 

@@ -304,8 +304,8 @@ func (l *loader) open(ctx context.Context) (err error) {
 	}
 	l.hasEvents = diff.HasEvents(sch, l.Stmt.Target.Name)
 	event, exists := sch.Event(l.Stmt.Target.Name)
-	if exists && l.hasEvents {
-		l.file.addStoredPartitions(event)
+	if err := l.addNamedFolders(ctx, sch); err != nil {
+		return err
 	}
 	l.replace, err = diff.OptionsOf(l.Stmt, sch, opt.Dialect.Zone, l.optionsAtStart())
 	if err != nil {
@@ -507,6 +507,7 @@ func (l *loader) run(ctx context.Context) error {
 	if failed == nil {
 		l.addWarnings()
 		l.rememberLabels(ctx)
+		l.rememberFolders(ctx)
 		if l.step != nil {
 			l.step.hold(ctx, l.operation)
 			return l.advance(ctx, nil, true)
