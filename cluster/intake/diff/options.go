@@ -105,7 +105,8 @@ func OptionsOf(stmt *ast.CopyFrom, sch *schema.Schema, fileZone *calendar.Zone, 
 		}
 	}
 
-	if (o.allowEmpty || o.allowRemoval) && ofRange == nil {
+	deletesMissing := slices.ContainsFunc(stmt.Options, func(o ast.Option) bool { return o.Key.Name == ast.OptionDeleteMissing })
+	if (o.allowEmpty && !deletesMissing || o.allowRemoval) && ofRange == nil {
 		return o, diag.New(diag.Invalid, ofAllow.At, "%s is for a segment, a list or a range that is replaced; this COPY removes nothing", ofAllow.Key.Name).
 			WithHint("leave it out")
 	}
