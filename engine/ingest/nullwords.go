@@ -18,8 +18,17 @@ const maxCountedColumns = 12
 type wordCount struct {
 	column string
 	cells  uint64
-	word   string // of the first cell
-	line   int64  // of the first cell
+	word   string   // of the first cell
+	line   int64    // of the first cell
+	words  []string // of all cells, each once; a form has only a few
+}
+
+func (c *wordCount) addWords(words ...string) {
+	for _, word := range words {
+		if !slices.Contains(c.words, word) {
+			c.words = append(c.words, strings.Clone(word))
+		}
+	}
 }
 
 // wordCounts has the columns in the order in which they were first counted.
@@ -34,6 +43,7 @@ func (w *wordCounts) add(more wordCounts) {
 	for _, c := range more {
 		if i := w.index(c.column); i >= 0 {
 			(*w)[i].cells += c.cells
+			(*w)[i].addWords(c.words...)
 		} else {
 			*w = append(*w, c)
 		}
@@ -58,6 +68,19 @@ func (w wordCounts) String() string {
 	return strings.Join(parts, ", ")
 }
 
+// options returns the options that would declare the words which are not declared yet.
+func (w wordCounts) options(declared []string) string {
+	var options []string
+	for _, c := range w {
+		for _, word := range c.words {
+			if option := "null = " + phrase.Text(word); !slices.Contains(declared, word) && !slices.Contains(options, option) {
+				options = append(options, option)
+			}
+		}
+	}
+	return strings.Join(options, ", ")
+}
+
 // nullWords records how null markers were interpreted.
 type nullWords struct {
 	nulled wordCounts
@@ -69,12 +92,19 @@ func (n *nullWords) add(more nullWords) {
 	n.kept.add(more.kept)
 }
 
-func (n *nullWords) notes() (notes []string) {
+// notices takes the words that the option null has named.
+func (n *nullWords) notices(declared []string) (notes []tabular.Notice) {
 	if len(n.nulled) > 0 {
-		notes = append(notes, "read as null: "+n.nulled.String())
+		note := tabular.Notice{Topic: tabular.Outcome, Text: "read as null: " + n.nulled.String()}
+		if options := n.nulled.options(declared); options != "" {
+			note.Topic = tabular.TopicNulls
+			note.Remedies = []string{"WITH (" + options + ")"}
+		}
+		notes = append(notes, note)
 	}
 	if len(n.kept) > 0 {
-		notes = append(notes, fmt.Sprintf("taken as texts: %s; if that stands for no value, say null = '%s'", n.kept, n.kept[0].word))
+		text := fmt.Sprintf("taken as texts: %s; if that stands for no value, say null = '%s'", n.kept, n.kept[0].word)
+		notes = append(notes, tabular.Notice{Topic: tabular.TopicNulls, Text: text})
 	}
 	return notes
 }
@@ -109,9 +139,11 @@ func (t *mappedBatch) countNullWords(target *projection, values *change.Column) 
 }
 
 func (c *wordCount) count(from *tabular.Column, row int, line int64) {
+	word := strings.Trim(string(from.Texts.At(row)), " ")
+	c.addWords(word)
 	if c.cells == 0 {
 		c.column = from.Name
-		c.word = strings.Trim(string(from.Texts.At(row)), " ")
+		c.word = strings.Clone(word)
 		c.line = line
 	}
 	c.cells++

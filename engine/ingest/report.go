@@ -26,6 +26,7 @@ type Report struct {
 	Renamed []write.Renamed
 	LeftOut []string // Notes say why
 	Notes   []string
+	Notices []tabular.Notice // the Notes with their topics, and the silent guesses
 }
 
 // reportState accumulates what the report needs across decisions and batches.
@@ -56,18 +57,41 @@ func (im *Import) Report() Report {
 	p := im.decision.plan
 	r.Renamed = slices.Clone(p.Renamed)
 	r.LeftOut = slices.Clone(p.LeftOut)
-	r.Notes = slices.Clone(p.Notes)
+	r.Notices = tabular.TopicUnusedColumns.Notices(p.Notes...)
 	if im.report.beside != "" {
-		r.Notes = append(r.Notes, fmt.Sprintf("%s is a new event type; the base also has %s", phrase.Name(im.cfg.Stmt.Target.Name), phrase.Name(im.report.beside)))
+		text := fmt.Sprintf("%s is a new event type; the base also has %s", phrase.Name(im.cfg.Stmt.Target.Name), phrase.Name(im.report.beside))
+		r.Notices = append(r.Notices, tabular.Notice{Text: text})
 	}
 	for i := range im.found {
-		r.Notes = append(r.Notes, im.found[i].Notes()...)
+		r.Notices = append(r.Notices, im.found[i].Notices()...)
 	}
-	r.Notes = append(r.Notes, im.notesOnTextComparisons()...)
-	r.Notes = append(r.Notes, im.notesOnMidnights()...)
-	r.Notes = append(r.Notes, im.report.mended.notes(p.Table == nil)...)
-	r.Notes = append(r.Notes, im.report.nullWords.notes()...)
+	r.Notices = slices.Concat(
+		r.Notices,
+		tabular.TopicFormats.Notices(im.notesOnTextComparisons()...),
+		tabular.TopicFormats.Notices(im.notesOnMidnights()...),
+		im.report.mended.notices(p.Table == nil),
+		im.report.nullWords.notices(im.cfg.Dialect.Nulls),
+	)
+	r.Notes = tabular.TextsOf(r.Notices)
 	return r
+}
+
+// Drafted returns the fields that the batches of Draft would create, and those that they would widen.
+func (im *Import) Drafted() (created, widened []Typed) {
+	d := im.decision
+	if d == nil {
+		return nil, nil
+	}
+	for _, f := range d.fields {
+		switch {
+		case !f.Type.Storable(): // only its form is remembered
+		case im.lacks(d.plan, f.Name):
+			created = append(created, Typed{Name: f.Name, Type: f.Type})
+		default:
+			widened = append(widened, Typed{f.Name, f.Type, cmp.Or(d.causes[f.Name], im.grownBy[f.Name])})
+		}
+	}
+	return created, widened
 }
 
 // Describe says whether a field of the latest mapping is missing from the base, and explains its inferred type.
@@ -147,15 +171,19 @@ func (t *repairCounts) add(more repairCounts) {
 	}
 }
 
-func (t *repairCounts) notes(canAlterType bool) (out []string) {
+func (t *repairCounts) notices(canAlterType bool) (out []tabular.Notice) {
 	for i, note := range repairNotes {
 		if i == respeltTexts && canAlterType {
 			note.says += "; ALTER … TYPE TEXT ends that"
 		} else if i == respeltTexts {
 			note.says += "; to keep the file's spelling, drop the look-up and load it again"
 		}
+		topic := tabular.TopicIDs
+		if i == respeltTexts {
+			topic = tabular.TopicFormats
+		}
 		if t[i].n > 0 {
-			out = append(out, fmt.Sprintf(note.says, phrase.Counted(t[i].n, note.noun), t[i].example))
+			out = append(out, tabular.Notice{Topic: topic, Text: fmt.Sprintf(note.says, phrase.Counted(t[i].n, note.noun), t[i].example)})
 		}
 	}
 	return out

@@ -32,7 +32,7 @@ type Chain struct {
 	doneSize  int64   // bytes of the files before it
 	rows      int64   // source rows of the batches so far
 	delimiter byte
-	notes     []string
+	notes     []Notice
 	moreNotes int
 
 	mu        sync.Mutex
@@ -183,16 +183,20 @@ func damagedIfEOF(err error) error {
 
 func (c *Chain) endFile() {
 	const mostNotes = 20
-	notes := c.current.Notes()
+	notes := c.current.Notices()
 	if c.current.OnlyHeader() {
-		notes = append(notes, "its only line was taken for the names of the columns")
+		notes = append(notes, c.opt.Dialect.HeaderNotice("its only line was taken for the names of the columns"))
 	}
 	for _, note := range notes {
-		if len(c.notes) == mostNotes {
+		if len(c.notes) >= mostNotes {
 			c.moreNotes++
-			continue
+			note.Silent = true
 		}
-		c.notes = append(c.notes, c.paths[len(c.firstRows)-1]+": "+note)
+		// A strict load must learn of each topic, however many notes came before.
+		if !note.Silent || !slices.ContainsFunc(c.notes, func(n Notice) bool { return n.Topic == note.Topic }) {
+			note.Text = c.paths[len(c.firstRows)-1] + ": " + note.Text
+			c.notes = append(c.notes, note)
+		}
 	}
 	c.doneSize += c.current.size
 	_ = c.Close() // it was only read
@@ -316,9 +320,12 @@ func (c *Chain) Unfilled(names []string) []string {
 }
 
 // Notes returns those of the files that were read to their ends.
-func (c *Chain) Notes() []string {
+func (c *Chain) Notes() []string { return TextsOf(c.Notices()) }
+
+// Notices is Notes with their topics.
+func (c *Chain) Notices() []Notice {
 	if c.moreNotes > 0 {
-		return append(slices.Clip(c.notes), fmt.Sprintf("and %d notes on further files", c.moreNotes))
+		return append(slices.Clip(c.notes), Notice{Topic: Outcome, Text: fmt.Sprintf("and %d notes on further files", c.moreNotes)})
 	}
 	return c.notes
 }

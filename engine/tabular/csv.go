@@ -44,7 +44,8 @@ type csvReader struct {
 	hidden      occurrences // rows that a workbook does not show
 	merged      occurrences // cells of a workbook
 	keptEscapes occurrences // cells
-	note        string      // of the file as a whole
+	note        string      // on the other sheets of a workbook
+	sheet       string      // the one that is read, if there are others
 
 	fields []field
 	spare  []byte    // unescaped quoted fields of the row

@@ -66,7 +66,7 @@ func (f *Finding) noteCurrencies() {
 	if len(earlier) > 0 {
 		beside = " beside earlier ones in " + earlier.String()
 	}
-	f.note("prices in %s were loaded as plain numbers%s, so a sum mixes the currencies", own, beside)
+	f.currencies = fmt.Sprintf("column %s: prices in %s were loaded as plain numbers%s, so a sum mixes the currencies", f.Name, own, beside)
 }
 
 // String lists the currencies, each with its line if it has one.

@@ -34,6 +34,7 @@ type Dialect struct {
 	charset   encoding.Encoding // nil: UTF-8, or what a byte-order mark says
 	encoding  string
 	backslash backslashMode
+	headerSet bool
 }
 
 // Header says whether a file names its columns.
@@ -73,6 +74,7 @@ func (d *Dialect) Set(name, value string) (err error) {
 		if wrong != nil {
 			return fmt.Errorf("header is true or false, not %q", value)
 		}
+		d.headerSet = true
 		d.Header = HeaderNone
 		if hasHeader {
 			d.Header = HeaderFirst
@@ -176,6 +178,14 @@ func (d *Dialect) ofTable() string {
 		return "format"
 	}
 	return ""
+}
+
+// HeaderNotice returns the notice that the first line was taken for a header, which is a guess unless the option says so.
+func (d *Dialect) HeaderNotice(text string) Notice {
+	if d.headerSet {
+		return Notice{Topic: Outcome, Text: text}
+	}
+	return Notice{Text: text, Remedies: []string{"WITH (header = true)", "WITH (header = false)"}}
 }
 
 // Encoding returns the name of the encoding that was set, or nothing.

@@ -25,6 +25,7 @@ type Finding struct {
 	evidence          *Evidence
 	number, date, set *Doubt
 	notes             string // each ends in a byte of 0; a list would keep findings from being compared
+	currencies        string // the note on a mix of them
 	serial            *Doubt
 	daysOrNumbers     bool   // date asks whether the numbers in a column of dates are days
 	guessed           bool   // Form.Mark is what programs mean, which no cell shows
@@ -39,6 +40,12 @@ type Doubt struct {
 	Says   string // `may be 1 February or 2 January`
 	Write  string // the options that answer it: `dates = 'DD/MM/YYYY' or dates = 'MM/DD/YYYY'`
 }
+
+// What a Doubt says of a number and of a date.
+const (
+	mayHaveEitherMark  = "may have decimals or thousands behind its mark"
+	mayHaveEitherOrder = "may have its day or its month first"
+)
 
 // Error returns the question in one line.
 func (d *Doubt) Error() string {
@@ -136,7 +143,7 @@ func (f *Finding) decideMark(file fileConventions) {
 	f.Form.Mark = mark
 	switch {
 	case mark == 0:
-		f.number = e.doubt(n.open, "may have decimals or thousands behind its mark", "decimal = '.' or decimal = ','")
+		f.number = e.doubt(n.open, mayHaveEitherMark, "decimal = '.' or decimal = ','")
 		return
 	case from == fromBefore:
 		f.note("%q was read with decimal = '%s', as earlier rows were", n.open.text, e.use.Known.Marks)
@@ -169,7 +176,7 @@ func (f *Finding) decideOrder(file fileConventions) {
 	case d.open.text == "":
 		return
 	case order == 0:
-		f.date = e.doubt(d.open, "may have its day or its month first",
+		f.date = e.doubt(d.open, mayHaveEitherOrder,
 			fmt.Sprintf("dates = '%s' or dates = '%s'", d.pattern(calendar.DayFirst, "YYYY"), d.pattern(calendar.MonthFirst, "YYYY")))
 		return
 	case from == fromBefore:
@@ -220,8 +227,38 @@ func (f *Finding) decideCentury() {
 }
 
 // Notes returns what an answer should say of how the cells were read.
-func (f *Finding) Notes() []string {
-	return strings.FieldsFunc(f.notes, func(r rune) bool { return r == 0 })
+func (f *Finding) Notes() []string { return TextsOf(f.Notices()) }
+
+// Notices is Notes with their topics, and with the forms that no option has given.
+func (f *Finding) Notices() []Notice {
+	notices := TopicFormats.Notices(strings.FieldsFunc(f.notes, func(r rune) bool { return r == 0 })...)
+	if f.currencies != "" {
+		notices = append(notices, Notice{Topic: TopicCurrencies, Text: f.currencies})
+	}
+	if f.reliesOnForm == 0 {
+		return notices
+	}
+	e := f.evidence
+	guessed := func(doubt *Doubt, option, value string) {
+		remedy := fmt.Sprintf("WITH (%s = '%s')", option, value)
+		notices = append(notices, Notice{Topic: TopicFormats, Text: doubt.Error(), Remedies: []string{remedy}, Silent: true})
+	}
+	read := f.reliesOnForm & e.use.reads
+	if read&asNumber != 0 && e.form.Mark == 0 && !e.form.Canonical {
+		guessed(e.doubt(e.numbers.open, mayHaveEitherMark, ""), "decimal", markLetters[f.Form.Mark])
+	}
+	if read&asDate != 0 && e.form.Dates == nil {
+		year := "YYYY"
+		if e.days.shortYears {
+			year = "YY"
+		}
+		guessed(e.doubt(e.days.open, mayHaveEitherOrder, ""), "dates", e.days.pattern(f.Form.Order, year))
+	}
+	if doubt := e.sets.doubt(e); read&asSet != 0 && doubt != nil {
+		spelt := map[byte]string{wholeCell: "whole", '\n': `\n`}
+		guessed(doubt, "sets", cmp.Or(spelt[f.Form.Sets], string(f.Form.Sets)))
+	}
+	return notices
 }
 
 func (f *Finding) note(format string, args ...any) {

@@ -1,25 +1,34 @@
 package tabular
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/musterdb/muster/query/phrase"
+)
 
 // Notes returns what an answer should say of the rows so far, as finished sentences: what was left out, and what the file
 // may have been meant to say otherwise.
-func (r *Reader) Notes() (notes []string) {
+func (r *Reader) Notes() []string { return TextsOf(r.Notices()) }
+
+// Notices is Notes with their topics.
+func (r *Reader) Notices() (notes []Notice) {
 	if c, ok := r.src.(*csvReader); ok {
 		notes = c.notes()
 	}
 	if word := r.Apart(); word != "" {
-		notes = append(notes, fmt.Sprintf("the accents of %q and others stand behind their letters, as Macs write them, so they do not equal what is typed elsewhere; to join them write WITH (encoding = 'utf-8-mac')", word))
+		text := fmt.Sprintf("the accents of %q and others stand behind their letters, as Macs write them, so they do not equal what is typed elsewhere; to join them write WITH (encoding = 'utf-8-mac')", word)
+		notes = append(notes, Notice{Topic: TopicFormats, Text: text})
 	}
 	return notes
 }
 
-func (c *csvReader) notes() (notes []string) {
+func (c *csvReader) notes() (notes []Notice) {
 	if c.note != "" {
-		notes = append(notes, c.note)
+		notes = append(notes, Notice{Text: c.note, Remedies: []string{"WITH (sheet = " + phrase.Text(c.sheet) + ")"}})
 	}
 	if c.unnamed > 0 {
-		notes = append(notes, fmt.Sprintf("column %d has values and no name, so it was left out; name it in the first line to load it", c.unnamed))
+		text := fmt.Sprintf("column %d has values and no name, so it was left out; name it in the first line to load it", c.unnamed)
+		notes = append(notes, Notice{Topic: TopicUnusedColumns, Text: text})
 	}
 	asRow := `; to load such a line as a row write its first cell as ="Total"`
 	if c.comma == 0 { // a workbook
@@ -31,22 +40,24 @@ func (c *csvReader) notes() (notes []string) {
 	}
 	for _, told := range []struct {
 		occurrences
+		topic           Topic
 		thing, sentence string
 	}{
-		{c.left.totals, "line", "left out: %s of totals%s" + asRow},
-		{c.left.keptTotals, "row", "loaded: %s with a word for totals in quotes%s; without the quotes such a line is left out"},
-		{c.left.headers, "line", "left out: %s with the header once more%s"},
-		{c.left.footer, "line", "left out: %s of notes below the table%s"},
-		{c.left.comments, "line", "left out: %s of one field with a # in front%s"},
-		{c.left.ends, "comment", "left out: %s with a # behind the last value of a row%s"},
-		{c.empty, "cell", empty},
-		{c.keptEscapes, "cell", `kept as written: %s with \n, \t or \\%s; if a database has escaped them say escapes = true, and otherwise escapes = false`},
-		{c.joined.doubtful, "row", "loaded: %s with a cell whose lines may be rows%s; if a stray quote joins them say multiline = false"},
-		{c.hidden, "row", "loaded too: %s that the sheet hides%s; to leave out what a filter hides, copy the visible rows to a sheet of their own"},
-		{c.merged, "merged cell", "read only in the first row and column, and as null in the others: %s%s; to repeat the value, unmerge the cells and fill them"},
+		{c.left.totals, TopicSkippedLines, "line", "left out: %s of totals%s" + asRow},
+		{c.left.keptTotals, TopicSkippedLines, "row", "loaded: %s with a word for totals in quotes%s; without the quotes such a line is left out"},
+		{c.left.headers, TopicSkippedLines, "line", "left out: %s with the header once more%s"},
+		{c.left.footer, TopicSkippedLines, "line", "left out: %s of notes below the table%s"},
+		{c.left.comments, TopicSkippedLines, "line", "left out: %s of one field with a # in front%s"},
+		{c.left.ends, TopicSkippedLines, "comment", "left out: %s with a # behind the last value of a row%s"},
+		{c.empty, TopicNulls, "cell", empty},
+		{c.keptEscapes, Undeclared, "cell", `kept as written: %s with \n, \t or \\%s; if a database has escaped them say escapes = true, and otherwise escapes = false`},
+		{c.joined.doubtful, TopicFormats, "row", "loaded: %s with a cell whose lines may be rows%s; if a stray quote joins them say multiline = false"},
+		{c.hidden, TopicHiddenCells, "row", "loaded too: %s that the sheet hides%s; to leave out what a filter hides, copy the visible rows to a sheet of their own"},
+		{c.merged, TopicHiddenCells, "merged cell", "read only in the first row and column, and as null in the others: %s%s; to repeat the value, unmerge the cells and fill them"},
 	} {
 		if told.n > 0 {
-			notes = append(notes, fmt.Sprintf(told.sentence, fmt.Sprintf("%d %s%s", told.n, told.thing, plural(told.n)), told.where()))
+			text := fmt.Sprintf(told.sentence, fmt.Sprintf("%d %s%s", told.n, told.thing, plural(told.n)), told.where())
+			notes = append(notes, Notice{Topic: told.topic, Text: text})
 		}
 	}
 	return notes

@@ -34,6 +34,7 @@ func newWorkbook(r *bufio.Reader, opt Options, footprint *footprint) (source, io
 		s.others = rows.Others()
 	}
 	if len(s.others) > 0 {
+		c.sheet = rows.Sheet()
 		c.note = fmt.Sprintf("only the sheet %q was read; %s", rows.Sheet(), s.orOther())
 	}
 	s.to = c

@@ -22,6 +22,9 @@
 //     so, or if the whole file is clear evidence (guess.go). If the evidence is unclear, the load asks (doubt.go).
 //  4. [Load.Finish] hands out the changes: new rows and replacements, then removals (outcome.go, replace.go).
 //
+// What a load infers is in guess*.go, behind interpreterOf. A strict load has declarations.go in its place. The checks that only refuse
+// or warn apply to both (removals.go, shifted.go, identity.go).
+//
 // Invariants:
 //   - No row is written before all are compared. So a load never takes its own rows for stored ones, and one that asks has
 //     stored nothing.

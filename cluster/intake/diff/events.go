@@ -2,6 +2,7 @@ package diff
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -321,6 +322,11 @@ func (e *events) finish(ctx context.Context, write Write, leftOut LeftOut) error
 	if err := p.checkMerges(ctx); err != nil {
 		return err
 	}
+	if e.Approve != nil {
+		if err := e.Approve(e.tally.Notices()); err != nil {
+			return err
+		}
+	}
 	// Every check that can refuse the load is above, so a refusal leaves the held rows unwritten.
 	isAllNew := e.heldRows > 0 && e.tally.New == e.heldRows && !o.Replaces()
 	if isAllNew && e.CanRestart && (p.pairs > 0 && !o.isDeclared() || e.Stmt.By != nil) {
@@ -343,7 +349,11 @@ func (e *events) compare(ctx context.Context) (*pass, error) {
 	if err := e.passes[0].run(ctx); err != nil {
 		return nil, err
 	}
-	return interpreterOf(e).finalPass(ctx, e.passes[0])
+	p, err := interpreterOf(e).finalPass(ctx, e.passes[0])
+	if d, isUnclear := errors.AsType[*ambiguity](err); isUnclear {
+		return nil, e.askUser(ctx, d)
+	}
+	return p, err
 }
 
 // repeatFinder looks for the first row whose id an earlier row of its block has, among rows that pass without a comparison. The

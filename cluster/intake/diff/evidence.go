@@ -24,6 +24,8 @@ type evidence struct {
 	rivalsAgree match.ColumnSet
 	// rivalRows are the unpaired rows at the instant of a conflict whose row is left out. Either may be the new one.
 	rivalRows occurrences
+	// rivalEvents counts the unpaired events at the instant of a conflict, outside a range. The row may belong to one of them.
+	rivalEvents int64
 }
 
 // pattern is how a row and its stored event differ.

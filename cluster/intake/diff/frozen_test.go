@@ -81,7 +81,7 @@ func TestGuessesHaveOneEntry(t *testing.T) {
 }
 
 func TestGuessesAreFrozen(t *testing.T) {
-	const frozenConditions = 426
+	const frozenConditions = 425
 	guesses, _ := parsePackage(t)
 	conditions := 0
 	inspect(guesses, func(n ast.Node) bool {
@@ -97,5 +97,11 @@ func TestGuessesAreFrozen(t *testing.T) {
 	})
 	if conditions > frozenConditions {
 		t.Errorf("the guesses have %d conditions, and had %d; add a declaration instead of a rule", conditions, frozenConditions)
+	}
+}
+
+func TestStrictLoadReachesNoGuess(t *testing.T) {
+	if _, ok := interpreterOf(&events{Config: Config{Strict: true}}).(declarations); !ok {
+		t.Error("a strict load has another interpreter than its declarations")
 	}
 }

@@ -2,7 +2,6 @@ package diff
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/musterdb/muster/query/ast"
@@ -47,9 +46,6 @@ func (e *events) judgeAndSettle(ctx context.Context, first *pass) (*pass, error)
 		return nil, err
 	}
 	p, ruling, err := e.judge(ctx, first)
-	if d, isUnclear := errors.AsType[*ambiguity](err); isUnclear {
-		return nil, e.askUser(ctx, d)
-	}
 	if err != nil {
 		return nil, err
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/engine/exec/match"
+	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/change"
@@ -97,8 +98,8 @@ func (p *pass) noteSharedIDs(ctx context.Context) error {
 		text = "at least " + text
 	}
 	where, err := p.where(shared[0])
-	p.tally.note(text + " that another contact has, first " + where +
-		"; " + many + " count within a contact, so if these events have changed their owner, remove the old ones by loading the file with replace_since")
+	p.tally.noteOn(tabular.TopicSharedKeys, text+" that another contact has, first "+where+
+		"; "+many+" count within a contact, so if these events have changed their owner, remove the old ones by loading the file with replace_since")
 	return err
 }
 

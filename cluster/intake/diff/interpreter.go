@@ -19,6 +19,9 @@ type interpreter interface {
 
 // interpreterOf is the only way to the guesses.
 func interpreterOf(e *events) interpreter {
+	if e.Strict {
+		return declarations{}
+	}
 	return guesser{e}
 }
 

@@ -41,6 +41,10 @@ type Config struct {
 	CanRestart bool
 	// Reworded returns the statement's text with additional options.
 	Reworded func([]ast.Option) string
+	// Strict keeps the load from guessing. The caller must have checked Options.Undeclared.
+	Strict bool
+	// Approve, unless nil, may refuse a load of events for its notices, before a held row is written.
+	Approve func([]tabular.Notice) error
 	// FileOf names the file that has a row. It is nil if there is only one.
 	FileOf func(row int64) string
 }

@@ -66,10 +66,10 @@ func (p *pass) settle(r ruling) (err error) {
 		t.note(counted(roundedPairs, "row was paired", "rows were paired") + " with stored events whose times differ only by seconds that one of the two has lost")
 	}
 	if p.outOfScope > 0 {
-		t.note(counted(p.outOfScope, "row has", "rows have") + " the contact and the minute of a stored event with another value for a constant of the statement; counted as new")
+		t.noteOn(tabular.Outcome, counted(p.outOfScope, "row has", "rows have")+" the contact and the minute of a stored event with another value for a constant of the statement; counted as new")
 	}
 	if p.expired > 0 {
-		t.note(counted(p.expired, "row is", "rows are") + " older than KEEP allows; no statement sees such events, and every load finds them new")
+		t.noteOn(tabular.Outcome, counted(p.expired, "row is", "rows are")+" older than KEEP allows; no statement sees such events, and every load finds them new")
 	}
 	p.otherEvents = otherEvents.count
 	return cmp.Or(p.noteOtherEvents(otherEvents, r), p.noteLeftOut(leftOut), p.noteTies())
@@ -98,7 +98,7 @@ func (p *pass) noteOtherEvents(rows occurrences, r ruling) error {
 	if !r.equal {
 		equal = fmt.Sprintf(", and %s also its values, as other rows of the file share theirs", phrase.Thousands(p.equal.count))
 	}
-	p.tally.note(fmt.Sprintf("%s the contact and the minute of another event%s; counted as new, first %s", counted(rows.count, "row has", "rows have"), equal, where))
+	p.tally.noteOn(tabular.TopicSimilarEvents, fmt.Sprintf("%s the contact and the minute of another event%s; counted as new, first %s", counted(rows.count, "row has", "rows have"), equal, where))
 	return err
 }
 
@@ -120,7 +120,11 @@ func (p *pass) noteLeftOut(rows occurrences) error {
 		way = "WITH (replace_by_id) replaces such events"
 	}
 	where := p.lineOf(p.held.blocks[first.position.block()].firstRow, p.tally.FirstDiffering)
-	p.tally.note(fmt.Sprintf("%s differs from its stored event in %s, and the stored event stays; %s", where, p.columnName(first), way))
+	topic := tabular.Outcome
+	if p.Options.rows == "" {
+		topic = tabular.Undeclared
+	}
+	p.tally.noteOn(topic, fmt.Sprintf("%s differs from its stored event in %s, and the stored event stays; %s", where, p.columnName(first), way))
 	return nil
 }
 
@@ -129,7 +133,7 @@ func (p *pass) noteTies() error {
 		return nil
 	}
 	where, err := p.where(p.rivalRows.first.position)
-	p.tally.note(counted(p.rivalRows.count, "new row has", "new rows have") + " the contact and the time of a row that was left out, first " + where +
+	p.tally.noteOn(tabular.TopicSimilarEvents, counted(p.rivalRows.count, "new row has", "new rows have")+" the contact and the time of a row that was left out, first "+where+
 		"; similarity broke the tie, so the wrong one may be stored; declare a key, or write rows = 'corrected'")
 	return err
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/storage/change"
 )
 
@@ -78,6 +79,6 @@ func (e *events) noteOverlappingFiles() {
 	if o.rarity > 0 {
 		rows = "at least " + rows
 	}
-	e.tally.note(fmt.Sprintf("%s of an earlier file, first in %s and %s; each is an event of its own, so if the files overlap, "+
+	e.tally.noteOn(tabular.TopicRepeatedRows, fmt.Sprintf("%s of an earlier file, first in %s and %s; each is an event of its own, so if the files overlap, "+
 		"declare a key or load them one by one", rows, o.earlier, o.later))
 }

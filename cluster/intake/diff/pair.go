@@ -145,7 +145,7 @@ func (p *pass) pairByRules(group []entry) (err error) {
 			p.rivalsAgree |= ^row.differing
 		}
 	}
-	p.countRivals(rows)
+	p.countRivals(rows, stored)
 	// An event just before the file begins is not one that it lacks.
 	if slices.ContainsFunc(stored, func(event entry) bool { return p.span.Has(event.time) && !event.flags.has(unlabelled) }) {
 		p.crowded += p.equal.count - equalBefore
@@ -154,8 +154,13 @@ func (p *pass) pairByRules(group []entry) (err error) {
 }
 
 // countRivals takes what the rules have left of a group.
-func (p *pass) countRivals(rows []entry) {
+func (p *pass) countRivals(rows, stored []entry) {
 	slices.Sort(p.conflictTimes)
+	for _, event := range stored {
+		if _, isRival := slices.BinarySearch(p.conflictTimes, event.time); isRival && !p.Options.replaceRange.Has(event.time) {
+			p.rivalEvents++
+		}
+	}
 	for i := range rows {
 		row := &rows[i]
 		if _, isRival := slices.BinarySearch(p.conflictTimes, row.time); isRival && !p.wouldReplace(row, row) {

@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/reserve"
+	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -52,7 +53,7 @@ func (r *records) add(ctx context.Context, mapped *ingest.Result, plan *write.Ma
 		r.off = true
 		r.tally = Tally{}
 		if r.DryRun {
-			r.tally.note("new and updated rows were not counted, because that needs the role read, and personal for PERSONAL attributes")
+			r.tally.noteOn(tabular.Outcome, "new and updated rows were not counted, because that needs the role read, and personal for PERSONAL attributes")
 		}
 		return mapped.Part, nil
 	case len(answer.Effects) != mapped.Rows:

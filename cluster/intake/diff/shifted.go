@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/musterdb/muster/engine/exec/match"
+	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/storage/change"
 )
@@ -53,7 +54,7 @@ func (p *pass) checkShiftedTimes(ctx context.Context) error {
 	finding := fmt.Sprintf("%d of %s equal a stored event but for the time: %s", shifted.count, counted(int64(len(probes)), "row tried", "rows tried"), why)
 	// A file of one instant may be the next of an hourly series.
 	if p.Options.isDeclared() || shifted.count == 1 || by != lostPrecision && !p.spansTime() {
-		p.tally.note(finding + "; counted as new")
+		p.tally.noteOn(tabular.TopicSimilarEvents, finding+"; counted as new")
 		return nil
 	}
 	return &ambiguity{finding: finding, example: shifted.first, shifted: true}

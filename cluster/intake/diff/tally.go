@@ -1,9 +1,11 @@
 package diff
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/musterdb/muster/cluster/protocol"
+	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/phrase"
 )
 
@@ -20,10 +22,15 @@ type Tally struct {
 	events      bool
 	dryRun      bool
 	firstRepeat string // the place of a row that repeats an id; empty if none is known
-	notes       []string
+	notes       []tabular.Notice
 }
 
-func (t *Tally) note(text string) { t.notes = append(t.notes, text) }
+// note adds a warning that only a declaration ends. Its text must say which.
+func (t *Tally) note(text string) { t.noteOn(tabular.Undeclared, text) }
+
+func (t *Tally) noteOn(topic tabular.Topic, text string) {
+	t.notes = append(t.notes, tabular.Notice{Topic: topic, Text: text})
+}
 
 // Dropped reclassifies new rows that the shards dropped as duplicate ids.
 func (t *Tally) Dropped(rows uint64) {
@@ -70,7 +77,10 @@ func (t *Tally) ofDryRun(n int64) int64 {
 }
 
 // Notes returns what the answer says beside the numbers.
-func (t *Tally) Notes() []string {
+func (t *Tally) Notes() []string { return tabular.TextsOf(t.Notices()) }
+
+// Notices is Notes with their topics.
+func (t *Tally) Notices() []tabular.Notice {
 	if t.RepeatedIDs == 0 {
 		return t.notes
 	}
@@ -79,7 +89,7 @@ func (t *Tally) Notes() []string {
 		which = t.firstRepeat + " repeats"
 	}
 	const consequence = "a contact has one event with each id, so such rows are left out; if they are events of their own, such as the lines of an order, the ID or the key must tell them apart"
-	return append(t.notes[:len(t.notes):len(t.notes)], which+" the id of another row of the file; "+consequence)
+	return slices.Concat(t.notes, tabular.TopicRepeatedRows.Notices(which+" the id of another row of the file; "+consequence))
 }
 
 func counted(n int64, one, many string) string {

@@ -224,6 +224,7 @@ func (l *loader) beginComparison(ctx context.Context, sch *schema.Schema, extent
 		Stmt: l.Stmt, Options: l.replace, Ask: l.oldIDs.Asking(l.ask), DryRun: l.dryRun, AfterCutOff: l.afterCutOff, Extent: extent, Memory: l.file.limits.Account,
 		CanRestart: !l.dryRun && !l.file.isStream() && extent == nil, Reworded: l.reworded, FileOf: fileOf(l.reader),
 		InsideRun: l.isPreflight, Partitions: l.partitions, StartsLoosely: l.startsLoosely(), SharesBounds: l.file.database.HasBounds,
+		Strict: l.strict != nil, Approve: l.approve,
 	}, sch)
 	if err == nil && l.findsContactsOfEvents() && !l.dryRun && l.session.Traceable {
 		l.trace, err = json.Marshal(l.comparison.Extent())
@@ -305,7 +306,7 @@ func (l *loader) key(star bool, list []ast.Assign, options []ast.Option) string 
 // isPerRunOption says whether an option is excluded from the load's key. dry_run = false stays in the key, as in earlier releases.
 func isPerRunOption(o ast.Option) bool {
 	effects, _ := write.EffectsOf([]ast.Option{o})
-	return o.Key.Name == ast.OptionTriggers || effects.DryRun
+	return o.Key.Name == ast.OptionTriggers || o.Key.Name == ast.OptionStrict || o.Key.Name == ast.OptionAccept || effects.DryRun
 }
 
 // assigned returns the mapping's assignment to name, as a slice of length 0 or 1.

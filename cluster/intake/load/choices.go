@@ -120,7 +120,7 @@ func (c *choiceLoad) collect(ctx context.Context) error {
 			WithHint("check the file, or say which column has them: FILE 'file' (address = column)")
 	}
 	c.noteZones()
-	c.report.notes = slices.Concat(c.report.notes, c.mapping.schemaNotes(), c.reader.Notes())
+	c.report.notes = slices.Concat(c.report.notes, c.mapping.schemaNotes(), c.reader.Notices())
 	return nil
 }
 

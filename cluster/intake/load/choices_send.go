@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/protocol"
+	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 )
 
@@ -116,5 +117,5 @@ func (c *choiceLoad) reportOf(total protocol.ChoiceCounts, notes []string) *Choi
 	if c.undated > 0 {
 		notes = append(notes, counted(c.undated, "row")+" without a time, taken as of now; AT gives such rows another")
 	}
-	return &ChoicesReport{Message: message.String(), Notes: append(notes, c.report.notes...)}
+	return &ChoicesReport{Message: message.String(), Notes: append(notes, tabular.TextsOf(c.report.notes)...)}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/engine/ingest"
+	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/phrase"
@@ -13,7 +14,8 @@ import (
 )
 
 // schemaNotes returns the report's lines about renamed, new and widened columns.
-func (m *mapping) schemaNotes() (lines []string) {
+func (m *mapping) schemaNotes() []tabular.Notice {
+	var lines []string
 	r := m.rows.Report()
 	if len(r.Renamed) > 0 {
 		into := make([]string, len(r.Renamed))
@@ -32,7 +34,7 @@ func (m *mapping) schemaNotes() (lines []string) {
 		}
 		lines = append(lines, line)
 	}
-	return append(lines, r.Notes...)
+	return append(tabular.Undeclared.Notices(lines...), r.Notices...)
 }
 
 // describeFields lists fields with their types, and the reasons for surprising ones.

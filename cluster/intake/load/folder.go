@@ -117,7 +117,7 @@ func (l *loader) placePartitions(ctx context.Context, sch *schema.Schema) {
 			continue
 		}
 		l.mapping.unplaced = append(l.mapping.unplaced, p.Name)
-		l.report.note("left out: " + phrase.Name(p.Name) + " of the paths; " + why)
+		l.report.noteOn(tabular.TopicUnusedColumns, "left out: "+phrase.Name(p.Name)+" of the paths; "+why)
 	}
 }
 

@@ -103,7 +103,7 @@ type rowReader interface {
 	Progress() (read, total int64)
 	Delimiter() byte
 	Unfilled(names []string) []string
-	Notes() []string
+	Notices() []tabular.Notice
 	Close() error
 }
 

@@ -72,6 +72,7 @@ type Config struct {
 	Draw func(w io.Writer, names []string, cells [][]string) error
 
 	missing *missingRows // nil without delete_missing
+	strict  *strictLoad  // nil without the option strict
 	began   int64        // start time in ms; 0 for an upload
 	step    *step        // nil unless the load is one of several that are one change
 }
@@ -137,14 +138,19 @@ func copyInput(ctx context.Context, cfg Config, file *input, report *Report) err
 	defer cfg.Progress.Done()
 	op := &operation{client: cfg.Client, base: cfg.Base}
 	defer op.close()
+	var err error
+	cfg.strict, err = checkStrictly(ctx, cfg, file)
+	if err != nil {
+		return cfg.withStatementText(err)
+	}
 	l := newLoader(cfg, file, report, op)
-	err := l.load(ctx)
+	err = l.load(ctx)
 	// A changed file invalidates the checkpoint, so the load starts over.
 	if errors.Is(err, errFileChanged) {
 		report.restart()
 		report.streamedTo = 0
 		if l.isPositional() { // otherwise the comparison reports what was stored
-			report.note(fmt.Sprintf("the file has changed since a load of it was cut off after %s, which stay; it was read from its first row", counted(int64(l.committed.rows), "row")))
+			report.noteOn(tabular.TopicRepeatedRows, fmt.Sprintf("the file has changed since a load of it was cut off after %s, which stay; it was read from its first row", counted(int64(l.committed.rows), "row")))
 		}
 		l = newLoader(cfg, file, report, op)
 		l.restarts = true
@@ -160,8 +166,9 @@ func copyInput(ctx context.Context, cfg Config, file *input, report *Report) err
 	}
 	if err != nil {
 		op.endAfter(ctx, err, report)
+		return l.withStatementText(err)
 	}
-	return l.withStatementText(err)
+	return cfg.strict.checkReport(report)
 }
 
 // errFileChanged stops a positional resume at the first block whose hash differs from the announced one.
@@ -204,7 +211,7 @@ type loader struct {
 
 	operation   *operation
 	dryRun      bool
-	isPreflight bool         // this is the dry run that preflight starts
+	isPreflight bool         // this is a dry run within a real load
 	counts      bool         // the dry run should count trigger deliveries
 	uncounted   string       // a note on why it cannot, if any
 	dryRunSpool *dryRunSpool // set only in the run that counts them
@@ -226,11 +233,11 @@ type loader struct {
 
 	// The reader goroutine owns these until it exits.
 	oldIDs        *diff.OldIDs
-	comparison    *diff.Load  // nil if the rows are not compared
-	tally         *diff.Tally // once the comparison has handed out its last block
-	allNewNotes   []string    // of a comparison that has ended in diff.ErrAllNew
-	preflightDone bool        // see preflight
-	content       uint64      // a hash of the batches so far
+	comparison    *diff.Load       // nil if the rows are not compared
+	tally         *diff.Tally      // once the comparison has handed out its last block
+	allNewNotes   []tabular.Notice // of a comparison that has ended in diff.ErrAllNew
+	preflightDone bool             // see preflight
+	content       uint64           // a hash of the batches so far
 
 	suppressions *protocol.SuppressionAnswer // says which attributes have any; nil until it is asked
 
@@ -345,6 +352,11 @@ func (l *loader) open(ctx context.Context) (err error) {
 		l.mapping.fit = l.createLookup
 	}
 	l.placePartitions(ctx, sch)
+	if undeclared := l.undeclaredMeanings(sch); len(undeclared) > 0 && l.isPreflight {
+		return nil // no comparison is possible, but the rows may show more to declare
+	} else if len(undeclared) > 0 {
+		return l.strict.check(undeclared)
+	}
 	if l.dryRun && l.dryRunSpool == nil {
 		return l.beginComparison(ctx, sch, nil)
 	}
@@ -397,7 +409,7 @@ func (l *loader) close() {
 		_ = l.reader.Close()
 	}
 	if err := l.rejects.close(); err != nil {
-		l.report.notes = append(l.report.notes, fmt.Sprintf("the list of rejected rows is not whole: %v", err))
+		l.report.noteOn(tabular.Outcome, fmt.Sprintf("the list of rejected rows is not whole: %v", err))
 	}
 }
 
@@ -528,7 +540,7 @@ func (l *loader) run(ctx context.Context) error {
 	last, stop := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 	defer stop()
 	if err := l.advance(last, nil, isDone); err != nil && !isUnreachable(err) {
-		l.report.notes = append(l.report.notes, fmt.Sprintf("how far the load came could not be recorded: %v", err))
+		l.report.noteOn(tabular.Outcome, fmt.Sprintf("how far the load came could not be recorded: %v", err))
 	}
 	return l.interrupted(failed)
 }
@@ -554,17 +566,17 @@ func (l *loader) addWarnings() {
 	l.noteZones()
 	l.noteNamedFolders()
 	for _, name := range l.reader.Unfilled(l.mapping.options.Keys) {
-		l.report.notes = append(l.report.notes, "no row of the file has a value for "+phrase.Name(name))
+		l.report.noteOn(tabular.TopicEmptyColumns, "no row of the file has a value for "+phrase.Name(name))
 	}
 	if l.isPositional() && l.lastContent != 0 && l.lastContent == l.content {
-		l.report.note("this statement has loaded the same file before; its rows are not compared, so they were stored once more")
+		l.report.noteOn(tabular.TopicRepeatedRows, "this statement has loaded the same file before; its rows are not compared, so they were stored once more")
 	}
 	if file, isOne := l.reader.(*tabular.Reader); isOne && file.OnlyHeader() {
-		l.report.notes = append(l.report.notes, onlyTop)
+		l.report.notes = append(l.report.notes, l.mapping.options.Dialect.HeaderNotice(onlyTop))
 	} else if isOne && file.HeaderIsRow() {
-		l.report.notes = append(l.report.notes, topTaken)
+		l.report.notes = append(l.report.notes, l.mapping.options.Dialect.HeaderNotice(topTaken))
 	}
-	l.report.notes = slices.Concat(l.report.notes, l.oldIDs.Notes(), l.reader.Notes())
+	l.report.notes = slices.Concat(l.report.notes, tabular.Outcome.Notices(l.oldIDs.Notes()...), l.reader.Notices())
 }
 
 // sendAll sends the uncommitted blocks. All pipeline goroutines have exited when it returns.
@@ -604,7 +616,7 @@ func (l *loader) interrupted(err error) error {
 	if errors.Is(err, context.Canceled) {
 		return diag.New(diag.Canceled, diag.Span{}, "the load was interrupted; %d rows of the file are in", l.report.before+l.report.stored).WithHint("%s", how)
 	}
-	l.report.notes = append(l.report.notes, how+": no row counts twice")
+	l.report.noteOn(tabular.Outcome, how+": no row counts twice")
 	return err
 }
 

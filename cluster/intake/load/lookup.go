@@ -8,6 +8,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/engine/ingest"
+	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
@@ -97,7 +98,7 @@ func (r *repeatedKeys) add(rows *ingest.LookupRows) {
 
 func (r *repeatedKeys) tell(report *Report) {
 	if r.rows > 0 {
-		report.note(fmt.Sprintf("%s had the key of an earlier row, such as %s; a look-up keeps only the last row of each key", counted(r.rows, "row"), phrase.Text(r.example)))
+		report.noteOn(tabular.TopicRepeatedRows, fmt.Sprintf("%s had the key of an earlier row, such as %s; a look-up keeps only the last row of each key", counted(r.rows, "row"), phrase.Text(r.example)))
 	}
 }
 
@@ -108,13 +109,13 @@ type keyWidening struct {
 }
 
 func (w *keyWidening) add(rows *ingest.LookupRows) {
-	for i := 0; w.lookup != nil && w.warning == "" && i < rows.Keys.Len(); i++ {
+	for i := 0; rows != nil && w.lookup != nil && w.warning == "" && i < rows.Keys.Len(); i++ {
 		w.warning, _ = write.WidensKey(w.lookup, string(rows.Keys.At(i)))
 	}
 }
 
 func (w *keyWidening) tell(report *Report) {
 	if w.warning != "" {
-		report.note(w.warning)
+		report.noteOn(tabular.TopicIDs, w.warning)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/musterdb/muster/cluster/client"
 	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/engine/ingest"
+	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
@@ -184,30 +185,39 @@ func (m *missingRows) noteKeys(keys *change.Strings) {
 	}
 }
 
-// finish deletes all missing rows, or none if they are too many.
-func (m *missingRows) finish(ctx context.Context, report *Report) error {
+// count returns how many rows are missing, or why they may not be deleted.
+func (m *missingRows) count(ctx context.Context) (missing int64, _ error) {
 	if m.unreadRows {
-		return m.refusal("no %s was deleted, because the rejected rows may name any of them", m.table.noun).WithHint("correct these rows in the source")
+		return 0, m.refusal("no %s was deleted, because the rejected rows may name any of them", m.table.noun).WithHint("correct these rows in the source")
 	}
 	slices.Sort(m.named)
-	// A counting pass comes first, so that nothing is deleted if the limit is exceeded.
-	var missing, deleted int64
 	err := m.eachBatch(ctx, func(keys []storedKey) error {
 		missing += int64(len(keys))
 		return nil
 	})
 	switch {
 	case err != nil:
-		return err
+		return 0, err
 	case missing > m.limit:
-		return m.refusal("the source lacks %s, and at most %s may be deleted, so none was", counted(missing, m.table.noun), phrase.Thousands(m.limit)).
+		return 0, m.refusal("the source lacks %s, and at most %s may be deleted, so none was", counted(missing, m.table.noun), phrase.Thousands(m.limit)).
 			WithHint("if the source is complete, run the statement once with delete_missing = %d", missing)
 	case missing > 0 && len(m.named) == 0 && !m.options.allowEmpty:
-		return m.refusal("the source has no rows, so no %s was deleted", m.table.noun).WithHint("add allow_empty if all are to go")
-	case m.options.DryRun:
+		return 0, m.refusal("the source has no rows, so no %s was deleted", m.table.noun).WithHint("add allow_empty if all are to go")
+	}
+	return missing, nil
+}
+
+// finish deletes all missing rows, or none if they are too many.
+func (m *missingRows) finish(ctx context.Context, report *Report) error {
+	missing, err := m.count(ctx)
+	if err != nil {
+		return err
+	}
+	if m.options.DryRun {
 		report.preview += "\n" + counted(missing, m.table.noun) + " that the source lacks would be deleted"
 		return nil
 	}
+	var deleted int64
 	err = m.eachBatch(ctx, func(keys []storedKey) error {
 		answer, err := m.Client.Ask(ctx, m.table.deletion(m.Base, keys), "json")
 		if err != nil {
@@ -216,7 +226,7 @@ func (m *missingRows) finish(ctx context.Context, report *Report) error {
 		deleted += int64(len(keys))
 		return answer.Body.Close()
 	})
-	report.note(counted(deleted, m.table.noun) + " deleted that the source lacks")
+	report.noteOn(tabular.Outcome, counted(deleted, m.table.noun)+" deleted that the source lacks")
 	return err
 }
 

@@ -3,6 +3,7 @@ package load
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"path"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/engine/ingest"
+	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/phrase"
@@ -33,7 +35,7 @@ func (l *loader) addNamedFolders(ctx context.Context, sch *schema.Schema) error 
 	}
 	var fields []string
 	for name, form := range formsOf(sch, l.Stmt.Target.Name) {
-		if l.hasEvents || form.FromFolder {
+		if l.hasEvents || form.FromFolder && l.strict == nil {
 			fields = append(fields, name)
 		}
 	}
@@ -66,7 +68,7 @@ func (l *loader) bringsFirstEvents(ctx context.Context, sch *schema.Schema) (boo
 	if !l.hasEvents || !l.takesAllColumns() {
 		return false, nil
 	}
-	if _, exists := sch.Event(l.Stmt.Target.Name); !exists {
+	if _, exists := sch.Event(l.Stmt.Target.Name); !exists || l.strict != nil { // a strict load then asks for the property
 		return true, nil
 	}
 	stored, err := l.ask(ctx, &diff.Question{Kind: match.AskExtent, Target: l.Stmt.Target.Name})
@@ -139,14 +141,33 @@ func (l *loader) rememberFolders(ctx context.Context) {
 	}
 }
 
+func (l *loader) noticeOfFolder(name, field string) tabular.Notice {
+	const leftOut = "left out: %s of the path, because the statement names that folder; to store it, %s"
+	assignment := quotedName(field) + " = " + quotedName(name)
+	n := tabular.Notice{Topic: tabular.TopicUnusedColumns, Remedies: []string{inMapping + assignment}}
+	switch {
+	case !l.takesAllColumns():
+		n.Text = "the mapping lacks the folder " + phrase.Name(name) + ", so equal rows of two folders are one event"
+		n.Silent = true
+	case l.hasEvents:
+		n.Text = fmt.Sprintf(leftOut, phrase.Name(name), "add that property, and declare it in sources or batch_labels")
+	default:
+		n.Text = fmt.Sprintf(leftOut, phrase.Name(name), "load the folder above, or write (*, "+assignment+")")
+	}
+	return n
+}
+
 // noteNamedFolders reports the folders that may be partitions, and were no columns.
 func (l *loader) noteNamedFolders() {
 	plan := l.mapping.rows.Plan()
-	if plan == nil || !l.file.hasFolders() || !l.takesAllColumns() {
+	if plan == nil || !l.file.hasFolders() || !l.takesAllColumns() && (!l.hasEvents || l.storesAll()) {
 		return
 	}
 	fields := slices.Collect(maps.Keys(formsOf(l.mapping.rows.Schema(), l.Stmt.Target.Name)))
 	settled := slices.Clone(l.report.fileColumns)
+	if !l.takesAllColumns() { // the rows have the folders, but the list may pass them over
+		settled = slices.Concat(slices.DeleteFunc(settled, l.file.hasPartition), columnsIn(l.Stmt.Map))
+	}
 	for _, part := range l.file.paths() {
 		for name := range partitionsIn(path.Dir(part)) {
 			field := write.FieldFor(name, fields)
@@ -158,11 +179,7 @@ func (l *loader) noteNamedFolders() {
 				continue
 			}
 			settled = append(settled, name)
-			way := "load the folder above, or write (*, " + phrase.Name(field) + " = " + phrase.Name(name) + ")"
-			if l.hasEvents {
-				way = "add that property, and declare it in sources or batch_labels"
-			}
-			l.report.note("left out: " + phrase.Name(name) + " of the path, because the statement names that folder; to store it, " + way)
+			l.report.notes = append(l.report.notes, l.noticeOfFolder(name, field))
 		}
 	}
 }

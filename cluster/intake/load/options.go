@@ -2,6 +2,7 @@ package load
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 
 	"github.com/musterdb/muster/engine/tabular"
@@ -15,10 +16,12 @@ type options struct {
 	tabular.Options
 	write.Effects
 	allowEmpty bool
-	isSnapshot bool        // the rows are the whole table, as delete_missing says
-	ofContacts *ast.Option // an option that is valid only for contacts, if there is one
-	ofEvents   *ast.Option // likewise for events
-	ofCopy     *ast.Option // likewise for Copy
+	strict     bool
+	accepted   []tabular.Topic // by a strict load
+	isSnapshot bool            // the rows are the whole table, as delete_missing says
+	ofContacts *ast.Option     // an option that is valid only for contacts, if there is one
+	ofEvents   *ast.Option     // likewise for events
+	ofCopy     *ast.Option     // likewise for Copy
 	lookupKey  *ast.Option
 }
 
@@ -45,6 +48,18 @@ func readOptions(list []ast.Option) (o options, err error) {
 		case ast.OptionQuery, ast.OptionDeleteMissing:
 			o.ofCopy = &x
 			o.isSnapshot = o.isSnapshot || x.Key.Name == ast.OptionDeleteMissing
+		case ast.OptionStrict:
+			o.ofCopy = &x
+			o.strict, err = strconv.ParseBool(x.Value)
+			if err != nil {
+				err = fmt.Errorf("strict is true or false, not %q", x.Value)
+			}
+		case ast.OptionAccept:
+			o.ofCopy = &x
+			o.accepted = append(o.accepted, tabular.Topic(x.Value))
+			if !slices.Contains(tabular.Topics(), tabular.Topic(x.Value)) {
+				err = fmt.Errorf("accept names one of the topics %v, not %q; write it once for each", tabular.Topics(), x.Value)
+			}
 		case ast.OptionReuseIDs:
 			o.ofContacts = &x
 		default:

@@ -58,7 +58,7 @@ func (l *loader) preview(ctx context.Context) error {
 	if err := l.draftRest(ctx, b, res); err != nil {
 		return err
 	}
-	l.report.notes = append(l.report.notes, l.mapping.rows.Report().Notes...)
+	l.report.notes = append(l.report.notes, l.mapping.rows.Report().Notices...)
 	l.addWarnings()
 	l.writeCounts(&out)
 	l.report.preview = out.String()
@@ -68,7 +68,7 @@ func (l *loader) preview(ctx context.Context) error {
 // preflight performs a dry run before the first schema change, so that a load refused as ambiguous leaves no new columns or wider
 // types.
 func (l *loader) preflight(ctx context.Context) error {
-	if l.preflightDone || !l.comparison.MayRefuse() || l.file.isStream() {
+	if l.preflightDone || l.strict != nil || !l.comparison.MayRefuse() || l.file.isStream() {
 		return nil
 	}
 	l.preflightDone = true
@@ -85,6 +85,9 @@ func (l *loader) preflight(ctx context.Context) error {
 }
 
 func (l *loader) previewNoRows(ctx context.Context) error {
+	if l.isPreflight {
+		l.addWarnings()
+	}
 	text := "nothing would be written: the file has no rows"
 	if file, isOne := l.reader.(*tabular.Reader); isOne && file.OnlyHeader() {
 		text = "nothing would be written: " + onlyTop
@@ -92,7 +95,7 @@ func (l *loader) previewNoRows(ctx context.Context) error {
 	if err := l.countHeld(ctx); err != nil {
 		return err
 	}
-	l.report.note(text)
+	l.report.noteOn(tabular.Outcome, text)
 	l.report.preview = strings.Join(append([]string{text}, l.report.outcomes()...), "; ")
 	return nil
 }
@@ -100,6 +103,9 @@ func (l *loader) previewNoRows(ctx context.Context) error {
 // draftRest runs the dry run over b and all later batches.
 func (l *loader) draftRest(ctx context.Context, b *tabular.Batch, res ingest.Result) error {
 	for ctx.Err() == nil {
+		if err := l.checkBatch(b, &res); err != nil {
+			return err
+		}
 		counts := block{source: int64(b.Source)}
 		_, err := l.stage(ctx, b, &res, &counts)
 		if err != nil {

@@ -53,6 +53,8 @@ func (l *loader) readFile(ctx context.Context, emit func(block) error) error {
 	for first := int64(1); ; {
 		batch, err := l.reader.Next()
 		switch {
+		case l.strict.hasChanged(l.mapped, batch):
+			return l.withRowsIn(errChangedSinceCheck, first)
 		case errors.Is(err, io.EOF) && l.mapped < uint64(len(l.session.Hashes)):
 			return errFileChanged
 		case errors.Is(err, io.EOF):
@@ -127,7 +129,6 @@ func (l *loader) prepare(ctx context.Context, batch *tabular.Batch) (next block,
 	next.schema = l.mapping.rows.Schema().Version
 	switch {
 	case mapped.Lookup != nil:
-		l.widening.add(mapped.Lookup)
 		next.parts = [][]byte{tables.FromFile(mapped.Lookup).Encode()}
 	case part != nil:
 		next.parts = l.mapping.partition(&change.Change{Parts: []change.Part{part}})
@@ -143,6 +144,7 @@ func (l *loader) stage(ctx context.Context, batch *tabular.Batch, mapped *ingest
 	staged, err := stages.Run(ctx, batch, mapped, l.mapping.rows.Plan())
 	l.missing.note(&staged.Resolved, unread, l.oldIDs)
 	l.repeated.add(mapped.Lookup)
+	l.widening.add(mapped.Lookup)
 	counts.good = int64(mapped.Rows)
 	counts.stored = counts.good - staged.Held
 	counts.filtered = int64(len(mapped.Filtered))
@@ -164,7 +166,7 @@ func (l *loader) finishComparison(ctx context.Context, emit func(block) error) e
 		return emit(block{stored: int64(rows), target: target, schema: l.mapping.rows.Schema().Version, parts: l.mapping.partition(ch)})
 	}, leftOut)
 	if errors.Is(err, diff.ErrAllNew) {
-		l.allNewNotes = tally.Notes()
+		l.allNewNotes = tally.Notices()
 	}
 	if err == nil {
 		l.tally = &tally

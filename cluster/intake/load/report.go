@@ -27,10 +27,10 @@ type Report struct {
 	written  client.Written
 	created  string // the noun for created records: contact, or row for a look-up
 	reasons  map[string]int64
-	preview  string          // a dry run's text, which replaces the usual report
-	made     []string        // lines about schema changes
-	notes    []string        // other warnings
-	took     []time.Duration // the commit latency of each request
+	preview  string           // a dry run's text, which replaces the usual report
+	made     []tabular.Notice // lines about schema changes
+	notes    []tabular.Notice // other warnings
+	took     []time.Duration  // the commit latency of each request
 
 	triggers *protocol.Triggers
 	// suppressed is how many of the rejected rows of a dry run would not stop the load.
@@ -132,7 +132,12 @@ func (r *Report) noteColumns(b *tabular.Batch) {
 	}
 }
 
-func (r *Report) note(text string) { r.notes = append(r.notes, text) }
+// note adds a warning that only a declaration ends. Its text must say which.
+func (r *Report) note(text string) { r.noteOn(tabular.Undeclared, text) }
+
+func (r *Report) noteOn(topic tabular.Topic, texts ...string) {
+	r.notes = append(r.notes, topic.Notices(texts...)...)
+}
 
 // maxReasons bounds the number of distinct reasons, since a reason may quote a value.
 const maxReasons = 1000
@@ -207,11 +212,16 @@ func (r *Report) outcomes() (said []string) {
 }
 
 // lines returns what the report says beside its numbers.
-func (r *Report) lines() (said []string) {
+func (r *Report) lines() []string {
+	return slices.Concat(tabular.TextsOf(r.notices()), r.triggers.Lines(false))
+}
+
+// notices is the one list from which a report prints its warnings, and by which a strict load fails.
+func (r *Report) notices() (said []tabular.Notice) {
 	if r.tally != nil {
-		said = r.tally.Notes()
+		said = r.tally.Notices()
 	}
-	return slices.Concat(said, r.made, r.notes, r.triggers.Lines(false))
+	return slices.Concat(said, r.made, r.notes)
 }
 
 func counted(n int64, what string) string {

@@ -158,6 +158,9 @@ func (t *dryRunSpool) add(frame []byte) error {
 
 // fit applies schema changes. A dry run only obtains the schema that would result.
 func (l *loader) fit(ctx context.Context, fields []write.Field) (*schema.Schema, error) {
+	if l.strict != nil && slices.ContainsFunc(fields, func(f write.Field) bool { return f.Type.Storable() }) {
+		return nil, errChangedSinceCheck
+	}
 	t := l.dryRunSpool
 	if t == nil {
 		if err := l.preflight(ctx); err != nil {

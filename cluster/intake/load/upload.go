@@ -78,7 +78,7 @@ func (u *Upload) Copy(ctx context.Context, cfg Config, limits tabular.Options) (
 	}
 	err := copyInput(ctx, cfg, u.input(cfg.Stmt, limits), r)
 	if r.before > 0 {
-		r.note(counted(r.before, "row") + " of the file had been read by an earlier load")
+		r.noteOn(tabular.Outcome, counted(r.before, "row")+" of the file had been read by an earlier load")
 	}
 	out := protocol.Copied{
 		FileColumns: r.fileColumns, Columns: r.columns, Stored: r.stored, Created: r.written.Created, Rejected: r.rejected(), Filtered: r.filtered,

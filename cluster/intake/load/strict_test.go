@@ -1,0 +1,179 @@
+package load
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+
+	"github.com/musterdb/muster/engine/tabular"
+)
+
+// strictCopy is a statement to which advice can be added.
+type strictCopy struct{ target, file, mapping, options string }
+
+func (c strictCopy) String() string {
+	return fmt.Sprintf("COPY %s FROM '@/%s' (*%s) WITH (strict%s)", c.target, c.file, c.mapping, c.options)
+}
+
+// follow applies the first remedy of each point of a refusal.
+func (s *shop) follow(c strictCopy, refusal string) strictCopy {
+	for line := range strings.Lines(refusal) {
+		remedy, _, _ := strings.Cut(strings.TrimSpace(line), " -- ")
+		switch {
+		case strings.HasPrefix(remedy, "WITH ("):
+			c.options += ", " + remedy[len("WITH ("):len(remedy)-1]
+		case strings.HasPrefix(remedy, inMapping):
+			c.mapping += ", " + remedy[len(inMapping):]
+		case strings.HasPrefix(remedy, "CREATE "), strings.HasPrefix(remedy, "ALTER "):
+			for stmt := range strings.SplitSeq(strings.TrimSuffix(remedy, ";"), ";") {
+				s.ask(stmt)
+			}
+		}
+	}
+	return c
+}
+
+// refusesStrictly returns the error of a COPY that must fail without beginning a load or changing the schema.
+func (s *shop) refusesStrictly(text, want string) string {
+	s.t.Helper()
+	before := s.ask("SHOW DEFINITIONS") + s.ask("COUNT")
+	report, err := s.copy(s.t.Context(), text)
+	if err == nil || report != nil || !strings.Contains(err.Error(), want) {
+		s.t.Fatalf("%s is not refused for %q: %v, %v", text, want, report, err)
+	}
+	if s.ask("SHOW DEFINITIONS")+s.ask("COUNT") != before {
+		s.t.Errorf("%s has changed the base", text)
+	}
+	return err.Error()
+}
+
+func TestStrictLoadPassesAfterItsAdvice(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, "CREATE OBJECT card", "UPSERT CONTACT 'z' SET grows = 1, count = 1, city = 'Rome'", "CREATE ATTRIBUTE price DECIMAL(2)",
+		"CREATE ATTRIBUTE tags SET", "CREATE EVENT sale (no INT, item TEXT, state TEXT)")
+	const sales = "contact,time,no,item,state\n"
+	s.file("stored.csv", sales+"a,2026-01-05T10:00:07,1,hat,open\nb,2026-01-06,2,hat,open\nb,2026-01-06,2,belt,open\nc,2026-01-07,3,hat,open\n")
+	s.says("COPY sale FROM '@/stored.csv'")
+	s.file("parts/0.csv", sales+"p,2026-02-05,9,hat,open\n")
+	for _, c := range []struct{ want, target, path, rows, mapping, options string }{
+		{"CREATE ATTRIBUTE age INT;", "contacts", "", "id,age,First Name,select\na,1,Al,x", "", ""},
+		{"ALTER ATTRIBUTE grows TYPE DECIMAL", "contacts", "", "id,grows\na,1.25", "", ""},
+		{"city = CITY", "contacts", "", "ID,CITY\na,Oslo", "", ""},
+		{"dates = 'DD/MM/YYYY'", "contacts", "", "id,seen\na,01/02/2026 10:30\nb,13/02/2026 9:05", "", ""},
+		{"dates = 'MM/DD/YY'", "contacts", "", "id,day\na,1/2/26\nb,2/13/26", "", ""},
+		{"decimal = ','", "contacts", "", "id;price\na;1.200\nb;3,50", "", ""},
+		{"sets = '|'", "contacts", "", "id,tags\na,x|y", "", ""},
+		{"null = 'n/a', null = '-'", "contacts", "", "id,count\na,n/a\nb,-\nc,3", "", ""},
+		{"null = 'none'", "contacts", "f.json", `{"id":"a","count":"none"}`, "", ""},
+		{"taken as texts", "contacts", "", "id,city\na,NULL", "", ""},
+		{"of totals", "contacts", "", "id,count\na,1\nTotal,1", "", ""},
+		{"has no values", "contacts", "", "id,nothing\na,", "", ""},
+		{"has a value for", "contacts", "", "id,town\na,", ", city = town", ""},
+		{"mixes the currencies", "contacts", "", "id,price\na,$1\nb,€2", "", ""},
+		{"accept = 'ids'", "contacts", "", "id\n17.0", "", ""},
+		{"header = true", "contacts", "", "id,city", "", ""},
+		{"city = city", "contacts", "city=Bern/f.csv", "id\na", "", ""},
+		{"ALTER OBJECT card ADD (points INT);", "card", "", "contact,id,points\na,1,5", "", ""},
+		{"CREATE LOOKUP product (name TEXT) KEY sku;", "product", "", "sku,name\nx,hat", "", ", lookup_key = sku"},
+		{"key of an earlier row", "product", "", "sku,name\nx,hat\nx,belt", "", ""},
+		{"CREATE EVENT visit;", "visit", "", "contact,time\na,2026-01-05", "", ""},
+		{"sources = (store, batch)", "visit", "store=1/f.csv", "contact,time\na,2026-01-09", ", batch = '2026-01-05'", ""},
+		{"but for seconds", "sale", "", sales + "a,2026-01-05T10:00,1,hat,open", "", ", rows = 'overlap'"},
+		{"another time zone", "sale", "", sales + "a,2026-01-05T12:00:07,1,hat,open", "", ", rows = 'overlap'"},
+		{"broke the tie", "sale", "", sales + "c,2026-01-07,3,belt,open\nc,2026-01-07,3,hat,paid", "", ", rows = 'repeat'"},
+		{"which event is replaced", "sale", "", sales + "b,2026-01-06,2,sock,open", "", ", rows = 'corrected'"},
+		{"repeats the id", "sale", "", sales + "d,2026-01-06,4,hat,open\nd,2026-01-06,4,belt,open", "", ", " + byKey},
+		{"another contact has", "sale", "", sales + "e,2026-01-06,4,hat,open", "", ", " + byKey},
+		{"of an earlier file", "sale", "parts/*", sales + "p,2026-02-05,9,hat,open", "", ", rows = 'overlap'"},
+	} {
+		t.Run(c.want, func(t *testing.T) {
+			s.t = t
+			load := strictCopy{c.target, cmp.Or(c.path, "f.csv"), c.mapping, c.options}
+			s.file(strings.Replace(load.file, "*", "1.csv", 1), c.rows+"\n")
+			load = s.follow(load, s.refusesStrictly(load.String(), c.want))
+			s.says(load.String())
+		})
+	}
+}
+
+func manyPeople() string {
+	var rows strings.Builder
+	rows.WriteString("id,n\n")
+	for i := range tabular.BatchRows {
+		fmt.Fprintf(&rows, "c%d,1\n", i)
+	}
+	return rows.String()
+}
+
+func TestStrictLoadWritesNothingBeforeItsLastRow(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, "UPSERT CONTACT 'stays' SET n = 1")
+	pipe := filepath.Join(s.dir, "pipe")
+	if err := syscall.Mkfifo(pipe, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for last, want := range map[string]string{"x,many": "would become TEXT", "x,1,2": "no row is in", "Total,9": "of totals"} {
+		s.file("f.csv", manyPeople()+last)
+		s.refusesStrictly("COPY contacts FROM '@/f.csv' WITH (strict)", want)
+		go os.WriteFile(pipe, []byte(manyPeople()+last), 0o600)
+		s.refusesStrictly("COPY contacts FROM '@/pipe' WITH (strict)", want)
+	}
+	s.file("f.csv", "id,n\na,1\n")
+	s.refusesStrictly("COPY contacts FROM '@/f.csv' WITH (strict, delete_missing = 0)", "delete_missing = 1")
+	s.says("COPY contacts FROM '@/f.csv' WITH (strict, delete_missing = 1, dry_run)", "would be deleted")
+	s.says("COPY contacts FROM '@/f.csv' WITH (strict, delete_missing = 1)", "1 contact deleted")
+	s.file("f.csv", "id,n\na,1\nb,1,2\n")
+	s.says("COPY contacts FROM '@/f.csv' WITH (strict) ON ERROR SKIP", "1 rejected")
+	s.file("f.csv", "id,n\n")
+	s.refusesStrictly("COPY contacts FROM '@/f.csv' WITH (strict, header, delete_missing = 1)", "add allow_empty")
+	s.says("COPY contacts FROM '@/f.csv' WITH (strict, header, delete_missing = 1, allow_empty)", "1 contact deleted")
+}
+
+func TestStrictLoadRefusesTheSameNewRowsTwice(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, "CREATE EVENT visit")
+	s.file("f.csv", "contact,time\na,2026-01-05\n")
+	s.says("COPY visit FROM '@/f.csv' WITH (rows = 'new')")
+	s.refusesStrictly("COPY visit FROM '@/f.csv' WITH (rows = 'new', strict)", "the same file before")
+	s.says("COPY visit FROM '@/f.csv' WITH (strict) AGAIN", "1 row in")
+}
+
+func TestStrictLoadNoticesChangesAfterItsCheck(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	for _, c := range []struct {
+		want   string
+		change func()
+	}{
+		{"has changed since", func() { s.file("f.csv", "contact,time,no\na,2026-01-05T10:00,2\n") }},
+		{"has changed since", func() { s.ask("ALTER EVENT visit DROP no") }},
+		{"but for seconds", func() { s.ask("INSERT INTO visit (contact, time, no) VALUES ('a', '2026-01-05T10:00:07', 1)") }},
+	} {
+		s.ask("DROP EVENT IF EXISTS visit")
+		s.ask("CREATE EVENT visit (no INT)")
+		s.file("f.csv", "contact,time,no\na,2026-01-05T10:00,1\n")
+		var runs atomic.Int32
+		s.intercept(func(w http.ResponseWriter, r *http.Request, handler http.Handler) {
+			if strings.HasSuffix(r.URL.Path, "/schema") && runs.Add(1) == 2 {
+				c.change()
+			}
+			handler.ServeHTTP(w, r)
+		})
+		s.says("COPY visit FROM '@/f.csv' WITH (strict, rows = 'overlap')", "error:", c.want)
+		s.is("SELECT count(*) FROM visit WHERE time < '2026-01-05T10:00:01'", "0")
+	}
+}
+
+func TestUnclassifiedWarningStopsAStrictLoad(t *testing.T) {
+	report := newReport()
+	report.note("something new")
+	if err := (&strictLoad{accepted: tabular.Topics()}).checkReport(report); err == nil {
+		t.Error("the warning was let through")
+	}
+}

@@ -1,0 +1,62 @@
+package tabular
+
+// Notice is one thing that a load has to say beside its numbers. It stops a strict COPY, unless its topic is Outcome or the statement
+// accepts that topic.
+type Notice struct {
+	Topic Topic
+	Text  string
+	// Remedies are statements or clauses, any one of which ends the notice. They may be left to the Text.
+	Remedies []string
+	// Silent marks a guess that only a strict COPY mentions.
+	Silent bool
+}
+
+// Topic is a kind of notices, as the option accept of COPY names it.
+type Topic string
+
+// The topics that no statement names.
+const (
+	Undeclared Topic = ""        // only a declaration ends it
+	Outcome    Topic = "outcome" // it follows from what is declared, and is neither a guess nor a warning
+)
+
+// The topics that a statement may accept.
+const (
+	TopicSkippedLines  Topic = "skipped_lines"
+	TopicUnusedColumns Topic = "unused_columns"
+	TopicEmptyColumns  Topic = "empty_columns"
+	TopicHiddenCells   Topic = "hidden_cells"
+	TopicFormats       Topic = "formats"
+	TopicNulls         Topic = "nulls"
+	TopicCurrencies    Topic = "currencies"
+	TopicIDs           Topic = "ids"
+	TopicRepeatedRows  Topic = "repeated_rows"
+	TopicSharedKeys    Topic = "shared_keys"
+	TopicSimilarEvents Topic = "similar_events"
+)
+
+// Topics returns those that a statement may accept.
+func Topics() []Topic {
+	return []Topic{
+		TopicSkippedLines, TopicUnusedColumns, TopicEmptyColumns, TopicHiddenCells, TopicFormats, TopicNulls, TopicCurrencies, TopicIDs,
+		TopicRepeatedRows, TopicSharedKeys, TopicSimilarEvents,
+	}
+}
+
+// Notices returns a notice of the topic for each text.
+func (t Topic) Notices(texts ...string) (notices []Notice) {
+	for _, text := range texts {
+		notices = append(notices, Notice{Topic: t, Text: text})
+	}
+	return notices
+}
+
+// TextsOf returns what the report of a load says of some notices.
+func TextsOf(notices []Notice) (texts []string) {
+	for _, n := range notices {
+		if !n.Silent {
+			texts = append(texts, n.Text)
+		}
+	}
+	return texts
+}
