@@ -8,6 +8,7 @@ import (
 
 	"github.com/musterdb/muster/engine/exec/cache"
 	"github.com/musterdb/muster/engine/exec/eval"
+	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
@@ -31,6 +32,7 @@ type Shard struct {
 	leaves *cache.Set
 
 	indexes valueIndexes
+	keys    match.KeyFilters
 
 	observer Observer // of the goroutine that applies
 	changes  uint64   // see Changes
@@ -110,14 +112,38 @@ func (s *Shard) Apply(ch *change.Change, stamp int64) (change.Result, error) {
 		return change.Result{}, ErrShardClosed
 	}
 	setStamp(ch, stamp)
-	return s.finish(s.st.Prepare(ch))
+	prepared, err := s.st.Prepare(ch)
+	if err != nil {
+		return s.finish(prepared, err)
+	}
+	// Preparing has looked for the replaced events anyway, so only a change that was overtaken is prepared twice.
+	revision := s.keys.Revise(&s.st.View, ch, prepared.Unreplaced())
+	if revision != nil {
+		prepared.Abort()
+		s.settle()
+		ch = revision.Change
+		prepared, err = s.st.Prepare(ch)
+	}
+	res, err := s.finish(prepared, err)
+	if err != nil {
+		return res, err
+	}
+	s.keys.Note(ch)
+	if revision != nil {
+		res.Add(&revision.LeftOut)
+	}
+	return res, nil
 }
+
+// ReleaseIdle frees what the shard keeps for loads with a key, unless one has written since the last call.
+func (s *Shard) ReleaseIdle() { s.keys.ReleaseIdle() }
 
 // Import is Apply for a piece of storage.Export.
 func (s *Shard) Import(piece []byte) (change.Result, error) {
 	if s.isClosed() {
 		return change.Result{}, ErrShardClosed
 	}
+	s.keys.Release()
 	return s.finish(s.st.PrepareImport(piece))
 }
 
@@ -211,6 +237,9 @@ func (s *Shard) ApplyEvents(list []*change.Change, stamp int64) []change.Result 
 		setStamp(ch, stamp)
 		all.Parts = append(all.Parts, ch.Parts...)
 	}
+	if !s.keys.StandTogether(&s.st.View, all.Parts) {
+		return nil
+	}
 	prepared, err := s.st.PrepareFew(all, mostCreated)
 	if err != nil {
 		s.settle()
@@ -218,6 +247,7 @@ func (s *Shard) ApplyEvents(list []*change.Change, stamp int64) []change.Result 
 	}
 	s.commit(prepared)
 	s.shareTexts()
+	s.keys.Note(all)
 	return prepared.Each()
 }
 

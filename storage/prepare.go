@@ -28,6 +28,8 @@ type Prepared struct {
 	replaced []tile.Removed // what the last part has removed, if the next one replaces that row by row
 	serials  uint64         // how many the change has drawn
 
+	unreplaced map[*change.Track][]uint32
+
 	schema *schema.Schema                 // as the parts so far leave it
 	types  map[schema.AttrID]schema.Type  // of its attributes, once a part changed it
 	next   int                            // rows as the parts so far leave them
@@ -137,7 +139,10 @@ func (p *Prepared) part(i int, part change.Part, rest []change.Part) error {
 	case *change.Delete:
 		return p.delete(c)
 	case *change.DeleteEvents:
-		return p.deleteEvents(c, len(rest) > 0 && c.IsReplacedBy(rest[0]))
+		if len(rest) > 0 && c.IsReplacedBy(rest[0]) {
+			return p.replaceEvents(c, rest[0].(*change.Track))
+		}
+		return p.deleteEvents(c, false)
 	case *change.Objects:
 		return p.objects(i, c)
 	case *change.Maintain:

@@ -50,6 +50,26 @@ func (p *Prepared) deleteEvents(c *change.DeleteEvents, isReplaced bool) error {
 	return nil
 }
 
+// replaceEvents removes the events that the rows of the next part replace.
+func (p *Prepared) replaceEvents(c *change.DeleteEvents, next *change.Track) error {
+	if err := p.deleteEvents(c, true); err != nil || next.Check == nil {
+		return err
+	}
+	for row, old := range p.replaced {
+		if old.Found {
+			continue
+		}
+		if p.unreplaced == nil {
+			p.unreplaced = map[*change.Track][]uint32{}
+		}
+		p.unreplaced[next] = append(p.unreplaced[next], uint32(row))
+	}
+	return nil
+}
+
+// Unreplaced returns, of the parts that have a Check, the rising rows whose old events are gone. Commit would store them all the same.
+func (p *Prepared) Unreplaced() map[*change.Track][]uint32 { return p.unreplaced }
+
 // removeByID removes the stored events that have the ids of a batch's, and returns them by its rows. Without anyTime they must have
 // the same times too.
 func (p *Prepared) removeByID(b *tile.Batch, anyTime bool) []tile.Removed {

@@ -128,6 +128,9 @@ const VersionOfPreconditions = 13
 // VersionOfDeclaredLabels is the first version of the cluster under which an event type declares batch labels and sources.
 const VersionOfDeclaredLabels = 13
 
+// VersionOfEventChecks is the first version of the cluster whose shards know change.EventCheck.
+const VersionOfEventChecks = 13
+
 // VersionOfFolderColumns is the first version of the cluster whose programs know schema.Form.FromFolder.
 const VersionOfFolderColumns = 13
 

@@ -341,6 +341,7 @@ type Written struct {
 	Repeated   uint64 `json:"repeated"` // rows that were in by an earlier sending of the block
 	Missing    uint64 `json:"missing"`  // rows of contacts that do not exist and were not to be created
 	Skipped    uint64 `json:"skipped"`  // rows of contacts that exist and were only to be created
+	Outdated   uint64 `json:"outdated"` // rows whose events another write has replaced during the load
 	Erased     uint64 `json:"erased"`   // rows of contacts that were erased during the load
 	Rejected   uint64 `json:"rejected"` // rows that only the server could tell not to fit
 	Errors     []struct {
@@ -358,6 +359,7 @@ func (w *Written) Add(by *Written) {
 	w.Repeated += by.Repeated
 	w.Missing += by.Missing
 	w.Skipped += by.Skipped
+	w.Outdated += by.Outdated
 	w.Erased += by.Erased
 	w.Rejected += by.Rejected
 	w.Errors = append(w.Errors, by.Errors...)

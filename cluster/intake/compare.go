@@ -30,7 +30,7 @@ func (w *Writer) Compare(ctx context.Context, base string, q *diff.Question) (*d
 	c := &comparison{node: w.node, sch: sch, question: q, allow: blockBudget(memory)}
 	defer c.close()
 	switch q.Kind {
-	case diff.AskHorizon, diff.AskFilter, diff.AskPasts, diff.AskTargets, diff.AskExtend, diff.AskConsent:
+	case diff.AskHorizon, diff.AskFilter, diff.AskPasts, diff.AskTargets, diff.AskMerging, diff.AskExtend, diff.AskConsent:
 		return c.identities(ctx)
 	}
 	if err := c.prepare(); err != nil {
@@ -241,10 +241,12 @@ func allDetailed(answers []match.Answer) bool {
 func (c *comparison) totals(ctx context.Context) (*diff.Answer, error) {
 	q := &match.Question{Kind: c.question.Kind, Spec: c.spec, Span: c.question.Span, Scope: c.question.Scope, EventIDs: c.question.EventIDs}
 	q.Survey = c.question.Survey
+	q.Claimants = c.question.Claimants
 	answers, err := c.askShards(ctx, func(int) *match.Question { return q })
 	all := &diff.Answer{CutOff: c.node.Catalog().NewestLoadIsCutOff(loadKey(c.sch, diff.KeyPrefix(c.question.Target)))}
 	all.Detailed = allDetailed(answers)
 	all.CanDeclare = c.node.NeedVersion(catalog.VersionOfDeclaredLabels) == nil
+	all.TakesChecks = c.node.NeedVersion(catalog.VersionOfEventChecks) == nil
 	for i := range answers {
 		all.Found = all.Found || answers[i].Found
 		all.StoredIDs = append(all.StoredIDs, answers[i].StoredIDs...)

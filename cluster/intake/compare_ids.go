@@ -42,8 +42,15 @@ func (c *comparison) identities(ctx context.Context) (_ *diff.Answer, err error)
 		return nil, badQuestion("its block is no list of at most %d ids", tabular.BatchRows)
 	}
 	answer := &diff.Answer{}
-	if q.Kind == diff.AskTargets {
-		answer.Targets, err = registry.InMergeSince(ctx, q.Horizon, identity.ListOf(&list.IDs))
+	since := q.Horizon
+	if q.Kind == diff.AskMerging {
+		since, err = node.ReadHorizon(ctx, c.node, c.sch)
+		if err != nil {
+			return nil, err
+		}
+	}
+	if q.Kind == diff.AskTargets || q.Kind == diff.AskMerging {
+		answer.Targets, err = registry.InMergeSince(ctx, since, identity.ListOf(&list.IDs))
 	} else {
 		answer.Pasts, err = registry.Pasts(ctx, identity.ListOf(&list.IDs))
 	}

@@ -49,6 +49,9 @@ func (in *upload) beginCopy(ctx context.Context, req *Request) (done func(), _ e
 		memory.Close()
 	}
 	cfg := diff.Config{Stmt: in.stmt, Options: options, Ask: in.oldIDs.Asking(c.Ask), DryRun: req.Effects.DryRun, Memory: memory, Parts: c.Parts, Reworded: c.Reworded}
+	cfg.Flush = func(context.Context) (diff.Overtaken, error) {
+		return diff.Overtaken{New: in.total.Skipped, Replacements: in.total.Outdated, Unknown: in.total.Repeated}, nil
+	}
 	if cfg.Reworded == nil {
 		cfg.Reworded = print.Options
 	}
@@ -79,6 +82,10 @@ func (in *upload) finishCopy(ctx context.Context) error {
 	}
 	tally.Dropped(in.total.Duplicates)
 	in.total.Duplicates = 0
+	if diff.HasEvents(sch, in.stmt.Target.Name) { // the tally has these
+		in.total.Skipped = 0
+		in.total.Outdated = 0
+	}
 	if summary := tally.Summary(); summary != "" {
 		in.total.Notes = append(in.total.Notes, summary)
 	}

@@ -174,7 +174,7 @@ func (w *Writer) LoadBlocks(ctx context.Context, base string, blocks []Block) ([
 		w.wrote(res.Result, len(res.Rejected))
 		in := &upload{total: &Result{
 			Created: res.Created, Updated: res.Updated, Events: res.Events, Duplicates: res.Duplicates, Objects: res.Objects, Repeated: res.Repeated, Missing: res.Missing,
-			Skipped: res.Skipped, Removed: res.Removed, Erased: int64(res.Erased),
+			Skipped: res.Skipped, Outdated: res.Outdated, Removed: res.Removed, Erased: int64(res.Erased),
 			Table: tableOf(sch, all[i].Change),
 		}}
 		in.countRefused(res.Rejected)
@@ -330,7 +330,7 @@ func (w *Writer) checkBlock(sch *schema.Schema, ch *change.Change, replaces bool
 				return errors.New("a block holds rows, and removes events only in a load that replaces some")
 			}
 		case *change.Track:
-			if p.Corrects && !replaces || slices.ContainsFunc(p.Props, change.IsHidden) {
+			if (p.Corrects || p.Check.MayReplace()) && !replaces || slices.ContainsFunc(p.Props, change.IsHidden) {
 				return errors.New("a block has no hidden properties, and corrects events only in a load that replaces some")
 			}
 			for _, t := range p.Times {

@@ -78,6 +78,7 @@ type Result struct {
 	Repeated   uint64     `json:"repeated,omitempty"` // rows that an earlier attempt already stored
 	Missing    uint64     `json:"missing,omitempty"`  // rows of contacts that do not exist and were not to be created
 	Skipped    uint64     `json:"skipped,omitempty"`  // rows of contacts that exist and were only to be created
+	Outdated   uint64     `json:"outdated,omitempty"` // rows of a block whose events another write has replaced
 	Removed    uint64     `json:"removed,omitempty"`  // events that a COPY has replaced or removed
 	Filtered   int64      `json:"filtered,omitempty"` // rows that the WHERE of a COPY has left out
 	Erased     int64      `json:"erased,omitempty"`   // rows of erased contacts that were left out
@@ -372,6 +373,7 @@ func (in *upload) countWritten(done node.Written) {
 	in.total.Repeated += done.Repeated
 	in.total.Missing += done.Missing
 	in.total.Skipped += done.Skipped
+	in.total.Outdated += done.Outdated
 	in.total.Removed += done.Removed
 	in.total.Erased += int64(done.Erased)
 }

@@ -127,6 +127,7 @@ func (u *maintenance) run() {
 			return
 		case <-ticker.C:
 			u.scheduleRetention()
+			u.releaseIdle()
 		case <-u.wake:
 			// After a load the shards are compacted first, so that the images have the compact form.
 		case <-u.afterLoad.C:
@@ -162,6 +163,13 @@ func (u *maintenance) housekeep() {
 			u.due[t] = true
 			u.mu.Unlock()
 		}
+	}
+}
+
+// releaseIdle frees what loads have left in the shards. Followers have that too.
+func (u *maintenance) releaseIdle() {
+	for _, g := range u.n.locals() {
+		g.sm.ReleaseIdle()
 	}
 }
 

@@ -107,6 +107,8 @@ func versionOfPart(part change.Part) uint64 {
 		return catalog.VersionOfPreconditions
 	case isObjects && o.If != change.Always:
 		return catalog.VersionOfConditions
+	case isTrack && t.Check != nil:
+		return catalog.VersionOfEventChecks
 	case isUpsert && u.Messages.MayRepeat:
 		return catalog.VersionOfHorizons
 	case change.HasAuthorships(part):

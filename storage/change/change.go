@@ -223,6 +223,8 @@ type Track struct {
 	Urgent   bool
 	Props    []Column // schema.PropSerial and schema.PropOrigin may be among them
 	Messages Messages // only Earliest and Resent count
+	// Check may be nil. It excludes Existing, Corrects and Messages.
+	Check *EventCheck
 }
 
 // Rows returns the number of events.

@@ -122,6 +122,9 @@ func tooManyRows(n int) error {
 }
 
 func checkTrack(t *Track) error {
+	if t.Check != nil && (t.Existing || t.Corrects || t.Messages.Any()) {
+		return errors.New("only plain events have a check")
+	}
 	n := t.Rows()
 	if err := tooManyRows(n); err != nil {
 		return err

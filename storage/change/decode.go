@@ -76,7 +76,7 @@ func decode(m *Memory, b []byte, allow func(bytes int) error, took func(part []b
 // OnlyEvents says whether an encoded change has one part, which adds events.
 func OnlyEvents(b []byte) bool {
 	header, b := CutHeader(b)
-	return header.Leaves == 0 && len(b) > 2 && b[1] == 1 && (b[2] == kindTrack || b[2] == kindTrackIDs || b[2] == kindTrackExisting)
+	return header.Leaves == 0 && len(b) > 2 && b[1] == 1 && (b[2] == kindTrack || b[2] == kindTrackIDs || b[2] == kindTrackExisting || b[2] == kindEventCheck)
 }
 
 // decoder reads bytes; after the first error it returns zeroes.
@@ -241,6 +241,8 @@ func (d *decoder) part() Part {
 		t := d.track()
 		t.Existing = true
 		return t
+	case kindEventCheck:
+		return d.checkedTrack()
 	case kindCorrects:
 		return d.correctingTrack()
 	case kindDelete:

@@ -46,6 +46,8 @@ const (
 	kindObjectsIf    // an Objects with If
 	kindSettle       // a Maintain with Settling
 	kindPrecondition // the Precondition of the part that follows
+
+	kindEventCheck // the Check of the Track that follows
 )
 
 // Encode appends the bytes of a valid change to dst. Equal changes have equal bytes.
@@ -120,6 +122,9 @@ func (e *encoder) part(p Part) {
 	case *Upsert:
 		e.upsert(p)
 	case *Track:
+		if p.Check != nil {
+			e.eventCheck(p.Check)
+		}
 		if p.Corrects {
 			e.byte(kindCorrects)
 		}

@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
+	"time"
 )
 
 // export is the shop's database at one moment, as files.
@@ -45,7 +47,16 @@ func (t turn) load() bool {
 		loaded = t.yesterdaysExport
 	}
 	t.yesterdaysExport = today
+	var retry sync.WaitGroup
+	if t.oneIn(2) { // the scheduler takes the job for dead, and starts it again from another folder
+		delay := upTo(t.random, 30*time.Millisecond)
+		t.spawn(&retry, func() {
+			t.sleep(delay)
+			t.loadExport(loaded)
+		})
+	}
 	t.loadExport(loaded)
+	t.outside(retry.Wait)
 	return true
 }
 

@@ -34,7 +34,8 @@
 //   - A stored event is removed in the same command that stores its replacement.
 //   - A load that replaces changes nothing unless the whole file could be read.
 //
-// The comparison is not atomic with the writes. Two overlapping files that load at the same time may both store an event.
+// The comparison is not atomic with the writes, so the shards check keys and replaced events (overtaken.go). Two files that load at the
+// same time may both store a new event that has neither a key nor an ID.
 //
 // # Contacts, objects and look-ups
 //

@@ -34,6 +34,7 @@ type events struct {
 	declared    schema.CopyDefaults // by the type
 	sources     []string            // those that the type declares, and later the folders that turn out to be some
 	storedProps []schema.Property
+	takesChecks bool          // see Answer; of a new type it is known only after the last row
 	part        *earlierParts // nil unless the COPY is one of several
 
 	// These grow while the file is read.
@@ -45,12 +46,13 @@ type events struct {
 	hasUTCTimes bool       // some are written in UTC; only known if Options.inUTC is set
 	passed      int64      // rows that were not held
 	heldRows    int64
-	inExtent    int64        // held rows that may share a minute with a stored event
-	overlapping int64        // those that do so by their own time, whatever their id or key
-	nearExtent  int64        // held rows within probeReach of one
-	inRange     int64        // rows in the range that is replaced
-	expired     int64        // rows before keptSince
-	rejected    rejectedRows // only if a range is replaced
+	inExtent    int64                    // held rows that may share a minute with a stored event
+	overlapping int64                    // those that do so by their own time, whatever their id or key
+	nearExtent  int64                    // held rows within probeReach of one
+	inRange     int64                    // rows in the range that is replaced
+	expired     int64                    // rows before keptSince
+	rejected    rejectedRows             // only if a range is replaced
+	propIDs     map[string]schema.PropID // as the last rows had them
 	held        held
 	repeats     repeatFinder
 	overlap     fileOverlap
@@ -68,6 +70,7 @@ type events struct {
 func (e *events) begin(ctx context.Context, sch *schema.Schema) error {
 	e.tally = Tally{events: true, dryRun: e.DryRun}
 	e.rowSources = []scope{{}}
+	e.propIDs = map[string]schema.PropID{}
 	e.newPass()
 	event, exists := sch.Event(e.Stmt.Target.Name)
 	if !exists {
@@ -99,6 +102,7 @@ func (e *events) begin(ctx context.Context, sch *schema.Schema) error {
 		return err
 	}
 	e.stored = answer.Extent
+	e.takesChecks = answer.TakesChecks
 	e.afterCutOff = answer.CutOff && !e.InsideRun || e.AfterCutOff
 	e.part = e.Parts.into(typeOfBase{sch.Base, event.ID}, e.stored)
 	// An id or a key means the same event in whichever part, and a range is listed as it is now.
@@ -262,6 +266,7 @@ func (e *events) columnsOf(track *change.Track, plan *write.MappingPlan) []int {
 	columns := make([]int, len(track.Props))
 	for i, prop := range track.Props {
 		columns[i] = e.column(names[prop.ID], prop.Type)
+		e.propIDs[names[prop.ID]] = schema.PropID(prop.ID)
 	}
 	return columns
 }
@@ -327,6 +332,9 @@ func (e *events) finish(ctx context.Context, write Write, leftOut LeftOut) error
 			return err
 		}
 	}
+	if err := e.learnOfChecks(ctx); err != nil {
+		return err
+	}
 	// Every check that can refuse the load is above, so a refusal leaves the held rows unwritten.
 	isAllNew := e.heldRows > 0 && e.tally.New == e.heldRows && !o.Replaces()
 	if isAllNew && e.CanRestart && (p.pairs > 0 && !o.isDeclared() || e.Stmt.By != nil) {
@@ -335,7 +343,10 @@ func (e *events) finish(ctx context.Context, write Write, leftOut LeftOut) error
 	if err := p.writeRows(ctx, write, leftOut); err != nil {
 		return err
 	}
-	return e.writeRemovals(ctx, write)
+	if err := e.writeRemovals(ctx, write); err != nil {
+		return err
+	}
+	return p.writeOvertaken(ctx, write)
 }
 
 // compare returns the pass that has the final verdict of each held row.

@@ -67,11 +67,13 @@ func (p *pass) noteSharedIDs(ctx context.Context) error {
 	for c, column := range p.columns {
 		spec.Columns[c].Key = p.identifiesAcrossContacts(column)
 	}
-	ids, places, err := p.idsOfNewRows(&spec)
+	ids, claimants, places, err := p.idsOfNewRows(&spec)
 	if err != nil || len(ids) == 0 {
 		return err
 	}
-	answer, err := p.Ask(ctx, p.questionAboutOwners(ids))
+	q := p.questionAboutOwners(ids)
+	q.Claimants = claimants // another load may have stored the rows since their comparison
+	answer, err := p.Ask(ctx, q)
 	if err != nil || len(answer.StoredIDs) == 0 {
 		return err
 	}
@@ -124,7 +126,7 @@ func (p *pass) questionAboutOwners(ids []uint64) *Question {
 }
 
 // idsOfNewRows returns the ids of the first new rows that may be stored events. Unless rows are corrections, they have kept their times.
-func (p *pass) idsOfNewRows(spec *match.Spec) (ids []uint64, places []rowPosition, _ error) {
+func (p *pass) idsOfNewRows(spec *match.Spec) (ids []uint64, claimants []byte, places []rowPosition, _ error) {
 	mayBeStored := p.stored
 	if p.Options.correctsIdentified() {
 		mayBeStored = match.Always
@@ -139,7 +141,7 @@ func (p *pass) idsOfNewRows(spec *match.Spec) (ids []uint64, places []rowPositio
 		}
 		track, err := p.held.track(block)
 		if err != nil {
-			return nil, nil, err
+			return nil, nil, nil, err
 		}
 		identityOf := p.identitiesOf(spec, track, p.held.blocks[block].columns)
 		for _, row := range rows {
@@ -148,11 +150,12 @@ func (p *pass) idsOfNewRows(spec *match.Spec) (ids []uint64, places []rowPositio
 			}
 			if id := identityOf(int(row)); id != 0 && mayBeStored.Has(track.Times[row]) && len(ids) < maxSharedIDs {
 				ids = append(ids, id)
+				claimants = match.AppendClaimant(claimants, track.Contact(int(row)))
 				places = append(places, positionOf(block, int(row)))
 			}
 		}
 	}
-	return ids, places, nil
+	return ids, claimants, places, nil
 }
 
 // refuseMovedEvents asks about a new row that has the identity and the time of another contact's event, unless the file or the base

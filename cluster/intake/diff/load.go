@@ -39,6 +39,8 @@ type Config struct {
 
 	// CanRestart says that the caller can reread the rows, and handles ErrAllNew.
 	CanRestart bool
+	// Flush waits until the changes of Finish so far are applied. It may be nil in a dry run.
+	Flush func(context.Context) (Overtaken, error)
 	// Reworded returns the statement's text with additional options.
 	Reworded func([]ast.Option) string
 	// Strict keeps the load from guessing. The caller must have checked Options.Undeclared.
@@ -96,6 +98,9 @@ func (l *Load) Add(ctx context.Context, batch *tabular.Batch, mapped *ingest.Res
 
 // Extent returns the time range of the stored events when the load began. The rows must be events.
 func (l *Load) Extent() match.Span { return l.events.stored }
+
+// KeyCheck returns what the rows need that are stored after ErrAllNew. It is nil without a key.
+func (l *Load) KeyCheck() *change.EventCheck { return l.events.keyCheck() }
 
 // MayRefuse says whether the stored events could make Finish refuse the load. l may be nil.
 func (l *Load) MayRefuse() bool {

@@ -19,7 +19,7 @@ func (p *pass) checkMerges(ctx context.Context) error {
 	if !p.Options.Replaces() || !p.isIdentified() || spec.TimeInKey || p.stored.Empty() {
 		return nil
 	}
-	ids, err := p.newIDsInMerges(ctx, &spec)
+	ids, err := p.newIDsInMerges(ctx, &spec, AskTargets)
 	if err != nil || len(ids) == 0 {
 		return err
 	}
@@ -41,8 +41,8 @@ func (p *pass) checkMerges(ctx context.Context) error {
 	return nil
 }
 
-// newIDsInMerges returns the identities of the new rows whose contacts have taken part in a merge since the load began.
-func (p *pass) newIDsInMerges(ctx context.Context, spec *match.Spec) (ids []uint64, _ error) {
+// newIDsInMerges returns the identities of the new rows whose contacts are among the Targets of a kind of question.
+func (p *pass) newIDsInMerges(ctx context.Context, spec *match.Spec, kind match.Kind) (ids []uint64, _ error) {
 	for block := range p.held.blocks {
 		rows := p.verdicts.rowsWith(block, unpaired)
 		if len(rows) == 0 {
@@ -56,7 +56,7 @@ func (p *pass) newIDsInMerges(ctx context.Context, spec *match.Spec) (ids []uint
 		for _, row := range rows {
 			contacts.Append(track.Contact(int(row)))
 		}
-		answer, err := p.Ask(ctx, idsQuestion(AskTargets, p.Stmt.Target.Name, contacts))
+		answer, err := p.Ask(ctx, idsQuestion(kind, p.Stmt.Target.Name, contacts))
 		if err != nil || answer.Withheld {
 			return nil, err
 		}

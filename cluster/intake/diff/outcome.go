@@ -9,7 +9,6 @@ import (
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/phrase"
-	"github.com/musterdb/muster/storage/change"
 )
 
 // This file turns a pass and its ruling into counts, notes and changes.
@@ -164,29 +163,25 @@ func (p *pass) writeRows(ctx context.Context, write Write, leftOut LeftOut) (err
 		if err := cmp.Or(ctx.Err(), p.listLeftOut(block, pairs, leftOut), p.rememberBlock(block)); err != nil {
 			return err
 		}
-		added := p.verdicts.rowsWith(block, unpaired)
-		victims := slices.DeleteFunc(pairs, func(pair entry) bool { return p.verdicts.of(pair.position) != replaces })
-		if len(added)+len(victims) == 0 {
-			continue
-		}
-		track, err := p.held.track(block)
-		if err != nil {
-			return err
-		}
-		ch := &change.Change{Parts: replacement(track, victims)}
-		track.Corrects = track.EventIDs != nil && p.mayMoveByID()
-		switch len(added) {
-		case 0:
-		case track.Rows():
-			ch.Parts = append(ch.Parts, track)
-		default:
-			ch.Parts = append(ch.Parts, change.Pick(track, added))
-		}
-		if err := write(ch, len(added)+len(victims)); err != nil {
+		if err := p.writeBlock(block, pairs, write); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// writeBlock emits a block's rows that are new or replace an event. It changes pairs, which are the block's unequal ones.
+func (p *pass) writeBlock(block int, pairs []entry, write Write) error {
+	added := p.verdicts.rowsWith(block, unpaired)
+	victims := slices.DeleteFunc(pairs, func(pair entry) bool { return p.verdicts.of(pair.position) != replaces })
+	if len(added)+len(victims) == 0 {
+		return nil
+	}
+	ch, err := p.changeOf(block, victims, added)
+	if err != nil {
+		return err
+	}
+	return write(ch, len(added)+len(victims))
 }
 
 // listLeftOut reports a block's rows that are dropped as conflicts or as repeated ids.

@@ -42,7 +42,8 @@ type Question struct {
 	Cursor Cursor         `json:"cursor"`
 	Survey match.Survey   `json:"survey,omitempty"`
 
-	EventIDs []uint64 `json:"event_ids,omitempty"`
+	EventIDs  []uint64 `json:"event_ids,omitempty"`
+	Claimants []byte   `json:"claimants,omitempty"`
 
 	// LastEvents has, by former ids, the time in ms of the newest event that the COPY gives to the merge target.
 	LastEvents map[string]int64 `json:"last_events,omitempty"`
@@ -107,6 +108,8 @@ type Answer struct {
 	Withheld  bool // with effects or Show: the caller may not read, so there are none. With pasts: the server keeps none
 	// CanDeclare comes with a count. It says that all nodes know declared labels and sources, and scope each row by its own values.
 	CanDeclare bool
+	// TakesChecks comes with the extent. It says that all nodes know change.EventCheck.
+	TakesChecks bool
 
 	Pasts   map[string]identity.Past
 	Horizon node.Horizon

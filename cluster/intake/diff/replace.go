@@ -41,6 +41,9 @@ func (p *pass) pairRange(ctx context.Context) (err error) {
 			return err
 		}
 	}
+	if err := p.claimLateEvents(ctx); err != nil {
+		return err
+	}
 	p.listedVerdicts, err = newVerdictTable(&p.listed, p.memory)
 	if err != nil {
 		return err

@@ -248,10 +248,11 @@ type loader struct {
 	bufferSlots chan struct{} // a semaphore with one slot per bufferSlotBytes bytes of uncommitted blocks
 
 	mu           sync.Mutex
-	announced    uint64        // blocks of which the server has the hash
-	committed    checkpoint    // the committed prefix; guarded by mu
-	commitSignal chan struct{} // signals that the committed prefix has grown
-	mapped       uint64        // blocks emitted by this run or committed by earlier ones
+	announced    uint64         // blocks of which the server has the hash
+	committed    checkpoint     // the committed prefix; guarded by mu
+	commitSignal chan struct{}  // signals that the committed prefix has grown
+	overtaken    diff.Overtaken // of the committed blocks; guarded by mu
+	mapped       uint64         // blocks emitted by this run or committed by earlier ones
 }
 
 // awaitCommitted waits until every emitted block is committed.
@@ -269,6 +270,30 @@ func (l *loader) awaitCommitted(ctx context.Context) error {
 			return ctx.Err()
 		}
 	}
+}
+
+// flush is diff.Config.Flush.
+func (l *loader) flush(ctx context.Context) (diff.Overtaken, error) {
+	err := l.awaitCommitted(ctx)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.overtaken, err
+}
+
+// countOvertaken takes the events that the shards' checks have left out from the result of a block.
+func (l *loader) countOvertaken(w *client.Written) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.overtaken.New += w.Skipped
+	l.overtaken.Replacements += w.Outdated
+	l.overtaken.Unknown += w.Repeated
+	if l.comparison == nil {
+		w.Duplicates += w.Skipped
+	} else {
+		l.report.stored -= int64(w.Skipped + w.Outdated)
+	}
+	w.Skipped = 0
+	w.Missing = 0 // events to remove that are gone already
 }
 
 // checkpoint is the committed prefix of the file, including earlier runs of a positional load.
@@ -759,6 +784,9 @@ func (l *loader) acknowledge(b block, w *client.Written) error {
 	rejected := uint64(len(b.rejected))
 	if w != nil {
 		w = b.withoutListed(w)
+		if l.hasEvents {
+			l.countOvertaken(w)
+		}
 		l.report.created = b.creates()
 		l.report.add(w)
 		rejected += w.Rejected

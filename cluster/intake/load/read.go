@@ -119,6 +119,9 @@ func (l *loader) prepare(ctx context.Context, batch *tabular.Batch) (next block,
 		part = staged.Resolved.Part
 		next.suppressedSent = staged.Suppressed
 	}
+	if track, isTrack := part.(*change.Track); isTrack && l.comparedBy != nil {
+		track.Check = l.comparedBy.comparison.KeyCheck()
+	}
 	if staged.Held > 0 { // the block lacks the buffered rows, so spoil its hash to prevent a positional resume
 		next.hash = ^next.hash
 	}

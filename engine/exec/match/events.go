@@ -75,31 +75,38 @@ func (c *Candidates) Insert(shard *Candidates, rows []uint32) {
 const rowBytes = 96
 
 // events finds the candidates of the rows of a question. contacts has the shard row of each, or NoContact.
-func (s Shard) events(q *Question, contacts []uint32) (_ Answer, err error) {
-	if err := s.Memory.Take(len(contacts) * rowBytes); err != nil {
+func (s Shard) events(q *Question, contacts []uint32) (Answer, error) {
+	m, err := s.match(&q.Spec, q.Events, contacts)
+	if err != nil {
 		return Answer{}, err
 	}
-	spec := &q.Spec
-	m := &matcher{search: search{Shard: s, event: spec.Event, lookup: spec.Lookup}, spec: spec, shows: q.Show}
-	m.keyOfRow = slices.Repeat([]int32{noKey}, len(contacts))
-	m.timeOfRow = make([]int64, 0, len(contacts))
-	for _, part := range q.Events {
-		m.timeOfRow = append(m.timeOfRow, part.Times...)
-	}
-	if m.rows, err = m.cellsOfRows(q.Events); err != nil {
-		return Answer{}, err
-	}
-	if err := m.findHits(q.Events, contacts); err != nil {
-		return Answer{}, err
-	}
-	if m.stored, err = m.cells(spec); err != nil {
-		return Answer{}, err
-	}
+	m.shows = q.Show
 	m.answerAll()
 	return m.answer, nil
 }
 
-// matcher is one call of Shard.events.
+// match finds the stored events that some rows may be, and reads the cells of both.
+func (s Shard) match(spec *Spec, parts []*change.Track, contacts []uint32) (_ *matcher, err error) {
+	if err := s.Memory.Take(len(contacts) * rowBytes); err != nil {
+		return nil, err
+	}
+	m := &matcher{search: search{Shard: s, event: spec.Event, lookup: spec.Lookup}, spec: spec}
+	m.keyOfRow = slices.Repeat([]int32{noKey}, len(contacts))
+	m.timeOfRow = make([]int64, 0, len(contacts))
+	for _, part := range parts {
+		m.timeOfRow = append(m.timeOfRow, part.Times...)
+	}
+	if m.rows, err = m.cellsOfRows(parts); err != nil {
+		return nil, err
+	}
+	if err := m.findHits(parts, contacts); err != nil {
+		return nil, err
+	}
+	m.stored, err = m.cells(spec)
+	return m, err
+}
+
+// matcher is one call of Shard.match.
 type matcher struct {
 	search
 	spec  *Spec

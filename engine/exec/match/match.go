@@ -1,6 +1,6 @@
 // Package match finds the stored counterparts of rows that are about to be written to one shard: the events that a row of a
 // file may be, and whether a row would change its contact or object. It only reads. What follows from a match is decided
-// in cluster/intake/diff, which sees all rows of a file.
+// in cluster/intake/diff, which sees all rows of a file. Only a row that another write has overtaken is decided here (check.go).
 //
 // Values are compared by 64-bit hashes, and only among the events of one contact and minute, or of one id or key.
 package match

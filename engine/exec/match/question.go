@@ -31,6 +31,8 @@ type Question struct {
 	Show bool
 	// EventIDs are hashes of ids, or with Spec.ByKey of keys, that are looked for under any contact.
 	EventIDs []uint64
+	// Claimants may have a contact for each of them, whose own events do not count. A program before data format 17 ignores it.
+	Claimants []byte
 	// Survey makes AskCount fill Answer.Found instead. A program before data format 17 ignores it, and so finds nothing.
 	Survey Survey
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/storage/column"
+	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/tile"
 )
@@ -96,7 +97,10 @@ func (id *identifier) of(block tile.Block, indexes []uint32) []uint64 {
 	size := len(block.Rows())
 	id.digests = slices.Grow(id.digests[:0], size)[:size]
 	for _, i := range indexes {
-		id.digests[i] = id.spec.keySeed(block.Time(int(i)))
+		id.digests[i] = 0
+		if id.spec.TimeInKey {
+			id.digests[i] = id.spec.keySeed(block.Time(int(i)))
+		}
 	}
 	for _, col := range id.spec.Columns {
 		if !col.Key || len(indexes) == 0 {
@@ -118,12 +122,10 @@ func (s *search) byIdentity(sought *keyTable, spec *Spec) error {
 	if spec.ByKey {
 		within = spec.Within
 	}
-	// Identities are hashes, so a few of their bits rule out nearly all events before the table is asked.
-	const filterBits = 1 << 20
-	filter := make([]uint64, filterBits/64)
+	filter := newBitFilter(len(sought.keys))
 	asked := make([]*[schema.ChunkRows / 64]uint64, s.View.Events.Chunks(s.event)) // the contacts, by chunk
 	for _, k := range sought.keys {
-		filter[k.at%filterBits/64] |= 1 << (k.at % 64)
+		filter.add(k.at)
 		chunk, row := int(k.row/schema.ChunkRows), uint16(k.row)
 		if chunk >= len(asked) {
 			continue
@@ -135,6 +137,7 @@ func (s *search) byIdentity(sought *keyTable, spec *Spec) error {
 	}
 	reader := identifier{Shard: s.Shard, spec: spec}
 	var indexes []uint32
+	var selected []uint64
 	for chunk, contacts := range asked {
 		t := s.View.Tile(s.event, chunk)
 		if t == nil || contacts == nil {
@@ -145,16 +148,17 @@ func (s *search) byIdentity(sought *keyTable, spec *Spec) error {
 				break
 			}
 			rows := block.Rows()
-			indexes = indexes[:0]
-			for i, row := range rows {
-				if contacts[row/64]>>(row%64)&1 == 1 && (within == Always || within.Has(block.Time(i))) {
-					indexes = append(indexes, uint32(i))
-				}
+			words := kernel.Words(len(rows))
+			selected = slices.Grow(selected[:0], words)[:words]
+			kernel.In16(selected, rows, contacts)
+			indexes = kernel.AppendRowsFrom(indexes[:0], selected, 0)
+			if within != Always {
+				indexes = slices.DeleteFunc(indexes, func(i uint32) bool { return !within.Has(block.Time(int(i))) })
 			}
 			identities := reader.of(block, indexes)
 			before := len(s.hits)
 			for _, i := range indexes {
-				if identities == nil || filter[identities[i]%filterBits/64]>>(identities[i]%64)&1 == 0 {
+				if identities == nil || !filter.mayHave(identities[i]) {
 					continue
 				}
 				if number, ok := sought.find(key{shardRow(chunk, rows[i]), identities[i]}); ok {

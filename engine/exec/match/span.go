@@ -1,8 +1,12 @@
 package match
 
 import (
+	"encoding/binary"
 	"math"
 	"slices"
+	"sync"
+
+	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -86,11 +90,14 @@ func (s Shard) findIdentities(q *Question, a *Answer) {
 	}
 	const enough = 2 // to show that an identity is shared
 	wanted := make(map[uint64]int, len(q.EventIDs))
+	filter := newBitFilter(len(q.EventIDs))
 	for _, id := range q.EventIDs {
 		wanted[id] = enough
+		filter.add(id)
 	}
+	claims := sync.OnceValue(q.claims)
 	reader := identifier{Shard: s, spec: &q.Spec}
-	s.eachIn(q.Spec.Event, Always, Cursor{}, func(_ int, block tile.Block, indexes []uint32) bool {
+	s.eachIn(q.Spec.Event, Always, Cursor{}, func(chunk int, block tile.Block, indexes []uint32) bool {
 		indexes = s.inScope(q, block, indexes, true)
 		ofBlock := reader.of(block, indexes)
 		for _, i := range indexes {
@@ -101,7 +108,11 @@ func (s Shard) findIdentities(q *Question, a *Answer) {
 			if len(a.SampledIDs) < identitySample {
 				a.SampledIDs = append(a.SampledIDs, id)
 			}
-			if wanted[id] > 0 {
+			if !filter.mayHave(id) || wanted[id] == 0 {
+				continue
+			}
+			owner := s.View.ID(shardRow(chunk, block.Rows()[i]))
+			if !claims()[claim{id, claimantOf(owner)}] {
 				wanted[id]--
 				a.StoredIDs = append(a.StoredIDs, id)
 				a.StoredTimes = append(a.StoredTimes, block.Time(int(i)))
@@ -112,6 +123,27 @@ func (s Shard) findIdentities(q *Question, a *Answer) {
 	if !q.Spec.Hashes { // which needs the right to read
 		a.StoredTimes, a.SampledIDs = nil, nil
 	}
+}
+
+// claim is an identity with the hash of a contact.
+type claim struct {
+	identity uint64
+	claimant uint32
+}
+
+func claimantOf(contact []byte) uint32 { return uint32(xxh3.Hash(contact)) }
+
+// AppendClaimant adds a contact to Question.Claimants.
+func AppendClaimant(dst, contact []byte) []byte {
+	return binary.LittleEndian.AppendUint32(dst, claimantOf(contact))
+}
+
+func (q *Question) claims() map[claim]bool {
+	claims := map[claim]bool{}
+	for i, id := range q.EventIDs[:min(len(q.EventIDs), len(q.Claimants)/4)] {
+		claims[claim{id, binary.LittleEndian.Uint32(q.Claimants[4*i:])}] = true
+	}
+	return claims
 }
 
 // inScope filters some events of a block in place. It keeps those that have each value of the scope, or with orNull none.

@@ -149,6 +149,15 @@ func (m *Machine) Bases() []schema.BaseID {
 	return slices.Sorted(maps.Keys(m.shards))
 }
 
+// ReleaseIdle calls that method of each shard.
+func (m *Machine) ReleaseIdle() {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	for _, s := range m.shards {
+		s.ReleaseIdle()
+	}
+}
+
 // HasDropped says whether the group was told to drop a base.
 func (m *Machine) HasDropped(base schema.BaseID) bool {
 	m.mu.RLock()
