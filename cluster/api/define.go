@@ -29,10 +29,32 @@ func changeSchema[S ast.Stmt](ctx context.Context, x *execution, stmt S, edit fu
 		return nil, err
 	}
 	// ChangeSchema repeats the edit if another statement changes the schema first, so it must use now and not sch.
-	return x.node.ChangeSchema(ctx, sch.Name, func(now *schema.Schema) (*schema.Schema, error) {
+	next, err := x.node.ChangeSchema(ctx, sch.Name, func(now *schema.Schema) (*schema.Schema, error) {
 		x.clock = x.node.Clock(now)
 		return edit(stmt, now)
 	})
+	if err == nil {
+		warnOfPaddedKeys(x, sch)
+	}
+	return next, err
+}
+
+// warnOfPaddedKeys warns if a property that is newer than a schema cannot find some rows of a look-up.
+func warnOfPaddedKeys(x *execution, before *schema.Schema) {
+	now, exists := x.node.FindSchema(before.Name)
+	if !exists || now.NextProp == before.NextProp {
+		return
+	}
+	for i := range now.Events {
+		event := &now.Events[i]
+		isNew := func(name string) bool {
+			prop, _ := event.Prop(name)
+			return prop.ID >= before.NextProp
+		}
+		for _, warning := range x.node.Tables(now).PaddedKeyWarnings(event.Name, isNew) {
+			x.warnOf(warning)
+		}
+	}
 }
 
 func (x *execution) markPersonal(ctx context.Context, stmt *ast.MarkPersonal) error {

@@ -143,6 +143,7 @@ func (x *execution) track(ctx context.Context, stmt *ast.Track) error {
 			if err := x.addEvent(ctx, sch.Name, p.Event.Name, p.NewProps); err != nil {
 				return err
 			}
+			warnOfPaddedKeys(x, sch)
 		default:
 			if stmt.EventID != nil && !p.Event.HasID {
 				x.warnOf(fmt.Sprintf("this ID drops no repeats: an event that is sent again is stored twice, until ALTER EVENT %s ID event_id", phrase.Name(p.Event.Name)))

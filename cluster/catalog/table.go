@@ -26,11 +26,12 @@ type Tables struct {
 	rows map[schema.TableID]*tables.Table
 	sch  *schema.Schema
 	// catalog is nil for tables that somebody keeps apart.
-	catalog          *Catalog
-	exactBesideFloat bool
-	beforeIdentity   bool
-	beforeChoices    bool
-	anyEventHasMails bool
+	catalog           *Catalog
+	exactBesideFloat  bool
+	beforeIdentity    bool
+	beforeChoices     bool
+	anyEventHasMails  bool
+	onlyPlainIntegers bool
 }
 
 // Tables returns the rows of a base's look-ups and lists as they are now.
@@ -42,7 +43,7 @@ func (c *Catalog) Tables(sch *schema.Schema) Tables {
 
 func (c *Catalog) tablesOf(sch *schema.Schema) Tables {
 	v := c.st.Cluster
-	return Tables{c.rows[sch.Base], sch, c, v < VersionOfRounding, v < VersionOfIdentity, v < VersionOfChoices, v < VersionOfMailProperties}
+	return Tables{c.rows[sch.Base], sch, c, v < VersionOfRounding, v < VersionOfIdentity, v < VersionOfChoices, v < VersionOfMailProperties, v < VersionOfSpellings}
 }
 
 // OnlyAddressesRefuse says that the tables are of a moment before VersionOfChoices.
@@ -60,6 +61,15 @@ func (t Tables) ExactBesideFloat() bool { return t.exactBesideFloat }
 // BeforeRounding returns the same tables as of a moment before VersionOfRounding.
 func (t Tables) BeforeRounding() Tables {
 	t.exactBesideFloat = true
+	return t
+}
+
+// OnlyPlainIntegers says that the tables are of a moment before VersionOfSpellings.
+func (t Tables) OnlyPlainIntegers() bool { return t.onlyPlainIntegers }
+
+// BeforeSpellings returns the same tables as of a moment before VersionOfSpellings.
+func (t Tables) BeforeSpellings() Tables {
+	t.onlyPlainIntegers = true
 	return t
 }
 

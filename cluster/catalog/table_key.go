@@ -2,9 +2,11 @@ package catalog
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -92,4 +94,23 @@ func inheritKeyKind(next, old *schema.Table) {
 		next.KeyKind = cmp.Or(old.KeyKind, next.KeyKind)
 		next.ExactKeys = next.KeyKind == schema.KindText && (old.ExactKeys || next.ExactKeys)
 	}
+}
+
+// PaddedKeyWarnings names the look-ups with rows that an INT property cannot find, because their keys have leading zeros. isNew chooses
+// the properties of the event type. The warnings show no key, so any writer may get them.
+func (t Tables) PaddedKeyWarnings(event string, isNew func(property string) bool) (warnings []string) {
+	typ, exists := t.sch.Event(event)
+	if !exists {
+		return nil
+	}
+	for i := range t.sch.Tables {
+		lookup := &t.sch.Tables[i]
+		prop, _ := typ.Prop(lookup.Key)
+		if lookup.List() || lookup.Refusals || prop.Type.Kind != schema.KindInt || !isNew(prop.Name) || !t.Table(lookup.ID).HasPaddedKeys() {
+			continue
+		}
+		const warning = "the look-up %s has keys with leading zeros, which the INT property %s does not find; to join them, drop it and load it with %[2]s = CAST(%[2]s AS INT)"
+		warnings = append(warnings, fmt.Sprintf(warning, phrase.Name(lookup.Name), phrase.Name(prop.Name)))
+	}
+	return warnings
 }

@@ -32,6 +32,11 @@ func (w *Writer) Compare(ctx context.Context, base string, q *diff.Question) (*d
 	switch q.Kind {
 	case diff.AskHorizon, diff.AskFilter, diff.AskPasts, diff.AskTargets, diff.AskMerging, diff.AskExtend, diff.AskConsent:
 		return c.identities(ctx)
+	case diff.AskPaddedKeys:
+		isNew := func(name string) bool {
+			return slices.ContainsFunc(q.Columns, func(c diff.Column) bool { return c.Name == name })
+		}
+		return &diff.Answer{Warnings: w.node.Tables(sch).PaddedKeyWarnings(q.Target, isNew)}, nil
 	}
 	if err := c.prepare(); err != nil {
 		return nil, err

@@ -2,6 +2,7 @@ package intake
 
 import (
 	"context"
+	"slices"
 
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/tabular"
@@ -59,6 +60,12 @@ func (in *upload) report() {
 		t.Widened = typed(r.Widened)
 		t.LeftOut = r.LeftOut
 		t.Notes = append(t.Notes, r.Notes...)
+		if len(t.New) > 0 {
+			isNew := func(name string) bool {
+				return slices.ContainsFunc(t.New, func(made Typed) bool { return made.Name == name })
+			}
+			t.Notes = append(t.Notes, in.node.Tables(in.sch).PaddedKeyWarnings(in.stmt.Target.Name, isNew)...)
+		}
 		for _, to := range r.Renamed {
 			if t.Renamed == nil {
 				t.Renamed = map[string]string{}

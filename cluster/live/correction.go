@@ -24,9 +24,17 @@ const DerivationOfRounding = 4
 // of recorded mails.
 const DerivationOfMails = 6
 
+// DerivationOfSpellings is the first derivation under which an INT finds a key of a look-up such as 1.0.
+const DerivationOfSpellings = 7
+
+var corrections = [...]int{DerivationOfRounding, DerivationOfMails, DerivationOfSpellings}
+
+// Corrections is how many there have been.
+const Corrections = len(corrections)
+
 // nextCorrection returns the next derivation that the definitions reach only by a correction, or 0.
 func (d *Definitions) nextCorrection() int {
-	for _, derivation := range []int{DerivationOfRounding, DerivationOfMails} {
+	for _, derivation := range corrections {
 		if len(d.orNone().items) > 0 && d.Derivation() < derivation {
 			return derivation
 		}
@@ -114,4 +122,10 @@ func (p *ruleProbe) ExactBesideFloat() bool {
 func (p *ruleProbe) AnyEventHasMails() bool {
 	p.asked = true
 	return p.Tables.AnyEventHasMails()
+}
+
+// OnlyPlainIntegers is asked by the binder too.
+func (p *ruleProbe) OnlyPlainIntegers() bool {
+	p.asked = true
+	return p.Tables.OnlyPlainIntegers()
 }

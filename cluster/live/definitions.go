@@ -136,6 +136,9 @@ func (all items) schema() (*schema.Schema, catalog.Tables) {
 	if all.derivation() < DerivationOfMails {
 		found = found.BeforeMailProperties()
 	}
+	if all.derivation() < DerivationOfSpellings {
+		found = found.BeforeSpellings()
+	}
 	return &sch, found
 }
 

@@ -40,8 +40,8 @@ func (ls *liveSegments) correct(ctx context.Context, sch *schema.Schema) error {
 // boundaries makes up for what fails here.
 func (ls *liveSegments) correctAll(ctx context.Context) {
 	for _, sch := range ls.node.cat.Bases() {
-		err := ls.correct(ctx, sch)
-		if err == nil { // a base may be two corrections behind
+		var err error
+		for i := 0; i < live.Corrections && err == nil; i++ { // a base may lack all of them
 			err = ls.correct(ctx, sch)
 		}
 		if err == nil && sch.HasEventFeeds() { // their events get serials only under the newest derivation

@@ -51,6 +51,8 @@ func (ls *liveSegments) derivation() int {
 		return live.DerivationOfRounding
 	case version < catalog.VersionOfMailProperties:
 		return live.DerivationOfMails - 1
+	case version < catalog.VersionOfSpellings:
+		return live.DerivationOfMails
 	}
 	return live.NewestDerivation
 }

@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -74,7 +75,7 @@ func (t *mappedBatch) countUnmended(c *projection, note int) {
 			continue
 		}
 		id, _, _ := tabular.PlainID(cell)
-		if len(id) > 0 && len(id) < len(cell) {
+		if len(id) > 0 && len(id) < len(cell) && (note != unmendedKeys || !plan.IsDecimalKey(string(cell))) {
 			t.mended[note].add(cell)
 		}
 	}

@@ -115,7 +115,12 @@ func rowOf(rows map[string]lookupRow, t typ, v val) lookupRow {
 	case kText:
 		return rows[v.s]
 	case kInt:
-		return rows[v.r.FloatString(0)]
+		for decimals := range 3 {
+			if row, ok := rows[v.r.FloatString(decimals)]; ok {
+				return row
+			}
+		}
+		return nil
 	}
 	for key, row := range rows {
 		if xxh3.HashString(key) == v.u {

@@ -40,7 +40,7 @@ func lookUp(x *plan.Look, key Value) schema.Value {
 		return x.Rows.ValueByHash(uint64(key.I), x.Column)
 	case schema.KindInt:
 		if i, ok := key.Num.Fits(0); ok {
-			return x.Rows.Value(strconv.FormatInt(i, 10), x.Column)
+			return x.Rows.Value(plan.KeyOfDigits(x.Rows, strconv.FormatInt(i, 10)), x.Column)
 		}
 	}
 	return schema.Value{}

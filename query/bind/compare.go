@@ -95,6 +95,7 @@ func (b *binder) unifyComparison(operands []operand, op ast.Op) (plan.Type, erro
 		return plan.Type{}, err
 	}
 	b.unquote(&operands[0], &operands[1])
+	dropKeyDecimals(b, operands, op)
 	b.keys.coerceComparison(operands, op)
 	for i := range 2 {
 		if operands[1-i].E.Type().Numeric() {

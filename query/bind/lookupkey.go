@@ -108,7 +108,7 @@ func HasLookupRow(t *schema.Table, rows plan.LookupRows, key plan.Expr) plan.Exp
 	if len(keys) > maxListedValues {
 		return nil
 	}
-	isListed := &plan.In{X: key, Values: asKeys(keys, key.Type().Kind)}
+	isListed := &plan.In{X: key, Values: asKeys(keys, key.Type().Kind, plan.DecimalKeysOf(rows))}
 	if column < 0 {
 		return isListed
 	}
@@ -143,8 +143,9 @@ func nullLike(x plan.Expr) plan.Expr {
 	return x
 }
 
-// asKeys converts look-up keys to values of a property's kind.
-func asKeys(keys []string, kind schema.Kind) []schema.Value {
+// asKeys converts look-up keys to values of a property's kind. decimals may be nil.
+func asKeys(keys []string, kind schema.Kind, decimals plan.DecimalKeys) []schema.Value {
+	has := func(key string) bool { return decimals == nil || decimals.Has(key) }
 	values := make([]schema.Value, 0, len(keys))
 	for _, key := range keys {
 		switch kind {
@@ -153,7 +154,7 @@ func asKeys(keys []string, kind schema.Kind) []schema.Value {
 		case schema.KindKey:
 			values = append(values, schema.Value{Kind: kind, I: int64(xxh3.HashString(key))})
 		default:
-			if n, ok := plan.IntegerKey(key); ok {
+			if n, ok := plan.JoinedInteger(key, has); ok {
 				values = append(values, schema.Value{Kind: kind, I: n})
 			}
 		}

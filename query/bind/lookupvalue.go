@@ -40,7 +40,7 @@ func (b *binder) lookupValue(x *ast.LookupValue) (plan.Expr, error) {
 	if t, ok := b.sch.Table(x.Lookup.Name, false); ok && t.KeyKind == schema.KindInt && cellTextsOf(b, key).shown.Kind == schema.KindInt {
 		key.E = &plan.Cast{X: key.E, T: plan.Of(schema.KindInt)}
 	}
-	look.Key = key.E
+	look.Key = sc.KeyFor(look, key.E)
 	switch key.E.Type().Kind {
 	case schema.KindText, schema.KindInt, schema.KindKey:
 	case schema.KindNull:

@@ -77,7 +77,7 @@ type LookupRows interface {
 	ValueByHash(hash uint64, column int) schema.Value
 }
 
-// IntegerKey returns the INT that joins with a look-up key. An INT joins by its canonical digits, so none matches 007.
+// IntegerKey returns the INT whose canonical digits a look-up key is. 007 is none.
 func IntegerKey(key string) (int64, bool) {
 	digits := strings.TrimPrefix(key, "-")
 	if digits == "" || digits[0] < '1' || digits[0] > '9' {

@@ -37,9 +37,9 @@ func (p *planner) withLookupColumns(rows Operator, table *TableScan, condition p
 	if !isUniqueIn(table, key) {
 		key, probe = probe, key
 	}
-	// An INT finds the row of a TEXT key without being turned into its digits.
+	// An INT finds the row of a TEXT key without being turned into its digits. But unlike these it would find 1.0.
 	keyValue := probe
-	if digits, ok := probe.(*plan.Cast); ok && digits.T.Kind == schema.KindText && digits.X.Type().Kind == schema.KindInt {
+	if digits, ok := probe.(*plan.Cast); ok && digits.T.Kind == schema.KindText && digits.X.Type().Kind == schema.KindInt && plan.DecimalKeysOf(table.Rows) == nil {
 		probe = digits.X
 	}
 	probed, isColumn := ColumnOf(probe)

@@ -20,6 +20,7 @@ type Rows struct {
 
 	n        int
 	integers int   // rows whose key is a plan.IntegerKey
+	decimals int   // keys such as 1.0
 	bytes    int64 // the sizes of all rows
 
 	changes      int // of single rows, since the last settlement
@@ -241,6 +242,8 @@ func (e *Edit) replace(key string, is row) (found bool) {
 	r.n += is.count() - was.count()
 	if _, ok := plan.IntegerKey(key); ok {
 		r.integers += is.count() - was.count()
+	} else if plan.IsDecimalKey(key) {
+		r.decimals += is.count() - was.count()
 	}
 
 	if is == "" && settled.exists() {

@@ -17,7 +17,7 @@ type settlement struct {
 }
 
 func (s *settlement) rows() *Rows {
-	return &Rows{base: &base{types: s.of.base.types, columns: s.columns}, n: s.of.n, integers: s.of.integers, bytes: s.of.bytes}
+	return &Rows{base: &base{types: s.of.base.types, columns: s.columns}, n: s.of.n, integers: s.of.integers, decimals: s.of.decimals, bytes: s.of.bytes}
 }
 
 // Settle implements lookup.Source.

@@ -26,6 +26,9 @@ type Table struct {
 	fullest   int
 	gaps      []string
 
+	shadowedFound sync.Once // see ShadowedKeys
+	shadowed      []string
+
 	refusedCounted sync.Once // see CountRefused
 	refused        int64
 }
@@ -71,7 +74,7 @@ func (t *Table) ValueByHash(hash uint64, column int) schema.Value {
 	return r.cell(r.getByHash(hash), column)
 }
 
-// AllKeysAreIntegers says whether an INT can point to each row (bind.HasIntegerKey).
+// AllKeysAreIntegers says whether each key is the plain digits of an INT (bind.HasIntegerKey).
 func (t *Table) AllKeysAreIntegers() bool { return t.rows().integers == t.rows().n }
 
 // Columnar returns the rows as vectors read them (lookup.Of).

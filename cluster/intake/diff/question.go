@@ -21,6 +21,14 @@ import (
 // Ask has the shards of a base answer a question.
 type Ask func(context.Context, *Question) (*Answer, error)
 
+// AskPaddedKeys asks for the Warnings about look-ups that the new properties in the question's Columns point to.
+const AskPaddedKeys match.Kind = "padded keys"
+
+// IsOptional says whether a load goes on if an older server does not know the question.
+func (q *Question) IsOptional() bool {
+	return slices.Contains([]match.Kind{AskPasts, AskHorizon, AskPaddedKeys}, q.Kind)
+}
+
 // Question is a match.Question for all shards. It has names in the place of ids, because a dry run compares columns that the base
 // does not have yet.
 type Question struct {
@@ -110,6 +118,7 @@ type Answer struct {
 	CanDeclare bool
 	// TakesChecks comes with the extent. It says that all nodes know change.EventCheck.
 	TakesChecks bool
+	Warnings    []string
 
 	Pasts   map[string]identity.Past
 	Horizon node.Horizon

@@ -250,7 +250,7 @@ func (l *loader) ask(ctx context.Context, q *diff.Question) (answer *diff.Answer
 		return err
 	})
 	switch {
-	case (q.Kind == diff.AskPasts || q.Kind == diff.AskHorizon) && (isUnknownRoute(err) || isUnknownQuestion(err)): // an older server
+	case q.IsOptional() && (isUnknownRoute(err) || isUnknownQuestion(err)): // an older server
 		return &diff.Answer{Withheld: true}, nil
 	case !isUnknownRoute(err):
 		return answer, err

@@ -545,6 +545,7 @@ func (l *loader) run(ctx context.Context) error {
 		l.addWarnings()
 		l.rememberLabels(ctx)
 		l.rememberFolders(ctx)
+		l.notePaddedKeys(ctx)
 		if l.step != nil {
 			l.step.hold(ctx, l.operation)
 			return l.advance(ctx, nil, true)

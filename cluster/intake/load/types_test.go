@@ -359,13 +359,11 @@ func TestTimestampCellsBesideADate(t *testing.T) {
 	}
 }
 
-func TestDecimalsOfUndecidedKeysAreReported(t *testing.T) {
+func TestAnAttributeFindsAKeyWithDecimals(t *testing.T) {
 	t.Parallel()
 	s := newShop(t, "UPSERT CONTACT 'a' SET firm = 1", "CREATE LOOKUP company (plan TEXT) KEY firm")
 	s.file("l.csv", "firm,plan\n1.0,pro\n")
-	s.says("COPY company FROM '@/l.csv'", "no INT finds these rows")
-	s.says("COPY inferred FROM '@/l.csv' WITH (lookup_key = 'firm')", "no INT finds these rows")
-	s.says("COPY company FROM '@/l.csv' (*, firm = CAST(firm AS INT))")
+	s.says("COPY company FROM '@/l.csv'")
 	s.is("COUNT company[firm].plan = 'pro'", "1")
 }
 

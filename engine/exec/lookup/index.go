@@ -2,6 +2,7 @@ package lookup
 
 import (
 	"math/bits"
+	"slices"
 	"strconv"
 
 	"github.com/zeebo/xxh3"
@@ -15,7 +16,7 @@ import (
 type Index struct {
 	order []uint32 // the rows, in the order in which their keys were given
 
-	// Keys that are integers are also in one of the two tables.
+	// Keys that an INT finds are also in one of the two tables.
 	integers *Column
 	dense    rankTable
 	sparse   hashTable
@@ -40,13 +41,22 @@ const indexBytesPerRow = 160
 func newIndex(keys []string) *Index {
 	n := len(keys)
 	integers, isInteger := make([]int64, 0, n), make([]bool, n)
+	hasDecimals := slices.ContainsFunc(keys, plan.IsDecimalKey)
+	var sorted []string
+	if hasDecimals {
+		sorted = slices.Sorted(slices.Values(keys))
+	}
+	has := func(key string) bool {
+		_, found := slices.BinarySearch(sorted, key)
+		return found
+	}
 	for i, key := range keys {
-		if integer, ok := plan.IntegerKey(key); ok {
+		if integer, ok := plan.JoinedInteger(key, has); ok {
 			integers = append(integers, integer)
 			isInteger[i] = true
 		}
 	}
-	x := &Index{order: make([]uint32, n), dense: newRankTable(integers), allIntegers: len(integers) == n}
+	x := &Index{order: make([]uint32, n), dense: newRankTable(integers), allIntegers: len(integers) == n && !hasDecimals}
 	var ranks []uint32 // those of dense integers are the first rows
 	if x.dense.entries == nil {
 		x.sparse = newHashTable(n)
