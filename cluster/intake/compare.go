@@ -50,6 +50,8 @@ func (w *Writer) Compare(ctx context.Context, base string, q *diff.Question) (*d
 		return c.candidates(ctx)
 	case match.AskEffects:
 		return c.effects(ctx)
+	case match.AskSpellings:
+		return c.spellings(ctx)
 	}
 	return nil, badQuestion("there is no kind %.40q", q.Kind)
 }
@@ -108,7 +110,7 @@ func (c *comparison) prepare() error {
 		c.spec.Columns[i].ID = c.storedID(column.Name)
 	}
 	if event, ok := c.sch.Event(q.Target); ok {
-		if event.Object && q.Kind != match.AskEffects {
+		if event.Object && q.Kind != match.AskEffects && q.Kind != match.AskSpellings {
 			return badQuestion("objects have no times")
 		}
 		c.spec.Event = event.ID
@@ -171,6 +173,9 @@ func (c *comparison) decode(block diff.Block) (change.Part, error) {
 	case *change.Track:
 		columns = &part.Props
 		kind = match.AskEvents
+		if c.question.Kind == match.AskSpellings {
+			kind = match.AskSpellings
+		}
 	case *change.Upsert:
 		columns = &part.Cols
 	case *change.Objects:
@@ -296,6 +301,7 @@ func (c *comparison) candidates(ctx context.Context) (*diff.Answer, error) {
 	all.Candidates.ByID = make([]bool, 0, c.rows)
 	for shard := range answers {
 		all.Count += answers[shard].Count
+		all.HasDecimals = all.HasDecimals || answers[shard].HasDecimals
 		all.Candidates.Insert(&answers[shard].Candidates, rowsOf[shard])
 		all.Details.Insert(&answers[shard].Details, rowsOf[shard], c.rows)
 		all.Shown = append(all.Shown, answers[shard].Shown...)

@@ -49,6 +49,7 @@ func (in *upload) beginCopy(ctx context.Context, req *Request) (done func(), _ e
 		memory.Close()
 	}
 	cfg := diff.Config{Stmt: in.stmt, Options: options, Ask: in.oldIDs.Asking(c.Ask), DryRun: req.Effects.DryRun, Memory: memory, Parts: c.Parts, Reworded: c.Reworded}
+	cfg.ExactIDs = in.spellings == nil
 	cfg.Flush = func(context.Context) (diff.Overtaken, error) {
 		return diff.Overtaken{New: in.total.Skipped, Replacements: in.total.Outdated, Unknown: in.total.Repeated}, nil
 	}
@@ -65,6 +66,7 @@ func (in *upload) beginCopy(ctx context.Context, req *Request) (done func(), _ e
 // finishCopy writes what the comparison has held back, once all other rows are written.
 func (in *upload) finishCopy(ctx context.Context) error {
 	in.total.Notes = append(in.total.Notes, in.oldIDs.Notes()...)
+	in.total.Notes = append(in.total.Notes, in.spellings.Notes()...)
 	if in.compared == nil || in.storesAll {
 		return nil
 	}

@@ -106,6 +106,9 @@ func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
 		return nil, err
 	}
 	in := &upload{Writer: w, base: req.Base, step: req.Step, stmt: stmt, key: req.BatchKey, ownKey: req.KeyOfBody, dialect: req.Options.Dialect, total: &Result{}}
+	if !in.dialect.ExactIDs {
+		in.spellings = &diff.Spellings{Ask: in.ask, SeeksDecimals: req.Copy != nil || req.Bulk}
+	}
 	endCopy, err := in.beginCopy(ctx, &req) // first, so that a wrong option is refused before the client sends rows
 	if err != nil {
 		return nil, err
@@ -280,9 +283,10 @@ type upload struct {
 	ownKey bool     // Request.KeyOfBody
 	hashes []uint64 // scratch space for row hashes
 
-	oldIDs    *diff.OldIDs // nil unless the rows are those of a COPY
-	compared  *diff.Load   // nil unless the rows are compared with the stored ones
-	storesAll bool         // compared only remembers them for later parts
+	oldIDs    *diff.OldIDs    // nil unless the rows are those of a COPY
+	spellings *diff.Spellings // nil if ids are matched only as they are written
+	compared  *diff.Load      // nil unless the rows are compared with the stored ones
+	storesAll bool            // compared only remembers them for later parts
 
 	backlog *backlog // for a bulk upload; until it is drained, total includes queued rows
 
@@ -298,7 +302,7 @@ func (in *upload) batch(ctx context.Context, b *tabular.Batch, number uint64) er
 	if err != nil {
 		return err
 	}
-	stages := diff.Stages{OldIDs: in.oldIDs, Suppressed: in.findSuppressed, Comparison: in.compared}
+	stages := diff.Stages{OldIDs: in.oldIDs, Spellings: in.spellings, Suppressed: in.findSuppressed, Comparison: in.compared}
 	staged, err := stages.Run(ctx, b, &res, in.rows.Plan())
 	if err != nil {
 		return err
@@ -315,6 +319,11 @@ func (in *upload) batch(ctx context.Context, b *tabular.Batch, number uint64) er
 	in.count(int64(b.Source), res.Rejected)
 	in.total.Filtered += int64(len(res.Filtered))
 	return nil
+}
+
+// ask is for the questions that need no other role than writing.
+func (in *upload) ask(ctx context.Context, q *diff.Question) (*diff.Answer, error) {
+	return in.Compare(ctx, in.base, q)
 }
 
 // write stores a batch's valid rows.

@@ -21,7 +21,7 @@ func (t *mappedBatch) normaliseIDs() {
 	t.checkUnrounded(t.m.event)
 	if t.m.plan.Event != nil {
 		t.countUnmended(t.m.key, unmendedIDs)
-		t.countUnmended(t.m.event, unmendedIDs)
+		t.countUnmended(t.m.textOfEventID(), unmendedIDs)
 	}
 	if t.m.undecidedKeys {
 		t.countUnmended(t.m.key, unmendedKeys)
@@ -62,7 +62,17 @@ func (t *mappedBatch) normaliseIDs() {
 	t.ids.Texts = plain
 }
 
-// countUnmended counts the ids or keys that would be normalised if they were those of contacts. They stay as written,
+// textOfEventID returns the type's ID if that is a TEXT property, and otherwise the event id.
+func (m *Mapper) textOfEventID() *projection {
+	for i := range m.projections {
+		if c := &m.projections[i]; c.id != 0 && c.id == uint32(m.plan.Event.IDProp) && c.typ.Kind == schema.KindText {
+			return c
+		}
+	}
+	return m.event
+}
+
+// countUnmended counts the ids or keys that would be normalised if they were those of contacts. They stay as written here,
 // because earlier loads have stored them so, and those rows would be doubled.
 func (t *mappedBatch) countUnmended(c *projection, note int) {
 	if c == nil || c.column < 0 || c.column >= len(t.b.Columns) {

@@ -143,7 +143,7 @@ var repairNotes = [...]struct{ noun, says string }{
 	blankIDs:   {"id", "the blanks round %s such as %s were left out; ids = 'exact' takes them as they are written"},
 	decimalIDs: {"id", "the decimals of %s such as %s were left out; ids = 'exact' takes them as they are written"},
 	groupedIDs: {"id", "the marks in %s such as %s were kept; if they stand between thousands, these are other contacts than those without them"},
-	unmendedIDs: {"id", "the decimals or blanks of %s such as %s were kept, so these are other objects or events than those without them; " +
+	unmendedIDs: {"id", "the decimals or blanks of %s such as %s were kept, unless the contact has that number without decimals; " +
 		"to leave them out, map the id with CAST(CAST(… AS INT) AS TEXT) or trim(…)"},
 	integerKeys:  {"key", "the spelling of %s such as %s became that of a plain integer; ids = 'exact' takes them as they are written"},
 	paddedKeys:   {"key", "the leading zeros of %s such as %s were kept, so no INT finds these rows; to join them, map the key with CAST(… AS INT)"},

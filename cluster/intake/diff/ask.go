@@ -32,8 +32,9 @@ type candidateFetch struct {
 	spillDone     chan error // likewise for the spill stage
 
 	// The query stage owns these.
-	undetailed bool  // a node of an earlier release has answered
-	outOfScope int64 // rows whose candidates all have another value for a constant of the statement
+	hasDecimals bool  // see match.Answer
+	undetailed  bool  // a node of an earlier release has answered
+	outOfScope  int64 // rows whose candidates all have another value for a constant of the statement
 
 	// The spill stage owns these.
 	entries     *spill // rows and their candidates
@@ -41,6 +42,7 @@ type candidateFetch struct {
 	decoded     change.Memory
 	cells       []uint64
 	sourceCells []uint64
+	unfound     map[int][]uint64 // by held block, a bit for each row whose id or key no event has
 	// added counts for each column the rows that have a value where their most similar event has none, less those that differ otherwise.
 	added [match.LastBit + 1]int64
 }
@@ -229,6 +231,7 @@ func (p *pass) findCandidates(ctx context.Context, q *Question, rows int) (*matc
 		answer.Details = match.Details{}
 	}
 	p.outOfScope += answer.Count
+	p.hasDecimals = p.hasDecimals || answer.HasDecimals
 	return &answer.Answer, nil
 }
 
@@ -248,6 +251,9 @@ func (p *pass) spillAnswer(q *Question, numbers []int, found *match.Answer) erro
 			return err
 		}
 		track := part.(*change.Track)
+		if spec.ByID || spec.ByKey {
+			p.noteUnfound(numbers[b], &found.Candidates, row, track.Rows())
+		}
 		identityOf := p.identitiesOf(&spec, track, block.Columns)
 		sourceOf := p.sourcesOf(&spec, track, block.Columns)
 		for i, ms := range track.Times {

@@ -161,6 +161,9 @@ func (e *events) add(ctx context.Context, batch *tabular.Batch, mapped *ingest.R
 			return nil, err
 		}
 	}
+	if err := e.holdIDTexts(&block, batch, mapped, plan); err != nil {
+		return nil, err
+	}
 	if err := e.hold(block, track, lines, byID || byKey); err != nil {
 		return nil, err
 	}
@@ -289,6 +292,7 @@ func (e *events) column(name string, typ schema.Type) int {
 		e.labels |= match.SetOf(i)
 	}
 	e.columns[i].Type = typ
+	e.columns[i].IsID = e.hasID && name == e.idName
 	return i
 }
 
@@ -297,6 +301,9 @@ func (e *events) finish(ctx context.Context, write Write, leftOut LeftOut) error
 	if e.inRange == 0 && !o.replaceRange.Empty() && !o.allowEmpty {
 		return diag.New(diag.Invalid, diag.Span{}, "no row of the file that fits lies in the range, so all events of the range would be removed; nothing was changed").
 			WithHint("if that is meant, add the option allow_empty")
+	}
+	if err := e.respell(ctx); err != nil {
+		return err
 	}
 	if err := e.collectSources(); err != nil {
 		return err

@@ -8,6 +8,7 @@ import (
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // held buffers encoded blocks in a spool.
@@ -26,6 +27,9 @@ type heldBlock struct {
 	folders []int  // like columns, for events.folders
 	rows    int
 	span    match.Span // of the rows' times
+
+	idProp  schema.PropID // the ID of the type, or 0
+	idTexts extent        // see holdIDTexts; may be empty
 
 	firstRow int64 // the number of the first row of the batch, which tells the file
 	outside  bool  // the rows lie outside the extent of the stored events, so the shards need not be asked

@@ -22,6 +22,8 @@ type Config struct {
 	Options Options
 	Ask     Ask
 	DryRun  bool // nothing is written, so only the comparison can count
+	// ExactIDs says that ids and keys are matched only as they are written.
+	ExactIDs bool
 	// AfterCutOff says that this run supersedes an interrupted one, which the catalog no longer shows.
 	AfterCutOff bool
 	// InsideRun marks a dry run within a real load, whose unfinished catalog record must not be mistaken for an interruption.
@@ -113,6 +115,11 @@ func (l *Load) MayRefuse() bool {
 
 // FollowsCutOff says whether an earlier load into the type was cut off. The rows must be events.
 func (l *Load) FollowsCutOff() bool { return l.events.afterCutOff }
+
+// comparesEvents says whether the rows are events that meet the stored ones. l may be nil.
+func (l *Load) comparesEvents() bool {
+	return l != nil && l.events != nil && !l.events.Options.AllNew()
+}
 
 // Held returns how many rows wait for Finish. l may be nil.
 func (l *Load) Held() int64 {

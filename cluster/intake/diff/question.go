@@ -26,7 +26,7 @@ const AskPaddedKeys match.Kind = "padded keys"
 
 // IsOptional says whether a load goes on if an older server does not know the question.
 func (q *Question) IsOptional() bool {
-	return slices.Contains([]match.Kind{AskPasts, AskHorizon, AskPaddedKeys}, q.Kind)
+	return slices.Contains([]match.Kind{AskPasts, AskHorizon, AskPaddedKeys, match.AskSpellings}, q.Kind)
 }
 
 // Question is a match.Question for all shards. It has names in the place of ids, because a dry run compares columns that the base
@@ -69,13 +69,14 @@ type Column struct {
 	Aside bool        `json:"aside,omitempty"`
 
 	Surveyed bool `json:"surveyed,omitempty"`
+	IsID     bool `json:"is_id,omitempty"`
 }
 
 // Spec returns how the rows are compared, without the ids of the type and the columns.
 func (q *Question) Spec() match.Spec {
 	spec := match.Spec{ByID: q.ByID, CompareIDs: q.CompareIDs, Hashes: q.Hashes, Lookup: q.Lookup}
 	for _, c := range q.Columns {
-		spec.Columns = append(spec.Columns, match.Column{Type: c.Type, Scope: c.Scope, Key: c.Key, Aside: c.Aside, Surveyed: c.Surveyed})
+		spec.Columns = append(spec.Columns, match.Column{Type: c.Type, Scope: c.Scope, Key: c.Key, Aside: c.Aside, Surveyed: c.Surveyed, IsID: c.IsID})
 	}
 	return spec
 }

@@ -15,7 +15,8 @@ import (
 // The order matters. Old ids come first, so that the later stages see the contact that gets the row. Suppressed rows leave before the
 // comparison, which would count them as new.
 type Stages struct {
-	OldIDs *OldIDs // may be nil
+	OldIDs    *OldIDs    // may be nil
+	Spellings *Spellings // may be nil
 	// Suppressed returns the reason of each suppressed row, by its index in the part.
 	Suppressed func(context.Context, change.Part) (map[int]string, error)
 	Comparison *Load // may be nil
@@ -23,10 +24,10 @@ type Stages struct {
 
 // Staged is the pipeline's output for one batch.
 type Staged struct {
-	Resolved ingest.Result // the batch after the first stage
+	Resolved ingest.Result // the batch with its final ids
 	Write    change.Part   // the rows that are to be written now; may be nil
 
-	Suppressed int   // rows that the second stage has rejected
+	Suppressed int   // rows that were rejected as suppressed
 	Held       int64 // rows that wait for Load.Finish
 }
 
@@ -35,6 +36,11 @@ func (s Stages) Run(ctx context.Context, batch *tabular.Batch, mapped *ingest.Re
 	_, err = s.OldIDs.Follow(ctx, batch, mapped)
 	if err != nil {
 		return out, err
+	}
+	if !s.Comparison.comparesEvents() { // that respells them when it has all rows
+		if err := s.Spellings.run(ctx, batch, mapped, plan); err != nil {
+			return out, err
+		}
 	}
 	out.Resolved = *mapped
 	if mapped.Part != nil {

@@ -233,6 +233,7 @@ type loader struct {
 
 	// The reader goroutine owns these until it exits.
 	oldIDs        *diff.OldIDs
+	spellings     *diff.Spellings  // nil with ids = 'exact'
 	comparison    *diff.Load       // nil if the rows are not compared
 	tally         *diff.Tally      // once the comparison has handed out its last block
 	allNewNotes   []tabular.Notice // of a comparison that has ended in diff.ErrAllNew
@@ -347,6 +348,9 @@ func (l *loader) open(ctx context.Context) (err error) {
 	l.oldIDs, err = diff.BeginOldIDs(ctx, l.Stmt, sch, &l.replace, l.ask, opt.DryRun || l.isPreflight)
 	if err != nil {
 		return err
+	}
+	if !opt.Dialect.ExactIDs {
+		l.spellings = &diff.Spellings{Ask: l.ask, SeeksDecimals: true}
 	}
 	if err := l.prepareEffects(ctx, opt); err != nil {
 		return err
@@ -602,7 +606,8 @@ func (l *loader) addWarnings() {
 	} else if isOne && file.HeaderIsRow() {
 		l.report.notes = append(l.report.notes, l.mapping.options.Dialect.HeaderNotice(topTaken))
 	}
-	l.report.notes = slices.Concat(l.report.notes, tabular.Outcome.Notices(l.oldIDs.Notes()...), l.reader.Notices())
+	ofIDs := slices.Concat(l.oldIDs.Notes(), l.spellings.Notes())
+	l.report.notes = slices.Concat(l.report.notes, tabular.Outcome.Notices(ofIDs...), l.reader.Notices())
 }
 
 // sendAll sends the uncommitted blocks. All pipeline goroutines have exited when it returns.

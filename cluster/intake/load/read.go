@@ -143,7 +143,7 @@ func (l *loader) prepare(ctx context.Context, batch *tabular.Batch) (next block,
 func (l *loader) stage(ctx context.Context, batch *tabular.Batch, mapped *ingest.Result, counts *block) (diff.Staged, error) {
 	l.missing.clearAbsentKeys(mapped, l.mapping.rows)
 	unread := len(mapped.Rejected)
-	stages := diff.Stages{OldIDs: l.oldIDs, Suppressed: l.findSuppressed, Comparison: l.comparison}
+	stages := diff.Stages{OldIDs: l.oldIDs, Spellings: l.spellings, Suppressed: l.findSuppressed, Comparison: l.comparison}
 	staged, err := stages.Run(ctx, batch, mapped, l.mapping.rows.Plan())
 	l.missing.note(&staged.Resolved, unread, l.oldIDs)
 	l.repeated.add(mapped.Lookup)

@@ -306,8 +306,8 @@ func TestUnmendedIDsAreReported(t *testing.T) {
 	s.file("o.csv", "contact,id,n\na,11.0,5\n")
 	s.says("COPY sub FROM '@/o.csv' (*, id = CAST(CAST(id AS INT) AS TEXT))")
 	s.is("SELECT id FROM sub", "11")
-	s.says("COPY sub FROM '@/o.csv'", "other objects or events")
-	s.says(copyBuy+" (*, event_id = id, time = now())", "other objects or events")
+	s.says("COPY sub FROM '@/o.csv'", "took the stored one")
+	s.says(copyBuy+" (*, event_id = id, time = now())", "were kept")
 }
 
 func TestRangeKeepsWhatAnotherZoneLeavesOut(t *testing.T) {
@@ -451,4 +451,20 @@ func TestPaddedKeysBesideAnIntegerAttributeAreReported(t *testing.T) {
 	s.warns("COPY company FROM '@/l.csv' WITH (lookup_key = 'firm')", "no INT", true)
 	s.warns("COPY company FROM '@/l.csv' (*, firm = CAST(firm AS INT))", "no INT", false)
 	s.is("COUNT company[firm].plan = 'pro' AND town[zip].plan = 'pro'", "1")
+}
+
+func TestLongFilesFindTheOtherSpelling(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, "CREATE OBJECT sub (n INT)", "CREATE EVENT bill (id TEXT) ID id")
+	for night, ending := range []string{"", ".0", ""} {
+		var rows strings.Builder
+		for id := range 8_200 + night {
+			fmt.Fprintf(&rows, "%d%s,%d%[2]s\n", id%500, ending, id)
+		}
+		s.file("rows.csv", "contact,id\n"+rows.String())
+		s.says("COPY sub FROM '@/rows.csv'")
+		s.says("COPY bill FROM '@/rows.csv' (*, time = '2026-01-05') WITH (rows = 'repeat')")
+	}
+	s.is("SELECT count(*) FROM sub", "8202")
+	s.is("SELECT count(*) FROM bill", "8202")
 }

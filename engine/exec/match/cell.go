@@ -23,12 +23,14 @@ type hasher struct {
 	zone   *calendar.Zone
 	buffer column.TextBuffer
 	// asPrinted takes 1.9900000095367432 for 1.99. Before data format 13, a float of 32 bits was stored as the former.
-	asPrinted bool
+	asPrinted   bool
+	anySpelling bool // see Spec
+	hasDecimals bool // some text so far may have ended in .0 or .00
 }
 
 // hasher returns that of a column of events. A load that replaces them sees every difference, and so corrects it.
 func (s *Spec) hasher(col Column, zone *calendar.Zone) hasher {
-	return hasher{typ: col.Type, zone: zone, asPrinted: !s.Hashes || col.Key}
+	return hasher{typ: col.Type, zone: zone, asPrinted: !s.Hashes || col.Key, anySpelling: s.anySpelling && col.Key}
 }
 
 // ofRow returns the cell of the value that row i sets.
@@ -39,7 +41,7 @@ func (h *hasher) ofRow(c *change.Column, i int) uint64 {
 	case c.Type != h.typ, c.Type.Kind == schema.KindSet:
 		return h.ofValue(c.Value(i))
 	case c.Type.Kind == schema.KindText:
-		return xxh3.Hash(c.Text(i)) | 1
+		return h.textCell(c.Text(i))
 	case c.Type.Kind == schema.KindFloat:
 		return h.floatCell(c.Floats[i])
 	}
@@ -54,7 +56,7 @@ func (h *hasher) ofStored(c *column.Chunk, i int) uint64 {
 	case c.Type() != h.typ, h.typ.Kind == schema.KindSet:
 		return h.ofValue(c.Value(i))
 	case h.typ.Kind == schema.KindText:
-		return xxh3.Hash(c.TextIn(&h.buffer, i)) | 1
+		return h.textCell(c.TextIn(&h.buffer, i))
 	case h.typ.Kind == schema.KindFloat:
 		return h.floatCell(c.Float(i))
 	}
@@ -84,6 +86,16 @@ func (h *hasher) ofValue(v schema.Value) uint64 {
 		return cell | 1
 	}
 	return intCell(v.I)
+}
+
+func (h *hasher) textCell(text []byte) uint64 {
+	if n := len(text); n > 2 && (text[n-2] == '.' || text[n-3] == '.') && text[n-1] == '0' {
+		h.hasDecimals = true
+		if h.anySpelling {
+			text, _ = SpellingOf(text)
+		}
+	}
+	return xxh3.Hash(text) | 1
 }
 
 // floatCell takes -0 for 0, as storage does.

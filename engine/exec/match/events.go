@@ -81,6 +81,7 @@ func (s Shard) events(q *Question, contacts []uint32) (Answer, error) {
 		return Answer{}, err
 	}
 	m.shows = q.Show
+	m.answer.HasDecimals = m.hasDecimals
 	m.answerAll()
 	return m.answer, nil
 }
@@ -157,6 +158,7 @@ func (m *matcher) findHits(parts []*change.Track, contacts []uint32) error {
 		})
 		m.idKeys = identities.end()
 		m.keys = m.idKeys
+		m.decimalIDs = m.spec.decimalIDs(parts, contacts)
 		if err := m.byIdentity(identities, m.spec); err != nil || m.spec.ByKey {
 			return err
 		}

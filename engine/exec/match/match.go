@@ -29,6 +29,8 @@ type Column struct {
 	Aside bool
 	// Surveyed marks the columns that a Survey is about.
 	Surveyed bool
+	// IsID marks the text of the event id, by which Answer.HasDecimals is found under Spec.ByID.
+	IsID bool
 }
 
 // Spec says how rows are compared. In the rows themselves, the ID of a change.Column is its index in Columns.
@@ -42,6 +44,8 @@ type Spec struct {
 	// Hashes asks for the content hashes of the stored events, by which they can be removed.
 	Hashes bool
 	Lookup
+
+	anySpelling bool // 11.0 is 11 in the columns of the key
 }
 
 // Lookup says among which events of its contact a row is sought. The zero Lookup takes those of its minute.

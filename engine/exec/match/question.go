@@ -17,6 +17,8 @@ const (
 	AskList    Kind = "list"    // Page, Next and More: its events in Span and in the scope, from Cursor on
 	AskEvents  Kind = "events"  // Candidates: which stored events the rows of Events may be. Count: the rows that only the scope leaves none
 	AskEffects Kind = "effects" // Effects and Stored: what the rows of Contacts or of Objects would do
+
+	AskSpellings Kind = "spellings" // Spellings: how the ids or keys of Events are stored. Since data format 17
 )
 
 // Question is what one shard is asked. It travels between nodes as gob.
@@ -65,6 +67,10 @@ type Answer struct {
 	SampledIDs  []uint64
 
 	Found bool // the shard has what the Survey looks for
+	// HasDecimals comes with Candidates. It is false if no key or marked id of a row is stored with decimals.
+	HasDecimals bool
+	// Spellings has, row after row, OtherSpelling for each column. It may be nil if there is none.
+	Spellings []Spelling
 }
 
 // Add adds the rows of a part to a question.
@@ -106,6 +112,10 @@ func (s Shard) Answer(q *Question, contacts []uint32) (a Answer, err error) {
 		a.Count, a.Unlabelled = s.count(q)
 	case q.Kind == AskList:
 		a.Page, a.Next, a.More, err = s.list(q)
+	case q.Kind == AskSpellings && q.Spec.ByKey:
+		a.Spellings, err = s.spellingsByKey(q, contacts)
+	case q.Kind == AskSpellings:
+		a.Spellings, err = s.spellingsByID(q, contacts)
 	case q.Kind == AskEvents:
 		a, err = s.events(q, contacts)
 	case q.Kind == AskEffects && q.Contacts != nil:

@@ -78,6 +78,9 @@ type search struct {
 	event  schema.EventID
 	lookup Lookup
 	hits   []hit
+
+	decimalIDs  []uint64 // hashes that make no hit, but set hasDecimals
+	hasDecimals bool     // see Answer
 }
 
 // identifier reads what identifies events within their contact: the hash of the key under Spec.ByKey, and otherwise the event id.
@@ -86,6 +89,8 @@ type identifier struct {
 	spec    *Spec
 	memory  tile.PropReader
 	digests []uint64
+
+	hasDecimals bool // some key so far may have had them
 }
 
 // of returns the identities of some events of a block, by their indexes in it. They are valid until the next call. It returns nil for
@@ -111,6 +116,7 @@ func (id *identifier) of(block tile.Block, indexes []uint32) []uint64 {
 		for _, i := range indexes {
 			id.digests[i] = Fold(id.digests[i], h.ofStored(values, int(i)))
 		}
+		id.hasDecimals = id.hasDecimals || h.hasDecimals
 	}
 	return id.digests
 }
@@ -122,7 +128,11 @@ func (s *search) byIdentity(sought *keyTable, spec *Spec) error {
 	if spec.ByKey {
 		within = spec.Within
 	}
-	filter := newBitFilter(len(sought.keys))
+	filter := newBitFilter(len(sought.keys) + len(s.decimalIDs))
+	for _, id := range s.decimalIDs {
+		filter.add(id)
+	}
+	var strays []uint64                                                            // identities that pass the filter, and are not sought
 	asked := make([]*[schema.ChunkRows / 64]uint64, s.View.Events.Chunks(s.event)) // the contacts, by chunk
 	for _, k := range sought.keys {
 		filter.add(k.at)
@@ -163,13 +173,20 @@ func (s *search) byIdentity(sought *keyTable, spec *Spec) error {
 				}
 				if number, ok := sought.find(key{shardRow(chunk, rows[i]), identities[i]}); ok {
 					s.hits = append(s.hits, hit{number, int32(i), block.Time(int(i)), block})
+				} else if s.decimalIDs != nil {
+					strays = append(strays, identities[i])
 				}
 			}
 			if err := s.Memory.Take((len(s.hits) - before) * hitBytes); err != nil {
 				return err
 			}
+			if len(strays) > len(s.decimalIDs) {
+				s.hasDecimals = s.hasDecimals || intersect(strays, s.decimalIDs)
+				strays = strays[:0]
+			}
 		}
 	}
+	s.hasDecimals = s.hasDecimals || reader.hasDecimals || intersect(strays, s.decimalIDs)
 	return nil
 }
 

@@ -21,10 +21,13 @@ const (
 	// SeekCopies looks for two events of one contact and instant that have different values in the surveyed columns, and are equal
 	// in all others.
 	SeekCopies Survey = "copies"
+	// SeekDigits looks for a text such as 11 in the first column, and SeekDecimals for one such as 11.0.
+	SeekDigits   Survey = "digits"
+	SeekDecimals Survey = "decimals"
 )
 
 func (s Shard) survey(q *Question) (found bool, err error) {
-	if q.Survey != SeekUndated && q.Survey != SeekCopies {
+	if !slices.Contains([]Survey{SeekUndated, SeekCopies, SeekDigits, SeekDecimals}, q.Survey) {
 		return false, fmt.Errorf("a shard cannot answer a survey of the kind %.40q", q.Survey)
 	}
 	reserved := 0 // events of the largest block so far
@@ -34,6 +37,8 @@ func (s Shard) survey(q *Question) (found bool, err error) {
 		reserved = max(reserved, len(indexes))
 		switch {
 		case err != nil:
+		case q.Survey == SeekDigits, q.Survey == SeekDecimals:
+			found = s.hasIntegers(&q.Spec, block, indexes, q.Survey == SeekDecimals)
 		case q.Survey == SeekUndated:
 			found = s.hasUndated(&q.Spec, block, indexes)
 		default:

@@ -1,0 +1,64 @@
+package intake
+
+import (
+	"context"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/cluster/intake/diff"
+	"github.com/musterdb/muster/engine/exec/match"
+	"github.com/musterdb/muster/storage/change"
+)
+
+// spellings answers match.AskSpellings, or the survey that tells whether that is worth asking.
+func (c *comparison) spellings(ctx context.Context) (*diff.Answer, error) {
+	q := c.question
+	width := len(c.spec.Columns)
+	switch {
+	case c.node.NeedVersion(catalog.VersionOfSpellings) != nil:
+		return &diff.Answer{Withheld: true}, nil
+	case !q.ByKey && width != 1:
+		return nil, badQuestion("an id is one column, not %d", width)
+	case q.Survey == match.SeekDecimals, q.Survey == match.SeekDigits:
+		c.question = &diff.Question{Kind: match.AskCount, Target: q.Target, Survey: q.Survey, Span: match.Always}
+		return c.totals(ctx)
+	}
+	all := &diff.Answer{}
+	if lookup, isLookup := c.sch.Table(q.Target, false); isLookup && c.spec.Event == 0 {
+		all.Spellings = spellingsOfKeys(c.node.Tables(c.sch).Table(lookup.ID), c.parts)
+		return all, nil
+	}
+	if err := c.allow(c.rows * width); err != nil {
+		return nil, err
+	}
+	answers, rowsOf, err := c.askWithRows(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for shard := range answers {
+		for i, spelling := range answers[shard].Spellings {
+			if all.Spellings == nil {
+				all.Spellings = make([]match.Spelling, c.rows*width)
+			}
+			all.Spellings[int(rowsOf[shard][i/width])*width+i%width] = spelling
+		}
+	}
+	return all, nil
+}
+
+func spellingsOfKeys(table *tables.Table, parts []change.Part) (spellings []match.Spelling) {
+	if table.Len() == 0 {
+		return nil
+	}
+	var key []byte
+	for _, part := range parts {
+		for row := range change.PartRowCount(part) {
+			written := match.TextOf(part.(*change.Track), 0, row)
+			spellings = append(spellings, match.OtherSpelling(written, func(spelling match.Spelling) bool {
+				key = match.Respell(key[:0], written, spelling)
+				return table.Has(string(key))
+			}))
+		}
+	}
+	return spellings
+}
