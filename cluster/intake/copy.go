@@ -50,6 +50,7 @@ func (in *upload) beginCopy(ctx context.Context, req *Request) (done func(), _ e
 	}
 	cfg := diff.Config{Stmt: in.stmt, Options: options, Ask: in.oldIDs.Asking(c.Ask), DryRun: req.Effects.DryRun, Memory: memory, Parts: c.Parts, Reworded: c.Reworded}
 	cfg.ExactIDs = in.spellings == nil
+	cfg.SkipsBadRows = true
 	cfg.Flush = func(context.Context) (diff.Overtaken, error) {
 		return diff.Overtaken{New: in.total.Skipped, Replacements: in.total.Outdated, Unknown: in.total.Repeated}, nil
 	}
@@ -82,6 +83,10 @@ func (in *upload) finishCopy(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	for i := range tally.Rejected { // the lines of a request are its rows
+		tally.Rejected[i].Row = tally.Rejected[i].Line
+	}
+	in.count(0, tally.Rejected)
 	tally.Dropped(in.total.Duplicates)
 	in.total.Duplicates = 0
 	if diff.HasEvents(sch, in.stmt.Target.Name) { // the tally has these

@@ -18,7 +18,7 @@ import (
 //
 // An identity counts within its contact, since many contacts may have an event of one campaign. So an order that has moved to another
 // customer looks new. Only the user can tell the two cases apart, and is told of them.
-// A load of corrections asks before it stores such an order twice.
+// A load of corrections rejects such a row, and does not store the order twice (moved.go).
 
 // isIdentified says whether the held rows find their events by an ID or a key.
 func (e *events) isIdentified() bool { return len(e.Options.key) > 0 || e.hasID && e.hasIDs }
@@ -77,13 +77,13 @@ func (p *pass) noteSharedIDs(ctx context.Context) error {
 	if err != nil || len(answer.StoredIDs) == 0 {
 		return err
 	}
-	if err := p.refuseMovedEvents(&spec, answer); err != nil {
+	if err := p.rejectMovedEvents(&spec, answer); err != nil {
 		return err
 	}
 	slices.Sort(answer.StoredIDs)
 	var shared []rowPosition
 	for i, id := range ids {
-		if _, found := slices.BinarySearch(answer.StoredIDs, id); found {
+		if _, found := slices.BinarySearch(answer.StoredIDs, id); found && p.verdicts.of(places[i]) == unpaired {
 			shared = append(shared, places[i])
 		}
 	}
@@ -158,9 +158,9 @@ func (p *pass) idsOfNewRows(spec *match.Spec) (ids []uint64, claimants []byte, p
 	return ids, claimants, places, nil
 }
 
-// refuseMovedEvents asks about a new row that has the identity and the time of another contact's event, unless the file or the base
+// rejectMovedEvents rejects a new row that has the identity and the time of another contact's event, unless the file or the base
 // shows that contacts share identities. A date or a round time is no evidence: two people may take one course on one day.
-func (p *pass) refuseMovedEvents(spec *match.Spec, stored *Answer) error {
+func (p *pass) rejectMovedEvents(spec *match.Spec, stored *Answer) error {
 	sampled := int64(len(stored.SampledIDs))
 	distinct := int64(len(slices.Compact(slices.Sorted(slices.Values(stored.SampledIDs)))))
 	if len(stored.StoredTimes) != len(stored.StoredIDs) || !nearlyAll(distinct, sampled) {
@@ -170,7 +170,7 @@ func (p *pass) refuseMovedEvents(spec *match.Spec, stored *Answer) error {
 	for i, id := range stored.StoredIDs {
 		timesOf[id] = append(timesOf[id], stored.StoredTimes[i])
 	}
-	var moved occurrences
+	var moved []movedRow
 	owners := map[uint64]uint64{}
 	for block := range p.held.blocks {
 		track, err := p.held.track(block)
@@ -188,20 +188,11 @@ func (p *pass) refuseMovedEvents(spec *match.Spec, stored *Answer) error {
 			if id != 0 && len(owners) < maxSharedIDs || times != nil {
 				owners[id] = contact
 			}
-			if times != nil && !p.Options.replaceRange.Has(times[0]) && times[0] == ms && ms%zoneStep != 0 {
-				moved.add(1, &entry{position: positionOf(block, row)})
+			isNew := p.verdicts[block][row] == unpaired
+			if isNew && times != nil && !p.Options.replaceRange.Has(times[0]) && times[0] == ms && ms%zoneStep != 0 {
+				moved = append(moved, movedRow{positionOf(block, row), p.nameOfRow(block, track, row)})
 			}
 		}
 	}
-	if moved.count == 0 {
-		return nil
-	}
-	where, err := p.where(moved.first.position)
-	if err != nil {
-		return err
-	}
-	return unclear{diag.New(diag.Invalid, diag.Span{}, "%s an id or a key that another contact has, first %s; nothing was changed",
-		counted(moved.count, "new row has", "new rows have"), where).
-		WithHint("if such an event has changed its owner, delete the old one, merge the two contacts, or replace its time with replace_since; " +
-			"if it is another event, load the file once with rows = 'repeat' and without replace_by_id")}
+	return p.rejectMoved(moved)
 }

@@ -24,6 +24,8 @@ type Config struct {
 	DryRun  bool // nothing is written, so only the comparison can count
 	// ExactIDs says that ids and keys are matched only as they are written.
 	ExactIDs bool
+	// SkipsBadRows says that a rejected row does not stop the load.
+	SkipsBadRows bool
 	// AfterCutOff says that this run supersedes an interrupted one, which the catalog no longer shows.
 	AfterCutOff bool
 	// InsideRun marks a dry run within a real load, whose unfinished catalog record must not be mistaken for an interruption.

@@ -14,6 +14,7 @@ const (
 	alreadyIn                    // it has an equal counterpart
 	differs                      // its counterpart has other values, and stays
 	replaces                     // its counterpart has other values, and gives way
+	hasMoved                     // it is rejected, because another contact has its event
 	ofEarlierPart                // it is no row of this COPY; see Parts
 	verdicts
 

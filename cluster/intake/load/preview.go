@@ -142,6 +142,7 @@ func (l *loader) countHeld(ctx context.Context) error {
 		return nil
 	}, nil)
 	if err == nil {
+		l.report.count(rejectionsOf(&tally))
 		l.report.compared(&tally)
 	}
 	return err

@@ -171,10 +171,18 @@ func (l *loader) finishComparison(ctx context.Context, emit func(block) error) e
 	if errors.Is(err, diff.ErrAllNew) {
 		l.allNewNotes = tally.Notices()
 	}
+	if err == nil && len(tally.Rejected) > 0 {
+		err = emit(rejectionsOf(&tally))
+	}
 	if err == nil {
 		l.tally = &tally
 	}
 	return err
+}
+
+// rejectionsOf returns the block of the rows that a comparison has rejected. Their own blocks have counted them as good.
+func rejectionsOf(tally *diff.Tally) block {
+	return block{rejected: tally.Rejected, good: -int64(len(tally.Rejected))}
 }
 
 // withRowsIn extends an input error with whether the rows before first were stored.

@@ -111,7 +111,7 @@ func (r *Report) count(b block) {
 			r.examples[text] = append(r.examples[text], bad)
 		}
 	}
-	if r.onRejected != nil && len(b.rejected) > 0 && b.rejected[0].Row > r.streamedTo {
+	if r.onRejected != nil && len(b.rejected) > 0 && (b.source == 0 || b.rejected[0].Row > r.streamedTo) {
 		r.streamedTo = b.rejected[len(b.rejected)-1].Row
 		r.onRejected(b.rejected)
 	}
