@@ -94,7 +94,7 @@ func (l *loader) findInterrupted(ctx context.Context) error {
 	if l.Stmt.Again || l.comparedBy != nil || !l.hasEvents && !l.isPositional() {
 		return nil
 	}
-	was, err := l.Client.PeekLoad(ctx, l.Base, l.statementKey(), nil)
+	was, err := l.Client.PeekLoad(ctx, l.Base, l.statementKey(), []string{l.keyByName()})
 	isTraced := err == nil && !isCutOff(was) && l.hasEvents
 	if isTraced {
 		l.lastContent = was.Content
@@ -280,7 +280,10 @@ func (l *loader) checkSameBase(sch *schema.Schema) error {
 
 // statementKey identifies a positional load by its file's location and its mapping. ON ERROR SKIP and REJECTS TO may differ
 // between runs.
-func (l *loader) statementKey() string {
+func (l *loader) statementKey() string { return l.keyByName() + l.file.firstBlock }
+
+// keyByName is statementKey as releases before data format 17 had it for all inputs.
+func (l *loader) keyByName() string {
 	key := l.key(l.Stmt.Star, l.Stmt.Map, l.Stmt.Options)
 	if l.Stmt.Where == nil && len(l.Params) == 0 {
 		return key
@@ -293,7 +296,7 @@ func (l *loader) statementKey() string {
 }
 
 // fileKey identifies a compared load by its file's location.
-func (l *loader) fileKey() string { return l.key(false, nil, nil) + "-compared" }
+func (l *loader) fileKey() string { return l.key(false, nil, nil) + "-compared" + l.file.firstBlock }
 
 // key must stay stable across releases, so that loads interrupted before an upgrade are found after it.
 func (l *loader) key(star bool, list []ast.Assign, options []ast.Option) string {

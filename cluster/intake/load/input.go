@@ -21,6 +21,9 @@ type input struct {
 	copy  *os.File // unlinked, so that not even a crash leaves it behind
 	size  int64    // of copy
 
+	stream     *stream // nil unless it is a pipe that was opened early
+	firstBlock string  // see identify; empty if the name suffices
+
 	query    string                       // if set, copy holds its result as an Arrow stream
 	database pgsource.Result              // of query
 	objects  map[string]backup.Downloaded // where in copy the parts of a bucket are
@@ -37,6 +40,9 @@ func (in *input) isStream() bool {
 	if in.copy != nil || in.parts != nil {
 		return false
 	}
+	if in.stream != nil {
+		return true
+	}
 	st, err := os.Stat(in.name.Text)
 	return err == nil && !st.Mode().IsRegular() && !st.IsDir()
 }
@@ -46,12 +52,11 @@ func (in *input) makeRereadable() error {
 	if !in.isStream() {
 		return nil
 	}
-	from, err := os.Open(in.name.Text)
+	err := in.openStream()
 	if err != nil {
-		return unreadable(in.name, err)
+		return err
 	}
-	defer from.Close()
-	in.copy, in.size, err = spool(from)
+	in.copy, in.size, err = spool(in.stream)
 	if err != nil {
 		return diag.New(diag.Invalid, in.name.At, "%s must be read twice, and no copy of it can be kept: %v", in.name.Text, err).
 			WithHint("name a folder that has room for it in TMPDIR, or write the rows to a file first")
@@ -157,6 +162,9 @@ func fileOf(r rowReader) func(row int64) string {
 
 // open returns a reader of the rows from the first on.
 func (in *input) open(opt tabular.Options) (*tabular.Reader, error) {
+	if in.copy == nil && in.stream != nil {
+		return in.readStream(in.stream, opt)
+	}
 	if in.copy == nil {
 		return openFile(in.name, opt)
 	}
@@ -192,6 +200,9 @@ func (in *input) checkStart() error {
 }
 
 func (in *input) close() {
+	if in.stream != nil {
+		_ = in.stream.file.Close()
+	}
 	if in.copy != nil {
 		_ = in.copy.Close()
 	}

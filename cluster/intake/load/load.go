@@ -355,6 +355,9 @@ func (l *loader) open(ctx context.Context) (err error) {
 	if err := l.prepareEffects(ctx, opt); err != nil {
 		return err
 	}
+	if err := l.file.identify(opt.Options); err != nil {
+		return err
+	}
 	if err := l.findInterrupted(ctx); err != nil {
 		return err
 	}

@@ -29,7 +29,7 @@ func (l *loader) findTraced(ctx context.Context) (*client.Load, error) {
 		return nil, err
 	}
 	var trace struct{ Statement uint64 }
-	if gob.NewDecoder(bytes.NewReader(was.Trace)).Decode(&trace) != nil || trace.Statement != xxh3.HashString(l.statementKey()) {
+	if gob.NewDecoder(bytes.NewReader(was.Trace)).Decode(&trace) != nil || trace.Statement != xxh3.HashString(l.keyByName()) {
 		return nil, nil
 	}
 	return was, nil
