@@ -124,6 +124,9 @@ func (in *insertion) evaluate(ctx context.Context) (err error) {
 		}
 	}
 	p.NormaliseKeys(in.values)
+	if err := setStoredIDs(ctx, identity.Of(in.node, p.Schema), p, in.values); err != nil {
+		return err
+	}
 	for i, values := range in.values {
 		row, err := in.newRow(p.RowSpan(i), values)
 		if err := cmp.Or(err, in.holdCells(row)); err != nil {

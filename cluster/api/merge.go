@@ -41,7 +41,12 @@ func (s *Session) Merge(ctx context.Context, base, source, target string) (merge
 		if err := cmp.Or(err, CheckContactID(source), CheckContactID(target)); err != nil {
 			return merge.Result{}, err
 		}
-		res, err := merge.Contacts(ctx, s.node, identity.Of(s.node, sch), sch, source, target)
+		registry := identity.Of(s.node, sch)
+		stored, err := findStoredIDs(ctx, registry, []string{target}, []string{source})
+		if err != nil {
+			return merge.Result{}, s.userError(ctx, Request{}, err)
+		}
+		res, err := merge.Contacts(ctx, s.node, registry, sch, stored.of(source), stored.of(target))
 		return res, s.userError(ctx, Request{}, err)
 	})
 }

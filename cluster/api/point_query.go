@@ -158,7 +158,7 @@ func (s *Session) runPointQuery(ctx context.Context, req *Request, cached *point
 		return stats, false, nil
 	}
 	row, clock, err := s.node.Single(cached.plan, id, sch)
-	if err != nil {
+	if err != nil || row == nil && isUnplain(id) {
 		return stats, false, nil
 	}
 	stats.Clock = clock

@@ -263,6 +263,10 @@ func (x *execution) execute(ctx context.Context, t *parsed) (err error) {
 	if err := x.checkIdempotencyKey(t.stmt); err != nil {
 		return err
 	}
+	t, err = withStoredIDs(ctx, x, t)
+	if err != nil {
+		return err
+	}
 	ctx = x.inSeries(ctx, t.stmt)
 	// Bind and run again for as long as a concurrent change of the schema or the clock is all that went wrong.
 	for {

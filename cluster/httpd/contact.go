@@ -138,6 +138,7 @@ func (s *server) patchContact(w http.ResponseWriter, r *http.Request, id string)
 	}
 	req := intake.Request{Base: r.PathValue("base"), Target: "contacts", Body: bytes.NewReader(row), Options: tabular.Options{Format: tabular.JSON, MaxMemory: maxRowsPlain}}
 	req.Options.Dialect.ExactIDs = true // as the other methods of this path take it
+	req.FindsPlainIDs = true
 	if key := idempotencyKey(r); key != "" {
 		req.BatchKey, req.KeyOfBody = fmt.Sprintf("%s\x00%x", key, sha256.Sum256(row)), true
 	}

@@ -22,6 +22,7 @@ const (
 	earlierPrefix    = reservedPrefix + "earlier " // a merge of an id that has since been used and merged again
 	retiredPrefix    = reservedPrefix + "retired "
 	readmittedPrefix = reservedPrefix + "readmitted " // it has only a tombstone, and no row
+	apartPrefix      = reservedPrefix + "apart "      // likewise
 )
 
 func isReserved(id string) bool { return strings.HasPrefix(id, reservedPrefix) }

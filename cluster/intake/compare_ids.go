@@ -41,6 +41,9 @@ func (c *comparison) identities(ctx context.Context) (_ *diff.Answer, err error)
 	if !ok || list.IDs.Len() > tabular.BatchRows {
 		return nil, badQuestion("its block is no list of at most %d ids", tabular.BatchRows)
 	}
+	if q.Kind == diff.AskContacts {
+		return c.contacts(ctx, registry, identity.ListOf(&list.IDs))
+	}
 	answer := &diff.Answer{}
 	since := q.Horizon
 	if q.Kind == diff.AskMerging {

@@ -2,11 +2,14 @@ package intake
 
 import (
 	"context"
+	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/engine/exec/match"
+	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/storage/change"
 )
 
@@ -61,4 +64,21 @@ func spellingsOfKeys(table *tables.Table, parts []change.Part) (spellings []matc
 		}
 	}
 	return spellings
+}
+
+// contacts answers diff.AskContacts.
+func (c *comparison) contacts(ctx context.Context, registry identity.Registry, ids []string) (_ *diff.Answer, err error) {
+	answer := &diff.Answer{}
+	answer.Contacts, err = registry.Spellings(ctx, ids)
+	// Asking all shards pays only for a file in which most ids have decimals.
+	if err != nil || len(ids) < tabular.BatchRows/2 || c.node.NeedVersion(catalog.VersionOfSpellings) != nil {
+		return answer, err
+	}
+	shards, err := c.askShards(ctx, func(int) *match.Question { return &match.Question{Kind: match.AskExtent} })
+	if err != nil || slices.ContainsFunc(shards, func(a match.Answer) bool { return a.HasTextIDs }) {
+		return answer, err
+	}
+	hasPasts, err := registry.HasPasts(ctx)
+	answer.OnlyPlainIDs = !hasPasts
+	return answer, err
 }

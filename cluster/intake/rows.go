@@ -45,6 +45,8 @@ type Request struct {
 	KeyOfBody bool   // BatchKey is a hash of the body, so it cannot be reused with other rows
 	// Bulk overlaps writing with reading. Errors then say less precisely which rows were stored. It is ignored with a BatchKey.
 	Bulk bool
+	// FindsPlainIDs has exact ids that are not stored find their plain forms, as those of statements do. New ones stay as they are.
+	FindsPlainIDs bool
 
 	By           string        // the attribute by which rows find their contacts; empty: they have ids
 	Permit       finder.Permit // of the plans that find them
@@ -106,7 +108,8 @@ func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
 		return nil, err
 	}
 	in := &upload{Writer: w, base: req.Base, step: req.Step, stmt: stmt, key: req.BatchKey, ownKey: req.KeyOfBody, dialect: req.Options.Dialect, total: &Result{}}
-	if !in.dialect.ExactIDs {
+	if !in.dialect.ExactIDs || req.FindsPlainIDs {
+		in.findIDs = diff.FindIDs(in.ask, req.Target, in.dialect.ExactIDs)
 		in.spellings = &diff.Spellings{Ask: in.ask, SeeksDecimals: req.Copy != nil || req.Bulk}
 	}
 	endCopy, err := in.beginCopy(ctx, &req) // first, so that a wrong option is refused before the client sends rows
@@ -291,6 +294,7 @@ type upload struct {
 	backlog *backlog // for a bulk upload; until it is drained, total includes queued rows
 
 	find    ingest.Find
+	findIDs ingest.FindIDs
 	reader  *tabular.Reader
 	dialect tabular.Dialect
 	rows    *ingest.Import // nil before the first batch

@@ -32,8 +32,9 @@ type copyStatement struct {
 	delimiter, quote, escape byte
 	null                     string
 
-	loading intake.Copy // what COPY FROM does about stored rows
-	effects write.Effects
+	loading  intake.Copy // what COPY FROM does about stored rows
+	effects  write.Effects
+	exactIDs bool // ids are matched only as they are written
 }
 
 // loadingOptions are the options of Muster's own COPY that COPY FROM STDIN takes too.
@@ -169,7 +170,7 @@ func readExpression(s *pglex.Scanner, text string, inList bool) string {
 
 // setLoading takes the options that say what becomes of stored rows. The service checks their values.
 func (st *copyStatement) setLoading(options map[string]string) (err error) {
-	for _, name := range append([]string{"again"}, loadingOptions...) {
+	for _, name := range append([]string{"again", "ids"}, loadingOptions...) {
 		value, given := options[name]
 		switch {
 		case !given:
@@ -181,6 +182,10 @@ func (st *copyStatement) setLoading(options map[string]string) (err error) {
 				return err
 			}
 			st.loading.Options = append(st.loading.Options, option)
+		case name == "ids" && value != "exact":
+			return invalid("the IDS of COPY can only be 'exact'")
+		case name == "ids":
+			st.exactIDs = true
 		case name != "again":
 			st.loading.Options = append(st.loading.Options, ast.Option{Key: ast.Ident{Name: name}, Value: value})
 		default:
@@ -265,14 +270,14 @@ func readCopyOptions(s *pglex.Scanner, text string) (map[string]string, error) {
 			}
 		case ast.OptionKey, ast.OptionReplaceSince, ast.OptionReplaceBefore:
 			value = readExpression(s, text, bracketed)
-		case "format", "delimiter", "null", "quote", "escape", "encoding", ast.OptionRows:
+		case "format", "delimiter", "null", "quote", "escape", "encoding", "ids", ast.OptionRows:
 			if !s.Token.IsValue() {
 				return nil, s.Unexpected("the value of " + strings.ToUpper(name))
 			}
 			value = s.Next().Text
 		default:
 			return nil, diag.New(diag.NotYet, option.At, "COPY has no option %.40s here", strings.ToUpper(name)).
-				WithHint("there are FORMAT, HEADER, DELIMITER, NULL, QUOTE, ESCAPE and ENCODING, and for COPY FROM also AGAIN, %s", strings.ToUpper(strings.Join(loadingOptions, ", ")))
+				WithHint("there are FORMAT, HEADER, DELIMITER, NULL, QUOTE, ESCAPE and ENCODING, and for COPY FROM also AGAIN, IDS, %s", strings.ToUpper(strings.Join(loadingOptions, ", ")))
 		}
 		if options[name] = value; bracketed && !s.Take(",") {
 			break

@@ -58,6 +58,7 @@ func (c *conn) copyIn(ctx context.Context, p *portal) (tag string, _ error) {
 	stream.request, req.Body = rows.request(), &csvBody{rows: rows}
 	exact := tabular.Dialect{Delimiter: ',', Decimal: '.', Empty: tabular.EmptyText, ExactIDs: true, NullsKnown: true, Multiline: tabular.MultilineAlways}
 	req.Options = tabular.Options{Format: tabular.CSV, MaxMemory: maxBatchMemory, Dialect: exact}
+	req.FindsPlainIDs = !p.copy.exactIDs
 	loading := p.copy.loading
 	loading.Parts = c.partsOfTransaction()
 	req.Copy, req.Effects = &loading, p.copy.effects

@@ -140,3 +140,13 @@ func TestCopyIsRewordedWithItsOptions(t *testing.T) {
 		t.Errorf("got %s, %v", got, err)
 	}
 }
+
+func TestCopyFindsThePlainFormOfAnID(t *testing.T) {
+	s := newServer(t, Config{})
+	s.local("INSERT INTO contacts (id) VALUES ('7'), ('8')")
+	c := s.connect()
+	c.copyIn("COPY contacts (id) FROM STDIN", "a \n7.0\n8\n8.0\nnew \n", "NOTICE(0 updated, 3 unchanged) COPY 5 Z:I")
+	c.copyIn("COPY contacts (id) FROM STDIN (IDS 'exact')", "b \n", "COPY 1 Z:I")
+	const ids = "COPY (SELECT id FROM contacts ORDER BY id) TO STDOUT"
+	c.script(ids, `CopyOutResponse "7\n" "8\n" "8.0\n" "a\n" "b\n" "b \n" "new \n" CopyDone COPY 7 Z:I`)
+}

@@ -14,8 +14,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// normaliseIDs normalises contact ids. It rejects rows in which a spreadsheet has rounded any kind of id, because distinct ids would
-// collide.
+// normaliseIDs normalises the contact ids that are not stored as they are written. It rejects rows in which a spreadsheet has rounded
+// any kind of id, because distinct ids would collide.
 func (t *mappedBatch) normaliseIDs() {
 	t.checkUnrounded(t.m.key)
 	t.checkUnrounded(t.m.event)
@@ -36,9 +36,14 @@ func (t *mappedBatch) normaliseIDs() {
 		return
 	}
 	var plain change.Strings
-	fractions := slices.ContainsFunc(columnsUnder(t.m.plan.Contact), func(i int) bool { return i < len(t.m.forms) && t.m.forms[i].HasFractions() })
+	fractions := t.hasFractions()
+	isStored := t.otherContacts()
 	for i := range t.b.Rows {
 		cell := t.ids.Text(i)
+		if isStored != nil && isStored[i] {
+			plain.Append(cell)
+			continue
+		}
 		id, mend, err := tabular.PlainID(cell)
 		if err != nil {
 			t.reject(i, t.columnOf(t.m.id), err.Error())
@@ -60,6 +65,11 @@ func (t *mappedBatch) normaliseIDs() {
 		}
 	}
 	t.ids.Texts = plain
+}
+
+// hasFractions says whether the column of the contacts has an id such as 1.5.
+func (t *mappedBatch) hasFractions() bool {
+	return slices.ContainsFunc(columnsUnder(t.m.plan.Contact), func(i int) bool { return i < len(t.m.forms) && t.m.forms[i].HasFractions() })
 }
 
 // textOfEventID returns the type's ID if that is a TEXT property, and otherwise the event id.

@@ -31,6 +31,8 @@ type Config struct {
 	// Fit applies schema changes and returns the new schema. It must first wait until all previously mapped rows are written.
 	Fit  func(context.Context, []write.Field) (*schema.Schema, error)
 	Find Find // needed where the statement has BY
+	// FindIDs may be nil.
+	FindIDs FindIDs
 	// Outlines, unless nil, is shared with other imports.
 	Outlines *OutlineCache
 }
@@ -62,6 +64,7 @@ type Import struct {
 	denied   map[write.Field]bool   // schema changes that must not be requested again
 	report   reportState
 	matches  []Match // for the current batch; nil until resolved
+	ids      idFinder
 }
 
 // NewImport begins an import into a base with a schema.
@@ -287,10 +290,14 @@ func (im *Import) mapWithWidening(ctx context.Context, b *tabular.Batch) (res Re
 		for i := range min(len(b.Columns), len(im.found)) {
 			b.Columns[i].Form = im.found[i].Form
 		}
+		im.decision.mapper.finder = im.finderOfIDs(ctx)
 		if err := im.match(ctx, b); err != nil {
 			return Result{}, err
 		}
 		res = im.decision.mapper.Map(b)
+		if im.ids.err != nil {
+			return Result{}, im.ids.err
+		}
 		widens := im.requestWidening(res.misfits)
 		if !widens {
 			return res, nil

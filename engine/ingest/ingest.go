@@ -45,7 +45,8 @@ type Mapper struct {
 	pool        change.Pooler
 	ofDays      []*plan.Cast // see decideDays
 
-	matches []Match // of the rows of the batch, where the plan has By
+	matches []Match   // of the rows of the batch, where the plan has By
+	finder  *idFinder // may be nil
 	rules
 }
 
@@ -195,7 +196,9 @@ func (m *Mapper) Map(b *tabular.Batch) Result {
 	t.eventIDs = t.optional(m.event)
 	// A row keeps its first error, so the order of these checks determines what the user sees.
 	t.checkObjects()
-	if !m.exactIDs {
+	if m.exactIDs {
+		t.findPlainIDs()
+	} else {
 		t.normaliseIDs()
 	}
 	t.checkIDs(m.id, t.ids)

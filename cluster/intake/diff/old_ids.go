@@ -16,13 +16,14 @@ import (
 
 // The kinds of questions that the record of identities answers, and no shard.
 const (
-	AskPasts   match.Kind = "pasts"   // Pasts: of the ids in the question's one block, which is a Delete
-	AskHorizon match.Kind = "horizon" // Horizon, Clock and NoPasts
-	AskTargets match.Kind = "targets" // Targets: among the ids of such a block, since the question's Horizon
-	AskMerging match.Kind = "merging" // Targets: those of them that are being merged now
-	AskExtend  match.Kind = "extend"  // nothing; the server records the question's LastEvents
-	AskConsent match.Kind = "consent" // nothing; the server records the consents in the question's block of contacts with merged ids
-	AskFilter  match.Kind = "filter"  // Filter; only clients before data format 16 ask it
+	AskPasts    match.Kind = "pasts"    // Pasts: of the ids in the question's one block, which is a Delete
+	AskHorizon  match.Kind = "horizon"  // Horizon, Clock and NoPasts
+	AskTargets  match.Kind = "targets"  // Targets: among the ids of such a block, since the question's Horizon
+	AskMerging  match.Kind = "merging"  // Targets: those of them that are being merged now
+	AskContacts match.Kind = "contacts" // Contacts and OnlyPlainIDs: for the ids of such a block
+	AskExtend   match.Kind = "extend"   // nothing; the server records the question's LastEvents
+	AskConsent  match.Kind = "consent"  // nothing; the server records the consents in the question's block of contacts with merged ids
+	AskFilter   match.Kind = "filter"   // Filter; only clients before data format 16 ask it
 )
 
 // BadQuestion begins the error for a question that a server does not understand, in every release.

@@ -26,7 +26,7 @@ const AskPaddedKeys match.Kind = "padded keys"
 
 // IsOptional says whether a load goes on if an older server does not know the question.
 func (q *Question) IsOptional() bool {
-	return slices.Contains([]match.Kind{AskPasts, AskHorizon, AskPaddedKeys, match.AskSpellings}, q.Kind)
+	return slices.Contains([]match.Kind{AskPasts, AskHorizon, AskContacts, AskPaddedKeys, match.AskSpellings}, q.Kind)
 }
 
 // Question is a match.Question for all shards. It has names in the place of ids, because a dry run compares columns that the base
@@ -127,6 +127,9 @@ type Answer struct {
 	NoPasts bool  // no id had a past at Horizon
 	Targets map[string]bool
 	Filter  Filter
+
+	Contacts     []identity.Spelling
+	OnlyPlainIDs bool // the base is known to have no others, so a long load need not ask again
 }
 
 // Filter is a Bloom filter for clients before data format 16. They request the pasts of the ids that pass it.

@@ -379,6 +379,9 @@ func (l *loader) open(ctx context.Context) (err error) {
 	l.mapping = newMapping(sch, l.Stmt, opt, l.file, l.reader, with)
 	l.mapping.awaitCommitted = l.awaitCommitted
 	l.mapping.find = l.findContacts
+	if !opt.Dialect.ExactIDs {
+		l.mapping.findIDs = diff.FindIDs(l.ask, l.Stmt.Target.Name, false)
+	}
 	l.mapping.fit = l.fit
 	if l.newLookup != nil {
 		l.mapping.fit = l.createLookup

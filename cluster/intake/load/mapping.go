@@ -32,6 +32,7 @@ type mapping struct {
 	surveyed       bool                        // the inference pass has run or was unnecessary
 	awaitCommitted func(context.Context) error // waits until all earlier blocks are committed
 	find           ingest.Find
+	findIDs        ingest.FindIDs // nil with ids = 'exact'
 	fit            func(context.Context, []write.Field) (*schema.Schema, error)
 }
 
@@ -46,6 +47,12 @@ func newMapping(sch *schema.Schema, stmt *ast.CopyFrom, opt options, file *input
 				return nil, err
 			}
 			return m.fit(ctx, fields)
+		},
+		FindIDs: func(ctx context.Context, ids change.Strings) ([]bool, error) {
+			if m.findIDs == nil {
+				return nil, nil
+			}
+			return m.findIDs(ctx, ids)
 		},
 		Find: func(ctx context.Context, values []string, more bool) ([]ingest.Match, error) {
 			return m.find(ctx, values, more)

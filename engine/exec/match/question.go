@@ -71,6 +71,8 @@ type Answer struct {
 	HasDecimals bool
 	// Spellings has, row after row, OtherSpelling for each column. It may be nil if there is none.
 	Spellings []Spelling
+	// HasTextIDs comes with the extent since data format 17. It is false if the ids of all contacts are integers.
+	HasTextIDs bool
 }
 
 // Add adds the rows of a part to a question.
@@ -105,6 +107,7 @@ func (s Shard) Answer(q *Question, contacts []uint32) (a Answer, err error) {
 	switch {
 	case q.Kind == AskExtent:
 		a.Extent = s.extent(event)
+		a.HasTextIDs = !s.View.HasIntegerIDs()
 		s.findIdentities(q, &a)
 	case q.Kind == AskCount && q.Survey != "":
 		a.Found, err = s.survey(q)
