@@ -74,6 +74,9 @@ func (b *binder) affinity(q *plan.Query, s *ast.Affinity) (err error) {
 // determines reports whether item is functionally dependent on unit: the same property, or a look-up by it.
 func determines(unit, item plan.Expr) bool {
 	look, ok := item.(*plan.Look)
+	if ok && keyProperty(look) != nil && determines(unit, keyProperty(look)) {
+		return true
+	}
 	return plan.String(unit) == plan.String(item) || ok && determines(unit, look.Key)
 }
 

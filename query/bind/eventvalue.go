@@ -154,7 +154,7 @@ func (b *binder) nameInArgument(x *ast.Name) (plan.Expr, error) {
 	e, err := b.scope.Name(x)
 	_, ofEvent := e.(*plan.Prop)
 	if look, ok := e.(*plan.Look); ok {
-		_, ofEvent = look.Key.(*plan.Prop)
+		ofEvent = keyProperty(look) != nil
 	}
 	_, isAttr := b.sch.Attr(name)
 	switch {
@@ -200,7 +200,7 @@ func (b *binder) valueOfEvents(sel *ast.Selector, types []*schema.EventType, x *
 	case look == nil:
 		return nil, b.eventScope(types, false).NoValue(x)
 	}
-	return look, names.PerHas(sel.Per, look.Key.(*plan.Prop), x.Span())
+	return look, names.PerHas(sel.Per, keyProperty(look), x.Span())
 }
 
 // nestedBehaviourError reports a behavioural expression inside a computed argument.

@@ -14,20 +14,25 @@ import (
 // commutesWithLookup reports whether an aggregate of a look-up column can aggregate the keys first, and look up only the
 // result.
 func commutesWithLookup(fn plan.AggFn, look *plan.Look) bool {
-	return fn == plan.AggFirst || fn == plan.AggLast || fn == plan.AggValues && look.Key.Type().Kind != schema.KindKey
+	kind := look.Key.Type().Kind
+	findsDecimals := kind == schema.KindInt && plan.DecimalKeysOf(look.Rows) != nil // which the texts of a SET would not
+	return fn == plan.AggFirst || fn == plan.AggLast || fn == plan.AggValues && kind != schema.KindKey && !findsDecimals
 }
 
 // lookupOfAggregate binds such an aggregate, as in last(buy).product.name.
 func lookupOfAggregate(x *ast.Aggregate, keys *plan.Agg, look *plan.Look) (_ plan.Expr, err error) {
-	keys.Prop = look.Key.(*plan.Prop)
+	keys.Prop = keyProperty(look)
 	keys.Arg = nil
 	keys.T, err = aggType(x, keys)
 	if err != nil {
 		return nil, err
 	}
+	_, isSoughtAsText := look.Key.(*plan.Cast)
 	look.Key = keys
 	if keys.Fn == plan.AggValues {
 		look.T, err = valuesType(x, look.T)
+	} else if isSoughtAsText {
+		look.Key = digitsOf(keys)
 	}
 	return look, err
 }

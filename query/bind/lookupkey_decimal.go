@@ -44,3 +44,13 @@ func withoutDecimals(key plan.Expr, sch *schema.Schema, tables Tables) plan.Expr
 	isShadowed := &plan.In{X: key, Values: asKeys(slices.Compact(shadowed), schema.KindText, nil)}
 	return &plan.Case{Whens: []plan.When{{Cond: isShadowed, Then: key}}, Else: digits, T: textType}
 }
+
+// keyProperty returns the property by which an event points to a row, or nil. names.Scope.KeyFor may have cast it.
+func keyProperty(look *plan.Look) *plan.Prop {
+	key := look.Key
+	if digits, isCast := key.(*plan.Cast); isCast {
+		key = digits.X
+	}
+	prop, _ := key.(*plan.Prop)
+	return prop
+}

@@ -187,3 +187,21 @@ func TestLookupKeyKeepsTheTypeOfItsRelease(t *testing.T) {
 		})
 	}
 }
+
+func TestAnIntFindsDecimalsOnceTheUpgradeIsFinal(t *testing.T) {
+	f := newRestoringAtVersion11(t)
+	f.do("CREATE LOOKUP product (stock INT) KEY sku; UPSERT LOOKUP product '1.0' (stock = 5); UPSERT LOOKUP product '2' (stock = 5)")
+	f.do("TRACK buy FOR 'a' (sku = 1); TRACK buy FOR 'b' (sku = 2)")
+	conditions := []string{
+		"DID buy[product.stock = 5]", "sum(buy.product.stock) = 5", "sum(buy.product.stock * 2) = 10", "mode(buy.product.stock) = 5",
+		"last(buy).product.stock = 5", "values(buy.product.stock) HAS '5'", "product[last(buy).sku].stock = 5",
+	}
+	for i, condition := range conditions {
+		f.do(fmt.Sprintf("CREATE LIVE SEGMENT s%d AS %s", i, condition))
+		converse(t, f.s, fmt.Sprintf("COUNT IN SEGMENT s%d => 1", i))
+	}
+	f.finalize()
+	for i := range conditions {
+		converse(t, f.s, fmt.Sprintf("COUNT IN SEGMENT s%d => 2", i))
+	}
+}

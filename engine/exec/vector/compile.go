@@ -58,6 +58,9 @@ func elementsOfValues(set plan.Expr) (*plan.Agg, plan.Expr) {
 	case *plan.Look: // of a SET of keys
 		values, key := elementsOfValues(x.Key)
 		if table := lookup.Of(x.Rows); values != nil && table != nil {
+			if key.Type().Kind == schema.KindInt && plan.DecimalKeysOf(x.Rows) != nil { // a SET has texts, which find no 1.0
+				key = &plan.Cast{X: key, T: plan.Of(schema.KindText)}
+			}
 			return values, &plan.Look{Key: key, Lookup: x.Lookup, Column: x.Column, Rows: x.Rows, T: plan.Type{Type: table.Type(x.Column)}}
 		}
 	}
