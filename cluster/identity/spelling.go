@@ -43,22 +43,27 @@ type spelledIDs struct {
 	pasts  map[string]Past
 }
 
-func (r Registry) readSpellings(ctx context.Context, ids []string) (s spelledIDs, err error) {
+func (r Registry) readSpellings(ctx context.Context, ids []string) (spelledIDs, error) {
 	var both []string
 	for _, id := range ids {
 		if plain := Plain(id); plain != id {
 			both = append(both, id, plain)
 		}
 	}
-	if both == nil {
+	return r.readIDs(ctx, both)
+}
+
+// readIDs changes ids.
+func (r Registry) readIDs(ctx context.Context, ids []string) (s spelledIDs, err error) {
+	if len(ids) == 0 {
 		return s, nil
 	}
 	// Existence is read first. In the other order a contact that is erased in between would be neither known nor erased.
-	s.exists, err = r.existing(ctx, both)
+	s.exists, err = r.existing(ctx, ids)
 	if err != nil {
 		return s, err
 	}
-	s.pasts, err = r.Pasts(ctx, slices.DeleteFunc(both, func(id string) bool { return s.exists[id] }))
+	s.pasts, err = r.Pasts(ctx, slices.DeleteFunc(ids, func(id string) bool { return s.exists[id] }))
 	return s, err
 }
 
@@ -83,11 +88,24 @@ func (s spelledIDs) of(id string) Spelling {
 // Spellings returns the form under which the base knows each id. It reads nothing if all are plain.
 func (r Registry) Spellings(ctx context.Context, ids []string) ([]Spelling, error) {
 	known, err := r.readSpellings(ctx, ids)
+	return known.ofAll(ids), err
+}
+
+// WrittenSpellings is Spellings for a caller to whom Unknown means AsPlain. It does not look for the plain forms.
+func (r Registry) WrittenSpellings(ctx context.Context, ids []string) ([]Spelling, error) {
+	known, err := r.readIDs(ctx, slices.Clone(ids))
+	if len(known.exists)+len(known.pasts) == 0 {
+		return make([]Spelling, len(ids)), err
+	}
+	return known.ofAll(ids), err
+}
+
+func (s spelledIDs) ofAll(ids []string) []Spelling {
 	spellings := make([]Spelling, len(ids))
 	for i, id := range ids {
-		spellings[i] = known.of(id)
+		spellings[i] = s.of(id)
 	}
-	return spellings, err
+	return spellings
 }
 
 // SpellingsToRemove is Spellings for contacts that are about to be deleted or merged away. If both forms of an id are contacts, a

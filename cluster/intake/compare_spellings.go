@@ -69,7 +69,11 @@ func spellingsOfKeys(table *tables.Table, parts []change.Part) (spellings []matc
 // contacts answers diff.AskContacts.
 func (c *comparison) contacts(ctx context.Context, registry identity.Registry, ids []string) (_ *diff.Answer, err error) {
 	answer := &diff.Answer{}
-	answer.Contacts, err = registry.Spellings(ctx, ids)
+	if c.question.ExactIDs {
+		answer.Contacts, err = registry.Spellings(ctx, ids)
+		return answer, err
+	}
+	answer.Contacts, err = registry.WrittenSpellings(ctx, ids)
 	// Asking all shards pays only for a file in which most ids have decimals.
 	if err != nil || len(ids) < tabular.BatchRows/2 || c.node.NeedVersion(catalog.VersionOfSpellings) != nil {
 		return answer, err

@@ -53,6 +53,8 @@ type Question struct {
 	EventIDs  []uint64 `json:"event_ids,omitempty"`
 	Claimants []byte   `json:"claimants,omitempty"`
 
+	// ExactIDs says that the rows of AskContacts create contacts under their ids as they are written.
+	ExactIDs bool `json:"exact_ids,omitempty"`
 	// LastEvents has, by former ids, the time in ms of the newest event that the COPY gives to the merge target.
 	LastEvents map[string]int64 `json:"last_events,omitempty"`
 

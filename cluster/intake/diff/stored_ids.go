@@ -15,8 +15,10 @@ func FindIDs(ask Ask, target string, exactIDs bool) ingest.FindIDs {
 		other = identity.AsPlain
 	}
 	return func(ctx context.Context, ids change.Strings) ([]bool, error) {
-		answer, err := ask(ctx, idsQuestion(AskContacts, target, ids))
-		if err != nil || answer.Withheld || answer.OnlyPlainIDs && !exactIDs {
+		q := idsQuestion(AskContacts, target, ids)
+		q.ExactIDs = exactIDs
+		answer, err := ask(ctx, q)
+		if err != nil || answer.Withheld || answer.OnlyPlainIDs {
 			return nil, err
 		}
 		found := make([]bool, len(answer.Contacts))
