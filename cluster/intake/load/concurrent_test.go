@@ -90,3 +90,18 @@ func TestManyCorrectionsAtOnceAllSucceed(t *testing.T) {
 	loads.Wait()
 	s.is("SELECT count(*), count(DISTINCT no) FROM bill", "10000,10000")
 }
+
+// The roles of a request follow from whether it says that it replaces events.
+func TestACheckReplacesOnlyInALoadThatSaysSo(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.file("new.csv", "contact,time,no\na,2026-01-05,1\n")
+	s.intercept(func(w http.ResponseWriter, r *http.Request, handler http.Handler) {
+		r.URL.RawQuery = strings.ReplaceAll(r.URL.RawQuery, "&replaces=true", "")
+		handler.ServeHTTP(w, r)
+	})
+	_, err := s.copy(t.Context(), "COPY bill FROM '@/new.csv' WITH (rows = 'corrected', key = (no))")
+	if err == nil || !strings.Contains(err.Error(), "only in a load that replaces") {
+		t.Errorf("got %v", err)
+	}
+}
