@@ -310,6 +310,8 @@ func (f *Finding) inferNumbers() (t schema.Type, reason string) {
 	switch why := n.whyText(n.whole(f.Form.Mark)); {
 	case why != "":
 		return textType, why
+	case e.inPath && f.number != nil: // no program groups the digits of a path
+		return textType, ""
 	case n.marks == scalar.AnyMark || e.form.Mark != 0 && n.marks&^f.Form.Mark != 0:
 		return textType, "the numbers have a decimal point and a decimal comma"
 	case n.twin.text != "" && !n.negative && n.unit == "" && n.decimals[0] == 2 && !hasWord(e.name, moneyWords):
