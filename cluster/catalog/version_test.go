@@ -183,6 +183,19 @@ func TestBatchLabelsNeedTheirVersion(t *testing.T) {
 	}
 }
 
+func TestFolderColumnsNeedTheirVersion(t *testing.T) {
+	form := schema.Form{FromFolder: true}
+	for _, sch := range []*schema.Schema{
+		{Attrs: []schema.Attribute{{Form: form}}},
+		{Events: []schema.EventType{{Props: []schema.Property{{Form: form}}}}},
+		{Tables: []schema.Table{{Columns: []schema.Column{{Form: form}}}}},
+	} {
+		if got := (&Command{Op: OpExtend, Schema: sch}).NeedsVersion(); got != VersionOfFolderColumns {
+			t.Errorf("%+v needs version %d", sch, got)
+		}
+	}
+}
+
 func TestDeclaredLabelsNeedTheirVersion(t *testing.T) {
 	for _, declared := range []schema.CopyDefaults{{BatchLabels: []string{"run"}}, {Sources: []string{"store"}}} {
 		sch := &schema.Schema{Events: []schema.EventType{{Copy: declared}}}
