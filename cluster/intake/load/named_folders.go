@@ -148,7 +148,8 @@ func (l *loader) noticeOfFolder(name, field string) tabular.Notice {
 	switch {
 	case !l.takesAllColumns():
 		n.Text = "the mapping lacks the folder " + phrase.Name(name) + ", so equal rows of two folders are one event"
-		n.Silent = true
+		met := l.report.tally
+		n.Silent = met == nil || met.AlreadyIn+met.Differing+met.Replaced+met.Removed == 0
 	case l.hasEvents:
 		n.Text = fmt.Sprintf(leftOut, phrase.Name(name), "add that property, and declare it in sources or batch_labels")
 	default:
