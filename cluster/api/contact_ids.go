@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/musterdb/muster/cluster/api/internal/contactids"
@@ -55,6 +56,14 @@ func findStoredIDs(ctx context.Context, registry identity.Registry, kept, remove
 
 func (s storedIDs) of(id string) string { return cmp.Or(s.plain[id], id) }
 
+// warn tells a writer of the first id that has named a contact by its plain form, since a new contact may have been meant.
+func (s storedIDs) warn(x *execution) {
+	if len(s.plain) > 0 {
+		id := slices.Min(slices.Collect(maps.Keys(s.plain)))
+		x.warnOf(phrase.Text(id) + " names the contact " + phrase.Text(s.plain[id]) + "; if it is somebody else, create that contact first, by a load with ids = 'exact'")
+	}
+}
+
 // withStoredIDs returns the statement with the ids under which its contacts are stored, and gives the execution its parameters.
 func withStoredIDs(ctx context.Context, x *execution, t *parsed) (*parsed, error) {
 	sch, exists := x.node.FindSchema(x.req.Base)
@@ -81,6 +90,9 @@ func withStoredIDs(ctx context.Context, x *execution, t *parsed) (*parsed, error
 	if len(found.plain)+len(found.absent) == 0 {
 		return t, nil
 	}
+	if ast.TraitsOf(t.stmt).Changes() {
+		found.warn(x)
+	}
 	// Other executions may share the tree.
 	stmt, dialect, err := parse.StatementIn(x.req.Text, t.dialect)
 	if err != nil {
@@ -104,7 +116,7 @@ func eraseAlso(erasure *ast.DeleteContact, ids []string) {
 }
 
 // setStoredIDs is withStoredIDs for the rows of an INSERT.
-func setStoredIDs(ctx context.Context, registry identity.Registry, p *write.InsertPlan, rows [][]schema.Value) error {
+func setStoredIDs(ctx context.Context, x *execution, p *write.InsertPlan, rows [][]schema.Value) error {
 	column := p.Position(p.Key()[0])
 	if p.Lookup != nil || column < 0 || !slices.ContainsFunc(rows, func(row []schema.Value) bool { return isUnplain(row[column].S) }) {
 		return nil
@@ -116,7 +128,8 @@ func setStoredIDs(ctx context.Context, registry identity.Registry, p *write.Inse
 			ids = append(ids, id)
 		}
 	}
-	found, err := findStoredIDs(ctx, registry, ids, nil)
+	found, err := findStoredIDs(ctx, identity.Of(x.node, p.Schema), ids, nil)
+	found.warn(x)
 	for _, row := range rows {
 		row[column].S = found.of(row[column].S)
 	}

@@ -124,7 +124,7 @@ func (in *insertion) evaluate(ctx context.Context) (err error) {
 		}
 	}
 	p.NormaliseKeys(in.values)
-	if err := setStoredIDs(ctx, identity.Of(in.node, p.Schema), p, in.values); err != nil {
+	if err := setStoredIDs(ctx, in.execution, p, in.values); err != nil {
 		return err
 	}
 	for i, values := range in.values {

@@ -147,7 +147,7 @@ func TestNoRowsReplaceNothing(t *testing.T) {
 func TestSegmentOfLooseIDs(t *testing.T) {
 	t.Parallel()
 	d := openFrontend(t)
-	for _, id := range []string{"17850", "2", "2.0", "ann@example.com", "Bob@Example.com", "eve@example.com", "Eve@example.com"} {
+	for _, id := range []string{"17850", "2.0", "2", "ann@example.com", "Bob@Example.com", "eve@example.com", "Eve@example.com"} {
 		d.must("shop", fmt.Sprintf("UPSERT CONTACT '%s' SET n = 1", id))
 	}
 	const path = "/v1/bases/shop/segments/s?replace=true"
