@@ -68,7 +68,7 @@ func (t *Target) Checked(s *ast.Update, edits ShardEdits, opt bind.Options) (che
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(read)) {
-		if !t.stores(name) {
+		if !t.stores(name) || t.isShadowed(name) && !namesUnqualified(s, name) {
 			continue
 		}
 		if column, err := t.column(*nameAt(t.name.At, name)); err == nil {
@@ -81,8 +81,26 @@ func (t *Target) Checked(s *ast.Update, edits ShardEdits, opt bind.Options) (che
 // SelectChecked adds some columns to the end of a query of SelectKeys.
 func (t *Target) SelectChecked(rows *ast.Select, checked []CheckedColumn) {
 	for _, column := range checked {
-		addItem(rows, nameAt(column.At, t.rowName(), column.Name))
+		name := nameAt(column.At, t.rowName(), column.Name)
+		if t.isShadowed(column.Name) {
+			name = nameAt(column.At, column.Name)
+		}
+		addItem(rows, name)
 	}
+}
+
+// isShadowed says whether the qualified name of a column is that of another, as with name and "plan.name" in the table plan.
+func (t *Target) isShadowed(column string) bool { return t.stores(t.rowName() + "." + column) }
+
+func namesUnqualified(s *ast.Update, column string) (found bool) {
+	for _, x := range ast.Expressions(s) {
+		ast.Walk(x, func(x ast.Expr) bool {
+			n, isName := x.(*ast.Name)
+			found = found || isName && ast.Dotted(n.Parts) == column
+			return !found
+		})
+	}
+	return found
 }
 
 // Restricted returns an UPDATE or a DELETE FROM for only those of its rows that are Among some keys.
@@ -166,6 +184,11 @@ func (r *columnReads) addDefinition(x ast.Expr) {
 			r.names[attr.Name] = true
 		}
 	})
+}
+
+// ReadsItself says whether an UPDATE has its own table in FROM or in a subquery.
+func ReadsItself(s *ast.Update) bool {
+	return slices.ContainsFunc(sourcesOf(s), func(from *ast.Source) bool { return from.Table != nil && from.Table.Name == s.Table.Name })
 }
 
 // ReadsWhatItSets says whether an UPDATE may read a column that it sets, other than for a change that the shard makes by itself.
