@@ -12,7 +12,7 @@ import (
 // contact by one rule, so that one string is one contact. The first of these that holds decides:
 //
 //  1. A contact has the id as it is written.
-//  2. That id was erased, or merged into another than its plain form. Its rows must not reach somebody else.
+//  2. That id was erased, deleted beside its plain form, or merged into another than that. Its rows must not reach somebody else.
 //  3. A contact has the plain form, or that was merged or erased.
 
 // Spelling says which form of an id a base knows.
@@ -39,8 +39,9 @@ func Plain(id string) string {
 
 // spelledIDs is what a base knows of some ids in both forms.
 type spelledIDs struct {
-	exists map[string]bool
-	pasts  map[string]Past
+	exists    map[string]bool
+	pasts     map[string]Past
+	wereApart map[string]bool // the ids that were removed while their plain forms were other contacts
 }
 
 func (r Registry) readSpellings(ctx context.Context, ids []string) (spelledIDs, error) {
@@ -50,7 +51,24 @@ func (r Registry) readSpellings(ctx context.Context, ids []string) (spelledIDs, 
 			both = append(both, id, plain)
 		}
 	}
-	return r.readIDs(ctx, both)
+	known, err := r.readIDs(ctx, both)
+	var records []string
+	idOf := map[string]string{}
+	for _, id := range both {
+		if !known.exists[id] && known.exists[Plain(id)] {
+			records = append(records, apartID(id))
+			idOf[apartID(id)] = id
+		}
+	}
+	if err != nil || records == nil {
+		return known, err
+	}
+	recorded, err := r.node.Deletions(ctx, r.base, records)
+	known.wereApart = map[string]bool{}
+	for record := range recorded {
+		known.wereApart[idOf[record]] = true
+	}
+	return known, err
 }
 
 // readIDs changes ids.
@@ -69,7 +87,7 @@ func (r Registry) readIDs(ctx context.Context, ids []string) (s spelledIDs, err 
 
 func (s spelledIDs) has(id string) bool {
 	_, hasPast := s.pasts[id]
-	return s.exists[id] || hasPast
+	return s.exists[id] || hasPast || s.wereApart[id]
 }
 
 func (s spelledIDs) of(id string) Spelling {
@@ -116,23 +134,13 @@ func (r Registry) SpellingsToRemove(ctx context.Context, ids []string) (spelling
 	if err != nil {
 		return nil, nil, err
 	}
-	var toRecord, toRead []string
+	var toRecord []string
 	for _, id := range ids {
-		switch {
-		case Plain(id) == id, !known.exists[Plain(id)]:
-		case known.exists[id]:
+		if Plain(id) != id && known.exists[id] && known.exists[Plain(id)] {
 			toRecord = append(toRecord, apartID(id))
-		default:
-			toRead = append(toRead, apartID(id))
 		}
-	}
-	recorded, err := r.node.Deletions(ctx, r.base, toRead)
-	if err != nil {
-		return nil, nil, err
-	}
-	for _, id := range ids {
 		spelling := known.of(id)
-		if _, wasApart := recorded[apartID(id)]; wasApart || known.has(id) {
+		if known.has(id) {
 			spelling = AsWritten
 		}
 		if spelling == AsWritten && !known.exists[id] && known.exists[Plain(id)] {
