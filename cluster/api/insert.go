@@ -275,7 +275,7 @@ func (in *insertion) createOrCompute(ctx context.Context) ([]keyedRow, error) {
 	if err := in.checkDistinctKeys(); err != nil {
 		return nil, err
 	}
-	unlock, err := lockWithoutPreconditions(ctx, in.execution, in.bound.Schema, in.bound.ConflictClause())
+	unlock, err := lockIfNeeded(ctx, in.execution, in.bound.Schema, in.bound.ConflictClause())
 	if err != nil {
 		return nil, err
 	}
@@ -299,7 +299,8 @@ func (in *insertion) computeRound(ctx context.Context, only, isWritten map[rowKe
 			values = append(values, in.values[i])
 		}
 	}
-	updated, exists, err := in.computeUpdates(ctx, values)
+	exists := map[rowKey]bool{}
+	updated, unsettled, err := in.computeUpdates(ctx, values, exists)
 	if err != nil {
 		return nil, err
 	}
@@ -324,16 +325,16 @@ func (in *insertion) computeRound(ctx context.Context, only, isWritten map[rowKe
 		if changed > 0 || in.retries > maxConflictRetries {
 			return nil, concurrentWrite()
 		}
-		return sent, nil
+		return append(sent, unsettled...), nil
 	}
 	for _, key := range sent {
 		isWritten[key] = !isStale[key]
 	}
-	return stale, nil
+	return append(stale, unsettled...), nil
 }
 
-// computeUpdates returns the updates for some inserted rows, and which of these exist.
-func (in *insertion) computeUpdates(ctx context.Context, values [][]schema.Value) (_ []keyedRow, exists map[rowKey]bool, _ error) {
+// computeUpdates is findSettled for some inserted rows. It notes which of these exist.
+func (in *insertion) computeUpdates(ctx context.Context, values [][]schema.Value, exists map[rowKey]bool) ([]keyedRow, []rowKey, error) {
 	t := in.bound.Target
 	opt := in.bindOptions(t.Schema)
 	opt.Params = map[string]schema.Value{}
@@ -351,12 +352,13 @@ func (in *insertion) computeUpdates(ctx context.Context, values [][]schema.Value
 	if err != nil {
 		return nil, nil, err
 	}
-	exists = map[rowKey]bool{}
-	updated, err := in.findRows(ctx, t, q, update.Sets, checked, func(key rowKey, found []schema.Value) bool {
-		exists[key] = true
-		return update.Condition == 0 || !found[update.Condition].Null()
+	return findSettled(in.execution, t, q, func() ([]keyedRow, error) {
+		clear(exists)
+		return in.findRows(ctx, t, q, update.Sets, checked, func(key rowKey, found []schema.Value) bool {
+			exists[key] = true
+			return update.Condition == 0 || !found[update.Condition].Null()
+		})
 	})
-	return updated, exists, err
 }
 
 func (in *insertion) answer(ctx context.Context, stored []keyedRow) (err error) {

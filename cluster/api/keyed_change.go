@@ -204,7 +204,10 @@ func (x *execution) afterRows(err error, how string) error {
 func (c *keyedChange) findOwn(ctx context.Context) ([]keyedRow, error) {
 	only := c.change.only // the query tells only the contacts of objects apart
 	isOwn := func(key rowKey, _ []schema.Value) bool { return len(only) == 0 || only[key] }
-	rows, err := c.findRows(ctx, c.target, c.find, c.sets, c.checked, isOwn)
+	rows, unsettled, err := findSettled(c.execution, c.target, c.find, func() ([]keyedRow, error) {
+		return c.findRows(ctx, c.target, c.find, c.sets, c.checked, isOwn)
+	})
+	c.change.stale = unsettled
 	return rows, cmp.Or(err, c.checkReturned(c.returning, len(rows)))
 }
 

@@ -54,7 +54,7 @@ func changeRows(ctx context.Context, x *execution, stmt ast.Stmt, run func(ast.S
 		if err != nil {
 			return nil, err
 		}
-		unlock, err := lockWithoutPreconditions(ctx, x, sch, update)
+		unlock, err := lockIfNeeded(ctx, x, sch, update)
 		if err != nil {
 			return nil, err
 		}

@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"context"
+	"reflect"
 	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -43,6 +44,7 @@ func conditionOf(stmt ast.Stmt) *ast.Update {
 
 // readCells returns the precondition of a row that a query has found.
 func readCells(checked []write.CheckedColumn, values []schema.Value) (cells []cell) {
+	cells = slices.Grow(cells, len(checked))
 	for i, v := range values[len(values)-len(checked):] {
 		c := cell{column: &checked[i].TargetColumn, op: change.OpSet, value: v}
 		if v.Null() {
@@ -53,6 +55,51 @@ func readCells(checked []write.CheckedColumn, values []schema.Value) (cells []ce
 		cells = append(cells, c)
 	}
 	return cells
+}
+
+// findSettled runs the query of a keyed change. Each of its pieces reads a snapshot of its own, so a subquery may have decided on older
+// cells than the precondition has. If it reads the table twice, a row therefore counts only once an earlier run has found the same.
+func findSettled(x *execution, t *write.Target, q *writeQuery, find func() ([]keyedRow, error)) (rows []keyedRow, unsettled []rowKey, err error) {
+	const maxRuns = 4
+	if !hasPreconditions(x.node) || readingsOf(t, q) < 2 {
+		rows, err = find()
+		return rows, nil, err
+	}
+	earlier := map[rowKey]keyedRow{}
+	for range maxRuns {
+		x.planMemory.reusing(func() { rows, err = find() })
+		unsettled = nil
+		rows = slices.DeleteFunc(rows, func(row keyedRow) bool {
+			if row.read == nil || reflect.DeepEqual(earlier[row.key], row) {
+				return false
+			}
+			earlier[row.key] = row
+			unsettled = append(unsettled, row.key)
+			return true
+		})
+		if err != nil || unsettled == nil {
+			break
+		}
+	}
+	return rows, unsettled, err
+}
+
+// readingsOf returns how often a query reads the changed table.
+func readingsOf(t *write.Target, q *writeQuery) (readings int) {
+	if q.Tree == nil {
+		return 1
+	}
+	for _, piece := range q.Tree.Pieces {
+		if from := piece.Query.From; t.IsContacts() && from == 0 || t.Event != nil && from == t.Event.ID {
+			readings++
+		}
+	}
+	for _, scan := range q.Tree.Tables {
+		if t.Lookup != nil && scan.Table.ID == t.Lookup.ID {
+			readings++
+		}
+	}
+	return readings
 }
 
 func preconditionOfRows(rows []keyedRow) *change.Precondition {

@@ -90,23 +90,31 @@ func (b *backOff) wait(ctx context.Context, staleRows int) error {
 	return ctx.Err()
 }
 
-// upgradeLocks takes the place of preconditions until all nodes know them. The updates of a base that read what they set then run one at a time on
-// each node, and so are as safe as under the earlier release.
-type upgradeLocks struct{ byBase sync.Map }
+// tableLocks has some updates that read what they set run one at a time on a node, for each table. They are those for which preconditions
+// are not enough:
+//
+//   - One that reads other rows of its table, as to claim the first free ones. Side by side, all would choose the same.
+//   - All of them, until every node of an upgraded cluster knows preconditions.
+type tableLocks struct{ byTable sync.Map }
 
-// lockWithoutPreconditions must come before an update is bound, since a plan holds the rows of look-ups. It leaves errors to that binding.
-func lockWithoutPreconditions(ctx context.Context, x *execution, sch *schema.Schema, update *ast.Update) (unlock func(), _ error) {
-	if update == nil || hasPreconditions(x.node) {
+type lockedTable struct {
+	base schema.BaseID
+	name string
+}
+
+// lockIfNeeded must come before an update is bound, since a plan holds the rows of look-ups. It leaves errors to that binding.
+func lockIfNeeded(ctx context.Context, x *execution, sch *schema.Schema, update *ast.Update) (unlock func(), _ error) {
+	if update == nil || hasPreconditions(x.node) && !write.ReadsItself(update) {
 		return func() {}, nil
 	}
 	if t, _ := write.TargetOf(update, sch, x.bindOptions(sch)); t == nil || !t.ReadsWhatItSets(update) {
 		return func() {}, nil
 	}
-	found, _ := x.upgradeLocks.byBase.LoadOrStore(sch.Base, make(chan struct{}, 1))
+	found, _ := x.tableLocks.byTable.LoadOrStore(lockedTable{sch.Base, update.Table.Name}, make(chan struct{}, 1))
 	lock := found.(chan struct{})
 	select {
 	case lock <- struct{}{}:
-		return sync.OnceFunc(func() { <-lock }), nil
+		return func() { <-lock }, nil
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}

@@ -38,6 +38,7 @@ func TestUpdatesThatReadWhatTheySetAreAtomic(t *testing.T) {
 			{"UPDATE @ SET n = n - 10 WHERE n > 0", "0"},
 			{"UPDATE @ SET n = n - k WHERE n >= k", "0"},
 			{"UPDATE @ SET n = n - j.x FROM (VALUES (10)) j (x) WHERE n >= j.x", "0"},
+			{"UPDATE @ SET n = (SELECT n FROM @ ORDER BY id LIMIT 1) + 1 WHERE id = 'a'", "38"},
 			{"UPDATE @ SET n = n * 2 WHERE id IN ('a', 'b')", "7680"},
 			{"INSERT INTO @ " + insert + " DO UPDATE SET n = @.n * 2", "7680"},
 			{"INSERT INTO @ " + insert + " DO UPDATE SET n = @.n + 10, done = TRUE WHERE NOT @.done", "40"},
@@ -58,6 +59,14 @@ func TestUpdatesThatReadWhatTheySetAreAtomic(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestAPreconditionIsNotOfADottedNamesake(t *testing.T) {
+	t.Parallel()
+	converse(t, openService(t), `CREATE LOOKUP plan (name TEXT, "plan.name" TEXT) KEY k
+		INSERT INTO plan (k, name, "plan.name") VALUES ('1', 'a', 'b')
+		UPDATE plan SET name = 'z' WHERE name = 'a' => 1 row updated
+		INSERT INTO plan (k, name) VALUES ('1', 'y') ON CONFLICT (k) DO UPDATE SET name = excluded.name WHERE "plan.name" = 'b' => 1 row stored`)
 }
 
 func TestSixteenClientsUpdateOneRow(t *testing.T) {

@@ -58,7 +58,7 @@ type Service struct {
 	metrics          *Metrics
 	traffic          telemetry.Traffic
 	running          statementRegistry
-	upgradeLocks     upgradeLocks
+	tableLocks       tableLocks
 	watches          watchQuota
 	connectionMemory connectionMemory
 	prepared         *preparedCache

@@ -81,6 +81,11 @@ func (r sharedRow) draw(random *rand.Rand, version int) rowStatement {
 			onlyIf: func(s rowState) bool { return s.n < k },
 			change: func(rowState) rowState { return rowState{} },
 		},
+		{
+			text:   "UPDATE @ SET n = coalesce((SELECT n FROM @ WHERE id = 'a' ORDER BY n LIMIT 1), 0) + # WHERE id = 'a'",
+			onlyIf: always,
+			change: add(k),
+		},
 		{text: insert + "n = @.n + excluded.n", onlyIf: always, change: add(k), created: inserted},
 		{
 			text:    insert + "n = excluded.n, version = excluded.version WHERE @.version < excluded.version",
