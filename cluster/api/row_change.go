@@ -13,6 +13,9 @@ import (
 
 // rowChange is what the rounds of an UPDATE or a DELETE FROM share; see row_retry.go.
 type rowChange struct {
+	stmt ast.Stmt
+	run  func(ast.Stmt, *schema.Schema) error
+
 	// Of the round at hand:
 	only map[rowKey]bool // its rows; empty means all
 	// If a query finds the contacts and a scan changes them, found has what that query has read, and wholeUpdate is as in bind.Options.
@@ -38,34 +41,27 @@ func (c *rowChange) addStale(rows []change.RowKey) {
 
 // changeRows runs an UPDATE or a DELETE FROM, and answers. run binds and runs the statement of one round.
 func changeRows(ctx context.Context, x *execution, stmt ast.Stmt, run func(ast.Stmt, *schema.Schema) error) error {
-	c := &rowChange{}
+	c := &rowChange{stmt: stmt, run: run}
 	x.change = c
-	update, updates := stmt.(*ast.Update)
 	how := "deleted"
-	if updates {
+	if _, updates := stmt.(*ast.Update); updates {
 		how = "updated"
 	}
 	err := untilFresh(ctx, x, func(keys []rowKey) ([]rowKey, error) {
-		sch, err := x.schema()
-		if err != nil {
-			return nil, err
+		for {
+			sch, err := x.schema()
+			if err != nil {
+				return nil, err
+			}
+			sent := x.status.rowsChanged.Load()
+			err = c.runRound(ctx, x, sch, keys)
+			hasSent := x.status.rowsChanged.Load() > sent
+			c.hasCounted = err != nil && (keys == nil || hasSent)
+			// Once rows are sent, the statement cannot begin again under a new schema. A round that has sent none still can.
+			if sent == 0 || hasSent || ctx.Err() != nil || !x.lostToSchemaChange(ctx, err, sch) {
+				return c.stale, err
+			}
 		}
-		part, err := restricted(x, stmt, sch, keys)
-		if err != nil {
-			return nil, err
-		}
-		unlock, err := lockIfNeeded(ctx, x, sch, update)
-		if err != nil {
-			return nil, err
-		}
-		defer unlock()
-		c.only = keySet(keys)
-		c.found = nil
-		c.stale = nil
-		sent := x.status.rowsChanged.Load()
-		err = run(part, sch)
-		c.hasCounted = err != nil && (keys == nil || x.status.rowsChanged.Load() > sent)
-		return c.stale, err
 	})
 	if err != nil && !c.hasCounted {
 		return x.afterRows(err, how)
@@ -77,6 +73,24 @@ func changeRows(ctx context.Context, x *execution, stmt ast.Stmt, run func(ast.S
 		return partialError(err, x.written.Updated, "contact", how)
 	}
 	return x.answerReturned(c.returning, c.shown, c.message)
+}
+
+// runRound binds and runs the statement for some of its rows, or for all if keys is nil.
+func (c *rowChange) runRound(ctx context.Context, x *execution, sch *schema.Schema, keys []rowKey) error {
+	c.only = keySet(keys)
+	c.found = nil
+	c.stale = nil
+	part, err := restricted(x, c.stmt, sch, keys)
+	if err != nil {
+		return err
+	}
+	update, _ := c.stmt.(*ast.Update)
+	unlock, err := lockIfNeeded(ctx, x, sch, update)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	return c.run(part, sch)
 }
 
 // restricted returns the statement for some of its rows, or for all if keys is nil.

@@ -293,13 +293,18 @@ func (x *execution) shouldRetry(ctx context.Context, err error) bool {
 	if err == nil || x.status.answered || x.status.rowsChanged.Load() > 0 || ctx.Err() != nil {
 		return false
 	}
-	if known, ok := errors.AsType[*diag.Error](err); !ok || known.Code != diag.Conflict || x.boundSchema == nil {
-		return errors.Is(err, node.ErrClockBehind)
+	return errors.Is(err, node.ErrClockBehind) || x.lostToSchemaChange(ctx, err, x.boundSchema)
+}
+
+// lostToSchemaChange says whether err has come because sch, under which a statement was bound, is outdated.
+func (x *execution) lostToSchemaChange(ctx context.Context, err error, sch *schema.Schema) bool {
+	if known, ok := errors.AsType[*diag.Error](err); !ok || known.Code != diag.Conflict || sch == nil {
+		return false
 	}
 	// A shard may know of the change before this node's catalog does.
 	x.node.TrySyncCatalog(ctx)
 	// A conflict under an unchanged schema has another cause, and would come again.
-	return x.schemaChanged(x.boundSchema)
+	return x.schemaChanged(sch)
 }
 
 // schemaChanged says whether the statement's base has a newer schema than sch, or was replaced.
