@@ -196,8 +196,7 @@ func (x *execution) deleteEvents(ctx context.Context, stmt *ast.DeleteEvents) er
 			return err
 		}
 		what := "event"
-		ev, ok := sch.EventByID(q.From)
-		if ok {
+		if ev, ok := sch.EventByID(q.From); ok {
 			what = phrase.EventKind(ev)
 		}
 		done, err := x.node.DeleteEvents(ctx, q, sch)
@@ -207,17 +206,13 @@ func (x *execution) deleteEvents(ctx context.Context, stmt *ast.DeleteEvents) er
 		if err != nil {
 			return partialError(err, total, what, "deleted")
 		}
-		// Events have no row id, and are deleted by their content. A concurrent change of a type alters that content, so if some were
-		// missed under a schema that has changed, the statement runs again.
-		if done.Missing > 0 && x.schemaChanged(sch) {
-			continue
-		}
 		x.change.message = phrase.Counted(total, what) + " deleted"
-		if done.Missing == 0 || !ok || !ev.Object {
+		if done.Missing == 0 {
 			return nil
 		}
-		// So are objects, whose content is their precondition. Their keys do not come back, so all must be evaluated again.
-		if total > 0 && readsOtherRows(stmt.Where, sch) {
+		// Events and objects are deleted by their content, which an update or a change of type alters. A shard may know of that change
+		// before this node does. The keys of those that were missed do not come back, so all are evaluated again.
+		if total > 0 && readsOtherRows(stmt.Where, sch) && !x.schemaChanged(sch) {
 			x.change.message += fmt.Sprintf("; %d changed or gone meanwhile", done.Missing)
 			return nil
 		}
