@@ -33,6 +33,8 @@ def ask(db, sql):
         return [[canon(v) for v in row] for row in db.execute(sql).fetchall()]
     except (duckdb.InterruptException, duckdb.OutOfMemoryException):
         return None
+    except duckdb.Error as error:
+        sys.exit(f"{sql}\n{error}")
     finally:
         timer.cancel()
 

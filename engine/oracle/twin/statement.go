@@ -182,6 +182,10 @@ func (b *Base) having(pl place) Pair {
 
 // over is a window function over groups. SQL leaves the order of ties open, so where it counts they are broken by the terms.
 func (b *Base) over(by list) Pair {
+	// DuckDB refuses a window inside the definition of another, even in a subquery.
+	if b.dialect == DuckDB && strings.Contains(strings.Join(by.sql, " "), " OVER (") {
+		return same("rank() OVER (ORDER BY count(*))")
+	}
 	fn, frame, ties := b.pick("rank()", "dense_rank()", "sum(count(*))", "count(*)"), "", ""
 	if b.r.IntN(2) == 0 {
 		fn = b.pick("row_number()", "ntile(3)", "lag(count(*))", "lead(count(*), 2, 0)", "first_value(count(*))", "sum(count(*))", "min(count(*))", "max(count(*))")
