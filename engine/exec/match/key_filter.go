@@ -70,7 +70,7 @@ func (f *KeyFilters) of(keys *eventKeys, rows int) *keyFilter {
 	filter := list[i]
 	if filter.blocks == nil {
 		filter.searches++
-		isCheap := filter.searches > 1 && rows >= manyRows && int(keys.View.Events.Events(keys.spec.Event)) < rows*searchesPerBuild
+		isCheap := filter.searches > 1 && rows >= manyRows && keys.View.Events.Events(keys.spec.Event) < rows*searchesPerBuild
 		if isCheap || filter.searches > searchesPerBuild {
 			filter.build()
 		}
@@ -113,7 +113,7 @@ func (f *keyFilter) note(track *change.Track) {
 
 func (f *keyFilter) build() {
 	view, event := f.keys.View, f.keys.spec.Event
-	f.blocks = make([]filterBlock, max(leastBlocks, 2*int(view.Events.Events(event))/keysPerBlock))
+	f.blocks = make([]filterBlock, max(leastBlocks, 2*view.Events.Events(event)/keysPerBlock))
 	f.added = 0
 	reader := identifier{Shard: f.keys.Shard, spec: &f.keys.spec}
 	var indexes []uint32
