@@ -73,7 +73,9 @@ func (w wordCounts) options(declared []string) string {
 	var options []string
 	for _, c := range w {
 		for _, word := range c.words {
-			if option := "null = " + phrase.Text(word); !slices.Contains(declared, word) && !slices.Contains(options, option) {
+			option := "null = " + phrase.Text(word)
+			// Several columns may have the same word.
+			if !slices.Contains(declared, word) && !slices.Contains(options, option) {
 				options = append(options, option)
 			}
 		}
