@@ -91,6 +91,7 @@ type DeleteEvents struct {
 
 	Using     *Source    `ast:"optional"` // the tables that are joined to it
 	Returning *Returning `ast:"optional"`
+	DryRun    bool       // only for the table of choices
 }
 
 // SegmentKind says how a segment holds its members.

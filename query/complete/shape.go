@@ -91,7 +91,7 @@ func shapeFrom(parts []part) []clause {
 	}
 	for _, p := range parts[1:] {
 		// The grammar has these after every DROP and DELETE FROM, but most refuse them.
-		if (p.words == "NOW" || p.words == "SUPPRESS") && head.words != "DROP BASE" {
+		if (p.words == "NOW" || p.words == "SUPPRESS") && head.words != "DROP BASE" || p.words == "WITH" && head.words == "DELETE FROM" {
 			continue
 		}
 		if s := slotOf(p); s != noSlot || len(p.hooks) == 0 {

@@ -28,6 +28,7 @@ const (
 	ObjectRelation
 	LookupRelation
 	ListRelation
+	ChoicesRelation
 )
 
 // Relation is a table that FROM can name. Its pointers are into the schema.
@@ -35,11 +36,11 @@ type Relation struct {
 	Name  string
 	Kind  RelationKind
 	Event *schema.EventType // of events or objects
-	Table *schema.Table     // of a look-up or a list
+	Table *schema.Table     // of a look-up, a list or the choices
 }
 
 // Writable says whether INSERT, DELETE FROM and COPY take the table. A list is changed by ALTER LIST.
-func (r Relation) Writable() bool { return r.Kind != ListRelation }
+func (r Relation) Writable() bool { return r.Kind != ListRelation && r.Kind != ChoicesRelation }
 
 // Updatable says whether UPDATE takes the table.
 func (r Relation) Updatable() bool { return r.Writable() && r.Kind != EventRelation }
@@ -58,6 +59,9 @@ func FindRelation(sch *schema.Schema, name string) (Relation, bool) {
 	if t, ok := sch.Table(name, true); ok {
 		return Relation{Name: name, Kind: ListRelation, Table: t}, true
 	}
+	if name == ChoicesTable {
+		return choicesRelation(), true
+	}
 	return Relation{}, false
 }
 
@@ -68,7 +72,7 @@ func eventRelation(ev *schema.EventType) Relation {
 	return Relation{Name: ev.Name, Kind: EventRelation, Event: ev}
 }
 
-// Relations returns all tables that FindRelation finds: contacts, then events and objects, then look-ups and lists.
+// Relations returns the base's own tables: contacts, then events and objects, then look-ups and lists.
 func Relations(sch *schema.Schema) []Relation {
 	all := []Relation{{Name: ContactsTable, Kind: ContactsRelation}}
 	for i := range sch.Events {
@@ -106,7 +110,11 @@ func NotInShards(sch *schema.Schema, n ast.Ident) *diag.Error {
 	if _, exists := FindRelation(sch, n.Name); !exists {
 		return UnknownRelation(sch, n)
 	}
-	return diag.New(diag.Name, n.At, "a look-up or a list cannot be read as a table here").
+	what := "a look-up or a list"
+	if IsChoices(sch, n.Name) {
+		what = ChoicesTable
+	}
+	return diag.New(diag.Name, n.At, "%s cannot be read as a table here", what).
 		WithHint("read %s in a SELECT of its own", phrase.Name(n.Name)).Because(diag.NotOnePlan)
 }
 
@@ -115,6 +123,10 @@ func UnknownTarget(sch *schema.Schema, n ast.Ident) *diag.Error {
 	if _, isList := sch.Table(n.Name, true); isList {
 		return diag.New(diag.Name, n.At, "%s is a list, which can only be read as a table", phrase.Name(n.Name)).
 			WithHint("write ALTER LIST %s ADD … or REMOVE …", phrase.Name(n.Name))
+	}
+	if IsChoices(sch, n.Name) {
+		return diag.New(diag.Name, n.At, "%s takes only SELECT, and DELETE FROM without RETURNING", ChoicesTable).
+			WithHint("UNSUBSCRIBE and SUBSCRIBE add choices")
 	}
 	return unknownAmong(WritableRelations(sch), sch, n)
 }

@@ -301,6 +301,10 @@ func (g *generator) change() ast.Stmt {
 	if from.Name == "contacts" {
 		from.Name = "purchase"
 	}
+	if g.one(4) {
+		from.Name = "channel_choices"
+		return &ast.DeleteEvents{From: from, Where: g.cond(), DryRun: true}
+	}
 	return &ast.DeleteEvents{From: from, Using: g.joinedTo(), Where: g.cond(), Returning: g.returning()}
 }
 

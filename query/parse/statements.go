@@ -14,7 +14,7 @@ var forms = map[string]*form{
 	"UPDATE": {"UPDATE contacts SET attribute = value, … WHERE condition",
 		[]clause{{words: "UPDATE"}, {words: "SET", need: true, joins: ","}, {words: "WHERE", joins: "AND OR"}, returningClause}, production[updateStmt](), updateHints},
 	"DELETE FROM": {"DELETE FROM contacts | event WHERE condition [NOW [SUPPRESS (attribute, …)]]",
-		[]clause{{words: "DELETE FROM"}, {words: "WHERE", joins: "AND OR"}, returningClause}, production[deleteEventsStmt](), nil},
+		[]clause{{words: "DELETE FROM"}, {words: "WHERE", joins: "AND OR"}, returningClause, {words: "WITH (", silent: true}}, production[deleteEventsStmt](), nil},
 	"CREATE SEGMENT": {segmentShape, segmentClauses("CREATE SEGMENT"), production[createSegmentStmt](), segmentHints},
 	"CREATE STATIC":  {segmentShape, segmentClauses("CREATE STATIC SEGMENT"), production[createSegmentStmt](), segmentHints},
 	"CREATE LIVE": {segmentShape, segmentClauses("CREATE LIVE SEGMENT", clause{words: "REFRESH EVERY"}),

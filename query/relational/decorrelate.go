@@ -392,7 +392,7 @@ func isUniqueIn(op Operator, x plan.Expr) bool {
 	id, isColumn := ColumnOf(x)
 	switch op := op.(type) {
 	case *TableScan:
-		return isColumn && id == op.Columns[0]
+		return isColumn && id == op.Columns[0] && !op.Table.Refusals
 	case *Scan:
 		item := slices.Index(op.Columns, id)
 		if !isColumn || item < 0 || op.Query.Count {

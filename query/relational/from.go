@@ -136,7 +136,7 @@ func (p *planner) table(s *ast.Source, env environment) (relation, error) {
 func (p *planner) lookupOrList(found names.Relation) relation {
 	t := found.Table
 	scan := &TableScan{Table: t, IntegerKey: bind.HasIntegerKey(t, p.sch, p.opt.Tables)}
-	if !t.List() && p.opt.Tables != nil {
+	if found.Kind == names.LookupRelation && p.opt.Tables != nil {
 		scan.Rows = p.opt.Tables.Lookup(t.ID)
 	}
 	r := relation{op: scan}
@@ -145,6 +145,9 @@ func (p *planner) lookupOrList(found names.Relation) relation {
 		p.neverRounded[id] = true
 		scan.Columns = append(scan.Columns, id)
 		r.fields = append(r.fields, field{name: c.Name, column: id})
+	}
+	if found.Kind == names.ChoicesRelation {
+		return r
 	}
 	r.fields[0].keyOf = t.Name
 	if !t.List() {

@@ -98,7 +98,7 @@ type Scan struct {
 	Inspected []plan.Item
 }
 
-// TableScan is the rows of a look-up or a list.
+// TableScan is the rows of a look-up, a list or names.ChoicesTable.
 type TableScan struct {
 	Table   *schema.Table
 	Columns []ColumnID // the key, then those of Table.Columns
@@ -106,6 +106,9 @@ type TableScan struct {
 	IntegerKey bool            // the key is an INT, and else a TEXT
 	Rows       plan.LookupRows // of a look-up, as the statement was planned; may be nil
 	IsLimited  bool            // only its first rows are read
+
+	// Sought has, by the names of columns, the texts that a Filter above demands. The source may leave out other rows.
+	Sought map[string]string
 }
 
 // TypeKey gives the first of a stored row's values the type of the key. It returns false for a row that has no such key, which was

@@ -19,6 +19,8 @@ func (p *planner) pushDown(op Operator, conditions []plan.Expr) Operator {
 	switch op := op.(type) {
 	case *Scan:
 		return filter(op, p.filterInShards(op, conditions))
+	case *TableScan:
+		op.Sought = p.soughtTexts(op, conditions)
 	case *Filter:
 		return p.pushDown(op.Input, slices.Concat(op.Conditions, conditions))
 	case *Project:
@@ -67,6 +69,22 @@ func (p *planner) pushDown(op Operator, conditions []plan.Expr) Operator {
 		return filter(op, above)
 	}
 	return filter(op, conditions)
+}
+
+// soughtTexts returns TableScan.Sought.
+func (p *planner) soughtTexts(scan *TableScan, conditions []plan.Expr) map[string]string {
+	sought := map[string]string{}
+	for _, condition := range conditions {
+		if !isEquality(condition) {
+			continue
+		}
+		id, isColumn := ColumnOf(condition.(*plan.Cmp).X)
+		text, isConstant := plan.AsConst(condition.(*plan.Cmp).Y)
+		if isColumn && isConstant && text.Value.Kind == schema.KindText && slices.Contains(scan.Columns, id) {
+			sought[p.Columns[id].Ref.Name] = text.Value.S
+		}
+	}
+	return sought
 }
 
 // varyingColumns returns the columns that may differ within a partition. A condition that reads none chooses whole partitions.

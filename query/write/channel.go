@@ -141,6 +141,7 @@ type BoundSubscription struct {
 	Reason    string
 	Time      int64   // ms
 	Times     []int64 // of each of Addresses
+	IsUndated bool    // AT NULL: the choices were made at some unknown time, and Time is the clock
 }
 
 // Subscription binds UNSUBSCRIBE and SUBSCRIBE.
@@ -172,7 +173,12 @@ func Subscription(s *ast.Subscription, sch *schema.Schema, opt bind.Options) (*B
 	if len(s.MoreTimes) > 0 && (len(s.Addresses) != 1+len(s.MoreTimes) || len(out.Addresses) != len(s.Addresses)) {
 		return nil, diag.New(diag.Invalid, s.MoreTimes[0].Span(), "AT has one instant, or one for each address").WithHint("write as many instants as addresses")
 	}
-	out.Time, err = subscriptionTime(s.Time, sch, opt)
+	at := s.Time
+	if literal, ok := at.(*ast.Literal); ok && literal.Kind == ast.LitNull && len(s.MoreTimes) == 0 {
+		out.IsUndated = true
+		at = nil
+	}
+	out.Time, err = subscriptionTime(at, sch, opt)
 	out.Times = slices.Repeat([]int64{out.Time}, len(out.Addresses))
 	for i := 0; i < len(s.MoreTimes) && err == nil; i++ {
 		out.Times[1+i], err = subscriptionTime(s.MoreTimes[i], sch, opt)
