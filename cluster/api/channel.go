@@ -145,7 +145,7 @@ func (x *execution) putChannel(ctx context.Context, bound func(*schema.Schema) (
 	// The table and the marks come first. If the statement ends here, they do no harm.
 	record := consent.Of(x.node, sch)
 	old, isDeclared := sch.Channel(c.definition.Name)
-	isRedefined := !isDeclared || old.Address != c.definition.Address || old.Text != c.definition.Text
+	isRedefined := !isDeclared || old.Address != c.definition.Address || old.Text != c.definition.Text || old.ConsentOfContact != c.definition.ConsentOfContact
 	if isRedefined {
 		if err := record.BeforeDefinition(ctx, c.definition); err != nil {
 			return err

@@ -22,6 +22,9 @@ const VersionOfChannels = 10
 // VersionOfChoices is the first version of the cluster in which a row of refusals has several choices, and may be that of a person.
 const VersionOfChoices = 12
 
+// VersionOfConsentScopes is the first version of the cluster whose programs know schema.Segment.ConsentOfContact.
+const VersionOfConsentScopes = 13
+
 // Channel is what a declared channel gives to its triggers. Of a definition it has only the receiver, if any, and in Guards the hours, the
 // zone, the cap and the rate. One that was handed out is never changed, only replaced.
 type Channel struct {
@@ -46,10 +49,12 @@ func (c *Catalog) Standing(base schema.BaseID, channel, contact, address string)
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	ch := c.st.Channels[base][channel]
-	if ch == nil {
+	sch := c.baseByID(base)
+	if ch == nil || sch == nil {
 		return tables.Standing{}
 	}
-	return c.rows[base][ch.Refusals].Standing(scalar.RecipientOf(contact, address))
+	definition, _ := sch.Channel(channel)
+	return c.rows[base][ch.Refusals].Standing(scalar.RecipientOf(contact, address)).InScopeOf(definition)
 }
 
 // Govern returns the definition of a trigger as it is in effect on the channel. ch may be nil.
@@ -233,4 +238,15 @@ func (c *Command) needsChannels() bool {
 		return t.Paused || t.Definition != nil && t.Definition.Guards.IsFlow()
 	}
 	return c.Change != nil && c.Change.Channel != nil || c.Table != nil && c.Table.Table != nil && c.Table.Table.Refusals
+}
+
+// needsConsentScopes says whether a command needs VersionOfConsentScopes.
+func (c *Command) needsConsentScopes() bool {
+	switch {
+	case c.Change != nil && c.Change.Segment != nil:
+		return c.Change.Segment.ConsentOfContact
+	case c.Protection != nil && c.Protection.Definition != nil:
+		return c.Protection.Definition.ConsentOfContact
+	}
+	return c.Schema != nil && slices.ContainsFunc(c.Schema.Channels, func(ch schema.Segment) bool { return ch.ConsentOfContact })
 }

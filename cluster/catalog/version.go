@@ -201,6 +201,8 @@ func (c *Command) NeedsVersion() uint64 {
 		return VersionOfDeclaredLabels
 	case c.Schema != nil && hasFolderColumns(c.Schema), c.Table != nil && c.Table.Table != nil && hasFolderColumn(*c.Table.Table):
 		return VersionOfFolderColumns
+	case c.needsConsentScopes():
+		return VersionOfConsentScopes
 	case c.Table != nil && tables.IsChecked(c.Table.Rows):
 		return VersionOfPreconditions
 	case c.Tenant != "", c.Protection != nil:

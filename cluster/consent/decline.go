@@ -16,6 +16,9 @@ import (
 // maxDeclineChecks ends the checks of contacts that keep changing. Those later writes check them too.
 const maxDeclineChecks = 8
 
+// hasDeclines says whether a consent that was always false blocks the other contacts at its address.
+func (ch *channel) hasDeclines() bool { return ch.consent.IsOneTerm && !ch.definition.ConsentOfContact }
+
 // hasOnlyDeclined says whether the no of a contact is recorded only because its address is shared.
 func (e *edit) hasOnlyDeclined(person int64) bool {
 	all := e.choices(person).All
@@ -46,7 +49,7 @@ func (e *edit) changedDecliners(ids []string) (changed []string) {
 // withdrawAt records the noes of those who have some addresses, where these have at least so many holders. It returns the ids for
 // checkDeclines.
 func (ch *channel) withdrawAt(ctx context.Context, e *edit, keys []int64, fewest int) ([]string, error) {
-	if !ch.consent.IsOneTerm {
+	if !ch.hasDeclines() {
 		return nil, nil
 	}
 	holders, ids, err := ch.readHolders(ctx, keys, fewest)

@@ -61,7 +61,7 @@ func (r Record) AfterDefinitions(ctx context.Context) error {
 			}
 			old.boundTo = ch.boundTo // the same attributes have the same ids there
 		}
-		if old == nil || old.consentTopic() != ch.consentTopic() || !old.hasAddressOf(ch) {
+		if old == nil || old.consentTopic() != ch.consentTopic() || !old.hasAddressOf(ch) || old.hasDeclines() != ch.hasDeclines() {
 			err = cmp.Or(err, ch.succeed(ctx, old))
 		}
 	}
@@ -128,7 +128,7 @@ func (ch *channel) linkAll(ctx context.Context, link func(*edit, contact)) error
 
 // sharedAddresses returns the sorted keys of the addresses at which one contact's no would block another.
 func (ch *channel) sharedAddresses(ctx context.Context) (shared []int64, _ error) {
-	if !ch.hasPersons() || !ch.consent.IsOneTerm {
+	if !ch.hasPersons() || !ch.hasDeclines() {
 		return nil, nil
 	}
 	var declined []int64

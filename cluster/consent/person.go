@@ -80,9 +80,10 @@ func (ch *channel) merge(ctx context.Context, e *edit, sourceID, targetID string
 	if err != nil {
 		return false, err
 	}
-	hasRefused := e.standing(target.Recipient).Deciding(false).Refuses()
+	hasRefused := ch.holdsBack(e, target)
 	e.link(source.Recipient, false)
 	e.carry(sourceID, targetID)
+	ch.noteFormerConsent(e, source, target.Person)
 	switch {
 	case isOverruled:
 		c := e.withdrawAs(source.Person, target.Recipient, tables.ReasonMerged)
@@ -96,7 +97,14 @@ func (ch *channel) merge(ctx context.Context, e *edit, sourceID, targetID string
 		e.withdrawAs(source.Person, target.Recipient, tables.ReasonWithdrawn)
 	}
 	e.readdress(target.Recipient)
-	return !hasRefused && e.standing(target.Recipient).Deciding(false).Refuses(), nil
+	return !hasRefused && ch.holdsBack(e, target), nil
+}
+
+// holdsBack says whether a refusal stands against the target of a merge that its own consent does not show.
+func (ch *channel) holdsBack(e *edit, target contact) bool {
+	// In the scope of the address, the source's withdrawal shows as one with tables.ReasonMerged.
+	countsWithdrawals := ch.definition.ConsentOfContact && target.answer == yes
+	return e.standing(target.Recipient).InScopeOf(ch.definition).Deciding(countsWithdrawals).Refuses()
 }
 
 // isSettledNo says whether the record knows the no of a merge's source, and still lets the target be mailed at the same address. Then

@@ -74,7 +74,7 @@ func (ch *channel) readNoes(ctx context.Context, inBackup addressBook) (persons,
 			return
 		}
 		noes = append(noes, c.Person)
-		if c.Address.Key != 0 && ch.consent.IsOneTerm && !inBackup.hasElsewhere(c) {
+		if c.Address.Key != 0 && ch.hasDeclines() && !inBackup.hasElsewhere(c) {
 			noes = append(noes, c.Address.Key)
 		}
 	})
@@ -107,10 +107,10 @@ func (c *comparison) compareChannel(ctx context.Context, definition *schema.Segm
 			c.absent = append(c.absent, strings.Clone(id))
 		}
 		switch {
-		case e.hasWithdrawn(was):
+		case restored.hasWithdrawn(e, was):
 		case noes.has(was.Person), isAbsent && noes.has(was.Address.Key):
 			restored.withdraw(e, was.Recipient, true)
-		case e.wasRenewed(was, inBackup):
+		case e.wasRenewed(was, inBackup) && !restored.refuses(e, was):
 			c.changes.Renewed[e.name] = append(c.changes.Renewed[e.name], strings.Clone(id))
 		}
 	})
@@ -121,18 +121,22 @@ func (c *comparison) compareChannel(ctx context.Context, definition *schema.Segm
 
 func isWithdrawn(c tables.Choice) bool { return c.Kind == tables.Withdrawal && !c.IsDeclined() }
 
-func (e *edit) hasWithdrawn(c contact) bool {
-	return slices.ContainsFunc(e.choices(c.Person).Standing(c.Address.Medium), isWithdrawn)
+func (ch *channel) refuses(e *edit, c contact) bool {
+	return len(e.standing(c.Recipient).InScopeOf(ch.definition).Refusals()) > 0
 }
 
-// wasRenewed says whether a contact is reachable only because its consent was written as true after a backup.
+func (ch *channel) hasWithdrawn(e *edit, c contact) bool {
+	return slices.ContainsFunc(e.choices(c.Person).InScopeOf(ch.definition).Standing(c.Address.Medium), isWithdrawn)
+}
+
+// wasRenewed says whether the withdrawal of a contact has ended only because its consent was written as true after a backup.
 func (e *edit) wasRenewed(c contact, inBackup *tables.Table) bool {
 	choices := e.choices(c.Person)
 	choices.All = slices.DeleteFunc(slices.Clone(choices.All), func(later tables.Choice) bool {
 		return later.Kind == tables.Consent && later.Topic != byLeaving
 	})
 	choices = choices.With(inBackup.Choices(c.Person).All...)
-	return slices.ContainsFunc(choices.Standing(c.Address.Medium), isWithdrawn) && len(e.standing(c.Recipient).Refusals()) == 0
+	return slices.ContainsFunc(choices.Standing(c.Address.Medium), isWithdrawn)
 }
 
 func (c *comparison) findMergers(ctx context.Context) error {

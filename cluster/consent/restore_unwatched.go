@@ -35,7 +35,7 @@ func (ch *channel) readUnwatchedNoes(ctx context.Context, clock int64, inBackup 
 			if c.answer != no {
 				return
 			}
-			if c.Address.Key != 0 && (term.ReadsAddress || !inBackup.hasElsewhere(c)) {
+			if c.Address.Key != 0 && !ch.definition.ConsentOfContact && (term.ReadsAddress || !inBackup.hasElsewhere(c)) {
 				noes.keys = append(noes.keys, c.Address.Key)
 			}
 			if !term.ReadsAddress {
@@ -64,7 +64,7 @@ func (noes unwatchedNoes) has(c contact, isAbsent bool) bool {
 func (c *comparison) keepUnwatchedNoes(ctx context.Context, e *edit, present, restored *channel, persons sortedKeys, inBackup addressBook) error {
 	clock := present.node.Clock(present.boundTo)
 	noes, err := present.readUnwatchedNoes(ctx, clock, inBackup)
-	if err != nil || len(noes.keys) == 0 {
+	if err != nil || len(noes.keys)+len(noes.onlyAt) == 0 {
 		return err
 	}
 	whole, err := channelplan.BindWholeConsent(restored.definition, restored.boundTo, restored.optionsAt(clock))

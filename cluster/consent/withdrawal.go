@@ -147,6 +147,16 @@ func (e *edit) consent(r scalar.Recipient, isNew bool) {
 	}
 }
 
+// noteFormerConsent records a yes under a former id of a person, where only that makes a later no under this id a withdrawal.
+func (ch *channel) noteFormerConsent(e *edit, former contact, person int64) {
+	if !ch.definition.ConsentOfContact || former.answer != yes || e.recordedAnswer(person, former.Person) != neverAsked {
+		return
+	}
+	if channelplan.Attributes(ch.consent.No) != nil { // otherwise everybody says yes
+		e.consentAs(former.Person, person, "")
+	}
+}
+
 // StoreFormerRows records the consents in rows under the ids of merged contacts, which only fill the gaps of their targets.
 func (r Record) StoreFormerRows(ctx context.Context, rows *change.Upsert) error {
 	if err := r.node.SyncCatalog(ctx); err != nil {
@@ -188,8 +198,14 @@ func (ch *channel) storeFormerRows(ctx context.Context, rows []writtenRow) error
 				}
 				c := e.withdrawAs(written.Person, target.Recipient, reason)
 				e.record(c, scalar.Recipient{Person: target.Person, Address: written.Address})
+				if recorded == yes && ch.definition.ConsentOfContact {
+					c.Topic = ch.consentTopic()
+					e.record(c, target.Recipient)
+				}
 			case written.answer == yes && recorded == no:
 				e.consentAs(written.Person, target.Person, "")
+			default:
+				ch.noteFormerConsent(e, written, target.Person)
 			}
 		}
 		return nil

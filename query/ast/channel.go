@@ -3,6 +3,9 @@ package ast
 // ChannelOptions are those of TriggerOptions that a channel has.
 var ChannelOptions = []string{"hours", "zone", "cap", "rate", "secret", "headers", "tls", "ca", "sasl", "user", "password"}
 
+// OptionConsentScope is the option of a channel that no trigger has.
+const OptionConsentScope = "consent_scope"
+
 // Reachable is REACHABLE BY channel.
 type Reachable struct {
 	Channel Ident

@@ -37,6 +37,6 @@ func (e *expressions) trigger(s *CreateTrigger) {
 	}
 	e.settings(s.Request)
 	e.settings(s.Settings)
-	e.add(s.IfVersion)
+	e.add(s.IfVersion, s.ConsentScope)
 	e.flowSteps(s.Steps)
 }

@@ -59,6 +59,8 @@ type CreateTrigger struct {
 	Steps     []FlowStep `ast:"optional"` // those after the first, which is the trigger itself
 	Paused    *Literal   `ast:"optional"` // TRUE or FALSE
 	IfVersion Expr       `ast:"optional"`
+
+	ConsentScope Expr `ast:"optional"` // only in the result of CreateChannel.Trigger
 }
 
 // TriggerStatementOptions may stand among a trigger's options, and are no part of its definition.

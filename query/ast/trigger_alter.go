@@ -57,6 +57,8 @@ type OptionValues struct {
 	ParkErrors *Literal `ast:"optional"`
 	Paused     *Literal `ast:"optional"`
 	IfVersion  Expr     `ast:"optional"`
+
+	ConsentScope Expr `ast:"optional"` // only of a channel
 }
 
 // TestTrigger is TEST TRIGGER name [ENTERED | LEFT] [FOR 'contact'] [WITH (dry_run)].

@@ -61,7 +61,11 @@ func (b *binder) reachable(x *ast.Reachable) (plan.Expr, error) {
 			WithHint("put REACHABLE BY outside the brackets and join it with AND")
 	}
 	if !onlyAddressesRefuse(b.tables) {
-		refused := recipientColumn(ch, address, schema.RecipientRefusedColumn, schema.KindBool, b.sch, b.tables)
+		column := schema.RecipientRefusedColumn
+		if ch.ConsentOfContact {
+			column = schema.ContactRefusedColumn
+		}
+		refused := recipientColumn(ch, address, column, schema.KindBool, b.sch, b.tables)
 		return &plan.And{Terms: []plan.Expr{consent, &plan.IsTrue{X: &plan.Not{X: refused}}}}, nil
 	}
 	refused := RefusalOf(ch, address, schema.RefusedColumn, b.sch, b.tables)

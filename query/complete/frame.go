@@ -191,7 +191,7 @@ func (m *machine) baseFrame(s slot) frame {
 	case slotAssign:
 		f.role, f.phase = roleMap, pTarget
 	case slotOptions, slotFileOptions, slotExportOptions, slotDefinitionOptions, slotSegmentOptions, slotTriggerOptions, slotWatchOptions, slotDryRun,
-		slotDescriptionOptions, slotAttributeOptions, slotLookupOptions, slotEventOptions, slotCampaignOptions, slotSendOptions, slotReportOptions:
+		slotDescriptionOptions, slotAttributeOptions, slotLookupOptions, slotEventOptions, slotCampaignOptions, slotSendOptions, slotReportOptions, slotChannelOptions:
 		f.phase = pOptionsOpen
 	case slotDuration:
 		f.phase = pDuration

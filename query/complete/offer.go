@@ -402,6 +402,9 @@ func (o *offers) names(f *frame) {
 		case slotTriggerOptions:
 			o.fileOptions(ast.TriggerOptions)
 			return
+		case slotChannelOptions:
+			o.fileOptions(append([]string{ast.OptionConsentScope}, ast.ChannelOptions...))
+			return
 		case slotCampaignOptions:
 			o.fileOptions(ast.CampaignOptions)
 			return

@@ -56,6 +56,7 @@ const (
 	slotTrigger
 	slotChannel
 	slotTriggerOptions
+	slotChannelOptions
 	slotWatchOptions
 	slotSteps
 	slotBasket
@@ -139,6 +140,7 @@ var hookSlots = map[string]slot{
 	"campaignName": slotNew, "campaignOptionsHook": slotCampaignOptions, "campaignUnsetHook": slotCampaignOptions, "campaignVersionHook": slotNew,
 	"sendOptionsHook": slotSendOptions, "reportOptionsHook": slotReportOptions, "liftOptionsHook": slotNew,
 	"changedOptionsHook": slotTriggerOptions, "unsetOptionsHook": slotTriggerOptions, "dryRunHook": slotDryRun,
+	"channelOptionsHook": slotChannelOptions, "channelChangesHook": slotChannelOptions, "channelUnsetHook": slotChannelOptions,
 }
 
 // kindSlots are the slots of a name by the word before it.

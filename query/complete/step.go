@@ -110,7 +110,7 @@ func (m *machine) push(w word) {
 		in.role, in.phase = roleSegments, pAnyName
 	case f.phase == pFieldsOpen || f.slot == slotFields:
 		in.role, in.phase = roleFields, pNew
-	case f.phase == pOptionValue && (f.slot == slotTriggerOptions || f.slot == slotWatchOptions): // fields = (
+	case f.phase == pOptionValue && (f.slot == slotTriggerOptions || f.slot == slotChannelOptions || f.slot == slotWatchOptions): // fields = (
 		in.role, in.cmp = roleValue, nil
 		if !strings.EqualFold(strings.Join(f.path, ""), "fields") {
 			in.role, in.phase = roleNone, pText

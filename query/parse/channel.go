@@ -3,6 +3,7 @@ package parse
 import (
 	"cmp"
 	"reflect"
+	"slices"
 
 	"github.com/alecthomas/participle/v2/lexer"
 
@@ -40,6 +41,35 @@ func (h *reasonHook) Parse(toks *lexer.PeekingLexer) error {
 	})
 }
 
+// channelOptions includes those of triggers, so that the check of the statement can say where they belong.
+var channelOptions = append([]string{ast.OptionConsentScope}, ast.TriggerOptions...)
+
+// channelOptionsHook is the WITH list of CREATE CHANNEL.
+type channelOptionsHook struct{ n ast.CreateTrigger }
+
+func (h *channelOptionsHook) Parse(toks *lexer.PeekingLexer) error {
+	return read(toks, &h.n, func(p *parser) (ast.CreateTrigger, error) {
+		return p.triggerOptions(slices.Concat(channelOptions, ast.TriggerStatementOptions, []string{ast.OptionDryRun}))
+	})
+}
+
+// channelChangesHook is the list after SET.
+type channelChangesHook struct{ O *ast.OptionValues }
+
+func (h *channelChangesHook) Parse(toks *lexer.PeekingLexer) error {
+	return read(toks, &h.O, func(p *parser) (*ast.OptionValues, error) {
+		s, err := p.triggerOptions(slices.Concat(channelOptions, ast.TriggerStatementOptions))
+		return s.Options(), err
+	})
+}
+
+// channelUnsetHook is the list after UNSET.
+type channelUnsetHook struct{ L []ast.UnsetOption }
+
+func (h *channelUnsetHook) Parse(toks *lexer.PeekingLexer) error {
+	return read(toks, &h.L, listOf(func(p *parser) (ast.UnsetOption, error) { return p.unsetOption(channelOptions) }))
+}
+
 type createChannelStmt struct {
 	Replace bool               `parser:"'CREATE' ( @'OR' 'REPLACE' )?"`
 	If      ifNotExistsHook    `parser:"'CHANNEL' @@"`
@@ -48,7 +78,7 @@ type createChannelStmt struct {
 	Consent needHook           `parser:"'CONSENT' '(' @@ ')'"`
 	URL     urlHook            `parser:"( 'POST' @@"`
 	Topic   topicHook          `parser:"| 'PRODUCE' @@ )?"`
-	Options triggerOptionsHook `parser:"( 'WITH' '(' @@ ')' )?"`
+	Options channelOptionsHook `parser:"( 'WITH' '(' @@ ')' )?"`
 }
 
 func (s *createChannelStmt) node() (ast.Stmt, error) {
@@ -76,8 +106,8 @@ type alterChannelStmt struct {
 	Consent needHook           `parser:"( 'CONSENT' '(' @@ ')' )?"`
 	URL     urlHook            `parser:"( 'POST' @@"`
 	Topic   topicHook          `parser:"| 'PRODUCE' @@ )?"`
-	Unset   unsetOptionsHook   `parser:"( 'UNSET' '(' @@ ')' )?"`
-	Set     changedOptionsHook `parser:"( 'SET' '(' @@ ')' )?"`
+	Unset   channelUnsetHook   `parser:"( 'UNSET' '(' @@ ')' )?"`
+	Set     channelChangesHook `parser:"( 'SET' '(' @@ ')' )?"`
 	DryRun  dryRunHook         `parser:"( 'WITH' '(' @@ ')' )?"`
 }
 

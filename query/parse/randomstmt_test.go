@@ -425,7 +425,7 @@ func (g *generator) explored() ast.Stmt {
 }
 
 func (g *generator) channel() ast.Stmt {
-	options := choose(g, nil, &ast.OptionValues{Guards: &ast.Guards{Hours: g.text()}})
+	options := choose(g, nil, &ast.OptionValues{Guards: &ast.Guards{Hours: g.text()}}, &ast.OptionValues{ConsentScope: &ast.Literal{Kind: ast.LitText, Text: "contact"}})
 	consent := cmp.Or[ast.Expr](g.maybe(), g.name())
 	whom := choose(g, &ast.Subscription{Contact: g.key(), Reason: g.key()}, &ast.Subscription{Addresses: several(g, 1, 3, g.key), Time: g.key(), MoreTimes: choose(g, nil, several(g, 1, 2, g.key))},
 		&ast.Subscription{Where: consent}, &ast.Subscription{File: g.text(), SkipBad: true, RejectsTo: choose(g, nil, g.text())})

@@ -174,6 +174,8 @@ var misplacedOptions = map[string]string{
 	"days":           weekdaysHint,
 	"weekdays":       weekdaysHint,
 	ast.OptionDryRun: "write WITH (dry_run) at the end of the statement",
+
+	ast.OptionConsentScope: "it is an option of the channel: ALTER CHANNEL name SET (consent_scope = 'contact')",
 }
 
 // triggerOptions reads a list of the known options.
@@ -220,6 +222,8 @@ func (p *parser) triggerOptions(known []string) (n ast.CreateTrigger, _ error) {
 			n.Paused, err = p.switchValue(name, alone)
 		case ast.OptionIfVersion:
 			n.IfVersion, err = p.textOrParameter("the version in single quotes", "SHOW TRIGGERS has it")
+		case ast.OptionConsentScope:
+			n.ConsentScope, err = p.textOrParameter("'address' or 'contact' in single quotes", "write consent_scope = 'contact'")
 		case "secret":
 			n.Secret, err = p.textOrParameter("the secret in single quotes", "write secret = 'whsec_…'")
 		case "tls", "ca", "sasl", "user", "password":

@@ -97,13 +97,13 @@ func (h *changedOptionsHook) Parse(toks *lexer.PeekingLexer) error {
 type unsetOptionsHook struct{ L []ast.UnsetOption }
 
 func (h *unsetOptionsHook) Parse(toks *lexer.PeekingLexer) error {
-	return read(toks, &h.L, listOf((*parser).unsetOption))
+	return read(toks, &h.L, listOf(func(p *parser) (ast.UnsetOption, error) { return p.unsetOption(ast.TriggerOptions) }))
 }
 
-func (p *parser) unsetOption() (u ast.UnsetOption, err error) {
+func (p *parser) unsetOption(known []string) (u ast.UnsetOption, err error) {
 	option := strings.ToLower(p.tok.Value)
-	if p.tok.Type != tokIdent || !slices.Contains(ast.TriggerOptions, option) && option != ast.UnsetSteps {
-		return u, p.expected("an option: " + oneOf(ast.TriggerOptions)).suggest(ast.TriggerOptions...)
+	if p.tok.Type != tokIdent || !slices.Contains(known, option) && option != ast.UnsetSteps {
+		return u, p.expected("an option: " + oneOf(known)).suggest(known...)
 	}
 	u.Option = ast.Ident{Name: option, At: spanOf(p.advance())}
 	if !p.takePunct("=") {

@@ -168,6 +168,10 @@ func (p *printer) triggerOptions(before string, s *ast.CreateTrigger) {
 		option(ast.OptionIfVersion)
 		p.expr(s.IfVersion, levelSum)
 	}
+	if s.ConsentScope != nil {
+		option(ast.OptionConsentScope)
+		p.expr(s.ConsentScope, levelSum)
+	}
 	if s.DryRun {
 		p.words(before, ast.OptionDryRun)
 		end = ")"

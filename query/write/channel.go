@@ -48,6 +48,10 @@ func CreateChannel(s *ast.CreateChannel, sch *schema.Schema, opt bind.Options) (
 		return nil, err
 	}
 	out.Text = print.Expr(consent)
+	out.ConsentOfContact, err = hasContactScope(s, opt)
+	if err != nil {
+		return nil, err
+	}
 	needs, err := bind.Stored(&ast.Binary{Op: ast.OpAnd, X: &ast.IsNull{X: &s.Address}, Y: consent}, sch, opt)
 	if err != nil {
 		return nil, err
@@ -66,6 +70,24 @@ func CreateChannel(s *ast.CreateChannel, sch *schema.Schema, opt bind.Options) (
 	return out, bind.Valid(out, after, opt)
 }
 
+func hasContactScope(s *ast.CreateChannel, opt bind.Options) (bool, error) {
+	if s.Options == nil || s.Options.ConsentScope == nil {
+		return false, nil
+	}
+	scope, err := textOf(s, s.Options.ConsentScope, ast.OptionConsentScope, opt)
+	if err != nil {
+		return false, err
+	}
+	switch strings.ToLower(scope) {
+	case schema.AddressScope:
+		return false, nil
+	case schema.ContactScope:
+		return true, nil
+	}
+	return false, diag.New(diag.Invalid, s.Options.ConsentScope.Span(), "consent_scope is 'address' or 'contact', and not %s", phrase.Text(scope)).
+		WithHint("with 'address' a false consent blocks all contacts at its address, and with 'contact' only its own")
+}
+
 func channelCreatable(s *ast.CreateChannel, sch *schema.Schema) error {
 	_, exists := sch.Channel(s.Name.Name)
 	switch {
@@ -80,7 +102,7 @@ func channelCreatable(s *ast.CreateChannel, sch *schema.Schema) error {
 	for _, option := range slices.Concat(ast.TriggerOptions, ast.TriggerStatementOptions) {
 		if options.HasOption(option) && !slices.Contains(ast.ChannelOptions, option) {
 			return diag.New(diag.Invalid, s.Name.At, "a channel has no option %s", option).
-				WithHint("give it to the trigger or the campaign; a channel has %s", strings.Join(ast.ChannelOptions, ", "))
+				WithHint("give it to the trigger or the campaign; a channel has %s, %s", strings.Join(ast.ChannelOptions, ", "), ast.OptionConsentScope)
 		}
 	}
 	if options.Guards != nil && options.Guards.CapOf != nil {

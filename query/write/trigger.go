@@ -43,6 +43,9 @@ func CreateTrigger(s *ast.CreateTrigger, sch *schema.Schema, opt bind.Options) (
 	if err := checkName(s.Name.At, "a trigger", s.Name.Name, nil); err != nil {
 		return nil, err
 	}
+	if s.ConsentScope != nil {
+		return nil, diag.New(diag.Invalid, s.Name.At, "a trigger has no option %s", ast.OptionConsentScope).WithHint("give it to the channel")
+	}
 	t := &Trigger{}
 	err := t.bindSource(s, sch, opt)
 	if err != nil {

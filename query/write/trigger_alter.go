@@ -41,7 +41,7 @@ func AlteredTrigger(before *ast.CreateTrigger, alter *ast.AlterTrigger, sch *sch
 	}
 	set := alter.Set.Trigger()
 	add := alter.Add.Trigger()
-	for _, option := range slices.Concat(ast.TriggerOptions, ast.TriggerStatementOptions) {
+	for _, option := range slices.Concat(ast.TriggerOptions, ast.TriggerStatementOptions, []string{ast.OptionConsentScope}) {
 		if set.HasOption(option) {
 			s.CopyOption(option, set)
 		}
@@ -81,6 +81,8 @@ func unsetOption(s *ast.CreateTrigger, u ast.UnsetOption) error {
 	switch {
 	case option == ast.UnsetSteps:
 		s.Steps = nil
+	case option == ast.OptionConsentScope:
+		s.ConsentScope = nil
 	case !slices.Contains(ast.TriggerOptions, option):
 		return diag.New(diag.Name, u.Option.At, "a trigger has no option %s", phrase.Name(option)).WithHint("the options are %s", phrase.List(ast.TriggerOptions))
 	case option == "secret":

@@ -28,7 +28,27 @@ const (
 const (
 	RecipientRefusedColumn      = -2 // BOOL: a refusal stands against the person or the address
 	RecipientUnsubscribedColumn = -3 // TIMESTAMP: of the latest unsubscribe or complaint that stands
+	ContactRefusedColumn        = -4 // BOOL: RecipientRefusedColumn for a channel with ContactScope
 )
+
+// The values of the option consent_scope, which says whom a false consent blocks.
+const (
+	AddressScope = "address" // all contacts at its address
+	ContactScope = "contact" // its own contact alone
+)
+
+// ConsentScope returns that of a channel.
+func (s *Segment) ConsentScope() string {
+	if s.ConsentOfContact {
+		return ContactScope
+	}
+	return AddressScope
+}
+
+// IsRefusedColumn says whether a computed column tells if a refusal stands.
+func IsRefusedColumn(column int) bool {
+	return column == RecipientRefusedColumn || column == ContactRefusedColumn
+}
 
 // NewRefusals returns the table for the refusals of a channel.
 func NewRefusals(id TableID, channel string, created int64) Table {

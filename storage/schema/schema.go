@@ -261,6 +261,8 @@ type Segment struct {
 	Value bool `json:",omitempty"`
 	// Address makes it a channel (channel.go), and names the attribute or the named value that has a contact's address.
 	Address string `json:",omitempty"`
+	// ConsentOfContact says that a channel has ContactScope.
+	ConsentOfContact bool `json:",omitempty"`
 	// ForGuards marks a named value that is the zone or the cap of a trigger. Guards decide in the groups, which therefore get it as they get
 	// live segments.
 	ForGuards bool `json:",omitempty"`

@@ -66,8 +66,8 @@ func (t *Table) Refuses(r scalar.Recipient) bool { return len(t.Standing(r).Refu
 
 // recipientValue returns a computed column.
 func (t *Table) recipientValue(r scalar.Recipient, column int) (v schema.Value) {
-	refusals := t.Standing(r).Refusals()
-	if column == schema.RecipientRefusedColumn {
+	refusals := t.standingBy(column, r).Refusals()
+	if schema.IsRefusedColumn(column) {
 		return schema.Value{Kind: schema.KindBool, I: int64(min(1, len(refusals)))}
 	}
 	refusals = slices.DeleteFunc(refusals, func(c Choice) bool { return !c.IsReaction() })

@@ -18,6 +18,8 @@ type Table struct {
 	version uint64
 
 	columnar *lookup.Table
+	// inContactScope keeps only the key set of schema.ContactRefusedColumn.
+	inContactScope *lookup.Table
 
 	mu    sync.Mutex
 	reads map[schema.Type][]schema.Value // of a list: its texts as values
@@ -50,6 +52,7 @@ func (t *Table) withRows(rows *Rows, version uint64) *Table {
 	next := &Table{types: t.types, version: version}
 	next.stored.Store(rows)
 	next.columnar = lookup.New(next, t.types)
+	next.inContactScope = lookup.New(next, t.types)
 	return next
 }
 
@@ -149,7 +152,7 @@ func (t *Table) EachRow(use func(values []schema.Value) bool) {
 // Bytes returns about how much memory the rows take, with their indexes.
 func (t *Table) Bytes() int64 {
 	r := t.rows()
-	total := r.overlayBytes + t.columnar.KeySetBytes()
+	total := r.overlayBytes + t.columnar.KeySetBytes() + t.inContactScope.KeySetBytes()
 	if r.base.columns != nil {
 		total += r.base.columns.Bytes()
 	}

@@ -141,7 +141,7 @@ func onlyChecksRefusals(term plan.Expr) bool {
 		return false
 	}
 	look, ok := not.X.(*plan.Look)
-	return ok && look.Column == schema.RecipientRefusedColumn
+	return ok && schema.IsRefusedColumn(look.Column)
 }
 
 // neverAsked are the texts that are no answer, besides null. The words are those that the preset for Shopify stores.

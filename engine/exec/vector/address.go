@@ -27,25 +27,25 @@ func addressKeys(b *batch, x *Vector) *Vector {
 
 // refusals is the table of a channel.
 type refusals interface {
-	Refuses(scalar.Recipient) bool
-	// RefusedKeys returns the keys of the rows with a standing refusal. It is nil while searching so many one by one is cheaper.
-	RefusedKeys(lookup.Demand) *lookup.KeySet
+	RefusesBy(column int, r scalar.Recipient) bool
+	// KeysRefusedBy returns the keys of the rows with a standing refusal. It is nil while searching so many one by one is cheaper.
+	KeysRefusedBy(column int, d lookup.Demand) *lookup.KeySet
 }
 
-// refused compiles schema.RecipientRefusedColumn, without making the text of its key. It returns nil for any other column.
+// refused compiles a column for which schema.IsRefusedColumn holds, without making the text of its key. It returns nil for any other.
 func (c *compiler) refused(x *plan.Look) operation {
 	table, hasRows := x.Rows.(refusals)
 	key, isCall := x.Key.(*plan.Call)
-	if !hasRows || !isCall || x.Column != schema.RecipientRefusedColumn {
+	if !hasRows || !isCall || !schema.IsRefusedColumn(x.Column) {
 		return nil
 	}
 	_, args := key.Named()
 	return &binary{c.compile(args[0]), c.compile(args[1]), func(b *batch, ids, addresses *Vector) *Vector {
-		return b.refused(table, ids, addresses)
+		return b.refused(table, x.Column, ids, addresses)
 	}}
 }
 
-func (b *batch) refused(table refusals, ids, addresses *Vector) *Vector {
+func (b *batch) refused(table refusals, column int, ids, addresses *Vector) *Vector {
 	idCodes, addressCodes := b.Ints(ids), b.Ints(addresses)
 	addressAt := func(i int) scalar.Address {
 		return scalar.AddressOf(addresses.Dict.Text(int(addressCodes[i]), &b.spare[0]))
@@ -63,7 +63,7 @@ func (b *batch) refused(table refusals, ids, addresses *Vector) *Vector {
 
 	// The row of an address decides by itself, unless the address has two. The choices are read only for the other hits.
 	refused, doubtful := zeros[uint64](b.Scratch, words), b.copyOfRows(b.n, valid)
-	if set := table.RefusedKeys(lookup.Demand{Keys: kernel.Count(valid), Account: reserve.From(b.ctx)}); set != nil {
+	if set := table.KeysRefusedBy(column, lookup.Demand{Keys: kernel.Count(valid), Account: reserve.From(b.ctx)}); set != nil {
 		hits := zeros[uint64](b.Scratch, words)
 		set.Mark(hits, keys)
 		copy(refused, hits)
@@ -79,7 +79,7 @@ func (b *batch) refused(table refusals, ids, addresses *Vector) *Vector {
 		kernel.And(doubtful, hits)
 	}
 	for i := range scan.RowsOf(doubtful) {
-		refused[i>>6] |= kernel.Bit(table.Refuses(scalar.Recipient{Person: personAt(i), Address: addressAt(i)})) << (i & 63)
+		refused[i>>6] |= kernel.Bit(table.RefusesBy(column, scalar.Recipient{Person: personAt(i), Address: addressAt(i)})) << (i & 63)
 	}
 	return b.OfBits(b.n, refused, valid)
 }

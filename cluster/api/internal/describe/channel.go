@@ -27,7 +27,7 @@ import (
 var (
 	channelColumns = []column{
 		{"channel", textColumn}, {"address", textColumn}, {"consent", textColumn}, {"receiver", textColumn}, {"hours", textColumn}, {"zone", textColumn},
-		{"cap", textColumn}, {"triggers", setColumn}, {"refusals", intColumn}, {"rate", textColumn},
+		{"cap", textColumn}, {"triggers", setColumn}, {"refusals", intColumn}, {"rate", textColumn}, {"consent_scope", textColumn},
 	}
 	reachColumns = []column{
 		{"channel", textColumn}, {"address", textColumn}, {"reachable", boolColumn}, {"consent", boolColumn}, {"refused", boolColumn},
@@ -39,6 +39,9 @@ var (
 // ChannelText is TriggerText for a channel, with CREATE alone.
 func ChannelText(definition *schema.Segment, ch *catalog.Channel, secret func(name, value string) string) string {
 	receiver, options := receiverText(&ch.TriggerDefinition, secret)
+	if definition.ConsentOfContact {
+		options += ", " + ast.OptionConsentScope + " = " + lex.Quote(schema.ContactScope, '\'')
+	}
 	options = strings.TrimPrefix(ch.Guards.Written()+options, ", ")
 	if options != "" {
 		options = " WITH (" + options + ")"
@@ -82,6 +85,7 @@ func (x *Statement) showChannels(ctx context.Context, stmt *ast.ShowChannels) er
 			definition.Name, definition.Address, orNil(definition.Text), cellIf(ch.URL != "" && p.Roles&(auth.Define|auth.Read) != 0, shownReceiver(&ch.TriggerDefinition)),
 			cellIf(rules.Hours.Given(), rules.Hours.String()), orNil(rules.Zone), cellIf(rules.Cap.Given(), rules.Cap.String()),
 			TriggersOnChannel(visible, definition.Name), cellIf(p.MayKnow(refusals), refusals), cellIf(rules.Rate.Given(), rules.Rate.String()),
+			definition.ConsentScope(),
 		})
 	}
 	return x.table(channelColumns, rows...)
@@ -186,7 +190,7 @@ func (x *Statement) showRefusals(ctx context.Context, stmt *ast.ShowRefusals) er
 		consents := rec.Column(2).(*array.Boolean)
 		var rows [][]any
 		for i := range ids.Len() {
-			standing := table.Standing(scalar.RecipientOf(ids.Value(i), addresses.Value(i)))
+			standing := table.Standing(scalar.RecipientOf(ids.Value(i), addresses.Value(i))).InScopeOf(ch)
 			if choice := standing.Deciding(consents.IsValid(i) && consents.Value(i)); choice.Refuses() {
 				rows = append(rows, []any{ids.Value(i), addresses.Value(i), choice.Reason, arrow.Timestamp(choice.Time)})
 			}

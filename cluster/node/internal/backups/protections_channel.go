@@ -75,7 +75,8 @@ func (pr *protector) hasChannel(sch *schema.Schema, p catalog.Protection) bool {
 	if !declared || settings == nil || len(p.ReadsMissingFrom(sch)) > 0 {
 		return false
 	}
-	return old.Address == p.Definition.Address && old.Text == p.Definition.Text && reflect.DeepEqual(settings.TriggerDefinition, p.Channel.TriggerDefinition)
+	reachesAlike := old.Address == p.Definition.Address && old.Text == p.Definition.Text && old.ConsentOfContact == p.Definition.ConsentOfContact
+	return reachesAlike && reflect.DeepEqual(settings.TriggerDefinition, p.Channel.TriggerDefinition)
 }
 
 func (pr *protector) closeChannel(ctx context.Context, sch *schema.Schema, p catalog.Protection, why string) error {
@@ -106,6 +107,7 @@ func (pr *protector) putChannel(ctx context.Context, p catalog.Protection, addre
 		return err
 	}
 	stmt := &ast.CreateChannel{Name: ast.Ident{Name: p.Name}, Replace: true, Address: ast.Name{Parts: []ast.Ident{{Name: address, Quoted: true}}}, Consent: condition}
+	stmt.Options = &ast.OptionValues{ConsentScope: &ast.Literal{Kind: ast.LitText, Text: p.Definition.ConsentScope()}}
 	p.Definition, err = write.CreateChannel(stmt, sch, bind.Options{Clock: pr.host.Clock(sch), Tables: pr.cat.Tables(sch)})
 	if err != nil {
 		return err
