@@ -64,11 +64,12 @@ func (v *View) writeImage(out io.Writer, version uint64, writeEvents func(io.Wri
 		return err
 	}
 	for c := range v.Chunks() {
-		e.Reset()
-		section.Array(&e, v.live[c].words)
-		e.Bool(v.ids[c].numeric())
-		v.ids[c].values.AppendImage(&e)
-		if err := w.Section(sectionIDs, e.B); err != nil {
+		err := w.Encode(sectionIDs, &e, func() {
+			section.Array(&e, v.live[c].words)
+			e.Bool(v.ids[c].numeric())
+			v.ids[c].values.AppendImage(&e)
+		})
+		if err != nil {
 			return err
 		}
 	}
@@ -124,27 +125,29 @@ func (v *View) writeColumn(w *section.Writer, e *section.Encoder, col *attrColum
 			n++
 		}
 	}
-	e.Reset()
-	e.Uint(uint64(col.id))
-	e.Uint(uint64(n))
-	if col.dict != nil {
-		col.dict.AppendImage(e, col.mark)
-	}
-	if err := w.Section(sectionColumn, e.B); err != nil {
+	err := w.Encode(sectionColumn, e, func() {
+		e.Uint(uint64(col.id))
+		e.Uint(uint64(n))
+		if col.dict != nil {
+			col.dict.AppendImage(e, col.mark)
+		}
+	})
+	if err != nil {
 		return err
 	}
 	for i, c := range col.chunks {
 		if c.Values() == nil {
 			continue
 		}
-		e.Reset()
-		e.Uint(uint64(i))
-		if version > denseImage {
-			c.AppendImage(e)
-		} else {
-			c.Dense(v.ChunkLen(i), expansion).AppendImage(e)
-		}
-		if err := w.Section(sectionChunk, e.B); err != nil {
+		err := w.Encode(sectionChunk, e, func() {
+			e.Uint(uint64(i))
+			if version > denseImage {
+				c.AppendImage(e)
+			} else {
+				c.Dense(v.ChunkLen(i), expansion).AppendImage(e)
+			}
+		})
+		if err != nil {
 			return err
 		}
 	}
@@ -282,7 +285,7 @@ func (goHeap) Free([]byte) {}
 
 // readIDs reads a chunk's live bits and ids.
 func (s *Shard) readIDs(r *section.Reader, c int) error {
-	d, err := r.Next(sectionIDs)
+	d, err := r.Stream(sectionIDs)
 	if err != nil {
 		return err
 	}
@@ -376,7 +379,7 @@ func badImage(r *section.Reader, format string, args ...any) error {
 
 // readColumn reads one attribute's dictionary and chunks.
 func (s *Shard) readColumn(r *section.Reader, version uint64) error {
-	d, err := r.Next(sectionColumn)
+	d, err := r.Stream(sectionColumn)
 	if err != nil {
 		return err
 	}
@@ -427,7 +430,7 @@ func (s *Shard) typeOf(id schema.AttrID) (schema.Type, bool) {
 }
 
 func (s *Shard) readChunk(r *section.Reader, col *attrColumn, version uint64) error {
-	d, err := r.Next(sectionChunk)
+	d, err := r.Stream(sectionChunk)
 	if err != nil {
 		return err
 	}

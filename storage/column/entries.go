@@ -41,8 +41,7 @@ func (c *Chunk) readRun(d *section.Decoder, refs []uint32, i int) int {
 		return i
 	}
 	first, room := uint32(page)<<16|uint32(len(c.heap.pages[page])), heapPage-len(c.heap.pages[page])
-	rest := d.Rest()
-	rest = rest[:min(len(rest), room, longestRun)]
+	rest := d.Peek(min(room, longestRun))
 	if c.dict != nil {
 		if at := bytes.IndexByte(rest, '@'); at >= 0 { // its text may have an ending
 			rest = rest[:at]

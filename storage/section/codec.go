@@ -10,7 +10,10 @@ import (
 )
 
 // Encoder builds the body of a section.
-type Encoder struct{ B []byte }
+type Encoder struct {
+	B     []byte
+	spill func([]byte) // takes the bytes so far when they exceed windowBytes; nil outside Writer.Encode
+}
 
 // Reset empties the encoder and keeps its memory.
 func (e *Encoder) Reset() { e.B = e.B[:0] }
@@ -40,6 +43,10 @@ func (e *Encoder) Fixed64(v uint64) { e.B = binary.LittleEndian.AppendUint64(e.B
 func (e *Encoder) Bytes(b []byte) {
 	e.Uint(uint64(len(b)))
 	e.B = append(e.B, b...)
+	if len(e.B) > windowBytes && e.spill != nil {
+		e.spill(e.B)
+		e.Reset()
+	}
 }
 
 // Array appends the elements of a slice, without their number.
@@ -76,6 +83,11 @@ type Decoder struct {
 	size int
 	b    []byte
 	err  error
+
+	// Of a body that is streamed (stream.go):
+	from   *Reader
+	unread int    // bytes that follow b
+	crc    uint32 // of those before them
 }
 
 // NewDecoder returns a decoder of bytes that are not in a file.
@@ -84,7 +96,8 @@ func NewDecoder(b []byte) *Decoder { return &Decoder{b: b, size: len(b)} }
 // Fail notes an error at the place reached, unless there is one already.
 func (d *Decoder) Fail(format string, args ...any) {
 	if d.err == nil {
-		d.err = &Error{d.kind, d.at + int64(d.size-len(d.b)), fmt.Errorf(format, args...)}
+		d.err = &Error{d.kind, d.at + int64(d.size-d.Left()), fmt.Errorf(format, args...)}
+		d.skipUnread()
 		d.b = nil
 	}
 }
@@ -94,22 +107,30 @@ func (d *Decoder) Err() error { return d.err }
 
 // End returns the first error, which may be that bytes are left.
 func (d *Decoder) End() error {
-	if d.err == nil && len(d.b) > 0 {
-		d.Fail("%d bytes too many", len(d.b))
+	if d.err == nil && d.Left() > 0 {
+		d.Fail("%d bytes too many", d.Left())
 	}
 	return d.err
 }
 
 // Left returns the number of bytes not read yet.
-func (d *Decoder) Left() int { return len(d.b) }
+func (d *Decoder) Left() int { return len(d.b) + d.unread }
 
 // Rest returns the bytes not read yet, without reading them; they alias the section.
-func (d *Decoder) Rest() []byte { return d.b }
+func (d *Decoder) Rest() []byte { return d.Peek(d.Left()) }
+
+// Peek is Rest for at most n bytes.
+func (d *Decoder) Peek(n int) []byte {
+	if n > len(d.b) {
+		d.fill(min(n, d.Left()))
+	}
+	return d.b[:min(n, len(d.b))]
+}
 
 // Raw returns the next n bytes; they alias the section.
 func (d *Decoder) Raw(n int) []byte {
-	if n < 0 || n > len(d.b) {
-		d.Fail("%d bytes are missing", n-len(d.b))
+	if n < 0 || n > len(d.b) && !d.fill(n) {
+		d.Fail("%d bytes are missing", n-d.Left())
 		return nil
 	}
 	b := d.b[:n:n]
@@ -137,6 +158,9 @@ func (d *Decoder) Bool() bool {
 // Uint reads what Encoder.Uint wrote.
 func (d *Decoder) Uint() uint64 {
 	v, n := binary.Uvarint(d.b)
+	if n == 0 {
+		v, n = binary.Uvarint(d.Peek(binary.MaxVarintLen64))
+	}
 	if n <= 0 {
 		d.Fail("a number is cut off or too long")
 		return 0
@@ -148,6 +172,9 @@ func (d *Decoder) Uint() uint64 {
 // Int reads what Encoder.Int wrote.
 func (d *Decoder) Int() int64 {
 	v, n := binary.Varint(d.b)
+	if n == 0 {
+		v, n = binary.Varint(d.Peek(binary.MaxVarintLen64))
+	}
 	if n <= 0 {
 		d.Fail("a number is cut off or too long")
 		return 0
@@ -191,7 +218,7 @@ func (d *Decoder) Bytes(most int) []byte { return d.Raw(d.Count(most)) }
 func Slice[T slab.Number](d *Decoder, src slab.Source, n int) []T {
 	var zero T
 	size := int(unsafe.Sizeof(zero))
-	if n < 0 || n > len(d.b)/size {
+	if n < 0 || n > d.Left()/size {
 		d.Fail("%d elements of %d bytes are missing", n, size)
 		return nil
 	}

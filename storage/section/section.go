@@ -7,7 +7,6 @@
 package section
 
 import (
-	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -55,16 +54,27 @@ func NewWriter(w io.Writer) *Writer { return &Writer{w: w} }
 
 // Section writes one section.
 func (w *Writer) Section(kind uint32, body []byte) error {
-	var head [HeadSize]byte
-	binary.LittleEndian.PutUint32(head[0:], kind)
-	binary.LittleEndian.PutUint64(head[8:], uint64(len(body)))
-	binary.LittleEndian.PutUint32(head[4:], checksum(head[:], body))
-	for _, b := range [][]byte{head[:], body} {
-		if _, err := w.w.Write(b); err != nil {
-			return fmt.Errorf("write a snapshot at byte %d: %w", w.off, err)
-		}
-		w.off += int64(len(b))
+	head := headOf(kind, len(body))
+	binary.LittleEndian.PutUint32(head[4:], checksum(head, body))
+	if err := w.write(head); err != nil {
+		return err
 	}
+	return w.write(body)
+}
+
+// headOf returns the head of a section without its checksum.
+func headOf(kind uint32, size int) []byte {
+	head := make([]byte, HeadSize)
+	binary.LittleEndian.PutUint32(head[0:], kind)
+	binary.LittleEndian.PutUint64(head[8:], uint64(size))
+	return head
+}
+
+func (w *Writer) write(b []byte) error {
+	if _, err := w.w.Write(b); err != nil {
+		return fmt.Errorf("write a snapshot at byte %d: %w", w.off, err)
+	}
+	w.off += int64(len(b))
 	return nil
 }
 
@@ -83,7 +93,7 @@ type Reader struct {
 	off    int64 // of the section that comes next
 	have   bool
 	head   [HeadSize]byte
-	buf    bytes.Buffer
+	buf    []byte
 	failed error
 }
 
@@ -118,7 +128,10 @@ func (r *Reader) fail(kind uint32, err error) error {
 
 // Next reads the section that comes next, which must be of the kind given. The decoder's bytes are valid
 // until the next call of Next.
-func (r *Reader) Next(kind uint32) (*Decoder, error) {
+func (r *Reader) Next(kind uint32) (*Decoder, error) { return r.next(kind, MaxBody) }
+
+// next reads a section's head, and at least so many bytes of its body.
+func (r *Reader) next(kind uint32, bytes int) (*Decoder, error) {
 	got, err := r.Peek()
 	if err != nil {
 		return nil, err
@@ -130,15 +143,11 @@ func (r *Reader) Next(kind uint32) (*Decoder, error) {
 	if n > MaxBody {
 		return nil, r.fail(kind, fmt.Errorf("a length of %d bytes", n))
 	}
-	r.buf.Reset()
-	// Copying grows the buffer with the bytes that are really there.
-	if _, err := io.CopyN(&r.buf, r.r, int64(n)); err != nil {
-		return nil, r.fail(kind, short(err))
+	d := &Decoder{kind: kind, at: r.off + HeadSize, size: int(n), from: r, unread: int(n), crc: checksum(r.head[:], nil)}
+	d.read(min(bytes, d.size))
+	if d.err != nil {
+		return nil, d.err
 	}
-	if checksum(r.head[:], r.buf.Bytes()) != binary.LittleEndian.Uint32(r.head[4:]) {
-		return nil, r.fail(kind, errCRC)
-	}
-	d := &Decoder{kind: kind, at: r.off + HeadSize, size: int(n), b: r.buf.Bytes()}
 	r.off += HeadSize + int64(n)
 	r.have = false
 	return d, nil
