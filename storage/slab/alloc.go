@@ -35,6 +35,9 @@ type region struct {
 	dirty uint64    // pages that were in use before and may hold old bytes
 	runs  [64]uint8 // length of the run that starts at a page
 	owner [64]*span // span of a page, nil in runs
+
+	hasFreed bool // since its free memory was last released
+	isSplit  bool // it takes no huge pages, because memory was released from it
 }
 
 // span is a few neighbouring pages cut into objects of one class.
@@ -116,6 +119,7 @@ func (a *Allocator) Free(b []byte) {
 	if r == nil {
 		panic(fmt.Sprintf("slab: free of %#x, which is not ours", p))
 	}
+	r.hasFreed = true
 	page := int(p%regionSize) / pageSize
 	if s := r.owner[page]; s != nil {
 		a.freeSmall(s, int(p%regionSize)-s.page*pageSize)
@@ -283,6 +287,9 @@ func (a *Allocator) takePages(r *region, page, n int) {
 		a.empty--
 	}
 	r.used |= runMask(page, n)
+	if r.isSplit && r.used == ^uint64(0) {
+		r.rejoin()
+	}
 }
 
 func (a *Allocator) givePages(r *region, page, n int) {

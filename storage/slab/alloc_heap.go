@@ -76,6 +76,9 @@ func (a *Allocator) Free(b []byte) {
 // Prefault does nothing for the Go heap.
 func (*Allocator) Prefault(func()) {}
 
+// ReleaseFree does nothing for the Go heap.
+func (*Allocator) ReleaseFree(int) {}
+
 // Stats returns what the allocator holds now.
 func (a *Allocator) Stats() Stats {
 	a.mu.Lock()

@@ -4,3 +4,5 @@ package slab
 
 // askHuge does nothing: only Linux takes such wishes.
 func askHuge([]byte) {}
+
+func refuseHuge([]byte) {}

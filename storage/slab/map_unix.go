@@ -52,3 +52,6 @@ func trim(p unsafe.Pointer, n int) {
 func munmap(m []byte) error {
 	return unix.MunmapPtr(unsafe.Pointer(unsafe.SliceData(m)), uintptr(len(m)))
 }
+
+// discard lets the system take whole pages back. They stay mapped, and read as zeros or as before. A refusal only costs memory.
+func discard(mem []byte) { _ = unix.Madvise(mem, unix.MADV_DONTNEED) }
