@@ -210,8 +210,10 @@ func (c *Chunk) Writable() *Chunk {
 	if !c.alloc.Shared(c.born) {
 		return c
 	}
-	d := c.Clone()
 	freed := *c // pins hold c itself: its header must stay
+	freed.heap = heap{}
+	d := freed.Clone()
+	d.heap = c.heap.handOver(c.alloc)
 	freed.Free()
 	return d
 }

@@ -2,6 +2,7 @@ package column
 
 import (
 	"encoding/binary"
+	"slices"
 	"unsafe"
 
 	"github.com/musterdb/muster/storage/slab"
@@ -196,6 +197,20 @@ func (h *heap) clone(a *slab.Arena) heap {
 	d := heap{live: h.live, garbage: h.garbage}
 	d.pages, d.big = clonePages(a, h.pages), clonePages(a, h.big)
 	d.gaps = append(d.gaps, h.gaps...)
+	return d
+}
+
+// handOver returns a heap that owns the memory of h from now on, while pins go on reading h. Entries are never overwritten, and the
+// arena keeps what is freed for the pins, so only the last page is copied.
+func (h *heap) handOver(a *slab.Arena) heap {
+	d := *h
+	d.pages = slices.Clone(h.pages)
+	d.big = slices.Clone(h.big)
+	d.gaps = slices.Clone(h.gaps)
+	if last := len(d.pages) - 1; last >= 0 {
+		d.pages[last] = clonePages(a, h.pages[last:])[0]
+		a.Free(h.pages[last])
+	}
 	return d
 }
 
