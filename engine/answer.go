@@ -11,6 +11,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/engine/exec/order"
 	"github.com/musterdb/muster/engine/exec/rows"
+	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"
@@ -112,12 +113,21 @@ func (s *Shard) SelectIntegerIDs(ctx context.Context, q *plan.Query, sch *schema
 func Ranked(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sch *schema.Schema, emit func(shard int, rec arrow.Record) error) error {
 	refreshCodes(ctx, pool, shards, q, sch)
 	a, bound := asked[*rows.Program]{q, sch, rows.Compile}, &order.Bound{}
+	page := rows.PageOf(q, func(bytes int64) bool {
+		memory, isLimited := reserve.From(ctx).(SpareMemory)
+		return !isLimited || memory.Spare(bytes)
+	})
 	return pool.Each(ctx, len(shards), func(ctx context.Context, i int) error {
 		add := func(rec arrow.Record) error { return emit(i, rec) }
 		if AsksForOne(q) {
 			return shards[i].Select(ctx, q, sch, add)
 		}
-		return a.pinned(shards[i], func(p *rows.Program) error { return p.Rank(ctx, bound, add) })
+		return a.pinned(shards[i], func(p *rows.Program) error {
+			if page != nil {
+				return p.RankPage(ctx, page, shards[i].idOrder(), bound, add)
+			}
+			return p.Rank(ctx, bound, add)
+		})
 	})
 }
 

@@ -11,7 +11,7 @@ type lazySnapshot struct {
 // Lazy returns a view of the shard for a statement that reads one shard after the other, so that it pins only what it is
 // reading. The view must be closed.
 func (s *Shard) Lazy() *Shard {
-	return &Shard{lazy: &lazySnapshot{of: s}, leaves: s.leaves}
+	return &Shard{lazy: &lazySnapshot{of: s}, origin: s, leaves: s.leaves}
 }
 
 // PinNow freezes a view of Lazy, before a change of the schema takes away what the statement has yet to read.

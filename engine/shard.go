@@ -9,6 +9,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/cache"
 	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/engine/exec/match"
+	"github.com/musterdb/muster/engine/internal/idorder"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
@@ -32,12 +33,14 @@ type Shard struct {
 	leaves *cache.Set
 
 	indexes valueIndexes
+	order   idorder.Index
 	keys    match.KeyFilters
 
 	observer Observer // of the goroutine that applies
 	changes  uint64   // see Changes
 
 	snapshot *Pin          // of a shard of a Snapshot: it is read as the pin has it, and nothing else is used
+	origin   *Shard        // of a shard of a Snapshot or a view of Lazy
 	known    eval.Known    // what a Snapshot's statement has to know of all contacts
 	lazy     *lazySnapshot // of a view of Lazy, which has nothing else
 }
@@ -412,5 +415,6 @@ func (s *Shard) Stats() storage.Stats {
 	}
 	stats := s.st.Stats()
 	stats.ValueIndexes = s.indexes.bytes.Load()
+	stats.IDOrder = s.order.Bytes()
 	return stats
 }

@@ -41,7 +41,7 @@ func NewSnapshot(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query
 		return nil, err
 	}
 	for i, p := range s.pins {
-		s.shards = append(s.shards, &Shard{snapshot: p, known: known[i], leaves: p.leaves})
+		s.shards = append(s.shards, &Shard{snapshot: p, origin: shards[i], known: known[i], leaves: p.leaves})
 	}
 	return s, nil
 }

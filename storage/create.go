@@ -64,6 +64,9 @@ func (s *Shard) create(ids *change.Strings, list []created) {
 		s.ids = append(s.ids, newIDs(s.arena))
 		s.live = append(s.live, liveBits{born: s.arena.Epoch()})
 	}
+	if int(first) < s.rows {
+		s.live[c].reused.add(uint16(i))
+	}
 	s.rows = max(s.rows, int(first)+n)
 	s.ids[c] = s.ids[c].writable()
 	s.ids[c].setAll(s.arena, i, ids, list)

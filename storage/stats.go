@@ -14,6 +14,7 @@ type Stats struct {
 	Order                         int64            // the write times of attributes, and the ids of messages
 	Watermarks                    int64            // tombstones, and the write times of objects; on the Go heap
 	ValueIndexes                  int64            // on the Go heap; the shard's owner has them, and fills this in
+	IDOrder                       int64            // likewise
 	Attributes                    []AttributeStats // the hidden ones of static segments come last
 	Events                        []EventStats     // ascending by id
 	Dropped                       int64            // events of dropped types that are yet to be freed

@@ -47,6 +47,7 @@ type liveBits struct {
 	n       int // set bits
 	born    uint64
 	changed uint64 // the last commit that did
+	reused  reusedRows
 }
 
 // attrColumn is one attribute's values, by chunk.

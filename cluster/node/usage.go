@@ -105,6 +105,7 @@ func (n *Node) usage(sch *schema.Schema, all fragmentStats) []Usage {
 		st.Live += one.Live
 		st.Order += one.Order
 		st.ValueIndexes += one.ValueIndexes
+		st.IDOrder += one.IDOrder
 		st.Watermarks += one.Watermarks
 		st.Dropped += one.Dropped
 		st.Pinned += one.Pinned
@@ -154,6 +155,9 @@ func (n *Node) usage(sch *schema.Schema, all fragmentStats) []Usage {
 	}
 	if st.ValueIndexes > 0 {
 		out = append(out, Usage{"index", "addresses", st.ValueIndexes})
+	}
+	if st.IDOrder > 0 {
+		out = append(out, Usage{"index", "order of ids", st.IDOrder})
 	}
 	if all.Codes > 0 {
 		out = append(out, Usage{"index", "node codes", all.Codes})

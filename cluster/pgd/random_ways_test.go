@@ -66,11 +66,18 @@ var thresholdRules = map[string][]string{
 	"byPosition": {"row_number()", "lag(n)", "lead(n, 2)", "first_value(n)", "ntile(3)"},
 	"wide":       {"sum(amount::numeric(18, 0) * " + wideFactor + ")", "sum(price * " + wideFactor + ")", "(sum(amount) * " + wideFactor + ")"},
 	"narrowed":   {"{wide} > 0", "{wide} % 1000003", "{wide} > {wide}"},
+	"pageEnd":    {"TRUE", "id > {contactID}", "id >= {contactID}", "id < {contactID}", "{contactID} >= id", "id BETWEEN 'c1' AND {contactID}", "(age IS NULL OR id > {contactID})"},
+	"member":     {"TRUE", "age > {small}", "plan = 'pro'", "id IN (SELECT contact FROM buy{some})"},
+	"pageSize":   {"1", "2", "5", "40"},
 	"contactID":  {"'c1'", "'c7'", "'c29'", "'nobody'"},
 	"tally":      {"count(*)", "count(*)", "sum(amount)", "count(DISTINCT contact)", "count(*) FILTER (WHERE gift)"},
 }
 
 var thresholdForms = []sqlForm{
+	{"pages by id", []sqlTable{eventsTable}, []string{
+		"SELECT id, age FROM contacts WHERE {member} AND {pageEnd} ORDER BY id{direction} LIMIT {pageSize}",
+		"SELECT plan FROM contacts WHERE {pageEnd} AND {member} ORDER BY id{direction}, age LIMIT 2 OFFSET {pageSize}",
+	}},
 	{"CTEs over broadcasts", []sqlTable{eventsTable}, []string{
 		"WITH s AS (SELECT pages, min({padded}) AS source FROM visit GROUP BY 1), w AS (SELECT contact, source FROM buy JOIN s ON s.pages = amount{some} GROUP BY 1, 2) " +
 			"SELECT count(*) FROM w a {join} w b USING (contact) WHERE a.source {compare} 'c2'",

@@ -50,6 +50,7 @@ const (
 	TopGroups        Path = "top groups"         // only the keys that may pass LIMIT or HAVING are grouped
 	LocalDistinct    Path = "local distinct"     // each shard counts its own distinct codes
 	TopRows          Path = "top rows"           // rows beyond the LIMIT are dropped before they are copied
+	IDOrder          Path = "order of ids"       // a page by id reads only the contacts between its ends
 	DirectIndex      Path = "direct index"       // hash tables find small keys in an array
 	Repeats          Path = "repeats"            // neighbouring rows with one key are aggregated together
 	RangeJoin        Path = "range join"         // a join searches its bounds instead of testing each pair
@@ -65,7 +66,7 @@ var All = []Path{
 	Vectors, StoredComparison, AggregateComparison, SumComparison, CommonSubexpressions, SharedProgram, NodeCodes, ResultCache,
 	WindowPruning, KeyRange, AntiJoin, ForwardMatcher, LastNBitmask, DirectPer, FunnelByBlocks,
 	DenseGroups, Lanes, FilteredCount, GroupsPerContact, GroupsByChunk, TopGroups, LocalDistinct, TopRows, DirectIndex, RangeJoin, Reduction,
-	Repeats, Morsels, TopRanks, DistinctKeys,
+	Repeats, Morsels, TopRanks, DistinctKeys, IDOrder,
 }
 
 // pathSwitch is the state of one path during a call of Without.

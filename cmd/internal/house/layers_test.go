@@ -89,7 +89,7 @@ var layers = []layer{
 		{"engine/exec/answer"},
 		{"engine/exec/vector"},
 		{"engine/exec/aggregate", "engine/exec/order", "engine/exec/cache", "engine/exec/lookup", "engine/internal/scan"},
-		{"engine/exec/gather", "engine/exec/internal/bycontact", "engine/exec/internal/hashtable", "engine/internal/nodecodes", "engine/tabular/rowtext"},
+		{"engine/exec/gather", "engine/exec/internal/bycontact", "engine/exec/internal/hashtable", "engine/internal/idorder", "engine/internal/nodecodes", "engine/tabular/rowtext"},
 		{"engine/scalar"},
 		{"engine/exec/internal/pairtable", "engine/scalar/exact", "engine/internal/digits", "engine/internal/stoppable", "engine/internal/recycle", "engine/reserve", "engine/internal/sequence", "engine/scalar/text", "engine/incremental/transition"},
 		{"engine/exec/wire"},

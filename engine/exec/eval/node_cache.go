@@ -187,24 +187,9 @@ type cacheEvaluator struct {
 	node node
 }
 
-// Evaluate implements cache.Evaluator. It uses a selection vector if few rows are alive.
+// Evaluate implements cache.Evaluator.
 func (a *cacheEvaluator) Evaluate(alive, out []uint64) error {
-	n := kernel.Count(alive)
-	if n > maxSelection || n > a.s.n/16 {
-		return a.node.eval(a.w, a.s, alive, out)
-	}
-	w := a.w
-	f := w.pushSelection()
-	defer w.popSelection()
-	defer w.Release(w.Mark())
-	f.Source = Source{n: n, chunk: a.s.chunk, rows: kernel.AppendRows(f.buf[:0], alive)}
-	all := w.Words(n)
-	kernel.Fill(all, n)
-	if err := evaluate(a.node, w, &f.Source, all, f.out[:kernel.Words(n)]); err != nil {
-		return err
-	}
-	f.scatter(out)
-	return nil
+	return evaluateAmong(a.node, a.w, a.s, alive, out)
 }
 
 // Between implements cache.Evaluator.

@@ -82,6 +82,25 @@ func evaluate(n node, w *Worker, s *Source, alive, out []uint64) error {
 	return nil
 }
 
+// evaluateAmong runs a node on a chunk, with a selection vector if few rows are alive.
+func evaluateAmong(condition node, w *Worker, s *Source, alive, out []uint64) error {
+	n := kernel.Count(alive)
+	if n > maxSelection || n > s.n/16 {
+		return condition.eval(w, s, alive, out)
+	}
+	f := w.pushSelection()
+	defer w.popSelection()
+	defer w.Release(w.Mark())
+	f.Source = Source{n: n, chunk: s.chunk, rows: kernel.AppendRows(f.buf[:0], alive)}
+	all := w.Words(n)
+	kernel.Fill(all, n)
+	if err := evaluate(condition, w, &f.Source, all, f.out[:kernel.Words(n)]); err != nil {
+		return err
+	}
+	f.scatter(out)
+	return nil
+}
+
 // mostSelective returns the term that should produce a selection vector for this chunk, or -1 if none is selective enough.
 func (a *andNode) mostSelective(w *Worker, s *Source) int {
 	if len(a.selective) == 0 || s.isBlock || s.rows != nil {

@@ -252,6 +252,7 @@ type idTextLeaf struct {
 func (l *idTextLeaf) cost() int { return 400 }
 
 func (l *idTextLeaf) eval(w *Worker, s *Source, alive, out []uint64) error {
+	w.testedIDs += kernel.Count(alive)
 	var err error
 	if ids := w.view.IDColumn(s.chunk); ids.Chunk().Enc() == column.Plain {
 		err = scan.TestPlain(w.ctx, &w.Stack, out, ids.Chunk(), alive, l.test)
@@ -264,6 +265,9 @@ func (l *idTextLeaf) eval(w *Worker, s *Source, alive, out []uint64) error {
 	kernel.And(out, alive)
 	return err
 }
+
+// TestedIDs returns how many ids the worker has tested as texts.
+func (w *Worker) TestedIDs() int { return w.testedIDs }
 
 // testNumbers tests ids that are stored as integers.
 func (l *idTextLeaf) testNumbers(w *Worker, ids *storage.IDs, alive, out []uint64) error {

@@ -112,6 +112,19 @@ func (c *SourceCursor) Matching() ([]uint64, error) {
 	return out, c.w.prog.where.eval(c.w, c.src, alive, out)
 }
 
+// MatchingAmong is Matching for some live contacts of a chunk.
+func (c *SourceCursor) MatchingAmong(contacts []uint64) ([]uint64, error) {
+	where := c.w.prog.where
+	// The cache would evaluate all contacts, while each term of a conjunction reads only those that are left.
+	if cached, ok := where.(*cachedNode); ok {
+		if terms, ok := cached.node.(*andNode); ok {
+			where = terms
+		}
+	}
+	out := c.w.Words(c.src.n)
+	return out, evaluateAmong(where, c.w, c.src, contacts, out)
+}
+
 // EachSource calls f with the rows of every source that satisfy the condition, until f says stop.
 func (w *Worker) EachSource(ctx context.Context, f func(s *Source, rows []uint64) (stop bool, err error)) error {
 	return w.EachSourceIn(ctx, w.prog.AllChunks, f)

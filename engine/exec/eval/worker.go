@@ -26,6 +26,7 @@ type Worker struct {
 
 	memo       []memo
 	steps      uint
+	testedIDs  int
 	usedBytes  int64         // bytes that timelines and the like hold now
 	indexBytes int64         // indexes outlive the terms that built them, so they are counted separately
 	lease      reserve.Lease // covers the peak of both

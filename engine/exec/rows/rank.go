@@ -11,6 +11,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/engine/exec/gather"
 	"github.com/musterdb/muster/engine/exec/order"
+	"github.com/musterdb/muster/engine/internal/idorder"
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/fastpath"
@@ -20,6 +21,18 @@ import (
 // Rank answers an ordered statement as Select does. bound is shared by the shards of the statement, so that each leaves out rows
 // that those of others have beaten; nil if the shard is asked alone.
 func (p *Program) Rank(ctx context.Context, bound *order.Bound, emit func(arrow.Record) error) error {
+	return p.rankBy(ctx, bound, emit, func(k *ranking) error {
+		return k.EachSource(ctx, func(s *eval.Source, rows []uint64) (bool, error) { return false, k.rank(ctx, s, rows) })
+	})
+}
+
+// RankPage is Rank for a statement that is a Page, with the shard's order of ids.
+func (p *Program) RankPage(ctx context.Context, page *Page, index *idorder.Index, bound *order.Bound, emit func(arrow.Record) error) error {
+	return p.rankBy(ctx, bound, emit, func(k *ranking) error { return paging{k, page, index}.rankChunks(ctx) })
+}
+
+// rankBy sorts the rows that addRows gives to a ranking.
+func (p *Program) rankBy(ctx context.Context, bound *order.Bound, emit func(arrow.Record) error, addRows func(*ranking) error) error {
 	q := p.Query()
 	if q.Limit == 0 {
 		return nil
@@ -31,8 +44,7 @@ func (p *Program) Rank(ctx context.Context, bound *order.Bound, emit func(arrow.
 	columns, k.terms = k.layOut()
 	k.sorter = order.NewSorter(columns, k.terms, q.Limit, bound)
 	defer k.sorter.Close()
-	err := k.EachSource(ctx, func(s *eval.Source, rows []uint64) (bool, error) { return false, k.rank(ctx, s, rows) })
-	if err != nil {
+	if err := addRows(k); err != nil {
 		return answer.Failure(err)
 	}
 	out := k.output(emit)
