@@ -103,6 +103,9 @@ func (x *execution) alterEvent(ctx context.Context, stmt *ast.AlterEvent) error 
 	if stmt.Retype != nil {
 		return retype(ctx, x, stmt, stmt.Retype.Name, write.RetypeProperty)
 	}
+	if stmt.Keep != nil {
+		return changeKeep(ctx, x, stmt)
+	}
 	if stmt.ID != nil {
 		return x.addEventID(ctx, stmt)
 	}
@@ -116,12 +119,17 @@ func (x *execution) alterEvent(ctx context.Context, stmt *ast.AlterEvent) error 
 	return editSchema(ctx, x, stmt, write.AlterEvent, what+stmt.Name.Name+" changed")
 }
 
-// alteredEvent returns the schema as ALTER EVENT leaves it. A change of type is only begun in it.
-func alteredEvent(stmt *ast.AlterEvent, sch *schema.Schema, opt bind.Options) (*schema.Schema, error) {
-	if stmt.Retype != nil {
-		return write.RetypeProperty(stmt, sch, opt)
+// checkAlterEvent checks ALTER EVENT and ALTER OBJECT.
+func checkAlterEvent(x *execution, stmt *ast.AlterEvent, sch *schema.Schema, opt bind.Options) (err error) {
+	switch {
+	case stmt.Retype != nil:
+		_, err = write.RetypeProperty(stmt, sch, opt)
+	case stmt.Keep != nil:
+		_, err = schemaWithKeep(x.node.Catalog(), stmt, sch, opt)
+	default:
+		_, err = write.AlterEvent(stmt, sch)
 	}
-	return write.AlterEvent(stmt, sch)
+	return err
 }
 
 func (x *execution) drop(ctx context.Context, stmt *ast.Drop) error {

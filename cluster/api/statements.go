@@ -68,7 +68,7 @@ func statementTable() []tableRow {
 		editHandler(create, write.CreateEvent, func(s *ast.CreateEvent) string { return "event " + s.Name.Name + " created" }),
 		editHandler(create, write.CreateObject, func(s *ast.CreateObject) string { return "object " + s.Name.Name + " created" }),
 		handler[*ast.AlterAttribute]{ruleBy: policy.OfAlterAttribute, check: binds(write.RetypeAttribute), run: (*execution).alterAttribute},
-		handler[*ast.AlterEvent]{ruleBy: policy.OfAlterEvent, check: binds(alteredEvent), run: (*execution).alterEvent},
+		handler[*ast.AlterEvent]{ruleBy: policy.OfAlterEvent, check: checksEffects(func(s *ast.AlterEvent) []ast.Option { return s.Options }, checkAlterEvent), run: (*execution).alterEvent},
 		handler[*ast.CreateSegment]{ruleBy: policy.OfCreateSegment, check: checksEffects(func(s *ast.CreateSegment) []ast.Option { return s.Options }, permits((*execution).definedSegment)),
 			run: (*execution).createSegment},
 		handler[*ast.AlterSegment]{ruleBy: policy.OfAlterSegment, check: checksEffects(func(s *ast.AlterSegment) []ast.Option { return s.Options }, binds(write.AlterSegment)),

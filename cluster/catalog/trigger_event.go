@@ -39,6 +39,32 @@ func (d *TriggerDefinition) widen(feed schema.EventFeed) schema.EventFeed {
 	return feed
 }
 
+// ReadsEvent says whether ON EVENT, a step, record or a cap names an event type of a schema.
+func (d *TriggerDefinition) ReadsEvent(s *schema.Schema, id schema.EventID) bool {
+	without := s.Clone()
+	without.Events = slices.DeleteFunc(without.Events, func(e schema.EventType) bool { return e.ID == id })
+	return d.missingOfEvents(without) != ""
+}
+
+// Outlasts says whether the trigger's cap or waits need events of a type that has KEEP after they have expired.
+func (d *TriggerDefinition) Outlasts(ev *schema.EventType) bool {
+	rules, keep := d.Rules(), ev.Keep.Milliseconds()
+	if rules.CapOf == ev.Name && rules.Cap.Per > keep {
+		return true
+	}
+	if d.OnEvent == nil || d.OnEvent.Event != ev.Name {
+		return false
+	}
+	waits := rules.After
+	if delay, isFixed := d.OnEvent.FixedDelay(); isFixed {
+		waits = max(waits, delay)
+	}
+	for _, wait := range rules.Steps {
+		waits += wait
+	}
+	return waits >= keep
+}
+
 // missingOfEvents returns the kind and the name of something that ON EVENT, a step, record or a cap names and a schema lacks, or "".
 func (d *TriggerDefinition) missingOfEvents(s *schema.Schema) string {
 	for _, name := range []string{d.Rules().Record, d.Rules().RecordHoldout, d.Rules().CapOf} {

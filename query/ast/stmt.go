@@ -279,7 +279,7 @@ type AlterAttribute struct {
 }
 
 // AlterEvent is ALTER EVENT name ADD (fields) | DROP property | property TYPE type [ON ERROR NULL] | ID property |
-// DROP ID property.
+// DROP ID property | KEEP duration [WITH (options)].
 type AlterEvent struct {
 	Object bool // ALTER OBJECT
 	Name   Ident
@@ -289,6 +289,9 @@ type AlterEvent struct {
 	ToNull bool    // values that do not fit are lost
 	ID     *Ident  `ast:"optional"`
 	DropID *Ident  `ast:"optional"` // the property that is the ID no longer, or event_id
+
+	Keep    *Literal `ast:"optional"`
+	Options []Option `ast:"optional"` // DefinitionOptions, only with Keep
 }
 
 // ObjectKind is what DROP and RENAME name.

@@ -220,7 +220,7 @@ func TestComplete(t *testing.T) {
 		{"DESCRIBE |", `ATTRIBUTE · contacts · purchase · vip · country · id`},
 		{"DESCRIBE EVENT |", `= purchase · open · "Order Completed"`},
 		{"DESCRIBE purchase.|", "amount · category · time"},
-		{"ALTER EVENT purchase |", "= ADD · DROP · WITH"},
+		{"ALTER EVENT purchase |", "= ADD · DROP · WITH · KEEP"},
 		{"ALTER EVENT purchase DROP |", "amount · category"},
 		{"ALTER SEGMENT vip |", "= ADD · REMOVE · WITH"},
 		{"ALTER SEGMENT vip ADD |", "="},

@@ -95,6 +95,9 @@ func shapeFrom(parts []part) []clause {
 		if (p.words == "NOW" || p.words == "SUPPRESS") && head.words != "DROP BASE" || p.words == "WITH" && head.words == "DELETE FROM" {
 			continue
 		}
+		if p.words == "KEEP" && head.words == "ALTER OBJECT" {
+			continue
+		}
 		if s := slotOf(p); s != noSlot || len(p.hooks) == 0 {
 			shape = append(shape, clause{p.words, s, p.need})
 		}

@@ -38,7 +38,7 @@ var Examples = map[string][]string{
 	"CREATE ATTRIBUTE":        {"CREATE ATTRIBUTE phone TEXT PERSONAL", "CREATE ATTRIBUTE IF NOT EXISTS phone TEXT PERSONAL"},
 	"CREATE ATTRIBUTE AS":     {"CREATE ATTRIBUTE best_hour AS mode(hour(visit.time) WITHIN 90d)", "CREATE OR REPLACE ATTRIBUTE best_hour AS coalesce(mode(hour(visit.time) WITHIN 90d), 10)"},
 	"CREATE EVENT":            {"CREATE EVENT click (campaign TEXT, click_id TEXT) ID click_id KEEP 400d"},
-	"ALTER EVENT":             {"ALTER EVENT click ADD (url TEXT)", "ALTER EVENT purchase amount TYPE DECIMAL(4)", "ALTER EVENT purchase amount WITH (display_name = 'Order value')"},
+	"ALTER EVENT":             {"ALTER EVENT click ADD (url TEXT)", "ALTER EVENT click KEEP 90d WITH (dry_run)", "ALTER EVENT purchase amount TYPE DECIMAL(4)", "ALTER EVENT purchase amount WITH (display_name = 'Order value')"},
 	"ALTER ATTRIBUTE":         {"ALTER ATTRIBUTE age TYPE DECIMAL(1)"},
 	"DROP":                    {"DROP OBJECT car", "DROP BASE store", "DROP SEGMENT IF EXISTS winter"},
 	"RENAME":                  {"RENAME ATTRIBUTE phone TO mobile"},

@@ -43,14 +43,16 @@ type createEventStmt struct {
 }
 
 type alterEventStmt struct {
-	Kind    string           `parser:"'ALTER' @( 'EVENT' | 'OBJECT' )"`
-	Name    eventName        `parser:"@@"`
-	Add     *fieldsHook      `parser:"( 'ADD' '(' @@ ')'"`
-	DropID  dropIDHook       `parser:"| @@"`
-	Drop    *propertyName    `parser:"| 'DROP' @@"`
-	ID      eventIDHook      `parser:"| @@"`
-	Options eventOptionsHook `parser:"| (?= 'WITH' (?! Ident ) ) 'WITH' @@"`
-	Type    *retypeStmt      `parser:"| @@ )"`
+	Kind    string                `parser:"'ALTER' @( 'EVENT' | 'OBJECT' )"`
+	Name    eventName             `parser:"@@"`
+	Add     *fieldsHook           `parser:"( 'ADD' '(' @@ ')'"`
+	DropID  dropIDHook            `parser:"| @@"`
+	Drop    *propertyName         `parser:"| 'DROP' @@"`
+	ID      eventIDHook           `parser:"| @@"`
+	Options eventOptionsHook      `parser:"| (?= 'WITH' (?! Ident ) ) 'WITH' @@"`
+	Keep    *durationHook         `parser:"| (?= 'KEEP' (?! 'TYPE' | 'WITH' ) ) 'KEEP' @@"`
+	Effects definitionOptionsHook `parser:"( 'WITH' @@ )?"`
+	Type    *retypeStmt           `parser:"| @@ )"`
 }
 
 type retypeStmt struct {

@@ -95,6 +95,9 @@ func (s *alterEventStmt) node() (ast.Stmt, error) {
 		return &ast.AlterOptions{Kind: kind, Name: s.Name.Ident, Property: &s.Type.Name.Ident, Options: s.Type.Options.L}, nil
 	}
 	n := &ast.AlterEvent{Object: kind == ast.KindObject, Name: s.Name.Ident, Add: s.Add.list(), ID: s.ID.X, DropID: s.DropID.X}
+	if s.Keep != nil {
+		n.Keep, n.Options = s.Keep.X, s.Effects.L
+	}
 	if s.Drop != nil {
 		n.Drop = &s.Drop.Ident
 	}

@@ -508,6 +508,7 @@ func (g *generator) source() ast.Stmt {
 			&ast.DeleteContacts{Where: g.cond()},
 			&ast.DeleteContacts{Where: g.cond(), Now: true, Suppress: &ast.SuppressList{Attributes: []ast.Ident{g.ident()}}},
 			&ast.DeleteContact{ID: g.key(), More: &ast.IDList{IDs: []ast.Expr{g.key()}}}, &ast.Drop{Kind: ast.KindBase, Name: g.ident(), Now: true},
+			&ast.AlterEvent{Name: g.ident(), Keep: g.duration(), Options: g.fileOptions(ast.DefinitionOptions)},
 			&ast.AlterEvent{Name: g.ident(), ID: g.identPtr()},
 			&ast.AlterEvent{Name: g.ident(), DropID: g.identPtr()})
 	}

@@ -78,7 +78,7 @@ var forms = map[string]*form{
 		[]clause{{words: "ALTER ATTRIBUTE", joins: "PERSONAL"}, {words: "TYPE", need: true}, {words: "ON ERROR NULL"}}, production[alterAttributeStmt](), nil},
 	"CREATE EVENT": {"CREATE EVENT name (property type, …) [ID property] [KEEP 400d] [WITH (display_name = 'text')]",
 		[]clause{{words: "CREATE EVENT"}, {words: "("}, {words: "ID"}, {words: "KEEP"}, {words: "WITH (", silent: true}}, production[createEventStmt](), nil},
-	"ALTER EVENT": {"ALTER EVENT name ADD (property type, …), ALTER EVENT name DROP property, ALTER EVENT name [DROP] ID property, ALTER EVENT name property TYPE type [ON ERROR NULL], or ALTER EVENT name [property] WITH (display_name = 'text')",
+	"ALTER EVENT": {"ALTER EVENT name ADD (property type, …), ALTER EVENT name DROP property, ALTER EVENT name [DROP] ID property, ALTER EVENT name KEEP 400d, ALTER EVENT name property TYPE type [ON ERROR NULL], or ALTER EVENT name [property] WITH (display_name = 'text')",
 		[]clause{{words: "ALTER EVENT", joins: "DROP TYPE"}, {words: "ADD (", need: true}, {words: "DROP", silent: true}, {words: "TYPE", silent: true}, {words: "ON ERROR NULL"}},
 		production[alterEventStmt](), nil},
 	"DROP": {"DROP BASE | ATTRIBUTE | EVENT | SEGMENT | OBJECT | LOOKUP | LIST | WATERFALL [IF EXISTS] name", []clause{{words: "DROP"}}, production[dropStmt](), nil},

@@ -303,6 +303,10 @@ func (p *printer) alterEvent(s *ast.AlterEvent) {
 	case s.ID != nil:
 		p.named(" ID ", *s.ID)
 		return
+	case s.Keep != nil:
+		p.words(" KEEP ", s.Keep.Text)
+		p.withOptions(s.Options)
+		return
 	case s.DropID != nil:
 		p.named(" DROP ID ", *s.DropID)
 		return

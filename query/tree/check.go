@@ -56,7 +56,11 @@ func missing(v reflect.Value) string {
 	case ast.CreateList:
 		return needsIf(x.Values == nil && x.File == nil, "values or a file")
 	case ast.AlterEvent:
-		return needsIf(len(x.Add) == 0 && x.Drop == nil && x.Retype == nil && x.ID == nil && x.DropID == nil, "fields to add, one to drop or to retype, or an id")
+		keepsFields := len(x.Add) == 0 && x.Drop == nil && x.Retype == nil && x.ID == nil && x.DropID == nil
+		if x.Keep != nil || len(x.Options) > 0 {
+			return needsIf(x.Keep == nil || !keepsFields, "keep and no other change if it has keep or options")
+		}
+		return needsIf(keepsFields, "fields to add, one to drop or to retype, or an id")
 	case ast.CreateTrigger:
 		onEvent := x.Event != nil
 		return needsIf((x.Segment.Name != "") == onEvent || onEvent && x.Direction != ast.BothDirections, "either a segment, perhaps with a direction, or an event")

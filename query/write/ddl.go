@@ -397,7 +397,8 @@ func eventWord(ev *schema.EventType) string {
 	return "event"
 }
 
-// AlterEvent returns the schema with the properties of an event or an object added, the one dropped, or an ID added or dropped.
+// AlterEvent returns the schema with the properties of an event or an object added, the one dropped, an ID added or dropped,
+// or another KEEP. ChangeKeep also checks what reads the events.
 func AlterEvent(s *ast.AlterEvent, sch *schema.Schema) (*schema.Schema, error) {
 	out := edit(sch)
 	ev, ok := out.Event(s.Name.Name)
@@ -412,6 +413,9 @@ func AlterEvent(s *ast.AlterEvent, sch *schema.Schema) (*schema.Schema, error) {
 	}
 	if s.DropID != nil {
 		return edited(out, dropID(ev, s.DropID, sch))
+	}
+	if s.Keep != nil {
+		return edited(out, setKeep(ev, s.Keep))
 	}
 	if s.Drop == nil {
 		return edited(out, addFields(out, ev, s.Add))

@@ -181,7 +181,10 @@ func OfAlterAttribute(s *ast.AlterAttribute) Rule {
 
 // OfAlterEvent returns the rule of ALTER EVENT and ALTER OBJECT.
 func OfAlterEvent(s *ast.AlterEvent) Rule {
-	return Base("ALTER", auth.Define|when(s.Retype != nil, auth.Read)|when(s.ToNull || s.Drop != nil, auth.Erase))
+	if s.Keep != nil && effectsOf(s.Options).DryRun {
+		return Base("ALTER with dry_run", auth.Define|auth.Read)
+	}
+	return Base("ALTER", auth.Define|when(s.Retype != nil, auth.Read)|when(s.ToNull || s.Drop != nil || s.Keep != nil, auth.Erase))
 }
 
 // OfRename returns the rule of RENAME.
