@@ -36,6 +36,8 @@ type Shard struct {
 	order   idorder.Index
 	keys    match.KeyFilters
 
+	awaitMemory func(bytes int64) (release func()) // may be nil
+
 	observer Observer // of the goroutine that applies
 	changes  uint64   // see Changes
 
@@ -113,6 +115,10 @@ func (s *Shard) Close() {
 func (s *Shard) Apply(ch *change.Change, stamp int64) (change.Result, error) {
 	if s.isClosed() {
 		return change.Result{}, ErrShardClosed
+	}
+	if sch := conversionOf(ch); sch != nil && s.awaitMemory != nil {
+		release := s.awaitMemory(ConversionBytes(s.Stats(), sch))
+		defer release()
 	}
 	setStamp(ch, stamp)
 	prepared, err := s.st.Prepare(ch)
