@@ -96,6 +96,13 @@ func (s *Store) reserve(bytes int64) bool {
 	return true
 }
 
+// Clear evicts all entries that nobody reads.
+func (s *Store) Clear() {
+	if s.budget > 0 && s.reserve(s.budget) {
+		s.used.Add(-s.budget)
+	}
+}
+
 // enlist makes an entry one of those that may have to go.
 func (s *Store) enlist(l *Entry) {
 	s.mu.Lock()
