@@ -3,6 +3,7 @@ package storage
 import (
 	"fmt"
 	"io"
+	"iter"
 	"math"
 	"math/bits"
 	"slices"
@@ -456,15 +457,12 @@ func (s *Shard) readChunk(r *section.Reader, col *attrColumn, version uint64) er
 		d.Fail("created_at is sparse")
 		return d.Err()
 	}
-	if s.live[c].n < s.ChunkLen(c) {
-		for row := range chunk.Each() {
-			if !s.Alive(uint32(c<<16 | row)) {
-				d.Fail("dead row %d has a value", row)
-				return d.Err()
-			}
+	for row := range clearBits(s.Live(c), s.ChunkLen(c)) {
+		if values, _ := chunk.Cell(row); values != nil {
+			d.Fail("dead row %d has a value", row)
+			return d.Err()
 		}
 	}
-
 	// A chunk keeps the layout that it was written in, so that a restored replica goes on like the others. Old images had no choice.
 	if version <= denseImage {
 		s.settleChunk(col, c)
@@ -530,14 +528,38 @@ func strange(t *tile.Tile, rows []uint64) (uint16, bool) {
 	if t == nil {
 		return 0, false
 	}
-	for _, b := range t.Blocks() {
-		for _, r := range b.Rows() {
-			if w := int(r >> 6); w >= len(rows) || rows[w]>>(r&63)&1 == 0 {
-				return r, true
-			}
+	listed := t.Life().Rows()
+	for _, r := range listed {
+		if w := int(r >> 6); w >= len(rows) || rows[w]>>(r&63)&1 == 0 {
+			return r, true
+		}
+	}
+	if listed != nil {
+		return 0, false
+	}
+	for r := range clearBits(rows, schema.ChunkRows) {
+		if t.Life().Count(uint16(r)) > 0 {
+			return uint16(r), true
 		}
 	}
 	return 0, false
+}
+
+// clearBits yields the numbers below n whose bits are 0, or lie beyond the words.
+func clearBits(words []uint64, n int) iter.Seq[int] {
+	return func(yield func(int) bool) {
+		for w := 0; w<<6 < n; w++ {
+			left := ^uint64(0)
+			if w < len(words) {
+				left = ^words[w]
+			}
+			for ; left != 0; left &= left - 1 {
+				if i := w<<6 + bits.TrailingZeros64(left); i >= n || !yield(i) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // checkCreated makes sure that every contact has created_at.

@@ -281,11 +281,11 @@ func (c *Chunk) count(i int, v int64, had bool) {
 
 func (c *Chunk) makeHistogram() {
 	c.hist = slab.Make[uint32](c.alloc, 256)
-	for i, code := range c.U8() {
-		if !c.Null(i) {
-			c.hist[code]++
-		}
+	counts := (*[256]uint32)(c.hist)
+	for _, code := range c.U8() {
+		counts[code]++
 	}
+	counts[0] -= uint32(c.nulls) // their cells are 0
 }
 
 // note widens the zone map to v.

@@ -1,6 +1,7 @@
 package tile
 
 import (
+	"bytes"
 	"slices"
 
 	"github.com/musterdb/muster/storage/kernel"
@@ -66,11 +67,15 @@ func (c *census) life(tx *Tx, ms bool) *Life {
 	words := c[:]
 	if l.arrays.Rows != nil {
 		words = c.list(l.Rows())
+	} else {
+		c.setUnits(l)
 	}
-	for i, w := range words {
-		if w != 0 {
-			l.setLast(i, int64(w&censusTime))
-		}
+	seconds, millis := l.seconds(), l.LastMS()
+	for i := range seconds {
+		seconds[i] = uint32(words[i] & censusTime / 1000)
+	}
+	for i := range millis {
+		millis[i] = uint16(words[i] & censusTime % 1000)
 	}
 	countAll(l.counts8(), words)
 	countAll(l.counts16(), words)
@@ -78,14 +83,31 @@ func (c *census) life(tx *Tx, ms bool) *Life {
 	return l
 }
 
+// setUnits is setDense for all rows of new columns. It has no branch on whether a row has events, which nothing could predict.
+func (c *census) setUnits(l *Life) {
+	units, offsets := (*[chunkRows]uint8)(l.Units()), (*[chunkRows]uint16)(l.Offsets())
+	for row, w := range c {
+		seconds := uint32(w & censusTime / 1000)
+		units[row] = l.unitOf(seconds) & -uint8(kernel.Bit(w != 0))
+		offsets[row] = uint16(seconds)
+	}
+	for row := 0; ; row++ {
+		skipped := bytes.IndexByte(units[row:], olderUnit)
+		if skipped < 0 {
+			return
+		}
+		row += skipped
+		offsets[row] = l.addOlder(uint32(c[row] & censusTime / 1000))
+	}
+}
+
 // list moves the words of the rows with events, as many as rows has places, to the front and lists the rows.
 func (c *census) list(rows []uint16) []uint64 {
 	n := 0
-	for row, w := range c {
-		if w != 0 {
-			c[n], rows[n] = w, uint16(row)
-			n++
-		}
+	for row := 0; n < len(rows); row++ {
+		w := c[uint16(row)]
+		c[n], rows[n] = w, uint16(row)
+		n += int(kernel.Bit(w != 0))
 	}
 	return c[:n]
 }
