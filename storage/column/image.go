@@ -18,17 +18,34 @@ const (
 	flagZone              // bounds follow
 	flagSecs              // TIMESTAMP in seconds
 	flagMS                // and its milliseconds follow
+	flagBulk              // plain texts or sets are in the form of AppendBulkImage
 	flagAll   = 1<<iota - 1
 )
 
 // AppendImage appends a chunk to an image. Chunks with equal contents and encodings have equal bytes,
 // whatever their garbage and spare room.
-func (c *Chunk) AppendImage(e *section.Encoder) {
+func (c *Chunk) AppendImage(e *section.Encoder) { c.appendImage(e, false) }
+
+// AppendBulkImage is AppendImage with plain texts and sets as arrays, which are read several times as fast as single rows.
+func (c *Chunk) AppendBulkImage(e *section.Encoder) { c.appendImage(e, c.hasBulkForm()) }
+
+func (c *Chunk) hasBulkForm() bool { return c.enc == Plain || c.enc == Sets }
+
+// ImageBytes returns about the size of the chunk's image. Unlike Bytes, it does not depend on spare room.
+func (c *Chunk) ImageBytes() int {
+	bytes := c.n/8 + c.n*int(c.width) + int(c.heap.live) + bigEntry*(len(c.heap.big)-len(c.heap.gaps))
+	for k := range c.store.groups {
+		bytes += c.store.groups[k].len()
+	}
+	return bytes
+}
+
+func (c *Chunk) appendImage(e *section.Encoder, isBulk bool) {
 	c = c.imageForm()
 	e.Byte(byte(c.enc))
 	e.Byte(c.width)
 	var flags byte
-	for bit, on := range []bool{c.valid != nil, c.zone, c.secs, c.ms != nil} {
+	for bit, on := range []bool{c.valid != nil, c.zone, c.secs, c.ms != nil, isBulk} {
 		if on {
 			flags |= 1 << bit
 		}
@@ -46,7 +63,14 @@ func (c *Chunk) AppendImage(e *section.Encoder) {
 	if c.valid != nil {
 		section.Array(e, c.valid[:(c.n+63)/64])
 	}
-	c.appendValues(e)
+	switch {
+	case !isBulk:
+		c.appendValues(e)
+	case c.enc == Plain:
+		c.appendBulkTexts(e)
+	default:
+		c.appendBulkSets(e)
+	}
 }
 
 // imageForm returns a copy of c as images have it. What had to be decoded for that is on the Go heap.
@@ -107,7 +131,7 @@ func ReadChunk(d *section.Decoder, a *slab.Arena, t schema.Type, dict *Dict, n i
 		c.valid = section.Slice[uint64](d, a, (n+63)/64)
 	}
 	c.countNulls(d)
-	c.readValues(d, flags&flagMS != 0)
+	c.readValues(d, flags)
 	if d.Err() != nil {
 		c.Free()
 		return nil
@@ -138,7 +162,7 @@ func (c *Chunk) checkHead(d *section.Decoder, flags byte) {
 	secs := c.enc == Narrow && c.typ.Kind == schema.KindTimestamp && c.width == 4
 	if c.enc == Narrow && c.typ.Kind == schema.KindTimestamp && c.width < 4 ||
 		secs != (flags&flagSecs != 0) || flags&flagMS != 0 && !secs || flags&^flagAll != 0 ||
-		c.enc == AllNull && flags != 0 {
+		c.enc == AllNull && flags != 0 || flags&flagBulk != 0 && !c.hasBulkForm() {
 		ok = false
 	}
 	if c.enc == Narrow && c.width == 8 && c.base != math.MinInt64 {
@@ -177,7 +201,7 @@ func (c *Chunk) countNulls(d *section.Decoder) {
 	}
 }
 
-func (c *Chunk) readValues(d *section.Decoder, ms bool) {
+func (c *Chunk) readValues(d *section.Decoder, flags byte) {
 	if d.Err() != nil {
 		return
 	}
@@ -188,13 +212,13 @@ func (c *Chunk) readValues(d *section.Decoder, ms bool) {
 		c.checkBits(d, words)
 	case Narrow, Codes, Floats:
 		c.data = section.Slice[uint8](d, c.alloc, c.n*int(c.width))
-		if ms {
+		if flags&flagMS != 0 {
 			c.ms = section.Slice[uint16](d, c.alloc, c.n)
 		}
 	case Plain:
-		c.readTexts(d)
+		c.readTexts(d, flags&flagBulk != 0)
 	case Sets:
-		c.readSets(d)
+		c.readSets(d, flags&flagBulk != 0)
 	}
 	c.checkValues(d)
 	if d.Err() == nil && c.enc == Codes && c.width == 1 && c.n >= histogramRows {

@@ -198,6 +198,10 @@ func (r *setRun) at(i int) []uint32 {
 func (s *setStore) appendRun(a *slab.Arena, lengths []byte, first int, run *setRun) {
 	for from, end := first, first+run.len(); from < end; {
 		to := min(from-from%groupRows+groupRows, end)
+		if run.present == nil && s.appendInline(a, lengths, from, run.codes, run.off[from-first:to-first+1]) {
+			from = to
+			continue
+		}
 		added, greatest := 0, uint32(0)
 		for row := from; row < to; row++ {
 			if codes := run.at(row - first); len(codes) > maxInline {
@@ -220,6 +224,27 @@ func (s *setStore) appendRun(a *slab.Arena, lengths []byte, first int, run *setR
 		}
 		from = to
 	}
+}
+
+// appendInline is appendRun for rows of one group, whose codes it copies at once. It returns false if a set is too large for that.
+func (s *setStore) appendInline(a *slab.Arena, lengths []byte, first int, codes, off []uint32) bool {
+	own := lengths[first:][:len(off)-1]
+	for i := range own {
+		length := off[i+1] - off[i]
+		if length > maxInline {
+			return false
+		}
+		own[i] = byte(length)
+	}
+	codes = codes[off[0]:off[len(own)]]
+	if len(codes) > 0 {
+		g := s.group(first)
+		at := g.len()
+		g.resize(a, at+len(codes), unionOf(codes))
+		g.put(at, codes)
+		g.recount(lengths, first-first%groupRows)
+	}
+	return true
 }
 
 func (s *setStore) clone(a *slab.Arena) setStore {
