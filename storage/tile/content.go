@@ -7,6 +7,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/storage/column"
+	"github.com/musterdb/muster/storage/internal/splitmix"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -35,7 +36,7 @@ func (h *header) contents(sums []uint64, sel []uint32, now *typeInfo) {
 	if ids := h.ids(); ids != nil {
 		for i := range sums {
 			if id := ids[nth(sel, i)]; id != 0 {
-				sums[i] = mix(id ^ 0x1D)
+				sums[i] = splitmix.Mix(id ^ 0x1D)
 			}
 		}
 	}
@@ -63,18 +64,18 @@ func (h *header) addProps(sums []uint64, sel []uint32, now *typeInfo) {
 			continue
 		}
 		values.open(h, l, now)
-		seed := mix(uint64(p.id))
+		seed := splitmix.Mix(uint64(p.id))
 		if sel == nil {
 			c := values.whole()
 			for i := range sums {
 				if !c.Null(i) {
-					sums[i] += mix(seed ^ valueHash(c, p, i, &texts))
+					sums[i] += splitmix.Mix(seed ^ valueHash(c, p, i, &texts))
 				}
 			}
 		}
 		for i, event := range sel {
 			if c, e := values.at(int(event)); c != nil {
-				sums[i] += mix(seed ^ valueHash(c, p, e, &texts))
+				sums[i] += splitmix.Mix(seed ^ valueHash(c, p, e, &texts))
 			}
 		}
 	}
@@ -83,15 +84,15 @@ func (h *header) addProps(sums []uint64, sel []uint32, now *typeInfo) {
 func valueHash(c *column.Chunk, p *propInfo, i int, texts *column.TextReader) uint64 {
 	switch p.typ.Kind {
 	case schema.KindFloat:
-		return mix(math.Float64bits(c.Float(i)))
+		return splitmix.Mix(math.Float64bits(c.Float(i)))
 	case schema.KindText:
 		return xxh3.Hash(texts.Text(p.texts, c.Code(i)))
 	case schema.KindSet:
 		sum := uint64(c.SetLen(i)) + 1
 		for j := range c.SetLen(i) {
-			sum += mix(xxh3.HashString(p.texts.Text(c.SetCode(i, j))))
+			sum += splitmix.Mix(xxh3.HashString(p.texts.Text(c.SetCode(i, j))))
 		}
 		return sum
 	}
-	return mix(uint64(c.Int(i)))
+	return splitmix.Mix(uint64(c.Int(i)))
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/column"
+	"github.com/musterdb/muster/storage/internal/splitmix"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -49,7 +50,7 @@ func (h *header) noTimes() []uint16 {
 func (h *header) rollObjects(rolling, sums []uint64) {
 	for e, r := range h.rows() {
 		if int(r) < len(rolling) {
-			rolling[r] += mix(sums[e])
+			rolling[r] += splitmix.Mix(sums[e])
 		}
 	}
 }

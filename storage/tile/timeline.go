@@ -3,6 +3,7 @@ package tile
 import (
 	"slices"
 
+	"github.com/musterdb/muster/storage/internal/splitmix"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -58,18 +59,10 @@ func (v *View) AddHashes(chunk int, sums []uint64) {
 		}
 		for row, h := range rolling {
 			if h != 0 {
-				sums[row] += mix(h ^ mix(uint64(v.types[i].info.id)))
+				sums[row] += splitmix.Mix(h ^ splitmix.Mix(uint64(v.types[i].info.id)))
 			}
 		}
 	}
-}
-
-// mix is the finalizer of splitmix64.
-func mix(x uint64) uint64 {
-	x += 0x9E3779B97F4A7C15
-	x = (x ^ x>>30) * 0xBF58476D1CE4E5B9
-	x = (x ^ x>>27) * 0x94D049BB133111EB
-	return x ^ x>>31
 }
 
 // roll takes the block's events, by time and arrival, into the rows' hashes.
@@ -83,7 +76,7 @@ func (h *header) roll(rolling []uint64, now *typeInfo, sorter *TimeSorter) {
 	rows := h.rows()
 	for _, e := range sorter.Order(Block{h}) {
 		if r := int(rows[e]); r < len(rolling) {
-			rolling[r] = mix(rolling[r]*0x9E3779B97F4A7C15+sums[e]+mix(uint64(h.time(int(e))))) | 1
+			rolling[r] = splitmix.Mix(rolling[r]*0x9E3779B97F4A7C15+sums[e]+splitmix.Mix(uint64(h.time(int(e))))) | 1
 		}
 	}
 }
