@@ -54,11 +54,17 @@ func (st *forgetStep) tighten(s *Shard) {
 	}
 	for k := range s.cols {
 		for i, c := range s.cols[k].chunks {
-			add(c, func(t column.AttrChunk) { s.cols[k].chunks[i] = t })
+			add(c, func(t column.AttrChunk) {
+				s.cols[k].chunks[i] = t
+				s.cols[k].changed = mark(s.cols[k].changed, i, s.commit)
+			})
 		}
 	}
 	for i, ids := range s.ids {
-		add(column.DenseChunk(ids.values), func(t column.AttrChunk) { s.ids[i] = &IDs{t.Values()} })
+		add(column.DenseChunk(ids.values), func(t column.AttrChunk) {
+			s.ids[i] = &IDs{t.Values()}
+			s.live[i].changed = s.commit
+		})
 	}
 }
 

@@ -19,10 +19,11 @@ import (
 // The versions of the format of docs/contributing/format-image.md. ReadImage reads them all: in version 3 the members of static segments
 // are columns, the schema of version 2 knows no types of objects, and that of version 1 no segments either.
 const (
-	oldestImage = 1
-	memberImage = 4 // the first that holds members as sets of rows
-	denseImage  = 4 // the last without sparse chunks
-	newestImage = 5 // what WriteImage writes
+	oldestImage    = 1
+	memberImage    = 4 // the first that holds members as sets of rows
+	denseImage     = 4 // the last without sparse chunks
+	undividedImage = 5 // the last that is ordered by columns and types instead of chunks
+	newestImage    = 6 // what WriteImage writes
 )
 
 // ImageVersion is the version of the format that WriteDenseImage and WritePlainImage write.
@@ -38,15 +39,21 @@ const (
 	sectionEvents     = 5 // nothing; package tile's own image follows
 	sectionMember     = 6 // one per static segment and chunk with members, before the events
 	sectionWatermarks = 7 // as many as they need, after the members
+	sectionAttrChunk  = 8 // in place of sectionChunk: after all columns, by chunk and then by attribute
 )
 
 // WriteImage writes all of a view, of a shard under its latch or of a pin. Shards that applied the same
 // changes write the same bytes, also if one of them was restored from an image in between.
 func WriteImage(v *View, out io.Writer) error {
-	return v.writeImage(out, newestImage, v.Events.WriteTo)
+	return section.WriteParts(out, ImageParts(v))
 }
 
-// WriteDenseImage is WriteImage for programs from before the chunks of mostly empty attributes were sparse. The image is larger.
+// WriteUndividedImage is WriteImage for programs from before ImageParts.
+func WriteUndividedImage(v *View, out io.Writer) error {
+	return v.writeImage(out, undividedImage, v.Events.WriteTo)
+}
+
+// WriteDenseImage is WriteUndividedImage for programs from before the chunks of mostly empty attributes were sparse. The image is larger.
 // A shard that is read from it holds the same, but its later images may have other bytes.
 func WriteDenseImage(v *View, out io.Writer) error {
 	return v.writeImage(out, denseImage, v.Events.WriteUnsettledTo)
@@ -60,33 +67,17 @@ func WritePlainImage(v *View, out io.Writer) error {
 
 func (v *View) writeImage(out io.Writer, version uint64, writeEvents func(io.Writer) (int64, error)) error {
 	w := section.NewWriter(out)
-	var e section.Encoder
-	if err := w.Section(sectionHead, v.appendHead(&e, version)); err != nil {
+	l := &partList{View: v}
+	if err := section.WriteParts(out, append([]section.Part{l.head(version)}, l.idParts(version)...)); err != nil {
 		return err
-	}
-	for c := range v.Chunks() {
-		err := w.Encode(sectionIDs, &e, func() {
-			section.Array(&e, v.live[c].words)
-			e.Bool(v.ids[c].numeric())
-			v.ids[c].values.AppendImage(&e)
-		})
-		if err != nil {
-			return err
-		}
 	}
 	var expansion column.Expansion
 	for k := range v.cols {
-		if err := v.writeColumn(w, &e, &v.cols[k], version, &expansion); err != nil {
+		if err := v.writeColumn(w, &l.encoder, &v.cols[k], version, &expansion); err != nil {
 			return err
 		}
 	}
-	if err := v.writeMembers(w, &e); err != nil {
-		return err
-	}
-	if err := v.watermarks.write(w, &e); err != nil {
-		return err
-	}
-	if err := w.Section(sectionEvents, nil); err != nil {
+	if err := section.WriteParts(out, l.partsBeforeEvents()); err != nil {
 		return err
 	}
 	if _, err := writeEvents(out); err != nil {
@@ -107,6 +98,13 @@ func (v *View) appendHead(e *section.Encoder, version uint64) []byte {
 	e.Uint(uint64(v.sweep.from.Span))
 	e.Uint(uint64(len(v.cols)))
 	e.Uint(uint64(v.memberChunks()))
+	if version > undividedImage {
+		chunks := 0
+		for k := range v.cols {
+			chunks += v.cols[k].filledChunks()
+		}
+		e.Uint(uint64(chunks))
+	}
 	key := v.watermarks.hashKey
 	if v.orderedSince != 0 || len(v.watermarks.log) > 0 || !key.IsZero() { // else programs from before there was order can read the image
 		e.Uint(uint64(v.orderedSince))
@@ -119,20 +117,27 @@ func (v *View) appendHead(e *section.Encoder, version uint64) []byte {
 	return e.B
 }
 
-func (v *View) writeColumn(w *section.Writer, e *section.Encoder, col *attrColumn, version uint64, expansion *column.Expansion) error {
-	n := 0
+// filledChunks returns the number of chunks that have values.
+func (col *attrColumn) filledChunks() (n int) {
 	for _, c := range col.chunks {
 		if c.Values() != nil {
 			n++
 		}
 	}
-	err := w.Encode(sectionColumn, e, func() {
-		e.Uint(uint64(col.id))
-		e.Uint(uint64(n))
-		if col.dict != nil {
-			col.dict.AppendImage(e, col.mark)
-		}
-	})
+	return n
+}
+
+// appendHead appends the body of a sectionColumn, which so many of sectionChunk follow.
+func (col *attrColumn) appendHead(e *section.Encoder, chunks int, state column.DictMark) {
+	e.Uint(uint64(col.id))
+	e.Uint(uint64(chunks))
+	if col.dict != nil {
+		col.dict.AppendImage(e, state)
+	}
+}
+
+func (v *View) writeColumn(w *section.Writer, e *section.Encoder, col *attrColumn, version uint64, expansion *column.Expansion) error {
+	err := w.Encode(sectionColumn, e, func() { col.appendHead(e, col.filledChunks(), col.mark) })
 	if err != nil {
 		return err
 	}
@@ -189,6 +194,11 @@ func (s *Shard) read(r *section.Reader, in io.Reader) error {
 			return err
 		}
 	}
+	for range head.attrChunks {
+		if err := s.readAttrChunk(r, head.version); err != nil {
+			return err
+		}
+	}
 	for range head.members {
 		if err := s.readMembers(r); err != nil {
 			return err
@@ -215,8 +225,8 @@ func (s *Shard) read(r *section.Reader, in io.Reader) error {
 
 // imageHead is what the first section of an image says about the others.
 type imageHead struct {
-	version                      uint64
-	columns, members, watermarks int // numbers of sections
+	version                                  uint64
+	columns, attrChunks, members, watermarks int // numbers of sections
 }
 
 func (s *Shard) readHead(r *section.Reader) (imageHead, error) {
@@ -245,6 +255,9 @@ func (s *Shard) readHead(r *section.Reader) (imageHead, error) {
 	head.columns = d.Count(2*(2*schema.MaxAttributes+1) + schema.MaxSegments + 1)
 	if version >= memberImage {
 		head.members = d.Count(schema.MaxSegments * s.Chunks())
+	}
+	if version > undividedImage {
+		head.attrChunks = d.Count(head.columns * s.Chunks())
 	}
 	if d.Left() > 0 {
 		s.orderedSince = int64(d.Uint())
@@ -392,6 +405,9 @@ func (s *Shard) readColumn(r *section.Reader, version uint64) error {
 	col := attrColumn{id: id, typ: typ}
 	if d.Err() == nil && (typ.Kind == schema.KindText || typ.Kind == schema.KindSet) {
 		if col.dict = column.ReadDict(d, s.arena); col.dict != nil {
+			if version > undividedImage {
+				col.dict.SetRows(s.alive)
+			}
 			col.mark = col.dict.Mark()
 		}
 	}
@@ -400,7 +416,11 @@ func (s *Shard) readColumn(r *section.Reader, version uint64) error {
 		return err
 	}
 	for range chunks {
-		if err := s.readChunk(r, &s.cols[len(s.cols)-1], version); err != nil {
+		d, err := r.Stream(sectionChunk)
+		if err != nil {
+			return err
+		}
+		if err := s.readChunk(d, &s.cols[len(s.cols)-1], version); err != nil {
 			return err
 		}
 	}
@@ -430,11 +450,21 @@ func (s *Shard) typeOf(id schema.AttrID) (schema.Type, bool) {
 	return schema.Type{}, false
 }
 
-func (s *Shard) readChunk(r *section.Reader, col *attrColumn, version uint64) error {
-	d, err := r.Stream(sectionChunk)
+func (s *Shard) readAttrChunk(r *section.Reader, version uint64) error {
+	d, err := r.Stream(sectionAttrChunk)
 	if err != nil {
 		return err
 	}
+	id := schema.AttrID(d.Uint32())
+	k, ok := s.findColumn(id)
+	if !ok {
+		d.Fail("a chunk of attribute %d, which has no column", id)
+		return d.Err()
+	}
+	return s.readChunk(d, &s.cols[k], version)
+}
+
+func (s *Shard) readChunk(d *section.Decoder, col *attrColumn, version uint64) error {
 	c := d.Count(s.Chunks())
 	if c >= s.Chunks() || c < len(col.chunks) {
 		d.Fail("chunk %d of %d is out of order", c, s.Chunks())

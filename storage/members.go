@@ -214,25 +214,6 @@ func (v *View) memberChunks() int {
 	return n
 }
 
-func (v *View) writeMembers(w *section.Writer, e *section.Encoder) error {
-	for k := range v.rosters {
-		r := &v.rosters[k]
-		for c := range r.parts {
-			if r.parts[c].Len() == 0 {
-				continue
-			}
-			e.Reset()
-			e.Uint(uint64(r.id))
-			e.Uint(uint64(c))
-			r.parts[c].AppendImage(e)
-			if err := w.Section(sectionMember, e.B); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}
-
 // readMembers reads the members of one static segment in one chunk.
 func (s *Shard) readMembers(r *section.Reader) error {
 	d, err := r.Next(sectionMember)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/section"
 	"github.com/musterdb/muster/storage/slab"
 	"github.com/musterdb/muster/storage/tile"
 )
@@ -46,6 +47,7 @@ func newShard(alloc *slab.Allocator) *Shard {
 	s := &Shard{arena: a, store: tile.New(a)}
 	s.Events = &s.store.View
 	s.index = newKeyIndex(a)
+	s.identity = section.NewIdentity()
 	return s
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/section"
 	"github.com/musterdb/muster/storage/slab"
 	"github.com/musterdb/muster/storage/tile"
 )
@@ -30,9 +31,10 @@ type View struct {
 	sweep   sweep        // deleted rows whose events are being swept
 	free    []uint32     // swept rows; the last is given out first
 
-	commit   uint64       // number of the last commit (journal.go)
-	marks    []eventMarks // ascending by type
-	journals []journal    // by chunk; nil in a pin
+	identity section.Version // of the shard in this process
+	commit   uint64          // number of the last commit (journal.go)
+	marks    []eventMarks    // ascending by type
+	journals []journal       // by chunk; nil in a pin
 
 	rosters     []roster // of static segments, ascending by id
 	rostersBorn uint64   // epoch of rosters
@@ -194,6 +196,12 @@ type Pin struct {
 
 // View returns what the pin keeps. It must not be used after Release.
 func (p *Pin) View() *View { return &p.view }
+
+// ShardBytes returns the memory that the shard's data takes now, without what only pins keep.
+func (p *Pin) ShardBytes() int64 {
+	total, buried := p.arena.Used()
+	return total - buried
+}
 
 // Narrow gives up the events of all but some types. Writers of the others then need not copy their lifetime columns, which are half a
 // megabyte for each chunk. Nobody may be reading the view.

@@ -2,7 +2,6 @@ package storage
 
 import (
 	"math"
-	"slices"
 	"time"
 	"unsafe"
 
@@ -31,6 +30,8 @@ type watermark struct {
 type watermarks struct {
 	// log is only appended to, so a pin keeps its state by its copy of the slice. The last entry of a key counts.
 	log []watermark
+	// identity is that of the log, from its first entry on.
+	identity section.Version
 	// index has the place of the last entry of each key. It is nil in a pin.
 	index map[uint64]uint32
 	// firstExpiry is the earliest expiry in the log, if that has entries.
@@ -80,6 +81,7 @@ func (w *watermarks) append(m watermark) {
 	if len(w.log) == 0 {
 		w.index = map[uint64]uint32{}
 		w.firstExpiry = forever
+		w.identity = section.NewIdentity()
 	}
 	w.index[m.key] = uint32(len(w.log))
 	w.log = append(w.log, m)
@@ -123,17 +125,6 @@ const watermarksPerSection = 1 << 16
 
 func (w *watermarks) sections() int {
 	return (len(w.log) + watermarksPerSection - 1) / watermarksPerSection
-}
-
-func (w *watermarks) write(out *section.Writer, e *section.Encoder) error {
-	for some := range slices.Chunk(w.log, watermarksPerSection) {
-		e.Reset()
-		encodeWatermarks(e, some)
-		if err := out.Section(sectionWatermarks, e.B); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 func encodeWatermarks(e *section.Encoder, some []watermark) {

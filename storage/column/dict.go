@@ -5,6 +5,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
+	"github.com/musterdb/muster/storage/section"
 	"github.com/musterdb/muster/storage/slab"
 )
 
@@ -22,6 +23,7 @@ const DictMin = 4096
 type Dict struct {
 	alloc    *slab.Arena
 	n        atomic.Uint32
+	identity section.Version
 	headLen  uint32 // the codes below it are in head
 	index    atomic.Pointer[dictIndex]
 	segments atomic.Pointer[[]atomic.Pointer[dictSegment]]
@@ -67,14 +69,18 @@ func (d *Dict) Mark() DictMark {
 }
 
 // NewDict returns an empty dictionary that keeps all texts as they are.
-func NewDict(a *slab.Arena) *Dict { return &Dict{alloc: a, headLen: NoCode} }
+func NewDict(a *slab.Arena) *Dict {
+	return &Dict{alloc: a, identity: section.NewIdentity(), headLen: NoCode}
+}
 
 // PlainCodes is the number of texts that a dictionary of NewPackedDict keeps as they are. Texts that repeat most come early,
 // and are then read without decoding.
 const PlainCodes = 1024
 
 // NewPackedDict returns an empty dictionary that compresses its texts after the first PlainCodes.
-func NewPackedDict(a *slab.Arena) *Dict { return &Dict{alloc: a, headLen: PlainCodes} }
+func NewPackedDict(a *slab.Arena) *Dict {
+	return &Dict{alloc: a, identity: section.NewIdentity(), headLen: PlainCodes}
+}
 
 // Len returns the number of codes, those of forgotten texts included.
 func (d *Dict) Len() int { return int(d.n.Load()) }

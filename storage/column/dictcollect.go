@@ -1,6 +1,9 @@
 package column
 
-import "github.com/musterdb/muster/storage/internal/textpack"
+import (
+	"github.com/musterdb/muster/storage/internal/textpack"
+	"github.com/musterdb/muster/storage/section"
+)
 
 // Sweep says how thoroughly Without removes unused texts.
 type Sweep uint8
@@ -34,7 +37,7 @@ func (d *Dict) Without(used []uint64, sweep Sweep) *Dict {
 		return nil
 	}
 
-	fresh := &Dict{alloc: d.alloc, headLen: d.headLen, gone: gone, rows: d.rows, closed: d.closed}
+	fresh := &Dict{alloc: d.alloc, identity: section.NewIdentity(), headLen: d.headLen, gone: gone, rows: d.rows, closed: d.closed}
 	fresh.copyPlain(d, 0, min(n, d.headLen))
 	for k := range changed {
 		switch segment := d.segment(k); {

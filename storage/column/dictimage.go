@@ -14,10 +14,11 @@ import (
 // decodes nor hashes. It is a sequence of parts, each of which begins with its kind. Texts come in the order of their codes,
 // and then the table.
 const (
-	partTexts   = 1 + iota // to the end of the part, for each code 0 if it is forgotten, or the length plus 1 and the text
-	partSegment            // a packed segment; nothing if all its texts are forgotten
-	partTable              // number of slots, bits of a code
-	partSlots              // the next slots
+	partTexts      = 1 + iota // to the end of the part, for each code 0 if it is forgotten, or the length plus 1 and the text
+	partSegment               // a packed segment; nothing if all its texts are forgotten
+	partTable                 // number of slots, bits of a code
+	partSlots                 // the next slots
+	partLaterCodes            // nothing: the reader enters the codes that the slots lack
 )
 
 // partBytes is the size at which a part of texts or slots ends.
@@ -29,20 +30,42 @@ func (d *Dict) WriteParts(m DictMark, emit func(part []byte)) {
 	var e section.Encoder
 	n := uint32(m.n)
 	d.writeTexts(&e, m, 0, min(n, d.headLen), emit)
-	for k := 0; n > d.headLen && d.firstCode(k) < n; k++ {
-		// A segment that was filled after the mark is written as the plain one that it was. After Forget it may hold what is gone.
-		segment, end := d.segment(k), d.firstCode(k+1)
-		if segment.plain != nil || end > n || d.HasForgotten() {
-			d.writeTexts(&e, m, d.firstCode(k), min(n, end), emit)
+	d.writeSegments(&e, m, 0, d.segmentsOf(m), emit)
+	if n > 0 && m.index != nil {
+		m.index.writeParts(&e, n, emit)
+	}
+}
+
+// segmentsOf returns the number of segments that a state has begun.
+func (d *Dict) segmentsOf(m DictMark) int {
+	if uint32(m.n) <= d.headLen {
+		return 0
+	}
+	last, _ := d.segmentOf(uint32(m.n) - 1)
+	return last + 1
+}
+
+// packedSegment returns segment k if the image of a state has it packed. One that was filled after the mark is written as the plain
+// one that it was. After Forget it may hold what is gone.
+func (d *Dict) packedSegment(m DictMark, k int) *dictSegment {
+	segment := d.segment(k)
+	if segment.plain != nil || d.firstCode(k+1) > uint32(m.n) || d.HasForgotten() {
+		return nil
+	}
+	return segment
+}
+
+func (d *Dict) writeSegments(e *section.Encoder, m DictMark, first, end int, emit func([]byte)) {
+	for k := first; k < end; k++ {
+		segment := d.packedSegment(m, k)
+		if segment == nil {
+			d.writeTexts(e, m, d.firstCode(k), min(uint32(m.n), d.firstCode(k+1)), emit)
 			continue
 		}
 		e.Reset()
 		e.Byte(partSegment)
-		section.Array(&e, segment.mem)
+		section.Array(e, segment.mem)
 		emit(e.B)
-	}
-	if n > 0 && m.index != nil {
-		m.index.writeParts(&e, n, emit)
 	}
 }
 
@@ -107,6 +130,8 @@ func (r *DictReader) ReadPart(in *section.Decoder) {
 	case in.Err() != nil:
 	case kind == partSlots && r.index != nil:
 		r.readSlots(in)
+	case kind == partLaterCodes && r.index != nil && r.filled == len(r.index.slots):
+		r.enterLaterCodes(in)
 	case r.index != nil:
 		in.Fail("a part of kind %d after the hash table of a dictionary", kind)
 	case uint64(r.dict.Len())+uint64(in.Left())+segmentTexts >= uint64(NoCode):
@@ -164,7 +189,7 @@ func (r *DictReader) readSegment(in *section.Decoder) {
 			in.Fail("at code %d: %w", first, err)
 			return
 		}
-		segment = &dictSegment{packed: packed, mem: mem}
+		segment = &dictSegment{packed: packed, mem: mem, identity: section.NewIdentity()}
 		present = packed.Presence()
 	}
 	if present.Count() < segmentTexts {
@@ -217,5 +242,22 @@ func (r *DictReader) readSlots(in *section.Decoder) {
 		}
 		mark(r.seen, code)
 		r.dict.indexed++
+	}
+}
+
+// enterLaterCodes completes the table. Codes enter in ascending order, so it becomes the one that the writer had.
+func (r *DictReader) enterLaterCodes(in *section.Decoder) {
+	d := r.dict
+	for code := range uint32(d.Len()) {
+		if marked(r.seen, code) {
+			continue
+		}
+		if code >= r.index.codeMask {
+			in.Fail("the hash table has no bits for code %d", code)
+			return
+		}
+		d.enter(r.index, code)
+		mark(r.seen, code)
+		d.indexed++
 	}
 }

@@ -179,6 +179,12 @@ func (d *Dict) insert(code uint32, hash uint64) {
 	d.indexed++
 }
 
+// enter puts a code into a table that has room, and no readers yet.
+func (d *Dict) enter(x *dictIndex, code uint32) {
+	hash := xxh3.Hash(d.reader.Text(d, code))
+	*x.freeSlot(hash) = x.entry(code, hash)
+}
+
 // rehash builds a new table of the codes below n that are not gone. Readers may stay in the old one.
 func (d *Dict) rehash(n uint32) {
 	d.indexed = int(n) - popcount(d.gone)

@@ -6,6 +6,7 @@ import (
 	"unsafe"
 
 	"github.com/musterdb/muster/storage/internal/textpack"
+	"github.com/musterdb/muster/storage/section"
 )
 
 // segmentTexts is the number of codes of a segment.
@@ -17,6 +18,8 @@ type dictSegment struct {
 	packed *textpack.Segment // a view of mem; nil while plain, and if all texts are forgotten
 	mem    []byte
 	plain  *plainTexts
+
+	identity section.Version // of mem
 }
 
 // emptySegment stands for each segment whose texts are all forgotten.
@@ -119,5 +122,5 @@ func (d *Dict) pack(texts [][]byte, present *textpack.Presence) *dictSegment {
 	if err != nil {
 		panic("column: texts were packed wrongly: " + err.Error())
 	}
-	return &dictSegment{packed: packed, mem: mem}
+	return &dictSegment{packed: packed, mem: mem, identity: section.NewIdentity()}
 }

@@ -11,10 +11,12 @@ import (
 )
 
 // An image is a sequence of sections: kind (1 byte), length of the payload (8), CRC-32C of kind and payload
-// (4), payload; all numbers little endian. A head comes first, then per event type its description, its
-// dictionaries and its tiles, and an end. Equal views give equal bytes.
+// (4), payload; all numbers little endian. A head comes first, then per event type its description and its
+// dictionaries, then the groups of blocks, and an end. Equal views give equal bytes.
 const (
-	imageVersion = 3
+	imageVersion = 4
+	// undividedVersion has each tile in one section, after the dictionaries of its type.
+	undividedVersion = 3
 	// plainVersion has a dictionary of plain texts for each property (imageplain.go). Version 1, which Read reads too, is the
 	// same without types of objects.
 	plainVersion = 2
@@ -24,31 +26,33 @@ const (
 	secHead     = 1 + iota // version u32, number of types u32
 	secType                // see imageWriter.writeType
 	secDict                // up to plainVersion: slot u16, 0 texts or 1 sets u8, count u32, then length u32 and bytes of each
-	secTile                // see imageWriter.writeTile
+	secTile                // up to undividedVersion: see imageWriter.writeTile
 	secEnd                 // nothing
 	secDictHead            // see imageWriter.writeDict
 	secDictPart            // of the dictionary whose head came last: a part as column.Dict.WriteParts gives it
+	secBlocks              // see imageWriter.writeBlockGroup
+	secLastBlocks
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// WriteTo writes an image of the view. Dropped properties, free room and indexes are left out, lifetime
+// WriteTo writes an undivided image of the view. Dropped properties, free room and indexes are left out, lifetime
 // columns too: reading makes them again.
-func (v *View) WriteTo(w io.Writer) (int64, error) { return v.write(w, imageVersion, storedFlags) }
+func (v *View) WriteTo(w io.Writer) (int64, error) { return v.write(w, undividedVersion, storedFlags) }
 
 // WriteUnsettledTo is WriteTo for programs from before Settle. It unpacks all vectors.
-func (v *View) WriteUnsettledTo(w io.Writer) (int64, error) { return v.write(w, imageVersion, flagIDs) }
+func (v *View) WriteUnsettledTo(w io.Writer) (int64, error) {
+	return v.write(w, undividedVersion, flagIDs)
+}
 
 // WritePlainTo is WriteUnsettledTo in the format before dictionaries were packed and shared, for programs that know no other.
 func (v *View) WritePlainTo(w io.Writer) (int64, error) { return v.write(w, plainVersion, flagIDs) }
 
 func (v *View) write(w io.Writer, version uint32, flags uint8) (int64, error) {
-	iw := &imageWriter{w: w, version: version, flags: flags, released: v.released, written: map[*column.Dict]imageProp{}}
-	iw.u32(version)
-	iw.u32(uint32(len(v.types)))
-	iw.section(secHead)
+	iw := v.newImageWriter(w, version, flags)
+	iw.writeHead(v)
 	for i := range v.types {
-		iw.writeType(&v.types[i])
+		iw.writeUndivided(&v.types[i])
 	}
 	iw.section(secEnd)
 	return iw.n, iw.err
@@ -70,6 +74,23 @@ type imageWriter struct {
 	recoded map[uint16]*codeRanks // by slot, of the type at hand
 	scratch scratch
 	values  []byte
+}
+
+func (v *View) newImageWriter(w io.Writer, version uint32, flags uint8) *imageWriter {
+	return &imageWriter{w: w, version: version, flags: flags, released: v.released, written: map[*column.Dict]imageProp{}}
+}
+
+// restart sends the next sections elsewhere, also after an error.
+func (w *imageWriter) restart(out io.Writer) {
+	w.w = out
+	w.buf = w.buf[:0]
+	w.err = nil
+}
+
+func (w *imageWriter) writeHead(v *View) {
+	w.u32(w.version)
+	w.u32(uint32(len(v.types)))
+	w.section(secHead)
 }
 
 func (w *imageWriter) u8(v uint8)   { w.buf = append(w.buf, v) }
@@ -101,12 +122,12 @@ func sumOf(kind uint8, payload []byte) uint32 {
 }
 
 // writeType writes id u32, flags u8 (1: HasID, 2: objects), KEEP in ms i64, number of properties u16 and per property id u32,
-// kind u8, scale u8; then its dictionaries and tiles.
-func (w *imageWriter) writeType(t *eventType) {
+// kind u8, scale u8. It returns the slot in the image of each slot in memory, -1 if dropped.
+func (w *imageWriter) writeType(t *eventType) []int {
 	w.u32(uint32(t.info.id))
 	w.u8(flagIf(t.info.hasID) | flagIf(t.info.object)<<1)
 	w.u64(uint64(t.info.keep))
-	slots := make([]int, len(t.info.props)) // slot in the image, -1 if dropped
+	slots := make([]int, len(t.info.props))
 	n := 0
 	for i := range t.info.props {
 		slots[i] = -1
@@ -124,10 +145,15 @@ func (w *imageWriter) writeType(t *eventType) {
 		}
 	}
 	w.section(secType)
+	return slots
+}
+
+func (w *imageWriter) writeUndivided(t *eventType) {
+	slots := w.writeType(t)
 	if w.version == plainVersion {
 		w.writePlainDicts(t, slots)
 	} else {
-		w.writeDicts(t, slots)
+		w.writeDicts(t, slots, func(_ imageProp, _ uint8, d *column.Dict, m column.DictMark) { d.WriteParts(m, w.writeDictPart) })
 	}
 	for c, tile := range t.tiles {
 		if tile != nil {
@@ -150,11 +176,15 @@ func flagIf(b bool) uint8 {
 func (w *imageWriter) writeTile(chunk int, t *Tile, slots []int) {
 	w.u32(uint32(chunk))
 	w.u32(t.todo)
-	w.u32(uint32(len(t.blocks)))
-	for _, b := range t.blocks {
+	w.writeBlocks(t.blocks, slots)
+	w.section(secTile)
+}
+
+func (w *imageWriter) writeBlocks(blocks []Block, slots []int) {
+	w.u32(uint32(len(blocks)))
+	for _, b := range blocks {
 		w.writeBlock(b.h, slots)
 	}
-	w.section(secTile)
 }
 
 func (w *imageWriter) writeBlock(h *header, slots []int) {

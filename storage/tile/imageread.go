@@ -54,6 +54,8 @@ type imageReader struct {
 	version uint32
 	parts   *column.DictReader // of the dictionary whose head came last, until another section comes
 
+	openTiles int // whose last blocks are still to come
+
 	census *census
 	times  []int64
 }
@@ -152,10 +154,10 @@ func (r *imageReader) read() error {
 			r.readDictPart()
 		case secTile:
 			r.readTile()
+		case secBlocks, secLastBlocks:
+			r.readBlockRun(kind == secLastBlocks)
 		case secEnd:
-			if len(r.s.types) != types {
-				r.fail("%d event types where the head says %d", len(r.s.types), types)
-			}
+			r.checkComplete(types)
 		default:
 			r.fail("unknown kind %d", kind)
 		}
@@ -212,42 +214,79 @@ func (r *imageReader) last() *eventType {
 	return &r.s.types[len(r.s.types)-1]
 }
 
+func (r *imageReader) checkComplete(types int) {
+	if len(r.s.types) != types {
+		r.fail("%d event types where the head says %d", len(r.s.types), types)
+	}
+	if r.openTiles > 0 {
+		r.fail("%d tiles lack their last blocks", r.openTiles)
+	}
+}
+
 func (r *imageReader) readTile() {
-	chunk, todo, n := int(r.u32()), r.u32(), int(r.u32())
-	t := r.last()
+	chunk, todo := int(r.u32()), r.u32()
+	if t := r.last(); t != nil && r.readBlocks(t, chunk) {
+		r.finishTile(t, chunk, todo)
+	}
+}
+
+func (r *imageReader) readBlockRun(isLast bool) {
+	id, chunk := schema.EventID(r.u32()), int(r.u32())
+	t := r.s.find(id)
 	if t == nil {
+		r.fail("blocks of the unknown event type %d", id)
 		return
 	}
-	if chunk < len(t.tiles) || chunk > schema.MaxRowsPerShard/schema.ChunkRows || n == 0 {
-		r.fail("chunk %d with %d blocks", chunk, n)
+	if !r.readBlocks(t, chunk) || !isLast {
 		return
+	}
+	todo, blocks := r.u32(), int(r.u32())
+	if got := len(t.tiles[chunk].blocks); got != blocks {
+		r.fail("chunk %d has %d of its %d blocks", chunk, got, blocks)
+		return
+	}
+	r.finishTile(t, chunk, todo)
+}
+
+// readBlocks adds blocks to the type's last tile if that is unfinished, or begins a later one. It returns false with r.bad set.
+func (r *imageReader) readBlocks(t *eventType, chunk int) bool {
+	n := int(r.u32())
+	continues := chunk == len(t.tiles)-1 && t.tiles[chunk].life == nil
+	if chunk < len(t.tiles) && !continues || chunk > schema.MaxRowsPerShard/schema.ChunkRows || n == 0 {
+		r.fail("chunk %d with %d blocks", chunk, n)
+		return false
 	}
 	if !t.info.setsFit() {
 		r.fail("a set of event type %d has a value beyond its dictionary", t.info.id)
-		return
+		return false
 	}
-	tile := &Tile{todo: todo, object: t.info.object}
-	for len(t.tiles) <= chunk {
-		t.tiles = append(t.tiles, nil)
+	if !continues {
+		t.tiles = append(t.tiles, make([]*Tile, chunk+1-len(t.tiles))...)
+		t.tiles[chunk] = &Tile{object: t.info.object} // so that Free finds it
+		r.openTiles++
 	}
-	t.tiles[chunk] = tile // so that Free finds it
-	tx := &Tx{s: r.s}
-	end := uint32(0)
-	for range n {
+	tile, tx := t.tiles[chunk], &Tx{s: r.s}
+	for ; n > 0 && r.bad == ""; n-- {
 		h := r.readBlock(tx, t.info)
 		if h == nil {
 			break
 		}
+		if before := len(tile.blocks) - 1; before >= 0 && h.span < tile.blocks[before].h.spanEnd() {
+			r.fail("blocks overlap")
+		}
 		tile.blocks = append(tile.blocks, Block{h})
 		tile.starts = append(tile.starts, h.span)
 		tile.n += int(h.n)
-		if h.span < end {
-			r.fail("blocks overlap")
-			break
-		}
-		end = h.spanEnd()
 	}
-	tile.countEvents(nil)
+	return r.bad == ""
+}
+
+// finishTile derives what images leave out, once a tile has all its blocks.
+func (r *imageReader) finishTile(t *eventType, chunk int, todo uint32) {
+	r.openTiles--
+	tile, tx := t.tiles[chunk], &Tx{s: r.s}
+	tile.todo = todo
+	tile.noteBlocks(nil, 0)
 	counted := r.censusFor(tile)
 	for _, b := range tile.blocks {
 		r.checkTimes(b.h, counted)

@@ -80,6 +80,8 @@ type Store struct {
 	ids    map[tileKey]*idTable // of types with an ID
 	scr    *scratch             // while a Tx is open or an image is read
 
+	commits uint64 // so far, in this process
+
 	outgrown []schema.EventID // types that have a dictionary to share
 	sparse   bool             // a sweep has left a dictionary that may be due for renumbering
 
@@ -207,31 +209,48 @@ func (v *View) Narrow(arena *slab.Arena, pin uint64, events []schema.EventID) {
 // Tile is the events of one type in one chunk: blocks in time order whose spans do not overlap. A tile
 // holds at least one event.
 type Tile struct {
-	starts []uint32 // of the blocks' spans, for searching
-	blocks []Block
-	before []uint32 // the events before each block, then all; modulo 2^32
-	life   *Life
-	n      int
-	todo   uint32 // span from which on Maintain has blocks to look at
-	object bool   // the blocks are of objects, whose spans are no times
+	starts  []uint32 // of the blocks' spans, for searching
+	blocks  []Block
+	before  []uint32 // the events before each block, then all; modulo 2^32
+	changed []uint32 // the low bits of the commit that last changed each block; 0 after Read
+	life    *Life
+	n       int
+	todo    uint32 // span from which on Maintain has blocks to look at
+	object  bool   // the blocks are of objects, whose spans are no times
 
 	idBytes int64 // of the tile's idTable
 
 	settledBy atomic.Pointer[settler] // a cache: the last one that found nothing to do
 }
 
-// countEvents sets t.before. It does not read the headers that the tile's previous state, if any, has in the same places.
-func (t *Tile) countEvents(previous *Tile) {
-	t.before = make([]uint32, len(t.blocks)+1)
-	sum := uint32(0)
+// noteBlocks sets t.before and t.changed, by comparing with the tile's previous state, if any. It does not read the headers that both
+// have.
+func (t *Tile) noteBlocks(previous *Tile, commit uint64) {
+	n := len(t.blocks)
+	both := make([]uint32, 2*n+1)
+	t.changed, t.before = both[:n:n], both[n:]
+	old := 0
 	for i, b := range t.blocks {
-		if previous != nil && i < len(previous.blocks) && previous.blocks[i] == b {
-			sum += previous.before[i+1] - previous.before[i]
-		} else {
-			sum += b.h.n
+		for previous != nil && old < len(previous.starts)-1 && previous.starts[old] < t.starts[i] {
+			old++
 		}
-		t.before[i+1] = sum
+		if previous != nil && (previous.blocks[old] == b || previous.blocks[old].h.sameContent(b.h)) {
+			t.before[i+1] = t.before[i] + previous.before[old+1] - previous.before[old]
+			t.changed[i] = previous.changed[old]
+		} else {
+			t.before[i+1] = t.before[i] + b.h.n
+			t.changed[i] = uint32(commit)
+		}
 	}
+}
+
+// sameContent says whether two headers differ only in their dictionaries' addresses. Published events are never overwritten, so
+// equal memory has equal events as long as h's has not been freed.
+func (h *header) sameContent(other *header) bool {
+	same := *other
+	same.info = h.info
+	same.vectors = h.vectors
+	return same == *h && slices.Equal(h.vectorList(), other.vectorList())
 }
 
 // Len returns the number of events.

@@ -161,6 +161,7 @@ func (tx *Tx) Commit() {
 	for _, h := range tx.pending {
 		h.flags &^= flagPending | flagOwnMem
 	}
+	s.commits++
 	s.types = tx.types
 	for _, d := range tx.order {
 		tx.publish(d)
@@ -203,7 +204,7 @@ func (tx *Tx) publish(d *draft) {
 	d.ops = nil
 	d.life.own = false
 	tile := &Tile{starts: d.starts, blocks: d.blocks, life: d.life, n: d.n, todo: d.todo, object: d.info.object, idBytes: bytes}
-	tile.countEvents(t.tiles[d.key.chunk])
+	tile.noteBlocks(t.tiles[d.key.chunk], tx.s.commits)
 	t.tiles[d.key.chunk] = tile
 }
 

@@ -48,7 +48,7 @@ func (s *Store) DroppedBytes() (total int64) {
 }
 
 func (t *Tile) bytes() int64 {
-	total := int64(unsafe.Sizeof(*t)) + int64(cap(t.starts)+cap(t.before))*4 + int64(cap(t.blocks))*int64(unsafe.Sizeof(Block{}))
+	total := int64(unsafe.Sizeof(*t)) + int64(cap(t.starts)+cap(t.before)+cap(t.changed))*4 + int64(cap(t.blocks))*int64(unsafe.Sizeof(Block{}))
 	for _, b := range t.blocks {
 		total += int64(unsafe.Sizeof(*b.h)) + int64(b.h.nl)*int64(unsafe.Sizeof(vector{})) + int64(b.h.size)*64
 	}
