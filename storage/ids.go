@@ -62,7 +62,7 @@ func (d *IDs) hash(i int) uint64 {
 }
 
 // hashOfNumber returns the hash of an id that is a canonical integer, be it kept as a number or as a text. Different
-// numbers have different ones: each step can be undone.
+// numbers have different ones: each step can be undone. PartHashes depends on it.
 func hashOfNumber(v int64) uint64 {
 	h := uint64(v)
 	for range 2 {

@@ -1,10 +1,7 @@
 package tile
 
 import (
-	"math"
 	"slices"
-
-	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/internal/splitmix"
@@ -55,7 +52,7 @@ func nth(sel []uint32, i int) int {
 // older than a drop.
 func (h *header) addProps(sums []uint64, sel []uint32, now *typeInfo) {
 	var values PropReader
-	var texts column.TextReader
+	var hasher column.ValueHasher
 	vectors := h.vectorList()
 	for j := range vectors {
 		l := &vectors[j]
@@ -69,30 +66,14 @@ func (h *header) addProps(sums []uint64, sel []uint32, now *typeInfo) {
 			c := values.whole()
 			for i := range sums {
 				if !c.Null(i) {
-					sums[i] += splitmix.Mix(seed ^ valueHash(c, p, i, &texts))
+					sums[i] += splitmix.Mix(seed ^ hasher.Hash(c, i))
 				}
 			}
 		}
 		for i, event := range sel {
 			if c, e := values.at(int(event)); c != nil {
-				sums[i] += splitmix.Mix(seed ^ valueHash(c, p, e, &texts))
+				sums[i] += splitmix.Mix(seed ^ hasher.Hash(c, e))
 			}
 		}
 	}
-}
-
-func valueHash(c *column.Chunk, p *propInfo, i int, texts *column.TextReader) uint64 {
-	switch p.typ.Kind {
-	case schema.KindFloat:
-		return splitmix.Mix(math.Float64bits(c.Float(i)))
-	case schema.KindText:
-		return xxh3.Hash(texts.Text(p.texts, c.Code(i)))
-	case schema.KindSet:
-		sum := uint64(c.SetLen(i)) + 1
-		for j := range c.SetLen(i) {
-			sum += splitmix.Mix(xxh3.HashString(p.texts.Text(c.SetCode(i, j))))
-		}
-		return sum
-	}
-	return splitmix.Mix(uint64(c.Int(i)))
 }
