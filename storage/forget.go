@@ -20,7 +20,7 @@ type tightened struct {
 	put        func(column.AttrChunk)
 }
 
-// forget prepares a Forget, which reads all codes of the shard: it is not sliced, because it is asked for by
+// forget prepares a Forget, which may read all codes of a large dictionary: it is not sliced, because it is asked for by
 // DELETE CONTACT ... NOW only and reads without the latch.
 func (p *Prepared) forget() error {
 	if len(p.steps) > 0 {
@@ -33,8 +33,10 @@ func (p *Prepared) forget() error {
 			continue
 		}
 		st.used[k] = column.CodeBits(col.dict.Len())
+		unused := 0
 		for _, c := range col.chunks {
-			if values := c.Values(); values != nil {
+			unused = col.dict.FirstUnused(st.used[k], unused)
+			if values := c.Values(); values != nil && unused < col.dict.Len() {
 				values.MarkCodes(st.used[k], nil)
 			}
 		}
@@ -45,23 +47,26 @@ func (p *Prepared) forget() error {
 	return nil
 }
 
-// tighten writes the chunks anew whose bounds no value reaches.
+// tighten writes the chunks anew whose bounds no value reaches. Those that the last Forget has seen are not read again.
 func (st *forgetStep) tighten(s *Shard) {
-	add := func(c column.AttrChunk, put func(column.AttrChunk)) {
+	add := func(c column.AttrChunk, changed uint64, put func(column.AttrChunk)) {
+		if changed < s.forgotAt {
+			return
+		}
 		if t := c.Tight(); t != c {
 			st.tight = append(st.tight, tightened{c, t, put})
 		}
 	}
 	for k := range s.cols {
 		for i, c := range s.cols[k].chunks {
-			add(c, func(t column.AttrChunk) {
+			add(c, markAt(s.cols[k].changed, i), func(t column.AttrChunk) {
 				s.cols[k].chunks[i] = t
 				s.cols[k].changed = mark(s.cols[k].changed, i, s.commit)
 			})
 		}
 	}
 	for i, ids := range s.ids {
-		add(column.DenseChunk(ids.values), func(t column.AttrChunk) {
+		add(column.DenseChunk(ids.values), s.live[i].changed, func(t column.AttrChunk) {
 			s.ids[i] = &IDs{t.Values()}
 			s.live[i].changed = s.commit
 		})
@@ -69,6 +74,7 @@ func (st *forgetStep) tighten(s *Shard) {
 }
 
 func (st *forgetStep) commit(s *Shard, _ *change.Result) {
+	s.forgotAt = s.commit
 	for k, used := range st.used {
 		if used != nil {
 			s.cols[k].dict.Forget(used)

@@ -25,6 +25,8 @@ type Shard struct {
 
 	records bool // RecordEffects
 
+	forgotAt uint64 // the last commit with a Forget, or 0
+
 	lastMark atomic.Int64 // derived from the watermarks (marks.go)
 
 	pinnedCols atomic.Pointer[weak.Pointer[[]attrColumn]] // see pinColumns; Settle, which ends each change, clears it

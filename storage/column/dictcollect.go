@@ -1,6 +1,8 @@
 package column
 
 import (
+	"math/bits"
+
 	"github.com/musterdb/muster/storage/internal/textpack"
 	"github.com/musterdb/muster/storage/section"
 )
@@ -49,7 +51,9 @@ func (d *Dict) Without(used []uint64, sweep Sweep) *Dict {
 			fresh.appendSegment(segment)
 		}
 	}
-	fresh.rehash(n)
+	if !fresh.inheritIndex(d) {
+		fresh.rehash(n)
+	}
 	fresh.n.Store(n)
 	fresh.Reclaim() // it has had no readers
 	return fresh
@@ -58,13 +62,13 @@ func (d *Dict) Without(used []uint64, sweep Sweep) *Dict {
 // markUnused marks the codes in [from, to) as gone that are not used, if they are enough for the sweep, and says whether it did.
 func markUnused(gone, used []uint64, from, to uint32, sweep Sweep) bool {
 	held, unused := 0, 0
-	for code := from; code < to; code++ {
-		if !marked(gone, code) {
-			held++
-			if !marked(used, code) {
-				unused++
-			}
+	for code := from; code < to; code += 64 { // segments begin at whole words
+		word := ^gone[code>>6] & (1<<min(to-code, 64) - 1)
+		held += bits.OnesCount64(word)
+		if int(code>>6) < len(used) {
+			word &^= used[code>>6]
 		}
+		unused += bits.OnesCount64(word)
 	}
 	if unused == 0 || sweep == SweepMost && 4*unused < held {
 		return false

@@ -206,7 +206,7 @@ func (r *DictReader) readSegment(in *section.Decoder) {
 func (r *DictReader) readTable(in *section.Decoder) {
 	d := r.dict
 	entries := d.Len() - popcount(d.gone)
-	slots := in.Count(4*entries + 64) // more than newIndex makes for them, and bounded by the texts that were read
+	slots := in.Count(maxSlots(entries))
 	codeBits := in.Count(32)
 	if in.Err() != nil {
 		return

@@ -2,6 +2,7 @@ package column
 
 import (
 	"math/bits"
+	"slices"
 	"sync/atomic"
 
 	"github.com/zeebo/xxh3"
@@ -206,6 +207,52 @@ func (d *Dict) rehash(n uint32) {
 		}
 	}
 	d.setIndex(x)
+}
+
+// maxSlots is the size of the largest table that an image may have for so many texts. newIndex makes smaller ones.
+func maxSlots(entries int) int { return 4*entries + 64 }
+
+// inheritIndex gives d a copy of the table of the dictionary that it was made from, without the codes that are gone. It returns false
+// if these are so many that rehash is better.
+func (d *Dict) inheritIndex(old *Dict) bool {
+	const hashesPerRemoval = 32 // in a table that is nearly full
+	from := old.index.Load()
+	d.indexed = old.Len() - popcount(d.gone)
+	if (old.indexed-d.indexed)*hashesPerRemoval > d.indexed || len(from.slots) > maxSlots(d.indexed) {
+		return false
+	}
+	x := &dictIndex{slots: slab.Clone(d.alloc, from.slots), codeMask: from.codeMask}
+	for w, word := range d.gone {
+		if w < len(old.gone) {
+			word &^= old.gone[w]
+		}
+		for ; word != 0; word &= word - 1 {
+			old.removeFrom(x, uint32(w<<6+bits.TrailingZeros64(word)))
+		}
+	}
+	d.setIndex(x)
+	return true
+}
+
+// removeFrom leaves a table without readers as if a code had never entered it. A tombstone would tell of the text's hash.
+func (d *Dict) removeFrom(x *dictIndex, code uint32) {
+	at := x.home(xxh3.Hash(d.reader.Text(d, code)))
+	for x.slots[at]&x.codeMask != code+1 {
+		at = x.next(at)
+	}
+	// Only later codes, up to the next empty slot, can have been pushed past it.
+	var displaced []uint32
+	for after := x.next(at); x.slots[after] != 0; after = x.next(after) {
+		if other := x.slots[after]&x.codeMask - 1; other > code {
+			displaced = append(displaced, other)
+			x.slots[after] = 0
+		}
+	}
+	x.slots[at] = 0
+	slices.Sort(displaced)
+	for _, other := range displaced {
+		d.enter(x, other)
+	}
 }
 
 func (d *Dict) setIndex(x *dictIndex) {

@@ -42,6 +42,15 @@ func (c *Chunk) MarkCodes(texts, sets []uint64) {
 	}
 }
 
+// FirstUnused returns the first code from one on whose text is neither forgotten nor marked, or Len. Values below it need not be read
+// to find the unused texts. It is for the writer.
+func (d *Dict) FirstUnused(used []uint64, from int) int {
+	for from < d.Len() && (marked(used, uint32(from)) || marked(d.gone, uint32(from))) {
+		from++
+	}
+	return from
+}
+
 // DictCode returns what row i of an alias of texts or whole sets holds: a code of its dictionary.
 func (c *Chunk) DictCode(i int) uint32 { return uint32(c.raw(i)) }
 

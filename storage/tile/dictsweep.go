@@ -134,12 +134,19 @@ func (tx *Tx) usedCodes(use dictUse) []uint64 {
 func (tx *Tx) markUsed(used []uint64, d *column.Dict, user propPlace) {
 	t := &tx.types[user.typ]
 	p := &t.info.props[user.slot]
-	stored := used
+	stored, coded := used, d
 	valuesOfSets := p.sets != nil && d == p.texts
 	if valuesOfSets {
-		stored = column.CodeBits(p.sets.Len())
+		stored, coded = column.CodeBits(p.sets.Len()), p.sets
 	}
-	tx.eachBlock(t, func(h *header) { h.markCodes(stored, uint16(user.slot)) })
+	// The first blocks use all of a small dictionary, and the others are then not read.
+	unused := 0
+	tx.eachBlock(t, func(h *header) {
+		unused = coded.FirstUnused(stored, unused)
+		if l := h.vector(uint16(user.slot)); l != nil && l.max >= int64(unused) {
+			h.markCodes(stored, l.slot, tx.s.scr.cells.unpacked.allocate)
+		}
+	})
 	if !valuesOfSets {
 		return
 	}
@@ -158,13 +165,13 @@ func (tx *Tx) markUsed(used []uint64, d *column.Dict, user propPlace) {
 }
 
 // markCodes marks the codes that the block has of a TEXT or SET property.
-func (h *header) markCodes(used []uint64, slot uint16) {
+func (h *header) markCodes(used []uint64, slot uint16, allocate func(words int) []uint64) {
 	l := h.vector(slot)
 	if l == nil {
 		return
 	}
 	valid := h.validity(l)
-	switch words := h.unpacked(l, onHeap); l.width {
+	switch words := h.unpacked(l, allocate); l.width {
 	case 1:
 		markEach(used, kernel.Lanes[uint8](words)[:h.n], valid)
 	case 2:

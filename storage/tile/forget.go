@@ -2,6 +2,7 @@ package tile
 
 import (
 	"math"
+	"slices"
 
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
@@ -9,17 +10,18 @@ import (
 
 // Forget takes the texts and sets that no event holds out of the properties' dictionaries, and
 // writes blocks anew whose vectors have bounds that no value reaches. It must stand alone in its change: it
-// looks at the events as they are. It looks at all of them.
+// looks at the events as they are.
 func (tx *Tx) Forget() {
+	tx.forgets = true
 	for i := range tx.types {
 		t := &tx.types[i]
 		for c, tile := range t.tiles {
 			if tile == nil {
 				continue
 			}
-			for b := range tile.blocks {
-				if vectors, loose := tile.blocks[b].h.tightVectors(t.info); loose {
-					tx.tighten(tx.draft(t, c), b, vectors)
+			for k, b := range tile.blocks {
+				if tx.s.changedSinceForget(tile.changed[k]) && b.h.hasLooseBounds(t.info, &tx.s.scr.cells) {
+					tx.tighten(tx.draft(t, c), k, b.h.tightVectors(t.info))
 				}
 			}
 		}
@@ -29,9 +31,33 @@ func (tx *Tx) Forget() {
 	}
 }
 
-// tightVectors returns the vectors that a block would have if it were written now, and whether bounds of one
-// that it has tell of values that are gone.
-func (h *header) tightVectors(info *typeInfo) (vectors []vector, loose bool) {
+// changedSinceForget takes the low bits of a commit, so it may be true of one that is very old.
+func (s *Store) changedSinceForget(commit uint32) bool {
+	return uint64(uint32(s.commits)-commit) <= s.commits-s.forgotAt
+}
+
+// hasLooseBounds says whether the bounds of some numbers tell of values that are gone.
+func (h *header) hasLooseBounds(info *typeInfo, scratch *cells) bool {
+	return slices.ContainsFunc(h.vectorList(), func(l vector) bool {
+		p := &info.props[l.slot]
+		if p.dropped || p.texts != nil || p.typ.Kind == schema.KindBool {
+			return false
+		}
+		if l.flags&vectorNulls == 0 && p.typ.Kind != schema.KindFloat {
+			lo, hi := h.boundsOfIntegers(&l, scratch)
+			if lo == l.min && hi == l.max {
+				return false
+			}
+		}
+		var c column.Chunk
+		h.alias(&l, p, &c, scratch.unpacked.allocate)
+		s := chunkStats(&c, p.typ.Kind)
+		return !s.some || l.min != s.min || l.max != s.max
+	})
+}
+
+// tightVectors returns the vectors that a block would have if it were written now.
+func (h *header) tightVectors(info *typeInfo) (vectors []vector) {
 	for _, l := range h.vectorList() {
 		p := &info.props[l.slot]
 		if p.dropped {
@@ -45,10 +71,8 @@ func (h *header) tightVectors(info *typeInfo) (vectors []vector, loose bool) {
 			fresh.fit(p.typ.Kind, s, true)
 			vectors = append(vectors, fresh)
 		}
-		number := p.typ.Kind != schema.KindText && p.typ.Kind != schema.KindSet && p.typ.Kind != schema.KindBool
-		loose = loose || number && (!s.some || l.min != s.min || l.max != s.max)
 	}
-	return vectors, loose
+	return vectors
 }
 
 // chunkStats describes all values of a vector.

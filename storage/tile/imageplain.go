@@ -59,7 +59,7 @@ func ranksOf(t *eventType, slot uint16, codes int) *codeRanks {
 			continue
 		}
 		for _, b := range tile.blocks {
-			b.h.markCodes(used, slot)
+			b.h.markCodes(used, slot, onHeap)
 		}
 	}
 	if codes > 0 && !slices.ContainsFunc(used, func(word uint64) bool { return word != 0 }) {

@@ -483,14 +483,17 @@ func (h *header) leastWithinBounds(l *vector, c *cells) (least int64, ok bool) {
 	if l.flags&vectorNulls != 0 || l.empty() || l.width == widthBits {
 		return 0, false
 	}
-	lo, hi := l.base, l.base
+	lo, hi := h.boundsOfIntegers(l, c)
+	return lo, l.min <= lo && lo <= hi && hi <= l.max // lo is above hi if only some sums have wrapped round
+}
+
+// boundsOfIntegers returns the values of the least and the greatest cell of a vector without nulls.
+func (h *header) boundsOfIntegers(l *vector, c *cells) (lo, hi int64) {
 	if l.width > 0 {
 		c.loadAllValues(h, l)
 		lo, hi = kernel.Bounds(kernel.Lanes[int64](c.v))
-		lo += l.base
-		hi += l.base
 	}
-	return lo, l.min <= lo && lo <= hi && hi <= l.max // lo is above hi if only some sums have wrapped round
+	return lo + l.base, hi + l.base
 }
 
 func tailBits(words []uint64, n int) bool {

@@ -80,7 +80,8 @@ type Store struct {
 	ids    map[tileKey]*idTable // of types with an ID
 	scr    *scratch             // while a Tx is open or an image is read
 
-	commits uint64 // so far, in this process
+	commits  uint64 // so far, in this process
+	forgotAt uint64 // the last of them with a Forget, or 0
 
 	outgrown []schema.EventID // types that have a dictionary to share
 	sparse   bool             // a sweep has left a dictionary that may be due for renumbering

@@ -31,6 +31,7 @@ type Tx struct {
 	grown    []schema.EventID     // is added to Store.outgrown
 	recoded  []schema.EventID     // types whose texts have got other codes
 
+	forgets  bool
 	records  bool
 	appended []Appended
 }
@@ -162,6 +163,9 @@ func (tx *Tx) Commit() {
 		h.flags &^= flagPending | flagOwnMem
 	}
 	s.commits++
+	if tx.forgets {
+		s.forgotAt = s.commits
+	}
 	s.types = tx.types
 	for _, d := range tx.order {
 		tx.publish(d)
