@@ -57,7 +57,7 @@ func tryImage(t *testing.T, alloc *slab.Allocator, image []byte) (accepted bool)
 	if err != nil {
 		return false
 	}
-	hash := StateHash(&s.View)
+	hash := StateHash(&s.View) + new(PartHashes).Sum(&s.View)
 	var again bytes.Buffer
 	if err := WriteImage(&s.View, &again); err != nil {
 		t.Fatal(err)
@@ -66,7 +66,7 @@ func tryImage(t *testing.T, alloc *slab.Allocator, image []byte) (accepted bool)
 	if err != nil {
 		t.Fatalf("an image was taken that is not written back rightly: %v", err)
 	}
-	if StateHash(&r.View) != hash {
+	if StateHash(&r.View)+new(PartHashes).Sum(&r.View) != hash {
 		t.Fatal("the state changed on its way")
 	}
 	r.Free()

@@ -55,6 +55,7 @@ type world struct {
 	clock int64
 
 	mostRows int // of a part of a step
+	parts    partChecks
 }
 
 func newWorld(t *testing.T, seed uint64, ids int) *world {
@@ -424,8 +425,10 @@ func (w *world) step() {
 	}
 	w.clock += 1 + w.r.Int64N(10_000_000)
 	w.apply(parts...)
+	w.parts.check(w.t, &w.s.View)
 	if w.r.IntN(4) == 0 {
 		w.apply(&change.Forget{})
+		w.parts.check(w.t, &w.s.View)
 	}
 	w.check(&w.s.View, w.model)
 	if pin != nil {
@@ -439,6 +442,7 @@ func (w *world) step() {
 
 // restore replaces the shard by one read from its image.
 func (w *world) restore() {
+	w.checkOlderImages()
 	var first, second bytes.Buffer
 	if err := WriteImage(&w.s.View, &first); err != nil {
 		w.fatalf("WriteImage: %v", err)

@@ -109,6 +109,7 @@ func TestPackedDict(t *testing.T) {
 	rng := rand.New(rand.NewPCG(testseed.Draw(t), 0))
 	arena := slab.NewArena(slab.New())
 	d, m := NewPackedDict(arena), &dictModel{codes: map[string]uint32{}}
+	var audit section.PartAudit
 	for step := range 14 {
 		mark := d.Mark()
 		before := partsOf(d, mark)
@@ -120,6 +121,7 @@ func TestPackedDict(t *testing.T) {
 		if step%2 == 1 {
 			d = sweepSome(t, rng, d, m)
 		}
+		checkRuns(t, &audit, d)
 		if step%3 == 1 {
 			parts := partsOf(d, d.Mark())
 			size := d.Bytes()

@@ -310,9 +310,17 @@ func runModel(t *testing.T, f *fixture, r *rand.Rand, n int, seed uint64) {
 // checkImage writes the chunk and its dictionary, reads both and writes them again.
 func (f *fixture) checkImage(t *testing.T, seed uint64) {
 	t.Helper()
+	f.checkImageOf(t, seed, (*Chunk).AppendImage)
+	if f.c.hasBulkForm() {
+		f.checkImageOf(t, seed, (*Chunk).AppendBulkImage)
+	}
+}
+
+func (f *fixture) checkImageOf(t *testing.T, seed uint64, write func(*Chunk, *section.Encoder)) {
+	t.Helper()
 	var e, again section.Encoder
 	f.dict.AppendImage(&e, f.dict.Mark())
-	f.c.AppendImage(&e)
+	write(f.c, &e)
 	d := section.NewDecoder(e.B)
 	dict := ReadDict(d, f.arena)
 	c := ReadChunk(d, f.arena, f.typ, dict, f.c.Len())
@@ -323,7 +331,7 @@ func (f *fixture) checkImage(t *testing.T, seed uint64) {
 		t.Fatalf("seed %d: image: %v", seed, err)
 	}
 	dict.AppendImage(&again, dict.Mark())
-	c.AppendImage(&again)
+	write(c, &again)
 	if !bytes.Equal(e.B, again.B) {
 		t.Fatalf("seed %d: an image of an image differs", seed)
 	}

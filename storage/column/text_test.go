@@ -54,6 +54,7 @@ func TestEndings(t *testing.T) {
 	r := textRand(t)
 	for _, again := range []int{0, 500, 30000} {
 		f := addresses(r, 9000, again)
+		f.checkImage(t, 0)
 		var image, whole section.Encoder
 		f.c.AppendImage(&image)
 		plain := NewPlain(f.arena)
@@ -250,5 +251,28 @@ func TestNulledTextsReleaseTheirMemory(t *testing.T) {
 		if got := string(c.Text(i)); got != textOf(i) {
 			t.Fatalf("row %d has %q", i, got)
 		}
+	}
+}
+
+func TestBulkImageOfAddresses(t *testing.T) {
+	f := addresses(textRand(t), 20, 0)
+	f.put(3, cell{ok: true, text: "me@own-domain.org"})
+	f.put(3, cell{})
+	var image section.Encoder
+	f.c.AppendBulkImage(&image)
+	if bytes.Contains(image.B, []byte("own-domain")) {
+		t.Error("the image has the domain of a deleted address")
+	}
+	for at := range image.B {
+		damaged := bytes.Clone(image.B)
+		damaged[at] ^= 0x41
+		c := ReadChunk(section.NewDecoder(damaged), f.arena, f.typ, f.dict, 20)
+		if c == nil {
+			continue
+		}
+		if codes, n := c.EndingCodes(); n > 0 && int(slices.Max(codes)) >= n {
+			t.Fatalf("damage at %d: an ending beyond the table is taken", at)
+		}
+		c.Free()
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/section"
 	"github.com/musterdb/muster/storage/slab"
 	"github.com/musterdb/muster/storage/testseed"
 )
@@ -17,9 +18,8 @@ import (
 func image(t testing.TB, v *View) []byte {
 	t.Helper()
 	var b bytes.Buffer
-	n, err := v.WriteTo(&b)
-	if err != nil || n != int64(b.Len()) {
-		t.Fatalf("WriteTo: %d of %d bytes, %v", n, b.Len(), err)
+	if err := section.WriteParts(&b, v.ImageParts()); err != nil {
+		t.Fatal(err)
 	}
 	return b.Bytes()
 }
@@ -59,7 +59,11 @@ func TestImageRoundTrip(t *testing.T) {
 		w.run(15)
 		r := w.restored()
 		check(t, &r.s.View, r.sc, r.freeze())
+		var audit section.PartAudit
 		for range 10 {
+			if _, err := audit.Check(r.s.ImageParts()); err != nil {
+				t.Fatal(err)
+			}
 			s := w.rng.Uint64()
 			w.rng, r.rng = rand.New(rand.NewPCG(s, 1)), rand.New(rand.NewPCG(s, 1))
 			w.change()
