@@ -158,6 +158,7 @@ type Limits struct {
 	SegmentSize      int   // bytes of a log segment; default 4 MiB
 	LargeSegmentSize int   // the same when the data is large; default 16 MiB
 	LargeDataSize    int64 // image bytes from which the data is large; default 1 GB
+	LargeShardSize   int64 // bytes of memory from which a data group stores a shard in several parts; default 4 MiB
 
 	SnapshotRate     int64         // bytes a second of a background image; default 100 MiB
 	ReplayBudget     time.Duration // estimated replay time that starts an image; default 3 s

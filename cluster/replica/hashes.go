@@ -26,6 +26,7 @@ type Hasher interface {
 }
 
 // HashPin is a pinned state. Sum is called at most once, while later commands are applied; Release exactly once.
+// If it is a VersionedImage, it learns the version at the mark.
 type HashPin interface {
 	Sum(ctx context.Context) (uint64, error)
 	Release()
@@ -92,6 +93,9 @@ func (g *Group) takeHashes(sm Hasher, index uint64, mark command.Mark) {
 	h.marked.Store(g.monotonic())
 	// The pin is taken here, between two commands, and hashed by sumPins, so that applying goes on.
 	if pin, err := sm.PinForHash(); err == nil {
+		if versioned, ok := pin.(VersionedImage); ok {
+			versioned.UseVersion(g.Version())
+		}
 		h.busy.Store(true)
 		h.pins <- markedPin{pin, index}
 	}

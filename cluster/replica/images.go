@@ -31,6 +31,7 @@ type imageStore struct {
 	stop  chan struct{}
 
 	parts        *partFiles // nil if images are stored as one file
+	scrubRounds  uint64     // for the holder of Group.imaging
 	mirrorsAlone bool       // see Config.MirrorParts
 	// current is the image that the state was restored from or last written to; nil if there is none.
 	current atomic.Pointer[currentImage]
@@ -44,6 +45,8 @@ type currentImage struct {
 	*manifest
 	version uint64
 	alone   bool // see imageOptions
+	// partVersions has each Part.Version by its name. Versions end with the process, so it is nil after a restore.
+	partVersions map[string]uint64
 }
 
 // imageOptions say how an image is written.
@@ -112,7 +115,11 @@ func (s *imageStore) write(m *machine, opt imageOptions) error {
 	if err := sink.Close(); err != nil {
 		return err
 	}
-	s.current.Store(&currentImage{manifest: new(sink.meta), version: state.version, alone: opt.alone})
+	current := &currentImage{manifest: new(sink.meta), version: state.version, alone: opt.alone}
+	if sink.parts != nil {
+		current.partVersions = sink.parts.versions
+	}
+	s.current.Store(current)
 	return nil
 }
 

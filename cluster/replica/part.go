@@ -14,7 +14,9 @@ type Part struct {
 	Name string
 	// Changed is a log index after which no command has changed the part. It may be 0 if none has since the last Restore.
 	Changed uint64
-	// Origin is set by Pin.Encode. Two parts that are equal in all three fields hold the same state.
+	// Version, unless it is 0, takes the place of Changed: within one process, parts of one name and version have the same bytes.
+	Version uint64
+	// Origin is set by Pin.Encode. Two parts that are equal in all fields hold the same state.
 	Origin uint64
 }
 
@@ -24,7 +26,8 @@ var partName = regexp.MustCompile(`^[a-z0-9-]{1,40}$`)
 // PartWriter is a destination of images that may have some of their parts already.
 type PartWriter interface {
 	io.Writer
-	// WritePart adds a part at the present position. It calls write once, or not at all if it has the part.
+	// WritePart adds a part at the present position. It calls write once, or not at all if it has the part. The group's own
+	// store may call it twice for a part with a Version.
 	WritePart(p Part, write func(io.Writer) error) error
 }
 
@@ -51,10 +54,11 @@ func (c *CountingWriter) Write(p []byte) (int, error) {
 
 // WritePart implements PartWriter.
 func (c *CountingWriter) WritePart(p Part, write func(io.Writer) error) error {
+	before := c.Written
 	return WritePart(c.To, p, func(w io.Writer) error {
 		part := &CountingWriter{To: w}
 		err := write(part)
-		c.Written += part.Written
+		c.Written = before + part.Written
 		return err
 	})
 }

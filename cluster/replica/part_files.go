@@ -53,14 +53,20 @@ func (p storedPart) copies() [2]string {
 type partFiles struct {
 	dir    string
 	logger *slog.Logger
-	step   func() // called wherever a kill would leave other files; tests set it
+	step   func()                               // called wherever a kill would leave other files; tests set it
+	create func(path string) (imageFile, error) // tests set it too, to lose what is not synced
 
 	mu      sync.Mutex
 	readers map[*imageReader]bool
 }
 
 func newPartFiles(group string, logger *slog.Logger) *partFiles {
-	return &partFiles{dir: filepath.Join(group, partsDir), logger: logger, step: func() {}, readers: map[*imageReader]bool{}}
+	return &partFiles{dir: filepath.Join(group, partsDir), logger: logger, step: func() {}, create: createPartFile, readers: map[*imageReader]bool{}}
+}
+
+func createPartFile(path string) (imageFile, error) {
+	file, err := os.OpenFile(path, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
+	return diskFile{file}, err
 }
 
 func (f *partFiles) path(name string) string { return filepath.Join(f.dir, name) }

@@ -23,8 +23,12 @@ type sharing struct {
 	with *manifest // nil for none
 	// unchangedBelow is a log index. A part that last changed before it need not be encoded.
 	unchangedBelow uint64
-	mirrors        bool // the earlier image will be kept, so a shared part needs two copies
-	verifies       bool // the log that could make up for a damaged file is about to go, so an only copy is read first
+	// unchangedVersions is the same for parts with a Version, by their names.
+	unchangedVersions map[string]uint64
+
+	scrubRound uint64 // 0 for none; see scrubEvery
+	mirrors    bool   // the earlier image will be kept, so a shared part needs two copies
+	verifies   bool   // the log that could make up for a damaged file is about to go, so an only copy is read first
 }
 
 func (s *imageStore) sharingFor(state *pinned, opt imageOptions) sharing {
@@ -36,6 +40,11 @@ func (s *imageStore) sharingFor(state *pinned, opt imageOptions) sharing {
 	// After an upgrade every part is encoded again, which spares later starts the conversion.
 	if current.version == state.version {
 		how.unchangedBelow = current.fsmIndex + 1
+		how.unchangedVersions = current.partVersions
+	}
+	if opt.paced {
+		s.scrubRounds = cmp.Or(s.scrubRounds, state.index) + 1 // each start begins with other files
+		how.scrubRound = s.scrubRounds
 	}
 	return how
 }
@@ -49,6 +58,7 @@ type partSink struct {
 	sharing
 	previous map[string]storedPart // of the earlier image, by name
 	present  map[string]bool       // names of files
+	versions map[string]uint64     // of the parts so far that have one
 
 	temporary     int // counts the files
 	unsynced      []writtenPart
@@ -71,7 +81,7 @@ func (k *imageSink) storeParts(how sharing) (err error) {
 	if err := MakeDir(files.dir); err != nil {
 		return err
 	}
-	s := &partSink{files: files, sharing: how, previous: map[string]storedPart{}}
+	s := &partSink{files: files, sharing: how, previous: map[string]storedPart{}, versions: map[string]uint64{}}
 	s.out = &pacedFile{rate: k.out.rate, stop: k.out.stop}
 	s.frame = &frameWriter{w: s, root: xxh3.New(), buf: make([]byte, frameHeaderSize, frameHeaderSize+maxFrame)}
 	if how.with != nil {
@@ -103,11 +113,17 @@ func (k *imageSink) listPart(p storedPart) {
 }
 
 func (s *partSink) store(p Part, write func(io.Writer) error) (storedPart, error) {
+	if p.Version != 0 {
+		s.versions[p.Name] = p.Version
+	}
 	old, known := s.previous[p.Name]
+	if known {
+		s.scrubInTurn(old)
+	}
 	if copies := old.copies(); known && s.verifies && s.present[copies[0]] != s.present[copies[1]] {
 		known = s.has(old)
 	}
-	if known && p.Changed < s.unchangedBelow && len(s.missingCopies(old)) == 0 {
+	if known && len(s.missingCopies(old)) == 0 && s.isUnchanged(p, old, write) {
 		return old, nil
 	}
 	// The part has changed, or lacks a copy. Either way it is encoded from memory, which no damage on disk can have reached.
@@ -125,6 +141,22 @@ func (s *partSink) store(p Part, write func(io.Writer) error) (storedPart, error
 		name = missing[0]
 	}
 	return stored, s.commitFile(name)
+}
+
+// isUnchanged says whether a part is known to be as the previous image has it.
+func (s *partSink) isUnchanged(p Part, old storedPart, write func(io.Writer) error) bool {
+	if p.Version == 0 {
+		return p.Changed < s.unchangedBelow
+	}
+	if p.Version == s.unchangedVersions[p.Name] {
+		return true
+	}
+	// After a start all versions are new, though few bytes are. Hashing those costs far less than writing them.
+	if s.out.rate > 0 {
+		s.out.pacer.Yield()
+	}
+	content := xxh3.New()
+	return write(content) == nil && content.Sum128() == old.Sum
 }
 
 // missingCopies returns the files that a part of the previous image lacks, or none if it has enough to be shared.
@@ -182,11 +214,11 @@ func (s *partSink) temporaryPath() string { return s.files.path(strconv.Itoa(s.t
 func (s *partSink) Write(frames []byte) (int, error) {
 	if s.out.file == nil {
 		s.temporary++
-		file, err := os.OpenFile(s.temporaryPath(), os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
+		file, err := s.files.create(s.temporaryPath())
 		if err != nil {
 			return 0, err
 		}
-		s.out.file = diskFile{file}
+		s.out.file = file
 		if _, err := io.WriteString(s.out, stateMagic); err != nil {
 			return 0, err
 		}

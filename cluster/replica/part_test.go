@@ -93,6 +93,62 @@ func TestImageWritesOnlyWhatChanged(t *testing.T) {
 	}
 }
 
+func TestVersionsSpareTheEncodingAndTheDisk(t *testing.T) {
+	dir := t.TempDir()
+	g, j := start(t, partedConfig(dir))
+	j.firstVersion = 1
+	for range 4 { // a part of several frames reaches the disk before its end
+		add(t, g, strings.Repeat("x", maxFrame/2))
+	}
+	for _, n := range []int{8, 1} {
+		addN(t, g, 0, n)
+		snapshot(t, g)
+	}
+	// After a start the two unchanged parts are hashed once.
+	for step, encoded := range []int64{1, 3, 1} {
+		if step == 1 {
+			g.Close()
+			g, j = start(t, partedConfig(dir))
+			j.firstVersion = 1
+		}
+		created := 0
+		g.images.parts.create = func(path string) (imageFile, error) {
+			created++
+			return createPartFile(path)
+		}
+		addN(t, g, step, 1)
+		j.encoded.Store(0)
+		snapshot(t, g)
+		if created != 1 || j.encoded.Load() != encoded {
+			t.Errorf("step %d: %d files and %d encodings, want 1 and %d", step, created, j.encoded.Load(), encoded)
+		}
+		if _, restored := start(t, partedConfig(copyDir(t, dir))); !slices.Equal(restored.list(), j.list()) {
+			t.Errorf("step %d: the image has other entries", step)
+		}
+	}
+}
+
+func TestDamagedCopyIsWrittenAnew(t *testing.T) {
+	dir := t.TempDir()
+	g, _ := start(t, partedConfig(dir))
+	for i := range 2 {
+		addN(t, g, 4*i, 4)
+		snapshot(t, g)
+	}
+	part := g.images.newest().parts[0]
+	patch(t, g.images.parts.path(part.copies()[1]), 20, 0xff)
+	for i := range scrubEvery {
+		addN(t, g, 8+i, 1)
+		if err := g.snapshot(t.Context(), true); err != nil {
+			t.Fatal(err)
+		}
+	}
+	g.Close()
+	patch(t, g.images.parts.path(part.copies()[0]), 20, 0xff)
+	_, restored := start(t, partedConfig(dir))
+	wantN(t, restored, 8+scrubEvery)
+}
+
 func TestOneDamagedPartLosesNothing(t *testing.T) {
 	dir := t.TempDir()
 	g, j := start(t, partedConfig(dir))
@@ -143,9 +199,35 @@ func TestPurgeSharesNoDamagedPart(t *testing.T) {
 	wantN(t, restored, 8)
 }
 
-func TestKillAtEachStepOfAManifest(t *testing.T) {
+// cachedFile has on disk only what was synced, as after a power cut.
+type cachedFile struct {
+	imageFile
+	cache bytes.Buffer
+}
+
+func (f *cachedFile) Write(p []byte) (int, error) { return f.cache.Write(p) }
+
+func (f *cachedFile) Sync() error {
+	_, err := f.cache.WriteTo(f.imageFile)
+	return err
+}
+
+func TestKillAtEachStepOfAManifest(t *testing.T) { interruptEachStep(t, func(*Group, *journal) {}) }
+
+func TestPowerCutAtEachStepOfAManifest(t *testing.T) {
+	interruptEachStep(t, func(g *Group, j *journal) {
+		j.firstVersion = 1
+		g.images.parts.create = func(path string) (imageFile, error) {
+			file, err := createPartFile(path)
+			return &cachedFile{imageFile: file}, err
+		}
+	})
+}
+
+func interruptEachStep(t *testing.T, prepare func(*Group, *journal)) {
 	dir := t.TempDir()
 	g, j := start(t, partedConfig(dir))
+	prepare(g, j)
 	killed := map[string]int{}
 	step := func() {
 		// A file may get its name while the directory is copied.

@@ -22,8 +22,9 @@ import (
 // journal is a state machine that remembers every payload in order. Kind 2
 // refuses, kind 3 panics.
 type journal struct {
-	changed map[int]uint64 // by run
-	encoded atomic.Int64   // parts
+	changed      map[int]uint64 // by run
+	encoded      atomic.Int64   // parts
+	firstVersion uint64         // unless it is 0, parts have a Version instead of Changed
 
 	mu          sync.Mutex
 	entries     []string
@@ -69,7 +70,7 @@ func (j *journal) Apply(index uint64, cmd *command.Command) any {
 func (j *journal) Snapshot() (Image, error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	return &journalImage{j.entries[:len(j.entries):len(j.entries)], j.wait, maps.Clone(j.changed), &j.encoded}, nil
+	return &journalImage{j.entries[:len(j.entries):len(j.entries)], j.wait, maps.Clone(j.changed), &j.encoded, j.firstVersion}, nil
 }
 
 type journalImage struct {
@@ -77,6 +78,8 @@ type journalImage struct {
 	wait    chan struct{}
 	changed map[int]uint64
 	encoded *atomic.Int64
+
+	firstVersion uint64
 }
 
 // journalRun is how many entries make a run. Of the first six runs, all but the third are parts.
@@ -92,7 +95,11 @@ func (i *journalImage) WriteTo(w io.Writer) (n int64, err error) {
 		if run == 2 || run >= 6 {
 			err = writeEntries(out, entries)
 		} else {
-			err = WritePart(out, Part{Name: fmt.Sprint("run-", run), Changed: i.changed[run]}, func(w io.Writer) error {
+			part := Part{Name: fmt.Sprint("run-", run), Changed: i.changed[run]}
+			if i.firstVersion != 0 {
+				part = Part{Name: part.Name, Version: i.firstVersion + part.Changed}
+			}
+			err = WritePart(out, part, func(w io.Writer) error {
 				i.encoded.Add(1)
 				return writeEntries(w, entries)
 			})
