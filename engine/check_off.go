@@ -2,5 +2,7 @@
 
 package engine
 
-// check does nothing in a normal build.
-func (s *Shard) check() {}
+type checks struct{}
+
+// run does nothing in a normal build.
+func (*checks) run(*Shard) {}

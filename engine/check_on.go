@@ -8,19 +8,29 @@ import (
 	"sync/atomic"
 
 	"github.com/musterdb/muster/storage"
+	"github.com/musterdb/muster/storage/section"
 	"github.com/musterdb/muster/storage/slab"
 )
 
 // applied counts changes of all shards, to check a large shard now and then only.
 var applied atomic.Uint64
 
-// check panics unless the shard survives its own image: ReadImage believes nothing and holds all parts
+// checks has what the last check of a shard saw.
+type checks struct {
+	parts  section.PartAudit
+	hashes storage.PartHashes
+}
+
+// run panics unless the shard survives its own image: ReadImage believes nothing and holds all parts
 // against each other, and the state read back must have the same hash. A shard that is not small is
 // checked at every 256th change of the process.
-func (s *Shard) check() {
+func (c *checks) run(s *Shard) {
 	const small, every = 200, 256
 	if n := applied.Add(1); s.size() > small && n%every != 0 {
 		return
+	}
+	if _, err := c.parts.Check(storage.ImageParts(&s.st.View)); err != nil {
+		panic(fmt.Sprintf("engine: %v", err))
 	}
 	var buf bytes.Buffer
 	if err := storage.WriteImage(&s.st.View, &buf); err != nil {
@@ -31,7 +41,7 @@ func (s *Shard) check() {
 		panic(fmt.Sprintf("engine: a shard is not valid: %v", err))
 	}
 	defer back.Free()
-	if a, b := storage.StateHash(&s.st.View), storage.StateHash(&back.View); a != b {
+	if a, b := c.hashes.Sum(&s.st.View), new(storage.PartHashes).Sum(&back.View); a != b {
 		panic(fmt.Sprintf("engine: a shard with hash %x reads back with %x", a, b))
 	}
 }

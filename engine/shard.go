@@ -38,6 +38,7 @@ type Shard struct {
 
 	awaitMemory func(bytes int64) (release func()) // may be nil
 
+	checks   checks   // empty in a normal build
 	observer Observer // of the goroutine that applies
 	changes  uint64   // see Changes
 
@@ -217,7 +218,7 @@ func (s *Shard) commitLatched(prepared *storage.Prepared) change.Result {
 	s.latch.Lock()
 	defer s.latch.Unlock()
 	res := prepared.Commit()
-	s.check()
+	s.checks.run(s)
 	return res
 }
 
@@ -362,11 +363,8 @@ func (p *Pin) Narrow(events []schema.EventID) {
 // WriteImage writes the pinned state.
 func (p *Pin) WriteImage(w io.Writer) error { return storage.WriteImage(p.pin.View(), w) }
 
-// WriteDenseImage writes the pinned state as storage.WriteDenseImage does.
-func (p *Pin) WriteDenseImage(w io.Writer) error { return storage.WriteDenseImage(p.pin.View(), w) }
-
-// WritePlainImage writes the pinned state as storage.WritePlainImage does.
-func (p *Pin) WritePlainImage(w io.Writer) error { return storage.WritePlainImage(p.pin.View(), w) }
+// ShardBytes is storage.Pin.ShardBytes.
+func (p *Pin) ShardBytes() int64 { return p.pin.ShardBytes() }
 
 // Release lets the pinned state go.
 func (p *Pin) Release() {

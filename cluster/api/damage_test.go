@@ -35,6 +35,9 @@ func TestDamage(t *testing.T) {
 	}
 	r := &ruin{t: t, rng: rand.New(rand.NewPCG(seed, 0)), seen: map[string]int{}}
 	r.build()
+	if tails, _ := filepath.Glob(filepath.Join(r.stopped, "d*/parts/shard-*-tail.*")); len(tails) == 0 {
+		t.Fatal("no shard is stored in several parts")
+	}
 	for round := range rounds {
 		r.round(round)
 	}
@@ -52,9 +55,9 @@ type ruin struct {
 	seen    map[string]int    // how the rounds ended
 }
 
-// damageConfig keeps files small, so that damage often hits something.
+// damageConfig keeps files small, so that damage often hits something. All but the smallest shards are stored in several parts.
 func damageConfig(dir string) node.Config {
-	return node.Config{Dir: dir, Limits: replica.Limits{SegmentSize: 32 << 10}, Disk: replica.DiskConfig{Ballast: -1}}
+	return node.Config{Dir: dir, Limits: replica.Limits{SegmentSize: 32 << 10, LargeShardSize: 2 << 10}, Disk: replica.DiskConfig{Ballast: -1}}
 }
 
 // questions are asked of each base. They look at everything that it has.
@@ -181,6 +184,9 @@ func (r *ruin) round(round int) {
 		r.same(what, n, log)
 		return
 	}
+	if strings.Contains(what, ", which has a copy") {
+		r.t.Fatalf("%s: %v", what, err)
+	}
 	r.seen["refused"]++
 	for _, word := range []string{file, "--recover", "restore"} {
 		if !strings.Contains(err.Error(), word) {
@@ -284,6 +290,11 @@ func (r *ruin) damage(dir string) (what, names string) {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		r.t.Fatal(err)
+	}
+	stem := strings.TrimSuffix(path, filepath.Ext(path))
+	if slices.Contains(files, stem+".a") && slices.Contains(files, stem+".b") {
+		r.seen["parts with a copy"]++
+		defer func() { what += ", which has a copy" }()
 	}
 	used := max(1, len(bytes.TrimRight(text, "\x00")))
 	switch kind := r.rng.IntN(5); kind {

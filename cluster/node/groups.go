@@ -124,7 +124,7 @@ func (n *Node) openGroups() error {
 // openData opens the node's replica of a data group. In a cluster damage is no error: the replica is rebuilt from its peers.
 func (n *Node) openData(id groupID) error {
 	cfg := fsm.Config{
-		Group: int(id), Alloc: n.alloc, Cache: n.results, BulkCores: n.bulkCores,
+		Group: int(id), Alloc: n.alloc, Cache: n.results, BulkCores: n.bulkCores, LargeShardBytes: n.cfg.Limits.LargeShardSize,
 		Live:   live.Config{Cache: &n.live.cache, Alloc: n.alloc, Feed: feed.Config{Dir: n.groupDir(id), Keep: n.cfg.FeedBytes, Logger: n.cfg.Logger}},
 		Unsent: func(base schema.BaseID) (feed.Unsent, bool) { return n.live.unsent(id, base) },
 	}

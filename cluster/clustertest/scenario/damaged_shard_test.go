@@ -12,13 +12,17 @@ import (
 )
 
 func TestDamagedFileCostsOnlyItsShard(t *testing.T) {
-	for _, part := range []string{"d00/parts/shard-1.*", "d00/parts/live-1.*", "meta/parts/base-1.*.a"} {
+	for _, part := range []string{"d00/parts/shard-1.*", "d00/parts/shard-1-head.*", "d00/parts/shard-1-c0-*", "d00/parts/live-1.*", "meta/parts/base-1.*.a"} {
 		for _, ending := range []string{"kill", "stop"} {
 			t.Run(strings.Split(filepath.Base(part), "-")[0]+" "+ending, func(t *testing.T) {
 				if ending == "stop" {
 					testseed.SkipIfQuick(t)
 				}
 				f := newRestoring(t)
+				if strings.Contains(part, "shard-1-") {
+					f.cfg.Limits.LargeShardSize = 1
+					f.restart()
+				}
 				f.do("CREATE LIVE SEGMENT s AS ok; CREATE TRIGGER t ON SEGMENT s" + f.to + "; CREATE BASE neighbour WITH (spread = 16); CREATE BASE gone WITH (spread = 16)")
 				write := func(prefix string) {
 					var rows []string

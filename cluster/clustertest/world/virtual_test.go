@@ -101,6 +101,7 @@ func (v *virtual) configure(i int, cfg *node.Config) {
 	v.machines[i].life.Store(l)
 	cfg.PauseTriggers = v.pauseTriggers.Load()
 	cfg.Limits.SegmentSize = 64 << 10
+	cfg.Limits.LargeShardSize = 8 << 10 // so that shards change between one part and several
 	cfg.Disk = replica.DiskConfig{Ballast: -1, Free: func(string) (uint64, error) {
 		if v.isDiskFull.Load() {
 			return 300 << 20, nil

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 
@@ -13,7 +14,7 @@ import (
 )
 
 // The replicas of a data group compare these hashes, also while they run different releases. What goes into them, here, in
-// feed.Feed.Hash and in storage.StateHash, can change only with a version of the cluster.
+// feed.Feed.Hash and in package storage, can change only with a version of the cluster.
 
 var _ replica.Hasher = (*Machine)(nil)
 
@@ -31,35 +32,53 @@ func (m *Machine) QuickHash() (sum uint64) {
 func (m *Machine) PinForHash() (replica.HashPin, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	pins := hashPins{}
+	pins := &hashPins{machine: m, byBase: map[schema.BaseID]*engine.Pin{}}
 	for base, s := range m.shards {
 		pin, err := s.Pin()
 		if err != nil {
 			pins.Release()
 			return nil, err
 		}
-		pins[base] = pin
+		pins.byBase[base] = pin
 	}
 	return pins, nil
 }
 
 // hashPins are the shards of a group at a hash mark.
-type hashPins map[schema.BaseID]*engine.Pin
+type hashPins struct {
+	machine *Machine
+	byBase  map[schema.BaseID]*engine.Pin
+	version uint64 // of the cluster
+}
+
+// UseVersion implements replica.VersionedImage.
+func (pins *hashPins) UseVersion(version uint64) { pins.version = version }
 
 // Sum covers the contacts of all bases, with their attributes, events and objects.
-func (pins hashPins) Sum(ctx context.Context) (sum uint64, err error) {
-	for base, pin := range pins {
+func (pins *hashPins) Sum(ctx context.Context) (sum uint64, err error) {
+	m := pins.machine
+	kept := map[schema.BaseID]*storage.PartHashes{}
+	for base, pin := range pins.byBase {
 		if err := ctx.Err(); err != nil {
 			return 0, err
 		}
-		sum += hashInBase(base, storage.StateHash(pin.View()))
+		if pins.version < shardPartsVersion {
+			sum += hashInBase(base, storage.StateHash(pin.View()))
+			continue
+		}
+		hashes := cmp.Or(m.partHashes[base], new(storage.PartHashes))
+		sum += hashInBase(base, hashes.Sum(pin.View()))
+		if pin.ShardBytes() >= m.cfg.LargeShardBytes {
+			kept[base] = hashes
+		}
 	}
+	m.partHashes = kept
 	return sum, nil
 }
 
 // Release unpins the shards.
-func (pins hashPins) Release() {
-	for _, pin := range pins {
+func (pins *hashPins) Release() {
+	for _, pin := range pins.byBase {
 		pin.Release()
 	}
 }

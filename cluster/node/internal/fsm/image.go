@@ -21,7 +21,7 @@ import (
 // number of shards (u32), then for each shard, in order of their bases, its base (u32) and its image in
 // pieces, each preceded by its length (u32), ended by length 0. From version 2 on the shards that have had live segments follow
 // in the same way, each with its live.Image. An image from another replica ends with an attachment (feeds.go).
-// Each entry of the two lists is a replica.Part.
+// Each entry of the two lists is a replica.Part, and that of a large shard is several (shard_parts.go).
 const (
 	imageName     = "MUSTGRP"
 	imageVersion  = 2
@@ -38,13 +38,9 @@ type groupImage struct {
 	changed map[schema.BaseID]lastChange
 	logger  *slog.Logger
 	version uint64 // of the cluster: all nodes read the images of that version
-}
 
-// The first versions of the cluster whose programs read packed and shared dictionaries, and sparse chunks of attributes.
-const (
-	packedTextsVersion  = 5
-	sparseChunksVersion = 6
-)
+	largeShardBytes int64
+}
 
 // UseVersion implements replica.VersionedImage.
 func (img *groupImage) UseVersion(version uint64) { img.version = version }
@@ -54,6 +50,7 @@ func (m *Machine) Snapshot() (replica.Image, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	img := &groupImage{dropped: slices.Sorted(maps.Keys(m.dropped)), lives: map[schema.BaseID]*live.Image{}, logger: m.cfg.Live.Feed.Logger}
+	img.largeShardBytes = m.cfg.LargeShardBytes
 	img.changed = maps.Clone(m.changed)
 	for base, l := range m.lives {
 		img.lives[base] = l.Image()
@@ -89,16 +86,7 @@ func (img *groupImage) WriteTo(w io.Writer) (int64, error) {
 		return out.Written, err
 	}
 	for i, base := range img.bases {
-		// An image may be sent to any node, so it has the newest encoding that the cluster's version guarantees.
-		write := img.pins[i].WritePlainImage
-		switch {
-		case img.version >= sparseChunksVersion:
-			write = img.pins[i].WriteImage
-		case img.version >= packedTextsVersion:
-			write = img.pins[i].WriteDenseImage
-		}
-		part := replica.Part{Name: fmt.Sprint("shard-", base), Changed: img.changed[base].data}
-		if err := replica.WritePart(out, part, func(w io.Writer) error { return writeShard(w, base, write) }); err != nil {
+		if err := img.writeData(out, base, img.pins[i]); err != nil {
 			return out.Written, err
 		}
 	}
@@ -136,6 +124,13 @@ func writeShard(w io.Writer, base schema.BaseID, write func(io.Writer) error) er
 	if _, err := w.Write(binary.LittleEndian.AppendUint32(nil, uint32(base))); err != nil {
 		return err
 	}
+	if err := writePieces(w, base, write); err != nil {
+		return err
+	}
+	return endPieces(w)
+}
+
+func writePieces(w io.Writer, base schema.BaseID, write func(io.Writer) error) error {
 	pieces := pieceBuffers.Get().(*bufio.Writer)
 	pieces.Reset(pieceWriter{w})
 	defer func() {
@@ -145,9 +140,10 @@ func writeShard(w io.Writer, base schema.BaseID, write func(io.Writer) error) er
 	if err := write(pieces); err != nil {
 		return fmt.Errorf("write the image of base %d: %w", base, err)
 	}
-	if err := pieces.Flush(); err != nil {
-		return err
-	}
+	return pieces.Flush()
+}
+
+func endPieces(w io.Writer) error {
 	_, err := w.Write(make([]byte, 4))
 	return err
 }

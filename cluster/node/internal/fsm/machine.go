@@ -19,6 +19,7 @@
 package fsm
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -35,6 +36,7 @@ import (
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/exec/cache"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/slab"
@@ -107,6 +109,8 @@ type Config struct {
 	Recent    *RecentResults // nil on a node without peers
 	// Changed is called after each change of a shard. It must not block, and may be nil.
 	Changed func(base schema.BaseID, hasLive bool)
+	// LargeShardBytes is the memory from which a shard is stored and hashed in parts; 0 for the default.
+	LargeShardBytes int64
 }
 
 // Machine is the state machine of one data group: the shards of all bases that the group holds.
@@ -122,6 +126,8 @@ type Machine struct {
 
 	changed map[schema.BaseID]lastChange // for Apply, Snapshot and Restore, which never overlap
 
+	partHashes map[schema.BaseID]*storage.PartHashes // of large shards, for the one hash that is under way
+
 	// These change only while the group starts (salvage.go).
 	lost      []schema.BaseID
 	salvaging bool
@@ -129,6 +135,7 @@ type Machine struct {
 
 // New returns a machine without shards.
 func New(cfg Config) *Machine {
+	cfg.LargeShardBytes = cmp.Or(cfg.LargeShardBytes, defaultLargeShardBytes)
 	return &Machine{cfg: cfg, shards: map[schema.BaseID]*engine.Shard{}, dropped: map[schema.BaseID]bool{}, changed: map[schema.BaseID]lastChange{}}
 }
 

@@ -12,13 +12,14 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A shard is lost with either of its two parts of an image. The later commands of its base are left out too, since they build on it.
+// A shard is lost with any of its parts of an image. The later commands of its base are left out too, since they build on it.
 
 var _ replica.Salvager = (*Machine)(nil)
 
 // BaseOfPart returns the base that a part of a group's image belongs to, or 0.
 func BaseOfPart(part string) schema.BaseID {
-	kind, digits, _ := strings.Cut(part, "-")
+	kind, rest, _ := strings.Cut(part, "-")
+	digits, _, _ := strings.Cut(rest, "-")
 	base, err := strconv.ParseUint(digits, 10, 32)
 	if err != nil || kind != "shard" && kind != "live" {
 		return 0
@@ -26,12 +27,15 @@ func BaseOfPart(part string) schema.BaseID {
 	return schema.BaseID(base)
 }
 
-// GiveUp implements replica.Salvager. The stand-in is an entry without pieces.
+// GiveUp implements replica.Salvager. The stand-in is an entry without pieces, or nothing for one of a large shard's parts.
 func (m *Machine) GiveUp(part string) []byte {
 	base := BaseOfPart(part)
 	m.salvaging = true
 	if !m.skips(base) {
 		m.lost = append(m.lost, base)
+	}
+	if strings.Count(part, "-") > 1 {
+		return nil
 	}
 	return append(binary.LittleEndian.AppendUint32(nil, uint32(base)), 0, 0, 0, 0)
 }
