@@ -1,6 +1,7 @@
 package gen
 
 import (
+	"cmp"
 	"iter"
 	"math"
 	"math/rand/v2"
@@ -88,18 +89,19 @@ func inOrder(events []Event) []Event {
 }
 
 // drawEvents draws the events of a chunk by type: 30 % of contacts have none, the others exponentially
-// many with mean 14.8, which makes 10 a contact over all.
+// many with mean 14.8, which makes 10 a contact over all. Rounding down takes half an event from that mean.
 func (c Config) drawEvents(chunk int) [][]Event {
 	r := c.rng(chunk, streamEvents)
 	byType := make([][]Event, len(EventTypes))
 	if c.NoEvents {
 		return byType
 	}
+	mean := 14.8 + float64(cmp.Or(c.EventsPerContact, 10)-10)/0.7
 	for k := range c.ChunkLen(chunk) {
 		if r.IntN(100) < 30 {
 			continue
 		}
-		for range int(r.ExpFloat64() * 14.8) {
+		for range int(r.ExpFloat64() * mean) {
 			t := drawType(r)
 			e := Event{Contact: int32(k), Category: int32(zipfCategory.Draw(r)), Ago: r.Int64N(EventDays * 86_400)}
 			if EventTypes[t].Amount {
@@ -126,10 +128,21 @@ func (c Config) EventBatches(chunk int) (batches []iter.Seq[arrow.Record]) {
 	if c.Wide {
 		return c.wideBatches(chunk)
 	}
-	for _, record := range c.EventRecords(chunk) {
-		batches = append(batches, slices.Values([]arrow.Record{record}))
+	const batchRows = 1 << 19
+	for t, events := range c.Events(chunk) {
+		batches = append(batches, inBatches(events, batchRows, func(some []Event) arrow.Record { return c.eventRecord(chunk, t, some) }))
 	}
 	return batches
+}
+
+func inBatches[E any](events []E, rows int, record func([]E) arrow.Record) iter.Seq[arrow.Record] {
+	return func(yield func(arrow.Record) bool) {
+		for some := range slices.Chunk(events, rows) {
+			if !yield(record(some)) {
+				return
+			}
+		}
+	}
 }
 
 func (c Config) eventRecord(chunk, t int, events []Event) arrow.Record {

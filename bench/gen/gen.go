@@ -29,7 +29,12 @@ type Config struct {
 	Plain    bool // the 12 attributes of the benchmark; else 20
 	NoEvents bool // no contact has events
 	Wide     bool // the events have URLs and ids, as real ones do, instead of EventTypes
+	// EventsPerContact is an average, up to MaxEventsPerContact. 0 is the default of 10, or about 20 if Wide.
+	EventsPerContact int
 }
+
+// MaxEventsPerContact keeps the events of a chunk, which are sorted in memory, within two gigabytes.
+const MaxEventsPerContact = 500
 
 // Chunks returns the number of chunks.
 func (c Config) Chunks() int { return (c.Contacts + ChunkContacts - 1) / ChunkContacts }

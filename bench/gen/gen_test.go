@@ -71,3 +71,19 @@ func near(t *testing.T, what string, got, want, tolerance float64) {
 		t.Errorf("%s is %.4f, want %.4f ± %.4f", what, got, want, tolerance)
 	}
 }
+
+func TestEventsPerContact(t *testing.T) {
+	for _, want := range []int{1, 3, 60} {
+		c := Config{Seed: 1, Contacts: 5000, EventsPerContact: want}
+		var narrow, wide int
+		for _, events := range c.drawEvents(0) {
+			narrow += len(events)
+		}
+		for _, events := range c.wideEvents(0) {
+			wide += len(events)
+		}
+		if all := want * c.Contacts; min(narrow, wide) < all*9/10 || max(narrow, wide) > all*11/10 {
+			t.Errorf("%d and, if wide, %d events; want about %d", narrow, wide, all)
+		}
+	}
+}

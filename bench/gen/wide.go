@@ -144,8 +144,8 @@ func wideSchema(t int) *arrow.Schema {
 
 // wideEvents returns the events of a chunk by type, in the order of their times.
 func (c Config) wideEvents(chunk int) [len(wideTypes)][]wideEvent {
-	var d wideDraw
-	d.r = c.rng(chunk, streamEvents)
+	const usualEvents = 21.7 // of a contact
+	d := wideDraw{r: c.rng(chunk, streamEvents), scale: cmp.Or(float64(c.EventsPerContact)/usualEvents, 1)}
 	for k := 0; k < c.ChunkLen(chunk) && !c.NoEvents; k++ {
 		d.contact(chunk*ChunkContacts + k)
 	}
@@ -169,13 +169,7 @@ const wideBatchRows = 8192
 // wideBatches is EventBatches of the wide base.
 func (c Config) wideBatches(chunk int) (batches []iter.Seq[arrow.Record]) {
 	for t, events := range c.wideEvents(chunk) {
-		batches = append(batches, func(yield func(arrow.Record) bool) {
-			for some := range slices.Chunk(events, wideBatchRows) {
-				if !yield(c.wideRecord(t, some)) {
-					return
-				}
-			}
-		})
+		batches = append(batches, inBatches(events, wideBatchRows, func(some []wideEvent) arrow.Record { return c.wideRecord(t, some) }))
 	}
 	return batches
 }
@@ -199,11 +193,12 @@ func (c Config) wideRecord(t int, events []wideEvent) arrow.Record {
 // wideDraw draws the events of a chunk.
 type wideDraw struct {
 	r      *rand.Rand
+	scale  float64 // of the number of visits
 	byType [len(wideTypes)][]wideEvent
 }
 
 func (d *wideDraw) contact(contact int) {
-	activity := min(math.Exp(d.r.NormFloat64()), 100) // the mean is 1.65
+	activity := d.scale * min(math.Exp(d.r.NormFloat64()), 100) // the mean is 1.65 times the scale
 	for range int(1.3*activity + d.r.Float64()) {
 		d.session(d.begin(contact))
 	}

@@ -26,14 +26,15 @@ import (
 
 // benchCmd measures a node of its own: load from Parquet, memory, questions, restart.
 type benchCmd struct {
-	Contacts int    `help:"Contacts; events come to about ten times as many." default:"1000000"`
-	Plain    bool   `help:"Only the 12 attributes of the benchmark, instead of 20."`
-	Wide     bool   `help:"The base of muster gen --wide, whose events have URLs and ids, and its queries."`
-	NoEvents bool   `help:"Only contacts, for bases that are larger than their events allow."`
-	Dir      string `help:"Folder for files and data; existing files are reused." default:"./bench-data" placeholder:"DIR"`
-	Leaves   int    `name:"cache" aliases:"leaves" help:"MiB of result cache for a second round of all queries; the first runs without it. 0 leaves that round out. Also --leaves." default:"${leaves}" placeholder:"MIB"`
-	Repeat   bool   `help:"Use the same constants in every run; only the clock advances."`
-	Keep     bool   `help:"Skip the load, and query the data of an earlier run."`
+	Contacts int              `help:"Number of contacts." default:"1000000"`
+	Events   eventsPerContact `help:"Events for each contact, on average, up to 500. The default is 10, or about 20 with --wide." placeholder:"N"`
+	Plain    bool             `help:"Only the 12 attributes of the benchmark, instead of 20."`
+	Wide     bool             `help:"The base of muster gen --wide, whose events have URLs and ids, and its queries."`
+	NoEvents bool             `help:"Only contacts, for bases that are larger than their events allow."`
+	Dir      string           `help:"Folder for files and data; existing files are reused." default:"./bench-data" placeholder:"DIR"`
+	Leaves   int              `name:"cache" aliases:"leaves" help:"MiB of result cache for a second round of all queries; the first runs without it. 0 leaves that round out. Also --leaves." default:"${leaves}" placeholder:"MIB"`
+	Repeat   bool             `help:"Use the same constants in every run; only the clock advances."`
+	Keep     bool             `help:"Skip the load, and query the data of an earlier run."`
 
 	Only    []string      `help:"Only these queries, such as Q2,Q8. With --living, steady measures only the steady state." placeholder:"NAME"`
 	Runs    int           `help:"Runs of each query by one client; 0 leaves them out." default:"21"`
@@ -81,6 +82,9 @@ func (c *benchCmd) measure(ctx context.Context, io streams) (*bench.Chart, error
 	if c.Wide && (c.NoEvents || c.ByHand || c.Living > 0 || c.Contact > 0 || c.Clients > 0 || c.Page != "") {
 		return nil, usagef("--wide measures the load, the restart and single queries, and prints them: leave --no-events, --by-hand, --living, --segments-of, --clients and --page out")
 	}
+	if c.NoEvents && c.Events > 0 {
+		return nil, usagef("--events and --no-events contradict each other: leave one out")
+	}
 	name := fmt.Sprintf("%d-%d", c.Contacts, map[bool]int{true: 12, false: 20}[c.Plain])
 	if c.NoEvents {
 		name += "-contacts"
@@ -88,8 +92,11 @@ func (c *benchCmd) measure(ctx context.Context, io streams) (*bench.Chart, error
 	if c.Wide {
 		name += "-wide"
 	}
+	if c.Events > 0 {
+		name += fmt.Sprintf("-%d-events", c.Events)
+	}
 	files, data := filepath.Join(c.Dir, "files-"+name), filepath.Join(c.Dir, "data-"+name)
-	cfg := gen.Config{Seed: 1, Contacts: c.Contacts, Clock: bench.Clock, Plain: c.Plain, NoEvents: c.NoEvents, Wide: c.Wide}
+	cfg := gen.Config{Seed: 1, Contacts: c.Contacts, Clock: bench.Clock, Plain: c.Plain, NoEvents: c.NoEvents, Wide: c.Wide, EventsPerContact: int(c.Events)}
 	if err := c.files(ctx, io, cfg, files); err != nil {
 		return nil, err
 	}

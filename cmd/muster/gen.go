@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"time"
 
@@ -15,14 +16,28 @@ import (
 
 // genCmd writes a synthetic base.
 type genCmd struct {
-	Contacts int    `help:"Contacts; events come to about ten times as many." default:"100000"`
-	Out      string `help:"Folder for the files, made if it does not exist." default:"." placeholder:"DIR"`
-	Format   string `help:"File format: ${enum}." enum:"parquet,csv,ndjson,arrow" default:"parquet"`
-	Compress string `help:"Compression: ${enum}." enum:"none,gz,zst" default:"none"`
-	Seed     uint64 `help:"The same seed, size and clock give the same rows." default:"1"`
-	Clock    string `help:"The instant at which the base is made, such as 2026-11-22T00:00:00Z." default:"2026-11-22T00:00:00Z"`
-	Plain    bool   `help:"Only the 12 attributes of the benchmark, instead of 20."`
-	Wide     bool   `help:"Events with URLs, titles and the ids of sessions, messages and orders; about twenty times as many as contacts. Adds a catalogue of 100,000 products."`
+	Contacts int              `help:"Number of contacts." default:"100000"`
+	Events   eventsPerContact `help:"Events for each contact, on average, up to 500. The default is 10, or about 20 with --wide." placeholder:"N"`
+	Out      string           `help:"Folder for the files, made if it does not exist." default:"." placeholder:"DIR"`
+	Format   string           `help:"File format: ${enum}." enum:"parquet,csv,ndjson,arrow" default:"parquet"`
+	Compress string           `help:"Compression: ${enum}." enum:"none,gz,zst" default:"none"`
+	Seed     uint64           `help:"The same seed, size and clock give the same rows." default:"1"`
+	Clock    string           `help:"The instant at which the base is made, such as 2026-11-22T00:00:00Z." default:"2026-11-22T00:00:00Z"`
+	Plain    bool             `help:"Only the 12 attributes of the benchmark, instead of 20."`
+	Wide     bool             `help:"Events with URLs, titles and the ids of sessions, messages and orders. Adds a catalogue of 100,000 products."`
+}
+
+// eventsPerContact is the value of --events, and 0 without it.
+type eventsPerContact int
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (e *eventsPerContact) UnmarshalText(text []byte) error {
+	n, err := strconv.Atoi(string(text))
+	if err != nil || n < 1 || n > gen.MaxEventsPerContact {
+		return fmt.Errorf("%q is no whole number from 1 to %d; it counts the events of one contact, not of all", text, gen.MaxEventsPerContact)
+	}
+	*e = eventsPerContact(n)
+	return nil
 }
 
 // Help is the example that --help shows.
@@ -44,7 +59,7 @@ func (c *genCmd) Run(ctx context.Context, io streams) error {
 		return usagef("--contacts must be at least 1")
 	}
 	node.TuneCollector()
-	cfg := gen.Config{Seed: c.Seed, Contacts: c.Contacts, Clock: clock, Plain: c.Plain, Wide: c.Wide}
+	cfg := gen.Config{Seed: c.Seed, Contacts: c.Contacts, Clock: clock, Plain: c.Plain, Wide: c.Wide, EventsPerContact: int(c.Events)}
 	ext := "." + c.Format
 	if c.Compress != "none" {
 		ext += "." + c.Compress

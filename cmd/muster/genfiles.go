@@ -40,7 +40,7 @@ type madeChunk struct {
 func writeChunks(ctx context.Context, cfg gen.Config, files outputs, progress *render.Progress) (int64, error) {
 	makers := runtime.GOMAXPROCS(0)
 	inFlight := 2 * makers
-	if cfg.Wide { // its chunks are large, and the goroutines of the files do most of the work
+	if cfg.Wide || cfg.EventsPerContact > 20 { // such chunks are large, and the goroutines of the files do most of the work
 		inFlight = 2
 	}
 	w := &chunkWriter{cfg: cfg, files: files, chunks: make([]madeChunk, cfg.Chunks()), room: make(chan struct{}, inFlight), progress: progress}
