@@ -132,6 +132,9 @@ func (m *maskCache) of(sch *schema.Schema) *policy.Mask {
 func (x *execution) admit(stmt ast.Stmt) error {
 	x.admitted = stmt
 	x.rule = ruleOf(stmt)
+	if isUndo(x, stmt) {
+		x.rule = undoRule
+	}
 	// A statement that names its base is checked against that base, not against the request's.
 	if s, ok := stmt.(*ast.AlterBase); ok {
 		x.req.Base = s.Name.Name

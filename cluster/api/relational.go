@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/consent"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/answer"
@@ -51,7 +52,7 @@ func (s *Session) planQuery(ctx context.Context, stmt, flat ast.Stmt, sch *schem
 // restrictTree is Session.restrict for all that a tree of operators reads.
 func restrictTree(p policy.Policy, tree *relational.Plan, sch *schema.Schema, opt bind.Options) (masked []string, _ error) {
 	for _, scan := range tree.Tables {
-		if err := p.PermitTable(scan.Table); err != nil {
+		if err := permitScan(p, scan, sch); err != nil {
 			return nil, err
 		}
 	}
@@ -121,10 +122,14 @@ func (x *execution) runOperators(ctx context.Context, tree *relational.Plan, sch
 			return err
 		}
 	}
-	source := pieceSource{node: x.node, sch: sch, policy: x.policy(sch), tables: x.node.Tables(sch), lenient: x.lenientPlan}
+	choices, err := listChoices(ctx, x, tree, sch)
+	if err != nil {
+		return err
+	}
+	source := pieceSource{node: x.node, sch: sch, policy: x.policy(sch), tables: x.node.Tables(sch), choices: choices, lenient: x.lenientPlan}
 	budget := answer.GroupBudgetOf(&plan.Query{MaxBytes: source.policy.MaxBytes})
 	var reservation *admission.Reservation
-	err := x.node.WithMemory(ctx, sch, func(ctx context.Context, account reserve.Account) error {
+	err = x.node.WithMemory(ctx, sch, func(ctx context.Context, account reserve.Account) error {
 		reservation, _ = account.(*admission.Reservation)
 		cfg := operator.Config{Source: source, Budget: budget, Account: account, Rows: rows, Joined: x.checkExport}
 		cfg.RoundsQuotients = x.node.Catalog().ClusterVersion() < catalog.VersionOfFractions
@@ -143,6 +148,7 @@ type pieceSource struct {
 	sch     *schema.Schema
 	policy  policy.Policy
 	tables  catalog.Tables
+	choices map[*schema.Table]consent.Listing
 	lenient func(context.Context, *plan.Query, *schema.Schema) (*plan.Query, error)
 }
 
@@ -174,7 +180,11 @@ func (s pieceSource) Groups(ctx context.Context, q *plan.Query, use func(*aggreg
 	return s.node.Groups(ctx, q, s.sch, use)
 }
 
-// Table reads a look-up or a list.
+// Table reads a look-up, a list or the choices.
 func (s pieceSource) Table(t *schema.Table, use func([]schema.Value) bool) {
+	if t.Refusals {
+		s.choices[t].EachRow(use)
+		return
+	}
 	s.tables.Table(t.ID).EachRow(use)
 }

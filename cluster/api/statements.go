@@ -52,7 +52,7 @@ func statementTable() []tableRow {
 		writeHandler(policy.Base("DELETE OBJECT", auth.Ingest), write.DeleteObject, withBase((*execution).deleteObject)),
 		writeHandler(policy.Base("DELETE LOOKUP", auth.Ingest), write.DeleteLookup, withBase((*execution).deleteLookup)),
 		conditionalHandler(policy.Base("UPDATE", auth.Ingest|auth.Read), (*execution).boundUpdate, (*execution).update),
-		conditionalHandler(policy.Base("DELETE FROM", auth.Erase|auth.Read), (*execution).boundDeletion, (*execution).deleteEvents),
+		orUndo(conditionalHandler(policy.Base("DELETE FROM", auth.Erase|auth.Read), (*execution).boundDeletion, (*execution).deleteEvents)),
 		writeHandler(alter, write.AlterList, withBase((*execution).alterList)),
 		handler[*ast.DeleteContact]{rule: policy.Base("DELETE CONTACT", auth.Erase), check: binds(write.Suppress), run: (*execution).deleteContact},
 		handler[*ast.Unsuppress]{rule: policy.Base("UNSUPPRESS", auth.Erase), check: binds(write.Unsuppress), run: (*execution).unsuppress},

@@ -59,8 +59,13 @@ func (x *execution) subscription(ctx context.Context, stmt *ast.Subscription) er
 	if err != nil {
 		return err
 	}
-	// The number would let the caller test a guess of an address.
-	if p := x.policy(sch); outcome.Unmatched > 0 && p.Roles.Has(auth.Read) && !p.Mask.Segment(s.Channel.ID) {
+	// These numbers would let the caller test a guess of an address.
+	p := x.policy(sch)
+	readsAddresses := p.Roles.Has(auth.Read) && !p.Mask.Segment(s.Channel.ID)
+	if readsAddresses && len(outcome.Lifted) > 0 {
+		x.warnOf(protocol.ChoiceCounts{Lifted: outcome.Lifted}.LiftedWarning())
+	}
+	if readsAddresses && outcome.Unmatched > 0 {
 		x.warnOf(protocol.ChoiceCounts{Unmatched: outcome.Unmatched}.Warning())
 	}
 	return x.to.Message(batch.answer(stmt, s.Channel.Name, outcome.Overruled))
@@ -80,11 +85,11 @@ type choiceSubject struct {
 }
 
 func newChoiceBatch(stmt *ast.Subscription, s *write.BoundSubscription) *choiceBatch {
-	choice := tables.Choice{Kind: tables.KindOfRefusal(s.Reason), Reason: s.Reason}
+	choice := tables.Choice{Kind: tables.KindOfRefusal(s.Reason), Reason: s.Reason, IsUndated: s.IsUndated}
 	if stmt.Subscribe {
 		choice.Kind = tables.Subscribe
 	}
-	return &choiceBatch{common: consent.Report{Choice: choice, IsLatest: stmt.Time == nil, Channels: []string{s.Channel.Name}}}
+	return &choiceBatch{common: consent.Report{Choice: choice, IsLatest: stmt.Time == nil || s.IsUndated, IsStatement: true, Channels: []string{s.Channel.Name}}}
 }
 
 func (b *choiceBatch) add(contact, address string, time int64) {
@@ -102,6 +107,7 @@ func (b *choiceBatch) store(ctx context.Context, record consent.Record) (total c
 	slices.SortFunc(b.subjects, func(x, y choiceSubject) int {
 		return cmp.Or(cmp.Compare(x.address.Key, y.address.Key), cmp.Compare(y.time, x.time))
 	})
+	total.Lifted = map[string]int{}
 	for rest := b.subjects; len(rest) > 0; {
 		some := firstAddressesOf(rest)
 		rest = rest[len(some):]
@@ -118,6 +124,9 @@ func (b *choiceBatch) store(ctx context.Context, record consent.Record) (total c
 		}
 		total.Overruled += outcome.Overruled
 		total.Unmatched += outcome.Unmatched
+		for kind, addresses := range outcome.Lifted {
+			total.Lifted[kind] += addresses
+		}
 	}
 	return total, nil
 }

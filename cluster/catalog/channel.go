@@ -25,6 +25,9 @@ const VersionOfChoices = 12
 // VersionOfConsentScopes is the first version of the cluster whose programs know schema.Segment.ConsentOfContact.
 const VersionOfConsentScopes = 13
 
+// VersionOfChoiceHistory is the first version of the cluster in which choices have their times of recording, and can be taken back.
+const VersionOfChoiceHistory = 13
+
 // Channel is what a declared channel gives to its triggers. Of a definition it has only the receiver, if any, and in Guards the hours, the
 // zone, the cap and the rate. One that was handed out is never changed, only replaced.
 type Channel struct {

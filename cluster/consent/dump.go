@@ -101,6 +101,10 @@ func (r Record) Import(ctx context.Context, table string, texts []string) error 
 			for _, c := range choices {
 				// A choice from the future would outlast those that really come later. The clocks of two servers may differ a little.
 				c.Time = min(c.Time, e.clock+calendar.Second)
+				c.Recorded = min(c.Recorded, e.clock+calendar.Second)
+				if !e.keepsHistory {
+					c = withoutHistory(c)
+				}
 				e.add(key, c)
 			}
 		}

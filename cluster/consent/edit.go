@@ -20,6 +20,8 @@ type edit struct {
 	bySpelling bool
 	// isUpgrading says that the record may lack what an older release has left: see upgrade.go.
 	isUpgrading bool
+	// keepsHistory says that the cluster has catalog.VersionOfChoiceHistory.
+	keepsHistory bool
 }
 
 func (e *edit) choices(key int64) tables.Choices {
@@ -108,7 +110,7 @@ func (e *edit) asLatest(c tables.Choice, recipients ...scalar.Recipient) tables.
 	if e.messageTime != 0 && c.Refuses() {
 		c.Postdated = c.Time - madeAt
 	}
-	return c
+	return e.recordedAt(e.clock, c, recipients)
 }
 
 // link completes the choices from when only the address of a recipient was known, or only the person. byWrite says that a

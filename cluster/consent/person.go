@@ -186,7 +186,7 @@ func (r Record) leaveToAddresses(ctx context.Context, ids [][]byte, erases bool)
 		var rows []tables.Row
 		for _, id := range ids {
 			person := scalar.PersonKey(id)
-			choices := table.Choices(person).All
+			choices := table.Choices(person).Stored()
 			for _, c := range choices {
 				if c.Address != 0 && c.Person != 0 {
 					rows = append(rows, tables.ErasureRow(c.Address, c.Person))

@@ -91,6 +91,7 @@ func (r Record) newEdit(name string) *edit {
 	return &edit{
 		name: name, stored: r.table(name), changed: map[int64]tables.Choices{}, clock: r.node.Clock(r.base),
 		bySpelling: !r.hasPersons(), isUpgrading: r.needsUpgrade(),
+		keepsHistory: r.node.Catalog().ClusterVersion() >= catalog.VersionOfChoiceHistory,
 	}
 }
 

@@ -22,7 +22,9 @@ type Report struct {
 	tables.Choice
 	// IsLatest says that it has no time, and overrules what is stored.
 	IsLatest bool
-	Channels []string // nil for all, including later ones
+	// IsStatement says that it is no retry of a message or an event.
+	IsStatement bool
+	Channels    []string // nil for all, including later ones
 
 	// At is its address. If that is blank, it is the one that Contact has on each channel.
 	At scalar.Address
@@ -31,13 +33,15 @@ type Report struct {
 	// Others are further contacts with whom it stays.
 	Others []string
 
-	isForFormerAddress bool // Contact has another one than At on the channel at hand
+	isForFormerAddress bool  // Contact has another one than At on the channel at hand
+	arrived            int64 // ms; the same for all channels
 }
 
 // Outcome counts the addresses of some reports for one channel.
 type Outcome struct {
-	Overruled int // a later choice says the opposite
-	Unmatched int // no contact has them
+	Overruled int            // a later choice says the opposite
+	Unmatched int            // no contact has them
+	Lifted    map[string]int // by the kind of the refusal that a SUBSCRIBE has ended
 }
 
 // ReportsAtOnce bounds the ids of one read, and the rows of one edit. A report takes about 2 KiB while it is stored.
@@ -51,6 +55,11 @@ func (r Record) Store(ctx context.Context, reports []Report) (total Outcome, _ e
 	// The stored choices decide the times of these, and a channel may just have been declared through another node.
 	if err := cmp.Or(r.node.SyncCatalog(ctx), r.open(ctx)); err != nil {
 		return total, err
+	}
+	total.Lifted = map[string]int{}
+	clock := r.node.Clock(r.base)
+	for i := range reports {
+		reports[i].arrived = clock
 	}
 	for some := range slices.Chunk(reports, ReportsAtOnce) {
 		if err := r.resolve(ctx, some); err != nil {
@@ -148,6 +157,7 @@ func (r Record) addReports(ctx context.Context, e *edit, all []Report, outcome *
 		if !counted[report.At.Key] {
 			counted[report.At.Key] = true
 			outcome.count(e, report, len(holders[report.At.Key]))
+			outcome.countLifted(e, report, holders[report.At.Key])
 		}
 	}
 	for _, c := range named {
@@ -173,6 +183,24 @@ func (o *Outcome) count(e *edit, report *Report, holders int) {
 	}
 }
 
+func (o *Outcome) countLifted(e *edit, report *Report, holders []contact) {
+	if report.Kind != tables.Subscribe {
+		return
+	}
+	kinds := map[tables.ChoiceKind]bool{}
+	for _, c := range append(slices.Clip(holders), contact{Recipient: scalar.Recipient{Address: report.At}}) {
+		left := e.standing(c.Recipient).Refusals()
+		for _, refusal := range e.stored.Standing(c.Recipient).Refusals() {
+			if !slices.Contains(left, refusal) {
+				kinds[refusal.Kind] = true
+			}
+		}
+	}
+	for kind := range kinds {
+		o.Lifted[kind.String()]++
+	}
+}
+
 func (e *edit) addReport(report *Report, holders []contact) {
 	recipients := []scalar.Recipient{{Address: report.At}}
 	if report.Contact != "" {
@@ -181,8 +209,10 @@ func (e *edit) addReport(report *Report, holders []contact) {
 	for _, id := range report.Others {
 		recipients = append(recipients, scalar.Recipient{Person: personKey(id), Address: report.At})
 	}
-	for i := 0; i < len(holders) && report.isForHolders() && !e.isStoredAtAddress(report); i++ {
-		recipients = append(recipients, holders[i].Recipient)
+	for i := 0; i < len(holders) && report.isForHolders(); i++ {
+		if !e.isStoredAtAddress(report) || report.IsStatement && e.choices(holders[i].Person).Knows(report.Choice) {
+			recipients = append(recipients, holders[i].Recipient)
+		}
 	}
 
 	c := report.Choice
@@ -203,10 +233,16 @@ func (e *edit) addReport(report *Report, holders []contact) {
 	} else if c.Refuses() && c.Origin != "" {
 		c = e.asLatestInSecond(c, recipients[0])
 	}
+	c = e.recordedOnce(report, c, recipients)
 	// The address may have subscribed since, before anybody knew whose it is.
 	lifter, lifted := e.standing(recipients[0]).Address.Lifter(c, report.At.Medium)
 	if c.Refuses() && lifted && lifter.Kind == tables.Subscribe {
 		if !report.isForFormerAddress {
+			// The address keeps it, in case that SUBSCRIBE is taken back.
+			if e.keepsHistory && lifter.Person == 0 {
+				c.Person = 0
+				e.record(c, scalar.Recipient{Address: report.At})
+			}
 			return
 		}
 		// If the contact was still there at that time, their own row has the SUBSCRIBE too.

@@ -107,7 +107,7 @@ func (c *comparison) compareChannel(ctx context.Context, definition *schema.Segm
 			c.absent = append(c.absent, strings.Clone(id))
 		}
 		switch {
-		case restored.hasWithdrawn(e, was):
+		case restored.hasWithdrawn(e, was), e.hasTakenBackNo(was.Person):
 		case noes.has(was.Person), isAbsent && noes.has(was.Address.Key):
 			restored.withdraw(e, was.Recipient, true)
 		case e.wasRenewed(was, inBackup) && !restored.refuses(e, was):

@@ -2,8 +2,12 @@ package protocol
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/musterdb/muster/query/phrase"
 )
 
 // ChoiceCounts are the numbers in the answer to UNSUBSCRIBE or SUBSCRIBE. A client that sends a file in parts adds them up.
@@ -12,9 +16,12 @@ type ChoiceCounts struct {
 	Overruled int // by a later choice
 	Blank     int
 	Unmatched int // addresses that no contact has
+	// Lifted counts, by its kind, the addresses at which SUBSCRIBE has ended a refusal.
+	Lifted map[string]int
 }
 
 const (
+	liftedPrefix    = "this has lifted "
 	overruledClause = " left as before, because of a later word"
 	blankClause     = " without an address"
 	unmatchedClause = " no contact; the choice still applies to contacts who come later"
@@ -47,6 +54,25 @@ func (c ChoiceCounts) Warning() string {
 	return strconv.Itoa(c.Unmatched) + " addresses match" + unmatchedClause
 }
 
+// LiftedWarning tells of the lifted refusals.
+func (c ChoiceCounts) LiftedWarning() string {
+	var counts []string
+	for _, kind := range slices.Sorted(maps.Keys(c.Lifted)) {
+		counts = append(counts, phrase.Counted(uint64(c.Lifted[kind]), kind))
+	}
+	return liftedPrefix + strings.Join(counts, ", ")
+}
+
+func (c *ChoiceCounts) addLifted(counts string) {
+	if c.Lifted == nil {
+		c.Lifted = map[string]int{}
+	}
+	for count := range strings.SplitSeq(counts, ", ") {
+		_, kinds, _ := strings.Cut(count, " ")
+		c.Lifted[strings.TrimSuffix(kinds, "s")] += leadingNumber(count)
+	}
+}
+
 // Add adds the numbers of an answer, and returns the warnings that have none of them.
 func (c *ChoiceCounts) Add(answer string, warnings []string) (others []string) {
 	for i, clause := range strings.Split(answer, "; ") {
@@ -62,6 +88,8 @@ func (c *ChoiceCounts) Add(answer string, warnings []string) (others []string) {
 	for _, warning := range warnings {
 		if n := leadingNumber(warning); warning == (ChoiceCounts{Unmatched: n}).Warning() {
 			c.Unmatched += n
+		} else if counts, ok := strings.CutPrefix(warning, liftedPrefix); ok {
+			c.addLifted(counts)
 		} else {
 			others = append(others, warning)
 		}

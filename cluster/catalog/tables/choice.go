@@ -80,6 +80,14 @@ type Choice struct {
 	IsAdopted bool
 	// Postdated is by how many ms the Time of a message's no was moved, so that it follows the true consent that it has replaced.
 	Postdated int64
+	// Recorded is when the server got it, in ms; 0 before data format 17. All copies of a choice have the same.
+	Recorded int64
+	// FoldedSince is set if it stands for several repetitions, and is the Recorded of their first.
+	FoldedSince int64
+	// IsUndated says that it comes from a list without dates, so it was made at some time before Time.
+	IsUndated bool
+	// IsTombstone says that it was taken back.
+	IsTombstone bool
 
 	// These are kept only in the row of a person. Address is 0 while none is known.
 	Address int64
@@ -93,7 +101,7 @@ func (c Choice) MadeAt() int64 { return c.Time - c.Postdated }
 func (c Choice) Refuses() bool { return c.Kind >= Unsubscribe && c.Kind <= Withdrawal }
 
 // Removes says whether the choice only takes others out of a row.
-func (c Choice) Removes() bool { return c.Kind == Erasure || c.Kind == Retraction }
+func (c Choice) Removes() bool { return c.Kind == Erasure || c.Kind == Retraction || c.IsTombstone }
 
 // IsOptIn says whether the choice is a person's own yes, with a date.
 func (c Choice) IsOptIn() bool { return c.Kind == OptIn || c.Kind == SignUp || c.Kind == Return }
@@ -114,6 +122,9 @@ func (c Choice) IsUnconfirmed() bool { return c.Kind == Withdrawal && c.Reason =
 
 // IsReaction says whether reports count the choice as an unsubscribe.
 func (c Choice) IsReaction() bool {
+	if c.IsUndated {
+		return false
+	}
 	return c.Kind == Unsubscribe && c.Reason != ReasonMerged && c.Reason != ReasonKeptByRestore || c.Kind == Complaint
 }
 
@@ -152,23 +163,36 @@ func (c Choice) lifts(refusal Choice, inRowOfPerson bool) bool {
 	return c.Topic == "" || isSameTopic
 }
 
-// replaces says whether a choice makes another needless: it says the same, no earlier.
+// replaces says whether a choice makes another needless.
 func (c Choice) replaces(other Choice) bool {
 	// An adoption may be undone, so nothing else must depend on it.
 	if c.IsAdopted {
 		return c == other
 	}
-	if c.Stay != 0 && (other.Stay == 0 || other.Stay > c.Stay) || c.IsRepeat && !other.IsRepeat {
+	if c.endsBefore(other) || c.IsRepeat && !other.IsRepeat {
 		return false
 	}
 	// The upgrade finds the event of which an older release has kept only the time.
 	if other.Origin == UnknownOrigin && c.IsFromProvider() {
 		return c.Time == other.Time && c.Refuses() == other.Refuses()
 	}
+	if c.Recorded != 0 || other.Recorded != 0 {
+		return c.includes(other)
+	}
+	return c.subsumes(other) // as the nodes and the logs of data format 16 have it
+}
+
+// endsBefore says whether a departure can end a choice, and leave another.
+func (c Choice) endsBefore(other Choice) bool {
+	return c.Stay != 0 && (other.Stay == 0 || other.Stay > c.Stay)
+}
+
+// subsumes says whether a choice says the same as another, no earlier.
+func (c Choice) subsumes(other Choice) bool {
 	isSameAddress := c.Address == other.Address && c.Medium == other.Medium
 	addsAddress := other.Address == 0 && c.Address != 0 && other.Covers(c.Medium)
 	return c.Kind == other.Kind && c.Person == other.Person && c.Origin == other.Origin && c.Topic == other.Topic &&
-		(isSameAddress || addsAddress) && c.Time >= other.Time && c.MadeAt() >= other.MadeAt()
+		(isSameAddress || addsAddress) && c.Time >= other.Time && c.MadeAt() >= other.MadeAt() && !c.endsBefore(other)
 }
 
 // retracts says whether a Retraction removes a choice.
@@ -179,8 +203,9 @@ func (c Choice) retracts(other Choice) bool {
 
 // Choices is the content of a row. It is never changed in place.
 type Choices struct {
-	OfPerson bool
-	All      []Choice // the latest first
+	OfPerson  bool
+	All       []Choice // the latest first
+	TakenBack []Choice // tombstones, in the same order
 }
 
 // Lifter returns the choice that has ended a refusal for the addresses of a medium.
@@ -232,6 +257,9 @@ func (cs Choices) With(more ...Choice) Choices {
 			c.Medium = scalar.OtherMedium
 		}
 		switch {
+		case c.IsTombstone:
+			cs = cs.withTombstone(c).bounded()
+		case cs.hasTakenBack(c):
 		case c.Kind == Erasure:
 			cs = cs.without(c.Person)
 		case c.Kind == Retraction:
@@ -239,7 +267,7 @@ func (cs Choices) With(more ...Choice) Choices {
 		case !slices.ContainsFunc(cs.All, func(stored Choice) bool { return stored.replaces(c) }):
 			cs.All = append(slices.DeleteFunc(slices.Clone(cs.All), c.replaces), c)
 			slices.SortFunc(cs.All, latestFirst)
-			cs = cs.bounded()
+			cs = cs.folded(c).bounded()
 		}
 	}
 	return cs
@@ -248,7 +276,8 @@ func (cs Choices) With(more ...Choice) Choices {
 func latestFirst(a, b Choice) int {
 	return cmp.Or(cmp.Compare(b.Time, a.Time), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Person, b.Person), cmp.Compare(a.Address, b.Address),
 		cmp.Compare(a.Medium, b.Medium), cmp.Compare(a.Origin, b.Origin), cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Stay, b.Stay),
-		cmp.Compare(a.flags(), b.flags()), cmp.Compare(a.Postdated, b.Postdated), cmp.Compare(a.Reason, b.Reason))
+		cmp.Compare(a.flags(), b.flags()), cmp.Compare(a.Postdated, b.Postdated), cmp.Compare(b.Recorded, a.Recorded),
+		cmp.Compare(a.FoldedSince, b.FoldedSince), cmp.Compare(a.Reason, b.Reason))
 }
 
 // without returns what the erasure of a person leaves: their standing refusals and opt-ins, as those of the address.
@@ -269,7 +298,7 @@ func (cs Choices) without(person int64) Choices {
 			left = left.With(c)
 		}
 	}
-	return left
+	return left.withTombstonesAfterErasure(cs.TakenBack, person)
 }
 
 // maxChoices bounds a row, such as that of a placeholder which thousands of contacts have as their address.
@@ -278,6 +307,8 @@ const maxChoices = 64
 // bounded makes room in a full row, and lifts nothing by that. It first forgets all that does not stand. If that is not enough, the
 // oldest refusals become one that only SUBSCRIBE lifts.
 func (cs Choices) bounded() Choices {
+	room := max(0, maxChoices-len(cs.All))
+	cs.TakenBack = cs.TakenBack[:min(room, len(cs.TakenBack))]
 	if len(cs.All) <= maxChoices {
 		return cs
 	}
@@ -301,10 +332,14 @@ func (s Standing) Refusals() []Choice {
 	return append(s.Address.Standing(s.Medium), s.Person.Standing(s.Medium)...)
 }
 
-// Deciding returns the refusal that is the hardest to lift, or else the latest choice that lifts any, or the zero Choice. For a contact
-// without consent, withdrawals are left out, since they would only say so again.
+// telling is Refusals. For a contact without consent, withdrawals are left out, since they would only say so again.
+func (s Standing) telling(consents bool) []Choice {
+	return slices.DeleteFunc(s.Refusals(), func(c Choice) bool { return !consents && c.IsConsentValue() })
+}
+
+// Deciding returns the telling refusal that is the hardest to lift, or else the latest choice that lifts any, or the zero Choice.
 func (s Standing) Deciding(consents bool) Choice {
-	refusals := slices.DeleteFunc(s.Refusals(), func(c Choice) bool { return !consents && c.IsConsentValue() })
+	refusals := s.telling(consents)
 	if len(refusals) > 0 {
 		rank := func(c Choice) int {
 			return slices.Index([]ChoiceKind{Complaint, Unsubscribe, Block, Withdrawal}, c.Kind)

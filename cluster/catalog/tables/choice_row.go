@@ -2,6 +2,7 @@ package tables
 
 import (
 	"encoding/base64"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -22,12 +23,16 @@ const UpgradedKey = -1
 // MaxChoiceText bounds the reason, the origin and the topic of a choice, in bytes. A full row then fits into schema.MaxTableRow.
 const MaxChoiceText = 200
 
-// The flags of a choice. Its first byte has the first two, above its kind and medium. The others are rare, and follow a stay of 0.
+// The flags of a choice. Its first byte has the first two, above its kind and medium. The others follow a stay of 0.
 const (
 	isRepeat    = 1 << 6
 	stayFollows = 1 << 7
 	isAdopted   = 1 << 8
 	isPostdated = 1 << 9
+	isRecorded  = 1 << 10
+	isFolded    = 1 << 11
+	isUndated   = 1 << 12
+	isTombstone = 1 << 13
 )
 
 func (c Choice) flags() (flags uint16) {
@@ -40,6 +45,18 @@ func (c Choice) flags() (flags uint16) {
 	if c.Postdated != 0 {
 		flags |= isPostdated
 	}
+	if c.Recorded != 0 {
+		flags |= isRecorded
+	}
+	if c.FoldedSince != 0 {
+		flags |= isFolded
+	}
+	if c.IsUndated {
+		flags |= isUndated
+	}
+	if c.IsTombstone {
+		flags |= isTombstone
+	}
 	if c.Stay != 0 || flags>>8 != 0 {
 		flags |= stayFollows
 	}
@@ -50,15 +67,21 @@ func (c Choice) flags() (flags uint16) {
 func (c Choice) encodeHead(e *section.Encoder) {
 	flags := c.flags()
 	e.Byte(byte(c.Kind) | byte(c.Medium)<<4 | byte(flags))
-	if rare := byte(flags >> 8); rare != 0 {
+	if more := byte(flags >> 8); more != 0 {
 		e.Uint(0)
-		e.Byte(rare)
+		e.Byte(more)
 	}
 	if flags&stayFollows != 0 {
 		e.Uint(uint64(c.Stay))
 	}
 	if flags&isPostdated != 0 {
 		e.Uint(uint64(c.Postdated))
+	}
+	if flags&isRecorded != 0 {
+		e.Uint(uint64(c.Recorded))
+	}
+	if flags&isFolded != 0 {
+		e.Uint(uint64(c.FoldedSince))
 	}
 }
 
@@ -75,6 +98,14 @@ func decodeHead(d *section.Decoder) Choice {
 	if head&isPostdated != 0 {
 		c.Postdated = int64(d.Uint())
 	}
+	if head&isRecorded != 0 {
+		c.Recorded = int64(d.Uint())
+	}
+	if head&isFolded != 0 {
+		c.FoldedSince = int64(d.Uint())
+	}
+	c.IsUndated = head&isUndated != 0
+	c.IsTombstone = head&isTombstone != 0
 	c.IsRepeat = head&isRepeat != 0
 	c.IsAdopted = head&isAdopted != 0
 	return c
@@ -83,7 +114,7 @@ func decodeHead(d *section.Decoder) Choice {
 // Encode returns the choices as a text of letters, digits, - and _.
 func (cs Choices) Encode() string {
 	var e section.Encoder
-	for _, c := range cs.All {
+	for _, c := range cs.Stored() {
 		c.encodeHead(&e)
 		e.Uint(uint64(c.Time))
 		e.Uint(uint64(-c.Person))
@@ -107,7 +138,7 @@ func DecodeChoices(encoded string) (all []Choice, ok bool) {
 		c.Reason = string(d.Bytes(MaxChoiceText))
 		c.Origin = string(d.Bytes(MaxChoiceText))
 		c.Topic = string(d.Bytes(MaxChoiceText))
-		if c.Kind == 0 || c.Kind >= endOfKinds || c.Medium > scalar.Phone || c.Person > 0 || c.Address < 0 || c.Stay < 0 || c.Postdated < 0 {
+		if c.Kind == 0 || c.Kind >= endOfKinds || c.Medium > scalar.Phone || c.Person > 0 || min(c.Address, c.Stay, c.Postdated, c.Recorded, c.FoldedSince) < 0 {
 			return nil, false
 		}
 		all = append(all, c)
@@ -117,7 +148,7 @@ func DecodeChoices(encoded string) (all []Choice, ok bool) {
 
 // Row returns the row of some choices, of which there is at least one.
 func (cs Choices) Row(key int64) Row {
-	return refusalRow(key, len(cs.StandingAnywhere()) > 0, encodedMark+cs.Encode(), cs.All[0].Time)
+	return refusalRow(key, len(cs.StandingAnywhere()) > 0, encodedMark+cs.Encode(), cs.Stored()[0].Time)
 }
 
 // ErasureRow returns the change that takes a person out of the row with a key.
@@ -159,7 +190,11 @@ func readChoices(key int64, column func(int) schema.Value) storedChoices {
 	text := column(schema.RefusalReasonColumn).S
 	if encoded, isMarked := strings.CutPrefix(text, encodedMark); isMarked {
 		if all, ok := DecodeChoices(encoded); ok {
-			return storedChoices{Choices: Choices{OfPerson: key < 0, All: all}}
+			row := Choices{OfPerson: key < 0, All: all}
+			if i := slices.IndexFunc(all, func(c Choice) bool { return c.IsTombstone }); i >= 0 {
+				row.All, row.TakenBack = all[:i:i], all[i:]
+			}
+			return storedChoices{Choices: row}
 		}
 	}
 	c := Choice{Kind: Subscribe, Reason: text, Origin: UnknownOrigin, Time: column(schema.RefusalTimeColumn).I}

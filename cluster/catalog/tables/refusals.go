@@ -35,6 +35,9 @@ func keyOfRefusals(key string) int64 {
 // Choices returns those about an address, or of a person.
 func (t *Table) Choices(key int64) Choices { return choicesIn(t.rows(), key).Choices }
 
+// HasChoices says whether an address or a person has a row.
+func (t *Table) HasChoices(key int64) bool { return t.Has(strconv.FormatInt(key, 10)) }
+
 // IsUpgraded says whether the table CommonRefusals has the row UpgradedKey.
 func (t *Table) IsUpgraded() bool { return t.Has(strconv.Itoa(UpgradedKey)) }
 
@@ -138,10 +141,10 @@ func (t *Table) addChoices(e *Edit, r *Row, done *Done) error {
 		}
 		return t.apply(e, &Change{}, r, done)
 	}
-	switch joined := old.With(added.All...); {
-	case !old.isPlain && slices.Equal(joined.All, old.All):
+	switch joined := old.With(slices.Concat(added.TakenBack, added.All)...); {
+	case !old.isPlain && slices.Equal(joined.Stored(), old.Stored()):
 		return nil
-	case len(joined.All) == 0:
+	case len(joined.Stored()) == 0:
 		return t.apply(e, &Change{Delete: true}, r, done)
 	default:
 		return t.apply(e, &Change{}, new(joined.Row(key)), done)

@@ -1,12 +1,15 @@
 package load
 
 import (
+	"errors"
 	"fmt"
 	"math"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/musterdb/muster/cluster/client"
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
@@ -50,6 +53,21 @@ func (s *choiceSet) add(row choiceRow) {
 // AskChoices runs a statement, and returns its answer and its warnings.
 type AskChoices func(*ast.Subscription) (message string, warnings []string, _ error)
 
+// markingUndated sends a part without times AT NULL, so that reports do not take it for a reaction to the last mail.
+func (ask AskChoices) markingUndated(part *ast.Subscription) (message string, warnings []string, err error) {
+	if part.Time != nil {
+		return ask(part)
+	}
+	marked := *part
+	marked.Time = &ast.Literal{Kind: ast.LitNull}
+	message, warnings, err = ask(&marked)
+	// A server before data format 17 refuses that. Any other mistake is refused again.
+	if refusal, ok := errors.AsType[*client.ServerError](err); ok && refusal.Status == http.StatusBadRequest {
+		return ask(part)
+	}
+	return message, warnings, err
+}
+
 // ChoicesReport says what a file of addresses did.
 type ChoicesReport struct {
 	Message string
@@ -65,7 +83,7 @@ func (c *choiceLoad) send(ask AskChoices) (*ChoicesReport, error) {
 		for len(rows) > 0 && !c.dryRun {
 			part := c.nextPart(rows)
 			rows = rows[len(part.Addresses):]
-			message, warnings, err := ask(part)
+			message, warnings, err := ask.markingUndated(part)
 			if err != nil {
 				return nil, err
 			}
@@ -110,6 +128,9 @@ func (c *choiceLoad) reportOf(total protocol.ChoiceCounts, notes []string) *Choi
 	}
 	if total.Unmatched > 0 {
 		notes = append(notes, total.Warning())
+	}
+	if len(total.Lifted) > 0 {
+		notes = append(notes, total.LiftedWarning())
 	}
 	if c.blank > 0 {
 		notes = append(notes, counted(c.blank, "row")+" without an address")

@@ -10,6 +10,7 @@ import (
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -212,7 +213,7 @@ func (f *finder) table(name ast.Ident, alias *ast.Ident) table {
 	case slices.Contains(f.hidden, name.Name):
 	case name.Name == bind.ContactsTable:
 		t.column = "id"
-	case hasContacts:
+	case hasContacts, names.IsChoices(f.sch, name.Name):
 		t.column = "contact"
 	}
 	if alias != nil {

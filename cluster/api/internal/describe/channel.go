@@ -11,6 +11,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/scalar"
@@ -33,7 +34,9 @@ var (
 		{"channel", textColumn}, {"address", textColumn}, {"reachable", boolColumn}, {"consent", boolColumn}, {"refused", boolColumn},
 		{"reason", textColumn}, {"since", timeColumn}, {"origin", textColumn}, {"topic", textColumn},
 	}
-	refusalColumns = []column{{"contact", textColumn}, {"address", textColumn}, {"reason", textColumn}, {"since", timeColumn}}
+	refusalColumns = []column{
+		{"contact", textColumn}, {"address", textColumn}, {"reason", textColumn}, {"since", timeColumn}, {"first_reason", textColumn}, {"first_since", timeColumn},
+	}
 )
 
 // ChannelText is TriggerText for a channel, with CREATE alone.
@@ -181,6 +184,9 @@ func (x *Statement) showRefusals(ctx context.Context, stmt *ast.ShowRefusals) er
 	if err != nil {
 		return err
 	}
+	if err := x.warnOfUnlisted(ctx, q, sch, table); err != nil {
+		return err
+	}
 	columns := schemaOf(refusalColumns)
 	if err := x.beginBeforeRead(ctx, sch, columns); err != nil {
 		return err
@@ -191,10 +197,34 @@ func (x *Statement) showRefusals(ctx context.Context, stmt *ast.ShowRefusals) er
 		var rows [][]any
 		for i := range ids.Len() {
 			standing := table.Standing(scalar.RecipientOf(ids.Value(i), addresses.Value(i))).InScopeOf(ch)
-			if choice := standing.Deciding(consents.IsValid(i) && consents.Value(i)); choice.Refuses() {
-				rows = append(rows, []any{ids.Value(i), addresses.Value(i), choice.Reason, arrow.Timestamp(choice.Time)})
+			hasConsent := consents.IsValid(i) && consents.Value(i)
+			if choice := standing.Deciding(hasConsent); choice.Refuses() {
+				first := standing.Earliest(hasConsent)
+				rows = append(rows, []any{ids.Value(i), addresses.Value(i), choice.Reason, arrow.Timestamp(choice.Time), first.Reason, arrow.Timestamp(first.Time)})
 			}
 		}
 		return x.record(columns, rows)
 	})
+}
+
+// warnOfUnlisted counts the refused addresses that the query of showRefusals lacks. Some formats take warnings only before the rows.
+func (x *Statement) warnOfUnlisted(ctx context.Context, q *plan.Query, sch *schema.Schema, table *tables.Table) error {
+	listed := map[int64]bool{}
+	err := x.Node.Select(ctx, q, sch, func(rec arrow.Record) error {
+		addresses := rec.Column(1).(*array.String)
+		for i := range addresses.Len() {
+			address := scalar.AddressOf([]byte(addresses.Value(i)))
+			for _, key := range slices.Compact([]int64{address.Key, address.Spelled}) {
+				if (tables.Standing{Address: table.Choices(key)}).Deciding(false).Refuses() {
+					listed[key] = true
+				}
+			}
+		}
+		return nil
+	})
+	if unlisted := table.CountRefused() - int64(len(listed)); err == nil && unlisted > 0 {
+		x.Warn(fmt.Sprintf("the list lacks %d of the refused addresses, which no contact has; only their hashes are stored, "+
+			"so take them from your suppression files or your provider", unlisted))
+	}
+	return err
 }

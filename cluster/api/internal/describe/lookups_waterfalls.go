@@ -18,6 +18,9 @@ import (
 const keysShown = 20
 
 func tableKind(t *schema.Table) string {
+	if t.Refusals {
+		return "table"
+	}
 	if t.List() {
 		return "list"
 	}

@@ -4,7 +4,10 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/auth"
+	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -20,6 +23,27 @@ func OfShowChannels(s *ast.ShowChannels) Rule {
 func OfSubscription(s *ast.Subscription) Rule {
 	verb, _ := s.Words()
 	return Base(verb, auth.Ingest|when(s.Where != nil, auth.Read))
+}
+
+// PermitChoices refuses a caller who may not read the choices in some tables of refusals. Even without addresses, those of a hidden
+// channel would let the caller test a guess of one, by unsubscribing it.
+func (p Policy) PermitChoices(channels []string) error {
+	if !p.Roles.Has(auth.Read) {
+		return needsRead("a SELECT from " + names.ChoicesTable)
+	}
+	if p.Mask == nil || !slices.ContainsFunc(channels, p.Mask.hidesChoices) {
+		return nil
+	}
+	return diag.New(diag.Forbidden, diag.Span{}, "the choices of a channel that may depend on a PERSONAL attribute need the role personal").
+		WithHint("name another channel with WHERE channel = 'name', or ask an administrator for the role")
+}
+
+func (m *Mask) hidesChoices(channel string) bool {
+	if channel == tables.CommonRefusals { // it is listed with the addresses of all channels
+		return slices.ContainsFunc(m.sch.Channels, func(ch schema.Segment) bool { return m.Segment(ch.ID) })
+	}
+	ch, isDeclared := m.sch.Channel(channel)
+	return !isDeclared || m.Segment(ch.ID) // nothing records what a dropped one has read
 }
 
 // channel refuses a declared channel whose address or consent is hidden.

@@ -1,0 +1,49 @@
+package consent
+
+import (
+	"slices"
+
+	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/engine/scalar"
+)
+
+// The time of recording tells a choice from others that say the same, so that it can be taken back alone.
+
+// recordedAt gives a new choice about some recipients its time of recording, if all nodes can read that.
+func (e *edit) recordedAt(clock int64, c tables.Choice, recipients []scalar.Recipient) tables.Choice {
+	if !e.keepsHistory {
+		return withoutHistory(c)
+	}
+	c.Recorded = clock
+	// It must not pass for one that was taken back, whatever the clocks say.
+	for _, r := range recipients {
+		for _, tombstone := range slices.Concat(e.choices(r.Person).TakenBack, e.choices(r.Address.Key).TakenBack) {
+			c.Recorded = max(c.Recorded, tombstone.Recorded+1)
+		}
+	}
+	return c
+}
+
+// recordedOnce is recordedAt for the choice of a dated report. A message or an event that comes again is the same choice. A statement
+// is always a new one, since it may be the right file after a wrong one.
+func (e *edit) recordedOnce(report *Report, c tables.Choice, recipients []scalar.Recipient) tables.Choice {
+	if c.Recorded != 0 {
+		return c
+	}
+	if !report.IsStatement {
+		stored := slices.Concat(e.choices(recipients[0].Person).All, e.choices(report.At.Key).All)
+		if i := slices.IndexFunc(stored, c.Repeats); i >= 0 {
+			c.Recorded = stored[i].Recorded
+			return c
+		}
+	}
+	return e.recordedAt(report.arrived, c, recipients)
+}
+
+// withoutHistory returns a choice as it is stored before catalog.VersionOfChoiceHistory.
+func withoutHistory(c tables.Choice) tables.Choice {
+	c.Recorded = 0
+	c.FoldedSince = 0
+	c.IsUndated = false
+	return c
+}
