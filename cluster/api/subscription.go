@@ -150,7 +150,23 @@ func (b *choiceBatch) answer(stmt *ast.Subscription, channel string, overruled i
 			last = subject.address.Key
 		}
 	}
-	return protocol.ChoiceCounts{Recorded: addresses - overruled, Overruled: overruled, Blank: b.blank}.Answer(stmt.Subscribe, channel)
+	counts := protocol.ChoiceCounts{Recorded: addresses - overruled, Overruled: overruled, Blank: b.blank, Kind: b.kindOfRefusal(stmt)}
+	return counts.Answer(stmt.Subscribe, channel)
+}
+
+// kindOfRefusal returns nothing for SUBSCRIBE.
+func (b *choiceBatch) kindOfRefusal(stmt *ast.Subscription) string {
+	switch {
+	case stmt.Subscribe:
+		return ""
+	case b.common.Kind == tables.Block:
+		return "a block of the address alone"
+	case b.common.Kind == tables.Complaint:
+		return "a complaint"
+	case stmt.Reason != nil:
+		return "an unsubscribe, as is every reason but 'bounced', 'suppressed' and 'complained'"
+	}
+	return "an unsubscribe"
 }
 
 // addWrittenAddresses reads each address as the channel's attribute would: an INT has lost the + and the zeros before a telephone number.

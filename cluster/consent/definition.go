@@ -108,7 +108,8 @@ func (ch *channel) succeed(ctx context.Context, old *channel) error {
 // linkStored is link for a contact that has had its address for some time.
 func (e *edit) linkStored(c contact) {
 	if c.Address.Key != 0 {
-		e.link(c.Recipient, false)
+		e.linkOldRefusals(c)
+		e.link(c.Recipient)
 	}
 }
 

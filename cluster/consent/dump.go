@@ -17,7 +17,7 @@ import (
 
 // A dump has each row of the record as a text, which UNSUBSCRIBE ADDRESS takes in place of an address. It may be the template for a
 // base in which other people have the same ids. So it has what an erasure of everybody would leave, and of the persons only those whose
-// address no channel knows. The others get their refusals again with their addresses.
+// address no channel knows. The others are blocked by their addresses.
 
 const dumpedMark = "muster-choices:"
 

@@ -13,7 +13,9 @@ type edit struct {
 	name    string
 	stored  *tables.Table
 	changed map[int64]tables.Choices
-	clock   int64
+	// retractions are stored before the changed rows, since those can only add.
+	retractions []tables.Row
+	clock       int64
 	// messageTime is when the message at hand was made, or 0. Its consent is later than the values that it has replaced, and no other choice.
 	messageTime int64
 	// bySpelling says that some node may look for a phone number only as it is spelled.
@@ -52,6 +54,13 @@ func (e *edit) add(key int64, more ...tables.Choice) {
 	if next.OfPerson {
 		e.liftAtAddresses(key, next, more)
 	}
+}
+
+// retract takes a refusal out of one row.
+func (e *edit) retract(key int64, refusal tables.Choice) {
+	e.retractions = append(e.retractions, tables.RetractionRow(key, refusal))
+	refusal.Kind = tables.Retraction
+	e.changed[key] = e.choices(key).With(refusal)
 }
 
 // liftAtAddresses ends each refusal that a person has taken back at its address too. The address may be a former one, and its row does
@@ -113,9 +122,9 @@ func (e *edit) asLatest(c tables.Choice, recipients ...scalar.Recipient) tables.
 	return e.recordedAt(e.clock, c, recipients)
 }
 
-// link completes the choices from when only the address of a recipient was known, or only the person. byWrite says that a
-// write has just given them the address, so they did not have it when it refused.
-func (e *edit) link(r scalar.Recipient, byWrite bool) {
+// link completes the choices from before the address of a person was known. It gives them no refusal of the address: whoever had that
+// when it refused has a copy already, and anybody else may have it by mistake.
+func (e *edit) link(r scalar.Recipient) {
 	s := e.standing(r)
 	for _, c := range s.Person.All {
 		if c.Address == 0 && c.Covers(r.Address.Medium) && !c.IsUnconfirmed() {
@@ -125,7 +134,7 @@ func (e *edit) link(r scalar.Recipient, byWrite bool) {
 	}
 	for _, c := range s.Address.Standing(s.Medium) {
 		if c.Person == 0 && !c.IsConsentValue() {
-			e.linkRefusal(c, r, byWrite)
+			e.record(c, scalar.Recipient{Address: r.Address}) // it may be stored under only one spelling
 		}
 	}
 	// The address may have subscribed as somebody else's.
@@ -137,20 +146,6 @@ func (e *edit) link(r scalar.Recipient, byWrite bool) {
 			e.record(c, r)
 		}
 	}
-}
-
-// linkRefusal gives a person a refusal of their address. One that they have adopted before remains an adoption.
-func (e *edit) linkRefusal(c tables.Choice, r scalar.Recipient, isAdoption bool) {
-	e.record(c, scalar.Recipient{Address: r.Address}) // it may be stored under only one spelling
-	if c.IsOfAddress() {
-		return
-	}
-	c.Address = r.Address.Key
-	c.Medium = r.Address.Medium
-	adopted := c
-	adopted.IsAdopted = true
-	c.IsAdopted = isAdoption || slices.Contains(e.choices(r.Person).All, adopted)
-	e.add(r.Person, c)
 }
 
 // refusesElsewhere says whether a person has a standing refusal that was made at another address.
@@ -193,6 +188,7 @@ func (e *edit) bringRefusals(r scalar.Recipient, untilDeparture bool) {
 // depart ends the refusals that a person has only brought to the address that they leave. If that is blank, it may have been cleared
 // as a mistake, so they leave all earlier ones.
 func (e *edit) depart(from scalar.Address, to scalar.Recipient) {
+	isBack := slices.ContainsFunc(e.choices(to.Person).All, func(c tables.Choice) bool { return c.Address == to.Address.Key })
 	for _, c := range e.choices(to.Person).All {
 		left := scalar.Recipient{Address: from}
 		if from.Key == 0 {
@@ -200,6 +196,20 @@ func (e *edit) depart(from scalar.Address, to scalar.Recipient) {
 		}
 		if c.Stay != 0 && c.Address == left.Address.Key && c.Address != to.Address.Key {
 			e.record(tables.Choice{Kind: tables.Departure, Person: c.Person, Stay: e.standing(left).Address.CurrentStay(c.Person)}, left)
+			// At any other address, the id of a deleted contact may be somebody else's by now.
+			if isBack {
+				e.reclaim(to.Person, c.Address, tables.Choices{})
+			}
+		}
+	}
+}
+
+// reclaim frees an address of the refusals that a person had only brought there, and has left behind by a deletion. Those that stand in
+// an earlier state of the row stay.
+func (e *edit) reclaim(person, address int64, earlier tables.Choices) {
+	for _, c := range e.choices(address).All {
+		if c.IsAdopted && e.choices(person).Knows(c) && !slices.Contains(earlier.StandingAnywhere(), c) {
+			e.retract(address, c)
 		}
 	}
 }

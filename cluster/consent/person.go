@@ -63,7 +63,6 @@ func (e *edit) carry(source, target string) {
 			return later.Kind == tables.Subscribe && later.Time > c.MadeAt()
 		})
 		if c.Kind != tables.Subscribe && !isLifted {
-			c.IsAdopted = false // the merge declares that the address is the target's too
 			carried = append(carried, c)
 		}
 	}
@@ -81,7 +80,8 @@ func (ch *channel) merge(ctx context.Context, e *edit, sourceID, targetID string
 		return false, err
 	}
 	hasRefused := ch.holdsBack(e, target)
-	e.link(source.Recipient, false)
+	e.linkOldRefusals(source)
+	e.link(source.Recipient)
 	e.carry(sourceID, targetID)
 	ch.noteFormerConsent(e, source, target.Person)
 	switch {

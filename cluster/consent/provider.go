@@ -59,6 +59,20 @@ func (r Record) FollowMove(ctx context.Context, src *catalog.Source, stay Stay) 
 	return err
 }
 
+// CameLater says whether a provider's report repeats a refusal that was recorded before a contact had its address.
+func (r Record) CameLater(report *Report, contact string) bool {
+	if !report.Refuses() || report.IsOfAddress() || !r.hasPersons() || r.needsUpgrade() {
+		return false
+	}
+	name := commonTable
+	if len(report.Channels) > 0 {
+		name = report.Channels[0]
+	}
+	table := r.table(name)
+	isRepeat := slices.ContainsFunc(table.Choices(report.At.Key).All, report.isStoredAs)
+	return isRepeat && !slices.ContainsFunc(table.Choices(personKey(contact)).All, report.isStoredAs)
+}
+
 // Lifted is a channel on which a refusal does not stand.
 type Lifted struct {
 	Channel *schema.Segment

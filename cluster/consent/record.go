@@ -97,8 +97,10 @@ func (r Record) newEdit(name string) *edit {
 
 // rows returns the changed ones, in a form that all nodes read.
 func (e *edit) rows() (rows []tables.Row) {
+	rows = slices.Clone(e.retractions)
 	for _, key := range slices.Sorted(maps.Keys(e.changed)) {
 		switch choices := e.changed[key]; {
+		case len(choices.All) == 0 && e.retractions != nil:
 		case !e.bySpelling:
 			rows = append(rows, choices.Row(key))
 		case !choices.OfPerson:

@@ -268,8 +268,14 @@ func (e *edit) addReport(report *Report, holders []contact) {
 func (e *edit) isStoredAtAddress(report *Report) bool {
 	return report.Refuses() && !report.IsLatest && slices.ContainsFunc(e.stored.Choices(report.At.Key).All, func(old tables.Choice) bool {
 		isOriginal := old.Person == 0 && !old.IsAdopted
-		return isOriginal && old.Kind == report.Kind && old.Time == report.Time && old.Origin == report.Origin && old.Topic == report.Topic
+		return isOriginal && report.isStoredAs(old)
 	})
+}
+
+// isStoredAs says whether a stored choice is that of a dated report. asLatestInSecond may have moved that of a provider.
+func (r *Report) isStoredAs(c tables.Choice) bool {
+	isSameTime := c.Time == r.Time || r.Origin != "" && c.Time-c.Time%calendar.Second == r.Time
+	return isSameTime && c.Kind == r.Kind && c.Origin == shortened(r.Origin) && c.Topic == shortened(r.Topic)
 }
 
 // shareWithHousemate gives a person's refusal to another contact at its address. The copy names nobody. Otherwise it would pass for

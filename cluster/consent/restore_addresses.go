@@ -27,12 +27,23 @@ func (o Observer) FollowAddresses(ctx context.Context, restored *schema.Schema, 
 	return all, err
 }
 
+// FindAdoptions implements a deprecated method of node.WriteObserver.
+func (Observer) FindAdoptions(context.Context, *schema.Schema, func(string) *tables.Table) ([]node.Adoptions, error) {
+	return nil, nil
+}
+
 func (ch *channel) followAddresses(ctx context.Context, inBackup *tables.Table) (changes node.AddressChanges, _ error) {
 	e := ch.newEdit(ch.definition.Name)
-	var returned []scalar.Recipient
+	var movers, returned []scalar.Recipient
+	hasOwner := map[int64]bool{} // of the addresses with choices
 	err := ch.scan(ctx, nil, func(_ string, c contact) {
-		e.linkLaterRefusals(c.Recipient, inBackup)
 		changes.EndedStays += e.endLaterStays(c.Recipient, inBackup)
+		if e.has(c.Address.Key) {
+			hasOwner[c.Address.Key] = true
+		}
+		if slices.ContainsFunc(e.choices(c.Person).All, func(old tables.Choice) bool { return old.Stay != 0 }) {
+			movers = append(movers, c.Recipient)
+		}
 		if c.answer == no { // otherwise the decline is all that is left of a no
 			e.liftOutdatedDecline(c)
 		}
@@ -40,21 +51,20 @@ func (ch *channel) followAddresses(ctx context.Context, inBackup *tables.Table) 
 			returned = append(returned, c.Recipient)
 		}
 	})
+	// An address without a contact keeps what was left there, since that person may come back to it under another id.
+	for _, r := range movers {
+		for _, c := range e.choices(r.Person).All {
+			if c.Stay != 0 && c.Address != r.Address.Key && hasOwner[c.Address] {
+				e.reclaim(r.Person, c.Address, inBackup.Choices(c.Address))
+			}
+		}
+	}
 	// This comes last, because the target of an undone merge also ends the stays of its source.
 	for _, r := range returned {
 		e.bringRefusals(r, true)
 	}
 	changes.Refusals = catalog.ChangeOfRefusals(e.name, e.rows())
 	return changes, err
-}
-
-// linkLaterRefusals gives a person the refusals since a backup that name only their address.
-func (e *edit) linkLaterRefusals(r scalar.Recipient, inBackup *tables.Table) {
-	for _, c := range e.standing(r).Address.Standing(r.Address.Medium) {
-		if c.Person == 0 && !c.IsConsentValue() && !inBackup.Standing(r).Address.Knows(c) {
-			e.linkRefusal(c, r, false)
-		}
-	}
 }
 
 // endLaterStays ends the refusals that a person has brought to other addresses since a backup, and counts these stays.

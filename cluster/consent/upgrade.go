@@ -96,6 +96,18 @@ func (ch *channel) linkAhead(ctx context.Context, contacts []contact) error {
 	})
 }
 
+// linkOldRefusals gives a contact the refusals of its address during the upgrade. Nothing says who had the address at their time.
+func (e *edit) linkOldRefusals(c contact) {
+	if !e.isUpgrading {
+		return
+	}
+	for _, refusal := range e.standing(c.Recipient).Address.Standing(c.Address.Medium) {
+		if refusal.Person == 0 && !refusal.IsConsentValue() {
+			e.record(refusal, c.Recipient)
+		}
+	}
+}
+
 // keepSubscription gives a person without choices the SUBSCRIBE of their address. It may lift an event that the upgrade has yet to add.
 func (e *edit) keepSubscription(c contact) {
 	if e.has(c.Person) {

@@ -59,7 +59,7 @@ func (ch *channel) withdraw(e *edit, r scalar.Recipient, isNew bool) {
 	// A shop writes its opt-outs into the consent too, and they have better dates.
 	known := e.choices(r.Person).All
 	if isNew || recorded == yes {
-		// A restore may take an adopted one away, with the copies at later addresses.
+		// One that an older release has inferred may be taken back, with the copies at later addresses.
 		known = slices.DeleteFunc(e.choices(r.Person).Standing(r.Address.Medium), func(c tables.Choice) bool { return c.IsAdopted || c.Stay != 0 })
 	}
 	if slices.ContainsFunc(known, func(c tables.Choice) bool {

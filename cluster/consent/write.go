@@ -140,7 +140,7 @@ func (w *consentWrite) follow(e *edit, was, is contact, writesConsent, writesAns
 		return
 	}
 	if was.Address.Key == 0 {
-		e.link(is.Recipient, w.writer != Merge)
+		e.link(is.Recipient)
 	}
 	e.liftOutdatedDecline(is)
 	switch {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/node/internal/backups"
@@ -21,7 +22,7 @@ type WriteObserver interface {
 	BeforeErasure(ctx context.Context, sch *schema.Schema, ids [][]byte) error
 	// CompareConsents finds the noes that a restore would undo.
 	CompareConsents(ctx context.Context, present, restored *schema.Schema, inBackup func(name string) *tables.Table) (ConsentChanges, error)
-	// FindAdoptions finds the refusals that contacts have only by writes since the backup. It changes nothing.
+	// Deprecated: contacts no longer adopt the refusals of an address, and nothing calls this.
 	FindAdoptions(ctx context.Context, restored *schema.Schema, inBackup func(name string) *tables.Table) ([]Adoptions, error)
 	// FollowAddresses finds what the restored addresses mean for the refusals since the backup. It changes nothing.
 	FollowAddresses(ctx context.Context, restored *schema.Schema, inBackup func(name string) *tables.Table) ([]AddressChanges, error)
@@ -50,14 +51,9 @@ func (h host) FollowAddresses(ctx context.Context, restored *schema.Schema, inBa
 }
 
 // Adoptions is the result of WriteObserver.FindAdoptions for one channel.
-type Adoptions = backups.Adoptions
-
-func (h host) FindAdoptions(ctx context.Context, restored *schema.Schema, inBackup func(name string) *tables.Table) ([]Adoptions, error) {
-	o, err := h.restoreObserver()
-	if err != nil {
-		return nil, err
-	}
-	return o.FindAdoptions(ctx, restored, inBackup)
+type Adoptions struct {
+	Undone, Kept []string
+	Retractions  catalog.Protection
 }
 
 // restoreObserver also serves a node that is still starting.

@@ -18,10 +18,13 @@ type ChoiceCounts struct {
 	Unmatched int // addresses that no contact has
 	// Lifted counts, by its kind, the addresses at which SUBSCRIBE has ended a refusal.
 	Lifted map[string]int
+	// Kind is what UNSUBSCRIBE has recorded, such as "a complaint". An older server does not say.
+	Kind string
 }
 
 const (
 	liftedPrefix    = "this has lifted "
+	kindClause      = "recorded as "
 	overruledClause = " left as before, because of a later word"
 	blankClause     = " without an address"
 	unmatchedClause = " no contact; the choice still applies to contacts who come later"
@@ -42,6 +45,9 @@ func (c ChoiceCounts) Answer(subscribes bool, channel string) string {
 	}
 	if c.Blank > 0 {
 		answer += "; " + strconv.Itoa(c.Blank) + blankClause
+	}
+	if c.Kind != "" {
+		answer += "; " + kindClause + c.Kind
 	}
 	return answer
 }
@@ -83,6 +89,8 @@ func (c *ChoiceCounts) Add(answer string, warnings []string) (others []string) {
 			c.Overruled += leadingNumber(clause)
 		case strings.HasSuffix(clause, blankClause):
 			c.Blank += leadingNumber(clause)
+		case strings.HasPrefix(clause, kindClause):
+			c.Kind = strings.TrimPrefix(clause, kindClause)
 		}
 	}
 	for _, warning := range warnings {

@@ -75,8 +75,8 @@ type Choice struct {
 	Stay int64
 	// IsRepeat says that it has no date of its own, and that another refusal stood already. Reports keep the time of that one.
 	IsRepeat bool
-	// IsAdopted says that the row has a refusal only by a write of contacts, which a restore can undo. A person adopts those of their
-	// first address, and an address those that a deleted contact had brought. A copy for any other reason has no mark.
+	// IsAdopted says that the row has a refusal only by a write of contacts. An address has it from a deleted contact that had brought it
+	// there. A person has it from data format 16, which copied the refusals of their first address.
 	IsAdopted bool
 	// Postdated is by how many ms the Time of a message's no was moved, so that it follows the true consent that it has replaced.
 	Postdated int64

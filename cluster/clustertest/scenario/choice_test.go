@@ -36,7 +36,7 @@ func TestANoHolds(t *testing.T) {
 		"a bounce after a no":        {channel + refuses + "UNSUBSCRIBE CONTACT 'a' FROM mail REASON 'bounced'; MERGE CONTACT 'a' INTO 'b'", ""},
 		"back at the new address":    {channel + refuses + moves + "SUBSCRIBE ADDRESS 'new@x' TO mail", "a b"},
 		"back by name":               {channel + refuses + moves + "SUBSCRIBE CONTACT 'a' TO mail", "a b twin"},
-		"before the contact":         {channel + "UNSUBSCRIBE ADDRESS 'c@x' FROM mail;" + arrives + "UPSERT CONTACT 'c' SET email = 'd@x'", "a b twin"},
+		"before the contact":         {channel + "UNSUBSCRIBE ADDRESS 'c@x' FROM mail;" + arrives + "UPSERT CONTACT 'c' SET email = 'd@x'", "a b c twin"},
 		"another definition":         {channel + refuses + "CREATE ATTRIBUTE long AS concat(email, '.example'); ALTER CHANNEL mail ADDRESS long", "b"},
 		"a consent lifts no refusal": {channel + refuses + saysNo + saysYes, "b"},
 		"older than a subscription":  {channel + "SUBSCRIBE ADDRESS 'c@x' TO mail;" + arrives + "UNSUBSCRIBE CONTACT 'c' FROM mail AT now() - 1d", "a b c twin"},

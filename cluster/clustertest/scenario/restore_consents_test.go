@@ -97,8 +97,9 @@ func TestRefusalsFollowRestoredAddresses(t *testing.T) {
 		f.do("UPDATE contacts SET email = 'b@x.example' WHERE id IN ('shifted', 'moved', 'no')")
 		f.do("UPSERT CONTACT 'nulled' SET email = NULL; UNSUBSCRIBE ADDRESS 'nulled@y.example' FROM mail")
 		goBack(id)
-		f.do("UPSERT CONTACT 'nulled' SET email = 'new@y.example'")
 		f.reaches("a", "b", "twin")
+		f.do("UPSERT CONTACT 'nulled' SET email = 'new@y.example'") // it did not have the address when that refused
+		f.reaches("a", "b", "nulled", "twin")
 	})
 }
 
@@ -180,7 +181,7 @@ func TestRestoreUndoesTheAdoptionOfAnOlderRefusal(t *testing.T) {
 	})
 }
 
-func TestEachRollbackFindsItsOwnAdoptions(t *testing.T) {
+func TestEachRollbackBlocksByItsOwnAddresses(t *testing.T) {
 	f := newRestoring(t)
 	f.addConsenting("heir", "opener", "renewed")
 	f.do("CREATE OR REPLACE CHANNEL mail ADDRESS email CONSENT (ok AND NOT DID open)")
@@ -195,12 +196,10 @@ func TestEachRollbackFindsItsOwnAdoptions(t *testing.T) {
 	f.reload("unknown@y.example", "unasked")
 	after := f.backUpBase("")
 	done := f.restore(node.OnlineRestore{Backup: before, Replace: true})
-	f.warns(done, `another address (1, beginning with ["unasked"])`)
 	f.warns(done, `after the backup (1, beginning with ["renewed"])`)
-	f.warns(done, `(4, beginning with ["blank" "heir" "opener" "renewed"])`)
 	f.reaches("a", "heir", "renewed", "twin")
 	waysBack["rollback"](f, after)
-	f.reaches("a", "twin")
+	f.reaches("a", "heir", "twin")
 	waysBack["rollback"](f, before)
 	f.reaches("a", "heir", "renewed", "twin")
 }

@@ -82,7 +82,24 @@ func (w *presetWrite) reportOf(msg *providerMessage, choice preset.Choice) conse
 	default:
 		report.Others = msg.alsoRefusing
 	}
+	w.spareLaterHolders(msg, &report)
 	return report
+}
+
+// spareLaterHolders keeps a repeated refusal from the contacts who got its address after it was recorded.
+func (w *presetWrite) spareLaterHolders(msg *providerMessage, report *consent.Report) {
+	if len(report.Others) == 0 {
+		return
+	}
+	record := consent.Of(w.node, w.sch)
+	report.Others = slices.DeleteFunc(slices.Clone(report.Others), func(id string) bool {
+		isCustomer := w.HasCustomers() && id == cmp.Or(msg.firstID, msg.Owner)
+		return !isCustomer && record.CameLater(report, id)
+	})
+	// Without a channel, only their attributes keep mail from the address.
+	if w.HasCustomers() && len(w.sch.Channels) > 0 {
+		msg.alsoRefusing = report.Others
+	}
 }
 
 // liftedAttributes returns those into which a record must not write its opt-out, because a channel that reads them has lifted it. An

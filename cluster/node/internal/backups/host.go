@@ -73,8 +73,6 @@ type Host interface {
 	UnfinishedErasures(ctx context.Context, sch *schema.Schema) ([]string, error)
 	// CompareConsents reads a base and its restored backup, and changes neither. inBackup returns a table of refusals as the backup has it.
 	CompareConsents(ctx context.Context, present, restored *schema.Schema, inBackup func(name string) *tables.Table) (ConsentChanges, error)
-	// FindAdoptions finds the refusals that contacts have only by writes since the backup. It changes nothing.
-	FindAdoptions(ctx context.Context, restored *schema.Schema, inBackup func(name string) *tables.Table) ([]Adoptions, error)
 	// FollowAddresses finds what the restored addresses mean for the refusals since the backup. It changes nothing.
 	FollowAddresses(ctx context.Context, restored *schema.Schema, inBackup func(name string) *tables.Table) ([]AddressChanges, error)
 	// CheckMemory returns an error while this node's memory is full.

@@ -25,12 +25,6 @@ type ConsentChanges struct {
 
 // keepLaterNoes needs the later channels and refusals in the restored base, and the erased contacts gone.
 func (o *onlineRestore) keepLaterNoes(ctx context.Context) error {
-	// This comes first, because the comparison leaves out those who refuse already.
-	if !o.isComplete() {
-		if err := o.protector.undoAdoptions(ctx, o.refusalsInBackup()); err != nil {
-			return err
-		}
-	}
 	if err := o.compareConsents(ctx); err != nil {
 		// A damaged base is a reason to restore it.
 		o.protector.note("the present consents could not be read, so some that are false may be true again: %v", err)
@@ -74,10 +68,10 @@ func (o *onlineRestore) keepRefusalsOfMerged(ctx context.Context) error {
 func (o *onlineRestore) finishNoes(ctx context.Context) {
 	var err error
 	if o.replaces != 0 {
-		if err := o.protector.retractAdoptions(ctx); err != nil { // the replaced base still had them
-			o.protector.note("contacts may still have the refusals of the addresses that they got after the backup; repeat the restore: %v", err)
-		}
 		err = o.keepRefusalsOfMerged(ctx)
+		for _, changes := range o.protector.addresses { // the replaced base still had what these remove
+			err = cmp.Or(err, o.protector.keepRefusals(ctx, nil, changes.Refusals))
+		}
 		for _, p := range o.consents.Missing {
 			p.IsNew = true
 			err = cmp.Or(err, o.protector.keepRefusals(ctx, nil, p))

@@ -24,6 +24,7 @@ func (pr *protector) followAddresses(ctx context.Context, inBackup refusalTables
 	if err != nil { // all refusals stand, so this must not keep a server from starting
 		pr.note("the restored addresses could not be read, so refusals stay at the addresses that contacts got after the backup: %v", err)
 	}
+	pr.addresses = all
 	for _, changes := range all {
 		if err := pr.keepRefusals(ctx, sch, changes.Refusals); err != nil {
 			return err

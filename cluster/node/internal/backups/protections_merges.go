@@ -73,9 +73,6 @@ func (pr *protector) keepInFolder(ctx context.Context, later []catalog.Protectio
 	if err := pr.recordRestoredMergers(ctx, inBackup, restoredAt); err != nil {
 		return err
 	}
-	if err := pr.undoAdoptions(ctx, inBackup); err != nil {
-		return err
-	}
 	return pr.followAddresses(ctx, inBackup)
 }
 

@@ -24,8 +24,8 @@ type protector struct {
 	closed map[string]bool
 	// stopped has the triggers, campaigns and sources that are not to be resumed, each with the reason.
 	stopped map[catalog.Subject]string
-	// adoptions are those that it has undone.
-	adoptions []Adoptions
+	// addresses has what followAddresses has changed.
+	addresses []AddressChanges
 }
 
 // silentReplay is the operation of the commands that repeat protections. Triggers have fired for these the first time, and would now

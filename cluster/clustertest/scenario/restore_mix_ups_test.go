@@ -63,7 +63,7 @@ func TestRestoreUndoesRandomMixUpsOfAddresses(t *testing.T) {
 	})
 }
 
-func TestRestoreTellsAnAdoptionFromAChoice(t *testing.T) {
+func TestRestoreKeepsOnlyTheRefusalsOfEarlierHolders(t *testing.T) {
 	forWaysBack(t, func(f *restoring, goBack func(string)) {
 		f.addConsenting("backdated", "duplicate", "merged", "erased", "housemate")
 		f.backUpBase("") // merges are recorded from now on
@@ -110,7 +110,7 @@ func TestRestoreUndoesOnlyWhatItsBackupShowsAsAMistake(t *testing.T) {
 		f.do("UPSERT CONTACT 'new' SET email = 'repeater@y.example'")
 		goBack(id)
 		f.addConsenting("new", "renumbered")
-		f.reaches("a", "b", "new", "twin")
+		f.reaches("a", "b", "mover", "new", "twin")
 	})
 }
 
