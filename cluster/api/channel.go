@@ -179,10 +179,22 @@ func (x *execution) putChannel(ctx context.Context, bound func(*schema.Schema) (
 		warnOfUnappliedEvents(ctx, x, next, next.Events, []schema.Segment{*definition})
 	}
 	answer := x.channelAnswer(c, sch) + got.Text(false)
+	if !isDeclared {
+		answer += inheritedRefusals(x, next, c.definition.Name)
+	}
 	if c.newSecret {
 		answer += "; its secret" + protocol.SecretFollows + c.channel.Secret
 	}
 	return x.to.Message(answer)
+}
+
+// inheritedRefusals returns the part of an answer that counts the refusals with which a channel begins.
+func inheritedRefusals(x *execution, sch *schema.Schema, channel string) string {
+	refusals := x.node.Tables(sch).Table(sch.Refusals(channel)).CountRefused()
+	if refusals == 0 || !x.policy(sch).MayKnow(refusals) {
+		return ""
+	}
+	return "; it inherits " + phrase.Counted(uint64(refusals), "refusal")
 }
 
 // warnOfUnappliedEvents tells the caller as much of consent.Record.UnappliedEvents as it may know.

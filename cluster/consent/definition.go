@@ -29,23 +29,11 @@ func (r Record) BeforeDefinition(ctx context.Context, definition *schema.Segment
 		return ch.addProviderHistory(ctx)
 	}
 	if _, isDeclared := r.base.Channel(definition.Name); !isDeclared {
-		if err := r.copyCommonChoices(ctx, definition.Name); err != nil {
+		if err := r.inherit(ctx, definition); err != nil {
 			return err
 		}
 	}
 	return ch.linkAll(ctx, func(e *edit, c contact) { e.linkStored(c) })
-}
-
-func (r Record) copyCommonChoices(ctx context.Context, table string) error {
-	var keys []int64
-	for key := range r.table(commonTable).AllChoices() {
-		if key != tables.UpgradedKey {
-			keys = append(keys, key)
-		}
-	}
-	return r.editKeys(ctx, table, keys, func(e *edit, key int64) {
-		e.add(key, r.table(commonTable).Choices(key).WithoutMergers().All...)
-	})
 }
 
 // AfterDefinitions follows the channels that are new since the record's schema, or read otherwise, be it through a segment or a named

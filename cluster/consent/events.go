@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strings"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/tables"
@@ -84,7 +83,7 @@ func choiceOfProvider(property func(name string) string) preset.Choice {
 // reportsOfProviders reads an event as a part of the providers' history, so that their later opt-ins lift its refusal.
 func (c *choiceEvents) reportsOfProviders(property func(name string) string, hasRole bool) (reports []Report) {
 	choice := choiceOfProvider(property)
-	first := FromProvider(c.providers[0], choice)
+	first := c.FromProvider(c.providers[0], choice)
 	switch {
 	case choice.Reason == "":
 		return nil
@@ -101,7 +100,7 @@ func (c *choiceEvents) reportsOfProviders(property func(name string) string, has
 		return []Report{first}
 	}
 	if named := c.channelsNamed(property); named != nil || hasRole {
-		report := FromProvider(c.providerOf(named), choice)
+		report := c.FromProvider(c.providerOf(named), choice)
 		report.Channels = named
 		for _, medium := range []scalar.Medium{scalar.Email, scalar.Phone, scalar.OtherMedium} {
 			report.Medium = medium
@@ -110,7 +109,7 @@ func (c *choiceEvents) reportsOfProviders(property func(name string) string, has
 		return reports
 	}
 	for _, src := range c.providers {
-		report := FromProvider(src, choice)
+		report := c.FromProvider(src, choice)
 		if !slices.ContainsFunc(reports, func(other Report) bool { return slices.Equal(other.Channels, report.Channels) }) {
 			reports = append(reports, report)
 		}
@@ -124,33 +123,9 @@ func (c *choiceEvents) providerOf(channels []string) *catalog.Source {
 	return c.providers[max(i, 0)]
 }
 
-// channelsNamed returns the channels of the mail that an event names, or nil.
+// channelsNamed returns the channels that an event names itself, or nil.
 func (c *choiceEvents) channelsNamed(property func(name string) string) []string {
-	channels := c.channelsOfMail(property(c.campaignBy()))
-	// A trigger that follows a campaign up repeats its name, and may send on another channel.
-	if ofTrigger := c.channelsOfMail(property("trigger")); len(ofTrigger) > 0 && !slices.Contains(channels, ofTrigger[0]) {
-		channels = ofTrigger
-	}
-	// This property may also say where the person has answered, so it narrows only to a channel of that mail.
-	ch, isDeclared := c.base.Channel(strings.ToLower(property("channel")))
-	switch {
-	case !isDeclared, channels == nil:
-		return channels
-	case slices.Contains(channels, ch.Name):
-		return []string{ch.Name}
-	}
-	return append(slices.Clip(channels), ch.Name)
-}
-
-// channelsOfMail returns the declared channels of a campaign or a trigger, or nil if there is none of that name.
-func (r Record) channelsOfMail(name string) []string {
-	if campaign, _ := r.node.Catalog().Campaign(r.base.Base, name); campaign != nil {
-		return campaign.Channels
-	}
-	if t := r.node.Catalog().Trigger(r.base.Base, name); t != nil && t.OnDeclaredChannel() {
-		return []string{t.Rules().Channel}
-	}
-	return nil
+	return c.channelsOf(naming{channel: property("channel"), campaign: property(c.campaignBy()), trigger: property("trigger")})
 }
 
 // reportsOfEvents returns the choices among the events of a write.

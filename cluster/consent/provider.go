@@ -45,7 +45,7 @@ func (r Record) FollowMove(ctx context.Context, src *catalog.Source, stay Stay) 
 	if err := r.node.SyncCatalog(ctx); err != nil {
 		return err
 	}
-	channels := FromProvider(src, preset.Choice{}).Channels
+	channels := r.FromProvider(src, preset.Choice{}).Channels
 	stored := r.table(cmp.Or(src.Options["channel"], commonTable)).Choices(stay.Address)
 	standing := stored.Standing(scalar.Email)
 	var reports []Report

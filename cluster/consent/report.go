@@ -311,7 +311,7 @@ func shortened(text string) string {
 func presetOf(src *catalog.Source) *preset.Preset { return preset.Named(src.Options["preset"]) }
 
 // FromProvider returns the report of a choice that a source with a preset has got, as yet without a contact.
-func FromProvider(src *catalog.Source, c preset.Choice) Report {
+func (r Record) FromProvider(src *catalog.Source, c preset.Choice) Report {
 	report := Report{At: scalar.AddressOf([]byte(c.Address))}
 	report.Choice = tables.Choice{Kind: tables.KindOfRefusal(c.Reason), Reason: c.Reason, Origin: src.Name, Topic: c.Topic, Time: c.Time, Medium: scalar.Email}
 	switch c.Reason {
@@ -323,11 +323,9 @@ func FromProvider(src *catalog.Source, c preset.Choice) Report {
 	case preset.Unblocked:
 		report.Kind = tables.Unblock
 	}
-	// The option names the channel of the provider's mails.
 	if c.IsPhone {
 		report.Medium = scalar.Phone
-	} else if channel := src.Options["channel"]; channel != "" {
-		report.Channels = []string{channel}
 	}
+	report.Channels = r.channelsOf(namingOfProvider(src, report.Choice, c.Campaign))
 	return report
 }

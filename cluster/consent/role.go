@@ -149,7 +149,7 @@ func (c *choiceEvents) selectorFor(ctx context.Context, channel string) (string,
 	return selector, err
 }
 
-// excludeOtherChannels returns further terms, which leave out the events that name a mail of another channel.
+// excludeOtherChannels returns further terms, which leave out the events that name only other channels.
 func (c *choiceEvents) excludeOtherChannels(ctx context.Context, channel string, terms []string) (exclusions []string, _ error) {
 	names := slices.DeleteFunc([]string{c.campaignBy(), "trigger", "channel"}, func(name string) bool {
 		p, _ := c.event.Prop(name)

@@ -59,7 +59,7 @@ func (r Record) readHistory(ctx context.Context, condition string, memory reserv
 				choice.Reason = strings.Clone(choice.Reason)
 				choice.Topic = strings.Clone(choice.Topic)
 				numbers[choice] = int32(len(h.meanings))
-				h.meanings = append(h.meanings, FromProvider(events.providers[0], choice))
+				h.meanings = append(h.meanings, r.FromProvider(events.providers[0], choice))
 			}
 			id := row.text("contact")
 			message := uint32(xxh3.HashString(cmp.Or(row.text("event_id"), id)))

@@ -191,7 +191,7 @@ func TestLoadedEventsOfAProvidersType(t *testing.T) {
 		{"declared", "kind = 'optout'", "false,false,false"},
 		{"declared", "kind = 'complained'", "false,false,true"},
 		{"bye", "campaign = 'letter', channel = 'sms'", "false,true,false"},
-		{"bye", "channel = 'sms'", "false,false,false"},
+		{"bye", "channel = 'sms'", "true,true,false"},
 	} {
 		p.must("shop", fmt.Sprintf("UPSERT CONTACT '%d' SET email = '%[1]d@x.example', phone = '+4860010%04[1]d'", i))
 		for day, properties := range strings.Split(c.history, ";") {

@@ -68,7 +68,7 @@ func (w *presetWrite) storeChoices(ctx context.Context) error {
 }
 
 func (w *presetWrite) reportOf(msg *providerMessage, choice preset.Choice) consent.Report {
-	report := consent.FromProvider(w.src, choice)
+	report := consent.Of(w.node, w.sch).FromProvider(w.src, choice)
 	switch {
 	case w.HasCustomers():
 		report.Contact = cmp.Or(msg.Owner, msg.customer.Owner)

@@ -7,7 +7,9 @@ type Choice struct {
 	Reason  string
 	// Topic is the group, stream, audience or topic, or empty for everything. Complaints and bounces have none.
 	Topic string
-	Time  int64 // ms; 0 if the provider does not say
+	// Campaign names the mail in which a topic was left, if the record does.
+	Campaign string
+	Time     int64 // ms; 0 if the provider does not say
 }
 
 // The reasons of choices.

@@ -53,7 +53,7 @@ func TestChoicesOfProviders(t *testing.T) {
 		var got strings.Builder
 		for _, m := range messages {
 			for _, choice := range m.Choices {
-				fmt.Fprint(&got, choice)
+				fmt.Fprintf(&got, "{%s %t %s %s %d}", choice.Address, choice.IsPhone, choice.Reason, choice.Topic, choice.Time)
 			}
 		}
 		if err != nil || got.String() != c.want {

@@ -86,6 +86,8 @@ func (e *mailEvent) choices() []Choice {
 		c.Topic = ""
 	case c.Reason == Subscribed && e.byStaff:
 		c.Reason = Unblocked
+	case c.Reason == Unsubscribed && c.Topic != "":
+		c.Campaign = e.campaign
 	}
 	return []Choice{c}
 }

@@ -1,0 +1,152 @@
+package consent
+
+import (
+	"context"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Which channels a choice is for.
+
+// naming is all that may name the channels of a choice. Each text may be empty, or the name of nothing.
+type naming struct {
+	channel           string // a property of its event
+	campaign, trigger string // of the mail that it answers
+	ofSource          string // the option channel of its source
+}
+
+// channelsOf returns the channels of a choice. If nothing names one it returns nil, which stands for all, including later ones.
+func (r Record) channelsOf(n naming) []string {
+	ofMail := r.channelsOfMail(n.campaign)
+	// A trigger that follows a campaign up repeats its name, and may send on another channel.
+	if ofTrigger := r.channelsOfMail(n.trigger); len(ofTrigger) > 0 && !slices.Contains(ofMail, ofTrigger[0]) {
+		ofMail = ofTrigger
+	}
+	named, isDeclared := r.base.Channel(n.channel)
+	switch {
+	case isDeclared && slices.Contains(ofMail, named.Name):
+		return []string{named.Name}
+	case isDeclared:
+		return append(slices.Clip(ofMail), named.Name)
+	case ofMail == nil && n.ofSource != "":
+		return []string{n.ofSource}
+	}
+	return ofMail
+}
+
+// channelsOfMail returns the declared channels of a campaign or a trigger, or nil if there is none of that name.
+func (r Record) channelsOfMail(name string) []string {
+	if name == "" {
+		return nil
+	}
+	if campaign, _ := r.node.Catalog().Campaign(r.base.Base, name); campaign != nil {
+		return campaign.Channels
+	}
+	if t := r.node.Catalog().Trigger(r.base.Base, name); t != nil && t.OnDeclaredChannel() {
+		return []string{t.Rules().Channel}
+	}
+	return nil
+}
+
+// namingOfProvider takes the campaign of a preset.Choice.
+func namingOfProvider(src *catalog.Source, c tables.Choice, campaign string) naming {
+	switch {
+	case c.Medium != scalar.Email: // the option names the channel of the provider's mails
+		return naming{}
+	case c.Kind == tables.OptIn && c.Topic != "": // it lifts only the leaving of its topic, wherever that went
+		return naming{}
+	}
+	return naming{campaign: campaign, ofSource: src.Options["channel"]}
+}
+
+// inheritance selects the choices of the common table with which a new channel begins.
+type inheritance struct {
+	Record
+	channel string
+	sources map[string]*catalog.Source // those that name a channel by now
+	// peers are the tables of the channels with the same address.
+	peers []*tables.Table
+	// emails has the addresses whose medium the row of a person tells. A shop also reports phone numbers.
+	emails sortedKeys
+}
+
+// inherit copies the common choices into the table of a new channel.
+func (r Record) inherit(ctx context.Context, definition *schema.Segment) error {
+	in := inheritance{Record: r, channel: definition.Name, sources: map[string]*catalog.Source{}}
+	for _, src := range r.node.Catalog().Sources(r.base.Base) {
+		if presetOf(src) != nil && src.Options["channel"] != "" {
+			in.sources[shortened(src.Name)] = src
+		}
+	}
+	var keys []int64
+	for key, choices := range r.table(commonTable).AllChoices() {
+		if key != tables.UpgradedKey {
+			keys = append(keys, key)
+		}
+		for _, c := range choices.All {
+			if c.Medium == scalar.Email && in.sources[c.Origin] != nil {
+				in.emails = append(in.emails, c.Address)
+			}
+		}
+	}
+	slices.Sort(in.emails)
+	for _, peer := range r.base.Channels {
+		if peer.Address == definition.Address {
+			in.peers = append(in.peers, r.table(peer.Name))
+		}
+	}
+	return r.editKeys(ctx, definition.Name, keys, in.copyRow)
+}
+
+func (in *inheritance) copyRow(e *edit, key int64) {
+	var inherited []tables.Choice
+	for _, c := range in.table(commonTable).Choices(key).WithoutMergers().All {
+		switch subscription, isLifted := in.subscriptionAfter(key, c); {
+		case !in.isForChannel(key, c):
+		case !isLifted:
+			inherited = append(inherited, c)
+		case c.Kind == tables.Unsubscribe && c.IsFromProvider():
+			// The provider may repeat it. The SUBSCRIBE itself was for other channels, and would lift more than this.
+			c.Kind = tables.Return
+			c.Time = subscription.Time
+			c.Reason = subscription.Reason
+			inherited = append(inherited, c)
+		}
+	}
+	e.add(key, inherited...)
+}
+
+// isForChannel says whether the channel would get a choice if its source reported it now.
+func (in *inheritance) isForChannel(key int64, c tables.Choice) bool {
+	src := in.sources[c.Origin]
+	if src == nil {
+		return true
+	}
+	if isOfAddress := key > 0; isOfAddress && (!presetOf(src).HasCustomers() || in.emails.has(key)) {
+		c.Medium = scalar.Email
+	}
+	channels := in.channelsOf(namingOfProvider(src, c, ""))
+	return channels == nil || slices.Contains(channels, in.channel)
+}
+
+// subscriptionAfter returns a SUBSCRIBE that has lifted a refusal, unless that still stands on one of the peers.
+func (in *inheritance) subscriptionAfter(key int64, refusal tables.Choice) (subscription tables.Choice, found bool) {
+	if !refusal.Refuses() {
+		return subscription, false
+	}
+	for _, peer := range in.peers {
+		choices := peer.Choices(key)
+		lifter, isLifted := choices.Lifter(refusal, refusal.Medium)
+		if !isLifted && len(choices.StandingAnywhere()) > 0 {
+			return subscription, false
+		}
+		if isLifted && lifter.Kind == tables.Subscribe {
+			subscription, found = lifter, true
+		}
+	}
+	return subscription, found
+}
