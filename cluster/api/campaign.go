@@ -12,6 +12,7 @@ import (
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -123,5 +124,7 @@ func (x campaignCaller) Preview(groups []*campaign.Group, version uint64) error 
 }
 
 func (x campaignCaller) Warn(text string) { x.warnOf(text) }
+
+func (x campaignCaller) WarnWithHint(w diag.Warning) { x.addWarning(w) }
 
 func (x campaignCaller) WarnOfPassiveEvent(event string) { warnOfPassiveEvents(x.execution, "", event) }

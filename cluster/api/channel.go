@@ -177,6 +177,7 @@ func (x *execution) putChannel(ctx context.Context, bound func(*schema.Schema) (
 	}
 	if definition, exists := next.Channel(c.definition.Name); exists && isRedefined {
 		warnOfUnappliedEvents(ctx, x, next, next.Events, []schema.Segment{*definition})
+		warnOfHeldBack(ctx, x, next, definition)
 	}
 	answer := x.channelAnswer(c, sch) + got.Text(false)
 	if !isDeclared {
@@ -186,6 +187,19 @@ func (x *execution) putChannel(ctx context.Context, bound func(*schema.Schema) (
 		answer += "; its secret" + protocol.SecretFollows + c.channel.Secret
 	}
 	return x.to.Message(answer)
+}
+
+// warnOfHeldBack makes a warning of a failure too, since the channel is stored.
+func warnOfHeldBack(ctx context.Context, x *execution, sch *schema.Schema, ch *schema.Segment) {
+	if p := x.policy(sch); !p.Roles.Has(auth.Read) || p.Mask.Segment(ch.ID) {
+		return
+	}
+	heldBack, err := consent.Of(x.node, sch).HeldBack(ctx, ch.Name, "TRUE", campaignCaller{x}.Base(sch).Query)
+	if err != nil {
+		x.warnOf(fmt.Sprintf("the subscribers whom a false consent holds back could not be counted (%v); a campaign's dry run counts them too", err))
+	} else if heldBack != nil {
+		x.addWarning(*heldBack)
+	}
 }
 
 // inheritedRefusals returns the part of an answer that counts the refusals with which a channel begins.

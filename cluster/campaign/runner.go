@@ -41,6 +41,7 @@ type Caller interface {
 	Message(text string) error
 	Preview(groups []*Group, version uint64) error
 	Warn(text string)
+	WarnWithHint(diag.Warning)
 	WarnOfPassiveEvent(event string)
 }
 

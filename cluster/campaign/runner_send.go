@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/consent"
 	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/calendar"
@@ -73,6 +74,13 @@ func (r Runner) preview(ctx context.Context, c Stored) error {
 	for _, name := range c.Channels {
 		if channel := r.Node.Catalog().Channel(c.Base, name); channel != nil && channel.Rules().Cap.Given() {
 			r.Caller.Warn(fmt.Sprintf("the cap of the channel %s is applied when each message is due, so the recipients include those whom it will hold back", name))
+		}
+		heldBack, err := consent.Of(r.Node, p.Schema).HeldBack(ctx, name, p.audience(), p.beforePlan)
+		if err != nil {
+			return err
+		}
+		if heldBack != nil {
+			r.Caller.WarnWithHint(*heldBack)
 		}
 	}
 	return r.Caller.Preview(groups, c.Version)

@@ -1,0 +1,49 @@
+package consent
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/apache/arrow/go/v17/arrow/array"
+
+	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// HeldBack warns of the contacts of an audience whom a channel would reach with consent_scope = 'contact', and only then. It returns nil
+// if there are none. bindText binds a query to the record's schema, with the rights of whoever is told.
+func (r Record) HeldBack(ctx context.Context, channel, audience string, bindText func(string) (*plan.Query, error)) (*diag.Warning, error) {
+	ch, isDeclared := r.base.Channel(channel)
+	table := r.table(channel)
+	if !isDeclared || ch.ConsentOfContact || table.Len() == 0 {
+		return nil, nil
+	}
+	name := phrase.WholeName(ch.Name)
+	q, err := bindText(fmt.Sprintf("SELECT id, concat(%s, '') AS address FROM contacts WHERE (%s) AND (%s) AND NOT REACHABLE BY %s",
+		phrase.WholeName(ch.Address), audience, ch.Text, name))
+	if err != nil {
+		return nil, err
+	}
+	var heldBack uint64
+	err = r.node.Select(ctx, q, r.base, func(rec arrow.Record) error {
+		ids, addresses := rec.Column(0).(*array.String), rec.Column(1).(*array.String)
+		for i := range ids.Len() {
+			recipient := scalar.RecipientOf(ids.Value(i), addresses.Value(i))
+			if recipient.Address.Key != 0 && !table.RefusesBy(schema.ContactRefusedColumn, recipient) && table.Refuses(recipient) {
+				heldBack++
+			}
+		}
+		return nil
+	})
+	if err != nil || heldBack == 0 {
+		return nil, err
+	}
+	return &diag.Warning{
+		Msg:  fmt.Sprintf("the channel %s holds back %s because of another contact's false consent", name, phrase.Counted(heldBack, "subscriber")),
+		Hint: fmt.Sprintf("if a false consent concerns only its own contact, run: ALTER CHANNEL %s SET (consent_scope = 'contact')", name),
+	}, nil
+}
