@@ -145,7 +145,7 @@ func (r Record) addReports(ctx context.Context, e *edit, all []Report, outcome *
 			keys = append(keys, report.At.Key)
 		}
 	}
-	holders, idsOfHolders, err := ch.readHolders(ctx, keys, 1)
+	holders, idsOfHolders, err := r.holdersFor(ctx, ch, keys)
 	if err != nil {
 		return nil, err
 	}
@@ -164,6 +164,31 @@ func (r Record) addReports(ctx context.Context, e *edit, all []Report, outcome *
 		e.readdress(c.Recipient)
 	}
 	return append(ids, idsOfHolders...), nil
+}
+
+// holdersFor is readHolders for the channel of a table. Without one it asks all channels, since a later one cannot tell who had an address.
+func (r Record) holdersFor(ctx context.Context, ch *channel, keys []int64) (_ map[int64][]contact, ids []string, _ error) {
+	if ch != nil || len(keys) == 0 {
+		return ch.readHolders(ctx, keys, 1)
+	}
+	channels, err := r.channels()
+	all := map[int64][]contact{}
+	isAsked := map[string]bool{}
+	for _, other := range channels {
+		if isAsked[other.definition.Address] || !other.isIndexed() {
+			continue
+		}
+		isAsked[other.definition.Address] = true
+		holders, some, err := other.readHolders(ctx, slices.Clone(keys), 1)
+		if err != nil {
+			return nil, nil, err
+		}
+		for key, contacts := range holders {
+			all[key] = append(all[key], contacts...)
+		}
+		ids = append(ids, some...)
+	}
+	return all, ids, err
 }
 
 func (r *Report) isFor(table string) bool {
