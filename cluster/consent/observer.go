@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -55,15 +56,15 @@ func (o Observer) BeforeWrite(ctx context.Context, sch *schema.Schema, parts []c
 	if _, err := r.Store(ctx, slices.Clone(events)); err != nil {
 		return nil, err
 	}
-	writes, err := r.beginConsentWrites(ctx, parts, isLoad)
-	if err != nil || len(writes)+len(events) == 0 {
+	contacts, err := r.beginConsentWrites(ctx, parts, isLoad)
+	if err != nil || contacts == nil && len(events) == 0 {
 		return nil, err
 	}
 	return func() error {
 		// The write may have created the contact of an event, under an id that was erased.
 		_, err := r.Store(ctx, events)
-		for _, w := range writes {
-			err = cmp.Or(err, w.end(ctx))
+		if contacts != nil {
+			err = cmp.Or(err, contacts.end(ctx))
 		}
 		return err
 	}, nil
@@ -87,7 +88,8 @@ func (r Record) channels() (all []*channel, _ error) {
 	return all, nil
 }
 
-func (r Record) beginConsentWrites(ctx context.Context, parts []change.Part, isLoad bool) (writes []*consentWrite, _ error) {
+// beginConsentWrites returns nil if the write sets no address and no consent.
+func (r Record) beginConsentWrites(ctx context.Context, parts []change.Part, isLoad bool) (*contactsWrite, error) {
 	hasContacts := slices.ContainsFunc(parts, func(part change.Part) bool {
 		upsert, ok := part.(*change.Upsert)
 		return ok && len(upsert.Cols) > 0
@@ -96,12 +98,17 @@ func (r Record) beginConsentWrites(ctx context.Context, parts []change.Part, isL
 		return nil, nil
 	}
 	channels, err := r.channels()
-	for _, ch := range channels {
-		if w := (&consentWrite{channel: ch, rows: rowsThatWrite(parts, ch.attributes())}); w.rows != nil {
-			w.writer = writerOf(ctx)
-			writes = append(writes, w)
-			err = cmp.Or(err, w.begin(ctx, isLoad))
-		}
+	if err != nil || channels == nil {
+		return nil, err
 	}
-	return writes, err
+	var attrs []plan.Attr
+	for _, ch := range channels {
+		attrs = append(attrs, ch.attributes()...)
+	}
+	rows := rowsThatWrite(parts, attrs)
+	if rows == nil {
+		return nil, nil
+	}
+	w := &contactsWrite{Record: r, addresses: map[string]*newAddresses{}}
+	return w, w.begin(ctx, channels, rows, isLoad)
 }

@@ -105,13 +105,18 @@ func (ch *channel) attributes() []plan.Attr {
 }
 
 func (r *rowReader) read(row writtenRow) contact {
+	address := r.readAddress(row)
+	isYes := r.holds(r.isYes)
+	return contact{scalar.RecipientOf(row.id, address), answerOf(isYes, !isYes && r.holds(r.isNo))}
+}
+
+func (r *rowReader) readAddress(row writtenRow) string {
 	r.writtenRow = row
 	var address scalar.Value
 	if r.address != nil {
 		address, _ = r.address.Value(r) // what cannot be computed is blank
 	}
-	isYes := r.holds(r.isYes)
-	return contact{scalar.RecipientOf(row.id, address.S), answerOf(isYes, !isYes && r.holds(r.isNo))}
+	return address.S
 }
 
 func (r *rowReader) holds(x *scalar.Expr) bool {

@@ -19,8 +19,9 @@ type consentWrite struct {
 	writer Writer
 }
 
-// begin runs before the write. isLoad says that no trigger fires before the write is acknowledged.
-func (w *consentWrite) begin(ctx context.Context, isLoad bool) error {
+// begin runs before the write. isLoad says that no trigger fires before the write is acknowledged. taken has the keys of the
+// addresses that further rows give to new contacts, as far as others have them already.
+func (w *consentWrite) begin(ctx context.Context, isLoad bool, taken []int64) error {
 	reader, err := w.newRowReader()
 	if err != nil {
 		return err
@@ -34,7 +35,7 @@ func (w *consentWrite) begin(ctx context.Context, isLoad bool) error {
 	}
 	var decliners []string
 	err = w.edit(ctx, w.definition.Name, func(e *edit) (err error) {
-		var newAddresses []int64
+		entered := slices.Clone(taken)
 		for i, row := range w.rows {
 			was := w.before[i]
 			if isLoad && !was.exists() {
@@ -51,14 +52,21 @@ func (w *consentWrite) begin(ctx context.Context, isLoad bool) error {
 				e.noteEarlierConsent(was.Person)
 			}
 			if !isLoad && written.Address.Key != was.Address.Key {
-				newAddresses = append(newAddresses, written.Address.Key)
+				entered = append(entered, written.Address.Key)
 			}
 		}
 		// The write may fire a trigger at once, which must find the no of whoever has the address already.
-		decliners, err = w.withdrawAt(ctx, e, newAddresses, 1)
+		decliners, err = w.withdrawAt(ctx, e, entered, 1)
 		return err
 	})
 	return cmp.Or(err, w.checkDeclines(ctx, decliners))
+}
+
+// addNew adds a row whose contact did not exist before the write.
+func (w *consentWrite) addNew(row writtenRow) {
+	w.open = append(w.open, len(w.rows))
+	w.rows = append(w.rows, row)
+	w.before = append(w.before, contact{})
 }
 
 // readAfter returns the contact of each row, once the write is done.

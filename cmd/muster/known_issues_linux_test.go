@@ -183,32 +183,6 @@ func TestKnownIssueStartExceedsMemory(t *testing.T) {
 	fixture.KnownIssue(t, fits, true, false)
 }
 
-// The bytes that the server allocates stand for its work, since they hardly depend on the machine. They grow about half as
-// fast as the processor time.
-func TestKnownIssueChannelsSlowLoads(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED: -short: loads 200,000 contacts")
-	}
-	rows := []byte("id,email,ok")
-	for i := range 100_000 {
-		rows = fmt.Appendf(rows, "\nc%d,c%d@example.com,%t", i, i, i%3 > 0)
-	}
-	allocatedWith := func(channels int) int {
-		s := startMeasured(t, 1000)
-		s.run(exitOK, "CREATE BASE shop; CREATE ATTRIBUTE email TEXT; CREATE ATTRIBUTE ok BOOL")
-		for i := range channels {
-			s.run(exitOK, fmt.Sprintf("CREATE CHANNEL mail%d ADDRESS email CONSENT (ok)", i))
-		}
-		before := s.metricInMiB("go_memstats_alloc_bytes_total")
-		s.run(exitOK, fmt.Sprintf("COPY contacts FROM '%s'", s.file("contacts.csv", string(rows))))
-		return s.metricInMiB("go_memstats_alloc_bytes_total") - before
-	}
-	without, withThree := allocatedWith(0), allocatedWith(3)
-	t.Logf("a load allocates %d MiB without a channel, and %d with three", without, withThree)
-	isAtMostDoubled := withThree <= 2*without
-	fixture.KnownIssue(t, isAtMostDoubled, true, false)
-}
-
 func TestKnownIssueFullStoreCannotBePruned(t *testing.T) {
 	if testing.Short() {
 		t.Skip("SKIPPED: -short: fills a volume")

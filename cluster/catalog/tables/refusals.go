@@ -3,6 +3,7 @@ package tables
 import (
 	"errors"
 	"iter"
+	"math/bits"
 	"slices"
 	"strconv"
 	"strings"
@@ -36,7 +37,26 @@ func keyOfRefusals(key string) int64 {
 func (t *Table) Choices(key int64) Choices { return choicesIn(t.rows(), key).Choices }
 
 // HasChoices says whether an address or a person has a row.
-func (t *Table) HasChoices(key int64) bool { return t.Has(strconv.FormatInt(key, 10)) }
+func (t *Table) HasChoices(key int64) bool {
+	var room [20]byte
+	return t.rows().get(string(strconv.AppendInt(room[:0], key, 10))).exists()
+}
+
+// KeyTest returns a test of whether the table has a row, for about so many keys. If it has fewer rows than that, a filter of their keys
+// saves most searches.
+func (t *Table) KeyTest(keys int) func(key int64) bool {
+	if t.Len() > keys {
+		return t.HasChoices
+	}
+	r := t.rows()
+	filter := make([]uint64, 1<<bits.Len(uint(t.Len()/2)))
+	mask := int64(len(filter) - 1)
+	for e := range r.all {
+		key := keyOfRefusals(r.key(e))
+		filter[key>>6&mask] |= 1 << (key & 63)
+	}
+	return func(key int64) bool { return filter[key>>6&mask]>>(key&63)&1 != 0 && t.HasChoices(key) }
+}
 
 // IsUpgraded says whether the table CommonRefusals has the row UpgradedKey.
 func (t *Table) IsUpgraded() bool { return t.Has(strconv.Itoa(UpgradedKey)) }
