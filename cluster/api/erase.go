@@ -11,6 +11,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/cluster/auth"
+	"github.com/musterdb/muster/cluster/consent"
 	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/exec/eval"
@@ -291,7 +292,11 @@ func (x *execution) suppress(ctx context.Context, sch *schema.Schema, ids []stri
 	if err := x.node.DropVersionsQuoting(ctx, sch.Base, slices.Concat(had...)); err != nil {
 		return nil, err
 	}
-	return names, x.node.Suppress(ctx, sch, values)
+	// The suppression comes first, so that a channel which is created meanwhile finds it.
+	if err := x.node.Suppress(ctx, sch, values); err != nil {
+		return nil, err
+	}
+	return names, consent.Of(x.node, sch).Suppress(ctx, values)
 }
 
 // valuesToSuppress returns for each of some attributes the texts that contacts have in it, and how many of them have none.
@@ -369,6 +374,9 @@ func (x *execution) unsuppress(ctx context.Context, stmt *ast.Unsuppress) error 
 	// ledger of the backups.
 	if known != nil {
 		err = x.node.Unsuppress(ctx, sch, values)
+	}
+	if err == nil {
+		err = consent.Of(x.node, sch).Unsuppress(ctx, values)
 	}
 	return x.confirm(err, "%s lifted", phrase.Counted(lifted, "suppression"))
 }

@@ -101,16 +101,20 @@ func (ch *channel) read(ctx context.Context, ids []string) ([]contact, error) {
 			contacts[r.Index] = contact{scalar.Recipient{Person: personKey(ids[r.Index]), Address: r.Address}, answerOf(r.Yes, r.No)}
 		})
 	}
-	among := &plan.In{X: idOfContact(), Values: make([]schema.Value, len(ids))}
-	for i, id := range ids {
-		among.Values[i] = schema.Value{Kind: schema.KindText, S: id}
-	}
 	found := make(map[int64]contact, len(ids))
-	err := ch.scan(ctx, among, func(_ string, c contact) { found[c.Person] = c })
+	err := ch.scan(ctx, amongIDs(ids), func(_ string, c contact) { found[c.Person] = c })
 	for i, id := range ids {
 		contacts[i] = found[personKey(id)]
 	}
 	return contacts, err
+}
+
+func amongIDs(ids []string) plan.Expr {
+	among := &plan.In{X: idOfContact(), Values: make([]schema.Value, len(ids))}
+	for i, id := range ids {
+		among.Values[i] = schema.Value{Kind: schema.KindText, S: id}
+	}
+	return among
 }
 
 func idOfContact() plan.Expr { return &plan.Attr{ID: schema.AttrIDOf, T: plan.Of(schema.KindText)} }

@@ -52,6 +52,10 @@ func (r Record) AfterDefinitions(ctx context.Context) error {
 		if old == nil || old.consentTopic() != ch.consentTopic() || !old.hasAddressOf(ch) || old.hasDeclines() != ch.hasDeclines() {
 			err = cmp.Or(err, ch.succeed(ctx, old))
 		}
+		if old == nil || !old.hasAddressOf(ch) {
+			err = cmp.Or(err, ch.blockSuppressed(ctx))
+		}
+		err = cmp.Or(err, ch.succeedInAnswers(ctx, old))
 	}
 	return err
 }

@@ -57,7 +57,8 @@ func (o Observer) BeforeWrite(ctx context.Context, sch *schema.Schema, parts []c
 		return nil, err
 	}
 	contacts, err := r.beginConsentWrites(ctx, parts, isLoad)
-	if err != nil || contacts == nil && len(events) == 0 {
+	hasAnswers := r.mayHaveAnswers(parts)
+	if err != nil || contacts == nil && len(events) == 0 && !hasAnswers {
 		return nil, err
 	}
 	return func() error {
@@ -65,6 +66,9 @@ func (o Observer) BeforeWrite(ctx context.Context, sch *schema.Schema, parts []c
 		_, err := r.Store(ctx, events)
 		if contacts != nil {
 			err = cmp.Or(err, contacts.end(ctx))
+		}
+		if hasAnswers {
+			err = cmp.Or(err, r.followAnswers(ctx, parts))
 		}
 		return err
 	}, nil

@@ -100,7 +100,7 @@ func (e *edit) rows() (rows []tables.Row) {
 	rows = slices.Clone(e.retractions)
 	for _, key := range slices.Sorted(maps.Keys(e.changed)) {
 		switch choices := e.changed[key]; {
-		case len(choices.All) == 0 && e.retractions != nil:
+		case len(choices.Stored()) == 0: // a retraction has emptied it
 		case !e.bySpelling:
 			rows = append(rows, choices.Row(key))
 		case !choices.OfPerson:

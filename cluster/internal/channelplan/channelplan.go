@@ -230,19 +230,22 @@ func bindTwice(x ast.Expr, sch *schema.Schema, opt bind.Options) (now, later pla
 // isStored says whether the two results of bindTwice depend on a contact's attributes alone.
 func isStored(now, later plan.Expr) bool {
 	stored := true
-	plan.Walk(now, func(part plan.Expr) {
-		switch part := part.(type) {
-		case *plan.Attr, *plan.Const, *plan.And, *plan.Or, *plan.Not, *plan.Cmp, *plan.IsNull, *plan.IsTrue, *plan.IsDistinct, *plan.Case,
-			*plan.Cast, *plan.Arith, *plan.Neg, *plan.Match, *plan.SetHas, *plan.SetCmp, *plan.SetHolds:
-		case *plan.In:
-			stored = stored && part.List == 0
-		case *plan.Call:
-			stored = stored && part.Fn != plan.FnYearsSince && part.Fn != plan.FnLocalHour
-		default:
-			stored = false
-		}
-	})
+	plan.Walk(now, func(part plan.Expr) { stored = stored && isOfAttributes(part) })
 	return stored && plan.String(now) == plan.String(later)
+}
+
+// isOfAttributes says whether one node of a plan reads nothing but an attribute, or its operands.
+func isOfAttributes(node plan.Expr) bool {
+	switch node := node.(type) {
+	case *plan.Attr, *plan.Const, *plan.And, *plan.Or, *plan.Not, *plan.Cmp, *plan.IsNull, *plan.IsTrue, *plan.IsDistinct, *plan.Case,
+		*plan.Cast, *plan.Arith, *plan.Neg, *plan.Match, *plan.SetHas, *plan.SetCmp, *plan.SetHolds:
+		return true
+	case *plan.In:
+		return node.List == 0
+	case *plan.Call:
+		return node.Fn != plan.FnYearsSince && node.Fn != plan.FnLocalHour
+	}
+	return false
 }
 
 // orNull keeps one contact's values from failing a read of many.
