@@ -33,8 +33,11 @@ func (w *world) refusalsBy(p *person, by time.Time) []*choice {
 }
 
 func (w *world) refusalsOfOthers(p *person, by time.Time) []*choice {
-	return where(w.choices, func(r *choice) bool { return r.isRefusal() && r.sentBy(by) && r.person != p })
+	return where(w.choices, func(r *choice) bool { return r.isRefusal() && r.sentBy(by) && r.person != p && !w.isOfAccountAlone(r) })
 }
+
+// isOfAccountAlone says whether the sender has declared that a no concerns no other account.
+func (w *world) isOfAccountAlone(r *choice) bool { return w.has(contactScope) && r.way == asAttribute }
 
 // sharesRefusedAddress says whether, within some time, a person may have had an address that is refused because of somebody else.
 func (w *world) sharesRefusedAddress(p *person, from, to time.Time) bool {
@@ -42,7 +45,9 @@ func (w *world) sharesRefusedAddress(p *person, from, to time.Time) bool {
 	for _, address := range present {
 		housemates := where(w.people, func(other *person) bool { return other != p && w.mayReadAt(other, address, from, to) })
 		for _, r := range w.refusalsOfOthers(p, to) {
-			bringsIt := func(other *person) bool { return other == r.person && r.wish != bounce || w.mayInherit(other, r, to) }
+			bringsIt := func(other *person) bool {
+				return other == r.person && r.wish != bounce || w.mayBeOwn(other, r, to) || w.mayInherit(other, r)
+			}
 			if w.wasMadeAt(r, address) || slices.ContainsFunc(housemates, bringsIt) {
 				return true
 			}
@@ -67,19 +72,18 @@ func (w *world) hadOnArrival(p *person, address string, r *choice) bool {
 	})
 }
 
-// mayInherit proves the cause of inheritedRefusal: an opt-out or a complaint names no contact that exists, and the person had its address
-// when it arrived, or began with that address. Whoever moves in later and out again is owed their mail.
-func (w *world) mayInherit(p *person, r *choice, by time.Time) bool {
+// mayBeOwn says whether an opt-out or a complaint names no contact that exists, and the person had its address when it arrived. Whoever
+// gets the address later is owed their mail at the next one.
+func (w *world) mayBeOwn(p *person, r *choice, by time.Time) bool {
 	namesNobody := r.account == nil || r.person.main.erased.sentBy(by)
-	return namesNobody && r.wish != bounce && slices.ContainsFunc(p.addresses, func(address string) bool {
-		return w.wasMadeAt(r, address) && (w.hadOnArrival(p, address, r) || w.mayHaveBegunAt(p, address, by))
-	})
+	return namesNobody && r.wish != bounce && w.hadWhenRefused(p, r)
 }
 
-// mayHaveBegunAt says whether an address may be the first that Muster has stored for an account of a person.
-func (w *world) mayHaveBegunAt(p *person, address string, by time.Time) bool {
-	return slices.ContainsFunc(p.whereabouts, func(c *addressClaim) bool {
-		isEarlier := func(other *addressClaim) bool { return !other.isFromForm && w.knows(&other.fact, c.firstSent(), by) }
-		return c.address == address && c.sentBy(by) && (c.isFromForm || !slices.ContainsFunc(p.whereabouts, isEarlier))
-	})
+// mayInherit proves the cause of inheritedRefusal: the person had the address when the shop reported another customer's opt-out there.
+func (w *world) mayInherit(p *person, r *choice) bool {
+	return r.way == byShop && w.hadWhenRefused(p, r)
+}
+
+func (w *world) hadWhenRefused(p *person, r *choice) bool {
+	return slices.ContainsFunc(p.addresses, func(address string) bool { return w.wasMadeAt(r, address) && w.hadOnArrival(p, address, r) })
 }

@@ -18,13 +18,14 @@ const (
 	lateChannel    = "late-channel"     // people act before the channel is declared
 	oldGuests      = "old-guests"       // half of the people have bought as guests before
 	ownConsent     = "own-consent"      // the channel's consent is a column of the export, and not the shop's own attribute
+	contactScope   = "contact-scope"    // a false consent blocks only its own contact
 	lateMessages   = "late-messages"    // providers hold messages back
 	slowProvider   = "slow-provider"    // the mail provider takes seconds to answer
 	flakyProvider  = "flaky-provider"   // the mail provider fails, also after it has taken a mail
 	invoicesWithID = "invoices-with-id" // the event type declares the invoices' key, and not each COPY
 )
 
-var settings = []string{wideSpread, lateChannel, oldGuests, ownConsent, lateMessages, slowProvider, flakyProvider, invoicesWithID}
+var settings = []string{wideSpread, lateChannel, oldGuests, ownConsent, lateMessages, slowProvider, flakyProvider, invoicesWithID, contactScope}
 
 // hastyResume is a setting that only saved histories have: after a restore, the operator does not wait until all nodes are ready.
 const hastyResume = "hasty-resume"
@@ -56,6 +57,7 @@ var actions = []action{
 	{"log-in", customer, 4, turn.logIn},
 	{"move", customer, 3, turn.move},
 	{"share-address", customer, 2, turn.shareAddress},
+	{"mistype", customer, 2, turn.mistype},
 	{"open", customer, 5, turn.open},
 	{"collect-points", customer, 2, turn.collectPoints},
 	{"buy", customer, 4, turn.buy},
@@ -73,6 +75,7 @@ var actions = []action{
 	{"redeliver", anybody, 8, turn.redeliver},
 	{"update", anybody, 5, turn.update},
 	{"load", nightlyJob, 4, turn.load},
+	{"wrong-file", nightlyJob, 2, turn.unsubscribeWrongFile},
 	{"send", marketer, 3, turn.send},
 	{"send-test", marketer, 1, turn.sendTest},
 	{"pause", marketer, 4, turn.pauseOrResume},

@@ -108,9 +108,12 @@ func (d due) isMissing() bool { return !d.arrived && !d.mayHaveInherited }
 func (w *world) dues() []due {
 	all := where(slices.Concat(w.campaignDues(), w.receiptDues()), w.isReachable)
 	all = append(all, w.welcomeDues()...)
+	all = slices.DeleteFunc(all, func(d due) bool {
+		return w.meetsWrongFile(d) || slices.ContainsFunc(w.refusalsOfOthers(d.person, d.to), func(r *choice) bool { return w.mayBeOwn(d.person, r, d.to) })
+	})
 	mails := w.shopMails()
 	for i, d := range all {
-		all[i].mayHaveInherited = slices.ContainsFunc(w.refusalsOfOthers(d.person, d.to), func(r *choice) bool { return w.mayInherit(d.person, r, d.to) })
+		all[i].mayHaveInherited = slices.ContainsFunc(w.refusalsOfOthers(d.person, d.to), func(r *choice) bool { return w.mayInherit(d.person, r) })
 		all[i].arrived = slices.ContainsFunc(mails, func(m *mail) bool {
 			reaches := m.account.owner == d.person || d.mailing.isCampaign() && w.mayReadAt(d.person, m.address, d.from, d.to)
 			return reaches && m.isTaken && m.mailing.letter() == d.mailing.letter() && m.subject == d.subject
@@ -172,6 +175,9 @@ func (w *world) isReachable(d due) bool {
 		return false
 	}
 	for _, r := range w.refusalsBy(p, d.to) {
+		if w.isOfAccountAlone(r) && r.account == p.guest && !p.guest.merged.sentBy(d.to) {
+			continue
+		}
 		// A consent that is a value is taken back where it was given: at the shop.
 		isTakenBack := slices.ContainsFunc(known, func(c *choice) bool {
 			isDated := c.way == byShop || c.wish == subscribe && (r.way == byStatement || r.way == byProvider)

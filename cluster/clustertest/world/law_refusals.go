@@ -29,12 +29,21 @@ func (w *world) refusalsAgainst(a *account, address string, from, to time.Time) 
 		isOfPerson := r.wish != bounce && r.account != nil && (w.knowsAsOne(r.account, a, from) || w.refusedAsOne(r, a)) && !r.person.main.erased.sentBy(to)
 		hasLeft := w.isPlainValue(r) && r.person.hasMoved()
 		isOfAddress := r.address == address && !hasLeft && (r.way == byStatement || r.way == byProvider || !r.person.main.erased.sentBy(to))
+		if w.isOfAccountAlone(r) {
+			isOfPerson = isOfPerson && (r.account == a || w.withdrawsForTarget(r))
+			isOfAddress = false
+		}
 		return (isOfPerson || isOfAddress) && !slices.ContainsFunc(w.choices, func(c *choice) bool {
 			// Somebody else at the address can take back only a refusal that names nobody.
 			isEntitled := c.person == r.person || c.address == address && (r.account == nil || r.person.isErased() || c.wish == subscribe)
 			return isEntitled && c.sentBy(to) && c.takesBack(r) && w.mayOverrule(c, r)
 		})
 	})
+}
+
+// withdrawsForTarget says whether the channel has seen the consent of a merged account turn false.
+func (w *world) withdrawsForTarget(r *choice) bool {
+	return !w.isPlainValue(r) && r.account.merged.wasSent() && w.channel.acknowledgedBy(r.account.merged.firstSent())
 }
 
 // rollbacksKeep says whether each restore has brought back the yes of an account, and could still read its no in the base that it replaced.

@@ -105,7 +105,11 @@ func (w *world) declareChannel() {
 	if w.channel.wasSent() {
 		return
 	}
-	w.run(fmt.Sprintf("CREATE CHANNEL IF NOT EXISTS mail ADDRESS email CONSENT (%s = 'subscribed') POST '%s'", w.consentColumn(), w.providerURL), &w.channel)
+	statement := fmt.Sprintf("CREATE CHANNEL IF NOT EXISTS mail ADDRESS email CONSENT (%s = 'subscribed') POST '%s'", w.consentColumn(), w.providerURL)
+	if w.has(contactScope) {
+		statement += " WITH (consent_scope = 'contact')"
+	}
+	w.run(statement, &w.channel)
 	w.joinConsent()
 	w.run("CREATE TRIGGER IF NOT EXISTS welcome ON SEGMENT readers ENTERED WITH (channel = mail, once = TRUE, record = sent) THEN AFTER 3s THEN AFTER 2s", &w.welcome.started)
 	w.run("CREATE TRIGGER IF NOT EXISTS receipt ON EVENT purchase AFTER 2s WITH (channel = mail, fields = (order_id), record = sent)", &w.receipt.started)

@@ -27,11 +27,12 @@ type world struct {
 	secrets     map[string]string // of the sources and the analyst
 	channel     fact              // it is declared, with its triggers
 
-	people   []*person
-	accounts map[string]*account
-	choices  []*choice
-	orders   []*order
-	opens    []*opening
+	people     []*person
+	accounts   map[string]*account
+	choices    []*choice
+	wrongFiles []*wrongFile
+	orders     []*order
+	opens      []*opening
 
 	lastID               int
 	delayed, posted      []*message

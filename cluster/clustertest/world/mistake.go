@@ -1,0 +1,61 @@
+package world
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Mistakes that look like refusals. Once they are corrected, the laws hold as if they had not been made.
+
+// mistype enters a new customer at the till under somebody else's address, preferably a refused one, and corrects that later.
+func (t turn) mistype() bool {
+	p := t.person
+	owner := pick(t.random, t.people)
+	if refusal := pick(t.random, t.refusalsOfOthers(p, time.Now())); refusal != nil {
+		owner = refusal.person
+	}
+	if p.isCustomer() || p.signUp != nil || p.hasHad(owner.address()) {
+		return false
+	}
+	p.firstMove = time.Now()
+	p.addresses = append(p.addresses, owner.address())
+	p.main.record = newRecord(p.address())
+	statement := fmt.Sprintf("UPSERT CONTACT '%s' SET email = '%s', %s = 'subscribed'", p.main.id, p.address(), t.consentColumn())
+	t.run(statement, t.factsOfRecord(p.main, asAttribute, true)...)
+	t.sleep(clockResolution + upTo(t.random, 3*time.Second))
+	return t.move()
+}
+
+// wrongFile is a list of customers that was taken for a suppression list, until its repair is acknowledged.
+type wrongFile struct {
+	*period
+	listed []*person
+}
+
+func (t turn) unsubscribeWrongFile() bool {
+	if !t.channel.acknowledgedBy(time.Now()) {
+		return false
+	}
+	file := &wrongFile{beginPeriod(), where(t.people, func(p *person) bool { return p == t.person || t.oneIn(2) })}
+	t.wrongFiles = append(t.wrongFiles, file)
+	var addresses []string
+	for _, p := range file.listed {
+		addresses = append(addresses, "'"+p.address()+"'")
+	}
+	reason := fmt.Sprint("file ", t.newID())
+	t.run(fmt.Sprintf("UNSUBSCRIBE ADDRESS %s FROM mail REASON '%s'", strings.Join(addresses, ", "), reason))
+	t.sleep(upTo(t.random, 5*time.Second))
+	t.run(fmt.Sprintf("DELETE FROM channel_choices WHERE reason = '%s'", reason))
+	file.end()
+	return true
+}
+
+// meetsWrongFile says whether a mail was due while a wrong file had the person's address, or that of somebody whom they live with.
+func (w *world) meetsWrongFile(d due) bool {
+	housemates := where(w.people, d.person.livesWith)
+	return slices.ContainsFunc(w.wrongFiles, func(file *wrongFile) bool {
+		return file.overlaps(d.from, d.to) && slices.ContainsFunc(file.listed, func(p *person) bool { return slices.ContainsFunc(housemates, p.livesWith) })
+	})
+}
