@@ -235,6 +235,9 @@ func (e *edit) addReport(report *Report, holders []contact) {
 		recipients = append(recipients, scalar.Recipient{Person: personKey(id), Address: report.At})
 	}
 	for i := 0; i < len(holders) && report.isForHolders(); i++ {
+		if e.wasListedBefore(report, holders[i]) {
+			continue
+		}
 		if !e.isStoredAtAddress(report) || report.IsStatement && e.choices(holders[i].Person).Knows(report.Choice) {
 			recipients = append(recipients, holders[i].Recipient)
 		}
@@ -295,6 +298,17 @@ func (e *edit) isStoredAtAddress(report *Report) bool {
 		isOriginal := old.Person == 0 && !old.IsAdopted
 		return isOriginal && report.isStoredAs(old)
 	})
+}
+
+// wasListedBefore says whether a list without dates only repeats a refusal that an address had before a contact got it.
+func (e *edit) wasListedBefore(report *Report, holder contact) bool {
+	if !report.IsUndated {
+		return false
+	}
+	earlier := slices.DeleteFunc(e.stored.Choices(report.At.Key).StandingAnywhere(), func(c tables.Choice) bool {
+		return c.Kind != report.Kind || c.Person != 0 || c.IsAdopted
+	})
+	return len(earlier) > 0 && !slices.ContainsFunc(earlier, e.choices(holder.Person).Knows)
 }
 
 // isStoredAs says whether a stored choice is that of a dated report. asLatestInSecond may have moved that of a provider.
