@@ -154,7 +154,7 @@ func targetedOn(eventID, channel string) string {
 
 // standIns returns one duplicate for each address on a channel that was not mailed, and that its recipient has left. Whatever has kept
 // the mail from a recipient who stays, such as a cap or a failure, holds for the whole address. So does the lost consent of anybody in
-// the plan, since not every withdrawal is a refusal of the address.
+// the plan, since not every withdrawal is a refusal of the address, unless the channel's scope is the contact.
 func (p *Plan) standIns(ctx context.Context, channel string) (map[uint64]string, error) {
 	c := p.Campaign
 	planned, unmailed := hasEntry(p.eventID(c.Plan)), "NOT DID "+p.mails(mainTrigger, fallbackTrigger)
@@ -173,7 +173,10 @@ func (p *Plan) standIns(ctx context.Context, channel string) (map[uint64]string,
 	}
 	if err == nil && len(byAddress) > 0 {
 		onChannel := fmt.Sprintf("DID %s[campaign = %s AND channel = %s]", PlanEvent, Text(c.Name), Text(channel))
-		blocks := AnyOf("("+AllOf(planned, unmailed, reachableBy(channel))+")", "("+AllOf(onChannel, "NOT "+reachableBy(channel))+")")
+		blocks := AllOf(planned, unmailed, reachableBy(channel))
+		if declared, exists := p.Schema.Channel(channel); !exists || !declared.ConsentOfContact {
+			blocks = AnyOf("("+blocks+")", "("+AllOf(onChannel, "NOT "+reachableBy(channel))+")")
+		}
 		err = p.eachAddress(ctx, channel, blocks, func(_ string, address uint64) { delete(byAddress, address) })
 	}
 	if err == nil && len(byAddress) > 0 {
