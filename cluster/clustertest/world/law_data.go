@@ -113,27 +113,10 @@ func (w *world) judgeOrder(o *order, event string, stored []row) {
 		total := stored[0].number("total")
 		holder := w.accounts[stored[0]["contact"]]
 		isWithOwner := holder != nil && w.mayHold(holder, o, event)
-		switch {
-		case isWithOwner && least <= total && total <= most:
-		case isWithOwner && event == purchases && o.hasCloseUpdates(total, least):
-			w.tolerate(closeUpdates, "order %s of %s has the total %d, and not %d", o.id, o.account.id, total, least)
-		default:
+		if !isWithOwner || total < least || total > most {
 			w.violate(wrongOrder, c, "order %s of %s is stored as %v, and not with %d to %d", o.id, o.account.id, stored, least, most)
 		}
 	}
-}
-
-// hasCloseUpdates proves the cause of closeUpdates: the shop has corrected an order to two totals within 10 ms, and the older one was
-// delivered after the newer.
-func (o *order) hasCloseUpdates(olderTotal, newerTotal int) bool {
-	reports := where(o.reports, func(r *orderReport) bool { return r.event == purchases })
-	older := slices.IndexFunc(reports, func(r *orderReport) bool { return r.total == olderTotal })
-	newer := slices.IndexFunc(reports, func(r *orderReport) bool { return r.total == newerTotal })
-	if older < 1 || newer <= older { // the first report is the order's creation
-		return false
-	}
-	areClose := reports[newer].madeAt.Sub(reports[older].madeAt) < 10*time.Millisecond
-	return areClose && anyOverlaps(reports[older].deliveries, reports[newer].firstSent(), time.Now())
 }
 
 // mayHold says whether an order may be stored with an account. That of a guest must follow the shop to the main account.

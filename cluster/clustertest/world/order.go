@@ -31,11 +31,10 @@ type orderReport struct {
 	event   string
 	account *account
 	total   int
-	madeAt  time.Time
 }
 
 func (o *order) reportTo(event string) *fact {
-	r := &orderReport{event: event, account: o.account, total: o.total, madeAt: time.Now()}
+	r := &orderReport{event: event, account: o.account, total: o.total}
 	o.reports = append(o.reports, r)
 	return &r.fact
 }

@@ -29,7 +29,7 @@ var plants = []plant{
 	{"housemate-of-a-refuser-moves-out", lawOfDelivery, "consent/report.go", "(r *Report) isForHolders(", "true"},
 	{"cancel-of-a-waiting-campaign", lawOfHolds, "campaign/runner_define.go", "(r Runner) stop(", `r.confirm(nil, "stopped")`},
 	{"old-export-after-an-erasure", lawOfIdentity, "identity/deletion.go", "(r Registry) leaveTombstones(", "nil"},
-	{"outdated-order-comes-again", lawOfOrders, "intake/source/preset/shopify.go", "shopifyVersion(", `milliseconds(r.at("created_at").instant())`},
+	{"outdated-order-comes-again", lawOfOrders, "intake/source/preset/shopify.go", "shopifyVersion(", `milliseconds(r.at("created_at").instant()), 0`},
 	{"purchase-after-several-mails", lawOfReports, "campaign/report/credit.go", "(r *reporter) wins(", `""`},
 	{"pause-before-a-rollback", lawOfRestores, "node/internal/backups/protections_replay.go", "(pr *protector) keepStops(", "nil"},
 }

@@ -51,7 +51,6 @@ var (
 // testdata/open. Its fix deletes it here.
 var (
 	inheritedRefusal = symptom{lawOfDelivery, "shop-opt-out-follows-housemate"}
-	closeUpdates     = symptom{lawOfOrders, "close-shopify-updates"}
 	cancelOfDone     = symptom{lawOfRestores, "cancel-of-done-campaign"}
 )
 

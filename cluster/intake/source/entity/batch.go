@@ -1,6 +1,7 @@
 package entity
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -83,6 +84,8 @@ type note struct {
 	Guest   string           `json:"guest,omitempty"`   // a hash of how the newest report has named an owner who is no customer
 	Aspects map[string]int64 `json:"aspects,omitempty"` // their versions
 	Lock    lock             `json:"lock,omitzero"`
+	// Subversion belongs to the version in the entry's Time.
+	Subversion int64 `json:"sub,omitempty"`
 }
 
 func noteOf(entry identity.Entry) (n note) {
@@ -108,7 +111,16 @@ func guestOf(m *preset.Message) string {
 // KeepsOwner says whether a message without a customer says nothing new about the owner in an entity's entry. The address of a guest's
 // order stays as it was, while its contact may have another by now.
 func KeepsOwner(m *preset.Message, entry identity.Entry) bool {
-	return m.Customer == "" && entry.Owner != "" && (m.Version < entry.Time || guestOf(m) == noteOf(entry).Guest)
+	if m.Customer != "" || entry.Owner == "" {
+		return false
+	}
+	n := noteOf(entry)
+	return compareVersion(m, entry.Time, n.Subversion) < 0 || guestOf(m) == n.Guest
+}
+
+// compareVersion is negative if a message is older than a version.
+func compareVersion(m *preset.Message, version, subversion int64) int {
+	return cmp.Or(cmp.Compare(m.Version, version), cmp.Compare(m.Subversion, subversion))
 }
 
 // Apply reads the stored events of the locked entities, and applies the reports to them in memory.

@@ -1,7 +1,6 @@
 package entity
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -71,7 +70,7 @@ func (s *state) applyReports(targets []preset.Target) {
 	if len(s.events) > 0 && !slices.ContainsFunc(s.events, func(e *event) bool { return e.holder == s.entry.Owner }) {
 		s.entry.Owner = s.events[0].holder
 	}
-	slices.SortStableFunc(s.reports, func(a, b *Report) int { return cmp.Compare(a.Version, b.Version) })
+	slices.SortStableFunc(s.reports, func(a, b *Report) int { return compareVersion(a.Message, b.Version, b.Subversion) })
 	for _, r := range s.reports {
 		s.apply(r, targets)
 	}
@@ -81,23 +80,27 @@ func (s *state) applyReports(targets []preset.Target) {
 }
 
 func (s *state) apply(r *Report, targets []preset.Target) {
-	newest := s.entry.Time
+	isOutdated := s.hasNewerThan(r)
 	if r.Aspect != "" {
-		newest = s.note.Aspects[r.Aspect]
+		isOutdated = r.Version < s.note.Aspects[r.Aspect]
 	}
 	r.Outcome = Applied
-	if r.Version < newest {
+	if isOutdated {
 		r.Outcome = Outdated
 	}
 	for i := range targets {
 		rows := slices.DeleteFunc(slices.Clone(r.Events), func(e Event) bool { return e.Row.Target != i })
 		// An outdated report still adds what is lacking, unless a newer one may have taken that away.
-		isOverruled := r.Version < newest && (r.Aspect != "" || targets[i].Coverage == preset.Exactly)
+		isOverruled := isOutdated && (r.Aspect != "" || targets[i].Coverage == preset.Exactly)
 		if len(rows) > 0 && !isOverruled {
 			s.applyRows(r, &targets[i], rows)
 		}
 	}
 	s.noteVersion(r)
+}
+
+func (s *state) hasNewerThan(r *Report) bool {
+	return compareVersion(r.Message, s.entry.Time, s.note.Subversion) < 0
 }
 
 func (s *state) noteVersion(r *Report) {
@@ -107,10 +110,11 @@ func (s *state) noteVersion(r *Report) {
 		}
 		s.note.Aspects[r.Aspect] = r.Version
 	}
-	if r.Version < s.entry.Time || r.Aspect != "" && r.Owner == "" {
+	if s.hasNewerThan(r) || r.Aspect != "" && r.Owner == "" {
 		return
 	}
 	s.entry.Time = r.Version
+	s.note.Subversion = r.Subversion
 	if r.Owner != "" {
 		s.entry.Owner = r.Owner
 		s.note.Guest = guestOf(r.Message)

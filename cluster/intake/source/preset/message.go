@@ -14,6 +14,8 @@ type Message struct {
 	Entity Entity
 	// Version orders the messages about an entity or a customer. It is about when the message was made, in ms; 0 if that is unknown.
 	Version int64
+	// Subversion orders the messages about an entity that have the same Version.
+	Subversion int64
 	// Aspect names what the message reports of its entity, if later messages do not repeat that. It has a version of its own.
 	Aspect string
 	// OnlyOfEntity says that this kind of record never names a person.

@@ -167,19 +167,21 @@ func shopifyMerge(t *translation, r value) error {
 	return nil
 }
 
-// shopifyVersion returns the Message.Version of an order or a checkout. updated_at has whole seconds. Within one, the creation comes
-// first, and the others follow in the order in which their webhooks were triggered.
-func shopifyVersion(r value) int64 {
+// shopifyVersion returns those of the Message of an order or a checkout. updated_at has whole seconds. Within one, the creation comes
+// first, and the others follow in the order in which their webhooks were triggered. Versions are stored, so their steps must not change.
+// The subversion has the nanoseconds that they leave out.
+func shopifyVersion(r value) (version, subversion int64) {
 	const step, maxSteps = 10 * time.Millisecond, 998
 	updated, triggered := r.at("updated_at"), shopifyHeader(r, shopifyTriggeredAt)
 	switch {
 	case strings.HasSuffix(shopifyHeader(r, shopifyTopic).text(), "/create"):
-		return milliseconds(firstInstant(updated, triggered, r.at("created_at")))
+		return milliseconds(firstInstant(updated, triggered, r.at("created_at"))), 0
 	case updated.instant().IsZero():
-		return milliseconds(triggered.instant())
+		return milliseconds(triggered.instant()), int64(triggered.instant().Nanosecond())
 	}
 	delay := max(triggered.instant().Sub(updated.instant()), 0)
-	return milliseconds(updated.instant()) + 1 + min(int64(delay/step), maxSteps)
+	steps := min(delay/step, maxSteps)
+	return milliseconds(updated.instant()) + 1 + int64(steps), int64(delay - steps*step)
 }
 
 // shopifyOrder adds all that has happened to an order so far. Each event has the same id whichever topic brings it. Refunds are
@@ -189,7 +191,8 @@ func shopifyOrder(t *translation, r value) error {
 	if order == "" {
 		return notOf("Shopify's orders", "id")
 	}
-	m := t.begin(Message{Person: shopifyBuyer(r), Test: r.at("test").isTrue(), Entity: Entity{shopifyOrders, order}, Version: shopifyVersion(r)})
+	m := t.begin(Message{Person: shopifyBuyer(r), Test: r.at("test").isTrue(), Entity: Entity{shopifyOrders, order}})
+	m.Version, m.Subversion = shopifyVersion(r)
 	ofOrder := func(row keys) keys {
 		row["order_id"] = order
 		row[KeyTest] = m.Test
@@ -252,7 +255,8 @@ func shopifyCheckout(t *translation, r value) error {
 	if t.ByEmail && who.Email == "" || !t.ByEmail && who.Customer == "" {
 		return nil
 	}
-	t.begin(Message{Person: who, Entity: Entity{shopifyCheckouts, checkout}, Version: shopifyVersion(r)})
+	m := t.begin(Message{Person: who, Entity: Entity{shopifyCheckouts, checkout}})
+	m.Version, m.Subversion = shopifyVersion(r)
 	t.addEvent(shopifyCheckouts, r.at("created_at").instant(), keys{
 		"currency": r.at("currency"), "total": r.at("total_price"), "title": r.at("line_items").first().at("title"),
 	}, checkout)
