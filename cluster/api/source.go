@@ -119,7 +119,11 @@ func (x *execution) createSource(ctx context.Context, stmt *ast.CreateSource) er
 	if err := x.sources.KeepOrder(ctx, sch, ch.Definition); err != nil {
 		return err
 	}
-	return x.confirm(x.node.ChangeSource(ctx, sch, catalog.OpPutSource, ch), "source %s %s", ch.Name, did)
+	err = x.node.ChangeSource(ctx, sch, catalog.OpPutSource, ch)
+	if err == nil && old != nil {
+		err = x.sources.AwaitReplaced(ctx, old.Ref())
+	}
+	return x.confirm(err, "source %s %s", ch.Name, did)
 }
 
 // boundSourceControl returns the source that a statement is about.

@@ -149,6 +149,13 @@ func (s *server) webhook(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer release()
+	sources := s.svc.Sources()
+	src, end, err := sources.BeginWrite(src)
+	if err != nil {
+		putOff(w, err)
+		return
+	}
+	defer end()
 	var block source.Block
 	err = s.authenticate(r, src, body)
 	if err == nil && source.TakesForms(src) {
@@ -160,7 +167,6 @@ func (s *server) webhook(w http.ResponseWriter, r *http.Request) {
 		s.refuseBody(w, src, err)
 		return
 	}
-	sources := s.svc.Sources()
 	ctx, cancel := sourceContext(r)
 	defer cancel()
 	block.Clock = sources.Now()

@@ -137,6 +137,12 @@ func (s *server) track(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
+	src, end, err := sources.BeginWrite(src)
+	if err != nil {
+		putOff(w, err)
+		return
+	}
+	defer end()
 	ctx, cancel := sourceContext(r)
 	defer cancel()
 	if err = sources.Admit(src, req.Len()); err == nil {

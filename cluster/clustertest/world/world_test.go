@@ -27,7 +27,6 @@ var committedCounts = map[int]uint64{1: 40, 3: 10}
 var openRaces = [][2][]string{
 	{{"alter"}, {"merge", "log-in", "refuse-at-shop"}},      // open/race-merge-during-reschedule.txt; a refusal in the browser logs in
 	{{"alter"}, {"cancel", "kill", "cut-off", "full-disk"}}, // open/race-cancel-after-reschedule.txt
-	{{lateChannel}, {ownConsent}},                           // open/race-webhook-during-source-replacement.txt
 }
 
 // withoutOpenRaces leaves out one side of each race that a history could meet. Keeping the sides apart in time would not do, since a

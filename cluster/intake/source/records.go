@@ -60,6 +60,8 @@ func (b *Block) asSent(record int) []byte {
 // WriteRecords applies the source's mapping to records, as COPY would, and writes the rows. Records that do not fit are parked. All are
 // durable when it returns nil. After an error some may be stored or parked.
 func (w *Writer) WriteRecords(ctx context.Context, src *catalog.Source, b Block) error {
+	w.writes.add(src, 1)
+	defer w.writes.add(src, -1)
 	m, err := w.writeBlock(ctx, src, &b)
 	if err == nil {
 		err = w.resendAwaiting(ctx, src, m.awaited)

@@ -50,6 +50,7 @@ type Writer struct {
 	entityLocks     entity.Locks
 	unfinished      unfinishedRequests
 	memory          requestMemory
+	writes          openWrites
 }
 
 // New returns the writer of a node. The caller must run its Upkeep.
@@ -57,6 +58,7 @@ func New(n *node.Node, cfg Config) *Writer {
 	w := &Writer{node: n, cfg: cfg, memory: newRequestMemory(cfg.Memory)}
 	w.lastPurgePeriod.Store(w.Now() / purgeTextsEvery.Milliseconds())
 	countsBroadcast.Serve(n, func(_ context.Context, base schema.BaseID) (map[uint64]Counts, error) { return w.ownCounts(base), nil })
+	replacedBroadcast.Serve(n, w.awaitReplacedHere)
 	return w
 }
 
