@@ -35,6 +35,13 @@ func (h campaignHost) Track(ctx context.Context, sch *schema.Schema, send *write
 	return err
 }
 
+func (h campaignHost) TrackUnmerged(ctx context.Context, sch *schema.Schema, send *write.SendPlan) error {
+	runner := h.service.Local().unregistered(ctx, sch).sendRunner()
+	runner.SkipsMerged = true
+	_, err := runner.Track(ctx, sch, send, nil)
+	return err
+}
+
 func (h campaignHost) Exec(ctx context.Context, sch *schema.Schema, text string) error {
 	_, err := h.service.Local().Query(ctx, Request{Base: sch.Name, Text: text}, noAnswer{})
 	return err

@@ -8,5 +8,6 @@
 //  4. When nothing more can go out, or the campaign is cancelled, the Keeper stores the counts and the reasons, and drops the triggers.
 //
 // Each step can be repeated, so a new leader goes on from the catalog's state. A change of the time returns to step 1: the next plan is
-// a copy of the last with other times, and has new triggers. The keys of mails depend on neither.
+// a copy of the last with other times, and has new triggers. The keys of mails depend on neither, and unanswered mails are carried over
+// (reschedule.go).
 package campaign

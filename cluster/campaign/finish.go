@@ -92,6 +92,9 @@ func parkedIn(triggers []*catalog.Trigger) (parked int64, failure string) {
 
 func (w *worker) awaitEnd(ctx context.Context) error {
 	if w.stage.state == catalog.CampaignCancelled {
+		if err := w.endEarlierPlans(ctx); err != nil {
+			return err
+		}
 		return w.awaitLedgers(ctx, func(_ *catalog.Trigger, s guard.Summary) bool {
 			return waitingIn(s) == 0 || s.ByReason[guard.Resumed] > 0
 		})
@@ -115,6 +118,9 @@ func (w *worker) awaitEnd(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+	}
+	if err := w.endEarlierPlans(ctx); err != nil {
+		return err
 	}
 	if err := w.settleBeforeFollowUps(ctx); err != nil {
 		return err

@@ -33,6 +33,8 @@ type Host interface {
 	Base(ctx context.Context, sch *schema.Schema) Base
 	// Track runs a send. edit may be nil.
 	Track(ctx context.Context, sch *schema.Schema, send *write.SendPlan, edit Edit) error
+	// TrackUnmerged is Track that leaves out the contacts who are merged meanwhile.
+	TrackUnmerged(ctx context.Context, sch *schema.Schema, send *write.SendPlan) error
 	// Exec runs a statement that answers no rows.
 	Exec(ctx context.Context, sch *schema.Schema, text string) error
 	// AfterTriggers frees what dropped triggers have left behind.
@@ -160,6 +162,10 @@ func (w *worker) read(ctx context.Context) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
+	p.unanswered, err = node.RecordedUnanswered(ctx, w.Node, p.Campaign)
+	if err != nil {
+		return nil, err
+	}
 	p.Campaign.Counts, err = p.count(ctx)
 	return p, err
 }
@@ -236,11 +242,10 @@ func (w *worker) plan(ctx context.Context) error {
 }
 
 func (w *worker) store(ctx context.Context) error {
-	read := w.read
-	if w.stage.plan == 1 { // nothing is sent yet
-		read = w.readUncounted
+	if w.stage.plan > 1 {
+		return w.storeRescheduled(ctx)
 	}
-	p, err := read(ctx)
+	p, err := w.readUncounted(ctx)
 	if err != nil {
 		return err
 	}
@@ -251,23 +256,12 @@ func (w *worker) store(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if w.stage.plan == 1 {
-		census, err := w.census(ctx, p)
-		if err != nil {
-			return err
-		}
-		if err := w.Host.Track(ctx, p.Schema, send, p.onlyRecipients(census)); err != nil {
-			return err
-		}
-		return w.storeDuplicates(ctx, p, census)
-	}
-	if err := w.Host.Track(ctx, p.Schema, send, nil); err != nil {
+	census, err := w.census(ctx, p)
+	if err != nil {
 		return err
 	}
-	if err := w.moveDuplicates(ctx, p); err != nil {
+	if err := w.Host.Track(ctx, p.Schema, send, p.onlyRecipients(census)); err != nil {
 		return err
 	}
-	previous := AnyOf(p.inPlan(w.stage.plan-1), "event_id = "+Text(p.duplicateID(w.stage.plan-1)))
-	defer w.Host.AfterTriggers(ctx, p.Schema)
-	return w.Host.Exec(ctx, p.Schema, fmt.Sprintf("DELETE FROM %s WHERE %s", PlanEvent, previous))
+	return w.storeDuplicates(ctx, p, census)
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/live/guard"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/names"
@@ -29,6 +30,8 @@ type Plan struct {
 	excluded      []string // the campaigns whose plans the audience leaves out
 	excludedMails []string // those whose mails it leaves out
 	zones         []string // the spellings that readZones has found
+
+	unanswered []guard.Key // of the recorded mails that are still to be repeated
 }
 
 // PlanOf returns the plan of a campaign.
@@ -234,12 +237,19 @@ func (p *Plan) property(name string) (schema.Property, bool) {
 // movedTo is copyOf with another time. It keeps that of whoever got the mail, or gets none and would have got it by now.
 func (p *Plan) movedTo(due, from, to, getsNone string) entries {
 	e := p.copyOf(from, to)
-	keepsTime := "DID " + p.mails(mainTrigger, fallbackTrigger)
+	keepsTime := p.hasMail(mainTrigger, fallbackTrigger)
 	if p.Campaign.Counts.Sent > 0 {
 		keepsTime += fmt.Sprintf(" OR (%s AND %s <= now())", getsNone, e.due)
 	}
 	e.due = fmt.Sprintf("CASE WHEN %s THEN %s ELSE %s END", keepsTime, e.due, due)
 	return e
+}
+
+// rescheduled returns the entries of a plan after the first.
+func (p *Plan) rescheduled() (entries, error) {
+	due, err := p.due()
+	previous := p.eventID(p.Campaign.Plan - 1)
+	return p.movedTo(due, previous, p.eventID(p.Campaign.Plan), keptOf(previous, "held")), err
 }
 
 // bind binds a send of entries at the clock of a base.
@@ -259,12 +269,16 @@ func (p *Plan) bind(e entries, at Base) (*write.SendPlan, error) {
 
 // Send binds the send that stores the recipients. The schema must be one of WithEventTypes.
 func (p *Plan) Send() (*write.SendPlan, error) {
+	if p.Campaign.Plan > 1 {
+		e, err := p.rescheduled()
+		if err != nil {
+			return nil, err
+		}
+		return p.bind(e, p.atClock())
+	}
 	due, err := p.due()
 	if err != nil {
 		return nil, err
-	}
-	if n := p.Campaign.Plan; n > 1 {
-		return p.bind(p.movedTo(due, p.eventID(n-1), p.eventID(n), keptOf(p.eventID(n-1), "held")), p.atClock())
 	}
 	where := AllOf(p.audience(), p.reachable(), p.hasShare())
 	return p.bind(entries{id: p.eventID(1), where: where, variant: p.variant(), channel: p.channel(), held: p.held(), due: due}, p.atClock())
@@ -276,8 +290,8 @@ func (p *Plan) count(ctx context.Context) (counts catalog.CampaignCounts, _ erro
 	if err != nil {
 		return counts, err
 	}
-	mailed, err := p.Row(ctx, fmt.Sprintf("SELECT count(*) FILTER (WHERE DID %s), count(*) FILTER (WHERE DID %s) FROM contacts",
-		p.mails(mainTrigger, fallbackTrigger), p.mails(fallbackTrigger)))
+	mailed, err := p.Row(ctx, fmt.Sprintf("SELECT count(*) FILTER (WHERE %s), count(*) FILTER (WHERE %s) FROM contacts",
+		p.hasMail(mainTrigger, fallbackTrigger), p.hasMail(fallbackTrigger)))
 	if err != nil {
 		return counts, err
 	}

@@ -28,6 +28,17 @@ func (c *Campaign) ClaimsOn(channel string) uint64 {
 	return c.Claims + uint64(i)
 }
 
+// VersionOfUnanswered is the first version of the cluster under which the unanswered mails of a campaign outlast its triggers.
+const VersionOfUnanswered = 13
+
+// UnansweredOn returns the id under which the ledgers keep the campaign's unanswered mails on a channel, or 0.
+func (c *Campaign) UnansweredOn(channel string) uint64 {
+	if claims := c.ClaimsOn(channel); claims != 0 {
+		return claims ^ 1<<62
+	}
+	return 0
+}
+
 // AwaitsRest says whether the campaign is a test whose claims are kept at an instant.
 func (c *Campaign) AwaitsRest(now int64) bool {
 	return c.IsTest && (!c.Ended() || now < c.EndedAt+keepClaimsOfTest)
@@ -71,6 +82,7 @@ func (c *Catalog) KeptInLedgers(base schema.BaseID, now int64) map[uint64]bool {
 	for _, one := range claiming {
 		for _, channel := range one.Channels {
 			kept[one.ClaimsOn(channel)] = true
+			kept[one.UnansweredOn(channel)] = sending[one.Name]
 		}
 	}
 	return kept

@@ -96,7 +96,7 @@ func trackOf(view *storage.View, d *Definitions, mails []guard.Mail) *change.Tra
 			id = 0
 		}
 		// RESUME … FROM sends a mail again under its key. A type with an ID drops that repetition by itself.
-		if !ev.HasID && hasEvent(view, ev.ID, mail.Row, mail.At, id) {
+		if !ev.HasID && hasEvent(view, ev.ID, mail.Row, mail.Since, id) {
 			continue
 		}
 		track.IDs.AppendString(mail.Contact)

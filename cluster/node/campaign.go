@@ -33,6 +33,16 @@ func EachClaim(ctx context.Context, n *Node, c *catalog.Campaign, channel string
 	return n.delivery.Claims(ctx, c.Base, c.ClaimsOn(channel), use)
 }
 
+// RecordedUnanswered returns the keys of a rescheduled campaign's mails that a merge has recorded, and that are still to be repeated.
+func RecordedUnanswered(ctx context.Context, n *Node, c *catalog.Campaign) ([]guard.Key, error) {
+	return n.delivery.RecordedUnanswered(ctx, c)
+}
+
+// GiveUpUnanswered records the unanswered mails of a campaign's earlier plans that were not repeated.
+func GiveUpUnanswered(ctx context.Context, n *Node, c *catalog.Campaign) error {
+	return n.delivery.GiveUpUnanswered(ctx, c)
+}
+
 // SelectFresh implements delivery.Host.
 func (h host) SelectFresh(ctx context.Context, base schema.BaseID, query func(*schema.Schema) (*plan.Query, error), emit func(arrow.Record) error) error {
 	_, err := h.n.computeList(ctx, base, query, func(ctx context.Context, _ *schema.Schema, q *plan.Query, run fields.Select) ([]fields.Values, error) {

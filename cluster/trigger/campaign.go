@@ -9,6 +9,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/internal/wait"
+	"github.com/musterdb/muster/cluster/live/guard"
 )
 
 // campaignKey returns the key of a campaign's mail, which is the same under every plan and trigger.
@@ -39,6 +40,32 @@ func (s *sender) campaign() *catalog.Campaign {
 	return c
 }
 
+// campaignSettings returns what the ledgers need to carry unanswered mails from one plan to the next.
+func (g *gate) campaignSettings() guard.CampaignSettings {
+	c := g.campaign()
+	if c == nil || c.Claims == 0 || g.trigger.Campaign.FollowsUp() || g.catalog.ClusterVersion() < catalog.VersionOfUnanswered {
+		return guard.CampaignSettings{}
+	}
+	return guard.CampaignSettings{Unanswered: c.UnansweredOn(g.rules.Channel), SentAt: c.SentAt}
+}
+
+// acceptEverywhere tells the other shards of the accepted mails that a merge had recorded. That of its source has them as unanswered.
+func (g *gate) acceptEverywhere(steps shardSteps, accepted []catalog.Transition) {
+	for i := range accepted {
+		tr := &accepted[i]
+		if mail := g.mails[mailIDOf(tr)]; mail == nil || !mail.isRecorded {
+			continue
+		}
+		for shard := range g.reports {
+			if shard != g.ledgers.ShardOf(tr.Contact) {
+				step := steps.of(shard)
+				step.Settled = append(step.Settled, ledgerKey(tr))
+				step.Outcome = guard.Accepted
+			}
+		}
+	}
+}
+
 // stopRetriesIfDone leaves the failed mails of a campaign that has ended to RESUME, since its owner may have sent them another way.
 func (s *sender) stopRetriesIfDone() {
 	if !s.retryParked && len(s.timers.suspects) == 0 {
@@ -55,7 +82,7 @@ func (s *sender) hasGivenUp() bool {
 	return len(s.timers.suspects) == 0 && (len(s.trigger.Parked) == 0 || s.timers.hasResent)
 }
 
-// AwaitSenders returns when the senders of the earlier revisions of some triggers have ended.
+// AwaitSenders returns when the senders of the earlier revisions of some triggers have ended, and those of the triggers that they replace.
 func (d *Dispatcher) AwaitSenders(ctx context.Context, triggers []*catalog.Trigger) error {
 	for slices.ContainsFunc(triggers, d.hasEarlierSender) {
 		if err := wait.For(ctx, 2*time.Millisecond); err != nil {
@@ -68,8 +95,25 @@ func (d *Dispatcher) AwaitSenders(ctx context.Context, triggers []*catalog.Trigg
 func (d *Dispatcher) hasEarlierSender(t *catalog.Trigger) (has bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if w := d.bases[t.Base].workers[t.ID]; w != nil {
-		w.status.update(func(st *Status) { has = st.revision < t.Revision })
+	if w := d.bases[t.Base].workerOf(t); w != nil {
+		// A newer trigger that has replaced t is no earlier sender.
+		isReplaced := w.trigger != t.ID && d.current(t) != nil
+		w.status.update(func(st *Status) {
+			has = isReplaced || st.awaitsReplaced || w.trigger == t.ID && st.revision < t.Revision
+		})
 	}
 	return has
+}
+
+// workerOf returns the worker of a campaign's trigger under any plan, or nil.
+func (b baseSenders) workerOf(t *catalog.Trigger) *worker {
+	if w := b.workers[t.ID]; w != nil || t.Campaign == nil {
+		return w
+	}
+	for _, w := range b.workers {
+		if w.name == t.Name {
+			return w
+		}
+	}
+	return nil
 }

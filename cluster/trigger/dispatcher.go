@@ -48,6 +48,8 @@ func New(c *catalog.Catalog, host Host, poster Poster, log *slog.Logger) *Dispat
 
 // worker is the goroutine of one revision of a trigger.
 type worker struct {
+	trigger  uint64
+	name     string
 	revision uint64
 	cancel   context.CancelFunc
 	done     chan struct{}
@@ -101,7 +103,9 @@ func (d *Dispatcher) follow(ctx context.Context, base schema.BaseID, running *sy
 			continue
 		}
 		working, cancel := context.WithCancel(ctx)
-		w := &worker{revision: t.Revision, cancel: cancel, done: make(chan struct{}), status: &status{}}
+		w := &worker{trigger: t.ID, name: t.Name, revision: t.Revision, cancel: cancel, done: make(chan struct{}), status: &status{}}
+		previous := baseSenders{workers: before}.workerOf(t)
+		w.status.awaitsReplaced = previous != old
 		if old != nil {
 			w.status = old.status
 		}
@@ -120,11 +124,14 @@ func (d *Dispatcher) follow(ctx context.Context, base schema.BaseID, running *sy
 		workers[t.ID] = w
 		running.Go(func() {
 			defer close(w.done)
-			if old != nil {
-				// The old sender saves its position as it ends, and the new one must begin there.
-				<-old.done
+			if previous != nil {
+				// The old sender saves its position and its last outcome as it ends, and the new one must begin there.
+				<-previous.done
 			}
-			w.status.update(func(st *Status) { st.revision = t.Revision })
+			w.status.update(func(st *Status) {
+				st.revision = t.Revision
+				st.awaitsReplaced = false
+			})
 			d.work(working, t, w)
 		})
 	}
@@ -192,6 +199,8 @@ type Status struct {
 	caughtUp time.Time // all that the feeds had by then is delivered or parked
 	flight   *flight   // nil between requests
 	braked   bool      // Error says that the brake has paused the trigger
+
+	awaitsReplaced bool // the sender of its campaign's previous plan has not ended
 }
 
 // forgetBrake drops the message of the brake once the pause is over.

@@ -39,6 +39,8 @@ type gate struct {
 	hasInherited  bool // a merge has moved a transition of a segment before this round
 	loggedBacklog bool // see noteBacklog
 
+	ofCampaign guard.CampaignSettings // as the ledgers were told
+
 	addressState
 
 	scan *scan // of a trigger on events, while memory is short
@@ -88,6 +90,7 @@ func (s *sender) openGate(ctx context.Context) (_ *gate, err error) {
 	g.spelledZones = g.maySpellZones()
 	g.identity = g.mayKeepIdentity()
 	g.mailLife = g.hasMailLife()
+	g.ofCampaign = g.campaignSettings()
 	g.ledgers, err = s.host.Ledgers(t)
 	if err != nil {
 		return nil, err
@@ -117,7 +120,7 @@ func (s *sender) openGate(ctx context.Context) (_ *gate, err error) {
 			Settings: guard.Settings{
 				Rules: g.rules, Segment: t.Segment, OmitsEntered: !t.Entered, OmitsLeft: !t.Left, SpelledZones: g.spelledZones, Epoch: t.Rewound,
 				Skip: t.Skip, SkipEnd: t.SkipEnd(shard), EvenExpiry: g.catalog.ClusterVersion() >= catalog.VersionOfAlterTrigger, Identity: g.identity,
-				ChecksSkipped: g.checksSkipped(), ChecksFirst: g.checksFirst(), FollowsMerges: g.mailLife,
+				ChecksSkipped: g.checksSkipped(), ChecksFirst: g.checksFirst(), FollowsMerges: g.mailLife, Campaign: g.ofCampaign,
 			},
 		}
 		if g.rules.Record != "" {

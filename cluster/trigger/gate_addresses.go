@@ -167,7 +167,9 @@ func (g *gate) keepUnanswered(ctx context.Context, part []catalog.Transition) er
 	for i, r := range recipients {
 		own := guard.ClaimOf(set.id, guard.AddressKey(r.Address), ledgerKey(&unmet[i]))
 		bucket, at, found := set.search(own.Address())
-		g.mails[mailIDOf(&unmet[i])].Holds = found && bucket[at] == own
+		mail := g.mails[mailIDOf(&unmet[i])]
+		mail.isRecorded = found && bucket[at] == own
+		mail.Holds = mail.isRecorded
 	}
 	return nil
 }

@@ -51,6 +51,9 @@ func (g *gate) round(ctx context.Context) error {
 	if g.spelledZones != g.maySpellZones() || g.identity != g.mayKeepIdentity() || g.mailLife != g.hasMailLife() { // the next sender tells the ledgers
 		return errUpgraded
 	}
+	if g.ofCampaign.Unanswered == 0 && g.campaignSettings().Unanswered != 0 {
+		return errUpgraded
+	}
 	begin := time.Now()
 	// Reading comes first, so that the ledgers offer nothing that is already overtaken, and the brake sees a burst before it is sent.
 	caughtUp, err := g.read(ctx, g.full)
@@ -325,6 +328,9 @@ func (g *gate) settle(ctx context.Context, part []catalog.Transition, failure er
 			step.Outcome = outcomeOf(failure)
 			delete(g.offered, offerOf(&part[i]))
 		}
+	}
+	if failure == nil {
+		g.acceptEverywhere(steps, part)
 	}
 	if outcomeOf(failure) != guard.Refused {
 		g.confirmClaims(part)

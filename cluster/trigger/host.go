@@ -99,6 +99,8 @@ type Mail struct {
 	Time   int64           // of the event, ms
 	Fields json.RawMessage // nil if the trigger sends none
 	Values string          // see guard.Step.Values; empty if the trigger records nothing
+
+	isRecorded bool // a merge has recorded an attempt that got no answer
 }
 
 // Recipient is a contact at the moment of handing over.

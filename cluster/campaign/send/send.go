@@ -27,6 +27,8 @@ type Runner struct {
 	Node   *node.Node
 	Params map[string]schema.Value
 	Caller Caller
+	// SkipsMerged gives the target of a contact who is merged meanwhile no event.
+	SkipsMerged bool
 }
 
 // Caller is the session that a send came from. It binds, keeps the statistics, and takes the answer.

@@ -22,6 +22,10 @@ func (r Runner) Track(ctx context.Context, sch *schema.Schema, p *write.SendPlan
 	if err != nil {
 		return node.Written{}, err
 	}
+	current := identity.Of(r.Node, sch).Current
+	if r.SkipsMerged {
+		current = func(_ context.Context, ids []string) ([]string, error) { return ids, nil }
+	}
 	var misfits writeback.Misfits
 	done, err := r.Node.TrackAudience(ctx, sch, node.Audience{
 		Rows:     p.Rows,
@@ -34,7 +38,7 @@ func (r Runner) Track(ctx context.Context, sch *schema.Schema, p *write.SendPlan
 			}
 			return part, err
 		},
-		Current: identity.Of(r.Node, sch).Current,
+		Current: current,
 	})
 	if len(done.Rejected) > 0 && misfits.Reason == "" {
 		misfits.Reason = done.Rejected[0].Reason

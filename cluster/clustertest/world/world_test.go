@@ -23,29 +23,10 @@ const firstCommittedSeed = 1000
 // committedCounts has the number of seeds by the number of nodes.
 var committedCounts = map[int]uint64{1: 40, 3: 10}
 
-// openRaces has the two sides of each open fault that depends on timing. A side is any of some features.
-var openRaces = [][2][]string{
-	{{"alter"}, {"merge", "log-in", "refuse-at-shop"}},      // open/race-merge-during-reschedule.txt; a refusal in the browser logs in
-	{{"alter"}, {"cancel", "kill", "cut-off", "full-disk"}}, // open/race-cancel-after-reschedule.txt
-}
-
-// withoutOpenRaces leaves out one side of each race that a history could meet. Keeping the sides apart in time would not do, since a
-// fault can delay any step.
-func withoutOpenRaces(h History) History {
-	for _, sides := range openRaces {
-		if slices.ContainsFunc(sides[0], h.has) && slices.ContainsFunc(sides[1], h.has) {
-			omitted := sides[h.Seed%2]
-			h.steps = where(h.steps, func(s step) bool { return !slices.Contains(omitted, s.action.name) })
-			h.settings = where(h.settings, func(setting string) bool { return !slices.Contains(omitted, setting) })
-		}
-	}
-	return h
-}
-
 // committedHistories gives each number of nodes its own seeds.
 func committedHistories(nodes int) (all []History) {
 	for i := range committedCounts[nodes] {
-		all = append(all, withoutOpenRaces(Draw(firstCommittedSeed*uint64(nodes)+i, nodes)))
+		all = append(all, Draw(firstCommittedSeed*uint64(nodes)+i, nodes))
 	}
 	return all
 }
@@ -70,7 +51,7 @@ func playCommitted(t *testing.T, nodes int) {
 		histories = []History{histories[ofUsualCost]}
 	}
 	if seed, isGiven := testseed.Given(t); isGiven {
-		histories = []History{withoutOpenRaces(Draw(seed, nodes))}
+		histories = []History{Draw(seed, nodes)}
 	}
 	e := &Explorer{Play: playVirtually, Shortening: *shortening, Folder: *failureFolder}
 	for _, h := range histories {

@@ -25,6 +25,9 @@ func (c applier) step(s *Step) {
 	}
 	// Outcomes come first: a refusal takes a mail back, which may let another transition pass below.
 	for _, key := range s.Settled {
+		if s.Outcome == Accepted {
+			c.noteAccepted(q, key)
+		}
 		switch it := q.taken[key]; {
 		case it == nil:
 		case s.Outcome == Withdrawn:
@@ -223,6 +226,7 @@ func (c applier) admit(q *queue, a *Arrival, early bool) {
 		it := &item{Transition: c.locate(a.Transition), order: q.arrived, ready: q.Rules.ReadyAt(&a.Transition), waitsFor: Delay, early: early}
 		c.migrate(q, &it.Transition)
 		q.add(it)
+		c.resumeAttempt(q, it)
 		if q.needsContact(it) && c.contactDeleted(&it.Transition) && !c.awaitsMerge(q, it) {
 			c.holdBack(q, it, Deleted, 0)
 		}

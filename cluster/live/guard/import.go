@@ -64,6 +64,7 @@ func (l *Ledger) Absorb(from *Ledger, m Mapping, triggers map[uint64]MappedTrigg
 	if l.queues == nil {
 		l.queues = map[uint64]*queue{}
 	}
+	l.absorbUnanswered(from, m)
 	for id, t := range triggers {
 		source := from.queues[id]
 		if source == nil {
@@ -98,7 +99,7 @@ func (q *queue) successor(t MappedTrigger) *queue {
 
 func (l *Ledger) absorbItems(q *queue, from *Ledger, source *queue, m Mapping) {
 	for old := range source.all {
-		if !m.Has(old.Contact) {
+		if !m.Has(old.Contact) || q.keepsUnanswered() && q.taken[old.Key] != nil {
 			continue
 		}
 		it := *old

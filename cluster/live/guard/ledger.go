@@ -212,6 +212,9 @@ func (c applier) erase(idHashes []uint64) {
 // drop forgets some triggers, and the channels whose mails have all expired.
 func (c applier) drop(triggers []uint64) {
 	for _, id := range triggers {
+		if q := c.queues[id]; q != nil {
+			c.leaveAttempts(q)
+		}
 		delete(c.queues, id)
 		delete(c.claims, id)
 	}

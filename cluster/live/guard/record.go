@@ -1,6 +1,8 @@
 package guard
 
 import (
+	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/musterdb/muster/storage/schema"
@@ -14,6 +16,7 @@ import (
 type Mail struct {
 	Transition
 	SentAt   int64  // ms
+	Since    int64  // ms; no earlier mail has its key
 	RecordAs string // the event type
 	Trigger  string // its name
 	Channel  string // empty if its trigger has none
@@ -38,19 +41,25 @@ func (q *queue) setAttempt(it *item, a *attempt) {
 
 // record has the shard store the mail of an item that ends, if it has one.
 func (c applier) record(q *queue, it *item) {
-	if q.Rules.Record != "" && it.attempt != nil {
-		c.shard.Record(Mail{Transition: it.Transition, SentAt: it.attempt.at, RecordAs: q.Rules.Record, Trigger: q.Name, Channel: q.Rules.Channel, Segment: q.Segment, Values: it.attempt.values, IsOfFlow: q.Rules.IsFlow()})
+	if q.Rules.Record == "" || it.attempt == nil {
+		return
 	}
+	c.shard.Record(Mail{
+		Transition: it.Transition, SentAt: it.attempt.at, Since: cmp.Or(q.Campaign.SentAt, it.At), RecordAs: q.Rules.Record, Trigger: q.Name,
+		Channel: q.Rules.Channel, Segment: q.Segment, Values: it.attempt.values, IsOfFlow: q.Rules.IsFlow(),
+	})
 }
 
 // recordAttempts records the attempts about the source of a merge, so that the merge copies them with its events. It leaves out those
 // for whose outcome the merge will wait.
 func (c applier) recordAttempts(row uint32) {
-	for _, q := range c.queues {
+	for _, id := range slices.Sorted(maps.Keys(c.queues)) {
+		q := c.queues[id]
 		for _, it := range q.unrecorded(row) {
 			if !it.open(c.now) || c.now >= it.attempt.at+LongestMergeWait.Milliseconds() {
 				c.record(q, it)
 				q.disown(it)
+				c.keepUnanswered(q, it)
 			}
 		}
 	}

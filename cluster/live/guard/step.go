@@ -108,6 +108,8 @@ type Settings struct {
 	ChecksFirst bool `json:"checks_first,omitempty"`
 	// FollowsMerges lets the transitions of a segment go to the target of a merge. It needs catalog.VersionOfMailLife.
 	FollowsMerges bool `json:"follows_merges,omitempty"`
+	// Campaign is zero for other triggers.
+	Campaign CampaignSettings `json:"campaign,omitzero"`
 }
 
 // nominates says whether the sender must judge an item before the ledger does.

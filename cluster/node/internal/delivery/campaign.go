@@ -6,6 +6,7 @@ import (
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/eventref"
 	"github.com/musterdb/muster/cluster/live/fields"
+	"github.com/musterdb/muster/cluster/live/guard"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/trigger"
 	"github.com/musterdb/muster/query/bind"
@@ -50,18 +51,42 @@ func (e triggerEvents) campaignDues(ctx context.Context, events []eventref.Owned
 		return dues, nil
 	}
 	all, err := e.compute(ctx, candidates, e.dueAndPlannedFor)
+	if err != nil {
+		return nil, err
+	}
+	// This is read after the events, so that it has every mail which they showed as recorded.
+	unanswered, err := e.recordedUnanswered(ctx)
 	for k, v := range all {
+		due := &dues[places[k]]
 		if !v.Values[0].Null() || v.Errors != nil {
-			dues[places[k]] = dueOf(v)
+			*due = dueOf(v)
 		}
-		if len(v.Values) > 1 {
-			dues[places[k]].PlannedFor = v.Values[1].S
+		if len(v.Values) == 1 {
+			continue
+		}
+		due.PlannedFor = v.Values[1].S
+		if len(unanswered) > 0 && unanswered[trigger.LedgerKeyOfEvent(e.trigger, &guard.Transition{Contact: candidates[k].Contact}, *due)] {
+			due.Foreign = false
+			due.At = v.Values[2].I
 		}
 	}
 	return dues, err
 }
 
-// dueAndPlannedFor binds when an event is due, and after that catalog.PlannedFor if it is of a plan that has it.
+func (e triggerEvents) recordedUnanswered(ctx context.Context) (map[guard.Key]bool, error) {
+	c, _ := e.d.cat.Campaign(e.trigger.Base, e.trigger.Campaign.Name)
+	if c == nil || e.trigger.Campaign.FollowsUp() {
+		return nil, nil
+	}
+	keys, err := e.d.RecordedUnanswered(ctx, c)
+	set := make(map[guard.Key]bool, len(keys))
+	for _, key := range keys {
+		set[key] = true
+	}
+	return set, err
+}
+
+// dueAndPlannedFor binds when an event is due. If it is of a plan with catalog.PlannedFor, that and the planned time follow.
 func (e triggerEvents) dueAndPlannedFor(sch *schema.Schema, opt bind.Options) (*plan.Query, error) {
 	q, err := e.trigger.OnEvent.Due(sch, opt)
 	if err != nil || e.trigger.Campaign.FollowsUp() {
@@ -69,7 +94,8 @@ func (e triggerEvents) dueAndPlannedFor(sch *schema.Schema, opt bind.Options) (*
 	}
 	plans, _ := sch.EventByID(q.From)
 	if prop, exists := plans.Prop(catalog.PlannedFor); exists {
-		q.Items = append(q.Items, fields.Property(plans, prop.ID))
+		due, _ := plans.Prop("due")
+		q.Items = append(q.Items, fields.Property(plans, prop.ID), fields.Property(plans, due.ID))
 	}
 	return q, nil
 }

@@ -61,6 +61,7 @@ func (d *Manager) serveGuards() {
 	rpc.HandleGroup(d.router, waitingEventsCall, d.host.DataReplica, waitingEventsHere)
 	rpc.HandleGroup(d.router, waitingTransitionsCall, d.host.DataReplica, waitingTransitionsHere)
 	noteInheritedCall.Handle(d.router, d.noteInheritedHere)
+	rpc.HandleGroup(d.router, unansweredCall, d.host.DataReplica, unansweredHere)
 	rpc.HandleGroup(d.router, claimsCall, d.host.DataReplica, claimsHere)
 	rpc.HandleGroup(d.router, recentMailsCall, d.host.DataReplica, d.recentMailsHere)
 	rpc.HandleGroup(d.router, leaveCall, d.host.DataReplica, leaveHere)
@@ -169,6 +170,10 @@ func (d *Manager) HeldTransitions(ctx context.Context, sch *schema.Schema, t *ca
 func (d *Manager) CarryMails(ctx context.Context, sch *schema.Schema, source, target string, stored map[schema.EventID]bool) error {
 	if !d.mayHaveLedgers(sch.Base) { // mails outlast the option that counted them, and those on a channel their trigger
 		return nil
+	}
+	// The source may have an event for a trigger that this node has not heard of yet.
+	if err := d.host.SyncCatalog(ctx); err != nil {
+		return err
 	}
 	move := newEventMove(d, sch, target, guard.Departure{Contact: source, All: true})
 	if err := move.markFinishedFlows(ctx); err != nil {

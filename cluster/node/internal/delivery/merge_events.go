@@ -16,6 +16,7 @@ import (
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/trigger"
 	"github.com/musterdb/muster/engine/incremental/transition"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -101,6 +102,9 @@ func (m *eventMove) triggers(types map[schema.EventID]bool) []*catalog.Trigger {
 func (m *eventMove) carry(ctx context.Context, types map[schema.EventID]bool) error {
 	for _, t := range m.triggers(types) {
 		waiting, err := m.depart(ctx, t)
+		if err == nil && len(waiting) > 0 {
+			err = m.awaitOpening(ctx, t)
+		}
 		if err != nil {
 			return err
 		}
@@ -112,6 +116,24 @@ func (m *eventMove) carry(ctx context.Context, types map[schema.EventID]bool) er
 		}
 	}
 	return nil
+}
+
+// awaitOpening returns when the target's ledger knows a trigger, which may be new. Until then it would ignore what it inherits.
+func (m *eventMove) awaitOpening(ctx context.Context, t *catalog.Trigger) error {
+	group := rpc.GroupOfContact([]byte(m.target), m.sch)
+	for {
+		report, err := guardStepCall.Call(ctx, m.router, group, ledgerRequest{Base: m.sch.Base, Trigger: t.ID})
+		if now := m.cat.Trigger(t.Base, t.Name); err != nil || report.Sender != 0 || now == nil || now.ID != t.ID {
+			return err
+		}
+		if time.Now().After(m.deadline) {
+			return diag.New(diag.Unavailable, diag.Span{}, "the trigger %q has not started yet, so its mails cannot move to another contact", t.Name).
+				WithHint("send the request again; SHOW TRIGGERS says what holds it up").Because(diag.Busy)
+		}
+		if err := wait.For(ctx, outcomePoll); err != nil {
+			return err
+		}
+	}
 }
 
 // depart stops a trigger's mails of the events at their old contact, and returns them.
