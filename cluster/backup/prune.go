@@ -2,9 +2,7 @@ package backup
 
 import (
 	"context"
-	"crypto/rand"
 	"fmt"
-	"time"
 )
 
 // Prune drops all backups but the newest keep of each database, and the blobs that no backup needs. It returns the dropped ids.
@@ -70,66 +68,4 @@ func (s *Store) prune(ctx context.Context, keep Retention, concerns func(*Manife
 		}
 	}
 	return dropped, nil
-}
-
-// A backup counts on blobs that no manifest names yet, so it must not run beside Prune. Each writes its lock and then looks for
-// the other's: of two that begin at once, at least one sees the other. A lock holds the instant at which it expires.
-const (
-	lockPrefix = "locks/"
-	lockBackup = "backup"
-	lockPrune  = "pruning"
-	lockLasts  = 10 * time.Minute
-	lockRenew  = time.Minute
-)
-
-// lock returns a context that ends when the lock cannot be renewed.
-func (s *Store) lock(ctx context.Context, kind, excludes string) (_ context.Context, unlock func(), err error) {
-	name := lockPrefix + kind + "/" + rand.Text()
-	held, cancel := context.WithCancelCause(ctx)
-	renew := func() error {
-		return s.put(held, name, time.Now().Add(lockLasts).UTC().AppendFormat(nil, time.RFC3339))
-	}
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
-		for held.Err() == nil {
-			select {
-			case <-held.Done():
-			case <-time.After(lockRenew):
-				if err := renew(); err != nil {
-					cancel(err)
-				}
-			}
-		}
-	}()
-	unlock = func() {
-		cancel(nil)
-		<-ended
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
-		defer cancel()
-		_ = s.remove(ctx, name) // else it expires
-	}
-	if err = renew(); err == nil {
-		err = s.checkUnlocked(held, excludes)
-	}
-	if err != nil {
-		unlock()
-		return nil, nil, err
-	}
-	return held, unlock, nil
-}
-
-func (s *Store) checkUnlocked(ctx context.Context, kind string) error {
-	names, err := s.list(ctx, lockPrefix+kind+"/")
-	for _, name := range names {
-		text, err := s.read(ctx, name)
-		if unlessMissing(err) != nil {
-			return err
-		}
-		if until, _ := time.Parse(time.RFC3339, string(text)); time.Now().Before(until) {
-			return fmt.Errorf("a %s is under way in %s; try again when it has ended, or after %s if it was killed", kind, s.location, text)
-		}
-		_ = s.remove(ctx, name) // it has expired, and harms nobody
-	}
-	return err
 }

@@ -7,7 +7,6 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -181,37 +180,4 @@ func TestKnownIssueStartExceedsMemory(t *testing.T) {
 	t.Logf("the peak is %d MiB while it runs, and %d while it starts", running, starting)
 	fits := starting <= s.limit
 	fixture.KnownIssue(t, fits, true, false)
-}
-
-func TestKnownIssueFullStoreCannotBePruned(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED: -short: fills a volume")
-	}
-	volume := t.TempDir()
-	if out, err := exec.Command("mount", "-t", "tmpfs", "-o", "size=4m", "tmpfs", volume).CombinedOutput(); err != nil {
-		t.Skipf("SKIPPED: a small volume cannot be mounted here (it takes root): %v %s", err, out)
-	}
-	t.Cleanup(func() {
-		if out, err := exec.Command("umount", "-l", volume).CombinedOutput(); err != nil {
-			t.Errorf("umount: %v %s", err, out)
-		}
-	})
-	s := startMeasured(t, 400)
-	s.run(exitOK, "CREATE BASE shop")
-	store := filepath.Join(volume, "store")
-	for n := range 2 {
-		s.run(exitOK, fmt.Sprint("UPSERT CONTACT 'a' SET n = ", n))
-		muster(t, exitOK, "admin", "backup", "--url", s.url, "--to", store)
-	}
-	filler := filepath.Join(volume, "filler")
-	if err := os.WriteFile(filler, make([]byte, 4<<20), 0o600); !errors.Is(err, syscall.ENOSPC) {
-		t.Fatalf("the volume is not full: %v", err)
-	}
-	prune := []string{"admin", "backup", "prune", "--from", store, "--keep", "1"}
-	const noSpace = "no space left on device"
-	fixture.KnownIssue(t, failureOf(t, noSpace, prune...), "", noSpace)
-	if err := os.Truncate(filler, 3<<20); err != nil {
-		t.Fatal(err)
-	}
-	muster(t, exitOK, prune...)
 }

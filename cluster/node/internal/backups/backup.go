@@ -121,6 +121,10 @@ func (k *Keeper) BackupToStore(ctx context.Context, job StoreBackup) (done backu
 	if err == nil {
 		done, err = k.writeToStore(ctx, store, job)
 	}
+	// That frees the pieces of this attempt for the ledger, and applies a retention that was shortened to make room.
+	if job.scheduled && backup.IsFull(err) {
+		k.prune(ctx, store)
+	}
 	if err != nil {
 		return done, notWritten(job.Location, err).WithHint("see to what is wrong and begin again; earlier backups and the server's own data are as they were")
 	}

@@ -156,7 +156,13 @@ func (k *Keeper) backUpAndPrune(ctx context.Context) error {
 	if _, err := k.BackupToStore(ctx, job); err != nil {
 		return err
 	}
-	// Old backups are dropped only after a new one is committed.
+	k.prune(ctx, store)
+	return nil
+}
+
+// prune applies the retention of the schedule.
+func (k *Keeper) prune(ctx context.Context, store *backup.Store) {
+	s := k.cfg.Schedule
 	dropped, err := store.RetainScheduled(ctx, backup.Salt(k.cat.Backups().Salt), s.Keep)
 	if len(dropped) > 0 {
 		k.cfg.Logger.Info("old backups were dropped", "store", s.Location, "ids", dropped)
@@ -165,7 +171,6 @@ func (k *Keeper) backUpAndPrune(ctx context.Context) error {
 		k.prunesFailed.Add(1)
 		k.cfg.Logger.Warn("old backups could not be dropped; it is tried again after the next backup", "store", s.Location, "err", err)
 	}
-	return nil
 }
 
 // findLatest reads the store, which knows of backups that this node has not heard of. It stops the schedule of a restored copy that was
