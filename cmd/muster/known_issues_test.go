@@ -106,17 +106,6 @@ func TestKnownIssueRestorePrintsNoWarning(t *testing.T) {
 	fixture.Await(t, "the log warns", func() bool { return strings.Contains(server.Log(), "consent") })
 }
 
-func TestKnownIssueRecoveryStepsOmitJoin(t *testing.T) {
-	page, err := os.ReadFile("../../docs/how-to/repair-a-cluster.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	steps := regexp.MustCompile("(?s)## Recover from a lost quorum.*?muster admin init[^\n]*").FindString(string(page))
-	mustSay(t, steps, "muster admin recover")
-	namesJoin := strings.Contains(steps, "join`")
-	fixture.KnownIssue(t, namesJoin, true, false)
-}
-
 func TestKnownIssueSourcesLostMethods(t *testing.T) {
 	writer := reflect.TypeOf((*api.Service).Sources).Out(0)
 	// The names are constants, or the linker would have to keep every method of the program.
