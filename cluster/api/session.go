@@ -82,5 +82,13 @@ func (s *Session) ForgetStore(ctx context.Context, location string) error {
 	return err
 }
 
+// ForgetBranch declares another branch of a store's ledger that of a copy.
+func (s *Session) ForgetBranch(ctx context.Context, location, branch string) error {
+	_, err := guarded(ctx, s, policy.Server("forget a branch of the backups").AuditedFirst(), "", func(ctx context.Context) (any, error) {
+		return nil, node.ForgetBranch(ctx, s.node, location, branch)
+	})
+	return err
+}
+
 // BackupStats returns what the node knows of backups.
 func (s *Service) BackupStats() node.BackupStats { return s.node.BackupStats() }

@@ -221,7 +221,8 @@ func TestLedgerOutlivesBackups(t *testing.T) {
 		}
 		_, err := s.Prune(t.Context(), 1)
 		check(t, err)
-		got, names, err := s.readLedger(t.Context(), testSalt)
+		stored, err := s.readLedger(t.Context(), testSalt)
+		got, names := stored[""].entries, stored[""].names
 		if check(t, err); len(got) != len(want) || len(want.Without(got)) > 0 || len(names) != 1 {
 			t.Errorf("%d bytes in %d objects, want %d in one", len(got), len(names), len(want))
 		}

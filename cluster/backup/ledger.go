@@ -9,8 +9,10 @@ import (
 	"fmt"
 	"io/fs"
 	"iter"
+	"maps"
 	"path"
 	"slices"
+	"strings"
 )
 
 // Salt is chosen once for a database, and passes on to what is restored from it. It also tells the databases of a store apart.
@@ -81,7 +83,12 @@ func (s *Store) ledgerPrefix(salt Salt) string { return ledgersPrefix + s.databa
 
 // AddErasures adds entries to the ledger of a database.
 func (s *Store) AddErasures(ctx context.Context, salt Salt, entries Ledger) error {
-	return s.put(ctx, s.ledgerPrefix(salt)+checksum(entries), entries)
+	return s.put(ctx, s.ledgerName(salt, s.run(), entries), entries)
+}
+
+// ledgerName returns erasures/SALT/RUN/SHA256. The run may be empty.
+func (s *Store) ledgerName(salt Salt, run string, entries Ledger) string {
+	return path.Join(s.ledgerPrefix(salt), run, checksum(entries))
 }
 
 // Ledger returns the ledger of a database that has a backup here. Every backup writes one, if only an empty one, so that its loss is noticed.
@@ -89,8 +96,14 @@ func (s *Store) Ledger(ctx context.Context, salt Salt) (Ledger, error) {
 	if s.encrypted && salt == "" {
 		return nil, s.errLocked()
 	}
-	all, names, err := s.readLedger(ctx, salt)
-	if err == nil && len(names) == 0 {
+	stored, err := s.readLedger(ctx, salt)
+	var all Ledger
+	for _, run := range slices.Sorted(maps.Keys(stored)) {
+		if s.reads(run) {
+			all = append(all, stored[run].entries...)
+		}
+	}
+	if err == nil && len(stored) == 0 {
 		err = s.damaged(s.ledgerPrefix(salt))
 	}
 	if errors.Is(err, ErrDamaged) {
@@ -99,51 +112,77 @@ func (s *Store) Ledger(ctx context.Context, salt Salt) (Ledger, error) {
 	return all, err
 }
 
-// readLedger returns the entries and names of the objects that are whole, also beside ErrDamaged.
-func (s *Store) readLedger(ctx context.Context, salt Salt) (all Ledger, whole []string, err error) {
+// runLedger is what one run has written.
+type runLedger struct {
+	entries Ledger
+	names   []string // of their objects
+}
+
+// readLedger returns the objects that are whole by their runs, also beside ErrDamaged.
+func (s *Store) readLedger(ctx context.Context, salt Salt) (stored map[string]runLedger, err error) {
 	for range 3 { // an object is gone if a backup has compacted the ledger meanwhile
-		if all, whole, err = s.readLedgerOnce(ctx, salt); !errors.Is(err, fs.ErrNotExist) {
+		if stored, err = s.readLedgerOnce(ctx, salt); !errors.Is(err, fs.ErrNotExist) {
 			break
 		}
 	}
-	return all, whole, err
+	return stored, err
 }
 
-func (s *Store) readLedgerOnce(ctx context.Context, salt Salt) (all Ledger, whole []string, failure error) {
+func (s *Store) readLedgerOnce(ctx context.Context, salt Salt) (map[string]runLedger, error) {
+	stored := map[string]runLedger{}
 	names, failure := s.list(ctx, s.ledgerPrefix(salt))
 	for _, name := range names {
+		folder, sum := path.Split(strings.TrimPrefix(name, s.ledgerPrefix(salt)))
+		run := strings.TrimSuffix(folder, "/")
 		switch entries, err := s.read(ctx, name); {
 		case err != nil:
-			return nil, nil, err
-		case checksum(entries) != path.Base(name) || len(entries)%len(Erasure{}) != 0:
+			return nil, err
+		case checksum(entries) != sum || len(entries)%len(Erasure{}) != 0:
 			failure = s.damaged(name)
 		default:
-			all, whole = append(all, entries...), append(whole, name)
+			stored[run] = runLedger{append(stored[run].entries, entries...), append(stored[run].names, name)}
 		}
 	}
-	return all, whole, failure
+	return stored, failure
 }
 
-// compactLedger adds entries, and makes one object of all that are whole. A damaged one stays for the operator to judge: it may
-// have entries that this database has never seen.
+// compactLedger adds the entries that the own branch lacks, and makes one object of each of its runs. A damaged one stays for the
+// operator to judge: it may have entries that this database has never seen.
 func (s *Store) compactLedger(ctx context.Context, salt Salt, entries Ledger) error {
-	stored, names, err := s.readLedger(ctx, salt)
+	stored, err := s.readLedger(ctx, salt)
 	if err != nil && !errors.Is(err, ErrDamaged) {
 		return err
 	}
-	// Sorted, so that a set has one name: an object is removed only for a larger one, also where two backups do this at once.
-	var all Ledger
-	for _, e := range slices.Compact(slices.SortedFunc(append(stored, entries...).All(), func(a, b Erasure) int { return slices.Compare(a[:], b[:]) })) {
-		all = append(all, e[:]...)
+	maps.DeleteFunc(stored, func(run string, _ runLedger) bool { return !s.viewed().own.HasRun(run) })
+	var known Ledger
+	for _, of := range stored {
+		known = append(known, of.entries...)
 	}
-	if err := s.AddErasures(ctx, salt, all); err != nil {
-		return err
+	if lacking := entries.Without(known); len(lacking) > 0 || len(stored) == 0 {
+		head := stored[s.run()]
+		stored[s.run()] = runLedger{append(head.entries, lacking...), head.names}
 	}
-	kept := checksum(all)
-	for _, name := range names {
-		if path.Base(name) != kept {
-			_ = s.remove(ctx, name) // a bucket may forbid it; entries may stand twice
+	for run, of := range stored {
+		if err := s.compactRun(ctx, salt, run, of); err != nil {
+			return err
 		}
 	}
+	return nil
+}
+
+func (s *Store) compactRun(ctx context.Context, salt Salt, run string, of runLedger) error {
+	// Sorted, so that a set has one name: an object is removed only for a larger one, also where two backups do this at once.
+	var all Ledger
+	for _, e := range slices.Compact(slices.SortedFunc(of.entries.All(), func(a, b Erasure) int { return slices.Compare(a[:], b[:]) })) {
+		all = append(all, e[:]...)
+	}
+	kept := s.ledgerName(salt, run, all)
+	if slices.Equal(of.names, []string{kept}) {
+		return nil
+	}
+	if err := s.put(ctx, kept, all); err != nil {
+		return err
+	}
+	s.removeIfAllowed(ctx, slices.DeleteFunc(of.names, func(name string) bool { return name == kept }))
 	return nil
 }

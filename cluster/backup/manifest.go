@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/musterdb/muster/cluster/internal/branch"
 )
 
 const manifestPrefix = "backups/"
@@ -51,6 +53,8 @@ type Manifest struct {
 	Format int          `json:"format"`         // of the data folder
 	Salt   Salt         `json:"salt,omitempty"` // empty in an encrypted store that is not unlocked
 	Files  []StoredFile `json:"files"`
+	// Head is how far the database's history had come when the backup began.
+	Head branch.Mark `json:"head,omitzero"`
 
 	// In an encrypted store: the database's name there, the public keys, and the encrypted salt.
 	Name       string   `json:"database,omitempty"`
@@ -81,7 +85,8 @@ func (s *Store) IDs(ctx context.Context) ([]string, error) {
 	return slices.DeleteFunc(ids, func(id string) bool { return !plainName.MatchString(id) }), err
 }
 
-// Manifest returns the manifest of a backup. An empty id is the newest one of a whole database, unless the store has backups of several.
+// Manifest returns the manifest of a backup. An empty id is the newest one of a whole database, unless the store has backups of several,
+// or its branches leave a doubt.
 func (s *Store) Manifest(ctx context.Context, id string) (*Manifest, error) {
 	return s.ManifestWith(ctx, id, "")
 }

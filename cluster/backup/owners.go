@@ -14,7 +14,7 @@ import (
 func (s *Store) databases(ctx context.Context) ([]string, error) {
 	names, err := s.list(ctx, ledgersPrefix)
 	for i, name := range names {
-		names[i] = path.Base(path.Dir(name))
+		names[i], _, _ = strings.Cut(strings.TrimPrefix(name, ledgersPrefix), "/")
 	}
 	return slices.Compact(names), err
 }
@@ -56,12 +56,11 @@ func (s *Store) newestID(ctx context.Context, base string) (string, error) {
 	if len(ids) == 0 {
 		return "", fmt.Errorf("%s has no finished backup", s.location)
 	}
-	for _, id := range slices.Backward(ids) {
-		if m, err := s.readManifest(ctx, id); err != nil || m.Base == "" || m.Base == base {
-			return id, err
-		}
+	newest, err := s.newestWhere(ctx, ids, base, func(*Manifest) bool { return true })
+	if newest == nil {
+		return ids[len(ids)-1], err
 	}
-	return ids[len(ids)-1], nil
+	return s.newestOfBranch(ctx, newest, ids, base)
 }
 
 // Foreign returns the id of the newest backup of another database, if the store has backups of others only. The salt of a database
@@ -79,11 +78,11 @@ func (s *Store) Foreign(ctx context.Context, salt Salt) (id string, err error) {
 	return slices.Max(slices.Collect(maps.Values(newest))), nil
 }
 
-// Latest returns the newest backup of a database that is whole, and zero if there is none.
+// Latest returns the newest backup of a database that is whole, and zero if there is none. After UsedBy it passes over other branches.
 func (s *Store) Latest(ctx context.Context, salt Salt) (Summary, error) {
 	ids, err := s.IDs(ctx)
 	for _, id := range slices.Backward(ids) {
-		if m, err := s.readManifest(ctx, id); err == nil && m.Base == "" && m.Database() == s.databaseOf(salt) {
+		if m, err := s.readManifest(ctx, id); err == nil && m.Base == "" && m.Database() == s.databaseOf(salt) && (s.view == nil || s.view.own.Has(m.Head)) {
 			return m.Summary, nil
 		} else if err != nil && !errors.Is(err, ErrDamaged) && !errors.Is(err, errNoBackup) {
 			return Summary{}, err

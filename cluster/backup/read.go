@@ -98,5 +98,8 @@ func (s *Store) Verify(ctx context.Context, m *Manifest) error {
 	if _, err := s.Ledger(ctx, m.Salt); err != nil {
 		return err
 	}
+	if _, err := s.Branches(ctx, m.Salt); err != nil {
+		return err
+	}
 	return s.verifyProtections(ctx, m.Salt)
 }

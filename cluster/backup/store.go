@@ -6,8 +6,9 @@
 //	muster-backups.json    the marker, with the version of this layout
 //	blobs/xx/SHA256        a piece of an image or of a feed's file, compressed; backups share them
 //	backups/ID             the manifest; it is written last, so a backup exists if and only if its manifest does
-//	erasures/SALT/SHA256   entries of the ledger of erased contacts; they belong to no backup and are never dropped
+//	erasures/SALT/…        entries of the ledger of erased contacts; they belong to no backup and are never dropped
 //	protections/SALT/…     what else no restore may undo, by tenant (protections.go)
+//	branches/SALT/MARK     the history of each copy of the database that has written here (branches.go)
 //	writers/ID             a node or a cluster that writes here
 //	locks/KIND/RANDOM      a backup or a pruning is under way
 //
@@ -52,6 +53,7 @@ type Store struct {
 	location   string
 	encrypted  bool
 	identities *[]age.Identity // see Unlock; a pointer, because programs may compare stores
+	view       *view           // nil for the whole ledger
 }
 
 type marker struct {

@@ -63,6 +63,7 @@ func (s *Store) BeginWith(ctx context.Context, opt Options) (_ *Writer, err erro
 	}
 	w.gear, w.manifest.Scheduled, w.manifest.Salt = gearOf(w.naming), opt.Scheduled, opt.Salt
 	w.manifest.Base = opt.Base
+	w.manifest.Head = s.viewed().own.Head().Mark
 	w.earlier = opt.Earlier
 	w.parts = &Parts{naming: w.naming.sum(nil), stored: map[replica.Part]storedPart{}}
 	if ctx, w.unlock, err = s.lock(ctx, lockBackup, lockPrune); err != nil {

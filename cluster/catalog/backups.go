@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/musterdb/muster/cluster/internal/branch"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -18,6 +19,28 @@ type Backups struct {
 	Salt   string        `json:"salt,omitempty"`
 	Stores []BackupStore `json:"stores,omitempty"`
 	Ledger []byte        `json:"ledger,omitempty"` // a backup.Ledger; appended to, never changed
+	// Run is the head of the database's history, and Runs are those before it. A command may have both, and adds them.
+	Runs branch.History `json:"runs,omitempty"`
+	Run  branch.Run     `json:"run,omitzero"`
+}
+
+// VersionOfBranches is the first version of the cluster under which the ledger belongs to a history.
+const VersionOfBranches = 13
+
+// History returns all runs.
+func (b Backups) History() branch.History {
+	if b.Run.ID == "" {
+		return b.Runs
+	}
+	return append(slices.Clip(b.Runs), b.Run)
+}
+
+// count notes in the present run how much the stores get.
+func (b *Backups) count(entries, backups int) {
+	if b.Run.ID != "" {
+		b.Run.Entries += int64(entries)
+		b.Run.Backups += int64(backups)
+	}
 }
 
 // BackupStore is a store, and a node that has written to it: others may lack the folder or the keys.
@@ -45,6 +68,12 @@ func (b *Backups) HasRoomFor(store BackupStore) bool {
 
 func (b *Backups) add(more Backups) {
 	b.Salt, b.Ledger = cmp.Or(b.Salt, more.Salt), append(b.Ledger, more.Ledger...)
+	if added := more.History(); len(added) > 0 {
+		all := b.History().Join(added)
+		b.Runs = all[:len(all)-1]
+		b.Run = all.Head()
+	}
+	b.count(min(len(more.Ledger), 1), len(more.Stores))
 	stores := slices.Clone(b.Stores)
 	for _, s := range more.Stores {
 		if i := slices.IndexFunc(stores, s.same); i >= 0 {

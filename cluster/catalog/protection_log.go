@@ -51,6 +51,7 @@ func (c *Catalog) logProtections(stamp int64, sch *schema.Schema, changes ...Pro
 		p.Sequence = log.Sequence
 		log.Pending = append(log.Pending, p)
 	}
+	c.st.Backups.count(len(changes), 0)
 	c.trimProtections()
 }
 

@@ -197,6 +197,8 @@ const VersionOfCopyDefaults = 9
 // NeedsVersion returns the first version of the cluster whose programs know the command.
 func (c *Command) NeedsVersion() uint64 {
 	switch {
+	case len(c.Backups.History()) > 0:
+		return VersionOfBranches
 	case c.Schema != nil && slices.ContainsFunc(c.Schema.Events, declaresLabelsOrSources):
 		return VersionOfDeclaredLabels
 	case c.Schema != nil && hasFolderColumns(c.Schema), c.Table != nil && c.Table.Table != nil && hasFolderColumn(*c.Table.Table):

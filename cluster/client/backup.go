@@ -52,6 +52,7 @@ type OnlineRestore struct {
 	As       string `json:"as,omitempty"`       // its new name
 	Spread   int    `json:"spread,omitempty"`
 	Replace  bool   `json:"replace,omitempty"` // drops the base that was backed up
+	Branch   string `json:"branch,omitempty"`  // of the ledger, if the server asks for one
 }
 
 // RestoredBase is the result of an OnlineRestore.
@@ -73,4 +74,9 @@ func (c *Client) RestoreOnline(ctx context.Context, job OnlineRestore) (done Res
 // ForgetStore ends the alarm about a store of backups that is gone.
 func (c *Client) ForgetStore(ctx context.Context, store string) error {
 	return c.post(ctx, "/v1/backups/forget", map[string]string{"store": store}, &struct{}{})
+}
+
+// ForgetBranch declares another branch of a store's ledger that of a copy, which ends its alarm.
+func (c *Client) ForgetBranch(ctx context.Context, store, branch string) error {
+	return c.post(ctx, "/v1/backups/forget", map[string]string{"store": store, "branch": branch}, &struct{}{})
 }

@@ -87,6 +87,7 @@ type restoreRequest struct {
 	As       string `json:"as,omitempty"`
 	Spread   int    `json:"spread,omitempty"`
 	Replace  bool   `json:"replace,omitempty"`
+	Branch   string `json:"branch,omitempty"`
 }
 
 type restoreResult struct {
@@ -112,7 +113,8 @@ func (s *server) restoreBase(w http.ResponseWriter, r *http.Request) {
 }
 
 type forgottenStore struct {
-	Store string `json:"store"`
+	Store  string `json:"store"`
+	Branch string `json:"branch,omitempty"`
 }
 
 func (s *server) forgetStore(w http.ResponseWriter, r *http.Request) {
@@ -120,7 +122,13 @@ func (s *server) forgetStore(w http.ResponseWriter, r *http.Request) {
 	if !readJSON(w, r, &in) {
 		return
 	}
-	if err := s.session(r).ForgetStore(r.Context(), in.Store); err != nil {
+	var err error
+	if in.Branch == "" {
+		err = s.session(r).ForgetStore(r.Context(), in.Store)
+	} else {
+		err = s.session(r).ForgetBranch(r.Context(), in.Store, in.Branch)
+	}
+	if err != nil {
 		fail(w, err)
 		return
 	}

@@ -80,6 +80,11 @@ func (n *Node) ForgetStore(ctx context.Context, location string) error {
 	return n.backups.ForgetStore(ctx, location)
 }
 
+// ForgetBranch declares another branch of a store's ledger that of a copy, which ends its alarm.
+func ForgetBranch(ctx context.Context, n *Node, location, branch string) error {
+	return n.backups.ForgetBranch(ctx, location, branch)
+}
+
 // Restore writes a backup into a new or empty folder. A node starts alone on it, and first erases the contacts that were erased
 // after the backup. Other nodes may then join.
 func Restore(ctx context.Context, store *backup.Store, m *backup.Manifest, dir string) error {

@@ -372,6 +372,7 @@ func (l *losses) list() []string {
 func (n *Node) Close(ctx context.Context) error {
 	// Triggers stop first: they save their positions in the catalog, which this node may not lead after the handover.
 	n.delivery.Stop()
+	n.backups.LeaveStores(ctx)
 	// The handover comes before stop, which ends the calls that it needs.
 	n.member.HandOver(ctx)
 	n.stop()

@@ -24,7 +24,7 @@ type adminBackupCmd struct {
 	Restore backupRestoreCmd `cmd:"" help:"Restore a backup into a data folder, or one base into a running server."`
 	Prune   backupPruneCmd   `cmd:"" help:"Drop old backups."`
 	Keygen  backupKeygenCmd  `cmd:"" help:"Generate a key pair for encrypted backups."`
-	Forget  backupForgetCmd  `cmd:"" help:"Stop tracking a backup store that no longer exists."`
+	Forget  backupForgetCmd  `cmd:"" help:"Stop tracking a backup store that no longer exists, or a copy's branch in it."`
 }
 
 // Help is the example that --help shows.
@@ -129,8 +129,9 @@ func (c *backupListCmd) Run(ctx context.Context, io streams) error {
 // backupChoice names one backup.
 type backupChoice struct {
 	storeFlag
-	ID       string `arg:"" optional:"" help:"Backup; the default is the newest."`
-	Identity string `help:"File with the secret key of an encrypted store." placeholder:"FILE"`
+	ID       string   `arg:"" optional:"" help:"Backup; the default is the newest."`
+	Identity string   `help:"File with the secret key of an encrypted store." placeholder:"FILE"`
+	Branch   []string `help:"Branches of the ledger to follow, if copies of the data folder have used the store." placeholder:"ID"`
 }
 
 func (c *backupChoice) open(ctx context.Context) (*backup.Store, *backup.Manifest, error) {
@@ -145,6 +146,7 @@ func (c *backupChoice) open(ctx context.Context) (*backup.Store, *backup.Manifes
 	if err != nil {
 		return nil, nil, err
 	}
+	store = store.Choosing(strings.Join(c.Branch, ","))
 	m, err := store.Manifest(ctx, c.ID)
 	return store, m, err
 }
@@ -290,7 +292,8 @@ func writeNewFile(path string, content []byte, reason string) error {
 }
 
 type backupForgetCmd struct {
-	Store string `help:"Store, as the alarm names it." required:"" placeholder:"STORE"`
+	Store  string  `help:"Store, as the alarm names it." required:"" placeholder:"STORE"`
+	Branch *string `help:"Forget only this branch of its ledger, which a copy of the data folder wrote." placeholder:"ID"`
 
 	Server serverFlags `embed:""`
 }
@@ -306,6 +309,16 @@ func (c *backupForgetCmd) Run(ctx context.Context, io streams) error {
 		if store, err = storeLocation(store); err != nil {
 			return err
 		}
+	}
+	if c.Branch != nil {
+		if *c.Branch == "" { // as from a variable that is not set
+			return usagef("--branch needs the id that the alarm names")
+		}
+		if err := server.ForgetBranch(ctx, store, *c.Branch); err != nil {
+			return err
+		}
+		_, err = fmt.Fprintf(io.out, "the branch %s is forgotten; restores leave it out, and its backups expire with the others\n", *c.Branch)
+		return err
 	}
 	if err := server.ForgetStore(ctx, store); err != nil {
 		return err

@@ -49,6 +49,7 @@ func (c *backupRestoreCmd) onlineJob() (job client.OnlineRestore, err error) {
 	if job.Base == "" || job.As == "" { // as from a variable that is not set
 		return job, usagef("--base and --as need a name")
 	}
+	job.Branch = strings.Join(c.Branch, ",")
 	job.Identity, err = c.secretKeys()
 	if err == nil {
 		job.From, err = storeLocation(c.From)

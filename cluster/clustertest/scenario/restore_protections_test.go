@@ -179,8 +179,14 @@ func TestStoreThatWasAwayGetsTheUnsubscribes(t *testing.T) {
 	f.check(os.Truncate(objects[0], 40))
 	f.refusesRestore(node.OnlineRestore{Backup: id, As: "beside"}, "damaged")
 	f.do("DROP BASE shop NOW")
-	if _, err := os.Stat(objects[0]); err == nil {
-		t.Error("the store keeps the unsubscribes of an erased base")
+	f.pass(time.Second)
+	f.backUpBase("")
+	store, err := backup.Open(t.Context(), f.store)
+	f.check(err)
+	_, err = store.Prune(t.Context(), 1)
+	f.check(err)
+	if left, _ := filepath.Glob(filepath.Join(filepath.Dir(objects[0]), "*")); len(left) > 0 {
+		t.Error("the store keeps the unsubscribes of an erased base for longer than its backups")
 	}
 }
 

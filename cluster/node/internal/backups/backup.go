@@ -30,6 +30,7 @@ type Keeper struct {
 
 	sending wait.Mutex // held while protections go to the stores that are well
 
+	watch  branchWatch
 	marked sync.Map // by location: the cluster whose id this node has left there
 	parts  sync.Map // by location: the *backup.Parts of this node's last backup
 
@@ -108,6 +109,9 @@ func (k *Keeper) BackupToStore(ctx context.Context, job StoreBackup) (done backu
 	if err != nil {
 		return done, err
 	}
+	if err := k.ensureRun(ctx); err != nil {
+		return done, err
+	}
 	// The store is registered before the backup point. Every erasure is then either in the backup, or sent to the store.
 	if err := k.addToBackups(ctx, catalog.Backups{Salt: string(backup.NewSalt()), Stores: []catalog.BackupStore{own}}); err != nil {
 		return done, err
@@ -139,7 +143,8 @@ func (k *Keeper) BackupToStore(ctx context.Context, job StoreBackup) (done backu
 		k.cfg.Logger.Warn("the backup is whole, but metrics and alarms do not know of it", "store", job.Location, "err", unrecorded)
 	}
 	k.sendProtections(ctx, func(s catalog.BackupStore) bool { return s.Location == job.Location })
-	if err := compactProtections(ctx, store, backup.Salt(k.cat.Backups().Salt)); err != nil {
+	known := k.cat.Backups()
+	if err := store.UsedBy(known.History()).CompactProtections(ctx, backup.Salt(known.Salt), "", mergeObjects); err != nil {
 		k.cfg.Logger.Warn("the backup is whole, but the ledger of unsubscribes could not be compacted", "store", job.Location, "err", err)
 	}
 	return done, nil
@@ -175,6 +180,10 @@ func (k *Keeper) openStore(ctx context.Context, job *StoreBackup) (store *backup
 }
 
 func (k *Keeper) writeToStore(ctx context.Context, store *backup.Store, job StoreBackup) (done backup.Summary, err error) {
+	store, err = k.joinStore(ctx, store, job.Location)
+	if err != nil {
+		return done, err
+	}
 	for range storeAttempts {
 		done, err = k.writeOnce(ctx, store, job)
 		if !rpc.Misrouted(err) && !errors.Is(err, feed.ErrClosed) {

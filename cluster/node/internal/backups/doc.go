@@ -28,4 +28,5 @@
 //   - An erasure is in a backup point, or in the ledger of that backup's store, or an alarm says that the store lacks it.
 //   - Steps 2 to 4 of a restore are idempotent. A start that is interrupted repeats them.
 //   - A restored copy never writes to the store of its original until an operator makes a backup there by hand.
+//   - A server on a copied folder writes a branch of its own, and takes nothing from its original's (branches.go).
 package backups

@@ -22,6 +22,8 @@ const (
 	ledgerSaltName = "erasures-salt"
 	// protectionsName stands beside it if bases have got protections after the backup.
 	protectionsName = "protections"
+	// historyName stands beside it with the runs whose entries it has.
+	historyName = "erasures-history"
 )
 
 func (n *localNode) addToBackups(ctx context.Context, more catalog.Backups) error {

@@ -35,6 +35,8 @@ type OnlineRestore struct {
 	// Replace drops the base that has the name, which must be the one that was backed up, or have replaced that. If that base was dropped,
 	// the new one takes its place under any name.
 	Replace bool
+	// Branch has the ids of the ledger's branches to apply, separated by commas. It is empty for the one that continues the backup.
+	Branch string
 }
 
 // RestoredBase is the result of an OnlineRestore.
@@ -145,6 +147,7 @@ func (o *onlineRestore) openBackup(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	store = store.Choosing(o.job.Branch).RestoredInto(backup.Salt(o.cat.Backups().Salt), o.ownHistory())
 	m, err := store.ManifestWith(ctx, o.job.Backup, o.job.Base)
 	if err != nil {
 		return err

@@ -2,9 +2,11 @@ package backups
 
 import (
 	"context"
+	"slices"
 
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/branch"
 )
 
 // keepStoredProtections applies those that the ledger has of the backup's tenant.
@@ -16,7 +18,7 @@ func (o *onlineRestore) keepStoredProtections(ctx context.Context) error {
 		objects = append(objects, encodeProtections(byTenant(o.cat.ProtectionLog().Pending)[tenant]))
 		objects = append(objects, o.protectionsElsewhere(ctx)...)
 	}
-	stored, err := o.source.store.Protections(ctx, o.source.from.Salt, string(tenant))
+	stored, err := o.source.storedProtections(ctx, string(tenant))
 	if err != nil {
 		return err
 	}
@@ -37,17 +39,35 @@ func (o *onlineRestore) protectionsElsewhere(ctx context.Context) (objects [][]b
 		return nil
 	}
 	for location := range locations {
-		var some [][]byte
-		store, err := backup.Open(ctx, location)
-		if err == nil {
-			some, err = store.Protections(ctx, o.source.from.Salt, string(o.sourceTenant()))
-		}
+		some, err := o.protectionsIn(ctx, location)
 		if err != nil && o.replaces == 0 {
 			o.protector.note("the unsubscribes that only %s has are not kept: %v", location, err)
 		}
 		objects = append(objects, some...)
 	}
 	return objects
+}
+
+func (o *onlineRestore) protectionsIn(ctx context.Context, location string) ([][]byte, error) {
+	store, err := backup.Open(ctx, location)
+	if err != nil {
+		return nil, err
+	}
+	selected, err := store.RestoredInto(o.source.from.Salt, o.ownHistory()).Select(ctx, o.source.from)
+	if err != nil {
+		return nil, err
+	}
+	return store.Only(selected).Protections(ctx, o.source.from.Salt, string(o.sourceTenant()))
+}
+
+// ownHistory returns the branch that this server's restores follow. A restored server has none until its first backup, and so goes on
+// getting the entries of its original.
+func (o *onlineRestore) ownHistory() branch.History {
+	known := o.cat.Backups()
+	if !slices.ContainsFunc(known.Stores, func(s catalog.BackupStore) bool { return o.isOwnNode(s.Node) }) {
+		return nil
+	}
+	return known.History()
 }
 
 // presentProtections returns those that the tenant has here and now, but for its refusals.

@@ -19,7 +19,7 @@ func (o *onlineRestore) result() RestoredBase {
 	o.describeTriggers(&done)
 	o.describeSources(&done)
 	o.describeConsents(&done)
-	done.Warnings = append(done.Warnings, o.protector.notes...)
+	done.Warnings = slices.Concat(done.Warnings, o.protector.notes, o.source.selected.Warnings)
 	if o.original != nil && o.replaces == 0 {
 		done.warn("this is a copy of %s: erasures and unsubscribes there do not reach it, and its triggers would mail the same people", phrase.Name(o.original.Name))
 	}

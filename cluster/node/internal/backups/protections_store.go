@@ -149,17 +149,6 @@ func writeProtections(ctx context.Context, store *backup.Store, salt backup.Salt
 	return nil
 }
 
-// compactProtections leaves one object for each tenant.
-func compactProtections(ctx context.Context, store *backup.Store, salt backup.Salt) error {
-	tenants, err := store.ProtectedTenants(ctx, salt)
-	for tenant, objects := range tenants {
-		if objects > 1 {
-			err = cmp.Or(err, store.CompactProtections(ctx, salt, tenant, mergeObjects))
-		}
-	}
-	return err
-}
-
 func mergeObjects(objects [][]byte) ([]byte, error) {
 	all, err := decodeProtections(objects...)
 	merged := catalog.MergeProtections(all)

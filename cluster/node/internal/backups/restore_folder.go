@@ -3,6 +3,7 @@ package backups
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -52,11 +53,12 @@ func TriggersInBackup(ctx context.Context, store *backup.Store, m *backup.Manife
 
 // restoration is what a restored data folder is made of.
 type restoration struct {
-	store  *backup.Store
-	from   *backup.Manifest
-	files  []backup.StoredFile
-	extra  map[string][]byte // files beside the groups, by name
-	format int
+	store    *backup.Store // without the entries of other branches
+	selected *backup.Selection
+	from     *backup.Manifest
+	files    []backup.StoredFile
+	extra    map[string][]byte // files beside the groups, by name
+	format   int
 
 	cat        *catalog.Catalog // if not nil, it is written in place of the backup's
 	head       []byte           // of the image of cat: the part that is the group's own
@@ -69,11 +71,37 @@ func newRestoration(ctx context.Context, store *backup.Store, m *backup.Manifest
 	if newest := datadir.FormatOf(replica.NewestVersion()); m.Format > newest {
 		return nil, fmt.Errorf("the backup %s has format %d, and this Muster reads up to format %d; use the newer Muster", m.ID, m.Format, newest)
 	}
+	selected, err := store.Select(ctx, m)
+	if err != nil {
+		return nil, err
+	}
+	store = store.Only(selected)
 	ledger, err := store.Ledger(ctx, m.Salt)
 	if err != nil {
 		return nil, err
 	}
-	return &restoration{store: store, from: m, files: slices.Clone(m.Files), extra: map[string][]byte{ledgerName: ledger.For(m)}, format: m.Format}, nil
+	extra := map[string][]byte{ledgerName: ledger.For(m)}
+	if len(selected.History) > 0 {
+		extra[historyName], _ = json.Marshal(selected.History) // it has only texts and numbers
+	}
+	return &restoration{store: store, selected: selected, from: m, files: slices.Clone(m.Files), extra: extra, format: m.Format}, nil
+}
+
+// storedProtections returns the objects of a tenant for protectionsAfter. The catalog must be open.
+func (r *restoration) storedProtections(ctx context.Context, tenant string) ([][]byte, error) {
+	objects, err := r.store.ProtectionsBeside(ctx, r.selected, r.from.Salt, tenant)
+	if err != nil {
+		return nil, err
+	}
+	beside, err := decodeProtections(objects...)
+	if err != nil {
+		return nil, err
+	}
+	for i := range beside {
+		beside[i].Sequence = max(beside[i].Sequence, r.cat.ProtectionLog().Sequence+1)
+	}
+	objects, err = r.store.Protections(ctx, r.from.Salt, tenant)
+	return append(objects, encodeProtections(beside)), err
 }
 
 // openCatalog reads the catalog of the backup, so that it can be changed.
@@ -146,7 +174,7 @@ func (r *restoration) addProtections(ctx context.Context) error {
 		if tenants[tenant] == 0 || catalog.IsHidden(sch.Name) {
 			continue
 		}
-		objects, err := r.store.Protections(ctx, r.from.Salt, tenant)
+		objects, err := opened.storedProtections(ctx, tenant)
 		if err != nil {
 			return err
 		}

@@ -2,7 +2,9 @@ package backups
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -15,6 +17,7 @@ import (
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/placement"
+	"github.com/musterdb/muster/cluster/internal/branch"
 	"github.com/musterdb/muster/cluster/internal/durable"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
@@ -105,6 +108,9 @@ func (rs *Restorer) completeAlone(ctx context.Context) error {
 	if err == nil {
 		err = rs.replayProtections(ctx, stored)
 	}
+	if err == nil {
+		err = rs.continueHistory(ctx, stored)
+	}
 	if err != nil {
 		return err
 	}
@@ -188,6 +194,7 @@ func (rs *Restorer) completeCluster(ctx context.Context) error {
 		}
 		all.Entries = append(all.Entries, stored.Entries.Without(all.Entries)...)
 		all.Protections = slices.CompactFunc(append(all.Protections, stored.Protections...), bytes.Equal)
+		all.History = all.History.Join(stored.History)
 		all.ForeignSalt = max(all.ForeignSalt, stored.ForeignSalt)
 	}
 	rs.problem.Store(nil)
@@ -201,6 +208,9 @@ func (rs *Restorer) completeCluster(ctx context.Context) error {
 	}
 	if err == nil {
 		err = rs.replayProtections(ctx, all)
+	}
+	if err == nil {
+		err = rs.continueHistory(ctx, all)
 	}
 	if err == nil {
 		// This one change of the catalog lets all nodes serve.
@@ -220,6 +230,7 @@ type storedLedger struct {
 	Entries     backup.Ledger
 	ForeignSalt string   // see ledgerSaltName
 	Protections [][]byte // for decodeProtections
+	History     branch.History
 }
 
 // readLedger returns nothing of a folder that `muster backup` wrote, which has no ledger.
@@ -236,15 +247,20 @@ func (rs *Restorer) readLedger() (stored storedLedger, _ error) {
 		stored.Protections = make([][]byte, 1)
 		stored.Protections[0], err = os.ReadFile(rs.path(protectionsName))
 	}
+	if err == nil && rs.has(historyName) {
+		var text []byte
+		text, err = os.ReadFile(rs.path(historyName))
+		err = cmp.Or(err, json.Unmarshal(text, &stored.History))
+	}
 	if err != nil {
 		return stored, fmt.Errorf("the contacts that were erased after the backup cannot be found: %w; restore it again", err)
 	}
-	return storedLedger{entries, string(salt), stored.Protections}, nil
+	return storedLedger{entries, string(salt), stored.Protections, stored.History}, nil
 }
 
 // removeFiles ends the restore of this folder. The ledger goes first: it must never be there without its salt.
 func (rs *Restorer) removeFiles() error {
-	for _, name := range []string{ledgerName, ledgerSaltName, protectionsName, restoredName} {
+	for _, name := range []string{ledgerName, ledgerSaltName, protectionsName, historyName, restoredName} {
 		if err := errors.Join(os.RemoveAll(rs.path(name)), durable.Sync(rs.cfg.Dir)); err != nil {
 			return err
 		}

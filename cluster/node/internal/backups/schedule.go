@@ -91,6 +91,7 @@ func (k *Keeper) canBackUp() bool {
 
 // Start starts the loops that tend the stores and keep the schedule.
 func (k *Keeper) Start() {
+	k.startWatching()
 	k.host.Every(sendProtectionsEvery, k.sendLeftProtections)
 	k.host.Every(maintainEvery, func() { k.maintainStores(k.cfg.Running) })
 	if s := k.cfg.Schedule; s.Location != "" {
@@ -188,8 +189,13 @@ func (k *Keeper) findLatest(ctx context.Context, store *backup.Store) error {
 	if !k.isAmong(writers) && !slices.ContainsFunc(k.stores(), func(s catalog.BackupStore) bool { return s.Location == location && k.isOwnNode(s.Node) }) {
 		return fmt.Errorf("%w; if it has taken the original's place, run: muster admin backup --to %s", errRestoredCopy, location)
 	}
-	k.withSchedule(func(s *scheduleState) { s.found = latest.Time.UnixMilli() })
-	return nil
+	// The backup of a copied folder is none of this server.
+	known := k.cat.Backups()
+	latest, err = store.UsedBy(known.History()).Latest(ctx, backup.Salt(known.Salt))
+	if latest.ID != "" {
+		k.withSchedule(func(s *scheduleState) { s.found = latest.Time.UnixMilli() })
+	}
+	return err
 }
 
 func (k *Keeper) scheduleAlarms() []string {

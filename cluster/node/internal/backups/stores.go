@@ -100,9 +100,9 @@ func (k *Keeper) noteStore(ctx context.Context, s catalog.BackupStore, update ca
 	return nil
 }
 
-func (k *Keeper) isOwnNode(node string) bool {
-	t := k.cat.Placement()
-	return node == k.id || t != nil && k.marker.InCluster() && t.Node(node) != nil
+func (n *localNode) isOwnNode(node string) bool {
+	t := n.cat.Placement()
+	return node == n.id || t != nil && n.marker.InCluster() && t.Node(node) != nil
 }
 
 // sendErasures brings the ledger to those of some stores that may lack a part of it. Only a failure to note the outcome is an error.
@@ -220,6 +220,13 @@ func (k *Keeper) writeLedgerHere(ctx context.Context, q ledgerRequest) error {
 	} else if cluster, _ := k.marked.Load(q.Location); cluster != k.marker.ClusterID() {
 		err = k.markStore(ctx, store, q.Location)
 	}
+	join := k.joinStore
+	if q.Protections != nil {
+		join = k.joinStoreLazily
+	}
+	if err == nil {
+		store, err = join(ctx, store, q.Location)
+	}
 	if err == nil && q.Protections != nil {
 		return writeProtections(ctx, store, backup.Salt(known.Salt), q.Protections)
 	}
@@ -304,7 +311,7 @@ func (k *Keeper) Alarms() (alarms []string) {
 				"make a backup there, or if that store is gone: muster admin backup forget --store %[1]s", s.Location, s.Unprotected))
 		}
 	}
-	return append(alarms, k.scheduleAlarms()...)
+	return slices.Concat(alarms, k.branchAlarms(), k.scheduleAlarms())
 }
 
 // LeftBehindBy says which stores no other node can write to, for an operator who removes a node.
