@@ -12,7 +12,12 @@ func (c *Catalog) changePrincipal(index uint64, in *Command) error {
 	if in.Principal == nil {
 		return diag.New(diag.Internal, diag.Span{}, "a change of a token or user needs one")
 	}
-	return c.st.Principals.Apply(index, in.Principal)
+	old := c.st.Principals.Named(in.Principal.Name)
+	err := c.st.Principals.Apply(index, in.Principal)
+	if err == nil && old != nil && c.logsAccess() {
+		c.logAccess(in.stamp, old)
+	}
+	return err
 }
 
 // Principal returns the token or user with a name, or nil.

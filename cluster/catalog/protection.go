@@ -6,7 +6,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A protection limits who is mailed or what is read: a refusal, a mask, a channel, a pause or a cancellation. No restore may undo one.
+// A protection limits who is mailed or what is read: a refusal, a mask, a channel, a pause, a cancellation or a revocation. No restore may undo one.
 // So the command that changes one also logs it for the stores of backups (protection_log.go), and a restore applies those that came
 // after its backup (protection_keep.go).
 
@@ -25,6 +25,9 @@ const (
 	EventSubject SubjectKind = "event type"
 	// ErasedTenantSubject has a store delete all protections of the tenant.
 	ErasedTenantSubject SubjectKind = "erased tenant"
+	// PrincipalSubject is a token or a user. AllPrincipalsSubject says that all have just been logged, so the others were dropped.
+	PrincipalSubject     SubjectKind = "principal"
+	AllPrincipalsSubject SubjectKind = "all principals"
 )
 
 // Subject identifies something in all backups of its tenant.
@@ -60,6 +63,10 @@ type Protection struct {
 	RescheduledAt int64 `json:"rescheduled_at,omitempty"`
 
 	Meaning schema.Meaning `json:"meaning,omitzero"` // of an event type
+
+	// These need VersionOfRevocations.
+	Access *Access     `json:"access,omitempty"`
+	Keys   *SourceKeys `json:"keys,omitempty"`
 }
 
 // Protections returns the state of all subjects of a base but its refusals and its drafts.
@@ -121,7 +128,7 @@ func (c *Catalog) protections(base schema.BaseID) (all []Protection) {
 		}
 	}
 	for _, s := range c.st.Sources[base] {
-		all = append(all, Protection{Subject: s.Subject(), Paused: s.IsStopped()})
+		all = append(all, Protection{Subject: s.Subject(), Paused: s.IsStopped(), Keys: c.keysOf(s)})
 	}
 	return all
 }

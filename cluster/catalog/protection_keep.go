@@ -29,6 +29,10 @@ func (c *Catalog) keepProtection(index uint64, in *Command) error {
 	case TriggerSubject:
 		err = c.changeTrigger(index, &Command{Op: OpPauseTrigger, Name: now.Name, Base: now.Base, Trigger: &TriggerChange{Name: p.Name}})
 	case SourceSubject:
+		if p.Keys != nil {
+			c.keepKeys(now.Base, p)
+			break
+		}
 		err = c.changeSource(index, &Command{Op: OpPauseSource, Base: now.Base, Source: &SourceChange{Name: p.Name}})
 	case CampaignSubject:
 		err = c.keepCampaignStopped(index, in.stamp, now, p)

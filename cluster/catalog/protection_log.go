@@ -14,7 +14,7 @@ type ProtectionLog struct {
 	// Sequence is that of the last protection. It rises with each, and is at least the time in µs, so that it also rises across the
 	// restore of an older catalog.
 	Sequence int64 `json:"sequence,omitempty"`
-	// Defined is the Sequence of the last one that was not of refusals.
+	// Defined is the Sequence of the last one that was of a base, and not of refusals.
 	Defined int64 `json:"defined,omitempty"`
 	// Pending are those that some store lacks, in order. Elements are never changed.
 	Pending []Protection `json:"pending,omitempty"`
@@ -38,16 +38,19 @@ func (c *Catalog) logsProtections() bool {
 
 // logProtections takes nil for a base that is gone.
 func (c *Catalog) logProtections(stamp int64, sch *schema.Schema, changes ...Protection) {
-	if !c.logsProtections() || sch == nil || IsHidden(sch.Name) {
-		return
+	if c.logsProtections() && sch != nil && !IsHidden(sch.Name) {
+		c.logForTenant(stamp, c.tenant(sch), changes...)
 	}
+}
+
+func (c *Catalog) logForTenant(stamp int64, tenant TenantID, changes ...Protection) {
 	log := &c.st.Protections
 	for _, p := range changes {
 		log.Sequence = max(log.Sequence+1, stamp*1000)
-		if p.Kind != RefusalsSubject {
+		if p.Kind != RefusalsSubject && tenant != ServerTenant {
 			log.Defined = log.Sequence
 		}
-		p.Tenant = c.tenant(sch)
+		p.Tenant = tenant
 		p.Sequence = log.Sequence
 		log.Pending = append(log.Pending, p)
 	}
@@ -72,6 +75,7 @@ func (c *Catalog) trimProtections() {
 var protectingOps = []Op{
 	OpSetSchema, OpExtend, OpPutSegment, OpDropSegment, OpPublishSegment, OpChangeCampaign, OpPublishRestore,
 	OpPutTrigger, OpDropTrigger, OpPauseTrigger, OpResumeTrigger, OpPutSource, OpDropSource, OpPauseSource, OpResumeSource,
+	OpRotateKey,
 }
 
 func (c *Command) mayProtect() bool {
@@ -83,7 +87,13 @@ func (c *Command) mayProtect() bool {
 // operation to report what it has touched.
 func (c *Catalog) watchProtections(in *Command) (logChanges func()) {
 	if in.Op == OpRaiseCluster && !c.logsProtections() {
-		return func() { c.logAllProtections(in.stamp) }
+		return func() {
+			c.logAllProtections(in.stamp)
+			c.logAllAccess(in.stamp)
+		}
+	}
+	if in.Op == OpRaiseCluster && !c.logsAccess() {
+		return func() { c.logAllAccess(in.stamp) }
 	}
 	if !c.logsProtections() || !in.mayProtect() {
 		return func() {}

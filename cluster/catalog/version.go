@@ -199,6 +199,8 @@ func (c *Command) NeedsVersion() uint64 {
 	switch {
 	case len(c.Backups.History()) > 0:
 		return VersionOfBranches
+	case c.Protection != nil && c.Protection.Keys != nil:
+		return VersionOfRevocations
 	case c.Schema != nil && slices.ContainsFunc(c.Schema.Events, declaresLabelsOrSources):
 		return VersionOfDeclaredLabels
 	case c.Schema != nil && hasFolderColumns(c.Schema), c.Table != nil && c.Table.Table != nil && hasFolderColumn(*c.Table.Table):

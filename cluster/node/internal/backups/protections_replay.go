@@ -49,12 +49,13 @@ func (rs *Restorer) replayProtections(ctx context.Context, stored storedLedger) 
 	if err != nil || len(all) == 0 {
 		return err
 	}
-	if rs.cat.ClusterVersion() < catalog.VersionOfProtections { // the database had finished its upgrade since the backup
-		if err := rs.member.Finalize(ctx); err != nil {
-			return err
-		}
+	if err := rs.needVersion(ctx, catalog.VersionOfProtections); err != nil {
+		return err
 	}
 	later := byTenant(all)
+	if err := rs.replayRevocations(ctx, later[catalog.ServerTenant]); err != nil {
+		return err
+	}
 	for _, sch := range rs.cat.Bases() {
 		own := later[rs.cat.Tenant(sch)]
 		if len(own) == 0 || catalog.IsHidden(sch.Name) {
@@ -65,6 +66,11 @@ func (rs *Restorer) replayProtections(ctx context.Context, stored storedLedger) 
 			return err
 		}
 		pr := rs.newProtector(sch.Base)
+		if slices.ContainsFunc(own, pr.lacksKeys) {
+			if err := rs.needVersion(ctx, catalog.VersionOfRevocations); err != nil {
+				return err
+			}
+		}
 		if err := pr.keepInFolder(ctx, own); err != nil {
 			return fmt.Errorf("repeat the unsubscribes, masks and pauses that base %s got after the backup: %w", sch.Name, err)
 		}
@@ -92,6 +98,7 @@ func (pr *protector) keep(ctx context.Context, later []catalog.Protection) error
 		{catalog.AttributeSubject, pr.keepMask},
 		{catalog.ChannelSubject, pr.keepChannelTable},
 		{catalog.ChannelSubject, pr.keepChannel},
+		{catalog.SourceSubject, pr.keepKeys},
 	}
 	// A channel that reads another has more Reads than that one, and so comes after it.
 	slices.SortStableFunc(later, func(a, b catalog.Protection) int {

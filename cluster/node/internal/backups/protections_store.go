@@ -30,11 +30,16 @@ func isWell(s catalog.BackupStore) bool { return s.Unprotected == "" }
 // AwaitProtections returns when each store has the protections of a base, or is known to have failed.
 func (k *Keeper) AwaitProtections(ctx context.Context, base schema.BaseID) {
 	log := k.cat.ProtectionLog()
-	sch := k.cat.BaseByID(base)
-	if len(log.Pending) == 0 || sch == nil {
-		return
+	if sch := k.cat.BaseByID(base); len(log.Pending) > 0 && sch != nil {
+		k.awaitTenant(ctx, k.cat.Tenant(sch))
 	}
-	tenant := k.cat.Tenant(sch)
+}
+
+// AwaitRevocations is AwaitProtections for tokens and users.
+func (k *Keeper) AwaitRevocations(ctx context.Context) { k.awaitTenant(ctx, catalog.ServerTenant) }
+
+func (k *Keeper) awaitTenant(ctx context.Context, tenant catalog.TenantID) {
+	log := k.cat.ProtectionLog()
 	isOwn := func(p catalog.Protection) bool { return p.Tenant == tenant }
 	lacksSome := func(s catalog.BackupStore) bool {
 		return isWell(s) && slices.ContainsFunc(log.After(s.Protected), isOwn)
@@ -160,13 +165,17 @@ func mergeObjects(objects [][]byte) ([]byte, error) {
 	return encodeProtections(merged), err
 }
 
-// protectionsAfter returns what some objects add to a base in the catalog of a backup, one protection for each subject.
+// protectionsAfter returns what some objects add to a base in the catalog of a backup, one protection for each subject. sch is nil
+// for catalog.ServerTenant.
 func protectionsAfter(cat *catalog.Catalog, sch *schema.Schema, objects [][]byte) ([]catalog.Protection, error) {
 	all, err := decodeProtections(objects...)
 	known := cat.ProtectionLog().Sequence
 	later := catalog.MergeProtections(slices.DeleteFunc(all, func(p catalog.Protection) bool { return p.Sequence <= known }))
 	for i, p := range later {
-		if id := sch.Refusals(p.Name); p.Kind == catalog.RefusalsSubject && id != 0 {
+		if p.Kind != catalog.RefusalsSubject || sch == nil {
+			continue
+		}
+		if id := sch.Refusals(p.Name); id != 0 {
 			err = cmp.Or(err, later[i].OmitStoredRows(cat.Tables(sch).Table(id)))
 		}
 	}

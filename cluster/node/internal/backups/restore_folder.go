@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -158,7 +159,7 @@ func (r *restoration) write(ctx context.Context, dir string) error {
 	return nil
 }
 
-// addProtections gives the folder those that its bases got after the backup.
+// addProtections gives the folder those that the server and its bases got after the backup.
 func (r *restoration) addProtections(ctx context.Context) error {
 	tenants, err := r.store.ProtectedTenants(ctx, r.from.Salt)
 	if err != nil || len(tenants) == 0 {
@@ -169,9 +170,15 @@ func (r *restoration) addProtections(ctx context.Context) error {
 		return err
 	}
 	var all []catalog.Protection
+	bases := map[string]*schema.Schema{string(catalog.ServerTenant): nil}
 	for _, sch := range opened.cat.Bases() {
-		tenant := string(opened.cat.Tenant(sch))
-		if tenants[tenant] == 0 || catalog.IsHidden(sch.Name) {
+		if !catalog.IsHidden(sch.Name) {
+			bases[string(opened.cat.Tenant(sch))] = sch
+		}
+	}
+	for _, tenant := range slices.Sorted(maps.Keys(tenants)) {
+		sch, isRestored := bases[tenant]
+		if !isRestored {
 			continue
 		}
 		objects, err := opened.storedProtections(ctx, tenant)

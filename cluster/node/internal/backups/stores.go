@@ -307,7 +307,7 @@ func (k *Keeper) Alarms() (alarms []string) {
 	for _, s := range k.stores() {
 		if k.lacksProtections(s) && !named[s.Location] {
 			named[s.Location] = true
-			alarms = append(alarms, fmt.Sprintf("unsubscribes, masks or pauses have not reached the backups in %s, so a restore from there undoes them (%s); "+
+			alarms = append(alarms, fmt.Sprintf("revocations, unsubscribes, masks or pauses have not reached the backups in %s, so a restore from there undoes them (%s); "+
 				"make a backup there, or if that store is gone: muster admin backup forget --store %[1]s", s.Location, s.Unprotected))
 		}
 	}

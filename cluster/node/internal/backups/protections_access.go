@@ -1,0 +1,66 @@
+package backups
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/musterdb/muster/cluster/auth"
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// replayRevocations is for the restore of a data folder. An online restore leaves tokens and users alone.
+func (rs *Restorer) replayRevocations(ctx context.Context, later []catalog.Protection) error {
+	changes := rs.cat.Revocations(later)
+	for _, warning := range describeRevocations(changes) {
+		rs.cfg.Logger.Warn(warning)
+	}
+	for _, change := range changes {
+		if err := rs.host.ProposeCatalog(ctx, &catalog.Command{Op: catalog.OpChangePrincipal, Principal: &change}); err != nil {
+			return fmt.Errorf("revoke the access that %s lost after the backup: %w", phrase.Name(change.Name), err)
+		}
+	}
+	return nil
+}
+
+func describeRevocations(changes []auth.Change) (warnings []string) {
+	var dropped, narrowed []string
+	for _, change := range changes {
+		if change.Put == nil {
+			dropped = append(dropped, phrase.Name(change.Name))
+		} else {
+			narrowed = append(narrowed, phrase.Name(change.Name))
+		}
+	}
+	if len(dropped) > 0 {
+		warnings = append(warnings, "the tokens and users that were dropped after the backup stay dropped ("+firstNames(dropped)+"); create their successors again")
+	}
+	if len(narrowed) > 0 {
+		warnings = append(warnings, "revoked roles, lowered limits and new passwords stay as they were set after the backup ("+firstNames(narrowed)+")")
+	}
+	return warnings
+}
+
+func firstNames(names []string) string {
+	const mostNamed = 100
+	if len(names) > mostNamed {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:mostNamed], ", "), len(names)-mostNamed)
+	}
+	return strings.Join(names, ", ")
+}
+
+// keepKeys keeps the rotation of a source's key or secret.
+func (pr *protector) keepKeys(ctx context.Context, _ *schema.Schema, p catalog.Protection) error {
+	if !pr.lacksKeys(p) {
+		return nil
+	}
+	pr.note("the source %s keeps the key or secret that it got after the backup", phrase.Name(p.Name))
+	return pr.propose(ctx, p)
+}
+
+func (pr *protector) lacksKeys(p catalog.Protection) bool {
+	s := pr.cat.SourceByID(pr.base, p.ID)
+	return s != nil && s.Subject() == p.Subject && s.WithKeys(p.Keys) != s
+}
