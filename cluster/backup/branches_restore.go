@@ -58,7 +58,7 @@ func (s *Store) Select(ctx context.Context, m *Manifest) (*Selection, error) {
 	if len(continuing) == 0 && (len(own) == 0 || !own.Has(m.Head)) {
 		continuing = branch.Unforgotten(branch.Through(all, m.Head))
 		if question := written.differences(continuing); question != "" {
-			return nil, fmt.Errorf("the backup %s was not restored, because servers have run on copies of one data folder since, and its ledger has the branches %s; %s",
+			return nil, fmt.Errorf("servers have run on copies of one data folder since the backup %s, so its restore must choose between the branches %s; %s",
 				m.ID, question, howToChoose)
 		}
 		selected.warnOfMove(continuing, m.Head, written)

@@ -102,6 +102,11 @@ func TriggersInBackup(ctx context.Context, store *backup.Store, m *backup.Manife
 	return backups.TriggersInBackup(ctx, store, m, base)
 }
 
+// RestoreWarnings says where a restored folder will differ from its backup, and what it cannot keep. base is nil for all bases.
+func RestoreWarnings(ctx context.Context, store *backup.Store, m *backup.Manifest, base *string) ([]string, error) {
+	return backups.RestoreWarnings(ctx, store, m, base)
+}
+
 // PlanRestore spreads the groups of a backup over some nodes. If base is not nil, only that one is restored.
 func PlanRestore(m *backup.Manifest, base *string, voters int, nodes []PlannedNode) (*RestorePlan, error) {
 	return backups.PlanRestore(m, base, voters, nodes)

@@ -179,6 +179,11 @@ func (c *backupVerifyCmd) Run(ctx context.Context, io streams) error {
 	} else if err != nil {
 		return err
 	}
+	if selected, err := store.Select(ctx, m); err != nil {
+		printRestoreWarnings(io, []string{err.Error()})
+	} else {
+		printRestoreWarnings(io, selected.Warnings)
+	}
 	_, err = fmt.Fprintf(io.out, "backup %s is intact\n", m.ID)
 	return err
 }
@@ -218,8 +223,24 @@ func (c *backupRestoreCmd) Run(ctx context.Context, io streams) error {
 	if err != nil {
 		return err
 	}
+	warnOfRestore(ctx, io, store, m, c.Base)
 	_, err = fmt.Fprintf(io.out, "%s is restored; start it with: muster serve --data %s%s\n", what, c.Data, triggerAdvice(ctx, store, m, c.Base))
 	return err
+}
+
+// warnOfRestore is for a folder that is written, so a failure is only one more warning.
+func warnOfRestore(ctx context.Context, io streams, store *backup.Store, m *backup.Manifest, base *string) {
+	warnings, err := node.RestoreWarnings(ctx, store, m, base)
+	if err != nil {
+		warnings = append(warnings, fmt.Sprintf("there may be more warnings, which the first start logs: %v", err))
+	}
+	printRestoreWarnings(io, warnings)
+}
+
+func printRestoreWarnings(io streams, warnings []string) {
+	for _, warning := range warnings {
+		fmt.Fprintln(io.err, "warning:", warning)
+	}
 }
 
 // triggerAdvice ends the command that starts a restored folder. It is empty if the folder has no triggers. The folder is written by

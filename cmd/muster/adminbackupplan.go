@@ -91,6 +91,7 @@ func (c *backupRestoreCmd) byPlan(ctx context.Context, io streams) error {
 	if err != nil {
 		return err
 	}
+	warnOfRestore(ctx, io, store, m, plan.Base())
 	options := "--peer " + self.Address
 	if self.Zone != "" {
 		options += " --zone " + self.Zone

@@ -30,9 +30,7 @@ func (c *backupRestoreCmd) online(ctx context.Context, io streams) error {
 	if err != nil {
 		return err
 	}
-	for _, warning := range done.Warnings {
-		fmt.Fprintln(io.err, "warning:", warning)
-	}
+	printRestoreWarnings(io, done.Warnings)
 	text := fmt.Sprintf("the base %s is restored from backup %s, with spread %d\n", phrase.Name(done.Base), done.Backup, done.Spread)
 	if len(done.Resume) > 0 {
 		text += "these statements start what is paused:\n  " + strings.Join(done.Resume, ";\n  ") + ";\n"

@@ -87,25 +87,6 @@ func TestKnownIssueDeletionFreesNoQuota(t *testing.T) {
 	fixture.KnownIssue(t, hasFallen, true, false)
 }
 
-func TestKnownIssueRestorePrintsNoWarning(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED: -short: starts servers")
-	}
-	dir := t.TempDir()
-	store := filepath.Join(dir, "store")
-	restored := filepath.Join(dir, "restored")
-	s := shopOn(t, dir, startProcess(t, filepath.Join(dir, "data")))
-	s.run(exitOK, `CREATE BASE shop WITH (spread = 1); UPSERT CONTACT 'a' SET email = 'a@example.com'; TRACK answer FOR 'a' (given = TRUE);
-		CREATE CHANNEL newsletter ADDRESS email CONSENT (last(answer).given)`)
-	muster(t, exitOK, "admin", "backup", "--url", s.url, "--to", store)
-	s.run(exitOK, "TRACK answer FOR 'a' (given = FALSE)")
-	said := muster(t, exitOK, "admin", "backup", "restore", "--from", store, "--data", restored)
-	warns := strings.Contains(said, "consent")
-	fixture.KnownIssue(t, warns, true, false)
-	server := startProcess(t, restored)
-	fixture.Await(t, "the log warns", func() bool { return strings.Contains(server.Log(), "consent") })
-}
-
 func TestKnownIssueSourcesLostMethods(t *testing.T) {
 	writer := reflect.TypeOf((*api.Service).Sources).Out(0)
 	// The names are constants, or the linker would have to keep every method of the program.

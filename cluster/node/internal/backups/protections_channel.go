@@ -108,7 +108,7 @@ func (pr *protector) putChannel(ctx context.Context, p catalog.Protection, addre
 	}
 	stmt := &ast.CreateChannel{Name: ast.Ident{Name: p.Name}, Replace: true, Address: ast.Name{Parts: []ast.Ident{{Name: address, Quoted: true}}}, Consent: condition}
 	stmt.Options = &ast.OptionValues{ConsentScope: &ast.Literal{Kind: ast.LitText, Text: p.Definition.ConsentScope()}}
-	p.Definition, err = write.CreateChannel(stmt, sch, bind.Options{Clock: pr.host.Clock(sch), Tables: pr.cat.Tables(sch)})
+	p.Definition, err = write.CreateChannel(stmt, sch, bind.Options{Clock: pr.catalogHost.Clock(sch), Tables: pr.cat.Tables(sch)})
 	if err != nil {
 		return err
 	}

@@ -18,6 +18,8 @@ import (
 type protector struct {
 	*Restorer
 	base schema.BaseID
+	// catalogHost is all that keep uses of the node, so that it can also run without one.
+	catalogHost catalogHost
 	// notes tell the operator where the base differs from its backup.
 	notes []string
 	// closed has the channels whose later definitions do not fit the backup.
@@ -35,7 +37,7 @@ func silentReplay() *catalog.Operation {
 }
 
 func (rs *Restorer) newProtector(base schema.BaseID) *protector {
-	return &protector{Restorer: rs, base: base, closed: map[string]bool{}, stopped: map[catalog.Subject]string{}}
+	return &protector{Restorer: rs, base: base, catalogHost: rs.host, closed: map[string]bool{}, stopped: map[catalog.Subject]string{}}
 }
 
 // replayProtections is for the restore of a data folder.
@@ -148,7 +150,7 @@ func (pr *protector) propose(ctx context.Context, p catalog.Protection) error {
 		return diag.New(diag.Conflict, diag.Span{}, "the restore would undo a later change of the %s %s", p.Kind, phrase.Name(p.Name)).
 			WithHint("nothing was changed; finalize the upgrade of the cluster, after which a restore keeps such changes")
 	}
-	return pr.host.ProposeCatalog(ctx, &catalog.Command{Op: catalog.OpKeepProtection, Base: pr.base, Protection: &p, Operation: silentReplay()})
+	return pr.catalogHost.ProposeCatalog(ctx, &catalog.Command{Op: catalog.OpKeepProtection, Base: pr.base, Protection: &p, Operation: silentReplay()})
 }
 
 func (pr *protector) note(format string, args ...any) {

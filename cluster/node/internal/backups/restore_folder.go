@@ -133,8 +133,12 @@ func (r *restoration) write(ctx context.Context, dir string) error {
 	if r.from.Base != "" {
 		return fmt.Errorf("the backup %s has only the base %q, which makes no data folder; start a server, and restore it with --base instead of --data", r.from.ID, r.from.Base)
 	}
-	if err := r.addProtections(ctx); err != nil {
+	later, err := r.laterProtections(ctx)
+	if err != nil {
 		return err
+	}
+	if len(later) > 0 {
+		r.extra[protectionsName] = encodeProtections(later)
 	}
 	folder, err := newFolderWriter(dir)
 	if err != nil {
@@ -159,15 +163,15 @@ func (r *restoration) write(ctx context.Context, dir string) error {
 	return nil
 }
 
-// addProtections gives the folder those that the server and its bases got after the backup.
-func (r *restoration) addProtections(ctx context.Context) error {
+// laterProtections returns those that the server and its bases got after the backup.
+func (r *restoration) laterProtections(ctx context.Context) ([]catalog.Protection, error) {
 	tenants, err := r.store.ProtectedTenants(ctx, r.from.Salt)
 	if err != nil || len(tenants) == 0 {
-		return err
+		return nil, err
 	}
 	opened := *r // a catalog that nothing changes is copied as it is
 	if err := opened.openCatalog(ctx); err != nil {
-		return err
+		return nil, err
 	}
 	var all []catalog.Protection
 	bases := map[string]*schema.Schema{string(catalog.ServerTenant): nil}
@@ -183,16 +187,15 @@ func (r *restoration) addProtections(ctx context.Context) error {
 		}
 		objects, err := opened.storedProtections(ctx, tenant)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		later, err := protectionsAfter(opened.cat, sch, objects)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		all = append(all, later...)
 	}
-	r.extra[protectionsName] = encodeProtections(all)
-	return nil
+	return all, nil
 }
 
 func (r *restoration) copyFile(w io.Writer, f backup.File, content io.Reader) error {
