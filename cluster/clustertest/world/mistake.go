@@ -22,6 +22,7 @@ func (t turn) mistype() bool {
 	p.firstMove = time.Now()
 	p.addresses = append(p.addresses, owner.address())
 	p.main.record = newRecord(p.address())
+	p.main.record.choseAt = t.began // a later opt-in would lift an inherited refusal, and so hide it
 	statement := fmt.Sprintf("UPSERT CONTACT '%s' SET email = '%s', %s = 'subscribed'", p.main.id, p.address(), t.consentColumn())
 	t.run(statement, t.factsOfRecord(p.main, asAttribute, true)...)
 	t.sleep(clockResolution + upTo(t.random, 3*time.Second))
