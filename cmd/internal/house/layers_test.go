@@ -113,7 +113,7 @@ var layers = []layer{
 		{"storage/column", "storage/change", "storage/bitmap"},
 		{"storage/internal/textpack", "storage/internal/intpack"},
 		{"storage/kernel", "storage/slab", "storage/section"},
-		{"storage/schema"},
+		{"storage/schema", "storage/internal/splitmix"},
 		{"storage/testnet", "storage/testseed", "storage/testtext"},
 	}},
 }
