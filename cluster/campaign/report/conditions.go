@@ -52,6 +52,10 @@ func (r *reporter) reactedAtAddress(ctx context.Context, m mailing, role schema.
 func (r *reporter) reacted(m mailing, role schema.Role) string {
 	var ways []string
 	for _, e := range r.roles.With(role) {
+		if role == schema.RoleBought && r.bounces != nil {
+			ways = append(ways, "("+campaign.AllOf(r.reactedInTime(m, e), r.buysAfterArrival(m, e))+")")
+			continue
+		}
 		if role == schema.RoleBought || m.kind == kindTotal || e.CampaignBy.Name == "" {
 			ways = append(ways, r.reactedInTime(m, e))
 			continue

@@ -32,19 +32,23 @@ func (r *reporter) window() string { return " WITHIN " + calendar.FormatDuration
 // credits returns the condition that a reaction belongs to a mailing, whichever part its contact is in.
 func (r *reporter) credits(m mailing, e campaign.Events) string {
 	if e.Role == schema.RoleBought { // its campaign is that of a link or an advertisement
-		return r.follows(m, reactionTime, r.duplicates)
+		return campaign.AllOf(r.follows(m, reactionTime, r.duplicates), r.hasArrived(m, reactionTime))
 	}
 	duplicates := r.duplicates
 	if e.Role == schema.RoleUnsubscribed { // the refusal of an address counts for its recipient
 		duplicates = nil
 	}
-	credited := r.follows(m, reactionTime, duplicates)
+	at := reactionTime
+	if e.Role == Bounced {
+		at = endOfSecond(at)
+	}
+	credited := r.follows(m, at, duplicates)
 	if m.kind == kindTotal && !r.lastMailOnly {
 		return credited
 	}
 	if e.CampaignBy.Name != "" {
 		named := campaignOf(e, "this_event.")
-		ways := []string{"(" + e.NamesNoCampaign("this_event.") + " AND " + credited + ")", "(" + r.isNamed(m, named) + ")"}
+		ways := []string{"(" + e.NamesNoCampaign("this_event.") + " AND " + credited + ")", "(" + r.isNamed(m, named, at) + ")"}
 		if shared := r.sharedBy(m, duplicates); shared != nil {
 			earliest := mailTimeOf(shared[0])
 			if m.stored != nil { // see earliestReaction
@@ -77,8 +81,8 @@ func withKeyOf(reaction campaign.Events, mails []campaign.Events) (keyed []campa
 }
 
 // isNamed returns the condition for a reaction that has a name. That of a flow is also that of other periods, so the window applies.
-func (r *reporter) isNamed(m mailing, named string) string {
-	before := r.window() + " BEFORE " + reactionTime
+func (r *reporter) isNamed(m mailing, named, at string) string {
+	before := r.window() + " BEFORE " + at
 	var ways []string
 	switch m.kind {
 	case kindCampaign:
@@ -86,7 +90,7 @@ func (r *reporter) isNamed(m mailing, named string) string {
 	case kindFlow:
 		for _, name := range m.names {
 			own, rivals := m.namedBy(name)
-			ways = append(ways, "("+campaign.AllOf(named+" = "+campaign.Text(name), did(own, before), r.wins(own, rivals, reactionTime))+")")
+			ways = append(ways, "("+campaign.AllOf(named+" = "+campaign.Text(name), did(own, before), r.wins(own, rivals, at))+")")
 		}
 	default:
 		ofFlows := r.triggersOf(func(o owner) bool { return o.kind == kindFlow })
@@ -100,7 +104,7 @@ func (r *reporter) isNamed(m mailing, named string) string {
 	}
 	if own := naming(m.mails, named); own != nil && r.copied != nil {
 		rivals := r.rivalsOf(m).naming(named)
-		ways = append(ways, "("+campaign.AllOf(isAmong(named, r.copied), did(own, before), r.wins(own, rivals, reactionTime))+")")
+		ways = append(ways, "("+campaign.AllOf(isAmong(named, r.copied), did(own, before), r.wins(own, rivals, at))+")")
 	}
 	return campaign.AnyOf(ways...)
 }

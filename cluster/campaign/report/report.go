@@ -54,6 +54,7 @@ type reporter struct {
 
 	senders
 	duplicates []campaign.Events // the plans of those who share a recipient's address; nil if there are none
+	bounces    []campaign.Events // of the types that have any
 	currencies map[string]bool   // some of those whose amounts were added
 }
 
@@ -72,6 +73,9 @@ func Rows(ctx context.Context, b campaign.Base, stmt *ast.Report, warn func(stri
 		return nil, err
 	}
 	if err := r.findDuplicates(ctx); err != nil {
+		return nil, err
+	}
+	if err := r.findBounces(ctx); err != nil {
 		return nil, err
 	}
 	mailings, err := r.mailings(ctx)

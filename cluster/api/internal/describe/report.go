@@ -48,7 +48,7 @@ func reportColumns(stmt *ast.Report) []column {
 	if report.HasTotal(stmt) {
 		all = append(all, column{"all_revenue", decimalColumn(moneyScale)})
 	}
-	return all
+	return append(all, column{"bounced", intColumn})
 }
 
 func wantsConditions(stmt *ast.Report) bool {
@@ -102,7 +102,7 @@ func reportRow(stmt *ast.Report, r *report.Row) []any {
 	if report.HasTotal(stmt) {
 		row = append(row, decimalOrNil(r.AllRevenue, moneyScale))
 	}
-	return row
+	return append(row, cellsOf(r.Contacts, report.Bounced)...)
 }
 
 func cellsOf[T any](values map[schema.Role]T, roles ...schema.Role) []any {
