@@ -152,5 +152,5 @@ test("the presets' events need no assignment, and opens by machines and test ord
   await client.post(client.basePath('events', 'mail'), mails);
   await client.post(client.basePath('events', 'shopping'), orders);
   await page.goto('/#/campaigns?base=campaign_presets');
-  expect(await numbersOf(page, 'June')).toEqual(['3', '2', '1', '1', '0', '30.00', '10.00']);
+  expect(await numbersOf(page, 'June')).toEqual(['3', '0', '2', '1', '1', '0', '30.00', '10.00']);
 });

@@ -87,6 +87,8 @@ test('a suppression list stops a planned campaign for shared and unknown address
   await page.goto('/#/data/load?base=consent');
   await pickFile(page, 'Email Address,Reason\nAnn@mail.example,too many\nnew@mail.example,\n', 'Unsubscribes.csv');
   await button(page, 'Unsubscribe them all').click();
+  await choose(page, 'Its rows are', 'Unsubscribes');
+  await choose(page, 'Column with the date', 'It has no dates');
   await button(page, 'Unsubscribe 2 addresses…').click();
   await expectAccessible(page);
   await screenshots(page, 'suppression');

@@ -61,21 +61,29 @@ function Results({ row, days }: { row: Row; days: number }) {
         </Notice>
       )}
       <p className="muted small">
-        Each contact counts once. A purchase counts for the last mail of the {formatCount(days, 'day')} before it, without refunds taken
-        off. Opens and clicks count if your mail tool reports them for the campaign “<Plain>{textOf(row.name)}</Plain>”.
+        Each contact counts once. A purchase counts for the last mail of the {formatCount(days, 'day')} before it unless that has bounced,
+        without refunds taken off. Opens and clicks count if your mail tool reports them for the campaign “<Plain>{textOf(row.name)}</Plain>
+        ”.
       </p>
     </>
   );
 }
 
+/** With images turned off, a click comes without an open. */
 const followUps = [
-  { label: 'Did not open', did: 'sent_if', didNot: 'opened_if' },
+  { label: 'Did not open', did: 'sent_if', didNot: 'opened_if', nor: 'clicked_if' },
   { label: 'Opened, but did not click', did: 'opened_if', didNot: 'clicked_if' },
   { label: 'Clicked, but did not buy', did: 'clicked_if', didNot: 'bought_if' },
 ];
 
+const firstButNotOthers = (conditions: Row[string][]): string =>
+  conditions
+    .filter(Boolean)
+    .map((condition) => `(${textOf(condition)})`)
+    .join(' AND NOT ');
+
 /** The kinds of trouble that the presets of mail providers write. */
-const troubles = { bounced: 'Bounced', complained: 'Marked it as spam' };
+const troubles = { bounced: 'Bounced, hard or soft', complained: 'Marked it as spam' };
 
 function FollowUp({ row }: { row: Row }) {
   const [schema, name] = [useSchema().data, textOf(row.name)];
@@ -85,9 +93,9 @@ function FollowUp({ row }: { row: Row }) {
   const reported = (kind: string) =>
     reports.map(({ event }) => `DID ${quoteName(event)}[kind = '${kind}' AND campaign = ${quoteText(name)}]`).join(' OR ');
   const links = [
-    ...followUps.map(({ label, did, didNot }) => ({
+    ...followUps.map(({ label, did, didNot, nor }) => ({
       label,
-      condition: row[did] && row[didNot] ? `(${textOf(row[did])}) AND NOT (${textOf(row[didNot])})` : '',
+      condition: row[did] && row[didNot] ? firstButNotOthers([row[did], row[didNot], nor && row[nor]]) : '',
     })),
     ...Object.entries(troubles).map(([kind, label]) => ({ label, condition: reported(kind) })),
   ].filter(({ condition }) => condition !== '');

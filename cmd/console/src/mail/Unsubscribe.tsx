@@ -10,12 +10,14 @@ interface Props {
   who: string;
   /** The channel, as a statement has it, unless the user is to choose. */
   from?: string;
+  /** AT and REASON. */
+  clauses?: string[];
   onDone?: () => void;
   onClose: () => void;
   children?: ReactNode;
 }
 
-export function Unsubscribe({ who, from, children, ...dialog }: Props) {
+export function Unsubscribe({ who, from, clauses = [], children, ...dialog }: Props) {
   const channels = useChannels();
   const [channel = onlyChannel(channels.data), setChannel] = useState(from);
   return (
@@ -23,7 +25,7 @@ export function Unsubscribe({ who, from, children, ...dialog }: Props) {
       {...dialog}
       submitLabel="Unsubscribe"
       isDisabled={!channel}
-      change={{ statement: `UNSUBSCRIBE ${who} FROM ${channel ?? '…'}`, settle: 'repeat' }}
+      change={{ statement: [`UNSUBSCRIBE ${who} FROM ${channel ?? '…'}`, ...clauses].join(' '), settle: 'repeat' }}
     >
       {children}
       <ConsentQuestion />

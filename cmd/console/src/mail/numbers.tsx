@@ -3,7 +3,7 @@ import { quoteName, textOf, useQuery, useSchema, type Cell, type Row } from '../
 import { ContactsLink, formatCount, formatNumber, type TableColumn } from '../ui';
 import { typeOf, useRoles, withRole } from './roles';
 
-const titles = { sent: 'Sent', opened: 'Opened', clicked: 'Clicked', bought: 'Bought', unsubscribed: 'Unsubscribed' };
+const titles = { sent: 'Sent', bounced: 'Bounced', opened: 'Opened', clicked: 'Clicked', bought: 'Bought', unsubscribed: 'Unsubscribed' };
 type Counted = keyof typeof titles;
 
 /** The option of REPORT under which each purchase counts for one mail, so that rows add up. */

@@ -8,6 +8,7 @@ import type { Scope } from '../model/vocabulary';
 import { catalogue } from './catalogue';
 import { useForm } from './context';
 import { FixedOffers } from './Offers';
+import { useReactions } from './reactions';
 import { useSegmentPaths } from './relations';
 
 interface Props {
@@ -41,7 +42,8 @@ export function AddCondition({ onAdd, ...group }: Props) {
 function Catalogue({ scope, join, onAdd }: Props) {
   const { schema } = useForm();
   const segments = useSegmentPaths().map(({ path }) => path);
-  const entries = catalogue({ schema, names: useNames(), allowed: useAllowed(), t: useText(), segments }, scope, join);
+  const reactions = useReactions();
+  const entries = catalogue({ schema, names: useNames(), allowed: useAllowed(), t: useText(), segments, reactions }, scope, join);
   // Parts of waterfalls arrive later, so an entry's place is no id.
   const offers = entries.map((entry) => ({ ...entry, id: JSON.stringify([entry.section, entry.label, entry.keywords]) }));
   const pick = (id: string) => {

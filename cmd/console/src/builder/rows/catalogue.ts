@@ -24,8 +24,10 @@ import * as blank from '../model/blank';
 import type * as draft from '../model/draft';
 import type { ValueKind } from '../model/functions';
 import { testOfField, withSubject } from '../model/operators';
+import { read } from '../model/read';
 import { fieldsOf, propertiesOf, type KnownField, type Scope } from '../model/vocabulary';
 import type { Offer } from './Offers';
+import type { Reaction } from './reactions';
 
 export const sections = {
   attributes: 'Who they are',
@@ -44,6 +46,7 @@ interface Base {
   t: ReturnType<typeof useText>;
   /** Each is a segment, or a waterfall and its part. */
   segments: string[][];
+  reactions: Reaction[];
 }
 
 const icons: Partial<Record<ValueKind, LucideIcon>> = { number: Hash, time: Calendar, bool: ToggleLeft, set: Tags };
@@ -68,7 +71,21 @@ export function catalogue(base: Base, scope: Scope, join: draft.Group['join']): 
     label: path.join('.'),
     make: () => blank.membership(path),
   }));
-  return [...fields, ...events, ...segments, ...opposites(base, scope), ...rare];
+  return [...fields, ...events, ...entriesOfReactions(base), ...segments, ...opposites(base, scope), ...rare];
+}
+
+/** A reaction's row names properties, so it is offered only where none of them is hidden. */
+function entriesOfReactions({ schema, names, allowed, t, reactions }: Base): Entry[] {
+  return reactions
+    .filter(({ event, tree }) => tree && allowed.event(event) && propertiesOf(schema, blank.events(event)).every(allowed.field))
+    .map(({ event, role, tree }) => ({
+      section: sections.events,
+      Icon: Activity,
+      label: `${names.event(event)}: ${t(role.replace('_', ' '))}`,
+      keywords: [event, role],
+      onlyFound: true,
+      make: () => read(tree).rows[0] ?? blank.behaviour(),
+    }));
 }
 
 /** The opposites of flags and segments, which only a search finds. */

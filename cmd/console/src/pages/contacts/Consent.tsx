@@ -1,8 +1,21 @@
 import { useState } from 'react';
-import { quoteName, quoteText, records, textOf, useAccess, useQuery, useZone, type Client, type Row } from '../../api';
+import {
+  quoteName,
+  quoteText,
+  records,
+  textOf,
+  useAccess,
+  useQuery,
+  useSchema,
+  useZone,
+  type Client,
+  type Row,
+  type Schema,
+} from '../../api';
 import { ChangeDialog } from '../../mail/ChangeDialog';
 import { Unsubscribe } from '../../mail/Unsubscribe';
 import { Badge, Button, Card, Loaded, Plain, formatTime, href, visible } from '../../ui';
+import { Choices } from './Choices';
 
 export const showChannelsOf = (contact: string): string => `SHOW CHANNELS OF CONTACT ${quoteText(contact)}`;
 
@@ -13,10 +26,19 @@ function standingOf({ reachable, refused, consent }: Row): string {
   return consent ? 'No address' : 'No consent';
 }
 
+/** A base's own table of that name keeps its meaning. */
+const hidesChoices = (schema: Schema): boolean =>
+  [...schema.event_types, ...schema.object_types, ...(schema.lookups ?? [])]
+    .map(({ name }) => name)
+    .concat(schema.lists ?? [])
+    .includes('channel_choices');
+
 /** On which channels a contact may be reached. */
 export function Consent({ contact }: { contact: string }) {
   const [channels, zone, mayWrite] = [useQuery(showChannelsOf(contact)), useZone(), useAccess().can('ingest')];
   const [asked, setAsked] = useState<Row>();
+  const schema = useSchema().data;
+  const hasHistory = schema !== undefined && !hidesChoices(schema);
   const close = () => setAsked(undefined);
   const line = (row: Row) => {
     const [channel, verb] = [visible(textOf(row.channel)), row.refused ? 'Subscribe' : 'Unsubscribe'];
@@ -31,7 +53,8 @@ export function Consent({ contact }: { contact: string }) {
             </Button>
           )}
         </div>
-        {row.since && (
+        {hasHistory && row.reachable !== null && <Choices contact={contact} channel={textOf(row.channel)} />}
+        {!hasHistory && row.since && (
           <p className="muted small">
             <Plain>{`${formatTime(textOf(row.since), zone)}: ${textOf(row.reason)}`}</Plain>
           </p>

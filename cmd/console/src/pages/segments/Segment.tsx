@@ -129,7 +129,7 @@ export function Segment({ saved, all, unsaved }: Props) {
     <>
       <div className="summary">
         <Card title="Who">
-          {own?.kind === 'static' ? <Filling saved={own} /> : whole !== undefined && <Definition condition={whole} />}
+          {own?.kind === 'static' ? <Filling saved={own} /> : whole !== undefined && <Who condition={whole} title={title} />}
         </Card>
         <Count condition={condition} counted={counted} />
       </div>
@@ -214,6 +214,22 @@ function About({ saved: { description, labels } }: { saved: Saved }) {
         </a>
       ))}
     </div>
+  );
+}
+
+/** The condition behind a link may spell out a report's whole attribution, so its title comes first. */
+function Who({ condition, title }: { condition: string; title: string }) {
+  if (!title) return <Definition condition={condition} />;
+  return (
+    <>
+      <p>
+        <Plain>{title}</Plain>
+      </p>
+      <details>
+        <summary>The exact condition</summary>
+        <Definition condition={condition} />
+      </details>
+    </>
   );
 }
 

@@ -1,11 +1,38 @@
-import { useState } from 'react';
+import { useMemo, useState } from 'react';
 import { RequestError, quoteText, useRemote } from '../../../api';
 import { Unsubscribe } from '../../../mail/Unsubscribe';
-import { Button, Card, Loaded, Notice, Plain, Select, formatCount } from '../../../ui';
+import { Button, Card, Loaded, Notice, Plain, Select, TextField, formatCount } from '../../../ui';
 import { cellsOf, textOfFile, valuesIn, type Cells } from '../../segments/lists/cells';
 
 /** A heading, or a word such as n/a, is neither an e-mail address nor a telephone number. */
 const mayBeAddress = (value: string) => /@|\d/.test(value);
+
+/** Each id is a REASON. */
+const kinds = [
+  { id: 'unsubscribed', label: 'Unsubscribes' },
+  { id: 'bounced', label: 'Bounces' },
+  { id: 'complained', label: 'Spam complaints' },
+];
+
+const noDates = { id: 'none', label: 'It has no dates' };
+
+/** Returns each address once for each of its dates. A cell without a digit, such as n/a, gives the empty date. */
+function entriesOf(rows: Cells, addressColumn: number, dateColumn: number): { address: string; date: string }[] {
+  const entries = rows.flatMap((row) => {
+    const cell = row[dateColumn]?.trim() ?? '';
+    const date = /\d/.test(cell) ? cell : '';
+    return valuesIn(row[addressColumn] ?? '')
+      .filter(mayBeAddress)
+      .map((address) => ({ address, date }));
+  });
+  return [...new Map(entries.map((entry) => [JSON.stringify(entry), entry])).values()];
+}
+
+/** Returns what follows AT. Either all dates are empty or none is. */
+function instantsOf(dates: string[]): string {
+  if (!dates[0]) return 'NULL';
+  return new Set(dates).size === 1 ? quoteText(dates[0]) : dates.map(quoteText).join(', ');
+}
 
 async function readCells(file: File): Promise<Cells> {
   const text = textOfFile(new Uint8Array(await file.arrayBuffer()));
@@ -41,22 +68,50 @@ function Addresses({ rows }: { rows: Cells }) {
   const likely = columns.filter((_, i) => columns.length === 1 || rows.some((row) => row[i]?.includes('@')));
   const [column, setColumn] = useState(likely.length === 1 ? likely[0]?.id : undefined);
   const [step, setStep] = useState<'asking' | 'done'>();
-  const addresses = [...new Set(rows.flatMap((row) => valuesIn(row[Number(column)] ?? '')).filter(mayBeAddress))];
-  const counted = formatCount(addresses.length, 'address', 'addresses');
-  if (step === 'done') return <Notice tone="good">{counted} unsubscribed.</Notice>;
+  const [reason, setReason] = useState<string>();
+  const [dateColumn, setDateColumn] = useState(columns.length === 1 ? noDates.id : undefined);
+  const [otherDate, setOtherDate] = useState('');
+  const entries = useMemo(() => entriesOf(rows, Number(column), Number(dateColumn)), [rows, column, dateColumn]);
+  const addresses = entries.map(({ address }) => address);
+  const dates = entries.map(({ date }) => date || otherDate.trim());
+  const undated = entries.filter(({ date }) => !date).length;
+  const isAnswered = reason !== undefined && (dateColumn === noDates.id || !dates.includes(''));
+  const counted = formatCount(new Set(addresses).size, 'address', 'addresses');
+  if (step === 'done') return <Notice tone="good">{counted} unsubscribed, except any that subscribed after their date.</Notice>;
   return (
     <>
       <div className="row fields">
         <Select label="Column with the address" className="data-narrow" options={columns} value={column ?? null} onChange={setColumn} />
-        <Button variant="primary" isDisabled={addresses.length === 0} onPress={() => setStep('asking')}>
+        <Select label="Its rows are" className="data-narrow" options={kinds} value={reason ?? null} onChange={setReason} />
+        <Select
+          label="Column with the date"
+          className="data-narrow"
+          options={[...columns.filter(({ id }) => id !== column), noDates]}
+          value={dateColumn ?? null}
+          onChange={setDateColumn}
+        />
+        {dateColumn && undated > 0 && (
+          <TextField
+            type="date"
+            label={dateColumn === noDates.id ? 'Date of the list, if known' : `Date for ${formatCount(undated, 'row')} without one`}
+            value={otherDate}
+            onChange={setOtherDate}
+          />
+        )}
+        <Button variant="primary" isDisabled={addresses.length === 0 || !isAnswered} onPress={() => setStep('asking')}>
           Unsubscribe {counted}…
         </Button>
       </div>
+      <p className="muted">
+        A bounce blocks only the address, while the others follow the person to a new one. Without a date, the list also overrules those who
+        have subscribed again since.
+      </p>
       <p className="muted">Unknown addresses are kept too, so that they get no mail if they come later. Other columns are not loaded.</p>
       {step === 'asking' && (
         <Unsubscribe
           title={`Unsubscribe ${counted}?`}
           who={`ADDRESS ${addresses.map(quoteText).join(', ')}`}
+          clauses={[`AT ${instantsOf(dates)}`, `REASON ${quoteText(reason ?? '')}`]}
           onDone={() => setStep('done')}
           onClose={() => setStep(undefined)}
         >
