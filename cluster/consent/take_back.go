@@ -1,7 +1,6 @@
 package consent
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -135,8 +134,7 @@ func (u *Undo) Store(ctx context.Context) error {
 		// Persons have negative keys. They go last, because their copies at addresses are found through them.
 		keys := slices.Sorted(maps.Keys(t.removed))
 		slices.Reverse(keys)
-		err := u.record.editKeys(ctx, t.name, keys, func(e *edit, key int64) { e.add(key, t.tombstones(key)...) })
-		if err != nil {
+		if err := u.record.editKeys(ctx, t.name, keys, t.takeBack); err != nil {
 			return err
 		}
 		if err := u.record.blockPresentAddresses(ctx, t.name, t.refused); err != nil {
@@ -146,6 +144,9 @@ func (u *Undo) Store(ctx context.Context) error {
 	return nil
 }
 
+// takeBack changes one row. An edit ignores tombstones that remove nothing, so a person who was erased meanwhile gets none.
+func (t tableUndo) takeBack(e *edit, key int64) { e.add(key, t.tombstones(key)...) }
+
 // blockPresentAddresses brings the refusals that stand again to the addresses that some contacts have got meanwhile.
 func (r Record) blockPresentAddresses(ctx context.Context, table string, ids []string) error {
 	ch, err := r.declared(table)
@@ -153,9 +154,11 @@ func (r Record) blockPresentAddresses(ctx context.Context, table string, ids []s
 		return err
 	}
 	for page := range slices.Chunk(ids, pageSize) {
-		err = cmp.Or(err, ch.editPage(ctx, page, func(e *edit, c contact) { e.bringRefusals(c.Recipient, true) }))
+		if err := ch.editPage(ctx, page, func(e *edit, c contact) { e.bringRefusals(c.Recipient, true) }); err != nil {
+			return err
+		}
 	}
-	return err
+	return nil
 }
 
 // hasTakenBackNo says whether the last that the record has seen of a person's consent is a withdrawal which was taken back.
