@@ -168,7 +168,7 @@ func (e *listedChoice) appendValues(values []schema.Value, channel string) []sch
 	}
 	recorded := e.Recorded
 	// A condition on the time of one recording must not take back the others.
-	if e.FoldedSince != 0 && e.FoldedSince != e.Recorded {
+	if e.SpansRecordings() {
 		recorded = 0
 	}
 	scope := "address"

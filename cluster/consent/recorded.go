@@ -25,15 +25,15 @@ func (e *edit) recordedAt(clock int64, c tables.Choice, recipients []scalar.Reci
 }
 
 // recordedOnce is recordedAt for the choice of a dated report. A message or an event that comes again is the same choice. A statement
-// is always a new one, since it may be the right file after a wrong one.
+// is a new one, since it may be the right file after a wrong one, until a folded choice stands for its repetitions.
 func (e *edit) recordedOnce(report *Report, c tables.Choice, recipients []scalar.Recipient) tables.Choice {
 	if c.Recorded != 0 {
 		return c
 	}
-	if !report.IsStatement {
-		stored := slices.Concat(e.choices(recipients[0].Person).All, e.choices(report.At.Key).All)
-		if i := slices.IndexFunc(stored, c.Repeats); i >= 0 {
-			c.Recorded = stored[i].Recorded
+	for _, stored := range slices.Concat(e.choices(recipients[0].Person).All, e.choices(report.At.Key).All) {
+		if c.Repeats(stored) && (!report.IsStatement || stored.SpansRecordings()) {
+			c.Recorded = stored.Recorded
+			c.FoldedSince = stored.FoldedSince
 			return c
 		}
 	}

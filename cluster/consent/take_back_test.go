@@ -63,3 +63,16 @@ func TestAChoiceCanBeMadeAgainWhileTheClockStands(t *testing.T) {
 		t.Error("the tombstone has swallowed a new opt-out")
 	}
 }
+
+func TestANightlyFileWithDatesStopsWriting(t *testing.T) {
+	e := editOfEmptyTable()
+	e.keepsHistory = true
+	report := Report{Choice: tables.Choice{Kind: tables.Unsubscribe, Time: 1}, IsStatement: true, At: scalar.AddressOf([]byte("a@example.com"))}
+	for night := range int64(10) {
+		report.arrived = 1 + night
+		e.addReport(&report, nil)
+	}
+	if row := e.choices(report.At.Key).All; row[0].Recorded != 5 {
+		t.Errorf("the row has changed after the fifth night: %+v", row)
+	}
+}

@@ -37,6 +37,9 @@ func (c Choice) withoutTimes() Choice {
 	return c
 }
 
+// SpansRecordings says whether a choice was folded from some that were recorded at different times.
+func (c Choice) SpansRecordings() bool { return c.firstRecorded() != c.Recorded }
+
 func (c Choice) firstRecorded() int64 { return cmp.Or(c.FoldedSince, c.Recorded) }
 
 // includes says whether a choice is another, or was folded from it.
