@@ -34,9 +34,9 @@ type StateMachine interface {
 	// commands; the image is written out while later commands are applied.
 	Snapshot() (Image, error)
 	// Restore replaces the state by an image's bytes. It must build aside and
-	// swap at the end, so that an error (damage found half way) leaves the old
-	// state, and it must read r to its end: the last bytes are handed out only
-	// after the whole image has been verified.
+	// swap at the end, so that an error (damage found half way) leaves nothing of
+	// the image, and it must read r to its end: the last bytes are handed out only
+	// after the whole image has been verified. A running group stops after an error.
 	Restore(r io.Reader) error
 }
 
@@ -128,6 +128,8 @@ type Config struct {
 	// SnapshotGate is shared by the groups of a node so that one image is
 	// written at a time: a channel of capacity 1. Nil means no sharing.
 	SnapshotGate chan struct{}
+	// ReceiveGate is shared likewise, and its capacity is how many images are received at a time. Nil means no sharing.
+	ReceiveGate chan struct{}
 	// Loading says whether a load needs the node's cores and disk. Limits.ReplayBudget is longer meanwhile. Nil is never.
 	Loading func() bool
 	// Syncs counts how long each write to the log takes, and Commits how long each proposal takes until it is applied. Both may be nil.
@@ -148,6 +150,7 @@ type Config struct {
 type Limits struct {
 	Outstanding      int           // proposals in flight; default 32, at most 64
 	OutstandingBytes int64         // their encoded bytes; default 8 MiB
+	BufferBytes      int           // of entries that are cached, sent in one message, or read ahead; default and at most 2 MiB
 	StallTimeout     time.Duration // one log write may take this long; default 10 s
 	StartTimeout     time.Duration // for which a proposal waits for the first leader; default 30 s
 	// Heartbeat is the silence after which a follower begins an election and a leader steps down; default 1 s with peers.
@@ -172,6 +175,8 @@ func (l Limits) withDefaults() Limits {
 	orDefault(&l.Outstanding, 32)
 	l.Outstanding = min(l.Outstanding, 64)
 	orDefault(&l.OutstandingBytes, 8<<20)
+	orDefault(&l.BufferBytes, 2<<20)
+	l.BufferBytes = min(l.BufferBytes, 2<<20)
 	orDefault(&l.StallTimeout, 10*time.Second)
 	orDefault(&l.StartTimeout, 30*time.Second)
 	orDefault(&l.Heartbeat, time.Second)
@@ -213,6 +218,9 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	if c.SnapshotGate == nil {
 		c.SnapshotGate = make(chan struct{}, 1)
+	}
+	if c.ReceiveGate == nil {
+		c.ReceiveGate = make(chan struct{}, 1)
 	}
 	if c.Behaviours == nil {
 		c.Behaviours = behaviours

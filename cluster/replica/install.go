@@ -103,7 +103,16 @@ func (p *Peers) serveImage(ctx context.Context, s *peer.Stream) error {
 	if err != nil {
 		return err
 	}
-	if err := s.Send(a); err != nil || offer.needlessAfter(a) {
+	if offer.needlessAfter(a) {
+		return s.Send(a)
+	}
+	// The leader waits for the reply, so neither side holds buffers before it is this group's turn.
+	gate := semaphore(g.cfg.ReceiveGate)
+	if err := gate.acquire(ctx, g.closing); err != nil {
+		return err
+	}
+	defer gate.release()
+	if err := s.Send(a); err != nil {
 		return err
 	}
 	a, err = g.receiveImage(ctx, offer, s)

@@ -50,6 +50,7 @@ func (l *raftLog) GetLog(index uint64, out *raft.Log) error {
 	}
 	err := l.logStore.GetLog(index, out)
 	if err == nil {
+		l.deferData(out)
 		return nil
 	}
 	if first, _ := l.FirstIndex(); errors.Is(err, raft.ErrLogNotFound) || first == 0 || index < first { // or cut while it was read
@@ -108,7 +109,7 @@ func (l *raftLog) StoreLogs(logs []*raft.Log) error {
 		}
 	}
 	if l.g.replicated() {
-		l.cache.add(logs)
+		l.cache.add(logs, l.g.cfg.Limits.BufferBytes)
 	}
 	return nil
 }
@@ -188,12 +189,9 @@ type entryCache struct {
 	bytes   int
 }
 
-const (
-	cachedEntries = 256
-	cachedBytes   = 2 << 20
-)
+const cachedEntries = 256
 
-func (c *entryCache) add(logs []*raft.Log) {
+func (c *entryCache) add(logs []*raft.Log, maxBytes int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if n := len(c.entries); n > 0 && c.entries[n-1].Index+1 != logs[0].Index {
@@ -204,7 +202,7 @@ func (c *entryCache) add(logs []*raft.Log) {
 		c.entries = append(c.entries, *log)
 		c.bytes += len(log.Data)
 	}
-	for len(c.entries) > cachedEntries || c.bytes > cachedBytes {
+	for len(c.entries) > cachedEntries || c.bytes > maxBytes {
 		c.dropFirst()
 	}
 }

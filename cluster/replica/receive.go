@@ -52,6 +52,7 @@ func (t *transport) receiveAppend(ctx context.Context, q appendRequest) (reply, 
 	if t.withdrawn.Load() {
 		return reply{}, errWithdrawn
 	}
+	t.awaitApplying(ctx, q)
 	// One append or image changes the log at a time, see install.
 	if err := t.appending.acquire(ctx, t.ctx.Done()); err != nil {
 		return reply{}, err

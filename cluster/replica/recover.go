@@ -229,7 +229,7 @@ func (r *recovery) replay(last uint64) error {
 		}
 		ready := min(uint64(len(pending)), max(committed, r.index)-r.index)
 		// What precedes a damaged entry is applied before the damage is reported: a start with Config.Recover goes on from there.
-		if size >= replayBatchBytes || index == last || damage != nil {
+		if size >= r.cfg.Limits.BufferBytes || index == last || damage != nil {
 			if err := r.apply(pending[:ready]); err != nil {
 				return err
 			}
@@ -242,9 +242,6 @@ func (r *recovery) replay(last uint64) error {
 	}
 	return nil
 }
-
-// replayBatchBytes is how far a replay reads ahead of what it applies.
-const replayBatchBytes = 2 << 20
 
 // prefetch shows entries to a Prefetcher. It leaves it to their applying to report one that is damaged.
 func (r *recovery) prefetch(batch []*raft.Log) {

@@ -27,8 +27,7 @@ type transport struct {
 }
 
 const (
-	inboxSize      = 8
-	maxAppendBytes = 2 << 20 // a message ends with the entry that passes this
+	inboxSize = 8
 	// heartbeatsPerTimeout is how many heartbeats a follower gets in the time after which it would begin an election.
 	heartbeatsPerTimeout = 4
 )
@@ -102,7 +101,11 @@ func (t *transport) AppendEntries(id raft.ServerID, _ raft.ServerAddress, req *r
 	q := appendRequest{Envelope: to, Prev: req.PrevLogEntry, PrevTerm: req.PrevLogTerm, Commit: req.LeaderCommitIndex}
 	// One request of raft may become several messages, each of which continues the one before.
 	for rest := req.Entries; ; {
-		q.Entries = firstEntries(rest)
+		entries, err := t.g.raftLog.nextMessage(rest)
+		if err != nil {
+			return err
+		}
+		q.Entries = entries
 		a, err := callReplica(t.ctx, t, callAppend, q)
 		for err != nil && t.awaitFollower(to) {
 			a, err = callReplica(t.ctx, t, callAppend, q)
@@ -140,20 +143,6 @@ func (t *transport) detectLostEntries(to envelope, last uint64) {
 // abstains says whether the replica keeps out of elections. Of two voters each has all that was committed, so there it need not.
 func (t *transport) abstains() bool {
 	return t.g.cfg.Abstains != nil && t.g.cfg.Abstains() && len(t.g.members().voters) != 2
-}
-
-// firstEntries returns what fits into one message. Raft bounds a request by the number of its entries alone.
-func firstEntries(logs []*raft.Log) []sentEntry {
-	entries := make([]sentEntry, 0, len(logs))
-	size := 0
-	for _, log := range logs {
-		entries = append(entries, sentEntry{log.Term, uint8(log.Type), log.Data})
-		size += len(log.Data)
-		if size >= maxAppendBytes {
-			break
-		}
-	}
-	return entries
 }
 
 // awaitFollower returns true once a follower answers again, and false when this replica has nothing to send to it any more. If
