@@ -31,9 +31,12 @@ type Memory struct {
 	limit        int64 // bytes
 	resident     func() int64
 	collect      func()
-	setHeapLimit func(bytes int64) // of the Go runtime
+	setHeapLimit func(bytes int64) // of the Go runtime; nil if the caller's own measure is used, which need not be one of this process
+	node         Reclaimable       // may be nil
 
+	committed  sync.RWMutex  // see Await; taken before reclaiming
 	reclaiming sync.Mutex    // taken before mu
+	evicted    time.Time     // under reclaiming
 	retrying   chan struct{} // the turn of Retry
 	reserved   atomic.Int64  // changed under mu
 
@@ -45,7 +48,7 @@ type Memory struct {
 	statements         list.List // of guarded
 	shares             shares
 	watching           bool
-	boundsGarbage      bool // see garbage.go
+	heapLimit          int64 // see garbage.go
 }
 
 // guarded is a statement under Run.
@@ -60,7 +63,6 @@ func NewMemory(limit int64, resident func() int64) *Memory {
 		return nil
 	}
 	m := &Memory{limit: limit, resident: resident, collect: debug.FreeOSMemory, retrying: make(chan struct{}, 1), shares: newShares()}
-	m.setHeapLimit = func(int64) {} // the caller's own measure need not be one of this process
 	if resident == nil {
 		m.resident = residentBytes
 		m.setHeapLimit = func(bytes int64) { debug.SetMemoryLimit(bytes) }
@@ -112,13 +114,13 @@ func (m *Memory) sample() {
 	}
 }
 
-// above also has garbage given back to the system, since it may be all that is too much.
+// above also has memory reclaimed, since that may be all that is too much.
 func (m *Memory) above(percent int64) bool {
 	m.sample()
 	above := m.used > m.watermark(percent)
 	if above && time.Since(m.collected) >= collectEvery {
 		m.collected = time.Now()
-		go m.collect()
+		go m.reclaim(percent, 0)
 	}
 	return above
 }
@@ -160,8 +162,6 @@ func (m *Memory) watch() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.watching = m.statements.Len() > 0
-	m.sample()
-	m.boundGarbage()
 	if !m.watching {
 		return
 	}

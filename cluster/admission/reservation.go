@@ -85,8 +85,14 @@ func (r *Reservation) takeOrReclaim(bytes int64) error {
 	if r.take(bytes) == nil {
 		return nil
 	}
-	r.memory.reclaim()
+	r.memory.reclaim(statementWatermark, r.held()+bytes)
 	return r.take(bytes)
+}
+
+func (r *Reservation) held() int64 {
+	r.memory.mu.Lock()
+	defer r.memory.mu.Unlock()
+	return r.bytes
 }
 
 // Spare takes bytes that a statement can do without: from the first half of the pool, and only what no other base has claimed.
@@ -199,26 +205,6 @@ func (r *Reservation) ReleaseAll() {
 	if r != nil && r.memory.reserved.Load() > 0 {
 		r.Release(r.memory.limit)
 	}
-}
-
-// reclaim gives garbage back to the system, unless that was just done and little can have been added. Statements that
-// find the pool empty meanwhile wait here, and allocate nothing.
-func (m *Memory) reclaim() {
-	m.reclaiming.Lock()
-	defer m.reclaiming.Unlock()
-	m.mu.Lock()
-	inVain := m.used-m.live < m.watermark(1) && time.Since(m.reclaimed) < collectEvery
-	before := m.live
-	m.mu.Unlock()
-	if inVain {
-		return
-	}
-	m.collect()
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	releasedMeanwhile := before - m.live
-	m.used, m.sampled = m.resident(), time.Now()
-	m.live, m.reclaimed = m.used-releasedMeanwhile, m.sampled
 }
 
 // Retry runs a statement again that was refused memory, here or on another node. It must release all it has whenever it fails. Such

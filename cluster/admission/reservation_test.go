@@ -1,10 +1,8 @@
 package admission
 
 import (
-	"context"
 	"errors"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -110,27 +108,4 @@ func TestAPartOutgrowsThePoolForItsStatement(t *testing.T) {
 	if err := errors.Join(whole.Reserve(10), part.Reserve(41)); !IsRefusal(err) || !whole.Outgrown() || !part.Outgrown() {
 		t.Errorf("%v; outgrown: %v and %v", err, whole.Outgrown(), part.Outgrown())
 	}
-}
-
-func TestGarbageIsBoundedWhileMuchIsReserved(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		m := poolOf(50, 0)
-		var isBounded atomic.Bool
-		m.setHeapLimit = func(bytes int64) { isBounded.Store(bytes < ownHeapLimit()) }
-		r := m.NewReservation(greedy)
-		for _, bytes := range []int64{1, 30} {
-			m.Run(t.Context(), greedy, func(context.Context) error {
-				r.Reserve(bytes)
-				time.Sleep(3 * sampleEvery)
-				if isBounded.Load() != (bytes == 30) {
-					t.Errorf("with %d %% reserved, bounded is %v", bytes, isBounded.Load())
-				}
-				return nil
-			})
-		}
-		time.Sleep(3 * sampleEvery)
-		if isBounded.Load() {
-			t.Error("the bound outlasts the statement")
-		}
-	})
 }

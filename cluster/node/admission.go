@@ -30,6 +30,8 @@ type limiters struct {
 	// A statement may run a query between its inspections, so the two must not wait for each other's places.
 	inspections readQueues
 	writes      *admission.Backlog
+
+	stopWatching func() // ends the Watch of memory; nil unless the node was opened
 }
 
 func newLimiters(cfg Config) limiters {

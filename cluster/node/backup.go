@@ -35,6 +35,7 @@ func (n *Node) openBackups() {
 		Member:     n.member,
 		Catalog:    n.cat,
 		Alloc:      n.alloc,
+		Memory:     n.limiters.memory,
 		Logger:     n.cfg.Logger,
 		Elapsed:    n.cfg.Elapsed,
 		Running:    n.running,

@@ -121,7 +121,7 @@ func (n *Node) freshReplicas(ctx context.Context, ids []groupID, sch *schema.Sch
 	replicas := make([]*replica.Group, len(ids))
 	for i, id := range ids {
 		g := n.local(id)
-		if g == nil {
+		if g == nil || g.sm.IsEmptied() {
 			return nil, replica.ErrNotLeader
 		}
 		// A follower serves only the weaker levels, and only if it is a healthy voter.

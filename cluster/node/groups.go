@@ -97,14 +97,18 @@ func (n *Node) replicas() []*replica.Group {
 	return all
 }
 
-// openGroups recovers the replicas that the node has, all at once.
+// openGroups recovers the replicas that the node has, as many at once as its memory allows.
 func (n *Node) openGroups() error {
 	var errs [placement.Groups]error
 	var wg sync.WaitGroup
 	wg.Go(func() { n.meta, errs[metaGroup] = replica.Open(n.groupConfig(metaGroup, n.catalog)) })
 	for id := range metaGroup {
 		if n.replicaID(id) != "" {
-			wg.Go(func() { errs[id] = n.openData(id) })
+			wg.Go(func() {
+				n.loadGate <- struct{}{}
+				defer func() { <-n.loadGate }()
+				errs[id] = n.openData(id)
+			})
 		}
 	}
 	wg.Wait()
@@ -125,6 +129,7 @@ func (n *Node) openGroups() error {
 func (n *Node) openData(id groupID) error {
 	cfg := fsm.Config{
 		Group: int(id), Alloc: n.alloc, Cache: n.results, BulkCores: n.bulkCores, LargeShardBytes: n.cfg.Limits.LargeShardSize,
+		AwaitMemory: n.limiters.memory.Await, MaxKeptBytes: n.cfg.Memory / keptStateDivisor,
 		Live:   live.Config{Cache: &n.live.cache, Alloc: n.alloc, Feed: feed.Config{Dir: n.groupDir(id), Keep: n.cfg.FeedBytes, Logger: n.cfg.Logger}},
 		Unsent: func(base schema.BaseID) (feed.Unsent, bool) { return n.live.unsent(id, base) },
 	}
@@ -164,9 +169,14 @@ func (n *Node) groupDir(id groupID) string { return datadir.GroupDir(n.cfg.Dir, 
 
 func (n *Node) groupConfig(id groupID, sm replica.StateMachine) replica.Config {
 	alone := !n.marker.InCluster()
+	receiveGate := n.loadGate
+	if id == metaGroup { // the node cannot serve without it, so it waits for no data
+		receiveGate = nil
+	}
 	return replica.Config{
 		Dir: n.groupDir(id), Name: id.String(), NodeID: n.replicaID(id), Peers: n.peers, Alone: alone, Join: !alone,
 		Reached: n.reachedBefore[datadir.ReachedKey(id.String(), n.replicaID(id))], Recover: n.cfg.Recover, Lost: n.losses.add,
+		ReceiveGate:  receiveGate,
 		MirrorParts:  id == metaGroup,
 		StateMachine: sm, Logger: n.cfg.Logger, Clock: n.cfg.Clock, ClockSetBack: n.clockSetBack,
 		Disk: n.disk, Fatal: n.cfg.Fatal, Loading: n.loading, SnapshotGate: n.imageGate, Limits: n.cfg.Limits, Behaviours: n.cfg.behaviours,
@@ -180,6 +190,9 @@ func (n *Node) groupConfig(id groupID, sm replica.StateMachine) replica.Config {
 // closeGroups closes the replicas, the connections to other nodes and the data folder.
 func (n *Node) closeGroups() error {
 	n.stop()
+	if n.limiters.stopWatching != nil {
+		defer n.limiters.stopWatching()
+	}
 	errs := []error{forGroups(rpc.AllGroups[:], func(_ int, id groupID) error {
 		if g := n.replicaOf(id); g != nil {
 			return g.Close()

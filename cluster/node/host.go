@@ -143,12 +143,12 @@ func (h host) UnfinishedErasures(ctx context.Context, sch *schema.Schema) ([]str
 	return h.n.UnfinishedErasures(ctx, sch)
 }
 
-func (h host) CheckMemory() error {
-	if h.n.limiters.memory.Full() {
-		return h.n.memoryFullError("the server")
-	}
-	return nil
+func (h host) GroupsForNewBase(spread int) []groupID {
+	options := schema.BaseOptions{First: leastLoadedGroups(h.n.cat.GroupShares(), spread), Spread: spread}
+	return groupsOfBase(&schema.Schema{Options: options})
 }
+
+func (h host) PackEvents() { h.n.maintenance.hurry() }
 
 // FinishCatalogWork drops every segment and list that is being built, however new: after a restore nobody goes on with it.
 func (h host) FinishCatalogWork(ctx context.Context) error {

@@ -33,6 +33,7 @@ type maintenance struct {
 
 	afterLoad *time.Timer // fires when they are to be written
 
+	removed removedData // only imageRemovals uses it
 }
 
 // shardRef is one shard.

@@ -110,6 +110,7 @@ type Node struct {
 	data           [schema.Groups]atomic.Pointer[dataGroup]
 	damaged        sync.Map            // by groupID: why this node's replica could not be opened
 	imageGate      chan struct{}       // lets one group at a time write an image
+	loadGate       chan struct{}       // see groupsAtOnce
 	tookCatalog    chan error          // the outcome of startAlone, for Open
 	syncs, commits telemetry.Histogram // of all replicas
 
@@ -162,7 +163,7 @@ type Node struct {
 	upgrading baseLocks // see LockUpgrade
 }
 
-// Open recovers the node's groups, all at once. A node that is alone returns when they serve. A member of a cluster does not wait
+// Open recovers the node's groups. A node that is alone returns when they serve. A member of a cluster does not wait
 // for the others, and a new node waits until it is taken in.
 func Open(cfg Config) (*Node, error) {
 	if err := cfg.BackupSchedule.Check(cfg.Dir); err != nil {
@@ -170,6 +171,11 @@ func Open(cfg Config) (*Node, error) {
 	}
 	n := newNode(withDefaults(cfg))
 	n.limiters = newLimiters(n.cfg)
+	n.limiters.memory.ReclaimFrom(reclaimable{n})
+	// The watch outlasts running, since the images of a stop need it too.
+	watching, stopWatching := context.WithCancel(context.Background())
+	n.limiters.stopWatching = stopWatching
+	go n.limiters.memory.Watch(watching)
 	if err := n.open(); err != nil {
 		return nil, errors.Join(err, n.closeGroups())
 	}
@@ -197,6 +203,12 @@ func Open(cfg Config) (*Node, error) {
 	}
 	n.member.WatchCertificates()
 	n.maintenance.startWakeUps()
+	if n.cfg.Memory > 0 {
+		n.maintenance.every(followFreedEvery, n.maintenance.releaseFreePages)
+	}
+	if n.cfg.Memory > 0 && n.cfg.Dir != "" {
+		n.maintenance.every(followFreedEvery, n.maintenance.imageRemovals)
+	}
 	n.maintenance.every(sweepConditionsEvery, n.live.conditions.Sweep)
 	n.maintenance.loops.Go(n.maintenance.tidyFeeds) // the replay has kept more, for it did not know the triggers
 	n.maintenance.every(tidyFeedsEvery, n.maintenance.tidyFeeds)
@@ -222,6 +234,7 @@ func newNode(cfg Config) *Node {
 		cfg: cfg, cat: catalog.NewKnowing(uint64(len(cfg.behaviours))), alloc: slab.New(),
 		imageGate: make(chan struct{}, 1), opened: make(chan struct{}), tookCatalog: make(chan error, 1),
 		pacedLoads: make(chan struct{}, cfg.Workers), // one that waits for the disk leaves its core to other writers
+		loadGate:   make(chan struct{}, groupsAtOnce(cfg.Memory)),
 		bulkCores:  make(fsm.BulkCores, cfg.Workers),
 	}
 	n.running, n.stop = context.WithCancel(context.Background())
@@ -263,6 +276,9 @@ func withDefaults(cfg Config) Config {
 	}
 	if cfg.Workers <= 0 {
 		cfg.Workers = runtime.GOMAXPROCS(0)
+	}
+	if cfg.Limits.BufferBytes == 0 {
+		cfg.Limits.BufferBytes = int(cfg.Memory / logBufferDivisor)
 	}
 	if cfg.Cluster != nil {
 		cfg.Cluster = membership.WithDefaults(*cfg.Cluster)

@@ -10,7 +10,10 @@ import (
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
+	"github.com/musterdb/muster/cluster/node/internal/membership"
 	"github.com/musterdb/muster/cluster/replica/command"
+	"github.com/musterdb/muster/engine"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -55,7 +58,7 @@ func (sc *schemaChanger) convert(ctx context.Context, now *schema.Schema, req sc
 	}
 	// Writes to the base are blocked now, so the conversion must end whether or not the caller still waits.
 	ctx = context.WithoutCancel(ctx)
-	done, err := sc.propagateSchema(ctx, groupsOfBase(begun), begun, false)
+	done, err := sc.convertGroups(ctx, begun)
 	a.Schema.value = begun
 	a.Misfits = misfits(begun, done.Misfits)
 	if err == nil && len(a.Misfits) == 0 {
@@ -69,6 +72,47 @@ func (sc *schemaChanger) convert(ctx context.Context, now *schema.Schema, req sc
 	// A value does not fit, or a step has failed: roll back.
 	_, notUndone := sc.settledSchema(ctx, begun.Base)
 	return a, cmp.Or(err, notUndone)
+}
+
+// convertGroups has all groups convert their values at once if the memory allows that. Otherwise they take turns, for as long as the
+// next one fits.
+func (sc *schemaChanger) convertGroups(ctx context.Context, begun *schema.Schema) (total change.Result, err error) {
+	member := sc.node.member
+	need := membership.Need{Groups: groupsOfBase(begun)}
+	if limit, _ := member.SmallestMemory(); limit > 0 {
+		need.Work, err = sc.conversionBytes(ctx, begun)
+		if err != nil {
+			return total, err
+		}
+	}
+	if member.LackFor(need) == nil {
+		return sc.propagateSchema(ctx, need.Groups, begun, false)
+	}
+	for _, id := range groupsOfBase(begun) {
+		need.Groups = []groupID{id}
+		if lack := member.LackFor(need); lack != nil {
+			const message = "the change of type needs about %d MiB more for one shard, and %s has %d MiB of memory left for that; nothing was changed"
+			return total, diag.New(diag.Unavailable, diag.Span{}, message, lack.Needed>>20+1, lack.Server, lack.Free>>20).
+				WithHint("the old values stay until all new ones are made; give it more memory (serve --memory), or delete data").Because(diag.MemoryFull)
+		}
+		done, err := sc.propagateSchema(ctx, need.Groups, begun, false)
+		total.Add(&done)
+		if err != nil {
+			return total, err
+		}
+	}
+	return total, nil
+}
+
+// conversionBytes returns what the largest shard needs.
+func (sc *schemaChanger) conversionBytes(ctx context.Context, begun *schema.Schema) (bytes int64, _ error) {
+	fragments, err := statsInspection.read(ctx, sc.node, groupsOfBase(begun), begun, none{})
+	for _, f := range fragments {
+		for _, stats := range f.Shards {
+			bytes = max(bytes, engine.ConversionBytes(stats, begun))
+		}
+	}
+	return bytes, err
 }
 
 // misfits returns the misfits that fail a conversion, which are those of conversions that are not lossy.

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
+	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/clustertest/served"
 )
@@ -24,16 +24,17 @@ type measuredServer struct {
 	*shopBase
 	process *served.Process
 	limit   int // --memory, in MiB
+	flags   []string
 }
 
-func startMeasured(t *testing.T, limit int) *measuredServer {
-	s := &measuredServer{shopBase: &shopBase{t: t, dir: t.TempDir()}, limit: limit}
+func startMeasured(t *testing.T, limit int, flags ...string) *measuredServer {
+	s := &measuredServer{shopBase: &shopBase{t: t, dir: t.TempDir()}, limit: limit, flags: flags}
 	s.start("data")
 	return s
 }
 
 func (s *measuredServer) start(folder string) {
-	s.process = serveWith(s.t, "--data", filepath.Join(s.dir, folder), "--memory", fmt.Sprint(s.limit))
+	s.process = serveWith(s.t, append(s.flags, "--data", filepath.Join(s.dir, folder), "--memory", fmt.Sprint(s.limit))...)
 	s.url = s.process.URL
 }
 
@@ -107,77 +108,34 @@ func failureOf(t *testing.T, knownReason string, args ...string) string {
 	return said.String()
 }
 
-func TestKnownIssueDroppedBasesKeepMemory(t *testing.T) {
+// The size of a backup stands for the copies that are made in memory, since it does not depend on the machine.
+func TestKnownIssueShardsRepeatTheRefusals(t *testing.T) {
 	if testing.Short() {
-		t.Skip("SKIPPED: -short: loads four bases")
+		t.Skip("SKIPPED: -short: needs a process")
 	}
 	s := startMeasured(t, 400)
-	bases := []string{"shop", "second", "third", "fourth"}
-	for _, base := range bases {
-		s.run(exitOK, "CREATE BASE "+base)
+	rows := []byte("id,email")
+	for i := range 2000 {
+		rows = fmt.Appendf(rows, "\nc%d,c%[1]d@example.com", i)
 	}
-	// The bases grow side by side, so they share the regions of the allocator.
-	for batch := range 70 {
-		rows := []byte("contact,time,url")
-		for i := range 2000 {
-			rows = fmt.Appendf(rows, "\nc%d,2026-01-05,https://shop.example/%x", batch*100+i/20, sha512.Sum512(fmt.Append(nil, batch, i)))
-		}
-		for _, base := range bases {
-			s.post(base+"/events/visit", string(rows))
-		}
-	}
-	// Garbage comes and goes, so Go's heap is subtracted. Not all of that is resident, so only differences have a meaning.
-	outsideHeap := func() int {
-		return s.metricInMiB("muster_memory_used_bytes") - s.metricInMiB("go_memstats_heap_sys_bytes") + s.metricInMiB("go_memstats_heap_released_bytes")
-	}
-	before := outsideHeap()
-	s.run(exitOK, "DROP BASE second; DROP BASE fourth")
-	time.Sleep(20 * time.Second) // shards are freed in the background
-	freedByDrop := before - outsideHeap()
-	s.stop()
-	s.start("data")
-	freedByRestart := before - outsideHeap()
-	t.Logf("the drop frees %d MiB, and a restart %d", freedByDrop, freedByRestart)
-	if freedByRestart < 20 {
-		t.Fatal("even a restart frees little")
-	}
-	isMostlyFreed := freedByDrop > freedByRestart/2
-	fixture.KnownIssue(t, isMostlyFreed, true, false)
-}
-
-func TestKnownIssueRollbackDoesNotFit(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED: -short: loads 200 MiB")
-	}
-	s := startMeasured(t, 400)
 	s.run(exitOK, "CREATE BASE shop")
-	s.addNotes(64_000)
-	store := filepath.Join(s.dir, "store")
-	muster(t, exitOK, "admin", "backup", "--url", s.url, "--to", store)
-	said := muster(t, exitFailed, "admin", "backup", "restore", "--url", s.url, "--from", store, "--base", "shop", "--replace")
-	mustSay(t, said, "memory")
-	namesOfflineRestore := strings.Contains(said, "--data")
-	fixture.KnownIssue(t, namesOfflineRestore, true, false)
-
-	s.stop()
-	muster(t, exitOK, "admin", "backup", "restore", "--from", store, "--data", filepath.Join(s.dir, "restored"))
-	s.start("restored")
-	s.is("COUNT", "64000")
-}
-
-func TestKnownIssueStartExceedsMemory(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED: -short: loads 200 MiB")
+	s.post("shop/contacts", string(rows))
+	bytesAfter := func(statements string) int64 {
+		s.run(exitOK, statements)
+		location := filepath.Join(s.dir, "store")
+		muster(t, exitOK, "admin", "backup", "--url", s.url, "--to", location)
+		store, err := backup.Open(t.Context(), location)
+		if err != nil {
+			t.Fatal(err)
+		}
+		newest, err := store.Manifest(t.Context(), "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		return newest.Bytes
 	}
-	s := startMeasured(t, 400)
-	s.run(exitOK, "CREATE BASE shop")
-	s.addNotes(66_000)
-	running := s.peakInMiB()
-	s.stop()
-	s.start("data")
-	s.is("COUNT", "66000")
-	starting := s.peakInMiB()
-	t.Logf("the peak is %d MiB while it runs, and %d while it starts", running, starting)
-	fits := starting <= s.limit
-	fixture.KnownIssue(t, fits, true, false)
+	before := bytesAfter("CREATE CHANNEL mail ADDRESS email CONSENT (TRUE); UNSUBSCRIBE CONTACTS WHERE (TRUE) FROM mail")
+	after := bytesAfter("CREATE LIVE SEGMENT reached AS REACHABLE BY mail")
+	isAtMostDoubled := after <= 2*before
+	fixture.KnownIssue(t, isAtMostDoubled, true, false)
 }

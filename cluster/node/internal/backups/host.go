@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/musterdb/muster/cluster/admission"
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/tables"
@@ -75,8 +76,10 @@ type Host interface {
 	CompareConsents(ctx context.Context, present, restored *schema.Schema, inBackup func(name string) *tables.Table) (ConsentChanges, error)
 	// FollowAddresses finds what the restored addresses mean for the refusals since the backup. It changes nothing.
 	FollowAddresses(ctx context.Context, restored *schema.Schema, inBackup func(name string) *tables.Table) ([]AddressChanges, error)
-	// CheckMemory returns an error while this node's memory is full.
-	CheckMemory() error
+	// GroupsForNewBase returns those that BeginRestore would choose now.
+	GroupsForNewBase(spread int) []rpc.GroupID
+	// PackEvents begins the housekeeping that is due, which makes old events smaller.
+	PackEvents()
 	// WarnOfRestoredTriggers is called once for each restore, before any trigger sends.
 	WarnOfRestoredTriggers()
 }
@@ -90,6 +93,7 @@ type Config struct {
 	Member  *membership.Member
 	Catalog *catalog.Catalog
 	Alloc   *slab.Allocator
+	Memory  *admission.Memory
 	Logger  *slog.Logger
 	// Elapsed is the time since some instant by a clock that never goes back.
 	Elapsed func() time.Duration

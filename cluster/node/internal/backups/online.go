@@ -16,7 +16,7 @@ import (
 
 // An online restore brings one base of a backup into the running cluster. The node that got the request takes these steps:
 //
-//  1. Reserve new ids in the catalog.
+//  1. Check that the base fits into memory (online_memory.go), and reserve new ids in the catalog.
 //  2. Read the base's shards one by one, and fill new ones through the logs of their groups (online_shards.go).
 //  3. Install its definitions under a hidden name.
 //  4. Repeat the erasures and the protections since the backup (replay.go, protections_replay.go).
@@ -102,6 +102,9 @@ func (o *onlineRestore) run(ctx context.Context) error {
 		return err
 	}
 	if err := cmp.Or(o.findOriginal(), o.checkSpread(), o.checkStillFrozen()); err != nil {
+		return err
+	}
+	if err := o.checkFit(ctx); err != nil {
 		return err
 	}
 	newTenant, lineage := o.identity()

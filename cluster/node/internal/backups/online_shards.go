@@ -67,19 +67,26 @@ type shardCopier struct {
 	copies      []*reshard.Copy // one for each of bases()
 	machines    []*fsm.Machine  // of the groups that were read; their feeds stay open
 	definitions live.Cache
+	readBytes   int64 // of the shards that were last read
 }
 
-func (o *onlineRestore) copyShards(ctx context.Context) (err error) {
-	c := &shardCopier{onlineRestore: o, scratch: o.path(scratchName)}
+// newCopier returns one that must be closed.
+func (o *onlineRestore) newCopier() (c *shardCopier, err error) {
+	c = &shardCopier{onlineRestore: o, scratch: o.path(scratchName)}
 	if o.cfg.Dir == "" {
 		c.scratch, err = os.MkdirTemp("", "muster-"+scratchName)
-		if err != nil {
-			return err
-		}
+	}
+	return c, err
+}
+
+func (o *onlineRestore) copyShards(ctx context.Context) error {
+	c, err := o.newCopier()
+	if err != nil {
+		return err
 	}
 	defer c.close()
 	for _, b := range o.bases() {
-		send := func(target int, commands [][]byte) error { return o.sendImport(ctx, b.to, target, commands) }
+		send := func(target int, commands [][]byte) error { return c.sendImport(ctx, b.to, target, commands) }
 		c.copies = append(c.copies, reshard.New(reshard.Config{From: b.from, To: b.to, Taken: o.source.from.Time.UnixMilli(), Send: send}))
 	}
 	for index, group := range rpc.GroupsOfBase(o.source.base) {
@@ -104,11 +111,9 @@ func (c *shardCopier) close() {
 	}
 }
 
-func (o *onlineRestore) sendImport(ctx context.Context, to *schema.Schema, target int, commands [][]byte) error {
+func (c *shardCopier) sendImport(ctx context.Context, to *schema.Schema, target int, commands [][]byte) error {
 	for _, cmd := range commands {
-		p := fsm.LiveProposal(to.Base, cmd)
-		p.Critical = false // it stops where memory or disk are full
-		if err := o.host.Propose(ctx, rpc.GroupsOfBase(to)[target], to.Base, p); err != nil {
+		if err := c.proposeWithRoom(ctx, to, target, fsm.LiveProposal(to.Base, cmd)); err != nil {
 			return err
 		}
 	}
@@ -121,6 +126,7 @@ func (c *shardCopier) copyGroup(ctx context.Context, index int, group groupID) e
 	if err != nil {
 		return err
 	}
+	c.readBytes = bytesIn(machine)
 	if err := c.collectPersons(machine.Shard(c.source.base.Base)); err != nil {
 		return err
 	}
@@ -152,7 +158,7 @@ func (c *shardCopier) readGroup(ctx context.Context, group groupID) (machine *fs
 		if err != nil {
 			return err
 		}
-		machine, err = fsm.ReadBases(cfg, checkedReader{content, c.host.CheckMemory}, bases)
+		machine, err = fsm.ReadBases(cfg, checkedReader{content, c.checkRoomToRead}, bases)
 		return err
 	})
 	if machine == nil {
@@ -195,7 +201,7 @@ func (c *shardCopier) copyProducers(ctx context.Context, index int, to *schema.S
 	}
 	for _, target := range reshard.TargetsOf(index, from.Options.Spread, to.Options.Spread) {
 		for some := range slices.Chunk(commands, producersPerEntry) {
-			if err := c.host.Propose(ctx, rpc.GroupsOfBase(to)[target], to.Base, some...); err != nil {
+			if err := c.proposeWithRoom(ctx, to, target, some...); err != nil {
 				return err
 			}
 		}

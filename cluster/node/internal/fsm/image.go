@@ -213,8 +213,9 @@ func noEOF(err error) error {
 }
 
 // Restore replaces the group's state by that of an image. The new shards are built beside the old ones, which stay if the image is
-// damaged.
+// damaged, unless these are too large for that.
 func (m *Machine) Restore(r io.Reader) error {
+	m.makeRoom()
 	// Each group's image has all tables that its live segments read. More groups at once than cores would only hold more copies.
 	release := sync.OnceFunc(m.cfg.BulkCores.await())
 	defer release()
@@ -244,6 +245,7 @@ func (m *Machine) Restore(r io.Reader) error {
 	m.lives = fresh.lives
 	m.changed = fresh.changed
 	m.mu.Unlock()
+	m.isEmptied.Store(false)
 	for base := range fresh.lives {
 		m.announce(base)
 	}
@@ -344,6 +346,7 @@ func (m *Machine) readShard(r io.Reader, base schema.BaseID) error {
 		return fmt.Errorf("base %d: %w", base, err)
 	}
 	s.Keep(m.cfg.Cache)
+	s.AwaitMemoryBy(m.cfg.AwaitMemory)
 	s.SetGroup(m.cfg.Group)
 	if old := m.shards[base]; old != nil {
 		old.Close()

@@ -27,6 +27,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
@@ -111,6 +112,10 @@ type Config struct {
 	Changed func(base schema.BaseID, hasLive bool)
 	// LargeShardBytes is the memory from which a shard is stored and hashed in parts; 0 for the default.
 	LargeShardBytes int64
+	// AwaitMemory is that of engine.Shard.AwaitMemoryBy, and may be nil.
+	AwaitMemory func(bytes int64) (release func())
+	// MaxKeptBytes is the size up to which Restore keeps the old shards until it has the new ones. 0 is any.
+	MaxKeptBytes int64
 }
 
 // Machine is the state machine of one data group: the shards of all bases that the group holds.
@@ -127,6 +132,7 @@ type Machine struct {
 	changed map[schema.BaseID]lastChange // for Apply, Snapshot and Restore, which never overlap
 
 	partHashes map[schema.BaseID]*storage.PartHashes // of large shards, for the one hash that is under way
+	isEmptied  atomic.Bool                           // see makeRoom
 
 	// These change only while the group starts (salvage.go).
 	lost      []schema.BaseID
@@ -397,6 +403,7 @@ func (m *Machine) ensure(base schema.BaseID) *engine.Shard {
 	}
 	s := engine.NewShard(m.cfg.Alloc)
 	s.Keep(m.cfg.Cache)
+	s.AwaitMemoryBy(m.cfg.AwaitMemory)
 	s.SetGroup(m.cfg.Group)
 	m.shards[base] = s
 	return s

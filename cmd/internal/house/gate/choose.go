@@ -23,7 +23,8 @@ var alsoRequired = []string{
 // measuring are the long tests that judge time or resident memory. The gate shares its machine, so no slice has them.
 var measuring = []string{
 	"TestFloods", "TestSteadyMemory", "TestThousandBases",
-	"TestKnownIssueChannelsSlowLoads", "TestKnownIssueDroppedBasesKeepMemory", "TestKnownIssueRollbackDoesNotFit", "TestKnownIssueStartExceedsMemory",
+	"TestKnownIssueChannelsSlowLoads",
+	"TestDroppedBasesFreeMemory", "TestRestoreSaysFirstWhetherItFits", "TestOneLargeShardKeepsToMemory", "TestStartDoesNotLoadADroppedBase",
 }
 
 // sliceCount is the number of slices into which the other long tests are dealt.
