@@ -25,6 +25,7 @@ type Page struct {
 	hasRoom    func(bytes int64) bool
 
 	isSparse atomic.Bool // the first rows of a chunk have not filled the page
+	isRare   atomic.Bool // the last chunk that was evaluated whole had too few matches for its order to pay
 }
 
 // PageOf returns nil for any other statement. hasRoom is asked before an order is built.
@@ -146,6 +147,9 @@ func (k paging) matchesOf(source *eval.SourceCursor) (matches []uint64, err erro
 		fewRows     = 1024
 	)
 	page, rows := k.page, source.Source().Len()
+	if page.isRare.Load() {
+		return k.scan(source)
+	}
 	ordered := k.index.Chunk(k.prog.View(), source.Source().Chunk(), page.hasRoom)
 	if ordered == nil {
 		return k.scan(source)
@@ -177,7 +181,7 @@ func (k paging) matchesOf(source *eval.SourceCursor) (matches []uint64, err erro
 		page.isSparse.Store(true)
 	}
 	if bound == nil && page.isSparse.Load() && ordered.Len() > fewRows { // marking them would cost more than a rare condition does
-		matches, err = source.Matching()
+		matches, err = k.scan(source)
 	} else {
 		ordered.Mark(marked, rows, page.desc)
 		matches, err = source.MatchingAmong(marked)
@@ -199,6 +203,8 @@ func (k paging) scan(source *eval.SourceCursor) ([]uint64, error) {
 	if k.prog.MayTakeLong() && k.sorter.Last() != nil {
 		spared += source.Source().Len() / 4 // a slow condition costs at least so many comparisons
 	}
+	const rareShare = 1024
+	k.page.isRare.Store(spared < source.Source().Len()/rareShare)
 	k.index.Charge(source.Source().Chunk(), spared)
 	return matches, nil
 }
