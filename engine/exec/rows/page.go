@@ -68,7 +68,7 @@ func (p *Page) addEnds(condition plan.Expr) {
 // onlyOpenTerm returns the term of a disjunction whose others are FALSE, as in ($1 IS NULL OR id > $1); else nil.
 func onlyOpenTerm(x *plan.Or) (open plan.Expr) {
 	for _, term := range x.Terms {
-		if constant, ok := plan.AsConst(term); ok && constant.Value.I == 0 {
+		if isNeverTrue(term) {
 			continue
 		}
 		if open != nil {
@@ -77,6 +77,15 @@ func onlyOpenTerm(x *plan.Or) (open plan.Expr) {
 		open = term
 	}
 	return open
+}
+
+func isNeverTrue(x plan.Expr) bool {
+	if test, ok := x.(*plan.IsNull); ok {
+		tested, isConstant := plan.AsConst(test.X)
+		return isConstant && !tested.Value.Null()
+	}
+	constant, isConstant := plan.AsConst(x)
+	return isConstant && constant.Value.I == 0
 }
 
 func (p *Page) addEnd(x plan.Expr, op plan.CmpOp, y plan.Expr) {
