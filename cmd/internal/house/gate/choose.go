@@ -23,7 +23,7 @@ var alsoRequired = []string{
 // measuring are the long tests that judge time or resident memory. The gate shares its machine, so no slice has them.
 var measuring = []string{
 	"TestFloods", "TestSteadyMemory", "TestThousandBases",
-	"TestKnownIssueChannelsSlowLoads",
+	"TestChannelsAddLittleToAFirstLoad",
 	"TestDroppedBasesFreeMemory", "TestRestoreSaysFirstWhetherItFits", "TestOneLargeShardKeepsToMemory", "TestStartDoesNotLoadADroppedBase",
 }
 
