@@ -3,10 +3,10 @@ package column
 import (
 	"math"
 	"math/bits"
-	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow/memory"
 
+	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/section"
 	"github.com/musterdb/muster/storage/slab"
@@ -266,13 +266,8 @@ func (c *Chunk) someSpeak(d *section.Decoder) bool {
 		return c.floatsFit()
 	case c.ms != nil:
 		return c.secondsFit()
-	default: // cells rise with what is stored
-		least, greatest, clean := c.extremes()
-		if !clean {
-			d.Fail("a null that is not zero")
-		}
-		c.checkCell(d, least)
-		c.checkCell(d, greatest)
+	default:
+		return c.integersFit()
 	}
 	return true
 }
@@ -293,40 +288,40 @@ func (c *Chunk) checkCell(d *section.Decoder, i int) {
 	}
 }
 
-// extremes returns the rows with the least and the greatest stored number that is not null, of which there is one, and
-// whether all that are null are 0.
-func (c *Chunk) extremes() (least, greatest int, clean bool) {
+// integersFit says whether all cells are right, those that are null being 0. It may say no of some that are.
+func (c *Chunk) integersFit() bool {
+	const far = math.MaxInt64 / 2000
+	lo, hi := c.min, c.max
+	if c.secs {
+		lo, hi = floorDiv(lo-1, 1000)+1, floorDiv(hi, 1000)
+	}
+	if lo > hi || hi < c.base || c.secs && c.base < -far || c.enc == Codes && hi >= int64(c.dict.Len()) {
+		return false
+	}
+	first, last := uint64(max(lo, c.base)-c.base), uint64(hi-c.base)
 	switch c.width {
 	case 1:
-		return extremesOf(c.data[:c.n], c.valid)
+		return rawsFit(c, c.U8(), first, last, kernel.Range8)
 	case 2:
-		return extremesOf(view[uint16](c.data, c.n), c.valid)
+		return rawsFit(c, c.U16(), first, last, kernel.Range16)
 	case 4:
-		return extremesOf(view[uint32](c.data, c.n), c.valid)
+		return rawsFit(c, c.U32(), first, last, kernel.Range32)
 	}
-	return extremesOf(view[uint64](c.data, c.n), c.valid)
+	return rawsFit(c, c.U64(), first, last, kernel.Range64)
 }
 
-func extremesOf[T uint8 | uint16 | uint32 | uint64](v []T, valid []uint64) (least, greatest int, clean bool) {
-	if valid == nil {
-		return slices.Index(v, slices.Min(v)), slices.Index(v, slices.Max(v)), true
+func rawsFit[T uint8 | uint16 | uint32 | uint64](c *Chunk, raws []T, first, last uint64, inRange func([]uint64, []T, T, T)) bool {
+	last = min(last, uint64(^T(0)))
+	words := (c.n + 63) / 64
+	within, zero := make([]uint64, words), make([]uint64, words)
+	inRange(within, raws, T(first), T(last))
+	inRange(zero, raws, 0, 0)
+	right := 0
+	for w := range words {
+		valid := c.validWord(w)
+		right += bits.OnesCount64(within[w]&valid | zero[w]&^valid)
 	}
-	lo, hi, rest := ^T(0), T(0), T(0)
-	for i, x := range v {
-		set := -T(valid[i>>6] >> (i & 63) & 1) // all bits of a value, none of a null
-		lo, hi, rest = min(lo, x|^set), max(hi, x&set), rest|x&^set
-	}
-	return indexOf(v, valid, lo), indexOf(v, valid, hi), rest == 0
-}
-
-// indexOf returns a row with a value, which there is.
-func indexOf[T uint8 | uint16 | uint32 | uint64](v []T, valid []uint64, x T) int {
-	for i := range v {
-		if v[i] == x && valid[i>>6]>>(i&63)&1 != 0 {
-			return i
-		}
-	}
-	panic("column: a chunk without its least value")
+	return first <= last && right == c.n
 }
 
 // floatsFit says whether all cells are right, those that are null being 0. It may say no of some that are.

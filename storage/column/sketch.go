@@ -54,7 +54,10 @@ func (c *Chunk) Settle() {
 // which is the first that a value may be above, which is three times as fast as to search.
 func codeAll[T uint32 | uint64](s *sketch, vals []T) {
 	const tableBits, most = 13, 12
-	marks, top := (*[marksLen]uint64)(s.marks), uint64(slices.Max(vals))
+	marks := (*[marksLen]uint64)(s.marks)
+	// The table ends with the last mark, since a few values of a long tail would leave most others in its first parts.
+	used, _ := slices.BinarySearch(s.marks, math.MaxUint64)
+	top := marks[max(used, 1)-1]
 	shift := max(0, bits.Len64(top)-tableBits)
 	var table [1 << tableBits]uint8 // the code of the least value of each part
 	at := 0
@@ -70,7 +73,7 @@ func codeAll[T uint32 | uint64](s *sketch, vals []T) {
 		}
 	}
 	for i, v := range vals {
-		at := table[uint64(v)>>shift]
+		at := table[min(uint64(v), top)>>shift]
 		for at < marksLen && marks[at] <= uint64(v) {
 			at++
 		}
