@@ -12,6 +12,7 @@ import (
 
 	"github.com/musterdb/muster/engine/enginetest"
 	"github.com/musterdb/muster/engine/oracle"
+	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/testseed"
 )
 
@@ -52,9 +53,10 @@ func withoutLimits(statements []string) []string {
 
 // state is what must be equal after equal histories.
 type state struct {
-	hash    uint64
-	answers string
-	images  [][]byte
+	hash     uint64
+	partHash uint64
+	answers  string
+	images   [][]byte
 }
 
 func (sc *scenario) stateOf(t *testing.T, b *enginetest.Base) state {
@@ -67,7 +69,14 @@ func (sc *scenario) stateOf(t *testing.T, b *enginetest.Base) state {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return state{hash, sc.answers(b), images}
+	var partHash uint64
+	for _, s := range b.Shards() {
+		s.Read(func(v *storage.View) error {
+			partHash += new(storage.PartHashes).Sum(v)
+			return nil
+		})
+	}
+	return state{hash, partHash, sc.answers(b), images}
 }
 
 // TestDeterminism applies one log again and again: on 1 and 8 processors, with and without a restart from
@@ -96,7 +105,7 @@ func deterministic(t *testing.T, sc *scenario) {
 		if i == 0 {
 			first = want
 		}
-		same(t, fmt.Sprintf("seed %d: spread %d against 1", seed, spread), state{first.hash, first.answers, want.images}, want)
+		same(t, fmt.Sprintf("seed %d: spread %d against 1", seed, spread), state{first.hash, first.partHash, first.answers, want.images}, want)
 		for _, procs := range []int{1, 8} {
 			for _, restart := range []bool{false, true} {
 				got := sc.again(t, b, procs, restart, r)
@@ -129,6 +138,9 @@ func (sc *scenario) again(t *testing.T, from *enginetest.Base, procs int, restar
 
 func same(t *testing.T, what string, want, got state) {
 	t.Helper()
+	if want.partHash != got.partHash {
+		t.Errorf("%s: the hash of the parts is %x, not %x", what, got.partHash, want.partHash)
+	}
 	if want.hash != got.hash {
 		t.Errorf("%s: the state's hash is %x, not %x", what, got.hash, want.hash)
 	}

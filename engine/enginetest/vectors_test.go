@@ -32,6 +32,7 @@ func TestFault32HashVectors(t *testing.T) {
 		st := sc.stateOf(t, b)
 		b.Close()
 		fmt.Fprintf(&got, "seed %02d: state %016x, answers %.8x\n", seed, st.hash, sha256.Sum256([]byte(st.answers)))
+		fmt.Fprintf(&got, "seed %02d: state in parts %016x\n", seed, st.partHash)
 	}
 	if *rewrite {
 		if err := os.WriteFile(file, []byte(got.String()), 0o644); err != nil {
