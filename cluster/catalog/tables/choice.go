@@ -45,6 +45,8 @@ const (
 	ReasonUnconfirmed = "unconfirmed"
 	// ReasonKeptByRestore is that of a no in events, objects or lists that a restore has discarded. Its time is that of the restore.
 	ReasonKeptByRestore = "kept by restore"
+	// reasonSeveral is that of choices with different reasons which a full row has folded.
+	reasonSeveral = "several"
 )
 
 // KindOfRefusal returns the kind that a reason stands for.
@@ -304,11 +306,14 @@ func (cs Choices) without(person int64) Choices {
 // maxChoices bounds a row, such as that of a placeholder which thousands of contacts have as their address.
 const maxChoices = 64
 
-// bounded makes room in a full row, and lifts nothing by that. It first forgets all that does not stand. If that is not enough, the
-// oldest refusals become one that only SUBSCRIBE lifts.
+// bounded makes room in a full row, and lifts nothing by that. It first folds, or else forgets all that does not stand. If that is not
+// enough, the oldest refusals become one that only SUBSCRIBE lifts.
 func (cs Choices) bounded() Choices {
 	room := max(0, maxChoices-len(cs.All))
 	cs.TakenBack = cs.TakenBack[:min(room, len(cs.TakenBack))]
+	if len(cs.All) > maxChoices {
+		cs = cs.foldedAcrossReasons()
+	}
 	if len(cs.All) <= maxChoices {
 		return cs
 	}

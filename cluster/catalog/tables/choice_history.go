@@ -65,9 +65,37 @@ func (cs Choices) folded(added Choice) Choices {
 	if len(repetitions) <= kept {
 		return cs
 	}
-	slices.SortFunc(repetitions, func(a, b Choice) int { return cmp.Or(cmp.Compare(a.Recorded, b.Recorded), latestFirst(b, a)) })
-	between := repetitions[1 : len(repetitions)-keptLatest]
+	slices.SortFunc(repetitions, firstRecordedFirst)
+	return cs.asOne(repetitions[1:len(repetitions)-keptLatest], added.Reason)
+}
+
+func firstRecordedFirst(a, b Choice) int {
+	return cmp.Or(cmp.Compare(a.Recorded, b.Recorded), latestFirst(b, a))
+}
+
+// foldedAcrossReasons frees one place of a full row, if three choices differ only in their times and reasons, as those of daily lists do.
+// The first stays. The next two get a reason of their own, so that taking back one list does not take the other along.
+func (cs Choices) foldedAcrossReasons() Choices {
+	alike := map[Choice][]Choice{}
+	for _, c := range slices.SortedFunc(slices.Values(cs.All), firstRecordedFirst) {
+		hasMeaningfulReason := c.IsConsentValue() || c.Reason == ReasonMerged || c.Reason == ReasonKeptByRestore
+		if c.Recorded == 0 || hasMeaningfulReason {
+			continue
+		}
+		common := c.withoutTimes()
+		common.Reason = ""
+		alike[common] = append(alike[common], c)
+		if len(alike[common]) == 3 {
+			return cs.asOne(alike[common][1:], reasonSeveral)
+		}
+	}
+	return cs
+}
+
+// asOne replaces some choices, in the order of their recording, by one.
+func (cs Choices) asOne(between []Choice, reason string) Choices {
 	one := between[0]
+	one.Reason = reason
 	for _, c := range between[1:] {
 		madeAt := max(one.MadeAt(), c.MadeAt())
 		one.FoldedSince = min(one.firstRecorded(), c.firstRecorded())

@@ -1,6 +1,7 @@
 package tables
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -38,5 +39,32 @@ func TestTombstonesDoNotOverfillARow(t *testing.T) {
 	}
 	if stored := table.Choices(key).Stored(); len(stored) > maxChoices {
 		t.Errorf("the row has %d entries", len(stored))
+	}
+}
+
+func TestFullRowKeepsTheRealRefusalAmongDailyLists(t *testing.T) {
+	const key, nights = 1, maxChoices + 10
+	for _, asked := range []int64{1, 5} {
+		table := noRefusals()
+		for night := int64(1); night <= nights; night++ {
+			c := Choice{Kind: Unsubscribe, Reason: fmt.Sprint("list ", night), Time: night, Recorded: night}
+			switch night {
+			case asked:
+				c.Reason = "asked"
+			case nights:
+				c.Kind = Subscribe
+			}
+			table = withChoices(t, table, table.Choices(key).With(c).Row(key))
+		}
+		row := table.Choices(key)
+		for _, c := range row.All {
+			if strings.HasPrefix(c.Reason, "list") {
+				row = row.With(c.Tombstone())
+			}
+		}
+		left := row.StandingAnywhere()
+		if len(left) == 0 || left[0].Kind != Unsubscribe || asked == 1 && left[len(left)-1].Reason != "asked" {
+			t.Errorf("asked in night %d: without the lists, %v stands", asked, left)
+		}
 	}
 }
