@@ -166,6 +166,12 @@ func undoChoices(ctx context.Context, x *execution, stmt *ast.DeleteEvents) erro
 			Hint: "choose the rows of all its contacts, by address",
 		})
 	}
+	if undo.Folded > 0 {
+		x.addWarning(diag.Warning{
+			Msg:  "this includes " + phrase.Counted(uint64(undo.Folded), "choice") + " that several statements have made, and one of those may have been right",
+			Hint: "load your real suppression lists again, with a REASON of their own",
+		})
+	}
 	rows, effects := describeUndo(undo)
 	if stmt.DryRun {
 		return x.to.Message("dry run: " + phrase.Counted(rows, "choice") + " would be taken back" + effects)

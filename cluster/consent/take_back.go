@@ -15,6 +15,7 @@ import (
 type Undo struct {
 	ByKind map[string]int // the chosen rows
 	Shared int            // those of them that stay at their address, because another contact's row was not chosen
+	Folded int            // those that stand for several statements
 
 	// These count a contact once for each declared channel.
 	Freed        int // no refusal stands any more
@@ -65,6 +66,9 @@ func (u *Undo) choose(t *listedTable, isChosen func([]schema.Value) bool) places
 			hidden = append(hidden, e)
 		case isChosen(values):
 			u.ByKind[e.Kind.String()]++
+			if e.SpansRecordings() {
+				u.Folded++
+			}
 			removed.add(e.own)
 			shared = append(shared, e.shared)
 		default:
