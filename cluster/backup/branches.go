@@ -136,11 +136,14 @@ func (s *Store) branchesOnce(ctx context.Context, database string) (all []branch
 	return all, failure
 }
 
+// noBranch names the empty history, which a release without branches has.
+const noBranch = "none"
+
 // chosenAmong returns the histories that the operator has named.
 func (s *Store) chosenAmong(all []branch.History) (chosen []branch.History, _ error) {
 	for _, id := range s.viewed().chosen {
 		h := branch.Find(all, id)
-		if h == nil {
+		if h == nil && id != noBranch {
 			return nil, fmt.Errorf("the ledger in %s has no branch %q, but %v; give --branch one of these, or leave it out", s.location, id, all)
 		}
 		chosen = append(chosen, h)

@@ -107,6 +107,11 @@ func (sel *Selection) warnOfMove(continuing []branch.History, backup branch.Mark
 			return
 		}
 	}
+	// An earlier release has noted no place, so the rehearsal of an upgrade looks like the upgrade.
+	if entries := written.of(h, nil); backup.ID == "" && entries != (runEntries{}) {
+		sel.Warnings = append(sel.Warnings, fmt.Sprintf("the server at %s was upgraded after the backup, and its entries are applied (%s); "+
+			"if that was a test copy, restore again with --branch %s", h[0].Place, entries, noBranch))
+	}
 }
 
 // runEntries is what some runs have written to the ledger.

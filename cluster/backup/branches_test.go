@@ -1,0 +1,34 @@
+package backup
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/musterdb/muster/cluster/internal/branch"
+)
+
+func TestRehearsalOfAnUpgradeIsNamedAndCanBeLeftOut(t *testing.T) {
+	ctx := t.Context()
+	store, err := Create(ctx, t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	ofRelease := &Manifest{Salt: NewSalt()}
+	rehearsal := branch.History{{Mark: branch.Mark{ID: "run", Entries: 1}, Place: "test:/copy"}}
+	store.PutHistory(ctx, ofRelease.Salt, rehearsal, nil)
+	store.UsedBy(rehearsal).AddProtections(ctx, ofRelease.Salt, "shop", []byte("a refusal"))
+	for _, c := range []struct {
+		chosen, warning string
+		applied         int
+	}{{"", "--branch none", 1}, {"none", "is not applied", 0}} {
+		selected, err := store.Choosing(c.chosen).Select(ctx, ofRelease)
+		if err != nil {
+			t.Fatal(err)
+		}
+		applied, _ := store.Only(selected).Protections(ctx, ofRelease.Salt, "shop")
+		if len(applied) != c.applied || !strings.Contains(fmt.Sprint(selected.Warnings), c.warning) {
+			t.Errorf("--branch %q applies %d entries, and warns %q", c.chosen, len(applied), selected.Warnings)
+		}
+	}
+}
