@@ -1,17 +1,12 @@
 package consent
 
 import (
-	"cmp"
 	"context"
 	"maps"
-	"math"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
-	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/internal/channelplan"
@@ -19,22 +14,22 @@ import (
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/plan"
-	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A consent such as last(consent).given keeps mail from its own contact. At a shared address the latest of these answers must decide for
-// all, so there they are recorded with the times of their events. They name no person, and so follow no move and no merge.
+// A consent such as last(consent).given keeps mail from its own contact. A shared address is blocked too, while the latest answer among
+// its present holders is no. That decline names no person, and correctAnswers alone stores and removes it.
 
-// answerMark begins the topic of a withdrawal by an event. The rest identifies the consent's definition.
-const answerMark = "events "
+// topicOfAnswers is that of a decline in an event.
+const topicOfAnswers = "events"
 
-func isNoInEvent(c tables.Choice) bool {
-	return c.Kind == tables.Withdrawal && strings.HasPrefix(c.Topic, answerMark)
-}
+func isNoInEvent(c tables.Choice) bool { return c.IsDeclined() && c.Topic == topicOfAnswers }
 
-func topicOfAnswer(answer channelplan.EventAnswer) string {
-	return answerMark + strconv.FormatUint(xxh3.HashString(answer.Definition)>>32, 36)
+// datedAnswer is what the events of one contact say.
+type datedAnswer struct {
+	address int64
+	time    int64 // ms
+	isNo    bool
 }
 
 func (ch *channel) bindAnswer(sch *schema.Schema) (channelplan.EventAnswer, error) {
@@ -44,117 +39,82 @@ func (ch *channel) bindAnswer(sch *schema.Schema) (channelplan.EventAnswer, erro
 // sharesAnswers says whether the channel's answers in events are recorded. Without an index, each event would cost a scan of the base.
 func (ch *channel) sharesAnswers() bool { return !ch.definition.ConsentOfContact && ch.isIndexed() }
 
-// mayHaveAnswers says whether a write has events that a channel reads.
-func (r Record) mayHaveAnswers(parts []change.Part) bool {
-	return slices.ContainsFunc(parts, func(part change.Part) bool {
-		track, ok := part.(*change.Track)
-		for i := 0; ok && i < len(r.base.Channels); i++ {
-			if ch := &r.base.Channels[i]; !ch.ConsentOfContact && r.readsEvent(ch, track.Event) {
-				return true
+// settleAnswers brings some addresses up to date. As checkDeclines does, it reads again what it has changed, since another write may
+// have overtaken that. It overwrites keys.
+func (ch *channel) settleAnswers(ctx context.Context, keys []int64) error {
+	slices.Sort(keys)
+	for page := range slices.Chunk(slices.Compact(keys), ReportsAtOnce) {
+		for check := 0; check < maxDeclineChecks && len(page) > 0; check++ {
+			if err := ch.node.SyncCatalog(ctx); err != nil {
+				return err
 			}
-		}
-		return false
-	})
-}
-
-// readsEvent also follows the segments and named values that a definition uses.
-func (r Record) readsEvent(definition *schema.Segment, event schema.EventID) bool {
-	for queue, i := []*schema.Segment{definition}, 0; i < len(queue); i++ {
-		if slices.Contains(queue[i].Events, event) {
-			return true
-		}
-		for _, id := range queue[i].Uses {
-			if used, exists := r.base.Definition(id); exists && !used.Static() && !slices.Contains(queue, used) {
-				queue = append(queue, used)
-			}
-		}
-	}
-	return false
-}
-
-// followAnswers runs after a write of events.
-func (r Record) followAnswers(ctx context.Context, parts []change.Part) error {
-	channels, err := r.channels()
-	for _, ch := range channels {
-		if !ch.sharesAnswers() {
-			continue
-		}
-		answer, err := ch.bindAnswer(ch.boundTo)
-		if err != nil {
-			return err
-		}
-		if err := ch.shareAnswers(ctx, earliestEvents(parts, answer.Events)); err != nil {
-			return err
-		}
-	}
-	return err
-}
-
-// earliestEvents returns the first time that a write has for each contact in some event types.
-func earliestEvents(parts []change.Part, events []schema.EventID) map[string]int64 {
-	earliest := map[string]int64{}
-	for _, part := range parts {
-		track, ok := part.(*change.Track)
-		if !ok || !slices.Contains(events, track.Event) {
-			continue
-		}
-		for row, time := range track.Times {
-			if known, isKnown := earliest[string(track.Contact(row))]; !isKnown || time < known {
-				earliest[string(track.Contact(row))] = time
-			}
-		}
-	}
-	return earliest
-}
-
-// shareAnswers records the answers at the addresses of some contacts. A no counts only if it is that of one of these, and not before the
-// time that is given for it. An older one may have been about another address.
-func (ch *channel) shareAnswers(ctx context.Context, noesSince map[string]int64) error {
-	for ids := range slices.Chunk(slices.Collect(maps.Keys(noesSince)), ReportsAtOnce) {
-		concerned, err := ch.findHousemates(ctx, ids)
-		if err != nil {
-			return err
-		}
-		if concerned == nil {
-			continue
-		}
-		err = ch.edit(ctx, ch.definition.Name, func(e *edit) error {
-			return ch.scanAnswers(ctx, amongIDs(concerned), func(id string, at scalar.Address, c tables.Choice) {
-				if since, isNamed := noesSince[id]; !c.Refuses() || isNamed && c.Time >= since {
-					e.add(at.Key, e.recordedOnce(&Report{At: at, arrived: e.clock}, c, []scalar.Recipient{{Address: at}}))
-				}
+			err := ch.edit(ctx, ch.definition.Name, func(e *edit) error {
+				err := ch.correctAnswers(ctx, e, page)
+				page = slices.Collect(maps.Keys(e.changed))
+				return err
 			})
-		})
-		if err != nil {
-			return err
+			if err != nil {
+				return err
+			}
 		}
 	}
 	return nil
 }
 
-// findHousemates returns the ids of all who have the address of one of some contacts, if that is shared or was when somebody said no.
-func (ch *channel) findHousemates(ctx context.Context, ids []string) (found []string, _ error) {
-	contacts, err := ch.read(ctx, ids)
-	if err == nil {
-		err = ch.node.SyncCatalog(ctx)
-	}
+// correctAnswers leaves each of some addresses with the decline that follows from its holders, or with none.
+func (ch *channel) correctAnswers(ctx context.Context, e *edit, keys []int64) error {
+	latest, err := ch.latestAnswers(ctx, keys)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	table := ch.table(ch.definition.Name)
-	keys := make([]int64, len(contacts))
-	for i, c := range contacts {
-		keys[i] = c.Address.Key
-		if slices.ContainsFunc(table.Choices(c.Address.Key).All, isNoInEvent) {
-			found = append(found, ids[i])
+	for _, key := range keys {
+		answer := latest[key]
+		stored := e.choices(key).All
+		decline := answer.asDecline(stored)
+		for _, c := range stored {
+			isCurrent := answer.isNo && c.Repeats(decline) && c.MadeAt() == answer.time
+			if isNoInEvent(c) && !isCurrent {
+				e.retract(key, c)
+			}
+		}
+		if answer.isNo && !slices.ContainsFunc(e.choices(key).All, isNoInEvent) {
+			e.add(key, e.recordedAt(e.clock, decline, []scalar.Recipient{{Address: scalar.Address{Key: key}}}))
 		}
 	}
-	_, holders, err := ch.readHolders(ctx, keys, 2)
-	return append(found, holders...), err
+	return nil
 }
 
-// scanAnswers visits the contacts that have answered and meet a condition, which may be nil. The id is valid during the call.
-func (ch *channel) scanAnswers(ctx context.Context, where plan.Expr, visit func(id string, at scalar.Address, c tables.Choice)) error {
+// asDecline postdates a no, so that no consent in attributes among the choices of its address lifts it.
+func (a datedAnswer) asDecline(stored []tables.Choice) tables.Choice {
+	decline := tables.Choice{Kind: tables.Withdrawal, Reason: tables.ReasonDeclined, Topic: topicOfAnswers, Time: a.time}
+	for _, c := range stored {
+		if c.Kind == tables.Consent && c.Person == 0 {
+			decline.Time = max(decline.Time, c.Time)
+		}
+	}
+	decline.Postdated = decline.Time - a.time
+	return decline
+}
+
+// latestAnswers returns the answer that decides at each of some addresses, if that is shared. A no wins at equal times.
+func (ch *channel) latestAnswers(ctx context.Context, keys []int64) (map[int64]datedAnswer, error) {
+	if !ch.sharesAnswers() {
+		return nil, nil
+	}
+	_, ids, err := ch.readHolders(ctx, slices.Clone(keys), 2)
+	if err != nil || ids == nil {
+		return nil, err
+	}
+	latest := map[int64]datedAnswer{}
+	return latest, ch.scanAnswers(ctx, amongIDs(ids), func(a datedAnswer) {
+		if known := latest[a.address]; a.time > known.time || a.time == known.time && a.isNo {
+			latest[a.address] = a
+		}
+	})
+}
+
+// scanAnswers visits the answers of the contacts that have an address and meet a condition, which may be nil.
+func (ch *channel) scanAnswers(ctx context.Context, where plan.Expr, visit func(datedAnswer)) error {
 	ctx = linearizable(ctx)
 	for {
 		if err := ch.bind(); err != nil {
@@ -175,7 +135,7 @@ func (ch *channel) scanAnswers(ctx context.Context, where plan.Expr, visit func(
 		q.Visible = len(q.Items)
 		q.Where = where
 		err = ch.node.Select(ctx, q, sch, func(rec arrow.Record) error {
-			visitAnswers(rec, topicOfAnswer(answer), visit)
+			visitAnswers(rec, visit)
 			return nil
 		})
 		if !node.IsOutdated(ctx, ch.node, sch, err) || ch.schema() == sch {
@@ -184,20 +144,17 @@ func (ch *channel) scanAnswers(ctx context.Context, where plan.Expr, visit func(
 	}
 }
 
-func visitAnswers(rec arrow.Record, topic string, visit func(id string, at scalar.Address, c tables.Choice)) {
-	ids, addresses, holds := rec.Column(0).(*array.String), rec.Column(1).(*array.String), rec.Column(2).(*array.Boolean)
-	for i := range ids.Len() {
-		c := tables.Choice{Kind: tables.Withdrawal, Reason: tables.ReasonWithdrawn, Topic: topic}
-		if holds.Value(i) {
-			c = tables.Choice{Kind: tables.Consent}
-		}
+func visitAnswers(rec arrow.Record, visit func(datedAnswer)) {
+	addresses, holds := rec.Column(1).(*array.String), rec.Column(2).(*array.Boolean)
+	for i := range addresses.Len() {
+		a := datedAnswer{address: scalar.AddressOf([]byte(addresses.Value(i))).Key, isNo: !holds.Value(i)}
 		for _, times := range rec.Columns()[3:] {
 			if times.IsValid(i) {
-				c.Time = max(c.Time, int64(times.(*array.Timestamp).Value(i)))
+				a.time = max(a.time, int64(times.(*array.Timestamp).Value(i)))
 			}
 		}
-		if holds.IsValid(i) && c.Time != 0 {
-			visit(ids.Value(i), scalar.AddressOf([]byte(addresses.Value(i))), c)
+		if holds.IsValid(i) && a.time != 0 && a.address != 0 {
+			visit(a)
 		}
 	}
 }
@@ -215,41 +172,43 @@ func (ch *channel) succeedInAnswers(ctx context.Context, old *channel) error {
 			return err
 		}
 	}
-	if err := ch.retractAnswers(ctx, topicOfAnswer(answer)); err != nil || !ch.sharesAnswers() {
+	keys, err := ch.addressesWithNoes(ctx)
+	if err != nil {
 		return err
 	}
-	table := ch.table(ch.definition.Name)
-	noesSince := map[string]int64{}
-	var failure error
-	err = ch.scanAnswers(ctx, nil, func(id string, at scalar.Address, c tables.Choice) {
-		if failure == nil && (c.Refuses() || slices.ContainsFunc(table.Choices(at.Key).All, isNoInEvent)) {
-			noesSince[strings.Clone(id)] = math.MinInt64
-		}
-		if len(noesSince) == ReportsAtOnce {
-			failure = ch.shareAnswers(ctx, noesSince)
-			clear(noesSince)
-		}
-	})
-	if err != nil || failure != nil {
-		return cmp.Or(err, failure)
-	}
-	return ch.shareAnswers(ctx, noesSince)
+	return ch.settleAnswers(ctx, keys)
 }
 
-// retractAnswers removes the noes in events that have another topic.
-func (ch *channel) retractAnswers(ctx context.Context, topic string) error {
-	isOutdated := func(c tables.Choice) bool { return isNoInEvent(c) && c.Topic != topic }
-	var keys []int64
+// restoreAnswers corrects all addresses of a restored base.
+func (ch *channel) restoreAnswers(ctx context.Context, e *edit) error {
+	if ch.eventsOf(ch.definition) == nil {
+		return nil
+	}
+	keys, err := ch.addressesWithNoes(ctx)
+	if err != nil {
+		return err
+	}
+	for page := range slices.Chunk(keys, ReportsAtOnce) {
+		if err := ch.correctAnswers(ctx, e, page); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// addressesWithNoes returns the keys of those that have a decline in an event, or may need one.
+func (ch *channel) addressesWithNoes(ctx context.Context) (keys []int64, err error) {
 	for key, choices := range ch.table(ch.definition.Name).AllChoices() {
-		if slices.ContainsFunc(choices.All, isOutdated) {
+		if slices.ContainsFunc(choices.All, isNoInEvent) {
 			keys = append(keys, key)
 		}
 	}
-	return ch.editKeys(ctx, ch.definition.Name, keys, func(e *edit, key int64) {
-		for _, c := range e.choices(key).All {
-			if isOutdated(c) {
-				e.retract(key, c)
+	if ch.sharesAnswers() {
+		err = ch.scanAnswers(ctx, nil, func(a datedAnswer) {
+			if a.isNo {
+				keys = append(keys, a.address)
 			}
-		}
-	})
+		})
+	}
+	return keys, err
 }

@@ -41,6 +41,27 @@ func writerOf(ctx context.Context) Writer {
 // BeforeWrite implements node.WriteObserver.
 func (o Observer) BeforeWrite(ctx context.Context, sch *schema.Schema, parts []change.Part, isLoad bool) (after func() error, _ error) {
 	r := Of(o.Node, sch)
+	answers, err := r.beginAnswersWrites(ctx, parts)
+	if err != nil {
+		return nil, err
+	}
+	endChoices, err := r.beginChoices(ctx, parts, isLoad)
+	if err != nil || answers == nil {
+		return endChoices, err
+	}
+	return func() (err error) {
+		if endChoices != nil {
+			err = endChoices()
+		}
+		for _, w := range answers {
+			err = cmp.Or(err, w.end(ctx))
+		}
+		return err
+	}, nil
+}
+
+// beginChoices is BeforeWrite for all but the answers in events.
+func (r Record) beginChoices(ctx context.Context, parts []change.Part, isLoad bool) (after func() error, _ error) {
 	if !slices.ContainsFunc(parts, change.AddsData) {
 		return func() error { return r.followDeletions(ctx, parts) }, nil
 	}
@@ -57,8 +78,7 @@ func (o Observer) BeforeWrite(ctx context.Context, sch *schema.Schema, parts []c
 		return nil, err
 	}
 	contacts, err := r.beginConsentWrites(ctx, parts, isLoad)
-	hasAnswers := r.mayHaveAnswers(parts)
-	if err != nil || contacts == nil && len(events) == 0 && !hasAnswers {
+	if err != nil || contacts == nil && len(events) == 0 {
 		return nil, err
 	}
 	return func() error {
@@ -66,9 +86,6 @@ func (o Observer) BeforeWrite(ctx context.Context, sch *schema.Schema, parts []c
 		_, err := r.Store(ctx, events)
 		if contacts != nil {
 			err = cmp.Or(err, contacts.end(ctx))
-		}
-		if hasAnswers {
-			err = cmp.Or(err, r.followAnswers(ctx, parts))
 		}
 		return err
 	}, nil

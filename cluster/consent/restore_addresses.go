@@ -63,6 +63,7 @@ func (ch *channel) followAddresses(ctx context.Context, inBackup *tables.Table) 
 	for _, r := range returned {
 		e.bringRefusals(r, true)
 	}
+	err = cmp.Or(err, ch.restoreAnswers(ctx, e))
 	changes.Refusals = catalog.ChangeOfRefusals(e.name, e.rows())
 	return changes, err
 }

@@ -132,7 +132,7 @@ func (e *edit) consent(r scalar.Recipient, isNew bool) {
 	// The withdrawal of a deleted contact ends with the next consent at its address. If a restore has brought that contact back, its
 	// consent is true already, and is only written again.
 	endsNow := func(c tables.Choice) bool {
-		return c.Person == 0 && c.IsConsentValue() && (isNew || hadWithdrawn && e.choices(r.Person).Knows(c))
+		return c.Person == 0 && c.IsConsentValue() && !isNoInEvent(c) && (isNew || hadWithdrawn && e.choices(r.Person).Knows(c))
 	}
 	if slices.ContainsFunc(e.choices(r.Address.Key).Standing(r.Address.Medium), endsNow) {
 		e.add(r.Address.Key, e.asLatest(tables.Choice{Kind: tables.Consent}, r))

@@ -3,7 +3,6 @@ package consent
 import (
 	"cmp"
 	"context"
-	"math"
 	"slices"
 
 	"github.com/musterdb/muster/cluster/internal/channelplan"
@@ -105,7 +104,6 @@ func (w *consentWrite) end(ctx context.Context) error {
 	}
 	var departed []writtenRow
 	var recorded, decliners []string
-	newcomers := map[string]int64{} // of the answers in their events, only a yes counts at the new address
 	ofConsent := channelplan.Attributes(w.consent.No)
 	ofAddress := channelplan.Attributes(w.address.Text)
 	ofAnswer := slices.DeleteFunc(slices.Clone(ofConsent), func(a plan.Attr) bool { return slices.Contains(ofAddress, a) })
@@ -126,9 +124,6 @@ func (w *consentWrite) end(ctx context.Context) error {
 			if is.answer == no || is.Address.Key != was.Address.Key {
 				maybeShared = append(maybeShared, is.Address.Key)
 			}
-			if is.Address.Key != was.Address.Key && slices.ContainsFunc(e.choices(is.Address.Key).All, isNoInEvent) {
-				newcomers[row.id] = math.MaxInt64
-			}
 			if e.changed[is.Person].All != nil {
 				recorded = append(recorded, row.id)
 			}
@@ -142,7 +137,7 @@ func (w *consentWrite) end(ctx context.Context) error {
 	}
 	// The rows of messages follow a merge as values, and are then a write of their own.
 	departed = slices.DeleteFunc(departed, func(row writtenRow) bool { return row.part.Messages.Times != nil || row.part.Existing })
-	return cmp.Or(w.checkDeclines(ctx, decliners), w.followMerges(ctx, recorded), w.storeFormerRows(ctx, departed), w.shareAnswers(ctx, newcomers))
+	return cmp.Or(w.checkDeclines(ctx, decliners), w.followMerges(ctx, recorded), w.storeFormerRows(ctx, departed))
 }
 
 // follow records what a write has done to one contact. The answer is what the consent reads apart from the address.

@@ -1,0 +1,112 @@
+package consent
+
+import (
+	"context"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/identity"
+	"github.com/musterdb/muster/cluster/internal/channelplan"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// answersWrite finds the addresses of a channel whose holders or answers one write may change. A merge consists of such writes.
+type answersWrite struct {
+	*channel
+	ids       []string
+	addresses []int64
+}
+
+// beginAnswersWrites returns nil if a write concerns no channel with answers in events.
+func (r Record) beginAnswersWrites(ctx context.Context, parts []change.Part) (writes []*answersWrite, _ error) {
+	for i := range r.base.Channels {
+		definition := &r.base.Channels[i]
+		if definition.ConsentOfContact || !mayChangeAnswers(parts, r.eventsOf(definition)) {
+			continue
+		}
+		ch, err := r.declared(definition.Name)
+		if err != nil {
+			return nil, err
+		}
+		if ch == nil || !ch.sharesAnswers() {
+			continue
+		}
+		w := &answersWrite{channel: ch}
+		if err := w.begin(ctx, parts); err != nil {
+			return nil, err
+		}
+		if len(w.ids) > 0 {
+			writes = append(writes, w)
+		}
+	}
+	return writes, nil
+}
+
+// eventsOf returns the types that a definition reads, also through segments and named values.
+func (r Record) eventsOf(definition *schema.Segment) (events []schema.EventID) {
+	for queue, i := []*schema.Segment{definition}, 0; i < len(queue); i++ {
+		events = append(events, queue[i].Events...)
+		for _, id := range queue[i].Uses {
+			if used, exists := r.base.Definition(id); exists && !used.Static() && !slices.Contains(queue, used) {
+				queue = append(queue, used)
+			}
+		}
+	}
+	return events
+}
+
+// mayChangeAnswers spares most writes the binding of a consent that reads some event types.
+func mayChangeAnswers(parts []change.Part, events []schema.EventID) bool {
+	return events != nil && slices.ContainsFunc(parts, func(part change.Part) bool {
+		upsert, isUpsert := part.(*change.Upsert)
+		_, isDeletion := part.(*change.Delete)
+		return isUpsert && len(upsert.Cols) > 0 || isDeletion || contactsOfEvents(part, events) != nil
+	})
+}
+
+// contactsOfEvents returns nil unless a part adds or removes events of some types.
+func contactsOfEvents(part change.Part, events []schema.EventID) *change.Strings {
+	if track, ok := part.(*change.Track); ok && slices.Contains(events, track.Event) {
+		return &track.IDs
+	}
+	if removal, ok := part.(*change.DeleteEvents); ok && slices.Contains(events, removal.Event) {
+		return &removal.IDs
+	}
+	return nil
+}
+
+// begin reads the addresses that contacts may leave.
+func (w *answersWrite) begin(ctx context.Context, parts []change.Part) error {
+	answer, err := w.bindAnswer(w.boundTo)
+	if err != nil || answer.Definition == "" {
+		return err
+	}
+	movers := idsOf(rowsThatWrite(parts, slices.Concat(w.attributes(), channelplan.Attributes(answer.Holds))))
+	for _, part := range parts {
+		if deletion, ok := part.(*change.Delete); ok {
+			movers = append(movers, identity.ListOf(&deletion.IDs)...)
+		}
+		if ids := contactsOfEvents(part, answer.Events); ids != nil {
+			w.ids = append(w.ids, identity.ListOf(ids)...)
+		}
+	}
+	w.ids = append(w.ids, movers...)
+	return w.addAddresses(ctx, movers)
+}
+
+func (w *answersWrite) end(ctx context.Context) error {
+	if err := w.addAddresses(ctx, w.ids); err != nil {
+		return err
+	}
+	return w.settleAnswers(ctx, w.addresses)
+}
+
+func (w *answersWrite) addAddresses(ctx context.Context, ids []string) error {
+	contacts, err := w.read(ctx, ids)
+	for _, c := range contacts {
+		if c.Address.Key != 0 {
+			w.addresses = append(w.addresses, c.Address.Key)
+		}
+	}
+	return err
+}
