@@ -259,7 +259,7 @@ func resealTypes(data []byte, types uint32) []byte {
 	iw.u32(types)
 	iw.section(secHead)
 	for len(data) > 3 {
-		kind, n := data[0]%9, min(int(data[1])|int(data[2])<<8, len(data)-3)
+		kind, n := data[0]%(secLastBlocks+2), min(int(data[1])|int(data[2])<<8, len(data)-3)
 		iw.buf = append(iw.buf, data[3:3+n]...)
 		iw.section(kind)
 		data = data[3+n:]
