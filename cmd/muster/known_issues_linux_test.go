@@ -95,19 +95,6 @@ func (s *measuredServer) addNotes(contacts int) {
 	}
 }
 
-// failureOf runs a command, and returns "" if it succeeds. A failure that gives the known reason is shortened to that.
-func failureOf(t *testing.T, knownReason string, args ...string) string {
-	var said strings.Builder
-	code := run(t.Context(), args, streams{out: &said, err: &said})
-	switch {
-	case code == exitOK:
-		return ""
-	case strings.Contains(said.String(), knownReason):
-		return knownReason
-	}
-	return said.String()
-}
-
 // The size of a backup stands for the copies that are made in memory, since it does not depend on the machine.
 func TestKnownIssueShardsRepeatTheRefusals(t *testing.T) {
 	if testing.Short() {
