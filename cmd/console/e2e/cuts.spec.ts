@@ -227,6 +227,8 @@ const actions: Record<string, Action> = {
     ...ofReach('data/load?rows=unsubscribed&'),
     open: async (page) => {
       await pickFile(page, 'A@mail.example\nb@mail.example\n');
+      await choose(page, 'Its rows are', 'Unsubscribes');
+      await choose(page, 'Column with the date', 'It has no dates');
       return asking('Unsubscribe 2 addresses…', 'Unsubscribe')(page);
     },
     states: ['a,b', ''],
