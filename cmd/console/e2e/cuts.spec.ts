@@ -228,11 +228,10 @@ const actions: Record<string, Action> = {
     open: async (page) => {
       await pickFile(page, 'A@mail.example\nb@mail.example\n');
       await choose(page, 'Its rows are', 'Unsubscribes');
-      await choose(page, 'Column with the date', 'It has no dates');
       return asking('Unsubscribe 2 addresses…', 'Unsubscribe')(page);
     },
     states: ['a,b', ''],
-    shows: '2 addresses unsubscribed.',
+    shows: '2 addresses unsubscribed, except any that subscribed after their date.',
   },
   'merging a duplicate who said no': {
     ...ofReach('contacts/a?merge=b&', "UPSERT CONTACT 'b' SET opt_in = FALSE"),
