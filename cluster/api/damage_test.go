@@ -55,9 +55,9 @@ type ruin struct {
 	seen    map[string]int    // how the rounds ended
 }
 
-// damageConfig keeps files small, so that damage often hits something. All but the smallest shards are stored in several parts.
+// damageConfig keeps files small, so that damage often hits something. Every shard is stored in several parts.
 func damageConfig(dir string) node.Config {
-	return node.Config{Dir: dir, Limits: replica.Limits{SegmentSize: 32 << 10, LargeShardSize: 2 << 10}, Disk: replica.DiskConfig{Ballast: -1}}
+	return node.Config{Dir: dir, Limits: replica.Limits{SegmentSize: 32 << 10, LargeShardSize: 1}, Disk: replica.DiskConfig{Ballast: -1}}
 }
 
 // questions are asked of each base. They look at everything that it has.
