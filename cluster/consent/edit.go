@@ -13,6 +13,8 @@ type edit struct {
 	name    string
 	stored  *tables.Table
 	changed map[int64]tables.Choices
+	// lastPerson and lastAddress cache the latest reads of stored.
+	lastPerson, lastAddress decodedRow
 	// retractions are stored before the changed rows, since those can only add.
 	retractions []tables.Row
 	clock       int64
@@ -30,7 +32,28 @@ func (e *edit) choices(key int64) tables.Choices {
 	if choices, ok := e.changed[key]; ok {
 		return choices
 	}
-	return e.stored.Choices(key)
+	return e.storedChoices(key)
+}
+
+// decodedRow is a row of the stored table.
+type decodedRow struct {
+	key     int64
+	choices tables.Choices
+}
+
+// storedChoices returns a row as it was before the edit. One report asks for its person and its address about ten times.
+func (e *edit) storedChoices(key int64) tables.Choices {
+	if key == 0 {
+		return tables.Choices{}
+	}
+	last := &e.lastAddress
+	if key < 0 {
+		last = &e.lastPerson
+	}
+	if last.key != key {
+		*last = decodedRow{key, e.stored.Choices(key)}
+	}
+	return last.choices
 }
 
 func (e *edit) has(key int64) bool { return e.choices(key).All != nil }

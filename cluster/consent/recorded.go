@@ -30,11 +30,13 @@ func (e *edit) recordedOnce(report *Report, c tables.Choice, recipients []scalar
 	if c.Recorded != 0 {
 		return c
 	}
-	for _, stored := range slices.Concat(e.choices(recipients[0].Person).All, e.choices(report.At.Key).All) {
-		if c.Repeats(stored) && (!report.IsStatement || stored.SpansRecordings()) {
-			c.Recorded = stored.Recorded
-			c.FoldedSince = stored.FoldedSince
-			return c
+	for _, key := range []int64{recipients[0].Person, report.At.Key} {
+		for _, stored := range e.choices(key).All {
+			if c.Repeats(stored) && (!report.IsStatement || stored.SpansRecordings()) {
+				c.Recorded = stored.Recorded
+				c.FoldedSince = stored.FoldedSince
+				return c
+			}
 		}
 	}
 	return e.recordedAt(report.arrived, c, recipients)

@@ -294,7 +294,7 @@ func (e *edit) addReport(report *Report, holders []contact) {
 
 // isStoredAtAddress says whether an address has a dated refusal already. That has gone to the holders of the time, and is not about later ones.
 func (e *edit) isStoredAtAddress(report *Report) bool {
-	return report.Refuses() && !report.IsLatest && slices.ContainsFunc(e.stored.Choices(report.At.Key).All, func(old tables.Choice) bool {
+	return report.Refuses() && !report.IsLatest && slices.ContainsFunc(e.storedChoices(report.At.Key).All, func(old tables.Choice) bool {
 		isOriginal := old.Person == 0 && !old.IsAdopted
 		return isOriginal && report.isStoredAs(old)
 	})
@@ -305,7 +305,7 @@ func (e *edit) wasListedBefore(report *Report, holder contact) bool {
 	if !report.IsUndated {
 		return false
 	}
-	earlier := slices.DeleteFunc(e.stored.Choices(report.At.Key).StandingAnywhere(), func(c tables.Choice) bool {
+	earlier := slices.DeleteFunc(e.storedChoices(report.At.Key).StandingAnywhere(), func(c tables.Choice) bool {
 		return c.Kind != report.Kind || c.Person != 0 || c.IsAdopted
 	})
 	return len(earlier) > 0 && !slices.ContainsFunc(earlier, e.choices(holder.Person).Knows)

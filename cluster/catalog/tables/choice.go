@@ -212,9 +212,10 @@ type Choices struct {
 
 // Lifter returns the choice that has ended a refusal for the addresses of a medium.
 func (cs Choices) Lifter(refusal Choice, medium scalar.Medium) (Choice, bool) {
-	for _, c := range cs.All {
-		if (!cs.OfPerson || c.Covers(medium)) && c.lifts(refusal, cs.OfPerson) {
-			return c, true
+	for i := range cs.All {
+		c := &cs.All[i]
+		if !c.Refuses() && (!cs.OfPerson || c.Covers(medium)) && c.lifts(refusal, cs.OfPerson) {
+			return *c, true
 		}
 	}
 	return Choice{}, false
@@ -222,15 +223,31 @@ func (cs Choices) Lifter(refusal Choice, medium scalar.Medium) (Choice, bool) {
 
 // Standing returns the refusals that nothing has lifted for the addresses of a medium.
 func (cs Choices) Standing(medium scalar.Medium) (standing []Choice) {
-	for _, c := range cs.All {
-		if !c.Refuses() || cs.OfPerson && (c.IsOfAddress() || !c.Covers(medium)) {
-			continue
-		}
-		if _, lifted := cs.Lifter(c, medium); !lifted {
-			standing = append(standing, c)
+	for i := range cs.All {
+		if cs.stands(&cs.All[i], medium) {
+			standing = append(slices.Grow(standing, len(cs.All)-i), cs.All[i])
 		}
 	}
 	return standing
+}
+
+func (cs Choices) stands(c *Choice, medium scalar.Medium) bool {
+	if !c.Refuses() || cs.OfPerson && (c.IsOfAddress() || !c.Covers(medium)) {
+		return false
+	}
+	_, lifted := cs.Lifter(*c, medium)
+	return !lifted
+}
+
+// refusesAnywhere says whether StandingAnywhere has a refusal.
+func (cs Choices) refusesAnywhere() bool {
+	for i := range cs.All {
+		c := &cs.All[i]
+		if cs.stands(c, scalar.OtherMedium) || cs.stands(c, scalar.Email) || cs.stands(c, scalar.Phone) {
+			return true
+		}
+	}
+	return false
 }
 
 // CurrentStay returns the number of a person's stay at the address of a row.
@@ -267,7 +284,8 @@ func (cs Choices) With(more ...Choice) Choices {
 		case c.Kind == Retraction:
 			cs.All = slices.DeleteFunc(slices.Clone(cs.All), c.retracts)
 		case !slices.ContainsFunc(cs.All, func(stored Choice) bool { return stored.replaces(c) }):
-			cs.All = append(slices.DeleteFunc(slices.Clone(cs.All), c.replaces), c)
+			withRoom := append(make([]Choice, 0, len(cs.All)+1), cs.All...)
+			cs.All = append(slices.DeleteFunc(withRoom, c.replaces), c)
 			slices.SortFunc(cs.All, latestFirst)
 			cs = cs.folded(c).bounded()
 		}

@@ -113,7 +113,8 @@ func decodeHead(d *section.Decoder) Choice {
 
 // Encode returns the choices as a text of letters, digits, - and _.
 func (cs Choices) Encode() string {
-	var e section.Encoder
+	const usualBytes = 64 // of one choice
+	e := section.Encoder{B: make([]byte, 0, usualBytes*len(cs.All))}
 	for _, c := range cs.Stored() {
 		c.encodeHead(&e)
 		e.Uint(uint64(c.Time))
@@ -127,7 +128,9 @@ func (cs Choices) Encode() string {
 }
 
 // DecodeChoices reads what Encode has written.
-func DecodeChoices(encoded string) (all []Choice, ok bool) {
+func DecodeChoices(encoded string) (_ []Choice, ok bool) {
+	// Most rows fit on the stack, and then cost one allocation of their exact size.
+	all := make([]Choice, 0, 8)
 	bytes, err := base64.RawURLEncoding.DecodeString(encoded)
 	d := section.NewDecoder(bytes)
 	for d.Left() > 0 && d.Err() == nil {
@@ -143,12 +146,12 @@ func DecodeChoices(encoded string) (all []Choice, ok bool) {
 		}
 		all = append(all, c)
 	}
-	return all, err == nil && d.Err() == nil && len(all) > 0
+	return append([]Choice(nil), all...), err == nil && d.Err() == nil && len(all) > 0
 }
 
 // Row returns the row of some choices, of which there is at least one.
 func (cs Choices) Row(key int64) Row {
-	return refusalRow(key, len(cs.StandingAnywhere()) > 0, encodedMark+cs.Encode(), cs.Stored()[0].Time)
+	return refusalRow(key, cs.refusesAnywhere(), encodedMark+cs.Encode(), cs.Stored()[0].Time)
 }
 
 // ErasureRow returns the change that takes a person out of the row with a key.
