@@ -1,10 +1,8 @@
 package backup
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -85,8 +83,7 @@ func (s *Store) heads(ctx context.Context, database string) (heads []branch.Mark
 // PutHistory stores a history in the place of those among some heads that it contains.
 func (s *Store) PutHistory(ctx context.Context, salt Salt, h branch.History, heads []branch.Mark) error {
 	database := s.databaseOf(salt)
-	text, _ := json.Marshal(h) // it has only texts and numbers
-	if err := s.put(ctx, branchName(database, h.Head().Mark), append([]byte(checksum(text)+"\n"), text...)); err != nil {
+	if err := s.putChecked(ctx, branchName(database, h.Head().Mark), h); err != nil {
 		return err
 	}
 	for _, m := range heads {
@@ -126,8 +123,7 @@ func (s *Store) branchesOnce(ctx context.Context, database string) (all []branch
 			return nil, err
 		}
 		var h branch.History
-		sum, text, _ := bytes.Cut(stored, []byte("\n"))
-		if string(sum) != checksum(text) || json.Unmarshal(text, &h) != nil || h.Head().Mark != head {
+		if !decodeChecked(stored, &h) || h.Head().Mark != head {
 			failure = s.damaged(branchName(database, head))
 			continue
 		}

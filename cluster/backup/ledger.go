@@ -121,7 +121,8 @@ type runLedger struct {
 // readLedger returns the objects that are whole by their runs, also beside ErrDamaged.
 func (s *Store) readLedger(ctx context.Context, salt Salt) (stored map[string]runLedger, err error) {
 	for range 3 { // an object is gone if a backup has compacted the ledger meanwhile
-		if stored, err = s.readLedgerOnce(ctx, salt); !errors.Is(err, fs.ErrNotExist) {
+		stored, err = s.readLedgerOnce(ctx, salt)
+		if !errors.Is(err, fs.ErrNotExist) {
 			break
 		}
 	}

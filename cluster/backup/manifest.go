@@ -121,8 +121,7 @@ func (s *Store) readManifest(ctx context.Context, id string) (*Manifest, error) 
 		return nil, err
 	}
 	m := new(Manifest)
-	sum, text, _ := bytes.Cut(stored, []byte("\n"))
-	if string(sum) != checksum(text) || json.Unmarshal(text, m) != nil || m.ID != id ||
+	if !decodeChecked(stored, m) || m.ID != id ||
 		!plainName.MatchString(m.Database()) || s.encrypted != (m.Seal != nil) || slices.ContainsFunc(m.Files, StoredFile.malformed) {
 		return nil, s.damaged(manifestPrefix + id)
 	}
@@ -130,9 +129,20 @@ func (s *Store) readManifest(ctx context.Context, id string) (*Manifest, error) 
 }
 
 func (s *Store) putManifest(ctx context.Context, m *Manifest) error {
-	text, err := json.Marshal(m)
+	return s.putChecked(ctx, manifestPrefix+m.ID, m)
+}
+
+// putChecked stores a value as JSON, after a line with the checksum of that.
+func (s *Store) putChecked(ctx context.Context, name string, value any) error {
+	text, err := json.Marshal(value)
 	if err != nil {
 		return err
 	}
-	return s.put(ctx, manifestPrefix+m.ID, append([]byte(checksum(text)+"\n"), text...))
+	return s.put(ctx, name, append([]byte(checksum(text)+"\n"), text...))
+}
+
+// decodeChecked reads what putChecked has stored, and says whether it is whole.
+func decodeChecked(stored []byte, value any) bool {
+	sum, text, _ := bytes.Cut(stored, []byte("\n"))
+	return string(sum) == checksum(text) && json.Unmarshal(text, value) == nil
 }
