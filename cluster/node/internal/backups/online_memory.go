@@ -78,10 +78,8 @@ func (o *onlineRestore) measureGroup(ctx context.Context, group groupID) (bytes 
 	return bytesIn(machine), nil
 }
 
-func bytesIn(machine *fsm.Machine) (bytes int64) {
-	for _, base := range machine.Bases() {
-		bytes += machine.Shard(base).Totals().Bytes
-	}
+func bytesIn(machine *fsm.Machine) int64 {
+	bytes := machine.ShardBytes()
 	for _, tracked := range machine.AllLive() {
 		bytes += tracked.Bytes()
 	}

@@ -18,23 +18,29 @@ var _ replica.Salvager = (*Machine)(nil)
 
 // BaseOfPart returns the base that a part of a group's image belongs to, or 0.
 func BaseOfPart(part string) schema.BaseID {
+	base, _ := parsePartName(part)
+	return base
+}
+
+// parsePartName is BaseOfPart, and also says whether the part is one of several of a large shard.
+func parsePartName(part string) (_ schema.BaseID, isOfLargeShard bool) {
 	kind, rest, _ := strings.Cut(part, "-")
-	digits, _, _ := strings.Cut(rest, "-")
+	digits, _, isOfLargeShard := strings.Cut(rest, "-")
 	base, err := strconv.ParseUint(digits, 10, 32)
 	if err != nil || kind != "shard" && kind != "live" {
-		return 0
+		return 0, false
 	}
-	return schema.BaseID(base)
+	return schema.BaseID(base), isOfLargeShard
 }
 
 // GiveUp implements replica.Salvager. The stand-in is an entry without pieces, or nothing for one of a large shard's parts.
 func (m *Machine) GiveUp(part string) []byte {
-	base := BaseOfPart(part)
+	base, isOfLargeShard := parsePartName(part)
 	m.salvaging = true
 	if !m.skips(base) {
 		m.lost = append(m.lost, base)
 	}
-	if strings.Count(part, "-") > 1 {
+	if isOfLargeShard {
 		return nil
 	}
 	return append(binary.LittleEndian.AppendUint32(nil, uint32(base)), 0, 0, 0, 0)
