@@ -40,7 +40,7 @@ func (s *Session) Check(ctx context.Context, base, text string) Checked {
 	if err != nil {
 		return Checked{Err: s.userError(ctx, req, err)}
 	}
-	return s.check(ctx, req, stmt, print.Stmt(stmt))
+	return s.check(ctx, req, stmt, print.Stmt)
 }
 
 // CheckCondition is Check for a condition alone. Stmt is its COUNT; the canonical text and all places are those of the condition.
@@ -55,23 +55,51 @@ func (s *Session) CheckCondition(ctx context.Context, base, text string) Checked
 	if err != nil {
 		return Checked{Err: s.userError(ctx, req, err)}
 	}
-	return s.check(ctx, req, &ast.Count{Where: where}, print.Expr(where))
+	return s.check(ctx, req, &ast.Count{Where: where}, func(count ast.Stmt) string { return print.Expr(count.(*ast.Count).Where) })
 }
 
-func (s *Session) check(ctx context.Context, req Request, stmt ast.Stmt, canonical string) Checked {
+func (s *Session) check(ctx context.Context, req Request, stmt ast.Stmt, canonical func(ast.Stmt) string) Checked {
 	x := &execution{Session: s, planning: ctx, req: req}
 	err := x.admit(stmt)
 	if err == nil {
 		err = x.checkBinding(stmt)
 	}
-	c := Checked{Canonical: canonical, Err: s.userError(ctx, req, err), Stmt: stmt, Flat: stmt}
+	c := Checked{Err: s.userError(ctx, req, err), Stmt: stmt, Flat: stmt}
 	// Only a statement that passed the access checks is linted, since warnings name parts of the schema.
 	if c.Err == nil {
 		t := &parsed{stmt: stmt}
 		c.Warnings = slices.Concat(x.lint(t).Warnings, x.foreseen)
-		c.Flat = x.flat(t)
+		c.Stmt = withStoredCondition(x, stmt)
+		c.Flat = x.flat(&parsed{stmt: c.Stmt})
 	}
+	c.Canonical = canonical(c.Stmt)
 	return c
+}
+
+// withStoredCondition writes out the implicit casts in the condition of a COUNT, a segment or a campaign, as storing it does.
+func withStoredCondition(x *execution, stmt ast.Stmt) ast.Stmt {
+	sch, exists := x.node.FindSchema(x.req.Base)
+	stored := func(written ast.Expr) ast.Expr {
+		if written == nil || !exists {
+			return written
+		}
+		return bind.WithoutImplicitCasts(written, sch, x.bindOptions(sch))
+	}
+	switch s := stmt.(type) {
+	case *ast.Count:
+		out := *s
+		out.Where = stored(s.Where)
+		return &out
+	case *ast.CreateSegment:
+		out := *s
+		out.Where = stored(s.Where)
+		return &out
+	case *ast.CreateCampaign:
+		out := *s
+		out.Audience = stored(s.Audience)
+		return &out
+	}
+	return stmt
 }
 
 // checkBinding returns the error that binding a statement would give, without running it.

@@ -234,6 +234,10 @@ func (x *execution) execute(ctx context.Context, t *parsed) (err error) {
 		}
 	}
 	x.tree = t
+	if err := insertTrees(x, memory); err != nil {
+		return err
+	}
+	t = x.tree
 	// Parsing cannot be interrupted, and may have taken seconds.
 	if err := context.Cause(ctx); err != nil && len(x.req.Text) > maxCachedTextBytes {
 		return err

@@ -67,6 +67,10 @@ func (t Tables) BeforeRounding() Tables {
 // OnlyPlainIntegers says that the tables are of a moment before VersionOfSpellings.
 func (t Tables) OnlyPlainIntegers() bool { return t.onlyPlainIntegers }
 
+// KeysOnlyInQueries says that the tables are of a moment before VersionOfSpellings, from which on a stored condition can read the key
+// column of a look-up.
+func (t Tables) KeysOnlyInQueries() bool { return t.onlyPlainIntegers }
+
 // BeforeSpellings returns the same tables as of a moment before VersionOfSpellings.
 func (t Tables) BeforeSpellings() Tables {
 	t.onlyPlainIntegers = true

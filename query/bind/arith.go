@@ -36,7 +36,12 @@ func (b *binder) arith(x *ast.Binary) (plan.Expr, error) {
 	}
 	b.unquote(&l, &r)
 	b.warnOfArith(x, l, r)
-	b.coerceDays(x.Op, l, &r)
+	if e := movedDate(b, x.Op, l, r); e != nil {
+		return e, nil
+	}
+	if x.Op <= ast.OpSub && r.E.Type().Numeric() {
+		b.inDays(&l)
+	}
 	b.coerceToNumber(&l)
 	b.coerceToNumber(&r)
 	t, ok := typing.Arith(arithOp(x.Op), l.E, r.E)

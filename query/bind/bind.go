@@ -52,10 +52,7 @@ type Options struct {
 	// Budget is optional. It is charged as the plan grows.
 	Budget Budget
 
-	calls map[*ast.Name]*ast.Call // if not nil, receives the bare names that were bound as calls
-	// ofContact is optional. It lets a name in a statement over events fall back to the contact. It receives these names
-	// with their qualified forms.
-	ofContact map[*ast.Name]*ast.Name
+	orContact bool                       // lets a name in a statement over events fall back to the contact
 	sqlTypes  map[plan.Expr]plan.SQLType // see SharingTypes
 	keys      keyExprs                   // see SharingTypes
 	days      map[plan.Expr]bool         // see SharingTypes and noteDays
@@ -105,11 +102,11 @@ type binder struct {
 
 	sources map[plan.Expr]ast.Expr // see Options
 	types   map[ast.Span]plan.Type
-	calls   map[*ast.Name]*ast.Call
 	depth   int
 	steps   int // calls of expr so far
 
-	ofContact map[*ast.Name]*ast.Name // see Options
+	orContact bool      // see Options
+	rewrites  *rewrites // nil unless the stored form is wanted
 
 	explained *diag.Error // the last error that byFormula has already reworded
 
@@ -156,8 +153,7 @@ func newBinder(sch *schema.Schema, opt Options, sc names.Scope) (*binder, error)
 		scope:          scope{Scope: sc},
 		sources:        opt.Sources,
 		types:          opt.Types,
-		calls:          opt.calls,
-		ofContact:      opt.ofContact,
+		orContact:      opt.orContact,
 		tables:         opt.Tables,
 		pastRetention:  opt.PastRetention,
 		segment:        opt.Segment,

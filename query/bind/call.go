@@ -273,6 +273,9 @@ func (b *binder) argumentTypeError(x *ast.Call, f typing.Function, o operand, wa
 
 // numericArguments checks the arguments of a numeric function, and returns its result type.
 func (b *binder) numericArguments(x *ast.Call, f typing.Function, args []operand) (plan.Type, error) {
+	if f.Fn == plan.FnMod {
+		b.unquote(&args[0], &args[1])
+	}
 	for i := range args {
 		b.coerceToNumber(&args[i])
 		if f.Fn == plan.FnRound || f.Fn == plan.FnFloor || f.Fn == plan.FnCeil {

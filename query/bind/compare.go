@@ -99,7 +99,7 @@ func (b *binder) unifyComparison(operands []operand, op ast.Op) (plan.Type, erro
 	b.keys.coerceComparison(operands, op)
 	for i := range 2 {
 		if operands[1-i].E.Type().Numeric() {
-			b.inDays(&operands[i])
+			compareInDays(b, &operands[i], operands[1-i])
 		}
 	}
 	roundingOf(b).compared(&operands[0], &operands[1])

@@ -111,7 +111,6 @@ func failOnZeroDivisor(result, dividend, divisor plan.Expr) plan.Expr {
 }
 
 func (b *binder) postgresMod(x *ast.Call, args []operand) (plan.Expr, error) {
-	b.unquote(&args[0], &args[1])
 	e, err := b.musterCall(x, args)
 	if err != nil {
 		return nil, err

@@ -113,6 +113,9 @@ func (b *binder) expr(x ast.Expr) (e plan.Expr, err error) {
 		if x.Fn.Name == ast.WaterfallFn {
 			return b.waterfallCall(x)
 		}
+		if param := ast.TreeParam(x); param != nil {
+			return unknownTree(param, b.params)
+		}
 		return b.call(x)
 	case *ast.Case:
 		return b.caseOf(x)

@@ -30,6 +30,9 @@ func (b *binder) byFormula(x, expansion ast.Expr) (plan.Expr, error) {
 		return nil, err
 	}
 	e, err := b.expr(expansion)
+	if err == nil && ast.CallOf(x, formula.Row) != nil {
+		b.rewrites.noteRow(x)
+	}
 	bindErr, ok := errors.AsType[*diag.Error](err)
 	if !ok || bindErr == b.explained || bindErr.Code == diag.Limit || bindErr.Code == diag.Name {
 		return e, err

@@ -39,7 +39,7 @@ var OperatorSections = []Section{
 			),
 			entry(
 				"JSON", "JSON 'tree'",
-				"A condition given as a JSON tree that follows tree.schema.json.",
+				"A condition given as a JSON tree that follows tree.schema.json. The text may be a parameter.",
 				"JSON '{\"type\":\"compare\",\"op\":\">\",\"x\":{\"name\":\"age\"},\"y\":30}'", "true",
 			),
 		},

@@ -18,14 +18,23 @@ import (
 // StatementIn is Statement for a caller who writes a dialect. It also returns the dialect that the statement has, in which it must be
 // bound. Only queries, INSERT, UPDATE and DELETE FROM can have PostgreSQL's, so what is stored has one meaning, whoever defines it.
 func StatementIn(text string, d ast.Dialect) (ast.Stmt, ast.Dialect, error) {
+	return WithTrees(text, d, nil)
+}
+
+// WithTrees is StatementIn that reads JSON $name as if trees[name] stood there in quotes.
+func WithTrees(text string, d ast.Dialect, trees map[string]string) (ast.Stmt, ast.Dialect, error) {
+	asked := d
 	s, err := scanIn(text, d)
+	if err == nil && d == ast.PostgreSQL && !s.takesDialect() {
+		d = ast.Muster
+		s, err = scanIn(text, d)
+	}
 	if err != nil {
 		return nil, d, err
 	}
-	if d == ast.PostgreSQL && !s.takesDialect() {
-		return StatementIn(text, ast.Muster)
-	}
-	if !s.isQuery() {
+	s.asked = asked
+	s.trees = trees
+	if !s.isQuery() || trees != nil {
 		stmt, err := s.statement(d)
 		return stmt, d, err
 	}

@@ -4,7 +4,7 @@ package parse
 
 // sqlJunctionRule follows the first term in PostgreSQL's dialect, where AND binds more tightly than OR.
 type sqlJunctionRule struct {
-	IfDialect inPostgres          `parser:"(?= @@ )"`
+	IfDialect ofPostgresCaller    `parser:"(?= @@ )"`
 	And       []joinedTerm        `parser:"( 'AND' @@ )*"`
 	Or        []joinedConjunction `parser:"( 'OR' @@ )*"`
 }

@@ -39,6 +39,14 @@ func (*nextAhead) Parse(t *lexer.PeekingLexer) error { return matchIf(callerAt(t
 
 func (*noAhead) Parse(t *lexer.PeekingLexer) error { return matchIf(callerAt(t).noAhead()) }
 
+// ofPostgresCaller matches in any statement of a caller who writes PostgreSQL's dialect, even one that has Muster's meaning.
+type ofPostgresCaller struct{}
+
+func (*ofPostgresCaller) Parse(t *lexer.PeekingLexer) error {
+	p := callerAt(t)
+	return matchIf(p.postgres() || p.buffer.source.asked == ast.PostgreSQL)
+}
+
 // inPostgres matches in PostgreSQL's dialect.
 type inPostgres struct{}
 
@@ -76,7 +84,7 @@ func (p *parser) clauseAhead() bool {
 		return p.wordAhead(1) == lex.Segment
 	}
 	next := p.ahead(1)
-	return p.nthAhead() || p.is("REACHABLE") && isWord(next, "BY") || next.Type == tokText && p.is("JSON")
+	return p.nthAhead() || p.is("REACHABLE") && isWord(next, "BY") || (next.Type == tokText || next.Type == tokParam) && p.is("JSON")
 }
 
 // topAhead tells whether TOP or BOTTOM stands behind the IN that comes next.

@@ -206,8 +206,6 @@ func (p *parser) hintBehind(prev *lexer.Token) string {
 		return fmt.Sprintf("a window stands behind what it is about: DID x WITHIN %s", value)
 	case word == "FIRST" && p.nameHere() && !p.word.Reserved():
 		return fmt.Sprintf("the time of the first event is first(%s).time", value)
-	case word == "JSON" && p.tok.Type == tokParam:
-		return "the tree stands in the statement, as a text: JSON '{…}'; its values may be parameters: {\"type\": \"param\", \"name\": \"x\"}"
 	}
 	return ""
 }

@@ -268,10 +268,14 @@ func (p *parser) inSubquery(x ast.Expr, not bool) (ast.Expr, error) {
 
 // refuseSubselects refuses the subselects of a statement whose expressions are about no table of the base.
 func (p *parser) refuseSubselects(s ast.Stmt) (err error) {
-	switch s.(type) {
+	switch s := s.(type) {
 	case *ast.Select, *ast.CopyTo, *ast.Count, *ast.Insert, *ast.Update, *ast.DeleteContacts, *ast.DeleteEvents, *ast.CreateSegment, *ast.CreateWaterfall,
-		*ast.CreateValue, *ast.TrackContacts, *ast.Explain, *ast.ExplainContact:
+		*ast.CreateValue, *ast.TrackContacts, *ast.Explain, *ast.ExplainContact, *ast.CreateCampaign, *ast.AlterCampaign, *ast.CreateChannel, *ast.AlterChannel:
 		return nil
+	case *ast.CreateTrigger:
+		if s.Event == nil {
+			return nil
+		}
 	}
 	if !slices.ContainsFunc(p.toks, isSelectWord) {
 		return nil
