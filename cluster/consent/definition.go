@@ -3,6 +3,7 @@ package consent
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog/tables"
@@ -33,7 +34,12 @@ func (r Record) BeforeDefinition(ctx context.Context, definition *schema.Segment
 			return err
 		}
 	}
-	return ch.linkAll(ctx, func(e *edit, c contact) { e.linkStored(c) })
+	isRecorded := ch.recordedTest()
+	return ch.linkAll(ctx, func(e *edit, c contact) {
+		if isRecorded(c) {
+			e.linkStored(c)
+		}
+	})
 }
 
 // AfterDefinitions follows the channels that are new since the record's schema, or read otherwise, be it through a segment or a named
@@ -82,7 +88,11 @@ func (ch *channel) succeed(ctx context.Context, old *channel) error {
 			return err
 		}
 	}
+	isRecorded := ch.recordedTest()
 	return ch.linkAll(ctx, func(e *edit, c contact) {
+		if !isRecorded(c) && blocks[c.Person] == nil {
+			return
+		}
 		e.linkStored(c)
 		isOutdated := slices.ContainsFunc(e.choices(c.Person).Standing(c.Address.Medium), func(old tables.Choice) bool {
 			return old.Kind == tables.Withdrawal && old.Person == c.Person && old.Topic != ch.consentTopic()
@@ -113,7 +123,10 @@ func (ch *channel) linkAll(ctx context.Context, link func(*edit, contact)) error
 	}
 	return ch.editContacts(ctx, func(e *edit, c contact) {
 		link(e, c)
-		if _, isShared := slices.BinarySearch(shared, c.Address.Key); isShared && c.answer == no {
+		if c.answer != no {
+			return
+		}
+		if _, isShared := slices.BinarySearch(shared, c.Address.Key); isShared {
 			ch.withdraw(e, c.Recipient, false)
 		}
 	})
@@ -124,27 +137,35 @@ func (ch *channel) sharedAddresses(ctx context.Context) (shared []int64, _ error
 	if !ch.hasPersons() || !ch.hasDeclines() {
 		return nil, nil
 	}
-	var declined []int64
+	// A key has 63 bits, which leaves the lowest for a no. Buckets by the highest byte grow and are sorted in small pieces.
+	var buckets [256][]uint64
 	err := ch.scan(ctx, nil, func(_ string, c contact) {
-		if c.answer == no && c.Address.Key != 0 {
-			declined = append(declined, c.Address.Key)
-		}
-	})
-	if err != nil || declined == nil {
-		return nil, err
-	}
-	slices.Sort(declined)
-	hasHolder := make([]bool, len(declined))
-	err = ch.scan(ctx, nil, func(_ string, c contact) {
-		i, isDeclined := slices.BinarySearch(declined, c.Address.Key)
-		if !isDeclined {
+		if c.Address.Key == 0 {
 			return
 		}
-		if hasHolder[i] {
-			shared = append(shared, c.Address.Key)
+		holder := uint64(c.Address.Key) << 1
+		if c.answer == no {
+			holder |= 1
 		}
-		hasHolder[i] = true
+		buckets[holder>>56] = append(buckets[holder>>56], holder)
 	})
-	slices.Sort(shared)
-	return slices.Compact(shared), err
+	if err != nil {
+		return nil, err
+	}
+	for _, holders := range buckets {
+		slices.Sort(holders)
+		for i := 1; i < len(holders); i++ {
+			// The noes of an address come after its other holders.
+			if holders[i] == holders[i-1]|1 {
+				shared = append(shared, int64(holders[i]>>1))
+			}
+		}
+	}
+	return slices.Compact(shared), nil
+}
+
+// recordedTest returns a test of whether the channel's table has a row for a contact or its address now. Most contacts have none.
+func (ch *channel) recordedTest() func(contact) bool {
+	has := ch.table(ch.definition.Name).KeyTest(math.MaxInt)
+	return func(c contact) bool { return has(c.Person) || has(c.Address.Key) || has(c.Address.Spelled) }
 }
