@@ -105,3 +105,27 @@ func TestACheckReplacesOnlyInALoadThatSaysSo(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+// The server has no room for several blocks at once, and needs a moment to free them.
+func TestLoadGoesOnBlockByBlockWhenMemoryIsShort(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, "CREATE EVENT bill (no INT)")
+	rows := []byte("contact,time,no")
+	for no := range 20_000 {
+		rows = fmt.Appendf(rows, "\nc%d,2026-01-05,%d", no%900, no)
+	}
+	s.file("bills.csv", string(rows))
+	var isFreed atomic.Bool
+	s.intercept(func(w http.ResponseWriter, r *http.Request, handler http.Handler) {
+		if query := r.URL.Query(); query.Has("blocks") || query.Has("block") && !isFreed.Swap(true) {
+			http.Error(w, `{"error":{"code":"UNAVAILABLE","reason":"MEMORY_FULL","message":"full"}}`, http.StatusInsufficientStorage)
+			return
+		}
+		handler.ServeHTTP(w, r)
+	})
+	s.says("COPY bill FROM '@/bills.csv'")
+	s.is("SELECT count(*) FROM bill", "20000")
+	if !isFreed.Load() {
+		t.Error("no single block was refused")
+	}
+}

@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/musterdb/muster/cluster/client"
 	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
 )
 
@@ -31,6 +33,8 @@ type senderPool struct {
 	senders [maxSenders]sender
 	stopped atomic.Bool // a request failed: send nothing until the blocks in flight have drained
 	ended   sync.WaitGroup
+	// isSerial says that the server has run short of memory. A full window takes some 150 MiB there, so the rest goes block by block.
+	isSerial bool
 }
 
 // sender sends one request at a time.
@@ -173,7 +177,7 @@ func (l *loader) dispatchAll(ctx context.Context, ready <-chan block) (failed er
 			case b.err != nil: // earlier blocks must still commit
 				ready = nil
 				failed = b.err
-			case b.inOrder():
+			case b.inOrder(), f.isSerial:
 				if err := l.sendAlone(ctx, b); err != nil {
 					return err
 				}
@@ -207,6 +211,7 @@ func (f *senderPool) retryIndividually(ctx context.Context, list []*inFlightBloc
 	// A retry must not overtake a request that is still in flight.
 	for _, s := range list {
 		<-s.done
+		f.isSerial = f.isSerial || slices.ContainsFunc(s.results[:], func(r result) bool { return isMemoryFull(r.err) })
 	}
 	for _, s := range list {
 		if err := f.sendAlone(ctx, s.block); err != nil {
@@ -226,7 +231,7 @@ func (l *loader) sendAlone(ctx context.Context, b block) error {
 	if !b.inOrder() {
 		bytes = change.Join(b.parts)
 	}
-	w, err := l.Client.SendBlock(ctx, l.Base, l.wire(b, bytes))
+	w, err := l.sendPatiently(ctx, l.wire(b, bytes))
 	if isRefusal(err) && b.source > 0 && b.stored == b.good {
 		l.report.noteOn(tabular.Outcome, fmt.Sprintf("the server refused the rows %d to %d of the file, for the reason below; the %d rows before are in",
 			b.first, b.first+b.source-1, l.committed.rows))
@@ -235,4 +240,28 @@ func (l *loader) sendAlone(ctx context.Context, b block) error {
 		return err
 	}
 	return l.acknowledge(b, w)
+}
+
+// sendPatiently gives a full server some seconds to free the buffers of the load's earlier requests.
+func (l *loader) sendPatiently(ctx context.Context, b client.Block) (*client.Written, error) {
+	const (
+		patience = 5 * time.Second
+		pause    = 500 * time.Millisecond
+	)
+	for waited := time.Duration(0); ; waited += pause {
+		w, err := l.Client.SendBlock(ctx, l.Base, b)
+		if !isMemoryFull(err) || waited >= patience {
+			return w, err
+		}
+		select {
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		case <-time.After(pause):
+		}
+	}
+}
+
+func isMemoryFull(err error) bool {
+	refused, ok := errors.AsType[*client.ServerError](err)
+	return ok && refused.Reason == string(diag.MemoryFull)
 }
