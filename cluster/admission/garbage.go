@@ -48,6 +48,7 @@ func (m *Memory) tend() time.Duration {
 
 // boundGarbage sets the limit of the Go runtime. Under mu.
 func (m *Memory) boundGarbage(heap heapSizes) {
+	m.allowedGarbage = min(max(0, heap.total-heap.needed), m.watermark(leastGarbage))
 	limit := heap.total + m.watermark(garbageWatermark) - m.used
 	limit = max(limit, heap.needed+heap.needed/16+m.watermark(leastGarbage))
 	limit = min(limit, ownHeapLimit())

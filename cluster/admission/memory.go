@@ -49,6 +49,7 @@ type Memory struct {
 	shares             shares
 	watching           bool
 	heapLimit          int64 // see garbage.go
+	allowedGarbage     int64 // bytes of used that are garbage, up to leastGarbage
 }
 
 // guarded is a statement under Run.
@@ -77,7 +78,13 @@ func (m *Memory) Full() bool {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.above(writeWatermark)
+	return m.isFull()
+}
+
+// isFull does not count the garbage that the collector is allowed to leave. Otherwise a node just below the watermark would step
+// aside before each collection. Under mu.
+func (m *Memory) isFull() bool {
+	return m.above(writeWatermark) && m.used-m.allowedGarbage > m.watermark(writeWatermark)
 }
 
 // Level is how much of its memory a process uses. Each of the marks includes those before it.
@@ -95,7 +102,7 @@ func (m *Memory) Level() Level {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	full := m.above(writeWatermark)
+	full := m.isFull()
 	return Level{Used: m.used, Limit: m.limit, Low: m.used > m.watermark(lowWatermark), Full: full, Exhausted: m.used > m.watermark(lastWatermark)}
 }
 

@@ -86,3 +86,18 @@ func TestCommittedWorkTakesTurnsWithoutSpareMemory(t *testing.T) {
 		t.Errorf("%d stay reserved", m.Reserved())
 	}
 }
+
+func TestGarbageAloneStopsNoWrite(t *testing.T) {
+	for _, c := range []struct {
+		used, garbage int64
+		isFull        bool
+	}{{810, 15, false}, {810, 5, true}, {830, 100, true}} {
+		m := NewMemory(1000, func() int64 { return c.used })
+		m.collect = func() {}
+		m.setHeapLimit = func(int64) {}
+		m.boundGarbage(heapSizes{total: 100 + c.garbage, needed: 100})
+		if m.Full() != c.isFull || m.Level().Full != c.isFull {
+			t.Errorf("with %d of 1000 bytes used, and %d of them garbage, full is not %t", c.used, c.garbage, c.isFull)
+		}
+	}
+}
