@@ -59,21 +59,6 @@ func TestEveryWayHasOneAnswer(t *testing.T) {
 	counts.report(t, count >= fullRun)
 }
 
-func TestOnlyAnUnusedExpressionMayBeRefusedInOneWay(t *testing.T) {
-	testseed.SkipIfQuick(t)
-	w, _ := startShops(t, newTally(), recordedSeed, recordedZone)
-	const join = " FROM buy b LEFT JOIN contacts c ON b.contact = c.id AND b.sku ILIKE '%' || c.plan || '%'"
-	unused := w.check(queryCase{text: "SELECT count(b.n)" + join})
-	if unused.err != nil || w.skippedValues == 0 {
-		t.Errorf("%d runs were excused: %v", w.skippedValues, unused)
-	}
-	w.check(queryCase{text: "SELECT count(b.n) FROM buy b LEFT JOIN contacts c ON b.contact = c.id AND b.sku ILIKE ANY (ARRAY['%E%', 'pro'])"})
-	used := crossCheck{ways: w, queryCase: queryCase{text: "SELECT count(c.age)" + join}, want: unused}
-	if used.refusesUnusedExpression(w.run(w.usual(), used.queryCase).err) {
-		t.Error("the refusal of a condition that decides the answer is excused")
-	}
-}
-
 func TestTiesUnderTimeDescKeepTheirReleasedAnswers(t *testing.T) {
 	testseed.SkipIfQuick(t)
 	w, _ := startShops(t, newTally(), recordedSeed, recordedZone)

@@ -321,29 +321,11 @@ func (c *crossCheck) compare(how way) *outcome {
 		c.skippedValues++
 	case bothAnswer && leftNested && sameNames && c.differsByRounding(how, got):
 		c.rounded++
-	case leftNested && want.err == nil && c.refusesUnusedExpression(got.err):
-		c.skippedValues++
 	case !c.reported:
 		c.reported = true
 		c.Errorf("statement %d, in the dialect %v: %s\nusually: %v\n%v: %v", c.statements, c.dialect, c.text, want, how, got)
 	}
 	return got
-}
-
-// refusesUnusedExpression reports whether an error refuses a form that the dialect lacks, in an expression that unnesting drops before it
-// is bound, such as the ON of a LEFT JOIN whose columns nothing reads. The proof is that an unknown function in its place changes nothing.
-func (c *crossCheck) refusesUnusedExpression(err error) bool {
-	refusal, ok := errors.AsType[*diag.Error](err)
-	if !ok || refusal.Text != c.text || !strings.Contains(refusal.Hint, "the dialect postgresql, which accepts this form") {
-		return false
-	}
-	// The error points at a whole expression, or only at the name of a function.
-	return slices.ContainsFunc([]string{" no_such_function(1) ", " no_such_function"}, func(unknown string) bool {
-		spoilt := c.queryCase
-		spoilt.text = c.text[:refusal.Span.Start] + unknown + c.text[refusal.Span.End:]
-		got := c.run(c.usual(), spoilt)
-		return got.err == nil && slices.Equal(got.rows, c.want.rows)
-	})
 }
 
 // sameRows compares two statements that mean the same. want is the outcome of the first.

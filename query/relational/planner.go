@@ -36,6 +36,7 @@ type planner struct {
 	relations  int            // planned so far
 	boundNodes int            // see maxBoundNodes
 	countsRows bool           // the statement has a count(t.*)
+	asWritten  bool           // no subselect is flattened; see CheckDropped
 
 	tableNames     map[string]int          // see countTableNames
 	shared         []*sharedSelect         // each after those that it reads
@@ -86,27 +87,8 @@ func PlanSelect(ctx context.Context, s *ast.Select, sch *schema.Schema, opt bind
 	if err := bind.CheckParameters(s, opt.Params); err != nil {
 		return nil, err
 	}
-	s, err := names.ResolveQualified(s, sch)
-	if err != nil {
-		return nil, err
-	}
-	s, err = bind.WithDurations(unnest.Lookups(s, sch), opt.Params)
-	if err != nil {
-		return nil, err
-	}
 	p := newPlanner(ctx, sch, opt.SharingTypes())
-	p.asOf = s.AsOf
-	p.tableNames = countTableNames(s)
-	for _, x := range ast.Expressions(s) {
-		ast.Walk(x, func(x ast.Expr) bool {
-			p.countsRows = p.countsRows || ast.CountsWholeRows(x)
-			return true
-		})
-	}
-	if err := p.setClock(); err != nil {
-		return nil, err
-	}
-	r, err := p.translate(s, environment{})
+	r, err := p.translateStatement(s)
 	if err != nil {
 		return nil, err
 	}
@@ -120,6 +102,30 @@ func PlanSelect(ctx context.Context, s *ast.Select, sch *schema.Schema, opt bind
 		p.Answer = append(p.Answer, p.binder.Item(f.name, p.ref(f.column)))
 	}
 	return p.finish(r.op)
+}
+
+// translateStatement binds a SELECT, and returns its operators before they are optimised.
+func (p *planner) translateStatement(s *ast.Select) (relation, error) {
+	s, err := names.ResolveQualified(s, p.sch)
+	if err != nil {
+		return relation{}, err
+	}
+	s, err = bind.WithDurations(unnest.Lookups(s, p.sch), p.opt.Params)
+	if err != nil {
+		return relation{}, err
+	}
+	p.asOf = s.AsOf
+	p.tableNames = countTableNames(s)
+	for _, x := range ast.Expressions(s) {
+		ast.Walk(x, func(x ast.Expr) bool {
+			p.countsRows = p.countsRows || ast.CountsWholeRows(x)
+			return true
+		})
+	}
+	if err := p.setClock(); err != nil {
+		return relation{}, err
+	}
+	return p.translate(s, environment{})
 }
 
 // finish optimises the operators of a statement whose Answer is set.

@@ -26,13 +26,17 @@ func (p *planner) subselect(s *ast.Select, env environment) (relation, error) {
 	if err := p.countNodes(&alone); err != nil {
 		return relation{}, err
 	}
-	if namesOuterTable(s, env) {
+	isNested := isRewritten(s) || slices.ContainsFunc(alone.With, func(named ast.NamedSelect) bool { return named.Name.Name == s.From.Name })
+	if namesOuterTable(s, env) || isNested && p.asWritten {
 		return p.translate(s, env)
 	}
 	opt := p.opt
 	opt.Params = bind.UsedParameters(&alone, opt.Params)
 	q, choice, err := Choose(&alone, func() (*plan.Query, error) { return bind.Query(&alone, p.sch, opt) })
-	if q != nil {
+	if q != nil && isNested {
+		err = CheckDropped(p.ctx, &alone, &alone, p.sch, opt)
+	}
+	if q != nil && err == nil {
 		return p.piece(q), nil
 	}
 	// A subselect may do what a statement may not: read the outer row, or have two columns of one name.
