@@ -25,54 +25,75 @@ type Checked struct {
 	Warnings  []diag.Warning // of what is legal but rarely meant
 	Stmt      ast.Stmt       // nil if it does not parse
 	Flat      ast.Stmt       // Stmt as it is bound, see bind.Flatten; Stmt itself if there is an error
+	// Dialect is that of Stmt. A printed tree has Muster's meaning, so in the other dialect Canonical is the text as it came.
+	Dialect ast.Dialect
 }
 
 // Check parses and binds a statement and runs nothing. What depends on data, such as whether a contact or a
 // file is there, is not looked at, and neither are the values of parameters.
 func (s *Session) Check(ctx context.Context, base, text string) Checked {
-	req := Request{Base: base, Text: text}
+	return s.CheckIn(ctx, base, text, ast.Muster)
+}
+
+// CheckIn is Check in a dialect.
+func (s *Session) CheckIn(ctx context.Context, base, text string, dialect ast.Dialect) Checked {
+	req := Request{Base: base, Text: text, Dialect: dialect}
 	ctx, memory, err := s.reserveForPlan(ctx, base, text, editedTokenBytes)
 	defer memory.close()
 	if err != nil {
 		return Checked{Err: s.userError(ctx, req, err)}
 	}
-	stmt, err := parse.Statement(text)
+	stmt, dialect, err := parse.StatementIn(text, dialect)
 	if err != nil {
 		return Checked{Err: s.userError(ctx, req, err)}
 	}
-	return s.check(ctx, req, stmt, print.Stmt)
+	return s.check(ctx, req, &parsed{stmt: stmt, dialect: dialect}, print.Stmt)
 }
 
 // CheckCondition is Check for a condition alone. Stmt is its COUNT; the canonical text and all places are those of the condition.
 func (s *Session) CheckCondition(ctx context.Context, base, text string) Checked {
-	req := Request{Base: base, Text: text}
+	return s.CheckConditionIn(ctx, base, text, ast.Muster)
+}
+
+// CheckConditionIn is CheckCondition in a dialect.
+func (s *Session) CheckConditionIn(ctx context.Context, base, text string, dialect ast.Dialect) Checked {
+	req := Request{Base: base, Text: text, Dialect: dialect}
 	ctx, memory, err := s.reserveForPlan(ctx, base, text, editedTokenBytes)
 	defer memory.close()
 	if err != nil {
 		return Checked{Err: s.userError(ctx, req, err)}
 	}
-	where, err := parse.Condition(text)
+	where, err := parse.ConditionIn(text, dialect)
 	if err != nil {
 		return Checked{Err: s.userError(ctx, req, err)}
 	}
-	return s.check(ctx, req, &ast.Count{Where: where}, func(count ast.Stmt) string { return print.Expr(count.(*ast.Count).Where) })
+	t := &parsed{stmt: &ast.Count{Where: where}, dialect: dialect}
+	return s.check(ctx, req, t, func(count ast.Stmt) string { return print.Expr(count.(*ast.Count).Where) })
 }
 
-func (s *Session) check(ctx context.Context, req Request, stmt ast.Stmt, canonical func(ast.Stmt) string) Checked {
-	x := &execution{Session: s, planning: ctx, req: req}
+func (s *Session) check(ctx context.Context, req Request, t *parsed, canonical func(ast.Stmt) string) Checked {
+	stmt := t.stmt
+	x := &execution{Session: s, planning: ctx, req: req, tree: t}
 	err := x.admit(stmt)
+	if err == nil {
+		err = x.refuseSecondMeaning(t)
+	}
 	if err == nil {
 		err = x.checkBinding(stmt)
 	}
-	c := Checked{Err: s.userError(ctx, req, err), Stmt: stmt, Flat: stmt}
+	c := Checked{Err: s.userError(ctx, req, err), Stmt: stmt, Flat: stmt, Dialect: t.dialect}
 	// Only a statement that passed the access checks is linted, since warnings name parts of the schema.
 	if c.Err == nil {
-		t := &parsed{stmt: stmt}
-		c.Warnings = slices.Concat(x.lint(t).Warnings, x.foreseen)
-		c.Stmt = withStoredCondition(x, stmt)
+		c.Warnings = slices.Concat(x.inDialect(x.lint(t)), x.foreseen)
+		if t.dialect == ast.Muster {
+			c.Stmt = withStoredCondition(x, stmt)
+		}
 		c.Flat = x.flat(&parsed{stmt: c.Stmt})
 	}
-	c.Canonical = canonical(c.Stmt)
+	c.Canonical = req.Text
+	if t.dialect == ast.Muster {
+		c.Canonical = canonical(c.Stmt)
+	}
 	return c
 }
 
@@ -128,7 +149,7 @@ func (x *execution) checkBinding(stmt ast.Stmt) error {
 // checkAccessWithSamples returns the refusal that a statement gets for its caller's roles, whatever the values of its parameters are. It
 // binds the statement with sample values.
 func (x *execution) checkAccessWithSamples(stmt ast.Stmt, sch *schema.Schema, check checkFunc[ast.Stmt]) error {
-	trial := &execution{Session: x.Session, planning: x.planning, req: x.req, admitted: x.admitted, rule: x.rule}
+	trial := &execution{Session: x.Session, planning: x.planning, req: x.req, tree: x.tree, admitted: x.admitted, rule: x.rule}
 	trial.req.Params = bind.Samples(stmt, x.node.Clock(sch))
 	opt := trial.bindOptions(sch)
 	opt.Types = map[ast.Span]plan.Type{}

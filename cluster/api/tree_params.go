@@ -61,10 +61,6 @@ func insertTrees(x *execution, memory *planMemory) error {
 
 // parseAgain returns a syntax tree of the statement that no other execution shares.
 func parseAgain(x *execution, trees map[string]string) (*parsed, error) {
-	asked := x.req.Dialect
-	if takesDialect(x.tree.stmt) { // a prepared statement keeps its own
-		asked = x.tree.dialect
-	}
-	stmt, dialect, err := parse.WithTrees(x.req.Text, asked, trees)
+	stmt, dialect, err := parse.WithTrees(x.req.Text, x.req.Dialect, trees)
 	return &parsed{stmt: stmt, dialect: dialect, trees: trees}, err
 }

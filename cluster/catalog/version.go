@@ -137,6 +137,9 @@ const VersionOfSpellings = 13
 // VersionOfFolderColumns is the first version of the cluster whose programs know schema.Form.FromFolder.
 const VersionOfFolderColumns = 13
 
+// VersionOfBorrowedForms is the first version of the cluster under which a definition may have a node of which bind.IsBorrowed is true.
+const VersionOfBorrowedForms = 13
+
 // VersionOfOrder is the first version of the cluster with the order of messages, tombstones and suppressions.
 const VersionOfOrder = 6
 

@@ -61,10 +61,9 @@ func TestAudienceIsThatOfTheCountOrIsRefused(t *testing.T) {
 func TestRefusalNamesTheDialectThatAccepts(t *testing.T) {
 	c := newServer(t, Config{}).connect()
 	for text, want := range map[string]bool{
-		"SELECT created_at AT TIME ZONE 'UTC' FROM contacts": true, "SELECT ltrim(note) FROM contacts": true, "COUNT tags @> '{x}'": true,
-		"SELECT age, grouping(age) FROM contacts GROUP BY ROLLUP (age)": true,
-		"UPDATE contacts SET age = '3' WHERE TRUE":                      true,
-		"SELECT nothing FROM contacts":                                  false, "SELECT note::int FROM contacts": false,
+		"SELECT Age FROM contacts": true, "COUNT TRUE AND TRUE OR TRUE": true,
+		"UPDATE contacts SET age = '3' WHERE TRUE": true,
+		"SELECT nothing FROM contacts":             false, "SELECT note::int FROM contacts": false,
 	} {
 		c.Send(query(text))
 		err := c.Flush()

@@ -24,14 +24,14 @@ type Over struct {
 	At        Span
 }
 
-// Frame is ROWS BETWEEN n PRECEDING AND m FOLLOWING. CURRENT ROW is 0, and UNBOUNDED is nil. In the dialect postgresql a negative
+// Frame is ROWS BETWEEN n PRECEDING AND m FOLLOWING. CURRENT ROW is 0, and UNBOUNDED is nil. A negative
 // number lies on the other side of the current row.
 type Frame struct {
 	Preceding *Literal `ast:"optional"`
 	Following *Literal `ast:"optional"`
 }
 
-// RangeFrame is RANGE BETWEEN first AND last, which only the dialect postgresql has. UNBOUNDED is nil.
+// RangeFrame is RANGE BETWEEN first AND last. UNBOUNDED is nil.
 type RangeFrame struct {
 	First *RangeEnd `ast:"optional"`
 	Last  *RangeEnd `ast:"optional"`

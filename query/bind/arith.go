@@ -18,6 +18,9 @@ func (b *binder) arith(x *ast.Binary) (plan.Expr, error) {
 	if e, ok, err := b.monthArith(x); ok {
 		return e, err
 	}
+	if e, ok, err := b.plusInterval(x); ok {
+		return e, err
+	}
 	l, r, err := b.sides(x)
 	if err != nil {
 		return nil, err

@@ -126,7 +126,8 @@ type binder struct {
 	sqlTypes   map[plan.Expr]plan.SQLType // see sqlType
 	arrayTexts bool                       // see Options
 	differs    func(diag.Warning)
-	floored    ast.Expr // the argument of the last floor; an integer division there needs no warning
+	lent       map[ast.Expr]bool // see lentFormula
+	floored    ast.Expr          // the argument of the last floor; an integer division there needs no warning
 
 	refs      references
 	rels      relatives

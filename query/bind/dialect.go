@@ -19,7 +19,9 @@ import (
 // the binder keeps each node's PostgreSQL type in a side table.
 
 // postgres reports whether the current expression has PostgreSQL's semantics. A segment's condition never does.
-func (b *binder) postgres() bool { return b.dialect == ast.PostgreSQL && len(b.refs.path) == 0 }
+func (b *binder) postgres() bool {
+	return b.dialect == ast.PostgreSQL && len(b.refs.path) == 0 && b.lent == nil
+}
 
 // These types matter only while a statement is bound.
 const (
@@ -35,7 +37,8 @@ const (
 
 // typed returns e with the SQL type t. It copies the node, which may be used elsewhere with another type.
 func (b *binder) typed(e plan.Expr, t plan.SQLType) plan.Expr {
-	if !b.postgres() || b.sqlType(e) == t {
+	t = trackedType(b, t)
+	if b.sqlType(e) == t {
 		return e
 	}
 	node := reflect.New(reflect.TypeOf(e).Elem())
@@ -48,7 +51,7 @@ func (b *binder) typed(e plan.Expr, t plan.SQLType) plan.Expr {
 
 // noteType records the SQL type of a new, unshared node.
 func (b *binder) noteType(e plan.Expr, t plan.SQLType) {
-	if !b.postgres() {
+	if !b.postgres() && trackedType(b, t) == plainType {
 		return
 	}
 	if b.sqlTypes == nil {
@@ -60,7 +63,7 @@ func (b *binder) noteType(e plan.Expr, t plan.SQLType) {
 // sqlType returns the recorded SQL type of an expression, or infers it from the operands.
 func (b *binder) sqlType(e plan.Expr) plan.SQLType {
 	if !b.postgres() {
-		return plainType
+		return trackedType(b, b.sqlTypes[e])
 	}
 	if t, ok := b.sqlTypes[e]; ok {
 		return t
@@ -269,5 +272,5 @@ func (b *binder) neverNull(e plan.Expr) bool {
 
 // notInDialect returns the error for something that Muster cannot compute as PostgreSQL does.
 func notInDialect(at ast.Span, format string, args ...any) *diag.Error {
-	return diag.New(diag.Invalid, at, "the dialect postgresql does not have "+format, args...)
+	return diag.New(diag.Invalid, at, dialectLacks+format, args...)
 }

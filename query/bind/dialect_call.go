@@ -74,6 +74,7 @@ func init() {
 		"repeat":         namedFunction(plan.NamedRepeat, text, nil, text, number),
 		"translate":      namedFunction(plan.NamedTranslate, text, nil, text, text, text),
 		"strpos":         namedFunction(plan.NamedStrpos, number, nil, text, text),
+		"instr":          namedFunction(plan.NamedStrpos, number, nil, text, text),
 		"split_part":     namedFunction(plan.NamedSplitPart, text, nil, text, text, number),
 		"ascii":          namedFunction(plan.NamedASCII, number, nil, text),
 		"chr":            namedFunction(plan.NamedChr, text, nil, number),

@@ -75,11 +75,12 @@ func (b *binder) postgresConcat(x *ast.Call, args []operand) (plan.Expr, error) 
 }
 
 // postgresMatch translates a pattern to PostgreSQL's semantics. In Muster's dialect it warns where these differ.
-func (b *binder) postgresMatch(test *plan.Match, at ast.Span) (err error) {
+func (b *binder) postgresMatch(test *plan.Match, pattern ast.Expr) (err error) {
+	at := pattern.Span()
 	switch {
 	case test.Op == plan.Matches && b.postgres():
 		test.Pattern, err = postgresRegexp(test.Pattern, at)
-	case test.Op <= plan.ILike && strings.Contains(test.Pattern, `\`) && b.likePostgres(at, likeBackslash):
+	case test.Op <= plan.ILike && strings.Contains(test.Pattern, `\`) && backslashEscapes(b, pattern):
 		expression, ok := lex.LikeAsRegexp(test.Pattern, '\\', test.Op == plan.ILike)
 		if !ok {
 			return diag.New(diag.Invalid, at, "the pattern ends with its escape character").WithHint(`write \\ for a backslash`)
@@ -88,6 +89,13 @@ func (b *binder) postgresMatch(test *plan.Match, at ast.Span) (err error) {
 		test.Pattern = expression
 	}
 	return err
+}
+
+func isLike(x *ast.Binary) bool { return x.Op == ast.OpLike || x.Op == ast.OpILike }
+
+// backslashEscapes reports whether the backslash is the escape character of a pattern of LIKE.
+func backslashEscapes(b *binder, pattern ast.Expr) bool {
+	return ast.CallOf(ast.Bare(pattern), "like_escape") != nil || b.likePostgres(pattern.Span(), likeBackslash)
 }
 
 // postgresLikeEscape binds like_escape(pattern, character), which returns the pattern with the backslash as its escape character.

@@ -161,6 +161,10 @@ func (b *binder) byInterval(x *ast.Binary, when plan.Expr, length interval) (pla
 	if b.isLocal(when) {
 		return b.localTimestamp(b.addInterval(b.wallClock(when), calendar.UTC, length), calendar.UTC), nil
 	}
+	if !isZero(length.days) && !b.zone.Fixed() && !b.likePostgres(x.Span(), fixedDays) {
+		length.ms = b.calculate(length.ms, plan.Add, b.calculate(length.days, plan.Mul, intConst(calendar.Day)))
+		length.days = intConst(0)
+	}
 	return b.addInterval(when, b.zone, length), nil
 }
 
@@ -345,6 +349,9 @@ func (b *binder) postgresZone(x *ast.Call, args []operand) (plan.Expr, error) {
 	if b.sqlType(args[1].E) == plan.SQLTimestamp {
 		return b.typed(b.rezoned(args[1].E, b.zone, zone, false), plainType), nil
 	}
+	if mayLackZone(args[1].X) {
+		b.warn(x.At, zonedTimestamp)
+	}
 	return b.localTimestamp(b.instantOf(args[1].E), zone), nil
 }
 
@@ -444,13 +451,16 @@ func (b *binder) postgresExtract(x *ast.Call) (plan.Expr, error) {
 		return nil, notInDialect(x.At, "the field %s of this value", phrase.Text(field)).
 			WithHint("a time has year, isoyear, quarter, month, week, day, doy, dow, isodow, hour, minute, second and epoch; age(…) has year, month and day; " +
 				"one time minus another has day, hour, minute and second; every other interval has epoch")
-	case x.Fn.Name == "date_part":
+	case x.Fn.Name == "date_part" && b.postgres():
 		return asFloat(e), nil
 	case e.Type().Kind == schema.KindInt:
 		return b.typed(e, plan.SQLNumeric), nil
 	}
 	return e, nil
 }
+
+// fieldUses is how often the plan of a field has its argument, at most.
+const fieldUses = 3
 
 // fieldOf returns a field of the second argument of a call, or nil if that has no such field.
 func (b *binder) fieldOf(field string, x *ast.Call) (plan.Expr, error) {
@@ -470,8 +480,7 @@ func (b *binder) fieldOf(field string, x *ast.Call) (plan.Expr, error) {
 		}
 		e = b.fieldOfTime(field, o.E)
 	}
-	const uses = 3 // at most
-	return e, b.size.countCopies(x.At, uses, o.E)
+	return e, b.size.countCopies(x.At, fieldUses, o.E)
 }
 
 func (b *binder) fieldOfAge(field string, age *ast.Call) (plan.Expr, error) {
@@ -497,7 +506,7 @@ func (b *binder) fieldOfInterval(field string, duration plan.Expr) plan.Expr {
 	if field == "epoch" {
 		return b.unitsOf(duration, calendar.Second)
 	}
-	if b.sqlType(duration) != wholeDays {
+	if b.postgres() && b.sqlType(duration) != wholeDays { // Muster's days all have 24 hours
 		return nil
 	}
 	ms := b.millisecondsOf(duration)

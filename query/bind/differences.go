@@ -27,6 +27,7 @@ var (
 	roundedQuotients = difference{"quotients are rounded to their decimals before they are added", "write CAST(x AS FLOAT) of them for more digits"}
 	fromTheEnd       = difference{"substring counts a negative position from the end", "write right(x, n) if that is meant"}
 	bracesInSet      = difference{"a text in braces is one value of the SET, not an array", "write ARRAY['a', 'b']"}
+	zonedTimestamp   = difference{"a TIMESTAMP is an instant, so AT TIME ZONE gives its local time in that zone", "write the offset into a text, as in '2026-04-01 10:00+09'"}
 	isoText          = difference{"a TIMESTAMP becomes a text as 2026-04-01T10:00:00+02:00", "write to_char(x, 'YYYY-MM-DD HH24:MI') for another form"}
 )
 

@@ -21,6 +21,9 @@ func (b *binder) formulaOf(x ast.Expr) ast.Expr {
 	if b.postgres() {
 		return formula.OfPostgreSQL(x)
 	}
+	if c, ok := x.(*ast.Call); ok && exceedsFormula(c) {
+		return nil
+	}
 	return formula.Of(x)
 }
 
@@ -40,6 +43,11 @@ func (b *binder) byFormula(x, expansion ast.Expr) (plan.Expr, error) {
 	c, isCall := x.(*ast.Call)
 	if isCall && bindErr.Code == diag.Type && strings.HasSuffix(c.Fn.Name, "_cont") { // the formula takes numbers only
 		return b.orderedAggregate(c)
+	}
+	if isCall && bindErr.Code == diag.Type && isExtract(c) {
+		if of, err := b.operand(c.Args[1]); err == nil && hasFields(b, of) {
+			return b.postgresExtract(c)
+		}
 	}
 	err = b.rewordFormulaError(x, bindErr)
 	b.explained, _ = errors.AsType[*diag.Error](err)

@@ -106,7 +106,7 @@ func (b *binder) aggregatesEventColumn(x *ast.Aggregate) bool {
 
 // rowAggregate binds an aggregate over the rows of a group.
 func (b *binder) rowAggregate(x *ast.Aggregate) (plan.Expr, error) {
-	if b.postgres() && x.Distinct && len(x.Options) == 0 && (x.Fn.Name == "sum" || x.Fn.Name == "avg") {
+	if x.Distinct && len(x.Options) == 0 && (x.Fn.Name == "sum" || x.Fn.Name == "avg") {
 		return b.distinctSum(x)
 	}
 	if err := checkRowAggregateSyntax(x); err != nil {

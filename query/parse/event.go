@@ -98,7 +98,7 @@ func (p *parser) argument(a *ast.Aggregate) error {
 		a.Star = true
 		return nil
 	}
-	if p.postgres() && a.Fn.Name == "count" {
+	if a.Fn.Name == "count" {
 		table := p.tableStar()
 		if table != nil {
 			*a = *a.WithArgument(&ast.Name{Parts: append(table, ast.Ident{Name: ast.WholeRow, At: spanOf(p.prev())})})

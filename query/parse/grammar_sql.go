@@ -22,7 +22,7 @@ type sqlQuantifiedRule struct {
 	Set        *factorLeaf       `parser:"| @@ )"`
 }
 
-// sqlOperatorRule has the operators for regular expressions, LIKE, arrays and nulls. Only the first four are in Muster's dialect too.
+// sqlOperatorRule has the operators for regular expressions, LIKE, arrays and nulls.
 type sqlOperatorRule struct {
 	Operator *token   `parser:"  @( '~' | '~*' | '!~' | '!~*' | '~~' | '~~*' | '!~~' | '!~~*' | '@>' | '<@' | '&&' )"`
 	Value    *sumLeaf `parser:"  @@"`
@@ -31,8 +31,4 @@ type sqlOperatorRule struct {
 
 type sqlEscapeRule struct {
 	Character *token `parser:"(?= 'ESCAPE' Text ) 'ESCAPE' @Text"`
-}
-
-type sqlUnknownRule struct {
-	IfDialect inPostgres `parser:"(?= @@ ) 'UNKNOWN'"`
 }

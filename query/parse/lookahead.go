@@ -47,11 +47,6 @@ func (*ofPostgresCaller) Parse(t *lexer.PeekingLexer) error {
 	return matchIf(p.postgres() || p.buffer.source.asked == ast.PostgreSQL)
 }
 
-// inPostgres matches in PostgreSQL's dialect.
-type inPostgres struct{}
-
-func (*inPostgres) Parse(t *lexer.PeekingLexer) error { return matchIf(callerAt(t).postgres()) }
-
 // belowRepetitionLimit ends the steps or the modifiers of a DID once there are more than its check accepts. Without it, participle
 // would collect a million of them first.
 type belowRepetitionLimit struct{}

@@ -81,7 +81,7 @@ func (p *planner) tableFunction(s *ast.Source, env environment) (relation, error
 		step = s.Args[2]
 	}
 	// PostgreSQL takes '1 day' for an interval here.
-	if text, ok := ast.Bare(step).(*ast.Literal); ok && text.Kind == ast.LitText && p.opt.Dialect == ast.PostgreSQL {
+	if text, ok := ast.Bare(step).(*ast.Literal); ok && text.Kind == ast.LitText {
 		if _, err := strconv.ParseFloat(text.Text, 64); err != nil {
 			step = &ast.TryCast{Strict: true, X: text, Type: ast.TypeName{Name: ast.TypeInterval, At: text.At}, At: text.At}
 		}
