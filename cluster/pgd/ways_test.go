@@ -67,7 +67,6 @@ type queryCase struct {
 // outcome is what a statement has given in one way. It is an api.Sink.
 type outcome struct {
 	columns, types, rows []string
-	cells                [][]string // of the rows
 	err                  error
 	asked                []fastpath.Path
 }
@@ -96,7 +95,6 @@ func (o *outcome) Record(rec arrow.Record) error {
 			cells = append(cells, cell)
 		}
 		o.rows = append(o.rows, "|"+strings.Join(cells, "|"))
-		o.cells = append(o.cells, cells)
 	}
 	return nil
 }
@@ -133,14 +131,15 @@ func (o *outcome) isRefused() bool { return o.err != nil && !o.failsOnValue() }
 type tally struct {
 	statements, runs         int
 	conditions, liveSegments int
+	rewritten                map[string]int // statements that were compared with each kind of rewriting
 	answered                 map[ast.Dialect]int
 	budgeted, limited        map[int]int           // runs by budget, and those that ended with LIMIT
 	switched                 map[fastpath.Path]int // answers that were equal with and without a path
-	skippedValues, rounded   int                   // runs that differed as the language allows
+	skippedValues            int                   // runs that differed as the language allows
 }
 
 func newTally() *tally {
-	return &tally{answered: map[ast.Dialect]int{}, budgeted: map[int]int{}, limited: map[int]int{}, switched: map[fastpath.Path]int{}}
+	return &tally{rewritten: map[string]int{}, answered: map[ast.Dialect]int{}, budgeted: map[int]int{}, limited: map[int]int{}, switched: map[fastpath.Path]int{}}
 }
 
 // ways has the same base in several deployments.
@@ -195,7 +194,6 @@ func (w *ways) run(how way, s queryCase) *outcome {
 	}
 	if s.unordered {
 		slices.Sort(o.rows)
-		slices.SortFunc(o.cells, slices.Compare)
 	}
 	return o
 }
@@ -319,8 +317,6 @@ func (c *crossCheck) compare(how way) *outcome {
 		c.limited[how.budget]++
 	case got.failsOnValue() && want.err == nil, got.err == nil && want.failsOnValue():
 		c.skippedValues++
-	case bothAnswer && leftNested && sameNames && c.differsByRounding(how, got):
-		c.rounded++
 	case !c.reported:
 		c.reported = true
 		c.Errorf("statement %d, in the dialect %v: %s\nusually: %v\n%v: %v", c.statements, c.dialect, c.text, want, how, got)

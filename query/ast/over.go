@@ -303,3 +303,21 @@ func (q *Select) ContactTerms(ofContacts func(*Name) bool) []Expr {
 	}
 	return terms
 }
+
+// WasOverRows says whether flattening has made a contact's aggregate of one over rows, whose type it must keep. The name of such a
+// function has the span of the whole call.
+func (x *Aggregate) WasOverRows() bool { return x.Fn.At == x.At && x.At != Span{} }
+
+// WasAverage says whether flattening has made a division of an average over rows, whose type it must keep. It then divides by the sum
+// of the contacts' counts, and all these have the span of the average.
+func (x *Binary) WasAverage() bool {
+	var each Expr
+	switch sum := x.Y.(type) {
+	case *Aggregate:
+		each = sum.Arg
+	case *Population:
+		each = sum.X
+	}
+	count, ok := each.(*Aggregate)
+	return ok && x.Op == OpDiv && count.At == x.OpAt && x.OpAt != Span{}
+}

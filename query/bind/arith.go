@@ -51,6 +51,9 @@ func (b *binder) arith(x *ast.Binary) (plan.Expr, error) {
 	if !ok {
 		return nil, typing.NoArith(x, l, r)
 	}
+	if sum := l.E.Type(); sum.Aggregated && x.WasAverage() {
+		t.Scale = sum.Scale
+	}
 	out := &plan.Arith{Op: arithOp(x.Op), X: l.E, Y: r.E, T: t}
 	return b.fold(out), nil
 }
@@ -95,6 +98,7 @@ func (b *binder) monthArith(x *ast.Binary) (e plan.Expr, ok bool, err error) {
 
 // fold computes arithmetic on constants.
 func (b *binder) fold(x *plan.Arith) plan.Expr {
+	x.MayRound = x.T.IsFraction() && (x.X.Type().Quotient || x.Y.Type().Quotient) && !roundsAddends(b)
 	l, ok := plan.AsConst(x.X)
 	r, ok2 := plan.AsConst(x.Y)
 	if !ok || !ok2 || l.Value.Null() || r.Value.Null() {

@@ -56,6 +56,8 @@ type Options struct {
 	sqlTypes  map[plan.Expr]plan.SQLType // see SharingTypes
 	keys      keyExprs                   // see SharingTypes
 	days      map[plan.Expr]bool         // see SharingTypes and noteDays
+
+	forOperators bool // see Options.ForOperators
 }
 
 // Budget bounds the memory and the time of binding.
@@ -135,6 +137,8 @@ type binder struct {
 	size      planSize
 
 	wholeColumn ast.Expr // the select list item that is being bound, or nil
+
+	forOperators bool // see Options.ForOperators
 }
 
 func newBinder(sch *schema.Schema, opt Options, sc names.Scope) (*binder, error) {
@@ -161,6 +165,7 @@ func newBinder(sch *schema.Schema, opt Options, sc names.Scope) (*binder, error)
 		dialect:        opt.Dialect,
 		arrayTexts:     opt.ArrayTexts,
 		sqlTypes:       opt.sqlTypes,
+		forOperators:   opt.forOperators,
 		keys:           opt.keys,
 		days:           opt.days,
 		differs:        opt.Differs,

@@ -102,7 +102,6 @@ func (b *binder) unifyComparison(operands []operand, op ast.Op) (plan.Type, erro
 			compareInDays(b, &operands[i], operands[1-i])
 		}
 	}
-	roundingOf(b).compared(&operands[0], &operands[1])
 	b.roundBesideFloat(operands)
 	b.coerceToLocalTime(operands)
 	t := b.supertype(operands)

@@ -143,15 +143,24 @@ func (b *binder) isInteger(e plan.Expr) bool {
 // column returns a result column with its SQL type.
 func (b *binder) column(name string, e plan.Expr) plan.Item {
 	t := b.sqlType(e)
-	switch {
-	case b.postgres() && e.Type().Kind == schema.KindDecimal && e.Type().Quotient:
-		// PostgreSQL divides to at least 16 digits. A DECIMAL result would keep only six decimals, so a FLOAT carries the
-		// value.
-		return plan.Item{Name: name, X: asFloat(e), SQLType: plan.SQLNumeric}
-	case t == anyType, t == wholeDays, t == mixedScale:
+	if t == anyType || t == wholeDays || t == mixedScale {
 		t = plainType
 	}
-	return plan.Item{Name: name, X: e, SQLType: t}
+	item := plan.Item{Name: name, X: e, SQLType: t}
+	if b.forOperators {
+		return item
+	}
+	return printed(b, item)
+}
+
+// printed returns a column as the statement's answer has it. PostgreSQL divides to at least 16 digits. A DECIMAL would keep only six
+// decimals, so in that dialect a FLOAT carries a quotient.
+func printed(b *binder, item plan.Item) plan.Item {
+	if b.postgres() && item.X.Type().IsFraction() {
+		item.X = asFloat(item.X)
+		item.SQLType = plan.SQLNumeric
+	}
+	return item
 }
 
 // asFloat returns a number as the nearest FLOAT.
@@ -190,15 +199,6 @@ func (b *binder) literal(x *ast.Literal, sign string) (plan.Expr, error) {
 		return postgresLiteral(x, sign)
 	}
 	return typing.Literal(x, sign)
-}
-
-// addend returns the input of a sum, average or deviation. Muster rounds quotients to their displayed decimals first.
-// PostgreSQL keeps at least 16 digits, as a FLOAT does.
-func (b *binder) addend(t plan.Total, at ast.Span) plan.Expr {
-	if t.X.Type().Kind != schema.KindDecimal || typing.Totalled(t) == t.X || !b.likePostgres(at, roundedQuotients) {
-		return t.X
-	}
-	return asFloat(t.X)
 }
 
 // typeRule returns the aggregate whose typing rule applies. Unnesting can split an aggregate into an outer sum over an inner

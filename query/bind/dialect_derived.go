@@ -181,8 +181,8 @@ func (b *binder) distinctSum(x *ast.Aggregate) (plan.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	if t := value.E.Type(); !t.Numeric() || t.Quotient {
-		return nil, notInDialect(x.At, "%s(DISTINCT …) of this value: %s", x.Fn.Name, value.Describe()).WithHint("it takes numbers; round a quotient first")
+	if !value.E.Type().Numeric() {
+		return nil, notInDialect(x.At, "%s(DISTINCT …) of this value: %s", x.Fn.Name, value.Describe()).WithHint("it takes numbers")
 	}
 	sum := rows.OrderedTotal(plan.OrderedTotal{Fn: plan.OrderedSum, X: nullUnless(b.scope.filter, value.E), Argument: intConst(0), Distinct: true})
 	if x.Fn.Name == "sum" {

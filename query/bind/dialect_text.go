@@ -2,6 +2,7 @@ package bind
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/musterdb/muster/query/ast"
@@ -19,7 +20,7 @@ var textType = plan.Of(schema.KindText)
 
 // postgresText returns the text that a cast makes of a value.
 func (b *binder) postgresText(o operand) (plan.Expr, error) {
-	if roundingOf(b).isQuotientOfTable(o.E) {
+	if isQuotientOfScan(b, o.E) {
 		o.E = typing.Rounded(o.E)
 	}
 	switch t := o.E.Type(); {
@@ -39,6 +40,22 @@ func (b *binder) postgresText(o operand) (plan.Expr, error) {
 		return nil, notInDialect(o.X.Span(), "the text of this value: %s", o.Describe())
 	}
 	return &plan.Cast{X: o.E, T: textType}, nil
+}
+
+// isQuotientOfScan reports whether a quotient above a join is computed from one of a table, such as a named average. Its text has the
+// decimals that Muster's dialect prints.
+func isQuotientOfScan(b *binder, x plan.Expr) bool {
+	scans, ok := b.relation.(ScanResolver)
+	if !ok || !x.Type().IsFraction() {
+		return false
+	}
+	switch x := x.(type) {
+	case *plan.GroupRef:
+		return isQuotientOfScan(b, b.scope.group.q.Group[x.Index])
+	case *plan.TotalRef:
+		return isQuotientOfScan(b, b.scope.group.q.Totals[x.Index].X)
+	}
+	return scans.Definition(x) != nil || slices.ContainsFunc(plan.Operands(x), func(part plan.Expr) bool { return isQuotientOfScan(b, part) })
 }
 
 // postgresConcat binds concat, which leaves out nulls, and ||, which is null if an argument is.

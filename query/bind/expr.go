@@ -38,9 +38,6 @@ func (b *binder) sides(x *ast.Binary) (l, r operand, err error) {
 		return l, r, err
 	}
 	r, err = b.operand(x.Y)
-	if err == nil {
-		roundingOf(b).combined(&l, &r)
-	}
 	return l, r, err
 }
 

@@ -143,11 +143,9 @@ func (b *binder) overArguments(x *ast.Over, o *plan.Over, args []operand) (err e
 	}
 	t := plan.Total{Fn: rowAggregateFns[x.Fn.Name]}
 	t.X = countable(t.Fn, args[0].E)
-	t.X = b.addend(t, x.At)
-	o.T, err = typing.Total(&ast.Aggregate{Fn: x.Fn, At: x.At}, args[0].X, t)
-	if err == nil {
-		o.X = typing.Totalled(t)
-	}
+	t, err = totalled(b, &ast.Aggregate{Fn: x.Fn, At: x.At}, args[0].X, t)
+	o.X = t.X
+	o.T = t.T
 	return err
 }
 

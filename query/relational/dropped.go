@@ -34,7 +34,7 @@ func CheckDropped(ctx context.Context, stmt, flat ast.Stmt, sch *schema.Schema, 
 		return nil
 	}
 	opt.Differs, opt.Sources, opt.Types = nil, nil, nil
-	p := newPlanner(ctx, sch, opt.SharingTypes())
+	p := newPlanner(ctx, sch, opt.ForOperators())
 	p.asWritten = true
 	_, err := p.translateStatement(s)
 	// The binder has accepted all the rest, whatever the operators make of it.

@@ -180,6 +180,8 @@ func asColumn(value plan.Expr, t plan.Type) plan.Expr {
 	switch {
 	case value.Type() == t:
 		return value
+	case t.IsFraction():
+		return converted(value, t)
 	case t.Kind == schema.KindDecimal:
 		return typing.Rounded(value)
 	}

@@ -85,7 +85,7 @@ func (p *planner) piece(q *plan.Query) relation {
 		return r
 	}
 	for i, item := range q.Items {
-		id := p.columnOfPiece(item)
+		id := p.columnFor(item)
 		scan.Columns = append(scan.Columns, id)
 		if i < q.Visible {
 			constant, _ := plan.AsConst(item.X)
@@ -220,7 +220,6 @@ func (b *selectBuilder) build() (relation, error) {
 	}
 	columns = append(columns, b.project(values[b.Visible:], b.Items[b.Visible:])...)
 	b.orderAndLimit(columns)
-	b.warnOfRounding()
 	r := relation{op: b.op}
 	for i, item := range b.Items[:b.Visible] {
 		b.binder.CastLike(b.ref(columns[i]), item.X)
@@ -357,16 +356,15 @@ func (b *selectBuilder) project(values []plan.Expr, items []plan.Item) []ColumnI
 	project := &Project{Input: b.op}
 	columns := make([]ColumnID, len(values))
 	for i, x := range values {
-		// Groups do not have the shown column, nor do the rows of a subquery if it is one of the outer row.
-		if id, ok := ColumnOf(b.asShown(x)); ok && own[id] && !b.Grouped {
-			x = b.asShown(x)
+		// A column that the shards have rounded already may be masked, since no operator computes with it.
+		if shown, ok := b.shown[x]; ok && own[shown] && !b.Grouped && b.ref(shown).Type() == columnType(x.Type()) {
+			x = b.ref(shown)
 		}
 		id, plain := ColumnOf(x)
 		// A cast in the dialect postgresql may change nothing but the type, and a term of groups has its type only as an item.
 		sameType := plain && x == b.ref(id) && b.binder.Item("", x).SQLType == items[i].SQLType
-		if !sameType || !own[id] || x.Type().Quotient {
+		if !sameType || !own[id] || x.Type() != columnType(x.Type()) {
 			id = b.columnFor(items[i])
-			b.noteRounding(id, x)
 			project.Assignments = append(project.Assignments, Assignment{id, x})
 		}
 		columns[i] = id
