@@ -25,7 +25,8 @@ type Checked struct {
 	Warnings  []diag.Warning // of what is legal but rarely meant
 	Stmt      ast.Stmt       // nil if it does not parse
 	Flat      ast.Stmt       // Stmt as it is bound, see bind.Flatten; Stmt itself if there is an error
-	// Dialect is that of Stmt. A printed tree has Muster's meaning, so in the other dialect Canonical is the text as it came.
+	// Dialect is that of Stmt. A printed tree has Muster's meaning, so in the other dialect Canonical is the portable form of a
+	// condition or its COUNT (see bind.Portable), and otherwise the text as it came.
 	Dialect ast.Dialect
 }
 
@@ -47,7 +48,7 @@ func (s *Session) CheckIn(ctx context.Context, base, text string, dialect ast.Di
 	if err != nil {
 		return Checked{Err: s.userError(ctx, req, err)}
 	}
-	return s.check(ctx, req, &parsed{stmt: stmt, dialect: dialect}, print.Stmt)
+	return s.check(ctx, req, &parsed{stmt: stmt, dialect: dialect}, false)
 }
 
 // CheckCondition is Check for a condition alone. Stmt is its COUNT; the canonical text and all places are those of the condition.
@@ -68,15 +69,17 @@ func (s *Session) CheckConditionIn(ctx context.Context, base, text string, diale
 		return Checked{Err: s.userError(ctx, req, err)}
 	}
 	t := &parsed{stmt: &ast.Count{Where: where}, dialect: dialect}
-	return s.check(ctx, req, t, func(count ast.Stmt) string { return print.Expr(count.(*ast.Count).Where) })
+	return s.check(ctx, req, t, true)
 }
 
-func (s *Session) check(ctx context.Context, req Request, t *parsed, canonical func(ast.Stmt) string) Checked {
+func (s *Session) check(ctx context.Context, req Request, t *parsed, isCondition bool) Checked {
 	stmt := t.stmt
 	x := &execution{Session: s, planning: ctx, req: req, tree: t}
 	err := x.admit(stmt)
 	if err == nil {
-		err = x.refuseSecondMeaning(t)
+		err = x.settleMeaning()
+		t = x.tree
+		stmt = t.stmt
 	}
 	if err == nil {
 		err = x.checkBinding(stmt)
@@ -90,11 +93,30 @@ func (s *Session) check(ctx context.Context, req Request, t *parsed, canonical f
 		}
 		c.Flat = x.flat(&parsed{stmt: c.Stmt})
 	}
-	c.Canonical = req.Text
-	if t.dialect == ast.Muster {
-		c.Canonical = canonical(c.Stmt)
-	}
+	c.Canonical = canonicalText(x, c, isCondition)
 	return c
+}
+
+// canonicalText returns the text of a checked statement, or only that of the condition of its COUNT.
+func canonicalText(x *execution, c Checked, isCondition bool) string {
+	count, isCount := c.Stmt.(*ast.Count)
+	sch, exists := x.node.FindSchema(x.req.Base)
+	switch {
+	case c.Dialect == ast.Muster && isCondition:
+		return print.Expr(count.Where)
+	case c.Dialect == ast.Muster:
+		return print.Stmt(c.Stmt)
+	case c.Err != nil || !exists || !isCount || count.Where == nil || count.AsOf != nil:
+		return x.req.Text
+	}
+	form, ok := bind.Portable(count.Where, sch, x.bindOptions(sch))
+	switch {
+	case !ok:
+		return x.req.Text
+	case isCondition:
+		return form.Text
+	}
+	return "COUNT " + form.Text
 }
 
 // withStoredCondition writes out the implicit casts in the condition of a COUNT, a segment or a campaign, as storing it does.

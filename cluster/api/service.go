@@ -261,9 +261,10 @@ func (x *execution) execute(ctx context.Context, t *parsed) (err error) {
 		defer x.cancelOnRevocation(x.status.cancel, x.statementTime())()
 	}
 	// Warnings may name what the schema has, so they come after the access check.
-	if err := x.refuseSecondMeaning(t); err != nil {
+	if err := x.settleMeaning(); err != nil {
 		return err
 	}
+	t = x.tree
 	x.lintAndWarn(ctx, t)
 	if err := x.checkIdempotencyKey(t.stmt); err != nil {
 		return err

@@ -61,6 +61,9 @@ func insertTrees(x *execution, memory *planMemory) error {
 
 // parseAgain returns a syntax tree of the statement that no other execution shares.
 func parseAgain(x *execution, trees map[string]string) (*parsed, error) {
+	if x.tree.converted {
+		return &parsed{stmt: x.tree.stmt, trees: trees, converted: true}, nil
+	}
 	stmt, dialect, err := parse.WithTrees(x.req.Text, x.req.Dialect, trees)
 	return &parsed{stmt: stmt, dialect: dialect, trees: trees}, err
 }

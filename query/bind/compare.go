@@ -192,6 +192,7 @@ func (b *binder) coerceText(o *operand, s string, kind schema.Kind) error {
 		// PostgreSQL cuts the time off, whatever its zone is.
 		if err != nil && b.postgres() {
 			v, _, _, err = calendar.ParseWallClock(calendar.TrimOffsetOfDay(s))
+			noteCutDate(b, o.X, v)
 		}
 	default:
 		v, err = b.readInstant(s)

@@ -158,6 +158,7 @@ func (b *binder) postgresExtreme(x *ast.Call, args []operand) (plan.Expr, error)
 	if err := b.size.countCopies(x.At, len(args), nonNull); err != nil {
 		return nil, err
 	}
+	noteExtreme(b, x, out.Args)
 	for i, arg := range out.Args {
 		if !b.neverNull(arg) {
 			out.Args[i] = callOf(plan.FnCoalesce, out.T, arg, nonNull)

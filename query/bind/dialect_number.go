@@ -82,6 +82,7 @@ func (b *binder) postgresArith(x *ast.Binary) (plan.Expr, error) {
 		return out, nil
 	}
 	if b.isInteger(l.E) && b.isInteger(r.E) {
+		notePortable(b, x, portableQuotient)
 		out = b.wholeQuotient(l.E, r.E)
 		own = b.commonType(intType, l.E, r.E)
 	}

@@ -112,7 +112,11 @@ func isLike(x *ast.Binary) bool { return x.Op == ast.OpLike || x.Op == ast.OpILi
 
 // backslashEscapes reports whether the backslash is the escape character of a pattern of LIKE.
 func backslashEscapes(b *binder, pattern ast.Expr) bool {
-	return ast.CallOf(ast.Bare(pattern), "like_escape") != nil || b.likePostgres(pattern.Span(), likeBackslash)
+	if ast.CallOf(ast.Bare(pattern), "like_escape") != nil {
+		return true
+	}
+	notePortable(b, pattern, portablePattern)
+	return b.likePostgres(pattern.Span(), likeBackslash)
 }
 
 // postgresLikeEscape binds like_escape(pattern, character), which returns the pattern with the backslash as its escape character.
@@ -187,6 +191,8 @@ func (b *binder) postgresRegexpReplace(x *ast.Call, args []operand) (_ plan.Expr
 	flags := ""
 	if len(args) == 4 {
 		flags, err = fixedText(x, args[3])
+	} else {
+		notePortable(b, x, portableReplace)
 	}
 	if err == nil {
 		_, err = b.musterCall(x, args[:3])

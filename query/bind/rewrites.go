@@ -21,6 +21,8 @@ type rewrites struct {
 	addedDays map[ast.Expr]bool                    // numbers that move a DATE, and that no literal can replace
 	listTypes map[ast.Expr]plan.Type               // for a list parameter, the type of what is looked for in it
 	hasCasts  bool
+
+	followsWallClock bool // see noteInterval
 }
 
 // newRewrites copies x, so that a node which stands in two places can be edited in one.

@@ -108,6 +108,7 @@ type notedPlan struct {
 	*rewrites
 	expr      plan.Expr
 	relatives []plan.Relative
+	binder    *binder
 }
 
 func (p notedPlan) planText() string {
@@ -139,6 +140,7 @@ func (s normaliser) bind(x ast.Expr) (notedPlan, error) {
 		}
 	}
 	b.rewrites = out.rewrites
+	out.binder = b
 	out.expr, err = b.expr(out.tree)
 	if err != nil {
 		return out, err

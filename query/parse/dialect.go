@@ -1,6 +1,7 @@
 package parse
 
 import (
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -41,6 +42,30 @@ func WithTrees(text string, d ast.Dialect, trees map[string]string) (ast.Stmt, a
 	s.terms = termShapes
 	stmt, err := cached(shapes, s, startRule{statement: true, dialect: d}, func() (ast.Stmt, error) { return s.statement(d) })
 	return stmt, d, err
+}
+
+// AsPostgreSQL is WithTrees that reads a statement of any kind in the dialect postgresql. The result must not be run: it only tells what
+// the expressions of a definition would be in a query.
+func AsPostgreSQL(text string, trees map[string]string) (ast.Stmt, error) {
+	s, err := scanText(text)
+	if err != nil {
+		return nil, err
+	}
+	s.trees = trees
+	return s.statement(ast.PostgreSQL)
+}
+
+// ConditionAt is Condition for a text that replaces a part of a statement. Each node gets the span of that part.
+func ConditionAt(text string, at ast.Span) (ast.Expr, error) {
+	s, err := scanText(text)
+	if err != nil {
+		return nil, err
+	}
+	x, err := s.condition(ast.Muster)
+	if err == nil {
+		setSpans(reflect.ValueOf(x), at)
+	}
+	return x, err
 }
 
 func scanText(text string) (scannedText, error) {

@@ -150,8 +150,9 @@ func (s *saver) check(cond string, params replay.Params) {
 		}
 	}
 	if len(params) == 0 {
-		checked := s.alone.Local().CheckCondition(s.t.Context(), "shop", cond)
+		checked := s.alone.Local().CheckConditionIn(s.t.Context(), "shop", cond, dialect)
 		expect("its canonical text", s.send("COUNT "+checked.Canonical, nil, ast.Muster))
+		expect("its canonical text in that dialect", s.send("COUNT "+checked.Canonical, nil, dialect))
 		if written, _ := parse.Condition(cond); print.Expr(written) != checked.Canonical {
 			s.sum.converted++
 		}
