@@ -307,6 +307,9 @@ func (c *crossCheck) compare(how way) *outcome {
 	if leftNested && c.nestedAs != "" {
 		want = c.run(c.usual(), queryCase{text: c.nestedAs, dialect: c.dialect})
 	}
+	if leftNested {
+		want, got = atCommonScales(c.queryCase, want, got)
+	}
 	bothAnswer := got.err == nil && want.err == nil
 	// Muster's dialect names a column without an alias by its expression, which unnesting has rewritten.
 	sameNames := slices.Equal(got.columns, want.columns) || leftNested && c.dialect == ast.Muster

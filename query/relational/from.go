@@ -125,7 +125,7 @@ func (p *planner) table(s *ast.Source, env environment) (relation, error) {
 	}
 	t := &baseTable{name: nameOf(s), bound: bound, scan: r.op.(*Scan), added: map[string]ColumnID{}, unrounded: map[ColumnID]plan.Item{}}
 	for i, item := range bound.Query.Items {
-		if item.X.Type() != columnType(item.X.Type()) { // a named value
+		if item.X.Type() != p.subqueryType(item.X.Type()) { // a named value
 			t.unrounded[t.scan.Columns[i]] = item
 		}
 	}

@@ -181,7 +181,7 @@ func (p *planner) columnForAll(name string, values []typing.Operand, in string) 
 	if t.Kind == schema.KindNull {
 		t = plan.Of(schema.KindText)
 	}
-	id := p.newColumn(name, columnType(t))
+	id := p.newColumn(name, p.subqueryType(t))
 	p.binder.TypeLikeAll(p.ref(id), values)
 	return id, err
 }
@@ -192,9 +192,18 @@ func columnType(t plan.Type) plan.Type {
 	return t
 }
 
+// subqueryType is columnType as the statement around a SELECT sees it. In Muster's dialect, the average of such a column has the
+// decimals that programs expect: those of an average of DECIMALs.
+func (p *planner) subqueryType(t plan.Type) plan.Type {
+	if p.opt.Dialect == ast.Muster {
+		return typing.Aggregated(t)
+	}
+	return columnType(t)
+}
+
 // columnFor adds a column that holds the values of an item.
 func (p *planner) columnFor(item plan.Item) ColumnID {
-	id := p.newColumn(item.Name, columnType(item.X.Type()))
+	id := p.newColumn(item.Name, p.subqueryType(item.X.Type()))
 	p.binder.TypeLike(p.ref(id), item)
 	return id
 }

@@ -178,7 +178,7 @@ func asColumn(value plan.Expr, t plan.Type) plan.Expr {
 		return Constant(value.Value, value.T)
 	}
 	switch {
-	case value.Type() == t:
+	case value.Type() == t, t.IsFraction() && typing.Aggregated(value.Type()) == t:
 		return value
 	case t.IsFraction():
 		return converted(value, t)

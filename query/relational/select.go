@@ -357,13 +357,13 @@ func (b *selectBuilder) project(values []plan.Expr, items []plan.Item) []ColumnI
 	columns := make([]ColumnID, len(values))
 	for i, x := range values {
 		// A column that the shards have rounded already may be masked, since no operator computes with it.
-		if shown, ok := b.shown[x]; ok && own[shown] && !b.Grouped && b.ref(shown).Type() == columnType(x.Type()) {
+		if shown, ok := b.shown[x]; ok && own[shown] && !b.Grouped && b.ref(shown).Type() == b.subqueryType(x.Type()) {
 			x = b.ref(shown)
 		}
 		id, plain := ColumnOf(x)
 		// A cast in the dialect postgresql may change nothing but the type, and a term of groups has its type only as an item.
 		sameType := plain && x == b.ref(id) && b.binder.Item("", x).SQLType == items[i].SQLType
-		if !sameType || !own[id] || x.Type() != columnType(x.Type()) {
+		if !sameType || !own[id] || x.Type() != b.subqueryType(x.Type()) {
 			id = b.columnFor(items[i])
 			project.Assignments = append(project.Assignments, Assignment{id, x})
 		}
