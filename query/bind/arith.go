@@ -45,6 +45,9 @@ func (b *binder) arith(x *ast.Binary) (plan.Expr, error) {
 	if x.Op <= ast.OpSub && r.E.Type().Numeric() {
 		b.inDays(&l)
 	}
+	if x.Op == ast.OpDiv && l.E.Type().Numeric() {
+		b.inDays(&r)
+	}
 	b.coerceToNumber(&l)
 	b.coerceToNumber(&r)
 	t, ok := typing.Arith(arithOp(x.Op), l.E, r.E)

@@ -42,7 +42,7 @@ func Portable(x ast.Expr, sch *schema.Schema, opt Options) (form PortableForm, o
 		return form, false
 	}
 	proposed := asked.apply()
-	if !fitsStatement(proposed) {
+	if !fitsDefinition(proposed) {
 		return form, false
 	}
 	form.Tree, err = parse.ConditionAt(print.Expr(proposed), x.Span())
@@ -85,9 +85,9 @@ func hasLocalTime(x ast.Expr) (found bool) {
 	return found
 }
 
-// fitsStatement bounds the text of a tree in which rewrites have repeated operands.
-func fitsStatement(x ast.Expr) bool {
-	left := schema.MaxStatementBytes
+// fitsDefinition bounds the text of a tree in which rewrites have repeated operands.
+func fitsDefinition(x ast.Expr) bool {
+	left := schema.MaxSegmentText
 	ast.Walk(x, func(x ast.Expr) bool {
 		left--
 		if l, ok := x.(*ast.Literal); ok {
@@ -173,7 +173,7 @@ func noteExtreme(b *binder, x *ast.Call, args []plan.Expr) {
 		neverNull[i] = b.neverNull(arg)
 	}
 	notePortable(b, x, func(x *ast.Call) ast.Expr {
-		if !fitsStatement(x) { // Portable refuses it, and coalesceSyntax must not print it
+		if !fitsDefinition(x) { // Portable refuses it, and coalesceSyntax must not print it
 			return x
 		}
 		fallbacks := x.Args

@@ -59,7 +59,11 @@ func (s normaliser) storedForm(x ast.Expr) (ast.Expr, error) {
 	}
 	bound, err := s.bind(x)
 	if err == nil && bound.castsSharedOperand() {
-		bound, _ = s.bind(bound.withSingleComparisons())
+		separated := bound.withSingleComparisons()
+		if !fitsDefinition(separated) {
+			return nil, cannotStoreError(diag.Limit, x, "it would be too long")
+		}
+		bound, _ = s.bind(separated)
 	}
 	// The rewrites before a mistake are applied too, or the caller would report one of them in its place.
 	x = bound.apply()
@@ -69,10 +73,14 @@ func (s normaliser) storedForm(x ast.Expr) (ast.Expr, error) {
 	// Explicit casts may take an expression beyond the limits of the parser.
 	_, err = parse.Condition(print.Expr(x))
 	if refusal, ok := errors.AsType[*diag.Error](err); ok {
-		return nil, diag.New(refusal.Code, x.Span(), "this cannot be stored with its values converted: %s", refusal.Msg).
-			WithHint("write the values in the types that they are compared with, such as 30 or 30d")
+		return nil, cannotStoreError(refusal.Code, x, refusal.Msg)
 	}
 	return x, err
+}
+
+func cannotStoreError(code diag.Code, x ast.Expr, why string) error {
+	return diag.New(code, x.Span(), "this cannot be stored with its values converted: %s", why).
+		WithHint("write the values in the types that they are compared with, such as 30 or 30d")
 }
 
 // withValues replaces parameters by constants.
