@@ -448,15 +448,9 @@ func aggType(x *ast.Aggregate, a *plan.Agg) (plan.Type, error) {
 	if !ok {
 		return t, aggregateTypeError(x, a)
 	}
-	if a.Fn == plan.AggSum || !x.WasOverRows() {
-		t = typing.Aggregated(t)
-	}
-	switch {
-	case a.Fn != plan.AggAvg, t.Kind == schema.KindFloat:
-	case t.Numeric():
-		t = typing.Quotient(typing.Decimals(t) + typing.QuotientDecimals)
-	default:
-		t.Quotient = true
+	t.Quotient = a.Fn == plan.AggAvg && t.Kind != schema.KindFloat
+	if t.Quotient && t.Numeric() {
+		return typing.Quotient(int(t.Scale) + typing.QuotientDecimals), nil
 	}
 	return t, nil
 }

@@ -18,9 +18,6 @@ func (b *binder) arith(x *ast.Binary) (plan.Expr, error) {
 	if e, ok, err := b.monthArith(x); ok {
 		return e, err
 	}
-	if e, ok, err := b.plusInterval(x); ok {
-		return e, err
-	}
 	l, r, err := b.sides(x)
 	if err != nil {
 		return nil, err
@@ -39,23 +36,12 @@ func (b *binder) arith(x *ast.Binary) (plan.Expr, error) {
 	}
 	b.unquote(&l, &r)
 	b.warnOfArith(x, l, r)
-	if e := movedDate(b, x.Op, l, r); e != nil {
-		return e, nil
-	}
-	if x.Op <= ast.OpSub && r.E.Type().Numeric() {
-		b.inDays(&l)
-	}
-	if x.Op == ast.OpDiv && l.E.Type().Numeric() {
-		b.inDays(&r)
-	}
+	b.coerceDays(x.Op, l, &r)
 	b.coerceToNumber(&l)
 	b.coerceToNumber(&r)
 	t, ok := typing.Arith(arithOp(x.Op), l.E, r.E)
 	if !ok {
 		return nil, typing.NoArith(x, l, r)
-	}
-	if sum := l.E.Type(); sum.Aggregated && x.WasAverage() {
-		t.Scale = sum.Scale
 	}
 	out := &plan.Arith{Op: arithOp(x.Op), X: l.E, Y: r.E, T: t}
 	return b.fold(out), nil
@@ -101,7 +87,6 @@ func (b *binder) monthArith(x *ast.Binary) (e plan.Expr, ok bool, err error) {
 
 // fold computes arithmetic on constants.
 func (b *binder) fold(x *plan.Arith) plan.Expr {
-	x.MayRound = x.T.IsFraction() && (x.X.Type().Quotient || x.Y.Type().Quotient) && !roundsAddends(b)
 	l, ok := plan.AsConst(x.X)
 	r, ok2 := plan.AsConst(x.Y)
 	if !ok || !ok2 || l.Value.Null() || r.Value.Null() {

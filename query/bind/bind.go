@@ -52,12 +52,13 @@ type Options struct {
 	// Budget is optional. It is charged as the plan grows.
 	Budget Budget
 
-	orContact bool                       // lets a name in a statement over events fall back to the contact
+	calls map[*ast.Name]*ast.Call // if not nil, receives the bare names that were bound as calls
+	// ofContact is optional. It lets a name in a statement over events fall back to the contact. It receives these names
+	// with their qualified forms.
+	ofContact map[*ast.Name]*ast.Name
 	sqlTypes  map[plan.Expr]plan.SQLType // see SharingTypes
 	keys      keyExprs                   // see SharingTypes
 	days      map[plan.Expr]bool         // see SharingTypes and noteDays
-
-	forOperators bool // see Options.ForOperators
 }
 
 // Budget bounds the memory and the time of binding.
@@ -104,11 +105,11 @@ type binder struct {
 
 	sources map[plan.Expr]ast.Expr // see Options
 	types   map[ast.Span]plan.Type
+	calls   map[*ast.Name]*ast.Call
 	depth   int
 	steps   int // calls of expr so far
 
-	orContact bool      // see Options
-	rewrites  *rewrites // nil unless the stored form is wanted
+	ofContact map[*ast.Name]*ast.Name // see Options
 
 	explained *diag.Error // the last error that byFormula has already reworded
 
@@ -128,8 +129,7 @@ type binder struct {
 	sqlTypes   map[plan.Expr]plan.SQLType // see sqlType
 	arrayTexts bool                       // see Options
 	differs    func(diag.Warning)
-	lent       map[ast.Expr]bool // see lentFormula
-	floored    ast.Expr          // the argument of the last floor; an integer division there needs no warning
+	floored    ast.Expr // the argument of the last floor; an integer division there needs no warning
 
 	refs      references
 	rels      relatives
@@ -137,8 +137,6 @@ type binder struct {
 	size      planSize
 
 	wholeColumn ast.Expr // the select list item that is being bound, or nil
-
-	forOperators bool // see Options.ForOperators
 }
 
 func newBinder(sch *schema.Schema, opt Options, sc names.Scope) (*binder, error) {
@@ -158,14 +156,14 @@ func newBinder(sch *schema.Schema, opt Options, sc names.Scope) (*binder, error)
 		scope:          scope{Scope: sc},
 		sources:        opt.Sources,
 		types:          opt.Types,
-		orContact:      opt.orContact,
+		calls:          opt.calls,
+		ofContact:      opt.ofContact,
 		tables:         opt.Tables,
 		pastRetention:  opt.PastRetention,
 		segment:        opt.Segment,
 		dialect:        opt.Dialect,
 		arrayTexts:     opt.ArrayTexts,
 		sqlTypes:       opt.sqlTypes,
-		forOperators:   opt.forOperators,
 		keys:           opt.keys,
 		days:           opt.days,
 		differs:        opt.Differs,

@@ -19,9 +19,7 @@ import (
 // the binder keeps each node's PostgreSQL type in a side table.
 
 // postgres reports whether the current expression has PostgreSQL's semantics. A segment's condition never does.
-func (b *binder) postgres() bool {
-	return b.dialect == ast.PostgreSQL && len(b.refs.path) == 0 && b.lent == nil
-}
+func (b *binder) postgres() bool { return b.dialect == ast.PostgreSQL && len(b.refs.path) == 0 }
 
 // These types matter only while a statement is bound.
 const (
@@ -37,8 +35,7 @@ const (
 
 // typed returns e with the SQL type t. It copies the node, which may be used elsewhere with another type.
 func (b *binder) typed(e plan.Expr, t plan.SQLType) plan.Expr {
-	t = trackedType(b, t)
-	if b.sqlType(e) == t {
+	if !b.postgres() || b.sqlType(e) == t {
 		return e
 	}
 	node := reflect.New(reflect.TypeOf(e).Elem())
@@ -51,7 +48,7 @@ func (b *binder) typed(e plan.Expr, t plan.SQLType) plan.Expr {
 
 // noteType records the SQL type of a new, unshared node.
 func (b *binder) noteType(e plan.Expr, t plan.SQLType) {
-	if !b.postgres() && trackedType(b, t) == plainType {
+	if !b.postgres() {
 		return
 	}
 	if b.sqlTypes == nil {
@@ -63,7 +60,7 @@ func (b *binder) noteType(e plan.Expr, t plan.SQLType) {
 // sqlType returns the recorded SQL type of an expression, or infers it from the operands.
 func (b *binder) sqlType(e plan.Expr) plan.SQLType {
 	if !b.postgres() {
-		return trackedType(b, b.sqlTypes[e])
+		return plainType
 	}
 	if t, ok := b.sqlTypes[e]; ok {
 		return t
@@ -143,24 +140,15 @@ func (b *binder) isInteger(e plan.Expr) bool {
 // column returns a result column with its SQL type.
 func (b *binder) column(name string, e plan.Expr) plan.Item {
 	t := b.sqlType(e)
-	if t == anyType || t == wholeDays || t == mixedScale {
+	switch {
+	case b.postgres() && e.Type().Kind == schema.KindDecimal && e.Type().Quotient:
+		// PostgreSQL divides to at least 16 digits. A DECIMAL result would keep only six decimals, so a FLOAT carries the
+		// value.
+		return plan.Item{Name: name, X: asFloat(e), SQLType: plan.SQLNumeric}
+	case t == anyType, t == wholeDays, t == mixedScale:
 		t = plainType
 	}
-	item := plan.Item{Name: name, X: e, SQLType: t}
-	if b.forOperators {
-		return item
-	}
-	return printed(b, item)
-}
-
-// printed returns a column as the statement's answer has it. PostgreSQL divides to at least 16 digits. A DECIMAL would keep only six
-// decimals, so in that dialect a FLOAT carries a quotient.
-func printed(b *binder, item plan.Item) plan.Item {
-	if b.postgres() && item.X.Type().IsFraction() {
-		item.X = asFloat(item.X)
-		item.SQLType = plan.SQLNumeric
-	}
-	return item
+	return plan.Item{Name: name, X: e, SQLType: t}
 }
 
 // asFloat returns a number as the nearest FLOAT.
@@ -199,6 +187,15 @@ func (b *binder) literal(x *ast.Literal, sign string) (plan.Expr, error) {
 		return postgresLiteral(x, sign)
 	}
 	return typing.Literal(x, sign)
+}
+
+// addend returns the input of a sum, average or deviation. Muster rounds quotients to their displayed decimals first.
+// PostgreSQL keeps at least 16 digits, as a FLOAT does.
+func (b *binder) addend(t plan.Total, at ast.Span) plan.Expr {
+	if t.X.Type().Kind != schema.KindDecimal || typing.Totalled(t) == t.X || !b.likePostgres(at, roundedQuotients) {
+		return t.X
+	}
+	return asFloat(t.X)
 }
 
 // typeRule returns the aggregate whose typing rule applies. Unnesting can split an aggregate into an outer sum over an inner
@@ -272,5 +269,5 @@ func (b *binder) neverNull(e plan.Expr) bool {
 
 // notInDialect returns the error for something that Muster cannot compute as PostgreSQL does.
 func notInDialect(at ast.Span, format string, args ...any) *diag.Error {
-	return diag.New(diag.Invalid, at, dialectLacks+format, args...)
+	return diag.New(diag.Invalid, at, "the dialect postgresql does not have "+format, args...)
 }

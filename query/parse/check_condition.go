@@ -108,8 +108,9 @@ func (r *relationRule) check(c checker) error {
 }
 
 func (r *sqlQuantifiedRule) check(c checker, op ast.Op) error {
+	takesAnyOperator := r.Query != nil && c.parser.postgres()
 	switch {
-	case !r.isMembership(op) && r.Query == nil:
+	case !r.isMembership(op) && !takesAnyOperator:
 		return c.atToken(r.Quantifier).expected("a value").
 			hint("= ANY (…) is IN and <> ALL (…) is NOT IN; else compare with least(…) or greatest(…)")
 	case r.Query != nil:
@@ -182,7 +183,7 @@ func (r *matchRule) check(c checker) error {
 
 func (r *isRule) check(c checker) error {
 	switch {
-	case r.Null, r.Truth != nil, r.Unknown:
+	case r.Null, r.Truth != nil, r.Unknown != nil:
 		return nil
 	case r.Distinct != nil:
 		return r.Distinct.check(c)

@@ -39,13 +39,10 @@ func (*nextAhead) Parse(t *lexer.PeekingLexer) error { return matchIf(callerAt(t
 
 func (*noAhead) Parse(t *lexer.PeekingLexer) error { return matchIf(callerAt(t).noAhead()) }
 
-// ofPostgresCaller matches in any statement of a caller who writes PostgreSQL's dialect, even one that has Muster's meaning.
-type ofPostgresCaller struct{}
+// inPostgres matches in PostgreSQL's dialect.
+type inPostgres struct{}
 
-func (*ofPostgresCaller) Parse(t *lexer.PeekingLexer) error {
-	p := callerAt(t)
-	return matchIf(p.postgres() || p.buffer.source.asked == ast.PostgreSQL)
-}
+func (*inPostgres) Parse(t *lexer.PeekingLexer) error { return matchIf(callerAt(t).postgres()) }
 
 // belowRepetitionLimit ends the steps or the modifiers of a DID once there are more than its check accepts. Without it, participle
 // would collect a million of them first.
@@ -79,7 +76,7 @@ func (p *parser) clauseAhead() bool {
 		return p.wordAhead(1) == lex.Segment
 	}
 	next := p.ahead(1)
-	return p.nthAhead() || p.is("REACHABLE") && isWord(next, "BY") || (next.Type == tokText || next.Type == tokParam) && p.is("JSON")
+	return p.nthAhead() || p.is("REACHABLE") && isWord(next, "BY") || next.Type == tokText && p.is("JSON")
 }
 
 // topAhead tells whether TOP or BOTTOM stands behind the IN that comes next.

@@ -19,9 +19,6 @@ func newMinMax(t *plan.Total, sign int) aggregator {
 	if isWordType(e.inputType) {
 		return &wordMinMax{minMax: e}
 	}
-	if e.inputType.Quotient {
-		return &quotientMinMax{minMax: e}
-	}
 	return &e
 }
 

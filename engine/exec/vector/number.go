@@ -3,7 +3,6 @@ package vector
 import (
 	"math"
 
-	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
@@ -123,9 +122,6 @@ func negative(b *batch, x *Vector) *Vector {
 	if x.Kind == schema.KindFloat {
 		return b.mapFloats(x, func(f float64) float64 { return -f })
 	}
-	if x.wide != nil && x.isFraction() {
-		return b.mapQuotients(x, exact.Neg)
-	}
 	return withIntegers(x, b.times(x, -1))
 }
 
@@ -138,8 +134,6 @@ func absolute(b *batch, x *Vector) *Vector {
 			}
 			return f
 		})
-	case x.wide != nil && x.isFraction():
-		return b.mapQuotients(x, exact.Abs)
 	case x.Lo >= 0:
 		return x
 	}
@@ -169,9 +163,6 @@ func (s *Scratch) Round(x *Vector, decimals int) *Vector {
 	if out != nil && x.Kind == schema.KindDuration {
 		out.Kind = x.Kind
 	}
-	if out == nil && x.isFraction() && decimals >= 0 {
-		return s.roundEach(x, decimals)
-	}
 	return out
 }
 
@@ -183,7 +174,7 @@ func (s *Scratch) conform(v *Vector, t plan.Type) *Vector {
 		return v
 	case t.Kind == schema.KindFloat && v.numeric():
 		return s.asFloats(v)
-	case v.Kind != t.Kind && (!t.Numeric() || !v.numeric() || v.Kind == schema.KindFloat), v.wide != nil && v.Den == nil:
+	case v.Kind != t.Kind && (!t.Numeric() || !v.numeric() || v.Kind == schema.KindFloat), v.wide != nil:
 		return nil
 	case t.Quotient:
 		out = s.alias(v)

@@ -3,8 +3,6 @@ package exact
 import (
 	"math"
 	"math/big"
-
-	"github.com/musterdb/muster/query/plan"
 )
 
 // Add returns x + y.
@@ -15,7 +13,7 @@ func Add(x, y Number) (Number, error) {
 	if x.form == binary || y.form == binary {
 		return floatResult(x, y, x.Float64()+y.Float64())
 	}
-	return ofFractions(plan.Add, x, y, fromRat)
+	return fromRat(new(big.Rat).Add(x.rat(), y.rat()))
 }
 
 // Sub returns x − y.
@@ -31,7 +29,7 @@ func Sub(x, y Number) (Number, error) {
 		a, b, scale := aligned(x, y)
 		return trimmed(a.Sub(a, b), scale)
 	}
-	return ofFractions(plan.Sub, x, y, fromRat)
+	return fromRat(new(big.Rat).Sub(x.rat(), y.rat()))
 }
 
 // Mul returns x · y.
@@ -42,7 +40,7 @@ func Mul(x, y Number) (Number, error) {
 	if x.form == binary || y.form == binary {
 		return floatResult(x, y, x.Float64()*y.Float64())
 	}
-	return ofFractions(plan.Mul, x, y, fromRat)
+	return fromRat(new(big.Rat).Mul(x.rat(), y.rat()))
 }
 
 // Div returns x / y, never rounded unless one of them is a FLOAT. Zero y is ErrDivision.
@@ -58,7 +56,7 @@ func Div(x, y Number) (Number, error) {
 			return q, nil
 		}
 	}
-	return ofFractions(plan.Div, x, y, fromRat)
+	return fromRat(new(big.Rat).Quo(x.rat(), y.rat()))
 }
 
 // Neg returns −x.
@@ -85,9 +83,6 @@ func Abs(x Number) (Number, error) {
 
 // Sign returns −1, 0 or 1.
 func (x Number) Sign() int {
-	if x.approximate && x.n.abs().float() < negligible*x.d.abs().float() {
-		return 0
-	}
 	if x.form != binary {
 		return x.n.Sign()
 	}
@@ -103,7 +98,6 @@ func (x Number) Sign() int {
 // Round returns x rounded half away from zero to so many decimals, which may be negative: round(1250, −2)
 // is 1300. A FLOAT is rounded by its exact value and stays a FLOAT.
 func (x Number) Round(decimals int) (Number, error) {
-	x = x.trusted()
 	switch {
 	case x.form == binary:
 		return x.roundFloat(decimals), nil
@@ -116,11 +110,6 @@ func (x Number) Round(decimals int) (Number, error) {
 	}
 	if x.form == decimal {
 		return x.roundDecimal(decimals)
-	}
-	if decimals >= 0 {
-		if n, ok := mulDiv(x.n, pow10[decimals], x.d); ok {
-			return Decimal(n, uint8(decimals)), nil
-		}
 	}
 	return roundRat(x.rat(), decimals)
 }

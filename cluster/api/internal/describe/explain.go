@@ -3,7 +3,6 @@ package describe
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -194,7 +193,6 @@ func (e *explainer) order() string {
 		}
 		by = append(by, e.q.Items[o.Item].Name+dir)
 	}
-	by = slices.Compact(by) // a quotient has two keys
 	if e.q.Limit < 0 {
 		return "sort by " + strings.Join(by, ", ")
 	}
