@@ -26,7 +26,7 @@ from harness import CACHE, HERE, Skipped, install, serve, tool
 CLIENTS = HERE / "pg"
 OLDEST_JDBC, NEWEST_JDBC = "42.2.29", "42.7.15"
 NODE_PACKAGES = ["pg@8.23.1", "playwright-core@1.64.1"]
-NODE_ORMS = ["pg@8.23.1", "prisma@7.10.1", "@prisma/client@7.10.1", "@prisma/adapter-pg@7.10.1", "sequelize@6.37.8"]
+NODE_ORMS = ["pg@8.23.1", "prisma@7.10.1", "@prisma/client@7.10.1", "@prisma/adapter-pg@7.10.1", "sequelize@6.37.8", "typeorm@0.3.28"]
 TIMEOUT = 900  # seconds for one client; Superset takes minutes to set itself up
 CONTACTS = 500
 Settings = dict[str, str]
@@ -337,7 +337,7 @@ def main() -> int:
         **{driver: partial(check_python, driver) for driver in ["psycopg", "psycopg2", "SQLAlchemy", "asyncpg", "ADBC"]},
         **{library: partial(check_writes, library) for library in ["Django", "ORM psycopg", "ORM psycopg2", "to_sql psycopg", "to_sql psycopg2"]},
         "node-postgres": check_node,
-        **{library: partial(check_node_orm, library) for library in ["Prisma", "Sequelize"]},
+        **{library: partial(check_node_orm, library) for library in ["Prisma", "Sequelize", "TypeORM"]},
         "dbt": check_dbt,
         "pgx": check_pgx,
         **{f"pgJDBC {version}": partial(check_jdbc, version) for version in (OLDEST_JDBC, NEWEST_JDBC)},

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -116,7 +117,8 @@ func TestNothingGoesRoundThePolicy(t *testing.T) {
 	if got := matchesIn(t, "../*d/*.go", `(\.As\(api\.|(?:svc|service)\.Local\(\))`); len(got) > 0 {
 		t.Errorf("a frontend makes a session without Login: %q", got)
 	}
-	if got := matchesIn(t, "*.go", `(\.Rewrite)\(`); len(got) != 1 {
+	receivers := matchesIn(t, "*.go", `(\w*)\.Rewrite\(`)
+	if got := slices.DeleteFunc(receivers, func(name string) bool { return name == "ast" }); len(got) != 1 {
 		t.Errorf("%d calls of Node.Rewrite: all but one must go through Session.rewriteRows", len(got))
 	}
 }

@@ -25,53 +25,124 @@ type Checked struct {
 	Warnings  []diag.Warning // of what is legal but rarely meant
 	Stmt      ast.Stmt       // nil if it does not parse
 	Flat      ast.Stmt       // Stmt as it is bound, see bind.Flatten; Stmt itself if there is an error
+	// Dialect is that of Stmt. A printed tree has Muster's meaning, so in the other dialect Canonical is the portable form of a
+	// condition or its COUNT (see bind.Portable), and otherwise the text as it came.
+	Dialect ast.Dialect
 }
 
 // Check parses and binds a statement and runs nothing. What depends on data, such as whether a contact or a
 // file is there, is not looked at, and neither are the values of parameters.
 func (s *Session) Check(ctx context.Context, base, text string) Checked {
-	req := Request{Base: base, Text: text}
+	return s.CheckIn(ctx, base, text, ast.Muster)
+}
+
+// CheckIn is Check in a dialect.
+func (s *Session) CheckIn(ctx context.Context, base, text string, dialect ast.Dialect) Checked {
+	req := Request{Base: base, Text: text, Dialect: dialect}
 	ctx, memory, err := s.reserveForPlan(ctx, base, text, editedTokenBytes)
 	defer memory.close()
 	if err != nil {
 		return Checked{Err: s.userError(ctx, req, err)}
 	}
-	stmt, err := parse.Statement(text)
+	stmt, dialect, err := parse.StatementIn(text, dialect)
 	if err != nil {
 		return Checked{Err: s.userError(ctx, req, err)}
 	}
-	return s.check(ctx, req, stmt, print.Stmt(stmt))
+	return s.check(ctx, req, &parsed{stmt: stmt, dialect: dialect}, false)
 }
 
 // CheckCondition is Check for a condition alone. Stmt is its COUNT; the canonical text and all places are those of the condition.
 func (s *Session) CheckCondition(ctx context.Context, base, text string) Checked {
-	req := Request{Base: base, Text: text}
+	return s.CheckConditionIn(ctx, base, text, ast.Muster)
+}
+
+// CheckConditionIn is CheckCondition in a dialect.
+func (s *Session) CheckConditionIn(ctx context.Context, base, text string, dialect ast.Dialect) Checked {
+	req := Request{Base: base, Text: text, Dialect: dialect}
 	ctx, memory, err := s.reserveForPlan(ctx, base, text, editedTokenBytes)
 	defer memory.close()
 	if err != nil {
 		return Checked{Err: s.userError(ctx, req, err)}
 	}
-	where, err := parse.Condition(text)
+	where, err := parse.ConditionIn(text, dialect)
 	if err != nil {
 		return Checked{Err: s.userError(ctx, req, err)}
 	}
-	return s.check(ctx, req, &ast.Count{Where: where}, print.Expr(where))
+	t := &parsed{stmt: &ast.Count{Where: where}, dialect: dialect}
+	return s.check(ctx, req, t, true)
 }
 
-func (s *Session) check(ctx context.Context, req Request, stmt ast.Stmt, canonical string) Checked {
-	x := &execution{Session: s, planning: ctx, req: req}
+func (s *Session) check(ctx context.Context, req Request, t *parsed, isCondition bool) Checked {
+	stmt := t.stmt
+	x := &execution{Session: s, planning: ctx, req: req, tree: t}
 	err := x.admit(stmt)
+	if err == nil {
+		err = x.settleMeaning()
+		t = x.tree
+		stmt = t.stmt
+	}
 	if err == nil {
 		err = x.checkBinding(stmt)
 	}
-	c := Checked{Canonical: canonical, Err: s.userError(ctx, req, err), Stmt: stmt, Flat: stmt}
+	c := Checked{Err: s.userError(ctx, req, err), Stmt: stmt, Flat: stmt, Dialect: t.dialect}
 	// Only a statement that passed the access checks is linted, since warnings name parts of the schema.
 	if c.Err == nil {
-		t := &parsed{stmt: stmt}
-		c.Warnings = slices.Concat(x.lint(t).Warnings, x.foreseen)
-		c.Flat = x.flat(t)
+		c.Warnings = slices.Concat(x.inDialect(x.lint(t)), x.foreseen)
+		if t.dialect == ast.Muster {
+			c.Stmt = withStoredCondition(x, stmt)
+		}
+		c.Flat = x.flat(&parsed{stmt: c.Stmt})
 	}
+	c.Canonical = canonicalText(x, c, isCondition)
 	return c
+}
+
+// canonicalText returns the text of a checked statement, or only that of the condition of its COUNT.
+func canonicalText(x *execution, c Checked, isCondition bool) string {
+	count, isCount := c.Stmt.(*ast.Count)
+	sch, exists := x.node.FindSchema(x.req.Base)
+	switch {
+	case c.Dialect == ast.Muster && isCondition:
+		return print.Expr(count.Where)
+	case c.Dialect == ast.Muster:
+		return print.Stmt(c.Stmt)
+	case c.Err != nil || !exists || !isCount || count.Where == nil || count.AsOf != nil:
+		return x.req.Text
+	}
+	form, ok := bind.Portable(count.Where, sch, x.bindOptions(sch))
+	switch {
+	case !ok:
+		return x.req.Text
+	case isCondition:
+		return form.Text
+	}
+	return "COUNT " + form.Text
+}
+
+// withStoredCondition writes out the implicit casts in the condition of a COUNT, a segment or a campaign, as storing it does.
+func withStoredCondition(x *execution, stmt ast.Stmt) ast.Stmt {
+	sch, exists := x.node.FindSchema(x.req.Base)
+	stored := func(written ast.Expr) ast.Expr {
+		if written == nil || !exists {
+			return written
+		}
+		return bind.WithoutImplicitCasts(written, sch, x.bindOptions(sch))
+	}
+	switch s := stmt.(type) {
+	case *ast.Count:
+		out := *s
+		out.Where = stored(s.Where)
+		return &out
+	case *ast.CreateSegment:
+		out := *s
+		out.Where = stored(s.Where)
+		return &out
+	case *ast.CreateCampaign:
+		out := *s
+		out.Audience = stored(s.Audience)
+		return &out
+	}
+	return stmt
 }
 
 // checkBinding returns the error that binding a statement would give, without running it.
@@ -100,7 +171,7 @@ func (x *execution) checkBinding(stmt ast.Stmt) error {
 // checkAccessWithSamples returns the refusal that a statement gets for its caller's roles, whatever the values of its parameters are. It
 // binds the statement with sample values.
 func (x *execution) checkAccessWithSamples(stmt ast.Stmt, sch *schema.Schema, check checkFunc[ast.Stmt]) error {
-	trial := &execution{Session: x.Session, planning: x.planning, req: x.req, admitted: x.admitted, rule: x.rule}
+	trial := &execution{Session: x.Session, planning: x.planning, req: x.req, tree: x.tree, admitted: x.admitted, rule: x.rule}
 	trial.req.Params = bind.Samples(stmt, x.node.Clock(sch))
 	opt := trial.bindOptions(sch)
 	opt.Types = map[ast.Span]plan.Type{}

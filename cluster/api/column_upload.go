@@ -86,6 +86,11 @@ func textsOf(b *tabular.Batch, col *tabular.Column) (*change.Column, error) {
 	if len(bad) > 0 {
 		return nil, badRowError(tabular.RowError{Row: b.Row[bad[0].Row], Line: b.Line[bad[0].Row], Reason: bad[0].Reason})
 	}
+	for i := 0; b.HasHalvedTexts() && col.Untyped && i < b.Rows; i++ {
+		if err := b.CheckWhole(col.Texts.At(i)); err != nil {
+			return nil, badRowError(tabular.RowError{Row: b.Row[i], Line: b.Line[i], Reason: err.Error()})
+		}
+	}
 	return &cells, nil
 }
 

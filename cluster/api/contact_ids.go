@@ -9,7 +9,6 @@ import (
 	"github.com/musterdb/muster/cluster/api/internal/contactids"
 	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/query/ast"
-	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
@@ -94,15 +93,15 @@ func withStoredIDs(ctx context.Context, x *execution, t *parsed) (*parsed, error
 		found.warn(x)
 	}
 	// Other executions may share the tree.
-	stmt, dialect, err := parse.StatementIn(x.req.Text, t.dialect)
+	t, err = parseAgain(x, t.trees)
 	if err != nil {
 		return nil, err
 	}
-	x.req.Params = contactids.Replace(stmt, contactids.Find(stmt, sch), x.req.Params, found.of)
-	if erasure, deletes := stmt.(*ast.DeleteContact); deletes && erasure.Now {
+	x.req.Params = contactids.Replace(t.stmt, contactids.Find(t.stmt, sch), x.req.Params, found.of)
+	if erasure, deletes := t.stmt.(*ast.DeleteContact); deletes && erasure.Now {
 		eraseAlso(erasure, found.absent)
 	}
-	x.tree = &parsed{stmt: stmt, dialect: dialect}
+	x.tree = t
 	return x.tree, nil
 }
 

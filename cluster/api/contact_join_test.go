@@ -74,7 +74,7 @@ func TestJoinTellsRowsOfNullsFromMissingRows(t *testing.T) {
 		SELECT b.sku, p.sku AS known FROM buy b LEFT JOIN products p ON p.sku = b.sku ORDER BY 1 => p | p; q | q; r | null
 		DELETE LOOKUP products 'q'
 		SELECT sum(amount) FROM buy JOIN products USING (sku) => 1
-		CREATE SEGMENT known AS id IN (SELECT contact FROM buy JOIN products USING (sku)) => UNKNOWN_NAME
+		CREATE SEGMENT known AS id IN (SELECT contact FROM buy JOIN products USING (sku))
 		CREATE LIVE SEGMENT branded AS id IN (SELECT contact FROM buy JOIN products USING (sku) WHERE brand = 'x')
 		COUNT IN SEGMENT branded => 1`)
 }

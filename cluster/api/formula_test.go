@@ -71,7 +71,7 @@ func TestNobodySeesAFormula(t *testing.T) {
 		"COUNT left(plan, score) = 'p'":                "left takes a whole number here; score is FLOAT",
 		"COUNT left(plan) = 'p'":                       "these are not the arguments of left",
 		"COUNT week(age) = 1":                          "week takes DATE or TIMESTAMP; age is INT",
-		"COUNT instr(plan, email) = 1":                 "instr takes a fixed text here",
+		"COUNT ends_with(plan, email)":                 "ends_with takes a fixed text here",
 		"COUNT if(age > 1, plan, age) = 1":             "if cannot be computed of these",
 		"COUNT week('soon') = 1":                       "'soon' is not a date",
 		"COUNT count_if(age > 1) > 1":                  "count_if(age > 1) is an aggregate over rows",

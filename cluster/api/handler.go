@@ -95,6 +95,11 @@ func (x *execution) dispatch(ctx context.Context, stmt ast.Stmt) error {
 		return run(x, ctx, stmt)
 	}
 	// A definition is stored as it was written, and every node must be able to bind that text.
+	if hasExpression(stmt, bind.IsBorrowed) {
+		if err := x.node.NeedVersion(catalog.VersionOfBorrowedForms); err != nil {
+			return err
+		}
+	}
 	if hasNewFormula(stmt) {
 		if err := x.node.NeedVersion(catalog.VersionOfFormulas); err != nil {
 			return err
@@ -107,11 +112,17 @@ func (x *execution) dispatch(ctx context.Context, stmt ast.Stmt) error {
 	return x.unlessSatisfied(ctx, stmt, run)
 }
 
-func hasNewFormula(stmt ast.Stmt) (found bool) {
+func hasNewFormula(stmt ast.Stmt) bool {
+	return hasExpression(stmt, func(x ast.Expr) bool {
+		call, isCall := x.(*ast.Call)
+		return isCall && formula.IsNew(call)
+	})
+}
+
+func hasExpression(stmt ast.Stmt, matches func(ast.Expr) bool) (found bool) {
 	for _, x := range ast.Expressions(stmt) {
 		ast.Walk(x, func(x ast.Expr) bool {
-			call, isCall := x.(*ast.Call)
-			found = found || isCall && formula.IsNew(call)
+			found = found || matches(x)
 			return !found
 		})
 	}

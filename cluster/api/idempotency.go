@@ -36,6 +36,9 @@ func (x *execution) idempotentBatch(sch *schema.Schema) node.Batch {
 		v := x.req.Params[name]
 		fmt.Fprintf(h, " %+q %d %d %d %x %+q %+q", name, v.Kind, v.Scale, v.I, v.F, v.S, v.Set)
 	}
+	if x.tree != nil && x.tree.trees != nil {
+		fmt.Fprintf(h, " %+q", x.tree.trees)
+	}
 	return node.Batch{Producer: sch.Scoped(command.ProducerID(h.Sum(nil))), Purpose: command.ForKey}
 }
 

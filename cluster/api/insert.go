@@ -3,8 +3,10 @@ package api
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
@@ -87,6 +89,8 @@ func (x *execution) insert(ctx context.Context, stmt *ast.Insert) error {
 	}
 	store := in.create
 	switch {
+	case in.keepsEvents():
+		store = in.createOrKeep
 	case write.ComputesUpdates(in.conflict):
 		store = in.createOrCompute
 	case in.conflict != nil && len(in.conflict.Set) > 0:
@@ -203,7 +207,7 @@ func (in *insertion) create(ctx context.Context) (created []keyedRow, err error)
 			created = append(created, row)
 			taken[row.key] = !t.HasEvents() || row.key[1] != ""
 		case in.conflict == nil:
-			return nil, duplicateKey(in.bound.RowSpan(i), "a stored or an earlier row has this key; nothing was stored")
+			return nil, in.namingKey(i, duplicateKey(in.bound.RowSpan(i), "a stored or an earlier row has this key; nothing was stored"))
 		case t.HasEvents():
 			in.written.Duplicates++
 		}
@@ -213,7 +217,11 @@ func (in *insertion) create(ctx context.Context) (created []keyedRow, err error)
 	case err != nil || skipped == 0:
 		return created, err
 	case in.conflict == nil:
-		return nil, duplicateKey(diag.Span{}, phrase.Counted(skipped, "row")+" had the key of a stored one")
+		refusal := duplicateKey(diag.Span{}, phrase.Counted(skipped, "row")+" had the key of a stored one")
+		if skipped < uint64(len(created)) { // the tables do not say which
+			return nil, refusal
+		}
+		return nil, in.namingKey(0, refusal)
 	case in.returning != nil && skipped < uint64(len(created)):
 		return nil, concurrentWrite()
 	}
@@ -228,16 +236,72 @@ func duplicateKey(at diag.Span, what string) *diag.Error {
 	return diag.New(diag.Exists, at, "%s", what).WithHint("give each key once, or add ON CONFLICT DO NOTHING").Because(diag.DuplicateKey)
 }
 
+// namingKey adds the key of a row to an error, in PostgreSQL's words, from which ORMs read the columns. The values are the caller's
+// own, or come from a query that reads nothing masked.
+func (in *insertion) namingKey(row int, e *diag.Error) *diag.Error {
+	var columns, values []string
+	for _, column := range in.bound.UniqueKey() {
+		position := in.bound.Position(column)
+		if position < 0 {
+			return e
+		}
+		value := in.values[row][position]
+		text := bind.ValueText(value)
+		if value.Kind == schema.KindKey { // only its hash is left
+			text = fmt.Sprintf("%016x", uint64(value.I))
+		}
+		columns = append(columns, phrase.WholeName(column))
+		values = append(values, text)
+	}
+	e.Detail = fmt.Sprintf("Key (%s)=(%s) already exists.", strings.Join(columns, ", "), strings.Join(values, ", "))
+	return e
+}
+
 // checkDistinctKeys refuses a DO UPDATE that would change one row twice.
 func (in *insertion) checkDistinctKeys() error {
 	seen := make(map[rowKey]bool, len(in.rows))
 	for i, row := range in.rows {
-		if seen[row.key] {
+		if seen[row.key] && (!in.bound.HasEvents() || row.key[1] != "") {
 			return duplicateKey(in.bound.RowSpan(i), "an earlier row has this key; nothing was stored").WithSQLState(diag.CardinalityViolation)
 		}
 		seen[row.key] = true
 	}
 	return nil
+}
+
+// keepsEvents says whether the statement has a DO UPDATE of events, which can only leave them as they are.
+func (in *insertion) keepsEvents() bool {
+	return in.bound.HasEvents() && in.conflict != nil && len(in.conflict.Set) > 0
+}
+
+// createOrKeep runs such a statement, and returns all its rows. The shards skip the events that they have.
+func (in *insertion) createOrKeep(ctx context.Context) ([]keyedRow, error) {
+	if err := in.checkDistinctKeys(); err != nil {
+		return nil, err
+	}
+	_, err := in.writeRows(ctx, in.bound.Target, rowWrites{created: in.rows})
+	return in.rows, err
+}
+
+// showStoredEvents replaces the values in shown, which has a row for each inserted event, by those of the stored event with its key.
+func (in *insertion) showStoredEvents(ctx context.Context, shown [][]schema.Value) error {
+	sch := in.bound.Schema
+	q, err := in.planWriteQuery(in.bound.SelectReturned(firstKeys(in.rows)), sch, in.bindOptions(sch))
+	if err != nil {
+		return err
+	}
+	positions := make(map[rowKey]int, len(in.rows))
+	for i, row := range in.rows {
+		positions[row.key] = i
+	}
+	return in.scanRows(ctx, q, func(row []schema.Value) error {
+		i, isInserted := positions[rowKey{row[0].S, eventKey(row[1].I)}]
+		if !isInserted {
+			return nil
+		}
+		shown[i] = row[2:]
+		return in.holdValues(row)
+	})
 }
 
 // createOrOverwrite runs a DO UPDATE that reads no stored values.
@@ -369,7 +433,13 @@ func (in *insertion) answer(ctx context.Context, stored []keyedRow) (err error) 
 		message += "; " + phrase.Counted(n, "event") + " had an id that was stored already"
 	}
 	if in.returning != nil && in.bound.HasEvents() {
-		return in.answerReturned(in.returning, returnedEvents(stored, in.bound.Returned), message)
+		shown := returnedEvents(stored, in.bound.Returned)
+		if in.keepsEvents() && in.written.Duplicates > 0 {
+			if err := in.showStoredEvents(ctx, shown); err != nil {
+				return err
+			}
+		}
+		return in.answerReturned(in.returning, shown, message)
 	}
 	shown, err := in.readReturned(ctx, in.returning, stored)
 	if err != nil {

@@ -33,6 +33,10 @@ func conditionalHandler[S ast.Stmt, Plan any](rule policy.Rule, bindScan func(*e
 			}
 			_, choice, err = relational.Choose(stmt, func() (Plan, error) { return bindScan(x, stmt, sch, opt) })
 			if !choice.NeedsOperators() {
+				if err == nil {
+					changed.Items = []ast.Item{{X: &ast.Literal{Kind: ast.LitInt, Text: "1"}}}
+					err = relational.CheckDropped(x.planning, changed, changed, sch, opt)
+				}
 				return nil, err
 			}
 			if opt.Dialect == ast.Muster {

@@ -68,6 +68,10 @@ func TestManual(t *testing.T) {
 			} else if got != strings.ReplaceAll(e.Answer, `"`, `""`) {
 				t.Errorf("%s: %s is %s, the manual says %s", e.Name, e.Example, got, e.Answer)
 			}
+			// Only this function is one that PostgreSQL defines otherwise, and that its dialect lacks.
+			if _, err := asCSVInDialect(s, ast.PostgreSQL, section.Query(e)); err != nil && e.Name != "regexp_matches" {
+				t.Errorf("%s in the dialect postgresql: %v", e.Example, err)
+			}
 		}
 	}
 	for _, words := range []string{

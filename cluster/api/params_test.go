@@ -103,7 +103,6 @@ func TestParametersInStatements(t *testing.T) {
 		{"COUNT DID buy WITHIN $one days", "holds the whole duration"},
 		{"COUNT DID buy WITHIN $absent", "no value for the parameter $absent"},
 		{"SELECT id FROM contacts LIMIT $minus", "LIMIT takes a whole number"},
-		{"CREATE SEGMENT e AS n IN $none", "the list is empty"},
 		{"CREATE SEGMENT e AS id IN $many", "with its values"},
 		{"COUNT id IN ($many, $many)", "more than 100000 values"},
 		{"COUNT ok" + strings.Repeat(" OR id IN $many", 17), "values together"},

@@ -18,7 +18,9 @@ import (
 type parsed struct {
 	stmt       ast.Stmt
 	flattened  atomic.Pointer[flattened]
-	dialect    ast.Dialect // in which it was parsed, and is bound
+	dialect    ast.Dialect       // in which it was parsed, and is bound
+	trees      map[string]string // the values of JSON $name with which it was parsed; see insertTrees
+	converted  bool              // settleMeaning has made it for one execution, and the text does not parse to it
 	linted     atomic.Pointer[linted]
 	pointQuery atomic.Pointer[pointQuery] // the cached plan, if the statement is a point query whose id is a parameter
 	auditText  atomic.Pointer[string]     // see forAudit

@@ -37,6 +37,8 @@ func (x *execution) warnOfDifference(w diag.Warning) {
 func (x *execution) namingDialect(w diag.Warning) diag.Warning {
 	advice := "this statement has Muster's meaning, whatever muster.dialect is"
 	switch {
+	case x.req.DialectIsFixed && takesDialect(x.tree.stmt):
+		advice = "PostgreSQL differs here: the parameter dialect=postgresql gives its answer, and dialect=muster turns this warning off"
 	case x.req.DialectIsFixed:
 		advice = "PostgreSQL differs here, and the parameter dialect=muster turns this warning off"
 	case takesDialect(x.tree.stmt):
@@ -68,7 +70,7 @@ func (x *execution) namingAcceptingDialect(err error) error {
 	}
 	advice := DialectAdvice
 	if canSetDialect := x.req.WarnOfDifferences && !x.req.DialectIsFixed; !canSetDialect {
-		advice = "use the dialect postgresql, which accepts this form: " + diag.ChoosingDialect
+		advice = "use the dialect postgresql, which accepts this form: " + diag.SettingDialect
 	}
 	return new(*known).WithHint("%s", phrase.JoinHints(known.Hint, advice))
 }

@@ -34,8 +34,8 @@ const (
 // of one-digit numbers.
 func weight(text string) int { return 64 * len(text) }
 
-// Prepared is a statement that is parsed once and run often. Its id is a hash of its owner, base and text. So preparing it again, after an
-// eviction or on another connection, gives the same id.
+// Prepared is a statement that is parsed once and run often. Its id is a hash of its owner, base, dialect and text. So preparing it again,
+// after an eviction or on another connection, gives the same id.
 type Prepared struct {
 	ID     string   `json:"id"`
 	Base   string   `json:"base,omitempty"`
@@ -46,9 +46,10 @@ type Prepared struct {
 	// are no rows.
 	Schema *arrow.Schema `json:"-"`
 
-	tree   *parsed // nil if the text is too long
-	secret bool    // the text may have a password
-	owner  string  // Session.Principal; no other caller can see the statement
+	tree    *parsed     // nil if the text is too long
+	secret  bool        // the text may have a password
+	owner   string      // Session.Principal; no other caller can see the statement
+	dialect ast.Dialect // of the request that prepared it
 }
 
 // preparedCache holds the prepared statements of all callers. It is safe for concurrent use.
@@ -70,26 +71,32 @@ func (s *Session) Prepare(base, text string) (Prepared, error) {
 
 // PrepareContext is Prepare that ends with its context.
 func (s *Session) PrepareContext(ctx context.Context, base, text string) (Prepared, error) {
+	return s.PrepareIn(ctx, base, text, ast.Muster)
+}
+
+// PrepareIn is PrepareContext in a dialect, which the statement keeps.
+func (s *Session) PrepareIn(ctx context.Context, base, text string, dialect ast.Dialect) (Prepared, error) {
 	ctx, memory, err := s.reserveForPlan(ctx, base, text, parsedTokenBytes)
 	defer memory.close()
 	if err != nil {
 		return Prepared{}, err
 	}
-	stmt, err := parse.Statement(text)
+	stmt, own, err := parse.StatementIn(text, dialect)
 	if err != nil {
 		return Prepared{}, err
 	}
+	tree := &parsed{stmt: stmt, dialect: own}
 	names := append([]string{}, bind.Parameters(stmt)...) // an empty list, not null
 	// Only the syntax tree is cached. Each execution binds and authorises the statement again.
-	answers, err := s.tryBind(ctx, base, stmt, names)
+	answers, err := s.tryBind(ctx, base, tree, names)
 	if err != nil {
 		return Prepared{}, s.userError(ctx, Request{Text: text}, err)
 	}
 	owner := s.Principal()
-	sum := xxh3.HashString128(owner + base + "\x00" + text).Bytes()
-	made := &Prepared{ID: hex.EncodeToString(sum[:]), Base: base, Text: text, Params: names, secret: changesPrincipal(stmt), owner: owner}
+	sum := xxh3.HashString128(owner + base + string(rune(dialect)) + text).Bytes()
+	made := &Prepared{ID: hex.EncodeToString(sum[:]), Base: base, Text: text, Params: names, secret: changesPrincipal(stmt), owner: owner, dialect: dialect}
 	if len(text) <= maxPreparedTree {
-		made.tree = &parsed{stmt: stmt}
+		made.tree = tree
 	}
 	p, err := s.prepared.put(s.quotaOwner(base), made)
 	if err != nil {
@@ -101,7 +108,8 @@ func (s *Session) PrepareContext(ctx context.Context, base, text string) (Prepar
 }
 
 // tryBind binds a statement with null for each parameter, and returns the schema of its answer, or nil if that is not known.
-func (s *Session) tryBind(ctx context.Context, base string, stmt ast.Stmt, params []string) (*arrow.Schema, error) {
+func (s *Session) tryBind(ctx context.Context, base string, t *parsed, params []string) (*arrow.Schema, error) {
+	stmt := t.stmt
 	x := &execution{Session: s, planning: ctx, req: Request{Base: base}}
 	if err := x.syncCatalog(ctx, stmt); err != nil {
 		return nil, err
@@ -118,6 +126,7 @@ func (s *Session) tryBind(ctx context.Context, base string, stmt ast.Stmt, param
 		return nil, err
 	}
 	opt := bind.Options{Clock: s.node.Clock(sch), Params: map[string]schema.Value{}, Tables: s.node.Tables(sch), Budget: budgetOf(ctx)}
+	opt.Dialect = t.dialect
 	opt.Unnamed = lenient.Unnamed(stmt, sch)
 	for _, name := range params {
 		opt.Params[name] = schema.Value{}
@@ -131,7 +140,7 @@ func (s *Session) tryBind(ctx context.Context, base string, stmt ast.Stmt, param
 	var known *diag.Error
 	switch {
 	case err == nil && planned.Query != nil:
-		return answerSchemaOf((&parsed{stmt: stmt}).flat(sch), planned.Query, params), nil
+		return answerSchemaOf(t.flat(sch), planned.Query, params), nil
 	case err == nil && planned.Tree != nil && len(params) == 0:
 		return operator.AnswerSchema(planned.Tree), nil
 	// An unknown name and a refusal hold whatever the values are. Other errors may be caused by the nulls, and are left to the execution.
@@ -165,6 +174,11 @@ func (s *Session) Execute(ctx context.Context, id string, req Request, to Sink) 
 	if err != nil {
 		return Stats{}, err
 	}
+	if req.Dialect == ast.PostgreSQL && p.dialect != ast.PostgreSQL {
+		return Stats{}, diag.New(diag.Invalid, diag.Span{}, "the statement was prepared in the dialect muster, and keeps it").
+			WithHint("prepare it with dialect=postgresql")
+	}
+	req.Dialect = p.dialect
 	req.Base = p.Base
 	req.Text = p.Text
 	if p.tree == nil {

@@ -88,9 +88,6 @@ func (s *Session) columnsOf(ctx context.Context, stmt ast.Stmt, sch *schema.Sche
 // answerWithOperators runs a tree of operators.
 func (x *execution) answerWithOperators(ctx context.Context, tree *relational.Plan, sch *schema.Schema) error {
 	x.clock = tree.Clock
-	for _, w := range tree.Warnings() {
-		x.addWarning(w)
-	}
 	// The length of the answer is not known beforehand, so the sink buffers it until a refusal can no longer come.
 	if to, ok := x.to.Sink.(Holder); ok && !x.policy(sch).Roles.Has(auth.Export) {
 		to.HoldBack()

@@ -81,7 +81,7 @@ func TestSelectsOverSeveralPieces(t *testing.T) {
 		SELECT a.sku, a.sku FROM buy a JOIN buy b ON a.amount = b.amount => INVALID
 		SELECT 1 FROM products, products => INVALID
 		SELECT p.nothing FROM products p => UNKNOWN_NAME
-		SELECT price, count(*) FROM products GROUP BY sku => INVALID
+		SELECT price, count(*) FROM products GROUP BY sku => 10 | 1; 7 | 1
 		SELECT (SELECT count(*) FROM buy WHERE amount = price) FROM products GROUP BY sku => INVALID
 		SELECT DISTINCT sku FROM products ORDER BY price => INVALID
 		SELECT sku FROM buy UNION SELECT price FROM products => TYPE_MISMATCH

@@ -150,14 +150,15 @@ type Request struct {
 	// Interrupt, if not nil, is called from another goroutine when the statement is killed or times out. It must end a blocked call of the
 	// sink.
 	Interrupt func()
-	// Dialect says whose meaning a query, an UPDATE or a DELETE FROM has. Prepared statements and all others have Muster's.
+	// Dialect says whose meaning a query, an UPDATE or a DELETE FROM has. All others have Muster's, and a prepared statement
+	// keeps its own.
 	Dialect ast.Dialect
 	// Zone is the time zone in which those same statements are asked; nil: the base's.
 	Zone *calendar.Zone
 	// WarnOfDifferences is for a caller who may expect what PostgreSQL computes. It turns on a warning wherever Muster's dialect computes
 	// something else.
 	WarnOfDifferences bool
-	// DialectIsFixed says that the caller's protocol cannot choose a dialect, which hints then take into account.
+	// DialectIsFixed says that the caller's protocol has no SET muster.dialect, which hints then take into account.
 	DialectIsFixed bool
 }
 
@@ -234,6 +235,10 @@ func (x *execution) execute(ctx context.Context, t *parsed) (err error) {
 		}
 	}
 	x.tree = t
+	if err := insertTrees(x, memory); err != nil {
+		return err
+	}
+	t = x.tree
 	// Parsing cannot be interrupted, and may have taken seconds.
 	if err := context.Cause(ctx); err != nil && len(x.req.Text) > maxCachedTextBytes {
 		return err
@@ -256,9 +261,10 @@ func (x *execution) execute(ctx context.Context, t *parsed) (err error) {
 		defer x.cancelOnRevocation(x.status.cancel, x.statementTime())()
 	}
 	// Warnings may name what the schema has, so they come after the access check.
-	if err := x.refuseSecondMeaning(t); err != nil {
+	if err := x.settleMeaning(); err != nil {
 		return err
 	}
+	t = x.tree
 	x.lintAndWarn(ctx, t)
 	if err := x.checkIdempotencyKey(t.stmt); err != nil {
 		return err

@@ -107,7 +107,11 @@ func (s *Session) Signature(ctx context.Context, req Request) (Signature, error)
 		return Signature{}, err
 	}
 	req.WarnOfDifferences = false
-	sig, err := (&execution{Session: s, planning: ctx, req: req, tree: t}).admittedSignature(ctx, t.stmt, nil)
+	x := &execution{Session: s, planning: ctx, req: req, tree: t}
+	if err := insertTrees(x, memory); err != nil {
+		return Signature{}, s.userError(ctx, req, err)
+	}
+	sig, err := x.admittedSignature(ctx, x.tree.stmt, nil)
 	return sig, s.userError(ctx, req, err)
 }
 
@@ -182,6 +186,9 @@ func (s *Session) SignatureAssuming(ctx context.Context, req Request, examples m
 		}
 	}
 	maps.Copy(x.req.Params, req.Params)
+	for _, tree := range ast.TreeParams(t.stmt) { // it is described as any condition
+		x.req.Params[tree.Name] = schema.Value{}
+	}
 	types := map[ast.Span]plan.Type{}
 	sig, err := x.admittedSignature(ctx, t.stmt, types)
 	// The columns of some SHOWs depend on the base and the caller. Running one changes nothing, so that is how they are learnt.

@@ -1,22 +1,25 @@
 package api
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/lex"
+	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
 
 // Definitions and sends always have Muster's meaning and the base's time zone. A caller in the dialect postgresql counts an audience with
-// one text and then sends to it with the same, so these statements are refused where the two would choose different contacts.
+// one text and then sends to it with the same, so where the two would choose different contacts, the condition is converted or refused.
 
-// refuseSecondMeaning returns the error of such a statement.
-func (x *execution) refuseSecondMeaning(t *parsed) error {
+// settleMeaning gives the execution of such a statement a tree with one meaning, or returns its refusal.
+func (x *execution) settleMeaning() error {
+	t := x.tree
 	if x.req.Dialect != ast.PostgreSQL || !definesOrSends(t.stmt) {
 		return nil
 	}
@@ -25,8 +28,23 @@ func (x *execution) refuseSecondMeaning(t *parsed) error {
 		return err
 	}
 	found := x.differencesOf(t, sch)
+	if forms := portableForms(x, sch, found); len(forms) > 0 {
+		x.tree = &parsed{stmt: ast.Rewrite(t.stmt, func(root ast.Expr) ast.Expr { return forms[root] }), trees: t.trees, converted: true}
+		// In lower case, a name may be one that the caller must not read.
+		x.admitted = x.tree.stmt
+		if err := x.policy(sch).Mask.CheckStatement(x.admitted); err != nil {
+			return err
+		}
+		found = x.differencesOf(x.tree, sch)
+		for _, form := range forms {
+			found = slices.DeleteFunc(found, isAbout(form))
+		}
+	}
+	// Stored texts are printed without quotes, so a name that fits two attributes may mean either.
 	for _, root := range ast.Expressions(x.flat(t)) {
 		found = append(found, foldedNames(root, sch)...)
+	}
+	for _, root := range ast.Expressions(x.flat(x.tree)) {
 		if x.dependsOnZone(root, sch) {
 			found = append(found, diag.Warning{Span: root.Span(), Msg: "days and hours are those of the base's time zone", Hint: "SET TIME ZONE to the base's"})
 		}
@@ -35,7 +53,7 @@ func (x *execution) refuseSecondMeaning(t *parsed) error {
 		return nil
 	}
 	return diag.New(diag.Invalid, found[0].Span, "this would not mean what it does in a query on this connection: here, %s", found[0].Msg).
-		WithHint("%s", phrase.JoinHints(found[0].Hint, "or SET muster.dialect = 'muster' for both"))
+		WithHint("%s", phrase.JoinHints(found[0].Hint, "SET muster.dialect = 'muster' for both"))
 }
 
 func definesOrSends(stmt ast.Stmt) bool {
@@ -45,6 +63,59 @@ func definesOrSends(stmt ast.Stmt) bool {
 		return true
 	}
 	return false
+}
+
+// portableForms converts those conditions of a statement that have a difference, or that Muster's dialect refuses. It leaves out the
+// ones that have no portable form.
+func portableForms(x *execution, sch *schema.Schema, differences []diag.Warning) map[ast.Expr]ast.Expr {
+	written := convertible(x.tree.stmt)
+	reread, err := parse.AsPostgreSQL(x.req.Text, x.tree.trees)
+	meant := convertible(reread)
+	if err != nil || len(meant) != len(written) {
+		return nil
+	}
+	opt := x.bindOptions(sch)
+	opt.Differs = nil
+	inSession := opt
+	inSession.Zone = x.req.Zone
+	forms := map[ast.Expr]ast.Expr{}
+	for i, root := range written {
+		_, err := bind.Rows(bind.ContactsTable, conditionOn(root), sch, opt)
+		if err == nil && !slices.ContainsFunc(differences, isAbout(root)) {
+			continue
+		}
+		if form, ok := bind.Portable(meant[i], sch, inSession); ok {
+			forms[root] = form.Tree
+		}
+	}
+	return forms
+}
+
+// convertible returns the expressions of a statement that a query on contacts could have in the same words.
+func convertible(stmt ast.Stmt) (roots []ast.Expr) {
+	switch s := stmt.(type) {
+	case *ast.CreateSegment:
+		roots = append(roots, s.Where)
+	case *ast.CreateCampaign:
+		roots = append(roots, s.Audience)
+	case *ast.AlterCampaign:
+		roots = append(roots, s.Audience)
+	case *ast.TrackContacts:
+		roots = append(roots, s.Where)
+	case *ast.CreateValue:
+		roots = append(roots, s.X)
+	case *ast.CreateWaterfall:
+		for _, part := range s.Parts {
+			roots = append(roots, part.Where)
+		}
+	}
+	return slices.DeleteFunc(roots, func(root ast.Expr) bool { return root == nil })
+}
+
+// isAbout returns a test of whether a warning begins inside an expression.
+func isAbout(root ast.Expr) func(diag.Warning) bool {
+	at := root.Span()
+	return func(w diag.Warning) bool { return at.Start <= w.Span.Start && w.Span.Start < at.End }
 }
 
 // differencesOf binds a statement, and returns the places at which PostgreSQL computes another result.
@@ -60,7 +131,53 @@ func (x *execution) differencesOf(t *parsed, sch *schema.Schema) (found []diag.W
 			_, _ = bind.Rows(bind.ContactsTable, conditionOn(root), sch, opt)
 		}
 	}
+	counted := countedInDays(t.stmt)
+	found = slices.DeleteFunc(found, func(w diag.Warning) bool { return bind.IsOfDateDifference(w) && counted[w.Span] })
 	return append(found, x.lint(t).Differences...)
+}
+
+// countedInDays returns the places of the subtractions at which a difference of DATEs is a number of days in both dialects.
+func countedInDays(stmt ast.Stmt) map[ast.Span]bool {
+	places := map[ast.Span]bool{}
+	for _, root := range ast.Expressions(stmt) {
+		ast.Walk(root, func(x ast.Expr) bool {
+			for _, operand := range operandsInDays(x) {
+				if difference, ok := ast.Bare(operand).(*ast.Binary); ok && difference.Op == ast.OpSub {
+					places[difference.Span()] = true
+				}
+			}
+			return true
+		})
+	}
+	return places
+}
+
+// operandsInDays returns the operands that a node compares, rounds, casts to a number or divides by a duration.
+func operandsInDays(x ast.Expr) []ast.Expr {
+	switch x := x.(type) {
+	case *ast.Binary:
+		unit, isLiteral := x.Y.(*ast.Literal)
+		if ast.OpEq <= x.Op && x.Op <= ast.OpGe || x.Op == ast.OpDiv && isLiteral && unit.Kind == ast.LitDuration {
+			return []ast.Expr{x.X, x.Y}
+		}
+	case *ast.IsDistinct:
+		return []ast.Expr{x.X, x.Y}
+	case *ast.IsNull:
+		return []ast.Expr{x.X}
+	case *ast.Between:
+		return []ast.Expr{x.X, x.Lo, x.Hi}
+	case *ast.In:
+		return append([]ast.Expr{x.X}, x.Values...)
+	case *ast.TryCast:
+		if slices.Contains([]string{"INT", "DECIMAL", "FLOAT"}, x.Type.Name) {
+			return []ast.Expr{x.X}
+		}
+	case *ast.Call:
+		if ast.CallOf(x, "round", "floor", "ceil") != nil {
+			return x.Args
+		}
+	}
+	return nil
 }
 
 // foldedNames finds the names that are those of another attribute in lower case.

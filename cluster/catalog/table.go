@@ -32,6 +32,7 @@ type Tables struct {
 	beforeChoices     bool
 	anyEventHasMails  bool
 	onlyPlainIntegers bool
+	roundsAddends     bool
 }
 
 // Tables returns the rows of a base's look-ups and lists as they are now.
@@ -43,7 +44,17 @@ func (c *Catalog) Tables(sch *schema.Schema) Tables {
 
 func (c *Catalog) tablesOf(sch *schema.Schema) Tables {
 	v := c.st.Cluster
-	return Tables{c.rows[sch.Base], sch, c, v < VersionOfRounding, v < VersionOfIdentity, v < VersionOfChoices, v < VersionOfMailProperties, v < VersionOfSpellings}
+	return Tables{
+		rows:              c.rows[sch.Base],
+		sch:               sch,
+		catalog:           c,
+		exactBesideFloat:  v < VersionOfRounding,
+		beforeIdentity:    v < VersionOfIdentity,
+		beforeChoices:     v < VersionOfChoices,
+		anyEventHasMails:  v < VersionOfMailProperties,
+		onlyPlainIntegers: v < VersionOfSpellings,
+		roundsAddends:     v < VersionOfQuotients,
+	}
 }
 
 // OnlyAddressesRefuse says that the tables are of a moment before VersionOfChoices.
@@ -67,9 +78,22 @@ func (t Tables) BeforeRounding() Tables {
 // OnlyPlainIntegers says that the tables are of a moment before VersionOfSpellings.
 func (t Tables) OnlyPlainIntegers() bool { return t.onlyPlainIntegers }
 
+// KeysOnlyInQueries says that the tables are of a moment before VersionOfSpellings, from which on a stored condition can read the key
+// column of a look-up.
+func (t Tables) KeysOnlyInQueries() bool { return t.onlyPlainIntegers }
+
 // BeforeSpellings returns the same tables as of a moment before VersionOfSpellings.
 func (t Tables) BeforeSpellings() Tables {
 	t.onlyPlainIntegers = true
+	return t
+}
+
+// RoundsAddends says that the tables are of a moment before VersionOfQuotients.
+func (t Tables) RoundsAddends() bool { return t.roundsAddends }
+
+// BeforeQuotients returns the same tables as of a moment before VersionOfQuotients.
+func (t Tables) BeforeQuotients() Tables {
+	t.roundsAddends = true
 	return t
 }
 

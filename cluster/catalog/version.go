@@ -134,8 +134,15 @@ const VersionOfEventChecks = 13
 // VersionOfSpellings is the first version of the cluster under which 11 and 11.0 find each other as ids and keys.
 const VersionOfSpellings = 13
 
+// VersionOfQuotients is the first version of the cluster whose aggregates take quotients without rounding them, and whose nodes know
+// approximate quotients.
+const VersionOfQuotients = 13
+
 // VersionOfFolderColumns is the first version of the cluster whose programs know schema.Form.FromFolder.
 const VersionOfFolderColumns = 13
+
+// VersionOfBorrowedForms is the first version of the cluster under which a definition may have a node of which bind.IsBorrowed is true.
+const VersionOfBorrowedForms = 13
 
 // VersionOfOrder is the first version of the cluster with the order of messages, tombstones and suppressions.
 const VersionOfOrder = 6

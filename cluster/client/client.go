@@ -22,6 +22,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/cluster/protocol"
+	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/write/field"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -98,6 +99,8 @@ type Statement struct {
 	// Params are the values of $name and $1, by name without $: text, bool, nil, json.Number and other numbers,
 	// []string for a SET.
 	Params map[string]any
+	// Dialect says whose meaning the text has where Muster and PostgreSQL differ.
+	Dialect ast.Dialect
 }
 
 // Query carries out a statement without parameters. Format is json, ndjson, csv, arrow, parquet or markdown.
@@ -107,7 +110,7 @@ func (c *Client) Query(ctx context.Context, base, statement, format string) (*An
 
 // Ask carries out a statement.
 func (c *Client) Ask(ctx context.Context, s Statement, format string) (*Answer, error) {
-	path := "/v1/query?" + url.Values{"base": {s.Base}, "format": {format}, "dialect": {"muster"}}.Encode()
+	path := "/v1/query?" + url.Values{"base": {s.Base}, "format": {format}, "dialect": {s.Dialect.String()}}.Encode()
 	contentType, body := "text/plain; charset=utf-8", []byte(s.Text)
 	if len(s.Params) > 0 {
 		var err error
@@ -118,7 +121,7 @@ func (c *Client) Ask(ctx context.Context, s Statement, format string) (*Answer, 
 	}
 	r := newRequest(http.MethodPost, path, contentType, bytes.NewReader(body))
 	if len(c.servers) > 1 {
-		r.prepareFailover(s.Text)
+		r.prepareFailover(s)
 	}
 	resp, err := c.send(ctx, r)
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/url"
+	"slices"
 )
 
 // Candidate is something that can stand at the cursor of a statement.
@@ -61,4 +62,13 @@ func (a *Answer) Warnings() []string {
 		return nil
 	}
 	return a.header.Values("Muster-Warning")
+}
+
+// ExportWarnings returns what to tell beside Warnings if the answer is written to a file, such as the unit of a duration.
+func (a *Answer) ExportWarnings() []string {
+	if a.header == nil {
+		return nil
+	}
+	all := slices.Clone(a.header.Values("Muster-Export-Warning"))
+	return slices.DeleteFunc(all, func(w string) bool { return slices.Contains(a.Warnings(), w) })
 }

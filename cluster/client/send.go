@@ -79,8 +79,8 @@ func repeatablePost(path, contentType string, body []byte) *request {
 }
 
 // prepareFailover lets a statement go to another server if it reads, doubles nothing, or takes effect once with a key.
-func (r *request) prepareFailover(statement string) {
-	stmt, err := parse.Statement(statement)
+func (r *request) prepareFailover(s Statement) {
+	stmt, _, err := parse.StatementIn(s.Text, s.Dialect)
 	if err != nil {
 		return
 	}

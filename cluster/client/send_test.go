@@ -58,7 +58,7 @@ func TestWhatIsSentAgain(t *testing.T) {
 		"DELETE CONTACT 'a'": {true, true}, "DROP SEGMENT a": {}, "UPSERT LOOKUP a 'k' (n = 1)": {}, "COUNT (": {},
 	} {
 		r := newRequest(http.MethodPost, "/v1/query", "", nil)
-		r.prepareFailover(statement)
+		r.prepareFailover(Statement{Text: statement})
 		if key := r.header.Get("Idempotency-Key") != ""; r.repeatable != want.repeatable || key != want.key {
 			t.Errorf("%s: repeatable %v, with a key %v; want %+v", statement, r.repeatable, key, want)
 		}

@@ -12,7 +12,8 @@ func TestDifferencesFromPostgreSQLAreWarnedOfAndCounted(t *testing.T) {
 	const query, count = "POST /v1/query?base=shop", `COUNT email NOT LIKE 'test\_%' AND age / 10 > 3`
 	wantAll(t, s.send(query, count, http.StatusOK), "a backslash in the pattern", "keeps its decimals", "PostgreSQL differs")
 	s.send(query+"&dialect=muster", count, http.StatusOK)
-	s.send(query+"&dialect=postgresql", count, http.StatusBadRequest)
-	wantAll(t, s.send(query, "SELECT ltrim(email) FROM contacts", http.StatusNotFound), "muster.dialect")
+	s.send(query+"&dialect=postgresql", count, http.StatusOK)
+	s.send(query+"&dialect=mysql", count, http.StatusBadRequest)
+	wantAll(t, s.send(query, "SELECT Email FROM contacts", http.StatusNotFound), "dialect=postgresql")
 	wantAll(t, s.metrics(), `muster_dialect_warnings_total{base="shop",user=""} 1`+"\n")
 }

@@ -60,12 +60,15 @@ func (a *answer) Warn(found []diag.Warning) { warn(a.w, found) }
 
 func warn(to http.ResponseWriter, found []diag.Warning) {
 	for _, w := range found {
-		text := w.Msg
-		if w.Hint != "" {
-			text += "; " + w.Hint
-		}
-		to.Header().Add("Muster-Warning", headerText(text))
+		to.Header().Add("Muster-Warning", warningText(w))
 	}
+}
+
+func warningText(w diag.Warning) string {
+	if w.Hint == "" {
+		return headerText(w.Msg)
+	}
+	return headerText(w.Msg + "; " + w.Hint)
 }
 
 // checkRequest has a statement or a condition.
@@ -74,7 +77,7 @@ type checkRequest struct {
 	Condition *string `json:"condition,omitempty"`
 }
 
-// checked has the forms of a text that parses, also if it has another error.
+// checked has the forms of a text that parses, also if it has another error. Trees and sentences exist only in Muster's dialect.
 type checked struct {
 	Canonical string           `json:"canonical"`
 	English   string           `json:"english,omitempty"`
@@ -97,15 +100,15 @@ func (s *server) check(w http.ResponseWriter, r *http.Request) {
 	case err != nil:
 		fail(w, err)
 	case in.Condition != nil:
-		writeJSON(w, http.StatusOK, checkedCondition(s.session(r).CheckCondition(r.Context(), in.Base, *in.Condition)))
+		writeJSON(w, http.StatusOK, checkedCondition(s.session(r).CheckConditionIn(r.Context(), in.Base, *in.Condition, in.dialect)))
 	default:
-		writeJSON(w, http.StatusOK, checkedStatement(s.session(r).Check(r.Context(), in.Base, in.Statement)))
+		writeJSON(w, http.StatusOK, checkedStatement(s.session(r).CheckIn(r.Context(), in.Base, in.Statement, in.dialect)))
 	}
 }
 
 func checkedStatement(c api.Checked) checked {
 	out := verdict(c)
-	if c.Stmt != nil {
+	if c.Stmt != nil && c.Dialect == ast.Muster {
 		out.English = english.Stmt(c.Flat)
 		out.Tree, _ = tree.EncodeStmt(c.Stmt) // what the parser makes has a tree
 	}
@@ -114,7 +117,7 @@ func checkedStatement(c api.Checked) checked {
 
 func checkedCondition(c api.Checked) checked {
 	out := verdict(c)
-	if count, ok := c.Stmt.(*ast.Count); ok {
+	if count, ok := c.Stmt.(*ast.Count); ok && c.Dialect == ast.Muster {
 		flat := c.Flat.(*ast.Count).Where
 		out.English, out.Sentence = english.Condition(flat), english.Sentence(flat)
 		out.Tree, _ = tree.Encode(count.Where) // what the parser makes has a tree

@@ -146,7 +146,7 @@ func headersOf(r *route) (names []string) {
 		names = append(names, replayedHeader)
 	}
 	if slices.Contains(r.params, "int64") { // it answers what a statement answers
-		names = append(names, "Muster-Warning")
+		names = append(names, "Muster-Warning", exportWarningHeader)
 	}
 	if slices.Contains(r.params, paramPrefix) {
 		names = append(names, rowsHeader, elapsedHeader, "Muster-Message")

@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/musterdb/muster/cluster/protocol"
+	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -25,7 +26,8 @@ type asked struct {
 	resume    string // likewise
 	key       string // of idempotency
 
-	knowsDialect bool
+	dialect     ast.Dialect
+	meansMuster bool // the request says so, and needs no warnings of differences from PostgreSQL
 }
 
 // readAsked reads the body and the parameters of a request, those of the URL included.
@@ -48,6 +50,14 @@ func (in *asked) read(w http.ResponseWriter, r *http.Request, doc any) error {
 	q := r.URL.Query()
 	if base := q.Get("base"); base != "" {
 		in.Base = base
+	}
+	if name := q.Get("dialect"); name != "" {
+		dialect, exists := ast.DialectNamed(name)
+		if !exists {
+			return diag.New(diag.Invalid, diag.Span{}, "there is no dialect %.64q", name).WithHint("use muster or postgresql")
+		}
+		in.dialect = dialect
+		in.meansMuster = dialect == ast.Muster
 	}
 	if in.values == nil {
 		in.values = map[string]schema.Value{}

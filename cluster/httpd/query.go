@@ -6,6 +6,7 @@ import (
 	"io"
 	"mime"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -100,18 +101,8 @@ func (s *server) query(w http.ResponseWriter, r *http.Request) {
 func (in *asked) request() api.Request {
 	return api.Request{
 		Base: in.Base, Text: in.Statement, Params: in.values, IdempotencyKey: in.key, Resume: in.resume, Interrupt: in.interrupt,
-		WarnOfDifferences: !in.knowsDialect, DialectIsFixed: true,
+		Dialect: in.dialect, WarnOfDifferences: !in.meansMuster, DialectIsFixed: true,
 	}
-}
-
-// knowsDialect says whether a request states that it is written for Muster, and so needs no warnings of differences from PostgreSQL.
-func knowsDialect(r *http.Request) (bool, error) {
-	name := r.URL.Query().Get("dialect")
-	if name != "" && name != "muster" {
-		return false, diag.New(diag.Invalid, diag.Span{}, "HTTP has only the dialect muster").
-			WithHint("%s", diag.ChoosingDialect)
-	}
-	return name != "", nil
 }
 
 // answer reads a request and writes what run answers, in the form that the request asks for.
@@ -138,11 +129,7 @@ func (s *server) answer(w http.ResponseWriter, r *http.Request, run func(*asked,
 		fail(w, err)
 		return
 	}
-	in.knowsDialect, err = knowsDialect(r)
-	if err != nil {
-		fail(w, err)
-		return
-	}
+	a.isInUTC = func() bool { return s.baseIsInUTC(r, in.Base) }
 	stats, err := run(in, a)
 	s.requestLog.statement(r, in, stats, err)
 	a.end(stats, err)
@@ -160,6 +147,9 @@ type answer struct {
 	closed bool           // out is
 	said   *message       // of a statement without rows; it waits for the warnings that may follow it
 
+	isInUTC   func() bool    // the base
+	ofColumns []diag.Warning // see warnOfColumns
+
 	r            *http.Request
 	stall        time.Duration
 	*watchStream // of a WATCH, in place of out
@@ -168,6 +158,7 @@ type answer struct {
 // Begin begins the answer.
 func (a *answer) Begin(sch *arrow.Schema) (err error) {
 	a.w.Header().Set("Content-Type", a.format.contentType)
+	a.warnOfColumns(sch)
 	var to io.Writer = a.held
 	if a.quoted && strings.HasSuffix(a.format.name, "json") {
 		to = &integerQuoter{to: to}
@@ -286,8 +277,8 @@ func (a *answer) end(stats api.Stats, err error) {
 // finish ends an answer that is whole.
 func (a *answer) finish(stats api.Stats) error {
 	said := fmt.Sprintf(`"rows":%d,"elapsed_ms":%.3f,"clock":%d`, stats.Rows, float64(stats.Elapsed.Microseconds())/1000, stats.Clock)
-	if len(stats.Warnings) > 0 {
-		said += `,"warnings":` + string(mustJSON(warningsOf(stats.Warnings)))
+	if warnings := slices.Concat(stats.Warnings, a.ofColumns); len(warnings) > 0 {
+		said += `,"warnings":` + string(mustJSON(warningsOf(warnings)))
 	}
 	if doc, ok := a.out.(*tabular.Document); ok {
 		if err := doc.Finish(`"stats":{` + said + `}`); err != nil {

@@ -173,7 +173,7 @@ func TestErrors(t *testing.T) {
 		{"shop", "CUONT n = 1", 400, "SYNTAX", []string{"COUNT"}},
 		{"shop", "", 400, "SYNTAX", nil},
 		{"shop", "COUNT; COUNT", 400, "SYNTAX", nil},
-		{"shop", "COUNT id LIKE id", 501, "NOT_YET", nil},
+		{"shop", "COUNT id CONTAINS id", 501, "NOT_YET", nil},
 		{"shop", "COUNT IN SEGMENT vip", 404, "UNKNOWN_NAME", nil},
 		{"shap", "COUNT", 404, "UNKNOWN_NAME", []string{"shop"}},
 		{"", "COUNT", 404, "UNKNOWN_NAME", []string{"base"}},

@@ -45,7 +45,7 @@ var parameters = map[string]string{
 	"format":          "json, ndjson, csv, arrow, parquet or markdown. It takes the place of Accept.",
 	"excel":           "true: CSV is written for spreadsheets, as COPY … TO writes it with this option.",
 	"int64":           "string: JSON has integers that JavaScript would round as texts.",
-	"dialect":         "muster: no warnings of expressions that PostgreSQL evaluates differently.",
+	"dialect":         "postgresql or muster: whose meaning an expression has where they differ. The default is muster, with warnings.",
 	paramPrefix:       "Values of the statement's parameters as texts, each under the key param.NAME.",
 	"replace":         "true: replace the one of this name.",
 	"allow_empty":     "true: a body without rows may replace one that is not empty.",
@@ -76,11 +76,12 @@ var parameters = map[string]string{
 
 // answerHeaders describes Muster's headers of answers, which pages of allowed origins may read.
 var answerHeaders = map[string]string{
-	rowsHeader:       "The number of rows. A long answer has it as a trailer.",
-	elapsedHeader:    "Milliseconds that the server took. A long answer has it as a trailer.",
-	"Muster-Message": "The message of a statement without rows. A secret is in the body only.",
-	"Muster-Warning": "What is legal in the statement but rarely meant.",
-	replayedHeader:   "true: a write with this Idempotency-Key had taken effect before, and nothing was stored now.",
+	rowsHeader:          "The number of rows. A long answer has it as a trailer.",
+	elapsedHeader:       "Milliseconds that the server took. A long answer has it as a trailer.",
+	"Muster-Message":    "The message of a statement without rows. A secret is in the body only.",
+	exportWarningHeader: "What the reader of a file with this answer could mistake, such as the unit of a duration.",
+	"Muster-Warning":    "What is legal in the statement but rarely meant.",
+	replayedHeader:      "true: a write with this Idempotency-Key had taken effect before, and nothing was stored now.",
 
 	consistency.TokenHeader: "In a cluster, the session token. A long answer may have a newer one as a trailer.",
 }
@@ -140,7 +141,7 @@ func init() {
 		route{pattern: "POST /v1/query", name: "query", summary: "Run a statement", handle: (*server).query,
 			params: statementParams, body: statementBody, answer: statementAnswer()},
 		route{pattern: "POST /v1/statements", name: "prepare", summary: "Prepare a statement", handle: (*server).prepare,
-			params: []string{"base"}, body: statementBody, answer: api.Prepared{}},
+			params: []string{"base", "dialect"}, body: statementBody, answer: api.Prepared{}},
 		route{pattern: "GET /v1/statements", name: "listPrepared", summary: "List the prepared statements", handle: (*server).prepared,
 			answer: map[string][]api.Prepared{}},
 		route{pattern: "POST /v1/statements/{id}", name: "execute", summary: "Run a prepared statement", handle: (*server).execute,
@@ -150,7 +151,7 @@ func init() {
 		route{pattern: "POST /v1/complete", name: "complete", summary: "List what can stand at the cursor", handle: (*server).complete,
 			params: []string{"base"}, body: completeRequest{}, answer: complete.Result{}},
 		route{pattern: "POST /v1/check", name: "check", summary: "Check a statement or a condition without running it", handle: (*server).check,
-			params: []string{"base"}, body: content{"text/plain": "", jsonMedia: anyOf{asked{}, checkRequest{}}}, answer: checked{}},
+			params: []string{"base", "dialect"}, body: content{"text/plain": "", jsonMedia: anyOf{asked{}, checkRequest{}}}, answer: checked{}},
 		batchRoute("contacts", "storeContacts", "contacts", (*server).contacts),
 		batchRoute("events/{type}", "storeEvents", "events", (*server).events),
 		batchRoute("objects/{type}", "storeObjects", "objects", (*server).objects),

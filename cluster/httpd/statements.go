@@ -13,7 +13,7 @@ func (s *server) prepare(w http.ResponseWriter, r *http.Request) {
 		fail(w, err)
 		return
 	}
-	p, err := s.session(r).PrepareContext(r.Context(), in.Base, in.Statement)
+	p, err := s.session(r).PrepareIn(r.Context(), in.Base, in.Statement, in.dialect)
 	if err != nil {
 		fail(w, err)
 		return

@@ -24,7 +24,8 @@ const DerivationOfRounding = 4
 // of recorded mails.
 const DerivationOfMails = 6
 
-// DerivationOfSpellings is the first derivation under which an INT finds a key of a look-up such as 1.0.
+// DerivationOfSpellings is the first derivation under which an INT finds a key of a look-up such as 1.0, and aggregates take quotients
+// without rounding them.
 const DerivationOfSpellings = 7
 
 var corrections = [...]int{DerivationOfRounding, DerivationOfMails, DerivationOfSpellings}
@@ -128,4 +129,10 @@ func (p *ruleProbe) AnyEventHasMails() bool {
 func (p *ruleProbe) OnlyPlainIntegers() bool {
 	p.asked = true
 	return p.Tables.OnlyPlainIntegers()
+}
+
+// RoundsAddends is asked by the binder too.
+func (p *ruleProbe) RoundsAddends() bool {
+	p.asked = true
+	return p.Tables.RoundsAddends()
 }

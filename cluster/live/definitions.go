@@ -137,7 +137,7 @@ func (all items) schema() (*schema.Schema, catalog.Tables) {
 		found = found.BeforeMailProperties()
 	}
 	if all.derivation() < DerivationOfSpellings {
-		found = found.BeforeSpellings()
+		found = found.BeforeSpellings().BeforeQuotients()
 	}
 	return &sch, found
 }

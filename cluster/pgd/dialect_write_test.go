@@ -46,7 +46,7 @@ func TestAudienceIsThatOfTheCountOrIsRefused(t *testing.T) {
 		"CREATE OR REPLACE STATIC SEGMENT s AS %s", "CREATE OR REPLACE LIVE SEGMENT l AS %s", "CREATE OR REPLACE WATERFALL w AS one: %s, rest",
 		"CREATE OR REPLACE ATTRIBUTE v AS %s", "TRACK planned FOR contacts WHERE %s ID 'w'", "CREATE CHANNEL mail ADDRESS email CONSENT (%s)",
 	} {
-		for _, condition := range []string{`email NOT LIKE 'test\_%'`, "age / 10 = 3", "optIn", "hour(created_at) = 1", "DID planned SINCE '2025-01-01'"} {
+		for _, condition := range []string{"round(age::float) = 3", "age / 10 = hour(created_at)", "optIn", "hour(created_at) = 1", "DID planned SINCE '2025-01-01'"} {
 			c.script(fmt.Sprintf(form, condition), "…ERROR:22023…would not mean… Z:I")
 		}
 		same := fmt.Sprintf(form, `email LIKE 'test\_%' ESCAPE '\' AND floor(age / 10) = 3 AND "optIn" AND isNew AND DID NOT planned WITHIN 1d`)
@@ -61,10 +61,9 @@ func TestAudienceIsThatOfTheCountOrIsRefused(t *testing.T) {
 func TestRefusalNamesTheDialectThatAccepts(t *testing.T) {
 	c := newServer(t, Config{}).connect()
 	for text, want := range map[string]bool{
-		"SELECT created_at AT TIME ZONE 'UTC' FROM contacts": true, "SELECT ltrim(note) FROM contacts": true, "COUNT tags @> '{x}'": true,
-		"SELECT age, grouping(age) FROM contacts GROUP BY ROLLUP (age)": true,
-		"UPDATE contacts SET age = '3' WHERE TRUE":                      true,
-		"SELECT nothing FROM contacts":                                  false, "SELECT note::int FROM contacts": false,
+		"SELECT Age FROM contacts": true, "COUNT TRUE AND TRUE OR TRUE": true,
+		"UPDATE contacts SET age = '3' WHERE TRUE": true,
+		"SELECT nothing FROM contacts":             false, "SELECT note::int FROM contacts": false,
 	} {
 		c.Send(query(text))
 		err := c.Flush()

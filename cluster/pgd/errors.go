@@ -137,7 +137,7 @@ func (c *conn) sendError(severity string, err error) {
 	if known == errOtherColumns {
 		m.Routine = "RevalidateCachedQuery"
 	}
-	m.Detail = c.tx.whatStays()
+	m.Detail = strings.TrimSpace(field(known.Detail) + " " + c.tx.whatStays())
 	c.send(m)
 }
 

@@ -48,6 +48,7 @@ func TestEveryWayHasOneAnswer(t *testing.T) {
 	for i, zone := range zones {
 		t.Run(fmt.Sprint("SQL ", i), func(t *testing.T) { checkSQL(t, counts, seed+uint64(i), zone, postgres, 1+count/len(zones)) })
 	}
+	t.Run("quotients", func(t *testing.T) { checkQuotients(t, counts, seed, 20+count/10) })
 	t.Run("conditions", func(t *testing.T) { checkShopConditions(t, counts, seed, 10+count/40) })
 	if !testing.Short() {
 		t.Run("large shop", func(t *testing.T) { checkLargeShop(t, counts, seed, count/50) })
@@ -59,25 +60,10 @@ func TestEveryWayHasOneAnswer(t *testing.T) {
 	counts.report(t, count >= fullRun)
 }
 
-func TestOnlyAnUnusedExpressionMayBeRefusedInOneWay(t *testing.T) {
-	testseed.SkipIfQuick(t)
-	w, _ := startShops(t, newTally(), recordedSeed, recordedZone)
-	const join = " FROM buy b LEFT JOIN contacts c ON b.contact = c.id AND b.sku ILIKE '%' || c.plan || '%'"
-	unused := w.check(queryCase{text: "SELECT count(b.n)" + join})
-	if unused.err != nil || w.skippedValues == 0 {
-		t.Errorf("%d runs were excused: %v", w.skippedValues, unused)
-	}
-	w.check(queryCase{text: "SELECT count(b.n) FROM buy b LEFT JOIN contacts c ON b.contact = c.id AND b.sku ILIKE ANY (ARRAY['%E%', 'pro'])"})
-	used := crossCheck{ways: w, queryCase: queryCase{text: "SELECT count(c.age)" + join}, want: unused}
-	if used.refusesUnusedExpression(w.run(w.usual(), used.queryCase).err) {
-		t.Error("the refusal of a condition that decides the answer is excused")
-	}
-}
-
 func TestTiesUnderTimeDescKeepTheirReleasedAnswers(t *testing.T) {
 	testseed.SkipIfQuick(t)
 	w, _ := startShops(t, newTally(), recordedSeed, recordedZone)
-	w.everywhere(threePurchases)
+	w.everywhere("INSERT INTO buy (contact, time, amount) VALUES ('x', '2025-01-01', 1), ('x', '2025-01-01', 1), ('x', '2025-01-01', 2)")
 	const ranked = "SELECT amount FROM (SELECT amount, row_number() OVER (PARTITION BY contact ORDER BY time DESC) AS r FROM buy WHERE contact = 'x') t WHERE "
 	for filter, want := range map[string]string{"r = 1": "|2", "r <= 2": "|1|1"} {
 		for _, d := range w.deployments {
@@ -92,8 +78,9 @@ func TestTiesUnderTimeDescKeepTheirReleasedAnswers(t *testing.T) {
 func (c *tally) report(t *testing.T, isFull bool) {
 	t.Logf("%d statements in %d runs; answered by dialect: %v", c.statements, c.runs, c.answered)
 	t.Logf("%d conditions, in %d live segments", c.conditions, c.liveSegments)
-	t.Logf("%d runs differ by the error of a value that may be skipped, and %d by a rounded quotient", c.skippedValues, c.rounded)
-	if c.answered[ast.Muster]+c.answered[ast.PostgreSQL] < c.statements*3/4 || c.liveSegments < c.conditions || c.skippedValues+c.rounded > 50+c.runs/200 {
+	t.Logf("%d runs differ by the error of a value that may be skipped", c.skippedValues)
+	t.Logf("statements that were compared with a rewriting: %v", c.rewritten)
+	if c.answered[ast.Muster]+c.answered[ast.PostgreSQL] < c.statements*3/4 || c.liveSegments < c.conditions || c.skippedValues > 50+c.runs/200 {
 		t.Error("too few answers were compared")
 	}
 	for _, budget := range budgets {
@@ -166,6 +153,7 @@ func (w *ways) checkForm(text string, preferMuster bool) {
 		dialect = ast.Muster
 	}
 	got := w.check(queryCase{text: implicit, dialect: dialect, nestedAs: whenNested(text)})
+	w.checkRewritings(queryCase{text: explicit, dialect: dialect}, got)
 	if implicit != explicit {
 		w.sameRows(implicit, explicit, got, w.run(w.usual(), queryCase{text: explicit, dialect: dialect}))
 	}

@@ -37,6 +37,6 @@ func TestOperatorsOfArraysTestSets(t *testing.T) {
 			"FROM contacts ORDER BY id", `… ["t" "f" "t" "f" "t" "t" "f" "t"] ["" "" "" "" "" "" "" ""] SELECT 2 Z:I`,
 		"SELECT tags @> '{x,NULL}' FROM contacts", "ERROR:42601… Z:I",
 		// What is stored has Muster's words.
-		"CREATE SEGMENT s AS tags @> '{x}'", "ERROR:42601…has no meaning here… Z:I",
+		"CREATE SEGMENT s AS tags @> '{x}'", "NOTICE(segment s created) CREATE Z:I",
 	)
 }

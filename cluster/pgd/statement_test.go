@@ -133,7 +133,7 @@ func TestEachDifferenceNamesTheSwitch(t *testing.T) {
 		"max(created_at)::date - min(born) FROM contacts", "(age / 10)::int FROM contacts",
 		"age / 10 FROM contacts GROUP BY 1", "DISTINCT(age) FROM contacts", "stddev(age) FROM contacts", "note || 'x' FROM contacts",
 		"greatest(age, 18) FROM contacts", "id FROM contacts ORDER BY age DESC", "rank() OVER (ORDER BY age DESC) FROM contacts",
-		"regexp_replace(note, 'e', '') FROM contacts", "round(score) FROM contacts", "score::int FROM contacts", "sum(1.0 / age) FROM contacts",
+		"regexp_replace(note, 'e', '') FROM contacts", "round(score) FROM contacts", "score::int FROM contacts",
 		"substring(note, -2) FROM contacts", "created_at::text FROM contacts",
 	} {
 		if got := warningsOf(text); len(got) != 1 || !strings.Contains(got[0].Hint, "SET muster.dialect = 'postgresql'") {

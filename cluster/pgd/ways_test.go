@@ -67,7 +67,6 @@ type queryCase struct {
 // outcome is what a statement has given in one way. It is an api.Sink.
 type outcome struct {
 	columns, types, rows []string
-	cells                [][]string // of the rows
 	err                  error
 	asked                []fastpath.Path
 }
@@ -96,7 +95,6 @@ func (o *outcome) Record(rec arrow.Record) error {
 			cells = append(cells, cell)
 		}
 		o.rows = append(o.rows, "|"+strings.Join(cells, "|"))
-		o.cells = append(o.cells, cells)
 	}
 	return nil
 }
@@ -133,14 +131,15 @@ func (o *outcome) isRefused() bool { return o.err != nil && !o.failsOnValue() }
 type tally struct {
 	statements, runs         int
 	conditions, liveSegments int
+	rewritten                map[string]int // statements that were compared with each kind of rewriting
 	answered                 map[ast.Dialect]int
 	budgeted, limited        map[int]int           // runs by budget, and those that ended with LIMIT
 	switched                 map[fastpath.Path]int // answers that were equal with and without a path
-	skippedValues, rounded   int                   // runs that differed as the language allows
+	skippedValues            int                   // runs that differed as the language allows
 }
 
 func newTally() *tally {
-	return &tally{answered: map[ast.Dialect]int{}, budgeted: map[int]int{}, limited: map[int]int{}, switched: map[fastpath.Path]int{}}
+	return &tally{rewritten: map[string]int{}, answered: map[ast.Dialect]int{}, budgeted: map[int]int{}, limited: map[int]int{}, switched: map[fastpath.Path]int{}}
 }
 
 // ways has the same base in several deployments.
@@ -195,7 +194,6 @@ func (w *ways) run(how way, s queryCase) *outcome {
 	}
 	if s.unordered {
 		slices.Sort(o.rows)
-		slices.SortFunc(o.cells, slices.Compare)
 	}
 	return o
 }
@@ -309,6 +307,9 @@ func (c *crossCheck) compare(how way) *outcome {
 	if leftNested && c.nestedAs != "" {
 		want = c.run(c.usual(), queryCase{text: c.nestedAs, dialect: c.dialect})
 	}
+	if leftNested {
+		want, got = atCommonScales(c.queryCase, want, got)
+	}
 	bothAnswer := got.err == nil && want.err == nil
 	// Muster's dialect names a column without an alias by its expression, which unnesting has rewritten.
 	sameNames := slices.Equal(got.columns, want.columns) || leftNested && c.dialect == ast.Muster
@@ -319,31 +320,11 @@ func (c *crossCheck) compare(how way) *outcome {
 		c.limited[how.budget]++
 	case got.failsOnValue() && want.err == nil, got.err == nil && want.failsOnValue():
 		c.skippedValues++
-	case bothAnswer && leftNested && sameNames && c.differsByRounding(how, got):
-		c.rounded++
-	case leftNested && want.err == nil && c.refusesUnusedExpression(got.err):
-		c.skippedValues++
 	case !c.reported:
 		c.reported = true
 		c.Errorf("statement %d, in the dialect %v: %s\nusually: %v\n%v: %v", c.statements, c.dialect, c.text, want, how, got)
 	}
 	return got
-}
-
-// refusesUnusedExpression reports whether an error refuses a form that the dialect lacks, in an expression that unnesting drops before it
-// is bound, such as the ON of a LEFT JOIN whose columns nothing reads. The proof is that an unknown function in its place changes nothing.
-func (c *crossCheck) refusesUnusedExpression(err error) bool {
-	refusal, ok := errors.AsType[*diag.Error](err)
-	if !ok || refusal.Text != c.text || !strings.Contains(refusal.Hint, "the dialect postgresql, which accepts this form") {
-		return false
-	}
-	// The error points at a whole expression, or only at the name of a function.
-	return slices.ContainsFunc([]string{" no_such_function(1) ", " no_such_function"}, func(unknown string) bool {
-		spoilt := c.queryCase
-		spoilt.text = c.text[:refusal.Span.Start] + unknown + c.text[refusal.Span.End:]
-		got := c.run(c.usual(), spoilt)
-		return got.err == nil && slices.Equal(got.rows, c.want.rows)
-	})
 }
 
 // sameRows compares two statements that mean the same. want is the outcome of the first.

@@ -5,9 +5,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/musterdb/muster/cluster/client"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/parse"
 )
 
 // dumpCmd prints the answer of SHOW DEFINITIONS as a script.
@@ -54,6 +58,10 @@ func (c *dumpCmd) Run(ctx context.Context, io streams) error {
 	if c.WithoutBase {
 		table.Rows = table.Rows[min(statementsOfBase, len(table.Rows)):]
 	}
+	// Older programs cannot run this line, so only a script that needs it has it.
+	if slices.ContainsFunc(table.Rows, func(row [1]string) bool { return dependsOnDialect(row[0]) }) {
+		table.Rows = slices.Insert(table.Rows, 0, [1]string{"SET muster.dialect = 'muster';"})
+	}
 	out, err := createOutput(c.Output, io.out)
 	if err != nil {
 		return err
@@ -68,4 +76,20 @@ func (c *dumpCmd) Run(ctx context.Context, io streams) error {
 		}
 	}
 	return out.commit()
+}
+
+// dependsOnDialect says whether a session in the dialect postgresql might store another definition than a script has.
+func dependsOnDialect(script string) (depends bool) {
+	for part := range parse.Script(script) {
+		if part.Err != nil { // it comes from a newer server
+			return true
+		}
+		for _, root := range ast.Expressions(part.Stmt) {
+			ast.Walk(root, func(x ast.Expr) bool {
+				depends = depends || bind.MayBeConverted(x)
+				return !depends
+			})
+		}
+	}
+	return depends
 }

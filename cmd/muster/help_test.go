@@ -30,7 +30,7 @@ func TestHelpOnTopics(t *testing.T) {
 		"join":                {"JOIN b ON condition"},
 		"to_char":             {"example: to_char("},
 		"ifnull":              {"example: coalesce("},
-		"lpad":                {"Requires the postgresql dialect"},
+		"lpad":                {"example: lpad("},
 		"date_trunc":          {"example: date_trunc("},
 	} {
 		mustSay(t, muster(t, exitOK, append([]string{"help"}, strings.Fields(topic)...)...), want...)
@@ -44,21 +44,5 @@ func TestHelpOnTopics(t *testing.T) {
 		if shell.HelpOn(topic) == "" {
 			t.Errorf("%q may be suggested, but has no help", topic)
 		}
-	}
-}
-
-func TestShellSaysWhereTheDialectRuns(t *testing.T) {
-	t.Parallel()
-	s := newShop(t)
-	const advice = "SET muster.dialect = 'postgresql'"
-	for _, text := range []string{
-		"SELECT id FROM contacts GROUP BY ROLLUP (id)", "SELECT initcap(id) FROM contacts", "SELECT 1 FROM contacts WHERE id LIKE id",
-		"WITH RECURSIVE r (n) AS (SELECT 1 UNION SELECT n FROM r) SELECT n FROM r",
-		"SET muster.dialect TO postgresql", "RESET muster.dialect", "SHOW muster.dialect",
-	} {
-		mustSay(t, muster(t, exitFailed, "shell", "--url", s.url, "--base", "shop", "-c", text), "psql", advice)
-	}
-	for _, topic := range []string{"dialect", "rollup", "initcap"} {
-		mustSay(t, muster(t, exitOK, "shell", "--url", s.url, "--base", "shop", "-c", `\? `+topic), "psql", advice)
 	}
 }

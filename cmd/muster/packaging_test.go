@@ -11,8 +11,11 @@ import (
 
 func TestPackagingNamesTheVersion(t *testing.T) {
 	t.Parallel()
-	named := regexp.MustCompile(`(?:muster[:_]|main.version=|The version is )(\d+\.\d+\.\d+)`)
-	for _, name := range []string{"packaging/Containerfile", "packaging/compose.yaml", "packaging/kubernetes.yaml", "../../docs/how-to/install.md", "../../README.md"} {
+	named := regexp.MustCompile(`(?:muster[:_]|main.version=|The version is |muster version )(\d+\.\d+\.\d+)`)
+	for _, name := range []string{
+		"packaging/Containerfile", "packaging/compose.yaml", "packaging/kubernetes.yaml", "../../docs/how-to/install.md", "../../README.md",
+		"../../engine/tabular/internal/parquetout/writer.go",
+	} {
 		found := named.FindAllStringSubmatch(readPage(t, name), -1)
 		if len(found) == 0 || slices.ContainsFunc(found, func(m []string) bool { return m[1] != release }) {
 			t.Errorf("%s has %q, and the version is %s", name, found, release)

@@ -168,7 +168,28 @@ func (t *mappedBatch) checkUnrounded(c *projection) {
 	}
 }
 
+// checkWhole rejects rows in which a source column of an id had half of a surrogate pair.
+func (t *mappedBatch) checkWhole(c *projection) {
+	if c == nil || !t.b.HasHalvedTexts() {
+		return
+	}
+	for _, column := range t.m.idColumns(c) {
+		if column >= len(t.b.Columns) {
+			continue
+		}
+		from := &t.b.Columns[column]
+		for i := 0; from.Untyped && i < t.b.Rows; i++ {
+			if err := t.b.CheckWhole(from.Texts.At(i)); err != nil {
+				t.reject(i, from.Name, err.Error())
+			}
+		}
+	}
+}
+
 func (m *Mapper) idColumns(c *projection) []int {
+	if c == m.id {
+		return slices.Compact(columnsUnder(m.plan.Contact))
+	}
 	if c == m.key {
 		return slices.Compact(columnsUnder(m.plan.Key))
 	}
@@ -180,6 +201,7 @@ func (t *mappedBatch) checkIDs(c *projection, ids *change.Column) {
 	if c == nil {
 		return
 	}
+	t.checkWhole(c)
 	if allValidIDs(ids) {
 		return
 	}

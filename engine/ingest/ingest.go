@@ -206,6 +206,7 @@ func (m *Mapper) Map(b *tabular.Batch) Result {
 		t.takeMatches()
 	}
 	t.checkIDs(m.key, t.keys)
+	t.checkWhole(m.event)
 	if m.plan.Event != nil && !m.plan.Event.Object {
 		t.checkTimes(t.times)
 	}
@@ -224,6 +225,7 @@ func (m *Mapper) Map(b *tabular.Batch) Result {
 func (m *Mapper) IDs(b *tabular.Batch) (change.Column, []tabular.RowError) {
 	t := &mappedBatch{m: m, b: b, bad: map[int]badCell{}}
 	ids := t.column(m.id)
+	t.checkWhole(m.id)
 	return ids, t.rejected()
 }
 

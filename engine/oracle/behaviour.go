@@ -424,6 +424,7 @@ func (c *compiler) summary(fn string, t typ, at diag.Span) (typ, func(*env, []va
 	case "min", "max":
 		return t, func(_ *env, vs []val) val { return extreme(fn, t, vs) }, nil
 	case "sum":
+		t.aggregated = t.exact
 		return t, func(en *env, vs []val) val {
 			if len(vs) == 0 {
 				return null
@@ -432,6 +433,9 @@ func (c *compiler) summary(fn string, t typ, at diag.Span) (typ, func(*env, []va
 		}, nil
 	}
 	avg := typ{kind: kDecimal, scale: t.scale + 6, exact: true}
+	if t.divides() {
+		avg.scale = t.scale
+	}
 	switch t.kind {
 	case kFloat:
 		avg = t

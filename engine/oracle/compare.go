@@ -126,6 +126,7 @@ func (c *compiler) unify(ns []node) ([]node, typ, error) {
 		if n.t.scale > t.scale {
 			t.scale = n.t.scale
 		}
+		t.aggregated = (t.exact || n.t.exact) && !t.divides() && !n.t.divides()
 		t.exact = t.exact || n.t.exact
 	}
 	return out, t, nil

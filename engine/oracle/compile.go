@@ -520,10 +520,14 @@ func (c *compiler) numberArithmetic(b *ast.Binary, x, y node) (node, error) {
 	case ast.OpMul:
 		scale = x.t.scale + y.t.scale
 	case ast.OpDiv:
-		scale, exact = scale+6, true
+		exact = true
+		if !x.t.exact || !b.WasAverage() {
+			scale += 6
+		}
 	}
 	t := decimalType(scale)
 	t.exact = exact
+	t.aggregated = exact && b.Op != ast.OpDiv && !x.t.divides() && !y.t.divides()
 	return c.ratArithmetic(b, x, y, t), nil
 }
 

@@ -106,6 +106,7 @@ func whole(fn string, x node) node {
 
 func remainder(x, y node) node {
 	t := decimalType(max(x.t.scale, y.t.scale))
+	t.aggregated = !x.t.divides() && !y.t.divides()
 	if t.exact = x.t.exact || y.t.exact; x.t.kind == kFloat || y.t.kind == kFloat {
 		x, y, t = asFloat(x), asFloat(y), typ{kind: kFloat}
 	}

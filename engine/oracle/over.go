@@ -147,13 +147,8 @@ func (c *compiler) overTotal(e *ast.Over, x node) (t typ, of node, f func(*env, 
 	if fn == "count" {
 		return typ{kind: kInt}, x, func(_ *env, vs []val) val { return integer(int64(len(vs))) }, nil
 	}
-	quotients := x.t.exact && x.t.numeric() && (fn == "sum" || fn == "avg")
-	if x = asCounted(fn, x); quotients {
-		x = asShown(x)
-	}
-	if t, f, err = c.summary(fn, x.t, e.At); quotients {
-		t.scale = x.t.scale
-	}
+	x = asCounted(fn, x)
+	t, f, err = c.summary(fn, x.t, e.At)
 	return t, x, f, err
 }
 

@@ -84,6 +84,9 @@ func (c *compiler) calculated(a *ast.Aggregate, fn string, sel selector, sc scop
 	if err == nil && x.t.kind == kNull {
 		err = diag.New(diag.Type, a.At, "NULL has no type")
 	}
+	if a.WasOverRows() && x.t.exact && x.t.numeric() {
+		return x, err
+	}
 	return asHeld(x), err
 }
 
@@ -97,8 +100,12 @@ func (s selector) checkOverflow(en *env, calculation node) {
 	}
 }
 
-// asHeld is a value as a property would hold it: rounded if it is a quotient, and an overflow beyond 64 bits.
+// asHeld is a value as a property would hold it: an overflow beyond 64 bits. A quotient of numbers stays as it is.
 func asHeld(x node) node {
+	if x.t.exact && x.t.numeric() {
+		x.t.aggregated = true
+		return x
+	}
 	if x.t.exact || x.t.scale > schema.MaxScale {
 		x = asShown(x)
 	}

@@ -173,11 +173,21 @@ func (c *compiler) overPopulation(en *env, fn string, x node, vs []val, p *ast.P
 	if err != nil {
 		return t, null, err
 	}
-	if x.t.exact && (fn == "sum" || fn == "avg") { // as totals: quotients are added as they are shown
+	if x.t.kind == kDuration && (fn == "sum" || fn == "avg") { // as totals: in whole milliseconds
 		vs = shownOf(x.t, vs)
-		t.scale = x.t.scale
 	}
 	return t, f(en, vs), nil
+}
+
+// deviating returns what a deviation takes of some values: quotients as FLOATs.
+func deviating(t typ, vs []val) []val {
+	out := slices.Clone(vs)
+	for i := range out {
+		if nearest, isFinite := toFloat(out[i].r); t.exact && isFinite {
+			out[i].r = nearest
+		}
+	}
+	return out
 }
 
 func shownOf(t typ, vs []val) []val {
@@ -197,9 +207,7 @@ func (c *compiler) deviation(en *env, x node, vs []val, p *ast.Population) (typ,
 	case len(vs) == 0:
 		return t, null, nil
 	}
-	if x.t.exact { // as totals do: what is shown
-		vs = shownOf(x.t, vs)
-	}
+	vs = deviating(x.t, vs)
 	var of []*big.Rat
 	for _, v := range vs {
 		of = append(of, v.r)

@@ -76,7 +76,7 @@ func (c *compiler) ofSample(fn string, e *ast.Call, sc scope) (node, error) {
 		} else if args[i] = asCounted("sum", x); !args[i].t.numeric() {
 			err = diag.New(diag.Type, x.at, "%s takes numbers", fn)
 		} else if x.t.exact {
-			args[i] = asShown(x)
+			args[i] = asFloat(x)
 		}
 		if err != nil {
 			return node{}, err

@@ -319,7 +319,7 @@ func (c *compiler) orderTerm(e ast.Expr, cols []column, sc scope) (node, error) 
 	return c.expr(e, sc)
 }
 
-// shown is the value as a column shows it, by which ORDER BY orders too.
+// shown is the value as a column shows it.
 func (n node) shown(en *env) val {
 	v := n.ev(en)
 	switch {
@@ -336,6 +336,14 @@ func (n node) shown(en *env) val {
 	return v
 }
 
+// ordered is the value by which ORDER BY orders: what is shown, and for a quotient all its digits.
+func (n node) ordered(en *env) val {
+	if v := n.shown(en); !n.t.exact || n.t.kind != kDecimal {
+		return v
+	}
+	return n.ev(en)
+}
+
 type row struct {
 	cells []Cell
 	keys  []val
@@ -349,7 +357,7 @@ func rows(envs []*env, cols []column, order []sortKey, offset, limit int) ([][]C
 			r.cells = append(r.cells, cell(col.t, col.shown(en)))
 		}
 		for _, k := range order {
-			r.keys = append(r.keys, k.shown(en))
+			r.keys = append(r.keys, k.ordered(en))
 		}
 		if en.err != nil {
 			return nil, en.err

@@ -42,8 +42,8 @@ func (c *compiler) total(a *ast.Aggregate, fn string, sc scope) (node, error) {
 		return node{}, diag.New(diag.Type, a.At, "NULL has no type, so no total")
 	case fn == "distinct" && x.t.kind == kSet:
 		return node{}, diag.New(diag.Type, a.At, "sets are not counted apart")
-	case x.t.exact && (fn == "sum" || fn == "avg"):
-		return c.quotients(a, fn, asShown(x))
+	case x.t.exact && x.t.kind == kDuration && (fn == "sum" || fn == "avg"):
+		x = asShown(x)
 	}
 	var t typ
 	var f func(*env, []val) val
@@ -83,9 +83,7 @@ func (c *compiler) ranked(fn string, x node, at diag.Span) (typ, func(*env, []va
 	}
 	if !percentile {
 		return typ{kind: kFloat}, func(_ *env, vs []val) val {
-			if x.t.exact {
-				vs = shownOf(x.t, vs)
-			}
+			vs = deviating(x.t, vs)
 			of := make([]*big.Rat, len(vs))
 			for i, v := range vs {
 				of[i] = v.r
@@ -118,14 +116,7 @@ func (c *compiler) argument(a *ast.Aggregate, row scope) (node, error) {
 	return c.name(&ast.Name{Parts: append(a.Sel.Events[:1:1], a.Prop...)}, row)
 }
 
-// quotients is the sum or avg of quotients: of what is shown of them, and shown with as many decimals.
-func (c *compiler) quotients(a *ast.Aggregate, fn string, x node) (node, error) {
-	t, f, err := c.summary(fn, x.t, a.At)
-	t.scale = x.t.scale
-	return node{t: t, ev: func(en *env) val { return f(en, knownOf(en, x)) }}, err
-}
-
-// asShown rounds a quotient to its decimals, halves away from zero: sums add what is shown.
+// asShown rounds a quotient to its decimals, halves away from zero.
 func asShown(x node) node {
 	t := typ{kind: x.t.kind, scale: min(x.t.scale, schema.MaxScale)}
 	return mapped(x, t, func(_ *env, v val) val {

@@ -16,15 +16,19 @@ const kindVersion = schema.Kind(200)
 
 // typ is the type of an expression. KindNull is the type of NULL, which fits everywhere.
 type typ struct {
-	kind  schema.Kind
-	scale int
-	exact bool // a quotient: compares exactly, prints with scale decimals
-	days  bool // a DURATION between two DATEs, which is a number where it has to be one
+	kind       schema.Kind
+	scale      int
+	exact      bool // a quotient: compares exactly, prints with scale decimals
+	aggregated bool // such a number from a sum or a contact's aggregate, whose avg prints six more decimals
+	days       bool // a DURATION between two DATEs, which is a number where it has to be one
 }
 
 func (t typ) numeric() bool {
 	return t.kind == schema.KindInt || t.kind == schema.KindDecimal || t.kind == schema.KindFloat
 }
+
+// divides says whether a value is a quotient that is not aggregated.
+func (t typ) divides() bool { return t.exact && !t.aggregated }
 
 func (t typ) String() string {
 	if t.kind == kindVersion {

@@ -126,6 +126,37 @@ func (g *Aggregator) ranked(a *plan.Agg, n int, value func(int) schema.Value) Va
 			g.sorted = append(g.sorted, v)
 		}
 	}
+	return g.pick(a)
+}
+
+// ofQuotients is Of for the values in sorted, which are quotients and not in order yet.
+func (g *Aggregator) ofQuotients(a *plan.Agg) (Value, error) {
+	switch {
+	case a.Fn == plan.AggCount:
+		return intValue(int64(len(g.sorted))), nil
+	case a.Fn == plan.AggDistinct:
+		slices.SortFunc(g.sorted, func(a, b Value) int { return g.compare(&a, &b) })
+		different := slices.CompactFunc(g.sorted, func(a, b Value) bool { return Compare(a, b) == 0 })
+		return intValue(int64(len(different))), g.err
+	case len(g.sorted) == 0:
+		return Value{}, nil
+	case a.Fn == plan.AggMin:
+		return slices.MinFunc(g.sorted, Compare), nil
+	case a.Fn == plan.AggMax:
+		return slices.MaxFunc(g.sorted, Compare), nil
+	case a.Fn == plan.AggSum, a.Fn == plan.AggAvg:
+		var sum exact.QuotientSum
+		for i := range g.sorted {
+			sum.Add(g.sorted[i].Num)
+		}
+		return orNull(sum.Value(a.Fn == plan.AggAvg))
+	}
+	picked := g.pick(a)
+	return picked, g.err
+}
+
+// pick is ranked of the values in sorted, which it puts in order.
+func (g *Aggregator) pick(a *plan.Agg) Value {
 	values := g.sorted
 	if len(values) == 0 || a.N > uint64(len(values)) {
 		return Value{}

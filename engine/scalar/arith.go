@@ -41,6 +41,8 @@ func (c *compiler) operator(x *plan.Arith) (binary, error) {
 	switch {
 	case k == schema.KindNull || l == schema.KindNull:
 		return func(Value, Value) (Value, error) { return Value{}, nil }, nil
+	case x.MayRound:
+		return func(v, w Value) (Value, error) { return orNull(exact.Calculate(x.Op, v.Num, w.Num)) }, nil
 	case x.X.Type().Numeric() && x.Y.Type().Numeric():
 		return numberOps[x.Op], nil
 	case isTime(k) && isTime(l) && x.Op == plan.Sub:

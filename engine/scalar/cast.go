@@ -184,8 +184,9 @@ func castNumber(v Value, t schema.Type) (Value, error) {
 
 // fixed returns a number as an INT or DECIMAL that it equals.
 func fixed(x exact.Number, t schema.Type) (Value, error) {
-	text := x.String()
+	given := x
 	if x.Float() {
+		text := x.String()
 		if math.IsInf(x.Float64(), 0) {
 			return Value{}, fmt.Errorf("%s is not finite", text)
 		}
@@ -199,7 +200,7 @@ func fixed(x exact.Number, t schema.Type) (Value, error) {
 	}
 	i, ok := x.Fits(t.Scale)
 	if !ok {
-		return Value{}, fixedError(text, x, t.Scale)
+		return Value{}, fixedError(given.String(), x, t.Scale)
 	}
 	return Of(schema.Value{Kind: t.Kind, Scale: t.Scale, I: i}), nil
 }

@@ -98,7 +98,8 @@ func constTruth(x *plan.Call, i int) bool {
 var namedFunctions = map[plan.Named]function{
 	plan.NamedFail:        func(a []Value) (Value, error) { return Value{}, &UndefinedError{a[0].S} },
 	plan.NamedFloatText:   func(a []Value) (Value, error) { return Text(string(AppendSQLFloat(nil, a[0].Num.Float64()))), nil },
-	plan.NamedFraction:    func(a []Value) (Value, error) { return Text(string(a[0].Num.AppendCanonical(nil))), nil },
+	plan.NamedFraction:    func(a []Value) (Value, error) { return Text(string(a[0].Num.AppendFraction(nil))), nil },
+	plan.NamedApproximate: func(a []Value) (Value, error) { return orNull(exact.Approximate(a[0].Num)) },
 	plan.NamedAddressKey:  addressKey,
 	plan.NamedRecipient:   recipientKey,
 	plan.NamedAge:         age,

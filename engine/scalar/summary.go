@@ -68,18 +68,48 @@ func (e *EventValue) Of(r Row) (schema.Value, error) {
 	return Output(v, e.typ)
 }
 
-// appendAll appends the value of each event.
-func (e *EventValue) appendAll(g *Aggregator, dst []schema.Value, events Events) ([]schema.Value, error) {
+// Exact is Of that leaves a quotient as it is.
+func (e *EventValue) Exact(r Row) (Value, error) {
+	if e.typ.IsFraction() {
+		return e.expr.Value(r)
+	}
+	v, err := e.Of(r)
+	return Of(v), err
+}
+
+// aggregate returns an aggregate of the values of some events. A count is that of the values that are not null.
+func (e *EventValue) aggregate(g *Aggregator, a *plan.Agg, events Events) (_ Value, err error) {
+	if e.typ.IsFraction() {
+		g.sorted, err = appendKnown(g, g.sorted[:0], events, e.Exact)
+		if err != nil {
+			return Value{}, err
+		}
+		return g.ofQuotients(a)
+	}
+	g.values, err = appendKnown(g, g.values[:0], events, e.Of)
+	switch {
+	case err != nil:
+		return Value{}, err
+	case a.Fn == plan.AggCount:
+		return intValue(int64(len(g.values))), nil
+	}
+	return g.Of(a, len(g.values), func(i int) schema.Value { return g.values[i] })
+}
+
+// appendKnown appends the value of each event that has one.
+func appendKnown[V interface{ Null() bool }](g *Aggregator, dst []V, events Events, valueOf func(Row) (V, error)) ([]V, error) {
 	dst = slices.Grow(dst, events.Len())
 	for i := range events.Len() {
 		if g.ended() {
 			return dst, g.err
 		}
-		v, err := e.Of(events.Row(i))
+		v, err := valueOf(events.Row(i))
 		if err != nil {
 			return dst, err
 		}
-		dst = append(dst, v)
+		if !v.Null() {
+			dst = append(dst, v)
+		}
 	}
 	return dst, nil
 }
@@ -105,14 +135,11 @@ func CompileComputed(a *plan.Agg, env Env) (c *Computed, err error) {
 }
 
 // Of returns the aggregate of some events.
-func (c *Computed) Of(g *Aggregator, events Events) (_ Value, err error) {
+func (c *Computed) Of(g *Aggregator, events Events) (Value, error) {
 	if c.by != nil {
 		return c.ranked(g, events)
 	}
-	if g.values, err = c.value.appendAll(g, g.values[:0], events); err != nil {
-		return Value{}, err
-	}
-	return g.Of(c.agg, len(g.values), func(i int) schema.Value { return g.values[i] })
+	return c.value.aggregate(g, c.agg, events)
 }
 
 func (c *Computed) ranked(g *Aggregator, events Events) (Value, error) {
@@ -169,11 +196,11 @@ func (s *Summary) Of(g *Aggregator, events Events) (bundles []Bundle, err error)
 		if g.ended() {
 			return nil, g.err
 		}
-		key, err := s.key.Of(events.Row(i))
+		key, err := s.key.Exact(events.Row(i))
 		if err != nil {
 			return nil, err
 		}
-		if keys[i] = Of(key); !key.Null() {
+		if keys[i] = key; !key.Null() {
 			order = append(order, i)
 		}
 	}
@@ -210,17 +237,11 @@ func (s *Summary) value(g *Aggregator, events Events, row *SummaryRow) (_ Value,
 	return s.expr.Value(row)
 }
 
-func (s *Summary) total(g *Aggregator, i int, events Events) (_ Value, err error) {
+func (s *Summary) total(g *Aggregator, i int, events Events) (Value, error) {
 	if s.values[i] == nil {
 		return intValue(int64(events.Len())), nil
 	}
-	if g.values, err = s.values[i].appendAll(g, g.values[:0], events); err != nil {
-		return Value{}, err
-	}
-	if s.totals[i].Fn == plan.AggCount {
-		return intValue(int64(len(slices.DeleteFunc(g.values, schema.Value.Null)))), nil
-	}
-	return g.Of(s.totals[i], len(g.values), func(k int) schema.Value { return g.values[k] })
+	return s.values[i].aggregate(g, s.totals[i], events)
 }
 
 type someEvents struct {

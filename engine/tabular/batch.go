@@ -147,8 +147,9 @@ type Batch struct {
 	Hash      uint64 // of the decoded content: independent of compression, row groups and encodings
 
 	names        map[string]int
-	rejectedHash xxh3.Hasher // content of rows with errors
-	buf          []byte      // for hashing
+	halved       map[uint64]bool // the hashes of the texts in which half of a surrogate pair was replaced
+	rejectedHash xxh3.Hasher     // content of rows with errors
+	buf          []byte          // for hashing
 }
 
 // Column returns the column with that name.
@@ -184,6 +185,7 @@ func (b *Batch) reset(first int64) {
 	b.Row = slices.Grow(b.Row[:0], fewRows)
 	b.Line = slices.Grow(b.Line[:0], fewRows)
 	b.RowErrors = nil
+	b.halved = nil
 	b.rejectedHash.Reset()
 	for i := range b.Columns {
 		b.Columns[i].reset()

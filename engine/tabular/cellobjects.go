@@ -37,6 +37,7 @@ func (o *cellObjects) fill(b *Batch) error {
 	if err := o.addColumns(b); err != nil {
 		return err
 	}
+	b.halved = o.in.halved
 	_, _ = b.rejectedHash.Write(o.in.rejectedHash.Sum(nil))
 	// Rows and errors are replayed in source order, so that both keep their row numbers.
 	for row, bad := 0, o.in.RowErrors; b.Source < o.in.Source; {

@@ -212,6 +212,7 @@ func (c *Chain) align(b *Batch) error {
 	out.Rows = b.Rows
 	out.Hash = b.Hash
 	out.Line = b.Line
+	out.halved = b.halved
 	out.Row = out.Row[:0]
 	for _, row := range b.Row {
 		out.Row = append(out.Row, row+rowsBefore)

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"unicode/utf16"
 	"unicode/utf8"
+
+	"github.com/zeebo/xxh3"
 )
 
 // escapes maps the character after a backslash to what it stands for.
@@ -12,6 +14,7 @@ var escapes = map[byte]byte{'"': '"', '\\': '\\', '/': '/', 'b': '\b', 'f': '\f'
 // escaped reads the rest of a string that began at start and has a backslash at p.at.
 func (p *jsonParser) escaped(start int) ([]byte, error) {
 	from := len(p.spare)
+	halves := p.halves
 	p.spare = append(p.spare, p.text[start:p.at]...)
 	for p.at < len(p.text) {
 		c := p.text[p.at]
@@ -21,6 +24,10 @@ func (p *jsonParser) escaped(start int) ([]byte, error) {
 			s := p.spare[from:]
 			if !utf8.Valid(s) && !p.anyBytes {
 				return nil, rowFault(misencoded(s, ""))
+			}
+			if p.halves > halves {
+				p.batch.noteHalved(s)
+				p.halved = p.batch.halved
 			}
 			return s, nil
 		case c < ' ':
@@ -67,25 +74,49 @@ func (p *jsonParser) escape() error {
 	if utf16.IsSurrogate(code) {
 		code, ok = p.surrogate(code)
 		if !ok {
-			return rowFault("a text has half of a surrogate pair, which stands for no character")
+			return p.errorf("a string is not closed")
 		}
 	}
 	p.spare = utf8.AppendRune(p.spare, code)
 	return nil
 }
 
-// surrogate joins two halves. A half alone is refused: texts that differ in theirs would become one.
+// surrogate joins two halves. A half alone, as of an emoji that was cut, becomes U+FFFD. It returns false if it needs more input.
 func (p *jsonParser) surrogate(high rune) (rune, bool) {
-	if len(p.text)-p.at < len(`\u0000`) && !p.whole {
-		p.at = len(p.text)
+	after := p.at
+	if p.accept('\\') && p.accept('u') {
+		low, _ := p.hex4()
+		if code := utf16.DecodeRune(high, low); code != utf8.RuneError {
+			return code, true
+		}
+	}
+	if p.short() && !p.whole {
 		return 0, false
 	}
-	if !p.accept('\\') || !p.accept('u') {
-		return 0, false
+	p.at = after
+	p.halves++
+	return utf8.RuneError, true
+}
+
+// errHalved refuses a text that names something. Two that differ only in their halves would name the same.
+const errHalved = rowFault("a text has half of a surrogate pair, which stands for no character")
+
+func (b *Batch) noteHalved(text []byte) {
+	if b.halved == nil {
+		b.halved = map[uint64]bool{}
 	}
-	low, ok := p.hex4()
-	code := utf16.DecodeRune(high, low)
-	return code, ok && code != utf8.RuneError
+	b.halved[xxh3.Hash(text)] = true
+}
+
+// HasHalvedTexts says whether half of a surrogate pair was replaced in some text.
+func (b *Batch) HasHalvedTexts() bool { return len(b.halved) > 0 }
+
+// CheckWhole refuses a text as an id if half of a surrogate pair was replaced to make it.
+func (b *Batch) CheckWhole(text []byte) error {
+	if b.HasHalvedTexts() && b.halved[xxh3.Hash(text)] {
+		return errHalved
+	}
+	return nil
 }
 
 func (p *jsonParser) hex4() (code rune, ok bool) {

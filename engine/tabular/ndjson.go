@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
@@ -364,6 +365,9 @@ func (r *jsonReader) element(b *Batch) {
 	p.cells, p.spare = p.cells[:r.shared.cells], p.spare[:r.shared.spare]
 	p.at = next.from
 	p.batch = b
+	if b.halved == nil { // the cells that the elements share may have been read for an earlier batch
+		b.halved = maps.Clone(p.halved)
+	}
 	p.guess = 0
 	p.path = append(p.path[:0], p.each...)
 	if err := p.member(1); err != nil {

@@ -26,7 +26,7 @@ func TestJSONValues(t *testing.T) {
 		{"[]", "", ""},
 		{`[{"a":1}, 7 , "x]" ,[[{"a":"]"}]],null,{"a":2}]`, "1/1: a=1\"1\"\n6/6: a=1\"2\"\n" +
 			"2/2! it is not a JSON object\n3/3! it is not a JSON object\n4/4! it is not a JSON object\n5/5! it is not a JSON object\n", ""},
-		{`[{"a":1},{"a":"\ud800","b":{"c":"}\""}},{"a":"\udc00\ud800"},{"a":2}]`, "1/1: a=1\"1\"\n4/4: a=1\"2\"\n" +
+		{`[{"a":1},{"\ud800":1,"b":{"c":"}\""}},{"\udc00\ud800":1},{"a":2}]`, "1/1: a=1\"1\"\n4/4: a=1\"2\"\n" +
 			"2/2! a text has half of a surrogate pair, which stands for no character\n3/3! a text has half of a surrogate pair, which stands for no character\n", ""},
 		{`[{"a":1,"a":2},{"a":2}]`, "2/2: a=1\"2\"\n1/1! column a: the key occurs twice\n", ""},
 		{`[{"a":` + strings.Repeat("[", 65) + strings.Repeat("]", 65) + `},{"a":2}]`, "2/2: a=1\"2\"\n1/1! objects and arrays nest deeper than 64 levels\n", ""},

@@ -74,7 +74,9 @@ type jsonParser struct {
 	elements []span // of that array
 	spare    []byte // unescaped strings
 	path     []byte
-	guess    int // where in the batch's columns the next key probably is
+	halved   map[uint64]bool // Batch.halved, if this object has added to it
+	halves   int             // of surrogate pairs, replaced so far
+	guess    int             // where in the batch's columns the next key probably is
 }
 
 // follow has an empty parser read as some options say.
@@ -112,6 +114,7 @@ func (p *jsonParser) begin(text []byte, b *Batch) {
 	p.at = 0
 	p.whole = false
 	p.batch = b
+	p.halved = nil
 	p.column = ""
 	p.guess = 0
 	p.cells = p.cells[:0]
@@ -181,9 +184,13 @@ func (p *jsonParser) object(depth int) error {
 	base := len(p.path)
 	for {
 		p.space()
+		halves := p.halves
 		key, err := p.key()
 		if err != nil {
 			return err
+		}
+		if p.halves > halves {
+			return errHalved
 		}
 		if base > 0 {
 			p.path = append(p.path, '.')

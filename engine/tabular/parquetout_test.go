@@ -87,10 +87,10 @@ func TestParquetAgainstLibrary(t *testing.T) {
 	}
 }
 
-// TestParquetDictionaries: a dictionary is kept, dropped or ended as the values demand, and the library reads each kind of chunk.
+// TestParquetDictionaries: a dictionary of texts is kept or dropped as the values demand, and the library reads each kind of chunk.
 func TestParquetDictionaries(t *testing.T) {
 	r := rand.New(rand.NewSource(int64(testseed.Draw(t))))
-	const null, kept, dropped, ended = "null", "[PLAIN RLE_DICTIONARY]", "[PLAIN]", "[PLAIN RLE_DICTIONARY PLAIN]"
+	const null, kept, dropped = "null", "[PLAIN RLE_DICTIONARY]", "[PLAIN]"
 	for _, c := range []struct {
 		name, pages string
 		rows        int
@@ -100,7 +100,7 @@ func TestParquetDictionaries(t *testing.T) {
 		{"thousands", kept, 30_000, func(int) string { return fmt.Sprint("city ", r.Intn(9000)) }},
 		{"runs", kept, 20_000, func(row int) string { return fmt.Sprint(row * row / 500_000) }},
 		{"unique at first", dropped, 20_000, func(row int) string { return fmt.Sprint(min(row, 5000)) }},
-		{"unique later", ended, 20_000, func(row int) string { return fmt.Sprintf("%0200d", max(row, 9000)) }},
+		{"unique later", dropped, 20_000, func(row int) string { return fmt.Sprintf("%0200d", max(row, 9000)) }},
 		{"short", dropped, 50, func(row int) string { return fmt.Sprint(row) }},
 		{"nulls", kept, 140_000, func(int) string { return null }},
 	} {

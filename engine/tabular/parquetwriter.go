@@ -27,6 +27,9 @@ func parquetTypeNotes(s *arrow.Schema) metadata.KeyValueMetadata {
 		if t.Kind == schema.KindKey || t.Kind == schema.KindDuration {
 			_ = notes.Append(typeKey+":"+f.Name, t.String()) // a name that is not UTF-8 gets no note
 		}
+		if t.Kind == schema.KindDuration {
+			_ = notes.Append("muster.unit:"+f.Name, "milliseconds")
+		}
 	}
 	return notes
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/ipc"
 	"github.com/musterdb/muster/engine/tabular/rowtext"
+	"github.com/musterdb/muster/query/diag"
 )
 
 // Writer writes records of one schema. The types are those of Field. Close ends the format but does not
@@ -19,7 +20,12 @@ type Writer interface {
 
 // NewWriter writes a format to a stream. CSV begins with a header.
 func NewWriter(w io.Writer, f Format, s *arrow.Schema) (Writer, error) {
+	findsByName := f == NDJSON || f == Parquet
 	for _, field := range s.Fields() {
+		if findsByName && len(s.FieldIndices(field.Name)) > 1 {
+			return nil, diag.New(diag.Invalid, diag.Span{}, "two columns are called %q, which %s cannot tell apart", field.Name, f).
+				WithHint("give one of them another name: … AS other_name")
+		}
 		if _, err := rowtext.TypeOf(field.Type); err != nil {
 			return nil, fmt.Errorf("column %s: %w", field.Name, err)
 		}

@@ -29,7 +29,7 @@ func DialectNamed(name string) (d Dialect, ok bool) {
 	return Muster, false
 }
 
-// The types that only a CAST of the dialect PostgreSQL has. Its other types have Muster's names: INT is bigint, and TIMESTAMP has a zone.
+// The types of PostgreSQL that only a CAST has. Its other types have Muster's names: INT is bigint, and TIMESTAMP has a zone.
 const (
 	TypeInt2           = "SMALLINT"
 	TypeInt4           = "INTEGER"
@@ -41,3 +41,8 @@ const (
 	TypeJSON           = "JSON"
 	TypeJSONB          = "JSONB"
 )
+
+// IsBorrowedType says whether a CAST to one of these types means in Muster's dialect what it does in PostgreSQL's.
+func IsBorrowedType(name string) bool {
+	return name == TypeInterval || name == TypeUUID || name == TypeJSON || name == TypeJSONB
+}

@@ -2,7 +2,7 @@ package ast
 
 import "slices"
 
-// The forms of the dialect postgresql that no plan of the shards has, and that the tree holds as calls and names. The names with a
+// The forms of SQL that no plan of the shards has, and that the tree holds as calls and names. The names with a
 // blank cannot be mistaken for those of functions.
 const (
 	// Rollup, Cube and GroupingSets are terms of GROUP BY.

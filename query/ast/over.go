@@ -24,14 +24,14 @@ type Over struct {
 	At        Span
 }
 
-// Frame is ROWS BETWEEN n PRECEDING AND m FOLLOWING. CURRENT ROW is 0, and UNBOUNDED is nil. In the dialect postgresql a negative
+// Frame is ROWS BETWEEN n PRECEDING AND m FOLLOWING. CURRENT ROW is 0, and UNBOUNDED is nil. A negative
 // number lies on the other side of the current row.
 type Frame struct {
 	Preceding *Literal `ast:"optional"`
 	Following *Literal `ast:"optional"`
 }
 
-// RangeFrame is RANGE BETWEEN first AND last, which only the dialect postgresql has. UNBOUNDED is nil.
+// RangeFrame is RANGE BETWEEN first AND last. UNBOUNDED is nil.
 type RangeFrame struct {
 	First *RangeEnd `ast:"optional"`
 	Last  *RangeEnd `ast:"optional"`
@@ -302,4 +302,22 @@ func (q *Select) ContactTerms(ofContacts func(*Name) bool) []Expr {
 		WalkOwn(x, visit)
 	}
 	return terms
+}
+
+// WasOverRows says whether flattening has made a contact's aggregate of one over rows, whose type it must keep. The name of such a
+// function has the span of the whole call.
+func (x *Aggregate) WasOverRows() bool { return x.Fn.At == x.At && x.At != Span{} }
+
+// WasAverage says whether flattening has made a division of an average over rows, whose type it must keep. It then divides by the sum
+// of the contacts' counts, and all these have the span of the average.
+func (x *Binary) WasAverage() bool {
+	var each Expr
+	switch sum := x.Y.(type) {
+	case *Aggregate:
+		each = sum.Arg
+	case *Population:
+		each = sum.X
+	}
+	count, ok := each.(*Aggregate)
+	return ok && x.Op == OpDiv && count.At == x.OpAt && x.OpAt != Span{}
 }

@@ -15,6 +15,32 @@ func ParamName(x Expr) (name string, ok bool) {
 	return "", false
 }
 
+// TreeOfParam is the name of the call that JSON $name is until its tree is known. It cannot be written as a call.
+const TreeOfParam = "tree of"
+
+// TreeParam returns the parameter of JSON $name, and nil for any other expression.
+func TreeParam(x Expr) *Param {
+	call := CallOf(x, TreeOfParam)
+	if call == nil || len(call.Args) != 1 {
+		return nil
+	}
+	param, _ := call.Args[0].(*Param)
+	return param
+}
+
+// TreeParams returns the parameter of each JSON $name in a statement.
+func TreeParams(stmt Stmt) (all []*Param) {
+	for _, root := range Expressions(stmt) {
+		Walk(root, func(x Expr) bool {
+			if param := TreeParam(x); param != nil {
+				all = append(all, param)
+			}
+			return true
+		})
+	}
+	return all
+}
+
 // ifParam returns a duration or a limit if a parameter gives it, and nil otherwise. Walk visits only those.
 func ifParam(l *Literal) Expr {
 	if l == nil || l.Kind != LitParam {

@@ -448,9 +448,15 @@ func aggType(x *ast.Aggregate, a *plan.Agg) (plan.Type, error) {
 	if !ok {
 		return t, aggregateTypeError(x, a)
 	}
-	t.Quotient = a.Fn == plan.AggAvg && t.Kind != schema.KindFloat
-	if t.Quotient && t.Numeric() {
-		return typing.Quotient(int(t.Scale) + typing.QuotientDecimals), nil
+	if a.Fn == plan.AggSum || !x.WasOverRows() {
+		t = typing.Aggregated(t)
+	}
+	switch {
+	case a.Fn != plan.AggAvg, t.Kind == schema.KindFloat:
+	case t.Numeric():
+		t = typing.Quotient(typing.Decimals(t) + typing.QuotientDecimals)
+	default:
+		t.Quotient = true
 	}
 	return t, nil
 }

@@ -18,6 +18,9 @@ func (b *binder) arith(x *ast.Binary) (plan.Expr, error) {
 	if e, ok, err := b.monthArith(x); ok {
 		return e, err
 	}
+	if e, ok, err := b.plusInterval(x); ok {
+		return e, err
+	}
 	l, r, err := b.sides(x)
 	if err != nil {
 		return nil, err
@@ -36,12 +39,23 @@ func (b *binder) arith(x *ast.Binary) (plan.Expr, error) {
 	}
 	b.unquote(&l, &r)
 	b.warnOfArith(x, l, r)
-	b.coerceDays(x.Op, l, &r)
+	if e := movedDate(b, x.Op, l, r); e != nil {
+		return e, nil
+	}
+	if x.Op <= ast.OpSub && r.E.Type().Numeric() {
+		b.inDays(&l)
+	}
+	if x.Op == ast.OpDiv && l.E.Type().Numeric() {
+		b.inDays(&r)
+	}
 	b.coerceToNumber(&l)
 	b.coerceToNumber(&r)
 	t, ok := typing.Arith(arithOp(x.Op), l.E, r.E)
 	if !ok {
 		return nil, typing.NoArith(x, l, r)
+	}
+	if sum := l.E.Type(); sum.Aggregated && x.WasAverage() {
+		t.Scale = sum.Scale
 	}
 	out := &plan.Arith{Op: arithOp(x.Op), X: l.E, Y: r.E, T: t}
 	return b.fold(out), nil
@@ -87,6 +101,7 @@ func (b *binder) monthArith(x *ast.Binary) (e plan.Expr, ok bool, err error) {
 
 // fold computes arithmetic on constants.
 func (b *binder) fold(x *plan.Arith) plan.Expr {
+	x.MayRound = x.T.IsFraction() && (x.X.Type().IsFraction() || x.Y.Type().IsFraction()) && !roundsAddends(b)
 	l, ok := plan.AsConst(x.X)
 	r, ok2 := plan.AsConst(x.Y)
 	if !ok || !ok2 || l.Value.Null() || r.Value.Null() {

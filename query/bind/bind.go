@@ -52,13 +52,12 @@ type Options struct {
 	// Budget is optional. It is charged as the plan grows.
 	Budget Budget
 
-	calls map[*ast.Name]*ast.Call // if not nil, receives the bare names that were bound as calls
-	// ofContact is optional. It lets a name in a statement over events fall back to the contact. It receives these names
-	// with their qualified forms.
-	ofContact map[*ast.Name]*ast.Name
+	orContact bool                       // lets a name in a statement over events fall back to the contact
 	sqlTypes  map[plan.Expr]plan.SQLType // see SharingTypes
 	keys      keyExprs                   // see SharingTypes
 	days      map[plan.Expr]bool         // see SharingTypes and noteDays
+
+	forOperators bool // see Options.ForOperators
 }
 
 // Budget bounds the memory and the time of binding.
@@ -105,11 +104,11 @@ type binder struct {
 
 	sources map[plan.Expr]ast.Expr // see Options
 	types   map[ast.Span]plan.Type
-	calls   map[*ast.Name]*ast.Call
 	depth   int
 	steps   int // calls of expr so far
 
-	ofContact map[*ast.Name]*ast.Name // see Options
+	orContact bool      // see Options
+	rewrites  *rewrites // nil unless the stored form is wanted
 
 	explained *diag.Error // the last error that byFormula has already reworded
 
@@ -129,7 +128,8 @@ type binder struct {
 	sqlTypes   map[plan.Expr]plan.SQLType // see sqlType
 	arrayTexts bool                       // see Options
 	differs    func(diag.Warning)
-	floored    ast.Expr // the argument of the last floor; an integer division there needs no warning
+	lent       map[ast.Expr]bool // see lentFormula
+	floored    ast.Expr          // the argument of the last floor; an integer division there needs no warning
 
 	refs      references
 	rels      relatives
@@ -137,6 +137,8 @@ type binder struct {
 	size      planSize
 
 	wholeColumn ast.Expr // the select list item that is being bound, or nil
+
+	forOperators bool // see Options.ForOperators
 }
 
 func newBinder(sch *schema.Schema, opt Options, sc names.Scope) (*binder, error) {
@@ -156,14 +158,14 @@ func newBinder(sch *schema.Schema, opt Options, sc names.Scope) (*binder, error)
 		scope:          scope{Scope: sc},
 		sources:        opt.Sources,
 		types:          opt.Types,
-		calls:          opt.calls,
-		ofContact:      opt.ofContact,
+		orContact:      opt.orContact,
 		tables:         opt.Tables,
 		pastRetention:  opt.PastRetention,
 		segment:        opt.Segment,
 		dialect:        opt.Dialect,
 		arrayTexts:     opt.ArrayTexts,
 		sqlTypes:       opt.sqlTypes,
+		forOperators:   opt.forOperators,
 		keys:           opt.keys,
 		days:           opt.days,
 		differs:        opt.Differs,

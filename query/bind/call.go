@@ -20,19 +20,19 @@ func (b *binder) call(x *ast.Call) (plan.Expr, error) {
 	if ast.IsOrderedFunction(x.Fn.Name) {
 		return b.orderedAggregate(x)
 	}
-	if x.Fn.Name == "array_to_string" && b.postgres() {
+	if x.Fn.Name == "array_to_string" {
 		return b.arrayToString(x)
 	}
-	if sum := madeInterval(x); sum != x && b.postgres() {
+	if sum := madeInterval(x); sum != x {
 		return b.expr(sum)
 	}
-	if x.Fn.Name == ast.Grouping && b.postgres() {
+	if x.Fn.Name == ast.Grouping {
 		return b.groupingCall(x)
 	}
 	if x.Distinct || len(x.Order) > 0 {
 		return nil, diag.New(diag.Invalid, x.At, "%s takes neither DISTINCT nor ORDER BY", phrase.Name(x.Fn.Name)).WithHint("leave them out")
 	}
-	if f, ok := postgresFunctions[x.Fn.Name]; ok && b.postgres() {
+	if f, ok := postgresFunctions[x.Fn.Name]; ok && (b.postgres() || isBorrowedCall(x)) {
 		return b.postgresCall(x, f)
 	}
 
@@ -85,6 +85,12 @@ func (b *binder) musterCall(x *ast.Call, args []operand) (plan.Expr, error) {
 	// extract(day FROM x) is parsed as day(x), and only now is a subquery's column known to be a duration.
 	if f.Fn == plan.FnDay && b.relation != nil && args[0].E.Type().Kind == schema.KindDuration {
 		return b.wholeDaysOf(args[0].E), nil
+	}
+	if field := timeFields[f.Fn]; field != "" && b.isRezoned(args[0].E) {
+		return b.fieldOfTime(field, args[0].E), b.size.countCopies(x.At, fieldUses, args[0].E)
+	}
+	if f.Fn == plan.FnHour && !b.postgres() && hasFields(b, args[0]) {
+		return b.fieldOfInterval("hour", args[0].E), b.size.countCopies(x.At, fieldUses, args[0].E)
 	}
 	if f.Fn == plan.FnToTimestamp {
 		return b.toTimestamp(&args[0])
@@ -142,9 +148,6 @@ func (b *binder) truncated(unit string, c *plan.Const) plan.Expr {
 
 // unknownFunctionError reports a call that cannot be bound, with the most specific hint available.
 func (b *binder) unknownFunctionError(x *ast.Call) error {
-	if x.Fn.Name == "like_escape" {
-		return diag.New(diag.Invalid, x.At, "ESCAPE needs a pattern in quotes").WithHint("write LIKE '100!%%' ESCAPE '!', or use the dialect postgresql")
-	}
 	if x.Fn.Name == "array" && b.postgres() {
 		return notInDialect(x.At, "an array in this place").WithHint("%s", typing.WholeSetHint("tags"))
 	}
@@ -273,6 +276,9 @@ func (b *binder) argumentTypeError(x *ast.Call, f typing.Function, o operand, wa
 
 // numericArguments checks the arguments of a numeric function, and returns its result type.
 func (b *binder) numericArguments(x *ast.Call, f typing.Function, args []operand) (plan.Type, error) {
+	if f.Fn == plan.FnMod {
+		b.unquote(&args[0], &args[1])
+	}
 	for i := range args {
 		b.coerceToNumber(&args[i])
 		if f.Fn == plan.FnRound || f.Fn == plan.FnFloor || f.Fn == plan.FnCeil {
@@ -425,8 +431,11 @@ func (b *binder) match(x *ast.Binary) (plan.Expr, error) {
 		return nil, matchTypeError(x, l)
 	}
 	c, ok := plan.AsConst(r.E)
-	switch isLike := x.Op == ast.OpLike || x.Op == ast.OpILike; {
-	case !ok && isLike && b.postgres() && r.E.Type().Kind == schema.KindText:
+	switch {
+	case !ok && isLike(x) && r.E.Type().Kind == schema.KindText:
+		if !backslashEscapes(b, x.Y) {
+			r.E = callOf(plan.FnReplace, textType, r.E, plan.TextConst(`\`), plan.TextConst(`\\`))
+		}
 		return negated(x.Not, plan.NamedLike.Call(plan.Of(schema.KindBool), l.E, r.E, boolConst(x.Op == ast.OpILike))), nil
 	case !ok:
 		return nil, phrase.NotYet(x.Y.Span(), "%s with a pattern that is not a fixed text", x.Op).
@@ -437,7 +446,7 @@ func (b *binder) match(x *ast.Binary) (plan.Expr, error) {
 		return nil, diag.New(diag.Type, x.Y.Span(), "%s takes a text; %s", x.Op, r.Describe()).WithHint("%s", phrase.AsText(x.Y))
 	}
 	out := &plan.Match{Op: plan.Like + plan.MatchOp(x.Op-ast.OpLike), X: l.E, Pattern: c.Value.S}
-	err = b.postgresMatch(out, x.Y.Span())
+	err = b.postgresMatch(out, x.Y)
 	if err == nil && out.Op == plan.Matches {
 		err = checkPattern(x.Y.Span(), out.Pattern)
 	}
@@ -537,6 +546,9 @@ func (b *binder) has(x *ast.Has) (plan.Expr, error) {
 // hasTypeError reports HAS on a value that is not a set. For a text it suggests the equivalent comparison.
 func hasTypeError(of operand, x *ast.Has) error {
 	d := notASetError(of)
+	if of.E.Type().Kind == schema.KindBool && x.Mode == ast.HasAny { // which may have been written as &&
+		return d.WithHint("write AND between conditions")
+	}
 	if of.E.Type().Kind != schema.KindText || x.Mode == ast.HasAll {
 		return d
 	}

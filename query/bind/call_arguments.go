@@ -186,6 +186,7 @@ func (b *binder) expandListParams(values []ast.Expr, of plan.Type) ([]ast.Expr, 
 	}
 	for _, x := range values {
 		if p, ok := ast.Bare(x).(*ast.Param); ok && b.params[p.Name].Kind == schema.KindSet {
+			b.rewrites.noteList(p, of)
 			if err := b.size.countParamBytes(b.params[p.Name], p.At); err != nil {
 				return nil, err
 			}
@@ -219,11 +220,28 @@ func Listed(values []ast.Expr, of plan.Type, params map[string]schema.Value) ([]
 			l := &ast.Literal{Kind: ast.LitText, Text: s, At: p.At}
 			if of.Numeric() && typing.IsNumber(s) {
 				l.Kind = numberKind(s)
+				l.Text = lexableNumber(s)
 			}
 			out = append(out, signed(l))
 		}
 	}
 	return out, nil
+}
+
+// lexableNumber rewrites the spellings +5, .5 and 5., which a stored text cannot have.
+func lexableNumber(s string) string {
+	s = strings.TrimPrefix(s, "+")
+	whole, rest, hasPoint := strings.Cut(s, ".")
+	if !hasPoint {
+		return s
+	}
+	if whole == "" || whole == "-" {
+		whole += "0"
+	}
+	if rest == "" || rest[0] == 'e' || rest[0] == 'E' {
+		return whole + rest
+	}
+	return whole + "." + rest
 }
 
 func numberKind(s string) ast.LitKind {

@@ -99,10 +99,9 @@ func (b *binder) unifyComparison(operands []operand, op ast.Op) (plan.Type, erro
 	b.keys.coerceComparison(operands, op)
 	for i := range 2 {
 		if operands[1-i].E.Type().Numeric() {
-			b.inDays(&operands[i])
+			compareInDays(b, &operands[i], operands[1-i])
 		}
 	}
-	roundingOf(b).compared(&operands[0], &operands[1])
 	b.roundBesideFloat(operands)
 	b.coerceToLocalTime(operands)
 	t := b.supertype(operands)
@@ -193,6 +192,7 @@ func (b *binder) coerceText(o *operand, s string, kind schema.Kind) error {
 		// PostgreSQL cuts the time off, whatever its zone is.
 		if err != nil && b.postgres() {
 			v, _, _, err = calendar.ParseWallClock(calendar.TrimOffsetOfDay(s))
+			noteCutDate(b, o.X, v)
 		}
 	default:
 		v, err = b.readInstant(s)

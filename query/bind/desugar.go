@@ -278,6 +278,6 @@ func (b *binder) clockName(x *ast.Name, asColumn error) (plan.Expr, error) {
 		return nil, asColumn
 	}
 	call := &ast.Call{Fn: ast.Ident{Name: ast.ClockFunction(x), At: x.Span()}, At: x.Span()}
-	b.recordImplicitCall(x, call)
+	b.rewrites.noteName(x, call)
 	return b.call(call)
 }

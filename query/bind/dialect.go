@@ -19,7 +19,9 @@ import (
 // the binder keeps each node's PostgreSQL type in a side table.
 
 // postgres reports whether the current expression has PostgreSQL's semantics. A segment's condition never does.
-func (b *binder) postgres() bool { return b.dialect == ast.PostgreSQL && len(b.refs.path) == 0 }
+func (b *binder) postgres() bool {
+	return b.dialect == ast.PostgreSQL && len(b.refs.path) == 0 && b.lent == nil
+}
 
 // These types matter only while a statement is bound.
 const (
@@ -35,7 +37,8 @@ const (
 
 // typed returns e with the SQL type t. It copies the node, which may be used elsewhere with another type.
 func (b *binder) typed(e plan.Expr, t plan.SQLType) plan.Expr {
-	if !b.postgres() || b.sqlType(e) == t {
+	t = trackedType(b, t)
+	if b.sqlType(e) == t {
 		return e
 	}
 	node := reflect.New(reflect.TypeOf(e).Elem())
@@ -48,7 +51,7 @@ func (b *binder) typed(e plan.Expr, t plan.SQLType) plan.Expr {
 
 // noteType records the SQL type of a new, unshared node.
 func (b *binder) noteType(e plan.Expr, t plan.SQLType) {
-	if !b.postgres() {
+	if !b.postgres() && trackedType(b, t) == plainType {
 		return
 	}
 	if b.sqlTypes == nil {
@@ -60,7 +63,7 @@ func (b *binder) noteType(e plan.Expr, t plan.SQLType) {
 // sqlType returns the recorded SQL type of an expression, or infers it from the operands.
 func (b *binder) sqlType(e plan.Expr) plan.SQLType {
 	if !b.postgres() {
-		return plainType
+		return trackedType(b, b.sqlTypes[e])
 	}
 	if t, ok := b.sqlTypes[e]; ok {
 		return t
@@ -140,15 +143,24 @@ func (b *binder) isInteger(e plan.Expr) bool {
 // column returns a result column with its SQL type.
 func (b *binder) column(name string, e plan.Expr) plan.Item {
 	t := b.sqlType(e)
-	switch {
-	case b.postgres() && e.Type().Kind == schema.KindDecimal && e.Type().Quotient:
-		// PostgreSQL divides to at least 16 digits. A DECIMAL result would keep only six decimals, so a FLOAT carries the
-		// value.
-		return plan.Item{Name: name, X: asFloat(e), SQLType: plan.SQLNumeric}
-	case t == anyType, t == wholeDays, t == mixedScale:
+	if t == anyType || t == wholeDays || t == mixedScale {
 		t = plainType
 	}
-	return plan.Item{Name: name, X: e, SQLType: t}
+	item := plan.Item{Name: name, X: e, SQLType: t}
+	if b.forOperators {
+		return item
+	}
+	return printed(b, item)
+}
+
+// printed returns a column as the statement's answer has it. PostgreSQL divides to at least 16 digits. A DECIMAL would keep only six
+// decimals, so in that dialect a FLOAT carries a quotient.
+func printed(b *binder, item plan.Item) plan.Item {
+	if b.postgres() && item.X.Type().IsFraction() {
+		item.X = asFloat(item.X)
+		item.SQLType = plan.SQLNumeric
+	}
+	return item
 }
 
 // asFloat returns a number as the nearest FLOAT.
@@ -187,15 +199,6 @@ func (b *binder) literal(x *ast.Literal, sign string) (plan.Expr, error) {
 		return postgresLiteral(x, sign)
 	}
 	return typing.Literal(x, sign)
-}
-
-// addend returns the input of a sum, average or deviation. Muster rounds quotients to their displayed decimals first.
-// PostgreSQL keeps at least 16 digits, as a FLOAT does.
-func (b *binder) addend(t plan.Total, at ast.Span) plan.Expr {
-	if t.X.Type().Kind != schema.KindDecimal || typing.Totalled(t) == t.X || !b.likePostgres(at, roundedQuotients) {
-		return t.X
-	}
-	return asFloat(t.X)
 }
 
 // typeRule returns the aggregate whose typing rule applies. Unnesting can split an aggregate into an outer sum over an inner
@@ -269,5 +272,5 @@ func (b *binder) neverNull(e plan.Expr) bool {
 
 // notInDialect returns the error for something that Muster cannot compute as PostgreSQL does.
 func notInDialect(at ast.Span, format string, args ...any) *diag.Error {
-	return diag.New(diag.Invalid, at, "the dialect postgresql does not have "+format, args...)
+	return diag.New(diag.Invalid, at, dialectLacks+format, args...)
 }

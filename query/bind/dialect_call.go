@@ -74,6 +74,7 @@ func init() {
 		"repeat":         namedFunction(plan.NamedRepeat, text, nil, text, number),
 		"translate":      namedFunction(plan.NamedTranslate, text, nil, text, text, text),
 		"strpos":         namedFunction(plan.NamedStrpos, number, nil, text, text),
+		"instr":          namedFunction(plan.NamedStrpos, number, nil, text, text),
 		"split_part":     namedFunction(plan.NamedSplitPart, text, nil, text, text, number),
 		"ascii":          namedFunction(plan.NamedASCII, number, nil, text),
 		"chr":            namedFunction(plan.NamedChr, text, nil, number),
@@ -157,6 +158,7 @@ func (b *binder) postgresExtreme(x *ast.Call, args []operand) (plan.Expr, error)
 	if err := b.size.countCopies(x.At, len(args), nonNull); err != nil {
 		return nil, err
 	}
+	noteExtreme(b, x, out.Args)
 	for i, arg := range out.Args {
 		if !b.neverNull(arg) {
 			out.Args[i] = callOf(plan.FnCoalesce, out.T, arg, nonNull)

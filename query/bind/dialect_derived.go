@@ -12,7 +12,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// This file has the forms of the dialect postgresql that are lowered to other expressions, and have no plan node of their own.
+// This file has the forms of PostgreSQL that are lowered to other expressions, and have no plan node of their own.
 
 // quantifiedMatch binds x LIKE ANY (array) or ALL (array) as one match for each pattern.
 func (b *binder) quantifiedMatch(x *ast.Binary, quantifier *ast.Call) (plan.Expr, error) {
@@ -49,7 +49,7 @@ func (b *binder) patternsOf(quantifier *ast.Call) (patterns []ast.Expr, ok bool)
 	var texts []string
 	switch array := ast.Bare(quantifier.Args[0]).(type) {
 	case *ast.Call:
-		return array.Args, array.Fn.Name == "array"
+		return array.Args, array.Fn.Name == "array" || array.Fn.Name == "set"
 	case *ast.Literal:
 		texts, ok = parse.TextArray(array.Text)
 	case *ast.Param:
@@ -181,8 +181,8 @@ func (b *binder) distinctSum(x *ast.Aggregate) (plan.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	if t := value.E.Type(); !t.Numeric() || t.Quotient {
-		return nil, notInDialect(x.At, "%s(DISTINCT …) of this value: %s", x.Fn.Name, value.Describe()).WithHint("it takes numbers; round a quotient first")
+	if !value.E.Type().Numeric() {
+		return nil, notInDialect(x.At, "%s(DISTINCT …) of this value: %s", x.Fn.Name, value.Describe()).WithHint("it takes numbers")
 	}
 	sum := rows.OrderedTotal(plan.OrderedTotal{Fn: plan.OrderedSum, X: nullUnless(b.scope.filter, value.E), Argument: intConst(0), Distinct: true})
 	if x.Fn.Name == "sum" {

@@ -114,8 +114,8 @@ const intervalLevels = 8
 
 // asMultiple returns (n || ' days')::interval as n * INTERVAL '1 days', and nil for any other cast.
 func asMultiple(x *ast.TryCast) *ast.Binary {
-	joined, ok := ast.Bare(x.X).(*ast.Call)
-	if !ok || x.Type.Name != ast.TypeInterval || joined.Fn.Name != "textcat" || len(joined.Args) != 2 {
+	joined := ast.CallOf(ast.Bare(x.X), "textcat", "concat")
+	if joined == nil || x.Type.Name != ast.TypeInterval || len(joined.Args) != 2 {
 		return nil
 	}
 	unit, ok := ast.Bare(joined.Args[1]).(*ast.Literal)

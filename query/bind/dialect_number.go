@@ -82,6 +82,7 @@ func (b *binder) postgresArith(x *ast.Binary) (plan.Expr, error) {
 		return out, nil
 	}
 	if b.isInteger(l.E) && b.isInteger(r.E) {
+		notePortable(b, x, portableQuotient)
 		out = b.wholeQuotient(l.E, r.E)
 		own = b.commonType(intType, l.E, r.E)
 	}
@@ -111,7 +112,6 @@ func failOnZeroDivisor(result, dividend, divisor plan.Expr) plan.Expr {
 }
 
 func (b *binder) postgresMod(x *ast.Call, args []operand) (plan.Expr, error) {
-	b.unquote(&args[0], &args[1])
 	e, err := b.musterCall(x, args)
 	if err != nil {
 		return nil, err
@@ -192,6 +192,9 @@ func (b *binder) postgresMath(x *ast.Call, args []operand) (plan.Expr, error) {
 	if name != x.Fn.Name {
 		e = plan.NamedLog10.Call(floatType, values...)
 	}
+	if !b.postgres() {
+		return e, nil
+	}
 	reason := plan.TextConst(name + " met a number for which it is not defined")
 	e = callOf(plan.FnCoalesce, floatType, e, plan.NamedFail.Call(floatType, append([]plan.Expr{reason}, values...)...))
 	first, last := values[0], values[len(values)-1]
@@ -213,6 +216,9 @@ func (b *binder) postgresLog(x *ast.Call, args []operand) (plan.Expr, error) {
 	value, err := b.postgresMath(renamed(x, "ln"), args[1:])
 	if err != nil {
 		return nil, err
+	}
+	if !b.postgres() {
+		return b.calculate(value, plan.Div, base), nil
 	}
 	return asNumeric(failOnZeroDivisor(b.calculate(asFloat(value), plan.Div, asFloat(base)), value, base)), b.size.countCopies(x.At, 2, value, base)
 }
@@ -240,6 +246,9 @@ func (b *binder) postgresDiv(x *ast.Call, args []operand) (plan.Expr, error) {
 	}
 	dividend := args[0].E
 	divisor := args[1].E
+	if !b.postgres() {
+		return b.wholeQuotient(dividend, divisor), nil
+	}
 	return b.typed(failOnZeroDivisor(b.wholeQuotient(dividend, divisor), dividend, divisor), plan.SQLNumeric), nil
 }
 

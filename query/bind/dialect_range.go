@@ -23,7 +23,7 @@ func (b *binder) rangeFrame(x *ast.Over) (*plan.RangeFrame, error) {
 	if err != nil {
 		return nil, err
 	}
-	frame := &plan.RangeFrame{Key: b.rangeValue(key)}
+	frame := &plan.RangeFrame{Key: b.rangeValue(key, key)}
 	frame.First, err = b.rangeEnd(x.Order[0], key, x.Range.First)
 	if err != nil {
 		return nil, err
@@ -38,7 +38,7 @@ func (b *binder) rangeEnd(order ast.OrderItem, key plan.Expr, end *ast.RangeEnd)
 	case end == nil:
 		return nil, nil
 	case end.Offset == nil:
-		return b.rangeValue(key), nil
+		return b.rangeValue(key, key), nil
 	}
 	offset := end.Offset
 	at := end.Offset.Span()
@@ -57,13 +57,12 @@ func (b *binder) rangeEnd(order ast.OrderItem, key plan.Expr, end *ast.RangeEnd)
 	if typing.IsTime(key) != typing.IsTime(bound) || key.Type().Numeric() != bound.Type().Numeric() {
 		return nil, diag.New(diag.Type, at, "this is no distance between two values of the order").WithHint("write a number for numbers, and an INTERVAL for times")
 	}
-	return b.rangeValue(bound), nil
+	return b.rangeValue(bound, key), nil
 }
 
-// rangeValue makes sort keys and frame bounds comparable. That is needed because a date minus an interval is a timestamp
-// without time zone.
-func (b *binder) rangeValue(e plan.Expr) plan.Expr {
-	if typing.IsTime(e) && b.isLocal(e) {
+// rangeValue makes sort keys and frame bounds comparable. That is needed because a date minus an interval may be a timestamp.
+func (b *binder) rangeValue(e, key plan.Expr) plan.Expr {
+	if typing.IsTime(e) && b.isLocal(key) {
 		return b.wallClock(e)
 	}
 	return e

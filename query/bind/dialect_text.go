@@ -2,6 +2,7 @@ package bind
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/musterdb/muster/query/ast"
@@ -19,7 +20,7 @@ var textType = plan.Of(schema.KindText)
 
 // postgresText returns the text that a cast makes of a value.
 func (b *binder) postgresText(o operand) (plan.Expr, error) {
-	if roundingOf(b).isQuotientOfTable(o.E) {
+	if isQuotientOfScan(b, o.E) {
 		o.E = typing.Rounded(o.E)
 	}
 	switch t := o.E.Type(); {
@@ -39,6 +40,22 @@ func (b *binder) postgresText(o operand) (plan.Expr, error) {
 		return nil, notInDialect(o.X.Span(), "the text of this value: %s", o.Describe())
 	}
 	return &plan.Cast{X: o.E, T: textType}, nil
+}
+
+// isQuotientOfScan reports whether a quotient above a join is computed from one of a table, such as a named average. Its text has the
+// decimals that Muster's dialect prints.
+func isQuotientOfScan(b *binder, x plan.Expr) bool {
+	scans, ok := b.relation.(ScanResolver)
+	if !ok || !x.Type().IsFraction() {
+		return false
+	}
+	switch x := x.(type) {
+	case *plan.GroupRef:
+		return isQuotientOfScan(b, b.scope.group.q.Group[x.Index])
+	case *plan.TotalRef:
+		return isQuotientOfScan(b, b.scope.group.q.Totals[x.Index].X)
+	}
+	return scans.Definition(x) != nil || slices.ContainsFunc(plan.Operands(x), func(part plan.Expr) bool { return isQuotientOfScan(b, part) })
 }
 
 // postgresConcat binds concat, which leaves out nulls, and ||, which is null if an argument is.
@@ -75,11 +92,12 @@ func (b *binder) postgresConcat(x *ast.Call, args []operand) (plan.Expr, error) 
 }
 
 // postgresMatch translates a pattern to PostgreSQL's semantics. In Muster's dialect it warns where these differ.
-func (b *binder) postgresMatch(test *plan.Match, at ast.Span) (err error) {
+func (b *binder) postgresMatch(test *plan.Match, pattern ast.Expr) (err error) {
+	at := pattern.Span()
 	switch {
 	case test.Op == plan.Matches && b.postgres():
 		test.Pattern, err = postgresRegexp(test.Pattern, at)
-	case test.Op <= plan.ILike && strings.Contains(test.Pattern, `\`) && b.likePostgres(at, likeBackslash):
+	case test.Op <= plan.ILike && strings.Contains(test.Pattern, `\`) && backslashEscapes(b, pattern):
 		expression, ok := lex.LikeAsRegexp(test.Pattern, '\\', test.Op == plan.ILike)
 		if !ok {
 			return diag.New(diag.Invalid, at, "the pattern ends with its escape character").WithHint(`write \\ for a backslash`)
@@ -88,6 +106,17 @@ func (b *binder) postgresMatch(test *plan.Match, at ast.Span) (err error) {
 		test.Pattern = expression
 	}
 	return err
+}
+
+func isLike(x *ast.Binary) bool { return x.Op == ast.OpLike || x.Op == ast.OpILike }
+
+// backslashEscapes reports whether the backslash is the escape character of a pattern of LIKE.
+func backslashEscapes(b *binder, pattern ast.Expr) bool {
+	if ast.CallOf(ast.Bare(pattern), "like_escape") != nil {
+		return true
+	}
+	notePortable(b, pattern, portablePattern)
+	return b.likePostgres(pattern.Span(), likeBackslash)
 }
 
 // postgresLikeEscape binds like_escape(pattern, character), which returns the pattern with the backslash as its escape character.
@@ -162,6 +191,8 @@ func (b *binder) postgresRegexpReplace(x *ast.Call, args []operand) (_ plan.Expr
 	flags := ""
 	if len(args) == 4 {
 		flags, err = fixedText(x, args[3])
+	} else {
+		notePortable(b, x, portableReplace)
 	}
 	if err == nil {
 		_, err = b.musterCall(x, args[:3])

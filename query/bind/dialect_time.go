@@ -155,11 +155,16 @@ func (b *binder) addInterval(t plan.Expr, zone *calendar.Zone, length interval) 
 
 // byInterval binds x, which is the time when plus or minus the interval length.
 func (b *binder) byInterval(x *ast.Binary, when plan.Expr, length interval) (plan.Expr, error) {
+	noteInterval(b, when, length)
 	if x.Op == ast.OpSub {
 		length = b.intervalTimes(length, intConst(-1))
 	}
 	if b.isLocal(when) {
 		return b.localTimestamp(b.addInterval(b.wallClock(when), calendar.UTC, length), calendar.UTC), nil
+	}
+	if !isZero(length.days) && !b.zone.Fixed() && !b.likePostgres(x.Span(), fixedDays) {
+		length.ms = b.calculate(length.ms, plan.Add, b.calculate(length.days, plan.Mul, intConst(calendar.Day)))
+		length.days = intConst(0)
 	}
 	return b.addInterval(when, b.zone, length), nil
 }
@@ -197,6 +202,9 @@ func (b *binder) timeArith(x *ast.Binary, l, r operand) (plan.Expr, error) {
 	case right == schema.KindDuration:
 		return b.plusDuration(x, l, r)
 	case x.Op == ast.OpSub && typing.IsTime(r.E):
+		if left == schema.KindDate && right == schema.KindDate {
+			notePortable(b, x, portableDays)
+		}
 		return b.timeDifference(l.E, r.E), nil
 	}
 	return nil, typing.NoArith(x, l, r)
@@ -345,6 +353,9 @@ func (b *binder) postgresZone(x *ast.Call, args []operand) (plan.Expr, error) {
 	if b.sqlType(args[1].E) == plan.SQLTimestamp {
 		return b.typed(b.rezoned(args[1].E, b.zone, zone, false), plainType), nil
 	}
+	if mayLackZone(args[1].X) {
+		b.warn(x.At, zonedTimestamp)
+	}
 	return b.localTimestamp(b.instantOf(args[1].E), zone), nil
 }
 
@@ -444,13 +455,16 @@ func (b *binder) postgresExtract(x *ast.Call) (plan.Expr, error) {
 		return nil, notInDialect(x.At, "the field %s of this value", phrase.Text(field)).
 			WithHint("a time has year, isoyear, quarter, month, week, day, doy, dow, isodow, hour, minute, second and epoch; age(…) has year, month and day; " +
 				"one time minus another has day, hour, minute and second; every other interval has epoch")
-	case x.Fn.Name == "date_part":
+	case x.Fn.Name == "date_part" && b.postgres():
 		return asFloat(e), nil
 	case e.Type().Kind == schema.KindInt:
 		return b.typed(e, plan.SQLNumeric), nil
 	}
 	return e, nil
 }
+
+// fieldUses is how often the plan of a field has its argument, at most.
+const fieldUses = 3
 
 // fieldOf returns a field of the second argument of a call, or nil if that has no such field.
 func (b *binder) fieldOf(field string, x *ast.Call) (plan.Expr, error) {
@@ -470,8 +484,7 @@ func (b *binder) fieldOf(field string, x *ast.Call) (plan.Expr, error) {
 		}
 		e = b.fieldOfTime(field, o.E)
 	}
-	const uses = 3 // at most
-	return e, b.size.countCopies(x.At, uses, o.E)
+	return e, b.size.countCopies(x.At, fieldUses, o.E)
 }
 
 func (b *binder) fieldOfAge(field string, age *ast.Call) (plan.Expr, error) {
@@ -497,7 +510,7 @@ func (b *binder) fieldOfInterval(field string, duration plan.Expr) plan.Expr {
 	if field == "epoch" {
 		return b.unitsOf(duration, calendar.Second)
 	}
-	if b.sqlType(duration) != wholeDays {
+	if b.postgres() && b.sqlType(duration) != wholeDays { // Muster's days all have 24 hours
 		return nil
 	}
 	ms := b.millisecondsOf(duration)

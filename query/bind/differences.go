@@ -15,19 +15,19 @@ import (
 type difference struct{ what, instead string }
 
 var (
-	wholeDivision    = difference{"an INT divided by an INT keeps its decimals: 31 / 10 is 3.1", "write floor(a / b) for a whole number"}
-	likeBackslash    = difference{"a backslash in the pattern of LIKE stands for itself", `write ESCAPE '\' after the pattern`}
-	fixedDays        = difference{"a day of an INTERVAL has 24 hours, also where the clocks change", "for days of the calendar, add to CAST(x AS DATE)"}
-	datesApart       = difference{"one DATE minus another is a duration, not a whole number", "write floor((a - b) / 1d) for that"}
-	joinedNull       = difference{"|| leaves out a null, and does not become null", "write concat(a, b) if that is meant"}
-	extremeOfNull    = difference{"least and greatest are null if an argument is", "write coalesce(x, …) in the place of x"}
-	nullsLast        = difference{"nulls come last, also with DESC", "write NULLS LAST or NULLS FIRST"}
-	everyMatch       = difference{"regexp_replace replaces every match, not the first", "add the argument 'g' if that is meant"}
-	halvesAway       = difference{"a FLOAT is rounded half away from zero, not to the even number", "write round(x, 0) if that is meant"}
-	roundedQuotients = difference{"quotients are rounded to their decimals before they are added", "write CAST(x AS FLOAT) of them for more digits"}
-	fromTheEnd       = difference{"substring counts a negative position from the end", "write right(x, n) if that is meant"}
-	bracesInSet      = difference{"a text in braces is one value of the SET, not an array", "write ARRAY['a', 'b']"}
-	isoText          = difference{"a TIMESTAMP becomes a text as 2026-04-01T10:00:00+02:00", "write to_char(x, 'YYYY-MM-DD HH24:MI') for another form"}
+	wholeDivision  = difference{"an INT divided by an INT keeps its decimals: 31 / 10 is 3.1", "write floor(a / b) for a whole number"}
+	likeBackslash  = difference{"a backslash in the pattern of LIKE stands for itself", `write ESCAPE '\' after the pattern`}
+	fixedDays      = difference{"a day of an INTERVAL has 24 hours, also where the clocks change", "for days of the calendar, add to CAST(x AS DATE)"}
+	datesApart     = difference{"one DATE minus another is a duration, not a whole number", "write floor((a - b) / 1d) for that"}
+	joinedNull     = difference{"|| leaves out a null, and does not become null", "write concat(a, b) if that is meant"}
+	extremeOfNull  = difference{"least and greatest are null if an argument is", "write coalesce(x, …) in the place of x"}
+	nullsLast      = difference{"nulls come last, also with DESC", "write NULLS LAST or NULLS FIRST"}
+	everyMatch     = difference{"regexp_replace replaces every match, not the first", "add the argument 'g' if that is meant"}
+	halvesAway     = difference{"a FLOAT is rounded half away from zero, not to the even number", "write round(x, 0) if that is meant"}
+	fromTheEnd     = difference{"substring counts a negative position from the end", "write right(x, n) if that is meant"}
+	bracesInSet    = difference{"a text in braces is one value of the SET, not an array", "write ARRAY['a', 'b']"}
+	zonedTimestamp = difference{"a TIMESTAMP is an instant, so AT TIME ZONE gives its local time in that zone", "write the offset into a text, as in '2026-04-01 10:00+09'"}
+	isoText        = difference{"a TIMESTAMP becomes a text as 2026-04-01T10:00:00+02:00", "write to_char(x, 'YYYY-MM-DD HH24:MI') for another form"}
 )
 
 // warns reports whether differences should be reported for the current expression.
@@ -46,6 +46,9 @@ func (b *binder) likePostgres(at ast.Span, d difference) bool {
 	b.warn(at, d)
 	return b.postgres()
 }
+
+// IsOfDateDifference reports whether a warning of Options.Differs is that one DATE minus another is a duration.
+func IsOfDateDifference(w diag.Warning) bool { return w.Msg == datesApart.what }
 
 func width(at ast.Span) int { return at.End - at.Start }
 

@@ -71,12 +71,6 @@ func (b *binder) aggregateInEventGroup(x ast.Expr) (plan.Expr, error) {
 		WithHint("write count(*), sum(amount), min(time) and the like; some of them are counted by count(*) FILTER (WHERE …)")
 }
 
-// asContactAggregate gives an aggregate the result type of its per-contact form.
-func asContactAggregate(t plan.Total) plan.Total {
-	t.T.Quotient = t.T.Quotient || t.Fn == plan.TotalAvg && t.T.Kind == schema.KindDuration
-	return t
-}
-
 // nameInEventGroup binds a name outside of aggregates: the key, a column of its look-up, the time, or an attribute of the contact.
 func (b *binder) nameInEventGroup(x *ast.Name) (plan.Expr, error) {
 	of := b.scope.group.eventGroup

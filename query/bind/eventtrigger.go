@@ -215,7 +215,7 @@ func StoreEventTrigger(on *ast.TriggerEvent, fields []ast.Item, sch *schema.Sche
 	}
 
 	// Each expression is checked by binding it in a SELECT over the event type, and is stored as text.
-	s := triggerNormaliser{on: on, sch: sch, opt: opt}
+	s := normaliser{on: on, sch: sch, opt: opt}
 	if on.After != nil {
 		out.After, err = s.delay(out.Needs)
 		if err != nil {
@@ -254,14 +254,7 @@ func StoreEventTrigger(on *ast.TriggerEvent, fields []ast.Item, sch *schema.Sche
 	return out, nil
 }
 
-// triggerNormaliser converts the expressions of CREATE TRIGGER … ON EVENT to their stored form.
-type triggerNormaliser struct {
-	on  *ast.TriggerEvent
-	sch *schema.Schema
-	opt Options
-}
-
-func (s triggerNormaliser) delay(needs *names.Needs) (string, error) {
+func (s normaliser) delay(needs *names.Needs) (string, error) {
 	on := *s.on
 	// A duration parameter arrives as text, and in this position the parser cannot tell that it is one.
 	if p, ok := ast.Bare(on.After).(*ast.Param); ok && s.opt.Params[p.Name].Kind == schema.KindText {
@@ -273,7 +266,7 @@ func (s triggerNormaliser) delay(needs *names.Needs) (string, error) {
 		return "", err
 	}
 	trial := s.opt
-	trial.ofContact = map[*ast.Name]*ast.Name{}
+	trial.orContact = true
 	if _, err := bindDue(&on, s.sch, trial); err != nil {
 		return "", err
 	}
@@ -287,12 +280,12 @@ func (s triggerNormaliser) delay(needs *names.Needs) (string, error) {
 	return print.Expr(after), nil
 }
 
-func (s triggerNormaliser) asItem(x ast.Expr) *ast.Select {
+func (s normaliser) asItem(x ast.Expr) *ast.Select {
 	return selectOver(s.on, ast.Item{X: x, At: x.Span()})
 }
 
 // fields returns the canonical text of the fields. A field that is a qualified name is named without its qualifier.
-func (s triggerNormaliser) fields(items []ast.Item, needs *names.Needs) (string, error) {
+func (s normaliser) fields(items []ast.Item, needs *names.Needs) (string, error) {
 	if len(items) == 0 {
 		return "", nil
 	}
@@ -346,9 +339,8 @@ func eventFieldName(on *ast.TriggerEvent, item ast.Item) string {
 	return itemName(item)
 }
 
-// stored inlines the parameters of x, qualifies its names, and records its dependencies in needs. in builds the statement to
-// bind it in.
-func (s triggerNormaliser) stored(x ast.Expr, needs *names.Needs, in func(ast.Expr) *ast.Select) (ast.Expr, error) {
+// stored returns the stored form of x, and records its dependencies in needs. in builds the statement to bind it in.
+func (s normaliser) stored(x ast.Expr, needs *names.Needs, in func(ast.Expr) *ast.Select) (ast.Expr, error) {
 	x, err := Durations(x, s.opt.Params)
 	if err != nil {
 		return nil, err
@@ -357,9 +349,7 @@ func (s triggerNormaliser) stored(x ast.Expr, needs *names.Needs, in func(ast.Ex
 		return nil, err
 	}
 	opt := s.opt
-	opt.Types = map[ast.Span]plan.Type{}
-	opt.calls = map[*ast.Name]*ast.Call{}
-	opt.ofContact = map[*ast.Name]*ast.Name{}
+	opt.orContact = true
 	q, err := bindQuery(in(x), s.sch, opt)
 	if err != nil {
 		return nil, err
@@ -367,24 +357,13 @@ func (s triggerNormaliser) stored(x ast.Expr, needs *names.Needs, in func(ast.Ex
 	if err := checkOfOneEvent(q, x); err != nil {
 		return nil, err
 	}
-	// Binding works on copies of the names, so they are found again by their places in the text.
-	full := map[ast.Span]ast.Expr{}
-	for name, ofContact := range opt.ofContact {
-		full[name.Span()] = ofContact
+	x, err = s.bindable(x)
+	if err != nil {
+		return nil, err
 	}
-	for name, call := range opt.calls {
-		full[name.Span()] = call
-	}
-	x = ast.Rewrite(x, func(x ast.Expr) ast.Expr {
-		if _, isName := x.(*ast.Name); isName {
-			return full[x.Span()]
-		}
-		return nil
-	})
-	inline := &inliner{params: opt.Params, types: opt.Types}
-	x = ast.Rewrite(x, inline.replace)
-	if inline.err != nil {
-		return nil, inline.err
+	x, err = s.storedForm(x)
+	if err != nil {
+		return nil, err
 	}
 
 	// Bind the final form once more, to collect its dependencies.
@@ -397,6 +376,18 @@ func (s triggerNormaliser) stored(x ast.Expr, needs *names.Needs, in func(ast.Ex
 		return nil, err
 	}
 	return x, b.selectQuery(b.newQuery(), flat.(*ast.Select))
+}
+
+// bindable returns x itself, unless it has names that only Flatten resolves, such as public.purchase.amount.
+func (s normaliser) bindable(x ast.Expr) (ast.Expr, error) {
+	if _, err := s.bind(x); err == nil {
+		return x, nil
+	}
+	flat, err := Flatten(s.asItem(x), s.sch)
+	if err != nil {
+		return nil, err
+	}
+	return flat.(*ast.Select).Items[0].X, nil
 }
 
 func refuseSubselects(x ast.Expr) (err error) {
@@ -434,6 +425,6 @@ func (b *binder) nameOfEventOrContact(x *ast.Name) (plan.Expr, error) {
 	if notOfContact != nil {
 		return nil, err
 	}
-	b.ofContact[x] = full
+	b.rewrites.noteName(x, full)
 	return e, nil
 }

@@ -119,12 +119,9 @@ func (b *binder) eventValue(x *ast.Aggregate, sel *ast.Selector, types []*schema
 		if e.Type().Kind == schema.KindNull {
 			return diag.New(diag.Type, x.Arg.Span(), "NULL has no type, so there is no %s of it", x.Fn.Name).WithHint("leave it out")
 		}
-		if t := e.Type(); b.postgres() && t.Kind == schema.KindDecimal && t.Quotient { // see addend
-			e = b.typed(asFloat(e), plan.SQLNumeric)
-		}
 		out.Prop, _ = e.(*plan.Prop)
 		if out.Prop == nil {
-			out.Arg = roundedToStorable(e)
+			out.Arg = valueOfEvent(b, e)
 		}
 		return nil
 	})
@@ -136,7 +133,7 @@ func roundedToStorable(x plan.Expr) plan.Expr {
 	if !t.Quotient && t.Scale <= schema.MaxScale {
 		return x
 	}
-	t.Quotient = false
+	t = plan.Type{Type: t.Type}
 	t.Scale = min(t.Scale, schema.MaxScale)
 	return &plan.Call{Fn: plan.FnRound, Args: []plan.Expr{x, plan.IntConst(schema.KindInt, int64(t.Scale))}, T: t}
 }

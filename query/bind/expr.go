@@ -38,14 +38,14 @@ func (b *binder) sides(x *ast.Binary) (l, r operand, err error) {
 		return l, r, err
 	}
 	r, err = b.operand(x.Y)
-	if err == nil {
-		roundingOf(b).combined(&l, &r)
-	}
 	return l, r, err
 }
 
 // expr binds a condition or a value.
 func (b *binder) expr(x ast.Expr) (e plan.Expr, err error) {
+	if b.lent != nil && b.lent[x] {
+		return withLent(b, nil, func() (plan.Expr, error) { return b.expr(x) })
+	}
 	b.steps++
 	if err := b.size.grow(1); err != nil {
 		return nil, err
@@ -58,6 +58,8 @@ func (b *binder) expr(x ast.Expr) (e plan.Expr, err error) {
 		b.depth--
 		if err == nil {
 			b.keys.propagate(e, b.scope.group)
+		} else if b.dialect == ast.Muster {
+			err = withoutDialect(err)
 		}
 		if b.sources != nil && err == nil {
 			b.sources[e] = x
@@ -75,6 +77,9 @@ func (b *binder) expr(x ast.Expr) (e plan.Expr, err error) {
 	}
 	if expansion := b.formulaOf(x); expansion != nil {
 		return b.byFormula(x, expansion)
+	}
+	if expansion := lentFormula(b, x); expansion != nil {
+		return withLent(b, operandsOf(x), func() (plan.Expr, error) { return b.byFormula(x, expansion) })
 	}
 	if b.relation != nil {
 		if e, ok, err := b.viaResolver(x); ok {
@@ -112,6 +117,9 @@ func (b *binder) expr(x ast.Expr) (e plan.Expr, err error) {
 	case *ast.Call:
 		if x.Fn.Name == ast.WaterfallFn {
 			return b.waterfallCall(x)
+		}
+		if param := ast.TreeParam(x); param != nil {
+			return unknownTree(param, b.params)
 		}
 		return b.call(x)
 	case *ast.Case:
@@ -235,7 +243,7 @@ func (b *binder) binary(x *ast.Binary) (plan.Expr, error) {
 		return b.compare(x)
 	case x.Op <= ast.OpContains:
 		quantifier := ast.CallOf(x.Y, "any", "some", "all")
-		if quantifier != nil && b.postgres() {
+		if quantifier != nil {
 			return b.quantifiedMatch(x, quantifier)
 		}
 		return b.match(x)
@@ -324,7 +332,7 @@ func (b *binder) tryCast(x *ast.TryCast) (plan.Expr, error) {
 		b.keys.toNumber(&o)
 	}
 	typeCastCells(b, x, &o)
-	if x.Strict && b.postgres() {
+	if x.Strict && (b.postgres() || ast.IsBorrowedType(x.Type.Name) || x.Type.Name == "DATE" && b.isRezoned(o.E)) {
 		return b.postgresCast(x, o)
 	}
 	if x.Strict {

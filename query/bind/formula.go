@@ -21,6 +21,9 @@ func (b *binder) formulaOf(x ast.Expr) ast.Expr {
 	if b.postgres() {
 		return formula.OfPostgreSQL(x)
 	}
+	if c, ok := x.(*ast.Call); ok && exceedsFormula(c) {
+		return nil
+	}
 	return formula.Of(x)
 }
 
@@ -30,6 +33,9 @@ func (b *binder) byFormula(x, expansion ast.Expr) (plan.Expr, error) {
 		return nil, err
 	}
 	e, err := b.expr(expansion)
+	if err == nil && ast.CallOf(x, formula.Row) != nil {
+		b.rewrites.noteRow(x)
+	}
 	bindErr, ok := errors.AsType[*diag.Error](err)
 	if !ok || bindErr == b.explained || bindErr.Code == diag.Limit || bindErr.Code == diag.Name {
 		return e, err
@@ -37,6 +43,11 @@ func (b *binder) byFormula(x, expansion ast.Expr) (plan.Expr, error) {
 	c, isCall := x.(*ast.Call)
 	if isCall && bindErr.Code == diag.Type && strings.HasSuffix(c.Fn.Name, "_cont") { // the formula takes numbers only
 		return b.orderedAggregate(c)
+	}
+	if isCall && bindErr.Code == diag.Type && isExtract(c) {
+		if of, err := b.operand(c.Args[1]); err == nil && hasFields(b, of) {
+			return b.postgresExtract(c)
+		}
 	}
 	err = b.rewordFormulaError(x, bindErr)
 	b.explained, _ = errors.AsType[*diag.Error](err)

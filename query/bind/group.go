@@ -349,7 +349,7 @@ func (b *binder) groupHint(x *ast.Name, err error) error {
 func (b *binder) notGroupedError(x ast.Expr, t plan.Type) error {
 	what := phrase.Expr(x)
 	e := diag.New(diag.Invalid, x.Span(), "%s is neither in GROUP BY nor inside an aggregate", what)
-	if b.postgres() && b.scope.group.named["id"] { // package relational knows that id determines the other columns
+	if b.scope.group.named["id"] { // package relational knows that id determines the other columns
 		e = e.Because(diag.NotOnePlan)
 	}
 	suggestion := "max(" + what + ")"

@@ -46,7 +46,7 @@ func valuesType(x *ast.Aggregate, t plan.Type) (plan.Type, error) {
 	if x.Arg != nil {
 		name = phrase.Expr(x.Arg)
 	}
-	return t, diag.New(diag.Type, x.At, "values(…) makes a SET of texts or whole numbers; %s is %s", name, t).
+	return t, diag.New(diag.Type, x.At, "values(…) makes a SET of texts or whole numbers; %s is %s", name, t.Type).
 		WithHint("first(…) and last(…) give one value of any type")
 }
 

@@ -24,6 +24,12 @@ type textKeys interface {
 	OnlyTextKeys() bool
 }
 
+// queriedKeys is implemented by Tables that may be those of a cluster whose upgrade is not final.
+type queriedKeys interface {
+	// KeysOnlyInQueries says that some nodes cannot bind the key column in a stored condition.
+	KeysOnlyInQueries() bool
+}
+
 // KeyType returns the type of a look-up's key: INT or TEXT. tables may be nil.
 func KeyType(t *schema.Table, sch *schema.Schema, tables Tables) schema.Type {
 	if HasIntegerKey(t, sch, tables) {
@@ -59,7 +65,7 @@ func unstoredKeyKind(t *schema.Table, sch *schema.Schema, tables Tables) schema.
 // null. It returns nil for any other name.
 //
 // A plan can read only a look-up's value columns. So a row exists if its fullest column is not null, or its key is among the
-// listed exceptions. These change over time, so a stored condition cannot use this.
+// listed exceptions. These change with the rows, so the plan is valid for one version of the look-up.
 func (b *binder) lookupKey(x *ast.Name) (plan.Expr, error) {
 	t, ok := b.sch.Table(x.Parts[0].Name, false)
 	if !ok || ast.Dotted(x.Parts[1:]) != t.Key || b.scope.Kind != names.OfEvent {
@@ -72,9 +78,12 @@ func (b *binder) lookupKey(x *ast.Name) (plan.Expr, error) {
 	if k := key.T.Kind; k != schema.KindText && k != schema.KindInt && k != schema.KindKey {
 		return nil, diag.New(diag.Type, x.Span(), "the look-up %s is found by a TEXT, INT or KEY; the property %s is %s", phrase.Name(t.Name), phrase.Name(t.Key), key.T)
 	}
-	if b.scope.Needs != nil || len(b.refs.path) > 0 {
-		return nil, diag.New(diag.Name, x.Span(), "a stored condition cannot ask whether the look-up %s has a row", phrase.Name(t.Name)).
-			WithHint("compare one of its other columns; the event's own property is %s", phrase.Name(t.Key))
+	if needs := b.scope.Needs; needs != nil {
+		if cluster, ok := b.tables.(queriedKeys); ok && cluster.KeysOnlyInQueries() {
+			return nil, diag.New(diag.Name, x.Span(), "until the upgrade is final, a stored condition cannot ask whether the look-up %s has a row", phrase.Name(t.Name)).
+				WithHint("compare one of its other columns; the event's own property is %s", phrase.Name(t.Key))
+		}
+		needs.Tables = append(needs.Tables, t.ID)
 	}
 	// Programs know the key of an INT property as a number here, even if the look-up stores a TEXT.
 	var value plan.Expr = key

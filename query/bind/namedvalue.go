@@ -249,3 +249,4 @@ func (emptyRows) Len() int                             { return 0 }
 func (emptyRows) Values(schema.Type) []schema.Value    { return nil }
 func (emptyRows) Value(string, int) schema.Value       { return schema.Value{} }
 func (emptyRows) ValueByHash(uint64, int) schema.Value { return schema.Value{} }
+func (emptyRows) Gaps() (int, []string)                { return -1, nil }

@@ -113,7 +113,7 @@ func (b *binder) withAggregateOrder(x *ast.Call, t plan.OrderedTotal) (plan.Orde
 		if b.nullsFirst(term, key.E) {
 			t.Order = append(t.Order, plan.OverOrder{X: &plan.IsNull{X: key.E}, Desc: true})
 		}
-		t.Order = append(t.Order, plan.OverOrder{X: unrounded(key.E), Desc: term.Desc})
+		t.Order = append(t.Order, plan.OverOrder{X: key.E, Desc: term.Desc})
 	}
 	if x.Distinct && len(t.Order) == 0 { // PostgreSQL sorts the distinct values
 		t.Order = []plan.OverOrder{{X: t.X}}
@@ -130,7 +130,7 @@ func (b *binder) modeOfRows(x *ast.Call) (t plan.OrderedTotal, _ error) {
 	if err != nil {
 		return t, err
 	}
-	order := []plan.OverOrder{{X: unrounded(value.E), Desc: x.Order[0].Desc}}
+	order := []plan.OverOrder{{X: value.E, Desc: x.Order[0].Desc}}
 	return plan.OrderedTotal{Fn: plan.Mode, X: value.E, Argument: intConst(0), Order: order}, nil
 }
 
@@ -184,7 +184,7 @@ func (b *binder) percentile(x *ast.Call) (t plan.OrderedTotal, _ error) {
 				WithHint("percentile_disc is one of the values, and takes any that have an order")
 		}
 	}
-	t.Order = []plan.OverOrder{{X: unrounded(t.X), Desc: order.Desc}}
+	t.Order = []plan.OverOrder{{X: t.X, Desc: order.Desc}}
 	return t, nil
 }
 
@@ -195,12 +195,4 @@ func (b *binder) sortKey(x *ast.Call, key ast.Expr) (operand, error) {
 		err = diag.New(diag.Type, key.Span(), "%s needs values with an order; %s", x.Fn.Name, o.Describe())
 	}
 	return o, err
-}
-
-// unrounded converts a quotient to a FLOAT sort key, because sorting would around it to its displayed decimals.
-func unrounded(key plan.Expr) plan.Expr {
-	if key.Type().Quotient && key.Type().Numeric() {
-		return asFloat(key)
-	}
-	return key
 }

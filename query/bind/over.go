@@ -30,10 +30,6 @@ var overForms = map[string]overForm{
 	"first_value": {plan.OverFirst, 1, 1, "first_value(count(*))"}, "count": {plan.OverCount, 0, 1, "count(*)"},
 	"sum": {plan.OverSum, 1, 1, "sum(count(*))"}, "avg": {plan.OverAvg, 1, 1, "avg(count(*))"},
 	"min": {plan.OverMin, 1, 1, "min(count(*))"}, "max": {plan.OverMax, 1, 1, "max(count(*))"},
-}
-
-// postgresOverForms are those that only the dialect postgresql has, under their names in the tree.
-var postgresOverForms = map[string]overForm{
 	"last_value": {plan.OverLast, 1, 1, "last_value(x)"}, "nth_value": {plan.OverNth, 2, 2, "nth_value(x, 2)"},
 	"stddev_samp": {plan.OverDeviation, 1, 1, "stddev(x)"}, "stddev": {plan.OverDeviation, 1, 1, "stddev_pop(x)"},
 	"variance": {plan.OverVariance, 1, 1, "variance(x)"},
@@ -65,15 +61,12 @@ func usesOver(e plan.Expr) (found bool) {
 // over binds a window function.
 func (b *binder) over(x *ast.Over) (plan.Expr, error) {
 	form, ok := overForms[x.Fn.Name]
-	if !ok && b.postgres() {
-		form, ok = postgresOverForms[x.Fn.Name]
-	}
 	switch {
 	case b.scope.group == nil:
 		return nil, b.misplacedWindowError(x)
 	case !ok:
 		return nil, diag.New(diag.Name, x.Fn.At, "%s is no window function", phrase.Name(x.Fn.Name)).
-			WithHint("they are row_number, rank, dense_rank, ntile, lag, lead, first_value, count, sum, avg, min and max")
+			WithHint("they are row_number, rank, dense_rank, ntile, lag, lead, first_value, last_value, nth_value, count, sum, avg, min, max, stddev and variance")
 	case len(x.Args) < form.min || len(x.Args) > form.max:
 		return nil, diag.New(diag.Invalid, x.At, "these are not the arguments of %s", x.Fn.Name).WithHint("write %s OVER (…)", form.usage)
 	}
@@ -150,11 +143,9 @@ func (b *binder) overArguments(x *ast.Over, o *plan.Over, args []operand) (err e
 	}
 	t := plan.Total{Fn: rowAggregateFns[x.Fn.Name]}
 	t.X = countable(t.Fn, args[0].E)
-	t.X = b.addend(t, x.At)
-	o.T, err = typing.Total(&ast.Aggregate{Fn: x.Fn, At: x.At}, args[0].X, t)
-	if err == nil {
-		o.X = typing.Totalled(t)
-	}
+	t, err = totalled(b, &ast.Aggregate{Fn: x.Fn, At: x.At}, args[0].X, t)
+	o.X = t.X
+	o.T = t.T
 	return err
 }
 

@@ -7,6 +7,8 @@ import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/typing"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -70,4 +72,13 @@ func unusedParameterError(name string, names []string, values map[string]schema.
 		return e.WithHint("it has no parameters; they are written $1 or $name")
 	}
 	return e.WithHint("leave it out")
+}
+
+// unknownTree binds a JSON $name that parse.WithTrees has not replaced. That serves only to describe a statement, with null as a sample.
+func unknownTree(param *ast.Param, values map[string]schema.Value) (plan.Expr, error) {
+	v, err := valueOf(param, values)
+	if err == nil && v.S != "" {
+		err = diag.New(diag.Invalid, param.At, "a JSON tree cannot be a parameter here").WithHint("write the tree in the place of $%s", phrase.Short(param.Name))
+	}
+	return typing.Unknown(), err
 }

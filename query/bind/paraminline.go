@@ -2,84 +2,25 @@ package bind
 
 import (
 	"math/big"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
-	"github.com/musterdb/muster/query/internal/unnest"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Inline prepares a condition for being stored as text. It replaces parameters by literals, unnests subqueries, and rewrites
-// names that a future attribute could shadow.
-func Inline(cond ast.Expr, sch *schema.Schema, opt Options) (ast.Expr, error) {
-	cond, err := unnest.Condition(ContactsTable, cond, sch)
-	if err != nil {
-		return nil, err
-	}
-	if len(Parameters(&ast.Count{Where: cond})) == 0 {
-		return explicitCalls(cond, sch, opt), nil
-	}
-	cond, err = Durations(cond, opt.Params)
-	if err != nil {
-		return nil, err
-	}
-	opt.Types = map[ast.Span]plan.Type{}
-	if _, err := bindQuery(&ast.Count{Where: cond}, sch, opt); err != nil {
-		return nil, err
-	}
-	in := &inliner{params: opt.Params, types: opt.Types}
-	cond = ast.Rewrite(cond, in.replace)
-	if in.err != nil {
-		return cond, in.err
-	}
-	return explicitCalls(cond, sch, opt), nil
-}
-
-// explicitCalls replaces the bare names w and current_date by waterfall(w) and today(), because a column added later could
-// shadow them.
-func explicitCalls(cond ast.Expr, sch *schema.Schema, opt Options) ast.Expr {
-	possible := slices.ContainsFunc(sch.Segments, func(s schema.Segment) bool { return s.Waterfall() })
-	ast.Walk(cond, func(x ast.Expr) bool {
-		n, ok := x.(*ast.Name)
-		possible = possible || ok && ast.ClockFunction(n) != ""
-		return !possible
-	})
-	if !possible {
-		return cond
-	}
-	opt.Params = nil
-	opt.Types = nil
-	opt.Sources = nil
-	opt.calls = map[*ast.Name]*ast.Call{}
-	if _, err := bindQuery(&ast.Count{Where: cond}, sch, opt); err != nil || len(opt.calls) == 0 {
-		return cond // the error is reported when the condition is bound for storing
-	}
-	return ast.Rewrite(cond, func(x ast.Expr) ast.Expr {
-		if n, ok := x.(*ast.Name); ok && opt.calls[n] != nil {
-			return opt.calls[n]
-		}
-		return nil
-	})
-}
-
-// recordImplicitCall records, for explicitCalls, that a name was bound as a call.
-func (b *binder) recordImplicitCall(n *ast.Name, call *ast.Call) {
-	if b.calls != nil {
-		b.calls[n] = call
-	}
-}
-
 // inliner replaces parameters by literals.
 type inliner struct {
-	params map[string]schema.Value
-	types  map[ast.Span]plan.Type
-	bytes  int // of the values so far: a long one may be named very often
-	err    error
+	params     map[string]schema.Value
+	listTypes  map[ast.Expr]plan.Type // see rewrites
+	castsTimes bool                   // a DATE or TIMESTAMP is written with its type
+
+	hasTimes bool
+	bytes    int // of the values so far: a long one may be named very often
+	err      error
 }
 
 func (in *inliner) replace(x ast.Expr) ast.Expr {
@@ -94,31 +35,55 @@ func (in *inliner) replace(x ast.Expr) ast.Expr {
 				WithHint("keep many values in a list, CREATE LIST name ($values), and write IN LIST name")
 		}
 	case *ast.Param:
-		return ast.Rewrite(literalOf(in.params[x.Name], x.At), in.replace)
+		return in.value(x)
 	case *ast.In:
-		if t := in.types[x.X.Span()]; x.List == nil && t.Kind != schema.KindSet {
-			return &ast.In{X: ast.Rewrite(x.X, in.replace), Values: in.list(x.Values, t), Not: x.Not, At: x.At}
+		if x.List != nil {
+			return nil
 		}
+		values := in.list(x.Values)
+		if len(values) == 0 {
+			return ast.InNothing(x)
+		}
+		return &ast.In{X: ast.Rewrite(x.X, in.replace), Values: values, Not: x.Not, At: x.At}
 	case *ast.Has:
 		if _, param := x.Values[0].(*ast.Param); x.Bracketed || param && x.Mode != ast.HasOne {
-			return &ast.Has{
-				X:         ast.Rewrite(x.X, in.replace),
-				Mode:      x.Mode,
-				Values:    in.list(x.Values, plan.Type{}),
-				Bracketed: true,
-				At:        x.At,
-			}
+			return in.has(x)
 		}
 	}
 	return nil
 }
 
-func (in *inliner) list(values []ast.Expr, of plan.Type) []ast.Expr {
-	all, err := Listed(values, of, in.params)
-	if err == nil && len(all) == 0 {
-		err = diag.New(diag.Invalid, values[0].Span(), "the list is empty, and a stored condition cannot hold an empty list").
-			WithHint("leave the comparison out, or write IN LIST name: such a list may be empty and change later")
+func (in *inliner) value(p *ast.Param) ast.Expr {
+	v := in.params[p.Name]
+	literal := ast.Rewrite(literalOf(v, p.At), in.replace)
+	isTime := isTimeType(v.Type())
+	in.hasTimes = in.hasTimes || isTime
+	if isTime && in.castsTimes {
+		return castSyntax(literal, v.Kind.String())
 	}
+	return literal
+}
+
+func (in *inliner) has(x *ast.Has) ast.Expr {
+	out := &ast.Has{X: ast.Rewrite(x.X, in.replace), Mode: x.Mode, Values: in.listed(x.Values, plan.Type{}), Bracketed: true, At: x.At}
+	if len(out.Values) == 0 {
+		return ast.HasNothing(out)
+	}
+	return out
+}
+
+// list returns the values of IN. A parameter that is compared with a SET is one of them, and no list.
+func (in *inliner) list(values []ast.Expr) []ast.Expr {
+	for _, x := range values {
+		if of, isList := in.listTypes[ast.Bare(x)]; isList {
+			return in.listed(values, of)
+		}
+	}
+	return ast.Rewrite(values, in.replace)
+}
+
+func (in *inliner) listed(values []ast.Expr, of plan.Type) []ast.Expr {
+	all, err := Listed(values, of, in.params)
 	if err != nil {
 		in.err = err
 	}

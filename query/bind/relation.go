@@ -35,7 +35,9 @@ type ScanResolver interface {
 	Definition(column plan.Expr) plan.Expr
 	// Beside has the scan of such a column compute x too, and returns the column of x.
 	Beside(column, x plan.Expr) plan.Expr
-	// MayBeRounded reports whether an expression is a column in which a subselect may have rounded a quotient.
+	// MayBeRounded is not called.
+	//
+	// Deprecated: Subqueries do not round quotients.
 	MayBeRounded(column plan.Expr) bool
 }
 
@@ -97,6 +99,12 @@ func (o Options) SharingTypes() Options {
 	return o
 }
 
+// ForOperators is SharingTypes for SELECTs whose columns are read by operators, and so keep their quotients. See Relation.Printed.
+func (o Options) ForOperators() Options {
+	o.forOperators = true
+	return o.SharingTypes()
+}
+
 // MarkLookupKey gives a column the implicit casts of a look-up's key.
 func (r *Relation) MarkLookupKey(column plan.Expr) { r.b.keys.add(column) }
 
@@ -120,26 +128,20 @@ func (r *Relation) TypeLike(column plan.Expr, item plan.Item) {
 
 // TypeLikeAll is TypeLike for a column that takes each of the given values that were unified.
 func (r *Relation) TypeLikeAll(column plan.Expr, values []typing.Operand) {
-	var exprs []plan.Expr
-	onlyQuotients := column.Type().Kind == schema.KindFloat
-	for _, v := range values {
-		exprs = append(exprs, v.E)
-		if v.E.Type().Kind == schema.KindFloat && !r.b.isNumeric(v.E) {
-			onlyQuotients = false
-		}
-	}
+	exprs := expressionsOf(values)
 	r.b.keys.inherit(column, exprs...)
-	t := r.b.commonType(column.Type(), exprs...)
-	if onlyQuotients {
-		t = plan.SQLNumeric
-	}
-	r.b.noteType(column, t)
+	r.b.noteType(column, r.b.commonType(column.Type(), exprs...))
 }
+
+// Printed returns an item of ForOperators as the statement's answer has it.
+func (r *Relation) Printed(item plan.Item) plan.Item { return printed(r.b, item) }
 
 // Item returns a column as one of the statement's answer.
 func (r *Relation) Item(name string, column plan.Expr) plan.Item { return r.b.column(name, column) }
 
 // Value returns a column as expressions read it. The dialect postgresql passes a quotient on as a FLOAT, which is a numeric again here.
+//
+// Deprecated: With Options.ForOperators, columns keep their quotients.
 func (r *Relation) Value(column plan.Expr) plan.Expr {
 	if column.Type().Kind == schema.KindFloat && r.b.isNumeric(column) {
 		return asNumeric(column)

@@ -299,10 +299,7 @@ func (b *binder) population(x *ast.Population) (plan.Expr, error) {
 	}
 	written := out.By
 	name := strings.ToLower(x.Fn.Name)
-	if name == "sum" || name == "avg" || name == "stddev" {
-		out.By = b.addend(plan.Total{Fn: plan.TotalSum, X: written}, x.At)
-	}
-	if err := overallType(out, x); err != nil {
+	if err := overallType(b, out, x); err != nil {
 		return nil, err
 	}
 	e, err := b.relative(x, out, out.T)
@@ -342,8 +339,8 @@ func overallFn(out *plan.Overall, n ast.Ident) error {
 
 func isDigits(s string) bool { return s != "" && strings.Trim(s, "0123456789") == "" }
 
-// overallType sets the type of a value over a population, and rounds the quotients that sums take.
-func overallType(out *plan.Overall, x *ast.Population) error {
+// overallType sets the type of a value over a population, and what it takes of each contact.
+func overallType(b *binder, out *plan.Overall, x *ast.Population) error {
 	t := out.By.Type()
 	if plan.Nothing(out.By) {
 		return diag.New(diag.Type, x.X.Span(), "NULL has no type, so there is no %s of it", x.Fn.Name)
@@ -364,15 +361,13 @@ func overallType(out *plan.Overall, x *ast.Population) error {
 	if !sums {
 		return populationTypeError(x, t)
 	}
-	out.T = t
-	out.T.Quotient = false
-	if t.Quotient {
-		out.By = typing.Rounded(out.By)
-	}
+	out.By = addend(b, out.By)
+	out.T = typing.Aggregated(out.By.Type())
 	switch {
 	case out.Fn == plan.OverallStddev:
+		out.By = sampleValue(b, out.By)
 		out.T = plan.Of(schema.KindFloat)
-	case out.Fn == plan.OverallAvg && (t.Kind == schema.KindInt || t.Kind == schema.KindDecimal):
+	case out.Fn == plan.OverallAvg && (out.T.Kind == schema.KindInt || out.T.Kind == schema.KindDecimal):
 		out.T = typing.Quotient(typing.Decimals(t) + typing.QuotientDecimals)
 	}
 	return nil

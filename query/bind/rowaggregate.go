@@ -106,7 +106,7 @@ func (b *binder) aggregatesEventColumn(x *ast.Aggregate) bool {
 
 // rowAggregate binds an aggregate over the rows of a group.
 func (b *binder) rowAggregate(x *ast.Aggregate) (plan.Expr, error) {
-	if b.postgres() && x.Distinct && len(x.Options) == 0 && (x.Fn.Name == "sum" || x.Fn.Name == "avg") {
+	if x.Distinct && len(x.Options) == 0 && (x.Fn.Name == "sum" || x.Fn.Name == "avg") {
 		return b.distinctSum(x)
 	}
 	if err := checkRowAggregateSyntax(x); err != nil {
@@ -149,21 +149,18 @@ func (b *binder) rowAggregate(x *ast.Aggregate) (plan.Expr, error) {
 	}
 	t.X = countable(t.Fn, t.X)
 	written := t.X
-	t.X = b.addend(t, x.At)
 	if b.scope.group.eventGroup != nil {
-		t.X = roundedToStorable(t.X)
+		t, err = totalledInEventGroup(b, x, arg, t)
+	} else {
+		t, err = totalled(b, x, arg, t)
 	}
-	t.T, err = typing.Total(x, arg, t)
 	if err != nil {
 		return nil, err
 	}
 	if filter != nil && t.Fn == plan.TotalCount {
 		t.X = counted(t.X)
 	}
-	t.X = nullUnless(filter, typing.Totalled(t))
-	if b.scope.group.eventGroup != nil {
-		t = asContactAggregate(t)
-	}
+	t.X = nullUnless(filter, t.X)
 	return b.typedAggregate(b.addAggregate(t), typeRule(x.Fn.Name, x.At, arg), x.Distinct, written), nil
 }
 

@@ -55,7 +55,7 @@ func (b *binder) name(x *ast.Name) (plan.Expr, error) {
 		return b.nameInArgument(x)
 	case len(x.Parts) > 1 && x.Parts[0].Name == sc.groupedEvent && (sc.Row == nil || sc.Row.Name != sc.groupedEvent):
 		x = &ast.Name{Parts: x.Parts[1:]}
-	case b.ofContact != nil && sc.Table:
+	case b.orContact && sc.Table:
 		return b.nameOfEventOrContact(x)
 	}
 	return b.nameOfRow(x)

@@ -100,6 +100,9 @@ func (b *binder) orderBy(q *plan.Query, s *ast.Select) error {
 			q.Order = append(q.Order, plan.Order{Item: n, Desc: o.Desc})
 		}
 	}
+	if !b.forOperators {
+		q.RefineOrder()
+	}
 	return nil
 }
 

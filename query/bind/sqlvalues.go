@@ -180,8 +180,8 @@ func constantAs(o operand, text string, t plan.Type) (plan.Expr, error) {
 	return typing.Literal(&ast.Literal{Kind: numberKind(digits), Text: digits, At: o.X.Span()}, map[bool]string{true: "-"}[minus])
 }
 
-// allowsImplicitCasts reports whether literals may take their type from the context. Stored conditions may not, because
-// nodes of an older release could not tell from the text that they cannot bind it.
+// allowsImplicitCasts reports whether literals may take their type from the context. In a stored text they may not, or a
+// change of type would silently change its meaning. Each implicit cast must be noted in b.rewrites, so that it can be stored.
 func (b *binder) allowsImplicitCasts() bool {
 	return b.scope.Needs == nil && len(b.refs.path) == 0 && b.scope.Kind != names.OfFile
 }
@@ -190,37 +190,69 @@ func (b *binder) allowsImplicitCasts() bool {
 func (b *binder) unquote(x, y *operand) {
 	for _, o := range [...][2]*operand{{x, y}, {y, x}} {
 		t := o[1].E.Type()
+		if t.Kind == schema.KindDuration && b.isDays(o[1].E) {
+			t = typing.AnyNumber
+		}
 		if typing.IsText(o[0].E) && (t.Numeric() || t.Kind == schema.KindBool) && b.allowsImplicitCasts() {
-			if _, constant := plan.AsConst(o[1].E); !constant || b.postgres() {
-				if e, err := constantAs(*o[0], o[0].E.(*plan.Const).Value.S, t); err == nil {
-					o[0].E = e
-				}
+			if e, err := constantAs(*o[0], o[0].E.(*plan.Const).Value.S, t); err == nil {
+				o[0].E = e
+				b.rewrites.noteUnquoted(*o[0])
 			}
 		}
 	}
 }
 
-// coerceDays converts an integer constant that is added to or subtracted from a DATE into days.
-func (b *binder) coerceDays(op ast.Op, date operand, n *operand) {
+// movedDate binds a DATE plus or minus an INT, which counts days. It returns nil for other arithmetic.
+func movedDate(b *binder, op ast.Op, date, days operand) plan.Expr {
 	const limit = 10_000 * 366
-	c, ok := plan.AsConst(n.E)
-	if ok && op <= ast.OpSub && date.E.Type().Kind == schema.KindDate && c.Value.Kind == schema.KindInt && -limit < c.Value.I && c.Value.I < limit && b.allowsImplicitCasts() {
-		n.E = plan.IntConst(schema.KindDuration, c.Value.I*calendar.Day)
+	if op == ast.OpAdd && date.E.Type().Kind == schema.KindInt {
+		date, days = days, date
 	}
+	c, constant := plan.AsConst(days.E)
+	isFar := constant && (c.Value.I <= -limit || c.Value.I >= limit)
+	if op > ast.OpSub || date.E.Type().Kind != schema.KindDate || days.E.Type().Kind != schema.KindInt || isFar || !b.allowsImplicitCasts() {
+		return nil
+	}
+	b.rewrites.noteAddedDays(days)
+	if constant && !c.Value.Null() {
+		return b.calculate(date.E, arithOp(op), plan.IntConst(schema.KindDuration, c.Value.I*calendar.Day))
+	}
+	// A computed duration makes an instant. Counted from noon, that is on the right day even if the clocks change in between.
+	length := b.calculate(days.E, plan.Mul, plan.IntConst(schema.KindDuration, calendar.Day))
+	midnight := b.calculate(date.E, arithOp(op), length)
+	noon := b.calculate(midnight, plan.Add, plan.IntConst(schema.KindDuration, calendar.Day/2))
+	return &plan.Cast{X: noon, T: date.E.Type()}
 }
 
 // inDays converts the difference of two DATEs to a number of days, where a number is required.
 func (b *binder) inDays(o *operand) {
-	if o.E.Type().Kind == schema.KindDuration && b.allowsImplicitCasts() && b.isDays(o.E) {
-		o.E = &plan.Arith{Op: plan.Div, X: o.E, Y: plan.IntConst(schema.KindDuration, calendar.Day), T: typing.Quotient(typing.QuotientDecimals)}
+	if castToDays(b, o) {
+		b.rewrites.noteInDays(o.X)
 	}
 }
 
-// isDays reports whether a duration is one DATE minus another, a part of that, or its avg, min or max over rows.
+// compareInDays is inDays for a comparison with a number. If it can, the stored form converts the number instead, as in > 30d.
+func compareInDays(b *binder, o *operand, number operand) {
+	if castToDays(b, o) && !b.rewrites.noteDaysLiteral(number) {
+		b.rewrites.noteInDays(o.X)
+	}
+}
+
+func castToDays(b *binder, o *operand) bool {
+	if o.E.Type().Kind != schema.KindDuration || !b.allowsImplicitCasts() || !b.isDays(o.E) {
+		return false
+	}
+	o.E = &plan.Arith{Op: plan.Div, X: o.E, Y: plan.IntConst(schema.KindDuration, calendar.Day), T: typing.Quotient(typing.QuotientDecimals)}
+	return true
+}
+
+// isDays reports whether a duration is one DATE minus another, a part of that, its abs, or its avg, min or max over rows.
 func (b *binder) isDays(e plan.Expr) bool {
 	switch e := e.(type) {
 	case *plan.Arith:
 		return e.Op == plan.Sub && e.X.Type().Kind == schema.KindDate && e.Y.Type().Kind == schema.KindDate || e.Op == plan.Div && b.isDays(e.X)
+	case *plan.Call:
+		return e.Fn == plan.FnAbs && b.isDays(e.Args[0]) || b.days[e]
 	case *plan.GroupRef:
 		return b.isDays(b.scope.group.q.Group[e.Index])
 	case *plan.TotalRef:

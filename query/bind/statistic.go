@@ -127,9 +127,7 @@ func (b *binder) statistic(x *ast.Call, form statisticForm) (plan.Expr, error) {
 	}
 	isFloat := args[0].Type().Kind == schema.KindFloat
 	for i, arg := range args {
-		t := plan.Total{Fn: plan.TotalSum, X: arg}
-		t.X = b.addend(t, x.At)
-		args[i] = typing.Totalled(t)
+		args[i] = sampleValue(b, arg)
 	}
 	out := &plan.Statistic{Fn: form.fn}
 	filter := b.scope.filter

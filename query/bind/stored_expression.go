@@ -9,6 +9,9 @@ import (
 // StoredExpression binds a contact's value that will be stored, and later evaluated for all contacts. It returns the
 // expression with parameters inlined, and adds its dependencies to needs.
 func StoredExpression(x ast.Expr, sch *schema.Schema, opt Options, needs *names.Needs) (ast.Expr, error) {
+	if p, ok := x.(*ast.Param); ok && isTimeType(opt.Params[p.Name].Type()) { // an option reads a text as an instant
+		x = literalOf(opt.Params[p.Name], p.At)
+	}
 	inlined, err := Inline(&ast.IsNull{X: x}, sch, opt) // Inline takes conditions
 	if err != nil {
 		return nil, err

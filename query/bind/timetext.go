@@ -38,8 +38,15 @@ func (b *binder) asText(e plan.Expr) plan.Expr {
 	if e.Type().Kind == schema.KindTimestamp && b.localTimes() {
 		return plan.NamedISOText.Call(text, e)
 	}
-	if isDecimalQuotient(e) { // it is written as it is shown, and not as a fraction
+	if e.Type().IsFraction() { // it is written as it is shown, and not as a fraction
 		e = withAllDecimals(typing.Rounded(e))
+	} else if e.Type().Kind == schema.KindDecimal {
+		e = plan.Replace(e, func(x plan.Expr) plan.Expr {
+			if call, ok := x.(*plan.Call); ok && call.Fn == plan.FnRound && call.Args[0].Type().IsFraction() && !roundsAddends(b) {
+				return withAllDecimals(x)
+			}
+			return nil
+		})
 	}
 	return &plan.Cast{X: e, T: text}
 }

@@ -31,7 +31,7 @@ func (b *binder) nameOrWaterfall(x *ast.Name) (plan.Expr, error) {
 	if !ofContact && !ofEvent || !b.isWaterfall(n.Name) {
 		return nil, err
 	}
-	b.recordImplicitCall(x, &ast.Call{Fn: ast.Ident{Name: ast.WaterfallFn}, Args: []ast.Expr{&ast.Name{Parts: []ast.Ident{n}}}, At: x.Span()})
+	b.rewrites.noteName(x, &ast.Call{Fn: ast.Ident{Name: ast.WaterfallFn}, Args: []ast.Expr{&ast.Name{Parts: []ast.Ident{n}}}, At: x.Span()})
 	return b.waterfallValue(n)
 }
 

@@ -55,6 +55,8 @@ type Error struct {
 	// SQLState is what PostgreSQL calls the same mistake, where that does not follow from Code and Reason. Only callers in the dialect
 	// postgresql get it.
 	SQLState string `json:",omitempty"`
+	// Detail is the DETAIL of PostgreSQL's protocol. It may quote values, so Error leaves it out, and with that the logs.
+	Detail string `json:",omitempty"`
 }
 
 // Warning is something legal that is rarely meant. Its place is in the statement's text.

@@ -37,7 +37,7 @@ func Of(x ast.Expr) ast.Expr {
 	return nil
 }
 
-// OfPostgreSQL is Of in the dialect postgresql. It has only the functions of PostgreSQL whose formulas give its answers.
+// OfPostgreSQL is Of in the dialect postgresql. It has only the formulas that are right by the rules of that dialect.
 func OfPostgreSQL(x ast.Expr) ast.Expr {
 	switch x := x.(type) {
 	case *ast.Over:
@@ -50,7 +50,8 @@ func OfPostgreSQL(x ast.Expr) ast.Expr {
 		switch x.Fn.Name {
 		case "percentile_cont", "percentile_disc":
 			return builder{x.At}.percentile(x, true)
-		case "bool_or", "bool_and", "date", "var_pop", "starts_with", "regexp_like", "array_length", "to_timestamp", "concat_ws", Row:
+		case "bool_or", "bool_and", "date", "var_pop", "starts_with", "regexp_like", "array_length", "to_timestamp", "concat_ws", Row,
+			"if", "count_if", "approx_count_distinct", "date_add", "date_sub":
 			return Of(x)
 		}
 	}

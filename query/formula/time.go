@@ -75,7 +75,9 @@ func (f builder) extract(part string, x ast.Expr) ast.Expr {
 		return f.wholeYears(age[0], f.call("today"))
 	case part == "year" && len(age) == 2:
 		return f.wholeYears(age[1], age[0])
-	case part == "day" && isDifference(x): // its whole days, towards zero
+	case age != nil:
+		return nil
+	case part == "day" && IsDifference(x): // its whole days, towards zero
 		ms := f.duration("1ms")
 		withinDay := f.times(f.call("mod", f.over(x, ms), f.number(int(calendar.Day))), ms)
 		return f.wholeUnits(withinDay, x, "1d")
@@ -91,8 +93,8 @@ func ageOf(x ast.Expr) []ast.Expr {
 	return nil
 }
 
-// isDifference says whether an expression is written as one time minus another, and not as a time minus a duration or some days.
-func isDifference(x ast.Expr) bool {
+// IsDifference says whether an expression is written as one time minus another, and not as a time minus a duration or some days.
+func IsDifference(x ast.Expr) bool {
 	between, ok := ast.Bare(x).(*ast.Binary)
 	if !ok || between.Op != ast.OpSub || literalOf(ast.Bare(between.Y), ast.LitInt) != nil {
 		return false

@@ -51,8 +51,6 @@ type Scanner struct {
 	text  string
 	pos   int
 	depth int
-
-	postgres bool // see NewOfPostgreSQL
 }
 
 // New returns a scanner of a statement. It fails if the text is longer than MaxStatement or is not
@@ -86,14 +84,10 @@ func invalidAt(text string) int {
 	return len(text)
 }
 
-// NewOfPostgreSQL is New with the further operators of the dialect postgresql, and its numbers that begin with a point.
-func NewOfPostgreSQL(text string) (*Scanner, error) {
-	s, err := New(text)
-	if err == nil {
-		s.postgres = true
-	}
-	return s, err
-}
+// NewOfPostgreSQL is New.
+//
+// Deprecated: Both dialects have the same tokens. Use New.
+func NewOfPostgreSQL(text string) (*Scanner, error) { return New(text) }
 
 // All returns every token of a statement, the last of kind EOF.
 func All(text string) ([]Token, error) {
@@ -142,7 +136,7 @@ func (s *Scanner) other(c byte) (Token, error) {
 	case '$':
 		return s.param()
 	case '.':
-		if s.postgres && class[s.at(1)] == classDigit {
+		if class[s.at(1)] == classDigit {
 			return s.number(), nil
 		}
 	case '(', '[':
@@ -322,7 +316,7 @@ func (s *Scanner) punct(c byte) (Token, error) {
 	}
 	if !valid {
 		op := s.text[start : start+n]
-		return Token{}, s.fail(diag.Syntax, start, start+n, "%q is not an operator here", op).WithHint("write %s", replacement[op])
+		return Token{}, s.fail(diag.Syntax, start, start+n, "%q is not an operator here", op).WithHint("write =")
 	}
 	s.pos += n
 	return Token{Punct, start, s.pos}, nil
@@ -330,7 +324,7 @@ func (s *Scanner) punct(c byte) (Token, error) {
 
 // operator returns the length of the longest operator or bracket at the position, or 0. Those of other languages are not valid.
 func (s *Scanner) operator() (n int, valid bool) {
-	if s.postgres {
+	if strings.IndexByte("!~@<&^", s.at(0)) >= 0 {
 		for _, op := range postgresOperators {
 			if strings.HasPrefix(s.text[s.pos:], op) {
 				return len(op), true
@@ -346,7 +340,7 @@ func (s *Scanner) operator() (n int, valid bool) {
 			n++
 		}
 		return n, true
-	case c == '=' && d == '=', c == '&' && d == '&':
+	case c == '=' && d == '=':
 		return 2, false
 	case strings.IndexByte("=<>+-*/%()[],.;:", c) >= 0:
 		return 1, true
@@ -356,8 +350,6 @@ func (s *Scanner) operator() (n int, valid bool) {
 
 // postgresOperators has each operator before those that it begins with.
 var postgresOperators = []string{"!~~*", "!~~", "~~*", "~~", "@>", "<@", "&&", "^"}
-
-var replacement = map[string]string{"==": "=", "&&": "AND between conditions, and HAS ANY between sets"}
 
 // stray reports a character that begins no token.
 func (s *Scanner) stray(c byte) error {
@@ -383,8 +375,6 @@ func strayHint(r rune) string {
 		return "write <=, >= or <>"
 	case '!':
 		return "write NOT, or <> for “is not equal”"
-	case '^':
-		return "write power(x, 2)"
 	case '@':
 		return "a set is asked by HAS, as in tags HAS 'vip' or tags HAS ALL ('a', 'b')"
 	case '&':

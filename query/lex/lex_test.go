@@ -12,11 +12,11 @@ import (
 var slowToken = regexp.MustCompile(`^(?:` + strings.Join([]string{
 	`(?P<space>[ \t\n\r\v\f]+|--[^\n]*|/\*(?s:.*?)\*/)`,
 	`(?P<ident>[A-Za-z_][A-Za-z0-9_]*)`,
-	`(?P<number>[0-9]+(?:\.[0-9]+)?(?:[eE][+-]?[0-9]+)?[A-Za-z0-9_]*)`,
+	`(?P<number>(?:[0-9]+(?:\.[0-9]+)?|\.[0-9]+)(?:[eE][+-]?[0-9]+)?[A-Za-z0-9_]*)`,
 	`(?P<text>'(?:[^']|'')*')`,
 	`(?P<quoted>"(?:[^"]|"")+")`,
 	`(?P<param>\$(?:[A-Za-z_][A-Za-z0-9_]*|[0-9]+))`,
-	`(?P<punct><=|<>|>=|!=|!?~\*?|\|\||::|[=<>+\-*/%()\[\],.;:])`,
+	`(?P<punct><=|<>|>=|!=|@>|<@|&&|\^|!?~~?\*?|\|\||::|[=<>+\-*/%()\[\],.;:])`,
 }, "|") + `)`)
 
 var slowKinds = map[string]Kind{
@@ -45,8 +45,8 @@ func slowAll(text string) (out []Token, ok bool) {
 
 var slowNumbers = map[Kind]*regexp.Regexp{
 	Int:     regexp.MustCompile(`^[0-9]+$`),
-	Decimal: regexp.MustCompile(`^[0-9]+\.[0-9]+$`),
-	Float:   regexp.MustCompile(`^[0-9]+(\.[0-9]+)?[eE][+-]?[0-9]+$`),
+	Decimal: regexp.MustCompile(`^[0-9]*\.[0-9]+$`),
+	Float:   regexp.MustCompile(`^([0-9]*\.)?[0-9]+[eE][+-]?[0-9]+$`),
 }
 
 // slowNumber tells the kinds of tokens apart that begin with a digit.

@@ -118,7 +118,7 @@ func (c *checker) then(x *ast.InSegment) {
 }
 
 // clockFunctions are those that look at the clock.
-var clockFunctions = map[string]bool{"now": true, "today": true, "years_since": true, "local_hour": true, "anniversary": true}
+var clockFunctions = map[string]bool{"now": true, "today": true, "years_since": true, "age": true, "local_hour": true, "anniversary": true}
 
 // timeless says whether a condition is about attributes, lists and static segments alone and never asks what time it is.
 func (c *checker) timeless(x ast.Expr) bool {

@@ -28,6 +28,9 @@ func (c *checker) deviations(s *ast.Select) {
 	found := false
 	for _, x := range ast.Expressions(s) {
 		ast.Walk(x, func(x ast.Expr) bool {
+			if over, ok := x.(*ast.Over); ok {
+				x = &ast.Call{Fn: over.Fn, Args: over.Args, At: over.At}
+			}
 			if f, ok := x.(*ast.Call); ok && !found && f.Fn.Name == name && f.Fn.At.End-f.Fn.At.Start == len(name) && len(f.Args) == 1 {
 				found = true
 				c.differs(f.At, "stddev is that of a whole population here, and of a sample in PostgreSQL",

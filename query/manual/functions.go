@@ -1,7 +1,5 @@
 package manual
 
-import "github.com/musterdb/muster/query/ast"
-
 // FunctionSections documents every function, by topic.
 var FunctionSections = []Section{
 	{
@@ -13,7 +11,7 @@ var FunctionSections = []Section{
 			functionWithExample("concat_ws", "Concatenates values with a constant separator, skipping NULLs.", "concat_ws('-', country, age)", "PL-34"),
 			function("domain", "The part of an email address after the last @, in lowercase. NULL if there is none."),
 			functionWithExample("ends_with", "Whether the string ends with a constant suffix.", "ends_with(email, '.example')", "true"),
-			functionWithExample("instr", "The position of the first occurrence of a constant substring, or 0 if there is none.", "instr(email, '@')", "5"),
+			functionWithExample("instr", "The position of the first occurrence of a substring, or 0 if there is none.", "instr(email, '@')", "5"),
 			functionWithExample("left", "The first n characters. A negative n removes characters from the end instead.", "left(email, 4)", "Anna"),
 			function("length", "The number of characters."),
 			function("lower", "Converts to lowercase."),
@@ -29,7 +27,7 @@ var FunctionSections = []Section{
 					"counts from the end."),
 			function("split_part", "The nth part, untrimmed, or an empty string if there is none. A negative n counts from the end."),
 			functionWithExample("starts_with", "Whether the string starts with a constant prefix.", "starts_with(email, 'Anna')", "true"),
-			function("substring", "Extracts a substring. A negative start counts from the end."),
+			function("substring", "Extracts a substring. A negative start counts from the end. substring(x FROM 'pattern') returns the first match."),
 			function("trim", "Removes spaces, or the given characters, from both ends."),
 			function("upper", "Converts to uppercase."),
 			function("version",
@@ -53,7 +51,7 @@ var FunctionSections = []Section{
 			function("round", "Rounds half away from zero, to 0 decimal places by default."),
 			functionWithExample("sign", "−1, 0 or 1 for a negative, zero or positive number.", "sign(age - 40)", "-1"),
 			function("sqrt", "The square root, as a FLOAT. NULL if x is negative."),
-			functionWithExample("trunc", "Truncates towards zero.", "trunc(-2.7)", "-2"),
+			functionWithExample("trunc", "Truncates towards zero. trunc(x, n) keeps n decimal places.", "trunc(-2.7)", "-2"),
 			functionWithExample(
 				"width_bucket",
 				"The number of the equal-width histogram bucket that contains x. Values outside the range get 0 or buckets + 1.",
@@ -68,8 +66,8 @@ var FunctionSections = []Section{
 		Entries: []Entry{
 			entry(
 				"age", "age([to,] from)",
-				"Allowed only in extract(year FROM …), where it gives the whole years between two times. The default end is the start of "+
-					"today.",
+				"Allowed only in extract, which takes its year, month or day: the calendar difference between two times. "+
+					"The default end is the start of today.",
 				"extract(year FROM age(birthday))", "34",
 			),
 			function("anniversary", "Matches each yearly recurrence of a DATE or TIMESTAMP, such as a birthday. Must be followed by = or a time window."),
@@ -77,7 +75,8 @@ var FunctionSections = []Section{
 			functionWithExample("date_add", "Adds a duration (an interval). The same as x + 30d.", "date(date_add(signup_at, 30d))", "2026-02-14"),
 			functionWithExample("date_part", "The same as extract, with the field given as a string.", "date_part('dow', birthday)", "5"),
 			functionWithExample("date_sub", "Subtracts a duration. The same as x - 30d.", "date(date_sub(signup_at, 1mo))", "2025-12-15"),
-			function("date_trunc", "Truncates a DATE or TIMESTAMP to the start of its second, minute, hour, day, week, month, quarter or year."),
+			function("date_trunc", "Truncates a DATE or TIMESTAMP to the start of its second, minute, hour, day, week, month, quarter or year. "+
+				"A third argument names the time zone."),
 			functionWithExample(
 				"datediff",
 				"The difference between two times, as the number of minute, hour, day, week, month, quarter or year boundaries crossed. "+
@@ -90,7 +89,7 @@ var FunctionSections = []Section{
 			function("epoch", "The Unix time of a timestamp, or the length of a duration, in exact seconds."),
 			functionWithExample(
 				"extract",
-				"Extracts a field: year, quarter, month, week, day, doy, dow (Sunday is 0), isodow, hour, minute, second or epoch.",
+				"Extracts a field: year, isoyear, quarter, month, week, day, doy, dow (Sunday is 0), isodow, hour, minute, second or epoch.",
 				"extract(year FROM birthday)", "1991",
 			),
 			function("hour", "The hour, 0 to 23."),
@@ -122,7 +121,8 @@ var FunctionSections = []Section{
 			functionWithExample("strftime", "Formats a date or timestamp with a pattern of %Y, %m, %d, %H, %M, %V, %w, %A, %a, %B and %b.", "strftime(signup_at, '%Y-%m-%d %H:%M')", "2026-01-15 10:00"),
 			functionWithExample(
 				"to_char",
-				"Formats a date or timestamp with a pattern of YYYY, MM, DD, HH24, MI, Q, IW, Day, Dy, Month and Mon.",
+				"Formats a date or timestamp with PostgreSQL's patterns, such as YYYY-MM-DD HH24:MI:SS, Dy Mon or the ISO week IYYY-IW, "+
+					"and a number with one such as FM999,990.00.",
 				"to_char(signup_at, 'DD Mon YYYY')", "15 Jan 2026",
 			),
 			functionWithExample("to_date", "Like parse_date, but always returns a DATE.", "to_date('05.04.1991', 'DD.MM.YYYY')", "1991-04-05"),
@@ -289,11 +289,9 @@ var FunctionSections = []Section{
 		},
 	},
 	{
-		Title: "Functions of the postgresql dialect",
-		Intro: "These are available only in [the postgresql dialect](postgresql.md#the-dialect-postgresql). There, functions that both " +
-			"databases have follow PostgreSQL's rules, and other databases' spellings, such as datediff and ifnull, are rejected. [Catalog" +
-			" queries](postgresql.md#the-catalog) have their own system functions.",
-		Dialect: ast.PostgreSQL,
+		Title: "Functions from PostgreSQL",
+		Intro: "These follow PostgreSQL in [both dialects](postgresql.md#the-dialect-postgresql). " +
+			"[Catalog queries](postgresql.md#the-catalog) have their own system functions.",
 		Entries: []Entry{
 			entry(
 				"array_agg", "array_agg(x [ORDER BY …])",
@@ -312,7 +310,6 @@ var FunctionSections = []Section{
 				"date_bin('7 days', TIMESTAMPTZ '2026-01-14 12:00', '2026-01-05')::date", "2026-01-12",
 			),
 			entry("div", "div(x, y)", "Integer division, truncated towards zero.", "div(age, 10)", "3"),
-			entry("every", "every(condition)", "The same as bool_and.", "SELECT every(age > 18) FROM contacts", "true"),
 			entry("format", "format('text', x, …)", "Replaces each %s or %2$s of a constant string with an argument.", "format('%s/%s', country, age)", "PL/34"),
 			entry(
 				"grouping", "grouping(x, …)",
@@ -352,14 +349,8 @@ var FunctionSections = []Section{
 			entry("reverse", "reverse(text)", "Reverses a string.", "reverse(country)", "LP"),
 			entry("rpad", "rpad(text, length [, fill])", "Pads a string on the right, with spaces by default.", "rpad('7', 3, '0')", "700"),
 			entry("rtrim", "rtrim(text [, characters])", "Removes trailing spaces, or the given characters.", "rtrim('700', '0')", "7"),
-			entry("statement_timestamp", "statement_timestamp()", "The same as now().", "statement_timestamp() = now()", "true"),
 			entry("textcat", "textcat(a, b)", "Concatenates two strings. NULL if either is NULL.", "textcat(country, '!')", "PL!"),
 			entry("timezone", "timezone(zone, x)", "The same as x AT TIME ZONE zone.", "to_char(timezone('Asia/Tokyo', signup_at), 'HH24:MI')", "19:00"),
-			entry(
-				"transaction_timestamp", "transaction_timestamp()",
-				"The same as now(), because there are no transactions.",
-				"transaction_timestamp() = now()", "true",
-			),
 			entry(
 				"translate", "translate(text, from, to)",
 				"Replaces each character of from with the corresponding character of to.",

@@ -39,7 +39,7 @@ var OperatorSections = []Section{
 			),
 			entry(
 				"JSON", "JSON 'tree'",
-				"A condition given as a JSON tree that follows tree.schema.json.",
+				"A condition given as a JSON tree that follows tree.schema.json. The text may be a parameter.",
 				"JSON '{\"type\":\"compare\",\"op\":\">\",\"x\":{\"name\":\"age\"},\"y\":30}'", "true",
 			),
 		},
@@ -243,6 +243,16 @@ var OperatorSections = []Section{
 				"UNION, INTERSECT, EXCEPT", "SELECT … UNION | INTERSECT | EXCEPT [ALL] SELECT …",
 				"Combines the rows of two queries, and removes duplicates unless ALL is given.",
 				"SELECT contact FROM purchase EXCEPT SELECT contact FROM visit", "ben",
+			),
+			entry(
+				"WITH RECURSIVE", "WITH RECURSIVE name AS (SELECT … UNION [ALL] SELECT … FROM name)",
+				"Repeats the second query on the newest rows until it returns none.",
+				"WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 4) SELECT sum(i) FROM n", "10",
+			),
+			entry(
+				"ROLLUP, CUBE, GROUPING SETS", "GROUP BY ROLLUP (a, b) | CUBE (a, b) | GROUPING SETS ((a), (b), ())",
+				"Adds subtotals and a grand total, in whose rows the omitted columns are NULL.",
+				"SELECT count(*) FROM contacts GROUP BY ROLLUP (country) ORDER BY 1 DESC LIMIT 1", "3",
 			),
 		},
 	},

@@ -6,24 +6,20 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/musterdb/muster/query/ast"
-	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/parse"
 )
 
-// dialectWords lead to aboutDialects: its names, and the keywords that only the dialect postgresql has.
-const dialectWords = "dialect dialects muster.dialect postgresql postgres psql rollup cube grouping sets recursive"
+// dialectWords lead to aboutDialects.
+const dialectWords = "dialect dialects muster.dialect postgresql postgres psql"
 
 const aboutDialects = `Dialects
-  The shell, HTTP and Flight SQL always use the dialect muster. The dialect
-  postgresql gives PostgreSQL's results, and adds ROLLUP, CUBE, GROUPING SETS,
-  WITH RECURSIVE, RANGE frames and more functions. It needs psql or a driver
-  for PostgreSQL, which by default connect to the same port as the shell:
-    psql postgresql://HOST:PORT/BASE
-  Choose it for
-    a connection:     SET muster.dialect = 'postgresql'
-    a token or user:  CREATE TOKEN … WITH (dialect = postgresql)
-    all connections:  muster serve --dialect postgresql
+  A few expressions have two meanings: 7 / 2 is 3.5 in the dialect muster,
+  which is the default, and 3 in the dialect postgresql. Choose that for SQL
+  that was written for PostgreSQL:
+    in the shell, the console or psql:  SET muster.dialect = 'postgresql'
+    over HTTP:                          /v1/query?dialect=postgresql
+  SHOW muster.dialect names the current one, and RESET muster.dialect goes
+  back. Segments and other definitions always have Muster's meaning.
 `
 
 // Topic returns, as plain text, the statements, operators and functions that have all words of the topic in their name,
@@ -46,7 +42,7 @@ func Topic(topic string) string {
 	for _, section := range slices.Concat(OperatorSections, FunctionSections) {
 		for _, e := range section.Entries {
 			if slices.ContainsFunc(e.Names(), matches) {
-				parts = append(parts, describeEntry(e, section.Dialect))
+				parts = append(parts, describeEntry(e))
 			}
 		}
 	}
@@ -87,11 +83,8 @@ func nameWords(name string) []string {
 	return strings.FieldsFunc(strings.ToLower(name), func(r rune) bool { return strings.ContainsRune(" ,;()", r) })
 }
 
-func describeEntry(e Entry, dialect ast.Dialect) string {
+func describeEntry(e Entry) string {
 	description := e.fullDescription()
-	if dialect == ast.PostgreSQL {
-		description += " Requires the postgresql dialect: " + diag.ChoosingDialect + "."
-	}
 	if e.Types != "" {
 		description += fmt.Sprintf("\n  types:   %s\n  null:    %s", e.Types, e.Nulls)
 	}

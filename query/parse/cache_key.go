@@ -19,7 +19,9 @@ import (
 type scannedText struct {
 	text   string
 	tokens []lex.Token
-	terms  *shapeCache // for the terms of its conditions, or nil
+	terms  *shapeCache       // for the terms of its conditions, or nil
+	trees  map[string]string // see WithTrees
+	asked  ast.Dialect       // by the caller, whichever the statement has
 }
 
 func (s scannedText) spelling(token int) string {

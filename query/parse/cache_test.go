@@ -18,7 +18,7 @@ import (
 // throughCache parses a query with a cache and without, fails if the results differ, and tells whether the cache had the tree.
 func throughCache(t *testing.T, c *shapeCache, text string, d ast.Dialect) (hit bool) {
 	t.Helper()
-	s, err := scanIn(text, d)
+	s, err := scanText(text)
 	if err != nil || !s.isQuery() {
 		return false
 	}
@@ -84,7 +84,7 @@ func TestCachedShapeEqualsFreshParse(t *testing.T) {
 	hits := 0
 	for _, text := range texts {
 		for _, d := range []ast.Dialect{ast.Muster, ast.PostgreSQL} {
-			s, err := scanIn(text, d)
+			s, err := scanText(text)
 			if err != nil || !s.isQuery() {
 				continue
 			}
@@ -133,7 +133,7 @@ func TestTermsOfASegmentBuilderAreCached(t *testing.T) {
 		"a", "a IN ('x', 'y')", "a <> 'x'", "a BETWEEN 1 AND 2", "a IS NOT NULL", "a LIKE 'x'", "a WITHIN 3d", "a BEFORE 3d AGO", "a HAS 'x'", "a > 1",
 		"DID a", "DID NOT a WITHIN 3d", "DID a AT LEAST 2 TIMES WITHIN 3d", "sum(a.b WITHIN 3d) > 1", "DID SEQUENCE (a THEN b WITHIN 2d) WITHIN 3d", "IN SEGMENT a",
 	} {
-		s, _ := scanIn("COUNT "+term+" OR z AND", ast.Muster)
+		s, _ := scanText("COUNT " + term + " OR z AND")
 		s.terms = newShapeCache()
 		s.statement(ast.Muster)
 		s.statement(ast.Muster)
@@ -146,7 +146,7 @@ func TestTermsOfASegmentBuilderAreCached(t *testing.T) {
 }
 
 func TestKeyOfATermDoesNotGrowWithItsText(t *testing.T) {
-	s, _ := scanIn("a = 1"+strings.Repeat(" OR a = 1", 1000), ast.Muster)
+	s, _ := scanText("a = 1" + strings.Repeat(" OR a = 1", 1000))
 	s.tokens = s.tokens[:4]
 	if key, _ := s.shape(startRule{}); cap(key) > 100 {
 		t.Errorf("the key takes %d bytes", cap(key))

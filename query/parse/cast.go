@@ -43,15 +43,11 @@ func (p *parser) operand() (ast.Expr, error) {
 	if err == nil && p.is("COLLATE") {
 		p.bytewise()
 	}
-	for err == nil && p.postgres() && p.is("AT") && isWord(p.ahead(1), "TIME") && isWord(p.ahead(2), "ZONE") {
+	for err == nil && p.is("AT") && isWord(p.ahead(1), "TIME") && isWord(p.ahead(2), "ZONE") {
 		err = p.enter()
 		if err == nil {
 			x, err = p.atTimeZone(x)
 		}
-	}
-	if err == nil && p.is("AT") && isWord(p.ahead(1), "TIME") && isWord(p.ahead(2), "ZONE") {
-		return nil, syntax(spanOf(p.tok).To(spanOf(p.ahead(2))), "there is no AT TIME ZONE: hours, days and months are those of the base's zone").
-			hint("leave it out if SHOW BASES has this zone; another can be had only for a window, as in DURING TODAY IN TIME ZONE 'Europe/Paris'")
 	}
 	return x, err
 }
@@ -82,6 +78,11 @@ func (p *parser) castTo(x *ast.TryCast) (_ ast.Expr, err error) {
 	if l := literalOf(x.X, ast.LitText); l != nil && p.is("INTERVAL") {
 		p.advance()
 		return intervalOf(l.Text, p.spanSince(l.At))
+	}
+	t, tokens := p.postgresTypeAhead()
+	isArray := tokens > 0 && isPunct(p.ahead(tokens), "[")
+	if x.Strict && (ast.IsBorrowedType(t.tree) || isArray) {
+		return p.postgresCast(x)
 	}
 	if p.is("TIME") || p.is("INTERVAL") {
 		return nil, syntax(spanOf(p.tok), "there is no cast to %s", strings.ToUpper(p.tok.Value)).

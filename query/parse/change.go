@@ -131,22 +131,20 @@ func bounded(s ast.Stmt) error {
 	return nil
 }
 
-const noLists = "a contact's values are a SET, as in SELECT id, values(purchase.category) FROM contacts; those of a group are its rows under one more term of GROUP BY"
-
 const joinedTexts = "write string_agg(x, ', ' ORDER BY x)"
 
 // strangeFunctions are the functions of other databases whose brackets hold no list of values; the binder
 // knows the others.
 var strangeFunctions = map[string]string{
-	"exists":    "what a contact did is asked by DID purchase[amount > 50], and what not by DID NOT purchase",
-	"row":       "compare or select the values one by one; the different pairs are count(DISTINCT (a, b))",
-	"array_agg": noLists, "listagg": joinedTexts, "group_concat": joinedTexts,
+	"exists":  "what a contact did is asked by DID purchase[amount > 50], and what not by DID NOT purchase",
+	"row":     "compare or select the values one by one; the different pairs are count(DISTINCT (a, b))",
+	"listagg": joinedTexts, "group_concat": joinedTexts,
 }
 
 // strangeFunction reports a function that is written differently here.
 func (p *parser) strangeFunction(fn ast.Ident) error {
 	hint := strangeFunctions[fn.Name]
-	if hint == "" || p.postgres() && fn.Name == "array_agg" {
+	if hint == "" {
 		return nil
 	}
 	return syntax(fn.At, "there is no function %s", p.tok.Value).hint("%s", hint)

@@ -108,9 +108,8 @@ func (r *relationRule) check(c checker) error {
 }
 
 func (r *sqlQuantifiedRule) check(c checker, op ast.Op) error {
-	takesAnyOperator := r.Query != nil && c.parser.postgres()
 	switch {
-	case !r.isMembership(op) && !takesAnyOperator:
+	case !r.isMembership(op) && r.Query == nil:
 		return c.atToken(r.Quantifier).expected("a value").
 			hint("= ANY (…) is IN and <> ALL (…) is NOT IN; else compare with least(…) or greatest(…)")
 	case r.Query != nil:
@@ -183,7 +182,7 @@ func (r *matchRule) check(c checker) error {
 
 func (r *isRule) check(c checker) error {
 	switch {
-	case r.Null, r.Truth != nil, r.Unknown != nil:
+	case r.Null, r.Truth != nil, r.Unknown:
 		return nil
 	case r.Distinct != nil:
 		return r.Distinct.check(c)

@@ -1,6 +1,7 @@
 package parse
 
 import (
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,16 +17,25 @@ import (
 // binds more tightly. The tree says these in Muster's words. Functions stay calls under PostgreSQL's names, for the binder.
 
 // StatementIn is Statement for a caller who writes a dialect. It also returns the dialect that the statement has, in which it must be
-// bound. Only queries, INSERT, UPDATE and DELETE FROM can have PostgreSQL's, so what is stored has one meaning, whoever defines it.
+// bound. Only queries, their COPY, INSERT, UPDATE and DELETE FROM can have PostgreSQL's, so what is stored has one meaning, whoever
+// defines it.
 func StatementIn(text string, d ast.Dialect) (ast.Stmt, ast.Dialect, error) {
-	s, err := scanIn(text, d)
+	return WithTrees(text, d, nil)
+}
+
+// WithTrees is StatementIn that reads JSON $name as if trees[name] stood there in quotes.
+func WithTrees(text string, d ast.Dialect, trees map[string]string) (ast.Stmt, ast.Dialect, error) {
+	asked := d
+	s, err := scanText(text)
+	if err == nil && d == ast.PostgreSQL && !s.takesDialect() {
+		d = ast.Muster
+	}
 	if err != nil {
 		return nil, d, err
 	}
-	if d == ast.PostgreSQL && !s.takesDialect() {
-		return StatementIn(text, ast.Muster)
-	}
-	if !s.isQuery() {
+	s.asked = asked
+	s.trees = trees
+	if !s.isQuery() || trees != nil {
 		stmt, err := s.statement(d)
 		return stmt, d, err
 	}
@@ -34,12 +44,32 @@ func StatementIn(text string, d ast.Dialect) (ast.Stmt, ast.Dialect, error) {
 	return stmt, d, err
 }
 
-func scanIn(text string, d ast.Dialect) (scannedText, error) {
-	newScanner := lex.New
-	if d == ast.PostgreSQL {
-		newScanner = lex.NewOfPostgreSQL
+// AsPostgreSQL is WithTrees that reads a statement of any kind in the dialect postgresql. The result must not be run: it only tells what
+// the expressions of a definition would be in a query.
+func AsPostgreSQL(text string, trees map[string]string) (ast.Stmt, error) {
+	s, err := scanText(text)
+	if err != nil {
+		return nil, err
 	}
-	tokens, err := scanWith(newScanner, text)
+	s.trees = trees
+	return s.statement(ast.PostgreSQL)
+}
+
+// ConditionAt is Condition for a text that replaces a part of a statement. Each node gets the span of that part.
+func ConditionAt(text string, at ast.Span) (ast.Expr, error) {
+	s, err := scanText(text)
+	if err != nil {
+		return nil, err
+	}
+	x, err := s.condition(ast.Muster)
+	if err == nil {
+		setSpans(reflect.ValueOf(x), at)
+	}
+	return x, err
+}
+
+func scanText(text string) (scannedText, error) {
+	tokens, err := scan(text)
 	return scannedText{text: text, tokens: tokens}, err
 }
 
@@ -66,7 +96,7 @@ func (s scannedText) takesDialect() bool {
 	for begins("EXPLAIN") || begins("ANALYZE") { // the last token is no word
 		first++
 	}
-	return begins("(") || begins("DELETE") && strings.EqualFold(s.spelling(first+1), "FROM") ||
+	return begins("(") || begins("DELETE") && strings.EqualFold(s.spelling(first+1), "FROM") || begins("COPY") && s.spelling(first+1) == "(" ||
 		slices.ContainsFunc([]string{"SELECT", "WITH", "COUNT", "OVERLAP", "FUNNEL", "AFFINITY", "INSERT", "UPDATE"}, begins)
 }
 
@@ -90,12 +120,8 @@ func lowerASCII(c rune) rune {
 // postgres says whether the text is in the dialect postgresql.
 func (p *parser) postgres() bool { return len(p.toks) > 0 && p.toks[len(p.toks)-1].Pos.Filename != "" }
 
-// postgresNames are PostgreSQL's functions that the tree has under other names.
-var postgresNames = map[string]string{
-	"stddev": "stddev_samp", "stddev_pop": "stddev", "var_samp": "variance", "char_length": "length", "character_length": "length",
-	"substr": "substring", "ceiling": "ceil", "pow": "power", "btrim": "trim", "cardinality": "size", "every": "bool_and",
-	"transaction_timestamp": "now", "statement_timestamp": "now",
-}
+// postgresNames take precedence over otherNames in the dialect.
+var postgresNames = map[string]string{"stddev": "stddev_samp", "strpos": "strpos", "regexp_like": "regexp_like"}
 
 // postgresType is one of PostgreSQL's types: its name in the tree, and in pg_type.
 type postgresType struct{ tree, catalog string }
@@ -118,7 +144,7 @@ func (p *parser) postgresTypeAhead() (t postgresType, tokens int) {
 	const maxWords = 4
 	name := ""
 	for n := 0; n < maxWords && p.ahead(n).Type == tokIdent; n++ {
-		name += p.ahead(n).Value
+		name += strings.ToLower(p.ahead(n).Value)
 		if found, ok := postgresTypes[name]; ok {
 			t, tokens = found, n+1
 		}
@@ -185,8 +211,9 @@ func (p *parser) atTimeZone(x ast.Expr) (ast.Expr, error) {
 
 // trimmed reads the brackets of trim([BOTH | LEADING | TRAILING] [characters] FROM x); nil if they have a list of arguments.
 func (p *parser) trimmed(fn ast.Ident) (ast.Expr, error) {
-	name := map[string]string{"both": "trim", "leading": "ltrim", "trailing": "rtrim"}[p.ahead(1).Value]
-	if name == "" {
+	name := map[string]string{"both": "trim", "leading": "ltrim", "trailing": "rtrim"}[strings.ToLower(p.ahead(1).Value)]
+	isColumn := p.wordAhead(2) != lex.From && !startsOperand(p.ahead(2)) || isPunct(p.ahead(2), "-")
+	if name == "" || isColumn {
 		return nil, nil
 	}
 	open := spanOf(p.advance())

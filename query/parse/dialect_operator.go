@@ -1,22 +1,23 @@
 package parse
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/lex"
 )
 
-// The operators and spellings that only the dialect postgresql has. PostgreSQL writes most of them itself when it prints an expression,
+// PostgreSQL's own operators and spellings, which both dialects read. PostgreSQL writes most of them itself when it prints an expression,
 // as postgres_fdw does with each that it sends.
 
 // postgresComparisonAhead says whether such an operator goes on with a comparison.
 func (p *parser) postgresComparisonAhead() bool {
-	if !p.postgres() {
-		return false
+	if p.is("ISNULL") || p.is("NOTNULL") {
+		isAlias := !p.postgres() && p.inItem && (isPunct(p.ahead(1), ",") || p.wordAhead(1) == lex.From)
+		return !isAlias
 	}
-	return p.punct("@>") || p.punct("<@") || p.punct("&&") || p.is("ISNULL") || p.is("NOTNULL") ||
-		p.tok.Type == tokPunct && strings.Contains(p.tok.Value, "~~")
+	return p.punct("@>") || p.punct("<@") || p.punct("&&") || p.tok.Type == tokPunct && strings.Contains(p.tok.Value, "~~")
 }
 
 // hasElements returns the test of a SET for all or any of the elements of an array, or of another SET.
@@ -68,12 +69,21 @@ func (p *parser) arrayCast(x *ast.TryCast) (ast.Expr, error) {
 	if err := p.close("]", open); err != nil {
 		return nil, err
 	}
-	if x.Type.Name == "TEXT" || x.Type.Name == ast.TypeVarchar {
+	ofTexts := x.Type.Name == "TEXT" || x.Type.Name == ast.TypeVarchar
+	array := writtenArray(x.X)
+	if ofTexts && (array == nil || p.postgres()) {
 		return x.X, nil
 	}
-	array := writtenArray(x.X)
 	if array == nil {
 		return nil, syntax(p.spanFrom(x.X), "only ARRAY[…] and '{…}' can be cast to an array of this type").hint("leave the cast out")
+	}
+	if !p.postgres() { // there '{a,b}' alone is one text, and the types have other names
+		array.Fn.Name = "set"
+		name, _, _ := strings.Cut(x.Type.Name, " ")
+		x.Type.Name = cmp.Or(sqlTypes[name], name)
+	}
+	if ofTexts {
+		return array, nil
 	}
 	for i, element := range array.Args {
 		array.Args[i] = &ast.TryCast{Strict: true, X: element, Type: x.Type, At: element.Span()}
@@ -83,20 +93,20 @@ func (p *parser) arrayCast(x *ast.TryCast) (ast.Expr, error) {
 
 // skipWholeCast passes over a cast of a number of rows to an integer type, as in LIMIT 10::bigint.
 func (p *parser) skipWholeCast() {
-	if !p.postgres() || !p.punct("::") {
+	if !p.punct("::") {
 		return
 	}
-	if name := postgresTypes[p.ahead(1).Value].tree; name == "INT" || name == ast.TypeInt4 {
+	if name := postgresTypes[strings.ToLower(p.ahead(1).Value)].tree; name == "INT" || name == ast.TypeInt4 {
 		p.back(p.at + 2)
 	}
 }
 
 // skipCatalogSchema passes over pg_catalog. before the name of a function.
 func (p *parser) skipCatalogSchema() {
-	if p.postgres() && p.is("pg_catalog") && isPunct(p.ahead(1), ".") && isPunct(p.ahead(3), "(") {
+	if p.is("pg_catalog") && isPunct(p.ahead(1), ".") && isPunct(p.ahead(3), "(") {
 		p.back(p.at + 2)
 	}
 }
 
 // noLimit reads the ALL or NULL of a LIMIT that is none.
-func (p *parser) noLimit() bool { return p.postgres() && (p.take(lex.All_) || p.take(lex.Null)) }
+func (p *parser) noLimit() bool { return p.take(lex.All_) || p.take(lex.Null) }

@@ -1,11 +1,13 @@
 package parse
 
 import (
+	"strings"
+
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/lex"
 )
 
-// Several values in brackets, as the dialect postgresql has them: in comparisons, and in the grouping sets of GROUP BY.
+// Several values in brackets: in comparisons, and in the grouping sets of GROUP BY.
 
 // maxRowValues bounds the values of a row, each of which nests a comparison one level more.
 const maxRowValues = 32
@@ -151,7 +153,7 @@ func (p *parser) groupingSets() (ast.Expr, error) {
 	if p.takeWords("GROUPING", "SETS") {
 		name = ast.GroupingSets
 	} else if !p.punct("(") {
-		name = p.advance().Value
+		name = strings.ToLower(p.advance().Value)
 	}
 	open := spanOf(p.tok)
 	if err := p.needPunct("(", " after GROUPING SETS"); err != nil {

@@ -8,7 +8,7 @@ import (
 	"github.com/musterdb/muster/query/phrase"
 )
 
-// The windows that only the dialect postgresql has: those with a name, and frames without the current row.
+// Windows with a name, frames by RANGE, and frames without the current row.
 //
 // The tree has no names of windows. Where one is used, its definition is read in that place, as if it had been written there.
 
@@ -20,7 +20,7 @@ func (h *namedWindowsHook) Parse(toks *lexer.PeekingLexer) error {
 }
 
 func (p *parser) windowClauseAhead() bool {
-	return p.postgres() && p.is("WINDOW") && p.wordAhead(2) == lex.As && isPunct(p.ahead(3), "(")
+	return p.is("WINDOW") && p.wordAhead(2) == lex.As && isPunct(p.ahead(3), "(")
 }
 
 func (p *parser) windowClause() (h namedWindowsHook, _ error) {
@@ -51,7 +51,7 @@ func (p *parser) windowClause() (h namedWindowsHook, _ error) {
 // windowNameAhead says whether the token after so many is the name of a window, after OVER or its bracket.
 func (p *parser) windowNameAhead(n int) bool {
 	t := p.ahead(n)
-	if !p.postgres() || t.Type != tokIdent && t.Type != tokQuoted || wordOf(t).Reserved() {
+	if t.Type != tokIdent && t.Type != tokQuoted || wordOf(t).Reserved() {
 		return false
 	}
 	return !isWord(t, "PARTITION") && !isWord(t, "ORDER") && !isWord(t, "ROWS") && !isWord(t, "RANGE") && !isWord(t, "GROUPS")
@@ -113,7 +113,7 @@ func (p *parser) toWindow(name string) bool {
 // the usual one there. It returns nil if something else comes next.
 func (p *parser) otherFrameEnd(word string) (*ast.Literal, error) {
 	other := map[string]string{"PRECEDING": "FOLLOWING", "FOLLOWING": "PRECEDING"}[word]
-	if !p.postgres() || p.tok.Type != tokInt || !isWord(p.ahead(1), other) {
+	if p.tok.Type != tokInt || !isWord(p.ahead(1), other) {
 		return nil, nil
 	}
 	n, err := p.whole("a number of rows")
@@ -146,7 +146,7 @@ func filteredArgument(x *ast.Filtered) ast.Expr {
 
 // rangeFrameAhead says whether a frame by RANGE comes next that is none of those which frame reads.
 func (p *parser) rangeFrameAhead() bool {
-	if !p.postgres() || !p.is("RANGE") || isWord(p.ahead(1), "UNBOUNDED") {
+	if !p.is("RANGE") || isWord(p.ahead(1), "UNBOUNDED") {
 		return false
 	}
 	const firstEnd, lastEnd = 2, 5 // in RANGE BETWEEN UNBOUNDED PRECEDING AND …

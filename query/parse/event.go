@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/formula"
 	"github.com/musterdb/muster/query/lex"
 	"github.com/musterdb/muster/query/print"
 	"github.com/musterdb/muster/storage/schema"
@@ -97,7 +98,7 @@ func (p *parser) argument(a *ast.Aggregate) error {
 		a.Star = true
 		return nil
 	}
-	if p.postgres() && a.Fn.Name == "count" {
+	if a.Fn.Name == "count" {
 		table := p.tableStar()
 		if table != nil {
 			*a = *a.WithArgument(&ast.Name{Parts: append(table, ast.Ident{Name: ast.WholeRow, At: spanOf(p.prev())})})
@@ -119,7 +120,7 @@ func (p *parser) argument(a *ast.Aggregate) error {
 // aggregated reads selector { . name } or a calculation, which may begin with these.
 func (p *parser) aggregated(a *ast.Aggregate) (err error) {
 	if !p.selectorAhead() {
-		a.Arg, err = p.argumentValue()
+		a.Arg, err = p.aggregatedValue(a)
 		return err
 	}
 	if a.Sel, err = p.selector(); err != nil {
@@ -134,6 +135,16 @@ func (p *parser) aggregated(a *ast.Aggregate) (err error) {
 		a.Arg, err = p.infixAfter(first, powerJoin)
 	}
 	return err
+}
+
+// aggregatedValue reads an argument that is no selector. That of count(DISTINCT …) may be a row of values.
+func (p *parser) aggregatedValue(a *ast.Aggregate) (ast.Expr, error) {
+	if !a.Distinct || a.Fn.Name != "count" || !p.termListAhead() || !isPunct(p.ahead(p.afterBrackets(0)), ")") {
+		return p.argumentValue()
+	}
+	open := spanOf(p.tok)
+	values, err := p.valuesOr((*parser).argumentValue, (*parser).argumentValue)
+	return callAt(formula.Row, values, p.spanSince(open)), err
 }
 
 // selectorAhead tells whether the argument is a selector: names, then what can follow a selector. It

@@ -26,7 +26,7 @@ func (p *parser) eventPropAhead() bool {
 	switch {
 	case p.word == lex.Any && p.wordAhead(1) == lex.Event:
 		return true
-	case p.is("ARRAY") && p.postgres():
+	case p.is("ARRAY") && (p.postgres() || p.constantsAhead()):
 		return false
 	case p.nameHere():
 		return !p.word.Reserved() && (isPunct(p.ahead(1), "[") || p.perAhead(1))
@@ -69,4 +69,10 @@ func namesEvents(x ast.Expr) (found bool) {
 		return !found
 	})
 	return found
+}
+
+// constantsAhead tells ARRAY['a', …] from the condition of an event type that is called array.
+func (p *parser) constantsAhead() bool {
+	isConstant := p.ahead(2).Type == tokText || p.ahead(2).Type == tokInt
+	return isPunct(p.ahead(1), "[") && (isPunct(p.ahead(3), ",") || isConstant && isPunct(p.ahead(3), "]") && !isPunct(p.ahead(4), "."))
 }

@@ -105,11 +105,11 @@ type matchRule struct {
 
 // isRule: IS NOT NULL.
 type isRule struct {
-	Not      bool            `parser:"'IS' @'NOT'?"`
-	Null     bool            `parser:"( @'NULL'"`
-	Truth    *token          `parser:"| @( 'TRUE' | 'FALSE' )"`
-	Distinct *sumLeaf        `parser:"| 'DISTINCT' 'FROM' @@"`
-	Unknown  *sqlUnknownRule `parser:"| @@ )"`
+	Not      bool     `parser:"'IS' @'NOT'?"`
+	Null     bool     `parser:"( @'NULL'"`
+	Truth    *token   `parser:"| @( 'TRUE' | 'FALSE' )"`
+	Distinct *sumLeaf `parser:"| 'DISTINCT' 'FROM' @@"`
+	Unknown  bool     `parser:"| @'UNKNOWN' )"`
 }
 
 // hasRule tests a set: HAS 'vip', HAS ANY ('a', 'b').

@@ -4,7 +4,7 @@ package parse
 
 // sqlJunctionRule follows the first term in PostgreSQL's dialect, where AND binds more tightly than OR.
 type sqlJunctionRule struct {
-	IfDialect inPostgres          `parser:"(?= @@ )"`
+	IfDialect ofPostgresCaller    `parser:"(?= @@ )"`
 	And       []joinedTerm        `parser:"( 'AND' @@ )*"`
 	Or        []joinedConjunction `parser:"( 'OR' @@ )*"`
 }
@@ -22,7 +22,7 @@ type sqlQuantifiedRule struct {
 	Set        *factorLeaf       `parser:"| @@ )"`
 }
 
-// sqlOperatorRule has the operators for regular expressions, LIKE, arrays and nulls. Only the first four are in Muster's dialect too.
+// sqlOperatorRule has the operators for regular expressions, LIKE, arrays and nulls.
 type sqlOperatorRule struct {
 	Operator *token   `parser:"  @( '~' | '~*' | '!~' | '!~*' | '~~' | '~~*' | '!~~' | '!~~*' | '@>' | '<@' | '&&' )"`
 	Value    *sumLeaf `parser:"  @@"`
@@ -31,8 +31,4 @@ type sqlOperatorRule struct {
 
 type sqlEscapeRule struct {
 	Character *token `parser:"(?= 'ESCAPE' Text ) 'ESCAPE' @Text"`
-}
-
-type sqlUnknownRule struct {
-	IfDialect inPostgres `parser:"(?= @@ ) 'UNKNOWN'"`
 }

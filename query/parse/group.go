@@ -1,8 +1,6 @@
 package parse
 
 import (
-	"strings"
-
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/lex"
 )
@@ -14,7 +12,7 @@ func (p *parser) groupTerm() (ast.Expr, error) {
 	negatesOperator := wordOf(next) == lex.Not && p.ahead(2).Type == tokIdent && !p.followsValue(2) && p.wordAhead(2) != lex.As
 	named := next.Type == tokQuoted || next.Type == tokIdent && startsOperand(next) && !negatesOperator
 	switch {
-	case p.postgres() && p.groupingSetsAhead():
+	case p.groupingSetsAhead():
 		return p.groupingSets()
 	case p.word == lex.Segment && isPunct(next, "("):
 		return p.groupSegments()
@@ -26,9 +24,6 @@ func (p *parser) groupTerm() (ast.Expr, error) {
 	case p.is("WATERFALL") && isPunct(next, "("):
 		p.advance()
 		return nil, p.expected("the name of a waterfall").hint("write GROUP BY WATERFALL rfm; several segments are GROUP BY SEGMENT (a, b)")
-	case (p.is("ROLLUP") || p.is("CUBE")) && isPunct(next, "("), p.is("GROUPING") && isWord(next, "SETS"):
-		return nil, syntax(spanOf(p.tok), "there is no %s", strings.ToUpper(p.tok.Value)).
-			hint("%s", noRollup)
 	case p.punct("*"):
 		return nil, p.expected("a column after GROUP BY").hint("write the columns one by one, or their numbers: GROUP BY 1, 2")
 	}

@@ -125,6 +125,9 @@ var countsEvents = map[string]bool{"count": true, "sum": true, "avg": true, "dis
 
 func (p *parser) chained() error {
 	f := syntax(spanOf(p.tok), "comparisons do not chain")
+	if p.punct("&&") {
+		return f.hint("write AND between conditions; && tests whether two sets overlap")
+	}
 	if p.joins {
 		return f.hint("|| joins texts; between conditions write OR")
 	}

@@ -9,7 +9,7 @@ import (
 // arrays, so the tree has the rows of VALUES that this stands for.
 
 func (p *parser) unnestedRowsAhead() bool {
-	return p.postgres() && p.is("SELECT") && isPunct(p.ahead(1), "*") && isWord(p.ahead(2), "FROM") && isWord(p.ahead(3), "UNNEST") && isPunct(p.ahead(4), "(")
+	return p.is("SELECT") && isPunct(p.ahead(1), "*") && isWord(p.ahead(2), "FROM") && isWord(p.ahead(3), "UNNEST") && isPunct(p.ahead(4), "(")
 }
 
 func (p *parser) unnestedRows() ([]ast.ValuesRow, error) {
@@ -39,7 +39,7 @@ func (p *parser) unnestedRows() ([]ast.ValuesRow, error) {
 func writtenArray(x ast.Expr) *ast.Call {
 	text := textLiteral(ast.Bare(x))
 	if text == nil {
-		return ast.CallOf(ast.Bare(x), "array")
+		return ast.CallOf(ast.Bare(x), "array", "set")
 	}
 	elements, ok := arrayElements(text.Text, text.At)
 	if !ok || len(elements) > schema.MaxListValues {

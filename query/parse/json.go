@@ -5,6 +5,8 @@ import (
 	"reflect"
 	"strings"
 
+	"github.com/alecthomas/participle/v2/lexer"
+
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/lex"
@@ -12,7 +14,7 @@ import (
 	"github.com/musterdb/muster/query/tree"
 )
 
-// jsonTree reads JSON 'tree', a condition in its JSON form. The tree is printed and the text is parsed, so that
+// jsonTree reads JSON 'tree' or JSON $name, a condition in its JSON form. The tree is printed and the text is parsed, so that
 // nothing goes on that could not have been written. It comes in brackets, which condition takes off again
 // where nothing stands beside them; its positions are those of the whole clause.
 func (p *parser) jsonTree() (ast.Expr, error) {
@@ -20,10 +22,16 @@ func (p *parser) jsonTree() (ast.Expr, error) {
 		return nil, err
 	}
 	defer p.leave()
-	at := spanOf(p.advance())
+	keyword := spanOf(p.advance())
 	text := p.advance()
-	at = at.To(spanOf(text))
-	x, err := tree.Decode([]byte(lex.Unquote(text.Value)))
+	at := keyword.To(spanOf(text))
+	encoded, known := p.treeText(text)
+	if !known {
+		param := &ast.Param{Name: text.Value[1:], At: spanOf(text)}
+		p.json = &ast.Paren{X: callAt(ast.TreeOfParam, []ast.Expr{param}, at), At: at}
+		return p.json, nil
+	}
+	x, err := tree.Decode([]byte(encoded))
 	if err != nil {
 		return nil, treeFailure(err, at)
 	}
@@ -31,8 +39,18 @@ func (p *parser) jsonTree() (ast.Expr, error) {
 		return nil, treeFailure(err, at)
 	}
 	setSpans(reflect.ValueOf(x), at)
+	markWritten(x, keyword)
 	p.json = &ast.Paren{X: x, At: at}
 	return p.json, nil
+}
+
+// treeText returns the tree that a text or a parameter holds.
+func (p *parser) treeText(t *lexer.Token) (text string, known bool) {
+	if t.Type != tokParam {
+		return lex.Unquote(t.Value), true
+	}
+	text, known = p.buffer.source.trees[t.Value[1:]]
+	return text, known
 }
 
 // reread prints an expression and parses the text, in the depth at which the parser stands.
@@ -73,6 +91,24 @@ func treeFailure(err error, at diag.Span) error {
 		out = out.WithHint("%s", d.Hint)
 	}
 	return out.failure()
+}
+
+// markWritten gives some parts of a tree the span of the word JSON. The binder takes a call or a cast whose name has the span of the
+// whole for a generated one, and a duration with a long span for an INTERVAL. It would then miss where the dialects differ.
+func markWritten(tree ast.Expr, keyword diag.Span) {
+	ast.Walk(tree, func(x ast.Expr) bool {
+		switch x := x.(type) {
+		case *ast.Call:
+			x.Fn.At = keyword
+		case *ast.TryCast:
+			x.Type.At = keyword
+		case *ast.Literal:
+			if x.Kind == ast.LitDuration {
+				x.At = keyword
+			}
+		}
+		return true
+	})
 }
 
 var spanType = reflect.TypeFor[diag.Span]()

@@ -179,7 +179,9 @@ func (l *sqlArrayLeaf) Parse(toks *lexer.PeekingLexer) error {
 }
 
 func (l *sqlRowsLeaf) Parse(toks *lexer.PeekingLexer) error {
-	if p := callerAt(toks); !p.postgres() || !p.valuesAhead(0) {
+	p := callerAt(toks)
+	isOfEvents := !p.postgres() && (isPunct(p.ahead(4), ".") || isPunct(p.ahead(4), "[")) // values(purchase.category)
+	if !p.valuesAhead(0) || isOfEvents {
 		return participle.NextMatch
 	}
 	return l.read(toks, (*parser).valuesRows)

@@ -39,10 +39,13 @@ func (*nextAhead) Parse(t *lexer.PeekingLexer) error { return matchIf(callerAt(t
 
 func (*noAhead) Parse(t *lexer.PeekingLexer) error { return matchIf(callerAt(t).noAhead()) }
 
-// inPostgres matches in PostgreSQL's dialect.
-type inPostgres struct{}
+// ofPostgresCaller matches in any statement of a caller who writes PostgreSQL's dialect, even one that has Muster's meaning.
+type ofPostgresCaller struct{}
 
-func (*inPostgres) Parse(t *lexer.PeekingLexer) error { return matchIf(callerAt(t).postgres()) }
+func (*ofPostgresCaller) Parse(t *lexer.PeekingLexer) error {
+	p := callerAt(t)
+	return matchIf(p.postgres() || p.buffer.source.asked == ast.PostgreSQL)
+}
 
 // belowRepetitionLimit ends the steps or the modifiers of a DID once there are more than its check accepts. Without it, participle
 // would collect a million of them first.
@@ -76,7 +79,7 @@ func (p *parser) clauseAhead() bool {
 		return p.wordAhead(1) == lex.Segment
 	}
 	next := p.ahead(1)
-	return p.nthAhead() || p.is("REACHABLE") && isWord(next, "BY") || next.Type == tokText && p.is("JSON")
+	return p.nthAhead() || p.is("REACHABLE") && isWord(next, "BY") || (next.Type == tokText || next.Type == tokParam) && p.is("JSON")
 }
 
 // topAhead tells whether TOP or BOTTOM stands behind the IN that comes next.

@@ -2,6 +2,7 @@ package parse
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/musterdb/muster/query/ast"
 )
@@ -15,7 +16,7 @@ func (p *parser) intervalArguments() ([]ast.Expr, error) {
 		position := next
 		next++
 		if isPunct(p.ahead(1), "=") && isPunct(p.ahead(2), ">") {
-			position = slices.Index(ast.IntervalArguments, p.tok.Value)
+			position = slices.Index(ast.IntervalArguments, strings.ToLower(p.tok.Value))
 			next = len(args) // only names may follow a name
 			p.back(p.at + 3)
 		}

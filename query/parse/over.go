@@ -19,7 +19,7 @@ func (p *parser) behindFunction(x ast.Expr) (_ ast.Expr, err error) {
 	if !p.is("OVER") || !isPunct(p.ahead(1), "(") && !p.windowNameAhead(1) {
 		return x, nil
 	}
-	if filtered, ok := x.(*ast.Filtered); ok && p.postgres() {
+	if filtered, ok := x.(*ast.Filtered); ok {
 		x = filteredArgument(filtered)
 	}
 	out := &ast.Over{At: x.Span()}
@@ -122,10 +122,10 @@ func (p *parser) frame() (f *ast.Frame, err error) {
 	switch {
 	case p.takeWords("RANGE", "UNBOUNDED", "PRECEDING"), p.takeWords("RANGE", "BETWEEN", "UNBOUNDED", "PRECEDING", "AND", "CURRENT", "ROW"):
 		return nil, nil
-	case p.postgres() && p.takeWords("RANGE", "BETWEEN", "UNBOUNDED", "PRECEDING", "AND", "UNBOUNDED", "FOLLOWING"):
+	case p.takeWords("RANGE", "BETWEEN", "UNBOUNDED", "PRECEDING", "AND", "UNBOUNDED", "FOLLOWING"):
 		return &ast.Frame{}, nil
 	case !p.takeWords("ROWS"):
-		return nil, syntax(at, "a frame is counted in ROWS, not by %s", strings.ToUpper(p.tok.Value)).hint(rowsAreNoDays)
+		return nil, syntax(at, "a frame is counted in ROWS or by RANGE, not by %s", strings.ToUpper(p.tok.Value)).hint(rowsAreNoDays)
 	}
 	f, both := &ast.Frame{Following: &ast.Literal{Kind: ast.LitInt, Text: "0", At: at}}, p.take(lex.Between)
 	if f.Preceding, err = p.frameEnd("PRECEDING"); err != nil || !both {
@@ -149,7 +149,7 @@ func (p *parser) frameEnd(word string) (*ast.Literal, error) {
 	case p.takeWords("UNBOUNDED", word):
 		return nil, nil
 	case p.is("INTERVAL"), p.tok.Type == tokMeasure:
-		return nil, syntax(at, "a frame is a number of rows, not a duration").hint(rowsAreNoDays)
+		return nil, syntax(at, "a frame by ROWS is a number of rows, not a duration").hint(rowsAreNoDays)
 	case p.tok.Type != tokInt || !isWord(p.ahead(1), word):
 		return nil, noFrame(at)
 	}
@@ -158,10 +158,10 @@ func (p *parser) frameEnd(word string) (*ast.Literal, error) {
 	return n, err
 }
 
-const rowsAreNoDays = "ROWS BETWEEN 6 PRECEDING AND CURRENT ROW takes seven groups, which are seven days only if each day has one group: where days are missing it reaches further back"
+const rowsAreNoDays = "write ROWS 6 PRECEDING for seven rows, or RANGE 6d PRECEDING for seven days"
 
 func noFrame(at diag.Span) error {
-	return syntax(at, "a frame is a number of rows that has the current one in it").hint("write ROWS BETWEEN 6 PRECEDING AND CURRENT ROW")
+	return syntax(at, "a frame begins and ends at a number of rows before or after the current one").hint("write ROWS BETWEEN 6 PRECEDING AND CURRENT ROW")
 }
 
 // argumentValue reads a value or a condition. The tree has brackets round a condition, written or not.

@@ -55,20 +55,26 @@ func (f *form) read(p *parser) (ast.Stmt, error) {
 func (p *parser) unexpected() error { return &participle.UnexpectedTokenError{Unexpected: *p.tok} }
 
 // Condition parses a condition or an expression alone.
-func Condition(text string) (ast.Expr, error) {
-	s, err := scanIn(text, ast.Muster)
+func Condition(text string) (ast.Expr, error) { return ConditionIn(text, ast.Muster) }
+
+// ConditionIn is Condition in a dialect, in which the result must be bound.
+func ConditionIn(text string, d ast.Dialect) (ast.Expr, error) {
+	s, err := scanText(text)
 	if err != nil {
 		return nil, err
 	}
 	s.terms = termShapes
-	return cached(shapes, s, startRule{}, s.condition)
+	return cached(shapes, s, startRule{dialect: d}, func() (ast.Expr, error) { return s.condition(d) })
 }
 
 // condition parses the text, without the cache of whole texts.
-func (s scannedText) condition() (ast.Expr, error) {
+func (s scannedText) condition(d ast.Dialect) (ast.Expr, error) {
 	buf := bufferOf(s.text, s.tokens)
 	defer buf.release()
 	buf.source = s
+	if d == ast.PostgreSQL {
+		markPostgreSQL(buf.tokens())
+	}
 	p := parserAt(&buf.start)
 	x, err := p.condition()
 	if err == nil && !p.end() {

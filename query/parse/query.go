@@ -101,7 +101,7 @@ func (p *parser) fetch() (*ast.Literal, error) {
 	if !p.takeWords("FETCH", "FIRST") && !p.takeWords("FETCH", "NEXT") {
 		return nil, p.expected("FETCH FIRST").hint("write LIMIT 10")
 	}
-	if at := spanOf(p.tok); p.postgres() && p.takeWords("ROW", "ONLY") {
+	if at := spanOf(p.tok); p.takeWords("ROW", "ONLY") {
 		return &ast.Literal{Kind: ast.LitInt, Text: "1", At: at}, nil
 	}
 	l, err := p.numberOfRows("a number of rows")

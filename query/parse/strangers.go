@@ -14,13 +14,11 @@ import (
 
 const noJoins = "a join stands in the FROM of a SELECT; elsewhere contacts have DID purchase and sum(purchase.amount), an event has contact.country, and a table such as products is made by CREATE LOOKUP"
 
-const noRollup = "group by the columns alone; sum(count(*)) OVER () has the whole, and sum(count(*)) OVER (PARTITION BY country) a subtotal"
-
 // strangers are words after a complete value or clause.
 var strangers = map[string]string{
 	"JOIN": noJoins, "INNER": noJoins, "OUTER": noJoins, "CROSS": noJoins, "NATURAL": noJoins,
-	"OVER":        "OVER and its brackets stand behind a function of groups, and a window has no name: sum(count(*)) OVER (ORDER BY country)",
-	"WINDOW":      "a window has no name: write it out behind each OVER",
+	"OVER":        "OVER and its brackets stand behind a function of groups: sum(count(*)) OVER (ORDER BY country)",
+	"WINDOW":      "WINDOW w AS (…) stands after HAVING",
 	"TABLESAMPLE": "write WHERE bucket('sample') < 1000 for a tenth of the contacts",
 	"PARTITION":   "contacts are ranked among those of one condition at a time: IN TOP 10 PERCENT BY ltv AMONG country = 'PL'",
 	"PER":         "write SELECT and GROUP BY for aggregates; contacts are ranked among those of one condition at a time: … AMONG country = 'PL'",
@@ -29,7 +27,6 @@ var strangers = map[string]string{
 	"COLLATE": "texts compare by their bytes; write lower(x) to ignore the case",
 	"THEN":    "events that follow one another are written DID SEQUENCE (a THEN b)",
 	"NEXT":    "what is to come is asked by WITHIN NEXT 7d",
-	"ISNULL":  "write IS NULL", "NOTNULL": "write IS NOT NULL",
 }
 
 // strangeStatements are first words of other languages' statements.
@@ -65,9 +62,9 @@ var strangeSeconds = map[string]string{
 	"ALTER LOOKUP":   "columns are fixed: DROP LOOKUP and CREATE it anew", "DELETE SEGMENT": "write DROP SEGMENT name", "DELETE EVENT": "write DROP EVENT name, or DELETE FROM name WHERE … for some of its events",
 }
 
-const dialectHint = "the shell, HTTP and Flight SQL always use the dialect muster; for the other, " + diag.ChoosingDialect
+const dialectHint = "this protocol has no session that could keep a dialect: " + diag.SettingDialect
 
-// namesDialectSetting says whether the next tokens are like SET [SESSION] muster.dialect, which only PostgreSQL's protocol runs.
+// namesDialectSetting says whether the next tokens are like SET [SESSION] muster.dialect, which is run by whoever has the session.
 func namesDialectSetting(p *parser) bool {
 	const longestForm = 5
 	for i := range longestForm {
@@ -168,7 +165,7 @@ func strangerHint(p *parser) string {
 	}
 	switch {
 	case p.word == lex.With && isWord(p.ahead(1), "ROLLUP"):
-		return noRollup
+		return "write GROUP BY ROLLUP (a, b)"
 	case isPunct(p.tok, ":"):
 		return "write x::type, or CAST(x AS type)"
 	case p.word == lex.Left && isWord(p.ahead(1), "JOIN"), p.is("RIGHT"), p.is("FULL"):
@@ -206,8 +203,6 @@ func (p *parser) hintBehind(prev *lexer.Token) string {
 		return fmt.Sprintf("a window stands behind what it is about: DID x WITHIN %s", value)
 	case word == "FIRST" && p.nameHere() && !p.word.Reserved():
 		return fmt.Sprintf("the time of the first event is first(%s).time", value)
-	case word == "JSON" && p.tok.Type == tokParam:
-		return "the tree stands in the statement, as a text: JSON '{…}'; its values may be parameters: {\"type\": \"param\", \"name\": \"x\"}"
 	}
 	return ""
 }

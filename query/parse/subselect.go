@@ -23,7 +23,7 @@ func (p *parser) query(f *form) (*ast.Select, error) {
 	var with []ast.NamedSelect
 	if p.is("WITH") {
 		p.advance()
-		recursive := p.postgres() && p.wordAhead(1) != lex.As && p.takeWords("RECURSIVE")
+		recursive := p.wordAhead(1) != lex.As && p.takeWords("RECURSIVE")
 		var err error
 		with, err = listOf((*parser).namedSelect)(p)
 		if err == nil && recursive {
@@ -85,9 +85,6 @@ func misplacedClock(q *ast.Select) error {
 
 // namedSelect reads name [ "(" columns ")" ] AS "(" query ")".
 func (p *parser) namedSelect() (named ast.NamedSelect, err error) {
-	if p.is("RECURSIVE") && p.wordAhead(1) != lex.As {
-		return named, syntax(spanOf(p.tok), "there is no WITH RECURSIVE").hint("this cannot be asked; steps that follow each other are DID SEQUENCE (a THEN b) or a FUNNEL")
-	}
 	named.Name, err = p.ident("a name after WITH")
 	if err == nil && p.punct("(") && !p.queryAhead(0) {
 		named.Columns, err = p.columnNames()
@@ -268,10 +265,14 @@ func (p *parser) inSubquery(x ast.Expr, not bool) (ast.Expr, error) {
 
 // refuseSubselects refuses the subselects of a statement whose expressions are about no table of the base.
 func (p *parser) refuseSubselects(s ast.Stmt) (err error) {
-	switch s.(type) {
+	switch s := s.(type) {
 	case *ast.Select, *ast.CopyTo, *ast.Count, *ast.Insert, *ast.Update, *ast.DeleteContacts, *ast.DeleteEvents, *ast.CreateSegment, *ast.CreateWaterfall,
-		*ast.CreateValue, *ast.TrackContacts, *ast.Explain, *ast.ExplainContact:
+		*ast.CreateValue, *ast.TrackContacts, *ast.Explain, *ast.ExplainContact, *ast.CreateCampaign, *ast.AlterCampaign, *ast.CreateChannel, *ast.AlterChannel:
 		return nil
+	case *ast.CreateTrigger:
+		if s.Event == nil {
+			return nil
+		}
 	}
 	if !slices.ContainsFunc(p.toks, isSelectWord) {
 		return nil

@@ -20,6 +20,7 @@ var otherNames = map[string]string{
 	"stddev_pop": "stddev", "var_samp": "variance", "isodow": "weekday", "dayofmonth": "day", "strpos": "instr", "list_has": "list_contains",
 	"array_contains": "list_contains", "regexp_like": "regexp_matches", "current_date": "today", "current_timestamp": "now",
 	"iif": "if", "iff": "if", "countif": "count_if", "weekofyear": "week", "date_diff": "datediff",
+	"every": "bool_and", "transaction_timestamp": "now", "statement_timestamp": "now",
 }
 
 // FunctionAliases returns the other names of a function in Muster's dialect, sorted.
@@ -42,7 +43,7 @@ func (p *parser) canonical(c *ast.Call) (ast.Expr, error) {
 	switch name := c.Fn.Name; {
 	case name == "date_trunc" && first != nil:
 		first.Text = strings.ToLower(first.Text)
-	case p.postgres():
+	case p.postgres() && name != "datediff":
 	case name == "regexp_replace" && len(c.Args) == 4 && last != nil && last.Text == "g": // every match is replaced anyway
 		return &ast.Call{Fn: ast.Ident{Name: name, At: c.At}, Args: c.Args[:3], At: c.At}, nil
 	case name == "date_part" && len(c.Args) == 2 && first != nil:
@@ -123,9 +124,9 @@ func (p *parser) extract(fn ast.Ident) (ast.Expr, error) {
 // timePart checks a call of extract or date_part. One that is only another name of a function, such as year, becomes that.
 func timePart(c *ast.Call, part *ast.Literal) (ast.Expr, error) {
 	meant := formula.Of(c)
-	if meant == nil {
+	if meant == nil && formula.Unit(part) != "isoyear" && ast.CallOf(ast.Bare(c.Args[1]), "age") == nil {
 		return nil, syntax(part.At, "a time has no part %s", shorten(part.Text, maxShown)).
-			hint("the parts are year, quarter, month, week, day, doy, dow, isodow, hour, minute, second and epoch")
+			hint("the parts are year, isoyear, quarter, month, week, day, doy, dow, isodow, hour, minute, second and epoch")
 	}
 	if own, ok := meant.(*ast.Call); ok && own.Fn.Name == formula.OwnFunctions[formula.Unit(part)] {
 		return own, nil

@@ -67,10 +67,8 @@ func (r *replay) Next() (lexer.Token, error) {
 
 // scan scans the whole statement, so that the limits hold before the first rule of grammar is tried. A
 // semicolon at the end of the text is left out.
-func scan(text string) ([]lex.Token, error) { return scanWith(lex.New, text) }
-
-func scanWith(newScanner func(string) (*lex.Scanner, error), text string) ([]lex.Token, error) {
-	scanner, err := newScanner(text)
+func scan(text string) ([]lex.Token, error) {
+	scanner, err := lex.New(text)
 	if err != nil {
 		return nil, err
 	}

@@ -56,13 +56,11 @@ func (r *sqlQuantifiedRule) tree(x ast.Expr, op ast.Op, at ast.Span) ast.Expr {
 
 // inArray returns x IN (…), or a constant if the array is empty.
 func inArray(x ast.Expr, elements []ast.Expr, not bool, at ast.Span) ast.Expr {
-	switch {
-	case len(elements) > 0:
-		return &ast.In{X: x, Values: elements, Not: not, At: at}
-	case not:
-		return &ast.Literal{Kind: ast.LitBool, Text: "TRUE", At: at}
+	in := &ast.In{X: x, Values: elements, Not: not, At: at}
+	if len(elements) == 0 {
+		return ast.InNothing(in)
 	}
-	return &ast.Literal{Kind: ast.LitBool, Text: "FALSE", At: at}
+	return in
 }
 
 // inSet returns IN for a parameter or a written set, and HAS for any other set.

@@ -16,7 +16,7 @@ const (
 	powerJoin  = 1 // of || in the dialect postgresql
 	powerSum   = 2
 	powerTerm  = 3
-	powerRaise = 4 // of ^, which only that dialect has
+	powerRaise = 4 // of ^
 )
 
 // operator returns the arithmetic operator that the next token is, and its power, or 0.
@@ -147,7 +147,7 @@ func (p *parser) factor() (ast.Expr, error) {
 		t := p.advance()
 		return &ast.Param{Name: t.Value[1:], At: spanOf(t)}, nil
 	case tokQuoted:
-		if p.postgres() && isPunct(p.ahead(1), "(") {
+		if p.postgres() && isPunct(p.ahead(1), "(") { // in TRACK, the properties may follow a name
 			return p.function()
 		}
 		return p.fullName()
@@ -166,10 +166,9 @@ func (p *parser) punctFactor() (ast.Expr, error) {
 	case "-":
 		return p.negative(open)
 	case "+":
-		if p.postgres() { // as -(-x) it keeps the type of x, and takes only numbers and intervals
-			x, err := p.negative(open)
-			return &ast.Unary{Op: ast.OpNeg, X: x, At: open}, err
-		}
+		// As -(-x) it keeps the type of x, and takes only numbers and intervals.
+		x, err := p.negative(open)
+		return &ast.Unary{Op: ast.OpNeg, X: x, At: open}, err
 	case "(":
 		if p.queryAhead(0) {
 			return p.subquery()
@@ -179,12 +178,8 @@ func (p *parser) punctFactor() (ast.Expr, error) {
 		if err != nil {
 			return nil, err
 		}
-		if p.punct(",") && p.postgres() {
-			return p.rowComparison(x, open)
-		}
 		if p.punct(",") {
-			return nil, syntax(p.spanSince(open).To(spanOf(p.tok)), "several values in brackets are no value").
-				hint("compare them one by one, as in (a = 1 AND b = 2) OR (a = 3 AND b = 4); with other events by EXISTS; different pairs are count(DISTINCT concat(a, '|', b))")
+			return p.rowComparison(x, open)
 		}
 		if err := p.close(")", open); err != nil {
 			return nil, err
@@ -228,11 +223,7 @@ func (p *parser) noOperand() error {
 	case p.punct(")") && isPunct(p.passed(1), "(") && isWord(p.passed(2), "COUNT"):
 		return f.hint("write count(*) for the rows, or count(x) for what is counted")
 	case p.punct(")") && isWord(p.passed(2), "MODE"):
-		f.err.Msg = "there is no mode of rows"
-		return f.hint("that of a contact's events is mode(purchase.category); the most frequent x of all rows is the answer of GROUP BY x ORDER BY count(*) DESC LIMIT 1, " +
-			"and of each g that of GROUP BY g, x QUALIFY row_number() OVER (PARTITION BY g ORDER BY count(*) DESC) = 1")
-	case p.punct(".") && p.ahead(1).Type == tokInt:
-		return f.hint("write 0.%s", shorten(p.ahead(1).Value, maxShown))
+		return f.hint("write mode() WITHIN GROUP (ORDER BY x) for rows, or mode(purchase.category) for a contact's events")
 	case p.word == lex.In && isWord(p.ahead(1), "WATERFALL"):
 		return f.hint("each part of a waterfall is a segment: IN SEGMENT rfm.champion")
 	case p.punct(")"):
@@ -273,7 +264,7 @@ func (p *parser) number() (ast.Expr, error) {
 	}
 	t := p.advance()
 	digits := t.Value
-	if digits[0] == '.' { // only in the dialect postgresql
+	if digits[0] == '.' {
 		digits = "0" + digits
 	}
 	return &ast.Literal{Kind: numberKinds[t.Type], Text: digits, At: spanOf(t)}, nil
@@ -367,11 +358,10 @@ func (p *parser) function() (ast.Expr, error) {
 	if err := p.strangeFunction(fn); err != nil {
 		return nil, err
 	}
-	written, renamed := fn.Name, otherNames
-	if p.postgres() {
-		renamed = postgresNames
-	}
-	if other := renamed[fn.Name]; other != "" {
+	written := fn.Name
+	if other := postgresNames[written]; other != "" && p.postgres() {
+		fn.Name = other
+	} else if other := otherNames[written]; other != "" {
 		fn.Name = other
 	}
 	p.advance()
@@ -391,7 +381,7 @@ func (p *parser) arguments(fn ast.Ident) (ast.Expr, error) {
 	switch {
 	case fn.Name == "extract":
 		return p.extract(fn)
-	case p.postgres() && fn.Name == "mode" && isPunct(p.ahead(1), ")") && p.wordAhead(2) == lex.Within: // of rows, and read below
+	case fn.Name == "mode" && isPunct(p.ahead(1), ")") && p.wordAhead(2) == lex.Within: // of rows, and read below
 	case aggregates[fn.Name]:
 		return p.aggregate(fn)
 	case fn.Name == "string_agg", fn.Name == "array_agg":
@@ -400,7 +390,7 @@ func (p *parser) arguments(fn ast.Ident) (ast.Expr, error) {
 		return p.ntile(fn)
 	case fn.Name == "population":
 		return p.population(fn)
-	case fn.Name == "trim" && p.postgres():
+	case fn.Name == "trim":
 		if x, err := p.trimmed(fn); x != nil {
 			return x, err
 		}
@@ -426,7 +416,7 @@ func (p *parser) call(fn ast.Ident) (*ast.Call, error) {
 		out.At = p.spanSince(fn.At)
 		return out, nil
 	}
-	if p.postgres() && fn.Name == ast.MakeInterval {
+	if fn.Name == ast.MakeInterval {
 		args, err := p.intervalArguments()
 		return &ast.Call{Fn: fn, Args: args, At: p.spanSince(fn.At)}, err
 	}

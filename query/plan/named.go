@@ -17,8 +17,10 @@ const (
 	NamedRecipient Named = "recipient"
 	// NamedTry (x) is x, or null where x fails or does not fit into a column.
 	NamedTry Named = "try"
-	// NamedFraction (x) is a TEXT with the canonical bytes of an exact number, in which a quotient leaves a shard without rounding.
+	// NamedFraction (x) is a TEXT with the bytes of an exact number, in which a quotient leaves a shard without rounding.
 	NamedFraction Named = "fraction"
+	// NamedApproximate (x) is a constant as a quotient that could not stay exact.
+	NamedApproximate Named = "approximate"
 	// NamedISOText (t) is the TEXT of an instant by RFC 3339, with the offset of the base's zone.
 	NamedISOText Named = "iso_text"
 	// NamedInstantText (t, withOffset) and NamedFloatText (x) are the TEXT that PostgreSQL makes of a value.

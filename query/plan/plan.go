@@ -33,7 +33,16 @@ import (
 type Type struct {
 	schema.Type
 	Quotient bool
+	// Aggregated marks a Quotient that is one only because a sum, or a contact's aggregate, passes quotients on. Where another type
+	// follows from it, such as that of its average or of a new attribute, it counts as a plain DECIMAL.
+	Aggregated bool
 }
+
+// IsFraction says whether the type is a quotient of numbers, and not a duration.
+func (t Type) IsFraction() bool { return t.Quotient && t.Kind == schema.KindDecimal }
+
+// Divides says whether the type is a Quotient that is not Aggregated.
+func (t Type) Divides() bool { return t.Quotient && !t.Aggregated }
 
 // Of returns the plain type of a kind.
 func Of(kind schema.Kind) Type { return Type{Type: schema.Type{Kind: kind}} }
@@ -83,6 +92,8 @@ type Arith struct {
 	Op   ArithOp
 	X, Y Expr
 	T    Type
+	// MayRound says that a quotient whose terms exceed 128 bits is approximated. Otherwise it overflows.
+	MayRound bool
 }
 
 // AddCalendar is x + N months in the base's zone, clamped to the month's end; N may be negative. x is a
@@ -297,7 +308,7 @@ type Agg struct {
 	Fn   AggFn
 	Sel  *Selector
 	Prop *Prop // nil for count, days, recency, share and gap, and where there is an Arg
-	// Arg is a per-event expression to aggregate instead of Prop. first and last do not support it. It is never a quotient, and a
+	// Arg is a per-event expression to aggregate instead of Prop. first and last do not support it. It is no quotient of durations, and a
 	// value outside the range of a property of its type is an overflow.
 	Arg    Expr
 	Rank   *Rank // of AggMode; nil: the most frequent value
@@ -351,6 +362,8 @@ type Total struct {
 	// Percent makes TotalMedian return the value of rank ceil(n·Percent/100). As a special case, 0 selects the standard deviation, a
 	// FLOAT.
 	Percent uint8
+	// MayRound says that a sum or an average of quotients follows rule 4.9. Otherwise its state grows with their denominators.
+	MayRound bool
 }
 
 // GroupRef is the value of the grouping key Query.Group[Index] for the current group. Items and Having of a grouped query use it

@@ -9,6 +9,9 @@ import (
 
 func (p *printer) call(x *ast.Call) {
 	switch {
+	case ast.TreeParam(x) != nil:
+		p.words("JSON $", ast.TreeParam(x).Name)
+		return
 	case x.Fn.Name == ast.ArrayElement && len(x.Args) == 2:
 		array := *x
 		array.Fn.Name = "array_agg"

@@ -33,6 +33,10 @@ func levelOf(x ast.Expr) level {
 		*ast.Did, *ast.Nth, *ast.KnownFor, *ast.InSegment, *ast.Reachable, *ast.Sequence, *ast.LastOf, *ast.InTop, *ast.HasObject,
 		*ast.Transition, *ast.InSubquery:
 		return levelCompare
+	case *ast.Call:
+		if ast.TreeParam(x) != nil {
+			return levelCompare
+		}
 	case *ast.Same:
 		if x.Mode != ast.SameCount {
 			return levelCompare
@@ -321,6 +325,10 @@ func (p *printer) aggregate(x *ast.Aggregate) {
 	case x.Distinct && x.Fn.Name == "count" && x.Window == nil && len(x.Options)+len(x.Pick) == 0 && isRowOfNames(x.Arg):
 		p.WriteByte('(')
 		list(p, x.Arg.(*ast.Call).Args, func(n ast.Expr) { p.name(quotedKeyword(n.(*ast.Name).Parts[0])) })
+		p.WriteByte(')')
+	case x.Distinct && ast.CallOf(x.Arg, "row") != nil:
+		p.WriteByte('(')
+		p.sums(x.Arg.(*ast.Call).Args)
 		p.WriteByte(')')
 	case x.Window != nil && beforeWindow(x.Arg) == levelBrackets:
 		p.expr(x.Arg, levelBrackets)

@@ -115,8 +115,6 @@ func (p *planner) readCTE(shared *sharedSelect) relation {
 	for i, f := range r.fields {
 		r.fields[i].column = p.newColumn(f.name, p.ref(f.column).Type())
 		p.binder.TypeLike(p.ref(r.fields[i].column), p.binder.Item(f.name, p.ref(f.column)))
-		p.neverRounded[r.fields[i].column] = p.neverRounded[f.column]
-		p.noteRounding(r.fields[i].column, p.ref(f.column))
 		scan.Columns = append(scan.Columns, r.fields[i].column)
 	}
 	for _, id := range shared.Columns[len(r.fields):] {

@@ -23,6 +23,5 @@
 //   - Only a Scan reads contacts and events, and Plan.Pieces lists every Scan. The caller applies its rules of access to their final
 //     plans, so nothing that is moved into a piece escapes them.
 //   - All pieces have the same clock.
-//   - A column of a subselect has the value that its answer would show: a quotient is rounded to its decimals. What an
-//     expression asks of a table itself stays exact (exact.go).
+//   - A quotient stays one in every column. Only the last Project rounds those of the answer.
 package relational

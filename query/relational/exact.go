@@ -6,9 +6,9 @@ import (
 	"github.com/musterdb/muster/query/plan"
 )
 
-// An expression means the same above a join as over its own table. But the columns of a piece hold values as an answer shows them: a
-// quotient is rounded, and values(…) is a SET like any other. So an expression reads a further column of the same piece, which has the
-// value as the table's binder has made it. Pruning drops whichever of the two nobody reads.
+// An expression means the same above a join as over its own table. But the columns of a piece hold some values as an answer shows
+// them: a duration has whole milliseconds, and values(…) is a SET like any other. So an expression reads a further column of the same
+// piece, which has the value as the table's binder has made it. Pruning drops whichever of the two nobody reads.
 
 // valueOf returns what an expression reads for a column of the scope.
 func (sc *scope) valueOf(column plan.Expr) plan.Expr {
@@ -19,35 +19,11 @@ func (sc *scope) valueOf(column plan.Expr) plan.Expr {
 			continue
 		}
 		exact := sc.p.exactColumn(t.scan, item)
-		if sc.p.shown[exact] == nil {
-			sc.binder.TypeLike(exact, item)
-			sc.p.shown[exact] = sc.p.shownColumn(t.scan, item)
-		}
+		sc.binder.TypeLike(exact, item)
+		sc.p.shown[exact] = id
 		return exact
 	}
-	return sc.binder.Value(column)
-}
-
-// shownColumn adds a column to a piece that has an item as the dialect shows it.
-func (p *planner) shownColumn(scan *Scan, item plan.Item) plan.Expr {
-	shown := p.binder.Item(item.Name, item.X)
-	shown.Value = item.Value
-	id := p.columnFor(shown)
-	scan.add(id, shown)
-	return p.ref(id)
-}
-
-// asShown returns the column that the shards have rounded already, if an item only shows an exact one. That is cheaper to carry, and it
-// may be masked, since no operator computes with it.
-func (p *planner) asShown(item plan.Expr) plan.Expr {
-	exact := item
-	if cast, ok := item.(*plan.Cast); ok { // the dialect postgresql shows a quotient as a FLOAT
-		exact = cast.X
-	}
-	if shown := p.shown[exact]; shown != nil && shown.Type().Type == item.Type().Type {
-		return shown
-	}
-	return item
+	return column
 }
 
 // scanOf finds the ungrouped piece that writes a column, and its item. The piece is nil if there is none.
@@ -84,7 +60,4 @@ func (sc *scope) Beside(column, x plan.Expr) plan.Expr {
 }
 
 // MayBeRounded is part of bind.ScanResolver.
-func (sc *scope) MayBeRounded(column plan.Expr) bool {
-	id, isColumn := ColumnOf(column)
-	return isColumn && !sc.p.neverRounded[id]
-}
+func (*scope) MayBeRounded(plan.Expr) bool { return false }

@@ -125,7 +125,7 @@ func (p *planner) table(s *ast.Source, env environment) (relation, error) {
 	}
 	t := &baseTable{name: nameOf(s), bound: bound, scan: r.op.(*Scan), added: map[string]ColumnID{}, unrounded: map[ColumnID]plan.Item{}}
 	for i, item := range bound.Query.Items {
-		if item.X.Type().Quotient { // a named value
+		if item.X.Type() != p.subqueryType(item.X.Type()) { // a named value
 			t.unrounded[t.scan.Columns[i]] = item
 		}
 	}
@@ -142,7 +142,6 @@ func (p *planner) lookupOrList(found names.Relation) relation {
 	r := relation{op: scan}
 	for _, c := range bind.RelationColumns(found, p.sch, p.opt.Tables) {
 		id := p.newColumn(c.Name, plan.Type{Type: c.Type})
-		p.neverRounded[id] = true
 		scan.Columns = append(scan.Columns, id)
 		r.fields = append(r.fields, field{name: c.Name, column: id})
 	}
@@ -318,6 +317,9 @@ func merge(fields []field, name ast.Ident) (ColumnID, error) {
 func converted(x plan.Expr, t plan.Type) plan.Expr {
 	if x.Type() == t {
 		return x
+	}
+	if t.IsFraction() && !plan.Nothing(x) { // a cast would round
+		return &plan.Call{Fn: plan.FnCoalesce, Args: []plan.Expr{x}, T: t}
 	}
 	return &plan.Cast{X: x, T: t, Strict: !plan.Nothing(x)}
 }

@@ -51,19 +51,12 @@ func (p *planner) values(rows []ast.ValuesRow, env environment) (relation, error
 	return r, nil
 }
 
-// operand binds a value as a column would show it.
+// operand binds a value of VALUES or of a series.
 func (sc *scope) operand(x ast.Expr) (typing.Operand, error) {
 	if err := sc.p.countNodes(&ast.Select{Where: x}); err != nil {
 		return typing.Operand{}, err
 	}
-	value, err := sc.binder.Operand(x)
-	if err != nil || !value.E.Type().Quotient {
-		return value, err
-	}
-	item := sc.binder.Item("", value.E)
-	value.E = &plan.Cast{X: item.X, T: plan.Type{Type: item.X.Type().Type}, Strict: true}
-	sc.binder.TypeLike(value.E, item)
-	return value, nil
+	return sc.binder.Operand(x)
 }
 
 // tableFunction translates generate_series(start, stop [, step]). It is a Recursion that adds the step to the value before, so a step of
@@ -81,7 +74,7 @@ func (p *planner) tableFunction(s *ast.Source, env environment) (relation, error
 		step = s.Args[2]
 	}
 	// PostgreSQL takes '1 day' for an interval here.
-	if text, ok := ast.Bare(step).(*ast.Literal); ok && text.Kind == ast.LitText && p.opt.Dialect == ast.PostgreSQL {
+	if text, ok := ast.Bare(step).(*ast.Literal); ok && text.Kind == ast.LitText {
 		if _, err := strconv.ParseFloat(text.Text, 64); err != nil {
 			step = &ast.TryCast{Strict: true, X: text, Type: ast.TypeName{Name: ast.TypeInterval, At: text.At}, At: text.At}
 		}

@@ -92,7 +92,7 @@ func (sc *scope) withDependentTerms(s *ast.Select) *ast.Select {
 			keys[f.table] = f
 		}
 	}
-	if len(keys) == 0 || sc.p.opt.Dialect != ast.PostgreSQL {
+	if len(keys) == 0 {
 		return s
 	}
 	out := *s

@@ -36,14 +36,12 @@ type planner struct {
 	relations  int            // planned so far
 	boundNodes int            // see maxBoundNodes
 	countsRows bool           // the statement has a count(t.*)
+	asWritten  bool           // no subselect is flattened; see CheckDropped
 
-	tableNames     map[string]int          // see countTableNames
-	shared         []*sharedSelect         // each after those that it reads
-	distinctValues map[ColumnID]float64    // at most so many, where that is known
-	shown          map[plan.Expr]plan.Expr // by an exact column; see asShown
-	neverRounded   columnSet               // the columns of tables and pieces that are known to hold no rounded quotient
-	rounded        columnSet               // those that are known to hold some; see noteRounding
-	warnings       []diag.Warning
+	tableNames     map[string]int         // see countTableNames
+	shared         []*sharedSelect        // each after those that it reads
+	distinctValues map[ColumnID]float64   // at most so many, where that is known
+	shown          map[plan.Expr]ColumnID // the column for which scope.valueOf has returned another
 
 	ties map[Operator][]plan.OverOrder // the tableKeys of each CTEScan, and of each Append that has been asked for them
 }
@@ -73,9 +71,7 @@ type namedSelect struct {
 }
 
 func newPlanner(ctx context.Context, sch *schema.Schema, opt bind.Options) *planner {
-	p := &planner{ctx: ctx, sch: sch, opt: opt, distinctValues: map[ColumnID]float64{}, shown: map[plan.Expr]plan.Expr{}}
-	p.neverRounded = columnSet{}
-	p.rounded = columnSet{}
+	p := &planner{ctx: ctx, sch: sch, opt: opt, distinctValues: map[ColumnID]float64{}, shown: map[plan.Expr]ColumnID{}}
 	p.ties = map[Operator][]plan.OverOrder{}
 	p.Plan = &Plan{planner: p}
 	return p
@@ -86,27 +82,8 @@ func PlanSelect(ctx context.Context, s *ast.Select, sch *schema.Schema, opt bind
 	if err := bind.CheckParameters(s, opt.Params); err != nil {
 		return nil, err
 	}
-	s, err := names.ResolveQualified(s, sch)
-	if err != nil {
-		return nil, err
-	}
-	s, err = bind.WithDurations(unnest.Lookups(s, sch), opt.Params)
-	if err != nil {
-		return nil, err
-	}
-	p := newPlanner(ctx, sch, opt.SharingTypes())
-	p.asOf = s.AsOf
-	p.tableNames = countTableNames(s)
-	for _, x := range ast.Expressions(s) {
-		ast.Walk(x, func(x ast.Expr) bool {
-			p.countsRows = p.countsRows || ast.CountsWholeRows(x)
-			return true
-		})
-	}
-	if err := p.setClock(); err != nil {
-		return nil, err
-	}
-	r, err := p.translate(s, environment{})
+	p := newPlanner(ctx, sch, opt.ForOperators())
+	r, err := p.translateStatement(s)
 	if err != nil {
 		return nil, err
 	}
@@ -119,8 +96,57 @@ func PlanSelect(ctx context.Context, s *ast.Select, sch *schema.Schema, opt bind
 	for _, f := range r.fields {
 		p.Answer = append(p.Answer, p.binder.Item(f.name, p.ref(f.column)))
 	}
-	return p.finish(r.op)
+	if _, err := p.finish(r.op); err != nil {
+		return nil, err
+	}
+	p.roundAnswer()
+	return p.Plan, nil
 }
+
+// translateStatement binds a SELECT, and returns its operators before they are optimised.
+func (p *planner) translateStatement(s *ast.Select) (relation, error) {
+	s, err := names.ResolveQualified(s, p.sch)
+	if err != nil {
+		return relation{}, err
+	}
+	s, err = bind.WithDurations(unnest.Lookups(s, p.sch), p.opt.Params)
+	if err != nil {
+		return relation{}, err
+	}
+	p.asOf = s.AsOf
+	p.tableNames = countTableNames(s)
+	for _, x := range ast.Expressions(s) {
+		ast.Walk(x, func(x ast.Expr) bool {
+			p.countsRows = p.countsRows || ast.CountsWholeRows(x)
+			return true
+		})
+	}
+	if err := p.setClock(); err != nil {
+		return relation{}, err
+	}
+	return p.translate(s, environment{})
+}
+
+// roundAnswer gives the quotients of the answer their printed types. It comes after listInputs, since a masked column may be printed.
+func (p *planner) roundAnswer() {
+	project := &Project{Input: p.Root}
+	for i, item := range p.Answer {
+		if !item.X.Type().Quotient {
+			continue
+		}
+		item = p.binder.Printed(item)
+		id := p.newColumn(item.Name, plan.Type{Type: item.X.Type().Type})
+		project.Assignments = append(project.Assignments, Assignment{id, item.X})
+		item.X = p.ref(id)
+		p.Answer[i] = item
+		p.Root = project
+	}
+}
+
+// Warnings returns nothing.
+//
+// Deprecated: Subqueries do not round quotients, which was all that it warned of.
+func (p *Plan) Warnings() []diag.Warning { return nil }
 
 // finish optimises the operators of a statement whose Answer is set.
 func (p *planner) finish(root Operator) (*Plan, error) {
@@ -155,27 +181,30 @@ func (p *planner) columnForAll(name string, values []typing.Operand, in string) 
 	if t.Kind == schema.KindNull {
 		t = plan.Of(schema.KindText)
 	}
-	id := p.newColumn(name, t)
+	id := p.newColumn(name, p.subqueryType(t))
 	p.binder.TypeLikeAll(p.ref(id), values)
-	for _, value := range values {
-		p.noteRounding(id, value.E)
-	}
 	return id, err
 }
 
-// columnFor adds a column that holds the values of an item as an answer shows them.
-func (p *planner) columnFor(item plan.Item) ColumnID {
-	id := p.newColumn(item.Name, plan.Type{Type: item.X.Type().Type})
-	p.binder.TypeLike(p.ref(id), item)
-	return id
+// columnType returns the type in which a SELECT passes values on. A duration has whole milliseconds there.
+func columnType(t plan.Type) plan.Type {
+	t.Quotient = t.IsFraction()
+	return t
 }
 
-// columnOfPiece is columnFor for an item that the shards compute.
-func (p *planner) columnOfPiece(item plan.Item) ColumnID {
-	id := p.columnFor(item)
-	isFloatQuotient := item.X.Type().Kind == schema.KindFloat && item.SQLType == plan.SQLNumeric
-	p.noteRounding(id, item.X)
-	p.neverRounded[id] = !item.X.Type().Quotient && !isFloatQuotient
+// subqueryType is columnType as the statement around a SELECT sees it. In Muster's dialect, the average of such a column has the
+// decimals that programs expect: those of an average of DECIMALs.
+func (p *planner) subqueryType(t plan.Type) plan.Type {
+	if p.opt.Dialect == ast.Muster {
+		return typing.Aggregated(t)
+	}
+	return columnType(t)
+}
+
+// columnFor adds a column that holds the values of an item.
+func (p *planner) columnFor(item plan.Item) ColumnID {
+	id := p.newColumn(item.Name, p.subqueryType(item.X.Type()))
+	p.binder.TypeLike(p.ref(id), item)
 	return id
 }
 

@@ -178,8 +178,10 @@ func asColumn(value plan.Expr, t plan.Type) plan.Expr {
 		return Constant(value.Value, value.T)
 	}
 	switch {
-	case value.Type() == t:
+	case value.Type() == t, t.IsFraction() && typing.Aggregated(value.Type()) == t:
 		return value
+	case t.IsFraction():
+		return converted(value, t)
 	case t.Kind == schema.KindDecimal:
 		return typing.Rounded(value)
 	}

@@ -29,10 +29,14 @@ func (p *planner) recursive(named *namedSelect) (relation, error) {
 	if err := rename(first.fields, named.Columns); err != nil {
 		return first, err
 	}
+	return p.recursionFrom(first, c, inside)
+}
 
+// recursionFrom translates the later rounds of a recursion. The latest name of the environment is the recursion's own.
+func (p *planner) recursionFrom(first relation, c *ast.Compound, inside environment) (relation, error) {
 	round := p.newColumn("", plan.Of(schema.KindInt))
 	readsItself := false
-	itself.lastRound = func() (relation, error) {
+	inside.with.lastRound = func() (relation, error) {
 		readsItself = true
 		fields, columns := p.columnsLike(first.fields)
 		return relation{op: &LastRound{Round: p.ref(round), Columns: columns}, fields: fields}, nil
@@ -55,14 +59,27 @@ func (p *planner) recursive(named *namedSelect) (relation, error) {
 		if err != nil {
 			return next, err
 		}
-		if common.Type != own.Type {
+		// The decimals of a quotient only say how it is printed, so later rounds may have more.
+		if common.Type != own.Type && (!own.IsFraction() || !common.IsFraction()) {
 			return next, diag.New(diag.Type, c.At, "column %d begins as %s, and later rounds make it %s", i+1, own, common).
 				WithHint("cast it to the same type before and after UNION, as in x::numeric(18, 2)")
+		}
+		if common.IsFraction() && !own.IsFraction() { // the next round was bound to a column that would round
+			return p.recursionFrom(p.withColumnAs(first, i, common), c, inside)
 		}
 		sides[0].Assignments = append(sides[0].Assignments, Assignment{id, p.ref(first.fields[i].column)})
 		sides[1].Assignments = append(sides[1].Assignments, Assignment{id, converted(values[1].E, own)})
 	}
 	return relation{op: &Recursion{First: sides[0], Next: sides[1], Columns: columns, Distinct: !c.All, Round: round}, fields: fields}, nil
+}
+
+// withColumnAs converts one column of a relation.
+func (p *planner) withColumnAs(r relation, i int, t plan.Type) relation {
+	f := &r.fields[i]
+	id := p.newColumn(f.name, t)
+	r.op = &Project{Input: r.op, Assignments: []Assignment{{id, converted(p.ref(f.column), t)}}}
+	f.column = id
+	return r
 }
 
 // columnsLike adds columns with the names and types of others.

@@ -179,7 +179,7 @@ func (p *planner) projectInShards(scan *Scan, project *Project) bool {
 	for _, a := range project.Assignments {
 		column := p.Columns[a.Column].Ref
 		x := p.forShards(a.X, items)
-		if x == nil || column.T.Quotient { // the shards would round it
+		if x == nil || column.T != columnType(column.T) { // the shards would round it
 			return false
 		}
 		item := plan.Item{Name: column.Name, X: x}
@@ -238,7 +238,7 @@ func (p *planner) groupInShards(scan *Scan, groups *Aggregate) Operator {
 	seen := map[string]bool{}
 	for i, term := range groups.Terms {
 		x := p.forShards(term.X, items)
-		if x == nil || x.Type().Quotient || x.Type().Kind == schema.KindSet || seen[plan.String(x)] {
+		if x == nil || x.Type() != columnType(x.Type()) || x.Type().Kind == schema.KindSet || seen[plan.String(x)] {
 			return nil
 		}
 		seen[plan.String(x)] = true
@@ -254,30 +254,13 @@ func (p *planner) groupInShards(scan *Scan, groups *Aggregate) Operator {
 		}
 		q.Totals = append(q.Totals, total)
 	}
-	averages := &Project{Input: grouped}
 	for _, result := range groups.Results {
-		if !result.X.Type().Quotient {
-			answer(result.Column, result.X)
-			continue
-		}
-		// An answer of the shards has a quotient rounded. So they answer the sum and the count of an average, which are divided here.
-		avg := q.Totals[result.X.(*plan.TotalRef).Index]
-		if avg.Fn != plan.TotalAvg || avg.T.Kind != schema.KindDecimal {
+		if t := result.X.Type(); t != columnType(t) { // the shards would round it
 			return nil
 		}
-		integer := plan.Of(schema.KindInt)
-		wide := plan.Type{Type: schema.Type{Kind: schema.KindDecimal, Scale: avg.X.Type().Scale}} // its column has 128 bits
-		sum, count := p.newColumn("", wide), p.newColumn("", integer)
-		answer(sum, &plan.TotalRef{Index: len(q.Totals), T: wide})
-		answer(count, &plan.TotalRef{Index: len(q.Totals) + 1, T: integer})
-		q.Totals = append(q.Totals, plan.Total{Fn: plan.TotalSum, X: avg.X, T: avg.X.Type()}, plan.Total{Fn: plan.TotalCount, X: avg.X, T: integer})
-		quotient := &plan.Arith{Op: plan.Div, X: p.ref(sum), Y: p.ref(count), T: avg.T}
-		averages.Assignments = append(averages.Assignments, Assignment{result.Column, quotient})
+		answer(result.Column, result.X)
 	}
 	q.Visible = len(q.Items)
 	grouped.noteParameters(p.Plan)
-	if len(averages.Assignments) > 0 {
-		return averages
-	}
 	return grouped
 }

@@ -168,7 +168,7 @@ func (p *planner) addColumn(t *baseTable, x ast.Expr) (plan.Expr, error) {
 		return nil, err
 	}
 	item := t.scan.Query.Items[len(t.scan.Columns)]
-	id := p.columnOfPiece(item)
+	id := p.columnFor(item)
 	t.scan.Columns = append(t.scan.Columns, id)
 	t.added[text] = id
 	if value.Type() != p.ref(id).Type() {

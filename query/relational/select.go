@@ -26,13 +26,17 @@ func (p *planner) subselect(s *ast.Select, env environment) (relation, error) {
 	if err := p.countNodes(&alone); err != nil {
 		return relation{}, err
 	}
-	if namesOuterTable(s, env) {
+	isNested := isRewritten(s) || slices.ContainsFunc(alone.With, func(named ast.NamedSelect) bool { return named.Name.Name == s.From.Name })
+	if namesOuterTable(s, env) || isNested && p.asWritten {
 		return p.translate(s, env)
 	}
 	opt := p.opt
 	opt.Params = bind.UsedParameters(&alone, opt.Params)
 	q, choice, err := Choose(&alone, func() (*plan.Query, error) { return bind.Query(&alone, p.sch, opt) })
-	if q != nil {
+	if q != nil && isNested {
+		err = CheckDropped(p.ctx, &alone, &alone, p.sch, opt)
+	}
+	if q != nil && err == nil {
 		return p.piece(q), nil
 	}
 	// A subselect may do what a statement may not: read the outer row, or have two columns of one name.
@@ -81,7 +85,7 @@ func (p *planner) piece(q *plan.Query) relation {
 		return r
 	}
 	for i, item := range q.Items {
-		id := p.columnOfPiece(item)
+		id := p.columnFor(item)
 		scan.Columns = append(scan.Columns, id)
 		if i < q.Visible {
 			constant, _ := plan.AsConst(item.X)
@@ -216,7 +220,6 @@ func (b *selectBuilder) build() (relation, error) {
 	}
 	columns = append(columns, b.project(values[b.Visible:], b.Items[b.Visible:])...)
 	b.orderAndLimit(columns)
-	b.warnOfRounding()
 	r := relation{op: b.op}
 	for i, item := range b.Items[:b.Visible] {
 		b.binder.CastLike(b.ref(columns[i]), item.X)
@@ -353,16 +356,15 @@ func (b *selectBuilder) project(values []plan.Expr, items []plan.Item) []ColumnI
 	project := &Project{Input: b.op}
 	columns := make([]ColumnID, len(values))
 	for i, x := range values {
-		// Groups do not have the shown column, nor do the rows of a subquery if it is one of the outer row.
-		if id, ok := ColumnOf(b.asShown(x)); ok && own[id] && !b.Grouped {
-			x = b.asShown(x)
+		// A column that the shards have rounded already may be masked, since no operator computes with it.
+		if shown, ok := b.shown[x]; ok && own[shown] && !b.Grouped && b.ref(shown).Type() == b.subqueryType(x.Type()) {
+			x = b.ref(shown)
 		}
 		id, plain := ColumnOf(x)
 		// A cast in the dialect postgresql may change nothing but the type, and a term of groups has its type only as an item.
 		sameType := plain && x == b.ref(id) && b.binder.Item("", x).SQLType == items[i].SQLType
-		if !sameType || !own[id] || x.Type().Quotient {
+		if !sameType || !own[id] || x.Type() != b.subqueryType(x.Type()) {
 			id = b.columnFor(items[i])
-			b.noteRounding(id, x)
 			project.Assignments = append(project.Assignments, Assignment{id, x})
 		}
 		columns[i] = id

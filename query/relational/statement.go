@@ -21,10 +21,16 @@ func PlanStatement(ctx context.Context, stmt, flat ast.Stmt, sch *schema.Schema,
 	s, isSelect := stmt.(*ast.Select)
 	if !isSelect {
 		q, err := bindOnePlan()
+		if err == nil {
+			err = CheckDropped(ctx, stmt, flat, sch, opt)
+		}
 		return Statement{Query: q}, err
 	}
 	q, choice, err := Choose(s, bindOnePlan)
 	if !choice.NeedsOperators() {
+		if err == nil {
+			err = CheckDropped(ctx, stmt, flat, sch, opt)
+		}
 		return Statement{Query: q}, err
 	}
 	tree, err := PlanSelect(ctx, s, sch, opt)

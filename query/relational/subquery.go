@@ -65,7 +65,6 @@ func (sc *scope) Subquery(x ast.Expr) (plan.Expr, error) {
 	ref := p.subqueryColumn(sub)
 	if sub.Kind == ScalarSubquery {
 		p.binder.TypeLike(ref, plan.Item{X: p.ref(sub.Result)})
-		ref = p.binder.Value(ref)
 	}
 	if isIn && in.Not {
 		ref = &plan.Not{X: ref}
@@ -78,7 +77,7 @@ func (sc *scope) Subquery(x ast.Expr) (plan.Expr, error) {
 func (sc *scope) testOfRow(in *ast.InSubquery, values []typing.Operand, columns []field) (plan.Expr, error) {
 	tests := make([]plan.Expr, len(values))
 	for i, f := range columns {
-		result := typing.Operand{X: &ast.Name{Parts: []ast.Ident{{Name: f.name, At: in.At}}}, E: sc.p.binder.Value(sc.p.ref(f.column))}
+		result := typing.Operand{X: &ast.Name{Parts: []ast.Ident{{Name: f.name, At: in.At}}}, E: sc.p.ref(f.column)}
 		test, err := sc.binder.Compare(values[i], cmp.Or(in.Compare, "="), result)
 		if err != nil {
 			return nil, err
@@ -102,10 +101,6 @@ func (p *planner) subqueryColumn(sub *Subquery) plan.Expr {
 	p.optimise(sub)
 	id := p.newColumn("the subquery", t)
 	p.Columns[id].Subquery = sub
-	p.neverRounded[id] = p.neverRounded[sub.Result]
-	if sub.Kind == ScalarSubquery {
-		p.noteRounding(id, p.ref(sub.Result))
-	}
 	return p.ref(id)
 }
 

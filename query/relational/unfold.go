@@ -69,7 +69,7 @@ func (u *unfolder) addItems(piece *Scan, valueOf func(plan.Expr) plan.Expr) (ord
 	columns := slices.Clone(piece.Columns)
 	for i, item := range piece.Query.Items {
 		if i == len(columns) {
-			columns = append(columns, u.newColumn(item.Name, plan.Type{Type: item.X.Type().Type}))
+			columns = append(columns, u.newColumn(item.Name, columnType(item.X.Type())))
 		}
 		project.Assignments = append(project.Assignments, Assignment{columns[i], valueOf(item.X)})
 	}

@@ -12,6 +12,9 @@ func optional(f reflect.StructField) bool { return f.Tag.Get("ast") == "optional
 
 // missing names a part that a node cannot be printed without, or returns "".
 func missing(v reflect.Value) string {
+	if has, ok := v.Interface().(ast.Has); ok && has.X != nil && has.Values != nil { // its list may be empty
+		return needsIf(has.Mode == ast.HasOne && len(has.Values) != 1, "one value, or the mode any, all or none")
+	}
 	for i := range v.NumField() {
 		f := v.Type().Field(i)
 		if skipped(f) || optional(f) || !needed(f.Type) {
@@ -27,7 +30,7 @@ func missing(v reflect.Value) string {
 	case ast.Period:
 		return needsIf(x.Kind == ast.PeriodRange && x.X == nil, "a member x")
 	case ast.In:
-		return needsIf(len(x.Values) == 0 && x.List == nil, "values or a list")
+		return needsIf(x.Values == nil && x.List == nil, "values or a list")
 	case ast.Aggregate:
 		return needsIf(!x.Star && x.Sel == nil && x.Arg == nil, "a selector, an arg or star")
 	case ast.Selector:

@@ -94,6 +94,10 @@ func (d *decoder) object(v any) (map[string]any, error) {
 
 // expr reads an expression: a JSON value is a literal, an object tells by its members what it is.
 func (d *decoder) expr(v any) (ast.Expr, error) {
+	if digits, isNegative := strings.CutPrefix(numberText(v), "-"); isNegative {
+		number, err := d.number(digits)
+		return &ast.Unary{Op: ast.OpNeg, X: number}, err
+	}
 	o, ok := v.(map[string]any)
 	if !ok {
 		return d.literal(v)
@@ -113,7 +117,33 @@ func (d *decoder) expr(v any) (ast.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	return x.Interface().(ast.Expr), nil
+	return withWritableList(x.Interface().(ast.Expr)), nil
+}
+
+// numberText returns the text of 5 or {"number": "5"}, and "" for anything else.
+func numberText(v any) string {
+	if o, ok := v.(map[string]any); ok && len(o) == 1 {
+		text, _ := o["number"].(string)
+		return text
+	}
+	number, _ := v.(json.Number)
+	return number.String()
+}
+
+// withWritableList gives IN and HAS the form that a text has for their number of values.
+func withWritableList(x ast.Expr) ast.Expr {
+	switch x := x.(type) {
+	case *ast.In:
+		if len(x.Values) == 0 && x.List == nil {
+			return ast.InNothing(x)
+		}
+	case *ast.Has:
+		if len(x.Values) == 0 {
+			return ast.HasNothing(x)
+		}
+		x.Bracketed = x.Bracketed || len(x.Values) > 1
+	}
+	return x
 }
 
 // untyped reads {"name": …} and the literals that JSON has no value for.
@@ -163,7 +193,7 @@ func (d *decoder) wrapped(o map[string]any) (*ast.Literal, error) {
 // number reads a number without a sign; a negative one is the negative of a number.
 func (d *decoder) number(text string) (*ast.Literal, error) {
 	if strings.HasPrefix(text, "-") {
-		return nil, d.fail(`must not have a sign; write {"type": "negative", "x": %s}`, text[1:])
+		return nil, d.fail("must not be negative")
 	}
 	if strings.Trim(text, "0123456789.eE+-") != "" || text == "" {
 		return nil, d.fail("must be a number")
@@ -240,8 +270,11 @@ func (d *decoder) junction(o map[string]any) (ast.Expr, error) {
 		return nil, err
 	}
 	terms, ok := o["terms"].([]any)
-	if !ok || len(terms) < 2 {
-		return nil, d.fail("needs two terms at least")
+	if !ok {
+		return nil, d.fail("needs an array of terms")
+	}
+	if len(terms) == 0 {
+		return d.literal(o["type"] == typeAnd)
 	}
 	op := ast.OpAnd
 	if o["type"] == typeOr {
@@ -487,8 +520,11 @@ func (d *decoder) slice(to reflect.Value, v any) error {
 	return nil
 }
 
-// whole reads a count.
+// whole reads a count, which a form may send as a text.
 func (d *decoder) whole(to reflect.Value, v any) error {
+	if text, ok := v.(string); ok {
+		v = json.Number(text)
+	}
 	n, ok := v.(json.Number)
 	if !ok {
 		return d.fail("must be a whole number")

@@ -65,7 +65,7 @@ func expressionKinds() []string {
 
 func literalForms() []any {
 	return []any{
-		object{"type": []any{"null", "boolean", "string"}}, object{"type": "number", "minimum": 0},
+		object{"type": []any{"null", "boolean", "string"}}, object{"type": "number"},
 		closed(object{"duration": object{"type": "string"}}, "duration"),
 		closed(object{"percent": object{"type": "string"}}, "percent"),
 		closed(object{"number": object{"type": "string"}}, "number"),
@@ -82,7 +82,7 @@ func closed(members object, required ...string) object {
 func ownForms() object {
 	x := ref("expression")
 	junction := func(name string) object {
-		return closed(object{"type": constant(name), "terms": object{"type": "array", "minItems": 2, "items": x}}, "type", "terms")
+		return closed(object{"type": constant(name), "terms": object{"type": "array", "items": x}}, "type", "terms")
 	}
 	unary := func(name string) object { return closed(object{"type": constant(name), "x": x}, "type", "x") }
 	return object{
@@ -155,7 +155,7 @@ func valueSchema(t reflect.Type, defs object) object {
 	case reflect.Struct:
 		return partSchema(t, defs)
 	}
-	return object{"type": "integer", "minimum": 0}
+	return object{"type": []any{"integer", "string"}, "minimum": 0, "pattern": "^(0|[1-9][0-9]*)$"}
 }
 
 // partSchema defines a struct that is a part of nodes once, under its own name.

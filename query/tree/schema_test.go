@@ -79,8 +79,8 @@ func TestSchemaFits(t *testing.T) {
 func TestSchemaRefuses(t *testing.T) {
 	schema := compiled(t, "")
 	for _, text := range []string{
-		`{}`, `{"type":"dit"}`, `{"type":"did"}`, `{"type":"did","selector":{"events":["a"]},"windows":{}}`, `{"type":"and","terms":[true]}`,
-		`{"type":"compare","op":"==","x":1,"y":1}`, `-1`, `[]`, `{"name":[]}`,
+		`{}`, `{"type":"dit"}`, `{"type":"did"}`, `{"type":"did","selector":{"events":["a"]},"windows":{}}`, `{"type":"and","terms":true}`,
+		`{"type":"compare","op":"==","x":1,"y":1}`, `{"number":1}`, `[]`, `{"name":[]}`,
 	} {
 		doc, err := jsonschema.UnmarshalJSON(bytes.NewReader([]byte(text)))
 		if err != nil {

@@ -84,7 +84,9 @@ func numberType(op plan.ArithOp, a, c plan.Type) plan.Type {
 		scale = int(a.Scale) + int(c.Scale)
 	}
 	if a.Quotient || c.Quotient {
-		return Quotient(scale)
+		t := Quotient(scale)
+		t.Aggregated = !a.Divides() && !c.Divides()
+		return t
 	}
 	if a.Kind == schema.KindInt && c.Kind == schema.KindInt {
 		return a
@@ -134,7 +136,7 @@ func Negation(e plan.Expr) plan.Expr {
 
 // Decimals is how many decimals a number shows; of a quotient those that averages add are there already.
 func Decimals(t plan.Type) int {
-	if t.Quotient {
+	if t.Divides() {
 		return int(t.Scale) - QuotientDecimals
 	}
 	return int(t.Scale)

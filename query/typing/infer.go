@@ -40,7 +40,7 @@ func InferExpr(e plan.Expr) (schema.Type, bool) {
 		return Infer(c.Value)
 	}
 	t := e.Type()
-	if t.Quotient || t.Scale == plan.AnyScale {
+	if t.Divides() || t.Scale == plan.AnyScale {
 		return schema.Type{Kind: schema.KindFloat}, true
 	}
 	return Infer(schema.Value{Kind: t.Kind, Scale: t.Scale})

@@ -47,6 +47,7 @@ func Wider(a, c plan.Type) plan.Type {
 	}
 	t := plan.Type{Type: schema.Type{Kind: schema.KindDecimal, Scale: max(a.Scale, c.Scale)}}
 	t.Quotient = a.Quotient || c.Quotient
+	t.Aggregated = t.Quotient && !a.Divides() && !c.Divides()
 	return t
 }
 

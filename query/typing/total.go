@@ -43,13 +43,17 @@ func Total(x *ast.Aggregate, arg ast.Expr, t plan.Total) (plan.Type, error) {
 	case t.Fn == plan.TotalAvg && (of.Kind == schema.KindInt || of.Kind == schema.KindDecimal):
 		return Quotient(Decimals(of) + QuotientDecimals), nil
 	case t.Fn == plan.TotalSum, t.Fn == plan.TotalAvg:
-		of.Quotient = false
+		return Aggregated(of), nil
 	}
 	return of, nil
 }
 
-// Totalled returns what a total is of. Sums and averages take a quotient as it is shown, rounded to its
-// decimals: exact sums of fractions would soon need more digits than there are.
+// Aggregated returns the type of a sum of values. Durations are added in whole milliseconds.
+func Aggregated(of plan.Type) plan.Type {
+	return plan.Type{Type: of.Type, Quotient: of.IsFraction(), Aggregated: of.IsFraction()}
+}
+
+// Totalled returns what a total is of if it adds quotients as they are shown, as it does with durations.
 func Totalled(t plan.Total) plan.Expr {
 	of := t.X.Type()
 	adds := t.Fn == plan.TotalSum || t.Fn == plan.TotalAvg || t.Fn == plan.TotalMedian && t.Percent == 0
@@ -61,8 +65,7 @@ func Totalled(t plan.Total) plan.Expr {
 
 // Rounded returns a quotient as it is shown.
 func Rounded(x plan.Expr) plan.Expr {
-	t := x.Type()
-	t.Quotient = false
+	t := plan.Type{Type: x.Type().Type}
 	return &plan.Call{Fn: plan.FnRound, Args: []plan.Expr{x, plan.IntConst(schema.KindInt, int64(t.Scale))}, T: t}
 }
 

@@ -51,8 +51,8 @@ func (p *InsertPlan) bindOnConflict() error {
 	if err := p.checkConflictKey(c); err != nil {
 		return err
 	}
-	if p.HasEvents() && len(c.Set) > 0 {
-		return diag.New(diag.Invalid, c.Set[0].Name.Span(), "events are not updated").WithHint("write DO NOTHING, or correct them with COPY and replace_by_id")
+	if p.HasEvents() {
+		return p.checkEventsStay(c)
 	}
 	if ComputesUpdates(c) {
 		return nil
@@ -73,6 +73,28 @@ func (p *InsertPlan) bindOnConflict() error {
 		p.Overwrites = append(p.Overwrites, set)
 	}
 	return twice(c.Set)
+}
+
+// checkEventsStay accepts a DO UPDATE of events only if it assigns columns of the key to themselves, as ORMs do to save an association.
+func (p *InsertPlan) checkEventsStay(c *ast.OnConflict) error {
+	for _, a := range c.Set {
+		column := ast.Dotted(a.Name.Parts)
+		keepsValue := storesInserted(a) || p.isColumn(column, a.X)
+		if !keepsValue || !slices.Contains(p.UniqueKey(), column) || c.Where != nil {
+			return diag.New(diag.Invalid, a.Name.Span(), "events are not updated").WithHint("write DO NOTHING, or correct them with COPY and replace_by_id")
+		}
+	}
+	return twice(c.Set)
+}
+
+// SelectReturned returns a query of the contact, the event_id and the columns of RETURNING, for the stored events of some contacts.
+func (p *InsertPlan) SelectReturned(contacts []string) *ast.Select {
+	q := p.SelectKeys(nil, p.Among(contacts), nil)
+	addItem(q, nameAt(p.name.At, "event_id"))
+	for _, column := range p.Returned {
+		addItem(q, nameAt(p.name.At, p.rowName(), column))
+	}
+	return q
 }
 
 func (p *InsertPlan) checkConflictKey(c *ast.OnConflict) error {

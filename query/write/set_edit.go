@@ -16,7 +16,7 @@ type setEdit struct {
 // setEditOf recognises a || b, array_cat, array_append, array_prepend and array_remove of the assigned column, which has the type t.
 func (b *binder) setEditOf(t schema.Type, x ast.Expr, isColumn func(ast.Expr) bool) (_ setEdit, ok bool) {
 	call, isCall := ast.Bare(x).(*ast.Call)
-	if b.dialect != ast.PostgreSQL || t.Kind != schema.KindSet || !isCall || len(call.Args) != 2 {
+	if t.Kind != schema.KindSet || !isCall || len(call.Args) != 2 {
 		return setEdit{}, false
 	}
 	name := call.Fn.Name

@@ -219,7 +219,7 @@ func fits(attr schema.Attribute, o typing.Operand) error {
 	switch {
 	case exact && from.Kind == schema.KindFloat, from.Kind == schema.KindText && to.Kind != schema.KindText && to.Kind != schema.KindKey:
 		return diag.New(diag.Type, o.X.Span(), "%s is %s; %s", phrase.Name(attr.Name), to, o.Describe()).WithHint("%s", cast)
-	case exact && from.Numeric() && (from.Quotient || from.Scale > to.Scale):
+	case exact && from.Numeric() && (from.Divides() || from.Scale > to.Scale):
 		return diag.New(diag.Type, o.X.Span(), "%s has more decimals than %s, which is %s", phrase.Expr(o.X), phrase.Name(attr.Name), to).
 			WithHint("write round(%s%s)", phrase.Expr(o.X), decimals(to))
 	}
@@ -237,7 +237,7 @@ func decimals(t schema.Type) string {
 // inferRow is the type of an attribute that nobody declared: that of the expression if it can be stored.
 func inferRow(x plan.Expr) (schema.Type, bool) {
 	t := x.Type()
-	if _, ok := plan.AsConst(x); !ok && t.Storable() && !t.Quotient {
+	if _, ok := plan.AsConst(x); !ok && t.Storable() && !t.Divides() {
 		return t.Type, true
 	}
 	return typing.InferExpr(x)

@@ -98,6 +98,7 @@ async function withSequelize() {
     groups: () => Contact.findAll({ attributes: ['country', [fn('sum', col('ltv')), 'total']], group: ['country'], order: ['country'] }),
     create: () => Contact.create({ id: 'w1', ...fields }),
     duplicate: () => refusal(Contact.create({ id: 'w1' })),
+    'duplicate fields': () => Contact.create({ id: 'w1' }).catch((/** @type {{fields: unknown}} */ error) => error.fields),
     'no key': () => refusal(Contact.create({ age: 1 })),
     'no number': () => refusal(Contact.update({ age: 'old' }, one)),
     'bulk create': () => Contact.bulkCreate(['w1', 'w2'].map((id) => ({ id, ...fields, age: 7 })), { updateOnDuplicate: ['age'] }),
@@ -117,10 +118,47 @@ async function withSequelize() {
   await db.close();
 }
 
+async function withTypeORM() {
+  const { ArrayContains, Between, DataSource, EntitySchema, ILike, In } = require('typeorm');
+  const column = (/** @type {string} */ type) => ({ type, nullable: true });
+  const key = (type = 'text') => ({ type, primary: true });
+  const owner = { type: 'many-to-one', target: 'contacts', joinColumn: { name: 'contact' } };
+  const entities = [
+    {
+      name: 'contacts',
+      columns: { id: key(), age: column('int8'), ltv: column('numeric'), note: column('text'), tags: { ...column('text'), array: true } },
+      relations: { purchases: { type: 'one-to-many', target: 'purchase', inverseSide: 'owner' } },
+    },
+    { name: 'purchase', columns: { contact: key(), time: key('timestamptz'), amount: column('numeric') }, relations: { owner } },
+    { name: 'pet', columns: { contact: key(), id: key(), kind: column('text') }, relations: { owner } },
+  ].map((entity) => new EntitySchema(entity));
+  const db = await new DataSource({ type: 'postgres', entities }).initialize();
+  const [contacts, purchase, pet] = entities.map((entity) => db.getRepository(entity));
+  const page = { order: { contact: 'ASC' }, take: 3, relations: { owner: true } };
+  await run({
+    filters: () => contacts.countBy([{ age: Between(20, 30), note: ILike('%zo%') }, { tags: ArrayContains(['a']) }, { id: In([]) }]),
+    'page of contacts': () => contacts.findAndCount({ order: { id: 'ASC' }, take: 3, skip: 1, relations: { purchases: true } }),
+    'page of events': () => purchase.findAndCount({ ...page, skip: 1, where: { owner: { age: In([24, 36]) } } }),
+    exists: () => purchase.existsBy({ contact: 'c002' }),
+    sum: () => purchase.sum('amount'),
+    create: () => contacts.save({ id: 'w1', age: 30, tags: ['a'] }),
+    save: () => contacts.save({ id: 'w1', age: 31 }),
+    duplicate: () => contacts.insert({ id: 'w1' }).catch((/** @type {{detail: string}} */ error) => error.detail),
+    upsert: () => contacts.upsert([{ id: 'w1', age: 7 }, { id: 'w2', age: 8 }], { conflictPaths: ['id'], skipUpdateIfNoValuesChanged: true }),
+    increment: () => contacts.increment({ id: 'w1' }, 'age', 2),
+    event: () => purchase.save({ contact: 'w1', time: noon, amount: 5 }),
+    object: () => pet.upsert({ contact: 'w1', id: 'rex', kind: 'cat' }, ['contact', 'id']),
+    'page of objects': () => pet.findAndCount({ ...page, take: 1 }),
+    'delete event': () => purchase.delete({ contact: 'w1', time: noon }),
+    delete: async () => contacts.remove(await contacts.findOneBy({ id: 'w1' })),
+  });
+  await db.destroy();
+}
+
 async function main() {
   await observer.connect();
   try {
-    await (process.argv[2] === 'Prisma' ? withPrisma() : withSequelize());
+    await { Prisma: withPrisma, Sequelize: withSequelize, TypeORM: withTypeORM }[process.argv[2]]?.();
   } finally {
     await observer.query("DELETE FROM contacts WHERE id >= 'w'; DELETE FROM product WHERE TRUE");
     await observer.end();

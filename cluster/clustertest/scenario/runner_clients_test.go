@@ -99,7 +99,8 @@ func (c *call) statement(text string) error {
 		}
 		return err
 	case *ast.CopyTo:
-		_, err := load.Export(c.t.Context(), cfg.Client, cfg.Base, stmt, nil)
+		_, warnings, err := load.Export(c.t.Context(), cfg.Client, client.Statement{Base: cfg.Base, Text: text}, stmt)
+		c.printNotes(warnings...)
 		return err
 	case *ast.Subscription:
 		if stmt.File != nil {

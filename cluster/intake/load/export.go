@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -18,27 +19,47 @@ import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
-	"github.com/musterdb/muster/query/print"
+	"github.com/musterdb/muster/query/lex"
 )
 
 // Export runs COPY (SELECT …) TO 'file' and returns the row count. The file appears under its name only when complete. The server
 // encodes CSV and NDJSON, because it can use all its cores. Other formats and spreadsheet CSV are encoded here from an Arrow
-// stream.
-func Export(ctx context.Context, c *client.Client, base string, stmt *ast.CopyTo, params map[string]any) (rows int64, err error) {
+// stream. stmt is the tree of written.
+func Export(ctx context.Context, c *client.Client, written client.Statement, stmt *ast.CopyTo) (rows int64, warnings []string, err error) {
 	format, _ := tabular.FormatOf(stmt.File.Text)
-	sheet, err := sheetOf(ctx, c, base, stmt, format)
+	sheet, err := sheetOf(ctx, c, written.Base, stmt, format)
 	if err != nil {
-		return 0, err
+		return 0, nil, err
 	}
 	wire := "arrow"
 	if sheet == nil && (format == tabular.CSV || format == tabular.NDJSON) {
 		wire = format.String()
 	}
-	answer, err := c.Ask(ctx, client.Statement{Base: base, Text: print.Stmt(stmt.Query), Params: params}, wire)
+	written.Text, err = copiedQuery(written.Text, stmt)
 	if err != nil {
-		return 0, err
+		return 0, nil, err
+	}
+	answer, err := c.Ask(ctx, written, wire)
+	if err != nil {
+		return 0, nil, err
 	}
 	defer answer.Body.Close()
+	rows, err = exportAnswer(answer, stmt, format, sheet)
+	return rows, slices.Concat(answer.Warnings(), answer.ExportWarnings()), err
+}
+
+// copiedQuery returns the query of COPY (query) TO 'file' as it was written. Its printed tree would have Muster's meaning.
+func copiedQuery(text string, stmt *ast.CopyTo) (string, error) {
+	tokens, err := lex.All(text[:stmt.File.At.Start])
+	if err != nil {
+		return "", err
+	}
+	const before, after = 2, 3 // COPY and the parenthesis; the parenthesis, TO and the end
+	query := tokens[before : len(tokens)-after]
+	return text[query[0].Start:query[len(query)-1].End], nil
+}
+
+func exportAnswer(answer *client.Answer, stmt *ast.CopyTo, format tabular.Format, sheet *rowtext.Sheet) (rows int64, _ error) {
 	switch {
 	case sheet != nil:
 		return exportRecords(answer, stmt.File, func(s *arrow.Schema) (*tabular.File, error) { return tabular.CreateSheet(stmt.File.Text, sheet, s) })
@@ -153,6 +174,9 @@ func cutOff(err error) error {
 
 // unwritable returns the error for a file that cannot be created, without exposing its temporary name.
 func unwritable(name *ast.Literal, err error) error {
+	if known, ok := errors.AsType[*diag.Error](err); ok {
+		return known
+	}
 	var path *os.PathError
 	if errors.As(err, &path) {
 		return diag.New(diag.Invalid, name.At, "%s cannot be written: %v", name.Text, path.Err).

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/musterdb/muster/cluster/client"
 	"github.com/musterdb/muster/query/ast"
 )
 
@@ -57,8 +58,8 @@ func TestPartsWithOtherTypes(t *testing.T) {
 	t.Parallel()
 	s := newShop(t, "UPSERT CONTACT 'a' SET whole = 2, part = 1.25, tags = ('x', 'y')")
 	for _, column := range []string{"whole", "part"} {
-		export := s.statement("COPY (SELECT id AS contact, created_at AS time, tags, " + column + " AS n FROM contacts) TO '@/" + column + ".parquet'")
-		if _, err := Export(t.Context(), s.client, "shop", export.(*ast.CopyTo), nil); err != nil {
+		text := "COPY (SELECT id AS contact, created_at AS time, tags, " + column + " AS n FROM contacts) TO '" + s.dir + "/" + column + ".parquet'"
+		if _, _, err := Export(t.Context(), s.client, client.Statement{Base: "shop", Text: text}, s.statement(text).(*ast.CopyTo)); err != nil {
 			t.Fatal(err)
 		}
 	}

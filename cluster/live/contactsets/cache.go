@@ -68,7 +68,7 @@ func (c *Cache) Lookup(ctx context.Context, req Request, rows func(*schema.Schem
 func (b *base) compiled(ctx context.Context, req Request, rows func(*schema.Schema) catalog.Tables) (*compiled, error) {
 	sch := req.Schema
 	sameMeaning := func(c *compiled) bool {
-		return c.schema.Version == sch.Version && c.exactBesideFloat == rows(sch).ExactBesideFloat()
+		return c.schema.Version == sch.Version && c.olderRules == olderRulesOf(rows(sch))
 	}
 	serves := func(c *compiled) bool {
 		return c != nil && (c.schema.Version > sch.Version || sameMeaning(c) && slices.Equal(c.versions, Versions(sch, rows(sch))))

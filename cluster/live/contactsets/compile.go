@@ -38,7 +38,14 @@ type compiled struct {
 	conditions []*condition       // by set; nil of a static segment
 	rules      *incremental.Rules // of the conditions of one contact; the id of each is the place of its set
 
-	exactBesideFloat bool // as bind.OlderRules
+	olderRules olderRules
+}
+
+// olderRules are the answers of the tables that change the meaning of a condition at an upgrade; see bind.OlderRules.
+type olderRules struct{ exactBesideFloat, roundsAddends bool }
+
+func olderRulesOf(rows catalog.Tables) olderRules {
+	return olderRules{rows.ExactBesideFloat(), rows.RoundsAddends()}
 }
 
 // condition is that of one set.
@@ -56,7 +63,7 @@ func compile(sch *schema.Schema, rows catalog.Tables, clock int64, older *compil
 	if err != nil {
 		return nil, err
 	}
-	c := &compiled{schema: sch, zone: zone, versions: Versions(sch, rows), sets: Sets(sch), exactBesideFloat: rows.ExactBesideFloat()}
+	c := &compiled{schema: sch, zone: zone, versions: Versions(sch, rows), sets: Sets(sch), olderRules: olderRulesOf(rows)}
 	c.conditions = make([]*condition, len(c.sets))
 	var own []*incremental.Segment
 	budget := maxAllNodes

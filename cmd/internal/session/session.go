@@ -27,9 +27,10 @@ import (
 
 // Session is a run of statements. It is for one goroutine.
 type Session struct {
-	Client *client.Client
-	Base   string // that the statements are about; USE changes it
-	Format string // asked of the server: json, ndjson, csv, arrow
+	Client  *client.Client
+	Base    string      // that the statements are about; USE changes it
+	Dialect ast.Dialect // of the statements; see Setting
+	Format  string      // asked of the server: json, ndjson, csv, arrow
 	// Params are values of parameters, as client.Statement has them; a statement gets those that it names.
 	Params map[string]any
 	Notes  io.Writer // gets what is said beside the answers: messages, reports of loads
@@ -61,14 +62,26 @@ func (s *Session) Script(ctx context.Context, text string) error {
 			return err
 		}
 		loads = nil
-		if part.Err != nil {
-			return NamingDialect(part.Text, part.Err)
-		}
-		if err := s.Statement(ctx, part.Text, part.Stmt); err != nil {
+		if err := s.runPart(ctx, part); err != nil {
 			return err
 		}
 	}
 	return s.copyFrom(ctx, loads...)
+}
+
+// runPart carries out a statement of a script, which has been parsed in Muster's dialect.
+func (s *Session) runPart(ctx context.Context, part parse.Part) error {
+	if part.Err == nil && s.Dialect == ast.Muster {
+		return s.Statement(ctx, part.Text, part.Stmt)
+	}
+	if isSetting, err := s.Setting(ctx, part.Text); isSetting {
+		return err
+	}
+	stmt, err := s.Parse(part.Text)
+	if err != nil {
+		return err
+	}
+	return s.Statement(ctx, part.Text, stmt)
 }
 
 // checkParameters refuses a script whose definitions lack values, before it has made a part of them.
@@ -215,9 +228,7 @@ func (s *Session) sendAddresses(ctx context.Context, text string, stmt *ast.Subs
 		return err
 	}
 	fmt.Fprintln(s.Notes, render.Style{}.Lines(report.Message))
-	for _, note := range report.Notes {
-		fmt.Fprintln(s.Notes, render.Style{}.Lines("note: "+note))
-	}
+	s.Warn(report.Notes)
 	return nil
 }
 
@@ -333,10 +344,11 @@ func (s *Session) copyFrom(ctx context.Context, loads ...load.Config) error {
 }
 
 func (s *Session) copyTo(ctx context.Context, text string, stmt *ast.CopyTo) error {
-	rows, err := load.Export(ctx, s.Client, s.Base, stmt, s.params(stmt))
+	rows, warnings, err := load.Export(ctx, s.Client, s.request(text, stmt), stmt)
 	if err != nil {
 		return placed(err, text)
 	}
+	s.Warn(warnings)
 	fmt.Fprintf(s.Notes, "%s written to %s\n", render.Counted(rows, "row"), stmt.File.Text)
 	return nil
 }
@@ -350,16 +362,25 @@ func placed(err error, text string) error {
 	return err
 }
 
+func (s *Session) request(text string, stmt ast.Stmt) client.Statement {
+	return client.Statement{Base: s.Base, Text: text, Params: s.params(stmt), Dialect: s.Dialect}
+}
+
+// Warn prints warnings as notes.
+func (s *Session) Warn(warnings []string) {
+	for _, w := range warnings {
+		fmt.Fprintln(s.Notes, render.Style{}.Lines("note: "+w))
+	}
+}
+
 // ask has the server carry out a statement.
 func (s *Session) ask(ctx context.Context, text string, stmt ast.Stmt) error {
-	answer, err := s.Client.Ask(ctx, client.Statement{Base: s.Base, Text: text, Params: s.params(stmt)}, s.Format)
+	answer, err := s.Client.Ask(ctx, s.request(text, stmt), s.Format)
 	if err != nil {
 		return err
 	}
 	defer answer.Body.Close()
-	for _, w := range answer.Warnings() {
-		fmt.Fprintln(s.Notes, render.Style{}.Lines("note: "+w))
-	}
+	s.Warn(answer.Warnings())
 	if answer.Message != "" {
 		fmt.Fprintln(s.Notes, render.Style{}.Lines(answer.Message))
 		return nil

@@ -16,6 +16,7 @@ import (
 	"github.com/musterdb/muster/cluster/client"
 	"github.com/musterdb/muster/cmd/internal/render"
 	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/ast"
 )
 
 // answer is the last answer that has rows: as much of it as a table keeps.
@@ -25,6 +26,9 @@ type answer struct {
 	took  time.Duration
 	// server is how long the server took of that, 0 if it does not say.
 	server time.Duration
+
+	dialect        ast.Dialect // of the statement
+	exportWarnings []string
 }
 
 // begin starts the clock of a statement.
@@ -38,7 +42,10 @@ func (s *Shell) take(ctx context.Context, a *client.Answer) error {
 		return fmt.Errorf("the answer cannot be read: %w", err)
 	}
 	defer r.Release()
-	got := &answer{text: s.asked, table: s.tableOf(ctx, r.Schema())}
+	got := &answer{text: s.asked, table: s.tableOf(ctx, r.Schema()), dialect: s.session.Dialect, exportWarnings: a.ExportWarnings()}
+	if s.file != nil {
+		s.session.Warn(got.exportWarnings)
+	}
 	out, err := s.stream(r.Schema())
 	if err != nil {
 		return err

@@ -129,7 +129,7 @@ func commandNames() (names []string, what map[string]string) {
 
 // elsewhere are commands of other shells, and what they are here.
 var elsewhere = map[string]string{
-	"dialect": `the shell always uses the dialect muster; \? dialect says where the other runs`,
+	"dialect": `write SET muster.dialect = 'postgresql'; \? dialect says more`,
 	"copy":    `\export file.csv writes the last answer; COPY contacts FROM 'file.csv' loads a file`,
 	"du":      "there are no users", "dn": `\l lists the bases`, "df": `Tab offers the functions where one can stand`,
 	"g": "a statement ends with ;", "s": `\history shows what was typed`, "r": "Ctrl-C drops what was typed", "!": "leave with Ctrl-Z or \\q for a command of the system",

@@ -69,7 +69,7 @@ func newEditor(s *Shell) Editor {
 	}
 	e.lines.Prompt.Primary(func() string { return e.reserve() + s.prompt() })
 	e.lines.Prompt.Secondary(s.continuation)
-	e.lines.AcceptMultiline = func(line []rune) bool { return whole(string(line)) }
+	e.lines.AcceptMultiline = func(line []rune) bool { return whole(string(line), s.session.Dialect) }
 	e.lines.SyntaxHighlighter = e.draw
 	e.lines.Completer = e.complete
 	e.lines.PasteTransformer = e.paste

@@ -13,8 +13,9 @@ import (
 	"github.com/musterdb/muster/cmd/internal/render"
 	"github.com/musterdb/muster/cmd/internal/session"
 	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/lex"
-	"github.com/musterdb/muster/query/parse"
 )
 
 // export writes the last answer to a file: what is kept of it if that is all, else the statement is asked
@@ -46,6 +47,7 @@ func (s *Shell) export(ctx context.Context, args []string) error {
 	if err := f.Commit(); err != nil {
 		return err
 	}
+	s.session.Warn(s.last.exportWarnings)
 	s.note("%s written to %s", render.Counted(s.last.table.Rows(), "row"), args[0])
 	return nil
 }
@@ -53,7 +55,9 @@ func (s *Shell) export(ctx context.Context, args []string) error {
 // exportAgain has the last statement answer into a file.
 func (s *Shell) exportAgain(ctx context.Context, file string) error {
 	text := "COPY (" + s.last.text + ") TO " + lex.Quote(file, '\'')
-	stmt, err := parse.Statement(text)
+	defer func(current ast.Dialect) { s.session.Dialect = current }(s.session.Dialect)
+	s.session.Dialect = s.last.dialect
+	stmt, err := s.session.Parse(text)
 	if err != nil {
 		return wrong("ask a SELECT", "only an answer to a SELECT can be exported when it has more than %s rows", render.Thousands(render.KeepRows))
 	}
@@ -61,6 +65,9 @@ func (s *Shell) exportAgain(ctx context.Context, file string) error {
 }
 
 func cannotWrite(name string, err error) error {
+	if known, ok := errors.AsType[*diag.Error](err); ok {
+		return known
+	}
 	var path *os.PathError
 	if !errors.As(err, &path) { // the name does not say which form to write
 		return wrong(`\export `+strings.TrimSuffix(filepath.Base(name), filepath.Ext(name))+".csv", "%v", err)

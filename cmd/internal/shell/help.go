@@ -57,7 +57,7 @@ func Overview(style render.Style) string {
 		}
 	}
 	b.WriteString("\nWords do as well: \\quit. \\? explains one thing: \\? connect, \\? funnel, \\? upper.\n")
-	b.WriteString("The shell uses Muster's SQL. \\? dialect says where PostgreSQL's runs.\n")
+	b.WriteString("The shell uses Muster's SQL. \\? dialect says how to get PostgreSQL's.\n")
 	b.WriteString("\n" + style.Paint(render.Bold, "Examples") + "\n" + examples)
 	b.WriteString("\n" + style.Paint(render.Bold, "Times") + "\n" + windows)
 	return b.String()

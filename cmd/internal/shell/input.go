@@ -7,6 +7,7 @@ import (
 	"iter"
 	"strings"
 
+	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/lex"
 	"github.com/musterdb/muster/query/parse"
 )
@@ -62,7 +63,7 @@ func isWord(text string) bool {
 
 // whole says whether a text can be carried out as it stands: it ends with a semicolon or a command, or
 // with an empty line after a statement that lacks nothing.
-func whole(text string) bool {
+func whole(text string, dialect ast.Dialect) bool {
 	last := item{done: true}
 	for it := range items(text) {
 		last = it
@@ -73,7 +74,7 @@ func whole(text string) bool {
 	if !strings.HasSuffix(text, "\n") && !strings.HasSuffix(strings.TrimRight(text, " \t"), "\n") {
 		return false
 	}
-	_, err := parse.Statement(last.text)
+	_, _, err := parse.StatementIn(last.text, dialect)
 	return err == nil
 }
 

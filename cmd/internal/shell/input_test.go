@@ -6,6 +6,8 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+
+	"github.com/musterdb/muster/query/ast"
 )
 
 func TestItems(t *testing.T) {
@@ -54,7 +56,7 @@ func TestWhole(t *testing.T) {
 		"SELECT id\nFROM":        false,
 		"SELECT id\nFROM\n":      false,
 	} {
-		if got := whole(text); got != want {
+		if got := whole(text, ast.Muster); got != want {
 			t.Errorf("%q is whole: %v, want %v", text, got, want)
 		}
 	}
@@ -115,6 +117,6 @@ func FuzzItems(f *testing.F) {
 				t.Fatalf("%q yields %+v", text, it)
 			}
 		}
-		whole(text)
+		whole(text, ast.Muster)
 	})
 }

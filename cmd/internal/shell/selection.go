@@ -8,6 +8,7 @@ import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/parse"
+	"github.com/musterdb/muster/query/print"
 	"github.com/musterdb/muster/query/write"
 )
 
@@ -42,12 +43,15 @@ func tableOf(from *ast.Source) string {
 }
 
 // at returns the condition for the _ at some place of a statement.
-func (s selection) at(place ast.Span, text string) (string, error) {
+func (s selection) at(place ast.Span, text string, dialect ast.Dialect) (string, error) {
 	if s.table == "" {
 		return "", diag.New(diag.Name, place, "there is no condition that _ could stand for").
 			WithHint("_ is the condition of the last COUNT or SELECT, if that has a WHERE on one table, without a join or WITH: ask one first").In(text)
 	}
-	from := tableAt(place, text)
+	if dialect == ast.PostgreSQL && !readsBack(condition(s.where), dialect) {
+		return "", diag.New(diag.Invalid, place, "_ cannot repeat the last condition exactly in the dialect postgresql").WithHint("write it out").In(text)
+	}
+	from := tableAt(place, text, dialect)
 	// DID and IN SEGMENT ask about the contact in any table.
 	fitsAnyTable := s.table == contactsTable && !hasColumn(s.where, func(*ast.Name) bool { return true })
 	switch {
@@ -58,6 +62,12 @@ func (s selection) at(place ast.Span, text string) (string, error) {
 	}
 	return "", diag.New(diag.Name, place, "_ is a condition on %s, not on %s", s.table, tableOf(from)).
 		WithHint("if it is meant for both, write it out: %s", condition(s.where)).In(text)
+}
+
+// readsBack says whether a printed condition has its tree in a dialect. It has Muster's names of types, such as DECIMAL(2).
+func readsBack(printed string, dialect ast.Dialect) bool {
+	x, err := parse.ConditionIn(printed, dialect)
+	return err == nil && print.Expr(x) == printed
 }
 
 // calling returns the condition with another name for the row in its subqueries, unless a table of theirs may have either name.
@@ -87,8 +97,8 @@ func hasTableNamed(from *ast.Source, names ...string) bool {
 }
 
 // tableAt returns the table whose column a name at some place of a statement would be. It is nil in a join, and inside DID and its kind.
-func tableAt(place ast.Span, text string) *ast.Source {
-	stmt, err := parse.Statement(text)
+func tableAt(place ast.Span, text string, dialect ast.Dialect) *ast.Source {
+	stmt, _, err := parse.StatementIn(text, dialect)
 	if err != nil {
 		return nil
 	}

@@ -7,11 +7,9 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/cmd/internal/render"
-	"github.com/musterdb/muster/cmd/internal/session"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/lex"
-	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/query/print"
 )
 
@@ -29,9 +27,12 @@ func (s *Shell) statement(ctx context.Context, typed string) error {
 	if err != nil {
 		return err
 	}
-	stmt, err := parse.Statement(text)
+	if isSetting, err := s.setting(ctx, text); isSetting {
+		return err
+	}
+	stmt, err := s.session.Parse(text)
 	if err != nil {
-		return session.NamingDialect(text, err)
+		return err
 	}
 	s.warnOfClock(typed, stmt)
 	s.asked = text
@@ -43,6 +44,20 @@ func (s *Shell) statement(ctx context.Context, typed string) error {
 		s.explainNobody(ctx, stmt)
 	}
 	return nil
+}
+
+// setting is Session.Setting. The last condition could select other rows in another dialect, so _ does not outlast a change.
+func (s *Shell) setting(ctx context.Context, text string) (isSetting bool, err error) {
+	before := s.session.Dialect
+	s.begin()
+	isSetting, err = s.session.Setting(ctx, text)
+	if s.session.Dialect != before {
+		s.where = selection{}
+		if s.cfg.Terminal {
+			s.note("dialect %s", s.session.Dialect)
+		}
+	}
+	return isSetting, err
 }
 
 // carryOut has the session carry out a statement while a line tells how long it takes.
@@ -156,7 +171,7 @@ func (s *Shell) standsFor(t lex.Token, text string) (string, bool, error) {
 	word := text[t.Start:t.End]
 	switch {
 	case t.Kind == lex.Ident && word == lastCondition:
-		where, err := s.where.at(t.Span(), text)
+		where, err := s.where.at(t.Span(), text, s.session.Dialect)
 		if err == nil && s.cfg.Terminal {
 			s.note("_ is %s", where)
 		}

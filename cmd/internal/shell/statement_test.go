@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/musterdb/muster/cmd/internal/session"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/parse"
 )
@@ -35,7 +36,7 @@ func TestLastConditionIsNeverWiderThanItsQuery(t *testing.T) {
 		"SELECT contact FROM buy": refused,
 		"SELECT 1":                refused,
 	} {
-		s := &Shell{where: selection{table: contactsTable}}
+		s := &Shell{session: &session.Session{}, where: selection{table: contactsTable}}
 		s.remember(mustParse(t, text))
 		if got, err := s.substituted("_"); got != want || (err != nil) != (want == refused) {
 			t.Errorf("%s: %q (%v), want %q", text, got, err, want)
@@ -46,7 +47,7 @@ func TestLastConditionIsNeverWiderThanItsQuery(t *testing.T) {
 func TestLastConditionWarnsOfItsClock(t *testing.T) {
 	for text, warns := range map[string]bool{"COUNT _": true, "COUNT _ AS OF '2025-06-01'": false, "COUNT name = '_'": false} {
 		var said strings.Builder
-		s := &Shell{cfg: Config{Err: &said}}
+		s := &Shell{session: &session.Session{}, cfg: Config{Err: &said}}
 		s.remember(mustParse(t, "COUNT DID buy WITHIN 30d AS OF '2025-06-01'"))
 		s.warnOfClock(text, mustParse(t, text))
 		if strings.Contains(said.String(), "AS OF '2025-06-01'") != warns {
@@ -76,7 +77,7 @@ func TestLastConditionKeepsItsTable(t *testing.T) {
 		{correlated, "SELECT id FROM contacts c WHERE _", "= c.id"},
 		{strings.Replace(correlated, "buy", "buy, contacts", 1), "COUNT _", "= c.id"},
 	} {
-		s := &Shell{where: selection{table: contactsTable}}
+		s := &Shell{session: &session.Session{}, where: selection{table: contactsTable}}
 		s.remember(mustParse(t, c.first))
 		if got, err := s.substituted(c.then); !strings.Contains(got, c.want) || (err != nil) != (c.want == refused) {
 			t.Errorf("%s; %s: %q (%v), want %q", c.first, c.then, got, err, c.want)

@@ -10,7 +10,6 @@ import (
 
 	"github.com/musterdb/muster/cmd/internal/render"
 	"github.com/musterdb/muster/query/ast"
-	"github.com/musterdb/muster/query/parse"
 )
 
 // How often \watch asks.
@@ -34,7 +33,7 @@ func (s *Shell) watch(ctx context.Context, args []string) error {
 	if s.asked == "" {
 		return wrong("", "there is no statement yet to watch: ask something first")
 	}
-	stmt, err := parse.Statement(s.asked)
+	stmt, err := s.session.Parse(s.asked)
 	if err != nil {
 		return err
 	}

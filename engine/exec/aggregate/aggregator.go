@@ -60,6 +60,9 @@ func newAggregator(t *plan.Total) aggregator {
 		if t.T.Kind == schema.KindFloat {
 			return &floatSum{avg: t.Fn == plan.TotalAvg}
 		}
+		if t.MayRound {
+			return &quotientSum{avg: t.Fn == plan.TotalAvg}
+		}
 		return &sum{avg: t.Fn == plan.TotalAvg, inputType: t.X.Type(), resultType: t.T}
 	case plan.TotalMedian:
 		return newPercentile(t)

@@ -5,7 +5,7 @@ package aggregate
 func (t *Table) Clear() bool {
 	for _, agg := range t.aggregators {
 		switch y := agg.(type) {
-		case *count:
+		case *count, *quotientSum:
 		case *sum:
 			if len(y.carries)+len(y.exactSums) > 0 {
 				return false

@@ -19,6 +19,9 @@ func newMinMax(t *plan.Total, sign int) aggregator {
 	if isWordType(e.inputType) {
 		return &wordMinMax{minMax: e}
 	}
+	if e.inputType.Quotient {
+		return &quotientMinMax{minMax: e}
+	}
 	return &e
 }
 

@@ -1,89 +1,145 @@
 package aggregate
 
 import (
-	"slices"
+	"math"
 
-	"github.com/musterdb/muster/engine/exec/internal/hashtable"
+	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/apache/arrow/go/v17/arrow/array"
+
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scalar/exact"
+	"github.com/musterdb/muster/storage/schema"
 )
 
-// Quotients adds quotients to one sum or avg of a table. It adds up the numerators of each slot and denominator, so that a fraction is
-// made once for each of these and not for each row. The zero value is ready.
-type Quotients struct {
-	places hashtable.Table[int64] // maps (slot, denominator) to an index in parts
-	parts  []quotientPart
-	scale  uint8
-
-	// Scratch for one batch.
-	slots, dens []int64
-	found       []int32
-}
-
-type quotientPart struct {
-	sum exact.Int128
-	n   uint64
-}
-
-// maxQuotientParts is the number of parts that triggers a flush: 4 MiB with their index.
-const maxQuotientParts = 1 << 16
-
-// Add adds nums[row] / dens[row] / 10^scale to aggregate i of slots[row] for each of the rows, by the next Flush at the latest. The
-// denominators are positive.
-func (q *Quotients) Add(t *Table, i int, slots []int32, nums, dens []int64, scale uint8, rows []uint32) error {
-	if scale != q.scale {
-		if err := q.Flush(t, i); err != nil {
-			return err
+// AddQuotients is like AddWords for quotients. Only min and max also take those that are durations.
+func (t *Table) AddQuotients(i int, slots []int32, values *exact.Fractions, rows []uint32) error {
+	growth := int64(0)
+	switch y := t.aggregators[i].(type) {
+	case *quotientSum:
+		exact.AddFractions(y.sums, slots, values, rows)
+	case *quotientMinMax:
+		y.addAll(slots, values, rows)
+	case *percentile: // it compares its values, so equal ones need no equal keys
+		for _, row := range rows {
+			y.buf = AppendQuotient(y.buf[:0], values, row)
+			growth += y.addKey(slots[row], y.buf, 1)
 		}
-		q.scale = scale
+	default:
+		for _, row := range rows {
+			growth += y.add(slots[row], scalar.Number(values.At(row)))
+		}
 	}
-	for batch := range slices.Chunk(rows, ProbeBatch) {
-		if len(q.parts)+len(batch) > maxQuotientParts {
-			if err := q.Flush(t, i); err != nil {
-				return err
+	return t.chargeAggregate(i, growth)
+}
+
+// setQuotients is ResultWords of an aggregate of quotients.
+func (c *Column) setQuotients(agg aggregator, slots []int32) bool {
+	sum, isSum := agg.(*quotientSum)
+	for _, slot := range slots {
+		if isSum {
+			if num, den, ok := sum.sums[slot].Value64(sum.avg); ok {
+				c.add(num, false)
+				c.Dens = append(c.Dens, den)
+				continue
 			}
 		}
-		if err := q.addBatch(slots, nums, dens, batch); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (q *Quotients) addBatch(slots []int32, nums, dens []int64, rows []uint32) error {
-	q.slots = extended(q.slots[:0], len(rows))
-	q.dens = extended(q.dens[:0], len(rows))
-	q.found = extended(q.found[:0], len(rows))
-	for k, row := range rows {
-		q.slots[k] = int64(slots[row])
-		q.dens[k] = dens[row]
-	}
-	if err := q.places.Intern(hashtable.Memory{Spare: 1 << 20}, q.found, [][]int64{q.slots, q.dens}, firstRows[:len(rows)], nil); err != nil {
-		return err
-	}
-	resize(&q.parts, q.places.Len())
-	for k, row := range rows {
-		part := &q.parts[q.found[k]]
-		part.n++
-		part.sum.AddInt64(nums[row])
-	}
-	return nil
-}
-
-// Flush adds the buffered sums to aggregate i of the table.
-func (q *Quotients) Flush(t *Table, i int) error {
-	for k, p := range q.parts {
-		slot, den := int32(q.places.Column(0)[k]), q.places.Column(1)[k]
-		x, err := exact.Ratio(p.sum, exact.Int(den), q.scale)
+		v, err := agg.result(slot)
 		if err != nil {
-			return err
+			return false
 		}
-		t.AddSum(i, slot, p.n-1, 0) // Add counts one
-		if err := t.Add(i, slot, scalar.Number(x)); err != nil {
-			return err
+		num, den, fits := v.Num.Fraction64()
+		if !fits {
+			num, den = int64(len(c.Wide)), 0
+			c.Wide = append(c.Wide, v.Num)
+		}
+		c.add(num, v.Null())
+		c.Dens = append(c.Dens, den)
+	}
+	return true
+}
+
+// quotientMinMax is min and max of quotients. Comparing these is slow, so estimates drop the rows that are clearly worse.
+type quotientMinMax struct {
+	minMax
+	estimates []float64 // by slot: of some value that it has had, times the sign
+}
+
+func (e *quotientMinMax) bytesPerSlot() int64 { return bestBytes + 8 }
+
+func (e *quotientMinMax) addAll(slots []int32, values *exact.Fractions, rows []uint32) {
+	for len(e.estimates) < len(e.best) {
+		e.estimates = append(e.estimates, math.Inf(-1))
+	}
+	for _, row := range rows {
+		slot, estimate := slots[row], float64(e.sign)*values.Estimate(row)
+		if exact.SurelyLess(estimate, e.estimates[slot]) {
+			continue
+		}
+		e.estimates[slot] = estimate
+		switch x, best := values.At(row), &e.best[slot]; {
+		case e.inputType.Kind == schema.KindDuration:
+			length, _ := scalar.Milliseconds(x) // it is no greater than its numerator, which fits
+			e.add(slot, length)
+		case best.Kind == schema.KindNull || exact.Cmp(x, best.Num) == e.sign:
+			best.Kind, best.Num = schema.KindDecimal, x
 		}
 	}
-	q.places.Clear()
-	q.parts = q.parts[:0]
-	return nil
+}
+
+func (e *quotientMinMax) mergeFrom(slots []int32, other aggregator, from []int32) int64 {
+	return e.minMax.mergeFrom(slots, &other.(*quotientMinMax).minMax, from)
+}
+
+// quotientSum is sum and avg of quotients, with plan.Total.MayRound.
+type quotientSum struct {
+	avg  bool
+	sums []exact.QuotientSum
+}
+
+func (s *quotientSum) bytesPerSlot() int64 { return exact.QuotientSumBytes }
+
+func (s *quotientSum) grow(slots int) { resize(&s.sums, slots) }
+
+func (s *quotientSum) add(slot int32, v scalar.Value) int64 {
+	s.sums[slot].Add(v.Num)
+	return 0
+}
+
+func (s *quotientSum) result(slot int32) (v scalar.Value, err error) {
+	if s.sums[slot].Count() > 0 {
+		v.Kind = schema.KindDecimal
+		v.Num, err = s.sums[slot].Value(s.avg)
+	}
+	return v, err
+}
+
+func (s *quotientSum) stateType() arrow.DataType { return arrow.BinaryTypes.Binary }
+
+func (s *quotientSum) appendState(b array.Builder, slot int32) int {
+	var state [exact.QuotientSumBytes]byte
+	b.(*array.BinaryBuilder).Append(s.sums[slot].Append(state[:0]))
+	return len(state) + 4
+}
+
+func (s *quotientSum) mergeState(slot int32, col arrow.Array, i int) (int64, error) {
+	states, ok := col.(*array.Binary)
+	if !ok {
+		return 0, errCorruptValue
+	}
+	if states.IsNull(i) {
+		return 0, nil
+	}
+	other, err := exact.ReadQuotientSum(states.Value(i))
+	if err == nil {
+		s.sums[slot].Merge(other)
+	}
+	return 0, err
+}
+
+func (s *quotientSum) mergeFrom(slots []int32, other aggregator, from []int32) int64 {
+	sums := other.(*quotientSum).sums
+	for i, slot := range slots {
+		s.sums[slot].Merge(&sums[from[i]])
+	}
+	return 0
 }

@@ -49,6 +49,8 @@ func recycleStates(agg aggregator) {
 	case *wordMinMax:
 		recycle.Free(&y.ranks)
 		recycle.Free(&y.worst)
+	case *quotientSum:
+		recycle.Free(&y.sums)
 	case *sum:
 		recycle.Free(&y.states)
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -150,15 +151,17 @@ func (t *Table) ValueRanks(ranks []int64, term int, slots []int32) []int64 {
 // Column holds one term or aggregate of several slots as 64-bit words (see AddWords), or as the bits of FLOATs.
 type Column struct {
 	Words []int64
-	Nulls []uint32 // the indexes in Words that are null
-	Dens  []int64  // for avg: the divisor of each word, at least 1; otherwise empty
-	Scale uint8    // of an aggregate: the decimals of the words
+	Nulls []uint32       // the indexes in Words that are null
+	Dens  []int64        // of quotients, as in exact.Fractions; otherwise empty
+	Wide  []exact.Number // likewise; it is not reused
+	Scale uint8          // of an aggregate: the decimals of the words
 }
 
 func (c *Column) reset() {
 	c.Words = c.Words[:0]
 	c.Nulls = c.Nulls[:0]
 	c.Dens = c.Dens[:0]
+	c.Wide = nil
 	c.Scale = 0
 }
 
@@ -208,6 +211,8 @@ func (t *Table) ResultWords(i int, slots []int32, out *Column) bool {
 		return true
 	case *sum:
 		return y.words(slots, out)
+	case *quotientSum, *quotientMinMax:
+		return total.T.IsFraction() && out.setQuotients(y, slots)
 	case *wordMinMax:
 		out.Scale = y.inputType.Scale
 		for _, slot := range slots {

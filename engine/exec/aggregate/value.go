@@ -92,6 +92,21 @@ func wordOf(x exact.Number, t plan.Type) (int64, bool) {
 	return x.Fits(t.Scale)
 }
 
+// AppendQuotient is a faster AppendValue for a quotient whose bytes need not be a key.
+func AppendQuotient(dst []byte, from *exact.Fractions, row uint32) []byte {
+	return from.AppendRow(append(dst, tagNumber), row)
+}
+
+// ReadQuotient is a faster ReadValue, into a row of quotients.
+func ReadQuotient(into *exact.Fractions, row int, b []byte, t plan.Type) (isNull bool, err error) {
+	if len(b) > 0 && b[0] == tagNumber {
+		return false, into.Read(row, b[1:])
+	}
+	v, _, err := ReadValue(b, t)
+	into.Set(row, v.Num)
+	return v.Null(), err
+}
+
 // ReadValue reads a value that AppendValue has written under the type t, and returns the bytes after it.
 func ReadValue(b []byte, t plan.Type) (scalar.Value, []byte, error) {
 	if len(b) == 0 {

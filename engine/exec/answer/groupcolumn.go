@@ -96,6 +96,11 @@ func (c *groupColumn) add(b *gather.Batch, k int, r *GroupRow, slots []int32, ve
 		}
 		return b.TextSlices(k, vectors.textsOf(c.term, slots)), nil
 	}
+	if c.typ.Kind == schema.KindText {
+		if taken, ok := vectors.addTexts(b, k, c, slots); ok {
+			return taken, nil
+		}
+	}
 	if words := vectors.words(c, slots); words != nil {
 		b.Words(k, words.Words, words.Nulls)
 		return len(slots), nil

@@ -5,9 +5,11 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/engine/exec/aggregate"
+	"github.com/musterdb/muster/engine/exec/gather"
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
@@ -103,6 +105,22 @@ func (g *groupVectors) textsOf(term int, slots []int32) [][]byte {
 	return g.texts
 }
 
+// addTexts is groupColumn.add for an expression of TEXT; false if it gives up.
+func (g *groupVectors) addTexts(b *gather.Batch, k int, c *groupColumn, slots []int32) (taken int, ok bool) {
+	defer g.scratch.Release(g.scratch.Mark())
+	v := g.evaluate(c.vector, slots)
+	if v == nil {
+		return 0, false
+	}
+	var buf column.TextBuffer
+	return b.Texts(k, len(slots), func(row int) ([]byte, bool) {
+		if v.Null(row) {
+			return nil, false
+		}
+		return v.Text(row, &buf), true
+	}), true
+}
+
 // computeWords sets out to the cells of an expression; false if it gives up.
 func (g *groupVectors) computeWords(c *groupColumn, slots []int32, out *aggregate.Column) bool {
 	s := &g.scratch
@@ -190,11 +208,13 @@ func (g *groupVectors) ofColumn(kind schema.Kind, scale uint8) *vector.Vector {
 		}
 		return s.OfBits(n, bits, valid)
 	}
+	if len(c.Dens) > 0 {
+		nums := append(vector.Buffer[int64](s, n)[:0], c.Words...)
+		dens := append(vector.Buffer[int64](s, n)[:0], c.Dens...)
+		return s.OfFractions(exact.Fractions{Nums: nums, Dens: dens, Scale: scale, Wide: c.Wide}, valid)
+	}
 	v := g.ofInts(kind, c.Words, valid)
 	v.Scale = scale
-	if len(c.Dens) > 0 {
-		v.Den = g.ofInts(schema.KindInt, c.Dens, nil)
-	}
 	return v
 }
 

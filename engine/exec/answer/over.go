@@ -154,12 +154,13 @@ func FrameOf(o *plan.Over, i, afterPeers, n int) (from, to int) {
 // frame is some rows of a partition. Both its ends only move forward, so each row is added and taken away once.
 type frame struct {
 	*partition
-	from, to int
-	known    int     // how many values are not null
-	infinite int     // of these
-	sum      big.Rat // of the others
-	squares  big.Rat // their sum, for a variance
-	best     []int   // the rows that no later one beats; the first has the least or greatest value
+	from, to  int
+	known     int               // how many values are not null
+	infinite  int               // of these
+	sum       big.Rat           // of the others
+	quotients exact.QuotientSum // in the place of sum
+	squares   big.Rat           // their sum, for a variance
+	best      []int             // the rows that no later one beats; the first has the least or greatest value
 }
 
 func (f *frame) at(row int) *scalar.Value { return &f.of[f.slots[row]] }
@@ -215,6 +216,14 @@ func (f *frame) count(row, times int) {
 	if f.Fn != plan.OverSum && f.Fn != plan.OverAvg && !f.spreads() {
 		return
 	}
+	if f.addsQuotients() {
+		if times > 0 {
+			f.quotients.Add(f.at(row).Num)
+		} else {
+			f.quotients.Remove(f.at(row).Num)
+		}
+		return
+	}
 	term := big.NewRat(f.at(row).I, 1) // of a DURATION
 	if f.at(row).IsNumber() {
 		term = f.at(row).Num.Rat()
@@ -232,6 +241,8 @@ func (f *frame) count(row, times int) {
 		f.squares.Add(&f.squares, square.Mul(square, big.NewRat(int64(times), 1)))
 	}
 }
+
+func (f *frame) addsQuotients() bool { return f.T.IsFraction() && f.X.Type().IsFraction() }
 
 func (f *frame) spreads() bool { return f.Fn == plan.OverVariance || f.Fn == plan.OverDeviation }
 
@@ -290,6 +301,9 @@ func (f *frame) value() (scalar.Value, error) {
 		return scalar.Value{}, exact.ErrOverflow
 	case f.spreads():
 		return f.spread(), nil
+	case f.addsQuotients():
+		x, err := f.quotients.Value(f.Fn == plan.OverAvg)
+		return scalar.Number(x), err
 	}
 	total := &f.sum
 	if f.Fn == plan.OverAvg {

@@ -114,6 +114,7 @@ func (b *keyBuilder) typ(t plan.Type) {
 	b.tag(byte(t.Kind))
 	b.tag(t.Scale)
 	b.flag(t.Quotient)
+	b.flag(t.Aggregated)
 }
 
 func (b *keyBuilder) value(v schema.Value) {
@@ -181,6 +182,7 @@ func (b *keyBuilder) expr(x plan.Expr) {
 	case *plan.Arith:
 		b.list(tagArith, x.X, x.Y)
 		b.tag(byte(x.Op))
+		b.flag(x.MayRound)
 		b.typ(x.T)
 	case *plan.AddCalendar:
 		b.list(tagAddCalendar, x.X)

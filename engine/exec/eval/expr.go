@@ -53,7 +53,7 @@ type Timelines []*timeline
 
 // AppendTimelines gathers the events that an expression needs of the given rows of a source.
 func (w *Worker) AppendTimelines(dst Timelines, e *Expr, s *Source, rows []uint64) (Timelines, error) {
-	timelines, err := w.gatherAll(e.events, s, rows)
+	timelines, err := w.gatherFor(e.Scalar, e.events, s, rows)
 	if dst == nil {
 		return timelines, err
 	}

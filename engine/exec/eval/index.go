@@ -16,14 +16,14 @@ import (
 
 // eventExpr is an expression of an event whose values an eventindex.Coder encodes as 64-bit words.
 type eventExpr struct {
-	typ    schema.Type
+	typ    plan.Type
 	values *Values // nil if it has no vector
 	scalar *scalar.EventValue
 	events []timelineSpec
 }
 
 func (c *compiler) eventExpr(x plan.Expr, env scalar.Env) (out *eventExpr, err error) {
-	out = &eventExpr{typ: x.Type().Type}
+	out = &eventExpr{typ: x.Type()}
 	out.values, err = c.values(x, eventScope, env)
 	if err != nil {
 		return nil, err
@@ -95,6 +95,13 @@ func (x *eventExpr) rowByRow(w *Worker, s *Source, rows []uint64, coder *eventin
 
 // at returns the word of one event. It returns false if it is null.
 func (x *eventExpr) at(r scalar.Row, coder *eventindex.Coder) (int64, bool, error) {
+	if x.typ.IsFraction() {
+		v, err := x.scalar.Exact(r)
+		if err != nil || v.Null() {
+			return 0, false, err
+		}
+		return coder.QuotientWord(v.Num), true, nil
+	}
 	v, err := x.scalar.Of(r)
 	if err != nil || v.Null() {
 		return 0, false, err
@@ -303,7 +310,7 @@ func (x *chunkIndex) takenOf(b numberedBlock) []uint64 {
 func codersOf(xs []*eventExpr) []*eventindex.Coder {
 	coders := make([]*eventindex.Coder, len(xs))
 	for i, x := range xs {
-		coders[i] = eventindex.NewCoder(x.typ)
+		coders[i] = eventindex.CoderOf(x.typ)
 	}
 	return coders
 }

@@ -18,7 +18,7 @@ func (m *summary) canAggregateDirectly() bool {
 	for _, t := range m.aggregates {
 		var of schema.Type
 		if t.column >= 0 {
-			of = m.columns[t.column].typ
+			of = m.columns[t.column].typ.Type
 		}
 		if !eventindex.CanAggregateDirectly(t.Agg, of) {
 			return false

@@ -267,7 +267,7 @@ func (m *summary) passingGroupsRowByRow(w *Worker, b *groupBatch, out []uint64) 
 	row := &scalar.SummaryRow{Row: contact, Totals: make([]scalar.Value, len(m.aggregates))}
 	for i := range b.len() {
 		contact.row = int(b.contacts[i])
-		row.Key = scalar.Of(b.keys[0].Value(b.key(i)))
+		row.Key = b.keys[0].Scalar(b.key(i))
 		for k, t := range m.aggregates {
 			r, err := b.aggregate(t, i)
 			if err == nil {
@@ -410,7 +410,7 @@ func (n *leadsNode) find(w *Worker, x *chunkIndex, chunk int) error {
 type rankedInput struct {
 	*summary
 	n  uint64
-	by schema.Type
+	by plan.Type
 }
 
 func (c *compiler) ranked(x *plan.Agg, in scope) (input, error) {
@@ -419,7 +419,7 @@ func (c *compiler) ranked(x *plan.Agg, in scope) (input, error) {
 		return nil, err
 	}
 	m.fields.ByContact = true
-	return c.contactInput(&rankedInput{m, x.Rank.N, x.Rank.By.X.Type().Type}, in), nil
+	return c.contactInput(&rankedInput{m, x.Rank.N, x.Rank.By.X.Type()}, in), nil
 }
 
 func (in *rankedInput) cost() int { return 3000 + in.sel.cost() }
@@ -464,17 +464,17 @@ type ranking struct {
 }
 
 // reset loads the sort values of a batch. It returns false if they have no 64-bit encoding.
-func (r *ranking) reset(w *Worker, b *groupBatch, v *vector.Vector, t schema.Type) (ok bool) {
+func (r *ranking) reset(w *Worker, b *groupBatch, v *vector.Vector, t plan.Type) (ok bool) {
 	if v == nil {
 		return false
 	}
 	all := w.Words(v.Len())
 	kernel.Fill(all, v.Len())
 	r.groupBatch = b
-	r.coder = eventindex.NewCoder(t)
+	r.coder = eventindex.CoderOf(t)
 	r.by = wordColumn{valid: w.Both(v.Len(), all, v.Valid)}
 	r.by.values, ok = r.coder.Words(&w.Scratch, v, r.by.valid)
-	r.isPlain = t.Kind != schema.KindText && kernel.Count(r.by.valid) == v.Len()
+	r.isPlain = r.coder.IsOrdered() && kernel.Count(r.by.valid) == v.Len()
 	return ok || v.Kind == schema.KindNull
 }
 

@@ -177,14 +177,13 @@ func (r *Row) evalMerged(x plan.Expr) (bool, error) {
 }
 
 func (r *Row) mergedRow(x plan.Expr) (*mergedRow, error) {
-	for _, l := range r.timelines {
-		if l.expr == x {
-			of := *r
-			of.isEvent = false
-			return &mergedRow{Row: of, merged: l.eventMerge}, nil
-		}
+	l, err := r.timelineOf(x)
+	if err != nil {
+		return nil, err
 	}
-	return nil, diag.New(diag.Internal, diag.Span{}, "events of a condition were not gathered")
+	of := *r
+	of.isEvent = false
+	return &mergedRow{Row: of, merged: l.eventMerge}, nil
 }
 
 // mergedRow is a contact with the events of an event merge.

@@ -33,7 +33,7 @@ func (n *scalarNode) eval(w *Worker, s *Source, alive, out []uint64) error {
 		return nil
 	}
 	r := Row{w: w}
-	timelines, err := w.gatherAll(n.events, s, alive)
+	timelines, err := w.gatherFor(n.expr, n.events, s, alive)
 	if err != nil {
 		return err
 	}

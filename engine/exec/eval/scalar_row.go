@@ -125,13 +125,13 @@ func (r *Row) Prop(p *plan.Prop) schema.Value {
 func (r *Row) ID() []byte { return r.w.view.ID(rowNumber(r.chunk, r.row)) }
 
 // timelineOf returns the gathered events of an expression.
-func (r *Row) timelineOf(x plan.Expr) (*timeline, []timedEvent) {
+func (r *Row) timelineOf(x plan.Expr) (*timeline, error) {
 	for _, l := range r.timelines {
-		if l.expr == x {
-			return l, l.row(r.row)
+		if l.expr == x && l.coverage.ask(r.row) {
+			return l, nil
 		}
 	}
-	panic("eval: an aggregate whose events were not gathered")
+	return nil, errNotGathered
 }
 
 // Did is evaluated on the gathered events.
@@ -161,7 +161,11 @@ func (r *Row) Nth(x *plan.Nth) (bool, error) {
 	if err := r.w.stopped(); err != nil {
 		return false, err
 	}
-	l, events := r.timelineOf(x)
+	l, err := r.timelineOf(x)
+	if err != nil {
+		return false, err
+	}
+	events := l.row(r.row)
 	n := uint64(len(events))
 	if n == 0 || x.N > n {
 		return false, nil

@@ -16,6 +16,7 @@ import (
 // timeline holds the events of one aggregate or condition for a chunk, grouped by contact with a counting sort.
 type timeline struct {
 	expr       plan.Expr
+	coverage   *coverage // nil unless it has only the contacts that ask for it
 	sel        *selector
 	win        plan.Window
 	bounds     *windowBounds    // nil unless the window is per contact

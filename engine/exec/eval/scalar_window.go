@@ -128,7 +128,11 @@ func (r *Row) within(x plan.Expr) (l *timeline, events []timedEvent, known bool,
 	if err := r.w.stopped(); err != nil { // the contact may have many events
 		return nil, nil, false, err
 	}
-	l, events = r.timelineOf(x)
+	l, err = r.timelineOf(x)
+	if err != nil {
+		return nil, nil, false, err
+	}
+	events = l.row(r.row)
 	if l.bounds == nil {
 		return l, events, true, nil
 	}

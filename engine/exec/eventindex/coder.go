@@ -17,12 +17,17 @@ import (
 )
 
 // Coder gives the values of one type, which is no SET, words: integers that are equal where the values are, and in their order
-// unless they are texts.
+// unless they are texts or quotients.
 type Coder struct {
 	typ   schema.Type
 	texts texts
 	bufs  [2]column.TextBuffer
+
+	quotients *quotients // nil for any other type
 }
+
+// IsOrdered says whether the words are in the order of their values.
+func (c *Coder) IsOrdered() bool { return c.typ.Kind != schema.KindText && c.quotients == nil }
 
 // NewCoder returns a coder of a type.
 func NewCoder(t schema.Type) *Coder { return &Coder{typ: t} }
@@ -30,13 +35,16 @@ func NewCoder(t schema.Type) *Coder { return &Coder{typ: t} }
 // KeptIn says that each word that the coder gives out will be in a list before it is asked again. It then need not note them.
 func (c *Coder) KeptIn(words *[]int64) { c.texts.kept = words }
 
-// Bytes returns the memory that it has taken for texts.
-func (c *Coder) Bytes() int64 { return c.texts.size + c.texts.tables.Bytes() }
+// Bytes returns the memory that it has taken for texts and quotients.
+func (c *Coder) Bytes() int64 { return c.texts.size + c.texts.tables.Bytes() + c.quotients.bytes() }
 
 // Words returns the words of a vector. Only those of some rows, none of them null, mean something. It returns false if the
 // vector does not hold the values as their type does.
 func (c *Coder) Words(s *vector.Scratch, v *vector.Vector, rows []uint64) ([]int64, bool) {
-	if v.Kind != c.typ.Kind || v.Scale != c.typ.Scale || v.Den != nil {
+	if c.quotients != nil && v.Den != nil {
+		return c.quotients.words(s, v, rows), true
+	}
+	if c.quotients != nil || v.Kind != c.typ.Kind || v.Scale != c.typ.Scale || v.Den != nil {
 		return nil, false
 	}
 	switch v.Kind {
@@ -92,6 +100,9 @@ func (c *Coder) Vector(s *vector.Scratch, words []int64, valid []uint64) *vector
 	if !kernel.Any(valid) {
 		return s.Nulls(len(words))
 	}
+	if c.quotients != nil {
+		return c.quotients.vector(s, words, valid)
+	}
 	switch c.typ.Kind {
 	case schema.KindFloat:
 		for i := range scan.RowsOf(valid) {
@@ -117,8 +128,11 @@ func (c *Coder) Vector(s *vector.Scratch, words []int64, valid []uint64) *vector
 
 // Compare orders two words as their values.
 func (c *Coder) Compare(x, y int64) int {
-	if c.typ.Kind != schema.KindText || x == y {
+	if c.IsOrdered() || x == y {
 		return cmp.Compare(x, y)
+	}
+	if q := c.quotients; q != nil {
+		return q.compare(x, y)
 	}
 	return bytes.Compare(c.texts.Text(int(x), &c.bufs[0]), c.texts.Text(int(y), &c.bufs[1]))
 }

@@ -52,6 +52,8 @@ type Result struct {
 	Known bool
 	Word  int64        // a value of the column, or a count. Of the exact average, the number of values
 	sum   exact.Int128 // of an exact sum or average
+
+	quotient *exact.Number // the sum or average of quotients
 }
 
 // Count returns the result that is a number of events or values.
@@ -112,7 +114,7 @@ func (c *Coder) OfWords(a *plan.Agg, words []int64) (Result, error) {
 }
 
 func (c *Coder) sort(words []int64) {
-	if c.typ.Kind == schema.KindText {
+	if !c.IsOrdered() {
 		slices.SortFunc(words, c.Compare)
 	} else {
 		slices.Sort(words)
@@ -120,10 +122,10 @@ func (c *Coder) sort(words []int64) {
 }
 
 func (c *Coder) extreme(greatest bool, words []int64) int64 {
-	switch isText := c.typ.Kind == schema.KindText; {
-	case isText && greatest:
+	switch {
+	case !c.IsOrdered() && greatest:
 		return slices.MaxFunc(words, c.Compare)
-	case isText:
+	case !c.IsOrdered():
 		return slices.MinFunc(words, c.Compare)
 	case greatest:
 		return slices.Max(words)
@@ -150,6 +152,9 @@ func (c *Coder) mode(words []int64, strict bool) Result {
 }
 
 func (c *Coder) total(a *plan.Agg, words []int64) (Result, error) {
+	if c.quotients != nil {
+		return quotientTotal(a, c.quotients.sum(words))
+	}
 	if c.typ.Kind != schema.KindFloat {
 		r := Count(len(words))
 		for _, word := range words {
@@ -191,6 +196,7 @@ type form uint8
 const (
 	asWord form = iota
 	asCount
+	asQuotient
 	asSum
 	asMean
 )
@@ -199,6 +205,8 @@ func formOf(a *plan.Agg) form {
 	switch {
 	case a.Fn == plan.AggCount || a.Fn == plan.AggDistinct:
 		return asCount
+	case (a.Fn == plan.AggSum || a.Fn == plan.AggAvg) && a.Arg != nil && a.Arg.Type().IsFraction():
+		return asQuotient
 	case a.Fn == plan.AggSum && a.T.Kind != schema.KindFloat:
 		return asSum
 	case a.Fn == plan.AggAvg && a.T.Kind != schema.KindFloat:
@@ -213,7 +221,9 @@ func (r Result) Value(a *plan.Agg, c *Coder) (scalar.Value, error) {
 	case !r.Known:
 		return scalar.Value{}, nil
 	case f == asWord:
-		return scalar.Of(c.Value(r.Word)), nil
+		return c.Scalar(r.Word), nil
+	case f == asQuotient:
+		return scalar.Number(*r.quotient), nil
 	case f == asCount:
 		return scalar.Number(exact.FromInt(r.Word)), nil
 	case f == asSum && a.T.Kind != schema.KindDuration:
@@ -238,6 +248,7 @@ type Results struct {
 	words, counts []int64
 	valid         []uint64
 	tooLarge      bool
+	quotients     vector.Quotients
 }
 
 // NewResults returns n results that are null, in scratch.
@@ -245,6 +256,9 @@ func NewResults(s *vector.Scratch, a *plan.Agg, n int) Results {
 	out := Results{form: formOf(a), words: vector.Buffer[int64](s, n), valid: vector.Buffer[uint64](s, kernel.Words(n))}
 	if out.form == asMean {
 		out.counts = vector.Buffer[int64](s, n)
+	}
+	if out.form == asQuotient {
+		out.quotients = s.NewQuotients(n)
 	}
 	clear(out.words)
 	clear(out.counts)
@@ -255,6 +269,10 @@ func NewResults(s *vector.Scratch, a *plan.Agg, n int) Results {
 // Set sets a result that is null so far.
 func (out *Results) Set(i int, r Result) {
 	if !r.Known {
+		return
+	}
+	if out.form == asQuotient {
+		out.quotients.Set(i, *r.quotient)
 		return
 	}
 	out.valid[i>>6] |= 1 << (i & 63)
@@ -350,6 +368,8 @@ func (out *Results) Vector(s *vector.Scratch, c *Coder) *vector.Vector {
 	switch {
 	case out.tooLarge:
 		return nil
+	case out.form == asQuotient:
+		return out.quotients.Vector(s)
 	case out.form == asCount:
 		c = integers
 	}

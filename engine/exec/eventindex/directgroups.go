@@ -40,7 +40,7 @@ func CanAggregateDirectly(a *plan.Agg, of schema.Type) bool {
 	case plan.AggSum, plan.AggAvg:
 		return formOf(a) >= asSum
 	case plan.AggMin, plan.AggMax:
-		return of.Kind != schema.KindText
+		return of.Kind != schema.KindText && !a.T.IsFraction()
 	}
 	return false
 }

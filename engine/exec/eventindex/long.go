@@ -18,11 +18,12 @@ type longRun struct {
 	before []uint32 // of each entry and of the end: how many values that are not null come before
 	words  []int64  // those values
 
-	sums     []exact.Int128     // of the words before each, and of all
-	floats   [][]exact.FloatSum // of floatFan words each, then of floatFan of those sums, and so on
-	distinct []int64            // the different words, in the order of their values
-	numbers  wavelet            // of each word its place in distinct. For counting: where it stood last, from 1 on
-	modes    map[Range]Result
+	sums      []exact.Int128      // of the words before each, and of all
+	quotients []exact.QuotientSum // likewise
+	floats    [][]exact.FloatSum  // of floatFan words each, then of floatFan of those sums, and so on
+	distinct  []int64             // the different words, in the order of their values
+	numbers   wavelet             // of each word its place in distinct. For counting: where it stood last, from 1 on
+	modes     map[Range]Result
 }
 
 const (
@@ -54,6 +55,7 @@ func (c *Column) Within(a *plan.Agg, run, r Range) (Result, error) {
 		}
 		l = c.newLongRun(a, run)
 		c.long[run.Lo], c.longBytes = l, c.longBytes+int64(run.Len())*longBytes
+		c.longBytes += int64(len(l.quotients)) * exact.QuotientSumBytes
 	}
 	lo, hi := l.before[r.Lo-run.Lo], l.before[r.Hi-run.Lo]
 	switch n := int(hi - lo); {
@@ -65,6 +67,8 @@ func (c *Column) Within(a *plan.Agg, run, r Range) (Result, error) {
 		return l.mode(c, a, r)
 	case l.floats != nil:
 		return floatTotal(a, l.floatSum(lo, hi), n)
+	case l.quotients != nil:
+		return quotientTotal(a, l.quotients[hi].Without(l.quotients[lo]))
 	case l.sums != nil:
 		sum, _ := l.sums[hi].Sub(l.sums[lo])
 		return Result{Known: true, Word: int64(n), sum: sum}, nil
@@ -89,6 +93,8 @@ func (c *Column) newLongRun(a *plan.Agg, run Range) *longRun {
 		l.findRepeats()
 	case summed && c.typ.Kind == schema.KindFloat:
 		l.addFloats()
+	case summed && c.quotients != nil:
+		l.quotients = c.quotients.runningSums(l.words)
 	case summed:
 		l.sums = make([]exact.Int128, len(l.words)+1)
 		for i, word := range l.words {

@@ -1,7 +1,6 @@
 package groupby
 
 import (
-	"math"
 	"slices"
 
 	"github.com/musterdb/muster/engine/exec/aggregate"
@@ -26,11 +25,9 @@ type aggregateInput struct {
 	vector    *vector.Vector // the values of the current source; nil if they are evaluated row by row
 	timelines eval.Timelines
 
-	texts        codeCache           // of count(DISTINCT x) of TEXTs
-	contacts     contactCache        // of min and max of the contact of events
-	lastSlots    vector.CodeTables   // of min and max of TEXTs: the slot that each code came to last
-	quotients    aggregate.Quotients // of sum and avg of quotients
-	bestEstimate []float64           // for min and max of quotients, by slot: the best value so far as a float, negated for min
+	texts     codeCache         // of count(DISTINCT x) of TEXTs
+	contacts  contactCache      // of min and max of the contact of events
+	lastSlots vector.CodeTables // of min and max of TEXTs: the slot that each code came to last
 }
 
 func (g *grouper) resetAggregateInputs() {
@@ -73,7 +70,7 @@ func (f *aggregateInput) flush(g *grouper) error {
 	if f.local != nil {
 		return f.local.flush(g)
 	}
-	return f.quotients.Flush(g.table, f.aggIndex)
+	return nil
 }
 
 // add adds some of the rows that begin was given.
@@ -147,15 +144,14 @@ func (f *aggregateInput) addDistinctTexts(g *grouper, v *vector.Vector, rows []u
 
 func (f *aggregateInput) addQuotients(g *grouper, v *vector.Vector, rows selection, slots []int32) error {
 	list := rows.list
-	switch sums := f.fn == plan.TotalSum || f.fn == plan.TotalAvg; {
-	case sums && v.Kind != schema.KindDuration:
-		return f.quotients.Add(g.table, f.aggIndex, slots, g.w.Ints(v), g.w.Ints(v.Den), v.Scale, list)
-	case sums: // durations are summed in whole milliseconds
+	if v.Kind != schema.KindDuration || f.fn == plan.TotalMin || f.fn == plan.TotalMax {
+		values := g.w.Fractions(v)
+		return g.table.AddQuotients(f.aggIndex, slots, &values, list)
+	}
+	if f.fn == plan.TotalSum || f.fn == plan.TotalAvg { // durations are summed in whole milliseconds
 		if ms := g.w.Round(g.w.Restrict(v, rows.mask), 0); ms != nil {
 			return g.table.AddWords(f.aggIndex, slots, g.w.Ints(ms), list)
 		}
-	case f.fn == plan.TotalMin || f.fn == plan.TotalMax:
-		list = f.minMaxCandidates(g, v, list, slots)
 	}
 	for _, row := range list {
 		if err := g.table.Add(f.aggIndex, slots[row], v.Value(int(row))); err != nil {
@@ -163,31 +159,6 @@ func (f *aggregateInput) addQuotients(g *grouper, v *vector.Vector, rows selecti
 		}
 	}
 	return nil
-}
-
-// minMaxCandidates drops the rows whose quotient is clearly worse than an earlier one in their slot. Comparing quotients
-// exactly is slow, so floats filter first. They never decide the result: the rows that remain are compared exactly.
-func (f *aggregateInput) minMaxCandidates(g *grouper, v *vector.Vector, rows []uint32, slots []int32) []uint32 {
-	const tolerance = 1e-12 // far above the error of three roundings
-	for len(f.bestEstimate) < g.table.Len() {
-		f.bestEstimate = append(f.bestEstimate, math.Inf(-1))
-	}
-	unit := math.Pow10(-int(v.Scale))
-	if f.fn == plan.TotalMin {
-		unit = -unit // the minimum is the maximum of the negated values
-	}
-	nums := g.w.Ints(v)
-	dens := g.w.Ints(v.Den)
-	candidates := vector.Buffer[uint32](&g.w.Scratch, len(rows))[:0]
-	for _, row := range rows {
-		estimate := float64(nums[row]) / float64(dens[row]) * unit
-		best := &f.bestEstimate[slots[row]]
-		if estimate+tolerance*math.Abs(estimate) >= *best {
-			candidates = append(candidates, row)
-			*best = max(*best, estimate)
-		}
-	}
-	return candidates
 }
 
 func (f *aggregateInput) addRowByRow(g *grouper, s *eval.Source, rows []uint32, slots []int32) error {

@@ -347,6 +347,9 @@ func (g *grouper) addTotal(i int, b batch, slots []int32) error {
 	}
 	v, t := b.columns[g.totals[i].place], total.X.Type()
 	switch {
+	case t.IsFraction():
+		quotients := fractionsOf(e, v)
+		err = table.AddQuotients(i, slots, &quotients, rows)
 	case t.Quotient || !v.isWords(t):
 		for k := 0; k < len(rows) && err == nil; k++ {
 			err = table.Add(i, slots[rows[k]], e.valueAt(v, int(rows[k])))

@@ -12,6 +12,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/gather"
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/engine/scalar/text"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/kernel"
@@ -34,6 +35,11 @@ func sentType(t plan.Type) plan.Type {
 
 // ofArray returns so many rows of a column of an answer from one on. The array has the type t, or its sentType.
 func (e *execution) ofArray(t plan.Type, a arrow.Array, from, rows int) (values, error) {
+	if cells, ok := a.(*array.String); ok && t.IsFraction() {
+		return readQuotients(e, cells, from, rows, func(into *exact.Fractions, row int, cell []byte) (bool, error) {
+			return aggregate.ReadQuotient(into, row, cell, t)
+		})
+	}
 	var valid []uint64
 	if a.NullN() > 0 {
 		valid = e.allBits(rows)
@@ -158,6 +164,15 @@ func (w *recordWriter) addStride(all batch, from, rows int) (taken int, err erro
 func (w *recordWriter) addColumn(k int, v values, rows int) (taken int, _ error) {
 	e, t := w.e, w.types[k]
 	switch {
+	case t.IsFraction():
+		quotients := fractionsOf(e, v)
+		return w.out.Texts(k, rows, func(row int) ([]byte, bool) {
+			if v.isNull(row) {
+				return nil, false
+			}
+			e.key = aggregate.AppendQuotient(e.key[:0], &quotients, uint32(row))
+			return e.key, true
+		}), nil
 	case t.Quotient || !v.isWords(t):
 	case t.Kind == schema.KindText:
 		return w.out.Texts(k, rows, func(row int) ([]byte, bool) {

@@ -42,6 +42,7 @@ func (e *execution) ComputeBroadcast(op *relational.Broadcast) (share float64, _
 
 func (e *execution) newBroadcastPart(op *relational.Broadcast) *rowStore {
 	rows := e.newStore(typesOf(e.refs(op.Columns)))
+	rows.travels = true
 	for i := range rows.columns { // a borrowed dictionary could not travel
 		if c := &rows.columns[i]; c.typ.Kind == schema.KindText {
 			c.texts.interned = &internedTexts{}

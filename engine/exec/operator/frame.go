@@ -7,6 +7,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
@@ -91,7 +92,7 @@ func (f *windowFunction) fitsWords() bool {
 			f.Fn == plan.OverAvg && f.T.Quotient && f.T.Kind == schema.KindDecimal
 		return c.isOrdered() && hasItsType && -limit <= lo && hi <= limit
 	case plan.OverMin, plan.OverMax:
-		return f.column(f.of).isOrdered() && f.X.Type() == f.T
+		return (f.column(f.of).isOrdered() || f.T.IsFraction()) && f.X.Type() == f.T
 	}
 	return !f.picksRows() || f.X.Type() == f.T && (f.Else == nil || f.Else.Type() == f.T)
 }
@@ -133,6 +134,9 @@ func (f *windowFunction) compute(partitions *clusters) error {
 }
 
 func (f *windowFunction) computePartition(rows []uint32) error {
+	if f.isBoxed && f.key < 0 && f.argument().typ.IsFraction() && (f.Fn == plan.OverSum || f.Fn == plan.OverAvg) {
+		return f.addUpQuotients(rows)
+	}
 	if f.isBoxed {
 		return f.computeBoxed(rows)
 	}
@@ -210,7 +214,7 @@ func (f *windowFunction) pickExtremes(rows []uint32) error {
 			if c.isNull(rows[offered]) {
 				continue
 			}
-			for len(best) > 0 && c.words[rows[offered]] > c.words[rows[best[len(best)-1]]] == (f.Fn == plan.OverMax) {
+			for len(best) > 0 && c.isGreater(rows[offered], rows[best[len(best)-1]]) == (f.Fn == plan.OverMax) {
 				best = best[:len(best)-1]
 			}
 			best = append(best, uint32(offered))
@@ -254,6 +258,41 @@ func (f *windowFunction) addUp(rows []uint32) {
 			f.sums[row] = sum
 		}
 	}
+}
+
+// addUpQuotients is addUp for quotients. Rows with the same frame share a row of boxedResults.
+func (f *windowFunction) addUpQuotients(rows []uint32) error {
+	e, c := f.w.e, f.argument()
+	var sums [1]exact.QuotientSum
+	sum := &sums[0]
+	var fr frame
+	from, to := 0, 0
+	return e.inBatches(len(rows), maxBatchRows, func(first, count int) error {
+		results, added := e.scratch.NewQuotients(count), 0
+		for i := first; i < first+count; i++ {
+			f.moveFrame(&fr, rows, i)
+			hasMoved := added == 0 || to < fr.to || from < fr.from
+			if to < fr.to {
+				c.addTo(e, sums[:], rows[to:fr.to])
+				to = fr.to
+			}
+			for ; from < fr.from; from++ {
+				if !c.isNull(rows[from]) {
+					sum.Remove(c.quotient(rows[from]))
+				}
+			}
+			if hasMoved && sum.Count() > 0 {
+				x, err := sum.Value(f.Fn == plan.OverAvg)
+				if err != nil {
+					return answer.Failure(err)
+				}
+				results.Set(added, x)
+			}
+			added += int(kernel.Bit(hasMoved))
+			f.picked[rows[i]] = uint32(f.boxedResults.rows + added - 1)
+		}
+		return f.boxedResults.add(e.slice(batch{count, []values{{vector: results.Vector(&e.scratch)}}}, 0, added))
+	})
 }
 
 // computeBoxed boxes the values of one partition for answer.ComputeWindow.

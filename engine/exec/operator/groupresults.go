@@ -8,6 +8,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/relational"
 	"github.com/musterdb/muster/storage/schema"
@@ -117,9 +118,9 @@ func (r *groupResults) ofWords(t plan.Type) values {
 		clearBit(valid, int(row))
 		words[row] = 0
 	}
-	v := e.ofWords(t, words, valid)
 	if len(r.words.Dens) > 0 {
-		v.vector.Den = e.ofWords(intType, copyOf(r.words.Dens), nil).vector
+		quotients := exact.Fractions{Nums: words, Dens: copyOf(r.words.Dens), Scale: t.Scale, Wide: r.words.Wide}
+		return values{vector: e.scratch.OfFractions(quotients, valid)}
 	}
-	return v
+	return e.ofWords(t, words, valid)
 }

@@ -82,6 +82,11 @@ func (ix *index) hashInexact(keys batch, own, other []plan.Expr) batch {
 		if mine.Kind == schema.KindFloat || theirs.Kind == schema.KindFloat {
 			common = plan.Of(schema.KindFloat)
 		}
+		if common.Kind != schema.KindFloat && (mine.IsFraction() || theirs.IsFraction()) {
+			keys.columns = slices.Clone(keys.columns)
+			keys.columns[i] = hashQuotients(e, v, keys.rows)
+			continue
+		}
 		hashes := vector.Fill(vector.Buffer[int64](&e.scratch, keys.rows), 0)
 		valid := e.allBits(keys.rows)
 		for row := range hashes {
@@ -96,6 +101,18 @@ func (ix *index) hashInexact(keys batch, own, other []plan.Expr) batch {
 		keys.columns[i] = e.ofWords(plan.Of(schema.KindInt), hashes, valid)
 	}
 	return keys
+}
+
+// hashQuotients is hashInexact of exact numbers, which may be compared with approximate ones.
+func hashQuotients(e *execution, v values, rows int) values {
+	hashes := vector.Fill(vector.Buffer[int64](&e.scratch, rows), 0)
+	valid := noBits(e, rows)
+	quotients := fractionsOf(e, v)
+	for _, row := range e.knownRows(v, rows) {
+		hashes[row] = int64(quotients.At(row).Hash() >> 1)
+		setBit(valid, int(row))
+	}
+	return e.ofWords(intType, hashes, valid)
 }
 
 // build reads the input, unless the index has it already.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/musterdb/muster/engine/exec/internal/hashtable"
 	"github.com/musterdb/muster/engine/exec/vector"
+	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/kernel"
@@ -35,10 +36,11 @@ type keyCoder struct {
 }
 
 type keyColumn struct {
-	place int // among the columns
-	typ   plan.Type
-	texts textCoder
-	boxes internedTexts // the encoded values that have no word of their own
+	place  int // among the columns
+	typ    plan.Type
+	texts  textCoder
+	boxes  internedTexts // the encoded values that have no word of their own
+	recent exact.RecentWords
 }
 
 const (
@@ -75,6 +77,7 @@ func (t *keyCoder) empty(resetTexts func(*textCoder)) {
 		c := &t.columns[i]
 		resetTexts(&c.texts)
 		c.boxes = internedTexts{}
+		clear(c.recent)
 	}
 	if t.failed == nil && t.held.isWorthKeeping() {
 		t.table.Clear()

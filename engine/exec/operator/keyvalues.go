@@ -6,6 +6,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -24,6 +25,9 @@ func (t *keyCoder) readWords(keys batch, adds bool) error {
 func (t *keyCoder) wordsOf(c *keyColumn, v values, rows int, adds bool) ([]int64, error) {
 	if v.boxed != nil && c.typ.Kind == schema.KindText {
 		v = t.e.ofBoxedTexts(v.boxed)
+	}
+	if c.typ.IsFraction() && adds {
+		return t.quotientWords(c, v, rows)
 	}
 	// The bits of a FLOAT differ for −0 and 0, and may lie among the words that are set apart.
 	if !v.isWords(c.typ) || c.typ.Kind == schema.KindFloat {
@@ -63,17 +67,43 @@ func (t *keyCoder) wordsByRow(c *keyColumn, v values, rows int, adds bool) ([]in
 			}
 			continue
 		}
-		word, fits := wordOf(&value, c.typ)
-		if fits && word >= firstWordKey {
-			words[row] = word
-			continue
-		}
-		t.e.key = aggregate.AppendValue(t.e.key[:0], value, c.typ)
-		var box [1]int32
-		if err := c.boxes.number(c.texts.held, [][]byte{t.e.key}, box[:], adds); err != nil {
+		var err error
+		words[row], err = t.wordOfValue(c, value, adds)
+		if err != nil {
 			return nil, err
 		}
-		words[row] = firstBoxKey + int64(box[0])
+	}
+	return words, nil
+}
+
+// wordOfValue returns the word of a value that is neither null nor a text of a column of texts.
+func (t *keyCoder) wordOfValue(c *keyColumn, value scalar.Value, adds bool) (int64, error) {
+	if word, fits := wordOf(&value, c.typ); fits && word >= firstWordKey {
+		return word, nil
+	}
+	t.e.key = aggregate.AppendValue(t.e.key[:0], value, c.typ)
+	var box [1]int32
+	err := c.boxes.number(c.texts.held, [][]byte{t.e.key}, box[:], adds)
+	return firstBoxKey + int64(box[0]), err
+}
+
+// quotientWords is wordsByRow for quotients that are added.
+func (t *keyCoder) quotientWords(c *keyColumn, v values, rows int) ([]int64, error) {
+	// The cache is as large as a batch, whose memory is bounded and not counted.
+	if len(c.recent) < rows {
+		c.recent = make(exact.RecentWords, rows)
+	}
+	words := vector.Fill(vector.Buffer[int64](&t.e.scratch, rows), nullKey)
+	known := t.e.knownRows(v, rows)
+	t.mayHaveNulls = t.mayHaveNulls || len(known) < rows
+	quotients := fractionsOf(t.e, v)
+	find := func(x exact.Number) (int64, error) { return t.wordOfValue(c, scalar.Number(x), true) }
+	for _, row := range known {
+		word, err := c.recent.Word(&quotients, row, find)
+		if err != nil {
+			return nil, err
+		}
+		words[row] = word
 	}
 	return words, nil
 }

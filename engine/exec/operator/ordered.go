@@ -172,6 +172,14 @@ func (t *orderedTotal) join(rows []uint32) (scalar.Value, error) {
 }
 
 func (t *orderedTotal) sum(rows []uint32) (total scalar.Value, err error) {
+	if c := &t.rows.columns[valueColumn]; c.typ.IsFraction() {
+		var sum exact.QuotientSum
+		for _, row := range rows {
+			sum.Add(c.quotient(row))
+		}
+		total.Num, err = sum.Value(false)
+		return scalar.Number(total.Num), err
+	}
 	total = t.value(rows[0])
 	for _, row := range rows[1:] {
 		total.Num, err = exact.Add(total.Num, t.value(row).Num)
@@ -185,8 +193,11 @@ func (t *orderedTotal) sum(rows []uint32) (total scalar.Value, err error) {
 func (t *orderedTotal) mode(rows []uint32) scalar.Value {
 	c := &t.rows.columns[valueColumn]
 	equal := func(a, b uint32) bool {
-		// Boxed values, and the two zeros of FLOAT, are equal under different words.
-		return c.words[a] == c.words[b] || (c.isBoxed || c.typ.Kind == schema.KindFloat) && scalar.Compare(t.value(a), t.value(b)) == 0
+		// The words of boxed values do not tell, nor do those of the two zeros of FLOAT.
+		if c.isBoxed || c.typ.Kind == schema.KindFloat {
+			return scalar.Compare(t.value(a), t.value(b)) == 0
+		}
+		return c.words[a] == c.words[b]
 	}
 	best := rows[0]
 	run, longestRun := 0, 0

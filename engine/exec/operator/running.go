@@ -50,6 +50,9 @@ func (f *windowFunction) accumulate(rows []uint32) bool {
 		runningCounts(f.counts, rows, starts, c.nulls)
 		copyLasts(f.counts, rows, frames)
 	case plan.OverMin, plan.OverMax:
+		if c.isBoxed {
+			return false
+		}
 		runningExtremes(f.picked, rows, starts, c, f.Fn == plan.OverMax)
 		copyLasts(f.picked, rows, frames)
 	case plan.OverFirst:

@@ -37,16 +37,18 @@ func (e *execution) scan(op *relational.Scan) producer {
 
 // queryOf compiles a function that returns the plan of a piece with the values of its parameters.
 func (e *execution) queryOf(op *relational.Scan) func() (*plan.Query, error) {
-	parameters := e.arguments(op.Parameters)
+	parameters := e.evaluators(op.Parameters)
 	return func() (*plan.Query, error) {
-		constants, err := parameters()
-		if err != nil {
-			return nil, err
-		}
 		values := map[relational.ColumnID]plan.Expr{}
 		for i, parameter := range op.Parameters {
 			id, _ := relational.ColumnOf(parameter)
-			values[id] = relational.Constant(constants[i], parameter.Type())
+			v, err := parameters[i]()
+			if err == nil {
+				values[id], err = constantOf(v, parameter.Type())
+			}
+			if err != nil {
+				return nil, err
+			}
 		}
 		return op.WithValues(values), nil
 	}

@@ -35,6 +35,8 @@ func (o *ordering) ranked(c *storedColumn, desc bool, rows []uint32, entries []s
 		for i := range entries {
 			entries[i].rank = uint64(exact.RankFloat(math.Float64frombits(entries[i].rank^sign)+0)) ^ sign
 		}
+	case c.typ.IsFraction():
+		err = o.rankQuotients(c, entries)
 	default:
 		err = o.rankValues(c, entries)
 	}

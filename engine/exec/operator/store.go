@@ -20,10 +20,12 @@ type rowStore struct {
 	columns []storedColumn
 	held    *holding // of the arrays of words
 	taken   []values
+	travels bool // as a broadcast, which has no place for denominators
 }
 
 // storedColumn has a word for each row, as a vector of its type does, until a value comes that has none. From then on all its values are
-// encoded by aggregate.AppendValue, and the word of a row is where its value begins.
+// encoded by aggregate.AppendValue, and the word of a row is where its value begins. Quotients are boxed from the start, but most
+// are not encoded (store_quotient.go).
 type storedColumn struct {
 	typ     plan.Type
 	words   []int64  // of a null: −1 in a column of texts, else 0
@@ -31,6 +33,7 @@ type storedColumn struct {
 	texts   textCoder
 	encoded []byte
 	isBoxed bool
+	dens    []int64 // of quotients: the denominator under each word, or 0 if the row is encoded. Empty if all are
 }
 
 func (e *execution) newStore(types []plan.Type) *rowStore {
@@ -67,6 +70,7 @@ func (s *rowStore) empty(keeps bool, resetTexts func(*textCoder)) {
 		if keeps {
 			empty.words = c.words[:0]
 			empty.nulls = c.nulls[:0]
+			empty.dens = c.dens[:0]
 			empty.encoded = c.encoded[:0]
 		}
 		*c = empty
@@ -95,6 +99,9 @@ func (s *rowStore) add(b batch) error {
 func (s *rowStore) addColumn(c *storedColumn, v values, rows int) error {
 	if err := cmp.Or(makeRoomRecycling(s.held, &c.words, rows), s.addNulls(c, v, rows)); err != nil {
 		return err
+	}
+	if c.typ.IsFraction() {
+		return s.addQuotients(c, v, rows)
 	}
 	if v.boxed != nil && c.typ.Kind == schema.KindText {
 		v = s.e.ofBoxedTexts(v.boxed)
@@ -225,6 +232,8 @@ func (e *execution) storedValue(c *storedColumn, row uint32) scalar.Value {
 	switch {
 	case row == noRow || c.isNull(row):
 		return scalar.Value{}
+	case c.typ.IsFraction():
+		return scalar.Value{Value: schema.Value{Kind: c.typ.Kind}, Num: c.quotient(row)}
 	case c.isBoxed:
 		encoded = c.encoded[c.words[row]:]
 	case c.typ.Kind == schema.KindText:
@@ -240,6 +249,9 @@ func (e *execution) storedValue(c *storedColumn, row uint32) scalar.Value {
 
 // takeStored returns some rows of a column, of which some may be noRow.
 func (e *execution) takeStored(c *storedColumn, rows []uint32) values {
+	if c.isBoxed && c.typ.IsFraction() {
+		return c.takeQuotients(e, rows)
+	}
 	if c.isBoxed {
 		boxed := make([]scalar.Value, len(rows))
 		first := map[uint32]int{} // a join may repeat a large set in every row

@@ -17,7 +17,7 @@ func (w *window) hasOnlyWholeFrames() bool {
 		switch f.Fn {
 		case plan.OverCount, plan.OverSum, plan.OverAvg, plan.OverMin, plan.OverMax:
 			reachesEnd := f.Peers && len(f.Order) == 0 || !f.Peers && f.Following == plan.Unbounded
-			return f.key >= 0 || f.Preceding != plan.Unbounded || !reachesEnd || !f.fitsWords()
+			return f.key >= 0 || f.Preceding != plan.Unbounded || !reachesEnd || !f.fitsWords() || f.picksRows() && f.argument().isBoxed
 		}
 		return true
 	})

@@ -41,6 +41,6 @@
 //
 // Each node runs the same steps over its share of the shards. Wherever the results of shards are joined, the shares exchange theirs
 // (exchange.go), so that all know the same and take the same next step. A message has at most one histogram or the few contacts
-// that are sorted. Only three things grow with the data: the values of OF SAME, the denominators of summed quotients, and the
+// that are sorted. Only two things grow with the data: the values of OF SAME, and the
 // ids in a Summary of history.
 package population

@@ -39,6 +39,7 @@ const (
 	decimalForm = iota
 	quotientForm
 	floatForm
+	approximateForm
 )
 
 // writeValue writes a value of a type with an order, which a set is not.
@@ -50,6 +51,9 @@ func writeValue(e *section.Encoder, v scalar.Value) {
 	case v.Num.Float():
 		e.Byte(floatForm)
 		e.Fixed64(math.Float64bits(v.Num.Float64()))
+	case v.Num.IsApproximate():
+		e.Byte(approximateForm)
+		e.Bytes(v.Num.AppendFraction(nil))
 	case v.Num.Quotient():
 		e.Byte(quotientForm)
 		writeInt128(e, num)
@@ -63,7 +67,12 @@ func writeValue(e *section.Encoder, v scalar.Value) {
 
 func readValue(d *section.Decoder) (v scalar.Value) {
 	v.Kind, v.I, v.S = schema.Kind(d.Byte()), d.Int(), string(d.Bytes(d.Left()))
-	switch d.Count(floatForm) {
+	switch d.Count(approximateForm) {
+	case approximateForm:
+		var err error
+		if v.Num, _, err = exact.ReadCanonical(d.Bytes(d.Left())); err != nil {
+			d.Fail("%v", err)
+		}
 	case floatForm:
 		v.Num = exact.FromFloat(math.Float64frombits(d.Fixed64()))
 	case quotientForm:

@@ -224,7 +224,7 @@ func (r *run) joinMoments(all map[exact.Int128]*moments) error {
 	})
 }
 
-// exactSum is *exact.Sum or *exact.FloatSum.
+// exactSum is *exact.Sum, *exact.QuotientSum or *exact.FloatSum.
 type exactSum[S any] interface {
 	Append([]byte) []byte
 	Merge(S)

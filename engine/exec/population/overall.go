@@ -5,10 +5,12 @@ import (
 	"sync"
 
 	"github.com/musterdb/muster/engine/exec/eval"
+	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -130,6 +132,8 @@ func (p *population) sum(x *plan.Overall) (scalar.Value, error) {
 		return scalar.Value{}, diag.New(diag.Internal, diag.Span{}, "texts have no sum")
 	case p.typ.Kind == schema.KindFloat:
 		return p.floatSum(mean)
+	case p.typ.IsFraction():
+		return p.quotientSum(mean)
 	case p.wide:
 		return p.wideSum(mean, x.T)
 	}
@@ -195,6 +199,50 @@ func (p *population) wideSum(mean bool, t plan.Type) (scalar.Value, error) {
 	}
 	v, err := all.Value()
 	return p.totalOf(v, err, t)
+}
+
+// quotientSum evaluates the quotients again, since the chunks have only their ranks.
+func (p *population) quotientSum(mean bool) (scalar.Value, error) {
+	sums := make([]exact.QuotientSum, len(p.shards))
+	if err := p.each(func(ctx context.Context, i int) error { return p.shards[i].addQuotients(ctx, sums[i:i+1]) }); err != nil {
+		return scalar.Value{}, err
+	}
+	var all exact.QuotientSum
+	for i := range sums {
+		all.Merge(&sums[i])
+	}
+	if err := joinSum(p.run, &all, exact.ReadQuotientSum); err != nil {
+		return scalar.Value{}, err
+	}
+	x, err := all.Value(mean)
+	return scalar.Number(x), err
+}
+
+// addQuotients adds the values of the members to the only one of sums.
+func (s *shard) addQuotients(ctx context.Context, sums []exact.QuotientSum) error {
+	w := s.by.Worker()
+	defer w.Close()
+	for k := range s.chunks {
+		c := &s.chunks[k]
+		if c.n == 0 {
+			continue
+		}
+		v, err := w.Vector(ctx, k, c.members)
+		if v != nil && err == nil {
+			values := w.Fractions(v)
+			rows := kernel.AppendRowsFrom(vector.Buffer[uint32](&w.Scratch, v.Len()+64)[:0], w.Both(v.Len(), c.members, v.Valid), 0)
+			exact.AddFractions[int32](sums, nil, &values, rows)
+		} else if err == nil {
+			err = w.Each(ctx, k, c.members, func(_ int, v scalar.Value) error {
+				sums[0].Add(v.Num)
+				return nil
+			})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // floatSum adds up FLOATs exactly.

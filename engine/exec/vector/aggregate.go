@@ -52,7 +52,15 @@ func (s *Scratch) Aggregate(a *plan.Agg, events *Events) (*Vector, error) {
 	if a.Fn == plan.AggCount {
 		return s.count(events)
 	}
-	f := &fold{Scratch: s, Events: events, typ: a.Value().Type().Type, lo: math.MaxInt64, hi: math.MinInt64}
+	if a.Value().Type().IsFraction() {
+		return s.aggregateQuotients(a, events)
+	}
+	return s.aggregateWords(a, events, a.Value().Type().Type)
+}
+
+// aggregateWords is Aggregate for values of a type that are no quotients.
+func (s *Scratch) aggregateWords(a *plan.Agg, events *Events, of schema.Type) (*Vector, error) {
+	f := &fold{Scratch: s, Events: events, typ: of, lo: math.MaxInt64, hi: math.MinInt64}
 	if a.Fn == plan.AggFirst || a.Fn == plan.AggLast {
 		return f.atEnd(a.Fn == plan.AggLast)
 	}

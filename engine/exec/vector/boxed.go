@@ -105,6 +105,9 @@ func (m *merger) set(i int, v *scalar.Value) bool {
 	switch {
 	case m.typ.Kind == schema.KindFloat:
 		word, ok = int64(math.Float64bits(v.Num.Float64())), v.IsNumber()
+	case m.typ.IsFraction():
+		Quotients{out}.Set(i, v.Num)
+		return v.IsNumber() && !v.Num.Float()
 	case m.typ.Quotient:
 		var den int64
 		word, den, ok = fractionOf(v)
@@ -136,8 +139,5 @@ func fractionOf(v *scalar.Value) (num, den int64, ok bool) {
 	if v.Kind == schema.KindDuration && !v.Num.Quotient() {
 		return v.I, 1, true
 	}
-	n, d := v.Num.Fraction()
-	num, numFits := n.Int64()
-	den, denFits := d.Int64()
-	return num, den, numFits && denFits && v.Kind != schema.KindFloat
+	return v.Num.Fraction64()
 }

@@ -173,8 +173,12 @@ func (m *merger) put(at int, v *Vector, rows []uint64) bool {
 		}
 	case v.Den != nil:
 		den := m.s.shifted(v.Den, int(v.Scale))
-		if den == nil {
-			return false
+		if den == nil || v.wide != nil {
+			for i := range scan.RowsOf(rows) {
+				Quotients{m.out}.Set(at+i, v.number(i))
+			}
+			m.end = max(m.end, at+v.n)
+			return m.typ.IsFraction()
 		}
 		m.putInts(m.out.Den, at, den, rows)
 		m.putInts(m.out, at, v, rows)

@@ -30,7 +30,7 @@ func (b *batch) compare(op plan.CmpOp, x, y *Vector) *Vector {
 		if p, q := b.integers(b.aligned(x, y)), b.integers(b.aligned(y, x)); p != nil && q != nil {
 			b.compareInts(out.Bits(), op, p, q)
 		} else {
-			b.compareAsFloats(out, op, x, y)
+			b.compareByEstimates(out, op, x, y)
 		}
 	}
 	return out
@@ -60,7 +60,7 @@ func (b *batch) compareInts(out []uint64, op plan.CmpOp, x, y *Vector) {
 	}
 }
 
-// compareAsFloats compares numbers of any form exactly. Rounding to the nearest FLOAT never inverts an order, so only
+// compareAsFloats compares a FLOAT with any number exactly. Rounding to the nearest FLOAT never inverts an order, so only
 // numbers that round to the same FLOAT need their exact values.
 func (b *batch) compareAsFloats(out *Vector, op plan.CmpOp, x, y *Vector) {
 	if x.Kind == schema.KindFloat && y.constant() && (y.Den == nil || y.Den.constant()) {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/musterdb/muster/engine/exec/lookup"
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/engine/scalar/text"
 	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/plan"
@@ -263,7 +264,7 @@ func (c *compiler) constant(v scalar.Value) operation {
 		if ok {
 			k.Den = &Vector{Kind: schema.KindInt, base: den, Lo: den, Hi: den}
 		} else {
-			k.wide = &v.Num
+			k.wide = []exact.Number{v.Num}
 		}
 	case v.IsNumber():
 		digits, ok := v.Num.Fits(uint8(v.Num.Scale()))
@@ -271,11 +272,12 @@ func (c *compiler) constant(v scalar.Value) operation {
 		if ok && v.Num.Scale() <= schema.MaxScale {
 			k.Scale = uint8(v.Num.Scale())
 		} else {
-			k.wide = &v.Num
+			k.wide = []exact.Number{v.Num}
 		}
 	}
 	k.Lo, k.Hi = k.base, k.base
 	if k.wide != nil {
+		k.base = 0
 		k.Lo, k.Hi = math.MinInt64, math.MaxInt64
 	}
 	return &constant{k}

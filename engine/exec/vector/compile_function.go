@@ -16,6 +16,8 @@ func isTime(k schema.Kind) bool { return k == schema.KindDate || k == schema.Kin
 // arith chooses by the kinds of the two sides, as engine/scalar does.
 func (c *compiler) arith(x *plan.Arith) operation {
 	switch k, l := x.X.Type().Kind, x.Y.Type().Kind; {
+	case x.MayRound:
+		return &binary{c.compile(x.X), c.compile(x.Y), func(b *batch, p, q *Vector) *Vector { return b.calculate(x.Op, p, q) }}
 	case x.X.Type().Numeric() && x.Y.Type().Numeric():
 		return &binary{c.compile(x.X), c.compile(x.Y), func(b *batch, p, q *Vector) *Vector { return b.arithmetic(x.Op, p, q) }}
 	case isTime(k) && isTime(l) && x.Op == plan.Sub:

@@ -15,6 +15,9 @@ func (c *compiler) namedCall(x *plan.Call) operation {
 	if name == plan.NamedAddressKey {
 		return &unary{c.compile(args[0]), addressKeys}
 	}
+	if name == plan.NamedFraction {
+		return &unary{c.compile(args[0]), fractionTexts}
+	}
 	if name != plan.NamedStep && name != plan.NamedRezone || len(args) != 4 {
 		return nil
 	}

@@ -25,5 +25,6 @@
 // Exact numbers are scaled 64-bit integers, and a quotient keeps its denominator. Each operation derives its result's bounds
 // from those of its operands before it reads a value. If it may overflow, or a row may raise an error, the operation gives up:
 // it returns a nil vector, which propagates to the root. The caller then falls back to engine/scalar, which has 128 bits and the
-// error messages.
+// error messages. Only quotients go on beyond 64 bits, since their terms grow with each operation: such rows refer to a list of
+// wide numbers (quotient.go).
 package vector

@@ -31,8 +31,6 @@ func TestEdgeOf64Bits(t *testing.T) {
 		{"-x", math.MinInt64 + 1, math.MinInt64},
 		{"abs(x)", math.MinInt64 + 1, math.MinInt64},
 		{"1 / x", math.MinInt64 + 1, math.MinInt64},
-		{"round(x / 7)", math.MaxInt64 / 2, math.MaxInt64/2 + 1},
-		{"x / 3 + 1 / 7", math.MaxInt64/7 - 1, math.MaxInt64/7 + 1},
 		{"coalesce(x, 0.5)", math.MaxInt64 / 10, math.MaxInt64/10 + 1},
 	} {
 		text := strings.ReplaceAll(c.text, "x", fmt.Sprint("a", evaltest.AttrWide))
@@ -43,8 +41,11 @@ func TestEdgeOf64Bits(t *testing.T) {
 			t.Errorf("%s did not give up at %d", c.text, c.beyond)
 		}
 	}
-	// Comparisons never give up: they go by floats, and by exact values where these are equal.
-	for _, text := range []string{"x > 9007199254740992.5", "x / 3 = 3002399751580331", "x >= TRY_CAST(x AS FLOAT)", "x < 1 / 3 + 9223372036854775807 * 4"} {
+	// Comparisons never give up: they go by floats, and by exact values where these are equal. Nor do calculations with a quotient.
+	for _, text := range []string{
+		"x > 9007199254740992.5", "x / 3 = 3002399751580331", "x >= TRY_CAST(x AS FLOAT)", "x < 1 / 3 + 9223372036854775807 * 4",
+		"round(x / 7)", "x / 3 + 1 / 7", "abs(-(x / 3 * x))", "coalesce(1 / 3 / x / x / x, 0)",
+	} {
 		text = strings.ReplaceAll(text, "x", fmt.Sprint("a", evaltest.AttrWide))
 		if evaluate(t, text, env, schema.KindInt, []int64{math.MinInt64, 1 << 53, 1<<53 + 1, 1<<53 + 3, math.MaxInt64}) == nil {
 			t.Errorf("%s gave up", text)

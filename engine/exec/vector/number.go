@@ -3,6 +3,7 @@ package vector
 import (
 	"math"
 
+	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
@@ -122,6 +123,9 @@ func negative(b *batch, x *Vector) *Vector {
 	if x.Kind == schema.KindFloat {
 		return b.mapFloats(x, func(f float64) float64 { return -f })
 	}
+	if x.wide != nil && x.isFraction() {
+		return b.mapQuotients(x, exact.Neg)
+	}
 	return withIntegers(x, b.times(x, -1))
 }
 
@@ -134,6 +138,8 @@ func absolute(b *batch, x *Vector) *Vector {
 			}
 			return f
 		})
+	case x.wide != nil && x.isFraction():
+		return b.mapQuotients(x, exact.Abs)
 	case x.Lo >= 0:
 		return x
 	}
@@ -163,6 +169,9 @@ func (s *Scratch) Round(x *Vector, decimals int) *Vector {
 	if out != nil && x.Kind == schema.KindDuration {
 		out.Kind = x.Kind
 	}
+	if out == nil && x.isFraction() && decimals >= 0 {
+		return s.roundEach(x, decimals)
+	}
 	return out
 }
 
@@ -174,7 +183,7 @@ func (s *Scratch) conform(v *Vector, t plan.Type) *Vector {
 		return v
 	case t.Kind == schema.KindFloat && v.numeric():
 		return s.asFloats(v)
-	case v.Kind != t.Kind && (!t.Numeric() || !v.numeric() || v.Kind == schema.KindFloat), v.wide != nil:
+	case v.Kind != t.Kind && (!t.Numeric() || !v.numeric() || v.Kind == schema.KindFloat), v.wide != nil && v.Den == nil:
 		return nil
 	case t.Quotient:
 		out = s.alias(v)

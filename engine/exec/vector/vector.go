@@ -26,10 +26,12 @@ type Vector struct {
 
 	Valid  []uint64   // a bit for each row that is not null; nil: all
 	Lo, Hi int64      // bounds of the integers of the rows that are not null
-	Den    *Vector    // of a quotient: the denominators, positive where Valid is set
+	Den    *Vector    // of a quotient: the denominators, positive where Valid is set unless the row is wide
 	Dict   Dictionary // of TEXT
 
-	wide *exact.Number // a constant that does not fit 64 bits; it can only be compared, or become a FLOAT
+	// wide has the numbers that do not fit 64 bits: a constant, or the quotients whose Den is 0. Their integers are places in it, and
+	// the bounds are the widest.
+	wide []exact.Number
 }
 
 // Len returns the number of rows.
@@ -108,15 +110,14 @@ func (v *Vector) Value(i int) scalar.Value {
 // number returns a row that is not null as an exact number.
 func (v *Vector) number(i int) exact.Number {
 	switch {
-	case v.wide != nil:
-		return *v.wide
+	case v.wide != nil && (v.Den == nil || v.Den.Int(i) == 0):
+		return v.wide[min(uint64(v.Int(i)), uint64(len(v.wide)-1))] // a row that is not wanted may have any integer
 	case v.Kind == schema.KindFloat:
 		return exact.FromFloat(v.Float(i))
 	case v.Den == nil:
 		return exact.Decimal(exact.Int(v.Int(i)), v.Scale)
 	}
-	q, _ := exact.Ratio(exact.Int(v.Int(i)), exact.Int(v.Den.Int(i)), v.Scale) // the denominator is positive, and 128 bits suffice
-	return q
+	return exact.Ratio64(v.Int(i), max(v.Den.Int(i), 1), v.Scale)
 }
 
 func (v *Vector) numeric() bool { return schema.Type{Kind: v.Kind}.Numeric() }

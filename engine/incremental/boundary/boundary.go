@@ -89,6 +89,13 @@ func shapeOf(r plan.Relative) shape {
 	return shape{}
 }
 
+// suits says whether a relative has the shape. It may have become a quotient at an upgrade, and a segment that cannot be evaluated then
+// keeps its boundaries.
+func (s shape) suits(r plan.Relative) bool {
+	other := shapeOf(r)
+	return s.kind == other.kind && s.fn == other.fn && s.typ.Type == other.typ.Type
+}
+
 // Find returns the boundaries of a statement's relatives, encoded. It does not change q.
 func Find(ctx context.Context, base population.Base, q *plan.Query) ([]byte, error) {
 	asked := *q

@@ -22,7 +22,7 @@ const standInMark = "\x00"
 // Without returns the set, encoded, without the ids and texts of some deleted contacts. It is for when the boundaries of a statement
 // cannot be found anew, and asks only what is far easier to find. No other contact enters or leaves by it.
 func (s *Set) Without(ids []string, q *plan.Query, find Finder) ([]byte, error) {
-	if !slices.EqualFunc(q.Relatives, s.boundaries, func(r plan.Relative, b boundary) bool { return shapeOf(steady(r)) == b.shape }) {
+	if !slices.EqualFunc(q.Relatives, s.boundaries, func(r plan.Relative, b boundary) bool { return b.suits(steady(r)) }) {
 		return None(), nil
 	}
 	e, all := eraser{find: find, ids: map[string]bool{}}, slices.Clone(s.boundaries)

@@ -29,7 +29,7 @@ func (s *Set) Substitute(q *plan.Query) (plan.Expr, error) {
 	}
 	sub := substitution{Set: s, done: map[plan.Expr]plan.Expr{}}
 	for i, r := range q.Relatives {
-		if r = steady(r); shapeOf(r) != s.boundaries[i].shape {
+		if r = steady(r); !s.boundaries[i].suits(r) {
 			return nil, ErrMismatch
 		}
 		plan.RelativeParts(r, sub.replace)

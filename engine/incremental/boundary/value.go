@@ -16,6 +16,9 @@ type value struct {
 	num, den exact.Int128
 }
 
+// approximateMark is the I of a wide value that is an approximate quotient. That of any other wide value is 0.
+const approximateMark = 1
+
 // valueOf returns a value of an expression of a type. A number has the same form whether it was evaluated in a vector or alone.
 func valueOf(v scalar.Value, t plan.Type) value {
 	if !v.IsNumber() && !v.Num.Quotient() {
@@ -25,6 +28,9 @@ func valueOf(v scalar.Value, t plan.Type) value {
 		return value{Value: schema.Value{Kind: schema.KindFloat, F: v.Num.Float64()}}
 	}
 	num, den := v.Num.Fraction()
+	if v.IsNumber() && v.Num.IsApproximate() {
+		return value{Value: schema.Value{Kind: schema.KindDecimal, I: approximateMark}, wide: true, num: num, den: den}
+	}
 	if v.Num.Quotient() { // a vector and a single row may leave other common factors in it
 		reduced := new(big.Rat).SetFrac(num.Big(), den.Big())
 		num, _ = exact.FromBig(reduced.Num())
@@ -54,25 +60,18 @@ func (v value) expr(t plan.Type) plan.Expr {
 	if !v.wide {
 		return &plan.Const{Value: v.Value, T: t}
 	}
-	num := integer(v.num.Big())
+	num := scalar.IntegerExpr(v.num.Big())
 	if v.Scale > 0 || v.den == exact.Int(1) { // a decimal stays one
 		unit := schema.Value{Kind: schema.KindDecimal, Scale: v.Scale, I: 1}
 		return &plan.Arith{Op: plan.Mul, X: num, Y: &plan.Const{Value: unit, T: plan.Type{Type: unit.Type()}}, T: t}
 	}
-	quotient := &plan.Arith{Op: plan.Div, X: num, Y: integer(v.den.Big()), T: t}
+	quotient := &plan.Arith{Op: plan.Div, X: num, Y: scalar.IntegerExpr(v.den.Big()), T: t}
+	if v.I == approximateMark {
+		return plan.NamedApproximate.Call(t, quotient)
+	}
 	if v.Kind != schema.KindDuration {
 		return quotient
 	}
 	quotient.T.Kind, t.Quotient = schema.KindDecimal, true
 	return &plan.Arith{Op: plan.Mul, X: plan.IntConst(schema.KindDuration, 1), Y: quotient, T: t}
-}
-
-// integer writes a whole number of any size by constants of 64 bits.
-func integer(n *big.Int) plan.Expr {
-	if n.IsInt64() {
-		return plan.IntConst(schema.KindInt, n.Int64())
-	}
-	t, radix := plan.Of(schema.KindInt), big.NewInt(1e18)
-	high, low := new(big.Int).QuoRem(n, radix, new(big.Int))
-	return &plan.Arith{Op: plan.Add, X: &plan.Arith{Op: plan.Mul, X: integer(high), Y: integer(radix), T: t}, Y: integer(low), T: t}
 }

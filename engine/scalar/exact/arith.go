@@ -3,6 +3,8 @@ package exact
 import (
 	"math"
 	"math/big"
+
+	"github.com/musterdb/muster/query/plan"
 )
 
 // Add returns x + y.
@@ -13,7 +15,7 @@ func Add(x, y Number) (Number, error) {
 	if x.form == binary || y.form == binary {
 		return floatResult(x, y, x.Float64()+y.Float64())
 	}
-	return fromRat(new(big.Rat).Add(x.rat(), y.rat()))
+	return ofFractions(plan.Add, x, y, fromRat)
 }
 
 // Sub returns x − y.
@@ -29,7 +31,7 @@ func Sub(x, y Number) (Number, error) {
 		a, b, scale := aligned(x, y)
 		return trimmed(a.Sub(a, b), scale)
 	}
-	return fromRat(new(big.Rat).Sub(x.rat(), y.rat()))
+	return ofFractions(plan.Sub, x, y, fromRat)
 }
 
 // Mul returns x · y.
@@ -40,7 +42,7 @@ func Mul(x, y Number) (Number, error) {
 	if x.form == binary || y.form == binary {
 		return floatResult(x, y, x.Float64()*y.Float64())
 	}
-	return fromRat(new(big.Rat).Mul(x.rat(), y.rat()))
+	return ofFractions(plan.Mul, x, y, fromRat)
 }
 
 // Div returns x / y, never rounded unless one of them is a FLOAT. Zero y is ErrDivision.
@@ -56,7 +58,7 @@ func Div(x, y Number) (Number, error) {
 			return q, nil
 		}
 	}
-	return fromRat(new(big.Rat).Quo(x.rat(), y.rat()))
+	return ofFractions(plan.Div, x, y, fromRat)
 }
 
 // Neg returns −x.
@@ -83,6 +85,9 @@ func Abs(x Number) (Number, error) {
 
 // Sign returns −1, 0 or 1.
 func (x Number) Sign() int {
+	if x.approximate && x.n.abs().float() < negligible*x.d.abs().float() {
+		return 0
+	}
 	if x.form != binary {
 		return x.n.Sign()
 	}
@@ -98,6 +103,7 @@ func (x Number) Sign() int {
 // Round returns x rounded half away from zero to so many decimals, which may be negative: round(1250, −2)
 // is 1300. A FLOAT is rounded by its exact value and stays a FLOAT.
 func (x Number) Round(decimals int) (Number, error) {
+	x = x.trusted()
 	switch {
 	case x.form == binary:
 		return x.roundFloat(decimals), nil
@@ -110,6 +116,11 @@ func (x Number) Round(decimals int) (Number, error) {
 	}
 	if x.form == decimal {
 		return x.roundDecimal(decimals)
+	}
+	if decimals >= 0 {
+		if n, ok := mulDiv(x.n, pow10[decimals], x.d); ok {
+			return Decimal(n, uint8(decimals)), nil
+		}
 	}
 	return roundRat(x.rat(), decimals)
 }

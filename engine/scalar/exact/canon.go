@@ -8,24 +8,34 @@ import (
 
 // The forms of a canonical number.
 const (
-	canonDecimal  = 'd' // scale, 16 bytes
-	canonQuotient = 'q' // 16 bytes, 16 bytes
+	canonDecimal     = 'd' // scale, 16 bytes
+	canonQuotient    = 'q' // 16 bytes, 16 bytes
+	canonApproximate = 'a' // decimals, 16 bytes
 )
 
 // AppendCanonical appends bytes that are the same for equal numbers, whatever their forms, and differ for
 // others: a decimal without trailing zeros, or a reduced fraction. x must not be a FLOAT, whose bits do as
-// well. ReadCanonical reads them.
+// well. An approximate number keeps all its digits. ReadCanonical reads them.
 func (x Number) AppendCanonical(dst []byte) []byte {
-	if x.form == quotient {
+	if x.form == quotient && !x.approximate {
 		x = x.reduced()
 	}
 	if x.form == quotient {
-		return appendInt128(appendInt128(append(dst, canonQuotient), x.n), x.d)
+		return x.AppendFraction(dst)
 	}
 	if x = x.trim(0); x.n == (Int128{}) {
 		x.scale = 0
 	}
 	return appendInt128(append(dst, canonDecimal, x.scale), x.n)
+}
+
+// AppendFraction is AppendCanonical for a value that is no key. It does not reduce, which takes most of the time.
+func (x Number) AppendFraction(dst []byte) []byte {
+	if x.approximate {
+		return appendInt128(append(dst, canonApproximate, x.kept), x.n)
+	}
+	num, den := x.Fraction()
+	return appendInt128(appendInt128(append(dst, canonQuotient), num), den)
 }
 
 // reduced returns a quotient as a decimal if it is one that 128 bits hold, else reduced.
@@ -61,10 +71,13 @@ func (x Number) reduced64() (Number, bool) {
 
 // gcd returns the greatest common divisor; y is not 0.
 func gcd(x, y uint64) uint64 {
+	twos := bits.TrailingZeros64(x | y)
+	y >>= bits.TrailingZeros64(y)
 	for x != 0 {
-		x, y = y%x, x
+		x >>= bits.TrailingZeros64(x)
+		x, y = max(x, y)-min(x, y), min(x, y)
 	}
-	return y
+	return y << twos
 }
 
 func (x Number) reducedBig() Number {
@@ -94,6 +107,8 @@ func ReadCanonical(b []byte) (Number, []byte, error) {
 	switch {
 	case len(b) >= 18 && b[0] == canonDecimal && b[1] <= MaxScale:
 		return Decimal(int128At(b[2:]), b[1]), b[18:], nil
+	case len(b) >= 18 && b[0] == canonApproximate && b[1] <= keptDecimals:
+		return newApproximate(int128At(b[2:]), b[1]), b[18:], nil
 	case len(b) >= 33 && b[0] == canonQuotient && int128At(b[17:]).Sign() > 0:
 		return newQuotient(int128At(b[1:]), int128At(b[17:])), b[33:], nil
 	}

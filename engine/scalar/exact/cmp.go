@@ -6,13 +6,17 @@ import (
 )
 
 // Cmp returns −1, 0 or 1 as x is less than, equal to or greater than y by exact value, whatever their
-// forms: a DECIMAL 0.1 is less than the FLOAT 0.1, which is 0.1000000000000000055….
+// forms: a DECIMAL 0.1 is less than the FLOAT 0.1, which is 0.1000000000000000055…. An approximate number equals all
+// exact and approximate ones that differ from it only after 18 decimals.
 func Cmp(x, y Number) int {
 	if x.form == binary || y.form == binary {
 		return cmpFloat(x, y)
 	}
 	if x.form == decimal && y.form == decimal && x.scale == y.scale {
 		return x.n.Cmp(y.n)
+	}
+	if (x.approximate || y.approximate) && areClose(x, y) {
+		return 0
 	}
 	if s, t := x.n.Sign(), y.n.Sign(); s != t || s == 0 {
 		return cmp.Compare(s, t)

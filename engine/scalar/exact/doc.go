@@ -4,7 +4,8 @@
 // INT and DECIMAL add, subtract and multiply exactly in 128 bits, a division gives a quotient that is
 // kept as a pair of 128-bit integers, and whatever does not fit is ErrOverflow: there is no wrapping and
 // no silent loss. FLOAT with anything is FLOAT, by IEEE 754; comparisons are by exact value whatever the
-// two sides are. The package does not know nulls, dates or durations (package scalar does).
+// two sides are. Only Calculate and QuotientSum round, and they mark such a result as approximate (approximate.go).
+// The package does not know nulls, dates or durations (package scalar does).
 package exact
 
 import "errors"

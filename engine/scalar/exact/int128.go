@@ -202,8 +202,10 @@ func (a uint128) mulWide(b uint128) [4]uint64 {
 // quoRem divides by b ≠ 0.
 func (a uint128) quoRem(b uint128) (q, r uint128) {
 	if b.hi == 0 {
-		q.hi = a.hi / b.lo
-		q.lo, r.lo = bits.Div64(a.hi%b.lo, a.lo, b.lo)
+		if a.hi >= b.lo {
+			q.hi, a.hi = a.hi/b.lo, a.hi%b.lo
+		}
+		q.lo, r.lo = bits.Div64(a.hi, a.lo, b.lo)
 		return q, r
 	}
 	// The quotient has at most 64 bits. Estimate it from the leading 64 bits of b; the estimate is at

@@ -27,6 +27,9 @@ type Number struct {
 	f     float64
 	scale uint8
 	form  form
+	// approximate marks a quotient that was rounded. Its denominator is 10^kept.
+	approximate bool
+	kept        uint8
 }
 
 // FromInt returns the integer v.
@@ -109,12 +112,6 @@ func (x Number) Unscaled(scale uint8) (int64, error) {
 	if x.form == decimal && x.scale == scale {
 		return int64Of(x.n)
 	}
-	if x.form == quotient && scale <= MaxScale { // without math/big, where 128 bits suffice
-		if n, ok := x.n.Mul(pow10[scale]); ok {
-			rounded, _ := n.QuoRound(x.d)
-			return int64Of(rounded)
-		}
-	}
 	y, err := x.decimal(int(scale))
 	if err != nil {
 		return 0, err
@@ -183,17 +180,11 @@ func (x Number) Float64() float64 {
 	if x.form == binary {
 		return x.f
 	}
-	// A quotient of two integers that a float64 holds exactly is rounded once by the division.
-	n, d := x.n.abs(), x.den()
-	if n.hi == 0 && d.hi == 0 && n.lo <= 1<<53 && d.lo <= 1<<53 {
-		f := float64(n.lo) / float64(d.lo)
-		if x.n.Hi < 0 {
-			f = -f
-		}
-		return f
+	sign := x.Sign()
+	if sign == 0 {
+		return 0
 	}
-	f, _ := x.rat().Float64()
-	return f
+	return float64(sign) * nearestFloat(x.n.abs(), x.den())
 }
 
 // den returns the denominator of a decimal or quotient.

@@ -10,7 +10,7 @@ func (x Number) Rat() *big.Rat {
 	if x.Float() {
 		return new(big.Rat).SetFloat64(x.f)
 	}
-	return x.rat()
+	return x.trusted().rat()
 }
 
 // FromRat returns a fraction as a quotient, or with asFloat as the nearest FLOAT. It is ErrOverflow if that does not hold it.

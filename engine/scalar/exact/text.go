@@ -151,7 +151,7 @@ func ParseFloat[T string | []byte](text T) (float64, error) {
 }
 
 // String returns the number as text: a decimal with all its decimals, a FLOAT as the shortest text that
-// reads back as itself, a quotient as n/d.
+// reads back as itself, a quotient as n/d in lowest terms.
 func (x Number) String() string { return string(x.Append(nil)) }
 
 // Append appends String to dst.
@@ -160,9 +160,7 @@ func (x Number) Append(dst []byte) []byte {
 	case binary:
 		return AppendFloat(dst, x.f)
 	case quotient:
-		dst = x.n.appendDigits(dst, 0)
-		dst = append(dst, '/')
-		return x.d.appendDigits(dst, 0)
+		return append(dst, x.Rat().RatString()...)
 	}
 	return x.n.appendDigits(dst, int(x.scale))
 }

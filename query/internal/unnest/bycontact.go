@@ -101,6 +101,7 @@ func (t *byContact) ofEvents(out *ast.Aggregate, arg, only ast.Expr) {
 		out.Sel, out.Prop = t.selector(only), n.Parts
 		return
 	}
+	out.Fn.At = out.At // see WasOverRows
 	mentions := false
 	out.Arg = ast.RewriteOwn(arg, func(x ast.Expr) ast.Expr {
 		n, ok := x.(*ast.Name)

@@ -3,6 +3,7 @@ package describe
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -193,6 +194,7 @@ func (e *explainer) order() string {
 		}
 		by = append(by, e.q.Items[o.Item].Name+dir)
 	}
+	by = slices.Compact(by) // a quotient has two keys
 	if e.q.Limit < 0 {
 		return "sort by " + strings.Join(by, ", ")
 	}

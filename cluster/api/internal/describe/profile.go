@@ -12,6 +12,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/apache/arrow/go/v17/arrow/decimal128"
 
+	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/scalar"
@@ -346,7 +347,8 @@ func (p *profiler) average(ctx context.Context, col *profiled) error {
 		t = plan.Type{Type: schema.Type{Kind: schema.KindDecimal, Scale: uint8(min(int(col.typ.Scale)+6, schema.MaxScale))}, Quotient: true}
 	}
 	q := p.base(col)
-	q.Totals = []plan.Total{{Fn: plan.TotalAvg, X: col.x, T: t}}
+	mayRound := col.x.Type().IsFraction() && p.Node.Catalog().ClusterVersion() >= catalog.VersionOfQuotients
+	q.Totals = []plan.Total{{Fn: plan.TotalAvg, X: col.x, T: t, MayRound: mayRound}}
 	q.Items = []plan.Item{{X: &plan.TotalRef{T: t}}}
 	q.Visible = 1
 	return p.query(ctx, q, func(rec arrow.Record) error {

@@ -253,7 +253,7 @@ func (t *times) attr(name string, sch *schema.Schema) {
 // call notes the functions whose result changes with the day or the hour.
 func (t *times) call(x *ast.Call) {
 	switch x.Fn.Name {
-	case "today", "years_since", "anniversary", "ANNIVERSARY", "date_trunc", "day", "month", "year", "weekday":
+	case "today", "years_since", "age", "anniversary", "ANNIVERSARY", "date_trunc", "day", "month", "year", "weekday":
 		t.days = true
 	case "hour", "local_hour":
 		t.days = true

@@ -1,4 +1,5 @@
 import { parseAnswer, type Answer } from './answer';
+import type { Dialect } from './dialect';
 import { errorOf, unreachable } from './error';
 import { parseExact, stringifyExact, type Exact } from './exact';
 import type { Checked, Completions, Schema, Warning } from './types';
@@ -24,11 +25,17 @@ export class Client {
     readonly send: Send,
     readonly base: string,
     private readonly onWarnings?: (warnings: Warning[]) => void,
+    readonly dialect: Dialect = 'muster',
   ) {}
 
   /** Returns a client that reports the warnings of its statements to this listener alone. */
   reportingTo(onWarnings: (warnings: Warning[]) => void): Client {
-    return new Client(this.send, this.base, onWarnings);
+    return new Client(this.send, this.base, onWarnings, this.dialect);
+  }
+
+  /** Returns a client whose statements are in a dialect. */
+  inDialect(dialect: Dialect): Client {
+    return new Client(this.send, this.base, this.onWarnings, dialect);
   }
 
   /** Returns an answer with a status of 2xx, whose body is not read yet. */
@@ -53,7 +60,7 @@ export class Client {
   }
 
   async query(statement: string, { params, signal }: QueryOptions = {}): Promise<Answer> {
-    const path = this.inBase('/v1/query', { dialect: 'muster' });
+    const path = this.inBase('/v1/query', { dialect: this.dialect });
     const answer = parseAnswer(statement, await this.text(path, posting({ statement, params }, signal)));
     if (answer.warnings.length > 0) this.onWarnings?.(answer.warnings);
     return answer;
@@ -62,7 +69,7 @@ export class Client {
   /** Runs a statement and returns its answer unread, in a format such as csv, or ndjson for a WATCH. */
   stream(statement: string, format: string, { params, signal, excel, decimalComma }: QueryOptions = {}): Promise<Response> {
     const sheet = excel && { excel: 'true', decimal: decimalComma ? ',' : '.', sets: ';' };
-    const path = this.inBase('/v1/query', { format, dialect: 'muster', ...sheet });
+    const path = this.inBase('/v1/query', { format, dialect: this.dialect, ...sheet });
     return this.request(path, posting({ statement, params }, signal));
   }
 
@@ -72,7 +79,7 @@ export class Client {
   }
 
   check(statement: string, signal?: AbortSignal): Promise<Checked> {
-    return this.post(this.inBase('/v1/check'), { statement }, signal);
+    return this.post(this.inBase('/v1/check', { dialect: this.dialect }), { statement }, signal);
   }
 
   /** Checks a condition alone. The forms and the ranges of the answer are those of the condition. */

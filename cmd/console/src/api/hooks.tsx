@@ -1,6 +1,7 @@
 import { createContext, useCallback, useContext, useEffect, useMemo, useRef, useState, type ReactNode } from 'react';
 import type { Answer } from './answer';
 import type { Client, Params } from './client';
+import type { Dialect } from './dialect';
 import { asRequestError, type RequestError } from './error';
 import { stringifyExact } from './exact';
 import type { Schema, Warning } from './types';
@@ -39,6 +40,14 @@ export function ClientProvider({ client, children }: { client: Client; children:
       <SchemaProvider>{children}</SchemaProvider>
     </ConnectionContext>
   );
+}
+
+/** Gives the hooks below it a client in a dialect. */
+export function InDialect({ dialect, children }: { dialect: Dialect; children: ReactNode }) {
+  const outer = provided(useContext(ConnectionContext));
+  const client = useMemo(() => outer.client.inDialect(dialect), [outer.client, dialect]);
+  const connection = useMemo(() => ({ ...outer, client }), [outer, client]);
+  return <ConnectionContext value={connection}>{children}</ConnectionContext>;
 }
 
 function SchemaProvider({ children }: { children: ReactNode }) {

@@ -2,6 +2,7 @@ export * from './access';
 export * from './answer';
 export * from './change';
 export * from './client';
+export * from './dialect';
 export * from './error';
 export * from './exact';
 export * from './hooks';

@@ -4,6 +4,7 @@ export * from './contacts';
 export * from './ContactsLink';
 export * from './Dialog';
 export * from './download';
+export * from './DurationNote';
 export * from './fields';
 export * from './FirstSteps';
 export * from './format';

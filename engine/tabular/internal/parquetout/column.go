@@ -11,9 +11,13 @@ import (
 )
 
 // column is a column chunk of the current row group. It starts dictionary-encoded, and may fall back to PLAIN.
+//
+// The format allows any mixture of the two, but fastparquet silently reads nulls from texts that have both in one file, and from plain
+// lists of texts. So the first page of texts settles their encoding.
 type column struct {
 	*layout
 	compressing *tasks
+	settled     settledEncoding // outlasts the row group
 
 	dictionary *dictionary // nil once values are plain
 	open       *draft      // nil between pages
@@ -23,13 +27,36 @@ type column struct {
 	valueBytes    int // if all were plain
 }
 
+// settledEncoding is that of all further pages of a column.
+type settledEncoding uint8
+
+const (
+	unsettled settledEncoding = iota
+	alwaysPlain
+	alwaysCoded // only groupBytes then bounds a dictionary
+)
+
 func newColumn(l *layout, compressing *tasks) column {
-	return column{layout: l, compressing: compressing}
+	c := column{layout: l, compressing: compressing}
+	switch {
+	case l.physical == parquet.Types.Boolean:
+		c.settled = alwaysPlain
+	case l.isList && c.hasTexts():
+		c.settled = alwaysCoded
+	}
+	return c
 }
+
+// next returns the column's chunk in the next row group.
+func (c *column) next() column {
+	return column{layout: c.layout, compressing: c.compressing, settled: c.settled}
+}
+
+func (c *column) hasTexts() bool { return c.physical == parquet.Types.ByteArray }
 
 // add adds some rows of an array.
 func (c *column) add(a arrow.Array, from, to int) {
-	if c.levels == 0 && c.physical != parquet.Types.Boolean {
+	if c.levels == 0 && c.settled != alwaysPlain {
 		c.dictionary = newDictionary()
 	}
 	s := strides.Get().(*stride)
@@ -55,7 +82,10 @@ func (c *column) addStride(s *stride) {
 		d.plain = s.appendPlain(d.plain, c.layout)
 	} else {
 		d.codes = c.dictionary.appendCodes(d.codes, s.values, c.layout)
-		if c.dictionary.overflows() {
+		if c.settled == unsettled && c.dictionary.overflows() {
+			if c.hasTexts() {
+				c.settled = alwaysPlain
+			}
 			c.endDictionary()
 		}
 	}
@@ -64,10 +94,11 @@ func (c *column) addStride(s *stride) {
 	}
 }
 
-// endDictionary has all further values stored plain. Those so far become plain too, if that is smaller and no page has their codes.
+// endDictionary has all further values stored plain. Those so far become plain too, if that is settled, or if it is smaller and no
+// page has their codes.
 func (c *column) endDictionary() {
 	d := c.dictionary
-	if len(c.pages) == 0 && !d.pays(c.valueBytes) {
+	if c.settled == alwaysPlain || c.settled == unsettled && len(c.pages) == 0 && !d.pays(c.valueBytes) {
 		c.open.plain = d.valuesOf(c.open.codes).appendPlain(c.open.plain, c.layout)
 		dictionaries.Put(d)
 	} else {
@@ -91,9 +122,14 @@ func (c *column) endPage() {
 	}
 	c.open = nil
 	p := &page{encoding: parquet.Encodings.Plain, count: len(d.definition)}
+	used := alwaysPlain
 	if c.dictionary != nil {
+		used = alwaysCoded
 		p.encoding = parquet.Encodings.RLEDict
 		d.codeBits = c.dictionary.codeBits()
+	}
+	if c.hasTexts() {
+		c.settled = used
 	}
 	c.pages = append(c.pages, p)
 	c.compressing.start(d.isFull(), func() error {

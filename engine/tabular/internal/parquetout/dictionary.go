@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// dictionaryBytes is the size at which a dictionary is full. The rest of its column chunk is plain.
+	// dictionaryBytes is the size at which a dictionary is full. The rest of its column chunk is plain, unless it is alwaysCoded.
 	dictionaryBytes = 1 << 20
 	// sampleValues is how many values a dictionary sees before it is judged.
 	sampleValues = 4096

@@ -22,6 +22,8 @@ import (
 
 const (
 	magic = "PAR1"
+	// createdBy has the form that the format prescribes. Some readers ignore the statistics of a file with another.
+	createdBy = "muster version 0.1.0"
 
 	// A row group is held in memory until it is whole. It ends at so many rows, or once its values have so many bytes.
 	groupRows  = 1 << 20
@@ -63,7 +65,7 @@ func NewWriter(to io.Writer, s *arrow.Schema, notes metadata.KeyValueMetadata) (
 	if err != nil {
 		return nil, err
 	}
-	props := parquet.NewWriterProperties(parquet.WithCompression(compress.Codecs.Zstd), parquet.WithCreatedBy("muster"))
+	props := parquet.NewWriterProperties(parquet.WithCompression(compress.Codecs.Zstd), parquet.WithCreatedBy(createdBy))
 	w := &Writer{out: output{w: to}, footer: metadata.NewFileMetadataBuilder(declared, props, notes)}
 	for i, f := range s.Fields() {
 		w.columns = append(w.columns, newColumn(newLayout(f, declared.Column(i)), &w.compressing))
@@ -142,7 +144,7 @@ func (w *Writer) writeGroup() error {
 			return err
 		}
 		uncompressed += size
-		w.columns[i] = newColumn(w.columns[i].layout, &w.compressing)
+		w.columns[i] = w.columns[i].next()
 	}
 	w.rows = 0
 	w.groups++

@@ -3,6 +3,7 @@ import { useAction, useClient } from '../../api';
 import {
   AnswerTable,
   Card,
+  DurationNote,
   ErrorNote,
   Loading,
   MenuButton,
@@ -56,6 +57,7 @@ function Rows({ answer }: { answer: Shown }) {
       <Tabs label="Form of the answer" tabs={views} value={view} onChange={setView}>
         {view === 'table' ? <AnswerTable label="Answer" answer={answer} /> : <Chart answer={answer} />}
       </Tabs>
+      <DurationNote columns={answer.columns} />
     </Card>
   );
 }

@@ -1,11 +1,16 @@
 import { useEffect, useRef, useState } from 'react';
-import { quoteName, useAccess, useClient, useSchema, type Schema } from '../../api';
-import { Button, Card, CopyButton, Notice, Page, href, navigate, useRoute, visibleLines } from '../../ui';
+import { InDialect, leadingSetting, quoteName, useAccess, useClient, useSchema, type Dialect, type Schema } from '../../api';
+import { Button, Card, CopyButton, Notice, Page, Select, href, navigate, useRoute, visibleLines } from '../../ui';
 import { Editor } from '../../ui/editor';
 import { Result } from './Result';
 import { mayHoldSecret, useHistory } from './history';
 import { useRun } from './run';
 import './query.css';
+
+const dialects = [
+  { id: 'muster', label: 'Muster’s dialect' },
+  { id: 'postgresql', label: 'PostgreSQL’s dialect' },
+] as const;
 
 function examples(schema: Schema | undefined): string[] {
   if (!schema) return ['SHOW BASES'];
@@ -34,7 +39,7 @@ function Statements({ statements, onPick }: { statements: string[]; onPick: (sta
 }
 
 /** Opens the statement of a link, and runs it if the server says that it changes nothing. Returns whether it waits for the user. */
-function useLinked(linked: string | null, open: (statement: string) => void, run: (statement: string) => void): boolean {
+function useLinked(linked: string | null, dialect: Dialect, open: (statement: string) => void, run: (statement: string) => void): boolean {
   const client = useClient();
   const [waiting, setWaiting] = useState<string>();
   const newest = useRef({ open, run });
@@ -50,23 +55,33 @@ function useLinked(linked: string | null, open: (statement: string) => void, run
       if (onlyReads) newest.current.run(linked);
       else setWaiting(linked);
     };
-    client.check(linked, abort.signal).then(
-      (checked) => decide(checked.ok && checked.read_only),
-      () => decide(false),
-    );
+    client
+      .inDialect(dialect)
+      .check(linked, abort.signal)
+      .then(
+        (checked) => decide(checked.ok && checked.read_only),
+        () => decide(false),
+      );
     return () => abort.abort();
-  }, [client, linked]);
+  }, [client, linked, dialect]);
   return waiting === linked;
 }
 
 function Workbench({ user }: { user: string }) {
   const { base } = useClient();
-  const linked = useRoute().params.get('q');
+  const { params } = useRoute();
+  const linked = params.get('q');
+  const linkedDialect = params.get('dialect') === 'postgresql' ? 'postgresql' : 'muster';
   const history = useHistory(user, base);
   const schema = useSchema().data;
   const [text, setText] = useState(linked ?? '');
-  const { run, start, cancel } = useRun();
-  const linkWaits = useLinked(linked, setText, (statement) => void start(statement));
+  const [dialect, setDialect] = useState<Dialect>(linkedDialect);
+  const { run, dialectOfRun, start, cancel } = useRun();
+  const openLinked = (statement: string) => {
+    setText(statement);
+    setDialect(linkedDialect);
+  };
+  const linkWaits = useLinked(linked, linkedDialect, openLinked, (statement) => void start(statement, linkedDialect));
   const isRunning = run?.state === 'running';
   const isEmpty = text.trim() === '';
 
@@ -74,33 +89,38 @@ function Workbench({ user }: { user: string }) {
     if (statement.trim() === '' || isRunning) return;
     history.add(statement);
     if (linked !== null) navigate(href(['query']), { replace: true });
-    void start(statement);
+    const chosen = leadingSetting(statement) ?? { dialect, rest: statement };
+    setDialect(chosen.dialect);
+    if (chosen.rest !== '') void start(chosen.rest, chosen.dialect);
   };
-  const link = new URL(href(['query'], { q: text }), location.href).href;
+  const link = new URL(href(['query'], dialect === 'muster' ? { q: text } : { q: text, dialect }), location.href).href;
 
   return (
     <Page
       title="Query"
-      description="Ask in Muster’s own language."
+      description="Ask in Muster’s own language, or in PostgreSQL’s dialect."
       actions={!isEmpty && !mayHoldSecret(text) && <CopyButton text={link} label="Copy link" />}
     >
       <div className="query">
         <Card>
-          <Editor
-            kind="statement"
-            label="Statement"
-            lines={7}
-            placeholder="Write one statement. Ctrl+Space shows what can follow."
-            value={text}
-            onChange={setText}
-            onRun={runText}
-          />
+          <InDialect dialect={dialect}>
+            <Editor
+              kind="statement"
+              label="Statement"
+              lines={7}
+              placeholder="Write one statement. Ctrl+Space shows what can follow."
+              value={text}
+              onChange={setText}
+              onRun={runText}
+            />
+          </InDialect>
           {linkWaits && <Notice tone="warning">This statement came with a link and has not run. It may change data: read it first.</Notice>}
           <div className="row">
             <Button variant="primary" onPress={() => runText(text)} isPending={isRunning} isDisabled={isEmpty}>
               Run
             </Button>
             {isRunning ? <Button onPress={cancel}>Cancel</Button> : <span className="muted small">Ctrl+Enter</span>}
+            <Select label="Dialect" hideLabel options={dialects} value={dialect} onChange={setDialect} />
           </div>
         </Card>
         {history.entries.length === 0 ? (
@@ -120,7 +140,7 @@ function Workbench({ user }: { user: string }) {
           </Card>
         )}
       </div>
-      {run && <Result run={run} />}
+      <InDialect dialect={dialectOfRun}>{run && <Result run={run} />}</InDialect>
     </Page>
   );
 }

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { leadingSetting } from '../../api';
 import { mayHoldSecret } from './history';
 import { closeAfterLastRow, readAnswer } from './read';
 
@@ -36,4 +37,12 @@ test('statements with secrets are told from others', () => {
   ];
   expect(secret.filter((statement) => !mayHoldSecret(statement))).toEqual([]);
   expect(["COUNT source = 'ads' AND postcode = '1'", 'SHOW USERS', 'PAUSE TRIGGER t'].filter(mayHoldSecret)).toEqual([]);
+});
+
+test('a text may begin by setting the dialect', () => {
+  expect(leadingSetting("SET muster.dialect = 'postgresql';\nSELECT 1")).toEqual({ dialect: 'postgresql', rest: 'SELECT 1' });
+  expect(leadingSetting('set muster.dialect to PostgreSQL')).toEqual({ dialect: 'postgresql', rest: '' });
+  expect(leadingSetting('RESET muster.dialect; ')).toEqual({ dialect: 'muster', rest: '' });
+  expect(leadingSetting("SET muster.dialect = 'mysql'")).toBeUndefined();
+  expect(leadingSetting("SELECT 'RESET muster.dialect;'")).toBeUndefined();
 });

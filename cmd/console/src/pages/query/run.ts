@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from 'react';
-import { asRequestError, useClient, useRefresh, type RequestError } from '../../api';
+import { asRequestError, useClient, useRefresh, type Dialect, type RequestError } from '../../api';
 import { readAnswer, type Shown } from './read';
 
 export interface Run {
@@ -14,15 +14,17 @@ export function useRun() {
   const client = useClient();
   const refresh = useRefresh();
   const [run, setRun] = useState<Run>();
+  const [dialectOfRun, setDialectOfRun] = useState<Dialect>('muster');
   const running = useRef<AbortController>(null);
   useEffect(() => () => running.current?.abort(), []);
 
-  const start = async (statement: string) => {
+  const start = async (statement: string, dialect: Dialect) => {
     if (running.current) return;
     const { signal } = (running.current = new AbortController());
     setRun({ state: 'running' });
+    setDialectOfRun(dialect);
     try {
-      const response = await client.stream(statement, 'json', { signal });
+      const response = await client.inDialect(dialect).stream(statement, 'json', { signal });
       const answer = await readAnswer(statement, response, (soFar) => setRun({ state: 'running', answer: soFar }));
       setRun({ state: 'done', answer });
       if (answer.message !== undefined) refresh();
@@ -33,5 +35,5 @@ export function useRun() {
       running.current = null;
     }
   };
-  return { run, start, cancel: () => running.current?.abort() };
+  return { run, dialectOfRun, start, cancel: () => running.current?.abort() };
 }

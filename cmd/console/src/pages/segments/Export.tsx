@@ -6,6 +6,7 @@ import {
   Button,
   Checkbox,
   CodeOnly,
+  DurationNote,
   FormDialog,
   Loaded,
   Notice,
@@ -35,9 +36,8 @@ export function Export({ name, where, onClose }: { name: string; where: string; 
   const names = useNames();
   const mayExport = useAccess().can('export');
   const attributes = useReadableAttributes();
-  const masked = (useSchema().data?.attributes ?? [])
-    .map((attribute) => attribute.name)
-    .filter((attribute) => !attributes.includes(attribute));
+  const all = useSchema().data?.attributes ?? [];
+  const masked = all.map((attribute) => attribute.name).filter((attribute) => !attributes.includes(attribute));
   const [omitted, setOmitted] = useState<string[]>([]);
   const [format, setFormat] = useState<Format>('sheet');
   const count = useRemote(where, (client, signal) => countOf(client, where, signal));
@@ -101,6 +101,7 @@ export function Export({ name, where, onClose }: { name: string; where: string; 
           </Checkbox>
         ))}
       </div>
+      <DurationNote columns={all.filter(({ name }) => attributes.includes(name) && !omitted.includes(name))} />
       <p className="muted small">For a column such as the number of orders, first make a computed attribute under Data.</p>
       {masked.length > 0 && (
         <p className="muted small">

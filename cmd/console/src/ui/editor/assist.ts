@@ -1,7 +1,7 @@
 // What the server says about the text in an editor: what can stand at the cursor, and what is wrong.
 import type { CompletionContext, CompletionResult } from '@codemirror/autocomplete';
 import type { Diagnostic } from '@codemirror/lint';
-import type { Checked, Client, Problem, Warning } from '../../api';
+import { leadingSetting, type Checked, type Client, type Problem, type Warning } from '../../api';
 import { sentence, visible } from '../format';
 import { byteLength, indexOfByte } from './offsets';
 
@@ -27,7 +27,7 @@ export function diagnosticsOf(text: string, { error, warnings }: Pick<Checked, '
 
 /** Checks a text without running it. If the server cannot be asked there is nothing to say: running it will tell. */
 export async function diagnose(client: Client, text: string, kind: TextKind): Promise<Diagnostic[]> {
-  if (text.trim() === '') return [];
+  if (text.trim() === '' || (kind === 'statement' && leadingSetting(text))) return [];
   const checked = await (kind === 'condition' ? client.checkCondition(text) : client.check(text)).catch(() => null);
   return checked ? diagnosticsOf(text, checked) : [];
 }

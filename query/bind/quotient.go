@@ -1,0 +1,77 @@
+package bind
+
+import (
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/typing"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// A quotient is rounded to its type's decimals only where it is printed or stored (rule 4.9). Nodes before data format 17 also rounded
+// what an aggregate takes, and this file keeps their plans for as long as such a node or its log may evaluate them.
+
+// olderQuotients is implemented by Tables, for the reason that OlderRules is.
+type olderQuotients interface {
+	// RoundsAddends says that aggregates take quotients as they are printed, and that a fraction beyond 128 bits overflows. The binder
+	// asks only where a quotient is aggregated or calculated with.
+	RoundsAddends() bool
+}
+
+func roundsAddends(b *binder) bool {
+	rules, ok := b.tables.(olderQuotients)
+	return ok && rules.RoundsAddends()
+}
+
+// addend returns what a sum or an average takes of a value.
+func addend(b *binder, x plan.Expr) plan.Expr {
+	switch t := x.Type(); {
+	case !t.Quotient, t.IsFraction() && !roundsAddends(b):
+		return x
+	case t.IsFraction() && b.postgres():
+		return b.typed(asFloat(x), plan.SQLNumeric)
+	}
+	return typing.Rounded(x)
+}
+
+// sampleValue returns what a deviation, a variance or a correlation takes of a value. These are FLOATs, and take a quotient as one.
+func sampleValue(b *binder, x plan.Expr) plan.Expr {
+	x = addend(b, x)
+	if x.Type().IsFraction() {
+		return asFloat(x)
+	}
+	return x
+}
+
+// totalled returns a total with what it takes of its argument, and with its type.
+func totalled(b *binder, x *ast.Aggregate, arg ast.Expr, t plan.Total) (_ plan.Total, err error) {
+	t.T, err = typing.Total(x, arg, t)
+	switch {
+	case t.Fn == plan.TotalSum, t.Fn == plan.TotalAvg:
+		t.X = addend(b, t.X)
+		t.MayRound = t.X.Type().IsFraction()
+		if of := t.X.Type(); t.Fn == plan.TotalSum || of.Kind == schema.KindFloat {
+			t.T = typing.Aggregated(of)
+		}
+	case t.Fn == plan.TotalMedian && t.Percent == 0:
+		t.X = sampleValue(b, t.X)
+	}
+	return t, err
+}
+
+// valueOfEvent returns what a contact's aggregate takes of a value of each event.
+func valueOfEvent(b *binder, x plan.Expr) plan.Expr {
+	if t := x.Type(); t.Quotient && t.Scale <= schema.MaxScale {
+		return addend(b, x)
+	}
+	return roundedToStorable(x)
+}
+
+// totalledInEventGroup is totalled for the events of a PER or a BY. The type is that of a contact's aggregate.
+func totalledInEventGroup(b *binder, x *ast.Aggregate, arg ast.Expr, t plan.Total) (_ plan.Total, err error) {
+	t.X = valueOfEvent(b, t.X)
+	ofType := t
+	ofType.X = &plan.Const{T: typing.Aggregated(t.X.Type())}
+	t.T, err = typing.Total(x, arg, ofType)
+	t.T.Quotient = t.T.Quotient || t.Fn == plan.TotalAvg && t.T.Kind == schema.KindDuration
+	return t, err
+}
