@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -62,12 +61,9 @@ func (p *provider) recipients(path string) []string {
 	return slices.Sorted(maps.Values(p.taken[path]))
 }
 
-// TestDocsPlatform runs run-a-platform.md under a clock that <!-- later: 25h --> moves on, and checks what the providers get.
-func TestDocsPlatform(t *testing.T) {
-	testseed.SkipIfQuick(t)
-	if _, err := exec.LookPath("python3"); err != nil {
-		t.Skip("SKIPPED: there is no python3 here to run the page with")
-	}
+// usePythonClient lets the programs of a page import the client of this tree.
+func usePythonClient(t *testing.T) {
+	needPrograms(t, "python3")
 	library, err := filepath.Abs("../../cluster/client/python")
 	if err != nil {
 		t.Fatal(err)
@@ -75,6 +71,12 @@ func TestDocsPlatform(t *testing.T) {
 	t.Setenv("PYTHONPATH", library)
 	t.Setenv("PYTHONDONTWRITEBYTECODE", "1")
 	t.Setenv("no_proxy", "*")
+}
+
+// TestDocsPlatform runs run-a-platform.md under a clock that <!-- later: 25h --> moves on, and checks what the providers get.
+func TestDocsPlatform(t *testing.T) {
+	testseed.SkipIfQuick(t)
+	usePythonClient(t)
 	providers := &provider{taken: map[string]map[string]string{"/mail/send": {}, "/sms/send": {}}}
 	receiver := fixture.NewReceiver(t, providers.ServeHTTP)
 	var ahead atomic.Int64
