@@ -231,7 +231,11 @@ func (c *call) psql() error {
 }
 
 func (c *call) request() error {
-	status, body, err := c.send(c.words[0], c.words[1], c.options["token"], http.Header{})
+	header := http.Header{}
+	if key := c.options["key"]; key != "" {
+		header.Set("Idempotency-Key", key)
+	}
+	status, body, err := c.send(c.words[0], c.words[1], c.options["token"], header)
 	if err == nil {
 		c.println(status, body)
 	}

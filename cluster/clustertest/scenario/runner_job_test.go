@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"regexp"
+	"slices"
 	"sync"
 	"time"
 
@@ -35,9 +36,9 @@ func (c *call) startJob() string {
 	arrive := sync.OnceFunc(func() { close(reached) })
 	switch pattern {
 	case "":
-	case "write":
+	case "write", "delete":
 		observer := consent.Observer{Node: c.servers.cluster.Node(c.nodeIndex())}
-		node.ObserveWrites(observer.Node, holdingObserver{observer, arrive, j})
+		node.ObserveWrites(observer.Node, holdingObserver{observer, arrive, j, pattern == "delete"})
 	default:
 		c.transport = &holdingTransport{c.transport, regexp.MustCompile(pattern), arrive, j}
 	}
@@ -71,11 +72,15 @@ func (c *call) finish() error {
 // holdingObserver stops the next write of a node, after its statement has read and before any shard has it.
 type holdingObserver struct {
 	consent.Observer
-	arrive func() // reports that the write waits
-	job    *job
+	arrive       func() // reports that the write waits
+	job          *job
+	onlyDeletion bool // other writes pass
 }
 
 func (o holdingObserver) BeforeWrite(ctx context.Context, sch *schema.Schema, parts []change.Part, isLoad bool) (func() error, error) {
+	if o.onlyDeletion && !slices.ContainsFunc(parts, isDeletion) {
+		return o.Observer.BeforeWrite(ctx, sch, parts, isLoad)
+	}
 	node.ObserveWrites(o.Node, o.Observer)
 	o.arrive()
 	select {
@@ -84,6 +89,11 @@ func (o holdingObserver) BeforeWrite(ctx context.Context, sch *schema.Schema, pa
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
+}
+
+func isDeletion(part change.Part) bool {
+	deletion, ok := part.(*change.Delete)
+	return ok && (deletion.Precondition == nil || !deletion.Precondition.OnlyChecks)
 }
 
 // holdingTransport is a slow uplink: the body of a request whose URL matches waits until its job is released.

@@ -105,7 +105,7 @@ var commands = map[string]command{
 	"sql":      {run: (*call).sql, options: clientOptions + "show columns"},
 	"cut":      {run: (*call).cutOff, options: "node base"},
 	"psql":     {run: (*call).psql, options: "node base job"},
-	"http":     {run: (*call).request, words: 2, options: clientOptions + "type"},
+	"http":     {run: (*call).request, words: 2, options: clientOptions + "type key"},
 	"webhook":  {run: (*call).webhook, words: 1, options: clientOptions + "topic at path"},
 	"file":     {run: (*call).writeFile, words: 1},
 	"pipe":     {run: (*call).writePipe, words: 1},
