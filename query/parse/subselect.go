@@ -160,6 +160,9 @@ func (p *parser) oneSelect(f *form) (*ast.Select, error) {
 		p.back(start)
 		return nil, f.explain(err, p)
 	}
+	if p.postgres() {
+		q = withDistinctKeywords(q)
+	}
 	return q, nil
 }
 
