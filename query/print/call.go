@@ -22,6 +22,9 @@ func (p *printer) call(x *ast.Call) {
 		p.expr(x.Args[1], levelSum)
 		p.WriteByte(']')
 		return
+	case x.Fn.Name == ast.MakeInterval && len(x.Args) == len(ast.IntervalArguments) && slices.ContainsFunc(x.Args, isNotZero):
+		p.madeInterval(x)
+		return
 	case x.Fn.Name != ast.RowConstructor:
 		p.WriteString(x.Fn.Name)
 	}
@@ -96,4 +99,22 @@ func isRowOfNames(x ast.Expr) bool {
 		n, isName := arg.(*ast.Name)
 		return !isName || len(n.Parts) > 1
 	})
+}
+
+// madeInterval writes the arguments of make_interval by name, and leaves out the zeros.
+func (p *printer) madeInterval(x *ast.Call) {
+	before := x.Fn.Name + "("
+	for i, n := range x.Args {
+		if isNotZero(n) {
+			p.WriteString(before + ast.IntervalArguments[i] + " => ")
+			p.expr(n, levelSum)
+			before = ", "
+		}
+	}
+	p.WriteByte(')')
+}
+
+func isNotZero(x ast.Expr) bool {
+	l, ok := x.(*ast.Literal)
+	return !ok || l.Kind != ast.LitInt || l.Text != "0"
 }
