@@ -87,7 +87,7 @@ func (s *Session) check(ctx context.Context, req Request, t *parsed, isCondition
 	c := Checked{Err: s.userError(ctx, req, err), Stmt: stmt, Flat: stmt, Dialect: t.dialect}
 	// Only a statement that passed the access checks is linted, since warnings name parts of the schema.
 	if c.Err == nil {
-		c.Warnings = slices.Concat(x.inDialect(x.lint(t)), x.foreseen)
+		c.Warnings = slices.Concat(x.inDialect(x.lint(t)), x.unverified, x.foreseen)
 		if t.dialect == ast.Muster {
 			c.Stmt = withStoredCondition(x, stmt)
 		}
@@ -109,9 +109,9 @@ func canonicalText(x *execution, c Checked, isCondition bool) string {
 	case c.Err != nil || !exists || !isCount || count.Where == nil || count.AsOf != nil:
 		return x.req.Text
 	}
-	form, ok := bind.Portable(count.Where, sch, x.bindOptions(sch))
+	form, _ := bind.Portable(count.Where, nil, sch, x.bindOptions(sch))
 	switch {
-	case !ok:
+	case !form.InBoth:
 		return x.req.Text
 	case isCondition:
 		return form.Text
@@ -293,7 +293,7 @@ func (x *execution) lint(t *parsed) (found lint.Found) {
 // lintAndWarn finds the statement's warnings, and sends them before the answer begins.
 func (x *execution) lintAndWarn(ctx context.Context, t *parsed) {
 	found := x.lint(t)
-	x.warnings = x.inDialect(found)
+	x.warnings = append(slices.Clip(x.inDialect(found)), x.unverified...)
 	// These are looked up later, and only if the result is empty.
 	x.equals = found.Equals
 	if len(found.Ordered) > 0 {

@@ -343,11 +343,12 @@ type execution struct {
 	clockCheck node.ClockCheck
 	timeLimit  *time.Timer // cancels the statement
 
-	written  change.Result    // what the statement did to contacts, events and objects
-	widened  []string         // notices about widened column types
-	told     protocol.Effects // the numbers in the message
-	warnings []diag.Warning
-	foreseen []diag.Warning // those that a statement would get, found while it is only checked
-	zero     bool           // the answer is a COUNT of 0
-	equals   []lint.Equal   // the texts that the statement compares with, which are looked up if it finds nothing
+	written    change.Result    // what the statement did to contacts, events and objects
+	widened    []string         // notices about widened column types
+	told       protocol.Effects // the numbers in the message
+	warnings   []diag.Warning
+	unverified []diag.Warning // of the conditions that may be saved with another meaning; see settleMeaning
+	foreseen   []diag.Warning // those that a statement would get, found while it is only checked
+	zero       bool           // the answer is a COUNT of 0
+	equals     []lint.Equal   // the texts that the statement compares with, which are looked up if it finds nothing
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
@@ -15,7 +16,8 @@ import (
 )
 
 // Definitions and sends always have Muster's meaning and the base's time zone. A caller in the dialect postgresql counts an audience with
-// one text and then sends to it with the same, so where the two would choose different contacts, the condition is converted or refused.
+// one text and then sends to it with the same, so where the two would choose different contacts, the condition is converted. If that fails, a
+// known difference refuses the statement, and any other difference of the plans gives a warning.
 
 // settleMeaning gives the execution of such a statement a tree with one meaning, or returns its refusal.
 func (x *execution) settleMeaning() error {
@@ -30,6 +32,11 @@ func (x *execution) settleMeaning() error {
 	found := x.differencesOf(t, sch)
 	if forms := portableForms(x, sch, found); len(forms) > 0 {
 		x.tree = &parsed{stmt: ast.Rewrite(t.stmt, func(root ast.Expr) ast.Expr { return forms[root] }), trees: t.trees, converted: true}
+		// A rewrite may have used a parameter up, whose value would then be refused as a stray one.
+		if err := bind.CheckParameters(t.stmt, x.req.Params); err != nil {
+			return err
+		}
+		x.req.Params = bind.UsedParameters(x.tree.stmt, x.req.Params)
 		// In lower case, a name may be one that the caller must not read.
 		x.admitted = x.tree.stmt
 		if err := x.policy(sch).Mask.CheckStatement(x.admitted); err != nil {
@@ -65,8 +72,8 @@ func definesOrSends(stmt ast.Stmt) bool {
 	return false
 }
 
-// portableForms converts those conditions of a statement that have a difference, or that Muster's dialect refuses. It leaves out the
-// ones that have no portable form.
+// portableForms converts those conditions of a statement that have another meaning in Muster's dialect, or none. It leaves out the ones
+// that have no portable form.
 func portableForms(x *execution, sch *schema.Schema, differences []diag.Warning) map[ast.Expr]ast.Expr {
 	written := convertible(x.tree.stmt)
 	reread, err := parse.AsPostgreSQL(x.req.Text, x.tree.trees)
@@ -81,14 +88,42 @@ func portableForms(x *execution, sch *schema.Schema, differences []diag.Warning)
 	forms := map[ast.Expr]ast.Expr{}
 	for i, root := range written {
 		_, err := bind.Rows(bind.ContactsTable, conditionOn(root), sch, opt)
-		if err == nil && !slices.ContainsFunc(differences, isAbout(root)) {
+		isRefused := err != nil || slices.ContainsFunc(differences, isAbout(root)) || x.dependsOnZone(root, sch)
+		asMuster := root
+		if isRefused {
+			asMuster = nil
+		}
+		form, counts := bind.Portable(meant[i], asMuster, sch, inSession)
+		if !counts || form.Needless {
 			continue
 		}
-		if form, ok := bind.Portable(meant[i], sch, inSession); ok {
+		improves := form.Verified || form.Converted && !hasKnownDifference(x, form.Text, sch)
+		// A conversion must not get a statement refused that would be accepted without it.
+		if improves && (isRefused || canStore(x, form.Tree, sch)) {
 			forms[root] = form.Tree
+		}
+		if forms[root] == nil || !form.Verified {
+			x.unverified = append(x.unverified, diag.Warning{
+				Span: root.Span(),
+				Msg:  "this is computed by Muster's rules, which may give another result than a query in the dialect postgresql",
+				Hint: "compare its COUNT in both dialects",
+			})
 		}
 	}
 	return forms
+}
+
+// hasKnownDifference says whether a converted text still gets a warning of a difference. Its tree lacks the spans that these need.
+func hasKnownDifference(x *execution, text string, sch *schema.Schema) bool {
+	value, err := parse.Condition(text)
+	return err != nil || len(x.differencesOf(&parsed{stmt: &ast.Count{Where: value}}, sch)) > 0
+}
+
+// canStore says whether a converted value passes the checks of the cluster's version and of the time zone.
+func canStore(x *execution, value ast.Expr, sch *schema.Schema) bool {
+	stmt := &ast.Count{Where: value}
+	isNew := hasExpression(stmt, bind.IsBorrowed) || hasNewFormula(stmt)
+	return (!isNew || x.node.NeedVersion(catalog.VersionOfBorrowedForms) == nil) && !x.dependsOnZone(value, sch)
 }
 
 // convertible returns the expressions of a statement that a query on contacts could have in the same words.

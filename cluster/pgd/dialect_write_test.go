@@ -46,7 +46,7 @@ func TestAudienceIsThatOfTheCountOrIsRefused(t *testing.T) {
 		"CREATE OR REPLACE STATIC SEGMENT s AS %s", "CREATE OR REPLACE LIVE SEGMENT l AS %s", "CREATE OR REPLACE WATERFALL w AS one: %s, rest",
 		"CREATE OR REPLACE ATTRIBUTE v AS %s", "TRACK planned FOR contacts WHERE %s ID 'w'", "CREATE CHANNEL mail ADDRESS email CONSENT (%s)",
 	} {
-		for _, condition := range []string{"round(age::float) = 3", "age / 10 = hour(created_at)", "optIn", "hour(created_at) = 1", "DID planned SINCE '2025-01-01'"} {
+		for _, condition := range []string{"substring(email, -1) = '1'", "age / 10 = hour(created_at)", "optIn", "hour(created_at) = 1", "DID planned SINCE '2025-01-01'"} {
 			c.script(fmt.Sprintf(form, condition), "…ERROR:22023…would not mean… Z:I")
 		}
 		same := fmt.Sprintf(form, `email LIKE 'test\_%' ESCAPE '\' AND floor(age / 10) = 3 AND "optIn" AND isNew AND DID NOT planned WITHIN 1d`)

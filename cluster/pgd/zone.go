@@ -110,9 +110,13 @@ func (c *conn) warnOfZone(p *portal) {
 	if c.settings.zone.Name() == c.baseZone.Name() || !p.changes() || p.verb == "insert" || p.verb == "update" || p.verb == "delete" {
 		return
 	}
+	exception := ""
+	if c.settings.dialect == ast.PostgreSQL && (p.verb == "create" || p.verb == "alter" || p.verb == "track") {
+		exception = ", except in a saved condition or an audience"
+	}
 	if p.copiesIn() || dayOrParameter.MatchString(p.text) {
 		c.warn("", diag.Warning{
-			Msg:  "this statement reads a time without a zone in the base's time zone " + c.baseZone.Name() + ", not in the connection's",
+			Msg:  "this statement reads a time without a zone in the base's time zone " + c.baseZone.Name() + ", not in the connection's" + exception,
 			Hint: "write times with their offset, as in '2026-04-01 10:00+02'",
 		})
 	}

@@ -32,7 +32,7 @@ func (b *binder) call(x *ast.Call) (plan.Expr, error) {
 	if x.Distinct || len(x.Order) > 0 {
 		return nil, diag.New(diag.Invalid, x.At, "%s takes neither DISTINCT nor ORDER BY", phrase.Name(x.Fn.Name)).WithHint("leave them out")
 	}
-	if f, ok := postgresFunctions[x.Fn.Name]; ok && (b.postgres() || isBorrowedCall(x)) {
+	if f, ok := postgresFunctions[x.Fn.Name]; ok && (b.postgres() || isBorrowedCall(x) || comparedAsBorrowed(b, x)) {
 		return b.postgresCall(x, f)
 	}
 

@@ -196,6 +196,7 @@ func (b *binder) coerceText(o *operand, s string, kind schema.Kind) error {
 		}
 	default:
 		v, err = b.readInstant(s)
+		noteInstant(b, o.X, s, v)
 	}
 	if err != nil {
 		return period.NoDate(o.X.Span(), s, err)

@@ -4,6 +4,8 @@ import (
 	"math"
 	"reflect"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
@@ -181,24 +183,38 @@ func asNumeric(e plan.Expr) plan.Expr {
 	return plan.NamedNumeric.Call(typing.Quotient(typing.QuotientDecimals), e)
 }
 
-// postgresLiteral binds a literal. A number with an exponent is a numeric, too.
-func postgresLiteral(x *ast.Literal, sign string) (plan.Expr, error) {
-	e, err := typing.Literal(x, sign)
-	if err != nil || x.Kind != ast.LitFloat {
-		return e, err
+// numericLiteral returns a number that was written with an exponent as a numeric, with all the digits of its FLOAT.
+func numericLiteral(b *binder, float *plan.Const) plan.Expr {
+	const castDigits = 15 // those that asNumeric keeps
+	size := math.Abs(float.Value.F)
+	if size > 1e18 || size != 0 && size < 1e-18 { // outside the range of exact numbers
+		return float
 	}
-	if size := math.Abs(e.(*plan.Const).Value.F); size > 1e18 || size != 0 && size < 1e-18 { // outside the range of exact numbers
-		return e, nil
+	mantissa, exponent, _ := strings.Cut(ValueText(float.Value), "e")
+	first, decimals, _ := strings.Cut(mantissa, ".")
+	if len(decimals) < castDigits {
+		return asNumeric(float)
 	}
-	return asNumeric(e), nil
+	digits, _ := strconv.ParseInt(first+decimals, 10, 64) // a FLOAT has at most 17
+	power, _ := strconv.Atoi(exponent)
+	shifted := b.calculate(intConst(digits), plan.Div, intConst(int64(math.Pow10(len(decimals)))))
+	if power < 0 {
+		return b.calculate(shifted, plan.Div, intConst(int64(math.Pow10(-power))))
+	}
+	return b.calculate(shifted, plan.Mul, intConst(int64(math.Pow10(power))))
 }
 
 // literal binds a literal; sign is "-" before a number.
 func (b *binder) literal(x *ast.Literal, sign string) (plan.Expr, error) {
-	if b.postgres() {
-		return postgresLiteral(x, sign)
+	e, err := typing.Literal(x, sign)
+	if err != nil || x.Kind != ast.LitFloat || !b.postgres() {
+		return e, err
 	}
-	return typing.Literal(x, sign)
+	numeric := numericLiteral(b, e.(*plan.Const))
+	if b.rewrites != nil {
+		b.rewrites.floats[numeric] = e
+	}
+	return numeric, nil
 }
 
 // typeRule returns the aggregate whose typing rule applies. Unnesting can split an aggregate into an outer sum over an inner

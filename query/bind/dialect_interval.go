@@ -276,6 +276,6 @@ func (b *binder) plusInterval(x *ast.Binary) (e plan.Expr, ok bool, err error) {
 	if err != nil {
 		return nil, true, err
 	}
-	e, err = b.byInterval(x, o.E, length)
+	e, err = b.byInterval(x, o, length)
 	return e, true, err
 }

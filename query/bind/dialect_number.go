@@ -81,6 +81,8 @@ func (b *binder) postgresArith(x *ast.Binary) (plan.Expr, error) {
 		b.noteType(out, own)
 		return out, nil
 	}
+	noteFloat(b, l)
+	noteFloat(b, r)
 	if b.isInteger(l.E) && b.isInteger(r.E) {
 		notePortable(b, x, portableQuotient)
 		out = b.wholeQuotient(l.E, r.E)
@@ -128,6 +130,7 @@ func (b *binder) postgresRound(x *ast.Call, args []operand) (plan.Expr, error) {
 	case len(args) == 1 && b.isInteger(value):
 		return asFloat(value), nil
 	case len(args) == 1 && x.Fn.Name == "round" && e.Type().Kind == schema.KindFloat:
+		notePortable(b, x, func(x *ast.Call) ast.Expr { return portableRound(x.Args[0]) })
 		return plan.NamedRoundEven.Call(floatType, value), nil
 	case e.Type().Kind != schema.KindInt:
 		return e, nil

@@ -69,7 +69,11 @@ func (b *binder) postgresConcat(x *ast.Call, args []operand) (plan.Expr, error) 
 		if err != nil {
 			return nil, err
 		}
+		if x.Fn.Name == "concat" {
+			noteText(b, o)
+		}
 		if x.Fn.Name == "concat" && o.E.Type().Kind == schema.KindBool { // t and f
+			notePortable(b, o.X, portableInitial)
 			e = callOf(plan.FnSubstring, textType, e, intConst(1), intConst(1))
 		}
 		out.Args = append(out.Args, e)
@@ -96,7 +100,9 @@ func (b *binder) postgresMatch(test *plan.Match, pattern ast.Expr) (err error) {
 	at := pattern.Span()
 	switch {
 	case test.Op == plan.Matches && b.postgres():
-		test.Pattern, err = postgresRegexp(test.Pattern, at)
+		written := test.Pattern
+		test.Pattern, err = postgresRegexp(written, at)
+		noteRegexp(b, pattern, written, test.Pattern)
 	case test.Op <= plan.ILike && strings.Contains(test.Pattern, `\`) && backslashEscapes(b, pattern):
 		expression, ok := lex.LikeAsRegexp(test.Pattern, '\\', test.Op == plan.ILike)
 		if !ok {
@@ -151,13 +157,15 @@ var unicodeClasses = map[string]string{`\w`: `\pL\p{Nd}_`, "[:alpha:]": `\pL`, "
 // regexpToken is an escape, a named class, the opening of brackets, or any other character.
 var regexpToken = regexp.MustCompile(`(?s)\\.|\[:[a-z]+:\]|\[\^?\]?|.`)
 
+const dotMatchesNewline = "(?s)"
+
 // postgresRegexp translates a PostgreSQL regular expression to RE2.
 func postgresRegexp(pattern string, at ast.Span) (string, error) {
 	if len(pattern) > maxPattern {
 		return "", checkPattern(at, pattern)
 	}
 	var out strings.Builder
-	out.WriteString("(?s)") // a dot matches a newline too
+	out.WriteString(dotMatchesNewline)
 	inBrackets := false
 	for _, token := range regexpToken.FindAllString(pattern, -1) {
 		class := unicodeClasses[token]

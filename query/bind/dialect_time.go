@@ -154,19 +154,18 @@ func (b *binder) addInterval(t plan.Expr, zone *calendar.Zone, length interval) 
 }
 
 // byInterval binds x, which is the time when plus or minus the interval length.
-func (b *binder) byInterval(x *ast.Binary, when plan.Expr, length interval) (plan.Expr, error) {
-	noteInterval(b, when, length)
+func (b *binder) byInterval(x *ast.Binary, when operand, length interval) (plan.Expr, error) {
+	noteInterval(b, x, when, length)
+	if day := comparedDay(b, x.Op, when.E, length); day != nil {
+		return b.typed(b.instantOf(day), plan.SQLTimestamp), nil
+	}
 	if x.Op == ast.OpSub {
 		length = b.intervalTimes(length, intConst(-1))
 	}
-	if b.isLocal(when) {
-		return b.localTimestamp(b.addInterval(b.wallClock(when), calendar.UTC, length), calendar.UTC), nil
+	if b.isLocal(when.E) {
+		return b.localTimestamp(b.addInterval(b.wallClock(when.E), calendar.UTC, length), calendar.UTC), nil
 	}
-	if !isZero(length.days) && !b.zone.Fixed() && !b.likePostgres(x.Span(), fixedDays) {
-		length.ms = b.calculate(length.ms, plan.Add, b.calculate(length.days, plan.Mul, intConst(calendar.Day)))
-		length.days = intConst(0)
-	}
-	return b.addInterval(when, b.zone, length), nil
+	return b.addInterval(when.E, b.zone, length), nil
 }
 
 // timeArith binds + and − beside a time, unless the other side is a written interval.
@@ -198,7 +197,7 @@ func (b *binder) timeArith(x *ast.Binary, l, r operand) (plan.Expr, error) {
 		if err != nil {
 			return nil, err
 		}
-		return b.byInterval(x, l.E, length)
+		return b.byInterval(x, l, length)
 	case right == schema.KindDuration:
 		return b.plusDuration(x, l, r)
 	case x.Op == ast.OpSub && typing.IsTime(r.E):
@@ -239,7 +238,7 @@ func (b *binder) plusDuration(x *ast.Binary, when, duration operand) (plan.Expr,
 		return nil, notInDialect(x.Span(), "a time plus this interval, of which it is not known how many of its hours are days").
 			WithHint("write n * INTERVAL '1 day', or extract(epoch FROM x) * INTERVAL '1 second'")
 	}
-	return b.byInterval(x, when.E, length)
+	return b.byInterval(x, when, length)
 }
 
 func hasDurationLiteral(x ast.Expr) (found bool) {
@@ -296,6 +295,7 @@ func (b *binder) asLocalTimestamp(x *ast.TryCast, o operand) (plan.Expr, error) 
 	if typing.IsText(o.E) {
 		return b.localTimestampOfText(o)
 	}
+	noteLocalTime(b, x, o.E)
 	if b.isLocal(o.E) {
 		return b.typed(b.instantOf(o.E), plan.SQLTimestamp), nil
 	}

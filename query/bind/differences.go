@@ -17,7 +17,7 @@ type difference struct{ what, instead string }
 var (
 	wholeDivision  = difference{"an INT divided by an INT keeps its decimals: 31 / 10 is 3.1", "write floor(a / b) for a whole number"}
 	likeBackslash  = difference{"a backslash in the pattern of LIKE stands for itself", `write ESCAPE '\' after the pattern`}
-	fixedDays      = difference{"a day of an INTERVAL has 24 hours, also where the clocks change", "for days of the calendar, add to CAST(x AS DATE)"}
+	fixedDays      = difference{"a day of an INTERVAL has 24 hours, also where the clocks change", "for days of the calendar, write make_interval(days => n)"}
 	datesApart     = difference{"one DATE minus another is a duration, not a whole number", "write floor((a - b) / 1d) for that"}
 	joinedNull     = difference{"|| leaves out a null, and does not become null", "write concat(a, b) if that is meant"}
 	extremeOfNull  = difference{"least and greatest are null if an argument is", "write coalesce(x, …) in the place of x"}

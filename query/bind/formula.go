@@ -2,6 +2,7 @@ package bind
 
 import (
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/musterdb/muster/query/ast"
@@ -21,7 +22,7 @@ func (b *binder) formulaOf(x ast.Expr) ast.Expr {
 	if b.postgres() {
 		return formula.OfPostgreSQL(x)
 	}
-	if c, ok := x.(*ast.Call); ok && exceedsFormula(c) {
+	if c, ok := x.(*ast.Call); ok && (exceedsFormula(c) || comparedAsBorrowed(b, c)) {
 		return nil
 	}
 	return formula.Of(x)
@@ -29,13 +30,18 @@ func (b *binder) formulaOf(x ast.Expr) ast.Expr {
 
 // byFormula binds the expansion of x, and rewords its errors in terms of x.
 func (b *binder) byFormula(x, expansion ast.Expr) (plan.Expr, error) {
+	if row := ast.CallOf(x, formula.Row); row != nil {
+		quotients, err := quotientsOf(b, row)
+		if err != nil {
+			return nil, err
+		}
+		expansion = rowFormula(row, quotients)
+		b.rewrites.noteRow(x, quotients)
+	}
 	if err := b.size.countRepeats(x, expansion); err != nil {
 		return nil, err
 	}
 	e, err := b.expr(expansion)
-	if err == nil && ast.CallOf(x, formula.Row) != nil {
-		b.rewrites.noteRow(x)
-	}
 	bindErr, ok := errors.AsType[*diag.Error](err)
 	if !ok || bindErr == b.explained || bindErr.Code == diag.Limit || bindErr.Code == diag.Name {
 		return e, err
@@ -52,6 +58,29 @@ func (b *binder) byFormula(x, expansion ast.Expr) (plan.Expr, error) {
 	err = b.rewordFormulaError(x, bindErr)
 	b.explained, _ = errors.AsType[*diag.Error](err)
 	return nil, err
+}
+
+// quotientsOf returns the positions of the quotients in a row of values.
+func quotientsOf(b *binder, row *ast.Call) (positions []int, err error) {
+	values, err := b.operands(row.Args)
+	for i, value := range values {
+		if value.E.Type().IsFraction() && !roundsAddends(b) {
+			positions = append(positions, i)
+		}
+	}
+	return positions, err
+}
+
+// rowFormula returns the text by which rows are compared. A quotient has no exact text, so it stands twice: its rounded value tells
+// large ones apart, and its FLOAT small ones.
+func rowFormula(row *ast.Call, quotients []int) ast.Expr {
+	wider := *row
+	wider.Args = slices.Clone(row.Args)
+	for _, i := range quotients {
+		wider.Args[i] = callSyntax("round", row.At, row.Args[i], intSyntax(typing.QuotientDecimals, row.At))
+		wider.Args = append(wider.Args, castSyntax(row.Args[i], "FLOAT"))
+	}
+	return formula.Of(&wider)
 }
 
 // maxFormulaNodes limits the argument nodes that formulas duplicate. Nested calls could otherwise grow exponentially.

@@ -9,61 +9,85 @@ import (
 	"github.com/musterdb/muster/query/formula"
 	"github.com/musterdb/muster/query/lex"
 	"github.com/musterdb/muster/query/parse"
-	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/print"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A stored text has Muster's meaning. An expression of the dialect postgresql is therefore stored in a portable form, which means the
-// same in both: div(age, 10) for age / 10. The rewrites here only propose that form. It is accepted if each dialect binds it to the
-// plan of the original (portable_plan.go), so a missing rewrite leads to a refusal, and not to other contacts.
+// A stored text has Muster's meaning. An expression of the dialect postgresql is therefore stored in a portable form, which has its
+// meaning in Muster's dialect: div(age, 10) for age / 10. The binder notes the rewrites (portable_rewrites.go, portable_time.go). Then
+// the plans of the two dialects are compared (portable_plan.go), so that a missing rewrite does not go unnoticed.
 
-// PortableForm is an expression that has one meaning in both dialects.
+// PortableForm is an expression of the dialect postgresql in Muster's. The zero value says that no form was found.
 type PortableForm struct {
-	Tree ast.Expr // in Muster's dialect, with the parameters of the original; each node has the span of the whole original
+	Tree ast.Expr // with the parameters that no rewrite has replaced; each node has the span of the whole original
 	Text string   // its stored form, with quotes around columns that have capitals
+
+	Converted bool // a difference of the dialects has been rewritten
+	Verified  bool // the plans show that Muster's dialect gives Text the meaning of the original
+	InBoth    bool // and so does the dialect postgresql
+	Needless  bool // Muster's reading of the original has that meaning already; no other field is set then
 }
 
-// Portable converts a value of a contact that was parsed in the dialect postgresql, and is meant in opt.Zone. ok is false if the value
-// is invalid, or has no portable form.
-func Portable(x ast.Expr, sch *schema.Schema, opt Options) (form PortableForm, ok bool) {
-	flat, err := Flatten(&ast.Count{Where: x}, sch)
-	if err != nil {
-		return form, false
-	}
-	theirs := normaliser{sch: sch, opt: opt}
+// Portable converts a value of a contact that was parsed in the dialect postgresql, and is meant in opt.Zone. asMuster is nil, or the
+// same words as Muster's dialect parses them. ok is false if the value is invalid.
+func Portable(x, asMuster ast.Expr, sch *schema.Schema, opt Options) (form PortableForm, ok bool) {
+	theirs := normaliser{sch: sch, opt: opt, comparing: true}
 	theirs.opt.Dialect = ast.PostgreSQL
-	ours := normaliser{sch: sch, opt: opt}
+	ours := normaliser{sch: sch, opt: opt, comparing: true}
 	ours.opt.Dialect = ast.Muster
 	ours.opt.Zone = nil
 
-	asked, err := theirs.bind(flat.(*ast.Count).Where)
-	if err != nil || asked.followsWallClock || hasLocalTime(x) {
+	asked, err := theirs.bindUnnested(x)
+	if err != nil {
 		return form, false
+	}
+	meaning, ok := asked.meaning()
+	if !ok || asked.hasUnconvertedTime {
+		return form, true
+	}
+	// The clock is folded into constants, so plans that follow the wall clock may be equal only today.
+	if asMuster != nil && !asked.followsWallClock && ours.meaningOf(asMuster) == meaning {
+		return PortableForm{Needless: true}, true
 	}
 	proposed := asked.apply()
 	if !fitsDefinition(proposed) {
-		return form, false
+		return form, true
 	}
-	form.Tree, err = parse.ConditionAt(print.Expr(proposed), x.Span())
+	tree, err := parse.ConditionAt(print.Expr(proposed), x.Span())
 	if err != nil {
-		return form, false
+		return form, true
 	}
-	stored, err := Inline(form.Tree, sch, ours.opt)
+	stored, err := Inline(tree, sch, ours.opt)
 	if err != nil {
-		return form, false
+		return form, true
 	}
-	form.Text = withQuotedCapitals(print.Expr(stored))
-	meaning, ok := asked.meaning()
-	return form, ok && ours.bindsTo(form.Text, meaning) && theirs.bindsTo(form.Text, meaning)
+	text := withQuotedCapitals(print.Expr(stored))
+	own := ours.meaningOfText(text)
+	if own == "" {
+		return form, true
+	}
+	form = PortableForm{Tree: tree, Text: text, Converted: asked.converts}
+	// A rewrite keeps the value, but not always the plan.
+	form.Verified = own == meaning || own == theirs.meaningOf(proposed)
+	form.InBoth = form.Verified && own == theirs.meaningOfText(text)
+	return form, true
 }
 
 // MayBeConverted reports whether one node of a stored text may get another meaning if the text is saved in the dialect postgresql.
 func MayBeConverted(x ast.Expr) bool {
-	op, isOperator := x.(*ast.Binary)
-	if !isOperator {
-		return ast.CallOf(x, "least", "greatest", "regexp_replace", "stddev") != nil
+	switch x := x.(type) {
+	case *ast.TryCast:
+		return x.Strict && x.Type.Name != "DATE"
+	case *ast.Binary:
+		return x.Op == ast.OpMatches || operatorMayBeConverted(x)
 	}
+	if call := ast.CallOf(x, "trim", "round"); call != nil {
+		return len(call.Args) == 1
+	}
+	return ast.CallOf(x, "least", "greatest", "regexp_replace", "stddev", "concat", "concat_ws") != nil
+}
+
+func operatorMayBeConverted(op *ast.Binary) bool {
 	right, isLiteral := op.Y.(*ast.Literal)
 	switch {
 	case isLike(op):
@@ -72,17 +96,6 @@ func MayBeConverted(x ast.Expr) bool {
 		return !isLiteral || right.Kind == ast.LitInt
 	}
 	return formula.IsDifference(op)
-}
-
-// hasLocalTime reports whether x computes a timestamp without time zone. One of now() is folded, so equal plans would hold only today.
-func hasLocalTime(x ast.Expr) (found bool) {
-	ast.Walk(x, func(x ast.Expr) bool {
-		cast, isCast := x.(*ast.TryCast)
-		isLocal := isCast && cast.Type.Name == ast.TypeLocalTimestamp && !isWrittenOut(cast.X)
-		found = found || isLocal || ast.CallOf(x, "timezone") != nil
-		return !found
-	})
-	return found
 }
 
 // fitsDefinition bounds the text of a tree in which rewrites have repeated operands.
@@ -123,102 +136,4 @@ func withQuotedCapitals(text string) string {
 		}
 	}
 	return out.String() + text[done:]
-}
-
-// notePortable notes how to write a node that has been bound with PostgreSQL's meaning.
-func notePortable[T ast.Expr](b *binder, x T, portable func(T) ast.Expr) {
-	if b.rewrites != nil && b.postgres() {
-		b.rewrites.noteCast(x, func(edited ast.Expr) ast.Expr { return portable(edited.(T)) })
-	}
-}
-
-// noteInterval notes an interval whose sum with a time differs between the dialects only around a change of the clocks.
-func noteInterval(b *binder, when plan.Expr, length interval) {
-	if b.rewrites == nil || b.zone.Fixed() {
-		return
-	}
-	movesDay := when.Type().Kind == schema.KindDate && isZero(length.ms)
-	movesInstant := !b.isLocal(when) && isZero(length.months) && isZero(length.days)
-	if !movesDay && !movesInstant {
-		b.rewrites.followsWallClock = true
-	}
-}
-
-func portableQuotient(x *ast.Binary) ast.Expr { return callSyntax("div", x.Span(), x.X, x.Y) }
-
-func portableDays(x *ast.Binary) ast.Expr {
-	return callSyntax("datediff", x.Span(), textSyntax("day", x.Span()), x.Y, x.X)
-}
-
-func portablePattern(x ast.Expr) ast.Expr {
-	return callSyntax("like_escape", x.Span(), x, textSyntax(`\`, x.Span()))
-}
-
-// portableReplace adds empty flags, with which both dialects replace the first match.
-func portableReplace(x *ast.Call) ast.Expr {
-	return callSyntax(x.Fn.Name, x.At, x.Args[0], x.Args[1], x.Args[2], textSyntax("", x.At))
-}
-
-// noteCutDate notes a text with a time of day that has become a DATE.
-func noteCutDate(b *binder, text ast.Expr, day int64) {
-	if literal, ok := text.(*ast.Literal); ok {
-		notePortable(b, literal, func(x *ast.Literal) ast.Expr { return literalOf(schema.Value{Kind: schema.KindDate, I: day}, x.At) })
-	}
-}
-
-// noteExtreme notes the plan of postgresExtreme for least or greatest.
-func noteExtreme(b *binder, x *ast.Call, args []plan.Expr) {
-	neverNull := make([]bool, len(args))
-	for i, arg := range args {
-		neverNull[i] = b.neverNull(arg)
-	}
-	notePortable(b, x, func(x *ast.Call) ast.Expr {
-		if !fitsDefinition(x) { // Portable refuses it, and coalesceSyntax must not print it
-			return x
-		}
-		fallbacks := x.Args
-		if i := slices.Index(neverNull, true); i >= 0 {
-			fallbacks = x.Args[i : i+1]
-		}
-		filled := slices.Clone(x.Args)
-		for i := range filled {
-			if !neverNull[i] {
-				filled[i] = coalesceSyntax(slices.Concat(x.Args[i:i+1], fallbacks), x.At)
-			}
-		}
-		return callSyntax(x.Fn.Name, x.At, filled...)
-	})
-}
-
-// coalesceSyntax returns a flat coalesce without repeated values, so that converting it again changes nothing.
-func coalesceSyntax(values []ast.Expr, at ast.Span) ast.Expr {
-	values = distinctBy(alternatives(values), print.Expr)
-	if len(values) == 1 {
-		return values[0]
-	}
-	return callSyntax("coalesce", at, values...)
-}
-
-// alternatives replaces each coalesce among some values by its arguments.
-func alternatives(values []ast.Expr) (flat []ast.Expr) {
-	for _, x := range values {
-		if inner := ast.CallOf(ast.Bare(x), "coalesce"); inner != nil {
-			flat = append(flat, alternatives(inner.Args)...)
-		} else {
-			flat = append(flat, x)
-		}
-	}
-	return flat
-}
-
-func callSyntax(name string, at ast.Span, args ...ast.Expr) ast.Expr {
-	call := &ast.Call{Fn: ast.Ident{Name: name, At: at}, At: at}
-	for _, arg := range args {
-		call.Args = append(call.Args, ast.Bare(arg))
-	}
-	return call
-}
-
-func textSyntax(text string, at ast.Span) ast.Expr {
-	return &ast.Literal{Kind: ast.LitText, Text: text, At: at}
 }

@@ -5,7 +5,6 @@ import (
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/calendar"
-	"github.com/musterdb/muster/query/formula"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -22,7 +21,12 @@ type rewrites struct {
 	listTypes map[ast.Expr]plan.Type               // for a list parameter, the type of what is looked for in it
 	hasCasts  bool
 
-	followsWallClock bool // see noteInterval
+	// These are for Portable.
+	comparing          bool                    // see normaliser
+	converts           bool                    // notePortable has been called
+	followsWallClock   bool                    // an interval is no duration; see noteInterval
+	hasUnconvertedTime bool                    // and one such interval has no rewrite
+	floats             map[plan.Expr]plan.Expr // for the plan of a literal with an exponent, the FLOAT that it is in Muster's dialect
 }
 
 // newRewrites copies x, so that a node which stands in two places can be edited in one.
@@ -34,6 +38,7 @@ func newRewrites(x ast.Expr) *rewrites {
 		casts:     map[ast.Expr]func(ast.Expr) ast.Expr{},
 		addedDays: map[ast.Expr]bool{},
 		listTypes: map[ast.Expr]plan.Type{},
+		floats:    map[plan.Expr]plan.Expr{},
 	}
 	ast.Walk(r.tree, func(x ast.Expr) bool {
 		r.inTree[x] = true
@@ -108,9 +113,9 @@ func (r *rewrites) noteInDays(duration ast.Expr) {
 }
 
 // noteRow notes the (a, b) of a count that was unnested. No text has a row in that place, so its formula is stored.
-func (r *rewrites) noteRow(row ast.Expr) {
+func (r *rewrites) noteRow(row ast.Expr, quotients []int) {
 	if r != nil {
-		r.noteCast(row, formula.Of)
+		r.noteCast(row, func(row ast.Expr) ast.Expr { return rowFormula(row.(*ast.Call), quotients) })
 	}
 }
 

@@ -49,6 +49,8 @@ type normaliser struct {
 	on  *ast.TriggerEvent // the event that they are about, or nil for a contact
 	sch *schema.Schema
 	opt Options
+
+	comparing bool // its plans are only compared with those of the other dialect
 }
 
 // storedForm takes an expression without subqueries. The caller must bind the result, which reports its mistakes.
@@ -148,6 +150,7 @@ func (s normaliser) bind(x ast.Expr) (notedPlan, error) {
 		}
 	}
 	b.rewrites = out.rewrites
+	b.rewrites.comparing = s.comparing
 	out.binder = b
 	out.expr, err = b.expr(out.tree)
 	if err != nil {

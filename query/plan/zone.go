@@ -20,6 +20,9 @@ func UsesZone(x Expr) bool {
 	case *Cast, *AddCalendar:
 		return hasInstant
 	case *Call:
+		if name, _ := x.Named(); name == NamedRezone || name == NamedStep { // their zones are arguments
+			return false
+		}
 		if x.Fn != FnCoalesce && x.Fn != FnLeast && x.Fn != FnGreatest {
 			return hasInstant || x.Fn == FnYearsSince
 		}

@@ -21,6 +21,10 @@ var portableGrammar = map[string][]string{
 		"n / 10 BETWEEN -3 AND <int>", "n / 10 NOT IN (0, -3)", "DID Buy[qty / 4 = 0] WITHIN 30d", "sum(buy.qty) / 4 > n / 10",
 		"EXISTS (SELECT 1 FROM buy b WHERE b.contact = contacts.id AND b.qty / 4 = 0)",
 		"n / 10 = 0 AND d < current_date - INTERVAL '30 days'",
+		"floor(<int> / 10) = -3", "floor(<int>) / 10 = -3", "round(<int>::float / 2) = -2", "(n::float / 4)::int < <int>",
+		"trim(<text>) = ''", "concat(n > 0, <text>) LIKE 't%'", "seen::text LIKE '%+01'",
+		"extract(hour FROM seen + INTERVAL '100 days') = 0", "extract(hour FROM d + <int> * INTERVAL '1 week') = 0",
+		"extract(hour FROM d::timestamp + INTERVAL '2400 hours') = 0", "d + <int> * INTERVAL '1 month' > e",
 	},
 	"<int>": {
 		"n", "m", "(<int> / -3)", "(<int> / nullif(m, 0))", "(<int> % 4)", "(<int> - 7 / 2)", "least(<int>, <int>)",
@@ -88,17 +92,17 @@ func TestPostgreSQLConditionsAreSaved(t *testing.T) {
 // portableBase returns the statements of a base with nulls and negative numbers, and with dates on both sides of a change of the clocks.
 func portableBase(rng *rand.Rand) []string {
 	out := []string{"CREATE BASE shop WITH (timezone = 'Europe/Warsaw', spread = 1)", "CREATE EVENT buy (qty INT)"}
-	for _, attribute := range []string{"n INT", "m INT", "camelCase INT", "price DECIMAL(2)", "s TEXT", "p TEXT", "d DATE", "e DATE", "mailbox TEXT"} {
+	for _, attribute := range []string{"n INT", "m INT", "camelCase INT", "price DECIMAL(2)", "s TEXT", "p TEXT", "d DATE", "e DATE", "seen TIMESTAMP", "mailbox TEXT"} {
 		out = append(out, "CREATE ATTRIBUTE "+attribute)
 	}
 	orNull := func(values ...string) string { return append(values, "NULL")[rng.IntN(len(values)+1)] }
 	number := func() string { return orNull("-31", "-30", "-3", "0", "2", "39") }
-	text := func() string { return orNull("'a_b'", "'aab'", `'a\_b'`, "''") }
+	text := func() string { return orNull("'a_b'", "'aab'", `'a\_b'`, "''", "'\t'") }
 	date := func() string { return orNull("'2020-01-01'", "'2020-01-06'", "'2020-07-01'", "'1969-12-30'") }
 	for id := range 80 {
 		out = append(out,
-			fmt.Sprintf("UPSERT CONTACT 'c%d' SET n = %s, m = %s, camelCase = %s, price = %s, s = %s, p = %s, d = %s, e = %s",
-				id, number(), number(), number(), orNull("-0.5", "1.25"), text(), text(), date(), date()),
+			fmt.Sprintf("UPSERT CONTACT 'c%d' SET n = %s, m = %s, camelCase = %s, price = %s, s = %s, p = %s, d = %s, e = %s, seen = %s",
+				id, number(), number(), number(), orNull("-0.5", "1.25"), text(), text(), date(), date(), date()),
 			fmt.Sprintf("TRACK buy FOR 'c%d' (qty = %s)", id, number()))
 	}
 	return append(out, "CREATE CHANNEL mail ADDRESS mailbox CONSENT (TRUE)")
