@@ -20,6 +20,13 @@ type eventExpr struct {
 	values *Values // nil if it has no vector
 	scalar *scalar.EventValue
 	events []timelineSpec
+
+	isAddend bool // its values are only added or counted, and never compared
+}
+
+// onlyAdds says whether an aggregate compares none of its values.
+func onlyAdds(fn plan.AggFn) bool {
+	return fn == plan.AggSum || fn == plan.AggAvg || fn == plan.AggCount
 }
 
 func (c *compiler) eventExpr(x plan.Expr, env scalar.Env) (out *eventExpr, err error) {
@@ -311,6 +318,9 @@ func codersOf(xs []*eventExpr) []*eventindex.Coder {
 	coders := make([]*eventindex.Coder, len(xs))
 	for i, x := range xs {
 		coders[i] = eventindex.CoderOf(x.typ)
+		if x.isAddend {
+			coders[i].OnlyAdds()
+		}
 	}
 	return coders
 }

@@ -134,6 +134,7 @@ func (c *compiler) relatedValue(n *related) (err error) {
 		value = &plan.Const{T: value.Type()} // a placeholder: only the column's coder is used
 	}
 	column, err := c.eventExpr(value, env)
+	column.isAddend = onlyAdds(n.agg.Fn)
 	n.columns = []*eventExpr{column}
 	return err
 }

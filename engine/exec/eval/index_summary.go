@@ -65,9 +65,13 @@ func (c *compiler) groupAggregates(m *summary, totals []plan.Total) error {
 				if err != nil {
 					return err
 				}
+				value.isAddend = true
 				column = len(texts)
 				texts = append(texts, text)
 				m.columns = append(m.columns, value)
+			}
+			if !onlyAdds(t.AsAgg().Fn) {
+				m.columns[column].isAddend = false
 			}
 		}
 		m.aggregates = append(m.aggregates, groupAggregate{t.AsAgg(), column})

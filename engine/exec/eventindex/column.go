@@ -318,6 +318,9 @@ func (out *Results) SetAll(s *vector.Scratch, c *Column, a *plan.Agg, bounds []u
 		kernel.Fill(out.valid, len(out.words))
 		return nil
 	}
+	if out.form == asQuotient {
+		return out.setQuotientSums(c, a, bounds)
+	}
 	if out.form >= asSum && out.setSums(s, c, bounds) {
 		return nil
 	}

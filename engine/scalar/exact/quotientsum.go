@@ -68,6 +68,16 @@ func (s *QuotientSum) addNumerator(num, den int64) bool {
 	return true
 }
 
+// addDivisor adds a term whose denominator divides the sum's, as most soon do, if all is far from overflowing. The sum is not mixed.
+func (s *QuotientSum) addDivisor(num, den int64) bool {
+	factor := int64(float64(s.den) / float64(den))
+	if factor*den != s.den || uint64(factor-1)>>36|uint64(num+1<<24)>>25|uint64(s.num+1<<61)>>62 != 0 {
+		return false
+	}
+	s.num += num * factor
+	return true
+}
+
 // addOverCommon adds a term if the least common denominator is small, and 64 bits suffice. The sum is neither empty nor mixed.
 func (s *QuotientSum) addOverCommon(num, den int64) bool {
 	if max(s.den, den) > MaxSumDenominator { // below that, floats divide without an error in the integer part
@@ -122,7 +132,7 @@ func AddFractions[Slot uint16 | int32](sums []QuotientSum, slots []Slot, terms *
 		den *= unit
 		s.count++
 		if s.den != mixed {
-			if s.addNumerator(num, den) || s.addOverCommon(num, den) {
+			if s.addDivisor(num, den) || s.addNumerator(num, den) || s.addOverCommon(num, den) {
 				continue
 			}
 			s.mix()
