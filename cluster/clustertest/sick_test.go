@@ -202,15 +202,19 @@ func TestFullNodeIsNeededForTheMajority(t *testing.T) {
 func TestDeletesReachANodeThatIsFullOfData(t *testing.T) {
 	testseed.SkipIfQuick(t)
 	t.Parallel()
-	fixture.InVirtualTime(t, func(t *testing.T) {
-		var resident [3]atomic.Int64
-		c := startShop(t, Options{Nodes: 3, Configure: func(i int, cfg *node.Config) { cfg.Memory, cfg.Resident = 1000<<20, resident[i].Load }})
-		c.wantWrites(time.Now(), "some", 0)
-		shop, _ := c.Node(0).Catalog().Base("shop")
-		c.Await("n3 has it all", func(node.Status) bool { return c.Node(2).Totals(shop).Contacts == 50 })
-		resident[2].Store(850 << 20)
-		c.Await("n3 has withdrawn", func(st node.Status) bool { return !leadsAny(st, 2) && c.Node(2).Room().Withdrawn == 16 })
-		c.Ask(0, "", "DROP BASE shop")
-		c.Await("n3 has dropped the base", func(node.Status) bool { return c.Node(2).Totals(shop).Contacts == 0 })
-	})
+	for name, mebibytes := range map[string]int64{"full": 850, "exhausted": 960} {
+		t.Run(name, func(t *testing.T) {
+			fixture.InVirtualTime(t, func(t *testing.T) {
+				var resident [3]atomic.Int64
+				c := startShop(t, Options{Nodes: 3, OnDisk: true, Configure: func(i int, cfg *node.Config) { cfg.Memory, cfg.Resident = 1000<<20, resident[i].Load }})
+				c.wantWrites(time.Now(), "some", 0)
+				shop, _ := c.Node(0).Catalog().Base("shop")
+				c.Await("n3 has it all", func(node.Status) bool { return c.Node(2).Totals(shop).Contacts == 50 })
+				resident[2].Store(mebibytes << 20)
+				c.Await("n3 has withdrawn", func(st node.Status) bool { return !leadsAny(st, 2) && c.Node(2).Room().Withdrawn >= 16 })
+				c.Ask(0, "", "DROP BASE shop")
+				c.Await("n3 has dropped the base", func(node.Status) bool { return c.Node(2).Totals(shop).Contacts == 0 })
+			})
+		})
+	}
 }

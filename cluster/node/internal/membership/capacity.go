@@ -163,7 +163,7 @@ func (cm *capacityMonitor) withdrawReplicas(r capacity) bool {
 func (cm *capacityMonitor) shouldWithdraw(id groupID, g *replica.Group, r capacity) bool {
 	// The catalog's replica stays until nothing at all is left.
 	keepsCatalog := id == metaGroup && (!r.Exhausted.any() || r.justBegan())
-	if !r.Resting || keepsCatalog || cm.wouldShrink(id, r) {
+	if !r.Resting || keepsCatalog || cm.wouldShrink(id, g, r) {
 		return false
 	}
 	others := cm.otherVoters(id, g)
@@ -180,9 +180,13 @@ func (cm *capacityMonitor) shouldWithdraw(id groupID, g *replica.Group, r capaci
 
 // wouldShrink says whether a replica's leader has much less in memory than it has. A replica that has withdrawn learns of no
 // deletes, so a node that is full of data would otherwise never get memory back.
-func (cm *capacityMonitor) wouldShrink(id groupID, r capacity) bool {
+func (cm *capacityMonitor) wouldShrink(id groupID, g *replica.Group, r capacity) bool {
 	leader := cm.node.health.reports.get(cm.node.LeaderOf(id))
-	if r.Short.Disk || r.Exhausted.Memory || !leader.up {
+	if r.Short.Disk || !leader.up {
+		return false
+	}
+	// The log may add much before it removes anything. Only a snapshot, which replaces the data, needs no room.
+	if r.Exhausted.Memory && leader.Replicas[id].FirstLog <= max(g.Stats().LastLog, g.Applied())+1 {
 		return false
 	}
 	own := cm.held[id].Load()

@@ -1,6 +1,7 @@
 package membership
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -71,8 +72,9 @@ type replicaReport struct {
 	Problem                  string // why it has stopped
 	Rebuild                  bool   // a new replica would not have the problem
 	Leading                  placement.Configuration
-	Withdrawn                bool  // it takes no entries
-	Held                     int64 // see capacityMonitor.held
+	Withdrawn                bool   // it takes no entries
+	Held                     int64  // see capacityMonitor.held
+	FirstLog                 uint64 // only with Held: a follower that lacks an earlier entry gets a snapshot
 }
 
 // peerState is what this node knows of another one.
@@ -185,7 +187,11 @@ func (ph *peerHealth) report() *report {
 	for _, id := range rpc.AllGroups {
 		if g := n.host.Replica(id); g != nil {
 			r.Replicas[id] = reportOf(g)
-			r.Replicas[id].Held = n.capacity.held[id].Load()
+			if held := n.capacity.held[id].Load(); held > 0 {
+				stats := g.Stats()
+				r.Replicas[id].Held = held
+				r.Replicas[id].FirstLog = cmp.Or(stats.FirstLog, stats.ImageIndex+1)
+			}
 		} else if err := n.host.Damage(id); err != nil {
 			r.Replicas[id] = replicaReport{ID: n.marker.ReplicaID(int(id)), Problem: fmt.Sprint(err), Rebuild: true}
 		}
