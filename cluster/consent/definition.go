@@ -3,7 +3,6 @@ package consent
 import (
 	"cmp"
 	"context"
-	"math"
 	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog/tables"
@@ -34,9 +33,8 @@ func (r Record) BeforeDefinition(ctx context.Context, definition *schema.Segment
 			return err
 		}
 	}
-	isRecorded := ch.recordedTest()
 	return ch.linkAll(ctx, func(e *edit, c contact) {
-		if isRecorded(c) {
+		if e.mayHaveRow(c) {
 			e.linkStored(c)
 		}
 	})
@@ -88,9 +86,8 @@ func (ch *channel) succeed(ctx context.Context, old *channel) error {
 			return err
 		}
 	}
-	isRecorded := ch.recordedTest()
 	return ch.linkAll(ctx, func(e *edit, c contact) {
-		if !isRecorded(c) && blocks[c.Person] == nil {
+		if !e.mayHaveRow(c) && blocks[c.Person] == nil {
 			return
 		}
 		e.linkStored(c)
@@ -162,10 +159,4 @@ func (ch *channel) sharedAddresses(ctx context.Context) (shared []int64, _ error
 		}
 	}
 	return slices.Compact(shared), nil
-}
-
-// recordedTest returns a test of whether the channel's table has a row for a contact or its address now. Most contacts have none.
-func (ch *channel) recordedTest() func(contact) bool {
-	has := ch.table(ch.definition.Name).KeyTest(math.MaxInt)
-	return func(c contact) bool { return has(c.Person) || has(c.Address.Key) || has(c.Address.Spelled) }
 }

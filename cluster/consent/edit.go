@@ -26,6 +26,8 @@ type edit struct {
 	isUpgrading bool
 	// keepsHistory says that the cluster has catalog.VersionOfChoiceHistory.
 	keepsHistory bool
+
+	hasRow func(key int64) bool // a quick test of stored; only in a dry run
 }
 
 func (e *edit) choices(key int64) tables.Choices {

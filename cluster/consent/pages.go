@@ -3,6 +3,7 @@ package consent
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
 	"strings"
 )
@@ -34,8 +35,10 @@ func (ch *channel) editContacts(ctx context.Context, apply func(*edit, contact))
 	defer stopScan()
 	var page []string
 	var failure error
-	dryRun := ch.newEdit(ch.definition.Name)
+	dryRun := ch.newDryRun(math.MaxInt)
+	scanned := 0 // for this page
 	err := ch.scan(scanning, nil, func(id string, c contact) {
+		scanned++
 		apply(dryRun, c)
 		if len(dryRun.changed) == 0 || failure != nil {
 			return
@@ -50,12 +53,25 @@ func (ch *channel) editContacts(ctx context.Context, apply func(*edit, contact))
 			stopScan()
 		}
 		page = page[:0]
-		dryRun = ch.newEdit(ch.definition.Name) // the old one would keep the table's replaced rows in memory
+		dryRun = ch.newDryRun(scanned) // the old one would keep the table's replaced rows in memory
+		scanned = 0
 	})
 	if err := cmp.Or(failure, err); err != nil {
 		return err
 	}
 	return ch.editPage(ctx, page, apply)
+}
+
+// newDryRun returns an edit that is tried on about so many contacts, and is not stored.
+func (ch *channel) newDryRun(contacts int) *edit {
+	e := ch.newEdit(ch.definition.Name)
+	e.hasRow = e.stored.KeyTest(contacts)
+	return e
+}
+
+// mayHaveRow is false if a dry run's table has no row for a contact or its address, as for most contacts.
+func (e *edit) mayHaveRow(c contact) bool {
+	return e.hasRow == nil || e.hasRow(c.Person) || e.hasRow(c.Address.Key) || e.hasRow(c.Address.Spelled)
 }
 
 // editPage reads its contacts again, because they may have been changed or erased since the scan began.
