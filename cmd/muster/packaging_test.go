@@ -11,10 +11,10 @@ import (
 
 func TestPackagingNamesTheVersion(t *testing.T) {
 	t.Parallel()
-	named := regexp.MustCompile(`(?:muster[:_]|main.version=|The version is |muster version )(\d+\.\d+\.\d+)`)
+	named := regexp.MustCompile(`(?:muster[:_]|main.version=|The version is |muster version |\nversion = "|"version": ")(\d+\.\d+\.\d+)`)
 	for _, name := range []string{
 		"packaging/Containerfile", "packaging/compose.yaml", "packaging/kubernetes.yaml", "../../docs/how-to/install.md", "../../README.md",
-		"../../engine/tabular/internal/parquetout/writer.go",
+		"../../engine/tabular/internal/parquetout/writer.go", "../../cluster/client/python/pyproject.toml", "../../cluster/client/ts/package.json",
 	} {
 		found := named.FindAllStringSubmatch(readPage(t, name), -1)
 		if len(found) == 0 || slices.ContainsFunc(found, func(m []string) bool { return m[1] != release }) {
