@@ -3,6 +3,7 @@ package report
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -37,11 +38,52 @@ func (r *reporter) findBounces(ctx context.Context) error {
 	return nil
 }
 
-// countBounces gives each bounce to one mail, under any attribution.
-func (r *reporter) countBounces(ctx context.Context, m mailing, row *Row) error {
+// forBounces returns a reporter that gives each bounce to one mail, under any attribution.
+func (r *reporter) forBounces() *reporter {
 	byLastMail := *r
 	byLastMail.lastMailOnly = true
-	return byLastMail.countReactions(ctx, m, Bounced, row)
+	return &byLastMail
+}
+
+// bouncedAddresses returns the shared addresses at which a campaign has bounced. A condition cannot read another contact's bounce, so
+// it must list them. To keep it short, they are only those at which a duplicate has bought.
+func (r *reporter) bouncedAddresses(ctx context.Context, m mailing) ([]int64, error) {
+	entries, exist := r.sharedEntries(m)
+	if !exist || r.bounces == nil {
+		return nil, nil
+	}
+	// A duplicate that has got its own mail had another address by then.
+	isAtAddress := campaign.AnyOf("DID "+entries.Where(unless(isDuplicate(entries))).String(), "NOT "+did(m.mails, ""))
+	bounced, err := r.addressesOf(ctx, entries, allWhere(r.forBounces().credited(m, Bounced), isAtAddress))
+	if err != nil || len(bounced) == 0 {
+		return nil, err
+	}
+	bought, err := r.addressesOf(ctx, entries, r.credited(m, schema.RoleBought))
+	maps.DeleteFunc(bounced, func(address int64, _ bool) bool { return !bought[address] })
+	return slices.Sorted(maps.Keys(bounced)), err
+}
+
+// addressesOf returns the shared addresses in a plan whose contacts have some events.
+func (r *reporter) addressesOf(ctx context.Context, entries campaign.Events, events []campaign.Events) (map[int64]bool, error) {
+	addresses := map[int64]bool{}
+	for _, e := range allWhere(events, "DID "+entries.String()) {
+		rows, err := r.Rows(ctx, fmt.Sprintf("SELECT %s AS shared %s GROUP BY 1", ofEntry(entries, campaign.AddressGroup), from(e)))
+		if err != nil {
+			return nil, err
+		}
+		for _, row := range rows {
+			addresses[row[0].I] = true
+		}
+	}
+	return addresses, nil
+}
+
+// hasArrivedAtAddress is hasArrived for the event of a duplicate in a plan.
+func (m mailing) hasArrivedAtAddress() string {
+	if m.bounced == nil {
+		return ""
+	}
+	return "NOT coalesce(" + isOneOf(campaign.AddressGroup, m.bounced) + ", FALSE)"
 }
 
 // hasArrived returns the condition that the last message of a mailing before an instant has not bounced. It is empty without bounces.

@@ -32,7 +32,7 @@ func (r *reporter) window() string { return " WITHIN " + calendar.FormatDuration
 // credits returns the condition that a reaction belongs to a mailing, whichever part its contact is in.
 func (r *reporter) credits(m mailing, e campaign.Events) string {
 	if e.Role == schema.RoleBought { // its campaign is that of a link or an advertisement
-		return campaign.AllOf(r.follows(m, reactionTime, r.duplicates), r.hasArrived(m, reactionTime))
+		return campaign.AllOf(r.follows(m, reactionTime, r.duplicates, m.hasArrivedAtAddress()), r.hasArrived(m, reactionTime))
 	}
 	duplicates := r.duplicates
 	if e.Role == schema.RoleUnsubscribed { // the refusal of an address counts for its recipient
@@ -42,7 +42,7 @@ func (r *reporter) credits(m mailing, e campaign.Events) string {
 	if e.Role == Bounced {
 		at = endOfSecond(at)
 	}
-	credited := r.follows(m, at, duplicates)
+	credited := r.follows(m, at, duplicates, "")
 	if m.kind == kindTotal && !r.lastMailOnly {
 		return credited
 	}
@@ -128,8 +128,9 @@ func (m mailing) namedBy(trigger string) ([]campaign.Events, contest) {
 	return allWhere(m.mails, named), contest{allWhere(m.siblings.all, named), allWhere(m.siblings.above, named)}
 }
 
-// follows returns the condition for a reaction that names nothing. duplicates is nil, or has the plans that count as mails.
-func (r *reporter) follows(m mailing, at string, duplicates []campaign.Events) string {
+// follows returns the condition for a reaction that names nothing. duplicates is nil, or has the plans that count as mails. All of
+// these compete, but only those that meet the condition mayWin get the reaction.
+func (r *reporter) follows(m mailing, at string, duplicates []campaign.Events, mayWin string) string {
 	own := m.messages()
 	inWindow := did(own, r.window()+" BEFORE "+at)
 	if m.kind == kindCampaign && !r.lastMailOnly {
@@ -138,7 +139,7 @@ func (r *reporter) follows(m mailing, at string, duplicates []campaign.Events) s
 	if m.span != [2]int64{} { // which spares most reactions a look at the mails
 		inWindow = fmt.Sprintf("(%s > %s AND %[1]s <= %[3]s AND %s)", at, campaign.Instant(m.span[0]), campaign.Instant(m.span[1]+r.within), inWindow)
 	}
-	if shared := r.sharedBy(m, duplicates); shared != nil {
+	if shared := allWhere(r.sharedBy(m, duplicates), mayWin); shared != nil {
 		own = append(own, shared...)
 		inWindow = campaign.AnyOf(inWindow, r.lastBefore(shared, at)+" > "+never)
 	}

@@ -46,6 +46,7 @@ type mailing struct {
 
 	hasGroups  bool       // the plan has duplicates, with their campaign.AddressGroup
 	byAddress  []string   // of a segment's part: conditions that together select its shared addresses; see placeAddresses
+	bounced    []int64    // shared addresses at which it has not arrived; see bouncedAddresses
 	recipients recipients // nil until they are known
 }
 

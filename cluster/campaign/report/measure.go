@@ -54,7 +54,7 @@ func (r *reporter) measure(ctx context.Context, m mailing) (*Row, error) {
 		}
 		row.Conditions[role] = campaign.AllOf(mailed, reacted)
 	}
-	if err := r.countBounces(ctx, m, row); err != nil {
+	if err := r.forBounces().countReactions(ctx, m, Bounced, row); err != nil {
 		return nil, err
 	}
 	row.Revenue, err = r.revenueIn(ctx, m.scopesOfReactions(), r.credits(m, campaign.Events{Role: schema.RoleBought}))

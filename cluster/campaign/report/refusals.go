@@ -51,7 +51,7 @@ func (r *reporter) refusals(m mailing) (lists []*plan.Query, _ error) {
 // name another mail. The language has no words for the time of a refusal, so created_at holds its place in the text.
 func (r *reporter) refusedAfter(m mailing, ch *schema.Segment) (plan.Expr, error) {
 	hasEvent := did(r.roles.With(schema.RoleUnsubscribed), " WITHIN 2s BEFORE (created_at + 1s)")
-	q, err := r.Query("COUNT created_at > " + never + " AND " + r.follows(m, "(created_at + 1ms)", nil) + " AND NOT " + hasEvent)
+	q, err := r.Query("COUNT created_at > " + never + " AND " + r.follows(m, "(created_at + 1ms)", nil, "") + " AND NOT " + hasEvent)
 	if err != nil {
 		return nil, err
 	}

@@ -82,8 +82,12 @@ func Rows(ctx context.Context, b campaign.Base, stmt *ast.Report, warn func(stri
 	if err != nil {
 		return nil, err
 	}
-	for _, m := range mailings {
-		some, err := r.rowsOf(ctx, m, segments)
+	for i := range mailings {
+		mailings[i].bounced, err = r.bouncedAddresses(ctx, mailings[i])
+		if err != nil {
+			return nil, err
+		}
+		some, err := r.rowsOf(ctx, mailings[i], segments)
 		if err != nil {
 			return nil, err
 		}
@@ -187,6 +191,7 @@ func (r *reporter) total(ctx context.Context, mailings []mailing, rows []*Row) (
 	all := mailing{owner: owner{kind: kindTotal}, mails: allWhere(r.allMails(), r.period)}
 	for _, m := range mailings {
 		all.shared = append(all.shared, m.shared...)
+		all.bounced = append(all.bounced, m.bounced...)
 	}
 	total, err := r.measure(ctx, all)
 	if err != nil {
