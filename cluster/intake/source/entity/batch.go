@@ -84,8 +84,9 @@ type note struct {
 	Guest   string           `json:"guest,omitempty"`   // a hash of how the newest report has named an owner who is no customer
 	Aspects map[string]int64 `json:"aspects,omitempty"` // their versions
 	Lock    lock             `json:"lock,omitzero"`
-	// Subversion belongs to the version in the entry's Time.
-	Subversion int64 `json:"sub,omitempty"`
+	// Subversion and Step belong to the version in the entry's Time.
+	Subversion int64       `json:"sub,omitempty"`
+	Step       preset.Step `json:"step,omitzero"`
 }
 
 func noteOf(entry identity.Entry) (n note) {

@@ -100,7 +100,8 @@ func (s *state) apply(r *Report, targets []preset.Target) {
 }
 
 func (s *state) hasNewerThan(r *Report) bool {
-	return compareVersion(r.Message, s.entry.Time, s.note.Subversion) < 0
+	order := compareVersion(r.Message, s.entry.Time, s.note.Subversion)
+	return order < 0 || order == 0 && r.Step.Precedes(s.note.Step)
 }
 
 func (s *state) noteVersion(r *Report) {
@@ -115,6 +116,7 @@ func (s *state) noteVersion(r *Report) {
 	}
 	s.entry.Time = r.Version
 	s.note.Subversion = r.Subversion
+	s.note.Step = r.Step
 	if r.Owner != "" {
 		s.entry.Owner = r.Owner
 		s.note.Guest = guestOf(r.Message)

@@ -16,6 +16,8 @@ type Message struct {
 	Version int64
 	// Subversion orders the messages about an entity that have the same Version.
 	Subversion int64
+	// Step orders those that have the same Subversion too. It is zero if the provider does not say what was before.
+	Step Step
 	// Aspect names what the message reports of its entity, if later messages do not repeat that. It has a version of its own.
 	Aspect string
 	// OnlyOfEntity says that this kind of record never names a person.
@@ -52,6 +54,15 @@ type Entity struct {
 	Target int    // the index of its main target
 	ID     string // empty if there is none
 }
+
+// Step is a change of an entity, as hashes of its values before and after.
+type Step struct {
+	From uint64 `json:"from"`
+	To   uint64 `json:"to"`
+}
+
+// Precedes says whether another step begins where this one ends. A change and its reversal have no order.
+func (s Step) Precedes(other Step) bool { return s.To == other.From && s.From != other.To }
 
 // Row is one record for a target.
 type Row struct {

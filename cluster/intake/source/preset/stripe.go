@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/zeebo/xxh3"
 )
 
 // The indexes of stripeTargets.
@@ -64,20 +66,42 @@ func stripe(t *translation, r value) error {
 		m.Person = stripePayer(t, object)
 		m.OmitsEmail = m.Email == "" // only an expanded customer has one
 		m.Entity = Entity{stripeSubscriptions, object.at("id").text()}
+		m.Step = stripeStep(t, object, r.at("data", "previous_attributes"))
 		t.begin(m)
-		item := object.at("items", "data").first()
-		t.add(stripeSubscriptions, at, keys{
-			"id": object.at("id"), "status": object.at("status"), KeyTest: m.Test,
-			"price_id": item.at("price", "id"), "product_id": item.at("price", "product"), "started_at": object.at("start_date").instant(),
-			// Newer versions of the API have the period in the items.
-			"period_end": firstInstant(item.at("current_period_end"), object.at("current_period_end")),
-			"trial_end":  object.at("trial_end").instant(), "ended_at": object.at("ended_at").instant(),
-			"cancels": object.at("cancel_at_period_end").isTrue() || !object.at("cancel_at").instant().IsZero(),
-		})
+		row := stripeSubscriptionFields(object)
+		row[KeyTest] = m.Test
+		t.add(stripeSubscriptions, at, row)
 	case "customer":
 		stripeCustomer(t, r, m, at)
 	}
 	return nil
+}
+
+func stripeSubscriptionFields(object value) keys {
+	item := object.at("items", "data").first()
+	return keys{
+		"id": object.at("id"), "status": object.at("status"),
+		"price_id": item.at("price", "id"), "product_id": item.at("price", "product"), "started_at": object.at("start_date").instant(),
+		// Newer versions of the API have the period in the items.
+		"period_end": firstInstant(item.at("current_period_end"), object.at("current_period_end")),
+		"trial_end":  object.at("trial_end").instant(), "ended_at": object.at("ended_at").instant(),
+		"cancels": object.at("cancel_at_period_end").isTrue() || !object.at("cancel_at").instant().IsZero(),
+	}
+}
+
+// stripeStep returns what an update has done to a subscription. previous has the former values of the fields that it has changed.
+func stripeStep(t *translation, subscription, previous value) Step {
+	changed, _ := previous.raw.(map[string]any)
+	current, _ := subscription.raw.(map[string]any)
+	if changed == nil || current == nil {
+		return Step{}
+	}
+	former := maps.Clone(current)
+	maps.Copy(former, changed)
+	hash := func(object map[string]any) uint64 {
+		return xxh3.Hash(t.encode(stripeSubscriptions, time.Time{}, stripeSubscriptionFields(value{object})).JSON)
+	}
+	return Step{From: hash(former), To: hash(current)}
 }
 
 // stripeID returns the id of an object that may be expanded.
