@@ -30,7 +30,7 @@ TEST_JOBS ?= $(shell test "$$(getconf _NPROCESSORS_ONLN)" -lt 4 && echo 4)
 BUILD_FLAGS := -trimpath -gcflags=all=-dwarf=false
 export GOFLAGS := $(BUILD_FLAGS) $(filter-out $(BUILD_FLAGS),$(shell $(GO) env GOFLAGS))
 export CGO_ENABLED := 0
-race modules bench-peers: export CGO_ENABLED := 1
+race modules: export CGO_ENABLED := 1
 # The compiler and the linker would spend a quarter of their time collecting garbage. This changes nothing in their output.
 RARE_GC := '-toolexec=env GOGC=off GOMEMLIMIT=1500MiB'
 
@@ -364,20 +364,23 @@ handbook:         ## follows the operators' handbook in network namespaces under
 	MUSTER_HANDBOOK=1 $(GO) test -count=1 -timeout 30m -v -run 'TestHandbook' ./cluster/clustertest/chaos
 
 ##@ Measure
-.PHONY: bench bench-by-hand bench-peers bench-chart bench-living bench-contact bench-export bench-batches bench-sends bench-frontends bench-flood bench-cluster bench-voters bench-watch
+.PHONY: performance bench bench-by-hand bench-living bench-contact bench-export bench-batches bench-sends bench-frontends bench-flood bench-cluster bench-voters bench-watch
 
-bench:            ## measures load, memory, restart and queries on generated data; CONTACTS=10000000 for the published table, PAGE to write it
-	$(GO) run ./cmd/muster bench --contacts $(CONTACTS) --dir $(BENCH_DIR) --clients 5s $(if $(PAGE),--page $(PAGE))
+performance: build bin/peers/installed ## the figures of performance.md, beside DuckDB and ClickHouse; Linux, 20 minutes; RECORD=1 writes them into the manual; ARGS=-help
+	$(GO) run ./bench/performance -muster '$(abspath $(PROGRAM))' -python bin/peers/bin/python -contacts $(CONTACTS) -dir '$(BENCH_DIR)' \
+		$(if $(RECORD),-record bench/results/performance.json) $(ARGS)
+	$(if $(RECORD),$(GO) test -vet=off ./bench/results -rewrite)
+
+bin/peers/installed: bench/performance/requirements.txt
+	$(PYTHON) -m venv --clear bin/peers
+	bin/peers/bin/pip install --quiet --disable-pip-version-check --no-compile --requirement $<
+	@touch $@
+
+bench:            ## measures load, memory, restart and queries on generated data, in one process
+	$(GO) run ./cmd/muster bench --contacts $(CONTACTS) --dir $(BENCH_DIR) --clients 5s
 
 bench-by-hand:    ## Muster and programs written by hand for each query in turns, over the base that `make bench` has loaded
-	$(GO) run ./cmd/muster bench --contacts $(CONTACTS) --dir $(BENCH_DIR) --keep --by-hand --runs 41 $(if $(PAGE),--page $(PAGE))
-
-bench-peers:      ## Muster, DuckDB and ClickHouse asked the same in turns on both bases, their answers compared; needs a C++ compiler, and chdb in PYTHON
-	cd bench/peers && $(GO) run -tags duckdb_arrow . -contacts $(CONTACTS) -dir $(abspath $(BENCH_DIR)) -python $(PYTHON) $(if $(PAGE),-page $(abspath $(PAGE))) $(ARGS)
-
-bench-chart:      ## runs bench-peers, records it in bench/results/peers.json, and draws the README's chart from that
-	$(MAKE) bench-peers ARGS="-record $(abspath bench/results/peers.json) $(ARGS)"
-	$(GO) test ./bench/results -rewrite
+	$(GO) run ./cmd/muster bench --contacts $(CONTACTS) --dir $(BENCH_DIR) --keep --by-hand --runs 41
 
 bench-living: CONTACTS = 10000000
 bench-living:     ## writes, restarts, a load and the steady state with 1,000 live segments; a quarter of an hour and 10 GB of disk; ARGS="--only steady"

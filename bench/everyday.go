@@ -16,18 +16,16 @@ const Departments = 6
 // StaticSegments are those that the everyday questions name, with conditions that are SQL too.
 var StaticSegments = [][2]string{{"subscribers", "email_opt_in AND orders > 0"}, {"bounced", "age = 29 OR age = 61"}}
 
-// EverydaySchema returns the statements that make what the everyday questions name, and those that drop it again.
-func EverydaySchema() (create, drop []string) {
-	create = []string{"CREATE ATTRIBUTE IF NOT EXISTS score INT", "CREATE LOOKUP IF NOT EXISTS department (name TEXT) KEY category"}
-	drop = []string{"DROP ATTRIBUTE score", "DROP LOOKUP department"}
+// EverydaySchema returns the statements that make what the everyday questions name.
+func EverydaySchema() []string {
+	create := []string{"CREATE ATTRIBUTE IF NOT EXISTS score INT", "CREATE LOOKUP IF NOT EXISTS department (name TEXT) KEY category"}
 	for i := range 30 {
 		create = append(create, fmt.Sprintf("UPSERT LOOKUP department 'cat_%02d' (name = 'dept_%d')", i, i%Departments))
 	}
 	for _, s := range StaticSegments {
-		create, drop = append(create, "CREATE OR REPLACE STATIC SEGMENT "+s[0]+" AS "+s[1]), append(drop, "DROP SEGMENT "+s[0])
+		create = append(create, "CREATE OR REPLACE STATIC SEGMENT "+s[0]+" AS "+s[1])
 	}
-	return append(create, "CREATE OR REPLACE WATERFALL stage AS active: DID purchase WITHIN 30d, cooling: DID purchase WITHIN 90d, dormant"),
-		append(drop, "DROP WATERFALL stage")
+	return append(create, "CREATE OR REPLACE WATERFALL stage AS active: DID purchase WITHIN 30d, cooling: DID purchase WITHIN 90d, dormant")
 }
 
 // ListedIDs returns the ids of 100,000 contacts that are spread over the base, or of a third of a small one, in no order.

@@ -28,7 +28,7 @@ func (r *Run) Chart() string {
 		r.Datasets[i].writeBand(&svg)
 		svg.WriteString("</g>\n")
 	}
-	origin := fmt.Sprintf("%s, commit %s; %s; threads per peer: %d", r.Date, r.Commit, r.Machine, r.PeerThreads)
+	origin := fmt.Sprintf("%s; threads per peer: %d", r.origin(), r.PeerThreads)
 	writeText(&svg, height-10, `font-size="11" fill="#555"`, origin)
 	svg.WriteString("</svg>\n")
 	return svg.String()

@@ -1,5 +1,5 @@
-// Package results holds the recorded comparison with other databases, peers.json, and draws the README's chart from it.
-// It measures nothing: bench/peers does.
+// Package results holds the recorded run, performance.json, and writes the manual's tables and chart from it.
+// It measures nothing: bench/performance does.
 package results
 
 import (
@@ -9,13 +9,14 @@ import (
 	"slices"
 )
 
-// Run is one comparison, of one commit on one machine.
+// Run is one measurement, of one program on one machine.
 type Run struct {
-	Date        string    `json:"date"`
-	Commit      string    `json:"commit"`
-	Machine     string    `json:"machine"`
-	PeerThreads int       `json:"peer_threads"`
-	Datasets    []Dataset `json:"datasets"`
+	Date        string            `json:"date"`
+	Program     string            `json:"program"` // its version and commit
+	Machine     string            `json:"machine"`
+	PeerThreads int               `json:"peer_threads"`
+	Tables      map[string]*Table `json:"tables"` // by the names that pages use
+	Datasets    []Dataset         `json:"datasets"`
 }
 
 // Dataset has the times of all queries over the same data.
@@ -34,6 +35,19 @@ type Query struct {
 	Milliseconds []float64 `json:"cpu_ms"`
 }
 
+// Load reads what Save has written.
+func Load(path string) (*Run, error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	var run Run
+	return &run, json.Unmarshal(text, &run)
+}
+
+// origin says when, what and where the run has measured.
+func (r *Run) origin() string { return r.Date + ", " + r.Program + "; " + r.Machine }
+
 // Save writes the run as JSON.
 func (r *Run) Save(path string) error {
 	var text bytes.Buffer
@@ -44,6 +58,19 @@ func (r *Run) Save(path string) error {
 		return err
 	}
 	return os.WriteFile(path, text.Bytes(), 0o644)
+}
+
+// Table returns the times of each query.
+func (d *Dataset) Table() *Table {
+	table := &Table{Title: d.Title + ", CPU ms"}
+	for _, q := range d.Queries {
+		for i, ms := range q.Milliseconds {
+			if ms > 0 {
+				table.Set(q.Name, d.Databases[i], ms)
+			}
+		}
+	}
+	return table
 }
 
 // speedups returns the fastest peer's time divided by Muster's for each query that a peer has run, in ascending order.

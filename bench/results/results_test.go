@@ -1,7 +1,6 @@
 package results
 
 import (
-	"encoding/json"
 	"flag"
 	"os"
 	"path/filepath"
@@ -9,36 +8,54 @@ import (
 	"testing"
 )
 
-var rewrite = flag.Bool("rewrite", false, "draw the chart again")
+var rewrite = flag.Bool("rewrite", false, "write the chart and the pages' tables again")
 
-const chartFile = "../../docs/explanation/speed.svg"
-
-func chartOf(t *testing.T, path string) string {
+func load(t *testing.T, path string) *Run {
 	t.Helper()
-	text, err := os.ReadFile(path)
+	run, err := Load(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var run Run
-	if err := json.Unmarshal(text, &run); err != nil {
-		t.Fatal(err)
-	}
-	return run.Chart()
+	return run
 }
 
-func TestChartShowsTheRecordedRun(t *testing.T) {
-	want := chartOf(t, "peers.json")
-	if *rewrite {
-		if err := os.WriteFile(chartFile, []byte(want), 0o644); err != nil {
+func TestManualShowsTheRecordedRun(t *testing.T) {
+	run := load(t, "performance.json")
+	for path, render := range map[string]func(string) (string, error){
+		"../../README.md":                       run.Fill,
+		"../../docs/explanation/performance.md": run.Fill,
+		"../../docs/explanation/speed.svg":      func(string) (string, error) { return run.Chart(), nil },
+	} {
+		got, err := os.ReadFile(path)
+		if err != nil {
 			t.Fatal(err)
 		}
+		want, err := render(string(got))
+		if err == nil && *rewrite {
+			err = os.WriteFile(path, []byte(want), 0o644)
+		}
+		if err != nil {
+			t.Errorf("%s: %v", path, err)
+		} else if !*rewrite && string(got) != want {
+			t.Errorf("%s differs from the recorded run; run go test ./bench/results -rewrite", path)
+		}
 	}
-	got, err := os.ReadFile(chartFile)
-	if err != nil {
-		t.Fatal(err)
+}
+
+func TestFill(t *testing.T) {
+	table := &Table{Title: "rate"}
+	table.Set("counts", "A", 1234567)
+	table.Set("rows", "B", 0.256)
+	run := Run{Tables: map[string]*Table{"rates": table}}
+	got, err := run.Fill("before\n<!-- recorded: rates -->\nold\n<!-- end -->\nafter")
+	const want = "before\n<!-- recorded: rates -->\n\n| rate | A | B |\n|---|--:|--:|\n| counts | 1,230,000 | |\n| rows | | 0.26 |\n\n<!-- end -->\nafter"
+	if err != nil || got != want {
+		t.Errorf("got %q, %v", got, err)
 	}
-	if string(got) != want {
-		t.Error("the chart is out of date; run go test ./bench/results -rewrite")
+	for _, page := range []string{"no place", "<!-- recorded: other -->\n<!-- end -->"} {
+		if _, err := run.Fill(page); err == nil {
+			t.Errorf("%q is accepted", page)
+		}
 	}
 }
 
@@ -56,7 +73,7 @@ func TestFastestPeerThatRanCounts(t *testing.T) {
 		t.Fatal(err)
 	}
 	const want = "Median 2.5× against the faster of A and B. 2 queries, not used for tuning; slower on 1."
-	if chart := chartOf(t, path); !strings.Contains(chart, want) {
+	if chart := load(t, path).Chart(); !strings.Contains(chart, want) {
 		t.Errorf("the chart does not say %q:\n%s", want, chart)
 	}
 }

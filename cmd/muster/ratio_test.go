@@ -104,7 +104,7 @@ func TestRatios(t *testing.T) {
 
 // everydayRatios holds the everyday questions to their bounds.
 func everydayRatios(t *testing.T, base gen.Config, svc *api.Service, process *bench.Process) {
-	create, _ := bench.EverydaySchema()
+	create := bench.EverydaySchema()
 	for _, text := range create {
 		if _, _, err := ask(t.Context(), svc, bench.Base, text, false); err != nil {
 			t.Fatal(err)

@@ -17,11 +17,8 @@ import (
 	"testing"
 )
 
-// moduleTags are the build tags with which the Makefile builds the other modules.
-const moduleTags = "duckdb_arrow"
-
 // TestOtherModules holds that each module beside Muster's own has a go.mod that suffices, and that its programs and tests are well
-// typed. It reads only the declarations of their libraries: compiling DuckDB's, SQLite's and ADBC's drivers would take minutes.
+// typed. It reads only the declarations of their libraries: compiling ADBC's driver would take minutes.
 func TestOtherModules(t *testing.T) {
 	if os.Getenv("MUSTER_MODULES") == "" {
 		t.Skip("SKIPPED: make modules fetches their libraries")
@@ -33,7 +30,7 @@ func TestOtherModules(t *testing.T) {
 	}
 	for _, file := range files {
 		t.Run(path.Dir(file), func(t *testing.T) {
-			listed := output(t, filepath.Join(root, path.Dir(file)), "go", "list", "-deps", "-test", "-json", "-tags", moduleTags, "./...")
+			listed := output(t, filepath.Join(root, path.Dir(file)), "go", "list", "-deps", "-test", "-json", "./...")
 			checked := map[string]*types.Package{"unsafe": types.Unsafe}
 			for in := json.NewDecoder(bytes.NewReader(listed)); in.More(); { // each comes after its imports
 				var p listedPackage

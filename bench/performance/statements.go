@@ -1,6 +1,8 @@
 package main
 
 // statementsInSQL are FUNNEL, AFFINITY and a waterfall as a column.
+//
+//nolint:misspell // it has keywords of SQL
 func statementsInSQL() []question {
 	next := func(event, before string) string {
 		return "(SELECT e.contact AS contact, min(e.time) AS reached, min(b.reached) AS began FROM " + event + " AS e JOIN " + before +

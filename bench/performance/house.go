@@ -37,7 +37,7 @@ func houseTable(name, columns, order, from string) []string {
 	return []string{
 		fmt.Sprintf("CREATE TABLE %s (%s CODEC(NONE)) ENGINE = MergeTree ORDER BY (%s)", name, strings.ReplaceAll(columns, "; ", " CODEC(NONE), "), order),
 		fmt.Sprintf("INSERT INTO %s SELECT %s FROM %s", name, strings.Join(names, ", "), from),
-		"OPTIMIZE TABLE " + name + " FINAL",
+		"OPTIMIZE TABLE " + name + " FINAL", //nolint:misspell // a keyword of SQL
 	}
 }
 

@@ -13,9 +13,6 @@ import (
 type question struct {
 	bench.Question
 	raw sqlText // over contacts, tags and the events as they happened, in the order of time
-	// prepared is said over what a job has computed before: the events' aggregates as columns of the contacts, tags in
-	// the order of tags, an index on ids. Nil where none of these helps.
-	prepared sqlText
 
 	mayWantContacts bool      // events in the order of contacts may serve it better
 	byContact       bool      // it is asked over those
@@ -52,8 +49,7 @@ type dialect struct {
 	instant func(t time.Time) string
 	after   func(column string, d time.Duration) string // the instant so long after a column's
 	tagged  func(tags []string) string                  // a contact has one of the tags
-	cents   bool                                        // purchase.amount is in cents
-	choice  string                                      // $1 or $2: which of two wordings it takes (everyday.go); empty if neither
+	choice  string                                      // $1 or $2: which of two wordings it takes (everyday.go)
 	// attributes are the columns of a contact in the order in which Muster answers them.
 	attributes string
 }
@@ -65,11 +61,6 @@ func (s *dialect) within(d time.Duration, c *bench.Constants) string { return s.
 
 func (s *dialect) rolls(column string, d time.Duration, c *bench.Constants) string {
 	return fmt.Sprintf("%s > %s AND %[1]s <= %[3]s", column, s.instant(c.Clock.Add(-d)), s.instant(c.Clock))
-}
-
-// since says the same of a column that was computed before: nothing in it is later than now.
-func (s *dialect) since(column string, d time.Duration, c *bench.Constants) string {
-	return column + " > " + s.instant(c.Clock.Add(-d))
 }
 
 // who are the contacts with an event of a type within d.
@@ -87,10 +78,6 @@ func q3(c *bench.Constants) string { return fmt.Sprintf("ltv > %d AND orders >= 
 
 func q8(s *dialect, c *bench.Constants) string {
 	return fmt.Sprintf("country IN %s AND id IN %s AND id NOT IN %s", list(c.Three), s.who("open", 30*day, c), s.who("purchase", 90*day, c))
-}
-
-func q8Prepared(s *dialect, c *bench.Constants) string {
-	return fmt.Sprintf("country IN %s AND %s AND purchases_90d = 0", list(c.Three), s.since("opened", 30*day, c))
 }
 
 func q13(s *dialect, c *bench.Constants) string {
@@ -120,10 +107,10 @@ func q15(s *dialect, c *bench.Constants) string {
 
 // regions counts the contacts in each combination of Q2, Q3 and Q5. Those of Muster are stored segments, which keep the
 // published constants.
-func regions(from string, c *bench.Constants, q5 string) string {
+func regions(c *bench.Constants, q5 string) string {
 	stored := published(c)
-	return fmt.Sprintf(`SELECT q2, q3, q5, count(*) FROM (SELECT coalesce(%s, FALSE) AS q2, %s AS q3, %s AS q5 FROM %s) AS r
-WHERE q2 OR q3 OR q5 GROUP BY q2, q3, q5`, q2(&stored), q3(&stored), q5, from)
+	return fmt.Sprintf(`SELECT q2, q3, q5, count(*) FROM (SELECT coalesce(%s, FALSE) AS q2, %s AS q3, %s AS q5 FROM contacts) AS r
+WHERE q2 OR q3 OR q5 GROUP BY q2, q3, q5`, q2(&stored), q3(&stored), q5)
 }
 
 // published are the constants of the published answers, with the clock of c.
@@ -133,10 +120,10 @@ func published(c *bench.Constants) bench.Constants {
 	return fixed
 }
 
-// where counts the rows of a table that fit a condition without a window.
-func where(table string, cond func(*bench.Constants) string) sqlText {
+// where counts the contacts that fit a condition without a window.
+func where(cond func(*bench.Constants) string) sqlText {
 	return func(_ *dialect, c *bench.Constants) string {
-		return "SELECT count(*) FROM " + table + " WHERE " + cond(c)
+		return "SELECT count(*) FROM contacts WHERE " + cond(c)
 	}
 }
 
@@ -145,10 +132,7 @@ func distinct(table, cond string) string {
 	return "SELECT count(*) FROM (SELECT contact FROM " + table + " WHERE " + cond + " GROUP BY contact) AS d"
 }
 
-func spent(s *dialect, c *bench.Constants) string {
-	if s.cents {
-		return fmt.Sprintf("sum(amount) > %d", 100*c.Spend)
-	}
+func spent(_ *dialect, c *bench.Constants) string {
 	return fmt.Sprintf("sum(amount) > %d", c.Spend)
 }
 
@@ -165,46 +149,32 @@ func inSQL() []question {
 	export := func(_ *dialect, c *bench.Constants) string {
 		return "SELECT id, country, age, ltv FROM contacts WHERE " + q2(c)
 	}
-	one := func(table string) sqlText {
-		return func(s *dialect, c *bench.Constants) string {
-			return "SELECT " + s.attributes + " FROM " + table + " WHERE id = " + c.Contact
-		}
+	one := func(s *dialect, c *bench.Constants) string {
+		return "SELECT " + s.attributes + " FROM contacts WHERE id = " + c.Contact
 	}
-	tagged := func(table string) sqlText {
-		return func(_ *dialect, c *bench.Constants) string {
-			return distinct(table, "tag IN "+list(c.Tags))
-		}
-	}
+	tagged := func(_ *dialect, c *bench.Constants) string { return distinct("tags", "tag IN "+list(c.Tags)) }
 	return []question{
-		{Question: named("Q1"), raw: where("contacts", func(c *bench.Constants) string { return "country = '" + c.Country + "'" })},
-		{Question: named("Q2"), raw: where("contacts", q2)},
-		{Question: named("Q3"), raw: where("contacts", q3)},
-		{Question: named("Q4"), raw: tagged("tags"), prepared: tagged("tags_in_order")},
+		{Question: named("Q1"), raw: where(func(c *bench.Constants) string { return "country = '" + c.Country + "'" })},
+		{Question: named("Q2"), raw: where(q2)},
+		{Question: named("Q3"), raw: where(q3)},
+		{Question: named("Q4"), raw: tagged},
 		{
 			Question: named("Q5"),
 			raw: func(s *dialect, c *bench.Constants) string {
 				return distinct("purchase", s.within(30*day, c))
 			},
-			prepared: func(s *dialect, c *bench.Constants) string {
-				return "SELECT count(*) FROM profiles WHERE " + s.since("bought", 30*day, c)
-			},
 		},
 		{
 			Question: named("Q6"),
 			raw:      buyers(func(*dialect, *bench.Constants) string { return "count(*) >= 2" }),
-			prepared: where("profiles", func(*bench.Constants) string { return "purchases_90d >= 2" }),
 		},
 		{
 			Question: named("Q7"),
 			raw:      buyers(spent),
-			prepared: where("profiles", func(c *bench.Constants) string { return fmt.Sprintf("spent_90d > %d", c.Spend) }),
 		},
 		{
 			Question: named("Q8"),
 			raw:      func(s *dialect, c *bench.Constants) string { return "SELECT count(*) FROM contacts WHERE " + q8(s, c) },
-			prepared: func(s *dialect, c *bench.Constants) string {
-				return "SELECT count(*) FROM profiles WHERE " + q8Prepared(s, c)
-			},
 		},
 		{
 			Question: named("Q9"),
@@ -214,35 +184,26 @@ func inSQL() []question {
 				return fmt.Sprintf("SELECT count(*) FROM "+last+" AS cart LEFT JOIN "+last+" AS bought ON bought.contact = cart.contact WHERE bought.at IS NULL OR bought.at < cart.at",
 					"add_to_cart", "purchase")
 			},
-			prepared: func(s *dialect, c *bench.Constants) string {
-				return "SELECT count(*) FROM profiles WHERE " + s.since("carted", 2*time.Hour, c) + " AND (bought IS NULL OR bought < carted)"
-			},
 		},
 		{
 			Question: named("Q10"),
 			raw: func(s *dialect, c *bench.Constants) string {
 				return "SELECT country, count(*) FROM contacts WHERE " + q8(s, c) + " GROUP BY country"
 			},
-			prepared: func(s *dialect, c *bench.Constants) string {
-				return "SELECT country, count(*) FROM profiles WHERE " + q8Prepared(s, c) + " GROUP BY country"
-			},
 		},
 		{
 			Question: named("Q11"),
 			raw: func(s *dialect, c *bench.Constants) string {
-				return regions("contacts", c, "id IN "+s.who("purchase", 30*day, c))
-			},
-			prepared: func(s *dialect, c *bench.Constants) string {
-				return regions("profiles", c, "coalesce("+s.since("bought", 30*day, c)+", FALSE)")
+				return regions(c, "id IN "+s.who("purchase", 30*day, c))
 			},
 		},
 		{Question: named("Q12"), raw: export},
 		{Question: named("Q12 csv"), raw: export},
 		{Question: named("Q13"), raw: func(s *dialect, c *bench.Constants) string { return "SELECT count(*) FROM contacts WHERE " + q13(s, c) }},
-		{Question: named("Q14"), raw: one("contacts"), prepared: one("profiles")},
+		{Question: named("Q14"), raw: one},
 		{Question: named("Q15"), raw: q15},
-		{Question: named("Q18"), raw: where("contacts", func(c *bench.Constants) string { return "city LIKE '%" + c.Digits + "%'" })},
-		{Question: named("Q18 plain"), raw: where("contacts", func(c *bench.Constants) string { return "email LIKE '%" + c.Domain + "'" })},
+		{Question: named("Q18"), raw: where(func(c *bench.Constants) string { return "city LIKE '%" + c.Digits + "%'" })},
+		{Question: named("Q18 plain"), raw: where(func(c *bench.Constants) string { return "email LIKE '%" + c.Domain + "'" })},
 		{Question: named("dense"), raw: dense},
 	}
 }

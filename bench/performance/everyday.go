@@ -17,12 +17,9 @@ var (
 	dialectHole = regexp.MustCompile(`\{([^{}~]*) ~ ([^{}~]*)\}`)
 )
 
-// sqlOf returns a question that only DuckDB and ClickHouse have words for.
+// sqlOf returns a question whose SQL has such holes.
 func sqlOf(name, text string) question {
 	return question{Question: bench.Question{Name: name}, raw: func(s *dialect, c *bench.Constants) string {
-		if s.choice == "" {
-			return ""
-		}
 		return windowHole.ReplaceAllStringFunc(dialectHole.ReplaceAllString(text, s.choice), func(hole string) string {
 			parts := windowHole.FindStringSubmatch(hole)
 			days, _ := strconv.Atoi(parts[2]) // they are digits
@@ -43,6 +40,9 @@ func having(events, cond string) string {
 	return "SELECT count(*) FROM (SELECT contact FROM " + events + " GROUP BY contact HAVING " + cond + ")"
 }
 
+// distinctCategories counts them as bits, which is quicker than count(DISTINCT category).
+const distinctCategories = "{bit_count(bit_or(1 << enum_code(category)::INT)) ~ bitCount(groupBitOr(bitShiftLeft(toUInt32(1), toUInt8(category))))}"
+
 func eventsInSQL() []question {
 	const whole = "{ ~  ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING}"
 	fifth := func(by string) string { return "ntile(5) OVER (ORDER BY " + by + ", contact" + whole + ")" }
@@ -52,8 +52,7 @@ func eventsInSQL() []question {
 		perContact("each month", having("visit WHERE time >= '2026-08-01 00:00:00' AND time < '2026-11-01 00:00:00'",
 			"{bit_or(1 << (month(time) - 8)) ~ groupBitOr(bitShiftLeft(toUInt8(1), toMonth(time) - 8))} = 7")),
 		perContact("order value", having("purchase", "sum(amount) > 80 * count(*)")),
-		perContact("categories", having("visit WHERE {90d}",
-			"{bit_count(bit_or(1 << enum_code(category)::INT)) ~ bitCount(groupBitOr(bitShiftLeft(toUInt32(1), toUInt8(category))))} >= 3")),
+		perContact("categories", having("visit WHERE {90d}", distinctCategories+" >= 3")),
 		perContact("active days", having("open WHERE {30d}",
 			"{bit_count(bit_or(1::BIGINT << (time::DATE - DATE '2026-10-01'))) ~ bitCount(groupBitOr(bitShiftLeft(toUInt64(1), toDate(time) - toDate('2026-10-01'))))} >= 4")),
 		perContact("click rate", having("(SELECT contact, 0 AS clicked FROM open WHERE {90d} UNION ALL SELECT contact, 1 AS clicked FROM click WHERE {90d})",

@@ -3,11 +3,11 @@ package main
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/musterdb/muster/bench"
 	"github.com/musterdb/muster/bench/gen"
+	"github.com/musterdb/muster/bench/results"
 )
 
 // base is one of the generated bases, with its questions and the way in which each peer holds it.
@@ -15,16 +15,13 @@ type base struct {
 	title     string
 	gen       gen.Config
 	questions []question
-	folder    string   // the ending of the names of its folders, as `muster bench` makes them
-	flags     []string // of `muster bench`
-	peers     []string // beside DuckDB, those that can hold it
 
 	duckLoad, houseLoad func(files string) []string
 	houseSays           *dialect
-	create, drop        []string // what Muster needs for the questions beside the data
+	create              []string // what Muster needs for the questions beside the data
 }
 
-// generated is what `muster bench` makes for so many contacts.
+// generated is what `muster gen` makes for so many contacts.
 func generated(contacts int) gen.Config {
 	return gen.Config{Seed: 1, Contacts: contacts, Clock: bench.Clock}
 }
@@ -32,19 +29,16 @@ func generated(contacts int) gen.Config {
 // narrowBase is the base whose events have one text with 30 values.
 func narrowBase(contacts int) *base {
 	cfg := generated(contacts)
-	create, drop := bench.EverydaySchema()
+	create := bench.EverydaySchema()
 	inSQL := slices.Concat(inSQL(), eventsInSQL(), contactsInSQL(bench.ListedIDs(cfg)), rowsInSQL(), statementsInSQL())
 	return &base{
-		title:     fmt.Sprintf("%d contacts with about 10 events each, of one short text", contacts),
+		title:     fmt.Sprintf("%s contacts with about 10 events each, of one short text", results.Number(float64(contacts))),
 		gen:       cfg,
 		questions: paired(append(bench.Questions(), bench.Everyday(cfg)...), inSQL),
-		folder:    strconv.Itoa(contacts) + "-20",
-		peers:     known,
 		duckLoad:  duckLoad,
 		houseLoad: houseLoad,
 		houseSays: houseSays,
 		create:    append(bench.Segments(bench.Fixed(cfg)), create...),
-		drop:      drop,
 	}
 }
 
@@ -53,12 +47,9 @@ func wideBase(contacts int) *base {
 	cfg := generated(contacts)
 	cfg.Wide = true
 	return &base{
-		title:     fmt.Sprintf("%d contacts with about 20 events each, of URLs and ids", contacts),
+		title:     fmt.Sprintf("%s contacts with about 20 events each, of URLs and ids", results.Number(float64(contacts))),
 		gen:       cfg,
 		questions: paired(bench.Wide(), wideInSQL()),
-		folder:    strconv.Itoa(contacts) + "-20-wide",
-		flags:     []string{"--wide"},
-		peers:     []string{"clickhouse", "duckdb-python"},
 		duckLoad:  duckLoadWide,
 		houseLoad: houseLoadWide,
 		houseSays: houseSaysWide,

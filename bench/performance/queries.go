@@ -1,46 +1,69 @@
 package main
 
 import (
+	"context"
 	"fmt"
-	"io"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/musterdb/muster/bench"
 	"github.com/musterdb/muster/bench/results"
 )
 
-// writeTable writes a line for each question, and then the minimum and the median of the ratios.
-func writeTable(w io.Writer, c *bench.Constants, questions []question, peers []peer, figures []figure) {
-	head, rule := "| | query |", "|---|---|"
-	for _, p := range peers {
-		head, rule = head+" "+p.name()+", ms |", rule+"---:|"
+// measureQueries times every kind of query on both bases, beside the peers. The chart shows the result.
+func (s *session) measureQueries(ctx context.Context) error {
+	bases, err := keepOnly([]*base{narrowBase(s.contacts), wideBase(s.contacts / 2)}, s.only)
+	if err != nil {
+		return err
 	}
-	fmt.Fprintf(w, "%s ratio |\n%s---:|\n", head, rule)
-	var ratios []float64
-	for i := range questions {
-		q, f := &questions[i], &figures[i]
-		fmt.Fprintf(w, "| %s | `%s` |", q.Name, strings.ReplaceAll(shown(q, c), "|", `\|`))
-		for _, runs := range f.runs {
-			if len(runs) > 0 {
-				fmt.Fprint(w, " ", number(float64(slices.Min(runs))/float64(time.Millisecond)))
-			}
-			fmt.Fprint(w, " |")
+	s.result.Datasets = nil
+	for _, b := range bases {
+		if err := s.compareQueries(ctx, b); err != nil {
+			return err
 		}
-		if ratio := f.ratio(); ratio > 0 {
-			ratios = append(ratios, ratio)
-			fmt.Fprint(w, " ", number(ratio))
-		}
-		fmt.Fprintln(w, " |")
 	}
-	if n := len(ratios); n > 0 {
-		slices.Sort(ratios)
-		slower, _ := slices.BinarySearch(ratios, 1)
-		fmt.Fprintf(w, "\nOver all %d queries the **minimum is %s** and the **median is %s**. Muster is slower than the better peer in %d of them.\n",
-			n, number(ratios[0]), number((ratios[(n-1)/2]+ratios[n/2])/2), slower)
+	return nil
+}
+
+func (s *session) compareQueries(ctx context.Context, b *base) error {
+	files, err := s.files(ctx, b.gen)
+	if err != nil {
+		return err
 	}
+	m, err := s.startMuster(ctx, "--cache", "0")
+	if err != nil {
+		return err
+	}
+	defer m.close()
+	if err := m.load(ctx, files); err != nil {
+		return err
+	}
+	if err := m.run(ctx, b.create...); err != nil {
+		return err
+	}
+	if err := m.restart(ctx); err != nil {
+		return err
+	}
+	duck, house, err := s.openPeers(b, files)
+	if err != nil {
+		return err
+	}
+	defer duck.close()
+	defer house.close()
+	peers := []peer{m, duck, house}
+	figures, err := measure(ctx, b.gen, b.questions, peers, s.runs, os.Stderr)
+	if err != nil {
+		return err
+	}
+	dataset := datasetOf(b, peers, figures)
+	s.result.Datasets = append(s.result.Datasets, dataset)
+	fmt.Println(dataset.Table().Markdown())
+	if !b.gen.Wide {
+		return nil
+	}
+	return m.measureMemory(ctx, s.table("wide-memory", b.title), "after a restart and the queries")
 }
 
 // datasetOf returns the least times of a base for the record. Any query in this repository counts as used for tuning.
@@ -76,13 +99,4 @@ func shown(q *question, c *bench.Constants) string {
 		text += " -- as " + q.Format
 	}
 	return text
-}
-
-// number has two significant digits or more, and no exponent.
-func number(x float64) string {
-	decimals := 0
-	for limit := 10.0; x < limit && decimals < 3; limit /= 10 {
-		decimals++
-	}
-	return fmt.Sprintf("%.*f", decimals, x)
 }

@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"runtime"
-	"slices"
 	"strings"
 	"time"
 
@@ -13,15 +11,11 @@ import (
 	"github.com/musterdb/muster/bench/gen"
 )
 
-// maxRuns keeps the clock, which moves by 10 ms from request to request, within the second for which the aggregates
-// were prepared: events lie on whole seconds, so that they are those of every clock in it.
+// maxRuns keeps the clock, which moves by 10 ms from round to round, within one second, as the fixed dates in the peers' SQL assume.
 const maxRuns = 98
 
 // enough is after how much processor time a database is not asked a question again. Long runs differ little.
 const enough = 1500 * time.Millisecond
-
-// preparedClock is the instant for which aggregates are computed.
-func preparedClock() time.Time { return bench.Drawn(generated(1), 0).Clock }
 
 // figure is how a question went.
 type figure struct {
@@ -49,7 +43,7 @@ func measure(ctx context.Context, cfg gen.Config, questions []question, peers []
 			c := bench.Drawn(cfg, round)
 			if round == 0 {
 				c = bench.Fixed(cfg)
-				c.Clock = preparedClock()
+				c.Clock = bench.Drawn(cfg, 0).Clock
 			}
 			if err := m.round(ctx, round, writes, &c); err != nil {
 				return nil, err
@@ -64,14 +58,11 @@ func measure(ctx context.Context, cfg gen.Config, questions []question, peers []
 func (m *measurement) round(ctx context.Context, round int, writes bool, c *bench.Constants) error {
 	wanted := make([]answer, len(m.questions))
 	for p, by := range m.peers {
-		began, asked := time.Now(), 0
+		began := time.Now()
 		for k := range m.questions {
 			i := (k + round) % len(m.questions)
 			if m.questions[i].Writes != writes || p > 0 && sum(m.figures[i].runs[p]) >= enough {
 				continue
-			}
-			if asked++; asked == 1 {
-				settle()
 			}
 			if err := m.ask(ctx, i, p, round, c, &wanted[i]); err != nil {
 				return fmt.Errorf("%s: %s: %w", m.questions[i].Name, by.name(), err)
@@ -126,30 +117,9 @@ func (q question) comparable(round int) *question {
 	return q.check
 }
 
-// settle returns when the process has stopped working, or after a minute: Muster and DuckDB share it, and its processor time.
-func settle() {
-	const glance = 20 * time.Millisecond
-	runtime.GC()
-	for end := time.Now().Add(time.Minute); time.Now().Before(end); {
-		before := bench.ProcessorTime()
-		if time.Sleep(glance); bench.ProcessorTime()-before < glance/10 {
-			return
-		}
-	}
-}
-
 func sum(runs bench.Spread) (all time.Duration) {
 	for _, took := range runs {
 		all += took
 	}
 	return all
-}
-
-// ratio returns the least time of the best peer over Muster's, 0 if no peer has answered.
-func (f *figure) ratio() float64 {
-	others := slices.Concat(f.runs[1:]...)
-	if len(others) == 0 {
-		return 0
-	}
-	return float64(slices.Min(others)) / float64(max(slices.Min(f.runs[0]), time.Microsecond))
 }

@@ -16,9 +16,10 @@ type peer interface {
 	// name is what the table's head says.
 	name() string
 	// ask answers a question with constants and says how much processor time that took, from the question's text to the last row;
-	// ok is false where the peer has no words for the question, or none of its own.
+	// ok is false where the peer has no words for the question.
 	ask(ctx context.Context, q *question, c *bench.Constants) (a answer, took time.Duration, ok bool, err error)
-	close() error
+	// export writes the rows of a question to a file, in the question's format.
+	export(ctx context.Context, q *question, c *bench.Constants, file string) error
 }
 
 // answer is what a question was answered with: rows of text. An export has one row, which says how many rows were sent.

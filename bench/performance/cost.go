@@ -1,0 +1,72 @@
+package main
+
+import (
+	"fmt"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// cost is how long some work took. The processor time is that of all nodes and of Muster's commands, but not of this program.
+type cost struct{ elapsed, processor time.Duration }
+
+func (m *muster) costOf(work func() error) (cost, error) {
+	before, err := m.processorTime()
+	if err != nil {
+		return cost{}, err
+	}
+	began := time.Now()
+	if err := work(); err != nil {
+		return cost{}, err
+	}
+	elapsed := time.Since(began)
+	// Linux adds the last slice of another process's thread only when that thread stops running.
+	time.Sleep(time.Millisecond)
+	after, err := m.processorTime()
+	return cost{elapsed, after - before}, err
+}
+
+func (m *muster) processorTime() (time.Duration, error) {
+	total := m.commandTime
+	for _, n := range m.nodes {
+		took, err := n.processorTime()
+		if err != nil {
+			return 0, err
+		}
+		total += took
+	}
+	return total, nil
+}
+
+// processorTime reads the clock of clock_getcpuclockid(3). The ticks in /proc are longer than most queries.
+func (n *node) processorTime() (time.Duration, error) {
+	const schedulerClock = 2
+	var now unix.Timespec
+	if err := unix.ClockGettime(int32(^n.PID()<<3|schedulerClock), &now); err != nil {
+		return 0, fmt.Errorf("reading a server's processor time, which needs Linux and a running server: %w\n%s", err, n.Log())
+	}
+	return time.Duration(now.Nano()), nil
+}
+
+// idleShare returns the share of a core that each node uses while it gets no request.
+func (m *muster) idleShare(during time.Duration) (float64, error) {
+	took, err := m.costOf(func() error {
+		time.Sleep(during)
+		return nil
+	})
+	return took.processor.Seconds() / during.Seconds() / float64(len(m.nodes)), err
+}
+
+// settle waits up to half a minute for the work that follows a load or a start, such as snapshots.
+func (m *muster) settle() error {
+	const quiet = 0.1
+	for range 15 {
+		if share, err := m.idleShare(2 * time.Second); err != nil || share < quiet {
+			return err
+		}
+	}
+	progress("the servers are still busy, which counts against them")
+	return nil
+}
+
+func milliseconds(d time.Duration) float64 { return d.Seconds() * 1000 }

@@ -1,0 +1,167 @@
+// Command performance measures the figures of docs/explanation/performance.md. It starts Muster's servers, and DuckDB and ClickHouse
+// in Python, over the same generated files. An answer that differs between them stops the run. It needs Linux.
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"os/signal"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/musterdb/muster/bench"
+	"github.com/musterdb/muster/bench/gen"
+	"github.com/musterdb/muster/bench/results"
+)
+
+// parts are independent of each other: each loads its own servers.
+var parts = map[string]func(*session, context.Context) error{
+	"serving": (*session).measureServing,
+	"large":   func(s *session, ctx context.Context) error { return s.measureLarge(ctx, "large", 0) },
+	"billion": func(s *session, ctx context.Context) error { return s.measureLarge(ctx, "billion", 100) },
+	"queries": (*session).measureQueries,
+	"tenants": (*session).measureTenants,
+}
+
+// minContacts makes a base in which every value that the questions name occurs.
+const minContacts = 10_000
+
+// session is what the flags say, and what has been measured.
+type session struct {
+	contacts, runs, threads int
+	program, python         string
+	dir, record             string
+	parts, only             string
+
+	result    *results.Run
+	unprinted []*results.Table
+}
+
+func main() {
+	var s session
+	flag.StringVar(&s.program, "muster", "./muster", "the program to measure")
+	flag.StringVar(&s.python, "python", "python3", "a Python with the packages of requirements.txt")
+	flag.StringVar(&s.parts, "parts", "serving,large,queries,tenants", "what to measure; billion is large with ten times the events")
+	flag.IntVar(&s.contacts, "contacts", 1_000_000, "contacts of the base; the large one has ten times as many, and the wide one half")
+	flag.StringVar(&s.dir, "dir", "/tmp/muster-bench", "folder for the servers' data, and for generated files, which are kept")
+	flag.IntVar(&s.runs, "runs", 3, "runs of each query and export, of which the quickest counts")
+	flag.IntVar(&s.threads, "threads", 1, "threads of each peer; with one they need the least processor time")
+	flag.StringVar(&s.only, "only", "", "in the part queries, only these, such as Q2,Q8")
+	flag.StringVar(&s.record, "record", "", "JSON file that gets the result after each part; other parts of the same program stay in it")
+	flag.Parse()
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	if err := s.run(ctx); err != nil {
+		fmt.Fprintln(os.Stderr, "performance:", err)
+		os.Exit(1)
+	}
+}
+
+func (s *session) run(ctx context.Context) (err error) {
+	if s.runs < 1 || s.runs > maxRuns {
+		return fmt.Errorf("-runs must be from 1 to %d", maxRuns)
+	}
+	if s.contacts < minContacts {
+		return fmt.Errorf("-contacts must be at least %d", minContacts)
+	}
+	names := strings.Split(s.parts, ",")
+	for _, name := range names {
+		if parts[name] == nil {
+			return fmt.Errorf("-parts: there is no part %q; -help lists them", name)
+		}
+	}
+	if s.dir, err = filepath.Abs(s.dir); err != nil {
+		return err
+	}
+	if s.result, err = s.openResult(ctx); err != nil {
+		return err
+	}
+	fmt.Printf("%s; %s\n\n", s.result.Program, s.result.Machine)
+	for _, name := range names {
+		progress("part " + name)
+		if err := parts[name](s, ctx); err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+		if err := s.report(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// openResult continues the recorded run if that measured the same program, so that a record never mixes versions.
+func (s *session) openResult(ctx context.Context) (*results.Run, error) {
+	version, err := exec.CommandContext(ctx, s.program, "version").Output()
+	if err != nil {
+		return nil, fmt.Errorf("-muster: %w; make build creates the program", err)
+	}
+	program, _, _ := strings.Cut(string(version), ", go") // the machine's line names Go and the system
+	program = strings.Replace(program, " (", ", ", 1)
+	recorded, err := results.Load(s.record)
+	if err == nil && recorded.Program == program {
+		return recorded, nil
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("-record: %w", err)
+	}
+	return &results.Run{
+		Date:        time.Now().UTC().Format(time.DateOnly),
+		Program:     program,
+		Machine:     bench.Machine(),
+		PeerThreads: s.threads,
+		Tables:      map[string]*results.Table{},
+	}, nil
+}
+
+// table adds an empty table to the result.
+func (s *session) table(name, title string) *results.Table {
+	table := &results.Table{Title: title}
+	s.result.Tables[name] = table
+	s.unprinted = append(s.unprinted, table)
+	return table
+}
+
+// report prints and records what a part has measured.
+func (s *session) report() error {
+	for _, table := range s.unprinted {
+		fmt.Println(table.Markdown())
+	}
+	s.unprinted = nil
+	if s.record == "" {
+		return nil
+	}
+	return s.result.Save(s.record)
+}
+
+// loadScript is the file that `muster gen` writes last.
+const loadScript = "load.muster"
+
+// files returns the folder of a base's Parquet files, which it generates unless they are there. `muster bench` uses the same folders.
+func (s *session) files(ctx context.Context, base gen.Config) (string, error) {
+	folder := filepath.Join(s.dir, fmt.Sprintf("files-%d-20", base.Contacts))
+	args := []string{"gen", "--contacts", strconv.Itoa(base.Contacts)}
+	if base.Wide {
+		folder += "-wide"
+		args = append(args, "--wide")
+	}
+	if base.EventsPerContact > 0 {
+		folder += fmt.Sprintf("-%d-events", base.EventsPerContact)
+		args = append(args, "--events", strconv.Itoa(base.EventsPerContact))
+	}
+	if _, err := os.Stat(filepath.Join(folder, loadScript)); err == nil {
+		return folder, nil
+	}
+	progress("generating " + folder)
+	_, err := execute(ctx, s.program, append(args, "--out", folder)...)
+	return folder, err
+}
+
+func progress(step string) { fmt.Fprintln(os.Stderr, time.Now().Format(time.TimeOnly), step) }
