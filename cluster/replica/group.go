@@ -130,6 +130,7 @@ func (g *Group) open() (err error) {
 	if err := g.bootstrapIfNeeded(r, empty); err != nil {
 		return fmt.Errorf("group %s: writing its first configuration: %w", g.cfg.Name, err)
 	}
+	g.findFallback()
 	g.log.dropCachedTail()
 	g.cfg.Logger.Debug("group recovered", "index", r.index, "replayed_bytes", r.replayed, "took", time.Since(began))
 	return g.startRaft(r)

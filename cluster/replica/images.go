@@ -35,6 +35,8 @@ type imageStore struct {
 	mirrorsAlone bool       // see Config.MirrorParts
 	// current is the image that the state was restored from or last written to; nil if there is none.
 	current atomic.Pointer[currentImage]
+	// noFallback says that a purge or a start has left neither an older image nor a whole log to make up for damage to current.
+	noFallback atomic.Bool
 
 	mu      sync.Mutex
 	restart *raft.SnapshotMeta // what List says while raft starts, see asRestored
@@ -120,6 +122,7 @@ func (s *imageStore) write(m *machine, opt imageOptions) error {
 		current.partVersions = sink.parts.versions
 	}
 	s.current.Store(current)
+	s.noFallback.Store(opt.alone)
 	return nil
 }
 

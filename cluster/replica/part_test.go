@@ -318,6 +318,24 @@ func TestPartsGetTheirCopiesAfterAPurge(t *testing.T) {
 	})
 }
 
+func TestPartsGetTheirCopiesAfterAPurgeAndARestart(t *testing.T) {
+	simulate(t, onDisk, func(s *sim) {
+		leader := s.leader()
+		s.write(leader, 4)
+		cutLog(s, leader.g())
+		for _, n := range s.nodes {
+			s.stop(n)
+			s.start(n)
+		}
+		time.Sleep(3 * time.Minute)
+		for _, n := range s.nodes {
+			if got := writtenSince(s, n.dir, nil); got != "run-0.a run-0.b" || n.g().images.noFallback.Load() {
+				s.Errorf("%s has %q, or wants yet another image", n.name, got)
+			}
+		}
+	})
+}
+
 func TestLogShrinksAtRest(t *testing.T) {
 	simulate(t, onDisk, func(s *sim) {
 		leader := s.leader().g()

@@ -43,7 +43,7 @@ func (g *Group) policy() {
 		}
 		// A purge comes first: it writes an image, which may be the one that is wanted.
 		err := g.purgeAsRequested()
-		if current := g.images.current.Load(); current != nil && current.alone {
+		if g.images.noFallback.Load() {
 			imagesAtRest = 0
 		}
 		if err == nil && g.wantsImage(lastWrite) {
@@ -93,7 +93,7 @@ func (g *Group) wantsImage(lastWrite int64) bool {
 func (g *Group) wantsImageAtRest(lastWrite int64) bool {
 	rest := g.cfg.Limits.SnapshotInterval.Milliseconds()
 	// This waits for no quiet, which a group of many tenants may never have.
-	if current := g.images.current.Load(); current != nil && current.alone && len(current.parts) > 0 {
+	if current := g.images.current.Load(); current != nil && g.images.noFallback.Load() && len(current.parts) > 0 {
 		return g.monotonic()-g.lastImage.Load() >= rest
 	}
 	if g.log.files == nil || g.monotonic()-max(lastWrite, g.lastImage.Load(), g.logMeasured) < rest {
@@ -101,6 +101,14 @@ func (g *Group) wantsImageAtRest(lastWrite int64) bool {
 	}
 	g.logMeasured = g.monotonic()
 	return g.log.diskBytes() > 2*int64(g.log.files.size.Load())+g.Stats().ImageBytes/8
+}
+
+// findFallback reads from the files whether the last run ended between a purge and the image that follows it. A failure to read them
+// costs at most one needless image.
+func (g *Group) findFallback() {
+	ids, _ := g.images.fs.list()
+	first, _ := g.log.FirstIndex()
+	g.images.noFallback.Store(g.images.current.Load() != nil && len(ids) < retainedImages && first != 1)
 }
 
 // passNewestImage says whether another image can be written, which needs a later log index. The leader writes a mark for that.

@@ -103,6 +103,7 @@ func (g *Group) tryPurge(ctx context.Context, index uint64) (done bool, err erro
 	if err != nil {
 		return false, fmt.Errorf("group %s: removing old snapshots: %w", g.cfg.Name, err)
 	}
+	g.images.noFallback.Store(true) // even if the image was not written for this purge
 	// A follower that is a moment behind would need the whole image.
 	limit := g.cfg.Limits.Heartbeat
 	poll(ctx, limit, func() bool { return g.slowestFollower(limit, imaged) == imaged })
