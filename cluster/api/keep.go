@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/musterdb/muster/cluster/campaign"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
@@ -29,6 +30,7 @@ func changeKeep(ctx context.Context, x *execution, stmt *ast.AlterEvent) error {
 		return err
 	}
 	name := stmt.Name.Name
+	warnOfComputedDelays(x, op.sch.Base, stmt)
 	if !op.effects.DryRun {
 		return x.confirm(nil, "event %s is kept for %s%s", name, stmt.Keep.Text, got.Text(false))
 	}
@@ -38,16 +40,29 @@ func changeKeep(ctx context.Context, x *execution, stmt *ast.AlterEvent) error {
 	return x.confirm(err, "event %s would be kept for %s, which would remove %s%s", name, stmt.Keep.Text, phrase.Counted(expired, "event"), got.Text(true))
 }
 
-// schemaWithKeep is write.ChangeKeep, with the checks that need the catalog.
+// warnOfComputedDelays names the triggers whose waits depend on each event, and so cannot be compared with KEEP.
+func warnOfComputedDelays(x *execution, base schema.BaseID, stmt *ast.AlterEvent) {
+	for _, t := range x.node.Catalog().Triggers(base) {
+		if t.OnEvent == nil || t.OnEvent.Event != stmt.Name.Name {
+			continue
+		}
+		if _, isFixed := t.OnEvent.FixedDelay(); !isFixed {
+			x.warnOf(fmt.Sprintf("the trigger %s computes its delay, and sends nothing for an event that is older than %s when it is due", phrase.Name(t.Name), stmt.Keep.Text))
+		}
+	}
+}
+
+// schemaWithKeep is write.ChangeKeep, with the checks that need the catalog. These come first, so that an error names a campaign and not
+// its trigger.
 func schemaWithKeep(cat *catalog.Catalog, stmt *ast.AlterEvent, now *schema.Schema, opt bind.Options) (*schema.Schema, error) {
-	next, err := write.ChangeKeep(stmt, now, opt)
+	next, err := write.AlterEvent(stmt, now)
 	if err != nil {
 		return nil, err
 	}
 	before, _ := now.Event(stmt.Name.Name)
 	after, _ := next.Event(stmt.Name.Name)
 	if before.Keep != 0 && after.Keep >= before.Keep {
-		return next, nil
+		return write.ChangeKeep(stmt, now, opt)
 	}
 	for _, t := range cat.Triggers(now.Base) {
 		switch {
@@ -59,5 +74,13 @@ func schemaWithKeep(cat *catalog.Catalog, stmt *ast.AlterEvent, now *schema.Sche
 				WithHint("keep them longer, or shorten its cap and waits first")
 		}
 	}
-	return next, nil
+	check := write.NewKeepCheck(next, after.ID, opt)
+	for _, c := range cat.Campaigns(now.Base) {
+		bindCampaign := func(sch *schema.Schema, opt bind.Options) error { return campaign.Valid(c, sch, opt) }
+		if !c.Ended() && check.Try(bindCampaign) != nil {
+			return nil, diag.New(diag.Conflict, stmt.Keep.At, "the campaign %s needs events of %s for longer than %s", phrase.Name(c.Name), phrase.Name(after.Name), stmt.Keep.Text).
+				WithHint("keep them longer, shorten its windows, or wait until it is done or cancelled")
+		}
+	}
+	return write.ChangeKeep(stmt, now, opt)
 }

@@ -56,6 +56,15 @@ func treeOf(c *catalog.Campaign) (*ast.CreateCampaign, error) {
 	return stmt.(*ast.CreateCampaign), nil
 }
 
+// Valid returns the error that a stored campaign would get if it were created now.
+func Valid(c *catalog.Campaign, sch *schema.Schema, opt bind.Options) error {
+	stmt, err := treeOf(c)
+	if err == nil {
+		_, err = Base{Schema: sch, Options: opt}.Define(stmt)
+	}
+	return Unplaced(err)
+}
+
 // Alter returns the definition of a campaign after ALTER CAMPAIGN.
 func (b Base) Alter(c *catalog.Campaign, s *ast.AlterCampaign) (catalog.CampaignDefinition, error) {
 	// What is new is bound alone first, so that its mistakes have their places in the user's text.

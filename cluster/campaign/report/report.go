@@ -45,6 +45,7 @@ type reporter struct {
 	stmt   *ast.Report
 	roles  campaign.Roles
 	within int64  // ms after a mail in which an event counts that names no campaign
+	since  int64  // ms; 0 if the period has no beginning
 	period string // the condition for the time of mails, or empty
 	warn   func(string)
 
@@ -96,6 +97,7 @@ func Rows(ctx context.Context, b campaign.Base, stmt *ast.Report, warn func(stri
 	if len(r.roles.With(schema.RoleBought)) == 0 {
 		warn("no event type has the role bought, so there is no revenue and no lift; declare it, as in ALTER EVENT purchase WITH (role = bought)")
 	}
+	r.warnOfExpiry(mailings, rows)
 	if !HasTotal(stmt) {
 		return rows, nil
 	}
@@ -112,7 +114,8 @@ func (r *reporter) readOptions() error {
 	o := campaign.ReadOptions(r.stmt.Options, r.Options.Params)
 	r.within = cmp.Or(o.Duration("within"), 7*calendar.Day)
 	if o.Has("since") {
-		r.bounds = append(r.bounds, " >= "+campaign.Instant(o.Instant("since", r.Base)))
+		r.since = o.Instant("since", r.Base)
+		r.bounds = append(r.bounds, " >= "+campaign.Instant(r.since))
 	}
 	if o.Has("before") {
 		r.bounds = append(r.bounds, " < "+campaign.Instant(o.Instant("before", r.Base)))

@@ -144,6 +144,13 @@ func (c *Copy) schemaOf(data *engine.Shard, hasDefinitions bool) (*schema.Schema
 	sch.Base = c.To.Base
 	sch.Name = c.To.Name
 	sch.Options = c.To.Options
+	// The new base may keep events longer, and its shards must delete none of those before they get the catalog's schema.
+	for i := range sch.Events {
+		ev := &sch.Events[i]
+		if kept, exists := c.To.EventByID(ev.ID); exists && ev.Keep != 0 {
+			ev.Keep = max(ev.Keep, kept.Keep)
+		}
+	}
 	return sch, nil
 }
 
