@@ -6,7 +6,7 @@ ignore node_modules
 
 require (
 	filippo.io/age v1.4.0
-	github.com/RoaringBitmap/roaring/v2 v2.36.0
+	github.com/RoaringBitmap/roaring/v2 v2.30.0
 	github.com/alecthomas/kong v1.17.0
 	github.com/alecthomas/participle/v2 v2.1.4
 	github.com/anishathalye/porcupine v1.3.1

@@ -161,3 +161,17 @@ func BenchmarkPack(b *testing.B) {
 		})
 	}
 }
+
+// TestReleasedChoiceOfRuns guards an update of roaring. Snapshots hold its containers, and replicas of two releases compare them.
+func TestReleasedChoiceOfRuns(t *testing.T) {
+	for runs, want := range map[int]Form{2047: Runs, 2048: Runs, 2055: Runs, 2056: Bitmap} {
+		words := make([]uint64, Words)
+		for run := range runs {
+			words[run/4] |= 0xff << (run % 4 * 16)
+		}
+		set, err := Decode(Pack(words).AppendBinary(nil), 64*Words)
+		if err != nil || set.Form != want {
+			t.Errorf("%d runs have the form %d, want %d: %v", runs, set.Form, want, err)
+		}
+	}
+}
