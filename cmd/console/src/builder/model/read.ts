@@ -117,7 +117,7 @@ function digits(x: Expression | undefined): string {
 }
 
 /** A count of the tree. The encoder leaves out a zero. */
-const count = (n: number | undefined): string => digits(n ?? 0);
+const count = (n: number | string | undefined): string => (typeof n === 'string' ? n : digits(n ?? 0));
 
 function duration(x: Expression | undefined): draft.Duration | undefined {
   const [, amount, unit] = (isObject(x) && !('type' in x) && 'duration' in x && /^([\d.]+)([a-z]+)$/.exec(x.duration)) || [];
