@@ -212,7 +212,9 @@ func (b *binder) asDay(x ast.Expr, e plan.Expr) plan.Expr {
 	case *plan.Const:
 		return plan.IntConst(schema.KindDate, b.zone.DayOf(e.Value.I))
 	case *plan.Call:
-		return &plan.Call{Fn: e.Fn, Args: e.Args, T: day}
+		if e.Fn == plan.FnDateTrunc {
+			return &plan.Call{Fn: e.Fn, Args: e.Args, T: day}
+		}
 	}
 	return &plan.Cast{X: e, T: day}
 }
@@ -227,7 +229,8 @@ func truncatesToDays(x ast.Expr) bool {
 	case *ast.Filtered:
 		return truncatesToDays(x.X)
 	case *ast.Call:
-		if x.Fn.Name != "date_trunc" || len(x.Args) == 0 {
+		// With a third argument, it is a midnight of another zone, which no DATE of the base stands for.
+		if x.Fn.Name != "date_trunc" || len(x.Args) != 2 {
 			return false
 		}
 		l, ok := ast.Bare(x.Args[0]).(*ast.Literal)

@@ -76,7 +76,7 @@ var FunctionSections = []Section{
 			functionWithExample("date_part", "The same as extract, with the field given as a string.", "date_part('dow', birthday)", "5"),
 			functionWithExample("date_sub", "Subtracts a duration. The same as x - 30d.", "date(date_sub(signup_at, 1mo))", "2025-12-15"),
 			function("date_trunc", "Truncates a DATE or TIMESTAMP to the start of its second, minute, hour, day, week, month, quarter or year. "+
-				"A third argument names the time zone."),
+				"A third argument names the time zone, and the result is then always a TIMESTAMP."),
 			functionWithExample(
 				"datediff",
 				"The difference between two times, as the number of minute, hour, day, week, month, quarter or year boundaries crossed. "+
