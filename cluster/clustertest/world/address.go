@@ -79,10 +79,9 @@ func (w *world) mayBeOwn(p *person, r *choice, by time.Time) bool {
 	return namesNobody && r.wish != bounce && w.hadWhenRefused(p, r)
 }
 
-// mayInherit proves the cause of inheritedRefusal: the person had the address when the shop reported another customer's opt-out there,
-// and no channel was declared yet.
+// mayInherit proves the cause of inheritedRefusal: the person had the address when the shop reported another customer's opt-out there.
 func (w *world) mayInherit(p *person, r *choice) bool {
-	return r.way == byShop && w.cameBeforeChannel(r) && w.hadWhenRefused(p, r)
+	return r.way == byShop && w.hadWhenRefused(p, r)
 }
 
 func (w *world) hadWhenRefused(p *person, r *choice) bool {

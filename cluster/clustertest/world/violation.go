@@ -50,7 +50,7 @@ var (
 // The open faults that too many histories meet. Each is tolerated only where the history proves its cause, and has a file of its name in
 // testdata/open. Its fix deletes it here.
 var (
-	inheritedRefusal = symptom{lawOfDelivery, "shop-opt-out-before-channel"}
+	inheritedRefusal = symptom{lawOfDelivery, "shop-opt-out-follows-housemate"}
 	cancelOfDone     = symptom{lawOfRestores, "cancel-of-done-campaign"}
 )
 

@@ -33,16 +33,6 @@ func checkChannel(stmt *ast.CreateSource, d *catalog.SourceDefinition, sch *sche
 	return err
 }
 
-// hasMailChannel says whether a channel gets the source's refusals, and sends to the email addresses of its customers.
-func (w *presetWrite) hasMailChannel() bool {
-	written := w.attributes(w.sch)
-	return slices.ContainsFunc(w.sch.Channels, func(ch schema.Segment) bool {
-		j := joining{src: w.src, ch: &ch, sch: w.sch, written: written}
-		getsRefusals := cmp.Or(w.src.Options[optionChannel], ch.Name) == ch.Name
-		return getsRefusals && j.writesAny(j.addressAttributes(), preset.KeyEmail)
-	})
-}
-
 // collectRefusals comes before the source's WHERE, which chooses the events that are worth keeping.
 func (w *presetWrite) collectRefusals(context.Context) error {
 	w.choosing = w.those(func(msg *providerMessage) bool { return len(msg.Choices) > 0 })

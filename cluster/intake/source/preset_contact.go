@@ -233,8 +233,7 @@ func (w *presetWrite) holdersOfAddresses(ctx context.Context, messages []*provid
 // maxSpreadRefusals bounds the rows that the refusals of one request add. Anybody with a public key can give visitors an address.
 const maxSpreadRefusals = 200_000
 
-// spreadRefusals gives a refusal to all contacts with its address, since a mail to any of them would reach the same person. That of a
-// known customer is left to a channel if there is one, which blocks the others only while they have the address.
+// spreadRefusals gives a refusal to all contacts with its address, since a mail to any of them would reach the same person.
 func (w *presetWrite) spreadRefusals(ctx context.Context) error {
 	refusals := w.those(func(msg *providerMessage) bool {
 		return msg.Refusal != nil && (!msg.IsBounce || msg.Owner == "") && finder.IsAddress(finder.Folded(msg.Email))
@@ -243,9 +242,6 @@ func (w *presetWrite) spreadRefusals(ctx context.Context) error {
 	left := maxSpreadRefusals
 	for i, all := range holders {
 		msg := refusals[i]
-		if w.HasCustomers() && msg.Owner != "" && w.hasMailChannel() {
-			all = slices.DeleteFunc(slices.Clone(all), func(id string) bool { return id != msg.Owner })
-		}
 		if len(all) > left {
 			w.parkMessage(msg, cmp.Or(msg.Owner, all[0]), "too many contacts have the addresses of this request; RESEND PARKED tries again")
 			continue
