@@ -155,6 +155,7 @@ func (e *events) add(ctx context.Context, batch *tabular.Batch, mapped *ingest.R
 		return track, nil
 	}
 
+	block.absent = absentColumns(batch, track, plan, block.columns)
 	lines := e.linesOf(batch, mapped)
 	if byKey {
 		if err := e.checkKeys(track, &block, lines); err != nil {
@@ -327,6 +328,9 @@ func (e *events) finish(ctx context.Context, write Write, leftOut LeftOut) error
 		if err := p.checkRemovals(ctx); err != nil {
 			return err
 		}
+	}
+	if err := p.noteCleared(ctx); err != nil {
+		return err
 	}
 	if err := p.noteSharedIDs(ctx); err != nil {
 		return err

@@ -25,6 +25,7 @@ type heldBlock struct {
 	lines   extent // the rows' line numbers, as delta-encoded varints
 	columns []int  // see Block
 	folders []int  // like columns, for events.folders
+	absent  []int  // see absentColumns
 	rows    int
 	span    match.Span // of the rows' times
 
@@ -39,7 +40,7 @@ type heldBlock struct {
 // add spools a block's rows and line numbers.
 func (h *held) add(block heldBlock, part change.Part, lines []int64, memory *reserve.Budget) (err error) {
 	const blockBytes = 128
-	if err := memory.Take(blockBytes + 8*(len(block.columns)+len(block.folders))); err != nil {
+	if err := memory.Take(blockBytes + 8*(len(block.columns)+len(block.folders)+len(block.absent))); err != nil {
 		return err
 	}
 	block.rows = change.PartRowCount(part)

@@ -29,6 +29,7 @@ func (p *pass) settle(r ruling) (err error) {
 	}
 	var pairs []entry
 	var roundedPairs int64
+	p.overwritten = make([]overwritten, len(p.held.blocks))
 	for block := range p.held.blocks {
 		pairs, err = p.unequal.read(pairs[:0], block)
 		if err != nil {
@@ -46,6 +47,9 @@ func (p *pass) settle(r ruling) (err error) {
 			}
 			if p.verdicts.of(pair.position) == differs {
 				leftOut.add(1, pair)
+			}
+			if p.verdicts.of(pair.position) == replaces {
+				p.overwritten[block].add(pair)
 			}
 			if err := p.claim(pair); err != nil {
 				return err
