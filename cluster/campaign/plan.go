@@ -25,11 +25,10 @@ const PlanEvent = catalog.PlanEvent
 // Plan writes the statements that send one state of a campaign.
 type Plan struct {
 	Base
-	Campaign      *catalog.Campaign
-	options       *Options
-	excluded      []string // the campaigns whose plans the audience leaves out
-	excludedMails []string // those whose mails it leaves out
-	zones         []string // the spellings that readZones has found
+	Campaign     *catalog.Campaign
+	options      *Options
+	audienceTree ast.Expr
+	zones        []string // the spellings that readZones has found
 
 	unanswered []guard.Key // of the recorded mails that are still to be repeated
 }
@@ -45,9 +44,7 @@ func (b Base) PlanOf(c *catalog.Campaign) (*Plan, error) {
 		return nil, err
 	}
 	b.Options = b.WithoutParameters()
-	p := &Plan{Base: b, Campaign: c, options: ReadOptions(stmt.Options, nil), excluded: excludedCampaigns(stmt.Audience, PlanEvent)}
-	p.excludedMails = excludedCampaigns(stmt.Audience, p.Record())
-	return p, nil
+	return &Plan{Base: b, Campaign: c, options: ReadOptions(stmt.Options, nil), audienceTree: stmt.Audience}, nil
 }
 
 // Record returns the event type of the campaign's mails.
