@@ -31,8 +31,8 @@ func ParseRecipients(texts []string) (Recipients, error) {
 	var r Recipients
 	for i, text := range texts {
 		text = strings.TrimSpace(text)
-		keys, err := age.ParseRecipients(strings.NewReader(text))
-		if err != nil || len(keys) != 1 { // the text is not repeated: it may be the secret key
+		keys, err := age.ParseRecipients(strings.NewReader(text)) //nolint:staticcheck // released stores have X25519 keys
+		if err != nil || len(keys) != 1 {                         // the text is not repeated: it may be the secret key
 			return Recipients{}, fmt.Errorf("recipient %d is no public key of age, which begins with age1; muster admin backup keygen makes one", i+1)
 		}
 		if !slices.Contains(r.texts, text) {
@@ -63,7 +63,7 @@ func (r Recipients) encrypt(content []byte) ([]byte, error) {
 
 // NewIdentity returns the text of a file with a new secret key, and its public key.
 func NewIdentity() (file, recipient string, err error) {
-	identity, err := age.GenerateX25519Identity()
+	identity, err := age.GenerateX25519Identity() //nolint:staticcheck // it is the released kind of key
 	if err != nil {
 		return "", "", err
 	}
