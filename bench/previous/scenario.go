@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 )
 
 // scenario is a series of steps that begins with a new server.
@@ -57,7 +58,7 @@ type result struct {
 func (s scenario) compare(programs [2]string) result {
 	r := s.compareOnce(programs)
 	// A minute may have ended between the two programs, or a time may have had no milliseconds to be masked by.
-	const mostRuns = 3
+	const mostRuns = 5
 	for run := 1; s.clocked && len(r.differences) > 0 && run < mostRuns; run++ {
 		earlier := r.differences
 		r = s.compareOnce(programs)
@@ -74,6 +75,10 @@ func recurring(first, second []difference) []difference {
 }
 
 func (s scenario) compareOnce(programs [2]string) result {
+	// The demo's history depends on the second in which its server is ready, so both programs get a whole one for that.
+	if s.demo {
+		time.Sleep(time.Until(time.Now().Truncate(time.Second).Add(time.Second)))
+	}
 	var outcomes [2][]outcome
 	var errs [2]error
 	var both sync.WaitGroup
