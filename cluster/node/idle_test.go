@@ -27,7 +27,10 @@ func withLiveSegment(t *testing.T, n *Node, spread int) *schema.Schema {
 }
 
 func TestIdleBaseIsDueInNoLoop(t *testing.T) {
-	n := open(t, Config{})
+	// Even an idle shard has a tick at each full hour, so the clock starts just after one.
+	began := time.Now()
+	start := began.Truncate(time.Hour).Add(time.Minute)
+	n := open(t, Config{Clock: func() int64 { return start.Add(time.Since(began)).UnixMilli() }})
 	withLiveSegment(t, n, 1)
 	shards := n.local(0).due
 	queues := map[string]*baseQueue{
