@@ -48,7 +48,7 @@ func (p *Prepared) convert(was *schema.Schema) error {
 		if k, ok := p.s.findColumn(schema.AttrID(from)); ok {
 			st.cols = append(st.cols, p.convertColumn(a.ID, &p.s.cols[k], v, st.misfitsOf(0, uint32(a.ID))))
 		}
-		for _, hidden := range []schema.AttrID{hiddenColumn, positionsColumn} {
+		for _, hidden := range []schema.AttrID{hiddenColumn, positionsColumn, formerGroupColumn} {
 			if k, ok := p.s.findColumn(schema.AttrID(from) | hidden); ok {
 				st.cols = append(st.cols, cloneColumn(&p.s.cols[k], a.ID|hidden))
 			}

@@ -19,6 +19,8 @@ const (
 	// positionsColumn is set instead in the id of the column with the position (change.Position) of the message that last wrote the
 	// attribute. A cell is null if its last writer had none.
 	positionsColumn = hiddenColumn | 1<<30
+	// formerGroupColumn is set instead in the id of the column with membership.former, beside the attribute that names the group.
+	formerGroupColumn = hiddenColumn | 1<<29
 	// messageIDsColumn is a TEXT of ids of messageIDBytes each, the oldest first.
 	messageIDsColumn = hiddenColumn
 )
@@ -57,7 +59,7 @@ func ownerOf(id schema.AttrID) schema.AttrID {
 	if id == messageIDsColumn {
 		return schema.AttrCreatedAt
 	}
-	return id &^ positionsColumn
+	return id &^ (positionsColumn | formerGroupColumn)
 }
 
 // WriteTime returns when an attribute of the contact in a row was last written or cleared, in ms, if the shard has noted that.
@@ -120,6 +122,8 @@ type pendingOrder struct {
 	times      map[cell]int64
 	positions  map[cell]int64
 	messageIDs map[uint32][]byte // by row
+
+	memberships map[cell]membership // by the cell that names the group
 }
 
 // cell is an attribute of the contact in a row.
@@ -143,6 +147,9 @@ type orderedRows struct {
 	outdated []bool   // for each of the part: one of its cells is older than what it would overwrite
 	stamps   []int64  // the stamp, for each of the part
 	hidden   []upsertColumn
+
+	groupRows   []groupRow // for each of the part; nil if it has no groups
+	groupTraits map[schema.AttrID]bool
 }
 
 // orderRows returns nil if the shard keeps no order.
@@ -160,7 +167,20 @@ func (p *Prepared) orderRows(part *change.Upsert, rows []uint32) *orderedRows {
 	if part.Messages.IDs != nil {
 		o.rememberMessages()
 	}
+	if part.Messages.Groups != nil {
+		o.decideGroups(part.Messages.Groups)
+	}
 	return o
+}
+
+func (o *orderedRows) isRepeated(i int) bool { return o.repeated != nil && o.repeated[i] }
+
+// timeOf returns when row i counts as written, in ms. A sender's clock must not put a value beyond the reach of the writes that follow.
+func (o *orderedRows) timeOf(i int) int64 {
+	if o.part.Messages.Times == nil {
+		return o.part.Stamp
+	}
+	return min(o.part.Messages.Times[i], o.part.Stamp)
 }
 
 // rememberMessages finds the rows that are repetitions, and makes the column that adds the ids of the others to their contacts.
@@ -211,7 +231,8 @@ func (o *orderedRows) decide(c *change.Column) *change.Column {
 	times := &change.Column{ID: uint32(attr | hiddenColumn), Type: instantType}
 	o.hidden = append(o.hidden, upsertColumn{src: times, attr: attr | hiddenColumn})
 	positions := o.positionsOf(attr)
-	if o.outdated == nil && o.repeated == nil && !change.HasAuthorships(o.part) {
+	isTrait := o.groupTraits[attr]
+	if o.outdated == nil && o.repeated == nil && !isTrait && !change.HasAuthorships(o.part) {
 		o.stampCells(c, times)
 		positions.clearWritten(times)
 		return c
@@ -225,18 +246,22 @@ func (o *orderedRows) decide(c *change.Column) *change.Column {
 	}
 	values, written := o.s.AttrChunks(attr), o.s.AttrChunks(attr|hiddenColumn)
 	for i, row := range o.rows {
+		var group groupRow
+		if isTrait {
+			group = o.groupRows[i]
+		}
 		op := c.Op(i)
-		if op == change.OpSkip || o.repeated != nil && o.repeated[i] {
+		if op == change.OpSkip && !group.clears(op) || o.isRepeated(i) {
 			continue
 		}
-		// A sender's clock must not put a value beyond the reach of the writes that follow.
-		time := o.part.Stamp
-		if o.part.Messages.Times != nil {
-			time = min(o.part.Messages.Times[i], time)
-		}
-		last := o.lastWrite(cell{row, attr}, values, written)
+		time := o.timeOf(i)
+		last := writeOrder{o.lastWrite(cell{row, attr}, values, written), positions.last(i)}
 		position := change.PositionAt(o.part, i)
-		newest := o.outdated == nil || o.supersedes(writeOrder{time, position}, writeOrder{last, positions.last(i)})
+		if group.clears(op) {
+			op = change.OpNull
+			position = group.positionOfClearing(last)
+		}
+		newest := o.outdated == nil || group.refills(last) || o.supersedes(writeOrder{time, position}, last)
 		switch {
 		case op == change.OpFill && hasValue(values, row):
 			continue
@@ -245,12 +270,12 @@ func (o *orderedRows) decide(c *change.Column) *change.Column {
 			decided.Ops[i] = positions.withdraw(i, position)
 			continue
 		case op != change.OpSet && op != change.OpNull: // it overwrites nothing
-			time = max(time, last)
+			time = max(time, last.time)
 		case !newest:
 			o.outdated[i] = true
 			continue
 		case position != 0: // what was out of date before must not win now
-			time = max(time, last)
+			time = max(time, last.time)
 		}
 		if newest {
 			positions.set(i, position)
@@ -275,7 +300,7 @@ func (o *orderedRows) supersedes(message, last writeOrder) bool {
 	switch {
 	case change.SameAuthor(message.position, last.position) && change.AuthoredAt(message.position) < change.AuthoredAt(last.position):
 		return false
-	case !change.SameStream(message.position, last.position), resent && message.position == last.position:
+	case message.position == clearedPosition, !change.SameStream(message.position, last.position), resent && message.position == last.position:
 		return message.time >= last.time
 	case resent:
 		return message.position > last.position
@@ -331,7 +356,7 @@ func (o *orderedRows) finish(st *upsertStep) {
 	st.cols = append(st.cols, o.hidden...)
 	for i := range o.rows {
 		switch {
-		case o.repeated != nil && o.repeated[i]:
+		case o.isRepeated(i):
 			st.repeated++
 		case o.outdated != nil && o.outdated[i]:
 			o.dropped.Outdated++

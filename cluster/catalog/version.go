@@ -131,6 +131,9 @@ const VersionOfDeclaredLabels = 13
 // VersionOfEventChecks is the first version of the cluster whose shards know change.EventCheck.
 const VersionOfEventChecks = 13
 
+// VersionOfGroupTraits is the first version of the cluster whose shards know change.Groups.
+const VersionOfGroupTraits = 13
+
 // VersionOfSpellings is the first version of the cluster under which 11 and 11.0 find each other as ids and keys.
 const VersionOfSpellings = 13
 

@@ -62,10 +62,10 @@ func (w *contactsWrite) begin(ctx context.Context, channels []*channel, rows []w
 	return nil
 }
 
-// ownRows returns those that write the channel's address or consent.
+// ownRows returns those that may change the channel's address or consent.
 func (ch *channel) ownRows(rows []writtenRow) []writtenRow {
 	attrs := ch.attributes()
-	return slices.DeleteFunc(slices.Clone(rows), func(row writtenRow) bool { return !row.writesAny(attrs) })
+	return slices.DeleteFunc(slices.Clone(rows), func(row writtenRow) bool { return !row.mayChangeAny(attrs) })
 }
 
 // setNewAside returns the rows of existing contacts. It overwrites rows.

@@ -39,6 +39,18 @@ func (w writtenRow) writesAny(attrs []plan.Attr) bool {
 	return false
 }
 
+// mayChangeAny is writesAny, but includes the traits that the shard clears if the row changes its contact's group.
+func (w writtenRow) mayChangeAny(attrs []plan.Attr) bool {
+	mayClear := func(a plan.Attr) bool { return w.part.Messages.Groups.MayClear(w.row, uint32(a.ID)) }
+	return w.writesAny(attrs) || slices.ContainsFunc(attrs, mayClear)
+}
+
+// wroteAny is writesAny after the write. A trait counts as cleared only if the answer has changed, or each group message would repeat
+// its consent.
+func (w writtenRow) wroteAny(attrs []plan.Attr, was, is contact) bool {
+	return w.writesAny(attrs) || was.answer != is.answer && w.mayChangeAny(attrs)
+}
+
 func (w writtenRow) setsAll(attrs []plan.Attr) bool {
 	set := 0
 	for i := range w.part.Cols {
@@ -49,14 +61,14 @@ func (w writtenRow) setsAll(attrs []plan.Attr) bool {
 	return set == len(attrs)
 }
 
-// rowsThatWrite returns the rows of some parts that write any of some attributes.
+// rowsThatWrite returns the rows of some parts that may change any of some attributes.
 func rowsThatWrite(parts []change.Part, attrs []plan.Attr) (rows []writtenRow) {
 	for _, part := range parts {
 		upsert, ok := part.(*change.Upsert)
 		for i := 0; ok && i < upsert.Rows(); i++ {
 			row := writtenRow{part: upsert, row: i}
 			switch {
-			case !row.writesAny(attrs):
+			case !row.mayChangeAny(attrs):
 				continue
 			case upsert.IntegerIDs != nil:
 				row.id = strconv.FormatInt(upsert.IntegerIDs[i], 10)
@@ -126,8 +138,8 @@ func (r *rowReader) holds(x *scalar.Expr) bool {
 
 // keeps says whether the row that was read last leaves a contact as it was, whether it takes effect or not.
 func (r *rowReader) keeps(was, written contact) bool {
-	keepsAddress := r.address != nil && written.Address == was.Address && r.setsAll(r.ofAddress) || !r.writesAny(r.ofAddress)
-	keepsAnswer := written.answer == was.answer && r.setsAll(r.ofConsent) || !r.writesAny(r.ofConsent)
+	keepsAddress := r.address != nil && written.Address == was.Address && r.setsAll(r.ofAddress) || !r.mayChangeAny(r.ofAddress)
+	keepsAnswer := written.answer == was.answer && r.setsAll(r.ofConsent) || !r.mayChangeAny(r.ofConsent)
 	return was.exists() && keepsAddress && keepsAnswer
 }
 

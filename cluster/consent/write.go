@@ -119,7 +119,7 @@ func (w *consentWrite) end(ctx context.Context) error {
 				continue
 			}
 			e.messageTime = row.messageTime()
-			w.follow(e, was, is, row.writesAny(ofConsent), row.writesAny(ofAnswer))
+			w.follow(e, was, is, row.wroteAny(ofConsent, was, is), row.wroteAny(ofAnswer, was, is))
 			e.messageTime = 0
 			if is.answer == no || is.Address.Key != was.Address.Key {
 				maybeShared = append(maybeShared, is.Address.Key)

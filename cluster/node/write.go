@@ -109,6 +109,8 @@ func versionOfPart(part change.Part) uint64 {
 		return catalog.VersionOfConditions
 	case isTrack && t.Check != nil:
 		return catalog.VersionOfEventChecks
+	case isUpsert && u.Messages.Groups != nil:
+		return catalog.VersionOfGroupTraits
 	case isUpsert && u.Messages.MayRepeat:
 		return catalog.VersionOfHorizons
 	case change.HasAuthorships(part):

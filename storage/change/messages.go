@@ -25,11 +25,13 @@ type Messages struct {
 	Resent bool
 	// MayRepeat has a row of an Upsert count even if its contact remembers its id. The ids then serve only an erasure.
 	MayRepeat bool
+	// Groups is nil unless rows of an Upsert join groups.
+	Groups *Groups
 }
 
 // Any says whether the rows come from messages.
 func (m *Messages) Any() bool {
-	return m.Times != nil || m.Earliest != nil || m.IDs != nil || m.Positions != nil || m.Resent
+	return m.Times != nil || m.Earliest != nil || m.IDs != nil || m.Positions != nil || m.Resent || m.Groups != nil
 }
 
 // MessagesOf returns the messages of a part, or nil for a kind of part that has none.
@@ -103,12 +105,12 @@ func NeedsOrder(p Part) bool {
 func (m *Messages) pick(mem *Memory, rows []uint32) Messages {
 	return Messages{
 		Times: pickSlice(mem, m.Times, rows), Earliest: pickSlice(mem, m.Earliest, rows), IDs: pickSlice(mem, m.IDs, rows),
-		Positions: pickSlice(mem, m.Positions, rows), Resent: m.Resent, MayRepeat: m.MayRepeat,
+		Positions: pickSlice(mem, m.Positions, rows), Resent: m.Resent, MayRepeat: m.MayRepeat, Groups: m.Groups.pick(mem, rows),
 	}
 }
 
 func (m *Messages) size() int {
-	return 8 * (len(m.Times) + len(m.Earliest) + len(m.IDs) + len(m.Positions))
+	return 8*(len(m.Times)+len(m.Earliest)+len(m.IDs)+len(m.Positions)) + m.Groups.size()
 }
 
 func (m *Messages) check(rows int) error {
@@ -118,11 +120,18 @@ func (m *Messages) check(rows int) error {
 	if m.Positions != nil && len(m.Positions) != rows {
 		return fmt.Errorf("%d positions of messages for %d rows", len(m.Positions), rows)
 	}
-	return nil
+	return m.Groups.check(rows)
 }
 
 // repeatableIDs takes the place of the flag for IDs if the messages MayRepeat. It needs data format 16.
 const repeatableIDs = 2
+
+// The bits of the byte that follows the ids.
+const (
+	resentFlag = 1 << iota
+	groupsFlag // needs data format 17
+	messageFlagsEnd
+)
 
 // messages writes what stands before a part whose rows come from messages.
 func (e *encoder) messages(m *Messages, rows int) {
@@ -137,7 +146,16 @@ func (e *encoder) messages(m *Messages, rows int) {
 		e.bool(m.IDs != nil)
 	}
 	e.hashes(m.IDs)
-	e.bool(m.Resent)
+	var flags byte
+	if m.Resent {
+		flags = resentFlag
+	}
+	if m.Groups == nil {
+		e.byte(flags)
+		return
+	}
+	e.byte(flags | groupsFlag)
+	e.groups(m.Groups)
 }
 
 // optionalInts writes an array that may be nil. The reader knows how long it is otherwise.
@@ -157,7 +175,11 @@ func (d *decoder) partOfMessages() Part {
 		m.IDs = d.hashes(rows)
 		m.MayRepeat = ids == repeatableIDs && rows > 0
 	}
-	m.Resent = d.bool()
+	flags := d.byteBelow(messageFlagsEnd, "flags of messages")
+	m.Resent = flags&resentFlag != 0
+	if flags&groupsFlag != 0 {
+		m.Groups = d.groups(rows)
+	}
 	if len(d.b) > 0 && (d.b[0] == kindMessages || d.b[0] == kindPositions) { // or a few bytes could nest without end
 		d.fail("messages follow messages")
 	}

@@ -40,6 +40,11 @@ type Row struct {
 	Cells   []Cell // if two have the same name, the later wins
 	Message int    // the index of its message
 
+	// JoinsGroup says that the last cell names the contact's group, and that the others are its traits. The first KnownTraits of them are
+	// nulls, which count only if the group changes.
+	JoinsGroup  bool
+	KnownTraits int
+
 	merge *identity.Merge // of its user, if the row follows that to the merge target
 }
 
@@ -92,6 +97,7 @@ func (w *Writer) WriteRows(ctx context.Context, src *catalog.Source, m Messages)
 	}
 	// Event ids may come from a property, so they need the resolved columns, and the parts need the ids.
 	p.identifyEvents(m.Rows)
+	p.findGroupKey(m.Rows)
 	if err := p.dropRepeatsOfUnmerged(ctx, m.unmerged); err != nil {
 		return err
 	}
@@ -179,6 +185,7 @@ type rowPlanner struct {
 	written   map[int]writtenRow            // by message: the first row of one that is both written and parked
 	resent    bool
 	roundings uint64 // how many numbers were rounded
+	groupKey  uint32 // as change.Groups.Key; 0 if no row joins a group
 }
 
 // evolveSchema adds the event type and the columns that a table needs, and widens inferred types, within the source's budget. What it may
@@ -414,7 +421,7 @@ func (p *rowPlanner) part(ev *schema.EventType, rows []*Row) change.Part {
 	}
 	if ev == nil {
 		part := &change.Upsert{IDs: ids, Cols: values.Columns()}
-		p.attachMessageInfo(p.src, part, change.Messages{Times: times, Earliest: earliest, IDs: hashes})
+		p.attachMessageInfo(p.src, part, change.Messages{Times: times, Earliest: earliest, IDs: hashes, Groups: p.groupsOf(rows)})
 		identity.KeepMergedValues(p.sch, part, func(i int) *identity.Merge { return rows[i].merge })
 		return part
 	}
@@ -480,6 +487,7 @@ func (p *rowPlanner) exactValue(c *Cell) (v schema.Value, fits bool) {
 func (p *rowPlanner) putValues(values *change.Rows, r *Row) (id uint64) {
 	id = r.ID
 	ofContact := r.Target == bind.ContactsTable
+	joinsGroup := p.groupKeyOf(r) != 0
 	for k := range r.Cells {
 		c := &r.Cells[k]
 		f := c.field
@@ -502,6 +510,8 @@ func (p *rowPlanner) putValues(values *change.Rows, r *Row) (id uint64) {
 			}
 		}
 		switch {
+		case joinsGroup && k < r.KnownTraits: // the shard needs a column in which to clear it
+			values.Put(f.id, f.typ, change.OpSkip, v)
 		case !fits && ofContact && f.id == uint32(schema.AttrCreatedAt):
 			p.parkMessage(r, func() string { return "the value of created_at is left out, because it is no instant of ISO 8601" })
 		case !fits:

@@ -120,7 +120,7 @@ func (m *mapper) write(ctx context.Context, w *source.Writer, src *catalog.Sourc
 			row.Origin = sender.Visitor
 		}
 	}
-	// This reads the contacts' current groups, so it needs the contacts, and must precede the write.
+	// This may read the contacts' current groups, so it needs the contacts, and must precede the write.
 	if err := m.keepTraitsOfGroups(ctx, w, src); err != nil {
 		return err
 	}

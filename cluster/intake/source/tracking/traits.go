@@ -92,7 +92,7 @@ func (m *mapper) identify(when messageTime) (address string) {
 }
 
 // group appends the row of a group message. It begins with a null for each known trait of groups, so that nothing of the contact's previous
-// group remains. keepTraitsOfGroups removes these nulls if the group is the same.
+// group remains. keepTraitsOfGroups keeps these nulls from counting if the group is the same.
 func (m *mapper) group(when messageTime) {
 	id := realID(m.tree.textAt(m.top("groupId")))
 	if id == "" {
@@ -125,9 +125,23 @@ type groupJoin struct {
 	nulls int // how many of the first cells clear the traits of an earlier group
 }
 
-// keepTraitsOfGroups removes the leading nulls from each group row whose contact is in that group already. The rows must have their
-// contacts.
+// keepTraitsOfGroups leaves it to the shards whether the leading nulls of a group row count. The rows must have their contacts.
 func (b *batch) keepTraitsOfGroups(ctx context.Context, w *source.Writer, src *catalog.Source) error {
+	if !w.ShardsDecideGroups() {
+		return b.trimNullsByArrival(ctx, w, src)
+	}
+	for _, j := range b.joins {
+		row := &b.rows[j.row]
+		row.Cells = j.cells // an earlier attempt may have trimmed them
+		row.JoinsGroup = true
+		row.KnownTraits = j.nulls
+	}
+	return nil
+}
+
+// trimNullsByArrival removes the leading nulls from each group row whose contact is in that group already. It serves until an upgrade is
+// finalized, and is exact only for messages that arrive in order.
+func (b *batch) trimNullsByArrival(ctx context.Context, w *source.Writer, src *catalog.Source) error {
 	if !slices.ContainsFunc(b.joins, func(j groupJoin) bool { return j.nulls > 0 }) {
 		return nil
 	}
