@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -38,6 +39,33 @@ func changeKeep(ctx context.Context, x *execution, stmt *ast.AlterEvent) error {
 	cutoff := time.UnixMilli(x.bindOptions(op.sch).Clock).Add(-event.Keep).UTC().Format(time.RFC3339Nano)
 	expired, err := x.sumCounts(ctx, op.sch, fmt.Sprintf("SELECT count(*) FROM %s WHERE time <= '%s'", lex.Quote(name, '"'), cutoff))
 	return x.confirm(err, "event %s would be kept for %s, which would remove %s%s", name, stmt.Keep.Text, phrase.Counted(expired, "event"), got.Text(true))
+}
+
+// createEvent runs CREATE EVENT.
+func createEvent(x *execution, ctx context.Context, stmt *ast.CreateEvent) error {
+	next, err := changeSchema(ctx, x, stmt, write.CreateEvent)
+	if err == nil && stmt.Keep != nil {
+		warnOfNewKeep(x, stmt, next)
+	}
+	return x.confirm(err, "event %s created", stmt.Name.Name)
+}
+
+// warnOfNewKeep makes the checks of ALTER EVENT … KEEP for a new type, which ANY EVENT reads at once. It only warns, because earlier
+// releases accepted the statement.
+func warnOfNewKeep(x *execution, stmt *ast.CreateEvent, created *schema.Schema) {
+	unlimited := created.Clone()
+	for i := range unlimited.Events {
+		if unlimited.Events[i].Name == stmt.Name.Name {
+			unlimited.Events[i].Keep = 0
+		}
+	}
+	_, err := schemaWithKeep(x.node.Catalog(), &ast.AlterEvent{Name: stmt.Name, Keep: stmt.Keep}, unlimited, x.bindOptions(created))
+	if conflict, ok := errors.AsType[*diag.Error](err); ok {
+		x.addWarning(diag.Warning{
+			Msg:  fmt.Sprintf("with KEEP %s, %s", stmt.Keep.Text, conflict.Msg),
+			Hint: fmt.Sprintf("lengthen the period with ALTER EVENT %s KEEP, or name the event types in place of ANY EVENT", phrase.Name(stmt.Name.Name)),
+		})
+	}
 }
 
 // warnOfComputedDelays names the triggers whose waits depend on each event, and so cannot be compared with KEEP.

@@ -65,7 +65,7 @@ func statementTable() []tableRow {
 		editHandler(create, write.CreateAttribute, func(s *ast.CreateAttribute) string { return "attribute " + s.Name.Name + " created" }),
 		handler[*ast.CreateValue]{ruleBy: policy.OfCreateValue, check: checksEffects(func(s *ast.CreateValue) []ast.Option { return s.Options }, permits((*execution).definedValue)),
 			run: (*execution).createValue},
-		editHandler(create, write.CreateEvent, func(s *ast.CreateEvent) string { return "event " + s.Name.Name + " created" }),
+		handler[*ast.CreateEvent]{rule: create, check: bindsUnder(write.CreateEvent), run: createEvent},
 		editHandler(create, write.CreateObject, func(s *ast.CreateObject) string { return "object " + s.Name.Name + " created" }),
 		handler[*ast.AlterAttribute]{ruleBy: policy.OfAlterAttribute, check: binds(write.RetypeAttribute), run: (*execution).alterAttribute},
 		handler[*ast.AlterEvent]{ruleBy: policy.OfAlterEvent, check: checksEffects(func(s *ast.AlterEvent) []ast.Option { return s.Options }, checkAlterEvent), run: (*execution).alterEvent},
