@@ -132,8 +132,8 @@ func (m *maskCache) of(sch *schema.Schema) *policy.Mask {
 func (x *execution) admit(stmt ast.Stmt) error {
 	x.admitted = stmt
 	x.rule = ruleOf(stmt)
-	if isUndo(x, stmt) {
-		x.rule = undoRule
+	if deletion, deletes := stmt.(*ast.DeleteEvents); deletes && isUndo(x, deletion) {
+		x.rule = policy.OfRows(undoRule, write.Effects{Silent: deletion.Silent})
 	}
 	// A statement that names its base is checked against that base, not against the request's.
 	if s, ok := stmt.(*ast.AlterBase); ok {

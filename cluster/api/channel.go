@@ -15,6 +15,7 @@ import (
 	"github.com/musterdb/muster/cluster/live/guard"
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/cluster/webhook"
+	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
@@ -32,6 +33,7 @@ type channelChange struct {
 	channel    *catalog.Channel
 	old        *catalog.Channel // nil if it is not declared yet
 	newSecret  bool             // the server has made it, and only this answer shows it
+	silent     bool             // triggers = false
 }
 
 func (x *execution) boundChannel(stmt *ast.CreateChannel, sch *schema.Schema, opt bind.Options) (*channelChange, error) {
@@ -112,6 +114,7 @@ func (x *execution) alteredChannel(stmt *ast.AlterChannel, sch *schema.Schema, o
 	if err != nil {
 		return nil, err
 	}
+	c.silent = stmt.Silent
 	return c, x.checkKeptCredentials(stmt.Trigger(), sch, old.URL, &c.channel.TriggerDefinition)
 }
 
@@ -142,6 +145,7 @@ func (x *execution) putChannel(ctx context.Context, bound func(*schema.Schema) (
 	if c.stmt.DryRun {
 		return x.to.Message(x.channelAnswer(c, sch))
 	}
+	ctx = silencedIf(ctx, c.silent, transition.Definition)
 	// The table and the marks come first. If the statement ends here, they do no harm.
 	record := consent.Of(x.node, sch)
 	old, isDeclared := sch.Channel(c.definition.Name)
@@ -157,7 +161,7 @@ func (x *execution) putChannel(ctx context.Context, bound func(*schema.Schema) (
 	}
 	defer x.unmarkGuardValues(ctx, sch)
 	// Another consent may move the contacts of live segments.
-	op, err := x.beginDefinition(nil)
+	op, err := x.beginOperation(sch, 0, transition.Definition, write.Effects{Silent: c.silent})
 	if err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/consent"
+	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
@@ -58,11 +59,7 @@ func listChoices(ctx context.Context, x *execution, tree *relational.Plan, sch *
 }
 
 // isUndo says whether a statement deletes from the choices, and not from a base's own table of that name.
-func isUndo(x *execution, stmt ast.Stmt) bool {
-	deletion, deletes := stmt.(*ast.DeleteEvents)
-	if !deletes {
-		return false
-	}
+func isUndo(x *execution, deletion *ast.DeleteEvents) bool {
 	sch, exists := x.node.FindSchema(x.req.Base)
 	return exists && names.IsChoices(sch, deletion.From.Name)
 }
@@ -71,14 +68,14 @@ func isUndo(x *execution, stmt ast.Stmt) bool {
 func orUndo(ofRows handler[*ast.DeleteEvents]) handler[*ast.DeleteEvents] {
 	h := ofRows
 	h.check = func(x *execution, stmt *ast.DeleteEvents, sch *schema.Schema, opt bind.Options) error {
-		if !names.IsChoices(sch, stmt.From.Name) && !stmt.DryRun {
+		if !names.IsChoices(sch, stmt.From.Name) && !stmt.DryRun && !stmt.Silent {
 			return ofRows.check(x, stmt, sch, opt)
 		}
 		_, err := planChosenRows(x, stmt, sch, opt)
 		return err
 	}
 	h.run = func(x *execution, ctx context.Context, stmt *ast.DeleteEvents) error {
-		if x.rule != undoRule && !stmt.DryRun {
+		if x.rule != undoRule && !stmt.DryRun && !stmt.Silent {
 			return ofRows.run(x, ctx, stmt)
 		}
 		return undoChoices(ctx, x, stmt)
@@ -176,7 +173,7 @@ func undoChoices(ctx context.Context, x *execution, stmt *ast.DeleteEvents) erro
 	if stmt.DryRun {
 		return x.to.Message("dry run: " + phrase.Counted(rows, "choice") + " would be taken back" + effects)
 	}
-	if err := undo.Store(ctx); err != nil {
+	if err := undo.Store(silencedIf(ctx, stmt.Silent, transition.Write)); err != nil {
 		return err
 	}
 	x.written.Removed += rows

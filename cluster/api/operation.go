@@ -56,6 +56,14 @@ func (s *Session) checkEffects(sch *schema.Schema, effects write.Effects) error 
 	return nil
 }
 
+// silencedIf applies triggers = false to the changes of choices. These take effect at once, so no operation can hold or count them.
+func silencedIf(ctx context.Context, silent bool, cause transition.Cause) context.Context {
+	if !silent {
+		return ctx
+	}
+	return node.WithOperation(ctx, live.Operation{Cause: cause, Silent: true})
+}
+
 // countingContext returns the context for the writes that may move contacts. If the caller may know of a trigger, their transitions are
 // held back, so that end can count them.
 func (o *operation) countingContext(ctx context.Context) context.Context {

@@ -42,7 +42,7 @@ func (s *CreateChannel) Trigger() *CreateTrigger {
 }
 
 // AlterChannel is ALTER CHANNEL name [ADDRESS attribute] [CONSENT (condition)] [POST | PRODUCE 'url'] [UNSET (option, …)] [SET (options)]
-// [WITH (dry_run)].
+// [WITH (dry_run, triggers = false)].
 type AlterChannel struct {
 	Name    Ident
 	Address *Name `ast:"optional"`
@@ -52,6 +52,7 @@ type AlterChannel struct {
 	Unset   []UnsetOption `ast:"optional"`
 	Set     *OptionValues `ast:"optional"`
 	DryRun  bool
+	Silent  bool // triggers = false
 }
 
 // Trigger returns the same changes of receiver and options for a trigger.

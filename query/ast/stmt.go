@@ -92,6 +92,7 @@ type DeleteEvents struct {
 	Using     *Source    `ast:"optional"` // the tables that are joined to it
 	Returning *Returning `ast:"optional"`
 	DryRun    bool       // only for the table of choices
+	Silent    bool       // triggers = false; only for that table too
 }
 
 // SegmentKind says how a segment holds its members.

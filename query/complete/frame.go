@@ -190,7 +190,7 @@ func (m *machine) baseFrame(s slot) frame {
 		f.phase = pText
 	case slotAssign:
 		f.role, f.phase = roleMap, pTarget
-	case slotOptions, slotFileOptions, slotExportOptions, slotDefinitionOptions, slotSegmentOptions, slotTriggerOptions, slotWatchOptions, slotDryRun,
+	case slotOptions, slotFileOptions, slotExportOptions, slotDefinitionOptions, slotSegmentOptions, slotTriggerOptions, slotWatchOptions, slotDryRun, slotEffects,
 		slotDescriptionOptions, slotAttributeOptions, slotLookupOptions, slotEventOptions, slotCampaignOptions, slotSendOptions, slotReportOptions, slotChannelOptions:
 		f.phase = pOptionsOpen
 	case slotDuration:

@@ -417,7 +417,7 @@ func (o *offers) names(f *frame) {
 		case slotDryRun:
 			o.fileOptions([]string{ast.OptionDryRun})
 			return
-		case slotDefinitionOptions:
+		case slotDefinitionOptions, slotEffects:
 			o.fileOptions(ast.DefinitionOptions)
 			return
 		case slotSegmentOptions:

@@ -61,6 +61,7 @@ const (
 	slotSteps
 	slotBasket
 	slotDryRun
+	slotEffects
 	slotCampaignOptions
 	slotSendOptions
 	slotReportOptions
@@ -142,7 +143,7 @@ var hookSlots = map[string]slot{
 	"attributeOptionsHook": slotAttributeOptions, "eventOptionsHook": slotEventOptions, "valueOptionsHook": slotDefinitionOptions,
 	"campaignName": slotNew, "campaignOptionsHook": slotCampaignOptions, "campaignUnsetHook": slotCampaignOptions, "campaignVersionHook": slotNew,
 	"sendOptionsHook": slotSendOptions, "reportOptionsHook": slotReportOptions, "liftOptionsHook": slotNew,
-	"changedOptionsHook": slotTriggerOptions, "unsetOptionsHook": slotTriggerOptions, "dryRunHook": slotDryRun,
+	"changedOptionsHook": slotTriggerOptions, "unsetOptionsHook": slotTriggerOptions, "dryRunHook": slotDryRun, "effectsHook": slotEffects,
 	"channelOptionsHook": slotChannelOptions, "channelChangesHook": slotChannelOptions, "channelUnsetHook": slotChannelOptions,
 }
 

@@ -33,7 +33,7 @@ var narrowed = map[string]string{
 		` ("TRACKING" | ("WEBHOOK" | "FROM" value) "INTO" (name ("(" mapping ")")? | "contacts" "(" contactsMapping ")") ("WHERE" condition)?)` +
 		` ("WITH" "(" settings ")")?`,
 	"updateStatement":       `"UPDATE" name "SET" assigns ("FROM" from)? "WHERE" condition ("RETURNING" items)?`,
-	"deleteEventsStatement": `"DELETE" "FROM" name ("USING" from)? "WHERE" condition ("RETURNING" items)? | "DELETE" "FROM" "channel_choices" "WHERE" condition "WITH" "(" dryRun ")"`,
+	"deleteEventsStatement": `"DELETE" "FROM" name ("USING" from)? "WHERE" condition ("RETURNING" items)? | "DELETE" "FROM" "channel_choices" "WHERE" condition "WITH" "(" effects ")"`,
 }
 
 var (

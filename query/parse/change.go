@@ -74,15 +74,18 @@ type deleteEventsStmt struct {
 	Using     fromHook         `parser:"( 'USING' @@ )?"`
 	Where     *needHook        `parser:"( 'WHERE' @@ )?"`
 	Returning itemsHook        `parser:"( 'RETURNING' @@ )?"`
-	DryRun    dryRunHook       `parser:"( 'WITH' '(' @@ ')' )?"`
+	Effects   effectsHook      `parser:"( 'WITH' '(' @@ ')' )?"`
 
 	Now      bool            `parser:"( @'NOW'"`
 	Suppress *suppressedHook `parser:"( 'SUPPRESS' '(' @@ ')' )? )?"`
 }
 
 func (s *deleteEventsStmt) node() (ast.Stmt, error) {
-	if s.DryRun.On && s.From.Name != "channel_choices" {
+	if s.Effects.dryRun && s.From.Name != "channel_choices" {
 		return nil, syntax(s.From.At, "only DELETE FROM channel_choices has a dry run").hint("count the rows by a SELECT with the same condition")
+	}
+	if s.Effects.silent && s.From.Name != "channel_choices" {
+		return nil, syntax(s.From.At, "only DELETE FROM channel_choices takes triggers = false").hint("pause the triggers, and resume them with SKIP BEFORE or FROM NOW")
 	}
 	if s.Now {
 		return s.erasure()
@@ -91,7 +94,8 @@ func (s *deleteEventsStmt) node() (ast.Stmt, error) {
 		return &ast.DeleteContacts{Base: s.From.base, Where: s.Where.value(), At: s.From.At, As: s.From.alias, Using: s.Using.X, Returning: returningOf(s.Returning)}, nil
 	}
 	return &ast.DeleteEvents{
-		Base: s.From.base, From: s.From.Ident, As: s.From.alias, Using: s.Using.X, Where: s.Where.value(), Returning: returningOf(s.Returning), DryRun: s.DryRun.On,
+		Base: s.From.base, From: s.From.Ident, As: s.From.alias, Using: s.Using.X, Where: s.Where.value(), Returning: returningOf(s.Returning),
+		DryRun: s.Effects.dryRun, Silent: s.Effects.silent,
 	}, nil
 }
 

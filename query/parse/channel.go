@@ -108,18 +108,18 @@ type alterChannelStmt struct {
 	Topic   topicHook          `parser:"| 'PRODUCE' @@ )?"`
 	Unset   channelUnsetHook   `parser:"( 'UNSET' '(' @@ ')' )?"`
 	Set     channelChangesHook `parser:"( 'SET' '(' @@ ')' )?"`
-	DryRun  dryRunHook         `parser:"( 'WITH' '(' @@ ')' )?"`
+	Effects effectsHook        `parser:"( 'WITH' '(' @@ ')' )?"`
 }
 
 func (s *alterChannelStmt) node() (ast.Stmt, error) {
 	return &ast.AlterChannel{
 		Name: s.Name.Ident, Address: s.Address.X, Consent: s.Consent.X, URL: cmp.Or(s.URL.X, s.Topic.X), Produce: s.Topic.X != nil,
-		Unset: s.Unset.L, Set: s.Set.O, DryRun: s.DryRun.On,
+		Unset: s.Unset.L, Set: s.Set.O, DryRun: s.Effects.dryRun, Silent: s.Effects.silent,
 	}, nil
 }
 
 var alterChannelForm = &form{
-	"ALTER CHANNEL name [ADDRESS attribute] [CONSENT (condition)] [POST 'url' | PRODUCE 'url'] [UNSET (option, …)] [SET (option = value, …)] [WITH (dry_run)]",
+	"ALTER CHANNEL name [ADDRESS attribute] [CONSENT (condition)] [POST 'url' | PRODUCE 'url'] [UNSET (option, …)] [SET (option = value, …)] [WITH (dry_run, triggers = false)]",
 	[]clause{{words: "ALTER CHANNEL"}, {words: "ADDRESS"}, {words: "CONSENT ("}, {words: "POST"}, {words: "PRODUCE", silent: true}, {words: "UNSET ("}, {words: "SET ("}, {words: "WITH ("}},
 	production[alterChannelStmt](), nil,
 }

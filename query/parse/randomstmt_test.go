@@ -303,7 +303,7 @@ func (g *generator) change() ast.Stmt {
 	}
 	if g.one(4) {
 		from.Name = "channel_choices"
-		return &ast.DeleteEvents{From: from, Where: g.cond(), DryRun: true}
+		return &ast.DeleteEvents{From: from, Where: g.cond(), DryRun: true, Silent: g.one(2)}
 	}
 	return &ast.DeleteEvents{From: from, Using: g.joinedTo(), Where: g.cond(), Returning: g.returning()}
 }
@@ -433,7 +433,7 @@ func (g *generator) channel() ast.Stmt {
 	return choose[ast.Stmt](g, whom, &ast.DropChannel{Name: g.ident(), IfExists: g.one(2)},
 		&ast.ShowChannels{Contact: choose(g, nil, g.key())}, &ast.ShowRefusals{Channel: g.ident()},
 		&ast.CreateChannel{Name: g.ident(), Replace: g.one(2), Address: *g.name(), Consent: consent, URL: choose(g, nil, g.key()), Options: options, DryRun: g.one(2)},
-		&ast.AlterChannel{Name: g.ident(), Address: choose(g, nil, g.name()), Consent: g.maybe(), URL: g.key(), Produce: g.one(2), Set: options})
+		&ast.AlterChannel{Name: g.ident(), Address: choose(g, nil, g.name()), Consent: g.maybe(), URL: g.key(), Produce: g.one(2), Set: options, Silent: g.one(2)})
 }
 
 func (g *generator) trigger() ast.Stmt {

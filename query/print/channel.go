@@ -18,6 +18,7 @@ func (p *printer) channel(s ast.Stmt) bool {
 		p.named("ALTER CHANNEL ", s.Name)
 		p.addressAndConsent(s.Address, s.Consent)
 		p.deliveryChanges(s.Trigger())
+		p.effects(s.DryRun, s.Silent)
 	case *ast.DropChannel:
 		p.dropped("CHANNEL", s.IfExists, s.Name)
 	case *ast.ShowChannels:

@@ -29,6 +29,17 @@ func (p *printer) withOptions(options []ast.Option) {
 	}
 }
 
+func (p *printer) effects(dryRun, silent bool) {
+	switch {
+	case dryRun && silent:
+		p.WriteString(" WITH (triggers = false, dry_run)")
+	case dryRun:
+		p.WriteString(" WITH (dry_run)")
+	case silent:
+		p.WriteString(" WITH (triggers = false)")
+	}
+}
+
 func (p *printer) fileOption(o ast.Option) {
 	p.WriteString(o.Key.Name)
 	isSwitch := ast.IsSwitch(o.Key.Name)

@@ -116,7 +116,7 @@ func (p *printer) change(s ast.Stmt) {
 		p.joinedTo(" USING ", s.Using)
 		p.optional(" WHERE ", s.Where, levelOr)
 		p.returning(s.Returning)
-		p.flag(s.DryRun, " WITH (dry_run)")
+		p.effects(s.DryRun, s.Silent)
 	default:
 		p.explore(s)
 	}

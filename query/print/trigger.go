@@ -64,6 +64,7 @@ func (p *printer) alterTrigger(s *ast.AlterTrigger) {
 		p.triggerSource(s.On.Trigger())
 	}
 	p.deliveryChanges(s)
+	p.flag(s.DryRun, " WITH (dry_run)")
 }
 
 func (p *printer) receiver(url ast.Expr, produce bool) {
@@ -85,7 +86,6 @@ func (p *printer) deliveryChanges(s *ast.AlterTrigger) {
 	p.triggerOptions(" SET (", s.Set.Trigger())
 	p.triggerOptions(" ADD (", s.Add.Trigger())
 	p.flowSteps(s.Steps)
-	p.flag(s.DryRun, " WITH (dry_run)")
 }
 
 func (p *printer) flowSteps(steps []ast.FlowStep) {
