@@ -25,6 +25,9 @@ const VersionOfChoices = 12
 // VersionOfConsentScopes is the first version of the cluster whose programs know schema.Segment.ConsentOfContact.
 const VersionOfConsentScopes = 13
 
+// VersionOfUncopiedOptOuts is the first version of the cluster whose sources know OptionCopyOptOuts.
+const VersionOfUncopiedOptOuts = 13
+
 // VersionOfChoiceHistory is the first version of the cluster in which choices have their times of recording, and can be taken back.
 const VersionOfChoiceHistory = 13
 

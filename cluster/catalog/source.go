@@ -80,6 +80,9 @@ var firstOptions = []string{
 
 // NeedsVersion returns the first version of the cluster whose programs read all of the definition. Older ones would ignore the rest.
 func (d *SourceDefinition) NeedsVersion() uint64 {
+	if d.Options[OptionCopyOptOuts] != "" {
+		return VersionOfUncopiedOptOuts
+	}
 	if len(d.Attributes) > 0 {
 		return VersionOfListedAttributes
 	}
@@ -90,6 +93,9 @@ func (d *SourceDefinition) NeedsVersion() uint64 {
 	}
 	return VersionOfSources
 }
+
+// OptionCopyOptOuts says whether a shop's opt-out is copied to the other contacts at its address. It is stored only if it is false.
+const OptionCopyOptOuts = "copy_opt_outs"
 
 // Source is a way by which rows come into a base without a login. One that was handed out is never changed, only replaced.
 type Source struct {

@@ -204,3 +204,10 @@ func TestDeclaredLabelsNeedTheirVersion(t *testing.T) {
 		}
 	}
 }
+
+func TestUncopiedOptOutsNeedTheirVersion(t *testing.T) {
+	d := &SourceDefinition{Options: map[string]string{OptionCopyOptOuts: "false"}, Attributes: []string{"opt_in"}}
+	if got := (&Command{Op: OpPutSource, Source: &SourceChange{Definition: d}}).NeedsVersion(); got != VersionOfUncopiedOptOuts {
+		t.Errorf("the source needs version %d", got)
+	}
+}

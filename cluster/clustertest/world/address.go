@@ -79,9 +79,11 @@ func (w *world) mayBeOwn(p *person, r *choice, by time.Time) bool {
 	return namesNobody && r.wish != bounce && w.hadWhenRefused(p, r)
 }
 
-// mayInherit proves the cause of inheritedRefusal: the person had the address when the shop reported another customer's opt-out there.
+// mayInherit proves the cause of inheritedRefusal: the person had the address when the shop reported another customer's opt-out there,
+// and the option or the channel was not declared.
 func (w *world) mayInherit(p *person, r *choice) bool {
-	return r.way == byShop && w.hadWhenRefused(p, r)
+	isCopied := !w.has(uncopiedOptOuts) || w.cameBeforeChannel(r)
+	return r.way == byShop && isCopied && w.hadWhenRefused(p, r)
 }
 
 func (w *world) hadWhenRefused(p *person, r *choice) bool {

@@ -51,6 +51,7 @@ const (
 	optionPreset      = "preset"
 	optionContactKey  = "contact_key"
 	optionChannel     = "channel"
+	optionCopyOptOuts = catalog.OptionCopyOptOuts
 	optionSignature   = "signature"
 	optionSecret      = "secret"
 
@@ -84,7 +85,7 @@ var secretOptions = []string{optionPassword, optionSecret, broker.OptionRegistry
 // optionsOf has the names of the options of each kind.
 var optionsOf = map[catalog.SourceKind][]string{
 	catalog.Tracking: {OptionOrigins, optionAnonymous, OptionContext, optionRate, optionAttributes, optionEvents, optionProperties, optionParked, optionOrder, OptionAddress, optionIDs},
-	catalog.Webhook:  slices.Concat(recordOptions, []string{optionRate, optionPreset, optionContactKey, optionChannel, optionSignature, optionSecret}),
+	catalog.Webhook:  slices.Concat(recordOptions, []string{optionRate, optionPreset, optionContactKey, optionChannel, optionCopyOptOuts, optionSignature, optionSecret}),
 	catalog.Kafka:    slices.Concat(recordOptions, []string{OptionBegin, OptionPaused, optionOnDelete, optionOnKeyChange}, ast.BrokerOptions, registryOptions),
 }
 
@@ -129,7 +130,7 @@ func Define(stmt *ast.CreateSource, sch *schema.Schema, opt bind.Options) (*cata
 	if err != nil || stmt.Into == nil {
 		return d, cmp.Or(err, checkAddress(d, sch))
 	}
-	if err := cmp.Or(checkProvider(stmt, d), checkChannel(stmt, d, sch)); err != nil {
+	if err := cmp.Or(checkProvider(stmt, d), checkChannel(stmt, d, sch), checkCopyOptOuts(stmt, d)); err != nil {
 		return nil, err
 	}
 	spec, err := newSpec(stmt, d)
@@ -261,7 +262,7 @@ func checkSetting(kind catalog.SourceKind, s write.Setting) (expected string) {
 		return unless(s.Values[0] == envelopeOf[kind], envelopeOf[kind])
 	case OptionBegin:
 		return oneOf(catalog.FromStart, catalog.FromNow)
-	case OptionPaused:
+	case OptionPaused, optionCopyOptOuts:
 		return oneOf("true", "false")
 	case optionAnonymous:
 		d, err := calendar.ParseDuration(s.Values[0])

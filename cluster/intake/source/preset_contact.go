@@ -233,7 +233,8 @@ func (w *presetWrite) holdersOfAddresses(ctx context.Context, messages []*provid
 // maxSpreadRefusals bounds the rows that the refusals of one request add. Anybody with a public key can give visitors an address.
 const maxSpreadRefusals = 200_000
 
-// spreadRefusals gives a refusal to all contacts with its address, since a mail to any of them would reach the same person.
+// spreadRefusals gives a refusal to all contacts with its address, since a mail to any of them would reach the same person. A shop
+// may leave that to a channel (preset_copies.go).
 func (w *presetWrite) spreadRefusals(ctx context.Context) error {
 	refusals := w.those(func(msg *providerMessage) bool {
 		return msg.Refusal != nil && (!msg.IsBounce || msg.Owner == "") && finder.IsAddress(finder.Folded(msg.Email))
@@ -242,6 +243,9 @@ func (w *presetWrite) spreadRefusals(ctx context.Context) error {
 	left := maxSpreadRefusals
 	for i, all := range holders {
 		msg := refusals[i]
+		if msg.Owner != "" && w.leavesOthersToChannel() {
+			all = slices.DeleteFunc(slices.Clone(all), func(id string) bool { return id != msg.Owner })
+		}
 		if len(all) > left {
 			w.parkMessage(msg, cmp.Or(msg.Owner, all[0]), "too many contacts have the addresses of this request; RESEND PARKED tries again")
 			continue
