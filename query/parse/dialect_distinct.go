@@ -37,12 +37,14 @@ func afterDistinct(x ast.Expr, from *ast.Source) ast.Expr {
 	switch x := x.(type) {
 	case *ast.Binary:
 		rest := *x
-		if rest.X = afterDistinct(x.X, from); rest.X != nil {
+		rest.X = afterDistinct(x.X, from)
+		if rest.X != nil {
 			return &rest
 		}
 	case *ast.TryCast:
 		rest := *x
-		if rest.X = afterDistinct(x.X, from); rest.X != nil {
+		rest.X = afterDistinct(x.X, from)
+		if rest.X != nil {
 			return &rest
 		}
 	case *ast.Aggregate:
