@@ -28,6 +28,7 @@ func (b *binder) arith(x *ast.Binary) (plan.Expr, error) {
 
 	typeCells(b, &l, isTimeType)
 	typeCells(b, &r, isTimeType)
+	use := restoreSides(b, &l, &r)
 	// In a subtraction, a quoted literal opposite a time is read as a time.
 	if typing.IsTime(l.E) && typing.IsText(r.E) && x.Op == ast.OpSub {
 		err = b.coerce(&r, l.E.Type())
@@ -38,7 +39,9 @@ func (b *binder) arith(x *ast.Binary) (plan.Expr, error) {
 		return nil, err
 	}
 	b.unquote(&l, &r)
-	b.warnOfArith(x, l, r)
+	if use == dayNowhere {
+		b.warnOfArith(x, l, r)
+	}
 	if e := movedDate(b, x.Op, l, r); e != nil {
 		return e, nil
 	}
@@ -58,7 +61,7 @@ func (b *binder) arith(x *ast.Binary) (plan.Expr, error) {
 		t.Scale = sum.Scale
 	}
 	out := &plan.Arith{Op: arithOp(x.Op), X: l.E, Y: r.E, T: t}
-	return b.fold(out), nil
+	return backToMidnight(b, x, b.fold(out), use), nil
 }
 
 // monthArith binds a date ± months. ok is false if the expression is something else.
@@ -90,13 +93,19 @@ func (b *binder) monthArith(x *ast.Binary) (e plan.Expr, ok bool, err error) {
 		}
 		return nil, true, err
 	}
-	if c, ok := plan.AsConst(o.E); ok {
-		if c.T.Kind == schema.KindDate {
-			return plan.IntConst(schema.KindDate, calendar.AddMonthsToDay(c.Value.I, d.Months)), true, nil
-		}
-		return plan.IntConst(schema.KindTimestamp, b.zone.AddMonths(c.Value.I, d.Months)), true, nil
+	use := restoreForArithmetic(b, &o)
+	return backToMidnight(b, x, plusMonths(o.E, d.Months, b.zone), use), true, nil
+}
+
+func plusMonths(when plan.Expr, months int, zone *calendar.Zone) plan.Expr {
+	c, constant := plan.AsConst(when)
+	switch {
+	case !constant:
+		return &plan.AddCalendar{X: when, Months: months, T: when.Type()}
+	case c.T.Kind == schema.KindDate:
+		return plan.IntConst(schema.KindDate, calendar.AddMonthsToDay(c.Value.I, months))
 	}
-	return &plan.AddCalendar{X: o.E, Months: d.Months, T: o.E.Type()}, true, nil
+	return plan.IntConst(schema.KindTimestamp, zone.AddMonths(c.Value.I, months))
 }
 
 // fold computes arithmetic on constants.

@@ -56,6 +56,7 @@ type Options struct {
 	sqlTypes  map[plan.Expr]plan.SQLType // see SharingTypes
 	keys      keyExprs                   // see SharingTypes
 	days      map[plan.Expr]bool         // see SharingTypes and noteDays
+	midnights map[plan.Expr]dayUse       // see SharingTypes and trackDay
 
 	forOperators bool // see Options.ForOperators
 }
@@ -117,7 +118,8 @@ type binder struct {
 
 	tables        Tables
 	keys          keyExprs
-	days          map[plan.Expr]bool // see noteDays; may be nil
+	days          map[plan.Expr]bool   // see noteDays; may be nil
+	midnights     map[plan.Expr]dayUse // the TIMESTAMPs that stand for days; see trackDay
 	pastRetention bool
 	segment       *schema.Segment
 
@@ -168,6 +170,7 @@ func newBinder(sch *schema.Schema, opt Options, sc names.Scope) (*binder, error)
 		forOperators:   opt.forOperators,
 		keys:           opt.keys,
 		days:           opt.days,
+		midnights:      opt.midnights,
 		differs:        opt.Differs,
 		storedKeysOnly: opt.StoredKeysOnly,
 		unnamed:        opt.Unnamed,

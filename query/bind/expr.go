@@ -57,6 +57,7 @@ func (b *binder) expr(x ast.Expr) (e plan.Expr, err error) {
 	defer func() {
 		b.depth--
 		if err == nil {
+			e = trackDay(b, x, e)
 			b.keys.propagate(e, b.scope.group)
 		} else if b.dialect == ast.Muster {
 			err = withoutDialect(err)
@@ -332,6 +333,9 @@ func (b *binder) tryCast(x *ast.TryCast) (plan.Expr, error) {
 		b.keys.toNumber(&o)
 	}
 	typeCastCells(b, x, &o)
+	if x.Type.Name != "DATE" {
+		restoreDate(b, &o)
+	}
 	if x.Strict && (b.postgres() || ast.IsBorrowedType(x.Type.Name) || x.Type.Name == "DATE" && b.isRezoned(o.E)) {
 		return b.postgresCast(x, o)
 	}

@@ -96,6 +96,7 @@ func (o Options) SharingTypes() Options {
 	o.sqlTypes = map[plan.Expr]plan.SQLType{}
 	o.keys = keyExprs{}
 	o.days = map[plan.Expr]bool{}
+	o.midnights = map[plan.Expr]dayUse{}
 	return o
 }
 
@@ -114,6 +115,7 @@ func (r *Relation) CastLike(column, x plan.Expr) {
 	if r.b.days[x] {
 		r.b.days[column] = true
 	}
+	noteMidnight(r.b, column, r.b.midnights[x])
 }
 
 // TypeLike gives a new column the PostgreSQL type and the implicit casts of an item.
@@ -130,6 +132,7 @@ func (r *Relation) TypeLike(column plan.Expr, item plan.Item) {
 func (r *Relation) TypeLikeAll(column plan.Expr, values []typing.Operand) {
 	exprs := expressionsOf(values)
 	r.b.keys.inherit(column, exprs...)
+	noteMidnight(r.b, column, commonDayUse(r.b, exprs...))
 	r.b.noteType(column, r.b.commonType(column.Type(), exprs...))
 }
 

@@ -65,6 +65,12 @@ func (r *rewrites) noteCast(x ast.Expr, cast func(ast.Expr) ast.Expr) {
 	r.hasCasts = true
 }
 
+func (r *rewrites) noteCastTo(x ast.Expr, to string) {
+	if r != nil {
+		r.noteCast(x, func(x ast.Expr) ast.Expr { return castSyntax(x, to) })
+	}
+}
+
 // noteUnquoted notes a constant text that has become the number or BOOL o.E.
 func (r *rewrites) noteUnquoted(o operand) {
 	if r == nil {

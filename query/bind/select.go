@@ -7,7 +7,6 @@ import (
 	"strconv"
 
 	"github.com/musterdb/muster/query/ast"
-	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/phrase"
@@ -199,48 +198,6 @@ func (b *binder) item(q *plan.Query, i ast.Item) (plan.Expr, error) {
 	b.markValue(q, i.X)
 	noteDays(b, e)
 	return e, nil
-}
-
-// asDay makes a result column of date_trunc to a day or longer a DATE. As a TIMESTAMP it would be printed in UTC, where 1
-// March can start in February.
-func (b *binder) asDay(x ast.Expr, e plan.Expr) plan.Expr {
-	if e.Type().Kind != schema.KindTimestamp || plan.Nothing(e) || !truncatesToDays(x) || b.postgres() {
-		return e
-	}
-	day := plan.Of(schema.KindDate)
-	switch e := e.(type) {
-	case *plan.Const:
-		return plan.IntConst(schema.KindDate, b.zone.DayOf(e.Value.I))
-	case *plan.Call:
-		if e.Fn == plan.FnDateTrunc {
-			return &plan.Call{Fn: e.Fn, Args: e.Args, T: day}
-		}
-	}
-	return &plan.Cast{X: e, T: day}
-}
-
-// truncatesToDays reports whether an expression is date_trunc by a day or longer, or the least or greatest of these.
-func truncatesToDays(x ast.Expr) bool {
-	switch x := ast.Bare(x).(type) {
-	case *ast.Aggregate:
-		return x.Arg != nil && (x.Fn.Name == "min" || x.Fn.Name == "max") && truncatesToDays(x.Arg)
-	case *ast.Over:
-		return x.Picks() && truncatesToDays(x.Args[0])
-	case *ast.Filtered:
-		return truncatesToDays(x.X)
-	case *ast.Call:
-		// With a third argument, it is a midnight of another zone, which no DATE of the base stands for.
-		if x.Fn.Name != "date_trunc" || len(x.Args) != 2 {
-			return false
-		}
-		l, ok := ast.Bare(x.Args[0]).(*ast.Literal)
-		if !ok {
-			return false
-		}
-		unit, ok := calendar.ParseUnit(l.Text)
-		return ok && unit >= calendar.UnitDay
-	}
-	return false
 }
 
 // star expands *. For contacts that is id, created_at, the attributes and the named values. For events it is contact, time,

@@ -67,6 +67,9 @@ func (p *planner) recursionFrom(first relation, c *ast.Compound, inside environm
 		if common.IsFraction() && !own.IsFraction() { // the next round was bound to a column that would round
 			return p.recursionFrom(p.withColumnAs(first, i, common), c, inside)
 		}
+		if p.binder.IsDay(p.ref(id)) && !p.binder.IsDay(values[1].E) && own.Kind == schema.KindTimestamp { // or that would lose its hours
+			return p.recursionFrom(p.withColumnAs(first, i, common), c, inside)
+		}
 		sides[0].Assignments = append(sides[0].Assignments, Assignment{id, p.ref(first.fields[i].column)})
 		sides[1].Assignments = append(sides[1].Assignments, Assignment{id, converted(values[1].E, own)})
 	}

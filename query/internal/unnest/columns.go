@@ -30,7 +30,7 @@ func (f *flattener) newColumns(from source, q *ast.Select) *columns {
 		if i.Star {
 			c.open = true
 		} else {
-			c.selected[columnName(i)] = i.X
+			c.selected[columnName(i)] = asColumn(i.X)
 		}
 	}
 	return c

@@ -152,6 +152,11 @@ func (f *flattener) subquery(x ast.Expr) (ast.Expr, error) {
 	case *ast.Exists:
 		return f.exists(s, x.At)
 	}
+	s = new(*s)
+	s.Items = slices.Clone(s.Items)
+	for n, i := range s.Items {
+		s.Items[n].X = asColumn(i.X)
+	}
 	if len(s.Group) > 0 {
 		return f.valueOfGroup(s)
 	}

@@ -74,7 +74,7 @@ func (j *join) addTable(written *ast.Source, step *ast.Join, optional bool) erro
 	t.filter = withoutTable(rows.Where, rows.From)
 	for _, i := range rows.Items {
 		if !i.Star {
-			t.addColumn(cmp.Or(columnName(i), print.Expr(i.X)), withoutTable(i.X, rows.From))
+			t.addColumn(cmp.Or(columnName(i), print.Expr(i.X)), asColumn(withoutTable(i.X, rows.From)))
 			continue
 		}
 		for _, name := range j.storedColumns(t) {
