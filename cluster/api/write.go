@@ -33,6 +33,7 @@ func (x *execution) bindOptions(sch *schema.Schema) bind.Options {
 	if x.req.Zone != nil && x.tree != nil && takesDialect(x.tree.stmt) {
 		opt.Zone = x.req.Zone
 	}
+	opt.Warn = x.addWarning
 	opt.Differs = x.onDifference
 	if x.req.WarnOfDifferences && opt.Differs == nil {
 		opt.Differs = x.warnOfDifference

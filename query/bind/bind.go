@@ -35,6 +35,8 @@ type Options struct {
 	// Differs is optional. It is called where PostgreSQL would compute a different result than Muster's dialect. It may be
 	// called repeatedly for one place.
 	Differs func(diag.Warning)
+	// Warn is optional. It gets the warnings that also concern a caller who means Muster's dialect, perhaps repeatedly.
+	Warn func(diag.Warning)
 	// Segment is the stored segment whose condition is bound from its own text, if there is one.
 	Segment *schema.Segment
 	// StoredKeysOnly rejects probing a look-up or list with a value that the statement chooses.

@@ -2,11 +2,13 @@ package bind
 
 import (
 	"math/big"
+	"strings"
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/typing"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -82,6 +84,29 @@ func hasIntervalOfDays(x ast.Expr) (found bool) {
 		return !found
 	})
 	return found
+}
+
+// AddsFixedDays reports whether a sum moves an instant by a duration that may be meant as days, in a zone whose clocks change.
+func (r *Relation) AddsFixedDays(sum typing.Operand) bool {
+	moved, ok := sum.E.(*plan.Arith)
+	if !ok || moved.T.Kind != schema.KindTimestamp || r.b.zone.Fixed() || r.b.postgres() {
+		return false
+	}
+	if ms, known := knownTime(moved.Y); known && ms%calendar.Day != 0 {
+		return false
+	}
+	hasDays, hasOthers := false, false
+	ast.Walk(sum.X, func(x ast.Expr) bool {
+		l, ok := x.(*ast.Literal)
+		isDuration := ok && l.Kind == ast.LitDuration
+		if isDuration && strings.ContainsAny(l.Text, "dw") {
+			hasDays = true
+		} else if isDuration || isInterval(x, intervalLevels) {
+			hasOthers = true
+		}
+		return true
+	})
+	return hasDays || !hasOthers
 }
 
 // warnOfCall warns of differences in a call of one of Muster's functions.

@@ -34,6 +34,7 @@ func CheckDropped(ctx context.Context, stmt, flat ast.Stmt, sch *schema.Schema, 
 		return nil
 	}
 	opt.Differs, opt.Sources, opt.Types = nil, nil, nil
+	opt.Warn = nil
 	p := newPlanner(ctx, sch, opt.ForOperators())
 	p.asWritten = true
 	_, err := p.translateStatement(s)

@@ -84,6 +84,8 @@ func (p *planner) tableFunction(s *ast.Source, env environment) (relation, error
 	if err != nil {
 		return relation{}, err
 	}
+	// Unifying makes instants of all bounds if the stop is one, which must not change the steps.
+	stepsByDays := p.binder.IsDay(bounds[0].E) && p.binder.IsDay(bounds[2].E)
 	value, err := p.columnForAll(nameOf(s), bounds, "the bounds of generate_series")
 	if err != nil {
 		return relation{}, err
@@ -94,6 +96,9 @@ func (p *planner) tableFunction(s *ast.Source, env environment) (relation, error
 	}
 	start, stop, second := converted(bounds[0].E, t), converted(bounds[1].E, t), converted(bounds[2].E, t)
 
+	if stepsByDays && t.Kind == schema.KindTimestamp && p.opt.Dialect == ast.Muster {
+		p.binder.MarkMidnights(p.ref(value))
+	}
 	before := p.columnFor(p.binder.Item("", p.ref(value)))
 	sc, err := p.newScope(relation{}, env)
 	if err != nil {
@@ -104,6 +109,13 @@ func (p *planner) tableFunction(s *ast.Source, env environment) (relation, error
 	next, err := sc.operand(after(name))
 	if err != nil {
 		return relation{}, err
+	}
+	if p.opt.Warn != nil && sc.binder.AddsFixedDays(next) {
+		p.opt.Warn(diag.Warning{
+			Span: step.Span(),
+			Msg:  "a day of this series has 24 hours, so its time of day shifts when the clocks change",
+			Hint: "for days of the calendar, step by make_interval(days => n); if 24 hours are meant, write the step in hours",
+		})
 	}
 	compare := func(x plan.Expr, op plan.CmpOp, y plan.Expr) plan.Expr { return &plan.Cmp{Op: op, X: x, Y: y} }
 	truth := plan.Of(schema.KindBool)
