@@ -10,15 +10,18 @@ import (
 
 // A quotient that cannot stay exact is rounded to 24 decimals, and is approximate from then on, as is all that is calculated from it.
 // Its last six decimals only absorb errors: Cmp, Sign and Round disregard them. So a sum equals the sum of its subtotals.
+// A factor multiplies the error too, so Cmp also disregards what follows the first 21 digits. No column has that many.
 
 const (
 	keptDecimals    = 24
 	trustedDecimals = 18
 	// negligible is just below half of the last trusted decimal, where no difference of two approximate numbers can lie.
 	negligible = 0.4999995e-18
+	// negligibleShare is the part of a number that is negligible, where that is more.
+	negligibleShare = 1e-21
 )
 
-// maxNegligible bounds the difference of two numbers that Cmp finds equal.
+// maxNegligible bounds the difference of two numbers that Cmp finds equal, unless it is their negligibleShare.
 const maxNegligible = 1e-18
 
 func newApproximate(digits Int128, decimals uint8) Number {
@@ -49,16 +52,22 @@ func (x Number) trusted() Number {
 	return x
 }
 
-// Hash returns bits that numbers share if they are equal to 18 decimals. x must not be a FLOAT.
+// Hash returns bits that numbers share if they differ only by an error in their doubtful digits. x must not be a FLOAT.
 func (x Number) Hash() uint64 {
-	// An error in the doubtful digits can tip the 18th decimal, so the last three are rounded off too.
-	const dropped = 1000
+	// Such an error can tip the last trusted digit, so three more are rounded off, which leaves at most 18.
+	const margin, hashedDigits = 3, 18
 	digits, err := x.Unscaled128(trustedDecimals)
 	if err != nil {
 		return math.Float64bits(x.Float64())
 	}
-	digits, _ = digits.QuoRound(Int(dropped))
-	return digits.Lo ^ uint64(digits.Hi)
+	size := digits.abs()
+	dropped := margin
+	for hashedDigits+dropped <= MaxScale && size.cmp(pow10[hashedDigits+dropped].abs()) >= 0 {
+		dropped++
+	}
+	digits, _ = digits.QuoRound(pow10[dropped])
+	// Scaling back gives 999.99… the bits of 1000. The product may wrap.
+	return digits.Lo * pow10[dropped-margin].Lo
 }
 
 // areClose says whether the difference of two numbers, which are no FLOATs, is negligible.
@@ -71,6 +80,7 @@ func areClose(x, y Number) bool {
 	if cmpWide(a, b) < 0 {
 		a, b = b, a
 	}
+	limit = max(limit, negligibleShare*floatOfWide(a))
 	var borrow uint64
 	for i := len(a) - 1; i >= 0; i-- {
 		a[i], borrow = bits.Sub64(a[i], b[i], borrow)

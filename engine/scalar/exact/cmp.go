@@ -7,7 +7,7 @@ import (
 
 // Cmp returns −1, 0 or 1 as x is less than, equal to or greater than y by exact value, whatever their
 // forms: a DECIMAL 0.1 is less than the FLOAT 0.1, which is 0.1000000000000000055…. An approximate number equals all
-// exact and approximate ones that differ from it only after 18 decimals.
+// exact and approximate ones that differ from it only after 18 decimals, or after 21 digits.
 func Cmp(x, y Number) int {
 	if x.form == binary || y.form == binary {
 		return cmpFloat(x, y)

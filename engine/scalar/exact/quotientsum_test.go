@@ -31,6 +31,12 @@ func anyQuotient(r *rand.Rand, numBits, denBits int) Number {
 	return newQuotient(num, anyWidth(r, denBits))
 }
 
+// agreeTo18Decimals is stricter than Cmp for large numbers.
+func agreeTo18Decimals(x, y Number) bool {
+	apart, _ := new(big.Rat).Sub(x.rat(), y.rat()).Float64()
+	return Cmp(x, y) == 0 && math.Abs(apart) < negligible
+}
+
 func TestWideDivisionsEqualThoseOfBigNumbers(t *testing.T) {
 	r := rand.New(rand.NewPCG(testseed.Draw(t), 1))
 	for range 10_000 {
@@ -64,7 +70,7 @@ func TestCalculateRoundsOnlyWhatDoesNotFit(t *testing.T) {
 		}
 		want, wantErr := narrow(ratOperators[op](new(big.Rat), x.rat(), y.rat()))
 		got, err := Calculate(op, x, y)
-		if !errors.Is(err, wantErr) || Cmp(got, want) != 0 || got.approximate != want.approximate {
+		if !errors.Is(err, wantErr) || !agreeTo18Decimals(got, want) || got.approximate != want.approximate {
 			t.Fatalf("operator %d of %v and %v: got %v (%v), want %v (%v)", op, x, y, got, err, want, wantErr)
 		}
 	}
@@ -101,7 +107,7 @@ func TestQuotientSumDependsOnlyOnTheTrueSum(t *testing.T) {
 		got, err := all.Value(mean)
 		rounded, _ := Approximate(got)
 		want, _ := approximateRat(truth)
-		if err != nil || Cmp(rounded, want) != 0 || mustBeExact && (got.approximate || got.rat().Cmp(truth) != 0) {
+		if err != nil || !agreeTo18Decimals(rounded, want) || mustBeExact && (got.approximate || got.rat().Cmp(truth) != 0) {
 			t.Fatalf("got %v (%v), want %v", got.rat(), err, truth)
 		}
 	}
@@ -125,6 +131,25 @@ func TestDoubtfulDigitsDecideNothing(t *testing.T) {
 	}
 }
 
+func TestFactorDoesNotShowTheError(t *testing.T) {
+	for _, den := range []int64{3, 6, 7, 11, 97} {
+		part, _ := Approximate(Ratio64(1, den, 0))
+		for whole := int64(1); whole <= 1e16; whole *= -10 {
+			want := FromInt(whole)
+			factor, _ := Mul(want, FromInt(den))
+			got, _ := Mul(part, factor)
+			floor, _ := Floor(got)
+			ceil, _ := Ceil(got)
+			if Cmp(got, want) != 0 || Cmp(floor, want) != 0 || Cmp(ceil, want) != 0 || got.Hash() != want.Hash() {
+				t.Errorf("%v / %d: got %v, between %v and %v", factor, den, got.rat(), floor, ceil)
+			}
+			if near, _ := Add(want, Decimal(Int(whole), 18)); Cmp(got, near) == 0 {
+				t.Errorf("%v equals %v", got.rat(), near)
+			}
+		}
+	}
+}
+
 func TestColumnAddsUpAsItsRowsDo(t *testing.T) {
 	r := rand.New(rand.NewPCG(testseed.Draw(t), 4))
 	for _, n := range []int{64, 5000} {
@@ -143,7 +168,7 @@ func TestColumnAddsUpAsItsRowsDo(t *testing.T) {
 		for i := range got {
 			x, _ := got[i].Value(true)
 			y, _ := want[i].Value(true)
-			if Cmp(x, y) != 0 {
+			if !agreeTo18Decimals(x, y) {
 				t.Errorf("%d rows: got %v, want %v", n, x, y)
 			}
 		}
