@@ -33,13 +33,15 @@ const (
 	TopicRepeatedRows  Topic = "repeated_rows"
 	TopicSharedKeys    Topic = "shared_keys"
 	TopicSimilarEvents Topic = "similar_events"
+	// TopicMissingColumns is separate from empty columns, which a job accepts for its nights without rows.
+	TopicMissingColumns Topic = "missing_columns"
 )
 
 // Topics returns those that a statement may accept.
 func Topics() []Topic {
 	return []Topic{
 		TopicSkippedLines, TopicUnusedColumns, TopicEmptyColumns, TopicHiddenCells, TopicFormats, TopicNulls, TopicCurrencies, TopicIDs,
-		TopicRepeatedRows, TopicSharedKeys, TopicSimilarEvents,
+		TopicRepeatedRows, TopicSharedKeys, TopicSimilarEvents, TopicMissingColumns,
 	}
 }
 

@@ -16,9 +16,6 @@ import (
 
 // A row replaces its whole event, so an export that has lost a column clears that property. This file warns of that.
 
-// TopicMissingColumns is that of the warning. It is apart from empty columns, which a job accepts for its nights without rows.
-const TopicMissingColumns tabular.Topic = "missing_columns"
-
 // absentColumns returns the compared columns that are null because the file of a batch lacks what other files of the COPY have. An
 // omitted key of JSON is only an empty cell. columns is as in a Block.
 func absentColumns(batch *tabular.Batch, track *change.Track, mapping *write.MappingPlan, columns []int) (absent []int) {
@@ -86,7 +83,7 @@ func (p *pass) noteCleared(ctx context.Context) (err error) {
 		}
 	}
 	if len(cleared) > 0 {
-		p.tally.noteOn(TopicMissingColumns, "a file has no column for "+phrase.List(cleared)+
+		p.tally.noteOn(tabular.TopicMissingColumns, "a file has no column for "+phrase.List(cleared)+
 			", so the events that it replaces lose these values; to keep them, load an export that has them")
 	}
 	return nil

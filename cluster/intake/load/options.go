@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
@@ -58,7 +57,7 @@ func readOptions(list []ast.Option) (o options, err error) {
 		case ast.OptionAccept:
 			o.ofCopy = &x
 			o.accepted = append(o.accepted, tabular.Topic(x.Value))
-			if topics := append(tabular.Topics(), diff.TopicMissingColumns); !slices.Contains(topics, tabular.Topic(x.Value)) {
+			if topics := tabular.Topics(); !slices.Contains(topics, tabular.Topic(x.Value)) {
 				err = fmt.Errorf("accept names one of the topics %v, not %q; write it once for each", topics, x.Value)
 			}
 		case ast.OptionReuseIDs:
