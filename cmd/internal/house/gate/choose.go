@@ -14,7 +14,7 @@ const promisesPage = "docs/explanation/promises.md"
 
 // alsoRequired are the tests that every commit must pass besides those that the page marks.
 var alsoRequired = []string{
-	"TestDeterminism", "TestWhole", "TestDocs",
+	"TestDeterminism", "TestWhole", "TestDocs", "TestDocsBackEnd",
 	"TestKillDuringLoad", "TestKillDuringThings", "TestKillDuringTypeChange", "TestKillDuringWrites", "TestKillLiving",
 	// These skip without the programs that .ci/tests installs.
 	"TestReadBack", "TestPyArrow",
