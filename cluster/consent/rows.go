@@ -41,8 +41,11 @@ func (w writtenRow) writesAny(attrs []plan.Attr) bool {
 
 // mayChangeAny is writesAny, but includes the traits that the shard clears if the row changes its contact's group.
 func (w writtenRow) mayChangeAny(attrs []plan.Attr) bool {
-	mayClear := func(a plan.Attr) bool { return w.part.Messages.Groups.MayClear(w.row, uint32(a.ID)) }
-	return w.writesAny(attrs) || slices.ContainsFunc(attrs, mayClear)
+	return w.writesAny(attrs) || slices.ContainsFunc(attrs, w.mayClear)
+}
+
+func (w writtenRow) mayClear(a plan.Attr) bool {
+	return w.part.Messages.Groups.MayClear(w.row, uint32(a.ID))
 }
 
 // wroteAny is writesAny after the write. A trait counts as cleared only if the answer has changed, or each group message would repeat
@@ -51,6 +54,7 @@ func (w writtenRow) wroteAny(attrs []plan.Attr, was, is contact) bool {
 	return w.writesAny(attrs) || was.answer != is.answer && w.mayChangeAny(attrs)
 }
 
+// setsAll is false for the traits of a group, since a late row for a former group clears even those that it sets.
 func (w writtenRow) setsAll(attrs []plan.Attr) bool {
 	set := 0
 	for i := range w.part.Cols {
@@ -58,7 +62,7 @@ func (w writtenRow) setsAll(attrs []plan.Attr) bool {
 			set++
 		}
 	}
-	return set == len(attrs)
+	return set == len(attrs) && !slices.ContainsFunc(attrs, w.mayClear)
 }
 
 // rowsThatWrite returns the rows of some parts that may change any of some attributes.
