@@ -3,13 +3,17 @@ package source_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/musterdb/muster/cluster/clustertest"
 	"github.com/musterdb/muster/cluster/intake/source/tracking"
+	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/storage/testseed"
 )
 
@@ -47,10 +51,10 @@ func groupStory(r *rand.Rand, contact string, traits []string) (messages []strin
 	return messages, outcome
 }
 
-func (f *fixture) trackThrough(node int, messages ...string) {
+func (f *fixture) trackThrough(through int, messages ...string) {
 	request, err := tracking.Read(`{"batch":[`+strings.Join(messages, ",")+`]}`, "")
 	if err == nil {
-		err = tracking.Store(f.Context(), f.cluster.Service(node).Sources(), f.source(), request, f.writer.Now())
+		err = tracking.Store(f.Context(), f.cluster.Service(through).Sources(), f.source(), request, f.writer.Now())
 	}
 	if err != nil {
 		f.Error(err)
@@ -78,8 +82,8 @@ func TestGroupMessagesThroughAllNodesAtOnce(t *testing.T) {
 	const nodes = 3
 	f := startNodes(t, nodes, "CREATE SOURCE s TRACKING")
 	f.trackThrough(0, `{"type":"group","userId":"first","groupId":"g1","traits":{"declared":1,"seats":1}}`)
-	for node := range nodes {
-		f.must(f.cluster.Node(node).SyncCatalog(t.Context()))
+	for i := range nodes {
+		f.must(f.cluster.Node(i).SyncCatalog(t.Context()))
 	}
 	r := rand.New(rand.NewPCG(testseed.Draw(t), 1))
 	for i := range 20 {
@@ -91,4 +95,33 @@ func TestGroupMessagesThroughAllNodesAtOnce(t *testing.T) {
 		senders.Wait()
 		f.want("COUNT "+outcome, "1")
 	}
+}
+
+// TestGroupMessagesBeforeAnUpgradeIsFinalized sends them in order, since only the shards can place a late one.
+func TestGroupMessagesBeforeAnUpgradeIsFinalized(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "muster.json"), []byte(`{"product": "muster", "format": 16}`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	c := clustertest.Start(t, clustertest.Options{Nodes: 1, Alone: true, OnDisk: true, Configure: func(_ int, cfg *node.Config) {
+		cfg.Dir = dir
+		cfg.ManualFinalize = true
+	}})
+	c.Ask(0, "", "CREATE BASE shop WITH (spread = 1)")
+	f := &fixture{t, c, c.Service(0).Sources()}
+	f.ask("CREATE SOURCE s TRACKING")
+	if f.writer.ShardsDecideGroups() {
+		t.Fatal("the upgrade is finalized")
+	}
+	for _, size := range []int{1, 4} {
+		join := func(group, traits string) string {
+			return fmt.Sprintf(`{"type":"group","userId":"c%d","groupId":%q,"traits":{%s}}`, size, group, traits)
+		}
+		messages := []string{join("former", `"churned":true`), join("acme", `"plan":"pro"`), join("acme", `"seats":3`), join("acme", "")}
+		for batch := range slices.Chunk(messages, size) {
+			f.trackThrough(0, batch...)
+		}
+	}
+	f.want("COUNT group_id = 'acme' AND group_plan = 'pro' AND group_seats = 3 AND group_churned IS NULL", "2")
 }
