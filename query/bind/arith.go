@@ -28,7 +28,7 @@ func (b *binder) arith(x *ast.Binary) (plan.Expr, error) {
 
 	typeCells(b, &l, isTimeType)
 	typeCells(b, &r, isTimeType)
-	use := restoreSides(b, &l, &r)
+	restored := restoreSides(b, &l, &r)
 	// In a subtraction, a quoted literal opposite a time is read as a time.
 	if typing.IsTime(l.E) && typing.IsText(r.E) && x.Op == ast.OpSub {
 		err = b.coerce(&r, l.E.Type())
@@ -39,7 +39,7 @@ func (b *binder) arith(x *ast.Binary) (plan.Expr, error) {
 		return nil, err
 	}
 	b.unquote(&l, &r)
-	if use == dayNowhere {
+	if !restored {
 		b.warnOfArith(x, l, r)
 	}
 	if e := movedDate(b, x.Op, l, r); e != nil {
@@ -61,7 +61,7 @@ func (b *binder) arith(x *ast.Binary) (plan.Expr, error) {
 		t.Scale = sum.Scale
 	}
 	out := &plan.Arith{Op: arithOp(x.Op), X: l.E, Y: r.E, T: t}
-	return backToMidnight(b, x, b.fold(out), use), nil
+	return backToMidnight(b, x, b.fold(out), restored), nil
 }
 
 // monthArith binds a date ± months. ok is false if the expression is something else.
@@ -93,8 +93,8 @@ func (b *binder) monthArith(x *ast.Binary) (e plan.Expr, ok bool, err error) {
 		}
 		return nil, true, err
 	}
-	use := restoreForArithmetic(b, &o)
-	return backToMidnight(b, x, plusMonths(o.E, d.Months, b.zone), use), true, nil
+	restored := restoreDate(b, &o)
+	return backToMidnight(b, x, plusMonths(o.E, d.Months, b.zone), restored), true, nil
 }
 
 func plusMonths(when plan.Expr, months int, zone *calendar.Zone) plan.Expr {

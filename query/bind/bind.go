@@ -58,7 +58,7 @@ type Options struct {
 	sqlTypes  map[plan.Expr]plan.SQLType // see SharingTypes
 	keys      keyExprs                   // see SharingTypes
 	days      map[plan.Expr]bool         // see SharingTypes and noteDays
-	midnights map[plan.Expr]dayUse       // see SharingTypes and trackDay
+	midnights map[plan.Expr]bool         // see SharingTypes and trackDay
 
 	forOperators bool // see Options.ForOperators
 }
@@ -120,8 +120,8 @@ type binder struct {
 
 	tables        Tables
 	keys          keyExprs
-	days          map[plan.Expr]bool   // see noteDays; may be nil
-	midnights     map[plan.Expr]dayUse // the TIMESTAMPs that stand for days; see trackDay
+	days          map[plan.Expr]bool // see noteDays; may be nil
+	midnights     map[plan.Expr]bool // the TIMESTAMPs that stand for days; see trackDay
 	pastRetention bool
 	segment       *schema.Segment
 

@@ -75,11 +75,6 @@ func (b *binder) call(x *ast.Call) (plan.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	if f.Fn == plan.FnConcat {
-		for i := range args {
-			restoreDate(b, &args[i])
-		}
-	}
 	b.warnOfCall(x, f.Fn, args)
 	return b.musterCall(x, args)
 }

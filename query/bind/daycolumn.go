@@ -12,8 +12,8 @@ import (
 )
 
 // A column of date_trunc by a day or longer is a DATE. Where flattening puts one into an expression, it is the TIMESTAMP of its
-// midnight, and programs rely on that type in their results. Such a midnight stands for its day: it becomes a DATE again wherever the
-// two differ, which is in arithmetic, casts, concat, epoch and the test of a window.
+// midnight, and programs rely on that type in their results. Such a midnight stands for its day in arithmetic, so that the days
+// which are added to it are those of the calendar.
 
 // asDay makes a result column of date_trunc to a day or longer a DATE. As a TIMESTAMP it would be printed in UTC, where 1
 // March can start in February.
@@ -34,50 +34,34 @@ func dateOfMidnight(e plan.Expr, zone *calendar.Zone) plan.Expr {
 	return &plan.Cast{X: e, T: dateType}
 }
 
-// dayUse says where a TIMESTAMP, all of whose values are midnights, stands for its day.
-type dayUse uint8
-
-const (
-	dayNowhere dayUse = iota
-	dayInArithmetic
-	dayEverywhere
-)
-
 // trackDay notes whether e, which x has just been bound to, stands for a day. It returns the node to use.
 func trackDay(b *binder, x ast.Expr, e plan.Expr) plan.Expr {
 	if e == nil || e.Type().Kind != schema.KindTimestamp || b.postgres() {
 		return e
 	}
-	use := inheritedDayUse(b, e)
-	if unnest.WasDayColumn(x) {
-		use = dayEverywhere
+	if !unnest.WasDayColumn(x) && !picksMidnight(b, e) {
+		return e
 	}
-	if term, ok := e.(*plan.GroupRef); ok && use != dayNowhere { // the subselect's own expressions share it, and read it as an instant
+	if term, ok := e.(*plan.GroupRef); ok { // the subquery's own expressions share it, and read it as an instant
 		e = new(*term)
 	}
-	noteMidnight(b, e, use)
+	noteMidnight(b, e)
 	return e
 }
 
 // MarkMidnights makes the days that are added to a TIMESTAMP column those of the calendar.
-func (r *Relation) MarkMidnights(column plan.Expr) { noteMidnight(r.b, column, dayInArithmetic) }
+func (r *Relation) MarkMidnights(column plan.Expr) { noteMidnight(r.b, column) }
 
-func noteMidnight(b *binder, e plan.Expr, use dayUse) {
-	if use <= b.midnights[e] {
-		return
-	}
+func noteMidnight(b *binder, e plan.Expr) {
 	if b.midnights == nil {
-		b.midnights = map[plan.Expr]dayUse{}
+		b.midnights = map[plan.Expr]bool{}
 	}
-	b.midnights[e] = use
+	b.midnights[e] = true
 }
 
-// inheritedDayUse passes the dayUse of operands on to a TIMESTAMP that would be a DATE if they were.
-func inheritedDayUse(b *binder, e plan.Expr) dayUse {
-	if len(b.midnights) == 0 {
-		return dayNowhere
-	}
-	return commonDayUse(b, pickedTimes(b, e)...)
+// picksMidnight reports whether a TIMESTAMP stands for a day because its operands do.
+func picksMidnight(b *binder, e plan.Expr) bool {
+	return len(b.midnights) > 0 && areMidnights(b, pickedTimes(b, e))
 }
 
 // pickedTimes returns the times of which e is one, or the start of its day or longer period. Some may be nil.
@@ -126,12 +110,9 @@ func pickedByGroup(q *plan.Query, e plan.Expr) []plan.Expr {
 	return nil
 }
 
-// commonDayUse returns the dayUse of what takes each of some unified values.
-func commonDayUse(b *binder, values ...plan.Expr) dayUse {
-	use := dayNowhere
-	for _, e := range values {
-		use = max(use, b.midnights[e])
-	}
+// areMidnights reports whether one of some unified values stands for a day, and none can have a time of day.
+func areMidnights(b *binder, values []plan.Expr) bool {
+	standsForDay := func(e plan.Expr) bool { return b.midnights[e] }
 	mayHaveTimeOfDay := func(e plan.Expr) bool {
 		if e == nil || plan.Nothing(e) || isDay(b, e) {
 			return false
@@ -142,44 +123,34 @@ func commonDayUse(b *binder, values ...plan.Expr) dayUse {
 		cast, ok := e.(*plan.Cast)
 		return !ok || cast.X.Type().Kind != schema.KindDate
 	}
-	if use == dayNowhere || slices.ContainsFunc(values, mayHaveTimeOfDay) {
-		return dayNowhere
-	}
-	return use
+	return slices.ContainsFunc(values, standsForDay) && !slices.ContainsFunc(values, mayHaveTimeOfDay)
 }
 
 // IsDay reports whether a value is a DATE, or a TIMESTAMP that stands for one.
 func (r *Relation) IsDay(e plan.Expr) bool { return isDay(r.b, e) }
 
 func isDay(b *binder, e plan.Expr) bool {
-	return e.Type().Kind == schema.KindDate || b.midnights[e] != dayNowhere
+	return e.Type().Kind == schema.KindDate || b.midnights[e]
 }
 
-// restoreDate makes an operand a DATE if it stands for one everywhere.
-func restoreDate(b *binder, o *operand) {
-	if b.midnights[o.E] == dayEverywhere {
-		restoreForArithmetic(b, o)
+// restoreDate makes an operand a DATE if it stands for one.
+func restoreDate(b *binder, o *operand) (restored bool) {
+	if !b.midnights[o.E] {
+		return false
 	}
+	o.E = dateOfMidnight(o.E, b.zone)
+	b.rewrites.noteCastTo(o.X, "DATE")
+	return true
 }
 
-// restoreForArithmetic makes an operand a DATE if it stands for one, and returns its dayUse.
-func restoreForArithmetic(b *binder, o *operand) dayUse {
-	use := b.midnights[o.E]
-	if use != dayNowhere {
-		o.E = dateOfMidnight(o.E, b.zone)
-		b.rewrites.noteCastTo(o.X, "DATE")
-	}
-	return use
-}
-
-// restoreSides is restoreForArithmetic for the sides of a sum or a difference, if both are days or whole days long.
-func restoreSides(b *binder, l, r *operand) dayUse {
+// restoreSides is restoreDate for the sides of a sum or a difference, if both are days or whole days long.
+func restoreSides(b *binder, l, r *operand) (restored bool) {
 	if len(b.midnights) == 0 || !isInDays(b, l.E) || !isInDays(b, r.E) {
-		return dayNowhere
+		return false
 	}
-	left := restoreForArithmetic(b, l)
-	right := restoreForArithmetic(b, r)
-	return max(left, right)
+	left := restoreDate(b, l)
+	right := restoreDate(b, r)
+	return left || right
 }
 
 func isInDays(b *binder, e plan.Expr) bool {
@@ -194,18 +165,18 @@ func isInDays(b *binder, e plan.Expr) bool {
 	return isDay(b, e)
 }
 
-// backToMidnight makes e, the result of x, a TIMESTAMP again if it is a DATE only because an operand of that use was restored.
-func backToMidnight(b *binder, x ast.Expr, e plan.Expr, use dayUse) plan.Expr {
+// backToMidnight makes e, the result of x, a TIMESTAMP again if it is a DATE only because an operand was restored.
+func backToMidnight(b *binder, x ast.Expr, e plan.Expr, restored bool) plan.Expr {
 	// A difference is hidden from isDays. A statement that takes it as a number would otherwise become one plan, whose columns have
 	// other names and types than programs know from the operators.
-	if use != dayNowhere && e.Type().Kind == schema.KindDuration && b.relation == nil {
+	if restored && e.Type().Kind == schema.KindDuration && b.relation == nil {
 		return callOf(plan.FnCoalesce, e.Type(), e)
 	}
-	if use == dayNowhere || e.Type().Kind != schema.KindDate {
+	if !restored || e.Type().Kind != schema.KindDate {
 		return e
 	}
 	e = b.instantOf(e)
-	noteMidnight(b, e, use)
+	noteMidnight(b, e)
 	b.rewrites.noteCastTo(x, "TIMESTAMP")
 	return e
 }

@@ -333,7 +333,7 @@ func (b *binder) tryCast(x *ast.TryCast) (plan.Expr, error) {
 		b.keys.toNumber(&o)
 	}
 	typeCastCells(b, x, &o)
-	if x.Type.Name != "DATE" {
+	if x.Type.Name == "TIMESTAMP" { // the result no longer stands for a day
 		restoreDate(b, &o)
 	}
 	if x.Strict && (b.postgres() || ast.IsBorrowedType(x.Type.Name) || x.Type.Name == "DATE" && b.isRezoned(o.E)) {

@@ -96,7 +96,7 @@ func (o Options) SharingTypes() Options {
 	o.sqlTypes = map[plan.Expr]plan.SQLType{}
 	o.keys = keyExprs{}
 	o.days = map[plan.Expr]bool{}
-	o.midnights = map[plan.Expr]dayUse{}
+	o.midnights = map[plan.Expr]bool{}
 	return o
 }
 
@@ -115,7 +115,9 @@ func (r *Relation) CastLike(column, x plan.Expr) {
 	if r.b.days[x] {
 		r.b.days[column] = true
 	}
-	noteMidnight(r.b, column, r.b.midnights[x])
+	if r.b.midnights[x] {
+		noteMidnight(r.b, column)
+	}
 }
 
 // TypeLike gives a new column the PostgreSQL type and the implicit casts of an item.
@@ -132,7 +134,9 @@ func (r *Relation) TypeLike(column plan.Expr, item plan.Item) {
 func (r *Relation) TypeLikeAll(column plan.Expr, values []typing.Operand) {
 	exprs := expressionsOf(values)
 	r.b.keys.inherit(column, exprs...)
-	noteMidnight(r.b, column, commonDayUse(r.b, exprs...))
+	if areMidnights(r.b, exprs) {
+		noteMidnight(r.b, column)
+	}
 	r.b.noteType(column, r.b.commonType(column.Type(), exprs...))
 }
 

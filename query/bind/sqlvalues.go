@@ -57,7 +57,6 @@ func (b *binder) nullIf(x *ast.Call, args []operand) (plan.Expr, error) {
 // epoch binds the seconds of a duration, or those from 1970 to a time.
 func (b *binder) epoch(o operand) (plan.Expr, error) {
 	typeCells(b, &o, isTimeType)
-	restoreDate(b, &o)
 	length := o.E
 	if typing.IsTime(o.E) {
 		origin := plan.IntConst(schema.KindTimestamp, 0)

@@ -117,7 +117,6 @@ func (b *binder) inWindow(x *ast.InWindow) (plan.Expr, error) {
 		}
 	}
 	typeCells(b, &o, isTimeType)
-	restoreDate(b, &o)
 	e = o.E
 	kind := e.Type().Kind
 	if kind != schema.KindDate && kind != schema.KindTimestamp {
