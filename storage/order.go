@@ -70,6 +70,10 @@ func (v *View) WriteTime(attr schema.AttrID, row uint32) (time int64, ok bool) {
 // WritePosition returns the position of the message that last wrote or cleared an attribute of the contact in a row, or 0.
 func (v *View) WritePosition(attr schema.AttrID, row uint32) int64 {
 	position, _ := intAt(v.AttrChunks(attr|positionsColumn), row)
+	// A merge copies positions, but not the time that limits which late rows may fill a cleared trait.
+	if position == clearedPosition && v.hasFormerGroup(row) {
+		return 0
+	}
 	return position
 }
 

@@ -42,11 +42,13 @@ type groupRow struct {
 }
 
 // join returns the role of a row that joins a group at a time, and advances m.former.
-func (m *membership) join(group schema.Value, time int64, isNewest bool) groupRole {
+func (m *membership) join(group schema.Value, time int64, isNewest, isResent bool) groupRole {
 	isSame := change.OpSet.Expects(m.group, group)
 	switch {
 	case isSame && (isNewest || time >= m.former):
 		return staysInGroup
+	case isSame && isResent: // it is backdated, so its time does not show that the contact has left since
+		return ordinaryRow
 	case isNewest:
 		m.former = m.written
 		return changesGroup
@@ -82,7 +84,7 @@ func (o *orderedRows) decideGroups(groups *change.Groups) {
 		time := o.timeOf(i)
 		isNewest := o.outdated == nil || time >= m.written
 		if groups.Joins[i] != 0 {
-			role := m.join(group, time, isNewest)
+			role := m.join(group, time, isNewest, o.part.Messages.Resent)
 			o.groupRows[i] = groupRow{role, m.former}
 			if role != staysInGroup && m.former != never {
 				former.Ops[i] = change.OpSet
@@ -132,6 +134,16 @@ func (o *orderedRows) membershipOf(key cell) membership {
 		m.former = time
 	}
 	return m
+}
+
+// hasFormerGroup says whether the contact in a row is known to have been in another group.
+func (v *View) hasFormerGroup(row uint32) bool {
+	for _, attr := range v.Schema().Attrs {
+		if hasValue(v.AttrChunks(attr.ID|formerGroupColumn), row) {
+			return true
+		}
+	}
+	return false
 }
 
 // clears says whether the row clears a trait, in place of its own operation.

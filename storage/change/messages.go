@@ -21,7 +21,7 @@ type Messages struct {
 	// stream, a later position wins whatever the times are.
 	Positions []int64
 	// Resent says that the rows of a Track take the place of the stored events that have their contacts, times and event ids, and
-	// that those of an Upsert may come after later ones of their stream.
+	// that those of an Upsert may come after later ones of their stream, or be dated before they joined their group.
 	Resent bool
 	// MayRepeat has a row of an Upsert count even if its contact remembers its id. The ids then serve only an erasure.
 	MayRepeat bool

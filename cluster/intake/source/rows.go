@@ -421,7 +421,9 @@ func (p *rowPlanner) part(ev *schema.EventType, rows []*Row) change.Part {
 	}
 	if ev == nil {
 		part := &change.Upsert{IDs: ids, Cols: values.Columns()}
-		p.attachMessageInfo(p.src, part, change.Messages{Times: times, Earliest: earliest, IDs: hashes, Groups: p.groupsOf(rows)})
+		messages := change.Messages{Times: times, Earliest: earliest, IDs: hashes, Groups: p.groupsOf(rows)}
+		messages.Resent = p.resent && messages.Groups != nil
+		p.attachMessageInfo(p.src, part, messages)
 		identity.KeepMergedValues(p.sch, part, func(i int) *identity.Merge { return rows[i].merge })
 		return part
 	}
