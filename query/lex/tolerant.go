@@ -35,7 +35,7 @@ func LexemeAt(text string, at int) Lexeme {
 		return Lexeme{Token: Token{EOF, at, at}}
 	case class[c] == classLetter:
 		return Lexeme{Token: Token{Ident, at, WordEnd(text, at)}}
-	case class[c] == classDigit:
+	case class[c] == classDigit, c == '.' && class[s.at(1)] == classDigit:
 		return Lexeme{Token: s.number()}
 	case c == '\'':
 		return Lexeme{Token: Token{Text, at, closing(text, at, c)}}.orUnclosed(text)

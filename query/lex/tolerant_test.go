@@ -6,7 +6,7 @@ import (
 )
 
 func TestTolerantFindsTheTokensOfTheScanner(t *testing.T) {
-	const text = "SELECT \"a\"\"b\",\u00a01.5e-3 /* c */ 30d FROM t -- d\nWHERE x::TEXT !~* 'it''s' || $1 <> [2]"
+	const text = ".5 + t.x + SELECT \"a\"\"b\",\u00a01.5e-3 /* c */ 30d FROM t -- d\nWHERE x::TEXT !~* 'it''s' || $1 <> [2]"
 	want, err := All(text)
 	if err != nil {
 		t.Fatal(err)
