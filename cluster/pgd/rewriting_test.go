@@ -68,11 +68,11 @@ func (o *outcome) roundedLike(other *outcome, unordered bool) *outcome {
 			continue
 		}
 		out.types[column] = fmt.Sprint(scale, " decimals")
+		ofOther := other.numbersIn(column)
 		for i, row := range out.rows {
 			cells := strings.Split(row, "|")
 			if value, isNumber := new(big.Rat).SetString(cells[1+column]); isNumber {
-				value.SetString(value.FloatString(scale))
-				cells[1+column] = value.RatString()
+				cells[1+column] = roundedAgain(value, scale, ofOther)
 			}
 			out.rows[i] = strings.Join(cells, "|")
 		}
@@ -81,6 +81,36 @@ func (o *outcome) roundedLike(other *outcome, unordered bool) *outcome {
 		slices.Sort(out.rows)
 	}
 	return &out
+}
+
+func (o *outcome) numbersIn(column int) map[string]bool {
+	numbers := map[string]bool{}
+	for _, row := range o.rows {
+		if value, isNumber := new(big.Rat).SetString(strings.Split(row, "|")[1+column]); isNumber {
+			numbers[value.RatString()] = true
+		}
+	}
+	return numbers
+}
+
+// roundedAgain rounds a printed number to fewer decimals. An exact half may itself have been rounded up, as 0.4499 is to 0.450, so it
+// also agrees with its other neighbour. The mirror image of any other number has too many decimals to be in the other answer.
+func roundedAgain(printed *big.Rat, scale int, ofOther map[string]bool) string {
+	rounded, _ := new(big.Rat).SetString(printed.FloatString(scale))
+	mirrored := new(big.Rat).Add(printed, printed)
+	mirrored.Sub(mirrored, rounded)
+	if ofOther[mirrored.RatString()] {
+		return mirrored.RatString()
+	}
+	return rounded.RatString()
+}
+
+func TestOnlyAHalfAgreesWithBothNeighbours(t *testing.T) {
+	for thousandths, want := range map[int64]string{449: "2/5", 450: "2/5", 451: "1/2", 550: "3/5"} {
+		if got := roundedAgain(big.NewRat(thousandths, 1000), 1, map[string]bool{"2/5": true}); got != want {
+			t.Errorf("0.%d: got %s, want %s", thousandths, got, want)
+		}
+	}
 }
 
 // scaleOf is 0 for a type that is no decimal.
