@@ -9,13 +9,17 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
-// userError converts whatever ended a statement into a *diag.Error that can show its place in the statement's text.
+// userError converts whatever ended a statement into a *diag.Error that can show its place in the statement's text. It logs each
+// error whose code is INTERNAL.
 func (s *Service) userError(ctx context.Context, req Request, err error) error {
 	if err == nil {
 		return nil
 	}
 	var known *diag.Error
 	if errors.As(err, &known) {
+		if known.Code == diag.Internal {
+			s.logFailure(req, known)
+		}
 		return withText(withCause(ctx, known), req.Text)
 	}
 	var bug *engine.PanicError
@@ -35,9 +39,13 @@ func (s *Service) userError(ctx context.Context, req Request, err error) error {
 	case errors.Is(err, engine.ErrPoolClosed):
 		return diag.New(diag.Unavailable, diag.Span{}, "%v", err)
 	}
-	// What is left is not the user's fault, so the operator must hear of it.
-	s.cfg.Logger.Error("a statement failed", "err", err, "statement", complete.WithoutValues(req.Text))
+	s.logFailure(req, err)
 	return diag.New(diag.Internal, diag.Span{}, "%v", err)
+}
+
+// logFailure tells the operator of an error that is not the user's fault.
+func (s *Service) logFailure(req Request, err error) {
+	s.cfg.Logger.Error("a statement failed", "err", err, "statement", complete.WithoutValues(req.Text))
 }
 
 // withCause replaces a plain "cancelled" by the reason, such as KILL or the time limit.

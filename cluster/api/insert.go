@@ -374,8 +374,6 @@ func (in *insertion) computeRound(ctx context.Context, only, isWritten map[rowKe
 		return nil, err
 	}
 
-	// A statement whose rows were all stale may still begin again under a new schema.
-	in.status.rowsChanged.Add(-int64(len(done.Stale)))
 	isStale := keySet(keysOf(done.Stale))
 	var sent []rowKey
 	for _, row := range slices.Concat(updated, created) {

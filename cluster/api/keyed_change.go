@@ -67,7 +67,9 @@ func conditionalHandler[S ast.Stmt, Plan any](rule policy.Rule, bindScan func(*e
 		return c.run(ctx)
 	}
 	run := func(x *execution, ctx context.Context, stmt S) error {
-		return changeRows(ctx, x, stmt, func(part ast.Stmt, sch *schema.Schema) error { return bindAndRun(x, ctx, part.(S), sch) })
+		return changeRows(ctx, x, stmt, func(ctx context.Context, part ast.Stmt, sch *schema.Schema) error {
+			return bindAndRun(x, ctx, part.(S), sch)
+		})
 	}
 	return handler[S]{rule: rule, check: check, run: run, checkAtPrepare: true, readsFirst: true}
 }

@@ -14,7 +14,7 @@ import (
 // rowChange is what the rounds of an UPDATE or a DELETE FROM share; see row_retry.go.
 type rowChange struct {
 	stmt ast.Stmt
-	run  func(ast.Stmt, *schema.Schema) error
+	run  func(context.Context, ast.Stmt, *schema.Schema) error
 
 	// Of the round at hand:
 	only map[rowKey]bool // its rows; empty means all
@@ -40,7 +40,7 @@ func (c *rowChange) addStale(rows []change.RowKey) {
 }
 
 // changeRows runs an UPDATE or a DELETE FROM, and answers. run binds and runs the statement of one round.
-func changeRows(ctx context.Context, x *execution, stmt ast.Stmt, run func(ast.Stmt, *schema.Schema) error) error {
+func changeRows(ctx context.Context, x *execution, stmt ast.Stmt, run func(context.Context, ast.Stmt, *schema.Schema) error) error {
 	c := &rowChange{stmt: stmt, run: run}
 	x.change = c
 	how := "deleted"
@@ -48,20 +48,10 @@ func changeRows(ctx context.Context, x *execution, stmt ast.Stmt, run func(ast.S
 		how = "updated"
 	}
 	err := untilFresh(ctx, x, func(keys []rowKey) ([]rowKey, error) {
-		for {
-			sch, err := x.schema()
-			if err != nil {
-				return nil, err
-			}
-			sent := x.status.rowsChanged.Load()
-			err = c.runRound(ctx, x, sch, keys)
-			hasSent := x.status.rowsChanged.Load() > sent
-			c.hasCounted = err != nil && (keys == nil || hasSent)
-			// Once rows are sent, the statement cannot begin again under a new schema. A round that has sent none still can.
-			if sent == 0 || hasSent || ctx.Err() != nil || !x.lostToSchemaChange(ctx, err, sch) {
-				return c.stale, err
-			}
-		}
+		sent := x.status.rowsChanged.Load()
+		err := x.untilCurrent(ctx, stmt, func(ctx context.Context) error { return c.runRound(ctx, x, keys) })
+		c.hasCounted = err != nil && (keys == nil || x.status.rowsChanged.Load() > sent)
+		return c.stale, err
 	})
 	if err != nil && !c.hasCounted {
 		return x.afterRows(err, how)
@@ -76,7 +66,11 @@ func changeRows(ctx context.Context, x *execution, stmt ast.Stmt, run func(ast.S
 }
 
 // runRound binds and runs the statement for some of its rows, or for all if keys is nil.
-func (c *rowChange) runRound(ctx context.Context, x *execution, sch *schema.Schema, keys []rowKey) error {
+func (c *rowChange) runRound(ctx context.Context, x *execution, keys []rowKey) error {
+	sch, err := x.schema()
+	if err != nil {
+		return err
+	}
 	c.only = keySet(keys)
 	c.found = nil
 	c.stale = nil
@@ -90,7 +84,7 @@ func (c *rowChange) runRound(ctx context.Context, x *execution, sch *schema.Sche
 		return err
 	}
 	defer unlock()
-	return c.run(part, sch)
+	return c.run(ctx, part, sch)
 }
 
 // restricted returns the statement for some of its rows, or for all if keys is nil.

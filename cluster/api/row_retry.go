@@ -51,6 +51,8 @@ func untilFresh(ctx context.Context, x *execution, round rowRound) error {
 		if err != nil {
 			return err
 		}
+		// The outcome of each row is known now. A statement whose rows were all stale has changed nothing, and may still be bound again.
+		x.status.rowsChanged.Store(rowsChanged(&x.written))
 		waiting = slices.Concat(waiting[len(keys):], stale)
 		// If others have taken all its rows, the statement begins again: one that claims any free row must find the next.
 		if len(waiting) == 0 && (keys == nil || rowsChanged(&x.written) > 0) {

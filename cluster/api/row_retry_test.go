@@ -157,7 +157,7 @@ func TestPreconditionsOfAllTypes(t *testing.T) {
 func TestAStatementThatKeepsLosingSaysWhatItHasDone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for updated, want := range []string{"1 row, which this statement has not changed", "1 row is updated"} {
-			x := &execution{planMemory: &planMemory{}}
+			x := &execution{planMemory: &planMemory{}, status: &runningStatement{}}
 			x.written.Updated = uint64(updated)
 			err := x.afterRows(untilFresh(t.Context(), x, func([]rowKey) ([]rowKey, error) { return []rowKey{{"a"}}, nil }), "updated")
 			if e, ok := errors.AsType[*diag.Error](err); !ok || !strings.HasSuffix(e.Msg, want) || e.SaysTryAgain() != (updated == 0) {

@@ -3,7 +3,6 @@ package api
 import (
 	"cmp"
 	"context"
-	"errors"
 	"log/slog"
 	"time"
 
@@ -274,13 +273,7 @@ func (x *execution) execute(ctx context.Context, t *parsed) (err error) {
 		return err
 	}
 	ctx = x.inSeries(ctx, t.stmt)
-	// Bind and run again for as long as a concurrent change of the schema or the clock is all that went wrong.
-	for {
-		err = memory.cause(x.dispatch(x.checkingClock(ctx, t.stmt), t.stmt))
-		if !x.shouldRetry(ctx, err) {
-			break
-		}
-	}
+	err = x.untilCurrent(ctx, t.stmt, func(ctx context.Context) error { return memory.cause(x.dispatch(ctx, t.stmt)) })
 	// What was written may be in the restored base, so such a statement must not be told to repeat itself.
 	if err != nil && rowsChanged(&x.written) == 0 {
 		return node.ExplainDropped(ctx, x.node, x.boundSchema, err)
@@ -290,33 +283,6 @@ func (x *execution) execute(ctx context.Context, t *parsed) (err error) {
 		return to.End(ctx)
 	}
 	return err
-}
-
-// shouldRetry says whether a statement has failed only because the schema or the clock has moved on since it was bound, as when an
-// attribute got another type or a segment was replaced.
-func (x *execution) shouldRetry(ctx context.Context, err error) bool {
-	// A statement that has answered or written anything cannot be repeated.
-	if err == nil || x.status.answered || x.status.rowsChanged.Load() > 0 || ctx.Err() != nil {
-		return false
-	}
-	return errors.Is(err, node.ErrClockBehind) || x.lostToSchemaChange(ctx, err, x.boundSchema)
-}
-
-// lostToSchemaChange says whether err has come because sch, under which a statement was bound, is outdated.
-func (x *execution) lostToSchemaChange(ctx context.Context, err error, sch *schema.Schema) bool {
-	if known, ok := errors.AsType[*diag.Error](err); !ok || known.Code != diag.Conflict || sch == nil {
-		return false
-	}
-	// A shard may know of the change before this node's catalog does.
-	x.node.TrySyncCatalog(ctx)
-	// A conflict under an unchanged schema has another cause, and would come again.
-	return x.schemaChanged(sch)
-}
-
-// schemaChanged says whether the statement's base has a newer schema than sch, or was replaced.
-func (x *execution) schemaChanged(sch *schema.Schema) bool {
-	now, err := x.node.Schema(x.req.Base)
-	return err == nil && (now.Base != sch.Base || now.Version != sch.Version)
 }
 
 // execution is the state of one statement. It is used by the statement's own goroutine.

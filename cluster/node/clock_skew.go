@@ -20,6 +20,10 @@ var ErrClockBehind = errors.New("a group has a write that is later than the stat
 // ClockCheck makes the reads of one statement compare its clock with the stamps of the groups. Each group is compared once: what is
 // stamped afterwards was not acknowledged before the statement began.
 type ClockCheck struct {
+	// HasWritten, if not nil, ends the check by returning true: a statement that has sent rows cannot be bound again. It may be called
+	// from any goroutine of a read.
+	HasWritten func() bool
+
 	clock    int64
 	compared atomic.Uint32                   // a bit for each group
 	place    atomic.Pointer[admission.Place] // that the statement keeps between two attempts
@@ -60,6 +64,9 @@ func (n *Node) noteProgress(ctx context.Context, fragments []progress) (err erro
 		return nil
 	}
 	check, _ := ctx.Value(clockCheckKey{}).(*ClockCheck)
+	if check != nil && check.HasWritten != nil && check.HasWritten() {
+		check = nil
+	}
 	wall := n.cfg.Clock()
 	noteIndex(ctx, metaGroup, visibleIndex(n.meta)) // the statement may be bound to more than SyncCatalog saw
 	for _, p := range fragments {
