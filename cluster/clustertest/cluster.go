@@ -58,6 +58,8 @@ type member struct {
 	socket   string
 	isolated bool
 	conns    []net.Conn // from it and to it
+
+	stopJudging func() // see NewService
 }
 
 // Name returns the name of node i: n1 for 0. It is also its peer address.
@@ -179,7 +181,8 @@ func (c *Cluster) TryRestart(i int) error {
 	if err != nil {
 		return err
 	}
-	c.change(i, func(m *member) { m.node, m.service = n, api.New(n, api.Config{Logger: cfg.Logger}) })
+	service, stopJudging := NewService(c.t, n, cfg.Logger)
+	c.change(i, func(m *member) { m.node, m.service, m.stopJudging = n, service, stopJudging })
 	return nil
 }
 
@@ -269,6 +272,7 @@ func (c *Cluster) stop(ctx context.Context, i int) {
 		return
 	}
 	c.change(i, func(m *member) { m.node = nil })
+	m.stopJudging()
 	m.service.EndWatches()
 	if err := m.node.Close(ctx); err != nil {
 		c.t.Errorf("stop %s: %v", Name(i), err)

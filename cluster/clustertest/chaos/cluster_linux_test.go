@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -70,6 +71,9 @@ func startServers(t *testing.T, nodes int, flags ...string) *cluster {
 	return c
 }
 
+// faultInLog matches what no test may leave in a log. The last is an INTERNAL error of a statement, through whichever protocol.
+var faultInLog = regexp.MustCompile(`(panic|DATA RACE|a statement failed).*`)
+
 // add makes a node and does not start it.
 func (c *cluster) add() *process {
 	name := fmt.Sprint("n", len(c.nodes)+1)
@@ -81,8 +85,8 @@ func (c *cluster) add() *process {
 	c.t.Cleanup(func() {
 		p.kill()
 		proxy.Close()
-		if log, _ := os.ReadFile(p.log); strings.Contains(string(log), "panic") || strings.Contains(string(log), "DATA RACE") {
-			c.t.Errorf("%s has logged a panic or a race", name)
+		if log, _ := os.ReadFile(p.log); faultInLog.Match(log) {
+			c.t.Errorf("%s has logged a fault: %.500s", name, faultInLog.Find(log))
 		}
 	})
 	p.flags = append([]string{"--name", name, "--certs", c.certs, "--peer", p.host + peerPort, "--advertise", c.address(p)}, c.flags...)

@@ -182,6 +182,10 @@ func (p *process) request(ctx context.Context, method, path string, header http.
 	}
 	defer resp.Body.Close()
 	answer, err := io.ReadAll(resp.Body)
+	// No caller may take a fault of Muster for an unknown outcome.
+	if resp.StatusCode == http.StatusInternalServerError {
+		p.t.Errorf("%s answers %.200q with %.400s", p.name, body, answer)
+	}
 	if resp.StatusCode != http.StatusOK {
 		err = fmt.Errorf("%s: %w", p.name, &refusal{resp.StatusCode, resp.Header.Get("Retry-After"), string(answer)})
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/clustertest"
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/internal/apitest"
 	"github.com/musterdb/muster/cluster/node"
@@ -43,7 +44,9 @@ type answers = apitest.Answer
 // openService returns a service of an ephemeral node with the base shop.
 func openService(t testing.TB) *api.Session {
 	t.Helper()
-	s := api.New(fixture.Node(t, node.Config{}), api.Config{}).Local()
+	service, stopJudging := clustertest.NewService(t, fixture.Node(t, node.Config{}), nil)
+	t.Cleanup(stopJudging)
+	s := service.Local()
 	mustDo(t, s, "CREATE BASE shop")
 	return s
 }

@@ -88,6 +88,10 @@ func (w *world) persist(shown string, facts []*fact, attempt func() error) error
 	for {
 		began := time.Now()
 		err := attempt()
+		// A repetition mostly succeeds, and would hide the fault.
+		if answer, ok := errors.AsType[*failure](err); ok && answer.status == http.StatusInternalServerError {
+			w.violate(requestFailed, nil, "%.200s: %s", shown, err)
+		}
 		switch {
 		case err == nil:
 			delivery.end()
