@@ -21,6 +21,7 @@ const ndjson = "application/x-ndjson"
 
 var (
 	errSilent         = errors.New("the server is silent")
+	errTimedOut       = errors.New("nothing has come for too long")
 	temporaryStatuses = []int{http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout}
 )
 
@@ -30,6 +31,9 @@ type request struct {
 	contentType  string
 	key          string
 	silence      time.Duration // without a byte for so long, the connection counts as broken
+	isStatement  bool          // it is not sent again if that time passes on a healthy node
+	marksEvery   time.Duration // how often an answer without an end has a line
+	spreads      bool          // it is a read that takes its turn among the nodes
 	writes       bool
 	repeatable   bool // it may be sent again when its outcome is unknown
 	copies       bool // its answer is lines of progress, and then one with the result
@@ -60,40 +64,115 @@ type answer struct {
 
 type warning struct{ Message string }
 
-// attempt is one sending of a request that the server has begun to answer. It reads the body, and must be closed.
+// attempt is one sending of a request. It reads the answer's body, and must be closed.
 type attempt struct {
-	request  *request
-	response *http.Response
-	watchdog *time.Timer // runs while the server is waited for, not while the caller handles a line
-	cancel   context.CancelCauseFunc
+	client    *Client
+	node      *node
+	request   *request
+	response  *http.Response
+	connected atomic.Bool
+	waitBegan time.Time // of the last wait for the node
+
+	caller context.Context
+	ctx    context.Context // also ends with errSilent or errTimedOut
+	cancel context.CancelCauseFunc
 }
 
-func (c *Client) open(ctx context.Context, server string, r *request) (*attempt, error) {
-	var connected atomic.Bool
-	ctx, cancel := context.WithCancelCause(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
-		GotConn: func(httptrace.GotConnInfo) { connected.Store(true); c.everConnected.Store(true) },
+func (c *Client) newAttempt(ctx context.Context, r *request) *attempt {
+	spread := r.spreads && !c.options.PreferFirst && !c.session.followsWrite()
+	a := &attempt{client: c, node: c.nodes.pick(spread), request: r, caller: ctx}
+	a.ctx, a.cancel = context.WithCancelCause(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
+		GotConn: func(httptrace.GotConnInfo) { a.connected.Store(true); c.everConnected.Store(true) },
 	}))
-	outgoing, err := http.NewRequestWithContext(ctx, r.method, server+r.path, bytes.NewReader(r.body))
+	return a
+}
+
+// open sends the request, and returns when the answer has begun.
+func (a *attempt) open() error {
+	c, r := a.client, a.request
+	outgoing, err := http.NewRequestWithContext(a.ctx, r.method, a.node.url+r.path, bytes.NewReader(r.body))
 	if err != nil {
-		cancel(nil)
-		return nil, err
+		return err
 	}
 	for name, value := range map[string]string{
-		"Authorization": c.authorization, "Muster-Consistency": c.options.Consistency, sessionHeader: c.session.get(),
+		"Authorization": c.authorization, "Muster-Consistency": c.session.consistency(), sessionHeader: c.session.get(),
 		"Content-Type": r.contentType, "Idempotency-Key": r.key, "User-Agent": "Muster",
 	} {
 		if value != "" {
 			outgoing.Header.Set(name, value)
 		}
 	}
-	a := &attempt{request: r, cancel: cancel, watchdog: time.AfterFunc(r.silence, func() { cancel(errSilent) })}
-	defer a.watchdog.Stop()
-	if a.response, err = c.http.Do(outgoing); err != nil { //nolint:bodyclose // close does
-		cancel(nil)
-		return nil, connectionError(server, err, connected.Load())
+	err = a.await(probeEvery, func() (err error) {
+		a.response, err = c.http.Do(outgoing) //nolint:bodyclose // close does
+		return err
+	})
+	if err != nil {
+		return connectionError(a.node.url, err, a.connected.Load())
 	}
 	c.session.join(a.response.Header.Get(sessionHeader))
-	return a, nil
+	return nil
+}
+
+// await runs a step that waits for the node. Only this time counts as silence, not that which the caller takes for a line.
+func (a *attempt) await(firstProbe time.Duration, step func() error) error {
+	if err := a.caller.Err(); err != nil {
+		return err
+	}
+	nodes, began := a.client.nodes, time.Now()
+	a.waitBegan = began
+	watchdog := time.AfterFunc(a.request.silence, func() { a.cancel(errTimedOut) })
+	defer watchdog.Stop()
+	if len(nodes.all) > 1 { // without another node, waiting is the best chance
+		waiting, stop := context.WithCancel(a.ctx)
+		defer stop()
+		prober := time.AfterFunc(firstProbe, func() { a.watchHealth(waiting, began) })
+		defer prober.Stop()
+	}
+	err := step()
+	switch {
+	case err == nil:
+		nodes.hear(a.node)
+	case a.caller.Err() != nil:
+		nodes.doubt(a.node)
+	}
+	return err
+}
+
+// watchHealth ends the attempt if its node turns out to be silent while it is waited for.
+func (a *attempt) watchHealth(waiting context.Context, since time.Time) {
+	for !a.client.nodes.isSilent(waiting, a.node, since) {
+		select {
+		case <-waiting.Done():
+			return
+		case <-time.After(probeEvery):
+		}
+	}
+	a.cancel(errSilent)
+}
+
+// explain tells a silent node from a slow statement, if the attempt has failed because it was no longer waited for.
+func (a *attempt) explain(err error) error {
+	failure, temporary := errors.AsType[*temporaryError](err)
+	if said, ok := errors.AsType[*Error](err); ok {
+		failure = &temporaryError{cause: said}
+	} else if !temporary {
+		return err
+	}
+	switch cause := context.Cause(a.ctx); {
+	case errors.Is(cause, errSilent):
+		failure.silent = true
+	case !errors.Is(cause, errTimedOut) || !a.request.isStatement || !a.connected.Load():
+		return err
+	case a.client.nodes.isSilent(a.caller, a.node, a.waitBegan):
+		failure.silent = true
+	case a.caller.Err() != nil:
+		a.client.nodes.doubt(a.node)
+	default:
+		failure.slow = true
+		failure.cause.Message = fmt.Sprintf("the statement has timed out after %v, although %s is healthy", a.request.silence, a.node.url)
+		failure.cause.Hint = "raise Timeout, or see with EXPLAIN why it is slow"
+	}
+	return failure
 }
 
 func connectionError(server string, err error, connected bool) *temporaryError {
@@ -110,14 +189,18 @@ func connectionError(server string, err error, connected bool) *temporaryError {
 	return &temporaryError{harmless: true, cause: &Error{Code: codeUnavailable, Message: fmt.Sprintf("cannot connect to %s: %v", server, err), Hint: hint}}
 }
 
-func (a *attempt) Read(p []byte) (int, error) {
-	a.watchdog.Reset(a.request.silence)
-	defer a.watchdog.Stop()
-	return a.response.Body.Read(p)
+func (a *attempt) Read(p []byte) (n int, err error) {
+	err = a.await(max(probeEvery, a.request.marksEvery+heardFor), func() (err error) {
+		n, err = a.response.Body.Read(p)
+		return err
+	})
+	return n, err
 }
 
 func (a *attempt) close() {
-	_ = a.response.Body.Close() // what was read has been judged
+	if a.response != nil {
+		_ = a.response.Body.Close() // what was read has been judged
+	}
 	a.cancel(nil)
 }
 

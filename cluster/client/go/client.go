@@ -27,6 +27,8 @@ const (
 type Options struct {
 	URLs []string // such as http://127.0.0.1:7070; several for the nodes of a cluster
 	Base string
+	// PreferFirst sends reads to the first address that works, as writes are, and does not spread them over all.
+	PreferFirst bool
 
 	// Token, or User and Password, log in. They go to another machine only over TLS, unless Insecure is set.
 	Token, User, Password string
@@ -36,18 +38,17 @@ type Options struct {
 	Consistency string        // how fresh reads must be, such as "session"
 	Timeout     time.Duration // how long a statement may be silent; zero is 5 minutes
 	Silence     time.Duration // how long a watch or a batch may be silent; zero is 30 seconds
-	RetryFor    time.Duration // after how long a request is not sent again; zero is a minute
+	RetryFor    time.Duration // how long a request is sent again after its first failure; zero is a minute
 	OnRetry     func(*Error)  // is told of each failure that is tried again, on any goroutine
 }
 
 // Client talks to a server or to the nodes of a cluster. It is safe for concurrent use.
 type Client struct {
 	options       Options
-	servers       []string
+	nodes         *nodes
 	authorization string
 	http          *http.Client
 	session       session
-	current       atomic.Int64 // index in servers
 	everConnected atomic.Bool
 }
 
@@ -57,16 +58,19 @@ func NewClient(options Options) (*Client, error) {
 	options.Silence = cmp.Or(options.Silence, 30*time.Second)
 	options.RetryFor = cmp.Or(options.RetryFor, time.Minute)
 	c := &Client{options: options}
+	c.session.level = options.Consistency
 	var err error
 	if c.authorization, err = authorization(options); err != nil {
 		return nil, err
 	}
-	if c.servers, err = addresses(options.URLs, c.authorization != "" && !options.Insecure); err != nil {
+	urls, err := addresses(options.URLs, c.authorization != "" && !options.Insecure)
+	if err != nil {
 		return nil, err
 	}
 	if c.http, err = httpClient(options.CA); err != nil {
 		return nil, err
 	}
+	c.nodes = newNodes(urls, c.http)
 	return c, nil
 }
 

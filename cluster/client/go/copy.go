@@ -28,7 +28,7 @@ func (c *Client) Copy(ctx context.Context, statement string, file []byte) (*Copi
 	}
 	whole, err := c.call(ctx, &request{
 		method: http.MethodPost, path: path + "/copy?" + url.Values{"statement": {statement}}.Encode(),
-		body: file, contentType: "application/octet-stream", silence: c.options.Timeout, writes: true, copies: true,
+		body: file, contentType: "application/octet-stream", silence: c.options.Timeout, isStatement: true, writes: true, copies: true,
 	})
 	if err != nil {
 		return nil, err

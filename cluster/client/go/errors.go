@@ -62,6 +62,8 @@ func (e *WriteError) Unwrap() error { return e.Err }
 type temporaryError struct {
 	cause      *Error
 	harmless   bool // the attempt is known to have changed nothing
+	silent     bool // its node answers nothing
+	slow       bool // it has timed out on a healthy node, and would do so again
 	retryAfter time.Duration
 }
 

@@ -14,9 +14,12 @@ import (
 	"time"
 )
 
-// Any other statement is sent again only if it is known to have changed nothing.
+// beforeFirstWord matches blanks, parentheses and comments, which do not nest.
+const beforeFirstWord = `(?:[\s(]|--[^\n]*\n|/\*[^*]*\*+(?:[^*/][^*]*\*+)*/)*`
+
+// The first word of a statement says whether it only reads. Any other statement is sent again only if it is known to have changed nothing.
 var (
-	reads    = regexp.MustCompile(`(?i)^\s*(COUNT|SELECT|WITH|OVERLAP|FUNNEL|AFFINITY|SHOW|DESCRIBE|EXPLAIN)\b`)
+	reads    = regexp.MustCompile(`(?i)^` + beforeFirstWord + `(COUNT|SELECT|WITH|OVERLAP|FUNNEL|AFFINITY|SHOW|DESCRIBE|EXPLAIN|REPORT)\b`)
 	takesKey = regexp.MustCompile(`(?i)^\s*(TRACK|(UPSERT|DELETE|MERGE)\s+(CONTACT|OBJECT))\b`)
 )
 
@@ -61,11 +64,12 @@ func (c *Client) query(ctx context.Context, base, statement string, params []any
 	}
 	r := &request{
 		method: http.MethodPost, path: "/v1/query?" + url.Values{"base": {base}, "format": {"json"}}.Encode(),
-		body: body, contentType: "application/json", silence: c.options.Timeout, writes: !reads.MatchString(statement),
+		body: body, contentType: "application/json", silence: c.options.Timeout, isStatement: true, writes: !reads.MatchString(statement),
 	}
 	if takesKey.MatchString(statement) {
 		r.key = rand.Text()
 	}
+	r.spreads = !r.writes
 	r.repeatable = !r.writes || r.key != ""
 	whole, err := c.call(ctx, r)
 	if err != nil {

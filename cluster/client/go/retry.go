@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
-	"net/http"
 	"time"
 )
 
@@ -16,17 +15,21 @@ const (
 
 // call returns the whole answer of a request, which it sends as often as is safe.
 func (c *Client) call(ctx context.Context, r *request) (*answer, error) {
+	if r.writes {
+		defer c.session.noteWrite(r)
+	}
 	retries, mayHaveWritten := c.newRetries(), false
 	for {
-		server := c.current.Load()
-		whole, err := c.callOnce(ctx, c.servers[server], r)
+		a := c.newAttempt(ctx, r)
+		whole, err := a.run()
 		if err == nil {
+			c.nodes.use(a.node)
 			return whole, nil
 		}
-		if failure, ok := errors.AsType[*temporaryError](err); ok && ctx.Err() == nil {
-			c.leave(server, failure)
+		if failure, ok := errors.AsType[*temporaryError](a.explain(err)); ok && ctx.Err() == nil {
+			c.nodes.leave(a.node, failure)
 			mayHaveWritten = mayHaveWritten || r.writes && !failure.harmless
-			if (r.repeatable || failure.harmless) && retries.wait(ctx, failure) {
+			if (r.repeatable || failure.harmless) && !failure.slow && retries.wait(ctx, failure) {
 				continue
 			}
 			err = failure.cause
@@ -38,42 +41,38 @@ func (c *Client) call(ctx context.Context, r *request) (*answer, error) {
 	}
 }
 
-func (c *Client) callOnce(ctx context.Context, server string, r *request) (*answer, error) {
-	a, err := c.open(ctx, server, r)
-	if err != nil {
+func (a *attempt) run() (*answer, error) {
+	defer a.close()
+	if err := a.open(); err != nil {
 		return nil, err
 	}
-	defer a.close()
 	whole, err := a.answer()
-	c.session.join(a.response.Trailer.Get(sessionHeader))
+	a.client.session.join(a.response.Trailer.Get(sessionHeader))
 	return whole, err
-}
-
-// leave has requests go to the next server, unless this one has only asked for a slower pace.
-func (c *Client) leave(server int64, failure *temporaryError) {
-	if failure.cause.Status != http.StatusTooManyRequests {
-		c.current.CompareAndSwap(server, (server+1)%int64(len(c.servers)))
-	}
 }
 
 // retries are the pauses between the attempts of one request.
 type retries struct {
 	client   *Client
-	deadline time.Time // zero if there is none
+	deadline time.Time // counts from the first failure, which may come late in a long statement
+	endless  bool
 	pause    time.Duration
 	failures int
 }
 
 func (c *Client) newRetries() *retries {
-	return &retries{client: c, deadline: time.Now().Add(c.options.RetryFor), pause: firstPause}
+	return &retries{client: c, pause: firstPause}
 }
 
 // wait waits for the next attempt, or returns false if there is to be none.
 func (r *retries) wait(ctx context.Context, failure *temporaryError) bool {
 	r.failures++
+	if r.failures == 1 {
+		r.deadline = time.Now().Add(r.client.options.RetryFor)
+	}
 	pause := max(failure.retryAfter, r.pause/2+rand.N(r.pause/2))
-	wrongAddresses := !r.client.everConnected.Load() && r.failures >= len(r.client.servers)
-	if wrongAddresses || !r.deadline.IsZero() && time.Until(r.deadline) < pause {
+	wrongAddresses := !r.client.everConnected.Load() && r.failures >= len(r.client.nodes.all)
+	if wrongAddresses || !r.endless && time.Until(r.deadline) < pause {
 		return false
 	}
 	if onRetry := r.client.options.OnRetry; onRetry != nil {

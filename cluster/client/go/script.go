@@ -20,7 +20,8 @@ type scriptStatement struct {
 // Nothing is run if one does not parse or lacks a value. USE holds to the end of the script. An *[Error] has its position in the script.
 func (c *Client) Script(ctx context.Context, script string, params Named) ([]*Result, error) {
 	split, err := c.call(ctx, &request{
-		method: http.MethodPost, path: "/v1/split", body: []byte(script), contentType: "text/plain", silence: c.options.Timeout, repeatable: true,
+		method: http.MethodPost, path: "/v1/split", body: []byte(script), contentType: "text/plain",
+		silence: c.options.Timeout, isStatement: true, repeatable: true,
 	})
 	if err != nil {
 		return nil, err

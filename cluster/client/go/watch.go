@@ -12,6 +12,9 @@ import (
 	"time"
 )
 
+// marksEvery is how often the server sends a progress mark.
+const marksEvery = 5 * time.Second
+
 // WatchLine is a transition, or a progress mark, which has only Position, At and Stalled.
 type WatchLine struct {
 	Transition string    // entered, left or progress
@@ -51,45 +54,44 @@ func (c *Client) follow(ctx context.Context, query url.Values, handle func(Watch
 		return err
 	}
 	for retries := c.newRetries(); ; {
-		server := c.current.Load()
-		r := &request{method: http.MethodGet, path: base + "/watch?" + query.Encode(), silence: c.options.Silence}
-		err := c.readLines(ctx, c.servers[server], r, func(line WatchLine) bool {
+		r := &request{method: http.MethodGet, path: base + "/watch?" + query.Encode(), silence: c.options.Silence, marksEvery: marksEvery}
+		a := c.newAttempt(ctx, r)
+		err := a.readLines(func(line WatchLine) bool {
 			query.Set("from", line.Position)
-			if retries.deadline = (time.Time{}); !line.At.IsZero() { // the mark that opens a connection does not show that it lasts
+			if retries.endless = true; !line.At.IsZero() { // the mark that opens a connection does not show that it lasts
 				retries.pause = firstPause
 			}
 			return handle(line)
 		})
-		failure, temporary := errors.AsType[*temporaryError](err)
+		failure, temporary := errors.AsType[*temporaryError](a.explain(err))
 		if !temporary || ctx.Err() != nil {
 			return err
 		}
-		if c.leave(server, failure); !retries.wait(ctx, failure) {
+		if c.nodes.leave(a.node, failure); !retries.wait(ctx, failure) {
 			return failure.cause
 		}
 	}
 }
 
 // readLines hands on the whole lines of one connection.
-func (c *Client) readLines(ctx context.Context, server string, r *request, handle func(WatchLine) bool) error {
-	a, err := c.open(ctx, server, r)
-	if err != nil {
+func (a *attempt) readLines(handle func(WatchLine) bool) error {
+	defer a.close()
+	if err := a.open(); err != nil {
 		return err
 	}
-	defer a.close()
 	if a.response.StatusCode != http.StatusOK {
 		return a.refusal(a.document().Error)
 	}
-	for lines := bufio.NewReader(a); ctx.Err() == nil; {
+	for lines := bufio.NewReader(a); a.caller.Err() == nil; {
 		text, err := lines.ReadBytes('\n')
 		if err != nil {
-			return connectionError(server, err, true)
+			return connectionError(a.node.url, err, true)
 		}
 		if line, err := parseLine(text); err != nil || !handle(line) {
 			return err
 		}
 	}
-	return ctx.Err()
+	return a.caller.Err()
 }
 
 func parseLine(text []byte) (WatchLine, error) {
