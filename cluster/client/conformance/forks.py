@@ -60,7 +60,7 @@ class Forks(unittest.TestCase):
         transport = self.client._transport
 
         def hold_locks() -> None:
-            with self.writer._changed, transport.session._lock, transport.servers[0]._lock:
+            with self.writer._changed, transport.session._lock, transport.nodes._lock, transport.nodes.all[0].server._lock:
                 steps.wait()
                 steps.wait()
 

@@ -6,11 +6,13 @@ from typing import Any
 from urllib.parse import quote, urlencode
 
 from ._errors import MusterError, Rejection
+from ._nodes import Nodes
 from ._query import Params, statement_request
 from ._report import Note
 from ._result import Result, result_of
 from ._script import run_script
 from ._servers import Server, authorization
+from ._session import Session
 from ._transport import Request, Transport
 from ._watch import WatchLine, follow
 from ._writer import Writer
@@ -21,12 +23,13 @@ TABLE = re.compile(r"contacts|(events|objects|lookups)/(.+)")
 class Client:
     """Talks to a server or to the nodes of a cluster. It connects with its first request; threads may share it.
 
-    urls: one address, or several.
+    urls: one address, or several, over which reads are spread.
+    prefer_first: sends reads to the first address that works, as writes are.
     token, or user and password: the login. It goes to another machine only over TLS, unless insecure is set.
     ca: the text of ca.crt, which is trusted in place of the system's authorities.
     consistency: how fresh reads must be, such as "session".
     timeout: the seconds that a statement may be silent. silence: the same for a watch or a batch.
-    retry_for: the seconds after which a request is not sent again. on_retry: is told of each failure that is tried again.
+    retry_for: the seconds for which a request is sent again after its first failure. on_retry: is told of each failure that is tried again.
     """
 
     def __init__(
@@ -34,6 +37,7 @@ class Client:
         urls: str | Sequence[str],
         *,
         base: str = "",
+        prefer_first: bool = False,
         token: str = "",
         user: str = "",
         password: str = "",
@@ -52,7 +56,7 @@ class Client:
         for server in servers:
             if login and server.exposed and not insecure:
                 raise ValueError(f"the login would go to {server.url} without TLS; write https://, or set insecure")
-        self._transport = Transport(servers, {"Authorization": login, "Muster-Consistency": consistency}, retry_for, on_retry)
+        self._transport = Transport(Nodes(servers), login, Session(consistency), prefer_first, retry_for, on_retry)
         self._base, self._timeout, self._silence = base, timeout, silence
 
     def query(self, statement: str, params: Params | None = None) -> Result:
@@ -70,7 +74,8 @@ class Client:
     def copy(self, statement: str, file: bytes) -> dict[str, Any]:
         """Runs COPY … FROM with the bytes of the file that it names. Returns what it did, such as stored, rejected and notes."""
         path = f"{self._base_path()}/copy?{urlencode({'statement': statement})}"
-        return self._transport.call(Request(path, self._timeout, file, "application/octet-stream", writes=True, repeatable=False, copies=True))
+        request = Request(path, self._timeout, file, "application/octet-stream", writes=True, repeatable=False, copies=True, is_statement=True)
+        return self._transport.call(request)
 
     def writer(
         self,
@@ -105,8 +110,8 @@ class Client:
 
     def close(self) -> None:
         """Closes idle connections. It closes no writer and no watch."""
-        for server in self._transport.servers:
-            server.close()
+        for node in self._transport.nodes.all:
+            node.server.close()
 
     def __enter__(self) -> "Client":
         return self

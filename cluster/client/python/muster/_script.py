@@ -10,7 +10,7 @@ from ._transport import Request, Transport
 
 
 def run_script(transport: Transport, base: str, script: str, params: Mapping[str, object], timeout: float) -> list[Result]:
-    statements = transport.call(Request("/v1/split", timeout, script.encode(), "text/plain"))["statements"]
+    statements = transport.call(Request("/v1/split", timeout, script.encode(), "text/plain", is_statement=True))["statements"]
     missing = sorted({name for statement in statements for name in statement["parameters"]} - params.keys())
     if missing:
         raise MusterError("INVALID", f"the script has no value for ${', $'.join(missing)}; nothing was run", "give each in params")

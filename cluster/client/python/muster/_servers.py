@@ -13,7 +13,6 @@ from urllib.parse import urlsplit
 
 from ._fork import reset_after_fork
 
-CONNECT_SECONDS = 10
 IDLE_SECONDS = 50  # less than the server's minute
 MAX_IDLE_CONNECTIONS = 8
 
@@ -57,17 +56,22 @@ class Server:
     def _after_fork(self) -> None:
         self._lock = threading.Lock()  # a thread of the parent may have held it
 
-    def connect(self) -> HTTPConnection:
+    def connect(self, within: float) -> HTTPConnection:
+        """Returns an idle connection, or else a new one."""
         with self._lock:
             while self._idle:
                 connection, since, process = self._idle.pop()
                 if process == os.getpid() and time.monotonic() - since < IDLE_SECONDS and not was_closed(connection):
                     return connection
                 connection.close()
+        return self.dial(within)
+
+    def dial(self, within: float) -> HTTPConnection:
+        connection: HTTPConnection
         if self._tls:
-            connection = HTTPSConnection(self._host, self._port, timeout=CONNECT_SECONDS, context=self._tls)
+            connection = HTTPSConnection(self._host, self._port, timeout=within, context=self._tls)
         else:
-            connection = HTTPConnection(self._host, self._port, timeout=CONNECT_SECONDS)
+            connection = HTTPConnection(self._host, self._port, timeout=within)
         connection.connect()
         return connection
 

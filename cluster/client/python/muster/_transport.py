@@ -1,21 +1,22 @@
 """Requests, and when they may be sent again."""
 
-import math
 import random
 import ssl
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
-from http.client import HTTPException, HTTPResponse
+from http.client import HTTPConnection, HTTPException, HTTPResponse
 from typing import Any
 
 from ._errors import MusterError, server_error
-from ._servers import Server
+from ._nodes import PROBE_EVERY, PROBE_WITHIN, Node, Nodes, is_silence
 from ._session import Session
 from ._values import decode_object
+from ._waiting import PatientSocket, Waiter, doubting
 
 FIRST_PAUSE, LONGEST_PAUSE = 0.05, 2.0  # seconds
+CONNECT_SECONDS = 10  # with one address
 TEMPORARY_STATUSES = (429, 502, 503, 504)
 NDJSON = "application/x-ndjson"
 OUTCOME_UNKNOWN = "OUTCOME_UNKNOWN"
@@ -31,6 +32,9 @@ class Request:
     repeatable: bool = True  # it may be sent again when its outcome is unknown
     key: str = ""
     copies: bool = False  # its answer is lines of progress, and then one with the result
+    is_statement: bool = False  # it is not sent again if its silence passes on a healthy node
+    marks_every: float = 0  # seconds between the lines of an answer without an end
+    spreads: bool = False  # it is a read that takes its turn among the nodes
 
 
 @dataclass
@@ -40,30 +44,45 @@ class TemporaryError(Exception):
     error: MusterError
     harmless: bool = False  # it is known to have changed nothing
     retry_after: float = 0
+    silent: bool = False  # its node answers nothing
+    slow: bool = False  # it has timed out on a healthy node, and would do so again
 
 
 @dataclass
 class Transport:
-    servers: list[Server]
-    headers: dict[str, str] = field(repr=False)
+    nodes: Nodes
+    authorization: str = field(repr=False)
+    session: Session
+    prefer_first: bool
     retry_for: float
     on_retry: Callable[[MusterError], None] | None
-    session: Session = field(default_factory=Session)
-    current: int = 0  # index in servers
     ever_connected: bool = False
 
     def call(self, request: Request) -> dict[str, Any]:
         """Returns the whole answer of a request, which it sends as often as is safe."""
+        try:
+            return self._call(request)
+        finally:
+            if request.writes:
+                self.session.note_write()
+            if request.copies:  # its answer has no token for its rows
+                self.session.incomplete = True
+
+    def _call(self, request: Request) -> dict[str, Any]:
         retries, may_have_written = Retries(self), False
         while True:
-            server = self.current
+            node = self.pick(request)
             try:
-                with self.attempt(self.servers[server], request) as response:
-                    return read_answer(request, response)
+                with self.attempt(node, request) as response:
+                    answer = read_answer(request, response)
+                self.nodes.use(node)
+                if request.writes and "stats" in answer and "Muster-Rows" not in response.headers:
+                    self.session.incomplete = True  # a long answer has its last token in a trailer, which http.client drops
+                return answer
             except TemporaryError as failure:
-                self.leave(server, failure)
+                self.leave(node, failure)
                 may_have_written |= request.writes and not failure.harmless
-                if (request.repeatable or failure.harmless) and retries.wait(failure):
+                if (request.repeatable or failure.harmless) and not failure.slow and retries.wait(failure):
                     continue
                 error = failure.error
             except MusterError as final:
@@ -72,39 +91,76 @@ class Transport:
                 error.reason, error.hint = OUTCOME_UNKNOWN, error.hint or "the write may have taken effect; look before you send it again"
             raise error
 
-    def leave(self, server: int, failure: TemporaryError) -> None:
-        """Has requests go to the next server, unless this one has only asked for a slower pace."""
-        if failure.error.status != 429 and self.current == server:
-            self.current = (server + 1) % len(self.servers)
+    def pick(self, request: Request) -> Node:
+        return self.nodes.pick(spread=request.spreads and not self.prefer_first and not self.session.follows_write())
+
+    def leave(self, node: Node, failure: TemporaryError) -> None:
+        """Avoids a node after a failure, unless it is only slow or has asked for a slower pace."""
+        if not failure.slow and failure.error.status != 429:
+            self.nodes.leave(node, failure.silent)
 
     @contextmanager
-    def attempt(self, server: Server, request: Request) -> Iterator[HTTPResponse]:
-        """Sends a request once. No redirect is followed, so credentials reach only the given addresses."""
+    def attempt(self, node: Node, request: Request) -> Iterator[HTTPResponse]:
+        """Sends a request once. Tells a silent node from a slow statement, if it fails because it was no longer waited for."""
+        waiter = Waiter(self.nodes, node, request.silence, request.marks_every)
         try:
-            connection = server.connect()
-        except OSError as cause:
-            hint = "give the text of the server's ca.crt as ca" if isinstance(cause, ssl.SSLCertVerificationError) else "is the server running there?"
-            error = MusterError("UNAVAILABLE", f"cannot connect to {server.url}: {cause}", hint)
-            raise TemporaryError(error, harmless=True) from cause
-        self.ever_connected = True
-        own = {"Content-Type": request.content_type, "Idempotency-Key": request.key, "Muster-Session": self.session.token}
-        headers = {name: value for name, value in (self.headers | own).items() if value}
-        reusable = False
+            with self._exchange(node, request, waiter) as response:
+                yield response
+        except (TemporaryError, MusterError) as failure:
+            timed_out = waiter.gave_up == "timed out" and request.is_statement
+            if not timed_out and waiter.gave_up != "silent":
+                raise
+            error = failure.error if isinstance(failure, TemporaryError) else failure
+            with doubting(self.nodes, node):
+                silent = not timed_out or self.nodes.is_silent(node, waiter.began)
+            if not silent:
+                error.message = f"the statement has timed out after {request.silence:g} s, although {node.server.url} is healthy"
+                error.hint = "raise timeout, or see with EXPLAIN why it is slow"
+            raise TemporaryError(error, silent=silent, slow=not silent) from failure
+
+    @contextmanager
+    def _exchange(self, node: Node, request: Request, waiter: Waiter) -> Iterator[HTTPResponse]:
+        """No redirect is followed, so credentials reach only the given addresses."""
+        server, connection = node.server, self._connect(node)
+        headers = {
+            "Authorization": self.authorization,
+            "Muster-Consistency": self.session.consistency(),
+            "Muster-Session": self.session.token,
+            "Content-Type": request.content_type,
+            "Idempotency-Key": request.key,
+        }
+        headers = {name: value for name, value in headers.items() if value}
+        sock, reusable = connection.sock, False
         try:
-            connection.sock.settimeout(request.silence)
+            connection.sock = PatientSocket(sock, waiter, node)
             with suppress(ConnectionError, ssl.SSLEOFError):  # a server that refuses a body answers before it has read it
                 connection.request("GET" if request.body is None else "POST", server.prefix + request.path, request.body, headers)
             with connection.getresponse() as response:
+                waiter.answer_begins()
                 self.session.join(response.headers.get("Muster-Session", ""))
                 yield response
-                reusable = response.isclosed()
+                reusable = response.isclosed() and not response.will_close
         except (OSError, HTTPException) as cause:
             raise TemporaryError(MusterError("UNAVAILABLE", f"the connection to {server.url} broke: {cause}")) from cause
         finally:
             if reusable:
+                connection.sock = sock
                 server.release(connection)
             else:
                 connection.close()
+
+    def _connect(self, node: Node) -> HTTPConnection:
+        # A probe would hang as the connection does, so this gets the time in which the other clients find a node silent.
+        within = PROBE_EVERY + PROBE_WITHIN if len(self.nodes.all) > 1 else CONNECT_SECONDS
+        try:
+            with doubting(self.nodes, node):
+                connection = node.server.connect(within)
+        except OSError as cause:
+            hint = "give the text of the server's ca.crt as ca" if isinstance(cause, ssl.SSLCertVerificationError) else "is the server running there?"
+            error = MusterError("UNAVAILABLE", f"cannot connect to {node.server.url}: {cause}", hint)
+            raise TemporaryError(error, harmless=True, silent=is_silence(cause)) from cause
+        self.ever_connected = True
+        return connection
 
 
 class Retries:
@@ -112,12 +168,13 @@ class Retries:
 
     def __init__(self, transport: Transport) -> None:
         self._transport = transport
-        self._deadline = time.monotonic() + transport.retry_for
+        self._deadline = 0.0  # counts from the first failure, which may come late in a long statement
+        self._endless = False
         self._pause = FIRST_PAUSE
         self._failures = 0
 
     def never_give_up(self) -> None:
-        self._deadline = math.inf
+        self._endless = True
 
     def reset_pause(self) -> None:
         self._pause = FIRST_PAUSE
@@ -125,9 +182,11 @@ class Retries:
     def wait(self, failure: TemporaryError) -> bool:
         """Waits for the next attempt, or returns False if there is to be none."""
         self._failures += 1
+        if self._failures == 1:
+            self._deadline = time.monotonic() + self._transport.retry_for
         pause = max(failure.retry_after, self._pause * random.uniform(0.5, 1))
-        wrong_addresses = not self._transport.ever_connected and self._failures >= len(self._transport.servers)
-        if wrong_addresses or time.monotonic() + pause > self._deadline:
+        wrong_addresses = not self._transport.ever_connected and self._failures >= len(self._transport.nodes.all)
+        if wrong_addresses or (not self._endless and time.monotonic() + pause > self._deadline):
             return False
         if self._transport.on_retry:
             self._transport.on_retry(failure.error)

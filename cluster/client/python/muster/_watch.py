@@ -8,9 +8,11 @@ from typing import Any, Literal
 from urllib.parse import urlencode
 
 from ._errors import MusterError, server_error
-from ._servers import Server
+from ._nodes import Node
 from ._transport import Request, Retries, TemporaryError, Transport, read_document, refusal
 from ._values import decode_object, timestamp
+
+MARKS_EVERY = 5  # seconds between the server's progress marks
 
 
 @dataclass(frozen=True)
@@ -33,10 +35,10 @@ class WatchLine:
 def follow(transport: Transport, path: str, position: str | None, silence: float) -> Generator[WatchLine, None, None]:
     retries = Retries(transport)
     while True:
-        server = transport.current
-        request = Request(f"{path}&{urlencode({'from': position})}" if position else path, silence)
+        request = Request(f"{path}&{urlencode({'from': position})}" if position else path, silence, marks_every=MARKS_EVERY)
+        node = transport.pick(request)
         try:
-            with closing(read_lines(transport, transport.servers[server], request)) as lines:
+            with closing(read_lines(transport, node, request)) as lines:
                 for line in lines:
                     position = line.position
                     retries.never_give_up()
@@ -44,19 +46,19 @@ def follow(transport: Transport, path: str, position: str | None, silence: float
                         retries.reset_pause()
                     yield line
         except TemporaryError as failure:
-            transport.leave(server, failure)
+            transport.leave(node, failure)
             if not retries.wait(failure):
                 raise failure.error from None
 
 
-def read_lines(transport: Transport, server: Server, request: Request) -> Generator[WatchLine, None, None]:
+def read_lines(transport: Transport, node: Node, request: Request) -> Generator[WatchLine, None, None]:
     """Yields the whole lines of one connection, and always ends with an error."""
-    with transport.attempt(server, request) as response:
+    with transport.attempt(node, request) as response:
         if response.status != 200:
             raise refusal(request, response, read_document(response))
         while (text := response.readline()).endswith(b"\n"):
             yield parse_line(text)
-        raise TemporaryError(MusterError("UNAVAILABLE", f"the watch at {server.url} was cut off"))
+        raise TemporaryError(MusterError("UNAVAILABLE", f"the watch at {node.server.url} was cut off"))
 
 
 def parse_line(text: bytes) -> WatchLine:
