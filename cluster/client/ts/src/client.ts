@@ -1,8 +1,10 @@
 import type { MusterError } from "./errors.js";
+import { Nodes } from "./nodes.js";
 import { statementRequest, type Params } from "./query.js";
 import { resultOf, type Copied, type Result } from "./result.js";
 import { runScript, type ScriptParams } from "./script.js";
-import { authorization, isExposed, parseAddress, sendTrusting, sendWithFetch } from "./servers.js";
+import { authorization, isExposed, parseAddress, sender } from "./servers.js";
+import { Session } from "./session.js";
 import { Transport } from "./transport.js";
 import type { Value } from "./values.js";
 import { follow, type WatchLine, type WatchOptions } from "./watch.js";
@@ -10,6 +12,8 @@ import { Writer, type WriterOptions } from "./writer.js";
 
 export interface ClientOptions {
   base?: string;
+  /** Sends reads to the first address that works, as writes are, and does not spread them over all. */
+  preferFirst?: boolean;
   /** The login is a token, or a user with a password. It goes to another machine only over TLS, unless insecure is set. */
   token?: string;
   user?: string;
@@ -23,7 +27,7 @@ export interface ClientOptions {
   timeoutMs?: number;
   /** How long a watch or a batch may be silent: 30,000. */
   silenceMs?: number;
-  /** After how long a request is not sent again: 60,000. */
+  /** How long a request is sent again after its first failure: 60,000. */
   retryForMs?: number;
   /** Is told of each failure that is tried again. */
   onRetry?: (error: MusterError) => void;
@@ -43,9 +47,9 @@ export class Client {
     const exposed = addresses.find(isExposed);
     if (login && exposed && !options.insecure) throw new TypeError(`the login would go to ${exposed.origin} without TLS; write https://, or set insecure`);
     const servers = addresses.map((url) => url.href.replace(/\/$/, ""));
-    const headers = { Authorization: login, "Muster-Consistency": options.consistency ?? "" };
-    const send = options.ca ? sendTrusting(options.ca) : sendWithFetch;
-    this.#transport = new Transport(servers, headers, send, options.retryForMs ?? 60_000, options.onRetry);
+    const session = new Session(options.consistency ?? "");
+    const send = sender(options.ca);
+    this.#transport = new Transport(new Nodes(servers, send), login, session, send, options.preferFirst ?? false, options.retryForMs ?? 60_000, options.onRetry);
     this.#base = options.base ?? "";
     this.#timeoutMs = options.timeoutMs ?? 300_000;
     this.#silenceMs = options.silenceMs ?? 30_000;
@@ -70,7 +74,7 @@ export class Client {
   async copy(statement: string, file: string | Uint8Array, options: { signal?: AbortSignal } = {}): Promise<Copied> {
     const path = `${this.#basePath()}/copy?${new URLSearchParams({ statement }).toString()}`;
     const request = { path, silenceMs: this.#timeoutMs, body: file, contentType: "application/octet-stream", signal: options.signal };
-    return (await this.#transport.call({ ...request, writes: true, repeatable: false, copies: true })) as Copied;
+    return (await this.#transport.call({ ...request, writes: true, repeatable: false, copies: true, isStatement: true })) as Copied;
   }
 
   /** Returns a writer for "contacts", "events/TYPE", "objects/TYPE" or "lookups/NAME", which must be closed. */

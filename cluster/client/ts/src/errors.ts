@@ -54,6 +54,11 @@ export class WriteError extends MusterError {
 
 /** An attempt has failed in a way that may pass. Callers never see it. */
 export class TemporaryError extends Error {
+  /** Its node answers nothing. */
+  silent = false;
+  /** It has timed out on a healthy node, and would do so again. */
+  slow = false;
+
   constructor(
     readonly error: MusterError,
     /** The attempt is known to have changed nothing. */

@@ -17,7 +17,7 @@ interface Statement {
 export type ScriptParams = Readonly<Record<string, Input>>;
 
 export async function runScript(transport: Transport, base: string, script: string, params: ScriptParams, limits: Pick<Request, "silenceMs" | "signal">): Promise<Result[]> {
-  const split = { ...limits, path: "/v1/split", body: script, contentType: "text/plain", repeatable: true };
+  const split = { ...limits, path: "/v1/split", body: script, contentType: "text/plain", isStatement: true, repeatable: true };
   const { statements } = (await transport.call(split)) as { statements: Statement[] };
   const given = Object.entries(params);
   const missing = new Set(statements.flatMap((statement) => statement.parameters).filter((name) => !Object.hasOwn(params, name)));

@@ -27,44 +27,73 @@ export interface Outgoing {
   headers: Record<string, string>;
   body: Body | undefined;
   signal: AbortSignal;
+  /** Is told when the request begins to wait for its connection, with nothing sent, and when that ends. A browser never tells. */
+  onConnecting?: (connecting: boolean) => void;
 }
 
 export type Send = (url: string, request: Outgoing) => Promise<Response>;
 
 /** No redirect is followed, so credentials reach only the given addresses. */
-export const sendWithFetch: Send = (url, request) => fetch(url, { ...request, body: request.body as BodyInit | undefined, redirect: "manual", credentials: "omit" });
+const sendWithFetch: Send = (url, { method, headers, body, signal }) =>
+  fetch(url, { method, headers, body: body as BodyInit | undefined, signal, redirect: "manual", credentials: "omit" });
 
 // What is used of Node, so that the package compiles without Node's types and bundles without its modules.
 interface NodeResponse {
   statusCode: number;
   headers: Record<string, string>;
 }
+interface NodeSocket {
+  connecting: boolean;
+  once(event: "connect" | "secureConnect", listener: () => void): void;
+}
 interface NodeRequest {
+  on(event: "socket", listener: (socket: NodeSocket) => void): NodeRequest;
   on(event: "error", listener: (error: Error) => void): NodeRequest;
   end(body?: Body): void;
 }
 interface NodeProcess {
   getBuiltinModule?: {
-    (name: "node:https"): { request(url: string, options: object, answered: (response: NodeResponse) => void): NodeRequest };
+    (name: "node:http" | "node:https"): { request(url: string, options: object, answered: (response: NodeResponse) => void): NodeRequest };
     (name: "node:stream"): { Readable: { toWeb(response: NodeResponse): ReadableStream<Uint8Array> } };
   };
 }
 
-/** Node's fetch takes no authority, so these requests go through its module https. */
-export function sendTrusting(ca: string): Send {
-  if (!ca.includes("-----BEGIN CERTIFICATE-----")) throw new TypeError("ca has no certificate; give the text of ca.crt, not its path");
-  const node = (globalThis as { process?: NodeProcess }).process;
-  if (!node?.getBuiltinModule) throw new TypeError("ca needs Node 20.16 or later; a browser trusts the authorities in its own settings");
-  const https = node.getBuiltinModule("node:https");
-  const { Readable } = node.getBuiltinModule("node:stream");
+/** Node's fetch takes no authority, and does not say whether a request has left. Requests that need either go through Node's modules. */
+export function sender(ca = ""): Send {
+  if (ca && !ca.includes("-----BEGIN CERTIFICATE-----")) throw new TypeError("ca has no certificate; give the text of ca.crt, not its path");
+  const builtin = (globalThis as { process?: NodeProcess }).process?.getBuiltinModule;
+  if (ca && !builtin) throw new TypeError("ca needs Node 20.16 or later; a browser trusts the authorities in its own settings");
+  if (!builtin) return sendWithFetch;
   return async (url, request) => {
-    if (url.startsWith("http:")) return sendWithFetch(url, request);
-    const { body, ...options } = request;
+    const { body, onConnecting, ...options } = request;
+    const tls = url.startsWith("https:");
+    if (!onConnecting && !(tls && ca)) return sendWithFetch(url, request);
     const response = await new Promise<NodeResponse>((resolve, reject) => {
-      https.request(url, { ...options, ca }, resolve).on("error", reject).end(body);
+      const outgoing = builtin(tls ? "node:https" : "node:http").request(url, ca ? { ...options, ca } : options, resolve);
+      // Nothing is written before there is a connection, so a request that is given up until then has surely not left.
+      const write = () => {
+        onConnecting?.(false);
+        outgoing.end(body);
+      };
+      outgoing.on("error", reject).on("socket", (socket) => {
+        onConnecting?.(true);
+        if (socket.connecting) socket.once(tls ? "secureConnect" : "connect", write);
+        else write();
+      });
     });
-    return new Response(Readable.toWeb(response), { status: response.statusCode, headers: response.headers });
+    return new Response(builtin("node:stream").Readable.toWeb(response), { status: response.statusCode, headers: response.headers });
   };
+}
+
+/** Returns the error of the network, which fetch wraps. */
+export function causeOf(error: unknown): unknown {
+  return (error instanceof Error && error.cause) || error;
+}
+
+/** The network soon reports a machine without power as unreachable. */
+export function isUnreachable(cause: unknown): boolean {
+  const { code = "" } = cause as { code?: string };
+  return ["EHOSTUNREACH", "ENETUNREACH"].includes(code);
 }
 
 /** Returns what to check if Node says that a request never left, and otherwise undefined. A browser never says. */

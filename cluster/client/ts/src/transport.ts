@@ -1,13 +1,14 @@
 // Requests, and when they may be sent again.
 
 import { MusterError, TemporaryError, type Problem } from "./errors.js";
-import { connectHint, type Body, type Send } from "./servers.js";
-import { joinTokens } from "./session.js";
+import { heardForMs, probeEveryMs, type Node, type Nodes } from "./nodes.js";
+import { causeOf, connectHint, type Body, type Send } from "./servers.js";
+import type { Session } from "./session.js";
+import { after, sleep, unlessAborted } from "./timers.js";
 import { decodeObject } from "./values.js";
 
 const firstPauseMs = 50;
 const longestPauseMs = 2000;
-const longestTimerMs = 2 ** 31 - 1; // a longer one fires at once
 const temporaryStatuses = [429, 502, 503, 504];
 const outcomeUnknown = "OUTCOME_UNKNOWN";
 export const ndjson = "application/x-ndjson";
@@ -25,6 +26,12 @@ export interface Request {
   key?: string;
   /** Its answer is lines of progress, and then one with the result. */
   copies?: boolean;
+  /** It is not sent again if its silence passes on a healthy node. */
+  isStatement?: boolean;
+  /** How often an answer without an end has a line. */
+  marksEveryMs?: number;
+  /** It is a read that takes its turn among the nodes. */
+  spreads?: boolean;
   signal?: AbortSignal;
 }
 
@@ -32,50 +39,52 @@ export function newKey(): string {
   return Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 
-/** Calls back after a time, unless the function that it returns is called before. */
-export function after(ms: number, callback: () => void): () => void {
-  const timer = setTimeout(callback, Math.min(ms, longestTimerMs));
-  return () => {
-    clearTimeout(timer);
-  };
-}
-
 export class Transport {
-  /** An index in servers. */
-  current = 0;
   everConnected = false;
-  #session = "";
-  readonly #headers: Record<string, string>;
+  readonly #authorization: string;
 
   constructor(
-    readonly servers: string[],
-    headers: Record<string, string>,
+    readonly nodes: Nodes,
+    authorization: string,
+    readonly session: Session,
     readonly send: Send,
+    readonly preferFirst: boolean,
     readonly retryForMs: number,
     readonly onRetry?: (error: MusterError) => void,
   ) {
-    this.#headers = headers;
+    this.#authorization = authorization;
   }
 
   /** Returns the whole answer of a request, which it sends as often as is safe. */
   async call(request: Request): Promise<object> {
+    try {
+      return await this.#call(request);
+    } finally {
+      if (request.writes) this.session.noteWrite();
+      if (request.copies) this.session.incomplete = true; // its answer has no token for its rows
+    }
+  }
+
+  async #call(request: Request): Promise<object> {
     const retries = new Retries(this, request.signal);
     let mayHaveWritten = false;
     for (;;) {
       const attempt = new Attempt(this, request);
       let error: unknown;
       try {
-        return await attempt.answer();
+        const answer = await attempt.answer();
+        attempt.node.use();
+        return answer;
       } catch (failure) {
-        error = failure;
+        error = await attempt.explain(failure);
       } finally {
         attempt.close();
       }
       request.signal?.throwIfAborted();
       if (error instanceof TemporaryError) {
-        this.leave(attempt.server, error);
+        attempt.node.leave(error);
         mayHaveWritten ||= request.writes === true && !error.harmless;
-        if ((request.repeatable || error.harmless) && (await retries.wait(error))) continue;
+        if ((request.repeatable || error.harmless) && !error.slow && (await retries.wait(error))) continue;
         error = error.error;
       }
       if (mayHaveWritten && error instanceof MusterError) {
@@ -86,27 +95,36 @@ export class Transport {
     }
   }
 
-  /** Has requests go to the next server, unless this one has only asked for a slower pace. */
-  leave(server: number, failure: TemporaryError): void {
-    if (failure.error.status !== 429 && this.current === server) this.current = (server + 1) % this.servers.length;
+  pick(request: Request): Node {
+    return this.nodes.pick(request.spreads === true && !this.preferFirst && !this.session.followsWrite());
   }
 
   headersOf(request: Request): Record<string, string> {
-    const own = { "Content-Type": request.contentType ?? "", "Idempotency-Key": request.key ?? "", "Muster-Session": this.#session };
-    return Object.fromEntries(Object.entries({ ...this.#headers, ...own }).filter(([, value]) => value));
+    const headers = {
+      Authorization: this.#authorization,
+      "Muster-Consistency": this.session.consistency(),
+      "Muster-Session": this.session.token,
+      "Content-Type": request.contentType ?? "",
+      "Idempotency-Key": request.key ?? "",
+    };
+    return Object.fromEntries(Object.entries(headers).filter(([, value]) => value));
   }
 
   noteAnswer(response: Response): void {
     this.everConnected = true;
-    this.#session = joinTokens(this.#session, response.headers.get("Muster-Session") ?? "");
+    this.session.join(response.headers.get("Muster-Session") ?? "");
   }
 }
 
 /** One sending of a request, which must be closed. */
 export class Attempt {
-  readonly server: number;
-  readonly url: string;
+  readonly node: Node;
   readonly #controller = new AbortController();
+  /** The request is known not to have left. */
+  #connecting = false;
+  /** Of the last wait for the node. */
+  #waitBegan = 0;
+  #gaveUp: "silent" | "timed out" | undefined;
 
   constructor(
     private readonly transport: Transport,
@@ -114,8 +132,7 @@ export class Attempt {
   ) {
     request.signal?.throwIfAborted();
     request.signal?.addEventListener("abort", this.close);
-    this.server = transport.current;
-    this.url = transport.servers[this.server] ?? "";
+    this.node = transport.pick(request);
   }
 
   readonly close = (): void => {
@@ -126,17 +143,39 @@ export class Attempt {
   async open(): Promise<Response> {
     const { transport, request } = this;
     const method = request.body === undefined ? "GET" : "POST";
-    const outgoing = { method, headers: transport.headersOf(request), body: request.body, signal: this.#controller.signal };
-    const response = await this.#receive(transport.send(this.url + request.path, outgoing));
+    // A write that is not repeatable may still go to another node if it has never left for this one.
+    const onConnecting = request.repeatable || this.node.alone ? undefined : (connecting: boolean) => (this.#connecting = connecting);
+    const outgoing = { method, headers: transport.headersOf(request), body: request.body, signal: this.#controller.signal, onConnecting };
+    const response = await this.#receive(transport.send(this.node.url + request.path, outgoing), probeEveryMs);
     transport.noteAnswer(response);
     return response;
+  }
+
+  /** Tells a silent node from a slow statement, if the attempt has failed because it was no longer waited for. */
+  async explain(error: unknown): Promise<unknown> {
+    const { node, request } = this;
+    const failure = error instanceof MusterError ? new TemporaryError(error) : error;
+    const timedOut = this.#gaveUp === "timed out" && request.isStatement === true && !this.#connecting;
+    if (!(failure instanceof TemporaryError) || (!timedOut && this.#gaveUp !== "silent")) return error;
+    const silent = !timedOut || (await unlessAborted(node.isSilent(this.#waitBegan), request.signal));
+    if (silent === undefined) {
+      node.doubt();
+    } else if (silent) {
+      failure.silent = true;
+    } else {
+      failure.slow = true;
+      failure.error.message = `the statement has timed out after ${String(request.silenceMs)} ms, although ${node.url} is healthy`;
+      failure.error.hint = "raise timeoutMs, or see with EXPLAIN why it is slow";
+    }
+    return failure;
   }
 
   async *texts(response: Response): AsyncGenerator<string, void> {
     const reader = response.body?.getReader();
     const decoder = new TextDecoder();
+    const firstProbeMs = Math.max(probeEveryMs, (this.request.marksEveryMs ?? 0) + heardForMs);
     while (reader) {
-      const { done, value } = await this.#receive(reader.read());
+      const { done, value } = await this.#receive(reader.read(), firstProbeMs);
       if (done) return;
       yield decoder.decode(value, { stream: true });
     }
@@ -160,6 +199,8 @@ export class Attempt {
       throw new MusterError({ code: "INVALID", message: "the answer of a WATCH has no end", hint: "call watch in place of query" });
     }
     const document = await this.document(response);
+    // A long answer has its last token in a trailer, which fetch drops.
+    if (this.request.writes && document && "stats" in document && !response.headers.has("Muster-Rows")) this.transport.session.incomplete = true;
     const carriedOut = response.status === 200 || response.status === 422;
     if (document && carriedOut && ["stats", "message", "rejected", "statements"].some((member) => member in document)) return document;
     if (!carriedOut || (document && "error" in document)) throw this.refusal(response, document);
@@ -193,35 +234,65 @@ export class Attempt {
   }
 
   /** Waits for the server. Only this time counts as silence, not that which the caller takes for a line. */
-  async #receive<T>(step: Promise<T>): Promise<T> {
-    const stop = after(this.request.silenceMs, this.close);
+  async #receive<T>(step: Promise<T>, firstProbeMs: number): Promise<T> {
+    const { node, request } = this;
+    this.#waitBegan = performance.now();
+    const stopWatchdog = after(request.silenceMs, () => {
+      this.#giveUp("timed out");
+    });
+    const stopProbes = node.alone ? undefined : this.#watchHealth(firstProbeMs); // without another node, waiting is the best chance
     try {
-      return await step;
+      const received = await step;
+      node.hear();
+      return received;
     } catch (error) {
-      const cause: unknown = (error instanceof Error && error.cause) || error;
-      const hint = connectHint(cause);
+      if (request.signal?.aborted) node.doubt();
+      const cause = causeOf(error);
+      const hint = connectHint(cause) ?? (this.#connecting ? "is the server running there?" : undefined);
       const why = this.#controller.signal.aborted ? "the server is silent" : String(cause);
-      const message = hint ? `cannot connect to ${this.url}: ${why}` : `the connection to ${this.url} broke: ${why}`;
+      const message = hint ? `cannot connect to ${node.url}: ${why}` : `the connection to ${node.url} broke: ${why}`;
       this.transport.everConnected ||= !hint;
       throw new TemporaryError(new MusterError({ code: "UNAVAILABLE", message, hint }), Boolean(hint));
     } finally {
-      stop();
+      stopWatchdog();
+      stopProbes?.();
     }
+  }
+
+  /** Ends the attempt if its node turns out to be silent, unless the function that it returns is called before. */
+  #watchHealth(firstProbeMs: number): () => void {
+    let waiting = true;
+    const probe = () => {
+      void this.node.isSilent(this.#waitBegan).then((silent) => {
+        if (!waiting) return;
+        if (silent) this.#giveUp("silent");
+        else stopTimer = after(probeEveryMs, probe);
+      });
+    };
+    let stopTimer = after(firstProbeMs, probe);
+    return () => {
+      waiting = false;
+      stopTimer();
+    };
+  }
+
+  #giveUp(why: "silent" | "timed out"): void {
+    this.#gaveUp = why;
+    this.close();
   }
 }
 
 /** The pauses between the attempts of one request. */
 export class Retries {
-  #deadline: number;
+  /** Counts from the first failure, which may come late in a long statement. */
+  #deadline: number | undefined;
   #pauseMs = firstPauseMs;
   #failures = 0;
 
   constructor(
     private readonly transport: Transport,
     private readonly signal?: AbortSignal,
-  ) {
-    this.#deadline = performance.now() + transport.retryForMs;
-  }
+  ) {}
 
   neverGiveUp(): void {
     this.#deadline = Infinity;
@@ -233,25 +304,13 @@ export class Retries {
 
   /** Waits for the next attempt, or returns false if there is to be none. */
   async wait(failure: TemporaryError): Promise<boolean> {
+    this.#deadline ??= performance.now() + this.transport.retryForMs;
     const pauseMs = Math.max(failure.retryAfterMs, (this.#pauseMs * (1 + Math.random())) / 2);
-    const wrongAddresses = ++this.#failures >= this.transport.servers.length && !this.transport.everConnected;
+    const wrongAddresses = ++this.#failures >= this.transport.nodes.all.length && !this.transport.everConnected;
     if (wrongAddresses || performance.now() + pauseMs > this.#deadline) return false;
     this.transport.onRetry?.(failure.error);
     await sleep(pauseMs, this.signal);
     this.#pauseMs = Math.min(2 * this.#pauseMs, longestPauseMs);
     return true;
   }
-}
-
-/** Ends early when the signal is aborted. */
-function sleep(ms: number, signal?: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const stop = after(signal?.aborted ? 0 : ms, wake);
-    function wake() {
-      stop();
-      signal?.removeEventListener("abort", wake);
-      resolve();
-    }
-    signal?.addEventListener("abort", wake);
-  });
 }

@@ -4,6 +4,9 @@ import { MusterError, TemporaryError, type Problem } from "./errors.js";
 import { Attempt, Retries, type Transport } from "./transport.js";
 import { decodeCell, decodeObject, type Cell, type Value } from "./values.js";
 
+/** How often the server sends a progress mark. */
+const marksEveryMs = 5000;
+
 export interface WatchOptions {
   /** Attributes or expressions that each transition has. */
   fields?: readonly string[];
@@ -43,7 +46,7 @@ export async function* follow(transport: Transport, path: string, position: stri
   const retries = new Retries(transport, signal);
   for (;;) {
     const from = position && `&from=${encodeURIComponent(position)}`;
-    const attempt = new Attempt(transport, { path: path + from, silenceMs, repeatable: true, signal });
+    const attempt = new Attempt(transport, { path: path + from, silenceMs, marksEveryMs, repeatable: true, signal });
     try {
       for await (const line of readLines(attempt)) {
         signal?.throwIfAborted();
@@ -52,10 +55,11 @@ export async function* follow(transport: Transport, path: string, position: stri
         if (line.at) retries.resetPause(); // the mark that opens a connection does not show that it lasts
         yield line;
       }
-    } catch (failure) {
+    } catch (error) {
+      const failure = await attempt.explain(error);
       signal?.throwIfAborted();
       if (!(failure instanceof TemporaryError)) throw failure;
-      transport.leave(attempt.server, failure);
+      attempt.node.leave(failure);
       if (!(await retries.wait(failure))) throw failure.error;
     } finally {
       attempt.close();
@@ -73,7 +77,7 @@ async function* readLines(attempt: Attempt): AsyncGenerator<WatchLine, void> {
     unfinished = lines.pop() ?? "";
     for (const line of lines) yield parseLine(line);
   }
-  throw new TemporaryError(new MusterError({ code: "UNAVAILABLE", message: `the watch at ${attempt.url} was cut off` }));
+  throw new TemporaryError(new MusterError({ code: "UNAVAILABLE", message: `the watch at ${attempt.node.url} was cut off` }));
 }
 
 interface SentTransition extends Pick<Transition, "transition" | "position" | "segment" | "contact"> {

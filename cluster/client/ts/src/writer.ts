@@ -2,7 +2,8 @@
 
 import { MusterError, WriteError, type Rejection } from "./errors.js";
 import { notesOf, noTotals, plus, type BatchAnswer, type Note, type Totals } from "./report.js";
-import { after, ndjson, newKey, type Transport } from "./transport.js";
+import { after } from "./timers.js";
+import { ndjson, newKey, type Transport } from "./transport.js";
 import { encode } from "./values.js";
 
 const batchBytes = 4 << 20;
