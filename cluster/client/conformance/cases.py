@@ -8,15 +8,20 @@ import sys
 import threading
 import time
 import unittest
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
 from typing import Any
 
-from harness import Driver, Server, drive, serve
-from proxy import PATIENCE, Proxy, after_lines, cut, drop, hang_up, held, refuse, relay, stall, truncate
+from harness import Driver, Server, drive, drive_beside, serve
+from proxy import PATIENCE, Exchange, Proxy, after_lines, cut, delayed, drop, freeze, freeze_after, hang_up, held, refuse, relay, stall, truncate
 
 LANGUAGE = sys.argv[1]
 BUSY = '{"error": {"code": "UNAVAILABLE", "reason": "BUSY", "message": "busy"}}'
 UNKNOWN = '{"error": {"code": "UNAVAILABLE", "reason": "OUTCOME_UNKNOWN", "message": "the leader has changed"}}'
+OVERLOADED = '{"error": {"code": "UNAVAILABLE", "reason": "OVERLOADED", "message": "too many writes"}}'
 NEVER = 3600  # seconds, of linger
+GOES_ON_WITHIN = 15  # seconds after a node has fallen silent
+COPY = {"statement": "COPY contacts FROM 'n.csv'", "file": "id,n\na,1\n"}
 ADD_ONE = "UPDATE contacts SET n = n + 1 WHERE id = 'a'"
 VALUES = {
     "n": "int:9007199254740993",
@@ -56,6 +61,18 @@ class Case(unittest.TestCase):
         proxy = Proxy(self.server.connect)
         self.addCleanup(proxy.stop)
         return proxy
+
+    def connect_to_three(self, **options: object) -> list[Proxy]:
+        proxies = [self.proxy, self.new_proxy(), self.new_proxy()]
+        self.connect(urls=[proxy.url for proxy in proxies], **options)
+        return proxies
+
+    def spread(self, proxies: list[Proxy], count: int, statement: str = "COUNT") -> list[int]:
+        """Sends a statement some times, and returns how many requests each proxy has got meanwhile."""
+        before = [len(proxy.seen) for proxy in proxies]
+        for _ in range(count):
+            self.query(statement)
+        return [len(proxy.seen) - seen for proxy, seen in zip(proxies, before, strict=True)]
 
     def refusing_address(self) -> str:
         unused = socket.socket()
@@ -263,6 +280,299 @@ class Connection(Case):
         self.fails("USAGE", "client", urls=[self.server.url], ca="certs/ca.crt")
         self.connect()
         self.fails("USAGE", "writer", table="tick", linger=NEVER)
+
+
+class Overload(Case):
+    def test_refused_writes_wait_and_are_applied_once(self) -> None:
+        self.ask("UPSERT CONTACT 'a' SET n = 0")
+        proxies = self.connect_to_three()
+        for statement in (ADD_ONE, "INSERT INTO contacts (id, n) VALUES ('b', 7)", "TRACK tick FOR 'a' (n = 0)"):
+            self.proxy.faults = [refuse(429, OVERLOADED, {"Retry-After": "1" if statement == ADD_ONE else "0"})]
+            self.assertEqual(self.spread(proxies, 1, statement), [2, 0, 0])
+        self.assertGreater(self.proxy.seen[1].at - self.proxy.seen[0].at, 0.95)
+        self.assertEqual(self.ask("SELECT n FROM contacts ORDER BY id"), [[1], [7]])
+        self.assert_ticks(1)
+
+    def test_write_that_stays_refused_has_a_known_outcome(self) -> None:
+        self.connect(retry_for=0.1)
+        self.proxy.otherwise = refuse(429, OVERLOADED, {"Retry-After": "0"})
+        self.assertEqual(self.query_fails("UNAVAILABLE", ADD_ONE)["reason"], "OVERLOADED")
+        self.assertEqual(self.fails("UNAVAILABLE", "copy", **COPY)["reason"], "OVERLOADED")
+
+    @not_in_a_browser
+    def test_copy_that_is_refused_unread_is_sent_again(self) -> None:
+        def refuse_unread(exchange: Exchange) -> None:
+            refuse(429, OVERLOADED, {"Retry-After": "0"})(exchange)
+            exchange.connection.shutdown(socket.SHUT_WR)
+            time.sleep(0.5)  # as the server does before it resets the connection
+
+        self.connect_to_three()
+        self.proxy.unread = [refuse_unread]
+        self.proxy.faults = [refuse(200, '{"result": {"stored": 1}}')]
+        file = "x" * (12 << 20)  # more than the sockets hold
+        self.assertEqual(self.do("copy", statement=COPY["statement"], file=file)["stored"], 1)
+        self.assertEqual([len(request.body) for request in self.proxy.seen], [len(file)])
+
+
+class Spreading(Case):
+    def test_reads_are_spread_and_writes_are_not(self) -> None:
+        proxies = self.connect_to_three()
+        self.assertEqual(self.spread(proxies, 3, "TRACK tick FOR 'a'"), [3, 0, 0])
+        self.assertEqual(self.spread(proxies, 12), [4, 4, 4])
+        self.assertEqual([proxy.probes for proxy in proxies], [[], [], []])
+
+    def test_every_third_read_is_spread_too(self) -> None:
+        proxies = self.connect_to_three()
+        for proxy in proxies:
+            proxy.otherwise = refuse(200, '{"message": ""}')
+        for _ in range(16):
+            self.query("COUNT")
+            self.spread(proxies, 2, "SHOW BASES")
+        counts = [sum(b"COUNT" in request.body for request in proxy.seen) for proxy in proxies]
+        self.assertLess(max(counts), 16)  # by chance, this fails in one of 14 million runs
+
+    def test_the_server_agrees_on_what_is_a_read(self) -> None:
+        proxies = self.connect_to_three()
+        for proxy in proxies:
+            proxy.otherwise = refuse(200, '{"message": ""}')
+        for statement in (
+            "-- for the preview\n/* of * a / form **/ count",
+            "(SELECT id FROM contacts) UNION (SELECT id FROM contacts)",
+            "WITH a AS (SELECT n FROM contacts) SELECT n FROM a",
+            "REPORT CAMPAIGN spring",
+            f"-- SELECT\n{ADD_ONE}",
+            f"/* a */ {ADD_ONE} AND n IN /* b */ (SELECT n FROM contacts)",
+            f"/*/ SELECT */ {ADD_ONE}",
+        ):
+            checked = self.server.post(f"/v1/check?base={self.base}", statement)
+            self.assertTrue(checked["canonical"], checked)
+            self.assertEqual(self.spread(proxies, 3, statement), [1, 1, 1] if checked["read_only"] else [3, 0, 0], statement)
+
+    def test_prefer_first_keeps_reads_at_the_first_that_works(self) -> None:
+        proxies = self.connect_to_three(prefer_first=True)
+        self.assertEqual(self.spread(proxies, 3), [3, 0, 0])
+        self.proxy.otherwise = self.proxy.on_probe = refuse(503, BUSY)
+        self.assertEqual(self.spread(proxies, 3), [1, 3, 0])
+
+    def test_every_node_gets_the_token_of_the_last_write(self) -> None:
+        proxies = self.connect_to_three(consistency="session")
+        token = session_token(b"\x07")
+        self.proxy.faults = [refuse(200, '{"message": ""}', {"Muster-Session": token})]
+        self.query(ADD_ONE)
+        for proxy in proxies:
+            proxy.otherwise = refuse(200, '{"message": ""}')
+        self.assertEqual(self.spread(proxies, 3), [1, 1, 1])
+        for proxy in proxies:
+            self.assertEqual((proxy.header("Muster-Session")[-1], proxy.header("Muster-Consistency")[-1]), (token, "session"))
+
+    def test_session_sees_a_copy_which_has_no_token(self) -> None:
+        self.connect(consistency="session")
+        self.do("copy", **COPY)
+        self.query("COUNT")
+        self.assertEqual(self.proxy.header("Muster-Consistency")[-1], "linearizable")
+
+    @unittest.skipIf(LANGUAGE == "go", "it reads trailers")
+    def test_session_sees_a_write_whose_token_is_in_a_trailer(self) -> None:
+        self.connect(consistency="session")
+        for rows, level in ((1, "session"), (20_000, "linearizable")):
+            self.query(f"INSERT INTO contacts (id) SELECT concat('c{rows}-', i) FROM generate_series(1, {rows}) g (i) RETURNING id")
+            self.query("COUNT")
+            self.assertEqual(self.proxy.header("Muster-Consistency")[-1], level)
+
+
+class Waiting(Case):
+    """These cases wait for the clients' default times, so they run side by side, each with a driver of its own."""
+
+    def setUp(self) -> None:
+        stack = ExitStack()
+        self.addCleanup(stack.close)
+        self.driver = stack.enter_context(drive_beside(Case.driver, LANGUAGE))
+        super().setUp()
+        self.ask("UPSERT CONTACT 'a' SET n = 0")
+        self.proxies = self.connect_to_three()
+
+    @contextmanager
+    def in_time(self) -> Iterator[None]:
+        began = time.monotonic()
+        yield
+        self.assertLess(time.monotonic() - began, GOES_ON_WITHIN)
+
+    def assert_first_is_left(self) -> None:
+        self.assertEqual(self.spread(self.proxies, 1, "TRACK tick FOR 'other'"), [0, 1, 0])
+        self.assertEqual(self.spread(self.proxies, 4)[0], 0)
+
+    def assert_n(self, n: int) -> None:
+        self.assertEqual(self.ask("SELECT n FROM contacts WHERE id = 'a'"), [[n]])
+
+    def count_until_first_gets_one(self) -> None:
+        with self.in_time():
+            for _ in range(GOES_ON_WITHIN * 10):
+                if self.spread(self.proxies, 1)[0]:
+                    return
+                time.sleep(0.1)
+
+    def test_read_leaves_a_silent_node(self) -> None:
+        self.proxy.freeze()
+        with self.in_time():
+            self.assertEqual(self.query("COUNT")["rows"], [{"count": "int:1"}])
+        self.assert_first_is_left()
+
+    def test_script_leaves_a_silent_node(self) -> None:
+        self.proxy.freeze()
+        with self.in_time():
+            self.do("script", script=f"{ADD_ONE}; COUNT", params={})
+        self.assert_n(1)
+
+    def test_read_leaves_a_node_that_falls_silent_in_the_answer(self) -> None:
+        self.proxy.faults = [freeze_after(cut)]
+        with self.in_time():
+            self.assertEqual(self.query("SELECT id FROM contacts")["rows"], [{"id": "a"}])
+
+    def test_track_leaves_a_silent_node_and_counts_once(self) -> None:
+        self.proxy.faults = [freeze_after(drop)]
+        with self.in_time():
+            self.query("TRACK tick FOR 'a' (n = 0)")
+        self.assert_ticks(1)
+
+    def test_batch_leaves_a_silent_node_and_counts_once(self) -> None:
+        self.proxy.faults = [freeze_after(drop)]
+        self.do("writer", table="events/tick", linger=NEVER, batch_rows=2)
+        with self.in_time():
+            self.do("add", rows=events(5))
+            self.do("close")
+        self.assert_ticks(5)
+
+    def test_update_on_a_silent_node_is_not_repeated(self) -> None:
+        self.proxy.faults = [freeze_after(drop)]
+        with self.in_time():
+            self.assertEqual(self.query_fails("UNAVAILABLE", ADD_ONE)["reason"], "OUTCOME_UNKNOWN")
+        self.assert_n(1)
+        self.assert_first_is_left()
+
+    def test_copy_on_a_silent_node_is_not_repeated(self) -> None:
+        self.proxy.faults = [freeze_after(cut)]
+        with self.in_time():
+            self.driver.send("copy", **COPY)
+            self.assertEqual(self.driver.reply()["error"]["reason"], "OUTCOME_UNKNOWN")
+        self.assert_first_is_left()
+
+    def test_upload_that_a_silent_node_does_not_read_ends(self) -> None:
+        self.proxy.freeze()
+        self.proxy.unread = [lambda _: time.sleep(PATIENCE)]
+        with self.in_time():
+            error = self.fails("UNAVAILABLE", "copy", statement=COPY["statement"], file="x" * (12 << 20))
+        self.assertEqual(error["reason"], "OUTCOME_UNKNOWN")
+
+    def test_watch_leaves_a_silent_node(self) -> None:
+        self.ask("CREATE LIVE SEGMENT s AS n > 0")
+        self.proxy.faults = [after_lines(1, b" ", then=freeze)]
+        self.do("watch", segments=["s"], position=None, fields=[])
+        self.do("next")
+        self.ask(ADD_ONE)
+        with self.in_time():
+            self.assertEqual(self.transition()["contact"], "a")
+
+    def update_past(self, scheme: str, packets_are_dropped: bool) -> None:
+        listener = socket.create_server(("127.0.0.1", 0), backlog=0 if packets_are_dropped else 8)
+        self.addCleanup(listener.close)
+        if packets_are_dropped:  # as Linux does once the backlog is full
+            self.addCleanup(socket.create_connection(listener.getsockname()).close)
+        self.connect(urls=[f"{scheme}://127.0.0.1:{listener.getsockname()[1]}", self.proxy.url])
+        with self.in_time():
+            self.query(ADD_ONE)
+        self.assert_n(1)
+
+    @not_in_a_browser
+    @unittest.skipUnless(sys.platform == "linux", "other systems refuse the connection")
+    def test_update_goes_on_if_its_connection_hangs(self) -> None:
+        self.update_past("http", packets_are_dropped=True)
+
+    @not_in_a_browser
+    def test_update_goes_on_if_its_handshake_hangs(self) -> None:
+        self.update_past("https", packets_are_dropped=False)
+
+    def test_node_is_left_when_the_deadline_passes(self) -> None:
+        self.proxy.freeze()
+        self.fails("USAGE", "query", statement="COUNT", params=None, deadline=1)
+        self.assert_first_is_left()
+
+    def test_healthy_node_is_back_after_a_deadline(self) -> None:
+        self.proxy.faults = [stall]
+        self.fails("USAGE", "query", statement="COUNT", params=None, deadline=1)
+        self.count_until_first_gets_one()
+        self.assertEqual(self.proxy.probes, ["/readyz"])
+
+    def test_slow_statement_is_not_interrupted(self) -> None:
+        self.proxy.faults = [delayed(8)]
+        self.assertEqual(self.spread(self.proxies, 1, ADD_ONE), [1, 0, 0])
+        self.assert_n(1)
+        self.assertIn("/healthz", self.proxy.probes)
+
+    def test_node_that_refuses_probes_may_finish(self) -> None:
+        self.proxy.faults, self.proxy.on_probe = [delayed(8)], hang_up
+        self.assertEqual(self.spread(self.proxies, 1), [1, 0, 0])
+        self.assertIn("/healthz", self.proxy.probes)
+
+    def test_slow_statements_share_their_probes(self) -> None:
+        self.connect_to_three(prefer_first=True)
+        self.proxy.otherwise, self.proxy.on_probe = delayed(5), delayed(1)
+        self.do("queries", statement="COUNT", count=5)  # a browser has six connections to an address
+        self.assertIn(len(self.proxy.probes), (1, 2))
+
+    def test_only_node_is_waited_for(self) -> None:
+        self.connect()
+        self.proxy.faults, self.proxy.on_probe = [delayed(8)], stall
+        self.query(ADD_ONE)
+        self.assertEqual(self.proxy.probes, [])
+
+    def test_timeout_on_a_healthy_node_fails_once(self) -> None:
+        self.proxy.otherwise = stall
+        for urls in ([self.proxy.url], [proxy.url for proxy in self.proxies]):
+            self.connect(urls=urls, timeout=0.5, retry_for=5)
+            self.assertIn("timed out", self.query_fails("UNAVAILABLE", "COUNT")["message"])
+            self.assertEqual(self.query_fails("UNAVAILABLE", "TRACK tick FOR 'a'")["reason"], "OUTCOME_UNKNOWN")
+        self.assertEqual([len(proxy.seen) for proxy in self.proxies], [4, 0, 0])
+
+    def test_timeout_on_a_silent_node_fails_over(self) -> None:
+        self.connect(urls=[proxy.url for proxy in self.proxies], timeout=2)
+        self.proxy.freeze()
+        self.query("COUNT")
+        self.assert_first_is_left()
+
+    def test_retries_count_from_the_first_failure(self) -> None:
+        self.connect(urls=[proxy.url for proxy in self.proxies], retry_for=3)
+        self.proxy.freeze()
+        with self.in_time():
+            self.query("COUNT")
+
+    def test_silent_node_is_tried_last(self) -> None:
+        self.proxy.freeze()
+        for proxy in self.proxies[1:]:
+            proxy.faults = [refuse(503, BUSY)] * 2
+        self.assertEqual(self.spread(self.proxies, 1)[0], 1)
+
+    def test_node_gets_reads_again_once_it_is_ready(self) -> None:
+        self.proxy.faults, self.proxy.on_probe = [refuse(503, BUSY)], refuse(503, "{}")
+        self.query("COUNT")
+        with self.in_time():
+            for _ in range(GOES_ON_WITHIN * 10):
+                self.assertEqual(self.spread(self.proxies, 1)[0], 0)
+                if self.proxy.probes:
+                    break
+                time.sleep(0.1)
+        self.assertEqual(self.spread(self.proxies, 6)[0], 0)
+        self.proxy.on_probe = relay
+        self.count_until_first_gets_one()
+        self.assertEqual(self.proxy.probes, ["/readyz"] * 2)
+
+    def test_weak_reads_follow_a_write_for_a_while(self) -> None:
+        for level in ("local", "bounded 5s"):
+            self.connect(urls=[proxy.url for proxy in self.proxies], consistency=level)
+            self.assertEqual(self.spread(self.proxies, 1), [1, 0, 0])
+            self.query(ADD_ONE)
+            self.assertEqual(self.spread(self.proxies, 1), [1, 0, 0])
+            time.sleep(2)
+            self.assertEqual(self.spread(self.proxies, 2), [0, 1, 1])
 
 
 class Writer(Case):
@@ -474,6 +784,23 @@ class Watch(Case):
         self.fails("POSITION_EXPIRED", "next")
 
 
+class SideBySide(unittest.TestSuite):
+    def run(self, result: unittest.TestResult, debug: bool = False) -> unittest.TestResult:
+        threads = [threading.Thread(target=test.run, args=(result,)) for test in self]
+        for thread in threads:
+            thread.start()
+            time.sleep(0.1)  # so that the drivers do not all start at once on few cores
+        for thread in threads:
+            thread.join()
+        return result
+
+
+class Loader(unittest.TestLoader):
+    def loadTestsFromTestCase(self, testCaseClass: type[unittest.TestCase]) -> unittest.TestSuite:
+        tests = super().loadTestsFromTestCase(testCaseClass)
+        return SideBySide(tests) if testCaseClass is Waiting else tests
+
+
 if __name__ == "__main__":
     with drive(LANGUAGE) as Case.driver, serve("--cors", Case.driver.url) as Case.server:
-        unittest.main(argv=sys.argv[1:])
+        unittest.main(argv=sys.argv[1:], testLoader=Loader())

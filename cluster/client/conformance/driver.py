@@ -1,8 +1,10 @@
 """Carries out the commands of the tests with the Python client. See harness.py."""
 
 import json
+import signal
 import sys
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict
 from datetime import date, datetime, timezone
 from decimal import Decimal
@@ -37,6 +39,14 @@ def tagged(value: object) -> object:
     return value.isoformat() if isinstance(value, date) else value
 
 
+class DeadlineError(Exception):
+    pass
+
+
+def end_call(*_: object) -> None:
+    raise DeadlineError("the deadline has passed")
+
+
 class Driver:
     client: muster.Client
     writer: muster.Writer
@@ -51,6 +61,9 @@ class Driver:
             case "query":
                 result = self.client.query(given["statement"], native(given["params"]))
                 return asdict(result) | {"rows": [{name: tagged(cell) for name, cell in row.items()} for row in result.rows]}
+            case "queries":
+                with ThreadPoolExecutor(given["count"]) as threads:
+                    list(threads.map(self.client.query, [given["statement"]] * given["count"]))
             case "script":
                 return {"results": self.client.script(given["script"], native(given["params"]))}
             case "copy":
@@ -81,14 +94,18 @@ class Driver:
 def main() -> None:
     tests, driver = HTTPConnection(sys.argv[1].removeprefix("http://")), Driver()
     reply: dict[str, Any] = {}
+    signal.signal(signal.SIGALRM, end_call)
     while True:
         tests.request("POST", "/", json.dumps(reply, default=asdict))
+        command = json.load(tests.getresponse())
+        signal.setitimer(signal.ITIMER_REAL, command.pop("deadline", 0))
         try:
-            reply = driver.run(**json.load(tests.getresponse()))
+            reply = driver.run(**command)
         except muster.MusterError as error:
             reply = {"error": vars(error)}
-        except (ValueError, TypeError) as error:
+        except (ValueError, TypeError, DeadlineError) as error:
             reply = {"error": {"code": "USAGE", "message": str(error)}}
+        signal.setitimer(signal.ITIMER_REAL, 0)
 
 
 if __name__ == "__main__":

@@ -3,8 +3,10 @@
 import { Client, Decimal, MusterError, quoteName, type ClientOptions, type Note, type Params, type Rejection, type ScriptParams, type WatchLine, type Writer } from "../ts/src/index.js";
 
 type Command =
-  | ({ do: "client"; urls: string[]; silence?: number; retry_for?: number } & ClientOptions)
+  | ({ do: "client"; urls: string[]; prefer_first?: boolean; timeout?: number; silence?: number; retry_for?: number } & ClientOptions)
   | { do: "query"; statement: string; params: unknown }
+  | { do: "queries"; statement: string; count: number }
+  | { do: "another"; url: string }
   | { do: "script"; script: string; params: unknown }
   | { do: "copy"; statement: string; file: string }
   | { do: "quote"; name: string }
@@ -40,22 +42,33 @@ let lines: AsyncGenerator<WatchLine, void> | undefined;
 const reported: Rejection[] = [];
 const notes: Note[] = [];
 
-async function run(command: Command): Promise<object | undefined> {
+async function run(command: Command & { deadline?: number }): Promise<object | undefined> {
+  const signal = command.deadline ? AbortSignal.timeout(1000 * command.deadline) : undefined;
   switch (command.do) {
     case "client": {
       await lines?.return();
-      const { urls, silence, retry_for } = command;
-      client = new Client(urls, { ...command, silenceMs: silence && 1000 * silence, retryForMs: retry_for && 1000 * retry_for });
+      const { urls, prefer_first, timeout, silence, retry_for } = command;
+      const times = { timeoutMs: timeout && 1000 * timeout, silenceMs: silence && 1000 * silence, retryForMs: retry_for && 1000 * retry_for };
+      client = new Client(urls, { ...command, ...times, preferFirst: prefer_first });
       return;
     }
     case "query": {
-      const result = await client.query(command.statement, native(command.params) as Params);
+      const result = await client.query(command.statement, native(command.params) as Params, { signal });
       return { ...result, rows: result.rows.map((row) => mapValues(row, tagged)) };
     }
+    case "queries":
+      await Promise.all(Array.from({ length: command.count }, () => client.query(command.statement)));
+      return;
+    case "another": {
+      // Under another URL, this module is loaded again with variables of its own.
+      const another = (await import(`${import.meta.url}?${encodeURIComponent(command.url)}`)) as { serve: typeof serve };
+      another.serve(command.url).catch(() => undefined); // it fails when its case has ended
+      return;
+    }
     case "script":
-      return { results: await client.script(command.script, native(command.params) as ScriptParams) };
+      return { results: await client.script(command.script, native(command.params) as ScriptParams, { signal }) };
     case "copy":
-      return client.copy(command.statement, new TextEncoder().encode(command.file));
+      return client.copy(command.statement, new TextEncoder().encode(command.file), { signal });
     case "quote":
       return { quoted: quoteName(command.name) };
     case "writer": {

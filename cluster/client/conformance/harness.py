@@ -14,6 +14,7 @@ import signal
 import ssl
 import subprocess
 import sys
+import threading
 import time
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
@@ -43,11 +44,14 @@ class Server:
     def connect(self) -> HTTPConnection:
         return HTTPSConnection("127.0.0.1", self.port, context=self._tls)
 
+    def post(self, path: str, body: str) -> Any:
+        with closing(self.connect()) as connection:
+            connection.request("POST", path, body.encode(), {"Authorization": f"Bearer {self.token}"})
+            return json.load(connection.getresponse())
+
     def ask(self, base: str, statement: str) -> Any:
         """Returns the rows of a statement, or its message."""
-        with closing(self.connect()) as connection:
-            connection.request("POST", f"/v1/query?base={base}", statement.encode(), {"Authorization": f"Bearer {self.token}"})
-            answer = json.load(connection.getresponse())
+        answer = self.post(f"/v1/query?base={base}", statement)
         if "error" in answer:
             raise RuntimeError(answer["error"]["rendered"])
         return answer.get("rows", answer.get("message"))
@@ -85,14 +89,14 @@ class Mailbox(Handler):
 
     def do_GET(self) -> None:
         """Gives a browser its page, and the compiled client and driver."""
-        if re.fullmatch(r"/(conformance|ts/src)/\w+\.js", self.path):
-            self.answer(200, {"Content-Type": "text/javascript"}, (HERE.parent / self.path[1:]).read_bytes())
+        if re.fullmatch(r"/(conformance|ts/src)/\w+\.js", path := self.path.partition("?")[0]):
+            self.answer(200, {"Content-Type": "text/javascript"}, (HERE.parent / path[1:]).read_bytes())
         else:
             self.answer(200, {"Content-Type": "text/html"}, PAGE)
 
     def do_POST(self) -> None:
         self.server.replies.put(json.loads(self.read_body()) or {})
-        self.answer(200, {}, json.dumps(self.server.commands.get()).encode())
+        self.answer(200, {"Access-Control-Allow-Origin": "*"}, json.dumps(self.server.commands.get()).encode())
 
 
 class Driver(Listener):
@@ -104,6 +108,7 @@ class Driver(Listener):
         self.replies: queue.Queue[dict[str, Any]] = queue.Queue()
         self.url = self.start()
         self.stuck = False
+        self.lock = threading.Lock()  # for cases that run side by side
 
     def send(self, do: str, **given: object) -> None:
         self.commands.put({"do": do, **given})
@@ -141,3 +146,21 @@ def drive(language: str) -> Iterator[Driver]:
             if driver.stuck:
                 print(driver.log.read_text(), file=sys.stderr)
             driver.stop()
+
+
+@contextmanager
+def drive_beside(first: Driver, language: str) -> Iterator[Driver]:
+    """Runs a further driver. That of TypeScript shares the program of the first, because a browser is costly to start."""
+    if language not in ("node", "browser"):
+        with drive(language) as driver:
+            yield driver
+        return
+    driver = Driver()
+    try:
+        with first.lock:
+            first.send("another", url=driver.url)
+            first.reply()
+        driver.reply()
+        yield driver
+    finally:
+        driver.stop()

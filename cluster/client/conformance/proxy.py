@@ -17,6 +17,8 @@ PATIENCE = 60  # seconds after which something that must happen counts as failed
 class Listener(ThreadingHTTPServer):
     """Serves on a free port of loopback until it is stopped."""
 
+    request_queue_size = 64  # for requests that come together
+
     def start(self) -> str:
         threading.Thread(target=self.serve_forever, args=(0.01,), daemon=True).start()
         return f"http://127.0.0.1:{self.server_port}"
@@ -70,10 +72,17 @@ class Exchange(Handler):
         relay(self)
 
     def do_POST(self) -> None:
+        if self.server.unread:
+            return self.server.unread.pop(0)(self)
         self.body = self.read_body()
-        self.server.note(Seen(self.path, self.headers, self.body, time.monotonic()))(self)
+        return self.server.note(Seen(self.path, self.headers, self.body, time.monotonic()))(self)
 
-    do_GET = do_POST
+    def do_GET(self) -> None:
+        if self.path not in ("/healthz", "/readyz"):
+            return self.do_POST()
+        self.body = b""
+        self.server.probes.append(self.path)
+        return self.server.on_probe(self)
 
     def forward(self) -> tuple[HTTPResponse, dict[str, str]]:
         """Returns the server's answer, and the headers to pass on."""
@@ -99,7 +108,10 @@ class Proxy(Listener):
         self.connect = connect
         self.faults: list[Fault] = []  # for the next requests
         self.otherwise: Fault = relay
-        self.seen: list[Seen] = []
+        self.unread: list[Fault] = []  # for the next requests, before their bodies are read
+        self.seen: list[Seen] = []  # without probes
+        self.probes: list[str] = []  # their paths
+        self.on_probe: Fault = relay
         self._changed = threading.Condition()
         self.url = self.start()
 
@@ -108,6 +120,10 @@ class Proxy(Listener):
             self.seen.append(request)
             self._changed.notify_all()
             return self.faults.pop(0) if self.faults else self.otherwise
+
+    def freeze(self) -> None:
+        """From now on nothing is answered, as by a process that is stopped."""
+        self.otherwise = self.on_probe = stall
 
     def wait_for(self, requests: int) -> None:
         with self._changed:
@@ -155,6 +171,29 @@ def stall(exchange: Exchange) -> None:
     """Nothing more is sent until the client hangs up."""
     exchange.connection.recv(1, socket.MSG_PEEK)
     hang_up(exchange)
+
+
+def freeze(exchange: Exchange) -> None:
+    exchange.server.freeze()
+    stall(exchange)
+
+
+def freeze_after(fault: Fault) -> Fault:
+    """The node falls silent after it has carried the request out, and has sent what the fault sends."""
+
+    def both(exchange: Exchange) -> None:
+        fault(exchange)
+        freeze(exchange)
+
+    return both
+
+
+def delayed(seconds: float) -> Fault:
+    def fault(exchange: Exchange) -> None:
+        time.sleep(seconds)
+        relay(exchange)
+
+    return fault
 
 
 def refuse(status: int, body: str, headers: dict[str, str] | None = None) -> Fault:

@@ -14,6 +14,7 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	muster "github.com/musterdb/muster/cluster/client/go"
@@ -25,7 +26,9 @@ type command struct {
 	Do                                             string
 	URLs                                           []string
 	Base, Token, User, Password, CA, Consistency   string
-	Silence, Linger                                float64
+	PreferFirst                                    bool `json:"prefer_first"`
+	Count                                          int
+	Timeout, Deadline, Silence, Linger             float64
 	RetryFor                                       float64 `json:"retry_for"`
 	Statement, Table, Position, Script, File, Name string
 	Params                                         any
@@ -51,7 +54,7 @@ func main() {
 		if err != nil {
 			log.Fatal(err)
 		}
-		if reply, err = d.run(context.Background(), c); err != nil {
+		if reply, err = d.runInTime(c); err != nil {
 			reply = object{"error": describe(err)}
 		}
 	}
@@ -71,16 +74,33 @@ func exchange(tests string, reply object) (c command, _ error) {
 	return c, err
 }
 
+func (d *driver) runInTime(c command) (object, error) {
+	if c.Deadline == 0 {
+		return d.run(context.Background(), c)
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), seconds(c.Deadline))
+	defer cancel()
+	return d.run(ctx, c)
+}
+
 func (d *driver) run(ctx context.Context, c command) (reply object, err error) {
 	switch c.Do {
 	case "client":
 		d.stopWatch()
 		d.client, err = muster.NewClient(muster.Options{
 			URLs: c.URLs, Base: c.Base, Token: c.Token, User: c.User, Password: c.Password, CA: []byte(c.CA),
-			Consistency: c.Consistency, Silence: seconds(c.Silence), RetryFor: seconds(c.RetryFor),
+			Consistency: c.Consistency, PreferFirst: c.PreferFirst, Timeout: seconds(c.Timeout), Silence: seconds(c.Silence), RetryFor: seconds(c.RetryFor),
 		})
 	case "query":
 		return d.query(ctx, c)
+	case "queries":
+		var all sync.WaitGroup
+		failures := make([]error, c.Count)
+		for i := range failures {
+			all.Go(func() { _, failures[i] = d.client.Query(ctx, c.Statement) })
+		}
+		all.Wait()
+		err = errors.Join(failures...)
 	case "script":
 		return d.script(ctx, c), nil
 	case "copy":
