@@ -8,6 +8,7 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/transport/peer"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/exec/population"
@@ -22,24 +23,37 @@ type remoteFragment struct {
 	encode   func() (wire.Encoded, error)
 
 	open   context.Context // of the stream, which outlives the steps
-	end    context.CancelFunc
+	end    context.CancelCauseFunc
 	stream *peer.Stream
 	sent   wire.Encoded
 }
 
 func newRemoteFragment(ctx context.Context, r *openRead, index int, encode func() (wire.Encoded, error)) *remoteFragment {
 	p := &remoteFragment{openRead: r, index: index, encode: encode}
-	p.open, p.end = context.WithCancel(ctx)
+	p.open, p.end = context.WithCancelCause(ctx)
 	return p
 }
 
+// endIfReplaced ends the stream if its node freezes and is replaced before stop is called. It is for the steps after which the read
+// can be repeated elsewhere. A scan that has sent rows cannot, so it waits for the node as long as the connection lasts.
+func (p *remoteFragment) endIfReplaced() (stop func()) {
+	s := p.openRead.fragments[p.index]
+	return p.openRead.n.router.CancelIfReplaced(s.node, s.of, p.end)
+}
+
+// endWith ends the stream if the context of a step ends before stop is called.
+func (p *remoteFragment) endWith(ctx context.Context) (stop func() bool) {
+	return context.AfterFunc(ctx, func() { p.end(nil) })
+}
+
 func (p *remoteFragment) confirm(ctx context.Context) (progress, error) {
-	defer context.AfterFunc(ctx, p.end)()
+	defer p.endWith(ctx)()
+	defer p.endIfReplaced()()
 	// The first request names the schema and the look-ups by their versions. A node that has others gets them in full.
 	wholeSchema, wholeTables := false, false
 	for {
 		if err := p.request(wholeSchema, wholeTables); err != nil {
-			return nil, err
+			return nil, rpc.ExplainReplaced(p.open, err)
 		}
 		switch m, err := p.receive(ctx); {
 		case errors.Is(err, errOtherSchema) && !wholeSchema:
@@ -85,12 +99,12 @@ func (p *remoteFragment) receive(ctx context.Context) (m readMessage, err error)
 		err = fmt.Errorf("%w: the answer ends early", peer.ErrBroken)
 	}
 	m.Progress.noteIndexes(ctx)
-	return m, err
+	return m, rpc.ExplainReplaced(p.open, err)
 }
 
 // step calls handle with each message up to the one that ends a step, and returns that.
 func (p *remoteFragment) step(ctx context.Context, handle func(*readMessage) error) (readMessage, error) {
-	defer context.AfterFunc(ctx, p.end)()
+	defer p.endWith(ctx)()
 	for {
 		m, err := p.receive(ctx)
 		if err == nil && !m.Done {
@@ -103,18 +117,22 @@ func (p *remoteFragment) step(ctx context.Context, handle func(*readMessage) err
 }
 
 func (p *remoteFragment) resolve(ctx context.Context, exchange population.Exchange) error {
+	defer p.endIfReplaced()()
 	// The coordinator relays each round: it takes this fragment's contribution, and sends back those of all others.
 	_, err := p.step(ctx, func(m *readMessage) error {
 		others, err := exchange(ctx, m.Round)
 		for i := 0; i < len(others) && err == nil; i++ {
 			err = p.stream.Send(&readMessage{Round: others[i]})
 		}
-		return err
+		return rpc.ExplainReplaced(p.open, err)
 	})
 	return err
 }
 
 func (p *remoteFragment) evaluate(ctx context.Context, add func(groupID, arrow.Record) error) (partial, error) {
+	if !p.openRead.op.sequential() { // a send counts its rows when it can no longer begin anew
+		defer p.endIfReplaced()()
+	}
 	last, err := p.step(ctx, func(m *readMessage) error {
 		return m.decodeOutput(func(got output) error { return add(m.Group, got.record) })
 	})
@@ -138,5 +156,5 @@ func (p *remoteFragment) close() {
 	if p.stream != nil {
 		p.stream.Close()
 	}
-	p.end()
+	p.end(nil)
 }

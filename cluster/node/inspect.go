@@ -103,7 +103,7 @@ func (c inspection[Q, A]) readFromNode(ctx context.Context, n *Node, node string
 	for _, whole := range []bool{false, true} {
 		req.Schema, err = n.sendSchema(sch, whole)
 		if err == nil {
-			a, err = c.call().Call(ctx, n.router, node, req)
+			a, err = c.call().CallLeader(ctx, n.router, node, req.Groups, req)
 		}
 		if !errors.Is(err, errOtherSchema) {
 			break

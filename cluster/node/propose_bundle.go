@@ -74,10 +74,12 @@ func (n *Node) bundleNodeOf(w *groupWrite) string {
 // sendBundle marks the writes that get an answer as tried.
 func (n *Node) sendBundle(ctx context.Context, node string, bundle []*groupWrite) {
 	requests := make([]forGroup[writeRequest], len(bundle))
+	groups := make([]groupID, len(bundle))
 	for i, w := range bundle {
 		requests[i] = w.forGroup
+		groups[i] = w.Group
 	}
-	answers, err := bundleCall.Call(ctx, n.router, node, requests)
+	answers, err := bundleCall.CallLeader(ctx, n.router, node, groups, requests)
 	if err != nil || len(answers) != len(bundle) { // also a call that was cancelled may have arrived
 		// Only an error from before the call was sent proves that nothing has taken effect.
 		arrived := !errors.Is(err, peer.ErrUnreachable) && !errors.Is(err, replica.ErrClosed)

@@ -64,7 +64,7 @@ func (g *Group) commitsAlone() bool {
 // readIndexesOf returns a confirmed notice for each group, or a zero one.
 func readIndexesOf(ctx context.Context, groups []*Group) ([]commitNotice, error) {
 	reads := make([]pendingRead, len(groups))    // of the groups that this node leads
-	requests := make([]readRequest, len(groups)) // of the others
+	requests := make([]readRequest, len(groups)) // of the others, until they are answered
 	byNode := map[string][]readRequest{}
 	for i, g := range groups {
 		q := g.readRequest()
@@ -88,12 +88,26 @@ func readIndexesOf(ctx context.Context, groups []*Group) ([]commitNotice, error)
 	// The commit indexes were noted above, and the requests to the other leaders are in flight. A confirmation counts only if it is
 	// requested after the read began.
 	notices := p.confirm(ctx, reads)
-	for range byNode {
+	if len(byNode) == 0 {
+		return notices, nil
+	}
+	looks := time.NewTicker(leaderLookEvery)
+	defer looks.Stop()
+	for pending := len(byNode); pending > 0; {
 		select {
 		case responses := <-done:
+			pending--
 			for i, q := range requests {
 				if notice, ok := responses[q]; ok {
 					notices[i] = notice
+					requests[i] = readRequest{}
+				}
+			}
+		case <-looks.C:
+			// A leader that is frozen would hold the read for longer than its replacement takes.
+			for i, q := range requests {
+				if q.To.ID != "" && q.To.ID != groups[i].Leader() {
+					return notices, nil
 				}
 			}
 		case <-ctx.Done():
@@ -102,6 +116,9 @@ func readIndexesOf(ctx context.Context, groups []*Group) ([]commitNotice, error)
 	}
 	return notices, nil
 }
+
+// leaderLookEvery is how often a read that waits for a leader's answer looks whether its replica still follows that leader.
+const leaderLookEvery = 50 * time.Millisecond
 
 func (g *Group) readRequest() readRequest {
 	return readRequest{To: address{g.cfg.Name, g.Leader()}, From: g.ID(), Term: g.Term()}

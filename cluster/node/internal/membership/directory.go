@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/musterdb/muster/cluster/catalog/placement"
 	"github.com/musterdb/muster/cluster/internal/telemetry"
@@ -129,6 +130,11 @@ type routerHost struct{ *Member }
 func (h routerHost) IsOpen() bool                      { return h.host.IsOpen() }
 func (h routerHost) Removed() bool                     { return h.removed.Load() }
 func (h routerHost) Replica(id groupID) *replica.Group { return h.host.Replica(id) }
+
+func (h routerHost) IsLate(node string) bool {
+	state := h.health.reports.get(node)
+	return state.failed || state.probing && time.Since(state.probedAt) > probeEvery
+}
 
 func (h routerHost) CannotReach(id groupID) error {
 	switch {

@@ -80,7 +80,7 @@ func (c GroupCall[Q, A]) Call(ctx context.Context, r *Router, id GroupID, q Q) (
 
 // CallOnce is one attempt of Call.
 func (c GroupCall[Q, A]) CallOnce(ctx context.Context, r *Router, id GroupID, q Q) (A, error) {
-	return NodeCall[ForGroup[Q], A](c).Call(ctx, r, r.LeaderOf(id), ForGroup[Q]{id, q})
+	return NodeCall[ForGroup[Q], A](c).CallLeader(ctx, r, r.LeaderOf(id), AllGroups[id:id+1], ForGroup[Q]{id, q})
 }
 
 // CatalogCall is answered by the leader of the catalog's group.
@@ -113,5 +113,5 @@ func (c CatalogCall[Q, A]) Call(ctx context.Context, r *Router, q Q) (a A, err e
 
 // CallOnce is one attempt of Call.
 func (c CatalogCall[Q, A]) CallOnce(ctx context.Context, r *Router, q Q) (A, error) {
-	return NodeCall[Q, A](c).Call(ctx, r, r.LeaderOf(MetaGroup), q)
+	return NodeCall[Q, A](c).CallLeader(ctx, r, r.LeaderOf(MetaGroup), AllGroups[MetaGroup:], q)
 }

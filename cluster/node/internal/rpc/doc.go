@@ -8,7 +8,7 @@
 //  2. If it is this node, the handler is called as a function. Otherwise the request is encoded with gob and sent.
 //  3. The receiver checks that it leads, and else answers replica.ErrNotLeader.
 //  4. If the error is one that another attempt may not have (see [Misrouted]), the caller pauses and goes back to step 1, for as
-//     long as an election may take.
+//     long as an election may take. It does so too, without an answer, if the receiver is silent and another node has come to lead.
 //
 // Invariants:
 //

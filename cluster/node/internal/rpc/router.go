@@ -18,6 +18,8 @@ type Host interface {
 	Replica(id GroupID) *replica.Group
 	// LeaderOf returns the node that seems to lead a group, empty if none is known.
 	LeaderOf(id GroupID) string
+	// IsLate says whether a node has left its last probe unanswered for longer than a healthy one would.
+	IsLate(node string) bool
 	// RefreshLeaders has the node find out soon who leads. It does not wait.
 	RefreshLeaders()
 	// CannotReach returns why waiting for a leader of a group is of no use, or nil.

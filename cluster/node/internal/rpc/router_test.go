@@ -13,6 +13,7 @@ import (
 // fakeHost is a node "a" that knows one leader for all groups.
 type fakeHost struct {
 	leader      string
+	late        bool
 	unreachable error
 	refreshed   func()
 }
@@ -23,6 +24,7 @@ func (*fakeHost) IsOpen() bool                                   { return true }
 func (*fakeHost) Removed() bool                                  { return false }
 func (*fakeHost) Replica(GroupID) *replica.Group                 { return nil }
 func (h *fakeHost) LeaderOf(GroupID) string                      { return h.leader }
+func (h *fakeHost) IsLate(string) bool                           { return h.late }
 func (h *fakeHost) RefreshLeaders()                              { h.refreshed() }
 func (h *fakeHost) CannotReach(GroupID) error                    { return h.unreachable }
 func (*fakeHost) NoLeader(context.Context, GroupID, error) error { return errNoLeader }
