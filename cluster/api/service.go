@@ -205,7 +205,7 @@ func (s *Session) run(ctx context.Context, req Request, p *parsed, to Sink) (Sta
 	err := x.execute(ctx, p)
 	// An empty result may come of a misspelt value. Looking for that costs something, so it is done only now.
 	if len(x.equals) > 0 && err == nil && x.foundNothing() {
-		x.warnOfUnknownValues(ctx)
+		x.warnOfUnknownValues(x.reading)
 	}
 	stats := Stats{Rows: q.rowsAnswered.Load(), Elapsed: time.Since(q.begin), Clock: x.clock, Warnings: x.warnings, Changed: x.written, Widened: x.widened, Effects: x.told}
 	if x.tree != nil {
@@ -243,6 +243,8 @@ func (x *execution) execute(ctx context.Context, t *parsed) (err error) {
 		return err
 	}
 	defer x.clockCheck.Close()
+	ctx = withBarrier(ctx, x, t.stmt)
+	x.reading = ctx
 	// The catalog comes before the access check, which must see a role that was just revoked through another node.
 	if err := x.syncCatalog(ctx, t.stmt); err != nil {
 		return err
@@ -289,6 +291,7 @@ func (x *execution) execute(ctx context.Context, t *parsed) (err error) {
 type execution struct {
 	*Session
 	planning    context.Context // the request's, for the checks and signatures that plan a SELECT and run nothing
+	reading     context.Context // the request's with the statement's barrier, for the reads that follow its answer
 	req         Request
 	to          checkedSink
 	status      *runningStatement

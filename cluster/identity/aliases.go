@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/protocol/consistency"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -20,6 +21,10 @@ type Alias struct {
 
 // Aliases lists the former ids, devices and customer ids of a contact.
 func (r Registry) Aliases(ctx context.Context, contact string) (aliases []Alias, _ error) {
+	// Most bases have no system base, and a statement that has confirmed the catalog need not ask again whether that still holds.
+	if consistency.BarrierOf(ctx).HasCatalog() && r.node.Catalog().Annex(r.base.Base) == nil {
+		return nil, nil
+	}
 	system, err := r.systemBase(ctx)
 	if err != nil || system == nil {
 		return nil, err

@@ -47,7 +47,9 @@ func (n *Node) CheckClock(ctx context.Context, check *ClockCheck, base string) c
 	return context.WithValue(ctx, clockCheckKey{}, check)
 }
 
-var stampInspection = inspection[none, bool]{"stamps", func(context.Context, inspected, none) (bool, error) { return true, nil }}
+const stampsCall = "stamps"
+
+var stampInspection = inspection[none, bool]{stampsCall, func(context.Context, inspected, none) (bool, error) { return true, nil }}
 
 // SyncClock returns once Clock is not behind any acknowledged write to a base. It is for statements that cannot be bound again.
 func (n *Node) SyncClock(ctx context.Context, sch *schema.Schema) (err error) {

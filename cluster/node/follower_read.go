@@ -2,17 +2,18 @@ package node
 
 import (
 	"context"
+	"slices"
 	"sync/atomic"
 	"time"
 
 	"github.com/musterdb/muster/cluster/protocol/consistency"
-	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"
 )
 
 // Follower reads. To send a plan to the leaders and to fetch their rows costs more than a short scan does. So a node that has all
-// groups of such a read takes a read index for its own replicas, and reads these. The answer is just as linearizable.
+// groups of such a read waits until its own replicas have applied the read indexes (barrier.go), and reads these. The answer is just
+// as linearizable.
 
 const (
 	// A larger base is read by its leaders, whose cores then work side by side.
@@ -29,34 +30,69 @@ type followerReads struct {
 	pausedUntil atomic.Int64 // by Config.Elapsed
 }
 
-// fragment returns all groups of a task as one local fragment that has caught up. ok is false if the leaders are to read them.
-func (f *followerReads) fragment(ctx context.Context, n *Node, t *task) (own fragment, ok bool) {
+// readRoute is what decides where a read runs.
+type readRoute struct {
+	schema *schema.Schema
+	groups []groupID
+	demand consistency.Demand
+	// leadersOnly says that the leaders must read it, and confirm for themselves.
+	leadersOnly bool
+	// suitsOneNode says whether this node, which has the replicas own, should read all groups itself.
+	suitsOneNode func(own []*dataGroup) bool
+}
+
+// route calls attempt with the fragments of a read, and with what these must demand of their replicas. It does so again after a
+// routing error.
+func (f *followerReads) route(ctx context.Context, n *Node, r readRoute, attempt func([]fragment, consistency.Demand) error) error {
+	demand := r.demand
 	// The weaker levels prefer this node anyway.
-	if n.network == nil || n.cfg.Cluster.LeaderReads || t.demand.Level != consistency.Linearizable || !t.isPlainScan() {
-		return own, false
-	}
-	if len(t.targets) == 0 || int64(n.cfg.Elapsed()) < f.pausedUntil.Load() {
-		return own, false
-	}
-	groups := make([]*dataGroup, len(t.targets))
-	replicas := make([]*replica.Group, len(t.targets))
-	for i, id := range t.targets {
-		groups[i] = n.local(id)
-		if groups[i] == nil || !isHealthyVoter(groups[i].Group) {
-			return own, false
+	if n.network != nil && !r.leadersOnly && r.demand.Level == consistency.Linearizable {
+		b := barrierOf(ctx, n, r.schema)
+		own := f.candidates(n, r.groups)
+		if own != nil && r.suitsOneNode(own) && f.catchUp(ctx, b, own, r.schema) {
+			if err := attempt([]fragment{{node: n.id, of: r.groups, confirmed: own}}, demand); !misrouted(err) {
+				return explainClosed(err)
+			}
 		}
-		replicas[i] = groups[i].Group
+		demand = b.demand(r.groups)
 	}
-	if _, namesContacts := t.query.Asks(); !namesContacts && !isSmallBase(groups[0], t.schema) {
-		return own, false
+	return n.onFragments(ctx, r.groups, r.demand.Level, func(fragments []fragment) error { return attempt(fragments, demand) })
+}
+
+// candidates returns this node's replicas of some groups, or nil if the leaders are to read them whatever the read is.
+func (f *followerReads) candidates(n *Node, ids []groupID) []*dataGroup {
+	if n.cfg.Cluster.LeaderReads || int64(n.cfg.Elapsed()) < f.pausedUntil.Load() {
+		return nil
 	}
-	waiting, cancel := context.WithTimeout(ctx, followerWait)
-	defer cancel()
-	err := n.catchUp(waiting, t.targets, replicas, t.schema, &t.demand)
-	if err != nil && ctx.Err() == nil {
-		f.pausedUntil.Store(int64(n.cfg.Elapsed() + followerPause))
+	return ownVoters(n, ids)
+}
+
+// catchUp says whether some replicas of this node have come to be fresh enough for a linearizable read under a barrier.
+func (f *followerReads) catchUp(ctx context.Context, b readBarrier, own []*dataGroup, sch *schema.Schema) bool {
+	indexes, ok := b.confirm(ctx, own)
+	if !ok {
+		return false
 	}
-	return fragment{node: n.id, of: t.targets, confirmed: groups}, err == nil
+	// Only the wait for the replicas is limited. A leader that is slow to give its index would be as slow to answer the read.
+	applying := indexWait{limit: followerWait}
+	defer applying.end()
+	for _, g := range own {
+		if !applying.await(ctx, g.Group, indexes.Of[g.id]) {
+			if ctx.Err() == nil {
+				f.pausedUntil.Store(int64(b.n.cfg.Elapsed() + followerPause))
+			}
+			return false
+		}
+		b.n.confirmed.note(g.id, g.Group, sch, indexes.Since)
+	}
+	// A replica may have closed its shards for an image while the others were awaited.
+	return !slices.ContainsFunc(own, func(g *dataGroup) bool { return g.sm.IsEmptied() })
+}
+
+// suitsOneNode says whether a node that has all groups of the task should read them itself, and not divide it among the leaders.
+func (t *task) suitsOneNode(own []*dataGroup) bool {
+	_, namesContacts := t.query.Asks()
+	return namesContacts && !t.relative() || isSmallBase(own[0], t.schema)
 }
 
 // isSmallBase estimates the size of a base from one of its shards.

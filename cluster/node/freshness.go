@@ -139,7 +139,8 @@ func isHealthyVoter(g *replica.Group) bool {
 	return g.Err() == nil && !g.Withdrawn() && slices.ContainsFunc(members, func(m replica.Member) bool { return m.Voter && m.ID == g.ID() })
 }
 
-// SyncCatalogAsAsked is SyncCatalog as far as the request's consistency demands it.
+// SyncCatalogAsAsked is SyncCatalog as far as the request's consistency demands it. At the beginning of a read-only statement, the
+// same round trip confirms the groups that the statement will read.
 func (n *Node) SyncCatalogAsAsked(ctx context.Context) error {
 	if n.network == nil {
 		return nil
@@ -148,18 +149,26 @@ func (n *Node) SyncCatalogAsAsked(ctx context.Context) error {
 		return err
 	}
 	d := consistency.Of(ctx).Demand()
-	err := n.router.Retry(ctx, metaGroup, func() error { return n.catchUp(ctx, rpc.AllGroups[metaGroup:], []*replica.Group{n.meta}, nil, &d) })
-	if err != nil {
-		return readRefusal(err)
+	b := consistency.BarrierOf(ctx)
+	begins := b != nil && !b.HasCatalog() && d.Level == consistency.Linearizable
+	if !begins || !(readBarrier{b, n}).begin(ctx) {
+		err := n.router.Retry(ctx, metaGroup, func() error { return n.catchUp(ctx, rpc.AllGroups[metaGroup:], []*replica.Group{n.meta}, nil, &d) })
+		if err != nil {
+			return readRefusal(err)
+		}
+	}
+	if begins {
+		b.NoteCatalog()
 	}
 	noteIndex(ctx, metaGroup, visibleIndex(n.meta))
 	// Only a catalog that has caught up knows whether a restore is still under way.
 	return n.restorer.Refusal()
 }
 
-// noteIndex adds to the request's session token how far it has read or written a group.
+// noteIndex adds to the request's session token, and to the statement's barrier, how far it has read or written a group.
 func noteIndex(ctx context.Context, id groupID, index uint64) {
 	consistency.Of(ctx).Note(int(id), index)
+	consistency.BarrierOf(ctx).Note(int(id), index)
 }
 
 // visibleIndex returns a log index beyond which nobody has seen anything in a replica. A command is visible before it counts as applied.
@@ -186,10 +195,11 @@ func (n *Node) progressOf(groups ...*dataGroup) progress {
 	return p
 }
 
-// noteIndexes adds the progress to the request's session token.
+// noteIndexes is noteIndex for each group.
 func (p progress) noteIndexes(ctx context.Context) {
-	r := consistency.Of(ctx)
+	r, b := consistency.Of(ctx), consistency.BarrierOf(ctx)
 	for _, g := range p {
 		r.Note(int(g.Group), g.Index)
+		b.Note(int(g.Group), g.Index)
 	}
 }

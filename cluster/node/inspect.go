@@ -31,6 +31,8 @@ type inspectRequest[Q any] struct {
 	Demand   consistency.Demand
 	Schema   sentSchema
 	Question Q
+
+	confirmed []*dataGroup // see fragment
 }
 
 type inspectAnswer[A any] struct {
@@ -49,7 +51,10 @@ func (c inspection[Q, A]) serve(n *Node) {
 		if err != nil {
 			return a, err
 		}
-		in.groups, err = n.freshReplicas(ctx, req.Groups, in.schema, &req.Demand)
+		in.groups = req.confirmed
+		if in.groups == nil {
+			in.groups, err = n.freshReplicas(ctx, req.Groups, in.schema, &req.Demand)
+		}
 		if err != nil {
 			return a, err
 		}
@@ -67,11 +72,18 @@ func (c inspection[Q, A]) read(ctx context.Context, n *Node, ids []groupID, sch 
 		return nil, err
 	}
 	var reached []progress
-	err = n.onFragments(ctx, ids, demand.Level, func(fragments []fragment) error {
+	route := readRoute{
+		schema: sch, groups: ids, demand: demand,
+		// Outside a read-only statement an inspection may be a step of a write, which goes by what the leaders have.
+		leadersOnly:  consistency.BarrierOf(ctx) == nil,
+		suitsOneNode: func(own []*dataGroup) bool { return !c.mayScan(ids, sch) || isSmallBase(own[0], sch) },
+	}
+	err = n.followerReads.route(ctx, n, route, func(fragments []fragment, demand consistency.Demand) error {
 		answers = make([]A, len(fragments))
 		reached = make([]progress, len(fragments))
 		return eachFragment(ctx, fragments, func(ctx context.Context, i int) error {
-			a, err := c.readFromNode(ctx, n, fragments[i].node, inspectRequest[Q]{fragments[i].of, demand, sentSchema{local: sch}, args})
+			req := inspectRequest[Q]{fragments[i].of, demand, sentSchema{local: sch}, args, fragments[i].confirmed}
+			a, err := c.readFromNode(ctx, n, fragments[i].node, req)
 			answers[i], reached[i] = a.Answer, a.Progress
 			return err
 		})
@@ -83,6 +95,11 @@ func (c inspection[Q, A]) read(ctx context.Context, n *Node, ids []groupID, sch 
 		return nil, n.explainReplaced(ctx, sch, err)
 	}
 	return answers, nil
+}
+
+// mayScan says whether the inspection may take long enough on a large base for the leaders to answer it sooner, side by side.
+func (c inspection[Q, A]) mayScan(ids []groupID, sch *schema.Schema) bool {
+	return len(ids) > 1 && len(ids) == sch.Options.Spread && c.name != stampsCall && c.name != contactSetsCall
 }
 
 // readContact runs the inspection on the group of one contact.

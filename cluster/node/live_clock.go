@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/cluster/internal/deadline"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
+	"github.com/musterdb/muster/cluster/protocol/consistency"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/engine/incremental"
 	"github.com/musterdb/muster/storage/schema"
@@ -51,16 +52,49 @@ func (n *Node) CatchUpLive(ctx context.Context, sch *schema.Schema) error {
 }
 
 func (ls *liveSegments) catchUpLive(ctx context.Context, sch *schema.Schema, groups []groupID) error {
-	// The groups get the current definitions first, so that the ticks evaluate those.
-	if _, err := syncLiveCall.Call(ctx, ls.node.router, refOf(sch)); err != nil {
-		return err
+	defined, due := ls.dueInOwnReplicas(ctx, sch, groups)
+	if defined && len(due) == 0 {
+		return nil
 	}
-	return forGroups(groups, func(_ int, id groupID) error {
+	// What the leaders record now is later than the statement's read indexes.
+	defer consistency.BarrierOf(ctx).Forget()
+	// The groups get the current definitions first, so that the ticks evaluate those.
+	if !defined {
+		if _, err := syncLiveCall.Call(ctx, ls.node.router, refOf(sch)); err != nil {
+			return err
+		}
+	}
+	return forGroups(due, func(_ int, id groupID) error {
 		if _, err := tickCall.Call(ctx, ls.node.router, id, sch.Base); err != nil {
 			return refusal(err)
 		}
 		return nil
 	})
+}
+
+// dueInOwnReplicas spares a read-only statement the calls that would change nothing. defined says that some groups are known to have
+// the definitions of a schema, and due has those of them that may need a tick.
+func (ls *liveSegments) dueInOwnReplicas(ctx context.Context, sch *schema.Schema, groups []groupID) (defined bool, due []groupID) {
+	n := ls.node
+	if n.network == nil || consistency.BarrierOf(ctx) == nil {
+		return false, groups
+	}
+	own := n.followerReads.candidates(n, groups)
+	if own == nil || !n.followerReads.catchUp(ctx, barrierOf(ctx, n, sch), own, sch) {
+		return false, groups
+	}
+	for _, g := range own {
+		s, data := g.sm.Live(sch.Base), g.sm.Shard(sch.Base)
+		if s == nil || data == nil || data.SchemaVersion() < sch.Version || !ls.isCurrent(s.Definitions(), sch) {
+			return false, groups
+		}
+		if ls.needsTick(g, s, 0) {
+			due = append(due, g.id)
+		}
+	}
+	// The command that has made a shard current may be beyond the read index, and only half applied. The next read waits for it.
+	n.progressOf(own...).noteIndexes(ctx)
+	return true, due
 }
 
 // tickHere moves the clock of a shard that this node leads, if something is due.

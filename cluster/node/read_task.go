@@ -25,7 +25,7 @@ import (
 // (fragment.go). A fragment is local (fragment_local.go), or remote (fragment_remote.go and fragment_serve.go). All go through
 // three steps:
 //
-//  1. confirm: wait until the replicas are as fresh as the request demands (freshness.go).
+//  1. confirm: wait until the replicas are as fresh as the request demands (freshness.go, barrier.go).
 //  2. resolve: evaluate the plan's relatives, if it has any. A relative is a subexpression that depends on other contacts, such as a
 //     rank or an average. The fragments pin their shards and exchange partial results through the coordinator.
 //  3. Produce the answer. Counts, groups and sorted rows are evaluated by all fragments at once, and merged (Node.gather). Plain rows
@@ -59,6 +59,11 @@ func (op readOp) sequential() bool {
 
 func (op readOp) sends() bool { return op == opSend || op == opNumberedSend }
 
+// answerIsWritten says whether something is stored that depends on the answer.
+func (op readOp) answerIsWritten() bool {
+	return op == opRewrite || op == opRemovals || op == opBoundaries || op.sends()
+}
+
 // task is a plan with what is to be done with it.
 type task struct {
 	op      readOp
@@ -78,8 +83,7 @@ type task struct {
 // only the leaders can bring up to date.
 func newTask(ctx context.Context, op readOp, q *plan.Query, sch *schema.Schema) *task {
 	t := &task{op: op, query: q, schema: sch, targets: targetGroups(q, sch)}
-	answerIsWritten := op == opRewrite || op == opRemovals || op == opBoundaries || op.sends()
-	if !answerIsWritten && !slices.ContainsFunc(q.Relatives, isHistory) {
+	if !op.answerIsWritten() && !slices.ContainsFunc(q.Relatives, isHistory) {
 		t.demand = consistency.Of(ctx).Demand()
 	}
 	return t
@@ -146,21 +150,22 @@ func (n *Node) read(ctx context.Context, t *task, use func(*openRead) error) err
 			return err
 		}
 	}
-	attempt := func(fragments []fragment) error {
+	route := readRoute{schema: t.schema, groups: ids, demand: t.demand, leadersOnly: t.op.answerIsWritten(), suitsOneNode: t.suitsOneNode}
+	return n.followerReads.route(ctx, n, route, func(fragments []fragment, demand consistency.Demand) error {
 		t.memory.ReleaseAll() // of the attempt before
 		r := &openRead{task: t, n: n, fragments: fragments}
+		// A scan keeps its level, by which it is protected from schema changes (beginScan).
+		if demand != t.demand && !t.op.sequential() {
+			confirmed := *t
+			confirmed.demand = demand
+			r.task = &confirmed
+		}
 		if err := r.open(ctx); err != nil {
 			r.close()
 			return err
 		}
 		return use(r)
-	}
-	if own, ok := n.followerReads.fragment(ctx, n, t); ok {
-		if err := attempt([]fragment{own}); !misrouted(err) {
-			return explainClosed(err)
-		}
-	}
-	return n.onFragments(ctx, ids, t.demand.Level, attempt)
+	})
 }
 
 // begin opens a task whose groups are scanned one after the other. The caller closes the openRead.

@@ -30,25 +30,44 @@ func ReadIndexes(ctx context.Context, groups ...*Group) error {
 	// The only voter needs no confirmation: no other replica can have been elected.
 	var shared []*Group
 	for _, g := range groups {
-		if !g.commitsAlone() {
+		switch {
+		case g.commitsAlone():
+			if err := g.fsm.progress.wait(ctx, g.CommitIndex()); err != nil {
+				return err
+			}
+		case g.Leader() == "":
+			return g.unconfirmed(ctx)
+		default:
 			shared = append(shared, g)
-		} else if err := g.fsm.progress.wait(ctx, g.CommitIndex()); err != nil {
-			return err
 		}
 	}
-	if len(shared) == 0 {
-		return nil
-	}
-	notices, err := readIndexesOf(ctx, shared)
-	if err != nil {
-		return err
-	}
+	notices := readIndexesOf(ctx, shared)
 	for i, g := range shared {
 		if err := g.awaitNotice(ctx, notices[i]); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// ConfirmIndexes is ReadIndexes without the wait for the state machines. It returns an index for each group, or 0 where no leader is
+// confirmed. Any replica that has applied it has all that was committed before the call.
+func ConfirmIndexes(ctx context.Context, groups ...*Group) []uint64 {
+	indexes := make([]uint64, len(groups))
+	var shared []*Group
+	var places []int
+	for i, g := range groups {
+		if g.commitsAlone() {
+			indexes[i] = g.CommitIndex()
+		} else {
+			shared = append(shared, g)
+			places = append(places, i)
+		}
+	}
+	for i, notice := range readIndexesOf(ctx, shared) {
+		indexes[places[i]] = notice.Index
+	}
+	return indexes
 }
 
 // UpToDate says whether ReadIndex would return at once, which only a lone voter knows.
@@ -62,15 +81,17 @@ func (g *Group) commitsAlone() bool {
 }
 
 // readIndexesOf returns a confirmed notice for each group, or a zero one.
-func readIndexesOf(ctx context.Context, groups []*Group) ([]commitNotice, error) {
+func readIndexesOf(ctx context.Context, groups []*Group) []commitNotice {
+	if len(groups) == 0 {
+		return nil
+	}
 	reads := make([]pendingRead, len(groups))    // of the groups that this node leads
 	requests := make([]readRequest, len(groups)) // of the others, until they are answered
 	byNode := map[string][]readRequest{}
 	for i, g := range groups {
 		q := g.readRequest()
 		switch leader := q.To.ID; leader {
-		case "":
-			return nil, g.unconfirmed(ctx)
+		case "": // there is nobody to ask
 		case g.ID():
 			reads[i] = g.beginRead(q)
 		default:
@@ -89,7 +110,7 @@ func readIndexesOf(ctx context.Context, groups []*Group) ([]commitNotice, error)
 	// requested after the read began.
 	notices := p.confirm(ctx, reads)
 	if len(byNode) == 0 {
-		return notices, nil
+		return notices
 	}
 	looks := time.NewTicker(leaderLookEvery)
 	defer looks.Stop()
@@ -107,14 +128,14 @@ func readIndexesOf(ctx context.Context, groups []*Group) ([]commitNotice, error)
 			// A leader that is frozen would hold the read for longer than its replacement takes.
 			for i, q := range requests {
 				if q.To.ID != "" && q.To.ID != groups[i].Leader() {
-					return notices, nil
+					return notices
 				}
 			}
 		case <-ctx.Done():
-			return notices, nil
+			return notices
 		}
 	}
-	return notices, nil
+	return notices
 }
 
 // leaderLookEvery is how often a read that waits for a leader's answer looks whether its replica still follows that leader.
@@ -152,12 +173,18 @@ func (g *Group) awaitNotice(ctx context.Context, notice commitNotice) error {
 
 // WaitApplied returns once the state machine has reached index. A follower that does not know it to be committed calls the leader.
 func (g *Group) WaitApplied(ctx context.Context, index uint64) error {
-	if g.cfg.Peers != nil && g.CommitIndex() < index {
+	if g.cfg.Peers != nil && !g.knowsCommitted(index) {
 		if q := g.readRequest(); q.To.ID != "" && q.To.ID != g.ID() {
 			g.cfg.Peers.linkTo(NodeOf(q.To.ID)).readIndexes.submit(g.callTimeout(), nil, q)
 		}
 	}
 	return g.fsm.progress.wait(ctx, index)
+}
+
+// knowsCommitted says whether the replica will apply an index without being told again. Its entry may still be under way.
+func (g *Group) knowsCommitted(index uint64) bool {
+	notice := g.transport.notice.Load()
+	return g.CommitIndex() >= index || notice != nil && notice.Index >= index
 }
 
 // fetchReadIndexes calls the leaders on a node, and tells the replicas here what is committed.

@@ -59,10 +59,6 @@ func (x *Statement) showContact(ctx context.Context, stmt *ast.ShowContact) erro
 	if !ok {
 		return missingContact(ctx, identities, stmt.ID, id)
 	}
-	aliases, err := identities.Aliases(ctx, id)
-	if err != nil {
-		return err
-	}
 	// The contact was read whole. Each of the next three steps leaves out what the mask hides.
 	recorded, err := x.visibleHistory(ctx, sch, id, limit)
 	if err != nil {
@@ -70,6 +66,11 @@ func (x *Statement) showContact(ctx context.Context, stmt *ast.ShowContact) erro
 	}
 	sets := contactsets.Sets(sch)
 	contacts, err := x.segmentsOf(ctx, sch, sets, []string{id}, 0)
+	if err != nil {
+		return err
+	}
+	// The aliases come last: they are in another base, after which the contact's group would have to be confirmed again.
+	aliases, err := identities.Aliases(ctx, id)
 	if err != nil {
 		return err
 	}
