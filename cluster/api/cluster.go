@@ -47,19 +47,33 @@ func (s *Service) ClusterMetrics() node.Status { return s.node.Status() }
 func (s *Service) Room() node.Room { return s.node.Room() }
 
 // syncCatalog brings this node's catalog up to date, so that a statement sees the current schemas and roles.
-func (x *execution) syncCatalog(ctx context.Context, stmt ast.Stmt) error {
-	// Statements that an operator needs when there is no quorum do not wait for one.
+func (x *execution) syncCatalog(ctx context.Context, stmt ast.Stmt) (err error) {
+	isCurrent := false
+	if !worksWithoutQuorum(stmt) {
+		// Only reads may be stale. Everything else is linearizable, whatever the request chose.
+		if !ast.TraitsOf(stmt).ReadOnly {
+			consistency.Of(ctx).Raise()
+		}
+		if err := x.node.SyncCatalogAsAsked(ctx); err != nil {
+			return err
+		}
+		isCurrent = consistency.Of(ctx).Demand().Level == consistency.Linearizable
+	}
+	allowed := x.statementTime()
+	x.Session, err = confirmLogin(ctx, x.Session, isCurrent)
+	if x.timeLimit != nil && x.statementTime() != allowed {
+		x.timeLimit.Reset(x.statementTime())
+	}
+	return err
+}
+
+// worksWithoutQuorum tells the statements that an operator needs when there is no quorum, and which do not wait for one.
+func worksWithoutQuorum(stmt ast.Stmt) bool {
 	switch stmt := stmt.(type) {
 	case *ast.Kill:
-		return nil
+		return true
 	case *ast.Show:
-		if stmt.Kind == ast.ShowNodes || stmt.Kind == ast.ShowGroups || stmt.Kind == ast.ShowQueries {
-			return nil
-		}
+		return stmt.Kind == ast.ShowNodes || stmt.Kind == ast.ShowGroups || stmt.Kind == ast.ShowQueries
 	}
-	// Only reads may be stale. Everything else is linearizable, whatever the request chose.
-	if !ast.TraitsOf(stmt).ReadOnly {
-		consistency.Of(ctx).Raise()
-	}
-	return x.node.SyncCatalogAsAsked(ctx)
+	return false
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
+	"github.com/musterdb/muster/cluster/protocol/consistency"
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
@@ -19,6 +20,10 @@ func (s *Session) SchemaAsAsked(ctx context.Context, base string) (*schema.Schem
 	if err := s.node.SyncCatalogAsAsked(ctx); ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	} else if err != nil {
+		return nil, err
+	}
+	s, err := confirmLogin(ctx, s, consistency.Of(ctx).Demand().Level == consistency.Linearizable)
+	if err != nil {
 		return nil, err
 	}
 	return guardedLocally(ctx, s, policy.Base("schema", policy.AnyRole), base, func(context.Context) (*schema.Schema, error) {

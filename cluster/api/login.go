@@ -37,6 +37,9 @@ func (s *Service) Login(ctx context.Context, c auth.Credentials, client string) 
 // Identify is Login without the rate limit. It is for a request that may only finish an earlier one, and must then not be refused. If the
 // request turns out to be a new one, the frontend calls CountRequest.
 func (s *Service) Identify(ctx context.Context, c auth.Credentials, client string) (*Session, error) {
+	if session := provisionalSession(ctx, s, c, client); session != nil {
+		return session, nil
+	}
 	session := s.As(Caller{Client: client})
 	none := c == auth.Credentials{}
 	// The credentials may just have been created through another node. A failure to synchronise is ignored, since an operator must get in

@@ -153,8 +153,8 @@ func (s *Session) runPointQuery(ctx context.Context, req *Request, cached *point
 		return stats, false, nil
 	}
 	// The plan may have been cached by another caller, so this caller's access is checked each time. The general path words the refusal,
-	// or masks the columns.
-	if s.authorise(pointQueryRule, req.Base) != nil || cached.personal && s.policy(sch).Mask != nil {
+	// masks the columns, or confirms a provisional login.
+	if s.provisional != "" || s.authorise(pointQueryRule, req.Base) != nil || cached.personal && s.policy(sch).Mask != nil {
 		return stats, false, nil
 	}
 	row, clock, err := s.node.Single(cached.plan, id, sch)

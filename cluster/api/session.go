@@ -26,6 +26,8 @@ type Session struct {
 	*Service
 	caller Caller
 	who    auth.Identity // without a principal if the caller did not have to log in
+	// provisional is the bearer of a login that confirmLogin has yet to check against a current catalog.
+	provisional string
 }
 
 // As returns a session that may do everything. Frontends get theirs from Login.

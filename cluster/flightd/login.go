@@ -12,6 +12,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/listener"
+	"github.com/musterdb/muster/cluster/protocol/consistency"
 	"github.com/musterdb/muster/query/diag"
 )
 
@@ -25,9 +26,13 @@ func (c *call) login() error {
 		return diag.New(diag.Unavailable, diag.Span{}, "recovering: the server reads its data folder, or waits to join a cluster").
 			WithHint("try again in a moment; GET /readyz on its port of HTTP says which")
 	}
+	ctx := c.ctx
+	if c.method == getFlightInfo || c.method == doGet {
+		ctx = consistency.BeforeStatement(ctx)
+	}
 	given, err := credentialsOf(c.header("authorization"))
 	if err == nil {
-		c.session, err = svc.Identify(c.ctx, given, c.client())
+		c.session, err = svc.Identify(ctx, given, c.client())
 	}
 	if err == nil && c.method != doGet && c.method != doAction {
 		err = c.session.CountRequest()
@@ -44,6 +49,8 @@ const (
 	doGet    = "/arrow.flight.protocol.FlightService/DoGet"
 	doAction = "/arrow.flight.protocol.FlightService/DoAction"
 )
+
+const getFlightInfo = "/arrow.flight.protocol.FlightService/GetFlightInfo"
 
 // finishingActions ask for no new work.
 var finishingActions = []string{

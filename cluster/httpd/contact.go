@@ -24,7 +24,7 @@ func init() {
 	attributes := map[string]any{}
 	register(
 		route{pattern: "GET" + path, name: "getContact", summary: "Return the attributes of a contact", handle: ofContact((*server).getContact),
-			params: []string{"int64"}, answer: attributes},
+			statement: true, params: []string{"int64"}, answer: attributes},
 		route{pattern: "PATCH" + path, name: "patchContact", summary: "Create a contact, or change its attributes", handle: ofContact((*server).patchContact),
 			params: []string{idempotencyHeader}, body: content{jsonMedia: attributes, "application/merge-patch+json": attributes}, answer: intake.Result{}},
 		route{pattern: "DELETE" + path, name: "deleteContact", summary: "Delete a contact with all that it has", handle: ofContact((*server).deleteContact),

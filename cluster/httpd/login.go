@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/internal/telemetry"
 	"github.com/musterdb/muster/cluster/listener"
+	"github.com/musterdb/muster/cluster/protocol/consistency"
 )
 
 // caller is who sends a request. It has a session once it has logged in.
@@ -49,9 +50,13 @@ func identified(cfg Config, next http.Handler) http.Handler {
 }
 
 // loggedIn lets a request through if the service accepts its credentials. Nothing of the body is read before.
-func (s *server) loggedIn(next http.HandlerFunc) http.HandlerFunc {
+func (s *server) loggedIn(next http.HandlerFunc, isStatement bool) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		session, err := s.svc.Login(r.Context(), credentialsOf(r), r.RemoteAddr)
+		ctx := r.Context()
+		if isStatement {
+			ctx = consistency.BeforeStatement(ctx)
+		}
+		session, err := s.svc.Login(ctx, credentialsOf(r), r.RemoteAddr)
 		if err != nil {
 			// A stranger keeps no connection, and the listener paces new ones. In HTTP/2 the GOAWAY would come before the
 			// answer, which curl then drops; identified paces such a caller.

@@ -26,6 +26,7 @@ type route struct {
 	others       map[int]any // answers with a status other than 200 that are no errors
 	public       bool        // needs no login
 	optionalBody bool        // the request may have none
+	statement    bool        // does nothing but run a statement, which confirms its login
 	bulk         bool        // its body counts against Config.BulkBytes
 }
 
@@ -138,13 +139,13 @@ func init() {
 		parameters[name] = "As the option of COPY with this name."
 	}
 	register(
-		route{pattern: "POST /v1/query", name: "query", summary: "Run a statement", handle: (*server).query,
+		route{pattern: "POST /v1/query", name: "query", summary: "Run a statement", handle: (*server).query, statement: true,
 			params: statementParams, body: statementBody, answer: statementAnswer()},
 		route{pattern: "POST /v1/statements", name: "prepare", summary: "Prepare a statement", handle: (*server).prepare,
 			params: []string{"base", "dialect"}, body: statementBody, answer: api.Prepared{}},
 		route{pattern: "GET /v1/statements", name: "listPrepared", summary: "List the prepared statements", handle: (*server).prepared,
 			answer: map[string][]api.Prepared{}},
-		route{pattern: "POST /v1/statements/{id}", name: "execute", summary: "Run a prepared statement", handle: (*server).execute,
+		route{pattern: "POST /v1/statements/{id}", name: "execute", summary: "Run a prepared statement", handle: (*server).execute, statement: true,
 			params: statementParams, body: asked{}, optionalBody: true, answer: statementAnswer()},
 		route{pattern: "DELETE /v1/statements/{id}", name: "unprepare", summary: "Remove a prepared statement", handle: (*server).unprepare,
 			answer: message{}},

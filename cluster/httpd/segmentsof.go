@@ -17,9 +17,9 @@ import (
 func init() {
 	register(
 		route{pattern: "GET /v1/bases/{base}/contacts/{id}/segments", name: "getContactSegments", summary: "Return the segments that a contact is in",
-			handle: ofContact((*server).getContactSegments), params: []string{"refresh"}, answer: contactSegments{}},
+			handle: ofContact((*server).getContactSegments), statement: true, params: []string{"refresh"}, answer: contactSegments{}},
 		route{pattern: "POST /v1/bases/{base}/memberships", name: "getMemberships", summary: "Return the segments of up to 1,000 contacts",
-			handle: (*server).getMemberships, params: []string{"refresh"}, body: membershipsRequest{}, answer: memberships{}},
+			handle: (*server).getMemberships, statement: true, params: []string{"refresh"}, body: membershipsRequest{}, answer: memberships{}},
 	)
 }
 

@@ -83,7 +83,7 @@ func New(svc *api.Service, cfg Config) http.Handler {
 			handle = bulk.bounded(handle)
 		}
 		if !route.public {
-			handle = s.loggedIn(consistent(handle))
+			handle = s.loggedIn(consistent(handle), route.statement)
 		}
 		mux.HandleFunc(route.pattern, func(w http.ResponseWriter, r *http.Request) {
 			outcomeOf(w).route = route.pattern
@@ -98,7 +98,7 @@ func New(svc *api.Service, cfg Config) http.Handler {
 		unrouted.HandleFunc(path, taken.others)
 	}
 	unrouted.HandleFunc("/", s.nothing)
-	mux.HandleFunc("/", s.loggedIn(unrouted.ServeHTTP))
+	mux.HandleFunc("/", s.loggedIn(unrouted.ServeHTTP, false))
 	s.handler = negotiated(patient(cfg, identified(cfg, s.observed(guard(cfg, s.sharedWithPages(withConsole(mux)))))))
 	return s.handler
 }

@@ -120,3 +120,14 @@ func (r *Request) Token() Token {
 	defer r.mu.Unlock()
 	return r.seen
 }
+
+type statementKey struct{}
+
+// BeforeStatement returns the context for the login of a request that does nothing but run or describe statements. These synchronise
+// the catalog, so the login need not.
+func BeforeStatement(ctx context.Context) context.Context {
+	return context.WithValue(ctx, statementKey{}, true)
+}
+
+// StatementFollows says whether a context is from BeforeStatement.
+func StatementFollows(ctx context.Context) bool { return ctx.Value(statementKey{}) != nil }
