@@ -34,7 +34,7 @@ func (p *localFragment) beginScan() error {
 	}
 	t.all[p] = true
 	t.mu.Unlock()
-	// Only a leader hears of a schema change before it is applied, so a follower read pins its shards now. Its base is small.
+	// Only a leader hears of a schema change before it is applied, so a follower read pins its shards now.
 	for _, g := range p.groups {
 		if s := p.shards[g.id]; s != nil && p.demand.Level == consistency.Linearizable && !p.n.leads(g.Group) {
 			if err := s.PinNow(); err != nil {

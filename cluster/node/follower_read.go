@@ -16,7 +16,7 @@ import (
 // as linearizable.
 
 const (
-	// A larger base is read by its leaders, whose cores then work side by side.
+	// A larger base is scanned by its leaders, whose cores then work side by side, unless the result is large too.
 	maxFollowerContacts = 1 << 21
 	maxFollowerEvents   = 1 << 25
 
@@ -89,10 +89,15 @@ func (f *followerReads) catchUp(ctx context.Context, b readBarrier, own []*dataG
 	return !slices.ContainsFunc(own, func(g *dataGroup) bool { return g.sm.IsEmptied() })
 }
 
-// suitsOneNode says whether a node that has all groups of the task should read them itself, and not divide it among the leaders.
+// suitsOneNode says whether a node that has all groups of the task should read them itself. Only a large scan with a small result is
+// divided among the leaders. Many rows or groups cost more to send and to merge than to find, and the shortcuts for many groups need
+// all shards in one process.
 func (t *task) suitsOneNode(own []*dataGroup) bool {
-	_, namesContacts := t.query.Asks()
-	return namesContacts && !t.relative() || isSmallBase(own[0], t.schema)
+	if _, namesContacts := t.query.Asks(); namesContacts && !t.relative() || isSmallBase(own[0], t.schema) {
+		return true
+	}
+	shard := own[0].sm.Shard(t.schema.Base)
+	return shard != nil && shard.ShipsMuch(t.query, t.schema)
 }
 
 // isSmallBase estimates the size of a base from one of its shards.

@@ -54,6 +54,23 @@ func TestDifferential(t *testing.T) {
 	}
 }
 
+// TestDifferentialOnOwnReplicas is TestDifferential on three nodes. Each has every group there, so all but the first run whole
+// statements on their own replicas.
+func TestDifferentialOnOwnReplicas(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
+	t.Parallel()
+	d := &differential{pair: startAlone(t)}
+	d.size = 3
+	d.startCluster(t)
+	d.script(t, "../../../engine/testdata/corpus.seg")
+	d.random(t, testseed.Draw(t))
+	if d.found < d.questions/3 || d.refused > (d.writes+d.questions)/3 {
+		t.Errorf("the test shows too little: %d of %d questions found something, and %d statements were refused", d.found, d.questions, d.refused)
+	}
+}
+
 type differential struct {
 	*pair
 	token                                    consistency.Token

@@ -24,6 +24,7 @@ import (
 // pair is a cluster in which no node holds every group, and a node that is alone. Both have one clock, which stands still.
 type pair struct {
 	*clustertest.Cluster
+	size      int // of the cluster
 	alone     *api.Service
 	aloneNode *node.Node
 	clock     atomic.Int64
@@ -42,7 +43,7 @@ func startPair(t *testing.T) *pair {
 
 // startAlone returns a pair that lacks its cluster.
 func startAlone(t *testing.T) *pair {
-	p := &pair{}
+	p := &pair{size: nodes}
 	p.clock.Store(time.Date(2026, 4, 1, 12, 0, 0, 0, time.UTC).UnixMilli())
 	n := fixture.Node(t, node.Config{Clock: p.clock.Load})
 	p.alone, p.aloneNode = api.New(n, api.Config{}), n
@@ -50,7 +51,7 @@ func startAlone(t *testing.T) *pair {
 }
 
 func (p *pair) startCluster(t *testing.T) {
-	p.Cluster = clustertest.Start(t, clustertest.Options{Nodes: nodes, Configure: func(i int, cfg *node.Config) {
+	p.Cluster = clustertest.Start(t, clustertest.Options{Nodes: p.size, Configure: func(i int, cfg *node.Config) {
 		cfg.Clock = func() int64 { return p.clock.Load() + p.skew[i].Load() }
 	}})
 }
@@ -61,8 +62,8 @@ func (p *pair) setClock(ms int64) {
 	if p.latest = max(p.latest, ms); p.clock.Swap(ms) == ms {
 		return
 	}
-	for i := range 2 * nodes { // a probe that began before the step may end after the first round
-		p.Node(i % nodes).FreshStatus(context.Background())
+	for i := range 2 * p.size { // a probe that began before the step may end after the first round
+		p.Node(i % p.size).FreshStatus(context.Background())
 	}
 }
 
@@ -129,7 +130,7 @@ func (r *result) of(ctx context.Context, s *api.Service, req api.Request) *resul
 // both sends a statement to the lone node and through the next node of the cluster.
 func (p *pair) both(ctx context.Context, req api.Request) (want, got *result) {
 	p.turn++
-	return new(result).of(context.Background(), p.alone, req), (&result{streams: p.turn%3 == 0}).of(ctx, p.Service(p.turn%nodes), req)
+	return new(result).of(context.Background(), p.alone, req), (&result{streams: p.turn%3 == 0}).of(ctx, p.Service(p.turn%p.size), req)
 }
 
 func (p *pair) compare(t *testing.T, text string, want, got *result) {
@@ -142,7 +143,7 @@ func (p *pair) compare(t *testing.T, text string, want, got *result) {
 			}
 		}
 		t.Fatalf("%.2000s\nalone at %d, %d rows:\n%.1500s\nthrough %s at %d, %d rows:\n%.1500s",
-			text, want.clock, len(want.rows), want, clustertest.Name(p.turn%nodes), got.clock, len(got.rows), got)
+			text, want.clock, len(want.rows), want, clustertest.Name(p.turn%p.size), got.clock, len(got.rows), got)
 	}
 }
 
