@@ -50,6 +50,11 @@ type link struct {
 // NewPeers serves the calls of replicas on a network. A node has one for all its groups.
 func NewPeers(network *peer.Network) *Peers {
 	p := &Peers{network: network, groups: map[address]*Group{}, links: map[string]*link{}}
+	// None of these may wait for a link behind clients. Heartbeats and read indexes are one call at a time, so they always find theirs
+	// idle. Votes are rare, and take those that appends have left.
+	network.Reserve(callHeartbeats)
+	network.Reserve(callReadIndex)
+	network.Reserve(callAppend, callVote, callCampaign, callImage, callStatus)
 	handleAddressed(p, callAppend, (*transport).receiveAppend)
 	handleAddressed(p, callVote, (*transport).receiveVote)
 	handleAddressed(p, callCampaign, (*transport).receiveCampaign)

@@ -87,12 +87,25 @@ func (n *Network) prepare(ctx context.Context, node, name string) (*Stream, erro
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	for l := n.takeIdle(node); l != nil; l = n.takeIdle(node) {
+	pool := n.poolOf(node, name)
+	for {
+		l, err := n.awaitLink(ctx, pool)
+		if err != nil {
+			return nil, err
+		}
+		if l == nil {
+			break
+		}
 		if s, err := l.prepare(name); err == nil {
 			return s, nil
 		}
 	}
-	l, err := n.dialNode(ctx, node)
+	l, err := n.dialNode(ctx, node, pool)
+	failure := err
+	if ctx.Err() != nil { // the caller has left, which says nothing of the node
+		failure = nil
+	}
+	n.endDial(pool, failure)
 	if err != nil {
 		return nil, err
 	}

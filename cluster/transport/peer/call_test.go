@@ -103,7 +103,7 @@ func TestCallsShareAConnectionUntilItExpires(t *testing.T) {
 		wantError(t, err, nil)
 		time.Sleep(2 * idleTimeout)
 		synctest.Wait()
-		if left := len(p.a.sockets) + len(p.b.sockets) + len(p.a.idle["b"]); p.dials.Load() != 1 || left != 0 {
+		if left := len(p.a.sockets) + len(p.b.sockets) + len(p.a.poolOf("b", "").idle); p.dials.Load() != 1 || left != 0 {
 			t.Errorf("%d connections were made, %d are left", p.dials.Load(), left)
 		}
 	})

@@ -6,13 +6,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"net"
-	"slices"
-	"time"
-)
-
-const (
-	maxIdleLinks = 512 // to one node
-	idleTimeout  = time.Minute
 )
 
 // connect returns a connection whose preface was accepted, through a relay if one is named. Every error is an ErrUnreachable.
@@ -83,15 +76,17 @@ func (n *Network) preface(to, service string) preface {
 	return preface{version: protocolVersion, cluster: n.cfg.Cluster(), from: n.cfg.Node, to: to, service: service}
 }
 
-// dialNode returns a link to a node at its present address, which may serve many calls.
-func (n *Network) dialNode(ctx context.Context, node string) (*link, error) {
+// dialNode returns a link to a node at its present address, which may serve many calls of a pool.
+func (n *Network) dialNode(ctx context.Context, node string, pool *pool) (*link, error) {
 	p := n.preface(node, callService)
 	if n.cfg.Card != nil {
 		p.card = n.cfg.Card(node)
 	}
 	l, err := n.dialRouted(ctx, p)
 	if err == nil {
-		l.reusable = true
+		l.mu.Lock()
+		l.pool = pool
+		l.mu.Unlock()
 		l.socket.leadsTo(node)
 	}
 	return l, err
@@ -108,46 +103,4 @@ func (n *Network) dialLink(ctx context.Context, address, relay string, p preface
 		return nil, unreachable(address, net.ErrClosed)
 	}
 	return l, nil
-}
-
-// takeIdle returns the link to a node that was used last, so that the others can expire, or nil.
-func (n *Network) takeIdle(node string) *link {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	idle := n.idle[node]
-	if len(idle) == 0 {
-		return nil
-	}
-	l := idle[len(idle)-1]
-	n.idle[node] = slices.Delete(idle, len(idle)-1, len(idle))
-	return l
-}
-
-func (n *Network) putIdle(l *link) bool {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if !l.reusable || l.relay != n.relays[l.node] || len(n.idle[l.node]) >= maxIdleLinks {
-		return false
-	}
-	n.idle[l.node] = append(n.idle[l.node], l)
-	return true
-}
-
-func (n *Network) removeIdle(l *link) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if i := slices.Index(n.idle[l.node], l); i >= 0 {
-		n.idle[l.node] = slices.Delete(n.idle[l.node], i, i+1)
-	}
-}
-
-// closeIdle follows a broken call: the other links to that node are likely dead too, and each would break a call.
-func (n *Network) closeIdle(node string) {
-	n.mu.Lock()
-	idle := n.idle[node]
-	delete(n.idle, node)
-	n.mu.Unlock()
-	for _, l := range idle {
-		_ = l.socket.Close()
-	}
 }

@@ -43,12 +43,12 @@ type link struct {
 	calls    chan func() // for the goroutine that runs them
 	relay    string      // the node through which this end has dialled, if any
 	guest    bool
-	reusable bool // it waits in the pool between calls
 
 	writing wait.Mutex
 	silence atomic.Int32 // intervals since the last byte
 
 	mu        sync.Mutex
+	pool      *pool   // in which it waits between calls; nil if it serves only one
 	stream    *Stream // nil between calls
 	codec     *codec  // of the last call, if it can serve the next
 	timer     *time.Timer
@@ -201,7 +201,7 @@ func (l *link) failLocked(cause error) {
 		return
 	}
 	if !l.incoming && (s.closed == nil || l.silence.Load() >= l.network.silentIntervals()) {
-		l.network.closeIdle(l.node)
+		l.network.closeIdleBeside(l)
 	}
 	s.end(fmt.Errorf("%w: %s: %w", ErrBroken, l.node, opaque(cause)))
 }

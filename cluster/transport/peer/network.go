@@ -1,7 +1,7 @@
 // Package peer connects the nodes of a cluster: one port with mutual TLS, which carries calls and streams.
 //
 // A connection starts with a preface that names the cluster, both nodes and a service. It then
-// carries one call at a time and waits in a pool between calls, so a large message delays no other call.
+// carries one call at a time and waits in a pool between calls, so a large message delays no other call (pool.go).
 //
 // The package does not know who the members are, and it never repeats a call: its errors say whether that is safe.
 package peer
@@ -58,7 +58,8 @@ type Network struct {
 	closed      bool
 	handlers    map[string]handler
 	sockets     map[*socket]struct{}
-	idle        map[string][]*link // by node, the last used at the end
+	reserved    map[string]string // the pools of calls, by their names; see Reserve
+	pools       map[poolKey]*pool
 	relays      map[string]string  // see SetRelays; replaced, never changed
 	dials       map[*dial]struct{} // that are under way
 	handshakes  list.List          // of *socket, the oldest first
@@ -90,10 +91,12 @@ func New(cfg Config) *Network {
 		handlers: map[string]handler{},
 		sockets:  map[*socket]struct{}{},
 		dials:    map[*dial]struct{}{},
-		idle:     map[string][]*link{},
+		reserved: map[string]string{},
+		pools:    map[poolKey]*pool{},
 	}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	n.Handle(relayCall, n.serveRelay)
+	n.Reserve(relayCall) // it carries the links of reserved calls too, and each is the dial of another pool
 	return n
 }
 

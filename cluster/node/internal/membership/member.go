@@ -165,6 +165,9 @@ func (n *Member) Connect() error {
 // HandleCalls registers the handlers of the calls between members.
 func (n *Member) HandleCalls() {
 	reportCall.Handle(n.router, n.health.answerProbe)
+	if n.network != nil {
+		n.network.Reserve(string(reportCall)) // a late probe makes a link look cut, and its relay adds to the load
+	}
 	stepCall.Handle(n.router, n.placer.stepHere)
 	operateCall.Handle(n.router, n.operateHere)
 	addNodeCall.Handle(n.router, n.bootstrap.addNode)
