@@ -2,9 +2,11 @@ package httpd
 
 import (
 	"context"
+	"hash/maphash"
 	"net/http"
 	"net/netip"
 	"strings"
+	"sync/atomic"
 
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/auth"
@@ -18,6 +20,8 @@ type caller struct {
 	session       *api.Session
 	keyed         bool // it has the key of a source, and so no session
 	failureLogged bool // by the handler, with more than observed knows
+	// served counts the requests from its host that have logged in and are in progress. It is nil where nobody is paced.
+	served *atomic.Int32
 }
 
 type callerKey struct{}
@@ -29,17 +33,25 @@ func callerOf(r *http.Request) *caller { return r.Context().Value(callerKey{}).(
 // connection.
 func identified(cfg Config, next http.Handler) http.Handler {
 	pacer := new(listener.Strangers)
+	served := &hostCounters{seed: maphash.MakeSeed()}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		who := &caller{}
 		r = r.WithContext(telemetry.WithBlame(context.WithValue(r.Context(), callerKey{}, who)))
 		r.RemoteAddr = clientOf(r, cfg.Proxies)
+		if r.TLS != nil || cfg.Remote || len(cfg.Proxies) > 0 {
+			who.served = served.of(r.RemoteAddr)
+		}
 		next.ServeHTTP(w, r)
 		body, _ := r.Body.(*upload)
 		refused := body != nil && body.noRoom
 		if refused {
 			body.unreserve(body.buffered) // not only after the wait
 		}
-		if (who.session != nil || who.keyed) && !refused || r.TLS == nil && !cfg.Remote && len(cfg.Proxies) == 0 {
+		if (who.session != nil || who.keyed) && !refused || who.served == nil {
+			return
+		}
+		// Clients ask this while a request of theirs waits, and leave a server that is slow to answer.
+		if r.URL.Path == "/healthz" && who.served.Load() > 0 {
 			return
 		}
 		listener.ProbationIn(r.Context()).CountRequest()
@@ -47,6 +59,16 @@ func identified(cfg Config, next http.Handler) http.Handler {
 			panic(http.ErrAbortHandler)
 		}
 	})
+}
+
+// hostCounters has a counter for each host. Hosts share them by a hash, so its size is fixed.
+type hostCounters struct {
+	seed  maphash.Seed
+	slots [1 << 14]atomic.Int32
+}
+
+func (c *hostCounters) of(address string) *atomic.Int32 {
+	return &c.slots[maphash.String(c.seed, hostName(address))%uint64(len(c.slots))]
 }
 
 // loggedIn lets a request through if the service accepts its credentials. Nothing of the body is read before.
@@ -66,7 +88,12 @@ func (s *server) loggedIn(next http.HandlerFunc, isStatement bool) http.HandlerF
 			fail(w, err)
 			return
 		}
-		callerOf(r).session = session
+		who := callerOf(r)
+		who.session = session
+		if who.served != nil {
+			who.served.Add(1)
+			defer who.served.Add(-1)
+		}
 		listener.ProbationIn(r.Context()).Lift()
 		next(w, r)
 	}
