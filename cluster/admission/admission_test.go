@@ -58,35 +58,3 @@ func TestSystemMemoryIsTheLowestLimit(t *testing.T) {
 		}
 	}
 }
-
-func TestBacklogRefusesWhenWritesAreManyAndLate(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var b Backlog
-		oldest := b.Add(1)
-		time.Sleep(maxBacklogAge)
-		few := b.Admit(2)
-		b.Add(1)
-		b.Add(1)
-		late := b.Admit(2)
-		oldest()
-		if young := b.Admit(2); few != nil || !IsRefusal(late) || young != nil {
-			t.Errorf("few: %v; many and late: %v; many and young: %v", few, late, young)
-		}
-	})
-}
-
-func TestLargeBatchesFillTheBacklogAtOnce(t *testing.T) {
-	var b Backlog
-	b.Add(8 * usualRows)
-	b.Add(1)
-	if err := b.Admit(8); err != nil {
-		t.Fatalf("beside one large batch: %v", err)
-	}
-	done := b.Add(1)
-	if b.Admit(8) == nil {
-		t.Fatal("a batch was taken beside three with the rows of eight")
-	}
-	if done(); b.Admit(8) != nil {
-		t.Error("a batch was refused after one had ended")
-	}
-}

@@ -34,7 +34,13 @@ func runUpload[Req, Result any](ctx context.Context, s *Session, u columnUpload,
 	defer interruptOnCancel(ctx, u.interrupt)()
 	defer func() { err = s.userError(ctx, described, err) }()
 
-	body, err := valuelist.CheckStart(u.body)
+	const unknownSize = 0
+	admitted, err := enterWithRows(ctx, s, u.base, fillKind, u.body, unknownSize)
+	if err != nil {
+		return none, err
+	}
+	defer admitted.Close()
+	body, err := valuelist.CheckStart(admitted)
 	if err != nil {
 		return none, readError(ctx, err)
 	}

@@ -23,12 +23,12 @@ func (s *Session) AdmitCopy(ctx context.Context, base, text string, run func(*as
 		if c.Err != nil {
 			return c, c.Err
 		}
-		return c, s.node.AdmitRows()
+		return c, nil
 	})
 	if err != nil {
 		return err
 	}
-	// The load runs outside of guarded: each of its requests is authorised and audited by itself.
+	// The load runs outside of guarded: each of its requests is authorised and audited by itself, and each block takes its own place.
 	memory := s.node.NewUpload()
 	defer memory.Close()
 	stmt, _ := checked.Stmt.(*ast.CopyFrom)

@@ -42,14 +42,15 @@ func (s *Session) Ingest(ctx context.Context, req intake.Request) (*intake.Resul
 		rule = policy.OfReplacing(rule, slices.ContainsFunc(load.Options, ast.Option.Replaces))
 	}
 	return guarded(ctx, s, policy.OfRows(rule, req.Effects).Into(req.Target), req.Base, func(ctx context.Context) (*intake.Result, error) {
-		// Load is shed before the body is read, so a refused batch has stored nothing and can be sent again.
-		if err := s.node.AdmitRows(); err != nil {
-			return nil, err
-		}
-		defer s.metrics.Batches.AddSince(time.Now())
 		if !s.anonymous() {
 			req.Body = revocableBody{req.Body, s}
 		}
+		leave, err := enterBatch(ctx, s, &req)
+		if err != nil {
+			return nil, err
+		}
+		defer leave()
+		defer s.metrics.Batches.AddSince(time.Now())
 		return s.ingest(ctx, req)
 	})
 }
@@ -170,9 +171,11 @@ func (s *Session) LoadBlocks(ctx context.Context, base string, blocks []intake.B
 	silent := len(blocks) > 0 && blocks[0].Silent
 	replaces := slices.ContainsFunc(blocks, func(b intake.Block) bool { return b.Replaces })
 	return forBlocks(ctx, s, base, silent, replaces, func(ctx context.Context, _ *schema.Schema) ([]*intake.Result, error) {
-		if err := s.node.AdmitRows(); err != nil {
+		place, err := enterWrite(ctx, s, base, writeOfBlocks(blocks...))
+		if err != nil {
 			return nil, err
 		}
+		defer place.Leave()
 		defer s.metrics.Blocks.AddSince(time.Now())
 		return s.intake.LoadBlocks(ctx, base, blocks)
 	})
@@ -181,6 +184,11 @@ func (s *Session) LoadBlocks(ctx context.Context, base string, blocks []intake.B
 // LoadRows takes a block of a load of a look-up: see [intake.Writer.LoadRows].
 func (s *Session) LoadRows(ctx context.Context, base, lookup string, b intake.Block) (*intake.Result, error) {
 	return forLoad(ctx, s, base, b.Silent, func(ctx context.Context, _ *schema.Schema) (*intake.Result, error) {
+		place, err := enterWrite(ctx, s, base, writeOfBlocks(b))
+		if err != nil {
+			return nil, err
+		}
+		defer place.Leave()
 		defer s.metrics.Blocks.AddSince(time.Now())
 		return s.intake.LoadRows(ctx, base, lookup, b)
 	})

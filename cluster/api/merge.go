@@ -6,6 +6,7 @@ import (
 	"errors"
 	"unicode/utf8"
 
+	"github.com/musterdb/muster/cluster/admission"
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/identity"
@@ -41,6 +42,11 @@ func (s *Session) Merge(ctx context.Context, base, source, target string) (merge
 		if err := cmp.Or(err, CheckContactID(source), CheckContactID(target)); err != nil {
 			return merge.Result{}, err
 		}
+		place, err := enterWrite(ctx, s, base, admission.Write{Kind: mergeVerb, MaxWait: admission.StatementWait})
+		if err != nil {
+			return merge.Result{}, err
+		}
+		defer place.Leave()
 		registry := identity.Of(s.node, sch)
 		stored, err := findStoredIDs(ctx, registry, []string{target}, []string{source})
 		if err != nil {

@@ -100,14 +100,20 @@ type checkedSink struct {
 
 // Begin notes that there is an answer.
 func (w checkedSink) Begin(sch *arrow.Schema) error {
-	w.x.status.answered = true
+	w.beginAnswer()
 	return w.Sink.Begin(sch)
 }
 
 // Message notes it too.
 func (w checkedSink) Message(text string) error {
-	w.x.status.answered = true
+	w.beginAnswer()
 	return w.Sink.Message(text)
+}
+
+// beginAnswer also ends a write's turn. Its client may be slow to read, and a sink may write itself.
+func (w checkedSink) beginAnswer() {
+	w.x.status.answered = true
+	w.x.place.Leave()
 }
 
 // Record passes rows on, if the caller may have them.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/cluster/admission"
 	"github.com/musterdb/muster/cluster/api/audit"
 	"github.com/musterdb/muster/cluster/api/internal/objects"
 	"github.com/musterdb/muster/cluster/api/internal/policy"
@@ -220,6 +221,11 @@ func (s *Session) run(ctx context.Context, req Request, p *parsed, to Sink) (Sta
 
 // execute takes a statement through the steps of the package comment. t is nil if its text is yet to be parsed.
 func (x *execution) execute(ctx context.Context, t *parsed) (err error) {
+	x.place, err = enterStatement(ctx, x.Session, &x.req)
+	if err != nil {
+		return err
+	}
+	defer x.place.Leave()
 	planning, memory, err := x.reserveForPlan(ctx, x.req.Base, x.req.Text, parsedTokenBytes)
 	defer memory.close()
 	if err != nil {
@@ -309,6 +315,7 @@ type execution struct {
 	startAudited bool  // its start is in the audit log
 	resent       int64 // the contacts that it makes a trigger send again, for the audit log
 
+	place      *admission.Place // among the writes; nil for other statements
 	clockCheck node.ClockCheck
 	timeLimit  *time.Timer // cancels the statement
 

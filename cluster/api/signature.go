@@ -36,6 +36,12 @@ func (s *Service) Outline(text string) (Outline, error) { return s.OutlineIn(tex
 
 // OutlineIn is Outline in a dialect.
 func (s *Service) OutlineIn(text string, dialect ast.Dialect) (Outline, error) {
+	// Drivers have a statement parsed and bound before they run it, so a flood of writes would be one of these steps too.
+	place, err := enterStatement(context.Background(), s.Local(), &Request{Text: text})
+	if err != nil {
+		return Outline{}, err
+	}
+	defer place.Leave()
 	release, err := s.ReserveForParsing(context.Background(), text)
 	if err != nil {
 		return Outline{}, err
@@ -97,6 +103,11 @@ type Signature struct {
 
 // Signature binds a request with its values, and runs nothing.
 func (s *Session) Signature(ctx context.Context, req Request) (Signature, error) {
+	place, err := enterStatement(ctx, s, &req)
+	if err != nil {
+		return Signature{}, err
+	}
+	defer place.Leave()
 	ctx, memory, err := s.reserveForPlan(ctx, req.Base, req.Text, parsedTokenBytes)
 	defer memory.close()
 	if err != nil {
@@ -168,6 +179,11 @@ func (s *Session) SignatureUnbound(ctx context.Context, base, text string) (Sign
 // SignatureAssuming is SignatureUnbound where more is known of some parameters: their values, or examples of their types. An example
 // stands in only where the place itself suggests no value.
 func (s *Session) SignatureAssuming(ctx context.Context, req Request, examples map[string]schema.Value) (Signature, error) {
+	place, err := enterStatement(ctx, s, &req)
+	if err != nil {
+		return Signature{}, err
+	}
+	defer place.Leave()
 	ctx, memory, err := s.reserveForPlan(ctx, req.Base, req.Text, parsedTokenBytes)
 	defer memory.close()
 	if err != nil {

@@ -137,6 +137,7 @@ func (s *server) patchContact(w http.ResponseWriter, r *http.Request, id string)
 		return nil, err
 	}
 	req := intake.Request{Base: r.PathValue("base"), Target: "contacts", Body: bytes.NewReader(row), Options: tabular.Options{Format: tabular.JSON, MaxMemory: maxRowsPlain}}
+	req.Size = int64(len(row))
 	req.Options.Dialect.ExactIDs = true // as the other methods of this path take it
 	req.FindsPlainIDs = true
 	if key := idempotencyKey(r); key != "" {

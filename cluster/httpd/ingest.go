@@ -98,6 +98,7 @@ func queryOf(r *http.Request) url.Values {
 func (s *server) rows(w http.ResponseWriter, r *http.Request, req intake.Request) (res *intake.Result, err error) {
 	err = withRows(w, r, maxRowsBody, func(body io.Reader) (err error) {
 		req.Body = body
+		req.Size = r.ContentLength
 		res, err = s.session(r).Ingest(r.Context(), req)
 		return err
 	})

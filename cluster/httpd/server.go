@@ -83,7 +83,7 @@ func New(svc *api.Service, cfg Config) http.Handler {
 			handle = bulk.bounded(handle)
 		}
 		if !route.public {
-			handle = s.loggedIn(consistent(handle), route.statement)
+			handle = s.loggedIn(refusable(consistent(handle)), route.statement)
 		}
 		mux.HandleFunc(route.pattern, func(w http.ResponseWriter, r *http.Request) {
 			outcomeOf(w).route = route.pattern

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/musterdb/muster/cluster/admission"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/intake/source"
 	"github.com/musterdb/muster/cluster/intake/source/signature"
@@ -71,15 +72,15 @@ func (s *server) openSource(w http.ResponseWriter, r *http.Request, key string, 
 	return src
 }
 
-// readSourceBody reads a body, and waits for the memory that it takes when it is decoded. Unless it fails, release must follow.
-func (s *server) readSourceBody(w http.ResponseWriter, r *http.Request, most int64) (body []byte, release func(), err error) {
+// readSourceBody reads a body, and waits for its turn to be decoded. src is nil if the header had no key. Unless it fails, release must follow.
+func (s *server) readSourceBody(w http.ResponseWriter, r *http.Request, src *catalog.Source, most int64) (body []byte, release func(), err error) {
 	body, err = readBody(w, r, most)
 	if err != nil {
 		return nil, nil, err
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), source.Patience)
+	ctx, cancel := context.WithTimeout(admission.Refusable(r.Context()), source.Patience)
 	defer cancel()
-	release, err = s.svc.Sources().Reserve(ctx, len(body))
+	release, err = s.svc.Sources().Enter(ctx, src, len(body))
 	return body, release, err
 }
 
@@ -143,7 +144,7 @@ func (s *server) webhook(w http.ResponseWriter, r *http.Request) {
 	if src == nil {
 		return
 	}
-	body, release, err := s.readSourceBody(w, r, webhook.MaxBodyBytes)
+	body, release, err := s.readSourceBody(w, r, src, webhook.MaxBodyBytes)
 	if err != nil {
 		s.refuseBody(w, src, err)
 		return

@@ -121,7 +121,7 @@ func (s *server) track(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
-	body, release, err := s.readSourceBody(w, r, tracking.MaxBodyBytes)
+	body, release, err := s.readSourceBody(w, r, src, tracking.MaxBodyBytes)
 	if err != nil {
 		s.refuseBody(w, src, err)
 		return

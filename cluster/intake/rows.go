@@ -40,6 +40,7 @@ type Request struct {
 	Object    bool   // Target is a type of objects
 	Lookup    bool   // Target is a look-up
 	Body      io.Reader
+	Size      int64 // of Body in bytes; at most 0 if that is not known
 	Options   tabular.Options
 	BatchKey  string // an optional idempotency key
 	KeyOfBody bool   // BatchKey is a hash of the body, so it cannot be reused with other rows

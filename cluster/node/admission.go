@@ -16,11 +16,10 @@ import (
 // Admission control: whether a read or a write may begin now, and how much memory it may take. The queues and the memory pool
 // themselves are in cluster/admission.
 
-// How many requests a node of a cluster takes at once under an overload. A read keeps all nodes busy.
+// How many reads a node of a cluster takes at once under an overload. A read keeps all nodes busy.
 const (
 	readsPerWorker       = 8
 	inspectionsPerWorker = 16
-	writesPerWorker      = 16
 )
 
 // limiters refuse the work for which a node has no memory or no time.
@@ -29,7 +28,7 @@ type limiters struct {
 	reads  readQueues
 	// A statement may run a query between its inspections, so the two must not wait for each other's places.
 	inspections readQueues
-	writes      *admission.Backlog
+	writes      *admission.WriteQueue
 
 	stopWatching func() // ends the Watch of memory; nil unless the node was opened
 }
@@ -39,7 +38,7 @@ func newLimiters(cfg Config) limiters {
 		memory:      admission.NewMemory(cfg.Memory, cfg.Resident),
 		reads:       newReadQueues(readsPerWorker * cfg.Workers),
 		inspections: newReadQueues(inspectionsPerWorker * cfg.Workers),
-		writes:      new(admission.Backlog),
+		writes:      admission.NewWriteQueue(cfg.Workers, cfg.Memory),
 	}
 }
 

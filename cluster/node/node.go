@@ -133,7 +133,6 @@ type Node struct {
 	sessions     [placement.Groups]producerSessions
 	gatherer     gatherer
 	senders      senders
-	pendingBytes atomic.Int64  // of commands that have no outcome yet
 	pacedLoads   chan struct{} // a slot for each entry in flight of a load beside live segments
 	loadingUntil atomic.Int64  // by Config.Elapsed
 	pacedUntil   atomic.Int64  // likewise, for such a load

@@ -90,15 +90,13 @@ type groupWrite struct {
 	err    error
 	tried  bool // answer and err are those of a first attempt, which a bundle or a round has made
 
-	pendingBytes int64            // counted in Node.pendingBytes
-	session      *producerSession // nil on a node without peers
+	session *producerSession // nil on a node without peers
 }
 
 // endWrite is called once, when a write has its outcome.
 func (n *Node) endWrite(ctx context.Context, w *groupWrite) {
 	noteIndex(ctx, w.Group, w.answer.Index)
 	n.releaseSession(w.Group, w.session)
-	n.pendingBytes.Add(-w.pendingBytes)
 }
 
 // propose brings commands to a group's log through its leader, exactly once. Beside an error it returns what is known to be done.
@@ -109,7 +107,7 @@ func (n *Node) propose(ctx context.Context, id groupID, req writeRequest) ([]out
 	return w.answer.Outcomes, w.err
 }
 
-// beginWrite gives each command a producer, and counts it as waiting until the write's end.
+// beginWrite gives each command a producer.
 func (n *Node) beginWrite(w *groupWrite) {
 	commands := w.Request.Commands
 	w.session = n.acquireSession(w.Group)
@@ -118,8 +116,13 @@ func (n *Node) beginWrite(w *groupWrite) {
 			commands[i].Producer = w.session.next()
 		}
 	}
-	w.pendingBytes = payloadBytes(commands)
-	n.pendingBytes.Add(w.pendingBytes)
+}
+
+func payloadBytes(commands []replica.Proposal) (size int64) {
+	for i := range commands {
+		size += int64(len(commands[i].Payload))
+	}
+	return size
 }
 
 // sendWrite sends a write until a leader answers it, and ends it.

@@ -71,9 +71,6 @@ func observedWrite(ctx context.Context, n *Node, sch *schema.Schema, ch *change.
 }
 
 func writeAllGroups(ctx context.Context, n *Node, sch *schema.Schema, ch *change.Change, batch Batch) (Written, error) {
-	if n.network != nil {
-		defer n.limiters.writes.Add(change.RowCount(ch))()
-	}
 	// The memory goes back before the write waits, so that the next write finds it in the processor's cache.
 	mem := splitMemories.Get().(*change.Memory)
 	mem.Reset()

@@ -174,10 +174,10 @@ func closedLoop(t *testing.T, nodes []*process, clients int, duration time.Durat
 }
 
 // openLoop sends requests at a rate, whatever becomes of them. It returns how many a second were answered in time once
-// the queues were full, and how many were told to come back later.
-func openLoop(t *testing.T, nodes []*process, rate float64, duration time.Duration, send request) (goodput float64, shed int64) {
+// the queues were full, how many were told to come back later, and how many were told neither.
+func openLoop(t *testing.T, nodes []*process, rate float64, duration time.Duration, send request) (goodput float64, shed, unknown int64) {
 	const patience = 5 * time.Second
-	var answered, refused atomic.Int64
+	var answered, refused, unanswered atomic.Int64
 	var all sync.WaitGroup
 	began := time.Now()
 	for i := 0; time.Since(began) < patience+duration; i++ {
@@ -189,11 +189,14 @@ func openLoop(t *testing.T, nodes []*process, rate float64, duration time.Durati
 				answered.Add(1)
 			} else if hasStatus(err, http.StatusTooManyRequests) {
 				refused.Add(1)
+			} else if err != nil {
+				unanswered.Add(1)
 			}
 		})
 	}
-	defer all.Wait()
-	return float64(answered.Load()) / duration.Seconds(), refused.Load()
+	goodput = float64(answered.Load()) / duration.Seconds()
+	all.Wait()
+	return goodput, refused.Load(), unanswered.Load()
 }
 
 func TestFault31Overload(t *testing.T) {
@@ -218,15 +221,19 @@ func TestFault31Overload(t *testing.T) {
 	}{
 		"counts":   {query("COUNT text < other"), 10, 0.7},
 		"batches":  {func(ctx context.Context, p *process) error { return p.send(ctx, "wide/contacts", "", rows) }, 10, 0.7},
+		"exports":  {query("SELECT * FROM contacts"), 10, 0.4},
 		"contacts": {query("SHOW CONTACT 'c1'"), 3, 0.4}, // sending and refusing cost a good part of an answer
 	} {
 		before := w.settle()
 		w.startClients()
 		peak := closedLoop(t, w.nodes, 12, 4*time.Second, load.send)
-		goodput, shed := openLoop(t, w.nodes, load.times*peak, max(5*time.Second, scaled(15*time.Second)), load.send)
+		goodput, shed, unknown := openLoop(t, w.nodes, load.times*peak, max(5*time.Second, scaled(15*time.Second)), load.send)
 		w.stopClients()
 		elections := mostElections(before, w.settle())
-		t.Logf("%s: %.0f a second at the peak, %.0f under %.0f times as many; %d shed, %d elections", name, peak, goodput, load.times, shed, elections)
+		t.Logf("%s: %.0f a second at the peak, %.0f under %.0f times as many; %d shed, %d unanswered, %d elections", name, peak, goodput, load.times, shed, unknown, elections)
+		if name == "batches" && unknown > 0 {
+			t.Error("want no batch with an unknown outcome")
+		}
 		if goodput*slack(time.Second).Seconds() < load.share*peak || shed == 0 || elections > 0 {
 			t.Errorf("want %.0f %% of the peak, 429 for the rest, and no election", 100*load.share)
 		}

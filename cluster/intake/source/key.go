@@ -69,14 +69,11 @@ func (w *Writer) UnknownKeys() uint64 { return w.unknownKeys.Load() }
 // burstSeconds is the size of a source's token bucket, in seconds of its rate.
 const burstSeconds = 10
 
-// Admit returns an error if a source cannot take a request with this many messages now: it is paused, the cluster is overloaded, or its
+// Admit returns an error if a source cannot take a request with this many messages now: it is paused, memory is low, or its
 // rate is used up.
 func (w *Writer) Admit(src *catalog.Source, messages int) error {
 	if src.Paused {
 		return diag.New(diag.Unavailable, diag.Span{}, "the source is paused").WithHint("send the request again later")
-	}
-	if err := w.node.AdmitRows(); err != nil {
-		return err
 	}
 	// A source with origins is used by web pages, so anybody has its key. It is shed first.
 	if len(src.Lists[OptionOrigins]) > 0 && w.node.MemoryIsLow() {

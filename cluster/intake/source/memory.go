@@ -5,11 +5,15 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
+	"github.com/musterdb/muster/cluster/admission"
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/diag"
 )
 
 // Admission control. After an outage all SDKs flush their queues at once, and a decoded request takes many times the size of its body. So a
-// request reserves memory before it is decoded. While it waits it holds only its body, which the frontend accounts for.
+// request takes a place among the node's writes, and reserves memory, before it is decoded.
+// While it waits it holds only its body, which the frontend accounts for.
 
 const (
 	// memoryShare gives the requests to sources one eighth of the server's memory together.
@@ -33,6 +37,35 @@ func newRequestMemory(limit int64) requestMemory {
 		limit = unlimitedMemory
 	}
 	return requestMemory{semaphore.NewWeighted(limit / memoryShare), limit / memoryShare}
+}
+
+// jsonCost is admission.Write.Cost of messages.
+const jsonCost = 2
+
+// Enter blocks until a body of the given size may be decoded and written, or ctx ends. src is nil if only the body names the source. On
+// success the caller must call leave.
+func (w *Writer) Enter(ctx context.Context, src *catalog.Source, bodyBytes int) (leave func(), _ error) {
+	// Each source has its own lane, so a provider's opt-outs do not wait behind a flood of tracking messages.
+	write := admission.Write{Kind: "source", Bytes: int64(bodyBytes), Cost: jsonCost, MaxWait: admission.RowsWait}
+	if src != nil {
+		write.Base = src.Base
+		write.Source = src.ID
+	}
+	// The place comes first, so that whoever has memory waits for nothing more.
+	place, err := node.WriteQueue(w.node).Enter(ctx, write)
+	if err != nil { // also at the end of ctx: a sender repeats a request only if the server was unavailable
+		return nil, diag.New(diag.Unavailable, diag.Span{}, "the server gets more writes than it can store").
+			WithHint("send the request again later").Because(diag.Overloaded)
+	}
+	release, err := w.Reserve(ctx, bodyBytes)
+	if err != nil {
+		place.Leave()
+		return nil, err
+	}
+	return func() {
+		release()
+		place.Leave()
+	}, nil
 }
 
 // Reserve blocks until there is memory to decode a body of the given size, or ctx ends. On success the caller must call release.

@@ -66,10 +66,6 @@ func (m *mapping) writePreset(ctx context.Context) error {
 	w := &presetWrite{mapping: m, provider: m.spec.provider, registry: identity.Of(m.node, m.sch)}
 	w.remembers = m.node.NeedVersion(catalog.VersionOfIdentity) == nil
 	w.entities = &entity.Batch{Node: m.node, Locks: &m.entityLocks, Schema: m.sch, Preset: w.Preset, Names: w.names, Query: m.queryBase, Merging: m.cfg.Merging}
-	// Finding contacts already writes to the system base.
-	if err := m.node.AdmitRows(); err != nil {
-		return err
-	}
 	w.translate()
 	ctx = consent.WrittenBy(ctx, consent.Provider)
 	steps := []func(context.Context) error{

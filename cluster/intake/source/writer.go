@@ -108,10 +108,6 @@ type delivery struct {
 
 // deliver parks and writes a batch. Both write paths end here.
 func (w *Writer) deliver(ctx context.Context, src *catalog.Source, d delivery) error {
-	// Back pressure comes first, so that a refused batch leaves nothing behind.
-	if err := w.node.AdmitRows(); err != nil {
-		return err
-	}
 	// Park before the write. A Raft group that has applied a batch drops its retry, even if the schema has meanwhile become wide enough for
 	// the rows that did not fit. Those rows would then be neither stored nor parked.
 	if err := d.park(ctx, w, src, d.parked); err != nil || len(d.parts) == 0 {

@@ -210,7 +210,7 @@ func (c *consumer) digestOf(b *block) uint64 {
 
 // write maps and stores the open block of p. ready is called with the digest of the cuts before any row is written, and may abort.
 func (c *consumer) write(ctx context.Context, b *block, p position, ready func(cuts uint64) error) error {
-	release, err := c.writer.Reserve(ctx, b.bytes)
+	release, err := c.writer.Enter(ctx, c.source, b.bytes)
 	if err != nil {
 		return err
 	}

@@ -20,7 +20,7 @@ type Writer interface {
 	WriteRecords(ctx context.Context, src *catalog.Source, b source.Block) error
 	DeleteRecords(ctx context.Context, src *catalog.Source, b source.Block) error
 	MergeRecords(ctx context.Context, src *catalog.Source, b source.Block) error
-	Reserve(ctx context.Context, bodyBytes int) (release func(), err error)
+	Enter(ctx context.Context, src *catalog.Source, bodyBytes int) (release func(), err error)
 	Meter(src *catalog.Source) *source.Meter
 }
 
