@@ -58,20 +58,28 @@ func RecentHorizon(ctx context.Context, n *Node, sch *schema.Schema) (h Horizon)
 		return n.confirmed.merges[g.id].Load() == merges && n.confirmed.satisfies(g.id, g.Group, nil, &demand, now)
 	}
 	var unconfirmed []groupID
+	hasExpired := false
 	for _, id := range groupsOfBase(sch) {
 		if g := n.local(id); g != nil && (n.network == nil || isConfirmed(g)) {
 			h[id] = g.horizonOf(sch.Base)
 		} else {
+			hasExpired = hasExpired || g != nil
 			unconfirmed = append(unconfirmed, id)
 		}
 	}
 	if unconfirmed == nil {
 		return h
 	}
+	// Reads of single contacts confirm the replicas at different times. They are renewed together, or nearly every write would find
+	// one that has just expired.
+	asked := unconfirmed
+	if hasExpired {
+		asked = groupsOfBase(sch)
+	}
 	ctx, cancel := context.WithTimeout(ctx, localCatchUpWait)
 	defer cancel()
 	demand.MaxAge = -1 // no earlier read index will do
-	found, err := readMarks(ctx, n, unconfirmed, sch, marksRequest{}, demand)
+	found, err := readMarks(ctx, n, asked, sch, marksRequest{}, demand)
 	for _, id := range unconfirmed {
 		if err != nil {
 			h[id] = estimatedHorizon(n, id, sch)

@@ -261,3 +261,29 @@ func schemaAsItIs(t *testing.T, c *clustertest.Cluster, i int) *schema.Schema {
 	}
 	return sch
 }
+
+// A small write has its node confirm the groups once a second. Reads of single contacts confirm one group each, at other times, and
+// must not leave each group with a second of its own.
+func TestReadsOfContactsCostWritesNoRoundTrips(t *testing.T) {
+	t.Parallel()
+	fixture.InVirtualTime(t, func(t *testing.T) {
+		c := startShop(t, nil)
+		for i := range 20 {
+			c.Ask(1, "shop", fmt.Sprintf("SHOW SEGMENTS OF CONTACT 'c%d'", i))
+			time.Sleep(50 * time.Millisecond)
+		}
+		const seconds = 3
+		sch, trips := schemaAsItIs(t, c, 1), 0
+		for range seconds * 20 {
+			began := time.Now()
+			node.RecentHorizon(t.Context(), c.Node(1), sch)
+			if time.Since(began) > 0 {
+				trips++
+			}
+			time.Sleep(50 * time.Millisecond)
+		}
+		if trips > seconds+1 {
+			t.Errorf("%d round trips in %d seconds", trips, seconds)
+		}
+	})
+}
