@@ -204,6 +204,12 @@ func (s *Session) run(ctx context.Context, req Request, p *parsed, to Sink) (Sta
 	})
 	defer x.timeLimit.Stop()
 	err := x.execute(ctx, p)
+	// A statement that has failed before its round trip has not confirmed its login, and the hints below may tell what the schema has.
+	if err != nil && x.provisional != "" {
+		var refusal error
+		x.Session, refusal = confirmLogin(ctx, x.Session, false)
+		err = cmp.Or(refusal, err)
+	}
 	// An empty result may come of a misspelt value. Looking for that costs something, so it is done only now.
 	if len(x.equals) > 0 && err == nil && x.foundNothing() {
 		x.warnOfUnknownValues(x.reading)

@@ -57,5 +57,15 @@ func TestALoginSharesTheRoundTrip(t *testing.T) {
 				expect(change.status, change.text)
 			}
 		}
+		// The hint of a syntax error says whether the other dialect could bind the text.
+		token := regexp.MustCompile(`mst_\w+`).FindString(c.Ask(leader, "", "CREATE TOKEN app ROLES read ON shop"))
+		for _, status := range []int{http.StatusBadRequest, http.StatusUnauthorized} {
+			r, w := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "http://localhost/v1/query?base=shop", strings.NewReader("SELECT ALL n + 1 AS a FROM contacts")), httptest.NewRecorder()
+			r.Header.Set("Authorization", "Bearer "+token)
+			if server.ServeHTTP(w, r); w.Code != status {
+				t.Errorf("a syntax error: %d %s, want %d", w.Code, w.Body, status)
+			}
+			c.Ask(leader, "", "DROP TOKEN IF EXISTS app")
+		}
 	})
 }
