@@ -36,12 +36,6 @@ func (s *Service) Outline(text string) (Outline, error) { return s.OutlineIn(tex
 
 // OutlineIn is Outline in a dialect.
 func (s *Service) OutlineIn(text string, dialect ast.Dialect) (Outline, error) {
-	// Drivers have a statement parsed and bound before they run it, so a flood of writes would be one of these steps too.
-	place, err := enterStatement(context.Background(), s.Local(), &Request{Text: text})
-	if err != nil {
-		return Outline{}, err
-	}
-	defer place.Leave()
 	release, err := s.ReserveForParsing(context.Background(), text)
 	if err != nil {
 		return Outline{}, err
@@ -61,6 +55,19 @@ func (s *Service) OutlineIn(text string, dialect ast.Dialect) (Outline, error) {
 	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(position(a), position(b)) })
 	returning := ast.ReturningOf(t.stmt) != nil
 	return Outline{Params: names, Rows: returning || !ast.TraitsOf(t.stmt).Changes(), Returning: returning, Secret: answersSecret(t.stmt)}, nil
+}
+
+// OutlineOf is OutlineIn for the statement of a client. One that writes waits for its turn among the writes of its base: drivers have
+// a statement parsed before they run it, so a flood of writes is one of these steps too.
+func (s *Session) OutlineOf(ctx context.Context, req Request) (Outline, error) {
+	ctx, cancel := context.WithTimeout(ctx, s.statementTime())
+	defer cancel()
+	place, err := enterStatement(ctx, s, &req)
+	if err != nil {
+		return Outline{}, err
+	}
+	defer place.Leave()
+	return s.OutlineIn(req.Text, req.Dialect)
 }
 
 func answersSecret(stmt ast.Stmt) bool {

@@ -29,8 +29,12 @@ var secretSchema = arrow.NewSchema([]arrow.Field{messageSchema.Field(0), {Name: 
 // maxParams bounds the schema of a statement's parameters.
 const maxParams = 2000
 
+func (c *call) outline(h handle) (api.Outline, error) {
+	return c.session.OutlineOf(c.ctx, api.Request{Base: h.base, Text: h.text})
+}
+
 func (c *call) prepare(h handle) (result flightsql.ActionCreatePreparedStatementResult, err error) {
-	outline, err := c.session.Outline(h.text)
+	outline, err := c.outline(h)
 	if err != nil {
 		return result, err
 	}
@@ -70,7 +74,7 @@ func columnsOf(sig api.Signature) *arrow.Schema {
 // cursor.execute asks everything as a query and may never fetch, and a proxy may fetch twice. CREATE TOKEN counts as a query: its
 // secret must not be in a ticket.
 func (c *call) planStatement(h handle, info *flight.FlightInfo) (ticket []byte, err error) {
-	outline, err := c.session.Outline(h.text)
+	outline, err := c.outline(h)
 	if err != nil {
 		return nil, err
 	}
@@ -100,7 +104,7 @@ func (c *call) request(h handle) (api.Request, error) {
 	if h.values == "" {
 		return req, nil
 	}
-	outline, err := c.session.Outline(h.text)
+	outline, err := c.outline(h)
 	if err != nil {
 		return req, err
 	}
@@ -133,7 +137,7 @@ func (c *call) sendAnswer(h handle) error {
 
 // update runs a statement once for each row of parameters, and returns how many rows were changed and the last message.
 func (c *call) update(h handle, values io.Reader) (count int64, message string, err error) {
-	outline, err := c.session.Outline(h.text)
+	outline, err := c.outline(h)
 	if err != nil {
 		return 0, "", err
 	}

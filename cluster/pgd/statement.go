@@ -93,7 +93,7 @@ func (c *conn) read(text string, thorough bool) (_ *statement, err error) {
 		st.locks = len(st.text) < len(text)
 	}
 	if st.outline.Rows = true; thorough || st.verb != "select" && st.verb != "count" {
-		st.outline, err = c.service.OutlineIn(st.text, st.dialect)
+		st.outline, err = c.session.OutlineOf(c.ctx, api.Request{Base: c.base, Text: st.text, Dialect: st.dialect})
 	}
 	return st, err
 }
