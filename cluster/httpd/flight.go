@@ -1,6 +1,7 @@
 package httpd
 
 import (
+	"hash/maphash"
 	"net/http"
 	"sync/atomic"
 
@@ -17,12 +18,39 @@ type inFlight struct {
 // defaultBulkBytes is how much of bodies is taken at once.
 const defaultBulkBytes = 256 << 20
 
+// bulkRoom is the room for bodies of rows. Batches keep theirs while they wait for their turn, so a flood of one base can fill it. A base
+// that has none of it then takes a small reserve. Bases share these by a hash, so their number is fixed.
+type bulkRoom struct {
+	common inFlight
+	seed   maphash.Seed
+	bases  [bulkReserves]struct {
+		inCommon atomic.Int32 // bodies
+		reserve  inFlight
+	}
+}
+
+const bulkReserves = 64
+
+func newBulkRoom(bytes int64) *bulkRoom {
+	b := &bulkRoom{common: inFlight{most: bytes}, seed: maphash.MakeSeed()}
+	for i := range b.bases {
+		b.bases[i].reserve.most = bytes / bulkReserves
+	}
+	return b
+}
+
+func (b *bulkRoom) slotOf(base string) uint64 { return maphash.String(b.seed, base) % bulkReserves }
+
 // bounded answers 503 instead of taking a body for which there is no room.
-func (f *inFlight) bounded(next http.HandlerFunc) http.HandlerFunc {
+func (b *bulkRoom) bounded(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		body := uploadOf(w, r)
-		if !body.enter(f, weight(r)) {
-			fail(w, f.full())
+		body, base := uploadOf(w, r), &b.bases[b.slotOf(r.PathValue("base"))]
+		switch {
+		case body.enter(&b.common, weight(r)):
+			base.inCommon.Add(1)
+			defer base.inCommon.Add(-1)
+		case base.inCommon.Load() > 0 || !body.enter(&base.reserve, weight(r)):
+			fail(w, b.common.full())
 			return
 		}
 		defer body.leave()

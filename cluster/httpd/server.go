@@ -72,7 +72,7 @@ func New(svc *api.Service, cfg Config) http.Handler {
 		svc: svc, cfg: cfg, requestLog: newRequestLog(cfg), prometheus: promhttp.HandlerFor(newRegistry(svc, cfg), promhttp.HandlerOpts{}),
 		copyFiles: inFlight{most: maxCopyFiles}, copies: make(chan struct{}, maxCopies),
 	}
-	bulk := &inFlight{most: cfg.BulkBytes}
+	bulk := newBulkRoom(cfg.BulkBytes)
 	mux, paths := http.NewServeMux(), map[string]methods{}
 	for _, route := range routes {
 		handle := func(w http.ResponseWriter, r *http.Request) { route.handle(s, w, r) }
