@@ -168,31 +168,31 @@ func (p *planner) addCTEColumns(columns columnSet) {
 }
 
 // partitionCTE returns a reading of a CTE that is computed for each range of contacts, or nil.
-func (d *distributor) partitionCTE(scan *CTEScan, ordered bool) *partitioned {
+func (d *partitioner) partitionCTE(scan *CTEScan, ordered bool) *partitioned {
 	shared := d.sharedSelectOf(scan)
 	input := d.partition(d.unplaced[&shared.Input], shared.ordered)
 	if input == nil {
 		return nil
 	}
 	// The columns of the order are kept too, since the sorting is left to the readers.
-	if d.partitionedCTEs[scan.CTE] == nil {
+	if d.ctes[scan.CTE] == nil {
 		cte := &CTE{Name: shared.Name, Input: input.op, Columns: slices.Clone(shared.Columns)}
 		for _, key := range input.order {
 			id, _ := ColumnOf(key.X)
 			cte.Columns = append(cte.Columns, id)
 		}
-		d.partitionedCTEs[scan.CTE] = cte
+		d.ctes[scan.CTE] = cte
 	}
-	reader := &CTEScan{CTE: d.partitionedCTEs[scan.CTE], Columns: slices.Clone(scan.Columns)}
-	out := &partitioned{op: reader, contacts: map[ColumnID]bool{}}
+	reader := &CTEScan{CTE: d.ctes[scan.CTE], Columns: slices.Clone(scan.Columns)}
+	out := &partitioned{op: reader, keys: map[ColumnID]bool{}}
 	for i := 0; i < len(input.order) && ordered; i++ {
 		id := d.newColumn("", input.order[i].X.Type())
 		reader.Columns = append(reader.Columns, id)
 		out.order = append(out.order, plan.OverOrder{X: d.ref(id), Desc: input.order[i].Desc})
 	}
 	for i, id := range reader.Columns {
-		if neverNull, isContact := input.contacts[reader.CTE.Columns[i]]; isContact {
-			out.contacts[id] = neverNull
+		if neverNull, isKey := input.keys[reader.CTE.Columns[i]]; isKey {
+			out.keys[id] = neverNull
 		}
 	}
 	return out

@@ -319,7 +319,7 @@ func (d *distributor) joinGroup(outer, inner Operator) (Operator, []Assignment) 
 		return d.groupBeforeJoin(join, *group)
 	}
 	// Each outer row has a group of its own. That is only known to be small if the partners are of one contact.
-	if left := d.partition(outer, false); left == nil || !isOnContact(index, left, d.partition(index.Input, false)) {
+	if left := d.byContact.partition(outer, false); left == nil || !isOnKey(index, left, d.byContact.partition(index.Input, false)) {
 		return nil, nil
 	}
 	return d.groupAfterJoin(join, *group), nil

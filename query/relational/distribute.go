@@ -59,26 +59,25 @@ type distributor struct {
 	// isPlacing is false during decorrelation, which only asks what is partitioned, and must find all subqueries unplaced.
 	isPlacing bool
 
-	decorrelated    map[Operator]Operator
-	placed          map[request]Operator
-	partitions      map[request]*partitioned
-	partitionedCTEs map[*CTE]*CTE
-	broadcasts      map[*Index]*Broadcast
-	shares          map[*Broadcast]float64 // see Runner.ComputeBroadcast
+	decorrelated map[Operator]Operator
+	placed       map[request]Operator
+	byContact    *partitioner
+	broadcasts   map[*Index]*Broadcast
+	shares       map[*Broadcast]float64 // see Runner.ComputeBroadcast
 }
 
 func newDistributor(p *Plan, runner Runner) *distributor {
 	p.Broadcasts = nil
-	return &distributor{
-		planner:         p.planner,
-		runner:          runner,
-		decorrelated:    map[Operator]Operator{},
-		placed:          map[request]Operator{},
-		partitions:      map[request]*partitioned{},
-		partitionedCTEs: map[*CTE]*CTE{},
-		broadcasts:      map[*Index]*Broadcast{},
-		shares:          map[*Broadcast]float64{},
+	d := &distributor{
+		planner:      p.planner,
+		runner:       runner,
+		decorrelated: map[Operator]Operator{},
+		placed:       map[request]Operator{},
+		broadcasts:   map[*Index]*Broadcast{},
+		shares:       map[*Broadcast]float64{},
 	}
+	d.byContact = newPartitioner(d)
+	return d
 }
 
 // request is an operator, and whether anybody sees the order of its rows.
@@ -222,7 +221,7 @@ func (d *distributor) canTravel(subtree Operator) bool {
 
 // ship returns an operator of which the shards do all, or all but the merging. It is nil if they cannot, or need not.
 func (d *distributor) ship(op Operator, ordered bool) Operator {
-	if part := d.partition(op, ordered); part != nil {
+	if part := d.byContact.partition(op, ordered); part != nil {
 		if !part.pays || !d.canTravel(part.op) {
 			return nil
 		}
@@ -246,7 +245,7 @@ func (d *distributor) ship(op Operator, ordered bool) Operator {
 
 // shipPartially has the shards make groups that several contacts may have.
 func (d *distributor) shipPartially(op *Aggregate) Operator {
-	input := d.partition(op.Input, false)
+	input := d.byContact.partition(op.Input, false)
 	if input == nil || len(op.Ordered) > 0 || op.KeepsFirstRow {
 		return nil
 	}
@@ -254,7 +253,7 @@ func (d *distributor) shipPartially(op *Aggregate) Operator {
 	partial.Input = input.op
 	partial.Partial = true
 	for i, total := range op.Totals {
-		if total.Fn == plan.TotalDistinct && input.isContact(total.X) {
+		if total.Fn == plan.TotalDistinct && input.isKey(total.X) {
 			partial.ContactCounts = append(partial.ContactCounts, i)
 		}
 	}
@@ -266,7 +265,7 @@ func (d *distributor) shipPartially(op *Aggregate) Operator {
 
 // shipFirstRows has each range send only its first rows.
 func (d *distributor) shipFirstRows(op *Limit) Operator {
-	input := d.partition(op.Input, true)
+	input := d.byContact.partition(op.Input, true)
 	if input == nil || !input.pays || op.Count <= 0 || !d.canTravel(input.op) {
 		return nil
 	}

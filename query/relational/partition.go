@@ -16,9 +16,9 @@ import (
 // partitioned is an operator in the form in which the shards run it.
 type partitioned struct {
 	op Operator
-	// contacts has the columns whose values are contacts of the range, or null. It says of each whether it is never null. Nulls equal
+	// keys has the columns whose values are contacts of the range, or null. It says of each whether it is never null. Nulls equal
 	// nothing, so they do not matter to a join. But they are one group, which all ranges would share.
-	contacts map[ColumnID]bool
+	keys map[ColumnID]bool
 	// either has pairs of these columns of which at least one is not null, as after a FULL JOIN.
 	either [][2]ColumnID
 	// order is that of the original operator. op has left the sorting to whoever needs it.
@@ -31,18 +31,18 @@ type partitioned struct {
 func (part *partitioned) with(op Operator) *partitioned {
 	copied := *part
 	copied.op = op
-	copied.contacts = maps.Clone(part.contacts)
+	copied.keys = maps.Clone(part.keys)
 	return &copied
 }
 
-// contactOf says whether an expression is a contact of the range or null, and whether it is never null.
-func (part *partitioned) contactOf(x plan.Expr) (isContact, neverNull bool) {
+// keyOf says whether an expression is a contact of the range or null, and whether it is never null.
+func (part *partitioned) keyOf(x plan.Expr) (isKey, neverNull bool) {
 	if id, ok := ColumnOf(x); ok {
-		neverNull, isContact = part.contacts[id]
-		return isContact, neverNull
+		neverNull, isKey = part.keys[id]
+		return isKey, neverNull
 	}
 	if c, ok := x.(*plan.Case); ok && len(c.Whens) == 1 && (c.Else == nil || plan.Nothing(c.Else)) { // as FILTER makes it
-		return part.isContact(c.Whens[0].Then), false
+		return part.isKey(c.Whens[0].Then), false
 	}
 	call, ok := x.(*plan.Call)
 	if !ok || call.Fn != plan.FnCoalesce {
@@ -50,8 +50,8 @@ func (part *partitioned) contactOf(x plan.Expr) (isContact, neverNull bool) {
 	}
 	columns := columnSet{}
 	for _, arg := range call.Args {
-		isContact, isKnown := part.contactOf(arg)
-		if !isContact {
+		isKey, isKnown := part.keyOf(arg)
+		if !isKey {
 			return false, false
 		}
 		neverNull = neverNull || isKnown
@@ -62,29 +62,40 @@ func (part *partitioned) contactOf(x plan.Expr) (isContact, neverNull bool) {
 	return true, neverNull || slices.ContainsFunc(part.either, func(pair [2]ColumnID) bool { return columns[pair[0]] && columns[pair[1]] })
 }
 
-func (part *partitioned) isContact(x plan.Expr) bool {
-	isContact, _ := part.contactOf(x)
-	return isContact
+func (part *partitioned) isKey(x plan.Expr) bool {
+	isKey, _ := part.keyOf(x)
+	return isKey
 }
 
 // separates says whether rows of different ranges always differ in an expression.
 func (part *partitioned) separates(x plan.Expr) bool {
-	_, neverNull := part.contactOf(x)
+	_, neverNull := part.keyOf(x)
 	return neverNull
 }
 
 // assign notes that a column gets a value, of which from knows what it is.
 func (part *partitioned) assign(a Assignment, from *partitioned) {
-	isContact, neverNull := from.contactOf(a.X)
-	delete(part.contacts, a.Column)
-	if isContact {
-		part.contacts[a.Column] = neverNull
+	isKey, neverNull := from.keyOf(a.X)
+	delete(part.keys, a.Column)
+	if isKey {
+		part.keys[a.Column] = neverNull
 	}
 	part.either = slices.DeleteFunc(slices.Clone(part.either), func(pair [2]ColumnID) bool { return slices.Contains(pair[:], a.Column) })
 }
 
+// partitioner finds the partitioned forms of operators.
+type partitioner struct {
+	*distributor
+	partitions map[request]*partitioned
+	ctes       map[*CTE]*CTE
+}
+
+func newPartitioner(d *distributor) *partitioner {
+	return &partitioner{distributor: d, partitions: map[request]*partitioned{}, ctes: map[*CTE]*CTE{}}
+}
+
 // partition returns nil for an operator that is not partitioned by contact.
-func (d *distributor) partition(op Operator, ordered bool) *partitioned {
+func (d *partitioner) partition(op Operator, ordered bool) *partitioned {
 	key := request{op, ordered}
 	part, known := d.partitions[key]
 	if !known && d.readsOnlyInput(op) {
@@ -94,7 +105,7 @@ func (d *distributor) partition(op Operator, ordered bool) *partitioned {
 	return part
 }
 
-func (d *distributor) partitionOnce(op Operator, ordered bool) *partitioned {
+func (d *partitioner) partitionOnce(op Operator, ordered bool) *partitioned {
 	if scan, ok := op.(*Scan); ok {
 		return d.partitionScan(scan, ordered)
 	}
@@ -118,7 +129,7 @@ func (d *distributor) partitionOnce(op Operator, ordered bool) *partitioned {
 			out.assign(a, out)
 		}
 	case *Enumerate: // rows with the same number are of one range, as those of a contact are
-		out.contacts[op.Column] = true
+		out.keys[op.Column] = true
 	case *Sort: // if it has a limit, so has the operator above it
 		out.op = input.op
 		out.order = slices.Concat(op.Keys, input.order)
@@ -142,7 +153,7 @@ func (d *distributor) partitionOnce(op Operator, ordered bool) *partitioned {
 	return out
 }
 
-func (d *distributor) partitionScan(scan *Scan, ordered bool) *partitioned {
+func (d *partitioner) partitionScan(scan *Scan, ordered bool) *partitioned {
 	q := scan.Query
 	if !scan.extensible() || !canUnfold(q) || slices.ContainsFunc(q.Items, d.isUnnamedValue) {
 		return nil
@@ -160,27 +171,27 @@ func (d *distributor) partitionScan(scan *Scan, ordered bool) *partitioned {
 		part.pays = len(q.Overs) > 0 || len(q.Group) > 1 && !ordered
 		return &part
 	}
-	part := &partitioned{op: scan, contacts: map[ColumnID]bool{}}
+	part := &partitioned{op: scan, keys: map[ColumnID]bool{}}
 	for i, id := range scan.Columns {
 		if plan.IsContact(q.Items[i].X) {
-			part.contacts[id] = true
+			part.keys[id] = true
 		}
 	}
 	return part
 }
 
 // isUnnamedValue says whether only a * has brought in an item that is a named value. It is null where it fails, which takes a piece of its own.
-func (d *distributor) isUnnamedValue(item plan.Item) bool {
+func (d *partitioner) isUnnamedValue(item plan.Item) bool {
 	return item.Value != 0 && d.opt.Unnamed != nil && d.sch != nil &&
 		slices.ContainsFunc(d.sch.Values, func(v schema.Segment) bool { return v.ID == item.Value && d.opt.Unnamed(v.Name) })
 }
 
-// isOnContact says whether an index finds only rows of the probing row's contact. right may be nil.
-func isOnContact(index *Index, left, right *partitioned) bool {
+// isOnKey says whether an index finds only rows of the probing row's contact. right may be nil.
+func isOnKey(index *Index, left, right *partitioned) bool {
 	for i := 0; i < len(index.Keys) && right != nil; i++ {
 		// In NOT IN the null of one range would count for all.
 		hasNulls := !right.separates(index.Keys[i]) || !left.separates(index.Probes[i])
-		if right.isContact(index.Keys[i]) && left.isContact(index.Probes[i]) && (!index.WithUnknown || !hasNulls) {
+		if right.isKey(index.Keys[i]) && left.isKey(index.Probes[i]) && (!index.WithUnknown || !hasNulls) {
 			return true
 		}
 	}
@@ -194,7 +205,7 @@ func partitionGroups(op *Aggregate, input *partitioned) *partitioned {
 	if !slices.ContainsFunc(terms, input.separates) || op.joinsInOrder() {
 		return nil
 	}
-	out := &partitioned{op: op, contacts: map[ColumnID]bool{}}
+	out := &partitioned{op: op, keys: map[ColumnID]bool{}}
 	if op.KeepsFirstRow {
 		out = input.with(op)
 		// The rows of a group have one contact, so sorting by its id would not change which of them is the first.
@@ -215,17 +226,17 @@ func partitionAppend(left, right *partitioned, ordered bool) *partitioned {
 	if right == nil || ordered && len(left.order)+len(right.order) > 0 {
 		return nil
 	}
-	out := &partitioned{op: &Append{left.op, right.op}, contacts: map[ColumnID]bool{}, pays: left.pays || right.pays}
-	for id, neverNull := range left.contacts {
-		if neverNullToo, isContact := right.contacts[id]; isContact {
-			out.contacts[id] = neverNull && neverNullToo
+	out := &partitioned{op: &Append{left.op, right.op}, keys: map[ColumnID]bool{}, pays: left.pays || right.pays}
+	for id, neverNull := range left.keys {
+		if neverNullToo, isKey := right.keys[id]; isKey {
+			out.keys[id] = neverNull && neverNullToo
 		}
 	}
 	return out
 }
 
 // partitionJoin changes op, which is a copy.
-func (d *distributor) partitionJoin(op *Join, left *partitioned, original *Index) *partitioned {
+func (d *partitioner) partitionJoin(op *Join, left *partitioned, original *Index) *partitioned {
 	planned := *op
 	planned.Right = original
 	index := *original
@@ -236,7 +247,7 @@ func (d *distributor) partitionJoin(op *Join, left *partitioned, original *Index
 		out.order = nil
 	}
 	right := d.partition(index.Input, index.IsOrdered)
-	if !isOnContact(&index, left, right) {
+	if !isOnKey(&index, left, right) {
 		// No range could tell that a broadcast row has no partner in any other.
 		if op.KeepRight || index.Correlated {
 			return nil
@@ -255,12 +266,12 @@ func (d *distributor) partitionJoin(op *Join, left *partitioned, original *Index
 	if op.KeepRight {
 		out.either = nil
 	}
-	for id, neverNull := range right.contacts {
-		out.contacts[id] = neverNull && !op.KeepLeft
+	for id, neverNull := range right.keys {
+		out.keys[id] = neverNull && !op.KeepLeft
 	}
-	for id, neverNull := range left.contacts {
-		out.contacts[id] = neverNull && !op.KeepRight
-		for other, neverNullToo := range right.contacts {
+	for id, neverNull := range left.keys {
+		out.keys[id] = neverNull && !op.KeepRight
+		for other, neverNullToo := range right.keys {
 			if neverNull && neverNullToo && op.KeepLeft && op.KeepRight {
 				out.either = append(out.either, [2]ColumnID{id, other})
 			}
