@@ -46,6 +46,9 @@ type Options struct {
 	Unnamed func(value string) bool
 	// Rows, if it is not nil, estimates the rows of an event type, or with 0 the contacts. It only decides the order of joins.
 	Rows func(schema.EventID) (rows int64, known bool)
+	// Distinct, if it is not nil, estimates the different values of a stored column. It lets operators run for ranges of a key other than
+	// the contact, so it must be nil unless one node can read all shards.
+	Distinct func(column plan.Expr) (values int64, known bool)
 	// ChangedTable, unless it is empty, is the name of the rows that a write selects. A subquery must put it before their columns. By the
 	// rules of SQL a mistaken name, as in id IN (SELECT id FROM purchase), would silently select all rows.
 	ChangedTable string

@@ -12,13 +12,14 @@ type Path string
 
 // The fast paths of the planner.
 const (
-	Unnest        Path = "unnest"        // joins and subqueries become a statement over one table
-	Decorrelation Path = "decorrelation" // a correlated subquery becomes a join
-	Shipping      Path = "shipping"      // operators run in the shards
-	Broadcast     Path = "broadcast"     // a small input of a join is sent to the shards
-	SharedCTE     Path = "shared CTE"    // a CTE is computed once for all its references
-	LookupJoin    Path = "look-up join"  // a join by a look-up's key uses the look-up's own index
-	PointQuery    Path = "point query"   // a SELECT of one contact runs from a cached plan
+	Unnest         Path = "unnest"           // joins and subqueries become a statement over one table
+	Decorrelation  Path = "decorrelation"    // a correlated subquery becomes a join
+	Shipping       Path = "shipping"         // operators run in the shards
+	PartitionByKey Path = "partition by key" // operators run for ranges of a key other than the contact
+	Broadcast      Path = "broadcast"        // a small input of a join is sent to the shards
+	SharedCTE      Path = "shared CTE"       // a CTE is computed once for all its references
+	LookupJoin     Path = "look-up join"     // a join by a look-up's key uses the look-up's own index
+	PointQuery     Path = "point query"      // a SELECT of one contact runs from a cached plan
 )
 
 // The fast paths of conditions and expressions.
@@ -62,7 +63,7 @@ const (
 
 // All lists every fast path.
 var All = []Path{
-	Unnest, Decorrelation, Shipping, Broadcast, SharedCTE, LookupJoin, PointQuery,
+	Unnest, Decorrelation, Shipping, PartitionByKey, Broadcast, SharedCTE, LookupJoin, PointQuery,
 	Vectors, StoredComparison, AggregateComparison, SumComparison, CommonSubexpressions, SharedProgram, NodeCodes, ResultCache,
 	WindowPruning, KeyRange, AntiJoin, ForwardMatcher, LastNBitmask, DirectPer, FunnelByBlocks,
 	DenseGroups, Lanes, FilteredCount, GroupsPerContact, GroupsByChunk, TopGroups, LocalDistinct, TopRows, DirectIndex, RangeJoin, Reduction,

@@ -167,7 +167,7 @@ func (p *planner) addCTEColumns(columns columnSet) {
 	}
 }
 
-// partitionCTE returns a reading of a CTE that is computed for each range of contacts, or nil.
+// partitionCTE returns a reading of a CTE that is computed for each range, or nil.
 func (d *partitioner) partitionCTE(scan *CTEScan, ordered bool) *partitioned {
 	shared := d.sharedSelectOf(scan)
 	input := d.partition(d.unplaced[&shared.Input], shared.ordered)
@@ -177,6 +177,10 @@ func (d *partitioner) partitionCTE(scan *CTEScan, ordered bool) *partitioned {
 	// The columns of the order are kept too, since the sorting is left to the readers.
 	if d.ctes[scan.CTE] == nil {
 		cte := &CTE{Name: shared.Name, Input: input.op, Columns: slices.Clone(shared.Columns)}
+		for _, position := range input.positions {
+			id, _ := ColumnOf(position)
+			cte.Columns = append(cte.Columns, id)
+		}
 		for _, key := range input.order {
 			id, _ := ColumnOf(key.X)
 			cte.Columns = append(cte.Columns, id)
@@ -184,7 +188,12 @@ func (d *partitioner) partitionCTE(scan *CTEScan, ordered bool) *partitioned {
 		d.ctes[scan.CTE] = cte
 	}
 	reader := &CTEScan{CTE: d.ctes[scan.CTE], Columns: slices.Clone(scan.Columns)}
-	out := &partitioned{op: reader, keys: map[ColumnID]bool{}}
+	out := &partitioned{op: reader, key: input.key, keys: map[ColumnID]bool{}}
+	for _, position := range input.positions {
+		id := d.newColumn("", position.Type())
+		reader.Columns = append(reader.Columns, id)
+		out.positions = append(out.positions, d.ref(id))
+	}
 	for i := 0; i < len(input.order) && ordered; i++ {
 		id := d.newColumn("", input.order[i].X.Type())
 		reader.Columns = append(reader.Columns, id)

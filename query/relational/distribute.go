@@ -39,7 +39,7 @@ type Runner interface {
 	ComputeParameter(ColumnID) (hasValue bool, err error)
 }
 
-// Place has the shards run the largest subtrees that are partitioned by contact (partition.go). It does nothing without AllowShipping.
+// Place has the shards run the largest subtrees that are partitioned (partition.go). It does nothing without AllowShipping.
 // With a nil runner it assumes that every input which is estimated to be small can travel. Such a plan can be shown, but not run.
 func (p *Plan) Place(runner Runner) error {
 	if p.unplaced == nil {
@@ -76,7 +76,7 @@ func newDistributor(p *Plan, runner Runner) *distributor {
 		broadcasts:   map[*Index]*Broadcast{},
 		shares:       map[*Broadcast]float64{},
 	}
-	d.byContact = newPartitioner(d)
+	d.byContact = newPartitioner(d, nil)
 	return d
 }
 
@@ -162,8 +162,8 @@ func (d *distributor) placeOnce(op Operator, ordered bool) Operator {
 const maxBroadcastRows = 200_000
 
 // broadcast returns the right side of a join as rows that are computed beforehand, or nil if they are too many. The join reads them
-// wherever it runs in the end.
-func (d *distributor) broadcast(join *Join) *Broadcast {
+// wherever it runs in the end. A trial goes by the estimate, and leaves no trace.
+func (d *distributor) broadcast(join *Join, isTrial bool) *Broadcast {
 	index := join.Right.(*Index)
 	if known, isKnown := d.broadcasts[index]; isKnown {
 		return known
@@ -175,6 +175,9 @@ func (d *distributor) broadcast(join *Join) *Broadcast {
 		return nil
 	}
 	b := &Broadcast{Columns: index.Columns}
+	if isTrial {
+		return b
+	}
 	d.broadcasts[index] = b
 	if !d.isPlacing {
 		return b
@@ -225,9 +228,10 @@ func (d *distributor) ship(op Operator, ordered bool) Operator {
 		if !part.pays || !d.canTravel(part.op) {
 			return nil
 		}
-		shipped := &Shipped{Input: part.op}
-		if ordered {
-			shipped.Order = part.order
+		shipped := &Shipped{Input: part.op, ByKey: part.key != nil}
+		// An answer without an order need not be sorted by positions, which would keep it from streaming.
+		if ordered && (len(part.order) > 0 || op != d.unplaced[&d.Root]) {
+			shipped.Order = part.wholeOrder()
 		}
 		return shipped
 	}
@@ -239,11 +243,15 @@ func (d *distributor) ship(op Operator, ordered bool) Operator {
 		return d.shipPartially(op)
 	case *Limit:
 		return d.shipFirstRows(op)
+	case *Scan:
+		if q := op.Query; !op.extensible() && d.byContact.isWorthLifting(q) && !slices.ContainsFunc(q.Items, d.byContact.isUnnamedValue) {
+			return d.shipFirstRows(&Limit{Input: d.unfold(op, true), Count: q.Limit, Offset: q.Offset})
+		}
 	}
 	return nil
 }
 
-// shipPartially has the shards make groups that several contacts may have.
+// shipPartially has the shards make groups that several ranges may have.
 func (d *distributor) shipPartially(op *Aggregate) Operator {
 	input := d.byContact.partition(op.Input, false)
 	if input == nil || len(op.Ordered) > 0 || op.KeepsFirstRow {
@@ -260,7 +268,7 @@ func (d *distributor) shipPartially(op *Aggregate) Operator {
 	if !d.canTravel(&partial) {
 		return nil
 	}
-	return &Shipped{Input: &partial}
+	return &Shipped{Input: &partial, ByKey: input.key != nil}
 }
 
 // shipFirstRows has each range send only its first rows.
@@ -269,10 +277,10 @@ func (d *distributor) shipFirstRows(op *Limit) Operator {
 	if input == nil || !input.pays || op.Count <= 0 || !d.canTravel(input.op) {
 		return nil
 	}
-	shipped := &Shipped{Input: &Limit{Input: input.op, Count: op.Count}}
+	shipped := &Shipped{Input: &Limit{Input: input.op, Count: op.Count}, ByKey: input.key != nil}
 	if len(input.order) > 0 {
-		shipped.Input = &Sort{Input: input.op, Keys: input.order, Limit: op.Count}
-		shipped.Order = input.order
+		shipped.Order = input.wholeOrder()
+		shipped.Input = &Sort{Input: input.op, Keys: shipped.Order, Limit: op.Count}
 	}
 	return &Limit{Input: shipped, Count: op.Count, Offset: op.Offset}
 }

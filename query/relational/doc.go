@@ -11,8 +11,9 @@
 //  4. What a correlated subquery reads again and again is kept in a hash index too (subquery.go).
 //  5. Columns and orders that nobody needs are dropped (prune.go).
 //  6. After the caller has applied its rules of access, correlated subqueries become joins (decorrelate.go).
-//  7. When the statement runs, the subtrees that are partitioned by contact are shipped to the shards (distribute.go). What would travel
-//     with them is computed first, so its real size decides. All else runs on the node that was asked.
+//  7. When the statement runs, the subtrees that are partitioned by contact (partition.go) or by another key (partitionkey.go) are
+//     shipped to the shards (distribute.go). What would travel with them is computed first, so its real size decides. All else runs on
+//     the node that was asked.
 //
 // PostgreSQL's catalog has its own names, types and functions. It takes steps 1 and 2 by itself, through a Builder (builder.go).
 //

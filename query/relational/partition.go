@@ -12,17 +12,24 @@ import (
 // the same rows as running it once. A scan is. So are a filter, a projection and UNION ALL over partitioned inputs; a join of two of them
 // on the contact; a join of one with a few other rows, which every range gets; and groups and windows that have the contact among their
 // terms. DISTINCT and the other set operators are groups.
+//
+// The same rules hold for ranges of another key (partitionkey.go).
 
 // partitioned is an operator in the form in which the shards run it.
 type partitioned struct {
-	op Operator
-	// keys has the columns whose values are contacts of the range, or null. It says of each whether it is never null. Nulls equal
-	// nothing, so they do not matter to a join. But they are one group, which all ranges would share.
+	op  Operator
+	key *partitionKey // nil for the contact
+	// keys has the columns whose values are keys of the range, or null. It says of each whether it is never null, except where the key
+	// itself is, which is in one range. Nulls equal nothing, so they do not matter to a join. But they are one group, which all ranges
+	// would share.
 	keys map[ColumnID]bool
 	// either has pairs of these columns of which at least one is not null, as after a FULL JOIN.
 	either [][2]ColumnID
 	// order is that of the original operator. op has left the sorting to whoever needs it.
 	order []plan.OverOrder
+	// positions number the rows in the order of the scans. They break the last ties where the key is not the contact, since the rows of one
+	// contact and time may then lie in different ranges.
+	positions []plan.Expr
 	// pays says that op does more than the shards would do anyway.
 	pays bool
 }
@@ -35,7 +42,16 @@ func (part *partitioned) with(op Operator) *partitioned {
 	return &copied
 }
 
-// keyOf says whether an expression is a contact of the range or null, and whether it is never null.
+// wholeOrder returns the order in which the rows of all ranges are to be brought.
+func (part *partitioned) wholeOrder() []plan.OverOrder {
+	order := slices.Clip(part.order)
+	for _, position := range part.positions {
+		order = append(order, plan.OverOrder{X: position})
+	}
+	return order
+}
+
+// keyOf says whether an expression is a key of the range or null, and whether it is never null.
 func (part *partitioned) keyOf(x plan.Expr) (isKey, neverNull bool) {
 	if id, ok := ColumnOf(x); ok {
 		neverNull, isKey = part.keys[id]
@@ -83,23 +99,28 @@ func (part *partitioned) assign(a Assignment, from *partitioned) {
 	part.either = slices.DeleteFunc(slices.Clone(part.either), func(pair [2]ColumnID) bool { return slices.Contains(pair[:], a.Column) })
 }
 
-// partitioner finds the partitioned forms of operators.
+// partitioner finds the forms of operators that are partitioned by one key. That of the contact turns to other keys where it fails.
 type partitioner struct {
 	*distributor
+	key        *partitionKey // nil for the contact
+	isTrial    bool          // see partitionByKey
 	partitions map[request]*partitioned
 	ctes       map[*CTE]*CTE
 }
 
-func newPartitioner(d *distributor) *partitioner {
-	return &partitioner{distributor: d, partitions: map[request]*partitioned{}, ctes: map[*CTE]*CTE{}}
+func newPartitioner(d *distributor, key *partitionKey) *partitioner {
+	return &partitioner{distributor: d, key: key, partitions: map[request]*partitioned{}, ctes: map[*CTE]*CTE{}}
 }
 
-// partition returns nil for an operator that is not partitioned by contact.
+// partition returns nil for an operator that is not partitioned.
 func (d *partitioner) partition(op Operator, ordered bool) *partitioned {
 	key := request{op, ordered}
 	part, known := d.partitions[key]
 	if !known && d.readsOnlyInput(op) {
 		part = d.partitionOnce(op, ordered)
+		if part == nil {
+			part = d.partitionByKey(op, ordered)
+		}
 	}
 	d.partitions[key] = part
 	return part
@@ -120,6 +141,7 @@ func (d *partitioner) partitionOnce(op Operator, ordered bool) *partitioned {
 	if input == nil {
 		return nil
 	}
+	original := op
 	out := input.with(withInputs(op, func(Operator) Operator { return input.op }))
 	switch op := out.op.(type) {
 	case *Filter:
@@ -144,9 +166,9 @@ func (d *partitioner) partitionOnce(op Operator, ordered bool) *partitioned {
 	case *Aggregate:
 		return partitionGroups(op, input)
 	case *Append:
-		return partitionAppend(input, d.partition(inputs[1], ordered), ordered)
+		return d.partitionAppend(input, d.partition(inputs[1], ordered), ordered)
 	case *Join:
-		return d.partitionJoin(op, input, inputs[1].(*Index))
+		return d.partitionJoin(op, input, original.(*Join), ordered)
 	default:
 		return nil
 	}
@@ -158,18 +180,27 @@ func (d *partitioner) partitionScan(scan *Scan, ordered bool) *partitioned {
 	if !scan.extensible() || !canUnfold(q) || slices.ContainsFunc(q.Items, d.isUnnamedValue) {
 		return nil
 	}
-	if q.Grouped && !slices.ContainsFunc(q.Group, plan.IsContact) {
+	if q.Grouped && !slices.ContainsFunc(q.Group, plan.IsContact) && !d.hasManyGroups(q) || d.key != nil && d.key.of[scan] == nil {
 		return nil
 	}
 	if q.Grouped || len(q.Order) > 0 {
 		unfolded := d.unfold(scan, ordered)
+		if d.key != nil {
+			d.key.of[Leaves[*Scan](unfolded)[0]] = d.key.of[scan]
+		}
 		if d.partition(unfolded, ordered) == nil {
 			return nil
 		}
 		part := *d.partition(unfolded, ordered)
 		// As a piece, the groups of all contacts would be merged and sorted. Those by the contact alone need no table there.
 		part.pays = len(q.Overs) > 0 || len(q.Group) > 1 && !ordered
+		if part.key != nil && q.Grouped { // but to sort all groups here would cost more than to merge them
+			part.pays = part.pays || !ordered || q.Having != nil
+		}
 		return &part
+	}
+	if d.key != nil {
+		return d.keyedScan(scan)
 	}
 	part := &partitioned{op: scan, keys: map[ColumnID]bool{}}
 	for i, id := range scan.Columns {
@@ -186,11 +217,15 @@ func (d *partitioner) isUnnamedValue(item plan.Item) bool {
 		slices.ContainsFunc(d.sch.Values, func(v schema.Segment) bool { return v.ID == item.Value && d.opt.Unnamed(v.Name) })
 }
 
-// isOnKey says whether an index finds only rows of the probing row's contact. right may be nil.
+// isOnKey says whether an index finds only rows of the probing row's range. right may be nil.
 func isOnKey(index *Index, left, right *partitioned) bool {
-	for i := 0; i < len(index.Keys) && right != nil; i++ {
-		// In NOT IN the null of one range would count for all.
+	for i := 0; i < len(index.Keys) && right != nil && right.key == left.key; i++ {
+		// In NOT IN the null of one range would count for all. Of a scan by another key, all ranges know whether it has rows and nulls.
 		hasNulls := !right.separates(index.Keys[i]) || !left.separates(index.Probes[i])
+		if right.key != nil {
+			_, isScan := right.op.(*Scan)
+			hasNulls = !isScan
+		}
 		if right.isKey(index.Keys[i]) && left.isKey(index.Probes[i]) && (!index.WithUnknown || !hasNulls) {
 			return true
 		}
@@ -205,7 +240,7 @@ func partitionGroups(op *Aggregate, input *partitioned) *partitioned {
 	if !slices.ContainsFunc(terms, input.separates) || op.joinsInOrder() {
 		return nil
 	}
-	out := &partitioned{op: op, keys: map[ColumnID]bool{}}
+	out := &partitioned{op: op, key: input.key, keys: map[ColumnID]bool{}}
 	if op.KeepsFirstRow {
 		out = input.with(op)
 		// The rows of a group have one contact, so sorting by its id would not change which of them is the first.
@@ -221,12 +256,14 @@ func partitionGroups(op *Aggregate, input *partitioned) *partitioned {
 	return out
 }
 
-func partitionAppend(left, right *partitioned, ordered bool) *partitioned {
+func (d *partitioner) partitionAppend(left, right *partitioned, ordered bool) *partitioned {
 	// No order of columns could put the sorted rows of the left side before those of the right.
-	if right == nil || ordered && len(left.order)+len(right.order) > 0 {
+	if right == nil || right.key != left.key || ordered && len(left.order)+len(right.order) > 0 {
 		return nil
 	}
-	out := &partitioned{op: &Append{left.op, right.op}, keys: map[ColumnID]bool{}, pays: left.pays || right.pays}
+	op := &Append{left.op, right.op}
+	out := &partitioned{op: op, key: left.key, keys: map[ColumnID]bool{}, pays: left.pays || right.pays}
+	out.positions = d.commonPositions(op, left.positions, right.positions)
 	for id, neverNull := range left.keys {
 		if neverNullToo, isKey := right.keys[id]; isKey {
 			out.keys[id] = neverNull && neverNullToo
@@ -236,10 +273,10 @@ func partitionAppend(left, right *partitioned, ordered bool) *partitioned {
 }
 
 // partitionJoin changes op, which is a copy.
-func (d *partitioner) partitionJoin(op *Join, left *partitioned, original *Index) *partitioned {
+func (d *partitioner) partitionJoin(op *Join, left *partitioned, original *Join, ordered bool) *partitioned {
 	planned := *op
-	planned.Right = original
-	index := *original
+	planned.Right = original.Right
+	index := *original.Right.(*Index)
 	op.Right = &index
 	out := left.with(op)
 	out.pays = true
@@ -248,11 +285,15 @@ func (d *partitioner) partitionJoin(op *Join, left *partitioned, original *Index
 	}
 	right := d.partition(index.Input, index.IsOrdered)
 	if !isOnKey(&index, left, right) {
+		// Another key comes before a broadcast, whose rows are computed at once.
+		if byKey := d.partitionByKey(original, ordered); byKey != nil {
+			return byKey
+		}
 		// No range could tell that a broadcast row has no partner in any other.
 		if op.KeepRight || index.Correlated {
 			return nil
 		}
-		rows := d.broadcast(&planned)
+		rows := d.broadcast(&planned, d.isTrial)
 		if rows == nil {
 			return nil
 		}
@@ -265,6 +306,7 @@ func (d *partitioner) partitionJoin(op *Join, left *partitioned, original *Index
 	}
 	if op.KeepRight {
 		out.either = nil
+		out.positions = slices.Concat(left.positions, right.positions)
 	}
 	for id, neverNull := range right.keys {
 		out.keys[id] = neverNull && !op.KeepLeft

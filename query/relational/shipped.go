@@ -12,6 +12,8 @@ type Shipped struct {
 	Input Operator // its leaves are Scans of single rows, and Broadcasts
 	// Order is that into which the node that was asked then brings the rows.
 	Order []plan.OverOrder
+	// ByKey says that the ranges are those of a key other than the contact; see KeyedSubtree.
+	ByKey bool
 	// Deprecated: Unshipped is always nil. A subtree is shipped only after its broadcasts are known to fit.
 	Unshipped Operator
 }
@@ -80,6 +82,12 @@ type Subtree struct {
 	Arguments  string
 	Broadcasts map[int]BroadcastRows
 }
+
+// KeyedSubtree is the Subtree of a Shipped with ByKey. It cannot travel: one node must run it on all the shards that it reads.
+//
+// A range has all rows that have some values in the first columns of their Scans, which are of one type. The last column of each Scan
+// gets the position of the row. Positions rise from Scan to Scan as Leaves lists them, and within one in the order of an ordinary scan.
+type KeyedSubtree struct{ *Subtree }
 
 // Tables is part of plan.Input.
 func (s *Subtree) Tables() (queries []*plan.Query) {

@@ -73,9 +73,10 @@ func (s *Statement) Distribute(opt bind.Options) {
 	}
 }
 
-// AllowShipping is Plan.AllowShipping. It also gives a Tree to a Query with window functions over groups by contact.
+// AllowShipping is Plan.AllowShipping. It also gives a Tree to a Query with window functions over groups by contact, or with many groups
+// of which it keeps few.
 func (s *Statement) AllowShipping(opt bind.Options) {
-	if s.Tree == nil && hasWindowsOverContacts(s.Query) {
+	if s.Tree == nil && (hasWindowsOverContacts(s.Query) || dropsManyGroups(s.Query, opt)) {
 		p, piece := plannerOf(s.Query, opt)
 		p.Root = piece
 		p.Pieces = []*Scan{piece}
@@ -84,4 +85,12 @@ func (s *Statement) AllowShipping(opt bind.Options) {
 	if s.Tree != nil {
 		s.Tree.AllowShipping()
 	}
+}
+
+func dropsManyGroups(q *plan.Query, opt bind.Options) bool {
+	if !q.Grouped || opt.Distinct == nil {
+		return false
+	}
+	p, _ := plannerOf(q, opt)
+	return newDistributor(p.Plan, nil).byContact.isWorthLifting(q)
 }
