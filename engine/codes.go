@@ -128,9 +128,7 @@ func (pins pinnedShards) updateCodes(ctx context.Context, pool *Pool, base schem
 			owners = append(owners, i)
 		}
 	}
-	byDict, err := pool.codes.Update(ctx, base, dicts, func(work func(context.Context) error) error {
-		return pool.Each(ctx, 1, func(ctx context.Context, _ int) error { return work(ctx) })
-	})
+	byDict, err := updateCodesOf(ctx, pool, base, dicts)
 	if err != nil {
 		return nil, err
 	}
@@ -139,4 +137,11 @@ func (pins pinnedShards) updateCodes(ctx context.Context, pool *Pool, base schem
 		byShard[owners[k]] = m
 	}
 	return byShard, nil
+}
+
+// updateCodesOf is nodecodes.Store.Update on a worker.
+func updateCodesOf(ctx context.Context, pool *Pool, base schema.BaseID, dicts []*column.Dict) ([]*nodecodes.Map, error) {
+	return pool.codes.Update(ctx, base, dicts, func(work func(context.Context) error) error {
+		return pool.Each(ctx, 1, func(ctx context.Context, _ int) error { return work(ctx) })
+	})
 }

@@ -29,6 +29,9 @@ func groupSubtree(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Quer
 	}
 	defer f.Close()
 	tables := groupTables{newTable: func() *aggregate.Table { return aggregate.New(q, answer.GroupBudgetOf(q)) }}
+	if NeedsAllShards(q) {
+		return groupByKey(ctx, pool, shards, f, sch, &tables)
+	}
 	open := func(_ *plan.Query, sch *schema.Schema, v *storage.View, _ eval.Known, leaves *cache.Set) (*operator.ShardScans, error) {
 		return f.Open(sch, v, leaves)
 	}
@@ -81,6 +84,9 @@ func streamSubtree(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Que
 	}
 	defer f.Close()
 	s := &subtreeStream{ctx: ctx, pool: pool, fragment: f, workers: min(pool.workers, f.Parallelism()), use: use}
+	if NeedsAllShards(q) {
+		return withKeyRanges(ctx, pool, shards, f, sch, s.streamAll)
+	}
 	for some := range slices.Chunk(shards, s.workers) {
 		if err := s.streamShards(some, sch); err != nil {
 			return err
@@ -118,10 +124,17 @@ func (s *subtreeStream) streamShards(shards []*Shard, sch *schema.Schema) error 
 		if err != nil {
 			return err
 		}
-		for together := range slices.Chunk(slices.Concat(ranges...), s.workers) {
-			if err := s.streamRanges(together); err != nil {
-				return err
-			}
+		if err := s.streamAll(slices.Concat(ranges...)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *subtreeStream) streamAll(ranges []operator.Range) error {
+	for together := range slices.Chunk(ranges, s.workers) {
+		if err := s.streamRanges(together); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -29,7 +29,7 @@ func (s *contactSets) wordsPerSet() int { return kernel.Words(s.held.e.shard.con
 // suits says whether a batch can be added, and makes room for so many groups.
 func (s *contactSets) suits(v values, groups int) bool {
 	e, words := s.held.e, groups*s.wordsPerSet()
-	return !s.hasGivenUp && v.vector != nil && v.vector.Dict == e.shard.contacts.chunk.ids &&
+	return !s.hasGivenUp && e.shard.contacts.keyed == nil && v.vector != nil && v.vector.Dict == e.shard.contacts.chunk.ids &&
 		int64(8*words) <= min(maxContactSetBytes, e.Budget/64) && extend(s.held, &s.bits, words) == nil
 }
 

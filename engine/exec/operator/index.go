@@ -194,6 +194,19 @@ func (ix *index) leaveOutNulls() error {
 	return nil
 }
 
+// unknowns says what NOT IN must know of all rows of the input, whichever range they are in. Both are false without WithUnknown.
+func (ix *index) unknowns() (hasRows, hasNulls bool) {
+	if !ix.WithUnknown {
+		return false, false
+	}
+	if scan, isScan := ix.Input.(*relational.Scan); isScan && ix.e.shard != nil {
+		if keyed := ix.e.shard.contacts.keyed; keyed != nil && !keyed.isWhole {
+			return keyed.rows[scan] > 0, keyed.hasNulls[scan]
+		}
+	}
+	return ix.rows.rows > 0, len(ix.nullRows) > 0
+}
+
 // match is a probing row, and the positions in clusters.rows that may be its partners.
 type match struct{ row, from, to uint32 }
 

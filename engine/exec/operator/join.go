@@ -49,11 +49,11 @@ func (e *execution) join(op *relational.Join, wanted []relational.ColumnID) (pro
 	if e.shard == nil || !isLeftScan || !isRightScan || op.KeepsOrder {
 		return planned, has
 	}
-	// The planner has guessed how many rows satisfy the conditions of two scans. A chunk has counted them.
+	// The planner has guessed how many rows satisfy the conditions of two scans. The shards have counted them.
 	mirrored, mirroredHas := e.newJoiner(op.Mirrored(), wanted)
 	mirrored = e.arranged(mirrored, mirroredHas, has.ids)
 	return func(next consumer) error {
-		if rows := e.shard.contacts.chunk.rows; rows[left] < rows[right] {
+		if at := e.shard.contacts; at.rowsOfAll(left) < at.rowsOfAll(right) {
 			return mirrored(next)
 		}
 		return planned(next)
@@ -135,10 +135,10 @@ func (j *joiner) probe(left batch) (err error) {
 	if j.KeepLeft || j.MaxPartners > 0 {
 		j.partners = vector.Fill(e.rowList(left.rows)[:left.rows], 0)
 	}
-	if j.right.WithUnknown && j.right.rows.rows > 0 {
+	if hasRows, hasNulls := j.right.unknowns(); hasRows {
 		// In NOT IN a null may equal anything.
 		for row := range j.partners {
-			j.partners[row] = uint32(kernel.Bit(len(j.right.nullRows) > 0 || probes.columns[0].isNull(row)))
+			j.partners[row] = uint32(kernel.Bit(hasNulls || probes.columns[0].isNull(row)))
 		}
 	}
 	j.tested = append(j.tested[:0], j.conditions...)

@@ -81,6 +81,9 @@ const scatteredCost = 6
 // such as an order's id belongs to one contact, and finds its group in an array without any sort. So the ranges before decide.
 func (m *morselRun) pays() bool {
 	contacts := m.e.shard.contacts
+	if contacts.keyed != nil {
+		return false
+	}
 	all, windowed := 0, 0
 	for _, s := range m.scans {
 		if s.contactColumn() < 0 {

@@ -20,6 +20,8 @@ import (
 // A shipped subtree runs once for each range of contacts. All rows of a contact are in one chunk, so a range has all that a join, a window
 // or a group of its contacts needs, and the memory of the operators is bounded by the range. The caller holds the views and has the
 // goroutines: it opens each shard, cuts each chunk into ranges, and runs each range.
+//
+// A relational.KeyedSubtree runs in the same way for ranges of its key, which are cut from all shards together (keyranges.go).
 
 // Fragment is a plan with a subtree as its input, as one node runs it. Many goroutines may use it at once. It must be closed.
 type Fragment struct {
@@ -30,6 +32,7 @@ type Fragment struct {
 	scans   map[*relational.Scan]*plan.Query // with the values of their parameters
 	// rangeRows is how many rows of all scans together a range should have.
 	rangeRows int
+	keyed     *keyedScans // nil until KeyRanges has run
 
 	mu   sync.Mutex
 	idle []*execution
@@ -37,17 +40,21 @@ type Fragment struct {
 
 // shardRun is what an execution of a Fragment has beside its operators.
 type shardRun struct {
-	subtree  *relational.Subtree
-	contacts Range // at hand
-	morsels  *morselRun
-	rows     producer
-	groups   *grouper // in the place of rows, of a partial Aggregate
-	atClose  []func()
+	subtree   *relational.Subtree
+	contacts  Range       // at hand
+	lastShard *ShardScans // the first of that range
+	morsels   *morselRun
+	rows      producer
+	groups    *grouper // in the place of rows, of a partial Aggregate
+	atClose   []func()
 }
 
 // NewFragment prepares a plan whose Input is set. Its memory is reserved from the account of ctx.
 func NewFragment(ctx context.Context, q *plan.Query) (*Fragment, error) {
 	subtree, ok := q.Input.(*relational.Subtree)
+	if keyed, isKeyed := q.Input.(*relational.KeyedSubtree); isKeyed {
+		subtree, ok = keyed.Subtree, true
+	}
 	if !ok {
 		return nil, fmt.Errorf("a plan cannot read its rows from a %T", q.Input)
 	}
@@ -96,6 +103,7 @@ func (f *Fragment) Close() {
 		spareScratch.Put(&spare)
 	}
 	f.idle = nil
+	f.keyed.free()
 	f.memory.releaseAll()
 }
 
@@ -132,7 +140,8 @@ func (f *Fragment) run(ctx context.Context, contacts Range, use func(*execution)
 			return err
 		}
 	}
-	if before := e.shard.contacts.chunk; before == nil || before.shard != contacts.chunk.shard {
+	if first := contacts.chunks()[0].shard; first != e.shard.lastShard {
+		e.shard.lastShard = first
 		e.generation++
 	}
 	e.ctx = ctx

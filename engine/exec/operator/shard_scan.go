@@ -75,22 +75,49 @@ type chunkScans struct {
 	ids      *contactIDs
 	matching map[*relational.Scan][]matchingRows // by source
 	rows     map[*relational.Scan]int            // how many these are
+	total    int                                 // of all scans together
 }
 
 // matchingRows is those of one source.
 type matchingRows struct {
-	contacts []uint16 // of all its rows
-	rows     []uint64 // nil if none matches
+	buckets []uint16 // of all its rows: their contacts, or what keyedScans makes of their keys
+	rows    []uint64 // nil if none matches
+	// Under a key, these bound the buckets of the keys that may be in other shards too, and of all others.
+	shared, local bucketSpan
+	hasNulls      bool  // among the keys
+	firstPosition int64 // see relational.KeyedSubtree
 }
 
-// Range is some neighbouring contacts of a chunk, from first to last.
+// Range is some neighbouring buckets, from first to last: contacts of one chunk, or keys of all chunks.
 type Range struct {
-	chunk       *chunkScans
+	chunk       *chunkScans // nil under a key
+	keyed       *keyedScans // nil by contact
 	first, last uint16
 	rows        int // of all scans together
 }
 
 func (r Range) len() int { return int(r.last-r.first) + 1 }
+
+// chunks returns those that may have rows of the range.
+func (r Range) chunks() []*chunkScans {
+	if r.keyed != nil {
+		return r.keyed.chunksOf(r)
+	}
+	return []*chunkScans{r.chunk}
+}
+
+// rowsOfAll returns the rows of a scan in this range and those that were cut with it.
+func (r Range) rowsOfAll(op *relational.Scan) int {
+	if r.keyed != nil {
+		return r.keyed.rows[op]
+	}
+	return r.chunk.rows[op]
+}
+
+// mayHave is false for a source that has no row of the range.
+func (r Range) mayHave(source matchingRows) bool {
+	return source.rows != nil && (r.keyed == nil || r.keyed.isWhole || source.shared.overlaps(r) || source.local.overlaps(r))
+}
 
 // countRows sets how many rows each contact of the range has in a scan.
 func (r Range) countRows(op *relational.Scan, counts *[kernel.Rows]uint32) {
@@ -99,25 +126,24 @@ func (r Range) countRows(op *relational.Scan, counts *[kernel.Rows]uint32) {
 	for _, source := range r.chunk.matching[op] {
 		if source.rows != nil {
 			rows = slices.Grow(rows[:0], len(source.rows))[:len(source.rows)]
-			kernel.Count32Sel(counts, source.contacts, r.rowsOf(source, rows))
+			kernel.Count32Sel(counts, source.buckets, r.rowsOf(source, rows))
 		}
 	}
 }
 
 // rowsOf returns those of the rows of a source that are in the range, maybe in room. They are read only.
 func (r Range) rowsOf(source matchingRows, room []uint64) []uint64 {
-	if r.len() == r.chunk.shard.view.ChunkLen(r.chunk.number) {
+	if r.keyed != nil && r.keyed.isWhole || r.keyed == nil && r.len() == r.chunk.shard.view.ChunkLen(r.chunk.number) {
 		return source.rows
 	}
-	kernel.Range16(room, source.contacts, r.first, r.last)
+	kernel.Range16(room, source.buckets, r.first, r.last)
 	kernel.And(room, source.rows)
 	return room
 }
 
-// Ranges evaluates the conditions of the scans over a chunk, and cuts it into ranges of about equally many rows.
-func (s *ShardScans) Ranges(ctx context.Context, number int) ([]Range, error) {
+// match evaluates the conditions of the scans over a chunk.
+func (s *ShardScans) match(ctx context.Context, number int) (*chunkScans, error) {
 	chunk := &chunkScans{shard: s, number: number, matching: map[*relational.Scan][]matchingRows{}, rows: map[*relational.Scan]int{}}
-	total := 0
 	for scan, p := range s.programs {
 		err := p.eachSource(ctx, number, func(_ *eval.Worker, c *eval.SourceCursor, _ int) error {
 			rows, err := c.Matching()
@@ -125,21 +151,29 @@ func (s *ShardScans) Ranges(ctx context.Context, number int) ([]Range, error) {
 			if count == 0 {
 				rows = nil
 			}
-			total += count
+			chunk.total += count
 			chunk.rows[scan] += count
-			chunk.matching[scan] = append(chunk.matching[scan], matchingRows{contactsOf(c.Source()), slices.Clone(rows)})
+			chunk.matching[scan] = append(chunk.matching[scan], matchingRows{buckets: contactsOf(c.Source()), rows: slices.Clone(rows)})
 			return err
 		})
 		if err != nil {
 			return nil, answer.Failure(err)
 		}
 	}
-	if total == 0 {
-		return nil, nil
+	if chunk.total > 0 {
+		chunk.ids = &contactIDs{new(vector.Scratch).OfIDs(s.view.IDColumn(number), s.view.ChunkLen(number)).Dict}
 	}
-	chunk.ids = &contactIDs{new(vector.Scratch).OfIDs(s.view.IDColumn(number), s.view.ChunkLen(number)).Dict}
-	all := Range{chunk: chunk, last: uint16(s.view.ChunkLen(number) - 1), rows: total}
-	if total <= s.fragment.rangeRows {
+	return chunk, nil
+}
+
+// Ranges cuts the matching rows of a chunk into ranges of contacts with about equally many.
+func (s *ShardScans) Ranges(ctx context.Context, number int) ([]Range, error) {
+	chunk, err := s.match(ctx, number)
+	if err != nil || chunk.total == 0 {
+		return nil, err
+	}
+	all := Range{chunk: chunk, last: uint16(s.view.ChunkLen(number) - 1), rows: chunk.total}
+	if all.rows <= s.fragment.rangeRows {
 		return []Range{all}, nil
 	}
 	return all.cut(s.fragment.rangeRows), nil
@@ -154,12 +188,19 @@ func (r Range) cut(maxRows int) []Range {
 			totals[contact] += int(counts[contact])
 		}
 	}
+	return r.cutBy(totals, maxRows)
+}
+
+// cutBy divides a range, given the rows of each of its buckets.
+func (r Range) cutBy(counts []int, maxRows int) []Range {
 	ranges := []Range{r}
 	rows := 0
-	for contact, count := range totals {
+	for i, count := range counts {
 		if rows > 0 && count > 0 && rows+count > maxRows {
-			ranges[len(ranges)-1].last = uint16(contact - 1)
-			ranges = append(ranges, Range{chunk: r.chunk, first: uint16(contact), last: r.last})
+			next := r
+			next.first += uint16(i)
+			ranges[len(ranges)-1].last = next.first - 1
+			ranges = append(ranges, next)
 			rows = 0
 		}
 		rows += count
@@ -208,30 +249,45 @@ func contactsOf(s *eval.Source) []uint16 {
 func (e *execution) scanRange(op *relational.Scan) producer {
 	r := &sourceReader{e: e, types: typesOf(e.refs(op.Columns)), whole: make([]*vector.Vector, len(op.Columns))}
 	return func(next consumer) error {
-		contacts := e.shard.contacts
-		matching := contacts.chunk.matching[op]
-		r.scanProgram = contacts.chunk.shard.programs[op]
-		return r.eachSource(e.ctx, contacts.chunk.number, func(w *eval.Worker, c *eval.SourceCursor, i int) error {
-			if matching[i].rows == nil {
-				return nil
+		for _, chunk := range e.shard.contacts.chunks() {
+			if err := r.produceChunk(chunk, op, next); err != nil {
+				return err
 			}
-			r.worker = w
-			r.source = c.Source()
-			return r.produce(contacts.rowsOf(matching[i], w.Words(r.source.Len())), next)
-		})
+		}
+		return nil
 	}
+}
+
+func (r *sourceReader) produceChunk(chunk *chunkScans, op *relational.Scan, next consumer) error {
+	at, matching := r.e.shard.contacts, chunk.matching[op]
+	if !slices.ContainsFunc(matching, at.mayHave) {
+		return nil
+	}
+	r.chunk = chunk
+	r.scanProgram = chunk.shard.programs[op]
+	return r.eachSource(r.e.ctx, chunk.number, func(w *eval.Worker, c *eval.SourceCursor, i int) error {
+		if !at.mayHave(matching[i]) {
+			return nil
+		}
+		r.worker = w
+		r.source = c.Source()
+		r.firstPosition = matching[i].firstPosition
+		return r.produce(at.rowsOf(matching[i], w.Words(r.source.Len())), next)
+	})
 }
 
 // sourceReader makes batches of the rows of a source. Stored values are not copied unless some rows are left out.
 type sourceReader struct {
 	*scanProgram
-	e       *execution
-	types   []plan.Type
-	worker  *eval.Worker
-	source  *eval.Source
-	whole   []*vector.Vector // by item: its values for the source; nil if they are read for each batch
-	lines   eval.Timelines
-	columns []values
+	e             *execution
+	types         []plan.Type
+	chunk         *chunkScans
+	firstPosition int64 // of the source
+	worker        *eval.Worker
+	source        *eval.Source
+	whole         []*vector.Vector // by item: its values for the source; nil if they are read for each batch
+	lines         eval.Timelines
+	columns       []values
 }
 
 func (r *sourceReader) produce(rows []uint64, next consumer) error {
@@ -273,7 +329,7 @@ func (r *sourceReader) readWhole(i int, rows []uint64, count int) (err error) {
 	var v *vector.Vector
 	switch {
 	case item.IsID:
-		v = r.e.shard.contacts.chunk.ids.vectorOf(&w.Scratch, contactsOf(r.source))
+		v = r.chunk.ids.vectorOf(&w.Scratch, contactsOf(r.source))
 	case item.IsTime && 4*count < r.source.Len(): // decoding all times would cost more than decoding these one by one
 	case r.vectors[i] != nil:
 		v, err = r.vectors[i].Read(w, r.source, rows)
@@ -313,6 +369,9 @@ func (r *sourceReader) batchOf(rows []uint32) (_ batch, failed error) {
 			v = collected
 		}
 		b.columns = append(b.columns, v)
+	}
+	if at := e.shard.contacts; at.keyed != nil {
+		at.keyed.complete(e, at, b, rows[:b.rows], r.firstPosition)
 	}
 	r.columns = b.columns
 	return b, failed

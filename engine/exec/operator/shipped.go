@@ -15,13 +15,14 @@ import (
 type shipment struct {
 	e       *execution
 	subtree *relational.Subtree
+	byKey   bool
 }
 
 func (e *execution) shipped(op *relational.Shipped, wanted []relational.ColumnID) (produce producer) {
 	exprs := e.refs(wanted)
 	order := e.newOrdering(op.Order, &exprs)
 	sent := e.inputLayout(op, wanted, exprs...)
-	s := &shipment{e: e, subtree: e.plan.SubtreeOf(op, sent.ids)}
+	s := &shipment{e: e, subtree: e.plan.SubtreeOf(op, sent.ids), byKey: op.ByKey}
 	e.failed = cmp.Or(e.failed, e.attachInputs(s.subtree))
 	if groups, ok := op.Input.(*relational.Aggregate); ok && groups.Partial {
 		produce = s.mergedGroups(groups, wanted)
@@ -47,6 +48,9 @@ func (s *shipment) carrying(q *plan.Query) *plan.Query {
 	q.Clock = s.e.plan.Clock
 	q.Zone = s.e.plan.Zone
 	q.Input = s.subtree
+	if s.byKey {
+		q.Input = &relational.KeyedSubtree{Subtree: s.subtree}
+	}
 	return q
 }
 

@@ -20,7 +20,7 @@ import (
 // hasStableCodes says whether equal texts of a dictionary have equal codes, which stay valid beyond the batch.
 func hasStableCodes(dict vector.Dictionary) bool {
 	switch dict.(type) {
-	case *internedTexts, *contactIDs:
+	case *internedTexts, *contactIDs, *sharedKeys:
 		return true
 	}
 	return dict.Lasting()
