@@ -2,7 +2,6 @@ package operator
 
 import (
 	"cmp"
-	"math"
 	"slices"
 
 	"github.com/musterdb/muster/engine/scalar"
@@ -13,7 +12,7 @@ import (
 )
 
 // orderedTotal computes an ordered aggregate for all groups. It sorts their values together, by the slot of the group first, and then
-// goes through them once.
+// goes through them once. Percentiles mostly need no sorting (percentile.go).
 type orderedTotal struct {
 	*relational.OrderedResult
 	e     *execution
@@ -21,26 +20,41 @@ type orderedTotal struct {
 	rows  *rowStore
 	order *ordering
 	seen  *keyCoder // with Distinct: slots and values
+	// owner adds the rows, and has their counts and ranks. It is an earlier percentile of the same values, or else the aggregate itself.
+	owner *orderedTotal
 
 	held    *holding
 	counts  []int64        // by slot: how many values it has
+	ranks   []int64        // see rankValues
 	results []scalar.Value // by slot, after reduce
 }
 
-// The first columns of orderedTotal.rows. The keys of the order follow.
+// The first columns of orderedTotal.rows. A percentile has no argumentColumn. The keys of the order follow.
 const (
 	slotColumn = iota
 	valueColumn
 	argumentColumn
 )
 
-// newOrderedTotal adds what the aggregate reads to the columns of an input.
-func (e *execution) newOrderedTotal(op *relational.OrderedResult, input *[]plan.Expr) *orderedTotal {
-	columns := []plan.Expr{plan.IntConst(schema.KindInt, 0), op.X, op.Argument}
-	t := &orderedTotal{OrderedResult: op, e: e, first: len(*input), held: e.newHolding(), order: e.newOrdering(op.Order, &columns)}
+// newOrderedTotal adds what the aggregate reads to the columns of an input. earlier has the other aggregates of the groups so far.
+func (e *execution) newOrderedTotal(op *relational.OrderedResult, input *[]plan.Expr, earlier []*orderedTotal) *orderedTotal {
+	t := &orderedTotal{OrderedResult: op, e: e, first: len(*input), held: e.newHolding()}
+	t.owner = t
+	columns := []plan.Expr{plan.IntConst(schema.KindInt, 0), op.X}
+	if isPercentile(op) {
+		t.order = e.newOrdering(nil, &columns)
+		t.order.keys = []sortKey{{valueColumn, op.Order[0].Desc}}
+	} else {
+		columns = append(columns, op.Argument)
+		t.order = e.newOrdering(op.Order, &columns)
+	}
 	t.order.keys = slices.Insert(t.order.keys, 0, sortKey{column: slotColumn})
-	t.rows = e.newStore(typesOf(columns))
 	t.seen = e.newKeyCoder(typesOf(columns[:argumentColumn]))
+	if at := slices.IndexFunc(earlier, t.hasSameValues); at >= 0 {
+		t.owner, t.rows = earlier[at], earlier[at].rows
+		return t
+	}
+	t.rows = e.newStore(typesOf(columns))
 	*input = append(*input, columns[valueColumn:]...)
 	return t
 }
@@ -51,11 +65,15 @@ func (t *orderedTotal) reset() {
 	t.seen.reset()
 	t.held.release()
 	t.counts = nil
+	t.ranks = nil
 	t.results = nil
 }
 
 // add adds the rows of a batch to the groups with some slots.
 func (t *orderedTotal) add(b batch, slots []int32) (err error) {
+	if t.owner != t {
+		return nil
+	}
 	e := t.e
 	columns := append([]values{e.ofSlots(slots)}, b.columns[t.first:][:len(t.rows.columns)-1]...)
 	required := valueColumn
@@ -92,6 +110,15 @@ func (t *orderedTotal) reduce(groups int) error {
 	}
 	if err := extend(t.held, &t.results, groups); err != nil {
 		return err
+	}
+	if t.owner == t && t.canSelect() {
+		if err := t.rankValues(); err != nil {
+			return err
+		}
+	}
+	t.counts = t.owner.counts
+	if t.owner.ranks != nil {
+		return t.selectPercentiles()
 	}
 	sorted, err := t.order.sortAll(t.rows, -1)
 	for slot := 0; slot < len(t.counts) && err == nil; slot++ {
@@ -130,16 +157,8 @@ func (t *orderedTotal) reduceGroup(rows []uint32) (result scalar.Value, _ error)
 		}
 		return result, nil
 	}
-	fraction := t.argument(rows[0]).Num.Float64()
-	if t.Fn == plan.PercentileDisc {
-		return t.value(rowAt(rows, max(1, int64(math.Ceil(fraction*float64(len(rows)))))-1)), nil
-	}
-	place, part := math.Modf(fraction * float64(len(rows)-1))
-	result = t.value(rowAt(rows, int64(place)))
-	if part > 0 {
-		result = interpolate(result, t.value(rowAt(rows, int64(place)+1)), part)
-	}
-	return result, nil
+	place, part := t.placeOfPercentile(len(rows))
+	return interpolate(t.value(rows[place]), t.value(rowAt(rows, int64(place)+1)), part), nil
 }
 
 // join is string_agg or array_agg.
@@ -212,15 +231,4 @@ func (t *orderedTotal) mode(rows []uint32) scalar.Value {
 		}
 	}
 	return t.value(best)
-}
-
-// interpolate returns the FLOAT or the DURATION that lies a part of the way from one to another.
-func interpolate(from, to scalar.Value, part float64) scalar.Value {
-	if from.Kind == schema.KindDuration {
-		ms := from.I + int64(math.Round(part*(float64(to.I)-float64(from.I))))
-		return scalar.Of(schema.Value{Kind: schema.KindDuration, I: ms})
-	}
-	low, high := from.Num.Float64(), to.Num.Float64()
-	// The conversion keeps the compiler from fusing the operations, which would round differently on some processors.
-	return scalar.Of(schema.Value{Kind: schema.KindFloat, F: low + float64(part*(high-low))})
 }
