@@ -10,8 +10,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A plan is bound under a schema and a clock, and either may have moved on by the time that it runs. untilCurrent alone decides whether
-// it is then bound again. It does so for a whole statement, and for each round of an UPDATE or a DELETE FROM (row_retry.go).
+// A plan is bound under a schema, a clock and the groups that this node has. Each may have moved on by the time that it runs. untilCurrent
+// alone decides whether it is then bound again. It does so for a whole statement, and for each round of an UPDATE or a DELETE FROM
+// (row_retry.go).
 //
 // Invariants:
 //
@@ -19,7 +20,7 @@ import (
 //   - A read fails with node.ErrClockBehind only while its attempt can be repeated, so no caller sees that error.
 
 // untilCurrent calls attempt, which binds and runs a statement or a part of it. It calls it again for as long as a concurrent change of
-// the schema or the clock is all that went wrong, as when an attribute got another type or a segment was replaced.
+// one of these is all that went wrong, as when an attribute got another type or a segment was replaced.
 func (x *execution) untilCurrent(ctx context.Context, stmt ast.Stmt, attempt func(context.Context) error) error {
 	sentBefore := x.status.rowsChanged.Load()
 	hasSent := func() bool { return x.status.rowsChanged.Load() > sentBefore }
@@ -32,9 +33,12 @@ func (x *execution) untilCurrent(ctx context.Context, stmt ast.Stmt, attempt fun
 		}
 		err := attempt(checked)
 		if err == nil || x.status.answered || hasSent() || ctx.Err() != nil {
+			if errors.Is(err, node.ErrNotAllGroups) {
+				return diag.New(diag.Unavailable, diag.Span{}, "%v", err).WithHint("the answer is not complete; send the statement again")
+			}
 			return err
 		}
-		if !errors.Is(err, node.ErrClockBehind) && !x.lostToSchemaChange(ctx, err) {
+		if !errors.Is(err, node.ErrClockBehind) && !errors.Is(err, node.ErrNotAllGroups) && !x.lostToSchemaChange(ctx, err) {
 			return err
 		}
 	}

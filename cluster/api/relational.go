@@ -34,6 +34,9 @@ func (s *Session) planQuery(ctx context.Context, stmt, flat ast.Stmt, sch *schem
 	// Under a minimum, the order of a join would tell which of two small tables is larger.
 	if _, isSelect := stmt.(*ast.Select); isSelect && p.Minimum == 0 {
 		opt.Rows = func(table schema.EventID) (int64, bool) { return s.node.EstimateRows(sch, table) }
+		if s.node.ReadsAllGroups(ctx, sch) {
+			opt.Distinct = func(column plan.Expr) (int64, bool) { return s.node.EstimateDistinct(sch, column) }
+		}
 	}
 	planned, err := relational.PlanStatement(ctx, stmt, flat, sch, opt)
 	switch {

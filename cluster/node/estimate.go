@@ -1,6 +1,8 @@
 package node
 
 import (
+	"github.com/musterdb/muster/engine"
+	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -30,4 +32,17 @@ func (n *Node) EstimateRows(sch *schema.Schema, table schema.EventID) (rows int6
 		})
 	}
 	return rows * int64(len(groups)) / max(counted, 1), counted > 0
+}
+
+// EstimateDistinct returns about how many different values a stored TEXT column has in this node's replicas of a base.
+func (n *Node) EstimateDistinct(sch *schema.Schema, column plan.Expr) (values int64, known bool) {
+	var shards []*engine.Shard
+	for _, id := range groupsOfBase(sch) {
+		if g := n.local(id); g != nil {
+			if shard := g.sm.Shard(sch.Base); shard != nil {
+				shards = append(shards, shard)
+			}
+		}
+	}
+	return engine.EstimateDistinct(shards, column)
 }

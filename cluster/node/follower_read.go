@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -39,17 +40,35 @@ type readRoute struct {
 	leadersOnly bool
 	// suitsOneNode says whether this node, which has the replicas own, should read all groups itself.
 	suitsOneNode func(own []*dataGroup) bool
+	// onlyHere says that the read cannot be divided or sent, since it was planned when Node.ReadsAllGroups held.
+	onlyHere bool
+}
+
+// ErrNotAllGroups says that a plan needs all groups on this node, which has lost one or fallen behind since. The statement must be
+// planned again.
+var ErrNotAllGroups = errors.New("this node has stopped reading all groups of the base while the statement ran")
+
+// ReadsAllGroups says whether a statement can count on reading all groups of a base on this node.
+func (n *Node) ReadsAllGroups(ctx context.Context, sch *schema.Schema) bool {
+	if n.network == nil {
+		return n.groupsPerFragment == 0
+	}
+	// Only a statement that writes nothing has a barrier, and only such a one can always be planned again.
+	return consistency.BarrierOf(ctx) != nil && n.followerReads.candidates(n, groupsOfBase(sch)) != nil
 }
 
 // route calls attempt with the fragments of a read, and with what these must demand of their replicas. It does so again after a
 // routing error.
 func (f *followerReads) route(ctx context.Context, n *Node, r readRoute, attempt func([]fragment, consistency.Demand) error) error {
+	if r.onlyHere && n.network != nil {
+		return f.readHere(ctx, n, r, attempt)
+	}
 	demand := r.demand
 	// The weaker levels prefer this node anyway.
 	if n.network != nil && !r.leadersOnly && r.demand.Level == consistency.Linearizable {
 		b := barrierOf(ctx, n, r.schema)
 		own := f.candidates(n, r.groups)
-		if own != nil && r.suitsOneNode(own) && f.catchUp(ctx, b, own, r.schema) {
+		if own != nil && r.suitsOneNode(own) && f.catchUp(ctx, b, own, r.schema, followerWait) {
 			if err := attempt([]fragment{{node: n.id, of: r.groups, confirmed: own}}, demand); !misrouted(err) {
 				return explainClosed(err)
 			}
@@ -58,6 +77,30 @@ func (f *followerReads) route(ctx context.Context, n *Node, r readRoute, attempt
 	}
 	return n.onFragments(ctx, r.groups, r.demand.Level, func(fragments []fragment) error { return attempt(fragments, demand) })
 }
+
+// readHere is route for a read that no other node can take over. So it ignores a pause, and waits longer for the replicas.
+func (f *followerReads) readHere(ctx context.Context, n *Node, r readRoute, attempt func([]fragment, consistency.Demand) error) error {
+	here := fragment{node: n.id, of: r.groups}
+	own := ownVoters(n, r.groups)
+	isReady := own != nil
+	if isReady && r.demand.Level == consistency.Linearizable {
+		here.confirmed = own
+		isReady = f.catchUp(ctx, barrierOf(ctx, n, r.schema), own, r.schema, catchUpWait)
+	}
+	if isReady {
+		if err := attempt([]fragment{here}, r.demand); !misrouted(err) {
+			return explainClosed(err)
+		}
+	}
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	// The pause makes the next plan one that can be divided.
+	f.pause(n)
+	return ErrNotAllGroups
+}
+
+func (f *followerReads) pause(n *Node) { f.pausedUntil.Store(int64(n.cfg.Elapsed() + followerPause)) }
 
 // candidates returns this node's replicas of some groups, or nil if the leaders are to read them whatever the read is.
 func (f *followerReads) candidates(n *Node, ids []groupID) []*dataGroup {
@@ -68,18 +111,18 @@ func (f *followerReads) candidates(n *Node, ids []groupID) []*dataGroup {
 }
 
 // catchUp says whether some replicas of this node have come to be fresh enough for a linearizable read under a barrier.
-func (f *followerReads) catchUp(ctx context.Context, b readBarrier, own []*dataGroup, sch *schema.Schema) bool {
+func (f *followerReads) catchUp(ctx context.Context, b readBarrier, own []*dataGroup, sch *schema.Schema, limit time.Duration) bool {
 	indexes, ok := b.confirm(ctx, own)
 	if !ok {
 		return false
 	}
 	// Only the wait for the replicas is limited. A leader that is slow to give its index would be as slow to answer the read.
-	applying := indexWait{limit: followerWait}
+	applying := indexWait{limit: limit}
 	defer applying.end()
 	for _, g := range own {
 		if !applying.await(ctx, g.Group, indexes.Of[g.id]) {
 			if ctx.Err() == nil {
-				f.pausedUntil.Store(int64(b.n.cfg.Elapsed() + followerPause))
+				f.pause(b.n)
 			}
 			return false
 		}

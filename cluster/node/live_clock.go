@@ -80,7 +80,7 @@ func (ls *liveSegments) dueInOwnReplicas(ctx context.Context, sch *schema.Schema
 		return false, groups
 	}
 	own := n.followerReads.candidates(n, groups)
-	if own == nil || !n.followerReads.catchUp(ctx, barrierOf(ctx, n, sch), own, sch) {
+	if own == nil || !n.followerReads.catchUp(ctx, barrierOf(ctx, n, sch), own, sch, followerWait) {
 		return false, groups
 	}
 	for _, g := range own {

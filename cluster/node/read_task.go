@@ -151,6 +151,7 @@ func (n *Node) read(ctx context.Context, t *task, use func(*openRead) error) err
 		}
 	}
 	route := readRoute{schema: t.schema, groups: ids, demand: t.demand, leadersOnly: t.op.answerIsWritten(), suitsOneNode: t.suitsOneNode}
+	route.onlyHere = engine.NeedsAllShards(t.query)
 	return n.followerReads.route(ctx, n, route, func(fragments []fragment, demand consistency.Demand) error {
 		t.memory.ReleaseAll() // of the attempt before
 		r := &openRead{task: t, n: n, fragments: fragments}

@@ -151,7 +151,7 @@ func (s *rowScan) streamLocal(ctx context.Context, ids []groupID, stream func(*p
 	p, isLocal := s.opened[s.fragmentOf(ids[0])].(*localFragment)
 	mayMove := s.n.network != nil
 	tellsUnread := s.query.Input == nil && !engine.AsksForOne(s.query)
-	if !isLocal || mayMove && !tellsUnread {
+	if !isLocal || mayMove && !tellsUnread && !engine.NeedsAllShards(s.query) {
 		return 0, nil
 	}
 	defer p.noteIndexes(ctx)
@@ -165,12 +165,16 @@ func (s *rowScan) streamLocal(ctx context.Context, ids []groupID, stream func(*p
 	}
 	groups, shards := p.shardsOf(ids[:read])
 	err := stream(q, shards)
-	if unread, ok := errors.AsType[*engine.UnreadError](err); ok && mayMove {
+	if unread, ok := errors.AsType[*engine.UnreadError](err); ok && mayMove && tellsUnread {
 		if i := slices.Index(shards, unread.Shard); i >= 0 {
 			return slices.Index(ids, groups[i].id), nil
 		}
 	}
 	if mayMove && misrouted(err) {
+		if engine.NeedsAllShards(q) {
+			s.n.followerReads.pause(s.n)
+			return 0, ErrNotAllGroups
+		}
 		return 0, s.lost(ctx, ids[0], err)
 	}
 	return read, explainClosed(err)

@@ -50,6 +50,7 @@ func TestEveryWayHasOneAnswer(t *testing.T) {
 	}
 	t.Run("quotients", func(t *testing.T) { checkQuotients(t, counts, seed, 20+count/10) })
 	t.Run("conditions", func(t *testing.T) { checkShopConditions(t, counts, seed, 10+count/40) })
+	t.Run("keys", func(t *testing.T) { checkKeys(t, counts, seed, 20+count/10) })
 	if !testing.Short() {
 		t.Run("large shop", func(t *testing.T) { checkLargeShop(t, counts, seed, count/50) })
 	}
@@ -183,6 +184,24 @@ func checkLargeShop(t *testing.T, counts *tally, seed uint64, count int) {
 	for i := range count {
 		_, text := randomOf(r, largeForms)
 		w.checkForm(text, i%2 == 0)
+	}
+}
+
+// checkKeys groups and joins by ids other than the contact. Writes between the statements make more of them shared among shards.
+func checkKeys(t *testing.T, counts *tally, seed uint64, count int) {
+	w, _ := startShops(t, counts, seed, recordedZone)
+	w.everywhere(shopSessions...)
+	r := rand.New(rand.NewPCG(seed, 1))
+	before := counts.switched[fastpath.PartitionByKey]
+	for i := range count {
+		if i%8 == 7 {
+			w.everywhere(sessionWrites(r, i/8)...)
+		}
+		_, text := randomOf(r, keyForms)
+		w.checkForm(text, i%2 == 0)
+	}
+	if byKey := counts.switched[fastpath.PartitionByKey] - before; byKey < count/3 {
+		t.Errorf("only %d of %d statements were partitioned by a key", byKey, count)
 	}
 }
 

@@ -63,7 +63,7 @@ var stepParts = strings.NewReplacer(
 	"$PARTITION", "{PARTITION BY c|PARTITION BY c|PARTITION BY c, k|PARTITION BY k|}",
 	"$ORDER", "ORDER BY b.t {ASC|DESC} NULLS LAST, b.k NULLS LAST, b.n NULLS FIRST, b.c NULLS LAST",
 	"$WHERE", "{|||WHERE b.n > 2|WHERE a.k IS NOT NULL|WHERE b.k IS NULL|WHERE a.n = 3|WHERE b.c = 'c7'}",
-	"$KEYS", "{b.c = a.c|b.c = a.c|b.c = a.c AND b.k = a.k|a.c = b.c AND b.n = a.n|b.k = a.k AND b.n = a.n}",
+	"$KEYS", "{b.c = a.c|b.c = a.c|b.c = a.c AND b.k = a.k|a.c = b.c AND b.n = a.n|b.k = a.k AND b.n = a.n|b.k = a.k}",
 	"$BOUNDS", "{||AND b.t < a.t|AND b.t BETWEEN a.t AND a.t + 40|AND a.t < b.t AND b.n <= a.n|AND b.t >= a.t AND b.k <> a.k}",
 )
 
@@ -241,7 +241,7 @@ func TestModelsAgainstSQLite(t *testing.T) {
 				break
 			}
 		}
-		if strings.Contains(askSession(t, alone, "EXPLAIN "+text).String(), "ranges of contacts") {
+		if strings.Contains(askSession(t, alone, "EXPLAIN "+text).String(), "all ranges of") {
 			shipped++
 		}
 		if len(steps) == len(first)+4 || len(want) == 0 || failures > before {

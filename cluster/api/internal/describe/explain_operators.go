@@ -106,13 +106,17 @@ func (e *operatorExplainer) add(b *branch, op relational.Operator, where string)
 func (e *operatorExplainer) step(op relational.Operator) string {
 	switch op := op.(type) {
 	case *relational.Shipped:
+		ranges := "all ranges of contacts"
+		if op.ByKey {
+			ranges = "all ranges of " + relational.Leaves[*relational.Scan](op.Input)[0].Query.Items[0].Name
+		}
 		if groups, ok := op.Input.(*relational.Aggregate); ok && groups.Partial {
-			return "merge the groups of all ranges of contacts"
+			return "merge the groups of " + ranges
 		}
 		if len(op.Order) > 0 {
-			return "sort the rows of all ranges of contacts"
+			return "sort the rows of " + ranges
 		}
-		return "gather the rows of all ranges of contacts"
+		return "gather the rows of " + ranges
 	case *relational.Broadcast:
 		return "rows that are broadcast to all shards"
 	case *relational.CTEScan:
