@@ -16,11 +16,18 @@ import (
 // In a flood, requests keep arriving faster than they are served. Most must be refused, and soon, before their clients give up without
 // knowing what was stored.
 //
-// So a lane is flooded once its line has gone on growing although its first request is late. It stays flooded until the line is empty:
-// when a flood ends, its clients are still as impatient.
+// So a lane is flooded once its line has gone on growing although its first request is late. So is one whose line cannot grow for want
+// of memory. It stays flooded until the line is empty and the refusals have ended: its clients are as impatient after a pause.
 
-// burstTime is how long a line may grow at any rate, counted from the arrival of its first request.
-const burstTime = 2 * time.Second
+const (
+	// burstTime is how long a line may grow at any rate, counted from the arrival of its first request.
+	burstTime = 2 * time.Second
+	// maxGrowth is by how many requests a long line may grow once it is late.
+	maxGrowth = 200
+	// floodBacklog is the work that waits in a flooded lane. Each waiting request holds a connection and its rows, and thousands of these
+	// cost more than the writes do.
+	floodBacklog = maxWait / 2
+)
 
 // laneKey names the requests of a base that are served in the order of their arrival.
 type laneKey struct {
@@ -40,8 +47,9 @@ type lane struct {
 
 	work time.Duration // for how long the last request that had waited then kept its place
 
-	lateLength int // of the line when its first request was first seen to be late; 0 while that is not late
-	isFlooded  bool
+	lateLength  int // of the line when its first request was first seen to be late; 0 while that is not late
+	isFlooded   bool
+	lastRefusal time.Time // in the flood
 }
 
 func (l *lane) lineOf(p *Place) *list.List {
@@ -62,22 +70,34 @@ func (l *lane) first() *Place {
 // lessWork shortens a wait on a slow node. Clients count the time until their answer, and that includes the work.
 func (l *lane) lessWork(wait time.Duration) time.Duration { return wait - min(2*l.work, wait/4) }
 
-// noteArrival is called when a request that can be refused has joined the line.
-func (l *lane) noteArrival(now time.Time) {
+// noteArrival is called when a request that can be refused has joined the line, or has found no memory to wait in.
+func (l *lane) noteArrival(now time.Time, isShed bool) {
+	if l.waiting.Len() == 0 {
+		return
+	}
 	length := l.waiting.Len()
-	oldest := l.waiting.Front().Value.(*Place)
+	waited := now.Sub(l.waiting.Front().Value.(*Place).since)
 	switch {
-	case now.Sub(oldest.since) < l.lessWork(burstTime):
+	case isShed:
+		l.isFlooded = l.isFlooded || waited >= l.lessWork(maxWait)
+	case waited < l.lessWork(burstTime):
 		l.lateLength = 0
 	case l.lateLength == 0:
 		l.lateLength = length
 	// With a fixed number of clients, the length still varies by those that have a place, or are on their way back.
-	case length > l.lateLength+l.lateLength/4+l.places:
+	case length > l.lateLength+min(l.lateLength/4, maxGrowth)+l.places:
 		l.isFlooded = true
 	}
 }
 
-func (l *lane) noteEmpty() {
-	l.lateLength = 0
-	l.isFlooded = false
+// refusesAtOnce says whether a flooded lane has as many waiting as it serves in floodBacklog. It also notices the end of a flood.
+func (l *lane) refusesAtOnce(now time.Time) bool {
+	if l.waiting.Len() == 0 && now.Sub(l.lastRefusal) > maxWait {
+		l.isFlooded = false
+	}
+	if !l.isFlooded || time.Duration(l.waiting.Len())*l.work <= time.Duration(l.places)*floodBacklog {
+		return false
+	}
+	l.lastRefusal = now
+	return true
 }

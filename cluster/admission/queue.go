@@ -146,22 +146,33 @@ func (q *Queue) arrive(p *Place, limit time.Duration) (granted <-chan struct{}, 
 		q.hold(p, +1)
 		return nil, nil
 	}
+	p.since = time.Now()
 	// The first of a lane may always wait, or one flood would have all other lanes refused.
-	if limit != neverRefused && q.buffered+p.buffered > q.maxBuffered && l.waiting.Len() > 0 {
+	if limit != neverRefused && (l.refusesAtOnce(p.since) || q.buffered+p.buffered > q.maxBuffered && l.waiting.Len() > 0) {
+		l.noteArrival(p.since, true)
 		q.detach(p)
 		return nil, errLate
 	}
 	q.arrivals++
-	p.since = time.Now()
 	p.arrival = q.arrivals
 	p.granted = make(chan struct{})
 	p.waiter = l.lineOf(p).PushBack(p)
 	q.buffered += p.buffered
 	q.waiting[l] = struct{}{}
 	if limit != neverRefused {
-		l.noteArrival(p.since)
+		l.noteArrival(p.since, false)
 	}
 	return p.granted, nil
+}
+
+func (q *Queue) noteShed(base schema.BaseID) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for l := range q.waiting {
+		if l.key.base == base {
+			l.noteArrival(time.Now(), true)
+		}
+	}
 }
 
 func (q *Queue) isLate(p *Place, limit time.Duration) bool {
@@ -256,7 +267,7 @@ func (q *Queue) endWait(p *Place) {
 	p.waiter = nil
 	q.buffered -= p.buffered
 	if l.waiting.Len() == 0 {
-		l.noteEmpty()
+		l.lateLength = 0
 	}
 	if l.first() == nil {
 		delete(q.waiting, l)

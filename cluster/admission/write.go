@@ -97,6 +97,10 @@ func (q *WriteQueue) enter(ctx context.Context, w Write, weight int64) (*Place, 
 	return p, nil
 }
 
+// NoteShed tells of a request that was refused before it reached the queue, for want of memory for its body. Such a limit keeps a line
+// from growing, and a flood would look like a burst.
+func (q *WriteQueue) NoteShed(base schema.BaseID) { q.queue.noteShed(base) }
+
 // Check returns a refusal while the queue is full. It takes no place.
 func (q *WriteQueue) Check() error {
 	if q.queue.IsFull() {

@@ -169,6 +169,37 @@ func TestABurstIsRefusedAtItsLimit(t *testing.T) {
 	})
 }
 
+// The line cannot grow beyond the memory for waiting requests, be it the queue's or a frontend's.
+func TestAFloodIsNoticedWhenItsLineCannotGrow(t *testing.T) {
+	const mostWaiting, seconds = 7 * peakRate, 15
+	for _, inFrontend := range []bool{false, true} {
+		inModel(t, func(t *testing.T, m *model) {
+			room := make(chan struct{}, mostWaiting)
+			if !inFrontend {
+				m.queue.maxBuffered = int64(mostWaiting) * batchBytes
+				room = make(chan struct{}, 2*mostWaiting)
+			}
+			m.atRate(10*peakRate, seconds*time.Second, func() {
+				select {
+				case room <- struct{}{}:
+					m.write(Refusable(t.Context()), "flood", batchOf(greedy))
+					<-room
+				default:
+					m.NoteShed(greedy)
+				}
+			})
+			time.Sleep(seconds * time.Second / 2)
+			if len(room) > peakRate {
+				t.Errorf("in the frontend %v: %d requests wait in a flood", inFrontend, len(room))
+			}
+			m.clients.Wait()
+			if o := m.of("flood"); o.stored < seconds*peakRate || o.longest > 4*time.Second {
+				t.Errorf("in the frontend %v: %+v", inFrontend, *o)
+			}
+		})
+	}
+}
+
 func TestClientsThatWaitForTheirAnswersAreNoFlood(t *testing.T) {
 	inModel(t, func(t *testing.T, m *model) {
 		for range 4 * peakRate {

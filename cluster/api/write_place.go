@@ -116,6 +116,9 @@ func enterWithRows(ctx context.Context, s *Session, base, kind string, body io.R
 	return node.WriteQueue(s.node).EnterWithBody(ctx, w, body, size)
 }
 
+// NoteShed tells the queue of writes that a frontend has had no room for the body of a request to a base.
+func (s *Session) NoteShed(base string) { node.WriteQueue(s.node).NoteShed(queuedBase(s, base)) }
+
 // queuedBase returns the base in whose share a write waits. A statement is authorised only after it is parsed, and a stranger must not
 // be able to fill the lanes of a tenant.
 func queuedBase(s *Session, base string) schema.BaseID {

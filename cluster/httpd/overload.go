@@ -1,6 +1,7 @@
 package httpd
 
 import (
+	"cmp"
 	"io"
 	"net/http"
 	"strings"
@@ -21,6 +22,9 @@ func refusable(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		next(w, r.WithContext(admission.Refusable(r.Context())))
 		reason := outcomeOf(w).failure.Reason
+		if reason == diag.Busy {
+			callerOf(r).session.NoteShed(cmp.Or(r.PathValue("base"), r.URL.Query().Get("base")))
+		}
 		isShed := reason == diag.Overloaded || reason == diag.Busy
 		sendsUnasked := r.ContentLength != 0 && !strings.EqualFold(r.Header.Get("Expect"), "100-continue")
 		if isShed && sendsUnasked {
