@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/admission"
+	"github.com/musterdb/muster/cluster/listener"
 	"github.com/musterdb/muster/query/diag"
 )
 
@@ -20,16 +21,36 @@ const discardWithin = 5 * time.Second
 // connection, which leaves open what was stored. So the rest of it is discarded.
 func refusable(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
+		// Whatever keeps the line of waiting writes from growing must tell the queue.
+		noteShed := func() { callerOf(r).session.NoteShed(cmp.Or(r.PathValue("base"), r.URL.Query().Get("base"))) }
+		if listener.Crowding(r.Context()) > nearlyFull {
+			noteShed()
+		}
 		next(w, r.WithContext(admission.Refusable(r.Context())))
 		reason := outcomeOf(w).failure.Reason
 		if reason == diag.Busy {
-			callerOf(r).session.NoteShed(cmp.Or(r.PathValue("base"), r.URL.Query().Get("base")))
+			noteShed()
 		}
-		isShed := reason == diag.Overloaded || reason == diag.Busy
 		sendsUnasked := r.ContentLength != 0 && !strings.EqualFold(r.Header.Get("Expect"), "100-continue")
-		if isShed && sendsUnasked {
+		if isShed(reason) && sendsUnasked {
 			uploadOf(w, r).discard()
 		}
+	}
+}
+
+func isShed(reason diag.Reason) bool { return reason == diag.Overloaded || reason == diag.Busy }
+
+// Values of listener.Crowding.
+const (
+	crowded    = 7.0 / 8
+	nearlyFull = 15.0 / 16
+)
+
+// closeIfCrowded has a refusal close its connection while these are getting scarce. A client in a flood opens new ones faster than it
+// reads its refusals, and one that is closed at the limit does not tell it that nothing was stored.
+func closeIfCrowded(w http.ResponseWriter) {
+	if r := requestOf(w); r != nil && listener.Crowding(r.Context()) > crowded {
+		w.Header().Set("Connection", "close")
 	}
 }
 

@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"sync"
 	"testing"
@@ -15,6 +17,7 @@ import (
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/listener"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/query/diag"
 )
 
 // overloaded is a server in virtual time, whose places for writes a test can fill.
@@ -167,4 +170,39 @@ func TestOptOutsAndErasuresAreNeverRefused(t *testing.T) {
 			o.Errorf("reachable: %s", got)
 		}
 	})
+}
+
+func TestARefusalFreesAScarceConnection(t *testing.T) {
+	inner, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	const perClient = 4
+	server := httptest.NewUnstartedServer(negotiated(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		fail(w, diag.New(diag.Unavailable, diag.Span{}, "too many writes").Because(diag.Overloaded))
+	})))
+	server.Listener.Close()
+	server.Listener = listener.Guard(inner, listener.Config{Plain: listener.HTTP1, MaxConnections: 2 * perClient})
+	server.Config.ConnContext = listener.WithProbation
+	server.Start()
+	defer server.Close()
+	for i := range 3 * perClient {
+		conn, err := net.Dial("tcp", inner.Addr().String())
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer conn.Close()
+		fmt.Fprint(conn, "POST / HTTP/1.1\r\nHost: localhost\r\n\r\n")
+		answer, err := http.ReadResponse(bufio.NewReader(conn), nil)
+		if err != nil {
+			t.Fatalf("connection %d: %v", i, err)
+		}
+		answer.Body.Close()
+		if answer.Close != (i >= perClient-1) {
+			t.Fatalf("connection %d is closed: %v", i, answer.Close)
+		}
+		if answer.Close {
+			_, _ = io.Copy(io.Discard, conn)
+		}
+	}
 }

@@ -89,6 +89,9 @@ type problemDetails struct {
 }
 
 func writeProblem(w http.ResponseWriter, status int, p Problem) {
+	if isShed(p.Reason) {
+		closeIfCrowded(w)
+	}
 	outcomeOf(w).failure = p.failure()
 	if status == http.StatusUnauthorized {
 		w.Header()["Www-Authenticate"] = []string{`Bearer realm="Muster"`, `Basic realm="Muster", charset="UTF-8"`}

@@ -44,30 +44,40 @@ func newProbation(c *conn, http2 bool) *Probation {
 
 // ProbationOf returns the probation of a connection that a Listener has handed out.
 func ProbationOf(c net.Conn) *Probation {
-	switch c := c.(type) {
-	case *conn:
-		return c.probation
-	case *tls.Conn:
-		return ProbationOf(c.NetConn())
-	case *http1Conn:
-		return ProbationOf(c.Conn)
-	case coalescingConn:
-		return c.raw.probation
+	if raw := countedOf(c); raw != nil {
+		return raw.probation
 	}
 	return nil
 }
 
-type probationKey struct{}
+// countedOf returns the conn below a connection, or nil if no Listener has handed it out.
+func countedOf(c net.Conn) *conn {
+	switch c := c.(type) {
+	case *conn:
+		return c
+	case *tls.Conn:
+		return countedOf(c.NetConn())
+	case *http1Conn:
+		return countedOf(c.Conn)
+	case coalescingConn:
+		return c.raw
+	}
+	return nil
+}
 
-// WithProbation is the ConnContext of an http.Server whose handlers use ProbationIn.
+type connKey struct{}
+
+// WithProbation is the ConnContext of an http.Server whose handlers use ProbationIn or Crowding.
 func WithProbation(ctx context.Context, c net.Conn) context.Context {
-	return context.WithValue(ctx, probationKey{}, ProbationOf(c))
+	return context.WithValue(ctx, connKey{}, countedOf(c))
 }
 
 // ProbationIn returns the probation of a request's connection.
 func ProbationIn(ctx context.Context) *Probation {
-	p, _ := ctx.Value(probationKey{}).(*Probation)
-	return p
+	if c, _ := ctx.Value(connKey{}).(*conn); c != nil {
+		return c.probation
+	}
+	return nil
 }
 
 // Lift ends the probation, and gives the address back what the connection has taken.

@@ -2,6 +2,7 @@ package listener
 
 import (
 	"container/list"
+	"context"
 	"net"
 	"net/netip"
 	"sync"
@@ -89,7 +90,7 @@ func (t *table) admit(raw net.Conn) *conn {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	from := t.clientAt(raw.RemoteAddr())
-	if from.open >= (t.limit+1)/2 && !t.evict(&from.pending) || t.counts.Open >= t.limit && !t.evict(&t.pending) {
+	if from.open >= t.limitOfClient() && !t.evict(&from.pending) || t.counts.Open >= t.limit && !t.evict(&t.pending) {
 		t.counts.Refused++
 		return nil
 	}
@@ -98,6 +99,21 @@ func (t *table) admit(raw net.Conn) *conn {
 	t.counts.Open++
 	from.open++
 	return c
+}
+
+func (t *table) limitOfClient() int { return (t.limit + 1) / 2 }
+
+// Crowding returns how much of the limit of connections is used, in all or by the client of a request, whichever is more. At 1, that client's
+// next connection is closed without an answer.
+func Crowding(ctx context.Context) float64 {
+	c, _ := ctx.Value(connKey{}).(*conn)
+	if c == nil {
+		return 0
+	}
+	t := c.table
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return max(float64(t.counts.Open)/float64(t.limit), float64(c.client.open)/float64(t.limitOfClient()))
 }
 
 func (t *table) evict(pending *list.List) bool {
