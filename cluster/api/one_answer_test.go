@@ -5,13 +5,18 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/storage/testseed"
 )
 
 // These statements have more than one way to run, and each way must give the same answer.
 
+// The join is placed as on a node that lacks a group.
 func TestBroadcastIsPlacedByItsRealSize(t *testing.T) {
-	t.Parallel()
+	fastpath.Without([]fastpath.Path{fastpath.PartitionByKey}, func() { checkBroadcastSizes(t) })
+}
+
+func checkBroadcastSizes(t *testing.T) {
 	root := openService(t)
 	converse(t, root, `CREATE EVENT visit (session TEXT, source TEXT)
 		CREATE EVENT buy (session TEXT)
