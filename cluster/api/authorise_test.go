@@ -23,6 +23,7 @@ var needNoRole = map[string]string{
 	"PreparedStatements": "the caller's own", "Unprepare": "the caller's own", "Execute": "the caller's own, and then as Query",
 	"NewCursor": "the caller's own memory; its query runs as Query",
 	"Dialect":   "about the caller", "ConnectionQuota": "the caller's own memory",
+	"OutlineOf": "tells only of the caller's text", "NoteShed": "answers nothing, and without a role reaches no queue of the base",
 	"Complete": "offers only keywords without a role; TestMatrix searches its answers",
 }
 
