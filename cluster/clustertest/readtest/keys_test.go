@@ -81,6 +81,20 @@ func TestKeysNeedNoMemoryThatGrowsWithTheirNumber(t *testing.T) {
 	}
 }
 
+func TestFewMatchesNeedNoMemoryForTheOtherRows(t *testing.T) {
+	testseed.SkipIfQuick(t)
+	t.Parallel()
+	s := startAlone(t).alone.Local()
+	createLinesShop(t, s, 1)
+	for range 6 {
+		mustAsk(t, s, "INSERT INTO buy (contact, time, n, t) SELECT 'c', TIMESTAMP '2026-03-01', i % 2000, i FROM generate_series(1, 100000) g(i)")
+	}
+	const text = "SELECT count(*) FROM (SELECT row_number() OVER (PARTITION BY t ORDER BY time) AS place FROM buy WHERE n = 3) b WHERE place = 1"
+	if got := mustAsk(t, withMemory(t, s, "1MB"), text); got != "50" {
+		t.Error(got)
+	}
+}
+
 // Each node reads its own replicas for such a plan. If it cannot, the statement is planned again, and divided as any other.
 func TestKeysOnAClusterThatLosesANode(t *testing.T) {
 	testseed.SkipIfQuick(t)

@@ -32,23 +32,23 @@ type codeBuckets struct {
 	texts  *sharedKeys
 }
 
-// newCodeBuckets returns nil unless all keys are stored texts of events, and their node codes are worth making.
-func newCodeBuckets(k *keyedScans, workers Workers) (*codeBuckets, error) {
+// newCodeBuckets returns nil unless all keys are stored texts of events, and their node codes are worth making and fit the budget.
+func newCodeBuckets(k *keyedScans, workers Workers) *codeBuckets {
 	b := &codeBuckets{}
 	if !b.findDicts(k) || len(b.dicts) == 0 {
-		return nil, nil
+		return nil
 	}
 	if len(b.dicts) > 1 && k.total <= k.fragment.rangeRows && !nodecodes.Pays(nodecodes.Missing(b.dicts), k.total) || !fastpath.On(fastpath.NodeCodes) {
-		return nil, nil
+		return nil
 	}
 	var err error
 	b.maps, err = workers.NodeCodes(b.dicts)
-	if err != nil {
-		return nil, err
+	if err != nil { // a cancellation is met again by whatever runs instead
+		return nil
 	}
 	b.texts = &sharedKeys{of: b, len: b.maps[0].Len()}
-	if err := k.fragment.memory.Reserve(textOwnerBytes * int64(b.texts.len)); err != nil {
-		return nil, err
+	if bytes := textOwnerBytes * int64(b.texts.len); bytes > k.fragment.memory.budget/4 || k.fragment.memory.Reserve(bytes) != nil {
+		return nil
 	}
 	lengths := []int{b.texts.len}
 	for _, d := range b.dicts {
@@ -62,7 +62,7 @@ func newCodeBuckets(k *keyedScans, workers Workers) (*codeBuckets, error) {
 			b.starts = append(b.starts, end)
 		}
 		if end <= min(limit, kernel.Rows) {
-			return b, nil
+			return b
 		}
 	}
 }

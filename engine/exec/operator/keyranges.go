@@ -48,6 +48,8 @@ type keyedScans struct {
 	chunks   []*chunkScans // those with rows, in order
 	rows     map[*relational.Scan]int
 	total    int
+	// sourceRows counts all rows of the sources that have matches.
+	sourceRows int
 
 	isWhole  bool // there is one range, and no row has a bucket
 	hasNulls map[*relational.Scan]bool
@@ -67,11 +69,28 @@ func (f *Fragment) KeyRanges(ctx context.Context, shards []*ShardScans, workers 
 	if err := k.match(ctx, workers); err != nil || k.total == 0 {
 		return nil, err
 	}
-	var err error
-	k.codes, err = newCodeBuckets(k, workers)
-	if err != nil {
-		return nil, err
+	if k.bucketsPay() {
+		if ranges, err := k.divide(ctx, workers); !errors.Is(err, errNoBuckets) {
+			return ranges, err
+		}
 	}
+	k.isWhole = true
+	return []Range{{keyed: k, last: math.MaxUint16, rows: k.total}}, nil
+}
+
+// bucketBytes is taken for each row of a source that has matches, also for those that do not match.
+const bucketBytes = 2
+
+// bucketsPay is false where few of the rows match. These then take less memory and time than the buckets of all.
+func (k *keyedScans) bucketsPay() bool {
+	const rowsPerMatch, shareOfBudget = 8, 4
+	f := k.fragment
+	return k.sourceRows <= rowsPerMatch*k.total || k.total > f.rangeRows && bucketBytes*int64(k.sourceRows) <= f.memory.budget/shareOfBudget
+}
+
+// divide returns ranges by codes or by hashes, or errNoBuckets.
+func (k *keyedScans) divide(ctx context.Context, workers Workers) ([]Range, error) {
+	k.codes = newCodeBuckets(k, workers)
 	if k.codes != nil {
 		if ranges, err := k.rangesBy(ctx, workers, k.codes, k.codes.starts); !errors.Is(err, errNoBuckets) {
 			return ranges, err
@@ -79,14 +98,11 @@ func (f *Fragment) KeyRanges(ctx context.Context, shards []*ShardScans, workers 
 		k.codes = nil
 	}
 	// To hash a text costs about as much as to group by it.
-	if k.total > f.rangeRows || k.keyType().Kind != schema.KindText && workers.Count > 1 {
-		hashed := hashBuckets{k.keyType(), k.bucketCount()}
-		if ranges, err := k.rangesBy(ctx, workers, hashed, []int{0, hashed.count}); !errors.Is(err, errNoBuckets) {
-			return ranges, err
-		}
+	if k.total <= k.fragment.rangeRows && (k.keyType().Kind == schema.KindText || workers.Count == 1) {
+		return nil, errNoBuckets
 	}
-	k.isWhole = true
-	return []Range{{keyed: k, last: math.MaxUint16, rows: k.total}}, nil
+	hashed := hashBuckets{k.keyType(), k.bucketCount()}
+	return k.rangesBy(ctx, workers, hashed, []int{0, hashed.count})
 }
 
 // rangesBy makes the buckets in one way, and cuts them. starts has the buckets at which a range must begin, and last the number of all.
@@ -139,6 +155,7 @@ func (k *keyedScans) match(ctx context.Context, workers Workers) error {
 		}
 		k.total += k.rows[op]
 	}
+	k.eachMatching(func(_ *relational.Scan, source *matchingRows) { k.sourceRows += len(source.buckets) })
 	return nil
 }
 
@@ -155,7 +172,7 @@ func (k *keyedScans) eachMatching(use func(*relational.Scan, *matchingRows)) {
 	}
 }
 
-// errNoBuckets says that some key is not of the form that a way to make buckets needs.
+// errNoBuckets says that some key is not of the form that a way to make buckets needs, or that there is no memory for them.
 var errNoBuckets = errors.New("the keys cannot be put into buckets in this way")
 
 // bucketer sets the buckets and the spans of a source, by the keys of its rows that are not null.
@@ -193,12 +210,10 @@ func (k *keyedScans) allocateBuckets() error {
 	if k.buckets != nil {
 		return nil
 	}
-	length := 0
-	k.eachMatching(func(_ *relational.Scan, source *matchingRows) { length += len(source.buckets) })
-	if err := k.fragment.memory.Reserve(2 * int64(length)); err != nil {
-		return err
+	if k.fragment.memory.Reserve(bucketBytes*int64(k.sourceRows)) != nil {
+		return errNoBuckets
 	}
-	k.buckets = recycle.Dirty[uint16](length)
+	k.buckets = recycle.Dirty[uint16](k.sourceRows)
 	rest := k.buckets
 	k.eachMatching(func(_ *relational.Scan, source *matchingRows) {
 		source.buckets, rest = rest[:len(source.buckets)], rest[len(source.buckets):]
