@@ -216,7 +216,11 @@ func (p *pair) exportFromLostNode(t *testing.T) {
 		time.Sleep(time.Second) // for a node without back-pressure to send all; the test passes however little is done in it
 		p.Kill(lost)
 	})}
-	got.of(t.Context(), p.Service((lost+1)%nodes), shop(wideExport.Text+" WHERE IN TOP 99 PERCENT BY n"))
+	// After the moves, a node may have every group, and would need no other.
+	through := slices.IndexFunc(p.Running(), func(i int) bool {
+		return i != lost && len(p.Node(i).HeldGroups()) < 16
+	})
+	got.of(t.Context(), p.Service(max(through, 0)), shop(wideExport.Text+" WHERE IN TOP 99 PERCENT BY n"))
 	if enginetest.CodeOf(got.err) != diag.Unavailable || !strings.Contains(got.String(), clustertest.Name(lost)+" was lost") {
 		t.Errorf("%d rows, %v", len(got.rows), got.err)
 	}
