@@ -311,10 +311,11 @@ func TestMissingGroupIsNamed(t *testing.T) {
 				}
 			})
 		}
-		c.Await("rows are refused", func(node.Status) bool { return c.Node(0).AdmitRows() != nil })
+		isFull := func() bool { return node.WriteQueue(c.Node(0)).Check() != nil }
+		c.Await("the queue of writes is full", func(node.Status) bool { return isFull() })
 		refused.Store(true)
-		if waiting.Wait(); c.Node(0).AdmitRows() != nil {
-			t.Error("rows are refused though nothing waits")
+		if waiting.Wait(); isFull() {
+			t.Error("the queue is full though nothing waits")
 		}
 	})
 }
