@@ -84,7 +84,7 @@ func (q *Queue) Enter(ctx context.Context, base schema.BaseID) (*Place, error) {
 	p := &Place{queue: q, key: laneKey{base: base}, weight: 1}
 	switch err := p.take(ctx, maxWait); {
 	case errors.Is(err, errLate):
-		return nil, tryLater("the server is overloaded: it evaluates %d statements, and this one has waited %v for its turn", q.capacity, maxWait).
+		return nil, tryLater("the server is overloaded: it evaluates %d statements, and this one would not have its turn within %v", q.capacity, maxWait).
 			WithHint("try again in a second; SHOW QUERIES lists what runs")
 	case err != nil:
 		return nil, err
@@ -178,6 +178,11 @@ func (q *Queue) noteShed(base schema.BaseID) {
 func (q *Queue) isLate(p *Place, limit time.Duration) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	// A read has no longer limit for bursts, so the first that is late shows a flood.
+	if limit == maxWait {
+		p.lane.isFlooded = true
+		p.lane.lastRefusal = time.Now()
+	}
 	return p.lane.isFlooded || time.Since(p.since) >= p.lane.lessWork(limit)
 }
 
