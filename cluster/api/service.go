@@ -255,7 +255,8 @@ func (x *execution) execute(ctx context.Context, t *parsed) (err error) {
 		return err
 	}
 	defer x.clockCheck.Close()
-	ctx = withBarrier(ctx, x, t.stmt)
+	ctx, leave := withBarrier(ctx, x, t.stmt)
+	defer leave()
 	x.reading = ctx
 	// The catalog comes before the access check, which must see a role that was just revoked through another node.
 	if err := x.syncCatalog(ctx, t.stmt); err != nil {

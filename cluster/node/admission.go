@@ -69,7 +69,7 @@ type inspectionPlaceKey struct{}
 // place, or is shed. The statement keeps that place until it calls leave, so that no work is lost halfway. Inspections under other contexts
 // are never shed, since they may be steps of a write.
 func (n *Node) QueueInspections(ctx context.Context) (_ context.Context, leave func()) {
-	if n.network == nil {
+	if n.network == nil || ctx.Value(inspectionPlaceKey{}) != nil {
 		return ctx, func() {}
 	}
 	p := new(inspectionPlace)

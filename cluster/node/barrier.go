@@ -50,7 +50,8 @@ func (b readBarrier) begin(ctx context.Context) bool {
 		ids = groupsOfContacts(b.Contacts, sch)
 	}
 	groups := ownVoters(n, ids)
-	if groups == nil {
+	// The round trip is all that the read of a contact waits for. Without a place during it, a flood of these would never be shed.
+	if groups == nil || len(b.Contacts) > 0 && n.admitInspection(ctx, sch.Base, consistency.Linearizable) != nil {
 		return false
 	}
 	indexes := b.indexes()
