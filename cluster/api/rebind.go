@@ -29,7 +29,7 @@ func (x *execution) untilCurrent(ctx context.Context, stmt ast.Stmt, attempt fun
 		// The clock is checked only for a statement that reads what it needs before it answers or writes.
 		if ast.TraitsOf(stmt).ReadOnly || handlerOf(stmt).readsFirst {
 			checked = x.node.CheckClock(ctx, &x.clockCheck, x.req.Base)
-			x.clockCheck.HasWritten = hasSent
+			x.clockCheck.EndOnWrite(hasSent)
 		}
 		err := attempt(checked)
 		if err == nil || x.status.answered || hasSent() || ctx.Err() != nil {

@@ -20,14 +20,16 @@ var ErrClockBehind = errors.New("a group has a write that is later than the stat
 // ClockCheck makes the reads of one statement compare its clock with the stamps of the groups. Each group is compared once: what is
 // stamped afterwards was not acknowledged before the statement began.
 type ClockCheck struct {
-	// HasWritten, if not nil, ends the check by returning true: a statement that has sent rows cannot be bound again. It may be called
-	// from any goroutine of a read.
-	HasWritten func() bool
-
 	clock    int64
 	compared atomic.Uint32                   // a bit for each group
 	place    atomic.Pointer[admission.Place] // that the statement keeps between two attempts
+
+	hasWritten *func() bool // nil until EndOnWrite; the pointer keeps the type comparable
 }
+
+// EndOnWrite ends the check once hasWritten returns true: a statement that has sent rows cannot be bound again. hasWritten may be called
+// from any goroutine of a read.
+func (c *ClockCheck) EndOnWrite(hasWritten func() bool) { c.hasWritten = &hasWritten }
 
 // Close must be called at the end of the statement.
 func (c *ClockCheck) Close() { c.place.Swap(nil).Leave() }
@@ -66,7 +68,7 @@ func (n *Node) noteProgress(ctx context.Context, fragments []progress) (err erro
 		return nil
 	}
 	check, _ := ctx.Value(clockCheckKey{}).(*ClockCheck)
-	if check != nil && check.HasWritten != nil && check.HasWritten() {
+	if check != nil && check.hasWritten != nil && (*check.hasWritten)() {
 		check = nil
 	}
 	wall := n.cfg.Clock()
