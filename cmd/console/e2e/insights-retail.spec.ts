@@ -94,6 +94,8 @@ test('revenue, orders and their average by month, filtered, downloaded, saved an
   await expect(page.getByText('This replaces the saved insight')).toBeVisible();
   await page.getByRole('button', { name: 'Cancel' }).click();
   await page.getByRole('tab', { name: 'Dashboard' }).click();
+  // The chart pushes the list down when it arrives, and a click in that moment would miss its button.
+  await expect(page.locator('.pinned .trend')).toBeAttached();
   await page.getByRole('button', { name: "Delete France's revenue" }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click();
   await expect(page.getByText('No insight is saved yet')).toBeVisible();
