@@ -90,6 +90,17 @@ func (l *lane) noteArrival(now time.Time, isShed bool) {
 	}
 }
 
+// refusesWaiting says whether a request that has waited for at least maxWait must give up.
+func (l *lane) refusesWaiting(since time.Time, limit time.Duration) bool {
+	now := time.Now()
+	// Without a longer limit there is no allowance for bursts, so the first request that is late shows a flood.
+	if limit <= maxWait {
+		l.isFlooded = true
+		l.lastRefusal = now
+	}
+	return l.isFlooded || now.Sub(since) >= l.lessWork(limit)
+}
+
 // refusesAtOnce says whether a flooded lane has as many waiting as it serves in floodBacklog. It also notices the end of a flood.
 func (l *lane) refusesAtOnce(now time.Time) bool {
 	if l.waiting.Len() == 0 && now.Sub(l.lastRefusal) > maxWait {

@@ -178,12 +178,7 @@ func (q *Queue) noteShed(base schema.BaseID) {
 func (q *Queue) isLate(p *Place, limit time.Duration) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	// A read has no longer limit for bursts, so the first that is late shows a flood.
-	if limit == maxWait {
-		p.lane.isFlooded = true
-		p.lane.lastRefusal = time.Now()
-	}
-	return p.lane.isFlooded || time.Since(p.since) >= p.lane.lessWork(limit)
+	return p.lane.refusesWaiting(p.since, limit)
 }
 
 // giveUp ends the wait of p with an error, unless it has got its place in the same moment.
