@@ -111,12 +111,10 @@ func (b *codeBuckets) fill(scratch *vector.Scratch, source *matchingRows, keys *
 		return nil
 	}
 	least, most := uint32(math.MaxUint32), uint32(0)
-	for i, code := range codes {
-		if shared := toNode.Code(uint32(code)); shared != nodecodes.None {
-			bucket := 1 + shared>>shift
-			buckets[i] = uint16(bucket)
-			least, most = min(least, bucket), max(most, bucket)
-		}
+	for row := range scan.RowsOf(scratch.CodesIn(keys, toNode.Shared())) {
+		bucket := 1 + toNode.Code(uint32(codes[row]))>>shift
+		buckets[row] = uint16(bucket)
+		least, most = min(least, bucket), max(most, bucket)
 	}
 	if most > 0 {
 		source.shared = bucketSpan{int32(least), int32(most) + 1}

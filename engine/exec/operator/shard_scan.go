@@ -288,6 +288,7 @@ type sourceReader struct {
 	whole         []*vector.Vector // by item: its values for the source; nil if they are read for each batch
 	lines         eval.Timelines
 	columns       []values
+	stretches     []vector.Stretch // of the batch at hand
 }
 
 func (r *sourceReader) produce(rows []uint64, next consumer) error {
@@ -348,11 +349,13 @@ func (r *sourceReader) readWhole(i int, rows []uint64, count int) (err error) {
 func (r *sourceReader) batchOf(rows []uint32) (_ batch, failed error) {
 	e := r.e
 	b := batch{len(rows), r.columns[:0]}
+	var hasFewGaps bool
+	r.stretches, hasFewGaps = vector.AppendStretches(r.stretches[:0], rows)
 	for i, whole := range r.whole {
 		var v values
-		switch isContiguous := int(rows[b.rows-1]-rows[0]) == b.rows-1; {
-		case whole != nil && isContiguous:
-			v.vector = e.scratch.Slice(whole, int(rows[0]), b.rows)
+		switch {
+		case whole != nil && hasFewGaps:
+			v.vector = e.scratch.TakeStretches(whole, r.stretches)
 		case whole != nil:
 			v.vector = vector.Take(&e.scratch, whole, rows[:b.rows])
 		case r.items[i].IsTime:
@@ -364,6 +367,7 @@ func (r *sourceReader) batchOf(rows []uint32) (_ batch, failed error) {
 			}
 			if count < b.rows {
 				b = e.slice(b, 0, count)
+				r.stretches, hasFewGaps = vector.AppendStretches(r.stretches[:0], rows[:count])
 				failed = err
 			}
 			v = collected

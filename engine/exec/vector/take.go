@@ -48,6 +48,18 @@ func (s *Scratch) sliceBits(bits []uint64, from, n int) []uint64 {
 	return out
 }
 
+// CodesIn returns a bit for each row of v, which says whether its integer is in a set. It is arbitrary for a null row.
+func (s *Scratch) CodesIn(v *Vector, set []uint64) []uint64 {
+	if v.width == 4 && v.base == 0 {
+		return takeBits(s, set, v.U32(), 0)
+	}
+	codes := Buffer[uint32](s, v.n)[:v.n]
+	for i, code := range s.Ints(v) {
+		codes[i] = uint32(code)
+	}
+	return takeBits(s, set, codes, 0)
+}
+
 // lookUp returns table[at[i] − first] for each row i.
 func (s *Scratch) lookUp(table *Vector, first int64, at *Vector) *Vector {
 	switch at.width {

@@ -21,6 +21,7 @@ import (
 
 	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/storage/column"
+	"github.com/musterdb/muster/storage/kernel"
 )
 
 // None is the node code of a text that no other shard is known to have.
@@ -32,7 +33,8 @@ type Map struct {
 	limit   uint32 // later node codes were given out after the Map was made
 	covered int    // the dictionary's codes below it have been looked for in the other shards
 	// codes is indexed by the dictionary's code, and may lack trailing Nones. An entry changes once at most.
-	codes []atomic.Uint32
+	codes  []atomic.Uint32
+	shared func() []uint64 // makes the result of Shared once
 }
 
 // Of returns the Map of a dictionary, or nil if it has no node codes. d may be nil.
@@ -82,6 +84,23 @@ func (m *Map) Code(code uint32) uint32 {
 		return None
 	}
 	return shared
+}
+
+// Shared returns a bit for each code below End that has a node code. Where few have, it is much quicker to test than Code is to call.
+// It is read only.
+func (m *Map) Shared() []uint64 {
+	if m.End() == 0 {
+		return nil
+	}
+	return m.shared()
+}
+
+func (m *Map) findShared() []uint64 {
+	set := make([]uint64, kernel.Words(m.End()))
+	for code := range uint32(m.End()) {
+		set[code>>6] |= kernel.Bit(m.Code(code) != None) << (code & 63)
+	}
+	return set
 }
 
 // Codes sets dst[i] to the Code of codes[i]. dst may be codes.

@@ -7,6 +7,7 @@ import (
 	"math"
 	"math/bits"
 	"slices"
+	"sync"
 	"sync/atomic"
 
 	"github.com/musterdb/muster/engine/reserve"
@@ -241,6 +242,7 @@ func (m *matcher) result() []*Map {
 	for i := range m.maps {
 		m.maps[i].space = m.space
 		m.maps[i].limit = m.next
+		m.maps[i].shared = sync.OnceValue(m.maps[i].findShared)
 		result[i] = &m.maps[i]
 	}
 	return result
@@ -250,7 +252,8 @@ func (m *matcher) result() []*Map {
 func (m *matcher) bytes() (total int64) {
 	const headerBytes = 256 // of a Map and a dictState
 	for i := range m.maps {
-		total += headerBytes + 4*int64(cap(m.maps[i].codes))
+		codes := int64(cap(m.maps[i].codes))
+		total += headerBytes + 4*codes + codes/8 // the last for Map.Shared
 	}
 	return total
 }

@@ -66,6 +66,9 @@ func (s *shards) update() (check func()) {
 		for i, m := range maps {
 			for code, text := range texts[i] {
 				got := m.Code(uint32(code))
+				if isShared := code < m.End() && m.Shared()[code>>6]>>(code&63)&1 == 1; isShared != (got != None) {
+					s.t.Fatalf("the code %d has the node code %d, but Shared says %t", code, got, isShared)
+				}
 				if other, ok := textOf[got]; ok && got != None && other != text || int(got) >= m.Len() {
 					s.t.Fatalf("%q and %q have the node code %d of %d", text, other, got, m.Len())
 				}
