@@ -2,6 +2,7 @@ package admission
 
 import (
 	"context"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/fstest"
@@ -21,6 +22,45 @@ func TestQueueShedsOnlyThoseWhoWaitLong(t *testing.T) {
 			t.Errorf("a full queue answered %v", err)
 		}
 	})
+}
+
+// sendReads sends reads at a steady pace to a queue that serves 100 a second, and returns the most that were ever under way.
+func sendReads(t *testing.T, count int, apart time.Duration) (served, mostAtOnce int64) {
+	q := NewQueue(4)
+	var underWay, done atomic.Int64
+	var all sync.WaitGroup
+	for range count {
+		mostAtOnce = max(mostAtOnce, underWay.Add(1))
+		all.Go(func() {
+			defer underWay.Add(-1)
+			if place, err := q.Enter(t.Context(), greedy); err == nil {
+				time.Sleep(40 * time.Millisecond)
+				place.Leave()
+				done.Add(1)
+			}
+		})
+		time.Sleep(apart)
+	}
+	all.Wait()
+	return done.Load(), mostAtOnce
+}
+
+func TestAFloodOfReadsIsShedBeforeAnyIsLate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		if served, mostAtOnce := sendReads(t, 3000, time.Millisecond); served < 300 || mostAtOnce > 200 {
+			t.Errorf("in three seconds %d reads were served, and %d were under way at once", served, mostAtOnce)
+		}
+	})
+}
+
+func TestABurstOfReadsThatFitsASecondIsServed(t *testing.T) {
+	for _, apart := range []time.Duration{0, time.Millisecond, 5 * time.Millisecond} {
+		synctest.Test(t, func(t *testing.T) {
+			if served, _ := sendReads(t, 95, apart); served != 95 {
+				t.Errorf("%v apart, %d of 95 reads were served", apart, served)
+			}
+		})
+	}
 }
 
 func TestMemoryStopsWritesAndThenStatements(t *testing.T) {

@@ -17,7 +17,8 @@ import (
 // knowing what was stored.
 //
 // So a lane is flooded once its line has gone on growing although its first request is late. So is one whose line cannot grow for want
-// of memory. It stays flooded until the line is empty and the refusals have ended: its clients are as impatient after a pause.
+// of memory. Reads have no allowance for bursts: their lane is flooded as soon as one is late, or is bound to be. A lane stays flooded
+// until the line is empty and the refusals have ended: its clients are as impatient after a pause.
 
 const (
 	// burstTime is how long a line may grow at any rate, counted from the arrival of its first request.
@@ -45,7 +46,8 @@ type lane struct {
 
 	waiting, resuming list.List // of *Place; see Place.resumes
 
-	work time.Duration // for how long the last request that had waited then kept its place
+	served uint64        // requests that have got their place after a wait
+	work   time.Duration // for how long the last request that had waited then kept its place
 
 	lateLength  int // of the line when its first request was first seen to be late; 0 while that is not late
 	isFlooded   bool
@@ -90,11 +92,23 @@ func (l *lane) noteArrival(now time.Time, isShed bool) {
 	}
 }
 
+func allowsBursts(limit time.Duration) bool { return limit > maxWait }
+
+// wouldBeLate says whether the line takes longer than maxWait, at the pace that it has had since its first request arrived. The requests
+// that have a place count as served, so a few slow ones make no short line look late.
+func (l *lane) wouldBeLate(now time.Time) bool {
+	if l.waiting.Len() == 0 {
+		return false
+	}
+	first := l.waiting.Front().Value.(*Place)
+	served := time.Duration(l.served-first.servedBefore) + time.Duration(max(l.places, 1))
+	return time.Duration(l.waiting.Len())*now.Sub(first.since) > served*maxWait
+}
+
 // refusesWaiting says whether a request that has waited for at least maxWait must give up.
 func (l *lane) refusesWaiting(since time.Time, limit time.Duration) bool {
 	now := time.Now()
-	// Without a longer limit there is no allowance for bursts, so the first request that is late shows a flood.
-	if limit <= maxWait {
+	if !allowsBursts(limit) {
 		l.isFlooded = true
 		l.lastRefusal = now
 	}
@@ -102,7 +116,13 @@ func (l *lane) refusesWaiting(since time.Time, limit time.Duration) bool {
 }
 
 // refusesAtOnce says whether a flooded lane has as many waiting as it serves in floodBacklog. It also notices the end of a flood.
-func (l *lane) refusesAtOnce(now time.Time) bool {
+func (l *lane) refusesAtOnce(now time.Time, limit time.Duration) bool {
+	// Until the first read is late, a flood would open thousands of connections, which cost more than its answers.
+	if !allowsBursts(limit) && l.wouldBeLate(now) {
+		l.isFlooded = true
+		l.lastRefusal = now
+		return true
+	}
 	if l.waiting.Len() == 0 && now.Sub(l.lastRefusal) > maxWait {
 		l.isFlooded = false
 	}

@@ -59,11 +59,12 @@ type Place struct {
 	resumes  bool  // it has begun, and goes before the requests of its lane that have not
 
 	// Under queue.mu:
-	lane    *lane         // nil unless it has its place or waits for it
-	waiter  *list.Element // nil unless it waits
-	since   time.Time     // when it began to wait, or got its place after a wait
-	arrival uint64        // its number among those that have waited
-	granted chan struct{} // nil if it did not have to wait
+	lane         *lane         // nil unless it has its place or waits for it
+	waiter       *list.Element // nil unless it waits
+	since        time.Time     // when it began to wait, or got its place after a wait
+	arrival      uint64        // its number among those that have waited
+	granted      chan struct{} // nil if it did not have to wait
+	servedBefore uint64        // lane.served when it began to wait
 }
 
 // NewQueue returns a queue for so many reads at once. A base that has no place need not wait for one.
@@ -148,13 +149,14 @@ func (q *Queue) arrive(p *Place, limit time.Duration) (granted <-chan struct{}, 
 	}
 	p.since = time.Now()
 	// The first of a lane may always wait, or one flood would have all other lanes refused.
-	if limit != neverRefused && (l.refusesAtOnce(p.since) || q.buffered+p.buffered > q.maxBuffered && l.waiting.Len() > 0) {
+	if limit != neverRefused && (l.refusesAtOnce(p.since, limit) || q.buffered+p.buffered > q.maxBuffered && l.waiting.Len() > 0) {
 		l.noteArrival(p.since, true)
 		q.detach(p)
 		return nil, errLate
 	}
 	q.arrivals++
 	p.arrival = q.arrivals
+	p.servedBefore = l.served
 	p.granted = make(chan struct{})
 	p.waiter = l.lineOf(p).PushBack(p)
 	q.buffered += p.buffered
@@ -216,6 +218,7 @@ func (p *Place) Leave() {
 		next := l.first()
 		q.endWait(next)
 		q.hold(next, +1)
+		l.served++
 		next.since = time.Now()
 		close(next.granted)
 	}
