@@ -110,10 +110,10 @@ func (w checkedSink) Message(text string) error {
 	return w.Sink.Message(text)
 }
 
-// beginAnswer also ends a write's turn. Its client may be slow to read, and a sink may write itself.
+// beginAnswer also ends the statement's turn. Its client may be slow to read, and a sink may write itself.
 func (w checkedSink) beginAnswer() {
 	w.x.status.answered = true
-	w.x.place.Leave()
+	leavePlaces(w.x)
 }
 
 // Record passes rows on, if the caller may have them.

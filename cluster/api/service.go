@@ -205,7 +205,8 @@ func (s *Session) run(ctx context.Context, req Request, p *parsed, to Sink) (Sta
 	defer x.timeLimit.Stop()
 	err := x.execute(ctx, p)
 	// A statement that has failed before its round trip has not confirmed its login, and the hints below may tell what the schema has.
-	if err != nil && x.provisional != "" {
+	// One that is shed tells nothing, and must not cost a round trip.
+	if err != nil && x.provisional != "" && !admission.IsRefusal(err) {
 		var refusal error
 		x.Session, refusal = confirmLogin(ctx, x.Session, false)
 		err = cmp.Or(refusal, err)
@@ -231,7 +232,7 @@ func (x *execution) execute(ctx context.Context, t *parsed) (err error) {
 	if err != nil {
 		return err
 	}
-	defer x.place.Leave()
+	defer leavePlaces(x)
 	planning, memory, err := x.reserveForPlan(ctx, x.req.Base, x.req.Text, parsedTokenBytes)
 	defer memory.close()
 	if err != nil {
@@ -254,9 +255,10 @@ func (x *execution) execute(ctx context.Context, t *parsed) (err error) {
 	if err := context.Cause(ctx); err != nil && len(x.req.Text) > maxCachedTextBytes {
 		return err
 	}
-	defer x.clockCheck.Close()
-	ctx, leave := withBarrier(ctx, x, t.stmt)
-	defer leave()
+	ctx, err = enterRead(withBarrier(ctx, x, t.stmt), x, t.stmt)
+	if err != nil {
+		return err
+	}
 	x.reading = ctx
 	// The catalog comes before the access check, which must see a role that was just revoked through another node.
 	if err := x.syncCatalog(ctx, t.stmt); err != nil {
@@ -322,9 +324,10 @@ type execution struct {
 	startAudited bool  // its start is in the audit log
 	resent       int64 // the contacts that it makes a trigger send again, for the audit log
 
-	place      *admission.Place // among the writes; nil for other statements
-	clockCheck node.ClockCheck
-	timeLimit  *time.Timer // cancels the statement
+	place            *admission.Place // among the writes; nil for other statements
+	leaveInspections func()           // nil unless it reads single contacts
+	clockCheck       node.ClockCheck  // also keeps its place among the queries
+	timeLimit        *time.Timer      // cancels the statement
 
 	written    change.Result    // what the statement did to contacts, events and objects
 	widened    []string         // notices about widened column types

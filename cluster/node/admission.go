@@ -88,6 +88,21 @@ func (n *Node) admitInspection(ctx context.Context, base schema.BaseID, level co
 	return p.err
 }
 
+// AdmitRead waits for the place of a statement that is about to read a base, or sheds it. Under a context of QueueInspections that is
+// the place of its inspections. Otherwise check keeps it for the first query.
+func AdmitRead(ctx context.Context, n *Node, check *ClockCheck, base schema.BaseID) error {
+	if n.network == nil {
+		return nil
+	}
+	level := consistency.Of(ctx).Demand().Level
+	if ctx.Value(inspectionPlaceKey{}) != nil {
+		return n.admitInspection(ctx, base, level)
+	}
+	place, err := n.limiters.reads.of(level).Enter(ctx, base)
+	check.place.Swap(place).Leave()
+	return err
+}
+
 // admitRead waits for a place in the queue of reads, and then evaluates a task. A statement that must be bound again with a later
 // clock keeps its place. Beside writes that happens to every statement that has waited, and a second wait would mostly shed it.
 func (n *Node) admitRead(ctx context.Context, t *task, evaluate func(context.Context) error) (err error) {
@@ -98,7 +113,7 @@ func (n *Node) admitRead(ctx context.Context, t *task, evaluate func(context.Con
 	queue := n.limiters.reads.of(t.demand.Level)
 	check, _ := ctx.Value(clockCheckKey{}).(*ClockCheck)
 	arrived := time.Now()
-	// Take the place of the attempt before, if there was one.
+	// Take the place that the statement has from its beginning or from the attempt before, if there is one.
 	var place *admission.Place
 	if check != nil {
 		place = check.place.Swap(nil)

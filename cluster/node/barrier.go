@@ -50,8 +50,7 @@ func (b readBarrier) begin(ctx context.Context) bool {
 		ids = groupsOfContacts(b.Contacts, sch)
 	}
 	groups := ownVoters(n, ids)
-	// The round trip is all that the read of a contact waits for. Without a place during it, a flood of these would never be shed.
-	if groups == nil || len(b.Contacts) > 0 && n.admitInspection(ctx, sch.Base, consistency.Linearizable) != nil {
+	if groups == nil {
 		return false
 	}
 	indexes := b.indexes()

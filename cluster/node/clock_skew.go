@@ -22,7 +22,7 @@ var ErrClockBehind = errors.New("a group has a write that is later than the stat
 type ClockCheck struct {
 	clock    int64
 	compared atomic.Uint32                   // a bit for each group
-	place    atomic.Pointer[admission.Place] // that the statement keeps between two attempts
+	place    atomic.Pointer[admission.Place] // that the statement keeps for its next query
 
 	hasWritten *func() bool // nil until EndOnWrite; the pointer keeps the type comparable
 }
