@@ -207,6 +207,10 @@ func TestFault31Overload(t *testing.T) {
 	c.form(3)
 	w := c.newWorkload()
 	w.createWideBase(10, 8)
+	sender := &http.Client{Transport: new(floodTransport)}
+	for _, p := range w.nodes {
+		p.client = sender
+	}
 	rows := wideContacts(0, 8)
 	query := func(statement string) request {
 		return func(ctx context.Context, p *process) error {
@@ -229,6 +233,7 @@ func TestFault31Overload(t *testing.T) {
 		peak := closedLoop(t, w.nodes, 12, 4*time.Second, load.send)
 		goodput, shed, unknown := openLoop(t, w.nodes, load.times*peak, max(5*time.Second, scaled(15*time.Second)), load.send)
 		w.stopClients()
+		sender.CloseIdleConnections()
 		elections := mostElections(before, w.settle())
 		t.Logf("%s: %.0f a second at the peak, %.0f under %.0f times as many; %d shed, %d unanswered, %d elections", name, peak, goodput, load.times, shed, unknown, elections)
 		if name == "batches" && unknown > 0 {
