@@ -47,7 +47,7 @@ func sendReads(t *testing.T, count int, apart time.Duration) (served, mostAtOnce
 
 func TestAFloodOfReadsIsShedBeforeAnyIsLate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		if served, mostAtOnce := sendReads(t, 3000, time.Millisecond); served < 300 || mostAtOnce > 200 {
+		if served, mostAtOnce := sendReads(t, 3000, time.Millisecond); served < 300 || mostAtOnce > 600 {
 			t.Errorf("in three seconds %d reads were served, and %d were under way at once", served, mostAtOnce)
 		}
 	})
@@ -59,6 +59,29 @@ func TestABurstOfReadsThatFitsASecondIsServed(t *testing.T) {
 			if served, _ := sendReads(t, 95, apart); served != 95 {
 				t.Errorf("%v apart, %d of 95 reads were served", apart, served)
 			}
+		})
+	}
+}
+
+func TestAStallShedsNoReads(t *testing.T) {
+	for _, stall := range []time.Duration{300 * time.Millisecond, 900 * time.Millisecond} {
+		synctest.Test(t, func(t *testing.T) {
+			q := NewQueue(4)
+			stalled := make(chan struct{})
+			time.AfterFunc(stall, func() { close(stalled) })
+			var all sync.WaitGroup
+			for range 1500 {
+				all.Go(func() {
+					place, err := q.Enter(t.Context(), greedy)
+					if err != nil {
+						t.Errorf("in a stall of %v: %v", stall, err)
+					}
+					<-stalled
+					place.Leave()
+				})
+				time.Sleep(time.Millisecond)
+			}
+			all.Wait()
 		})
 	}
 }

@@ -94,15 +94,15 @@ func (l *lane) noteArrival(now time.Time, isShed bool) {
 
 func allowsBursts(limit time.Duration) bool { return limit > maxWait }
 
-// wouldBeLate says whether the line takes longer than maxWait, at the pace that it has had since its first request arrived. The requests
-// that have a place count as served, so a few slow ones make no short line look late.
+// wouldBeLate says whether the line takes longer than maxWait, at the pace that it has had since its first request arrived. A line that
+// is young or has hardly moved has no pace yet: it may only wait out a stall, such as a lost packet.
 func (l *lane) wouldBeLate(now time.Time) bool {
 	if l.waiting.Len() == 0 {
 		return false
 	}
 	first := l.waiting.Front().Value.(*Place)
-	served := time.Duration(l.served-first.servedBefore) + time.Duration(max(l.places, 1))
-	return time.Duration(l.waiting.Len())*now.Sub(first.since) > served*maxWait
+	waited, served := now.Sub(first.since), int(l.served-first.servedBefore)
+	return waited >= floodBacklog && served > l.places && time.Duration(l.waiting.Len())*waited > time.Duration(served)*maxWait
 }
 
 // refusesWaiting says whether a request that has waited for at least maxWait must give up.
