@@ -110,6 +110,13 @@ func (n *Node) admitRead(ctx context.Context, t *task, evaluate func(context.Con
 	if n.network == nil || t.op == opBoundaries {
 		return n.guardMemory(ctx, t, evaluate)
 	}
+	// A statement about single contacts would keep others from their places while it waited behind scans.
+	if _, namesContacts := t.query.Asks(); namesContacts && !t.relative() && ctx.Value(inspectionPlaceKey{}) != nil {
+		if err := n.admitInspection(ctx, t.schema.Base, t.demand.Level); err != nil {
+			return err
+		}
+		return n.guardMemory(ctx, t, evaluate)
+	}
 	queue := n.limiters.reads.of(t.demand.Level)
 	check, _ := ctx.Value(clockCheckKey{}).(*ClockCheck)
 	arrived := time.Now()

@@ -151,3 +151,10 @@ func (n *Node) FillQueues(base schema.BaseID) (places []*admission.Place) {
 	}
 	return places
 }
+
+// FillQueueOfQueries takes all places of the queries that need a leader, for good.
+func (n *Node) FillQueueOfQueries(base schema.BaseID) {
+	for n.limiters.reads.leader.TryEnter(base) != nil {
+		continue
+	}
+}

@@ -97,6 +97,22 @@ func TestAReadIsShedBeforeItsRoundTrip(t *testing.T) {
 	})
 }
 
+func TestReadsOfAContactWaitForNoScan(t *testing.T) {
+	t.Parallel()
+	fixture.InVirtualTime(t, func(t *testing.T) {
+		c := startShop(t)
+		c.Node(1).FillQueueOfQueries(c.Schema(1, "shop").Base)
+		if _, err := c.Try(1, "shop", "COUNT"); !admission.IsRefusal(err) {
+			t.Errorf("a count beside a full queue: %v", err)
+		}
+		for _, statement := range []string{"SELECT city FROM contacts WHERE id = 'a' ORDER BY city", "SELECT max(city) FROM contacts WHERE id = 'a'"} {
+			if got := c.Ask(1, "shop", statement); got != "Oslo" {
+				t.Errorf("%s: %s", statement, got)
+			}
+		}
+	})
+}
+
 // beginSink calls a function when the answer begins.
 type beginSink func()
 

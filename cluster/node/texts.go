@@ -98,7 +98,7 @@ func (n *Node) EachTexts(ctx context.Context, sch *schema.Schema, q TextsQuestio
 	if n.network == nil { // every ORDER BY of a text calls this, so nothing is copied
 		return n.ownFragment(sch).eachTexts(q, f)
 	}
-	// Warnings are looked for before a statement is admitted. Under an overload, those that will be shed must not call other nodes.
+	// Under an overload, warnings are not worth a call to other nodes.
 	place := n.limiters.reads.of(consistency.Of(ctx).Demand().Level).TryEnter(sch.Base)
 	if place == nil {
 		return errNoTimeForWarnings
