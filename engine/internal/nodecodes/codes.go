@@ -33,8 +33,9 @@ type Map struct {
 	limit   uint32 // later node codes were given out after the Map was made
 	covered int    // the dictionary's codes below it have been looked for in the other shards
 	// codes is indexed by the dictionary's code, and may lack trailing Nones. An entry changes once at most.
-	codes  []atomic.Uint32
-	shared func() []uint64 // makes the result of Shared once
+	codes []atomic.Uint32
+	// shared makes the result of Shared once. Later Maps with the same entries take it over.
+	shared func() []uint64
 }
 
 // Of returns the Map of a dictionary, or nil if it has no node codes. d may be nil.

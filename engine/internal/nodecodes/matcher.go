@@ -201,6 +201,7 @@ func (m *matcher) join(i int, code uint32, other int, twin uint32) error {
 
 // extend gives a code of dictionary i an entry. Readers keep the array that they have.
 func (m *matcher) extend(i int, code uint32) error {
+	m.maps[i].shared = nil // the entry is about to change
 	old := m.maps[i].codes
 	length := max(len(old), int(code)+1)
 	if length <= cap(old) {
@@ -228,6 +229,7 @@ func (m *matcher) forget(i int, gone []uint64) {
 		}
 	}
 	m.maps[i].codes = codes
+	m.maps[i].shared = nil
 }
 
 // allocate reserves bytes from the statement's account.
@@ -242,7 +244,9 @@ func (m *matcher) result() []*Map {
 	for i := range m.maps {
 		m.maps[i].space = m.space
 		m.maps[i].limit = m.next
-		m.maps[i].shared = sync.OnceValue(m.maps[i].findShared)
+		if m.maps[i].shared == nil {
+			m.maps[i].shared = sync.OnceValue(m.maps[i].findShared)
+		}
 		result[i] = &m.maps[i]
 	}
 	return result
