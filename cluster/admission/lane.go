@@ -49,7 +49,8 @@ type lane struct {
 	served uint64        // requests that have got their place after a wait
 	work   time.Duration // for how long the last request that had waited then kept its place
 
-	lateLength  int // of the line when its first request was first seen to be late; 0 while that is not late
+	lateLength  int  // of the line when its first request was first seen to be late; 0 while that is not late
+	hasGrown    bool // by more than a burst's does, since then
 	isFlooded   bool
 	lastRefusal time.Time // in the flood
 }
@@ -83,26 +84,39 @@ func (l *lane) noteArrival(now time.Time, isShed bool) {
 	case isShed:
 		l.isFlooded = l.isFlooded || waited >= l.lessWork(maxWait)
 	case waited < l.lessWork(burstTime):
-		l.lateLength = 0
+		l.forgetGrowth()
 	case l.lateLength == 0:
 		l.lateLength = length
 	// With a fixed number of clients, the length still varies by those that have a place, or are on their way back.
 	case length > l.lateLength+min(l.lateLength/4, maxGrowth)+l.places:
+		l.hasGrown = true
+	}
+}
+
+func (l *lane) forgetGrowth() { l.lateLength, l.hasGrown = 0, false }
+
+// judgeGrowth follows noteArrival. On busy cores a burst takes seconds to arrive, and so grows as a flood does. Requests that are seldom
+// repeated get the benefit of that doubt, as long as all can still be served within their limit.
+func (l *lane) judgeGrowth(now time.Time, limit time.Duration) {
+	if l.hasGrown && (limit < StatementWait || l.takesLongerThan(limit, now)) {
 		l.isFlooded = true
 	}
 }
 
+// noteLeaving is called when a client has given up its wait. The others in a line that has grown are no more patient.
+func (l *lane) noteLeaving() { l.isFlooded = l.isFlooded || l.hasGrown }
+
 func allowsBursts(limit time.Duration) bool { return limit > maxWait }
 
-// wouldBeLate says whether the line takes longer than maxWait, at the pace that it has had since its first request arrived. A line that
+// takesLongerThan says whether the line needs more than some time, at the pace that it has had since its first request arrived. A line that
 // is young or has hardly moved has no pace yet: it may only wait out a stall, such as a lost packet.
-func (l *lane) wouldBeLate(now time.Time) bool {
+func (l *lane) takesLongerThan(limit time.Duration, now time.Time) bool {
 	if l.waiting.Len() == 0 {
 		return false
 	}
 	first := l.waiting.Front().Value.(*Place)
 	waited, served := now.Sub(first.since), int(l.served-first.servedBefore)
-	return waited >= floodBacklog && served > l.places && time.Duration(l.waiting.Len())*waited > time.Duration(served)*maxWait
+	return waited >= floodBacklog && served > l.places && time.Duration(l.waiting.Len())*waited > time.Duration(served)*limit
 }
 
 // refusesWaiting says whether a request that has waited for at least maxWait must give up.
@@ -118,7 +132,7 @@ func (l *lane) refusesWaiting(since time.Time, limit time.Duration) bool {
 // refusesAtOnce says whether a flooded lane has as many waiting as it serves in floodBacklog. It also notices the end of a flood.
 func (l *lane) refusesAtOnce(now time.Time, limit time.Duration) bool {
 	// Until the first read is late, a flood would open thousands of connections, which cost more than its answers.
-	if !allowsBursts(limit) && l.wouldBeLate(now) {
+	if !allowsBursts(limit) && l.takesLongerThan(limit, now) {
 		l.isFlooded = true
 		l.lastRefusal = now
 		return true

@@ -163,6 +163,7 @@ func (q *Queue) arrive(p *Place, limit time.Duration) (granted <-chan struct{}, 
 	q.waiting[l] = struct{}{}
 	if limit != neverRefused {
 		l.noteArrival(p.since, false)
+		l.judgeGrowth(p.since, limit)
 	}
 	return p.granted, nil
 }
@@ -190,6 +191,7 @@ func (q *Queue) giveUp(p *Place, err error) error {
 	if p.waiter == nil {
 		return nil
 	}
+	p.lane.noteLeaving()
 	q.endWait(p)
 	q.detach(p)
 	return err
@@ -270,7 +272,7 @@ func (q *Queue) endWait(p *Place) {
 	p.waiter = nil
 	q.buffered -= p.buffered
 	if l.waiting.Len() == 0 {
-		l.lateLength = 0
+		l.forgetGrowth()
 	}
 	if l.first() == nil {
 		delete(q.waiting, l)

@@ -7,6 +7,7 @@ import (
 	"io"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/iotest"
 	"testing/synctest"
@@ -371,4 +372,44 @@ func TestAWriteStopsWaitingWhenItsCallerLeaves(t *testing.T) {
 			t.Error(err)
 		}
 	})
+}
+
+var insert = Write{Base: greedy, Kind: "INSERT", Bytes: batchBytes, Cost: 1, MaxWait: StatementWait}
+
+func TestStatementsThatArriveSlowlyAreStillABurst(t *testing.T) {
+	inModel(t, func(t *testing.T, m *model) {
+		m.flood("burst", insert, 4*peakRate, 5*time.Second)
+		m.clients.Wait()
+		if o := m.of("burst"); o.refused > 0 {
+			t.Errorf("%+v", o)
+		}
+	})
+}
+
+func TestAFloodOfStatementsKeepsItsGoodput(t *testing.T) {
+	const seconds, patience = 30, 5 * time.Second
+	for _, times := range []int{2, 3, 10} {
+		inModel(t, func(t *testing.T, m *model) {
+			var stored, abandoned atomic.Int64
+			m.atRate(times*peakRate, seconds*time.Second, func() {
+				ctx, cancel := context.WithTimeout(Refusable(t.Context()), patience)
+				defer cancel()
+				if place, err := m.Enter(ctx, insert); err == nil {
+					m.store()
+					place.Leave()
+				} else if IsRefusal(err) {
+					return
+				}
+				if ctx.Err() != nil {
+					abandoned.Add(1)
+				} else {
+					stored.Add(1)
+				}
+			})
+			m.clients.Wait()
+			if stored.Load() < int64(peakRate*seconds*9/10) || abandoned.Load() > int64(peakRate) || times == 10 && abandoned.Load() > 0 {
+				t.Errorf("at %d times the peak, %d were stored and %d clients gave up", times, stored.Load(), abandoned.Load())
+			}
+		})
+	}
 }
