@@ -171,7 +171,8 @@ func (p *planner) addCTEColumns(columns columnSet) {
 func (d *partitioner) partitionCTE(scan *CTEScan, ordered bool) *partitioned {
 	shared := d.sharedSelectOf(scan)
 	input := d.partition(d.unplaced[&shared.Input], shared.ordered)
-	if input == nil {
+	// Each subtree that reads it would join the texts anew, and they would count again against what the caller may export.
+	if input == nil || joinsTexts(input.op) {
 		return nil
 	}
 	// The columns of the order are kept too, since the sorting is left to the readers.
@@ -205,4 +206,14 @@ func (d *partitioner) partitionCTE(scan *CTEScan, ordered bool) *partitioned {
 		}
 	}
 	return out
+}
+
+// joinsTexts says whether the input of a Shipped has a string_agg or an array_agg.
+func joinsTexts(op Operator) (joins bool) {
+	walkShipped(op, func(op Operator) {
+		if groups, ok := op.(*Aggregate); ok {
+			joins = joins || slices.ContainsFunc(groups.Ordered, func(r OrderedResult) bool { return r.Fn.Joins() })
+		}
+	})
+	return joins
 }

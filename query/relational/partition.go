@@ -236,14 +236,17 @@ func isOnKey(index *Index, left, right *partitioned) bool {
 // partitionGroups changes op, which is a copy.
 func partitionGroups(op *Aggregate, input *partitioned) *partitioned {
 	terms, _ := split(op.Terms)
-	// The texts that string_agg joins are counted on the node that was asked, against what the caller may export.
-	if !slices.ContainsFunc(terms, input.separates) || op.joinsInOrder() {
+	// The texts that string_agg joins are counted on the node that was asked, against what the caller may export. Only ranges of a key
+	// are sure to run there.
+	if !slices.ContainsFunc(terms, input.separates) || op.joinsInOrder() && input.key == nil {
 		return nil
 	}
 	out := &partitioned{op: op, key: input.key, keys: map[ColumnID]bool{}}
 	if op.KeepsFirstRow {
 		out = input.with(op)
-		// The rows of a group have one contact, so sorting by its id would not change which of them is the first.
+	}
+	if seesOrder(op, false) {
+		// The rows of a group agree in its terms, so sorting by these would not change their order.
 		keys := slices.DeleteFunc(slices.Clone(input.order), func(key plan.OverOrder) bool { return slices.Contains(terms, key.X) })
 		if len(keys) > 0 {
 			op.Input = &Sort{Input: op.Input, Keys: keys, Limit: -1}

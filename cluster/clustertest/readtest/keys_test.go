@@ -95,6 +95,29 @@ func TestFewMatchesNeedNoMemoryForTheOtherRows(t *testing.T) {
 	}
 }
 
+func TestStringAggByKeyIsNoWayAroundTheLimitsOfAnAnswer(t *testing.T) {
+	t.Parallel()
+	s := startAlone(t).alone.Local()
+	createLinesShop(t, s, 4)
+	mustAsk(t, s, "INSERT INTO buy (contact, time, basket, n) SELECT concat('c', i % 999), TIMESTAMP '2026-03-01', concat('b', i), i FROM generate_series(1, 30000) g(i)")
+	reader := withToken(t, s, "reader ROLES read ON shop")
+	const text = "SELECT count(joined) FROM (SELECT string_agg(contact, '') AS joined FROM buy WHERE n <= %d GROUP BY basket) b"
+	few, many := fmt.Sprintf(text, 5000), fmt.Sprintf(text, 30000)
+	mustRunByKey(t, reader, many)
+	if got := mustAsk(t, reader, few); got != "5000" {
+		t.Error(got)
+	}
+	// The values of a CTE count once, however often it is read.
+	const twice = "WITH b AS (SELECT basket, string_agg(contact, '') AS joined FROM buy WHERE n <= 6000 GROUP BY 1) " +
+		"SELECT count(joined) + (SELECT count(*) FROM b WHERE joined <> '') FROM b"
+	if got := mustAsk(t, reader, twice); got != "12000" {
+		t.Error(got)
+	}
+	if r := askSession(t, reader, many); r.err == nil || !strings.Contains(r.err.Error(), "export") || len(r.rows) > 0 {
+		t.Errorf("%v, %v", r.rows, r.err)
+	}
+}
+
 // Each node reads its own replicas for such a plan. If it cannot, the statement is planned again, and divided as any other.
 func TestKeysOnAClusterThatLosesANode(t *testing.T) {
 	testseed.SkipIfQuick(t)

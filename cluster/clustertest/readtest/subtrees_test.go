@@ -142,12 +142,16 @@ func loadRows(t *testing.T, s *api.Session, table, header string, rows [][]strin
 }
 
 func withMemory(t *testing.T, s *api.Session, memory string) *api.Session {
-	_, secret, _ := strings.Cut(mustAsk(t, s, "CREATE TOKEN small ROLES export ON shop WITH (memory = "+memory+")"), "now: ")
-	small, err := s.Login(t.Context(), auth.Credentials{Token: secret}, "127.0.0.1:1")
+	return withToken(t, s, "small ROLES export ON shop WITH (memory = "+memory+")")
+}
+
+func withToken(t *testing.T, s *api.Session, definition string) *api.Session {
+	_, secret, _ := strings.Cut(mustAsk(t, s, "CREATE TOKEN "+definition), "now: ")
+	caller, err := s.Login(t.Context(), auth.Credentials{Token: secret}, "127.0.0.1:1")
 	if err != nil {
 		t.Fatal(err)
 	}
-	return small
+	return caller
 }
 
 // fillAlike gives SQLite and some bases the same random rows.

@@ -100,11 +100,8 @@ func (t *orderedTotal) add(b batch, slots []int32) (err error) {
 
 // reduce computes the results of so many groups.
 func (t *orderedTotal) reduce(groups int) error {
-	if t.Fn.Joins() && t.e.Joined != nil {
-		for _, count := range t.counts {
-			t.e.joined += count
-		}
-		if err := t.e.Joined(t.e.joined); err != nil {
+	if t.Fn.Joins() {
+		if err := t.e.countJoined(t.counts); err != nil {
 			return err
 		}
 	}
@@ -126,7 +123,10 @@ func (t *orderedTotal) reduce(groups int) error {
 		sorted = sorted[len(rows):]
 		if len(rows) > 0 {
 			t.results[slot], err = t.reduceGroup(rows)
-			err = cmp.Or(err, t.held.add(textBytes(&t.results[slot])), t.e.ctx.Err())
+			err = cmp.Or(err, t.held.add(textBytes(&t.results[slot])))
+		}
+		if err == nil && (slot%rowsPerCheck == 0 || len(rows) >= rowsPerCheck) {
+			err = t.e.ctx.Err()
 		}
 	}
 	return err
@@ -161,25 +161,34 @@ func (t *orderedTotal) reduceGroup(rows []uint32) (result scalar.Value, _ error)
 	return interpolate(t.value(rows[place]), t.value(rowAt(rows, int64(place)+1)), part), nil
 }
 
+// rowsPerCheck is after how many rows or groups a loop looks whether its statement has ended. That reads a clock.
+const rowsPerCheck = 256
+
 // join is string_agg or array_agg.
 func (t *orderedTotal) join(rows []uint32) (scalar.Value, error) {
-	held := t.e.newHolding()
+	held := holding{e: t.e}
 	defer held.release()
-	var joined []byte
+	var room [128]byte
+	joined := room[:0]
 	for place, row := range rows {
 		before := len(joined)
-		switch v := t.value(row); {
+		switch {
 		case t.Fn == plan.StringAgg && place == 0:
-			joined = append(joined, v.S...)
+			joined = append(joined, t.text(valueColumn, row)...)
 		case t.Fn == plan.StringAgg:
-			joined = append(append(joined, t.argument(row).S...), v.S...)
-		case v.Null():
+			joined = append(joined, t.text(argumentColumn, row)...)
+			joined = append(joined, t.text(valueColumn, row)...)
+		case t.value(row).Null():
 			joined = append(joined, ",NULL"...)
 		default:
-			joined = scalar.AppendSQLElement(append(joined, ','), []byte(v.S))
+			joined = scalar.AppendSQLElement(append(joined, ','), t.text(valueColumn, row))
 		}
 		// The text is there twice for a moment, and the buffer has room to spare.
-		if err := cmp.Or(held.add(3*int64(len(joined)-before)), t.e.ctx.Err()); err != nil {
+		err := held.add(3 * int64(len(joined)-before))
+		if err == nil && (place+1)%rowsPerCheck == 0 {
+			err = t.e.ctx.Err()
+		}
+		if err != nil {
 			return scalar.Value{}, err
 		}
 	}
@@ -188,6 +197,15 @@ func (t *orderedTotal) join(rows []uint32) (scalar.Value, error) {
 		joined = append(joined, '}')
 	}
 	return scalar.Text(string(joined)), nil
+}
+
+// text returns a row's text, which is empty for null. It is valid until the next call.
+func (t *orderedTotal) text(column int, row uint32) []byte {
+	c := &t.rows.columns[column]
+	if c.isBoxed || c.typ.Kind != schema.KindText || c.isNull(row) {
+		return []byte(t.e.storedValue(c, row).S)
+	}
+	return c.texts.dictionary().Text(int(c.words[row]), &t.e.textBuffer)
 }
 
 func (t *orderedTotal) sum(rows []uint32) (total scalar.Value, err error) {

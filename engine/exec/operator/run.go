@@ -1,6 +1,7 @@
 package operator
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -38,8 +39,8 @@ type Config struct {
 	RoundsQuotients bool
 	// Rows, if it is not nil, gets how many rows each operator has produced.
 	Rows map[relational.Operator]*int64
-	// Joined, if it is not nil, is told how many texts all string_agg and array_agg have joined so far, before these are passed on. Its error ends the
-	// statement. One cell may so hold what would else be very many rows.
+	// Joined, if it is not nil, is told how many texts all string_agg and array_agg have joined so far, before a row is passed on.
+	// Its error ends the statement. One cell may so hold what would else be very many rows.
 	Joined func(texts int64) error
 	// Spend, if it is not nil, is told of all work: a step for each row that an operator produces, and for each node of an expression
 	// that is evaluated. Its error ends the statement.
@@ -56,7 +57,7 @@ func AnswerSchema(p *relational.Plan) *arrow.Schema {
 // Run places a plan, and hands its answer to emit. A record is valid during the call.
 // The errors of the Source and of emit come back as they are.
 func Run(ctx context.Context, p *relational.Plan, cfg Config, emit func(arrow.Record) error) error {
-	e, err := newExecution(ctx, p, cfg, newMemory(cfg.Budget, cfg.Account))
+	e, err := newExecution(withJoinedCount(ctx), p, cfg, newMemory(cfg.Budget, cfg.Account))
 	if err != nil {
 		return err
 	}
@@ -73,7 +74,13 @@ func Run(ctx context.Context, p *relational.Plan, cfg Config, emit func(arrow.Re
 	if err := e.prepare(); err != nil {
 		return err
 	}
-	return e.writeRecords(root, typesOf(e.refs(columns)), AnswerSchema(p), emit)
+	err = e.writeRecords(root, typesOf(e.refs(columns)), AnswerSchema(p), func(r arrow.Record) error {
+		if err := e.reportJoined(); err != nil {
+			return err
+		}
+		return emit(r)
+	})
+	return cmp.Or(e.reportJoined(), err)
 }
 
 // execution is one run of a plan on the node that was asked, or one worker's run of a shipped subtree.
@@ -109,7 +116,6 @@ type execution struct {
 	keyScans        map[*relational.Scan]*keyScan
 	// preparations compute what is needed only once. Each comes after those that it depends on.
 	preparations []func() error
-	joined       int64 // see Config.Joined
 	recomputed   int   // see maxRecomputed
 	failed       error // the first error of compiling
 }
