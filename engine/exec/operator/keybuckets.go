@@ -183,9 +183,8 @@ func (h hashBuckets) fill(scratch *vector.Scratch, source *matchingRows, keys *v
 	}
 	source.shared = bucketSpan{1, int32(h.count)}
 	if h.typ.Kind != schema.KindText {
-		const goldenRatio = 0x9E3779B97F4A7C15 // spreads neighbouring integers over the high bits
 		for i, word := range scratch.Ints(keys) {
-			source.buckets[i] = h.bucketOf(uint64(word) * goldenRatio)
+			source.buckets[i] = h.bucketOf(uint64(word))
 		}
 		return nil
 	}
@@ -198,4 +197,11 @@ func (h hashBuckets) fill(scratch *vector.Scratch, source *matchingRows, keys *v
 	return nil
 }
 
-func (h hashBuckets) bucketOf(hash uint64) uint16 { return uint16(1 + hash>>32*uint64(h.count-1)>>32) }
+// bucketOf takes an integer, or the hash of a text. It mixes that in a way of its own. If the keys of a range had similar hashes in the
+// operators' tables too, they would all crowd into one part of each table, and probing would take quadratic time.
+func (h hashBuckets) bucketOf(word uint64) uint16 {
+	const first, second = 0xD6E8FEB86659FD93, 0xA0761D6478BD642F
+	word *= first
+	word = (word ^ word>>32) * second
+	return uint16(1 + word>>32*uint64(h.count-1)>>32)
+}
