@@ -250,6 +250,10 @@ func (d *partitioner) hasManyGroups(q *plan.Query) bool {
 	if d.opt.Distinct == nil || !q.Grouped || slices.ContainsFunc(q.Group, plan.IsContact) {
 		return false
 	}
+	// Attributes get their buckets by a hash. That costs more than it saves where the piece drops most of its groups by itself.
+	if q.From == 0 && (q.Having != nil || q.Limit >= 0) {
+		return false
+	}
 	var groups groupEstimate
 	for _, term := range q.Group {
 		groups.add(d.valuesOf(term))
