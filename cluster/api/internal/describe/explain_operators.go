@@ -1,6 +1,7 @@
 package describe
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -108,7 +109,7 @@ func (e *operatorExplainer) step(op relational.Operator) string {
 	case *relational.Shipped:
 		ranges := "all ranges of contacts"
 		if op.ByKey {
-			ranges = "all ranges of " + relational.Leaves[*relational.Scan](op.Input)[0].Query.Items[0].Name
+			ranges = "all ranges of " + cmp.Or(relational.Leaves[*relational.Scan](op.Input)[0].Query.Items[0].Name, "its key")
 		}
 		if groups, ok := op.Input.(*relational.Aggregate); ok && groups.Partial {
 			return "merge the groups of " + ranges
