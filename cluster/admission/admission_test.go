@@ -86,6 +86,34 @@ func TestAStallShedsNoReads(t *testing.T) {
 	}
 }
 
+func TestExportsBeginInTurnsHoweverLongTheyRun(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q := NewQueue(4)
+		var begun atomic.Int64
+		var all sync.WaitGroup
+		for range 40 {
+			all.Go(func() {
+				leave, err := q.EnterExport(Refusable(t.Context()), greedy)
+				if err != nil {
+					t.Error(err)
+					return
+				}
+				defer leave()
+				begun.Add(1)
+				time.Sleep(time.Hour)
+			})
+		}
+		time.Sleep(exportTurn / 2)
+		for want := int64(4); want <= 40; want += 4 {
+			if begun.Load() != want {
+				t.Errorf("%d have begun, want %d", begun.Load(), want)
+			}
+			time.Sleep(exportTurn)
+		}
+		all.Wait()
+	})
+}
+
 func TestMemoryStopsWritesAndThenStatements(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var used atomic.Int64

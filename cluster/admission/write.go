@@ -77,6 +77,14 @@ func Refusable(ctx context.Context) context.Context {
 	return context.WithValue(ctx, refusableKey{}, true)
 }
 
+// limitOf returns how long a request waits for its place.
+func limitOf(ctx context.Context, ifRefusable time.Duration) time.Duration {
+	if ctx.Value(refusableKey{}) == nil {
+		return neverRefused
+	}
+	return ifRefusable
+}
+
 // Enter takes a place, which must be left.
 func (q *WriteQueue) Enter(ctx context.Context, w Write) (*Place, error) {
 	return q.enter(ctx, w, weightOf(w.Bytes*w.Cost))
@@ -84,11 +92,7 @@ func (q *WriteQueue) Enter(ctx context.Context, w Write) (*Place, error) {
 
 func (q *WriteQueue) enter(ctx context.Context, w Write, weight int64) (*Place, error) {
 	p := &Place{queue: q.queue, key: laneKey{w.Base, w.Kind, w.Source, weight > maxShortWeight}, weight: weight, buffered: w.Bytes}
-	limit := w.MaxWait
-	if ctx.Value(refusableKey{}) == nil {
-		limit = neverRefused
-	}
-	switch err := p.take(ctx, limit); {
+	switch err := p.take(ctx, limitOf(ctx, w.MaxWait)); {
 	case errors.Is(err, errLate):
 		return nil, tooManyWrites()
 	case err != nil:

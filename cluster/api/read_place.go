@@ -13,8 +13,8 @@ import (
 // after it, so a read that is shed has cost little, and one that has waited is bound to a recent clock. Any other read takes its place
 // when it first needs one.
 
-// enterRead returns the context in which a statement has its place. leavePlaces gives that back.
-func enterRead(ctx context.Context, x *execution, stmt ast.Stmt) (context.Context, error) {
+// enterRead returns the context in which a statement has its place. leavePlaces gives that back, and leaveExport that of an export.
+func enterRead(ctx context.Context, x *execution, stmt ast.Stmt) (_ context.Context, err error) {
 	b := consistency.BarrierOf(ctx)
 	_, isCount := stmt.(*ast.Count)
 	switch {
@@ -23,14 +23,17 @@ func enterRead(ctx context.Context, x *execution, stmt ast.Stmt) (context.Contex
 	// The reads of single contacts have their own queue, so that they wait for no scan.
 	case len(b.Contacts) > 0 && !isCount:
 		ctx, x.leaveInspections = x.node.QueueInspections(ctx)
-	case !isCount && !(b.Whole && answersAtItsEnd(stmt)):
+	case isCount || b.Whole && answersAtItsEnd(stmt):
+	case b.Whole && isUnlimitedSelect(stmt):
+		x.leaveExport, err = node.AdmitExport(ctx, x.node, queuedBase(x.Session, x.req.Base))
+		return ctx, err
+	default:
 		return ctx, nil
 	}
 	return ctx, node.AdmitRead(ctx, x.node, &x.clockCheck, queuedBase(x.Session, x.req.Base))
 }
 
-// answersAtItsEnd guesses, without binding it, whether a statement is a query that sorts or aggregates. An export is none: it runs at
-// the pace of its client, and is not queued.
+// answersAtItsEnd guesses, without binding it, whether a statement is a query that sorts or aggregates.
 func answersAtItsEnd(stmt ast.Stmt) bool {
 	q, isSelect := stmt.(*ast.Select)
 	if !isSelect {
@@ -38,6 +41,11 @@ func answersAtItsEnd(stmt ast.Stmt) bool {
 	}
 	onlyAggregates := len(q.Items) > 0 && !slices.ContainsFunc(q.Items, func(item ast.Item) bool { return !hasAggregate(item.X) })
 	return onlyAggregates || len(q.Group) > 0 || len(q.Order) > 0 || q.Distinct
+}
+
+func isUnlimitedSelect(stmt ast.Stmt) bool {
+	q, isSelect := stmt.(*ast.Select)
+	return isSelect && q.Limit == nil
 }
 
 func hasAggregate(x ast.Expr) (found bool) {

@@ -259,6 +259,9 @@ func (x *execution) execute(ctx context.Context, t *parsed) (err error) {
 	if err != nil {
 		return err
 	}
+	if x.leaveExport != nil {
+		defer x.leaveExport()
+	}
 	x.reading = ctx
 	// The catalog comes before the access check, which must see a role that was just revoked through another node.
 	if err := x.syncCatalog(ctx, t.stmt); err != nil {
@@ -325,6 +328,7 @@ type execution struct {
 	resent       int64 // the contacts that it makes a trigger send again, for the audit log
 
 	place            *admission.Place // among the writes; nil for other statements
+	leaveExport      func()           // nil unless it is an export
 	leaveInspections func()           // nil unless it reads single contacts
 	clockCheck       node.ClockCheck  // also keeps its place among the queries
 	timeLimit        *time.Timer      // cancels the statement

@@ -20,6 +20,7 @@ import (
 const (
 	readsPerWorker       = 8
 	inspectionsPerWorker = 16
+	exportsPerWorker     = 4
 )
 
 // limiters refuse the work for which a node has no memory or no time.
@@ -28,6 +29,7 @@ type limiters struct {
 	reads  readQueues
 	// A statement may run a query between its inspections, so the two must not wait for each other's places.
 	inspections readQueues
+	exports     readQueues
 	writes      *admission.WriteQueue
 
 	stopWatching func() // ends the Watch of memory; nil unless the node was opened
@@ -38,6 +40,7 @@ func newLimiters(cfg Config) limiters {
 		memory:      admission.NewMemory(cfg.Memory, cfg.Resident),
 		reads:       newReadQueues(readsPerWorker * cfg.Workers),
 		inspections: newReadQueues(inspectionsPerWorker * cfg.Workers),
+		exports:     newReadQueues(exportsPerWorker * cfg.Workers),
 		writes:      admission.NewWriteQueue(cfg.Workers, cfg.Memory),
 	}
 }
@@ -101,6 +104,14 @@ func AdmitRead(ctx context.Context, n *Node, check *ClockCheck, base schema.Base
 	place, err := n.limiters.reads.of(level).Enter(ctx, base)
 	check.place.Swap(place).Leave()
 	return err
+}
+
+// AdmitExport waits until an export may begin. Thousands at once would delay Raft's heartbeats. leave must be called at its end.
+func AdmitExport(ctx context.Context, n *Node, base schema.BaseID) (leave func(), _ error) {
+	if n.network == nil {
+		return func() {}, nil
+	}
+	return n.limiters.exports.of(consistency.Of(ctx).Demand().Level).EnterExport(ctx, base)
 }
 
 // admitRead waits for a place in the queue of reads, and then evaluates a task. A statement that must be bound again with a later

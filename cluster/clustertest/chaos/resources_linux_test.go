@@ -225,7 +225,7 @@ func TestFault31Overload(t *testing.T) {
 	}{
 		"counts":   {query("COUNT text < other"), 10, 0.7},
 		"batches":  {func(ctx context.Context, p *process) error { return p.send(ctx, "wide/contacts", "", rows) }, 10, 0.7},
-		"exports":  {query("SELECT * FROM contacts"), 10, 0}, // these are not queued, and only must not cost a leader
+		"exports":  {query("SELECT * FROM contacts"), 10, 0}, // more of them run than have a place, so they only must not cost a leader
 		"contacts": {query("SHOW CONTACT 'c1'"), 3, 0.4},     // sending and refusing cost a good part of an answer
 	} {
 		before := w.settle()
