@@ -116,7 +116,12 @@ func (l *lane) takesLongerThan(limit time.Duration, now time.Time) bool {
 	}
 	first := l.waiting.Front().Value.(*Place)
 	waited, served := now.Sub(first.since), int(l.served-first.servedBefore)
-	return waited >= floodBacklog && served > l.places && time.Duration(l.waiting.Len())*waited > time.Duration(served)*limit
+	if waited < floodBacklog || served <= l.places {
+		return false
+	}
+	// Just after a stall the mean pace is still low, so that of the last request must be too slow as well.
+	length := time.Duration(l.waiting.Len())
+	return length*waited > time.Duration(served)*limit && length*l.work > time.Duration(l.places)*limit
 }
 
 // refusesWaiting says whether a request that has waited for at least maxWait must give up.
