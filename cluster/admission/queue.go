@@ -40,6 +40,7 @@ type Queue struct {
 	capacity    int64 // weight
 	guaranteed  int64 // the weight up to which a lane gets places beyond the capacity, so that long requests of others cannot keep it out
 	maxBuffered int64 // bytes that waiting requests may hold
+	refusals    refusalPacer
 
 	mu       sync.Mutex
 	held     int64 // weight
@@ -73,7 +74,8 @@ func NewQueue(places int) *Queue { return newQueue(int64(places), 1, 0) }
 func newQueue(capacity, guaranteed, maxBuffered int64) *Queue {
 	return &Queue{
 		capacity: capacity, guaranteed: guaranteed, maxBuffered: maxBuffered,
-		byBase: map[schema.BaseID]int64{}, lanes: map[laneKey]*lane{}, waiting: map[*lane]struct{}{},
+		refusals: refusalPacer{yielding: make(chan struct{}, refusalsPerRound)},
+		byBase:   map[schema.BaseID]int64{}, lanes: map[laneKey]*lane{}, waiting: map[*lane]struct{}{},
 	}
 }
 
@@ -85,6 +87,7 @@ func (q *Queue) Enter(ctx context.Context, base schema.BaseID) (*Place, error) {
 	p := &Place{queue: q, key: laneKey{base: base}, weight: 1}
 	switch err := p.take(ctx, maxWait); {
 	case errors.Is(err, errLate):
+		q.refusals.await(ctx)
 		return nil, tryLater("the server is overloaded: it evaluates %d statements, and this one would not have its turn within %v", q.capacity, maxWait).
 			WithHint("try again in a second; SHOW QUERIES lists what runs")
 	case err != nil:
