@@ -24,6 +24,8 @@ const (
 	// A node whose replicas have not caught up within followerWait leaves its reads to the leaders for followerPause.
 	followerWait  = 50 * time.Millisecond
 	followerPause = time.Second
+
+	overloadedFollowerWait = 500 * time.Millisecond
 )
 
 // followerReads decides which reads a node answers from its own replicas.
@@ -68,7 +70,7 @@ func (f *followerReads) route(ctx context.Context, n *Node, r readRoute, attempt
 	if n.network != nil && !r.leadersOnly && r.demand.Level == consistency.Linearizable {
 		b := barrierOf(ctx, n, r.schema)
 		own := f.candidates(n, r.groups)
-		if own != nil && r.suitsOneNode(own) && f.catchUp(ctx, b, own, r.schema, followerWait) {
+		if own != nil && r.suitsOneNode(own) && f.catchUp(ctx, b, own, r.schema, followerPatience(n)) {
 			if err := attempt([]fragment{{node: n.id, of: r.groups, confirmed: own}}, demand); !misrouted(err) {
 				return explainClosed(err)
 			}
@@ -76,6 +78,15 @@ func (f *followerReads) route(ctx context.Context, n *Node, r readRoute, attempt
 		demand = b.demand(r.groups)
 	}
 	return n.onFragments(ctx, r.groups, r.demand.Level, func(fragments []fragment) error { return attempt(fragments, demand) })
+}
+
+// followerPatience returns how long a read waits for this node's replicas. Under an overload they lag for want of cores. To send the read to
+// the leaders would cost this node more than to wait, and would spread the overload to them.
+func followerPatience(n *Node) time.Duration {
+	if n.limiters.reads.leader.IsFull() || n.limiters.inspections.leader.IsFull() {
+		return overloadedFollowerWait
+	}
+	return followerWait
 }
 
 // readHere is route for a read that no other node can take over. So it ignores a pause, and waits longer for the replicas.
