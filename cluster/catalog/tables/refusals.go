@@ -6,9 +6,7 @@ import (
 	"math/bits"
 	"slices"
 	"strconv"
-	"strings"
 
-	"github.com/musterdb/muster/engine/exec/lookup"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -101,32 +99,6 @@ func (t *Table) recipientValue(r scalar.Recipient, column int) (v schema.Value) 
 		}
 	}
 	return v
-}
-
-// RefusedKeys returns the keys of the rows in which a refusal stands. It is nil in the same cases as lookup.Table.Index.
-func (t *Table) RefusedKeys(d lookup.Demand) *lookup.KeySet {
-	return t.columnar.KeySet(d, func(yield func(int64) bool) {
-		r := t.rows()
-		r.all(func(e entry) bool {
-			return r.cell(e, schema.RefusedColumn).I == 0 || yield(keyOfRefusals(r.key(e)))
-		})
-	})
-}
-
-// CountRefused returns how many addresses refuse mail, other than by the consent of their contacts.
-func (t *Table) CountRefused() int64 {
-	t.refusedCounted.Do(func() {
-		r := t.rows()
-		r.all(func(e entry) bool {
-			column := func(column int) schema.Value { return r.cell(e, column) }
-			isOfAddress := !strings.HasPrefix(r.key(e), "-")
-			if isOfAddress && column(schema.RefusedColumn).I != 0 && (Standing{Address: readChoices(0, column).Choices}).Deciding(false).Refuses() {
-				t.refused++
-			}
-			return true
-		})
-	})
-	return t.refused
 }
 
 // ApplyWords is Apply for a table of refusals. It adds the choices of each row to the stored ones.

@@ -3,7 +3,6 @@ package tables
 import (
 	"slices"
 
-	"github.com/musterdb/muster/engine/exec/lookup"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -56,23 +55,4 @@ func (t *Table) standingBy(column int, r scalar.Recipient) Standing {
 // RefusesBy is Refuses in the scope of a computed column.
 func (t *Table) RefusesBy(column int, r scalar.Recipient) bool {
 	return len(t.standingBy(column, r).Refusals()) > 0
-}
-
-// KeysRefusedBy is RefusedKeys in the scope of a computed column. It may have further persons, but no further address.
-func (t *Table) KeysRefusedBy(column int, d lookup.Demand) *lookup.KeySet {
-	if column != schema.ContactRefusedColumn {
-		return t.RefusedKeys(d)
-	}
-	return t.inContactScope.KeySet(d, func(yield func(int64) bool) {
-		r := t.rows()
-		r.all(func(e entry) bool {
-			cell := func(column int) schema.Value { return r.cell(e, column) }
-			if cell(schema.RefusedColumn).I == 0 {
-				return true
-			}
-			key := keyOfRefusals(r.key(e))
-			isFreeAddress := key > 0 && len(readChoices(key, cell).inContactScope().StandingAnywhere()) == 0
-			return isFreeAddress || yield(key)
-		})
-	})
 }

@@ -33,12 +33,13 @@ type Table struct {
 
 	refusedCounted sync.Once // see CountRefused
 	refused        int64
+	summaries      *refusalSummaries
 }
 
 // New returns an empty table with columns of some types. Its version is where it was made in the log, as that of
 // each later state is where that was: no two states of a table have the same.
 func New(columns []schema.Column, version uint64) *Table {
-	t := &Table{}
+	t := &Table{summaries: new(refusalSummaries)}
 	for _, c := range columns {
 		t.types = append(t.types, c.Type)
 	}
@@ -49,7 +50,7 @@ func (t *Table) rows() *Rows { return t.stored.Load() }
 
 // withRows returns another state of the table.
 func (t *Table) withRows(rows *Rows, version uint64) *Table {
-	next := &Table{types: t.types, version: version}
+	next := &Table{types: t.types, version: version, summaries: t.summaries}
 	next.stored.Store(rows)
 	next.columnar = lookup.New(next, t.types)
 	next.inContactScope = lookup.New(next, t.types)
