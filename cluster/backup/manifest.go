@@ -38,7 +38,7 @@ type StoredFile struct {
 type Summary struct {
 	ID    string    `json:"id"` // ids sort by Time
 	Time  time.Time `json:"time"`
-	Bytes int64     `json:"bytes"`       // of all its files
+	Bytes int64     `json:"bytes"`       // of all its files, with each shared part once
 	Added int64     `json:"added_bytes"` // of the blobs that it wrote, compressed
 	// Scheduled is a backup that a schedule made, and may drop.
 	Scheduled bool `json:"scheduled,omitempty"`

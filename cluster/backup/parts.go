@@ -5,6 +5,7 @@ import (
 	"io"
 	"slices"
 
+	"github.com/musterdb/muster/cluster/internal/sharedpart"
 	"github.com/musterdb/muster/cluster/replica"
 )
 
@@ -27,6 +28,11 @@ func (w *Writer) Parts() *Parts { return w.parts }
 func (w blobWriter) WritePart(p replica.Part, write func(io.Writer) error) error {
 	w.cutPending()
 	file := &w.manifest.Files[len(w.manifest.Files)-1]
+	// A shared part counts towards the size once, however many groups list its blobs.
+	if stored, isRepeated := w.parts.stored[p]; isRepeated && isShared(p) {
+		file.Blobs = append(file.Blobs, stored.blobs...)
+		return context.Cause(w.ctx)
+	}
 	blobsBefore, bytesBefore := len(file.Blobs), w.manifest.Bytes
 	if earlier, ok := w.earlierPart(p); ok {
 		file.Blobs = append(file.Blobs, earlier.blobs...)
@@ -44,9 +50,11 @@ func (w blobWriter) WritePart(p replica.Part, write func(io.Writer) error) error
 	return nil
 }
 
+func isShared(p replica.Part) bool { return p.Shared != sharedpart.Content{} }
+
 // earlierPart finds a part whose blobs are all still in the store.
 func (w *Writer) earlierPart(p replica.Part) (storedPart, bool) {
-	if w.earlier == nil || w.earlier.naming != w.parts.naming || p.Origin == 0 {
+	if w.earlier == nil || w.earlier.naming != w.parts.naming || p.Origin == 0 && !isShared(p) {
 		return storedPart{}, false
 	}
 	part, known := w.earlier.stored[p]

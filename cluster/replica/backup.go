@@ -56,7 +56,9 @@ func (w pinWriter) WritePart(p Part, write func(io.Writer) error) error {
 	if !w.state.inParts { // the node that writes the backup may not know parts
 		return write(w.Writer)
 	}
-	p.Origin = w.state.origin
+	if !p.isShared() {
+		p.Origin = w.state.origin
+	}
 	return WritePart(w.Writer, p, write)
 }
 

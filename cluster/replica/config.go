@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft-wal/fs"
 	"github.com/hashicorp/raft-wal/types"
 
+	"github.com/musterdb/muster/cluster/internal/sharedpart"
 	"github.com/musterdb/muster/cluster/internal/telemetry"
 	"github.com/musterdb/muster/cluster/replica/command"
 )
@@ -115,6 +116,8 @@ type Config struct {
 	// MirrorParts gives each part its second copy at once where an image replaces all older ones. It is for a state machine that is no
 	// Salvager.
 	MirrorParts bool
+	// Siblings, if not nil, are the groups of the node, which store their shared parts together.
+	Siblings *sharedpart.Groups
 	// Disk guards the volume Dir lies on; groups of one data directory share
 	// it. Nil means no guard.
 	Disk *DiskGuard

@@ -187,6 +187,9 @@ func (g *Group) openFiles() (err error) {
 	}
 	g.images = newImageStore(g.cfg.Name, disk, g.cfg.Limits.SnapshotRate)
 	g.images.parts = newPartFiles(g.cfg.Dir, g.cfg.Logger)
+	if g.cfg.Siblings != nil {
+		g.images.parts.siblings = g.cfg.Siblings
+	}
 	g.images.mirrorsAlone = g.cfg.MirrorParts
 	if g.cfg.wrapImages != nil {
 		g.images.fs = g.cfg.wrapImages(disk)

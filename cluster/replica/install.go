@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/musterdb/muster/cluster/internal/sharedpart"
 	"github.com/musterdb/muster/cluster/transport/peer"
 )
 
@@ -167,11 +168,14 @@ func (g *Group) receiveBytes(offer imageOffer, s *peer.Stream, sink *imageSink) 
 		}
 		offset = p.Offset
 		stateBytes -= p.Bytes
-		if has[i] {
+		switch {
+		case has[i]:
 			sink.listPart(p)
-			continue
+		case sharedpart.IsName(p.Name):
+			err = receiveShared(sink, p, in)
+		default:
+			err = sink.WritePart(Part{Name: p.Name, Changed: math.MaxUint64}, func(w io.Writer) error { return in.copyTo(w, p.Bytes) })
 		}
-		err := sink.WritePart(Part{Name: p.Name, Changed: math.MaxUint64}, func(w io.Writer) error { return in.copyTo(w, p.Bytes) })
 		if err != nil {
 			return err
 		}

@@ -3,6 +3,8 @@ package replica
 import (
 	"io"
 	"regexp"
+
+	"github.com/musterdb/muster/cluster/internal/sharedpart"
 )
 
 // An image is one stream of bytes. A state machine may mark ranges of it as parts, such as one for each shard. Each part is stored in a
@@ -18,7 +20,11 @@ type Part struct {
 	Version uint64
 	// Origin is set by Pin.Encode. Two parts that are equal in all fields hold the same state.
 	Origin uint64
+	// Shared, unless it is zero, takes the place of Changed and Version: the part is known by its bytes, and other groups may have it too.
+	Shared sharedpart.Content
 }
+
+func (p Part) isShared() bool { return p.Shared != sharedpart.Content{} }
 
 // partName is checked wherever a name comes from a file or a peer, because it becomes a file's name.
 var partName = regexp.MustCompile(`^[a-z0-9-]{1,40}$`)

@@ -13,6 +13,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/cluster/internal/durable"
+	"github.com/musterdb/muster/cluster/internal/sharedpart"
 )
 
 // Invariants of the files of parts:
@@ -51,17 +52,21 @@ func (p storedPart) copies() [2]string {
 
 // partFiles is the directory of a group's parts. Only the holder of Group.imaging adds files or sweeps.
 type partFiles struct {
-	dir    string
-	logger *slog.Logger
-	step   func()                               // called wherever a kill would leave other files; tests set it
-	create func(path string) (imageFile, error) // tests set it too, to lose what is not synced
+	dir      string
+	logger   *slog.Logger
+	step     func()                               // called wherever a kill would leave other files; tests set it
+	create   func(path string) (imageFile, error) // tests set it too, to lose what is not synced
+	siblings *sharedpart.Groups
 
 	mu      sync.Mutex
 	readers map[*imageReader]bool
 }
 
 func newPartFiles(group string, logger *slog.Logger) *partFiles {
-	return &partFiles{dir: filepath.Join(group, partsDir), logger: logger, step: func() {}, create: createPartFile, readers: map[*imageReader]bool{}}
+	return &partFiles{
+		dir: filepath.Join(group, partsDir), logger: logger, step: func() {}, create: createPartFile,
+		siblings: new(sharedpart.Groups), readers: map[*imageReader]bool{},
+	}
 }
 
 func createPartFile(path string) (imageFile, error) {

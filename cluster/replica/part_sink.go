@@ -12,6 +12,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/cluster/internal/durable"
+	"github.com/musterdb/muster/cluster/internal/sharedpart"
 )
 
 // partSyncs is how many files of parts are written before they are synced together. Neighbouring files share the blocks of their inodes and
@@ -113,6 +114,9 @@ func (k *imageSink) listPart(p storedPart) {
 }
 
 func (s *partSink) store(p Part, write func(io.Writer) error) (storedPart, error) {
+	if p.isShared() {
+		return sharedPartOf(p), s.storeShared(sharedPartOf(p), write)
+	}
 	if p.Version != 0 {
 		s.versions[p.Name] = p.Version
 	}
@@ -198,6 +202,9 @@ func (s *partSink) mirror(parts []storedPart) (err error) {
 
 // has says whether the previous image has a part, and its file is whole.
 func (s *partSink) has(p storedPart) bool {
+	if sharedpart.IsName(p.Name) {
+		return partName.MatchString(p.Name) && s.hasShared(p)
+	}
 	if !s.previous[p.Name].sameContent(p) {
 		return false
 	}

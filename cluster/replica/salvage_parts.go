@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+
+	"github.com/musterdb/muster/cluster/internal/sharedpart"
 )
 
 // Salvager is a state machine whose parts are independent, so that a start with Config.Recover loses only those that are damaged.
@@ -28,6 +30,10 @@ func (r *recovery) salvageParts(sm Salvager) error {
 		if err := r.images.parts.copyTo(io.Discard, p); err != nil {
 			r.cfg.lost(fmt.Sprintf("group %s goes on without a file that cannot be read: %v", r.cfg.Name, err))
 			r.standIns[p.Name] = sm.GiveUp(p.Name)
+			// A shared part has no framing of its own, so what is to be skipped must keep its length.
+			if sharedpart.IsName(p.Name) {
+				r.standIns[p.Name] = make([]byte, p.Bytes)
+			}
 		}
 	}
 	if err := r.tryImage(id); err != nil {
