@@ -38,6 +38,9 @@ func TestDamage(t *testing.T) {
 	if tails, _ := filepath.Glob(filepath.Join(r.stopped, "d*/parts/shard-*-tail.*")); len(tails) == 0 {
 		t.Fatal("no shard is stored in several parts")
 	}
+	if rows, _ := filepath.Glob(filepath.Join(r.stopped, "d*/parts/rows-*")); len(rows) == 0 {
+		t.Fatal("no table is stored in shared parts")
+	}
 	for round := range rounds {
 		r.round(round)
 	}
@@ -63,7 +66,7 @@ func damageConfig(dir string) node.Config {
 // questions are asked of each base. They look at everything that it has.
 var questions = []string{
 	"COUNT TRUE", "SELECT * FROM contacts ORDER BY id", "SELECT * FROM buy", "SHOW ATTRIBUTES", "SHOW EVENTS", "SHOW SEGMENTS",
-	"COUNT IN SEGMENT rich", "COUNT IN SEGMENT few", "COUNT city IN LIST cities",
+	"COUNT IN SEGMENT rich", "COUNT IN SEGMENT few", "COUNT city IN LIST cities", "COUNT IN SEGMENT listed",
 }
 
 func (r *ruin) build() {
@@ -75,7 +78,7 @@ func (r *ruin) build() {
 		mustAsk(r.t, s, "", fmt.Sprintf("CREATE BASE %s WITH (spread = %d)", base, bases[base]))
 		for _, text := range []string{
 			"CREATE ATTRIBUTE city TEXT", "CREATE ATTRIBUTE gone TEXT", "CREATE EVENT buy (amount INT)", "CREATE LIST cities ('Ulm', 'Bonn')",
-			"CREATE SEGMENT rich AS DID buy[amount > 50]",
+			"CREATE SEGMENT rich AS DID buy[amount > 50]", "CREATE LIVE SEGMENT listed AS city IN LIST cities",
 		} {
 			mustAsk(r.t, s, base, text)
 		}

@@ -38,6 +38,8 @@ type image struct {
 	bases      map[schema.BaseID]*baseState
 	principals bytes.Buffer
 	applied    uint64
+
+	sharesTables bool // from VersionOfSharedTables on
 }
 
 type imageRows struct {
@@ -53,7 +55,7 @@ func (*image) Release() {}
 func (c *Catalog) Snapshot() (replica.Image, error) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
-	img := &image{applied: c.applied}
+	img := &image{applied: c.applied, sharesTables: c.st.Cluster >= VersionOfSharedTables}
 	first := c.st
 	if c.st.Cluster >= VersionOfParts {
 		img.bases, first = c.st.split()
@@ -99,21 +101,32 @@ func (img *image) write(w io.Writer) error {
 		return err
 	}
 	for _, t := range img.rows {
-		// The version of a table is the log index of its last change.
-		part := replica.Part{Name: fmt.Sprintf("table-%d-%d", t.base, t.id), Changed: t.Version()}
-		if err := replica.WritePart(w, part, t.write); err != nil {
+		if err := t.write(w, img.sharesTables); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (t imageRows) write(w io.Writer) error {
-	if err := binary.Write(w, binary.LittleEndian, []uint32{uint32(t.base), uint32(t.id)}); err != nil {
-		return err
+func (t imageRows) write(w io.Writer, mayShare bool) error {
+	writeIDs := func(w io.Writer) error {
+		return binary.Write(w, binary.LittleEndian, []uint32{uint32(t.base), uint32(t.id)})
 	}
-	_, err := t.WriteTo(w)
-	return err
+	if mayShare && t.RowBytes() >= tables.LargeBytes {
+		if err := writeIDs(w); err != nil {
+			return err
+		}
+		return t.WriteInParts(w, t.base, t.id)
+	}
+	// The version of a table is the log index of its last change.
+	part := replica.Part{Name: fmt.Sprintf("table-%d-%d", t.base, t.id), Changed: t.Version()}
+	return replica.WritePart(w, part, func(w io.Writer) error {
+		if err := writeIDs(w); err != nil {
+			return err
+		}
+		_, err := t.WriteTo(w)
+		return err
+	})
 }
 
 // decodeKnown takes a field that it does not know for the work of a newer program.

@@ -147,6 +147,10 @@ const VersionOfFolderColumns = 13
 // VersionOfBorrowedForms is the first version of the cluster under which a definition may have a node of which bind.IsBorrowed is true.
 const VersionOfBorrowedForms = 13
 
+// VersionOfSharedTables is the first version of the cluster under which the catalog and the shards store a large table as shared parts,
+// and the changes of look-ups and lists reach live segments as patches.
+const VersionOfSharedTables = 14
+
 // VersionOfOrder is the first version of the cluster with the order of messages, tombstones and suppressions.
 const VersionOfOrder = 6
 

@@ -306,7 +306,10 @@ func (b *base) source(sch *schema.Schema) *live.Source {
 		nobody := func(context.Context, *plan.History) ([][]uint64, error) { return make([][]uint64, 1), nil } // the shard answers it
 		return boundary.Find(b.t.Context(), population.Base{Pool: b.pool, Schema: sch, Views: views, History: nobody, Budget: answer.DefaultBudget}, q)
 	}
-	return &live.Source{Schema: sch, Tables: b.tables(sch), Clock: b.now, Derivation: b.derivation, Find: find, Failed: func(_ *schema.Segment, err error) error { return unlessOverflow(err) }}
+	return &live.Source{
+		Schema: sch, Tables: b.tables(sch), Clock: b.now, Derivation: b.derivation, PatchesTables: b.derivation == live.NewestDerivation,
+		Find: find, Failed: func(_ *schema.Segment, err error) error { return unlessOverflow(err) },
+	}
 }
 
 // unlessOverflow passes over the one reason for which a condition that statements take may have no boundaries.

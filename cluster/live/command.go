@@ -1,9 +1,13 @@
 package live
 
 import (
+	"bufio"
+	"bytes"
 	"fmt"
+	"iter"
 	"maps"
 	"math"
+	"slices"
 
 	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/cluster/replica/command"
@@ -53,26 +57,58 @@ func Erase(ids [][]byte) []byte {
 	return e.B
 }
 
-// Update returns the commands that bring a shard from its definitions to others and to their schema, both at once.
-func Update(from, to *Definitions, sch *schema.Schema) [][]byte {
-	var e section.Encoder
-	appendDifference(&e, from, to)
-	return inPieces(change.EncodeSchema(e.B, sch), opLastPiece)
+// Update brings a shard from its definitions to others and to their schema, both at once.
+type Update struct {
+	encoded []byte
+	staging *stagingBuffer // has the same bytes; nil if they are one piece
 }
 
-// inPieces returns the commands that stage some bytes. The last one has the operation that uses them.
-func inPieces(whole []byte, op byte) (commands [][]byte) {
-	for at := 0; at < len(whole); at += pieceBytes {
-		piece := section.Encoder{B: []byte{opPiece}}
-		piece.Uint(uint64(at))
-		commands = append(commands, append(piece.B, whole[at:min(at+pieceBytes, len(whole))]...))
+// NewUpdate encodes an update. While it is held, the shards of this node stage its pieces without copying them.
+func (c *Cache) NewUpdate(from, to *Definitions, sch *schema.Schema) Update {
+	var e section.Encoder
+	appendDifference(&e, from, to)
+	u := Update{encoded: change.EncodeSchema(e.B, sch)}
+	if len(u.encoded) > pieceBytes {
+		u.staging = c.staging.offer(u.encoded)
 	}
-	commands[len(commands)-1][0] = op
+	return u
+}
+
+// Commands yields each command, and whether it is the last, which puts the update into effect.
+func (u Update) Commands() iter.Seq2[[]byte, bool] {
+	return eachPiece(u.encoded, opLastPiece)
+}
+
+// AllCommands is Commands as a copy.
+func (u Update) AllCommands() [][]byte { return allPieces(u.encoded, opLastPiece) }
+
+func allPieces(whole []byte, lastOp byte) (commands [][]byte) {
+	for piece := range eachPiece(whole, lastOp) {
+		commands = append(commands, piece)
+	}
 	return commands
 }
 
-// appendDifference writes the items in which two definitions differ. An item without bytes stands for one that was removed.
-func appendDifference(e *section.Encoder, from, to *Definitions) {
+// eachPiece yields the commands that stage some bytes, and whether each is the last. That one has the operation that uses them.
+func eachPiece(whole []byte, lastOp byte) iter.Seq2[[]byte, bool] {
+	return func(yield func([]byte, bool) bool) {
+		for at := 0; at < len(whole); at += pieceBytes {
+			end := min(at+pieceBytes, len(whole))
+			piece := section.Encoder{B: []byte{opPiece}}
+			if end == len(whole) {
+				piece.B[0] = lastOp
+			}
+			piece.Uint(uint64(at))
+			if !yield(append(piece.B, whole[at:end]...), end == len(whole)) {
+				return
+			}
+		}
+	}
+}
+
+// appendDifference writes the items in which two definitions differ. An item without bytes stands for one that was removed. Of the
+// tables in apart it writes only the heads.
+func appendDifference(e *section.Encoder, from, to *Definitions, apart ...*item) {
 	from = from.orNone()
 	changed := items{}
 	for k := range from.items {
@@ -93,12 +129,17 @@ func appendDifference(e *section.Encoder, from, to *Definitions) {
 	for _, k := range changed.keys() {
 		e.Byte(byte(k.kind))
 		e.Uint(uint64(k.id))
-		e.Bytes(changed[k].encodeAfter(from.items[k]))
+		if it := changed[k]; slices.Contains(apart, it) {
+			e.Bytes(it.bytes)
+		} else {
+			e.Bytes(it.encodeAfter(from.items[k]))
+		}
 	}
 }
 
-// readDifference applies a difference to the definitions from, and returns the result.
-func (c *Cache) readDifference(d *section.Decoder, from *Definitions) (*Definitions, error) {
+// readDifference applies a difference to the definitions from, and returns the result. apart has the images of the tables of which the
+// difference has only the heads, and may be nil. It is not read if the cache has the definitions.
+func (c *Cache) readDifference(d *section.Decoder, from *Definitions, apart *bufio.Reader) (*Definitions, error) {
 	if version := d.Uint(); version > NewestDerivation {
 		return nil, fmt.Errorf("%w: version %d of the derivation of live segments, this program knows up to %d", command.ErrVersion, version, NewestDerivation)
 	}
@@ -106,29 +147,51 @@ func (c *Cache) readDifference(d *section.Decoder, from *Definitions) (*Definiti
 		d.Fail("the change of live segments was made for other definitions than the group has")
 	}
 	hash := d.Fixed64()
-	changed := map[key][]byte{}
+	var changed []encodedItem
 	for range d.Count(d.Left()) {
-		k := key{kind(d.Byte()), d.Uint32()}
-		changed[k] = d.Bytes(math.MaxInt32)
+		changed = append(changed, encodedItem{key{kind(d.Byte()), d.Uint32()}, d.Bytes(math.MaxInt32)})
 	}
 	if d.Err() != nil {
 		return nil, d.Err()
 	}
-	return c.get(hash, from, func() (all items, err error) {
-		all = items{}
-		maps.Copy(all, from.orNone().items)
-		for k, encoded := range changed {
-			if len(encoded) == 0 {
-				delete(all, k)
-				continue
-			}
-			all[k], err = decodeAfter(all[k], k.kind, encoded)
-			if err != nil {
-				return nil, err
-			}
+	decode := func() (items, error) { return c.decodeItems(changed, from.orNone().items, apart) }
+	if apart == nil {
+		return c.get(hash, from, decode)
+	}
+	if known := c.find(hash); known != nil {
+		return known, nil
+	}
+	// The images may come over a network, for which the other bases must not wait under the cache's lock.
+	all, err := decode()
+	if err != nil {
+		return nil, err
+	}
+	return c.get(hash, from, func() (items, error) { return all, nil })
+}
+
+type encodedItem struct {
+	key
+	bytes []byte
+}
+
+// decodeItems returns some older items with those of a difference. These are in the order of their keys, so the names come first.
+func (c *Cache) decodeItems(changed []encodedItem, older items, apart *bufio.Reader) (all items, err error) {
+	all = items{}
+	maps.Copy(all, older)
+	for _, encoded := range changed {
+		switch k := encoded.key; {
+		case len(encoded.bytes) == 0:
+			delete(all, k)
+		case k.kind == tableKind && encoded.bytes[0] == patchMark:
+			all[k], err = decodePatched(all[k], encoded.bytes, apart, c.similarRows(all, schema.TableID(k.id)))
+		default:
+			all[k], err = decodeItem(k.kind, bytes.Clone(encoded.bytes))
 		}
-		return all, nil
-	})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
 }
 
 // Hash identifies definitions. That of none is 0.
@@ -143,5 +206,5 @@ func (d *Definitions) Encode() []byte {
 
 // Decode returns the definitions that another node has encoded.
 func (c *Cache) Decode(encoded []byte) (*Definitions, error) {
-	return c.readDifference(section.NewDecoder(encoded), nil)
+	return c.readDifference(section.NewDecoder(encoded), nil, nil)
 }

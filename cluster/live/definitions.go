@@ -218,9 +218,30 @@ func (d *Definitions) Prepare(clock int64) {
 // Cache interns Definitions by their hash, for as long as somebody holds them. So the shards of a base share what is compiled, and a
 // leader compiles before it proposes. Two Definitions of one Cache are equal exactly if their pointers are.
 type Cache struct {
+	// CatalogRows, if not nil, returns the rows that the node's catalog has of a table, or nil. Decoded tables share their memory with these.
+	CatalogRows func(schema.BaseID, schema.TableID) *tables.Table
+
+	staging stagingBuffers
+
 	mu    sync.Mutex
 	all   map[uint64]weak.Pointer[Definitions]
 	swept int // how many entries were left when those that nobody holds were last removed
+}
+
+// find returns the definitions with a hash, or nil.
+func (c *Cache) find(hash uint64) *Definitions {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.all[hash].Value()
+}
+
+// similarRows returns the catalog's rows of a table among some items, or nil.
+func (c *Cache) similarRows(all items, id schema.TableID) *tables.Table {
+	names := all[key{kind: namesKind}]
+	if c.CatalogRows == nil || names == nil {
+		return nil
+	}
+	return c.CatalogRows(names.names.Base, id)
 }
 
 // get returns the definitions with a hash. If it has none, read gives their items; what older ones have compiled is used again.

@@ -132,7 +132,7 @@ func (g *group) update(sch *schema.Schema, to *live.Definitions) {
 		g.write(&change.Schema{To: sch})
 	} else {
 		g.seed(to)
-		for _, command := range live.Update(g.leader.Definitions(), to, sch) {
+		for command := range g.leader.cfg.Cache.NewUpdate(g.leader.Definitions(), to, sch).Commands() {
 			g.commit(entry{stamp: g.now, command: live.Under(g.under, command)})
 		}
 	}

@@ -1,13 +1,17 @@
 package live
 
 import (
+	"bufio"
 	"bytes"
 	"math"
+	"slices"
 
+	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/cluster/live/guard"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/incremental"
+	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/section"
 )
 
@@ -27,7 +31,7 @@ type Image struct {
 func (s *Shard) Image() *Image {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	img := &Image{staged: s.staged, definitions: s.Definitions(), clock: s.Clock(), setBacks: s.setBacks, hadBoundaries: s.HadBoundaries()}
+	img := &Image{staged: s.staged.bytes, definitions: s.Definitions(), clock: s.Clock(), setBacks: s.setBacks, hadBoundaries: s.HadBoundaries()}
 	if f := s.Feed(); f != nil {
 		img.checkpoint = f.Checkpoint()
 		img.guards = s.guards.Image()
@@ -46,8 +50,30 @@ func (img *Image) Sync() error {
 	return img.checkpoint.Sync()
 }
 
-// Encode returns the bytes that ReadShard takes.
-func (img *Image) Encode() []byte {
+// Table is a look-up, a list or the refusals of a channel, in the state that a shard's live segments read.
+type Table struct {
+	ID   schema.TableID
+	Rows *tables.Table
+}
+
+// LargeTables returns the tables with at least so many RowBytes, in the order in which they follow the bytes of EncodeWithout.
+func (img *Image) LargeTables(leastBytes int64) (large []Table) {
+	for _, it := range img.largeItems(leastBytes) {
+		large = append(large, Table{it.table.ID, it.rows})
+	}
+	return large
+}
+
+func (img *Image) largeItems(leastBytes int64) []*item {
+	all := slices.Clone(img.definitions.orNone().tables)
+	return slices.DeleteFunc(all, func(it *item) bool { return !it.isPatched() || it.rows.RowBytes() < leastBytes })
+}
+
+// Encode returns the bytes that Cache.DecodeImage takes.
+func (img *Image) Encode() []byte { return img.EncodeWithout(math.MaxInt64) }
+
+// EncodeWithout is Encode without the rows of the LargeTables.
+func (img *Image) EncodeWithout(leastBytes int64) []byte {
 	var e section.Encoder
 	e.Bytes(img.staged)
 	e.Bool(img.checkpoint != nil)
@@ -59,7 +85,7 @@ func (img *Image) Encode() []byte {
 	e.Bool(img.definitions != nil)
 	if img.definitions != nil {
 		e.Int(img.clock)
-		appendDifference(&e, nil, img.definitions)
+		appendDifference(&e, nil, img.definitions, img.largeItems(leastBytes)...)
 	}
 	if img.tracked != nil {
 		img.tracked.Encode(&e)
@@ -73,34 +99,66 @@ func (img *Image) Encode() []byte {
 	return e.B
 }
 
+// StoredImage is an Image as it was read, before the data of its shard is at hand.
+type StoredImage struct {
+	staged        []byte
+	hasFeed       bool
+	feedState     []byte
+	hadBoundaries bool
+	clock         int64
+	definitions   *Definitions
+	rest          []byte // what follows the definitions
+}
+
+// DecodeImage reads the bytes of an Image. largeTables has the images of the tables that these were encoded without, and may be nil. It
+// may be left unread.
+func (c *Cache) DecodeImage(encoded []byte, largeTables *bufio.Reader) (_ *StoredImage, err error) {
+	d := section.NewDecoder(encoded)
+	img := &StoredImage{staged: bytes.Clone(d.Bytes(math.MaxInt32)), hasFeed: d.Bool()}
+	if !img.hasFeed {
+		return img, d.End()
+	}
+	img.feedState = bytes.Clone(d.Bytes(math.MaxInt32))
+	img.hadBoundaries = d.Bool()
+	if d.Bool() {
+		img.clock = d.Int()
+		img.definitions, err = c.readDifference(d, nil, largeTables)
+		if err != nil {
+			return nil, err
+		}
+	}
+	img.rest = d.Rest()
+	return img, d.Err()
+}
+
 // ReadShard returns the shard of an image, given its data of the same moment. It cuts the feed's files back to that moment: the log
 // brings the rest again.
-func ReadShard(cfg Config, data *engine.Shard, image []byte) (*Shard, error) {
+func ReadShard(cfg Config, data *engine.Shard, img *StoredImage) (*Shard, error) {
 	s := NewShard(cfg, data)
-	if err := s.read(image); err != nil {
+	if err := s.restore(img); err != nil {
 		return nil, err
 	}
 	return s, nil
 }
 
-// read gives the state of an image to a shard without definitions. A shard that has a feed keeps it.
-func (s *Shard) read(image []byte) (err error) {
-	d := section.NewDecoder(image)
-	s.staged = bytes.Clone(d.Bytes(math.MaxInt32))
-	if !d.Bool() {
-		return d.End()
+// read is restore for the bytes of Image.Encode.
+func (s *Shard) read(encoded []byte) error {
+	img, err := s.cfg.Cache.DecodeImage(encoded, nil)
+	if err != nil {
+		return err
 	}
-	var definitions *Definitions
-	state := d.Bytes(math.MaxInt32)
-	clock := int64(0)
-	s.hadBoundaries.Store(d.Bool())
-	if d.Bool() {
-		clock = d.Int()
-		definitions, err = s.cfg.Cache.readDifference(d, nil)
-		if err != nil {
-			return err
-		}
+	return s.restore(img)
+}
+
+// restore gives the state of an image to a shard without definitions. A shard that has a feed keeps it.
+func (s *Shard) restore(img *StoredImage) error {
+	s.staged = stagedUpdate{bytes: img.staged}
+	if !img.hasFeed {
+		return nil
 	}
+	s.hadBoundaries.Store(img.hadBoundaries)
+	definitions := img.definitions
+	d := section.NewDecoder(img.rest)
 	var tracked *incremental.State
 	if definitions.Derivation() >= incremental.DerivationOfCauses {
 		tracked = incremental.DecodeState(d)
@@ -118,12 +176,12 @@ func (s *Shard) read(image []byte) (err error) {
 		return err
 	}
 	// Opening the feed truncates its files, so it waits until the whole image has proved readable.
-	if err := s.openFeed(s.data.OwnView().Schema(), bytes.Clone(state)); err != nil {
+	if err := s.openFeed(s.data.OwnView().Schema(), img.feedState); err != nil {
 		return err
 	}
 	if definitions != nil {
 		s.configureFeed(definitions)
-		s.tracker = incremental.ResumeTracker(s.cfg.Alloc, s.data.OwnView(), definitions.rules, clock, epochSink{s}, tracked)
+		s.tracker = incremental.ResumeTracker(s.cfg.Alloc, s.data.OwnView(), definitions.rules, img.clock, epochSink{s}, tracked)
 		s.data.Observe(observer{s})
 		s.definitions.Store(definitions)
 		s.tracker.Replaying()

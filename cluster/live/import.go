@@ -23,7 +23,7 @@ const (
 )
 
 func importStep(kind byte, body []byte) [][]byte {
-	return inPieces(append([]byte{kind}, body...), opImport)
+	return allPieces(append([]byte{kind}, body...), opImport)
 }
 
 // ImportData returns the commands that store a piece of storage.Export.
@@ -49,8 +49,7 @@ func ImportImage(img *Image, guards *guard.Ledger) [][]byte {
 func IsImport(cmd []byte) bool { return len(cmd) > 0 && cmd[0] == opImport }
 
 func (s *Shard) importStaged(stamp int64) (res change.Result, err error) {
-	d := section.NewDecoder(s.staged)
-	s.staged = nil
+	d := section.NewDecoder(s.staged.take())
 	switch kind := d.Byte(); {
 	case s.tracker != nil, kind >= importRecords && s.Feed() == nil:
 		err = errors.New("a step of an import has come out of order")

@@ -36,7 +36,7 @@ const (
 
 func compareKeys(a, b key) int { return cmp.Or(cmp.Compare(a.kind, b.kind), cmp.Compare(a.id, b.id)) }
 
-// item is a part of Definitions that travels through the log when it changes: whole, or as a patch (refusals.go). It is immutable.
+// item is a part of Definitions that travels through the log when it changes: whole, or as a patch (patch.go). It is immutable.
 type item struct {
 	bytes []byte
 	hash  uint64

@@ -1,8 +1,10 @@
 package live_test
 
 import (
+	"bufio"
 	"bytes"
 	"maps"
+	"math"
 	"os"
 	"path/filepath"
 	"testing"
@@ -38,6 +40,8 @@ type replica struct {
 
 	dataImage, liveImage []byte
 	log                  []entry // since the image
+
+	tableImages bytes.Buffer // those that liveImage is without
 }
 
 func newReplica(t *testing.T, feedBytes int64) *replica {
@@ -92,7 +96,13 @@ func (r *replica) takeImage() {
 	defer pin.Release()
 	var image bytes.Buffer
 	must(r.t, pin.WriteImage(&image))
-	r.dataImage, r.liveImage, r.log = image.Bytes(), r.Image().Encode(), nil
+	// Half of the images have their tables apart.
+	state, largeBytes := r.Image(), int64(math.MaxInt64*(image.Len()%2))
+	r.dataImage, r.liveImage, r.log = image.Bytes(), state.EncodeWithout(largeBytes), nil
+	r.tableImages.Reset()
+	for _, t := range state.LargeTables(largeBytes) {
+		must(r.t, t.Rows.WriteInParts(&r.tableImages, 1, t.ID))
+	}
 }
 
 // restart begins anew from the last image, or from one of now, and applies the log behind it again.
@@ -104,7 +114,9 @@ func (r *replica) restart() {
 	data, err := engine.ReadShard(r.cfg.Alloc, bytes.NewReader(r.dataImage))
 	must(r.t, err)
 	r.cfg.Cache = &live.Cache{}
-	shard, err := live.ReadShard(r.cfg, data, r.liveImage)
+	stored, err := r.cfg.Cache.DecodeImage(r.liveImage, bufio.NewReader(&r.tableImages))
+	must(r.t, err)
+	shard, err := live.ReadShard(r.cfg, data, stored)
 	must(r.t, err)
 	log := r.log
 	r.Shard, r.data, r.dataImage, r.log = shard, data, nil, nil

@@ -43,7 +43,7 @@ type Shard struct {
 	waiting  atomic.Bool          // a command waits for mu
 	tracker  *incremental.Tracker // nil without definitions
 	changes  uint64               // counts the calls of lockToChange, by which Warm notices a command
-	staged   []byte               // the pieces so far of an update of the definitions
+	staged   stagedUpdate         // of the definitions
 	setBacks uint32               // how often the tracker's clock was set back, under derivationOfEpochs
 	epoch    uint32               // what the transitions get that are being derived; see advance
 	events   eventRecorder
@@ -240,20 +240,19 @@ func (s *Shard) erase(d *section.Decoder) error {
 func (s *Shard) stage(d *section.Decoder) error {
 	switch at := d.Uint(); at {
 	case 0: // what was staged before is of a leader that did not finish
-		s.staged = nil
-	case uint64(len(s.staged)):
+		s.staged = stagedUpdate{}
+	case uint64(len(s.staged.bytes)):
 	default:
 		return errors.New("a piece of a change of live segments came without the one before it")
 	}
-	s.staged = append(s.staged, d.Rest()...)
+	s.staged.add(d.Rest(), &s.cfg.Cache.staging)
 	return nil
 }
 
 // update applies the staged update: the new schema, and then the new definitions.
 func (s *Shard) update(op Operation, stamp int64) (res change.Result, err error) {
-	d := section.NewDecoder(s.staged)
-	s.staged = nil
-	to, err := s.cfg.Cache.readDifference(d, s.Definitions())
+	d := section.NewDecoder(s.staged.take())
+	to, err := s.cfg.Cache.readDifference(d, s.Definitions(), nil)
 	if err != nil {
 		return res, err
 	}

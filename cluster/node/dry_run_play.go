@@ -122,7 +122,7 @@ func (s *dryRunScript) follow(ctx context.Context, id groupID) error {
 		if err != nil {
 			return err
 		}
-		s.updates[i] = dryRunAction{Update: live.Update(s.last, next, sc.schema), Reaches: next.Reaches(src.Clock)}
+		s.updates[i] = dryRunAction{Update: s.n.live.cache.NewUpdate(s.last, next, sc.schema).AllCommands(), Reaches: next.Reaches(src.Clock)}
 		s.last = next
 	}
 	return nil

@@ -101,7 +101,8 @@ func (n *Node) replicas() []*replica.Group {
 func (n *Node) openGroups() error {
 	var errs [placement.Groups]error
 	var wg sync.WaitGroup
-	wg.Go(func() { n.meta, errs[metaGroup] = replica.Open(n.groupConfig(metaGroup, n.catalog)) })
+	// The catalog comes first, so that the shards find its tables, and build no copies of their own.
+	n.meta, errs[metaGroup] = replica.Open(n.groupConfig(metaGroup, n.catalog))
 	for id := range metaGroup {
 		if n.replicaID(id) != "" {
 			wg.Go(func() {
@@ -112,7 +113,6 @@ func (n *Node) openGroups() error {
 		}
 	}
 	wg.Wait()
-	// Only now does the catalog know the names of the bases.
 	for id := range metaGroup {
 		errs[id] = withDamagedBase(n.cat, errs[id])
 	}
@@ -178,6 +178,7 @@ func (n *Node) groupConfig(id groupID, sm replica.StateMachine) replica.Config {
 		Reached: n.reachedBefore[datadir.ReachedKey(id.String(), n.replicaID(id))], Recover: n.cfg.Recover, Lost: n.losses.add,
 		ReceiveGate:  receiveGate,
 		MirrorParts:  id == metaGroup,
+		Siblings:     &n.siblings,
 		StateMachine: sm, Logger: n.cfg.Logger, Clock: n.cfg.Clock, ClockSetBack: n.clockSetBack,
 		Disk: n.disk, Fatal: n.cfg.Fatal, Loading: n.loading, SnapshotGate: n.imageGate, Limits: n.cfg.Limits, Behaviours: n.cfg.behaviours,
 		Abstains:  func() bool { return n.member.Abstains(id) },

@@ -8,6 +8,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/admission/yield"
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/live/contactsets"
@@ -177,7 +178,7 @@ func (ls *liveSegments) definitionsOf(ctx context.Context, sch *schema.Schema) (
 func (ls *liveSegments) liveSource(ctx context.Context, sch *schema.Schema) *live.Source {
 	n := ls.node
 	return &live.Source{
-		Schema: sch, Tables: n.Tables(sch), Clock: n.Clock(sch), Derivation: ls.derivation(),
+		Schema: sch, Tables: n.Tables(sch), Clock: n.Clock(sch), Derivation: ls.derivation(), PatchesTables: ls.patchesTables(),
 		Find:   func(q *plan.Query) ([]byte, error) { return n.findBoundaries(ctx, q, sch) },
 		Failed: func(_ *schema.Segment, err error) error { return err },
 		Lost: func(x *plan.History) bool {
@@ -242,7 +243,7 @@ func (ls *liveSegments) propagateLive(ctx context.Context, groups []groupID, sch
 		return change.Result{}, err
 	}
 	// Most groups have the previous definitions, so that difference is computed once.
-	usual := sync.OnceValue(func() [][]byte { return live.Update(before, b.definitions, sch) })
+	usual := sync.OnceValue(func() live.Update { return ls.cache.NewUpdate(before, b.definitions, sch) })
 	seeds := seedRequest{Base: sch.Base}
 	if renewed == nil {
 		seeds.Reaches = b.definitions.Reaches(ls.node.Clock(sch))
@@ -261,7 +262,7 @@ func (ls *liveSegments) propagateLive(ctx context.Context, groups []groupID, sch
 			if st.definitions == before {
 				res, err = ls.updateLive(ctx, id, sch, req, seeds, usual())
 			} else {
-				res, err = ls.updateLive(ctx, id, sch, req, seeds, live.Update(st.definitions, b.definitions, sch))
+				res, err = ls.updateLive(ctx, id, sch, req, seeds, ls.cache.NewUpdate(st.definitions, b.definitions, sch))
 			}
 			<-slots
 		}
@@ -284,16 +285,16 @@ func (ls *liveSegments) propagateLive(ctx context.Context, groups []groupID, sch
 }
 
 // updateLive proposes the pieces of an update to one group, after the history that the update needs.
-func (ls *liveSegments) updateLive(ctx context.Context, id groupID, sch *schema.Schema, req writeRequest, seeds seedRequest, pieces [][]byte) (res change.Result, err error) {
+func (ls *liveSegments) updateLive(ctx context.Context, id groupID, sch *schema.Schema, req writeRequest, seeds seedRequest, update live.Update) (res change.Result, err error) {
 	n := ls.node
 	if len(seeds.Reaches) > 0 {
 		if _, err := seedCall.Call(ctx, n.router, id, seeds); err != nil {
 			return res, err
 		}
 	}
-	for i, piece := range pieces {
+	for piece, isLast := range update.Commands() {
 		// The last piece puts the update into effect, so it carries the operation that has caused it.
-		if i == len(pieces)-1 {
+		if isLast {
 			piece = live.Under(ls.operationOf(ctx, sch), piece)
 		}
 		// A deposed leader stops here. Its successor sends an update of its own.
@@ -338,7 +339,21 @@ func (ls *liveSegments) draft(ctx context.Context, b *liveBase, sch *schema.Sche
 
 // isCurrent says whether definitions are up to date with all that can change without a new schema.
 func (ls *liveSegments) isCurrent(d *live.Definitions, sch *schema.Schema) bool {
-	return d.Follows(ls.node.Tables(sch)) && d.Derivation() == d.NextDerivation(ls.derivation())
+	return d.Follows(ls.node.Tables(sch)) && d.Derivation() == d.NextDerivation(ls.derivation()) &&
+		(!ls.patchesTables() || !d.HasWholeTables())
+}
+
+func (ls *liveSegments) patchesTables() bool {
+	return ls.node.cat.ClusterVersion() >= catalog.VersionOfSharedTables
+}
+
+// catalogRows is live.Cache.CatalogRows.
+func (ls *liveSegments) catalogRows(base schema.BaseID, id schema.TableID) *tables.Table {
+	sch := ls.node.cat.BaseByID(base)
+	if sch == nil || tableByID(sch, id) == nil {
+		return nil
+	}
+	return ls.node.cat.Tables(sch).Table(id)
 }
 
 func (b *liveBase) isOf(sch *schema.Schema) bool {

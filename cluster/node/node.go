@@ -15,6 +15,7 @@ import (
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/placement"
+	"github.com/musterdb/muster/cluster/internal/sharedpart"
 	"github.com/musterdb/muster/cluster/internal/telemetry"
 	"github.com/musterdb/muster/cluster/node/internal/backups"
 	"github.com/musterdb/muster/cluster/node/internal/datadir"
@@ -108,7 +109,8 @@ type Node struct {
 	catalog        catalogMachine // cat as a state machine
 	meta           *replica.Group // the catalog's group
 	data           [schema.Groups]atomic.Pointer[dataGroup]
-	damaged        sync.Map            // by groupID: why this node's replica could not be opened
+	damaged        sync.Map // by groupID: why this node's replica could not be opened
+	siblings       sharedpart.Groups
 	imageGate      chan struct{}       // lets one group at a time write an image
 	loadGate       chan struct{}       // see groupsAtOnce
 	tookCatalog    chan error          // the outcome of startAlone, for Open
@@ -242,6 +244,10 @@ func newNode(cfg Config) *Node {
 	n.results = cache.NewStore(n.alloc, cfg.Leaves)
 	n.schemas.node = n
 	n.live.node = n
+	n.live.cache.CatalogRows = n.live.catalogRows
+	for id := range placement.Groups {
+		n.siblings.Dirs = append(n.siblings.Dirs, datadir.GroupDir(cfg.Dir, id))
+	}
 	n.eraser.node = n
 	n.live.stalls = stall.NewTracker(n.cat, host{n}, cfg.Logger)
 	return n

@@ -12,7 +12,6 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/clustertest/served"
 )
@@ -93,36 +92,4 @@ func (s *measuredServer) addNotes(contacts int) {
 		}
 		s.post("shop/contacts", string(rows))
 	}
-}
-
-// The size of a backup stands for the copies that are made in memory, since it does not depend on the machine.
-func TestKnownIssueShardsRepeatTheRefusals(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED: -short: needs a process")
-	}
-	s := startMeasured(t, 400)
-	rows := []byte("id,email")
-	for i := range 2000 {
-		rows = fmt.Appendf(rows, "\nc%d,c%[1]d@example.com", i)
-	}
-	s.run(exitOK, "CREATE BASE shop")
-	s.post("shop/contacts", string(rows))
-	bytesAfter := func(statements string) int64 {
-		s.run(exitOK, statements)
-		location := filepath.Join(s.dir, "store")
-		muster(t, exitOK, "admin", "backup", "--url", s.url, "--to", location)
-		store, err := backup.Open(t.Context(), location)
-		if err != nil {
-			t.Fatal(err)
-		}
-		newest, err := store.Manifest(t.Context(), "")
-		if err != nil {
-			t.Fatal(err)
-		}
-		return newest.Bytes
-	}
-	before := bytesAfter("CREATE CHANNEL mail ADDRESS email CONSENT (TRUE); UNSUBSCRIBE CONTACTS WHERE (TRUE) FROM mail")
-	after := bytesAfter("CREATE LIVE SEGMENT reached AS REACHABLE BY mail")
-	isAtMostDoubled := after <= 2*before
-	fixture.KnownIssue(t, isAtMostDoubled, true, false)
 }

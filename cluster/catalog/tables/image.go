@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -15,10 +16,9 @@ import (
 
 // WriteTo writes an image of the table.
 func (t *Table) WriteTo(w io.Writer) (int64, error) {
-	head := binary.LittleEndian.AppendUint64(nil, t.version)
-	head = binary.AppendUvarint(head, uint64(t.rows().n))
-	total, err := w.Write(head)
-	var buf, r []byte
+	total, err := w.Write(t.imageHead())
+	var buf []byte
+	var encoder rowEncoder
 	flush := func() {
 		if err == nil {
 			var n int
@@ -29,8 +29,7 @@ func (t *Table) WriteTo(w io.Writer) (int64, error) {
 	}
 	rows := t.rows()
 	rows.all(func(e entry) bool {
-		r = rows.appendEncoded(r[:0], e)
-		buf = append(binary.AppendUvarint(buf, uint64(len(r))), r...)
+		buf = encoder.append(buf, rows, e)
 		if len(buf) >= 1<<16 {
 			flush()
 		}
@@ -42,26 +41,22 @@ func (t *Table) WriteTo(w io.Writer) (int64, error) {
 
 // Read reads the image of a table with columns of some types. It checks every byte, and reads none behind it.
 func Read(r *bufio.Reader, columns []schema.Column) (*Table, error) {
+	return ReadSharing(r, columns, nil)
+}
+
+func readHead(r *bufio.Reader) (version, rows uint64, err error) {
 	var head [8]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
-		return nil, early(err)
+		return 0, 0, early(err)
 	}
-	t := New(columns, binary.LittleEndian.Uint64(head[:]))
-	n, err := binary.ReadUvarint(r)
+	rows, err = binary.ReadUvarint(r)
 	if err != nil {
-		return nil, early(err)
+		return 0, 0, early(err)
 	}
-	if n > schema.MaxRefusalRows {
-		return nil, fmt.Errorf("%w: %d rows", errBytes, n)
+	if rows > schema.MaxRefusalRows {
+		return 0, 0, fmt.Errorf("%w: %d rows", errBytes, rows)
 	}
-	e := t.rows().Edit()
-	for range n {
-		if err := t.readRow(r, e); err != nil {
-			return nil, err
-		}
-	}
-	t.stored.Store(e.Done())
-	return t, nil
+	return binary.LittleEndian.Uint64(head[:]), rows, nil
 }
 
 // early makes an end inside an image an error.
@@ -72,26 +67,18 @@ func early(err error) error {
 	return err
 }
 
-func (t *Table) readRow(r *bufio.Reader, e *Edit) error {
+// readRowBytes reads the next row into a buffer, without checking it.
+func readRowBytes(r *bufio.Reader, buffer []byte) ([]byte, error) {
 	size, err := binary.ReadUvarint(r)
 	if err != nil {
-		return early(err)
+		return nil, early(err)
 	}
 	if size > schema.MaxTableRow {
-		return fmt.Errorf("%w: a row of %d bytes", errBytes, size)
+		return nil, fmt.Errorf("%w: a row of %d bytes", errBytes, size)
 	}
-	b := make([]byte, size)
-	if _, err := io.ReadFull(r, b); err != nil {
-		return early(err)
-	}
-	stored := row(b)
-	if err := t.check(stored); err != nil {
-		return err
-	}
-	if !e.put(stored) {
-		return fmt.Errorf("%w: the row %q is there twice", errBytes, stored.key())
-	}
-	return nil
+	buffer = slices.Grow(buffer[:0], int(size))[:size]
+	_, err = io.ReadFull(r, buffer)
+	return buffer, early(err)
 }
 
 // check holds the bytes of a row against the table's columns.

@@ -34,6 +34,9 @@ type Table struct {
 	refusedCounted sync.Once // see CountRefused
 	refused        int64
 	summaries      *refusalSummaries
+
+	partsFound sync.Once // see imageParts
+	parts      []imagePart
 }
 
 // New returns an empty table with columns of some types. Its version is where it was made in the log, as that of

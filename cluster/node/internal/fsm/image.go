@@ -8,9 +8,11 @@ import (
 	"io"
 	"log/slog"
 	"maps"
+	"math"
 	"slices"
 	"sync"
 
+	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/engine"
@@ -20,11 +22,11 @@ import (
 // The image of a group: its name and version, the number of dropped bases (u32) and their ids (u32 each) ascending, the
 // number of shards (u32), then for each shard, in order of their bases, its base (u32) and its image in
 // pieces, each preceded by its length (u32), ended by length 0. From version 2 on the shards that have had live segments follow
-// in the same way, each with its live.Image. An image from another replica ends with an attachment (feeds.go).
+// in the same way, each with its live.Image (live_parts.go). An image from another replica ends with an attachment (feeds.go).
 // Each entry of the two lists is a replica.Part, and that of a large shard is several (shard_parts.go).
 const (
 	imageName     = "MUSTGRP"
-	imageVersion  = 2
+	imageVersion  = 3
 	maxPiece      = 1 << 20
 	maxImageBases = 1 << 24
 )
@@ -77,7 +79,11 @@ func (img *groupImage) Release() {
 // WriteTo writes the image.
 func (img *groupImage) WriteTo(w io.Writer) (int64, error) {
 	out := &replica.CountingWriter{To: w}
-	head := binary.LittleEndian.AppendUint32(append([]byte(imageName), '0'+imageVersion), uint32(len(img.dropped)))
+	version := byte(imageVersion)
+	if img.version < catalog.VersionOfSharedTables {
+		version = 2
+	}
+	head := binary.LittleEndian.AppendUint32(append([]byte(imageName), '0'+version), uint32(len(img.dropped)))
 	for _, base := range img.dropped {
 		head = binary.LittleEndian.AppendUint32(head, uint32(base))
 	}
@@ -103,13 +109,7 @@ func (img *groupImage) writeLives(w io.Writer) error {
 		if err := img.lives[base].Sync(); err != nil { // failing would keep the log from ever being truncated
 			img.logger.Warn("the files of a feed could not be synced; what they lack after a crash is expired", "err", err)
 		}
-		encode := func(w io.Writer) error {
-			_, err := w.Write(img.lives[base].Encode())
-			return err
-		}
-		part := replica.Part{Name: fmt.Sprint("live-", base), Changed: img.changed[base].live}
-		err := replica.WritePart(w, part, func(w io.Writer) error { return writeShard(w, base, encode) })
-		if err != nil {
+		if err := img.writeLive(w, base); err != nil {
 			return err
 		}
 	}
@@ -166,10 +166,19 @@ func (p pieceWriter) Write(b []byte) (int, error) {
 	return total, nil
 }
 
-// pieceReader reads what pieceWriter wrote, up to the piece of length 0.
+// longPiece in the place of a length says that the real one follows (u64).
+const longPiece = math.MaxUint32
+
+// beginLongPiece writes the length of a piece of any size, whose bytes the caller then writes without further framing.
+func beginLongPiece(w io.Writer, length uint64) error {
+	_, err := w.Write(binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint32(nil, longPiece), length))
+	return err
+}
+
+// pieceReader reads pieces up to that of length 0.
 type pieceReader struct {
 	r    io.Reader
-	left int
+	left uint64
 	end  bool
 }
 
@@ -182,14 +191,20 @@ func (p *pieceReader) Read(b []byte) (int, error) {
 		if err != nil {
 			return 0, err
 		}
+		if n == longPiece {
+			if err := binary.Read(p.r, binary.LittleEndian, &p.left); err != nil {
+				return 0, noEOF(err)
+			}
+			continue
+		}
 		if n > maxPiece {
 			return 0, fmt.Errorf("a piece of %d bytes is longer than the %d allowed", n, maxPiece)
 		}
-		p.left = int(n)
+		p.left = uint64(n)
 		p.end = n == 0
 	}
-	n, err := p.r.Read(b[:min(len(b), p.left)])
-	p.left -= n
+	n, err := p.r.Read(b[:min(uint64(len(b)), p.left)])
+	p.left -= uint64(n)
 	if errors.Is(err, io.EOF) {
 		err = io.ErrUnexpectedEOF
 	}
@@ -216,7 +231,7 @@ func noEOF(err error) error {
 // damaged, unless these are too large for that.
 func (m *Machine) Restore(r io.Reader) error {
 	m.makeRoom()
-	// Each group's image has all tables that its live segments read. More groups at once than cores would only hold more copies.
+	// An older image is held in memory with all tables that its live segments read. More groups at once than cores would only hold more copies.
 	release := sync.OnceFunc(m.cfg.BulkCores.await())
 	defer release()
 	fresh := New(m.cfg)
@@ -257,7 +272,7 @@ func (m *Machine) Restore(r io.Reader) error {
 
 // takeFeeds gives a new machine its live segments. That truncates the files of the old machine's feeds, so it comes last, when the
 // whole image has been read and verified.
-func (m *Machine) takeFeeds(old *Machine, images map[schema.BaseID][]byte, received bool) error {
+func (m *Machine) takeFeeds(old *Machine, images map[schema.BaseID]*live.StoredImage, received bool) error {
 	for base, l := range old.AllLive() {
 		if err := l.Close(images[base] == nil); err != nil {
 			return err
@@ -283,7 +298,7 @@ func (m *Machine) takeFeeds(old *Machine, images map[schema.BaseID][]byte, recei
 }
 
 // read fills a new machine with the wanted bases of an image, and returns the images of their live segments.
-func (m *Machine) read(r io.Reader, wanted func(schema.BaseID) bool) (lives map[schema.BaseID][]byte, err error) {
+func (m *Machine) read(r io.Reader, wanted func(schema.BaseID) bool) (lives map[schema.BaseID]*live.StoredImage, err error) {
 	readWanted := func(what string, read func(schema.BaseID) error) error {
 		return readBases(r, what, func(base schema.BaseID) error {
 			if wanted(base) {
@@ -309,9 +324,9 @@ func (m *Machine) read(r io.Reader, wanted func(schema.BaseID) bool) (lives map[
 		err = readWanted("bases", func(base schema.BaseID) error { return m.readShard(r, base) })
 	}
 	if err == nil && version >= 2 {
-		lives = map[schema.BaseID][]byte{}
+		lives = map[schema.BaseID]*live.StoredImage{}
 		err = readWanted("bases with live segments", func(base schema.BaseID) (err error) {
-			lives[base], err = io.ReadAll(&pieceReader{r: r})
+			lives[base], err = m.readLive(r, base, version)
 			return err
 		})
 	}

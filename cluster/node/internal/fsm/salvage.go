@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/musterdb/muster/cluster/internal/sharedpart"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -22,25 +23,25 @@ func BaseOfPart(part string) schema.BaseID {
 	return base
 }
 
-// parsePartName is BaseOfPart, and also says whether the part is one of several of a large shard.
-func parsePartName(part string) (_ schema.BaseID, isOfLargeShard bool) {
+// parsePartName is BaseOfPart, and also says whether the part is one of several in its entry.
+func parsePartName(part string) (_ schema.BaseID, isOneOfSeveral bool) {
 	kind, rest, _ := strings.Cut(part, "-")
-	digits, _, isOfLargeShard := strings.Cut(rest, "-")
+	digits, _, isOneOfSeveral := strings.Cut(rest, "-")
 	base, err := strconv.ParseUint(digits, 10, 32)
-	if err != nil || kind != "shard" && kind != "live" {
+	if err != nil || kind != "shard" && kind != "live" && kind != sharedpart.Kind {
 		return 0, false
 	}
-	return schema.BaseID(base), isOfLargeShard
+	return schema.BaseID(base), isOneOfSeveral
 }
 
-// GiveUp implements replica.Salvager. The stand-in is an entry without pieces, or nothing for one of a large shard's parts.
+// GiveUp implements replica.Salvager. The stand-in is an entry without pieces, or nothing for one of several parts of an entry.
 func (m *Machine) GiveUp(part string) []byte {
-	base, isOfLargeShard := parsePartName(part)
+	base, isOneOfSeveral := parsePartName(part)
 	m.salvaging = true
 	if !m.skips(base) {
 		m.lost = append(m.lost, base)
 	}
-	if isOfLargeShard {
+	if isOneOfSeveral {
 		return nil
 	}
 	return append(binary.LittleEndian.AppendUint32(nil, uint32(base)), 0, 0, 0, 0)
