@@ -291,6 +291,33 @@ func TestQuotaOfABase(t *testing.T) {
 	}
 }
 
+func TestRefusalsCountForTheQuotaButStopNoOptOut(t *testing.T) {
+	testseed.SkipIfQuick(t)
+	p := newPlatform(t)
+	p.run("", "CREATE BASE mailer WITH (spread = 1, quota = 2MB)")
+	p.run("mailer", "UPSERT CONTACT 'ann' SET email = 'ann@example.com', ok = TRUE")
+	p.run("mailer", "CREATE CHANNEL mail ADDRESS email CONSENT (ok)")
+	p.run("mailer", "CREATE LIVE SEGMENT reached AS REACHABLE BY mail")
+	for page := range 30 {
+		var addresses []string
+		for i := range 1000 {
+			addresses = append(addresses, fmt.Sprintf("'%d-%d@example.com'", page, i))
+		}
+		p.run("mailer", "UNSUBSCRIBE ADDRESS "+strings.Join(addresses, ", ")+" FROM mail")
+	}
+	var bytes int64
+	_, usage, _ := strings.Cut(p.run("", "SHOW USAGE"), "mailer | 1 | 0 | ")
+	if _, err := fmt.Sscan(usage, &bytes); err != nil || bytes < 5<<19 {
+		t.Errorf("30,000 refusals use %s: %v", usage, err)
+	}
+	if err := p.upload("mailer", p.bulkyRows()); reasonOfRefusal(err) != diag.QuotaExceeded {
+		t.Errorf("an upload ends with %v", err)
+	}
+	p.run("mailer", "UPSERT CONTACT 'ann' SET ok = FALSE")
+	p.run("mailer", "UNSUBSCRIBE CONTACT 'ann' FROM mail")
+	p.want("mailer", "COUNT IN SEGMENT reached", "0")
+}
+
 func TestOptOutPassesWhileAnotherTenantFillsTheServer(t *testing.T) {
 	testseed.SkipIfQuick(t)
 	p := newPlatform(t)

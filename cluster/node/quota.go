@@ -15,8 +15,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A quota keeps one tenant from filling the server. It counts the memory of a base's shards, of its system base, and of its look-ups and
-// lists. Leaders check it before they propose, since replicas need not agree on bytes. Deletes always pass.
+// A quota keeps one tenant from filling the server. It counts the memory of a base's shards, of its system base, and of its look-ups,
+// lists and refusals. Leaders check it before they propose, since replicas need not agree on bytes. Deletes and opt-outs always pass.
 //
 // Small writes have a grace beyond the quota, and a reserve when another tenant has filled the server. No mail depends on these: a
 // base without room sends none (room.go).
@@ -99,7 +99,8 @@ func (n *Node) checkQuota(req *writeRequest) error {
 	}
 	limit := sch.Options.Quota
 	if req.isSmall() {
-		limit += limit / graceDivisor
+		// Refusals grow beyond any quota. They must not use up the grace, in which a withdrawn consent or a provider's event arrives.
+		limit += limit/graceDivisor + refusalBytes(n.Tables(sch), sch)
 	}
 	used := n.EstimatedUsage(sch)
 	if used >= sch.Options.Quota {
@@ -186,7 +187,14 @@ func usageIn(groups []*dataGroup, base, system schema.BaseID) (total storage.Tot
 func (n *Node) tableBytes(sch *schema.Schema) (bytes int64) {
 	held := n.Tables(sch)
 	for i := range sch.Tables {
-		if t := &sch.Tables[i]; !t.Refusals {
+		bytes += held.Table(sch.Tables[i].ID).RowBytes()
+	}
+	return bytes
+}
+
+func refusalBytes(held catalog.Tables, sch *schema.Schema) (bytes int64) {
+	for i := range sch.Tables {
+		if t := &sch.Tables[i]; t.Refusals {
 			bytes += held.Table(t.ID).RowBytes()
 		}
 	}
