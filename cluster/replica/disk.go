@@ -1,8 +1,6 @@
 package replica
 
 import (
-	"errors"
-	"io/fs"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -36,7 +34,7 @@ type DiskGuard struct {
 	mu       sync.Mutex
 	measured time.Time
 	free     uint64
-	ballast  bool // the ballast file exists
+	ballast  int64 // the size of its file
 	refusing bool
 }
 
@@ -59,8 +57,8 @@ func NewDiskGuard(dir string, cfg DiskConfig) (*DiskGuard, error) {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
 	g := &DiskGuard{dir: dir, cfg: cfg}
-	if _, err := os.Stat(g.ballastPath()); err == nil {
-		g.ballast = true
+	if info, err := os.Stat(g.ballastPath()); err == nil {
+		g.ballast = info.Size()
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -91,6 +89,10 @@ func (g *DiskGuard) Admit(n int, critical bool) error {
 		return nil
 	}
 	if critical {
+		// The steps that follow a deletion write files of their own.
+		if g.free < min(ballastStep, g.cfg.Watermark/2) {
+			g.shrinkBallast()
+		}
 		return nil
 	}
 	g.setRefusing(true)
@@ -141,8 +143,7 @@ func (g *DiskGuard) setRefusing(refusing bool) {
 	g.cfg.Logger.Info("disk has room again, writes are taken", "dir", g.dir, "free", g.free)
 }
 
-// measure reads the free space and gives up or restores the ballast. The gap
-// between the two thresholds keeps it from flapping.
+// measure reads the free space, and restores the ballast once there is plenty.
 func (g *DiskGuard) measure() error {
 	free, err := g.cfg.Free(g.dir)
 	if err != nil {
@@ -150,33 +151,57 @@ func (g *DiskGuard) measure() error {
 	}
 	g.free = free
 	g.measured = time.Now()
-	if g.cfg.Ballast <= 0 {
-		return nil
-	}
-	size := uint64(g.cfg.Ballast)
-	switch {
-	case g.ballast && free < min(size, g.cfg.Watermark/2):
-		return g.dropBallast()
-	case !g.ballast && free >= g.cfg.Watermark+2*size:
-		return g.layBallast()
+	if g.ballast < g.cfg.Ballast && free >= g.cfg.Watermark+2*uint64(g.cfg.Ballast) {
+		// The room may be gone again. The next measurement then tries once more.
+		if err := allocateFile(g.ballastPath(), g.cfg.Ballast); err != nil && !isNoSpace(err) {
+			return err
+		} else if err == nil {
+			g.ballast = g.cfg.Ballast
+		}
 	}
 	return nil
 }
 
-func (g *DiskGuard) dropBallast() error {
-	if err := os.Remove(g.ballastPath()); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	g.ballast = false
-	g.cfg.Logger.Warn("disk full, ballast file given up for deletes", "dir", g.dir)
-	return nil
-}
+// ballastStep is how much of the ballast is given up at once. Whatever has filled the volume may take the room that is not used at once.
+const ballastStep = 16 << 20
 
-func (g *DiskGuard) layBallast() error {
-	f, err := os.OpenFile(g.ballastPath(), os.O_CREATE|os.O_RDWR, 0o600)
+// shrinkBallast says whether it has freed anything.
+func (g *DiskGuard) shrinkBallast() bool {
+	if g.ballast == 0 {
+		return false
+	}
+	before := g.ballast
+	g.ballast = max(0, before-ballastStep)
+	var err error
+	if g.ballast > 0 {
+		err = os.Truncate(g.ballastPath(), g.ballast)
+	} else {
+		err = os.Remove(g.ballastPath())
+	}
 	if err != nil {
-		return err
+		g.ballast = 0
+		return false
 	}
-	g.ballast = true
-	return errors.Join(allocate(f, g.cfg.Ballast), f.Close())
+	g.free += uint64(before - g.ballast)
+	g.cfg.Logger.Warn("disk full, ballast file given up for deletes", "dir", g.dir, "left", g.ballast)
+	return true
+}
+
+// withBallast repeats a write that finds no room, each time with more of the ballast given up. If it never fits, the error wraps
+// ErrDiskFull. The guard may be nil.
+func (g *DiskGuard) withBallast(write func() error) error {
+	err := write()
+	for g != nil && isNoSpace(err) && g.giveUpBallast() {
+		err = write()
+	}
+	if isNoSpace(err) {
+		return noSpaceError{err}
+	}
+	return err
+}
+
+func (g *DiskGuard) giveUpBallast() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.shrinkBallast()
 }

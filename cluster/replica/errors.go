@@ -97,12 +97,21 @@ type DiskFullError struct {
 
 // Error says what is missing and how writing resumes.
 func (e *DiskFullError) Error() string {
-	return fmt.Sprintf("disk of %s is almost full: %d MiB free, writes need %d MiB; free some space or delete data (reads and deletes still work), writing resumes by itself",
+	return fmt.Sprintf("disk of %s is almost full: %d MiB free, writes need %d MiB; free some space or inodes, or delete data (reads and deletes still work), writing resumes by itself",
 		e.Dir, e.Free>>20, (e.Needed+1<<20-1)>>20)
 }
 
 // Unwrap makes errors.Is find ErrDiskFull.
 func (e *DiskFullError) Unwrap() error { return ErrDiskFull }
+
+// noSpaceError is a step that has found the disk full, and has changed nothing.
+type noSpaceError struct{ cause error }
+
+func (e noSpaceError) Error() string {
+	return fmt.Sprintf("the disk is full (%v); free some space or inodes and try again; reads still work", e.cause)
+}
+
+func (e noSpaceError) Unwrap() []error { return []error{ErrDiskFull, e.cause} }
 
 // PoisonError carries the panic that stopped a group.
 type PoisonError struct {

@@ -212,6 +212,10 @@ func TestFullDiskRefusesFirst(t *testing.T) {
 		t.Errorf("an image may take the log's room: %v", err)
 	}
 	free.Store(1 << 19)
+	guard.Space()
+	if _, err := os.Stat(ballast); err != nil {
+		t.Errorf("the ballast went before a write needed it: %v", err)
+	}
 	critical.Payload = []byte("entry 2")
 	if _, err := g.Propose(t.Context(), critical); err != nil {
 		t.Errorf("a delete was refused: %v", err)

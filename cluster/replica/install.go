@@ -245,6 +245,10 @@ func (g *Group) install(ctx context.Context, offer imageOffer, sink *imageSink) 
 	if g.Withdrawn() { // the images of other groups may have used up the node's capacity
 		return reply{}, errWithdrawn
 	}
+	// Raft goes on even if it cannot remove the old log, and the next append would then fail for good.
+	if err := g.log.reserveSegment(); err != nil {
+		return reply{}, err
+	}
 	// Probe again, now that no append can come between: the log may have caught up while the bytes arrived, and the image would then
 	// drop entries that this replica has acknowledged.
 	if a, err := t.deliver(t.toAppendEntries(offer.probe())); err != nil || offer.needlessAfter(a) {

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime/debug"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -19,6 +20,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/internal/findfiles"
 	"github.com/musterdb/muster/cluster/internal/telemetry"
+	"github.com/musterdb/muster/cluster/replica/command"
 )
 
 // rawLog is what raft-wal and raft's in-memory store have in common.
@@ -70,14 +72,49 @@ func openLog(cfg Config, dir string, fatal func(error)) (_ *logStore, err error)
 			return nil, errors.Join(err, meta.Close())
 		}
 	}
-	l.files = newSegmentFiler(segment.NewFiler(dir, cfg.vfs), uint32(cfg.Limits.SegmentSize))
+	room, err := newLogRoom(dir, cfg.Disk)
+	if err != nil {
+		return nil, errors.Join(err, meta.Close())
+	}
+	l.files = newSegmentFiler(segment.NewFiler(dir, spareFS{cfg.vfs, room}), room, uint32(cfg.Limits.SegmentSize))
 	w, err := wal.Open(dir, wal.WithMetaStore(meta), wal.WithSegmentFiler(l.files),
 		wal.WithSegmentSize(cfg.Limits.SegmentSize), wal.WithLogger(raftLogger(cfg.Logger)))
 	if err != nil {
 		return nil, errors.Join(damageOf(cfg, dir, err), meta.Close())
 	}
 	l.raw = w
+	allocateAhead(filepath.Join(dir, metadb.FileName), segmentListBytes)
 	return l, nil
+}
+
+// segmentListBytes is enough for the list of some hundred segments, so that to change it needs no new block.
+const segmentListBytes = 256 << 10
+
+// reserveSegment takes the room for one more segment.
+func (l *logStore) reserveSegment() error {
+	if l.files == nil {
+		return nil
+	}
+	return l.files.reserveSpare()
+}
+
+// checkRoom fails while the room that an append has lacked cannot be had.
+func (l *logStore) checkRoom() error {
+	if l.files == nil || !l.files.room.isShort.Load() {
+		return nil
+	}
+	return l.reserveSegment()
+}
+
+// plainMarkBytes is the size of a command without a payload.
+var plainMarkBytes = sync.OnceValue(func() int {
+	encoded, _ := (&command.Command{Kind: command.KindMark}).Append(nil) // only a large payload fails
+	return len(encoded)
+})
+
+// isEssential says whether some entries are only raft's own and plain marks.
+func isEssential(logs []*raft.Log) bool {
+	return !slices.ContainsFunc(logs, func(log *raft.Log) bool { return log.Type == raft.LogCommand && len(log.Data) > plainMarkBytes() })
 }
 
 // recoverDamage turns a panic of a library on damaged bytes into an error.
@@ -138,7 +175,7 @@ func recordSum(r *raft.Log) uint32 {
 func (l *logStore) StoreLog(log *raft.Log) error { return l.StoreLogs([]*raft.Log{log}) }
 
 // StoreLogs implements raft.LogStore. The first error is the last call that
-// reaches the disk.
+// reaches the disk, unless it wraps ErrDiskFull.
 func (l *logStore) StoreLogs(logs []*raft.Log) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -148,11 +185,22 @@ func (l *logStore) StoreLogs(logs []*raft.Log) error {
 	}
 	sealed, size := sealRecords(logs)
 	if l.files != nil {
+		// An empty log that goes on at another index begins a new segment.
+		if last, _ := l.raw.LastIndex(); last == 0 && logs[0].Index != l.files.tailBase.Load() {
+			if err := l.reserveSegment(); err != nil {
+				return err
+			}
+		}
+		l.files.isEssential = isEssential(logs)
 		l.files.large.withhold(sealed)
 		defer l.files.large.forget()
 	}
 	defer l.syncs.AddSince(time.Now())
-	if err := l.underWatchdog(func() error { return l.raw.StoreLogs(sealed) }); err != nil {
+	err := l.underWatchdog(func() error { return l.raw.StoreLogs(sealed) })
+	if errors.Is(err, ErrDiskFull) {
+		return err
+	}
+	if err != nil {
 		return l.fail(fmt.Errorf("%w: storing entry %d in %s: %w", ErrFatal, logs[0].Index, l.dir, err))
 	}
 	l.stored.Add(size)
@@ -187,6 +235,11 @@ func (l *logStore) DeleteRange(lo, hi uint64) error {
 	defer l.mu.Unlock()
 	if err := l.latchedError(); err != nil {
 		return err
+	}
+	if last, _ := l.raw.LastIndex(); hi >= last && last > 0 { // the log then goes on in a new segment
+		if err := l.reserveSegment(); err != nil {
+			return err
+		}
 	}
 	if err := l.underWatchdog(func() error { return l.raw.DeleteRange(lo, hi) }); err != nil {
 		return l.fail(fmt.Errorf("%w: cutting entries %d to %d in %s: %w", ErrFatal, lo, hi, l.dir, err))

@@ -60,11 +60,17 @@ func finalHole(f *os.File) (offset int64, found bool) {
 	return offset, errors.Is(err, syscall.ENXIO)
 }
 
-// freeBytes returns what an unprivileged process may still write on dir's volume.
+// leastFreeInodes are left for erasures and for the segments of the logs.
+const leastFreeInodes = 256
+
+// freeBytes returns what an unprivileged process may still write on dir's volume. That is nothing if the inodes are running out.
 func freeBytes(dir string) (uint64, error) {
 	var st syscall.Statfs_t
 	if err := syscall.Statfs(dir, &st); err != nil {
 		return 0, err
+	}
+	if st.Files > 0 && st.Ffree < leastFreeInodes { // some file systems count none
+		return 0, nil
 	}
 	return uint64(st.Bavail) * blockSize(&st), nil //nolint:unconvert // signed on some unixes
 }

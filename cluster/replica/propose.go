@@ -139,12 +139,17 @@ func (g *Group) admit(list []Proposal) (bytes int64, _ error) {
 	if err := g.usable(); err != nil {
 		return 0, err
 	}
+	bytes = min(int64(size), g.cfg.Limits.OutstandingBytes)
+	// A leader cannot begin without its mark, and that is no reason to give up the ballast.
+	if list[0].Kind == command.KindMark && len(list[0].Payload) == 0 {
+		return bytes, nil
+	}
 	if g.cfg.Disk != nil {
 		if err := g.cfg.Disk.Admit(size, critical); err != nil {
 			return 0, err
 		}
 	}
-	return min(int64(size), g.cfg.Limits.OutstandingBytes), nil
+	return bytes, g.log.checkRoom()
 }
 
 // submit is propose for a caller that knows that this node leads.
@@ -260,7 +265,7 @@ func (g *Group) settle(f *Future, response any, err error) {
 // outcome sorts raft's errors into "nothing happened" and "unknown".
 func outcome(err error) error {
 	switch {
-	case err == nil, errors.Is(err, ErrPoisoned):
+	case err == nil, errors.Is(err, ErrPoisoned), errors.Is(err, ErrDiskFull):
 		return err
 	case errors.Is(err, raft.ErrNotLeader), errors.Is(err, raft.ErrLeadershipTransferInProgress), errors.Is(err, raft.ErrAbortedByRestore):
 		return fmt.Errorf("%w: %w", ErrNotLeader, err)

@@ -59,6 +59,9 @@ func (g *Group) purgeAlone(ctx context.Context) error {
 	if err := g.mayPropose(ctx); err != nil {
 		return err
 	}
+	if err := g.log.reserveSegment(); err != nil {
+		return err
+	}
 	applied := g.Applied()
 	g.log.rotateNext()
 	if _, err := g.mark(ctx, command.MarkPlain); err != nil { // the segment ends with this entry or before it
@@ -94,7 +97,7 @@ func (g *Group) tryPurge(ctx context.Context, index uint64) (done bool, err erro
 		return false, nil
 	}
 	if m := g.images.newest(); m == nil || m.index < end {
-		if err := g.writeImage(imageOptions{alone: true}); err != nil {
+		if err := g.cfg.Disk.withBallast(func() error { return g.writeImage(imageOptions{alone: true}) }); err != nil {
 			return false, err
 		}
 	}

@@ -119,6 +119,12 @@ func (l *raftLog) DeleteRange(lo, hi uint64) error {
 	if err := l.g.failure(); err != nil {
 		return err // raft may have taken a damaged entry for one of another leader
 	}
+	// A full disk must refuse this before anything is forgotten.
+	if last, _ := l.LastIndex(); last > 0 {
+		if err := l.reserveSegment(); err != nil {
+			return err
+		}
+	}
 	// What was derived from the entries goes before them, so that nobody reads from memory what the log no longer has.
 	l.cache.dropThrough(hi)
 	// A truncated configuration was uncommitted, so the one before it is in force again.

@@ -2,9 +2,11 @@ package replica
 
 import (
 	"bytes"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 
+	"github.com/hashicorp/raft-wal/segment"
 	"github.com/hashicorp/raft-wal/types"
 )
 
@@ -16,13 +18,20 @@ type segmentFiler struct {
 	seal          atomic.Bool
 	sealedThrough atomic.Uint64 // last index of the segment ended early most recently
 	large         largeRecords
+
+	room     *logRoom
+	tailBase atomic.Uint64 // the first index of the newest segment
+	// isEssential says that the append at hand has only what raft needs to lead. It belongs to the holder of logStore.mu.
+	isEssential bool
 }
 
-func newSegmentFiler(f types.SegmentFiler, size uint32) *segmentFiler {
-	s := &segmentFiler{SegmentFiler: f}
+func newSegmentFiler(f types.SegmentFiler, room *logRoom, size uint32) *segmentFiler {
+	s := &segmentFiler{SegmentFiler: f, room: room}
 	s.size.Store(size)
 	return s
 }
+
+func (s *segmentFiler) reserveSpare() error { return s.room.reserveSpare(int64(s.size.Load())) }
 
 // Create implements types.SegmentFiler.
 func (s *segmentFiler) Create(info types.SegmentInfo) (types.SegmentWriter, error) {
@@ -31,7 +40,8 @@ func (s *segmentFiler) Create(info types.SegmentInfo) (types.SegmentWriter, erro
 	if err != nil {
 		return nil, err
 	}
-	return &sealingWriter{filer: s, info: info, writer: w}, nil
+	s.tailBase.Store(info.BaseIndex)
+	return &sealingWriter{filer: s, info: info, writer: w, used: walHeader}, nil
 }
 
 // RecoverTail implements types.SegmentFiler.
@@ -40,7 +50,30 @@ func (s *segmentFiler) RecoverTail(info types.SegmentInfo) (types.SegmentWriter,
 	if err != nil {
 		return nil, err
 	}
-	return &sealingWriter{filer: s, info: info, writer: w}, nil
+	s.tailBase.Store(info.BaseIndex)
+	return &sealingWriter{filer: s, info: info, writer: w, used: usedBytes(w, info)}, nil
+}
+
+// frameBytes returns what a frame takes in a segment, with its header and padding.
+func frameBytes(payload int) int64 { return walFrameHeader + int64(payload+7)&^7 }
+
+// usedBytes returns where the next entry of a recovered segment will begin. If that cannot be told, it takes the segment for full.
+func usedBytes(w types.SegmentWriter, info types.SegmentInfo) int64 {
+	last := w.LastIndex()
+	if last == 0 {
+		return walHeader
+	}
+	frames, hasOffsets := w.(interface{ OffsetForFrame(uint64) (uint32, error) })
+	entry, err := w.GetLog(last)
+	if !hasOffsets || err != nil {
+		return int64(info.SizeLimit)
+	}
+	defer entry.Close()
+	offset, err := frames.OffsetForFrame(last)
+	if err != nil {
+		return int64(info.SizeLimit)
+	}
+	return int64(offset) + frameBytes(len(entry.Bs)) + frameBytes(0)
 }
 
 // sealingWriter seals its segment after an append when asked to. raft-wal asks Sealed after each append and then rotates.
@@ -49,6 +82,7 @@ func (s *segmentFiler) RecoverTail(info types.SegmentInfo) (types.SegmentWriter,
 // those would take half as much memory as the log takes disk, so a sealed segment gets a reader in its writer's place.
 type sealingWriter struct {
 	filer *segmentFiler
+	used  int64 // bytes of the file
 
 	mu     sync.RWMutex        // held exclusively to swap the two
 	writer types.SegmentWriter // nil once reader is not
@@ -68,11 +102,23 @@ func (w *sealingWriter) Append(entries []types.LogEntry) error {
 			return err
 		}
 	}
+	used := w.used + frameBytes(0) // of the commit
+	for _, e := range entries {
+		used += frameBytes(len(e.Data))
+	}
+	if err := w.reserve(used, entries[len(entries)-1].Index); err != nil {
+		return err
+	}
 	if err := w.writer.Append(entries); err != nil {
 		return err
 	}
-	// The entries are durable before the segment is sealed.
-	requested := w.filer.seal.Swap(false)
+	w.used = used
+	// The entries are durable before the segment is sealed. Without room for the next one, the request stays.
+	isSealed, _, _ := w.writer.Sealed()
+	requested := w.filer.seal.Load() && (isSealed || w.filer.reserveSpare() == nil) && w.filer.seal.Swap(false)
+	if isSealed || requested {
+		w.filer.room.promiseSpare()
+	}
 	if requested {
 		w.filer.sealedThrough.Store(w.writer.LastIndex())
 		if _, err := w.writer.ForceSeal(); err != nil {
@@ -81,6 +127,24 @@ func (w *sealingWriter) Append(entries []types.LogEntry) error {
 	}
 	w.releaseIfSealed()
 	return nil
+}
+
+// maxEssentialBytes are kept at the end of a segment for the entries with which a term begins. A lone voter on a full disk can so go
+// on leading, which its reads need.
+const maxEssentialBytes = 16 << 10
+
+// reserve takes the room for an append after which so many bytes are used, and for what may follow from it.
+func (w *sealingWriter) reserve(used int64, lastIndex uint64) error {
+	const indexBytesPerEntry = 4
+	limit := int64(w.info.SizeLimit)
+	sealed := used + frameBytes(indexBytesPerEntry*int(lastIndex+1-w.info.BaseIndex)) + frameBytes(0)
+	if sealed <= limit-min(maxEssentialBytes, limit/8) || sealed <= limit && w.filer.isEssential {
+		return nil
+	}
+	if err := w.filer.reserveSpare(); err != nil || sealed <= limit {
+		return err
+	}
+	return w.filer.room.take(filepath.Join(w.filer.room.dir, segment.FileName(w.info)), sealed)
 }
 
 // releaseIfSealed gives up the writer of a sealed segment. If the file cannot be opened once more, the writer goes on serving it.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"syscall"
 
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/transport/peer"
@@ -51,7 +52,7 @@ func WriteRefusal(err error) *diag.Error {
 	switch {
 	case errors.As(err, &known):
 		return known
-	case errors.Is(err, replica.ErrDiskFull):
+	case errors.Is(err, replica.ErrDiskFull), errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
 		return diag.New(diag.Unavailable, diag.Span{}, "%v", err).Because(diag.DiskFull)
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
 		return diag.New(diag.Canceled, diag.Span{}, "the write was cancelled before it was known to be durable: %v", err).
