@@ -177,7 +177,6 @@ func (n *Node) groupConfig(id groupID, sm replica.StateMachine) replica.Config {
 		Dir: n.groupDir(id), Name: id.String(), NodeID: n.replicaID(id), Peers: n.peers, Alone: alone, Join: !alone,
 		Reached: n.reachedBefore[datadir.ReachedKey(id.String(), n.replicaID(id))], Recover: n.cfg.Recover, Lost: n.losses.add,
 		ReceiveGate:  receiveGate,
-		MirrorParts:  id == metaGroup,
 		Siblings:     &n.siblings,
 		StateMachine: sm, Logger: n.cfg.Logger, Clock: n.cfg.Clock, ClockSetBack: n.clockSetBack,
 		Disk: n.disk, Fatal: n.cfg.Fatal, Loading: n.loading, SnapshotGate: n.imageGate, Limits: n.cfg.Limits, Behaviours: n.cfg.behaviours,

@@ -113,8 +113,9 @@ type Config struct {
 	// Peers it needs Alone: a member must not forget what it has acknowledged.
 	Recover bool
 	Lost    func(what string)
-	// MirrorParts gives each part its second copy at once where an image replaces all older ones. It is for a state machine that is no
-	// Salvager.
+	// MirrorParts has no effect.
+	//
+	// Deprecated: every group gives each part its second copy where an image replaces all older ones.
 	MirrorParts bool
 	// Siblings, if not nil, are the groups of the node, which store their shared parts together.
 	Siblings *sharedpart.Groups

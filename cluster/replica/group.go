@@ -190,7 +190,6 @@ func (g *Group) openFiles() (err error) {
 	if g.cfg.Siblings != nil {
 		g.images.parts.siblings = g.cfg.Siblings
 	}
-	g.images.mirrorsAlone = g.cfg.MirrorParts
 	if g.cfg.wrapImages != nil {
 		g.images.fs = g.cfg.wrapImages(disk)
 	}

@@ -30,9 +30,8 @@ type imageStore struct {
 	paced atomic.Bool // whether Create paces
 	stop  chan struct{}
 
-	parts        *partFiles // nil if images are stored as one file
-	scrubRounds  uint64     // for the holder of Group.imaging
-	mirrorsAlone bool       // see Config.MirrorParts
+	parts       *partFiles // nil if images are stored as one file
+	scrubRounds uint64     // for the holder of Group.imaging
 	// current is the image that the state was restored from or last written to; nil if there is none.
 	current atomic.Pointer[currentImage]
 	// noFallback says that a purge or a start has left neither an older image nor a whole log to make up for damage to current.
@@ -108,7 +107,8 @@ func (s *imageStore) write(m *machine, opt imageOptions) error {
 	if err == nil {
 		err = state.Persist(sink)
 	}
-	if err == nil && opt.alone && s.mirrorsAlone && sink.parts != nil {
+	// No older image will make up for a damaged part.
+	if err == nil && opt.alone && sink.parts != nil {
 		err = sink.parts.mirror(sink.meta.parts)
 	}
 	if err != nil {

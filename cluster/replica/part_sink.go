@@ -28,7 +28,7 @@ type sharing struct {
 	unchangedVersions map[string]uint64
 
 	scrubRound uint64 // 0 for none; see scrubEvery
-	mirrors    bool   // the earlier image will be kept, so a shared part needs two copies
+	mirrors    bool   // a part of the earlier image needs two copies; not so in a received image
 	verifies   bool   // the log that could make up for a damaged file is about to go, so an only copy is read first
 }
 
@@ -37,7 +37,7 @@ func (s *imageStore) sharingFor(state *pinned, opt imageOptions) sharing {
 	if current == nil || opt.afresh {
 		return sharing{}
 	}
-	how := sharing{with: current.manifest, mirrors: !opt.alone || s.mirrorsAlone, verifies: opt.alone && !current.alone}
+	how := sharing{with: current.manifest, mirrors: true, verifies: opt.alone && !current.alone}
 	// After an upgrade every part is encoded again, which spares later starts the conversion.
 	if current.version == state.version {
 		how.unchangedBelow = current.fsmIndex + 1

@@ -71,10 +71,10 @@ func TestImageWritesOnlyWhatChanged(t *testing.T) {
 		written string
 		files   int
 	}{
-		{false, cutLog, "run-3.a", 3},
-		{false, snapshot, "run-0.b run-1.b run-3.a", 6},
+		{false, cutLog, "run-0.b run-1.b run-3.a run-3.b", 6},
+		{false, snapshot, "run-3.a", 7},
 		{true, snapshot, "run-3.a", 6},
-		{false, cutLog, "run-3.a", 5},
+		{false, cutLog, "run-3.a run-3.b", 6},
 	} {
 		if step.restart {
 			g.Close()
@@ -85,7 +85,9 @@ func TestImageWritesOnlyWhatChanged(t *testing.T) {
 		j.encoded.Store(0)
 		step.write(t, g)
 		got, files := writtenSince(t, dir, before), len(partsOnDisk(t, dir))
-		if got != step.written || files != step.files || int(j.encoded.Load()) != len(strings.Fields(got)) {
+		// The second copy of a new part is made from the first.
+		encodings := len(strings.Fields(strings.TrimSuffix(got, "run-3.b")))
+		if got != step.written || files != step.files || int(j.encoded.Load()) != encodings {
 			t.Errorf("step %d: encoded %d parts and wrote %q, want %q; %d files, want %d", i, j.encoded.Load(), got, step.written, files, step.files)
 		}
 		_, restored := start(t, partedConfig(copyDir(t, dir)))

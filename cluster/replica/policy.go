@@ -89,7 +89,7 @@ func (g *Group) wantsImage(lastWrite int64) bool {
 }
 
 // wantsImageAtRest says whether a quiet group should write an image to free its log. That is kept from the older image on, so after a load
-// it may be several times as large as the data. After a purge it also wants one, which gives the parts their second copies.
+// it may be several times as large as the data. After a purge it also wants one, since a single image has only one manifest and one state file.
 func (g *Group) wantsImageAtRest(lastWrite int64) bool {
 	rest := g.cfg.Limits.SnapshotInterval.Milliseconds()
 	// This waits for no quiet, which a group of many tenants may never have.

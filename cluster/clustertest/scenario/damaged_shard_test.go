@@ -12,7 +12,7 @@ import (
 )
 
 func TestDamagedFileCostsOnlyItsShard(t *testing.T) {
-	for _, part := range []string{"d00/parts/shard-1.*", "d00/parts/shard-1-head.*", "d00/parts/shard-1-c0-*", "d00/parts/live-1.*", "meta/parts/base-1.*.a"} {
+	for _, part := range []string{"d00/parts/shard-1.*", "d00/parts/shard-1-head.*", "d00/parts/shard-1-c0-*", "d00/parts/live-1.*", "d00/parts/shard-1.*.a", "meta/parts/base-1.*.a"} {
 		for _, ending := range []string{"kill", "stop"} {
 			t.Run(strings.Split(filepath.Base(part), "-")[0]+" "+ending, func(t *testing.T) {
 				if ending == "stop" {
@@ -50,7 +50,7 @@ func TestDamagedFileCostsOnlyItsShard(t *testing.T) {
 				for _, file := range files {
 					f.check(os.Truncate(file, 20))
 				}
-				isMirrored := strings.HasPrefix(part, "meta")
+				isMirrored := strings.HasSuffix(part, ".a")
 				if !isMirrored {
 					if _, err := node.Open(f.cfg); !strings.Contains(fmt.Sprint(err), "belongs to the base shop") {
 						t.Fatalf("the start ends with %v", err)
