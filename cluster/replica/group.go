@@ -58,6 +58,7 @@ type Group struct {
 	installing   *manifest                 // of the one that raft took last
 	unreadable   atomic.Pointer[string]    // the id of an image that could not be read
 	purge        *purge
+	trouble      fileTrouble
 	lastImage    atomic.Int64  // monotonic ms of the last image
 	imageVersion atomic.Uint64 // of the cluster, under which the newest image was written; 0 without one
 	imageBytes   atomic.Uint64 // of the newest image that was written since Open
@@ -118,6 +119,9 @@ func (g *Group) open() (err error) {
 	if err != nil {
 		return err
 	}
+	if r.firstDamage != nil && !g.cfg.Recover {
+		g.noteDamage(fmt.Errorf("%s: an older snapshot and the log have made up for it", r.images.fs.path(r.damaged[0], "")))
+	}
 	// Damaged images are moved only after the recovery has succeeded without them: a start that is refused changes nothing.
 	if err := errors.Join(r.setAside(), g.resolveNotes()); err != nil {
 		return err
@@ -176,6 +180,9 @@ func (g *Group) openFiles() (err error) {
 	if err := MakeDir(g.cfg.Dir); err != nil {
 		return err
 	}
+	if err := checkPermissions(g.cfg.Name, g.cfg.Dir); err != nil {
+		return err
+	}
 	// Lock first: opening the images removes unfinished ones, which another process could be writing.
 	g.lock, err = lockDir(g.cfg.Dir)
 	if err != nil {
@@ -187,6 +194,7 @@ func (g *Group) openFiles() (err error) {
 	}
 	g.images = newImageStore(g.cfg.Name, disk, g.cfg.Limits.SnapshotRate)
 	g.images.parts = newPartFiles(g.cfg.Dir, g.cfg.Logger)
+	g.images.parts.damaged = g.noteDamage
 	if g.cfg.Siblings != nil {
 		g.images.parts.siblings = g.cfg.Siblings
 	}

@@ -57,6 +57,7 @@ type partFiles struct {
 	step     func()                               // called wherever a kill would leave other files; tests set it
 	create   func(path string) (imageFile, error) // tests set it too, to lose what is not synced
 	siblings *sharedpart.Groups
+	damaged  func(error) // is told of a copy that the other one has made up for
 
 	mu      sync.Mutex
 	readers map[*imageReader]bool
@@ -65,7 +66,7 @@ type partFiles struct {
 func newPartFiles(group string, logger *slog.Logger) *partFiles {
 	return &partFiles{
 		dir: filepath.Join(group, partsDir), logger: logger, step: func() {}, create: createPartFile,
-		siblings: new(sharedpart.Groups), readers: map[*imageReader]bool{},
+		siblings: new(sharedpart.Groups), damaged: func(error) {}, readers: map[*imageReader]bool{},
 	}
 }
 
@@ -232,6 +233,7 @@ func (r *partReader) abandonCopy(path string, err error) {
 func (r *partReader) dropDamagedCopy() {
 	if r.damage != nil && !errors.Is(r.damage, fs.ErrNotExist) {
 		r.files.logger.Error("a file of a snapshot is damaged, its copy is used", "err", r.damage)
+		r.files.damaged(r.damage)
 		_ = os.Remove(r.damage.path) // if it stays, it is found again
 	}
 	r.damage = nil

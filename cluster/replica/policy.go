@@ -2,6 +2,7 @@ package replica
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -43,7 +44,7 @@ func (g *Group) policy() {
 		}
 		// A purge comes first: it writes an image, which may be the one that is wanted.
 		err := g.purgeAsRequested()
-		if g.images.noFallback.Load() {
+		if g.images.noFallback.Load() || g.FileTrouble() != nil {
 			imagesAtRest = 0
 		}
 		if err == nil && g.wantsImage(lastWrite) {
@@ -89,11 +90,13 @@ func (g *Group) wantsImage(lastWrite int64) bool {
 }
 
 // wantsImageAtRest says whether a quiet group should write an image to free its log. That is kept from the older image on, so after a load
-// it may be several times as large as the data. After a purge it also wants one, since a single image has only one manifest and one state file.
+// it may be several times as large as the data. After a purge it also wants one, since a single image has only one manifest and one state file. So it
+// does after a failure or damage.
 func (g *Group) wantsImageAtRest(lastWrite int64) bool {
 	rest := g.cfg.Limits.SnapshotInterval.Milliseconds()
 	// This waits for no quiet, which a group of many tenants may never have.
-	if current := g.images.current.Load(); current != nil && g.images.noFallback.Load() && len(current.parts) > 0 {
+	current := g.images.current.Load()
+	if current != nil && g.images.noFallback.Load() && len(current.parts) > 0 || g.FileTrouble() != nil {
 		return g.monotonic()-g.lastImage.Load() >= rest
 	}
 	if g.log.files == nil || g.monotonic()-max(lastWrite, g.lastImage.Load(), g.logMeasured) < rest {
@@ -212,8 +215,12 @@ func (g *Group) writeImage(opt imageOptions) error {
 	began := time.Now()
 	opt.afresh = unreadable != nil
 	if err := g.images.write(g.fsm, opt); err != nil {
+		if !errors.Is(err, errAborted) {
+			g.trouble.note(fmt.Errorf("group %s cannot write a snapshot, so its log grows and erasures fail: %w", g.cfg.Name, err))
+		}
 		return fmt.Errorf("group %s: %w", g.cfg.Name, err)
 	}
+	g.trouble.end()
 	if unreadable != nil {
 		if m := g.images.newest(); m != nil && *unreadable != "" && *unreadable != imageID(m.index, m.term) {
 			_ = g.images.fs.setAside(*unreadable) // so that it is not one of those kept; it may be gone

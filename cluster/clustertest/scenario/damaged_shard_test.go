@@ -61,6 +61,9 @@ func TestDamagedFileCostsOnlyItsShard(t *testing.T) {
 				if notes := fmt.Sprint(f.node.Notes()); strings.Contains(notes, "--base shop") == isMirrored || strings.Contains(notes, "neighbour") {
 					t.Errorf("the notes are %s", notes)
 				}
+				if st := f.node.Status(); isMirrored && st.AlarmKinds[node.AlarmReplica] != 1 {
+					t.Errorf("a damaged copy raises the alarms %q", st.Alarms)
+				}
 				f.cfg.Recover = false
 				write("later")
 				f.restart()

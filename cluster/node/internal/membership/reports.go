@@ -70,6 +70,7 @@ type replicaReport struct {
 	ID                       string
 	Term, Applied, Elections uint64
 	Problem                  string // why it has stopped
+	FileTrouble              string // of one that goes on
 	Rebuild                  bool   // a new replica would not have the problem
 	Leading                  placement.Configuration
 	Withdrawn                bool   // it takes no entries
@@ -201,6 +202,9 @@ func (ph *peerHealth) report() *report {
 
 func reportOf(g *replica.Group) replicaReport {
 	r := replicaReport{ID: g.ID(), Term: g.Term(), Applied: g.Applied(), Elections: g.Elections(), Withdrawn: g.Withdrawn()}
+	if err := g.FileTrouble(); err != nil {
+		r.FileTrouble = err.Error()
+	}
 	if err := g.Err(); err != nil {
 		r.Problem = err.Error()
 		r.Rebuild = NeedsRebuild(err)

@@ -63,6 +63,11 @@ func (n *Member) Status() Status {
 			for _, alarm := range h.Certificates {
 				raise(&st, AlarmCertificate, "on "+cmp.Or(m.Name, "the server")+": "+alarm)
 			}
+			for _, r := range h.Replicas {
+				if r.FileTrouble != "" {
+					raise(&st, AlarmReplica, "on "+cmp.Or(m.Name, "the server")+": "+r.FileTrouble)
+				}
+			}
 		}
 		st.Nodes = append(st.Nodes, s)
 	}
@@ -128,11 +133,18 @@ func groupStatus(t *placement.Table, group int, o *placement.Observation, of map
 	return g
 }
 
-// Alarms are the alarms of the status. A node that is alone has those of its capacity, live segments, triggers, backups and certificates only.
+// Alarms are the alarms of the status. A node that is alone has those of its capacity, files, live segments, triggers, backups and certificates only.
 func (n *Member) Alarms() (notes []string) {
 	if !n.marker.InCluster() {
 		st := Status{AlarmKinds: map[string]int{}}
 		n.capacity.read().describe(&st, &NodeStatus{Name: "the server"})
+		for _, id := range rpc.AllGroups {
+			if g := n.host.Replica(id); g != nil {
+				if err := g.FileTrouble(); err != nil {
+					raise(&st, AlarmReplica, err.Error())
+				}
+			}
+		}
 		return slices.Concat(st.Alarms, n.host.LiveAlarms(), n.host.BackupAlarms(), n.certificates.alarms())
 	}
 	return n.Status().Alarms
