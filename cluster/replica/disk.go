@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"sync"
 	"time"
+
+	"github.com/musterdb/muster/cluster/internal/wait"
 )
 
 // DiskConfig are the numbers of a DiskGuard. Zero fields take the default.
@@ -30,6 +32,8 @@ type DiskConfig struct {
 type DiskGuard struct {
 	dir string
 	cfg DiskConfig
+
+	purging wait.Mutex // see awaitTurnToPurge
 
 	mu       sync.Mutex
 	measured time.Time
@@ -204,4 +208,17 @@ func (g *DiskGuard) giveUpBallast() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.shrinkBallast()
+}
+
+// awaitTurnToPurge lets only one group at a time purge its log while room is short. Each needs a new segment before it frees the old one,
+// and all at once would need more than the ballast. The guard may be nil.
+func (g *DiskGuard) awaitTurnToPurge() (end func()) {
+	if g == nil {
+		return func() {}
+	}
+	if free, watermark := g.Space(); free >= watermark {
+		return func() {}
+	}
+	g.purging.Lock()
+	return g.purging.Unlock
 }

@@ -31,7 +31,7 @@ type logRoom struct {
 	disk     *DiskGuard                          // may be nil
 	allocate func(path string, size int64) error // creates the file if it is missing; tests inject faults
 
-	// isShort says that the last reservation has failed. Proposals are then refused before raft sees them, since a leader steps down when
+	// isShort says that an append has found no room, and that no spare could be had since. Proposals are then refused before raft sees them, since a leader steps down when
 	// it cannot append.
 	isShort atomic.Bool
 
@@ -65,9 +65,7 @@ func isNoSpace(err error) bool {
 
 // take gives a file so many bytes, from the ballast if need be.
 func (r *logRoom) take(path string, size int64) error {
-	err := r.disk.withBallast(func() error { return r.allocate(path, size) })
-	r.isShort.Store(errors.Is(err, ErrDiskFull))
-	return err
+	return r.disk.withBallast(func() error { return r.allocate(path, size) })
 }
 
 // reserveSpare makes sure that there is a spare which is not promised.
@@ -75,7 +73,6 @@ func (r *logRoom) reserveSpare(size int64) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if len(r.spares) > r.promised {
-		r.isShort.Store(false)
 		return nil
 	}
 	return r.addSpare(size)

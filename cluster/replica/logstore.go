@@ -103,7 +103,9 @@ func (l *logStore) checkRoom() error {
 	if l.files == nil || !l.files.room.isShort.Load() {
 		return nil
 	}
-	return l.reserveSegment()
+	err := l.reserveSegment()
+	l.files.room.isShort.Store(err != nil)
+	return err
 }
 
 // plainMarkBytes is the size of a command without a payload.
@@ -197,7 +199,8 @@ func (l *logStore) StoreLogs(logs []*raft.Log) error {
 	}
 	defer l.syncs.AddSince(time.Now())
 	err := l.underWatchdog(func() error { return l.raw.StoreLogs(sealed) })
-	if errors.Is(err, ErrDiskFull) {
+	if errors.Is(err, ErrDiskFull) && l.files != nil {
+		l.files.room.isShort.Store(true)
 		return err
 	}
 	if err != nil {

@@ -59,6 +59,7 @@ func (g *Group) purgeAlone(ctx context.Context) error {
 	if err := g.mayPropose(ctx); err != nil {
 		return err
 	}
+	defer g.cfg.Disk.awaitTurnToPurge()()
 	if err := g.log.reserveSegment(); err != nil {
 		return err
 	}
