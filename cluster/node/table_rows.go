@@ -27,8 +27,8 @@ type liveRows struct {
 }
 
 // ChangeRows stores or removes rows of a look-up or a list. It returns when that is durable, and live segments evaluate every later
-// write with the new rows. Within an operation with an ID they do so only once CloseOperation returns, because each propagation copies
-// the whole table.
+// write with the new rows. Within an operation with an ID they do so only once CloseOperation returns, because each propagation of a
+// look-up has them evaluate all contacts.
 //
 // It changes a few thousand rows at a time. After an error the earlier ones are done, as the result says.
 func (n *Node) ChangeRows(ctx context.Context, base schema.BaseID, id schema.TableID, ch *tables.Change) (tables.Done, error) {
