@@ -5,6 +5,7 @@ import (
 	"errors"
 	"reflect"
 	"slices"
+	"sync"
 
 	"github.com/apache/arrow/go/v17/arrow"
 
@@ -199,6 +200,10 @@ func (r *reading) rows(sch *schema.Schema, q *plan.Query) ([][]oracle.Cell, erro
 	}
 	m := answer.NewMerger(q, len(r.readers), emit)
 	defer m.Close()
+	if r.final {
+		err := r.selectInAllShards(sch, q, m)
+		return out, err
+	}
 	for i, of := range r.readers {
 		if m.Full() {
 			break
@@ -211,6 +216,25 @@ func (r *reading) rows(sch *schema.Schema, q *plan.Query) ([][]oracle.Cell, erro
 		}
 	}
 	return out, nil
+}
+
+// selectInAllShards gives a merger the rows of an ungrouped SELECT, which the pool's workers find.
+func (r *reading) selectInAllShards(sch *schema.Schema, q *plan.Query, m *answer.Merger) (err error) {
+	if len(q.Order) == 0 {
+		// The stream has the shards in their order, so all its rows can pass for those of the first.
+		err = engine.Records(context.Background(), r.pool, r.shards, q, sch, func(rec arrow.Record) error { return m.Add(0, rec) })
+	} else {
+		var mu sync.Mutex
+		err = engine.Ranked(context.Background(), r.pool, r.shards, q, sch, func(shard int, rec arrow.Record) error {
+			mu.Lock()
+			defer mu.Unlock()
+			return m.Add(shard, rec)
+		})
+	}
+	for i := 0; err == nil && i < len(r.shards); i++ {
+		err = m.Done(i)
+	}
+	return err
 }
 
 // groups answers a grouped statement: the groups of every other shard travel as records, as they would between

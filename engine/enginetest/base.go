@@ -32,7 +32,7 @@ type Base struct {
 	Batch  int       // rows of a change; 0 and 1 send each write by itself
 	Keep   bool      // keep the log
 	Log    [][]Entry // of each shard, if Keep is set
-	Final  bool      // groups are made as by a node that has all shards, where they need not travel
+	Final  bool      // groups and rows are made as by a node that has all shards, where they need not travel
 
 	alloc   *slab.Allocator
 	leaves  *cache.Store

@@ -204,6 +204,8 @@ func (sc *scenario) play(t *tally) *difference {
 				return &difference{err: err}
 			}
 		}
+		// Half of the statements run as on a single node. The text decides, so that a shrunk scenario takes the same path.
+		p.base.Final = len(text)%2 == 0
 		got, err := p.base.Eval(text, sc.clock)
 		if err := t.judge(p.oracle, text, sc.clock, got, err); err != nil {
 			return &difference{text, err}
