@@ -112,7 +112,7 @@ func (s *Shard) SelectIntegerIDs(ctx context.Context, q *plan.Query, sch *schema
 // the bound of a limit, so together they may hand over fewer rows than each would alone.
 func Ranked(ctx context.Context, pool *Pool, shards []*Shard, q *plan.Query, sch *schema.Schema, emit func(shard int, rec arrow.Record) error) error {
 	refreshCodes(ctx, pool, shards, q, sch)
-	a, bound := asked[*rows.Program]{q, sch, rows.Compile}, &order.Bound{}
+	a, bound := asked[*rows.Program]{q, sch, new(rows.Common).Compile}, &order.Bound{}
 	page := rows.PageOf(q, func(bytes int64) bool {
 		memory, isLimited := reserve.From(ctx).(SpareMemory)
 		return !isLimited || memory.Spare(bytes)

@@ -119,6 +119,7 @@ type stream[T any] struct {
 	ctx    context.Context
 	q      *plan.Query
 	sch    *schema.Schema
+	common rows.Common
 	finish func(*gather.Batch) (T, error) // empties the batch, unless the piece holds it
 	reuses bool                           // no record keeps the memory of a batch
 	unread error                          // an UnreadError that waits for the pieces before it
@@ -327,7 +328,7 @@ func (s *stream[T]) shard() (*openShard, error) {
 		s.shards = s.shards[1:]
 		s.open = &openShard{pin: pin}
 		s.opened = append(s.opened, s.open)
-		if s.open.prog, err = rows.Compile(s.q, s.sch, pin.View(), pin.known, pin.leaves); err != nil {
+		if s.open.prog, err = s.common.Compile(s.q, s.sch, pin.View(), pin.known, pin.leaves); err != nil {
 			return nil, err
 		}
 		s.open.chunks = s.open.prog.Chunks()

@@ -29,7 +29,7 @@ const (
 	AggregateComparison  Path = "aggregate comparison"  // a contact's aggregate is compared with a constant without being computed
 	SumComparison        Path = "sum comparison"        // a contact's sum is compared in machine integers
 	CommonSubexpressions Path = "common subexpressions" // a repeated condition on events is evaluated once
-	SharedProgram        Path = "shared program"        // a COUNT is compiled once for all shards
+	SharedProgram        Path = "shared program"        // a plan is compiled once for all shards
 	NodeCodes            Path = "node codes"            // a text that several shards have is tested, computed and interned once
 	ResultCache          Path = "result cache"          // the matches of a frequent condition are kept
 	WindowPruning        Path = "window pruning"        // events outside the windows of all contacts are skipped

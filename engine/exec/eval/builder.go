@@ -16,6 +16,10 @@ import (
 type Builder struct {
 	*Program
 	c compiler
+
+	parts     []compiledPart // those added so far; if reuses is set, those of the first shard that are yet to come
+	reuses    bool           // the program is a copy of the first shard's, so nothing can be added to it; see Common
+	lacksPart bool           // it was asked for a part that the first shard does not have
 }
 
 // NewBuilder compiles the condition of a statement. Arguments and errors are those of CompileWithCache.
@@ -52,6 +56,13 @@ func NewBuilder(q *plan.Query, sch *schema.Schema, v *storage.View, known Known,
 
 // Finish returns the program. The builder must not be used afterwards.
 func (b *Builder) Finish() *Program {
+	if b.reuses {
+		// A probe counts as a request for an entry, so a program that is dropped must make none.
+		if !b.lacksPart {
+			b.repeatCacheProbes()
+		}
+		return b.Program
+	}
 	b.memos = b.c.memos
 	b.slow = b.c.slow
 	b.viewSpecific = b.c.viewSpecific
@@ -70,16 +81,24 @@ func (c *Condition) Eval(w *Worker, s *Source, alive, out []uint64) error {
 
 // Condition compiles x, or NOT x if negated, for the statement's rows.
 func (b *Builder) Condition(x plan.Expr, negated bool) (*Condition, error) {
-	n, err := b.c.condition(x, b.scope(), negated)
-	if err != nil {
-		return nil, err
+	form := asCondition
+	if negated {
+		form = asNegatedCondition
 	}
-	return &Condition{n}, nil
+	return part(b, form, x, func() (*Condition, error) {
+		n, err := b.c.condition(x, b.scope(), negated)
+		if err != nil {
+			return nil, err
+		}
+		return &Condition{n}, nil
+	})
 }
 
 // Member compiles membership of a static segment, which cannot fail.
 func (b *Builder) Member(x *plan.Member) *Condition {
-	return &Condition{b.c.member(x, b.scope(), false)}
+	// Build learns of a missing part from lacksPart.
+	member, _ := part(b, asMember, x, func() (*Condition, error) { return &Condition{b.c.member(x, b.scope(), false)}, nil })
+	return member
 }
 
 // Column returns what x names, if it is a stored column.

@@ -51,7 +51,7 @@
 // worker's stack. As packages they would import each other. What needs neither compiler nor worker has its own package: rewrite,
 // eventlist, eventindex, pairtable, scan, vector and scalar.
 //
-//   - compile*, program*: from the plan to the tree.
+//   - compile*, program*, builder*: from the plan to the tree.
 //   - node*: the kinds of nodes, each with the compiler code that creates it.
 //   - merge_*: conditions that compare a contact's events with each other: sequences, funnels, WITHOUT and LAST n.
 //   - index*: correlated subqueries and PER, which index a contact's events by key and time.

@@ -22,7 +22,11 @@ type Expr struct {
 }
 
 // Expr compiles a value of the statement's rows.
-func (b *Builder) Expr(x plan.Expr) (e Expr, err error) {
+func (b *Builder) Expr(x plan.Expr) (Expr, error) {
+	return part(b, asExpr, x, func() (Expr, error) { return b.compileExpr(x) })
+}
+
+func (b *Builder) compileExpr(x plan.Expr) (e Expr, err error) {
 	ofEvents := b.query.From != 0
 	e = Expr{
 		Type:   x.Type(),

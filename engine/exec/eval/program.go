@@ -79,10 +79,15 @@ func (p *Program) compileWhere(c *compiler) error {
 		terms = append(terms, n)
 	}
 	p.where = andOf(terms)
+	p.skipIfRuledOut()
+	return nil
+}
+
+// skipIfRuledOut empties the range of a scan of events if the shard's dictionaries show that none can match.
+func (p *Program) skipIfRuledOut() {
 	if p.query.From != 0 && ruledOut(p.where, p.view, p.query.From) {
 		p.scanRange.restrictTo(nil)
 	}
-	return nil
 }
 
 // SetBudget changes the program's memory budget in bytes. Call it before any Worker is made.

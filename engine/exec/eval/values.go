@@ -20,7 +20,9 @@ type Values struct {
 const maxAggregates = 32
 
 // Values compiles an expression of the statement's rows. It returns nil if there is no vector path, as for a SET.
-func (b *Builder) Values(x plan.Expr) (*Values, error) { return b.c.values(x, b.scope(), b.env) }
+func (b *Builder) Values(x plan.Expr) (*Values, error) {
+	return part(b, asValues, x, func() (*Values, error) { return b.c.values(x, b.scope(), b.env) })
+}
 
 func (c *compiler) values(x plan.Expr, in scope, env scalar.Env) (*Values, error) {
 	e := vector.CompileWithout(x, env, func(m *plan.Match) bool { return in == eventScope && c.matchesPackedTexts(m) })

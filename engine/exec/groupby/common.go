@@ -12,9 +12,12 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Common compiles one plan for many shards, which then share their time buckets. What a term comes to for a bucket is thus computed
-// once. The zero value is ready, and is safe for concurrent use.
+// Common compiles one plan for many shards. They share their time buckets, so what a term comes to for a bucket is computed once.
+// Small shards also share their expressions, but each chooses its encoders from its own columns. The zero value is ready, and is safe
+// for concurrent use.
 type Common struct {
+	expressions eval.Common
+
 	mu      sync.Mutex
 	buckets []*timeBuckets
 
@@ -23,11 +26,7 @@ type Common struct {
 
 // Compile is the function Compile. All calls must have the same plan.
 func (c *Common) Compile(q *plan.Query, sch *schema.Schema, v *storage.View, known eval.Known, leaves *cache.Set) (*Program, error) {
-	b, err := eval.NewBuilder(q, sch, v, known, leaves)
-	if err != nil {
-		return nil, err
-	}
-	return compileWith(b, c)
+	return eval.Build(&c.expressions, q, sch, v, known, leaves, func(b *eval.Builder) (*Program, error) { return compileWith(b, c) })
 }
 
 // timeBuckets returns at most limit buckets that cover a span, or nil if it needs more. c may be nil.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/answer"
+	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/engine/scalar/text"
@@ -30,6 +31,7 @@ type Fragment struct {
 	plan    *relational.Plan
 	memory  *memory
 	scans   map[*relational.Scan]*plan.Query // with the values of their parameters
+	commons map[*relational.Scan]*eval.Common
 	// rangeRows is how many rows of all scans together a range should have.
 	rangeRows int
 	keyed     *keyedScans // nil until KeyRanges has run
@@ -72,7 +74,9 @@ func NewFragment(ctx context.Context, q *plan.Query) (*Fragment, error) {
 		return nil, err
 	}
 	f.idle = append(f.idle, e)
+	f.commons = make(map[*relational.Scan]*eval.Common, len(scans))
 	for _, scan := range scans {
+		f.commons[scan] = new(eval.Common)
 		f.scans[scan], err = e.queryOf(scan)()
 		if err != nil {
 			return nil, err

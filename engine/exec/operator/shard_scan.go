@@ -35,28 +35,35 @@ type scanProgram struct {
 func (f *Fragment) Open(sch *schema.Schema, view *storage.View, leaves *cache.Set) (*ShardScans, error) {
 	s := &ShardScans{fragment: f, view: view, programs: map[*relational.Scan]*scanProgram{}}
 	for scan, q := range f.scans {
-		builder, err := eval.NewBuilder(q, sch, view, nil, leaves)
+		p, err := eval.Build(f.commons[scan], q, sch, view, nil, leaves, func(builder *eval.Builder) (*scanProgram, error) {
+			return compileScan(builder, len(scan.Columns))
+		})
 		if err != nil {
 			return nil, err
 		}
-		p := &scanProgram{items: make([]eval.Expr, len(scan.Columns)), vectors: make([]*eval.Values, len(scan.Columns))}
-		computed := 0
-		for i := range p.items {
-			p.items[i], err = builder.Expr(q.Items[i].X)
-			if p.items[i].Stored == nil {
-				computed++
-			}
-			if err == nil && !p.items[i].IsID && (p.items[i].Stored != nil || computed <= maxComputedVectors) {
-				p.vectors[i], err = builder.Values(q.Items[i].X)
-			}
-			if err != nil {
-				return nil, answer.Failure(err)
-			}
-		}
-		p.Program = builder.Finish()
 		s.programs[scan] = p
 	}
 	return s, nil
+}
+
+func compileScan(builder *eval.Builder, columns int) (_ *scanProgram, err error) {
+	q := builder.Query()
+	p := &scanProgram{items: make([]eval.Expr, columns), vectors: make([]*eval.Values, columns)}
+	computed := 0
+	for i := range p.items {
+		p.items[i], err = builder.Expr(q.Items[i].X)
+		if p.items[i].Stored == nil {
+			computed++
+		}
+		if err == nil && !p.items[i].IsID && (p.items[i].Stored != nil || computed <= maxComputedVectors) {
+			p.vectors[i], err = builder.Values(q.Items[i].X)
+		}
+		if err != nil {
+			return nil, answer.Failure(err)
+		}
+	}
+	p.Program = builder.Finish()
+	return p, nil
 }
 
 // maxComputedVectors bounds the items of a scan that are computed for a whole chunk at once, which takes up to a megabyte for each.

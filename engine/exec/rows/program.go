@@ -65,10 +65,19 @@ const fewContacts = 4
 
 // Compile prepares a bound statement for a shard. Arguments and errors are those of [eval.CompileWithCache].
 func Compile(q *plan.Query, sch *schema.Schema, v *storage.View, known eval.Known, leaves *cache.Set) (*Program, error) {
-	b, err := eval.NewBuilder(q, sch, v, known, leaves)
-	if err != nil {
-		return nil, err
-	}
+	return eval.Build(nil, q, sch, v, known, leaves, compileWith)
+}
+
+// Common compiles one plan once for many small shards. The zero value is ready, and is safe for concurrent use.
+type Common struct{ expressions eval.Common }
+
+// Compile is the function Compile. All calls must have the same plan.
+func (c *Common) Compile(q *plan.Query, sch *schema.Schema, v *storage.View, known eval.Known, leaves *cache.Set) (*Program, error) {
+	return eval.Build(&c.expressions, q, sch, v, known, leaves, compileWith)
+}
+
+func compileWith(b *eval.Builder) (_ *Program, err error) {
+	q := b.Query()
 	p, vectors := &Program{items: make([]item, len(q.Items))}, vectorsOf(q)
 	ordered := make([]bool, len(q.Items))
 	for _, o := range q.Order {
