@@ -10,6 +10,8 @@ import (
 	"github.com/musterdb/muster/cluster/api/audit"
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/serveradmin"
 	"github.com/musterdb/muster/cluster/listener"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
@@ -131,7 +133,8 @@ func (s *Session) stillValid() error {
 }
 
 // FirstAdmin creates the token admin if nobody administers the server, and returns its secret, which the server shows once. Otherwise
-// it returns "", also on all but one of several nodes that start together. given, if not empty, is the secret to use.
+// it returns "", also on all but one of several nodes that start together. given, if not empty, is the secret to use. A secret that
+// was taken away from an administrator is not used again: the server then logs what to do, and runs without an administrator.
 func (s *Service) FirstAdmin(ctx context.Context, given string) (token string, err error) {
 	token = given
 	if token == "" {
@@ -141,9 +144,10 @@ func (s *Service) FirstAdmin(ctx context.Context, given string) (token string, e
 		return "", diag.New(diag.Invalid, diag.Span{}, "a token is mst_ and 32 to 128 random letters and digits").
 			WithHint("make one with: echo mst_$(openssl rand -hex 32)")
 	}
-	// Only a current catalog can tell that there is no administrator. A node that starts first must wait for the others.
+	// Only a current catalog can tell that there is no administrator. A node that starts first must wait for the others, and for
+	// a restore to repeat the drops that came after its backup.
 	for synced := false; !synced; {
-		synced = s.node.TrySyncCatalog(ctx)
+		synced = s.node.TrySyncCatalog(ctx) && !isBeingRestored(s.node.Catalog())
 		if slices.ContainsFunc(s.node.Catalog().Principals(), administers) || ctx.Err() != nil {
 			return "", ctx.Err()
 		}
@@ -152,7 +156,12 @@ func (s *Service) FirstAdmin(ctx context.Context, given string) (token string, e
 			time.Sleep(time.Second)
 		}
 	}
-	err = s.createAdmin(ctx, "admin", token, auth.Limits{})
+	if given != "" && s.node.Catalog().MayBeSpent(auth.HashToken(given)) {
+		s.cfg.Logger.Error("the server has no administrator, and the token of --admin-token-file is not used, because it may be one that was dropped; " +
+			"start once with --recover-admin, and create an administrator with the token that it prints")
+		return "", nil
+	}
+	err = s.createAdmin(ctx, serveradmin.FirstName, token, auth.Limits{})
 	switch {
 	// Another node has created the token first, and shows its secret.
 	case hasCode(err, diag.Conflict):
@@ -161,6 +170,11 @@ func (s *Service) FirstAdmin(ctx context.Context, given string) (token string, e
 		return "", err
 	}
 	return token, nil
+}
+
+func isBeingRestored(cat *catalog.Catalog) bool {
+	placed := cat.Placement()
+	return placed != nil && placed.Restoring
 }
 
 // RecoverAdmin creates a token that administers the server for an hour, for an operator who has the machine and lost the secrets. No
@@ -185,5 +199,5 @@ func (s *Service) createAdmin(ctx context.Context, name, token string, limits au
 }
 
 func administers(p *auth.Principal) bool {
-	return p != nil && p.On(auth.EveryBase).Has(auth.Admin) && !p.Expired(time.Now().UnixMilli())
+	return serveradmin.HasRole(p) && !p.Expired(time.Now().UnixMilli())
 }

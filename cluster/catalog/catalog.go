@@ -199,6 +199,8 @@ type state struct {
 	Restoring map[schema.BaseID]*Restoring `json:"restoring,omitempty"`
 	// Principals are the tokens and users.
 	Principals auth.Directory `json:"principals,omitzero"`
+	// SpentTokens has the hashes, in hex, of the tokens that no longer administer the server.
+	SpentTokens map[string]bool `json:"spent_tokens,omitempty"`
 }
 
 // Catalog is the meta group's state machine. All methods are safe for concurrent use.

@@ -14,10 +14,15 @@ func (c *Catalog) changePrincipal(index uint64, in *Command) error {
 	}
 	old := c.st.Principals.Named(in.Principal.Name)
 	err := c.st.Principals.Apply(index, in.Principal)
-	if err == nil && old != nil && c.logsAccess() {
+	if err != nil || old == nil {
+		return err
+	}
+	// The hash comes first, since a store may get only the first of some protections.
+	c.noteSpent(in.stamp, old)
+	if c.logsAccess() {
 		c.logAccess(in.stamp, old)
 	}
-	return err
+	return nil
 }
 
 // Principal returns the token or user with a name, or nil.

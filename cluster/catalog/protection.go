@@ -28,6 +28,8 @@ const (
 	// PrincipalSubject is a token or a user. AllPrincipalsSubject says that all have just been logged, so the others were dropped.
 	PrincipalSubject     SubjectKind = "principal"
 	AllPrincipalsSubject SubjectKind = "all principals"
+	// spentTokenSubject is a token that no longer administers the server. Its name is the hash, and its id that of the principal.
+	spentTokenSubject SubjectKind = "spent token"
 )
 
 // Subject identifies something in all backups of its tenant.

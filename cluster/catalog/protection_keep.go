@@ -14,6 +14,10 @@ const OpKeepProtection Op = "keep_protection"
 
 func (c *Catalog) keepProtection(index uint64, in *Command) error {
 	now, p := c.baseByID(in.Base), in.Protection
+	if p != nil && p.Kind == spentTokenSubject { // it belongs to no base
+		c.spend(p.Name)
+		return nil
+	}
 	if now == nil || p == nil {
 		return c.noBase(in.Name)
 	}

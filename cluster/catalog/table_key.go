@@ -85,6 +85,9 @@ func (c *Catalog) raiseCluster(version uint64) {
 	if version >= VersionOfHolds {
 		c.migrateFrozenTriggers()
 	}
+	if version >= versionOfSpentTokens {
+		c.migrateSpentTokens()
+	}
 	c.st.Cluster = max(c.st.Cluster, version)
 }
 

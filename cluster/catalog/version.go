@@ -211,6 +211,8 @@ const VersionOfCopyDefaults = 9
 // NeedsVersion returns the first version of the cluster whose programs know the command.
 func (c *Command) NeedsVersion() uint64 {
 	switch {
+	case c.Protection != nil && c.Protection.Kind == spentTokenSubject:
+		return versionOfSpentTokens
 	case len(c.Backups.History()) > 0:
 		return VersionOfBranches
 	case c.Protection != nil && c.Protection.Keys != nil:

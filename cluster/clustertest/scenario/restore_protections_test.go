@@ -15,12 +15,17 @@ import (
 	"github.com/musterdb/muster/storage/testseed"
 )
 
+// startAtFormat replaces the server by an empty one that keeps an older data format.
+func (f *restoring) startAtFormat(format int) {
+	f.cfg.Dir = f.TempDir()
+	f.cfg.ManualFinalize = true
+	f.check(os.WriteFile(filepath.Join(f.cfg.Dir, "muster.json"), fmt.Appendf(nil, `{"product": "muster", "format": %d}`, format), 0o600))
+	f.restart()
+}
+
 func newRestoringAtVersion11(t *testing.T) *restoring {
 	f := newRestoring(t)
-	f.cfg.Dir = t.TempDir()
-	f.cfg.ManualFinalize = true
-	f.check(os.WriteFile(filepath.Join(f.cfg.Dir, "muster.json"), []byte(`{"product": "muster", "format": 15}`), 0o600))
-	f.restart()
+	f.startAtFormat(15)
 	f.do("CREATE BASE shop WITH (spread = 1); CREATE EVENT open (message TEXT)")
 	f.do("UPSERT CONTACT 'a' SET email = 'a@x.example', ok = TRUE; UPSERT CONTACT 'b' SET email = 'b@x.example', ok = TRUE")
 	f.do("CREATE CHANNEL mail ADDRESS email CONSENT (ok)" + f.to)

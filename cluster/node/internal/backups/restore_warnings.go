@@ -57,7 +57,7 @@ func RestoreWarnings(ctx context.Context, store *backup.Store, m *backup.Manifes
 }
 
 func (r *restoration) describeReplay(ctx context.Context, later map[catalog.TenantID][]catalog.Protection) ([]string, error) {
-	warnings := describeRevocations(r.cat.Revocations(later[catalog.ServerTenant]))
+	warnings := describeRevocations(r.cat, r.cat.Revocations(later[catalog.ServerTenant]))
 	scratch := &scratchCatalog{cat: r.cat}
 	if err := scratch.ProposeCatalog(ctx, &catalog.Command{Op: catalog.OpRaiseCluster, Cluster: replica.NewestVersion()}); err != nil {
 		return warnings, err
