@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/node/internal/datadir"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/query/phrase"
@@ -36,8 +38,7 @@ func lossesOf(cat *catalog.Catalog, g *dataGroup) (losses []string) {
 	}
 	for _, base := range g.sm.Lost() {
 		if sch := tenantIn(cat, base); sch != nil {
-			losses = append(losses, fmt.Sprintf("the base %s has lost a shard in group %s; restore it: muster admin backup restore --from STORE --base %[1]s --replace",
-				phrase.WholeName(sch.Name), g.id))
+			losses = append(losses, fmt.Sprintf("the base %s has lost a shard in group %s", phrase.WholeName(sch.Name), g.id))
 		}
 	}
 	return losses
@@ -51,4 +52,63 @@ func basesIn(cat *catalog.Catalog, id groupID) (names []string) {
 		}
 	}
 	return names
+}
+
+// losses records in the marker what a start with Config.Recover could not bring back. Each loss is written at once, because a group
+// next replaces its damaged files, and no later start would notice it. The keeper of backups raises the alarm, and ends it.
+type losses struct {
+	node    *Node
+	failure atomic.Pointer[error]
+}
+
+func (l *losses) add(what string) {
+	l.record(func(all *datadir.Losses) { all.Notes = withElement(all.Notes, what) })
+}
+
+// addLostShards records the bases that are to be restored.
+func (l *losses) addLostShards() {
+	for _, g := range l.node.locals() {
+		for _, base := range g.sm.Lost() {
+			if sch := tenantIn(l.node.cat, base); sch != nil {
+				l.record(func(all *datadir.Losses) { all.Bases = withElement(all.Bases, sch.Base) })
+			}
+		}
+	}
+}
+
+func (l *losses) record(edit func(*datadir.Losses)) {
+	err := l.node.marker.Update(func(m *datadir.Marker) {
+		next := datadir.Losses{Since: l.node.cfg.Clock()}
+		if m.Losses != nil {
+			next = *m.Losses
+		}
+		edit(&next)
+		m.Losses = &next
+	})
+	if err != nil {
+		l.failure.Store(&err)
+	}
+}
+
+// unrecorded fails a start whose losses would raise no alarm.
+func (l *losses) unrecorded() error {
+	if err := l.failure.Load(); err != nil {
+		return fmt.Errorf("--recover has given data up, as the log says, and cannot record that: %w; fix that, and restore from a backup before you make another", *err)
+	}
+	return nil
+}
+
+func (l *losses) list() []string {
+	if all := l.node.marker.Read().Losses; all != nil {
+		return slices.Clone(all.Notes)
+	}
+	return nil
+}
+
+// withElement returns a list that has an element, and leaves the given one unchanged.
+func withElement[T comparable](list []T, element T) []T {
+	if slices.Contains(list, element) {
+		return list
+	}
+	return append(slices.Clip(list), element)
 }

@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"os"
 	"runtime"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -249,6 +248,7 @@ func newNode(cfg Config) *Node {
 		n.siblings.Dirs = append(n.siblings.Dirs, datadir.GroupDir(cfg.Dir, id))
 	}
 	n.eraser.node = n
+	n.losses.node = n
 	n.live.stalls = stall.NewTracker(n.cat, host{n}, cfg.Logger)
 	return n
 }
@@ -303,11 +303,17 @@ func (n *Node) open() error {
 	n.serveCalls()
 	n.openBackups()
 	n.openDelivery()
-	if err := n.openGroups(); err != nil || n.marker.InCluster() {
+	err := n.openGroups()
+	// The groups that did open have given their shards up for good, even if another one fails the start.
+	n.losses.addLostShards()
+	if err != nil || n.marker.InCluster() {
 		return err
 	}
 	// Only a node that is alone can compare the two: a member's catalog may just lag behind its groups.
-	return n.checkCatalog(context.Background())
+	if err := n.checkCatalog(context.Background()); err != nil {
+		return err
+	}
+	return n.losses.unrecorded()
 }
 
 func (n *Node) openFolder() (err error) {
@@ -368,24 +374,6 @@ func (n *Node) Notes() []string {
 		notes = append(notes, note)
 	}
 	return notes
-}
-
-// losses lists, for the operator, what a start with Config.Recover could not bring back.
-type losses struct {
-	mu  sync.Mutex
-	all []string
-}
-
-func (l *losses) add(what string) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.all = append(l.all, what)
-}
-
-func (l *losses) list() []string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return slices.Clone(l.all)
 }
 
 // Close stops the node: other nodes take over what it leads, statements that run are finished, every group writes an image for a short

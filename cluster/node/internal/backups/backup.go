@@ -72,6 +72,7 @@ func (k *Keeper) Backup(ctx context.Context, dir string) (err error) {
 	if err != nil {
 		return notWritten(dir, err).WithHint("delete the folder, see to what is wrong, and begin again; the server's own data is as it was")
 	}
+	k.acceptLosses(dir)
 	return nil
 }
 
@@ -136,6 +137,8 @@ func (k *Keeper) BackupToStore(ctx context.Context, job StoreBackup) (done backu
 	made := catalog.BackupMade{Time: done.Time.UnixMilli(), Millis: (k.cfg.Elapsed() - began).Milliseconds(), Bytes: done.Bytes, Added: done.Added}
 	if job.Base != "" { // schedules and alerts go by whole backups
 		made = catalog.BackupMade{}
+	} else {
+		k.acceptLosses(job.Location)
 	}
 	unrecorded := errors.Join(k.noteStore(ctx, own, catalog.StoreState{Has: erasures, Last: made}),
 		k.sendErasures(ctx, ledgerTimeout, func(s catalog.BackupStore) bool { return s.Location == job.Location && s.Lacks() }))

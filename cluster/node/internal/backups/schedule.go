@@ -63,7 +63,7 @@ type scheduleState struct {
 
 // scheduleStatus is a node's answer to another one that finds a backup due.
 type scheduleStatus struct {
-	Running bool
+	Running bool // it is making the backup, or no node may
 	Willing bool // it has the same schedule, and has not failed at it
 }
 
@@ -82,15 +82,17 @@ func (k *Keeper) scheduleStatusHere(_ context.Context, other BackupSchedule) (sc
 	if own.Location != other.Location {
 		return scheduleStatus{}, nil
 	}
-	return scheduleStatus{Running: state.running, Willing: own.Every == other.Every && own.Offset == other.Offset && state.failure == nil && k.canBackUp()}, nil
+	// Nodes that have joined a recovered one have the same losses.
+	return scheduleStatus{Running: state.running || k.hasLosses(), Willing: own.Every == other.Every && own.Offset == other.Offset && state.failure == nil && k.canBackUp()}, nil
 }
 
 func (k *Keeper) canBackUp() bool {
-	return !k.member.Leaving() && k.host.Ready() == nil
+	return !k.member.Leaving() && k.host.Ready() == nil && !k.hasLosses()
 }
 
 // Start starts the loops that tend the stores and keep the schedule.
 func (k *Keeper) Start() {
+	k.announceLosses()
 	k.startWatching()
 	k.host.Every(sendProtectionsEvery, k.sendLeftProtections)
 	k.host.Every(maintainEvery, func() { k.maintainStores(k.cfg.Running) })

@@ -311,7 +311,7 @@ func (k *Keeper) Alarms() (alarms []string) {
 				"make a backup there, or if that store is gone: muster admin backup forget --store %[1]s", s.Location, s.Unprotected))
 		}
 	}
-	return slices.Concat(alarms, k.branchAlarms(), k.scheduleAlarms())
+	return slices.Concat(k.lossAlarms(), alarms, k.branchAlarms(), k.scheduleAlarms())
 }
 
 // LeftBehindBy says which stores no other node can write to, for an operator who removes a node.

@@ -17,6 +17,7 @@ import (
 	"github.com/musterdb/muster/cluster/internal/findfiles"
 	"github.com/musterdb/muster/cluster/node/internal/listing"
 	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // The marker is a small JSON file at the top of a data folder. It has the folder's format, the node's id, and for a member of a cluster
@@ -39,6 +40,18 @@ type Marker struct {
 	RecoveredFrom string `json:"recovered_from,omitempty"`
 	// Founding is the number of voters of the cluster that this node was told to begin, until it has.
 	Founding int `json:"founding,omitempty"`
+	// Losses is set by a start with --recover that has given data up, until an operator makes a backup. It is replaced, never changed.
+	Losses *Losses `json:"losses,omitempty"`
+}
+
+// Losses is what starts with --recover could not bring back.
+type Losses struct {
+	Since int64           `json:"since"` // the first of those starts, ms
+	Notes []string        `json:"notes"`
+	Bases []schema.BaseID `json:"bases,omitempty"` // those that have lost a shard
+	// Backup is the id of the last whole backup from before, in Store. Both are empty until one is found.
+	Store  string `json:"store,omitempty"`
+	Backup string `json:"backup,omitempty"`
 }
 
 // Membership is what a node must know of its cluster before it can read the catalog.
