@@ -1,6 +1,9 @@
 package catalog
 
-import "github.com/musterdb/muster/storage/schema"
+import (
+	"github.com/musterdb/muster/cluster/internal/drops"
+	"github.com/musterdb/muster/storage/schema"
+)
 
 // BaseByID returns the schema of a base, nil if it was dropped.
 func (c *Catalog) BaseByID(id schema.BaseID) *schema.Schema {
@@ -26,6 +29,9 @@ func (c *Catalog) addBase(sch *schema.Schema) {
 // replaceSchema stores the next version of a base's schema, and returns what it has stored.
 func (c *Catalog) replaceSchema(next *schema.Schema) *schema.Schema {
 	next = c.withResolvedKeys(next).Interned()
+	if old := c.st.Bases[next.Name]; old != nil {
+		c.noteLeftovers(next.Base, drops.Between(old, next))
+	}
 	c.st.Bases[next.Name] = next
 	return next
 }

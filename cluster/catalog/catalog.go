@@ -24,6 +24,7 @@ import (
 	"github.com/musterdb/muster/cluster/catalog/placement"
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/internal/deadline"
+	"github.com/musterdb/muster/cluster/internal/drops"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/query/diag"
@@ -191,6 +192,8 @@ type state struct {
 	Unpurged []DroppedBase              `json:"unpurged,omitempty"`
 	Erasing  map[schema.BaseID][]string `json:"erasing,omitempty"`
 	Created  map[schema.BaseID]int64    `json:"created,omitempty"`
+	// Leftovers has the bases from which something was dropped that may still be on disk.
+	Leftovers map[schema.BaseID]drops.Leftovers `json:"leftovers,omitempty"`
 	// Tenants has the bases with a random id.
 	Tenants map[schema.BaseID]TenantID `json:"tenants,omitempty"`
 	// Protections are those on their way to the stores of backups.
@@ -350,6 +353,9 @@ func (c *Catalog) apply(index uint64, in *Command) (Result, error) {
 		logChanges()
 		c.noteOperation(in)
 		c.outdateDrafts(index, before)
+		if in.dropsDefinition() {
+			c.noteLeftovers(in.Base, drops.InCatalog)
+		}
 	}
 	return res, err
 }
@@ -482,6 +488,7 @@ func (c *Catalog) dropBase(in *Command) (Result, error) {
 func (c *Catalog) forgetBase(s *schema.Schema) {
 	c.removeBase(s.Name)
 	delete(c.st.Erasing, s.Base)
+	delete(c.st.Leftovers, s.Base)
 	delete(c.st.Created, s.Base)
 	delete(c.st.Tenants, s.Base)
 	delete(c.rows, s.Base)

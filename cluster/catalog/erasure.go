@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/musterdb/muster/cluster/internal/drops"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -19,6 +20,8 @@ type ErasureChange struct {
 	Begun  []string        `json:"begun,omitempty"` // contacts of the command's base
 	Done   []string        `json:"done,omitempty"`
 	Purged []schema.BaseID `json:"purged,omitempty"` // dropped bases
+	// PurgedLeftovers are those of Catalog.Leftovers, as they were when their purge began.
+	PurgedLeftovers map[schema.BaseID]drops.Leftovers `json:"purged_leftovers,omitempty"`
 }
 
 // DroppedBase is a base whose data may still be in logs and images.
@@ -83,6 +86,7 @@ func (c *Catalog) noteErasure(in *Command) error {
 		return diag.New(diag.Internal, diag.Span{}, "the operation %q needs an erasure", in.Op)
 	}
 	c.st.Unpurged = slices.DeleteFunc(c.st.Unpurged, func(d DroppedBase) bool { return slices.Contains(ch.Purged, d.Base) })
+	c.forgetLeftovers(ch.PurgedLeftovers)
 	if c.baseByID(in.Base) == nil {
 		return nil
 	}

@@ -213,6 +213,8 @@ func (c *Command) NeedsVersion() uint64 {
 	switch {
 	case c.Protection != nil && c.Protection.Kind == spentTokenSubject:
 		return versionOfSpentTokens
+	case c.Erasure != nil && len(c.Erasure.PurgedLeftovers) > 0:
+		return versionOfLeftovers
 	case len(c.Backups.History()) > 0:
 		return VersionOfBranches
 	case c.Protection != nil && c.Protection.Keys != nil:

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/drops"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -109,7 +110,7 @@ func (n *Node) changeSchemaWith(ctx context.Context, name string, edit func(*sch
 			if err != nil || next == now {
 				return next, err
 			}
-			if dropsEventID(now, next) { // the new schema alone does not show it
+			if drops.EventID(now, next) { // the new schema alone does not show it
 				if err := n.needVersion(catalog.VersionOfDroppedIDs); err != nil {
 					return nil, err
 				}
@@ -123,50 +124,6 @@ func (n *Node) changeSchemaWith(ctx context.Context, name string, edit func(*sch
 			return done, err
 		}
 	}
-}
-
-// drops says whether going from one schema to the next removes data, shortens its retention, or moves it to other ids.
-func drops(old, next *schema.Schema) bool {
-	if old.Converting() && !next.Converting() || dropsEventID(old, next) {
-		return true
-	}
-	for _, a := range old.Attrs {
-		if _, ok := next.AttrByID(a.ID); !ok {
-			return true
-		}
-	}
-	// The members of a static segment are stored as a hidden attribute.
-	for i := range old.Segments {
-		if seg := &old.Segments[i]; seg.Static() {
-			if _, ok := next.AttrByID(seg.Attr); !ok {
-				return true
-			}
-		}
-	}
-	for _, e := range old.Events {
-		kept, ok := next.EventByID(e.ID)
-		if !ok || kept.Keep != e.Keep || kept.IDAdded != e.IDAdded {
-			return true
-		}
-		for _, p := range e.Props {
-			if _, ok := kept.PropByID(p.ID); !ok {
-				return true
-			}
-		}
-	}
-	return false
-}
-
-// dropsEventID says whether an event type has an ID in the old schema and none in the new one.
-func dropsEventID(old, next *schema.Schema) bool {
-	for i := range old.Events {
-		if e := &old.Events[i]; e.HasID {
-			if kept, ok := next.EventByID(e.ID); ok && !kept.HasID {
-				return true
-			}
-		}
-	}
-	return false
 }
 
 func (n *Node) noBase(name string) error {

@@ -3,10 +3,13 @@ package node
 import (
 	"cmp"
 	"context"
+	"fmt"
+	"maps"
 	"slices"
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/drops"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
@@ -14,7 +17,7 @@ import (
 )
 
 // A dropped base stays in the logs and images of its groups and of the catalog. The catalog lists it until its leader has purged those,
-// so a purge that a crash has cut off is made later.
+// so a purge that a crash has cut off is made later. The same holds for what is dropped from a base, such as an attribute.
 
 // purgeDroppedAfter is how long the catalog's leader waits after a plain drop, so that many drops share one purge.
 const purgeDroppedAfter = 30 * time.Second
@@ -70,6 +73,45 @@ func (er *eraser) purgeDropped(ctx context.Context) error {
 	if len(purged) == 0 {
 		return nil
 	}
+	return er.purgeLogs(ctx, groups, &catalog.ErasureChange{Purged: purged})
+}
+
+// purgeLeftovers removes what was dropped from bases from the logs and images. It runs on the catalog's leader.
+func (er *eraser) purgeLeftovers(ctx context.Context) error {
+	leftovers := er.node.cat.Leftovers()
+	var groups []groupID
+	var failure error
+	for _, base := range slices.Sorted(maps.Keys(leftovers)) {
+		sch := er.node.cat.BaseByID(base)
+		if sch == nil || leftovers[base].Depth < drops.InGroups {
+			continue
+		}
+		// A base that cannot be cleaned stays on the list, and does not hold up the others.
+		if err := er.cleanShards(ctx, sch, leftovers[base].Depth); err != nil {
+			failure = cmp.Or(failure, fmt.Errorf("base %s: %w", er.node.cat.ShownName(sch), err))
+			delete(leftovers, base)
+			continue
+		}
+		groups = append(groups, groupsOfBase(sch)...)
+	}
+	if len(leftovers) == 0 {
+		return failure
+	}
+	return cmp.Or(er.purgeLogs(ctx, groups, &catalog.ErasureChange{PurgedLeftovers: leftovers}), failure)
+}
+
+// cleanShards returns when the shards of a base no longer have what was dropped from it, so that new images do not either.
+func (er *eraser) cleanShards(ctx context.Context, sch *schema.Schema, depth drops.Depth) error {
+	// The drop may still be on its way to the groups, or its node may have failed before it had told them.
+	err := er.node.repairBase(ctx, groupsOfBase(sch), sch.Base)
+	if err != nil || depth < drops.InShards {
+		return err
+	}
+	return er.node.ForgetTexts(ctx, sch)
+}
+
+// purgeLogs purges some data groups and the catalog, and then tells the catalog what is done.
+func (er *eraser) purgeLogs(ctx context.Context, groups []groupID, done *catalog.ErasureChange) error {
 	slices.Sort(groups)
 	unpurged := forGroups(slices.Compact(groups), func(_ int, id groupID) error {
 		_, err := purgeLogCall.Call(ctx, er.node.router, id, none{})
@@ -78,7 +120,7 @@ func (er *eraser) purgeDropped(ctx context.Context) error {
 	if err := cmp.Or(unpurged, er.purgeLog(ctx, er.node.meta)); err != nil {
 		return err
 	}
-	_, err := er.node.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpNoteErasure, Erasure: &catalog.ErasureChange{Purged: purged}})
+	_, err := er.node.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpNoteErasure, Erasure: done})
 	return err
 }
 
@@ -87,12 +129,12 @@ func (er *eraser) purgeAfterDrops(ctx context.Context) {
 	since := er.node.cfg.Elapsed()
 	pause := purgeDroppedAfter
 	for er.node.sleep(ctx, time.Second) == nil {
-		if len(er.node.cat.Unpurged()) == 0 {
+		if len(er.node.cat.Unpurged()) == 0 && len(er.node.cat.Leftovers()) == 0 {
 			since = er.node.cfg.Elapsed()
 			pause = purgeDroppedAfter
 		} else if er.node.cfg.Elapsed()-since >= pause {
-			if err := er.purgeDropped(ctx); err != nil && ctx.Err() == nil {
-				er.node.cfg.Logger.Warn("dropped bases are not yet purged from every disk; it is tried again", "err", err)
+			if err := cmp.Or(er.purgeDropped(ctx), er.purgeLeftovers(ctx)); err != nil && ctx.Err() == nil {
+				er.node.cfg.Logger.Warn("dropped data is not yet purged from every disk; it is tried again", "err", err)
 				pause = min(2*pause, longestPurgePause)
 			}
 			since = er.node.cfg.Elapsed()

@@ -7,6 +7,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/cluster/internal/drops"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/query/diag"
@@ -124,7 +125,7 @@ func (n *Node) frees(cmd *catalogCommand) bool {
 		}
 		whole := *cmd.Schema
 		whole.Segments = now.Segments // the command leaves them out and the catalog keeps them
-		return drops(now, &whole)
+		return drops.FromShards(now, &whole)
 	}
 	if cmd.Trigger != nil { // these take next to no space, and a trigger that cannot save its position repeats itself
 		p := cmd.Trigger.Progress

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/drops"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/replica/command"
@@ -183,7 +184,7 @@ func (sc *schemaChanger) commitChange(ctx context.Context, now *schema.Schema, r
 	}
 	next := res.value.Schema
 	// The beginning of a change of types is propagated by convert, which needs the groups' answers.
-	dropping := drops(now, next)
+	dropping := drops.FromShards(now, next)
 	groupsNeedIt := dropping || live.Any(now) || live.Any(next)
 	if groupsNeedIt && !next.Converting() {
 		_, err = sc.propagateSchema(ctx, groupsOfBase(next), next, dropping)

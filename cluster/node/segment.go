@@ -6,6 +6,7 @@ import (
 	"reflect"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/drops"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
@@ -23,7 +24,7 @@ func schemaCommand(now, next *schema.Schema) (*catalogCommand, error) {
 	changed, dropped := segmentDiff(now, next)
 	if len(changed)+len(dropped) == 0 {
 		// Pure additions are sent as a difference, so that the command stays small however large the schema is.
-		if more := catalog.Extension(now, next); more != nil && !drops(now, next) {
+		if more := catalog.Extension(now, next); more != nil && !drops.FromShards(now, next) {
 			return &catalogCommand{Op: catalog.OpExtend, Base: now.Base, Schema: more}, nil
 		}
 		// The catalog keeps its segments, look-ups and lists, so they are left out.

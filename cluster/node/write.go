@@ -9,6 +9,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/admission/yield"
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/drops"
 	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
@@ -394,7 +395,7 @@ func (n *Node) bringSchema(ctx context.Context, g *dataGroup, sch *schema.Schema
 	case live.Any(sch):
 		_, err := syncLiveCall.Call(ctx, n.router, refOf(sch))
 		return err
-	case s != nil && drops(schemaOf(s), sch):
+	case s != nil && drops.FromShards(schemaOf(s), sch):
 		if err := n.activeScans.pinShards(sch.Base); err != nil {
 			return err
 		}

@@ -1,13 +1,16 @@
 package scenario
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -129,6 +132,31 @@ func (c *call) restart() error {
 func (c *call) kill() error {
 	c.servers.cluster.Crash(c.servers.cluster.Running(), c.servers.disconnect)
 	c.startAgain()
+	return nil
+}
+
+// searchDisks prints those words of the input that are in a file of any node.
+func (c *call) searchDisks() error {
+	var all []byte
+	for i := range c.servers.ports {
+		err := filepath.WalkDir(c.servers.cluster.Dir(i), func(path string, entry fs.DirEntry, err error) error {
+			if err == nil && entry.Type().IsRegular() {
+				var content []byte
+				content, err = os.ReadFile(path)
+				all = append(all, content...)
+			}
+			if errors.Is(err, fs.ErrNotExist) { // the node has deleted it meanwhile
+				return nil
+			}
+			return err
+		})
+		c.check(err)
+	}
+	for word := range strings.FieldsSeq(c.input) {
+		if bytes.Contains(all, []byte(word)) {
+			c.println(word)
+		}
+	}
 	return nil
 }
 

@@ -115,6 +115,7 @@ var commands = map[string]command{
 	"mails":    {run: (*call).mails, options: "after"},
 	"restart":  {run: (*call).restart, options: "folder", needsDisk: true},
 	"kill":     {run: (*call).kill, needsDisk: true},
+	"disk":     {run: (*call).searchDisks, needsDisk: true},
 	"backup":   {run: (*call).backUp, options: "name node job", needsDisk: true},
 	"rollback": {run: (*call).rollBack, options: "backup as show node base job", needsDisk: true},
 	"restore":  {run: (*call).restore, options: "triggers", needsDisk: true},
