@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"testing"
 
@@ -141,5 +142,25 @@ func (w *world) checkOlderImages() {
 			w.fatalf("an older image holds another state: %v", err)
 		}
 		s.Free()
+	}
+}
+
+// A dropped property changes no block, but leaves the image of each. The shard is so small that its groups of blocks stay the same.
+func TestADroppedPropertyChangesItsParts(t *testing.T) {
+	const events, halfAYear = 8192, 183 * 24 * 3_600_000
+	s := New(slab.New(), testSchema())
+	defer s.Free()
+	mustApply(t, s, opens(events, func(i int) (int, int64, int64) { return i % 100, partsClock - int64(events-i)*halfAYear/events, int64(i) }))
+	for mustApply(t, s, &change.Maintain{}).Pending {
+	}
+	var checks partChecks
+	checks.check(t, &s.View)
+	dropped := s.Schema().Clone()
+	dropped.Version++
+	dropped.Events[0].Props = nil
+	mustApply(t, s, &change.Schema{To: dropped})
+	changed := checks.check(t, &s.View)
+	if !slices.ContainsFunc(changed, func(p section.Part) bool { return strings.HasPrefix(p.Name, "c0-t") && p.Name != "c0-tail" }) {
+		t.Errorf("none of the %d changed parts has old events", len(changed))
 	}
 }
