@@ -53,7 +53,8 @@ type pinWriter struct {
 
 // WritePart implements PartWriter.
 func (w pinWriter) WritePart(p Part, write func(io.Writer) error) error {
-	if !w.state.inParts { // the node that writes the backup may not know parts
+	// A shared part is known by its content, and exists only where all nodes know parts.
+	if !w.state.inParts && !p.isShared() { // the node that writes the backup may not know parts
 		return write(w.Writer)
 	}
 	if !p.isShared() {
