@@ -103,6 +103,10 @@ func TestShardsShareTheTablesOfLiveSegments(t *testing.T) {
 		if with.Bytes > without.Bytes*13/10 || with.Added > without.Added/2 {
 			t.Errorf("live segments have a backup add %d to %d bytes, and grow from %d to %d", with.Added, without.Added, without.Bytes, with.Bytes)
 		}
+		ofBase, err := c.Service(0).Local().BackupWith(t.Context(), node.StoreBackup{Location: t.TempDir(), Base: "shop"})
+		if err != nil || ofBase.Bytes > with.Bytes*13/10 {
+			t.Errorf("a backup of the base has %d bytes, and one of all %d: %v", ofBase.Bytes, with.Bytes, err)
+		}
 		c.must(c.writeImages(3901))
 		c.wantTablesStoredOnce(0)
 
@@ -141,6 +145,40 @@ func TestShardsShareTheTablesOfLiveSegments(t *testing.T) {
 		c.Ask(0, "", "DROP BASE shop")
 		c.Await("a dropped base leaves no shared file", func(node.Status) bool { return c.sharedFiles(0) == nil })
 	})
+}
+
+func TestALostTableCostsNoContacts(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
+	t.Parallel()
+	// With the catalog's files, the base is rebuilt from the schema that its shards have.
+	for _, groups := range []string{"d*", "*"} {
+		fixture.InVirtualTime(t, func(t *testing.T) {
+			recovers := false
+			c := startWithLargeTables(t, Options{Nodes: 1, Alone: true, Configure: func(_ int, cfg *node.Config) { cfg.Recover = recovers }})
+			c.readLargeTablesLive()
+			c.must(c.writeImages(3901))
+			c.Ask(0, "shop", "UPSERT CONTACT 'late' SET sku = 's1'")
+			c.Stop(0)
+			links, _ := filepath.Glob(filepath.Join(c.Dir(0), groups, "parts/rows-*"))
+			for _, link := range links {
+				c.must(os.Remove(link))
+			}
+			recovers = true
+			c.Restart(0)
+			if got := c.Ask(0, "shop", "COUNT TRUE"); got != "3961" {
+				t.Errorf("without the tables of %s, %s contacts are left", groups, got)
+			}
+			if groups == "*" {
+				return
+			}
+			c.Ask(0, "shop", "UPSERT CONTACT 'later' SET sku = 's1'")
+			if got := membersOn(t, c.Service(0)); !strings.Contains(got, "960") || !strings.Contains(got, "302") {
+				t.Errorf("the live segments have %s members", got)
+			}
+		})
+	}
 }
 
 func TestAFollowerGetsSharedTablesOnce(t *testing.T) {

@@ -38,7 +38,11 @@ func lossesOf(cat *catalog.Catalog, g *dataGroup) (losses []string) {
 	}
 	for _, base := range g.sm.Lost() {
 		if sch := tenantIn(cat, base); sch != nil {
-			losses = append(losses, fmt.Sprintf("the base %s has lost a shard in group %s", phrase.WholeName(sch.Name), g.id))
+			what := "its transitions, its waiting mails and perhaps recent writes"
+			if g.sm.HasLostShard(base) {
+				what = "a shard"
+			}
+			losses = append(losses, fmt.Sprintf("the base %s has lost %s in group %s", phrase.WholeName(sch.Name), what, g.id))
 		}
 	}
 	return losses

@@ -32,7 +32,7 @@ func (k *Keeper) lossAlarms() []string {
 	for _, base := range losses.Bases {
 		// A base that has been restored has another id.
 		if sch := k.cat.BaseByID(base); sch != nil {
-			alarms = append(alarms, fmt.Sprintf("the base %s lacks a shard; restore it: muster admin backup restore --from %s --base %[1]s --replace %[3]s",
+			alarms = append(alarms, fmt.Sprintf("the base %s has lost data; restore it: muster admin backup restore --from %s --base %[1]s --replace %[3]s",
 				phrase.WholeName(sch.Name), cmp.Or(losses.Store, "STORE"), cmp.Or(losses.Backup, "ID")))
 		}
 	}

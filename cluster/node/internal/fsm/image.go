@@ -235,7 +235,7 @@ func (m *Machine) Restore(r io.Reader) error {
 	release := sync.OnceFunc(m.cfg.BulkCores.await())
 	defer release()
 	fresh := New(m.cfg)
-	images, err := fresh.read(r, func(base schema.BaseID) bool { return !m.skips(base) })
+	images, err := fresh.read(r, m.skips, m.skipsLive)
 	var received bool
 	if err == nil {
 		received, err = m.readAttachments(r)
@@ -297,11 +297,11 @@ func (m *Machine) takeFeeds(old *Machine, images map[schema.BaseID]*live.StoredI
 	return nil
 }
 
-// read fills a new machine with the wanted bases of an image, and returns the images of their live segments.
-func (m *Machine) read(r io.Reader, wanted func(schema.BaseID) bool) (lives map[schema.BaseID]*live.StoredImage, err error) {
-	readWanted := func(what string, read func(schema.BaseID) error) error {
+// read fills a new machine with the shards of an image, and returns the images of their live segments. It skips those of some bases.
+func (m *Machine) read(r io.Reader, skipsShard, skipsLive func(schema.BaseID) bool) (lives map[schema.BaseID]*live.StoredImage, err error) {
+	readWanted := func(what string, skips func(schema.BaseID) bool, read func(schema.BaseID) error) error {
 		return readBases(r, what, func(base schema.BaseID) error {
-			if wanted(base) {
+			if !skips(base) {
 				return read(base)
 			}
 			_, err := io.Copy(io.Discard, &pieceReader{r: r})
@@ -321,11 +321,11 @@ func (m *Machine) read(r io.Reader, wanted func(schema.BaseID) bool) (lives map[
 		return nil
 	})
 	if err == nil {
-		err = readWanted("bases", func(base schema.BaseID) error { return m.readShard(r, base) })
+		err = readWanted("bases", skipsShard, func(base schema.BaseID) error { return m.readShard(r, base) })
 	}
 	if err == nil && version >= 2 {
 		lives = map[schema.BaseID]*live.StoredImage{}
-		err = readWanted("bases with live segments", func(base schema.BaseID) (err error) {
+		err = readWanted("bases with live segments", skipsLive, func(base schema.BaseID) (err error) {
 			lives[base], err = m.readLive(r, base, version)
 			return err
 		})

@@ -135,8 +135,9 @@ type Machine struct {
 	isEmptied  atomic.Bool                           // see makeRoom
 
 	// These change only while the group starts (salvage.go).
-	lost      []schema.BaseID
-	salvaging bool
+	lost       []schema.BaseID
+	lostShards []schema.BaseID // those of lost that have kept no data
+	salvaging  bool
 }
 
 // New returns a machine without shards.
@@ -259,7 +260,7 @@ func (m *Machine) applyLive(cmd *command.Command) (any, error) {
 	}
 	base := schema.BaseID(binary.LittleEndian.Uint32(cmd.Payload))
 	s := m.ensure(base)
-	if s == nil {
+	if s == nil || m.skipsLive(base) {
 		return nil, ErrBaseDropped
 	}
 	if m.Live(base) == nil {

@@ -83,7 +83,8 @@ func (m *Machine) SnapshotOf(bases []uint32) (replica.Image, error) {
 // ReadBases returns a machine outside any group, with only some bases of an image. It must be closed.
 func ReadBases(cfg Config, r io.Reader, bases []uint32) (*Machine, error) {
 	m := New(cfg)
-	images, err := m.read(r, func(base schema.BaseID) bool { return slices.Contains(bases, uint32(base)) })
+	isOther := func(base schema.BaseID) bool { return !slices.Contains(bases, uint32(base)) }
+	images, err := m.read(r, isOther, isOther)
 	if err == nil {
 		err = m.takeFeeds(New(cfg), images, false)
 	}

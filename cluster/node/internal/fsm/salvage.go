@@ -14,6 +14,9 @@ import (
 )
 
 // A shard is lost with any of its parts of an image. The later commands of its base are left out too, since they build on it.
+//
+// A lost part of a table costs only the state of the live segments, since all shards of the base have the same file. The catalog then
+// defines these again. Their commands in the log are left out. So is a write that needs a schema which one of these has brought.
 
 var _ replica.Salvager = (*Machine)(nil)
 
@@ -38,8 +41,11 @@ func parsePartName(part string) (_ schema.BaseID, isOneOfSeveral bool) {
 func (m *Machine) GiveUp(part string) []byte {
 	base, isOneOfSeveral := parsePartName(part)
 	m.salvaging = true
-	if !m.skips(base) {
+	if !slices.Contains(m.lost, base) {
 		m.lost = append(m.lost, base)
+	}
+	if !sharedpart.IsName(part) {
+		m.lostShards = append(m.lostShards, base)
 	}
 	if isOneOfSeveral {
 		return nil
@@ -50,10 +56,17 @@ func (m *Machine) GiveUp(part string) []byte {
 // EndSalvage implements replica.Salvager.
 func (m *Machine) EndSalvage() { m.salvaging = false }
 
-// Lost returns the bases whose shards the start has given up.
+// Lost returns the bases whose shards or live segments the start has given up.
 func (m *Machine) Lost() []schema.BaseID { return m.lost }
 
-func (m *Machine) skips(base schema.BaseID) bool { return m.salvaging && slices.Contains(m.lost, base) }
+// HasLostShard says whether the start has given up more of a base than its live segments.
+func (m *Machine) HasLostShard(base schema.BaseID) bool { return slices.Contains(m.lostShards, base) }
+
+func (m *Machine) skips(base schema.BaseID) bool { return m.salvaging && m.HasLostShard(base) }
+
+func (m *Machine) skipsLive(base schema.BaseID) bool {
+	return m.salvaging && slices.Contains(m.lost, base)
+}
 
 // removeLostFeeds deletes transitions that no erasure would find any more.
 func (m *Machine) removeLostFeeds() (err error) {
