@@ -18,7 +18,7 @@ import (
 // smallVolume mounts a volume in memory. leave fills it up to so many free bytes, and empty undoes that.
 func smallVolume(t *testing.T) (dir string, leave func(bytes int64), empty func()) {
 	dir = t.TempDir()
-	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, "size=1g"); err != nil {
+	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, "size=1500m"); err != nil {
 		t.Skipf("SKIPPED: a small volume cannot be mounted here (it takes root): %v", err)
 	}
 	filler, err := os.Create(filepath.Join(dir, "filler"))
@@ -70,6 +70,68 @@ func TestFault09FullDisk(t *testing.T) {
 	empty()
 	start(small)
 	w.check()
+}
+
+// keepFilling takes all room of a volume again and again, as another program's log does. stop gives it back.
+func keepFilling(t *testing.T, volume string) (stop func()) {
+	filler, err := os.Create(filepath.Join(volume, "log-of-another"))
+	must(t, err)
+	ctx, cancel := context.WithCancel(t.Context())
+	var filling sync.WaitGroup
+	filling.Go(func() {
+		for block := make([]byte, 1<<20); ctx.Err() == nil; {
+			if _, err := filler.Write(block); err != nil {
+				time.Sleep(5 * time.Millisecond)
+			}
+		}
+	})
+	return func() {
+		cancel()
+		filling.Wait()
+		must(t, errors.Join(filler.Truncate(0), filler.Close()))
+	}
+}
+
+func TestFault09FillerKeepsWriting(t *testing.T) {
+	long(t)
+	for _, nodes := range []int{1, 3} {
+		t.Run(fmt.Sprint(nodes), func(t *testing.T) {
+			volume, _, _ := smallVolume(t)
+			c := newCluster(t)
+			c.dir = volume
+			start(c.add())
+			if nodes > 1 {
+				c.form(nodes)
+			}
+			w := c.newWorkload().startClients()
+			first, store := c.nodes[0], t.TempDir()
+			w.createWideBase(1, 8)
+			stop := keepFilling(t, volume)
+			first.awaitAlarm("is almost full")
+			for i := range 10 {
+				// Each of these may be refused.
+				_, _ = first.query(t.Context(), fmt.Sprintf("DELETE CONTACT 'c%d' NOW", i/2), "base=wide")
+				_ = first.send(t.Context(), "wide/contacts", "", wideContacts(0, 8))
+				if i%5 == 0 {
+					_, _ = first.run("admin", "backup", "--to", store)
+				}
+				for _, p := range c.nodes {
+					if !p.alive() {
+						t.Fatalf("%s has ended: %v", p.name, p.Wait())
+					}
+					eventually(t, "a read through "+p.name, func() error { return w.count(t.Context(), p) })
+				}
+			}
+			stop()
+			w.check()
+			// A follower whose purge has failed tries again only after half a minute.
+			eventually(t, "an erasure", func() error {
+				_, err := first.query(t.Context(), "DELETE CONTACT 'c9' NOW", "base=wide")
+				return err
+			})
+			first.admin("backup", "--to", store)
+		})
+	}
 }
 
 // awaitAlarm waits until the node's status has an alarm.
