@@ -150,7 +150,9 @@ func TestADroppedPropertyChangesItsParts(t *testing.T) {
 	const events, halfAYear = 8192, 183 * 24 * 3_600_000
 	s := New(slab.New(), testSchema())
 	defer s.Free()
-	mustApply(t, s, opens(events, func(i int) (int, int64, int64) { return i % 100, partsClock - int64(events-i)*halfAYear/events, int64(i) }))
+	mustApply(t, s, opens(events, func(i int) (int, int64, int64) {
+		return i % 100, partsClock - int64(events-i)*halfAYear/events, int64(i)
+	}))
 	for mustApply(t, s, &change.Maintain{}).Pending {
 	}
 	var checks partChecks
