@@ -34,6 +34,9 @@ func OfTrigger(trigger string) (campaign string, ok bool) {
 	return "", false
 }
 
+// IsFollowUp says whether a campaign's trigger sends its second messages.
+func IsFollowUp(trigger string) bool { return strings.HasPrefix(trigger, followUpTrigger) }
+
 // FirstMails returns the condition for the recorded mails of a campaign, without those that follow one up.
 func FirstMails(campaign string) string {
 	return Among("trigger", mainTrigger+campaign, fallbackTrigger+campaign)

@@ -3,9 +3,7 @@ package report
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
-	"strings"
 
 	"github.com/musterdb/muster/cluster/campaign"
 	"github.com/musterdb/muster/storage/schema"
@@ -38,87 +36,137 @@ func (r *reporter) findBounces(ctx context.Context) error {
 	return nil
 }
 
-// forBounces returns a reporter that gives each bounce to one mail, under any attribution.
-func (r *reporter) forBounces() *reporter {
-	byLastMail := *r
-	byLastMail.lastMailOnly = true
-	return &byLastMail
-}
-
-// bouncedAddresses returns the shared addresses at which a campaign has bounced. A condition cannot read another contact's bounce, so
-// it must list them. To keep it short, they are only those at which a duplicate has bought.
-func (r *reporter) bouncedAddresses(ctx context.Context, m mailing) ([]int64, error) {
-	entries, exist := r.sharedEntries(m)
-	if !exist || r.bounces == nil {
-		return nil, nil
+// findBouncedAddresses notes the shared addresses at which each campaign has bounced, and at which somebody has bought.
+func (r *reporter) findBouncedAddresses(ctx context.Context, mailings []*mailing) error {
+	sharing := r.batchOf(slices.DeleteFunc(slices.Clone(mailings), func(m *mailing) bool { return !r.knowsAddressesOf(m) })...)
+	if len(sharing.mailings) == 0 {
+		return nil
 	}
-	// A duplicate that has got its own mail had another address by then.
-	isAtAddress := campaign.AnyOf("DID "+entries.Where(unless(isDuplicate(entries))).String(), "NOT "+did(m.mails, ""))
-	bounced, err := r.addressesOf(ctx, entries, allWhere(r.forBounces().credited(m, Bounced), isAtAddress))
+	bounced := map[mailedAddress]bool{}
+	err := sharing.eachCredit(ctx, r.hardBounces(), "", func(c credit) {
+		// A duplicate that has got its own mail had another address by then.
+		if c.sharer != nil && (c.sharer.isPlanned || !c.sharer.isMailed) {
+			bounced[mailedAddress{c.mailing, c.sharer.address}] = true
+		}
+	})
 	if err != nil || len(bounced) == 0 {
-		return nil, err
+		return err
 	}
-	bought, err := r.addressesOf(ctx, entries, r.credited(m, schema.RoleBought))
-	maps.DeleteFunc(bounced, func(address int64, _ bool) bool { return !bought[address] })
-	return slices.Sorted(maps.Keys(bounced)), err
-}
-
-// addressesOf returns the shared addresses in a plan whose contacts have some events.
-func (r *reporter) addressesOf(ctx context.Context, entries campaign.Events, events []campaign.Events) (map[int64]bool, error) {
-	addresses := map[int64]bool{}
-	for _, e := range allWhere(events, "DID "+entries.String()) {
-		rows, err := r.Rows(ctx, fmt.Sprintf("SELECT %s AS shared %s GROUP BY 1", ofEntry(entries, campaign.AddressGroup), from(e)))
-		if err != nil {
-			return nil, err
+	withPurchases := map[mailedAddress]bool{}
+	err = sharing.eachCredit(ctx, r.purchases(), "", func(c credit) {
+		if c.sharer != nil && bounced[mailedAddress{c.mailing, c.sharer.address}] {
+			withPurchases[mailedAddress{c.mailing, c.sharer.address}] = true
 		}
-		for _, row := range rows {
-			addresses[row[0].I] = true
-		}
+	})
+	for at := range withPurchases {
+		m := sharing.mailings[at.mailing-1]
+		m.bounced = append(m.bounced, at.address)
 	}
-	return addresses, nil
+	return err
 }
 
-// hasArrivedAtAddress is hasArrived for the event of a duplicate in a plan.
-func (m mailing) hasArrivedAtAddress() string {
-	if m.bounced == nil {
-		return ""
+// hasArrivedAtAddress returns the condition that the mail to a duplicate e of the mailing c has not bounced, and the join that it needs.
+// Both are empty unless that decides anything.
+func (c *crediting) hasArrivedAtAddress() (condition, join string) {
+	if !c.arePurchases {
+		return "", ""
 	}
-	return "NOT coalesce(" + isOneOf(campaign.AddressGroup, m.bounced) + ", FALSE)"
-}
-
-// hasArrived returns the condition that the last message of a mailing before an instant has not bounced. It is empty without bounces.
-func (r *reporter) hasArrived(m mailing, at string) string {
-	own := m.messages()
-	if r.bounces == nil || own == nil {
-		return ""
-	}
-	before := r.window() + " BEFORE " + at
-	sentAt := r.lastBefore(own, at)
-	flows := r.triggersOf(func(o owner) bool { return o.kind == kindFlow })
-	var ways []string
-	for _, bounces := range r.bounces {
-		// A campaign's name means one mail. Any other bounce is placed by its time.
-		byTime := isAmong("coalesce("+campaignOf(bounces, "")+", '')", slices.Concat(flows, r.copied, []string{""}))
-		ways = append(ways, sentAt+" = "+r.lastBefore(r.allMails(), endOfSecond("last("+bounces.Where(byTime).String()+").time")))
-		for _, mails := range own {
-			if bounces.CampaignBy.Name == "" || mails.CampaignBy.Name == "" {
-				continue
-			}
-			named := fmt.Sprintf("values(%s.%s)", bounces.Where(unless(byTime)), campaign.Name(bounces.CampaignBy.Name))
-			last := "last(" + mails.String() + before + ")."
-			ways = append(ways, fmt.Sprintf("(%stime = %s AND %s HAS %s)", last, sentAt, named, campaignOf(mails, last)))
+	bounced := c.table("bounced_addresses", "mailing", "address")
+	for number, m := range c.numbered {
+		for _, address := range slices.Compact(slices.Sorted(slices.Values(m.bounced))) {
+			bounced.add(number, address)
 		}
 	}
-	hasBounced := campaign.AllOf(did(r.bounces, ""), did(own, before), campaign.AnyOf(ways...))
-	if m.kind == kindTotal && !r.lastMailOnly { // an earlier mail has the purchase too
-		hasBounced += " AND " + strings.Join(each(own, "count(", before+")"), " + ") + " = 1"
+	if bounced.isEmpty() {
+		return "", ""
 	}
-	return "NOT coalesce(" + hasBounced + ", FALSE)"
+	return "b.address IS NULL", " LEFT JOIN bounced_addresses AS b ON b.mailing = c.mailing AND b.address = e.address"
 }
 
-// buysAfterArrival is hasArrived for a condition on contacts, which can name only their first purchase after a mailing.
-func (r *reporter) buysAfterArrival(m mailing, purchases campaign.Events) string {
-	return r.hasArrived(m, fmt.Sprintf("(first(%s%s AFTER %s).time)", purchases, r.window(), firstTime(m.mails)))
+// withoutBounced returns the name of some claims without the purchases before which the last message of their mailing has bounced.
+func (c *crediting) withoutBounced(claims string) string {
+	if c.bounces == nil || !c.defineLastMessages(claims) {
+		return claims
+	}
+	// A campaign's name means one mail. Any other bounce is placed by its time.
+	var named []string
+	for _, e := range c.bounces {
+		if e.CampaignBy.Name != "" {
+			named = append(named, fmt.Sprintf("SELECT contact, %s AS label %s", campaignOf(e, ""), from(e)))
+		}
+	}
+	const lastMessages = "SELECT l.contact, l.time, l.mailing FROM last_messages AS l "
+	var lost []string
+	if c.defineBouncedByTime() {
+		lost = append(lost, lastMessages+"JOIN bounced_by_time AS b ON b.contact = l.contact AND b.time = l.mail_time")
+	}
+	if named != nil {
+		lost = append(lost, lastMessages+"JOIN ("+unionOf(named)+") AS b ON b.contact = l.contact AND b.label = l.label WHERE l.names_campaign")
+	}
+	if lost == nil {
+		return claims
+	}
+	c.define("lost_purchases", "%s", unionOf(lost))
+	c.define("claims_after_arrival", "SELECT x.* FROM %s AS x WHERE NOT EXISTS "+
+		"(SELECT 1 FROM lost_purchases AS l WHERE l.contact = x.contact AND l.time = x.time AND l.mailing = x.mailing)", claims)
+	return "claims_after_arrival"
+}
+
+// defineLastMessages defines for each claim of a contact with a bounce the last messages of its mailing, at most one of each type. It
+// says whether the batch has any messages.
+func (c *crediting) defineLastMessages(claims string) bool {
+	namesNoCampaign := map[string]bool{}
+	for _, name := range c.namesOfNoCampaign() {
+		namesNoCampaign[name] = true
+	}
+	senders := c.senderTable("message_senders", "mailing", "own_until", "names_campaign")
+	for number, m := range c.numbered {
+		for _, s := range m.messageSenders() {
+			c.addOwn(senders, number, []*sender{s}, !namesNoCampaign[s.name])
+		}
+	}
+	if senders.isEmpty() {
+		return false
+	}
+	c.define("messages", "SELECT m.contact, m.time, m.event_type, m.sender_name AS label, c.mailing, c.names_campaign, "+
+		"row_number() OVER (PARTITION BY m.contact ORDER BY m.time) AS arrival %s", c.ownMailsOf(senders, campaign.AllOf(did(c.bounces, ""), c.mayHaveReacted())))
+	const ofClaim = "PARTITION BY r.contact, r.time, r.mailing"
+	isLast := fmt.Sprintf("t.time = max(t.time) OVER (%s) AND t.arrival = max(t.arrival) OVER (%[1]s, t.event_type)", ofClaim)
+	if c.mailings[0].kind == kindTotal && !c.lastMailOnly { // an earlier mail has the purchase too
+		isLast = "count(*) OVER (" + ofClaim + ") = 1"
+	}
+	c.define("last_messages", "SELECT r.contact, r.time, r.mailing, t.time AS mail_time, t.label, t.names_campaign "+
+		"FROM (SELECT DISTINCT contact, time, time AS counted_at, mailing FROM %s) AS r "+
+		"JOIN messages AS t ON t.contact = r.contact AND t.mailing = r.mailing AND %s QUALIFY %s", claims, c.isInWindow(), isLast)
+	return true
+}
+
+// defineBouncedByTime defines the time of the last mail before a contact's last bounce that names no campaign, for each type of
+// bounces. It says whether there can be such a mail.
+func (c *crediting) defineBouncedByTime() bool {
+	senders := c.senderTable("bouncing_senders", "mail_until")
+	for _, s := range c.mailSenders {
+		if s.hasMails() && s.ever.overlaps(c.reach) {
+			senders.add(s, instant(s.until))
+		}
+	}
+	if senders.isEmpty() {
+		return false
+	}
+	labels := c.table("labels_of_no_campaign", "label")
+	for _, name := range c.namesOfNoCampaign() {
+		labels.add(name)
+	}
+	var bounces []string
+	for i, e := range c.bounces {
+		bounces = append(bounces, fmt.Sprintf("SELECT contact, time, %d AS bounce_type, %s AS label %s", i, orEmpty(campaignOf(e, "")), from(e.Where(notBefore("time", c.reach.first)))))
+	}
+	c.define("last_bounces", "SELECT b.contact, b.bounce_type, %s AS counted_at FROM (%s) AS b JOIN labels_of_no_campaign AS l ON l.label = b.label GROUP BY 1, 2",
+		endOfSecond("max(b.time)"), unionOf(bounces))
+	mails := c.mailsOf(senders, campaign.AllOf(c.reach.holds("time"), did(c.bounces, ""), c.mayHaveReacted()))
+	c.define("bounced_by_time", "SELECT r.contact, r.bounce_type, max(t.time) AS time FROM last_bounces AS r "+
+		"JOIN (SELECT m.contact, m.time %s WHERE m.time <= c.mail_until) AS t ON t.contact = r.contact AND %s GROUP BY 1, 2", mails, c.isInWindow())
+	return true
 }
 
 // endOfSecond returns the latest that a provider's time may mean. A bounce often comes in the second of its mail.

@@ -10,7 +10,7 @@ import (
 )
 
 // warnOfExpiry names each event type of the report whose KEEP does not reach back to its beginning.
-func (r *reporter) warnOfExpiry(mailings []mailing, rows []*Row) {
+func (r *reporter) warnOfExpiry(mailings []*mailing, rows []*Row) {
 	firstMail := int64(math.MaxInt64)
 	for _, row := range rows {
 		if row.Began != 0 {

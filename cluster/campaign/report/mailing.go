@@ -2,10 +2,9 @@ package report
 
 import (
 	"cmp"
-	"context"
 	"maps"
 	"slices"
-	"strings"
+	"strconv"
 
 	"github.com/musterdb/muster/cluster/campaign"
 	"github.com/musterdb/muster/cluster/catalog"
@@ -21,263 +20,194 @@ const (
 	kindTotal    = "total"
 )
 
-// maxMailings bounds the campaigns and flows of one report.
-const maxMailings = 1000
-
 // mailing is a campaign, a flow, or a part of one.
 type mailing struct {
 	owner
 	part   string
 	names  []string          // by which reactions name it
 	stored *catalog.Campaign // nil if only events tell of it
-	began  int64             // ms: the first mail of a stored campaign, in any period
+	began  int64             // ms: the first recorded mail of a campaign, in any period
 
 	isCopied bool // a campaign that only the mails of flows name
 
-	mails   []campaign.Events
-	heldOut []campaign.Events
-	plan    *campaign.Events // instead of heldOut
-	among   string           // the condition for the contacts of a part, or empty
+	senders   []*sender
+	followUps []*sender // the second messages of a campaign
+	holdOuts  []*sender
+	plan      *campaignPlan // instead of holdOuts
+	variants  []string      // the values by which BY cuts a campaign's contacts, each into a row; nil if it has one row
 
-	followUps []campaign.Events // the second messages of a campaign
-	shared    []string          // the campaigns whose mails have reached further contacts through their addresses
-	span      [2]int64          // ms: its first and its last message; zero until they are known
-	siblings  contest           // among the parts of a flow
+	shared    []string // the campaigns whose mails have reached further contacts through their addresses
+	hasGroups bool     // the plan has duplicates, with their campaign.AddressGroup
+	bounced   []int64  // shared addresses at which it has not arrived; see findBouncedAddresses
 
-	hasGroups  bool       // the plan has duplicates, with their campaign.AddressGroup
-	byAddress  []string   // of a segment's part: conditions that together select its shared addresses; see placeAddresses
-	bounced    []int64    // shared addresses at which it has not arrived; see bouncedAddresses
-	recipients recipients // nil until they are known
+	among     string   // the condition for the contacts of a segment's part, or empty
+	byAddress []string // of a segment's part: conditions that together select its shared addresses; see placeAddresses
+
+	selectors
+}
+
+// messageSenders returns those of all mails of a mailing, with those that its row does not count.
+func (m *mailing) messageSenders() []*sender { return slices.Concat(m.senders, m.followUps) }
+
+// ownUntil returns the time up to which a sender's events count for a mailing that has it. REPORT TRIGGER counts all that name the trigger.
+func (r *reporter) ownUntil(s *sender) int64 {
+	if r.stmt.Trigger != nil {
+		return r.Options.Clock
+	}
+	return s.until
+}
+
+// inPeriod returns those of a mailing's senders that have events for it in the period.
+func (r *reporter) inPeriod(senders []*sender) []*sender {
+	return slices.DeleteFunc(slices.Clone(senders), func(s *sender) bool { return !s.inPeriod.exists || s.inPeriod.first > r.ownUntil(s) })
 }
 
 // mailings returns those that the statement asks for.
-func (r *reporter) mailings(ctx context.Context) ([]mailing, error) {
+func (r *reporter) mailings() (all []*mailing, _ error) {
 	if name := r.stmt.Campaign; name != nil {
-		m, known, err := r.campaign(ctx, name.Name)
-		if err == nil && !known {
-			err = r.findCopies(ctx, &m)
-		}
-		if err == nil && !known && !m.isCopied {
-			err = diag.New(diag.Name, name.At, "there is no campaign %s, and no event with the role sent names it", phrase.Name(name.Name)).
+		m := r.campaign(name.Name)
+		if m.stored == nil && m.plan == nil && m.senders == nil && !r.findCopies(m) {
+			return nil, diag.New(diag.Name, name.At, "there is no campaign %s, and no event with the role sent names it", phrase.Name(name.Name)).
 				WithHint("REPORT CAMPAIGNS lists those there are, and SHOW EVENT ROLES has the roles")
 		}
-		return []mailing{m}, err
+		return []*mailing{m}, nil
 	}
 	if r.stmt.Trigger != nil {
 		m, err := r.askedFlow()
-		return []mailing{m}, err
+		return []*mailing{m}, err
 	}
-	found, err := r.discover(ctx)
-	all := make([]mailing, len(found))
-	for i := 0; i < len(found) && err == nil; i++ {
-		if o := found[i]; o.kind == kindFlow {
-			all[i] = r.flow(o.name, r.triggersOf(func(other owner) bool { return other == o }))
+	for _, o := range r.ownersOfPeriod() {
+		if o.kind == kindFlow {
+			all = append(all, r.flow(o.name, r.triggers[o]))
 		} else {
-			all[i], _, err = r.campaign(ctx, o.name)
+			all = append(all, r.campaign(o.name))
 		}
 	}
-	return all, err
+	return all, nil
 }
 
-// discover returns the mailings that have mails in the period, the newest first.
-func (r *reporter) discover(ctx context.Context) ([]owner, error) {
-	began := map[owner]int64{}
-	find := func(mails campaign.Events, value string, ownerOf func(string) owner) error {
-		rows, err := r.groups(ctx, mails.Where(r.period), value, "min(time)")
-		for _, row := range rows {
-			o := ownerOf(row[0].S)
-			began[o] = min(cmp.Or(began[o], row[1].I), row[1].I)
-		}
-		return err
-	}
-	for _, t := range r.mailTypes {
-		err := find(t.byTrigger, triggerOf(t.Events), func(trigger string) owner { return r.owners[trigger] })
-		if err == nil {
-			err = find(t.byName, campaignOf(t.Events, ""), func(name string) owner { return owner{name, kindCampaign} })
-		}
-		if err != nil {
-			return nil, err
+// ownersOfPeriod returns those that have mails in it, the newest first.
+func (r *reporter) ownersOfPeriod() []owner {
+	mails := map[owner]span{}
+	for _, s := range r.mailSenders {
+		if s.hasMailsInPeriod() {
+			mails[s.owner] = mails[s.owner].with(s.inPeriod)
 		}
 	}
-	delete(began, owner{}) // a trigger has recorded its first mail during the report
-	if len(began) > maxMailings {
-		return nil, diag.New(diag.Limit, diag.Span{}, "a report has at most %d campaigns and flows", maxMailings).WithHint("shorten the period: WITH (since = now() - 30d)")
-	}
-	return slices.SortedFunc(maps.Keys(began), func(a, b owner) int {
-		return cmp.Or(cmp.Compare(began[b], began[a]), cmp.Compare(a.name, b.name), cmp.Compare(a.kind, b.kind))
-	}), nil
+	return slices.SortedFunc(maps.Keys(mails), func(a, b owner) int {
+		return cmp.Or(cmp.Compare(mails[b].first, mails[a].first), compareOwners(a, b))
+	})
 }
 
-func from(events campaign.Events) string {
-	return "FROM " + campaign.Name(events.Type.Name) + " AS this_event WHERE " + cmp.Or(events.Filter, "TRUE")
-}
-
-// campaign returns the mailing of a campaign, and whether the base knows anything of it.
-func (r *reporter) campaign(ctx context.Context, name string) (m mailing, known bool, _ error) {
-	m = mailing{owner: owner{name, kindCampaign}, names: []string{name}}
+// campaign returns the mailing of a name, of which the base may know nothing.
+func (r *reporter) campaign(name string) *mailing {
+	m := &mailing{owner: owner{name, kindCampaign}, names: []string{name}, plan: r.plans[name]}
 	m.stored, _ = r.Node.Catalog().Campaign(r.Schema.Base, name)
-	if err := r.findMails(ctx, &m); err != nil {
-		return m, false, err
-	}
-	for _, e := range r.roles {
-		if !e.IsPlan() && e.Role != schema.RoleHeldOut {
-			continue
-		}
-		named := e.Of(name)
-		found, err := r.totals(ctx, "DID "+named.String(), "count(*)", countOf("DID "+named.Where(isDuplicate(e)).String()))
-		switch {
-		case err != nil:
-			return m, false, err
-		case found[0].I == 0:
-		case e.IsPlan():
-			m.plan = &named
-			m.hasGroups = found[1].I > 0 && e.Has(campaign.AddressGroup, schema.KindInt)
-		default:
-			m.heldOut = append(m.heldOut, named.Where(r.period))
-		}
-		if found[1].I > 0 && m.began != 0 {
-			m.shared = m.names
+	r.findRecordedMails(m)
+	for _, s := range r.sendersNaming(name) {
+		switch e := r.typeOf(s); {
+		case r.isHeldOut(s) && !e.IsPlan():
+			m.holdOuts = append(m.holdOuts, s)
+		case !r.isHeldOut(s) && !s.byTrigger && s.hasMails() && !r.isRecordedIn(m, e):
+			m.senders = append(m.senders, s)
 		}
 	}
-	return m, m.stored != nil || m.plan != nil || m.mails != nil, nil
+	m.hasGroups = m.plan != nil && m.plan.hasDuplicates && m.plan.events.Has(campaign.AddressGroup, schema.KindInt)
+	if r.plansWithDuplicates[name].exists && m.began != 0 {
+		m.shared = m.names
+	}
+	return m
 }
 
-// findMails adds those of a campaign to its mailing.
-func (r *reporter) findMails(ctx context.Context, m *mailing) error {
-	triggers := r.triggersOf(func(o owner) bool { return o == m.owner })
-	for _, t := range r.mailTypes {
-		mails := t.byName.Of(m.name)
-		isRecorded := triggers != nil && t.Has("trigger", schema.KindText)
-		if isRecorded {
-			mails = t.Where(campaign.FirstMails(m.name))
-		}
-		first, err := r.Row(ctx, "SELECT min(time) "+from(mails.Where("time <= now()")))
-		if err != nil {
-			return err
-		}
-		if first[0].Null() {
-			continue
-		}
-		m.mails = append(m.mails, mails.Where(r.period))
-		if isRecorded {
-			m.began = first[0].I
-			m.followUps = append(m.followUps, t.Where(campaign.Among("trigger", triggers...), "NOT "+campaign.FirstMails(m.name), r.period))
-		}
-	}
-	return nil
+// isRecordedIn says whether a campaign's mails of a type are those of its own triggers, and not those that have its name.
+func (r *reporter) isRecordedIn(m *mailing, mails campaign.Events) bool {
+	return r.triggers[m.owner] != nil && hasTrigger(mails)
 }
 
-// findCopies gives a campaign the mails of flows that name it.
-func (r *reporter) findCopies(ctx context.Context, m *mailing) error {
-	mails := naming(r.mailsOfFlows(), campaign.Text(m.name))
-	span, err := r.spanOf(ctx, mails)
-	m.mails = allWhere(mails, r.period)
-	m.isCopied = span != [2]int64{}
-	return err
+// sendersNaming returns those with the name of a campaign, which an INT may have without its leading zeros.
+func (r *reporter) sendersNaming(name string) []*sender {
+	senders := r.byName[name]
+	if n, err := strconv.ParseInt(name, 10, 64); err == nil && strconv.FormatInt(n, 10) != name {
+		asNumber := slices.Clone(r.byName[strconv.FormatInt(n, 10)])
+		senders = slices.Concat(senders, slices.DeleteFunc(asNumber, func(s *sender) bool { return r.typeOf(s).CampaignBy.Type.Kind != schema.KindInt }))
+	}
+	return senders
 }
 
-// naming returns those of some events whose campaign equals an expression.
-func naming(events []campaign.Events, name string) (all []campaign.Events) {
-	for _, e := range events {
-		if e.CampaignBy.Name != "" {
-			all = append(all, e.Where(campaignOf(e, "")+" = "+name))
+// findRecordedMails gives a campaign the mails of its own triggers. Follow-ups count only in a type that has first mails.
+func (r *reporter) findRecordedMails(m *mailing) {
+	firstMails := map[int]span{} // by event type
+	for _, trigger := range r.triggers[m.owner] {
+		for _, s := range r.byTrigger[trigger] {
+			switch {
+			case r.isHeldOut(s):
+			case campaign.IsFollowUp(trigger):
+				m.followUps = append(m.followUps, s)
+			default:
+				m.senders = append(m.senders, s)
+				firstMails[s.eventType] = firstMails[s.eventType].with(s.ever)
+			}
 		}
 	}
-	return all
+	m.followUps = slices.DeleteFunc(m.followUps, func(s *sender) bool { return !firstMails[s.eventType].exists })
+	if len(firstMails) > 0 {
+		lastType := slices.Max(slices.Collect(maps.Keys(firstMails)))
+		m.began = firstMails[lastType].first
+	}
+}
+
+// findCopies gives a campaign the mails of flows that name it, and says whether there are any.
+func (r *reporter) findCopies(m *mailing) bool {
+	for _, s := range r.byName[m.name] {
+		if s.isOfFlow() {
+			m.senders = append(m.senders, s)
+			m.isCopied = true
+		}
+	}
+	return m.isCopied
 }
 
 // askedFlow returns the mailing of REPORT TRIGGER.
-func (r *reporter) askedFlow() (mailing, error) {
+func (r *reporter) askedFlow() (*mailing, error) {
 	name := r.stmt.Trigger
-	triggers := r.triggersOf(func(o owner) bool { return o == owner{name.Name, kindFlow} })
+	triggers := r.triggers[owner{name.Name, kindFlow}]
 	_, hasMails := r.owners[name.Name]
-	m := r.flow(name.Name, append(triggers, name.Name))
 	switch t := r.Node.Catalog().Trigger(r.Schema.Base, name.Name); {
 	case hasMails, triggers != nil:
 	case t == nil:
-		return m, diag.New(diag.Name, name.At, "there is no trigger %s, and no recorded mail names it", phrase.Name(name.Name)).WithHint("SHOW TRIGGERS lists those there are")
-	case !slices.ContainsFunc(m.mails, func(e campaign.Events) bool { return e.Type.Name == t.Rules().Record }):
+		return nil, diag.New(diag.Name, name.At, "there is no trigger %s, and no recorded mail names it", phrase.Name(name.Name)).WithHint("SHOW TRIGGERS lists those there are")
+	case !slices.ContainsFunc(r.roles.With(schema.RoleSent), func(e campaign.Events) bool { return hasTrigger(e) && e.Type.Name == t.Rules().Record }):
 		r.warn("the trigger's mails are not known: it needs the option record, with an event type that has a TEXT property trigger")
 	}
-	return m, nil
+	return r.flow(name.Name, append(slices.Clone(triggers), name.Name)), nil
 }
 
-func (r *reporter) flow(name string, triggers []string) mailing {
-	m := mailing{owner: owner{name, kindFlow}, names: slices.Compact(slices.Sorted(slices.Values(triggers)))}
-	own := campaign.AllOf(campaign.Among("trigger", m.names...), r.period)
-	for _, t := range r.mailTypes {
-		switch {
-		case !t.Has("trigger", schema.KindText):
-		case r.stmt.Trigger != nil:
-			m.mails = append(m.mails, t.Where(own))
-		default: // the campaigns that it has sent have their own rows
-			m.mails = append(m.mails, t.byTrigger.Where(own))
-		}
-	}
-	for _, e := range r.roles.With(schema.RoleHeldOut) {
-		if e.Has("trigger", schema.KindText) {
-			m.heldOut = append(m.heldOut, e.Where(own))
+func (r *reporter) flow(name string, triggers []string) *mailing {
+	m := &mailing{owner: owner{name, kindFlow}, names: slices.Compact(slices.Sorted(slices.Values(triggers)))}
+	for _, trigger := range m.names {
+		for _, s := range r.byTrigger[trigger] {
+			switch {
+			case r.isHeldOut(s):
+				m.holdOuts = append(m.holdOuts, s)
+			case s.byTrigger, r.stmt.Trigger != nil: // in REPORT CAMPAIGNS, the campaigns that it has sent have their own rows
+				m.senders = append(m.senders, s)
+			}
 		}
 	}
 	return m
 }
 
-// isDuplicate returns the condition for the contacts of a plan who share the address of a recipient.
-func isDuplicate(plans campaign.Events) string {
-	if plans.Type.Name != campaign.PlanEvent || !plans.Has("duplicate", schema.KindBool) {
-		return "FALSE"
-	}
-	return "coalesce(duplicate, FALSE)"
-}
-
-// united returns one selector for each type.
-func united(events []campaign.Events) (all []campaign.Events) {
-	filters := map[schema.EventID][]string{}
-	for _, e := range events {
-		if e.Filter == "FALSE" || strings.HasSuffix(e.Filter, " AND FALSE") {
-			continue
-		}
-		if filters[e.Type.ID] == nil {
-			all = append(all, e)
-		}
-		filters[e.Type.ID] = append(filters[e.Type.ID], "("+cmp.Or(e.Filter, "TRUE")+")")
-	}
-	for i := range all {
-		if several := filters[all[i].Type.ID]; len(several) > 1 {
-			all[i].Filter = campaign.AnyOf(several...)
+// whole returns all mails of the period as one mailing, so that each contact and each purchase counts once.
+func (r *reporter) whole(mailings []*mailing) *mailing {
+	all := &mailing{owner: owner{kind: kindTotal}}
+	for _, s := range r.mailSenders {
+		if s.hasMailsInPeriod() {
+			all.senders = append(all.senders, s)
 		}
 	}
-	return all
-}
-
-func allWhere(events []campaign.Events, condition string) (all []campaign.Events) {
-	for _, e := range events {
-		all = append(all, e.Where(condition))
+	for _, m := range mailings {
+		all.shared = append(all.shared, m.shared...)
+		all.bounced = append(all.bounced, m.bounced...)
 	}
 	return all
-}
-
-// each writes the selector of each of some events between two texts.
-func each(events []campaign.Events, before, after string) []string {
-	all := make([]string, len(events))
-	for i, e := range events {
-		all[i] = before + e.String() + after
-	}
-	return all
-}
-
-func did(events []campaign.Events, window string) string {
-	return campaign.AnyOf(each(events, "DID ", window)...)
-}
-
-// firstTime returns the time of a contact's first event, of the first type of which it has one.
-func firstTime(events []campaign.Events) string {
-	if len(events) == 0 {
-		return "now()"
-	}
-	times := each(events, "first(", ").time")
-	if len(times) == 1 {
-		return times[0]
-	}
-	return "coalesce(" + strings.Join(times, ", ") + ")"
 }

@@ -63,66 +63,120 @@ func (r *reporter) segments() (all []segment, _ error) {
 	return all, nil
 }
 
-// partsOf cuts a mailing as BY says. One that cannot be cut so is its only part.
-func (r *reporter) partsOf(ctx context.Context, m mailing, segments []segment) (parts []mailing, err error) {
-	switch by := r.stmt.By; {
-	case segments != nil:
-		parts, err = r.bySegments(ctx, m, segments)
-	case by == ast.ByStep && m.kind == kindFlow:
-		parts, err = r.bySteps(ctx, m)
-	case by == ast.ByVariant, by == ast.ByChannel:
-		parts, err = r.byProperty(ctx, m, strings.ToLower(ast.ReportSplits[by]))
+// splitProperty returns the one that BY VARIANT or BY CHANNEL asks for, or nothing.
+func (r *reporter) splitProperty() string {
+	if by := r.stmt.By; by == ast.ByVariant || by == ast.ByChannel {
+		return strings.ToLower(ast.ReportSplits[by])
+	}
+	return ""
+}
+
+// partsOf cuts a mailing by a property, if BY says so. One that cannot be cut so is its only part. So is a campaign, whose variants share
+// its mails and differ in their contacts.
+func (r *reporter) partsOf(m *mailing) (parts []*mailing, err error) {
+	switch {
+	case r.stmt.By == ast.ByStep && m.kind == kindFlow:
+		parts = r.bySteps(m)
+	case r.splitProperty() != "":
+		parts, err = r.byProperty(m)
 	}
 	if parts == nil {
-		parts = []mailing{m}
+		parts = []*mailing{m}
 	}
 	return parts, err
 }
 
+func (m *mailing) partCalled(name string) *mailing {
+	part := *m
+	part.part = name
+	return &part
+}
+
 // byProperty cuts a mailing by a property of its plan, or else of its mails.
-func (r *reporter) byProperty(ctx context.Context, m mailing, property string) (parts []mailing, _ error) {
-	events := slices.Concat(m.mails, m.heldOut)
+func (r *reporter) byProperty(m *mailing) (parts []*mailing, _ error) {
+	byValue := r.sendersByValue(m)
+	values := keysOf(byValue)
 	if m.plan != nil {
-		events = []campaign.Events{*m.plan}
+		values = nil
 	}
-	byValue := map[string][]campaign.Events{}
-	for _, e := range events {
-		if !e.Has(property, schema.KindText) {
-			continue
-		}
-		rows, err := r.Rows(ctx, fmt.Sprintf("SELECT %s %s GROUP BY 1 LIMIT %d", property, from(e), campaign.MaxVariants+1))
-		if err != nil {
-			return nil, err
-		}
-		for _, row := range rows {
-			value := row[0].S
-			byValue[value] = append(byValue[value], e.Where("coalesce("+property+", '') = "+campaign.Text(value)))
-		}
+	if m.plan != nil && m.plan.events.Has(r.splitProperty(), schema.KindText) {
+		values = keysOf(m.plan.details)
 	}
-	if len(byValue) > campaign.MaxVariants {
+	if len(values) > campaign.MaxVariants {
 		return nil, campaign.ErrManyVariants
 	}
-	for _, value := range slices.Sorted(maps.Keys(byValue)) {
-		m.part = value
-		m.among = did(byValue[value], "")
-		if m.hasGroups {
-			m.among += " AND coalesce(" + ofEntry(*m.plan, property) + ", '') = " + campaign.Text(value)
-		}
-		parts = append(parts, m)
+	if m.kind == kindCampaign {
+		m.variants = values
+		return nil, nil
 	}
-	if m.kind == kindFlow { // a contact may have mails in several parts
-		for i := range parts {
-			ofPart := campaign.Roles(byValue[parts[i].part])
-			parts[i].mails = united(ofPart.With(schema.RoleSent))
-			parts[i].heldOut = united(ofPart.With(schema.RoleHeldOut))
-		}
-		shareReactions(parts)
+	for _, value := range values { // a contact may have mails in several parts
+		part := m.partCalled(value)
+		part.senders = slices.DeleteFunc(slices.Clone(byValue[value]), r.isHeldOut)
+		part.holdOuts = slices.DeleteFunc(slices.Clone(byValue[value]), func(s *sender) bool { return !r.isHeldOut(s) })
+		ofPart := campaign.Roles(r.selectorsWithValue(m, byValue[value], value))
+		part.selectors = selectors{mails: united(ofPart.With(schema.RoleSent)), heldOut: united(ofPart.With(schema.RoleHeldOut)), inPartOfFlow: did(ofPart, "")}
+		parts = append(parts, part)
 	}
+	shareReactions(parts)
 	return parts, nil
 }
 
-// shareReactions has the parts of a flow compete for each reaction. At one instant the later part wins.
-func shareReactions(parts []mailing) {
+// sendersByValue returns those of a mailing's mails and hold-outs that have the property of BY.
+func (r *reporter) sendersByValue(m *mailing) map[string][]*sender {
+	byValue := map[string][]*sender{}
+	for _, s := range r.inPeriod(slices.Concat(m.senders, m.holdOuts)) {
+		if r.typeOf(s).Has(r.splitProperty(), schema.KindText) {
+			byValue[s.detail] = append(byValue[s.detail], s)
+		}
+	}
+	return byValue
+}
+
+// selectorsWithValue returns those for the senders of a mailing that have a value of the property of BY.
+func (r *reporter) selectorsWithValue(m *mailing, senders []*sender, value string) []campaign.Events {
+	events := slices.DeleteFunc(slices.Concat(m.mails, m.heldOut), func(e campaign.Events) bool { return !r.areAnyOfType(senders, e) })
+	return allWhere(events, "coalesce("+r.splitProperty()+", '') = "+campaign.Text(value))
+}
+
+// variantOf returns the variant of a row x with a contact and a mailing, and the join that it needs. It is null unless the mailing has
+// variants. A contact may be in several, unless a shared address has decided for one.
+func (b *batch) variantOf(stmt *statement) (variant, join string) {
+	ofAddresses := stmt.planTable("plans_with_addresses", "mailing")
+	ofContacts := stmt.planTable("plans_with_variants", "mailing")
+	ofMails := stmt.senderTable("senders_with_variants", "mailing", "own_until")
+	for number, m := range b.numbered {
+		switch {
+		case m.variants == nil:
+		case m.hasGroups:
+			ofAddresses.add(m, number)
+		case m.plan != nil:
+			ofContacts.add(m, number)
+		default:
+			byValue := b.sendersByValue(m)
+			for _, value := range m.variants {
+				b.addOwn(ofMails, number, byValue[value])
+			}
+		}
+	}
+	var members []string
+	if !ofAddresses.isEmpty() {
+		members = append(members, "SELECT e.contact, c.mailing, e.detail "+b.entriesOf(ofAddresses, b.decidingEntries("")))
+	}
+	if !ofContacts.isEmpty() {
+		members = append(members, "SELECT DISTINCT e.contact, c.mailing, e.detail "+b.entriesOf(ofContacts, b.allEntries))
+	}
+	if !ofMails.isEmpty() {
+		members = append(members, "SELECT DISTINCT m.contact, c.mailing, m.sender_detail AS detail "+b.ownMailsOf(ofMails, ""))
+	}
+	if members == nil {
+		return noText, ""
+	}
+	stmt.define("members", "%s", unionOf(members))
+	return "v.detail", " LEFT JOIN members AS v ON v.contact = x.contact AND v.mailing = x.mailing"
+}
+
+// shareReactions has the conditions of a flow's parts compete for each reaction. At one instant the later part wins.
+func shareReactions(parts []*mailing) {
 	var all []campaign.Events
 	for i := range slices.Backward(parts) {
 		parts[i].siblings.above = united(all)
@@ -134,40 +188,54 @@ func shareReactions(parts []mailing) {
 }
 
 // bySteps cuts a flow by the steps of its mails. The hold-out is that of the whole flow, so no step has it.
-func (r *reporter) bySteps(ctx context.Context, m mailing) (parts []mailing, _ error) {
-	byStep := map[int64][]campaign.Events{}
-	for _, mails := range m.mails {
-		step := "CAST(NULL AS INT)"
-		if mails.Has("step", schema.KindInt) {
-			step = "step"
-		}
-		rows, err := r.Rows(ctx, fmt.Sprintf("SELECT trigger, %s AS number %s GROUP BY 1, 2 LIMIT %d", step, from(mails), maxMailings))
-		if err != nil {
-			return nil, err
-		}
-		for _, row := range rows {
-			trigger, number := row[0].S, row[1].I
-			ofStep := fmt.Sprintf("%s = %d", step, number)
-			if row[1].Null() {
-				ofStep, number = step+" IS NULL", 1
-				r.warnOfUnknownSteps(trigger)
-			}
-			if r.copiesStep(trigger) {
-				number = 1
-			}
-			own := mails.Where("trigger = "+campaign.Text(trigger), ofStep)
-			_, _ = fmt.Sscanf(laterStep.FindString(trigger), " (step %d)", &number) // most names have none
-			byStep[number] = append(byStep[number], own)
-		}
+func (r *reporter) bySteps(m *mailing) (parts []*mailing) {
+	byStep := map[int64][]*sender{}
+	for _, s := range r.inPeriod(m.senders) {
+		number := r.stepOf(s)
+		byStep[number] = append(byStep[number], s)
 	}
-	m.heldOut = nil
 	for _, number := range slices.Sorted(maps.Keys(byStep)) {
-		m.part = strconv.FormatInt(number, 10)
-		m.mails = united(byStep[number])
-		parts = append(parts, m)
+		part := m.partCalled(strconv.FormatInt(number, 10))
+		part.senders = byStep[number]
+		part.holdOuts = nil
+		part.selectors = selectors{mails: r.selectorsOfStep(m, part.senders)}
+		parts = append(parts, part)
 	}
 	shareReactions(parts)
-	return parts, nil
+	return parts
+}
+
+func (r *reporter) stepOf(s *sender) int64 {
+	number, err := strconv.ParseInt(s.detail, 10, 64)
+	if err != nil {
+		r.warnOfUnknownSteps(s.trigger)
+	}
+	if err != nil || r.copiesStep(s.trigger) {
+		number = 1
+	}
+	_, _ = fmt.Sscanf(laterStep.FindString(s.trigger), " (step %d)", &number) // most names have none
+	return number
+}
+
+// selectorsOfStep returns those for some senders of a flow.
+func (r *reporter) selectorsOfStep(m *mailing, senders []*sender) (own []campaign.Events) {
+	for _, mails := range m.mails {
+		var steps []string
+		for _, s := range senders {
+			ofStep := propertyOrNull(mails, names.MailStep, schema.KindInt) + " IS NULL"
+			if s.detail != "" {
+				ofStep = names.MailStep + " = " + s.detail
+			}
+			if r.typeOf(s).Type == mails.Type {
+				steps = append(steps, campaign.AllOf("trigger = "+campaign.Text(s.trigger), ofStep))
+			}
+		}
+		slices.Sort(steps)
+		for _, step := range slices.Compact(steps) {
+			own = append(own, mails.Where(step))
+		}
+	}
+	return united(own)
 }
 
 // copiesStep says that the mails of a trigger have the step of the event that caused them, such as that of a checkout.
@@ -189,10 +257,10 @@ func (r *reporter) warnOfUnknownSteps(trigger string) {
 
 // bySegments cuts a mailing by who was in some segments just before it was sent. A flow has no such instant, so its contacts count as
 // they were when the day of their first mail began.
-func (r *reporter) bySegments(ctx context.Context, m mailing, segments []segment) (parts []mailing, _ error) {
+func (r *reporter) bySegments(ctx context.Context, m *mailing, segments []segment) (parts []*mailing, _ error) {
 	entries := slices.Concat(m.mails, m.heldOut)
 	if m.plan != nil {
-		entries = []campaign.Events{*m.plan}
+		entries = []campaign.Events{m.planEvents()}
 	}
 	day := "date_trunc('day', " + firstTime(entries) + ")"
 	text := fmt.Sprintf("SELECT min(%s) FROM contacts WHERE %s", firstTime(entries), did(entries, ""))
@@ -220,13 +288,13 @@ func (r *reporter) bySegments(ctx context.Context, m mailing, segments []segment
 			wasMember := fmt.Sprintf("(IN SEGMENT %s AS OF %s)", s.reference, campaign.Instant(start-1))
 			members = append(members, "("+campaign.AllOf(onThatDay, wasMember)+")")
 		}
-		m.part = s.label
-		m.among = campaign.AnyOf(members...)
-		m.byAddress, err = r.placeAddresses(ctx, m)
+		part := m.partCalled(s.label)
+		part.among = campaign.AnyOf(members...)
+		part.byAddress, err = r.placeAddresses(ctx, part)
 		if err != nil {
 			return nil, err
 		}
-		parts = append(parts, m)
+		parts = append(parts, part)
 	}
 	return parts, nil
 }

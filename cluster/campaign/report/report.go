@@ -1,8 +1,14 @@
 // Package report computes REPORT from the events that have roles. It writes ordinary queries, which are bound as the caller's, and
 // stores nothing.
 //
-// A mailing is a campaign or a flow (mailing.go), and each mail belongs to one (senders.go). BY cuts it into parts (parts.go), each of
-// which is credited with reactions (credit.go), measured (measure.go) and compared with its hold-out (lift.go).
+// A report is a fixed number of grouped queries, however many campaigns it has:
+//
+//  1. A census counts the mails by their senders (senders.go), and the plans by their campaigns (plans.go).
+//  2. Each sender gets its owner (owners.go), which gives the mailings: campaigns and flows (mailing.go). BY cuts them (parts.go).
+//  3. A few statements join the events to tables of these findings (statement.go), and group by mailing. They count the mails
+//     (measure.go), credit the reactions (credit.go) and compare with the hold-outs (holdout.go). The total repeats them once.
+//
+// Only BY SEGMENT repeats the third step for each row, because each reads its segment as of another instant.
 package report
 
 import (
@@ -28,7 +34,7 @@ type Row struct {
 	Mails            int64
 	// Contacts counts those who were sent a mail, and those of them with each reaction that the base has events for.
 	Contacts   map[schema.Role]int64
-	Conditions map[schema.Role]string // for these contacts
+	Conditions map[schema.Role]string // for these contacts; nil without the option conditions
 	Revenue    *big.Rat               // nil if no event has an amount
 	AllRevenue *big.Rat               // of the period, after a mail or not; only the total has it
 
@@ -42,26 +48,38 @@ type Row struct {
 // reporter computes one REPORT.
 type reporter struct {
 	campaign.Base
-	stmt   *ast.Report
-	roles  campaign.Roles
-	within int64  // ms after a mail in which an event counts that names no campaign
-	since  int64  // ms; 0 if the period has no beginning
-	period string // the condition for the time of mails, or empty
-	warn   func(string)
+	operators Operators
+	stmt      *ast.Report
+	roles     campaign.Roles
+	within    int64  // ms after a mail in which an event counts that names no campaign
+	since     int64  // ms; 0 if the period has no beginning
+	period    string // the condition for the time of mails, or empty
+	warn      func(string)
 
 	bounds        []string // of the period, each a comparison without its left side
 	hasConditions bool     // the answer shows them
 	lastMailOnly  bool     // mailings compete for a reaction, as the steps of a flow always do
 
-	senders
-	duplicates []campaign.Events // the plans of those who share a recipient's address; nil if there are none
-	bounces    []campaign.Events // of the types that have any
-	currencies map[string]bool   // some of those whose amounts were added
+	census
+	ownership
+	mailTypes []mailType // nil until writeSelectors
+
+	plans               map[string]*campaignPlan // by campaign, as the next two
+	plansWithDuplicates map[string]span          // the times of their events
+	duplicates          map[string]duplicates
+	duplicateEvents     campaign.Events // of all campaigns
+
+	mayReadChannel map[string]bool
+	bounces        []campaign.Events // of the types that have any
+	currencies     map[string]bool   // some of those whose amounts were added
 }
 
 // Rows answers a REPORT.
-func Rows(ctx context.Context, b campaign.Base, stmt *ast.Report, warn func(string)) (rows []*Row, _ error) {
-	r := &reporter{Base: b, stmt: stmt, roles: b.Roles(), warn: warn, currencies: map[string]bool{}}
+func Rows(ctx context.Context, b campaign.Base, operators Operators, stmt *ast.Report, warn func(string)) ([]*Row, error) {
+	r := &reporter{
+		Base: b, operators: operators, stmt: stmt, roles: b.Roles(), warn: warn,
+		plansWithDuplicates: map[string]span{}, duplicates: map[string]duplicates{}, mayReadChannel: map[string]bool{}, currencies: map[string]bool{},
+	}
 	defer r.warnOfCurrencies()
 	if err := r.readOptions(); err != nil {
 		return nil, err
@@ -70,29 +88,29 @@ func Rows(ctx context.Context, b campaign.Base, stmt *ast.Report, warn func(stri
 	if err != nil {
 		return nil, err
 	}
-	if err := r.findSenders(ctx); err != nil {
-		return nil, err
+	for _, find := range []func(context.Context) error{r.takeCensus, r.findOwners, r.findPlans, r.findDuplicates, r.findBounces} {
+		if err := find(ctx); err != nil {
+			return nil, err
+		}
 	}
-	if err := r.findDuplicates(ctx); err != nil {
-		return nil, err
-	}
-	if err := r.findBounces(ctx); err != nil {
-		return nil, err
-	}
-	mailings, err := r.mailings(ctx)
+	mailings, err := r.mailings()
 	if err != nil {
 		return nil, err
 	}
-	for i := range mailings {
-		mailings[i].bounced, err = r.bouncedAddresses(ctx, mailings[i])
-		if err != nil {
-			return nil, err
-		}
-		some, err := r.rowsOf(ctx, mailings[i], segments)
-		if err != nil {
-			return nil, err
-		}
-		rows = append(rows, some...)
+	if r.hasConditions || segments != nil {
+		r.writeSelectors(mailings)
+	}
+	if err := r.findBouncedAddresses(ctx, mailings); err != nil {
+		return nil, err
+	}
+	var rows []*Row
+	if segments != nil {
+		rows, err = r.rowsBySegments(ctx, mailings, segments)
+	} else {
+		rows, err = r.rowsOf(ctx, mailings)
+	}
+	if err != nil {
+		return nil, err
 	}
 	if len(r.roles.With(schema.RoleBought)) == 0 {
 		warn("no event type has the role bought, so there is no revenue and no lift; declare it, as in ALTER EVENT purchase WITH (role = bought)")
@@ -149,26 +167,47 @@ func (r *reporter) periodOf(time string) (condition string) {
 	return condition
 }
 
-func (r *reporter) rowsOf(ctx context.Context, m mailing, segments []segment) (rows []*Row, _ error) {
-	parts, err := r.partsOf(ctx, m, segments)
-	if err != nil {
-		return nil, err
-	}
-	for _, part := range parts {
-		row, err := r.measure(ctx, part)
-		if err == nil {
-			err = r.compare(ctx, part, row)
-		}
+// rowsOf measures all parts of some mailings together.
+func (r *reporter) rowsOf(ctx context.Context, mailings []*mailing) ([]*Row, error) {
+	var parts []*mailing
+	for _, m := range mailings {
+		some, err := r.partsOf(m)
 		if err != nil {
 			return nil, err
 		}
-		rows = append(rows, row)
+		parts = append(parts, some...)
 	}
-	// Only variants that were drawn can be compared.
-	if r.stmt.By == ast.ByVariant && m.stored != nil && m.stored.Options["split"] != "" {
-		compareVariants(rows)
+	if parts == nil {
+		return nil, nil
 	}
-	return rows, nil
+	rows, err := r.batchOf(parts...).measure(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for i, m := range parts {
+		// Only variants that were drawn can be compared.
+		if r.stmt.By == ast.ByVariant && m.stored != nil && m.stored.Options["split"] != "" {
+			compareVariants(rows[i])
+		}
+	}
+	return slices.Concat(rows...), nil
+}
+
+func (r *reporter) rowsBySegments(ctx context.Context, mailings []*mailing, segments []segment) (all []*Row, _ error) {
+	for _, m := range mailings {
+		parts, err := r.bySegments(ctx, m, segments)
+		if err != nil {
+			return nil, err
+		}
+		for _, part := range parts {
+			rows, err := r.batchOf(part).measure(ctx)
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, rows[0]...)
+		}
+	}
+	return all, nil
 }
 
 func compareVariants(rows []*Row) {
@@ -189,22 +228,19 @@ func compareVariants(rows []*Row) {
 	}
 }
 
-// total measures all mails of the period together, so that each contact and each purchase counts once.
-func (r *reporter) total(ctx context.Context, mailings []mailing, rows []*Row) (*Row, error) {
-	all := mailing{owner: owner{kind: kindTotal}, mails: allWhere(r.allMails(), r.period)}
-	for _, m := range mailings {
-		all.shared = append(all.shared, m.shared...)
-		all.bounced = append(all.bounced, m.bounced...)
-	}
-	total, err := r.measure(ctx, all)
+func (r *reporter) total(ctx context.Context, mailings []*mailing, rows []*Row) (*Row, error) {
+	all := r.whole(mailings)
+	all.mails = allWhere(r.allMails(), r.period)
+	measured, err := r.batchOf(all).measure(ctx)
 	if err != nil {
 		return nil, err
 	}
+	total := measured[0][0]
 	// A campaign counts only a contact's first message.
 	total.Mails = 0
 	for _, row := range rows {
 		total.Mails += row.Mails
 	}
-	total.AllRevenue, err = r.revenue(ctx, r.period)
+	total.AllRevenue, err = r.revenueOfPeriod(ctx)
 	return total, err
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/relational"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -69,7 +70,7 @@ func (x *Statement) report(ctx context.Context, stmt *ast.Report) error {
 	if err != nil {
 		return err
 	}
-	found, err := report.Rows(ctx, b, stmt, x.Warn)
+	found, err := report.Rows(ctx, b, x.reportOperators(b), stmt, x.Warn)
 	if err != nil {
 		return err
 	}
@@ -78,6 +79,18 @@ func (x *Statement) report(ctx context.Context, stmt *ast.Report) error {
 		rows[i] = reportRow(stmt, r)
 	}
 	return x.table(reportColumns(stmt), rows...)
+}
+
+func (x *Statement) reportOperators(b campaign.Base) report.Operators {
+	return report.Operators{
+		Plan: func(ctx context.Context, query *ast.Select) (relational.Statement, error) {
+			planned, _, err := x.Operators.Plan(ctx, query, query, b.Schema, b.WithoutParameters())
+			return planned, err
+		},
+		Run: func(ctx context.Context, tree *relational.Plan, emit func(arrow.Record) error) error {
+			return x.Operators.Run(ctx, tree, b.Schema, nil, emit)
+		},
+	}
 }
 
 func reportRow(stmt *ast.Report, r *report.Row) []any {
