@@ -135,6 +135,22 @@ test("events of other names are assigned once, and a purchase counts from each c
   await expect(shownCount(page)).toHaveText('2');
 });
 
+test('the list has the campaigns of a period, which keeps the days of a purchase', async ({ page }) => {
+  const client = await createBase('campaign_period', 'CREATE EVENT letter (campaign TEXT) WITH (role = sent)');
+  const daysAgo = { Recent: 1, Summer: 100, Ancient: 500 };
+  const letters = Object.entries(daysAgo).map(([campaign, days]) => ({ contact: 'a', time: hoursAgo(24 * days), campaign }));
+  await client.post(client.basePath('events', 'letter'), letters);
+  await page.goto('/#/campaigns?base=campaign_period');
+  const names = page.getByRole('table', { name: 'Campaigns' }).getByRole('link');
+  await expect(names).toHaveText(['Recent', 'Summer']);
+  await choose(page, 'Sent in', 'All time');
+  await choose(page, 'Count purchases for', '14 days');
+  await expect(names).toHaveText(['Recent', 'Summer', 'Ancient']);
+  await choose(page, 'Sent in', 'Last 30 days');
+  await expect(names).toHaveText(['Recent']);
+  await expect(page).toHaveURL(/days=14/);
+});
+
 test("the presets' events need no assignment, and opens by machines and test orders do not count", { tag: '@slow' }, async ({ page }) => {
   const client = await createBase(
     'campaign_presets',

@@ -14,7 +14,7 @@ export function campaignLink(name: string, days = usualDays): string {
 }
 
 export function DaysField() {
-  const { page, path } = useRoute();
-  const choose = (days: string) => navigate(href([page, ...path], { days }), { replace: true });
+  const { page, path, params } = useRoute();
+  const choose = (days: string) => navigate(href([page, ...path], { ...Object.fromEntries(params), days }), { replace: true });
   return <Select label="Count purchases for" options={spans} value={String(useDays())} onChange={choose} />;
 }

@@ -11,6 +11,7 @@ import { StateBadge } from '../../mail/StateBadge';
 import { Button, Card, Empty, ErrorNote, LinkButton, Loaded, Page, Plain, Select, Table, TextField } from '../../ui';
 import { download, formatCount, formatTime, href } from '../../ui';
 import { ConsentApart } from '../data/sources/joining';
+import { PeriodField, usePeriod } from './period';
 
 const rateOf = (column: string) => (row: Row) => Number(row[column]) / Number(row.sent);
 
@@ -33,10 +34,11 @@ function joinedByName(rows: Row[]): Row[] {
 
 export function List() {
   const [stored, earlier] = [useCampaigns(), useEarlier()];
-  const statement = `REPORT CAMPAIGNS WITH (since = '1970-01-02', within = ${useDays()}d, ${byLastMail})`;
+  const period = usePeriod();
+  const statement = `REPORT CAMPAIGNS WITH (since = ${period.since}, within = ${useDays()}d, ${byLastMail})`;
   const report = useQuery(statement);
   // Campaigns can be opened and stopped without waiting for the report.
-  const all = joinedByName([
+  const known = joinedByName([
     ...(earlier.data ?? []).map(({ name, state, recipients, lastDue }) => ({ name, state, recipients: String(recipients), due: lastDue })),
     ...(stored.data ?? []).map(({ name, state, row }) => ({
       name,
@@ -46,6 +48,10 @@ export function List() {
     })),
     ...(report.data ? records(report.data) : []).filter(({ kind }) => kind === 'campaign'),
   ]);
+  // Without a row in the report, one that ended before the period would look as if it had brought nothing.
+  const isPast = ({ kind, state, due }: Row) =>
+    !kind && (state === 'done' || state === 'cancelled') && period.isBefore(Date.parse(textOf(due)), report.data?.clock ?? 0);
+  const all = known.filter((row) => !isPast(row));
   const actions = (
     <>
       <AssignEvents />
@@ -61,14 +67,15 @@ export function List() {
       <Channels />
       <ConsentApart hasLink />
       <Card statement={statement}>
-        {all.length > 0 && <Campaigns all={all} statement={statement} />}
+        <Campaigns all={all} statement={statement} />
         <Loaded remote={{ ...report, error: stored.error ?? earlier.error ?? report.error }}>
           {() =>
             all.length === 0 &&
             stored.data &&
             earlier.data && (
-              <Empty title="There are no campaigns yet">
-                If your data has mails already, say under “Assign events” which event is a mail that was sent.
+              <Empty title={known.length > 0 ? 'No campaign was sent in this period' : 'There are no campaigns yet'}>
+                {period.id !== 'all' && 'For older ones, choose a longer period. '}
+                {known.length === 0 && 'If your data has mails already, say under “Assign events” which event is a mail that was sent.'}
               </Empty>
             )
           }
@@ -105,8 +112,9 @@ function Campaigns({ all, statement }: { all: Row[]; statement: string }) {
       <div className="row fields campaign-tools">
         <TextField label="Find a campaign" type="search" value={search} onChange={setSearch} />
         <Select label="Sort by" options={orders} value={order.id} onChange={setOrderId} />
+        <PeriodField />
         <DaysField />
-        <Button isPending={save.pending} onPress={() => save.run()}>
+        <Button isPending={save.pending} isDisabled={all.length === 0} onPress={() => save.run()}>
           <Download /> Download all
         </Button>
       </div>
@@ -119,7 +127,7 @@ function Campaigns({ all, statement }: { all: Row[]; statement: string }) {
           rowKey={({ name }) => textOf(name)}
         />
       ) : (
-        <Empty title="No campaign has such a name" />
+        all.length > 0 && <Empty title="No campaign has such a name" />
       )}
     </>
   );
