@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/live"
@@ -127,4 +128,56 @@ func TestChangedRowsSayIfAGroupWasNotTold(t *testing.T) {
 			t.Errorf("with a group down: %v", err)
 		}
 	})
+}
+
+// TestOperationEndsWithItsNode leaves a statement half done, as a crash does. Its transitions wait only while its node may still go on.
+func TestOperationEndsWithItsNode(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		nodes    int
+		restarts bool
+	}{"one node": {1, true}, "restarted": {3, true}, "stays down": {3, false}} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			fixture.InVirtualTime(t, func(t *testing.T) {
+				c := Start(t, Options{Nodes: test.nodes, OnDisk: true})
+				c.Ask(0, "", "CREATE BASE shop WITH (spread = 4)")
+				c.Ask(0, "shop", "CREATE ATTRIBUTE n INT")
+				c.Ask(0, "shop", "INSERT INTO contacts (id, n) SELECT concat('c', i), i FROM generate_series(1, 20) g (i)")
+				c.Ask(0, "shop", "CREATE LIST l (0)")
+				c.Ask(0, "shop", "CREATE LIVE SEGMENT s AS n IN LIST l")
+				last := test.nodes - 1
+				enteredAfter := func(wait time.Duration, want string) {
+					t.Helper()
+					time.Sleep(wait)
+					if got := c.Ask(0, "shop", "COUNT ENTERED SEGMENT s WITHIN 1h"); got != want {
+						t.Errorf("%s have entered, want %s", got, want)
+					}
+				}
+				sch := c.Schema(last, "shop")
+				list, _ := sch.Table("l", true)
+				step := c.Node(last).NewStep(live.Operation{Cause: transition.Definition})
+				step.Hold(sch)
+				ctx := step.Context(t.Context())
+				if _, err := c.Service(last).Local().Query(ctx, api.Request{Base: "shop", Text: "UPDATE contacts SET n = 0 WHERE n <= 10"}, new(lines)); err != nil {
+					t.Fatal(err)
+				}
+				// No group has this row yet.
+				if _, err := c.Node(last).ChangeRows(ctx, sch.Base, list.ID, &tables.Change{Rows: []tables.Row{{Key: "20"}}}); err != nil {
+					t.Fatal(err)
+				}
+				enteredAfter(5*time.Second, "0")
+				if last > 0 {
+					c.Isolate(last)
+					enteredAfter(8*time.Second, "0")
+					c.Heal(last)
+				}
+				c.Kill(last)
+				if test.restarts {
+					c.Restart(last)
+				}
+				enteredAfter(8*time.Second, "11")
+			})
+		})
+	}
 }

@@ -54,6 +54,7 @@ type liveSegments struct {
 	timelines       history.Cache
 	conditions      contactsets.Cache
 	renewing        baseLocks // held while boundaries are renewed: older ones must not overtake those of an erasure
+	operations      operationIDs
 	stalls          *stall.Tracker
 	lastLocalAlarms atomic.Pointer[[]string] // see findLocalAlarms
 	caughtUpOnce    atomic.Bool              // the catalog has been up to date since the start
@@ -79,6 +80,7 @@ func (ls *liveSegments) serve() {
 		return ls.renewBoundaries(ctx, sch, func(seg *schema.Segment) bool { return waiting(seg.ID) })
 	}))
 	wakeCall.Handle(n.router, n.wakeHere)
+	processCall.Handle(n.router, func(context.Context, none) (processName, error) { return ls.operations.process, nil })
 	handleGroup(n, unconfirmedCall, unconfirmedHere)
 	handleGroup(n, endOperationCall, endOperationHere)
 	handleGroup(n, keepOperationCall, keepOperationHere)

@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"math/rand/v2"
 	"time"
 
 	"github.com/zeebo/xxh3"
@@ -18,7 +17,8 @@ import (
 
 // A load or a merge takes many commands, and a contact may pass through states in between that were never meant. Triggers must not
 // fire for those. So the commands are marked as parts of one operation. Each shard holds the transitions of its parts back, and records
-// only the net change when the operation ends. A group ends an operation by itself when its client has gone silent.
+// only the net change when the operation ends. A group ends an operation by itself when its client has gone silent, or
+// when the process that coordinates it has ended (operation_id.go).
 
 // operationIdle is after how long without a command an operation counts as given up, as by a client that was killed.
 const operationIdle = time.Minute
@@ -81,7 +81,7 @@ func (ls *liveSegments) operationOf(ctx context.Context, sch *schema.Schema) liv
 // becomes an operation of its own, which its last command ends.
 func (ls *liveSegments) asOneStep(op live.Operation, sch *schema.Schema, commands []replica.Proposal, batch Batch) {
 	if op.ID == 0 && len(commands) > 1 && ls.node.HoldsTransitions(sch) {
-		op.ID = rand.Uint64() | 1
+		op.ID = ls.operations.next()
 		op.Ends = true
 		if batch.Producer != (Batch{}).Producer { // a batch that is sent again must continue the same operation
 			op.ID = xxh3.HashSeed(batch.Producer[:], batch.Seq) | 1
@@ -157,13 +157,14 @@ type openOperation struct {
 }
 
 // followPending sees to the transitions that shards hold back. It asks for a refresh where they wait for one, and ends the operations that
-// have had no command for operationIdle. before has since when each has been idle, and the result is the same for the next call. Idle
+// are abandoned or have had no command for operationIdle. before has since when each has been idle, and the result is the same for the next call. Idle
 // time counts only while this node leads, not by stamps, so that a load has time to resume after a restart. Nor does it count while
 // the base is frozen or being restored, when no load can go on.
 func (u *maintenance) followPending(before map[openOperation]time.Duration) map[openOperation]time.Duration {
 	idle := map[openOperation]time.Duration{}
 	now := u.n.cfg.Elapsed()
 	var unconfirmed []schema.BaseID
+	quiet := map[operationRef][]*dataGroup{}
 	for _, g := range u.n.locals() {
 		if !g.Leads() {
 			continue
@@ -181,6 +182,7 @@ func (u *maintenance) followPending(before map[openOperation]time.Duration) map[
 					idle[open] = now
 				case now-since < operationIdle:
 					idle[open] = since
+					quiet[operationRef{base, id}] = append(quiet[operationRef{base, id}], g)
 				default:
 					_, _ = g.ProposeAsync(u.ctx, fsm.LiveProposal(base, live.End(id))) // if it fails, the operation is found again
 				}
@@ -189,5 +191,33 @@ func (u *maintenance) followPending(before map[openOperation]time.Duration) map[
 		})
 	}
 	_ = u.wakeLeader(wakeRequest{Refreshes: unconfirmed}) // the next pass asks again
+	u.endAbandoned(quiet)
 	return idle
+}
+
+// endAbandoned ends those of some operations whose coordinator has ended, in the groups where they are open. What fails is found again.
+func (u *maintenance) endAbandoned(operations map[operationRef][]*dataGroup) {
+	hasEnded := map[processName]bool{}
+	for op, groups := range operations {
+		coordinator, exists := coordinatorOf(op.ID)
+		if _, isAsked := hasEnded[coordinator]; exists && !isAsked {
+			hasEnded[coordinator] = u.n.live.hasEnded(u.ctx, coordinator)
+		}
+		if !exists || !hasEnded[coordinator] || !u.tryPropagate(op.Base) {
+			continue
+		}
+		for _, g := range groups {
+			_, _ = g.ProposeAsync(u.ctx, fsm.LiveProposal(op.Base, live.End(op.ID)))
+		}
+	}
+}
+
+// tryPropagate has the groups of a base get the definitions and rows that an operation has left in the catalog, as CloseOperation does.
+func (u *maintenance) tryPropagate(base schema.BaseID) bool {
+	sch := u.n.cat.BaseByID(base)
+	if sch == nil {
+		return false
+	}
+	_, err := syncLiveCall.Call(u.ctx, u.n.router, refOf(sch))
+	return err == nil
 }

@@ -329,6 +329,7 @@ func (n *Node) openFolder() (err error) {
 		return err
 	}
 	n.id = n.marker.Read().Node
+	n.live.operations.begin(n.id)
 	if dir == "" {
 		return nil
 	}

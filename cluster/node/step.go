@@ -3,7 +3,6 @@ package node
 import (
 	"cmp"
 	"context"
-	"math/rand/v2"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live"
@@ -34,7 +33,7 @@ type Step struct {
 	stop context.CancelFunc
 }
 
-// NewStep returns a step, which End must end. An operation without an ID gets one of its own.
+// NewStep returns a step, which End must end. An operation without an ID gets one of its own, and ends with this process.
 func (n *Node) NewStep(op live.Operation) *Step { return &Step{n: n, op: op} }
 
 // Hold has the groups of a base hold back the transitions of what is written under Context from now on. s may be nil.
@@ -43,7 +42,7 @@ func (s *Step) Hold(sch *schema.Schema) {
 		return
 	}
 	if s.op.ID == 0 {
-		s.op.ID = rand.Uint64() | 1
+		s.op.ID = s.n.live.operations.next()
 	}
 	ctx, stop := context.WithCancel(s.n.running)
 	s.sch, s.stop = sch, stop

@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"net"
+	"syscall"
 )
 
 // connect returns a connection whose preface was accepted, through a relay if one is named. Every error is an ErrUnreachable.
@@ -25,6 +26,9 @@ func (n *Network) connect(ctx context.Context, address, relay string, p preface)
 		raw, err = n.dialRaw(bounded, address)
 	} else {
 		raw, err = n.dialThrough(bounded, relay, p.to)
+	}
+	if relay == "" && errors.Is(err, syscall.ECONNREFUSED) {
+		return nil, unreachable(address, errRefused)
 	}
 	if err != nil {
 		return nil, unreachable(address, cmp.Or(ctx.Err(), opaque(err)))

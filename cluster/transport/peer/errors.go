@@ -20,6 +20,7 @@ var (
 	ErrTooLarge = fmt.Errorf("a message between nodes has more than %d MiB", maxMessage>>20)
 
 	errProtocol = errors.New("the other side does not follow the protocol of Muster's nodes")
+	errRefused  = errors.New("connection refused")
 	errNoTLS    = errors.New("connections between nodes need certificates")
 )
 
@@ -31,6 +32,9 @@ func unreachable(who string, cause error) error {
 func NotServed(err error) bool {
 	return errors.Is(err, ErrUnreachable) && strings.Contains(err.Error(), errNotServed.Error())
 }
+
+// NotListening says whether the machine at a node's address has refused the connection, so that the node does not run there.
+func NotListening(err error) bool { return errors.Is(err, errRefused) }
 
 // opaque keeps only the text of a connection's error. Its io.EOF must not look like the end of a stream,
 // nor its timeout like that of the caller's context.
