@@ -72,7 +72,7 @@ func (s *Session) ingest(ctx context.Context, req intake.Request) (*intake.Resul
 	}
 	// A dry run only records its changes. It must not use up the idempotency key of the real batch.
 	if req.Effects.DryRun {
-		to = to.Through(op.store)
+		to = to.Through(op.storeOfRows())
 		req.BatchKey = ""
 		req.Bulk = false
 	} else if req.Counted {

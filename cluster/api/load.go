@@ -7,6 +7,7 @@ import (
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/consent"
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/cluster/live"
@@ -105,10 +106,12 @@ func (s *Session) compareRows(ctx context.Context, base string, q *diff.Question
 // Tried is the answer to the dry run of a COPY.
 type Tried struct {
 	Schema *schema.Schema `json:"schema"` // that the base would have
-	// Counts says that the base has triggers which the caller may know of. Else blocks would tell nothing.
+	// Counts says that the base has triggers which the caller may know of, or withdrawals that contacts could lift. Else blocks would
+	// tell nothing.
 	Counts   bool               `json:"counts"`
 	Note     string             `json:"note,omitempty"` // why transitions are not counted, where there may be some
 	Triggers *protocol.Triggers `json:"triggers,omitempty"`
+	Lifted   uint64             `json:"lifted,omitempty"` // see intake.Result
 }
 
 // TryLoad is the dry run of a COPY: see [intake.Trial].
@@ -119,7 +122,10 @@ func (s *Session) TryLoad(ctx context.Context, trial intake.Trial) (Tried, error
 			return Tried{}, err
 		}
 		res := Tried{Counts: len(s.knownTriggers(sch)) > 0, Note: s.whyUncounted(sch)}
-		res.Triggers, err = op.end(ctx, s.intake.Through(op.store).Try(ctx, trial))
+		res.Counts = res.Counts || trial.Target == bind.ContactsTable && s.foreseesLifts(sch)
+		ctx, lifts := consent.CountLifts(ctx)
+		res.Triggers, err = op.end(ctx, s.intake.Through(op.storeOfRows()).Try(ctx, trial))
+		res.Lifted = lifts.Contacts()
 		if err != nil {
 			return Tried{}, err
 		}

@@ -151,6 +151,9 @@ const VersionOfBorrowedForms = 13
 // and the changes of look-ups and lists reach live segments as patches.
 const VersionOfSharedTables = 14
 
+// VersionOfIntents is the first version of the cluster under which the record of choices notes what a write is about to do.
+const VersionOfIntents = 14
+
 // VersionOfOrder is the first version of the cluster with the order of messages, tombstones and suppressions.
 const VersionOfOrder = 6
 

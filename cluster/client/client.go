@@ -346,6 +346,7 @@ type Written struct {
 	Skipped    uint64 `json:"skipped"`  // rows of contacts that exist and were only to be created
 	Outdated   uint64 `json:"outdated"` // rows whose events another write has replaced during the load
 	Erased     uint64 `json:"erased"`   // rows of contacts that were erased during the load
+	Lifted     uint64 `json:"lifted"`   // contacts whose withdrawn consent the rows have made true again
 	Rejected   uint64 `json:"rejected"` // rows that only the server could tell not to fit
 	Errors     []struct {
 		Reason string `json:"reason"`
@@ -364,6 +365,7 @@ func (w *Written) Add(by *Written) {
 	w.Skipped += by.Skipped
 	w.Outdated += by.Outdated
 	w.Erased += by.Erased
+	w.Lifted += by.Lifted
 	w.Rejected += by.Rejected
 	w.Errors = append(w.Errors, by.Errors...)
 }

@@ -48,9 +48,10 @@ type Trial struct {
 // Tried is what a load would do.
 type Tried struct {
 	Schema   *schema.Schema     `json:"schema"` // that the base would have
-	Counts   bool               `json:"counts"` // the base has triggers of which the caller may know
+	Counts   bool               `json:"counts"` // blocks would tell of triggers or of lifted consents
 	Note     string             `json:"note"`   // why transitions are not counted, where there may be some
 	Triggers *protocol.Triggers `json:"triggers"`
+	Lifted   uint64             `json:"lifted"` // see Written
 }
 
 // TryLoad sends the frames of a dry run (protocol.AppendFrame), which change nothing.

@@ -39,6 +39,11 @@ func (ch *channel) bindAnswer(sch *schema.Schema) (channelplan.EventAnswer, erro
 // sharesAnswers says whether the channel's answers in events are recorded. Without an index, each event would cost a scan of the base.
 func (ch *channel) sharesAnswers() bool { return !ch.definition.ConsentOfContact && ch.isIndexed() }
 
+// readsAnswers is sharesAnswers for a consent that reads any events.
+func (ch *channel) readsAnswers() bool {
+	return ch.sharesAnswers() && ch.eventsOf(ch.definition) != nil
+}
+
 // settleAnswers brings some addresses up to date. As checkDeclines does, it reads again what it has changed, since another write may
 // have overtaken that. It overwrites keys.
 func (ch *channel) settleAnswers(ctx context.Context, keys []int64) error {

@@ -82,31 +82,80 @@ func (w *answersWrite) begin(ctx context.Context, parts []change.Part) error {
 		return err
 	}
 	movers := idsOf(rowsThatWrite(parts, slices.Concat(w.attributes(), channelplan.Attributes(answer.Holds))))
+	movers = append(movers, deletedIDs(parts)...)
 	for _, part := range parts {
-		if deletion, ok := part.(*change.Delete); ok {
-			movers = append(movers, identity.ListOf(&deletion.IDs)...)
-		}
 		if ids := contactsOfEvents(part, answer.Events); ids != nil {
 			w.ids = append(w.ids, identity.ListOf(ids)...)
 		}
 	}
 	w.ids = append(w.ids, movers...)
-	return w.addAddresses(ctx, movers)
+	before, err := w.read(ctx, movers)
+	if err != nil {
+		return err
+	}
+	w.addAddresses(movers, before)
+	return w.noteLeavers(ctx, parts, movers, before)
+}
+
+// noteLeavers stores an intent for each contact that may change the deciding answer at its address by leaving it.
+func (w *answersWrite) noteLeavers(ctx context.Context, parts []change.Part, ids []string, before []contact) error {
+	reader, err := w.newRowReader()
+	if err != nil {
+		return err
+	}
+	destinations := map[string]int64{} // by id; 0 after a deletion
+	for _, row := range rowsThatWrite(parts, w.addressAttributes()) {
+		destinations[row.id] = reader.read(row).Address.Key
+	}
+	for _, id := range deletedIDs(parts) {
+		destinations[id] = 0
+	}
+	var leavers []contact
+	var left []int64
+	for i, c := range before {
+		if to, isWritten := destinations[ids[i]]; isWritten && c.Address.Key != 0 && c.Address.Key != to {
+			leavers = append(leavers, c)
+			left = append(left, c.Address.Key)
+		}
+	}
+	// An address that is not blocked may become so only if it stays shared.
+	crowded, _, err := w.readHolders(ctx, left, 3)
+	if err != nil {
+		return err
+	}
+	return w.edit(ctx, w.definition.Name, func(e *edit) error {
+		for _, c := range leavers {
+			if crowded[c.Address.Key] != nil || slices.ContainsFunc(e.choices(c.Address.Key).All, isNoInEvent) {
+				e.intendToLeave(c.Person, c.Address)
+			}
+		}
+		return nil
+	})
+}
+
+func deletedIDs(parts []change.Part) (ids []string) {
+	for _, part := range parts {
+		if deletion, ok := part.(*change.Delete); ok {
+			ids = append(ids, identity.ListOf(&deletion.IDs)...)
+		}
+	}
+	return ids
 }
 
 func (w *answersWrite) end(ctx context.Context) error {
-	if err := w.addAddresses(ctx, w.ids); err != nil {
+	after, err := w.read(ctx, w.ids)
+	if err != nil {
 		return err
 	}
+	w.addAddresses(w.ids, after)
 	return w.settleAnswers(ctx, w.addresses)
 }
 
-func (w *answersWrite) addAddresses(ctx context.Context, ids []string) error {
-	contacts, err := w.read(ctx, ids)
-	for _, c := range contacts {
-		if c.Address.Key != 0 {
-			w.addresses = append(w.addresses, c.Address.Key)
-		}
+// addAddresses adds those of some contacts, and those that an interrupted write may have made them leave.
+func (w *answersWrite) addAddresses(ids []string, contacts []contact) {
+	e := w.newEdit(w.definition.Name)
+	for i, c := range contacts {
+		c.Person = personKey(ids[i]) // also if it is deleted
+		w.addresses = append(w.addresses, e.addressesOf(c)...)
 	}
-	return err
 }

@@ -186,6 +186,16 @@ func (ch *channel) holders(ctx context.Context, keys []int64) (map[int64][]strin
 	})
 }
 
+// maybeShared returns those of some addresses that have several holders, and perhaps a few more. The channel must be indexed.
+func (ch *channel) maybeShared(ctx context.Context, keys []int64) (map[int64]bool, error) {
+	shared, err := node.MaybeShared(linearizable(ctx), ch.node, ch.schema(), ch.definition, keys)
+	isShared := make(map[int64]bool, len(shared))
+	for _, key := range shared {
+		isShared[key] = true
+	}
+	return isShared, err
+}
+
 // readHolders is holders with what the channel sees of them. It leaves out the addresses with fewer than so many. A nil channel
 // finds none.
 func (ch *channel) readHolders(ctx context.Context, keys []int64, fewest int) (_ map[int64][]contact, ids []string, err error) {

@@ -7,6 +7,7 @@
 // Invariants:
 //
 //   - A write is acknowledged only after its choices are stored. Storing a choice again changes nothing, so a retry completes it.
+//     What a retry could not know is noted before the write (intent.go), and a load repeats the rows that need it (unfinished.go).
 //   - A choice for all channels goes to the common table first, and a new channel's table exists before that is copied. So no channel
 //     misses a choice that is made while it is created.
 //   - Whoever stores a person's choice then looks for a merge, and a merge copies the choices again when it has ended. One of the two

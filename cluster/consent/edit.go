@@ -26,6 +26,8 @@ type edit struct {
 	isUpgrading bool
 	// keepsHistory says that the cluster has catalog.VersionOfChoiceHistory.
 	keepsHistory bool
+	// keepsIntents says that the cluster has catalog.VersionOfIntents.
+	keepsIntents bool
 
 	hasRow func(key int64) bool // a quick test of stored; only in a dry run
 }
@@ -152,7 +154,7 @@ func (e *edit) asLatest(c tables.Choice, recipients ...scalar.Recipient) tables.
 func (e *edit) link(r scalar.Recipient) {
 	s := e.standing(r)
 	for _, c := range s.Person.All {
-		if c.Address == 0 && c.Covers(r.Address.Medium) && !c.IsUnconfirmed() {
+		if lacksAddress(c) && c.Covers(r.Address.Medium) {
 			e.record(c, r)
 			s = e.standing(r)
 		}
@@ -172,6 +174,9 @@ func (e *edit) link(r scalar.Recipient) {
 		}
 	}
 }
+
+// lacksAddress says whether link completes a choice in the row of a person.
+func lacksAddress(c tables.Choice) bool { return c.Address == 0 && !c.IsUnconfirmed() && !c.IsIntent() }
 
 // refusesElsewhere says whether a person has a standing refusal that was made at another address.
 func (e *edit) refusesElsewhere(r scalar.Recipient) bool {
@@ -213,11 +218,11 @@ func (e *edit) bringRefusals(r scalar.Recipient, untilDeparture bool) {
 // depart ends the refusals that a person has only brought to the address that they leave. If that is blank, it may have been cleared
 // as a mistake, so they leave all earlier ones.
 func (e *edit) depart(from scalar.Address, to scalar.Recipient) {
-	isBack := slices.ContainsFunc(e.choices(to.Person).All, func(c tables.Choice) bool { return c.Address == to.Address.Key })
+	isBack := slices.ContainsFunc(e.choices(to.Person).All, func(c tables.Choice) bool { return c.Address == to.Address.Key && !c.IsIntent() })
 	for _, c := range e.choices(to.Person).All {
 		left := scalar.Recipient{Address: from}
 		if from.Key == 0 {
-			left.Address = scalar.Address{Key: c.Address, Spelled: c.Address, Medium: c.Medium}
+			left.Address = addressOf(c)
 		}
 		if c.Stay != 0 && c.Address == left.Address.Key && c.Address != to.Address.Key {
 			e.record(tables.Choice{Kind: tables.Departure, Person: c.Person, Stay: e.standing(left).Address.CurrentStay(c.Person)}, left)

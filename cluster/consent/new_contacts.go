@@ -45,14 +45,14 @@ func (w *contactsWrite) begin(ctx context.Context, channels []*channel, rows []w
 		}
 	}
 	for _, ch := range channels {
-		write := &consentWrite{channel: ch, writer: writerOf(ctx), rows: ch.ownRows(rows)}
+		write := &consentWrite{channel: ch, writer: writerOf(ctx), isLoad: isLoad, rows: ch.ownRows(rows)}
 		w.addresses[ch.definition.Address] = cmp.Or(w.addresses[ch.definition.Address], new(newAddresses))
 		var taken []int64
 		if !isLoad && w.newRows != nil && ch.hasDeclines() {
 			taken, err = w.findTaken(ctx, ch)
 		}
 		if err == nil && len(write.rows)+len(taken) > 0 {
-			err = write.begin(ctx, isLoad, taken)
+			err = write.begin(ctx, taken)
 		}
 		if err != nil {
 			return err
@@ -179,10 +179,7 @@ func (w *contactsWrite) readAddresses(ctx context.Context, ch *channel, known *n
 	for i, r := range known.stored {
 		keys[i] = r.Address.Key
 	}
-	shared, err := node.MaybeShared(ctx, w.node, w.schema(), ch.definition, keys)
-	known.shared = make(map[int64]bool, len(shared))
-	for _, key := range shared {
-		known.shared[key] = true
-	}
+	var err error
+	known.shared, err = ch.maybeShared(ctx, keys)
 	return err
 }

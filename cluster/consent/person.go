@@ -62,7 +62,7 @@ func (e *edit) carry(source, target string) {
 		isLifted := c.Refuses() && slices.ContainsFunc(choices.All, func(later tables.Choice) bool {
 			return later.Kind == tables.Subscribe && later.Time > c.MadeAt()
 		})
-		if c.Kind != tables.Subscribe && !isLifted {
+		if c.Kind != tables.Subscribe && !isLifted && !c.IsIntent() {
 			carried = append(carried, c)
 		}
 	}

@@ -92,6 +92,7 @@ func (r Record) newEdit(name string) *edit {
 		name: name, stored: r.table(name), changed: map[int64]tables.Choices{}, clock: r.node.Clock(r.base),
 		bySpelling: !r.hasPersons(), isUpgrading: r.needsUpgrade(),
 		keepsHistory: r.node.Catalog().ClusterVersion() >= catalog.VersionOfChoiceHistory,
+		keepsIntents: r.node.Catalog().ClusterVersion() >= catalog.VersionOfIntents,
 	}
 }
 

@@ -96,16 +96,17 @@ func idsOf(rows []writtenRow) []string {
 	return ids
 }
 
-// rowReader evaluates a channel for the rows of a write, as if their contacts had no other values.
+// rowReader evaluates a channel for the rows of a write, as if their contacts had no values but those in stored.
 type rowReader struct {
 	scalar.NoRow
 	writtenRow
 	address, isYes, isNo *scalar.Expr // address is nil unless it is stored
 	ofAddress, ofConsent []plan.Attr
+	stored               map[schema.AttrID]schema.Value // nil except in a dry run
 }
 
 func (ch *channel) newRowReader() (*rowReader, error) {
-	r := &rowReader{ofAddress: channelplan.Attributes(ch.address.Text), ofConsent: channelplan.Attributes(ch.consent.No)}
+	r := &rowReader{ofAddress: ch.addressAttributes(), ofConsent: ch.consentAttributes()}
 	var errs [3]error
 	r.isYes, errs[0] = scalar.Compile(ch.consent.Yes, ch.address.Env)
 	r.isNo, errs[1] = scalar.Compile(ch.consent.No, ch.address.Env)
@@ -117,8 +118,12 @@ func (ch *channel) newRowReader() (*rowReader, error) {
 
 // attributes returns those of the address and the consent.
 func (ch *channel) attributes() []plan.Attr {
-	return append(channelplan.Attributes(ch.address.Text), channelplan.Attributes(ch.consent.No)...)
+	return append(ch.addressAttributes(), ch.consentAttributes()...)
 }
+
+func (ch *channel) addressAttributes() []plan.Attr { return channelplan.Attributes(ch.address.Text) }
+
+func (ch *channel) consentAttributes() []plan.Attr { return channelplan.Attributes(ch.consent.No) }
 
 func (r *rowReader) read(row writtenRow) contact {
 	address := r.readAddress(row)
@@ -160,8 +165,23 @@ func (r *rowReader) Attr(id schema.AttrID) schema.Value {
 		}
 		// A column of another type is the shard's to convert or to refuse.
 		if attr := (plan.Attr{ID: id, T: plan.Type{Type: c.Type}}); slices.Contains(r.ofAddress, attr) || slices.Contains(r.ofConsent, attr) {
-			return c.Stored(r.row)
+			return r.valueAfter(c, r.stored[id])
 		}
 	}
-	return schema.Value{}
+	return r.stored[id]
+}
+
+// valueAfter returns what a column of the row makes of a stored value. Without stored values, only a plain assignment is known.
+func (r *rowReader) valueAfter(c *change.Column, old schema.Value) schema.Value {
+	switch op := c.Op(r.row); {
+	case r.stored == nil, op == change.OpSet, op == change.OpNull:
+		return c.Stored(r.row)
+	case op == change.OpFill && old.Null():
+		return c.Value(r.row)
+	case op == change.OpAdd && c.Type.Kind == schema.KindSet:
+		added := c.Value(r.row)
+		added.Set = slices.Compact(slices.Sorted(slices.Values(slices.Concat(old.Set, added.Set))))
+		return added
+	}
+	return old
 }

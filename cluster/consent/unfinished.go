@@ -6,41 +6,123 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/scalar/text"
 	"github.com/musterdb/muster/storage/change"
 )
 
-// UnrecordedWithdrawals returns the places of those among some contacts whose consent says no, while the record still has their yes. A
-// write was cut off between the two. Only its repetition records the no, so a load must not leave these rows out as unchanged.
-func (r Record) UnrecordedWithdrawals(ctx context.Context, ids *change.Strings) (places []int, _ error) {
+// Unfinished returns those of some rows that would change the record, although their contacts have these values already. An earlier
+// write of them was cut off, and only its repetition completes it. So a load must not leave these rows out as unchanged.
+func (r Record) Unfinished(ctx context.Context, upsert *change.Upsert, unchanged []int) (unfinished []int, _ error) {
 	channels, err := r.channels()
-	if err != nil {
+	if err != nil || channels == nil {
 		return nil, err
 	}
+	ids := change.ContactIDs(upsert)
+	rows := make([]writtenRow, len(unchanged))
+	for i, row := range unchanged {
+		rows[i] = writtenRow{part: upsert, row: row, id: string(ids.At(row))}
+	}
 	for _, ch := range channels {
-		e := r.newEdit(ch.definition.Name)
-		var consenting []string
-		var placeOf []int
-		for i := range ids.Len() {
-			person := scalar.PersonKey(ids.At(i))
-			// A shop's opt-out stands for the withdrawal.
-			if e.recordedAnswer(person, person) == yes && !slices.ContainsFunc(e.choices(person).All, r.isOptOutAtShop) {
-				consenting = append(consenting, string(ids.At(i)))
-				placeOf = append(placeOf, i)
-			}
-		}
-		contacts, err := ch.read(ctx, consenting)
+		some, err := ch.unfinished(ctx, ch.ownRows(rows))
 		if err != nil {
 			return nil, err
 		}
-		for i, c := range contacts {
-			if c.answer == no {
-				places = append(places, placeOf[i])
-			}
-		}
+		unfinished = append(unfinished, some...)
 	}
-	return places, nil
+	return unfinished, nil
 }
 
-func (r Record) isOptOutAtShop(c tables.Choice) bool {
-	return c.Kind == tables.Unsubscribe && r.isShop(c.Origin)
+// unfinished takes the steps that end a write, on edits that it does not store.
+func (ch *channel) unfinished(ctx context.Context, rows []writtenRow) (unfinished []int, _ error) {
+	rows, err := ch.concerningRecord(ctx, rows)
+	if err != nil {
+		return nil, err
+	}
+	contacts, err := ch.read(ctx, idsOf(rows))
+	if err != nil {
+		return nil, err
+	}
+	ofAddresses, err := ch.tryAddresses(ctx, contacts)
+	if err != nil {
+		return nil, err
+	}
+	w := &consentWrite{channel: ch}
+	e := ch.newEdit(ch.definition.Name)
+	for i, c := range contacts {
+		// Writing a consent that a restore has brought back would lift its withdrawal.
+		isRestored := c.answer == yes && e.recordedAnswer(c.Person, c.Person) == no && !e.hasIntendedToConsent(c.Person)
+		if !c.exists() || isRestored {
+			continue
+		}
+		clear(e.changed)
+		w.follow(e, c, c, rows[i].writesAny(ch.consentAttributes()), true)
+		isOutdated := func(key int64) bool { _, changed := ofAddresses[key]; return changed }
+		if len(e.changed) > 0 || slices.ContainsFunc(e.addressesOf(c), isOutdated) {
+			unfinished = append(unfinished, rows[i].row)
+		}
+	}
+	return unfinished, nil
+}
+
+// concerningRecord leaves out the rows whose person has no choices, unless their address may be shared. It overwrites rows.
+func (ch *channel) concerningRecord(ctx context.Context, rows []writtenRow) ([]writtenRow, error) {
+	shared, err := ch.mayShareAddress(ctx, rows)
+	if err != nil {
+		return nil, err
+	}
+	isRecorded := ch.table(ch.definition.Name).KeyTest(len(rows))
+	return slices.DeleteFunc(rows, func(row writtenRow) bool { return !shared[row.row] && !isRecorded(personKey(row.id)) }), nil
+}
+
+// mayShareAddress returns, by their places in the write, the unchanged rows that may block the other holders of their address, or be
+// blocked by them. It reads no contacts, so it takes a row without an address for shared if that row says no.
+func (ch *channel) mayShareAddress(ctx context.Context, rows []writtenRow) (map[int]bool, error) {
+	if len(rows) == 0 || !ch.isIndexed() || !ch.hasDeclines() && !ch.readsAnswers() {
+		return nil, nil
+	}
+	reader, err := ch.newRowReader()
+	if err != nil {
+		return nil, err
+	}
+	places := map[int]bool{}
+	keys := make([]int64, len(rows))
+	for i, row := range rows {
+		keys[i] = scalar.AddressOf(text.Bytes(reader.readAddress(row))).Key
+		if keys[i] == 0 && !row.writesAny(reader.ofAddress) && reader.holds(reader.isNo) {
+			places[row.row] = true
+		}
+	}
+	shared, err := ch.maybeShared(ctx, keys)
+	for i, key := range keys {
+		if shared[key] && key != 0 {
+			places[rows[i].row] = true
+		}
+	}
+	return places, err
+}
+
+// tryAddresses returns the rows that would change if the present and former addresses of some contacts were brought up to date.
+func (ch *channel) tryAddresses(ctx context.Context, contacts []contact) (map[int64]tables.Choices, error) {
+	e := ch.newEdit(ch.definition.Name)
+	var keys []int64
+	for _, c := range contacts {
+		keys = append(keys, e.addressesOf(c)...)
+	}
+	slices.Sort(keys)
+	keys = slices.Compact(keys)
+	if _, err := ch.withdrawAt(ctx, e, slices.Clone(keys), 2); err != nil || !ch.readsAnswers() {
+		return e.changed, err
+	}
+	return e.changed, ch.correctAnswers(ctx, e, keys)
+}
+
+// addressesOf returns the keys of a contact's address, and of those that it has meant to leave.
+func (e *edit) addressesOf(c contact) (keys []int64) {
+	if c.Address.Key != 0 {
+		keys = append(keys, c.Address.Key)
+	}
+	for _, former := range e.formerAddresses(c.Person, c.Address.Key) {
+		keys = append(keys, former.Key)
+	}
+	return keys
 }

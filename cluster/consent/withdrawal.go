@@ -92,6 +92,10 @@ func (e *edit) predatesWithdrawal(person int64) bool {
 	})
 }
 
+func (r Record) isOptOutAtShop(c tables.Choice) bool {
+	return c.Kind == tables.Unsubscribe && r.isShop(c.Origin)
+}
+
 func (r Record) isShop(origin string) bool {
 	return origin != "" && slices.ContainsFunc(r.node.Catalog().Sources(r.base.Base), func(src *catalog.Source) bool {
 		p := presetOf(src)

@@ -5,7 +5,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/musterdb/muster/cluster/internal/channelplan"
 	"github.com/musterdb/muster/query/plan"
 )
 
@@ -17,11 +16,13 @@ type consentWrite struct {
 	before []contact // by row
 	open   []int     // the rows that may change their contacts
 	writer Writer
+	isLoad bool    // no trigger fires before the write is acknowledged
+	lifted []int64 // the persons whose withdrawals the rows have lifted
 }
 
-// begin runs before the write. isLoad says that no trigger fires before the write is acknowledged. taken has the keys of the
-// addresses that further rows give to new contacts, as far as others have them already.
-func (w *consentWrite) begin(ctx context.Context, isLoad bool, taken []int64) error {
+// begin runs before the write. taken has the keys of the addresses that further rows give to new contacts, as far as others have them
+// already.
+func (w *consentWrite) begin(ctx context.Context, taken []int64) error {
 	reader, err := w.newRowReader()
 	if err != nil {
 		return err
@@ -38,7 +39,7 @@ func (w *consentWrite) begin(ctx context.Context, isLoad bool, taken []int64) er
 		entered := slices.Clone(taken)
 		for i, row := range w.rows {
 			was := w.before[i]
-			if isLoad && !was.exists() {
+			if w.isLoad && !was.exists() {
 				w.open = append(w.open, i)
 				continue
 			}
@@ -47,11 +48,8 @@ func (w *consentWrite) begin(ctx context.Context, isLoad bool, taken []int64) er
 				continue
 			}
 			w.open = append(w.open, i)
-			// If the write is cut off, this note tells its retry that the no is a withdrawal.
-			if was.answer == yes && written.answer == no && e.recordedAnswer(was.Person, was.Person) == neverAsked {
-				e.noteEarlierConsent(was.Person)
-			}
-			if !isLoad && written.Address.Key != was.Address.Key {
+			w.noteIntents(e, row, was, written)
+			if !w.isLoad && written.Address.Key != was.Address.Key {
 				entered = append(entered, written.Address.Key)
 			}
 		}
@@ -60,6 +58,20 @@ func (w *consentWrite) begin(ctx context.Context, isLoad bool, taken []int64) er
 		return err
 	})
 	return cmp.Or(err, w.checkDeclines(ctx, decliners))
+}
+
+// noteIntents records what the repetition of a row would need to know if its write were cut off: see intent.go.
+func (w *consentWrite) noteIntents(e *edit, row writtenRow, was, written contact) {
+	switch recorded := e.recordedAnswer(was.Person, was.Person); {
+	case was.answer == yes && written.answer == no && recorded == neverAsked:
+		e.noteEarlierConsent(was.Person) // so the no is a withdrawal
+	// Only a load leaves unchanged rows out. Any other yes lifts the withdrawal when it is repeated.
+	case w.isLoad && recorded == no && was.answer != yes && written.answer == yes:
+		e.intendToConsent(was.Person)
+	}
+	if w.writer != Merge && written.Address.Key != was.Address.Key && e.has(was.Person) && row.mayChangeAny(w.addressAttributes()) {
+		e.intendToMove(was.Recipient)
+	}
 }
 
 // addNew adds a row whose contact did not exist before the write.
@@ -104,8 +116,8 @@ func (w *consentWrite) end(ctx context.Context) error {
 	}
 	var departed []writtenRow
 	var recorded, decliners []string
-	ofConsent := channelplan.Attributes(w.consent.No)
-	ofAddress := channelplan.Attributes(w.address.Text)
+	ofConsent := w.consentAttributes()
+	ofAddress := w.addressAttributes()
 	ofAnswer := slices.DeleteFunc(slices.Clone(ofConsent), func(a plan.Attr) bool { return slices.Contains(ofAddress, a) })
 	err = w.edit(ctx, w.definition.Name, func(e *edit) error {
 		var maybeShared []int64
@@ -121,7 +133,8 @@ func (w *consentWrite) end(ctx context.Context) error {
 			e.messageTime = row.messageTime()
 			w.follow(e, was, is, row.wroteAny(ofConsent, was, is), row.wroteAny(ofAnswer, was, is))
 			e.messageTime = 0
-			if is.answer == no || is.Address.Key != was.Address.Key {
+			// A load does not look at the addresses that it enters beforehand, so its repetition must do that.
+			if is.answer == no || is.Address.Key != was.Address.Key || w.isLoad && row.writesAny(ofAddress) {
 				maybeShared = append(maybeShared, is.Address.Key)
 			}
 			if e.changed[is.Person].All != nil {
@@ -135,6 +148,7 @@ func (w *consentWrite) end(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	liftsOf(ctx).add(w.lifted)
 	// The rows of messages follow a merge as values, and are then a write of their own.
 	departed = slices.DeleteFunc(departed, func(row writtenRow) bool { return row.part.Messages.Times != nil || row.part.Existing })
 	return cmp.Or(w.checkDeclines(ctx, decliners), w.followMerges(ctx, recorded), w.storeFormerRows(ctx, departed))
@@ -147,7 +161,7 @@ func (w *consentWrite) follow(e *edit, was, is contact, writesConsent, writesAns
 	if !isWithdrawal && !e.has(is.Person) && (was == is || !e.has(is.Address.Key) && is.Address.Key == is.Address.Spelled) {
 		return
 	}
-	if was.Address.Key == 0 {
+	if was.Address.Key == 0 || e.hasUnfinishedLink(is.Recipient) {
 		e.link(is.Recipient)
 	}
 	e.liftOutdatedDecline(is)
@@ -158,14 +172,17 @@ func (w *consentWrite) follow(e *edit, was, is contact, writesConsent, writesAns
 	// A merge only repeats the target's yes, which a restore may have brought back after its withdrawal.
 	case is.answer == yes && was.answer == yes && w.writer == Merge:
 	case is.answer == yes && w.writer != Provider:
-		e.consent(is.Recipient, was.answer != yes && w.writer != Merge)
+		w.consentAndCount(e, is, was.answer != yes && w.writer != Merge)
 	case isWithdrawal && (!writesAnswer || w.consent.IsConfirmation && is.Address.Key != was.Address.Key):
 		w.noteUnconfirmed(e, is.Person)
 	case is.answer == no && (was.answer == yes || e.recordedAnswer(is.Person, is.Person) == yes):
 		w.withdraw(e, is.Recipient, was.answer == yes)
 	}
-	if is.Address.Key != was.Address.Key && is.Address.Key != 0 && w.writer != Merge {
-		e.depart(was.Address, is.Recipient)
+	if is.Address.Key != 0 && w.writer != Merge {
+		if is.Address.Key != was.Address.Key {
+			e.depart(was.Address, is.Recipient)
+		}
+		e.finishDepartures(is.Recipient)
 	}
 	e.bringRefusals(is.Recipient, w.writer != Merge)
 }

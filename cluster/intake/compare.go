@@ -342,11 +342,25 @@ func (c *comparison) effects(ctx context.Context) (*diff.Answer, error) {
 	if !isUpsert {
 		return all, nil
 	}
-	unrecorded, err := consent.Of(c.node, c.sch).UnrecordedWithdrawals(ctx, change.ContactIDs(upsert))
-	for _, row := range unrecorded {
-		if all.Effects[row] == match.Keeps {
-			all.Effects[row] = match.Completes
+	var unchanged []int
+	for row, effect := range all.Effects {
+		if effect == match.Keeps {
+			unchanged = append(unchanged, row)
 		}
 	}
+	unfinished, err := consent.Of(c.node, c.sch).Unfinished(ctx, c.asWritten(upsert), unchanged)
+	for _, row := range unfinished {
+		all.Effects[row] = match.Completes
+	}
 	return all, err
+}
+
+// asWritten returns compared rows with the ids that their columns have in the base.
+func (c *comparison) asWritten(compared *change.Upsert) *change.Upsert {
+	written := *compared
+	written.Cols = slices.Clone(compared.Cols)
+	for i := range written.Cols {
+		written.Cols[i].ID = c.spec.Columns[written.Cols[i].ID].ID
+	}
+	return &written
 }

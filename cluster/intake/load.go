@@ -10,6 +10,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/cluster/consent"
 	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/replica/command"
@@ -168,6 +169,7 @@ func (w *Writer) LoadBlocks(ctx context.Context, base string, blocks []Block) ([
 			return nil, err
 		}
 	}
+	ctx, lifts := consent.CountLifts(ctx)
 	done, err := w.node.WriteBlocks(ctx, sch, all)
 	out := make([]*Result, len(done))
 	for i, res := range done {
@@ -179,6 +181,9 @@ func (w *Writer) LoadBlocks(ctx context.Context, base string, blocks []Block) ([
 		}}
 		in.countRefused(res.Rejected)
 		out[i] = in.total
+	}
+	if len(out) > 0 { // the blocks are recorded together
+		out[0].Lifted = lifts.Contacts()
 	}
 	return out, err
 }

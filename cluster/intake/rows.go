@@ -13,6 +13,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/cluster/consent"
 	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/cluster/intake/finder"
 	"github.com/musterdb/muster/cluster/node"
@@ -85,6 +86,7 @@ type Result struct {
 	Removed    uint64     `json:"removed,omitempty"`  // events that a COPY has replaced or removed
 	Filtered   int64      `json:"filtered,omitempty"` // rows that the WHERE of a COPY has left out
 	Erased     int64      `json:"erased,omitempty"`   // rows of erased contacts that were left out
+	Lifted     uint64     `json:"lifted,omitempty"`   // contacts whose withdrawn consent the rows have made true again
 	Rejected   int64      `json:"rejected"`
 	Errors     []RowError `json:"errors,omitempty"` // of the first rejected rows
 
@@ -122,6 +124,7 @@ func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
+	ctx, lifts := consent.CountLifts(ctx)
 	r, done, err := w.ReadRows(req.Body, req.Options)
 	if err != nil {
 		return nil, Unreadable(err)
@@ -143,10 +146,14 @@ func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
 	if err == nil {
 		err = in.finishCopy(ctx)
 	}
+	in.total.Lifted = lifts.Contacts()
 	if err != nil {
 		return in.total, in.partialWriteError(err)
 	}
 	in.report()
+	if in.total.Lifted > 0 {
+		in.total.Notes = append(in.total.Notes, protocol.LiftedConsents(in.total.Lifted, req.Effects.DryRun))
+	}
 	return in.total, nil
 }
 

@@ -69,6 +69,14 @@ func (c ChoiceCounts) LiftedWarning() string {
 	return liftedPrefix + strings.Join(counts, ", ")
 }
 
+// LiftedConsents tells for how many contacts a load or a batch has lifted a withdrawn consent, or would.
+func LiftedConsents(contacts uint64, isDryRun bool) string {
+	if isDryRun {
+		return phrase.Counted(contacts, "withdrawn consent") + " would be lifted"
+	}
+	return phrase.Counted(contacts, "withdrawn consent") + " lifted"
+}
+
 func (c *ChoiceCounts) addLifted(counts string) {
 	if c.Lifted == nil {
 		c.Lifted = map[string]int{}

@@ -16,6 +16,7 @@ type Copied struct {
 	Created     uint64         `json:"created"`           // contacts, or rows of a look-up; a dry run does not count them
 	Rejected    int64          `json:"rejected"`
 	Filtered    int64          `json:"filtered,omitempty"`   // rows that WHERE has left out
+	Lifted      uint64         `json:"lifted,omitempty"`     // contacts whose withdrawn consent the rows make true again
 	Rejections  []Rejection    `json:"rejections,omitempty"` // the first ones
 	Compared    *Compared      `json:"compared,omitempty"`   // absent after a first load, and if AGAIN has stored all rows
 	Notes       []string       `json:"notes,omitempty"`

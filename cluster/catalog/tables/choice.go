@@ -122,6 +122,10 @@ func (c Choice) IsDeclined() bool { return c.Kind == Withdrawal && c.Reason == R
 // IsUnconfirmed says whether the choice has ReasonUnconfirmed.
 func (c Choice) IsUnconfirmed() bool { return c.Kind == Withdrawal && c.Reason == ReasonUnconfirmed }
 
+// IsIntent says whether the choice only notes what a write of its person was about to do. It is stored as a Departure that ends no stay,
+// because a kind has four bits. Only the rows of persons have intents.
+func (c Choice) IsIntent() bool { return c.Kind == Departure && c.Stay == 0 }
+
 // IsReaction says whether reports count the choice as an unsubscribe.
 func (c Choice) IsReaction() bool {
 	if c.IsUndated {
@@ -278,7 +282,7 @@ func (cs Choices) With(more ...Choice) Choices {
 		switch {
 		case c.IsTombstone:
 			cs = cs.withTombstone(c).bounded()
-		case cs.hasTakenBack(c):
+		case cs.hasTakenBack(c), c.IsIntent() && !cs.OfPerson:
 		case c.Kind == Erasure:
 			cs = cs.without(c.Person)
 		case c.Kind == Retraction:
@@ -372,7 +376,7 @@ func (s Standing) Deciding(consents bool) Choice {
 	var latest Choice
 	for i, c := range slices.Concat(s.Address.All, s.Person.All) {
 		applies := i < len(s.Address.All) || c.Covers(s.Medium)
-		if applies && !c.Refuses() && !c.IsConsentValue() && c.Time > latest.Time {
+		if applies && !c.Refuses() && !c.IsConsentValue() && !c.IsIntent() && c.Time > latest.Time {
 			latest = c
 		}
 	}

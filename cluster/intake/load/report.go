@@ -44,8 +44,9 @@ type Report struct {
 	onRejected  func(rows []tabular.RowError) // gets all of them; may be nil
 	streamedTo  int64                         // the last row that onRejected has got; a run that reads the file again does not repeat it
 	refusals    map[string]int64              // by reason, the rows that the server has rejected, whose lines are not known
-	foreseen    []string                      // what a dry run says of triggers
+	foreseen    []string                      // what a dry run says of triggers and consents
 	wouldGet    *protocol.Triggers            // the same in numbers
+	wouldLift   uint64
 }
 
 func newReport() *Report {
@@ -80,6 +81,7 @@ func (r *Report) add(w *client.Written) {
 	r.written.Missing += w.Missing
 	r.written.Skipped += w.Skipped
 	r.written.Erased += w.Erased
+	r.written.Lifted += w.Lifted
 	r.good -= int64(w.Rejected) // which the block counts as good
 	r.stored -= int64(w.Rejected + w.Duplicates + w.Erased)
 	for i := range w.Rejected {
@@ -207,6 +209,9 @@ func (r *Report) outcomes() (said []string) {
 	}
 	if n := r.written.Duplicates; n > 0 {
 		said = append(said, phrase.Thousands(int64(n))+" events were in already by their id")
+	}
+	if n := r.written.Lifted; n > 0 {
+		said = append(said, protocol.LiftedConsents(n, false))
 	}
 	return said
 }

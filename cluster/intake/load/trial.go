@@ -19,8 +19,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Where the base has triggers, a dry run goes through the whole file as the load would. It gathers what it would send, and the server
-// counts the transitions on copies of its shards.
+// Where the base has triggers or withdrawn consents, a dry run goes through the whole file as the load would. It gathers what it would
+// send. The server counts the transitions on copies of its shards, and the consents that would be lifted.
 
 // dryRunSpool collects the frames that a dry run would have sent.
 type dryRunSpool struct {
@@ -31,7 +31,7 @@ type dryRunSpool struct {
 
 // askForCounts finds out whether there is anything to count, before the file is read.
 func (l *loader) askForCounts(ctx context.Context) error {
-	tried, err := l.Client.TryLoad(ctx, l.Base, client.Trial{Silent: l.operation.running.Silent}, bytes.NewReader(nil))
+	tried, err := l.Client.TryLoad(ctx, l.Base, client.Trial{Target: l.Stmt.Target.Name, Silent: l.operation.running.Silent}, bytes.NewReader(nil))
 	switch {
 	case isUnknownRoute(err): // or an unknown base, which the next request tells
 		return nil
@@ -60,7 +60,8 @@ func (l *loader) previewTriggers(ctx context.Context) error {
 			return ctx.Err()
 		}
 		l.report.wouldGet = through.report.wouldGet
-		lines = counted
+		l.report.wouldLift = through.report.wouldLift
+		lines = append(lines, counted...)
 		if err != nil {
 			lines = append(lines, "what triggers would get was not counted: "+messageOf(err))
 		}
@@ -112,6 +113,10 @@ func (l *loader) countTriggers(ctx context.Context) (lines []string, err error) 
 	}
 	tried, err := l.Client.TryLoad(ctx, l.Base, t.Trial, io.NewSectionReader(t.frames, 0, size))
 	l.report.wouldGet = tried.Triggers
+	l.report.wouldLift = tried.Lifted
+	if tried.Lifted > 0 {
+		lines = append(lines, protocol.LiftedConsents(tried.Lifted, true))
+	}
 	return append(lines, tried.Triggers.Lines(true)...), err
 }
 

@@ -83,6 +83,7 @@ func (u *Upload) Copy(ctx context.Context, cfg Config, limits tabular.Options) (
 	out := protocol.Copied{
 		FileColumns: r.fileColumns, Columns: r.columns, Stored: r.stored, Created: r.written.Created, Rejected: r.rejected(), Filtered: r.filtered,
 		Notes: slices.Concat(r.outcomes(), r.lines(), r.foreseen), Rejections: listed(r.rejections), Triggers: cmp.Or(r.triggers, r.wouldGet),
+		Lifted: r.written.Lifted + r.wouldLift,
 	}
 	if r.tally != nil && r.preview != "" {
 		out.Rows = r.tally.Rows
