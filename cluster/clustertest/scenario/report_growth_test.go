@@ -18,6 +18,7 @@ import (
 	"github.com/musterdb/muster/query/print"
 	"github.com/musterdb/muster/query/relational"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // mailHourly stores the campaigns from first to last, of which campaign n went out n hours ago. The even ones are recorded, with a plan
@@ -66,6 +67,7 @@ func statementLengths(f *clocked, text string) (lengths []int) {
 }
 
 func TestReportOfManyCampaignsHasTheStatementsOfAFew(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	const few, many = 40, 2000
 	f := newClocked(t)
