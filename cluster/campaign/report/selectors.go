@@ -146,7 +146,7 @@ func (r *reporter) mailsAbove(m *mailing) (above []campaign.Events) {
 	triggers := r.triggersOf(func(o owner) bool { return compareOwners(o, m.owner) > 0 })
 	for _, t := range r.mailTypes {
 		named := t.byName.Where(campaignOf(t.Events, "") + " > " + campaign.Text(m.name))
-		if m.kind == kindFlow { // REPORT TRIGGER has the campaigns that it has sent too
+		if r.stmt.Trigger != nil { // which has the campaigns that it has sent too
 			named = named.Where("NOT " + isAmong(triggerOf(t.Events), m.names))
 		}
 		recorded := t.byTrigger

@@ -160,6 +160,20 @@ func TestRecordedMailSaysWhatItWas(t *testing.T) {
 	f.refuses("REPORT CAMPAIGNS WITH (attribution = first)", "any_mail or last_mail")
 }
 
+func TestConditionOfARelayLeavesATieToItsCampaign(t *testing.T) {
+	f := newCampaigning(t)
+	f.do("CREATE EVENT sent (campaign TEXT, trigger TEXT) WITH (role = sent)")
+	f.do("INSERT INTO sent (contact, trigger, campaign) VALUES ('a', 'relay', NULL), ('a', 'relay', 'sale')")
+	f.pass(time.Hour)
+	f.do("TRACK open FOR 'a'")
+	const byLastMail, openedIf = "REPORT CAMPAIGNS WITH (attribution = last_mail, conditions)", 21
+	f.reports(byLastMail, []int{reportKind, reportOpened}, "flow 0", "campaign 1", "total 1")
+	for row := range strings.Lines(strings.TrimSpace(f.do(byLastMail))) {
+		cells := strings.Split(row, " | ")
+		f.answers("COUNT "+cells[openedIf], cells[reportOpened])
+	}
+}
+
 func TestRefusalBelongsToOneMail(t *testing.T) {
 	f := newCampaigning(t)
 	f.do("CREATE EVENT bye (campaign TEXT) WITH (role = unsubscribed); CREATE EVENT sent (campaign TEXT) ID event_id WITH (role = sent)")
