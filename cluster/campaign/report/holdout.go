@@ -60,17 +60,24 @@ func (b *batch) measureGroups(ctx context.Context, scope string) error {
 	if !exist {
 		return nil
 	}
+	hasGroups := slices.ContainsFunc(b.mailings, func(m *mailing) bool { return m.hasGroups })
 	countOf := func(condition string) string {
-		if !slices.ContainsFunc(b.mailings, func(m *mailing) bool { return m.hasGroups }) {
+		if !hasGroups {
 			return "count(DISTINCT x.contact) FILTER (WHERE " + condition + ")"
 		}
 		return fmt.Sprintf("count(DISTINCT x.contact) FILTER (WHERE %s AND x.address IS NULL) + count(DISTINCT x.address) FILTER (WHERE %[1]s)", condition)
 	}
+	// DISTINCT is slow, and most contacts have neither a purchase nor a shared address, and so one row.
+	isSingle := "p.time IS NULL"
+	if hasGroups {
+		isSingle += " AND x.address IS NULL"
+	}
+	drawn := "count(*) FILTER (WHERE " + isSingle + ") + " + countOf("NOT ("+isSingle+")")
 	const boughtAfter, boughtBefore = "p.time > x.began", "p.time < x.began"
 	variant, withVariants := b.variantOf(stmt)
 	query := fmt.Sprintf("SELECT x.mailing, %s AS part, x.is_held, %s AS drawn, %s AS buyers, %s AS earlier_buyers, min(x.began), max(x.began)%s "+
 		"FROM draws AS x%s LEFT JOIN (%s) AS p ON p.contact = x.contact AND p.time >= x.began - %s AND p.time <= x.began + %s GROUP BY 1, 2, 3",
-		variant, countOf("TRUE"), countOf(boughtAfter), countOf(boughtBefore), b.salesTotals("p", boughtAfter),
+		variant, drawn, countOf(boughtAfter), countOf(boughtBefore), b.salesTotals("p", boughtAfter),
 		withVariants, b.purchasesWhere(notBefore("time", firstStart-lookBack)), calendar.FormatDuration(lookBack), calendar.FormatDuration(b.within))
 	return b.run(ctx, stmt, query, func(row []schema.Value) {
 		switch t := b.tallies[cellOf(row)]; {

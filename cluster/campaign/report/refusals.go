@@ -66,7 +66,7 @@ func (c *crediting) refusals() string {
 		}
 		c.channels = append(c.channels, ch)
 		numbers.add(len(c.channels))
-		queries = append(queries, fmt.Sprintf("SELECT id AS contact, created_at AS time, created_at + 1ms AS counted_at, %d AS role_number, %d AS channel_number, '' AS label "+
+		queries = append(queries, fmt.Sprintf("SELECT id AS contact, created_at AS time, %d AS role_number, %d AS channel_number, '' AS label "+
 			"FROM contacts WHERE %s AND created_at > %s AND NOT %s AND bucket(%s) >= 0",
 			numberOfRole(schema.RoleUnsubscribed), len(c.channels), wasMailed, campaign.Instant(max(c.reach.first, 0)), hasEvent, campaign.Text(markOf(ch))))
 	}
@@ -74,7 +74,8 @@ func (c *crediting) refusals() string {
 		return ""
 	}
 	// The join drops nothing. It has the planner compute the reactions once for all their readers, as it does not for mere scans.
-	return fmt.Sprintf("SELECT %s FROM (%s) AS r JOIN channel_numbers AS c ON c.channel_number = r.channel_number", reactionColumns, unionOf(queries))
+	return fmt.Sprintf("SELECT r.contact, r.time, r.time + 1ms AS counted_at, r.role_number, r.channel_number, r.label "+
+		"FROM (%s) AS r JOIN channel_numbers AS c ON c.channel_number = r.channel_number", unionOf(queries))
 }
 
 // markOf returns a text by which the scan of a channel's refusals is found in a plan. It is the name of a bucket, which selects everybody.
