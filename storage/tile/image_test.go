@@ -79,6 +79,27 @@ func TestImageRoundTrip(t *testing.T) {
 	}
 }
 
+// TestEveryChangeKeepsThePromisesOfParts applies each kind of change to a store with settled blocks, and audits the parts after each
+// of its transactions.
+func TestEveryChangeKeepsThePromisesOfParts(t *testing.T) {
+	seed := testseed.Draw(t)
+	for _, kind := range changeKinds {
+		t.Run(kind.name, func(t *testing.T) {
+			w := newWorld(t, seed)
+			for range 6 {
+				w.do(w.appendSome)
+			}
+			w.settle()
+			w.audit = &section.PartAudit{}
+			w.do(func(*Tx) {})
+			for range 3 {
+				kind.apply(w)
+			}
+			w.do(func(*Tx) {})
+		})
+	}
+}
+
 // TestSizes makes blocks of awkward sizes, at once and one event at a time in the end, and reads them back
 // from an image.
 func TestSizes(t *testing.T) {

@@ -15,6 +15,7 @@ import (
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/section"
 	"github.com/musterdb/muster/storage/slab"
 )
 
@@ -35,6 +36,7 @@ type world struct {
 	s      *Store
 	sc     *schema.Schema
 	events map[schema.EventID][]event
+	audit  *section.PartAudit // checks each transaction, unless it is nil
 }
 
 const day = int64(24 * time.Hour / time.Millisecond)
@@ -63,6 +65,12 @@ func (w *world) do(f func(*Tx)) {
 	tx := w.s.Begin()
 	f(tx)
 	tx.Commit()
+	if w.audit == nil {
+		return
+	}
+	if _, err := w.audit.Check(w.s.ImageParts()); err != nil {
+		w.t.Fatal(err)
+	}
 }
 
 func (w *world) setSchema(tx *Tx) {

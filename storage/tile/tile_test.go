@@ -88,21 +88,33 @@ func (w *world) common(sc *schema.Schema) *schema.Schema {
 }
 
 // change does one random change.
+// changeKinds has each kind of change, with how often it is drawn.
+var changeKinds = []struct {
+	name   string
+	weight int
+	apply  func(*world)
+}{
+	{"sweep", 4, (*world).sweep},
+	{"drop a property", 1, changeOfSchema((*world).dropProperty)},
+	{"add a property", 1, changeOfSchema((*world).addProperty)},
+	{"replace a type", 1, changeOfSchema((*world).replaceType)},
+	{"change KEEP", 1, changeOfSchema((*world).changeKeep)},
+	{"maintain", 4, (*world).maintain},
+	{"abort", 4, (*world).abort},
+	{"settle", 12, (*world).settle},
+	{"append", 32, func(w *world) { w.do(w.appendSome) }},
+}
+
 func (w *world) change() {
-	switch w.rng.IntN(15) {
-	case 0:
-		w.sweep()
-	case 1:
-		w.do(w.changeSchema)
-	case 2:
-		w.maintain()
-	case 3:
-		w.abort()
-	case 4, 5, 6:
-		w.settle()
-	default:
-		w.do(w.appendSome)
+	var drawn []func(*world)
+	for _, kind := range changeKinds {
+		drawn = append(drawn, slices.Repeat([]func(*world){kind.apply}, kind.weight)...)
 	}
+	drawn[w.rng.IntN(len(drawn))](w)
+}
+
+func changeOfSchema(edit func(*world, *schema.EventType)) func(*world) {
+	return func(w *world) { w.do(func(tx *Tx) { w.editType(tx, edit) }) }
 }
 
 // abort prepares a change and forgets it; the model stays as it was.
@@ -185,28 +197,38 @@ func (w *world) blocks() (all []Block) {
 }
 
 // changeSchema drops or adds a property or a type, or changes a retention.
-func (w *world) changeSchema(tx *Tx) {
-	w.sc = w.sc.Clone()
-	i := w.rng.IntN(len(w.sc.Events))
-	e := &w.sc.Events[i]
-	switch w.rng.IntN(4) {
-	case 0:
-		if len(e.Props) > 0 {
-			j := w.rng.IntN(len(e.Props))
-			e.Props = slices.Delete(e.Props, j, j+1)
-		}
-	case 1:
-		k := schema.KindBool + schema.Kind(w.rng.IntN(int(schema.KindDuration-schema.KindBool)))
-		e.Props = append(e.Props, schema.Property{ID: 1000 + w.sc.NextProp, Type: schema.Type{Kind: k}})
-		w.sc.NextProp++
-	case 2:
-		delete(w.events, e.ID)
-		w.sc.NextEvent++
-		*e = schema.EventType{ID: 100 + w.sc.NextEvent, HasID: w.rng.IntN(2) == 0, Props: e.Props}
-		slices.SortFunc(w.sc.Events, func(a, b schema.EventType) int { return int(a.ID) - int(b.ID) })
-	case 3:
-		e.Keep = time.Duration(w.rng.IntN(3)*w.rng.IntN(1000)) * 24 * time.Hour
+func (w *world) dropProperty(e *schema.EventType) {
+	if len(e.Props) > 0 {
+		j := w.rng.IntN(len(e.Props))
+		e.Props = slices.Delete(e.Props, j, j+1)
 	}
+}
+
+func (w *world) addProperty(e *schema.EventType) {
+	k := schema.KindBool + schema.Kind(w.rng.IntN(int(schema.KindDuration-schema.KindBool)))
+	e.Props = append(e.Props, schema.Property{ID: 1000 + w.sc.NextProp, Type: schema.Type{Kind: k}})
+	w.sc.NextProp++
+}
+
+func (w *world) replaceType(e *schema.EventType) {
+	delete(w.events, e.ID)
+	w.sc.NextEvent++
+	*e = schema.EventType{ID: 100 + w.sc.NextEvent, HasID: w.rng.IntN(2) == 0, Props: e.Props}
+	slices.SortFunc(w.sc.Events, func(a, b schema.EventType) int { return int(a.ID) - int(b.ID) })
+}
+
+func (w *world) changeKeep(e *schema.EventType) {
+	e.Keep = time.Duration(w.rng.IntN(3)*w.rng.IntN(1000)) * 24 * time.Hour
+}
+
+func (w *world) changeSchema(tx *Tx) {
+	edits := []func(*world, *schema.EventType){(*world).dropProperty, (*world).addProperty, (*world).replaceType, (*world).changeKeep}
+	w.editType(tx, edits[w.rng.IntN(len(edits))])
+}
+
+func (w *world) editType(tx *Tx, edit func(*world, *schema.EventType)) {
+	w.sc = w.sc.Clone()
+	edit(w, &w.sc.Events[w.rng.IntN(len(w.sc.Events))])
 	w.setSchema(tx)
 	if w.rng.IntN(2) == 0 {
 		w.appendSome(tx)
