@@ -151,6 +151,7 @@ func (x *execution) putChannel(ctx context.Context, bound func(*schema.Schema) (
 	record := consent.Of(x.node, sch)
 	old, isDeclared := sch.Channel(c.definition.Name)
 	isRedefined := !isDeclared || old.Address != c.definition.Address || old.Text != c.definition.Text || old.ConsentOfContact != c.definition.ConsentOfContact
+	isRedefined = isRedefined || record.IsHalfRedefined(c.definition.Name)
 	if isRedefined {
 		if err := record.BeforeDefinition(ctx, c.definition); err != nil {
 			return err

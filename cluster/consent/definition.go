@@ -28,16 +28,35 @@ func (r Record) BeforeDefinition(ctx context.Context, definition *schema.Segment
 	if !r.hasPersons() {
 		return ch.addProviderHistory(ctx)
 	}
-	if _, isDeclared := r.base.Channel(definition.Name); !isDeclared {
+	old, err := ch.predecessor()
+	if err != nil {
+		return err
+	}
+	if old == nil {
 		if err := r.inherit(ctx, definition); err != nil {
 			return err
 		}
 	}
-	return ch.linkAll(ctx, func(e *edit, c contact) {
-		if e.mayHaveRow(c) {
-			e.linkStored(c)
+	// Only an earlier definition can have left something to lift.
+	if old != nil || r.base.Refusals(definition.Name) != 0 {
+		if err := r.noteRedefinition(ctx, definition.Name, toRedefine); err != nil {
+			return err
 		}
-	})
+	}
+	// What blocks comes now. What lifts must wait, because the old definition still needs it.
+	return ch.succeed(ctx, old, false)
+}
+
+// predecessor returns the channel as the record's schema has it, or nil.
+func (ch *channel) predecessor() (*channel, error) {
+	definition, wasDeclared := ch.base.Channel(ch.definition.Name)
+	if !wasDeclared {
+		return nil, nil
+	}
+	old := &channel{Record: ch.Record, definition: definition}
+	err := old.bindTo(ch.base)
+	old.boundTo = ch.boundTo // the same attributes have the same ids there
+	return old, err
 }
 
 // AfterDefinitions follows the channels that are new since the record's schema, or read otherwise, be it through a segment or a named
@@ -45,32 +64,40 @@ func (r Record) BeforeDefinition(ctx context.Context, definition *schema.Segment
 func (r Record) AfterDefinitions(ctx context.Context) error {
 	channels, err := r.channels()
 	for _, ch := range channels {
-		var old *channel
-		if definition, wasDeclared := r.base.Channel(ch.definition.Name); wasDeclared {
-			old = &channel{Record: r, definition: definition}
-			if err := old.bindTo(r.base); err != nil {
-				return err
-			}
-			old.boundTo = ch.boundTo // the same attributes have the same ids there
-		}
-		if old == nil || old.consentTopic() != ch.consentTopic() || !old.hasAddressOf(ch) || old.hasDeclines() != ch.hasDeclines() {
-			err = cmp.Or(err, ch.succeed(ctx, old))
-		}
-		if old == nil || !old.hasAddressOf(ch) {
-			err = cmp.Or(err, ch.blockSuppressed(ctx))
-		}
-		err = cmp.Or(err, ch.succeedInAnswers(ctx, old))
+		err = cmp.Or(err, ch.followDefinition(ctx))
 	}
 	return err
+}
+
+func (ch *channel) followDefinition(ctx context.Context) error {
+	old, err := ch.predecessor()
+	if err != nil {
+		return err
+	}
+	isSame := old != nil && old.consentTopic() == ch.consentTopic() && old.hasAddressOf(ch) && old.hasDeclines() == ch.hasDeclines()
+	isHalfRedefined := ch.IsHalfRedefined(ch.definition.Name)
+	if isSame && isHalfRedefined && old.definition.Text == ch.definition.Text && old.definition.ConsentOfContact == ch.definition.ConsentOfContact {
+		old, isSame = nil, false // the statement is repeated, and the definition that it has replaced is gone
+	}
+	if !isSame {
+		err = ch.succeed(ctx, old, true)
+	}
+	if old == nil || !old.hasAddressOf(ch) {
+		err = cmp.Or(err, ch.blockSuppressed(ctx))
+	}
+	if err := cmp.Or(err, ch.succeedInAnswers(ctx, old)); err != nil || !isHalfRedefined {
+		return err
+	}
+	return ch.noteRedefinition(ctx, ch.definition.Name, hasRedefined)
 }
 
 func (ch *channel) hasAddressOf(other *channel) bool {
 	return plan.String(ch.address.Text) == plan.String(other.address.Text)
 }
 
-// succeed records what was written while the definition was stored, moves refusals to the new addresses, and lifts the withdrawals that
-// were only those of another consent. old may be nil.
-func (ch *channel) succeed(ctx context.Context, old *channel) error {
+// succeed moves refusals to the new addresses. Once the definition is stored, it also records what was written meanwhile, and lifts the
+// withdrawals that were only those of another consent. old may be nil.
+func (ch *channel) succeed(ctx context.Context, old *channel, isStored bool) error {
 	// An address that is computed from the same attributes is another spelling, and as dead as before.
 	blocks := map[int64][]tables.Choice{}
 	if old != nil && !old.hasAddressOf(ch) && slices.Equal(channelplan.Attributes(old.address.Text), channelplan.Attributes(ch.address.Text)) {
@@ -94,7 +121,7 @@ func (ch *channel) succeed(ctx context.Context, old *channel) error {
 		isOutdated := slices.ContainsFunc(e.choices(c.Person).Standing(c.Address.Medium), func(old tables.Choice) bool {
 			return old.Kind == tables.Withdrawal && old.Person == c.Person && old.Topic != ch.consentTopic()
 		})
-		if isOutdated && c.answer != no {
+		if isStored && isOutdated && c.answer != no {
 			e.consentAs(c.Person, c.Person, byLeaving)
 		}
 		e.readdress(c.Recipient)

@@ -30,7 +30,8 @@ func Dump(sch *schema.Schema, rows catalog.Tables) iter.Seq2[string, []string] {
 			size := 0
 			for key, choices := range rows.Table(sch.Refusals(name)).AllChoices() {
 				choices = withoutPersons(choices.WithoutMergers())
-				if key == tables.UpgradedKey || choices.All == nil || choices.OfPerson && hasAddress(sch, rows, key) {
+				choices.All = slices.DeleteFunc(slices.Clone(choices.All), tables.Choice.IsIntent)
+				if key == tables.UpgradedKey || len(choices.All) == 0 || choices.OfPerson && hasAddress(sch, rows, key) {
 					continue
 				}
 				if size > bytesAtOnce {
@@ -61,7 +62,7 @@ func withoutPersons(choices tables.Choices) tables.Choices {
 
 func hasAddress(sch *schema.Schema, rows catalog.Tables, person int64) bool {
 	return slices.ContainsFunc(tableNames(sch), func(name string) bool {
-		return slices.ContainsFunc(rows.Table(sch.Refusals(name)).Choices(person).All, func(c tables.Choice) bool { return c.Address != 0 })
+		return slices.ContainsFunc(rows.Table(sch.Refusals(name)).Choices(person).All, func(c tables.Choice) bool { return c.Address != 0 && !c.IsIntent() })
 	})
 }
 

@@ -1,6 +1,7 @@
 package consent
 
 import (
+	"context"
 	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog/tables"
@@ -16,6 +17,10 @@ const (
 	toLeave   = "leave"   // the address that the intent has
 	toLink    = "link"    // the choices up to its time, from before the person had an address
 	toConsent = "consent" // after a withdrawal
+
+	// These two are about a whole channel, and are in its row tables.UpgradedKey.
+	toRedefine   = "redefine"
+	hasRedefined = "redefined"
 )
 
 func (e *edit) noteIntent(person int64, c tables.Choice) {
@@ -86,4 +91,22 @@ func (e *edit) hasIntendedToConsent(person int64) bool {
 	all := e.choices(person).All
 	i := slices.IndexFunc(all, func(c tables.Choice) bool { return c.Kind == tables.Withdrawal || c.IsIntent() && c.Topic == toConsent })
 	return i >= 0 && all[i].IsIntent()
+}
+
+// noteRedefinition stores toRedefine or hasRedefined as the later of the two.
+func (r Record) noteRedefinition(ctx context.Context, channel, topic string) error {
+	return r.edit(ctx, channel, func(e *edit) error {
+		note := tables.Choice{Topic: topic}
+		for _, c := range e.choices(tables.UpgradedKey).All {
+			note.Time = max(note.Time, c.Time+1)
+		}
+		e.noteIntent(tables.UpgradedKey, note)
+		return nil
+	})
+}
+
+// IsHalfRedefined says whether a statement has begun to change a channel's address or consent, and the record has not followed yet.
+func (r Record) IsHalfRedefined(channel string) bool {
+	notes := r.table(channel).Choices(tables.UpgradedKey).All
+	return len(notes) > 0 && notes[0].Topic == toRedefine
 }

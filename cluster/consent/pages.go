@@ -6,6 +6,8 @@ import (
 	"math"
 	"slices"
 	"strings"
+
+	"github.com/musterdb/muster/cluster/catalog/tables"
 )
 
 // Changing a whole table. An edit takes several times the memory of its stored rows, so this works a page at a time.
@@ -13,9 +15,44 @@ import (
 // pageSize is the number of contacts or keys in a page. A contact mostly changes two rows, so a page is one command of the catalog.
 const pageSize = 2000
 
+// SmallPages lets a test interrupt a statement between any two commands that a large table would need.
+type SmallPages struct {
+	Size       int
+	BeforeEach func() error // is called before each command; its error ends the statement
+}
+
+type smallPagesKey struct{}
+
+// WithSmallPages returns a context whose changes of the record use them.
+func WithSmallPages(ctx context.Context, pages SmallPages) context.Context {
+	return context.WithValue(ctx, smallPagesKey{}, pages)
+}
+
+func pageSizeOf(ctx context.Context) int {
+	pages, _ := ctx.Value(smallPagesKey{}).(SmallPages)
+	return cmp.Or(pages.Size, pageSize)
+}
+
+// inCommands calls store with all rows, or with a few at a time under SmallPages.
+func inCommands(ctx context.Context, rows []tables.Row, store func([]tables.Row) error) error {
+	pages, areSmall := ctx.Value(smallPagesKey{}).(SmallPages)
+	if !areSmall {
+		return store(rows)
+	}
+	for some := range slices.Chunk(rows, 2*pages.Size) {
+		if err := pages.BeforeEach(); err != nil {
+			return err
+		}
+		if err := store(some); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // editKeys calls apply for each of some keys of a table.
 func (r Record) editKeys(ctx context.Context, table string, keys []int64, apply func(e *edit, key int64)) error {
-	for page := range slices.Chunk(keys, pageSize) {
+	for page := range slices.Chunk(keys, pageSizeOf(ctx)) {
 		err := r.edit(ctx, table, func(e *edit) error {
 			for _, key := range page {
 				apply(e, key)
@@ -45,7 +82,7 @@ func (ch *channel) editContacts(ctx context.Context, apply func(*edit, contact))
 		}
 		clear(dryRun.changed)
 		page = append(page, strings.Clone(id))
-		if len(page) < pageSize {
+		if len(page) < pageSizeOf(ctx) {
 			return
 		}
 		failure = ch.editPage(ctx, page, apply)

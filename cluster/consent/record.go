@@ -96,10 +96,11 @@ func (r Record) newEdit(name string) *edit {
 	}
 }
 
-// rows returns the changed ones, in a form that all nodes read.
+// rows returns the changed ones, in a form that all nodes read. They may take several commands. Those of persons, whose keys are negative,
+// come last, because a repetition goes by them to tell whether a choice is recorded.
 func (e *edit) rows() (rows []tables.Row) {
 	rows = slices.Clone(e.retractions)
-	for _, key := range slices.Sorted(maps.Keys(e.changed)) {
+	for _, key := range slices.Backward(slices.Sorted(maps.Keys(e.changed))) {
 		switch choices := e.changed[key]; {
 		case len(choices.Stored()) == 0: // a retraction has emptied it
 		case !e.bySpelling:
@@ -115,7 +116,9 @@ func (r Record) store(ctx context.Context, table string, rows []tables.Row) erro
 	if len(rows) == 0 {
 		return nil
 	}
-	// A refusal does not wait for the end of the load or the merge that has brought it.
-	_, err := r.node.ChangeRows(node.OutsideOperation(ctx), r.base.Base, r.schema().Refusals(table), &tables.Change{Rows: rows})
-	return err
+	return inCommands(ctx, rows, func(rows []tables.Row) error {
+		// A refusal does not wait for the end of the load or the merge that has brought it.
+		_, err := r.node.ChangeRows(node.OutsideOperation(ctx), r.base.Base, r.schema().Refusals(table), &tables.Change{Rows: rows})
+		return err
+	})
 }

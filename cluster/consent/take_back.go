@@ -28,8 +28,9 @@ type Undo struct {
 
 type tableUndo struct {
 	*listedTable
-	removed places
-	refused []string // the contacts that lose a choice, and refuse afterwards
+	removed   places
+	refused   []string                 // the contacts that lose a choice, and refuse afterwards
+	addresses map[int64]scalar.Address // of these, by person
 }
 
 // PrepareUndo returns when the record can take choices back.
@@ -46,7 +47,7 @@ func (r Record) PlanUndo(l Listing, isChosen func(row []schema.Value) bool) *Und
 	for _, t := range l {
 		undo := tableUndo{listedTable: t, removed: u.choose(t, isChosen)}
 		if t.definition != nil {
-			undo.refused = u.countContacts(undo)
+			u.countContacts(&undo)
 		}
 		u.tables = append(u.tables, undo)
 	}
@@ -100,8 +101,9 @@ func (t tableUndo) tombstones(key int64) (all []tables.Choice) {
 	return all
 }
 
-// countContacts returns tableUndo.refused.
-func (u *Undo) countContacts(t tableUndo) (refused []string) {
+// countContacts also finds those that refuse afterwards.
+func (u *Undo) countContacts(t *tableUndo) {
+	t.addresses = map[int64]scalar.Address{}
 	for _, c := range t.contacts {
 		r := scalar.Recipient{Person: c.person}
 		if c.addresses != nil {
@@ -126,10 +128,10 @@ func (u *Undo) countContacts(t tableUndo) (refused []string) {
 			u.RefusedAgain++
 		}
 		if refuses {
-			refused = append(refused, c.id)
+			t.refused = append(t.refused, c.id)
+			t.addresses[r.Person] = r.Address
 		}
 	}
-	return refused
 }
 
 // Store takes the choices back, a page at a time. If it fails, the same condition finds the rest.
@@ -149,15 +151,21 @@ func (u *Undo) Store(ctx context.Context) error {
 }
 
 // takeBack changes one row. An edit ignores tombstones that remove nothing, so a person who was erased meanwhile gets none.
-func (t tableUndo) takeBack(e *edit, key int64) { e.add(key, t.tombstones(key)...) }
+func (t tableUndo) takeBack(e *edit, key int64) {
+	e.add(key, t.tombstones(key)...)
+	// This belongs to the same edit, because a repetition no longer finds the person.
+	if address, refuses := t.addresses[key]; refuses {
+		e.bringRefusals(scalar.Recipient{Person: key, Address: address}, true)
+	}
+}
 
-// blockPresentAddresses brings the refusals that stand again to the addresses that some contacts have got meanwhile.
+// blockPresentAddresses brings the refusals that stand again to the addresses that some contacts have got during the undo.
 func (r Record) blockPresentAddresses(ctx context.Context, table string, ids []string) error {
 	ch, err := r.declared(table)
 	if err != nil || ch == nil {
 		return err
 	}
-	for page := range slices.Chunk(ids, pageSize) {
+	for page := range slices.Chunk(ids, pageSizeOf(ctx)) {
 		if err := ch.editPage(ctx, page, func(e *edit, c contact) { e.bringRefusals(c.Recipient, true) }); err != nil {
 			return err
 		}
