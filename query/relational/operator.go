@@ -20,6 +20,9 @@ type Plan struct {
 
 	// Broadcasts has the input of each Broadcast, by its number.
 	Broadcasts []Operator
+	// HasLargeBroadcasts lets them take more of the statement's memory, even if fewer ranges can then run at once. It is for a plan whose
+	// other inputs may not fit into one node.
+	HasLargeBroadcasts bool
 
 	planner *planner // that has made it, and goes on in Place
 	// unplaced has Root, and the input of each CTE and subquery, as Place begins with them. It is nil without AllowShipping.

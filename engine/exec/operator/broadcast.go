@@ -26,7 +26,7 @@ func (e *execution) ComputeBroadcast(op *relational.Broadcast) (share float64, _
 	if err := e.prepare(); err != nil {
 		return 0, err
 	}
-	limit := max(1, min(maxBroadcastBytes, e.Budget/64))
+	limit := e.broadcastLimit()
 	last := e.newBroadcastPart(op)
 	parts := []*rowStore{last}
 	err := produce(func(b batch) error {
@@ -38,6 +38,27 @@ func (e *execution) ComputeBroadcast(op *relational.Broadcast) (share float64, _
 	})
 	e.broadcasts[op.Number] = parts
 	return float64(parts[0].broadcastBytes()) / float64(limit), err
+}
+
+// broadcastLimit returns how many bytes may travel with a subtree.
+func (e *execution) broadcastLimit() int64 {
+	share := e.Budget / 64
+	if e.plan.HasLargeBroadcasts {
+		share = e.Budget / 4
+	}
+	return max(1, min(maxBroadcastBytes, share))
+}
+
+// indexBytes returns about how much memory each worker needs for the broadcasts of a subtree.
+func indexBytes(subtree *relational.Subtree) int64 {
+	const bytesPerByteSent = 3
+	sent := 0
+	for _, rows := range subtree.Broadcasts {
+		for _, c := range rows.Columns {
+			sent += 8*len(c.Words) + len(c.Texts) + len(c.Encoded)
+		}
+	}
+	return bytesPerByteSent * int64(sent)
 }
 
 func (e *execution) newBroadcastPart(op *relational.Broadcast) *rowStore {

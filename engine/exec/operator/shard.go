@@ -89,8 +89,11 @@ func NewFragment(ctx context.Context, q *plan.Query) (*Fragment, error) {
 // ranges must not be small.
 func (f *Fragment) rangeBytes() int64 { return max(1, min(32<<20, f.memory.budget/8)) }
 
-// Parallelism returns for how many ranges at once the budget has room, with as much again to spare.
-func (f *Fragment) Parallelism() int { return int(max(1, f.memory.budget/(2*f.rangeBytes()))) }
+// Parallelism returns for how many ranges at once the budget has room, with as much again to spare, or with what the indexes of the
+// broadcasts need.
+func (f *Fragment) Parallelism() int {
+	return int(max(1, f.memory.budget/(f.rangeBytes()+max(f.rangeBytes(), indexBytes(f.subtree)))))
+}
 
 // spareScratch has the stacks of executions that have ended.
 var spareScratch = sync.Pool{New: func() any { return new(vector.Scratch) }}
