@@ -33,7 +33,9 @@ func (s *Session) planQuery(ctx context.Context, stmt, flat ast.Stmt, sch *schem
 	opt.StoredKeysOnly = p.StoredKeysOnly()
 	// Under a minimum, the order of a join would tell which of two small tables is larger.
 	if _, isSelect := stmt.(*ast.Select); isSelect && p.Minimum == 0 {
-		opt.Rows = func(table schema.EventID) (int64, bool) { return s.node.EstimateRows(sch, table) }
+		if opt.Rows == nil {
+			opt.Rows = func(table schema.EventID) (int64, bool) { return s.node.EstimateRows(sch, table) }
+		}
 		if s.node.ReadsAllGroups(ctx, sch) {
 			opt.Distinct = func(column plan.Expr) (int64, bool) { return s.node.EstimateDistinct(sch, column) }
 		}

@@ -107,8 +107,8 @@ func (c *crediting) withoutBounced(claims string) string {
 		return claims
 	}
 	c.define("lost_purchases", "%s", unionOf(lost))
-	c.define("claims_after_arrival", "SELECT x.* FROM %s AS x WHERE NOT EXISTS "+
-		"(SELECT 1 FROM lost_purchases AS l WHERE l.contact = x.contact AND l.time = x.time AND l.mailing = x.mailing)", claims)
+	c.define("claims_after_arrival", "SELECT x.* FROM %s AS x "+
+		"LEFT JOIN lost_purchases AS l ON l.contact = x.contact AND l.time = x.time AND l.mailing = x.mailing WHERE l.contact IS NULL", claims)
 	return "claims_after_arrival"
 }
 

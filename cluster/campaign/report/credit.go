@@ -61,6 +61,7 @@ type crediting struct {
 	reactions
 	scope string // the condition for the contacts, or empty
 
+	sent     span  // the times of the batch's mails
 	reach    span  // the times of the reactions that can follow a mail of the batch, and of the mails that compete for them
 	earliest int64 // ms: no earlier reaction can name a mailing
 	claims   []string
@@ -115,6 +116,7 @@ func (c *crediting) findReach() bool {
 		}
 	}
 	c.earliest = min(c.earliest, sent.first-second)
+	c.sent = sent
 	c.reach = span{sent.first - second, min(sent.last+c.within+second, c.Options.Clock), sent.exists}
 	return sent.exists
 }
@@ -156,13 +158,14 @@ func (c *crediting) defineReactions() bool {
 			label, inReach = orEmpty(campaignOf(e, "")), notBefore("time", c.earliest)
 		}
 		columns := fmt.Sprintf("contact, time, %s AS counted_at, %d AS role_number, %d AS channel_number, %s AS label", countedAt, numberOfRole(e.Role), noChannel, label)
+		var withKeyedMails string
 		var namesNoMail []string
 		for i, key := range c.keysOf(e) {
 			columns += fmt.Sprintf(", %s AS key%d", campaign.Name(key.Name), i)
-			keyed := c.claimByKey(e, key)
-			namesNoMail = append(namesNoMail, fmt.Sprintf("NOT EXISTS (SELECT 1 FROM %s AS k WHERE k.contact = r.contact AND k.mail_key = r.key%d AND k.is_mail)", keyed, i))
+			withKeyedMails += fmt.Sprintf(" LEFT JOIN %s AS k%d ON k%[2]d.contact = r.contact AND k%[2]d.mail_key = r.key%[2]d AND k%[2]d.is_mail", c.claimByKey(e, key), i)
+			namesNoMail = append(namesNoMail, fmt.Sprintf("k%d.contact IS NULL", i))
 		}
-		all = append(all, fmt.Sprintf("SELECT %s FROM (SELECT %s %s) AS r%s", reactionColumns, columns, from(e.Where(inReach)), where(namesNoMail...)))
+		all = append(all, fmt.Sprintf("SELECT %s FROM (SELECT %s %s) AS r%s%s", reactionColumns, columns, from(e.Where(inReach)), withKeyedMails, where(namesNoMail...)))
 	}
 	if c.hasRefusals {
 		if refusals := c.refusals(); refusals != "" {

@@ -175,8 +175,8 @@ func (r *reporter) findEchoes(ctx context.Context) error {
 	}
 	stmt.define("earlier_mails", "SELECT m.* %s WHERE m.time < c.flow_began", r.mailsOf(earlier, ""))
 	stmt.define("recorded_mails", "SELECT m.* %s", r.mailsOf(recorders, ""))
-	const endsOfHistories = "SELECT e.event_type, e.sender_name, max(e.time) FROM earlier_mails AS e WHERE NOT EXISTS (SELECT 1 FROM recorded_mails AS r " +
-		"WHERE r.contact = e.contact AND r.sender_trigger = e.sender_name AND r.time > e.time AND r.time <= e.time + 60s) GROUP BY 1, 2"
+	const endsOfHistories = "SELECT e.event_type, e.sender_name, max(e.time) FROM earlier_mails AS e LEFT JOIN recorded_mails AS r " +
+		"ON r.contact = e.contact AND r.sender_trigger = e.sender_name AND r.time > e.time AND r.time <= e.time + 60s WHERE r.contact IS NULL GROUP BY 1, 2"
 	return r.run(ctx, stmt, endsOfHistories, func(row []schema.Value) {
 		for _, s := range r.byName[row[1].S] {
 			if !s.byTrigger && s.eventType == int(row[0].I) {

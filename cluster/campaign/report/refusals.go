@@ -57,7 +57,7 @@ func (c *crediting) refusals() string {
 		}
 	}
 	hasEvent := did(c.roles.With(schema.RoleUnsubscribed), " WITHIN 2s BEFORE (created_at + 1s)")
-	wasMailed := did(allWhere(c.roles.With(schema.RoleSent), c.reach.holds("time")), "")
+	wasMailed := did(allWhere(c.roles.With(schema.RoleSent), c.sent.holds("time")), "")
 	numbers := c.table("channel_numbers", "channel_number")
 	var queries []string
 	for _, ch := range c.Schema.Channels {

@@ -11,6 +11,7 @@ import (
 	"github.com/musterdb/muster/cluster/campaign"
 	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/query/relational"
 	"github.com/musterdb/muster/storage/schema"
@@ -18,12 +19,15 @@ import (
 
 // Operators plans and runs a SELECT with joins, under the caller's access.
 type Operators struct {
-	Plan func(context.Context, *ast.Select) (relational.Statement, error)
+	Plan func(context.Context, *ast.Select, bind.Options) (relational.Statement, error)
 	Run  func(context.Context, *relational.Plan, func(arrow.Record) error) error
 }
 
 // statement is a SELECT in the making. What differs between mailings is in its tables (table.go), which are joined to the events. So the shards
 // compile the same few scans for any number of mailings.
+//
+// The shards must run all but the last merging, since only there does memory not grow with the contacts. So each join is by contact or to a
+// table, and LEFT JOIN stands for NOT EXISTS, which over a UNION would run for each row on the node that was asked.
 type statement struct {
 	tables      []*table
 	definitions []string         // of WITH, in the order in which they depend on each other
@@ -67,7 +71,9 @@ func (r *reporter) plan(ctx context.Context, s *statement, query string) (*relat
 	if err != nil {
 		return nil, err
 	}
-	planned, err := r.operators.Plan(ctx, parsed.(*ast.Select))
+	opt := r.WithoutParameters()
+	opt.Rows = r.estimateRows
+	planned, err := r.operators.Plan(ctx, parsed.(*ast.Select), opt)
 	if err != nil {
 		return nil, err
 	}
@@ -77,7 +83,17 @@ func (r *reporter) plan(ctx context.Context, s *statement, query string) (*relat
 	if err := s.fillTables(planned.Tree); err != nil {
 		return nil, err
 	}
+	planned.Tree.HasLargeBroadcasts = true
 	return planned.Tree, r.placeRefusalTimes(planned.Tree, s.channels)
+}
+
+// fewestEstimatedRows makes any scan look larger than the placeholder of a table. Otherwise the planner would join the table to the events
+// of a rare type, and not these to the table. The shards cannot run that join, nor any above it.
+const fewestEstimatedRows = 10_000
+
+func (r *reporter) estimateRows(table schema.EventID) (rows int64, isKnown bool) {
+	rows, isKnown = r.Node.EstimateRows(r.Schema, table)
+	return max(rows, fewestEstimatedRows), isKnown
 }
 
 // from names the schema, since a definition of the statement may be called like the event type.

@@ -50,9 +50,9 @@ func statementLengths(f *clocked, text string) (lengths []int) {
 		return bind.Query(stmt, sch, opt)
 	}
 	operators := report.Operators{
-		Plan: func(ctx context.Context, query *ast.Select) (relational.Statement, error) {
+		Plan: func(ctx context.Context, query *ast.Select, opt bind.Options) (relational.Statement, error) {
 			lengths = append(lengths, len(print.Stmt(query)))
-			return relational.PlanStatement(ctx, query, query, sch, b.Options)
+			return relational.PlanStatement(ctx, query, query, sch, opt)
 		},
 		Run: func(context.Context, *relational.Plan, func(arrow.Record) error) error { return nil },
 	}

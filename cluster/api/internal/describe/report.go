@@ -83,8 +83,8 @@ func (x *Statement) report(ctx context.Context, stmt *ast.Report) error {
 
 func (x *Statement) reportOperators(b campaign.Base) report.Operators {
 	return report.Operators{
-		Plan: func(ctx context.Context, query *ast.Select) (relational.Statement, error) {
-			planned, _, err := x.Operators.Plan(ctx, query, query, b.Schema, b.WithoutParameters())
+		Plan: func(ctx context.Context, query *ast.Select, opt bind.Options) (relational.Statement, error) {
+			planned, _, err := x.Operators.Plan(ctx, query, query, b.Schema, opt)
 			return planned, err
 		},
 		Run: func(ctx context.Context, tree *relational.Plan, emit func(arrow.Record) error) error {
