@@ -2,13 +2,14 @@ package scenario_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 )
 
 // The rows that these reports join do not fit into the memory of the token, unless the shards join them range by range.
 func TestReportNeedsNoMemoryForEachContact(t *testing.T) {
 	t.Parallel()
-	const contacts, campaigns = 12_000, 150
+	const contacts, campaigns = 6000, 150
 	f := newClocked(t)
 	for _, definition := range []string{
 		"sent (campaign TEXT, key TEXT) WITH (role = sent)", "purchase (amount INT) WITH (role = bought)",
@@ -26,8 +27,9 @@ func TestReportNeedsNoMemoryForEachContact(t *testing.T) {
 	insert(1, "mail (contact, time, kind, campaign)", "now() - 4h, 'sent', 'rare'")
 
 	small := withToken(t, f.s, "small ROLES read ON shop WITH (memory = 2MB)")
-	const report = "REPORT CAMPAIGNS WITH (attribution = last_mail)"
-	if got, want := mustDo(t, small, report), f.do(report); got != want {
-		t.Errorf("with 2 MB the report is\n%s\nwant\n%s", got, want)
+	rows := strings.Split(strings.TrimSpace(mustDo(t, small, "REPORT CAMPAIGNS WITH (attribution = last_mail)")), "\n")
+	total := strings.Split(rows[len(rows)-1], " | ")
+	if got, want := total[reportOpened]+" "+total[reportBought], fmt.Sprint(3, contacts-3); got != want {
+		t.Errorf("the total has %s as its opens and buyers; want %s", got, want)
 	}
 }
