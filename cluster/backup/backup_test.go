@@ -210,6 +210,44 @@ func TestPrune(t *testing.T) {
 	})
 }
 
+// failingRemoval lets a number of removals pass, and fails the next one.
+type failingRemoval struct {
+	objects
+	left atomic.Int64
+}
+
+func (f *failingRemoval) remove(ctx context.Context, name string) error {
+	if f.left.Add(-1) == -1 {
+		return errors.New("interrupted")
+	}
+	return f.objects.remove(ctx, name)
+}
+
+func TestInterruptedPruneListsOnlyWholeBackups(t *testing.T) {
+	ctx := t.Context()
+	for removals := int64(0); ; removals++ {
+		disk := &failingRemoval{objects: folder(t.TempDir())}
+		disk.left.Store(-1)
+		s := &Store{objects: disk}
+		for seed := range byte(3) {
+			mustBackup(t, s, noise(seed, 100))
+		}
+		disk.left.Store(removals)
+		_, interruption := s.Prune(ctx, 1)
+		ids, err := s.IDs(ctx)
+		check(t, err)
+		for _, id := range ids {
+			m, err := s.Manifest(ctx, id)
+			check(t, err)
+			check(t, s.Verify(ctx, m))
+		}
+		if interruption == nil {
+			return
+		}
+		refused(t, interruption, "interrupted")
+	}
+}
+
 func TestLedgerOutlivesBackups(t *testing.T) {
 	inBothStores(t, func(t *testing.T, s *Store) {
 		var want Ledger

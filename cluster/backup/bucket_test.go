@@ -61,6 +61,26 @@ func TestBrokenAnswersAreAskedForAgain(t *testing.T) {
 }
 
 // TestBlobsAreFetchedAtOnce answers no request for a blob until several wait, each for another file.
+// A load must not mix the files of two exports.
+func TestDownloadRefusesAnObjectThatHasChanged(t *testing.T) {
+	b, err := openBucket(fakeBucket(t))
+	check(t, err)
+	usual := usualPace
+	t.Cleanup(func() { usualPace = usual })
+	usualPace.pause = 0
+	to, err := os.Create(filepath.Join(t.TempDir(), "copy"))
+	check(t, err)
+	defer to.Close()
+
+	check(t, b.put(t.Context(), "a.csv", []byte("old")))
+	replaceOnceListed := func(string) bool {
+		check(t, b.put(t.Context(), "a.csv", []byte("new")))
+		return true
+	}
+	_, err = Download(t.Context(), b.name, b.prefix, replaceOnceListed, to)
+	refused(t, err, "it has changed since it was listed")
+}
+
 func TestBlobsAreFetchedAtOnce(t *testing.T) {
 	var waiting sync.WaitGroup
 	waiting.Add(downloads - 1)
