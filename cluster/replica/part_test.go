@@ -197,8 +197,17 @@ func TestPurgeSharesNoDamagedPart(t *testing.T) {
 		patch(t, filepath.Join(dir, partsDir, name), 20, 0xff)
 	}
 	cutLog(t, g)
-	_, restored := start(t, partedConfig(copyDir(t, dir)))
-	wantN(t, restored, 8)
+	// The log is gone, so either copy must be enough.
+	for _, lost := range []string{".a", ".b"} {
+		left := copyDir(t, dir)
+		for name := range partsOnDisk(t, left) {
+			if filepath.Ext(name) == lost {
+				patch(t, filepath.Join(left, partsDir, name), 20, 0xff)
+			}
+		}
+		_, restored := start(t, partedConfig(left))
+		wantN(t, restored, 8)
+	}
 }
 
 // cachedFile has on disk only what was synced, as after a power cut.
