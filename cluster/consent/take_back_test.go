@@ -1,6 +1,7 @@
 package consent
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/musterdb/muster/cluster/catalog"
@@ -74,5 +75,16 @@ func TestANightlyFileWithDatesStopsWriting(t *testing.T) {
 	}
 	if row := e.choices(report.At.Key).All; row[0].Recorded != 5 {
 		t.Errorf("the row has changed after the fifth night: %+v", row)
+	}
+}
+
+// A DELETE by the time of one night must not take back the other nights that a folded choice stands for.
+func TestAFoldedChoiceListsNoTimeOfRecording(t *testing.T) {
+	const recorded = 30
+	for foldedSince, want := range map[int64]bool{0: true, recorded: true, 20: false} {
+		entry := listedChoice{Choice: tables.Choice{Kind: tables.Unsubscribe, Time: 1, Recorded: recorded, FoldedSince: foldedSince}}
+		if got := slices.ContainsFunc(entry.appendValues(nil, "mail"), func(v schema.Value) bool { return v.I == recorded }); got != want {
+			t.Errorf("folded since %d: the time is listed: %t", foldedSince, got)
+		}
 	}
 }
