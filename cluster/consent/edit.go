@@ -168,8 +168,9 @@ func (e *edit) link(r scalar.Recipient) {
 	if e.refusesElsewhere(r) {
 		return
 	}
+	hasChoices := slices.ContainsFunc(s.Person.All, func(c tables.Choice) bool { return !c.IsIntent() })
 	for _, c := range s.Address.All {
-		if c.Kind == tables.Subscribe && c.Person == 0 && s.Person.All != nil {
+		if c.Kind == tables.Subscribe && c.Person == 0 && hasChoices {
 			e.record(c, r)
 		}
 	}

@@ -67,6 +67,29 @@ func TestASubscriptionLiftsNothingOfAFormerHousemate(t *testing.T) {
 	}
 }
 
+func TestAnIntentBringsNoSubscriptionToItsPerson(t *testing.T) {
+	ann := scalar.RecipientOf("ann", "shared@example.com")
+	e := emptyEdit()
+	e.keepsIntents = true
+	e.intendToLeave(ann.Person, scalar.AddressOf([]byte("former@example.com")))
+	e.add(ann.Address.Key, tables.Choice{Kind: tables.Subscribe, Time: 50})
+	e.link(ann)
+	if row := e.choices(ann.Person).All; len(row) != 1 {
+		t.Errorf("the person has more than the intent: %+v", row)
+	}
+}
+
+func TestAnIntentPostdatesNoRefusalOfAProvider(t *testing.T) {
+	ann := scalar.RecipientOf("ann", "ann@example.com")
+	e := emptyEdit()
+	e.keepsIntents = true
+	e.clock = 1500
+	e.intendToConsent(ann.Person)
+	if got := e.asLatestInSecond(tables.Choice{Kind: tables.Unsubscribe, Time: 1000}, ann); got.Time != 1000 {
+		t.Errorf("the refusal of 1000 has the time %d", got.Time)
+	}
+}
+
 func TestOnlyASubscriptionByNameReachesAFormerAddress(t *testing.T) {
 	for subscriber, stands := range map[string]bool{"": true, "bob": true, "ann": false} {
 		e := emptyEdit()

@@ -331,7 +331,7 @@ func (e *edit) asLatestInSecond(refusal tables.Choice, r scalar.Recipient) table
 	second := refusal.Time
 	s := e.standing(r)
 	for _, old := range slices.Concat(s.Address.All, s.Person.All) {
-		if !old.Refuses() && old.Kind != tables.Consent && old.Time-old.Time%calendar.Second == second {
+		if !old.Refuses() && old.Kind != tables.Consent && !old.IsIntent() && old.Time-old.Time%calendar.Second == second {
 			refusal.Time = max(refusal.Time, old.Time)
 		}
 	}
