@@ -6,6 +6,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/testseed"
 )
@@ -76,6 +77,21 @@ func TestAnIntentBringsNoSubscriptionToItsPerson(t *testing.T) {
 	e.link(ann)
 	if row := e.choices(ann.Person).All; len(row) != 1 {
 		t.Errorf("the person has more than the intent: %+v", row)
+	}
+}
+
+// After a restore, such an intent would have an unchanged row lift the withdrawal.
+func TestARowForANewContactIntendsNoConsentOfAStoredOne(t *testing.T) {
+	ann := scalar.RecipientOf("ann", "ann@example.com")
+	for _, onlyNew := range []bool{false, true} {
+		e := emptyEdit()
+		e.keepsIntents = true
+		e.record(tables.Choice{Kind: tables.Withdrawal, Reason: tables.ReasonWithdrawn, Person: ann.Person, Time: 50}, ann)
+		load := &consentWrite{isLoad: true}
+		load.noteIntents(e, writtenRow{part: &change.Upsert{OnlyNew: onlyNew}}, contact{ann, no}, contact{ann, yes})
+		if e.hasIntendedToConsent(ann.Person) == onlyNew {
+			t.Errorf("with only_new = %t there is an intent: %[1]t", onlyNew)
+		}
 	}
 }
 

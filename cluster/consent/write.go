@@ -66,7 +66,8 @@ func (w *consentWrite) noteIntents(e *edit, row writtenRow, was, written contact
 	case was.answer == yes && written.answer == no && recorded == neverAsked:
 		e.noteEarlierConsent(was.Person) // so the no is a withdrawal
 	// Only a load leaves unchanged rows out. Any other yes lifts the withdrawal when it is repeated.
-	case w.isLoad && recorded == no && was.answer != yes && written.answer == yes:
+	// A row that is only for a new contact writes no yes.
+	case w.isLoad && !row.part.OnlyNew && recorded == no && was.answer != yes && written.answer == yes:
 		e.intendToConsent(was.Person)
 	}
 	if w.writer != Merge && written.Address.Key != was.Address.Key && e.has(was.Person) && row.mayChangeAny(w.addressAttributes()) {
