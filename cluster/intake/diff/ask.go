@@ -126,7 +126,7 @@ func (p *pass) endOfQuestion() int {
 		}
 		blocks++
 		rows += block.rows
-		size += block.change.size
+		size += block.change.Size
 		if blocks > MaxBlocks || blocks > 1 && (rows > mostRows || size > questionBytes) {
 			return p.asked + i
 		}
@@ -157,7 +157,7 @@ func (p *pass) fetchUpTo(ctx context.Context, end int) error {
 		if block.outside {
 			continue
 		}
-		encoded, err := p.held.spool.read(nil, block.change)
+		encoded, err := p.held.spool.Read(nil, block.change)
 		if err != nil {
 			return err
 		}

@@ -116,8 +116,8 @@ func (e *events) close() {
 	for _, p := range e.passes {
 		p.close()
 	}
-	e.held.spool.close()
-	e.listed.spool.close()
+	e.held.spool.Close()
+	e.listed.spool.Close()
 	e.memory.Lease.Release()
 }
 

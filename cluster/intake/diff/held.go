@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"slices"
 
+	"github.com/musterdb/muster/cluster/internal/spool"
 	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/query/calendar"
@@ -13,7 +14,7 @@ import (
 
 // held buffers encoded blocks in a spool.
 type held struct {
-	spool  spool
+	spool  spool.Spool
 	blocks []heldBlock
 
 	encoded []byte
@@ -21,16 +22,16 @@ type held struct {
 }
 
 type heldBlock struct {
-	change  extent
-	lines   extent // the rows' line numbers, as delta-encoded varints
-	columns []int  // see Block
-	folders []int  // like columns, for events.folders
-	absent  []int  // see absentColumns
+	change  spool.Extent
+	lines   spool.Extent // the rows' line numbers, as delta-encoded varints
+	columns []int        // see Block
+	folders []int        // like columns, for events.folders
+	absent  []int        // see absentColumns
 	rows    int
 	span    match.Span // of the rows' times
 
 	idProp  schema.PropID // the ID of the type, or 0
-	idTexts extent        // see holdIDTexts; may be empty
+	idTexts spool.Extent  // see holdIDTexts; may be empty
 
 	firstRow int64 // the number of the first row of the batch, which tells the file
 	outside  bool  // the rows lie outside the extent of the stored events, so the shards need not be asked
@@ -45,7 +46,7 @@ func (h *held) add(block heldBlock, part change.Part, lines []int64, memory *res
 	}
 	block.rows = change.PartRowCount(part)
 	h.encoded = encode(h.encoded[:0], part)
-	block.change, err = h.spool.append(h.encoded)
+	block.change, err = h.spool.Append(h.encoded)
 	if err != nil {
 		return err
 	}
@@ -55,7 +56,7 @@ func (h *held) add(block heldBlock, part change.Part, lines []int64, memory *res
 		h.encoded = binary.AppendVarint(h.encoded, line-previous)
 		previous = line
 	}
-	block.lines, err = h.spool.append(h.encoded)
+	block.lines, err = h.spool.Append(h.encoded)
 	if err != nil {
 		return err
 	}
@@ -65,7 +66,7 @@ func (h *held) add(block heldBlock, part change.Part, lines []int64, memory *res
 
 // part reads a block back. It is valid until the next call of a method.
 func (h *held) part(block int) (_ change.Part, err error) {
-	h.encoded, err = h.spool.read(h.encoded[:0], h.blocks[block].change)
+	h.encoded, err = h.spool.Read(h.encoded[:0], h.blocks[block].change)
 	if err != nil {
 		return nil, err
 	}
@@ -93,7 +94,7 @@ func (h *held) track(block int) (*change.Track, error) {
 
 // linesOf returns the line numbers of a block's rows.
 func (h *held) linesOf(block int) (lines []int64, _ error) {
-	steps, err := h.spool.read(nil, h.blocks[block].lines)
+	steps, err := h.spool.Read(nil, h.blocks[block].lines)
 	for line := int64(0); len(steps) > 0; {
 		step, size := binary.Varint(steps)
 		line += step

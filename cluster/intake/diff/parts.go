@@ -51,7 +51,7 @@ func NewParts(account reserve.Account) *Parts {
 // Close gives back memory and temporary files. p may be nil.
 func (p *Parts) Close() {
 	if p != nil {
-		p.rows.spool.close()
+		p.rows.spool.Close()
 		p.memory.Lease.Release()
 	}
 }

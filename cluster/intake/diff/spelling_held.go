@@ -26,7 +26,7 @@ func (e *events) holdIDTexts(block *heldBlock, batch *tabular.Batch, mapped *ing
 	}
 	if texts := hashedTexts(batch, mapped, plan, anySpelling); texts != nil {
 		track := mapped.Part.(*change.Track)
-		block.idTexts, err = e.held.spool.append(encode(nil, idsOf(track.IDs, track.Codes, track.Rows(), *texts)))
+		block.idTexts, err = e.held.spool.Append(encode(nil, idsOf(track.IDs, track.Codes, track.Rows(), *texts)))
 	}
 	return err
 }
@@ -34,7 +34,7 @@ func (e *events) holdIDTexts(block *heldBlock, batch *tabular.Batch, mapped *ing
 // hasTextIDs says whether the ID or a column of the key is written as a text.
 func (e *events) hasTextIDs() bool {
 	isText := func(c Column) bool { return c.Type == textType && (c.Key || !e.Options.HasKey() && c.IsID) }
-	return slices.ContainsFunc(e.columns, isText) || slices.ContainsFunc(e.held.blocks, func(b heldBlock) bool { return b.idTexts.size > 0 })
+	return slices.ContainsFunc(e.columns, isText) || slices.ContainsFunc(e.held.blocks, func(b heldBlock) bool { return b.idTexts.Size > 0 })
 }
 
 // heldIDs returns a block's rows and their ids. Both are valid until the next block is read.
@@ -46,8 +46,8 @@ func (e *events) heldIDs(number int, q *Question) (track, ids *change.Track, _ e
 		return nil, nil, err
 	case q.ByKey:
 		return track, comparedRows(track, e.indexesAmong(namesOfColumns(q.Columns), block)), nil
-	case block.idTexts.size > 0:
-		encoded, err := e.held.spool.read(nil, block.idTexts)
+	case block.idTexts.Size > 0:
+		encoded, err := e.held.spool.Read(nil, block.idTexts)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -95,7 +95,7 @@ func (e *events) respell(ctx context.Context) error {
 			return err
 		}
 		isWanted := withDecimals
-		if first.hasDecimals || e.held.blocks[block].idTexts.size > 0 {
+		if first.hasDecimals || e.held.blocks[block].idTexts.Size > 0 {
 			isWanted = anySpelling
 		}
 		before := len(r.found)
@@ -138,7 +138,7 @@ func (e *events) applySpellings(r *respelling, blocks []int) error {
 		} else {
 			setEventIDs(track, block.idProp, &ids.Props[0], changed)
 		}
-		block.change, err = e.held.spool.append(encode(nil, track))
+		block.change, err = e.held.spool.Append(encode(nil, track))
 		if err != nil {
 			return err
 		}

@@ -2,76 +2,11 @@ package diff
 
 import (
 	"encoding/binary"
-	"os"
 	"slices"
 
+	"github.com/musterdb/muster/cluster/internal/spool"
 	"github.com/musterdb/muster/engine/exec/match"
-	"github.com/musterdb/muster/query/diag"
 )
-
-// spoolMemory is how many bytes a spool keeps in memory. Only a larger one needs a temporary folder.
-const spoolMemory = 4 << 20
-
-// spool is an append-only byte store. It overflows from memory to an unlinked file, which not even a crash leaves behind.
-type spool struct {
-	memory []byte
-	file   *os.File
-	size   int64 // of file
-}
-
-// extent is the place of some bytes in a spool.
-type extent struct {
-	offset int64
-	size   int
-	inFile bool
-}
-
-func (s *spool) append(content []byte) (extent, error) {
-	if len(s.memory)+len(content) <= spoolMemory {
-		s.memory = append(s.memory, content...)
-		return extent{offset: int64(len(s.memory) - len(content)), size: len(content)}, nil
-	}
-	if s.file == nil {
-		file, err := os.CreateTemp("", "muster-")
-		if err != nil {
-			return extent{}, noRoom(err)
-		}
-		s.file = file
-		if err := os.Remove(file.Name()); err != nil {
-			return extent{}, noRoom(err)
-		}
-	}
-	if _, err := s.file.Write(content); err != nil {
-		return extent{}, noRoom(err)
-	}
-	s.size += int64(len(content))
-	return extent{offset: s.size - int64(len(content)), size: len(content), inFile: true}, nil
-}
-
-// read appends the bytes of an extent to dst.
-func (s *spool) read(dst []byte, at extent) ([]byte, error) {
-	if !at.inFile {
-		return append(dst, s.memory[at.offset:][:at.size]...), nil
-	}
-	from := len(dst)
-	dst = slices.Grow(dst, at.size)[:from+at.size]
-	if _, err := s.file.ReadAt(dst[from:], at.offset); err != nil {
-		return nil, noRoom(err)
-	}
-	return dst, nil
-}
-
-func (s *spool) close() {
-	if s.file != nil {
-		_ = s.file.Close()
-	}
-	*s = spool{}
-}
-
-func noRoom(cause error) error {
-	return diag.New(diag.Unavailable, diag.Span{}, "the rows cannot be kept in a temporary file while they are compared with the stored events: %v", cause).
-		WithHint("name a folder that has room for them in TMPDIR, and run the statement again")
-}
 
 // entry is a join tuple: a row of the file or a stored event.
 type entry struct {
@@ -170,14 +105,14 @@ const spillMemory = 4 << 20
 
 // spill distributes entries over partitions, which are read back one at a time.
 type spill struct {
-	spool      spool
+	spool      spool.Spool
 	partitions []partition
 	buffered   int // bytes, in all partitions
 	scratch    []byte
 }
 
 type partition struct {
-	extents []extent
+	extents []spool.Extent
 	buffer  []byte // the entries after those of the extents
 	entries int
 }
@@ -209,7 +144,7 @@ func (s *spill) flush() error {
 	for i := range s.partitions {
 		s.scratch = append(s.scratch, s.partitions[i].buffer...)
 	}
-	at, err := s.spool.append(s.scratch)
+	at, err := s.spool.Append(s.scratch)
 	if err != nil {
 		return err
 	}
@@ -219,9 +154,9 @@ func (s *spill) flush() error {
 		if len(p.buffer) == 0 {
 			continue
 		}
-		at.size = len(p.buffer)
+		at.Size = len(p.buffer)
 		p.extents = append(p.extents, at)
-		at.offset += int64(at.size)
+		at.Offset += int64(at.Size)
 		p.buffer = p.buffer[:0]
 		if cap(p.buffer) > fairShare { // else each partition could come to keep all of spillMemory
 			p.buffer = nil
@@ -236,7 +171,7 @@ func (s *spill) read(dst []entry, number int) (_ []entry, err error) {
 	p := &s.partitions[number]
 	dst = slices.Grow(dst, p.entries)
 	for _, at := range p.extents {
-		s.scratch, err = s.spool.read(s.scratch[:0], at)
+		s.scratch, err = s.spool.Read(s.scratch[:0], at)
 		if err != nil {
 			return nil, err
 		}
@@ -255,6 +190,6 @@ func appendEntries(dst []entry, encoded []byte) []entry {
 
 func (s *spill) close() {
 	if s != nil {
-		s.spool.close()
+		s.spool.Close()
 	}
 }
