@@ -12,18 +12,24 @@ import (
 
 // Unfinished returns those of some rows that would change the record, although their contacts have these values already. An earlier
 // write of them was cut off, and only its repetition completes it. So a load must not leave these rows out as unchanged.
-func (r Record) Unfinished(ctx context.Context, upsert *change.Upsert, unchanged []int) (unfinished []int, _ error) {
+//
+// What a write has left to do for a person shows in their row. What it has left at a shared address takes a search of the shards, which
+// is made only if the previous load is known to have been cut off.
+func (r Record) Unfinished(ctx context.Context, upsert *change.Upsert, unchanged []int, followsCutOff bool) (unfinished []int, _ error) {
 	channels, err := r.channels()
 	if err != nil || channels == nil {
 		return nil, err
 	}
 	ids := change.ContactIDs(upsert)
-	rows := make([]writtenRow, len(unchanged))
-	for i, row := range unchanged {
-		rows[i] = writtenRow{part: upsert, row: row, id: string(ids.At(row))}
-	}
 	for _, ch := range channels {
-		some, err := ch.unfinished(ctx, ch.ownRows(rows))
+		var rows []writtenRow
+		isRecorded := ch.table(ch.definition.Name).KeyTest(len(unchanged))
+		for _, row := range unchanged {
+			if followsCutOff || isRecorded(scalar.PersonKey(ids.At(row))) {
+				rows = append(rows, writtenRow{part: upsert, row: row, id: string(ids.At(row))})
+			}
+		}
+		some, err := ch.unfinished(ctx, ch.ownRows(rows), followsCutOff)
 		if err != nil {
 			return nil, err
 		}
@@ -33,9 +39,9 @@ func (r Record) Unfinished(ctx context.Context, upsert *change.Upsert, unchanged
 }
 
 // unfinished takes the steps that end a write, on edits that it does not store.
-func (ch *channel) unfinished(ctx context.Context, rows []writtenRow) (unfinished []int, _ error) {
-	rows, err := ch.concerningRecord(ctx, rows)
-	if err != nil {
+func (ch *channel) unfinished(ctx context.Context, rows []writtenRow, followsCutOff bool) (unfinished []int, _ error) {
+	rows, err := ch.suspects(ctx, rows, followsCutOff)
+	if err != nil || len(rows) == 0 {
 		return nil, err
 	}
 	contacts, err := ch.read(ctx, idsOf(rows))
@@ -64,25 +70,49 @@ func (ch *channel) unfinished(ctx context.Context, rows []writtenRow) (unfinishe
 	return unfinished, nil
 }
 
-// concerningRecord leaves out the rows whose person has no choices, unless their address may be shared. It overwrites rows.
-func (ch *channel) concerningRecord(ctx context.Context, rows []writtenRow) ([]writtenRow, error) {
-	shared, err := ch.mayShareAddress(ctx, rows)
-	if err != nil {
-		return nil, err
-	}
-	isRecorded := ch.table(ch.definition.Name).KeyTest(len(rows))
-	return slices.DeleteFunc(rows, func(row writtenRow) bool { return !shared[row.row] && !isRecorded(personKey(row.id)) }), nil
-}
-
-// mayShareAddress returns, by their places in the write, the unchanged rows that may block the other holders of their address, or be
-// blocked by them. It reads no contacts, so it takes a row without an address for shared if that row says no.
-func (ch *channel) mayShareAddress(ctx context.Context, rows []writtenRow) (map[int]bool, error) {
-	if len(rows) == 0 || !ch.isIndexed() || !ch.hasDeclines() && !ch.readsAnswers() {
+// suspects leaves out the rows that agree with the record. It reads no contacts, and overwrites rows.
+func (ch *channel) suspects(ctx context.Context, rows []writtenRow, followsCutOff bool) (_ []writtenRow, err error) {
+	if len(rows) == 0 {
 		return nil, nil
 	}
 	reader, err := ch.newRowReader()
 	if err != nil {
 		return nil, err
+	}
+	var shared map[int]bool
+	if followsCutOff {
+		shared, err = ch.mayShareAddress(ctx, reader, rows)
+	}
+	e := ch.newEdit(ch.definition.Name)
+	return slices.DeleteFunc(rows, func(row writtenRow) bool { return !shared[row.row] && e.agreesWith(reader, row) }), err
+}
+
+// agreesWith says whether the choices of a person show no sign that the write of their unchanged row was cut off.
+func (e *edit) agreesWith(reader *rowReader, row writtenRow) bool {
+	person := personKey(row.id)
+	choices := e.choices(person)
+	if choices.All == nil {
+		return true
+	}
+	written := reader.read(row)
+	if slices.ContainsFunc(choices.All, tables.Choice.IsIntent) || written.answer != yes && e.recordedAnswer(person, person) == yes {
+		return false
+	}
+	if !row.writesAny(reader.ofAddress) {
+		return true
+	}
+	// Each standing refusal must have come to the present address.
+	standing := choices.Standing(written.Address.Medium)
+	return !slices.ContainsFunc(standing, func(c tables.Choice) bool {
+		return !slices.ContainsFunc(standing, func(other tables.Choice) bool { return other.Address == written.Address.Key && other.Time == c.Time })
+	})
+}
+
+// mayShareAddress returns, by their places in the write, the unchanged rows that may block the other holders of their address, or be
+// blocked by them. It takes a row without an address for shared if that row says no.
+func (ch *channel) mayShareAddress(ctx context.Context, reader *rowReader, rows []writtenRow) (map[int]bool, error) {
+	if !ch.isIndexed() || !ch.hasDeclines() && !ch.readsAnswers() {
+		return nil, nil
 	}
 	places := map[int]bool{}
 	keys := make([]int64, len(rows))

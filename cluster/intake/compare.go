@@ -247,13 +247,17 @@ func allDetailed(answers []match.Answer) bool {
 	return !slices.ContainsFunc(answers, func(a match.Answer) bool { return !a.Detailed })
 }
 
+func (c *comparison) newestLoadIsCutOff() bool {
+	return c.node.Catalog().NewestLoadIsCutOff(loadKey(c.sch, diff.KeyPrefix(c.question.Target)))
+}
+
 // totals answers with the extent or the count.
 func (c *comparison) totals(ctx context.Context) (*diff.Answer, error) {
 	q := &match.Question{Kind: c.question.Kind, Spec: c.spec, Span: c.question.Span, Scope: c.question.Scope, EventIDs: c.question.EventIDs}
 	q.Survey = c.question.Survey
 	q.Claimants = c.question.Claimants
 	answers, err := c.askShards(ctx, func(int) *match.Question { return q })
-	all := &diff.Answer{CutOff: c.node.Catalog().NewestLoadIsCutOff(loadKey(c.sch, diff.KeyPrefix(c.question.Target)))}
+	all := &diff.Answer{CutOff: c.newestLoadIsCutOff()}
 	all.Detailed = allDetailed(answers)
 	all.CanDeclare = c.node.NeedVersion(catalog.VersionOfDeclaredLabels) == nil
 	all.TakesChecks = c.node.NeedVersion(catalog.VersionOfEventChecks) == nil
@@ -348,7 +352,12 @@ func (c *comparison) effects(ctx context.Context) (*diff.Answer, error) {
 			unchanged = append(unchanged, row)
 		}
 	}
-	unfinished, err := consent.Of(c.node, c.sch).Unfinished(ctx, c.asWritten(upsert), unchanged)
+	if known := c.question.FollowsCutOff; known != nil {
+		all.CutOff = *known
+	} else {
+		all.CutOff = c.newestLoadIsCutOff()
+	}
+	unfinished, err := consent.Of(c.node, c.sch).Unfinished(ctx, c.asWritten(upsert), unchanged, all.CutOff)
 	for _, row := range unfinished {
 		all.Effects[row] = match.Completes
 	}

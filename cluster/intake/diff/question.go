@@ -58,6 +58,9 @@ type Question struct {
 	// LastEvents has, by former ids, the time in ms of the newest event that the COPY gives to the merge target.
 	LastEvents map[string]int64 `json:"last_events,omitempty"`
 
+	// FollowsCutOff is the CutOff of the first answer about effects. Later the newest load is this one. It is nil in the first question.
+	FollowsCutOff *bool `json:"follows_cut_off,omitempty"`
+
 	// Horizon is that of the COPY. The rows are compared where later merges have put their events.
 	Horizon node.Horizon `json:"horizon,omitzero"`
 }
@@ -115,7 +118,7 @@ type Cursor struct {
 type Answer struct {
 	match.Answer
 	NextShard int  // of Next
-	CutOff    bool // with the extent: the newest load into the type has not finished
+	CutOff    bool // with the extent and the effects on contacts: the newest load into the target has not finished
 	Withheld  bool // with effects or Show: the caller may not read, so there are none. With pasts: the server keeps none
 	// CanDeclare comes with a count. It says that all nodes know declared labels and sources, and scope each row by its own values.
 	CanDeclare bool

@@ -33,6 +33,8 @@ type records struct {
 	changed *spill
 	onlyNew bool
 	scratch []byte
+
+	followsCutOff *bool // see Question
 }
 
 const sentBits = 1 << 24
@@ -62,6 +64,7 @@ func (r *records) add(ctx context.Context, mapped *ingest.Result, plan *write.Ma
 		r.off = true
 		return mapped.Part, nil
 	}
+	r.followsCutOff = new(answer.CutOff)
 	needed, err := r.count(part, answer.Effects, plan)
 	switch {
 	case err != nil, len(needed) == 0, mapped.Part == nil:
@@ -75,6 +78,10 @@ func (r *records) add(ctx context.Context, mapped *ingest.Result, plan *write.Ma
 func (r *records) question(part change.Part, plan *write.MappingPlan) *Question {
 	r.scratch = encode(r.scratch[:0], part)
 	q := &Question{Kind: match.AskEffects, Target: r.Stmt.Target.Name, Blocks: []Block{{Change: r.scratch}}}
+	q.FollowsCutOff = r.followsCutOff
+	if r.AfterCutOff {
+		q.FollowsCutOff = new(true)
+	}
 	names := namesOf(plan)
 	r.addUnmapped(names, plan)
 	for i, c := range change.Columns(part) {

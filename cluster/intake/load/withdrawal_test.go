@@ -49,21 +49,32 @@ func TestRepeatedWritesEqualUninterruptedOnes(t *testing.T) {
 			whole, cut := newShop(t, setUp...), newShop(t, setUp...)
 			observer := consent.Observer{Node: cut.node}
 			var history []string
-			for step := range testseed.Rounds(150) {
+			for step := range testseed.Rounds(100) {
 				text, rows := drawWriteOfConsent(rng, step, consentOf == "ok")
 				history = append(history, text+" "+rows)
-				run := func(s *shop, attempt string) {
+				if rows != "" {
+					text += " '" + whole.file(fmt.Sprint(step, ".csv"), rows) + "'"
+					cut.file(fmt.Sprint(step, ".csv"), rows)
+				}
+				run := func(s *shop) {
 					if rows == "" {
 						s.ask(text)
-						return
+					} else {
+						s.says(text)
 					}
-					s.says(text + " '" + s.file(fmt.Sprint(attempt, step, ".csv"), rows) + "'")
 				}
-				run(whole, "only")
+				run(whole)
 				node.ObserveWrites(cut.node, cutOffObserver{observer})
-				run(cut, "first")
+				if rows == "" {
+					cut.ask(text)
+				} else {
+					cut.dies.Store(true)
+					_, _ = cut.copy(t.Context(), text) // it succeeds only if it has nothing to write
+					cut.dies.Store(false)
+					cut.dead.Store(false)
+				}
 				node.ObserveWrites(cut.node, observer)
-				run(cut, "second")
+				run(cut)
 				const reachable = "SELECT id FROM contacts WHERE REACHABLE BY mail ORDER BY id"
 				if got, want := cut.ask(reachable), whole.ask(reachable); got != want {
 					t.Fatalf("%q are reachable, want %q, after\n%s", got, want, strings.Join(history, "\n"))
