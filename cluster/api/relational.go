@@ -32,7 +32,7 @@ func (s *Session) planQuery(ctx context.Context, stmt, flat ast.Stmt, sch *schem
 	p := s.policy(sch)
 	opt.StoredKeysOnly = p.StoredKeysOnly()
 	// Under a minimum, the order of a join would tell which of two small tables is larger.
-	if _, isSelect := stmt.(*ast.Select); isSelect && p.Minimum == 0 {
+	if p.Minimum == 0 && len(ast.Selects(stmt)) > 0 {
 		if opt.Rows == nil {
 			opt.Rows = func(table schema.EventID) (int64, bool) { return s.node.EstimateRows(sch, table) }
 		}

@@ -18,6 +18,8 @@ import (
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/relational"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -125,6 +127,13 @@ func withSegment(now *schema.Schema, seg *schema.Segment) *schema.Schema {
 
 // createStatic runs CREATE STATIC SEGMENT with a condition or with ids.
 func (x *execution) createStatic(ctx context.Context, stmt *ast.CreateSegment) error {
+	sch, err := x.schema()
+	if err == nil && stmt.Where != nil { // a wrong condition should not cost two changes of the schema
+		_, err = x.definedSegment(stmt, sch, x.bindOptions(sch))
+	}
+	if err != nil {
+		return err
+	}
 	op, err := x.beginDefinition(stmt.Options)
 	if err != nil {
 		return err
@@ -354,6 +363,13 @@ func (x *execution) fillByCondition(ctx context.Context, b *segmentBuilder, wher
 	if x.req.WarnOfDifferences {
 		opt.Differs = x.warnOfDifference
 	}
+	members, err := x.planMembers(where, b.sch, opt)
+	if err != nil {
+		return node.Written{}, err
+	}
+	if members != nil {
+		return x.fillByQuery(ctx, b, members)
+	}
 	q, err := bind.Rows(bind.ContactsTable, where, b.sch, opt)
 	if err != nil {
 		return node.Written{}, err
@@ -368,6 +384,43 @@ func (x *execution) fillByCondition(ctx context.Context, b *segmentBuilder, wher
 		part.Cols = []change.Column{node.MemberColumn(b.seg.Attr, part.IDs.Len(), change.OpFill, b.clock)}
 		return part, nil
 	})
+}
+
+// planMembers checks the condition of a static segment. It returns a query for the ids, or nil if a scan of the shards finds them.
+func (x *execution) planMembers(where ast.Expr, sch *schema.Schema, opt bind.Options) (*writeQuery, error) {
+	count := &ast.Count{Where: where}
+	opt.Params = bind.UsedParameters(count, opt.Params)
+	_, choice, err := relational.Choose(count, func() (*plan.Query, error) { return x.plan(count, sch, opt) })
+	if !choice.NeedsOperators() {
+		return nil, err
+	}
+	at := where.Span()
+	id := ast.Item{X: &ast.Name{Parts: []ast.Ident{{Name: "id", At: at}}}, At: at}
+	members, err := x.planStoredQuery(&ast.Select{Items: []ast.Item{id}, From: ast.Ident{Name: bind.ContactsTable, At: at}, Where: where}, sch, opt)
+	return members, choice.Reword(err)
+}
+
+// fillByQuery adds the contacts whose ids a query selects, while it runs. No query can read the segment yet.
+func (x *execution) fillByQuery(ctx context.Context, b *segmentBuilder, members *writeQuery) (total node.Written, _ error) {
+	var ids []string
+	flush := func() error {
+		x.status.rowsChanged.Add(int64(len(ids)))
+		done, err := b.op.store.WriteMembers(ctx, b.sch, b.seg.Attr, ids, change.OpFill, b.clock)
+		total.Add(&done.Result)
+		ids = ids[:0]
+		return err
+	}
+	err := x.scanRows(ctx, members, func(row []schema.Value) error {
+		ids = append(ids, row[0].S)
+		if len(ids) < maxKeyedRows {
+			return nil
+		}
+		return flush()
+	})
+	if err == nil {
+		err = flush()
+	}
+	return total, err
 }
 
 // fillByIDs adds the contacts with the ids that are listed.

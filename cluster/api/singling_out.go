@@ -26,8 +26,7 @@ func (x *execution) definedSegment(stmt *ast.CreateSegment, sch *schema.Schema, 
 		return seg, x.checkDefinition(stmt, seg, sch, opt, stmt.Where)
 	case stmt.Where != nil:
 		// A static segment runs its condition now, so it is checked as a query.
-		count := &ast.Count{Where: stmt.Where}
-		_, err = x.plan(count, sch, x.optionsFor(sch, count))
+		_, err = x.planMembers(stmt.Where, sch, x.optionsFor(sch, &ast.Count{Where: stmt.Where}))
 	}
 	return seg, err
 }

@@ -96,6 +96,7 @@ func TestFormsOfSQLKeepMasksAndMinimums(t *testing.T) {
 		SELECT count(DISTINCT id) FILTER (WHERE n = 1) FROM contacts => FORBIDDEN
 		SELECT stderr(n) FROM contacts => FORBIDDEN
 		SELECT DISTINCT id FROM contacts => FORBIDDEN
+		COUNT id IN (SELECT id FROM contacts ORDER BY n LIMIT 5) => FORBIDDEN
 		SELECT DISTINCT floor(n / 8) FROM contacts => 0
 		SELECT unnest(tags), count(*), sum(count(*)) OVER (), lead(count(*)) OVER () FROM contacts GROUP BY 1 => all | 10 | 10 | null`)
 	if _, err := do(counter, "COUNT CAST(word AS INT) = 1"); err == nil || strings.Contains(err.Error(), "secret") {
@@ -103,6 +104,9 @@ func TestFormsOfSQLKeepMasksAndMinimums(t *testing.T) {
 	}
 	converse(t, withToken(t, root, "r ROLES read ON shop"), `SELECT count(*) FILTER (WHERE pay > 1) FROM contacts => FORBIDDEN
 		SELECT corr(n, pay) FROM contacts => FORBIDDEN
+		COUNT id IN (SELECT id FROM contacts ORDER BY n LIMIT 5) => 5
+		COUNT id IN (SELECT id FROM contacts ORDER BY pay LIMIT 5) => FORBIDDEN
+		COUNT n IN (SELECT pay FROM contacts ORDER BY n LIMIT 5) => FORBIDDEN
 		SELECT DISTINCT pay FROM contacts => FORBIDDEN
 		SELECT pay AS p FROM contacts WHERE p > 1 => FORBIDDEN
 		SELECT pay FROM contacts ORDER BY 1 NULLS FIRST => FORBIDDEN

@@ -48,7 +48,18 @@ func (c Choice) Reword(err error) error {
 // isObstacle says whether an error of the binder, which may be nil, only shows that one plan does not apply. The rewriting of joins and
 // subselects looks at no types, so it applies only if its result binds.
 func isObstacle(stmt ast.Stmt, err error) bool {
-	return bind.NeedsGeneralLayer(err) || isMistake(err) && isRewritten(stmt)
+	return bind.NeedsGeneralLayer(err) || isMistake(err) && (isRewritten(stmt) || namesItsTable(stmt))
+}
+
+// namesItsTable says whether a statement is a COUNT with a name such as contacts.age, which only a SELECT resolves.
+func namesItsTable(stmt ast.Stmt) (names bool) {
+	if _, isCount := stmt.(*ast.Count); isCount {
+		walkAll(stmt, func(x ast.Expr) {
+			n, isName := x.(*ast.Name)
+			names = names || isName && len(n.Parts) > 1 && n.Parts[0].Name == bind.ContactsTable
+		})
+	}
+	return names
 }
 
 // isRewritten says whether a statement has a join or a subselect.

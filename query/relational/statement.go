@@ -21,6 +21,10 @@ func PlanStatement(ctx context.Context, stmt, flat ast.Stmt, sch *schema.Schema,
 	s, isSelect := stmt.(*ast.Select)
 	if !isSelect {
 		q, err := bindOnePlan()
+		if count, isCount := stmt.(*ast.Count); isCount && count.Where != nil && isObstacle(stmt, err) {
+			tree, failure := PlanSelect(ctx, selectOfCount(count), sch, opt)
+			return Statement{Tree: tree}, Choice{err}.Reword(failure)
+		}
 		if err == nil {
 			err = CheckDropped(ctx, stmt, flat, sch, opt)
 		}
@@ -35,6 +39,14 @@ func PlanStatement(ctx context.Context, stmt, flat ast.Stmt, sch *schema.Schema,
 	}
 	tree, err := PlanSelect(ctx, s, sch, opt)
 	return Statement{Tree: tree}, choice.Reword(err)
+}
+
+// selectOfCount returns the SELECT count(*) that a COUNT stands for.
+func selectOfCount(count *ast.Count) *ast.Select {
+	at := count.Where.Span()
+	name := ast.Ident{Name: "count", At: at}
+	item := ast.Item{X: &ast.Aggregate{Fn: name, Star: true, At: at}, Alias: &name, At: at}
+	return &ast.Select{Items: []ast.Item{item}, From: ast.Ident{Name: bind.ContactsTable, At: at}, Where: count.Where, AsOf: count.AsOf}
 }
 
 // Refused is a SELECT that bind.Query has refused, and that may be legal all the same.

@@ -17,8 +17,8 @@ import (
 
 // CreateSegment checks CREATE SEGMENT and returns the segment as the catalog is to hold it. A plain or live one keeps
 // the id of the segment that it replaces. A static one is Building, with an id and a hidden attribute of its
-// own, the next ones of the schema: the caller fills it with the contacts that bind.Query finds for
-// ast.Count{Where: s.Where}, with those of SegmentIDs or of the file, and then publishes it.
+// own, the next ones of the schema: the caller fills it with the contacts that any query finds for
+// s.Where, with those of SegmentIDs or of the file, and then publishes it. The caller checks that query.
 func CreateSegment(s *ast.CreateSegment, sch *schema.Schema, opt bind.Options) (*schema.Segment, error) {
 	old, exists := sch.Segment(s.Name.Name)
 	if err := creatable(s, sch, old, exists); err != nil {
@@ -28,11 +28,13 @@ func CreateSegment(s *ast.CreateSegment, sch *schema.Schema, opt bind.Options) (
 		return nil, err
 	}
 	flat, err := bind.Flatten(s, sch)
-	if err != nil {
-		return nil, err
+	if err == nil {
+		s = flat.(*ast.CreateSegment)
 	}
-	s = flat.(*ast.CreateSegment)
 	if s.Kind != ast.SegmentStatic {
+		if err != nil {
+			return nil, err
+		}
 		where, err := bind.Inline(s.Where, sch, opt)
 		if err != nil {
 			return nil, err
@@ -53,7 +55,7 @@ func CreateSegment(s *ast.CreateSegment, sch *schema.Schema, opt bind.Options) (
 	}
 	if s.Kind == ast.SegmentStatic {
 		out.Attr, out.Building = sch.NextAttr, true
-		if err := filled(s, sch, opt); err != nil || !exists || !old.Live() {
+		if _, err := SegmentIDs(s.IDs, opt); err != nil || !exists || !old.Live() {
 			return out, err
 		}
 		published := *out // others may ask for the history of the old one
@@ -190,18 +192,6 @@ func kindWord(k ast.SegmentKind) string {
 		return ""
 	}
 	return k.String() + " "
-}
-
-// filled checks what a static segment is filled with.
-func filled(s *ast.CreateSegment, sch *schema.Schema, opt bind.Options) error {
-	if s.Where != nil {
-		count := &ast.Count{Where: s.Where}
-		opt.Params = bind.UsedParameters(count, opt.Params)
-		_, err := bind.Query(count, sch, opt)
-		return err
-	}
-	_, err := SegmentIDs(s.IDs, opt)
-	return err
 }
 
 // SegmentIDs binds the ids of contacts that are listed, as they stand.
