@@ -37,7 +37,12 @@ func TestUpdateCreatesNothingAndLosesNoIncrement(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		rows, err := x.findRows(t.Context(), slow.target, slow.find, slow.sets, nil, func(rowKey, []schema.Value) bool { return true })
+		found, err := x.findRows(t.Context(), rowSearch{target: slow.target, query: slow.find, sets: slow.sets, isWanted: func(rowKey, []schema.Value) bool { return true }})
+		defer found.close()
+		var rows []keyedRow
+		if err == nil {
+			err = found.eachPage(maxKeyedRows, func(all []keyedRow, _ []rowKey) error { rows = all; return nil })
+		}
 		if err != nil {
 			t.Fatal(err)
 		}

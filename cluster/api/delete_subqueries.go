@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/musterdb/muster/cluster/api/internal/rowspool"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/plan"
@@ -111,35 +112,81 @@ func asOneColumn(columns map[string]ast.Expr, at ast.Span) ast.Expr {
 	return joined
 }
 
-// scanDecided runs the queries of the tests, and then deletes the events. The values become parameters, so they keep their types.
+// passingValues is the result of a decidedTest.
+type passingValues struct {
+	condition, column ast.Expr
+	values            rowspool.Rows
+}
+
+// scanDecided runs the queries of the tests, and then deletes the events.
 func (c *keyedChange) scanDecided(ctx context.Context) error {
-	params := map[string]schema.Value{}
-	maps.Copy(params, c.req.Params)
-	decided := map[ast.Expr]ast.Expr{}
+	var tests []*passingValues
+	most := 0
 	for condition, test := range c.tests {
-		rows, err := c.allRows(ctx, test.passing)
+		passing := &passingValues{condition: condition, column: test.column}
+		defer passing.values.Close()
+		err := c.scanRows(ctx, test.passing, func(row []schema.Value) error {
+			passing.values.Value(row[0])
+			return passing.values.EndRow()
+		})
 		if err != nil {
 			return err
 		}
-		at := condition.Span()
+		tests = append(tests, passing)
+		most = max(most, passing.values.Len())
+	}
+	// Each scan evaluates the rest of the condition again, after the deletions of the scans before it.
+	rest := ast.RewriteOwn(c.ofEvents, func(x ast.Expr) ast.Expr {
+		if _, isDecided := c.tests[x]; isDecided {
+			return &ast.Literal{Kind: ast.LitBool, Text: "TRUE", At: x.Span()}
+		}
+		return nil
+	})
+	if err := checkKeyedRows(most); err != nil && readsOtherRows(rest, c.target.Schema) {
+		return err
+	}
+	given := c.req.Params
+	defer func() { c.req.Params = given }()
+	return inOneStep(ctx, c.node, c.target, most > maxKeyedRows, func(ctx context.Context) error {
+		return c.scanPages(ctx, tests, given, map[ast.Expr]ast.Expr{})
+	})
+}
+
+// scanPages deletes by each combination of the pages of some tests. Only AND and OR stand above the tests, so these scans together delete
+// what one with all values would. The values become parameters, so they keep their types.
+func (c *keyedChange) scanPages(ctx context.Context, tests []*passingValues, given map[string]schema.Value, decided map[ast.Expr]ast.Expr) error {
+	if len(tests) == 0 {
+		c.req.Params = given
+		return c.scan(ctx, ast.RewriteOwn(c.ofEvents, func(x ast.Expr) ast.Expr { return decided[x] }))
+	}
+	test, at := tests[0], tests[0].condition.Span()
+	return test.values.EachPage(maxKeyedRows, func(p rowspool.Page) (err error) {
+		params := map[string]schema.Value{}
+		maps.Copy(params, given)
 		var passes ast.Expr = &ast.Literal{Kind: ast.LitBool, Text: "FALSE", At: at}
 		among := &ast.In{X: test.column, At: at}
-		for _, row := range rows {
-			if row[0].Null() {
+		var values []schema.Value
+		for range p.Rows {
+			v := p.Value()
+			if v.Null() {
 				passes = &ast.IsNull{X: test.column, At: at}
 				continue
 			}
 			name := "passing value " + strconv.Itoa(len(params))
-			params[name] = row[0]
+			params[name] = v
+			values = append(values, v)
 			among.Values = append(among.Values, &ast.Param{Name: name, At: at})
 		}
 		if len(among.Values) > 0 {
 			passes = &ast.Binary{Op: ast.OpOr, X: among, Y: passes, OpAt: at}
 		}
-		decided[condition] = &ast.Paren{X: passes, At: at}
-	}
-	given := c.req.Params
-	defer func() { c.req.Params = given }()
-	c.req.Params = params
-	return c.scan(ast.RewriteOwn(c.ofEvents, func(x ast.Expr) ast.Expr { return decided[x] }))
+		decided[test.condition] = &ast.Paren{X: passes, At: at}
+		c.planMemory.reusing(func() {
+			err = c.holdValues(values)
+			if err == nil {
+				err = c.scanPages(ctx, tests[1:], params, decided)
+			}
+		})
+		return err
+	})
 }

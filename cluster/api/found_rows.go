@@ -23,6 +23,8 @@ type rowSearch struct {
 	query   *writeQuery // its rows begin with the key, and end with the checked cells
 	sets    []write.KeyedSet
 	checked []write.CheckedColumn
+	// hasUnknownIDs says that the query may also select ids that no contact has, which do not count.
+	hasUnknownIDs bool
 
 	beginRun func() // may be nil
 	isWanted func(rowKey, []schema.Value) bool
@@ -53,7 +55,12 @@ func (x *execution) findRows(ctx context.Context, s rowSearch) (*foundRows, erro
 			return f, err
 		}
 		f.repeated, f.unsettled = roaring.New(), roaring.New()
-		err = keys.EachKey(func(all []rowspool.Sighting) error { return f.judge(all, run, mustSettle) })
+		judge := func(all []rowspool.Sighting) error { return f.judge(all, run, mustSettle) }
+		if mustSettle {
+			err = keys.EachKey(judge)
+		} else {
+			err = keys.EachRepeatedKey(judge)
+		}
 		if err != nil || f.unsettled.IsEmpty() || run+1 == maxRuns {
 			return f, err
 		}
@@ -72,31 +79,74 @@ func (f *foundRows) spoolRun(ctx context.Context, run uint32, keys *rowspool.Key
 	if f.beginRun != nil {
 		f.beginRun()
 	}
-	return f.scanRows(ctx, f.query, func(values []schema.Value) error {
-		key := keyOfRow(f.target, values)
-		if !f.isWanted(key, values) {
-			return nil
-		}
-		row, err := f.updatedRow(f.target, key, f.sets, values)
-		if err != nil {
-			return err
-		}
-		to := &f.rows
-		start := len(to.B)
-		to.Text(key[0])
-		to.Text(key[1])
-		endOfKey := len(to.B)
-		f.encodeCells(row.cells)
-		endOfCells := len(to.B)
-		for _, c := range readCells(f.checked, values) {
-			to.Byte(byte(c.op))
-			if c.op == change.OpSet {
-				to.Value(c.value)
+	add := func(values []schema.Value) error { return f.spoolRow(values, run, keys) }
+	if f.hasUnknownIDs {
+		return f.scanKnown(ctx, add)
+	}
+	return f.scanRows(ctx, f.query, add)
+}
+
+// scanKnown is scanRows for the rows that begin with the id of a contact.
+func (f *foundRows) scanKnown(ctx context.Context, use func([]schema.Value) error) error {
+	const idsAtOnce, bytesAtOnce = 16 << 10, 4 << 20
+	var rows [][]schema.Value
+	var ids []string
+	var bytes int64
+	flush := func() error {
+		known, err := f.node.Known(ctx, f.target.Schema, ids)
+		for i := 0; i < len(rows) && err == nil; i++ {
+			if known[i] {
+				err = use(rows[i])
 			}
 		}
-		seen := rowspool.Sighting{Run: run, Row: uint32(to.Len()), Written: rowspool.Hash(to.B[endOfKey:endOfCells]), Read: rowspool.Hash(to.B[endOfCells:])}
-		return cmp.Or(keys.Add(to.B[start:endOfKey], seen), to.EndRow())
+		rows, ids, bytes = rows[:0], ids[:0], 0
+		return err
+	}
+	err := f.scanRows(ctx, f.query, func(row []schema.Value) error {
+		if row[0].S == "" {
+			return nil
+		}
+		rows = append(rows, row)
+		ids = append(ids, row[0].S)
+		for _, v := range row {
+			bytes += valueBytes(v)
+		}
+		if len(rows) < idsAtOnce && bytes < bytesAtOnce {
+			return nil
+		}
+		return flush()
 	})
+	if err != nil {
+		return err
+	}
+	return flush()
+}
+
+func (f *foundRows) spoolRow(values []schema.Value, run uint32, keys *rowspool.Keys) error {
+	key := keyOfRow(f.target, values)
+	if !f.isWanted(key, values) {
+		return nil
+	}
+	row, err := f.updatedRow(f.target, key, f.sets, values)
+	if err != nil {
+		return err
+	}
+	to := &f.rows
+	start := len(to.B)
+	to.Text(key[0])
+	to.Text(key[1])
+	endOfKey := len(to.B)
+	f.encodeCells(row.cells)
+	endOfCells := len(to.B)
+	for i, v := range values[len(values)-len(f.checked):] {
+		c := readCell(&f.checked[i], v)
+		to.Byte(byte(c.op))
+		if c.op == change.OpSet {
+			to.Value(c.value)
+		}
+	}
+	seen := rowspool.Sighting{Run: run, Row: uint32(to.Len()), Written: rowspool.Hash(to.B[endOfKey:endOfCells]), Read: rowspool.Hash(to.B[endOfCells:])}
+	return cmp.Or(keys.Add(to.B[start:endOfKey], seen), to.EndRow())
 }
 
 // encodeCells writes an operation for each assignment. The cells are in their order, but may leave some out.

@@ -36,8 +36,10 @@ type insertion struct {
 	query     *writeQuery     // nil with VALUES
 	returning *returning      // may be nil
 
-	values [][]schema.Value // by row and column
+	values [][]schema.Value // by row and column; of a query, those of the page at hand
 	rows   []keyedRow       // one for each of values
+	// areKeysChecked says that checkPages has found no key that would fail the statement.
+	areKeysChecked bool
 
 	retries int // of computeRound, for rows that are skipped and not named
 }
@@ -78,67 +80,78 @@ func (x *execution) insert(ctx context.Context, stmt *ast.Insert) error {
 	if err != nil {
 		return err
 	}
+	var stored []keyedRow
 	if in.query != nil {
 		ctx = identity.Of(x.node, sch).Resolving(ctx, identity.FillGaps)
+		stored, err = in.storeSelected(ctx)
+	} else if err = in.evaluate(); err == nil {
+		stored, err = in.storeValues(ctx)
 	}
-	if err := in.evaluate(ctx); err != nil {
-		return err
-	}
-	if err := cmp.Or(checkKeyedRows(len(in.rows)), x.checkReturned(in.returning, len(in.rows))); err != nil {
-		return err
-	}
-	store := in.create
-	switch {
-	case in.keepsEvents():
-		store = in.createOrKeep
-	case write.ComputesUpdates(in.conflict):
-		store = in.createOrCompute
-	case in.conflict != nil && len(in.conflict.Set) > 0:
-		store = in.createOrOverwrite
-	}
-	stored, err := store(ctx)
 	if err == nil {
 		err = in.answer(ctx, stored)
 	}
 	return x.afterRows(err, "stored")
 }
 
-// evaluate computes values and rows.
-func (in *insertion) evaluate(ctx context.Context) (err error) {
+// evaluate computes the values of VALUES.
+func (in *insertion) evaluate() (err error) {
 	p := in.bound
-	if in.query != nil {
-		in.values, err = in.allRows(ctx, in.query)
-		if err != nil {
-			return err
-		}
-	}
-	for range p.Rows {
-		in.values = append(in.values, make([]schema.Value, len(p.Columns)))
-	}
-	for i, values := range in.values {
+	for _, row := range p.Rows {
+		values := make([]schema.Value, len(p.Columns))
 		for k, column := range p.Columns {
-			if in.query != nil {
-				values[k], err = in.converted(p.Target, column, values[k])
-			} else {
-				values[k], err = in.valueOf(p.Target, column, p.Rows[i][k])
-			}
+			values[k], err = in.valueOf(p.Target, column, row[k])
 			if err != nil {
 				return err
 			}
 		}
+		in.values = append(in.values, values)
 	}
-	p.NormaliseKeys(in.values)
-	if err := setStoredIDs(ctx, in.execution, p, in.values); err != nil {
-		return err
+	return checkKeyedRows(len(in.values))
+}
+
+// storeValues checks and stores the values, which are all of the statement.
+func (in *insertion) storeValues(ctx context.Context) ([]keyedRow, error) {
+	if err := in.respell(ctx); err != nil {
+		return nil, err
 	}
+	if err := in.makeRows(); err != nil {
+		return nil, err
+	}
+	if err := cmp.Or(in.holdCells(in.rows...), in.checkReturned(in.returning, len(in.rows))); err != nil {
+		return nil, err
+	}
+	return in.store(ctx)
+}
+
+// respell gives the keys among the values the form in which the table has them.
+func (in *insertion) respell(ctx context.Context) error {
+	in.bound.NormaliseKeys(in.values)
+	return setStoredIDs(ctx, in.execution, in.bound, in.values)
+}
+
+func (in *insertion) makeRows() error {
+	in.rows = slices.Grow(in.rows[:0], len(in.values))
 	for i, values := range in.values {
-		row, err := in.newRow(p.RowSpan(i), values)
-		if err := cmp.Or(err, in.holdCells(row)); err != nil {
+		row, err := in.newRow(in.bound.RowSpan(i), values)
+		if err != nil {
 			return err
 		}
 		in.rows = append(in.rows, row)
 	}
 	return nil
+}
+
+// store writes the rows, and returns those that RETURNING shows.
+func (in *insertion) store(ctx context.Context) ([]keyedRow, error) {
+	switch {
+	case in.keepsEvents():
+		return in.createOrKeep(ctx)
+	case write.ComputesUpdates(in.conflict):
+		return in.createOrCompute(ctx)
+	case in.conflict != nil && len(in.conflict.Set) > 0:
+		return in.createOrOverwrite(ctx)
+	}
+	return in.create(ctx)
 }
 
 func (in *insertion) newRow(at diag.Span, values []schema.Value) (keyedRow, error) {
@@ -193,7 +206,7 @@ func (in *insertion) completeEvent(at diag.Span, row *keyedRow, values []schema.
 func (in *insertion) create(ctx context.Context) (created []keyedRow, err error) {
 	t := in.bound.Target
 	// A table skips the rows that it has, but only counts them.
-	countSuffices := len(in.rows) == 1 || in.conflict != nil && in.returning == nil
+	countSuffices := in.areKeysChecked || len(in.rows) == 1 || in.conflict != nil && in.returning == nil
 	taken := map[rowKey]bool{}
 	if t.UniqueKey() != nil && (!countSuffices || !writesConditionally(in.node, t)) {
 		taken, err = in.storedKeys(ctx, t, in.rows)
@@ -205,9 +218,9 @@ func (in *insertion) create(ctx context.Context) (created []keyedRow, err error)
 		switch {
 		case !taken[row.key]:
 			created = append(created, row)
-			taken[row.key] = !t.HasEvents() || row.key[1] != ""
+			taken[row.key] = in.hasKey(row)
 		case in.conflict == nil:
-			return nil, in.namingKey(i, duplicateKey(in.bound.RowSpan(i), "a stored or an earlier row has this key; nothing was stored"))
+			return nil, in.takenKey(i)
 		case t.HasEvents():
 			in.written.Duplicates++
 		}
@@ -226,6 +239,17 @@ func (in *insertion) create(ctx context.Context) (created []keyedRow, err error)
 		return nil, concurrentWrite()
 	}
 	return nil, nil
+}
+
+// hasKey is false for an event without an id, which conflicts with no other.
+func (in *insertion) hasKey(row keyedRow) bool { return !in.bound.HasEvents() || row.key[1] != "" }
+
+func (in *insertion) takenKey(row int) error {
+	return in.namingKey(row, duplicateKey(in.bound.RowSpan(row), "a stored or an earlier row has this key; nothing was stored"))
+}
+
+func keyTwice(at diag.Span) error {
+	return duplicateKey(at, "an earlier row has this key; nothing was stored").WithSQLState(diag.CardinalityViolation)
 }
 
 func nullKey(at diag.Span, column write.TargetColumn) error {
@@ -261,8 +285,8 @@ func (in *insertion) namingKey(row int, e *diag.Error) *diag.Error {
 func (in *insertion) checkDistinctKeys() error {
 	seen := make(map[rowKey]bool, len(in.rows))
 	for i, row := range in.rows {
-		if seen[row.key] && (!in.bound.HasEvents() || row.key[1] != "") {
-			return duplicateKey(in.bound.RowSpan(i), "an earlier row has this key; nothing was stored").WithSQLState(diag.CardinalityViolation)
+		if seen[row.key] && in.hasKey(row) {
+			return keyTwice(in.bound.RowSpan(i))
 		}
 		seen[row.key] = true
 	}
@@ -397,8 +421,8 @@ func (in *insertion) computeRound(ctx context.Context, only, isWritten map[rowKe
 	return append(stale, unsettled...), nil
 }
 
-// computeUpdates is findSettled for some inserted rows. It notes which of these exist.
-func (in *insertion) computeUpdates(ctx context.Context, values [][]schema.Value, exists map[rowKey]bool) ([]keyedRow, []rowKey, error) {
+// computeUpdates is findRows for some inserted rows. It notes which of these exist.
+func (in *insertion) computeUpdates(ctx context.Context, values [][]schema.Value, exists map[rowKey]bool) (updated []keyedRow, unsettled []rowKey, _ error) {
 	t := in.bound.Target
 	opt := in.bindOptions(t.Schema)
 	opt.Params = map[string]schema.Value{}
@@ -416,13 +440,20 @@ func (in *insertion) computeUpdates(ctx context.Context, values [][]schema.Value
 	if err != nil {
 		return nil, nil, err
 	}
-	return findSettled(in.execution, t, q, func() ([]keyedRow, error) {
-		clear(exists)
-		return in.findRows(ctx, t, q, update.Sets, checked, func(key rowKey, found []schema.Value) bool {
-			exists[key] = true
-			return update.Condition == 0 || !found[update.Condition].Null()
-		})
+	isWanted := func(key rowKey, found []schema.Value) bool {
+		exists[key] = true
+		return update.Condition == 0 || !found[update.Condition].Null()
+	}
+	found, err := in.findRows(ctx, rowSearch{target: t, query: q, sets: update.Sets, checked: checked, beginRun: func() { clear(exists) }, isWanted: isWanted})
+	defer found.close()
+	if err != nil {
+		return nil, nil, err
+	}
+	err = found.eachPage(found.rows.Len(), func(all []keyedRow, again []rowKey) error {
+		updated, unsettled = all, again
+		return nil
 	})
+	return updated, unsettled, cmp.Or(err, in.holdCells(updated...))
 }
 
 func (in *insertion) answer(ctx context.Context, stored []keyedRow) (err error) {

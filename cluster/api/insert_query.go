@@ -148,10 +148,8 @@ func (in *insertion) checkKeysAreFree(ctx context.Context) error {
 // checkKeysDiffer returns the error for the first row that has the key of an earlier one.
 func (in *insertion) checkKeysDiffer(keys *rowspool.Keys, rows *rowspool.Rows) error {
 	first := math.MaxInt
-	err := keys.EachKey(func(all []rowspool.Sighting) error {
-		if len(all) > 1 {
-			first = min(first, int(all[1].Row))
-		}
+	err := keys.EachRepeatedKey(func(all []rowspool.Sighting) error {
+		first = min(first, int(all[1].Row))
 		return nil
 	})
 	switch {

@@ -3,14 +3,13 @@ package api
 import (
 	"cmp"
 	"context"
-	"reflect"
 	"slices"
 
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
-	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/relational"
 	"github.com/musterdb/muster/query/write"
@@ -18,7 +17,7 @@ import (
 )
 
 // An UPDATE or a DELETE FROM runs in one of two ways. A plain one is a scan of the shards, which writes as it goes. Any other is keyed: a
-// query first finds all its rows, which are then written by their keys.
+// query first finds all its rows (found_rows.go), which are then written by their keys, a page at a time.
 
 // conditionalHandler is the handler of UPDATE or DELETE FROM. bindScan and scan are those of its plain form.
 func conditionalHandler[S ast.Stmt, Plan any](rule policy.Rule, bindScan func(*execution, S, *schema.Schema, bind.Options) (Plan, error), scan runFunc[S]) handler[S] {
@@ -63,7 +62,9 @@ func conditionalHandler[S ast.Stmt, Plan any](rule policy.Rule, bindScan func(*e
 			return scan(x, ctx, stmt)
 		}
 		x.change.wholeUpdate, _ = ast.Stmt(stmt).(*ast.Update)
-		c.scan = func(where ast.Expr) error { return runPart(x, ctx, write.WithCondition(stmt, where).(S), scan) }
+		c.scan = func(ctx context.Context, where ast.Expr) error {
+			return runPart(x, ctx, write.WithCondition(stmt, where).(S), scan)
+		}
 		return c.run(ctx)
 	}
 	run := func(x *execution, ctx context.Context, stmt S) error {
@@ -108,7 +109,13 @@ type keyedChange struct {
 	ofEvents  ast.Expr                 // events have no key, so scan deletes them by this condition
 	tests     map[ast.Expr]decidedTest // the parts of ofEvents that a query decides
 
-	scan func(where ast.Expr) error // runs the plain form with another condition
+	hasUnknownIDs bool // see rowSearch
+	// isOnePage says that the statement cannot be written in pages. A page would read the writes of those before it, or RETURNING holds
+	// all rows anyway.
+	isOnePage bool
+	erases    bool // each page costs a snapshot
+
+	scan func(ctx context.Context, where ast.Expr) error // runs the plain form with another condition
 }
 
 func (x *execution) boundKeyedChange(stmt ast.Stmt, sch *schema.Schema, opt bind.Options) (*keyedChange, error) {
@@ -121,6 +128,10 @@ func (x *execution) boundKeyedChange(stmt ast.Stmt, sch *schema.Schema, opt bind
 	c.returning, err = x.boundReturning(stmt, t, opt)
 	if err != nil {
 		return nil, err
+	}
+	c.isOnePage = c.returning != nil
+	if deletion, ok := stmt.(*ast.DeleteContacts); ok {
+		c.erases = deletion.Now
 	}
 	changed := write.ChangedRows(stmt)
 	find := t.SelectKeys(ast.JoinedTo(stmt), changed.Where, nil)
@@ -145,6 +156,8 @@ func (x *execution) boundKeyedChange(stmt ast.Stmt, sch *schema.Schema, opt bind
 			return nil, err
 		}
 		if byScan {
+			readsOthers := slices.ContainsFunc(update.Set, func(a ast.Assign) bool { return readsOtherRows(a.X, sch) })
+			c.isOnePage = c.isOnePage || readsOthers && t.ReadsWhatItSets(&ast.Update{Table: update.Table, As: update.As, Set: update.Set})
 			break
 		}
 		keyed, err := t.Update(update.Set, update.From, update.Where)
@@ -159,7 +172,28 @@ func (x *execution) boundKeyedChange(stmt ast.Stmt, sch *schema.Schema, opt bind
 	c.checked = checkedColumns(x, t, decidedBy, edits, opt)
 	t.SelectChecked(find, c.checked)
 	c.find, err = x.planStoredQuery(find, sch, opt)
+	if err == nil && c.sets != nil {
+		c.dropJoinWithContacts(update, find, opt)
+	}
 	return c, err
+}
+
+// dropJoinWithContacts leaves out a join that only finds each row's contact by its id, since a hash join would hold all rows in
+// memory. The statement is known to be right, so if the shorter query fails, it reads more of the contacts.
+func (c *keyedChange) dropJoinWithContacts(update *ast.Update, find *ast.Select, opt bind.Options) {
+	sch := c.target.Schema
+	alone, areStored := c.target.WithoutContacts(update, find, c.checked)
+	if alone == nil || !hasPreconditions(c.node) || !fastpath.On(fastpath.Unnest) {
+		return
+	}
+	if slices.ContainsFunc(alone.Clauses(), func(x ast.Expr) bool { return readsOtherRows(x, sch) }) {
+		return
+	}
+	opt.Differs, opt.Warn, opt.Types = nil, nil, nil
+	if q, err := c.planStoredQuery(alone, sch, opt); err == nil && q.items[0].X.Type().Kind == schema.KindText {
+		c.find = q
+		c.hasUnknownIDs = !areStored
+	}
 }
 
 // scanCanAssign says whether the assignments of an UPDATE are those of a plain one.
@@ -174,12 +208,12 @@ func scanCanAssign(stmt *ast.Update, t *write.Target, opt bind.Options) (bool, e
 }
 
 func (c *keyedChange) run(ctx context.Context) error {
-	change, done := c.updateRows, "updated"
+	change, done := c.changeFound, "updated"
 	switch {
 	case c.ofEvents != nil:
 		change, done = c.deleteEventRows, "deleted"
 	case c.deletes:
-		change, done = c.deleteRows, "deleted"
+		done = "deleted"
 	}
 	before := rowsChanged(&c.written)
 	shown, err := change(ctx)
@@ -206,15 +240,40 @@ func (x *execution) afterRows(err error, how string) error {
 	return partialError(err, uint64(rowsChanged(&x.written)), "row", how)
 }
 
-// findOwn returns the rows of this round.
-func (c *keyedChange) findOwn(ctx context.Context) ([]keyedRow, error) {
+// changeFound finds the rows of this round, and changes them.
+func (c *keyedChange) changeFound(ctx context.Context) (shown [][]schema.Value, _ error) {
 	only := c.change.only // the query tells only the contacts of objects apart
 	isOwn := func(key rowKey, _ []schema.Value) bool { return len(only) == 0 || only[key] }
-	rows, unsettled, err := findSettled(c.execution, c.target, c.find, func() ([]keyedRow, error) {
-		return c.findRows(ctx, c.target, c.find, c.sets, c.checked, isOwn)
+	found, err := c.findRows(ctx, rowSearch{
+		target: c.target, query: c.find, sets: c.sets, checked: c.checked, hasUnknownIDs: c.hasUnknownIDs, isWanted: isOwn,
 	})
-	c.change.stale = unsettled
-	return rows, cmp.Or(err, c.checkReturned(c.returning, len(rows)))
+	defer found.close()
+	if err != nil {
+		return nil, err
+	}
+	together := 0
+	switch {
+	case c.isOnePage:
+		together = found.rows.Len()
+		err = cmp.Or(checkKeyedRows(found.count()), c.checkReturned(c.returning, found.count()))
+	case c.erases:
+		together = maxKeyedRows
+	}
+	if err != nil {
+		return nil, err
+	}
+	changePage := c.updateRows
+	if c.deletes {
+		changePage = c.deleteRows
+	}
+	err = inOneStep(ctx, c.node, c.target, !found.rows.IsOnePage(together), func(ctx context.Context) error {
+		return found.eachPage(together, func(rows []keyedRow, unsettled []rowKey) (err error) {
+			c.change.stale = append(c.change.stale, unsettled...)
+			shown, err = changePage(ctx, rows)
+			return err
+		})
+	})
+	return shown, err
 }
 
 // write updates or deletes some rows, and returns the keys of the stale ones.
@@ -232,15 +291,11 @@ func (c *keyedChange) write(ctx context.Context, rows []keyedRow) (stale map[row
 	for _, row := range rows {
 		c.change.found[row.key[0]] = row
 	}
-	err = c.scan(c.target.Among(firstKeys(rows)))
+	err = c.scan(ctx, c.target.Among(firstKeys(rows)))
 	return keySet(c.change.stale), err
 }
 
-func (c *keyedChange) updateRows(ctx context.Context) (shown [][]schema.Value, _ error) {
-	rows, err := c.findOwn(ctx)
-	if err != nil {
-		return nil, err
-	}
+func (c *keyedChange) updateRows(ctx context.Context, rows []keyedRow) (shown [][]schema.Value, _ error) {
 	stale, err := c.write(ctx, rows)
 	if err != nil {
 		return nil, err
@@ -250,12 +305,8 @@ func (c *keyedChange) updateRows(ctx context.Context) (shown [][]schema.Value, _
 	return withoutMissing(shown), c.afterRows(err, "updated")
 }
 
-func (c *keyedChange) deleteRows(ctx context.Context) (shown [][]schema.Value, _ error) {
-	rows, err := c.findOwn(ctx)
-	if err != nil {
-		return nil, err
-	}
-	shown, err = c.readReturned(ctx, c.returning, rows)
+func (c *keyedChange) deleteRows(ctx context.Context, rows []keyedRow) (shown [][]schema.Value, _ error) {
+	shown, err := c.readReturned(ctx, c.returning, rows)
 	if err != nil {
 		return nil, err
 	}
@@ -279,33 +330,4 @@ func (c *keyedChange) deleteEventRows(ctx context.Context) (shown [][]schema.Val
 		}
 	}
 	return shown, c.scanDecided(ctx)
-}
-
-// findRows runs the query of a keyed change, and returns each row that is wanted once, with its new values and its precondition.
-func (x *execution) findRows(ctx context.Context, t *write.Target, q *writeQuery, sets []write.KeyedSet, checked []write.CheckedColumn,
-	isWanted func(rowKey, []schema.Value) bool,
-) (rows []keyedRow, err error) {
-	positions := map[rowKey]int{}
-	err = x.scanRows(ctx, q, func(values []schema.Value) error {
-		key := keyOfRow(t, values)
-		if !isWanted(key, values) {
-			return nil
-		}
-		row, err := x.updatedRow(t, key, sets, values)
-		row.read = readCells(checked, values)
-		i, seen := positions[row.key]
-		switch {
-		case err != nil:
-			return err
-		case seen && !reflect.DeepEqual(rows[i].cells, row.cells): // PostgreSQL would store any one of them
-			return diag.New(diag.Invalid, diag.Span{}, "the join gives one row several different values; nothing was changed").
-				WithHint("join a subselect that has one row for each key, by GROUP BY or DISTINCT ON")
-		case seen:
-			return nil
-		}
-		positions[row.key] = len(rows)
-		rows = append(rows, row)
-		return cmp.Or(checkKeyedRows(len(rows)), x.holdCells(row))
-	})
-	return rows, err
 }

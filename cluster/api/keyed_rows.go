@@ -118,6 +118,10 @@ func (x *execution) storedKeys(ctx context.Context, t *write.Target, rows []keye
 
 // converted returns a value of a query as one of a column.
 func (x *execution) converted(t *write.Target, column write.TargetColumn, v schema.Value) (schema.Value, error) {
+	// Every value of these types fits. A look-up keeps its keys as texts.
+	if (v.Kind == schema.KindInt || v.Kind == schema.KindBool) && v.Kind == column.Type.Kind && t.Lookup == nil {
+		return v, nil
+	}
 	e, err := t.Converted(column, v)
 	if err != nil {
 		return v, err

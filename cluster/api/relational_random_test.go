@@ -1,6 +1,7 @@
 package api
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/musterdb/muster/engine/oracle/twin"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/storage/testseed"
 )
@@ -403,6 +405,87 @@ func TestRandomSelectsAgainstSQLite(t *testing.T) {
 	}
 }
 
+// audience returns a condition on contacts.
+func (w *sqlWriter) audience(tables []sqlTable) string {
+	w.tables = slices.Clone(tables)
+	w.names = 0
+	var row []sqlColumn
+	for _, c := range tables[0].columns {
+		row = append(row, sqlColumn{"contacts." + c.name, c.text})
+	}
+	if w.sometimes(2) {
+		return w.condition(row, 2)
+	}
+	query, _ := w.query([]bool{true}, nil, 2)
+	return "id IN (" + query + ")"
+}
+
+// TestEveryAudienceCanBeCountedAndSaved relies on SELECT, which TestRandomSelectsAgainstSQLite checks.
+func TestEveryAudienceCanBeCountedAndSaved(t *testing.T) {
+	t.Parallel()
+	r := rand.New(rand.NewPCG(testseed.Draw(t), 0))
+	statements, _ := randomShop(r, r)
+	s := shopAfter(t, append(statements, "CREATE ATTRIBUTE round INT"))
+	w := &sqlWriter{Rand: r}
+	refused := 0
+	for round := range testseed.Rounds(80) {
+		condition := w.audience(sqlTables)
+		want := mustDo(t, s, "SELECT id FROM contacts WHERE "+condition+" ORDER BY id")
+		if got := mustDo(t, s, "COUNT "+condition); got != fmt.Sprint(len(strings.Fields(want))) {
+			t.Fatalf("COUNT %s is %s, but SELECT finds %q", condition, got, want)
+		}
+		// The hint of a plain segment is the statement that saves it.
+		save := "CREATE OR REPLACE STATIC SEGMENT saved AS " + condition
+		if _, err := do(s, "CREATE OR REPLACE SEGMENT saved AS "+condition); err != nil {
+			refusal, _ := errors.AsType[*diag.Error](err)
+			_, save, _ = strings.Cut(refusal.Hint, "static segment: ")
+			if save == "" {
+				t.Fatalf("%s: %v", condition, err)
+			}
+			refused++
+		}
+		mustDo(t, s, save)
+		mustDo(t, s, fmt.Sprintf("UPDATE contacts SET round = %d WHERE %s", round, condition))
+		for _, kept := range []string{"IN SEGMENT saved", fmt.Sprint("round = ", round)} {
+			if got := mustDo(t, s, "SELECT id FROM contacts WHERE "+kept+" ORDER BY id"); got != want {
+				t.Fatalf("%s: %s finds %q, want %q", condition, kept, got, want)
+			}
+		}
+	}
+	if refused == 0 {
+		t.Error("no condition needed operators")
+	}
+}
+
+// TestUpdateByIDEqualsItsJoin draws ids that are null, unknown or repeated. The index finds their contacts, unless the id is in a function.
+func TestUpdateByIDEqualsItsJoin(t *testing.T) {
+	t.Parallel()
+	r := rand.New(rand.NewPCG(testseed.Draw(t), 0))
+	statements, _ := randomShop(r, r)
+	s := shopAfter(t, append(statements, "CREATE ATTRIBUTE score INT", "DELETE CONTACT 'f'", "MERGE CONTACT 'g' INTO 'a'"))
+	w := &sqlWriter{Rand: r}
+	for range testseed.Rounds(60) {
+		w.tables = slices.Clone(sqlTables)
+		query, _ := w.query([]bool{true, false}, nil, 1)
+		query = "(" + query + ") s (k, n)"
+		if w.sometimes(2) {
+			query = oneOf(r, "(%s) s", "(WITH named AS (%s) SELECT * FROM named) s")
+			query = fmt.Sprintf(query, "SELECT "+oneOf(r, "c.id", "id", "plan")+" AS k, "+oneOf(r, "age + 1", "rank() OVER (PARTITION BY plan ORDER BY age)")+
+				" AS n FROM contacts c"+oneOf(r, "", " WHERE email > 'b'", " ORDER BY age, id LIMIT 3"))
+		}
+		rest := oneOf(r, "", "", " AND n > 0", " AND age > 0", " AND plan = s.k", " AND DID buy")
+		var outcomes []string
+		for _, id := range []string{"id", "lower(id)"} {
+			mustDo(t, s, "UPDATE contacts SET score = NULL WHERE TRUE")
+			got, err := do(s, "UPDATE contacts SET score = n FROM "+query+" WHERE k = "+id+rest)
+			outcomes = append(outcomes, fmt.Sprint(got, err != nil, mustDo(t, s, "SELECT id, score FROM contacts ORDER BY id")))
+		}
+		if outcomes[0] != outcomes[1] {
+			t.Fatalf("%s%s\nby the index: %s\nby a join: %s", query, rest, outcomes[0], outcomes[1])
+		}
+	}
+}
+
 // sameForCaller asks random statements of two bases that differ only in what a caller may not know. Answers and errors must be the same.
 func sameForCaller(t *testing.T, r *rand.Rand, first, second *Session) {
 	t.Helper()
@@ -412,6 +495,9 @@ func sameForCaller(t *testing.T, r *rand.Rand, first, second *Session) {
 	// A caller under a minimum gets few statements answered, so some seeds need more.
 	for n := 0; n < statements || answered == 0 && n < 20*statements; n++ {
 		text, _ := w.statement(sqlTables[:3])
+		if w.sometimes(4) {
+			text = oneOf(r, "COUNT ", "CREATE OR REPLACE STATIC SEGMENT saved AS ") + w.audience(sqlTables[:3])
+		}
 		var outcomes []string
 		for _, s := range []*Session{first, second} {
 			got, err := do(s, text)
@@ -438,7 +524,7 @@ func TestRandomSelectsTellNothingOfMaskedValues(t *testing.T) {
 	for secret := range uint64(2) {
 		statements, _ := randomShop(rand.New(rand.NewPCG(seed, 0)), rand.New(rand.NewPCG(seed, 1+secret)))
 		root := shopAfter(t, append(statements, "ALTER ATTRIBUTE email PERSONAL"))
-		callers = append(callers, withToken(t, root, "reader ROLES read ON shop"))
+		callers = append(callers, withToken(t, root, "reader ROLES read, define ON shop"))
 	}
 	sameForCaller(t, rand.New(rand.NewPCG(seed, 3)), callers[0], callers[1])
 }
@@ -450,7 +536,7 @@ func TestRandomSelectsTellNothingBelowTheMinimum(t *testing.T) {
 	var callers []*Session
 	for range 2 {
 		statements, _ := randomShop(r, r)
-		callers = append(callers, withToken(t, shopAfter(t, statements), "counter ROLES count ON shop WITH (minimum = 8)"))
+		callers = append(callers, withToken(t, shopAfter(t, statements), "counter ROLES count, define ON shop WITH (minimum = 8)"))
 	}
 	sameForCaller(t, r, callers[0], callers[1])
 }

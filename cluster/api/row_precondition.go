@@ -3,7 +3,6 @@ package api
 import (
 	"cmp"
 	"context"
-	"reflect"
 	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -46,42 +45,19 @@ func conditionOf(stmt ast.Stmt) *ast.Update {
 func readCells(checked []write.CheckedColumn, values []schema.Value) (cells []cell) {
 	cells = slices.Grow(cells, len(checked))
 	for i, v := range values[len(values)-len(checked):] {
-		c := cell{column: &checked[i].TargetColumn, op: change.OpSet, value: v}
-		if v.Null() {
-			c.op = change.OpNull
-		} else if checked[i].OnlyNull {
-			c.op = change.OpAnyValue
-		}
-		cells = append(cells, c)
+		cells = append(cells, readCell(&checked[i], v))
 	}
 	return cells
 }
 
-// findSettled runs the query of a keyed change. Each of its pieces reads a snapshot of its own, so a subquery may have decided on older
-// cells than the precondition has. If it reads the table twice, a row therefore counts only once an earlier run has found the same.
-func findSettled(x *execution, t *write.Target, q *writeQuery, find func() ([]keyedRow, error)) (rows []keyedRow, unsettled []rowKey, err error) {
-	const maxRuns = 4
-	if !hasPreconditions(x.node) || readingsOf(t, q) < 2 {
-		rows, err = find()
-		return rows, nil, err
+func readCell(checked *write.CheckedColumn, v schema.Value) cell {
+	c := cell{column: &checked.TargetColumn, op: change.OpSet, value: v}
+	if v.Null() {
+		c.op = change.OpNull
+	} else if checked.OnlyNull {
+		c.op = change.OpAnyValue
 	}
-	earlier := map[rowKey]keyedRow{}
-	for range maxRuns {
-		x.planMemory.reusing(func() { rows, err = find() })
-		unsettled = nil
-		rows = slices.DeleteFunc(rows, func(row keyedRow) bool {
-			if row.read == nil || reflect.DeepEqual(earlier[row.key], row) {
-				return false
-			}
-			earlier[row.key] = row
-			unsettled = append(unsettled, row.key)
-			return true
-		})
-		if err != nil || unsettled == nil {
-			break
-		}
-	}
-	return rows, unsettled, err
+	return c
 }
 
 // readingsOf returns how often a query reads the changed table.

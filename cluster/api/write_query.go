@@ -15,7 +15,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// maxKeyedRows bounds the rows of a write that holds them in memory. Their keys must fit into one IN list.
+// maxKeyedRows bounds the rows that a write holds in memory at once. Their keys must fit into one IN list.
 const maxKeyedRows = schema.MaxListValues
 
 // writeQuery is a SELECT that a write asks for itself, under the caller's rules of access.
@@ -77,7 +77,7 @@ func checkKeyedRows(n int) error {
 		return nil
 	}
 	return diag.New(diag.Limit, diag.Span{}, "a write of this form takes at most %d rows; nothing was changed", maxKeyedRows).
-		WithHint("write the rows in parts, or use COPY; a plain UPDATE or DELETE FROM of contacts has no limit")
+		WithHint("write the rows in parts. There is no limit without RETURNING, if all that reads other rows of the table is in the statement's SELECT, FROM or USING")
 }
 
 // holdValues reserves the memory of a selected row until the statement ends.
@@ -89,15 +89,19 @@ func (x *execution) holdValues(row []schema.Value) error {
 	return x.planMemory.add(bytes)
 }
 
-// holdCells is holdValues for a row that is written, and so is also copied into a change and a command.
-func (x *execution) holdCells(row keyedRow) error {
+// holdCells is holdValues for rows that are written, and so are also copied into a change and a command.
+func (x *execution) holdCells(rows ...keyedRow) error {
 	const rowBytes, copies = 600, 3
-	bytes := int64(rowBytes + copies*(len(row.key[0])+len(row.key[1])))
-	for _, c := range row.cells {
-		bytes += copies * valueBytes(c.value)
-	}
-	for _, c := range row.read {
-		bytes += copies * valueBytes(c.value)
+	var bytes int64
+	for i := range rows {
+		row := &rows[i]
+		bytes += int64(rowBytes + copies*(len(row.key[0])+len(row.key[1])))
+		for _, c := range row.cells {
+			bytes += copies * valueBytes(c.value)
+		}
+		for _, c := range row.read {
+			bytes += copies * valueBytes(c.value)
+		}
 	}
 	return x.planMemory.add(bytes)
 }
@@ -112,8 +116,15 @@ func valueBytes(v schema.Value) int64 {
 }
 
 func eachRow(rec arrow.Record, items []plan.Item, use func([]schema.Value) error) error {
+	// Neighbours share an allocation. It is small, since a row that is kept keeps them all.
+	const rowsTogether = 16
+	var room []schema.Value
 	for i := range int(rec.NumRows()) {
-		row := make([]schema.Value, len(items))
+		if len(room) == 0 {
+			room = make([]schema.Value, len(items)*min(rowsTogether, int(rec.NumRows())-i))
+		}
+		row := room[:len(items):len(items)]
+		room = room[len(items):]
 		for k, item := range items {
 			t := item.X.Type()
 			if t.Kind == schema.KindNull {

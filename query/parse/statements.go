@@ -10,7 +10,7 @@ var forms = map[string]*form{
 	"COUNT": {"COUNT condition [AS OF instant]",
 		[]clause{{words: "COUNT", joins: "AND OR"}, {words: "AS OF"}}, production[countStmt](), countHints},
 	"SELECT": {selectShape, selectClauses, (*parser).selectStatement, nil},
-	"WITH":   {"WITH name AS (SELECT …), … SELECT … FROM name", selectClauses, (*parser).selectStatement, nil},
+	"WITH":   {"WITH name AS (SELECT …), … SELECT … FROM name", selectClauses, nil, nil},
 	"UPDATE": {"UPDATE contacts SET attribute = value, … WHERE condition",
 		[]clause{{words: "UPDATE"}, {words: "SET", need: true, joins: ","}, {words: "WHERE", joins: "AND OR"}, returningClause}, production[updateStmt](), updateHints},
 	"DELETE FROM": {"DELETE FROM contacts | event WHERE condition [NOW [SUPPRESS (attribute, …)]]",

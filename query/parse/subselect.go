@@ -22,13 +22,8 @@ func (p *parser) query(f *form) (*ast.Select, error) {
 	defer func(depth int) { p.depth = depth }(p.depth)
 	var with []ast.NamedSelect
 	if p.is("WITH") {
-		p.advance()
-		recursive := p.wordAhead(1) != lex.As && p.takeWords("RECURSIVE")
 		var err error
-		with, err = listOf((*parser).namedSelect)(p)
-		if err == nil && recursive {
-			err = markRecursive(with)
-		}
+		with, err = p.withClause()
 		if err != nil {
 			return nil, err
 		}
@@ -45,6 +40,17 @@ func (p *parser) query(f *form) (*ast.Select, error) {
 	}
 	q.With = append(with, q.With...)
 	return q, nil
+}
+
+// withClause reads WITH [ RECURSIVE ] and its names.
+func (p *parser) withClause() ([]ast.NamedSelect, error) {
+	p.advance()
+	recursive := p.wordAhead(1) != lex.As && p.takeWords("RECURSIVE")
+	with, err := listOf((*parser).namedSelect)(p)
+	if err == nil && recursive {
+		err = markRecursive(with)
+	}
+	return with, err
 }
 
 // markRecursive marks those names of WITH RECURSIVE that read themselves.

@@ -33,7 +33,7 @@ var layers = []layer{
 		{"cluster/api/internal/dump", "cluster/api/internal/lenient", "cluster/api/internal/contactids"},
 		{"cluster/api/internal/explaincontact"},
 		{"cluster/api/internal/policy", "cluster/api/audit"},
-		{"cluster/api/internal/objects"},
+		{"cluster/api/internal/objects", "cluster/api/internal/rowspool"},
 	}},
 	{"Campaigns and ways in", "plans and reports; batches, loads, sources", []floor{
 		{"cluster/campaign/report"},

@@ -93,9 +93,37 @@ func decodeSighting(from []byte) Sighting {
 }
 
 // EachKey calls use with the sightings of each key, in the order in which they were added. They are valid during the call.
-func (k *Keys) EachKey(use func([]Sighting) error) (err error) {
+func (k *Keys) EachKey(use func([]Sighting) error) error {
+	return k.eachPartition(func(sightings []Sighting) error { return eachKey(sightings, use) })
+}
+
+// EachRepeatedKey is EachKey for the keys with several sightings. These are mostly few, so a filter spares the others the sort.
+func (k *Keys) EachRepeatedKey(use func([]Sighting) error) error {
+	return k.eachPartition(func(sightings []Sighting) error {
+		counts := make([]uint8, 16*len(sightings)) // up to 2
+		count := func(s *Sighting) *uint8 { return &counts[s.key.Lo%uint64(len(counts))] }
+		for i := range sightings {
+			n := count(&sightings[i])
+			*n = min(2, *n+1)
+		}
+		var suspects []Sighting
+		for i := range sightings {
+			if *count(&sightings[i]) > 1 {
+				suspects = append(suspects, sightings[i])
+			}
+		}
+		return eachKey(suspects, func(all []Sighting) error {
+			if len(all) == 1 {
+				return nil
+			}
+			return use(all)
+		})
+	})
+}
+
+func (k *Keys) eachPartition(use func([]Sighting) error) (err error) {
 	if k.flushes == nil {
-		return eachKey(k.buffer, use)
+		return use(k.buffer)
 	}
 	if err := k.flush(); err != nil {
 		return err
@@ -104,7 +132,7 @@ func (k *Keys) EachKey(use func([]Sighting) error) (err error) {
 	for p := range partitions {
 		sightings, err = k.readPartition(sightings[:0], p)
 		if err == nil {
-			err = eachKey(sightings, use)
+			err = use(sightings)
 		}
 		if err != nil {
 			return err

@@ -66,5 +66,9 @@ func TestKeysMeetAcrossFlushes(t *testing.T) {
 		if err != nil || seen != distinct {
 			t.Errorf("%d keys: %v", seen, err)
 		}
+		repeated := 0
+		if err := keys.EachRepeatedKey(func([]Sighting) error { repeated++; return nil }); err != nil || repeated != int(run)*distinct {
+			t.Errorf("%d repeated keys: %v", repeated, err)
+		}
 	}
 }
