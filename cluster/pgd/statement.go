@@ -1,6 +1,7 @@
 package pgd
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strconv"
@@ -17,7 +18,7 @@ import (
 // statement is a text of which it is known who carries it out: the connection, the evaluator of the catalog, or else the service.
 type statement struct {
 	text string // of a COPY TO or a DECLARE, that of its query
-	verb string // its first word, in lower case
+	verb string // its first word in lower case, or that of the write which follows WITH
 	// dialect is that of the connection when the text came. A prepared statement keeps it, as the client knows its columns.
 	dialect ast.Dialect
 
@@ -56,6 +57,7 @@ func (c *conn) read(text string, thorough bool) (_ *statement, err error) {
 	if s.Token.Kind != pglex.Word {
 		st.verb = ""
 	}
+	st.verb = cmp.Or(writeAfterWith(text), st.verb)
 	switch parse := commands[st.verb]; {
 	case refused[st.verb] != "":
 		return nil, unsupported("%s is not supported over PostgreSQL's protocol", strings.ToUpper(st.verb)).WithHint("%s", refused[st.verb])
@@ -99,7 +101,35 @@ func (c *conn) read(text string, thorough bool) (_ *statement, err error) {
 }
 
 func ofCatalog(text string) bool {
-	return slices.ContainsFunc([]string{"select", "with", "values", "("}, pglex.New(text).Token.Is) && len(text) <= lex.MaxStatement && pgcatalog.Claims(text)
+	isQuery := slices.ContainsFunc([]string{"select", "with", "values", "("}, pglex.New(text).Token.Is) && writeAfterWith(text) == ""
+	return isQuery && len(text) <= lex.MaxStatement && pgcatalog.Claims(text)
+}
+
+// writeAfterWith returns insert, update or delete if a text is WITH and such a statement, and otherwise "".
+func writeAfterWith(text string) string {
+	s := pglex.New(text)
+	if !s.Take("with") {
+		return ""
+	}
+	depth := 0
+	for s.Token.Kind != pglex.End {
+		t := s.Next()
+		if t.Is("(") {
+			depth++
+		}
+		if !t.Is(")") {
+			continue
+		}
+		depth--
+		if depth > 0 || s.Token.Is(",") || s.Token.Is("as") { // AS follows the names of columns
+			continue
+		}
+		if slices.ContainsFunc([]string{"insert", "update", "delete"}, s.Token.Is) {
+			return s.Token.Text
+		}
+		break
+	}
+	return ""
 }
 
 // readCopied gives a COPY TO what its query needs to run.
