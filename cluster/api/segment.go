@@ -82,13 +82,15 @@ func (x *execution) putSegment(ctx context.Context, name string, options []ast.O
 	}
 	replaced := false
 	note := ""
+	var old, stored *schema.Segment
 	// The definition is bound inside the change, so that it is checked against exactly the schema that it goes into.
 	_, err = op.store.ChangeSchema(op.definitionContext(ctx, name), op.sch.Name, func(now *schema.Schema) (*schema.Schema, error) {
-		_, replaced = now.Segment(name)
+		old, replaced = now.Segment(name)
 		seg, err := bound(now)
 		if err != nil {
 			return nil, err
 		}
+		stored = seg
 		seg.Author = x.author()
 		x.warnOfOlderTimes(seg, now)
 		next := withSegment(now, seg)
@@ -100,7 +102,21 @@ func (x *execution) putSegment(ctx context.Context, name string, options []ast.O
 	if err == nil && !op.effects.DryRun {
 		warnOfPassiveEvents(x, name, "")
 	}
+	if err == nil && replaced && !stored.Live() {
+		x.warnOfLostHistory(old)
+	}
 	return protocol.Defined(replaced, op.effects.DryRun), got.Text(op.effects.DryRun) + note, err
+}
+
+// warnOfLostHistory warns if a live segment is replaced by one that is not.
+func (x *execution) warnOfLostHistory(old *schema.Segment) {
+	if !old.Live() {
+		return
+	}
+	x.addWarning(diag.Warning{
+		Msg:  phrase.Name(old.Name) + " is replaced by a segment that is not live, which discards the history of who entered and left it",
+		Hint: "a replacement keeps the history only if it says CREATE OR REPLACE LIVE SEGMENT",
+	})
 }
 
 // warnOfOlderTimes warns if a replacement gives the times in a segment another meaning, which it does even with the same text.
@@ -150,6 +166,9 @@ func (x *execution) createStatic(ctx context.Context, stmt *ast.CreateSegment) e
 	res, err := b.finish(ctx)
 	x.status.rowsChanged.Store(max(x.status.rowsChanged.Load(), rowsWritten(res)))
 	x.told.Triggers = res.Triggers
+	if old, replaced := op.sch.Segment(stmt.Name.Name); err == nil && replaced {
+		x.warnOfLostHistory(old)
+	}
 	return x.confirm(err, "%s", res.String())
 }
 
