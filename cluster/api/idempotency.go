@@ -20,8 +20,13 @@ func (x *execution) checkIdempotencyKey(stmt ast.Stmt) error {
 	if t := ast.TraitsOf(stmt); x.req.IdempotencyKey == "" || !t.Changes() || t.Repeat != ast.RepeatNever {
 		return nil
 	}
+	// The ID of a send does the work of a key. With AGAIN, a repetition would add those who have come to match since.
+	if send, isSend := stmt.(*ast.TrackContacts); isSend && !send.Again {
+		return nil
+	}
+	// The client libraries know this refusal by its words, and then send the statement without a key.
 	return diag.New(diag.Invalid, diag.Span{}, "this statement cannot have an idempotency key; nothing was changed").
-		WithHint("send it without one; TRACK, and UPSERT and DELETE of one contact or object, take a key")
+		WithHint("send it without one; TRACK without AGAIN, and UPSERT and DELETE of one contact or object, take a key")
 }
 
 // idempotentBatch returns the id under which the shard deduplicates the statement's write. It is zero without a key.
