@@ -154,6 +154,10 @@ const VersionOfSharedTables = 14
 // VersionOfIntents is the first version of the cluster under which the record of choices notes what a write is about to do.
 const VersionOfIntents = 14
 
+// VersionOfRedirectedBatches is the first version of the cluster under which a batch may follow earlier merges and erasures. An older
+// node that got its retry would store the rows again, under their old ids.
+const VersionOfRedirectedBatches = 14
+
 // VersionOfOrder is the first version of the cluster with the order of messages, tombstones and suppressions.
 const VersionOfOrder = 6
 

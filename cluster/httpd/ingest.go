@@ -57,7 +57,7 @@ func (s *server) ingest(w http.ResponseWriter, r *http.Request, req intake.Reque
 	}
 	opt, err := bodyOptions(r)
 	if err == nil {
-		err = readWhose(r, &req)
+		err = cmp.Or(readWhose(r, &req), readRowRules(r, &req))
 	}
 	if req.Counted = queryOf(r).Has(ast.OptionTriggers); err == nil {
 		req.Effects, err = readEffects(r)

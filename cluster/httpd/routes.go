@@ -129,7 +129,7 @@ func statementAnswer() content {
 func batchRoute(path, name, of string, handle func(*server, http.ResponseWriter, *http.Request)) route {
 	return route{
 		pattern: "POST /v1/bases/{base}/" + path, name: name, summary: "Store a batch of " + of, handle: handle, bulk: true,
-		params: slices.Concat([]string{idempotencyHeader, batchHeader}, whoseParams, effectParams, tabular.DialectOptions(), []string{"load", "block", "blocks", "schema", "replaces", "horizon"}),
+		params: slices.Concat([]string{idempotencyHeader, batchHeader}, whoseParams, rowRuleParams, effectParams, tabular.DialectOptions(), []string{"load", "block", "blocks", "schema", "replaces", "horizon"}),
 		body:   rowsBody, answer: anyOf{intake.Result{}, []intake.Result{}}, others: map[int]any{http.StatusUnprocessableEntity: intake.Result{}},
 	}
 }

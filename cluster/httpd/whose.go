@@ -11,7 +11,11 @@ import (
 	"github.com/musterdb/muster/query/write"
 )
 
+const rejectUndeclaredParam = "reject_undeclared"
+
 func init() {
+	parameters[ast.OptionReuseIDs] = "false: rows follow earlier merges and erasures, as those of COPY do. By default they create such a contact again."
+	parameters[rejectUndeclaredParam] = "true: a key of JSON that a strict base or a declared look-up lacks rejects its row, and not the batch."
 	parameters[ast.OptionOnlyEmpty] = "true: a row of contacts sets only the attributes that are null."
 	parameters[ast.OptionOnlyExisting] = "true: a row of contacts creates none; the answer counts such rows as missing."
 	parameters[ast.OptionOnlyNew] = "true: a row of contacts changes none that exists; the answer counts such rows as skipped."
@@ -36,6 +40,20 @@ func readWhose(r *http.Request, req *intake.Request) (err error) {
 	if err == nil {
 		req.OnlyNew, err = switchParam(r, ast.OptionOnlyNew)
 	}
+	return err
+}
+
+// rowRuleParams say what becomes of rows with an old id or an undeclared key.
+var rowRuleParams = []string{ast.OptionReuseIDs, rejectUndeclaredParam}
+
+// readRowRules puts them into a request.
+func readRowRules(r *http.Request, req *intake.Request) error {
+	reuses, err := switchParam(r, ast.OptionReuseIDs)
+	if err != nil {
+		return err
+	}
+	req.FollowsIDs = !reuses && queryOf(r).Has(ast.OptionReuseIDs)
+	req.RejectsUndeclared, err = switchParam(r, rejectUndeclaredParam)
 	return err
 }
 

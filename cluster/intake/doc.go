@@ -6,7 +6,8 @@
 // [Writer.Ingest] takes rows in any format of engine/tabular, and handles them batch by batch.
 //
 //  1. engine/ingest maps the rows. [Writer.Fit] creates and widens the fields that they need.
-//  2. diff.Stages rejects suppressed rows. For a COPY it also resolves merged ids and compares with what is stored.
+//  2. diff.Stages rejects suppressed rows. For a COPY, or on request, it resolves merged ids. For a COPY it also compares with what
+//     is stored.
 //  3. The remaining rows are written directly, through a queue (backlog.go), or under an idempotency key (resent.go).
 //
 // [Writer.LoadBlocks] takes blocks that a client has already mapped, and validates them before writing.

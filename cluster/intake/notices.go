@@ -27,7 +27,7 @@ func (r *Result) Notices() []string {
 	}
 	notices = append(notices, r.Notes...) // they name the columns that were left out
 	if r.Erased > 0 {
-		notices = append(notices, phrase.Counted(uint64(r.Erased), "row")+" left out: "+diff.ReasonErased)
+		notices = append(notices, r.noticeOfErased())
 	}
 	if r.Filtered > 0 {
 		notices = append(notices, phrase.Counted(uint64(r.Filtered), "row")+" left out by WHERE")
@@ -42,4 +42,8 @@ func (r *Result) Notices() []string {
 		notices = append(notices, phrase.Counted(r.Duplicates, "event")+" had an id that was stored already")
 	}
 	return notices
+}
+
+func (r *Result) noticeOfErased() string {
+	return phrase.Counted(uint64(r.Erased), "row") + " left out: " + diff.ReasonErased
 }

@@ -43,6 +43,7 @@ const (
 type roundWrite struct {
 	part change.Part
 	as   node.Batch
+	rows []uint32 // those of part, as indexes into the mapped part
 }
 
 // KeyReused is the error reason for a batch whose key was used before with different rows.
@@ -68,6 +69,27 @@ func (in *upload) splitByRound(ctx context.Context, b *tabular.Batch, res *inges
 			return out, err
 		}
 	}
+}
+
+// writeRound writes the rows of a round. formerIDs is as diff.OldIDs.FormerIDs returns it.
+func (in *upload) writeRound(ctx context.Context, s roundWrite, formerIDs []string) error {
+	if formerIDs == nil {
+		return in.writePart(ctx, s.part, s.as)
+	}
+	rowsOf := map[string][]uint32{}
+	for i, row := range s.rows {
+		rowsOf[formerIDs[row]] = append(rowsOf[formerIDs[row]], uint32(i))
+	}
+	rest, redirected := &change.Change{}, map[string]*change.Change{}
+	for id, rows := range rowsOf {
+		ch := &change.Change{Parts: []change.Part{change.Pick(s.part, rows)}}
+		if id == "" {
+			rest = ch
+		} else {
+			redirected[id] = ch
+		}
+	}
+	return in.noteWrite(node.WriteRedirected(in.step.Context(ctx), in.node, in.sch, rest, redirected, s.as))
 }
 
 // producer returns the producer id of a round.
@@ -100,9 +122,9 @@ func (in *upload) claim(ctx context.Context, s *attempt, res *ingest.Result, num
 				WithHint("give each batch a key of its own; under the same key only rejected rows may change, each in its place")
 		}
 		if len(r.fit) == res.Rows {
-			out = append(out, roundWrite{res.Part, as})
+			out = append(out, roundWrite{res.Part, as, r.fit})
 		} else if len(r.fit) > 0 {
-			out = append(out, roundWrite{change.Pick(res.Part, r.fit), as})
+			out = append(out, roundWrite{change.Pick(res.Part, r.fit), as, r.fit})
 		}
 	}
 	return out, nil

@@ -56,6 +56,11 @@ type Request struct {
 	OnlyExisting bool          // a row of contacts creates none
 	OnlyNew      bool          // a row of contacts changes none that exists
 
+	// FollowsIDs applies earlier merges and erasures to the rows, as a COPY does. Otherwise a row creates such a contact again.
+	FollowsIDs bool
+	// RejectsUndeclared rejects the rows with a key of JSON that the table lacks and cannot get. Otherwise such a key fails the batch.
+	RejectsUndeclared bool
+
 	Copy *Copy // nil unless the rows are those of a COPY, which has no BatchKey
 
 	Effects write.Effects
@@ -96,6 +101,9 @@ type Result struct {
 	LeftOut []string          `json:"left_out,omitempty"` // columns that nothing is stored for
 	Notes   []string          `json:"notes,omitempty"`    // why, and how cells were read that could be read otherwise
 
+	// ReuseIDs is false if the rows were asked to follow merges and erasures, and did. Otherwise it is absent.
+	ReuseIDs *bool `json:"reuse_ids,omitempty"`
+
 	DryRun   bool               `json:"dry_run,omitempty"` // nothing was stored
 	Triggers *protocol.Triggers `json:"triggers,omitempty"`
 
@@ -111,6 +119,7 @@ func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
 		return nil, err
 	}
 	in := &upload{Writer: w, base: req.Base, step: req.Step, stmt: stmt, key: req.BatchKey, ownKey: req.KeyOfBody, dialect: req.Options.Dialect, total: &Result{}}
+	in.rejectsUndeclared = req.RejectsUndeclared
 	if !in.dialect.ExactIDs || req.FindsPlainIDs {
 		in.findIDs = diff.FindIDs(in.ask, req.Target, in.dialect.ExactIDs)
 		in.spellings = &diff.Spellings{Ask: in.ask, SeeksDecimals: req.Copy != nil || req.Bulk}
@@ -120,6 +129,9 @@ func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
 		return nil, err
 	}
 	defer endCopy()
+	if err := in.beginFollowing(ctx, &req); err != nil {
+		return nil, err
+	}
 	ctx, err = in.resolving(ctx, &req)
 	if err != nil {
 		return nil, err
@@ -151,6 +163,9 @@ func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
 		return in.total, in.partialWriteError(err)
 	}
 	in.report()
+	if req.FollowsIDs && in.total.Erased > 0 {
+		in.total.Notes = append(in.total.Notes, in.total.noticeOfErased())
+	}
 	if in.total.Lifted > 0 {
 		in.total.Notes = append(in.total.Notes, protocol.LiftedConsents(in.total.Lifted, req.Effects.DryRun))
 	}
@@ -291,10 +306,12 @@ type upload struct {
 	begun bool    // a batch was about to be written
 	torn  bool    // the failed batch may be partly stored
 
+	rejectsUndeclared bool // as in Request
+
 	ownKey bool     // Request.KeyOfBody
 	hashes []uint64 // scratch space for row hashes
 
-	oldIDs    *diff.OldIDs    // nil unless the rows are those of a COPY
+	oldIDs    *diff.OldIDs    // nil unless the rows follow earlier merges and erasures
 	spellings *diff.Spellings // nil if ids are matched only as they are written
 	compared  *diff.Load      // nil unless the rows are compared with the stored ones
 	storesAll bool            // compared only remembers them for later parts
@@ -352,12 +369,13 @@ func (in *upload) write(ctx context.Context, b *tabular.Batch, res *ingest.Resul
 		return in.writePart(ctx, res.Part, node.Batch{})
 	}
 	again, err := in.splitByRound(ctx, b, res, number)
-	if len(again) > 1 {
+	formerIDs := in.oldIDs.FormerIDs(b, res)
+	if len(again) > 1 || formerIDs != nil {
 		in.step.Hold(in.sch)
 	}
 	for _, s := range again {
 		if err == nil {
-			err = in.writePart(ctx, s.part, s.as)
+			err = in.writeRound(ctx, s, formerIDs)
 		}
 	}
 	return err
@@ -370,7 +388,11 @@ func (in *upload) writePart(ctx context.Context, part change.Part, as node.Batch
 
 // writeChange is writePart for a whole change.
 func (in *upload) writeChange(ctx context.Context, ch *change.Change, as node.Batch) error {
-	done, err := in.store.Write(in.step.Context(ctx), in.sch, ch, as)
+	return in.noteWrite(in.store.Write(in.step.Context(ctx), in.sch, ch, as))
+}
+
+// noteWrite records the outcome of a write, and returns its error.
+func (in *upload) noteWrite(done node.Written, err error) error {
 	if err != nil {
 		var known *diag.Error
 		unknown := !errors.As(err, &known) || known.Code == diag.Canceled || known.Reason == diag.OutcomeUnknown // the write may have committed

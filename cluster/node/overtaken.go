@@ -274,6 +274,11 @@ func (o *overtakenWrite) batchOf(from command.Producer, id string) Batch {
 	if from.IsZero() || o.session != nil && from.ID == o.session.id {
 		return Batch{Whole: true}
 	}
+	return redirectedBatch(from, id)
+}
+
+// redirectedBatch returns the batch under which the rows that a command has of a merged id go to the target.
+func redirectedBatch(from command.Producer, id string) Batch {
 	name := fmt.Sprintf("redirect/%x/%d/%s", from.ID, from.Seq, id)
 	return Batch{Producer: xxh3.HashString128(name).Bytes(), Purpose: command.ForMerge, Whole: true}
 }

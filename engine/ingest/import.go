@@ -25,6 +25,8 @@ type Config struct {
 	Rounds bool
 	// Snapshot says that each row is complete, so a key of JSON that it lacks is null. Otherwise the stored value stays.
 	Snapshot bool
+	// RejectsUndeclared rejects the rows with a key of JSON that the table lacks and cannot get. Otherwise such a key fails the import.
+	RejectsUndeclared bool
 	// OnlyNamed, unless nil, says which columns * leaves out.
 	OnlyNamed func(column string) bool
 	Options   func(*schema.Schema) bind.Options
@@ -165,9 +167,13 @@ func (im *Import) outlineOf(b *tabular.Batch) error {
 		im.shape = b.Shape()
 		im.outline = nil
 		im.decision = nil
+		undeclared := im.refusalOfUndeclared()
 		for i := range b.Columns {
 			im.columns[i] = FileColumn(&b.Columns[i])
 			im.columns[i].Refused = im.overflow.refusal(i)
+			if undeclared != "" && im.columns[i].Keyed { // the mapping heeds it only for a key that the table lacks
+				im.columns[i].Refused = undeclared
+			}
 			im.columns[i].OnlyNamed = im.cfg.OnlyNamed != nil && im.cfg.OnlyNamed(b.Columns[i].Name)
 			im.openScales = im.openScales || b.Columns[i].OpenScale()
 		}
@@ -180,6 +186,20 @@ func (im *Import) outlineOf(b *tabular.Batch) error {
 		return im.bindTypedOutline(b)
 	}
 	return err
+}
+
+// refusalOfUndeclared returns why a row with a key that the table lacks is rejected, or "" if it is not.
+func (im *Import) refusalOfUndeclared() string {
+	if !im.cfg.RejectsUndeclared {
+		return ""
+	}
+	if table, isLookup := im.sch.Table(im.cfg.Stmt.Target.Name, false); isLookup && !table.Inferred {
+		return "the look-up has no such column; leave the key out"
+	}
+	if im.sch.Options.Mode == schema.Strict {
+		return "it is not declared, and the base is strict; declare it, or leave it out"
+	}
+	return ""
 }
 
 // bindOutline binds the outline, unless it is bound.

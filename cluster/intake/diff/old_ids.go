@@ -45,6 +45,7 @@ type OldIDs struct {
 	dryRun   bool
 	fills    bool // they are rows of contacts
 	objects  ownObjects
+	former   map[int]string // of the last batch: the ids that rows had before they followed a merge, by their index in it
 }
 
 // BeginOldIDs must precede whatever a COPY asks about contacts. It returns nil for a look-up, and with the option reuse_ids.
@@ -112,7 +113,11 @@ const ReasonErased = "the contact was erased, and the row is not newer than that
 
 // Follow applies merges and erasures to a mapped batch, and returns how many rows it rejected.
 func (o *OldIDs) Follow(ctx context.Context, batch *tabular.Batch, mapped *ingest.Result) (rejected int, _ error) {
-	if o == nil || o.off || mapped.Part == nil {
+	if o == nil {
+		return 0, nil
+	}
+	o.former = nil
+	if o.off || mapped.Part == nil {
 		return 0, nil
 	}
 	pasts, err := o.pastsOf(ctx, mapped.Part)
@@ -152,6 +157,7 @@ func (o *OldIDs) Follow(ctx context.Context, batch *tabular.Batch, mapped *inges
 		return []byte(contact)
 	})
 	o.followed += int64(len(followed))
+	o.noteFormerIDs(batch, mapped, followed, &formerIDs)
 	o.objects.prefer(mapped.Part, followed)
 	if contacts != nil {
 		if err := o.tellConsents(ctx, contacts, followed, formerIDs); err != nil {
@@ -161,6 +167,30 @@ func (o *OldIDs) Follow(ctx context.Context, batch *tabular.Batch, mapped *inges
 	}
 	mapped.Reject(batch, reasons)
 	return len(reasons), nil
+}
+
+func (o *OldIDs) noteFormerIDs(batch *tabular.Batch, mapped *ingest.Result, followed []int, formerIDs *change.Strings) {
+	if len(followed) == 0 {
+		return
+	}
+	kept := mapped.Kept(batch)
+	o.former = make(map[int]string, len(followed))
+	for i, id := range identity.ListOf(formerIDs) {
+		o.former[kept[followed[i]]] = id
+	}
+}
+
+// FormerIDs returns the id that each row of a mapped batch had before Follow redirected it, or "" if it has kept its id. It is nil if
+// all have. Later stages may have rejected rows.
+func (o *OldIDs) FormerIDs(batch *tabular.Batch, mapped *ingest.Result) []string {
+	if o == nil || o.former == nil {
+		return nil
+	}
+	var ids []string
+	for _, i := range mapped.Kept(batch) {
+		ids = append(ids, o.former[i])
+	}
+	return ids
 }
 
 // tellConsents sends some rows under the ids that the file has for them. They overwrite nothing, but can withdraw a consent.
