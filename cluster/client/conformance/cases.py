@@ -10,12 +10,32 @@ import time
 import unittest
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
+from pathlib import Path
 from typing import Any
 
-from harness import Driver, Server, drive, drive_beside, serve
-from proxy import PATIENCE, Exchange, Proxy, after_lines, cut, delayed, drop, freeze, freeze_after, hang_up, held, refuse, relay, stall, truncate
+from harness import HERE, Driver, Server, drive, drive_beside, serve
+from proxy import (
+    PATIENCE,
+    Exchange,
+    Handler,
+    Listener,
+    Proxy,
+    after_lines,
+    cut,
+    delayed,
+    drop,
+    freeze,
+    freeze_after,
+    hang_up,
+    held,
+    refuse,
+    relay,
+    stall,
+    truncate,
+)
 
 LANGUAGE = sys.argv[1]
+TREE_SCHEMA = Path("docs/reference/tree.schema.json")  # the cases run in the root of the repository
 BUSY = '{"error": {"code": "UNAVAILABLE", "reason": "BUSY", "message": "busy"}}'
 UNKNOWN = '{"error": {"code": "UNAVAILABLE", "reason": "OUTCOME_UNKNOWN", "message": "the leader has changed"}}'
 OVERLOADED = '{"error": {"code": "UNAVAILABLE", "reason": "OVERLOADED", "message": "too many writes"}}'
@@ -49,6 +69,7 @@ class Case(unittest.TestCase):
 
     server: Server
     driver: Driver
+    receiver: str  # a URL that the server may post to
 
     def setUp(self) -> None:
         self.base = self._testMethodName[:60]
@@ -212,6 +233,32 @@ class Query(Case):
         self.query("TRACK tick FOR 'a' (n = 0)")
         self.assert_ticks(1)
 
+    def test_send_counts_once(self) -> None:
+        self.ask("UPSERT CONTACT 'a'")
+        self.proxy.faults = [drop, cut]
+        self.query("TRACK mailed FOR contacts WHERE TRUE ID 'w1'")
+        self.assertEqual(self.ask("SELECT contact FROM mailed"), [["a"]])
+
+    def test_statement_whose_key_is_refused_is_sent_once_without_it(self) -> None:
+        again = "TRACK mailed FOR contacts WHERE TRUE ID 'w1' AGAIN"
+        self.ask("UPSERT CONTACT 'a'")
+        self.assertEqual(self.query(again)["message"], "1 event stored")
+        self.assertEqual([bool(key) for key in self.proxy.header("Idempotency-Key")], [True, False])
+        self.do("script", script=again, params={})
+        self.proxy.faults = [relay, refuse(503, UNKNOWN)]
+        self.assertEqual(self.query_fails("UNAVAILABLE", again)["reason"], "OUTCOME_UNKNOWN")
+
+    def test_every_kind_of_statement_runs(self) -> None:
+        script = (HERE / "statements.sql").read_text()
+        self.do("script", script=script, params={"url": self.receiver})
+        self.assertIn("no statement with number", self.query_fails("UNKNOWN_NAME", "KILL 999999999")["message"])
+        self.assertIn("writes no files", self.query_fails("INVALID", "COPY (SELECT id FROM contacts) TO 'a.csv'")["message"])
+        kinds = {"kill", "copy_to", "copy_from", "watch"}  # the last two have calls and cases of their own
+        for statement in self.server.post("/v1/split", script)["statements"]:
+            kinds.add(self.server.post(f"/v1/check?base={self.base}", statement["text"])["tree"]["type"])
+        schema = json.loads(TREE_SCHEMA.read_text())
+        self.assertEqual(kinds, {kind["if"]["properties"]["type"]["const"] for kind in schema["$defs"]["statement"]["allOf"]})
+
     def test_update_is_sent_again_only_if_it_changed_nothing(self) -> None:
         self.ask("UPSERT CONTACT 'a' SET n = 0")
         for fault in (refuse(503, UNKNOWN), refuse(504, "<html>", {"Retry-After": "0"})):
@@ -347,6 +394,29 @@ class Spreading(Case):
             checked = self.server.post(f"/v1/check?base={self.base}", statement)
             self.assertTrue(checked["canonical"], checked)
             self.assertEqual(self.spread(proxies, 3, statement), [1, 1, 1] if checked["read_only"] else [3, 0, 0], statement)
+
+    def test_with_is_a_read_only_before_a_query(self) -> None:
+        proxies = self.connect_to_three()
+        for proxy in proxies:
+            proxy.otherwise = refuse(200, '{"message": ""}')
+        for read in (
+            "with a (n) as (select (1)), b as (select ') UPDATE' from a) /* ) DELETE */ select n from a",
+            '(WITH "a) update" AS (SELECT 1) -- ) INSERT\n SELECT 1)',
+            "WITH a AS (SELECT n FROM contacts) (SELECT n FROM a) UNION (SELECT n FROM a)",
+            "WITH updated AS (SELECT count(*) FROM contacts) COUNT",
+        ):
+            self.assertEqual(self.spread(proxies, 3, read), [1, 1, 1], read)
+        for write in (
+            f"WITH a AS (SELECT 1) {ADD_ONE}",
+            "with a (n) as (select 1), b as (select 'it''s ) SELECT') insert into tick (n) select n from a",
+            'WITH "a) SELECT" AS (WITH b AS (SELECT 1) SELECT 1) /* SELECT */ -- SELECT\nDELETE FROM tick WHERE n IN (SELECT 1)',
+            "WITH a AS (DELETE FROM tick RETURNING n) SELECT n FROM a",
+            "WITH a AS (SELECT 1) TRACK tick FOR contacts WHERE n IN (SELECT 1) ID 'x' AGAIN",
+            "WITH a AS (SELECT 1",
+        ):
+            self.assertEqual(self.spread(proxies, 3, write), [3, 0, 0], write)
+        self.proxy.faults = [refuse(503, UNKNOWN)]
+        self.assertEqual(self.query_fails("UNAVAILABLE", f"WITH a AS (SELECT 1) {ADD_ONE}")["reason"], "OUTCOME_UNKNOWN")
 
     def test_prefer_first_keeps_reads_at_the_first_that_works(self) -> None:
         proxies = self.connect_to_three(prefer_first=True)
@@ -605,6 +675,38 @@ class Writer(Case):
         self.assertEqual(len(set(self.proxy.header("Idempotency-Key"))), 3)
         self.fails("USAGE", "add", rows=events(1))
 
+    def test_late_rows_follow_merges_and_erasures(self) -> None:
+        self.ask("UPSERT CONTACT 'a'", "UPSERT CONTACT 'u'", "UPSERT CONTACT 'gone'")
+        self.writer(callback=True)
+        self.do("add", rows=[*events(1), events(1)[0] | {"contact": "gone"}])
+        self.ask("MERGE CONTACT 'a' INTO 'u'", "DELETE CONTACT 'gone' NOW")
+        closed = self.do("close")
+        self.assertEqual((self.ask("SELECT id FROM contacts"), self.ask("SELECT contact FROM tick")), ([["u"]], [["u"]]))
+        self.assertEqual({name: count for name, count in closed["totals"].items() if count}, {"rows": 2, "events": 1, "erased": 1})
+        self.assertRegex(" ".join(note["message"] for note in closed["notes"]), "merged contact.* 1 row left out: the contact was erased")
+        self.writer(callback=True, params={"reuse_ids": "true"})
+        self.do("add", rows=events(1))
+        self.assertEqual((self.do("close")["notes"], self.ask("COUNT id = 'a'")), ([], [[1]]))
+
+    def test_server_that_does_not_follow_ids_is_reported_once(self) -> None:
+        self.proxy.otherwise = refuse(200, '{"rejected": 0}')
+        self.writer(batch_rows=1, callback=True)
+        self.do("add", rows=events(2))
+        self.assertEqual(["does not follow merges" in note["message"] for note in self.do("close")["notes"]], [True])
+
+    def test_undeclared_key_rejects_its_row_only_for_a_callback(self) -> None:
+        self.ask(f"DROP BASE {self.base}", f"CREATE BASE {self.base} WITH (schema = strict)", "CREATE EVENT tick (n INT)")
+        rows = [*events(3), events(1)[0] | {"coupon": "x"}]
+        self.writer()
+        self.do("add", rows=rows)
+        self.assertEqual(len(self.fails("UNKNOWN_NAME", "close")["unconfirmed"]), 4)
+        self.writer(callback=True)
+        self.do("add", rows=rows)
+        (rejection,) = self.do("close")["reported"]
+        self.assertEqual(json.loads(rejection["row"])["coupon"], "x")
+        self.assertRegex(rejection["reason"], "coupon.*strict")
+        self.assert_ticks(3)
+
     def test_batch_leaves_a_silent_server(self) -> None:
         self.proxy.otherwise = stall
         self.connect(urls=[self.proxy.url, self.new_proxy().url], silence=0.5)
@@ -802,5 +904,6 @@ class Loader(unittest.TestLoader):
 
 
 if __name__ == "__main__":
-    with drive(LANGUAGE) as Case.driver, serve("--cors", Case.driver.url) as Case.server:
+    Case.receiver = Listener(("127.0.0.1", 0), Handler).start()
+    with drive(LANGUAGE) as Case.driver, serve("--cors", Case.driver.url, "--trigger-hosts", Case.receiver.removeprefix("http://")) as Case.server:
         unittest.main(argv=sys.argv[1:], testLoader=Loader())

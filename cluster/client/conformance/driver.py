@@ -39,6 +39,10 @@ def tagged(value: object) -> object:
     return value.isoformat() if isinstance(value, date) else value
 
 
+def described(result: muster.Result) -> dict[str, Any]:
+    return asdict(result) | {"rows": [{name: tagged(cell) for name, cell in row.items()} for row in result.rows]}
+
+
 class DeadlineError(Exception):
     pass
 
@@ -59,13 +63,12 @@ class Driver:
             case "client":
                 self.client = muster.Client(**given)
             case "query":
-                result = self.client.query(given["statement"], native(given["params"]))
-                return asdict(result) | {"rows": [{name: tagged(cell) for name, cell in row.items()} for row in result.rows]}
+                return described(self.client.query(given["statement"], native(given["params"])))
             case "queries":
                 with ThreadPoolExecutor(given["count"]) as threads:
                     list(threads.map(self.client.query, [given["statement"]] * given["count"]))
             case "script":
-                return {"results": self.client.script(given["script"], native(given["params"]))}
+                return {"results": [described(result) for result in self.client.script(given["script"], native(given["params"]))]}
             case "copy":
                 return self.client.copy(given["statement"], given["file"].encode())
             case "quote":

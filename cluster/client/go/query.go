@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -19,9 +20,17 @@ const beforeFirstWord = `(?:[\s(]|--[^\n]*\n|/\*[^*]*\*+(?:[^*/][^*]*\*+)*/)*`
 
 // The first word of a statement says whether it only reads. Any other statement is sent again only if it is known to have changed nothing.
 var (
-	reads    = regexp.MustCompile(`(?i)^` + beforeFirstWord + `(COUNT|SELECT|WITH|OVERLAP|FUNNEL|AFFINITY|SHOW|DESCRIBE|EXPLAIN|REPORT)\b`)
+	reads    = regexp.MustCompile(`(?i)^` + beforeFirstWord + `(COUNT|SELECT|OVERLAP|FUNNEL|AFFINITY|SHOW|DESCRIBE|EXPLAIN|REPORT)\b`)
 	takesKey = regexp.MustCompile(`(?i)^\s*(TRACK|(UPSERT|DELETE|MERGE)\s+(CONTACT|OBJECT))\b`)
 )
+
+var (
+	beginsWithWith = regexp.MustCompile(`(?i)^` + beforeFirstWord + `WITH\b`)
+	// tokens matches a comment, or in the group a text, a quoted name, a word or another character.
+	tokens = regexp.MustCompile(`(?s)--[^\n]*|/\*.*?(?:\*/|$)|('[^']*'|"[^"]*"|\w+|\S)`)
+)
+
+const keyRefused = "this statement cannot have an idempotency key"
 
 // maxExactDigits are those of an INT or DECIMAL. The server reads a number with an exponent as a FLOAT.
 const maxExactDigits = 18
@@ -64,7 +73,7 @@ func (c *Client) query(ctx context.Context, base, statement string, params []any
 	}
 	r := &request{
 		method: http.MethodPost, path: "/v1/query?" + url.Values{"base": {base}, "format": {"json"}}.Encode(),
-		body: body, contentType: "application/json", silence: c.options.Timeout, isStatement: true, writes: !reads.MatchString(statement),
+		body: body, contentType: "application/json", silence: c.options.Timeout, isStatement: true, writes: !onlyReads(statement),
 	}
 	if takesKey.MatchString(statement) {
 		r.key = rand.Text()
@@ -72,10 +81,44 @@ func (c *Client) query(ctx context.Context, base, statement string, params []any
 	r.spreads = !r.writes
 	r.repeatable = !r.writes || r.key != ""
 	whole, err := c.call(ctx, r)
+	// The first words only suggest that a statement takes a key. The server knows, and refuses one before it changes anything.
+	if said, ok := errors.AsType[*Error](err); ok && r.key != "" && strings.HasPrefix(said.Message, keyRefused) {
+		r.key, r.repeatable = "", false
+		whole, err = c.call(ctx, r)
+	}
 	if err != nil {
 		return nil, err
 	}
 	return resultOf(whole)
+}
+
+func onlyReads(statement string) bool {
+	if first := beginsWithWith.FindString(statement); first != "" {
+		return endsInQuery(statement[len(first):])
+	}
+	return reads.MatchString(statement)
+}
+
+// endsInQuery says whether a query follows the definitions of a WITH, and none of them writes.
+func endsInQuery(afterWith string) bool {
+	depth, before := 0, ""
+	for _, match := range tokens.FindAllStringSubmatch(afterWith, -1) {
+		token := strings.ToUpper(match[1])
+		switch {
+		case token == "":
+			continue
+		case (before == "(" || before == ")") && (token == "INSERT" || token == "UPDATE" || token == "DELETE"):
+			return false
+		case depth == 0 && before == ")" && token != "," && token != "AS": // AS follows the names of columns
+			return token == "SELECT" || token == "COUNT" || token == "("
+		case token == "(":
+			depth++
+		case token == ")":
+			depth--
+		}
+		before = token
+	}
+	return false
 }
 
 func encodeParams(params []any) map[string]any {

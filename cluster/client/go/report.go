@@ -5,6 +5,8 @@ import (
 	"slices"
 )
 
+const idsNotFollowed = "the server does not follow merges and erasures, so a late row can bring an old id back; upgrade it, or finish the upgrade of its cluster"
+
 // Totals are the sums over the batches that the server has answered.
 type Totals struct {
 	Rows       int64 // rejected ones included
@@ -17,6 +19,7 @@ type Totals struct {
 	Missing    int64 // rows of contacts that do not exist and were not to be created
 	Skipped    int64 // rows of contacts that exist and were only to be created
 	Rejected   int64
+	Erased     int64 // rows of erased contacts, which were left out
 }
 
 // Note is what the server did with the columns of a batch that the sender may not expect.
@@ -28,12 +31,13 @@ type Note struct {
 
 // batchReport is what the answer to a batch says beside its rows and its rejections.
 type batchReport struct {
-	Created, Updated, Events, Duplicates, Objects, Repeated, Missing, Skipped int64
+	Created, Updated, Events, Duplicates, Objects, Repeated, Missing, Skipped, Erased int64
 
 	New, Widened []typedColumn
 	Renamed      map[string]string
 	LeftOut      []string `json:"left_out"`
 	Notes        []string
+	ReuseIDs     *bool `json:"reuse_ids"`
 }
 
 type typedColumn struct{ Name, Type, Reason string }
@@ -55,6 +59,7 @@ func (t *Totals) add(r batchReport, rows, rejected int) {
 	t.Repeated += r.Repeated
 	t.Missing += r.Missing
 	t.Skipped += r.Skipped
+	t.Erased += r.Erased
 	t.Rejected += int64(rejected)
 }
 

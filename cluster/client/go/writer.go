@@ -8,10 +8,12 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net/http"
 	"net/url"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -37,7 +39,8 @@ type WriterOptions struct {
 	OnRejected func(Rejection)
 	// OnNote takes each note about columns once, in place of the default logger of slog. It runs as OnRejected does.
 	OnNote func(Note)
-	Params url.Values // those of the batch's URL, such as by=email
+	// Params are those of the batch's URL, such as by=email. Rows follow merges and erasures, unless reuse_ids is true.
+	Params url.Values
 }
 
 // Writer stores rows in their order, each once. It is safe for concurrent use.
@@ -83,6 +86,9 @@ func (c *Client) Writer(table string, options WriterOptions) (*Writer, error) {
 		table = parts[1] + "/" + url.PathEscape(parts[2])
 	}
 	options.BatchRows, options.Linger = cmp.Or(options.BatchRows, 1000), cmp.Or(options.Linger, time.Second)
+	params := url.Values{"reuse_ids": {"false"}, "reject_undeclared": {strconv.FormatBool(options.OnRejected != nil)}}
+	maps.Copy(params, options.Params)
+	options.Params = params
 	return &Writer{client: c, path: base + "/" + table + "?" + options.Params.Encode(), options: options, noted: map[Note]bool{}, changed: make(chan struct{})}, nil
 }
 
@@ -261,6 +267,9 @@ func (w *Writer) send(ctx context.Context, b batch) (_ batchReport, rejected []R
 	})
 	if err == nil {
 		rejected, err = rejectionsOf(whole, b.rows)
+		if err == nil && w.options.Params.Get("reuse_ids") == "false" && whole.ReuseIDs == nil { // an older server ignores the parameter
+			whole.Notes = append(whole.Notes, idsNotFollowed)
+		}
 		return whole.batchReport, rejected, err
 	}
 	said, ok := errors.AsType[*Error](err)

@@ -7,7 +7,7 @@ from urllib.parse import quote, urlencode
 
 from ._errors import MusterError, Rejection
 from ._nodes import Nodes
-from ._query import Params, statement_request
+from ._query import Params, run_statement, statement_request
 from ._report import Note
 from ._result import Result, result_of
 from ._script import run_script
@@ -61,7 +61,7 @@ class Client:
 
     def query(self, statement: str, params: Params | None = None) -> Result:
         """Runs one statement, with a list of values for $1, $2 or a dict for $name. Returns its whole answer, or raises a MusterError."""
-        return result_of(self._transport.call(statement_request(self._base, statement, params, self._timeout)))
+        return result_of(run_statement(self._transport, statement_request(self._base, statement, params, self._timeout)))
 
     def script(self, script: str, params: Mapping[str, object] | None = None) -> list[Result]:
         """Runs statements that semicolons separate, up to the first that fails, and returns the result of each.
@@ -92,12 +92,14 @@ class Client:
         linger: the seconds that a row waits for its batch to fill.
         on_rejected: takes each rejected row in place of a WriteError. It runs on the writer's thread, and must not call the writer.
         on_note: takes each note about columns once, in place of the logger muster. It runs as on_rejected does.
-        params: those of the batch's URL, such as {"by": "email"}.
+        params: those of the batch's URL, such as {"by": "email"}. Rows follow merges and erasures, unless reuse_ids is "true".
         """
         if not (parts := TABLE.fullmatch(table)):
             raise ValueError(f"{table!r} is no table; write contacts, events/TYPE, objects/TYPE or lookups/NAME")
         path = f"{parts[1]}/{quote(parts[2], safe='')}" if parts[1] else table
-        return Writer(self._transport, f"{self._base_path()}/{path}?{urlencode(params or {})}", self._silence, batch_rows, linger, on_rejected, on_note)
+        query = {"reuse_ids": "false", "reject_undeclared": "true" if on_rejected else "false", **(params or {})}
+        path = f"{self._base_path()}/{path}?{urlencode(query)}"
+        return Writer(self._transport, path, self._silence, batch_rows, linger, on_rejected, on_note, follows_ids=query["reuse_ids"] == "false")
 
     def watch(self, segments: str | Sequence[str], position: str | None = None, *, fields: Sequence[str] = ()) -> Generator[WatchLine, None, None]:
         """Yields who enters and leaves live segments, and progress marks. It connects when the first line is asked for.

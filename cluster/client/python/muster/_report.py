@@ -4,6 +4,8 @@ from collections.abc import Iterator, Mapping
 from dataclasses import asdict, dataclass
 from typing import Any
 
+IDS_NOT_FOLLOWED = "the server does not follow merges and erasures, so a late row can bring an old id back; upgrade it, or finish the upgrade of its cluster"
+
 
 @dataclass(frozen=True)
 class Totals:
@@ -19,6 +21,7 @@ class Totals:
     missing: int = 0  # rows of contacts that do not exist and were not to be created
     skipped: int = 0  # rows of contacts that exist and were only to be created
     rejected: int = 0
+    erased: int = 0  # rows of erased contacts, which were left out
 
     def plus(self, answer: Mapping[str, Any]) -> "Totals":
         return Totals(**{name: count + answer.get(name, 0) for name, count in asdict(self).items()})

@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from ._errors import MusterError
-from ._query import statement_request
+from ._query import run_statement, statement_request
 from ._result import Result, result_of
 from ._transport import Request, Transport
 
@@ -22,7 +22,7 @@ def run_script(transport: Transport, base: str, script: str, params: Mapping[str
             continue
         own = {name: params[name] for name in statement["parameters"]}
         try:
-            results.append(result_of(transport.call(statement_request(base, statement["text"], own, timeout))))
+            results.append(result_of(run_statement(transport, statement_request(base, statement["text"], own, timeout))))
         except MusterError as error:
             error.results = results
             place_in_script(error, statement)

@@ -1,6 +1,6 @@
 import type { MusterError } from "./errors.js";
 import { Nodes } from "./nodes.js";
-import { statementRequest, type Params } from "./query.js";
+import { runStatement, statementRequest, type Params } from "./query.js";
 import { resultOf, type Copied, type Result } from "./result.js";
 import { runScript, type ScriptParams } from "./script.js";
 import { authorization, isExposed, parseAddress, sender } from "./servers.js";
@@ -58,7 +58,7 @@ export class Client {
   /** Runs one statement. Returns its whole answer, or throws a MusterError. Row is the caller's word, and is not checked. */
   async query<Row = Record<string, Value>>(statement: string, params?: Params, options: { signal?: AbortSignal } = {}): Promise<Result<Row>> {
     const request = statementRequest(this.#base, statement, params, this.#timeoutMs);
-    return resultOf(await this.#transport.call({ ...request, signal: options.signal })) as Result<Row>;
+    return resultOf(await runStatement(this.#transport, { ...request, signal: options.signal })) as Result<Row>;
   }
 
   /**
@@ -82,7 +82,8 @@ export class Client {
     const [known, kind, name = ""] = /^(?:contacts|(events|objects|lookups)\/(.+))$/.exec(table) ?? [];
     if (!known) throw new TypeError(`${JSON.stringify(table)} is no table; write contacts, events/TYPE, objects/TYPE or lookups/NAME`);
     const path = kind ? `${kind}/${encodeURIComponent(name)}` : table;
-    return new Writer(this.#transport, `${this.#basePath()}/${path}?${new URLSearchParams(options.params).toString()}`, this.#silenceMs, options);
+    const params = { reuse_ids: "false", reject_undeclared: String(options.onRejected !== undefined), ...options.params };
+    return new Writer(this.#transport, `${this.#basePath()}/${path}?${new URLSearchParams(params).toString()}`, this.#silenceMs, { ...options, params });
   }
 
   /**

@@ -17,6 +17,8 @@ export interface Totals {
   /** Rows of contacts that exist and were only to be created. */
   skipped: number;
   rejected: number;
+  /** Rows of erased contacts, which were left out. */
+  erased: number;
 }
 
 /** What the server did with the columns of a batch that the sender may not expect. */
@@ -40,9 +42,12 @@ export interface BatchAnswer extends Partial<Totals> {
   renamed?: Record<string, string>;
   left_out?: string[];
   notes?: string[];
+  reuse_ids?: boolean;
 }
 
-export const noTotals: Totals = { rows: 0, created: 0, updated: 0, events: 0, duplicates: 0, objects: 0, repeated: 0, missing: 0, skipped: 0, rejected: 0 };
+export const idsNotFollowed = "the server does not follow merges and erasures, so a late row can bring an old id back; upgrade it, or finish the upgrade of its cluster";
+
+export const noTotals: Totals = { rows: 0, created: 0, updated: 0, events: 0, duplicates: 0, objects: 0, repeated: 0, missing: 0, skipped: 0, rejected: 0, erased: 0 };
 
 export function plus(totals: Totals, answer: BatchAnswer): Totals {
   const sums = { ...totals };

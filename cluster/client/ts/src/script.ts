@@ -1,7 +1,7 @@
 // Scripts, which the server splits and the client runs statement by statement.
 
 import { MusterError } from "./errors.js";
-import { statementRequest } from "./query.js";
+import { runStatement, statementRequest } from "./query.js";
 import { resultOf, type Result } from "./result.js";
 import type { Request, Transport } from "./transport.js";
 import type { Input } from "./values.js";
@@ -34,7 +34,7 @@ export async function runScript(transport: Transport, base: string, script: stri
     }
     const own = Object.fromEntries(given.filter(([name]) => statement.parameters.includes(name)));
     try {
-      results.push(resultOf(await transport.call({ ...statementRequest(base, statement.text, own, limits.silenceMs), ...limits })));
+      results.push(resultOf(await runStatement(transport, { ...statementRequest(base, statement.text, own, limits.silenceMs), ...limits })));
     } catch (error) {
       if (error instanceof MusterError) {
         error.results = results;

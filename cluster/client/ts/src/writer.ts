@@ -1,7 +1,7 @@
 // The writer: rows into batches, and one batch at a time to the server.
 
 import { MusterError, WriteError, type Rejection } from "./errors.js";
-import { notesOf, noTotals, plus, type BatchAnswer, type Note, type Totals } from "./report.js";
+import { idsNotFollowed, notesOf, noTotals, plus, type BatchAnswer, type Note, type Totals } from "./report.js";
 import { after } from "./timers.js";
 import { ndjson, newKey, type Transport } from "./transport.js";
 import { encode } from "./values.js";
@@ -22,7 +22,7 @@ export interface WriterOptions {
   onRejected?: (rejection: Rejection) => unknown;
   /** Takes each note about columns once, in place of console.warn. It must not wait for the writer. */
   onNote?: (note: Note) => unknown;
-  /** Those of the batch's URL, such as { by: "email" }. */
+  /** Those of the batch's URL, such as { by: "email" }. Rows follow merges and erasures, unless reuse_ids is "true". */
   params?: Record<string, string>;
 }
 
@@ -189,7 +189,9 @@ export class Writer {
   async #send({ rows, key }: Batch): Promise<[BatchAnswer, Rejection[]]> {
     const { path, silenceMs } = this;
     try {
-      const answer = await this.transport.call({ path, silenceMs, body: rows.join("\n") + "\n", contentType: ndjson, writes: true, repeatable: true, key });
+      const answer: BatchAnswer = await this.transport.call({ path, silenceMs, body: rows.join("\n") + "\n", contentType: ndjson, writes: true, repeatable: true, key });
+      // An older server ignores the parameter.
+      if (this.options.params?.reuse_ids === "false" && answer.reuse_ids === undefined) answer.notes = [...(answer.notes ?? []), idsNotFollowed];
       return [answer, rejectionsOf(answer, rows)];
     } catch (error) {
       if (!(error instanceof MusterError) || !statusesOfBadRows.includes(error.status) || ["BAD_ANSWER", "INCOMPLETE"].includes(error.code)) throw error;

@@ -212,7 +212,7 @@ func rejections(all []muster.Rejection) []object {
 func totals(t muster.Totals) object {
 	return object{
 		"rows": t.Rows, "created": t.Created, "updated": t.Updated, "events": t.Events, "duplicates": t.Duplicates,
-		"objects": t.Objects, "repeated": t.Repeated, "missing": t.Missing, "skipped": t.Skipped, "rejected": t.Rejected,
+		"objects": t.Objects, "repeated": t.Repeated, "missing": t.Missing, "skipped": t.Skipped, "rejected": t.Rejected, "erased": t.Erased,
 	}
 }
 

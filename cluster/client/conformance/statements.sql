@@ -1,0 +1,88 @@
+-- One statement of every kind that succeeds in a script. cases.py compares the kinds with the schema of trees.
+CREATE BASE every_kind;
+USE every_kind;
+ALTER BASE every_kind WITH (widen_to_text = false);
+CREATE ATTRIBUTE email TEXT;
+CREATE ATTRIBUTE age INT;
+CREATE ATTRIBUTE spare INT;
+ALTER ATTRIBUTE spare TYPE DECIMAL(2);
+ALTER ATTRIBUTE email PERSONAL;
+RENAME ATTRIBUTE spare TO unused;
+DROP ATTRIBUTE unused;
+CREATE ATTRIBUTE adult AS age >= 18;
+CREATE EVENT purchase (amount DECIMAL(2), category TEXT) ID event_id WITH (role = bought);
+ALTER EVENT purchase ADD (coupon TEXT);
+CREATE OBJECT pet (species TEXT);
+CREATE LOOKUP store (code TEXT, city TEXT) KEY code;
+CREATE LIST eu ('AT', 'DE');
+ALTER LIST eu ADD 'PL';
+
+UPSERT CONTACT 'a' SET email = 'a@example.com', age = 30;
+INSERT INTO contacts (id, age) VALUES ('b', 40), ('c', 50), ('d', 60), ('e', 70);
+UPDATE contacts SET age = age + 1 WHERE id = 'a' RETURNING age;
+TRACK purchase FOR 'a' (amount = 5, category = 'tea');
+TRACK purchase FOR contacts WHERE age > 35 ID 'gift' (amount = 0);
+TRACK purchase FOR contacts WHERE TRUE ID 'gift' (amount = 0) AGAIN;
+DELETE FROM purchase WHERE amount = 0;
+UPSERT OBJECT pet 'p' FOR 'a' (species = 'cat');
+DELETE OBJECT pet 'p' FOR 'a';
+UPSERT LOOKUP store 's' (city = 'Porto');
+DELETE LOOKUP store 's';
+MERGE CONTACT 'c' INTO 'b';
+DELETE CONTACT 'd' NOW SUPPRESS (id);
+DELETE FROM contacts WHERE age = 70;
+UNSUPPRESS (id = 'd');
+
+CREATE LIVE SEGMENT buyers AS DID purchase;
+CREATE STATIC SEGMENT chosen ('a');
+ALTER SEGMENT chosen ADD 'b';
+ALTER SEGMENT buyers WITH (description = 'who has bought');
+CREATE WATERFALL ages AS young: age < 35, rest;
+SHOW VERSIONS OF SEGMENT buyers;
+DROP VERSIONS OF SEGMENT buyers;
+
+COUNT adult;
+SELECT id FROM contacts;
+OVERLAP buyers, chosen;
+FUNNEL FURTHEST (purchase THEN purchase WITHIN 30d) WITHIN 180d;
+AFFINITY purchase.category;
+EXPLAIN COUNT adult;
+EXPLAIN CONTACT 'a' IN SEGMENT buyers;
+DESCRIBE purchase;
+SHOW SEGMENTS;
+SHOW CONTACT 'a';
+SHOW SEGMENTS OF CONTACT 'a';
+SHOW HISTORY OF SEGMENT buyers;
+SHOW EVENT ROLES;
+
+CREATE TRIGGER welcome ON SEGMENT buyers POST $url;
+ALTER TRIGGER welcome SET (batch = 10);
+TEST TRIGGER welcome WITH (dry_run);
+PAUSE TRIGGER welcome;
+SHOW PARKED OF TRIGGER welcome;
+SHOW HELD OF TRIGGER welcome;
+CREATE SOURCE web TRACKING;
+PAUSE SOURCE web;
+SHOW PARKED OF SOURCE web;
+
+CREATE CHANNEL mail ADDRESS email CONSENT (TRUE) POST $url;
+ALTER CHANNEL mail SET (cap = 3 PER 7d);
+UNSUBSCRIBE CONTACT 'a' FROM mail;
+SHOW CHANNELS;
+SHOW REFUSALS OF CHANNEL mail;
+CREATE CAMPAIGN news FOR TRUE WITH (channel = mail);
+ALTER CAMPAIGN news SET (holdout = 10);
+SEND CAMPAIGN news;
+CANCEL CAMPAIGN news;
+SHOW CAMPAIGNS;
+REPORT CAMPAIGN news;
+REPORT LIFT WITH (targeted = 90, targeted_bought = 9, held_out = 10, held_out_bought = 0);
+CREATE CHANNEL other ADDRESS email CONSENT (TRUE);
+DROP CHANNEL other;
+
+CREATE TOKEN every_kind ROLES count ON every_kind;
+ALTER TOKEN every_kind WITH (rate = 100);
+GRANT read ON every_kind TO every_kind;
+DROP TOKEN every_kind;
+SHOW AUDIT LIMIT 1;
+DROP BASE every_kind;
