@@ -6,6 +6,7 @@ import (
 	"regexp"
 
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // The text exports of MySQL, PostgreSQL and ClickHouse protect a character by a backslash instead of quotes. A path of Windows looks
@@ -41,18 +42,22 @@ func (c *csvReader) parseEscaped(data []byte, eof bool) (row csvRow, n int, ok b
 	c.spare = c.spare[:0]
 	start := 0
 	inQuotes := false
+	enclosed := false // the field that begins at start
 	for ; n < len(data); n++ {
+		if n == start {
+			enclosed = c.isEnclosed(data[n:], eof)
+		}
 		switch char := data[n]; {
 		case char == '\\' && n+1 < len(data):
 			n++
-		case char == c.quote && c.isEnclosed(data[start:]):
+		case char == c.quote && enclosed:
 			inQuotes = !inQuotes
 		case inQuotes:
 		case char == c.comma:
-			c.addEscaped(data[start:n])
+			c.addEscaped(data[start:n], enclosed)
 			start = n + 1
 		case char == '\n':
-			c.addEscaped(cutReturn(data[start:n]))
+			c.addEscaped(cutReturn(data[start:n]), enclosed)
 			return row, n + 1, true
 		}
 	}
@@ -60,20 +65,41 @@ func (c *csvReader) parseEscaped(data []byte, eof bool) (row csvRow, n int, ok b
 	if inQuotes {
 		row.bad = "a quoted field is not closed"
 	}
-	c.addEscaped(cutReturn(data[start:]))
+	c.addEscaped(cutReturn(data[start:]), enclosed)
 	return row, n, eof
 }
 
-func (c *csvReader) isEnclosed(raw []byte) bool {
-	return c.comma != '\t' && len(raw) > 0 && raw[0] == c.quote
+// isEnclosed says whether the field with which data begins stands in quotes. MySQL may enclose fields. PostgreSQL never does, and does not
+// escape a quote either, so a value of its may begin with one. In such a value, the next single quote does not end the field.
+func (c *csvReader) isEnclosed(data []byte, eof bool) bool {
+	if c.comma == '\t' || data[0] != c.quote {
+		return false
+	}
+	const longest = 2 * schema.MaxTextBytes // if every byte is escaped
+	for i := 1; i < min(len(data), longest); i++ {
+		switch {
+		case data[i] == '\\':
+			i++
+		case data[i] != c.quote:
+		case i+1 == len(data):
+			return true
+		case data[i+1] == c.quote:
+			i++
+		default:
+			return data[i+1] == c.comma || data[i+1] == '\n' || data[i+1] == '\r'
+		}
+	}
+	// The quote may yet be closed. Between commas, where quotes are usual, one that never is marks a file that was cut off.
+	return c.comma == ',' || !eof && len(data) < longest
 }
 
 // addEscaped adds a field as it is written.
-func (c *csvReader) addEscaped(raw []byte) {
+func (c *csvReader) addEscaped(raw []byte, enclosed bool) {
+	empty := len(raw) == 0 && c.dialect.Empty != EmptyNull
 	if string(raw) == `\N` {
 		raw = nil
 	}
-	quoted := len(raw) > 1 && c.isEnclosed(raw) && raw[len(raw)-1] == c.quote
+	quoted := len(raw) > 1 && enclosed && raw[len(raw)-1] == c.quote
 	if quoted {
 		raw = raw[1 : len(raw)-1]
 	}
@@ -89,7 +115,7 @@ func (c *csvReader) addEscaped(raw []byte) {
 		}
 		c.spare = append(c.spare, char)
 	}
-	c.fields = append(c.fields, field{text: c.spare[kept:], quoted: quoted})
+	c.fields = append(c.fields, field{text: c.spare[kept:], quoted: quoted, empty: empty})
 }
 
 var commonEscape = regexp.MustCompile(`\\[\\nt]`)

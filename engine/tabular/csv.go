@@ -66,6 +66,7 @@ type csvReader struct {
 type field struct {
 	text   []byte
 	quoted bool
+	empty  bool // the empty text of a file that has \N for null
 	marked bool // as a text, for spreadsheets; the mark is gone
 	number bool // of a workbook, with a decimal point
 }
@@ -219,8 +220,10 @@ func (c *csvReader) add(b *Batch, row csvRow) {
 		col := &b.Columns[at]
 		at++
 		switch {
-		case c.dialect.Nulls != nil && c.dialect.isNull(f.text), len(f.text) == 0 && !f.quoted:
+		case c.dialect.Nulls != nil && c.dialect.isNull(f.text), len(f.text) == 0 && !f.quoted && !f.empty:
 			col.null(b.Rows)
+		case f.empty:
+			col.text(b.Rows, nil)
 		case len(f.text) > 0:
 			col.text(b.Rows, f.text)
 			if (f.quoted || f.marked) && isNullMarker(f.text) {
