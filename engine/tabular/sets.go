@@ -97,7 +97,8 @@ func arrayOf(text string, value func(string)) arrayStyle {
 	values := memory[:0]
 	keep := func(v string) { values = append(values, v) }
 	style := jsonStyle
-	if !readArray(text, keep) {
+	isNumPy := strings.HasSuffix(text, ".]") && readNumPyArray(text, func(string) {}) // [1.] would pass for a list of Python
+	if isNumPy || !readArray(text, keep) {
 		values, style = values[:0], bareStyle
 		if !readNumPyArray(text, keep) && !readBareArray(text, keep) {
 			values, style = values[:0], quotedStyle
@@ -124,15 +125,24 @@ func readNumPyArray(text string, value func(string)) bool {
 		return false
 	}
 	items := strings.Fields(text[1 : len(text)-1])
-	if len(items) < 2 || slices.ContainsFunc(items, func(item string) bool { return !numPyItem.MatchString(item) }) {
+	isFloat := len(items) == 1 && withDecimal(items[0]) != items[0]
+	if len(items) < 2 && !isFloat || slices.ContainsFunc(items, func(item string) bool { return !numPyItem.MatchString(item) }) {
 		return false
 	}
 	for _, item := range items {
 		if item != "None" && item != "nan" {
-			value(item)
+			value(withDecimal(item))
 		}
 	}
 	return true
+}
+
+// withDecimal returns NumPy's 1. as 1.0, which is how the same array reads after tolist().
+func withDecimal(item string) string {
+	if item != ellipsis && strings.HasSuffix(item, ".") {
+		return item + "0"
+	}
+	return strings.Replace(item, ".e", "e", 1)
 }
 
 // readBareArray reads an array whose values have quotes only where they need them. NULL without quotes is no value.
