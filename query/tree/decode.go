@@ -330,10 +330,16 @@ func (d *decoder) binary(o map[string]any) (ast.Expr, error) {
 	return &ast.Binary{Op: op, Not: not, X: x, Y: y}, err
 }
 
+// otherNotEqual is read as <>, as it is in a statement. The schema has only the canonical spelling.
+const otherNotEqual = "!="
+
 func (d *decoder) op(o map[string]any) (ast.Op, error) {
 	first, last := ast.OpEq, ast.OpContains
 	if o["type"] == typeArith {
 		first, last = ast.OpAdd, ast.OpDiv
+	}
+	if o["op"] == otherNotEqual && first == ast.OpEq {
+		return ast.OpNe, nil
 	}
 	var known []string
 	for op := first; op <= last; op++ {
