@@ -186,6 +186,7 @@ func (c *conn) describing(describe func(context.Context) error) error {
 
 func (c *conn) sinkOf(p *portal, emit func(event) error) *sink {
 	s := &sink{emit: emit, described: p.columns, codes: p.formats, secret: p.outline.Secret, zone: c.settings.zone}
+	s.isoIntervals = c.settings.values["intervalstyle"] == isoIntervals
 	if p.copy != nil {
 		s.copy, s.described, s.codes = p.copy, nil, formatCodes{int16(p.copy.formatCode())}
 	}

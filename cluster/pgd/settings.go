@@ -81,6 +81,7 @@ func init() {
 		"client_min_messages":                 {"notice", acceptLevel},
 		"client_encoding":                     {"UTF8", acceptEncoding},
 		"datestyle":                           {"ISO, MDY", acceptDateStyle},
+		"intervalstyle":                       {"postgres", acceptIntervalStyle},
 		"timezone":                            {"UTC", acceptZone},
 		"search_path":                         {`"$user", public`, acceptSearchPath},
 		"default_transaction_read_only":       {"off", acceptSwitch}, "transaction_read_only": {"", acceptSwitch},
@@ -88,7 +89,7 @@ func init() {
 		"role": {"none", refuseRole}, "session_authorization": {"", refuseRole},
 		"muster.consistency": {"linearizable", acceptConsistency}, sessionToken: {"", acceptToken}, dialectSetting: {"", acceptDialect},
 
-		"server_version": {}, "server_version_num": {initial: "150000"}, "server_encoding": {initial: "UTF8"}, "intervalstyle": {initial: "postgres"},
+		"server_version": {}, "server_version_num": {initial: "150000"}, "server_encoding": {initial: "UTF8"},
 		"standard_conforming_strings": {initial: "on"}, "integer_datetimes": {initial: "on"}, "is_superuser": {initial: "off"}, "in_hot_standby": {initial: "off"},
 		"lc_collate": {initial: "C"}, "lc_ctype": {initial: "C"}, "bytea_output": {initial: "hex"}, "jit": {initial: "off"}, "synchronous_commit": {initial: "on"},
 		"max_identifier_length": {initial: "255"}, "max_index_keys": {initial: "32"},
@@ -281,6 +282,15 @@ func acceptDateStyle(_ *conn, value string) (string, error) {
 		}
 	}
 	return "ISO, MDY", nil
+}
+
+const isoIntervals = "iso_8601"
+
+func acceptIntervalStyle(_ *conn, value string) (string, error) {
+	if value = strings.ToLower(value); value != "postgres" && value != isoIntervals {
+		return "", unsupported("intervals are not written as %.64s", value).WithHint("set intervalstyle to postgres or %s", isoIntervals)
+	}
+	return value, nil
 }
 
 func acceptSearchPath(c *conn, value string) (string, error) {

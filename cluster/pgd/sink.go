@@ -41,12 +41,13 @@ func (p piece) cut(rows int64) (first, rest piece) {
 
 // sink turns an answer into events. The engine's workers encode the rows.
 type sink struct {
-	emit      func(event) error // a piece is valid during the call
-	described []pgvalue.Column  // nil if the client has not been told any
-	codes     formatCodes
-	copy      *copyStatement
-	secret    bool
-	zone      *calendar.Zone
+	emit         func(event) error // a piece is valid during the call
+	described    []pgvalue.Column  // nil if the client has not been told any
+	codes        formatCodes
+	copy         *copyStatement
+	secret       bool
+	zone         *calendar.Zone
+	isoIntervals bool
 
 	formats []pgvalue.Format
 	buffer  []byte
@@ -71,7 +72,7 @@ func (s *sink) Begin(answer *arrow.Schema) error {
 	}
 	s.formats = make([]pgvalue.Format, len(columns))
 	for i, column := range columns {
-		s.formats[i] = pgvalue.Format{Type: column.Type, Binary: s.codes.binary(i), Zone: s.zone}
+		s.formats[i] = pgvalue.Format{Type: column.Type, Binary: s.codes.binary(i), Zone: s.zone, ISOIntervals: s.isoIntervals}
 	}
 	return s.emit(event{columns: columns})
 }

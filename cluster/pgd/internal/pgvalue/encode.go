@@ -23,6 +23,8 @@ type Format struct {
 	Type   OID
 	Binary bool
 	Zone   *calendar.Zone // in which instants are written, and read if they have none
+
+	ISOIntervals bool // intervals are written as P1DT2H
 }
 
 // Encoder appends the value of a row, which is not null.
@@ -50,7 +52,7 @@ func Alphabet(t arrow.DataType) string {
 
 // Encoder returns the encoder of an array whose type Fits.
 func (f Format) Encoder(values arrow.Array) Encoder {
-	text := textEncoder(values, f.Zone)
+	text := f.textEncoder(values)
 	switch a := values.(type) {
 	case *array.Timestamp:
 		if f.Type == Timestamp {
@@ -140,7 +142,7 @@ func (f Format) binaryOfDigits(text Encoder) Encoder {
 	}
 }
 
-func textEncoder(values arrow.Array, zone *calendar.Zone) Encoder {
+func (f Format) textEncoder(values arrow.Array) Encoder {
 	switch a := values.(type) {
 	case *array.String:
 		return func(dst []byte, i int) []byte { return append(dst, a.Value(i)...) }
@@ -158,11 +160,12 @@ func textEncoder(values arrow.Array, zone *calendar.Zone) Encoder {
 	case *array.Date32:
 		return func(dst []byte, i int) []byte { return rowtext.AppendDate(dst, int64(a.Value(i))) }
 	case *array.Timestamp:
-		return textInstants(a, zone, true)
+		return textInstants(a, f.Zone, true)
 	case *array.Duration:
-		return func(dst []byte, i int) []byte { return appendInterval(dst, int64(a.Value(i))) }
+		write := pick(f.ISOIntervals, appendISOInterval, appendInterval)
+		return func(dst []byte, i int) []byte { return write(dst, int64(a.Value(i))) }
 	case *array.List:
-		return textArray(a, textEncoder(a.ListValues(), zone))
+		return textArray(a, f.textEncoder(a.ListValues()))
 	}
 	return func(dst []byte, i int) []byte { return append(dst, values.ValueStr(i)...) }
 }

@@ -39,6 +39,29 @@ func appendInterval(dst []byte, ms int64) []byte {
 	return calendar.AppendClock(dst, max(rest, -rest))
 }
 
+// appendISOInterval appends an interval as P1DT2H3M4.5S. Each part of a negative one has a sign.
+func appendISOInterval(dst []byte, ms int64) []byte {
+	if ms == 0 {
+		return append(dst, "PT0S"...)
+	}
+	part := func(n int64, unit byte) {
+		if n != 0 {
+			dst = append(strconv.AppendInt(dst, n, 10), unit)
+		}
+	}
+	dst = append(dst, 'P')
+	part(ms/calendar.Day, 'D')
+	if ms%calendar.Day != 0 {
+		dst = append(dst, 'T')
+	}
+	part(ms%calendar.Day/calendar.Hour, 'H')
+	part(ms%calendar.Hour/calendar.Minute, 'M')
+	if rest := ms % calendar.Minute; rest != 0 {
+		dst = append(strconv.AppendFloat(dst, float64(rest)/calendar.Second, 'f', -1, 64), 'S')
+	}
+	return dst
+}
+
 // appendBinaryInterval appends microseconds, days and months.
 func appendBinaryInterval(dst []byte, ms int64) []byte {
 	return be.AppendUint32(be.AppendUint32(be.AppendUint64(dst, uint64(ms%calendar.Day*1000)), uint32(ms/calendar.Day)), 0)
@@ -111,7 +134,24 @@ var intervalUnits = map[string]span{
 
 var intervalPart = regexp.MustCompile(`^(?:([+-]?)(\d{1,9}):(\d\d)(?::(\d\d(?:\.\d+)?))?|([+-]?\d{1,18}(?:\.\d+)?) *([a-z]+)),? *`)
 
-// textInterval reads '1 day 02:03:04', '2 mons', and Muster's own '30d'.
+var isoInterval = regexp.MustCompile(strings.ReplaceAll(`^P(?:#Y)?(?:#M)?(?:#W)?(?:#D)?(?:T(?:#H)?(?:#M)?(?:#S)?)?$`, "#", `(-?\d{1,18}(?:\.\d+)?)`))
+
+// inWords returns P1DT2H as 1 day 2 hour, and any other text as it is.
+func inWords(text string) string {
+	parts := isoInterval.FindStringSubmatch(text)
+	if parts == nil {
+		return text
+	}
+	var words []string
+	for i, unit := range []string{"year", "month", "week", "day", "hour", "minute", "second"} {
+		if parts[i+1] != "" {
+			words = append(words, parts[i+1], unit)
+		}
+	}
+	return strings.Join(words, " ")
+}
+
+// textInterval reads '1 day 02:03:04', '2 mons', 'P1DT2H', and Muster's own '30d'.
 func textInterval(text string) (schema.Value, error) {
 	if d, err := calendar.ParseDuration(text); err == nil {
 		return intervalOf(float64(d.Months), float64(d.MS))
@@ -122,7 +162,7 @@ func textInterval(text string) (schema.Value, error) {
 	}
 	var sum span
 	wrong := errors.New("is not an interval such as '30 days' or '1 day 12:00:00'")
-	if text == "" || len(text) > maxDigits {
+	if text = inWords(text); text == "" || len(text) > maxDigits {
 		return schema.Value{}, wrong
 	}
 	for text = strings.ToLower(text); text != ""; {
