@@ -115,7 +115,7 @@ func (c *Client) Ask(ctx context.Context, s Statement, format string) (*Answer, 
 	if len(s.Params) > 0 {
 		var err error
 		contentType = "application/json"
-		if body, err = json.Marshal(map[string]any{"statement": s.Text, "params": s.Params}); err != nil {
+		if body, err = json.Marshal(map[string]any{"statement": s.Text, "params": withEmptyLists(s.Params)}); err != nil {
 			return nil, fmt.Errorf("the parameters cannot be sent: %w", err)
 		}
 	}

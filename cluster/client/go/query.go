@@ -4,11 +4,13 @@ import (
 	"bytes"
 	"context"
 	"crypto/rand"
+	"encoding"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
+	"reflect"
 	"regexp"
 	"strconv"
 	"strings"
@@ -136,10 +138,23 @@ func encodeParams(params []any) map[string]any {
 }
 
 func encodeParam(value any) any {
+	if isNilList(value) { // as null it would make NOT IN true for nobody
+		return []any{}
+	}
 	if f, ok := value.(float64); ok && len(strings.NewReplacer("-", "", ".", "").Replace(strconv.FormatFloat(f, 'f', -1, 64))) > maxExactDigits {
 		return Decimal(strconv.FormatFloat(f, 'e', -1, 64))
 	}
 	return value
+}
+
+// isNilList says whether a value is a nil slice that would be an array if it were empty.
+func isNilList(value any) bool {
+	switch value.(type) {
+	case json.Marshaler, encoding.TextMarshaler:
+		return false
+	}
+	v := reflect.Indirect(reflect.ValueOf(value))
+	return v.Kind() == reflect.Slice && v.IsNil() && v.Type().Elem().Kind() != reflect.Uint8
 }
 
 func resultOf(whole *answer) (*Result, error) {

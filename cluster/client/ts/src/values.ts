@@ -18,13 +18,23 @@ export class Decimal {
 /** A cell. An INT is a number, or a bigint where a number would round it. A DATE is a text, such as 2026-04-01. */
 export type Value = null | boolean | number | bigint | string | Decimal | Date | string[];
 
-/** What can be sent. A member that is undefined is left out. */
-export type Input = Value | readonly Input[] | ReadonlySet<Input> | { readonly [name: string]: Input | undefined };
+/** What can be sent. A member that is undefined is left out, and an object with toJSON is sent as what that returns. */
+export type Input = Value | { toJSON(): unknown } | readonly Input[] | ReadonlySet<Input> | { readonly [name: string]: Input | undefined };
 
 /** Of an INT or DECIMAL. The server reads a number with an exponent as a FLOAT. */
 const maxExactDigits = 18;
 
 export function encode(value: unknown): string {
+  return encodePlain(plain(value));
+}
+
+/** Calls toJSON, as JSON.stringify does. Decimal and Date have forms of their own, and the bytes of a Buffer cannot be sent. */
+function plain(value: unknown): unknown {
+  if (typeof value !== "object" || value === null || value instanceof Decimal || value instanceof Date || ArrayBuffer.isView(value)) return value;
+  return "toJSON" in value && typeof value.toJSON === "function" ? (value as { toJSON(): unknown }).toJSON() : value;
+}
+
+function encodePlain(value: unknown): string {
   if (value === null || typeof value === "string" || typeof value === "boolean") return JSON.stringify(value);
   if (typeof value === "bigint" || value instanceof Decimal) return value.toString();
   if (typeof value === "number") return encodeNumber(value);
@@ -32,8 +42,10 @@ export function encode(value: unknown): string {
   if (Array.isArray(value) || value instanceof Set) return `[${Array.from(value as Iterable<unknown>, encode).join(",")}]`;
   const kind = Object.prototype.toString.call(value).slice("[object ".length, -1);
   if (kind !== "Object") throw new TypeError(`${kind} cannot be sent; convert it to a string, number, bigint, Decimal, boolean, Date, array or object`);
-  const members = Object.entries(value as object).filter(([, member]) => member !== undefined);
-  return `{${members.map(([name, member]) => `${JSON.stringify(name)}:${encode(member)}`).join(",")}}`;
+  const members = Object.entries(value as object)
+    .map(([name, member]) => [name, plain(member)] as const)
+    .filter(([, member]) => member !== undefined);
+  return `{${members.map(([name, member]) => `${JSON.stringify(name)}:${encodePlain(member)}`).join(",")}}`;
 }
 
 function encodeNumber(value: number): string {
