@@ -39,6 +39,9 @@ func (x *execution) idempotentBatch(sch *schema.Schema) node.Batch {
 	fmt.Fprintf(h, "statement %d %+q %+q", sch.OriginID(), x.req.IdempotencyKey, x.req.Text)
 	for _, name := range slices.Sorted(maps.Keys(x.req.Params)) {
 		v := x.req.Params[name]
+		if v.Kind != schema.KindText {
+			v.S = "" // a retry may spell the same value differently
+		}
 		fmt.Fprintf(h, " %+q %d %d %d %x %+q %+q", name, v.Kind, v.Scale, v.I, v.F, v.S, v.Set)
 	}
 	if x.tree != nil && x.tree.trees != nil {

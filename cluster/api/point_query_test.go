@@ -147,7 +147,7 @@ func TestSinglePrepared(t *testing.T) {
 		"":              {"who": text("18")},
 		"no value for":  {},
 		"does not have": {"who": text("17"), "what": text("17")},
-		"text":          {"who": {Kind: schema.KindInt, I: 17}},
+		"oslo":          {"who": {Kind: schema.KindInt, I: 17}},
 	} {
 		if got := ask(params); !strings.Contains(strings.ToLower(got), want) || want == "" && got != "" {
 			t.Errorf("%v: %s", params, got)

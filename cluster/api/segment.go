@@ -14,6 +14,7 @@ import (
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/engine/incremental/transition"
+	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
@@ -214,7 +215,7 @@ func (b *segmentBuilder) begin(ctx context.Context, stmt *ast.CreateSegment, par
 	// The change ignores cancellation. Otherwise it could still take effect after this request has returned, with nobody to clean up.
 	b.sch, err = b.op.store.ChangeSchema(context.WithoutCancel(ctx), b.op.sch.Name, func(now *schema.Schema) (*schema.Schema, error) {
 		b.clock = b.node.Clock(now)
-		seg, err := write.CreateSegment(stmt, now, bind.Options{Clock: b.clock, Params: params, Tables: b.node.Tables(now)})
+		seg, err := write.CreateSegment(stmt, now, bind.Options{Clock: b.clock, Params: params, ReadCell: tabular.ReadCell, Tables: b.node.Tables(now)})
 		if err != nil {
 			return nil, err
 		}
@@ -378,7 +379,7 @@ func unknownIDsText(n uint64) string {
 // fillByCondition adds the contacts that satisfy a condition, under the clock of the segment.
 func (x *execution) fillByCondition(ctx context.Context, b *segmentBuilder, where ast.Expr) (node.Written, error) {
 	x.clock = b.clock
-	opt := bind.Options{Clock: b.clock, Params: x.req.Params, Tables: x.node.Tables(b.sch), Budget: budgetOf(x.planning)}
+	opt := bind.Options{Clock: b.clock, Params: x.req.Params, ReadCell: tabular.ReadCell, Tables: x.node.Tables(b.sch), Budget: budgetOf(x.planning)}
 	if x.req.WarnOfDifferences {
 		opt.Differs = x.warnOfDifference
 	}

@@ -29,6 +29,8 @@ type Outline struct {
 	Rows, Secret bool
 	// Returning says that the rows are those of a write.
 	Returning bool
+	// Unnested are the parameters that are only a column of an INSERT's rows. Such an array keeps its order, and may have nulls.
+	Unnested []string
 }
 
 // Outline parses a statement.
@@ -54,7 +56,30 @@ func (s *Service) OutlineIn(text string, dialect ast.Dialect) (Outline, error) {
 	}
 	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(position(a), position(b)) })
 	returning := ast.ReturningOf(t.stmt) != nil
-	return Outline{Params: names, Rows: returning || !ast.TraitsOf(t.stmt).Changes(), Returning: returning, Secret: answersSecret(t.stmt)}, nil
+	return Outline{
+		Params: names, Rows: returning || !ast.TraitsOf(t.stmt).Changes(), Returning: returning, Secret: answersSecret(t.stmt),
+		Unnested: unnestedParameters(t.stmt),
+	}, nil
+}
+
+func unnestedParameters(stmt ast.Stmt) (unnested []string) {
+	insert, ok := stmt.(*ast.Insert)
+	if !ok || len(insert.Rows) != 1 {
+		return nil
+	}
+	rest := *insert
+	rest.Rows = nil
+	elsewhere := bind.Parameters(&rest)
+	for _, x := range insert.Rows[0].Values {
+		call := ast.CallOf(x, "unnest")
+		if call == nil || len(call.Args) != 1 {
+			return nil
+		}
+		if name, isParam := ast.ParamName(call.Args[0]); isParam && !slices.Contains(elsewhere, name) {
+			unnested = append(unnested, name)
+		}
+	}
+	return unnested
 }
 
 // OutlineOf is OutlineIn for the statement of a client. One that writes waits for its turn among the writes of its base: drivers have

@@ -31,7 +31,7 @@ func (r *widening) widen(ctx context.Context, x *execution, sch *schema.Schema, 
 	}
 	var fields []write.Field
 	for _, a := range r.set {
-		f, ok := write.Given(a, sch, x.bindOptions(sch))
+		f, ok := write.GivenTo(r.target, a, sch, x.bindOptions(sch))
 		// A column that does not exist yet is added elsewhere, or refused.
 		if _, known := sch.TypeOf(r.target, f.Name); !ok || !known || fits(a) == nil {
 			continue
@@ -106,7 +106,7 @@ func unlessWidened[S ast.Stmt, Plan any](binder func(S, *schema.Schema, bind.Opt
 		// Bind again without those assignments, to find the errors in the others.
 		rest, target, set := values(stmt)
 		*set = slices.DeleteFunc(slices.Clone(*set), func(a ast.Assign) bool {
-			f, ok := write.Given(a, sch, opt)
+			f, ok := write.GivenTo(target, a, sch, opt)
 			return ok && write.Widen(sch, target, []write.Field{f}, opt) != sch
 		})
 		opt.Params = bind.UsedParameters(rest, opt.Params)

@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/cluster/api/internal/objects"
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
@@ -25,6 +26,7 @@ import (
 func (x *execution) bindOptions(sch *schema.Schema) bind.Options {
 	x.clock = x.node.Clock(sch)
 	opt := bind.Options{Clock: x.clock, Params: x.req.Params, Tables: x.node.Tables(sch), Budget: budgetOf(x.planning)}
+	opt.ReadCell = tabular.ReadCell
 	opt.ArrayTexts = x.req.Dialect == ast.PostgreSQL
 	if x.tree != nil {
 		opt.Dialect = x.tree.dialect

@@ -127,9 +127,18 @@ func paramValues(raw json.RawMessage) (map[string]schema.Value, error) {
 		if err != nil {
 			return nil, err
 		}
+		if v.Kind == schema.KindFloat || v.Kind == schema.KindSet { // see bind.Options.Params
+			v.S = compactJSON(text)
+		}
 		out[name] = v
 	}
 	return out, nil
+}
+
+func compactJSON(valid json.RawMessage) string {
+	var out bytes.Buffer
+	_ = json.Compact(&out, valid) // it fails only for invalid JSON
+	return out.String()
 }
 
 // once is an object whose names may each stand in it once.

@@ -100,7 +100,7 @@ func TestBadParameters(t *testing.T) {
 		{`{"statement": "COUNT"} {}`, "INVALID", "text after its end"},
 		{`{"statement": "COUNT", "params": 3}`, "INVALID", "neither an object nor an array"},
 		{`{"statement": "COUNT t = $t", "params": {"t": {}}}`, "INVALID", "$t is an object"},
-		{`{"statement": "COUNT t = $t", "params": {"t": [true]}}`, "INVALID", "holds something else than numbers and texts"},
+		{`{"statement": "COUNT t = $t", "params": {"t": [null]}}`, "INVALID", "holds something else than booleans, numbers and texts"},
 		{`{"statement": "COUNT i = $i", "params": {"i": 9223372036854775808}}`, "OVERFLOW", "does not fit"},
 		{`{"statement": "COUNT i = $i", "params": {"i": 0.1234567890123456789}}`, "OVERFLOW", "does not fit"},
 		{`{"statement": "COUNT i = $i", "params": {"i": 1e999}}`, "OVERFLOW", "does not fit"},

@@ -1,6 +1,7 @@
 package httpd
 
 import (
+	"encoding/json"
 	"net/http"
 	"unicode/utf8"
 
@@ -24,7 +25,19 @@ func init() {
 }
 
 type membershipsRequest struct {
-	IDs []string `json:"ids"`
+	IDs []sentID `json:"ids"`
+}
+
+// sentID is a contact's id in JSON, where it may be a number.
+type sentID string
+
+// UnmarshalJSON reads a string, or a number as it is written.
+func (id *sentID) UnmarshalJSON(text []byte) error {
+	if text[0] == '-' || '0' <= text[0] && text[0] <= '9' {
+		*id = sentID(text)
+		return nil
+	}
+	return json.Unmarshal(text, (*string)(id))
 }
 
 type memberships struct {
@@ -69,13 +82,15 @@ func (s *server) getMemberships(w http.ResponseWriter, r *http.Request) {
 		fail(w, diag.New(diag.Invalid, diag.Span{}, "the body does not list the ids of contacts").WithHint(hint))
 		return
 	}
-	for _, id := range in.IDs {
-		if err := api.CheckContactID(id); err != nil {
+	ids := make([]string, len(in.IDs))
+	for i, id := range in.IDs {
+		ids[i] = string(id)
+		if err := api.CheckContactID(ids[i]); err != nil {
 			fail(w, err)
 			return
 		}
 	}
-	found, err := s.askMemberships(w, r, in.IDs)
+	found, err := s.askMemberships(w, r, ids)
 	answerJSON(w, found, err)
 }
 

@@ -32,7 +32,7 @@ func TestSegmentsOfContacts(t *testing.T) {
 	}
 	d.says(batch, `{"ids":["nobody",".."]}`, 200, `{"contacts":[{"id":"..","segments":[]}]}`)
 	d.says(batch, `{"ids":[]}`, 200, `{"contacts":[]}`)
-	for _, body := range []string{"", "{}", `["c1"]`, `{"ids":[1]}`, `{"ids":[""]}`} {
+	for _, body := range []string{"", "{}", `["c1"]`, `{"ids":[true]}`, `{"ids":[""]}`} {
 		d.says(batch, body, 400, "INVALID")
 	}
 	if r := d.send("POST", "/v1/bases/shop/memberships", strings.NewReader(`{"ids":["c1"`+strings.Repeat(`,"c1"`, 1000)+`]}`)); !strings.Contains(r.body, "at most 1000 contacts") {

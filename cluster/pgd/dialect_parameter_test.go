@@ -4,7 +4,9 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
@@ -43,5 +45,55 @@ func TestSetComparedWithAnArrayGetsAHint(t *testing.T) {
 		if e, ok := errors.AsType[*pgconn.PgError](err); !ok || !strings.Contains(e.Hint, "cardinality(tags) = 0") {
 			t.Errorf("%s: %#v", condition, err)
 		}
+	}
+}
+
+func TestArrayParameters(t *testing.T) {
+	conn := loadedMuster(t, recordedZone, recordedSeed)
+	const upsert = "INSERT INTO contacts (id, age, born) SELECT * FROM unnest($1::text[], $2::int8[], $3::date[]) " +
+		"ON CONFLICT (id) DO UPDATE SET age = excluded.age"
+	day := time.Date(1990, 5, 1, 0, 0, 0, 0, time.UTC)
+	for _, arrays := range [][]any{
+		{[]string{"z", "x", "y"}, []*int64{new(int64(1001)), nil, new(int64(1001))}, []*time.Time{nil, &day, &day}},
+		{[]string{"y"}, []int64{1002}, []time.Time{day}},
+		{[]string{}, []int64{}, []time.Time{}},
+	} {
+		if _, err := conn.Exec(t.Context(), upsert, arrays...); err != nil {
+			t.Fatal(err)
+		}
+	}
+	var id string
+	err := conn.QueryRow(t.Context(), upsert+" RETURNING id", []string{"w"}, []int64{1003}, []time.Time{day}).Scan(&id)
+	if err != nil || id != "w" {
+		t.Errorf("%q, %v", id, err)
+	}
+	for _, c := range []struct {
+		condition string
+		array     any
+		want      string
+	}{
+		{"age = ANY($1::bigint[])", []int64{1001, 1002}, "y z"},
+		{"age > 1000 AND age <> ALL(CAST($1 AS int[]))", []int32{1001}, "w y"},
+		{"born = ANY($1::date[]) AND id IN ('x', 'y', 'z') AND age IS NULL", []time.Time{day}, "x"},
+	} {
+		rows, _ := conn.Query(t.Context(), "SELECT id FROM contacts WHERE "+c.condition+" ORDER BY id", c.array)
+		ids, err := pgx.CollectRows(rows, pgx.RowTo[string])
+		if got := strings.Join(ids, " "); err != nil || got != c.want {
+			t.Errorf("%s: %q (%v), want %q", c.condition, got, err, c.want)
+		}
+	}
+}
+
+func TestIntervalStyle(t *testing.T) {
+	conn := loadedMuster(t, recordedZone, recordedSeed)
+	execAll(t, conn, "SET intervalstyle = iso_8601")
+	for _, interval := range []string{"PT0S", "P2D", "PT0.25S", "P1DT2H3M4.5S", "P-1DT-2H"} {
+		result := conn.PgConn().ExecParams(t.Context(), "SELECT $1::interval FROM contacts LIMIT 1", [][]byte{[]byte(interval)}, nil, nil, nil).Read()
+		if result.Err != nil || string(result.Rows[0][0]) != interval {
+			t.Errorf("%s is written as %q (%v)", interval, result.Rows, result.Err)
+		}
+	}
+	if _, err := conn.Exec(t.Context(), "SET intervalstyle = sql_standard"); err == nil || conn.PgConn().ParameterStatus("IntervalStyle") != "iso_8601" {
+		t.Errorf("another style: %v", err)
 	}
 }

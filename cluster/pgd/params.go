@@ -3,6 +3,7 @@ package pgd
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"math"
 	"slices"
@@ -210,6 +211,10 @@ func (st *statement) params(values []pgvalue.Value) (params map[string]schema.Va
 		if name == "" {
 			continue
 		}
+		if values[i].Elements != nil && slices.Contains(st.outline.Unnested, name) {
+			params[name] = columnParam(values[i].Elements)
+			continue
+		}
 		if st.dialect == ast.PostgreSQL && values[i].Elements == nil {
 			params[name] = ofOwnType(values[i].Value, st.paramTypes[i])
 			continue
@@ -237,6 +242,22 @@ func paramOf(v pgvalue.Value, atFloat bool) (schema.Value, error) {
 	}
 	slices.Sort(texts)
 	return schema.Value{Kind: schema.KindSet, Set: slices.Compact(texts)}, nil
+}
+
+// columnParam returns an array that has a value for each row of an INSERT. Only its JSON is read; see bind.Options.Params.
+func columnParam(elements []schema.Value) schema.Value {
+	cells := make([]any, len(elements))
+	for i, element := range elements {
+		switch text := bind.ValueText(forPlace(element, false)); {
+		case element.Null():
+		case element.Type().Numeric(), element.Kind == schema.KindBool:
+			cells[i] = json.RawMessage(text)
+		default:
+			cells[i] = text
+		}
+	}
+	text, _ := json.Marshal(cells) // they are texts, booleans and finite numbers
+	return schema.Value{Kind: schema.KindSet, S: string(text)}
 }
 
 // forPlace makes a number with decimals a FLOAT beside a FLOAT, and exact elsewhere. So arithmetic with a DECIMAL stays exact, and

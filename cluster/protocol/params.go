@@ -71,8 +71,11 @@ func setValue(name string, raw json.RawMessage) (schema.Value, error) {
 		if n, number := e.(json.Number); number {
 			s, ok = n.String(), true
 		}
+		if truth, isBool := e.(bool); isBool {
+			s, ok = strconv.FormatBool(truth), true
+		}
 		if !ok || len(s) > schema.MaxSetValueBytes {
-			return schema.Value{}, BadParam(name, "is an array that holds something else than numbers and texts of at most 4096 bytes")
+			return schema.Value{}, BadParam(name, "is an array that holds something else than booleans, numbers and texts of at most 4096 bytes")
 		}
 		set[i] = s
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/parse"
@@ -51,6 +52,9 @@ func assignable(b *binder, e plan.Expr, t schema.Type) bool {
 
 func (b *binder) assignmentTypeError(name string, t schema.Type, o operand) error {
 	e := diag.New(diag.Type, o.X.Span(), "%s is %s; %s", phrase.Name(name), t, o.Describe())
+	if _, isParam := ast.Bare(o.X).(*ast.Param); isParam && typing.IsText(o.E) {
+		return e.WithHint("its text is no %s; send a value such as %s", t, typing.Example(t))
+	}
 	if typing.IsText(o.E) || phrase.IsLiteral(o.X) {
 		if c, ok := plan.AsConst(o.E); ok && t.Numeric() && typing.IsNumber(c.Value.S) {
 			return e.WithHint("write %s = %s", phrase.Name(name), c.Value.S)

@@ -15,8 +15,11 @@ import (
 
 // Options holds the context of a statement, apart from its text and schema.
 type Options struct {
-	Clock  int64                   // ms; the statement's clock
-	Params map[string]schema.Value // by name, without $
+	Clock int64 // ms; the statement's clock
+	// Params are by name, without $. A FLOAT or a list may have the JSON as which it was sent in S.
+	Params map[string]schema.Value
+	// ReadCell is tabular.ReadCell. Without it, a parameter of another type is not read as a BOOL, a number or a time.
+	ReadCell func(text string, isNumber bool, t schema.Type, inferred bool, zone *calendar.Zone) (schema.Value, bool)
 	// Sources is optional. It receives the syntax of each bound expression, including its outermost parentheses. For an
 	// inlined segment that is the syntax of the segment's own text.
 	Sources map[plan.Expr]ast.Expr
@@ -101,6 +104,7 @@ type binder struct {
 	statementClock int64          // now, or the statement's AS OF
 	clock          int64          // the clock of the current expression: statementClock, or a segment's AS OF
 	params         map[string]schema.Value
+	readCell       func(string, bool, schema.Type, bool, *calendar.Zone) (schema.Value, bool) // see Options
 	scope          scope
 
 	unnamed        func(string) bool // see Options
@@ -162,6 +166,7 @@ func newBinder(sch *schema.Schema, opt Options, sc names.Scope) (*binder, error)
 		statementClock: opt.Clock,
 		clock:          opt.Clock,
 		params:         opt.Params,
+		readCell:       opt.ReadCell,
 		scope:          scope{Scope: sc},
 		sources:        opt.Sources,
 		types:          opt.Types,

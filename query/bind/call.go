@@ -527,6 +527,7 @@ func (b *binder) has(x *ast.Has) (plan.Expr, error) {
 		if takesIntegers {
 			v.E = b.asElement(v.E)
 		}
+		readAsCell(b, &v, textType.Type, comparedCell)
 		c, ok := plan.AsConst(v.E)
 		switch {
 		case plan.Nothing(v.E):

@@ -184,15 +184,17 @@ func (b *binder) expandListParams(values []ast.Expr, of plan.Type) ([]ast.Expr, 
 	if len(b.params) == 0 || of.Kind == schema.KindSet || b.scope.Needs != nil || len(b.refs.path) > 0 {
 		return values, nil
 	}
+	lists := map[string]schema.Value{}
 	for _, x := range values {
 		if p, ok := ast.Bare(x).(*ast.Param); ok && b.params[p.Name].Kind == schema.KindSet {
 			b.rewrites.noteList(p, of)
 			if err := b.size.countParamBytes(b.params[p.Name], p.At); err != nil {
 				return nil, err
 			}
+			lists[p.Name] = listAsCells(b, p, of.Type)
 		}
 	}
-	all, err := Listed(values, of, b.params)
+	all, err := Listed(values, of, lists)
 	b.size.listValues += len(all) - len(values)
 	if b.size.listValues > maxListedValues {
 		return nil, diag.New(diag.Limit, values[0].Span(), "the lists of a statement have at most %d values together", maxListedValues)

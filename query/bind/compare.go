@@ -43,7 +43,7 @@ func (b *binder) compareOperands(op ast.Op, l, r operand) (plan.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	if plan.Nothing(l.E) || plan.Nothing(r.E) {
+	if plan.Nothing(l.E) || plan.Nothing(r.E) || plan.Nothing(both[0].E) || plan.Nothing(both[1].E) {
 		return typing.Unknown(), nil
 	}
 	if op != ast.OpEq && op != ast.OpNe && !typing.Ordered(t.Kind) {
@@ -75,6 +75,7 @@ func (b *binder) coerceToNumber(o *operand) {
 // unify coerces operands to a common type, and returns it. in describes their position, for errors.
 func (b *binder) unify(operands []operand, in string) (plan.Type, error) {
 	b.keys.coerceAlternatives(operands)
+	readBesideColumns(b, operands, false)
 	b.coerceToReal(operands)
 	b.coerceToLocalTime(operands)
 	t := b.supertype(operands)
@@ -97,6 +98,7 @@ func (b *binder) unifyComparison(operands []operand, op ast.Op) (plan.Type, erro
 	b.unquote(&operands[0], &operands[1])
 	dropKeyDecimals(b, operands, op)
 	b.keys.coerceComparison(operands, op)
+	readBesideColumns(b, operands, op != ast.OpEq && op != ast.OpNe)
 	for i := range 2 {
 		if operands[1-i].E.Type().Numeric() {
 			compareInDays(b, &operands[i], operands[1-i])

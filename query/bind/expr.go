@@ -200,6 +200,9 @@ func (b *binder) param(x *ast.Param) (plan.Expr, error) {
 	if err := b.size.countParamBytes(v, x.At); err != nil {
 		return nil, err
 	}
+	if v.Kind != schema.KindText {
+		v.S = "" // how it was sent is no part of its value
+	}
 	out := &plan.Const{Value: v, T: plan.Type{Type: v.Type()}}
 	switch v.Kind {
 	case schema.KindInt: // its type must not depend on its size

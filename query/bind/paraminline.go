@@ -15,8 +15,9 @@ import (
 // inliner replaces parameters by literals.
 type inliner struct {
 	params     map[string]schema.Value
-	listTypes  map[ast.Expr]plan.Type // see rewrites
-	castsTimes bool                   // a DATE or TIMESTAMP is written with its type
+	listTypes  map[ast.Expr]plan.Type    // see rewrites
+	cells      map[ast.Expr]schema.Value // likewise
+	castsTimes bool                      // a DATE or TIMESTAMP is written with its type
 
 	hasTimes bool
 	bytes    int // of the values so far: a long one may be named very often
@@ -53,8 +54,15 @@ func (in *inliner) replace(x ast.Expr) ast.Expr {
 	return nil
 }
 
+func (in *inliner) valueOf(p *ast.Param) schema.Value {
+	if cell, ok := in.cells[p]; ok {
+		return cell
+	}
+	return in.params[p.Name]
+}
+
 func (in *inliner) value(p *ast.Param) ast.Expr {
-	v := in.params[p.Name]
+	v := in.valueOf(p)
 	literal := ast.Rewrite(literalOf(v, p.At), in.replace)
 	isTime := isTimeType(v.Type())
 	in.hasTimes = in.hasTimes || isTime
@@ -83,7 +91,13 @@ func (in *inliner) list(values []ast.Expr) []ast.Expr {
 }
 
 func (in *inliner) listed(values []ast.Expr, of plan.Type) []ast.Expr {
-	all, err := Listed(values, of, in.params)
+	lists := map[string]schema.Value{}
+	for _, x := range values {
+		if p, ok := ast.Bare(x).(*ast.Param); ok {
+			lists[p.Name] = in.valueOf(p)
+		}
+	}
+	all, err := Listed(values, of, lists)
 	if err != nil {
 		in.err = err
 	}
@@ -132,6 +146,8 @@ func ValueText(v schema.Value) string {
 		return time.Unix(v.I*86_400, 0).UTC().Format(time.DateOnly)
 	case schema.KindTimestamp:
 		return time.UnixMilli(v.I).UTC().Format("2006-01-02 15:04:05.000Z")
+	case schema.KindSet: // which is no single value
+		return ""
 	}
 	return v.S
 }

@@ -19,6 +19,7 @@ type rewrites struct {
 	casts     map[ast.Expr]func(ast.Expr) ast.Expr // each takes the operand, with the edits inside it applied
 	addedDays map[ast.Expr]bool                    // numbers that move a DATE, and that no literal can replace
 	listTypes map[ast.Expr]plan.Type               // for a list parameter, the type of what is looked for in it
+	cells     map[ast.Expr]schema.Value            // for a parameter, its value as a cell of the column that it meets
 	hasCasts  bool
 
 	// These are for Portable.
@@ -38,6 +39,7 @@ func newRewrites(x ast.Expr) *rewrites {
 		casts:     map[ast.Expr]func(ast.Expr) ast.Expr{},
 		addedDays: map[ast.Expr]bool{},
 		listTypes: map[ast.Expr]plan.Type{},
+		cells:     map[ast.Expr]schema.Value{},
 		floats:    map[plan.Expr]plan.Expr{},
 	}
 	ast.Walk(r.tree, func(x ast.Expr) bool {
@@ -57,6 +59,12 @@ func (r *rewrites) noteName(name *ast.Name, full ast.Expr) {
 func (r *rewrites) noteList(list *ast.Param, of plan.Type) {
 	if r != nil {
 		r.listTypes[list] = of
+	}
+}
+
+func (r *rewrites) noteCell(param *ast.Param, v schema.Value) {
+	if r != nil {
+		r.cells[param] = v
 	}
 }
 

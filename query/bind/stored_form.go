@@ -98,7 +98,7 @@ func (s normaliser) withValues(x ast.Expr) (ast.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	in := &inliner{params: s.opt.Params, listTypes: asked.listTypes}
+	in := &inliner{params: s.opt.Params, listTypes: asked.listTypes, cells: asked.cells}
 	x = ast.Rewrite(asked.tree, in.replace)
 	if in.err != nil || !in.hasTimes {
 		return x, in.err
@@ -108,7 +108,7 @@ func (s normaliser) withValues(x ast.Expr) (ast.Expr, error) {
 	if plain, err := s.bind(x); err == nil && plain.planText() == asked.planText() {
 		return x, nil
 	}
-	in = &inliner{params: s.opt.Params, listTypes: asked.listTypes, castsTimes: true}
+	in = &inliner{params: s.opt.Params, listTypes: asked.listTypes, cells: asked.cells, castsTimes: true}
 	x = ast.Rewrite(asked.tree, in.replace)
 	return x, in.err
 }

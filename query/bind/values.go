@@ -63,9 +63,26 @@ func (v *Values) Assigned(name string, t schema.Type, o typing.Operand) (plan.Ex
 	return v.b.assigned(name, t, o)
 }
 
+// Cell reads a parameter as a batch reads a cell of a column, if its own type does not fit there. It returns any other value as it is.
+// If the column's type is inferred, the result may have the type to which that must widen.
+func (v *Values) Cell(o typing.Operand, t schema.Type, inferred bool) typing.Operand {
+	use := declaredCell
+	if inferred {
+		use = inferredCell
+	}
+	readAsCell(v.b, &o, t, use)
+	return o
+}
+
 // Instant binds a constant instant, or the start of a constant day, in ms. after is the preceding keyword, for errors.
 func (v *Values) Instant(x ast.Expr, after string) (int64, error) {
 	m, err := v.b.moment(x, after)
+	if name, isParam := ast.ParamName(ast.Bare(x)); isParam && err != nil {
+		cell, ok := cellOf(v.b, v.b.params[name], schema.Type{Kind: schema.KindTimestamp}, declaredCell)
+		if ok && !cell.Null() {
+			return cell.I, nil
+		}
+	}
 	return m.MS, err
 }
 

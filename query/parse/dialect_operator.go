@@ -63,7 +63,8 @@ func textLiteral(x ast.Expr) *ast.Literal {
 	return literalOf(x, ast.LitText)
 }
 
-// arrayCast reads the [] after the type of a cast. An array of texts is left as it is; the elements of another are cast one by one.
+// arrayCast reads the [] after the type of a cast. An array of texts is left as it is, and so is a parameter, whose elements take
+// the type of their place. The elements of another array are cast one by one.
 func (p *parser) arrayCast(x *ast.TryCast) (ast.Expr, error) {
 	open := spanOf(p.advance())
 	if err := p.close("]", open); err != nil {
@@ -72,6 +73,9 @@ func (p *parser) arrayCast(x *ast.TryCast) (ast.Expr, error) {
 	ofTexts := x.Type.Name == "TEXT" || x.Type.Name == ast.TypeVarchar
 	array := writtenArray(x.X)
 	if ofTexts && (array == nil || p.postgres()) {
+		return x.X, nil
+	}
+	if isParameter(x.X) && len(x.Type.Args) == 0 {
 		return x.X, nil
 	}
 	if array == nil {

@@ -1,12 +1,15 @@
 package parse
 
 import (
+	"slices"
+
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/storage/schema"
 )
 
 // Django sends many rows as one array for each column: SELECT * FROM UNNEST(('{a,b}')::text[], ('{1,2}')::bigint[]). Plans have no
-// arrays, so the tree has the rows of VALUES that this stands for.
+// arrays, so the tree has the rows of VALUES that this stands for. If an array is a parameter, it has the single row
+// (unnest($1), unnest($2)), which is expanded when the statement is bound.
 
 func (p *parser) unnestedRowsAhead() bool {
 	return p.is("SELECT") && isPunct(p.ahead(1), "*") && isWord(p.ahead(2), "FROM") && isWord(p.ahead(3), "UNNEST") && isPunct(p.ahead(4), "(")
@@ -18,6 +21,9 @@ func (p *parser) unnestedRows() ([]ast.ValuesRow, error) {
 	arrays, err := listOf((*parser).sum)(p)
 	if err != nil {
 		return nil, err
+	}
+	if slices.ContainsFunc(arrays, isParameter) {
+		return []ast.ValuesRow{rowOfArrays(arrays)}, p.close(")", open)
 	}
 	var rows []ast.ValuesRow
 	for _, array := range arrays {
@@ -33,6 +39,23 @@ func (p *parser) unnestedRows() ([]ast.ValuesRow, error) {
 		}
 	}
 	return rows, p.close(")", open)
+}
+
+func isParameter(x ast.Expr) bool {
+	_, ok := ast.Bare(x).(*ast.Param)
+	return ok
+}
+
+func rowOfArrays(arrays []ast.Expr) (row ast.ValuesRow) {
+	for _, array := range arrays {
+		at := array.Span()
+		array = ast.Bare(array)
+		if written := writtenArray(array); written != nil {
+			array = written
+		}
+		row.Values = append(row.Values, &ast.Call{Fn: ast.Ident{Name: "unnest", At: at}, Args: []ast.Expr{array}, At: at})
+	}
+	return row
 }
 
 // writtenArray returns ARRAY[…] or '{…}' as the former, and nil for anything else.

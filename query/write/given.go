@@ -11,6 +11,11 @@ import (
 // Given returns what an assignment of a constant brings, with the type that open schema would give it; false if it brings
 // no value, or one that differs from row to row. Of x = x + 1 it is the 1. A word for no value brings no type.
 func Given(a ast.Assign, sch *schema.Schema, opt bind.Options) (Field, bool) {
+	return GivenTo("", a, sch, opt)
+}
+
+// GivenTo is Given for an assignment to a column of a target, as a cell of which a parameter is read.
+func GivenTo(target string, a ast.Assign, sch *schema.Schema, opt bind.Options) (Field, bool) {
 	f := Field{Name: ast.Dotted(a.Name.Parts)}
 	b, err := constants(sch, opt)
 	if err != nil {
@@ -24,6 +29,8 @@ func Given(a ast.Assign, sch *schema.Schema, opt bind.Options) (Field, bool) {
 	if err != nil {
 		return f, false
 	}
+	have, inferred := columnOf(sch, target, f.Name)
+	o = b.Cell(o, have, inferred)
 	if c, ok := plan.AsConst(o.E); ok && (typing.MeansNoValue(c.Value.S) || c.Value.Kind == schema.KindSet && len(c.Value.Set) == 0) {
 		return f, false
 	}

@@ -33,6 +33,15 @@ func Insert(s *ast.Insert, sch *schema.Schema, opt bind.Options) (*InsertPlan, e
 	if err := cmp.Or(bind.CheckParameters(s, opt.Params), err); err != nil {
 		return nil, err
 	}
+	if unnestedArrays(s) != nil {
+		s, opt, err = withUnnestedRows(s, opt)
+		if err == nil {
+			t, err = TargetOf(s, sch, opt)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
 	p := &InsertPlan{Target: t, stmt: s}
 	for _, step := range []func() error{p.findColumns, p.bindOnConflict, p.findReturned, p.bindRows} {
 		if err := step(); err != nil {

@@ -288,7 +288,7 @@ func (m *mapper) rebind(x ast.Expr, change func(*bind.Column)) (_ typing.Operand
 
 // assignedValue binds the value of a name. An inferred type takes a column of any other type, for which it then widens.
 func (m *mapper) assignedValue(name string, t schema.Type, inferred bool, o typing.Operand) (plan.Expr, error) {
-	x, err := m.Assigned(name, t, o)
+	x, err := m.assignedCell(name, t, inferred, o)
 	if err == nil {
 		return x, nil
 	}

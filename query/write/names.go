@@ -2,6 +2,7 @@ package write
 
 import (
 	"slices"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/musterdb/muster/query/ast"
@@ -10,6 +11,7 @@ import (
 	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/typing"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -62,7 +64,7 @@ func twice(assigns []ast.Assign) error {
 	return nil
 }
 
-// ContactID binds the id of a contact, the only expression of its statement: a text or a parameter that is one.
+// ContactID binds the id of a contact, the only expression of its statement: a text, or a parameter that is a text or a number.
 func ContactID(x ast.Expr, opt bind.Options) (string, error) {
 	if err := bind.CheckParameters(&ast.DeleteContact{ID: x}, opt.Params); err != nil {
 		return "", err
@@ -83,11 +85,25 @@ func (b *binder) idText(x ast.Expr, what string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	if o.E.Type().Numeric() {
+		o = b.idOfNumber(o)
+	}
 	c, ok := plan.AsConst(o.E)
 	if !ok || c.Value.Kind != schema.KindText {
 		return "", diag.New(diag.Type, x.Span(), "%s is text; %s", what, o.Describe()).WithHint("%s", phrase.AsText(x))
 	}
 	return c.Value.S, checkID(x.Span(), what, c.Value.S)
+}
+
+// idOfNumber reads a parameter that is a number as an id. As in a batch, 7.0 is the id 7.
+func (b *binder) idOfNumber(o typing.Operand) typing.Operand {
+	o = b.Cell(o, schema.Type{Kind: schema.KindText}, false)
+	if c, ok := plan.AsConst(o.E); ok && typing.IsText(o.E) {
+		if whole, decimals, _ := strings.Cut(c.Value.S, "."); strings.Trim(decimals, "0") == "" {
+			o.E = plan.TextConst(whole)
+		}
+	}
+	return o
 }
 
 func checkID(at diag.Span, what, s string) error {

@@ -169,7 +169,7 @@ func (b *binder) setObject(out *ObjectPlan, a ast.Assign) error {
 		}
 		out.NewProps = append(out.NewProps, p)
 	}
-	v, err := b.Assigned(p.Name, p.Type, o)
+	v, err := b.assignedCell(p.Name, p.Type, p.Inferred, o)
 	if err == nil && plan.Nothing(v) {
 		v = nil
 	}

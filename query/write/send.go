@@ -117,6 +117,7 @@ func (b *binder) sendProp(out *SendPlan, a ast.Assign) error {
 		}
 		out.NewProps = append(out.NewProps, p)
 	}
+	o = b.Cell(o, p.Type, p.Inferred)
 	if err := fits(schema.Attribute{Name: p.Name, Type: p.Type}, o); err != nil {
 		return err
 	}

@@ -185,7 +185,7 @@ func (b *binder) setColumn(out *LookupRow, a ast.Assign) error {
 		return err
 	}
 	c := out.Table.Columns[i]
-	v, err := b.Assigned(c.Name, c.Type, o)
+	v, err := b.assignedCell(c.Name, c.Type, out.Table.Inferred, o)
 	if err == nil && plan.Nothing(v) {
 		v = nil
 	}

@@ -168,7 +168,8 @@ func (t *Target) assigned(column TargetColumn, o typing.Operand) (plan.Expr, err
 	if t.isLookupKey(column) {
 		return t.keyAsText(column, o)
 	}
-	return t.binder.Assigned(column.Name, column.Type, o)
+	_, inferred := columnOf(t.Schema, t.name.Name, column.Name)
+	return t.binder.assignedCell(column.Name, column.Type, inferred, o)
 }
 
 // Converted returns a value of a query as a constant expression of the column's type.

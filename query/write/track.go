@@ -125,7 +125,7 @@ func (b *binder) trackProp(out *TrackPlan, a ast.Assign) error {
 		}
 		out.NewProps = append(out.NewProps, p)
 	}
-	v, err := b.Assigned(p.Name, p.Type, o)
+	v, err := b.assignedCell(p.Name, p.Type, p.Inferred, o)
 	if err == nil && !plan.Nothing(v) {
 		out.Props = append(out.Props, PropValue{p, v})
 	}

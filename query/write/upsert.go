@@ -86,7 +86,7 @@ func (b *binder) upsertOne(out *UpsertPlan, a ast.Assign) error {
 }
 
 func (b *binder) upsertValue(out *UpsertPlan, attr schema.Attribute, op SetOp, o typing.Operand) error {
-	v, err := b.Assigned(attr.Name, attr.Type, o)
+	v, err := b.assignedCell(attr.Name, attr.Type, attr.Inferred, o)
 	if err != nil {
 		return err
 	}
@@ -155,6 +155,7 @@ func (b *binder) upsertChange(out *UpsertPlan, attr schema.Attribute, isNew bool
 		}
 		out.NewAttrs = append(out.NewAttrs, attr)
 	}
+	o = b.Cell(o, attr.Type, attr.Inferred) // before it is negated, or found to be null
 	switch {
 	case plan.Nothing(o.E):
 		return diag.New(diag.Invalid, x.Span(), "NULL cannot be added").WithHint("write %s = NULL", phrase.Name(attr.Name))

@@ -53,6 +53,26 @@ VALUES = {
     "vip": True,
     "note": 'é😀 "1.50" \\ 12345678901234567890\n',
 }
+# A type, a value of another type as a program has it, and what is stored. Null stands for a refusal.
+CELLS = [
+    ("INT", "31", "int:31"),
+    ("INT", "31.5", None),
+    ("DECIMAL(2)", "19.90", "decimal:19.90"),
+    ("DECIMAL(2)", "19.999", None),
+    ("FLOAT", "2.5", "float:2.5"),
+    ("BOOL", "true", True),
+    ("BOOL", "int:0", False),
+    ("BOOL", "int:2", None),
+    ("TEXT", "int:10115", "10115"),
+    ("TEXT", "decimal:1.50", "1.50"),
+    ("TEXT", True, "true"),
+    ("DATE", "time:641520000000", "1990-05-01"),
+    ("DATE", "time:641556000000", None),
+    ("TIMESTAMP", "int:1767323045", "time:1767323045000"),
+    ("TIMESTAMP", "object:2026-01-02T03:04:05Z", "time:1767323045000"),
+    ("SET", "int:7", ["7"]),
+    ("SET", ["int:7", True], ["7", "true"]),
+]
 not_in_a_browser = unittest.skipIf(LANGUAGE == "browser", "a browser chooses its authorities, and hides or repeats what fails on a connection")
 
 
@@ -136,6 +156,27 @@ class Case(unittest.TestCase):
 
 
 class Query(Case):
+    def test_parameter_is_read_as_a_cell(self) -> None:
+        self.do("writer", table="contacts", linger=NEVER, callback=True)
+        for i, (kind, value, stored) in enumerate(CELLS):
+            with self.subTest(kind=kind, value=value):
+                self.ask(f"CREATE ATTRIBUTE a{i} {kind}")
+                self.do("add", rows=[{"id": "int:1", f"a{i}": value}])
+                self.do("flush")
+                upsert = f"UPSERT CONTACT $1 SET a{i} = $2"
+                if stored is None:
+                    self.query_fails("TYPE_MISMATCH", upsert, ["int:2", value])
+                else:
+                    self.query(upsert, ["int:2", value])
+                self.assertEqual(self.query(f"SELECT a{i} AS a FROM contacts ORDER BY id")["rows"], [{"a": stored}] * 2)
+                if stored is not None and kind != "SET":
+                    self.assertEqual(self.query(f"COUNT a{i} = $1", [value])["rows"], [{"count": "int:2"}])
+        self.do("close")
+
+    def test_list_without_elements_excludes_nobody(self) -> None:
+        self.ask("UPSERT CONTACT 'a'")
+        self.assertEqual(self.query("COUNT id NOT IN $1", [[]])["rows"], [{"count": "int:1"}])
+
     def test_values_keep_their_digits(self) -> None:
         for attribute in ("price DECIMAL(6)", "ratio FLOAT", "seen TIMESTAMP", "born DATE", "tags SET", "vip BOOL", "note TEXT"):
             self.ask(f"CREATE ATTRIBUTE {attribute}")

@@ -19,7 +19,9 @@ def native(value: Any) -> Any:
         return [native(member) for member in value]
     if isinstance(value, dict):
         return {name: native(member) for name, member in value.items()}
-    match str(value).split(":"):
+    match str(value).split(":", 1):
+        case ["object", text]:
+            return text
         case ["int", digits]:
             return int(digits)
         case ["decimal", digits]:

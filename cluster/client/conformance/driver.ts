@@ -23,6 +23,7 @@ function native(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(native);
   if (typeof value === "object" && value !== null) return mapValues(value, native);
   const [tag, digits = ""] = String(value).split(":");
+  if (tag === "object") return { hidden: 1, toJSON: () => String(value).slice("object:".length) };
   if (tag === "int") return BigInt(digits);
   if (tag === "decimal") return new Decimal(digits);
   if (tag === "float") return Number(digits);

@@ -2,6 +2,7 @@
 
 A driver is a small program in the client's language. It posts the reply to its last command, and gets the next one as the answer.
 Values that JSON cannot tell apart are tagged texts in both directions: int:7, decimal:1.50, float:2.5, and time: with milliseconds.
+object: is a text that TypeScript has as an object with toJSON.
 """
 
 import json

@@ -301,7 +301,7 @@ func (l *loader) countOvertaken(w *client.Written) {
 type checkpoint struct{ blocks, rows, rejected uint64 }
 
 func (cfg Config) bindOptions() bind.Options {
-	return bind.Options{Clock: time.Now().UnixMilli(), Params: cfg.Params}
+	return bind.Options{Clock: time.Now().UnixMilli(), Params: cfg.Params, ReadCell: tabular.ReadCell}
 }
 
 // optionsAtStart gives a range the same bounds in the source and in each run, even across midnight.

@@ -27,8 +27,9 @@ func (p Place) IDs(params map[string]schema.Value) []string {
 		return []string{literal.Text}
 	}
 	value := params[p.x.(*ast.Param).Name]
-	if value.Kind == schema.KindText {
-		return []string{value.S}
+	switch value.Kind {
+	case schema.KindText, schema.KindInt, schema.KindDecimal:
+		return []string{bind.ValueText(value)}
 	}
 	return value.Set
 }
@@ -69,7 +70,7 @@ func Replace(stmt ast.Stmt, places []Place, params map[string]schema.Value, repl
 				continue
 			}
 			value := schema.Value{Kind: schema.KindSet, Set: ids}
-			if params[x.Name].Kind == schema.KindText {
+			if params[x.Name].Kind != schema.KindSet {
 				value = schema.Value{Kind: schema.KindText, S: ids[0]}
 			}
 			x.Name += " as id" // other places may need the parameter as it was sent

@@ -21,6 +21,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
@@ -52,7 +53,7 @@ func (k *Keeper) schema(b Base) (*schema.Schema, bind.Options, error) {
 }
 
 func (k *Keeper) options(b Base, sch *schema.Schema) bind.Options {
-	return bind.Options{Clock: k.node.Clock(sch), Params: b.Params, Tables: k.node.Tables(sch)}
+	return bind.Options{Clock: k.node.Clock(sch), Params: b.Params, ReadCell: tabular.ReadCell, Tables: k.node.Tables(sch)}
 }
 
 // change edits the base's schema. edit is called again if another statement changes the schema first.

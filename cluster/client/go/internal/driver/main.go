@@ -229,9 +229,9 @@ func mapValues(record object, convert func(any) any) object {
 func native(value any) any {
 	switch value := value.(type) {
 	case []any:
-		list := make([]any, len(value))
-		for i := range value {
-			list[i] = native(value[i])
+		var list []any // nil without elements, as in most programs
+		for _, element := range value {
+			list = append(list, native(element))
 		}
 		return list
 	case object:
@@ -240,7 +240,7 @@ func native(value any) any {
 	tag, digits, _ := strings.Cut(fmt.Sprint(value), ":")
 	i, _ := strconv.ParseInt(digits, 10, 64)
 	f, _ := strconv.ParseFloat(digits, 64)
-	if converted, ok := (object{"int": i, "decimal": muster.Decimal(digits), "float": f, "time": time.UnixMilli(i)})[tag]; ok {
+	if converted, ok := (object{"object": digits, "int": i, "decimal": muster.Decimal(digits), "float": f, "time": time.UnixMilli(i)})[tag]; ok {
 		return converted
 	}
 	return value
