@@ -163,6 +163,9 @@ func (b *binder) unknownFunctionError(x *ast.Call) error {
 	if hasFormula {
 		e.Msg = "these are not the arguments of " + x.Fn.Name
 	}
+	if x.Fn.Name == "age" {
+		e.Msg = "age(…) cannot be used as a value, but its year, month or day can be extracted"
+	}
 	if l, ok := firstText(x); ok && typing.ReadsDates[x.Fn.Name] {
 		return e.WithHint("dates are plain texts: write %s", phrase.Expr(l))
 	}
