@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/musterdb/muster/cluster/api/internal/describe"
 	"github.com/musterdb/muster/cluster/auth"
@@ -278,21 +279,57 @@ func (x *execution) lint(t *parsed) (found lint.Found) {
 	if l := t.linted.Load(); l != nil && l.schema == sch {
 		return l.found
 	}
-	// A bug in the linter must cost the warnings, never the statement.
-	defer func() {
-		if cause := recover(); cause != nil {
-			x.cfg.Logger.Error("looking for warnings panicked", "cause", cause, "statement", complete.WithoutValues(x.req.Text))
-			found = lint.Found{}
-		}
-	}()
+	defer survivingLinter(x)
 	found = lint.Look(t.flat(sch), sch)
 	t.linted.Store(&linted{sch, found})
 	return found
 }
 
+// survivingLinter is deferred, because a bug in the linter must cost the warnings, never the statement.
+func survivingLinter(x *execution) {
+	if cause := recover(); cause != nil {
+		x.cfg.Logger.Error("looking for warnings panicked", "cause", cause, "statement", complete.WithoutValues(x.req.Text))
+	}
+}
+
+// lintWithValues is lint after the request's parameters are bound. What their values show is not cached.
+func lintWithValues(x *execution, t *parsed) (found lint.Found) {
+	found = x.lint(t)
+	if len(x.req.Params) == 0 {
+		return found
+	}
+	sch, exists := x.node.FindSchema(x.req.Base)
+	if !exists {
+		return found
+	}
+	defer survivingLinter(x)
+	return found.WithValues(t.flat(sch), sch, func(p *ast.Param) *ast.Literal {
+		v, given := x.req.Params[p.Name]
+		kind, isSingle := literalKinds[v.Kind]
+		if !given || !isSingle || len(v.S) > maxLintedText {
+			return nil
+		}
+		text := bind.ValueText(v)
+		if kind == ast.LitBool {
+			text = strings.ToUpper(text)
+		}
+		return &ast.Literal{Kind: kind, Text: text, At: p.At}
+	})
+}
+
+// maxLintedText bounds the bytes of a parameter that a warning may quote.
+const maxLintedText = 200
+
+// literalKinds says how the values of parameters are written.
+var literalKinds = map[schema.Kind]ast.LitKind{
+	schema.KindNull: ast.LitNull, schema.KindBool: ast.LitBool, schema.KindInt: ast.LitInt, schema.KindDecimal: ast.LitDecimal,
+	schema.KindFloat: ast.LitFloat, schema.KindDuration: ast.LitDuration,
+	schema.KindText: ast.LitText, schema.KindDate: ast.LitText, schema.KindTimestamp: ast.LitText,
+}
+
 // lintAndWarn finds the statement's warnings, and sends them before the answer begins.
 func (x *execution) lintAndWarn(ctx context.Context, t *parsed) {
-	found := x.lint(t)
+	found := lintWithValues(x, t)
 	x.warnings = append(slices.Clip(x.inDialect(found)), x.unverified...)
 	// These are looked up later, and only if the result is empty.
 	x.equals = found.Equals

@@ -46,9 +46,9 @@ func (u *unit) counted(x *ast.Binary) {
 	case x.Op == ast.OpLt && l.Text == "0":
 		u.warn(x.Span(), "a count is never less than 0, so that this is never true", "")
 	case x.Op == ast.OpGe && l.Text == "1", x.Op == ast.OpGt && l.Text == "0":
-		u.warn(x.Span(), "this counts all events to know whether there is one", "write "+did(false))
+		u.advise(x.Span(), "this counts all events to know whether there is one", "write "+did(false))
 	case x.Op == ast.OpEq && l.Text == "0", x.Op == ast.OpLt && l.Text == "1":
-		u.warn(x.Span(), "this counts all events to know that there is none", "write "+did(true))
+		u.advise(x.Span(), "this counts all events to know that there is none", "write "+did(true))
 	}
 }
 

@@ -100,7 +100,7 @@ func dateOnly(x ast.Expr) (text string, month, ok bool) {
 // leaf checks a predicate or a value.
 func (u *unit) leaf(x ast.Expr, f *facts) {
 	u.unequal(ast.Bare(x), f)
-	ast.Walk(x, func(y ast.Expr) bool {
+	ast.WalkOwn(x, func(y ast.Expr) bool {
 		if u.inner[y] && y != u.root {
 			return false
 		}
@@ -125,8 +125,10 @@ func (u *unit) part(x ast.Expr, f *facts) {
 	case *ast.Did:
 		u.newcomers(x, f)
 		u.frequency(x)
+		u.didGroups(x)
 	case *ast.Aggregate:
 		u.nested(x)
+		u.aggregateOfGroups(x)
 	case *ast.Sequence:
 		u.sequence(x)
 	case *ast.InTop:

@@ -167,7 +167,7 @@ func (u *unit) twice(terms []ast.Expr, op ast.Op) {
 			continue
 		}
 		if seen[k] {
-			u.warn(t.Span(), fmt.Sprintf("this condition stands twice between %s", op), "leave one of them out, or change it to what was meant")
+			u.advise(t.Span(), fmt.Sprintf("this condition stands twice between %s", op), "leave one of them out, or change it to what was meant")
 		}
 		seen[k] = true
 	}
@@ -187,7 +187,7 @@ func (u *unit) alternatives(terms []ast.Expr) {
 		case k == "":
 		case b.Op == ast.OpEq:
 			if equal[k] = append(equal[k], b); len(equal[k]) == worthwhile {
-				u.warn(equal[k][0].Span().To(b.Span()), fmt.Sprintf("%s is compared with one value after the other", k),
+				u.advise(equal[k][0].Span().To(b.Span()), fmt.Sprintf("%s is compared with one value after the other", k),
 					fmt.Sprintf("write %s IN (%s, …)", k, short(equal[k][0].Y)))
 			}
 		case b.Op == ast.OpNe:
@@ -270,7 +270,8 @@ func (u *unit) nullSetsLeftOut(at, set ast.Expr, f *facts) {
 }
 
 func (u *unit) warnOfNulls(at, x ast.Expr, f *facts, instead string) {
-	if k := key(x); !u.scope.behaviour && k != "id" && k != "" && !f.nullSettled(k) {
+	own, column := u.inTable(x)
+	if k := key(x); !own.scope.behaviour && key(column) != "id" && k != "" && !f.nullSettled(k) {
 		u.warn(at.Span(), fmt.Sprintf("contacts whose %s is not known do not match", k), "if they should, write "+instead)
 	}
 }

@@ -24,6 +24,8 @@ type Found struct {
 	Ordered  []Ordered
 	// Differences are those of Warnings that tell where PostgreSQL computes another result.
 	Differences []diag.Warning
+
+	readsParams bool // a condition or a value that was checked has a parameter
 }
 
 // Check returns what is rarely meant in a statement, in the order of its text, at most 20 of them. The spans
@@ -37,8 +39,18 @@ func Look(stmt ast.Stmt, sch *schema.Schema) Found {
 	}
 	c := &checker{sch: sch}
 	c.nested(stmt)
-	slices.SortStableFunc(c.found, func(a, b diag.Warning) int { return a.Span.Start - b.Span.Start })
-	return Found{c.found[:min(len(c.found), maxWarnings)], c.equals, c.ordered, c.differences}
+	return Found{firstInText(c.found), c.equals, c.ordered, c.differences, c.readsParams}
+}
+
+// firstInText sorts warnings, and returns the first of them. A place that was checked twice counts once.
+func firstInText(all []diag.Warning) (first []diag.Warning) {
+	slices.SortStableFunc(all, func(a, b diag.Warning) int { return a.Span.Start - b.Span.Start })
+	for _, w := range all {
+		if len(first) < maxWarnings && !slices.Contains(first, w) {
+			first = append(first, w)
+		}
+	}
+	return first
 }
 
 func tooLarge(stmt ast.Stmt) bool {
@@ -58,6 +70,11 @@ type checker struct {
 	ordered     []Ordered
 	own         ownClock       // whether the statement has an AS OF
 	reached     *ast.InSegment // the reference whose AS OF was warned of last
+
+	readsParams  bool
+	isBound      bool // literals have taken the place of parameters
+	hasDeviation bool // stddev has been warned of
+	hasMedian    bool // and so has median
 }
 
 func (c *checker) warn(at diag.Span, msg, hint string) {
@@ -163,6 +180,7 @@ type scope struct {
 	event *schema.EventType
 	// behaviour is set inside […] and in a statement over events.
 	behaviour bool
+	tables    *tables // of a SELECT that is no single plan; see inTable
 }
 
 var ofContacts = scope{}
@@ -193,7 +211,10 @@ func (c *checker) units(in scope, x ast.Expr) []*unit {
 		inner[root] = true
 		out = append(out, &unit{checker: c, root: root, scope: sc, inner: inner})
 	}
-	ast.Walk(x, func(x ast.Expr) bool {
+	ast.WalkOwn(x, func(x ast.Expr) bool {
+		if _, ok := x.(*ast.Param); ok {
+			c.readsParams = true
+		}
 		for _, s := range ast.Selectors(x) {
 			if s.Filter != nil {
 				add(c.filterScope(s), s.Filter)
@@ -244,8 +265,9 @@ func isName(x ast.Expr, name string) bool {
 
 // typeOf returns the type of an attribute or a property.
 func (u *unit) typeOf(x ast.Expr) (schema.Type, bool) {
+	u, x = u.inTable(x)
 	n, ok := ast.Bare(x).(*ast.Name)
-	if !ok {
+	if !ok || u.scope.tables != nil {
 		return schema.Type{}, false
 	}
 	name := ast.Dotted(n.Parts)

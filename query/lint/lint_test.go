@@ -55,6 +55,22 @@ func TestCheck(t *testing.T) {
 		{"CREATE OBJECT car (plate KEY)", "a hash of plate"},
 		{"CREATE LOOKUP store (vat_no KEY) KEY store_id", "a hash of vat_no"},
 		{"CREATE EVENT sale (order_no TEXT) ID order_no", ""},
+		// a window after PER
+		{"COUNT DID purchase PER category [count(*) >= 3] WITHIN 120d", "the first event of each category | DID purchase[time WITHIN 120d] PER category [count(*) >= 3]"},
+		{"COUNT DID purchase[amount > 5 OR amount < 1] PER category [count(*) >= 3] WITHIN 9d", "the first event | [(amount > 5 OR amount < 1) AND time WITHIN 9d]"},
+		{"COUNT count(purchase PER category [count(*) >= 3] WITHIN 9d) > 4", "the first event | count(purchase[time WITHIN 9d] PER category [count(*) >= 3])"},
+		{"COUNT DID purchase PER category [count(*) >= 3] SINCE signup_at", "the first event | in a filter before PER"},
+		{"COUNT DID purchase[time WITHIN 120d] PER category [count(*) >= 3]", ""},
+		{"COUNT DID purchase PER order_no [sum(amount) > 50] WITHIN 30d", ""},
+		// whatever the plan
+		{"SELECT stddev(a.amount) FROM purchase a JOIN purchase b USING (contact)", "stddev is that of a whole population"},
+		{"SELECT median(a.amount) FROM purchase a JOIN purchase b USING (contact)", "median is the lower"},
+		{"WITH w AS (SELECT stddev(amount) AS s FROM purchase) SELECT stddev(s) FROM w, open", "stddev is that of a whole population"},
+		{"SELECT count(a.amount > 5) FROM purchase a JOIN open b ON a.category = b.campaign", "counts the rows for which this is true or false"},
+		{"SELECT 1 FROM contacts c JOIN open o ON o.campaign = c.city WHERE c.country <> 'PL'", "contacts whose c.country is not known"},
+		{"SELECT 1 FROM contacts c JOIN open o ON o.campaign = c.city AND signup_at <= '2026-01-01'", "signup_at is an instant"},
+		{"SELECT 1 FROM contacts c JOIN open o ON o.campaign = c.city WHERE o.campaign <> 'a' AND c.id <> 'b'", ""},
+		{"INSERT INTO open (contact, time) SELECT id, signup_at FROM contacts WHERE signup_at <= '2026-01-01'", "signup_at is an instant"},
 		// newcomers
 		{"COUNT DID NOT open WITHIN 14d", "less than 14d ago match too | DID NOT open WITHIN 14d AND KNOWN FOR 14d"},
 		{"COUNT country = 'PL' AND DID NOT purchase[amount > 5] WITHIN 1mo", "less than 1mo ago | KNOWN FOR 1mo"},

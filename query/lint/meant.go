@@ -38,7 +38,7 @@ func (u *unit) quotedName(x *ast.Binary) {
 		return
 	}
 	if _, named := u.typeOf(&ast.Name{Parts: []ast.Ident{{Name: l.Text}}}); named {
-		u.warn(x.Span(), fmt.Sprintf("%s in single quotes is a text and not what it names", quoted(l.Text)),
+		u.advise(x.Span(), fmt.Sprintf("%s in single quotes is a text and not what it names", quoted(l.Text)),
 			fmt.Sprintf("names stand without quotes or in double ones: %s %s %s", l.Text, x.Op, short(x.Y)))
 	}
 }

@@ -22,10 +22,7 @@ func (c *checker) query(s *ast.Select) {
 	}
 	c.groups(in, s, list)
 	c.order(s)
-	c.countsCondition(s)
-	c.deviations(s)
-	c.medians(s)
-	c.distinctInBrackets(s)
+	c.functions(s)
 	if !in.behaviour {
 		columns := slices.Clone(s.Group)
 		for _, i := range s.Items {
@@ -72,18 +69,22 @@ func (c *checker) groups(in scope, s *ast.Select, list selectList) {
 		}
 		x := list.column(g)
 		u.dividesWhole(x)
-		t, ok := u.typeOf(x)
-		switch name := key(x); {
-		case !ok:
-		case !in.behaviour && name == "id" && !windows:
+		u.groupsByInstant(g, x)
+		if _, ok := u.typeOf(x); ok && !in.behaviour && key(x) == "id" && !windows {
 			c.warn(g.Span(), "every contact is a group of its own", "leave GROUP BY out: SELECT answers one row for each contact")
-		case t.Kind == schema.KindTimestamp:
-			c.warn(g.Span(), fmt.Sprintf("%s is an instant, and nearly every one makes a group of its own", name),
-				fmt.Sprintf("write GROUP BY date_trunc('day', %s)", name))
 		}
 	}
 	if len(s.Group) > 0 && s.Limit != nil && len(s.Order) == 0 && !windows {
 		c.warn(s.Limit.At, "without ORDER BY the groups come in the order of their values, and LIMIT leaves the first of them", "write ORDER BY 2 DESC before LIMIT, for example")
+	}
+}
+
+// groupsByInstant warns of a term of GROUP BY that stands for a TIMESTAMP column.
+func (u *unit) groupsByInstant(term, column ast.Expr) {
+	if t, _ := u.typeOf(column); t.Kind == schema.KindTimestamp {
+		name := key(column)
+		u.warn(term.Span(), fmt.Sprintf("%s is an instant, and nearly every one makes a group of its own", name),
+			fmt.Sprintf("write GROUP BY date_trunc('day', %s)", name))
 	}
 }
 

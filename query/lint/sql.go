@@ -9,6 +9,14 @@ import (
 
 // What runs, and means something else than a reader of SQL expects.
 
+// functions checks the aggregates of a SELECT, whatever their arguments name.
+func (c *checker) functions(s *ast.Select) {
+	c.countsCondition(s)
+	c.deviations(s)
+	c.medians(s)
+	c.distinctInBrackets(s)
+}
+
 // countsCondition warns of count(condition), which counts false as well as true.
 func (c *checker) countsCondition(s *ast.Select) {
 	for _, x := range ast.Expressions(s) {
@@ -25,37 +33,35 @@ func (c *checker) countsCondition(s *ast.Select) {
 // of what was written tells them apart.
 func (c *checker) deviations(s *ast.Select) {
 	const name = "stddev"
-	found := false
 	for _, x := range ast.Expressions(s) {
 		ast.Walk(x, func(x ast.Expr) bool {
 			if over, ok := x.(*ast.Over); ok {
 				x = &ast.Call{Fn: over.Fn, Args: over.Args, At: over.At}
 			}
-			if f, ok := x.(*ast.Call); ok && !found && f.Fn.Name == name && f.Fn.At.End-f.Fn.At.Start == len(name) && len(f.Args) == 1 {
-				found = true
+			if f, ok := x.(*ast.Call); ok && !c.hasDeviation && f.Fn.Name == name && f.Fn.At.End-f.Fn.At.Start == len(name) && len(f.Args) == 1 {
+				c.hasDeviation = true
 				c.differs(f.At, "stddev is that of a whole population here, and of a sample in PostgreSQL",
 					fmt.Sprintf("write stddev_samp(%s) for a sample, or stddev_pop(%[1]s) for this", short(f.Args[0])))
 			}
-			return !found
+			return !c.hasDeviation
 		})
 	}
 }
 
 // medians warns of median(x) over rows, which other databases take for the mean of the two in the middle.
 func (c *checker) medians(s *ast.Select) {
-	found := false
 	for _, x := range ast.Expressions(s) {
 		ast.Walk(x, func(x ast.Expr) bool {
 			a, ok := x.(*ast.Aggregate)
-			if !ok || found || a.Fn.Name != "median" || a.Argument() == nil {
-				return !found
+			if !ok || c.hasMedian || a.Fn.Name != "median" || a.Argument() == nil {
+				return !c.hasMedian
 			}
-			if n, isName := a.Argument().(*ast.Name); isName && len(n.Parts) == 1 {
-				found = true
+			if n, isName := a.Argument().(*ast.Name); isName && (len(n.Parts) == 1 || s.Source != nil) {
+				c.hasMedian = true
 				c.warn(a.At, "median is the lower of two values in the middle here, and their mean in other databases",
 					fmt.Sprintf("write percentile_cont(0.5) WITHIN GROUP (ORDER BY %s) for the mean, or p50(%[1]s) for this", short(n)))
 			}
-			return !found
+			return !c.hasMedian
 		})
 	}
 }
