@@ -171,6 +171,9 @@ func (s *Session) runPointQuery(ctx context.Context, req *Request, cached *point
 		stats.Rows = 1
 	}
 	// From here on the sink has been called, so there is no falling back.
+	if zoned, ok := to.(ZoneSink); ok && hasTimestamps(cached.plan.Schema()) {
+		tellZone(zoned, cached.schema, nil)
+	}
 	err = to.Begin(cached.plan.Schema())
 	if err == nil && row != nil {
 		err = to.Record(row)

@@ -27,19 +27,52 @@ func (x *execution) warnOfDifference(w diag.Warning) {
 	if len(x.warnings) >= maxWarnings || slices.ContainsFunc(x.warnings, func(sent diag.Warning) bool { return sent.Msg == w.Msg || sent.Span == w.Span }) {
 		return
 	}
+	// Only over PostgreSQL's protocol may a caller expect a ratio to lose its decimals.
+	if x.req.DialectIsFixed && isRatio(x.tree.stmt, w.Span) {
+		return
+	}
 	x.countDialectWarning()
 	w = x.namingDialect(w)
 	x.warnings = append(slices.Clip(x.warnings), w)
 	x.sendWarnings([]diag.Warning{w})
 }
 
+// isRatio says whether a place of a statement divides by an aggregate, as sum(amount) / count(*) does.
+func isRatio(stmt ast.Stmt, at diag.Span) (found bool) {
+	for _, root := range ast.Expressions(stmt) {
+		ast.Walk(root, func(x ast.Expr) bool {
+			if b, ok := x.(*ast.Binary); ok && b.Op == ast.OpDiv && b.Span() == at {
+				found = aggregatesRows(b.Y)
+			}
+			return !found
+		})
+	}
+	return found
+}
+
+func aggregatesRows(x ast.Expr) (found bool) {
+	ast.Walk(x, func(x ast.Expr) bool {
+		switch x := x.(type) {
+		case *ast.Aggregate, *ast.Over:
+			found = true
+		case *ast.Call:
+			found = found || ast.IsRowsFunction(x.Fn.Name)
+		}
+		return !found
+	})
+	return found
+}
+
+// setsDialect says whether the caller can run SET muster.dialect.
+func (r *Request) setsDialect() bool { return !r.DialectIsFixed || r.Interactive }
+
 // namingDialect adds to the warning of a difference how to get PostgreSQL's meaning, or that the statement cannot have it.
 func (x *execution) namingDialect(w diag.Warning) diag.Warning {
 	advice := "this statement has Muster's meaning, whatever muster.dialect is"
 	switch {
-	case x.req.DialectIsFixed && takesDialect(x.tree.stmt):
+	case !x.req.setsDialect() && takesDialect(x.tree.stmt):
 		advice = "PostgreSQL differs here: the parameter dialect=postgresql gives its answer, and dialect=muster turns this warning off"
-	case x.req.DialectIsFixed:
+	case !x.req.setsDialect():
 		advice = "PostgreSQL differs here, and the parameter dialect=muster turns this warning off"
 	case takesDialect(x.tree.stmt):
 		advice = "SET muster.dialect = 'postgresql' gives PostgreSQL's answer"
@@ -48,10 +81,11 @@ func (x *execution) namingDialect(w diag.Warning) diag.Warning {
 	return w
 }
 
-// countDialectWarning shows the operator who gets such warnings, since most tools drop them. A statement counts once.
+// countDialectWarning shows the operator who gets such warnings, since most tools drop them. A statement counts once, and
+// not at all if a person has seen the warning.
 func (x *execution) countDialectWarning() {
 	const maxCallers = 1000
-	if x.warnedOfDialect {
+	if x.warnedOfDialect || x.req.Interactive {
 		return
 	}
 	x.warnedOfDialect = true
@@ -90,7 +124,7 @@ func (x *execution) bindsIn(dialect ast.Dialect) bool {
 		return false
 	}
 	// Outside of PostgreSQL's protocol, whoever writes COUNT does not mean its SQL.
-	if _, isCount := t.stmt.(*ast.Count); isCount && !x.req.WarnOfDifferences {
+	if _, isCount := t.stmt.(*ast.Count); isCount && (!x.req.WarnOfDifferences || x.req.Interactive) {
 		return false
 	}
 	trial := &execution{Session: x.Session, planning: planning, tree: t, req: Request{Base: x.req.Base, Text: x.req.Text, Params: x.req.Params, Dialect: dialect}}
@@ -126,7 +160,7 @@ func (x *execution) inDialect(found lint.Found) []diag.Warning {
 		}
 		switch {
 		case differs && x.tree.dialect == ast.PostgreSQL:
-		case differs && x.req.WarnOfDifferences && !x.req.DialectIsFixed:
+		case differs && x.req.WarnOfDifferences && x.req.setsDialect():
 			out = append(out, x.namingDialect(w))
 		default:
 			out = append(out, w)

@@ -101,6 +101,11 @@ type checkedSink struct {
 // Begin notes that there is an answer.
 func (w checkedSink) Begin(sch *arrow.Schema) error {
 	w.beginAnswer()
+	if to, ok := w.Sink.(ZoneSink); ok && hasTimestamps(sch) {
+		if base, found := w.x.node.FindSchema(w.x.req.Base); found {
+			tellZone(to, base, w.x.tree)
+		}
+	}
 	return w.Sink.Begin(sch)
 }
 

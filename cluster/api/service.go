@@ -160,6 +160,8 @@ type Request struct {
 	WarnOfDifferences bool
 	// DialectIsFixed says that the caller's protocol has no SET muster.dialect, which hints then take into account.
 	DialectIsFixed bool
+	// Interactive says that the caller is a shell or a console that carries out SET muster.dialect itself, although DialectIsFixed.
+	Interactive bool
 }
 
 // Stats describe a statement that has ended.

@@ -101,6 +101,25 @@ type Statement struct {
 	Params map[string]any
 	// Dialect says whose meaning the text has where Muster and PostgreSQL differ.
 	Dialect ast.Dialect
+	// WarnOfDifferences is for a person who has chosen no dialect, and can do so with SET muster.dialect. It asks for a warning
+	// wherever PostgreSQL would compute another result.
+	WarnOfDifferences bool
+	// Timezone is the zone in which the answer has its timestamps, such as Europe/Berlin. Empty means UTC.
+	Timezone string
+}
+
+// path returns the route of the statement with its parameters.
+func (s *Statement) path(format string) string {
+	query := url.Values{"base": {s.Base}, "format": {format}}
+	if s.WarnOfDifferences && s.Dialect == ast.Muster {
+		query.Set("interactive", "true")
+	} else {
+		query.Set("dialect", s.Dialect.String())
+	}
+	if s.Timezone != "" {
+		query.Set("timezone", s.Timezone)
+	}
+	return "/v1/query?" + query.Encode()
 }
 
 // Query carries out a statement without parameters. Format is json, ndjson, csv, arrow, parquet or markdown.
@@ -110,7 +129,7 @@ func (c *Client) Query(ctx context.Context, base, statement, format string) (*An
 
 // Ask carries out a statement.
 func (c *Client) Ask(ctx context.Context, s Statement, format string) (*Answer, error) {
-	path := "/v1/query?" + url.Values{"base": {s.Base}, "format": {format}, "dialect": {s.Dialect.String()}}.Encode()
+	path := s.path(format)
 	contentType, body := "text/plain; charset=utf-8", []byte(s.Text)
 	if len(s.Params) > 0 {
 		var err error

@@ -28,6 +28,7 @@ type asked struct {
 
 	dialect     ast.Dialect
 	meansMuster bool // the request says so, and needs no warnings of differences from PostgreSQL
+	interactive bool // see api.Request
 }
 
 // readAsked reads the body and the parameters of a request, those of the URL included.
@@ -59,6 +60,7 @@ func (in *asked) read(w http.ResponseWriter, r *http.Request, doc any) error {
 		in.dialect = dialect
 		in.meansMuster = dialect == ast.Muster
 	}
+	in.interactive = q.Get("interactive") == "true"
 	if in.values == nil {
 		in.values = map[string]schema.Value{}
 	}

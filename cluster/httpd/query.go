@@ -18,6 +18,7 @@ import (
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/engine/tabular/rowtext"
+	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
 )
 
@@ -101,7 +102,7 @@ func (s *server) query(w http.ResponseWriter, r *http.Request) {
 func (in *asked) request() api.Request {
 	return api.Request{
 		Base: in.Base, Text: in.Statement, Params: in.values, IdempotencyKey: in.key, Resume: in.resume, Interrupt: in.interrupt,
-		Dialect: in.dialect, WarnOfDifferences: !in.meansMuster, DialectIsFixed: true,
+		Dialect: in.dialect, WarnOfDifferences: !in.meansMuster, DialectIsFixed: true, Interactive: in.interactive,
 	}
 }
 
@@ -120,7 +121,7 @@ func (s *server) answer(w http.ResponseWriter, r *http.Request, run func(*asked,
 	p := reading(w)
 	defer p.forgive()
 	in.interrupt, in.resume, in.key = p.lose, r.Header.Get(resumeHeader), idempotencyKey(r)
-	a := &answer{w: w, r: r, stall: s.cfg.Stall, format: f, held: &heldWriter{w: w}}
+	a := &answer{w: w, r: r, stall: s.cfg.Stall, format: f, held: &heldWriter{w: w}, baseZone: calendar.UTC, isShifted: neverShifted}
 	if a.quoted, err = wantsQuotedIntegers(r); err != nil {
 		fail(w, err)
 		return
@@ -129,7 +130,13 @@ func (s *server) answer(w http.ResponseWriter, r *http.Request, run func(*asked,
 		fail(w, err)
 		return
 	}
-	a.isInUTC = func() bool { return s.baseIsInUTC(r, in.Base) }
+	if a.zone, err = zoneOf(r); err != nil {
+		fail(w, err)
+		return
+	}
+	if a.sheet != nil && a.zone != nil {
+		a.sheet.Zone = a.zone
+	}
 	stats, err := run(in, a)
 	s.requestLog.statement(r, in, stats, err)
 	a.end(stats, err)
@@ -147,7 +154,10 @@ type answer struct {
 	closed bool           // out is
 	said   *message       // of a statement without rows; it waits for the warnings that may follow it
 
-	isInUTC   func() bool    // the base
+	zone      *calendar.Zone // that the request asks for, or nil
+	baseZone  *calendar.Zone
+	isShifted func(column int) bool // see api.ZoneSink
+	zoning    *rowtext.Zoning
 	ofColumns []diag.Warning // see warnOfColumns
 
 	r            *http.Request
@@ -158,6 +168,8 @@ type answer struct {
 // Begin begins the answer.
 func (a *answer) Begin(sch *arrow.Schema) (err error) {
 	a.w.Header().Set("Content-Type", a.format.contentType)
+	a.zoning = rowtext.NewZoning(sch, a.baseZone, a.zone, a.isShifted)
+	sch = a.zoning.Schema()
 	a.warnOfColumns(sch)
 	var to io.Writer = a.held
 	if a.quoted && strings.HasSuffix(a.format.name, "json") {
@@ -175,7 +187,11 @@ func (a *answer) Begin(sch *arrow.Schema) (err error) {
 }
 
 // Record sends rows.
-func (a *answer) Record(r arrow.Record) error { return a.out.Write(r) }
+func (a *answer) Record(r arrow.Record) error {
+	r = a.zoning.Convert(r)
+	defer r.Release()
+	return a.out.Write(r)
+}
 
 // Borrows says that no writer keeps anything of a record.
 func (*answer) Borrows() bool { return true }
@@ -187,6 +203,8 @@ func (a *answer) Streams() bool {
 
 // Encode makes a piece of rows.
 func (a *answer) Encode(dst []byte, rec arrow.Record) ([]byte, error) {
+	rec = a.zoning.Convert(rec)
+	defer rec.Release()
 	return a.out.(tabular.PieceWriter).Encode(dst, rec)
 }
 

@@ -47,6 +47,7 @@ var parameters = map[string]string{
 	"excel":           "true: CSV is written for spreadsheets, as COPY … TO writes it with this option.",
 	"int64":           "string: JSON has integers that JavaScript would round as texts.",
 	"dialect":         "postgresql or muster: whose meaning an expression has where they differ. The default is muster, with warnings.",
+	"interactive":     "true: the client carries out SET muster.dialect for a person, so warnings name that statement.",
 	paramPrefix:       "Values of the statement's parameters as texts, each under the key param.NAME.",
 	"replace":         "true: replace the one of this name.",
 	"allow_empty":     "true: a body without rows may replace one that is not empty.",
@@ -88,7 +89,7 @@ var answerHeaders = map[string]string{
 }
 
 var (
-	statementParams = []string{"base", "format", "dialect", "int64", "excel", "decimal", "sets", paramPrefix, "consistency", idempotencyHeader, resumeHeader, consistency.LevelHeader, consistency.TokenHeader}
+	statementParams = []string{"base", "format", "dialect", "interactive", "int64", "excel", "decimal", "sets", "timezone", paramPrefix, "consistency", idempotencyHeader, resumeHeader, consistency.LevelHeader, consistency.TokenHeader}
 	statementBody   = content{"text/plain": "", jsonMedia: asked{}}
 	rowsBody        = content{
 		jsonMedia: anyOf{[]map[string]any{}, map[string]any{}}, "application/x-ndjson": "", "text/csv": "",

@@ -24,7 +24,7 @@ func TestSetDialect(t *testing.T) {
 	s.run(exitOK, "UPSERT CONTACT 'a' SET age = 37")
 	s.is(setPostgreSQL+"SELECT Age / 10 FROM contacts", "3")
 	s.is("set session Muster.Dialect /* for a report */ to postgresql; SHOW muster.dialect", "postgresql")
-	s.is(setPostgreSQL+"RESET muster.dialect; COUNT age / 10 = 3", "0")
+	mustSay(t, s.run(exitOK, setPostgreSQL+"RESET muster.dialect; COUNT age / 10 = 3"), "\n0\n", "keeps its decimals")
 	mustSay(t, s.run(exitFailed, "SET muster.dialect = 'mysql'"), "there is no dialect 'mysql'")
 	mustSay(t, s.run(exitFailed, "SELECT id FROM contacts WHERE TRUE AND TRUE OR TRUE"), "SET muster.dialect")
 

@@ -59,7 +59,10 @@ func (c *queryCmd) rows(s *session.Session, out io.Writer) func(context.Context,
 		if answers++; answers > 1 && c.binary() {
 			return fmt.Errorf("%s holds one answer: ask the second statement by itself, or choose csv or ndjson", c.Format)
 		}
-		if c.Output != "" || c.binary() {
+		switch {
+		case c.Output != "" && c.Format == "table": // a table has local time
+			s.Warn(load.WithoutUTCWarning(answer.ExportWarnings()))
+		case c.Output != "" || c.binary():
 			s.Warn(answer.ExportWarnings())
 		}
 		format, how := tabular.FormatOf(c.Output)

@@ -11,17 +11,19 @@ import (
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cmd/internal/session"
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/parse"
 )
 
 // queryCmd carries out statements: those over files here, all others on the server.
 type queryCmd struct {
-	Base    string            `help:"Base (database) to use; USE changes it." env:"MUSTER_BASE" placeholder:"NAME"`
-	Format  string            `help:"Output format: ${enum}; auto follows the extension of -o, and otherwise prints a table." enum:"auto,table,csv,json,ndjson,markdown,arrow,parquet" default:"auto" placeholder:"FORM"`
-	Command string            `short:"c" help:"Statements, separated by semicolons." placeholder:"STMT" xor:"what"`
-	File    string            `short:"f" help:"File of statements; - reads standard input." placeholder:"FILE" xor:"what"`
-	Param   map[string]string `help:"Bind a parameter, $name or $1. Numbers, TRUE, FALSE, NULL and quoted strings are parsed; anything else is a string." placeholder:"NAME=VALUE" mapsep:"none"`
-	Output  string            `short:"o" help:"Write results to this file instead of standard output." placeholder:"FILE"`
+	Base     string            `help:"Base (database) to use; USE changes it." env:"MUSTER_BASE" placeholder:"NAME"`
+	Format   string            `help:"Output format: ${enum}; auto follows the extension of -o, and otherwise prints a table." enum:"auto,table,csv,json,ndjson,markdown,arrow,parquet" default:"auto" placeholder:"FORM"`
+	Command  string            `short:"c" help:"Statements, separated by semicolons." placeholder:"STMT" xor:"what"`
+	File     string            `short:"f" help:"File of statements; - reads standard input." placeholder:"FILE" xor:"what"`
+	Param    map[string]string `help:"Bind a parameter, $name or $1. Numbers, TRUE, FALSE, NULL and quoted strings are parsed; anything else is a string." placeholder:"NAME=VALUE" mapsep:"none"`
+	Output   string            `short:"o" help:"Write results to this file instead of standard output." placeholder:"FILE"`
+	Timezone string            `help:"Time zone of timestamps in results and exports, such as Europe/Berlin. By default, tables have the base's, and other formats UTC." placeholder:"ZONE"`
 
 	Server serverFlags `embed:""`
 	Reads  readFlags   `embed:""`
@@ -44,6 +46,11 @@ func (c *queryCmd) Run(ctx context.Context, io streams) error {
 	if err != nil {
 		return err
 	}
+	if c.Timezone != "" {
+		if _, err := calendar.Load(c.Timezone); err != nil {
+			return usagef("--timezone: %v", err)
+		}
+	}
 	server, err := c.Server.connect(ctx, io)
 	if err == nil {
 		err = c.Reads.apply(server)
@@ -59,7 +66,7 @@ func (c *queryCmd) Run(ctx context.Context, io streams) error {
 		return err
 	}
 	node.TuneCollector() // the blocks of a COPY are garbage as soon as they are sent
-	s := &session.Session{Client: server, Base: c.Base, Format: c.wire(), Notes: io.err, Terminal: io.terminal, Params: c.params()}
+	s := &session.Session{Client: server, Base: c.Base, Format: c.wire(), Notes: io.err, Terminal: io.terminal, Params: c.params(), Timezone: c.Timezone}
 	s.Rows, s.Watch = c.rows(s, out), c.watch(s, out, io)
 	if err := s.Script(ctx, text); err != nil {
 		return errors.Join(err, out.abort())

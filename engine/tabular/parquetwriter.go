@@ -1,7 +1,9 @@
 package tabular
 
 import (
+	"encoding/base64"
 	"io"
+	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/parquet/metadata"
@@ -12,7 +14,11 @@ import (
 )
 
 func newParquetWriter(w io.Writer, s *arrow.Schema) (Writer, error) {
-	p, err := parquetout.NewWriter(w, s, parquetTypeNotes(s))
+	notes := parquetTypeNotes(s)
+	if err := noteZones(&notes, s); err != nil {
+		return nil, err
+	}
+	p, err := parquetout.NewWriter(w, s, notes)
 	if err != nil {
 		return nil, err
 	}
@@ -32,4 +38,22 @@ func parquetTypeNotes(s *arrow.Schema) metadata.KeyValueMetadata {
 		}
 	}
 	return notes
+}
+
+// noteZones stores the Arrow schema if a column has a zone. Parquet's own types have none, and readers such as pandas take it from there.
+func noteZones(notes *metadata.KeyValueMetadata, s *arrow.Schema) error {
+	fields := s.Fields()
+	if !slices.ContainsFunc(fields, func(f arrow.Field) bool { return rowtext.ZoneOf(f) != nil }) {
+		return nil
+	}
+	for i, f := range fields {
+		if f.Type.ID() == arrow.DURATION { // it stays the integer that it is without a zone
+			fields[i].Type = arrow.PrimitiveTypes.Int64
+		}
+	}
+	stream, err := newArrowWriter(io.Discard, arrow.NewSchema(fields, nil))
+	if err != nil {
+		return err
+	}
+	return notes.Append("ARROW:schema", base64.StdEncoding.EncodeToString(stream.schema))
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/tabular/rowtext"
+	"github.com/musterdb/muster/query/ast"
 )
 
 // Limits of what is collected before it is written: text, and the rows encoded at once.
@@ -127,7 +128,11 @@ func NewDocument(w io.Writer, s *arrow.Schema) (*Document, error) {
 		d.buf = append(d.buf, `{"name":`...)
 		d.buf = scalar.AppendJSONText(d.buf, f.Name)
 		d.buf = append(d.buf, `,"type":`...)
-		d.buf = append(scalar.AppendJSONText(d.buf, t.String()), '}')
+		typeName := t.String()
+		if rowtext.IsWallClock(f) { // clients parse a TIMESTAMP as an instant
+			typeName = ast.TypeLocalTimestamp
+		}
+		d.buf = append(scalar.AppendJSONText(d.buf, typeName), '}')
 	}
 	d.buf = append(d.buf, `],"rows":[`...)
 	return d, nil

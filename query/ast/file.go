@@ -89,8 +89,8 @@ var SegmentOptions = []string{OptionDryRun, OptionTriggers, OptionIfVersion, Opt
 // OptionExcel is the option of a file that is written for spreadsheets.
 const OptionExcel = "excel"
 
-// ExportOptions are the options that WITH has where a statement writes a CSV.
-var ExportOptions = []string{OptionExcel, "delimiter", "decimal", "sets"}
+// ExportOptions are the options that WITH has where a statement writes a file. All but timezone are for CSV.
+var ExportOptions = []string{OptionExcel, "delimiter", "decimal", "sets", "timezone"}
 
 // IsSwitch says whether an option, of whichever statement, is true or false, and true where its name stands alone.
 func IsSwitch(option string) bool {

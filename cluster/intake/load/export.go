@@ -14,10 +14,12 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/ipc"
 
 	"github.com/musterdb/muster/cluster/client"
+	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/engine/tabular/rowtext"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/lex"
 )
@@ -27,7 +29,14 @@ import (
 // stream. stmt is the tree of written.
 func Export(ctx context.Context, c *client.Client, written client.Statement, stmt *ast.CopyTo) (rows int64, warnings []string, err error) {
 	format, _ := tabular.FormatOf(stmt.File.Text)
-	sheet, err := sheetOf(ctx, c, written.Base, stmt, format)
+	zone, err := exportZone(stmt, written.Timezone)
+	if err != nil {
+		return 0, nil, err
+	}
+	if zone != nil {
+		written.Timezone = zone.Name()
+	}
+	sheet, err := sheetOf(ctx, c, written.Base, stmt, format, zone)
 	if err != nil {
 		return 0, nil, err
 	}
@@ -45,7 +54,40 @@ func Export(ctx context.Context, c *client.Client, written client.Statement, stm
 	}
 	defer answer.Body.Close()
 	rows, err = exportAnswer(answer, stmt, format, sheet)
-	return rows, slices.Concat(answer.Warnings(), answer.ExportWarnings()), err
+	warnings = slices.Concat(answer.Warnings(), answer.ExportWarnings())
+	if sheet != nil && sheet.Excel {
+		warnings = WithoutUTCWarning(warnings)
+	}
+	return rows, warnings, err
+}
+
+// WithoutUTCWarning returns the warnings of an export whose timestamps the client writes in a zone itself.
+func WithoutUTCWarning(warnings []string) []string {
+	return slices.DeleteFunc(slices.Clone(warnings), func(w string) bool { return strings.Contains(w, protocol.ExportedInUTC) })
+}
+
+const optionTimezone = "timezone"
+
+// exportZone returns the zone of the option timezone, or else that of the session. It returns nil without either.
+func exportZone(stmt *ast.CopyTo, ofSession string) (*calendar.Zone, error) {
+	for _, o := range stmt.Options {
+		if o.Key.Name == optionTimezone {
+			return ZoneNamed(o.Value, o.At)
+		}
+	}
+	if ofSession == "" {
+		return nil, nil
+	}
+	return ZoneNamed(ofSession, diag.Span{})
+}
+
+// ZoneNamed returns the zone that an export's option timezone names.
+func ZoneNamed(name string, at diag.Span) (*calendar.Zone, error) {
+	zone, err := calendar.Load(name)
+	if err != nil {
+		return nil, diag.New(diag.Invalid, at, "timezone: %v", err).WithHint("name a zone such as 'Europe/Berlin', or an offset such as '-05:00'")
+	}
+	return zone, nil
 }
 
 // copiedQuery returns the query of COPY (query) TO 'file' as it was written. Its printed tree would have Muster's meaning.
@@ -72,10 +114,10 @@ func exportAnswer(answer *client.Answer, stmt *ast.CopyTo, format tabular.Format
 }
 
 // sheetOf returns the CSV dialect that the options and file name select. It returns nil for default CSV and for other formats.
-func sheetOf(ctx context.Context, c *client.Client, base string, stmt *ast.CopyTo, format tabular.Format) (*rowtext.Sheet, error) {
+func sheetOf(ctx context.Context, c *client.Client, base string, stmt *ast.CopyTo, format tabular.Format, zone *calendar.Zone) (*rowtext.Sheet, error) {
 	sheet := &rowtext.Sheet{}
 	for _, o := range stmt.Options {
-		if format != tabular.CSV {
+		if format != tabular.CSV && o.Key.Name != optionTimezone {
 			return nil, diag.New(diag.Invalid, o.At, "%s is an option of .csv, not of %s", o.Key.Name, stmt.File.Text).WithHint("name the file .csv, or leave WITH out")
 		}
 		if err := setSheet(sheet, o); err != nil {
@@ -89,6 +131,10 @@ func sheetOf(ctx context.Context, c *client.Client, base string, stmt *ast.CopyT
 		return nil, nil
 	}
 	if !sheet.Excel {
+		return sheet, nil
+	}
+	if zone != nil {
+		sheet.Zone = zone
 		return sheet, nil
 	}
 	sch, err := c.Schema(ctx, base)

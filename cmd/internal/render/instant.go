@@ -7,6 +7,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 
+	"github.com/musterdb/muster/engine/tabular/rowtext"
 	"github.com/musterdb/muster/query/calendar"
 )
 
@@ -24,9 +25,20 @@ func HasInstants(schema *arrow.Schema) bool {
 func (t *Table) lookAtInstants(r arrow.Record) {
 	for c, col := range r.Columns() {
 		if at, ok := col.(*array.Timestamp); ok && !t.times[c] {
-			t.times[c] = hasTimes(t.zone, at)
+			t.times[c] = hasTimes(t.zoneOf(c), at)
 		}
 	}
+}
+
+// Zone returns the zone in which the table shows instants.
+func (t *Table) Zone() *calendar.Zone { return t.zone }
+
+// zoneOf returns the zone in which a column's values are read.
+func (t *Table) zoneOf(column int) *calendar.Zone {
+	if rowtext.IsWallClock(t.schema.Field(column)) {
+		return calendar.UTC
+	}
+	return t.zone
 }
 
 // hasTimes says whether some instant is not the first of its day.
@@ -42,7 +54,10 @@ func hasTimes(zone *calendar.Zone, col *array.Timestamp) bool {
 // instant writes an instant of a column: its day if all the column's instants begin days.
 func (t *Table) instant(column int, ms int64) string {
 	if !t.times[column] {
-		return calendar.FormatDate(t.zone.DayOf(ms))
+		return calendar.FormatDate(t.zoneOf(column).DayOf(ms))
+	}
+	if rowtext.IsWallClock(t.schema.Field(column)) {
+		return strings.TrimSuffix(instant(calendar.UTC, ms), "Z")
 	}
 	return instant(t.zone, ms)
 }

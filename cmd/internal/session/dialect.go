@@ -38,8 +38,21 @@ func (s *Session) Setting(ctx context.Context, text string) (isSetting bool, _ e
 	if !exists && name != "" && !strings.EqualFold(name, "DEFAULT") {
 		return true, diag.New(diag.Invalid, diag.Span{}, "there is no dialect %s", phrase.Short(name)).WithHint("write 'muster' or 'postgresql'")
 	}
-	s.Dialect = dialect
+	s.Dialect, s.hasChosenDialect = dialect, exists
 	return true, nil
+}
+
+// repeatsDifference notes a warning, and says whether it tells of a difference from PostgreSQL that the session has shown before.
+func (s *Session) repeatsDifference(warning string) bool {
+	if !strings.Contains(warning, "muster.dialect") { // the hint of each such warning names the setting
+		return false
+	}
+	if s.toldDifferences == nil {
+		s.toldDifferences = map[string]bool{}
+	}
+	told := s.toldDifferences[warning]
+	s.toldDifferences[warning] = true
+	return told
 }
 
 // firstTokens returns more tokens of a text than a setting has, with one blank between them. It is empty if they cannot be read.

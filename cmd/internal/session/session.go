@@ -31,6 +31,8 @@ type Session struct {
 	Base    string      // that the statements are about; USE changes it
 	Dialect ast.Dialect // of the statements; see Setting
 	Format  string      // asked of the server: json, ndjson, csv, arrow
+	// Timezone is the zone in which answers and exports have their timestamps. Empty means UTC, and the base's zone in tables.
+	Timezone string
 	// Params are values of parameters, as client.Statement has them; a statement gets those that it names.
 	Params map[string]any
 	Notes  io.Writer // gets what is said beside the answers: messages, reports of loads
@@ -43,6 +45,9 @@ type Session struct {
 
 	zone   *calendar.Zone // of the base zoneOf, once somebody asked
 	zoneOf string
+
+	hasChosenDialect bool            // with SET, which turns the warnings of differences from PostgreSQL off
+	toldDifferences  map[string]bool // those that have been shown
 }
 
 // Script carries out the statements of a text in order and stops at the first that fails. Consecutive loads are one change for live
@@ -304,6 +309,9 @@ func (s *Session) Use(ctx context.Context, base string) error {
 // Zone returns the zone in which people read the base's instants. It asks the server once for each base;
 // without a base, or should the server not say, it is UTC.
 func (s *Session) Zone(ctx context.Context) *calendar.Zone {
+	if chosen := calendar.Find(s.Timezone); chosen != nil {
+		return chosen
+	}
 	if s.zone != nil && s.zoneOf == s.Base {
 		return s.zone
 	}
@@ -363,12 +371,17 @@ func placed(err error, text string) error {
 }
 
 func (s *Session) request(text string, stmt ast.Stmt) client.Statement {
-	return client.Statement{Base: s.Base, Text: text, Params: s.params(stmt), Dialect: s.Dialect}
+	return client.Statement{
+		Base: s.Base, Text: text, Params: s.params(stmt), Dialect: s.Dialect, WarnOfDifferences: !s.hasChosenDialect, Timezone: s.Timezone,
+	}
 }
 
-// Warn prints warnings as notes.
+// Warn prints warnings as notes. A difference from PostgreSQL is told once in a session.
 func (s *Session) Warn(warnings []string) {
 	for _, w := range warnings {
+		if s.repeatsDifference(w) {
+			continue
+		}
 		fmt.Fprintln(s.Notes, render.Style{}.Lines("note: "+w))
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/ipc"
 
 	"github.com/musterdb/muster/cluster/client"
+	"github.com/musterdb/muster/cluster/intake/load"
 	"github.com/musterdb/muster/cmd/internal/render"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
@@ -43,12 +44,15 @@ func (s *Shell) take(ctx context.Context, a *client.Answer) error {
 	}
 	defer r.Release()
 	got := &answer{text: s.asked, table: s.tableOf(ctx, r.Schema()), dialect: s.session.Dialect, exportWarnings: a.ExportWarnings()}
-	if s.file != nil {
-		s.session.Warn(got.exportWarnings)
-	}
 	out, err := s.stream(r.Schema())
 	if err != nil {
 		return err
+	}
+	switch {
+	case s.file != nil && out == nil: // a table has local time
+		s.session.Warn(load.WithoutUTCWarning(got.exportWarnings))
+	case s.file != nil:
+		s.session.Warn(got.exportWarnings)
 	}
 	if err := s.receive(r, got.table, out); err != nil {
 		got.table.Release()

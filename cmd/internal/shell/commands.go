@@ -47,7 +47,7 @@ func init() {
 			{[]string{"_", "last"}, "", "the last answer again, without asking", (*Shell).showLast, 0},
 		}},
 		{"Files", []command{
-			{[]string{"export"}, "file", "the last answer to x.csv, .ndjson, .parquet, .arrow, .md", (*Shell).export, 2},
+			{[]string{"export"}, "file", "the last answer to x.csv, .ndjson, .parquet, .arrow, .md", (*Shell).export, -1},
 			{[]string{"o", "out"}, "[file]", "answers go to a file; without one they come back", (*Shell).output, 1},
 			{[]string{"i", "include"}, "file", "carry out what stands in a file", (*Shell).includeCommand, 1},
 		}},

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"strings"
 	"unicode"
 
@@ -32,8 +33,9 @@ var ErrInterrupt = errors.New("interrupt")
 type lineEditor struct {
 	shell *Shell
 	lines *readline.Shell
-	// pasted is a text too long to be shown while it is edited; a line stands for it.
-	pasted, standIn string
+	aside map[string]string // the tall texts, by the lines that stand for them
+	// The size of the window at the last redraw. Each key measures every entry of the history, which must not ask the terminal.
+	width, height int
 }
 
 // options of the library, as in an inputrc. A user's own ~/.inputrc is read too.
@@ -56,7 +58,8 @@ var editorOptions = map[string]any{
 }
 
 func newEditor(s *Shell) Editor {
-	e := &lineEditor{shell: s, lines: readline.NewShell()}
+	e := &lineEditor{shell: s, lines: readline.NewShell(), aside: map[string]string{}}
+	e.width, e.height = s.window()
 	for name, value := range editorOptions {
 		_ = e.lines.Config.Set(name, value)
 	}
@@ -69,7 +72,10 @@ func newEditor(s *Shell) Editor {
 	}
 	e.lines.Prompt.Primary(func() string { return e.reserve() + s.prompt() })
 	e.lines.Prompt.Secondary(s.continuation)
-	e.lines.AcceptMultiline = func(line []rune) bool { return whole(string(line), s.session.Dialect) }
+	e.lines.AcceptMultiline = func(line []rune) bool {
+		_, hasStandIn := e.expanded(string(line))
+		return hasStandIn || whole(string(line), s.session.Dialect)
+	}
 	e.lines.SyntaxHighlighter = e.draw
 	e.lines.Completer = e.complete
 	e.lines.PasteTransformer = e.paste
@@ -112,6 +118,7 @@ func (e *lineEditor) keepTypeAhead() {
 // draw colours the text, and decides on the marks before its lines, which the library draws next. It puts them on
 // consecutive rows of the screen, so below a line that wraps they would overwrite the text. Such a text gets none.
 func (e *lineEditor) draw(line []rune) string {
+	e.width, e.height = e.shell.window()
 	text, marks := string(line), e.shell.style.Colour
 	for l := range strings.Lines(text[:strings.LastIndex(text, "\n")+1]) {
 		marks = marks && e.wraps(l) == 0
@@ -122,8 +129,7 @@ func (e *lineEditor) draw(line []rune) string {
 
 // wraps returns how many rows of the screen a line takes beyond its first.
 func (e *lineEditor) wraps(line string) int {
-	width, _ := e.shell.window()
-	return (render.Width(e.shell.place()) + 2 + render.Width(strings.ReplaceAll(line, "\t", "     "))) / max(1, width)
+	return (render.Width(e.shell.place()) + 2 + render.Width(strings.ReplaceAll(line, "\t", "     "))) / max(1, e.width)
 }
 
 // reserve returns what makes room on the screen for the lines of the text and one more, without moving the
@@ -131,7 +137,7 @@ func (e *lineEditor) wraps(line string) int {
 // them for characters without width. The library moves the cursor below the text and back again, which
 // ends elsewhere if there is nothing below.
 func (e *lineEditor) reserve() string {
-	_, height := e.shell.window()
+	e.width, e.height = e.shell.window()
 	text := string(*e.lines.Line())
 	if suggested := string(e.lines.History.Suggest(e.lines.Line())); strings.HasPrefix(suggested, text) {
 		text = suggested
@@ -143,7 +149,7 @@ func (e *lineEditor) reserve() string {
 			rows++
 		}
 	}
-	rows = min(rows, height-1)
+	rows = min(rows, e.height-1)
 	return strings.Repeat("\v", rows) + fmt.Sprintf("\x1b[%dA", rows)
 }
 
@@ -166,10 +172,9 @@ func (s *Shell) continuation() string {
 // ReadStatement reads a text that is whole.
 func (e *lineEditor) ReadStatement() (string, error) {
 	text, err := e.lines.Readline()
-	if pasted := e.pasted; pasted != "" {
-		e.pasted = ""
-		text = strings.Replace(text, e.standIn, pasted, 1)
-	}
+	// The library keeps the text until after the next prompt, where reserve would make room for it and scroll the answer away.
+	e.lines.Line().Set()
+	text = e.settled(text, err != nil)
 	switch {
 	case errors.Is(err, readline.ErrInterrupt):
 		return "", ErrInterrupt
@@ -178,27 +183,6 @@ func (e *lineEditor) ReadStatement() (string, error) {
 	}
 	e.AddHistory(text)
 	return text, err
-}
-
-// maxPaste is how many bytes of a paste are shown.
-const maxPaste = 8 << 10
-
-// paste takes a paste. One that is taller than half the window, at the beginning of a line, is kept aside:
-// the library draws nothing sensible that does not fit.
-func (e *lineEditor) paste(text string) string {
-	_, height := e.shell.window()
-	lines := strings.Count(strings.TrimRight(text, "\n"), "\n") + 1
-	if e.lines.Line().Len() > 0 || lines <= height/2 && len(text) <= maxPaste {
-		return text
-	}
-	n := 0
-	for range items(text) {
-		n++
-	}
-	e.pasted = text
-	e.standIn = fmt.Sprintf(`\pasted %s, %s: Enter asks them, Ctrl-C drops them`,
-		render.Counted(int64(lines), "line"), render.Counted(int64(n), "statement"))
-	return e.standIn
 }
 
 // AddHistory adds each statement of a text.
@@ -225,8 +209,9 @@ func (e *lineEditor) Close() error { return nil }
 type source struct {
 	*history
 	editor *lineEditor
-	text   string       // searched for when found was made
-	found  map[int]bool // by place; nil: not made
+	text   string         // searched for when found was made
+	found  map[int]bool   // by place; nil: not made
+	wanted *regexp.Regexp // text as a pattern; nil outside a search
 }
 
 // Write does nothing: ReadStatement adds what was typed, with what a line may stand for.
@@ -237,7 +222,7 @@ func (s *source) GetLine(i int) (string, error) {
 	if i < 0 || i >= len(s.entries) || !s.shown(i) {
 		return "", errors.New("there is no such entry")
 	}
-	return s.entries[i], nil
+	return s.editor.recall(i, s.entries[i], s.wanted), nil
 }
 
 // searching is the library's name of the mode in which the history is searched.
@@ -247,12 +232,13 @@ const searching = "isearch"
 func (s *source) shown(i int) bool {
 	lines := s.editor.lines
 	if string(lines.Keymap.Local()) != searching {
-		s.found = nil
+		s.found, s.wanted = nil, nil
 		return true
 	}
 	if text := string(*lines.Line()); s.found == nil || text != s.text {
 		_, height := s.editor.shell.window()
 		s.text, s.found = text, s.latest(text, max(5, height/2))
+		s.wanted = searchPattern(text)
 	}
 	return s.found[i]
 }

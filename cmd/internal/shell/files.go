@@ -8,12 +8,16 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 
+	"github.com/musterdb/muster/cluster/intake/load"
 	"github.com/musterdb/muster/cmd/internal/render"
 	"github.com/musterdb/muster/cmd/internal/session"
 	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/engine/tabular/rowtext"
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/lex"
 )
@@ -24,37 +28,68 @@ func (s *Shell) export(ctx context.Context, args []string) error {
 	if len(args) > 0 && args[0] == lastAnswer {
 		args = args[1:]
 	}
-	if len(args) != 1 {
+	if len(args) == 0 {
 		return wrong(`\export germans.csv`, `\export needs the name of a file`)
+	}
+	zone, err := exportZone(args[1:])
+	if err != nil {
+		return err
 	}
 	if s.last == nil {
 		return errNothing
 	}
 	args[0] = session.AtHome(args[0])
 	if !s.last.table.Whole() {
-		return s.exportAgain(ctx, args[0])
+		return s.exportAgain(ctx, args[0], zone)
 	}
-	f, err := tabular.Create(args[0], tabular.Auto, s.last.table.Schema())
+	// The server has converted the shifted columns already.
+	zoning := rowtext.NewZoning(s.last.table.Schema(), s.last.table.Zone(), zone, func(int) bool { return false })
+	f, err := tabular.Create(args[0], tabular.Auto, zoning.Schema())
 	if err != nil {
 		return cannotWrite(args[0], err)
 	}
 	defer f.Abort()
 	for _, r := range s.last.table.Records() {
-		if err := f.Write(r); err != nil {
+		converted := zoning.Convert(r)
+		err := f.Write(converted)
+		converted.Release()
+		if err != nil {
 			return err
 		}
 	}
 	if err := f.Commit(); err != nil {
 		return err
 	}
-	s.session.Warn(s.last.exportWarnings)
+	warnings := s.last.exportWarnings
+	if zone != nil {
+		warnings = load.WithoutUTCWarning(warnings)
+	}
+	s.session.Warn(warnings)
 	s.note("%s written to %s", render.Counted(s.last.table.Rows(), "row"), args[0])
 	return nil
 }
 
+// zoneOption matches the option of \export as COPY has it. All but its name and its value may be left out.
+var zoneOption = regexp.MustCompile(`(?i)^(?:with ?)?\(? ?timezone(?: ?= ?| )'?([^'() =]+)'? ?\)?$`)
+
+// exportZone returns the zone that the words after the file of \export name, or nil if there are none.
+func exportZone(words []string) (*calendar.Zone, error) {
+	if len(words) == 0 {
+		return nil, nil
+	}
+	match := zoneOption.FindStringSubmatch(strings.Join(words, " "))
+	if match == nil {
+		return nil, wrong(`\export 'my file.csv' WITH (timezone = 'Europe/Berlin'); COPY … TO has further options`, `\export takes one file, and the option timezone`)
+	}
+	return load.ZoneNamed(match[1], diag.Span{})
+}
+
 // exportAgain has the last statement answer into a file.
-func (s *Shell) exportAgain(ctx context.Context, file string) error {
+func (s *Shell) exportAgain(ctx context.Context, file string, zone *calendar.Zone) error {
 	text := "COPY (" + s.last.text + ") TO " + lex.Quote(file, '\'')
+	if zone != nil {
+		text += " WITH (timezone = " + lex.Quote(zone.Name(), '\'') + ")"
+	}
 	defer func(current ast.Dialect) { s.session.Dialect = current }(s.session.Dialect)
 	s.session.Dialect = s.last.dialect
 	stmt, err := s.session.Parse(text)
@@ -175,7 +210,7 @@ func (s *Shell) short(path string) string {
 	return path
 }
 
-// edit has $EDITOR change the last statement, and asks what it left.
+// edit has $EDITOR change the draft or else the last statement, and asks what it left.
 func (s *Shell) edit(ctx context.Context, _ []string) error {
 	if !s.cfg.Terminal {
 		return wrong("", `\e needs a terminal`)
@@ -185,7 +220,10 @@ func (s *Shell) edit(ctx context.Context, _ []string) error {
 		return err
 	}
 	defer func() { _ = os.Remove(f.Name()) }()
-	if s.asked != "" {
+	if s.draft != "" {
+		_, err = io.WriteString(f, strings.TrimSpace(s.draft)+"\n")
+		s.draft = ""
+	} else if s.asked != "" {
 		_, err = io.WriteString(f, s.asked+";\n")
 	}
 	if err = errors.Join(err, f.Close()); err != nil {

@@ -92,10 +92,7 @@ func (h *history) add(text string) error {
 // latest returns the places of the latest different entries that match a text, a regular expression or a part
 // of the entry, whatever its case.
 func (h *history) latest(text string, most int) map[int]bool {
-	pattern, err := regexp.Compile("(?i)" + text)
-	if err != nil {
-		pattern = regexp.MustCompile("(?i)" + regexp.QuoteMeta(text))
-	}
+	pattern := searchPattern(text)
 	found, seen := map[int]bool{}, map[string]bool{}
 	for i := len(h.entries) - 1; i >= 0 && len(found) < most; i-- {
 		if e := h.entries[i]; !seen[e] && pattern.MatchString(e) {
@@ -103,6 +100,15 @@ func (h *history) latest(text string, most int) map[int]bool {
 		}
 	}
 	return found
+}
+
+// searchPattern returns what a search of the history matches.
+func searchPattern(text string) *regexp.Regexp {
+	pattern, err := regexp.Compile("(?i)" + text)
+	if err != nil {
+		return regexp.MustCompile("(?i)" + regexp.QuoteMeta(text))
+	}
+	return pattern
 }
 
 // encodeEntry returns a line of the file, which gets no secrets.

@@ -68,6 +68,7 @@ type Shell struct {
 	spinner  *render.Spinner
 	last     *answer   // the last that has rows
 	asked    string    // the last statement
+	draft    string    // a tall text that was not run, which \e edits in place of asked
 	where    selection // what _ stands for
 	asOf     string    // its clock, if it has one
 	params   map[string]string

@@ -21,7 +21,7 @@ func (c *column) appendPlain(dst []byte, i int) []byte {
 	case schema.KindDecimal:
 		return appendDecimal(dst, c.decimals[i], c.scale)
 	case schema.KindTimestamp:
-		return appendTimestamp(dst, c.ints[i])
+		return c.appendTime(dst, c.ints[i])
 	case schema.KindDate:
 		return appendDate(dst, int64(c.days[i]))
 	case schema.KindFloat:

@@ -7,6 +7,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/apache/arrow/go/v17/arrow/decimal128"
 
+	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -61,6 +62,9 @@ type column struct {
 	text     []byte           // TEXT
 	elems    texts            // SET
 
+	zone        *calendar.Zone // TIMESTAMP: see ZoneOf
+	isWallClock bool           // TIMESTAMP: see IsWallClock
+
 	lookalikes map[int]bool // TEXT: the cells that stand in quotes for the sake of their row, see markLookalikes
 }
 
@@ -82,6 +86,10 @@ func columns(rec arrow.Record) ([]column, error) {
 		}
 		c := &out[i]
 		c.kind, c.scale = t.Kind, t.Scale
+		if c.kind == schema.KindTimestamp {
+			f := rec.Schema().Field(i)
+			c.zone, c.isWallClock = ZoneOf(f), IsWallClock(f)
+		}
 		if a.Len() == 0 {
 			continue
 		}

@@ -166,7 +166,11 @@ func (s *strip) print(f Form, c *column, from, to int) {
 	case schema.KindDecimal:
 		s.printDecimals(c, null, from, to)
 	case schema.KindTimestamp:
-		s.printTimestamps(c, null, f != CSV, from, to)
+		if c.zone == nil && !c.isWallClock {
+			s.printTimestamps(c, null, f != CSV, from, to)
+		} else {
+			s.printAny(f, c, null, from, to)
+		}
 	case schema.KindText:
 		if f != CSV && cleanJSON(c.ends[from:to+1], c.text) {
 			s.printCleanStrings(c, from, to)

@@ -116,7 +116,7 @@ func (s *Sheet) cell(dst []byte, c *column, row int) []byte {
 		}
 	case schema.KindTimestamp:
 		if s.Excel {
-			return append(dst, s.clock(c.ints[row])...)
+			return append(dst, s.clock(c, c.ints[row])...)
 		}
 	case schema.KindInt, schema.KindKey:
 		// Excel keeps fifteen digits of a number.
@@ -156,9 +156,9 @@ func (s *Sheet) listOf(c *column, row int) (list []byte, ok bool) {
 
 // clock formats an instant for Excel, as local time in whole seconds. Only the repeated hour at the end of daylight saving time
 // gets an offset, since it would otherwise be read as the first occurrence.
-func (s *Sheet) clock(ms int64) string {
+func (s *Sheet) clock(c *column, ms int64) string {
 	local, offset := ms, ""
-	if s.Zone != nil {
+	if s.Zone != nil && !c.isWallClock {
 		local = s.Zone.Local(ms)
 		if s.Zone.Instant(local) != ms {
 			offset = time.UnixMilli(ms).In(time.FixedZone("", int(local-ms)/1000)).Format("-07:00")

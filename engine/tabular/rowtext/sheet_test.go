@@ -58,7 +58,7 @@ func TestSheet(t *testing.T) {
 	}
 	const halfPastTwo = 1_792_888_200_000 // of the night in which the clock shows it twice
 	for ms, want := range map[int64]string{halfPastTwo: "2026-10-25 02:30:00", halfPastTwo + calendar.Hour: "2026-10-25 02:30:00+01:00"} {
-		if got := (&Sheet{Zone: warsaw}).clock(ms); got != want {
+		if got := (&Sheet{Zone: warsaw}).clock(&column{}, ms); got != want {
 			t.Errorf("%d is written %s, want %s", ms, got, want)
 		}
 	}

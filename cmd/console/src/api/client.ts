@@ -17,6 +17,8 @@ export interface QueryOptions {
   excel?: boolean;
   /** With `excel`: numbers have a decimal comma, and semicolons separate the fields. */
   decimalComma?: boolean;
+  /** A person has typed the statement, and is warned where PostgreSQL would compute another result. */
+  isTyped?: boolean;
 }
 
 /** The server's public routes, for one base. All methods throw a RequestError, or the reason of their signal. */
@@ -67,9 +69,10 @@ export class Client {
   }
 
   /** Runs a statement and returns its answer unread, in a format such as csv, or ndjson for a WATCH. */
-  stream(statement: string, format: string, { params, signal, excel, decimalComma }: QueryOptions = {}): Promise<Response> {
+  stream(statement: string, format: string, { params, signal, excel, decimalComma, isTyped }: QueryOptions = {}): Promise<Response> {
     const sheet = excel && { excel: 'true', decimal: decimalComma ? ',' : '.', sets: ';' };
-    const path = this.inBase('/v1/query', { format, dialect: this.dialect, ...sheet });
+    const meaning: Record<string, string> = isTyped && this.dialect === 'muster' ? { interactive: 'true' } : { dialect: this.dialect };
+    const path = this.inBase('/v1/query', { format, ...meaning, ...sheet });
     return this.request(path, posting({ statement, params }, signal));
   }
 

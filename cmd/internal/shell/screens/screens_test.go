@@ -269,6 +269,29 @@ func TestPasteOfWideLines(t *testing.T) {
 	}
 }
 
+// TestRecalledTallStatement holds that one line stands for a tall entry of the history, and that its answer stays on the screen.
+func TestRecalledTallStatement(t *testing.T) {
+	w := open(t, serve(t), 80, 24, "EDITOR=sed -i s/4200/4300/")
+	w.start()
+	w.paste("SELECT 4200\n" + strings.Repeat("  + 1\n", 30) + "AS total;")
+	w.wait("32 lines")
+	w.keys("Enter")
+	w.wait("4,230")
+	w.prompt()
+	for _, c := range []struct{ typed, answer string }{{"", "4,230"}, {`\e`, "4,330"}} {
+		w.clear()
+		w.keys("Up")
+		w.wait("32 lines (SELECT 4200")
+		if c.typed != "" {
+			w.write(c.typed)
+		}
+		w.keys("Enter")
+		w.wait(c.answer)
+		w.prompt()
+		w.wait(c.answer)
+	}
+}
+
 // TestPager holds that what is taller than the window goes through the pager, and can be kept from it.
 func TestPager(t *testing.T) {
 	s := serve(t)

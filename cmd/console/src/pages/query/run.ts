@@ -24,7 +24,7 @@ export function useRun() {
     setRun({ state: 'running' });
     setDialectOfRun(dialect);
     try {
-      const response = await client.inDialect(dialect).stream(statement, 'json', { signal });
+      const response = await client.inDialect(dialect).stream(statement, 'json', { signal, isTyped: true });
       const answer = await readAnswer(statement, response, (soFar) => setRun({ state: 'running', answer: soFar }));
       setRun({ state: 'done', answer });
       if (answer.message !== undefined) refresh();
