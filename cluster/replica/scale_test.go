@@ -127,7 +127,7 @@ func TestSeventeenGroups(t *testing.T) {
 		}
 		used := diskUse(t, dir)
 		t.Logf("%s in %s, %d KiB on disk", round, took.Round(time.Millisecond), used>>10)
-		if used > groups*(4<<20+256<<10) {
+		if used > groups*(4<<20+segmentListBytes+64<<10) {
 			t.Errorf("%d KiB on disk", used>>10)
 		}
 		for _, g := range all {

@@ -68,7 +68,7 @@ func usedBytes(w types.SegmentWriter, info types.SegmentInfo) int64 {
 	if !hasOffsets || err != nil {
 		return int64(info.SizeLimit)
 	}
-	defer entry.Close()
+	defer func() { _ = entry.Close() }() // it only returns a buffer
 	offset, err := frames.OffsetForFrame(last)
 	if err != nil {
 		return int64(info.SizeLimit)
