@@ -99,11 +99,17 @@ const comparedRun = 1024
 // markChanged compares an attribute of each row of a part with what was read.
 func markChanged(stale []bool, stored []column.AttrChunk, rows []uint32, read *change.Column) {
 	var buffer column.TextBuffer
+	nextRun := 0
 	for i := 0; i < len(rows); {
 		c, at := column.CellAt(stored, rows[i])
-		isClose := i+denseGap < len(rows) && rows[i+denseGap]-rows[i] < comparedRun/4
+		isClose := i >= nextRun && i+denseGap < len(rows) && rows[i+denseGap]-rows[i] < comparedRun/4
 		if isClose && c != nil && c.Enc() != column.Plain && !stored[rows[i]/schema.ChunkRows].Sparse() {
-			if equal := equalRun(c, rows, read, i); equal > 0 {
+			equal := equalRun(c, rows, read, i)
+			// Rows that a query has reordered may be close and not ascend. A short run has not paid for its decoding.
+			if equal < denseGap {
+				nextRun = i + comparedRun/4
+			}
+			if equal > 0 {
 				i += equal
 				continue
 			}
