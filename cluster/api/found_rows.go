@@ -205,12 +205,14 @@ func (f *foundRows) judge(all []rowspool.Sighting, run uint32, mustSettle bool) 
 	return nil
 }
 
-// eachPage calls use at least once, with the rows to write and the keys of those that must be evaluated again. together is as for
-// rowspool.Rows.EachPage.
+// eachPage calls use at least once, with the rows to write and the keys of those that must be evaluated again. The next page reuses the
+// memory of the rows. together is as for rowspool.Rows.EachPage.
 func (f *foundRows) eachPage(together int, use func(rows []keyedRow, unsettled []rowKey) error) error {
+	var rows []keyedRow
+	var cells []cell
 	return f.rows.EachPage(together, func(p rowspool.Page) error {
-		rows := make([]keyedRow, 0, p.Rows)
-		cells := make([]cell, 0, p.Rows*(len(f.sets)+len(f.checked)))
+		rows = slices.Grow(rows[:0], p.Rows)
+		cells = slices.Grow(cells[:0], p.Rows*(len(f.sets)+len(f.checked)))
 		var unsettled []rowKey
 		for number := uint32(p.First); number < uint32(p.First+p.Rows); number++ {
 			var row keyedRow

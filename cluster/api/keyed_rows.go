@@ -200,16 +200,16 @@ type rowWrites struct {
 
 // writeRows writes a batch and counts it.
 func (x *execution) writeRows(ctx context.Context, t *write.Target, w rowWrites) (done node.Written, err error) {
-	all := slices.Concat(w.updated, w.created, w.deleted)
-	if len(all) == 0 {
+	rows := len(w.updated) + len(w.created) + len(w.deleted)
+	if rows == 0 {
 		return done, nil
 	}
 	// Some groups may take their rows even if the write fails, so the statement must not be bound and run again.
-	x.status.rowsChanged.Add(int64(len(all)))
+	x.status.rowsChanged.Add(int64(rows))
 	// The update comes first, so that it does not reach the rows which this batch creates.
 	batches := []rowBatch{{rows: w.updated, onlyIf: change.MustExist}, {rows: w.created, onlyIf: change.MustBeNew}}
 	if len(w.deleted) > 0 || !writesConditionally(x.node, t) {
-		batches = []rowBatch{{rows: all, deletes: len(w.deleted) > 0}}
+		batches = []rowBatch{{rows: slices.Concat(w.updated, w.created, w.deleted), deletes: len(w.deleted) > 0}}
 	}
 	isChecked := w.isChecked && hasPreconditions(x.node)
 	if t.Lookup != nil {
@@ -219,7 +219,7 @@ func (x *execution) writeRows(ctx context.Context, t *write.Target, w rowWrites)
 			done.Stale = append(done.Stale, change.RowKey{Contact: key})
 		}
 		if isChecked { // a row that is not accounted for has lost its result
-			done.Repeated = uint64(len(all)-len(done.Stale)) - uint64(rowsChanged(&done.Result))
+			done.Repeated = uint64(rows-len(done.Stale)) - uint64(rowsChanged(&done.Result))
 		}
 		err = cmp.Or(err, checkOutcome(done, isChecked))
 		x.written.Add(&done.Result)
