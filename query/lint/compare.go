@@ -170,10 +170,10 @@ func (u *unit) withNull(x *ast.Binary) {
 	u.warn(x.Y.Span(), "a comparison with NULL is never true", fmt.Sprintf("write %s %s", short(x.X), test))
 }
 
-// pattern warns of LIKE without % and _, and of the wildcards of other worlds.
+// pattern warns of LIKE without % and _, and of the wildcards of other worlds. A parameter is likely to be a pattern in other calls.
 func (u *unit) pattern(x *ast.Binary) {
 	l, ok := literal(x.Y)
-	if !ok || l.Kind != ast.LitText || strings.ContainsAny(l.Text, "%_") {
+	if !ok || u.isBound || l.Kind != ast.LitText || strings.ContainsAny(l.Text, "%_") {
 		return
 	}
 	left := short(x.X)
