@@ -42,7 +42,8 @@ func (a *answer) warnOfColumns(sch *arrow.Schema) {
 		}, a.format.tabular == tabular.Parquet || a.sheet != nil)
 	}
 	// Programs read JSON and Arrow for every query, and must not log a warning each time.
-	if base := a.baseZone.Name(); len(instants) > 0 && a.sheet == nil && a.zone == nil && base != calendar.UTC.Name() {
+	if len(instants) > 0 && a.sheet == nil && a.zone == nil && a.baseZone != nil && a.baseZone.Name() != calendar.UTC.Name() {
+		base := a.baseZone.Name()
 		add(diag.Warning{
 			Msg:  fmt.Sprintf("%s: %s, but the base is in %s", phrase.List(instants), protocol.ExportedInUTC, base),
 			Hint: fmt.Sprintf(`for local time add WITH (timezone = '%s') to COPY or \export, --timezone to muster query, or timezone= to the URL`, base),
