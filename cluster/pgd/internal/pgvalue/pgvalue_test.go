@@ -56,7 +56,7 @@ func TestBothFormsBothWays(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		inText, inBinary := Format{ofArrow(form.typ), false, warsaw}, Format{ofArrow(form.typ), true, warsaw}
+		inText, inBinary := Format{Type: ofArrow(form.typ), Binary: false, Zone: warsaw}, Format{Type: ofArrow(form.typ), Binary: true, Zone: warsaw}
 		text, binary := inText.Encoder(values)(nil, 0), inBinary.Encoder(values)(nil, 0)
 		if string(text) != form.text || hex.EncodeToString(binary) != form.binary {
 			t.Errorf("%s is written as %s and %x", form.json, text, binary)
@@ -81,7 +81,7 @@ func TestTextsOfDrivers(t *testing.T) {
 		{TextArray, `{ a b , NULL,"" }`, "NULL [TEXT a b][NULL ][TEXT ]"}, {TextArray, "{{a}}", "is not an array"}, {TextArray, "{a,}", "is not an array"},
 		{TextArray, "{" + strings.Repeat("a,", 100_000) + "a}", "has more than 100000 elements"}, {Text, "\xff", "is not UTF-8"},
 	} {
-		if got := shown(Format{c.typ, false, warsaw}.Decode([]byte(c.text))); !strings.HasPrefix(strings.ToUpper(got), strings.ToUpper(c.want)) {
+		if got := shown(Format{Type: c.typ, Binary: false, Zone: warsaw}.Decode([]byte(c.text))); !strings.HasPrefix(strings.ToUpper(got), strings.ToUpper(c.want)) {
 			t.Errorf("%.60s: got %.60s, want %s", c.text, got, c.want)
 		}
 	}
@@ -98,7 +98,7 @@ func FuzzDecode(f *testing.F) {
 		}
 	}
 	f.Fuzz(func(t *testing.T, typ uint8, binary bool, data []byte) {
-		if v, err := (Format{Types[int(typ)%len(Types)].OID, binary, warsaw}).Decode(data); err == nil && v.Scale > 18 {
+		if v, err := (Format{Type: Types[int(typ)%len(Types)].OID, Binary: binary, Zone: warsaw}).Decode(data); err == nil && v.Scale > 18 {
 			t.Errorf("%s has the scale %d", shown(v, nil), v.Scale)
 		}
 	})
