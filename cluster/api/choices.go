@@ -85,6 +85,9 @@ func orUndo(ofRows handler[*ast.DeleteEvents]) handler[*ast.DeleteEvents] {
 
 // planChosenRows plans the query for all columns of the rows to take back.
 func planChosenRows(x *execution, stmt *ast.DeleteEvents, sch *schema.Schema, opt bind.Options) (*writeQuery, error) {
+	if err := x.checkLeadingWith(stmt, sch, opt); err != nil {
+		return nil, err
+	}
 	if !names.IsChoices(sch, stmt.From.Name) {
 		return nil, diag.New(diag.Invalid, stmt.From.At, "%s is a table of the base's own, and not the choices of its channels", phrase.Name(stmt.From.Name)).
 			WithHint("rename that table to take choices back")

@@ -5,8 +5,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/RoaringBitmap/roaring/v2"
-
 	"github.com/musterdb/muster/cluster/api/internal/rowspool"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/node"
@@ -34,8 +32,8 @@ type rowSearch struct {
 type foundRows struct {
 	*execution
 	rowSearch
-	rows                rowspool.Rows   // of the last run
-	repeated, unsettled *roaring.Bitmap // numbers of rows
+	rows                rowspool.Rows // of the last run
+	repeated, unsettled rowspool.Set
 }
 
 // findRows runs a search. The caller must close the result, even after an error.
@@ -54,14 +52,14 @@ func (x *execution) findRows(ctx context.Context, s rowSearch) (*foundRows, erro
 		if err != nil {
 			return f, err
 		}
-		f.repeated, f.unsettled = roaring.New(), roaring.New()
+		f.repeated, f.unsettled = rowspool.Set{}, rowspool.Set{}
 		judge := func(all []rowspool.Sighting) error { return f.judge(all, run, mustSettle) }
 		if mustSettle {
 			err = keys.EachKey(judge)
 		} else {
 			err = keys.EachRepeatedKey(judge)
 		}
-		if err != nil || f.unsettled.IsEmpty() || run+1 == maxRuns {
+		if err != nil || f.unsettled.Len() == 0 || run+1 == maxRuns {
 			return f, err
 		}
 	}
@@ -71,7 +69,7 @@ func (f *foundRows) close() { f.rows.Close() }
 
 // count returns how many rows are to be written.
 func (f *foundRows) count() int {
-	return f.rows.Len() - int(f.repeated.GetCardinality()+f.unsettled.GetCardinality())
+	return f.rows.Len() - f.repeated.Len() - f.unsettled.Len()
 }
 
 func (f *foundRows) spoolRun(ctx context.Context, run uint32, keys *rowspool.Keys) error {
@@ -124,7 +122,8 @@ func (f *foundRows) scanKnown(ctx context.Context, use func([]schema.Value) erro
 
 func (f *foundRows) spoolRow(values []schema.Value, run uint32, keys *rowspool.Keys) error {
 	key := keyOfRow(f.target, values)
-	if !f.isWanted(key, values) {
+	// Without the join with the contacts, a key may be null, as in the total of a ROLLUP.
+	if values[0].Null() || !f.isWanted(key, values) {
 		return nil
 	}
 	row, err := f.updatedRow(f.target, key, f.sets, values)
@@ -218,8 +217,8 @@ func (f *foundRows) eachPage(together int, use func(rows []keyedRow, unsettled [
 			var row keyedRow
 			row, cells = f.decodeRow(p, cells)
 			switch {
-			case f.repeated.Contains(number):
-			case f.unsettled.Contains(number):
+			case f.repeated.Has(number):
+			case f.unsettled.Has(number):
 				unsettled = append(unsettled, row.key)
 			default:
 				rows = append(rows, row)

@@ -49,7 +49,7 @@ const maxConflictRetries = 16
 
 func (x *execution) boundInsert(stmt *ast.Insert, sch *schema.Schema, opt bind.Options) (*insertion, error) {
 	p, err := write.Insert(stmt, sch, opt)
-	if err != nil {
+	if err := cmp.Or(err, x.checkLeadingWith(stmt, sch, opt)); err != nil {
 		return nil, err
 	}
 	in := &insertion{execution: x, bound: p, opt: opt, conflict: stmt.OnConflict}

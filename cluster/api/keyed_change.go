@@ -9,6 +9,7 @@ import (
 	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/relational"
@@ -23,6 +24,9 @@ import (
 func conditionalHandler[S ast.Stmt, Plan any](rule policy.Rule, bindScan func(*execution, S, *schema.Schema, bind.Options) (Plan, error), scan runFunc[S]) handler[S] {
 	// choose returns nil for a statement that runs as a scan.
 	choose := func(x *execution, stmt S, sch *schema.Schema, opt bind.Options) (_ *keyedChange, err error) {
+		if err := x.checkLeadingWith(stmt, sch, opt); err != nil {
+			return nil, err
+		}
 		var choice relational.Choice
 		if isPlainChange(stmt, sch) {
 			changed := write.ChangedRows(stmt)
@@ -109,7 +113,8 @@ type keyedChange struct {
 	ofEvents  ast.Expr                 // events have no key, so scan deletes them by this condition
 	tests     map[ast.Expr]decidedTest // the parts of ofEvents that a query decides
 
-	hasUnknownIDs bool // see rowSearch
+	// withJoin is find as it was written, if that may now select ids which no contact has. Otherwise it is nil.
+	withJoin *writeQuery
 	// isOnePage says that the statement cannot be written in pages. A page would read the writes of those before it, or RETURNING holds
 	// all rows anyway.
 	isOnePage bool
@@ -191,8 +196,10 @@ func (c *keyedChange) dropJoinWithContacts(update *ast.Update, find *ast.Select,
 	}
 	opt.Differs, opt.Warn, opt.Types = nil, nil, nil
 	if q, err := c.planStoredQuery(alone, sch, opt); err == nil && q.items[0].X.Type().Kind == schema.KindText {
+		if !areStored {
+			c.withJoin = c.find
+		}
 		c.find = q
-		c.hasUnknownIDs = !areStored
 	}
 }
 
@@ -240,13 +247,28 @@ func (x *execution) afterRows(err error, how string) error {
 	return partialError(err, uint64(rowsChanged(&x.written)), "row", how)
 }
 
+// findOwn is findRows for the rows of this round.
+func (c *keyedChange) findOwn(ctx context.Context) (*foundRows, error) {
+	only := c.change.only // the query tells only the contacts of objects apart
+	search := rowSearch{target: c.target, query: c.find, sets: c.sets, checked: c.checked, hasUnknownIDs: c.withJoin != nil}
+	search.isWanted = func(key rowKey, _ []schema.Value) bool { return len(only) == 0 || only[key] }
+	found, err := c.findRows(ctx, search)
+	if err == nil || c.withJoin == nil || ctx.Err() != nil {
+		return found, err
+	}
+	// The value that has failed may be one for an unknown id, which the join never computes.
+	found.close()
+	search.query, search.hasUnknownIDs = c.withJoin, false
+	found, again := c.findRows(ctx, search)
+	if hasCode(again, diag.Limit) {
+		return found, err
+	}
+	return found, again
+}
+
 // changeFound finds the rows of this round, and changes them.
 func (c *keyedChange) changeFound(ctx context.Context) (shown [][]schema.Value, _ error) {
-	only := c.change.only // the query tells only the contacts of objects apart
-	isOwn := func(key rowKey, _ []schema.Value) bool { return len(only) == 0 || only[key] }
-	found, err := c.findRows(ctx, rowSearch{
-		target: c.target, query: c.find, sets: c.sets, checked: c.checked, hasUnknownIDs: c.hasUnknownIDs, isWanted: isOwn,
-	})
+	found, err := c.findOwn(ctx)
 	defer found.close()
 	if err != nil {
 		return nil, err

@@ -46,6 +46,9 @@ func (x *execution) runQuery(ctx context.Context) error {
 		// Only a plan that the policy has left as it is may be cached, since other callers will use it.
 		x.cachePointQuery(q, sch)
 	}
+	if _, isCount := x.tree.stmt.(*ast.Count); isCount && planned.Tree != nil {
+		return x.countWithOperators(ctx, planned.Tree, sch)
+	}
 	if planned.Tree != nil {
 		return x.answerWithOperators(ctx, planned.Tree, sch)
 	}

@@ -116,6 +116,23 @@ func (x *execution) answerWithOperators(ctx context.Context, tree *relational.Pl
 	return begin()
 }
 
+// countWithOperators answers a COUNT. Under a minimum its tree may have no row, and the count is then null.
+func (x *execution) countWithOperators(ctx context.Context, tree *relational.Plan, sch *schema.Schema) error {
+	x.clock = tree.Clock
+	var count schema.Value
+	err := x.scanRows(ctx, &writeQuery{Statement: relational.Statement{Tree: tree}, sch: sch, items: tree.Answer}, func(row []schema.Value) error {
+		count = row[0]
+		return nil
+	})
+	switch {
+	case err != nil:
+		return err
+	case count.Null():
+		return x.answerNullCount()
+	}
+	return x.answerCount(count.I)
+}
+
 // runOperators runs a tree of planQuery. rows, unless it is nil, gets how many rows each operator has produced.
 func (x *execution) runOperators(ctx context.Context, tree *relational.Plan, sch *schema.Schema, rows map[relational.Operator]*int64, emit func(arrow.Record) error) error {
 	// A later piece must not find that the clock is behind a write, for by then rows may have left.

@@ -107,7 +107,7 @@ func TestTablesThatAStatementMakes(t *testing.T) {
 		SELECT * FROM generate_series(1, 2, 0) => INVALID
 		SELECT * FROM generate_series(1, 2e0) => TYPE_MISMATCH
 		SELECT * FROM (VALUES (1), (2, 3)) v => INVALID
-		COUNT age IN (SELECT n FROM generate_series(30, 40) n) => SYNTAX
+		COUNT age IN (SELECT n FROM generate_series(30, 40) n) => 1
 		ALTER ATTRIBUTE email PERSONAL`)
 	converse(t, withToken(t, s, "reader ROLES read ON shop"), `SELECT n FROM contacts c, generate_series(1, length(c.email)) n => FORBIDDEN
 		SELECT e FROM contacts c, LATERAL (VALUES (c.email)) v (e) => FORBIDDEN`)

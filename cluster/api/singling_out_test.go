@@ -96,6 +96,7 @@ func TestFormsOfSQLKeepMasksAndMinimums(t *testing.T) {
 		SELECT count(DISTINCT id) FILTER (WHERE n = 1) FROM contacts => FORBIDDEN
 		SELECT stderr(n) FROM contacts => FORBIDDEN
 		SELECT DISTINCT id FROM contacts => FORBIDDEN
+		COUNT n = 1 AND (SELECT count(*) FROM (SELECT word FROM contacts GROUP BY 1 LIMIT 2) x) > 0 => null
 		COUNT id IN (SELECT id FROM contacts ORDER BY n LIMIT 5) => FORBIDDEN
 		SELECT DISTINCT floor(n / 8) FROM contacts => 0
 		SELECT unnest(tags), count(*), sum(count(*)) OVER (), lead(count(*)) OVER () FROM contacts GROUP BY 1 => all | 10 | 10 | null`)

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"errors"
+	"strconv"
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
@@ -29,7 +30,7 @@ func offeringStatic[S ast.Stmt](h handler[S]) handler[S] {
 }
 
 // staticFormOf returns the condition of a statement, or nil. It also returns the beginning of a CREATE for it, and what to do afterwards.
-func staticFormOf(stmt ast.Stmt) (condition ast.Expr, create, afterwards string) {
+func staticFormOf(stmt ast.Stmt, sch *schema.Schema) (condition ast.Expr, create, afterwards string) {
 	var name string
 	switch s := stmt.(type) {
 	case *ast.CreateSegment:
@@ -39,6 +40,8 @@ func staticFormOf(stmt ast.Stmt) (condition ast.Expr, create, afterwards string)
 		create = "CREATE STATIC SEGMENT "
 		if s.Replace {
 			create = "CREATE OR REPLACE STATIC SEGMENT "
+		} else if s.IfNotExists {
+			create += "IF NOT EXISTS "
 		}
 		return s.Where, create + phrase.WholeName(s.Name.Name), ""
 	case *ast.CreateCampaign:
@@ -48,7 +51,15 @@ func staticFormOf(stmt ast.Stmt) (condition ast.Expr, create, afterwards string)
 	case *ast.TrackContacts:
 		condition, name = s.Where, s.Event.Name
 	}
-	name = phrase.WholeName(name + "_audience")
+	// A segment of that name may be the audience of an earlier statement.
+	free := name + "_audience"
+	for n := 2; ; n++ {
+		if _, isTaken := sch.Segment(free); !isTaken {
+			break
+		}
+		free = name + "_audience_" + strconv.Itoa(n)
+	}
+	name = phrase.WholeName(free)
 	return condition, "CREATE STATIC SEGMENT " + name, ", and use IN SEGMENT " + name + " here"
 }
 
@@ -58,7 +69,7 @@ func (x *execution) offerStatic(failure error, stmt ast.Stmt) error {
 	if !isKnown || x.boundSchema == nil {
 		return failure
 	}
-	condition, create, afterwards := staticFormOf(stmt)
+	condition, create, afterwards := staticFormOf(stmt, x.boundSchema)
 	if condition == nil {
 		return failure
 	}

@@ -48,7 +48,7 @@ func TestWritesByKeys(t *testing.T) {
 		"INSERT INTO product (sku) SELECT id FROM contacts WHERE FALSE ON CONFLICT (sku) DO UPDATE SET cost = product.price", "ERROR:42703… Z:I",
 		"UPDATE product SET sku = 'x' WHERE TRUE", "ERROR:…does not change… Z:I",
 		"DELETE FROM product WHERE cost > 0 RETURNING cost", `… ["11.33"] DELETE 1 Z:I`,
-		"INSERT INTO contacts (id) SELECT n FROM generate_series(0, 100000) n", "ERROR:54000…nothing was changed… Z:I",
+		"INSERT INTO contacts (id) SELECT n FROM generate_series(0, 100000) n RETURNING id", "ERROR:54000…nothing was changed… Z:I",
 	)
 	s.connect().script(
 		"UPDATE contacts SET age = contacts.age + 1 FROM product WHERE sku = id RETURNING age", `… ["1"] UPDATE 1 Z:I`,
