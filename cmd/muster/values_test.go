@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/storage/testseed"
 )
 
@@ -88,6 +89,10 @@ func (b *backBase) step(head string, lines []string) {
 		} else if !strings.Contains(got, part) {
 			b.t.Errorf("%s\ndoes not say %s:\n%s", head, part, got)
 		}
+	}
+	// The base is not in UTC, so a note precedes the CSV.
+	if note, rest, _ := strings.Cut(got, "\n"); strings.Contains(note, protocol.ExportedInUTC) {
+		got = rest
 	}
 	if _, answer, _ := strings.Cut(strings.TrimSpace(got), "\n"); rows != nil && answer != strings.Join(rows, "\n") {
 		b.t.Errorf("%s\n%s\nwant\n%s", head, answer, strings.Join(rows, "\n"))

@@ -8,6 +8,7 @@ import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/internal/oneplan"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -15,7 +16,7 @@ import (
 // of an unused LEFT JOIN. The binder never sees these, so this planner binds the statement as it was written. flat is as PlanStatement
 // takes it.
 func CheckDropped(ctx context.Context, stmt, flat ast.Stmt, sch *schema.Schema, opt bind.Options) error {
-	if !isRewritten(stmt) {
+	if !oneplan.IsRewritten(stmt) {
 		return nil
 	}
 	s, _ := stmt.(*ast.Select)
@@ -40,7 +41,7 @@ func CheckDropped(ctx context.Context, stmt, flat ast.Stmt, sch *schema.Schema, 
 	_, err := p.translateStatement(s)
 	// The binder has accepted all the rest, whatever the operators make of it.
 	mistake, _ := errors.AsType[*diag.Error](err)
-	if isMistake(err) && slices.ContainsFunc(dropped, func(at ast.Span) bool { return at.Start <= mistake.Span.Start && mistake.Span.Start < at.End }) {
+	if oneplan.IsMistake(err) && slices.ContainsFunc(dropped, func(at ast.Span) bool { return at.Start <= mistake.Span.Start && mistake.Span.Start < at.End }) {
 		return err
 	}
 	return nil

@@ -6,6 +6,7 @@ import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/internal/oneplan"
 	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
@@ -26,7 +27,7 @@ func (p *planner) subselect(s *ast.Select, env environment) (relation, error) {
 	if err := p.countNodes(&alone); err != nil {
 		return relation{}, err
 	}
-	isNested := isRewritten(s) || slices.ContainsFunc(alone.With, func(named ast.NamedSelect) bool { return named.Name.Name == s.From.Name })
+	isNested := oneplan.IsRewritten(s) || slices.ContainsFunc(alone.With, func(named ast.NamedSelect) bool { return named.Name.Name == s.From.Name })
 	if namesOuterTable(s, env) || isNested && p.asWritten {
 		return p.translate(s, env)
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/internal/oneplan"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -21,7 +22,7 @@ func PlanStatement(ctx context.Context, stmt, flat ast.Stmt, sch *schema.Schema,
 	s, isSelect := stmt.(*ast.Select)
 	if !isSelect {
 		q, err := bindOnePlan()
-		if count, isCount := stmt.(*ast.Count); isCount && count.Where != nil && isObstacle(stmt, err) {
+		if count, isCount := stmt.(*ast.Count); isCount && count.Where != nil && oneplan.IsObstacle(stmt, err) {
 			tree, failure := PlanSelect(ctx, selectOfCount(count), sch, opt)
 			return Statement{Tree: tree}, Choice{err}.Reword(failure)
 		}
@@ -63,7 +64,7 @@ func MayPlan(stmt ast.Stmt, refusal error) (Refused, bool) {
 	if !ok || refusal == nil {
 		return Refused{}, false
 	}
-	return Refused{s, Choice{refusal}}, isObstacle(s, refusal)
+	return Refused{s, Choice{refusal}}, oneplan.IsObstacle(s, refusal)
 }
 
 // New is PlanSelect that fails with the binder's refusal where that is the better error.

@@ -8,6 +8,7 @@ import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/internal/oneplan"
 	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/print"
@@ -18,7 +19,7 @@ import (
 // CreateSegment checks CREATE SEGMENT and returns the segment as the catalog is to hold it. A plain or live one keeps
 // the id of the segment that it replaces. A static one is Building, with an id and a hidden attribute of its
 // own, the next ones of the schema: the caller fills it with the contacts that any query finds for
-// s.Where, with those of SegmentIDs or of the file, and then publishes it. The caller checks that query.
+// s.Where, with those of SegmentIDs or of the file, and then publishes it. A condition that needs operators is left to it to check.
 func CreateSegment(s *ast.CreateSegment, sch *schema.Schema, opt bind.Options) (*schema.Segment, error) {
 	old, exists := sch.Segment(s.Name.Name)
 	if err := creatable(s, sch, old, exists); err != nil {
@@ -55,7 +56,7 @@ func CreateSegment(s *ast.CreateSegment, sch *schema.Schema, opt bind.Options) (
 	}
 	if s.Kind == ast.SegmentStatic {
 		out.Attr, out.Building = sch.NextAttr, true
-		if _, err := SegmentIDs(s.IDs, opt); err != nil || !exists || !old.Live() {
+		if err := filled(s, sch, opt); err != nil || !exists || !old.Live() {
 			return out, err
 		}
 		published := *out // others may ask for the history of the old one
@@ -192,6 +193,20 @@ func kindWord(k ast.SegmentKind) string {
 		return ""
 	}
 	return k.String() + " "
+}
+
+// filled checks what a static segment is filled with, unless that needs operators.
+func filled(s *ast.CreateSegment, sch *schema.Schema, opt bind.Options) error {
+	if s.Where == nil {
+		_, err := SegmentIDs(s.IDs, opt)
+		return err
+	}
+	count := &ast.Count{Where: s.Where}
+	opt.Params = bind.UsedParameters(count, opt.Params)
+	if _, err := bind.Query(count, sch, opt); !oneplan.IsObstacle(count, err) {
+		return err
+	}
+	return nil
 }
 
 // SegmentIDs binds the ids of contacts that are listed, as they stand.

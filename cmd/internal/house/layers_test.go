@@ -98,6 +98,7 @@ var layers = []layer{
 	{"Language", "turns text into a checked plan", []floor{
 		{"query/manual"},
 		{"query/write", "query/relational"},
+		{"query/internal/oneplan"},
 		{"query/bind", "query/complete", "query/lint", "query/parse"},
 		{"query/internal/unnest"},
 		{"query/names", "query/period"},
