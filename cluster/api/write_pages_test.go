@@ -6,24 +6,35 @@ import (
 	"github.com/musterdb/muster/storage/testseed"
 )
 
-// TestWritesTakeAQueryOfAnySize has more rows than a write holds at once. What fails does so in the last page, and must change nothing.
-func TestWritesTakeAQueryOfAnySize(t *testing.T) {
+// TestWritesCheckAllPagesFirst has two pages of rows. What fails does so in the second, and must change nothing.
+func TestWritesCheckAllPagesFirst(t *testing.T) {
 	testseed.SkipIfQuick(t)
 	t.Parallel()
 	converse(t, openService(t), `CREATE ATTRIBUTE n INT
 		CREATE ATTRIBUTE place INT
-		CREATE EVENT buy (amount INT)
-		INSERT INTO contacts (id, n) SELECT concat('c', i % 101000), i FROM generate_series(1, 101001) g (i) => EXISTS
-		INSERT INTO contacts (id, n) SELECT concat('c', i % 30000), i FROM generate_series(1, 30001) g (i) ON CONFLICT (id) DO UPDATE SET n = 0 => EXISTS
-		INSERT INTO contacts (id, n) SELECT nullif(concat('c', i), 'c30000'), i FROM generate_series(1, 30000) g (i) => INVALID
-		UPSERT CONTACT 'c30000' SET n = 30000
-		INSERT INTO contacts (id, n) SELECT concat('c', i), i FROM generate_series(1, 30000) g (i) => EXISTS
+		INSERT INTO contacts (id, n) SELECT concat('c', i % 26000), i FROM generate_series(1, 26001) g (i) => EXISTS
+		INSERT INTO contacts (id, n) SELECT nullif(concat('c', i), 'c26000'), i FROM generate_series(1, 26000) g (i) => INVALID
+		UPSERT CONTACT 'c26000' SET n = 26000
+		INSERT INTO contacts (id, n) SELECT concat('c', i), i FROM generate_series(1, 26000) g (i) => EXISTS
 		COUNT => 1
-		INSERT INTO contacts (id, n) SELECT concat('c', i), i FROM generate_series(1, 101000) g (i) ON CONFLICT DO NOTHING => 100999 rows stored
-		UPDATE contacts SET place = s.i FROM (SELECT i FROM generate_series(1, 30001) g (i)) s WHERE least(s.i, 30000) = n => INVALID
+		INSERT INTO contacts (id, n) SELECT concat('c', i), i FROM generate_series(1, 26000) g (i) ON CONFLICT DO NOTHING => 25999 rows stored
+		UPDATE contacts SET place = s.i FROM (SELECT concat('c', least(i, 26000)) AS k, i FROM generate_series(1, 26001) g (i)) s WHERE s.k = id => INVALID
 		COUNT place IS NOT NULL => 0
-		UPDATE contacts SET n = s.r FROM (SELECT id, row_number() OVER (ORDER BY n DESC) AS r FROM contacts) s WHERE s.id = contacts.id => 101000 rows updated
-		COUNT n + CAST(substring(id, 2) AS INT) = 101001 => 101000
+		UPDATE contacts SET n = s.r FROM (SELECT id, row_number() OVER (ORDER BY n DESC) AS r FROM contacts) s WHERE s.id = contacts.id => 26000 rows updated
+		COUNT n + CAST(substring(id, 2) AS INT) = 26001 => 26000`)
+}
+
+// TestWritesTakeAQueryOfAnySize has more rows than a write holds at once.
+func TestWritesTakeAQueryOfAnySize(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes several seconds")
+	}
+	t.Parallel()
+	converse(t, openService(t), `CREATE ATTRIBUTE n INT
+		CREATE ATTRIBUTE place INT
+		CREATE EVENT buy (amount INT)
+		INSERT INTO contacts (id, n) SELECT concat('c', i % 101000), i FROM generate_series(1, 101001) g (i) ON CONFLICT (id) DO UPDATE SET n = 0 => EXISTS
+		INSERT INTO contacts (id, n) SELECT concat('c', i), i FROM generate_series(1, 101000) g (i) => 101000 rows stored
 		UPDATE contacts SET place = n WHERE id IN (SELECT id FROM contacts ORDER BY n LIMIT 100500) RETURNING id => LIMIT
 		UPDATE contacts SET place = n WHERE id IN (SELECT id FROM contacts ORDER BY n LIMIT 26000) => 26000 rows updated
 		INSERT INTO buy (contact, amount) SELECT id, n FROM contacts => 101000 rows stored
