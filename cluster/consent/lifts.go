@@ -3,7 +3,6 @@ package consent
 import (
 	"context"
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -155,19 +154,10 @@ func (ch *channel) readValues(ctx context.Context, ids []string, attrs []plan.At
 				if err != nil {
 					return err
 				}
-				values[item.X.(*plan.Attr).ID] = cloneValue(v)
+				values[item.X.(*plan.Attr).ID] = v.Clone()
 			}
 			byID[values[schema.AttrIDOf].S] = values
 		}
 		return nil
 	})
-}
-
-// cloneValue returns a value whose texts outlast the record that it was read from.
-func cloneValue(v schema.Value) schema.Value {
-	v.S = strings.Clone(v.S)
-	for i := range v.Set {
-		v.Set[i] = strings.Clone(v.Set[i])
-	}
-	return v
 }

@@ -287,7 +287,8 @@ func acceptDateStyle(_ *conn, value string) (string, error) {
 const isoIntervals = "iso_8601"
 
 func acceptIntervalStyle(_ *conn, value string) (string, error) {
-	if value = strings.ToLower(value); value != "postgres" && value != isoIntervals {
+	value = strings.ToLower(value)
+	if value != "postgres" && value != isoIntervals {
 		return "", unsupported("intervals are not written as %.64s", value).WithHint("set intervalstyle to postgres or %s", isoIntervals)
 	}
 	return value, nil

@@ -139,7 +139,8 @@ func (u *unit) order(x ast.Expr) {
 // textColumn returns the column that an expression is, if it is one of a kind: country, contact.country, a property in
 // brackets, last(purchase).category or max(purchase.category).
 func (u *unit) textColumn(x ast.Expr, kind schema.Kind) (Column, bool) {
-	if u, x = u.inTable(x); u.scope.tables != nil {
+	u, x = u.inTable(x)
+	if u.scope.tables != nil {
 		return Column{}, false
 	}
 	switch x := ast.Bare(x).(type) {

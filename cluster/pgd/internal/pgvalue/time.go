@@ -162,7 +162,8 @@ func textInterval(text string) (schema.Value, error) {
 	}
 	var sum span
 	wrong := errors.New("is not an interval such as '30 days' or '1 day 12:00:00'")
-	if text = inWords(text); text == "" || len(text) > maxDigits {
+	text = inWords(text)
+	if text == "" || len(text) > maxDigits {
 		return schema.Value{}, wrong
 	}
 	for text = strings.ToLower(text); text != ""; {
