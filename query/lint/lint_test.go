@@ -62,6 +62,7 @@ func TestCheck(t *testing.T) {
 		{"COUNT DID purchase PER category [count(*) >= 3] SINCE signup_at", "the first event | in a filter before PER"},
 		{"COUNT DID purchase[time WITHIN 120d] PER category [count(*) >= 3]", ""},
 		{"COUNT DID purchase PER order_no [sum(amount) > 50] WITHIN 30d", ""},
+		{"COUNT DID purchase PER ordered_product [count(*) >= 3] WITHIN 30d", "the first event of each ordered_product | PER ordered_product"},
 		// whatever the plan
 		{"SELECT stddev(a.amount) FROM purchase a JOIN purchase b USING (contact)", "stddev is that of a whole population"},
 		{"SELECT median(a.amount) FROM purchase a JOIN purchase b USING (contact)", "median is the lower"},

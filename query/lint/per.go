@@ -2,15 +2,14 @@ package lint
 
 import (
 	"fmt"
-	"slices"
-	"strings"
+	"regexp"
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/print"
 )
 
-// occasions are parts of the names of properties whose events happen together. A window means the same for them in either place.
-var occasions = []string{"order", "invoice", "receipt", "basket", "cart", "checkout", "transaction", "session"}
+// occasionKey matches the name of a property whose events happen together. A window means the same for them in either place.
+var occasionKey = regexp.MustCompile(`(?i)^(order|invoice|receipt|basket|cart|checkout|transaction|session)[_ ]?(id|no|number)?$`)
 
 // windowOfGroups warns of DID view PER sku [count(*) >= 3] WITHIN 120d, which reads like three views in 120 days. with returns the
 // expression x with another selector, and without its window.
@@ -18,8 +17,7 @@ func (u *unit) windowOfGroups(x ast.Expr, sel *ast.Selector, window *ast.Window,
 	if sel == nil || sel.Per == nil || sel.Per.Filter == nil || window == nil || mentions(sel.Filter, "time") {
 		return
 	}
-	by := strings.ToLower(sel.Per.Key.Name)
-	if slices.ContainsFunc(occasions, func(word string) bool { return strings.Contains(by, word) }) {
+	if occasionKey.MatchString(sel.Per.Key.Name) {
 		return
 	}
 	msg := fmt.Sprintf("the window tests the time of the first event of each %s, and the filter after PER covers events outside it too", print.Name(sel.Per.Key))
