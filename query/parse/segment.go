@@ -76,7 +76,11 @@ func (p *parser) noBody() error {
 func (p *parser) segmentCondition() (ast.Expr, error) {
 	statement := p.word == lex.Select || p.word == lex.Where || p.is("COUNT")
 	if next := p.ahead(1); statement && startsOperand(next) && next.Type != tokPunct && !p.followsValue(1) && !p.notCompares() {
-		return nil, p.expected("a condition").hint("a segment is a condition and nothing else: CREATE SEGMENT vip AS country = 'PL' AND DID purchase WITHIN 90d")
+		hint := "a segment is a condition and nothing else: CREATE SEGMENT vip AS country = 'PL' AND DID purchase WITHIN 90d"
+		if p.word == lex.Select {
+			hint += "; to save the contacts that a query finds: CREATE STATIC SEGMENT vip AS id IN (SELECT …)"
+		}
+		return nil, p.expected("a condition").hint("%s", hint)
 	}
 	return p.condition()
 }
