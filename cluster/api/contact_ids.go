@@ -115,10 +115,10 @@ func eraseAlso(erasure *ast.DeleteContact, ids []string) {
 }
 
 // setStoredIDs is withStoredIDs for the rows of an INSERT.
-func setStoredIDs(ctx context.Context, x *execution, p *write.InsertPlan, rows [][]schema.Value) error {
+func setStoredIDs(ctx context.Context, registry identity.Registry, p *write.InsertPlan, rows [][]schema.Value) (storedIDs, error) {
 	column := p.Position(p.Key()[0])
 	if p.Lookup != nil || column < 0 || !slices.ContainsFunc(rows, func(row []schema.Value) bool { return isUnplain(row[column].S) }) {
-		return nil
+		return storedIDs{}, nil
 	}
 	var ids []string
 	for _, row := range rows {
@@ -127,10 +127,9 @@ func setStoredIDs(ctx context.Context, x *execution, p *write.InsertPlan, rows [
 			ids = append(ids, id)
 		}
 	}
-	found, err := findStoredIDs(ctx, identity.Of(x.node, p.Schema), ids, nil)
-	found.warn(x)
+	found, err := findStoredIDs(ctx, registry, ids, nil)
 	for _, row := range rows {
 		row[column].S = found.of(row[column].S)
 	}
-	return err
+	return found, err
 }

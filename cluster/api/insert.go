@@ -126,7 +126,9 @@ func (in *insertion) storeValues(ctx context.Context) ([]keyedRow, error) {
 // respell gives the keys among the values the form in which the table has them.
 func (in *insertion) respell(ctx context.Context) error {
 	in.bound.NormaliseKeys(in.values)
-	return setStoredIDs(ctx, in.execution, in.bound, in.values)
+	found, err := setStoredIDs(ctx, identity.Of(in.node, in.bound.Schema), in.bound, in.values)
+	found.warn(in.execution)
+	return err
 }
 
 func (in *insertion) makeRows() error {

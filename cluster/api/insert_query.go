@@ -18,7 +18,7 @@ import (
 func (in *insertion) storeSelected(ctx context.Context) (stored []keyedRow, _ error) {
 	var selected rowspool.Rows
 	defer selected.Close()
-	together, err := in.spoolQuery(ctx, &selected)
+	together, spellings, err := in.spoolQuery(ctx, &selected)
 	if err != nil {
 		return nil, err
 	}
@@ -32,7 +32,7 @@ func (in *insertion) storeSelected(ctx context.Context) (stored []keyedRow, _ er
 	}
 	var checked rowspool.Rows
 	defer checked.Close()
-	if err := in.checkPages(ctx, &selected, together, &checked); err != nil {
+	if err := in.checkPages(ctx, &selected, spellings, &checked); err != nil {
 		return nil, err
 	}
 	selected.Close()
@@ -50,12 +50,10 @@ func (in *insertion) storeSelected(ctx context.Context) (stored []keyedRow, _ er
 }
 
 // spoolQuery returns how many rows a page must have, if it can.
-func (in *insertion) spoolQuery(ctx context.Context, to *rowspool.Rows) (together int, _ error) {
+func (in *insertion) spoolQuery(ctx context.Context, to *rowspool.Rows) (together int, spellings keySpellings, _ error) {
 	p := in.bound
 	// A later page of such a DO UPDATE would read the writes of an earlier one.
 	isOnePage := in.returning != nil || write.ComputesUpdates(in.conflict) && write.ReadsItself(p.ConflictClause())
-	// How a key is spelled may depend on the others.
-	mayRespell := p.Lookup != nil
 	keyColumn := p.Position(p.Key()[0])
 	err := in.scanRows(ctx, in.query, func(values []schema.Value) error {
 		for k, column := range p.Columns {
@@ -64,17 +62,19 @@ func (in *insertion) spoolQuery(ctx context.Context, to *rowspool.Rows) (togethe
 				return err
 			}
 			to.Value(v)
-			mayRespell = mayRespell || k == keyColumn && isUnplain(v.S)
+			if k == keyColumn {
+				spellings.note(p, v)
+			}
 		}
 		if err := to.EndRow(); err != nil || !isOnePage {
 			return err
 		}
 		return checkKeyedRows(to.Len())
 	})
-	if isOnePage || mayRespell {
+	if isOnePage {
 		together = maxKeyedRows
 	}
-	return together, err
+	return together, spellings, err
 }
 
 func (in *insertion) readValues(p rowspool.Page) {
@@ -98,14 +98,17 @@ func (in *insertion) withRows(step func() error) error {
 }
 
 // checkPages finds all that would fail the statement if it had one page. It copies the values with the keys as they are to be stored.
-func (in *insertion) checkPages(ctx context.Context, selected *rowspool.Rows, together int, checked *rowspool.Rows) error {
+func (in *insertion) checkPages(ctx context.Context, selected *rowspool.Rows, spellings keySpellings, checked *rowspool.Rows) error {
+	if err := spellings.findTwins(in.bound, selected); err != nil {
+		return err
+	}
 	mustDiffer := in.bound.UniqueKey() != nil && (in.conflict == nil || len(in.conflict.Set) > 0)
 	var keys rowspool.Keys
 	defer keys.Close()
 	var key []byte
-	err := selected.EachPage(together, func(p rowspool.Page) error {
+	err := selected.EachPage(0, func(p rowspool.Page) error {
 		in.readValues(p)
-		if err := in.respell(ctx); err != nil {
+		if err := spellings.respellPage(ctx, in, p.First); err != nil {
 			return err
 		}
 		return in.withRows(func() error {

@@ -44,3 +44,19 @@ func TestWritesTakeAQueryOfAnySize(t *testing.T) {
 		DELETE FROM contacts WHERE id IN (SELECT id FROM contacts ORDER BY n LIMIT 26000) => 26000 rows deleted
 		SELECT min(n), count(place) FROM contacts => 26001 | 0`)
 }
+
+// TestInsertSpellsKeysOverAllPages has the keys that decide about each other in different pages.
+func TestInsertSpellsKeysOverAllPages(t *testing.T) {
+	testseed.SkipIfQuick(t)
+	t.Parallel()
+	converse(t, openService(t), `CREATE ATTRIBUTE n INT
+		INSERT INTO contacts (id) VALUES ('17'), ('18')
+		INSERT INTO contacts (id, n) SELECT CASE i WHEN 1 THEN '17.0' WHEN 2 THEN '18.0' WHEN 26000 THEN '17' ELSE concat('c', i) END, i FROM generate_series(1, 26000) g (i) ORDER BY i ON CONFLICT (id) DO UPDATE SET n = excluded.n
+		SELECT id, n FROM contacts WHERE id NOT LIKE 'c%' ORDER BY id => 17 | 26000; 17.0 | 1; 18 | 2
+		CREATE LOOKUP mixed (k INT, n INT) KEY k
+		INSERT INTO mixed (k, n) SELECT CASE i WHEN 26000 THEN 'none' ELSE concat('0', i) END, i FROM generate_series(1, 26000) g (i) ORDER BY i
+		SELECT k FROM mixed WHERE n = 1 => 01
+		CREATE LOOKUP whole (k INT, n INT) KEY k
+		INSERT INTO whole (k, n) SELECT concat('0', i), i FROM generate_series(1, 26000) g (i)
+		SELECT k FROM whole WHERE n = 1 => 1`)
+}
