@@ -20,6 +20,13 @@ type ZoneSink interface {
 	SetZone(base *calendar.Zone, isShifted func(column int) bool)
 }
 
+// TellZone tells a sink what the timestamps among Columns mean, as running the statement would.
+func (s Signature) TellZone(to ZoneSink) {
+	if s.tellZone != nil && s.Columns != nil && hasTimestamps(s.Columns) {
+		s.tellZone(to)
+	}
+}
+
 func hasTimestamps(answer *arrow.Schema) bool {
 	for i := range answer.NumFields() {
 		if answer.Field(i).Type.ID() == arrow.TIMESTAMP {

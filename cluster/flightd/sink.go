@@ -17,6 +17,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -29,6 +30,7 @@ const maxAnswerMessage = 2 << 20
 type sink struct {
 	secret func() bool // says whether the statement is one that answers a secret; may be nil
 
+	zones    zones
 	call     *call
 	columns  *arrow.Schema
 	options  []ipc.Option
@@ -38,8 +40,14 @@ type sink struct {
 	segments map[schema.SegmentID]string // of watched
 }
 
+// SetZone takes what the timestamps of the answer mean.
+func (s *sink) SetZone(base *calendar.Zone, isShifted func(column int) bool) {
+	s.zones.SetZone(base, isShifted)
+}
+
 // Begin sends the schema. Compression is for those who ask, because JDBC and JavaScript cannot read it.
 func (s *sink) Begin(columns *arrow.Schema) error {
+	columns = s.zones.columns(columns)
 	s.columns, s.options = columns, []ipc.Option{ipc.WithSchema(columns)}
 	switch how := s.call.header("muster-compression"); how {
 	case "lz4":
@@ -67,6 +75,10 @@ func (s *sink) Encode(dst []byte, rec arrow.Record) ([]byte, error) {
 		e = s.newEncoder(ipc.MessageRecordBatch)
 	}
 	defer s.encoders.Put(e)
+	if zoning := s.zones.zoning; zoning != nil {
+		rec = zoning.Convert(rec)
+		defer rec.Release()
+	}
 	e.piece = dst
 	err := e.record(rec)
 	dst, e.piece = e.piece, nil

@@ -67,7 +67,9 @@ func columnsOf(sig api.Signature) *arrow.Schema {
 	if sig.Watched != nil {
 		return watchSchema(sig.Watched)
 	}
-	return sig.Columns
+	var zones zones
+	sig.TellZone(&zones)
+	return zones.columns(sig.Columns)
 }
 
 // planStatement fills in the schema and returns the ticket. A query runs when its ticket is fetched. A write runs here, because Python's
