@@ -11,6 +11,7 @@ import (
 	"github.com/musterdb/muster/cluster/api/internal/rowspool"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/relational"
 	"github.com/musterdb/muster/query/typing"
@@ -35,10 +36,7 @@ func (c *keyedChange) planTests(stmt ast.Stmt, condition ast.Expr, opt bind.Opti
 	}
 	sch, at := c.target.Schema, condition.Span()
 	alone := write.WithCondition(stmt, condition).(*ast.DeleteEvents)
-	own := opt
-	own.Params = bind.UsedParameters(alone, opt.Params)
-	_, choice, err := relational.Choose(alone, func() (*plan.Query, error) { return write.DeleteEvents(alone, sch, own) })
-	if !choice.NeedsOperators() {
+	if needsQuery, err := c.needsQuery(alone, opt); !needsQuery {
 		return err
 	}
 	rows := write.ChangedRows(alone)
@@ -54,6 +52,13 @@ func (c *keyedChange) planTests(stmt ast.Stmt, condition ast.Expr, opt bind.Opti
 	passing, err := c.planStoredQuery(rows, sch, opt)
 	c.tests[condition] = decidedTest{column, passing}
 	return err
+}
+
+// needsQuery says whether a scan cannot evaluate the condition of a statement without USING.
+func (c *keyedChange) needsQuery(stmt *ast.DeleteEvents, opt bind.Options) (bool, error) {
+	opt.Params = bind.UsedParameters(stmt, opt.Params)
+	_, choice, err := relational.Choose(stmt, func() (*plan.Query, error) { return write.DeleteEvents(stmt, c.target.Schema, opt) })
+	return choice.NeedsOperators(), err
 }
 
 // decidingColumn returns the stored column on which the condition of some rows depends, TRUE if there is none, or a text that stands
@@ -86,6 +91,55 @@ func (c *keyedChange) decidingColumn(rows *ast.Select, opt bind.Options) (_ ast.
 		return nil, failed
 	}
 	return asOneColumn(read, rows.Where.Span()), failed
+}
+
+// conditionOfEvents returns the condition of a statement as one on its own table. A scan cannot join each event to a window function or a
+// LIMIT. The condition then becomes a test of the event's columns that it reads, whose passing values the join finds.
+func (c *keyedChange) conditionOfEvents(stmt *ast.DeleteEvents, opt bind.Options) ast.Expr {
+	semiJoin, joined, rows := write.SemiJoin(stmt), stmt.Using, write.ChangedRows(stmt)
+	if joined == nil || rows.Where == nil || mayReadLeftTables(joined) {
+		return semiJoin
+	}
+	// planTests reports the errors.
+	if needsQuery, _ := c.needsQuery(write.WithCondition(stmt, semiJoin).(*ast.DeleteEvents), opt); !needsQuery {
+		return semiJoin
+	}
+	// A name that the events alone do not know belongs to the other tables.
+	ofEvents := *rows
+	ofEvents.Where = ast.RewriteOwn(rows.Where, func(x ast.Expr) ast.Expr {
+		if _, isName := x.(*ast.Name); !isName {
+			return nil
+		}
+		_, err := c.planStoredQuery(&ast.Select{Items: []ast.Item{{X: x, At: x.Span()}}, From: rows.From, As: rows.As}, c.target.Schema, opt)
+		if hasCode(err, diag.Name) {
+			return &ast.Literal{Kind: ast.LitNull, At: x.Span()}
+		}
+		return nil
+	})
+	column, err := c.decidingColumn(&ofEvents, opt)
+	if column == nil || err != nil {
+		return semiJoin
+	}
+	at := joined.At
+	passing := func(where ast.Expr) *ast.Select {
+		q := &ast.Select{Items: []ast.Item{{X: column, At: at}}, From: rows.From, As: rows.As, Where: where}
+		write.Join(q, joined)
+		return q
+	}
+	and := func(x, y ast.Expr) ast.Expr {
+		return &ast.Binary{Op: ast.OpAnd, X: &ast.Paren{X: x, At: at}, Y: y, OpAt: at}
+	}
+	isNull := &ast.IsNull{X: column, At: at}
+	nullPasses := and(isNull, &ast.Exists{Query: passing(and(rows.Where, isNull)), At: at})
+	return &ast.Binary{Op: ast.OpOr, X: &ast.InSubquery{X: column, Query: passing(rows.Where), At: at}, Y: nullPasses, OpAt: at}
+}
+
+// mayReadLeftTables says whether some of the tables after USING may name the event.
+func mayReadLeftTables(s *ast.Source) bool {
+	if s.Join != nil {
+		return mayReadLeftTables(s.Join.Left) || mayReadLeftTables(s.Join.Right)
+	}
+	return s.Lateral || s.Function != nil
 }
 
 // kindsWithExactTexts are those whose different values are cast to different texts.

@@ -144,11 +144,11 @@ func (x *execution) boundKeyedChange(stmt ast.Stmt, sch *schema.Schema, opt bind
 	var edits write.ShardEdits
 	switch {
 	case c.deletes && t.HasEvents():
-		c.ofEvents = write.SemiJoin(stmt.(*ast.DeleteEvents))
 		// Only the join notices a name that both tables have.
 		if _, err := x.planWriteQuery(find, sch, opt); err != nil {
 			return nil, err
 		}
+		c.ofEvents = c.conditionOfEvents(stmt.(*ast.DeleteEvents), opt)
 		c.find, err = x.planWriteQuery(t.SelectKeys(nil, c.ofEvents, changed.Items), sch, opt)
 		if err != nil {
 			return nil, err
