@@ -112,7 +112,10 @@ func TestAbandonedCart(t *testing.T) {
 	w.ask("CREATE LIVE SEGMENT left_cart AS email_opt_in AND DID SEQUENCE (add_to_cart THEN NOT purchase) WITHIN 1d;", "left_cart created")
 	begin("CREATE TRIGGER remind ON SEGMENT left_cart ENTERED POST 'http://" + r.host + "/cart'")
 	begin("WITH (after = 1m, every = 7d, hours = '09:00-20:00', zone = tz, expires = 20h, secret = '" + r.secret + "',")
-	w.ask("fields = (email, values(add_to_cart.product WITHIN 1d) AS items, sum(add_to_cart.price WITHIN 1d) AS total));", "trigger remind created")
+	const inCart = "SINCE coalesce(last(purchase WITHIN 1d).time, now() - 1d)"
+	const items, total = "values(add_to_cart.product " + inCart + ") AS items", "sum(add_to_cart.price " + inCart + ") AS total"
+	begin("fields = (email, " + items + ",")
+	w.ask(total+"));", "trigger remind created")
 	note("define")
 
 	for _, c := range [][2]string{{"anna", "Europe/Warsaw"}, {"ben", "Europe/Warsaw"}, {"chie", "Asia/Tokyo"}} {
@@ -137,6 +140,9 @@ func TestAbandonedCart(t *testing.T) {
 	w.ask("TRACK add_to_cart FOR 'anna' (product = 'Scarf', price = 35);", "stored")
 	passed.Store(180_000)
 	awaits("every 1")
+	if cart := s.answer(t, "SELECT "+items+", "+total+" FROM contacts WHERE id = 'anna'"); strings.Contains(cart, "Boots") || !strings.Contains(cart, ",35") {
+		t.Errorf("the next reminder would not have the scarf alone:\n%s", cart)
+	}
 	w.ask("SHOW HELD OF TRIGGER remind;", "overtaken")
 	note("held")
 	shown["receiver"] = asOnPage.Replace(r.printed)
