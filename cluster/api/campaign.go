@@ -100,6 +100,8 @@ func (x campaignCaller) BindTriggers(p *campaign.Plan) (all []*catalog.TriggerCh
 		}
 		// A mask that hides the campaign must hide its triggers.
 		ch.Definition.Campaign.Needs = p.Campaign.Needs
+		channel := x.node.Catalog().Channel(p.Schema.Base, ch.Definition.Rules().Channel)
+		x.warnOfUncountedMails("this campaign", channel.Govern(ch.Definition))
 		all = append(all, ch)
 	}
 	return all, nil

@@ -143,6 +143,11 @@ func (x *execution) putChannel(ctx context.Context, bound func(*schema.Schema) (
 		x.addWarning(apart)
 	}
 	x.warnOfUnknownZones(ctx, sch, &c.channel.TriggerDefinition)
+	for _, t := range x.knownTriggers(sch) {
+		if t.Rules().Channel == c.definition.Name && c.channel.Rules().CapOf != "" {
+			x.warnOfUncountedMails("the trigger "+phrase.Name(t.Name), c.channel.Govern(&t.Written().TriggerDefinition))
+		}
+	}
 	if c.stmt.DryRun {
 		return x.to.Message(x.channelAnswer(c, sch))
 	}

@@ -185,7 +185,7 @@ func (x *execution) putTrigger(ctx context.Context, stmt *ast.CreateTrigger, sch
 	// The warnings come before the change, while the ledgers still show what waits under the old guards.
 	x.warnOfGuardChange(ctx, sch, old, inEffect)
 	x.warnOfUnknownZones(ctx, sch, ch.Definition)
-	x.warnOfUncountedMails(ch.Definition)
+	x.warnOfUncountedMails("this trigger", inEffect)
 	err = x.node.ChangeTrigger(ctx, sch, catalog.OpPutTrigger, ch)
 	if err != nil || old != nil {
 		x.endUnusedEventFeeds(ctx, sch)

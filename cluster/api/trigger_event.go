@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/catalog"
@@ -68,10 +69,13 @@ func (x *execution) warnOfTwoDelays(d *catalog.TriggerDefinition) {
 	}
 }
 
-// warnOfUncountedMails says when a trigger's cap does not count the trigger's own mails.
-func (x *execution) warnOfUncountedMails(d *catalog.TriggerDefinition) {
-	if r := d.Rules(); r.CapOf != "" && r.Record != r.CapOf {
-		x.warnOf(fmt.Sprintf("the cap counts the events %s, and this trigger's own mails are not among them unless the receiver writes them; record = %[1]s stores them",
-			phrase.Name(r.CapOf)))
+// warnOfUncountedMails says when a cap does not count the mails of a trigger or a campaign that it limits. sender names that in a sentence.
+func (x *execution) warnOfUncountedMails(sender string, inEffect *catalog.TriggerDefinition) {
+	r := inEffect.Rules()
+	for _, counted := range slices.Compact([]string{r.CapOf, r.ChannelCapOf}) {
+		if counted != "" && counted != r.Record {
+			x.warnOf(fmt.Sprintf("the cap counts the events %s, and %s's own mails are not among them unless the receiver writes them; record = %[1]s stores them",
+				phrase.Name(counted), sender))
+		}
 	}
 }

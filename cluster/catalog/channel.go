@@ -31,6 +31,9 @@ const VersionOfUncopiedOptOuts = 13
 // VersionOfChoiceHistory is the first version of the cluster in which choices have their times of recording, and can be taken back.
 const VersionOfChoiceHistory = 13
 
+// versionOfSharedCaps is the first version of the cluster in which the cap of a channel may count an event type.
+const versionOfSharedCaps = 14
+
 // Channel is what a declared channel gives to its triggers. Of a definition it has only the receiver, if any, and in Guards the hours, the
 // zone, the cap and the rate. One that was handed out is never changed, only replaced.
 type Channel struct {
@@ -220,6 +223,10 @@ func (ch *Channel) keepGuards(name string, s *schema.Schema) error {
 			return diag.New(diag.Conflict, diag.Span{}, "the attribute %s has the zones or the caps of the channel %s", attribute, name).
 				WithHint("change that option with ALTER CHANNEL first")
 		}
+	}
+	counted := ch.Rules().CapOf
+	if ev, exists := s.Event(counted); counted != "" && (!exists || ev.Keep > 0 && ch.Outlasts(ev)) {
+		return diag.New(diag.Conflict, diag.Span{}, "the cap of the channel %s counts the events %s", name, counted).WithHint("change that option with ALTER CHANNEL first")
 	}
 	return nil
 }

@@ -49,8 +49,10 @@ func (d *TriggerDefinition) ReadsEvent(s *schema.Schema, id schema.EventID) bool
 // Outlasts says whether the trigger's cap or waits need events of a type that has KEEP after they have expired.
 func (d *TriggerDefinition) Outlasts(ev *schema.EventType) bool {
 	rules, keep := d.Rules(), ev.Keep.Milliseconds()
-	if rules.CapOf == ev.Name && rules.Cap.Per > keep {
-		return true
+	for _, limit := range rules.Caps() {
+		if limit.Of == ev.Name && limit.Per > keep {
+			return true
+		}
 	}
 	if d.OnEvent == nil || d.OnEvent.Event != ev.Name {
 		return false

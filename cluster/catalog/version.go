@@ -218,6 +218,8 @@ const VersionOfCopyDefaults = 9
 // NeedsVersion returns the first version of the cluster whose programs know the command.
 func (c *Command) NeedsVersion() uint64 {
 	switch {
+	case c.Change != nil && c.Change.Channel != nil && c.Change.Channel.Rules().CapOf != "":
+		return versionOfSharedCaps
 	case c.Protection != nil && c.Protection.Kind == spentTokenSubject:
 		return versionOfSpentTokens
 	case c.Erasure != nil && len(c.Erasure.PurgedLeftovers) > 0:

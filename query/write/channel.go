@@ -105,9 +105,6 @@ func channelCreatable(s *ast.CreateChannel, sch *schema.Schema) error {
 				WithHint("give it to the trigger or the campaign; a channel has %s, %s", strings.Join(ast.ChannelOptions, ", "), ast.OptionConsentScope)
 		}
 	}
-	if options.Guards != nil && options.Guards.CapOf != nil {
-		return diag.New(diag.Invalid, options.Guards.CapOf.At, "the cap of a channel counts the channel's own mails").WithHint("leave OF out, or give this cap to the triggers")
-	}
 	return checkName(s.Name.At, "a channel", s.Name.Name, nil)
 }
 

@@ -45,6 +45,7 @@ type Rules struct {
 	ChannelHours Hours  `json:"channel_hours,omitzero"`
 	ChannelZone  string `json:"channel_zone,omitempty"`
 	ChannelCap   Quota  `json:"channel_cap,omitzero"`
+	ChannelCapOf string `json:"channel_cap_of,omitempty"`
 }
 
 // OnChannel returns the rules together with the hours, the cap and the rate of a channel.
@@ -60,10 +61,32 @@ func (r *Rules) OnChannel(channel Rules) *Rules {
 	}
 	if r.Cap.Given() {
 		both.ChannelCap = channel.Cap
+		both.ChannelCapOf = channel.CapOf
 	} else {
 		both.Cap = channel.Cap
+		both.CapOf = channel.CapOf
 	}
 	return &both
+}
+
+// Cap is a frequency cap. It counts the events of the type Of, or without one the mails on the channel.
+type Cap struct {
+	Quota
+	Of string
+}
+
+// Caps returns the two caps that a mail must keep to. Either may not be given.
+func (r *Rules) Caps() [2]Cap { return [2]Cap{{r.Cap, r.CapOf}, {r.ChannelCap, r.ChannelCapOf}} }
+
+// HasCapOfEvents says whether a cap counts an event type.
+func (r *Rules) HasCapOfEvents() bool { return r.CapOf != "" || r.ChannelCapOf != "" }
+
+// String returns the cap as its option writes it.
+func (c Cap) String() string {
+	if c.Of == "" {
+		return c.Quota.String()
+	}
+	return c.Quota.String() + " OF " + print.Name(ast.Ident{Name: c.Of})
 }
 
 // Quota is a limit of Count events in any period of Per ms.
@@ -202,18 +225,10 @@ func (r *Rules) options() (options []string) {
 	add(r.Zone != "", "zone", phrase.WholeName(r.Zone))
 	add(r.Rate.Given(), "rate", r.Rate)
 	add(r.Brake.Given(), "brake", r.Brake)
-	add(r.Cap.Given(), "cap", r.Cap.String()+r.counted())
+	add(r.Cap.Given(), "cap", Cap{r.Cap, r.CapOf})
 	add(r.Channel != "", "channel", print.Name(ast.Ident{Name: r.Channel}))
 	add(r.Record != "", "record", print.Name(ast.Ident{Name: r.Record}))
 	add(r.Holdout > 0, "holdout", float64(r.Holdout)/100)
 	add(r.RecordHoldout != "", "record_holdout", print.Name(ast.Ident{Name: r.RecordHoldout}))
 	return options
-}
-
-// counted returns what follows the quota of the option cap.
-func (r *Rules) counted() string {
-	if r.CapOf == "" {
-		return ""
-	}
-	return " OF " + print.Name(ast.Ident{Name: r.CapOf})
 }

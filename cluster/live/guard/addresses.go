@@ -156,6 +156,19 @@ func (l *Ledger) RecentMails(row uint32, channel string, period, now int64) (rec
 	return recent
 }
 
+// UnrecordedMails is RecentMails for a cap that counts an event type. It returns the attempts that may yet become such events.
+func (l *Ledger) UnrecordedMails(row uint32, event string, period, now int64) (recent RecentMails) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, it := range l.unrecorded(row, event) {
+		if it.attempt.at > now-period {
+			recent.Count++
+			recent.Open = recent.Open || it.open(now)
+		}
+	}
+	return recent
+}
+
 // decideBySharedCap applies the channel's cap to an item whose address has had mails through other contacts.
 // The trigger of a campaign has no cap of its own, so Rules.Cap is the channel's.
 func (c applier) decideBySharedCap(q *queue, it *item, others int) (why Reason, until int64) {
@@ -163,5 +176,5 @@ func (c applier) decideBySharedCap(q *queue, it *item, others int) (why Reason, 
 	if left <= 0 {
 		return Cap, 0
 	}
-	return c.decideByCap(it.Row, Quota{Count: left, Per: q.Rules.Cap.Per}, "", q.Rules.Channel)
+	return c.decideByCap(it.Row, Quota{Count: left, Per: q.Rules.Cap.Per}, q.Rules.CapOf, q.Rules.Channel)
 }

@@ -147,10 +147,12 @@ func (o *offerRound) examine(q *queue, it *item) bool {
 
 // capAwaitsOutcome says that a cap counts a mail of a row whose request is in flight.
 func (o *offerRound) capAwaitsOutcome(q *queue, row uint32) bool {
-	if q.Rules.CapOf != "" {
-		return o.awaitsRecord(row, q.Rules.CapOf) || q.Rules.ChannelCap.Given() && o.openOnChannel(q.Rules.Channel)[row]
+	for _, limit := range q.Rules.Caps() {
+		if limit.Of != "" && o.awaitsRecord(row, limit.Of) || limit.Of == "" && limit.Given() && o.openOnChannel(q.Rules.Channel)[row] {
+			return true
+		}
 	}
-	return o.openOnChannel(q.Rules.Channel)[row]
+	return false
 }
 
 // openOnChannel returns the rows that have a mail on a channel whose request is in flight, so that a refusal would take it back.
@@ -210,7 +212,7 @@ func (c applier) decideByState(q *queue, it *item) (why Reason, until int64) {
 		return Expired, 0
 	case (r.Delayed || it.Step > 0) && c.now < it.Due+r.DelayOf(&it.Transition): // the delay was made longer after a first attempt
 		return Delay, it.Due + r.DelayOf(&it.Transition)
-	case (r.Checks() || r.OnEvent || r.CapOf != "") && !gone && c.shard.Unsettled(it.Row, q.Segment):
+	case (r.Checks() || r.OnEvent || r.HasCapOfEvents()) && !gone && c.shard.Unsettled(it.Row, q.Segment):
 		return Operation, c.now + unsettledWait
 	}
 	if why, until := c.decideByHours(q, it, r.Hours, r.Zone); why != none {
@@ -275,7 +277,7 @@ func (c applier) decideByMails(q *queue, it *item) (why Reason, until int64) {
 	if why, until := c.decideByCap(row, r.Cap, r.CapOf, r.Channel); why != none {
 		return why, until
 	}
-	return c.decideByCap(row, r.ChannelCap, "", r.Channel)
+	return c.decideByCap(row, r.ChannelCap, r.ChannelCapOf, r.Channel)
 }
 
 // decideByCap applies one cap, which counts the events of a type, or without one the mails on a channel.

@@ -106,11 +106,15 @@ func (c applier) awaitsRecord(row uint32, event string) bool {
 // holdsPlace says that an item's earlier attempt has taken a place under its cap for good: it will be recorded whether it is retried or
 // not. Mails that no cap holds back may have filled the cap since, but giving up would only leave an event without its mail.
 func (c applier) holdsPlace(q *queue, it *item, earlier *attempt) bool {
-	r := &q.Rules
-	if earlier == nil || !earlier.uncertain || r.CapOf == "" || r.Record != r.CapOf {
+	if earlier == nil || !earlier.uncertain {
 		return false
 	}
-	return earlier.at > c.now-r.Cap.Per && c.capOf(r.Cap, it.Row) > 0
+	for _, limit := range q.Rules.Caps() {
+		if limit.Of != "" && limit.Of == q.Rules.Record && earlier.at > c.now-limit.Per && c.capOf(limit.Quota, it.Row) > 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // decideByEvents applies a cap that counts an event type.

@@ -86,7 +86,7 @@ func (x *Statement) showChannels(ctx context.Context, stmt *ast.ShowChannels) er
 		refusals := x.Node.Tables(sch).Table(ch.Refusals).CountRefused()
 		rows = append(rows, []any{
 			definition.Name, definition.Address, orNil(definition.Text), cellIf(ch.URL != "" && p.Roles&(auth.Define|auth.Read) != 0, shownReceiver(&ch.TriggerDefinition)),
-			cellIf(rules.Hours.Given(), rules.Hours.String()), orNil(rules.Zone), cellIf(rules.Cap.Given(), rules.Cap.String()),
+			cellIf(rules.Hours.Given(), rules.Hours.String()), orNil(rules.Zone), cellIf(rules.Cap.Given(), rules.Caps()[0].String()),
 			TriggersOnChannel(visible, definition.Name), cellIf(p.MayKnow(refusals), refusals), cellIf(rules.Rate.Given(), rules.Rate.String()),
 			definition.ConsentScope(),
 		})

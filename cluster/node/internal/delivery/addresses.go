@@ -20,6 +20,7 @@ import (
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/print"
+	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -45,6 +46,7 @@ type claimsRequest struct {
 type recentMailsRequest struct {
 	Base     schema.BaseID
 	Channel  string
+	Event    string // the type that the cap counts instead of the channel's mails
 	Period   int64
 	Contacts []string
 }
@@ -200,7 +202,7 @@ func (a channelAddresses) RecentMails(ctx context.Context, contacts []string) ([
 	all := make([]guard.RecentMails, len(contacts))
 	return all, rpc.ForGroups(slices.Collect(maps.Keys(places)), func(_ int, group groupID) error {
 		for some := range slices.Chunk(places[group], contactsPerCall) {
-			q := recentMailsRequest{Base: sch.Base, Channel: a.trigger.Guards.Channel, Period: a.trigger.Guards.Cap.Per}
+			q := recentMailsRequest{Base: sch.Base, Channel: a.trigger.Guards.Channel, Event: a.trigger.Guards.CapOf, Period: a.trigger.Guards.Cap.Per}
 			for _, i := range some {
 				q.Contacts = append(q.Contacts, contacts[i])
 			}
@@ -227,9 +229,35 @@ func (d *Manager) recentMailsHere(ctx context.Context, g fsm.Replica, q recentMa
 		if err != nil {
 			return nil, err
 		}
-		if exists {
-			all[i] = l.RecentMails(row, q.Channel, q.Period, d.cfg.Member.Clock())
+		switch now := d.cfg.Member.Clock(); {
+		case !exists:
+		case q.Event == "":
+			all[i] = l.RecentMails(row, q.Channel, q.Period, now)
+		default:
+			all[i], err = recentEvents(g, l, q, row, now)
+			if err != nil {
+				return nil, err
+			}
 		}
 	}
 	return all, nil
+}
+
+// recentEvents counts a row's mails for a cap of events. An attempt becomes an event when it ends, so the attempts are read first: a mail
+// that ends in between is then counted twice instead of never, and as it was open, the sender asks again.
+func recentEvents(g fsm.Replica, l *guard.Ledger, q recentMailsRequest, row uint32, now int64) (guard.RecentMails, error) {
+	recent := l.UnrecordedMails(row, q.Event, q.Period, now)
+	shard := g.State.Shard(q.Base)
+	if shard == nil {
+		return recent, fsm.ErrBaseDropped
+	}
+	err := shard.Read(func(v *storage.View) error {
+		if ev, exists := v.Schema().Event(q.Event); exists {
+			for range v.Events.EventsOf(ev.ID, row, now-q.Period+1, math.MaxInt64) {
+				recent.Count++
+			}
+		}
+		return nil
+	})
+	return recent, err
 }
