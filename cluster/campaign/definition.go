@@ -33,6 +33,9 @@ const (
 // timingOptions say when the mails are due.
 var timingOptions = []string{"at", "zone", "next_day", "best_hour", "batches", "batch_gap"}
 
+// deliveryOptions say what a request has and how it is sent. The plan does not depend on them.
+var deliveryOptions = []string{"fields", "body", "fallback_body", "rate", "batch", "retry", "expires"}
+
 // Statement returns the CREATE CAMPAIGN of a definition.
 func Statement(name string, d *catalog.CampaignDefinition) string {
 	var options []string
@@ -264,6 +267,7 @@ type Difference uint8
 const (
 	Same Difference = iota
 	OtherDescription
+	OtherDelivery
 	OtherTime
 	OtherMails
 )
@@ -278,6 +282,8 @@ func Compare(a, b *catalog.CampaignDefinition) (d Difference) {
 		case a.Options[option] == b.Options[option]:
 		case option == "description":
 			d = max(d, OtherDescription)
+		case slices.Contains(deliveryOptions, option):
+			d = max(d, OtherDelivery)
 		case slices.Contains(timingOptions, option):
 			d = max(d, OtherTime)
 		default:

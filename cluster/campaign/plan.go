@@ -31,6 +31,8 @@ type Plan struct {
 	zones        []string // the spellings that readZones has found
 
 	unanswered []guard.Key // of the recorded mails that are still to be repeated
+	// revisesTriggers says that Triggers is to return other definitions for all that the campaign has, and not those of a new plan.
+	revisesTriggers bool
 }
 
 // PlanOf returns the plan of a campaign.

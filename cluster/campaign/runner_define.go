@@ -36,7 +36,7 @@ func (r Runner) Create(ctx context.Context, stmt *ast.CreateCampaign) error {
 		case stmt.Replace && c.State == catalog.CampaignDraft, Compare(&d, &c.CampaignDefinition) == Same:
 			return r.redefine(ctx, c, d, options)
 		case stmt.Replace:
-			return c.conflict("is no longer a draft", "ALTER CAMPAIGN can change its time; for anything else cancel it and create another")
+			return c.conflict("is no longer a draft", "ALTER CAMPAIGN can change its time and its requests; for other recipients cancel it and create another")
 		default:
 			return diag.New(diag.Exists, stmt.Name.At, "there is a campaign %s already", phrase.Name(c.Name)).WithHint("choose another name, or change it with ALTER CAMPAIGN")
 		}
@@ -80,14 +80,44 @@ func (r Runner) redefine(ctx context.Context, c Stored, d catalog.CampaignDefini
 	case c.Ended():
 		return c.conflict("is "+string(c.State), "create another")
 	case difference == OtherMails:
-		return c.conflict("was sent, so only its time and its description can change", "cancel it, and create another")
+		return c.conflict("was sent, so its recipients, variants, channels and record cannot change", "cancel it, and create another")
 	case c.State == catalog.CampaignPlanning:
 		return c.conflict("is being planned", "pause it, and change it when SHOW CAMPAIGNS has its recipients")
 	case !r.Caller.MaySend(sch):
-		return diag.New(diag.Forbidden, diag.Span{}, "a change of the time sends the campaign again, which needs the roles define, export and ingest").
+		return diag.New(diag.Forbidden, diag.Span{}, "a change after SEND decides what goes out and when, which needs the roles define, export and ingest").
 			WithHint("ask an administrator for them")
 	}
+	if err := r.reviseTriggers(c, ch); err != nil {
+		return err
+	}
+	if difference == OtherDelivery {
+		return r.confirm(r.Node.ChangeCampaign(ctx, sch, ch), "campaign %s changed for the messages that are still to go out; its version is %d", c.Name, ch.Next.Version)
+	}
 	return r.plan(ctx, c, ch, options)
+}
+
+// reviseTriggers adds to a change what other delivery options mean for the campaign's present triggers. A new plan needs that too, since
+// it keeps the trigger of the follow-ups.
+func (r Runner) reviseTriggers(c Stored, ch *catalog.CampaignChange) error {
+	if !slices.ContainsFunc(deliveryOptions, func(option string) bool { return c.Options[option] != ch.Next.Options[option] }) {
+		return nil
+	}
+	if err := r.checkReach(c.View.Schema, ch.Next); err != nil {
+		return err
+	}
+	p, err := c.View.PlanOf(ch.Next)
+	if err != nil {
+		return err
+	}
+	p.revisesTriggers = true
+	all, err := r.Caller.BindTriggers(p)
+	for _, put := range all {
+		if slices.ContainsFunc(c.Triggers, func(t *catalog.Trigger) bool { return t.Name == put.Name }) {
+			put.Replace = true
+			ch.Revised = append(ch.Revised, put)
+		}
+	}
+	return err
 }
 
 // Control runs PAUSE, RESUME, CANCEL and DROP CAMPAIGN.

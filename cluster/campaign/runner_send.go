@@ -39,11 +39,14 @@ func (r Runner) Send(ctx context.Context, stmt *ast.SendCampaign) error {
 	})
 }
 
+// checkReach refuses a caller who may not know whom a campaign's channels reach, which its plan and its requests show.
+func (r Runner) checkReach(sch *schema.Schema, c *catalog.Campaign) error {
+	return r.Caller.Mask(sch).CheckCampaign(&catalog.CampaignDefinition{Needs: &catalog.SelectList{Channels: c.Channels}})
+}
+
 // nextPlan makes a campaign's state that of its next plan, and returns the plan.
 func (r Runner) nextPlan(ctx context.Context, sch *schema.Schema, next *catalog.Campaign) (*Plan, error) {
-	// A plan shows who is reachable.
-	read := &catalog.CampaignDefinition{Needs: &catalog.SelectList{Channels: next.Channels}}
-	if err := r.Caller.Mask(sch).CheckCampaign(read); err != nil {
+	if err := r.checkReach(sch, next); err != nil {
 		return nil, err
 	}
 	if err := r.Node.SyncClock(ctx, sch); err != nil {

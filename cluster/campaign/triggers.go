@@ -75,7 +75,7 @@ func (p *Plan) Triggers() (all []Trigger, _ error) {
 		return nil, nil
 	}
 	// That one is on the mails, so it outlasts a change of the time.
-	if p.options.Has("fallback_after") && c.Plan == 1 {
+	if p.options.Has("fallback_after") && (c.Plan == 1 || p.revisesTriggers) {
 		if len(p.Roles().With(schema.RoleOpened, schema.RoleClicked)) == 0 {
 			return nil, needsOpens("fallback_after")
 		}

@@ -122,10 +122,15 @@ type CampaignChange struct {
 
 	// Triggers are new ones. Each replaces the campaign's trigger of its name, and keeps only its pause.
 	Triggers []*TriggerChange `json:"triggers,omitempty"`
+	// Revised are other definitions for triggers that it has. These keep their positions and all that waits.
+	Revised []*TriggerChange `json:"revised,omitempty"`
 	// Control is done to all its triggers: OpPauseTrigger, OpResumeTrigger, OpDropTrigger or nothing.
 	Control Op     `json:"control,omitempty"`
 	Reason  string `json:"reason,omitempty"` // of a pause
 }
+
+// versionOfRevisedCampaigns is the first version of the cluster whose programs know CampaignChange.Revised.
+const versionOfRevisedCampaigns = 14
 
 // ErrCampaignChanged refuses a change that was made from an older state.
 var ErrCampaignChanged = diag.New(diag.Conflict, diag.Span{}, "the campaign was changed meanwhile").WithHint("SHOW CAMPAIGNS has its state")
@@ -236,9 +241,20 @@ func (c *Catalog) signalCampaignsChanged() {
 // siblingShift makes distinct ids for the triggers that one command creates. No index of a log has such bits.
 const siblingShift = 50
 
-// withCampaignTriggers returns a copy of a base's triggers that has the new ones of a change.
+// withCampaignTriggers returns a copy of a base's triggers that has the revised and the new ones of a change.
 func (c *Catalog) withCampaignTriggers(index uint64, s *schema.Schema, ch *CampaignChange, keys campaignKeys) ([]*Trigger, error) {
 	all := slices.Clone(c.st.Triggers[s.Base])
+	for _, put := range ch.Revised {
+		i := c.triggerAt(s.Base, put.Name)
+		if i < 0 || !all[i].sends(ch.Name) {
+			return nil, ErrCampaignChanged
+		}
+		next, err := c.revisedTrigger(all[i], OpPutTrigger, put, s)
+		if err != nil {
+			return nil, err
+		}
+		all[i] = next
+	}
 	if len(ch.Triggers) == 0 {
 		return all, nil
 	}

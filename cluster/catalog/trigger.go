@@ -255,21 +255,29 @@ func (c *Catalog) changeTrigger(index uint64, in *Command) error {
 		c.st.Triggers[s.Base] = slices.Delete(all, i, i+1)
 		return nil
 	}
-	next := *all[i].Written()
-	if err := next.revise(in.Op, ch, s); err != nil {
-		return err
+	next, err := c.revisedTrigger(all[i], in.Op, ch, s)
+	if err == nil {
+		all[i] = next
+	}
+	return err
+}
+
+// revisedTrigger returns what an operation makes of a stored trigger.
+func (c *Catalog) revisedTrigger(t *Trigger, op Op, ch *TriggerChange, s *schema.Schema) (*Trigger, error) {
+	next := *t.Written()
+	if err := next.revise(op, ch, s); err != nil {
+		return nil, err
 	}
 	if err := c.followChannel(&next); err != nil {
-		return err
+		return nil, err
 	}
 	if c.st.Cluster >= VersionOfIdentity {
-		next.Dropped += uint64(len(all[i].Parked) - len(next.Parked))
+		next.Dropped += uint64(len(t.Parked) - len(next.Parked))
 	}
-	if c.st.Cluster >= VersionOfChannels && in.Op == OpPutTrigger {
+	if c.st.Cluster >= VersionOfChannels && op == OpPutTrigger {
 		next.Replacements++
 	}
-	all[i] = &next
-	return nil
+	return &next, nil
 }
 
 func (c *Catalog) addTrigger(index uint64, s *schema.Schema, ch *TriggerChange) error {

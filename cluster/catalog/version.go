@@ -220,6 +220,8 @@ func (c *Command) NeedsVersion() uint64 {
 	switch {
 	case c.Change != nil && c.Change.Channel != nil && c.Change.Channel.Rules().CapOf != "":
 		return versionOfSharedCaps
+	case c.Campaign != nil && len(c.Campaign.Revised) > 0:
+		return versionOfRevisedCampaigns
 	case c.Protection != nil && c.Protection.Kind == spentTokenSubject:
 		return versionOfSpentTokens
 	case c.Erasure != nil && len(c.Erasure.PurgedLeftovers) > 0:
