@@ -119,6 +119,10 @@ func (x campaignCaller) OpenFeed(ctx context.Context, sch *schema.Schema, t *cat
 	return sch, err
 }
 
+func (x campaignCaller) MayReadChoices(sch *schema.Schema, channel string) bool {
+	return x.policy(sch).PermitChoices([]string{channel}) == nil
+}
+
 func (x campaignCaller) Message(text string) error { return x.to.Message(text) }
 
 func (x campaignCaller) Preview(groups []*campaign.Group, version uint64) error {

@@ -189,6 +189,7 @@ func (x *execution) putChannel(ctx context.Context, bound func(*schema.Schema) (
 	if definition, exists := next.Channel(c.definition.Name); exists && isRedefined {
 		warnOfUnappliedEvents(ctx, x, next, next.Events, []schema.Segment{*definition})
 		warnOfHeldBack(ctx, x, next, definition)
+		warnOfRefusedElsewhere(ctx, x, next, definition)
 		warnOfUnwatchedOptOuts(x, next, definition)
 	}
 	answer := x.channelAnswer(c, sch) + got.Text(false)
@@ -211,6 +212,18 @@ func warnOfHeldBack(ctx context.Context, x *execution, sch *schema.Schema, ch *s
 		x.warnOf(fmt.Sprintf("the subscribers whom a false consent holds back could not be counted (%v); a campaign's dry run counts them too", err))
 	} else if heldBack != nil {
 		x.addWarning(*heldBack)
+	}
+}
+
+// warnOfRefusedElsewhere makes a warning of a failure too, since the channel is stored.
+func warnOfRefusedElsewhere(ctx context.Context, x *execution, sch *schema.Schema, ch *schema.Segment) {
+	caller := campaignCaller{x}
+	warnings, err := consent.Of(x.node, sch).RefusedElsewhere(ctx, ch.Name, "", caller.Base(sch).Query, caller.MayReadChoices)
+	if err != nil {
+		x.warnOf(fmt.Sprintf("the subscribers whom another channel refuses could not be counted (%v); a campaign's dry run counts them too", err))
+	}
+	for _, w := range warnings {
+		x.addWarning(w)
 	}
 }
 

@@ -43,12 +43,18 @@ func (x *execution) subscription(ctx context.Context, stmt *ast.Subscription) er
 	if err != nil {
 		return err
 	}
+	switch {
+	case stmt.RefusalsOf != nil:
+		return x.copyRefusals(ctx, strings.ToLower(stmt.RefusalsOf.Name), s.Channel.Name, sch)
+	case s.Channel == nil:
+		return x.unsubscribeFromAll(ctx, stmt, s, sch)
+	}
 	batch := newChoiceBatch(stmt, s)
 	switch {
 	case stmt.Contact != nil:
 		err = x.addAddressOfContact(ctx, batch, stmt, s, sch)
 	case stmt.Where != nil:
-		err = x.addAddressesWhere(ctx, batch, stmt.Where, s, sch)
+		err = x.addAddressesWhere(ctx, batch, stmt.Where, bind.ChannelAddress(s.Channel), s.Time, sch)
 	default:
 		err = x.addWrittenAddresses(batch, s, sch)
 	}
@@ -59,16 +65,29 @@ func (x *execution) subscription(ctx context.Context, stmt *ast.Subscription) er
 	if err != nil {
 		return err
 	}
-	// These numbers would let the caller test a guess of an address.
+	x.warnOfOutcome(outcome, []schema.Segment{*s.Channel}, sch)
+	return x.to.Message(batch.counts(stmt, outcome.Overruled).Answer(stmt.Subscribe, s.Channel.Name))
+}
+
+// copyRefusals runs UNSUBSCRIBE REFUSALS OF CHANNEL.
+func (x *execution) copyRefusals(ctx context.Context, from, to string, sch *schema.Schema) error {
+	err := x.policy(sch).PermitCopyOfRefusals(from, to)
+	if err == nil {
+		err = consent.Of(x.node, sch).CarryOver(ctx, from, to)
+	}
+	return x.confirm(err, "the refusals of %s now stand on %s too; later ones do only if they name no channel, or both", from, to)
+}
+
+// warnOfOutcome tells the numbers only to a caller who may read the addresses of some channels, since they would test a guess of one.
+func (x *execution) warnOfOutcome(outcome consent.Outcome, channels []schema.Segment, sch *schema.Schema) {
 	p := x.policy(sch)
-	readsAddresses := p.Roles.Has(auth.Read) && !p.Mask.Segment(s.Channel.ID)
+	readsAddresses := p.Roles.Has(auth.Read) && !slices.ContainsFunc(channels, func(ch schema.Segment) bool { return p.Mask.Segment(ch.ID) })
 	if readsAddresses && len(outcome.Lifted) > 0 {
 		x.warnOf(protocol.ChoiceCounts{Lifted: outcome.Lifted}.LiftedWarning())
 	}
 	if readsAddresses && outcome.Unmatched > 0 {
 		x.warnOf(protocol.ChoiceCounts{Unmatched: outcome.Unmatched}.Warning())
 	}
-	return x.to.Message(batch.answer(stmt, s.Channel.Name, outcome.Overruled))
 }
 
 // choiceBatch is one choice for many addresses.
@@ -89,7 +108,11 @@ func newChoiceBatch(stmt *ast.Subscription, s *write.BoundSubscription) *choiceB
 	if stmt.Subscribe {
 		choice.Kind = tables.Subscribe
 	}
-	return &choiceBatch{common: consent.Report{Choice: choice, IsLatest: stmt.Time == nil || s.IsUndated, IsStatement: true, Channels: []string{s.Channel.Name}}}
+	batch := &choiceBatch{common: consent.Report{Choice: choice, IsLatest: stmt.Time == nil || s.IsUndated, IsStatement: true}}
+	if s.Channel != nil {
+		batch.common.Channels = []string{s.Channel.Name}
+	}
+	return batch
 }
 
 func (b *choiceBatch) add(contact, address string, time int64) {
@@ -97,7 +120,7 @@ func (b *choiceBatch) add(contact, address string, time int64) {
 	if subject.address.Key == 0 {
 		b.blank++
 	}
-	if subject.address.Key != 0 || !b.common.IsOfAddress() {
+	if subject.address.Key != 0 || !b.common.IsOfAddress() || b.common.Channels == nil && contact != "" {
 		b.subjects = append(b.subjects, subject)
 	}
 }
@@ -141,7 +164,7 @@ func firstAddressesOf(subjects []choiceSubject) []choiceSubject {
 	return subjects[:cmp.Or(end, consent.ReportsAtOnce)]
 }
 
-func (b *choiceBatch) answer(stmt *ast.Subscription, channel string, overruled int) string {
+func (b *choiceBatch) counts(stmt *ast.Subscription, overruled int) protocol.ChoiceCounts {
 	addresses := 0
 	var last int64
 	for _, subject := range b.subjects {
@@ -150,8 +173,7 @@ func (b *choiceBatch) answer(stmt *ast.Subscription, channel string, overruled i
 			last = subject.address.Key
 		}
 	}
-	counts := protocol.ChoiceCounts{Recorded: addresses - overruled, Overruled: overruled, Blank: b.blank, Kind: b.kindOfRefusal(stmt)}
-	return counts.Answer(stmt.Subscribe, channel)
+	return protocol.ChoiceCounts{Recorded: addresses - overruled, Overruled: overruled, Blank: b.blank, Kind: b.kindOfRefusal(stmt)}
 }
 
 // kindOfRefusal returns nothing for SUBSCRIBE.
@@ -169,23 +191,37 @@ func (b *choiceBatch) kindOfRefusal(stmt *ast.Subscription) string {
 	return "an unsubscribe"
 }
 
-// addWrittenAddresses reads each address as the channel's attribute would: an INT has lost the + and the zeros before a telephone number.
-func (x *execution) addWrittenAddresses(batch *choiceBatch, s *write.BoundSubscription, sch *schema.Schema) error {
+// hasNumbers says whether the addresses of a channel are of the type INT.
+func (x *execution) hasNumbers(ch *schema.Segment, sch *schema.Schema) (bool, error) {
 	opt := x.bindOptions(sch)
 	opt.Params = nil
-	stored, err := bind.Fields([]ast.Item{{X: &ast.Name{Parts: []ast.Ident{{Name: s.Channel.Address, Quoted: true}}}}}, sch, opt)
+	stored, err := bind.Fields([]ast.Item{{X: &ast.Name{Parts: []ast.Ident{{Name: ch.Address, Quoted: true}}}}}, sch, opt)
+	return err == nil && stored.Items[0].X.Type().Kind == schema.KindInt, err
+}
+
+// asNumber returns an address as an INT has it, which has lost the + and the zeros before a telephone number.
+func asNumber(address string) (_ string, fits bool) {
+	n, err := strconv.ParseInt(strings.TrimSpace(address), 10, 64)
+	if err != nil {
+		return address, false
+	}
+	return strconv.FormatInt(n, 10), true
+}
+
+// addWrittenAddresses reads each address as the channel's attribute would.
+func (x *execution) addWrittenAddresses(batch *choiceBatch, s *write.BoundSubscription, sch *schema.Schema) error {
+	areNumbers, err := x.hasNumbers(s.Channel, sch)
 	if err != nil {
 		return err
 	}
-	areNumbers := stored.Items[0].X.Type().Kind == schema.KindInt
 	var unfit uint64
 	for i, address := range s.Addresses {
-		if trimmed := strings.TrimSpace(address); areNumbers && trimmed != "" {
-			if n, err := strconv.ParseInt(trimmed, 10, 64); err == nil {
-				address = strconv.FormatInt(n, 10)
-			} else {
-				unfit++
-			}
+		switch number, fits := asNumber(address); {
+		case !areNumbers:
+		case fits:
+			address = number
+		case strings.TrimSpace(address) != "":
+			unfit++
 		}
 		batch.add("", address, s.Times[i])
 	}
@@ -216,14 +252,14 @@ func (x *execution) addAddressOfContact(ctx context.Context, batch *choiceBatch,
 	return nil
 }
 
-func (x *execution) addAddressesWhere(ctx context.Context, batch *choiceBatch, where ast.Expr, s *write.BoundSubscription, sch *schema.Schema) error {
+func (x *execution) addAddressesWhere(ctx context.Context, batch *choiceBatch, where, address ast.Expr, time int64, sch *schema.Schema) error {
 	opt := x.bindOptions(sch)
 	where, err := bind.Inline(where, sch, opt)
 	if err != nil {
 		return err
 	}
 	opt.Params = nil
-	items := []ast.Item{{X: &ast.Name{Parts: []ast.Ident{{Name: "id"}}}}, {X: bind.ChannelAddress(s.Channel)}}
+	items := []ast.Item{{X: &ast.Name{Parts: []ast.Ident{{Name: "id"}}}}, {X: address}}
 	q, err := x.plan(&ast.Select{Items: items, From: ast.Ident{Name: bind.ContactsTable}, Where: where}, sch, opt)
 	if err != nil {
 		return err
@@ -231,7 +267,7 @@ func (x *execution) addAddressesWhere(ctx context.Context, batch *choiceBatch, w
 	return x.node.Select(ctx, q, sch, func(rec arrow.Record) error {
 		ids, addresses := rec.Column(0).(*array.String), rec.Column(1).(*array.String)
 		for i := range addresses.Len() {
-			batch.add(strings.Clone(ids.Value(i)), addresses.Value(i), s.Time)
+			batch.add(strings.Clone(ids.Value(i)), addresses.Value(i), time)
 		}
 		return nil
 	})

@@ -32,6 +32,7 @@ type Caller interface {
 	Base(sch *schema.Schema) Base
 	Mask(sch *schema.Schema) Mask
 	MaySend(sch *schema.Schema) bool
+	MayReadChoices(sch *schema.Schema, channel string) bool
 
 	// BindTriggers binds the send and the triggers of a plan. It stores nothing.
 	BindTriggers(p *Plan) ([]*catalog.TriggerChange, error)

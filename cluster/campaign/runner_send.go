@@ -85,6 +85,13 @@ func (r Runner) preview(ctx context.Context, c Stored) error {
 		if heldBack != nil {
 			r.Caller.WarnWithHint(*heldBack)
 		}
+		refused, err := consent.Of(r.Node, p.Schema).RefusedElsewhere(ctx, name, p.audience(), p.beforePlan, r.Caller.MayReadChoices)
+		if err != nil {
+			return err
+		}
+		for _, w := range refused {
+			r.Caller.WarnWithHint(w)
+		}
 	}
 	return r.Caller.Preview(groups, c.Version)
 }

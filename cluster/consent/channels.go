@@ -7,7 +7,6 @@ import (
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/engine/scalar"
-	"github.com/musterdb/muster/storage/schema"
 )
 
 // Which channels a choice is for.
@@ -72,22 +71,27 @@ type inheritance struct {
 	peers []*tables.Table
 	// emails has the addresses whose medium the row of a person tells. A shop also reports phone numbers.
 	emails sortedKeys
+	// media are those of the channel's present addresses. It is read only if some choice needs it.
+	media map[scalar.Medium]bool
 }
 
 // inherit copies the common choices into the table of a new channel.
-func (r Record) inherit(ctx context.Context, definition *schema.Segment) error {
-	in := inheritance{Record: r, channel: definition.Name, sources: map[string]*catalog.Source{}}
+func (ch *channel) inherit(ctx context.Context) error {
+	r, definition := ch.Record, ch.definition
+	in := inheritance{Record: r, channel: definition.Name, sources: map[string]*catalog.Source{}, media: map[scalar.Medium]bool{}}
 	for _, src := range r.node.Catalog().Sources(r.base.Base) {
 		if presetOf(src) != nil && src.Options["channel"] != "" {
 			in.sources[shortened(src.Name)] = src
 		}
 	}
 	var keys []int64
+	needsMedia := false
 	for key, choices := range r.table(commonTable).AllChoices() {
 		if key != tables.UpgradedKey {
 			keys = append(keys, key)
 		}
 		for _, c := range choices.All {
+			needsMedia = needsMedia || isOfNamedAddress(c)
 			if c.Medium == scalar.Email && in.sources[c.Origin] != nil {
 				in.emails = append(in.emails, c.Address)
 			}
@@ -99,7 +103,22 @@ func (r Record) inherit(ctx context.Context, definition *schema.Segment) error {
 			in.peers = append(in.peers, r.table(peer.Name))
 		}
 	}
+	if needsMedia {
+		err := ch.scan(ctx, nil, func(_ string, c contact) {
+			if c.Address.Key != 0 {
+				in.media[c.Address.Medium] = true
+			}
+		})
+		if err != nil {
+			return err
+		}
+	}
 	return r.editKeys(ctx, definition.Name, keys, in.copyRow)
+}
+
+// isOfNamedAddress says whether a choice in the row of a person comes from a statement that has named only their address.
+func isOfNamedAddress(c tables.Choice) bool {
+	return c.Origin == "" && c.Person == 0 && c.Address != 0 && !c.IsAdopted
 }
 
 func (in *inheritance) copyRow(e *edit, key int64) {
@@ -122,6 +141,10 @@ func (in *inheritance) copyRow(e *edit, key int64) {
 
 // isForChannel says whether the channel would get a choice if its source reported it now.
 func (in *inheritance) isForChannel(key int64, c tables.Choice) bool {
+	// A list of email addresses says nothing about text messages. A channel without addresses may be for either.
+	if isOfNamedAddress(c) && len(in.media) > 0 {
+		return in.media[c.Medium]
+	}
 	src := in.sources[c.Origin]
 	if src == nil {
 		return true

@@ -33,7 +33,7 @@ func (r Record) BeforeDefinition(ctx context.Context, definition *schema.Segment
 		return err
 	}
 	if old == nil {
-		if err := r.inherit(ctx, definition); err != nil {
+		if err := ch.inherit(ctx); err != nil {
 			return err
 		}
 	}

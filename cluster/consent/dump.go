@@ -71,6 +71,7 @@ func IsDumped(text string) bool { return strings.HasPrefix(text, dumpedMark) }
 
 // Import adds the rows of a dump to a table, whose channel need not be declared.
 func (r Record) Import(ctx context.Context, table string, texts []string) error {
+	table = cmp.Or(table, commonTable)
 	if table != commonTable {
 		table = strings.ToLower(table)
 	}

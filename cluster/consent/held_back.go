@@ -23,21 +23,12 @@ func (r Record) HeldBack(ctx context.Context, channel, audience string, bindText
 		return nil, nil
 	}
 	name := phrase.WholeName(ch.Name)
-	q, err := bindText(fmt.Sprintf("SELECT id, concat(%s, '') AS address FROM contacts WHERE (%s) AND (%s) AND NOT REACHABLE BY %s",
-		phrase.WholeName(ch.Address), audience, ch.Text, name))
-	if err != nil {
-		return nil, err
-	}
 	var heldBack uint64
-	err = r.node.Select(ctx, q, r.base, func(rec arrow.Record) error {
-		ids, addresses := rec.Column(0).(*array.String), rec.Column(1).(*array.String)
-		for i := range ids.Len() {
-			recipient := scalar.RecipientOf(ids.Value(i), addresses.Value(i))
-			if recipient.Address.Key != 0 && !table.RefusesBy(schema.ContactRefusedColumn, recipient) && table.Refuses(recipient) {
-				heldBack++
-			}
+	condition := fmt.Sprintf("(%s) AND (%s) AND NOT REACHABLE BY %s", audience, ch.Text, name)
+	err := r.eachRecipient(ctx, ch, condition, bindText, func(recipient scalar.Recipient) {
+		if recipient.Address.Key != 0 && !table.RefusesBy(schema.ContactRefusedColumn, recipient) && table.Refuses(recipient) {
+			heldBack++
 		}
-		return nil
 	})
 	if err != nil || heldBack == 0 {
 		return nil, err
@@ -46,4 +37,19 @@ func (r Record) HeldBack(ctx context.Context, channel, audience string, bindText
 		Msg:  fmt.Sprintf("the channel %s holds back %s because of another contact's false consent", name, phrase.Counted(heldBack, "subscriber")),
 		Hint: fmt.Sprintf("if a false consent concerns only its own contact, run: ALTER CHANNEL %s SET (consent_scope = 'contact')", name),
 	}, nil
+}
+
+// eachRecipient visits the contacts that meet a condition, with their addresses on a channel.
+func (r Record) eachRecipient(ctx context.Context, ch *schema.Segment, condition string, bindText func(string) (*plan.Query, error), visit func(scalar.Recipient)) error {
+	q, err := bindText(fmt.Sprintf("SELECT id, concat(%s, '') AS address FROM contacts WHERE %s", phrase.WholeName(ch.Address), condition))
+	if err != nil {
+		return err
+	}
+	return r.node.Select(ctx, q, r.base, func(rec arrow.Record) error {
+		ids, addresses := rec.Column(0).(*array.String), rec.Column(1).(*array.String)
+		for i := range ids.Len() {
+			visit(scalar.RecipientOf(ids.Value(i), addresses.Value(i)))
+		}
+		return nil
+	})
 }

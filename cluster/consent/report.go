@@ -33,15 +33,28 @@ type Report struct {
 	// Others are further contacts with whom it stays.
 	Others []string
 
+	isOfWholeContact   bool  // a statement has named Contact, and no address
 	isForFormerAddress bool  // Contact has another one than At on the channel at hand
 	arrived            int64 // ms; the same for all channels
 }
 
-// Outcome counts the addresses of some reports for one channel.
+// Outcome counts the addresses of some reports. Each counts once, whatever the number of its channels. For a statement
+// about contacts on all channels, it counts the contacts.
 type Outcome struct {
 	Overruled int            // a later choice says the opposite
 	Unmatched int            // no contact has them
 	Lifted    map[string]int // by the kind of the refusal that a SUBSCRIBE has ended
+}
+
+// addressFates collects an Outcome over the tables.
+type addressFates struct {
+	byKey  map[int64]addressFate
+	lifted map[string]int
+}
+
+type addressFate struct {
+	isOverruled bool // on some channel
+	isMatched   bool // on some channel
 }
 
 // ReportsAtOnce bounds the ids of one read, and the rows of one edit. A report takes about 2 KiB while it is stored.
@@ -66,14 +79,16 @@ func (r Record) Store(ctx context.Context, reports []Report) (total Outcome, _ e
 			return total, err
 		}
 		var concerned []string
+		fates := addressFates{byKey: map[int64]addressFate{}, lifted: total.Lifted}
 		err := r.editAll(ctx, func(e *edit) error {
-			ids, err := r.addReports(ctx, e, some, &total)
+			ids, err := r.addReports(ctx, e, some, fates)
 			concerned = append(concerned, ids...)
 			return err
 		})
 		if err != nil {
 			return total, err
 		}
+		total.add(fates)
 		if err := r.followMerges(ctx, concerned); err != nil {
 			return total, err
 		}
@@ -112,14 +127,18 @@ func (r Record) resolve(ctx context.Context, reports []Report) error {
 		if d := deletions[report.Contact]; d.Lasting && !d.Returned {
 			report.Contact = ""
 		}
+		report.isOfWholeContact = report.IsStatement && report.Channels == nil && report.Contact != "" && report.At.Key == 0
 	}
 	return err
 }
 
 // addReports adds those of some reports that are for the table of an edit. It returns the ids of their contacts.
-func (r Record) addReports(ctx context.Context, e *edit, all []Report, outcome *Outcome) (ids []string, _ error) {
+func (r Record) addReports(ctx context.Context, e *edit, all []Report, fates addressFates) (ids []string, _ error) {
 	reports := slices.DeleteFunc(slices.Clone(all), func(report Report) bool { return !report.isFor(e.name) })
 	ch, err := r.declared(e.name)
+	if ch == nil && err == nil {
+		reports, err = r.atPresentAddresses(ctx, reports)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -156,14 +175,48 @@ func (r Record) addReports(ctx context.Context, e *edit, all []Report, outcome *
 		ids = append(ids, report.Others...)
 		if !counted[report.At.Key] {
 			counted[report.At.Key] = true
-			outcome.count(e, report, len(holders[report.At.Key]))
-			outcome.countLifted(e, report, holders[report.At.Key])
+			fates.note(e, report, len(holders[report.At.Key]))
+			fates.countLifted(e, report, holders[report.At.Key])
 		}
 	}
 	for _, c := range named {
 		e.readdress(c.Recipient)
 	}
 	return append(ids, idsOfHolders...), nil
+}
+
+// atPresentAddresses repeats each statement about a contact for the addresses that the contact has on the declared channels. It is for a
+// table without a channel. A later channel could not find these addresses once the contact is deleted.
+func (r Record) atPresentAddresses(ctx context.Context, reports []Report) ([]Report, error) {
+	ofContacts := slices.DeleteFunc(slices.Clone(reports), func(report Report) bool { return !report.isOfWholeContact })
+	if len(ofContacts) == 0 {
+		return reports, nil
+	}
+	channels, err := r.channels()
+	if err != nil {
+		return nil, err
+	}
+	var addressed []Report
+	hasAddress := map[string]bool{}
+	isRead := map[string]bool{}
+	for _, ch := range channels {
+		if isRead[ch.definition.Address] {
+			continue
+		}
+		isRead[ch.definition.Address] = true
+		contacts, err := ch.read(ctx, contactsOf(ofContacts))
+		if err != nil {
+			return nil, err
+		}
+		for i, report := range ofContacts {
+			report.At = contacts[i].Address
+			if report.At.Key != 0 {
+				addressed = append(addressed, report)
+				hasAddress[report.Contact] = true
+			}
+		}
+	}
+	return append(slices.DeleteFunc(reports, func(report Report) bool { return report.isOfWholeContact && hasAddress[report.Contact] }), addressed...), nil
 }
 
 // holdersFor is readHolders for the channel of a table. Without one it asks all channels, since a later one cannot tell who had an address.
@@ -198,17 +251,30 @@ func (r *Report) isFor(table string) bool {
 // isForHolders says whether a report is about all contacts that have its address.
 func (r *Report) isForHolders() bool { return r.Contact == "" || r.Kind == tables.Subscribe }
 
-func (o *Outcome) count(e *edit, report *Report, holders int) {
-	refuses := e.standing(scalar.Recipient{Address: report.At}).Deciding(false).Refuses()
-	if refuses != report.Refuses() {
-		o.Overruled++
-	}
-	if report.Contact == "" && holders == 0 {
-		o.Unmatched++
+func (o *Outcome) add(fates addressFates) {
+	for _, fate := range fates.byKey {
+		if fate.isOverruled {
+			o.Overruled++
+		}
+		if !fate.isMatched {
+			o.Unmatched++
+		}
 	}
 }
 
-func (o *Outcome) countLifted(e *edit, report *Report, holders []contact) {
+func (f addressFates) note(e *edit, report *Report, holders int) {
+	refuses := e.standing(scalar.Recipient{Address: report.At}).Deciding(false).Refuses()
+	key := report.At.Key
+	if report.isOfWholeContact {
+		key = personKey(report.Contact)
+	}
+	fate := f.byKey[key]
+	fate.isOverruled = fate.isOverruled || refuses != report.Refuses()
+	fate.isMatched = fate.isMatched || report.Contact != "" || holders > 0
+	f.byKey[key] = fate
+}
+
+func (f addressFates) countLifted(e *edit, report *Report, holders []contact) {
 	if report.Kind != tables.Subscribe {
 		return
 	}
@@ -222,7 +288,7 @@ func (o *Outcome) countLifted(e *edit, report *Report, holders []contact) {
 		}
 	}
 	for kind := range kinds {
-		o.Lifted[kind.String()]++
+		f.lifted[kind.String()]++
 	}
 }
 

@@ -1,6 +1,7 @@
 package protocol
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -20,6 +21,8 @@ type ChoiceCounts struct {
 	Lifted map[string]int
 	// Kind is what UNSUBSCRIBE has recorded, such as "a complaint". An older server does not say.
 	Kind string
+	// OfContacts says that the numbers are those of contacts, since these have an address on each channel.
+	OfContacts bool
 }
 
 const (
@@ -30,16 +33,21 @@ const (
 	unmatchedClause = " no contact; the choice still applies to contacts who come later"
 )
 
-// Answer returns the statement's message.
+// Answer returns the statement's message. channel is empty for all channels.
 func (c ChoiceCounts) Answer(subscribes bool, channel string) string {
 	noun, verb := "addresses", "unsubscribed from"
-	if c.Recorded == 1 {
+	switch {
+	case c.OfContacts && c.Recorded == 1:
+		noun = "contact"
+	case c.OfContacts:
+		noun = "contacts"
+	case c.Recorded == 1:
 		noun = "address"
 	}
 	if subscribes {
 		verb = "subscribed to"
 	}
-	answer := fmt.Sprintf("%d %s %s %s", c.Recorded, noun, verb, channel)
+	answer := fmt.Sprintf("%d %s %s %s", c.Recorded, noun, verb, cmp.Or(channel, "all channels"))
 	if c.Overruled > 0 {
 		answer += "; " + strconv.Itoa(c.Overruled) + overruledClause
 	}

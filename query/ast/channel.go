@@ -74,8 +74,8 @@ type ShowChannels struct {
 // ShowRefusals is SHOW REFUSALS OF CHANNEL name.
 type ShowRefusals struct{ Channel Ident }
 
-// Subscription is UNSUBSCRIBE whom FROM channel or SUBSCRIBE whom TO channel, with [AT instant] [REASON 'text']. One of Contact,
-// Addresses, Where and File says whom.
+// Subscription is UNSUBSCRIBE whom [FROM channel] or SUBSCRIBE whom TO channel, with [AT instant] [REASON 'text']. One of Contact,
+// Addresses, Where, File and RefusalsOf says whom.
 type Subscription struct {
 	Subscribe bool
 	Contact   Expr     `ast:"optional"`
@@ -83,9 +83,11 @@ type Subscription struct {
 	Where     Expr     `ast:"optional"`
 	File      *Literal `ast:"optional"`
 	Map       []Assign `ast:"optional"` // the columns of File
-	Channel   Ident
-	Time      Expr `ast:"optional"`
-	Reason    Expr `ast:"optional"`
+	Channel   Ident    `ast:"optional"` // has no Name if the statement is for all channels
+	Time      Expr     `ast:"optional"`
+	Reason    Expr     `ast:"optional"`
+
+	RefusalsOf *Ident `ast:"optional"` // the channel whose refusals are copied
 
 	MoreTimes []Expr `ast:"optional"` // after Time, so that each address has its own
 

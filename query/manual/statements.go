@@ -50,7 +50,7 @@ var Examples = map[string][]string{
 	"UNSUPPRESS":              {"UNSUPPRESS (id = 'cleo')"},
 	"CREATE CHANNEL":          {"CREATE CHANNEL letters ADDRESS email CONSENT (age >= 18) WITH (cap = 3 PER 7d)"},
 	"ALTER CHANNEL":           {"ALTER CHANNEL letters SET (hours = '09:00-20:00')"},
-	"UNSUBSCRIBE":             {"UNSUBSCRIBE CONTACT 'anna' FROM letters", "UNSUBSCRIBE ADDRESS 'ben@example.com' FROM letters REASON 'complained'"},
+	"UNSUBSCRIBE":             {"UNSUBSCRIBE CONTACT 'anna' FROM letters", "UNSUBSCRIBE ADDRESS 'ben@example.com' REASON 'complained'"},
 	"SUBSCRIBE":               {"SUBSCRIBE CONTACT 'anna' TO letters"},
 	"SHOW CHANNELS":           {"SHOW CHANNELS", "SHOW CHANNELS OF CONTACT 'anna'"},
 	"SHOW REFUSALS":           {"SHOW REFUSALS OF CHANNEL letters"},

@@ -151,17 +151,19 @@ func (s *showRefusalsStmt) node() (ast.Stmt, error) {
 
 // addresseesClause says whose addresses a statement is about.
 type addresseesClause struct {
-	Contact   keyHook     `parser:"'CONTACT' @@"`
-	Addresses idsHook     `parser:"| 'ADDRESS' @@"`
-	Where     needHook    `parser:"| 'CONTACTS' 'WHERE' '(' @@ ')'"`
-	File      fileHook    `parser:"| 'FILE' @@"`
-	Columns   assignsHook `parser:"( '(' @@ ')' )?"`
+	Contact   keyHook      `parser:"'CONTACT' @@"`
+	Addresses idsHook      `parser:"| 'ADDRESS' @@"`
+	Where     needHook     `parser:"| 'CONTACTS' 'WHERE' '(' @@ ')'"`
+	Refusals  *channelName `parser:"| 'REFUSALS' 'OF' 'CHANNEL' @@"`
+	File      fileHook     `parser:"| 'FILE' @@"`
+	Columns   assignsHook  `parser:"( '(' @@ ')' )?"`
 }
 
 type subscriptionStmt struct {
-	Out     *addresseesClause `parser:"( 'UNSUBSCRIBE' @@ 'FROM'"`
-	In      *addresseesClause `parser:"| 'SUBSCRIBE' @@ 'TO' )"`
-	Channel channelName       `parser:"@@"`
+	Out     *addresseesClause `parser:"( 'UNSUBSCRIBE' @@"`
+	From    channelName       `parser:"( 'FROM' @@ )?"`
+	In      *addresseesClause `parser:"| 'SUBSCRIBE' @@"`
+	To      channelName       `parser:"'TO' @@ )"`
 	Time    sumHook           `parser:"( 'AT' @@"`
 	More    []sumHook         `parser:"( ',' @@ )* )?"`
 	Reason  reasonHook        `parser:"( 'REASON' @@ )?"`
@@ -174,7 +176,10 @@ func (s *subscriptionStmt) node() (ast.Stmt, error) {
 	whom := cmp.Or(s.Out, s.In)
 	n := &ast.Subscription{
 		Subscribe: s.In != nil, Contact: whom.Contact.X, Addresses: whom.Addresses.L, Where: whom.Where.X, File: whom.File.X, Map: whom.Columns.L,
-		Channel: s.Channel.Ident, Time: s.Time.X, Reason: s.Reason.X, Options: s.Options.L, SkipBad: s.Skip, RejectsTo: s.Rejects.X,
+		Channel: cmp.Or(s.From.Ident, s.To.Ident), Time: s.Time.X, Reason: s.Reason.X, Options: s.Options.L, SkipBad: s.Skip, RejectsTo: s.Rejects.X,
+	}
+	if whom.Refusals != nil {
+		n.RefusalsOf = &whom.Refusals.Ident
 	}
 	for _, time := range s.More {
 		n.MoreTimes = append(n.MoreTimes, time.X)
@@ -183,12 +188,20 @@ func (s *subscriptionStmt) node() (ast.Stmt, error) {
 }
 
 func subscriptionForm(verb, preposition string) *form {
+	whom := "CONTACT 'id' | ADDRESS 'address', … | CONTACTS WHERE (condition) | FILE 'file' [(address = column, time = column)]"
+	firstWords := "CONTACT ADDRESS CONTACTS FILE"
+	channel := preposition + " channel"
+	refuses := verb == "UNSUBSCRIBE"
+	if refuses {
+		whom += " | REFUSALS OF CHANNEL name"
+		firstWords += " REFUSALS"
+		channel = "[" + channel + "]"
+	}
 	return &form{
-		verb + " CONTACT 'id' | ADDRESS 'address', … | CONTACTS WHERE (condition) | FILE 'file' [(address = column, time = column)] " + preposition +
-			" channel [AT instant, …] [REASON 'text'] [WITH (option = value, …)] [ON ERROR SKIP [REJECTS TO 'file']]",
-		[]clause{{words: verb, joins: "CONTACT ADDRESS CONTACTS FILE", open: true}, {words: "CONTACT", silent: true}, {words: "ADDRESS", silent: true, joins: ","},
-			{words: "CONTACTS WHERE (", silent: true}, {words: "FILE", silent: true}, {words: preposition, need: true}, {words: "AT"}, {words: "REASON"},
-			{words: "WITH ("}, {words: "ON ERROR SKIP"}, {words: "REJECTS TO"}},
+		verb + " " + whom + " " + channel + " [AT instant, …] [REASON 'text'] [WITH (option = value, …)] [ON ERROR SKIP [REJECTS TO 'file']]",
+		[]clause{{words: verb, joins: firstWords, open: true}, {words: "CONTACT", silent: true}, {words: "ADDRESS", silent: true, joins: ","},
+			{words: "CONTACTS WHERE (", silent: true}, {words: "FILE", silent: true}, {words: "REFUSALS OF CHANNEL", silent: true},
+			{words: preposition, need: !refuses}, {words: "AT"}, {words: "REASON"}, {words: "WITH ("}, {words: "ON ERROR SKIP"}, {words: "REJECTS TO"}},
 		production[subscriptionStmt](), nil,
 	}
 }

@@ -428,8 +428,11 @@ func (g *generator) channel() ast.Stmt {
 	options := choose(g, nil, &ast.OptionValues{Guards: &ast.Guards{Hours: g.text()}}, &ast.OptionValues{ConsentScope: &ast.Literal{Kind: ast.LitText, Text: "contact"}})
 	consent := cmp.Or[ast.Expr](g.maybe(), g.name())
 	whom := choose(g, &ast.Subscription{Contact: g.key(), Reason: g.key()}, &ast.Subscription{Addresses: several(g, 1, 3, g.key), Time: g.key(), MoreTimes: choose(g, nil, several(g, 1, 2, g.key))},
-		&ast.Subscription{Where: consent}, &ast.Subscription{File: g.text(), SkipBad: true, RejectsTo: choose(g, nil, g.text())})
-	whom.Subscribe, whom.Channel = g.one(2), g.ident()
+		&ast.Subscription{Where: consent}, &ast.Subscription{RefusalsOf: new(g.ident())}, &ast.Subscription{File: g.text(), SkipBad: true, RejectsTo: choose(g, nil, g.text())})
+	whom.Subscribe = g.one(2)
+	if whom.Subscribe || g.one(2) {
+		whom.Channel = g.ident()
+	}
 	return choose[ast.Stmt](g, whom, &ast.DropChannel{Name: g.ident(), IfExists: g.one(2)},
 		&ast.ShowChannels{Contact: choose(g, nil, g.key())}, &ast.ShowRefusals{Channel: g.ident()},
 		&ast.CreateChannel{Name: g.ident(), Replace: g.one(2), Address: *g.name(), Consent: consent, URL: choose(g, nil, g.key()), Options: options, DryRun: g.one(2)},

@@ -64,7 +64,12 @@ func (p *printer) subscription(s *ast.Subscription) {
 		list(p, s.Map, p.assign)
 		p.WriteByte(')')
 	}
-	p.named(" "+preposition+" ", s.Channel)
+	if s.RefusalsOf != nil {
+		p.named(" REFUSALS OF CHANNEL ", *s.RefusalsOf)
+	}
+	if s.Channel.Name != "" {
+		p.named(" "+preposition+" ", s.Channel)
+	}
 	p.optional(" AT ", s.Time, levelSum)
 	for _, time := range s.MoreTimes {
 		p.optional(", ", time, levelSum)

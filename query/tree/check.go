@@ -71,7 +71,11 @@ func missing(v reflect.Value) string {
 		if x.Time == nil && len(x.MoreTimes) > 0 {
 			return needsIf(true, "a time if it has more_times")
 		}
-		return needsIf(howMany(x.Contact != nil, len(x.Addresses) > 0, x.Where != nil, x.File != nil) != 1, "one of contact, addresses, where and file")
+		if x.Subscribe && x.Channel.Name == "" {
+			return needsIf(true, "a channel if it has subscribe")
+		}
+		whom := howMany(x.Contact != nil, len(x.Addresses) > 0, x.Where != nil, x.File != nil, x.RefusalsOf != nil)
+		return needsIf(whom != 1, "one of contact, addresses, where, file and refusals_of")
 	case ast.Guards:
 		return needsIf(x.CapOf != nil && x.Cap == nil, "a cap if it has cap_of")
 	case ast.DeleteContact:

@@ -154,7 +154,7 @@ func DropChannel(s *ast.DropChannel, sch *schema.Schema) (*schema.Schema, error)
 
 // BoundSubscription is UNSUBSCRIBE or SUBSCRIBE, bound but for its condition.
 type BoundSubscription struct {
-	Channel   *schema.Segment
+	Channel   *schema.Segment // nil for all channels
 	Contact   string
 	Addresses []string
 	Reason    string
@@ -168,8 +168,8 @@ func Subscription(s *ast.Subscription, sch *schema.Schema, opt bind.Options) (*B
 	if s.File == nil && (len(s.Options) > 0 || s.SkipBad) {
 		return nil, diag.New(diag.Invalid, s.Channel.At, "WITH and ON ERROR are for a FILE").WithHint("leave them out")
 	}
-	ch, err := bind.Channel(s.Channel, sch)
-	if err != nil {
+	ch, err := channelOfSubscription(s, sch)
+	if err := cmp.Or(err, checkCopiedRefusals(s, sch)); err != nil {
 		return nil, err
 	}
 	reason, err := textOf(s, s.Reason, "the reason", opt)
@@ -203,6 +203,32 @@ func Subscription(s *ast.Subscription, sch *schema.Schema, opt bind.Options) (*B
 		out.Times[1+i], err = subscriptionTime(s.MoreTimes[i], sch, opt)
 	}
 	return out, err
+}
+
+// channelOfSubscription returns nil for an UNSUBSCRIBE from all channels.
+func channelOfSubscription(s *ast.Subscription, sch *schema.Schema) (ch *schema.Segment, err error) {
+	if s.Subscribe || s.Channel.Name != "" {
+		ch, err = bind.Channel(s.Channel, sch)
+	}
+	return ch, err
+}
+
+// checkCopiedRefusals checks REFUSALS OF CHANNEL. A dropped channel still has its refusals.
+func checkCopiedRefusals(s *ast.Subscription, sch *schema.Schema) error {
+	source := s.RefusalsOf
+	switch {
+	case source == nil:
+		return nil
+	case s.Subscribe || s.Channel.Name == "" || s.Time != nil || s.Reason != nil:
+		return diag.New(diag.Invalid, source.At, "refusals are copied to one channel, with their own times and reasons").
+			WithHint("write UNSUBSCRIBE REFUSALS OF CHANNEL %s FROM other_channel", phrase.Name(source.Name))
+	case strings.EqualFold(source.Name, s.Channel.Name):
+		return diag.New(diag.Invalid, source.At, "the channel %s has its own refusals already", phrase.Name(source.Name)).WithHint("after FROM, name the channel that is to get them")
+	case sch.Refusals(strings.ToLower(source.Name)) == 0:
+		_, err := bind.Channel(*source, sch)
+		return err
+	}
+	return nil
 }
 
 func subscriptionTime(at ast.Expr, sch *schema.Schema, opt bind.Options) (int64, error) {

@@ -32,6 +32,7 @@ const (
 type choiceLoad struct {
 	*loader
 	subscription *ast.Subscription
+	channel      string // empty for all
 	check        addressCheck
 	choices      choiceSet
 	mayBeHeader  string // the first line, if it is read as a row for its digits alone
@@ -129,16 +130,20 @@ func (c *choiceLoad) openFile(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	ch, err := bind.Channel(c.subscription.Channel, sch)
-	if err != nil {
-		return err
+	c.check = addressCheck{client: c.Client, base: c.Base, channels: sch.Channels}
+	if c.subscription.Channel.Name != "" {
+		ch, err := bind.Channel(c.subscription.Channel, sch)
+		if err != nil {
+			return err
+		}
+		c.channel = ch.Name
+		c.check.channels = []schema.Segment{*ch}
 	}
-	c.check = addressCheck{client: c.Client, base: c.Base, channel: ch}
 	if err := c.file.makeRereadable(); err != nil {
 		return err
 	}
 	if len(assigned(addressField, c.Stmt)) == 0 {
-		if err := c.chooseColumn(ch.Address); err != nil {
+		if err := c.chooseColumn(); err != nil {
 			return err
 		}
 	}
@@ -174,28 +179,37 @@ func schemaOfChoices(base *schema.Schema) *schema.Schema {
 	return sch
 }
 
-// chooseColumn takes the addresses from the column with the name of the channel's attribute, or else from the only one.
-func (c *choiceLoad) chooseColumn(attribute string) error {
+// chooseColumn takes the addresses from the column with the name of a channel's attribute, or else from the only one.
+func (c *choiceLoad) chooseColumn() error {
 	columns, err := c.columnsOfFile()
 	if err != nil {
 		return err
 	}
-	i := slices.Index(columns, attribute)
-	if i < 0 {
-		i = slices.IndexFunc(columns, func(column string) bool { return strings.EqualFold(column, attribute) })
+	column := addressField
+	var named []string
+	for _, ch := range slices.Backward(c.check.channels) {
+		column = ch.Address
+		i := slices.Index(columns, ch.Address)
+		if i < 0 {
+			i = slices.IndexFunc(columns, func(column string) bool { return strings.EqualFold(column, ch.Address) })
+		}
+		if i >= 0 && !slices.Contains(named, columns[i]) {
+			named = append(named, columns[i])
+		}
 	}
-	column := attribute
+	const howToSay = "say which of %s has the addresses: FILE 'file' (address = column)"
 	switch {
-	case i >= 0:
-		column = columns[i]
+	case len(named) == 1:
+		column = named[0]
+	case len(named) > 1:
+		return diag.New(diag.Invalid, c.Stmt.File.At, "%s has the addresses of several channels; nothing was changed", c.Stmt.File.Text).WithHint(howToSay, phrase.List(named))
 	case len(columns) > 1:
-		return diag.New(diag.Invalid, c.Stmt.File.At, "%s has no column %s; nothing was changed", c.Stmt.File.Text, phrase.Name(attribute)).
-			WithHint("say which of %s has the addresses: FILE 'file' (address = column)", phrase.List(columns))
+		return diag.New(diag.Invalid, c.Stmt.File.At, "%s has no column %s; nothing was changed", c.Stmt.File.Text, phrase.Name(column)).WithHint(howToSay, phrase.List(columns))
 	case len(columns) == 0:
 	case strings.ContainsAny(columns[0], "@0123456789") && optionOf(c.Stmt, "header") == nil: // mistaking an address for a header would lose an opt-out
 		c.Stmt.Options = append(slices.Clip(c.Stmt.Options), ast.Option{Key: ast.Ident{Name: "header"}, Value: "false"})
 		c.mayBeHeader = columns[0]
-		return c.chooseColumn(attribute)
+		return c.chooseColumn()
 	default:
 		column = columns[0]
 	}

@@ -31,10 +31,11 @@ var (
 // addressCheck finds values that are not valid addresses for a channel. Channels declare no format, so it uses the format of the
 // majority of stored addresses. A value that some contact has is always valid.
 type addressCheck struct {
-	client  *client.Client
-	base    string
-	channel *schema.Segment
-	form    *addressForm // nil before the first rows
+	client   *client.Client
+	base     string
+	channels []schema.Segment // those of the statement
+	channel  *schema.Segment  // the one whose addresses the file has; nil if none has any that the caller may read
+	form     *addressForm     // nil before the first rows
 }
 
 // rejections returns the reasons by the indexes of the rows.
@@ -58,7 +59,7 @@ func (a *addressCheck) rejections(ctx context.Context, rows []choiceRow) (map[in
 				sought = append(sought, print.Expr(textLiteral(strings.ToLower(rows[i].address))))
 			}
 		}
-		stored, err := a.stored(ctx, "IN ("+strings.Join(sought, ", ")+") GROUP BY 1")
+		stored, err := a.stored(ctx, a.channel, "IN ("+strings.Join(sought, ", ")+") GROUP BY 1")
 		if err != nil {
 			return nil, err
 		}
@@ -74,34 +75,51 @@ func (a *addressCheck) rejections(ctx context.Context, rows []choiceRow) (map[in
 // maxAddressBytes is more than an email address or a phone number can have.
 const maxAddressBytes = 256
 
-// learnForm infers the format from stored addresses, or from the file if there are none that the caller may read.
+// learnForm infers the format from stored addresses, or from the file if there are none that the caller may read. Among several
+// channels it takes one whose addresses look like those of the file, or else the first that has any.
 func (a *addressCheck) learnForm(ctx context.Context, rows []choiceRow) error {
-	sample, err := a.stored(ctx, "!= '' LIMIT 200")
-	if len(sample) == 0 {
-		for _, row := range rows {
-			if row.address != "" {
-				sample = append(sample, row.address)
-			}
+	var ofFile []string
+	for _, row := range rows {
+		if row.address != "" {
+			ofFile = append(ofFile, row.address)
 		}
 	}
+	formOfFile := formOf(ofFile)
+	a.form = formOfFile
+	for i := range a.channels {
+		sample, err := a.stored(ctx, &a.channels[i], "!= '' LIMIT 200")
+		if err != nil {
+			return err
+		}
+		if form := formOf(sample); len(sample) > 0 && (a.channel == nil || form == formOfFile) {
+			a.channel = &a.channels[i]
+			a.form = form
+		}
+	}
+	return nil
+}
+
+// formOf returns the format of the majority of some addresses.
+func formOf(sample []string) *addressForm {
 	mostMatch := func(pattern *regexp.Regexp) bool {
 		others := slices.DeleteFunc(slices.Clone(sample), pattern.MatchString)
 		return 2*len(others) < len(sample)
 	}
 	switch {
 	case mostMatch(containsEmail), mostMatch(emailForm.pattern):
-		a.form = emailForm
+		return emailForm
 	case mostMatch(phoneForm.pattern):
-		a.form = phoneForm
-	default:
-		a.form = anyForm
+		return phoneForm
 	}
-	return err
+	return anyForm
 }
 
 // stored returns the folded addresses of contacts that pass a test. It returns none to a caller who may not read them.
-func (a *addressCheck) stored(ctx context.Context, test string) ([]string, error) {
-	folded := "lower(trim(" + print.Expr(bind.ChannelAddress(a.channel)) + "))"
+func (a *addressCheck) stored(ctx context.Context, ch *schema.Segment, test string) ([]string, error) {
+	if ch == nil {
+		return nil, nil
+	}
+	folded := "lower(trim(" + print.Expr(bind.ChannelAddress(ch)) + "))"
 	answer, err := a.client.Query(ctx, a.base, fmt.Sprintf("SELECT %[1]s FROM contacts WHERE %[1]s %s", folded, test), "csv")
 	if isRefusal(err) {
 		return nil, nil

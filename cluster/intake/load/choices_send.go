@@ -120,7 +120,7 @@ func (c *choiceLoad) reportOf(total protocol.ChoiceCounts, notes []string) *Choi
 	if c.dryRun {
 		fmt.Fprintf(&message, "dry run: nothing was changed; %s with an address", counted(c.report.good-c.blank, "row"))
 	} else {
-		message.WriteString(total.Answer(c.subscription.Subscribe, c.check.channel.Name))
+		message.WriteString(total.Answer(c.subscription.Subscribe, c.channel))
 	}
 	if rejected := c.report.rejected(); rejected > 0 {
 		fmt.Fprintf(&message, "; %s rejected", counted(rejected, "row"))

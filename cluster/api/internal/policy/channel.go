@@ -8,6 +8,7 @@ import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/names"
+	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -36,6 +37,15 @@ func (p Policy) PermitChoices(channels []string) error {
 	}
 	return diag.New(diag.Forbidden, diag.Span{}, "the choices of a channel that may depend on a PERSONAL attribute need the role personal").
 		WithHint("name another channel with WHERE channel = 'name', or ask an administrator for the role")
+}
+
+// PermitCopyOfRefusals refuses to copy the refusals of a hidden channel to one on which the caller would see them.
+func (p Policy) PermitCopyOfRefusals(from, to string) error {
+	if p.Mask == nil || !p.Mask.hidesChoices(from) || p.Mask.hidesChoices(to) {
+		return nil
+	}
+	return diag.New(diag.Forbidden, diag.Span{}, "the refusals of the channel %s may depend on a PERSONAL attribute, so copying them needs the role personal", phrase.Name(from)).
+		WithHint("ask an administrator for the role")
 }
 
 func (m *Mask) hidesChoices(channel string) bool {
