@@ -300,7 +300,7 @@ func (im *Import) retypeHint(d *decision, name string, holds schema.Type) string
 	if d.plan.Table != nil && (!d.plan.Table.Inferred || !isColumn) || !holds.Storable() {
 		return ""
 	}
-	alter := "; " + write.Retype(d.draft, target, name, holds) + " would take it"
+	alter := "; " + strings.Join(Retype(d.draft, target, name, holds), "; ") + " would take it"
 	if why := write.Stays(d.draft, target, write.Field{Name: name, Type: holds}, im.cfg.Options(im.sch)); why != "" {
 		return "; " + why + alter
 	}

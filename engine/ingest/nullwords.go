@@ -106,7 +106,7 @@ func (n *nullWords) notices(declared []string) (notes []tabular.Notice) {
 	}
 	if len(n.kept) > 0 {
 		text := fmt.Sprintf("taken as texts: %s; if that stands for no value, say null = '%s'", n.kept, n.kept[0].word)
-		notes = append(notes, tabular.Notice{Topic: tabular.TopicNulls, Text: text})
+		notes = append(notes, tabular.Notice{Topic: tabular.Outcome, Text: text})
 	}
 	return notes
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/tabular"
@@ -57,7 +58,9 @@ func (im *Import) Report() Report {
 	p := im.decision.plan
 	r.Renamed = slices.Clone(p.Renamed)
 	r.LeftOut = slices.Clone(p.LeftOut)
-	r.Notices = tabular.TopicUnusedColumns.Notices(p.Notes...)
+	for _, note := range p.Notes {
+		r.Notices = append(r.Notices, tabular.Notice{Topic: topicOfMappingNote(note), Text: note})
+	}
 	if im.report.beside != "" {
 		text := fmt.Sprintf("%s is a new event type; the base also has %s", phrase.Name(im.cfg.Stmt.Target.Name), phrase.Name(im.report.beside))
 		r.Notices = append(r.Notices, tabular.Notice{Text: text})
@@ -74,6 +77,14 @@ func (im *Import) Report() Report {
 	)
 	r.Notes = tabular.TextsOf(r.Notices)
 	return r
+}
+
+// topicOfMappingNote classifies one of write.MappingPlan.Notes. Nothing is lost by leaving out an empty column.
+func topicOfMappingNote(note string) tabular.Topic {
+	if strings.HasSuffix(note, ", which has no values") {
+		return tabular.Outcome
+	}
+	return tabular.TopicUnusedColumns
 }
 
 // Drafted returns the fields that the batches of Draft would create, and those that they would widen.

@@ -15,15 +15,15 @@ import (
 type cellObjects struct {
 	src   source
 	names []string // of those columns
-	keys  []string // Options.Keys, until the first batch has its columns
-	in    Batch    // of the source
-	to    []int    // for each of its columns the one in the batch that is made; -1: it holds objects
+	keys  namedKeys
+	in    Batch // of the source
+	to    []int // for each of its columns the one in the batch that is made; -1: it holds objects
 	cell  jsonParser
 	given []int64 // for each column that is made, the last row that had a cell for it
 }
 
 func newCellObjects(src source, opt Options) *cellObjects {
-	o := &cellObjects{src: src, names: opt.Dialect.JSON, keys: opt.Keys}
+	o := &cellObjects{src: src, names: opt.Dialect.JSON, keys: opt.namedKeys()}
 	o.cell.follow(opt)
 	return o
 }
@@ -49,12 +49,11 @@ func (o *cellObjects) fill(b *Batch) error {
 		o.add(b, row)
 		row++
 	}
-	for _, name := range o.keys { // rows may follow that have them
-		if _, ok := b.names[name]; !ok && end == nil && slices.ContainsFunc(o.names, func(of string) bool { return isWithin(name, of) }) {
+	for _, name := range o.keys.toAdd(b, end != nil) {
+		if slices.ContainsFunc(o.names, func(of string) bool { return isWithin(name, of) }) {
 			o.cell.addColumn(b, []byte(name))
 		}
 	}
-	o.keys = nil
 	return end
 }
 

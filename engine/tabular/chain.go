@@ -185,7 +185,7 @@ func (c *Chain) endFile() {
 	const mostNotes = 20
 	notes := c.current.Notices()
 	if c.current.OnlyHeader() {
-		notes = append(notes, c.opt.Dialect.HeaderNotice("its only line was taken for the names of the columns"))
+		notes = append(notes, c.current.HeaderNotice("its only line was taken for the names of the columns"))
 	}
 	for _, note := range notes {
 		if len(c.notes) >= mostNotes {

@@ -29,6 +29,7 @@ type Finding struct {
 	serial            *Doubt
 	daysOrNumbers     bool   // date asks whether the numbers in a column of dates are days
 	guessed           bool   // Form.Mark is what programs mean, which no cell shows
+	keepsDecimals     bool   // numbers such as 1.250 are read as written, with decimals, and nothing speaks for thousands
 	reliesOnForm      family // some cell has its value by the form alone
 }
 
@@ -149,6 +150,8 @@ func (f *Finding) decideMark(file fileConventions) {
 		f.note("%q was read with decimal = '%s', as earlier rows were", n.open.text, e.use.Known.Marks)
 	}
 	f.reliesOnForm |= asNumber
+	followsType := from == fromNowhere && marksOf(e.use.Known.Marks)&scalar.Comma == 0
+	f.keepsDecimals = n.opened == mark && (from <= fromFile || followsType)
 }
 
 // markOfSource chooses the decimal mark when neither the column nor its file shows one. The remembered mark may come from
@@ -244,7 +247,7 @@ func (f *Finding) Notices() []Notice {
 		notices = append(notices, Notice{Topic: TopicFormats, Text: doubt.Error(), Remedies: []string{remedy}, Silent: true})
 	}
 	read := f.reliesOnForm & e.use.reads
-	if read&asNumber != 0 && e.form.Mark == 0 && !e.form.Canonical {
+	if read&asNumber != 0 && e.form.Mark == 0 && !e.form.Canonical && !f.keepsDecimals {
 		guessed(e.doubt(e.numbers.open, mayHaveEitherMark, ""), "decimal", markLetters[f.Form.Mark])
 	}
 	if read&asDate != 0 && e.form.Dates == nil {

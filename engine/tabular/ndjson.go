@@ -29,9 +29,8 @@ type jsonReader struct {
 	row   jsonParser
 	rows  int64 // values that were read, of those that are not lines
 
-	listed  string   // the column of values that stand in the array by themselves, if they may
-	keys    []string // Options.Keys, until the first batch has its columns
-	lacking bool     // Options.KeysMayLack
+	listed string // the column of values that stand in the array by themselves, if they may
+	keys   namedKeys
 
 	left   []span // elements of the last value that are still to become rows (Dialect.Each)
 	at     int64  // the line of that value
@@ -71,8 +70,7 @@ func (r *jsonReader) begin(stream *bufio.Reader, opt Options) error {
 	r.lines.line = 1
 	// A short request has arrived whole. One byte more tells its end from a full buffer.
 	r.lines.buf = slices.Grow(r.lines.buf, stream.Buffered()+1)
-	r.keys = opt.Keys
-	r.lacking = opt.KeysMayLack
+	r.keys = opt.namedKeys()
 	r.row.follow(opt)
 	r.row.each = opt.Dialect.Each
 	if opt.OnlyAndFirst && len(opt.Only) > 0 {
@@ -115,24 +113,20 @@ func (r *jsonReader) fill(b *Batch) error {
 			read = r.line
 		}
 		if err := read(b); err != nil {
-			if r.lacking && errors.Is(err, io.EOF) {
-				r.addKeys(b)
+			if errors.Is(err, io.EOF) {
+				r.addKeys(b, true)
 			}
 			return err
 		}
 	}
-	r.addKeys(b) // rows may follow that have them
+	r.addKeys(b, false)
 	return nil
 }
 
-// addKeys gives the first batch a column for each key that a statement names.
-func (r *jsonReader) addKeys(b *Batch) {
-	for _, name := range r.keys {
-		if _, ok := b.names[name]; !ok {
-			r.row.addColumn(b, []byte(name))
-		}
+func (r *jsonReader) addKeys(b *Batch, isLast bool) {
+	for _, name := range r.keys.toAdd(b, isLast) {
+		r.row.addColumn(b, []byte(name))
 	}
-	r.keys = nil
 }
 
 // recognise tells lines from other JSON: an array, an object that goes on after its first line, and objects one after the

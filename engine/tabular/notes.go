@@ -2,6 +2,7 @@ package tabular
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/musterdb/muster/query/phrase"
 )
@@ -17,9 +18,20 @@ func (r *Reader) Notices() (notes []Notice) {
 	}
 	if word := r.Apart(); word != "" {
 		text := fmt.Sprintf("the accents of %q and others stand behind their letters, as Macs write them, so they do not equal what is typed elsewhere; to join them write WITH (encoding = 'utf-8-mac')", word)
-		notes = append(notes, Notice{Topic: TopicFormats, Text: text})
+		notes = append(notes, Notice{Topic: Outcome, Text: text})
 	}
 	return notes
+}
+
+// HeaderNotice is Dialect.HeaderNotice for a file that has ended without a row. Its one line is surely a header if it names a column
+// that the caller reads.
+func (r *Reader) HeaderNotice(text string) Notice {
+	c, isCSV := r.src.(*csvReader)
+	namesColumns := len(r.Unfilled(slices.Concat(r.sought, []string{"id", "contact"}))) > 0
+	if !isCSV || namesColumns {
+		return Notice{Topic: Outcome, Text: text}
+	}
+	return c.dialect.HeaderNotice(text)
 }
 
 func (c *csvReader) notes() (notes []Notice) {
@@ -35,7 +47,9 @@ func (c *csvReader) notes() (notes []Notice) {
 		asRow = ""
 	}
 	empty := `read as the empty text: %s of ""%s; if that stands for no value say empty = 'null'`
+	emptyTopic := Outcome
 	if c.foreign {
+		emptyTopic = TopicNulls
 		empty = `read as null: %s of ""%s; if that is the empty text say empty = 'text'`
 	}
 	for _, told := range []struct {
@@ -49,7 +63,7 @@ func (c *csvReader) notes() (notes []Notice) {
 		{c.left.footer, TopicSkippedLines, "line", "left out: %s of notes below the table%s"},
 		{c.left.comments, TopicSkippedLines, "line", "left out: %s of one field with a # in front%s"},
 		{c.left.ends, TopicSkippedLines, "comment", "left out: %s with a # behind the last value of a row%s"},
-		{c.empty, TopicNulls, "cell", empty},
+		{c.empty, emptyTopic, "cell", empty},
 		{c.keptEscapes, Undeclared, "cell", `kept as written: %s with \n, \t or \\%s; if a database has escaped them say escapes = true, and otherwise escapes = false`},
 		{c.joined.doubtful, TopicFormats, "row", "loaded: %s with a cell whose lines may be rows%s; if a stray quote joins them say multiline = false"},
 		{c.hidden, TopicHiddenCells, "row", "loaded too: %s that the sheet hides%s; to leave out what a filter hides, copy the visible rows to a sheet of their own"},

@@ -17,7 +17,7 @@ type Topic string
 // The topics that no statement names.
 const (
 	Undeclared Topic = ""        // only a declaration ends it
-	Outcome    Topic = "outcome" // it follows from what is declared, and is neither a guess nor a warning
+	Outcome    Topic = "outcome" // it follows from what is declared, or no value is changed or lost
 )
 
 // The topics that a statement may accept.
@@ -33,7 +33,7 @@ const (
 	TopicRepeatedRows  Topic = "repeated_rows"
 	TopicSharedKeys    Topic = "shared_keys"
 	TopicSimilarEvents Topic = "similar_events"
-	// TopicMissingColumns is separate from empty columns, which a job accepts for its nights without rows.
+	// TopicMissingColumns is separate from empty columns, which a job accepts for optional keys of JSON.
 	TopicMissingColumns Topic = "missing_columns"
 )
 

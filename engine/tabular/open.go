@@ -80,6 +80,8 @@ type Options struct {
 	// KeysMayLack makes an all-null column for any of Keys that no JSON row has. Otherwise the column is absent, since the name is
 	// probably a mistake.
 	KeysMayLack bool
+	// OptionalKeys does the same for some of Keys, unless the rows have an unread key that was probably meant.
+	OptionalKeys []string
 
 	// IDs names the columns that identify a row's contact; nil means id and contact. A line with an id is never skipped as totals.
 	IDs []string
@@ -120,6 +122,7 @@ type Reader struct {
 	closers []io.Closer
 	buffers []*bufio.Reader
 	next    int64            // number of the next source row
+	sought  []string         // columns that the caller looks for by name
 	forms   map[string]*Form // of the columns, as they were learnt
 	err     error
 }
@@ -174,6 +177,7 @@ func NewReader(in io.Reader, opt Options) (*Reader, error) {
 	r.counter = counter{r: in}
 	r.size = opt.Size
 	r.next = 1
+	r.sought = opt.Keys
 	r.hashed = !opt.Unhashed
 	r.memory = newFootprint(opt)
 	opt.MaxMemory = cmp.Or(opt.MaxMemory, DefaultMemory)

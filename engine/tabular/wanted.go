@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/musterdb/muster/query/diag"
 )
 
 // wanted is the set of columns that the caller uses: Options.Only by normalised name, or all but Options.Except. Nil means all.
@@ -39,6 +41,44 @@ func (o *Options) wanted() *wanted {
 
 // listed returns the columns that the options name.
 func (o *Options) listed() []string { return slices.Concat(o.Keys, o.Only, o.Except) }
+
+// namedKeys gives the keys of JSON that a statement names their columns, even if no row has had them.
+type namedKeys struct {
+	all, optional []string
+	allMayLack    bool
+}
+
+func (o *Options) namedKeys() namedKeys { return namedKeys{o.Keys, o.OptionalKeys, o.KeysMayLack} }
+
+// toAdd returns the keys for which the first batch still needs a column, and nothing for a later one. Before the end of the input
+// these are all that it lacks, because further rows may have them.
+func (k *namedKeys) toAdd(b *Batch, isLast bool) (lacking []string) {
+	for _, name := range k.all {
+		_, has := b.names[name]
+		if !has && !slices.Contains(lacking, name) && (!isLast || k.mayLack(name, b)) {
+			lacking = append(lacking, name)
+		}
+	}
+	k.all = nil
+	return lacking
+}
+
+func (k *namedKeys) mayLack(name string, b *Batch) bool {
+	if k.allMayLack {
+		return true
+	}
+	if !slices.Contains(k.optional, name) {
+		return false
+	}
+	var unread []string
+	for i := range b.Columns {
+		if !slices.Contains(k.all, b.Columns[i].Name) {
+			unread = append(unread, b.Columns[i].Name)
+		}
+	}
+	_, isMisspelt := diag.Suggest(name, unread)
+	return !isMisspelt
+}
 
 // normalisedName normalises a name for matching: lower case, without underscores, hyphens or white space.
 func normalisedName(name string) string {

@@ -70,16 +70,14 @@ func (o *Options) Undeclared(stmt *ast.CopyFrom, declared schema.CopyDefaults, f
 	if len(names) == 0 {
 		return notices
 	}
-	meaning := tabular.Notice{
-		Text:     "nothing says whether " + phrase.List(names) + " names a source or labels a batch",
-		Remedies: []string{e.sourceStatement(names...) + "; -- as a store or a step: each value has events of its own"},
-	}
+	meaning := tabular.Notice{Text: "nothing says whether " + phrase.List(names) + " labels a batch or names a source"}
 	if len(names) > 1 {
-		meaning.Text += "; if they differ in meaning, run both statements, each with its own"
+		meaning.Text += "; " + ifMeaningsDiffer
 	}
-	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(o.key, name) })
-	if len(names) > 0 {
-		meaning.Remedies = append(meaning.Remedies, e.labelStatement(names...)+"; -- as a file or a run: rows are the same events under any value")
+	labels := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(o.key, name) })
+	if len(labels) > 0 {
+		meaning.Remedies = append(meaning.Remedies, e.labelStatement(labels...)+"; -- "+meaningOfBatch)
 	}
+	meaning.Remedies = append(meaning.Remedies, e.sourceStatement(names...)+"; -- "+meaningOfSource)
 	return append(notices, meaning)
 }

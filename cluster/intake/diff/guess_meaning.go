@@ -96,13 +96,13 @@ func (e *events) askForMeaning(ctx context.Context, names []string) error {
 		advice = "once all servers are upgraded and the upgrade is final, " + advice
 	}
 	if len(names) > 1 {
-		advice += "; if the properties differ in meaning, run both, each with its own"
+		advice += "; " + ifMeaningsDiffer
 	}
 	const problem = "the rows would match or remove stored events with another value of %s, which may label a batch or name a source; nothing was changed"
 	const choices = `%s:
-    -- a batch, such as a file or a run: rows are the same events under any value
+    -- ` + meaningOfBatch + `
     %s;
-    -- a source, such as a store or a step: each value has events of its own
+    -- ` + meaningOfSource + `
     %s;`
 	return unclear{diag.New(diag.Invalid, diag.Span{}, problem, phrase.List(names)).
 		WithHint(choices, advice, e.labelStatement(names...), e.sourceStatement(names...))}

@@ -14,6 +14,14 @@ import (
 
 // This file has what an event type declares of its constants and folders, and the statements that declare more.
 
+// Every load asks what a constant or a folder means in these words, and offers the batch first. A date that is declared a source
+// doubles each event that a later export corrects.
+const (
+	meaningOfBatch   = "a batch, such as a date, a file or a run: rows are the same events under any value"
+	meaningOfSource  = "a source, such as a store or a step, but no date: each value has events of its own"
+	ifMeaningsDiffer = "if the properties differ in meaning, run both, each with its own"
+)
+
 // applyDeclarations takes the declared labels out of the scope.
 func (e *events) applyDeclarations(event *schema.EventType) {
 	e.declared = event.Copy

@@ -55,6 +55,9 @@ func Bounds(stmt *ast.CopyFrom, sch *schema.Schema, zone *calendar.Zone, with bi
 // AllNew says whether all rows are declared to be new events.
 func (o *Options) AllNew() bool { return o.rows == ast.RowsNew }
 
+// IsKey says whether a property is part of the key.
+func (o *Options) IsKey(name string) bool { return slices.Contains(o.key, name) }
+
 // HasKey says whether columns are declared that identify an event.
 func (o *Options) HasKey() bool { return len(o.key) > 0 }
 

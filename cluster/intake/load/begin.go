@@ -16,6 +16,7 @@ import (
 	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/exec/match"
+	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
@@ -327,7 +328,7 @@ func assigned(name string, stmt *ast.CopyFrom) []ast.Assign {
 func (l *loader) optionsOf(list []ast.Option) (options, error) {
 	opt, err := readOptions(list)
 	opt.Keys = slices.DeleteFunc(columnsRead(l.Stmt), namesClock) // an empty column of that name would hide the clock
-	opt.KeysMayLack = opt.isSnapshot
+	opt.KeysMayLack = opt.isSnapshot || slices.Contains(opt.accepted, tabular.TopicEmptyColumns)
 	if l.Stmt.Star {
 		opt.Except = replacedColumns(l.Stmt)
 	} else if len(l.Stmt.Map) > 0 {

@@ -239,6 +239,7 @@ type loader struct {
 	allNewNotes   []tabular.Notice // of a comparison that has ended in diff.ErrAllNew
 	preflightDone bool             // see preflight
 	content       uint64           // a hash of the batches so far
+	metKeys       []string         // the columns that the statement names and some row has had, even if as null
 
 	suppressions *protocol.SuppressionAnswer // says which attributes have any; nil until it is asked
 
@@ -368,6 +369,7 @@ func (l *loader) open(ctx context.Context) (err error) {
 			return err
 		}
 	}
+	opt.OptionalKeys = l.optionalKeys(sch)
 	l.reader, err = l.file.openAll(opt.Options)
 	if err != nil {
 		return err
@@ -601,14 +603,12 @@ func (l *loader) addWarnings() {
 	l.widening.tell(l.report)
 	l.noteZones()
 	l.noteNamedFolders()
-	for _, name := range l.reader.Unfilled(l.mapping.options.Keys) {
-		l.report.noteOn(tabular.TopicEmptyColumns, "no row of the file has a value for "+phrase.Name(name))
-	}
+	l.noteUnfilled()
 	if l.isPositional() && l.lastContent != 0 && l.lastContent == l.content {
 		l.report.noteOn(tabular.TopicRepeatedRows, "this statement has loaded the same file before; its rows are not compared, so they were stored once more")
 	}
 	if file, isOne := l.reader.(*tabular.Reader); isOne && file.OnlyHeader() {
-		l.report.notes = append(l.report.notes, l.mapping.options.Dialect.HeaderNotice(onlyTop))
+		l.report.notes = append(l.report.notes, file.HeaderNotice(onlyTop))
 	} else if isOne && file.HeaderIsRow() {
 		l.report.notes = append(l.report.notes, l.mapping.options.Dialect.HeaderNotice(topTaken))
 	}

@@ -16,7 +16,7 @@ func (m *missingRows) clearAbsentKeys(mapped *ingest.Result, from *ingest.Import
 		return
 	}
 	p := from.Plan()
-	if !p.Whole || p.OnlyEmpty || p.SkipEmpty || p.AddToSets {
+	if !keepsAllNames(m.Stmt) || p.OnlyEmpty || p.SkipEmpty || p.AddToSets {
 		return
 	}
 	clearKey := func(columns *[]change.Column, id uint32, name string, typ schema.Type) {

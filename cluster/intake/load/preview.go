@@ -34,14 +34,13 @@ type previewColumn struct {
 
 // preview reports what loading the file would do, without changing rows or schema.
 func (l *loader) preview(ctx context.Context) error {
-	b, err := l.reader.Next()
+	b, err := l.nextBatch()
 	if errors.Is(err, io.EOF) {
 		return l.previewNoRows(ctx)
 	}
 	if err != nil {
 		return unreadable(l.Stmt.File, err)
 	}
-	l.report.noteColumns(b)
 	if err := l.mapping.survey(ctx, b); err != nil {
 		return l.mapping.withHeaderHint(err)
 	}
@@ -116,14 +115,13 @@ func (l *loader) draftRest(ctx context.Context, b *tabular.Batch, res ingest.Res
 		done, total := l.reader.Progress()
 		l.Progress.Update(l.report.read, done, total)
 
-		b, err = l.reader.Next()
+		b, err = l.nextBatch()
 		if errors.Is(err, io.EOF) {
 			return l.countHeld(ctx)
 		}
 		if err != nil {
 			return unreadable(l.Stmt.File, err)
 		}
-		l.report.noteColumns(b)
 		res, err = l.mapping.rows.Draft(ctx, b)
 		if err != nil {
 			return err

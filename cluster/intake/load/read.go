@@ -48,10 +48,21 @@ func (l *loader) readAll(ctx context.Context, out chan<- block) {
 	}
 }
 
+// nextBatch reads a batch for a load or a dry run, and notes what the warnings need to know of it.
+func (l *loader) nextBatch() (*tabular.Batch, error) {
+	batch, err := l.reader.Next()
+	if err != nil {
+		return nil, err
+	}
+	l.report.noteColumns(batch)
+	l.noteMetKeys(batch)
+	return batch, nil
+}
+
 func (l *loader) readFile(ctx context.Context, emit func(block) error) error {
 	var pacer yield.Pacer
 	for first := int64(1); ; {
-		batch, err := l.reader.Next()
+		batch, err := l.nextBatch()
 		switch {
 		case l.strict.hasChanged(l.mapped, batch):
 			return l.withRowsIn(errChangedSinceCheck, first)
@@ -63,7 +74,6 @@ func (l *loader) readFile(ctx context.Context, emit func(block) error) error {
 			return l.withRowsIn(unreadable(l.Stmt.File, err), first)
 		}
 		pacer.Yield() // reading runs seconds ahead, and the answers of the senders must not wait for it
-		l.report.noteColumns(batch)
 		first += int64(batch.Source)
 		l.content = rowhash.Pair(l.content, batch.Hash)
 		next, isCommitted, err := l.prepare(ctx, batch)

@@ -12,7 +12,7 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
-// A strict load begins with a dry run over all its rows, and fails if that has any notice which the statement does not accept. So a
+// A strict load begins with a dry run over all its rows, and fails at any notice that is no outcome and is not accepted. So a
 // new warning stops it without being known here. The real run checks again, since the base or the file may have changed in between.
 
 // strictLoad is what the runs of a strict COPY share.
@@ -41,12 +41,16 @@ func checkStrictly(ctx context.Context, cfg Config, file *input) (*strictLoad, e
 	dry := newLoader(cfg, file, newReport(), nil)
 	dry.isPreflight = true
 	if err := dry.load(ctx); err != nil {
-		return nil, err
+		return nil, withAdviceOnLostColumn(err)
 	}
 	dry.noteChangedFile()
 	// Columns come first, because the other declarations name them.
-	err = cfg.strict.check(slices.Concat(dry.undeclaredColumns(), dry.undeclaredMeanings(dry.mapping.rows.Schema()), dry.report.notices()))
-	if err == nil && cfg.missing != nil {
+	notices := slices.Concat(dry.undeclaredColumns(), dry.undeclaredMeanings(dry.mapping.rows.Schema()), dry.report.notices())
+	if slices.ContainsFunc(notices, cfg.strict.stopsAt) {
+		// This alone stops nothing, since a job that takes its columns by * is valid.
+		return cfg.strict, cfg.strict.check(append(notices, dry.wholeMapping()...))
+	}
+	if cfg.missing != nil {
 		_, err = cfg.missing.count(ctx)
 	}
 	return cfg.strict, err
@@ -105,10 +109,14 @@ func (s *strictLoad) checkReport(report *Report) error {
 	return s.refusal("the rows are stored, but the strict COPY got a warning while it wrote them", report.notices())
 }
 
+func (s *strictLoad) stopsAt(n tabular.Notice) bool {
+	return s != nil && n.Topic != tabular.Outcome && !slices.Contains(s.accepted, n.Topic)
+}
+
 func (s *strictLoad) refusal(problem string, notices []tabular.Notice) error {
 	var advice strings.Builder
 	for _, n := range notices {
-		if s == nil || n.Topic == tabular.Outcome || slices.Contains(s.accepted, n.Topic) {
+		if !s.stopsAt(n) {
 			continue
 		}
 		advice.WriteString("\n    -- " + n.Text)

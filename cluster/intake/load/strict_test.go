@@ -14,31 +14,6 @@ import (
 	"github.com/musterdb/muster/engine/tabular"
 )
 
-// strictCopy is a statement to which advice can be added.
-type strictCopy struct{ target, file, mapping, options string }
-
-func (c strictCopy) String() string {
-	return fmt.Sprintf("COPY %s FROM '@/%s' (*%s) WITH (strict%s)", c.target, c.file, c.mapping, c.options)
-}
-
-// follow applies the first remedy of each point of a refusal.
-func (s *shop) follow(c strictCopy, refusal string) strictCopy {
-	for line := range strings.Lines(refusal) {
-		remedy, _, _ := strings.Cut(strings.TrimSpace(line), " -- ")
-		switch {
-		case strings.HasPrefix(remedy, "WITH ("):
-			c.options += ", " + remedy[len("WITH ("):len(remedy)-1]
-		case strings.HasPrefix(remedy, inMapping):
-			c.mapping += ", " + remedy[len(inMapping):]
-		case strings.HasPrefix(remedy, "CREATE "), strings.HasPrefix(remedy, "ALTER "):
-			for stmt := range strings.SplitSeq(strings.TrimSuffix(remedy, ";"), ";") {
-				s.ask(stmt)
-			}
-		}
-	}
-	return c
-}
-
 // refusesStrictly returns the error of a COPY that must fail without beginning a load or changing the schema.
 func (s *shop) refusesStrictly(text, want string) string {
 	s.t.Helper()
@@ -62,7 +37,7 @@ func TestStrictLoadPassesAfterItsAdvice(t *testing.T) {
 	s.says("COPY sale FROM '@/stored.csv'")
 	s.file("parts/0.csv", sales+"p,2026-02-05,9,hat,open\n")
 	for _, c := range []struct{ want, target, path, rows, mapping, options string }{
-		{"CREATE ATTRIBUTE age INT;", "contacts", "", "id,age,First Name,select\na,1,Al,x", "", ""},
+		{"CREATE ATTRIBUTE age INT WITH (inferred);", "contacts", "", "id,age,First Name,select\na,1,Al,x", "", ""},
 		{"ALTER ATTRIBUTE grows TYPE DECIMAL", "contacts", "", "id,grows\na,1.25", "", ""},
 		{"city = CITY", "contacts", "", "ID,CITY\na,Oslo", "", ""},
 		{"dates = 'DD/MM/YYYY'", "contacts", "", "id,seen\na,01/02/2026 10:30\nb,13/02/2026 9:05", "", ""},
@@ -71,19 +46,17 @@ func TestStrictLoadPassesAfterItsAdvice(t *testing.T) {
 		{"sets = '|'", "contacts", "", "id,tags\na,x|y", "", ""},
 		{"null = 'n/a', null = '-'", "contacts", "", "id,count\na,n/a\nb,-\nc,3", "", ""},
 		{"null = 'none'", "contacts", "f.json", `{"id":"a","count":"none"}`, "", ""},
-		{"taken as texts", "contacts", "", "id,city\na,NULL", "", ""},
 		{"of totals", "contacts", "", "id,count\na,1\nTotal,1", "", ""},
-		{"has no values", "contacts", "", "id,nothing\na,", "", ""},
-		{"has a value for", "contacts", "", "id,town\na,", ", city = town", ""},
+		{"or even that key", "contacts", "f.json", `{"id":"a"}`, ", city = town", ""},
 		{"mixes the currencies", "contacts", "", "id,price\na,$1\nb,€2", "", ""},
 		{"accept = 'ids'", "contacts", "", "id\n17.0", "", ""},
-		{"header = true", "contacts", "", "id,city", "", ""},
+		{"header = true", "contacts", "", "no,city", "", ""},
 		{"city = city", "contacts", "city=Bern/f.csv", "id\na", "", ""},
 		{"ALTER OBJECT card ADD (points INT);", "card", "", "contact,id,points\na,1,5", "", ""},
-		{"CREATE LOOKUP product (name TEXT) KEY sku;", "product", "", "sku,name\nx,hat", "", ", lookup_key = sku"},
+		{"CREATE LOOKUP product (name TEXT) KEY sku WITH (inferred);", "product", "", "sku,name\nx,hat", "", ", lookup_key = sku"},
 		{"key of an earlier row", "product", "", "sku,name\nx,hat\nx,belt", "", ""},
 		{"CREATE EVENT visit;", "visit", "", "contact,time\na,2026-01-05", "", ""},
-		{"sources = (store, batch)", "visit", "store=1/f.csv", "contact,time\na,2026-01-09", ", batch = '2026-01-05'", ""},
+		{"batch_labels = (store, batch)", "visit", "store=1/f.csv", "contact,time\na,2026-01-09", ", batch = '2026-01-05'", ""},
 		{"but for seconds", "sale", "", sales + "a,2026-01-05T10:00,1,hat,open", "", ", rows = 'overlap'"},
 		{"another time zone", "sale", "", sales + "a,2026-01-05T12:00:07,1,hat,open", "", ", rows = 'overlap'"},
 		{"broke the tie", "sale", "", sales + "c,2026-01-07,3,belt,open\nc,2026-01-07,3,hat,paid", "", ", rows = 'repeat'"},
@@ -94,10 +67,10 @@ func TestStrictLoadPassesAfterItsAdvice(t *testing.T) {
 	} {
 		t.Run(c.want, func(t *testing.T) {
 			s.t = t
-			load := strictCopy{c.target, cmp.Or(c.path, "f.csv"), c.mapping, c.options}
-			s.file(strings.Replace(load.file, "*", "1.csv", 1), c.rows+"\n")
-			load = s.follow(load, s.refusesStrictly(load.String(), c.want))
-			s.says(load.String())
+			path := cmp.Or(c.path, "f.csv")
+			s.file(strings.Replace(path, "*", "1.csv", 1), c.rows+"\n")
+			load := fmt.Sprintf("COPY %s FROM '@/%s' (*%s) WITH (strict%s)", c.target, path, c.mapping, c.options)
+			s.says(s.follow(load, s.refusesStrictly(load, c.want)))
 		})
 	}
 }

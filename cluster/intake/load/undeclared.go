@@ -2,6 +2,8 @@ package load
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/musterdb/muster/engine/ingest"
@@ -10,7 +12,6 @@ import (
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/print"
-	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -45,9 +46,9 @@ func (l *loader) undeclaredColumns() (notices []tabular.Notice) {
 		if field.Reason != "" {
 			text += ": " + field.Reason
 		}
-		remedy := write.Retype(rows.Schema(), l.Stmt.Target.Name, field.Name, field.Type) + ";"
+		remedy := script(ingest.Retype(rows.Schema(), l.Stmt.Target.Name, field.Name, field.Type))
 		if rows.Plan().Table != nil {
-			remedy = wayOfLookup
+			remedy = l.remedyForLookup()
 		}
 		notices = append(notices, tabular.Notice{Text: text, Remedies: []string{remedy}})
 	}
@@ -60,38 +61,77 @@ func (l *loader) undeclaredColumns() (notices []tabular.Notice) {
 	return notices
 }
 
-const wayOfLookup = "load the file once without strict -- no statement changes the columns of a look-up"
+// script joins statements that are one remedy.
+func script(statements []string) string { return strings.Join(statements, ";\n    ") + ";" }
 
-// noticeOfNewFields returns nil if the base has the target and all its fields.
+func (l *loader) remedyForLookup() string {
+	stmt := *l.Stmt
+	stmt.Options = slices.DeleteFunc(slices.Clone(stmt.Options), func(o ast.Option) bool { return o.Key.Name == ast.OptionStrict })
+	return print.Stmt(&stmt) + "; -- once, because only a load without strict changes the columns of a look-up"
+}
+
+// noticeOfNewFields returns nil if the base has the target and all its fields. The types stay inferred, since one file cannot show
+// what later ones need: a value that would change in them then stops the load.
 func (l *loader) noticeOfNewFields(created []ingest.Typed) *tabular.Notice {
-	var fields []string
+	sch := l.mapping.rows.Schema()
+	var fields, attributes, markings []string
 	for _, field := range created {
-		fields = append(fields, quotedName(field.Name)+" "+field.Type.String())
+		typed := quotedName(field.Name) + " " + field.Type.String()
+		fields = append(fields, typed)
+		if field.Type.Kind == schema.KindKey { // it cannot widen
+			attributes = append(attributes, "CREATE ATTRIBUTE "+typed)
+			continue
+		}
+		attributes = append(attributes, "CREATE ATTRIBUTE "+typed+" WITH (inferred)")
+		markings = append(markings, ingest.MarkInferred(sch, l.Stmt.Target.Name, field.Name))
 	}
 	target := quotedName(l.Stmt.Target.Name)
 	list := ""
 	if len(fields) > 0 {
 		list = " (" + strings.Join(fields, ", ") + ")"
 	}
-	text := "the rows have new columns; a mapping such as (*, name = NULL) leaves one out"
+	withMarkings := func(statement string) string { return script(append([]string{statement}, markings...)) }
+	text := "the rows have new columns; a mapping such as (*, name = NULL) leaves one out" + l.noteOnLackingFields()
 	var remedy string
-	switch event, exists := l.mapping.rows.Schema().Event(l.Stmt.Target.Name); {
+	switch event, exists := sch.Event(l.Stmt.Target.Name); {
 	case l.hasEvents && !exists:
 		text = "there is no event " + target
-		remedy = "CREATE EVENT " + target + list + ";"
+		remedy = withMarkings("CREATE EVENT " + target + list)
 	case len(fields) == 0:
 		return nil
 	case l.newLookup != nil:
 		text = "there is no look-up " + target
-		remedy = "CREATE LOOKUP " + target + list + " KEY " + quotedName(l.newLookup.Key) + ";"
+		remedy = "CREATE LOOKUP " + target + list + " KEY " + quotedName(l.newLookup.Key) + " WITH (inferred);"
 	case l.hasEvents:
-		remedy = "ALTER EVENT " + target + " ADD" + list + ";"
+		remedy = withMarkings("ALTER EVENT " + target + " ADD" + list)
 	case exists && event.Object:
-		remedy = "ALTER OBJECT " + target + " ADD" + list + ";"
+		remedy = withMarkings("ALTER OBJECT " + target + " ADD" + list)
 	case l.Stmt.Target.Name == bind.ContactsTable:
-		remedy = "CREATE ATTRIBUTE " + strings.Join(fields, "; CREATE ATTRIBUTE ") + ";"
+		remedy = script(attributes)
 	default:
-		remedy = wayOfLookup
+		remedy = l.remedyForLookup()
 	}
 	return &tabular.Notice{Text: text, Remedies: []string{remedy}}
+}
+
+// noteOnLackingFields names the target's fields for which the rows have no column, since a new column may be one of them renamed. It
+// names all of them, because the one that matters may come after those that other jobs fill.
+func (l *loader) noteOnLackingFields() string {
+	plan := l.mapping.rows.Plan()
+	if plan == nil {
+		return ""
+	}
+	absent := l.absentKeys()
+	var lacking []string
+	for _, field := range slices.Sorted(maps.Keys(formsOf(l.mapping.rows.Schema(), l.Stmt.Target.Name))) {
+		readsAbsent := slices.ContainsFunc(columnsIn(assigned(field, l.Stmt)), func(key string) bool { return slices.Contains(absent, key) })
+		if readsAbsent || !fills(plan, field) && !assigns(l.Stmt, field) {
+			lacking = append(lacking, phrase.Name(field))
+		}
+	}
+	if len(lacking) == 0 {
+		return ""
+	}
+	return "\n    -- they have no column for " + strings.Join(lacking, ", ") +
+		"; if that was renamed, map it with (*, old = new) instead, or it gets no more values"
 }

@@ -1,0 +1,46 @@
+package ingest
+
+import (
+	"fmt"
+
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/print"
+	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// A declared type converts whatever it can, so a declared INT stores 01067 as 1067. The statements that a load advises therefore
+// leave a type inferred unless the user has chosen it.
+
+// Retype returns the statements that give a target's field a wider type.
+func Retype(sch *schema.Schema, target, name string, t schema.Type) []string {
+	statements := []string{write.Retype(sch, target, name, t)}
+	keepsAnyCell := t.Kind == schema.KindText || t.Kind == schema.KindSet
+	if !keepsAnyCell && isInferred(sch, target, name) {
+		statements = append(statements, MarkInferred(sch, target, name))
+	}
+	return statements
+}
+
+// isInferred is false for the columns of a look-up, which no statement alters.
+func isInferred(sch *schema.Schema, target, name string) bool {
+	if event, isEvent := sch.Event(target); isEvent {
+		prop, _ := event.Prop(name)
+		return prop.Inferred
+	}
+	attr, _ := sch.Attr(name)
+	return target == bind.ContactsTable && attr.Inferred
+}
+
+// MarkInferred returns the statement that lets the type of an attribute or a property widen. The event type may not exist yet.
+func MarkInferred(sch *schema.Schema, target, name string) string {
+	quoted := func(name string) string { return print.Name(ast.Ident{Name: name, Quoted: true}) }
+	owner := "EVENT " + quoted(target)
+	if event, exists := sch.Event(target); exists && event.Object {
+		owner = "OBJECT " + quoted(target)
+	} else if target == bind.ContactsTable {
+		owner = "ATTRIBUTE"
+	}
+	return fmt.Sprintf("ALTER %s %s WITH (inferred)", owner, quoted(name))
+}
