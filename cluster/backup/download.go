@@ -16,7 +16,7 @@ type Downloaded struct {
 }
 
 // Download copies the wanted objects whose keys begin with a prefix into one file, for COPY. It reaches the bucket as a store of backups
-// does. It fails if an object has changed since the listing.
+// does. It fails if an object has changed since the listing. Objects of zero bytes are left out, even if they are wanted.
 func Download(ctx context.Context, bucketName, prefix string, wanted func(key string) bool, to io.WriterAt) ([]Downloaded, error) {
 	b, err := openBucket("s3://" + bucketName)
 	if errors.Is(err, errNoKeys) {
@@ -35,7 +35,7 @@ func Download(ctx context.Context, bucketName, prefix string, wanted func(key st
 				return o.Err
 			}
 			allow(0)
-			if o.Size > 0 && wanted(o.Key) {
+			if wanted(o.Key) && o.Size > 0 {
 				objects = append(objects, Downloaded{o.Key, offset, o.Size})
 				etags[o.Key] = o.ETag
 				offset += o.Size

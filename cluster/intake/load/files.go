@@ -68,7 +68,7 @@ func (in *input) expand(name *ast.Literal, isPattern bool, rejects *ast.Literal)
 		}
 	}
 	for _, root := range roots {
-		paths, err = appendFiles(paths, root)
+		paths, err = in.appendFiles(paths, root)
 		if err != nil {
 			return nil, unreadable(name, err)
 		}
@@ -130,21 +130,25 @@ func matching(pattern string) (folder string, paths []string, _ error) {
 	return folder, paths, err
 }
 
-// appendFiles appends the non-empty files at or below path. The operating system reports symlink cycles as errors.
-func appendFiles(paths []string, path string) ([]string, error) {
+// appendFiles appends the non-empty files at or below path, and notes the others. The operating system reports symlink cycles as
+// errors.
+func (in *input) appendFiles(paths []string, path string) ([]string, error) {
 	info, err := os.Stat(path)
 	switch {
 	case err != nil:
 		return nil, err
 	case info.Mode().IsRegular() && info.Size() > 0:
 		return append(paths, path), nil
+	case info.Mode().IsRegular():
+		in.zeroBytes = append(in.zeroBytes, path)
+		return paths, nil
 	case !info.IsDir():
 		return paths, nil
 	}
 	entries, err := os.ReadDir(path)
 	for _, entry := range entries {
 		if err == nil && !isHidden(entry.Name()) {
-			paths, err = appendFiles(paths, filepath.Join(path, entry.Name()))
+			paths, err = in.appendFiles(paths, filepath.Join(path, entry.Name()))
 		}
 	}
 	return paths, err

@@ -21,6 +21,11 @@ type input struct {
 	copy  *os.File // unlinked, so that not even a crash leaves it behind
 	size  int64    // of copy
 
+	// These tell which of the files are empty (empty_files.go).
+	zeroBytes []string        // files that are left out of parts for their size
+	hasRows   map[string]bool // by part
+	wasRead   bool            // a run has reached the end of the last part
+
 	stream     *stream // nil unless it is a pipe that was opened early
 	firstBlock string  // see identify; empty if the name suffices
 

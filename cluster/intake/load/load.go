@@ -121,6 +121,7 @@ func (j *copyJob) store(ctx context.Context) (*Report, error) {
 	if err == nil && j.missing != nil {
 		err = j.withStatementText(j.missing.finish(ctx, report))
 	}
+	err = j.withEmptyFiles(err)
 	if err != nil && report.empty() {
 		return nil, err
 	}
@@ -604,6 +605,7 @@ func (l *loader) addWarnings() {
 	l.noteZones()
 	l.noteNamedFolders()
 	l.noteUnfilled()
+	l.noteEmptyFiles()
 	if l.isPositional() && l.lastContent != 0 && l.lastContent == l.content {
 		l.report.noteOn(tabular.TopicRepeatedRows, "this statement has loaded the same file before; its rows are not compared, so they were stored once more")
 	}

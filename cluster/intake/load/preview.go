@@ -95,7 +95,7 @@ func (l *loader) previewNoRows(ctx context.Context) error {
 		return err
 	}
 	l.report.noteOn(tabular.Outcome, text)
-	l.report.preview = strings.Join(append([]string{text}, l.report.outcomes()...), "; ")
+	l.report.preview = strings.Join(slices.Concat([]string{text}, l.report.outcomes(), l.file.emptyFilesNote(l.Stmt)), "; ")
 	return nil
 }
 

@@ -51,11 +51,15 @@ func (l *loader) readAll(ctx context.Context, out chan<- block) {
 // nextBatch reads a batch for a load or a dry run, and notes what the warnings need to know of it.
 func (l *loader) nextBatch() (*tabular.Batch, error) {
 	batch, err := l.reader.Next()
+	if errors.Is(err, io.EOF) {
+		l.file.wasRead = true
+	}
 	if err != nil {
 		return nil, err
 	}
 	l.report.noteColumns(batch)
 	l.noteMetKeys(batch)
+	l.noteFileOf(batch)
 	return batch, nil
 }
 

@@ -159,7 +159,13 @@ func (in *input) fetchObjects(ctx context.Context) error {
 	for _, log := range logFolders {
 		_, _ = backup.Download(ctx, bucket, path.Join(tableFolder(folder), log)+"/", noteTable, in.copy)
 	}
-	objects, err := backup.Download(ctx, bucket, prefix, func(key string) bool { return noteTable(key) || namesObject(pattern, key) }, in.copy)
+	named := map[string]bool{} // also those of zero bytes, which Download leaves out
+	isWanted := func(key string) bool {
+		noteTable(key)
+		named[key] = namesObject(pattern, key)
+		return named[key]
+	}
+	objects, err := backup.Download(ctx, bucket, prefix, isWanted, in.copy)
 	if err != nil {
 		return err
 	}
@@ -176,6 +182,12 @@ func (in *input) fetchObjects(ctx context.Context) error {
 		}
 		in.objects[name] = o
 		in.parts = append(in.parts, name)
+		delete(named, o.Key)
+	}
+	for key, isNamed := range named {
+		if isNamed && !strings.HasSuffix(key, "/") { // such a key only marks a folder
+			in.zeroBytes = append(in.zeroBytes, bucketScheme+bucket+"/"+key)
+		}
 	}
 	sortParts(in.parts)
 	return nil

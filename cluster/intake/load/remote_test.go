@@ -23,7 +23,7 @@ func TestFilesUnderAPrefixAreOneLoad(t *testing.T) {
 	for key, text := range map[string]string{
 		"day/part-2.csv": "id,plan\na,free\nb,free\n", "day/part-10.csv": "id,plan\na,pro\n", "day/_SUCCESS": "done", "day/_tmp/x.csv": "id\nhidden\n",
 		"out/plan=gone/0.csv": "id\nb\n", "lake/t/_delta_log/0.json": "{}", "lake/t/k=1/p.csv": "id\nold\n",
-		"day2/a.csv": "id\nother\n", "day2/denied.csv": "id\na\n",
+		"day2/a.csv": "id\nother\n", "day2/denied.csv": "id\na\n", "day/part-3.csv": "",
 	} {
 		_, failed := store.PutObject("exports", key, map[string]string{"Last-Modified": "Mon, 05 Jan 2026 10:00:00 GMT"}, strings.NewReader(text), int64(len(text)), nil)
 		err = errors.Join(err, failed)
@@ -44,6 +44,7 @@ func TestFilesUnderAPrefixAreOneLoad(t *testing.T) {
 	for _, prefix := range []string{"day", "day/", "d*/part-*"} {
 		s.says("COPY contacts FROM 's3://exports/"+prefix+"'", "3 rows in from 2 files")
 	}
+	s.says("COPY contacts FROM 's3://exports/day/' WITH (delete_missing = 9)", "1 file without rows: s3://exports/day/part-3.csv;")
 	s.says("COPY contacts FROM 's3://exports/day2/' WITH (delete_missing = 9)", "error:", "nothing was changed")
 	s.says("COPY contacts FROM 's3://exports/da' WITH (delete_missing = 9, allow_empty)", "error:", "no such file")
 	s.is("SELECT id, plan FROM contacts ORDER BY id", "a,pro\nb,free")
