@@ -105,6 +105,11 @@ func (x *execution) dispatch(ctx context.Context, stmt ast.Stmt) error {
 			return err
 		}
 	}
+	if parsesYearlessDates(stmt, x.req.Params) {
+		if err := x.node.NeedVersion(catalog.VersionOfYearlessDates); err != nil {
+			return err
+		}
+	}
 	stmt, err := write.WithOptionValues(stmt, x.req.Params)
 	if err != nil {
 		return err

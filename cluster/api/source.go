@@ -93,6 +93,11 @@ func (x *execution) createSource(ctx context.Context, stmt *ast.CreateSource) er
 	if err := x.node.NeedVersion(ch.Definition.NeedsVersion()); err != nil {
 		return err
 	}
+	if isYearless(ch.Definition.Options["dates"]) {
+		if err := x.node.NeedVersion(catalog.VersionOfYearlessDates); err != nil {
+			return err
+		}
+	}
 	warning, err := x.sources.Prepare(ctx, stmt, ch.Definition, sch)
 	if err != nil {
 		return err

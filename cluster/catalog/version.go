@@ -158,6 +158,9 @@ const VersionOfIntents = 14
 // node that got its retry would store the rows again, under their old ids.
 const VersionOfRedirectedBatches = 14
 
+// VersionOfYearlessDates is the first version of the cluster under which a definition may have a pattern of dates without a year.
+const VersionOfYearlessDates = 14
+
 // VersionOfOrder is the first version of the cluster with the order of messages, tombstones and suppressions.
 const VersionOfOrder = 6
 

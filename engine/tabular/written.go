@@ -241,7 +241,11 @@ func (f *Form) instant(text string, zone *calendar.Zone) (int64, error) {
 		return at, nil
 	}
 	if f.Dates != nil {
-		if at, _, err := f.Dates.Parse(text, zone); err == nil {
+		at, _, err := f.Dates.Parse(text, zone)
+		if err == nil && f.Dates.Yearless() { // an event would happen in the placeholder year
+			return 0, fmt.Errorf("%s has no year, which only a DATE can do without", scalar.Quote(text))
+		}
+		if err == nil {
 			return f.pastInstant(text, at, zone), nil
 		}
 	}

@@ -48,6 +48,9 @@ func (b *binder) anniversaryBetween(call ast.Expr, first, last int64) (plan.Expr
 	case schema.KindDate:
 	case schema.KindTimestamp:
 		day = &plan.Cast{X: o.E, T: plan.Of(schema.KindDate)}
+	case schema.KindText: // a cast would make null of each birthday that has no year
+		return nil, diag.New(diag.Type, o.X.Span(), "ANNIVERSARY takes DATE or TIMESTAMP; %s", o.Describe()).
+			WithHint("if it holds dates, name their pattern: ANNIVERSARY(parse_date(%s, 'MM/DD')) reads 03/15, and 'YYYY-MM-DD' reads 1990-03-15", phrase.Expr(o.X))
 	default:
 		f := typing.Function{Takes: typing.ATime}
 		return nil, b.argumentTypeError(&ast.Call{Fn: ast.Ident{Name: "ANNIVERSARY"}}, f, o, schema.KindDate)

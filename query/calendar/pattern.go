@@ -16,7 +16,13 @@ type Pattern struct {
 	days  bool  // numbers of days, as spreadsheets count them
 	epoch bool  // numbers of the unit that text names, since 1970
 	order Order // not 0: it names day, month and year alone, each apart from the next, and is read by their order
+
+	yearless bool // it names month and day alone, as birthdays are often written
 }
+
+// placeholderYear is the year of dates that are written without one. It has a 29 February, and no age that follows from it can be
+// mistaken for a real one.
+const placeholderYear = 1604
 
 // patternPart is a letter that stands for a part of the date, repeated width times, or a character that stands for itself.
 type patternPart struct {
@@ -85,8 +91,9 @@ func ParsePattern(text string) (*Pattern, error) {
 		p.parts = append(p.parts, part)
 		i += n
 	}
-	if !seen[partYear] || seen[partMonth] == seen[partMonthName] || !seen[partDay] {
-		return nil, fmt.Errorf("the pattern of dates %q must name year, month and day; it is made of %s", text, PatternForms)
+	p.yearless = !seen[partYear]
+	if seen[partMonth] == seen[partMonthName] || !seen[partDay] || p.yearless && (p.timed || seen[partZone]) {
+		return nil, fmt.Errorf("the pattern of dates %q must name year, month and day, or month and day alone; it is made of %s", text, PatternForms)
 	}
 	if !seen[partHour] && (seen[partMinute] || seen[partSecond] || seen[partFraction] || seen[partHalf]) {
 		return nil, fmt.Errorf("the pattern of dates %q names a time of day without its hour; write HH for it", text)
@@ -161,8 +168,11 @@ func (p *Pattern) Counts() bool { return p.days || p.epoch }
 // Timed says whether the pattern names a time of day.
 func (p *Pattern) Timed() bool { return p.timed }
 
+// Yearless says whether the pattern names only month and day. Its dates are in the year 1604.
+func (p *Pattern) Yearless() bool { return p.yearless }
+
 // Parse returns the instant that a text names by the pattern: with a zone of its own that one, else by the local clock of
-// zone; a day is its first midnight. A pattern without a time of day reads one that stands behind the date.
+// zone; a day is its first midnight. A pattern with a year and without a time of day reads one that stands behind the date.
 func (p *Pattern) Parse(text string, zone *Zone) (ms int64, precision Precision, err error) {
 	w, err := p.read(text)
 	if err != nil {
@@ -217,10 +227,13 @@ func (p *Pattern) read(text string) (w written, err error) {
 		tight := i+1 < len(p.parts) && p.parts[i+1].what != partChar // the next number follows at once
 		w.part(&s, p.parts[i], tight, &clock)
 	}
-	if !p.timed && !w.zoned && s.s != "" && !s.failed {
-		w.clock(&s)
-	} else if p.timed {
+	switch {
+	case p.yearless:
+		w.year = placeholderYear
+	case p.timed:
 		w.ofDay = clock.ofDay()
+	case !w.zoned && s.s != "" && !s.failed:
+		w.clock(&s)
 	}
 	if s.failed || s.s != "" {
 		return w, p.mismatch()

@@ -114,7 +114,8 @@ var FunctionSections = []Section{
 			functionWithExample("date_format", "Formats a date as '%Y', '%Y-%m' or '%Y-%m-%d'.", "date_format(birthday, '%Y-%m')", "1991-04"),
 			function("parse_date",
 				"Parses a string with a pattern of YYYY, MM, DD, HH, mm and ss. Returns a DATE, or a TIMESTAMP if the pattern has an hour. The"+
-					" patterns 'seconds', 'milliseconds' and 'microseconds' parse Unix time."),
+					" patterns 'seconds', 'milliseconds' and 'microseconds' parse Unix time. A pattern without a year, such as 'MM/DD', gives"+
+					" the placeholder year 1604, from which no age follows."),
 			function("parse_number",
 				"Parses an exact number, which may have a currency and thousands separators. The second argument is the decimal mark, a point "+
 					"by default."),
