@@ -20,6 +20,7 @@ import (
 // A batch has rows of one file only. It is not for concurrent use, except for FileOf.
 type Chain struct {
 	paths []string
+	empty []string // see EmptyFiles
 	open  func(path string, opt Options) (*Reader, error)
 	opt   Options
 	size  int64 // bytes of all files
@@ -57,21 +58,27 @@ func OpenChain(paths []string, opt Options) (*Chain, error) { return OpenChainWi
 // OpenChainWith is OpenChain for files that another function opens.
 func OpenChainWith(open func(string, Options) (*Reader, error), paths []string, opt Options) (*Chain, error) {
 	c := &Chain{open: open, opt: opt, batch: Batch{names: map[string]int{}}}
+	var firstEmpty error
 	for _, path := range paths {
 		err := c.peek(path)
 		switch {
-		case errors.Is(err, errEmpty): // a worker that had no rows still writes a compressed part
+		case errors.Is(err, ErrEmpty): // a worker that had no rows still writes a compressed part
+			c.empty = append(c.empty, path)
+			firstEmpty = cmp.Or[error](firstEmpty, &FileError{path, err})
 		case err != nil:
 			return nil, &FileError{path, err}
 		default:
 			c.paths = append(c.paths, path)
 		}
 	}
-	if len(c.paths) == 0 && len(paths) > 0 {
-		return nil, &FileError{paths[0], errEmpty}
+	if len(c.paths) == 0 && firstEmpty != nil {
+		return nil, firstEmpty
 	}
 	return c, nil
 }
+
+// EmptyFiles returns the paths of the files that hold nothing, not even a header.
+func (c *Chain) EmptyFiles() []string { return c.empty }
 
 func (c *Chain) peek(path string) error {
 	opt := c.opt
@@ -81,6 +88,9 @@ func (c *Chain) peek(path string) error {
 		return err
 	}
 	defer func() { _ = r.Close() }()
+	if r.empty {
+		c.empty = append(c.empty, path)
+	}
 	c.size += r.size
 	c.delimiter = cmp.Or(c.delimiter, r.Delimiter())
 	b, err := r.Next()

@@ -93,6 +93,9 @@ func newCSV(r *bufio.Reader, opt Options) (source, error) {
 func (c *csvReader) numberColumns(r *bufio.Reader) error {
 	head, err := r.Peek(layoutBytes)
 	rows := withoutComments(beginning{head, err != nil, c.quote}.rows(c.comma))
+	if len(rows) == 0 && errors.Is(err, io.EOF) { // it has only separators or comments
+		return errEmpty
+	}
 	if len(rows) == 0 {
 		return fmt.Errorf("the file has no row in its first %d bytes", layoutBytes)
 	}
@@ -117,7 +120,7 @@ func (c *csvReader) number(columns int) {
 func (c *csvReader) readHeader() error {
 	row, err := c.row()
 	if errors.Is(err, io.EOF) {
-		return errEmpty
+		return errEmptyOfHeader
 	}
 	if err != nil {
 		return err

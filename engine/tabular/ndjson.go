@@ -80,7 +80,7 @@ func (r *jsonReader) begin(stream *bufio.Reader, opt Options) error {
 		r.form = jsonValues
 		switch c, err := r.lines.peek(); {
 		case errors.Is(err, io.EOF):
-			return errors.New("it is empty; JSON is an array of objects, or one object")
+			return errEmptyJSON
 		case err != nil:
 			return err
 		case c == '[':

@@ -111,6 +111,7 @@ var ErrTooLarge = errors.New("the decompressed stream is too large")
 type Reader struct {
 	accents accents
 	hashed  bool
+	empty   bool // the input has nothing but white space
 	memory  footprint
 	json    jsonReader // is src, if that is the format
 	src     source
@@ -213,6 +214,10 @@ func (r *Reader) open(in io.Reader, plain *bufio.Reader, opt Options) (source, e
 	format := sniff(head, opt.Format)
 	if format == Auto && isText(plain) {
 		format = CSV
+	}
+	r.empty = holdsNothing(plain)
+	if err := refuseEmpty(format, opt.Dialect.Header); r.empty && err != nil {
+		return nil, err
 	}
 	switch format {
 	case CSV:
