@@ -113,25 +113,37 @@ func (c *Chain) peek(path string) error {
 	return nil
 }
 
-// checkColumns lets a file have more columns than those before it, or fewer, but not others. Rows of JSON may have any keys.
+// checkColumns lets a file have more columns than those before it, or fewer. It may have others only if none of the differing columns
+// is read, because a column that is read may have been renamed to one that is not. Rows of JSON may have any keys.
 func (c *Chain) checkColumns(columns []Column) error {
 	isKey := func(column Column) bool { return column.Kinds != nil }
 	if slices.ContainsFunc(columns, isKey) || slices.ContainsFunc(c.heads, isKey) {
 		return nil
 	}
-	firstNotIn := func(these, those []Column) int {
-		return slices.IndexFunc(these, func(a Column) bool {
-			return !slices.ContainsFunc(those, func(b Column) bool { return a.Name == b.Name })
-		})
-	}
-	added, lacking := firstNotIn(columns, c.heads), firstNotIn(c.heads, columns)
-	if added < 0 || lacking < 0 {
+	wanted := c.opt.wanted()
+	added, addedIsRead := differingColumn(columns, c.heads, wanted)
+	lacking, lackingIsRead := differingColumn(c.heads, columns, wanted)
+	if added == nil || lacking == nil || !addedIsRead && !lackingIsRead {
 		return nil
 	}
 	return &Problem{
-		fmt.Sprintf("it has the column %s and lacks %s, unlike the files before it", scalar.Quote(columns[added].Name), scalar.Quote(c.heads[lacking].Name)),
+		fmt.Sprintf("it has the column %s and lacks %s, unlike the files before it", scalar.Quote(added.Name), scalar.Quote(lacking.Name)),
 		"the files of one COPY are parts of one table, each with its header; name only these, as in 'folder/orders-*.csv'",
 	}
+}
+
+// differingColumn returns one of these columns that those lack, preferably one that is read. It returns nil if there is none.
+func differingColumn(these, those []Column, wanted *wanted) (column *Column, isRead bool) {
+	for i := range these {
+		if slices.ContainsFunc(those, func(other Column) bool { return other.Name == these[i].Name }) {
+			continue
+		}
+		if wanted.has(these[i].Name, i) {
+			return &these[i], true
+		}
+		column = cmp.Or(column, &these[i])
+	}
+	return column, false
 }
 
 // headOf returns the head with the name of a column, which is added if it is new.
