@@ -47,6 +47,8 @@ type csvReader struct {
 	note        string      // on the other sheets of a workbook
 	sheet       string      // the one that is read, if there are others
 
+	soughtHeader int // the line of a header that was found by its names; 0: it was not
+
 	fields []field
 	spare  []byte    // unescaped quoted fields of the row
 	open   bool      // the data ended within a quoted field
@@ -73,7 +75,10 @@ type field struct {
 
 func newCSV(r *bufio.Reader, opt Options) (source, error) {
 	r = withLineFeeds(r)
-	l := layoutOf(r, opt.Dialect, opt.named)
+	l, err := findLayout(r, opt)
+	if err != nil {
+		return nil, err
+	}
 	head, _ := r.Peek(layoutBytes)
 	c := &csvReader{
 		lines: lineBuffer{r: r, line: int64(l.lines) + 1}, comma: l.comma, quote: l.quote, escaped: l.escaped, comments: l.commented, dialect: opt.Dialect, form: opt.Dialect.form(),
@@ -81,6 +86,9 @@ func newCSV(r *bufio.Reader, opt Options) (source, error) {
 		slowPathOnly: l.comma >= utf8.RuneSelf || strings.IndexByte(" \r'=", l.comma) >= 0, // these have a meaning of their own beside a field
 	}
 	_, _ = r.Discard(l.above)
+	if l.sought {
+		c.soughtHeader = l.lines + 1
+	}
 	c.record = c.scan
 	c.slowPathOnly = c.slowPathOnly || opt.Dialect.backslash == backslashEscapes
 	if opt.Dialect.Header == HeaderNone {

@@ -31,10 +31,11 @@ type Dialect struct {
 	JSON       []string // columns whose cells are JSON objects, of which each key becomes a dotted column
 	Format     Format   // of a file whose name does not say it, or says another
 
-	charset   encoding.Encoding // nil: UTF-8, or what a byte-order mark says
-	encoding  string
-	backslash backslashMode
-	headerSet bool
+	charset    encoding.Encoding // nil: UTF-8, or what a byte-order mark says
+	encoding   string
+	backslash  backslashMode
+	headerSet  bool
+	headerLine int // the number of the header's line; 0: it is detected
 }
 
 // Header says whether a file names its columns.
@@ -70,15 +71,7 @@ func (d *Dialect) Set(name, value string) (err error) {
 	case "delimiter":
 		d.Delimiter, err = separatorByte("delimiter", value)
 	case "header":
-		hasHeader, wrong := scalar.ParseBool(value)
-		if wrong != nil {
-			return fmt.Errorf("header is true or false, not %q", value)
-		}
-		d.headerSet = true
-		d.Header = HeaderNone
-		if hasHeader {
-			d.Header = HeaderFirst
-		}
+		err = d.setHeader(value)
 	case "sets":
 		d.Sets = wholeCell
 		if value == `\n` || value == "\n" {
@@ -172,7 +165,7 @@ func (d *Dialect) ofTable() string {
 	switch {
 	case d.Delimiter != 0:
 		return "delimiter"
-	case d.Header == HeaderNone:
+	case d.Header == HeaderNone, d.headerLine > 0:
 		return "header"
 	case d.Format == CSV:
 		return "format"

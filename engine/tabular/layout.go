@@ -16,12 +16,45 @@ type layout struct {
 	escaped      bool // quotes within quoted fields have a backslash before them
 	commented    bool // some lines are comments, which begin with #
 	headerIsRow  bool // what should be the header looks like a row
+
+	declared byte   // the delimiter, if the dialect or the file's first line gives it
+	top      sample // the header, or else the first row
+	sought   bool   // the header was found by its names
 }
 
 const (
 	layoutBytes = 64 << 10 // of the beginning that is looked at
 	layoutRows  = 64
 )
+
+// findLayout is layoutOf with the header that the options give or need (headerline.go). It may discard lines above the table.
+func findLayout(r *bufio.Reader, opt Options) (layout, error) {
+	l := layoutOf(r, opt.Dialect, opt.named)
+	line := opt.Dialect.headerLine
+	if needed := opt.needed(); !needed.areIn(l.top) {
+		delimiters := []byte{l.comma, ',', ';', '\t', '|'}
+		if l.declared != 0 {
+			delimiters = []byte{l.declared}
+		}
+		head, err := r.Peek(layoutBytes)
+		line = needed.headerLine(beginning{text: head, whole: err != nil, quote: l.quote}, delimiters)
+	}
+	if line == 0 {
+		return l, nil
+	}
+	l = layout{comma: l.declared, lines: line - 1, sought: opt.Dialect.headerLine == 0}
+	if err := skipLines(r, l.lines); err != nil {
+		return l, err
+	}
+	head, err := r.Peek(layoutBytes)
+	rows := l.marks(beginning{text: head, whole: err != nil, quote: '"'}, opt.named)
+	if len(rows) == 0 && err != nil || len(rows) > 0 && rows[0].line > 0 {
+		return l, noHeaderIn(line)
+	}
+	l.noteSigns(rows)
+	l.padded = padded(rows)
+	return l, nil
+}
 
 // layoutOf looks at the beginning of a CSV. named is the separator that the file's name stands for, or 0.
 func layoutOf(r *bufio.Reader, dialect Dialect, named byte) layout {
@@ -35,9 +68,9 @@ func layoutOf(r *bufio.Reader, dialect Dialect, named byte) layout {
 			}
 		}
 	}
+	l.declared = l.comma
 	rows := l.marks(beginning{text: head[l.above:], whole: err != nil, quote: '"'}, named)
-	l.commented = widthOf(rows) > 1 && slices.ContainsFunc(rows, isComment)
-	l.escaped = len(rows) > 0 && rows[len(rows)-1].escaped
+	l.noteSigns(rows)
 	i := belowNotes(rows, widthOf(rows))
 	if dialect.Header == HeaderFirst {
 		i = headerOf(rows)
@@ -49,8 +82,17 @@ func layoutOf(r *bufio.Reader, dialect Dialect, named byte) layout {
 	if dialect.Header == HeaderFirst {
 		l.headerIsRow = looksLikeRow(rows)
 	}
+	if len(rows) > 0 {
+		l.top = rows[0]
+	}
 	l.padded = padded(rows)
 	return l
+}
+
+// noteSigns records whether the rows have comments and escaped quotes.
+func (l *layout) noteSigns(rows []sample) {
+	l.commented = widthOf(rows) > 1 && slices.ContainsFunc(rows, isComment)
+	l.escaped = len(rows) > 0 && rows[len(rows)-1].escaped
 }
 
 // marks detects the quote character and, unless it was given, the delimiter. It returns the sample rows parsed with them.

@@ -38,6 +38,9 @@ func (c *csvReader) notes() (notes []Notice) {
 	if c.note != "" {
 		notes = append(notes, Notice{Text: c.note, Remedies: []string{"WITH (sheet = " + phrase.Text(c.sheet) + ")"}})
 	}
+	if c.soughtHeader > 0 {
+		notes = append(notes, soughtHeaderNotice(c.soughtHeader))
+	}
 	if c.unnamed > 0 {
 		text := fmt.Sprintf("column %d has values and no name, so it was left out; name it in the first line to load it", c.unnamed)
 		notes = append(notes, Notice{Topic: TopicUnusedColumns, Text: text})

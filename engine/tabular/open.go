@@ -83,6 +83,8 @@ type Options struct {
 	// OptionalKeys does the same for some of Keys, unless the rows have an unread key that was probably meant.
 	OptionalKeys []string
 
+	// Needs names the columns without which the caller would refuse the file. They find the header below a heading of any shape.
+	Needs []string
 	// IDs names the columns that identify a row's contact; nil means id and contact. A line with an id is never skipped as totals.
 	IDs []string
 	// Only names the columns that are used; nil means all. In other columns an invalid cell becomes null instead of rejecting its

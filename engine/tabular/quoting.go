@@ -38,7 +38,7 @@ type quoting struct {
 func newQuoting(head []byte, l layout, opt Options) quoting {
 	line, _, _ := bytes.Cut(head, []byte{'\n'})
 	returns := bytes.HasSuffix(line, []byte{'\r'})
-	q := quoting{foreign: returns != opt.marked || l.above > 0 || opt.Dialect.Header == HeaderNone, ofSheets: returns || opt.marked}
+	q := quoting{foreign: returns != opt.marked || l.lines > 0 || opt.Dialect.Header == HeaderNone, ofSheets: returns || opt.marked}
 	if opt.looking {
 		return q
 	}
@@ -51,7 +51,10 @@ func newQuoting(head []byte, l layout, opt Options) quoting {
 		if bytes.IndexByte(head, l.quote) < 0 {
 			return q
 		}
-		file, size, opt.Dialect.charset = bytes.NewReader(bytes.Clone(head)), int64(len(head)), nil // it is decoded already
+		// The head is decoded already, and lacks the lines above a header that was given by its number.
+		file, size = bytes.NewReader(bytes.Clone(head)), int64(len(head))
+		opt.Dialect.charset = nil
+		opt.Dialect.headerLine = 0
 	}
 	q.again = func() (*Reader, error) { return NewReader(io.NewSectionReader(file, 0, size), opt) }
 	return q

@@ -38,7 +38,7 @@ func newWorkbook(r *bufio.Reader, opt Options, footprint *footprint) (source, io
 		c.note = fmt.Sprintf("only the sheet %q was read; %s", rows.Sheet(), s.orOther())
 	}
 	s.to = c
-	err = s.begin()
+	err = s.begin(opt.needed())
 	if err == nil && dialect.Header == HeaderFirst {
 		err = c.readHeader()
 	}
@@ -62,7 +62,8 @@ type sheet struct {
 }
 
 // begin finds the row that names the columns.
-func (s *sheet) begin() error {
+func (s *sheet) begin(needed neededNames) error {
+	declared := s.to.dialect.headerLine
 	for len(s.ahead) < layoutRows {
 		r, ok, err := s.next()
 		if err != nil {
@@ -71,11 +72,17 @@ func (s *sheet) begin() error {
 		if !ok {
 			break
 		}
+		if r.line < declared {
+			continue
+		}
 		if r.filled > 0 {
 			s.ahead = append(s.ahead, r)
 		} else if n := len(s.ahead); n > 0 {
 			s.ahead[n-1].title = true
 		}
+	}
+	if declared > 0 && s.line > 0 && (len(s.ahead) == 0 || s.ahead[0].line != declared) {
+		return noHeaderIn(declared)
 	}
 	// Cells at the end of a row that hold nothing are not in the file.
 	width := 0
@@ -89,8 +96,9 @@ func (s *sheet) begin() error {
 		return err
 	}
 	if s.to.dialect.Header == HeaderFirst {
-		s.ahead = s.ahead[headerOf(s.ahead):]
-		s.to.headerIsRow = looksLikeRow(s.ahead)
+		if declared == 0 {
+			s.skipHeading(needed)
+		}
 		if len(s.ahead) > 0 {
 			s.countMerges(s.ahead[0].line)
 		}
@@ -99,6 +107,19 @@ func (s *sheet) begin() error {
 	s.to.number(width)
 	s.countMerges(0)
 	return nil
+}
+
+// skipHeading drops the rows above the header, as findLayout does for a CSV.
+func (s *sheet) skipHeading(needed neededNames) {
+	header := headerOf(s.ahead)
+	if len(s.ahead) > 0 && !needed.areIn(s.ahead[header]) {
+		if i := needed.headerAmong(s.ahead); i >= 0 {
+			header = i
+			s.to.soughtHeader = s.ahead[i].line
+		}
+	}
+	s.ahead = s.ahead[header:]
+	s.to.headerIsRow = looksLikeRow(s.ahead)
 }
 
 // countMerges counts the merged cells below the header. Their values are not repeated: the total of an order, merged over its

@@ -151,6 +151,7 @@ func (c *choiceLoad) openFile(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	opt.Needs = c.neededColumns(sch)
 	c.reader, err = c.file.openAll(opt.Options)
 	if err != nil {
 		return err
@@ -217,24 +218,43 @@ func (c *choiceLoad) chooseColumn() error {
 	return nil
 }
 
-// columnsOfFile returns those of the first file.
+// columnsOfFile returns those of the first file that is not empty. Its header may be found by the attributes of the addresses.
 func (c *choiceLoad) columnsOfFile() ([]string, error) {
 	opt, err := readOptions(c.Stmt.Options)
 	if err != nil {
 		return nil, err
 	}
-	var r *tabular.Reader
+	for _, ch := range c.check.channels {
+		opt.Needs = append(opt.Needs, ch.Address)
+	}
 	if c.file.parts == nil {
 		if err := c.file.checkStart(); err != nil {
 			return nil, err
 		}
-		r, err = c.file.open(opt.Options)
-	} else {
-		r, err = c.file.openPart(c.file.parts[0], opt.Options)
+		r, err := c.file.open(opt.Options)
+		if err != nil {
+			return nil, err
+		}
+		return c.columnsOf(r)
 	}
-	if err != nil {
-		return nil, err
+	for _, part := range c.file.parts {
+		r, err := c.file.openPart(part, opt.Options)
+		if errors.Is(err, tabular.ErrEmpty) {
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		columns, err := c.columnsOf(r)
+		if err != nil || len(columns) > 0 {
+			return columns, err
+		}
 	}
+	return nil, nil
+}
+
+// columnsOf reads the first rows for their columns, and closes the reader.
+func (c *choiceLoad) columnsOf(r *tabular.Reader) ([]string, error) {
 	defer func() { _ = r.Close() }()
 	if _, err := r.Next(); err != nil && !errors.Is(err, io.EOF) {
 		return nil, unreadable(c.Stmt.File, err)
@@ -244,11 +264,11 @@ func (c *choiceLoad) columnsOfFile() ([]string, error) {
 
 func (c *choiceLoad) addBatch(ctx context.Context, batch *tabular.Batch) error {
 	if err := c.mapping.survey(ctx, batch); err != nil {
-		return c.mapping.withHeaderHint(err)
+		return c.mapping.withHeaderHint(err, batch)
 	}
 	mapped, err := c.mapping.rows.Draft(ctx, batch)
 	if err != nil {
-		return c.mapping.withHeaderHint(err)
+		return c.mapping.withHeaderHint(err, batch)
 	}
 	rows := choiceRows(&mapped)
 	reasons, err := c.check.rejections(ctx, rows)

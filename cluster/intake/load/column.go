@@ -125,6 +125,7 @@ func (f *columnReader) open() (b *tabular.Batch, err error) {
 		return nil, write.OnlyForContacts(*f.opt.ofContacts, "a segment or a list")
 	}
 	f.opt.Only = columnsIn(f.take)
+	f.opt.Needs = f.opt.Only
 	if len(f.take) == 0 {
 		f.opt.Only = []string{f.column}
 		f.opt.OnlyAndFirst = true

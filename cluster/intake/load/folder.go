@@ -169,16 +169,7 @@ func choosesPartition(written, column string) bool {
 
 // tryPartition maps one dry-run row for each partition value. It returns the destination field, or the reason why there is none.
 func (l *loader) tryPartition(ctx context.Context, sch *schema.Schema, p tabular.Partition) (name, why string) {
-	keys := []string{"contact", "id"} // of objects
-	lookup, isLookup := sch.Table(l.Stmt.Target.Name, false)
-	switch {
-	case isLookup:
-		keys = []string{lookup.Key}
-	case l.hasEvents:
-		keys = []string{"contact", "time"}
-	case l.Stmt.Target.Name == bind.ContactsTable:
-		keys = []string{"id"}
-	}
+	keys := keyFields(sch, l.Stmt.Target.Name)
 	if l.hasEvents && p.Name == "event_id" {
 		return "", "all rows of a file would have one id"
 	}

@@ -342,6 +342,7 @@ func (l *loader) open(ctx context.Context) (err error) {
 	if err := l.addNamedFolders(ctx, sch); err != nil {
 		return err
 	}
+	opt.Needs = l.neededColumns(sch)
 	l.replace, err = diff.OptionsOf(l.Stmt, sch, opt.Dialect.Zone, l.optionsAtStart())
 	if err != nil {
 		return err

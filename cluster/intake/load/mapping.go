@@ -12,7 +12,6 @@ import (
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
-	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -104,11 +103,11 @@ func targetOf(p *write.MappingPlan) string {
 // batch maps the next batch of the file.
 func (m *mapping) batch(ctx context.Context, b *tabular.Batch) (ingest.Result, error) {
 	if err := m.survey(ctx, b); err != nil {
-		return ingest.Result{}, m.withHeaderHint(err)
+		return ingest.Result{}, m.withHeaderHint(err, b)
 	}
 	res, err := m.rows.Map(ctx, b)
 	if b.First == 1 {
-		err = m.withHeaderHint(err)
+		err = m.withHeaderHint(err, b)
 	}
 	return res, err
 }
@@ -146,20 +145,3 @@ func newPart(size int) []byte {
 
 // spareParts recycles the buffers of committed blocks.
 var spareParts sync.Pool
-
-// Hints for a file that may have no header.
-const (
-	orRow    = "if it is a row write WITH (header = false)"
-	onlyTop  = "the file has one line, which was taken for the names of the columns; " + orRow
-	topTaken = "the first line was taken for the names of the columns; " + orRow
-)
-
-// withHeaderHint extends an error's hint if the header line looks like data.
-func (m *mapping) withHeaderHint(err error) error {
-	var known *diag.Error
-	file, isOne := m.reader.(*tabular.Reader)
-	if errors.As(err, &known) && known.Hint != "" && isOne && file.HeaderIsRow() {
-		return known.WithHint("%s; they are from the first line: %s", known.Hint, orRow)
-	}
-	return err
-}

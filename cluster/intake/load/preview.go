@@ -42,11 +42,11 @@ func (l *loader) preview(ctx context.Context) error {
 		return unreadable(l.Stmt.File, err)
 	}
 	if err := l.mapping.survey(ctx, b); err != nil {
-		return l.mapping.withHeaderHint(err)
+		return l.mapping.withHeaderHint(err, b)
 	}
 	res, err := l.mapping.rows.Draft(ctx, b)
 	if err != nil {
-		return l.mapping.withHeaderHint(err)
+		return l.mapping.withHeaderHint(err, b)
 	}
 	var out strings.Builder
 	if l.file.uploaded {

@@ -17,6 +17,7 @@ import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // listedRejections is how many rejected rows a report names.
@@ -123,6 +124,7 @@ func (u *Upload) Sample(cfg Config, limits tabular.Options) (protocol.Copied, er
 	if err != nil {
 		return protocol.Copied{}, l.withStatementText(err)
 	}
+	opt.Needs = l.neededColumns(&schema.Schema{})
 	reader, err := l.file.open(opt.Options)
 	if err != nil {
 		return protocol.Copied{}, l.withStatementText(err)
