@@ -76,6 +76,8 @@ type Options struct {
 	Unhashed  bool     // Batch.Hash stays 0, for a reader whose batches are not compared
 	// Account is charged for the reader's memory, which the account's owner releases. nil grants everything.
 	Account reserve.Account
+	// Workbooks, if not nil, is shared by the readers of one load.
+	Workbooks *Workbooks
 
 	// KeysMayLack makes an all-null column for any of Keys that no JSON row has. Otherwise the column is absent, since the name is
 	// probably a mistake.
@@ -237,11 +239,7 @@ func (r *Reader) open(in io.Reader, plain *bufio.Reader, opt Options) (source, e
 	case Arrow, ArrowFile:
 		return newArrow(in, plain, len(r.closers) > 0, opt, &r.memory)
 	case Workbook:
-		src, closer, err := newWorkbook(plain, opt, &r.memory)
-		if err == nil {
-			r.closers = append(r.closers, closer)
-		}
-		return src, err
+		return newWorkbook(plain, opt, &r.memory)
 	case Markdown:
 		return nil, errors.New("a Markdown table is written, not read; read the rows as .csv, .ndjson, .parquet or .arrow")
 	}

@@ -15,43 +15,36 @@ import (
 
 // newWorkbook reads a sheet through a csvReader, with numbers and dates in unambiguous notation. The library needs the whole
 // file in memory.
-func newWorkbook(r *bufio.Reader, opt Options, footprint *footprint) (source, io.Closer, error) {
+func newWorkbook(r *bufio.Reader, opt Options, footprint *footprint) (source, error) {
 	data, err := io.ReadAll(io.LimitReader(r, opt.MaxMemory+1))
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	if int64(len(data)) > opt.MaxMemory {
-		return nil, nil, fmt.Errorf("the workbook has more than %d MB; save the sheet as CSV", opt.MaxMemory>>20)
+		return nil, fmt.Errorf("the workbook has more than %d MB; save the sheet as CSV", opt.MaxMemory>>20)
 	}
-	rows, err := workbook.Open(data, opt.Dialect.Sheet, opt.MaxMemory, footprint.Take)
+	rows, err := opt.Workbooks.sheetOf(data, opt, footprint)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	dialect := opt.Dialect
-	s := &sheet{rows: rows, footprint: footprint}
+	s := &sheet{rows: rows, others: rows.Others(), footprint: footprint}
 	c := &csvReader{ids: opt.IDs, dialect: dialect, form: dialect.form(), record: s.record, wanted: opt.wanted(), listed: opt.listed(), slowPathOnly: true}
-	if dialect.Sheet == "" {
-		s.others = rows.Others()
-	}
 	if len(s.others) > 0 {
-		c.sheet = rows.Sheet()
-		c.note = fmt.Sprintf("only the sheet %q was read; %s", rows.Sheet(), s.orOther())
+		c.sheet = rows.Name()
+		c.note = fmt.Sprintf("only the sheet %q was read; %s", rows.Name(), s.orOther())
 	}
 	s.to = c
 	err = s.begin(opt.needed())
 	if err == nil && dialect.Header == HeaderFirst {
 		err = c.readHeader()
 	}
-	if err != nil {
-		_ = rows.Close()
-		return nil, nil, err
-	}
-	return c, rows, nil
+	return c, err
 }
 
 // sheet hands the rows of a workbook to a csvReader.
 type sheet struct {
-	rows      *workbook.Rows
+	rows      *workbook.Sheet
 	others    []string // sheets that hold something, if nobody said which to read
 	to        *csvReader
 	ahead     []sample // read to find the header, and not handed out yet
@@ -136,7 +129,7 @@ func (s *sheet) countMerges(header int) {
 func (s *sheet) checkTable(width int) error {
 	switch {
 	case width == 0 && len(s.others) > 0:
-		return fmt.Errorf("the first sheet, %q, is empty; say which to read: %s", s.rows.Sheet(), s.choices())
+		return fmt.Errorf("the first sheet, %q, is empty; say which to read: %s", s.rows.Name(), s.choices())
 	case width != 1:
 		return nil
 	}
@@ -146,10 +139,10 @@ func (s *sheet) checkTable(width int) error {
 		if len(s.others) > 0 {
 			do += "; " + s.orOther()
 		}
-		return &Problem{fmt.Sprintf("the sheet %q has whole lines of a table in one column: %.60q", s.rows.Sheet(), top), do}
+		return &Problem{fmt.Sprintf("the sheet %q has whole lines of a table in one column: %.60q", s.rows.Name(), top), do}
 	}
 	if len(s.others) > 0 && (strings.Contains(top, " ") || len(top) > schema.MaxNameBytes) {
-		return fmt.Errorf("the first sheet, %q, has notes and no table; say which to read: %s", s.rows.Sheet(), s.choices())
+		return fmt.Errorf("the first sheet, %q, has notes and no table; say which to read: %s", s.rows.Name(), s.choices())
 	}
 	return nil
 }
@@ -173,9 +166,12 @@ func (s *sheet) orOther() string { return "to read another that has rows say " +
 
 // next reads a row.
 func (s *sheet) next() (sample, bool, error) {
-	cells, ok, err := s.rows.Next()
-	if !ok || err != nil {
-		return sample{}, ok, err
+	cells, err := s.rows.Row(s.line + 1)
+	if err == io.EOF { //nolint:errorlint // a wrapped one is damage
+		return sample{}, false, nil
+	}
+	if err != nil {
+		return sample{}, false, err
 	}
 	s.line++
 	join := s.to.dialect.joinsAccents()

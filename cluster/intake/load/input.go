@@ -36,6 +36,8 @@ type input struct {
 	partitions  []tabular.Partition
 	onlyInPaths []tabular.Partition // those that no file has; known once the input was opened
 
+	workbooks *tabular.Workbooks // nil until a file is opened
+
 	uploaded bool            // copy came from a client, and name is no path on this machine
 	limits   tabular.Options // of reading copy
 }
@@ -141,6 +143,7 @@ func (in *input) openAll(opt tabular.Options) (rowReader, error) {
 }
 
 func (in *input) openPart(name string, opt tabular.Options) (*tabular.Reader, error) {
+	opt = in.withWorkbooks(opt)
 	o, isObject := in.objects[name]
 	if !isObject {
 		return tabular.Open(name, opt)
@@ -167,6 +170,7 @@ func fileOf(r rowReader) func(row int64) string {
 
 // open returns a reader of the rows from the first on.
 func (in *input) open(opt tabular.Options) (*tabular.Reader, error) {
+	opt = in.withWorkbooks(opt)
 	if in.copy == nil && in.stream != nil {
 		return in.readStream(in.stream, opt)
 	}
@@ -188,6 +192,15 @@ func (in *input) open(opt tabular.Options) (*tabular.Reader, error) {
 	return r, nil
 }
 
+// withWorkbooks lets all readers of the input share the workbooks that they parse.
+func (in *input) withWorkbooks(opt tabular.Options) tabular.Options {
+	if in.workbooks == nil {
+		in.workbooks = &tabular.Workbooks{}
+	}
+	opt.Workbooks = in.workbooks
+	return opt
+}
+
 // checkStart refuses a web page, and leaves other errors to open. The input must not be a stream.
 func (in *input) checkStart() error {
 	f := in.copy
@@ -205,6 +218,7 @@ func (in *input) checkStart() error {
 }
 
 func (in *input) close() {
+	in.workbooks = nil // a script keeps its inputs until its last load has ended
 	if in.stream != nil {
 		_ = in.stream.file.Close()
 	}

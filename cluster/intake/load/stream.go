@@ -58,7 +58,7 @@ func (in *input) identify(opt tabular.Options) (err error) {
 		if err := in.openStream(); err != nil {
 			return err
 		}
-		reader, err = in.readStream(io.TeeReader(in.stream.file, &in.stream.head), opt)
+		reader, err = in.readStream(io.TeeReader(in.stream.file, &in.stream.head), in.withWorkbooks(opt))
 	} else {
 		reader, err = in.open(opt)
 	}

@@ -15,9 +15,13 @@ import (
 // How dates are read. Milliseconds count only where the cell shows them: elsewhere they may be the error of a formula, or of a
 // program that writes few digits, and 23:59:59.997 would be the wrong day.
 const (
-	instant     = "yyyy-mm-dd hh:mm:ss"
+	instant     = english + "yyyy-mm-dd hh:mm:ss"
 	fineInstant = instant + noMilliseconds
 )
+
+// english changes no digit. But for a format that names no language, the library searches all languages for each date, which takes
+// longer than to parse the sheet.
+const english = "[$-409]"
 
 // noMilliseconds is what the library shows of any milliseconds: it rounds times to the second.
 const noMilliseconds = ".000"
@@ -26,13 +30,13 @@ const noMilliseconds = ".000"
 const noFormat = -1
 
 // plainFormats changes the formats of the styles, before a cell is read.
-func (r *Rows) plainFormats() error {
-	styles := r.file.Styles
+func (b *book) plainFormats() error {
+	styles := b.file.Styles
 	if styles == nil || styles.CellXfs == nil { // styles are optional, but NewStyle panics without them
 		return nil
 	}
-	id, err := r.file.NewStyle(&excelize.Style{CustomNumFmt: new(instant)})
-	fineID, fineErr := r.file.NewStyle(&excelize.Style{CustomNumFmt: new(fineInstant)})
+	id, err := b.file.NewStyle(&excelize.Style{CustomNumFmt: new(instant)})
+	fineID, fineErr := b.file.NewStyle(&excelize.Style{CustomNumFmt: new(fineInstant)})
 	if err := cmp.Or(err, fineErr); err != nil {
 		return fmt.Errorf("the workbook's styles are damaged: %w", err)
 	}

@@ -9,8 +9,10 @@ import (
 	"github.com/xuri/excelize/v2"
 )
 
-// outline is the sheet metadata that the library's row iterator omits. Each entry takes less memory than its XML.
+// outline is the sheet metadata that the library's row iterator omits. Each entry takes about as much memory as its XML, or less.
 type outline struct {
+	hasRows   bool    // the part is a sheet
+	numbers   []cell  // as the file has them, since the library tells only what cells show
 	hidden    []int32 // rows
 	fractions []place // numbers that may have decimals
 	merged    []int   // the first row of each range of merged cells
@@ -23,8 +25,19 @@ func (p place) compare(q place) int {
 	return cmp.Or(cmp.Compare(p.row, q.row), cmp.Compare(p.column, q.column))
 }
 
+func (o *outline) addNumber(at place, text string) {
+	if at.column < 1 { // it is in no cell
+		return
+	}
+	o.numbers = append(o.numbers, cell{at, text})
+	if strings.ContainsAny(text, ".eE") {
+		o.fractions = append(o.fractions, at)
+	}
+}
+
 // sort prepares the outline for searches: a file need not have its cells in order.
 func (o *outline) sort() {
+	slices.SortStableFunc(o.numbers, func(a, b cell) int { return a.compare(b.place) })
 	slices.Sort(o.hidden)
 	slices.SortFunc(o.fractions, place.compare)
 	slices.Sort(o.merged)
@@ -58,16 +71,16 @@ func attribute(element xml.StartElement, name string) string {
 }
 
 // Hidden says whether a filter or a person has hidden a row. Rows count from 1.
-func (r *Rows) Hidden(row int) bool {
-	_, found := slices.BinarySearch(r.outline.hidden, int32(row))
+func (s *Sheet) Hidden(row int) bool {
+	_, found := slices.BinarySearch(s.outline.hidden, int32(row))
 	return found
 }
 
 // IsFraction says whether a cell holds a number with a point or an exponent, and not a text that looks like one. Both count from 1.
-func (r *Rows) IsFraction(row, column int) bool {
-	_, found := slices.BinarySearchFunc(r.outline.fractions, place{int32(row), int32(column)}, place.compare)
+func (s *Sheet) IsFraction(row, column int) bool {
+	_, found := slices.BinarySearchFunc(s.outline.fractions, place{int32(row), int32(column)}, place.compare)
 	return found
 }
 
 // MergedRows returns the first row of each range of merged cells, from the top.
-func (r *Rows) MergedRows() []int { return r.outline.merged }
+func (s *Sheet) MergedRows() []int { return s.outline.merged }

@@ -6,6 +6,7 @@ import (
 	"encoding/xml"
 	"fmt"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -18,32 +19,37 @@ import (
 const sharedTextsPart = "xl/sharedStrings.xml"
 
 // checkSheet refuses a sheet that is damaged, or of which one row may take more than so many bytes. It keeps the outline.
-func (r *Rows) checkSheet(name string, most int64) error {
-	maxCells := most / (r.longestSharedText() + 1)
-	for _, part := range r.partsOf(name) {
-		if err := r.outline.readRows(r.decoder(part), maxCells); err != nil {
-			return fmt.Errorf("the sheet %q %w", name, err)
+func (b *book) checkSheet(most int64) error {
+	maxCells := most / (b.longestSharedText() + 1)
+	for _, part := range b.partsOf(b.sheet) {
+		var found outline
+		if err := found.readRows(b.decoder(part), maxCells); err != nil {
+			return fmt.Errorf("the sheet %q %w", b.sheet, err)
+		}
+		if found.hasRows && !b.outline.hasRows {
+			b.outline = found
 		}
 	}
-	r.outline.sort()
+	b.outline.sort()
 	return nil
 }
 
-func (r *Rows) decoder(part string) *xml.Decoder {
-	stored, _ := r.file.Pkg.Load(part)
+func (b *book) decoder(part string) *xml.Decoder {
+	stored, _ := b.file.Pkg.Load(part)
 	content, _ := stored.([]byte)
 	d := xml.NewDecoder(bytes.NewReader(content))
-	d.CharsetReader = r.file.CharsetReader
+	d.CharsetReader = b.file.CharsetReader
 	return d
 }
 
-// partsOf returns the part that has a sheet's rows, and maybe others, because the library does not tell which it takes.
-func (r *Rows) partsOf(name string) (parts []string) {
-	ids, files := map[string]bool{}, map[string]bool{}
-	for _, s := range r.file.WorkBook.Sheets.Sheet {
+// partsOf returns the part that has a sheet's rows, and maybe others, because the library does not tell which it takes. Parts in
+// the folder that a link names come first: a sheet of macros may have the same name in another folder.
+func (b *book) partsOf(name string) (parts []string) {
+	ids, files, paths := map[string]bool{}, map[string]bool{}, map[string]bool{}
+	for _, s := range b.file.WorkBook.Sheets.Sheet {
 		ids[s.ID] = ids[s.ID] || strings.EqualFold(s.Name, name)
 	}
-	for part := range r.file.Pkg.Range {
+	for part := range b.file.Pkg.Range {
 		var links struct {
 			All []struct {
 				ID     string `xml:"Id,attr"`
@@ -51,25 +57,33 @@ func (r *Rows) partsOf(name string) (parts []string) {
 			} `xml:"Relationship"`
 		}
 		if path.Ext(part.(string)) == ".rels" {
-			_ = r.decoder(part.(string)).Decode(&links) // the library has read the one that matters
+			_ = b.decoder(part.(string)).Decode(&links) // the library has read the one that matters
 		}
 		for _, link := range links.All {
 			if ids[link.ID] {
-				files[path.Base(path.Clean(strings.ReplaceAll(link.Target, `\`, "/")))] = true
+				target := path.Clean(strings.ReplaceAll(link.Target, `\`, "/"))
+				files[path.Base(target)] = true
+				paths[lastTwoNames(target)] = true
 			}
 		}
 	}
-	for part := range r.file.Pkg.Range {
-		if files[path.Base(part.(string))] {
-			parts = append(parts, part.(string))
+	for part := range b.file.Pkg.Range {
+		switch part := part.(string); {
+		case paths[lastTwoNames(part)]:
+			parts = slices.Insert(parts, 0, part)
+		case files[path.Base(part)]:
+			parts = append(parts, part)
 		}
 	}
 	return parts
 }
 
+// lastTwoNames returns the name of a part with that of its folder, which are the same in relative and absolute links.
+func lastTwoNames(part string) string { return path.Join(path.Base(path.Dir(part)), path.Base(part)) }
+
 // holdsValue says whether a part has a cell that is not empty.
-func (r *Rows) holdsValue(part string) bool {
-	for d := r.decoder(part); ; {
+func (b *book) holdsValue(part string) bool {
+	for d := b.decoder(part); ; {
 		token, err := d.Token()
 		if err != nil {
 			return false
@@ -81,8 +95,8 @@ func (r *Rows) holdsValue(part string) bool {
 }
 
 // longestSharedText returns the bytes of the longest entry in the table of texts, with its tags.
-func (r *Rows) longestSharedText() (longest int64) {
-	d := r.decoder(sharedTextsPart)
+func (b *book) longestSharedText() (longest int64) {
+	d := b.decoder(sharedTextsPart)
 	for from := int64(0); ; from = d.InputOffset() {
 		token, err := d.Token()
 		if err != nil { // the library reports damage here
@@ -97,23 +111,26 @@ func (r *Rows) longestSharedText() (longest int64) {
 
 // readRows reads the rows of a part, if it has any. Rows whose numbers do not rise are one row for the library.
 func (o *outline) readRows(d *xml.Decoder, maxCells int64) error {
-	begun, row, highest, cells := false, 0, 0, int64(0)
+	row, highest, cells := 0, 0, int64(0)
 	column, numeric, inNumber := 0, false, false
+	var number []byte
 	for {
 		token, err := d.Token()
 		switch t := token.(type) {
 		case nil:
-			if !begun {
+			if !o.hasRows {
 				return nil
 			}
 			return fmt.Errorf("is damaged in or after row %d (%w); save the workbook again", highest, err)
 		case xml.CharData:
-			if inNumber && bytes.ContainsAny(t, ".eE") {
-				o.fractions = append(o.fractions, place{int32(highest), int32(column)})
-				inNumber, numeric = false, false
+			if inNumber {
+				number = append(number, t...)
 			}
 		case xml.EndElement:
-			inNumber = false
+			if inNumber {
+				o.addNumber(place{int32(highest), int32(column)}, string(number))
+				inNumber, numeric = false, false
+			}
 			if t.Name.Local == "sheetData" {
 				o.readMerges(d)
 				return nil
@@ -121,7 +138,7 @@ func (o *outline) readRows(d *xml.Decoder, maxCells int64) error {
 		case xml.StartElement:
 			switch t.Name.Local {
 			case "sheetData":
-				begun = true
+				o.hasRows = true
 			case "row":
 				row = numberOf(t, row+1)
 				if row > highest {
@@ -132,6 +149,7 @@ func (o *outline) readRows(d *xml.Decoder, maxCells int64) error {
 				}
 			case "v":
 				inNumber = numeric
+				number = number[:0]
 			case "c":
 				column = columnOf(t, column+1)
 				numeric = cmp.Or(attribute(t, "t"), "n") == "n"

@@ -1,9 +1,9 @@
 // Package workbook reads one sheet of an .xlsx file as rows of texts. It wraps the workbook library, and leaves type inference
 // to package tabular.
 //
-// [Open] checks the archive's uncompressed size, validates the sheet's XML, and normalises its number formats. [Rows.Next] then
-// combines each cell's displayed and raw value. Dates have one notation whatever the author's locale, numbers are not rounded to
-// their display format, and codes keep their leading zeros.
+// [Open] checks the archive's uncompressed size, validates the sheet's XML, and normalises its number formats. A row is converted
+// when it is first read, by combining each cell's displayed and raw value, and is kept for later readers. Dates have one notation
+// whatever the author's locale, numbers are not rounded to their display format, and codes keep their leading zeros.
 package workbook
 
 import (
@@ -17,13 +17,11 @@ import (
 	"github.com/xuri/excelize/v2"
 )
 
-// Rows are the rows of one sheet, from the first on. They are not for concurrent use.
-type Rows struct {
+// book is a workbook that the library has opened, with the sheet to read.
+type book struct {
 	file    *excelize.File
 	sheet   string
 	outline outline
-	// The library tells either what cells show or what they hold, and not of which type they are. So both are read side by side.
-	shown, held *excelize.Rows
 }
 
 var oldWorkbook = []byte("\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1")
@@ -35,12 +33,12 @@ func IsOld(data []byte) bool { return bytes.HasPrefix(data, oldWorkbook) }
 var ErrOld = errors.New("the workbook is of the old .xls kind or has a password; save it as .xlsx or CSV, without one")
 
 // Open opens the named sheet of the workbook in data, or the first visible one if sheet is empty. most limits the uncompressed
-// bytes, which are first reserved through allow.
-func Open(data []byte, sheet string, most int64, allow func(bytes int) error) (rows *Rows, err error) {
+// bytes. They are first reserved through allow, as the converted rows are later.
+func Open(data []byte, sheet string, most int64, allow func(bytes int) error) (opened *Sheet, err error) {
 	// The library may panic on a malformed workbook.
 	defer func() {
 		if p := recover(); p != nil {
-			rows, err = nil, fmt.Errorf("the workbook is damaged: %v", p)
+			opened, err = nil, fmt.Errorf("the workbook is damaged: %v", p)
 		}
 	}()
 	if IsOld(data) {
@@ -53,25 +51,37 @@ func Open(data []byte, sheet string, most int64, allow func(bytes int) error) (r
 	if err != nil {
 		return nil, fmt.Errorf("the workbook is damaged: %w", err)
 	}
-	r := &Rows{file: f}
-	r.sheet, err = r.choose(sheet)
-	if err == nil {
-		err = r.checkSheet(r.sheet, most)
-	}
-	if err == nil {
-		err = r.plainFormats()
-	}
-	if err == nil {
-		r.shown, err = f.Rows(r.sheet)
-	}
-	if err == nil {
-		r.held, err = f.Rows(r.sheet)
-	}
+	b := &book{file: f}
+	opened, err = b.open(sheet, most, allow)
 	if err != nil {
 		_ = f.Close()
+	}
+	return opened, err
+}
+
+func (b *book) open(sheet string, most int64, allow func(bytes int) error) (_ *Sheet, err error) {
+	b.sheet, err = b.choose(sheet)
+	if err != nil {
 		return nil, err
 	}
-	return r, nil
+	if err := b.checkSheet(most); err != nil {
+		return nil, err
+	}
+	if err := allow(len(b.outline.numbers) * cellBytes); err != nil {
+		return nil, err
+	}
+	if err := b.plainFormats(); err != nil {
+		return nil, err
+	}
+	shown, err := b.file.Rows(b.sheet)
+	if err != nil {
+		return nil, err
+	}
+	s := &Sheet{name: b.sheet, outline: b.outline, allow: allow, shown: shown, longTexts: map[string]string{}}
+	if sheet == "" {
+		s.others = b.others()
+	}
+	return s, nil
 }
 
 // spread is how much larger the table of texts is in memory than in its file.
@@ -109,12 +119,12 @@ func check(data []byte, most int64, allow func(bytes int) error) error {
 }
 
 // choose returns the sheet to read.
-func (r *Rows) choose(sheet string) (string, error) {
-	all := r.Sheets()
+func (b *book) choose(sheet string) (string, error) {
+	all := b.visibleSheets()
 	if sheet == "" && len(all) > 0 {
 		return all[0], nil
 	}
-	for _, name := range r.file.GetSheetList() {
+	for _, name := range b.file.GetSheetList() {
 		if strings.EqualFold(name, strings.TrimSpace(sheet)) {
 			return name, nil
 		}
@@ -122,46 +132,23 @@ func (r *Rows) choose(sheet string) (string, error) {
 	return "", fmt.Errorf("the workbook has no sheet %q; its sheets are %s", sheet, strings.Join(all, ", "))
 }
 
-// Sheets returns the names of the sheets that are visible.
-func (r *Rows) Sheets() []string {
-	return slices.DeleteFunc(r.file.GetSheetList(), func(name string) bool {
-		visible, err := r.file.GetSheetVisible(name)
+// visibleSheets returns the names of the sheets that are visible.
+func (b *book) visibleSheets() []string {
+	return slices.DeleteFunc(b.file.GetSheetList(), func(name string) bool {
+		visible, err := b.file.GetSheetVisible(name)
 		return err == nil && !visible
 	})
 }
 
-// Sheet returns the name of the sheet that is read.
-func (r *Rows) Sheet() string { return r.sheet }
-
-// maxOtherSheets bounds the sheets that Others looks into.
+// maxOtherSheets bounds the sheets that others looks into.
 const maxOtherSheets = 16
 
-// Others returns the names of the other visible sheets that hold anything, of the first few.
-func (r *Rows) Others() []string {
-	names := r.Sheets()
+// others returns the names of the other visible sheets that hold anything, of the first few.
+func (b *book) others() []string {
+	names := b.visibleSheets()
 	return slices.DeleteFunc(names[:min(len(names), maxOtherSheets)], func(name string) bool {
-		return name == r.sheet || !slices.ContainsFunc(r.partsOf(name), r.holdsValue)
+		return name == b.sheet || !slices.ContainsFunc(b.partsOf(name), b.holdsValue)
 	})
-}
-
-// Next returns the texts of the next row, none for an empty one; ok is false after the last. Cells at the end that hold
-// nothing are left out.
-func (r *Rows) Next() (cells []string, ok bool, err error) {
-	if !r.shown.Next() || !r.held.Next() {
-		return nil, false, damaged(errors.Join(r.shown.Error(), r.held.Error()))
-	}
-	cells, err = r.shown.Columns()
-	if err != nil {
-		return nil, true, damaged(err)
-	}
-	held, err := r.held.Columns(excelize.Options{RawCellValue: true})
-	for i, value := range held {
-		if i == len(cells) { // a format may show nothing of a number
-			cells = append(cells, "")
-		}
-		cells[i] = cellText(cells[i], value)
-	}
-	return cells, true, damaged(err)
 }
 
 func damaged(err error) error {
@@ -170,6 +157,3 @@ func damaged(err error) error {
 	}
 	return fmt.Errorf("the workbook is damaged: %w", err)
 }
-
-// Close releases the workbook.
-func (r *Rows) Close() error { return errors.Join(r.shown.Close(), r.held.Close(), r.file.Close()) }
