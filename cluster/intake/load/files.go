@@ -79,7 +79,7 @@ func (in *input) expand(name *ast.Literal, isPattern bool, rejects *ast.Literal)
 	}
 	if len(paths) == 0 {
 		return nil, diag.New(diag.Invalid, name.At, "there is no file with rows in %s", name.Text).
-			WithHint("paths are relative to %s, where this client runs; names that begin with . or _ are passed over", absolute("."))
+			WithHint("paths are relative to %s, where this client runs; names that begin with ., _ or ~$ are passed over", absolute("."))
 	}
 	sortParts(paths)
 	for i := 0; i < len(paths) && err == nil; i++ {
@@ -155,9 +155,10 @@ func (in *input) appendFiles(paths []string, path string) ([]string, error) {
 }
 
 // isHidden is true of what parallel exports leave beside their parts, such as _SUCCESS and .part-0.crc, but not of _dt=2026-01-05.
+// It is also true of the lock files beside an open document: ~$a.xlsx of Excel, and .~lock.a.xlsx# of LibreOffice.
 func isHidden(path string) bool {
 	name := filepath.Base(path)
-	return name[0] == '.' || name[0] == '_' && !strings.Contains(name, "=")
+	return name[0] == '.' || name[0] == '_' && !strings.Contains(name, "=") || strings.HasPrefix(name, "~$")
 }
 
 var digits = regexp.MustCompile(`[0-9]+`)

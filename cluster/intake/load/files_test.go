@@ -69,3 +69,19 @@ func TestPartsWithOtherTypes(t *testing.T) {
 	s.says("COPY mixed FROM '@/'")
 	s.is("SELECT round(sum(n), 2), count(*) FILTER (WHERE tags HAS 'y') FROM mixed", "7.25,2")
 }
+
+func TestLockFilesAndEmptyPartsAreSkipped(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.file("0.txt.gz", "")
+	s.file("1.txt.gz", "1|Ann\n")
+	s.file("~$1.txt.gz", "\x05admin")
+	s.file(".~lock.1.txt.gz#", ",admin,host")
+	for _, files := range []string{"'@/'", "'@/*.gz'"} {
+		s.says("COPY contacts FROM "+files+" (id = column1, name = column2) WITH (header = false)", "1 row")
+	}
+	s.is("SELECT id, name FROM contacts", "1,Ann")
+	if namesObject("out/*.xlsx", "out/~$a.xlsx") {
+		t.Error("a pattern in a bucket stands for a lock file")
+	}
+}

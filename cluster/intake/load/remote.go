@@ -73,7 +73,7 @@ func inputOf(ctx context.Context, cfg Config) (_ *input, err error) {
 	if errors.As(err, new(*diag.Error)) || errors.As(err, new(*client.ServerError)) || isUnreachable(err) {
 		return nil, err
 	}
-	return nil, diag.New(diag.Invalid, name.At, "the source cannot be read, and nothing was changed: %v", err)
+	return nil, diag.New(diag.Invalid, name.At, "the source cannot be read, and nothing was changed: %s", diag.MaskPasswords(err.Error()))
 }
 
 func (in *input) fetchQuery(ctx context.Context, cfg Config, text string) error {
@@ -170,7 +170,7 @@ func (in *input) fetchObjects(ctx context.Context) error {
 		return err
 	}
 	if len(objects) == 0 {
-		return errors.New("there is no such file, and no folder with files; a part of a name needs a *, and names that begin with . or _ are passed over")
+		return errors.New("there is no such file, and no folder with files; a part of a name needs a *, and names that begin with ., _ or ~$ are passed over")
 	}
 	in.objects = map[string]backup.Downloaded{}
 	for _, o := range objects {
