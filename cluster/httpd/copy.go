@@ -55,7 +55,11 @@ func (s *server) copyFile(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	err := s.session(r).AdmitCopy(r.Context(), cfg.Base, cfg.Text, func(stmt *ast.CopyFrom, memory reserve.Account) (err error) {
-		if cfg.Stmt, err = stmt, load.CheckUpload(stmt, cfg.Text); err != nil {
+		cfg.Stmt, cfg.Params, err = load.WithFileNames(stmt, cfg.Params)
+		if known, ok := errors.AsType[*diag.Error](err); ok {
+			return known.In(cfg.Text)
+		}
+		if err := cmp.Or(err, load.CheckUpload(cfg.Stmt, cfg.Text)); err != nil {
 			return err
 		}
 		if cfg.Client, err = s.selfClient(r); err != nil {

@@ -173,6 +173,24 @@ func TestUploadAndShellKnowEachOthersEvents(t *testing.T) {
 	d.upload("COPY opened FROM 'anew.csv'", day(2)).holds(t, `"stored":1`)
 }
 
+func TestUploadTakesItsNameAsAParameter(t *testing.T) {
+	t.Parallel()
+	d, path := openFrontend(t), filepath.Join(t.TempDir(), "a.csv")
+	if err := os.WriteFile(path, []byte("id\nof_the_server\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	upload := func(statement, name string) reply {
+		query := url.Values{"statement": {statement}, paramPrefix + "f": {name}}
+		return d.send("POST", "/v1/bases/shop/copy?"+query.Encode(), strings.NewReader("id\nsent\n"))
+	}
+	upload("COPY contacts FROM $f", path).holds(t, `"stored":1`)
+	upload("COPY contacts FROM $f (*, file = $f)", "it's.csv").holds(t, `"stored":1`)
+	d.is("SELECT id, file FROM contacts", "sent,it's.csv")
+	upload("COPY contacts FROM 'b.csv' ON ERROR SKIP REJECTS TO $f", path).wants(t, http.StatusBadRequest, "INVALID", "REJECTS TO")
+	upload("COPY contacts FROM $f", "").wants(t, http.StatusBadRequest, "TYPE_MISMATCH", "the name of a file stands here")
+	upload("COPY contacts FROM $other", path).wants(t, http.StatusNotFound, "UNKNOWN_NAME", "no value for the parameter $other")
+}
+
 func TestUploadTouchesNoFileOfTheServer(t *testing.T) {
 	t.Parallel()
 	d, path := openFrontend(t), filepath.Join(t.TempDir(), "a.csv")

@@ -34,6 +34,31 @@ func TestParamsOfQuery(t *testing.T) {
 	mustSay(t, out, "no value for the parameter $y")
 }
 
+// TestFileNamesAsParameters uses a name that would be a statement if it were pasted into one.
+func TestFileNamesAsParameters(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	in := s.file("it's'; DROP BASE shop; --.csv", "id,email\nc1,a@example.com\nc2,\n,b@example.com\n")
+	out, bad := filepath.Join(s.dir, "out $in.csv"), filepath.Join(s.dir, "bad.csv")
+	query := func(status int, script string) string {
+		t.Helper()
+		return muster(t, status, "query", "--url", s.url, "--base", "shop", "--format", "csv", "-c", script,
+			"--param", "in="+in, "--param", "out="+out, "--param", "bad="+bad, "--param", "id=c1", "--param", "none=", "--param", "n=5")
+	}
+	mustSay(t, query(exitOK, "COPY contacts FROM $in (*, origin = $in) ON ERROR SKIP REJECTS TO $bad; COUNT origin = $in"), "1 rejected", "count\n2\n")
+	mustSay(t, query(exitOK, "COPY (SELECT id, email FROM contacts WHERE id = $id) TO $out"), "1 row written to "+out)
+	for path, want := range map[string]string{out: "c1,a@example.com", bad: "the id is empty"} {
+		written, _ := os.ReadFile(path)
+		mustSay(t, string(written), want)
+	}
+	mustSay(t, query(exitOK, "CREATE STATIC SEGMENT one FROM $out; CREATE STATIC SEGMENT IF NOT EXISTS one FROM $out; CREATE LIST ids FROM $out"),
+		"with 1 member", "with 1 value")
+	mustSay(t, query(exitOK, "CREATE CHANNEL mail ADDRESS email CONSENT (TRUE); UNSUBSCRIBE FILE $out FROM mail; COUNT REACHABLE BY mail"), "count\n0\n")
+	mustSay(t, query(exitFailed, "COPY contacts FROM $other"), "no value for the parameter $other")
+	mustSay(t, query(exitFailed, "COPY contacts FROM $none"), "the name of a file stands here")
+	mustSay(t, query(exitFailed, "COPY (SELECT id FROM contacts) TO $n"), "the name of a file stands here")
+}
+
 // TestSegmentsOfFiles makes static segments of files of ids.
 func TestSegmentsOfFiles(t *testing.T) {
 	t.Parallel()

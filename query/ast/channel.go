@@ -115,6 +115,7 @@ func (*Subscription) stmt()  {}
 func (e *expressions) subscription(s *Subscription) {
 	e.add(s.Contact, s.Where)
 	e.add(s.Addresses...)
+	e.files(s)
 	e.assigns(s.Map)
 	e.add(s.Time)
 	e.add(s.MoreTimes...)

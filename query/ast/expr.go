@@ -40,7 +40,7 @@ const (
 	LitText             // Text is the value, unescaped
 	LitDuration         // Text is the canonical form, such as 30d or 0.25h
 	LitPercent          // a number followed by PERCENT; Text is the number
-	LitParam            // a parameter in the place of a duration or of the number of LIMIT; Text is $name
+	LitParam            // a parameter in the place of a duration, the number of LIMIT or a file's name; Text is $name
 )
 
 // Literal is a constant. Numbers keep their text, so that no digit is lost before the type is known.

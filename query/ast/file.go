@@ -1,6 +1,7 @@
 package ast
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -115,4 +116,29 @@ func (o Option) Replaces() bool {
 		return on || err != nil
 	}
 	return false
+}
+
+// FileNames returns the names of the files that a statement reads or writes. Each is a text or a parameter.
+func FileNames(stmt Stmt) []*Literal {
+	var names []*Literal
+	switch s := stmt.(type) {
+	case *CopyFrom:
+		names = append(s.Files(), s.RejectsTo)
+	case *CopyTo:
+		names = []*Literal{s.File}
+	case *CreateSegment:
+		names = []*Literal{s.File, s.RejectsTo}
+	case *Subscription:
+		names = []*Literal{s.File, s.RejectsTo}
+	case *CreateList:
+		names = []*Literal{s.File, s.RejectsTo}
+	}
+	return slices.DeleteFunc(names, func(name *Literal) bool { return name == nil })
+}
+
+// files adds the parameters that name a statement's files.
+func (e *expressions) files(stmt Stmt) {
+	for _, name := range FileNames(stmt) {
+		e.add(ifParam(name))
+	}
 }

@@ -41,7 +41,7 @@ func TreeParams(stmt Stmt) (all []*Param) {
 	return all
 }
 
-// ifParam returns a duration or a limit if a parameter gives it, and nil otherwise. Walk visits only those.
+// ifParam returns a duration, a limit or the name of a file if a parameter gives it, and nil otherwise. Walk visits only those.
 func ifParam(l *Literal) Expr {
 	if l == nil || l.Kind != LitParam {
 		return nil

@@ -70,6 +70,7 @@ func statementTable() []row {
 		of("create_segment", defines, func(s *CreateSegment, e *expressions) {
 			e.add(s.Where)
 			e.add(s.IDs...)
+			e.files(s)
 			e.assigns(s.Map)
 			e.options(s.Options)
 		}),
@@ -92,12 +93,12 @@ func statementTable() []row {
 		of("upsert", writesOnce, func(s *Upsert, e *expressions) { e.add(s.ID); e.assigns(s.Set) }),
 		of("track", writesOnce, func(s *Track, e *expressions) { e.add(s.Contact, s.Time, s.EventID); e.assigns(s.Props) }),
 		of("delete_contact", writesOnce, func(s *DeleteContact, e *expressions) { e.add(s.IDs()...) }),
-		of("copy_from", defines, func(s *CopyFrom, e *expressions) { e.assigns(s.Map); e.add(s.Where); e.options(s.Options) }),
-		of("copy_to", exports, func(s *CopyTo, e *expressions) { e.query(s.Query) }),
+		of("copy_from", defines, func(s *CopyFrom, e *expressions) { e.files(s); e.assigns(s.Map); e.add(s.Where); e.options(s.Options) }),
+		of("copy_to", exports, func(s *CopyTo, e *expressions) { e.query(s.Query); e.files(s) }),
 		of[*Show]("show", shows, nil),
 		of("create_object", defines, func(s *CreateObject, e *expressions) { e.options(s.Options) }),
 		of("create_lookup", defines, func(s *CreateLookup, e *expressions) { e.affinity(s.Affinity) }),
-		of("create_list", defines, func(s *CreateList, e *expressions) { e.add(s.Values...); e.assigns(s.Map) }),
+		of("create_list", defines, func(s *CreateList, e *expressions) { e.add(s.Values...); e.files(s); e.assigns(s.Map) }),
 		of("alter_list", defines, func(s *AlterList, e *expressions) { e.add(s.Values...) }),
 		of("upsert_object", writesOnce, func(s *UpsertObject, e *expressions) { e.add(s.ID, s.Contact); e.assigns(s.Set) }),
 		of("delete_object", writesOnce, func(s *DeleteObject, e *expressions) { e.add(s.ID, s.Contact) }),

@@ -13,7 +13,7 @@ var conditions string
 
 // hookNames are the productions that stand for what hooks read, where the name is not the hook's own.
 var hookNames = map[string]string{
-	"cond": "condition", "need": "condition", "key": "value", "file": "text", "number": "int", "type": "typeName", "order": "orders",
+	"cond": "condition", "need": "condition", "key": "value", "file": "value", "number": "int", "type": "typeName", "order": "orders",
 	"fields": "fields", "ids": "values", "contacts": "values", "listValues": "values", "group": "groups", "url": "value", "replay": "value",
 	"topic": "value", "password": "value", "secret": "value", "stored": "condition", "position": "text",
 }
@@ -27,7 +27,7 @@ var narrowed = map[string]string{
 	"trackStatement":          `"TRACK" name "FOR" value ("AT" (value | "now" "(" ")" (("+" | "-") duration)?))? ("ID" value)? ("(" assigns? ")")?`,
 	"trackContactsStatement":  `"TRACK" name "FOR" "contacts" "WHERE" condition "ID" value ("(" assigns? ")")? "AGAIN"?`,
 	"alterPrincipalStatement": `"ALTER" (("TOKEN" | "USER") name "WITH" "(" principalOptions ")" | "USER" name "PASSWORD" value ("WITH" "(" principalOptions ")")?)`,
-	"copyFromStatement":       `"COPY" (name "FROM" text ("," text)* ("(" mapping ")")? | "contacts" "FROM" text ("," text)* "(" contactsMapping ")") ("WHERE" condition)? ("WITH" "(" fileOptions ")")? ("ON" "ERROR" "SKIP" ("REJECTS" "TO" text)?)? "AGAIN"?`,
+	"copyFromStatement":       `"COPY" (name "FROM" value ("," value)* ("(" mapping ")")? | "contacts" "FROM" value ("," value)* "(" contactsMapping ")") ("WHERE" condition)? ("WITH" "(" fileOptions ")")? ("ON" "ERROR" "SKIP" ("REJECTS" "TO" value)?)? "AGAIN"?`,
 	"createLookupStatement":   `"CREATE" ("LOOKUP" ifNotExists name "(" fields ")" "KEY" name ("WITH" lookupOptions)? | ("OR" "REPLACE" "LOOKUP" | "LOOKUP" ifNotExists) name "KEY" name "AS" affinityStatement)`,
 	"createSourceStatement": `"CREATE" ("OR" "REPLACE" "SOURCE" | "SOURCE" ifNotExists) name` +
 		` ("TRACKING" | ("WEBHOOK" | "FROM" value) "INTO" (name ("(" mapping ")")? | "contacts" "(" contactsMapping ")") ("WHERE" condition)?)` +

@@ -97,11 +97,18 @@ func (p *parser) key() (ast.Expr, error) {
 	return p.factor()
 }
 
-// fileHook is the name of a file.
+// fileHook is the name of a file, or a parameter for it.
 type fileHook struct{ X *ast.Literal }
 
 func (h *fileHook) Parse(toks *lexer.PeekingLexer) error {
-	return read(toks, &h.X, (*parser).file)
+	return read(toks, &h.X, (*parser).fileOrParam)
+}
+
+func (p *parser) fileOrParam() (*ast.Literal, error) {
+	if p.tok.Type == tokParam {
+		return p.paramLiteral(), nil
+	}
+	return p.file()
 }
 
 func (p *parser) file() (*ast.Literal, error) {

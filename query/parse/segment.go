@@ -35,7 +35,7 @@ func (p *parser) wholeSegment(what string) (ast.Ident, error) {
 type bodyClause struct {
 	Tokens []lexer.Token
 	Where  storedHook   `parser:"  'AS' @@"`
-	From   sourceClause `parser:"| (?= 'FROM' Text ) 'FROM' @@"`
+	From   sourceClause `parser:"| (?= 'FROM' ( Text | Param ) ) 'FROM' @@"`
 	IDs    membersHook  `parser:"| @@"`
 	None   bodyMistake  `parser:"| @@"`
 }

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/musterdb/muster/cluster/intake/load"
 	"github.com/musterdb/muster/query/ast"
 )
 
@@ -22,24 +23,21 @@ func AtHome(path string) string {
 	return filepath.Join(home, rest)
 }
 
-// findFiles does so with the files that a statement names.
-func findFiles(stmt ast.Stmt) {
-	var names []*ast.Literal
-	switch s := stmt.(type) {
-	case *ast.CopyFrom:
-		names = append(s.Files(), s.RejectsTo)
-	case *ast.CopyTo:
-		names = []*ast.Literal{s.File}
-	case *ast.CreateSegment:
-		names = []*ast.Literal{s.File, s.RejectsTo}
-	case *ast.Subscription:
-		names = []*ast.Literal{s.File, s.RejectsTo}
-	case *ast.CreateList:
-		names = []*ast.Literal{s.File, s.RejectsTo}
+// withFiles returns a statement with the paths of its files in the place of parameters and of ~/.
+func (s *Session) withFiles(text string, stmt ast.Stmt) (ast.Stmt, error) {
+	if len(ast.FileNames(stmt)) == 0 {
+		return stmt, nil
 	}
-	for _, n := range names {
-		if n != nil {
-			n.Text = AtHome(n.Text)
-		}
+	params, err := s.typedParams(stmt)
+	if err != nil {
+		return nil, err
 	}
+	stmt, _, err = load.WithFileNames(stmt, params)
+	if err != nil {
+		return nil, placed(err, text)
+	}
+	for _, name := range ast.FileNames(stmt) {
+		name.Text = AtHome(name.Text)
+	}
+	return stmt, nil
 }

@@ -59,8 +59,11 @@ func (s *Session) Script(ctx context.Context, text string) error {
 	var loads []load.Config
 	for part := range parse.Script(text) {
 		if stmt, isLoad := part.Stmt.(*ast.CopyFrom); isLoad && part.Err == nil {
-			findFiles(stmt)
-			loads = append(loads, load.Config{Text: part.Text, Stmt: stmt})
+			named, err := s.withFiles(part.Text, stmt)
+			if err != nil {
+				return err
+			}
+			loads = append(loads, load.Config{Text: part.Text, Stmt: named.(*ast.CopyFrom)})
 			continue
 		}
 		if err := s.copyFrom(ctx, loads...); err != nil {
@@ -119,7 +122,10 @@ func (s *Session) checkParameters(text string) error {
 
 // Statement carries out one statement, here if it is about a file or the session. Stmt is the parsed text.
 func (s *Session) Statement(ctx context.Context, text string, stmt ast.Stmt) error {
-	findFiles(stmt)
+	stmt, err := s.withFiles(text, stmt)
+	if err != nil {
+		return err
+	}
 	switch stmt := stmt.(type) {
 	case *ast.CreateBase, *ast.Drop, *ast.Rename: // a base may come back by the same name in another zone
 		s.zone = nil
