@@ -77,6 +77,14 @@ test('the guards that an occasion sets go with it', async ({ page }) => {
   await expect(guard(page, 'only once')).not.toBeChecked();
 });
 
+test('a time of opting in is not taken for a birthday', async ({ page }) => {
+  await createBase('waiting', 'CREATE ATTRIBUTE optin_time TIMESTAMP', 'CREATE ATTRIBUTE birthday TEXT');
+  await page.goto('/#/triggers/new?base=waiting');
+  await choose(page, 'When a contact', 'has a birthday or anniversary');
+  await expect(region(page, 'When')).toContainText('No date here is called a birthday');
+  await expect(region(page, 'When')).not.toContainText('Each year on the day of');
+});
+
 test('each waiting message says whether it would go out, and just those do', async ({ page, receiver }) => {
   const client = await createBase(
     'waiting',

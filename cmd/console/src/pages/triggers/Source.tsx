@@ -10,6 +10,7 @@ import { Card, CodeOnly, Notice, Plain, Select, Sentence, TextField, useNames } 
 import { firstConditions, noConditions, type Conditions } from './conditions';
 import { onEvent, type Draft } from './draft';
 import { useFieldOffers } from './fields';
+import { birthdaysOf } from './occasions';
 import { usualRecord } from './record';
 import { onSchedule, scheduleGuards, usualSchedule } from './schedule';
 import { ScheduleFields } from './ScheduleFields';
@@ -38,6 +39,8 @@ interface Props extends Editing<Draft> {
   made: Record<Made, Candidate[]>;
   preparation: Preparation | undefined;
 }
+
+const defaultOf = ([first]: Candidate[]) => (first && !first.isOtherDate ? first.name : '');
 
 /** What fires a trigger. */
 export function Source(props: Props) {
@@ -76,7 +79,7 @@ export function Source(props: Props) {
     if (id === 'event') startOver(onEvent(''));
     else if (id === 'schedule') startOver(onSchedule(usualSchedule), guardsOf.schedule);
     else if (id === 'anniversary' || id === 'signUp')
-      startOver({ kind: 'segment', segment: made[id][0]?.name ?? '', direction: 'entered', made: id }, guardsOf[id]);
+      startOver({ kind: 'segment', segment: defaultOf(made[id]), direction: 'entered', made: id }, guardsOf[id]);
     else if (on.kind === 'segment' && !on.made) change({ ...draft, on: { ...on, direction: id }, conditions: noConditions() });
     else startOver({ kind: 'segment', segment: '', direction: id });
   };
@@ -113,6 +116,9 @@ export function Source(props: Props) {
           />
         )}
       </div>
+      {isNew && occasion === 'anniversary' && birthdaysOf(schema).length === 0 && (
+        <Notice>No date here is called a birthday. To import birthdays such as 03/15 as dates, give their format, MM/DD.</Notice>
+      )}
       {on.kind === 'segment' && on.schedule && (
         <ScheduleFields value={on.schedule} onChange={(schedule) => onChange({ ...draft, on: onSchedule(schedule) })} />
       )}

@@ -1,5 +1,5 @@
 // The occasions that need no stored segment, because the trigger makes its own: a sign-up, an anniversary and a schedule.
-import { quoteName, quoteText, useSchema, useZone } from '../../api';
+import { quoteName, quoteText, useSchema, useZone, type Schema } from '../../api';
 import { reachableBy, type Channel } from '../../mail/channels';
 import { clockOf } from '../../mail/hours';
 import type { Options } from '../../mail/options';
@@ -37,6 +37,12 @@ export function anniversaryCondition(date: string, clock: string | undefined, ba
 
 const daysAhead = [1, 3, 5, 7, 14];
 
+const datesOf = (schema: Schema | undefined): string[] =>
+  (schema?.attributes ?? []).filter(({ type }) => type === 'DATE' || type === 'TIMESTAMP').map(({ name }) => name);
+
+/** The date attributes whose names say that they are birthdays. */
+export const birthdaysOf = (schema: Schema | undefined): string[] => datesOf(schema).filter((name) => /birth|^dob$|born/i.test(name));
+
 /** The segments that a new trigger with these options could make, the likeliest first. */
 export function useMadeSegments(
   options: Options,
@@ -45,17 +51,18 @@ export function useMadeSegments(
   schedule = usualSchedule,
 ): Record<Made, Candidate[]> {
   const [names, zone, schema] = [useNames(), useZone(), useSchema().data];
-  const dates = (schema?.attributes ?? []).filter(({ type }) => type === 'DATE' || type === 'TIMESTAMP').map(({ name }) => name);
+  const dates = datesOf(schema);
   const clock = options.hours ? options.zone : clockOf(schema);
   const today = quoteText(formatTime(new Date().toISOString(), zone).slice(0, 10));
   const made = (name: string, condition: string, words: string): Candidate => ({ name, condition, words, kind: 'made', version: '' });
-  const isBirthday = (name: string) => Number(/birth/i.test(name));
+  const birthdays = birthdaysOf(schema);
   const onTheDay = (label: string, date: string) =>
     made(
       `Anniversary of ${label}`,
       anniversaryCondition(date, clock, zone),
       `Each year on the day of “${label}”, by ${clock ? "the contact's own calendar" : `the calendar of ${zone}`}.`,
     );
+  const onAnotherDay = (label: string, date: string): Candidate => ({ ...onTheDay(label, date), isOtherDate: true });
   const ahead = (name: string, days: number) =>
     made(
       `${formatCount(days, 'day')} before ${names.attribute(name)}`,
@@ -70,10 +77,11 @@ export function useMadeSegments(
   return {
     schedule: [scheduleSegment(schedule, zone)],
     anniversary: [
-      ...dates.toSorted((a, b) => isBirthday(b) - isBirthday(a)).map((name) => onTheDay(names.attribute(name), quoteName(name))),
+      ...birthdays.map((name) => onTheDay(names.attribute(name), quoteName(name))),
+      ...dates.filter((name) => !birthdays.includes(name)).map((name) => onAnotherDay(names.attribute(name), quoteName(name))),
       ...purchases.map((event) => onTheDay(`First ${names.event(event)}`, `first(${quoteName(event)}).time`)),
-      onTheDay('Created at', 'created_at'),
-      ...dates.filter(isBirthday).flatMap((name) => daysAhead.map((days) => ahead(name, days))),
+      onAnotherDay('Created at', 'created_at'),
+      ...birthdays.flatMap((name) => daysAhead.map((days) => ahead(name, days))),
     ],
     // The day is fixed, so time makes nobody leave while a later step waits.
     signUp: [

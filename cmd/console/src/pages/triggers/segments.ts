@@ -10,6 +10,8 @@ export interface Candidate {
   condition: string;
   /** Of a made one: whom it holds. */
   words?: string;
+  /** Of a made one: it is never the default, because it could be mistaken for a birthday. */
+  isOtherDate?: boolean;
 }
 
 const label = 'for triggers';
