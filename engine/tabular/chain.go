@@ -20,7 +20,6 @@ import (
 // A batch has rows of one file only. It is not for concurrent use, except for FileOf.
 type Chain struct {
 	paths []string
-	empty []string // see EmptyFiles
 	open  func(path string, opt Options) (*Reader, error)
 	opt   Options
 	size  int64 // bytes of all files
@@ -63,7 +62,6 @@ func OpenChainWith(open func(string, Options) (*Reader, error), paths []string, 
 		err := c.peek(path)
 		switch {
 		case errors.Is(err, ErrEmpty): // a worker that had no rows still writes a compressed part
-			c.empty = append(c.empty, path)
 			firstEmpty = cmp.Or[error](firstEmpty, &FileError{path, err})
 		case err != nil:
 			return nil, &FileError{path, err}
@@ -77,9 +75,6 @@ func OpenChainWith(open func(string, Options) (*Reader, error), paths []string, 
 	return c, nil
 }
 
-// EmptyFiles returns the paths of the files that hold nothing, not even a header.
-func (c *Chain) EmptyFiles() []string { return c.empty }
-
 func (c *Chain) peek(path string) error {
 	opt := c.opt
 	opt.Unhashed = true
@@ -88,9 +83,6 @@ func (c *Chain) peek(path string) error {
 		return err
 	}
 	defer func() { _ = r.Close() }()
-	if r.empty {
-		c.empty = append(c.empty, path)
-	}
 	c.size += r.size
 	c.delimiter = cmp.Or(c.delimiter, r.Delimiter())
 	b, err := r.Next()

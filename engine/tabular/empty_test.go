@@ -21,24 +21,24 @@ func TestEmptyPartsAreSkipped(t *testing.T) {
 				_ = z.Close()
 				files := map[string]string{"a" + ending: empty.String(), "b.csv": "x,y\n1,2\n", "c" + ending: empty.String()}
 				for header, rows := range map[Header]int{HeaderFirst: 1, HeaderNone: 2} {
-					got, skipped, err := readChain(files, Options{Dialect: Dialect{Header: header}})
-					if err != nil || got != rows || !slices.Equal(skipped, []string{"a" + ending, "c" + ending}) {
-						t.Errorf("%q in %q %s, header %d: %d rows, empty %v, %v", content, ending, compression, header, got, skipped, err)
+					got, err := readChain(files, Options{Dialect: Dialect{Header: header}})
+					if err != nil || got != rows {
+						t.Errorf("%q in %q %s, header %d: %d rows, %v", content, ending, compression, header, got, err)
 					}
 				}
 			}
 		}
 	}
-	if _, _, err := readChain(map[string]string{"a.csv": "", "b.parquet": ""}, Options{}); !errors.Is(err, ErrEmpty) {
+	if _, err := readChain(map[string]string{"a.csv": "", "b.parquet": ""}, Options{}); !errors.Is(err, ErrEmpty) {
 		t.Errorf("only empty parts: %v", err)
 	}
 	const cutOff = "\x1f\x8b\x08\x00\x00\x00\x00\x00\x00\x03"
-	if _, _, err := readChain(map[string]string{"a.csv": "x\n1\n", "b.csv.gz": cutOff}, Options{}); !errors.Is(err, io.ErrUnexpectedEOF) {
+	if _, err := readChain(map[string]string{"a.csv": "x\n1\n", "b.csv.gz": cutOff}, Options{}); !errors.Is(err, io.ErrUnexpectedEOF) {
 		t.Errorf("a part that is cut off before its first byte: %v", err)
 	}
 }
 
-func readChain(files map[string]string, opt Options) (rows int, empty []string, _ error) {
+func readChain(files map[string]string, opt Options) (rows int, _ error) {
 	open := func(name string, opt Options) (*Reader, error) {
 		return NewReader(strings.NewReader(files[name]), opt.Named(name))
 	}
@@ -51,7 +51,7 @@ func readChain(files map[string]string, opt Options) (rows int, empty []string, 
 		}
 	}
 	if !errors.Is(err, io.EOF) {
-		return 0, nil, err
+		return 0, err
 	}
-	return rows, c.EmptyFiles(), nil
+	return rows, nil
 }

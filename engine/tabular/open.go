@@ -115,7 +115,6 @@ var ErrTooLarge = errors.New("the decompressed stream is too large")
 type Reader struct {
 	accents accents
 	hashed  bool
-	empty   bool // the input has nothing but white space
 	memory  footprint
 	json    jsonReader // is src, if that is the format
 	src     source
@@ -219,8 +218,7 @@ func (r *Reader) open(in io.Reader, plain *bufio.Reader, opt Options) (source, e
 	if format == Auto && isText(plain) {
 		format = CSV
 	}
-	r.empty = holdsNothing(plain)
-	if err := refuseEmpty(format, opt.Dialect.Header); r.empty && err != nil {
+	if err := refuseEmpty(format, opt.Dialect.Header); err != nil && holdsNothing(plain) {
 		return nil, err
 	}
 	switch format {
