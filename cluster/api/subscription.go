@@ -15,7 +15,9 @@ import (
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/consent"
+	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/protocol"
+	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
@@ -35,15 +37,20 @@ func (x *execution) subscription(ctx context.Context, stmt *ast.Subscription) er
 	if err != nil {
 		return err
 	}
-	if texts, _ := write.ListValues(stmt.Addresses, x.bindOptions(sch)); len(texts) > 0 && consent.IsDumped(texts[0]) {
+	if texts, _ := write.ListValues(stmt.Addresses, x.bindOptions(sch)); len(texts) > 0 && consent.IsDumped(texts[0]) && len(stmt.Options) == 0 {
 		err := consent.Of(x.node, sch).Import(ctx, stmt.Channel.Name, texts)
 		return x.confirm(err, "%s of refusals imported", phrase.Counted(uint64(len(texts)), "row"))
 	}
 	s, err := write.Subscription(stmt, sch, x.bindOptions(sch))
+	if err == nil {
+		err = x.checkEffects(sch, s.Effects)
+	}
 	if err != nil {
 		return err
 	}
 	switch {
+	case s.Effects.DryRun:
+		return x.dryRunOfSubscribe(s, sch)
 	case stmt.RefusalsOf != nil:
 		return x.copyRefusals(ctx, strings.ToLower(stmt.RefusalsOf.Name), s.Channel.Name, sch)
 	case s.Channel == nil:
@@ -61,12 +68,29 @@ func (x *execution) subscription(ctx context.Context, stmt *ast.Subscription) er
 	if err != nil {
 		return err
 	}
-	outcome, err := batch.store(ctx, consent.Of(x.node, sch))
+	outcome, err := batch.store(silencedIf(ctx, s.Effects.Silent, transition.Write), consent.Of(x.node, sch))
 	if err != nil {
 		return err
 	}
 	x.warnOfOutcome(outcome, []schema.Segment{*s.Channel}, sch)
 	return x.to.Message(batch.counts(stmt, outcome.Overruled).Answer(stmt.Subscribe, s.Channel.Name))
+}
+
+// dryRunOfSubscribe names the triggers that a SUBSCRIBE may start. A choice takes effect at once, so their transitions cannot be counted.
+func (x *execution) dryRunOfSubscribe(s *write.BoundSubscription, sch *schema.Schema) error {
+	seen := node.Foreseen{Uncounted: map[schema.SegmentID]bool{}}
+	for _, dependent := range s.Dependents {
+		seen.Uncounted[dependent.ID] = true
+	}
+	x.told.Triggers = x.triggered(sch, seen, transition.Write, s.Effects.Silent)
+	if x.told.Triggers == nil {
+		return x.to.Message("dry run: nothing was changed; no trigger's segment reads the channel")
+	}
+	var names []string
+	for _, t := range *x.told.Triggers {
+		names = append(names, t.Trigger)
+	}
+	return x.to.Message("dry run: nothing was changed; the segments of these triggers read the channel, so they may send: " + phrase.List(names))
 }
 
 // copyRefusals runs UNSUBSCRIBE REFUSALS OF CHANNEL.

@@ -11,7 +11,7 @@ type Triggered struct {
 	Entered  uint64 `json:"entered"`
 	Left     uint64 `json:"left"`
 	Silenced bool   `json:"silenced,omitempty"` // the operation said triggers = false, so the trigger sends none of them
-	// Uncounted says that a dry run cannot tell the numbers, because the segment compares contacts with each other.
+	// Uncounted says that a dry run cannot tell the numbers, because the segment compares contacts with each other, or the dry run is that of a SUBSCRIBE.
 	Uncounted bool `json:"uncounted,omitempty"`
 }
 

@@ -161,12 +161,20 @@ type BoundSubscription struct {
 	Time      int64   // ms
 	Times     []int64 // of each of Addresses
 	IsUndated bool    // AT NULL: the choices were made at some unknown time, and Time is the clock
+
+	Effects    Effects
+	Dependents []*schema.Segment // of a dry run: the definitions that read the channel, also through others
 }
 
 // Subscription binds UNSUBSCRIBE and SUBSCRIBE.
 func Subscription(s *ast.Subscription, sch *schema.Schema, opt bind.Options) (*BoundSubscription, error) {
-	if s.File == nil && (len(s.Options) > 0 || s.SkipBad) {
-		return nil, diag.New(diag.Invalid, s.Channel.At, "WITH and ON ERROR are for a FILE").WithHint("leave them out")
+	isForFile := func(o ast.Option) bool { return !s.Subscribe || !IsEffect(o) }
+	if s.File == nil && (slices.ContainsFunc(s.Options, isForFile) || s.SkipBad) {
+		return nil, diag.New(diag.Invalid, s.Channel.At, "WITH and ON ERROR are for a FILE").WithHint("leave them out; SUBSCRIBE takes dry_run and triggers = false")
+	}
+	effects, err := EffectsOf(s.Options)
+	if err != nil {
+		return nil, err
 	}
 	ch, err := channelOfSubscription(s, sch)
 	if err := cmp.Or(err, checkCopiedRefusals(s, sch)); err != nil {
@@ -180,7 +188,10 @@ func Subscription(s *ast.Subscription, sch *schema.Schema, opt bind.Options) (*B
 		return nil, diag.New(diag.Limit, s.Reason.Span(), "a reason has at most %d bytes", maxReason).WithHint("write a word or two, such as 'complained'")
 	}
 	verb, _ := s.Words()
-	out := &BoundSubscription{Channel: ch, Reason: cmp.Or(reason, strings.ToLower(verb)+"d")}
+	out := &BoundSubscription{Channel: ch, Reason: cmp.Or(reason, strings.ToLower(verb)+"d"), Effects: effects}
+	if effects.DryRun && ch != nil {
+		out.Dependents = allUsers(sch, ch.ID)
+	}
 	if s.Contact != nil {
 		out.Contact, err = ContactID(s.Contact, opt)
 	} else {

@@ -23,7 +23,8 @@ func OfShowChannels(s *ast.ShowChannels) Rule {
 // OfSubscription returns the rule of UNSUBSCRIBE and SUBSCRIBE.
 func OfSubscription(s *ast.Subscription) Rule {
 	verb, _ := s.Words()
-	return Base(verb, auth.Ingest|when(s.Where != nil, auth.Read))
+	effects := effectsOf(s.Options)
+	return OfDefinition(OfRows(Base(verb, auth.Ingest|when(s.Where != nil, auth.Read)), effects), effects)
 }
 
 // PermitChoices refuses a caller who may not read the choices in some tables of refusals. Even without addresses, those of a hidden
