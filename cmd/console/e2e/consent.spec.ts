@@ -159,7 +159,9 @@ test('labelling stored events as unsubscribes stops no mail, and offers the stat
   expect(await reachable()).toBe('1');
   await client.query(await warnings.locator('code').innerText());
   expect(await reachable()).toBe('0');
-  await button(page, 'Dismiss').click();
+  // It would otherwise head pages that it has nothing to do with.
+  await expect(button(page, 'Dismiss')).toBeVisible();
+  await page.getByRole('link', { name: 'Triggers' }).click();
   await expect(warnings).toHaveCount(0);
 });
 
