@@ -50,6 +50,10 @@ export function membership(path: string[] = []): draft.Membership {
   return { kind: 'membership', id: newId(), relation: 'in', path, length: days(30), timeframe: timeframe('within') };
 }
 
+export function reach(channel: string, not = false): draft.Reach {
+  return { kind: 'reach', id: newId(), not, channel };
+}
+
 export function rank(): draft.Rank {
   return { kind: 'rank', id: newId(), bottom: false, n: '10', percent: true, by: field(), among: group() };
 }

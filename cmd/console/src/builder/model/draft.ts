@@ -184,6 +184,13 @@ export interface Membership extends Identified {
   timeframe: Timeframe;
 }
 
+/** Whether a channel may mail the contact. */
+export interface Reach extends Identified {
+  kind: 'reach';
+  not: boolean;
+  channel: string;
+}
+
 export interface Rank extends Identified {
   kind: 'rank';
   bottom: boolean;
@@ -220,4 +227,4 @@ export interface Verbatim extends Identified {
   tree: Expression;
 }
 
-export type Row = Group | Test | Behaviour | Sequence | Response | Possession | Membership | Rank | Split | Radius | Verbatim;
+export type Row = Group | Test | Behaviour | Sequence | Response | Possession | Membership | Reach | Rank | Split | Radius | Verbatim;

@@ -54,6 +54,7 @@ function guessRow(x: Expression): draft.Row | undefined {
   switch (x.type) {
     case 'not':
       if (is(x.x, 'in_segment')) return { ...membership(x.x), relation: 'not in' };
+      if (is(x.x, 'reachable')) return blank.reach(x.x.channel, true);
       return blank.test(operand(x.x), 'false');
     case 'did':
       return behaviour(x);
@@ -67,6 +68,8 @@ function guessRow(x: Expression): draft.Row | undefined {
       return { ...blank.possession(), no: x.no ?? false, objects: events(x.selector) };
     case 'in_segment':
       return membership(x);
+    case 'reachable':
+      return blank.reach(x.channel);
     case 'transition':
       return { ...blank.membership(segmentPath(x.segment)), relation: x.left ? 'left' : 'entered', timeframe: timeframe(x.window) };
     case 'in_top':

@@ -129,6 +129,7 @@ const row = union<draft.Row>({
   response: { id, events, mode: oneOf('any', 'none', 'all', 'at_least'), n: text, last: text, of: events, on: text },
   possession: { id, no: flag, objects: events },
   membership: { id, relation: oneOf('in', 'not in', 'for', 'was', 'entered', 'left'), path, length: duration, timeframe },
+  reach: { id, not: flag, channel: text },
   rank: { id, bottom: flag, n: text, percent: flag, by: operand, among: group },
   split: { id, outside: flag, percent: text, name: text },
   radius: { id, op: oneOf('<', '<=', '>', '>='), km: text, latitude: operand, longitude: operand, north: text, east: text },

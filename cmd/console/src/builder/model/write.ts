@@ -132,6 +132,8 @@ class Writer {
         return { type: 'has_object', ...flag('no', row.no), selector: this.selector(row.objects) };
       case 'membership':
         return this.membership(row);
+      case 'reach':
+        return reach(row);
       case 'rank':
         return this.rank(row);
       case 'split':
@@ -345,6 +347,11 @@ function frequency(f: draft.Frequency) {
   if (f.bound === undefined) return undefined;
   if (f.bound === 'between') return { bound: f.bound, n: whole(f.n), m: whole(f.m) };
   return { bound: f.bound, n: whole(f.n), ...flag('days', f.days) };
+}
+
+function reach({ not, channel }: draft.Reach): Expression {
+  const x: Expression = { type: 'reachable', channel };
+  return not ? { type: 'not', x } : x;
 }
 
 function split(s: draft.Split): Expression {

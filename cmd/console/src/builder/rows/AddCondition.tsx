@@ -9,7 +9,7 @@ import { catalogue } from './catalogue';
 import { useForm } from './context';
 import { FixedOffers } from './Offers';
 import { useReactions } from './reactions';
-import { useSegmentPaths } from './relations';
+import { useChannelNames, useSegmentPaths } from './relations';
 
 interface Props {
   scope: Scope;
@@ -43,7 +43,8 @@ function Catalogue({ scope, join, onAdd }: Props) {
   const { schema } = useForm();
   const segments = useSegmentPaths().map(({ path }) => path);
   const reactions = useReactions();
-  const entries = catalogue({ schema, names: useNames(), allowed: useAllowed(), t: useText(), segments, reactions }, scope, join);
+  const channels = useChannelNames();
+  const entries = catalogue({ schema, names: useNames(), allowed: useAllowed(), t: useText(), segments, reactions, channels }, scope, join);
   // Parts of waterfalls arrive later, so an entry's place is no id.
   const offers = entries.map((entry) => ({ ...entry, id: JSON.stringify([entry.section, entry.label, entry.keywords]) }));
   const pick = (id: string) => {

@@ -8,7 +8,7 @@ import { Behaviour, Response, Sequence } from './behaviour';
 import type { Editing } from './context';
 import { NestedGroup } from './Group';
 import { Radius } from './Radius';
-import { Membership, Possession, Rank, Split } from './relations';
+import { Membership, Possession, Rank, Reach, Split } from './relations';
 import { Test } from './Test';
 
 /** The sentence of a row. */
@@ -28,6 +28,8 @@ export function Row({ scope, value, onChange }: Editing<draft.Row> & { scope: Sc
       return <Possession {...{ value, onChange }} />;
     case 'membership':
       return <Membership {...{ value, onChange }} />;
+    case 'reach':
+      return <Reach {...{ value, onChange }} />;
     case 'rank':
       return <Rank {...{ value, onChange }} />;
     case 'split':

@@ -8,7 +8,9 @@ import {
   Hash,
   Layers,
   ListOrdered,
+  MailCheck,
   MailQuestionMark,
+  MailX,
   Package,
   Sigma,
   Tags,
@@ -47,6 +49,7 @@ interface Base {
   /** Each is a segment, or a waterfall and its part. */
   segments: string[][];
   reactions: Reaction[];
+  channels: string[];
 }
 
 const icons: Partial<Record<ValueKind, LucideIcon>> = { number: Hash, time: Calendar, bool: ToggleLeft, set: Tags };
@@ -71,7 +74,38 @@ export function catalogue(base: Base, scope: Scope, join: draft.Group['join']): 
     label: path.join('.'),
     make: () => blank.membership(path),
   }));
-  return [...fields, ...events, ...entriesOfReactions(base), ...segments, ...opposites(base, scope), ...rare];
+  return [
+    ...fields,
+    ...base.channels.flatMap(entriesOfChannel),
+    ...events,
+    ...entriesOfReactions(base),
+    ...segments,
+    ...opposites(base, scope),
+    ...rare,
+  ];
+}
+
+/** A consent attribute alone would not show an unsubscribe or a bounce, so the words for all of these find the channel. */
+function entriesOfChannel(channel: string): Entry[] {
+  const section = sections.attributes;
+  return [
+    {
+      section,
+      Icon: MailCheck,
+      label: `Reachable by ${channel}`,
+      description: 'Has an address, has agreed, and has not opted out or bounced',
+      keywords: ['may be mailed', 'mailable marketable consent subscribed subscriber subscription opt-in opted in'],
+      make: () => blank.reach(channel),
+    },
+    {
+      section,
+      Icon: MailX,
+      label: `Not reachable by ${channel}`,
+      keywords: ['no consent unsubscribed opt-out opted out bounced suppressed blocked'],
+      onlyFound: true,
+      make: () => blank.reach(channel, true),
+    },
+  ];
 }
 
 /** A reaction's row names properties, so it is offered only where none of them is hidden. */

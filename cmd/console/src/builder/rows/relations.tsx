@@ -1,8 +1,9 @@
 // The rows about what contacts have, what they belong to, and how they stand among the others.
 
+import { useContext } from 'react';
 import { records, textOf, useQuery } from '../../api';
 import { Words } from '../../ui';
-import { useAllowed } from '../fitting';
+import { FittingContext, useAllowed } from '../fitting';
 import * as blank from '../model/blank';
 import type * as draft from '../model/draft';
 import { isAmount, isPercentage } from '../model/write';
@@ -74,6 +75,30 @@ export function Membership(editing: Editing<draft.Membership>) {
       {(relation === 'for' || relation === 'was') && <DurationInput label="Length" {...member(editing, 'length')} />}
       {relation === 'was' && <Words>ago</Words>}
       {moved && <Timeframe without={['ever', 'each_of', 'within_after', 'within_before']} {...member(editing, 'timeframe')} />}
+    </>
+  );
+}
+
+/** The channels that the user's roles show. A product that embeds the builder has not chosen to offer any. */
+export function useChannelNames(): string[] {
+  const { data } = useQuery(useContext(FittingContext) ? null : 'SHOW CHANNELS');
+  return (data ? records(data) : []).filter(({ consent }) => consent !== null).map(({ channel }) => textOf(channel));
+}
+
+export function Reach(editing: Editing<draft.Reach>) {
+  const { value: channel, onChange } = member(editing, 'channel');
+  const paths = [...new Set([...useChannelNames(), channel])].map((name) => ({ path: [name] }));
+  return (
+    <>
+      <Either label="Reachable or not" no="is reachable by" yes="is not reachable by" {...member(editing, 'not')} />
+      <NamePicker
+        label="Channel"
+        placeholder=""
+        tone="segment"
+        paths={paths}
+        value={[channel]}
+        onChange={([name = channel]) => onChange(name)}
+      />
     </>
   );
 }
