@@ -17,6 +17,8 @@ export interface QueryOptions {
   excel?: boolean;
   /** With `excel`: numbers have a decimal comma, and semicolons separate the fields. */
   decimalComma?: boolean;
+  /** The zone in which a file has its timestamps, instead of UTC. A spreadsheet always has the base's. */
+  timezone?: string;
   /** A person has typed the statement, and is warned where PostgreSQL would compute another result. */
   isTyped?: boolean;
 }
@@ -69,10 +71,14 @@ export class Client {
   }
 
   /** Runs a statement and returns its answer unread, in a format such as csv, or ndjson for a WATCH. */
-  stream(statement: string, format: string, { params, signal, excel, decimalComma, isTyped }: QueryOptions = {}): Promise<Response> {
+  stream(
+    statement: string,
+    format: string,
+    { params, signal, excel, decimalComma, timezone, isTyped }: QueryOptions = {},
+  ): Promise<Response> {
     const sheet = excel && { excel: 'true', decimal: decimalComma ? ',' : '.', sets: ';' };
     const meaning: Record<string, string> = isTyped && this.dialect === 'muster' ? { interactive: 'true' } : { dialect: this.dialect };
-    const path = this.inBase('/v1/query', { format, ...meaning, ...sheet });
+    const path = this.inBase('/v1/query', { format, ...meaning, ...sheet, ...(timezone && { timezone }) });
     return this.request(path, posting({ statement, params }, signal));
   }
 

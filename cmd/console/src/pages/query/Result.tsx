@@ -1,5 +1,5 @@
 import { useState } from 'react';
-import { useAction, useClient } from '../../api';
+import { useAction, useClient, useZone } from '../../api';
 import {
   AnswerTable,
   Card,
@@ -19,12 +19,29 @@ import { Chart } from './Chart';
 import { maxWatched, type Shown } from './read';
 import type { Run } from './run';
 
-const files = [
+interface AnswerFile {
+  label: string;
+  description?: string;
+  format: string;
+  excel: boolean;
+  timezone?: string;
+}
+
+const files: AnswerFile[] = [
   { label: 'CSV for spreadsheets', description: 'No text is run as a formula', format: 'csv', excel: true },
   { label: 'CSV', description: 'Every value as it is', format: 'csv', excel: false },
   { label: 'JSON', format: 'json', excel: false },
   { label: 'Parquet', format: 'parquet', excel: false },
 ];
+
+/** Says that a file for programs has its times in UTC, and offers it in the base's zone too. */
+function inBothZones(file: AnswerFile, timezone: string): AnswerFile[] {
+  if (file.excel) return [file];
+  return [
+    { ...file, description: 'Times are in UTC' },
+    { ...file, label: `${file.label} in local time`, description: `Times are in ${timezone}`, timezone },
+  ];
+}
 
 const views = [
   { id: 'table', label: 'Table' },
@@ -34,8 +51,11 @@ const views = [
 function Rows({ answer }: { answer: Shown }) {
   const client = useClient();
   const [view, setView] = useState<'table' | 'chart'>('table');
-  const save = useAction(async ({ format, excel }: (typeof files)[number]) => {
-    download(await client.export(answer.statement, format, { excel }), `answer.${format}`);
+  const zone = useZone();
+  const hasLocalTimes = zone !== 'UTC' && answer.columns.some(({ type }) => type === 'TIMESTAMP');
+  const offered = hasLocalTimes ? files.flatMap((file) => inBothZones(file, zone)) : files;
+  const save = useAction(async ({ format, excel, timezone }: AnswerFile) => {
+    download(await client.export(answer.statement, format, { excel, timezone }), `answer.${format}`);
   });
   const rows = formatCount(answer.rows.length, 'row');
   const aside = (
@@ -45,7 +65,7 @@ function Rows({ answer }: { answer: Shown }) {
         label={save.pending ? 'Downloading…' : 'Download'}
         variant="quiet"
         isDisabled={save.pending}
-        items={files.map((file) => ({ ...file, onAction: () => save.run(file) }))}
+        items={offered.map((file) => ({ ...file, onAction: () => save.run(file) }))}
       />
     </>
   );

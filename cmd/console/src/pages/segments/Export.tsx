@@ -1,7 +1,9 @@
 import { useEffect, useRef, useState } from 'react';
-import { quoteName, useAccess, useAction, useClient, useRemote, useSchema } from '../../api';
+import { quoteName, useAccess, useAction, useClient, useRemote, useSchema, useZone } from '../../api';
 import { countOf } from '../../builder/counting';
 import { useReadableAttributes } from '../../builder/panels/MemberTable';
+import { useChannelNames } from '../../builder/rows/relations';
+import { reachableBy } from '../../mail/channels';
 import {
   Button,
   Checkbox,
@@ -31,7 +33,9 @@ const formats = {
 
 type Format = keyof typeof formats;
 
-export function Export({ name, where, onClose }: { name: string; where: string; onClose: () => void }) {
+const everybody = { id: 'TRUE', label: 'All members' };
+
+export function Export({ name, where: ofSegment, onClose }: { name: string; where: string; onClose: () => void }) {
   const client = useClient();
   const names = useNames();
   const mayExport = useAccess().can('export');
@@ -40,22 +44,40 @@ export function Export({ name, where, onClose }: { name: string; where: string; 
   const masked = all.map((attribute) => attribute.name).filter((attribute) => !attributes.includes(attribute));
   const [omitted, setOmitted] = useState<string[]>([]);
   const [format, setFormat] = useState<Format>('sheet');
+  const zone = useZone();
+  const [inLocalTime, setInLocalTime] = useState(false);
+  const channels = useChannelNames();
+  const [whom, setWhom] = useState(everybody.id);
+  const isNarrowed = whom !== everybody.id;
+  const [omittedChannels, setOmittedChannels] = useState<string[]>([]);
+  const where = isNarrowed ? `(${ofSegment}) AND ${whom}` : ofSegment;
   const count = useRemote(where, (client, signal) => countOf(client, where, signal));
 
   // Without a cut the statement has no LIMIT: if the segment has outgrown the role meanwhile, the server refuses it.
   const cut = !mayExport && (count.data ?? 0) > rowsWithoutExport;
-  const columns = ['id', ...attributes.filter((attribute) => !omitted.includes(attribute))].map(quoteName).join(', ');
+  const chosen = all.filter(({ name }) => attributes.includes(name) && !omitted.includes(name));
+  const reach = channels
+    .filter((channel) => !omittedChannels.includes(channel))
+    .map((channel) => `${reachableBy(channel)} AS ${quoteName(`Reachable by ${channel}`)}`);
+  const columns = [...['id', ...attributes.filter((attribute) => !omitted.includes(attribute))].map(quoteName), ...reach].join(', ');
+  const hasUtcTimes = zone !== 'UTC' && !('excel' in formats[format].options) && chosen.some(({ type }) => type === 'TIMESTAMP');
   const statement = `SELECT ${columns} FROM contacts WHERE ${where}${cut ? ` ORDER BY id LIMIT ${rowsWithoutExport}` : ''}`;
 
   const running = useRef<AbortController>(undefined);
   useEffect(() => () => running.current?.abort(), []);
   const action = useAction(async () => {
     const { ending, options } = formats[format];
+    const timezone = hasUtcTimes && inLocalTime ? zone : undefined;
     running.current = new AbortController();
-    const file = await client.export(statement, ending, { ...options, signal: running.current.signal });
+    const file = await client.export(statement, ending, { ...options, timezone, signal: running.current.signal });
     download(file, `${name}${cut ? `-first-${rowsWithoutExport}` : ''}.${ending}`);
     onClose();
   });
+  const omitsSome = omitted.length + omittedChannels.length > 0;
+  const chooseAllOrNone = () => {
+    setOmitted(omitsSome ? [] : attributes);
+    setOmittedChannels(omitsSome ? [] : channels);
+  };
   const submitLabel = cut ? `Download the first ${formatNumber(rowsWithoutExport)}` : 'Download';
   return (
     <FormDialog
@@ -73,10 +95,24 @@ export function Export({ name, where, onClose }: { name: string; where: string; 
               need the role export.
             </Notice>
           ) : (
-            <p>The file will have all members: {formatCount(members ?? 0, 'contact')}.</p>
+            <p>
+              The file will have {isNarrowed ? 'the reachable' : 'all'} members: {formatCount(members ?? 0, 'contact')}.
+            </p>
           )
         }
       </Loaded>
+      {channels.length > 0 && (
+        <Select
+          label="Contacts"
+          description={!isNarrowed && 'These may include contacts who have not agreed, or have opted out.'}
+          options={[
+            everybody,
+            ...channels.map((channel) => ({ id: reachableBy(channel), label: `Only those who are reachable by ${channel}` })),
+          ]}
+          value={whom}
+          onChange={setWhom}
+        />
+      )}
       <Select
         label="Format"
         description={format === 'csv' && 'Exact, but a spreadsheet may run a value that begins with = as a formula.'}
@@ -84,10 +120,15 @@ export function Export({ name, where, onClose }: { name: string; where: string; 
         value={format}
         onChange={setFormat}
       />
+      {hasUtcTimes && (
+        <Checkbox isSelected={inLocalTime} onChange={setInLocalTime}>
+          Write times in {zone}, instead of UTC
+        </Checkbox>
+      )}
       <div className="row">
         <span className="label">Columns beside the ID</span>
-        <Button variant="link" onPress={() => setOmitted(omitted.length > 0 ? [] : attributes)}>
-          {omitted.length > 0 ? 'Choose all' : 'Choose none'}
+        <Button variant="link" onPress={chooseAllOrNone}>
+          {omitsSome ? 'Choose all' : 'Choose none'}
         </Button>
       </div>
       <div className="many-choices" role="group" aria-label="Columns">
@@ -100,8 +141,17 @@ export function Export({ name, where, onClose }: { name: string; where: string; 
             <Plain>{names.attribute(attribute)}</Plain>
           </Checkbox>
         ))}
+        {channels.map((channel) => (
+          <Checkbox
+            key={`channel ${channel}`}
+            isSelected={!omittedChannels.includes(channel)}
+            onChange={(on) => setOmittedChannels(on ? omittedChannels.filter((other) => other !== channel) : [...omittedChannels, channel])}
+          >
+            <Plain>{`Reachable by ${channel}`}</Plain>
+          </Checkbox>
+        ))}
       </div>
-      <DurationNote columns={all.filter(({ name }) => attributes.includes(name) && !omitted.includes(name))} />
+      <DurationNote columns={chosen} />
       <p className="muted small">For a column such as the number of orders, first make a computed attribute under Data.</p>
       {masked.length > 0 && (
         <p className="muted small">
