@@ -2,6 +2,7 @@ import { useState } from 'react';
 import { quoteName, quoteText, textOf, useAccess, useSchema, useZone } from '../../api';
 import { isUnderWay, useCampaigns, type Campaign } from '../../mail/campaigns';
 import { ConsentQuestion } from '../../mail/Channels';
+import { channelNamed, useChannels } from '../../mail/channels';
 import { Condition } from '../../mail/Condition';
 import { durationWords } from '../../mail/guards';
 import { Report } from '../../mail/Report';
@@ -47,6 +48,8 @@ function Actions({ campaign }: { campaign: Campaign }) {
   const [open, setOpen] = useState<keyof typeof dialogs>();
   const { name, state, options, row } = campaign;
   const maySend = access.can('define', 'export', 'ingest');
+  const hasReceiver = Boolean(channelNamed(useChannels().data, options.channel)?.receiver);
+  const mayTest = maySend && hasReceiver && (state === 'draft' || isUnderWay(campaign));
   const offer = (dialog: keyof typeof dialogs, label: string) => <Button onPress={() => setOpen(dialog)}>{label}</Button>;
   const Opened = open && dialogs[open];
   if (!access.can('define')) return <StateBadge state={state} />;
@@ -54,6 +57,7 @@ function Actions({ campaign }: { campaign: Campaign }) {
     <>
       <StateBadge state={state} />
       <LinkButton href={href(['campaigns', 'new'], { copy: name })}>Duplicate</LinkButton>
+      {mayTest && offer('Test', 'Send a test…')}
       {state === 'draft' && (
         <>
           {offer('Delete', 'Delete…')}

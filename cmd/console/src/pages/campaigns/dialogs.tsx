@@ -8,6 +8,7 @@ import { Condition } from '../../mail/Condition';
 import { guardSentences } from '../../mail/guards';
 import { differences } from '../../mail/options';
 import { Loaded, Notice, Plain, formatCount, href, navigate, useNames } from '../../ui';
+import { TestRequest } from '../triggers/TestRequest';
 import { Outlook, totalOf, useOutlook } from './Outlook';
 import { problemsOfTiming } from './timing';
 import { TimingFields } from './TimingFields';
@@ -139,4 +140,8 @@ function Delete({ campaign, onClose }: Props) {
   );
 }
 
-export const dialogs = { Send, Pause, Resume, Move, Cancel, Delete };
+function Test({ campaign, onClose }: Props) {
+  return <TestRequest definition={{ name: `campaign ${campaign.name}` }} onClose={onClose} />;
+}
+
+export const dialogs = { Send, Test, Pause, Resume, Move, Cancel, Delete };

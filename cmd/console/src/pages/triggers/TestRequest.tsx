@@ -46,7 +46,7 @@ function indented(body: string): string {
 }
 
 interface Props {
-  definition: Pick<Definition, 'name' | 'on'>;
+  definition: Pick<Definition, 'name'> & Partial<Pick<Definition, 'on'>>;
   /** The trigger has been paused since it was made, and the dialog offers to start it. */
   isUnstarted?: boolean;
   onClose: () => void;
@@ -58,7 +58,7 @@ export function TestRequest({ definition: { name, on }, isUnstarted, onClose }: 
   const [typed, setTyped] = useState('');
   const [direction, setDirection] = useState(' ENTERED');
   const [outcome, setOutcome] = useState<Row>();
-  const sendsBoth = on.kind === 'segment' && on.direction === 'both';
+  const sendsBoth = on?.kind === 'segment' && on.direction === 'both';
   const emails = attributes
     .filter((a) => isEmail(a.name) && a.type === 'TEXT' && (!a.personal || access.can('personal')))
     .map((a) => a.name);
