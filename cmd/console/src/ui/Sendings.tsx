@@ -12,7 +12,15 @@ export type Sending = Schemas['ProtocolTriggered'];
 export type SendChoice = 'send' | 'silent';
 
 /** `stored` is the trigger's row of SHOW TRIGGERS. Without it no time is promised. */
-function Line({ sending: { trigger, entered, left, uncounted }, stored }: { sending: Sending; stored: Row | undefined }) {
+function Line({
+  sending: { trigger, entered, left, uncounted },
+  stored,
+  uncountedAs,
+}: {
+  sending: Sending;
+  stored: Row | undefined;
+  uncountedAs: string;
+}) {
   const options =
     textOf(stored?.options)
       .replace(/'[^']*'|"[^"]*"/g, '')
@@ -21,7 +29,7 @@ function Line({ sending: { trigger, entered, left, uncounted }, stored }: { send
   return (
     <p>
       <strong>
-        {uncounted ? 'An unknown number of contacts' : formatCount(entered + left, 'contact')} will be sent to <Plain>{trigger}</Plain>
+        {uncounted ? uncountedAs : `${formatCount(entered + left, 'contact')} will`} be sent to <Plain>{trigger}</Plain>
         {stored && ` ${whenSent(stored.state === 'paused', options)}`}
       </strong>
       {leavers}.
@@ -37,6 +45,8 @@ const choices = [
 interface Props {
   /** Undefined if it is not known what the triggers would get. */
   sendings: Sending[] | undefined;
+  /** The words before "be sent" for a trigger whose transitions cannot be counted. */
+  uncountedAs?: string;
   value: SendChoice | undefined;
   /** Without it the write cannot be kept from the triggers. */
   onChange: ((choice: SendChoice) => void) | undefined;
@@ -46,7 +56,7 @@ interface Props {
 export const maySend = (sendings: Sending[] | undefined): boolean => sendings?.length !== 0;
 
 /** Warns that a write reaches customers, and asks whether it shall. No answer is chosen beforehand. */
-export function Sendings({ sendings, value, onChange }: Props) {
+export function Sendings({ sendings, uncountedAs = 'An unknown number of contacts will', value, onChange }: Props) {
   const { data } = useQuery(useAccess().can('export') && sendings?.length ? 'SHOW TRIGGERS' : null);
   const storedOf = (name: string) => data && records(data).find(({ trigger }) => trigger === name);
   if (!maySend(sendings)) return null;
@@ -54,8 +64,9 @@ export function Sendings({ sendings, value, onChange }: Props) {
     <>
       <Notice tone="warning">
         <div>
-          {sendings?.map((sending) => <Line key={sending.trigger} sending={sending} stored={storedOf(sending.trigger)} />) ??
-            'This change may send contacts to triggers.'}
+          {sendings?.map((sending) => (
+            <Line key={sending.trigger} sending={sending} uncountedAs={uncountedAs} stored={storedOf(sending.trigger)} />
+          )) ?? 'This change may send contacts to triggers.'}
           <p className="small">
             {sendings
               ? 'A trigger that has a limit may send later or fewer.'

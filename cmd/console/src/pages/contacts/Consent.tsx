@@ -6,6 +6,7 @@ import {
   textOf,
   useAccess,
   useQuery,
+  useRemote,
   useSchema,
   useZone,
   type Client,
@@ -15,14 +16,24 @@ import {
 import { ChangeDialog } from '../../mail/ChangeDialog';
 import { Unsubscribe } from '../../mail/Unsubscribe';
 import { Badge, Button, Card, Loaded, Plain, formatTime, href, visible } from '../../ui';
+import { Sendings, maySend, type SendChoice } from '../../ui/Sendings';
 import { Choices } from './Choices';
 
 export const showChannelsOf = (contact: string): string => `SHOW CHANNELS OF CONTACT ${quoteText(contact)}`;
 
-function standingOf({ reachable, refused, consent }: Row): string {
+/** The reasons that are no unsubscribe. */
+const refusals = new Map([
+  ['bounced', 'Bounced'],
+  ['suppressed', 'Address blocked'],
+  ['complained', 'Complained'],
+  ['withdrawn', 'Consent withdrawn'],
+  ['declined', 'No consent at this address'],
+]);
+
+function standingOf({ reachable, refused, consent, reason }: Row): string {
   if (reachable === null) return 'Hidden from your roles';
   if (reachable) return 'Reachable';
-  if (refused) return 'Unsubscribed';
+  if (refused) return refusals.get(textOf(reason)) ?? 'Unsubscribed';
   return consent ? 'No address' : 'No consent';
 }
 
@@ -32,6 +43,38 @@ const hidesChoices = (schema: Schema): boolean =>
     .map(({ name }) => name)
     .concat(schema.lists ?? [])
     .includes('channel_choices');
+
+/** `standing` is the channel's row of SHOW CHANNELS OF CONTACT. */
+function Subscribe({ contact, standing, onClose }: { contact: string; standing: Row; onClose: () => void }) {
+  const access = useAccess();
+  const [choice, setChoice] = useState<SendChoice>();
+  const statement = `SUBSCRIBE CONTACT ${quoteText(contact)} TO ${quoteName(textOf(standing.channel))}`;
+  const dryRun = useRemote(statement, async (client, signal) => ({
+    sendings: access.can('export') ? ((await client.query(`${statement} WITH (dry_run)`, { signal })).effects?.triggers ?? []) : undefined,
+  }));
+  const maySilence = access.can('define');
+  const isLifted = async (client: Client) =>
+    records(await client.query(showChannelsOf(contact))).some((row) => row.channel === standing.channel && !row.refused);
+  return (
+    <ChangeDialog
+      title="Subscribe this contact?"
+      submitLabel="Subscribe"
+      isDisabled={!dryRun.data || (maySend(dryRun.data.sendings) && maySilence && choice === undefined)}
+      change={{ statement: choice === 'silent' ? `${statement} WITH (triggers = false)` : statement, settle: isLifted }}
+      onClose={onClose}
+    >
+      <p>
+        This lifts the refusal for every contact with this address.{' '}
+        {!standing.consent && 'This contact still gets nothing until their data show consent.'}
+      </p>
+      <Loaded remote={dryRun}>
+        {({ sendings }) => (
+          <Sendings sendings={sendings} uncountedAs="This contact may" value={choice} onChange={maySilence ? setChoice : undefined} />
+        )}
+      </Loaded>
+    </ChangeDialog>
+  );
+}
 
 /** On which channels a contact may be reached. */
 export function Consent({ contact }: { contact: string }) {
@@ -63,8 +106,6 @@ export function Consent({ contact }: { contact: string }) {
     );
   };
   const [who, channel] = [`CONTACT ${quoteText(contact)}`, quoteName(textOf(asked?.channel))];
-  const isLifted = async (client: Client) =>
-    records(await client.query(showChannelsOf(contact))).some((row) => row.channel === asked?.channel && !row.refused);
   return (
     <Card title="Consent" statement={showChannelsOf(contact)}>
       <Loaded remote={channels}>
@@ -79,19 +120,7 @@ export function Consent({ contact }: { contact: string }) {
         }
       </Loaded>
       {asked && !asked.refused && <Unsubscribe title="Unsubscribe this contact?" who={who} from={channel} onClose={close} />}
-      {asked?.refused && (
-        <ChangeDialog
-          title="Subscribe this contact?"
-          submitLabel="Subscribe"
-          change={{ statement: `SUBSCRIBE ${who} TO ${channel}`, settle: isLifted }}
-          onClose={close}
-        >
-          <p>
-            This lifts the refusal for every contact with this address.{' '}
-            {!asked.consent && 'This contact still gets nothing until their data show consent.'}
-          </p>
-        </ChangeDialog>
-      )}
+      {asked?.refused && <Subscribe contact={contact} standing={asked} onClose={close} />}
     </Card>
   );
 }
