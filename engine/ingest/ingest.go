@@ -401,7 +401,11 @@ func (t *mappedBatch) part(cols []change.Column) change.Part {
 			cols = append(cols, *t.times)
 		}
 		for i := range cols {
-			t.applyWriteMode(&cols[i], i < len(t.m.projections) && t.m.projections[i].name == t.m.plan.By)
+			isMapped := i < len(t.m.projections)
+			t.applyWriteMode(&cols[i], isMapped && t.m.projections[i].name == t.m.plan.By)
+			if isMapped && t.m.plan.KeepsOptOuts(t.m.projections[i].name) {
+				t.keepOptOuts(&cols[i])
+			}
 		}
 		return &change.Upsert{Existing: !t.m.plan.CreatesContacts(), OnlyNew: t.m.plan.OnlyNew, IDs: t.ids.Texts, Cols: cols}
 	case ev.Object:

@@ -26,6 +26,7 @@ const (
 	OptionCreateMissing = "create_missing" // under BY, an address that nobody has becomes a contact
 	OptionSkipEmpty     = "skip_empty"     // an empty cell leaves the stored value as it is
 	OptionAddToSets     = "add_to_sets"    // the values of a SET are added to those that are stored
+	OptionKeepOptOuts   = "keep_opt_outs"  // an attribute with consent, whose stored value only a no replaces; it may be given several times
 
 	OptionReplaceByID   = "replace_by_id"  // a row replaces the event of its contact that has its id
 	OptionReplaceSince  = "replace_since"  // the file replaces the events from this instant on
@@ -79,6 +80,7 @@ var FileOptions = []string{
 	"format", "json", "empty", optionMultiline, OptionOnlyEmpty, OptionOnlyExisting, OptionOnlyNew, OptionAllowEmpty, OptionDryRun, OptionTriggers,
 	OptionReplaceByID, OptionReplaceSince, OptionReplaceBefore, OptionCreateMissing, OptionSkipEmpty, OptionAddToSets,
 	OptionAllowRemoval, OptionRows, OptionKey, OptionLookupKey, OptionReuseIDs, OptionQuery, OptionDeleteMissing, optionEscapes, OptionStrict, OptionAccept,
+	OptionKeepOptOuts,
 }
 
 // DefinitionOptions are the options that WITH has behind a segment, a waterfall or a list that is not read from a file.

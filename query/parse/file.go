@@ -115,7 +115,8 @@ func (p *parser) fileOptions(known []string) (out []ast.Option, err error) {
 			return o, err
 		}
 		twice := slices.ContainsFunc(out, func(was ast.Option) bool { return was.Key.Name == o.Key.Name })
-		if twice && o.Key.Name != ast.OptionNull && o.Key.Name != ast.OptionAccept { // of which a file may have several
+		mayRepeat := slices.Contains([]string{ast.OptionNull, ast.OptionAccept, ast.OptionKeepOptOuts}, o.Key.Name)
+		if twice && !mayRepeat {
 			return o, fail(diag.Invalid, o.At, "the option %s is there twice", o.Key.Name).WithHint("leave one of them out").failure()
 		}
 		out = append(out, o)

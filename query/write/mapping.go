@@ -43,6 +43,7 @@ type MappingPlan struct {
 	Where plan.Expr // a row is left out unless this is true; nil takes all
 
 	Whose
+	consents []string // the attributes that keep_opt_outs names
 
 	NewAttrs   []schema.Attribute
 	NewProps   []schema.Property
@@ -118,6 +119,9 @@ func mapping(m *mapper, sch *schema.Schema) (*MappingPlan, error) {
 		assigns = slices.Concat(m.others(), assigns)
 	}
 	if err := twice(assigns); err != nil {
+		return nil, err
+	}
+	if err := m.keepOptOuts(assigns); err != nil {
 		return nil, err
 	}
 	for _, a := range m.withAddress(assigns) {

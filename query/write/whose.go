@@ -27,6 +27,11 @@ type Whose struct {
 	AddToSets     bool // a SET keeps the values that it has
 }
 
+// KeepsOptOuts says whether the option keep_opt_outs names an attribute.
+func (p *MappingPlan) KeepsOptOuts(attribute string) bool {
+	return slices.Contains(p.consents, attribute)
+}
+
 // CreatesContacts says whether a row of contacts may make one that does not exist.
 func (w *Whose) CreatesContacts() bool { return !w.OnlyExisting && (w.By == "" || w.CreateMissing) }
 
@@ -89,6 +94,25 @@ func (m *mapper) whose() error {
 		return m.assignSought()
 	}
 	return err
+}
+
+// keepOptOuts binds that option. A name that the rows do not write is refused, since a misspelt one would protect nobody.
+func (m *mapper) keepOptOuts(assigns []ast.Assign) error {
+	for _, o := range m.stmt.Options {
+		if o.Key.Name != ast.OptionKeepOptOuts {
+			continue
+		}
+		if m.out.Event != nil || m.out.Table != nil {
+			return m.notOfContacts(o)
+		}
+		isWritten := slices.ContainsFunc(assigns, func(a ast.Assign) bool { return ast.Dotted(a.Name.Parts) == o.Value })
+		if !isWritten {
+			return diag.New(diag.Invalid, o.At, "keep_opt_outs names %s, and the rows write no such attribute", phrase.Text(o.Value)).
+				WithHint("name the attribute with the consent, spelt as in the base")
+		}
+		m.out.consents = append(m.out.consents, o.Value)
+	}
+	return nil
 }
 
 // CheckCreatesBy fails unless contacts can be made of the values of an attribute that nobody has.

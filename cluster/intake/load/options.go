@@ -60,7 +60,7 @@ func readOptions(list []ast.Option) (o options, err error) {
 			if topics := tabular.Topics(); !slices.Contains(topics, tabular.Topic(x.Value)) {
 				err = fmt.Errorf("accept names one of the topics %v, not %q; write it once for each", topics, x.Value)
 			}
-		case ast.OptionReuseIDs:
+		case ast.OptionReuseIDs, ast.OptionKeepOptOuts:
 			o.ofContacts = &x
 		default:
 			err = o.Dialect.Set(x.Key.Name, x.Value)
