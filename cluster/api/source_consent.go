@@ -2,6 +2,7 @@ package api
 
 import (
 	"github.com/musterdb/muster/cluster/api/internal/policy"
+	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/intake/source"
 	"github.com/musterdb/muster/query/diag"
@@ -28,4 +29,17 @@ func sourcesApartFrom(ch *schema.Segment, sch *schema.Schema, cat *catalog.Catal
 		return []diag.Warning{{Msg: "a source writes other attributes than the channel reads; with the role read, this warning says how to join them"}}
 	}
 	return warnings
+}
+
+func (x campaignCaller) WarnOfIgnoredConsent(sch *schema.Schema, channel string) {
+	ch, isDeclared := sch.Channel(channel)
+	caller := x.policy(sch)
+	if !isDeclared || !caller.Roles.Has(auth.Read) || caller.Mask.Segment(ch.ID) { // a warning names a source, and quotes the consent
+		return
+	}
+	for _, src := range x.node.Catalog().Sources(sch.Base) {
+		for _, ignored := range source.ConsentIgnored(src, ch, sch) {
+			x.addWarning(ignored)
+		}
+	}
 }

@@ -44,6 +44,8 @@ type Caller interface {
 	Warn(text string)
 	WarnWithHint(diag.Warning)
 	WarnOfPassiveEvent(event string)
+	// WarnOfIgnoredConsent warns of the sources whose customers a channel reaches although they have not subscribed.
+	WarnOfIgnoredConsent(sch *schema.Schema, channel string)
 }
 
 // Mask refuses the definitions that use something which is hidden from a caller.

@@ -75,6 +75,7 @@ func (r Runner) preview(ctx context.Context, c Stored) error {
 		return err
 	}
 	for _, name := range c.Channels {
+		r.Caller.WarnOfIgnoredConsent(p.Schema, name)
 		if channel := r.Node.Catalog().Channel(c.Base, name); channel != nil && channel.Rules().Cap.Given() {
 			r.Caller.Warn(fmt.Sprintf("the cap of the channel %s is applied when each message is due, so the recipients include those whom it will hold back", name))
 		}

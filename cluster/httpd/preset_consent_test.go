@@ -96,10 +96,10 @@ func TestJoiningStatements(t *testing.T) {
 		`"E-Mail" CONSENT (IN SEGMENT agreed)`:         `"E-Mail" = email`,
 	} {
 		p.must("shop", "CREATE OR REPLACE CHANNEL c ADDRESS "+channel)
-		got := p.proposed(source)
+		got := slices.DeleteFunc(p.proposed(source), func(proposal string) bool { return strings.Contains(proposal, "ALTER CHANNEL") })
 		want := "CREATE OR REPLACE SOURCE shop WEBHOOK INTO purchase (" + list + ") WITH (preset = 'shopify', secret = $secret, signature = 'shopify')"
 		switch {
-		case list == "" && got == nil:
+		case list == "" && len(got) == 0:
 		case !slices.Contains(got, want):
 			t.Errorf("%s proposes %q; want the list %q", channel, got, list)
 		case !strings.HasPrefix(list, "the_consent") && p.proposed(strings.Replace(want, "$secret", "'hidden'", 1)) != nil:

@@ -19,14 +19,32 @@ import (
 // A shop's refusals reach a channel by themselves, but its opt-ins and new addresses only through the attributes that the channel reads.
 // Which attribute means consent is the user's decision, so this file changes nothing. It proposes the statement.
 
-// ConsentApart warns if a source writes other attributes than a channel reads. Each hint is a statement. mayHaveWritten is false for a
+// ConsentApart warns if a source writes other attributes than a channel reads. Each hint has a statement. mayHaveWritten is false for a
 // new source.
 func ConsentApart(src *catalog.Source, ch *schema.Segment, sch *schema.Schema, mayHaveWritten bool) []diag.Warning {
-	spec, err := SpecOf(src)
-	if err != nil || spec.provider == nil {
+	j, c := joiningOf(src, ch, sch)
+	if j == nil {
 		return nil
 	}
-	j := joining{src: src, ch: ch, sch: sch, written: spec.provider.attributes(sch)}
+	return append(j.missed(c, mayHaveWritten), j.ignored(c)...)
+}
+
+// ConsentIgnored returns those warnings of ConsentApart that are about customers who are reached without having subscribed.
+func ConsentIgnored(src *catalog.Source, ch *schema.Segment, sch *schema.Schema) []diag.Warning {
+	j, c := joiningOf(src, ch, sch)
+	if j == nil {
+		return nil
+	}
+	return j.ignored(c)
+}
+
+// joiningOf also returns the source's consent for the channel's address. It returns nil if the source has none.
+func joiningOf(src *catalog.Source, ch *schema.Segment, sch *schema.Schema) (*joining, preset.Consent) {
+	spec, err := SpecOf(src)
+	if err != nil || spec.provider == nil {
+		return nil, preset.Consent{}
+	}
+	j := &joining{src: src, ch: ch, sch: sch, written: spec.provider.attributes(sch)}
 	consents := slices.DeleteFunc(slices.Clone(spec.provider.Consents), func(c preset.Consent) bool {
 		named := src.Options[optionChannel]
 		return c.Address == preset.KeyEmail && named != "" && named != ch.Name
@@ -36,9 +54,9 @@ func ConsentApart(src *catalog.Source, ch *schema.Segment, sch *schema.Schema, m
 		i = slices.IndexFunc(consents, j.mayShareAddress)
 	}
 	if i < 0 {
-		return nil
+		return nil, preset.Consent{}
 	}
-	return j.warnings(consents[i], mayHaveWritten)
+	return j, consents[i]
 }
 
 // joining is a source and a channel.
@@ -49,18 +67,61 @@ type joining struct {
 	written []customerAttribute
 }
 
-func (j *joining) warnings(c preset.Consent, mayHaveWritten bool) []diag.Warning {
+// readsOwnConsent says whether the channel reads an attribute that is neither its address nor written by the source.
+func (j *joining) readsOwnConsent() bool {
+	address := j.addressAttributes()
+	return slices.ContainsFunc(attributesRead(j.ch, j.sch), func(name string) bool { return !slices.Contains(address, name) && !j.writes(name) })
+}
+
+// ignored warns if the source gives its customers the channel's address, and they can pass the consent whatever they have answered.
+func (j *joining) ignored(c preset.Consent) []diag.Warning {
+	readsSource := j.writesAny(attributesRead(j.ch, j.sch), c.State)
+	needsOtherAnswer := j.readsOwnConsent() && !j.allowsForNull()
+	if !j.writesAddress(c) || readsSource || needsOtherAnswer {
+		return nil
+	}
+	consent := c.State + " = 'subscribed'"
+	if j.ch.Text != "TRUE" {
+		consent = fmt.Sprintf("(%s) AND %s", j.ch.Text, consent)
+	}
+	advice := "unless the channel is for service mail, "
+	if !j.writes(c.State) {
+		advice += fmt.Sprintf("let the source write %s, and ", c.State)
+	}
+	const ignores = "the channel %s does not read the consent that the source %s receives, so it can reach customers who have not subscribed"
+	return []diag.Warning{{
+		Msg:  fmt.Sprintf(ignores, quotedName(j.ch.Name), quotedName(j.src.Name)),
+		Hint: fmt.Sprintf("%sto reach only the source's subscribers, run: ALTER CHANNEL %s CONSENT (%s)", advice, quotedName(j.ch.Name), consent),
+	}}
+}
+
+// allowsForNull says whether the consent has a test that is written to pass a contact who has no value, such as opt_out IS NOT TRUE.
+func (j *joining) allowsForNull() (allows bool) {
+	condition, _ := parse.Condition(j.ch.Text) // it is canonical
+	ast.Walk(condition, func(x ast.Expr) bool {
+		switch x := x.(type) {
+		case *ast.IsNull:
+			allows = allows || !x.Not
+		case *ast.IsDistinct:
+			allows = allows || !x.Not
+		case *ast.Call:
+			allows = allows || x.Fn.Name == "coalesce"
+		}
+		return true
+	})
+	return allows
+}
+
+// missed warns of the subscribers whom the channel does not reach.
+func (j *joining) missed(c preset.Consent, mayHaveWritten bool) []diag.Warning {
 	var entries, doubts []string
 	loss := "its new customers"
 	if !j.writesAddress(c) {
 		entries = append(entries, quotedName(j.ch.Address)+" = "+c.Address)
 		doubts = append(doubts, fmt.Sprintf("if %s is the customer's %s, ", quotedName(j.ch.Address), c.Address))
 	}
-	read := attributesRead(j.ch, j.sch)
-	address := j.addressAttributes()
-	hasConsent := slices.ContainsFunc(read, func(name string) bool { return !slices.Contains(address, name) && !j.writes(name) })
 	var test consentTest
-	if hasConsent && !j.writesAny(read, c.State) {
+	if j.readsOwnConsent() && !j.writesAny(attributesRead(j.ch, j.sch), c.State) {
 		tests := j.consentTests()
 		if len(tests) == 1 {
 			test = tests[0]
