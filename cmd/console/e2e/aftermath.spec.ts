@@ -84,6 +84,7 @@ test('a merged contact counts once with all it had, and an erased one nowhere', 
   await open(page, 'data/load?');
   const buffer = Buffer.from('email,country\ngone@secret.example,SE\nann@secret.example,SE\n');
   await page.locator('input[type=file]').setInputFiles({ name: 'old.csv', mimeType: 'text/csv', buffer });
+  await page.getByRole('radio', { name: 'None, or I do not know' }).check();
   await page.getByRole('button', { name: 'Load 1 row, leave out 1' }).click();
   await expect(page.getByText('1 row loaded')).toBeVisible();
   expect((await clientOf('shop', server.url).query('SELECT id FROM contacts ORDER BY id')).rows).toEqual([['ann'], ['bob']]);

@@ -12,6 +12,7 @@ import {
   pickFile,
   region,
   saveAndSend,
+  sayNoneAgreed,
   start,
   test,
 } from './mailing';
@@ -29,6 +30,7 @@ for (const { column, yes, no, shown } of files) {
     const ids = Array.from({ length: 100 }, (_, i) => `c${i}`);
     await page.goto('/#/data/load?base=consent');
     await pickFile(page, [`id,Email,${column}`, ...ids.map((id, i) => `${id},${id}@mail.example,${i < 40 ? yes : no}`)].join('\n'));
+    await sayNoneAgreed(page);
     await button(page, 'Load 100 rows').click();
     await expect(button(page, 'Choose the column…')).toBeVisible();
     await screenshots(page, 'consent-question');

@@ -247,7 +247,7 @@ const actions: Record<string, Action> = {
       await button(page, 'Add a channel…').click();
       await field(page, 'Name of the channel').fill('news');
       await choose(page, 'Column with the address', 'Email');
-      await choose(page, 'Column with the consent', 'None: everybody here has agreed');
+      await choose(page, 'Column with the consent', 'None: it is service mail');
       return inDialog(page, 'Save the channel');
     },
     probe: ['SHOW CHANNELS', 'channel'],
@@ -258,7 +258,7 @@ const actions: Record<string, Action> = {
     ...ofReach('campaigns?', "UPSERT CONTACT 'b' SET opt_in = FALSE"),
     open: async (page) => {
       await button(page, 'Change mail').click();
-      await choose(page, 'Column with the consent', 'None: everybody here has agreed');
+      await choose(page, 'Column with the consent', 'None: it is service mail');
       return inDialog(page, 'Save the channel');
     },
     states: ['a', 'a,b'],

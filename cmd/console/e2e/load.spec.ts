@@ -6,7 +6,7 @@ import { program } from '../scripts/muster.js';
 import { quoteName, quoteText } from '../src/api';
 import { visible } from '../src/ui/format';
 import { connectionOf, createBase, expect, expectAccessible, hostile, screenshots, settled } from './harness';
-import { test } from './mailing';
+import { sayNoneAgreed, test } from './mailing';
 import { cellsOf, choose } from './reading';
 
 const button = (page: Page, name: string) => page.getByRole('button', { name, exact: true });
@@ -74,6 +74,8 @@ test('a file of addresses finds the contacts who have them, and says so first', 
   await choose(page, 'Column that names the contact', 'opt_in');
   await choose(page, 'Column that names the contact', 'E-Mail');
   await choose(page, 'The rows', 'only update known contacts');
+  await sayNoneAgreed(page);
+  await page.getByRole('checkbox', { name: 'Go on without the repair' }).check();
   await button(page, 'Load 3 rows, leave out 1').click();
   await expect(page.getByText('3 rows loaded')).toBeVisible();
   expect((await base.query('SELECT count(*), count(*) FILTER (WHERE opt_in) FROM contacts')).rows).toEqual([['3', '0']]);
@@ -117,12 +119,41 @@ test('a load of events is cancelled and goes on, and a second one finds them sto
   await expect(page.getByText('2 rows loaded')).toBeVisible();
 
   await button(page, 'Load another file').click();
-  await prepare();
+  await pickFile(page, 'opens.csv', text);
   await expect(figure(page, 'Stored already')).toHaveText('2');
   await expect(button(page, 'Load 0 rows')).toBeDisabled();
   await button(page, 'Load all rows, and count those that are in twice').click();
   await expect(page.getByText('2 rows loaded')).toBeVisible();
   expect((await base.query('SELECT count(*) FROM opened')).rows).toEqual([['4']]);
+});
+
+test('Shopify’s orders take the time that every line has, and a correction is offered for the next file', async ({ page }) => {
+  await createBase('data_shopify', ...shop);
+  const head = 'Name,Email,Paid at,Created at,Lineitem name,Lineitem quantity,Lineitem price';
+  const lines = ['#1,anna@mail.example,2026-01-10 10:05,2026-01-10 10:00,Hat,1,5', '#1,anna@mail.example,,2026-01-10 10:00,Scarf,2,7'];
+  const time = page.getByRole('button', { name: / Column with the time$/ });
+  await page.goto('/#/data/load?base=data_shopify');
+  await pickFile(page, 'orders_export.csv', [head, ...lines].join('\n'));
+  await expect(time).toContainText('Created at');
+  await expect(figure(page, 'New lines')).toHaveText('2');
+  await choose(page, 'Column with the time', 'Paid at');
+  await button(page, 'Load 1 row, leave out 1').click();
+  await button(page, 'Load another file').click();
+  await pickFile(page, 'orders_export (1).csv', [head, ...lines].join('\n'));
+  await expect(time).toContainText('Paid at');
+  await button(page, 'Start afresh').click();
+  await expect(time).toContainText('Created at');
+});
+
+test('clicks are not taken for the opens that had the same columns', async ({ page }) => {
+  await createBase('data_alike', ...shop);
+  const text = 'contact,time\n1,2026-01-10 10:00';
+  await page.goto('/#/data/load?base=data_alike');
+  await pickFile(page, 'opens.csv', text);
+  await button(page, 'Load 1 row').click();
+  await button(page, 'Load another file').click();
+  await pickFile(page, 'clicks.csv', text);
+  await expect(page.getByRole('button', { name: / Each row is$/ })).toContainText('Clicks');
 });
 
 test('a file that may repeat stored events is asked about', async ({ page }) => {
@@ -171,6 +202,7 @@ test('columns are renamed, typed, computed, left out and marked as personal', { 
   await button(page, 'Apply').click();
   for (const name of ['Load notes', 'Load last', 'first and last is personal']) await toggle(name);
 
+  await sayNoneAgreed(page);
   await expect(page.locator('dt + dd')).toHaveText(['1', '1', '1']);
   await screenshots(page, 'columns');
   const [list] = await Promise.all([page.waitForEvent('download'), button(page, 'Download the list').click()]);
@@ -239,6 +271,7 @@ test('a file updates known addresses, adds new ones and tags both, and loses no 
   await page.goto('/#/contacts?base=data_fair');
   await page.getByRole('link', { name: 'Load a file' }).click();
   await pickFile(page, 'fair.csv', ['Email Address,name', ...rows].join('\n'));
+  await sayNoneAgreed(page);
   await field(page, 'Tag these contacts').fill("it's fair");
   await expect(figure(page, 'Contacts updated')).toHaveText('up to 1');
   await expect(figure(page, 'Contacts created')).toHaveText('1');
@@ -262,6 +295,7 @@ test('a file clears and replaces if asked to, and its contacts are kept as a lis
   const base = await createBase('data_replaced', ...fair);
   await page.goto('/#/data/load?base=data_replaced');
   await pickFile(page, 'fair.csv', 'Email Address,name,tags\nanna@mail.example,,old\nnew@mail.example,Nina,vip\n');
+  await sayNoneAgreed(page);
   await choose(page, 'An empty cell', 'clears the stored value');
   await choose(page, 'The file’s Tags', 'replace the stored ones');
   await expect(page.getByText('The load replaces the Tags of known contacts')).toBeVisible();

@@ -9,6 +9,7 @@ import { choose } from './reading';
 
 interface Message {
   contact: string;
+  address?: string;
   fields?: Record<string, unknown>;
   test?: boolean;
   step?: number;
@@ -69,6 +70,9 @@ export const earlierPlans = (url: string): string[] => [
 export async function pickFile(page: Page, text: string, name = 'people.csv'): Promise<void> {
   await page.locator('input[type=file]').setInputFiles({ name, mimeType: 'text/csv', buffer: Buffer.from(text) });
 }
+
+/** Answers a load's question of consent so that it records none. */
+export const sayNoneAgreed = (page: Page): Promise<void> => page.getByRole('radio', { name: 'None, or I do not know' }).check();
 
 export const showAllGuards = (page: Page): Promise<void> => page.getByText('How often, hold-out').click();
 

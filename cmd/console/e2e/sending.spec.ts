@@ -13,6 +13,7 @@ import {
   hoursAgo,
   region,
   saveAndSend,
+  sayNoneAgreed,
   showAllGuards,
   start,
   test as plainTest,
@@ -48,6 +49,7 @@ async function load(page: Page, lines: string[], event?: string, { fires = false
     await field(page, 'Name').fill(event);
     await button(page, 'Use this name').click();
   }
+  if (!event) await sayNoneAgreed(page);
   if (fires) await choose(page, 'What triggers do', 'Send these now');
   await button(page, `Load ${formatNumber(lines.length - 1)} rows`).click();
   await expect(page.getByText(/rows loaded/)).toBeVisible();

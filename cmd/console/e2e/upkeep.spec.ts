@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import type { Page } from '@playwright/test';
 import { createBase, dropIfThere, expect, expectAccessible, screenshots } from './harness';
-import { button, expectSoon, field, figure, mailChannel, pickFile, test } from './mailing';
+import { button, expectSoon, field, figure, mailChannel, pickFile, sayNoneAgreed, test } from './mailing';
 import { cellsOf } from './reading';
 
 test.afterEach(() => dropIfThere('BASE upkeep'));
@@ -136,6 +136,7 @@ test('a file of events can create its contacts, and a tag goes beside a file’s
 
   const loadTagged = async (rows: string, tag: string) => {
     await pickFile(page, `email,tags\n${rows}`);
+    await sayNoneAgreed(page);
     await field(page, 'Tag these contacts').fill(tag);
     await expect(page.getByText('get your tag beside those of the file')).toBeVisible();
     await button(page, 'Load 1 row').click();

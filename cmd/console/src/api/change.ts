@@ -3,6 +3,7 @@ import { useEffect, useRef, useState } from 'react';
 import type { Client, Params } from './client';
 import { RequestError, asRequestError } from './error';
 import { useAction, useClient, useRefresh, type Action } from './hooks';
+import type { Warning } from './types';
 
 /**
  * How to settle a lost answer once the server is back. A statement that starts no new mail is repeated. Any other is not, since that may
@@ -17,6 +18,8 @@ export interface Change {
   declarations?: string[];
   /** Throws if what the user has confirmed no longer holds. */
   check?: (client: Client) => Promise<void>;
+  /** Gets each warning of the statement, and says whether it shows that itself. */
+  takesWarning?: (warning: Warning) => boolean;
   settle: Settling;
 }
 
@@ -39,10 +42,10 @@ function isLost(thrown: unknown): boolean {
   return code === 'UNREACHABLE' || reason === 'OUTCOME_UNKNOWN';
 }
 
-async function send(client: Client, { statement, params, declarations = [], check }: Change): Promise<void> {
+async function send(client: Client, { statement, params, declarations = [], check, takesWarning }: Change): Promise<void> {
   await check?.(client);
   for (const declaration of declarations) await client.query(declaration);
-  await client.query(statement, { params });
+  await (takesWarning ? client.withholding(takesWarning) : client).query(statement, { params });
 }
 
 async function hasTakenEffect(client: Client, change: Change, isWanted: () => boolean): Promise<boolean> {

@@ -37,6 +37,11 @@ export class Client {
     return new Client(this.send, this.base, onWarnings, this.dialect);
   }
 
+  /** Returns a client that does not report the warnings which `takes` says yes to. */
+  withholding(takes: (warning: Warning) => boolean): Client {
+    return this.reportingTo((warnings) => this.onWarnings?.(warnings.filter((warning) => !takes(warning))));
+  }
+
   /** Returns a client whose statements are in a dialect. */
   inDialect(dialect: Dialect): Client {
     return new Client(this.send, this.base, this.onWarnings, dialect);

@@ -1,8 +1,10 @@
-import { useState } from 'react';
-import { quoteName, quoteText, textOf, useQuery, useRemote, useSchema, type Change, type Client } from '../api';
+import { useRef, useState } from 'react';
+import { quoteName, quoteText, textOf, useClient, useQuery, useRemote, type Change, type Client, type Schema, type Warning } from '../api';
 import { Dialog, Loaded, Notice, Plain, Select, TextField, formatCount, formatNumber, useNames } from '../ui';
+import { CarryOver, carryOverIn } from './CarryOver';
 import { ChangeDialog } from './ChangeDialog';
 import { channelNamed, loadChannels, type Channel } from './channels';
+import { agreeing, firstStore, hasNotRefused, markAsService, needsNoConsent, ownAttributeOf } from './consent';
 import { ConsentFields, consentText, type Consent } from './ConsentFields';
 import { GuardSwitch, SendingHours } from './GuardSwitch';
 import { QuotaInput, including } from './inputs';
@@ -26,9 +28,17 @@ interface Draft {
 /** A channel gets its signing secret with its first webhook. */
 const getsSecret = ({ url }: Draft, stored?: Channel) => url.startsWith('http') && !stored?.receiver;
 
-function changeOf(draft: Draft, secret: string, stored?: Channel): Change {
+const nameOf = ({ name }: Draft) => name.trim().toLowerCase();
+
+/** Where "everybody here has agreed" is stored, and of whom it is said. */
+interface Everybody {
+  attribute: string;
+  where: string;
+}
+
+function changeOf(draft: Draft, secret: string, { attribute, where }: Everybody, stored?: Channel): Change {
   const { url, headerName, headerValue } = draft;
-  const name = quoteName(draft.name.trim().toLowerCase());
+  const name = quoteName(nameOf(draft));
   const isSigned = getsSecret(draft, stored);
   const options = {
     ...draft.options,
@@ -36,16 +46,19 @@ function changeOf(draft: Draft, secret: string, stored?: Channel): Change {
     ...(headerValue && { headers: `(${quoteText(headerName)} = $header)` }),
   };
   const lines = [
-    `${stored ? 'ALTER' : 'CREATE'} CHANNEL ${name} ADDRESS ${quoteName(draft.address)} CONSENT (${consentText(draft.consent)})`,
+    `${stored ? 'ALTER' : 'CREATE'} CHANNEL ${name} ADDRESS ${quoteName(draft.address)} CONSENT (${consentText(draft.consent, attribute)})`,
     ...(url ? [`${url.startsWith('kafka:') ? 'PRODUCE' : 'POST'} $url`] : []),
     ...(stored ? differences(stored.options, options) : clause('WITH', assignments(options))),
   ];
   const exists = async (client: Client) => channelNamed(await loadChannels(client), name) !== undefined;
+  const readsAttribute = async (client: Client) => unquote(channelNamed(await loadChannels(client), name)?.consent ?? '') === attribute;
+  const isOfEverybody = draft.consent.kind === 'everybody';
   return {
+    declarations: isOfEverybody ? agreeing(attribute, where) : [],
     statement: lines.join('\n'),
     params: { ...(url && { url }), ...(isSigned && { secret }), ...(headerValue && { header: headerValue }) },
-    // SHOW CHANNELS keeps the URL and the headers secret, so only a repeat makes sure of a change.
-    settle: stored ? 'repeat' : exists,
+    // SHOW CHANNELS keeps the URL and the headers secret, so only a repeat makes sure of a change. But a later "everybody" is other people.
+    settle: isOfEverybody ? readsAttribute : stored ? 'repeat' : exists,
   };
 }
 
@@ -58,26 +71,42 @@ interface Props {
 
 /** Declares a channel, or changes one. */
 export function ChannelDialog(props: Props) {
-  const condition = props.stored?.consent ?? '';
-  const consent = useRemote(condition, async (client, signal): Promise<Consent> => {
-    if (condition === '') return { kind: 'open' };
-    return condition === 'TRUE' ? { kind: 'everybody' } : { kind: 'rows', rows: await rowsOf(client, condition, signal) };
+  const { stored, isFirst, onClose } = props;
+  const opened = useRemote(stored?.consent ?? '', async (client, signal): Promise<Opened> => {
+    const [schema, channels] = await Promise.all([client.schema(signal), loadChannels(client, signal)]);
+    if (!stored) return { schema, channels, consent: isFirst ? consentOfLoads(schema) : { kind: 'open' } };
+    if (needsNoConsent(stored)) return { schema, channels, consent: { kind: 'service' } };
+    return { schema, channels, consent: { kind: 'rows', rows: await rowsOf(client, stored.consent, signal) } };
   });
-  if (consent.data) return <Form {...props} consent={consent.data} />;
+  if (opened.data) return <Form {...props} {...opened.data} />;
   return (
-    consent.error && (
-      <Dialog title="Who may be reached?" onClose={props.onClose}>
-        <Loaded remote={consent}>{() => null}</Loaded>
+    opened.error && (
+      <Dialog title="Who may be reached?" onClose={onClose}>
+        <Loaded remote={opened}>{() => null}</Loaded>
       </Dialog>
     )
   );
 }
 
-function Form({ stored, isFirst, consent, onClose }: Props & { consent: Consent }) {
-  const [names, attributes] = [useNames(), useSchema().data?.attributes ?? []];
+interface Opened {
+  schema: Schema;
+  channels: Channel[];
+  consent: Consent;
+}
+
+/** The first channel begins with what the user has answered at each load. */
+function consentOfLoads({ attributes }: Schema): Consent {
+  const { attribute } = firstStore;
+  const isAnswered = attributes.some(({ name, type }) => name === attribute && type === 'BOOL');
+  return isAnswered ? { kind: 'column', attribute, tests: [quoteName(attribute)] } : { kind: 'open' };
+}
+
+function Form({ stored, isFirst, consent, schema, channels, onClose }: Props & Opened) {
+  const [names, { base }, { attributes }] = [useNames(), useClient(), schema];
+  const [onlyEmail, secondEmail] = attributes.filter(({ name, type }) => type === 'TEXT' && /mail[ _-]?(address)?$/i.test(name));
   const [draft, setDraft] = useState<Draft>({
     name: isFirst ? 'mail' : '',
-    address: '',
+    address: isFirst && onlyEmail && !secondEmail ? onlyEmail.name : '',
     options: {},
     ...stored,
     consent,
@@ -86,11 +115,28 @@ function Form({ stored, isFirst, consent, onClose }: Props & { consent: Consent 
     headerValue: '',
   });
   const [secret] = useState(newSecret);
-  const [showsSecret, setShowsSecret] = useState(false);
+  const refusedElsewhere = useRef<Warning[]>([]);
+  // The dialogs that are still to be shown once the channel is saved.
+  const [remaining, setRemaining] = useState<(Warning | 'secret')[]>([]);
   const set = (changes: Partial<Draft>) => setDraft({ ...draft, ...changes });
-  const condition = consentText(draft.consent);
-  const agreed = useQuery(condition ? `SELECT count(*) FILTER (WHERE ${condition}) AS agreed, count(*) FROM contacts` : null);
-  if (showsSecret) return <SecretDialog title="The channel is ready" secret={secret} onClose={onClose} />;
+  const attribute = ownAttributeOf(nameOf(draft), channels, schema);
+  const everybody = { attribute, where: draft.address && hasNotRefused(draft.address, attribute, channels, schema) };
+  const condition = consentText(draft.consent, attribute);
+  const counted = draft.consent.kind === 'everybody' ? everybody.where : draft.consent.kind === 'service' ? '' : condition;
+  const agreed = useQuery(counted ? `SELECT count(*) FILTER (WHERE ${counted}) AS agreed, count(*) FROM contacts` : null);
+  const show = (dialogs: typeof remaining) => (dialogs.length > 0 ? setRemaining(dialogs) : onClose());
+  const finish = () => {
+    if (draft.consent.kind === 'service' && consent.kind !== 'service') markAsService(base, nameOf(draft));
+    show([...(getsSecret(draft, stored) ? ['secret' as const] : []), ...refusedElsewhere.current]);
+  };
+  const takesWarning = (warning: Warning) => {
+    const isTaken = carryOverIn(warning) !== undefined;
+    if (isTaken) refusedElsewhere.current.push(warning);
+    return isTaken;
+  };
+  const [next, ...later] = remaining;
+  if (next === 'secret') return <SecretDialog title="The channel is ready" secret={secret} onClose={() => show(later)} />;
+  if (next) return <CarryOver key={next.message} warning={next} onClose={() => show(later)} />;
 
   const addresses = attributes
     .filter(({ type }) => type === 'TEXT' || type === 'INT')
@@ -102,8 +148,8 @@ function Form({ stored, isFirst, consent, onClose }: Props & { consent: Consent 
       title="Who may be reached?"
       submitLabel="Save the channel"
       isDisabled={!draft.name.trim() || !draft.address || !condition}
-      change={changeOf(draft, secret, stored)}
-      onDone={getsSecret(draft, stored) ? () => setShowsSecret(true) : onClose}
+      change={{ ...changeOf(draft, secret, everybody, stored), takesWarning }}
+      onDone={finish}
       onClose={onClose}
     >
       <div className="row fields">
@@ -127,10 +173,11 @@ function Form({ stored, isFirst, consent, onClose }: Props & { consent: Consent 
           <p>
             <strong>{formatNumber(textOf(row[0]))}</strong> of {formatCount(textOf(row[1]), 'contact')} have agreed. Each message is checked
             when it goes out.
+            {draft.consent.kind === 'everybody' && ' Contacts who have no address, or have said no to another channel, are left out.'}
           </p>
         )}
       </Loaded>
-      <Governed channel={draft.name.trim().toLowerCase()} />
+      <Governed channel={nameOf(draft)} />
       <TextField
         label="Address (URL)"
         placeholder={stored?.receiver ? `${stored.receiver} (unchanged)` : 'https://'}

@@ -1,23 +1,23 @@
-// Asks who has agreed. Nothing is chosen beforehand, whatever the columns are called.
+// Asks who has agreed. No answer is guessed from what the columns are called.
 import { quoteName, quoteText, textOf, useQuery, useSchema, type Cell } from '../api';
 import * as blank from '../builder/model/blank';
 import type { Group } from '../builder/model/draft';
-import { Checkbox, Loaded, Plain, Select, formatCount, useNames } from '../ui';
+import { Checkbox, Loaded, Notice, Plain, Select, formatCount, useNames } from '../ui';
 import { ConditionRows } from './ConditionRows';
 import type { Editing } from './inputs';
 import { areFinished, conditionOf } from './rows';
 
-/** `tests` are the conditions for the values that mean yes. */
+/** `tests` are the conditions for the values that mean yes. `everybody` is about today's contacts, while `service` is a rule for all. */
 export type Consent =
-  { kind: 'open' | 'everybody' } | { kind: 'column'; attribute: string; tests: string[] } | { kind: 'rows'; rows: Group };
+  { kind: 'open' | 'everybody' | 'service' } | { kind: 'column'; attribute: string; tests: string[] } | { kind: 'rows'; rows: Group };
 
 const mostValues = 12;
 
-/** It is empty while the question is not answered. */
-export function consentText(consent: Consent): string {
+/** It is empty while the question is not answered. `attribute` is where the answer `everybody` is stored. */
+export function consentText(consent: Consent, attribute: string): string {
   if (consent.kind === 'column') return consent.tests.join(' OR ');
   if (consent.kind === 'rows') return areFinished(consent.rows) ? conditionOf(consent.rows) : '';
-  return consent.kind === 'everybody' ? 'TRUE' : '';
+  return { open: '', everybody: quoteName(attribute), service: 'TRUE' }[consent.kind];
 }
 
 export function ConsentFields({ value: consent, onChange }: Editing<Consent>) {
@@ -26,17 +26,21 @@ export function ConsentFields({ value: consent, onChange }: Editing<Consent>) {
   const options = [
     ...columns.map(({ name }) => ({ id: `:${name}`, label: names.attribute(name) })),
     { id: 'rows', label: 'Several columns, or events…' },
-    { id: 'everybody', label: 'None: everybody here has agreed' },
+    { id: 'everybody', label: 'None: everybody here has agreed', description: 'Those who come later are asked about when you load them.' },
+    { id: 'service', label: 'None: it is service mail', description: 'Such as receipts. It also reaches all who come later.' },
   ];
   const choose = (id: string) => {
     if (id === 'rows') onChange({ kind: id, rows: blank.group() });
-    else if (id === 'everybody') onChange({ kind: id });
+    else if (id === 'everybody' || id === 'service') onChange({ kind: id });
     else onChange({ kind: 'column', attribute: id.slice(1), tests: [] });
   };
   const chosen = consent.kind === 'column' ? `:${consent.attribute}` : consent.kind;
   return (
     <>
       <Select label="Column with the consent" options={options} value={chosen === 'open' ? null : chosen} onChange={choose} />
+      {consent.kind === 'service' && (
+        <Notice tone="warning">This reaches everybody who has not unsubscribed, including guests and those who never agreed.</Notice>
+      )}
       {consent.kind === 'rows' && (
         <ConditionRows label="These contacts have agreed" value={consent.rows} onChange={(rows) => onChange({ ...consent, rows })} />
       )}

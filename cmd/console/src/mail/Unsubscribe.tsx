@@ -1,14 +1,14 @@
 import { useState, type ReactNode } from 'react';
 import { Loaded, Select } from '../ui';
 import { ChangeDialog } from './ChangeDialog';
-import { ConsentQuestion, Unchecked } from './Channels';
-import { channelOptions, onlyChannel, useChannels } from './channels';
+import { Unchecked } from './Channels';
+import { channelOptions, useChannels } from './channels';
 
 interface Props {
   title: string;
   /** What follows UNSUBSCRIBE. */
   who: string;
-  /** The channel, as a statement has it, unless the user is to choose. */
+  /** The channel, as a statement has it. Without it, the choice begins with all channels. */
   from?: string;
   /** AT and REASON. */
   clauses?: string[];
@@ -17,20 +17,24 @@ interface Props {
   children?: ReactNode;
 }
 
+/** No quoted name is a *. */
+const allChannels = { id: '*', label: 'All channels', description: 'Also those that are added later.' };
+
 export function Unsubscribe({ who, from, clauses = [], children, ...dialog }: Props) {
   const channels = useChannels();
-  const [channel = onlyChannel(channels.data), setChannel] = useState(from);
+  const [channel, setChannel] = useState(from ?? allChannels.id);
+  const scope = channel === allChannels.id ? [] : [`FROM ${channel}`];
   return (
     <ChangeDialog
       {...dialog}
       submitLabel="Unsubscribe"
-      isDisabled={!channel}
-      change={{ statement: [`UNSUBSCRIBE ${who} FROM ${channel ?? '…'}`, ...clauses].join(' '), settle: 'repeat' }}
+      change={{ statement: [`UNSUBSCRIBE ${who}`, ...scope, ...clauses].join(' '), settle: 'repeat' }}
     >
       {children}
-      <ConsentQuestion />
       <Loaded remote={channels}>
-        {(all) => all.length > 0 && <Select label="Channel" options={channelOptions(all)} value={channel ?? null} onChange={setChannel} />}
+        {(all) =>
+          all.length > 0 && <Select label="Channel" options={[allChannels, ...channelOptions(all)]} value={channel} onChange={setChannel} />
+        }
       </Loaded>
       <p className="muted">It holds for every contact with the same address, for messages that wait, and after later imports.</p>
       <Unchecked />

@@ -1,9 +1,11 @@
 import { expect, test } from 'vitest';
 import type { Schema } from '../../api';
+import type { Channel } from '../../mail/channels';
+import { storeOf } from '../../mail/consent';
 import { numberGrouping, roundWidth } from './fields/distribution';
 import { expressionOf, kinds, measureOf, type Measure } from './fields/measure';
 import { withOption } from './load/options';
-import { fieldsOf, type Plan } from './load/plan';
+import { fieldsOf, type Answer, type Plan } from './load/plan';
 import { copyStatement } from './load/statement';
 import { definitionOf, originsOf, sourceStatement } from './sources/definition';
 
@@ -36,6 +38,38 @@ test('a column that is left out is not mentioned, and one that a formula uses is
   expect(statementOf({ edits: [{ column: 'a', isLeftOut: true }] })).toContain('(id = nr, b = b)');
   const formula = { kind: 'calculation', x: { column: 'a' }, sign: '*', y: { number: '1) AGAIN' } } as const;
   expect(statementOf({ computed: [{ name: 'c', formula }] })).toContain(`(*, id = nr, a = a, c = a * '1) AGAIN')`);
+});
+
+test('an answer about consent is written so that it lifts no opt-out, and takes the place of the file’s own column', () => {
+  const statementOf = (answer: Answer) =>
+    copyStatement('a.csv', { ...contacts, agreements: [{ attribute: 'a', yes: 'TRUE', no: 'FALSE', answer }] }, empty, {});
+  expect(statementOf({ kind: 'all' })).toContain("(id = nr, b = b, a = TRUE) WITH (keep_opt_outs = 'a')");
+  expect(statementOf({ kind: 'none' })).toMatch(/\(id = nr, b = b\)$/);
+  expect(statementOf({ kind: 'stored' })).toMatch(/\(\*, id = nr\)$/);
+  expect(
+    statementOf({
+      kind: 'column',
+      column: 'a',
+      meanings: [
+        ["it's", 'yes'],
+        ['n', 'no'],
+        ['?', 'neither'],
+      ],
+    }),
+  ).toContain("(*, id = nr, a = CASE WHEN lower(trim(a)) IN ('it''s') THEN TRUE WHEN lower(trim(a)) IN ('n') THEN FALSE END)");
+});
+
+test('an answer is stored only for a channel that certain values of one attribute satisfy', () => {
+  const attributes = [
+    { name: 'ok', type: 'BOOL' },
+    { name: 'My state', type: 'TEXT' },
+    { name: 'n', type: 'INT' },
+  ];
+  const yesOf = (consent: string) => storeOf({ consent } as Channel, { ...empty, attributes })?.yes;
+  const plain = ['ok', 'ok IS NOT DISTINCT FROM TRUE', 'n = 1', `("My state" = 'a OR b' OR "My state" = 'c')`, `"My state" IN ('x', 'y')`];
+  expect(plain.map(yesOf)).toEqual(['TRUE', 'TRUE', '1', "'a OR b'", "'x'"]);
+  const others = ['TRUE', '', 'NOT ok', 'n = 0', 'ok OR ok IS NULL', 'ok OR n = 1', 'n IN (1, 2) AND n IN (2)', 'DID purchase'];
+  expect(others.filter(yesOf)).toEqual([]);
 });
 
 test('each computed attribute of the form is read back as it was written', () => {

@@ -6,7 +6,7 @@ import { TypeName } from '../TypeName';
 import { ColumnDialog, ComputedDialog } from './ColumnDialogs';
 import { copiedColumn, type Copied } from './copy';
 import { valuesOf } from './guess';
-import { fieldsOf, rowsTypeOf, withEdit, type Field } from './plan';
+import { agreementsOf, fieldsOf, rowsTypeOf, withEdit, type Field } from './plan';
 import type { Planned } from './planned';
 import { formulaInWords, remarkInWords } from './words';
 
@@ -38,6 +38,7 @@ export function Columns({ result, pending, marks, ...planned }: Props) {
   const titleOf = ({ column = '', formula }: Field) => (formula ? formulaInWords(formula) : column);
   const roleOf = ({ column }: Field) => {
     if (column === undefined) return undefined;
+    if (agreementsOf(plan).some(({ answer }) => answer.kind === 'column' && answer.column === column)) return 'says who has agreed';
     return column === plan.contact ? 'names the contact' : event !== null && column === plan.time ? 'time of the event' : undefined;
   };
   const copiedOf = (field: Field) => (field.isLeftOut ? undefined : copiedColumn(result, field.name));
@@ -51,7 +52,11 @@ export function Columns({ result, pending, marks, ...planned }: Props) {
   const loaded = (field: Field) => {
     const isNeeded = roleOf(field) !== undefined || (field.column !== undefined && field.column === plan.orders?.number);
     return (
-      <Checkbox isSelected={isNeeded || !field.isLeftOut} isDisabled={isNeeded} onChange={(isOn) => setLoaded(field, isOn)}>
+      <Checkbox
+        isSelected={isNeeded || !field.isLeftOut}
+        isDisabled={isNeeded || field.isOverruled}
+        onChange={(isOn) => setLoaded(field, isOn)}
+      >
         <span className="unseen">Load </span>
         <Plain>{titleOf(field)}</Plain>
       </Checkbox>
@@ -72,7 +77,7 @@ export function Columns({ result, pending, marks, ...planned }: Props) {
     const role = roleOf(field);
     const words = event === null ? names.attribute(field.name) : names.property(event, field.name);
     return (
-      <span className="data-named">
+      <span className="data-named data-target">
         {!field.isLeftOut && <Plain>{words}</Plain>}
         {!field.isLeftOut && !field.known && <Badge tone="good">new</Badge>}
         {role ? <Badge>{role}</Badge> : field.isLeftOut && <span className="muted">left out</span>}
@@ -98,7 +103,8 @@ export function Columns({ result, pending, marks, ...planned }: Props) {
       !field.isLeftOut && field.known?.personal && <Badge tone="warning">personal</Badge>
     );
   const change = (field: Field) =>
-    !field.isLeftOut && (
+    !field.isLeftOut &&
+    !field.isSought && (
       <Button variant="link" aria-label={`Change ${visible(titleOf(field))}`} onPress={() => setOpened(field)}>
         <Pencil size={14} aria-hidden /> Change
       </Button>

@@ -10,6 +10,8 @@ interface Props {
   submitLabel: string;
   file: File;
   statementOf: (manner: Manner) => string;
+  /** Statements that declare what the load needs. */
+  declarations?: string[];
   onClose: () => void;
   onDone: () => void;
   /** Says what the dry run has found. */
@@ -17,7 +19,7 @@ interface Props {
 }
 
 /** Reads the file once more for something that its own load cannot do, after a dry run has shown what that meets. */
-export function FurtherLoad({ file, statementOf, onDone, children, ...dialog }: Props) {
+export function FurtherLoad({ file, statementOf, declarations = [], onDone, children, ...dialog }: Props) {
   const [client, refresh, access] = [useClient(), useRefresh(), useAccess()];
   const [choice, setChoice] = useState<SendChoice>();
   const tried = useRemote(statementOf(trial), async (client, signal) =>
@@ -27,6 +29,7 @@ export function FurtherLoad({ file, statementOf, onDone, children, ...dialog }: 
   const maySilence = access.can('define');
   const statement = statementOf({ skip: true, silent: choice === 'silent' });
   const action = useAction(async () => {
+    for (const declaration of declarations) await client.query(declaration);
     resultOf(await runCopy(client, statement, file, {}));
     onDone();
     refresh();
@@ -43,7 +46,7 @@ export function FurtherLoad({ file, statementOf, onDone, children, ...dialog }: 
         )}
       </Loaded>
       <CodeOnly>
-        <Statement text={statement} />
+        <Statement text={[...declarations, statement].join(';\n')} />
       </CodeOnly>
     </FormDialog>
   );

@@ -2,7 +2,8 @@ import { Upload } from 'lucide-react';
 import { useState } from 'react';
 import { DropZone, FileTrigger, ProgressBar, Text, isFileDropItem } from 'react-aria-components';
 import { useAccess, type Schema } from '../../../api';
-import { Bar, Button, Card, FirstSteps, Notice, formatBytes, formatCount, useRoute } from '../../../ui';
+import { Bar, Button, Card, FirstSteps, Notice, Plain, formatBytes, formatCount, useRoute } from '../../../ui';
+import { Agreed } from './Agreed';
 import { Columns, type Marks } from './Columns';
 import { copiedColumn, type Progress } from './copy';
 import { Ended } from './Ended';
@@ -12,6 +13,8 @@ import { PlanForm } from './PlanForm';
 import { Preview } from './Preview';
 import { Obstacle } from './Questions';
 import { ReadingOptions } from './ReadingOptions';
+import { harms, useFaults } from './repair/faults';
+import { Repair } from './repair/Repair';
 import { copyStatement, type Manner } from './statement';
 import { Suppression } from './Suppression';
 import { useLoad } from './useLoad';
@@ -35,10 +38,17 @@ export function LoadFile({ schema, isFirst }: { schema: Schema; isFirst: boolean
       {chosen ? (
         <ChosenFile key={chosen.plan ? 'orders' : 'file'} {...chosen} schema={schema} onChoose={setChosen} />
       ) : (
-        <FileChooser isOfUnsubscribed={isOfUnsubscribed} onChoose={(file) => setChosen(file && { file, isOfUnsubscribed })} />
+        <>
+          <BaseRepair schema={schema} />
+          <FileChooser isOfUnsubscribed={isOfUnsubscribed} onChoose={(file) => setChosen(file && { file, isOfUnsubscribed })} />
+        </>
       )}
     </>
   );
+}
+
+function BaseRepair({ schema }: { schema: Schema }) {
+  return <Repair faults={useFaults(schema).data} schema={schema} />;
 }
 
 function FileChooser({ isOfUnsubscribed, onChoose }: { isOfUnsubscribed: boolean; onChoose: (file?: File) => void }) {
@@ -78,6 +88,7 @@ function ChosenFile({ file, plan: given, schema, onChoose }: Chosen & { schema: 
   const planning = usePreview(file, schema, given, load !== undefined);
   const { sample, plan, previewed, last, pending, error } = planning;
   const marks = useMarks(plan);
+  const faults = useFaults(schema);
 
   if (load && running) {
     return (
@@ -92,7 +103,12 @@ function ChosenFile({ file, plan: given, schema, onChoose }: Chosen & { schema: 
   }
   if (load) {
     const goOn = () => start({ ...load.job, manner: { ...load.job.manner, again: false } });
-    return <Ended file={file} load={load} onGoOn={goOn} onBack={forget} onChoose={onChoose} />;
+    return (
+      <>
+        <Repair faults={faults.data} schema={schema} />
+        <Ended file={file} load={load} onGoOn={goOn} onBack={forget} onChoose={onChoose} />
+      </>
+    );
   }
 
   const begin = (agreed: Plan, manner: Manner) => {
@@ -102,7 +118,7 @@ function ChosenFile({ file, plan: given, schema, onChoose }: Chosen & { schema: 
       const type = copiedColumn(previewed?.result, name)?.type;
       return type ? { name, type } : [];
     });
-    start({ plan: agreed, schema, manner, personal });
+    start({ plan: agreed, schema, manner, personal, isRemembered: given === undefined });
   };
   const aside = (
     <>
@@ -114,7 +130,16 @@ function ChosenFile({ file, plan: given, schema, onChoose }: Chosen & { schema: 
   );
   return (
     <>
+      <Repair faults={faults.data} schema={schema} />
       <Card title={given ? 'The orders of these lines' : file.name} aside={aside}>
+        {planning.earlierFile !== undefined && (
+          <Notice>
+            <div>
+              These are your answers for “<Plain>{planning.earlierFile}</Plain>”, which had the same columns.
+            </div>
+            <Button onPress={planning.startAfresh}>Start afresh</Button>
+          </Notice>
+        )}
         {plan && sample && (
           <PlanForm
             onSuppress={() => onChoose({ file, isOfUnsubscribed: true })}
@@ -126,7 +151,8 @@ function ChosenFile({ file, plan: given, schema, onChoose }: Chosen & { schema: 
         )}
         <ReadingOptions options={planning.options} onChange={planning.setOptions} ofEvents={plan !== undefined && plan.event !== null} />
       </Card>
-      {pending && (
+      {plan && <Agreed plan={plan} onChange={planning.setPlan} asking={planning.asking} />}
+      {(pending || faults.pending) && (
         <Card>
           <Reading label="Reading" progress={planning.progress} />
         </Card>
@@ -139,12 +165,15 @@ function ChosenFile({ file, plan: given, schema, onChoose }: Chosen & { schema: 
             : 'Which column names the contact? Choose it above: a customer number, or else the email address.'}
         </Notice>
       )}
-      {previewed && sample && (
+      {previewed && sample && !faults.pending && (
         <Preview
           previewed={previewed}
           file={file}
           sample={sample}
           schema={schema}
+          channels={planning.channels}
+          lacksAnswer={planning.asking.isOpen}
+          needsRepair={faults.data !== undefined && harms(faults.data, previewed.plan)}
           statementOf={(manner) => copyStatement(file.name, previewed.plan, schema, { ...manner, rows: previewed.result.rows })}
           onLoad={(manner) => begin(previewed.plan, { ...manner, rows: previewed.result.rows })}
           onChange={planning.setPlan}

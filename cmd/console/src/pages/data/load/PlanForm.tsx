@@ -4,7 +4,7 @@ import { isAddress } from '../../contacts/find';
 import { asContacts, asEvents, seemsOfUnsubscribed, guessOrders, repeatedOrderColumn } from './guess';
 import { canBeKey } from './key';
 import { KnownContacts } from './KnownContacts';
-import { fieldsOf, linesTypeOf } from './plan';
+import { fieldsOf, linesTypeOf, newKeyOf } from './plan';
 import type { Planned } from './planned';
 import { useMayFindBy, useSurroundings } from './usePreview';
 import { ValueDialog } from './ValueDialog';
@@ -20,10 +20,14 @@ export function PlanForm({ onSuppress, ...props }: Planned & { onSuppress: () =>
   const surroundings = useSurroundings(schema);
   const [newName, setNewName] = useState<string>();
   const events = [...new Set([...schema.event_types.map(({ name }) => name), ...(plan.event === null ? [] : [plan.event])])];
-  const findable = schema.attributes
+  const mayFindBy = useMayFindBy();
+  const stored = schema.attributes
     .filter(canBeKey)
-    .filter(useMayFindBy())
+    .filter(mayFindBy)
     .toSorted((a, b) => Number(isAddress(b.name)) - Number(isAddress(a.name)));
+  const isOfAddresses = plan.contact === plan.address?.column && mayFindBy();
+  const newKey = isOfAddresses ? newKeyOf({ ...plan, by: plan.address?.attribute }, schema) : undefined;
+  const findable = [...(newKey === undefined ? [] : [newKey]), ...stored.map(({ name }) => name)];
   const columns = plan.columns.map((name) => choice(name));
   const setEvent = (event: string) => onChange(asEvents(plan, event, sample, surroundings));
   const chooseRows = (id: string) => {
@@ -60,8 +64,12 @@ export function PlanForm({ onSuppress, ...props }: Planned & { onSuppress: () =>
             label="That column has"
             className="data-narrow"
             options={[
-              { id: 'id', label: 'ids of contacts', description: 'An id that nobody has makes a new contact.' },
-              ...findable.map(({ name }) => choice(name, `the ${names.attribute(name)} of contacts`)),
+              {
+                id: 'id',
+                label: 'ids of contacts',
+                description: 'An id that nobody has makes a new contact. Ids are never hidden, and capitals count.',
+              },
+              ...findable.map((name) => choice(name, `the ${names.attribute(name)} of contacts`)),
             ]}
             value={plan.by ? idOf(plan.by) : 'id'}
             onChange={(id) => onChange({ ...plan, isContactGuessed: false, by: id === 'id' ? null : id.slice(1) })}

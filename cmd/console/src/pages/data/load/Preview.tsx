@@ -1,12 +1,14 @@
 import { useState } from 'react';
 import { useAccess, type Schema } from '../../../api';
-import { Button, Card, Figures, Notice, Plain, Select, formatCount, formatNumber, useNames } from '../../../ui';
+import type { Channel } from '../../../mail/channels';
+import { Button, Card, Checkbox, Figures, Notice, Plain, Select, formatCount, formatNumber, useNames } from '../../../ui';
 import { OtherCapitals } from '../../contacts/OtherCapitals';
 import { copiedColumn, type Copied } from './copy';
 import { asEvents, guessEventName, timeColumn, type Sample } from './guess';
 import type { Previewed } from './key';
 import type { Option } from './options';
-import { addsToLists, canCreate, hasOption, listsOf, overwrites, ownTagsOf, rowsTypeOf, secondPlanOf, taggingOf, type Plan } from './plan';
+import { addsToLists, canCreate, hasOption, listsOf, newKeyOf, overwrites, ownTagsOf, rowsTypeOf, secondPlanOf, taggingOf } from './plan';
+import type { Plan } from './plan';
 import { Doubts, Notes, Obstacle } from './Questions';
 import { Rejections } from './Rejections';
 import { trial, type Manner } from './statement';
@@ -18,6 +20,11 @@ interface PreviewProps {
   file: File;
   sample: Sample;
   schema: Schema;
+  channels: Channel[];
+  /** The question of consent is open. */
+  lacksAnswer: boolean;
+  /** The base has a fault by which these rows would be mailed, or be made a second time. */
+  needsRepair: boolean;
   statementOf: (manner: Manner) => string;
   onChange: (plan: Plan) => void;
   onAnswer: (option: Option) => void;
@@ -28,10 +35,27 @@ type Sending = 'send' | 'silent';
 
 /** What a dry run has found: a question, an error, or what the load meets. */
 export function Preview(props: PreviewProps) {
-  const { previewed, file, statementOf, onAnswer, onLoad } = props;
+  const { previewed, file, schema, channels, lacksAnswer, needsRepair, statementOf, onAnswer, onLoad } = props;
   const [sending, setSending] = useState<Sending | null>(null);
+  const [skipsRepair, setSkipsRepair] = useState(false);
   const { plan, result, error } = previewed;
   if (error) return <Obstacle error={error} onAnswer={onAnswer} />;
+  const awaitsRepair = needsRepair && !skipsRepair;
+  const strangers = <Strangers previewed={previewed} file={file} schema={schema} channels={channels} isDisabled={awaitsRepair} />;
+  const repair = needsRepair && (
+    <Checkbox isSelected={skipsRepair} onChange={setSkipsRepair}>
+      Go on without the repair that is offered above
+    </Checkbox>
+  );
+  const isKeyNew = newKeyOf(plan, schema) !== undefined;
+  if (isKeyNew && plan.event !== null && result.stored > 0) {
+    return (
+      <Card title="What the load does" aside="the file is not loaded yet">
+        {strangers}
+        {repair}
+      </Card>
+    );
+  }
 
   const { stored, rejected, compared } = result;
   const triggers = result.triggers ?? [];
@@ -39,27 +63,31 @@ export function Preview(props: PreviewProps) {
   // The lines may be in while their orders are not, if a load was stopped between the two.
   const hasWork = stored + (compared?.removed ?? 0) > 0 || (plan.orders !== undefined && areIn > 0);
   const isUndecided = triggers.length > 0 && sending === null;
-  const manner = { skip: rejected > 0, silent: sending === 'silent' };
+  const isBlocked = isUndecided || lacksAnswer || awaitsRepair;
+  // The dry run of a new key has only estimated which values are no addresses.
+  const manner = { skip: rejected > 0 || isKeyNew, silent: sending === 'silent' };
   return (
     <>
       <Doubts result={result} onAnswer={onAnswer} />
       <Card title="What the load does" aside="the file is not loaded yet" statement={statementOf(manner)}>
-        <Figures figures={plan.event === null ? figuresOfContacts(previewed, props.schema) : figuresOfEvents(previewed)} />
+        <Figures figures={plan.event === null ? figuresOfContacts(previewed, schema) : figuresOfEvents(previewed)} />
         <Cautions {...props} />
-        <Strangers previewed={previewed} file={file} schema={props.schema} />
+        {strangers}
         <Rejections result={result} file={file} statement={statementOf(trial)} />
         <Notes result={result} onAnswer={onAnswer} />
         {triggers.length > 0 && <Triggers triggers={triggers} value={sending} onChange={setSending} />}
+        {repair}
         <div className="row">
-          <Button variant="primary" isDisabled={!hasWork || isUndecided} onPress={() => onLoad(manner)}>
+          <Button variant="primary" isDisabled={!hasWork || isBlocked} onPress={() => onLoad(manner)}>
             {stored === 0 && plan.orders ? 'Make orders of the stored lines' : `Load ${formatCount(stored, 'row')}`}
             {stored > 0 && rejected > 0 && `, leave out ${formatNumber(rejected)}`}
           </Button>
           {areIn > 0 && triggers.length === 0 && (
-            <Button variant="quiet" onPress={() => onLoad({ ...manner, again: true })}>
+            <Button variant="quiet" isDisabled={isBlocked} onPress={() => onLoad({ ...manner, again: true })}>
               Load all rows, and count those that are in twice
             </Button>
           )}
+          {lacksAnswer && <span className="muted">First say above whether these people have agreed.</span>}
         </div>
       </Card>
     </>
@@ -109,7 +137,7 @@ function Cautions({ previewed, sample, schema, onChange, onAnswer }: PreviewProp
   const names = useNames();
   const surroundings = useSurroundings(schema);
   const mayReplace = useAccess().can('erase', 'read');
-  const { plan, result, created, resembles } = previewed;
+  const { plan, result, created, resembles, sharesAddresses } = previewed;
   const { new: made = 0, updated = 0, changed_records = 0, differing = 0 } = result.compared ?? {};
   const hasId = schema.event_types.some(({ name, id }) => name === rowsTypeOf(plan) && id);
   const losesValues = overwrites(plan) && changed_records > 0;
@@ -147,6 +175,12 @@ function Cautions({ previewed, sample, schema, onChange, onAnswer }: PreviewProp
             The column that names the contact looks like the attribute <Plain>{names.attribute(resembles)}</Plain>, but is read as ids. A
             contact who has such a value and another id is not updated: a second contact is created.
           </div>
+        </Notice>
+      )}
+      {sharesAddresses && (
+        <Notice tone="warning">
+          Some of the new ids come with an address that a contact has already. If that contact has no id of its own, you can merge the two
+          after the load.
         </Notice>
       )}
       {differing > 0 && hasId && mayReplace && (

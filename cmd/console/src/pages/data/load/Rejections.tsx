@@ -13,7 +13,8 @@ interface Props {
 }
 
 function exampleOf({ line, reason }: Rejection): string {
-  const value = /"(?:[^"\\]|\\.)*"/.exec(reason)?.[0];
+  // The name of the attribute that was sought may be in quotes too.
+  const value = /"(?:[^"\\]|\\.)*"/.exec(reason.replace(/^(no contact has|several contacts have) the ("[^"]*")+ /, ''))?.[0];
   return `${value ? `${value} in ` : ''}line ${formatNumber(line)}`;
 }
 

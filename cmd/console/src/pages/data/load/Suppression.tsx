@@ -1,8 +1,9 @@
 import { useMemo, useState } from 'react';
-import { RequestError, quoteText, useRemote } from '../../../api';
+import { RequestError, quoteText, useClient, useRemote } from '../../../api';
 import { Unsubscribe } from '../../../mail/Unsubscribe';
 import { Button, Card, Loaded, Notice, Plain, Select, TextField, formatCount } from '../../../ui';
 import { cellsOf, textOfFile, valuesIn, type Cells } from '../../segments/lists/cells';
+import { recallList, rememberList } from './remembered';
 
 /** A heading, or a word such as n/a, is neither an e-mail address nor a telephone number. */
 const mayBeAddress = (value: string) => /@|\d/.test(value);
@@ -58,18 +59,21 @@ export function Suppression({ file, onLeave }: { file: File; onLeave: () => void
         </Button>
       }
     >
-      <Loaded remote={cells}>{(rows) => <Addresses rows={rows} />}</Loaded>
+      <Loaded remote={cells}>{(rows) => <Addresses rows={rows} fileName={file.name} />}</Loaded>
     </Card>
   );
 }
 
-function Addresses({ rows }: { rows: Cells }) {
-  const columns = (rows[0] ?? []).map((heading, i) => ({ id: String(i), label: heading || `Column ${i + 1}` }));
+function Addresses({ rows, fileName }: { rows: Cells; fileName: string }) {
+  const { base } = useClient();
+  const headings = rows[0] ?? [];
+  const earlier = recallList(base, fileName, headings);
+  const columns = headings.map((heading, i) => ({ id: String(i), label: heading || `Column ${i + 1}` }));
   const likely = columns.filter((_, i) => columns.length === 1 || rows.some((row) => row[i]?.includes('@')));
-  const [column, setColumn] = useState(likely.length === 1 ? likely[0]?.id : undefined);
+  const [column, setColumn] = useState(earlier.column ?? (likely.length === 1 ? likely[0]?.id : undefined));
   const [step, setStep] = useState<'asking' | 'done'>();
-  const [reason, setReason] = useState<string>();
-  const [dateColumn, setDateColumn] = useState(columns.length === 1 ? noDates.id : undefined);
+  const [reason, setReason] = useState(earlier.reason);
+  const [dateColumn, setDateColumn] = useState(columns.length === 1 ? noDates.id : earlier.dateColumn);
   const [otherDate, setOtherDate] = useState('');
   const entries = useMemo(() => entriesOf(rows, Number(column), Number(dateColumn)), [rows, column, dateColumn]);
   const addresses = entries.map(({ address }) => address);
@@ -112,7 +116,10 @@ function Addresses({ rows }: { rows: Cells }) {
           title={`Unsubscribe ${counted}?`}
           who={`ADDRESS ${addresses.map(quoteText).join(', ')}`}
           clauses={[`AT ${instantsOf(dates)}`, `REASON ${quoteText(reason ?? '')}`]}
-          onDone={() => setStep('done')}
+          onDone={() => {
+            rememberList(base, fileName, headings, { column, dateColumn, reason });
+            setStep('done');
+          }}
           onClose={() => setStep(undefined)}
         >
           <p>

@@ -20,7 +20,7 @@ const named = {
     /^(customer|user|client)$/,
   ],
   email: [/^e?mail(address)?$/, /^(customer|user|contact|recipient|billing)e?mail(address)?$/],
-  time: [/^(time|timestamp|datetime|date|when)$/, /^(order|invoice|purchase|transaction|event|payment|paid|sent)/, /^created/, /./],
+  time: [/^(time|timestamp|datetime|date|when)$/, /^(order|invoice|purchase|transaction|event|payment|sent)/, /^created/, /^paid/, /./],
   order: [/^(order|invoice|receipt|transaction|basket)(id|no|nr|number|name)?$/],
   quantity: [/^(lineitem|item|line)?(quantity|qty|units)$/],
   price: [/^(lineitem|item|unit)?price$/],
@@ -55,16 +55,33 @@ const isAmount = (value: string) => /^[-(]?\p{Sc}?\s?-?\d[\d.,\s]*\p{Sc}?\)?$/u.
 
 export function timeColumn(sample: Sample): string | undefined {
   const times = columnsLike(sample, isTime).filter((column) => !timesOfContacts.test(lettersOf(column)));
-  return columnNamed(times, named.time);
+  // A row without a time is left out, and an export may give some times only in an order's first line.
+  const mostFilled = Math.max(...times.map((column) => valuesOf(sample, column).length));
+  const [likeliest] = named.time;
+  const complete = times.filter((column) => likeliest?.test(lettersOf(column)) || valuesOf(sample, column).length === mostFilled);
+  return columnNamed(complete, named.time);
+}
+
+export const isEmailName = (name: string): boolean => columnNamed([name], named.email) !== undefined;
+/** A billing address need not be the one at which a contact is mailed. */
+export const isOwnEmailName = (name: string): boolean => isEmailName(name) && !lettersOf(name).startsWith('billing');
+export const isPhoneName = (name: string): boolean =>
+  /^\p{L}*(phone|mobile)(no|number)?$/u.test(lettersOf(name)) || meaningOf(name) === 'phone';
+export const isIdName = (name: string): boolean => columnNamed([name], [/^(own)?id$/, ...named.contact]) !== undefined;
+
+/** A column that is called mail may also say yes or no. */
+export function hasEmails(sample: Sample, column: string): boolean {
+  const values = valuesOf(sample, column);
+  const fitsName = isEmailName(column) && (values.length === 0 || values.some((value) => value.includes('@')));
+  return fitsName || values.filter((value) => /^\S+@\S+\.\S+$/.test(value.trim())).length > values.length / 2;
 }
 
 export function addressColumn(sample: Sample): string | undefined {
-  const [only, second] = columnsLike(sample, (value) => /^\S+@\S+\.\S+$/.test(value));
-  return columnNamed(sample.columns, named.email) ?? (second === undefined ? only : undefined);
+  const candidates = sample.columns.filter((column) => hasEmails(sample, column));
+  return columnNamed(candidates, named.email) ?? (candidates.length === 1 ? candidates[0] : undefined);
 }
 
-export const isPersonalName = (name: string): boolean =>
-  /^(\p{L}*e?mail(address)?|\p{L}*(phone|mobile)(no|number)?)$/u.test(lettersOf(name)) || meaningOf(name) === 'phone';
+export const isPersonalName = (name: string): boolean => /^\p{L}*e?mail(address)?$/u.test(lettersOf(name)) || isPhoneName(name);
 
 /** The share of the rows whose values in these columns an earlier row has. */
 function shareOfRepeats({ columns, rows }: Sample, ...keys: string[]): number {
@@ -73,10 +90,12 @@ function shareOfRepeats({ columns, rows }: Sample, ...keys: string[]): number {
   return filled.length === 0 ? 0 : 1 - new Set(filled.map((cells) => JSON.stringify(cells))).size / filled.length;
 }
 
+// Shopify calls it Name.
+const orderColumn = ({ columns }: Sample) => columnNamed(columns, columns.includes('Lineitem name') ? [/^name$/] : named.order);
+
 /** The column with the number of an order, if several rows have one order. */
 export function repeatedOrderColumn(sample: Sample): string | undefined {
-  // Shopify calls it Name.
-  const column = columnNamed(sample.columns, sample.columns.includes('Lineitem name') ? [/^name$/] : named.order);
+  const column = orderColumn(sample);
   return column !== undefined && shareOfRepeats(sample, column) > 0 ? column : undefined;
 }
 
@@ -137,12 +156,8 @@ export function guessPlan(sample: Sample, surroundings: Surroundings): Plan {
   const isOfEvents =
     whose !== undefined &&
     timeColumn(sample) !== undefined &&
-    (lettersOf(whose) === 'contact' ||
-      columnNamed(columns, named.order) !== undefined ||
-      shareOfRepeats(sample, whose) >= leastShareOfRepeats);
+    (lettersOf(whose) === 'contact' || orderColumn(sample) !== undefined || shareOfRepeats(sample, whose) >= leastShareOfRepeats);
   const contact = isOfEvents ? whose : (ownId ?? whose);
-  // Where contacts have other ids, addresses must find them (key.ts). Taken for ids, they would make a second contact of each.
-  const mustFind = contact === address && contact !== ownId && contact !== contactId && surroundings.schema.attributes.length > 0;
-  const plan = { ...blank, contact: mustFind ? undefined : contact, isContactGuessed: true };
+  const plan = { ...blank, contact, isContactGuessed: true };
   return isOfEvents ? asEvents(plan, guessEventName(sample, surroundings.schema), sample, surroundings) : plan;
 }

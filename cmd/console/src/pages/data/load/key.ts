@@ -1,12 +1,11 @@
-// Finds out how the rows of a file name their contacts: by their ids, or by an attribute such as the e-mail address.
+// Finds out what the ids or numbers of a file are: the contacts' ids, or the values of an attribute. Addresses are left to address.ts.
 import { quoteName, quoteText, type Client, type Schema } from '../../../api';
-import { countEach } from '../../../builder/counting';
+import { countEach, countOf } from '../../../builder/counting';
+import { lacksOwnId, type Attribute, type MayFindBy } from './address';
 import type { Copied, Outcome } from './copy';
-import { addressColumn, lettersOf, type Sample } from './guess';
+import { isIdName, lettersOf, type Sample } from './guess';
 import type { Plan } from './plan';
 import { copyStatement, idsStatement, trial } from './statement';
-
-type Attribute = Schema['attributes'][number];
 
 /** A dry run, with the plan that it was made of. */
 export interface Previewed extends Outcome {
@@ -15,14 +14,15 @@ export interface Previewed extends Outcome {
   created?: number;
   /** An attribute whose values the key column seems to have, although the plan takes them for ids. */
   resembles?: string;
+  /** Some of the new ids come with an address that a contact has already. */
+  sharesAddresses?: boolean;
 }
 
 export interface Setting {
   client: Client;
   signal: AbortSignal;
   schema: Schema;
-  /** Whether the caller's roles allow finding contacts by an attribute. */
-  mayFindBy: (attribute: Attribute) => boolean;
+  mayFindBy: MayFindBy;
   /** Makes a dry run with the file, once for each statement. */
   run: (statement: string) => Promise<Outcome>;
   sample: Sample;
@@ -30,35 +30,39 @@ export interface Setting {
 
 export const canBeKey = ({ type, computed }: Attribute): boolean => !computed && /^(TEXT|INT)$/.test(type);
 
-const addressNames = /mail|phone|mobile/i;
 const maxAttributesSearched = 20;
 /** Of an attribute that identifies contacts, few contacts share a value. */
 const maxContactsPerValue = 2;
 
-const sameName = (a: string, b: string) => lettersOf(a) === lettersOf(b);
+const sameName = (attribute: string, column: string) => [column, `own_${column}`].map(lettersOf).includes(lettersOf(attribute));
 
-/**
- * Makes the dry run of a plan. What the plan leaves open about the key is chosen so that the rows find most contacts. It returns null
- * if the user has to say which column names the contact.
- */
+/** Makes the dry run of a plan, with the key that the plan leaves open. It returns null if the user has to say which column that is. */
 export async function preview(plan: Plan, setting: Setting): Promise<Previewed | null> {
-  const byAddress = async (contact: string) => withBestKey(await dryRun({ ...plan, contact }, setting), setting);
-  const address = addressColumn(setting.sample);
-  if (plan.contact !== undefined) {
-    const asPlanned = await withBestKey(await dryRun(plan, setting), setting);
-    const mayBeKnown = plan.isContactGuessed && asPlanned.created && setting.schema.attributes.length > 0;
-    if (!mayBeKnown || address === undefined || address === plan.contact) return asPlanned;
-    // The ids may be those of another tool, under which each contact would be made a second time.
-    if ((await knownIds(plan, plan.contact, setting)) > 0) return asPlanned;
-    const other = await byAddress(address);
-    return other.plan.by && foundRows(other) > other.result.rejected + (other.created ?? 0) ? other : asPlanned;
-  }
+  const { contact, address } = plan;
+  if (contact === undefined) return null;
+  const byIds = await withBestKey(await dryRun(plan, setting), setting);
+  const stored = setting.schema.attributes.find(({ name }) => name === address?.attribute);
+  const namesStrangers = byIds.created !== 0 || byIds.result.rejected > 0;
+  if (!address || address.column === contact || !stored || !setting.mayFindBy(stored) || byIds.error || !namesStrangers) return byIds;
 
-  // The file has no ids. A column of addresses is taken without asking only if contacts have addresses, as an attribute or as their ids.
-  if (address === undefined) return null;
-  const guessed = await byAddress(address);
-  const found = guessed.plan.by ? foundRows(guessed) + (guessed.created ?? 0) : await knownIds(plan, address, setting);
-  return found > 0 ? guessed : null;
+  // The file has both. Its people may be known by their addresses alone, and would be made a second time under its ids.
+  const byAddress = withCreated(await dryRun({ ...plan, contact: address.column, by: stored.name }, setting));
+  if (byAddress.error) return byIds;
+  if (plan.isContactGuessed && (await isKnownByAddress(byIds, byAddress, setting))) return byAddress;
+  const ambiguous = byAddress.result.reasons?.find(({ reason }) => reason.includes('several contacts have'))?.rows ?? 0;
+  return { ...byIds, sharesAddresses: plan.event === null && !byIds.plan.by && foundRows(byAddress) + ambiguous > foundRows(byIds) };
+}
+
+async function isKnownByAddress(byIds: Previewed, byAddress: Previewed, setting: Setting): Promise<boolean> {
+  const { event, contact = '', by } = byIds.plan;
+  const found = foundRows(byAddress);
+  if (event !== null) return found > foundRows(byIds) || (found > 0 && (await knownIds(byIds.plan, contact, setting)) === 0 && !by);
+  // An earlier file has left its ids in an attribute, by which no contact can be created.
+  if (by) return byIds.result.reasons?.some(({ no_contact }) => no_contact) ?? false;
+  if (found === 0 || (await knownIds(byIds.plan, contact, setting)) > 0) return false;
+  // Either the ids are those of another tool, or they are the first that the base sees.
+  const isMostlyKnown = found > byAddress.result.rejected + (byAddress.created ?? 0);
+  return isMostlyKnown || (await countOf(setting.client, `NOT ${lacksOwnId}`, setting.signal)) === 0;
 }
 
 async function knownIds(plan: Plan, column: string, setting: Setting): Promise<number> {
@@ -79,7 +83,7 @@ function withCreated(previewed: Previewed): Previewed {
   return { ...previewed, created: previewed.plan.event === null ? previewed.result.compared?.new : 0 };
 }
 
-/** Of a dry run by an attribute, the rows that have found their contact. */
+/** The rows of a dry run that have found their contact. */
 function foundRows({ result: { stored, compared }, created = 0 }: Previewed): number {
   return stored - created + (compared?.already_in ?? 0) + (compared?.differing ?? 0);
 }
@@ -94,9 +98,12 @@ async function withBestKey(asPlanned: Previewed, setting: Setting): Promise<Prev
   const { compared, columns } = idsOfEvents ?? result;
   const asIds = { ...asPlanned, created: compared?.new };
   if (compared && compared.new + (compared.missing ?? 0) === 0) return asIds;
+  if (plan.address?.column === contact) {
+    return { ...asIds, resembles: setting.schema.attributes.find(({ name }) => name === plan.address?.attribute)?.name };
+  }
 
   const attribute = await likelyAttribute(contact, columns?.[0]?.values ?? [], setting);
-  if (!attribute) return asIds;
+  if (!attribute) return plan.by === null ? asIds : ((await byStoredIds(plan, contact, setting)) ?? asIds);
   const doubted = { ...asIds, resembles: attribute.name };
   if (plan.by === null || !setting.mayFindBy(attribute)) return doubted;
   const byAttribute = withCreated(await dryRun({ ...plan, contact, by: attribute.name }, setting));
@@ -104,16 +111,28 @@ async function withBestKey(asPlanned: Previewed, setting: Setting): Promise<Prev
   return known === 0 || foundRows(byAttribute) > known ? byAttribute : doubted;
 }
 
-/** The attribute that has the first values of a column, or else one that has its name or its kind of values. */
+/** A file that was loaded by address has left its customer numbers in an attribute, which the next file may call otherwise. */
+async function byStoredIds(plan: Plan, contact: string, setting: Setting): Promise<Previewed | undefined> {
+  const candidates = setting.schema.attributes.filter((one) => canBeKey(one) && isIdName(one.name) && setting.mayFindBy(one));
+  if (!isIdName(contact) || candidates.length === 0 || (await knownIds(plan, contact, setting)) > 0) return undefined;
+  // Beside ids of their own, such numbers are those of another tool, and agree with the file's only by chance.
+  if ((await countOf(setting.client, `NOT ${lacksOwnId}`, setting.signal)) !== 0) return undefined;
+  for (const { name } of candidates) {
+    const tried = withCreated(await dryRun({ ...plan, by: name }, setting));
+    if (!tried.error && foundRows(tried) > 0) return tried;
+  }
+  return undefined;
+}
+
+/** The attribute that has the first values of a column, or else one that has its name. */
 async function likelyAttribute(column: string, sample: string[], setting: Setting): Promise<Attribute | undefined> {
   const { client, signal, mayFindBy } = setting;
   const attributes = setting.schema.attributes.filter(canBeKey);
-  const hasAddresses = sample.some((value) => /^\S+@\S+$/.test(value));
-  const isAlike = ({ name, type }: Attribute) => sameName(name, column) || (hasAddresses && type === 'TEXT' && /mail/i.test(name));
+  const isAlike = ({ name }: Attribute) => sameName(name, column);
   const alike = attributes.filter(isAlike);
   // Numbers are not searched: a new customer number is easily somebody's postcode.
   const texts = sample.filter((value) => /[^\d\s.,-]/.test(value)).map((value) => quoteText(value.toLowerCase()));
-  const rank = (attribute: Attribute) => (isAlike(attribute) ? 0 : attribute.personal || addressNames.test(attribute.name) ? 1 : 2);
+  const rank = (attribute: Attribute) => (isAlike(attribute) ? 0 : attribute.personal ? 1 : 2);
   const searched = (texts.length > 0 ? attributes.filter((attribute) => attribute.type === 'TEXT' && mayFindBy(attribute)) : [])
     .toSorted((a, b) => rank(a) - rank(b))
     .slice(0, maxAttributesSearched);

@@ -1,5 +1,6 @@
 // What a file is to become.
 import type { Column, Schema } from '../../../api';
+import type { ConsentStore } from '../../../mail/consent';
 import { isAddress } from '../../contacts/find';
 import type { Option } from './options';
 import { meaningOf } from './usual';
@@ -15,6 +16,9 @@ export interface Plan {
   isContactGuessed?: boolean;
   /** The attribute whose values that column has, or null if they are ids. Without it the data decide. */
   by?: string | null;
+  address?: Address;
+  /** Of contacts: what the user has said about their consent. */
+  agreements?: Agreement[];
   /** The column with the time of an event, or null for the time of the load. */
   time?: string | null;
   edits: Edit[];
@@ -28,6 +32,28 @@ export interface Plan {
   /** What each contact of the file is tagged with. */
   tag?: string;
   options: Option[];
+}
+
+/** A column of addresses, and the attribute that holds such addresses, which the base may still lack. */
+export interface Address {
+  kind: 'email' | 'phone';
+  column: string;
+  attribute: string;
+  /** They are the contacts' own, so they are stored in that attribute, whatever the column is called. */
+  isOwn: boolean;
+}
+
+export type Meaning = 'yes' | 'no' | 'neither';
+
+export type Answer =
+  /** With `stored`, the file's column for the attribute is loaded like any other. `formerlyAll` is open, but was `all` last time. */
+  | { kind: 'all' | 'none' | 'stored' | 'formerlyAll' }
+  /** Values are trimmed and in lower case. With `isAnyYes`, every value means yes. */
+  | { kind: 'column'; column?: string; meanings: [string, Meaning][]; isAnyYes?: boolean };
+
+/** Whether the rows have agreed, and where that is stored. */
+export interface Agreement extends ConsentStore {
+  answer: Answer;
 }
 
 /** What the user has said of a column of the file. */
@@ -69,6 +95,10 @@ export interface Field extends Omit<Edit, 'column' | 'name'> {
   known?: Column;
   /** It goes where a * would put it. */
   isPlain: boolean;
+  /** It has the addresses by which the rows find or create their contacts. */
+  isSought?: boolean;
+  /** It is left out because an agreement decides about its attribute. */
+  isOverruled?: boolean;
 }
 
 export const keyOfColumn = (column: string): string => `file:${column}`;
@@ -112,6 +142,21 @@ function usualName(column: string, { event, columns, edits, computed }: Plan, kn
   return only?.type === 'TEXT' && !only.computed && !second && !isTaken ? only.name : undefined;
 }
 
+/** The attribute for a column of the contacts' own addresses, unless another column goes there. */
+function addressName(column: string, { event, address, columns, edits, computed }: Plan, known: Column[]): string | undefined {
+  if (event !== null || address?.column !== column || !address.isOwn) return undefined;
+  const others = columns.filter((other) => other !== column).map((other) => plainName(other, columns, known));
+  return [...others, ...[...edits, ...computed].map(({ name }) => name)].includes(address.attribute) ? undefined : address.attribute;
+}
+
+export const agreementsOf = ({ event, agreements = [] }: Plan): Agreement[] => (event === null ? agreements : []);
+
+export const isByAddress = ({ by, contact, address }: Plan): boolean => by === address?.attribute && contact === address?.column && !!by;
+
+/** The attribute by which the rows find their contacts, if that is yet to be made. */
+export const newKeyOf = (plan: Plan, schema: Schema): string | undefined =>
+  isByAddress(plan) && schema.attributes.every(({ name }) => name !== plan.by) ? plan.address?.attribute : undefined;
+
 export function fieldsOf(plan: Plan, schema: Schema): Field[] {
   const known = knownFields(plan, schema);
   const knownAs = (wanted: string) => known.find(({ name }) => name === wanted);
@@ -119,14 +164,28 @@ export function fieldsOf(plan: Plan, schema: Schema): Field[] {
     const edit = plan.edits.find((other) => other.column === column);
     const plain = plainName(column, plan.columns, known);
     const isReserved = reservedNames(plan).includes(plain.toLowerCase()) && !knownAs(plain);
-    const name = edit?.name ?? usualName(column, plan, known) ?? (isReserved ? `own_${plain}` : plain);
+    const isSought = plan.event === null && column === plan.contact && isByAddress(plan);
+    const usual = addressName(column, plan, known) ?? usualName(column, plan, known) ?? (isReserved ? `own_${plain}` : plain);
+    const name = isSought ? (plan.by ?? usual) : (edit?.name ?? usual);
     // Addresses that serve as ids are stored as an attribute too, which triggers and later files need.
-    const isAlsoStored = plan.event === null && !plan.by && isAddressName(column);
-    const isUsedUp = (column === plan.contact && !isAlsoStored) || (plan.event !== null && column === plan.time);
-    const isLeftOut = isUsedUp || (edit?.isLeftOut === true && column !== plan.orders?.number);
+    const isAlsoStored = plan.event === null && !plan.by && (isAddressName(column) || column === plan.address?.column);
+    const isUsedUp = (column === plan.contact && !isAlsoStored && !isSought) || (plan.event !== null && column === plan.time);
+    const isOverruled = agreementsOf(plan).some(({ attribute, answer }) => attribute === name && answer.kind !== 'stored');
+    const isLeftOut = isUsedUp || isOverruled || (edit?.isLeftOut === true && !isSought && column !== plan.orders?.number);
     const type = knownAs(name) ? undefined : edit?.type;
     const isPlain = name === plain && type === undefined;
-    return { key: keyOfColumn(column), column, name, type, isLenient: edit?.isLenient, isLeftOut, known: knownAs(name), isPlain };
+    return {
+      key: keyOfColumn(column),
+      column,
+      name,
+      type,
+      isLenient: edit?.isLenient,
+      isLeftOut,
+      known: knownAs(name),
+      isPlain,
+      isSought,
+      isOverruled,
+    };
   });
   const computed = plan.computed.map(({ name, formula }) => ({
     key: keyOfComputed(name),
@@ -143,8 +202,9 @@ export const isNumber = (text: string): boolean => /^-?\d+(\.\d+)?$/.test(text);
 export const hasOption = ({ options }: Plan, wanted: string): boolean => options.some(({ name }) => name === wanted);
 
 /** Says whether rows of contacts can make new ones: by their ids, or of addresses that nobody has. */
-export function canCreate({ by }: Plan, schema: Schema): boolean {
-  return !by || schema.attributes.some(({ name, type }) => name === by && type === 'TEXT' && isAddress(name));
+export function canCreate(plan: Plan, schema: Schema): boolean {
+  const { by } = plan;
+  return !by || isByAddress(plan) || schema.attributes.some(({ name, type }) => name === by && type === 'TEXT' && isAddress(name));
 }
 
 /** The attribute that takes the plan's tag. Undefined if the name has another use. */

@@ -1,8 +1,8 @@
 // The COPY that does what a plan says.
 import { quoteName, quoteText, type Schema } from '../../../api';
 import { comparingOptions, isOfReading, optionText, withOption, type Option } from './options';
-import { addsToLists, canCreate, fieldsOf, hasOption, isNumber, overwrites, rowsTypeOf, taggingOf } from './plan';
-import type { Field, Formula, Operand, Plan } from './plan';
+import { addsToLists, agreementsOf, canCreate, fieldsOf, hasOption, isNumber, newKeyOf, overwrites, rowsTypeOf, taggingOf } from './plan';
+import type { Agreement, Field, Formula, Meaning, Operand, Plan } from './plan';
 
 function operandText(operand: Operand): string {
   if ('column' in operand) return quoteName(operand.column);
@@ -30,30 +30,71 @@ function assignment({ name, column = '', formula, type, isLenient }: Field): str
   return `${quoteName(name)} = ${type ? `${isLenient ? 'TRY_CAST' : 'CAST'}(${value} AS ${type})` : value}`;
 }
 
-function optionsOf(plan: Plan, schema: Schema): Option[] {
+/** A cell as an answer's meanings have it. */
+const folded = (column: string) => `lower(trim(${quoteName(column)}))`;
+
+/** What the rows write as their consent. Undefined if they write none. */
+function consentValue({ answer, yes, no }: Agreement): string | undefined {
+  if (answer.kind === 'all') return yes;
+  if (answer.kind !== 'column' || answer.column === undefined) return undefined;
+  const cell = folded(answer.column);
+  if (answer.isAnyYes) return `CASE WHEN ${cell} <> '' THEN ${yes} END`;
+  const branch = (wanted: Meaning, literal: string) => {
+    const values = answer.meanings.flatMap(([value, meaning]) => (meaning === wanted ? quoteText(value) : []));
+    return values.length > 0 ? [`WHEN ${cell} IN (${values.join(', ')}) THEN ${literal}`] : [];
+  };
+  const branches = [...branch('yes', yes), ...branch('no', no)];
+  return branches.length > 0 ? `CASE ${branches.join(' ')} END` : undefined;
+}
+
+function consentsOf(plan: Plan): { attribute: string; value: string; column?: string }[] {
+  return agreementsOf(plan).flatMap((agreement) => {
+    const { attribute, answer } = agreement;
+    const value = consentValue(agreement);
+    return value === undefined ? [] : { attribute, value, column: answer.kind === 'column' ? answer.column : undefined };
+  });
+}
+
+function optionsOf(plan: Plan, schema: Schema, isStandIn: boolean): Option[] {
   const switches = {
-    create_missing: plan.event === null && plan.by && canCreate(plan, schema) && !hasOption(plan, 'only_existing'),
+    create_missing: plan.event === null && plan.by && !isStandIn && canCreate(plan, schema) && !hasOption(plan, 'only_existing'),
     skip_empty: overwrites(plan) && !plan.clearsEmpty && schema.attributes.length > 0,
     add_to_sets: addsToLists(plan, schema),
   };
-  return [...plan.options, ...Object.entries(switches).flatMap(([name, isOn]) => (isOn ? { name, value: 'true' } : []))];
+  return [
+    ...plan.options,
+    ...Object.entries(switches).flatMap(([name, isOn]) => (isOn ? { name, value: 'true' } : [])),
+    ...consentsOf(plan).map(({ attribute }) => ({ name: 'keep_opt_outs', value: attribute })),
+  ];
 }
 
-function mappingOf(plan: Plan, schema: Schema): string[] {
-  const whose = plan.by ? `contact BY ${quoteName(plan.by)}` : plan.event === null ? 'id' : 'contact';
+/** A dry run cannot seek by an attribute that only the load will make. Nobody has an address yet, so each stands in as a new id. */
+const needsStandIn = (plan: Plan, schema: Schema, { dryRun }: Manner) => dryRun === true && newKeyOf(plan, schema) !== undefined;
+
+function whoseOf({ event, by, contact }: Plan, isStandIn: boolean): string[] {
+  if (contact === undefined) return [];
+  const [key, column] = [event === null ? 'id' : 'contact', quoteName(contact)];
+  if (!by) return [`${key} = ${column}`];
+  if (!isStandIn) return [`${key} BY ${quoteName(by)} = ${column}`];
+  const isAddress = `${folded(contact)} MATCHES ${quoteText(String.raw`^[^@]+@.*\.|^([^@\d]*\d){6}[^@]*$`)}`;
+  const standIn = `${key} = CASE WHEN ${isAddress} THEN concat('new ', ${folded(contact)}) END`;
+  return event === null ? [standIn, `${quoteName(by)} = trim(${column})`] : [standIn];
+}
+
+function mappingOf(plan: Plan, schema: Schema, isStandIn: boolean): string[] {
   const time = plan.event === null ? undefined : plan.time;
-  const keys = [
-    ...(plan.contact === undefined ? [] : [`${whose} = ${quoteName(plan.contact)}`]),
-    ...(time === undefined ? [] : [`time = ${time === null ? 'now()' : quoteName(time)}`]),
-  ];
+  const keys = [...whoseOf(plan, isStandIn), ...(time === undefined ? [] : [`time = ${time === null ? 'now()' : quoteName(time)}`])];
+  const consents = consentsOf(plan);
+  const inExpressions = [...plan.computed.flatMap(({ formula }) => columnsIn(formula)), ...consents.map(({ column }) => column)];
   // A * passes over the columns that the list mentions, and takes all others. To leave one out by "= NULL" would clear its attribute.
-  const mentioned = new Set([plan.contact, time, ...plan.computed.flatMap(({ formula }) => columnsIn(formula))]);
-  const fields = fieldsOf(plan, schema);
+  const mentioned = new Set([plan.contact, time, ...inExpressions]);
+  const fields = fieldsOf(plan, schema).filter(({ isSought }) => !isSought);
   const hasStar = fields.every(({ column, isLeftOut }) => !isLeftOut || mentioned.has(column));
   const listed = fields.filter(({ column, isLeftOut, isPlain }) => !isLeftOut && !(hasStar && isPlain && !mentioned.has(column)));
   const tagging = taggingOf(plan, schema);
   const tags = tagging ? [`${quoteName(tagging.attribute)} = set(${quoteText(tagging.tag)})`] : [];
-  return [...(hasStar ? ['*'] : []), ...keys, ...listed.map(assignment), ...tags];
+  const agreed = consents.map(({ attribute, value }) => `${quoteName(attribute)} = ${value}`);
+  return [...(hasStar ? ['*'] : []), ...keys, ...listed.map(assignment), ...tags, ...agreed];
 }
 
 export interface Manner {
@@ -67,7 +108,7 @@ export interface Manner {
   rows?: string;
 }
 
-function statementOf(target: string, fileName: string, mapping: string[], given: Option[], manner: Manner): string {
+function statementOf(target: string, fileName: string, mapping: string[], given: Option[], manner: Manner, where = ''): string {
   const declared = manner.rows ? withOption(given, { name: 'rows', value: manner.rows }) : given;
   // AGAIN compares nothing, whatever was said of the rows before.
   const kept = declared.filter(({ name }) => !(manner.again && name in comparingOptions));
@@ -75,6 +116,7 @@ function statementOf(target: string, fileName: string, mapping: string[], given:
   return [
     `COPY ${quoteName(target)} FROM ${quoteText(fileName)}`,
     mapping.length > 0 && `(${mapping.join(', ')})`,
+    where && `WHERE ${where}`,
     options.length > 0 && `WITH (${options.join(', ')})`,
     manner.skip && 'ON ERROR SKIP',
     manner.again && 'AGAIN',
@@ -86,7 +128,14 @@ function statementOf(target: string, fileName: string, mapping: string[], given:
 export const trial: Manner = { dryRun: true, skip: true };
 
 export function copyStatement(fileName: string, plan: Plan, schema: Schema, manner: Manner): string {
-  return statementOf(rowsTypeOf(plan) ?? 'contacts', fileName, mappingOf(plan, schema), optionsOf(plan, schema), manner);
+  const isStandIn = needsStandIn(plan, schema, manner);
+  return statementOf(
+    rowsTypeOf(plan) ?? 'contacts',
+    fileName,
+    mappingOf(plan, schema, isStandIn),
+    optionsOf(plan, schema, isStandIn),
+    manner,
+  );
 }
 
 /** The dry run that reads nothing but one column, as the ids of contacts. */
@@ -94,13 +143,27 @@ export function idsStatement(fileName: string, column: string, options: Option[]
   return statementOf('contacts', fileName, [`id = ${quoteName(column)}`], options.filter(isOfReading), trial);
 }
 
+/** The dry run whose first ids are values of a column other than the known ones, each after one character. */
+export function valuesStatement(fileName: string, column: string, known: string[], options: Option[]): string {
+  const where = `${folded(column)} NOT IN (${['', ...known].map(quoteText).join(', ')})`;
+  const reading = withOption(options.filter(isOfReading), { name: 'ids', value: 'exact' });
+  return statementOf('contacts', fileName, [`id = concat('=', ${folded(column)})`], reading, trial, where);
+}
+
 /** Creates the contacts whose addresses a file of events has, and changes no other. */
-export function strangersStatement(fileName: string, { by, contact = '', options }: Plan, manner: Manner): string {
-  const switches = ['create_missing', 'only_new'].map((name) => ({ name, value: 'true' }));
-  const mapping = [`contact BY ${quoteName(by ?? '')} = ${quoteName(contact)}`];
-  return statementOf('contacts', fileName, mapping, [...options.filter(isOfReading), ...switches], manner);
+export function strangersStatement(fileName: string, plan: Plan, schema: Schema, manner: Manner): string {
+  const isStandIn = needsStandIn(plan, schema, manner);
+  const switches = [...(isStandIn ? [] : ['create_missing']), 'only_new'].map((name) => ({ name, value: 'true' }));
+  const mapping = whoseOf({ ...plan, event: null }, isStandIn);
+  return statementOf('contacts', fileName, mapping, [...plan.options.filter(isOfReading), ...switches], manner);
 }
 
 export function sampleStatement(fileName: string, options: Option[]): string {
   return statementOf('contacts', fileName, [], options, { dryRun: true });
+}
+
+/** Gives contacts that lack it the address from a file with the columns id and address. */
+export function addressesStatement(fileName: string, attribute: string, manner: Manner): string {
+  const options = [{ name: 'ids', value: 'exact' }, ...['only_existing', 'only_empty'].map((name) => ({ name, value: 'true' }))];
+  return statementOf('contacts', fileName, ['id = id', `${quoteName(attribute)} = address`], options, manner);
 }

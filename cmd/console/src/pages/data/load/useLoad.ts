@@ -2,7 +2,8 @@ import { useEffect, useRef, useState } from 'react';
 import { asRequestError, quoteName, useAccess, useClient, useRefresh, type Client, type RequestError, type Schema } from '../../../api';
 import { resultOf, runCopy, type Copied, type Progress } from './copy';
 import { ordersOf, type OrdersFile } from './orders';
-import { secondPlanOf, taggingOf, type Plan } from './plan';
+import { newKeyOf, secondPlanOf, taggingOf, type Plan } from './plan';
+import { remember } from './remembered';
 import { copyStatement, trial, type Manner } from './statement';
 
 /** What the user has seen in the preview and agreed to. */
@@ -13,6 +14,8 @@ export interface Job {
   manner: Manner;
   /** New attributes that are personal. */
   personal: { name: string; type: string }[];
+  /** The plan is offered for the next file with these columns. */
+  isRemembered: boolean;
 }
 
 /** A load from its start on. */
@@ -29,10 +32,14 @@ export interface Load {
   second?: { plan: Plan; schema: Schema; isDone: boolean };
 }
 
-/** They are made before the first row, so that no value is ever stored without its mask. */
-async function createPersonal(client: Client, attributes: Job['personal']): Promise<void> {
-  for (const { name, type } of attributes) {
+/** They are made before the first row, so that no value is ever stored without its mask, and the rows can seek by their address. */
+async function createAttributes(client: Client, { personal, plan, schema }: Job): Promise<void> {
+  for (const { name, type } of personal) {
     await client.query(`CREATE ATTRIBUTE IF NOT EXISTS ${quoteName(name)} ${type} PERSONAL`);
+  }
+  const key = newKeyOf(plan, schema);
+  if (key !== undefined && personal.every(({ name }) => name !== key)) {
+    await client.query(`CREATE ATTRIBUTE IF NOT EXISTS ${quoteName(key)} TEXT`);
   }
 }
 
@@ -81,10 +88,11 @@ export function useLoad(file: File) {
     const update = (news: Partial<Load>) => setLoad((before) => before && { ...before, ...news });
     setLoad({ job, statement, state: 'loading' });
     try {
-      await createPersonal(client, job.personal);
+      await createAttributes(client, job);
       const { result, error } = await runCopy(client, statement, file, { signal, onProgress: (progress) => update({ progress }) });
       update({ result });
       if (error) throw error;
+      if (job.isRemembered) remember(client.base, file.name, job.plan);
       update({ second: await giveTag(client, file, job, signal) });
       if (job.plan.orders) update({ state: 'grouping' });
       const orders = await ordersOf(client, job.plan, job.schema, signal);

@@ -1,16 +1,19 @@
 import { useState } from 'react';
-import { useAccess, useRemote, type RequestError, type Schema } from '../../../api';
+import { useAccess, useClient, useRemote, type RequestError, type Schema } from '../../../api';
+import type { Channel } from '../../../mail/channels';
+import { loadAddressing, withAddress, type MayFindBy } from './address';
+import { questionsOf, useAsking, withAgreements, type Asking } from './asking';
 import { runCopy, type Outcome, type Progress } from './copy';
 import { guessPlan, type Sample, type Surroundings } from './guess';
 import { preview, type Previewed } from './key';
 import { isOfLayout, withOption, type Option } from './options';
 import type { Plan } from './plan';
+import { recall } from './remembered';
 import { sampleStatement } from './statement';
 
-/** Returns whether the caller's roles allow finding contacts by an attribute. */
-export function useMayFindBy(): (attribute: { personal?: boolean }) => boolean {
+export function useMayFindBy(): MayFindBy {
   const access = useAccess();
-  return ({ personal }) => access.can('read') && (!personal || access.can('personal'));
+  return (attribute) => access.can('read') && (attribute ? !attribute.personal || access.can('personal') : access.can('define'));
 }
 
 export function useSurroundings(schema: Schema): Surroundings {
@@ -22,6 +25,11 @@ export interface Planning {
   sample?: Sample;
   plan?: Plan;
   setPlan: (plan: Plan) => void;
+  /** The file whose answers the plan began with. */
+  earlierFile?: string;
+  startAfresh: () => void;
+  channels: Channel[];
+  asking: Asking;
   options: Option[];
   setOptions: (options: Option[]) => void;
   answer: (option: Option) => void;
@@ -39,21 +47,38 @@ export interface Planning {
 /** Keeps the plan for a file, and tries it on the server after each change unless it is paused. */
 export function usePreview(file: File, schema: Schema, given: Plan | undefined, isPaused: boolean): Planning {
   const [edited, setEdited] = useState(given);
-  const [options, setOptions] = useState(given?.options ?? []);
+  const [chosenOptions, setChosenOptions] = useState(given?.options ?? []);
+  const [isAfresh, setAfresh] = useState(given !== undefined);
+  const { base } = useClient();
   const [progress, setProgress] = useState<Progress>();
   const mayFindBy = useMayFindBy();
   const surroundings = useSurroundings(schema);
 
-  const asked = sampleStatement(file.name, options.filter(isOfLayout));
+  const asked = sampleStatement(file.name, chosenOptions.filter(isOfLayout));
   const sampled = useRemote(isPaused ? null : asked, async (client, signal): Promise<Sample> => {
     const { result, error } = await runCopy(client, asked, file, { signal, sample: true });
     if (error) throw error;
     return { fileName: file.name, columns: result.file_columns ?? [], rows: result.sample ?? [] };
   });
+  const known = useRemote(isPaused ? null : JSON.stringify(schema.attributes), (client, signal) =>
+    loadAddressing(client, schema, mayFindBy, signal),
+  );
   const sample = sampled.pending ? undefined : sampled.data;
+  const addressing = known.pending ? undefined : known.data;
+  const channels = addressing?.channels ?? [];
+  const earlier = sample && !isAfresh ? recall(base, sample, schema) : undefined;
   // Another sheet or separator gives other columns, of which the edits say nothing.
-  const isOfColumns = JSON.stringify(edited?.columns) === JSON.stringify(sample?.columns);
-  const plan = sample && { ...(edited && isOfColumns ? edited : guessPlan(sample, surroundings)), options };
+  const kept = JSON.stringify(edited?.columns) === JSON.stringify(sample?.columns) ? edited : undefined;
+  const options = earlier && !kept ? chosenOptions.reduce(withOption, earlier.plan.options) : chosenOptions;
+  const begun = sample && { ...(kept ?? earlier?.plan ?? guessPlan(sample, surroundings)), options };
+  const addressed = begun && addressing && withAddress(begun, sample, addressing, schema, mayFindBy);
+  const questions = addressed ? questionsOf(addressed, channels, schema) : [];
+  const plan = addressed && withAgreements(addressed, questions);
+  const asking = useAsking({ file, plan, sample, schema, channels, questions });
+  const setOptions = (changed: Option[]) => {
+    if (plan) setEdited(plan);
+    setChosenOptions(changed);
+  };
 
   const tried = useRemote(plan ? JSON.stringify([plan, schema.attributes, schema.event_types]) : null, async (client, signal) => {
     const runs = new Map<string, Promise<Outcome>>();
@@ -72,16 +97,24 @@ export function usePreview(file: File, schema: Schema, given: Plan | undefined, 
     plan: previewed?.plan ?? plan,
     setPlan: (changed) => {
       setEdited(changed);
-      setOptions(changed.options);
+      setChosenOptions(changed.options);
     },
+    earlierFile: earlier?.fileName,
+    startAfresh: () => {
+      setAfresh(true);
+      setEdited(undefined);
+      setChosenOptions(chosenOptions.filter(isOfLayout));
+    },
+    channels,
+    asking,
     options,
     setOptions,
     answer: (option) => setOptions(withOption(options, option)),
     previewed,
     last: tried.data,
-    pending: sampled.pending || tried.pending,
+    pending: sampled.pending || known.pending || tried.pending,
     progress,
-    error: sampled.error ?? tried.error,
-    retry: sampled.error ? sampled.reload : tried.reload,
+    error: sampled.error ?? known.error ?? tried.error,
+    retry: sampled.error ? sampled.reload : known.error ? known.reload : tried.reload,
   };
 }

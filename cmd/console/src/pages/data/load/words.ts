@@ -36,6 +36,7 @@ export function reasonInWords(reason: string): string {
   const text = reason
     .replace(/^column .*?: /, '')
     .replace(/^…:? /, (start) => (start.includes(':') ? '' : 'the value '))
+    .replace(/ the … …/, ' this value')
     .replace(/; write it like .*/, '')
     .replace(/was suppressed when a contact was erased.*/, 'is that of a person who was erased and blocked')
     .replace(/^the (contact|id) is empty$/, 'the row names no contact');

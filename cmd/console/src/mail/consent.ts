@@ -1,0 +1,71 @@
+// Where a channel reads its consent, so that an answer such as "these have agreed" can be stored there.
+import { quoteName, type Schema } from '../api';
+import type { Channel } from './channels';
+import { namePattern, outline, splitBy, unquote } from './text';
+
+/** An attribute with consent, and the literals that it takes for the two answers. */
+export interface ConsentStore {
+  attribute: string;
+  yes: string;
+  no: string;
+}
+
+const storeNamed = (attribute: string): ConsentStore => ({ attribute, yes: 'TRUE', no: 'FALSE' });
+
+/** Takes the answers of loads as long as no channel reads an attribute. */
+export const firstStore = storeNamed('agreed_to_mail');
+
+/** These are the noes of COPY's option keep_opt_outs. */
+const noOfType: Record<string, string> = { BOOL: 'FALSE', INT: '0', TEXT: "'unsubscribed'" };
+
+const literalOfYes = String.raw`TRUE|[1-9]\d*|(?:'[^']*')+`;
+const comparison = new RegExp(
+  `^(${namePattern})(?: (?:=|IS NOT DISTINCT FROM) (${literalOfYes})| IN \\((${literalOfYes})(?:, .*)?\\))?$`,
+  'su',
+);
+
+/** Returns undefined unless the consent holds just for certain values of one stored attribute. */
+export function storeOf({ consent }: Channel, schema: Schema): ConsentStore | undefined {
+  const bare = /^#+$/.test(outline(consent)) && consent.startsWith('(') ? consent.slice(1, -1) : consent;
+  const tests = splitBy(bare, outline(bare), ' OR ').map((term) => (outline(term).includes(' AND ') ? null : comparison.exec(term)));
+  const [, name = '', equal, listed] = tests[0] ?? [];
+  const stored = schema.attributes.find((attribute) => attribute.name === unquote(name) && !attribute.computed);
+  const no = noOfType[stored?.type ?? ''];
+  if (!stored || no === undefined || tests.some((test) => test?.[1] !== name)) return undefined;
+  return { attribute: stored.name, yes: equal ?? listed ?? 'TRUE', no };
+}
+
+export const needsNoConsent = ({ consent }: Channel): boolean => consent === 'TRUE';
+
+/** Returns an attribute for a channel's own consent. No other channel reads it, since that one would get the new subscribers too. */
+export function ownAttributeOf(channel: string, all: Channel[], schema: Schema): string {
+  const isFree = (wanted: string) =>
+    !schema.attributes.some(({ name, type, computed }) => name === wanted && (type !== 'BOOL' || computed)) &&
+    !all.some(({ name, consent }) => name !== channel && consent.includes(wanted));
+  let attribute = `agreed_to_${channel}`;
+  for (let number = 2; !isFree(attribute); number++) attribute = `agreed_to_${channel}_${number}`;
+  return attribute;
+}
+
+/** The condition that a contact has an address, and has said no neither in `attribute` nor to a channel with that address. */
+export function hasNotRefused(address: string, attribute: string, all: Channel[], schema: Schema): string {
+  const ofChannels = all.filter((channel) => channel.address === address && storeOf(channel, schema)).map(({ consent }) => consent);
+  const stored = schema.attributes.filter(({ name, type }) => type === 'BOOL' && [attribute, firstStore.attribute].includes(name));
+  const consents = new Set([...ofChannels, ...stored.map(({ name }) => quoteName(name))]);
+  return [`${quoteName(address)} IS NOT NULL`, ...[...consents].map((consent) => `(${consent}) IS NOT FALSE`)].join(' AND ');
+}
+
+/** The statements that record that the contacts who meet a condition today have agreed. */
+export function agreeing(attribute: string, where: string): string[] {
+  const name = quoteName(attribute);
+  return [`CREATE ATTRIBUTE IF NOT EXISTS ${name} BOOL`, `UPDATE contacts SET ${name} = TRUE WHERE ${name} IS NULL AND ${where}`];
+}
+
+// The server cannot tell service mail from a newsletter without consent, so the browser keeps what the user has said of a channel.
+const serviceKey = (base: string, channel: string) => `muster.service.${JSON.stringify([base, channel])}`;
+
+export const markAsService = (base: string, channel: string): void => localStorage.setItem(serviceKey(base, channel), 'yes');
+
+/** The channels that need no consent, and of which the user has not said that they are for service mail. */
+export const unexplained = (base: string, all: Channel[]): Channel[] =>
+  all.filter((channel) => needsNoConsent(channel) && localStorage.getItem(serviceKey(base, channel.name)) === null);
