@@ -22,7 +22,7 @@ export const readingOptions: Record<string, Meaning> = {
   sets: { label: 'Separator in lists', hint: 'The character between the values of one cell.' },
   encoding: { label: 'Encoding', hint: 'Such as windows-1252.', isLayout: true },
   delimiter: { label: 'Separator of columns', hint: 'Such as ; or |.', isLayout: true },
-  header: { label: 'First row has names', hint: 'Write false if it has values.', isLayout: true },
+  header: { label: 'First row has names', hint: 'Write false if it has values, or the number of the row that has the names.', isLayout: true },
   sheet: { label: 'Sheet', hint: 'The name of a sheet of the workbook.', isLayout: true },
   empty: { label: 'Empty quotes', hint: 'Write null if "" means no value, and text if it is an empty text.' },
   ids: { label: 'Ids', hint: 'Write exact to keep the blanks and decimals of ids.' },
