@@ -39,7 +39,12 @@ var pagedStatements = map[string][]string{
 	"another address":        {unsubscribePeople, "ALTER CHANNEL mail ADDRESS second"},
 	"another consent":        {movePeople, "UPDATE contacts SET ok = FALSE WHERE id LIKE 'p%'", "ALTER CHANNEL mail CONSENT (other)"},
 	"a channel that returns": {unsubscribePeople, "DROP CHANNEL mail", "CREATE OR REPLACE CHANNEL mail ADDRESS second CONSENT (other)"},
-	"suppress":               {movePeople, "DELETE CONTACT 'p1', 'p2', 'p3', 'p4', 'p5' NOW SUPPRESS (email)"},
+	"all channels":           {"UNSUBSCRIBE CONTACTS WHERE (id LIKE 'p%')"},
+	"carry over": {
+		"CREATE CHANNEL news ADDRESS email CONSENT (other)", "UNSUBSCRIBE CONTACTS WHERE (id LIKE 'p%') FROM news", movePeople,
+		"UNSUBSCRIBE REFUSALS OF CHANNEL news FROM mail",
+	},
+	"suppress": {movePeople, "DELETE CONTACT 'p1', 'p2', 'p3', 'p4', 'p5' NOW SUPPRESS (email)"},
 	"unsuppress": {
 		movePeople, "DELETE CONTACT 'p1', 'p2', 'p3' NOW SUPPRESS (email)",
 		"UNSUPPRESS (email = 'd1@x.example', email = 'd2@x.example', email = 'd3@x.example')",

@@ -84,13 +84,15 @@ func (t turn) refuseAtSupport() bool {
 		return false
 	}
 	c := t.noteChoice(choice{wish: unsubscribe, way: byStatement})
+	// The shop has one channel, so both forms mean the same. A draw would change the saved histories.
+	from := []string{" FROM mail", ""}[len(t.choices)%2]
 	if t.oneIn(2) {
 		c.address = t.person.address()
-		t.run(fmt.Sprintf("UNSUBSCRIBE ADDRESS '%s' FROM mail AT '%s'", c.address, iso(c.at)), &c.fact)
+		t.run(fmt.Sprintf("UNSUBSCRIBE ADDRESS '%s'%s AT '%s'", c.address, from, iso(c.at)), &c.fact)
 		return true
 	}
 	c.account = t.person.main
-	if t.tryRun(fmt.Sprintf("UNSUBSCRIBE CONTACT '%s' FROM mail AT '%s'", c.account.id, iso(c.at)), &c.fact) {
+	if t.tryRun(fmt.Sprintf("UNSUBSCRIBE CONTACT '%s'%s AT '%s'", c.account.id, from, iso(c.at)), &c.fact) {
 		return true
 	}
 	hasAddress := slices.ContainsFunc(t.choices, func(earlier *choice) bool {
