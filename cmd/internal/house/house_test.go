@@ -341,7 +341,8 @@ func TestDocsNameTestsThatExist(t *testing.T) {
 
 var namedTest = regexp.MustCompile("`(Test[A-Za-z0-9]+)`")
 
-// TestWalksNameFunctionsThatExist holds that docs/explanation/architecture.md leads a reader through functions that there are.
+// TestWalksNameFunctionsThatExist holds that docs/explanation/architecture.md leads a reader through functions, packages and files
+// that exist.
 func TestWalksNameFunctionsThatExist(t *testing.T) {
 	functions := map[string]bool{}
 	for _, f := range sources(t) {
@@ -364,7 +365,15 @@ func TestWalksNameFunctionsThatExist(t *testing.T) {
 			t.Errorf("architecture.md walks through %s in %s, which is not there", s[2], s[1])
 		}
 	}
+	for _, path := range namedPath.FindAllStringSubmatch(string(text), -1) {
+		if _, err := os.Stat(filepath.Join("..", "..", "..", path[1])); err != nil {
+			t.Errorf("architecture.md names %s, which is not there", path[1])
+		}
+	}
 }
+
+// namedPath is a folder or a file in backquotes, from the root of the repository.
+var namedPath = regexp.MustCompile("`([a-z]+/[a-z0-9_./]+)`")
 
 // step is a row of a walk: a package and a function of it.
 var step = regexp.MustCompile("(?m)^\\| `([a-z/]+)` \\| `([A-Za-z.]+)` \\|")
