@@ -22,8 +22,9 @@ DIST     ?= dist
 WEB      := cmd/console
 SITE     := cluster/httpd/console/built/site
 VULNDB   ?= https://vuln.go.dev
+CORES    := $(shell getconf _NPROCESSORS_ONLN)
 # Tests of servers wait for timers and disks more than half of their time, so even two cores run four packages at once.
-TEST_JOBS ?= $(shell test "$$(getconf _NPROCESSORS_ONLN)" -lt 4 && echo 4)
+TEST_JOBS ?= $(if $(filter 1 2 3,$(CORES)),4)
 
 # One set of flags for all builds, so that what one command has compiled serves the next; .ci/run has the same.
 # The program is static and stripped, so neither it nor the tests need cgo or DWARF.
@@ -32,7 +33,11 @@ export GOFLAGS := $(BUILD_FLAGS) $(filter-out $(BUILD_FLAGS),$(shell $(GO) env G
 export CGO_ENABLED := 0
 race modules: export CGO_ENABLED := 1
 # The compiler and the linker would spend a quarter of their time collecting garbage. This changes nothing in their output.
-RARE_GC := '-toolexec=env GOGC=off GOMEMLIMIT=1500MiB'
+rare_gc = '-toolexec=env GOGC=off GOMEMLIMIT=$1'
+RARE_GC := $(call rare_gc,1500MiB)
+# A first build must fit in 4 GB, beside the console's. Go runs a compiler on each core, and each may grow to the limit.
+# More than four would need a limit near their live memory, which gains nothing, so they keep Go's default.
+BUILD_GC = $(if $(filter 1 2 3 4,$(CORES)),$(call rare_gc,600MiB))
 
 ##@ Build
 .PHONY: build build-console build-packages demo help site generate zones clean
@@ -48,7 +53,7 @@ build-console:    ## a step of build: the web console, or a note that it is left
 # With -e, go list does not mind that the embedded files are being written.
 build-packages:   ## a step of build: compiles the packages that need not wait for the console
 	@$(GO) list -e -deps -f '{{if not .Standard}}{{.ImportPath}} {{.Deps}}{{end}}' ./cmd/muster | \
-	awk '!/cluster\/httpd\/console/ { print $$1 }' | xargs $(GO) build
+	awk '!/cluster\/httpd\/console/ { print $$1 }' | xargs $(GO) build $(BUILD_GC)
 
 demo: build       ## builds Muster and opens a shell on a sample shop; without a terminal, runs five queries
 	./muster demo
@@ -229,7 +234,7 @@ bench-console-wide: console-program ## the same on a new wide base of CONTACTS c
 	cd $(WEB) && MUSTER_BIN=$(CURDIR)/bin/muster node scripts/wide-base.js $(CONTACTS) '$(abspath $(BENCH_DIR))/console-wide'
 	export DATA='$(abspath $(BENCH_DIR))/console-wide' && $(console_tool) edit-to-count
 
-screenshot: console-program ## docs/how-to/console.png, the builder on the demo
+screenshot: console-program ## renews docs/how-to/console.png, the builder on the demo, which the README and the manual show
 	$(console_tool) screenshot
 
 console-generate: console-program $(WEB)/node_modules/.package-lock.json ## the types of the API and of the tree, for your editor
@@ -366,7 +371,7 @@ handbook:         ## follows the operators' handbook in network namespaces under
 ##@ Measure
 .PHONY: performance bench bench-by-hand bench-living bench-contact bench-export bench-batches bench-sends bench-frontends bench-flood bench-cluster bench-voters bench-watch
 
-performance: build bin/peers/installed ## the figures of performance.md, beside DuckDB and ClickHouse; Linux, 20 minutes; RECORD=1 writes them into the manual; ARGS=-help
+performance: build bin/peers/installed ## the figures of performance.md, beside DuckDB and ClickHouse; Linux, about 90 minutes; RECORD=1 writes them into the manual; ARGS=-help
 	$(GO) run ./bench/performance -muster '$(abspath $(PROGRAM))' -python bin/peers/bin/python -contacts $(CONTACTS) -dir '$(BENCH_DIR)' \
 		$(if $(RECORD),-record bench/results/performance.json) $(ARGS)
 	$(if $(RECORD),$(GO) test -vet=off ./bench/results -rewrite)
