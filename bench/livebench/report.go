@@ -24,6 +24,7 @@ type figures struct {
 	transitions                         int
 }
 
+// report writes the figures. bench/performance finds some of them by their labels.
 func report(w io.Writer, cfg Config, without, with *figures) {
 	fmt.Fprintf(w, "| | without | with %d live segments |\n|---|---:|---:|\n", cfg.Segments)
 	number := func(name string, decimals int, of func(*figures) float64) {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"time"
 
@@ -57,16 +58,49 @@ func (m *muster) idleShare(during time.Duration) (float64, error) {
 	return took.processor.Seconds() / during.Seconds() / float64(len(m.nodes)), err
 }
 
-// settle waits up to half a minute for the work that follows a load or a start, such as snapshots.
-func (m *muster) settle() error {
-	const quiet = 0.1
-	for range 15 {
-		if share, err := m.idleShare(2 * time.Second); err != nil || share < quiet {
+// settle waits for the end of the work that follows a load, a start or a join. A cluster takes its snapshots and hashes in bursts,
+// so it must be quiet for longer than the pauses between them.
+func (m *muster) settle(ctx context.Context) error {
+	const sample = 2 * time.Second
+	quietFor := 6 * time.Second
+	if len(m.nodes) > 1 {
+		quietFor = 30 * time.Second
+	}
+	progress("waiting until " + m.name() + " is quiet")
+	quiet, err := awaitQuiet(ctx, int(quietFor/sample), func() (float64, error) { return m.idleShare(sample) })
+	if err == nil && !quiet {
+		progress("the servers are still busy, which counts against them")
+	}
+	return err
+}
+
+func settleAll(ctx context.Context, servers ...*muster) error {
+	for _, m := range servers {
+		if err := m.settle(ctx); err != nil {
 			return err
 		}
 	}
-	progress("the servers are still busy, which counts against them")
 	return nil
+}
+
+// awaitQuiet samples a node's share of a core until so many samples in a row are low. It gives up after ten times as many.
+func awaitQuiet(ctx context.Context, samples int, coreShare func() (float64, error)) (quiet bool, err error) {
+	const low = 0.1
+	inARow := 0
+	for range 10 * samples {
+		share, err := coreShare()
+		if err != nil {
+			return false, err
+		}
+		inARow++
+		if share >= low {
+			inARow = 0
+		}
+		if inARow == samples || ctx.Err() != nil {
+			break
+		}
+	}
+	return inARow == samples, ctx.Err()
 }
 
 func milliseconds(d time.Duration) float64 { return d.Seconds() * 1000 }

@@ -86,9 +86,9 @@ type comparedCounts struct {
 	answers   []answer
 }
 
-// ask returns the processor time of all counts together.
-func (c *comparedCounts) ask(ctx context.Context, by peer) (total time.Duration, err error) {
-	for i := range c.questions {
+// ask returns the processor time of a range of the counts. The first database must be asked the ranges in their order.
+func (c *comparedCounts) ask(ctx context.Context, by peer, from, to int) (total time.Duration, err error) {
+	for i := from; i < to; i++ {
 		q := &c.questions[i]
 		got, took, _, err := by.ask(ctx, q, atClock)
 		if err != nil {

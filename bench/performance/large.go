@@ -45,9 +45,10 @@ func (s *session) measureLarge(ctx context.Context, part string, eventsPerContac
 	j := jobs{t, s.table(part+"-jobs", "job")}
 	memory := s.table(part+"-memory", size)
 	backUp := func() error { return m.command(ctx, "admin", "backup", "--to", filepath.Join(m.dir, "backups")) }
+	settle := func() error { return m.settle(ctx) }
 	return inOrder(
 		func() error { return j.measureLoad(ctx, files) },
-		m.settle,
+		settle,
 		func() error { return m.measureMemory(ctx, memory, "after the load") },
 		func() error { return checkCounts(ctx, m, duck) },
 		func() error { return t.measureLatencies(ctx, s.table(part+"-latency", "query")) },
@@ -58,7 +59,7 @@ func (s *session) measureLarge(ctx context.Context, part string, eventsPerContac
 		func() error { return j.measureErasures(ctx) },
 		func() error { return j.measureStart(ctx, "start after `kill -9`", syscall.SIGKILL) },
 		func() error { return j.measureStart(ctx, "start after a stop", syscall.SIGTERM) },
-		m.settle,
+		settle,
 		func() error { return m.measureMemory(ctx, memory, "after a restart") },
 	)
 }
@@ -68,7 +69,7 @@ func checkCounts(ctx context.Context, peers ...peer) error {
 	progress("comparing counts")
 	counts := comparedCounts{questions: drawCounts(1, maxRules)}
 	for _, by := range peers {
-		if _, err := counts.ask(ctx, by); err != nil {
+		if _, err := counts.ask(ctx, by, 0, maxRules); err != nil {
 			return err
 		}
 	}

@@ -22,13 +22,21 @@ import (
 	"github.com/musterdb/muster/bench/results"
 )
 
-// parts are independent of each other: each loads its own servers.
-var parts = map[string]func(*session, context.Context) error{
-	"serving": (*session).measureServing,
-	"large":   func(s *session, ctx context.Context) error { return s.measureLarge(ctx, "large", 0) },
-	"billion": func(s *session, ctx context.Context) error { return s.measureLarge(ctx, "billion", 100) },
-	"queries": (*session).measureQueries,
-	"tenants": (*session).measureTenants,
+// part is a measurement that is independent of the others: it loads its own servers.
+type part struct {
+	measure func(*session, context.Context) error
+	once    bool // it takes too long for several passes
+}
+
+var parts = map[string]part{
+	"serving":  {measure: (*session).measureServing},
+	"large":    {measure: func(s *session, ctx context.Context) error { return s.measureLarge(ctx, "large", 0) }},
+	"billion":  {measure: func(s *session, ctx context.Context) error { return s.measureLarge(ctx, "billion", 100) }, once: true},
+	"queries":  {measure: (*session).measureQueries},
+	"sql":      {measure: (*session).measurePlainSQL},
+	"overload": {measure: (*session).measureOverload},
+	"live":     {measure: (*session).measureLive},
+	"tenants":  {measure: (*session).measureTenants},
 }
 
 // minContacts makes a base in which every value that the questions name occurs.
@@ -37,24 +45,30 @@ const minContacts = 10_000
 // session is what the flags say, and what has been measured.
 type session struct {
 	contacts, runs, threads int
+	passes, liveSegments    int
+	overloadFor, liveFor    time.Duration
 	program, python         string
 	dir, record             string
 	parts, only             string
 
-	result    *results.Run
-	unprinted []*results.Table
+	result *results.Run
+	pass   *pass // the current one
 }
 
 func main() {
 	var s session
 	flag.StringVar(&s.program, "muster", "./muster", "the program to measure")
 	flag.StringVar(&s.python, "python", "python3", "a Python with the packages of requirements.txt")
-	flag.StringVar(&s.parts, "parts", "serving,large,queries,tenants", "what to measure; billion is large with ten times the events")
+	flag.StringVar(&s.parts, "parts", "serving,large,queries,sql,overload,live,tenants", "what to measure; billion is large with ten times the events")
+	flag.IntVar(&s.passes, "passes", 3, "passes of each part but billion, of which the median counts")
 	flag.IntVar(&s.contacts, "contacts", 1_000_000, "contacts of the base; the large one has ten times as many, and the wide one half")
 	flag.StringVar(&s.dir, "dir", "/tmp/muster-bench", "folder for the servers' data, and for generated files, which are kept")
-	flag.IntVar(&s.runs, "runs", 3, "runs of each query and export, of which the quickest counts")
+	flag.IntVar(&s.runs, "runs", 3, "runs of each query and export in a pass, of which the quickest counts")
 	flag.IntVar(&s.threads, "threads", 1, "threads of each peer; with one they need the least processor time")
 	flag.StringVar(&s.only, "only", "", "in the part queries, only these, such as Q2,Q8")
+	flag.DurationVar(&s.overloadFor, "overload-for", 10*time.Second, "in the part overload, how long too many requests arrive")
+	flag.DurationVar(&s.liveFor, "live-for", time.Minute, "in the part live, how long each measurement of writes takes")
+	flag.IntVar(&s.liveSegments, "live-segments", 1000, "in the part live, how many segments there are")
 	flag.StringVar(&s.record, "record", "", "JSON file that gets the result after each part; other parts of the same program stay in it")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -69,12 +83,15 @@ func (s *session) run(ctx context.Context) (err error) {
 	if s.runs < 1 || s.runs > maxRuns {
 		return fmt.Errorf("-runs must be from 1 to %d", maxRuns)
 	}
+	if s.passes < 1 || s.liveSegments < 1 || s.overloadFor <= 0 || s.liveFor <= 0 {
+		return errors.New("-passes, -live-segments, -live-for and -overload-for must be positive")
+	}
 	if s.contacts < minContacts {
 		return fmt.Errorf("-contacts must be at least %d", minContacts)
 	}
 	names := strings.Split(s.parts, ",")
 	for _, name := range names {
-		if parts[name] == nil {
+		if parts[name].measure == nil {
 			return fmt.Errorf("-parts: there is no part %q; -help lists them", name)
 		}
 	}
@@ -86,11 +103,11 @@ func (s *session) run(ctx context.Context) (err error) {
 	}
 	fmt.Printf("%s; %s\n\n", s.result.Program, s.result.Machine)
 	for _, name := range names {
-		progress("part " + name)
-		if err := parts[name](s, ctx); err != nil {
-			return fmt.Errorf("%s: %w", name, err)
+		median, err := s.measurePart(ctx, name, parts[name])
+		if err != nil {
+			return err
 		}
-		if err := s.report(); err != nil {
+		if err := s.report(median); err != nil {
 			return err
 		}
 	}
@@ -121,20 +138,10 @@ func (s *session) openResult(ctx context.Context) (*results.Run, error) {
 	}, nil
 }
 
-// table adds an empty table to the result.
-func (s *session) table(name, title string) *results.Table {
-	table := &results.Table{Title: title}
-	s.result.Tables[name] = table
-	s.unprinted = append(s.unprinted, table)
-	return table
-}
-
 // report prints and records what a part has measured.
-func (s *session) report() error {
-	for _, table := range s.unprinted {
-		fmt.Println(table.Markdown())
-	}
-	s.unprinted = nil
+func (s *session) report(median pass) error {
+	median.print(os.Stdout)
+	median.addTo(s.result)
 	if s.record == "" {
 		return nil
 	}

@@ -21,6 +21,9 @@ import (
 	"github.com/musterdb/muster/bench"
 )
 
+// errRefused is the answer of an overloaded server, which has stored nothing of the request.
+var errRefused = errors.New("429 Too Many Requests")
+
 // post sends a request to the first node, and returns how many rows its answer says that it has.
 func (m *muster) post(ctx context.Context, path, contentType, body string, out io.Writer) (rows string, err error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, m.nodes[0].URL+path, strings.NewReader(body))
@@ -35,7 +38,11 @@ func (m *muster) post(ctx context.Context, path, contentType, body string, out i
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
 		reason, _ := io.ReadAll(response.Body) // the status says enough without it
-		return "", fmt.Errorf("%s with %.300q: %s: %s", path, body, response.Status, reason)
+		status := errors.New(response.Status)
+		if response.StatusCode == http.StatusTooManyRequests {
+			status = errRefused
+		}
+		return "", fmt.Errorf("%s with %.300q: %w: %s", path, body, status, reason)
 	}
 	_, err = io.Copy(out, response.Body)
 	return cmp.Or(response.Header.Get("Muster-Rows"), response.Trailer.Get("Muster-Rows")), err

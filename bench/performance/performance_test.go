@@ -3,12 +3,17 @@ package main
 import (
 	"context"
 	"io"
+	"net/http"
+	"net/http/httptest"
 	"os"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/musterdb/muster/bench"
+	"github.com/musterdb/muster/bench/results"
+	"github.com/musterdb/muster/cluster/clustertest/served"
 	_ "github.com/musterdb/muster/storage/testnet"
 )
 
@@ -54,7 +59,7 @@ func TestDifferentAnswerStopsTheRun(t *testing.T) {
 func TestDifferentCountStopsTheRun(t *testing.T) {
 	counts := comparedCounts{questions: drawCounts(1, 2)}
 	for _, count := range []string{"7", "7", "8"} {
-		if _, err := counts.ask(t.Context(), canned{count}); (err == nil) != (count == "7") {
+		if _, err := counts.ask(t.Context(), canned{count}, 0, 2); (err == nil) != (count == "7") {
 			t.Errorf("after the count 7 comes %s, and the run says: %v", count, err)
 		}
 	}
@@ -86,6 +91,105 @@ func TestDifferentExportStopsTheRun(t *testing.T) {
 		if _, err := checker.check(t.Context(), file, &q); (err == nil) != (name == "right") {
 			t.Errorf("the export is %s, and the run says: %v", name, err)
 		}
+	}
+}
+
+func TestEachFigureIsTheMedianOfItsPasses(t *testing.T) {
+	rates := []float64{59, 120, 110}
+	times := []float64{3, 9, 2}
+	measured := 0
+	noisy := part{measure: func(s *session, _ context.Context) error {
+		table := s.table("serving", "rates")
+		table.Columns = []string{"A", "B"}
+		table.Set("counts", "B", rates[measured])
+		table.Set("exports", "A", times[measured])
+		query := results.Query{Name: "Q1", Milliseconds: []float64{times[measured], 0}}
+		s.pass.datasets = []results.Dataset{{Title: "base", Databases: table.Columns, Queries: []results.Query{query}}}
+		measured++
+		return nil
+	}}
+	s := session{passes: 3}
+	median, err := s.measurePart(t.Context(), "noisy", noisy)
+	if err != nil {
+		t.Fatal(err)
+	}
+	run := results.Run{Tables: map[string]*results.Table{}}
+	median.addTo(&run)
+	got := run.Tables["serving"].Markdown() + run.Datasets[0].Table().Markdown()
+	const want = `| rates (median of 3 passes) | A | B |
+|---|--:|--:|
+| counts | | 110 |
+| exports | 3.0 | |
+| base (median of 3 passes), CPU ms | A |
+|---|--:|
+| Q1 | 3.0 |
+`
+	if got != want {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+}
+
+func TestPauseBetweenBurstsIsNotQuiet(t *testing.T) {
+	shares := []float64{0.9, 0.04, 0.04, 0.5, 0.04, 0.04, 0.04, 0.9}
+	sampled := 0
+	quiet, err := awaitQuiet(t.Context(), 3, func() (float64, error) {
+		sampled++
+		return shares[sampled-1], nil
+	})
+	if err != nil || !quiet || sampled != 7 {
+		t.Errorf("after %d samples quiet is %v: %v", sampled, quiet, err)
+	}
+	quiet, err = awaitQuiet(t.Context(), 3, func() (float64, error) { return 0.5, nil })
+	if err != nil || quiet {
+		t.Errorf("for a busy server quiet is %v: %v", quiet, err)
+	}
+}
+
+func TestOnlyA429CountsAsRefused(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		statement, _ := io.ReadAll(r.Body)
+		status, _ := strconv.Atoi(string(statement))
+		w.WriteHeader(status)
+	}))
+	defer server.Close()
+	m := &muster{client: server.Client(), nodes: []*node{{Process: &served.Process{URL: server.URL}}}}
+	var tally outcomes
+	send := tally.of(func(ctx context.Context, statement string) error { return m.run(ctx, statement) })
+	for _, status := range []string{"200", "429", "429", "503"} {
+		if err := send(t.Context(), status); err != nil {
+			t.Fatalf("%s ends the overload: %v", status, err)
+		}
+	}
+	if len(tally.answered) != 1 || tally.refused != 2 || tally.failed != 1 {
+		t.Errorf("%d are answered, %d refused and %d failed", len(tally.answered), tally.refused, tally.failed)
+	}
+}
+
+func TestLiveReport(t *testing.T) {
+	const report = `| | without | with 1000 live segments |
+|---|---:|---:|
+| transitions a second |  | 500 |
+| processor time, ms a second | 100 | 300 |
+| resident memory, MB | 20 | 30 |
+| answer to a batch of events, ms: p50 / p99 / slowest | 1.0 / 2.0 / 3.0 | 4.0 / 5.0 / 6.0 |
+| from write to watcher, ms: p50 / p99 / slowest |  | 7.0 / 8.0 / 9.0 |
+
+| with 1000 live segments | arrivals alone | steady state |
+|---|---:|---:|
+| transitions a second | 510 | 990 |
+`
+	table := &results.Table{Title: "live"}
+	if err := readLiveReport(report, 1000, table); err != nil {
+		t.Fatal(err)
+	}
+	for _, row := range []string{"| transitions per second | | 500 | 990 |", "| the same, p99 ms | 2.0 | 5.0 | |"} {
+		if !strings.Contains(table.Markdown(), row) {
+			t.Errorf("there is no row %q:\n%s", row, table.Markdown())
+		}
+	}
+	renamed := strings.Replace(report, "resident memory", "memory", 1)
+	if err := readLiveReport(renamed, 1000, new(results.Table)); err == nil {
+		t.Error("a report that lacks a row is accepted")
 	}
 }
 

@@ -18,7 +18,6 @@ func (s *session) measureQueries(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.result.Datasets = nil
 	for _, b := range bases {
 		if err := s.compareQueries(ctx, b); err != nil {
 			return err
@@ -32,14 +31,11 @@ func (s *session) compareQueries(ctx context.Context, b *base) error {
 	if err != nil {
 		return err
 	}
-	m, err := s.startMuster(ctx, "--cache", "0")
+	m, err := s.startLoaded(ctx, files, "--cache", "0")
 	if err != nil {
 		return err
 	}
 	defer m.close()
-	if err := m.load(ctx, files); err != nil {
-		return err
-	}
 	if err := m.run(ctx, b.create...); err != nil {
 		return err
 	}
@@ -52,14 +48,15 @@ func (s *session) compareQueries(ctx context.Context, b *base) error {
 	}
 	defer duck.close()
 	defer house.close()
+	if err := m.settle(ctx); err != nil {
+		return err
+	}
 	peers := []peer{m, duck, house}
 	figures, err := measure(ctx, b.gen, b.questions, peers, s.runs, os.Stderr)
 	if err != nil {
 		return err
 	}
-	dataset := datasetOf(b, peers, figures)
-	s.result.Datasets = append(s.result.Datasets, dataset)
-	fmt.Println(dataset.Table().Markdown())
+	s.pass.datasets = append(s.pass.datasets, datasetOf(b, peers, figures))
 	if !b.gen.Wide {
 		return nil
 	}

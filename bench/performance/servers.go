@@ -26,7 +26,9 @@ type muster struct {
 	nodes   []*node
 
 	commandTime time.Duration // processor time of the commands that have ended
-	written     atomic.Int64  // events that writeEvents has sent
+	batches     atomic.Uint64 // that writeEvents has sent
+	written     atomic.Int64  // events that were acknowledged
+	uncertain   int64         // events whose requests failed, and which may be stored
 }
 
 type node struct {
@@ -41,7 +43,7 @@ func (s *session) startMuster(ctx context.Context, options ...string) (*muster, 
 	if err != nil {
 		return nil, err
 	}
-	client := &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: clients, DisableCompression: true}}
+	client := &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: overloadClients, DisableCompression: true}}
 	m := &muster{program: s.program, options: options, dir: dir, base: bench.Base, client: client}
 	_, err = execute(ctx, s.program, "admin", "certs", "--dir", filepath.Join(dir, "certs"))
 	if err == nil {
@@ -54,6 +56,20 @@ func (s *session) startMuster(ctx context.Context, options ...string) (*muster, 
 	return m, nil
 }
 
+// startLoaded starts a single server, and loads the base into it.
+func (s *session) startLoaded(ctx context.Context, files string, options ...string) (*muster, error) {
+	m, err := s.startMuster(ctx, options...)
+	if err != nil {
+		return nil, err
+	}
+	if err := m.load(ctx, files); err != nil {
+		m.close()
+		return nil, err
+	}
+	return m, nil
+}
+
+// close may be called again.
 func (m *muster) close() {
 	for _, n := range m.nodes {
 		n.Kill()

@@ -97,7 +97,7 @@ func (m *muster) measureAtRest(ctx context.Context) (atRest, error) {
 	if err := m.restart(ctx); err != nil {
 		return atRest{}, err
 	}
-	if err := m.settle(); err != nil {
+	if err := m.settle(ctx); err != nil {
 		return atRest{}, err
 	}
 	share, err := m.idleShare(3 * time.Second)

@@ -78,7 +78,7 @@ func (t traffic) measureExports(ctx context.Context) error {
 
 func (t traffic) measureWrites(ctx context.Context) error {
 	const batches, size = 600, 500
-	if err := t.run(ctx, "CREATE EVENT IF NOT EXISTS "+writtenEvent+" (category TEXT)"); err != nil {
+	if err := t.createWrittenEvent(ctx); err != nil {
 		return err
 	}
 	took, err := t.costOf(func() error {
@@ -93,13 +93,6 @@ func (t traffic) measureWrites(ctx context.Context) error {
 	return t.checkWritten(ctx)
 }
 
-func (t traffic) measureGrowth(ctx context.Context) error {
-	began := time.Now()
-	err := t.growToThree(ctx)
-	t.set("growing from one node to three, seconds", time.Since(began).Seconds())
-	return err
-}
-
 // measureFailover kills the last node, and times a batch that is large enough to need a leader in every group.
 func (t traffic) measureFailover(ctx context.Context) error {
 	t.nodes[len(t.nodes)-1].Kill()
@@ -111,9 +104,13 @@ func (t traffic) measureFailover(ctx context.Context) error {
 	return t.checkWritten(ctx)
 }
 
+func (t traffic) createWrittenEvent(ctx context.Context) error {
+	return t.run(ctx, "CREATE EVENT IF NOT EXISTS "+writtenEvent+" (category TEXT)")
+}
+
 // writeEvents posts one batch for random contacts, but for none of those that the large part erases.
 func (t traffic) writeEvents(ctx context.Context, n int) error {
-	r := rand.New(rand.NewPCG(uint64(t.written.Add(int64(n))), 0))
+	r := rand.New(rand.NewPCG(t.batches.Add(1), 0))
 	now := time.Now().UTC().Format(instant)
 	var batch strings.Builder
 	batch.WriteString("contact,time,category\n")
@@ -122,13 +119,17 @@ func (t traffic) writeEvents(ctx context.Context, n int) error {
 		fmt.Fprintf(&batch, "%s,%sZ,cat_%02d\n", contact, now, r.IntN(30))
 	}
 	_, err := t.post(ctx, "/v1/bases/"+t.base+"/events/"+writtenEvent, "text/csv", batch.String(), io.Discard)
+	if err == nil {
+		t.written.Add(int64(n))
+	}
 	return err
 }
 
 func (t traffic) checkWritten(ctx context.Context) error {
 	stored, err := t.count(ctx, "SELECT count(*) FROM "+writtenEvent)
-	if err == nil && int64(stored) != t.written.Load() {
-		return fmt.Errorf("%d events were acknowledged, but %d are stored", t.written.Load(), stored)
+	surplus := int64(stored) - t.written.Load()
+	if err == nil && (surplus < 0 || surplus > t.uncertain) {
+		return fmt.Errorf("%d events were acknowledged and %d had no certain outcome, but %d are stored", t.written.Load(), t.uncertain, stored)
 	}
 	return err
 }

@@ -64,8 +64,6 @@ func (d *Dataset) writeBand(svg *strings.Builder) {
 
 // summary describes sorted speedups, of which there is at least one.
 func (d *Dataset) summary(speedups []float64) string {
-	n := len(speedups)
-	median := (speedups[(n-1)/2] + speedups[n/2]) / 2
 	slower, _ := slices.BinarySearch(speedups, 1)
 	peers := strings.Join(d.Databases[1:], " and ")
 	if len(d.Databases) > 2 {
@@ -75,7 +73,7 @@ func (d *Dataset) summary(speedups []float64) string {
 	if d.UsedForTuning {
 		use = "used for tuning"
 	}
-	return fmt.Sprintf("Median %.1f× against %s. %d queries, %s; slower on %d.", median, peers, n, use, slower)
+	return fmt.Sprintf("Median %.1f× against %s. %d queries, %s; slower on %d.", median(speedups), peers, len(speedups), use, slower)
 }
 
 // position returns the x of a speedup. One beyond the axis is drawn at its end.

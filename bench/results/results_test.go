@@ -59,6 +59,21 @@ func TestFill(t *testing.T) {
 	}
 }
 
+func TestPlaceOfAnOptionalTable(t *testing.T) {
+	const opening = "<!-- recorded, if measured: rates -->\n"
+	table := &Table{Title: "rate"}
+	table.Set("counts", "A", 12)
+	measured := Run{Tables: map[string]*Table{"rates": table}}
+	page, err := measured.Fill(opening + "<!-- end -->")
+	if err != nil || !strings.Contains(page, "| counts | 12 |") {
+		t.Fatalf("with the table: %q, %v", page, err)
+	}
+	page, err = new(Run).Fill(page)
+	if err != nil || page != opening+"<!-- end -->" {
+		t.Errorf("without the table: %q, %v", page, err)
+	}
+}
+
 func TestFastestPeerThatRanCounts(t *testing.T) {
 	run := Run{Datasets: []Dataset{{
 		Databases: []string{"Muster", "A", "B"},

@@ -70,26 +70,30 @@ func Number(x float64) string {
 	return digits
 }
 
-var recordedPlace = regexp.MustCompile(`(?s)<!-- recorded: (\S+) -->.*?<!-- end -->`)
+var recordedPlace = regexp.MustCompile(`(?s)(<!-- recorded(, if measured)?: (\S+) -->).*?<!-- end -->`)
 
 // Fill returns a page with the table NAME between each <!-- recorded: NAME --> and <!-- end -->.
 // The name origin stands for the run's date, program and machine.
+// A place that begins with <!-- recorded, if measured: NAME --> is left empty if the run has no such table.
 func (r *Run) Fill(page string) (filled string, err error) {
 	if !recordedPlace.MatchString(page) {
 		return "", errors.New("the page has no place for a table; add the lines <!-- recorded: NAME --> and <!-- end -->")
 	}
 	filled = recordedPlace.ReplaceAllStringFunc(page, func(place string) string {
-		name := recordedPlace.FindStringSubmatch(place)[1]
+		match := recordedPlace.FindStringSubmatch(place)
+		opening, optional, name := match[1], match[2] != "", match[3]
 		var content string
 		switch table := r.Tables[name]; {
 		case name == "origin":
 			content = "The run: " + r.origin() + ".\n"
 		case table != nil:
 			content = table.Markdown()
+		case optional:
+			return opening + "\n<!-- end -->"
 		default:
 			err = errors.Join(err, fmt.Errorf("the run has no table %s; record the part that measures it", name))
 		}
-		return "<!-- recorded: " + name + " -->\n\n" + content + "\n<!-- end -->"
+		return opening + "\n\n" + content + "\n<!-- end -->"
 	})
 	return filled, err
 }
