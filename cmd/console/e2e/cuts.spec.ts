@@ -254,6 +254,28 @@ const actions: Record<string, Action> = {
     states: ['mail', 'mail,news'],
     shows: 'news',
   },
+  'saying that everybody has agreed': {
+    ...ofReach('campaigns?', "UPSERT CONTACT 'c' SET email = 'c@mail.example'"),
+    open: async (page) => {
+      await button(page, 'Change mail').click();
+      await choose(page, 'Column with the consent', 'None: everybody here has agreed');
+      return inDialog(page, 'Save the channel');
+    },
+    declarations: 2,
+    states: ['a,b', 'a,b,c'],
+    shows: '3',
+  },
+  'recording who has agreed': {
+    ...ofReach('data/load?', 'ALTER CHANNEL mail CONSENT (TRUE)', "UPSERT CONTACT 'guest' SET email = 'guest@mail.example'"),
+    open: async (page) => {
+      await button(page, 'Record who has agreed…').click();
+      await page.getByRole('radio', { name: 'All but the guests' }).check();
+      return inDialog(page, 'Record their consent');
+    },
+    declarations: 2,
+    states: ['a,b,guest', 'a,b'],
+    shows: 'Choose a file',
+  },
   'changing the consent': {
     ...ofReach('campaigns?', "UPSERT CONTACT 'b' SET opt_in = FALSE"),
     open: async (page) => {

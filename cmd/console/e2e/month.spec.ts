@@ -223,6 +223,21 @@ test('a subscriber who gets a customer number later is merged into it', async ({
   expect(await column(client, 'SELECT id, agreed_to_mail FROM contacts ORDER BY id')).toEqual(['10 true', '7 true', '8 ', '9 ']);
 });
 
+test('addresses stay ids where a channel mails to the ids', async ({ page }) => {
+  const client = await createBase('month', "UPSERT CONTACT 'ann@example.com' SET ok = TRUE", 'CREATE CHANNEL mail ADDRESS id CONSENT (ok)');
+  await drop(page, 'fair.csv', 'Email', 'ben@example.com');
+  await answer(page, 'All have agreed').check();
+  await load(page, 'Load 1 row');
+  expect(await reached(client, 'id')).toEqual(['ann', 'ben']);
+});
+
+test('a shop that is connected beside a channel without consent is warned of', async ({ page }) => {
+  await createBase('month', ...people('ann'), 'CREATE CHANNEL mail ADDRESS email CONSENT (TRUE)');
+  await page.goto('/#/data/sources/new/shopify?base=month');
+  await button(page, 'Create the source').click();
+  await expect(region(page, 'Warnings')).toContainText('can reach customers who have not subscribed');
+});
+
 /** What the console of 0.2.0 made of a list, orders, a sign-up sheet, "everybody here has agreed" and "Create the contacts". */
 const ofEarlierConsole = [
   'CREATE ATTRIBUTE "Email Address" TEXT PERSONAL',
@@ -237,6 +252,7 @@ const ofEarlierConsole = [
   `UPSERT CONTACT 'dee@example.com' SET "Email" = 'dee@example.com', refused = TRUE`,
   `UPSERT CONTACT '77' SET "Email" = 'otto@example.com'`,
   `UPSERT CONTACT 'a0123456789abcdef01234567' SET "Email Address" = 'guest@example.com'`,
+  `UPSERT CONTACT '78' SET "Email Address" = 'pat@example.com', email_consent = 'pending'`,
 ];
 
 test('a base that the console of 0.2.0 has made is repaired', async ({ page }) => {
@@ -260,7 +276,7 @@ test('a base that the console of 0.2.0 has made is repaired', async ({ page }) =
     .getByRole('option', { name: /^refused/i })
     .first()
     .click();
-  await expect(page.locator('dt + dd')).toHaveText(['4', '2']);
+  await expect(page.locator('dt + dd')).toHaveText(['5', '2']);
   await expectAccessible(page);
   await screenshots(page, 'repair-consent');
   await submit(page, 'Record their consent');
@@ -288,5 +304,6 @@ test('a base that the console of 0.2.0 has made is repaired', async ({ page }) =
     'gus 1 false',
     'nora 0 true',
     'otto 0 false',
+    'pat 0 false',
   ]);
 });

@@ -48,7 +48,7 @@ export function LoadFile({ schema, isFirst }: { schema: Schema; isFirst: boolean
 }
 
 function BaseRepair({ schema }: { schema: Schema }) {
-  return <Repair faults={useFaults(schema).data} schema={schema} />;
+  return <Repair found={useFaults(schema)} schema={schema} />;
 }
 
 function FileChooser({ isOfUnsubscribed, onChoose }: { isOfUnsubscribed: boolean; onChoose: (file?: File) => void }) {
@@ -105,7 +105,7 @@ function ChosenFile({ file, plan: given, schema, onChoose }: Chosen & { schema: 
     const goOn = () => start({ ...load.job, manner: { ...load.job.manner, again: false } });
     return (
       <>
-        <Repair faults={faults.data} schema={schema} />
+        <Repair found={faults} schema={schema} />
         <Ended file={file} load={load} onGoOn={goOn} onBack={forget} onChoose={onChoose} />
       </>
     );
@@ -130,7 +130,7 @@ function ChosenFile({ file, plan: given, schema, onChoose }: Chosen & { schema: 
   );
   return (
     <>
-      <Repair faults={faults.data} schema={schema} />
+      <Repair found={faults} schema={schema} />
       <Card title={given ? 'The orders of these lines' : file.name} aside={aside}>
         {planning.earlierFile !== undefined && (
           <Notice>

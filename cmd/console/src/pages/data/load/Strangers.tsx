@@ -26,7 +26,8 @@ export function Strangers({ previewed: { plan, result }, file, schema, channels,
   const unmatched = (result.reasons ?? []).reduce((sum, { no_contact, rows }) => sum + (no_contact ? rows : 0), 0);
   const rows = newKey === undefined ? unmatched : result.stored;
   if (plan.event === null || rows === 0 || !canCreate(plan, schema)) return null;
-  const isReadable = (name: string) => name === plan.by || schema.attributes.some((other) => other.name === name && other.computed);
+  const isReadable = (name: string) =>
+    name === plan.by || name === 'id' || schema.attributes.some((other) => other.name === name && other.computed);
   const unasked = channels.filter((channel) => isReadable(channel.address) && !storeOf(channel, schema));
   return (
     <>

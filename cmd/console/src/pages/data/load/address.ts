@@ -1,6 +1,6 @@
 // Which attribute a column of addresses belongs to. Rows find their contacts by it, because ids tell capitals apart and are never masked.
 import { quoteName, quoteText, type Client, type Schema } from '../../../api';
-import { countEach } from '../../../builder/counting';
+import { countEach, countOf } from '../../../builder/counting';
 import { loadChannels, type Channel } from '../../../mail/channels';
 import { addressColumn, hasEmails, isEmailName, isOwnEmailName, isPhoneName, lettersOf, type Sample } from './guess';
 import type { Address, Plan } from './plan';
@@ -12,12 +12,15 @@ export interface Addressing {
   channels: Channel[];
   /** The attributes in which an e-mail address was found. */
   withEmails: string[];
+  /** A channel mails to the contacts' ids, so a contact with a generated id would be mailed at no address. */
+  areIdsMailed: boolean;
 }
 
 /** Whether the caller's roles allow finding contacts by an attribute, or without one, by an attribute that is yet to be made. */
 export type MayFindBy = (attribute?: Attribute) => boolean;
 
 const maxAttributesSearched = 20;
+const idAttribute = { name: 'id', type: 'TEXT' } as Attribute;
 
 export const isEmail = (value: string): string => `${value} MATCHES ${quoteText(String.raw`^\s*[^@\s]+@[^@\s]+\.[^@\s]+\s*$`)}`;
 
@@ -41,7 +44,9 @@ export async function loadAddressing(client: Client, schema: Schema, mayFindBy: 
     names.map((name) => isEmail(quoteName(name))),
     signal,
   );
-  return { channels, withEmails: names.filter((_, i) => counts[i] !== 0) };
+  const readsIds = channels.some(({ address }) => address === 'id');
+  const areIdsMailed = readsIds && mayFindBy(idAttribute) && (await countOf(client, isEmail('id'), signal)) !== 0;
+  return { channels, withEmails: names.filter((_, i) => counts[i] !== 0), areIdsMailed };
 }
 
 /** Returns the attribute for one kind of address: a channel's if there is one, and among equals the one that is called like `column`. */
@@ -86,6 +91,7 @@ export function withAddress(plan: Plan, sample: Sample, addressing: Addressing, 
   const address = addressOf(plan, sample, addressing, schema);
   const isChosen = plan.by !== undefined && plan.by !== plan.address?.attribute;
   if (!address || address.column !== plan.contact || isChosen) return { ...plan, address };
+  if (addressing.areIdsMailed && address.kind === 'email') return { ...plan, address, by: null };
   if (mayFindBy(schema.attributes.find(({ name }) => name === address.attribute))) return { ...plan, address, by: address.attribute };
   // Taken for ids without asking, the addresses would make a second contact of each person.
   return { ...plan, address, contact: plan.isContactGuessed ? undefined : plan.contact, by: plan.isContactGuessed ? undefined : null };

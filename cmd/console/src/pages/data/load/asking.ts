@@ -33,7 +33,9 @@ const mostValues = 12;
 
 function bringsAddress({ address }: Channel, plan: Plan, schema: Schema): boolean {
   const isComputed = schema.attributes.some(({ name, computed }) => name === address && computed);
-  return isComputed ? plan.address !== undefined : fieldsOf(plan, schema).some(({ name, isLeftOut }) => name === address && !isLeftOut);
+  return isComputed || address === 'id'
+    ? plan.address !== undefined
+    : fieldsOf(plan, schema).some(({ name, isLeftOut }) => name === address && !isLeftOut);
 }
 
 export function questionsOf(plan: Plan, channels: Channel[], schema: Schema): Question[] {

@@ -7,15 +7,20 @@ import { loadChannels, reachableBy, type Channel } from '../../../../mail/channe
 import { ConditionRows } from '../../../../mail/ConditionRows';
 import { agreeing, hasNotRefused, markAsService, needsNoConsent, ownAttributeOf } from '../../../../mail/consent';
 import { areFinished, conditionOf } from '../../../../mail/rows';
-import { Button, Figures, Loaded, Plain, formatCount, formatNumber } from '../../../../ui';
+import { Button, Checkbox, Figures, Loaded, Plain, formatCount, formatNumber } from '../../../../ui';
 import { Answers } from '../../../../ui/Answers';
 import type { Repairing } from './faults';
+
+/** A Shopify source writes this attribute. */
+const shopConsent = 'email_consent';
 
 /** Turns a channel that needs no consent into one that reads an attribute, which the contacts who have agreed are given. */
 export function RecordConsent({ channel, faults: { channels }, schema, onClose }: Repairing & { channel: Channel }) {
   const [{ base }, refresh] = [useClient(), useRefresh()];
   const [who, setWho] = useState<'all' | 'known'>();
   const [exceptions, setExceptions] = useState(blank.group());
+  const [followsShop, setFollowsShop] = useState(true);
+  const hasShop = schema.attributes.some(({ name, type }) => name === shopConsent && type === 'TEXT');
   const attribute = ownAttributeOf(channel.name, channels, schema);
   const others = schema.attributes.filter(({ name, computed }) => !computed && name !== channel.address);
   const isKnown = others.map(({ name }) => `${quoteName(name)} IS NOT NULL`).join(' OR ') || 'FALSE';
@@ -23,11 +28,12 @@ export function RecordConsent({ channel, faults: { channels }, schema, onClose }
   const where = [
     hasNotRefused(channel.address, attribute, channels, schema),
     ...(who === 'known' ? [`(${isKnown})`] : []),
+    ...(hasShop && followsShop ? [`(${shopConsent} = 'subscribed') IS NOT FALSE`] : []),
     ...(excepted ? [`(${excepted}) IS NOT TRUE`] : []),
   ].join(' AND ');
   const reached = reachableBy(channel.name);
   const hasAgreed = others.some(({ name }) => name === attribute) ? `${quoteName(attribute)} OR ` : '';
-  const conditions = [reached, `${reached} AND NOT (${isKnown})`, `${reached} AND (${hasAgreed}${where})`];
+  const conditions = [reached, `${reached} AND NOT (${isKnown})`, `${reached} AND (${hasAgreed}(${where}))`];
   const counts = useRemote(JSON.stringify(conditions), (client, signal) => countEach(client, conditions, signal));
   const [today, bare] = (counts.data ?? []).map((count) => count ?? 0);
   const keep = () => {
@@ -70,6 +76,11 @@ export function RecordConsent({ channel, faults: { channels }, schema, onClose }
         value={who}
         onChange={setWho}
       />
+      {hasShop && (
+        <Checkbox isSelected={followsShop} onChange={setFollowsShop}>
+          Except the customers whom the shop does not list as subscribed
+        </Checkbox>
+      )}
       <ConditionRows label="Except these contacts, such as those who said no in a column" value={exceptions} onChange={setExceptions} />
       <Loaded remote={counts}>
         {([before, , after]) =>

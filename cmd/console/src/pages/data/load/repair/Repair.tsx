@@ -1,6 +1,6 @@
 import { useState } from 'react';
-import { useAccess, type Role, type Schema } from '../../../../api';
-import { Button, Card, Plain, formatCount, useNames } from '../../../../ui';
+import { useAccess, type Remote, type Role, type Schema } from '../../../../api';
+import { Button, Card, ErrorNote, Plain, formatCount, useNames } from '../../../../ui';
 import type { Faults } from './faults';
 import { FillAddresses } from './FillAddresses';
 import { MergePairs } from './MergePairs';
@@ -14,10 +14,13 @@ interface Step {
 }
 
 /** Offers the repairs that a base needs. Consent comes first, because a contact who gets an address is mailed by a channel without one. */
-export function Repair({ faults, schema }: { faults: Faults | undefined; schema: Schema }) {
+export function Repair({ found, schema }: { found: Remote<Faults>; schema: Schema }) {
   const [access, names] = [useAccess(), useNames()];
   const [opened, setOpened] = useState<string>();
-  if (!faults) return null;
+  const { data: faults, error, reload } = found;
+  const failure = error && <ErrorNote error={error} onRetry={reload} />;
+  // The rest of the page says so if the server cannot be reached.
+  if (!faults) return error?.code === 'UNREACHABLE' ? null : failure;
   const { unguarded, address, misplaced, doubled } = faults;
   const steps = unguarded.map(({ name }): Step => ({
     id: `:${name}`,
@@ -49,6 +52,7 @@ export function Repair({ faults, schema }: { faults: Faults | undefined; schema:
           </Button>
         </div>
       ))}
+      {failure}
       {channel && <RecordConsent {...dialog} channel={channel} />}
       {opened === 'fill' && <FillAddresses {...dialog} />}
       {opened === 'merge' && <MergePairs {...dialog} />}

@@ -54,7 +54,7 @@ export function useFaults(schema: Schema): Remote<Faults> {
       channels,
       unguarded: unexplained(client.base, channels),
       address,
-      misplaced: { count: count ?? 0, where, value },
+      misplaced: { count: addressing.areIdsMailed ? 0 : (count ?? 0), where, value },
       doubled: numberOf(pairs?.rows[0]?.[0] ?? null) ?? 0,
     };
   });
