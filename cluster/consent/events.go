@@ -147,9 +147,13 @@ func (r Record) reportsOfEvents(ctx context.Context, parts []change.Part) (all [
 		if events == nil {
 			continue
 		}
-		var reports []Report
+		var reports []eventReport
 		for row := range track.Rows() {
-			reports = events.appendReport(reports, track.Contact(row), track.Times[row], func(name string) string {
+			var id uint64
+			if track.EventIDs != nil {
+				id = track.EventIDs[row]
+			}
+			ofRow := events.appendReport(nil, track.Contact(row), track.Times[row], func(name string) string {
 				p, exists := ev.Prop(name)
 				i := slices.IndexFunc(track.Props, func(c change.Column) bool { return c.ID == uint32(p.ID) })
 				if !exists || i < 0 {
@@ -157,12 +161,15 @@ func (r Record) reportsOfEvents(ctx context.Context, parts []change.Part) (all [
 				}
 				return textOf(track.Props[i].Stored(row))
 			})
+			for _, report := range ofRow {
+				reports = append(reports, eventReport{report, id})
+			}
 		}
-		reports, err := events.withoutStored(ctx, reports)
+		unstored, err := events.withoutStored(ctx, reports)
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, reports...)
+		all = append(all, unstored...)
 	}
 	return all, nil
 }

@@ -33,23 +33,36 @@ func unsubscribedRole(ev *schema.EventType) *schema.RoleValues {
 	return nil
 }
 
+// eventReport is the choice of an event that is being written.
+type eventReport struct {
+	Report
+	eventID uint64 // 0 if the event has none
+}
+
 // withoutStored leaves out the role's reports of events that are only repeated or corrected. A refusal is recorded before its event, so
-// such an event either has one already, or is older than the role.
-func (c *choiceEvents) withoutStored(ctx context.Context, reports []Report) ([]Report, error) {
+// such an event either has one already, or is older than the role. Events are told apart by contact and time, and by their ids if both
+// have one.
+func (c *choiceEvents) withoutStored(ctx context.Context, reports []eventReport) (kept []Report, _ error) {
 	type refusal struct {
 		contact, channels string
 		time              int64
 	}
 	refusalOf := func(r Report) refusal { return refusal{r.Contact, fmt.Sprintf("%q", r.Channels), r.Time} }
-	isStored := map[refusal]bool{}
-	ofRole := slices.DeleteFunc(slices.Clone(reports), Report.IsFromProvider)
+	storedIDs := map[refusal][]uint64{}
+	var ofRole []Report
+	for _, r := range reports {
+		if !r.IsFromProvider() {
+			ofRole = append(ofRole, r.Report)
+		}
+	}
 	for page := range slices.Chunk(ofRole, pageSize) {
 		earliest := slices.MinFunc(page, func(a, b Report) int { return cmp.Compare(a.Time, b.Time) })
 		statement := c.selectEvents(inTexts("contact", contactsOf(page)) + " AND time >= " + instant(earliest.Time))
 		err := c.selectRows(ctx, statement, func(row selectedRow) error {
 			for _, stored := range c.appendReport(nil, []byte(row.text("contact")), row.time(), row.text) {
 				if !stored.IsFromProvider() {
-					isStored[refusalOf(stored)] = true
+					key := refusalOf(stored)
+					storedIDs[key] = append(storedIDs[key], row.eventID())
 				}
 			}
 			return nil
@@ -58,7 +71,13 @@ func (c *choiceEvents) withoutStored(ctx context.Context, reports []Report) ([]R
 			return nil, err
 		}
 	}
-	return slices.DeleteFunc(reports, func(r Report) bool { return !r.IsFromProvider() && isStored[refusalOf(r)] }), nil
+	for _, r := range reports {
+		mayBeSame := func(id uint64) bool { return id == r.eventID || id == 0 || r.eventID == 0 }
+		if r.IsFromProvider() || !slices.ContainsFunc(storedIDs[refusalOf(r.Report)], mayBeSame) {
+			kept = append(kept, r.Report)
+		}
+	}
+	return kept, nil
 }
 
 // UnappliedEvents warns of the contacts whom some channels reach although they have a stored event with the role unsubscribed. Each hint

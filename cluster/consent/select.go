@@ -38,6 +38,16 @@ func (s selectedRow) text(column string) string {
 // time returns the first column, in ms.
 func (s selectedRow) time() int64 { return int64(s.record.Column(0).(*array.Timestamp).Value(s.row)) }
 
+// eventID returns the hash in the column event_id. That is 0 for null, and if the answer has no such column.
+func (s selectedRow) eventID() uint64 {
+	for i, values := range s.record.Columns() {
+		if ids, isKey := values.(*array.Uint64); isKey && s.record.ColumnName(i) == "event_id" && ids.IsValid(s.row) {
+			return ids.Value(s.row)
+		}
+	}
+	return 0
+}
+
 // selectRows visits the rows of a statement. No mask applies.
 func (r Record) selectRows(ctx context.Context, statement string, visit func(selectedRow) error) error {
 	stmt, err := parse.Statement(statement)
