@@ -42,6 +42,21 @@ func (r Record) beginAnswersWrites(ctx context.Context, parts []change.Part) (wr
 	return writes, nil
 }
 
+// CompleteAnswers does what follows a write of some events, for those that are stored already. Their write may have been cut off
+// before its end, and a load that repeats it leaves them out.
+func (r Record) CompleteAnswers(ctx context.Context, events []change.Part) error {
+	writes, err := r.beginAnswersWrites(ctx, events)
+	if err != nil {
+		return err
+	}
+	for _, w := range writes {
+		if err := w.end(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // eventsOf returns the types that a definition reads, also through segments and named values.
 func (r Record) eventsOf(definition *schema.Segment) (events []schema.EventID) {
 	for queue, i := []*schema.Segment{definition}, 0; i < len(queue); i++ {

@@ -19,7 +19,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Compare answers what a COPY asks about the stored rows of its target. It changes nothing.
+// Compare answers what a COPY asks about the stored rows of its target. It changes none of them.
 func (w *Writer) Compare(ctx context.Context, base string, q *diff.Question) (*diff.Answer, error) {
 	sch, err := w.node.Schema(base)
 	if err != nil {
@@ -309,6 +309,11 @@ func (c *comparison) candidates(ctx context.Context) (*diff.Answer, error) {
 		all.Candidates.Insert(&answers[shard].Candidates, rowsOf[shard])
 		all.Details.Insert(&answers[shard].Details, rowsOf[shard], c.rows)
 		all.Shown = append(all.Shown, answers[shard].Shown...)
+	}
+	if c.question.CompletesAnswers {
+		if err := consent.Of(c.node, c.sch).CompleteAnswers(ctx, c.parts); err != nil {
+			return nil, err
+		}
 	}
 	return all, c.followMerges(ctx, all)
 }

@@ -138,6 +138,7 @@ func (p *pass) endOfQuestion() int {
 func (p *pass) fetchUpTo(ctx context.Context, end int) error {
 	q, rows := p.question(), 0
 	q.Lead = p.lead
+	q.CompletesAnswers = !p.DryRun
 	for c := range q.Columns {
 		q.Columns[c].Aside = p.aside.Has(c) || p.ignoresLabel(c)
 		if p.search != nil && p.search.candidates.Has(c) && p.isUndeclaredConstant(q.Columns[c]) {

@@ -61,6 +61,9 @@ type Question struct {
 	// FollowsCutOff is the CutOff of the first answer about effects. Later the newest load is this one. It is nil in the first question.
 	FollowsCutOff *bool `json:"follows_cut_off,omitempty"`
 
+	// CompletesAnswers has the channels read the stored answers of the contacts of AskEvents, as they would after a write of its rows.
+	CompletesAnswers bool `json:"completes_answers,omitempty"`
+
 	// Horizon is that of the COPY. The rows are compared where later merges have put their events.
 	Horizon node.Horizon `json:"horizon,omitzero"`
 }
