@@ -146,8 +146,14 @@ func (r Runner) stop(ctx context.Context, c Stored, cancel bool) (err error) {
 	maySend := slices.ContainsFunc(c.Triggers, func(t *catalog.Trigger) bool { return !t.IsStopped() })
 	message := "campaign %s paused"
 	switch {
-	case c.State == catalog.CampaignCancelled, c.Ended() && len(c.Triggers) == 0:
-		message = "nothing changed: campaign %s is " + string(c.State)
+	case c.State == catalog.CampaignCancelled:
+		message = "nothing changed: campaign %s is cancelled"
+	case c.State == catalog.CampaignDone && len(c.Triggers) == 0:
+		message = "nothing changed: campaign %s is done"
+		if cancel && !c.CancelledWhenDone && r.Node.NeedVersion(catalog.VersionOfLateCancels) == nil {
+			ch.Next.CancelledWhenDone = true
+			err = r.Node.ChangeCampaign(ctx, c.View.Schema, ch)
+		}
 	case cancel:
 		message = "campaign %s cancelled"
 		ch.Next.State = catalog.CampaignCancelled

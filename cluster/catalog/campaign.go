@@ -79,7 +79,13 @@ type Campaign struct {
 	// These outlast its triggers: the counts by reason, and by their names the ids of those whose ledgers list the contacts.
 	HeldBackBy map[string]int64  `json:"held_back_by,omitempty"`
 	Ledgers    map[string]uint64 `json:"ledgers,omitempty"`
+
+	// CancelledWhenDone says that a CANCEL came too late to stop anything. It still holds for a restore to before the campaign's end.
+	CancelledWhenDone bool `json:"cancelled_when_done,omitempty"`
 }
+
+// VersionOfLateCancels is the first version of the cluster whose programs know Campaign.CancelledWhenDone.
+const VersionOfLateCancels = 14
 
 // CampaignCounts are those of the moment at which a campaign was last planned, or lost its triggers.
 type CampaignCounts struct {

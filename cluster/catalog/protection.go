@@ -125,6 +125,9 @@ func (c *Catalog) protections(base schema.BaseID) (all []Protection) {
 		if one.Ended() {
 			p.Ended = one.State
 		}
+		if one.CancelledWhenDone {
+			p.Ended = CampaignCancelled
+		}
 		if one.State != CampaignDraft {
 			all = append(all, p)
 		}

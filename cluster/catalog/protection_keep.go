@@ -108,7 +108,12 @@ func (c *Catalog) keepCampaignStopped(index uint64, stamp int64, sch *schema.Sch
 		return ErrCampaignChanged
 	}
 	next := *c.st.Campaigns[sch.Base][i]
-	if p.Ended == CampaignCancelled {
+	hasTriggers := slices.ContainsFunc(c.st.Triggers[sch.Base], func(t *Trigger) bool { return t.sends(p.Name) })
+	switch {
+	case p.Ended != CampaignCancelled:
+	case next.State == CampaignDone && !hasTriggers && c.st.Cluster >= VersionOfLateCancels:
+		next.CancelledWhenDone = true
+	default:
 		next.State = CampaignCancelled
 		next.EndedAt = stamp
 	}

@@ -225,6 +225,8 @@ func (c *Command) NeedsVersion() uint64 {
 		return versionOfSharedCaps
 	case c.Campaign != nil && len(c.Campaign.Revised) > 0:
 		return versionOfRevisedCampaigns
+	case c.Campaign != nil && c.Campaign.Next != nil && c.Campaign.Next.CancelledWhenDone:
+		return VersionOfLateCancels
 	case c.Protection != nil && c.Protection.Kind == spentTokenSubject:
 		return versionOfSpentTokens
 	case c.Erasure != nil && len(c.Erasure.PurgedLeftovers) > 0:

@@ -19,8 +19,6 @@ type mailing struct {
 	test       *mailing      // if it goes to the rest of that test's audience
 	planned    fact          // by SEND, and again by a change of its time
 	seenDone   time.Time
-	// wasDoneAtCancel says that SHOW CAMPAIGNS had it as done right after its CANCEL.
-	wasDoneAtCancel bool
 }
 
 // hold is a PAUSE or a CANCEL.
@@ -129,21 +127,7 @@ func (t turn) pauseOrResume() bool {
 
 func (t turn) cancel() bool {
 	c := pick(t.random, unfinished(t.campaigns))
-	if c == nil || !t.stop(c, "CANCEL", &hold{isFinal: true}) {
-		return false
-	}
-	c.wasDoneAtCancel = t.stateOf(c) == "done"
-	return true
-}
-
-// stateOf returns the empty string for a campaign that does not exist.
-func (w *world) stateOf(campaign *mailing) string {
-	for _, r := range w.ask("SHOW CAMPAIGNS") {
-		if r["campaign"] == campaign.name {
-			return r["state"]
-		}
-	}
-	return ""
+	return c != nil && t.stop(c, "CANCEL", &hold{isFinal: true})
 }
 
 func (w *world) stop(m *mailing, verb string, h *hold) bool {

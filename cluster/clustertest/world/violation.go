@@ -49,10 +49,7 @@ var (
 
 // The open faults that too many histories meet. Each is tolerated only where the history proves its cause, and has a file of its name in
 // testdata/open. Its fix deletes it here.
-var (
-	inheritedRefusal = symptom{lawOfDelivery, "shop-opt-out-follows-housemate"}
-	cancelOfDone     = symptom{lawOfRestores, "cancel-of-done-campaign"}
-)
+var inheritedRefusal = symptom{lawOfDelivery, "shop-opt-out-follows-housemate"}
 
 // circumstances are words for what happened around a violation.
 type circumstances []string

@@ -214,10 +214,6 @@ func (w *world) finish() {
 		if m.isPaused() && !m.isCancelled() {
 			w.resume(m)
 		}
-		if m.wasDoneAtCancel && w.restoredOver(&m.holds[len(m.holds)-1].fact, time.Now()) != nil && w.stateOf(m) == "paused" {
-			w.tolerate(cancelOfDone, "%s is paused after a restore, though it was cancelled", m.name)
-			w.run("CANCEL " + m.String())
-		}
 	}
 	// The last campaign puts every refusal and every consent to the test.
 	w.sleep(w.deployment.Transit())

@@ -255,6 +255,9 @@ func (pr *protector) keepStops(ctx context.Context, later map[catalog.Subject]ca
 			if err := pr.propose(ctx, p); err != nil {
 				return err
 			}
+			if kept, _ := pr.cat.Campaign(pr.base, c.Name); kept != nil && kept.State == catalog.CampaignDone {
+				continue // it was done in the backup too
+			}
 			pr.stopped[p.Subject] = whyStopped(p)
 			pr.noteStopped(p.Subject)
 		}
