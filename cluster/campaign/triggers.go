@@ -173,19 +173,48 @@ func (p *Plan) fields() string {
 	all := []string{Text(p.Campaign.Name) + " AS campaign", "this_mail.variant AS variant"}
 	items := p.options.given["fields"].Items
 	for i, called := range bind.FieldNames(items) {
-		all = append(all, "("+print.Expr(ast.Rewrite(items[i].X, p.ofContact))+") AS "+Name(called))
+		all = append(all, "("+print.Expr(rewriteOutsideEvents(items[i].X, p.ofContact))+") AS "+Name(called))
 	}
 	return strings.Join(all, ", ")
 }
 
 func (p *Plan) ofContact(x ast.Expr) ast.Expr {
-	if len(ast.Selectors(x)) > 0 { // its names are those of other events
-		return x
-	}
 	if name, isName := x.(*ast.Name); isName && p.Schema.Readable(ast.Dotted(name.Parts)) {
 		return &ast.Name{Parts: append([]ast.Ident{{Name: names.Contact}}, name.Parts...)}
 	}
 	return nil
+}
+
+// rewriteOutsideEvents is ast.Rewrite that enters only the windows of an expression over events. Its other names are those of the events.
+func rewriteOutsideEvents[T any](tree T, replace func(ast.Expr) ast.Expr) T {
+	return ast.Rewrite(tree, func(x ast.Expr) ast.Expr {
+		if len(ast.Selectors(x)) == 0 {
+			return replace(x)
+		}
+		switch x := x.(type) {
+		case *ast.Aggregate:
+			out := *x
+			out.Window = rewriteOutsideEvents(x.Window, replace)
+			return &out
+		case *ast.Nth:
+			out := *x
+			out.Window = rewriteOutsideEvents(x.Window, replace)
+			return &out
+		case *ast.Sequence:
+			out := *x
+			out.Window = rewriteOutsideEvents(x.Window, replace)
+			return &out
+		case *ast.Did:
+			out := *x
+			out.Window = rewriteOutsideEvents(x.Window, replace)
+			if x.Without != nil {
+				out.Without = new(*x.Without)
+				out.Without.Window = rewriteOutsideEvents(x.Without.Window, replace)
+			}
+			return &out
+		}
+		return x
+	})
 }
 
 // FieldsOfDraft turns the fields of one of the campaign's triggers into those of a contact who has no event of the plan. The rest of a
@@ -202,8 +231,6 @@ func (p *Plan) FieldsOfDraft(fields string) (string, error) {
 	items := stmt.(*ast.Select).Items
 	overContact := func(x ast.Expr) ast.Expr {
 		switch name, isName := x.(*ast.Name); {
-		case len(ast.Selectors(x)) > 0:
-			return x
 		case isName && ast.Dotted(name.Parts) == "this_mail.variant":
 			return items[0].X
 		case isName && len(name.Parts) > 1 && name.Parts[0].Name == names.Contact:
@@ -213,7 +240,7 @@ func (p *Plan) FieldsOfDraft(fields string) (string, error) {
 	}
 	var all []string
 	for _, item := range items[1:] {
-		item.X = ast.Rewrite(item.X, overContact)
+		item.X = rewriteOutsideEvents(item.X, overContact)
 		all = append(all, "("+print.Expr(item.X)+") AS "+Name(bind.FieldNames([]ast.Item{item})[0]))
 	}
 	return strings.Join(all, ", "), nil
