@@ -28,10 +28,12 @@ func conditionalHandler[S ast.Stmt, Plan any](rule policy.Rule, bindScan func(*e
 			return nil, err
 		}
 		var choice relational.Choice
+		what := "row"
 		if isPlainChange(stmt, sch) {
 			changed := write.ChangedRows(stmt)
+			needsKeys := deletesObjectsByOtherRows(stmt, sch)
 			// The scan refuses a statement without WHERE, whatever its subqueries are.
-			if len(ast.Selects(stmt)) == 0 || changed.Where == nil {
+			if len(ast.Selects(stmt)) == 0 && !needsKeys || changed.Where == nil {
 				return nil, nil
 			}
 			_, choice, err = relational.Choose(stmt, func() (Plan, error) { return bindScan(x, stmt, sch, opt) })
@@ -40,14 +42,20 @@ func conditionalHandler[S ast.Stmt, Plan any](rule policy.Rule, bindScan func(*e
 					changed.Items = []ast.Item{{X: &ast.Literal{Kind: ast.LitInt, Text: "1"}}}
 					err = relational.CheckDropped(x.planning, changed, changed, sch, opt)
 				}
-				return nil, err
-			}
-			if opt.Dialect == ast.Muster {
+				if err != nil || !needsKeys {
+					return nil, err
+				}
+				what = "object"
+			} else if opt.Dialect == ast.Muster {
 				opt.ChangedTable = cmp.Or(changed.As, &changed.From).Name
 			}
 		}
 		c, err := x.boundKeyedChange(stmt, sch, opt)
-		return c, choice.Reword(err)
+		if err != nil {
+			return nil, choice.Reword(err)
+		}
+		c.what = what
+		return c, nil
 	}
 	check := func(x *execution, stmt S, sch *schema.Schema, opt bind.Options) error {
 		c, err := choose(x, stmt, sch, opt)
@@ -92,6 +100,17 @@ func isPlainChange(stmt ast.Stmt, sch *schema.Schema) bool {
 	return (table == bind.ContactsTable || !isKeyed) && ast.JoinedTo(stmt) == nil && ast.ReturningOf(stmt) == nil
 }
 
+// deletesObjectsByOtherRows says whether a scan could not repeat a deletion for the objects that change meanwhile. It would have to
+// evaluate all objects again, and its own deletions may have made the condition true of further ones.
+func deletesObjectsByOtherRows(stmt ast.Stmt, sch *schema.Schema) bool {
+	deletion, deletes := stmt.(*ast.DeleteEvents)
+	if !deletes {
+		return false
+	}
+	event, exists := sch.Event(deletion.From.Name)
+	return exists && event.Object && readsOtherRows(deletion.Where, sch)
+}
+
 // runPart runs a statement that is made of parts of the caller's, and drops its message.
 func runPart[S ast.Stmt](x *execution, ctx context.Context, part S, run runFunc[S]) error {
 	params, sink := x.req.Params, x.to.Sink
@@ -108,6 +127,7 @@ type keyedChange struct {
 	find      *writeQuery // its rows begin with the key
 	returning *returning  // may be nil
 	deletes   bool
+	what      string // the answer's word for a row
 	checked   []write.CheckedColumn
 	sets      []write.KeyedSet         // nil if scan makes the assignments
 	ofEvents  ast.Expr                 // events have no key, so scan deletes them by this condition
@@ -235,7 +255,7 @@ func (c *keyedChange) run(ctx context.Context) error {
 	}
 	c.change.returning = c.returning
 	c.change.shown = append(c.change.shown, shown...)
-	c.change.message = phrase.Counted(uint64(before+changed), "row") + " " + done
+	c.change.message = phrase.Counted(uint64(before+changed), c.what) + " " + done
 	return nil
 }
 
