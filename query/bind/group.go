@@ -31,6 +31,8 @@ type grouping struct {
 	overs      []string             // the plan texts of q.Overs
 	eventGroup *eventGroup          // set inside PER or the BY of mode
 	ungrouped  bool                 // only window functions, over the rows of a Relation
+	// ofEachContact says that the statement has no GROUP BY, and the terms only carry each contact's values to its window functions.
+	ofEachContact bool
 	// ranges has the RANGE frames by index in q.Overs. partial is set for grouping sets, where a group may lack terms or
 	// rows.
 	ranges   map[int]*plan.RangeFrame
@@ -114,9 +116,10 @@ func (b *binder) hasRowAggregate(x ast.Expr) bool {
 }
 
 // groups binds GROUP BY, the list, HAVING and ORDER BY of a grouped statement.
-func (b *binder) groups(q *plan.Query, s *ast.Select) error {
+func (b *binder) groups(q *plan.Query, s *ast.Select, ofEachContact bool) error {
 	q.Grouped = true
 	g := newGrouping(q, b.scope, s.Items)
+	g.ofEachContact = ofEachContact
 	for i, x := range s.Group {
 		if err := checkWidth(i+1, "GROUP BY", x.Span()); err != nil {
 			return err
@@ -224,6 +227,10 @@ func (b *binder) addTerm(g *grouping, written, x ast.Expr) error {
 	e, err := b.asTerm(x, b.expr)
 	if err != nil {
 		return err
+	}
+	if e.Type().Kind == schema.KindSet && g.ofEachContact {
+		return diag.New(diag.Type, written.Span(), "a SET beside a window function is computed on one node, which only a SELECT can do; %s", phrase.Typed(x, e.Type())).
+			Because(diag.NotOnePlan)
 	}
 	if err := checkGroupable(written, x, e); err != nil {
 		return err

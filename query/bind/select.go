@@ -37,12 +37,12 @@ func (b *binder) selectQuery(q *plan.Query, s *ast.Select) error {
 	case b.countOnly(s):
 		q.Count = true
 	case b.grouped(s):
-		err = b.groups(q, s)
+		err = b.groups(q, s, false)
 	case !b.scope.Table && s.RanksContacts():
 		// Window functions run over groups, so each contact becomes a group.
 		each := *s
 		each.Group = s.ContactTerms(b.knownName)
-		err = b.groups(q, &each)
+		err = b.groups(q, &each, true)
 	default:
 		err = b.rows(q, s)
 	}
