@@ -24,35 +24,73 @@ func (o overtakenObserver) BeforeWrite(ctx context.Context, sch *schema.Schema, 
 	return o.Observer.BeforeWrite(ctx, sch, parts, isLoad)
 }
 
+// racingContacts are so many that some are in a group which the catalog's leader does not lead.
+const racingContacts = 4
+
+func startWithConsents(t *testing.T, given bool) *Cluster {
+	c := Start(t, Options{Nodes: 3})
+	c.Ask(0, "", "CREATE BASE shop WITH (spread = 4)")
+	for i := range racingContacts {
+		c.Ask(0, "shop", fmt.Sprintf("UPSERT CONTACT 'c%d' SET email = '%[1]d@example.com', ok = %t", i, given))
+	}
+	c.Ask(0, "shop", "CREATE CHANNEL mail ADDRESS email CONSENT (ok)")
+	return c
+}
+
+// consentAfterUnseenWithdrawal writes a true consent through a node. After that has read the contact, others write true and then false,
+// and its catalog lags behind. It returns the node.
+func (c *Cluster) consentAfterUnseenWithdrawal(contact int) (behind int) {
+	write := func(through int, given bool) {
+		c.Ask(through, "shop", fmt.Sprintf("UPSERT CONTACT 'c%d' SET ok = %t", contact, given))
+	}
+	c.Settle()
+	leader := c.Leader("meta")
+	behind = (leader + 1) % 3
+	observer := consent.Observer{Node: c.Node(behind)}
+	mended := make(chan struct{})
+	node.ObserveWrites(c.Node(behind), overtakenObserver{observer, func() {
+		node.ObserveWrites(c.Node(behind), observer)
+		write(leader, true)
+		c.Cut(leader, behind)
+		time.AfterFunc(200*time.Millisecond, func() {
+			c.Mend(leader, behind)
+			close(mended)
+		})
+		write((leader+2)%3, false)
+	}})
+	write(behind, true)
+	<-mended
+	return behind
+}
+
 func TestAYesLiftsAWithdrawalThatItsNodeHasNotSeen(t *testing.T) {
 	t.Parallel()
 	fixture.InVirtualTime(t, func(t *testing.T) {
-		const contacts = 4 // so that some are in a group which the catalog's leader does not lead
-		c := Start(t, Options{Nodes: 3})
-		c.Ask(0, "", "CREATE BASE shop WITH (spread = 4)")
-		for i := range contacts {
-			c.Ask(0, "shop", fmt.Sprintf("UPSERT CONTACT 'c%d' SET email = '%[1]d@example.com', ok = FALSE", i))
-		}
-		c.Ask(0, "shop", "CREATE CHANNEL mail ADDRESS email CONSENT (ok)")
-		for i := range contacts {
-			c.Settle()
-			leader := c.Leader("meta")
-			behind := (leader + 1) % 3
-			observer := consent.Observer{Node: c.Node(behind)}
-			mended := make(chan struct{})
-			node.ObserveWrites(c.Node(behind), overtakenObserver{observer, func() {
-				node.ObserveWrites(c.Node(behind), observer)
-				c.Ask(leader, "shop", fmt.Sprintf("UPSERT CONTACT 'c%d' SET ok = TRUE", i))
-				c.Cut(leader, behind)
-				time.AfterFunc(200*time.Millisecond, func() {
-					c.Mend(leader, behind)
-					close(mended)
-				})
-				c.Ask((leader+2)%3, "shop", fmt.Sprintf("UPSERT CONTACT 'c%d' SET ok = FALSE", i))
-			}})
-			c.Ask(behind, "shop", fmt.Sprintf("UPSERT CONTACT 'c%d' SET ok = TRUE", i))
-			<-mended
+		c := startWithConsents(t, false)
+		for i := range racingContacts {
+			behind := c.consentAfterUnseenWithdrawal(i)
 			c.want(behind, "COUNT REACHABLE BY mail", fmt.Sprint(i+1))
 		}
+	})
+}
+
+// A write that seems to change nothing does not wait for the catalog afterwards. That would cost each repeated write a round trip.
+func TestKnownIssueRepeatedConsentMissesAWithdrawal(t *testing.T) {
+	t.Parallel()
+	fixture.InVirtualTime(t, func(t *testing.T) {
+		c := startWithConsents(t, true)
+		for i := range racingContacts {
+			c.consentAfterUnseenWithdrawal(i)
+		}
+		all := fmt.Sprint(racingContacts)
+		c.want(0, "COUNT ok", all)
+		areAllReachable := c.Ask(0, "shop", "COUNT REACHABLE BY mail") == all
+		fixture.KnownIssue(t, areAllReachable, true, false)
+
+		// The workaround.
+		for i := range racingContacts {
+			c.Ask(0, "shop", fmt.Sprintf("UPSERT CONTACT 'c%d' SET ok = TRUE", i))
+		}
+		c.want(0, "COUNT REACHABLE BY mail", all)
 	})
 }

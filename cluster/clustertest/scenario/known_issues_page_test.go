@@ -5,11 +5,15 @@ import (
 	"os"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
 
 const knownIssuesPage = "docs/explanation/known-issues.md"
+
+// occasions say what it takes to meet a fault, the most likely first.
+var occasions = []string{"**normal use**", "a late message", "a race", "downtime", "a restore", "an upgrade"}
 
 var (
 	// An entry links to a file in a folder testdata/open, or names a test of Go or of the browser.
@@ -39,14 +43,21 @@ func listedFaults(t *testing.T, root fs.FS) map[string]bool {
 		t.Fatal(err)
 	}
 	listed := map[string]bool{}
+	previous := 0 // in occasions
 	for line := range strings.Lines(string(page)) {
-		if !strings.HasPrefix(line, "| ") || strings.HasPrefix(line, "| what goes wrong |") {
+		if !strings.HasPrefix(line, "| ") || strings.HasPrefix(line, "| it takes |") {
+			previous = 0
 			continue
 		}
-		cells := strings.Split(line, " | ")
+		cells := strings.Split(strings.TrimPrefix(line, "| "), " | ")
+		occasion := slices.Index(occasions, cells[0])
+		if occasion < previous {
+			t.Errorf("the entries of a section must begin with one of %q, in that order: %s", occasions, line)
+		}
+		previous = max(previous, occasion)
 		tests := testInEntry.FindAllStringSubmatch(cells[len(cells)-1], -1)
-		if len(cells) != 3 || strings.TrimSpace(cells[1]) == "" || len(tests) == 0 {
-			t.Errorf("an entry needs the fault, a way around it, and its test: %s", line)
+		if len(cells) != 4 || strings.TrimSpace(cells[2]) == "" || len(tests) == 0 {
+			t.Errorf("an entry needs what it takes, the fault, a workaround, and its test: %s", line)
 		}
 		for _, match := range tests {
 			listed[match[1]+match[2]] = true
