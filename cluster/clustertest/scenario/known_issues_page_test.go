@@ -13,7 +13,7 @@ import (
 const knownIssuesPage = "docs/explanation/known-issues.md"
 
 // occasions say what it takes to meet a fault, the most likely first.
-var occasions = []string{"**normal use**", "a late message", "a race", "downtime", "a restore", "an upgrade"}
+var occasions = []string{"**normal use**", "a late message", "a race", "a crash", "downtime", "a restore", "an upgrade"}
 
 var (
 	// An entry links to a file in a folder testdata/open, or names a test of Go or of the browser.
