@@ -168,7 +168,7 @@ func TestMovedCampaignKeepsItsKeysThroughARestore(t *testing.T) {
 	restore := f.backUp()
 	f.pass(2 * time.Hour)
 	f.becomes("sending | 1 | 200 | 0 | 150 | 50 |")
-	f.refuses("ALTER CAMPAIGN c SET (holdout = 5)", "only its time")
+	f.refuses("ALTER CAMPAIGN c SET (holdout = 5)", "cannot change")
 	f.do("UPSERT CONTACT 'late' SET email = 'late@example.com', opt_in = TRUE; PAUSE CAMPAIGN c; ALTER CAMPAIGN c UNSET (at)")
 	f.becomes("paused | 2 | 200 | 0 | 150 | 50 |")
 	f.do("RESUME CAMPAIGN c")
