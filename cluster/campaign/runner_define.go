@@ -74,10 +74,12 @@ func (r Runner) redefine(ctx context.Context, c Stored, d catalog.CampaignDefini
 	ch := ChangeOf(c.Campaign)
 	ch.Next.CampaignDefinition = d
 	ch.Next.Version++
+	// A campaign that is done keeps its triggers while RESUME could still send something.
+	correctsFailed := c.State == catalog.CampaignDone && len(c.Triggers) > 0 && difference == OtherDelivery
 	switch {
 	case c.State == catalog.CampaignDraft, difference == OtherDescription:
 		return r.confirm(r.Node.ChangeCampaign(ctx, sch, ch), "campaign %s changed; its version is %d", c.Name, ch.Next.Version)
-	case c.Ended():
+	case c.Ended() && !correctsFailed:
 		return c.conflict("is "+string(c.State), "create another")
 	case difference == OtherMails:
 		return c.conflict("was sent, so its recipients, variants, channels and record cannot change", "cancel it, and create another")

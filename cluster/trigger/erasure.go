@@ -21,7 +21,7 @@ type flight struct {
 	cutOff      context.CancelFunc
 }
 
-// attempt sends a request once. Every revision but that of an erasure cuts it off.
+// attempt sends a request once. Every revision cuts it off, except that of an erasure or of a campaign's correction.
 func (s *sender) attempt(r *request) error {
 	ctx, cancel := context.WithCancel(s.requests)
 	defer cancel()
