@@ -2,7 +2,9 @@ package consent
 
 import (
 	"context"
+	"math"
 	"slices"
+	"strings"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/tables"
@@ -84,36 +86,83 @@ func (ch *channel) inherit(ctx context.Context) error {
 			in.sources[shortened(src.Name)] = src
 		}
 	}
+	for _, peer := range r.base.Channels {
+		if peer.Address == definition.Address {
+			in.peers = append(in.peers, r.table(peer.Name))
+		}
+	}
+	if err := in.readContacts(ctx, ch); err != nil {
+		return err
+	}
 	var keys []int64
-	needsMedia := false
 	for key, choices := range r.table(commonTable).AllChoices() {
 		if key != tables.UpgradedKey {
 			keys = append(keys, key)
 		}
 		for _, c := range choices.All {
-			needsMedia = needsMedia || isOfNamedAddress(c)
 			if c.Medium == scalar.Email && in.sources[c.Origin] != nil {
 				in.emails = append(in.emails, c.Address)
 			}
 		}
 	}
 	slices.Sort(in.emails)
-	for _, peer := range r.base.Channels {
-		if peer.Address == definition.Address {
-			in.peers = append(in.peers, r.table(peer.Name))
-		}
+	return r.editKeys(ctx, definition.Name, keys, in.copyRow)
+}
+
+// readContacts fills media, if a statement has named an address for all channels. Until some channel has that attribute, nothing says
+// who has these addresses. So the first one gives their refusals to the present holders, as the statement would have.
+func (in *inheritance) readContacts(ctx context.Context, ch *channel) error {
+	common := in.table(commonTable)
+	isNeeded := false
+	for _, row := range common.AllChoices() {
+		isNeeded = isNeeded || slices.ContainsFunc(row.All, isOfNamedAddress) || len(in.peers) == 0 && len(unassignedRefusals(row)) > 0
 	}
-	if needsMedia {
-		err := ch.scan(ctx, nil, func(_ string, c contact) {
-			if c.Address.Key != 0 {
-				in.media[c.Address.Medium] = true
+	if !isNeeded {
+		return nil
+	}
+	var holders []string
+	hasRow := common.KeyTest(math.MaxInt)
+	err := ch.scan(ctx, nil, func(id string, c contact) {
+		if c.Address.Key == 0 {
+			return
+		}
+		in.media[c.Address.Medium] = true
+		if len(in.peers) == 0 && hasRow(c.Address.Key) {
+			holders = append(holders, strings.Clone(id))
+		}
+	})
+	if err != nil {
+		return err
+	}
+	for page := range slices.Chunk(holders, pageSizeOf(ctx)) {
+		// They are read again, because one may have been erased since the scan began.
+		contacts, err := ch.read(ctx, page)
+		if err != nil {
+			return err
+		}
+		err = in.edit(ctx, commonTable, func(e *edit) error {
+			for _, c := range contacts {
+				for _, refusal := range unassignedRefusals(e.choices(c.Address.Key)) {
+					e.record(refusal, c.Recipient)
+				}
 			}
+			return nil
 		})
 		if err != nil {
 			return err
 		}
 	}
-	return r.editKeys(ctx, definition.Name, keys, in.copyRow)
+	return nil
+}
+
+// unassignedRefusals returns the opt-outs that statements have left at an address, and that name no person.
+func unassignedRefusals(row tables.Choices) []tables.Choice {
+	if row.OfPerson {
+		return nil
+	}
+	return slices.DeleteFunc(row.StandingAnywhere(), func(c tables.Choice) bool {
+		return c.Origin != "" || c.Person != 0 || c.IsAdopted || c.IsOfAddress() || c.IsConsentValue()
+	})
 }
 
 // isOfNamedAddress says whether a choice in the row of a person comes from a statement that has named only their address.
@@ -141,9 +190,9 @@ func (in *inheritance) copyRow(e *edit, key int64) {
 
 // isForChannel says whether the channel would get a choice if its source reported it now.
 func (in *inheritance) isForChannel(key int64, c tables.Choice) bool {
-	// A list of email addresses says nothing about text messages. A channel without addresses may be for either.
-	if isOfNamedAddress(c) && len(in.media) > 0 {
-		return in.media[c.Medium]
+	// A list of email addresses says nothing about text messages. While a channel has no addresses, only its attribute tells its medium.
+	if isOfNamedAddress(c) {
+		return in.media[c.Medium] || len(in.media) == 0 && (len(in.peers) > 0 || len(in.base.Channels) == 0)
 	}
 	src := in.sources[c.Origin]
 	if src == nil {
