@@ -351,6 +351,8 @@ type Block struct {
 	Replaces bool // the change may remove events
 	// Horizon is what the server has told of merges and erasures when the load began. It may be zero.
 	Horizon [schema.Groups]int64
+	// KeepOptOuts has the attributes that this option of its COPY names, as a JSON array. It is empty without that option.
+	KeepOptOuts string
 }
 
 // Written is what a block did.
@@ -366,8 +368,10 @@ type Written struct {
 	Outdated   uint64 `json:"outdated"` // rows whose events another write has replaced during the load
 	Erased     uint64 `json:"erased"`   // rows of contacts that were erased during the load
 	Lifted     uint64 `json:"lifted"`   // contacts whose withdrawn consent the rows have made true again
-	Rejected   uint64 `json:"rejected"` // rows that only the server could tell not to fit
-	Errors     []struct {
+	// KeptOptOuts counts the cells that the option keep_opt_outs has left out.
+	KeptOptOuts uint64 `json:"kept_opt_outs"`
+	Rejected    uint64 `json:"rejected"` // rows that only the server could tell not to fit
+	Errors      []struct {
 		Reason string `json:"reason"`
 	} `json:"errors"` // of the first of them
 }
@@ -385,6 +389,7 @@ func (w *Written) Add(by *Written) {
 	w.Outdated += by.Outdated
 	w.Erased += by.Erased
 	w.Lifted += by.Lifted
+	w.KeptOptOuts += by.KeptOptOuts
 	w.Rejected += by.Rejected
 	w.Errors = append(w.Errors, by.Errors...)
 }
@@ -423,6 +428,9 @@ func (c *Client) sendChange(ctx context.Context, base string, b Block, which str
 	}
 	if b.Replaces {
 		path += "&replaces=true"
+	}
+	if b.KeepOptOuts != "" {
+		path += "&keep_opt_outs=" + url.QueryEscape(b.KeepOptOuts)
 	}
 	if b.Horizon != [schema.Groups]int64{} {
 		horizon, _ := json.Marshal(b.Horizon) // numbers

@@ -43,6 +43,8 @@ type Trial struct {
 	Schema   uint64 // the version from which it begins; 0: the newest
 	Silent   bool
 	Replaces bool // its blocks may remove events
+
+	KeepOptOuts string // see Block
 }
 
 // Tried is what a load would do.
@@ -59,6 +61,9 @@ func (c *Client) TryLoad(ctx context.Context, base string, t Trial, frames io.Re
 	q := url.Values{"target": {t.Target}, "schema": {strconv.FormatUint(t.Schema, 10)}, "triggers": {strconv.FormatBool(!t.Silent)}}
 	if t.Replaces {
 		q.Set("replaces", "true")
+	}
+	if t.KeepOptOuts != "" {
+		q.Set("keep_opt_outs", t.KeepOptOuts)
 	}
 	r := newRequest(http.MethodPost, "/v1/bases/"+url.PathEscape(base)+"/loads/try?"+q.Encode(), "application/vnd.muster.trial", frames)
 	r.repeatable = true

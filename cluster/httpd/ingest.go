@@ -277,6 +277,7 @@ func (s *server) block(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	block := intake.Block{Producer: producer, Number: number, Schema: version, Change: body, Silent: effects.Silent, Replaces: replaces}
+	block.KeepOptOuts = q.Get(ast.OptionKeepOptOuts)
 	if q.Has("horizon") && json.Unmarshal([]byte(q.Get("horizon")), &block.Horizon) != nil {
 		fail(w, diag.New(diag.Invalid, diag.Span{}, "the horizon of a block is a JSON array of integers"))
 		return

@@ -25,7 +25,7 @@ func init() {
 		route{pattern: "POST /v1/bases/{base}/loads/end", name: "endLoad", summary: "For COPY: record the transitions of a load", handle: (*server).endLoad,
 			body: intake.Running{}, answer: loadEnded{}},
 		route{pattern: "POST /v1/bases/{base}/loads/try", name: "tryLoad", summary: "For COPY: count the transitions of a dry run", handle: (*server).tryLoad, bulk: true,
-			params: []string{"target", "schema", "replaces", ast.OptionTriggers}, body: content{"application/vnd.muster.trial": nil}, answer: map[string]any{}},
+			params: []string{"target", "schema", "replaces", ast.OptionTriggers, ast.OptionKeepOptOuts}, body: content{"application/vnd.muster.trial": nil}, answer: map[string]any{}},
 	)
 }
 
@@ -82,6 +82,7 @@ func (s *server) tryLoad(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	trial := intake.Trial{Base: r.PathValue("base"), Target: r.URL.Query().Get("target"), Silent: effects.Silent}
+	trial.KeepOptOuts = r.URL.Query().Get(ast.OptionKeepOptOuts)
 	if trial.Schema, err = strconv.ParseUint(r.URL.Query().Get("schema"), 10, 64); err != nil {
 		fail(w, diag.New(diag.Invalid, diag.Span{}, "a dry run names the version of its schema: %v", err))
 		return

@@ -66,6 +66,7 @@ var parameters = map[string]string{
 	"blocks":          "For COPY: the body has several blocks.",
 	"horizon":         "For COPY: which merges and erasures the ids in the blocks reflect.",
 	"replaces":        "For COPY: the blocks may remove events.",
+	"keep_opt_outs":   "For the blocks of a COPY: the attributes that its option of this name has, as a JSON array.",
 	"schema":          "For COPY: the version of the schema.",
 	idempotencyHeader: "The write takes effect once, however often it is sent with this key.",
 	batchHeader:       "The same as Idempotency-Key.",
@@ -130,7 +131,7 @@ func statementAnswer() content {
 func batchRoute(path, name, of string, handle func(*server, http.ResponseWriter, *http.Request)) route {
 	return route{
 		pattern: "POST /v1/bases/{base}/" + path, name: name, summary: "Store a batch of " + of, handle: handle, bulk: true,
-		params: slices.Concat([]string{idempotencyHeader, batchHeader}, whoseParams, rowRuleParams, effectParams, tabular.DialectOptions(), []string{"load", "block", "blocks", "schema", "replaces", "horizon"}),
+		params: slices.Concat([]string{idempotencyHeader, batchHeader}, whoseParams, rowRuleParams, effectParams, tabular.DialectOptions(), []string{"load", "block", "blocks", "schema", "replaces", "horizon", "keep_opt_outs"}),
 		body:   rowsBody, answer: anyOf{intake.Result{}, []intake.Result{}}, others: map[int]any{http.StatusUnprocessableEntity: intake.Result{}},
 	}
 }

@@ -3,6 +3,7 @@ package intake
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -129,6 +130,8 @@ type Block struct {
 	Change   []byte
 	Silent   bool // no trigger sends the transitions of its load
 	Replaces bool // it may remove events
+	// KeepOptOuts has the attributes that this option of its COPY names, as a JSON array. It is empty without that option.
+	KeepOptOuts string
 	// Horizon is that of its load. Without one, the rows are stored under their ids whatever has happened to those.
 	Horizon node.Horizon
 }
@@ -169,6 +172,13 @@ func (w *Writer) LoadBlocks(ctx context.Context, base string, blocks []Block) ([
 			return nil, err
 		}
 	}
+	kept := make([]uint64, len(blocks))
+	for i, b := range blocks {
+		kept[i], err = w.keepOptOuts(ctx, sch, b, all[i].Change)
+		if err != nil {
+			return nil, err
+		}
+	}
 	ctx, lifts := consent.CountLifts(ctx)
 	done, err := w.node.WriteBlocks(ctx, sch, all)
 	out := make([]*Result, len(done))
@@ -177,7 +187,7 @@ func (w *Writer) LoadBlocks(ctx context.Context, base string, blocks []Block) ([
 		in := &upload{total: &Result{
 			Created: res.Created, Updated: res.Updated, Events: res.Events, Duplicates: res.Duplicates, Objects: res.Objects, Repeated: res.Repeated, Missing: res.Missing,
 			Skipped: res.Skipped, Outdated: res.Outdated, Removed: res.Removed, Erased: int64(res.Erased),
-			Table: tableOf(sch, all[i].Change),
+			Table: tableOf(sch, all[i].Change), KeptOptOuts: kept[i],
 		}}
 		in.countRefused(res.Rejected)
 		out[i] = in.total
@@ -186,6 +196,22 @@ func (w *Writer) LoadBlocks(ctx context.Context, base string, blocks []Block) ([
 		out[0].Lifted = lifts.Contacts()
 	}
 	return out, err
+}
+
+// keepOptOuts applies Block.KeepOptOuts to the decoded rows, and returns how many of them would have ended an opt-out.
+func (w *Writer) keepOptOuts(ctx context.Context, sch *schema.Schema, b Block, rows *change.Change) (total uint64, _ error) {
+	var attributes []string
+	if b.KeepOptOuts != "" && json.Unmarshal([]byte(b.KeepOptOuts), &attributes) != nil {
+		return 0, diag.New(diag.Invalid, diag.Span{}, "the keep_opt_outs of a block is a JSON array of names")
+	}
+	for _, attribute := range slices.Compact(slices.Sorted(slices.Values(attributes))) {
+		kept, err := consent.Of(w.node, sch).KeepOptOuts(ctx, rows.Parts, attribute)
+		if err != nil {
+			return 0, err
+		}
+		total += kept
+	}
+	return total, nil
 }
 
 // tableOf returns the name of the table that a change writes to.

@@ -78,22 +78,24 @@ type RowError struct {
 
 // Result is the outcome of a batch.
 type Result struct {
-	Rows       int64      `json:"rows"`    // received, including rejected ones
-	Created    uint64     `json:"created"` // contacts; of a look-up, as Updated, its rows
-	Updated    uint64     `json:"updated"`
-	Events     uint64     `json:"events"`
-	Duplicates uint64     `json:"duplicates"`
-	Objects    uint64     `json:"objects,omitempty"`  // created or changed
-	Repeated   uint64     `json:"repeated,omitempty"` // rows that an earlier attempt already stored
-	Missing    uint64     `json:"missing,omitempty"`  // rows of contacts that do not exist and were not to be created
-	Skipped    uint64     `json:"skipped,omitempty"`  // rows of contacts that exist and were only to be created
-	Outdated   uint64     `json:"outdated,omitempty"` // rows of a block whose events another write has replaced
-	Removed    uint64     `json:"removed,omitempty"`  // events that a COPY has replaced or removed
-	Filtered   int64      `json:"filtered,omitempty"` // rows that the WHERE of a COPY has left out
-	Erased     int64      `json:"erased,omitempty"`   // rows of erased contacts that were left out
-	Lifted     uint64     `json:"lifted,omitempty"`   // contacts whose withdrawn consent the rows have made true again
-	Rejected   int64      `json:"rejected"`
-	Errors     []RowError `json:"errors,omitempty"` // of the first rejected rows
+	Rows       int64  `json:"rows"`    // received, including rejected ones
+	Created    uint64 `json:"created"` // contacts; of a look-up, as Updated, its rows
+	Updated    uint64 `json:"updated"`
+	Events     uint64 `json:"events"`
+	Duplicates uint64 `json:"duplicates"`
+	Objects    uint64 `json:"objects,omitempty"`  // created or changed
+	Repeated   uint64 `json:"repeated,omitempty"` // rows that an earlier attempt already stored
+	Missing    uint64 `json:"missing,omitempty"`  // rows of contacts that do not exist and were not to be created
+	Skipped    uint64 `json:"skipped,omitempty"`  // rows of contacts that exist and were only to be created
+	Outdated   uint64 `json:"outdated,omitempty"` // rows of a block whose events another write has replaced
+	Removed    uint64 `json:"removed,omitempty"`  // events that a COPY has replaced or removed
+	Filtered   int64  `json:"filtered,omitempty"` // rows that the WHERE of a COPY has left out
+	Erased     int64  `json:"erased,omitempty"`   // rows of erased contacts that were left out
+	Lifted     uint64 `json:"lifted,omitempty"`   // contacts whose withdrawn consent the rows have made true again
+	// KeptOptOuts counts the cells of a COPY that its option keep_opt_outs has left out.
+	KeptOptOuts uint64     `json:"kept_opt_outs,omitempty"`
+	Rejected    int64      `json:"rejected"`
+	Errors      []RowError `json:"errors,omitempty"` // of the first rejected rows
 
 	New     []Typed           `json:"new,omitempty"`
 	Widened []Typed           `json:"widened,omitempty"`

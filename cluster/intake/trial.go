@@ -23,6 +23,7 @@ type Trial struct {
 	Schema       uint64 // the version from which the client began; 0: the newest
 	Silent       bool
 	Replaces     bool      // its blocks may remove events
+	KeepOptOuts  string    // see Block
 	Body         io.Reader // see protocol.AppendFrame
 }
 
@@ -80,7 +81,7 @@ func (w *Writer) tryFrame(ctx context.Context, t Trial, kind byte, size int64) e
 		_, err = w.storeRows(ctx, t.Base, t.Target, Block{Change: content})
 		return err
 	case protocol.FrameChange:
-		return w.tryBlock(ctx, t.Base, Block{Change: content, Replaces: t.Replaces}, blockBudget(memory))
+		return w.tryBlock(ctx, t.Base, Block{Change: content, Replaces: t.Replaces, KeepOptOuts: t.KeepOptOuts}, blockBudget(memory))
 	}
 	return fmt.Errorf("there is no kind %d", kind)
 }
@@ -93,6 +94,9 @@ func (w *Writer) tryBlock(ctx context.Context, base string, b Block, allow func(
 	block := node.Block{Memory: blockMemories.Get().(*change.Memory)}
 	defer blockMemories.Put(block.Memory)
 	err = w.decodeBlock(sch, b, &block, allow)
+	if err == nil {
+		_, err = w.keepOptOuts(ctx, sch, b, block.Change)
+	}
 	if err == nil {
 		_, err = w.store.Write(ctx, sch, block.Change, node.Batch{})
 	}

@@ -404,7 +404,7 @@ func (t *mappedBatch) part(cols []change.Column) change.Part {
 			isMapped := i < len(t.m.projections)
 			t.applyWriteMode(&cols[i], isMapped && t.m.projections[i].name == t.m.plan.By)
 			if isMapped && t.m.plan.KeepsOptOuts(t.m.projections[i].name) {
-				t.keepOptOuts(&cols[i])
+				t.skipEmptyCells(&cols[i])
 			}
 		}
 		return &change.Upsert{Existing: !t.m.plan.CreatesContacts(), OnlyNew: t.m.plan.OnlyNew, IDs: t.ids.Texts, Cols: cols}

@@ -102,30 +102,16 @@ func (t *mappedBatch) applyWriteMode(c *change.Column, isBy bool) {
 	c.Ops = ops
 }
 
-// keepOptOuts lets only a no replace a stored consent. The shard fills, so an opt-out that arrives during the load stays too.
-func (t *mappedBatch) keepOptOuts(c *change.Column) {
+// skipEmptyCells is for the option keep_opt_outs, under which an empty cell is no answer. The server judges the others.
+func (t *mappedBatch) skipEmptyCells(c *change.Column) {
 	ops := make([]change.Op, t.b.Rows)
 	for i := range ops {
-		switch op := c.Op(i); {
-		case op != change.OpSet && op != change.OpFill, isEmpty(c.Value(i)):
+		ops[i] = c.Op(i)
+		if ops[i] == change.OpNull || isEmpty(c.Value(i)) {
 			ops[i] = change.OpSkip
-		case isOptOut(c.Value(i)):
-			ops[i] = op
-		default:
-			ops[i] = change.OpFill
 		}
 	}
 	c.Ops = ops
-}
-
-func isOptOut(v schema.Value) bool {
-	switch v.Kind {
-	case schema.KindBool, schema.KindInt:
-		return v.I == 0
-	case schema.KindText:
-		return strings.EqualFold(v.S, "unsubscribed")
-	}
-	return false
 }
 
 func isEmpty(v schema.Value) bool {

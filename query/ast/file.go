@@ -26,7 +26,7 @@ const (
 	OptionCreateMissing = "create_missing" // under BY, an address that nobody has becomes a contact
 	OptionSkipEmpty     = "skip_empty"     // an empty cell leaves the stored value as it is
 	OptionAddToSets     = "add_to_sets"    // the values of a SET are added to those that are stored
-	OptionKeepOptOuts   = "keep_opt_outs"  // an attribute with consent, whose stored value only a no replaces; it may be given several times
+	OptionKeepOptOuts   = "keep_opt_outs"  // an attribute with consent, in which no row ends an opt-out; it may be given several times
 
 	OptionReplaceByID   = "replace_by_id"  // a row replaces the event of its contact that has its id
 	OptionReplaceSince  = "replace_since"  // the file replaces the events from this instant on

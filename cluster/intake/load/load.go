@@ -242,6 +242,8 @@ type loader struct {
 	content       uint64           // a hash of the batches so far
 	metKeys       []string         // the columns that the statement names and some row has had, even if as null
 
+	keptOptOuts string // see client.Block.KeepOptOuts
+
 	suppressions *protocol.SuppressionAnswer // says which attributes have any; nil until it is asked
 
 	newLookup *schema.Table // the target without its columns, if the run is to create it
@@ -408,6 +410,7 @@ func (l *loader) prepareEffects(ctx context.Context, opt options) error {
 	if l.restarts || l.dryRunSpool != nil || l.isPreflight {
 		return nil
 	}
+	l.keptOptOuts = keptOptOutsOf(l.Stmt)
 	l.operation.running.Silent = opt.Silent
 	if opt.Silent {
 		if err := checkSilence(ctx, l.Client, l.Base); err != nil {
@@ -835,7 +838,7 @@ func (l *loader) wire(b block, change []byte) client.Block {
 	l.operation.wrote.Store(true)
 	return client.Block{
 		Target: b.target, Producer: l.session.Producer, Number: b.number, Schema: b.schema, Change: change,
-		Silent: l.operation.running.Silent, Replaces: l.replace.Replaces(), Horizon: l.oldIDs.Horizon(),
+		Silent: l.operation.running.Silent, Replaces: l.replace.Replaces(), Horizon: l.oldIDs.Horizon(), KeepOptOuts: l.keptOptOuts,
 	}
 }
 

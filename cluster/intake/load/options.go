@@ -1,6 +1,7 @@
 package load
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strconv"
@@ -70,4 +71,19 @@ func readOptions(list []ast.Option) (o options, err error) {
 		}
 	}
 	return o, nil
+}
+
+// keptOptOutsOf returns client.Block.KeepOptOuts for a statement.
+func keptOptOutsOf(stmt *ast.CopyFrom) string {
+	var attributes []string
+	for _, o := range stmt.Options {
+		if o.Key.Name == ast.OptionKeepOptOuts {
+			attributes = append(attributes, o.Value)
+		}
+	}
+	if attributes == nil {
+		return ""
+	}
+	list, _ := json.Marshal(attributes) // texts
+	return string(list)
 }

@@ -82,6 +82,7 @@ func (r *Report) add(w *client.Written) {
 	r.written.Skipped += w.Skipped
 	r.written.Erased += w.Erased
 	r.written.Lifted += w.Lifted
+	r.written.KeptOptOuts += w.KeptOptOuts
 	r.good -= int64(w.Rejected) // which the block counts as good
 	r.stored -= int64(w.Rejected + w.Duplicates + w.Erased)
 	for i := range w.Rejected {
@@ -212,6 +213,9 @@ func (r *Report) outcomes() (said []string) {
 	}
 	if n := r.written.Lifted; n > 0 {
 		said = append(said, protocol.LiftedConsents(n, false))
+	}
+	if n := r.written.KeptOptOuts; n > 0 {
+		said = append(said, phrase.Counted(n, "earlier opt-out")+" kept, although the file says otherwise")
 	}
 	return said
 }

@@ -55,6 +55,7 @@ func (l *loader) previewTriggers(ctx context.Context) error {
 	if l.counts {
 		through := newLoader(l.Config, l.file, newReport(), l.operation)
 		through.dryRunSpool = &dryRunSpool{Trial: client.Trial{Target: l.Stmt.Target.Name, Silent: l.operation.running.Silent, Replaces: l.replace.Replaces()}}
+		through.dryRunSpool.KeepOptOuts = l.keptOptOuts
 		counted, err := through.countTriggers(ctx)
 		if ctx.Err() != nil {
 			return ctx.Err()

@@ -15,7 +15,7 @@ const storeNamed = (attribute: string): ConsentStore => ({ attribute, yes: 'TRUE
 /** Takes the answers of loads as long as no channel reads an attribute. */
 export const firstStore = storeNamed('agreed_to_mail');
 
-/** These are the noes of COPY's option keep_opt_outs. */
+/** What a no is stored as. A channel takes any value for one that fails its consent, unless it means that nobody was asked. */
 const noOfType: Record<string, string> = { BOOL: 'FALSE', INT: '0', TEXT: "'unsubscribed'" };
 
 const literalOfYes = String.raw`TRUE|[1-9]\d*|(?:'[^']*')+`;
