@@ -2,12 +2,14 @@ package tabular
 
 import (
 	"bufio"
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 
 	"github.com/musterdb/muster/engine/scalar"
 )
@@ -88,20 +90,48 @@ func (n neededNames) headerAmong(rows []sample) int {
 		return -1
 	}
 	// A single name may be a value by chance, as ID is for Idaho and Indonesia.
-	if len(n) == 1 && !beginsTable(rows, i) {
+	if len(n) == 1 && !n.beginsTable(rows, i) {
 		return -1
 	}
 	return i
 }
 
-// beginsTable says whether a row has only names, and is set off from the rows above it or from those below.
-func beginsTable(rows []sample, i int) bool {
+// beginsTable says whether a row with the one needed name is a header. A row of data may show any one sign of that by chance, so
+// this takes two, and nothing must speak against it.
+func (n neededNames) beginsTable(rows []sample, i int) bool {
 	row := rows[i]
-	if row.filled < 2 || isValue(row) {
+	column := slices.IndexFunc(row.fields, func(f field) bool { return n.areIn(sample{fields: []field{f}}) })
+	if row.filled < 2 || isValue(row) || resemblesNeighbour(rows, i, column) {
 		return false
 	}
+	isFirst := !slices.ContainsFunc(row.fields[:column], func(f field) bool { return len(bytes.TrimSpace(f.text)) > 0 })
 	isWidest := !slices.ContainsFunc(rows[:i], func(above sample) bool { return above.filled >= row.filled })
-	return isWidest || rows[i-1].title && !row.title || typedBelow(rows[i:])
+	isSetOff := i > 0 && rows[i-1].title && !row.title || typedBelow(rows[i:])
+	return isFirst && isWidest || isSetOff && (isFirst || isWidest)
+}
+
+// resemblesNeighbour says whether a cell has the length and the capitals of the one above or below it, as ID has those of DE.
+func resemblesNeighbour(rows []sample, i, column int) bool {
+	casesAt := func(row int) string {
+		if row < 0 || row >= len(rows) || column >= len(rows[row].fields) {
+			return ""
+		}
+		return letterCases(rows[row].fields[column].text)
+	}
+	return casesAt(i) == casesAt(i-1) || casesAt(i) == casesAt(i+1)
+}
+
+// letterCases replaces each capital by A and each small letter by a.
+func letterCases(text []byte) string {
+	return strings.Map(func(r rune) rune {
+		switch {
+		case unicode.IsUpper(r):
+			return 'A'
+		case unicode.IsLower(r):
+			return 'a'
+		}
+		return r
+	}, string(bytes.TrimSpace(text)))
 }
 
 // headerLine returns the number of the line that has the names, or 0. A heading may have misled the detection of the delimiter, so

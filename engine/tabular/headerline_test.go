@@ -50,6 +50,7 @@ func TestHeaderByNeededNames(t *testing.T) {
 		{"id", "Created by,admin\n\nid,name\na,Ann\n", "id name"},
 		{"id", "Customers,Page 1\nid,credit\na,5\n", "id credit"},
 		{"id", "Made by Ann, Bob, and Cy\nfor Rome, Oslo, and Bern\nid;name\na;Ann\n", "id name"},
+		{"id", "Customers,,Page 1\nname,id,credit\nAnn,a,5\n", "name id credit"},
 		{"contact time", "Created by,admin\nContact,Time\na,today\n", "Contact Time"},
 		{"id data.age", "Created by,admin\nid,data\na,{}\n", "id data"},
 
@@ -58,6 +59,13 @@ func TestHeaderByNeededNames(t *testing.T) {
 		{"id", "name,state\nAnn,CA\nBob,ID\nCy,NY\n", "name state"},
 		{"id", "name,state\n\nAnn,ID\n\nBob,CA\n", "name state"},
 		{"id", ",name,state\n0,Ann,ID\n1,Bob,CA\n", "name state"},
+		{"id", "customer,country,\nAnn,DE,\nBudi,ID,Jakarta\nBob,DE,\nCy,FR,\n", "customer country"},
+		{"id", "customer,country,\nAnn,Germany,\nBudi,ID,Jakarta\nBob,France,Paris\n", "customer country"},
+		{"id", "country,customer,\nDE,Ann,\nID,Budi,Jakarta\nFR,Cy,Paris\n", "country customer"},
+		{"id", "language,customer,\nde,Ann,\nid,Budi,Jakarta\n", "language customer"},
+		{"id", "customer,country,score\nAnn,DE,5\nBudi,ID,none\nBob,DE,7\n", "customer country score"},
+		{"id", "customer,country\nAnn,DE\n\nBudi,ID\nBob,DE\n", "customer country"},
+		{"email", "recipient,medium,\nAnn,sms,\nBob,email,asked\nCy,sms,\n", "recipient medium"},
 		{"email", "a@example.com\nemail\nb@example.com\n", "a@example.com"},
 		{"contact time", "Created by,admin\ncontact,time\na,b\ncontact,time\n", "Created by admin"},
 	} {
