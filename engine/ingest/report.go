@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/tabular"
@@ -59,7 +58,7 @@ func (im *Import) Report() Report {
 	r.Renamed = slices.Clone(p.Renamed)
 	r.LeftOut = slices.Clone(p.LeftOut)
 	for _, note := range p.Notes {
-		r.Notices = append(r.Notices, tabular.Notice{Topic: topicOfMappingNote(note), Text: note})
+		r.Notices = append(r.Notices, tabular.Notice{Topic: topicOfMappingNote(p, note), Text: note})
 	}
 	if im.report.beside != "" {
 		text := fmt.Sprintf("%s is a new event type; the base also has %s", phrase.Name(im.cfg.Stmt.Target.Name), phrase.Name(im.report.beside))
@@ -80,8 +79,8 @@ func (im *Import) Report() Report {
 }
 
 // topicOfMappingNote classifies one of write.MappingPlan.Notes. Nothing is lost by leaving out an empty column.
-func topicOfMappingNote(note string) tabular.Topic {
-	if strings.HasSuffix(note, ", which has no values") {
+func topicOfMappingNote(p *write.MappingPlan, note string) tabular.Topic {
+	if slices.Contains(p.NotesOnEmpty, note) {
 		return tabular.Outcome
 	}
 	return tabular.TopicUnusedColumns

@@ -54,6 +54,8 @@ type MappingPlan struct {
 	LeftOut []string  // columns, and new names of the list, that nothing is stored for; Notes say why
 	Refused []Refused // keys of JSON that can have no place: a row that has one is rejected
 	Notes   []string  // what an answer should say of the mapping
+
+	NotesOnEmpty []string // those of Notes that tell of a column which is left out because it has no values
 }
 
 // Refused is a column by its index, and why rows that have a value in it are rejected.
@@ -411,7 +413,7 @@ func (m *mapper) settleEventID() {
 func (m *mapper) inferMapped(n ast.Name, o typing.Operand) (t schema.Type, known bool, err error) {
 	if c, ok := m.TextColumn(o.E); ok {
 		if c.Empty {
-			m.leaveOut(ast.Dotted(n.Parts), noValues)
+			m.leaveOutEmpty(ast.Dotted(n.Parts))
 			return t, false, nil
 		}
 		if c.Infer.Storable() {
@@ -445,8 +447,11 @@ func (m *mapper) inferMapped(n ast.Name, o typing.Operand) (t schema.Type, known
 	return t, known, nil
 }
 
-// noValues is why nothing is made for a column of nulls.
-const noValues = "which has no values"
+// leaveOutEmpty makes nothing for a column of nulls.
+func (m *mapper) leaveOutEmpty(name string) {
+	m.leaveOut(name, "which has no values")
+	m.out.NotesOnEmpty = append(m.out.NotesOnEmpty, m.out.Notes[len(m.out.Notes)-1])
+}
 
 // typed binds an operand anew over columns that have the types of their values, so that price * quantity has one too. One
 // that needs their texts stays as it is.

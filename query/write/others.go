@@ -76,7 +76,7 @@ func (m *mapper) cleared(column ast.Name) (out []ast.Assign) {
 	}
 	below := func(c bind.Column) bool { return strings.HasPrefix(c.Name, name+".") }
 	if len(out) == 0 && !slices.ContainsFunc(m.columns, below) {
-		m.leaveOut(name, noValues)
+		m.leaveOutEmpty(name)
 	}
 	return out
 }
