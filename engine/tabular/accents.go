@@ -39,7 +39,7 @@ func (a *accents) read(b *Batch) {
 		case a.join:
 			joinAccents(c)
 		case a.apart == "":
-			a.apart = firstDecomposed(c)
+			a.apart = c.Apart()
 		}
 	}
 }
@@ -55,8 +55,8 @@ func joinAccents(c *Column) {
 	c.Texts, c.Codes = joined, nil // texts of different codes may be equal now
 }
 
-// firstDecomposed is decomposedWord of a column's cells, and of its name in a file of text.
-func firstDecomposed(c *Column) (word string) {
+// Apart is Reader.Apart for the cells of a column, and for its name in a file of text.
+func (c *Column) Apart() (word string) {
 	if c.Untyped {
 		word = decomposedWord([]byte(c.Name))
 	}
