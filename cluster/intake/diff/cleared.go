@@ -7,6 +7,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/write"
@@ -42,30 +43,45 @@ func absentColumns(batch *tabular.Batch, track *change.Track, mapping *write.Map
 	return absent
 }
 
-// overwritten says how the events that a block replaces differ from its rows.
-type overwritten struct {
+// differences says how some stored events differ from the rows that they are paired with.
+type differences struct {
 	columns  match.ColumnSet
 	hasLoose bool // some may differ in further columns
 }
 
-func (o *overwritten) add(pair *entry) {
+func (d *differences) add(pair *entry) {
 	if pair.flags.has(loose) {
-		o.hasLoose = true
+		d.hasLoose = true
 	} else {
-		o.columns |= pair.differing
+		d.columns |= pair.differing
 	}
 }
 
-// noteCleared names the properties in which a replaced event has a value, and its row has no column.
+// namesAmong returns the names of the compared columns that may differ.
+func (d *differences) namesAmong(columns []Column) (names []string) {
+	for c, column := range columns {
+		if d.hasLoose || d.columns.Has(c) {
+			names = append(names, column.Name)
+		}
+	}
+	return names
+}
+
+// noteCleared names the properties in which a replaced event has a value, and its row has no column. It fails for those of
+// Config.Lost.
 func (p *pass) noteCleared(ctx context.Context) (err error) {
 	if p.tally.Replaced == 0 {
 		return nil
 	}
-	var cleared []string
+	var cleared, lost []string
+	if p.Lost != nil {
+		lost = p.Lost()
+	}
 	for c, column := range p.withUnsetProperties() {
-		var lacking overwritten
+		isLost := slices.Contains(lost, column.Name)
+		var lacking differences
 		for block, o := range p.overwritten {
-			if c >= len(p.columns) || slices.Contains(p.held.blocks[block].absent, c) {
+			if isLost || c >= len(p.columns) || slices.Contains(p.held.blocks[block].absent, c) {
 				lacking.columns |= o.columns
 				lacking.hasLoose = lacking.hasLoose || o.hasLoose
 			}
@@ -77,6 +93,11 @@ func (p *pass) noteCleared(ctx context.Context) (err error) {
 			if err != nil {
 				return err
 			}
+		}
+		if isCleared && isLost {
+			const problem = "no row has the key that fills %s, so the replaced events would lose these values; nothing was loaded"
+			return diag.New(diag.Invalid, diag.Span{}, problem, phrase.Name(column.Name)).
+				WithHint("if the key was renamed, write its new name in the mapping; if it is optional, add accept = 'empty_columns'")
 		}
 		if isCleared {
 			cleared = append(cleared, column.Name)

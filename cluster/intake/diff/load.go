@@ -51,6 +51,9 @@ type Config struct {
 	Strict bool
 	// Approve, unless nil, may refuse a load of events for its notices, before a held row is written.
 	Approve func([]tabular.Notice) error
+	// Lost, unless nil, is called after the last row. It names the properties whose keys of JSON no row has had, and which a
+	// correction therefore must not clear.
+	Lost func() []string
 	// FileOf names the file that has a row. It is nil if there is only one.
 	FileOf func(row int64) string
 }

@@ -61,6 +61,9 @@ func (o *Options) IsKey(name string) bool { return slices.Contains(o.key, name) 
 // HasKey says whether columns are declared that identify an event.
 func (o *Options) HasKey() bool { return len(o.key) > 0 }
 
+// IdentifiesByValues says whether a row that differs from a stored event in any value is another event, unless it has an ID.
+func (o *Options) IdentifiesByValues() bool { return o.rows == ast.RowsOverlap && !o.HasKey() }
+
 // correctsIdentified says whether a row replaces the event that has its id or its key.
 func (o *Options) correctsIdentified() bool { return o.replaceByID || o.rows == ast.RowsCorrected }
 

@@ -29,7 +29,8 @@ func (p *pass) settle(r ruling) (err error) {
 	}
 	var pairs []entry
 	var roundedPairs int64
-	p.overwritten = make([]overwritten, len(p.held.blocks))
+	var distinguishing differences
+	p.overwritten = make([]differences, len(p.held.blocks))
 	for block := range p.held.blocks {
 		pairs, err = p.unequal.read(pairs[:0], block)
 		if err != nil {
@@ -40,6 +41,7 @@ func (p *pass) settle(r ruling) (err error) {
 			if !r.accepts(pair) {
 				p.verdicts.set(pair.position, unpaired)
 				otherEvents.add(1, pair)
+				distinguishing.add(pair)
 				continue
 			}
 			if pair.flags.has(rounded) {
@@ -64,6 +66,7 @@ func (p *pass) settle(r ruling) (err error) {
 	t.Differing = counts[differs]
 	t.Replaced = counts[replaces]
 	t.RepeatedIDs = repeats
+	t.Distinguishing = distinguishing.namesAmong(p.columns)
 	t.Counted = p.DryRun || p.Options.Replaces() || t.AlreadyIn+t.Differing+t.RepeatedIDs > 0
 	if roundedPairs > 0 {
 		t.note(counted(roundedPairs, "row was paired", "rows were paired") + " with stored events whose times differ only by seconds that one of the two has lost")

@@ -37,7 +37,7 @@ type pass struct {
 	otherEvents    int64      // pairs that were settled as two events
 	keptUnlabelled int64      // pairs whose event lacks a value of the scope, and is not replaced
 
-	overwritten []overwritten // by held block, once the pass is settled
+	overwritten []differences // by held block, once the pass is settled
 
 	knowsMerges bool // the server has answered checkMerges
 

@@ -18,6 +18,8 @@ type Tally struct {
 	Rows string
 	// NewLabels are the batch labels that the event type should remember.
 	NewLabels []string
+	// Distinguishing names the properties in which a new row differs from a stored event of its contact and minute.
+	Distinguishing []string
 	// Rejected has the rows that only the comparison could reject. Their Row field only identifies the file.
 	Rejected []tabular.RowError
 
