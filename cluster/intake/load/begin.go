@@ -226,7 +226,7 @@ func (l *loader) beginComparison(ctx context.Context, sch *schema.Schema, extent
 		CanRestart: !l.dryRun && !l.file.isStream() && extent == nil, Reworded: l.reworded, FileOf: fileOf(l.reader),
 		Flush: l.flush, SkipsBadRows: l.Stmt.SkipBad, ExactIDs: l.spellings == nil,
 		InsideRun: l.isPreflight, Partitions: l.partitions, StartsLoosely: l.startsLoosely(), SharesBounds: l.file.database.HasBounds,
-		Strict: l.strict != nil, Approve: l.approve,
+		Strict: l.strict != nil, Approve: l.approve, Lost: l.lostFields,
 	}, sch)
 	if err == nil && l.findsContactsOfEvents() && !l.dryRun && l.session.Traceable {
 		l.trace, err = json.Marshal(l.comparison.Extent())
@@ -241,7 +241,7 @@ func (l *loader) reworded(options []ast.Option) string {
 		return slices.ContainsFunc(options, func(o ast.Option) bool { return o.Key.Name == had.Key.Name })
 	})
 	stmt.Options = append(stmt.Options, options...)
-	return print.Stmt(&stmt)
+	return l.asAdvice(&stmt)
 }
 
 // ask is the diff.Ask of a client.

@@ -88,9 +88,12 @@ func replacedColumns(stmt *ast.CopyFrom) (names []string) {
 }
 
 // columnsRead returns the columns that the list and the WHERE of a COPY name.
-func columnsRead(stmt *ast.CopyFrom) []string {
+func columnsRead(stmt *ast.CopyFrom) []string { return columnsIn(expressionsOf(stmt)) }
+
+// expressionsOf returns the list of a COPY, with its WHERE as an assignment to nothing.
+func expressionsOf(stmt *ast.CopyFrom) []ast.Assign {
 	if stmt.Where == nil {
-		return columnsIn(stmt.Map)
+		return stmt.Map
 	}
-	return columnsIn(append(slices.Clip(stmt.Map), ast.Assign{X: stmt.Where}))
+	return append(slices.Clip(stmt.Map), ast.Assign{X: stmt.Where})
 }

@@ -40,12 +40,16 @@ func (in *input) emptyFilesNote(stmt *ast.CopyFrom) []string {
 		return nil
 	}
 	sortParts(empty)
+	return []string{fmt.Sprintf("%s without rows: %s; if an export has failed there, its rows count as missing", counted(int64(len(empty)), "file"), listOfFiles(empty))}
+}
+
+func listOfFiles(paths []string) string {
 	const most = 20
-	list := strings.Join(empty[:min(len(empty), most)], ", ")
-	if len(empty) > most {
-		list += fmt.Sprintf(" and %d more", len(empty)-most)
+	list := strings.Join(paths[:min(len(paths), most)], ", ")
+	if len(paths) > most {
+		list += fmt.Sprintf(" and %d more", len(paths)-most)
 	}
-	return []string{fmt.Sprintf("%s without rows: %s; if an export has failed there, its rows count as missing", counted(int64(len(empty)), "file"), list)}
+	return list
 }
 
 // withEmptyFiles adds that note to a refusal, whose advice may be to allow more deletions.

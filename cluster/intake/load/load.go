@@ -240,7 +240,8 @@ type loader struct {
 	allNewNotes   []tabular.Notice // of a comparison that has ended in diff.ErrAllNew
 	preflightDone bool             // see preflight
 	content       uint64           // a hash of the batches so far
-	metKeys       []string         // the columns that the statement names and some row has had, even if as null
+	doubtful      []doubtfulCells  // by column; empty unless the load is strict
+	presence      columnPresence
 
 	keptOptOuts string // see client.Block.KeepOptOuts
 
@@ -457,10 +458,17 @@ func (l *loader) close() {
 
 // columnsIn returns the columns that a list of COPY reads.
 func columnsIn(list []ast.Assign) (out []string) {
+	for _, n := range namesIn(list) {
+		out = append(out, ast.Dotted(n.Parts))
+	}
+	return out
+}
+
+func namesIn(list []ast.Assign) (out []*ast.Name) {
 	for _, a := range list {
 		ast.Walk(a.X, func(x ast.Expr) bool {
 			if n, ok := x.(*ast.Name); ok {
-				out = append(out, ast.Dotted(n.Parts))
+				out = append(out, n)
 			}
 			return true
 		})
@@ -609,6 +617,8 @@ func (l *loader) addWarnings() {
 	l.noteZones()
 	l.noteNamedFolders()
 	l.noteUnfilled()
+	l.noteLackingParts()
+	l.noteDoubtfulIdentities()
 	l.noteEmptyFiles()
 	if l.isPositional() && l.lastContent != 0 && l.lastContent == l.content {
 		l.report.noteOn(tabular.TopicRepeatedRows, "this statement has loaded the same file before; its rows are not compared, so they were stored once more")

@@ -12,35 +12,29 @@ import (
 // A header shows whether a column is empty or gone. JSON has none, so a key that no row has may be either: a load warns of it, and a
 // strict one stops unless it accepts empty columns.
 
-// optionalKeys returns the keys that the mapping reads only for existing fields which identify no row. Any other key that no row has
-// is taken for a mistake.
+// optionalKeys returns the keys whose absence can neither change a stored value nor double an event. Any other key that no row has is
+// taken for a mistake.
 func (l *loader) optionalKeys(sch *schema.Schema) []string {
+	event, exists := sch.Event(l.Stmt.Target.Name)
+	if l.replace.Replaces() || l.replace.IdentifiesByValues() && exists && !event.HasID {
+		return nil
+	}
 	fields := formsOf(sch, l.Stmt.Target.Name)
-	if event, exists := sch.Event(l.Stmt.Target.Name); exists && event.Object {
+	if exists && event.Object {
 		delete(fields, schema.ObjectID)
-	} else if exists {
-		id, _ := event.PropByID(event.IDProp)
-		delete(fields, id.Name)
+	}
+	for _, name := range l.eventIdentifiers(sch) {
+		delete(fields, name)
 	}
 	needed := *l.Stmt
 	needed.Map = slices.DeleteFunc(slices.Clone(needed.Map), func(a ast.Assign) bool {
-		name := ast.Dotted(a.Name.Parts)
-		_, exists := fields[name]
-		return exists && !l.replace.IsKey(name)
+		_, isOrdinary := fields[ast.Dotted(a.Name.Parts)]
+		// An absent key leaves a stored value alone, but an expression may make a value of it, as coalesce does.
+		_, isBareKey := a.X.(*ast.Name)
+		return isOrdinary && (isBareKey || l.hasEvents)
 	})
 	neededKeys := columnsRead(&needed)
 	return slices.DeleteFunc(columnsIn(l.Stmt.Map), func(key string) bool { return slices.Contains(neededKeys, key) })
-}
-
-func (l *loader) noteMetKeys(batch *tabular.Batch) {
-	for _, name := range l.mapping.options.Keys {
-		column, exists := batch.Column(name)
-		for row := 0; exists && row < batch.Rows && !slices.Contains(l.metKeys, name); row++ {
-			if !column.Missing(row) {
-				l.metKeys = append(l.metKeys, name)
-			}
-		}
-	}
 }
 
 // absentKeys returns the columns that the statement names, and that all rows lack.
@@ -48,7 +42,23 @@ func (l *loader) absentKeys() []string {
 	if l.report.read == 0 {
 		return nil
 	}
-	return slices.DeleteFunc(l.reader.Unfilled(l.mapping.options.Keys), func(name string) bool { return slices.Contains(l.metKeys, name) })
+	return slices.DeleteFunc(l.reader.Unfilled(l.mapping.options.Keys), l.presence.isInSomeRow)
+}
+
+// lostFields returns the fields that the mapping fills from absent keys alone, unless the statement accepts that. The reader refuses
+// such a key only in a file of one batch, since in a longer one it may come later.
+func (l *loader) lostFields() (fields []string) {
+	if l.mapping.options.KeysMayLack {
+		return nil
+	}
+	absent := l.absentKeys()
+	isPresent := func(key string) bool { return !slices.Contains(absent, key) }
+	for _, a := range l.Stmt.Map {
+		if keys := columnsIn([]ast.Assign{a}); len(keys) > 0 && !slices.ContainsFunc(keys, isPresent) {
+			fields = append(fields, ast.Dotted(a.Name.Parts))
+		}
+	}
+	return fields
 }
 
 // noteUnfilled reports the columns that the statement names, and that have no value.

@@ -58,7 +58,8 @@ func (l *loader) nextBatch() (*tabular.Batch, error) {
 		return nil, err
 	}
 	l.report.noteColumns(batch)
-	l.noteMetKeys(batch)
+	l.watchPresence(batch)
+	l.watchDoubtfulCells(batch)
 	l.noteFileOf(batch)
 	return batch, nil
 }

@@ -41,7 +41,7 @@ func checkStrictly(ctx context.Context, cfg Config, file *input) (*strictLoad, e
 	dry := newLoader(cfg, file, newReport(), nil)
 	dry.isPreflight = true
 	if err := dry.load(ctx); err != nil {
-		return nil, withAdviceOnLostColumn(err)
+		return nil, withAdviceOnLostColumn(err, cfg.Stmt)
 	}
 	dry.noteChangedFile()
 	// Columns come first, because the other declarations name them.

@@ -67,7 +67,7 @@ func script(statements []string) string { return strings.Join(statements, ";\n  
 func (l *loader) remedyForLookup() string {
 	stmt := *l.Stmt
 	stmt.Options = slices.DeleteFunc(slices.Clone(stmt.Options), func(o ast.Option) bool { return o.Key.Name == ast.OptionStrict })
-	return print.Stmt(&stmt) + "; -- once, because only a load without strict changes the columns of a look-up"
+	return l.asAdvice(&stmt) + "; -- once, because only a load without strict changes the columns of a look-up"
 }
 
 // noticeOfNewFields returns nil if the base has the target and all its fields. The types stay inferred, since one file cannot show

@@ -4,14 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"slices"
-	"strings"
 
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/names"
-	"github.com/musterdb/muster/query/print"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -19,7 +17,8 @@ import (
 // No load remembers the columns of the one before, so only a mapping that names a column makes a job notice that it is gone. The
 // advised mapping keeps its *, without which the job would ignore a column that is added.
 
-// wholeMapping returns the advice to name the columns that a dry run has taken by *, or nil if there are none.
+// wholeMapping returns the advice to name the columns that a dry run has taken by *, or nil if there are none. A key that some
+// row lacks is optional, and stays with *.
 func (l *loader) wholeMapping() []tabular.Notice {
 	plan := l.mapping.rows.Plan()
 	if plan == nil || !l.takesAllColumns() {
@@ -33,7 +32,8 @@ func (l *loader) wholeMapping() []tabular.Notice {
 		// A folder is left to *, through which a range learns of the partitions that have no rows.
 		isFolder := slices.ContainsFunc(l.file.onlyInPaths, func(p tabular.Partition) bool { return p.Name == column })
 		field := cmp.Or(renamedTo(plan, column), column)
-		if !isFolder && !slices.Contains(read, column) && !assigns(l.Stmt, field) && fills(plan, field) {
+		isNamed := slices.Contains(read, column) || assigns(l.Stmt, field)
+		if !isFolder && !isNamed && l.presence.isInEveryRow(column) && fills(plan, field) {
 			stmt.Map = append(stmt.Map, ast.Assign{Name: exactName(field), X: new(exactName(column))})
 		}
 	}
@@ -41,19 +41,24 @@ func (l *loader) wholeMapping() []tabular.Notice {
 		return nil
 	}
 	const text = "name the columns, so that the job stops if a later file lacks one"
-	return []tabular.Notice{{Text: text, Remedies: []string{print.Stmt(&stmt) + ";"}}}
+	return []tabular.Notice{{Text: text, Remedies: []string{l.asAdvice(&stmt) + ";"}}}
 }
 
 // withAdviceOnLostColumn says how a job goes on after its mapping has stopped it.
-func withAdviceOnLostColumn(err error) error {
+func withAdviceOnLostColumn(err error, stmt *ast.CopyFrom) error {
 	known, isKnown := errors.AsType[*diag.Error](err)
-	if !isKnown || !strings.HasPrefix(known.Msg, "the file has no column ") {
+	if !isKnown || known.Code != diag.Name || !readsColumnAt(stmt, known.Span) {
 		return err
 	}
 	return known.WithHint(`%s
     if the column was renamed, write its new name after the = in the mapping
     if it is gone for good, take it out of the mapping
-    if it is an optional key of JSON, add accept = 'empty_columns'`, known.Hint)
+    if it is an optional key of JSON, leave it to *, or add accept = 'empty_columns', which lets any key be absent`, known.Hint)
+}
+
+// readsColumnAt says whether a place in a statement has the name of a column that it reads.
+func readsColumnAt(stmt *ast.CopyFrom, at diag.Span) bool {
+	return slices.ContainsFunc(namesIn(expressionsOf(stmt)), func(n *ast.Name) bool { return n.Span() == at })
 }
 
 func exactName(name string) ast.Name { return ast.Name{Parts: []ast.Ident{{Name: name, Quoted: true}}} }
