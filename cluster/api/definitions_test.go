@@ -118,7 +118,7 @@ var noDefinitions = strings.Fields(`
 	Trigger.ID Trigger.Base Trigger.Revision Trigger.Rewound Trigger.Erasures Trigger.Reason Trigger.Position Trigger.Outbox Trigger.Parked
 	Trigger.Resend Trigger.Delivered Trigger.Skipped Trigger.Dropped Trigger.Guarding Trigger.Skip Trigger.SkipEnds Trigger.OldSecrets
 	TriggerDefinition.Segment TriggerDefinition.Secret Channel.Refusals Trigger.Replacements
-	Campaign.IsTest Campaign.RestOf Campaign.Claims Campaign.Ledgers Campaign.HeldBackBy Campaign.OnlyPlanned
+	Campaign.IsTest Campaign.RestOf Campaign.Claims Campaign.Ledgers Campaign.HeldBackBy Campaign.OnlyPlanned Campaign.CancelledWhenDone
 
 	Source.ID Source.Base Source.Revision Source.Reason Source.Key Source.OldKeys Source.Claimed Source.Nested Source.Moves Source.Position Source.From
 	SourceDefinition.Others SourceDefinition.Attributes

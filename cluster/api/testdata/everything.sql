@@ -71,7 +71,7 @@ CREATE TRIGGER sms ON EVENT sent AS "in" AFTER coalesce("in"."add", 2) * 1d
   WHERE DID NOT purchase[sku = "in".message] AND IN SEGMENT risen AND email IN LIST product AND item IS NULL POST $sms_url
   WITH (fields = ("in".message, email, twice), causes = (write, load, merge), record = "mail.out", cap = 3 PER 7d OF "mail.out");
 CREATE TRIGGER bare ON EVENT "order placed" POST $bare_url;
-CREATE CHANNEL letters ADDRESS email CONSENT (age > 17) POST $letters_url WITH (hours = '09:00-20:00', zone = email, cap = twice PER 7d, rate = 5 PER 1s, consent_scope = 'contact');
+CREATE CHANNEL letters ADDRESS email CONSENT (age > 17) POST $letters_url WITH (hours = '09:00-20:00', zone = email, cap = twice PER 7d OF "mail.out", rate = 5 PER 1s, consent_scope = 'contact');
 CREATE EVENT series_mail (step INT);
 CREATE EVENT series_holdout;
 CREATE TRIGGER series ON SEGMENT dormant ENTERED WITH (channel = letters, holdout = 2.5, record = series_mail, record_holdout = series_holdout)
