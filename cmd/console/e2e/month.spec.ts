@@ -307,3 +307,51 @@ test('a base that the console of 0.2.0 has made is repaired', async ({ page }) =
     'pat 0 false',
   ]);
 });
+
+/** Subscribers who came by their addresses, and whose customer numbers a later file has left in an attribute. */
+async function numberedSubscribers(page: Page): Promise<Client> {
+  const client = await createBase('month');
+  await drop(page, 'list.csv', 'Email Address', 'Ann@example.com', 'Ben@example.com');
+  await answer(page, 'All have agreed').check();
+  await load(page, 'Load 2 rows');
+  await client.query('CREATE CHANNEL mail ADDRESS "Email Address" CONSENT (agreed_to_mail)');
+  await drop(page, 'crm.csv', 'id,Email', '7,ann@example.com', '8,ben@example.com');
+  await answer(page, 'None, or I do not know').check();
+  await load(page, 'Load 2 rows');
+  return client;
+}
+
+test('a customer whose address changes stays one contact', async ({ page }) => {
+  const client = await numberedSubscribers(page);
+  await drop(page, 'crm.csv', 'id,Email', '7,ann.new@example.com', '8,ben@example.com', '9,cy@example.com');
+  await expect(page.getByText('In 1 row, the address is not that of the contact')).toBeVisible();
+  await expect(loadButton(page)).toBeDisabled();
+  await screenshots(page, 'changed-address');
+  await button(page, 'Update the addresses…').click();
+  await screenshots(page, 'changed-address-dialog');
+  await submit(page, 'Update them');
+  await expect(figure(page, 'Contacts created')).toHaveText('1');
+  await load(page, 'Load 3 rows');
+
+  // Other columns, so that no answers are remembered.
+  await drop(page, 'shop.csv', 'Customer No,E-Mail', '8,ben.new@example.com', '10,dee@example.com');
+  await answer(page, 'None, or I do not know').check();
+  await button(page, 'Update the addresses…').click();
+  await submit(page, 'Update them');
+  await load(page, 'Load 2 rows');
+  expect(await reached(client)).toEqual(['ann.new', 'ben.new']);
+  expect(await column(client, 'SELECT count(*) FROM contacts')).toEqual(['4']);
+});
+
+test('an order with a known customer number and another address makes no second contact', async ({ page }) => {
+  const client = await numberedSubscribers(page);
+  const head = 'Order ID,Customer No,Email,Order date';
+  await drop(page, 'orders.csv', head, '1,,ann@example.com,2026-12-01', '2,,ben@example.com,2026-12-01', '3,8,ben@example.com,2026-12-02');
+  await load(page, 'Load 3 rows');
+  await drop(page, 'orders.csv', head, '4,7,ann.work@example.com,2026-12-03', '5,8,ben@example.com,2026-12-04');
+  await expect(button(page, 'Create the contacts…')).toBeDisabled();
+  await button(page, 'Find the contacts by Customer No').click();
+  await load(page, 'Load 2 rows');
+  const buyers = `SELECT ${nameIn('"Email Address"')}, count(purchase) FROM contacts ORDER BY 1`;
+  expect(await column(client, buyers)).toEqual(['ann 2', 'ben 3']);
+});

@@ -7,6 +7,7 @@ import { copiedColumn, type Copied } from './copy';
 import { asEvents, guessEventName, timeColumn, type Sample } from './guess';
 import type { Previewed } from './key';
 import type { Option } from './options';
+import { OtherAddresses } from './OtherAddresses';
 import { addsToLists, canCreate, hasOption, listsOf, newKeyOf, overwrites, ownTagsOf, rowsTypeOf, secondPlanOf, taggingOf } from './plan';
 import type { Plan } from './plan';
 import { Doubts, Notes, Obstacle } from './Questions';
@@ -35,13 +36,14 @@ type Sending = 'send' | 'silent';
 
 /** What a dry run has found: a question, an error, or what the load meets. */
 export function Preview(props: PreviewProps) {
-  const { previewed, file, schema, channels, lacksAnswer, needsRepair, statementOf, onAnswer, onLoad } = props;
+  const { previewed, file, schema, channels, lacksAnswer, needsRepair, statementOf, onChange, onAnswer, onLoad } = props;
   const [sending, setSending] = useState<Sending | null>(null);
   const [skipsRepair, setSkipsRepair] = useState(false);
-  const { plan, result, error } = previewed;
+  const [ignoresIds, setIgnoresIds] = useState(false);
+  const { plan, result, error, readdressed } = previewed;
   if (error) return <Obstacle error={error} onAnswer={onAnswer} />;
-  const awaitsRepair = needsRepair && !skipsRepair;
-  const strangers = <Strangers previewed={previewed} file={file} schema={schema} channels={channels} isDisabled={awaitsRepair} />;
+  const isUnsafe = (needsRepair && !skipsRepair) || (readdressed !== undefined && !ignoresIds);
+  const strangers = <Strangers previewed={previewed} file={file} schema={schema} channels={channels} isDisabled={isUnsafe} />;
   const repair = needsRepair && (
     <Checkbox isSelected={skipsRepair} onChange={setSkipsRepair}>
       Go on without the repair that is offered above
@@ -63,7 +65,7 @@ export function Preview(props: PreviewProps) {
   // The lines may be in while their orders are not, if a load was stopped between the two.
   const hasWork = stored + (compared?.removed ?? 0) > 0 || (plan.orders !== undefined && areIn > 0);
   const isUndecided = triggers.length > 0 && sending === null;
-  const isBlocked = isUndecided || lacksAnswer || awaitsRepair;
+  const isBlocked = isUndecided || lacksAnswer || isUnsafe;
   // The dry run of a new key has only estimated which values are no addresses.
   const manner = { skip: rejected > 0 || isKeyNew, silent: sending === 'silent' };
   return (
@@ -71,6 +73,7 @@ export function Preview(props: PreviewProps) {
       <Doubts result={result} onAnswer={onAnswer} />
       <Card title="What the load does" aside="the file is not loaded yet" statement={statementOf(manner)}>
         <Figures figures={plan.event === null ? figuresOfContacts(previewed, schema) : figuresOfEvents(previewed)} />
+        {readdressed && <OtherAddresses {...{ readdressed, plan, file, onChange }} isIgnored={ignoresIds} onIgnore={setIgnoresIds} />}
         <Cautions {...props} />
         {strangers}
         <Rejections result={result} file={file} statement={statementOf(trial)} />

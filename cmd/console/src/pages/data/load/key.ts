@@ -4,8 +4,8 @@ import { countEach, countOf } from '../../../builder/counting';
 import { lacksOwnId, type Attribute, type MayFindBy } from './address';
 import type { Copied, Outcome } from './copy';
 import { isIdName, lettersOf, type Sample } from './guess';
-import type { Plan } from './plan';
-import { copyStatement, idsStatement, trial } from './statement';
+import { fieldsOf, isByAddress, type Address, type Plan, type StoredIds } from './plan';
+import { agreeingStatement, copyStatement, idsStatement, readdressStatement, trial } from './statement';
 
 /** A dry run, with the plan that it was made of. */
 export interface Previewed extends Outcome {
@@ -16,6 +16,14 @@ export interface Previewed extends Outcome {
   resembles?: string;
   /** Some of the new ids come with an address that a contact has already. */
   sharesAddresses?: boolean;
+  readdressed?: Readdressed;
+}
+
+/** Rows that seek their contact by address, although their id is stored with a contact who has another address. */
+export interface Readdressed {
+  ids: StoredIds;
+  address: Address;
+  rows: number;
 }
 
 export interface Setting {
@@ -38,8 +46,45 @@ const sameName = (attribute: string, column: string) => [column, `own_${column}`
 
 /** Makes the dry run of a plan, with the key that the plan leaves open. It returns null if the user has to say which column that is. */
 export async function preview(plan: Plan, setting: Setting): Promise<Previewed | null> {
+  if (plan.contact === undefined) return null;
+  const previewed = await byIdsOrAddress(plan, setting);
+  return { ...previewed, readdressed: await findReaddressed(previewed, setting) };
+}
+
+async function findReaddressed({ plan, error }: Previewed, setting: Setting): Promise<Readdressed | undefined> {
+  const { run, sample, schema } = setting;
+  const { address, options } = plan;
+  if (error || !address || !isByAddress(plan) || schema.attributes.every(({ name }) => name !== address.attribute)) return undefined;
+  for (const ids of await storedIdsOf(plan, setting)) {
+    const byId = await run(readdressStatement(sample.fileName, ids, address, options, trial));
+    const { updated = 0, unchanged = 0 } = byId.result.compared ?? {};
+    if (byId.error || updated === 0) continue;
+    // An address in other capitals counts as updated, but still finds the contact who has the id.
+    const agreeing = (await run(agreeingStatement(sample.fileName, ids, address, options))).result.compared?.unchanged ?? 0;
+    const rows = Math.min(updated, updated + unchanged - agreeing);
+    if (rows > 0) return { ids, address, rows };
+  }
+  return undefined;
+}
+
+/** Pairs the file's columns of ids with each attribute in which an earlier file may have left them, the likeliest first. */
+async function storedIdsOf(plan: Plan, setting: Setting): Promise<StoredIds[]> {
+  const attributes = setting.schema.attributes.filter((one) => canBeKey(one) && setting.mayFindBy(one));
+  // In a file of events, id is that of the event.
+  const isOfContact = (column: string) => isIdName(column) && (plan.event === null || lettersOf(column) !== 'id');
+  const pairs = fieldsOf(plan, setting.schema).flatMap(({ column, name: target }) => {
+    if (column === undefined || column === plan.contact || !isOfContact(column)) return [];
+    return attributes.map(({ name }) => ({ column, attribute: name, isAlike: name === target || sameName(name, column) }));
+  });
+  const alike = pairs.filter(({ isAlike }) => isAlike);
+  const others = pairs.filter(({ attribute, isAlike }) => !isAlike && isIdName(attribute));
+  return [...alike, ...(others.length > 0 && !(await hasOwnIds(setting)) ? others : [])];
+}
+
+const hasOwnIds = async ({ client, signal }: Setting) => (await countOf(client, `NOT ${lacksOwnId}`, signal)) !== 0;
+
+async function byIdsOrAddress(plan: Plan, setting: Setting): Promise<Previewed> {
   const { contact, address } = plan;
-  if (contact === undefined) return null;
   const byIds = await withBestKey(await dryRun(plan, setting), setting);
   const stored = setting.schema.attributes.find(({ name }) => name === address?.attribute);
   const namesStrangers = byIds.created !== 0 || byIds.result.rejected > 0;
@@ -62,7 +107,7 @@ async function isKnownByAddress(byIds: Previewed, byAddress: Previewed, setting:
   if (found === 0 || (await knownIds(byIds.plan, contact, setting)) > 0) return false;
   // Either the ids are those of another tool, or they are the first that the base sees.
   const isMostlyKnown = found > byAddress.result.rejected + (byAddress.created ?? 0);
-  return isMostlyKnown || (await countOf(setting.client, `NOT ${lacksOwnId}`, setting.signal)) === 0;
+  return isMostlyKnown || !(await hasOwnIds(setting));
 }
 
 async function knownIds(plan: Plan, column: string, setting: Setting): Promise<number> {
@@ -116,7 +161,7 @@ async function byStoredIds(plan: Plan, contact: string, setting: Setting): Promi
   const candidates = setting.schema.attributes.filter((one) => canBeKey(one) && isIdName(one.name) && setting.mayFindBy(one));
   if (!isIdName(contact) || candidates.length === 0 || (await knownIds(plan, contact, setting)) > 0) return undefined;
   // Beside ids of their own, such numbers are those of another tool, and agree with the file's only by chance.
-  if ((await countOf(setting.client, `NOT ${lacksOwnId}`, setting.signal)) !== 0) return undefined;
+  if (await hasOwnIds(setting)) return undefined;
   for (const { name } of candidates) {
     const tried = withCreated(await dryRun({ ...plan, by: name }, setting));
     if (!tried.error && foundRows(tried) > 0) return tried;

@@ -43,6 +43,12 @@ export interface Address {
   isOwn: boolean;
 }
 
+/** A column with the ids that contacts have in another tool, and the attribute that holds them. */
+export interface StoredIds {
+  column: string;
+  attribute: string;
+}
+
 export type Meaning = 'yes' | 'no' | 'neither';
 
 export type Answer =

@@ -2,7 +2,7 @@
 import { quoteName, quoteText, type Schema } from '../../../api';
 import { comparingOptions, isOfReading, optionText, withOption, type Option } from './options';
 import { addsToLists, agreementsOf, canCreate, fieldsOf, hasOption, isNumber, newKeyOf, overwrites, rowsTypeOf, taggingOf } from './plan';
-import type { Agreement, Field, Formula, Meaning, Operand, Plan } from './plan';
+import type { Address, Agreement, Field, Formula, Meaning, Operand, Plan, StoredIds } from './plan';
 
 function operandText(operand: Operand): string {
   if ('column' in operand) return quoteName(operand.column);
@@ -71,13 +71,15 @@ function optionsOf(plan: Plan, schema: Schema, isStandIn: boolean): Option[] {
 /** A dry run cannot seek by an attribute that only the load will make. Nobody has an address yet, so each stands in as a new id. */
 const needsStandIn = (plan: Plan, schema: Schema, { dryRun }: Manner) => dryRun === true && newKeyOf(plan, schema) !== undefined;
 
+/** The condition that a cell has an e-mail address or a telephone number, as create_missing tells them. */
+const hasAddress = (column: string) => `${folded(column)} MATCHES ${quoteText(String.raw`^[^@]+@.*\.|^([^@\d]*\d){6}[^@]*$`)}`;
+
 function whoseOf({ event, by, contact }: Plan, isStandIn: boolean): string[] {
   if (contact === undefined) return [];
   const [key, column] = [event === null ? 'id' : 'contact', quoteName(contact)];
   if (!by) return [`${key} = ${column}`];
   if (!isStandIn) return [`${key} BY ${quoteName(by)} = ${column}`];
-  const isAddress = `${folded(contact)} MATCHES ${quoteText(String.raw`^[^@]+@.*\.|^([^@\d]*\d){6}[^@]*$`)}`;
-  const standIn = `${key} = CASE WHEN ${isAddress} THEN concat('new ', ${folded(contact)}) END`;
+  const standIn = `${key} = CASE WHEN ${hasAddress(contact)} THEN concat('new ', ${folded(contact)}) END`;
   return event === null ? [standIn, `${quoteName(by)} = trim(${column})`] : [standIn];
 }
 
@@ -136,6 +138,26 @@ export function copyStatement(fileName: string, plan: Plan, schema: Schema, mann
     optionsOf(plan, schema, isStandIn),
     manner,
   );
+}
+
+const hasBoth = (ids: StoredIds, address: Address) => `${folded(ids.column)} <> '' AND ${hasAddress(address.column)}`;
+
+/** Gives the contacts who have the file's ids the file's addresses. */
+export function readdressStatement(fileName: string, ids: StoredIds, address: Address, options: Option[], manner: Manner): string {
+  const mapping = [
+    `id BY ${quoteName(ids.attribute)} = ${quoteName(ids.column)}`,
+    `${quoteName(address.attribute)} = trim(${quoteName(address.column)})`,
+  ];
+  return statementOf('contacts', fileName, mapping, options.filter(isOfReading), manner, hasBoth(ids, address));
+}
+
+/** The dry run whose unchanged rows are those whose id and address belong to one contact. */
+export function agreeingStatement(fileName: string, ids: StoredIds, address: Address, options: Option[]): string {
+  const mapping = [
+    `id BY ${quoteName(address.attribute)} = ${quoteName(address.column)}`,
+    `${quoteName(ids.attribute)} = ${quoteName(ids.column)}`,
+  ];
+  return statementOf('contacts', fileName, mapping, options.filter(isOfReading), trial, hasBoth(ids, address));
 }
 
 /** The dry run that reads nothing but one column, as the ids of contacts. */
