@@ -8,6 +8,7 @@ import { Columns, type Marks } from './Columns';
 import { copiedColumn, type Progress } from './copy';
 import { Ended } from './Ended';
 import { isPersonalName } from './guess';
+import { LeftOutOptOuts } from './LeftOutOptOuts';
 import { fieldsOf, type Field, type Plan } from './plan';
 import { PlanForm } from './PlanForm';
 import { Preview } from './Preview';
@@ -89,6 +90,8 @@ function ChosenFile({ file, plan: given, schema, onChoose }: Chosen & { schema: 
   const { sample, plan, previewed, last, pending, error } = planning;
   const marks = useMarks(plan);
   const faults = useFaults(schema);
+  const [applied, setApplied] = useState<string[]>([]);
+  const optOuts = { file, applied, onApplied: (statement: string) => setApplied([...applied, statement]) };
 
   if (load && running) {
     return (
@@ -106,6 +109,7 @@ function ChosenFile({ file, plan: given, schema, onChoose }: Chosen & { schema: 
     return (
       <>
         <Repair found={faults} schema={schema} />
+        {!!load.result?.rejected && <LeftOutOptOuts {...optOuts} plan={load.job.plan} schema={load.job.schema} />}
         <Ended file={file} load={load} onGoOn={goOn} onBack={forget} onChoose={onChoose} />
       </>
     );
@@ -164,6 +168,9 @@ function ChosenFile({ file, plan: given, schema, onChoose }: Chosen & { schema: 
             ? 'The file has no rows that can be read.'
             : 'Which column names the contact? Choose it above: a customer number, or else the email address.'}
         </Notice>
+      )}
+      {previewed && !previewed.error && previewed.result.rejected > 0 && (
+        <LeftOutOptOuts {...optOuts} plan={previewed.plan} schema={schema} />
       )}
       {previewed && sample && !faults.pending && (
         <Preview

@@ -68,6 +68,18 @@ function optionsOf(plan: Plan, schema: Schema, isStandIn: boolean): Option[] {
   ];
 }
 
+/** The condition that a row is an opt-out. Undefined if no row can be one. */
+function optOutCondition({ attribute, answer, no }: Agreement, plan: Plan, schema: Schema): string | undefined {
+  if (answer.kind === 'stored') {
+    const column = fieldsOf(plan, schema).find(({ name, isLeftOut }) => name === attribute && !isLeftOut)?.column;
+    if (column === undefined) return undefined;
+    return no.startsWith("'") ? `${folded(column)} = ${no}` : `NOT TRY_CAST(${folded(column)} AS BOOL)`;
+  }
+  if (answer.kind !== 'column' || answer.column === undefined || answer.isAnyYes) return undefined;
+  const values = answer.meanings.flatMap(([value, meaning]) => (meaning === 'no' ? quoteText(value) : []));
+  return values.length > 0 ? `${folded(answer.column)} IN (${values.join(', ')})` : undefined;
+}
+
 /** A dry run cannot seek by an attribute that only the load will make. Nobody has an address yet, so each stands in as a new id. */
 const needsStandIn = (plan: Plan, schema: Schema, { dryRun }: Manner) => dryRun === true && newKeyOf(plan, schema) !== undefined;
 
@@ -129,7 +141,7 @@ function statementOf(target: string, fileName: string, mapping: string[], given:
 
 export const trial: Manner = { dryRun: true, skip: true };
 
-export function copyStatement(fileName: string, plan: Plan, schema: Schema, manner: Manner): string {
+export function copyStatement(fileName: string, plan: Plan, schema: Schema, manner: Manner, where = ''): string {
   const isStandIn = needsStandIn(plan, schema, manner);
   return statementOf(
     rowsTypeOf(plan) ?? 'contacts',
@@ -137,7 +149,14 @@ export function copyStatement(fileName: string, plan: Plan, schema: Schema, mann
     mappingOf(plan, schema, isStandIn),
     optionsOf(plan, schema, isStandIn),
     manner,
+    where,
   );
+}
+
+/** The dry run of the rows that opt out of one consent. Undefined if no row can. */
+export function optOutsStatement(fileName: string, plan: Plan, schema: Schema, agreement: Agreement): string | undefined {
+  const where = optOutCondition(agreement, plan, schema);
+  return where && copyStatement(fileName, plan, schema, trial, where);
 }
 
 const hasBoth = (ids: StoredIds, address: Address) => `${folded(ids.column)} <> '' AND ${hasAddress(address.column)}`;
