@@ -373,3 +373,17 @@ test('an opt-out in a row that is left out is pointed out, and can be applied to
   await expect(button(page, 'Unsubscribe 1 address…')).toHaveCount(0);
   expect(await reached(client, 'email')).toEqual(['ann', 'ben']);
 });
+
+test('the names of the columns are found below a heading', async ({ page }) => {
+  const client = await createBase('month');
+  const heading = ['Customer report,,', 'Month:,2026-10,', ',,'];
+  await drop(page, 'report.csv', ...heading, 'E-Mail,Name,City', 'ann@example.com,Ann,Bonn', 'ben@example.com,Ben,Rome');
+  await expect(button(page, 'Take back: The names of the columns are in line 4')).toBeVisible();
+  await answer(page, 'All have agreed').check();
+  await load(page, 'Load 2 rows');
+  expect(await column(client, 'SELECT "City" FROM contacts ORDER BY 1')).toEqual(['Bonn', 'Rome']);
+
+  await drop(page, 'report.csv', ...heading, 'Name,City,E-Mail', 'Cy,Oslo,cy@example.com');
+  await button(page, 'Take back: The names of the columns are in line 4').click();
+  await expect(page.getByText('If the file begins with a heading')).toBeVisible();
+});

@@ -166,7 +166,7 @@ function ChosenFile({ file, plan: given, schema, onChoose }: Chosen & { schema: 
         <Notice tone="warning">
           {sample?.rows.length === 0
             ? 'The file has no rows that can be read.'
-            : 'Which column names the contact? Choose it above: a customer number, or else the email address.'}
+            : 'Which column names the contact? Choose it above: a customer number, or else the email address. If the file begins with a heading, give the line with the names of the columns under “Dates, time zone and other settings”.'}
         </Notice>
       )}
       {previewed && !previewed.error && previewed.result.rejected > 0 && (

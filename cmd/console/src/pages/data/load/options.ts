@@ -22,7 +22,7 @@ export const readingOptions: Record<string, Meaning> = {
   sets: { label: 'Separator in lists', hint: 'The character between the values of one cell.' },
   encoding: { label: 'Encoding', hint: 'Such as windows-1252.', isLayout: true },
   delimiter: { label: 'Separator of columns', hint: 'Such as ; or |.', isLayout: true },
-  header: { label: 'First row has names', hint: 'Write false if it has values, or the number of the row that has the names.', isLayout: true },
+  header: { label: 'Line with the names of the columns', hint: 'Its number, or false if the file has no such line.', isLayout: true },
   sheet: { label: 'Sheet', hint: 'The name of a sheet of the workbook.', isLayout: true },
   empty: { label: 'Empty quotes', hint: 'Write null if "" means no value, and text if it is an empty text.' },
   ids: { label: 'Ids', hint: 'Write exact to keep the blanks and decimals of ids.' },
@@ -83,7 +83,9 @@ const phrases: Record<string, (value: string) => string | undefined> = {
   decimal: (value) => ({ ',': 'Decimal comma: 1.234,50', '.': 'Decimal point: 1,234.50' })[value],
   null: (value) => `“${value}” means no value`,
   sets: (value) => (value === 'whole' ? 'Each cell is one value' : `“${value}” separates values`),
-  header: (value) => (value === 'false' ? 'The first row has values, not names' : undefined),
+  header: (value) =>
+    ({ false: 'The first row has values, not names', true: 'The first row has the names' })[value] ??
+    `The names of the columns are in line ${value}`,
   ids: (value) => (value === 'exact' ? 'Keep ids exactly as written' : undefined),
 };
 

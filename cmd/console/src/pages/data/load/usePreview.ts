@@ -9,7 +9,7 @@ import { preview, type Previewed } from './key';
 import { isOfLayout, withOption, type Option } from './options';
 import type { Plan } from './plan';
 import { recall } from './remembered';
-import { sampleStatement } from './statement';
+import { isHeader, readSample } from './sample';
 
 export function useMayFindBy(): MayFindBy {
   const access = useAccess();
@@ -54,12 +54,10 @@ export function usePreview(file: File, schema: Schema, given: Plan | undefined, 
   const mayFindBy = useMayFindBy();
   const surroundings = useSurroundings(schema);
 
-  const asked = sampleStatement(file.name, chosenOptions.filter(isOfLayout));
-  const sampled = useRemote(isPaused ? null : asked, async (client, signal): Promise<Sample> => {
-    const { result, error } = await runCopy(client, asked, file, { signal, sample: true });
-    if (error) throw error;
-    return { fileName: file.name, columns: result.file_columns ?? [], rows: result.sample ?? [] };
-  });
+  const layout = chosenOptions.filter(isOfLayout);
+  const sampled = useRemote(isPaused ? null : JSON.stringify([file.name, layout]), (client, signal) =>
+    readSample(client, file, layout, signal),
+  );
   const known = useRemote(isPaused ? null : JSON.stringify(schema.attributes), (client, signal) =>
     loadAddressing(client, schema, mayFindBy, signal),
   );
@@ -69,7 +67,15 @@ export function usePreview(file: File, schema: Schema, given: Plan | undefined, 
   const earlier = sample && !isAfresh ? recall(base, sample, schema) : undefined;
   // Another sheet or separator gives other columns, of which the edits say nothing.
   const kept = JSON.stringify(edited?.columns) === JSON.stringify(sample?.columns) ? edited : undefined;
-  const options = earlier && !kept ? chosenOptions.reduce(withOption, earlier.plan.options) : chosenOptions;
+  const answered = earlier && !kept ? chosenOptions.reduce(withOption, earlier.plan.options) : chosenOptions;
+  const foundHeader = sample?.foundHeader;
+  const options = foundHeader ? withOption(answered, foundHeader) : answered;
+  const choose = (changed: Option[]) => {
+    // A header that was found is no choice of the user's. If they take it back, it must not be sought again.
+    const isTakenBack = foundHeader !== undefined && !changed.some(isHeader);
+    const isFound = (option: Option) => isHeader(option) && option.value === foundHeader?.value;
+    setChosenOptions(isTakenBack ? [...changed, { name: 'header', value: 'true' }] : changed.filter((option) => !isFound(option)));
+  };
   const begun = sample && { ...(kept ?? earlier?.plan ?? guessPlan(sample, surroundings)), options };
   const addressed = begun && addressing && withAddress(begun, sample, addressing, schema, mayFindBy);
   const questions = addressed ? questionsOf(addressed, channels, schema) : [];
@@ -77,7 +83,7 @@ export function usePreview(file: File, schema: Schema, given: Plan | undefined, 
   const asking = useAsking({ file, plan, sample, schema, channels, questions });
   const setOptions = (changed: Option[]) => {
     if (plan) setEdited(plan);
-    setChosenOptions(changed);
+    choose(changed);
   };
 
   const tried = useRemote(plan ? JSON.stringify([plan, schema.attributes, schema.event_types]) : null, async (client, signal) => {
@@ -97,13 +103,13 @@ export function usePreview(file: File, schema: Schema, given: Plan | undefined, 
     plan: previewed?.plan ?? plan,
     setPlan: (changed) => {
       setEdited(changed);
-      setChosenOptions(changed.options);
+      choose(changed.options);
     },
     earlierFile: earlier?.fileName,
     startAfresh: () => {
       setAfresh(true);
       setEdited(undefined);
-      setChosenOptions(chosenOptions.filter(isOfLayout));
+      setChosenOptions(layout);
     },
     channels,
     asking,
