@@ -168,7 +168,7 @@ test('a second channel asks about the first one’s opt-outs, and gets nobody wh
   await choose(page, 'Column with the address', 'Email');
   await choose(page, 'Column with the consent', 'None: everybody here has agreed');
   await button(page, 'Save the channel').click();
-  await expect(page.getByRole('dialog')).toContainText('would reach 1 contact whom the channel mail refuses');
+  await expect(page.getByRole('dialog')).toContainText('“offers” would reach 1 contact whom the channel “mail” refuses');
   await screenshots(page, 'carry-over');
   await submit(page, 'Carry them over');
   expect(await column(client, 'SELECT id FROM contacts WHERE REACHABLE BY offers')).toEqual(['ann']);

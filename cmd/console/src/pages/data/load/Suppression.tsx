@@ -123,7 +123,7 @@ function Addresses({ rows, fileName }: { rows: Cells; fileName: string }) {
           onClose={() => setStep(undefined)}
         >
           <p>
-            The first is <Plain>{addresses[0] ?? ''}</Plain>.
+            The first address is <Plain>{addresses[0] ?? ''}</Plain>.
           </p>
         </Unsubscribe>
       )}
