@@ -103,7 +103,8 @@ func TestFault26UpgradeFinalizesItself(t *testing.T) {
 
 func TestFault26UpgradeFromThePreviousRelease(t *testing.T) {
 	const stateHashedAfter = 55 * time.Second
-	c := newCluster(t)
+	campaign := newNewsletter(t)
+	c := newCluster(t, "--trigger-hosts", campaign.receiver.Address)
 	current := currentBinary(t)
 	c.binary = releasedBinary(t, "MUSTER_BINARY_PREVIOUS", newestRelease(t))
 	start(c.add())
@@ -114,15 +115,21 @@ func TestFault26UpgradeFromThePreviousRelease(t *testing.T) {
 	w.nodes[0].ask("INSERT INTO batches (batch) VALUES ('9'), ('10')")
 	const readLookup = "SELECT batch FROM batches ORDER BY batch"
 	keys := w.nodes[0].ask(readLookup)
-	w.restart(w.nodes[0], current)
+	restart := func(p *process, binary string) {
+		w.restart(p, binary)
+		campaign.awaitMore()
+	}
+	campaign.send(w.nodes[0])
+	restart(w.nodes[0], current)
 	w.nodes[0].ask("CREATE LIVE SEGMENT hit_twice AS DID hit AT LEAST 2 TIMES WITHIN 1s")
-	time.Sleep(stateHashedAfter)
-	w.restart(w.nodes[1], current)
-	w.restart(w.nodes[0], c.binary)
-	w.restart(w.nodes[2], current)
-	w.restart(w.nodes[0], current)
+	campaign.optOut(w.nodes[0], stateHashedAfter)
+	restart(w.nodes[1], current)
+	restart(w.nodes[0], c.binary)
+	restart(w.nodes[2], current)
+	restart(w.nodes[0], current)
 	w.awaitVersion(replica.NewestVersion())
 	w.awaitWrites(w.nodes[0])
+	campaign.finish(w.nodes[0])
 	w.check()
 	if full { // on the gate's busy machine, an election may outlast a request and its retry
 		w.wantNone(w.failedTwice)
