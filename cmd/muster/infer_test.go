@@ -53,7 +53,12 @@ func TestCopyOtherLetters(t *testing.T) {
 	more := s.file("more.csv", "store_id,city,note\ns2,Rome,x\n")
 	mustSay(t, s.run(exitFailed, fmt.Sprintf("COPY store FROM '%s'", more)), "no column note", "say which to take: (store_id = store_id, city = city)")
 	s.run(exitOK, fmt.Sprintf("COPY store FROM '%s' (store_id = store_id, city = city)", more))
-	mustSay(t, s.run(exitFailed, fmt.Sprintf("COPY store FROM '%s'", s.file("top.csv", "Details,,Where\nstore_id,city,x\ns2,Rome,x\n"))), "its first line must name the columns")
+	mustSay(t, s.run(exitFailed, fmt.Sprintf("COPY store FROM '%s'", s.file("top.csv", "Details,Also,Where\nstore_id,city,x\ns2,Rome,x\n"))),
+		"its first line must name the columns", "WITH (header = N)")
+	// A first line with gaps is a heading, so the error is about the columns below it.
+	heading := s.file("heading.csv", "Details,,Where\nstore_id,city,x\ns2,Rome,x\n")
+	mustSay(t, s.run(exitFailed, fmt.Sprintf("COPY store FROM '%s'", heading)), "no column x", "(store_id = store_id, city = city)")
+	mustSay(t, s.run(exitOK, fmt.Sprintf("COPY store FROM '%s' (store_id = store_id, city = city)", heading)), "the lines above line 2")
 	mac := s.file("mac.csv", "store_id,city\ns3,Krako\u0301w\n")
 	mustSay(t, s.run(exitOK, fmt.Sprintf("COPY store FROM '%s'", mac)), "stand behind their letters", "WITH (encoding = 'utf-8-mac')")
 	s.run(exitOK, fmt.Sprintf("COPY store FROM '%s' WITH (encoding = 'utf-8-mac')", mac))
