@@ -260,8 +260,7 @@ func TestRetailAgainstSQLite(t *testing.T) {
 		if err := db.QueryRow(sqlOf(q.sql)).Scan(&want); err != nil {
 			t.Fatalf("%s: %v", sqlOf(q.sql), err)
 		}
-		out := muster(t, exitOK, "query", "--url", url, "--base", "retail", "--format", "csv", "-c", "COUNT "+q.muster+" AS OF '2011-12-10'")
-		out, _, _ = strings.Cut(out, "note: ") // what is said beside the answer comes after it here
+		out := retailAnswer(t, url, "COUNT "+q.muster)
 		_, text, _ := strings.Cut(strings.TrimSpace(out), "\n")
 		if got := strings.TrimSpace(text); got != strconv.FormatInt(want, 10) {
 			t.Errorf("COUNT %s\n  Muster %s, SQLite %d", q.muster, got, want)
@@ -292,7 +291,7 @@ var retailTables = []struct{ muster, sql string }{
 // compareTable compares all rows of a statement, in their order.
 func compareTable(t *testing.T, url string, db *sql.DB, statement, inSQL string) {
 	t.Helper()
-	out := muster(t, exitOK, "query", "--url", url, "--base", "retail", "--format", "csv", "-c", statement+" AS OF '2011-12-10'")
+	out := retailAnswer(t, url, statement)
 	got, err := csv.NewReader(strings.NewReader(out)).ReadAll()
 	if err != nil {
 		t.Fatal(err)
@@ -327,8 +326,7 @@ func compareTable(t *testing.T, url string, db *sql.DB, statement, inSQL string)
 // compareSpend compares an exact sum of every contact.
 func compareSpend(t *testing.T, url string, db *sql.DB) {
 	t.Helper()
-	out := muster(t, exitOK, "query", "--url", url, "--base", "retail", "--format", "csv", "-c",
-		"SELECT id, sum(purchase.amount) AS spend, count(purchase) AS n FROM contacts AS OF '2011-12-10'")
+	out := retailAnswer(t, url, "SELECT id, sum(purchase.amount) AS spend, count(purchase) AS n FROM contacts")
 	rows, err := csv.NewReader(strings.NewReader(out)).ReadAll()
 	if err != nil {
 		t.Fatal(err)
@@ -350,6 +348,17 @@ func compareSpend(t *testing.T, url string, db *sql.DB) {
 			t.Errorf("contact %s: Muster %s in %s, SQLite %s in %d", r[0], r[1], r[2], want, n)
 		}
 	}
+}
+
+// retailAnswer returns a query's rows on the day after the file ends, as CSV, without the notes on standard error.
+func retailAnswer(t *testing.T, url, query string) string {
+	t.Helper()
+	var out, errOut bytes.Buffer
+	args := []string{"query", "--url", url, "--base", "retail", "--format", "csv", "-c", query + " AS OF '2011-12-10'"}
+	if code := run(t.Context(), args, streams{out: &out, err: &errOut}); code != exitOK {
+		t.Fatalf("%s ended with %d:\n%s", query, code, &errOut)
+	}
+	return out.String()
 }
 
 // muster runs the command line and returns what it printed, results first.
