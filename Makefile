@@ -371,7 +371,7 @@ handbook:         ## follows the operators' handbook in network namespaces under
 ##@ Measure
 .PHONY: performance bench bench-by-hand bench-living bench-contact bench-export bench-batches bench-sends bench-frontends bench-flood bench-cluster bench-voters bench-watch
 
-performance: build bin/peers/installed ## the figures of performance.md, beside DuckDB and ClickHouse; Linux, about two hours; RECORD=1 writes them into the manual; ARGS=-help
+performance: build bin/peers/installed ## the figures of performance.md, beside DuckDB and ClickHouse; Linux, one to two hours; RECORD=1 writes them into the manual; ARGS=-help
 	$(GO) run ./bench/performance -muster '$(abspath $(PROGRAM))' -python bin/peers/bin/python -contacts $(CONTACTS) -dir '$(BENCH_DIR)' \
 		$(if $(RECORD),-record bench/results/performance.json) $(ARGS)
 	$(if $(RECORD),$(GO) test -vet=off ./bench/results -rewrite)

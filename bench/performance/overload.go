@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// overloadFactor is how many times as many requests arrive as the server has answered at best.
+	// overloadFactor is how many times as many requests arrive as the server has answered for a few clients that wait for their answers.
 	overloadFactor = 3
 	// overloadClients is how many requests can be open at once. With few, the queue would stop growing before the server refuses any.
 	// A server accepts 2,048 connections from one address.
@@ -39,7 +39,7 @@ func (s *session) measureOverload(ctx context.Context) error {
 		return err
 	}
 	defer m.close()
-	title := fmt.Sprintf("%d times the peak rate for %v, on %s contacts", overloadFactor, s.overloadFor, results.Number(float64(s.contacts)))
+	title := fmt.Sprintf("%d times the rate of %d clients for %v, on %s contacts", overloadFactor, clients, s.overloadFor, results.Number(float64(s.contacts)))
 	o := &overload{traffic: traffic{muster: m, generated: base, table: s.table("overload", title)}, length: s.overloadFor}
 	return inOrder(
 		func() error { return o.createWrittenEvent(ctx) },
@@ -67,21 +67,21 @@ func (o *overload) measure(ctx context.Context) error {
 	return o.checkWritten(ctx)
 }
 
-// measureRequests finds the peak rate of one kind of request, and then exceeds it. It returns how many failed without being refused.
+// measureRequests finds the closed-loop rate of one kind of request, and then exceeds it. It returns how many failed without being refused.
 func (o *overload) measureRequests(ctx context.Context, kind string, send request) (failed int, err error) {
 	progress("overloading " + o.name() + " with " + kind)
-	peak, err := bench.Loop{Clients: clients, For: o.length / 2}.Run(ctx, o.generated, o.newCounts(), send)
+	closed, err := bench.Loop{Clients: clients, For: o.length / 2}.Run(ctx, o.generated, o.newCounts(), send)
 	if err != nil {
 		return 0, err
 	}
 	var tally outcomes
-	flood := bench.Loop{Clients: overloadClients, Rate: overloadFactor * peak.PerSecond(), For: o.length}
+	flood := bench.Loop{Clients: overloadClients, Rate: overloadFactor * closed.PerSecond(), For: o.length}
 	rush, err := flood.Run(ctx, o.generated, o.newCounts(), tally.of(send))
 	if err != nil {
 		return 0, err
 	}
 	sent := float64(len(rush.Runs))
-	o.set(kind+" per second at the peak", peak.PerSecond())
+	o.set(fmt.Sprintf("%s per second, %d clients", kind, clients), closed.PerSecond())
 	o.set(kind+" per second under overload", float64(len(tally.answered))/rush.Took.Seconds())
 	o.set(kind+" that succeed, median ms", milliseconds(tally.answered.Median()))
 	o.set(kind+" refused with 429, %", 100*float64(tally.refused)/sent)
