@@ -260,7 +260,7 @@ func TestRetailAgainstSQLite(t *testing.T) {
 		if err := db.QueryRow(sqlOf(q.sql)).Scan(&want); err != nil {
 			t.Fatalf("%s: %v", sqlOf(q.sql), err)
 		}
-		out := retailAnswer(t, url, "COUNT "+q.muster)
+		out := retailAnswer(t, url, "retail", "COUNT "+q.muster)
 		_, text, _ := strings.Cut(strings.TrimSpace(out), "\n")
 		if got := strings.TrimSpace(text); got != strconv.FormatInt(want, 10) {
 			t.Errorf("COUNT %s\n  Muster %s, SQLite %d", q.muster, got, want)
@@ -291,7 +291,7 @@ var retailTables = []struct{ muster, sql string }{
 // compareTable compares all rows of a statement, in their order.
 func compareTable(t *testing.T, url string, db *sql.DB, statement, inSQL string) {
 	t.Helper()
-	out := retailAnswer(t, url, statement)
+	out := retailAnswer(t, url, "retail", statement)
 	got, err := csv.NewReader(strings.NewReader(out)).ReadAll()
 	if err != nil {
 		t.Fatal(err)
@@ -326,7 +326,7 @@ func compareTable(t *testing.T, url string, db *sql.DB, statement, inSQL string)
 // compareSpend compares an exact sum of every contact.
 func compareSpend(t *testing.T, url string, db *sql.DB) {
 	t.Helper()
-	out := retailAnswer(t, url, "SELECT id, sum(purchase.amount) AS spend, count(purchase) AS n FROM contacts")
+	out := retailAnswer(t, url, "retail", "SELECT id, sum(purchase.amount) AS spend, count(purchase) AS n FROM contacts")
 	rows, err := csv.NewReader(strings.NewReader(out)).ReadAll()
 	if err != nil {
 		t.Fatal(err)
@@ -351,10 +351,10 @@ func compareSpend(t *testing.T, url string, db *sql.DB) {
 }
 
 // retailAnswer returns a query's rows on the day after the file ends, as CSV, without the notes on standard error.
-func retailAnswer(t *testing.T, url, query string) string {
+func retailAnswer(t *testing.T, url, base, query string) string {
 	t.Helper()
 	var out, errOut bytes.Buffer
-	args := []string{"query", "--url", url, "--base", "retail", "--format", "csv", "-c", query + " AS OF '2011-12-10'"}
+	args := []string{"query", "--url", url, "--base", base, "--format", "csv", "-c", query + " AS OF '2011-12-10'"}
 	if code := run(t.Context(), args, streams{out: &out, err: &errOut}); code != exitOK {
 		t.Fatalf("%s ended with %d:\n%s", query, code, &errOut)
 	}

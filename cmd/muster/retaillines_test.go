@@ -33,9 +33,7 @@ COPY line FROM '%s' (contact = TRY_CAST(CustomerID AS INT), time = InvoiceDate, 
 		{"SELECT country, sku, sum(amount) FROM line WHERE country IN ('France', 'Germany') GROUP BY 1, 2 QUALIFY rank() OVER (PARTITION BY country ORDER BY sum(amount) DESC) <= 2",
 			"France,POST,15065.000 France,23084,7232.160 Germany,POST,20821.000 Germany,22423,8257.350"},
 	} {
-		out := muster(t, exitOK, "query", "--url", url, "--base", "lines", "--format", "csv", "-c", q[0]+" AS OF '2011-12-10'")
-		out, _, _ = strings.Cut(out, "note: ")
-		_, rows, _ := strings.Cut(out, "\n")
+		_, rows, _ := strings.Cut(retailAnswer(t, url, "lines", q[0]), "\n")
 		if got := strings.Join(strings.Fields(rows), " "); got != q[1] {
 			t.Errorf("%s\n   is %s\n want %s", q[0], got, q[1])
 		}
