@@ -7,6 +7,8 @@ import (
 	"bufio"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -109,8 +111,11 @@ func newBox(t *Table, o Options) *box {
 	b.first, b.left = first, t.rows-first-last
 	fields := t.schema.Fields()
 	limits := make([]limit, len(fields))
+	distinct := distinctWidths(fields, o.Style)
 	for c, f := range fields {
 		limits[c] = b.limits(t, c, f, first, last)
+		// A name that is cut must not read as another column's, as tar… would for targeted and targeted_bought.
+		limits[c].least = min(limits[c].wish, max(limits[c].least, distinct[f.Name]))
 	}
 	b.columns, b.width = layout(limits, o.Width, b.minInner())
 	b.fill(t, fields, first, last)
@@ -135,6 +140,26 @@ func (b *box) limits(t *Table, c int, f arrow.Field, first, last int64) limit {
 		return limit{least: min(wish, minText), wish: wish}
 	}
 	return limit{least: min(wish, max(values, minName)), wish: wish}
+}
+
+// distinctWidths returns for each name the width at which, cut and followed by the mark for that, it begins as no other name does.
+func distinctWidths(fields []arrow.Field, style Style) map[string]int {
+	widths := make(map[string]int, len(fields))
+	for _, f := range fields {
+		widths[f.Name] = 0
+	}
+	names := slices.Sorted(maps.Keys(widths)) // the longest common beginning of a name is that with a neighbour
+	for i := 1; i < len(names); i++ {
+		before, name := []rune(names[i-1]), []rune(names[i])
+		common := 0
+		for common < min(len(before), len(name)) && before[common] == name[common] {
+			common++
+		}
+		width := Width(style.Harmless(string(name[:min(common+1, len(name))]), maxCell)) + Width(style.glyphs().more)
+		widths[names[i-1]] = max(widths[names[i-1]], width)
+		widths[names[i]] = width
+	}
+	return widths
 }
 
 // rowAt returns the row of the table that is drawn at a place: from the end after the first ones.
