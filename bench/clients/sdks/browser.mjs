@@ -40,9 +40,11 @@ const { entry, visit, lastPath } = {
 
 const { outputFiles: [script] } = await build({ stdin: { contents: entry, resolveDir: '.' }, bundle: true, write: false })
 const origin = `http://127.0.0.1:${port}`
+// Without an icon of its own, the page has Chromium fetch one, which would count as a request of the SDK.
+const html = '<link rel="icon" href="data:,"><script src="/sdk.js"></script>'
 const site = createServer((request, response) => {
   const isScript = request.url === '/sdk.js'
-  response.writeHead(200, { 'Content-Type': `${isScript ? 'text/javascript' : 'text/html'}; charset=utf-8` }).end(isScript ? script.text : '<script src="/sdk.js"></script>')
+  response.writeHead(200, { 'Content-Type': `${isScript ? 'text/javascript' : 'text/html'}; charset=utf-8` }).end(isScript ? script.text : html)
 }).listen(Number(port), '127.0.0.1')
 
 // The browser reaches nothing but the page and the server. It does not know the authority that the server has made for this run.
@@ -52,7 +54,7 @@ try {
   const context = await browser.newContext({ ignoreHTTPSErrors: true })
   const page = await context.newPage()
   // A policy of the page blocks all other requests. Playwright's routes would answer the preflights in the server's place.
-  const policy = `default-src 'none'; script-src ${origin}; connect-src ${new URL(url).origin}`
+  const policy = `default-src 'none'; img-src data:; script-src ${origin}; connect-src ${new URL(url).origin}`
   await page.goto(`${origin}/?utm_campaign=winter`, { timeout: 0 })
   await page.evaluate((content) => {
     document.head.append(Object.assign(document.createElement('meta'), { httpEquiv: 'Content-Security-Policy', content }))
