@@ -61,6 +61,19 @@ func (f fillingImages) publish(id string, manifest []byte) error {
 }
 
 // TestFullDiskAtEachFileOperation fills the disk at each operation of appends, rotations, a snapshot and a purge in turn.
+// awaitRotation waits until raft-wal, which does so in the background, has made the segment that follows a sealed one.
+func awaitRotation(t *testing.T, g *Group) {
+	t.Helper()
+	room := g.log.files.room
+	if !poll(t.Context(), time.Minute, func() bool {
+		room.mu.Lock()
+		defer room.mu.Unlock()
+		return room.promised == 0
+	}) {
+		t.Fatal("a sealed segment has no successor")
+	}
+}
+
 func TestFullDiskAtEachFileOperation(t *testing.T) {
 	t.Parallel()
 	refusedAppends := 0
@@ -109,6 +122,7 @@ func TestFullDiskAtEachFileOperation(t *testing.T) {
 		}
 		failed := work()
 		_ = try(func() error { return ReadIndexes(t.Context(), g) })
+		awaitRotation(t, g)
 		if _, restored := start(t, partedConfig(copyDir(t, dir))); !slices.Equal(restored.list(), stored) {
 			t.Fatalf("full after %d operations: a start finds %d entries of %d", operations, len(restored.list()), len(stored))
 		}
@@ -141,4 +155,27 @@ func TestTheLogSpendsTheBallast(t *testing.T) {
 		return allocateFile(path, size)
 	}
 	cutLog(t, g)
+}
+
+// TestPurgeFreesTheLogThatFillsTheDisk: deleting the last entry needs a new segment, which has room only when the old ones are gone.
+func TestPurgeFreesTheLogThatFillsTheDisk(t *testing.T) {
+	g, _ := start(t, Config{Dir: t.TempDir()})
+	for i := range 4 {
+		g.log.rotateNext()
+		addN(t, g, i, 1)
+	}
+	addN(t, g, 4, 1) // waits for the last rotation, which uses up the spare
+	capacity := len(g.log.segments())
+	g.log.files.room.allocate = func(path string, size int64) error {
+		if len(g.log.segments()) >= capacity {
+			return syscall.ENOSPC
+		}
+		return allocateFile(path, size)
+	}
+	if err := g.purgeThrough(t.Context(), g.Applied()); err != nil {
+		t.Fatal(err)
+	}
+	if left := g.log.segments(); len(left) != 1 {
+		t.Errorf("the log still has the segments %v", left)
+	}
 }

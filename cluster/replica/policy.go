@@ -43,6 +43,7 @@ func (g *Group) policy() {
 			imagesAtRest = 0
 		}
 		// A purge comes first: it writes an image, which may be the one that is wanted.
+		requested := g.purge.wanted.Load()
 		err := g.purgeAsRequested()
 		if g.images.noFallback.Load() || g.FileTrouble() != nil {
 			imagesAtRest = 0
@@ -55,7 +56,8 @@ func (g *Group) policy() {
 		}
 		if err != nil && g.usable() == nil {
 			g.cfg.Logger.Error("writing a snapshot failed, the log is kept", "err", err)
-			sleep(g.ctx, policyRetry)
+			// A new request ends the pause. Each cut mark ends a log segment, so an erasure that is repeated would otherwise fill the disk.
+			poll(g.ctx, policyRetry, func() bool { return g.purge.wanted.Load() > requested })
 		}
 	}
 }

@@ -1,6 +1,8 @@
 package replica
 
 import (
+	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 )
@@ -67,4 +69,36 @@ func TestCutReachesWhoWasAway(t *testing.T) {
 		s.settle()
 		s.wantErased(away)
 	})
+}
+
+// TestCutIsRetriedAtTheNextMark: each cut mark ends a segment, so a follower that paused after its failure would fill its disk
+// while an erasure is repeated.
+func TestCutIsRetriedAtTheNextMark(t *testing.T) {
+	var full atomic.Pointer[string] // the id of the replica that can write no image
+	options := simOptions{disk: true, configure: func(cfg *Config) {
+		cfg.wrapImages = func(fs imageFS) imageFS {
+			return refusingImages{fs, func() bool { return full.Load() != nil && *full.Load() == cfg.NodeID }}
+		}
+	}}
+	simulate(t, options, func(s *sim) {
+		leader, follower := s.leader(), s.follower()
+		s.writeSecret(leader)
+		full.Store(&follower.id)
+		s.cutWithout(leader, follower)
+		full.Store(nil)
+		s.within(time.Second, "a cut that is repeated succeeds", func() bool { return leader.g().CutLog(s.Context()) == nil })
+		s.wantErased(follower)
+	})
+}
+
+type refusingImages struct {
+	imageFS
+	isFull func() bool
+}
+
+func (f refusingImages) create(id string) (imageFile, error) {
+	if f.isFull() {
+		return nil, syscall.ENOSPC
+	}
+	return f.imageFS.create(id)
 }

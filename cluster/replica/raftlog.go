@@ -146,7 +146,14 @@ func (l *raftLog) compactThrough(index uint64) error {
 		return nil
 	}
 	l.cache.dropThrough(index)
-	return l.deleteBefore(index + 1)
+	err := l.deleteBefore(index + 1)
+	if errors.Is(err, ErrDiskFull) && index > 2 {
+		// Only deleting the last entry needs a new segment. The segments before that entry make room for it.
+		if err = l.deleteBefore(index); err == nil {
+			err = l.deleteBefore(index + 1)
+		}
+	}
+	return err
 }
 
 // SetUint64 implements raft.StableStore. Raft panics if it cannot store its term; here the replica stops, and answers nobody.

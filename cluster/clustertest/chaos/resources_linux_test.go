@@ -124,7 +124,7 @@ func TestFault09FillerKeepsWriting(t *testing.T) {
 			}
 			stop()
 			w.check()
-			// A follower whose purge has failed tries again only after half a minute.
+			// The first try can still get the answer of a follower whose last purge has failed.
 			eventually(t, "an erasure", func() error {
 				_, err := first.query(t.Context(), "DELETE CONTACT 'c9' NOW", "base=wide")
 				return err
