@@ -67,6 +67,12 @@ func (p *pair) setClock(ms int64) {
 	}
 }
 
+// A row of a result is one line, so its cells have their line breaks escaped.
+var (
+	escapeCell   = strings.NewReplacer(`\`, `\\`, "\n", `\n`)
+	unescapeCell = strings.NewReplacer(`\\`, `\`, `\n`, "\n")
+)
+
 // result is an api.StreamSink.
 type result struct {
 	columns  string
@@ -93,7 +99,7 @@ func (r *result) Encode(dst []byte, rec arrow.Record) ([]byte, error) {
 	}
 	for row := range int(rec.NumRows()) {
 		for _, c := range rec.Columns() {
-			cell := strings.ReplaceAll(c.ValueStr(row), "\n", `\n`)
+			cell := escapeCell.Replace(c.ValueStr(row))
 			if cell == "-0" { // zero's sign is no part of the language
 				cell = "0"
 			}

@@ -163,5 +163,5 @@ func (s *saver) check(cond string, params replay.Params) {
 func (s *saver) audience() string {
 	_, rest, _ := strings.Cut(s.send("SHOW DEFINITIONS", nil, ast.Muster).String(), "news FOR ")
 	cond, _, _ := strings.Cut(rest, " WITH (channel")
-	return cond
+	return unescapeCell.Replace(cond)
 }
