@@ -104,9 +104,13 @@ func (r *paramReader) nextRecord() (err error) {
 			return err
 		}
 	}
-	if r.columns == nil || !r.records.Next() {
+	if !r.records.Next() {
 		r.ended = r.records.Err() == nil
 		return cmp.Or(r.records.Err(), io.EOF)
+	}
+	// A batch without columns has no parameters, but must be received: a client that is still sending when its call ends reports an error.
+	if r.columns == nil {
+		return nil
 	}
 	rec := r.records.Record()
 	if rec.NumRows() > maxParamRows {
