@@ -3,6 +3,7 @@ package eval
 import (
 	"context"
 	"fmt"
+	"math"
 	"os"
 	"slices"
 	"strconv"
@@ -159,6 +160,8 @@ func differs(v *vector.Vector, i int, want scalar.Value, t plan.Type) string {
 		return fmt.Sprintf("the vector has %v(%d), the type is %+v", v.Kind, v.Scale, t)
 	case v.Int(i) < v.Lo || v.Int(i) > v.Hi:
 		return fmt.Sprintf("%d is not in [%d, %d]", v.Int(i), v.Lo, v.Hi)
+	case v.Den != nil && v.Den.Int(i) == 0 && v.Lo == math.MinInt64 && v.Hi == math.MaxInt64:
+		return "" // a quotient that does not fit 64 bits, whose value was compared above
 	case v.Den != nil && (v.Den.Int(i) < max(v.Den.Lo, 1) || v.Den.Int(i) > v.Den.Hi):
 		return fmt.Sprintf("the denominator %d is not in [%d, %d]", v.Den.Int(i), v.Den.Lo, v.Den.Hi)
 	}
