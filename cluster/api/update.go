@@ -8,6 +8,7 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/cluster/api/internal/objects"
 	"github.com/musterdb/muster/cluster/internal/writeback"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
@@ -176,7 +177,7 @@ func (x *execution) constants(sch *schema.Schema, sets []write.Assignment) ([]co
 		var err error
 		out[i].v, err = x.constant(sch, set.Value)
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w", set.Attr.Name, err)
+			return nil, objects.ColumnError(set.Attr.Name, err)
 		}
 	}
 	return out, nil

@@ -101,7 +101,7 @@ func (x *execution) upsertPart(sch *schema.Schema, p *write.UpsertPlan) (*change
 			var err error
 			v, err = x.constant(sch, set.Value)
 			if err != nil {
-				return nil, fmt.Errorf("%s: %w", set.Attr.Name, err)
+				return nil, objects.ColumnError(set.Attr.Name, err)
 			}
 		}
 		rows.Put(uint32(set.Attr.ID), set.Attr.Type, operations[set.Op], v)
@@ -173,7 +173,7 @@ func (x *execution) trackPart(sch *schema.Schema, p *write.TrackPlan) (*change.T
 	if p.EventID != nil {
 		id, err := x.constant(sch, p.EventID)
 		if err != nil {
-			return nil, err
+			return nil, objects.ColumnError("ID", err)
 		}
 		part.EventIDs = []uint64{uint64(id.I)}
 	}
@@ -182,7 +182,7 @@ func (x *execution) trackPart(sch *schema.Schema, p *write.TrackPlan) (*change.T
 	for _, prop := range p.Props {
 		v, err := x.constant(sch, prop.Value)
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w", prop.Prop.Name, err)
+			return nil, objects.ColumnError(prop.Prop.Name, err)
 		}
 		rows.Put(uint32(prop.Prop.ID), prop.Prop.Type, change.OpSet, v)
 	}

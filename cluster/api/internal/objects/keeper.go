@@ -20,6 +20,7 @@ import (
 	"fmt"
 
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/bind"
@@ -79,6 +80,11 @@ func Constant(sch *schema.Schema, clock int64, e plan.Expr) (schema.Value, error
 		return schema.Value{}, err
 	}
 	return scalar.Output(v, e.Type())
+}
+
+// ColumnError words an error of Constant as that of a query would be, and names the column that the value was for.
+func ColumnError(column string, err error) error {
+	return answer.Failure(fmt.Errorf("%s: %w", column, err))
 }
 
 // counted returns a number with its noun: "1 value", "2 values".

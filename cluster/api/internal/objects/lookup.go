@@ -2,7 +2,6 @@ package objects
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog"
@@ -94,7 +93,7 @@ func (k *Keeper) UpsertLookup(ctx context.Context, b Base, stmt *ast.UpsertLooku
 	for _, set := range p.Sets {
 		v, err := Constant(sch, opt.Clock, set.Value)
 		if err != nil {
-			return tables.Done{}, fmt.Errorf("%s: %w", p.Table.Columns[set.Column].Name, err)
+			return tables.Done{}, ColumnError(p.Table.Columns[set.Column].Name, err)
 		}
 		row.Cells = append(row.Cells, tables.Cell{Column: set.Column, Value: v})
 	}

@@ -2,7 +2,6 @@ package objects
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/ast"
@@ -58,7 +57,7 @@ func objectPart(sch *schema.Schema, clock int64, p *write.ObjectPlan) (*change.O
 	for _, set := range p.Sets {
 		v, err := Constant(sch, clock, set.Value)
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w", set.Prop.Name, err)
+			return nil, ColumnError(set.Prop.Name, err)
 		}
 		rows.Put(uint32(set.Prop.ID), set.Prop.Type, change.OpSet, v)
 	}
