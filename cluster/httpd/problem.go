@@ -1,6 +1,7 @@
 package httpd
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"math"
@@ -28,7 +29,11 @@ type Problem struct {
 // ProblemOf returns an error's form.
 func ProblemOf(err error) Problem {
 	var known *diag.Error
-	if !errors.As(err, &known) {
+	switch {
+	case errors.As(err, &known):
+	case errors.Is(err, context.Canceled): // the client has gone, which is no fault of the server
+		known = diag.New(diag.Canceled, diag.Span{}, "the request was cancelled")
+	default:
 		known = diag.New(diag.Internal, diag.Span{}, "%v", err)
 	}
 	line, column := known.Position()
