@@ -8,8 +8,10 @@ import (
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // withBase adapts the handler of a statement about objects, look-ups or lists. It fetches the schema, which checks the caller's access,
@@ -55,10 +57,10 @@ func (x *execution) upsertObject(ctx context.Context, b objects.Base, stmt *ast.
 		widened, failed := widening.widen(ctx, x, sch, func(a ast.Assign) error {
 			one := &ast.UpsertObject{Object: stmt.Object, ID: stmt.ID, Contact: stmt.Contact, Set: []ast.Assign{a}}
 			p, err := write.UpsertObject(one, sch, x.optionsFor(sch, one))
-			if err == nil && len(p.Sets) > 0 {
-				_, err = x.constant(sch, p.Sets[0].Value)
+			if err != nil || len(p.Sets) == 0 {
+				return err
 			}
-			return err
+			return x.checkConstant(sch, a, p.Sets[0].Value)
 		})
 		if !widened {
 			return cmp.Or(failed, err)
@@ -88,10 +90,10 @@ func (x *execution) upsertLookup(ctx context.Context, b objects.Base, stmt *ast.
 		widened, failed := widening.widen(ctx, x, sch, func(a ast.Assign) error {
 			one := &ast.UpsertLookup{Lookup: stmt.Lookup, Key: stmt.Key, Set: []ast.Assign{a}}
 			p, err := write.UpsertLookup(one, sch, x.optionsFor(sch, one))
-			if err == nil {
-				_, err = objects.Constant(sch, x.clock, p.Sets[0].Value)
+			if err != nil {
+				return err
 			}
-			return err
+			return x.checkConstant(sch, a, p.Sets[0].Value)
 		})
 		if !widened {
 			err = cmp.Or(failed, err)
@@ -143,4 +145,12 @@ func (x *execution) alterList(ctx context.Context, b objects.Base, stmt *ast.Alt
 		text = "; " + phrase.Counted(n, "value") + " had not been in it"
 	}
 	return x.confirm(err, "list %s has %s now%s", stmt.Name.Name, phrase.Counted(uint64(values), "value"), text)
+}
+
+// checkConstant returns the error that computing the bound value of an assignment gives, if any.
+func (x *execution) checkConstant(sch *schema.Schema, a ast.Assign, value plan.Expr) error {
+	if _, err := x.constant(sch, value); err != nil {
+		return objects.ColumnError(ast.Dotted(a.Name.Parts), err)
+	}
+	return nil
 }
