@@ -9,6 +9,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/cluster/api/internal/objects"
+	"github.com/musterdb/muster/cluster/internal/usererror"
 	"github.com/musterdb/muster/cluster/internal/writeback"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
@@ -122,14 +123,7 @@ func partialError(err error, done uint64, what, how string) error {
 	if done == 0 {
 		return err
 	}
-	var known *diag.Error
-	if !errors.As(err, &known) {
-		known = diag.New(diag.Canceled, diag.Span{}, "the statement was cancelled")
-		if !errors.Is(err, context.Canceled) && !errors.Is(err, context.DeadlineExceeded) {
-			known = diag.New(diag.Internal, diag.Span{}, "%v", err)
-		}
-	}
-	copied := *known
+	copied := *usererror.Of(err, "statement")
 	are := "are"
 	if done == 1 {
 		are = "is"

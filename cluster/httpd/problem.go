@@ -1,7 +1,6 @@
 package httpd
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"math"
@@ -10,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/cluster/intake"
+	"github.com/musterdb/muster/cluster/internal/usererror"
 	"github.com/musterdb/muster/query/diag"
 )
 
@@ -28,14 +28,7 @@ type Problem struct {
 
 // ProblemOf returns an error's form.
 func ProblemOf(err error) Problem {
-	var known *diag.Error
-	switch {
-	case errors.As(err, &known):
-	case errors.Is(err, context.Canceled): // the client has gone, which is no fault of the server
-		known = diag.New(diag.Canceled, diag.Span{}, "the request was cancelled")
-	default:
-		known = diag.New(diag.Internal, diag.Span{}, "%v", err)
-	}
+	known := usererror.Of(err, "request")
 	line, column := known.Position()
 	return Problem{Code: known.Code, Reason: known.Reason, Message: known.Msg, Hint: known.Hint, Line: line, Column: column, Rendered: known.Render()}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/musterdb/muster/cluster/consent"
 	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/cluster/intake/finder"
+	"github.com/musterdb/muster/cluster/internal/usererror"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/cluster/replica/command"
@@ -232,10 +233,7 @@ func (in *upload) partialWriteError(err error) error {
 	if errors.Is(err, diff.ErrUnclear) { // its message already says that nothing was stored
 		return err
 	}
-	var known *diag.Error
-	if !errors.As(err, &known) {
-		known = diag.New(diag.Internal, diag.Span{}, "%v", err)
-	}
+	known := usererror.Of(err, "request")
 	said := *known
 	switch {
 	case in.total.Rows == 0 && !in.torn:

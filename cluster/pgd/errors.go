@@ -12,6 +12,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/internal/telemetry"
+	"github.com/musterdb/muster/cluster/internal/usererror"
 	"github.com/musterdb/muster/cluster/pgd/internal/pglex"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
@@ -84,14 +85,9 @@ func (c *conn) classify(err error) (_ *diag.Error, state string) {
 	if stated, ok := errors.AsType[stateError](err); ok {
 		return stated.cause, stated.state
 	}
-	known, ok := errors.AsType[*diag.Error](err)
-	switch {
-	case errors.Is(err, api.ErrNoBase):
+	known := usererror.Of(err, "statement")
+	if errors.Is(err, api.ErrNoBase) {
 		return new(*known).WithHint("connect with the base as the database; SHOW BASES lists those there are"), stateNoDatabase
-	case errors.Is(err, context.Canceled) && !ok:
-		known = errCancelled
-	case !ok:
-		known = diag.New(diag.Internal, diag.Span{}, "%v", err)
 	}
 	if known.SQLState != "" && c.settings.dialect == ast.PostgreSQL {
 		return known, known.SQLState
