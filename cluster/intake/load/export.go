@@ -226,7 +226,15 @@ func unwritable(name *ast.Literal, err error) error {
 	var path *os.PathError
 	if errors.As(err, &path) {
 		return diag.New(diag.Invalid, name.At, "%s cannot be written: %v", name.Text, path.Err).
-			WithHint("name a file in a folder that exists and that you may write to")
+			WithHint("%s", unwritableHint(name))
 	}
 	return diag.New(diag.Invalid, name.At, "the file cannot be written: %v", err)
+}
+
+// unwritableHint says what to do about a file that cannot be created. COPY reads from buckets, so users expect it to write there too.
+func unwritableHint(name *ast.Literal) string {
+	if isRemote(name) {
+		return "COPY writes only local files; write to one, and upload it"
+	}
+	return "name a file in a folder that exists and that you may write to"
 }

@@ -3,6 +3,7 @@ package load
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/musterdb/muster/cluster/client"
@@ -83,5 +84,22 @@ func TestLockFilesAndEmptyPartsAreSkipped(t *testing.T) {
 	s.is("SELECT id, name FROM contacts", "1,Ann")
 	if namesObject("out/*.xlsx", "out/~$a.xlsx") {
 		t.Error("a pattern in a bucket stands for a lock file")
+	}
+}
+
+func TestOnlyLocalFilesAreWritten(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, "UPSERT CONTACT 'a' SET age = 2")
+	for _, name := range []string{"s3://bucket/a.csv", "s3://bucket/a.parquet"} {
+		text := "COPY (SELECT id FROM contacts) TO '" + name + "'"
+		_, _, err := Export(t.Context(), s.client, client.Statement{Base: "shop", Text: text}, s.statement(text).(*ast.CopyTo))
+		if err == nil || !strings.Contains(err.Error(), "COPY writes only local files") {
+			t.Errorf("%s: %v", text, err)
+		}
+	}
+	s.file("more.csv", "id,age\nb,3\n")
+	_, err := s.copy(t.Context(), "COPY contacts FROM '"+s.dir+"/more.csv' ON ERROR SKIP REJECTS TO 's3://bucket/rejects.csv'")
+	if err == nil || !strings.Contains(err.Error(), "COPY writes only local files") {
+		t.Errorf("REJECTS TO a bucket: %v", err)
 	}
 }

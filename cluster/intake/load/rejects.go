@@ -48,7 +48,7 @@ func openRejects(to *ast.Literal, read []string, fileOf func(row int64) string, 
 	f, err := os.OpenFile(to.Text, os.O_CREATE|os.O_RDWR, 0o644)
 	if err != nil {
 		return nil, diag.New(diag.Invalid, to.At, "the file for rejected rows cannot be written: %v", err).
-			WithHint("name a file in a folder that exists and that you may write to")
+			WithHint("%s", unwritableHint(to))
 	}
 	end, err := endOfRejects(f, keep)
 	if err == nil {
