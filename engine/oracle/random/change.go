@@ -27,7 +27,7 @@ func addLists(s *schema.Schema) {
 func (run *Run) addPlain() {
 	s := run.schema.Clone()
 	for _, name := range plain {
-		script.PutSegment(s, schema.Segment{Name: name, Text: run.Condition(1 + run.r.IntN(3))})
+		script.PutSegment(s, schema.Segment{Name: name, Text: run.storableCondition(1 + run.r.IntN(3))})
 		run.publish(s)
 		s = s.Clone()
 	}

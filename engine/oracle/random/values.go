@@ -28,6 +28,9 @@ func (run *Run) AddValues() {
 			f.typ = inner.typ
 			f.id = inner.id
 		}
+		if run.isUnsupported(expression) {
+			continue
+		}
 		s := run.schema.Clone()
 		s.Version++
 		s.PutDefinition(&schema.Segment{ID: max(1, s.NextSegment), Name: f.text, Value: true, Text: expression})

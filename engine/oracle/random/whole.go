@@ -174,7 +174,7 @@ func (run *Run) addWaterfalls() {
 		text := quotedName(name) + " AS "
 		n := 1 + run.r.IntN(3)
 		for i := range n {
-			text += fmt.Sprintf("part%d: %s, ", i, run.Condition(1+run.r.IntN(2)))
+			text += fmt.Sprintf("part%d: %s, ", i, run.storableCondition(1+run.r.IntN(2)))
 		}
 		stmt, err := parse.Statement("CREATE WATERFALL " + text + "rest")
 		w, ok := stmt.(*ast.CreateWaterfall)
