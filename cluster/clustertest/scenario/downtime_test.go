@@ -13,9 +13,14 @@ import (
 // After a leap of the clock, a month is measured by its length at the end of the leap, and only the latest hours are searched.
 func TestKnownIssueDueAfterDowntime(t *testing.T) {
 	testseed.SkipIfQuick(t)
-	for _, c := range []struct{ condition, right, today string }{
-		{"DID buy WITHIN 1mo", "Aug 1 12:00", "Jul 31 12:00"},
-		{"DID buy WITHIN 1d AND local_hour(zone) >= 0", "Jul 2 12:00", "Oct 8 04:00"},
+	for _, c := range []struct {
+		condition    string
+		days         time.Duration
+		right, today string
+	}{
+		{"DID buy WITHIN 1mo", 100, "Aug 1 12:00", "Jul 31 12:00"},
+		{"DID buy WITHIN 1d AND local_hour(zone) >= 0", 100, "Jul 2 12:00", "Oct 8 04:00"},
+		{"DID buy DURING TODAY", 150, "Jul 2 00:00", "Jul 23 00:00"},
 	} {
 		t.Run(c.condition, func(t *testing.T) {
 			f := newClocked(t) // at noon on 1 July
@@ -27,7 +32,7 @@ func TestKnownIssueDueAfterDowntime(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer watch.Close()
-			f.pass(100 * 24 * time.Hour)
+			f.pass(c.days * 24 * time.Hour)
 			var left []node.Transition
 			fixture.Await(t, "the contact leaves", func() bool {
 				left, err = watch.Poll(t.Context(), 1)
