@@ -12,6 +12,7 @@ import (
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/parse"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // A statement keeps its answer if its expressions move into a CTE, and if its subqueries get a LIMIT that cuts nothing off.
@@ -195,5 +196,18 @@ func checkQuotients(t *testing.T, counts *tally, seed uint64, count int) {
 			strings.NewReplacer("#", "k", "@", "q", "rows", "t").Replace(statement)
 		w.sameAnswer("the expression in its place", moved, w.check(moved), want)
 		w.checkRewritings(moved, want)
+	}
+}
+
+// Only a small quotient shows more than 18 decimals in its FLOAT.
+func TestApproximateQuotientsKeepTheirDigitsInEveryWay(t *testing.T) {
+	testseed.SkipIfQuick(t)
+	w, _ := startShops(t, newTally(), recordedSeed, recordedZone)
+	const small = "n / 7000000000.0 * ((amount / 3.0 - (SELECT avg(n / nullif(price, 0)) FROM buy)) * (amount / 3.0))"
+	for _, total := range []string{"max(@)", "min(@)", "median(@)", "percentile_disc(0.75) WITHIN GROUP (ORDER BY @)"} {
+		text := "SELECT gift, " + strings.Replace(total, "@", small, 1) + " FROM buy GROUP BY 1 ORDER BY 1"
+		if got := w.check(queryCase{text: text, dialect: ast.PostgreSQL}); got.err != nil {
+			t.Errorf("%s: %v", text, got.err)
+		}
 	}
 }

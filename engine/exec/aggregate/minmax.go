@@ -81,7 +81,7 @@ func appendBest(b array.Builder, v scalar.Value, t plan.Type) int {
 		b.AppendNull()
 		return 1
 	}
-	state := AppendValue(nil, v, t)
+	state := AppendLossless(nil, v, t)
 	b.(*array.BinaryBuilder).Append(state)
 	return len(state) + 4
 }

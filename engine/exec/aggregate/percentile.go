@@ -62,7 +62,7 @@ func (m *percentile) addRepeated(slot int32, v scalar.Value, n uint64) int64 {
 	if w, ok := m.toWord(v); ok {
 		return m.addWord(slot, w, n)
 	}
-	m.buf = AppendValue(m.buf[:0], v, m.inputType)
+	m.buf = AppendLossless(m.buf[:0], v, m.inputType)
 	return m.addKey(slot, m.buf, n)
 }
 

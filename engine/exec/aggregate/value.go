@@ -73,6 +73,15 @@ func AppendValue(dst []byte, v scalar.Value, t plan.Type) []byte {
 	return AppendWord(dst, v.I)
 }
 
+// AppendLossless is AppendValue for a value that is stored or sent, and is no key. A key drops the doubtful digits of an approximate
+// quotient if it equals a decimal of its type. This keeps them, so that an answer does not depend on whether its value has travelled.
+func AppendLossless(dst []byte, v scalar.Value, t plan.Type) []byte {
+	if v.IsNumber() && v.Num.IsApproximate() {
+		return v.Num.AppendFraction(append(dst, tagNumber))
+	}
+	return AppendValue(dst, v, t)
+}
+
 func appendNumber(dst []byte, x exact.Number, t plan.Type) []byte {
 	if t.Kind == schema.KindFloat || x.Float() {
 		return AppendFloat(dst, x.Float64())

@@ -100,7 +100,7 @@ func (e *execution) attachInputs(subtree *relational.Subtree) error {
 		if !ok {
 			return missingInput("parameter", int(id))
 		}
-		arguments = aggregate.AppendValue(arguments, value, subtree.Types[id])
+		arguments = aggregate.AppendLossless(arguments, value, subtree.Types[id])
 	}
 	subtree.Arguments = string(arguments)
 	for _, op := range relational.Leaves[*relational.Broadcast](subtree.Root) {

@@ -145,7 +145,7 @@ func (e *execution) evaluators(exprs []plan.Expr) []evaluator {
 // encode appends some columns of the current row exactly.
 func (e *execution) encode(dst []byte, columns []relational.ColumnID) []byte {
 	for _, id := range columns {
-		dst = aggregate.AppendValue(dst, e.row[id], e.plan.Columns[id].Ref.T)
+		dst = aggregate.AppendLossless(dst, e.row[id], e.plan.Columns[id].Ref.T)
 	}
 	return dst
 }

@@ -204,7 +204,7 @@ func (s *rowStore) box(c *storedColumn) error {
 }
 
 func (s *rowStore) encode(c *storedColumn, v scalar.Value) error {
-	s.e.key = aggregate.AppendValue(s.e.key[:0], v, c.typ)
+	s.e.key = aggregate.AppendLossless(s.e.key[:0], v, c.typ)
 	if err := makeRoom(s.held, &c.encoded, len(s.e.key)); err != nil {
 		return err
 	}
