@@ -29,7 +29,9 @@ func callerOf(t *testing.T, seed uint64, token string, statements ...string) *pg
 func sameForCaller(t *testing.T, seed uint64, first, second *pgx.Conn, rowsDiffer bool) {
 	r := rand.New(rand.NewPCG(seed, 1))
 	answered, forbidden := 0, 0
-	for range *statementCount / 20 {
+	// Most statements are forbidden to a caller with a minimum, so a short run goes on until one is answered.
+	const mostStatements = 1000
+	for i := 0; i < *statementCount/20 || answered == 0 && i < mostStatements; i++ {
 		_, text := randomSQL(r)
 		var outcomes []string
 		rowFailed := false
