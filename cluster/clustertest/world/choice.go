@@ -37,6 +37,8 @@ type choice struct {
 	// account and address are those that the report names. Either may be missing.
 	account *account
 	address string
+	// about is the mailing to whose mail a report of the provider reacts, or nil.
+	about *mailing
 }
 
 func (c *choice) isRefusal() bool {
@@ -109,7 +111,7 @@ func (t turn) refuseAtProvider() bool {
 	events := map[wish]string{unsubscribe: "unsubscribe", complaint: "spamreport", bounce: "bounce"}
 	about := cmp.Or(pick(t.random, t.mailsTo(t.person)), &mail{address: t.person.address()})
 	wish := pick(t.random, []wish{unsubscribe, unsubscribe, complaint, bounce})
-	c := t.noteChoice(choice{wish: wish, way: byProvider, account: about.account, address: about.address})
+	c := t.noteChoice(choice{wish: wish, way: byProvider, account: about.account, address: about.address, about: about.mailing})
 	t.report(t.fromSendGrid(events[wish], about, &c.fact))
 	return true
 }

@@ -98,7 +98,7 @@ func (w *world) judgeRevenue(campaign *mailing, revenue int, recipients map[stri
 		}
 		certain, possible := w.totalsOf(o, purchases)
 		most += possible
-		if !recipients[o.account.id] {
+		if !recipients[o.account.id] || w.mayHaveBounced(campaign, o.account.owner) {
 			continue
 		}
 		mails := where(w.mailsTo(o.account.owner), func(m *mail) bool { return m.mailing == campaign })
@@ -110,6 +110,14 @@ func (w *world) judgeRevenue(campaign *mailing, revenue int, recipients map[stri
 	if revenue < least || revenue > most {
 		w.violate(wrongReport, circumstances{"revenue"}, "%s reports a revenue of %d, and not %d to %d", campaign.name, revenue, least, most)
 	}
+}
+
+// mayHaveBounced says whether a person's mail of a campaign may count as bounced, and so earn no revenue. A bounce that names no
+// campaign belongs to the last mail.
+func (w *world) mayHaveBounced(campaign *mailing, p *person) bool {
+	return slices.ContainsFunc(w.choices, func(c *choice) bool {
+		return c.wish == bounce && c.person == p && c.about != nil && (c.about == campaign || !c.about.isCampaign())
+	})
 }
 
 // opensOf returns how many opens a mailing's report must count, and may. Only the open of a campaign names its mail.
