@@ -18,6 +18,26 @@ func Cmp(x, y Number) int {
 	if (x.approximate || y.approximate) && areClose(x, y) {
 		return 0
 	}
+	return cmpFractions(x, y)
+}
+
+// CmpAllDigits is Cmp that disregards no digit of an approximate number, and puts it after an exact one with the same digits. That is a
+// total order, so the least of some numbers is the same in whichever order they come.
+func CmpAllDigits(x, y Number) int {
+	if !x.approximate && !y.approximate || x.form == binary || y.form == binary {
+		return Cmp(x, y)
+	}
+	order := cmpFractions(x, y)
+	switch {
+	case order != 0 || x.approximate == y.approximate:
+		return order
+	case x.approximate:
+		return 1
+	}
+	return -1
+}
+
+func cmpFractions(x, y Number) int {
 	if s, t := x.n.Sign(), y.n.Sign(); s != t || s == 0 {
 		return cmp.Compare(s, t)
 	}
