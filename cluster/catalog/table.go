@@ -33,6 +33,7 @@ type Tables struct {
 	anyEventHasMails  bool
 	onlyPlainIntegers bool
 	roundsAddends     bool
+	lacksSortKeys     bool
 }
 
 // Tables returns the rows of a base's look-ups and lists as they are now.
@@ -54,6 +55,7 @@ func (c *Catalog) tablesOf(sch *schema.Schema) Tables {
 		anyEventHasMails:  v < VersionOfMailProperties,
 		onlyPlainIntegers: v < VersionOfSpellings,
 		roundsAddends:     v < VersionOfQuotients,
+		lacksSortKeys:     v < versionOfSortKeys,
 	}
 }
 
@@ -96,6 +98,9 @@ func (t Tables) BeforeQuotients() Tables {
 	t.roundsAddends = true
 	return t
 }
+
+// LacksSortKeys says that some node may not know plan.NamedSortKeyHigh yet.
+func (t Tables) LacksSortKeys() bool { return t.lacksSortKeys }
 
 // AnyEventHasMails says that the tables are of a moment before VersionOfMailProperties.
 func (t Tables) AnyEventHasMails() bool { return t.anyEventHasMails }

@@ -161,6 +161,9 @@ const VersionOfRedirectedBatches = 14
 // VersionOfYearlessDates is the first version of the cluster under which a definition may have a pattern of dates without a year.
 const VersionOfYearlessDates = 14
 
+// versionOfSortKeys is the first version of the cluster whose nodes know plan.NamedSortKeyHigh and plan.NamedSortKeyLow.
+const versionOfSortKeys = 14
+
 // VersionOfOrder is the first version of the cluster with the order of messages, tombstones and suppressions.
 const VersionOfOrder = 6
 

@@ -211,3 +211,33 @@ func TestApproximateQuotientsKeepTheirDigitsInEveryWay(t *testing.T) {
 		}
 	}
 }
+
+// Only all digits, or only the first 18 decimals, tell these quotients apart.
+func TestCloseQuotientsAreSortedAndGroupedAlikeInEveryWay(t *testing.T) {
+	testseed.SkipIfQuick(t)
+	w, _ := startShops(t, newTally(), recordedSeed, recordedZone)
+	const approximate = "(SELECT avg(n / nullif(price, 0)) FROM buy)"
+	for _, quotient := range []string{
+		"1762050596 + n / 7000000000.0",
+		"n * " + approximate + " / 7000000000.0 / 7000000000.0 / 100.0",
+		approximate + " + n / 7000000000.0 / 7000000000.0 / 100.0",
+		approximate + " / (n + 1) * (n + 1)",
+	} {
+		for _, form := range []string{
+			"SELECT n FROM buy ORDER BY @ DESC, n LIMIT 40",
+			"SELECT n, @ FROM buy ORDER BY 2, 1",
+			"SELECT @, count(*), min(n) FROM buy GROUP BY 1 ORDER BY 1",
+			"SELECT gift, min(@), max(@), percentile_disc(0.5) WITHIN GROUP (ORDER BY @) FROM buy GROUP BY 1 ORDER BY 1",
+			"SELECT n, rank() OVER (ORDER BY @), max(@) OVER () FROM buy ORDER BY 1",
+		} {
+			for _, dialect := range []ast.Dialect{ast.Muster, ast.PostgreSQL} {
+				s := queryCase{text: strings.ReplaceAll(form, "@", quotient), dialect: dialect}
+				got := w.check(s)
+				if got.err != nil {
+					t.Errorf("%s: %v", s.text, got.err)
+				}
+				w.checkRewritings(s, got)
+			}
+		}
+	}
+}

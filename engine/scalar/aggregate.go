@@ -141,9 +141,9 @@ func (g *Aggregator) ofQuotients(a *plan.Agg) (Value, error) {
 	case len(g.sorted) == 0:
 		return Value{}, nil
 	case a.Fn == plan.AggMin:
-		return slices.MinFunc(g.sorted, Compare), nil
+		return slices.MinFunc(g.sorted, CompareAllDigits), nil
 	case a.Fn == plan.AggMax:
-		return slices.MaxFunc(g.sorted, Compare), nil
+		return slices.MaxFunc(g.sorted, CompareAllDigits), nil
 	case a.Fn == plan.AggSum, a.Fn == plan.AggAvg:
 		var sum exact.QuotientSum
 		for i := range g.sorted {

@@ -100,6 +100,8 @@ var namedFunctions = map[plan.Named]function{
 	plan.NamedFloatText:   func(a []Value) (Value, error) { return Text(string(AppendSQLFloat(nil, a[0].Num.Float64()))), nil },
 	plan.NamedFraction:    func(a []Value) (Value, error) { return Text(string(a[0].Num.AppendFraction(nil))), nil },
 	plan.NamedApproximate: func(a []Value) (Value, error) { return orNull(exact.Approximate(a[0].Num)) },
+	plan.NamedSortKeyHigh: func(a []Value) (Value, error) { return Number(exact.FromFloat(a[0].Num.SortKey().High)), nil },
+	plan.NamedSortKeyLow:  func(a []Value) (Value, error) { return Number(exact.FromFloat(a[0].Num.SortKey().Low)), nil },
 	plan.NamedAddressKey:  addressKey,
 	plan.NamedRecipient:   recipientKey,
 	plan.NamedAge:         age,

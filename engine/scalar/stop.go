@@ -51,10 +51,10 @@ func (g *Aggregator) ended() bool {
 	return g.err != nil
 }
 
-// compare is Compare for a sort. Once the statement has ended all values are equal, and so the sort ends soon.
+// compare is CompareAllDigits for a sort. Once the statement has ended all values are equal, and so the sort ends soon.
 func (g *Aggregator) compare(a, b *Value) int {
 	if g.ended() {
 		return 0
 	}
-	return Compare(*a, *b)
+	return CompareAllDigits(*a, *b)
 }

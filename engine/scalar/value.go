@@ -148,6 +148,14 @@ func Compare(x, y Value) int {
 	return cmp.Compare(x.I, y.I)
 }
 
+// CompareAllDigits is Compare by exact.CmpAllDigits. It is for aggregates that pick one of their values.
+func CompareAllDigits(x, y Value) int {
+	if x.IsNumber() && y.IsNumber() {
+		return exact.CmpAllDigits(x.Num, y.Num)
+	}
+	return Compare(x, y)
+}
+
 // Append appends the value as text: as a cast to TEXT gives it, and as CSV and the shell show it. A SET is
 // a JSON array, a KEY 16 hexadecimal digits, a DURATION such as 30d; null is nothing.
 func (v Value) Append(dst []byte) []byte {

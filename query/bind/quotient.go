@@ -22,6 +22,27 @@ func roundsAddends(b *binder) bool {
 	return ok && rules.RoundsAddends()
 }
 
+func lacksSortKeys(b *binder) bool {
+	rules, ok := b.tables.(interface{ LacksSortKeys() bool })
+	return ok && rules.LacksSortKeys()
+}
+
+// sortedItem returns the item by which ORDER BY sorts an item. If a FLOAT only prints a quotient, that is a hidden item with the quotient.
+func sortedItem(b *binder, q *plan.Query, n int) int {
+	item := q.Items[n]
+	cast, isCast := item.X.(*plan.Cast)
+	if !isCast || item.SQLType != plan.SQLNumeric || cast.T.Kind != schema.KindFloat || !cast.X.Type().IsFraction() || b.forOperators || lacksSortKeys(b) {
+		return n
+	}
+	item.X = cast.X
+	if n >= q.Visible {
+		q.Items[n] = item
+		return n
+	}
+	q.Items = append(q.Items, item)
+	return len(q.Items) - 1
+}
+
 // addend returns what a sum or an average takes of a value.
 func addend(b *binder, x plan.Expr) plan.Expr {
 	switch t := x.Type(); {

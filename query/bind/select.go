@@ -90,17 +90,23 @@ func (b *binder) orderBy(q *plan.Query, s *ast.Select) error {
 		if t := q.Items[n].X.Type(); t.Kind == schema.KindSet || t.Kind == schema.KindKey {
 			return diag.New(diag.Type, o.X.Span(), "%s has no order", t)
 		}
-		if !ordered[n] && b.nullsFirst(o, q.Items[n].X) {
+		if ordered[n] { // a repeated column cannot change the order
+			continue
+		}
+		ordered[n] = true
+		n = sortedItem(b, q, n)
+		if b.nullsFirst(o, q.Items[n].X) {
 			q.Order = append(q.Order, plan.Order{Item: len(q.Items), Desc: true})
 			q.Items = append(q.Items, plan.Item{Name: q.Items[n].Name + " IS NULL", X: &plan.IsNull{X: q.Items[n].X}})
 		}
-		if !ordered[n] { // a repeated column cannot change the order
-			ordered[n] = true
-			q.Order = append(q.Order, plan.Order{Item: n, Desc: o.Desc})
-		}
+		q.Order = append(q.Order, plan.Order{Item: n, Desc: o.Desc})
 	}
-	if !b.forOperators {
+	switch {
+	case b.forOperators: // these do it when they send a piece to the shards
+	case lacksSortKeys(b):
 		q.RefineOrder()
+	default:
+		q.OrderBySortKeys()
 	}
 	return nil
 }

@@ -21,6 +21,9 @@ const (
 	NamedFraction Named = "fraction"
 	// NamedApproximate (x) is a constant as a quotient that could not stay exact.
 	NamedApproximate Named = "approximate"
+	// NamedSortKeyHigh (x) and NamedSortKeyLow (x) are the two FLOATs by which a quotient is sorted.
+	NamedSortKeyHigh Named = "sort_key_high"
+	NamedSortKeyLow  Named = "sort_key_low"
 	// NamedISOText (t) is the TEXT of an instant by RFC 3339, with the offset of the base's zone.
 	NamedISOText Named = "iso_text"
 	// NamedInstantText (t, withOffset) and NamedFloatText (x) are the TEXT that PostgreSQL makes of a value.

@@ -6,8 +6,33 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// RefineOrder keeps quotients that print alike from tying, since the shards order rows by their cells. Each quotient in Order is
-// followed by a hidden FLOAT of it. The former slices of Items and Order are not changed.
+// OrderBySortKeys replaces each quotient in Order by two hidden FLOATs, since the shards order rows by their cells, and the cell of a
+// quotient is rounded. The former slices of Items and Order are not changed.
+func (q *Query) OrderBySortKeys() {
+	var order []Order
+	items := slices.Clone(q.Items)
+	for _, key := range q.Order {
+		high, low := items[key.Item], items[key.Item]
+		if !high.X.Type().IsFraction() {
+			order = append(order, key)
+			continue
+		}
+		high.X = NamedSortKeyHigh.Call(Of(schema.KindFloat), high.X)
+		low.X = NamedSortKeyLow.Call(Of(schema.KindFloat), low.X)
+		if key.Item < q.Visible {
+			key.Item = len(items)
+			items = append(items, high)
+		} else {
+			items[key.Item] = high
+		}
+		order = append(order, key, Order{Item: len(items), Desc: key.Desc})
+		items = append(items, low)
+	}
+	q.Items, q.Order = items, order
+}
+
+// RefineOrder takes the place of OrderBySortKeys while some node does not know NamedSortKeyHigh. Each quotient in Order is followed by a
+// hidden FLOAT of it. The former slices of Items and Order are not changed.
 func (q *Query) RefineOrder() {
 	var order []Order
 	items := slices.Clip(q.Items)

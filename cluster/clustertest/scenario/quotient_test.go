@@ -32,3 +32,19 @@ func TestQuotientsChangeSegmentsSilentlyAtTheUpgrade(t *testing.T) {
 		})
 	}
 }
+
+// An older node would refuse the functions that make sort keys, so until then the 17th digit does not count.
+func TestSortKeysOfQuotientsWaitForTheUpgrade(t *testing.T) {
+	t.Parallel()
+	const last = "SELECT id FROM contacts ORDER BY 1762050596 + age / 7000000000 DESC, id LIMIT 1"
+	const lastInSubquery = "SELECT string_agg(id, '') FROM (" + last + ") t"
+	f := newClockedAtVersion6(t)
+	f.do("UPSERT CONTACT 'a' SET age = 1; UPSERT CONTACT 'b' SET age = 2")
+	f.answers(last, "a")
+	f.answers(lastInSubquery, "a")
+	if _, err := f.node.Operate(t.Context(), node.Operation{Op: "finalize"}); err != nil {
+		t.Fatal(err)
+	}
+	f.answers(last, "b")
+	f.answers(lastInSubquery, "b")
+}

@@ -48,7 +48,7 @@ func (e *minMax) grow(slots int)      { e.best = extended(e.best, slots) }
 
 func (e *minMax) add(slot int32, v scalar.Value) int64 {
 	b := &e.best[slot]
-	if !b.Null() && scalar.Compare(v, *b)*e.sign <= 0 {
+	if !b.Null() && scalar.CompareAllDigits(v, *b)*e.sign <= 0 {
 		return 0
 	}
 	growth := int64(len(v.S) - len(b.S))

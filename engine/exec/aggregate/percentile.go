@@ -230,7 +230,7 @@ func (m *percentile) comparer(pivot countedValue) func(countedValue) int {
 		if c != 0 || x.value == pivot.value {
 			return c
 		}
-		return scalar.Compare(m.valueOf(x), v)
+		return scalar.CompareAllDigits(m.valueOf(x), v)
 	}
 }
 

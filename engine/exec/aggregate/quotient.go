@@ -80,7 +80,7 @@ func (e *quotientMinMax) addAll(slots []int32, values *exact.Fractions, rows []u
 		case e.inputType.Kind == schema.KindDuration:
 			length, _ := scalar.Milliseconds(x) // it is no greater than its numerator, which fits
 			e.add(slot, length)
-		case best.Kind == schema.KindNull || exact.Cmp(x, best.Num) == e.sign:
+		case best.Kind == schema.KindNull || exact.CmpAllDigits(x, best.Num) == e.sign:
 			best.Kind, best.Num = schema.KindDecimal, x
 		}
 	}

@@ -68,18 +68,22 @@ func (s *groupSorter) findColumns() (err error) {
 	for _, t := range OrderTerms(s.query) {
 		s.columns = append(s.columns, sortColumn{s.items[t.Column], t.Desc})
 	}
+	var last []sortColumn // approximate quotients can tie in all other columns, although they are the keys of different groups
 	for term, x := range s.query.Group {
 		if slices.ContainsFunc(s.columns, func(by sortColumn) bool { return by.term == term }) {
 			continue
 		}
 		c := groupColumn{typ: x.Type(), term: term, total: -1}
 		if c.typ.Quotient && c.typ.Numeric() {
-			if c, err = s.ranks(term); err != nil {
+			var byAllDigits groupColumn
+			if c, byAllDigits, err = s.ranks(term); err != nil {
 				return err
 			}
+			last = append(last, sortColumn{groupColumn: byAllDigits})
 		}
 		s.columns = append(s.columns, sortColumn{groupColumn: c})
 	}
+	s.columns = append(s.columns, last...)
 	return nil
 }
 
@@ -259,37 +263,51 @@ func (s *groupSorter) loadKeys(c *sortColumn, slots []int32) (order.Column, erro
 	return keys.Column(), nil
 }
 
-// ranks returns a column that is ordered as the values of a term of quotients are. Their cells would not do, since they are rounded.
-func (f *finisher) ranks(term int) (groupColumn, error) {
+// ranks returns two columns that are ordered as the values of a term of quotients are. Their cells would not do, since they are rounded.
+// The first is by exact.SortKey. The second also tells the values apart that tie in it.
+func (f *finisher) ranks(term int) (byKey, byAllDigits groupColumn, _ error) {
 	type quotient struct {
 		x    exact.Number
+		key  exact.SortKey
 		slot int32
 	}
-	const quotientBytes = 64 + 8
+	const quotientBytes = 80 + 2*8
 	t := f.row.Table
 	f.held += quotientBytes * int64(t.Len())
 	if err := f.hold(0); err != nil {
-		return groupColumn{}, err
+		return byKey, byAllDigits, err
 	}
-	ranks, all := make([]int64, t.Len()), make([]quotient, 0, t.Len())
+	all := make([]quotient, 0, t.Len())
 	for slot := range int32(t.Len()) {
 		v, err := t.Value(term, slot)
 		if err != nil {
-			return groupColumn{}, err
+			return byKey, byAllDigits, err
 		}
-		ranks[slot] = int64(t.Len()) // a null keeps this rank, which is above all others
 		if !v.Null() {
-			all = append(all, quotient{v.Num, slot})
+			all = append(all, quotient{v.Num, v.Num.SortKey(), slot})
 		}
 	}
-	if !stoppable.Sort(f.ctx.Done(), all, func(a, b quotient) int { return exact.Cmp(a.x, b.x) }) {
-		return groupColumn{}, f.ctx.Err()
+	compare := func(a, b quotient) int {
+		if order := a.key.Compare(b.key); order != 0 {
+			return order
+		}
+		return exact.CmpAllDigits(a.x, b.x)
 	}
+	if !stoppable.Sort(f.ctx.Done(), all, compare) {
+		return byKey, byAllDigits, f.ctx.Err()
+	}
+	// A null keeps its first rank, which is above all others.
+	byKey = groupColumn{typ: plan.Of(schema.KindInt), term: -1, total: -1, ranks: slices.Repeat([]int64{int64(t.Len())}, t.Len())}
+	byAllDigits = byKey
+	byAllDigits.ranks = slices.Clone(byKey.ranks)
 	for i, q := range all {
-		ranks[q.slot] = int64(i)
-		if i > 0 && exact.Cmp(all[i-1].x, q.x) == 0 { // equal values share a rank
-			ranks[q.slot] = ranks[all[i-1].slot]
+		byKey.ranks[q.slot], byAllDigits.ranks[q.slot] = int64(i), int64(i)
+		if i > 0 && all[i-1].key == q.key {
+			byKey.ranks[q.slot] = byKey.ranks[all[i-1].slot]
+		}
+		if i > 0 && compare(all[i-1], q) == 0 {
+			byAllDigits.ranks[q.slot] = byAllDigits.ranks[all[i-1].slot]
 		}
 	}
-	return groupColumn{typ: plan.Of(schema.KindInt), term: -1, total: -1, ranks: ranks}, nil
+	return byKey, byAllDigits, nil
 }

@@ -274,7 +274,7 @@ func (f *frame) pick(row int) scalar.Value {
 
 func (f *frame) offer(row int) {
 	for len(f.best) > 0 {
-		c := scalar.Compare(*f.at(row), *f.at(f.best[len(f.best)-1]))
+		c := scalar.CompareAllDigits(*f.at(row), *f.at(f.best[len(f.best)-1]))
 		if c == 0 || c < 0 == (f.Fn == plan.OverMax) {
 			break
 		}

@@ -94,7 +94,7 @@ func (q *quotients) compare(x, y int64) int {
 	if exact.SurelyLess(min(a, b), max(a, b)) {
 		return cmp.Compare(a, b)
 	}
-	return exact.Cmp(q.at(x), q.at(y))
+	return exact.CmpAllDigits(q.at(x), q.at(y))
 }
 
 func (q *quotients) words(s *vector.Scratch, v *vector.Vector, rows []uint64) []int64 {

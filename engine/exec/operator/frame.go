@@ -313,7 +313,11 @@ func (f *windowFunction) computeBoxed(rows []uint32) (err error) {
 	}
 	in := answer.WindowValues{Of: box(f.of), Else: box(f.otherwise), Range: answer.RangeValues{Key: box(f.key), First: box(f.first), Last: box(f.last)}}
 	for _, key := range f.order.keys[:len(f.Order)] {
-		in.Keys = append(in.Keys, box(key.column))
+		keys := box(key.column)
+		for i := range keys {
+			keys[i].Num = keys[i].Num.SortValue()
+		}
+		in.Keys = append(in.Keys, keys)
 	}
 	var positions []int32
 	if err := cmp.Or(err, extend(held, &in.Out, len(rows)), extend(held, &positions, len(rows))); err != nil {

@@ -33,6 +33,14 @@ type ordering struct {
 type sortKey struct {
 	column int
 	desc   bool
+	// byAllDigits sorts quotients by exact.CmpAllDigits instead of their exact.SortKey.
+	byAllDigits bool
+}
+
+// sortPass is a pass over the runs of ties. The rank of a quotient does not fit one word, so its key takes a second pass.
+type sortPass struct {
+	sortKey
+	isSecond bool
 }
 
 // sortEntry is a row, with a number that is ordered as its value of the key at hand.
@@ -45,7 +53,7 @@ type sortEntry struct {
 func (e *execution) newOrdering(keys []plan.OverOrder, columns *[]plan.Expr) *ordering {
 	o := &ordering{e: e, held: e.newHolding()}
 	for _, key := range keys {
-		o.keys = append(o.keys, sortKey{placeOf(key.X, columns), key.Desc})
+		o.keys = append(o.keys, sortKey{column: placeOf(key.X, columns), desc: key.Desc})
 	}
 	return o
 }
@@ -94,11 +102,13 @@ func (o *ordering) sort(store *rowStore, groups *clusters, needed int) error {
 	copy(o.runStarts, o.groupStarts)
 	for i, key := range o.keys {
 		c := &store.columns[key.column]
-		rows = rows[:nextSet(o.runStarts, needed, len(rows))]
-		o.compareNeighbours(c, key.desc, rows, groups.isInOrder)
-		groups.isInOrder = groups.isInOrder && !kernel.Any(o.falls)
-		if err := o.sortRuns(c, key.desc, rows); err != nil {
-			return err
+		for pass := range 1 + kernel.Bit(c.typ.IsFraction()) {
+			rows = rows[:nextSet(o.runStarts, needed, len(rows))]
+			o.compareNeighbours(c, key.desc, rows, groups.isInOrder)
+			groups.isInOrder = groups.isInOrder && !kernel.Any(o.falls)
+			if err := o.sortRuns(c, sortPass{key, pass > 0}, rows); err != nil {
+				return err
+			}
 		}
 		if i < o.peerKeys {
 			copy(o.peerStarts, o.runStarts)
@@ -108,7 +118,7 @@ func (o *ordering) sort(store *rowStore, groups *clusters, needed int) error {
 }
 
 // sortRuns sorts each run by a column, and splits it where that differs.
-func (o *ordering) sortRuns(c *storedColumn, desc bool, rows []uint32) (err error) {
+func (o *ordering) sortRuns(c *storedColumn, pass sortPass, rows []uint32) (err error) {
 	checked := 0 // the position at which the context was looked at
 	for at := nextSet(o.falls, 0, len(rows)); at < len(rows) && err == nil; {
 		from, to := lastSet(o.runStarts, at), nextSet(o.runStarts, at, len(rows))
@@ -116,7 +126,7 @@ func (o *ordering) sortRuns(c *storedColumn, desc bool, rows []uint32) (err erro
 			o.reverseRun(rows, from, to)
 		} else {
 			fillBits(o.rises, from, to, 0)
-			err = o.sortRun(c, desc, rows[from:to], from)
+			err = o.sortRun(c, pass, rows[from:to], from)
 		}
 		if to-checked > maxBatchRows {
 			checked = to
@@ -180,11 +190,11 @@ func (o *ordering) reverseRun(rows []uint32, from, to int) {
 }
 
 // sortRun sorts any run, whose first row is at a position.
-func (o *ordering) sortRun(c *storedColumn, desc bool, rows []uint32, position int) error {
+func (o *ordering) sortRun(c *storedColumn, pass sortPass, rows []uint32, position int) error {
 	if err := makeRoom(o.held, &o.entries, len(rows)); err != nil {
 		return err
 	}
-	entries, err := o.ranked(c, desc, rows, o.entries)
+	entries, err := o.ranked(c, pass, rows, o.entries)
 	if err != nil {
 		return err
 	}

@@ -25,7 +25,7 @@ func TestOrderingIsAStableSortOfEachGroup(t *testing.T) {
 		store := e.newStore([]plan.Type{intType, intType})
 		o := &ordering{e: e, held: e.newHolding(), peerKeys: 1, topRanks: 3 * rng.IntN(2)}
 		for i := range store.columns {
-			o.keys = append(o.keys, sortKey{i, rng.IntN(2) == 0})
+			o.keys = append(o.keys, sortKey{column: i, desc: rng.IntN(2) == 0})
 			period, ties, noise := 1+rng.IntN(2*count), 1+rng.IntN(4), 1+9*rng.IntN(2)
 			for row := range count {
 				store.columns[i].words = append(store.columns[i].words, int64(row%period/ties-rng.IntN(noise)))

@@ -37,6 +37,8 @@ type Config struct {
 	Account reserve.Account
 	// RoundsQuotients says that some node does not know plan.NamedFraction yet.
 	RoundsQuotients bool
+	// LacksSortKeys says that some node does not know plan.NamedSortKeyHigh yet.
+	LacksSortKeys bool
 	// Rows, if it is not nil, gets how many rows each operator has produced.
 	Rows map[relational.Operator]*int64
 	// Joined, if it is not nil, is told how many texts all string_agg and array_agg have joined so far, before a row is passed on.

@@ -17,7 +17,7 @@ import (
 // How an ordering sorts one run of rows by one key.
 
 // ranked appends an entry for each row whose key is not null, and moves the other rows to the end.
-func (o *ordering) ranked(c *storedColumn, desc bool, rows []uint32, entries []sortEntry) (_ []sortEntry, err error) {
+func (o *ordering) ranked(c *storedColumn, pass sortPass, rows []uint32, entries []sortEntry) (_ []sortEntry, err error) {
 	const sign = 1 << 63
 	nulls := 0
 	for _, row := range rows {
@@ -36,11 +36,11 @@ func (o *ordering) ranked(c *storedColumn, desc bool, rows []uint32, entries []s
 			entries[i].rank = uint64(exact.RankFloat(math.Float64frombits(entries[i].rank^sign)+0)) ^ sign
 		}
 	case c.typ.IsFraction():
-		err = o.rankQuotients(c, entries)
+		err = o.rankQuotients(c, pass, entries)
 	default:
 		err = o.rankValues(c, entries)
 	}
-	for i := 0; i < len(entries) && desc; i++ {
+	for i := 0; i < len(entries) && pass.desc; i++ {
 		entries[i].rank = ^entries[i].rank
 	}
 	return entries, err

@@ -7,7 +7,6 @@ import (
 
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/vector"
-	"github.com/musterdb/muster/engine/internal/stoppable"
 	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/storage/kernel"
 )
@@ -73,7 +72,7 @@ func (c *storedColumn) compareQuotients(a, b uint32) int {
 	if c.dens[a] == c.dens[b] && c.dens[a] != 0 {
 		return cmp.Compare(c.words[a], c.words[b])
 	}
-	return exact.Cmp(c.quotient(a), c.quotient(b))
+	return exact.CmpAllDigits(c.quotient(a), c.quotient(b))
 }
 
 // addTo adds the quotients of some rows to the only one of sums.
@@ -126,50 +125,47 @@ func (c *storedColumn) takeQuotients(e *execution, rows []uint32) values {
 	return values{vector: e.scratch.OfFractions(taken, valid)}
 }
 
-// rankQuotients ranks entries by the nearest FLOATs, or by exact values if those may not tell them apart.
-func (o *ordering) rankQuotients(c *storedColumn, entries []sortEntry) error {
+// rankQuotients ranks entries by the leading digits of their quotients or, if these tie, by the others.
+func (o *ordering) rankQuotients(c *storedColumn, pass sortPass, entries []sortEntry) error {
 	const sign = 1 << 63
-	haveOwnFloats := true
-	for i, entry := range entries {
-		nearest := float64(c.words[entry.row]) / float64(c.dens[entry.row])
-		if !exact.HasOwnFloat(c.words[entry.row], c.dens[entry.row]) {
-			haveOwnFloats = false
-			nearest = c.quotient(entry.row).Float64()
+	if pass.isSecond && haveOwnFloats(c, entries) {
+		for i := range entries {
+			entries[i].rank = 0
 		}
-		entries[i].rank = uint64(exact.RankFloat(nearest)) ^ sign
-	}
-	if haveOwnFloats {
 		return nil
 	}
-	// The entries keep their order, which breaks ties.
-	held := o.e.newHolding()
-	defer held.release()
-	var sorted []sortEntry // with places in entries as rows
-	if err := makeRoom(held, &sorted, len(entries)); err != nil {
-		return err
+	if pass.isSecond && pass.byAllDigits {
+		return o.rankByAllDigits(c, entries)
 	}
 	for i, entry := range entries {
-		sorted = append(sorted, sortEntry{entry.rank, uint32(i)})
-	}
-	if err := o.sortEntries(sorted); err != nil {
-		return err
-	}
-	compare := func(a, b sortEntry) int {
-		x, y := exact.FloatOfRank(int64(a.rank^sign)), exact.FloatOfRank(int64(b.rank^sign))
-		if exact.SurelyLess(min(x, y), max(x, y)) {
-			return cmp.Compare(x, y)
+		var digits float64
+		switch num, den := c.words[entry.row], c.dens[entry.row]; {
+		case pass.isSecond:
+			digits = c.quotient(entry.row).SortKey().Low
+		case exact.HasOwnFloat(num, den):
+			digits = float64(num) / float64(den)
+		case pass.byAllDigits:
+			digits = c.quotient(entry.row).Float64()
+		default:
+			digits = c.quotient(entry.row).SortValue().Float64()
 		}
-		return c.compareQuotients(entries[a.row].row, entries[b.row].row)
-	}
-	if !slices.IsSortedFunc(sorted, compare) && !stoppable.Sort(o.e.ctx.Done(), sorted, compare) {
-		return o.e.ctx.Err()
-	}
-	rank := uint64(0)
-	for i, entry := range sorted {
-		if i > 0 && compare(sorted[i-1], entry) != 0 {
-			rank++
-		}
-		entries[entry.row].rank = rank
+		entries[i].rank = uint64(exact.RankFloat(digits)) ^ sign
 	}
 	return nil
+}
+
+func haveOwnFloats(c *storedColumn, entries []sortEntry) bool {
+	return !slices.ContainsFunc(entries, func(entry sortEntry) bool { return !exact.HasOwnFloat(c.words[entry.row], c.dens[entry.row]) })
+}
+
+func (o *ordering) rankByAllDigits(c *storedColumn, entries []sortEntry) error {
+	// Equal neighbours form one run, so that many equal values are not sorted.
+	run := uint64(0)
+	for i, entry := range entries {
+		if i > 0 && c.compareQuotients(entries[i-1].row, entry.row) != 0 {
+			run++
+		}
+		entries[i].rank = run
+	}
+	return rankRuns(o.e, entries, func(row uint32) (exact.Number, int64) { return c.quotient(row), 0 }, exact.CmpAllDigits)
 }

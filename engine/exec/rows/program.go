@@ -49,10 +49,20 @@ func (p *Program) findNullTests(q *plan.Query) {
 	}
 	for i := 1; i < len(q.Order); i++ {
 		tested, value := q.Order[i-1].Item, q.Order[i].Item
-		if test, ok := q.Items[tested].X.(*plan.IsNull); ok && reflect.DeepEqual(test.X, q.Items[value].X) {
+		if test, ok := q.Items[tested].X.(*plan.IsNull); ok && reflect.DeepEqual(test.X, sortedValue(q.Items[value].X)) {
 			p.items[tested].nullsOf = value
 		}
 	}
+}
+
+// sortedValue returns the quotient of a sort key, and any other expression as it is.
+func sortedValue(x plan.Expr) plan.Expr {
+	if call, ok := x.(*plan.Call); ok {
+		if name, args := call.Named(); name == plan.NamedSortKeyHigh && len(args) == 1 {
+			return args[0]
+		}
+	}
+	return x
 }
 
 // computed says whether the item's cells are evaluated, not copied.

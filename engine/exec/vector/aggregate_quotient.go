@@ -151,7 +151,7 @@ func (f *fold) extremeQuotient(sign int) (*Vector, error) {
 			if exact.SurelyLess(estimate, estimates[contact]) {
 				continue
 			}
-			if x := values.At(events[i]); exact.SurelyLess(estimates[contact], estimate) || exact.Cmp(x, best.out.number(contact)) == sign {
+			if x := values.At(events[i]); exact.SurelyLess(estimates[contact], estimate) || exact.CmpAllDigits(x, best.out.number(contact)) == sign {
 				best.Set(contact, x)
 				estimates[contact] = estimate
 			}

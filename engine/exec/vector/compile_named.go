@@ -9,14 +9,18 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// namedCall compiles the named functions that move an instant by constants, as BI tools do before they group by weeks or in a zone.
+var namedUnaries = map[plan.Named]func(*batch, *Vector) *Vector{
+	plan.NamedAddressKey:  addressKeys,
+	plan.NamedFraction:    fractionTexts,
+	plan.NamedSortKeyHigh: highSortKeys,
+	plan.NamedSortKeyLow:  lowSortKeys,
+}
+
+// namedCall compiles namedUnaries, and the functions that move an instant by constants, as BI tools do before they group by weeks or in a zone.
 func (c *compiler) namedCall(x *plan.Call) operation {
 	name, args := x.Named()
-	if name == plan.NamedAddressKey {
-		return &unary{c.compile(args[0]), addressKeys}
-	}
-	if name == plan.NamedFraction {
-		return &unary{c.compile(args[0]), fractionTexts}
+	if f, isUnary := namedUnaries[name]; isUnary {
+		return &unary{c.compile(args[0]), f}
 	}
 	if name != plan.NamedStep && name != plan.NamedRezone || len(args) != 4 {
 		return nil

@@ -189,6 +189,27 @@ func (s *Scratch) estimates(v *Vector, rows []uint64) []float64 {
 	return out
 }
 
+// highSortKeys is plan.NamedSortKeyHigh.
+func highSortKeys(b *batch, x *Vector) *Vector {
+	if x.wide == nil { // only a wide row can be approximate
+		return b.asFloats(x)
+	}
+	out, values := Buffer[float64](b.Scratch, b.n), b.Fractions(x)
+	for row := range scan.RowsOf(b.known(x)) {
+		out[row] = values.At(uint32(row)).SortValue().Float64()
+	}
+	return b.ofFloats(out, x.Valid)
+}
+
+// lowSortKeys is plan.NamedSortKeyLow.
+func lowSortKeys(b *batch, x *Vector) *Vector {
+	out, values := Buffer[float64](b.Scratch, b.n), b.Fractions(x)
+	for row := range scan.RowsOf(b.known(x)) {
+		out[row] = values.SortKey(uint32(row)).Low
+	}
+	return b.ofFloats(out, x.Valid)
+}
+
 // fractionTexts is plan.NamedFraction.
 func fractionTexts(b *batch, x *Vector) *Vector {
 	rows := b.known(x)
