@@ -264,50 +264,49 @@ func (s *groupSorter) loadKeys(c *sortColumn, slots []int32) (order.Column, erro
 }
 
 // ranks returns two columns that are ordered as the values of a term of quotients are. Their cells would not do, since they are rounded.
-// The first is by exact.SortKey. The second also tells the values apart that tie in it.
-func (f *finisher) ranks(term int) (byKey, byAllDigits groupColumn, _ error) {
+// The first is by exact.Number.SortValue. The second also tells the values apart that tie in it.
+func (f *finisher) ranks(term int) (byValue, byAllDigits groupColumn, _ error) {
 	type quotient struct {
-		x    exact.Number
-		key  exact.SortKey
-		slot int32
+		x, sorted exact.Number
+		slot      int32
 	}
-	const quotientBytes = 80 + 2*8
+	const quotientBytes = 104 + 2*8
 	t := f.row.Table
 	f.held += quotientBytes * int64(t.Len())
 	if err := f.hold(0); err != nil {
-		return byKey, byAllDigits, err
+		return byValue, byAllDigits, err
 	}
 	all := make([]quotient, 0, t.Len())
 	for slot := range int32(t.Len()) {
 		v, err := t.Value(term, slot)
 		if err != nil {
-			return byKey, byAllDigits, err
+			return byValue, byAllDigits, err
 		}
 		if !v.Null() {
-			all = append(all, quotient{v.Num, v.Num.SortKey(), slot})
+			all = append(all, quotient{v.Num, v.Num.SortValue(), slot})
 		}
 	}
 	compare := func(a, b quotient) int {
-		if order := a.key.Compare(b.key); order != 0 {
+		if order := exact.Cmp(a.sorted, b.sorted); order != 0 {
 			return order
 		}
 		return exact.CmpAllDigits(a.x, b.x)
 	}
 	if !stoppable.Sort(f.ctx.Done(), all, compare) {
-		return byKey, byAllDigits, f.ctx.Err()
+		return byValue, byAllDigits, f.ctx.Err()
 	}
 	// A null keeps its first rank, which is above all others.
-	byKey = groupColumn{typ: plan.Of(schema.KindInt), term: -1, total: -1, ranks: slices.Repeat([]int64{int64(t.Len())}, t.Len())}
-	byAllDigits = byKey
-	byAllDigits.ranks = slices.Clone(byKey.ranks)
+	byValue = groupColumn{typ: plan.Of(schema.KindInt), term: -1, total: -1, ranks: slices.Repeat([]int64{int64(t.Len())}, t.Len())}
+	byAllDigits = byValue
+	byAllDigits.ranks = slices.Clone(byValue.ranks)
 	for i, q := range all {
-		byKey.ranks[q.slot], byAllDigits.ranks[q.slot] = int64(i), int64(i)
-		if i > 0 && all[i-1].key == q.key {
-			byKey.ranks[q.slot] = byKey.ranks[all[i-1].slot]
+		byValue.ranks[q.slot], byAllDigits.ranks[q.slot] = int64(i), int64(i)
+		if i > 0 && exact.Cmp(all[i-1].sorted, q.sorted) == 0 {
+			byValue.ranks[q.slot] = byValue.ranks[all[i-1].slot]
 		}
 		if i > 0 && compare(all[i-1], q) == 0 {
 			byAllDigits.ranks[q.slot] = byAllDigits.ranks[all[i-1].slot]
 		}
 	}
-	return byKey, byAllDigits, nil
+	return byValue, byAllDigits, nil
 }

@@ -315,7 +315,7 @@ func (f *windowFunction) computeBoxed(rows []uint32) (err error) {
 	for _, key := range f.order.keys[:len(f.Order)] {
 		keys := box(key.column)
 		for i := range keys {
-			keys[i].Num = keys[i].Num.SortValue()
+			keys[i].Num = key.digits.of(keys[i].Num)
 		}
 		in.Keys = append(in.Keys, keys)
 	}

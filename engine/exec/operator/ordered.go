@@ -43,7 +43,7 @@ func (e *execution) newOrderedTotal(op *relational.OrderedResult, input *[]plan.
 	columns := []plan.Expr{plan.IntConst(schema.KindInt, 0), op.X}
 	if isPercentile(op) {
 		t.order = e.newOrdering(nil, &columns)
-		t.order.keys = []sortKey{{column: valueColumn, desc: op.Order[0].Desc, byAllDigits: true}}
+		t.order.keys = []sortKey{{column: valueColumn, desc: op.Order[0].Desc, digits: allDigits}}
 	} else {
 		columns = append(columns, op.Argument)
 		t.order = e.newOrdering(op.Order, &columns)

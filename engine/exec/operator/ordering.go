@@ -33,8 +33,7 @@ type ordering struct {
 type sortKey struct {
 	column int
 	desc   bool
-	// byAllDigits sorts quotients by exact.CmpAllDigits instead of their exact.SortKey.
-	byAllDigits bool
+	digits sortedDigits
 }
 
 // sortPass is a pass over the runs of ties. The rank of a quotient does not fit one word, so its key takes a second pass.

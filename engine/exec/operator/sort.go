@@ -12,7 +12,7 @@ func (e *execution) sort(op *relational.Sort, wanted []relational.ColumnID) prod
 	// Approximate quotients can tie although they are the keys of different groups. The order of groups must still be total (rule 19.2).
 	for _, key := range order.keys {
 		if exprs[key.column].Type().IsFraction() && areGroups(op.Input) {
-			order.keys = append(order.keys, sortKey{column: key.column, byAllDigits: true})
+			order.keys = append(order.keys, sortKey{column: key.column, digits: allDigits})
 		}
 	}
 	return e.sorted(e.evaluated(op.Input, exprs), typesOf(exprs), len(wanted), order, op.Limit)

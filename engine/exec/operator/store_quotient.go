@@ -125,47 +125,51 @@ func (c *storedColumn) takeQuotients(e *execution, rows []uint32) values {
 	return values{vector: e.scratch.OfFractions(taken, valid)}
 }
 
-// rankQuotients ranks entries by the leading digits of their quotients or, if these tie, by the others.
+// rankQuotients ranks entries by the nearest FLOATs of their quotients. The second pass ranks those that tie by their exact values.
 func (o *ordering) rankQuotients(c *storedColumn, pass sortPass, entries []sortEntry) error {
 	const sign = 1 << 63
-	if pass.isSecond && haveOwnFloats(c, entries) {
-		for i := range entries {
-			entries[i].rank = 0
+	valueOf := func(row uint32) (_ exact.Number, bytes int64) { return pass.digits.of(c.quotient(row)), 0 }
+	hasOwnFloat := func(row uint32) bool { return exact.HasOwnFloat(c.words[row], c.dens[row]) }
+	if pass.isSecond {
+		// Equal neighbours form one run, so that many equal values are not sorted.
+		run, before := uint64(0), uint32(0)
+		for i, entry := range entries {
+			if i > 0 && (!hasOwnFloat(before) || !hasOwnFloat(entry.row)) && c.compareQuotients(before, entry.row) != 0 {
+				run++
+			}
+			entries[i].rank, before = run, entry.row
 		}
-		return nil
-	}
-	if pass.isSecond && pass.byAllDigits {
-		return o.rankByAllDigits(c, entries)
+		if run == 0 {
+			return nil
+		}
+		return rankRuns(o.e, entries, valueOf, exact.CmpAllDigits)
 	}
 	for i, entry := range entries {
-		var digits float64
-		switch num, den := c.words[entry.row], c.dens[entry.row]; {
-		case pass.isSecond:
-			digits = c.quotient(entry.row).SortKey().Low
-		case exact.HasOwnFloat(num, den):
-			digits = float64(num) / float64(den)
-		case pass.byAllDigits:
-			digits = c.quotient(entry.row).Float64()
-		default:
-			digits = c.quotient(entry.row).SortValue().Float64()
+		nearest := float64(c.words[entry.row]) / float64(c.dens[entry.row])
+		if !hasOwnFloat(entry.row) {
+			x, _ := valueOf(entry.row)
+			nearest = x.Float64()
 		}
-		entries[i].rank = uint64(exact.RankFloat(digits)) ^ sign
+		entries[i].rank = uint64(exact.RankFloat(nearest)) ^ sign
 	}
 	return nil
 }
 
-func haveOwnFloats(c *storedColumn, entries []sortEntry) bool {
-	return !slices.ContainsFunc(entries, func(entry sortEntry) bool { return !exact.HasOwnFloat(c.words[entry.row], c.dens[entry.row]) })
-}
+// sortedDigits says which digits of an approximate quotient count in a sort.
+type sortedDigits uint8
 
-func (o *ordering) rankByAllDigits(c *storedColumn, entries []sortEntry) error {
-	// Equal neighbours form one run, so that many equal values are not sorted.
-	run := uint64(0)
-	for i, entry := range entries {
-		if i > 0 && c.compareQuotients(entries[i-1].row, entry.row) != 0 {
-			run++
-		}
-		entries[i].rank = run
+const (
+	digitsOfOrder sortedDigits = iota
+	digitsOfPeers
+	allDigits
+)
+
+func (d sortedDigits) of(x exact.Number) exact.Number {
+	switch d {
+	case digitsOfOrder:
+		return x.SortValue()
+	case digitsOfPeers:
+		return x.PeerValue()
 	}
-	return rankRuns(o.e, entries, func(row uint32) (exact.Number, int64) { return c.quotient(row), 0 }, exact.CmpAllDigits)
+	return x
 }

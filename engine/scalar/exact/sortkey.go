@@ -1,22 +1,15 @@
 package exact
 
-import (
-	"cmp"
-	"math"
-)
+import "math"
 
 // Cmp cannot sort or group approximate numbers: it may find a equal to b, and b to c, but a less than c. The result would then depend on
 // which rows meet first. Sorts and groups therefore use functions of one number alone, which give every plan the same answer.
 
-// SortKey is the nearest FLOAT of a number, and the nearest FLOAT of what that misses. Together they have about 32 digits.
+// SortKey stands for a SortValue where only columns can be sorted. It is the nearest FLOAT, and the nearest FLOAT of what that misses.
+// Together they have about 32 digits.
 type SortKey struct{ High, Low float64 }
 
-// Compare orders two keys as their numbers are ordered.
-func (k SortKey) Compare(other SortKey) int {
-	return cmp.Or(cmp.Compare(k.High, other.High), cmp.Compare(k.Low, other.Low))
-}
-
-// SortKey returns the key by which ORDER BY sorts a number, which must not be a FLOAT.
+// SortKey returns the key of a number that is no FLOAT.
 func (x Number) SortKey() SortKey {
 	x = x.SortValue()
 	high := x.Float64()
@@ -41,23 +34,28 @@ const (
 	groupCoincidence = 1e-6
 )
 
-// SortValue returns the exact number as which an approximate one is sorted, and any other number as it is. An approximate third so ties
-// with an exact one.
-func (x Number) SortValue() Number {
+// SortValue returns the exact number as which ORDER BY sorts an approximate one, and any other number as it is. At least 15 digits count
+// (rule 18.1). An approximate third ties with an exact one.
+func (x Number) SortValue() Number { return x.sortedBy(15) }
+
+// PeerValue is SortValue for the order of a window, where a small number too ties with those that equal it in 18 decimals.
+func (x Number) PeerValue() Number { return x.sortedBy(0) }
+
+func (x Number) sortedBy(minDigits int) Number {
 	if !x.approximate {
 		return x
 	}
-	x, _ = x.significant().simpleFraction(sortCoincidence)
+	x, _ = x.significant(minDigits).simpleFraction(sortCoincidence)
 	return x
 }
 
-// GroupKey returns the number that stands for the group of x in a column with so many decimals. An approximate number that equals a
-// simple fraction, or a decimal of that column in 64 bits, is in the group of that exact number. Any other number stands for itself.
+// GroupKey returns the number that stands for the group of x in a column with so many decimals. For an approximate number that is the
+// simple fraction that it equals, or else the decimal of that column in 64 bits that it equals. Any other number stands for itself.
 func (x Number) GroupKey(scale uint8) Number {
 	if !x.approximate {
 		return x
 	}
-	if fraction, found := x.significant().simpleFraction(groupCoincidence); found && Cmp(fraction, x) == 0 {
+	if fraction, found := x.significant(0).simpleFraction(groupCoincidence); found && Cmp(fraction, x) == 0 {
 		return fraction
 	}
 	if digits, fits := x.Fits(scale); fits {
@@ -66,10 +64,10 @@ func (x Number) GroupKey(scale uint8) Number {
 	return x
 }
 
-// significant returns an approximate number as a decimal without the digits that Cmp disregards. A small number keeps 15 digits all the
-// same (rule 18.1), unless it equals zero.
-func (x Number) significant() Number {
-	const minDigits, maxDigits = 15, 21
+// significant returns an approximate number as a decimal without the digits that Cmp disregards. A small number keeps minDigits all the
+// same, unless it equals zero.
+func (x Number) significant(minDigits int) Number {
+	const maxDigits = 21
 	if x.Sign() == 0 {
 		return Number{}
 	}

@@ -40,7 +40,7 @@ func TestApproximateFractionsAreSortedAndGroupedWithExactOnes(t *testing.T) {
 	for range 10_000 {
 		fraction := Ratio64(r.Int64N(2001)-1000, 1+r.Int64N(1000), 0)
 		x := withError(fraction, r.Int64N(201)-100)
-		if x.SortKey() != fraction.SortKey() {
+		if x.SortKey() != fraction.SortKey() || Cmp(x.PeerValue(), fraction) != 0 {
 			t.Fatalf("%v is not sorted as %v", x.rat(), fraction.rat())
 		}
 		if key := x.GroupKey(6); key.approximate || key.rat().Cmp(fraction.rat()) != 0 {
@@ -60,7 +60,7 @@ func TestApproximateNumbersKeepTheirOrder(t *testing.T) {
 		}
 		// Ten times what Cmp disregards lies beyond any rounding.
 		mustDiffer := float64(units) > 10*max(negligible*1e24, negligibleShare*y.n.abs().float())
-		if order := x.SortKey().Compare(y.SortKey()); order > 0 || order == 0 && mustDiffer {
+		if order := Cmp(x.SortValue(), y.SortValue()); order > 0 || order == 0 && mustDiffer {
 			t.Fatalf("%v is sorted as %d beside %v", x.rat(), order, y.rat())
 		}
 		if key := x.GroupKey(uint8(r.IntN(19))); Cmp(key, x) != 0 {
@@ -79,7 +79,7 @@ func TestSignificantDigitsOfApproximateNumbers(t *testing.T) {
 	} {
 		exact, _ := Parse(digits)
 		x := withError(exact, 0)
-		if got := x.significant().String(); got != want {
+		if got := x.significant(15).String(); got != want {
 			t.Errorf("%s: got %s, want %s", digits, got, want)
 		}
 		if key := x.GroupKey(6); key != x && want != "0" {
