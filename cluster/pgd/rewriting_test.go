@@ -241,3 +241,17 @@ func TestCloseQuotientsAreSortedAndGroupedAlikeInEveryWay(t *testing.T) {
 		}
 	}
 }
+
+// To put groups in order, each of their quotients takes 72 bytes. With more, statements that fit 0.2.0's limits would be refused.
+func TestGroupsOfQuotientsFitTheirMemory(t *testing.T) {
+	testseed.SkipIfQuick(t)
+	w, _ := startShops(t, newTally(), recordedSeed, recordedZone)
+	how := w.usual()
+	how.budget = 4
+	w.must(how.deployment, "CREATE EVENT cell (x INT, y INT)")
+	w.must(how.deployment, "INSERT INTO cell (contact, time, x, y) SELECT 'a', '2025-01-01', x, y FROM generate_series(1, 150) g(x), generate_series(1, 150) h(y)")
+	got := w.run(how, queryCase{text: "SELECT x / 7, y / 7, count(*) FROM cell GROUP BY 1, 2 LIMIT 1"})
+	if want := []string{"|0.142857|0.142857|1"}; got.err != nil || !slices.Equal(got.rows, want) {
+		t.Errorf("got %v, want %q", got, want)
+	}
+}

@@ -2,6 +2,7 @@ package answer
 
 import (
 	"bytes"
+	"cmp"
 	"math"
 	"slices"
 
@@ -79,7 +80,9 @@ func (s *groupSorter) findColumns() (err error) {
 			if c, byAllDigits, err = s.ranks(term); err != nil {
 				return err
 			}
-			last = append(last, sortColumn{groupColumn: byAllDigits})
+			if byAllDigits.ranks != nil {
+				last = append(last, sortColumn{groupColumn: byAllDigits})
+			}
 		}
 		s.columns = append(s.columns, sortColumn{groupColumn: c})
 	}
@@ -263,19 +266,23 @@ func (s *groupSorter) loadKeys(c *sortColumn, slots []int32) (order.Column, erro
 	return keys.Column(), nil
 }
 
-// ranks returns two columns that are ordered as the values of a term of quotients are. Their cells would not do, since they are rounded.
-// The first is by exact.Number.SortValue. The second also tells the values apart that tie in it.
+// ranks returns a column that is ordered as the values of a term of quotients are. Their cells would not do, since they are rounded.
+// If different values tie in it, as approximate ones can, byAllDigits tells them apart. Otherwise that has no ranks.
 func (f *finisher) ranks(term int) (byValue, byAllDigits groupColumn, _ error) {
 	type quotient struct {
-		x, sorted exact.Number
-		slot      int32
+		x       exact.Number
+		nearest float64 // to its SortValue
+		slot    int32
 	}
-	const quotientBytes = 104 + 2*8
+	const quotientBytes, rankBytes = 64, 8
 	t := f.row.Table
-	f.held += quotientBytes * int64(t.Len())
+	f.held += (quotientBytes + rankBytes) * int64(t.Len())
 	if err := f.hold(0); err != nil {
 		return byValue, byAllDigits, err
 	}
+	byValue = groupColumn{typ: plan.Of(schema.KindInt), term: -1, total: -1}
+	byAllDigits = byValue
+	byValue.ranks = slices.Repeat([]int64{int64(t.Len())}, t.Len()) // a null keeps this rank, which is above all others
 	all := make([]quotient, 0, t.Len())
 	for slot := range int32(t.Len()) {
 		v, err := t.Value(term, slot)
@@ -283,11 +290,17 @@ func (f *finisher) ranks(term int) (byValue, byAllDigits groupColumn, _ error) {
 			return byValue, byAllDigits, err
 		}
 		if !v.Null() {
-			all = append(all, quotient{v.Num, v.Num.SortValue(), slot})
+			all = append(all, quotient{v.Num, v.Num.SortValue().Float64(), slot})
 		}
 	}
+	compareValues := func(a, b quotient) int {
+		if a.nearest != b.nearest {
+			return cmp.Compare(a.nearest, b.nearest)
+		}
+		return exact.Cmp(a.x.SortValue(), b.x.SortValue())
+	}
 	compare := func(a, b quotient) int {
-		if order := exact.Cmp(a.sorted, b.sorted); order != 0 {
+		if order := compareValues(a, b); order != 0 {
 			return order
 		}
 		return exact.CmpAllDigits(a.x, b.x)
@@ -295,18 +308,22 @@ func (f *finisher) ranks(term int) (byValue, byAllDigits groupColumn, _ error) {
 	if !stoppable.Sort(f.ctx.Done(), all, compare) {
 		return byValue, byAllDigits, f.ctx.Err()
 	}
-	// A null keeps its first rank, which is above all others.
-	byValue = groupColumn{typ: plan.Of(schema.KindInt), term: -1, total: -1, ranks: slices.Repeat([]int64{int64(t.Len())}, t.Len())}
-	byAllDigits = byValue
-	byAllDigits.ranks = slices.Clone(byValue.ranks)
-	for i, q := range all {
-		byValue.ranks[q.slot], byAllDigits.ranks[q.slot] = int64(i), int64(i)
-		if i > 0 && exact.Cmp(all[i-1].sorted, q.sorted) == 0 {
-			byValue.ranks[q.slot] = byValue.ranks[all[i-1].slot]
-		}
-		if i > 0 && compare(all[i-1], q) == 0 {
-			byAllDigits.ranks[q.slot] = byAllDigits.ranks[all[i-1].slot]
+	rankBy := func(ranks []int64, compare func(a, b quotient) int) {
+		for i, q := range all {
+			ranks[q.slot] = int64(i)
+			if i > 0 && compare(all[i-1], q) == 0 {
+				ranks[q.slot] = ranks[all[i-1].slot]
+			}
 		}
 	}
-	return byValue, byAllDigits, nil
+	rankBy(byValue.ranks, compareValues)
+	for i := 1; i < len(all); i++ {
+		if byValue.ranks[all[i-1].slot] == byValue.ranks[all[i].slot] && exact.CmpAllDigits(all[i-1].x, all[i].x) != 0 {
+			f.held += rankBytes * int64(t.Len())
+			byAllDigits.ranks = slices.Clone(byValue.ranks)
+			rankBy(byAllDigits.ranks, compare)
+			break
+		}
+	}
+	return byValue, byAllDigits, f.hold(0)
 }
