@@ -71,6 +71,9 @@ func (z zone) midnight(day int64) int64 { return z.instant(day, 0) }
 
 // addMonths steps the local calendar, keeps the time on the wall and clamps to the month's end.
 func (z zone) addMonths(ms int64, n int64) int64 {
+	if n == 0 { // the local time of an instant in a repeated hour may lead to the other one
+		return ms
+	}
 	day, ofDay := z.local(ms)
 	return z.instant(addMonthsToDay(day, n), ofDay)
 }
