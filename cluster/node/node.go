@@ -399,7 +399,9 @@ func (n *Node) Close(ctx context.Context) error {
 		n.WriteImages(ctx)
 	}
 	n.senders.stop()
-	return n.closeGroups()
+	// The version may have risen since followPlacement has looked. This needs the folder's lock, which closeGroups gives up.
+	err := n.raiseFormat(n.cat.ClusterVersion())
+	return errors.Join(err, n.closeGroups())
 }
 
 // shortReplay is the replay time up to which a group stops without an image: a base that was only read has none to write.
