@@ -31,6 +31,9 @@ const VersionOfUncopiedOptOuts = 13
 // VersionOfChoiceHistory is the first version of the cluster in which choices have their times of recording, and can be taken back.
 const VersionOfChoiceHistory = 13
 
+// VersionOfBroughtOptIns is the first version of the cluster whose programs know the tables.Choice.Stay of an opt-in.
+const VersionOfBroughtOptIns = 14
+
 // versionOfSharedCaps is the first version of the cluster in which the cap of a channel may count an event type.
 const versionOfSharedCaps = 14
 

@@ -28,6 +28,8 @@ type edit struct {
 	keepsHistory bool
 	// keepsIntents says that the cluster has catalog.VersionOfIntents.
 	keepsIntents bool
+	// marksBroughtOptIns says that the cluster has catalog.VersionOfBroughtOptIns.
+	marksBroughtOptIns bool
 
 	hasRow func(key int64) bool // a quick test of stored; only in a dry run
 }
@@ -106,9 +108,28 @@ func (e *edit) liftAtAddresses(person int64, ofPerson tables.Choices, added []ta
 			if lifter.Kind == tables.SignUp && lifter.Address != refusal.Address {
 				lifter.Kind = tables.OptIn // it does not show that this address works
 			}
+			isFromElsewhere := lifter.IsOptIn() && lifter.Address != 0 && lifter.Address != refusal.Address
+			if isFromElsewhere && e.marksBroughtOptIns && !e.ownsNamelessRefusals(ofPerson, refusal.Address) {
+				lifter.Stay = 1
+			}
 			e.add(refusal.Address, lifter)
 		}
 	}
+}
+
+// ownsNamelessRefusals says whether an address has standing refusals that name nobody, and a person has a copy of each. They then had
+// the address when it refused.
+func (e *edit) ownsNamelessRefusals(ofPerson tables.Choices, address int64) (owns bool) {
+	for _, c := range e.choices(address).StandingAnywhere() {
+		if c.Person != 0 || c.IsOfAddress() {
+			continue
+		}
+		if !ofPerson.Knows(c) {
+			return false
+		}
+		owns = true
+	}
+	return owns
 }
 
 // record stores a choice under the address and the person of a recipient. Either may be missing.

@@ -50,7 +50,7 @@ func (r Record) FollowMove(ctx context.Context, src *catalog.Source, stay Stay) 
 	standing := stored.Standing(scalar.Email)
 	var reports []Report
 	for _, c := range stored.All {
-		counts := slices.Contains(standing, c) && c.Stay == 0 || c.IsOptIn()
+		counts := c.Stay == 0 && (slices.Contains(standing, c) || c.IsOptIn())
 		if counts && c.Origin == src.Name {
 			reports = append(reports, stay.Copies(c, channels)...)
 		}

@@ -91,8 +91,9 @@ func (r Record) newEdit(name string) *edit {
 	return &edit{
 		name: name, stored: r.table(name), changed: map[int64]tables.Choices{}, clock: r.node.Clock(r.base),
 		bySpelling: !r.hasPersons(), isUpgrading: r.needsUpgrade(),
-		keepsHistory: r.node.Catalog().ClusterVersion() >= catalog.VersionOfChoiceHistory,
-		keepsIntents: r.node.Catalog().ClusterVersion() >= catalog.VersionOfIntents,
+		keepsHistory:       r.node.Catalog().ClusterVersion() >= catalog.VersionOfChoiceHistory,
+		keepsIntents:       r.node.Catalog().ClusterVersion() >= catalog.VersionOfIntents,
+		marksBroughtOptIns: r.node.Catalog().ClusterVersion() >= catalog.VersionOfBroughtOptIns,
 	}
 }
 

@@ -41,7 +41,8 @@ const (
 	ReasonWithdrawn  = "withdrawn"
 	ReasonDeclined   = "declined" // a false consent at a shared address, which was never seen true
 	ReasonMerged     = "merged"   // a withdrawal under a former id, which the contact's own attributes do not show
-	// ReasonUnconfirmed is that of a consent which only a new address has made false. It stays with the person, and with no address.
+	// ReasonUnconfirmed is that of a false consent which refuses no address: only a new address has made it false, or its address has
+	// subscribed since. It stays with the person.
 	ReasonUnconfirmed = "unconfirmed"
 	// ReasonKeptByRestore is that of a no in events, objects or lists that a restore has discarded. Its time is that of the restore.
 	ReasonKeptByRestore = "kept by restore"
@@ -74,6 +75,7 @@ type Choice struct {
 	// Person is the scalar.PersonKey of the id under which it was made; 0 if only the address is known.
 	Person int64
 	// Stay is set if the person has only brought the refusal from another address. It numbers their stays at this one, from 1.
+	// An opt-in has 1 if it was made at another address. It then lifts only the refusals in its person's name.
 	Stay int64
 	// IsRepeat says that it has no date of its own, and that another refusal stood already. Reports keep the time of that one.
 	IsRepeat bool
@@ -163,7 +165,7 @@ func (c Choice) lifts(refusal Choice, inRowOfPerson bool) bool {
 		return false
 	case refusal.Kind == Block:
 		return isSameTopic
-	case !isOwn && refusal.Person != 0:
+	case !isOwn && (refusal.Person != 0 || c.Stay != 0):
 		return false
 	}
 	return c.Topic == "" || isSameTopic
@@ -315,7 +317,7 @@ func (cs Choices) without(person int64) Choices {
 		switch {
 		case c.Person != person:
 			left = left.With(c)
-		case c.IsOptIn(), slices.Contains(standing, c) && !c.IsDeclined():
+		case c.IsOptIn() && c.Stay == 0, slices.Contains(standing, c) && !c.IsDeclined():
 			c.IsAdopted = c.Stay != 0
 			c.Person = 0
 			c.Stay = 0
