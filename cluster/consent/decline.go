@@ -20,10 +20,16 @@ const maxDeclineChecks = 8
 func (ch *channel) hasDeclines() bool { return ch.consent.IsOneTerm && !ch.definition.ConsentOfContact }
 
 // hasOnlyDeclined says whether the no of a contact is recorded only because its address is shared.
-func (e *edit) hasOnlyDeclined(person int64) bool {
-	all := e.choices(person).All
-	i := slices.IndexFunc(all, func(c tables.Choice) bool { return c.Person == person && c.IsConsentValue() })
-	return i >= 0 && all[i].IsDeclined()
+func (e *edit) hasOnlyDeclined(person int64) bool { return e.lastConsentValue(person).IsDeclined() }
+
+// lastConsentValue returns the latest one under a person's own id, or the zero Choice.
+func (e *edit) lastConsentValue(person int64) tables.Choice {
+	for _, c := range e.choices(person).All {
+		if c.Person == person && c.IsConsentValue() {
+			return c
+		}
+	}
+	return tables.Choice{}
 }
 
 // liftOutdatedDecline ends the decline of a contact that has another address or answer by now.

@@ -47,6 +47,9 @@ func (ch *channel) followAddresses(ctx context.Context, inBackup *tables.Table) 
 		if c.answer == no { // otherwise the decline is all that is left of a no
 			e.liftOutdatedDecline(c)
 		}
+		if c.answer == yes && ch.hasLiftedWithdrawal(e, c, inBackup) {
+			ch.noteUnconfirmed(e, c.Person)
+		}
 		if slices.ContainsFunc(e.choices(c.Person).All, func(old tables.Choice) bool { return old.Stay != 0 && old.Address == c.Address.Key }) {
 			returned = append(returned, c.Recipient)
 		}
