@@ -236,10 +236,10 @@ func closedLoop(t *testing.T, nodes []*process, clients int, duration time.Durat
 }
 
 // openLoop sends requests at a rate, whatever becomes of them. It returns how many a second were answered in time once
-// the queues were full, how many were told to come back later, and how many were told neither.
-func openLoop(t *testing.T, nodes []*process, rate float64, duration time.Duration, send request) (goodput float64, shed, unknown int64) {
+// the queues were full, how many got 429, how many 503, and how many neither.
+func openLoop(t *testing.T, nodes []*process, rate float64, duration time.Duration, send request) (goodput float64, shed, unavailable, unknown int64) {
 	const patience = 5 * time.Second
-	var answered, refused, unanswered atomic.Int64
+	var answered, refused, turnedAway, unanswered atomic.Int64
 	var all sync.WaitGroup
 	began := time.Now()
 	for i := 0; time.Since(began) < patience+duration; i++ {
@@ -251,6 +251,8 @@ func openLoop(t *testing.T, nodes []*process, rate float64, duration time.Durati
 				answered.Add(1)
 			} else if hasStatus(err, http.StatusTooManyRequests) {
 				refused.Add(1)
+			} else if hasStatus(err, http.StatusServiceUnavailable) {
+				turnedAway.Add(1)
 			} else if err != nil {
 				unanswered.Add(1)
 			}
@@ -258,12 +260,49 @@ func openLoop(t *testing.T, nodes []*process, rate float64, duration time.Durati
 	}
 	goodput = float64(answered.Load()) / duration.Seconds()
 	all.Wait()
-	return goodput, refused.Load(), unanswered.Load()
+	return goodput, refused.Load(), turnedAway.Load(), unanswered.Load()
 }
+
+// flood is more requests than a cluster can answer.
+type flood struct {
+	send  request
+	times float64 // the peak
+	share float64 // of the peak that must be left
+	// fillsConnections says that its sender reaches the limit of connections before a request has waited long enough for a 429.
+	fillsConnections bool
+}
+
+func queryOfWide(statement string) request {
+	return func(ctx context.Context, p *process) error {
+		_, err := p.query(ctx, statement, "base=wide")
+		return err
+	}
+}
+
+// Sending and refusing cost a good part of such an answer.
+var floodOfContacts = flood{send: queryOfWide("SHOW CONTACT 'c1'"), times: 3, share: 0.4}
 
 func TestFault31Overload(t *testing.T) {
 	long(t)
-	c := newCluster(t, "--leaves", "0", "--slow", "0")
+	rows := wideContacts(0, 8)
+	contacts := floodOfContacts
+	contacts.fillsConnections = true
+	sendFloods(t, map[string]flood{
+		"counts":   {send: queryOfWide("COUNT text < other"), times: 10, share: 0.7},
+		"batches":  {send: func(ctx context.Context, p *process) error { return p.send(ctx, "wide/contacts", "", rows) }, times: 10, share: 0.7},
+		"exports":  {send: queryOfWide("SELECT * FROM contacts"), times: 10}, // more of them run than have a place, so they only must not cost a leader
+		"contacts": contacts,
+	})
+}
+
+func TestFault31OverloadWithMoreConnections(t *testing.T) {
+	long(t)
+	sendFloods(t, map[string]flood{"contacts": floodOfContacts}, "--max-connections", "8192")
+}
+
+// sendFloods sends one flood after the other to three nodes with some flags.
+func sendFloods(t *testing.T, floods map[string]flood, flags ...string) {
+	c := newCluster(t, append(flags, "--leaves", "0", "--slow", "0")...)
 	c.direct = true
 	start(c.add())
 	c.form(3)
@@ -273,36 +312,22 @@ func TestFault31Overload(t *testing.T) {
 	for _, p := range w.nodes {
 		p.client = sender
 	}
-	rows := wideContacts(0, 8)
-	query := func(statement string) request {
-		return func(ctx context.Context, p *process) error {
-			_, err := p.query(ctx, statement, "base=wide")
-			return err
-		}
-	}
-	for name, load := range map[string]struct {
-		send  request
-		times float64 // the peak
-		share float64 // of the peak that must be left
-	}{
-		"counts":   {query("COUNT text < other"), 10, 0.7},
-		"batches":  {func(ctx context.Context, p *process) error { return p.send(ctx, "wide/contacts", "", rows) }, 10, 0.7},
-		"exports":  {query("SELECT * FROM contacts"), 10, 0}, // more of them run than have a place, so they only must not cost a leader
-		"contacts": {query("SHOW CONTACT 'c1'"), 3, 0.4},     // sending and refusing cost a good part of an answer
-	} {
+	for name, load := range floods {
 		before := w.settle()
 		w.startClients()
 		peak := closedLoop(t, w.nodes, 12, 4*time.Second, load.send)
-		goodput, shed, unknown := openLoop(t, w.nodes, load.times*peak, max(5*time.Second, scaled(15*time.Second)), load.send)
+		goodput, shed, unavailable, unknown := openLoop(t, w.nodes, load.times*peak, max(5*time.Second, scaled(15*time.Second)), load.send)
 		w.stopClients()
 		sender.CloseIdleConnections()
 		elections := mostElections(before, w.settle())
-		t.Logf("%s: %.0f a second at the peak, %.0f under %.0f times as many; %d shed, %d unanswered, %d elections", name, peak, goodput, load.times, shed, unknown, elections)
-		if name == "batches" && unknown > 0 {
+		t.Logf("%s: %.0f a second at the peak, %.0f under %.0f times as many; %d got 429, %d got 503, %d unanswered, %d elections",
+			name, peak, goodput, load.times, shed, unavailable, unknown, elections)
+		if name == "batches" && unavailable+unknown > 0 {
 			t.Error("want no batch with an unknown outcome")
 		}
-		if goodput*slack(time.Second).Seconds() < load.share*peak || shed == 0 && load.share > 0 || elections > 0 {
-			t.Errorf("want %.0f %% of the peak, 429 for the rest, and no election", 100*load.share)
+		isRefused := shed > 0 || load.fillsConnections && unavailable > 0
+		if goodput*slack(time.Second).Seconds() < load.share*peak || !isRefused && load.share > 0 || elections > 0 {
+			t.Errorf("want %.0f %% of the peak, refusals for the rest, and no election", 100*load.share)
 		}
 	}
 	w.check()
