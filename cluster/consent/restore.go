@@ -108,12 +108,6 @@ func (c *comparison) compareChannel(ctx context.Context, definition *schema.Segm
 		}
 		switch {
 		case restored.hasWithdrawn(e, was), e.hasTakenBackNo(was.Person):
-		case restored.hasLiftedWithdrawal(e, was, inBackup):
-			if isAbsent || noes.has(was.Person) {
-				restored.noteUnconfirmed(e, was.Person)
-			} else { // an earlier restore has made the consent true, and SUBSCRIBE has accepted that
-				e.consentAs(was.Person, was.Person, byLeaving)
-			}
 		case noes.has(was.Person), isAbsent && noes.has(was.Address.Key):
 			restored.withdraw(e, was.Recipient, true)
 		case e.wasRenewed(was, inBackup) && !restored.refuses(e, was):
@@ -133,13 +127,6 @@ func (ch *channel) refuses(e *edit, c contact) bool {
 
 func (ch *channel) hasWithdrawn(e *edit, c contact) bool {
 	return slices.ContainsFunc(e.choices(c.Person).InScopeOf(ch.definition).Standing(c.Address.Medium), isWithdrawn)
-}
-
-// hasLiftedWithdrawal says whether a contact's consent has become false since a backup, and has not been written as true again, although
-// no withdrawal stands. A SUBSCRIBE or an opt-in has then lifted that, and only the false consent has kept mail from the contact.
-func (ch *channel) hasLiftedWithdrawal(e *edit, c contact, inBackup *tables.Table) bool {
-	last := e.lastConsentValue(c.Person)
-	return isWithdrawn(last) && !inBackup.Choices(c.Person).Knows(last) && !ch.hasWithdrawn(e, c)
 }
 
 // wasRenewed says whether the withdrawal of a contact has ended only because its consent was written as true after a backup.

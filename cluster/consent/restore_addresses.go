@@ -47,8 +47,8 @@ func (ch *channel) followAddresses(ctx context.Context, inBackup *tables.Table) 
 		if c.answer == no { // otherwise the decline is all that is left of a no
 			e.liftOutdatedDecline(c)
 		}
-		if c.answer == yes && ch.hasLiftedWithdrawal(e, c, inBackup) {
-			ch.noteUnconfirmed(e, c.Person)
+		if c.answer == yes && ch.isOnlySubscribedElsewhere(e, c, inBackup) {
+			ch.withdraw(e, c.Recipient, true)
 		}
 		if slices.ContainsFunc(e.choices(c.Person).All, func(old tables.Choice) bool { return old.Stay != 0 && old.Address == c.Address.Key }) {
 			returned = append(returned, c.Recipient)
@@ -69,6 +69,24 @@ func (ch *channel) followAddresses(ctx context.Context, inBackup *tables.Table) 
 	err = cmp.Or(err, ch.restoreAnswers(ctx, e))
 	changes.Refusals = catalog.ChangeOfRefusals(e.name, e.rows())
 	return changes, err
+}
+
+// isOnlySubscribedElsewhere says whether a contact has withdrawn its consent since a backup, and only the SUBSCRIBE of another address
+// has lifted that. The false consent has then kept mail from the contact, and the restore has made it true.
+func (ch *channel) isOnlySubscribedElsewhere(e *edit, c contact, inBackup *tables.Table) bool {
+	last := e.lastConsentValue(c.Person)
+	if !isWithdrawn(last) || last.IsUnconfirmed() || last.Topic != ch.consentTopic() || inBackup.Choices(c.Person).Knows(last) {
+		return false
+	}
+	if ch.hasWithdrawn(e, c) || e.hasTakenBackNo(c.Person) {
+		return false
+	}
+	here := e.choices(c.Person)
+	here.All = slices.DeleteFunc(slices.Clone(here.All), func(s tables.Choice) bool {
+		return s.Kind == tables.Subscribe && s.Person == 0 && s.Address != c.Address.Key && s.Address != c.Address.Spelled
+	})
+	_, isLifted := here.Lifter(last, c.Address.Medium)
+	return !isLifted
 }
 
 // endLaterStays ends the refusals that a person has brought to other addresses since a backup, and counts these stays.

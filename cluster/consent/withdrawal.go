@@ -79,7 +79,7 @@ func (ch *channel) withdraw(e *edit, r scalar.Recipient, isNew bool) {
 	e.record(c, r)
 }
 
-// noteUnconfirmed keeps a restore from mailing a person whose consent is false, where no address refuses by that.
+// noteUnconfirmed keeps a restore from mailing a person at the address that they have left. Nobody has said no at the new one.
 func (ch *channel) noteUnconfirmed(e *edit, person int64) {
 	c := tables.Choice{Kind: tables.Withdrawal, Reason: tables.ReasonUnconfirmed, Topic: ch.consentTopic(), Person: person}
 	e.add(person, e.asLatest(c, scalar.Recipient{Person: person}))

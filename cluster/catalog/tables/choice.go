@@ -41,8 +41,7 @@ const (
 	ReasonWithdrawn  = "withdrawn"
 	ReasonDeclined   = "declined" // a false consent at a shared address, which was never seen true
 	ReasonMerged     = "merged"   // a withdrawal under a former id, which the contact's own attributes do not show
-	// ReasonUnconfirmed is that of a false consent which refuses no address: only a new address has made it false, or its address has
-	// subscribed since. It stays with the person.
+	// ReasonUnconfirmed is that of a consent which only a new address has made false. It stays with the person, and with no address.
 	ReasonUnconfirmed = "unconfirmed"
 	// ReasonKeptByRestore is that of a no in events, objects or lists that a restore has discarded. Its time is that of the restore.
 	ReasonKeptByRestore = "kept by restore"
