@@ -34,6 +34,7 @@ type Report struct {
 	Others []string
 
 	isOfWholeContact   bool  // a statement has named Contact, and no address
+	isOfErased         bool  // it had a Contact, who is erased
 	isForFormerAddress bool  // Contact has another one than At on the channel at hand
 	arrived            int64 // ms; the same for all channels
 }
@@ -126,6 +127,7 @@ func (r Record) resolve(ctx context.Context, reports []Report) error {
 		current = current[1:]
 		if d := deletions[report.Contact]; d.Lasting && !d.Returned {
 			report.Contact = ""
+			report.isOfErased = true
 		}
 		report.isOfWholeContact = report.IsStatement && report.Channels == nil && report.Contact != "" && report.At.Key == 0
 	}
@@ -248,8 +250,10 @@ func (r *Report) isFor(table string) bool {
 	return r.Channels == nil || slices.Contains(r.Channels, table)
 }
 
-// isForHolders says whether a report is about all contacts that have its address.
-func (r *Report) isForHolders() bool { return r.Contact == "" || r.Kind == tables.Subscribe }
+// isForHolders says whether a report is about all contacts that have its address. An erased person's opt-in is not theirs.
+func (r *Report) isForHolders() bool {
+	return r.Contact == "" && (!r.isOfErased || !r.IsOptIn()) || r.Kind == tables.Subscribe
+}
 
 func (o *Outcome) add(fates addressFates) {
 	for _, fate := range fates.byKey {
@@ -316,7 +320,7 @@ func (e *edit) addReport(report *Report, holders []contact) {
 	c.Time = min(c.Time, e.clock)
 	switch {
 	case c.Kind == tables.Subscribe, c.IsOfAddress():
-	case c.IsOptIn() && report.Contact == "" && len(holders) == 1:
+	case c.IsOptIn() && report.isForHolders() && len(holders) == 1:
 		c.Person = holders[0].Person
 	default:
 		c.Person = recipients[0].Person
