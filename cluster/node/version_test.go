@@ -32,7 +32,14 @@ func TestRaiseCluster(t *testing.T) {
 	if v := n.local(0).Version(); v != newest-1 {
 		t.Errorf("a group is of version %d before it was told", v)
 	}
+	afterCrash := *n.marker.Read()
 	if err := n.Close(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if format := n.marker.Read().Format; format != datadir.FormatOf(newest) {
+		t.Errorf("after a stop the folder has format %d", format)
+	}
+	if err := datadir.WriteMarker(dir, afterCrash); err != nil {
 		t.Fatal(err)
 	}
 	_, err = Open(Config{Dir: dir})
