@@ -162,7 +162,7 @@ func (r Record) addReports(ctx context.Context, e *edit, all []Report, fates add
 			rest = rest[1:]
 		}
 		// Without an index, only a statement is worth a scan of the base.
-		if report.isForHolders() && (report.Origin == "" || !e.bySpelling) {
+		if (report.isForHolders() || report.isOfErased) && (report.Origin == "" || !e.bySpelling) {
 			keys = append(keys, report.At.Key)
 		}
 	}
@@ -250,9 +250,10 @@ func (r *Report) isFor(table string) bool {
 	return r.Channels == nil || slices.Contains(r.Channels, table)
 }
 
-// isForHolders says whether a report is about all contacts that have its address. An erased person's opt-in is not theirs.
+// isForHolders says whether a report is about all contacts that have its address. An erased person's choice stays with the address
+// alone, as it would if it had arrived before the erasure.
 func (r *Report) isForHolders() bool {
-	return r.Contact == "" && (!r.isOfErased || !r.IsOptIn()) || r.Kind == tables.Subscribe
+	return r.Contact == "" && !r.isOfErased || r.Kind == tables.Subscribe
 }
 
 func (o *Outcome) add(fates addressFates) {
