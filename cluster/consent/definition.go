@@ -124,6 +124,12 @@ func (ch *channel) succeed(ctx context.Context, old *channel, isStored bool) err
 		if isStored && isOutdated && c.answer != no {
 			e.consentAs(c.Person, c.Person, byLeaving)
 		}
+		// The consent may have become true while no channel saw it. A restore must not renew the withdrawal from before that.
+		if isStored && old == nil && c.answer == yes {
+			if _, subscriptions := ch.subscribedWithdrawal(e, c); len(subscriptions) > 0 {
+				e.consentAs(c.Person, c.Person, byLeaving)
+			}
+		}
 		e.readdress(c.Recipient)
 		if some := blocks[c.Person]; some != nil {
 			e.add(c.Address.Key, some...)

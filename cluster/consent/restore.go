@@ -109,7 +109,9 @@ func (c *comparison) compareChannel(ctx context.Context, definition *schema.Segm
 		switch {
 		case restored.hasWithdrawn(e, was), e.hasTakenBackNo(was.Person):
 		case noes.has(was.Person), isAbsent && noes.has(was.Address.Key):
-			restored.withdraw(e, was.Recipient, true)
+			if !restored.renewWithdrawal(e, was, inBackup) {
+				restored.withdraw(e, was.Recipient, true)
+			}
 		case e.wasRenewed(was, inBackup) && !restored.refuses(e, was):
 			c.changes.Renewed[e.name] = append(c.changes.Renewed[e.name], strings.Clone(id))
 		}

@@ -47,8 +47,8 @@ func (ch *channel) followAddresses(ctx context.Context, inBackup *tables.Table) 
 		if c.answer == no { // otherwise the decline is all that is left of a no
 			e.liftOutdatedDecline(c)
 		}
-		if c.answer == yes && ch.isOnlySubscribedElsewhere(e, c, inBackup) {
-			ch.withdraw(e, c.Recipient, true)
+		if c.answer == yes {
+			ch.renewWithdrawal(e, c, inBackup)
 		}
 		if slices.ContainsFunc(e.choices(c.Person).All, func(old tables.Choice) bool { return old.Stay != 0 && old.Address == c.Address.Key }) {
 			returned = append(returned, c.Recipient)
@@ -71,22 +71,23 @@ func (ch *channel) followAddresses(ctx context.Context, inBackup *tables.Table) 
 	return changes, err
 }
 
-// isOnlySubscribedElsewhere says whether a contact has withdrawn its consent since a backup, and only the SUBSCRIBE of another address
-// has lifted that. The false consent has then kept mail from the contact, and the restore has made it true.
-func (ch *channel) isOnlySubscribedElsewhere(e *edit, c contact, inBackup *tables.Table) bool {
-	last := e.lastConsentValue(c.Person)
-	if !isWithdrawn(last) || last.IsUnconfirmed() || last.Topic != ch.consentTopic() || inBackup.Choices(c.Person).Knows(last) {
+// renewWithdrawal blocks a contact that has withdrawn its consent since a backup, if only the SUBSCRIBE of another address has lifted
+// that. The false consent has then kept mail from the contact, and the restore has made it true. It says whether that is the case.
+func (ch *channel) renewWithdrawal(e *edit, c contact, inBackup *tables.Table) bool {
+	withdrawal, subscriptions := ch.subscribedWithdrawal(e, c)
+	isHere := func(s tables.Choice) bool { return s.Address == c.Address.Key || s.Address == c.Address.Spelled }
+	if len(subscriptions) == 0 || slices.ContainsFunc(subscriptions, isHere) || inBackup.Choices(c.Person).Knows(withdrawal) {
 		return false
 	}
-	if ch.hasWithdrawn(e, c) || e.hasTakenBackNo(c.Person) {
-		return false
-	}
-	here := e.choices(c.Person)
-	here.All = slices.DeleteFunc(slices.Clone(here.All), func(s tables.Choice) bool {
-		return s.Kind == tables.Subscribe && s.Person == 0 && s.Address != c.Address.Key && s.Address != c.Address.Spelled
-	})
-	_, isLifted := here.Lifter(last, c.Address.Medium)
-	return !isLifted
+	// A refusal wins at equal times, so this is the earliest time at which it stands. Any later opt-in lifts it.
+	withdrawal.Time = subscriptions[0].Time
+	withdrawal.Postdated = 0
+	withdrawal.Address = subscriptions[0].Address
+	withdrawal.Stay = 0
+	e.add(c.Person, e.recordedAt(e.clock, withdrawal, []scalar.Recipient{c.Recipient}))
+	// Nobody has refused at the restored address, which is free again once the contact has left.
+	e.bringRefusals(c.Recipient, true)
+	return true
 }
 
 // endLaterStays ends the refusals that a person has brought to other addresses since a backup, and counts these stays.

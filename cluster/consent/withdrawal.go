@@ -79,6 +79,31 @@ func (ch *channel) withdraw(e *edit, r scalar.Recipient, isNew bool) {
 	e.record(c, r)
 }
 
+// subscribedWithdrawal returns the withdrawal that is a contact's last consent value, and the SUBSCRIBEs of addresses that have lifted
+// it, the latest first. It returns none of these if anything else has lifted it too.
+func (ch *channel) subscribedWithdrawal(e *edit, c contact) (withdrawal tables.Choice, subscriptions []tables.Choice) {
+	withdrawal = e.lastConsentValue(c.Person)
+	if !isWithdrawn(withdrawal) || withdrawal.IsUnconfirmed() || withdrawal.Topic != ch.consentTopic() {
+		return withdrawal, nil
+	}
+	if ch.hasWithdrawn(e, c) || e.hasTakenBackNo(c.Person) {
+		return withdrawal, nil
+	}
+	others := tables.Choices{OfPerson: true}
+	for _, s := range e.choices(c.Person).All {
+		switch {
+		case s.Kind != tables.Subscribe || s.Person != 0:
+			others.All = append(others.All, s)
+		case s.Time > withdrawal.MadeAt():
+			subscriptions = append(subscriptions, s)
+		}
+	}
+	if _, isLifted := others.Lifter(withdrawal, c.Address.Medium); isLifted {
+		return withdrawal, nil
+	}
+	return withdrawal, subscriptions
+}
+
 // noteUnconfirmed keeps a restore from mailing a person at the address that they have left. Nobody has said no at the new one.
 func (ch *channel) noteUnconfirmed(e *edit, person int64) {
 	c := tables.Choice{Kind: tables.Withdrawal, Reason: tables.ReasonUnconfirmed, Topic: ch.consentTopic(), Person: person}
