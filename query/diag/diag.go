@@ -57,6 +57,8 @@ type Error struct {
 	SQLState string `json:",omitempty"`
 	// Detail is the DETAIL of PostgreSQL's protocol. It may quote values, so Error leaves it out, and with that the logs.
 	Detail string `json:",omitempty"`
+	// Question is set if the input can be read in several ways, and the caller must say which one is meant.
+	Question *Question `json:",omitempty"`
 }
 
 // Warning is something legal that is rarely meant. Its place is in the statement's text.

@@ -1,0 +1,36 @@
+package diag
+
+// QuestionCode names a kind of ambiguity. Programs act on it, so a code never changes its meaning.
+type QuestionCode string
+
+// MaxQuestionRows is how many rows a Question lists.
+const MaxQuestionRows = 10
+
+// Question describes input that can be read in several ways, of which some would drop, replace or retype data. It is data, so that a
+// client can offer the answers without parsing a message.
+type Question struct {
+	Code QuestionCode `json:"code"`
+	// Rows has the numbers of the first MaxQuestionRows rows concerned, as messages count them. RowCount counts all of them.
+	Rows     []int64  `json:"rows,omitempty"`
+	RowCount int64    `json:"row_count,omitempty"`
+	Columns  []string `json:"columns,omitempty"`
+	Answers  []Answer `json:"answers"`
+}
+
+// Answer is one reading of the input. It has a Statement, Options, or both.
+type Answer struct {
+	// Name identifies the answer among those of its question's code.
+	Name string `json:"name"`
+	// Meaning says when this answer is the right one, in one sentence without a full stop.
+	Meaning string `json:"meaning"`
+	// Statement stores the answer. Run it, and then repeat the load.
+	Statement string `json:"statement,omitempty"`
+	// Options are added to the WITH list of the repeated load, as in "dates = 'dmy'".
+	Options string `json:"options,omitempty"`
+}
+
+// Asking returns the error with a question.
+func (e *Error) Asking(q *Question) *Error {
+	e.Question = q
+	return e
+}
