@@ -13,7 +13,7 @@ LINT_VERSION := v2.15.0
 NFPM_VERSION := v2.48.0
 VULN_VERSION := v1.11.0
 # The commits of all releases, oldest first. Add to the end, and never remove one.
-RELEASED := 7d5444c1 7f30e746 67ff0926 a42c2905 6ccfdef3
+RELEASED := 7d5444c1 7f30e746 67ff0926 a42c2905 6ccfdef3 8ec3ab84
 PROGRAM  := muster
 VERSION  := $(shell sed -n 's/^const release = "\(.*\)"$$/\1/p' cmd/muster/version.go)
 COMMIT   ?= $(shell test -e .git && git describe --always --abbrev=40 --exclude='*' --dirty=-modified)

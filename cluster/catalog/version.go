@@ -164,6 +164,9 @@ const VersionOfYearlessDates = 14
 // versionOfSortKeys is the first version of the cluster whose nodes know plan.NamedSortKeyHigh and plan.NamedSortKeyLow.
 const versionOfSortKeys = 14
 
+// VersionOfSafeDefaults is the first version of the cluster whose shards and catalog have the rules and fields of data format 19.
+const VersionOfSafeDefaults = 15
+
 // VersionOfOrder is the first version of the cluster with the order of messages, tombstones and suppressions.
 const VersionOfOrder = 6
 

@@ -47,6 +47,8 @@ var behaviours = []Behaviour{
 	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true, MixesProducers: true, ImageParts: true},
 	// The catalog and the shards share the rows of large tables.
 	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true, MixesProducers: true, ImageParts: true},
+	// Loads, sources and definitions are safe by default.
+	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true, MixesProducers: true, ImageParts: true},
 }
 
 // NewestVersion returns the newest version of the cluster that this program knows.

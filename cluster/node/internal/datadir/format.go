@@ -15,7 +15,7 @@ import "github.com/musterdb/muster/cluster/replica"
 // 11 before there were triggers on events and named values, 12 before a number beside a FLOAT was the nearest FLOAT,
 // 13 before persons and events kept their identity, 14 before a base could be restored into a running cluster,
 // 15 before look-ups stored the types of their keys, 16 before event types declared batch labels and sources,
-// 17 before the catalog and the shards shared the rows of large tables.
+// 17 before the catalog and the shards shared the rows of large tables, 18 before loads, sources and definitions were safe by default.
 func NewestFormat() int { return FormatOf(replica.NewestVersion()) }
 
 // FirstFormat is the data format of version 1.
