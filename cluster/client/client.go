@@ -23,6 +23,7 @@ import (
 	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/write/field"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -45,6 +46,8 @@ type ServerError struct {
 	Message  string `json:"message"`
 	Hint     string `json:"hint"`
 	Rendered string `json:"rendered"`
+	// Question is set if the input can be read in several ways.
+	Question *diag.Question `json:"question,omitempty"`
 	// RetryAfter is when to try again; 0 where that would not help.
 	RetryAfter time.Duration `json:"-"`
 }
@@ -54,10 +57,7 @@ func (e *ServerError) Error() string {
 	if e.Rendered != "" {
 		return e.Rendered
 	}
-	if e.Hint != "" {
-		return "error: " + e.Message + "\n  hint: " + e.Hint
-	}
-	return "error: " + e.Message
+	return (&diag.Error{Msg: e.Message, Hint: e.Hint, Question: e.Question}).Render()
 }
 
 // Answer is the answer to a statement, to be closed.

@@ -51,6 +51,7 @@ func TestAnswers(t *testing.T) {
 		{404, "application/json", `{"detail":"Not Found"}`, "is not Muster"},
 		{502, "application/json", strings.Repeat("x", 3<<20), "is not Muster"},
 		{507, "application/json", `{"error":{"code":"UNAVAILABLE","message":"m","hint":"h","rendered":"as rendered"}}`, "as rendered"},
+		{409, "application/json", `{"error":{"code":"CONFLICT","message":"m","question":{"code":"c","answers":[{"meaning":"why","statement":"ALTER"}]}}}`, "-- why\n    ALTER;"},
 	} {
 		status, contentType, body = tc.status, tc.contentType, tc.body
 		a, err := c.Query(context.Background(), "shop", "COUNT", "csv")

@@ -34,12 +34,29 @@ func statusOf(stream grpc.ServerStream, err error) error {
 	if known.RetryAfter > 0 {
 		trailer.Set("retry-after", strconv.Itoa(int(known.RetryAfter.Seconds())))
 	}
-	stream.SetTrailer(trailer)
-	text := string(known.Code) + ": " + known.Error()
-	if len(text) > maxErrorText {
-		text = strings.ToValidUTF8(text[:maxErrorText], "") + "…"
+	if known.Question != nil {
+		trailer.Set("muster-question", string(known.Question.Code))
 	}
-	return status.Error(codes.Code(called.GRPC), text)
+	stream.SetTrailer(trailer)
+	return status.Error(codes.Code(called.GRPC), errorText(known))
+}
+
+// errorText returns an error within maxErrorText. A long message is cut before the answers of its question are.
+func errorText(known *diag.Error) string {
+	plain := *known
+	plain.Question = nil
+	answers := ""
+	if known.Question != nil {
+		answers = cutText("\n"+known.Question.Render(), maxErrorText*3/4)
+	}
+	return cutText(string(known.Code)+": "+plain.Error(), maxErrorText-len(answers)) + answers
+}
+
+func cutText(text string, most int) string {
+	if len(text) <= most {
+		return text
+	}
+	return strings.ToValidUTF8(text[:most], "") + "…"
 }
 
 func invalid(format string, args ...any) *diag.Error {

@@ -159,7 +159,9 @@ func (s *server) runCopy(w http.ResponseWriter, r *http.Request, file *load.Uplo
 // copyProblem is ProblemOf, also for what the routes have answered the loader.
 func copyProblem(err error) Problem {
 	if said, ok := errors.AsType[*client.ServerError](err); ok {
-		return Problem{Code: diag.Code(said.Code), Reason: diag.Reason(said.Reason), Message: said.Message, Hint: said.Hint, Rendered: said.Rendered}
+		return Problem{
+			Code: diag.Code(said.Code), Reason: diag.Reason(said.Reason), Message: said.Message, Hint: said.Hint, Rendered: said.Rendered, Question: said.Question,
+		}
 	}
 	if errors.Is(err, context.Canceled) {
 		err = diag.New(diag.Canceled, diag.Span{}, "the COPY was cancelled")

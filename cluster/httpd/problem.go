@@ -23,14 +23,19 @@ type Problem struct {
 	Column   int         `json:"column,omitempty"` // 1-based, in characters
 	Start    *int        `json:"start,omitempty"`  // with End the range in bytes; only /v1/check tells it
 	End      *int        `json:"end,omitempty"`
-	Rendered string      `json:"rendered,omitempty"` // message, the line with a caret, hint
+	Rendered string      `json:"rendered,omitempty"` // message, the line with a caret, hint, answers
+	// Question is set if the input can be read in several ways.
+	Question *diag.Question `json:"question,omitempty"`
 }
 
 // ProblemOf returns an error's form.
 func ProblemOf(err error) Problem {
 	known := usererror.Of(err, "request")
 	line, column := known.Position()
-	return Problem{Code: known.Code, Reason: known.Reason, Message: known.Msg, Hint: known.Hint, Line: line, Column: column, Rendered: known.Render()}
+	return Problem{
+		Code: known.Code, Reason: known.Reason, Message: known.Msg, Hint: known.Hint, Line: line, Column: column, Rendered: known.Render(),
+		Question: known.Question,
+	}
 }
 
 // status returns the HTTP status of an error.

@@ -128,7 +128,8 @@ func field(text string) string {
 func (c *conn) sendError(severity string, err error) {
 	known, state := c.classify(err)
 	m := &pgproto3.ErrorResponse{
-		Severity: severity, SeverityUnlocalized: severity, Code: state, Message: field(known.Msg), Hint: field(known.Hint), Position: c.position(known.Text, known.Span),
+		Severity: severity, SeverityUnlocalized: severity, Code: state, Message: field(known.Msg), Position: c.position(known.Text, known.Span),
+		Hint: field(strings.TrimSpace(known.Hint + "\n" + known.Question.Render())),
 	}
 	if known == errOtherColumns {
 		m.Routine = "RevalidateCachedQuery"

@@ -102,7 +102,7 @@ func (e *Error) Position() (line, column int) {
 	return strings.Count(before, "\n") + 1, utf8.RuneCountInString(before[nl+1:]) + 1
 }
 
-// Error returns the message in one line: position, message, hint.
+// Error returns the message in one line: position, message, hint. The answers of a question follow in lines of their own.
 func (e *Error) Error() string {
 	var b strings.Builder
 	if line, col := e.Position(); line > 0 {
@@ -113,17 +113,18 @@ func (e *Error) Error() string {
 		b.WriteString("; ")
 		b.WriteString(e.Hint)
 	}
+	b.WriteString(e.Question.indented())
 	return b.String()
 }
 
 // maxCaretLine bounds the excerpt that Render shows of a long line, in runes.
 const maxCaretLine = 120
 
-// Render returns the error as people read it: message, the line with a caret under the text, hint.
+// Render returns the error as people read it: message, the line with a caret under the text, hint, answers.
 func (e *Error) Render() string {
 	line, col := e.Position()
 	if line == 0 {
-		return strings.TrimRight("error: "+e.Msg+hintLine(e.Hint), "\n")
+		return strings.TrimRight("error: "+e.Msg+hintLine(e.Hint), "\n") + e.Question.indented()
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "error at line %d, column %d: %s\n", line, col, e.Msg)
@@ -133,6 +134,7 @@ func (e *Error) Render() string {
 	pad := strings.Repeat(" ", utf8.RuneCountInString(prefix)+col-1-offset)
 	fmt.Fprintf(&b, "%s%s", pad, strings.Repeat("^", e.caretLen()))
 	b.WriteString(hintLine(e.Hint))
+	b.WriteString(e.Question.indented())
 	return b.String()
 }
 

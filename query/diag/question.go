@@ -1,5 +1,7 @@
 package diag
 
+import "strings"
+
 // QuestionCode names a kind of ambiguity. Programs act on it, so a code never changes its meaning.
 type QuestionCode string
 
@@ -33,4 +35,31 @@ type Answer struct {
 func (e *Error) Asking(q *Question) *Error {
 	e.Question = q
 	return e
+}
+
+// Render returns the answers as people read them: each meaning as a comment, above what to run or to add. It is empty for nil.
+func (q *Question) Render() string {
+	if q == nil || len(q.Answers) == 0 {
+		return ""
+	}
+	lines := []string{"choose an answer, then load again:"}
+	for _, a := range q.Answers {
+		lines = append(lines, "  -- "+a.Meaning)
+		if a.Statement != "" {
+			lines = append(lines, "  "+strings.TrimSuffix(a.Statement, ";")+";")
+		}
+		if a.Options != "" {
+			lines = append(lines, "  add to the load: WITH ("+a.Options+")")
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
+// indented returns Render as the last lines of a rendered error.
+func (q *Question) indented() string {
+	text := q.Render()
+	if text == "" {
+		return ""
+	}
+	return strings.ReplaceAll("\n"+text, "\n", "\n  ")
 }

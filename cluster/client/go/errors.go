@@ -20,6 +20,23 @@ type Error struct {
 	Message, Hint string
 	Line, Column  int // in the statement or the script, from 1; 0 if the error has no position
 	Status        int // of HTTP; 0 without an answer
+
+	Question *Question // nil unless the input can be read in several ways
+}
+
+// Question says why a load has stopped, and how to tell what its input means.
+type Question struct {
+	Code     string
+	Rows     []int64 // the first rows concerned
+	RowCount int64   `json:"row_count"`
+	Columns  []string
+	Answers  []Answer
+}
+
+// Answer is one reading of the input. Run its Statement, add its Options to the WITH list, and load again. Either may be empty.
+type Answer struct {
+	Name, Meaning      string
+	Statement, Options string
 }
 
 // Error says what is wrong, where, and what to do.
@@ -30,6 +47,18 @@ func (e *Error) Error() string {
 	}
 	if text += ": " + e.Message; e.Hint != "" {
 		text += "; " + e.Hint
+	}
+	if e.Question == nil {
+		return text
+	}
+	for _, a := range e.Question.Answers {
+		text += "\n  -- " + a.Meaning
+		if a.Statement != "" {
+			text += "\n  " + a.Statement + ";"
+		}
+		if a.Options != "" {
+			text += "\n  add to the load: WITH (" + a.Options + ")"
+		}
 	}
 	return text
 }

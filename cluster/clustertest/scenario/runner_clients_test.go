@@ -51,13 +51,30 @@ func (c *call) printNotes(notes ...string) {
 	}
 }
 
+// printQuestion prints the data of a question, which may be nil, without its prose.
+func (c *call) printQuestion(q *diag.Question) {
+	if q == nil {
+		return
+	}
+	c.println(fmt.Sprintf("question: %s rows=%v columns=%v", q.Code, q.Rows, q.Columns))
+	for _, a := range q.Answers {
+		how := a.Statement
+		if a.Options != "" {
+			how = strings.TrimSpace(how + " +(" + a.Options + ")")
+		}
+		c.println("  "+a.Name+":", how)
+	}
+}
+
 func (c *call) printError(err error) {
 	if remote, ok := errors.AsType[*client.ServerError](err); ok {
 		c.println("error:", remote.Message)
 		c.printNotes(remote.Hint)
+		c.printQuestion(remote.Question)
 	} else if local, ok := errors.AsType[*diag.Error](err); ok {
 		c.println("error:", local.Msg)
 		c.printNotes(local.Hint)
+		c.printQuestion(local.Question)
 	} else if postgres, ok := errors.AsType[*pgconn.PgError](err); ok {
 		c.println("error:", postgres.Message)
 		c.println(postgres.Detail)

@@ -8,6 +8,17 @@ export interface Problem {
   hint?: string;
   line?: number;
   column?: number;
+  question?: Question | undefined;
+}
+
+/** Why a load has stopped. Run an answer's statement, add its options to the WITH list, and load again. */
+export interface Question {
+  code: string;
+  /** The first rows concerned. */
+  rows?: number[];
+  row_count?: number;
+  columns?: string[];
+  answers: { name: string; meaning: string; statement?: string; options?: string }[];
 }
 
 /** An error of the server, or of the way to it. Programs decide by code and reason, which never change. */
@@ -21,6 +32,8 @@ export class MusterError extends Error {
   column: number;
   /** Of HTTP; 0 without an answer. */
   status: number;
+  /** Set if the input can be read in several ways. */
+  question: Question | undefined;
   /** Of the statements of a script that ran before. */
   results: Result[] = [];
 
@@ -32,6 +45,7 @@ export class MusterError extends Error {
     this.line = problem.line ?? 0;
     this.column = problem.column ?? 0;
     this.status = status;
+    this.question = problem.question;
   }
 }
 

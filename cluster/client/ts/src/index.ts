@@ -1,7 +1,7 @@
 // A small client of Muster for Node and browsers: queries, a writer that batches and retries safely, and a watch that resumes.
 
 export { Client, type ClientOptions } from "./client.js";
-export { MusterError, WriteError, type Rejection } from "./errors.js";
+export { MusterError, WriteError, type Question, type Rejection } from "./errors.js";
 export { quoteName, type Params } from "./query.js";
 export type { Note, Totals } from "./report.js";
 export type { Column, Copied, Result } from "./result.js";
