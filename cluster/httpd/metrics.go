@@ -40,6 +40,9 @@ func newRegistry(svc *api.Service, cfg Config) *prometheus.Registry {
 		counter("muster_http_connections_refused_total", "Connections beyond the limit.", func() float64 { return float64(count().Refused) })
 		counter("muster_http_handshakes_failed_total", "Connections that stalled, spoke another protocol or failed in TLS.", func() float64 { return float64(count().Failed) })
 	}
+	if dropped := cfg.DroppedLogLines; dropped != nil {
+		counter("muster_log_lines_dropped_total", "Lines of the log that were dropped because its reader had stalled or gone.", func() float64 { return float64(dropped()) })
+	}
 	if cfg.CertificateExpires != nil {
 		gauge("muster_certificate_expiry_timestamp_seconds", "When the certificate for clients ends.", func() float64 { return float64(cfg.CertificateExpires().Unix()) })
 	}

@@ -24,6 +24,8 @@ type Config struct {
 	Version string
 	// Revision is the commit that the program was built from, for the metrics.
 	Revision string
+	// DroppedLogLines, if not nil, counts the lines that the reader of the log has missed, for the metrics.
+	DroppedLogLines func() uint64
 	// BulkBytes bounds the bodies of rows that are taken at the same time, as they are sent; default 256 MiB.
 	BulkBytes int64
 	// Stall is how long a client may send next to nothing of a body, or read nothing of a WATCH, before it is given up; default a minute.

@@ -25,7 +25,8 @@ type httpFrontend struct {
 
 func newHTTP(cfg *Config) *httpFrontend {
 	f := &httpFrontend{cfg: httpd.Config{
-		Version: cfg.Version, Revision: cfg.Revision, Stall: cfg.Stall, Logger: cfg.Logger, Slow: cmp.Or(cfg.Slow, -1), CurrentSlow: cfg.CurrentSlow,
+		Version: cfg.Version, Revision: cfg.Revision, DroppedLogLines: cfg.DroppedLogLines,
+		Stall: cfg.Stall, Logger: cfg.Logger, Slow: cmp.Or(cfg.Slow, -1), CurrentSlow: cfg.CurrentSlow,
 		Hosts: cfg.Hosts, Remote: cfg.Remote, Origins: cfg.Origins, Proxies: cfg.Proxies,
 	}}
 	if c := cfg.Node.Cluster; c != nil {

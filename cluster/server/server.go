@@ -61,12 +61,13 @@ type Config struct {
 	CurrentSlow func() time.Duration
 
 	// These are described in httpd.Config.
-	Version        string
-	Revision       string
-	Stall          time.Duration
-	Remote         bool
-	Hosts, Origins []string
-	Proxies        []netip.Prefix
+	Version         string
+	Revision        string
+	DroppedLogLines func() uint64
+	Stall           time.Duration
+	Remote          bool
+	Hosts, Origins  []string
+	Proxies         []netip.Prefix
 }
 
 // frontend is one protocol on its port.

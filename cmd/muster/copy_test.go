@@ -469,7 +469,9 @@ func TestExitCodes(t *testing.T) {
 		{exitUsage, []string{"query", "-c", "COUNT", "-f", "x"}, "-f"},
 		{exitUsage, []string{"query", "--nonsense"}, "--help"},
 		{exitUsage, []string{"nonsense"}, "--help"},
-		{exitUsage, []string{"serve"}, "--data"},
+		{exitBadOptions, []string{"serve"}, "--data"},
+		{exitBadOptions, []string{"serve", "--nonsense"}, "--help"},
+		{exitOK, []string{"--version"}, "muster " + version},
 		{exitConnect, []string{"query", "--url", "http://127.0.0.1:1", "-c", "SHOW BASES"}, "muster serve"},
 	} {
 		if out := muster(t, c.code, c.args...); !strings.Contains(out, c.want) {

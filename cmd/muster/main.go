@@ -28,6 +28,9 @@ const (
 
 	exitUnwell   = 4 // the cluster serves, but is not settled or has an alarm; or a node may not stop
 	exitNoLeader = 5 // a group of the cluster has no leader
+
+	// exitBadOptions is the exitUsage of serve. Go exits with 2 after a crash, and a service manager must tell the two apart.
+	exitBadOptions = 78
 )
 
 // cli is the command line.
@@ -69,6 +72,17 @@ func run(ctx context.Context, args []string, io streams) int {
 	if len(args) == 0 {
 		args = []string{"--help"}
 	}
+	if args[0] == "--version" {
+		args = append([]string{"version"}, args[1:]...)
+	}
+	code := runCommand(ctx, args, io)
+	if code == exitUsage && args[0] == "serve" {
+		return exitBadOptions
+	}
+	return code
+}
+
+func runCommand(ctx context.Context, args []string, io streams) int {
 	exited := -1
 	var c cli
 	parser, err := newParser(&c, kong.Writers(io.out, io.err),

@@ -17,7 +17,7 @@ func TestOptions(t *testing.T) {
 	path := s.file("muster.conf", "# the frontend\n\nhttp = 10.0.0.3:1\nslow=5s\n")
 	serve := func(args ...string) string {
 		t.Helper()
-		return muster(t, exitUsage, append([]string{"serve", "--ephemeral"}, args...)...)
+		return muster(t, exitBadOptions, append([]string{"serve", "--ephemeral"}, args...)...)
 	}
 	mustSay(t, serve("--config", path), "10.0.0.3:1 can be reached")
 	t.Setenv("MUSTER_HTTP", "10.0.0.2:1")
@@ -62,9 +62,9 @@ func TestCacheOptionHasTwoNames(t *testing.T) {
 func TestEphemeralInAnEnvironment(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data")
 	t.Setenv("MUSTER_DATA", dir)
-	out := muster(t, exitUsage, "serve", "--ephemeral", "--http", "10.0.0.1:1")
+	out := muster(t, exitBadOptions, "serve", "--ephemeral", "--http", "10.0.0.1:1")
 	if strings.Contains(out, "together") {
 		t.Errorf("the environment stands in the way: %s", out)
 	}
-	mustSay(t, muster(t, exitUsage, "serve", "--ephemeral", "--data", dir+"2"), "together")
+	mustSay(t, muster(t, exitBadOptions, "serve", "--ephemeral", "--data", dir+"2"), "together")
 }

@@ -78,7 +78,8 @@ const (
 
 // serving is what the steps of serve have settled so far.
 type serving struct {
-	io       streams
+	io       streams // io.err is log
+	log      *logQueue
 	logger   *slog.Logger
 	security security
 	cfg      server.Config
@@ -94,18 +95,28 @@ func (c *serveCmd) Run(ctx context.Context, io streams, line *kong.Context) erro
 	if c.Check {
 		return c.reportCheck(ctx, io)
 	}
+	signal.Ignore(syscall.SIGPIPE) // or Go would end the process when the reader of its log has gone
+	log := &logQueue{out: io.err}
+	defer log.flush()
+	io.err = log
+	// The error is printed here, through the queue, so that a stalled reader cannot keep the process from ending.
+	code := exitCode(c.supervised(ctx, &serving{io: io, log: log, lobby: new(node.Lobby)}, line), io)
+	return &exitError{code: code}
+}
+
+// supervised serves, and meanwhile reloads on SIGHUP and reports to the service manager.
+func (c *serveCmd) supervised(ctx context.Context, s *serving, line *kong.Context) error {
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP)
 	defer signal.Stop(hangups)
-	s := &serving{io: io, lobby: new(node.Lobby)}
 	s.adjustable.set(c)
-	s.logger = newLogger(io, &s.adjustable.level)
+	s.logger = newLogger(s.io, &s.adjustable.level)
 	s.reloader = newReloader(s, line)
 	s.supervisor = supervise(s, hangups)
 	defer s.supervisor.stop()
 	err := c.serve(ctx, s)
 	if ctx.Err() != nil && onlyGaveUp(err) { // a stop that was asked for is no failure of the unit
-		announce(io, "stopped while it waited for other nodes")
+		announce(s.io, "stopped while it waited for other nodes")
 		return nil
 	}
 	return err
@@ -182,8 +193,9 @@ func (c *serveCmd) openSecurity(_ context.Context, s *serving) (err error) {
 // configureServer describes the service and the protocols.
 func (c *serveCmd) configureServer(_ context.Context, s *serving) error {
 	s.cfg = server.Config{
-		Service: api.Config{Logger: s.logger, LogLevel: &s.adjustable.level, RequireLogin: s.security.login},
-		Version: version, Revision: revision(), Logger: s.logger, Stall: c.Stall, CurrentSlow: s.adjustable.currentSlow, AnswerEarly: true, NoFlight: c.Flight.Flight == "off",
+		Service:         api.Config{Logger: s.logger, LogLevel: &s.adjustable.level, RequireLogin: s.security.login},
+		DroppedLogLines: s.log.dropped.Load,
+		Version:         version, Revision: revision(), Logger: s.logger, Stall: c.Stall, CurrentSlow: s.adjustable.currentSlow, AnswerEarly: true, NoFlight: c.Flight.Flight == "off",
 		Certificate: s.security.server, Remote: s.security.remote, Hosts: c.Security.Hosts, Origins: c.Security.CORS,
 		Proxies: c.Frontend.Proxies, MaxConnections: int(c.Frontend.MaxConnections), NoPostgres: c.Postgres.Postgres == "off",
 		Dialect: c.Postgres.dialect(),
@@ -232,7 +244,7 @@ func (c *serveCmd) configureNode(ctx context.Context, s *serving) error {
 		}
 	}
 	s.cfg.Node = node.Config{
-		Dir: c.Data, Logger: s.logger, Fatal: fatal(s.logger), Leaves: int64(c.Leaves) << 20, Recover: c.Recover,
+		Dir: c.Data, Logger: s.logger, Fatal: s.fatal, Leaves: int64(c.Leaves) << 20, Recover: c.Recover,
 		Memory:    cmp.Or(int64(c.Memory)<<20, admission.SystemMemory()),
 		FeedBytes: int64(c.Transitions) << 20 / schema.Groups, TriggerGuard: guard, PauseTriggers: c.PauseTriggers,
 	}
@@ -294,22 +306,8 @@ func listenOn(flag, addr string) (net.Listener, error) {
 
 // fatal ends the process when a log can no longer store: whatever was acknowledged is on disk, and
 // going on could acknowledge what is not.
-func fatal(logger *slog.Logger) func(error) {
-	return func(err error) {
-		logger.Error("the log cannot store any more; the process ends and must be started again", "err", err)
-		os.Exit(replica.ExitFatal)
-	}
-}
-
-func newLogger(io streams, level slog.Leveler) *slog.Logger {
-	opt := &slog.HandlerOptions{Level: level, ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
-		if a.Value.Kind() == slog.KindDuration {
-			a.Value = slog.StringValue(a.Value.Duration().String())
-		}
-		return a
-	}}
-	if io.terminal {
-		return slog.New(slog.NewTextHandler(io.err, opt))
-	}
-	return slog.New(slog.NewJSONHandler(io.err, opt))
+func (s *serving) fatal(err error) {
+	s.logger.Error("the log cannot store any more; the process ends and must be started again", "err", err)
+	s.log.flush()
+	os.Exit(replica.ExitFatal)
 }

@@ -174,6 +174,6 @@ func TestCheckStartsNothing(t *testing.T) {
 	for options, why := range map[string]string{
 		"join = a:1": "--peer", "check = true": "which is none", "backup-to = b\nbackup-at = noon": "--backup-at", "login = true\nadmin-token-file = none": "no such file",
 	} {
-		mustSay(t, muster(t, exitUsage, "serve", "--check", "--data", data, "--config", s.file("muster.conf", options)), why)
+		mustSay(t, muster(t, exitBadOptions, "serve", "--check", "--data", data, "--config", s.file("muster.conf", options)), why)
 	}
 }
