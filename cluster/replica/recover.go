@@ -312,16 +312,17 @@ func (r *recovery) markApplied(entry *raft.Log) {
 // is damage; one that panics poisons the group before it has started.
 func (r *recovery) apply(batch []*raft.Log) error {
 	r.prefetch(batch)
-	for i, res := range r.fsm.ApplyBatch(batch) {
-		err, failed := res.(error)
+	for _, entry := range batch {
+		// One at a time, so that no result is kept: that of a small command can be a whole schema.
+		err, failed := r.fsm.Apply(entry).(error)
 		if !failed {
-			r.markApplied(batch[i])
+			r.markApplied(entry)
 			continue
 		}
 		var p *PoisonError
 		if errors.As(err, &p) {
 			if cause, ok := p.Cause.(error); ok && errors.Is(cause, command.ErrChecksum) {
-				return r.entryDamage(batch[i].Index, cause)
+				return r.entryDamage(entry.Index, cause)
 			}
 		}
 		return err
