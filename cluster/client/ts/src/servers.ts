@@ -58,7 +58,7 @@ interface NodeProcess {
   };
 }
 
-/** Node's fetch takes no authority, and does not say whether a request has left. Requests that need either go through Node's modules. */
+/** Uses Node's modules where they exist. Its fetch takes no authority, does not say whether a request has left, and gives up after 300 s. */
 export function sender(ca = ""): Send {
   if (ca && !ca.includes("-----BEGIN CERTIFICATE-----")) throw new TypeError("ca has no certificate; give the text of ca.crt, not its path");
   const builtin = (globalThis as { process?: NodeProcess }).process?.getBuiltinModule;
@@ -67,7 +67,6 @@ export function sender(ca = ""): Send {
   return async (url, request) => {
     const { body, onConnecting, ...options } = request;
     const tls = url.startsWith("https:");
-    if (!onConnecting && !(tls && ca)) return sendWithFetch(url, request);
     const response = await new Promise<NodeResponse>((resolve, reject) => {
       const outgoing = builtin(tls ? "node:https" : "node:http").request(url, ca ? { ...options, ca } : options, resolve);
       // Nothing is written before there is a connection, so a request that is given up until then has surely not left.
