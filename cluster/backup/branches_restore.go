@@ -97,10 +97,8 @@ func (sel *Selection) warnOfMove(continuing []branch.History, backup branch.Mark
 		return
 	}
 	h := continuing[0]
-	for i := len(h) - 1; i > max(h.Index(backup.ID), 0); i-- {
-		if h[i].Place == h[i-1].Place {
-			continue
-		}
+	since := max(h.Index(backup.ID), 0)
+	for i := h.LastMoveAfter(since); i > 0; i = h[:i].LastMoveAfter(since) {
 		if entries := written.of(h[i:], nil); entries != (runEntries{}) {
 			sel.Warnings = append(sel.Warnings, fmt.Sprintf("the server has moved from %s to %s after the backup, and its entries there are applied (%s); "+
 				"if that was a test copy, restore again with --branch %s", h[i-1].Place, h[i].Place, entries, h[i-1].ID))

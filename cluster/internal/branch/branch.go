@@ -9,6 +9,7 @@ package branch
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -96,12 +97,37 @@ func (h History) WasLeftBy(other History) bool {
 }
 
 func (h History) hasMovedFrom(other History) bool {
-	for _, r := range slices.Backward(h) {
+	for i, r := range slices.Backward(h) {
 		if other.HasRun(r.ID) {
-			return r.Place != h.Head().Place
+			return r.Place != h.Head().Place && h.LastMoveAfter(i) > 0
 		}
 	}
 	return false
+}
+
+// LastMoveAfter returns the position of the last run after h[i] that began at another place than the run before it, or 0.
+func (h History) LastMoveAfter(i int) int {
+	for k := len(h) - 1; k > i; k-- {
+		if !isSamePlace(h[k-1].Place, h[k].Place) {
+			return k
+		}
+	}
+	return 0
+}
+
+const clusterPrefix = "the cluster "
+
+// ClusterPlace returns the Place of a cluster whose members have some addresses.
+func ClusterPlace(addresses []string) string {
+	return clusterPrefix + strings.Join(slices.Sorted(slices.Values(addresses)), " ")
+}
+
+// isSamePlace is also true of a cluster that has gained or lost members. A copy cannot share an address with its original.
+func isSamePlace(a, b string) bool {
+	before, wasCluster := strings.CutPrefix(a, clusterPrefix)
+	after, isCluster := strings.CutPrefix(b, clusterPrefix)
+	hasStayed := func(address string) bool { return slices.Contains(strings.Fields(after), address) }
+	return a == b || wasCluster && isCluster && slices.ContainsFunc(strings.Fields(before), hasStayed)
 }
 
 // String describes the branch for an operator.

@@ -66,8 +66,7 @@ func (n *localNode) place() string {
 		for _, m := range t.Nodes {
 			addresses = append(addresses, m.Address)
 		}
-		slices.Sort(addresses)
-		return "the cluster " + strings.Join(addresses, " ")
+		return branch.ClusterPlace(addresses)
 	}
 	host, _ := os.Hostname() // the place only helps the operator
 	dir, _ := filepath.Abs(n.cfg.Dir)
