@@ -148,9 +148,9 @@ func (r *reporter) judge(t *tally) {
 	}
 	underWay := m.stored != nil && !m.stored.Ended()
 	t.Verdict = t.Comparison.Verdict(underWay || max(targeted.starts.last, held.starts.last)+r.within > r.Options.Clock)
-	if t.Revenue != nil {
-		without := new(big.Rat).Mul(spentByHeld, big.NewRat(targeted.contacts, held.contacts))
-		t.AddedRevenue = new(big.Rat).Sub(spentByTargeted, without)
+	if t.Revenue.ByCurrency != nil {
+		spentByTargeted.add(spentByHeld, big.NewRat(-targeted.contacts, held.contacts))
+		t.AddedRevenue.ByCurrency = spentByTargeted
 	}
 	// Only of a hold-out that the server has drawn is it known that it is random.
 	if m.kind == kindCampaign && m.stored == nil && !areAlike(targeted, held) {
@@ -158,10 +158,10 @@ func (r *reporter) judge(t *tally) {
 	}
 }
 
-func (r *reporter) spentBy(g group) *big.Rat {
-	spent := new(big.Rat)
+func (r *reporter) spentBy(g group) Money {
+	spent := Money{}
 	for _, sales := range g.sales {
-		spent.Add(spent, r.addUp(sales))
+		spent.add(r.addUp(sales), one)
 	}
 	return spent
 }

@@ -3,7 +3,6 @@ package report
 import (
 	"context"
 	"fmt"
-	"math/big"
 	"slices"
 
 	"github.com/musterdb/muster/cluster/campaign"
@@ -103,7 +102,7 @@ func (r *reporter) emptyRow(m *mailing) *Row {
 		row.Contacts[schema.RoleUnsubscribed] = 0
 	}
 	if len(r.sales()) > 0 {
-		row.Revenue = new(big.Rat)
+		row.Revenue.ByCurrency = Money{}
 	}
 	return row
 }
@@ -178,7 +177,7 @@ func (b *batch) addCredit(c credit) {
 	} else {
 		t.sharersWho(c.role).add(*c.sharer)
 	}
-	if c.role == schema.RoleBought && t.Revenue != nil {
-		t.Revenue.Add(t.Revenue, b.addUp(c.sales))
+	if c.role == schema.RoleBought && t.Revenue.ByCurrency != nil {
+		t.Revenue.ByCurrency.add(b.addUp(c.sales), one)
 	}
 }

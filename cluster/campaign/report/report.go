@@ -14,7 +14,6 @@ package report
 import (
 	"cmp"
 	"context"
-	"math/big"
 	"slices"
 	"strings"
 
@@ -35,11 +34,11 @@ type Row struct {
 	// Contacts counts those who were sent a mail, and those of them with each reaction that the base has events for.
 	Contacts   map[schema.Role]int64
 	Conditions map[schema.Role]string // for these contacts; nil without the option conditions
-	Revenue    *big.Rat               // nil if no event has an amount
-	AllRevenue *big.Rat               // of the period, after a mail or not; only the total has it
+	Revenue    Revenue
+	AllRevenue Revenue // of the period, after a mail or not; only the total has it
 
 	Comparison   Comparison
-	AddedRevenue *big.Rat
+	AddedRevenue Revenue
 	Verdict      string
 	// AgainstOthers has for a variant of a split the p-value of each reaction against the other variants.
 	AgainstOthers map[schema.Role]float64
@@ -71,7 +70,8 @@ type reporter struct {
 
 	mayReadChannel map[string]bool
 	bounces        []campaign.Events // of the types that have any
-	currencies     map[string]bool   // some of those whose amounts were added
+	tills          []till
+	currencies     map[string]bool // those whose amounts were added
 }
 
 // Rows answers a REPORT.
@@ -80,7 +80,6 @@ func Rows(ctx context.Context, b campaign.Base, operators Operators, stmt *ast.R
 		Base: b, operators: operators, stmt: stmt, roles: b.Roles(), warn: warn,
 		plansWithDuplicates: map[string]span{}, duplicates: map[string]duplicates{}, mayReadChannel: map[string]bool{}, currencies: map[string]bool{},
 	}
-	defer r.warnOfCurrencies()
 	if err := r.readOptions(); err != nil {
 		return nil, err
 	}
@@ -103,6 +102,9 @@ func Rows(ctx context.Context, b campaign.Base, operators Operators, stmt *ast.R
 	if err := r.findBouncedAddresses(ctx, mailings); err != nil {
 		return nil, err
 	}
+	if err := r.findTills(ctx, mailings); err != nil {
+		return nil, err
+	}
 	var rows []*Row
 	if segments != nil {
 		rows, err = r.rowsBySegments(ctx, mailings, segments)
@@ -116,11 +118,15 @@ func Rows(ctx context.Context, b campaign.Base, operators Operators, stmt *ast.R
 		warn("no event type has the role bought, so there is no revenue and no lift; declare it, as in ALTER EVENT purchase WITH (role = bought)")
 	}
 	r.warnOfExpiry(mailings, rows)
-	if !HasTotal(stmt) {
-		return rows, nil
+	if HasTotal(stmt) {
+		total, err := r.total(ctx, mailings, rows)
+		if err != nil {
+			return nil, err
+		}
+		rows = append(rows, total)
 	}
-	total, err := r.total(ctx, mailings, rows)
-	return append(rows, total), err
+	r.totalMoney(rows)
+	return rows, nil
 }
 
 // HasTotal says whether a report ends with the row of the total.
@@ -241,6 +247,6 @@ func (r *reporter) total(ctx context.Context, mailings []*mailing, rows []*Row) 
 	for _, row := range rows {
 		total.Mails += row.Mails
 	}
-	total.AllRevenue, err = r.revenueOfPeriod(ctx)
+	total.AllRevenue.ByCurrency, err = r.revenueOfPeriod(ctx)
 	return total, err
 }

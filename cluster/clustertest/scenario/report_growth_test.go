@@ -97,6 +97,7 @@ func TestReportOfManyCampaignsHasTheStatementsOfAFew(t *testing.T) {
 	if len(rows) != many+1 {
 		t.Fatalf("the report has %d rows; want %d and the total", len(rows), many)
 	}
+	const bounced = 21
 	for i, row := range rows {
 		n := i + 1
 		want := fmt.Sprintf("campaign 2 1 1 %d 1", n)
@@ -104,7 +105,7 @@ func TestReportOfManyCampaignsHasTheStatementsOfAFew(t *testing.T) {
 			want = fmt.Sprintf("total %d 1 1 %d 1", 2*many, many*(many+1)/2)
 		}
 		cells := strings.Split(row, " | ")
-		got := strings.Join([]string{cells[reportKind], cells[reportMails], cells[reportOpened], cells[reportBought], cells[reportRevenue], cells[len(cells)-1]}, " ")
+		got := strings.Join([]string{cells[reportKind], cells[reportMails], cells[reportOpened], cells[reportBought], cells[reportRevenue], cells[bounced]}, " ")
 		if got != want {
 			t.Fatalf("%s has %q as its kind, mails, opens, buyers, revenue and bounces; want %q", cells[0], got, want)
 		}

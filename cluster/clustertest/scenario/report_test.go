@@ -208,7 +208,7 @@ func TestAnEmptyCampaignIsNoName(t *testing.T) {
 	f.reports("REPORT CAMPAIGN c", []int{reportOpened}, "1")
 }
 
-func TestReportWarnsOfCurrencies(t *testing.T) {
+func TestReportSaysWhyItHasNoTotal(t *testing.T) {
 	f := newCampaigning(t)
 	f.do("TRACK open FOR 'c0' AT now() - 365d (campaign = 'c'); CREATE CAMPAIGN c FOR n = 0 WITH (channel = mail); SEND CAMPAIGN c")
 	f.becomes("done")

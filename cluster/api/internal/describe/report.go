@@ -3,6 +3,7 @@ package describe
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"math/big"
 	"slices"
 	"strconv"
@@ -49,7 +50,11 @@ func reportColumns(stmt *ast.Report) []column {
 	if report.HasTotal(stmt) {
 		all = append(all, column{"all_revenue", decimalColumn(moneyScale)})
 	}
-	return append(all, column{"bounced", intColumn})
+	all = append(all, column{"bounced", intColumn}, column{"revenue_by_currency", textColumn}, column{"added_revenue_by_currency", textColumn})
+	if report.HasTotal(stmt) {
+		all = append(all, column{"all_revenue_by_currency", textColumn})
+	}
+	return all
 }
 
 func wantsConditions(stmt *ast.Report) bool {
@@ -96,16 +101,16 @@ func (x *Statement) reportOperators(b campaign.Base) report.Operators {
 func reportRow(stmt *ast.Report, r *report.Row) []any {
 	counted := append([]schema.Role{schema.RoleSent}, report.Reactions...)
 	var perMail *big.Rat
-	if r.Revenue != nil && r.Mails > 0 {
-		perMail = new(big.Rat).Quo(r.Revenue, big.NewRat(r.Mails, 1))
+	if r.Revenue.Total != nil && r.Mails > 0 {
+		perMail = new(big.Rat).Quo(r.Revenue.Total, big.NewRat(r.Mails, 1))
 	}
 	c := r.Comparison
-	groups := []any{c.Targeted, c.TargetedHits, c.HeldOut, c.HeldOutHits, decimalOrNil(r.AddedRevenue, moneyScale)}
+	groups := []any{c.Targeted, c.TargetedHits, c.HeldOut, c.HeldOutHits, decimalOrNil(r.AddedRevenue.Total, moneyScale)}
 	if c.HeldOut == 0 {
 		clear(groups)
 	}
 	row := slices.Concat([]any{orNil(r.Name), r.Kind, orNil(r.Part), instantOrNil(r.Began), r.Mails}, cellsOf(r.Contacts, counted...),
-		[]any{decimalOrNil(r.Revenue, moneyScale), decimalOrNil(perMail, perMailScale)}, groups, liftCells(c, r.Verdict))
+		[]any{decimalOrNil(r.Revenue.Total, moneyScale), decimalOrNil(perMail, perMailScale)}, groups, liftCells(c, r.Verdict))
 	if stmt.By == ast.ByVariant {
 		row = append(row, cellsOf(r.AgainstOthers, schema.RoleOpened, schema.RoleClicked, schema.RoleBought)...)
 	}
@@ -113,9 +118,28 @@ func reportRow(stmt *ast.Report, r *report.Row) []any {
 		row = append(row, cellsOf(r.Conditions, counted...)...)
 	}
 	if report.HasTotal(stmt) {
-		row = append(row, decimalOrNil(r.AllRevenue, moneyScale))
+		row = append(row, decimalOrNil(r.AllRevenue.Total, moneyScale))
 	}
-	return append(row, cellsOf(r.Contacts, report.Bounced)...)
+	row = append(row, cellsOf(r.Contacts, report.Bounced)...)
+	row = append(row, currencyCell(r.Revenue), currencyCell(r.AddedRevenue))
+	if report.HasTotal(stmt) {
+		row = append(row, currencyCell(r.AllRevenue))
+	}
+	return row
+}
+
+// currencyCell returns the amounts as a JSON object. It is nil if the total is all there is to say.
+func currencyCell(revenue report.Revenue) any {
+	amounts, isNamed := map[string]json.Number{}, false
+	for currency, amount := range revenue.ByCurrency {
+		amounts[currency] = json.Number(amount.FloatString(moneyScale))
+		isNamed = isNamed || currency != ""
+	}
+	if revenue.ByCurrency == nil || revenue.Total != nil && !isNamed {
+		return nil
+	}
+	text, _ := json.Marshal(amounts) // it has only texts and numbers
+	return string(text)
 }
 
 func cellsOf[T any](values map[schema.Role]T, roles ...schema.Role) []any {

@@ -13,6 +13,15 @@ export const percent = (share: number, decimals = 1): string => (Number.isFinite
 
 export const money = (cell: Cell | undefined): string => (cell ? formatNumber(Number(cell).toFixed(2)) : '–');
 
+/** The amounts of a report that has no total, because it has counted several currencies. */
+function ByCurrency({ cell }: { cell: Cell | undefined }) {
+  const amounts = Object.entries(JSON.parse(textOf(cell) || '{}') as Record<string, number>);
+  if (amounts.length === 0) return '–';
+  return amounts.map(([currency, amount]) => (
+    <p key={currency} className="nowrap">{`${money(String(amount))} ${currency}`}</p>
+  ));
+}
+
 /** A count is null if no event type has its role. */
 export const countedIn = (rows: Row[]): [Counted, string][] =>
   (Object.entries(titles) as [Counted, string][]).filter(([of]) => rows.some((row) => row[of]));
@@ -43,6 +52,9 @@ function resultColumns(rows: Row[], unit: string): TableColumn<Row>[] {
       </>
     ),
   }));
+  if (rows.some((row) => !row.revenue && row.revenue_by_currency)) {
+    return [...counts, { title: 'Revenue', numeric: true, cell: (row) => <ByCurrency cell={row.revenue_by_currency} /> }];
+  }
   if (!rows.some(({ revenue }) => revenue)) return counts;
   return [
     ...counts,
@@ -89,6 +101,14 @@ export function ResultFigures({ row }: { row: Row }) {
           <dt className="label">Revenue</dt>
           <dd>{money(row.revenue) + unit}</dd>
           <dd className="muted small">{money(row.revenue_per_mail) + unit} per mail</dd>
+        </div>
+      )}
+      {!row.revenue && row.revenue_by_currency && (
+        <div>
+          <dt className="label">Revenue</dt>
+          <dd>
+            <ByCurrency cell={row.revenue_by_currency} />
+          </dd>
         </div>
       )}
       {row.all_revenue && (
