@@ -74,6 +74,16 @@ func (c *Cache) NewUpdate(from, to *Definitions, sch *schema.Schema) Update {
 	return u
 }
 
+// DifferenceBytes returns about how much of the log an update takes, apart from its schema.
+func DifferenceBytes(from, to *Definitions) int64 {
+	if to == nil {
+		return 0
+	}
+	var e section.Encoder
+	appendDifference(&e, from, to)
+	return int64(len(e.B))
+}
+
 // Commands yields each command, and whether it is the last, which puts the update into effect.
 func (u Update) Commands() iter.Seq2[[]byte, bool] {
 	return eachPiece(u.encoded, opLastPiece)

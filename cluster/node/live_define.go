@@ -102,6 +102,8 @@ type liveBase struct {
 	// prepared are those of an edit that is on its way to the catalog.
 	prepared    *live.Definitions
 	preparedFor uint64 // the version of the schema that the edit makes
+	// pendingRows counts the bytes of look-ups and lists that the catalog has taken since the last propagation.
+	pendingRows atomic.Int64
 }
 
 type liveStateRequest struct {
@@ -202,6 +204,9 @@ func (ls *liveSegments) prepareLive(ctx context.Context, next *schema.Schema) (d
 	if err != nil {
 		return nil, err
 	}
+	if err := ls.node.member.CheckFanOut(groupsOfBase(next), live.DifferenceBytes(before, prepared)); err != nil {
+		return nil, err
+	}
 	var pacer yield.Pacer
 	pacer.Yield() // compiling takes a millisecond or two with a thousand segments
 	prepared.Prepare(src.Clock)
@@ -240,6 +245,7 @@ func (ls *liveSegments) propagateLive(ctx context.Context, groups []groupID, sch
 	if b.schema != nil && b.schema.Version > sch.Version {
 		sch = b.schema
 	}
+	b.pendingRows.Store(0)
 	before := b.definitions
 	if err := ls.draft(ctx, b, sch, renewed); err != nil {
 		return change.Result{}, err

@@ -3,6 +3,7 @@ package node
 import (
 	"cmp"
 	"context"
+	"encoding/base64"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/tables"
@@ -120,7 +121,26 @@ func (n *Node) liveRowsHere(ctx context.Context, req liveRows) (asJSON[catalogRe
 	n.schemas.ddl.Lock(req.Base)
 	defer n.schemas.ddl.Unlock(req.Base)
 	n.live.propagateEarlier(ctx, req.Base, req.Operation)
+	if err := n.live.admitRows(req); err != nil {
+		return asJSON[catalogResult]{}, err
+	}
 	return n.writeCatalogHere(ctx, req.Command)
+}
+
+// admitRows refuses rows if the groups' logs have no room for them and for the earlier ones of their load. Deletes and opt-outs pass.
+func (ls *liveSegments) admitRows(req liveRows) error {
+	sch := ls.node.cat.BaseByID(req.Base)
+	if sch == nil || req.Command.Critical {
+		return nil
+	}
+	entry, _ := ls.bases.LoadOrStore(req.Base, &liveBase{})
+	pending := &entry.(*liveBase).pendingRows
+	bytes := int64(base64.StdEncoding.DecodedLen(len(req.Command.Payload)))
+	if err := ls.node.member.CheckFanOut(groupsOfBase(sch), pending.Load()+bytes); err != nil {
+		return err
+	}
+	pending.Add(bytes)
+	return nil
 }
 
 // The limits of one command, so that its rows fit when they are encoded as text, and it is quick to apply.

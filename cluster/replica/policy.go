@@ -163,8 +163,8 @@ func (g *Group) snapshot(ctx context.Context, paced bool) error {
 	return g.compact(g.retained())
 }
 
-// checkSpaceForImage keeps an image from taking the disk space that the log needs. CutLog
-// does not check: it frees more than it takes.
+// checkSpaceForImage keeps an image from taking the disk space that the log needs, unless it frees more than it takes. CutLog always
+// does, and so does not check.
 func (g *Group) checkSpaceForImage() error {
 	if g.cfg.Disk == nil {
 		return nil
@@ -173,7 +173,18 @@ func (g *Group) checkSpaceForImage() error {
 	if m := g.images.newest(); m != nil {
 		expected += m.size() / 4 * 5
 	}
-	return g.cfg.Disk.Room(expected)
+	err := g.cfg.Disk.Room(expected)
+	if err == nil || g.log.files == nil {
+		return err
+	}
+	// The log is freed only below the oldest image that is kept, and its open segment never.
+	frees := g.log.diskBytes()-2*int64(g.log.files.size.Load()) > retainedImages*int64(expected)
+	// The reserve leaves no slack for a wrong estimate, so assume that all that was logged since the last image has become state.
+	largest := expected + uint64(max(0, g.fsm.bytes.Load()-g.imagedBytes.Load()))
+	if free, watermark := g.cfg.Disk.Space(); frees && free >= watermark/4+largest {
+		return nil
+	}
+	return err
 }
 
 // retained is how many images the group keeps. In memory there is nothing for
