@@ -17,7 +17,7 @@ func TestCountsAreRows(t *testing.T) {
 	for i := range 150 {
 		mustDo(t, s, fmt.Sprintf("UPSERT CONTACT 'c%d' SET city = 'city %d', born = '19%d-0%d-11'", i, i*7%23, 50+i%50, 1+i%9))
 		if i%3 > 0 {
-			mustDo(t, s, fmt.Sprintf("TRACK view FOR 'c%d' (page = 'p%d', n = %d)", i, i*5%11, i))
+			mustDo(t, s, fmt.Sprintf("TRACK view FOR 'c%d' AT now() - 1h (page = 'p%d', n = %d)", i, i*5%11, i))
 		}
 		if i%4 > 1 {
 			mustDo(t, s, fmt.Sprintf("TRACK buy FOR 'c%d' (page = 'p%d')", i, i*3%11))
