@@ -43,16 +43,18 @@ func changeKeep(ctx context.Context, x *execution, stmt *ast.AlterEvent) error {
 
 // createEvent runs CREATE EVENT.
 func createEvent(x *execution, ctx context.Context, stmt *ast.CreateEvent) error {
-	next, err := changeSchema(ctx, x, stmt, write.CreateEvent)
-	if err == nil && stmt.Keep != nil {
-		warnOfNewKeep(x, stmt, next)
-	}
+	_, err := changeSchema(ctx, x, stmt, func(stmt *ast.CreateEvent, now *schema.Schema) (*schema.Schema, error) {
+		next, err := write.CreateEvent(stmt, now)
+		if err == nil && stmt.Keep != nil {
+			err = checkNewKeep(x, stmt, next)
+		}
+		return next, err
+	})
 	return x.confirm(err, "event %s created", stmt.Name.Name)
 }
 
-// warnOfNewKeep makes the checks of ALTER EVENT … KEEP for a new type, which ANY EVENT reads at once. It only warns, because earlier
-// releases accepted the statement.
-func warnOfNewKeep(x *execution, stmt *ast.CreateEvent, created *schema.Schema) {
+// checkNewKeep makes the checks of ALTER EVENT … KEEP for a new type, which ANY EVENT reads at once.
+func checkNewKeep(x *execution, stmt *ast.CreateEvent, created *schema.Schema) error {
 	unlimited := created.Clone()
 	for i := range unlimited.Events {
 		if unlimited.Events[i].Name == stmt.Name.Name {
@@ -61,11 +63,9 @@ func warnOfNewKeep(x *execution, stmt *ast.CreateEvent, created *schema.Schema) 
 	}
 	_, err := schemaWithKeep(x.node.Catalog(), &ast.AlterEvent{Name: stmt.Name, Keep: stmt.Keep}, unlimited, x.bindOptions(created))
 	if conflict, ok := errors.AsType[*diag.Error](err); ok {
-		x.addWarning(diag.Warning{
-			Msg:  fmt.Sprintf("with KEEP %s, %s", stmt.Keep.Text, conflict.Msg),
-			Hint: fmt.Sprintf("lengthen the period with ALTER EVENT %s KEEP, or name the event types in place of ANY EVENT", phrase.Name(stmt.Name.Name)),
-		})
+		return conflict.WithHint("keep the events longer, or first name the event types in place of ANY EVENT")
 	}
+	return err
 }
 
 // warnOfComputedDelays names the triggers whose waits depend on each event, and so cannot be compared with KEEP.
