@@ -53,22 +53,22 @@ func TestVersionsOutlastRenamesRestartsAndBackups(t *testing.T) {
 	converse(t, ann, "CREATE SEGMENT s AS n > 1 WITH (description = 'Big', labels = ('b', 'a', 'b'))")
 	first := lastVersionID(t, ann)
 	converse(t, bob, `CREATE OR REPLACE SEGMENT s AS n > 9 WITH (dry_run)
-		CREATE OR REPLACE LIVE SEGMENT s AS n > 2
+		CREATE OR REPLACE SEGMENT s AS n > 2
 		CREATE OR REPLACE STATIC SEGMENT s AS n > 3
 		RENAME SEGMENT s TO renamed
 		ALTER SEGMENT renamed WITH (description = 'Bigger')`)
-	converse(t, root, "CREATE OR REPLACE SEGMENT renamed AS n > 4")
+	converse(t, root, "CREATE OR REPLACE STATIC SEGMENT renamed AS n > 4")
 	if err := root.Backup(t.Context(), backup); err != nil {
 		t.Fatal(err)
 	}
 	stop()
 	for _, folder := range []string{dir, backup} {
 		s, stop := openConfigured(t, node.Config{Dir: folder})
-		wantVersions(t, s, "SEGMENT renamed", "null condition n > 4; bob static n > 3; bob live n > 2; ann condition n > 1")
+		wantVersions(t, s, "SEGMENT renamed", "null static n > 4; bob static n > 3; bob condition n > 2; ann condition n > 1")
 		if got := mustDo(t, s, "SHOW VERSIONS OF SEGMENT renamed"); !strings.Contains(got, "\n"+first+" | ") {
 			t.Errorf("%s lacks the first version_id %s", got, first)
 		}
-		if got := mustDo(t, s, "DESCRIBE renamed"); !strings.Contains(got, "description | Bigger | null | null\nlabel | a | null | null\nlabel | b | null | null\nuses") {
+		if got := mustDo(t, s, "DESCRIBE renamed"); !strings.Contains(got, "description | Bigger | null | null\nlabel | a | null | null\nlabel | b | null | null") {
 			t.Errorf("DESCRIBE says %s", got)
 		}
 		converse(t, s, "DROP SEGMENT renamed\nCREATE WATERFALL renamed AS a: n > 5, b\nCREATE OR REPLACE WATERFALL renamed AS c: n > 6")
@@ -113,12 +113,12 @@ func TestVersionsUnderAMask(t *testing.T) {
 		CREATE OR REPLACE SEGMENT s AS email = 'e'
 		CREATE OR REPLACE SEGMENT s AS phone = 'p'
 		CREATE OR REPLACE SEGMENT s AS IN SEGMENT hidden
-		CREATE OR REPLACE STATIC SEGMENT s AS email = 'static'
 		CREATE OR REPLACE SEGMENT s AS n > 2
+		CREATE OR REPLACE STATIC SEGMENT s AS email = 'static'
 		ALTER ATTRIBUTE email PERSONAL
 		DROP ATTRIBUTE phone`)
 	masked := withToken(t, root, "m ROLES define, read, erase ON shop")
-	wantVersions(t, masked, "SEGMENT s", "null condition n > 2; null static null; null condition null; null condition null; null condition null; null condition n > 1")
+	wantVersions(t, masked, "SEGMENT s", "null static null; null condition n > 2; null condition null; null condition null; null condition null; null condition n > 1")
 	if got := mustDo(t, masked, "SHOW VERSIONS OF SEGMENT s"); strings.Count(got, "\nnull | ") != 3 {
 		t.Errorf("hidden conditions have their version_id: %s", got)
 	}

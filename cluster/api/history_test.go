@@ -120,9 +120,9 @@ func TestHistoryOfAYoungSegment(t *testing.T) {
 		"COUNT ENTERED SEGMENT s WITHIN NEXT 1d", "of the past only",
 		"SHOW HISTORY OF SEGMENT loyal", "loyal is not a live segment",
 		"SHOW HISTORY OF SEGMENT s LIMIT 401", "LIMIT: the daily counts",
-		"CREATE OR REPLACE SEGMENT s AS n > 0", "the segment loyal uses s",
+		"DROP SEGMENT s", "loyal",
 		"CREATE SEGMENT fresh AS ENTERED SEGMENT s WITHIN 7d", "created",
-		"CREATE OR REPLACE STATIC SEGMENT s ('a')", "the segment fresh uses s",
+		"CREATE OR REPLACE STATIC SEGMENT s ('a')", "would discard its history",
 		"CREATE OR REPLACE LIVE SEGMENT s AS LEFT SEGMENT s WITHIN 1d", "refer to itself",
 		"COUNT DID buy[IN SEGMENT s FOR 1m]", "inside […]",
 	)
@@ -143,7 +143,7 @@ func TestHistoryIsShown(t *testing.T) {
 		"EXPLAIN CONTACT 'b' WHERE ENTERED SEGMENT s WITHIN 2h", "true | 2026-04-01 14:20:00Z | false | 2h after the contact entered s",
 		"EXPLAIN CONTACT 'b' WHERE IN SEGMENT s FOR 1h", "false | 2026-04-01 13:20:00Z | true",
 	)
-	s.after(time.Minute, "CREATE OR REPLACE SEGMENT s AS n > 0", "UPSERT CONTACT 'd' SET n = 1", "CREATE OR REPLACE LIVE SEGMENT s AS n > 0")
+	s.after(time.Minute, "DROP SEGMENT s", "CREATE SEGMENT s AS n > 0", "UPSERT CONTACT 'd' SET n = 1", "CREATE OR REPLACE LIVE SEGMENT s AS n > 0")
 	s.finds("ENTERED SEGMENT s WITHIN 7d", "")
 	s.shows("SHOW HISTORY OF SEGMENT s", "2026-04-01 | 3 | 0 | 0", "SHOW SEGMENTS OF CONTACT 'b'", "s | live | null")
 	s.after(time.Minute, "CREATE OR REPLACE LIVE SEGMENT s AS DID buy WITHIN 1d")

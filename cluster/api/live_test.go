@@ -137,7 +137,7 @@ func TestLiveSegmentsRefuse(t *testing.T) {
 		"CREATE LIVE SEGMENT x AS "+strings.Repeat("n = 1 OR ", 7000)+"n = 2", "more than 20000 comparisons",
 		"COUNT IN SEGMENT x", "UNKNOWN_NAME",
 		"CREATE EVENT other (amount TEXT)", "the live segment s could not be evaluated",
-		"CREATE OR REPLACE SEGMENT s AS DID buy", "segment s replaced",
+		"CREATE OR REPLACE SEGMENT s AS DID buy", "live segment s replaced",
 		"CREATE EVENT other (amount TEXT)", "created",
 	)
 }

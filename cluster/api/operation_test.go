@@ -105,7 +105,7 @@ func TestDryRunsRefuseWhatTheStatementWould(t *testing.T) {
 		"CREATE LIVE SEGMENT best AS IN TOP 1 BY n AMONG IN SEGMENT p", "CREATE TRIGGER ranked ON SEGMENT best POST @")
 	check := s.unchanged()
 	s.shows(
-		"CREATE OR REPLACE SEGMENT s AS n < 2 WITH (dry_run)", `is used by the trigger "t"`,
+		"CREATE OR REPLACE STATIC SEGMENT s AS n < 2 WITH (dry_run)", "would discard its history",
 		"CREATE LIVE SEGMENT s AS n < 2 WITH (dry_run)", "EXISTS",
 		"CREATE LIVE SEGMENT x AS ntile(5000, n) = 1 WITH (dry_run)", "at most 1000 parts",
 		"CREATE OR REPLACE LIVE SEGMENT s AS n < 2 WITH (triggers = never)", "triggers is true or false, not 'never'",

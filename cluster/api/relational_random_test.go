@@ -434,6 +434,7 @@ func TestEveryAudienceCanBeCountedAndSaved(t *testing.T) {
 		if got := mustDo(t, s, "COUNT "+condition); got != fmt.Sprint(len(strings.Fields(want))) {
 			t.Fatalf("COUNT %s is %s, but SELECT finds %q", condition, got, want)
 		}
+		mustDo(t, s, "DROP SEGMENT IF EXISTS saved")
 		// The hint of a plain segment is the statement that saves it.
 		save := "CREATE OR REPLACE STATIC SEGMENT saved AS " + condition
 		if _, err := do(s, "CREATE OR REPLACE SEGMENT saved AS "+condition); err != nil {

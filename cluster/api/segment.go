@@ -48,19 +48,20 @@ func (x *execution) createSegment(ctx context.Context, stmt *ast.CreateSegment) 
 	if stmt.Kind == ast.SegmentStatic {
 		return x.createStatic(ctx, stmt)
 	}
-	what := "segment "
-	if stmt.Kind == ast.SegmentLive {
-		what = "live segment "
-	}
 	var before *schema.Schema
+	isLive := false // also without LIVE, if a live segment is replaced
 	how, triggers, err := x.putSegment(ctx, stmt.Name.Name, stmt.Options, func(now *schema.Schema) (*schema.Segment, error) {
 		before = now
-		return x.definedSegment(stmt, now, x.bindOptions(now))
+		seg, err := x.definedSegment(stmt, now, x.bindOptions(now))
+		isLive = err == nil && seg.Live()
+		return seg, err
 	})
 	if err == nil && stmt.Replace {
 		err = consent.Of(x.node, before).AfterDefinitions(ctx)
 	}
-	if err == nil && stmt.Kind == ast.SegmentLive {
+	what := "segment "
+	if err == nil && isLive {
+		what = "live segment "
 		x.warnOfBusyContacts(ctx, stmt.Where)
 	}
 	return x.confirm(err, "%s%s %s%s", what, stmt.Name.Name, how, triggers)
@@ -83,15 +84,13 @@ func (x *execution) putSegment(ctx context.Context, name string, options []ast.O
 	}
 	replaced := false
 	note := ""
-	var old, stored *schema.Segment
 	// The definition is bound inside the change, so that it is checked against exactly the schema that it goes into.
 	_, err = op.store.ChangeSchema(op.definitionContext(ctx, name), op.sch.Name, func(now *schema.Schema) (*schema.Schema, error) {
-		old, replaced = now.Segment(name)
+		_, replaced = now.Segment(name)
 		seg, err := bound(now)
 		if err != nil {
 			return nil, err
 		}
-		stored = seg
 		seg.Author = x.author()
 		x.warnOfOlderTimes(seg, now)
 		next := withSegment(now, seg)
@@ -103,21 +102,7 @@ func (x *execution) putSegment(ctx context.Context, name string, options []ast.O
 	if err == nil && !op.effects.DryRun {
 		warnOfPassiveEvents(x, name, "")
 	}
-	if err == nil && replaced && !stored.Live() {
-		x.warnOfLostHistory(old)
-	}
 	return protocol.Defined(replaced, op.effects.DryRun), got.Text(op.effects.DryRun) + note, err
-}
-
-// warnOfLostHistory warns if a live segment is replaced by one that is not.
-func (x *execution) warnOfLostHistory(old *schema.Segment) {
-	if !old.Live() {
-		return
-	}
-	x.addWarning(diag.Warning{
-		Msg:  phrase.Name(old.Name) + " is replaced by a segment that is not live, which discards the history of who entered and left it",
-		Hint: "a replacement keeps the history only if it says CREATE OR REPLACE LIVE SEGMENT",
-	})
 }
 
 // warnOfOlderTimes warns if a replacement gives the times in a segment another meaning, which it does even with the same text.
@@ -167,9 +152,6 @@ func (x *execution) createStatic(ctx context.Context, stmt *ast.CreateSegment) e
 	res, err := b.finish(ctx)
 	x.status.rowsChanged.Store(max(x.status.rowsChanged.Load(), rowsWritten(res)))
 	x.told.Triggers = res.Triggers
-	if old, replaced := op.sch.Segment(stmt.Name.Name); err == nil && replaced {
-		x.warnOfLostHistory(old)
-	}
 	return x.confirm(err, "%s", res.String())
 }
 

@@ -81,13 +81,6 @@ func TestStaticSegmentChecksItsVersionAfterFilling(t *testing.T) {
 	s := openService(t)
 	manyContacts(t, s, 10)
 	mustDo(t, s, "CREATE SEGMENT s AS n < 1")
-	replaceWhileFilling(t, s)
-	mustDo(t, s, "CREATE OR REPLACE STATIC SEGMENT s AS n < 1")
-	replaceWhileFilling(t, s)
-}
-
-func replaceWhileFilling(t *testing.T, s *Session) {
-	t.Helper()
 	stmt, err := parse.Statement("CREATE OR REPLACE STATIC SEGMENT s () WITH (if_version = '" + lastVersionID(t, s) + "')")
 	if err != nil {
 		t.Fatal(err)

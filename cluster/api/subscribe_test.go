@@ -197,11 +197,11 @@ func TestSubscriptionEndsWithItsSegment(t *testing.T) {
 	t.Parallel()
 	var clock atomic.Int64
 	s := liveShop(t, node.Config{Clock: func() int64 { return 1_790_000_000_000 + clock.Add(1) }}, 4, 100)
-	for i, end := range []string{"DROP SEGMENT low", "CREATE OR REPLACE SEGMENT low AS n < 60"} {
+	for i, end := range []string{"DROP SEGMENT low", "DROP SEGMENT low\nCREATE SEGMENT low AS n < 60"} {
 		m := newMirror(t, s, "low")
 		m.check()
 		mustDo(t, s, fmt.Sprintf("UPSERT CONTACT 'last%d' SET n = 1", i))
-		mustDo(t, s, end)
+		converse(t, s, end)
 		if batch, err := m.sub.Next(t.Context(), 10); len(batch) != 1 {
 			t.Errorf("before %s: %v, %v", end, batch, err)
 		}

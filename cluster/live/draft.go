@@ -98,7 +98,7 @@ func failure(seg *schema.Segment, err error) error {
 		out = diag.New(d.Code, diag.Span{}, "%s", d.Msg).WithHint("%s", d.Hint)
 	}
 	out.Msg = "the live segment " + phrase.Name(seg.Name) + " could not be evaluated: " + out.Msg
-	out.Hint = phrase.JoinHints(out.Hint, "change its condition, or make it a plain segment")
+	out.Hint = phrase.JoinHints(out.Hint, "change its condition, or drop it and create a plain segment")
 	return out
 }
 

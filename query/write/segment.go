@@ -1,6 +1,7 @@
 package write
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strings"
@@ -56,12 +57,7 @@ func CreateSegment(s *ast.CreateSegment, sch *schema.Schema, opt bind.Options) (
 	}
 	if s.Kind == ast.SegmentStatic {
 		out.Attr, out.Building = sch.NextAttr, true
-		if err := filled(s, sch, opt); err != nil || !exists || !old.Live() {
-			return out, err
-		}
-		published := *out // others may ask for the history of the old one
-		published.Building = false
-		return out, replaceable(s.Name, s.Name.At, sch, old, &published, opt)
+		return out, filled(s, sch, opt)
 	}
 	needs, err := bind.Stored(s.Where, sch, opt)
 	if err != nil {
@@ -72,9 +68,11 @@ func CreateSegment(s *ast.CreateSegment, sch *schema.Schema, opt bind.Options) (
 		if out.Refresh, err = refreshOf(s.Refresh); err != nil {
 			return nil, err
 		}
-		if out.LiveSince = max(1, opt.Clock); exists && old.Live() {
-			out.LiveSince = old.LiveSince
-		}
+		out.LiveSince = max(1, opt.Clock)
+	}
+	if exists && old.Live() { // it stays live, and its history goes on
+		out.LiveSince = old.LiveSince
+		out.Refresh = cmp.Or(out.Refresh, old.Refresh)
 	}
 	if exists {
 		out.ID = old.ID
@@ -156,9 +154,23 @@ func creatable(s *ast.CreateSegment, sch *schema.Schema, old *schema.Segment, ex
 		return err
 	}
 	if exists {
-		return replaces(s.Name, old, s.Replace, false, kindWord(s.Kind))
+		return cmp.Or(replaces(s.Name, old, s.Replace, false, kindWord(s.Kind)), keepsRecord(s, old))
 	}
 	return roomForSegment(s.Name, sch)
+}
+
+// keepsRecord refuses a replacement that would discard what no condition can compute again: a list of members, or a history.
+func keepsRecord(s *ast.CreateSegment, old *schema.Segment) error {
+	name := phrase.Name(s.Name.Name)
+	switch isStatic := s.Kind == ast.SegmentStatic; {
+	case old.Static() && !isStatic:
+		return diag.New(diag.Conflict, s.Name.At, "%s is a static segment, and a condition in its place would discard its members", name).
+			WithHint("CREATE OR REPLACE STATIC SEGMENT %[1]s AS … fills it again; to change its kind, first run DROP SEGMENT %[1]s", name)
+	case old.Live() && isStatic:
+		return diag.New(diag.Conflict, s.Name.At, "%s is a live segment, and a static one in its place would discard its history", name).
+			WithHint("choose another name; to change its kind, first run DROP SEGMENT %s", name)
+	}
+	return nil
 }
 
 // replaces says whether a segment or a waterfall may take the place of the one that has its name.
@@ -248,9 +260,6 @@ func breaks(n ast.Ident, user, old *schema.Segment, err error) error {
 	uses := " and would not be valid any more"
 	if d, ok := errors.AsType[*diag.Error](err); ok {
 		uses += ": " + d.Msg
-	}
-	if old.Static() {
-		uses = " as the static segment that it is"
 	}
 	return diag.New(diag.Invalid, n.At, "the %s %s uses %s%s", ownWord(user), phrase.Name(user.Name), phrase.Name(old.Name), uses).
 		WithHint("write %s anew first, or give this %s another name", phrase.Name(user.Name), ownWord(old))

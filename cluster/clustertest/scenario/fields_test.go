@@ -37,7 +37,7 @@ func TestTriggerComputesFields(t *testing.T) {
 		"DROP LOOKUP product": used, "RENAME LOOKUP product TO p": used, "DROP LIST codes": used, "RENAME LIST codes TO c": used,
 		"DROP SEGMENT plain": used, "RENAME SEGMENT plain TO p": used, "DROP WATERFALL stage": used,
 		"ALTER ATTRIBUTE score TYPE TEXT": "trigger t", "ALTER EVENT cart amount TYPE TEXT": "trigger t", "TRACK cart FOR 'a' (amount = 'many')": "trigger t",
-		"CREATE OR REPLACE WATERFALL stage AS old: age > 60, rest": "trigger t", "CREATE OR REPLACE SEGMENT other AS age > 1": "trigger t",
+		"CREATE OR REPLACE WATERFALL stage AS old: age > 60, rest": "trigger t",
 	} {
 		if _, err := do(f.s, text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", text, err, want)

@@ -179,7 +179,7 @@ func TestTriggerRefusals(t *testing.T) {
 	const used = `is used by the trigger "remind"`
 	create, on := "CREATE TRIGGER t"+f.post, func(segment string) string { return strings.Replace(f.post, "adult", segment, 1) }
 	for _, c := range [][2]string{
-		{"DROP SEGMENT adult", used}, {"CREATE OR REPLACE SEGMENT adult AS age > 1", used}, {"CREATE OR REPLACE STATIC SEGMENT adult ('old')", used},
+		{"DROP SEGMENT adult", used}, {"CREATE OR REPLACE STATIC SEGMENT adult ('old')", "would discard its history"},
 		{"CREATE OR REPLACE WATERFALL adult AS a: age > 1, b", "adult"}, {"DROP ATTRIBUTE score", used}, {"RENAME ATTRIBUTE score TO points", used},
 		{"CREATE TRIGGER remind" + f.post, "already"}, {"CREATE OR REPLACE TRIGGER remind" + on("other"), "another segment"},
 		{"CREATE TRIGGER t" + on("plain"), "not a live segment"}, {strings.Replace(create, "http", "ftp", 1), "not a URL"},

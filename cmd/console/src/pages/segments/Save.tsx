@@ -7,7 +7,6 @@ import {
   Dialog,
   FormDialog,
   Loaded,
-  Notice,
   Plain,
   Statement,
   formatCount,
@@ -207,9 +206,7 @@ function Replace({ saved, where, showsBoth, onStale, onClose }: ReplaceProps) {
         )}
       </Loaded>
       {!effects.pending && <Sendings sendings={sendings} value={choice} onChange={setChoice} />}
-      <KindChoice offered={['plain', 'live']} value={kind} onChange={setKind} />
-      {saved.kind === 'live' && kind !== 'live' && <Notice tone="warning">The record of who entered and left is lost.</Notice>}
-      {saved.kind === 'static' && <Notice tone="warning">The fixed list of contacts is lost.</Notice>}
+      {saved.kind === 'plain' && <KindChoice offered={['plain', 'live']} value={kind} onChange={setKind} />}
       <CodeOnly>
         <Statement text={statement} />
       </CodeOnly>
