@@ -134,6 +134,7 @@ func TestRestoreIntoSeveralNodes(t *testing.T) {
 		if found := filesHolding(r.dir, "secret-"); len(found) > 0 {
 			t.Errorf("erased ids are in %v", found)
 		}
+		r.Ask(0, "shop", "RESUME TRIGGER hook")
 		r.Await("the trigger sends what waited", func(node.Status) bool { return delivered.Load() || leaked.Load() })
 		if leaked.Load() {
 			t.Error("the trigger has sent an erased contact")

@@ -77,7 +77,6 @@ func (h host) RaiseVersion(ctx context.Context, version uint64) error {
 
 func (h host) Ready() error                   { return h.n.Ready() }
 func (h host) Clock(sch *schema.Schema) int64 { return h.n.Clock(sch) }
-func (h host) WarnOfRestoredTriggers()        { h.n.delivery.WarnOfRestoredTriggers() }
 
 func (h host) DataReplica(id groupID) fsm.Replica {
 	if g := h.n.local(id); g != nil {
@@ -155,6 +154,7 @@ func (h host) FinishCatalogWork(ctx context.Context) error {
 	return h.n.finishPendingWork(ctx, math.MaxInt64)
 }
 
+func (h host) StartedRestored() bool                          { return h.n.restorer.StartedRestored() }
 func (h host) AfterRestore(f func())                          { h.n.restorer.Afterwards(f) }
 func (h host) NewestSchema(sch *schema.Schema) *schema.Schema { return h.n.newest(sch) }
 

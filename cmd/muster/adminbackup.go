@@ -243,7 +243,7 @@ func printRestoreWarnings(io streams, warnings []string) {
 	}
 }
 
-// triggerAdvice ends the command that starts a restored folder. It is empty if the folder has no triggers. The folder is written by
+// triggerAdvice follows the command that starts a restored folder. It is empty if the folder has no triggers. The folder is written by
 // now, so a failure to count them only makes the advice less exact.
 func triggerAdvice(ctx context.Context, store *backup.Store, m *backup.Manifest, base *string) string {
 	triggers, err := node.TriggersInBackup(ctx, store, m, base)
@@ -254,8 +254,8 @@ func triggerAdvice(ctx context.Context, store *backup.Store, m *backup.Manifest,
 	if err != nil {
 		has = "may have triggers"
 	}
-	return " --pause-triggers\nit " + has + ", which would else send again what was sent since the backup; " +
-		"RESUME TRIGGER t SKIP BEFORE 'the time of the loss' leaves that out"
+	return "\nit " + has + ", and starts with them paused; " +
+		"RESUME TRIGGER t SKIP BEFORE 'the time of the loss' goes on without repeating what was sent since the backup"
 }
 
 type backupPruneCmd struct {

@@ -137,7 +137,7 @@ func TestRestoreTellsOfTriggers(t *testing.T) {
 		warns   bool
 	}{{nil, true}, {[]string{"--base", "shop"}, true}, {[]string{"--base", "quiet"}, false}, {[]string{"--plan", plan, "--name", "a"}, true}} {
 		said := command(append([]string{"admin", "backup", "restore", "--from", store, "--data", t.TempDir()}, c.options...)...)
-		if strings.Contains(said, " --pause-triggers\nit has 1 trigger,") != c.warns {
+		if strings.Contains(said, "\nit has 1 trigger, and starts with them paused") != c.warns {
 			t.Errorf("restore %q says %q; want a word of its trigger: %t", c.options, said, c.warns)
 		}
 	}

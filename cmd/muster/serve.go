@@ -53,7 +53,7 @@ type serveCmd struct {
 
 	Sources string `help:"Address of a further port that takes only webhooks and tracking messages, and also accepts TLS 1.2." placeholder:"HOST:PORT" env:"MUSTER_SOURCES"`
 
-	PauseTriggers bool `help:"Pause all triggers before anything is sent, until RESUME TRIGGER. For a copy that was restored from a backup." env:"MUSTER_PAUSE_TRIGGERS"`
+	PauseTriggers bool `help:"Pause all triggers before anything is sent, until RESUME TRIGGER. For a copy of a data folder; a restored one does that by itself." env:"MUSTER_PAUSE_TRIGGERS"`
 }
 
 // usualLeaves is the memory in MiB that answers which are kept may take unless somebody says otherwise: those of 150

@@ -18,6 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
+	"github.com/musterdb/muster/query/phrase"
 )
 
 // A shop's year is one test of the whole product: people with several devices browse, buy, log in, change their minds and ask to be
@@ -274,9 +275,22 @@ func (y *shopYear) loseEverything() {
 	y.awaitMails()
 	y.c.restoreFolders(store)
 	start(y.c.nodes...)
+	y.resumeRestored()
 	y.send("lost", withoutOffers)
 	y.club.sendAtOnce("club_lost")
 	y.awaitMails() // the cap of the copy knows those letters only when they have gone out again
+}
+
+// resumeRestored lets all triggers and campaigns go on, which a restored folder has paused.
+func (y *shopYear) resumeRestored() {
+	for name := range y.triggerCounts() {
+		y.run("RESUME TRIGGER " + phrase.WholeName(name))
+	}
+	for _, row := range y.rows("SHOW CAMPAIGNS") {
+		if row[1] == "paused" {
+			y.run("RESUME CAMPAIGN " + row[0])
+		}
+	}
 }
 
 // mailFaults compares the mails that were received with the truth.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"slices"
 	"testing"
 	"time"
 
@@ -53,11 +52,6 @@ func (r *realServers) Isolate(i int) func() {
 
 func (r *realServers) Restore(store string) {
 	r.c.restoreFolders(store)
-	for _, p := range r.c.nodes {
-		usual := p.flags
-		p.flags = append(slices.Clone(usual), "--pause-triggers")
-		defer func() { p.flags = usual }()
-	}
 	start(r.c.nodes...)
 }
 

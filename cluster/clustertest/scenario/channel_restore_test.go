@@ -20,7 +20,7 @@ func TestSkippedMailsAreThoseOfTheLostServer(t *testing.T) {
 				f.do(fmt.Sprintf("TRACK open FOR 'c%d'", n))
 			}
 			f.shows("after 30")
-			restore := f.backUp()
+			restore := f.backUpPaused()
 			const mailed = "COUNT n BETWEEN 5 AND 29 AND bucket('t') >= 3000"
 			allWait := "| after " + strings.TrimSpace(f.do(mailed)) + " |"
 			for range 3 {
@@ -30,7 +30,6 @@ func TestSkippedMailsAreThoseOfTheLostServer(t *testing.T) {
 			const recorded = "SELECT 'sent', contact, step, time FROM sent UNION ALL SELECT 'held', contact, step, time FROM held ORDER BY 1, 2, 3"
 			want := f.do(recorded)
 			f.pass(time.Hour)
-			f.cfg.PauseTriggers = true // or the copy would begin to send before RESUME tells it what to skip
 			restore()
 			f.takeKeys()
 			f.do("RESUME TRIGGER t SKIP BEFORE now()")

@@ -350,6 +350,7 @@ func TestGuardsAreInABackup(t *testing.T) {
 		t.Fatal(err)
 	}
 	f.restart()
+	f.do("RESUME TRIGGER t")
 	f.reenter("mailed")
 	f.pass(time.Minute)
 	f.shows("once 1")

@@ -84,7 +84,10 @@ var waysBack = map[string]func(f *restoring, id string){
 		f.do("RENAME BASE shop TO original; RENAME BASE beside TO shop")
 		f.resume(done)
 	},
-	"server": (*restoring).restoreFolder,
+	"server": func(f *restoring, id string) {
+		f.restoreFolder(id)
+		f.resumeRestored()
+	},
 	"folder of one base": func(f *restoring, id string) {
 		store, err := backup.Open(f.Context(), f.store)
 		f.check(err)
@@ -93,6 +96,7 @@ var waysBack = map[string]func(f *restoring, id string){
 		f.cfg.Dir = f.TempDir()
 		f.check(node.RestoreBase(f.Context(), store, m, "shop", f.cfg.Dir))
 		f.restart()
+		f.resumeRestored()
 	},
 }
 

@@ -30,8 +30,7 @@ type servers struct {
 	endUpkeep context.CancelFunc
 
 	// These apply to the next start.
-	folder        string // in place of the first node's own
-	pauseTriggers bool
+	folder string // in place of the first node's own
 }
 
 // port serves a node's HTTP at one URL through its restarts.
@@ -72,7 +71,6 @@ func (c *call) start() error {
 }
 
 func (s *servers) configure(i int, cfg *node.Config) {
-	cfg.PauseTriggers = s.pauseTriggers
 	cfg.Limits.SegmentSize = 64 << 10
 	cfg.Disk = replica.DiskConfig{Ballast: -1, Free: func(string) (uint64, error) { return 1 << 40, nil }}
 	if i == 0 {
@@ -108,7 +106,6 @@ func (s *servers) onAll(step func(node int)) {
 
 func (c *call) startAgain() {
 	s := c.servers
-	s.pauseTriggers = c.options["triggers"] == "paused"
 	s.onAll(s.cluster.Restart)
 	for i := range s.ports {
 		fixture.Await(c.t, "the node is ready", func() bool { return s.cluster.Node(i).Ready() == nil })

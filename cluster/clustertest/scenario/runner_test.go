@@ -118,7 +118,7 @@ var commands = map[string]command{
 	"disk":     {run: (*call).searchDisks, needsDisk: true},
 	"backup":   {run: (*call).backUp, options: "name node job", needsDisk: true},
 	"rollback": {run: (*call).rollBack, options: "backup as show node base job", needsDisk: true},
-	"restore":  {run: (*call).restore, options: "triggers", needsDisk: true},
+	"restore":  {run: (*call).restore, needsDisk: true},
 }
 
 func checkUsage(b *block) error {

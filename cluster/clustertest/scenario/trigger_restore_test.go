@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/query/phrase"
 )
 
 // withCarts adds the live segment idle, which a contact enters an hour after their cart. It returns the part of CREATE TRIGGER
@@ -22,6 +23,29 @@ func (f *clocked) withCarts() (onIdle string) {
 
 // backUp returns a function that replaces the server by one on the backup of now.
 func (f *clocked) backUp() (restore func()) {
+	start := f.backUpPaused()
+	return func() {
+		start()
+		f.resumeRestored()
+	}
+}
+
+// resumeRestored resumes the triggers and campaigns that the start of a restored folder has paused.
+func (f *clocked) resumeRestored() {
+	cat := f.node.Catalog()
+	for _, t := range cat.AllTriggers() {
+		switch {
+		case !strings.HasPrefix(t.Reason, "restored from a backup"), !cat.Trigger(t.Base, t.Name).Paused:
+		case t.Campaign != nil:
+			f.do("RESUME CAMPAIGN " + phrase.WholeName(t.Campaign.Name))
+		default:
+			f.do("RESUME TRIGGER " + phrase.WholeName(t.Name))
+		}
+	}
+}
+
+// backUpPaused is backUp for a test that resumes the triggers itself.
+func (f *clocked) backUpPaused() (restore func()) {
 	dir := filepath.Join(f.TempDir(), "copy")
 	if err := f.s.Backup(f.Context(), dir); err != nil {
 		f.Fatal(err)
@@ -124,18 +148,18 @@ func TestSkipOutlastsAReplacementAndEndsWithAPosition(t *testing.T) {
 	f.gets(3, "parked:entered", "waits:entered")
 }
 
-func TestFirstStartOfACopyWarnsOfItsTriggers(t *testing.T) {
+func TestFirstStartOfACopyLogsHowToResume(t *testing.T) {
 	t.Parallel()
 	f := newClocked(t)
-	f.do("CREATE TRIGGER t" + f.entered)
-	restore := f.backUp()
+	f.do("CREATE TRIGGER t" + f.entered + "; CREATE TRIGGER idle" + f.entered + " WITH (paused)")
+	restore := f.backUpPaused()
 	var logged bytes.Buffer
 	f.cfg.Logger = slog.New(slog.NewTextHandler(&logged, nil))
 	restore()
 	f.restart()
 	f.cfg.Logger = nil
 	f.restart()
-	if n := strings.Count(logged.String(), "restored from a backup, and its triggers"); n != 1 || !strings.Contains(logged.String(), "triggers=1") {
+	if n := strings.Count(logged.String(), "triggers are paused"); n != 1 || !strings.Contains(logged.String(), `resume="RESUME TRIGGER t"`) {
 		t.Errorf("two starts have warned %d times; want once, of one trigger:\n%s", n, &logged)
 	}
 }

@@ -80,7 +80,7 @@ func (t turn) replaceBase() (printed []string) {
 func (t turn) restoreServer() bool {
 	t.restoreShop(serverRestored, func() []string {
 		defer t.enter(t.busy[machines])()
-		t.note("all nodes are replaced by the newest backup, and start with --pause-triggers")
+		t.note("all nodes are replaced by the newest backup")
 		t.outside(func() { t.deployment.Restore(t.lastBackup.store) })
 		if t.has(hastyResume) {
 			t.awaitFirstAnswer()
@@ -102,7 +102,7 @@ func (w *world) awaitFirstAnswer() {
 	}
 }
 
-// awaitReadiness waits for /readyz of all nodes. Each pauses all triggers as a part of its start, which would undo an earlier RESUME.
+// awaitReadiness waits for /readyz of all nodes.
 func (w *world) awaitReadiness() {
 	for node := range w.deployment.Nodes() {
 		err := w.persist(fmt.Sprint("GET /readyz of node ", node), nil, func() (err error) {

@@ -193,7 +193,7 @@ func (v *virtual) FillDisks() func() {
 func (v *virtual) Restore(store string) {
 	v.endLives(v.all())
 	v.cluster.Restore(store)
-	v.pauseTriggers.Store(true)
+	v.pauseTriggers.Store(true) // a restored folder needs no such option, but must not pause a second time with it
 	defer v.pauseTriggers.Store(false)
 	v.start(v.all())
 }

@@ -80,8 +80,6 @@ type Host interface {
 	GroupsForNewBase(spread int) []rpc.GroupID
 	// PackEvents begins the housekeeping that is due, which makes old events smaller.
 	PackEvents()
-	// WarnOfRestoredTriggers is called once for each restore, before any trigger sends.
-	WarnOfRestoredTriggers()
 }
 
 // Config describes the node of a Keeper or a Restorer.

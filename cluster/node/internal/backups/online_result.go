@@ -3,7 +3,6 @@ package backups
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/watch"
@@ -53,7 +52,7 @@ func (o *onlineRestore) isComplete() bool {
 
 // offerResume is for something that ran in the backup.
 func (o *onlineRestore) offerResume(done *RestoredBase, subject catalog.Subject) {
-	statement := "RESUME " + strings.ToUpper(string(subject.Kind)) + " " + phrase.WholeName(subject.Name)
+	statement := resumeStatement(subject)
 	if o.protector.stopped[subject] != "" {
 		o.protector.noteStopped(subject)
 	} else if !slices.Contains(done.Resume, statement) {

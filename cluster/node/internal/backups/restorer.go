@@ -26,9 +26,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// What is restored must branch its feeds and repeat the erasures since the backup, before a client or a trigger sees it and before
-// time moves a live segment. A node that is alone does that while it opens. In a cluster the catalog's leader does, and all nodes
-// wait while the placement is Restoring. Both begin again if they are interrupted.
+// What is restored must branch its feeds, repeat the erasures since the backup and pause its triggers, before a client or a trigger
+// sees it and before time moves a live segment. A node that is alone does that while it opens. In a cluster the catalog's leader does,
+// and all nodes wait while the placement is Restoring. Both begin again if they are interrupted.
 
 const (
 	storedLedgerCall rpc.NodeCall[none, storedLedger]     = "stored-ledger"
@@ -54,6 +54,7 @@ type Restorer struct {
 	complete chan struct{}          // nil unless the node has started as a member with a restored folder
 	problem  atomic.Pointer[string] // why this node, as the catalog's leader, has last failed
 	online   onlineTurn
+	restored bool // the node has started on a restored folder
 }
 
 // NewRestorer returns a restorer and registers the handlers of its calls.
@@ -82,10 +83,11 @@ func (rs *Restorer) Start() error {
 			return err
 		}
 	}
+	rs.restored = rs.has(restoredName)
 	switch {
 	case !rs.marker.InCluster():
 		return rs.completeAlone(rs.cfg.Running)
-	case rs.has(restoredName):
+	case rs.restored:
 		rs.complete = make(chan struct{})
 		rs.host.Go(func() { rs.awaitCluster(rs.cfg.Running) })
 	}
@@ -93,11 +95,10 @@ func (rs *Restorer) Start() error {
 }
 
 func (rs *Restorer) completeAlone(ctx context.Context) error {
-	if rs.has(restoredName) {
+	if rs.restored {
 		if err := rs.branchFeeds(ctx); err != nil {
 			return err
 		}
-		rs.host.WarnOfRestoredTriggers()
 	} else if !rs.has(ledgerName) { // an interrupted start of the previous release leaves the ledger's file only
 		return nil
 	}
@@ -110,6 +111,9 @@ func (rs *Restorer) completeAlone(ctx context.Context) error {
 	}
 	if err == nil {
 		err = rs.continueHistory(ctx, stored)
+	}
+	if err == nil {
+		err = rs.pauseTriggers(ctx)
 	}
 	if err != nil {
 		return err
@@ -127,7 +131,6 @@ func (rs *Restorer) awaitCluster(ctx context.Context) {
 	if err := rs.removeFiles(); err != nil {
 		rs.cfg.Logger.Warn("the files of the restore could not be deleted; the next start does that", "err", err)
 	}
-	rs.host.WarnOfRestoredTriggers()
 	close(rs.complete)
 }
 
@@ -145,6 +148,9 @@ func (rs *Restorer) Afterwards(f func()) {
 		}
 	})
 }
+
+// StartedRestored says whether this is the first start of a restored folder.
+func (rs *Restorer) StartedRestored() bool { return rs.restored }
 
 // Pending says whether the node's cluster waits for its restore to be completed.
 func (rs *Restorer) Pending() bool {
@@ -211,6 +217,9 @@ func (rs *Restorer) completeCluster(ctx context.Context) error {
 	}
 	if err == nil {
 		err = rs.continueHistory(ctx, all)
+	}
+	if err == nil {
+		err = rs.pauseTriggers(ctx)
 	}
 	if err == nil {
 		// This one change of the catalog lets all nodes serve.

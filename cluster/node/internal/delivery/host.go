@@ -32,6 +32,8 @@ type Host interface {
 	Restoring() error
 	// AfterRestore calls f at once, or in the background when the restore of the cluster is complete.
 	AfterRestore(f func())
+	// StartedRestored says whether this is the first start of a restored folder.
+	StartedRestored() bool
 	// Clock returns the clock of a statement over a base, in ms.
 	Clock(sch *schema.Schema) int64
 	// NewestSchema returns the current schema of the base of an older one.

@@ -22,9 +22,9 @@ var errTriggersNotPaused = errors.New("this node was started with --pause-trigge
 // catalog, so that every other leader, and a later start without the option, finds them paused too.
 func (d *Manager) Start() error {
 	switch {
-
-	case !d.cfg.PauseTriggers:
-		// A restore must repeat its erasures before any trigger reads the feeds.
+	case !d.cfg.PauseTriggers, d.host.StartedRestored():
+		// A restore must repeat its erasures before any trigger reads the feeds. It also pauses the triggers before any node serves, so
+		// pausing them here could only undo a RESUME.
 		d.host.AfterRestore(func() { close(d.serving) })
 	case !d.cfg.Marker.InCluster():
 		return d.pauseTriggers(d.cfg.Running)
@@ -40,25 +40,6 @@ func (d *Manager) Start() error {
 		})
 	}
 	return nil
-}
-
-// WarnOfRestoredTriggers is called once, when a restore is complete and before any trigger sends.
-func (d *Manager) WarnOfRestoredTriggers() {
-	active := 0
-	for _, t := range d.cat.AllTriggers() {
-		if !t.Paused {
-			active++
-		}
-	}
-	if active == 0 {
-		return
-	}
-	const what = "this data folder was restored from a backup, and its triggers would send again what was sent since"
-	if d.cfg.PauseTriggers {
-		d.cfg.Logger.Warn(what+"; RESUME TRIGGER … SKIP BEFORE leaves that out", "triggers", active)
-	} else {
-		d.cfg.Logger.Warn(what+"; they are active now: PAUSE TRIGGER stops one, and --pause-triggers all", "triggers", active)
-	}
 }
 
 // pauseTriggers pauses the triggers of all bases, and then lets delivery begin.
@@ -87,7 +68,7 @@ func (d *Manager) pauseTriggers(ctx context.Context) error {
 
 // Ready says why a node that is to start with paused triggers is not ready.
 func (d *Manager) Ready() error {
-	if d.cfg.PauseTriggers && !d.isServing() {
+	if d.cfg.PauseTriggers && !d.host.StartedRestored() && !d.isServing() {
 		return errTriggersNotPaused
 	}
 	return nil
