@@ -109,7 +109,7 @@ func (p *Prepared) prepare(parts []change.Part) (*Prepared, error) {
 	return p, nil
 }
 
-// tracksFrom returns the parts from the first on that add events of one type. A correction must see all before it, so it begins a run.
+// tracksFrom returns the parts from the first on that add events of one type under one check of ids. A correction must see all before it, so it begins a run.
 func tracksFrom(parts []change.Part) []*change.Track {
 	first, ok := parts[0].(*change.Track)
 	if !ok {
@@ -118,7 +118,7 @@ func tracksFrom(parts []change.Part) []*change.Track {
 	n := 1
 	for n < len(parts) {
 		t, ok := parts[n].(*change.Track)
-		if !ok || t.Event != first.Event || t.Corrects {
+		if !ok || t.Event != first.Event || t.Corrects || !t.IDCheck.Equal(first.IDCheck) {
 			break
 		}
 		n++
@@ -466,7 +466,7 @@ func (p *Prepared) track(part int, list []*change.Track) error {
 	for i, c := range list {
 		st := &steps[i]
 		st.stamp = c.Stamp
-		st.batch = tile.Batch{Event: event, Rows: spread(st.rows, c.Codes), Times: c.Times, IDs: c.EventIDs, NearIDs: c.NearIDs}
+		st.batch = tile.Batch{Event: event, Rows: spread(st.rows, c.Codes), Times: c.Times, IDs: c.EventIDs, NearIDs: c.NearIDs, IDCheck: c.IDCheck}
 		batches[i] = &st.batch
 		if p.verbatim {
 			st.batch.Props = c.Props
@@ -492,8 +492,15 @@ func (p *Prepared) track(part int, list []*change.Track) error {
 	if dropped { // as if it had come before the drop: the contacts stay, the events vanish
 		return nil
 	}
-	_, err := p.tx.Append(batches...)
-	return err
+	if _, err := p.tx.Append(batches...); err != nil {
+		return err
+	}
+	for i, c := range list {
+		for _, row := range batches[i].Conflicts {
+			steps[i].rejected = append(steps[i].rejected, c.IDConflict(part+i, int(row)))
+		}
+	}
+	return nil
 }
 
 // resolveTracks gives each step the rows of its part's contacts. A part that loses events on the way is replaced in the list.
@@ -578,7 +585,7 @@ func (st *trackStep) commit(s *Shard, r *change.Result) {
 	s.touchEvents(st.batch.Event, st.rows)
 	r.Created += uint64(len(st.created))
 	r.Events += uint64(len(st.batch.Rows) - st.batch.Dropped)
-	r.Duplicates += uint64(st.batch.Dropped + st.superseded)
+	r.Duplicates += uint64(st.batch.Dropped - len(st.batch.Conflicts) + st.superseded)
 	r.Missing += uint64(st.missing)
 	r.Rejected = append(r.Rejected, st.rejected...)
 }

@@ -16,8 +16,8 @@ func TestAStatementThatChangedSomethingDoesNotSayTryAgain(t *testing.T) {
 		err  error
 		says bool
 	}{
-		{partialError(busy, 0, "contact", "updated"), true},
-		{partialError(busy, 7, "contact", "updated"), false},
+		{partialError(busy, 0, "contact", "updated", updateAdvice), true},
+		{partialError(busy, 7, "contact", "updated", updateAdvice), false},
 		{(&execution{}).afterChanges(busy), true},
 		{(&execution{written: one}).afterChanges(busy), false},
 		{(&execution{written: one, req: Request{IdempotencyKey: "k"}}).afterChanges(busy), true},

@@ -67,7 +67,7 @@ func (x *execution) deleteContacts(ctx context.Context, stmt *ast.DeleteContacts
 	x.countWrite(done, 0)
 	x.change.addStale(done.Stale)
 	if err := cmp.Or(err, checkOutcome(done, precondition != nil)); err != nil {
-		return partialError(err, x.written.Deleted, "contact", "deleted")
+		return partialError(err, x.written.Deleted, "contact", "deleted", repeatableAdvice)
 	}
 	x.change.message = phrase.Counted(x.written.Deleted, "contact") + " deleted"
 	if x.written.Missing > 0 {

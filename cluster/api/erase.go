@@ -77,7 +77,7 @@ func (x *execution) eraseContacts(ctx context.Context, stmt *ast.DeleteContacts,
 		round, err := freshIDs(ctx, x, sch, some)
 		if err != nil {
 			x.countWrite(total, 0)
-			return partialError(err, x.written.Deleted, "contact", "deleted")
+			return partialError(err, x.written.Deleted, "contact", "deleted", repeatableAdvice)
 		}
 		if len(round) == 0 {
 			continue
@@ -92,7 +92,7 @@ func (x *execution) eraseContacts(ctx context.Context, stmt *ast.DeleteContacts,
 		suppressed = append(suppressed, slices.DeleteFunc(names, func(name string) bool { return slices.Contains(suppressed, name) })...)
 		if err != nil && done.Deleted+done.Missing < uint64(len(round)) {
 			x.countWrite(total, 0)
-			return partialError(err, x.written.Deleted, "contact", "deleted")
+			return partialError(err, x.written.Deleted, "contact", "deleted", repeatableAdvice)
 		}
 		// A purge that fails, as while a node is away, must not leave the contacts of the later rounds mailable.
 		unerased = cmp.Or(unerased, err)

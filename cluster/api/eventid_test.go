@@ -3,6 +3,8 @@ package api
 import (
 	"strings"
 	"testing"
+
+	"github.com/musterdb/muster/storage/schema"
 )
 
 const repeatsStay = "drops repeated ids from now on; repeats that are stored stay"
@@ -26,7 +28,7 @@ func TestDropEventID(t *testing.T) {
 		"TRACK sale FOR 'a' (no = 1)", "1 duplicate dropped",
 
 		"ALTER EVENT sale DROP ID no", "event sale has no ID now, and keeps every event that comes",
-		"ALTER EVENT sale DROP ID no", "INVALID: sale has no ID",
+		"ALTER EVENT sale DROP ID no", "INVALID: sale has no ID no",
 		"COUNT DID sale[event_id = '1']", "0",
 		"COUNT DID sale[event_id = '77'] AND DID sale[no = 1]", "1",
 		"TRACK sale FOR 'a' (no = 1)", "1 event stored",
@@ -34,7 +36,8 @@ func TestDropEventID(t *testing.T) {
 		// Line 1 is no repeat of order 1.
 		"ALTER EVENT sale ID line", "event sale "+repeatsStay,
 		"TRACK sale FOR 'a' (no = 2, line = 1)", "1 event stored",
-		"TRACK sale FOR 'a' (no = 3, line = 1)", "1 duplicate dropped",
+		"TRACK sale FOR 'a' (no = 2, line = 1)", "1 duplicate dropped",
+		"TRACK sale FOR 'a' (no = 3, line = 1)", "EXISTS: the contact has an event sale with this line and other values",
 
 		"CREATE EVENT mail (n INT) ID event_id", "event mail created",
 		"TRACK mail FOR 'a' ID 'm1'", "1 event stored",
@@ -61,5 +64,32 @@ func TestSharedIDsAreCountedForThoseWhoMayCount(t *testing.T) {
 		"defines ROLES define ON shop":                         "",
 	} {
 		says(t, withToken(t, root, token), `ALTER EVENT "my sale" ID no`, "event my sale "+repeatsStay+want)
+	}
+}
+
+// TestOlderTypeIsExamined has types as release 0.3.0 left them: without a rule, and with whatever their senders had repeated.
+func TestOlderTypeIsExamined(t *testing.T) {
+	t.Parallel()
+	const stored, dropped = "1 event stored", "1 duplicate dropped"
+	for _, c := range []struct{ event, second, want string }{
+		{"retried", "(sku = 'a', n = 1)", dropped},
+		{"lines", "(sku = 'b', n = 1)", stored},
+		{"gaps", "(sku = 'a')", stored},
+	} {
+		s := openService(t)
+		track := "TRACK " + c.event + " FOR 'a' ID 'o1' "
+		mustDo(t, s, "CREATE EVENT "+c.event+" (sku TEXT, n INT, f FLOAT, b BOOL, k KEY, d DATE, at TIMESTAMP, x DECIMAL(2))")
+		mustDo(t, s, "ALTER EVENT "+c.event+" DROP ID event_id")
+		mustDo(t, s, track+"(sku = 'a', n = 1)")
+		mustDo(t, s, track+c.second)
+		_, err := s.node.ChangeSchema(t.Context(), "shop", func(now *schema.Schema) (*schema.Schema, error) {
+			next := now.Clone()
+			next.Events[0].Repeats = schema.RepeatsUnexamined
+			return next, nil
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		says(t, s, track+"(sku = 'a', n = 1)", c.want, track+"(sku = 'a', n = 1)", c.want)
 	}
 }

@@ -41,6 +41,8 @@ type insertion struct {
 	// areKeysChecked says that checkPages has found no key that would fail the statement.
 	areKeysChecked bool
 
+	hasEventWithoutID bool // among the rows so far
+
 	retries int // of computeRound, for rows that are skipped and not named
 }
 
@@ -90,7 +92,24 @@ func (x *execution) insert(ctx context.Context, stmt *ast.Insert) error {
 	if err == nil {
 		err = in.answer(ctx, stored)
 	}
-	return x.afterRows(err, "stored")
+	if err != nil {
+		return partialError(err, uint64(rowsChanged(&x.written)), "row", "stored", in.adviceAfterPart())
+	}
+	return nil
+}
+
+// adviceAfterPart says what a repetition of the statement does once some of its rows are stored.
+func (in *insertion) adviceAfterPart() string {
+	t := in.bound.Target
+	switch {
+	case t.HasEvents() && (in.hasEventWithoutID || !t.Event.ChecksIDs()):
+		return "a repetition would store these events a second time; delete them first, or select only the rest"
+	case t.UniqueKey() != nil && in.conflict == nil:
+		return "what is done stays; with ON CONFLICT DO NOTHING the same statement does the rest"
+	case write.ComputesUpdates(in.conflict):
+		return updateAdvice
+	}
+	return repeatableAdvice
 }
 
 // evaluate computes the values of VALUES.
@@ -198,6 +217,7 @@ func (in *insertion) completeEvent(at diag.Span, row *keyedRow, values []schema.
 	if i := p.Position(idColumn); i >= 0 && !values[i].Null() {
 		row.eventID, err = in.valueOf(p.Target, p.Columns[i], write.EventIDOf(values[i]))
 	}
+	in.hasEventWithoutID = in.hasEventWithoutID || row.eventID.Null()
 	if p.Event.HasID && !row.eventID.Null() {
 		row.key[1] = eventKey(row.eventID.I)
 	}
@@ -227,9 +247,10 @@ func (in *insertion) create(ctx context.Context) (created []keyedRow, err error)
 			in.written.Duplicates++
 		}
 	}
-	done, err := in.writeRows(ctx, t, rowWrites{created: created})
+	idCheck := in.bound.IDCheck()
+	done, err := in.writeRows(ctx, t, rowWrites{created: created, idCheck: idCheck, skipsIDConflicts: in.conflict != nil})
 	switch skipped := done.Duplicates + done.Skipped; {
-	case err != nil || skipped == 0:
+	case err != nil || skipped == 0, idCheck != nil && in.conflict == nil: // RETURNING shows a duplicate, which equals its stored event
 		return created, err
 	case in.conflict == nil:
 		refusal := duplicateKey(diag.Span{}, phrase.Counted(skipped, "row")+" had the key of a stored one")

@@ -264,7 +264,7 @@ func (x *execution) afterRows(err error, how string) error {
 	if err == nil {
 		return nil
 	}
-	return partialError(err, uint64(rowsChanged(&x.written)), "row", how)
+	return partialError(err, uint64(rowsChanged(&x.written)), "row", how, adviceAfter(how))
 }
 
 // findOwn is findRows for the rows of this round.

@@ -196,6 +196,9 @@ func writesConditionally(n *node.Node, t *write.Target) bool {
 type rowWrites struct {
 	updated, created, deleted []keyedRow
 	isChecked                 bool // once the cluster has preconditions
+
+	idCheck          *change.IDCheck // of created events; may be nil
+	skipsIDConflicts bool            // the events that it rejects count as duplicates
 }
 
 // writeRows writes a batch and counts it.
@@ -207,7 +210,7 @@ func (x *execution) writeRows(ctx context.Context, t *write.Target, w rowWrites)
 	// Some groups may take their rows even if the write fails, so the statement must not be bound and run again.
 	x.status.rowsChanged.Add(int64(rows))
 	// The update comes first, so that it does not reach the rows which this batch creates.
-	batches := []rowBatch{{rows: w.updated, onlyIf: change.MustExist}, {rows: w.created, onlyIf: change.MustBeNew}}
+	batches := []rowBatch{{rows: w.updated, onlyIf: change.MustExist}, {rows: w.created, onlyIf: change.MustBeNew, idCheck: w.idCheck}}
 	if len(w.deleted) > 0 || !writesConditionally(x.node, t) {
 		batches = []rowBatch{{rows: slices.Concat(w.updated, w.created, w.deleted), deletes: len(w.deleted) > 0}}
 	}
@@ -238,7 +241,15 @@ func (x *execution) writeRows(ctx context.Context, t *write.Target, w rowWrites)
 		}
 	}
 	done, err = x.node.Write(ctx, t.Schema, &change.Change{Parts: parts}, node.Batch{})
+	if w.skipsIDConflicts {
+		rejected := len(done.Rejected)
+		done.Rejected = slices.DeleteFunc(done.Rejected, change.Rejection.IsIDConflict)
+		done.Duplicates += uint64(rejected - len(done.Rejected))
+	}
 	x.countWrite(done, len(done.Rejected))
+	if conflict := idConflictAmong(t.Schema, done.Rejected); err == nil && conflict != nil {
+		err = conflict
+	}
 	if err == nil && len(done.Rejected) > 0 {
 		err = diag.New(diag.Invalid, diag.Span{}, "a row was rejected: %s", done.Rejected[0].Reason).WithHint("leave such rows out")
 	}
@@ -250,6 +261,7 @@ type rowBatch struct {
 	rows    []keyedRow
 	onlyIf  change.Condition
 	deletes bool
+	idCheck *change.IDCheck
 }
 
 func (b rowBatch) part(t *write.Target, isChecked bool) change.Part {
@@ -259,7 +271,7 @@ func (b rowBatch) part(t *write.Target, isChecked bool) change.Part {
 	}
 	switch {
 	case t.HasEvents():
-		return trackOf(t.Event, b.rows)
+		return trackOf(t.Event, b.rows, b.idCheck)
 	case t.Event != nil:
 		return &change.Objects{
 			Event: t.Event.ID, If: b.onlyIf, Delete: b.deletes, Precondition: precondition,
@@ -294,8 +306,8 @@ func columnsOf(rows []keyedRow, cellsOf func(*keyedRow) []cell) []change.Column 
 	return values.Columns()
 }
 
-func trackOf(event *schema.EventType, rows []keyedRow) *change.Track {
-	part := &change.Track{Event: event.ID, IDs: keyColumn(rows, 0), Props: cellColumns(rows)}
+func trackOf(event *schema.EventType, rows []keyedRow, check *change.IDCheck) *change.Track {
+	part := &change.Track{Event: event.ID, IDs: keyColumn(rows, 0), Props: cellColumns(rows), IDCheck: check}
 	hasIDs := slices.ContainsFunc(rows, func(row keyedRow) bool { return !row.eventID.Null() })
 	for _, row := range rows {
 		part.Times = append(part.Times, row.time.I)

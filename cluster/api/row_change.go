@@ -60,7 +60,7 @@ func changeRows(ctx context.Context, x *execution, stmt ast.Stmt, run func(conte
 		return err
 	}
 	if err := notUpdatedError(&c.misfits); err != nil {
-		return partialError(err, x.written.Updated, "contact", how)
+		return partialError(err, x.written.Updated, "contact", how, adviceAfter(how))
 	}
 	return x.answerReturned(c.returning, c.shown, c.message)
 }

@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/musterdb/muster/cluster/api/internal/policy"
@@ -10,7 +9,6 @@ import (
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
-	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/write"
@@ -97,11 +95,7 @@ func (x sendCaller) WarnOfPersonalProps(sch *schema.Schema, p *write.SendPlan) {
 	x.warnOfPersonalProps(sch, p)
 }
 
-// PartialError is partialError with the hint that fits a send, which can be repeated without harm.
+// PartialError is partialError for a send, whose repetition gives nobody a second event.
 func (sendCaller) PartialError(err error, stored uint64) error {
-	err = partialError(err, stored, "event", "stored")
-	if known, ok := errors.AsType[*diag.Error](err); ok && known.Hint == partialWriteHint {
-		return known.AfterChanges("what is stored stays; the same statement does the rest, and gives nobody a second event")
-	}
-	return err
+	return partialError(err, stored, "event", "stored", repeatableAdvice)
 }

@@ -66,7 +66,7 @@ func TestASendNeedsAnIDThatDropsRepeats(t *testing.T) {
 		"TRACK mail FOR contacts WHERE TRUE ID 'x' (campaign = firm)", "is the ID of mail", "TRACK mail FOR contacts WHERE TRUE ID 'x' (campaign = 'y')", "different ids",
 		"TRACK mail FOR contacts WHERE TRUE ID 'x' (time = now())", "keep another instant as a property",
 		"TRACK mail FOR contacts WHERE IN TOP 1 BY n ID 'x' (tags = values(open.sku), at = now(), tier = ntile(3, n))", "1 event stored",
-		"SELECT contact, campaign, tags, tier FROM mail", "c | x | null | 3", "TRACK mail FOR 'c' (campaign = 'x')", "1 duplicate dropped")
+		"SELECT contact, campaign, tags, tier FROM mail", "c | x | null | 3", "TRACK mail FOR 'c' (campaign = 'x')", "with this campaign and other values")
 }
 
 // TestASendGoesOnUnderItsFirstClock lets a run fail after some of the contacts.

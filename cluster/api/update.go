@@ -91,7 +91,7 @@ func (x *execution) rewrite(ctx context.Context, sch *schema.Schema, p *write.Up
 	x.countWrite(done, int(misfits.Count-earlierMisfits))
 	x.change.addStale(done.Stale)
 	if err := cmp.Or(err, checkOutcome(done, precondition != nil)); err != nil {
-		return partialError(err, x.written.Updated, "contact", "updated")
+		return partialError(err, x.written.Updated, "contact", "updated", updateAdvice)
 	}
 	x.change.message = updatedText(&x.written)
 	return nil
@@ -118,8 +118,9 @@ func updatedText(done *change.Result) string {
 	return text
 }
 
-// partialError adds to the error of a statement that has failed halfway how many rows it has changed.
-func partialError(err error, done uint64, what, how string) error {
+// partialError adds to the error of a statement that has failed halfway how many rows it has changed. advice says what a repetition
+// would do.
+func partialError(err error, done uint64, what, how, advice string) error {
 	if done == 0 {
 		return err
 	}
@@ -131,12 +132,28 @@ func partialError(err error, done uint64, what, how string) error {
 	copied.Msg += fmt.Sprintf("; %s %s %s", phrase.Counted(done, what), are, how)
 	// Clients repeat a request that says "try again", and would apply the finished part twice.
 	if copied.Hint == "" || copied.SaysTryAgain() || copied.Reason == diag.OutcomeUnknown {
-		return copied.AfterChanges(partialWriteHint)
+		return copied.AfterChanges(advice)
+	}
+	// The cause's own hint leads to a repetition too.
+	if advice != repeatableAdvice {
+		copied.Hint += "; " + advice
 	}
 	return &copied
 }
 
-const partialWriteHint = "what is done stays; the same statement does the rest, but an assignment such as n = n + 1 would count twice for those that are done"
+// The advice for statements that can be repeated without harm, and for those that may compute a value from a stored one.
+const (
+	repeatableAdvice = "what is done stays; the same statement does the rest"
+	updateAdvice     = repeatableAdvice + ", but an assignment such as n = n + 1 would count twice for those that are done"
+)
+
+// adviceAfter returns the advice for a statement whose rows are "deleted" or "updated".
+func adviceAfter(how string) string {
+	if how == "deleted" {
+		return repeatableAdvice
+	}
+	return updateAdvice
+}
 
 // afterChanges keeps the error of a statement that has changed something from saying "try again".
 func (x *execution) afterChanges(err error) error {
@@ -199,7 +216,7 @@ func (x *execution) deleteEvents(ctx context.Context, stmt *ast.DeleteEvents) er
 		x.written.Add(&done.Result)
 		x.status.rowsChanged.Add(int64(done.Removed))
 		if err != nil {
-			return partialError(err, total, what, "deleted")
+			return partialError(err, total, what, "deleted", repeatableAdvice)
 		}
 		x.change.message = phrase.Counted(total, what) + " deleted"
 		if done.Missing == 0 {
@@ -212,7 +229,7 @@ func (x *execution) deleteEvents(ctx context.Context, stmt *ast.DeleteEvents) er
 			return nil
 		}
 		if err := backOff.wait(ctx, int(done.Missing)); err != nil {
-			return partialError(err, total, what, "deleted")
+			return partialError(err, total, what, "deleted", repeatableAdvice)
 		}
 	}
 }

@@ -3,7 +3,6 @@ package api
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"strings"
 
 	"github.com/musterdb/muster/cluster/api/internal/lenient"
@@ -14,7 +13,6 @@ import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
-	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
@@ -148,9 +146,6 @@ func (x *execution) track(ctx context.Context, stmt *ast.Track) error {
 			}
 			warnOfPaddedKeys(x, sch)
 		default:
-			if stmt.EventID != nil && !p.Event.HasID {
-				x.warnOf(fmt.Sprintf("this ID drops no repeats: an event that is sent again is stored twice, until ALTER EVENT %s ID event_id", phrase.Name(p.Event.Name)))
-			}
 			return x.writeAndAnswer(ctx, sch, part)
 		}
 	}
@@ -176,6 +171,7 @@ func (x *execution) trackPart(sch *schema.Schema, p *write.TrackPlan) (*change.T
 			return nil, objects.ColumnError("ID", err)
 		}
 		part.EventIDs = []uint64{uint64(id.I)}
+		part.IDCheck = p.IDCheck
 	}
 	var rows change.Rows
 	rows.Begin()
@@ -196,7 +192,21 @@ func (x *execution) writeAndAnswer(ctx context.Context, sch *schema.Schema, part
 	if err != nil {
 		return err
 	}
+	if conflict := idConflictAmong(sch, res.Rejected); conflict != nil {
+		x.countWrite(res, len(res.Rejected))
+		return conflict
+	}
 	return x.answerWrite(res)
+}
+
+// idConflictAmong returns the error for the first row that was rejected for its event id, or nil.
+func idConflictAmong(sch *schema.Schema, rejected []change.Rejection) *diag.Error {
+	for _, r := range rejected {
+		if ev, exists := sch.EventByID(r.Event); exists && r.IsIDConflict() {
+			return write.IDConflict(ev)
+		}
+	}
+	return nil
 }
 
 // countWrite adds a write to the statement's result and to the metrics. It must be called even if the statement fails afterwards.

@@ -39,7 +39,7 @@ func Extension(now, next *schema.Schema) *schema.Schema {
 // sameEvent compares all fields, for thousands of types.
 func sameEvent(a, b *schema.EventType) bool {
 	return a.ID == b.ID && a.Name == b.Name && a.IDProp == b.IDProp && a.HasID == b.HasID && a.Keep == b.Keep && a.Object == b.Object &&
-		a.IDAdded == b.IDAdded && a.Feed == b.Feed && a.TimeForm == b.TimeForm && a.DisplayName == b.DisplayName && slices.Equal(a.Props, b.Props) &&
+		a.IDAdded == b.IDAdded && a.Repeats == b.Repeats && a.Feed == b.Feed && a.TimeForm == b.TimeForm && a.DisplayName == b.DisplayName && slices.Equal(a.Props, b.Props) &&
 		a.Copy.Equal(b.Copy) && a.Meaning == b.Meaning
 }
 

@@ -227,6 +227,8 @@ const VersionOfCopyDefaults = 9
 // NeedsVersion returns the first version of the cluster whose programs know the command.
 func (c *Command) NeedsVersion() uint64 {
 	switch {
+	case c.Schema != nil && slices.ContainsFunc(c.Schema.Events, hasRepeatRule):
+		return VersionOfSafeDefaults
 	case c.Change != nil && c.Change.Channel != nil && c.Change.Channel.Rules().CapOf != "":
 		return versionOfSharedCaps
 	case c.Campaign != nil && len(c.Campaign.Revised) > 0:
@@ -322,6 +324,8 @@ func (c *Command) NeedsVersion() uint64 {
 	}
 	return 2
 }
+
+func hasRepeatRule(ev schema.EventType) bool { return ev.Repeats != schema.RepeatsUnexamined }
 
 func hasMeaning(ev schema.EventType) bool { return ev.Meaning != schema.Meaning{} }
 

@@ -335,11 +335,7 @@ func TestContractOfWarnings(t *testing.T) {
 	c := newContract(t)
 	for _, p := range protocols() {
 		c.within(t, p.name, func() {
-			c.wantTold("TRACK", "drops no repeats", p.run(c, "TRACK click FOR 'a' ID 'x'"))
 			c.wantTold("a definition", "never true", p.run(c, "CREATE SEGMENT nobody AS n = NULL"))
-			if told := p.run(c, "TRACK visit FOR 'a' ID 'x'"); strings.Contains(told, "repeats") {
-				c.Errorf("an id that drops repeats has a warning: %s", told)
-			}
 		})
 	}
 	c.within(t, "query over Flight SQL", func() {

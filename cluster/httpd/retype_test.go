@@ -31,7 +31,7 @@ func TestAlterType(t *testing.T) {
 	d.ask("shop", "ALTER EVENT buy sku TYPE INT", "csv").wants(t, http.StatusBadRequest, "INVALID", "1 value of sku does not fit INT: 'x' of 'a'")
 	d.ask("shop", "ALTER EVENT buy order_id TYPE DECIMAL(2)", "csv").wants(t, http.StatusBadRequest, "INVALID", "order_id is the ID of buy")
 	d.must("shop", "ALTER EVENT buy order_id TYPE TEXT")
-	d.must("shop", "TRACK buy FOR 'a' AT '2026-04-01' (amount = 99, order_id = '2')")
+	d.ask("shop", "TRACK buy FOR 'a' AT '2026-04-01' (amount = 99, order_id = '2')", "csv").wants(t, http.StatusConflict, "EXISTS", "other values")
 	d.is("COUNT count(buy) = 2", "1")
 
 	d.must("shop", "CREATE OBJECT pet (age TEXT)")

@@ -38,6 +38,7 @@ type queued struct {
 func (in *upload) enqueue(ctx context.Context, part change.Part) error {
 	ch := &change.Change{Parts: []change.Part{part}}
 	next := queued{change.Encode(make([]byte, 0, change.Size(ch)), ch), in.total.Rows, in.total.Rejected}
+	in.hasQueued = true
 	b := in.backlog
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -97,6 +97,8 @@ type Result struct {
 	KeptOptOuts uint64     `json:"kept_opt_outs,omitempty"`
 	Rejected    int64      `json:"rejected"`
 	Errors      []RowError `json:"errors,omitempty"` // of the first rejected rows
+	// Questions has an entry for each kind of ambiguity for which rows were rejected.
+	Questions []*diag.Question `json:"questions,omitempty"`
 
 	New     []Typed           `json:"new,omitempty"`
 	Widened []Typed           `json:"widened,omitempty"`
@@ -161,6 +163,7 @@ func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
 	if err == nil {
 		err = in.finishCopy(ctx)
 	}
+	in.countUnplacedIDConflicts()
 	in.total.Lifted = lifts.Contacts()
 	if err != nil {
 		return in.total, in.partialWriteError(err)
@@ -316,6 +319,9 @@ type upload struct {
 	compared  *diff.Load      // nil unless the rows are compared with the stored ones
 	storesAll bool            // compared only remembers them for later parts
 
+	hasQueued   bool               // a batch has gone through the backlog
+	idConflicts []change.Rejection // of writes, until they are counted
+
 	backlog *backlog // for a bulk upload; until it is drained, total includes queued rows
 
 	find    ingest.Find
@@ -337,9 +343,13 @@ func (in *upload) batch(ctx context.Context, b *tabular.Batch, number uint64) er
 		return err
 	}
 	res.Part = staged.Write
+	if track, isTrack := res.Part.(*change.Track); isTrack && in.compared == nil {
+		track.IDCheck = in.rows.Plan().IDCheck
+	}
 	if err := in.write(ctx, b, &res, number); err != nil {
 		return err
 	}
+	in.rejectIDConflicts(b, &res)
 	// A rejected row fails a COPY over PostgreSQL's protocol. Erased contacts are counted separately, so that one erasure does not
 	// break every later load.
 	withErased := len(res.Rejected)
@@ -406,6 +416,7 @@ func (in *upload) noteWrite(done node.Written, err error) error {
 
 // countWritten adds a write's result to the totals and metrics.
 func (in *upload) countWritten(done node.Written) {
+	done.Rejected = in.takeIDConflicts(done.Rejected)
 	in.wrote(done.Result, len(done.Rejected))
 	in.countRefused(done.Rejected)
 	in.total.Objects += done.Objects

@@ -35,9 +35,21 @@ func (n *Node) WriteBlocks(ctx context.Context, sch *schema.Schema, blocks []Blo
 		if err := n.checkKnown(blocks[b].Change); err != nil {
 			return nil, err
 		}
-		parts = append(parts, blocks[b].Change.Parts...)
+		fitted, err := n.withFittingIDChecks(ctx, sch, blocks[b].Change)
+		if err != nil {
+			return nil, err
+		}
+		if fitted != blocks[b].Change {
+			blocks[b].Change = fitted
+			blocks[b].Parts = nil
+		}
+		parts = append(parts, fitted.Parts...)
 	}
-	return observed(ctx, n, sch, parts, true, func() ([]Written, error) { return writeBlocks(ctx, n, sch, blocks) })
+	done, err := observed(ctx, n, sch, parts, true, func() ([]Written, error) { return writeBlocks(ctx, n, sch, blocks) })
+	for b := range done {
+		explainIDConflicts(sch, done[b].Rejected)
+	}
+	return done, err
 }
 
 func writeBlocks(ctx context.Context, n *Node, sch *schema.Schema, blocks []Block) ([]Written, error) {

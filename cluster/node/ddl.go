@@ -115,6 +115,7 @@ func (n *Node) changeSchemaWith(ctx context.Context, name string, edit func(*sch
 					return nil, err
 				}
 			}
+			n.markNewEventTypes(now, next)
 			req, err = n.schemas.changeWith(ctx, now, next, commandOf)
 			if err != nil {
 				return nil, err

@@ -136,6 +136,14 @@ func (r *Rehearsal) Write(ctx context.Context, sch *schema.Schema, ch *change.Ch
 	if err != nil {
 		return done, err
 	}
+	// A dry run must not store the rule of an older type, so it assumes the usual one.
+	ch, err = fitIDChecks(sch, ch, func(event schema.EventID) (bool, error) {
+		ev, exists := sch.EventByID(event)
+		return exists && (ev.HasID || ev.Repeats != schema.RepeatsKept), nil
+	})
+	if err != nil {
+		return done, err
+	}
 	for _, part := range ch.Parts {
 		if u, ok := part.(*change.Upsert); ok && u.Existing {
 			missing, err := r.findExisting(ctx, u)

@@ -52,7 +52,16 @@ func (n *Node) Write(ctx context.Context, sch *schema.Schema, ch *change.Change,
 	if sch.Options.Frozen && change.RowCount(ch) > 0 {
 		return Written{}, catalog.ErrFrozen
 	}
-	return observedWrite(ctx, n, sch, ch, func() (Written, error) { return writeAllGroups(ctx, n, sch, ch, batch) })
+	ch, err := n.withFittingIDChecks(ctx, sch, ch)
+	if err != nil {
+		return Written{}, err
+	}
+	done, err := observedWrite(ctx, n, sch, ch, func() (Written, error) { return writeAllGroups(ctx, n, sch, ch, batch) })
+	if err == nil && done.Repeated > 0 {
+		err = n.findEarlierIDConflicts(ctx, sch, ch, &done)
+	}
+	explainIDConflicts(sch, done.Rejected)
+	return done, err
 }
 
 // observedWrite is observed for a change whose preconditions may skip rows, which the observer must not take for written.

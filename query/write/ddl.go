@@ -450,13 +450,14 @@ func addID(ev *schema.EventType, n *ast.Ident, sch *schema.Schema) error {
 	return eventIDsUnused(ev, n, sch)
 }
 
-// dropID takes the ID from a type. The statement names it, which tells DROP ID from the DROP of a property called id.
+// dropID has a type keep every row. The statement names it, which tells DROP ID from the DROP of a property called id.
 func dropID(ev *schema.EventType, n *ast.Ident, sch *schema.Schema) error {
 	switch {
 	case ev.Object:
 		return diag.New(diag.Invalid, n.At, "every object has an id; it cannot be dropped")
-	case !ev.HasID:
-		return diag.New(diag.Invalid, n.At, "%s has no ID", phrase.Name(ev.Name))
+	case !ev.HasID && n.Name != idName(ev):
+		return diag.New(diag.Invalid, n.At, "%s has no ID %s", phrase.Name(ev.Name), phrase.Name(n.Name)).
+			WithHint("to keep the rows that repeat an event_id, write %s", dropIDStatement(ev))
 	case n.Name != idName(ev):
 		return diag.New(diag.Invalid, n.At, "the ID of %s is %s, not %s", phrase.Name(ev.Name), phrase.Name(idName(ev)), phrase.Name(n.Name)).
 			WithHint("write %s", dropIDStatement(ev))
@@ -470,10 +471,11 @@ func dropID(ev *schema.EventType, n *ast.Ident, sch *schema.Schema) error {
 	ev.HasID = false
 	ev.IDProp = 0
 	ev.IDAdded = false
+	ev.Repeats = schema.RepeatsKept
 	return nil
 }
 
-// idName returns what a type with an ID has behind that word.
+// idName returns the name of the column that identifies the events of a type.
 func idName(ev *schema.EventType) string {
 	p, _ := ev.PropByID(ev.IDProp)
 	return cmp.Or(p.Name, "event_id")

@@ -14,6 +14,7 @@ import (
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/typing"
+	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -34,6 +35,8 @@ type MappingPlan struct {
 	// Time is a TIMESTAMP: of an event never nil, null rejects the row; of a contact created_at, or nil; else nil.
 	Time    plan.Expr
 	EventID plan.Expr // KEY, or nil
+	// IDCheck is what the events need to be compared with stored ones of their ids. It is nil without EventID.
+	IDCheck *change.IDCheck
 	// Key is the TEXT that names the row: an object's id, a look-up's key; null or empty rejects the row; else nil.
 	Key     plan.Expr
 	Attrs   []MappedAttr
@@ -132,6 +135,9 @@ func mapping(m *mapper, sch *schema.Schema) (*MappingPlan, error) {
 		}
 	}
 	m.settleEventID()
+	if i := slices.IndexFunc(assigns, func(a ast.Assign) bool { return ast.Dotted(a.Name.Parts) == "time" }); i >= 0 && m.out.EventID != nil {
+		m.out.IDCheck = idCheckOf(m.out.Event, assigns[i].X, assigns)
+	}
 	if s.Where != nil {
 		m.out.Where, err = m.Condition(s.Where)
 		if err != nil {
@@ -397,11 +403,8 @@ func (m *mapper) settleEventID() {
 	switch {
 	case i >= 0 && byName:
 		m.leaveOut("event_id", fmt.Sprintf("for the ID of %s is %s; %s", phrase.Name(ev.Name), phrase.Name(m.out.Props[i].Prop.Name), keep))
-	case byName && ev.HasID && ev.IDProp == 0: // it is the ID
-	case byName && ev.HasID:
+	case byName && ev.IDProp != 0:
 		m.note("event_id stands in for the ID of %s, and only its hash is kept; %s", phrase.Name(ev.Name), keep)
-	case byName:
-		m.leaveOut("event_id", fmt.Sprintf("of which only a hash is kept and which drops no repeats; %s, and to drop repeats make that the ID in CREATE EVENT", keep))
 	}
 	if i >= 0 && !listed {
 		m.out.EventID = keyOf(m.out.Props[i].X)

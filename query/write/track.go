@@ -13,6 +13,7 @@ import (
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/typing"
+	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -30,6 +31,7 @@ type TrackPlan struct {
 	Contact  string
 	Time     int64     // ms
 	EventID  plan.Expr // a KEY, or nil
+	IDCheck  *change.IDCheck
 	Props    []PropValue
 	NewProps []schema.Property
 }
@@ -61,6 +63,7 @@ func Track(s *ast.Track, sch *schema.Schema, opt bind.Options) (*TrackPlan, erro
 			return nil, err
 		}
 	}
+	out.IDCheck = idCheckOf(&out.Event, s.Time, s.Props)
 	return out, b.trackID(out, s.EventID)
 }
 

@@ -225,6 +225,8 @@ type Track struct {
 	Messages Messages // only Earliest and Resent count
 	// Check may be nil. It excludes Existing, Corrects and Messages.
 	Check *EventCheck
+	// IDCheck may be nil. With it, a row whose id its contact holds is dropped only if it has the same values, whatever the type declares.
+	IDCheck *IDCheck
 }
 
 // Rows returns the number of events.
@@ -392,6 +394,11 @@ type Rejection struct {
 	Reason    string
 	// Suppressed says that the row has an id or a value that an erasure has suppressed. Such rows reach no shard.
 	Suppressed bool
+
+	// These identify a row that an IDCheck has rejected, for Track.IDConflicts. They are zero for all other rows.
+	Event   schema.EventID
+	Contact string
+	RowHash uint64
 }
 
 // Add adds what another change did.

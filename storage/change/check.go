@@ -125,6 +125,9 @@ func checkTrack(t *Track) error {
 	if t.Check != nil && (t.Existing || t.Corrects || t.Messages.Any()) {
 		return errors.New("only plain events have a check")
 	}
+	if t.IDCheck != nil && t.IDCheck.ReportsOnly && (!t.Existing || t.Corrects || t.Messages.Any()) {
+		return errors.New("events that are only compared change nothing")
+	}
 	n := t.Rows()
 	if err := tooManyRows(n); err != nil {
 		return err

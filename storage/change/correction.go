@@ -34,7 +34,7 @@ func (d *DeleteEvents) IsReplacedBy(next Part) bool {
 
 // correctingTrack reads the part that follows kindCorrects.
 func (d *decoder) correctingTrack() Part {
-	if len(d.b) == 0 || !slices.Contains([]byte{kindTrack, kindTrackIDs, kindTrackExisting}, d.b[0]) {
+	if len(d.b) == 0 || !slices.Contains([]byte{kindTrack, kindTrackIDs, kindTrackExisting, kindIDCheck}, d.b[0]) {
 		d.fail("a correction has no events")
 		return &DropBase{}
 	}

@@ -76,7 +76,8 @@ func decode(m *Memory, b []byte, allow func(bytes int) error, took func(part []b
 // OnlyEvents says whether an encoded change has one part, which adds events.
 func OnlyEvents(b []byte) bool {
 	header, b := CutHeader(b)
-	return header.Leaves == 0 && len(b) > 2 && b[1] == 1 && (b[2] == kindTrack || b[2] == kindTrackIDs || b[2] == kindTrackExisting || b[2] == kindEventCheck)
+	return header.Leaves == 0 && len(b) > 2 && b[1] == 1 &&
+		(b[2] == kindTrack || b[2] == kindTrackIDs || b[2] == kindTrackExisting || b[2] == kindEventCheck || b[2] == kindIDCheck)
 }
 
 // decoder reads bytes; after the first error it returns zeroes.
@@ -243,6 +244,8 @@ func (d *decoder) part() Part {
 		return t
 	case kindEventCheck:
 		return d.checkedTrack()
+	case kindIDCheck:
+		return d.trackWithIDCheck()
 	case kindCorrects:
 		return d.correctingTrack()
 	case kindDelete:

@@ -48,6 +48,7 @@ const (
 	kindPrecondition // the Precondition of the part that follows
 
 	kindEventCheck // the Check of the Track that follows
+	kindIDCheck    // the IDCheck of the Track that follows
 )
 
 // Encode appends the bytes of a valid change to dst. Equal changes have equal bytes.
@@ -127,6 +128,9 @@ func (e *encoder) part(p Part) {
 		}
 		if p.Corrects {
 			e.byte(kindCorrects)
+		}
+		if p.IDCheck != nil {
+			e.idCheck(p.IDCheck)
 		}
 		switch {
 		case p.Existing:

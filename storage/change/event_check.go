@@ -62,11 +62,13 @@ func (d *decoder) checkedTrack() Part {
 	check.TimeInKey = d.bool()
 	check.ReplacesFrom = d.int()
 	check.ReplacesBefore = d.int()
-	if len(d.b) == 0 || d.b[0] != kindTrack && d.b[0] != kindTrackIDs {
+	if len(d.b) == 0 || d.b[0] != kindTrack && d.b[0] != kindTrackIDs && d.b[0] != kindIDCheck {
 		d.fail("a check has no events")
 		return &DropBase{}
 	}
-	track := d.part().(*Track)
-	track.Check = check
-	return track
+	p := d.part()
+	if t, ok := p.(*Track); ok {
+		t.Check = check
+	}
+	return p
 }

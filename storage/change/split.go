@@ -318,7 +318,7 @@ func pickValues(m *Memory, p Part, rows []uint32) Part {
 	case *Track:
 		t := m.newTrack()
 		*t = Track{
-			Stamp: p.Stamp, Event: p.Event, NearIDs: p.NearIDs, Existing: p.Existing, Corrects: p.Corrects, Check: p.Check,
+			Stamp: p.Stamp, Event: p.Event, NearIDs: p.NearIDs, Existing: p.Existing, Corrects: p.Corrects, Check: p.Check, IDCheck: p.IDCheck,
 			Times: pickSlice(m, p.Times, rows), EventIDs: pickSlice(m, p.EventIDs, rows), Props: pickColumns(m, p.Props, rows),
 		}
 		t.IDs, t.Codes = pickTexts(m, &p.IDs, p.Codes, rows)
@@ -463,7 +463,7 @@ func Size(ch *Change) int {
 			size += stringsSize(&p.IDs) + 4*len(p.Codes) + stringsSize(&p.Objects) + columnsSize(p.Props, perColumn)
 		case *Track:
 			size += stringsSize(&p.IDs) + 4*len(p.Codes) + 8*len(p.Times) + 8*len(p.EventIDs) + columnsSize(p.Props, perColumn)
-			size += eventCheckSize(p)
+			size += eventCheckSize(p) + idCheckSize(p)
 		}
 	}
 	return size

@@ -173,6 +173,8 @@ type EventType struct {
 	// IDAdded says that IDProp became the ID when the type existed already. Shards then take each id from the property
 	// themselves, because events that are stored or on their way were made without one.
 	IDAdded bool `json:",omitempty"`
+	// Repeats matters only without HasID. Shards are not told.
+	Repeats RepeatRule `json:",omitempty"`
 	// Feed is given while the type has triggers. Shards learn of it with the definitions of live segments.
 	Feed EventFeed `json:",omitzero"`
 
@@ -183,6 +185,19 @@ type EventType struct {
 	// Meaning is for reports. Shards are not told.
 	Meaning Meaning `json:",omitzero"`
 }
+
+// RepeatRule says what a type without a declared ID does with a row whose event_id its contact already holds.
+type RepeatRule uint8
+
+// The rules. All but the first need version 15 of the cluster.
+const (
+	RepeatsUnexamined RepeatRule = iota // the type is older than the rules, and its stored events will decide
+	RepeatsChecked                      // the row is a duplicate or, with other values, rejected
+	RepeatsKept                         // the row is stored
+)
+
+// ChecksIDs says whether the type is known to store an id once for each contact.
+func (e *EventType) ChecksIDs() bool { return e.HasID || e.Repeats == RepeatsChecked }
 
 // CopyDefaults are what an event type declares about its loads. The lists are never changed in place.
 type CopyDefaults struct {

@@ -27,7 +27,11 @@ type Batch struct {
 	// Lineage is nil, or has an element for each event. It is not stored, only handed on to Appended.
 	Lineage []Lineage
 
-	Dropped int // set by Append: how many were duplicates
+	// IDCheck may be nil. That of the first batch counts.
+	IDCheck *change.IDCheck
+
+	Dropped   int      // set by Append: how many were not stored, including Conflicts
+	Conflicts []uint32 // set by Append: the events that IDCheck has rejected
 }
 
 // scratch is memory that one Tx after the other uses, a megabyte once it has seen a full chunk. Stores
@@ -95,8 +99,8 @@ func (b *Batch) check() error {
 	return nil
 }
 
-// Append adds events of one type, batch after batch, and returns how many were dropped as duplicates: those of a type
-// with an ID whose id the same row already holds, in the store or earlier in the change.
+// Append adds events of one type, batch after batch, and returns how many it has left out. With an IDCheck, or in a type
+// with an ID, those are the events whose id the same row already holds, in the store or earlier in the change.
 // It refuses batches that do not fit the schema; nothing of them is appended then.
 func (tx *Tx) Append(list ...*Batch) (duplicates int, err error) {
 	t := findType(tx.types, list[0].Event)
@@ -124,19 +128,26 @@ func (tx *Tx) Append(list ...*Batch) (duplicates int, err error) {
 	}
 	events := tx.byChunk(b.Rows)
 	var kept []uint32
+	var compare *comparer
+	if check := list[0].IDCheck; check != nil {
+		compare = &comparer{check: check, info: t.info, list: list}
+	}
 	for len(events) > 0 {
 		chunk := b.Rows[events[0]] >> 16
 		n := chunkRun(b.Rows, events, chunk)
 		d := tx.draft(t, int(chunk))
 		keep := events[:n]
-		if b.IDs != nil && (!t.info.hasID || list[0].KeepDuplicates) {
-			tx.s.dropIDs(d.key) // of when the type had an ID: from here on it would miss some
+		if b.IDs != nil && (!t.info.hasID && compare == nil || list[0].KeepDuplicates) {
+			tx.s.noteUncheckedIDs(d.key, b, keep)
 		} else if b.IDs != nil {
-			keep = tx.unique(d, b, keep)
-			if len(keep) < n {
-				countDropped(list, events[:n], keep)
-				duplicates += n - len(keep)
-			}
+			keep = tx.unique(d, b, keep, compare)
+		}
+		if compare != nil && compare.check.ReportsOnly {
+			keep = nil
+		}
+		if len(keep) < n {
+			countDropped(list, events[:n], keep)
+			duplicates += n - len(keep)
 		}
 		if tx.records {
 			kept = append(kept, keep...)

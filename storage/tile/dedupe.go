@@ -151,7 +151,7 @@ func probe[T uint32 | uint64](slots []T, h *header, w wanted, half int) bool {
 			continue
 		}
 		e := slots[p]&(1<<half-1) - 1
-		if ids[e] == w.id && rows[e] == w.row && near(h.time(int(e)), w.ms, w.within) {
+		if ids[e] == w.id && rows[e] == w.row && near(h.time(int(e)), w.ms, w.within) && w.compare.matchesStored(h, int(e)) {
 			return true
 		}
 	}
@@ -162,7 +162,7 @@ func probe[T uint32 | uint64](slots []T, h *header, w wanted, half int) bool {
 func (h *header) scanID(w wanted) bool {
 	ids := h.ids()
 	for i, row := range h.rows() {
-		if row == w.row && ids[i] == w.id && near(h.time(i), w.ms, w.within) {
+		if row == w.row && ids[i] == w.id && near(h.time(i), w.ms, w.within) && w.compare.matchesStored(h, i) {
 			return true
 		}
 	}
@@ -175,11 +175,12 @@ type wanted struct {
 	ms       int64
 	within   int64 // ms that an event with the same id may be away to be the same one
 	row      uint16
+	compare  *comparer // nil if the id alone makes it the same one
 }
 
 // unique returns the events that are no duplicates, in order: of those that repeat each other the first
-// to arrive stays.
-func (tx *Tx) unique(d *draft, b *Batch, events []uint32) []uint32 {
+// to arrive stays. compare may be nil.
+func (tx *Tx) unique(d *draft, b *Batch, events []uint32, compare *comparer) []uint32 {
 	scr := tx.s.scr
 	size := 16
 	for size < 2*len(events) {
@@ -188,7 +189,7 @@ func (tx *Tx) unique(d *draft, b *Batch, events []uint32) []uint32 {
 	scr.batch = resize(scr.batch, size)
 	clear(scr.batch)
 	l := lookup{tx: tx, d: d, table: tx.idTable(d, len(events)), blocks: make([]searched, len(d.blocks))}
-	w := wanted{within: b.within()}
+	w := wanted{within: b.within(), compare: compare}
 	keep := scr.keep[:0]
 	for i, e := range events {
 		if i%together == 0 && l.table != nil {
@@ -197,7 +198,14 @@ func (tx *Tx) unique(d *draft, b *Batch, events []uint32) []uint32 {
 		w.id, w.row, w.ms = b.IDs[e], uint16(b.Rows[e]), b.Times[e]
 		if w.id != 0 {
 			w.hash = hashOf(w.id, w.row)
+			if compare != nil {
+				compare.begin(e)
+			}
 			if seen(scr.batch, b, e, w) || l.holds(w) {
+				continue
+			}
+			if compare != nil && compare.foundID {
+				compare.reject()
 				continue
 			}
 			remember(scr.batch, w.hash, e)
@@ -221,7 +229,7 @@ func seen(table []uint32, b *Batch, e uint32, w wanted) bool {
 	mask := uint64(len(table) - 1)
 	for p := w.hash & mask; table[p] != 0; p = (p + 1) & mask {
 		o := table[p] - 1
-		if b.IDs[o] == w.id && b.Rows[o] == b.Rows[e] && near(b.Times[o], w.ms, w.within) {
+		if b.IDs[o] == w.id && b.Rows[o] == b.Rows[e] && near(b.Times[o], w.ms, w.within) && w.compare.matchesEarlier(o) {
 			return true
 		}
 	}

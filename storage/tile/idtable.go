@@ -7,7 +7,7 @@ import (
 	"github.com/musterdb/muster/storage/slab"
 )
 
-// tableFrom is how many events a tile of a type with an ID has before it gets an idTable.
+// tableFrom is how many events a tile whose ids are looked up has before it gets an idTable.
 const tableFrom = 64
 
 // idTable says in which blocks of a tile an event with an id may lie, however long ago it was: an open hash table of
@@ -80,7 +80,7 @@ func (t *idTable) addBlock(h *header) {
 func (tx *Tx) idTable(d *draft, more int) *idTable {
 	t := tx.s.ids[d.key]
 	switch {
-	case t != nil && 5*(t.used+more) <= 4*len(t.slots):
+	case t != nil && t.hasRoomFor(more):
 		return t
 	case t == nil && d.n+more < tableFrom:
 		return nil
@@ -116,6 +116,23 @@ func (s *Store) buildIDs(key tileKey, blocks []Block, more int) *idTable {
 	s.ids[key] = t
 	return t
 }
+
+// noteUncheckedIDs keeps the table of a tile complete when events are added without a lookup. A table without room is dropped, since
+// the type may never look ids up again.
+func (s *Store) noteUncheckedIDs(key tileKey, b *Batch, events []uint32) {
+	t := s.ids[key]
+	if t == nil || !t.hasRoomFor(len(events)) {
+		s.dropIDs(key)
+		return
+	}
+	for _, e := range events {
+		if id := b.IDs[e]; id != 0 {
+			t.add(hashOf(id, uint16(b.Rows[e])), spanOf(b.Times[e]))
+		}
+	}
+}
+
+func (t *idTable) hasRoomFor(more int) bool { return 5*(t.used+more) <= 4*len(t.slots) }
 
 func (s *Store) dropIDs(key tileKey) {
 	if t := s.ids[key]; t != nil {

@@ -233,7 +233,6 @@ class Query(Case):
     def test_warnings_of_statements_without_rows_are_passed_on(self) -> None:
         for statement, warning in (
             ("CREATE SOURCE esp WEBHOOK INTO tick (contact = c, time = t, event_id = e)", "stored twice"),
-            ("TRACK tick FOR 'a' ID 'x'", "drops no repeats"),
             ("CREATE SEGMENT nobody AS n = NULL", "never true"),
         ):
             self.assertIn(warning, " ".join(self.query(statement)["warnings"]))
@@ -698,11 +697,11 @@ class Writer(Case):
 
     def test_notes_are_reported_once_each(self) -> None:
         self.do("writer", table="events/tick", linger=NEVER, batch_rows=1, callback=True)
-        self.do("add", rows=[{**events(1)[0], "event_id": "e", "campain": value} for value in ("int:1", "decimal:1.5", "int:2")])
+        self.do("add", rows=[{**events(1)[0], "nothing": None, "campain": value} for value in ("int:1", "decimal:1.5", "int:2")])
         notes = self.do("close")["notes"]
-        self.assertEqual([(n["kind"], n["column"]) for n in notes], [("new", "campain"), ("left_out", "event_id"), ("note", ""), ("widened", "campain")])
+        self.assertEqual([(n["kind"], n["column"]) for n in notes], [("new", "campain"), ("left_out", "nothing"), ("note", ""), ("widened", "campain")])
         self.assertEqual(notes[0]["message"], "the column campain is new, of the type INT")
-        self.assertIn("drops no repeats", notes[2]["message"])
+        self.assertIn("left out: nothing", notes[2]["message"])
 
     def writer(self, **options: object) -> None:
         self.do("writer", **{"table": "events/tick", "linger": NEVER, **options})

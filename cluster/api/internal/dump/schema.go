@@ -73,6 +73,9 @@ func (s *script) eventTypes() {
 		s.statement("CREATE ", kind.String(), " ", name(ev.Name), when(len(declared) > 0, " "+properties),
 			when(ev.HasID && !ev.Object, " ID "+name(cmp.Or(idProperty.Name, "event_id"))),
 			when(ev.Keep != 0, " KEEP "+calendar.FormatDuration(ev.Keep.Milliseconds())), with.clause())
+		if !ev.HasID && ev.Repeats == schema.RepeatsKept {
+			s.statement("ALTER EVENT ", name(ev.Name), " DROP ID event_id")
+		}
 		for _, p := range ev.Props {
 			if with := fieldOptions(p.DisplayName, p.Inferred); len(with) > 0 {
 				altered := &ast.AlterOptions{Kind: kind, Name: ast.Ident{Name: ev.Name, Quoted: true}, Property: &ast.Ident{Name: p.Name, Quoted: true}}

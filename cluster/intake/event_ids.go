@@ -1,0 +1,71 @@
+package intake
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/musterdb/muster/engine/ingest"
+	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/change"
+)
+
+// Only a shard finds out that a row's id belongs to an event with other values. This file gives such rows their numbers back.
+
+// takeIDConflicts keeps those rejections of a write for later, and returns the others.
+func (in *upload) takeIDConflicts(rejected []change.Rejection) (others []change.Rejection) {
+	for _, r := range rejected {
+		if r.IsIDConflict() {
+			in.idConflicts = append(in.idConflicts, r)
+		} else {
+			others = append(others, r)
+		}
+	}
+	return others
+}
+
+// rejectIDConflicts adds them to the rejected rows of the batch that has just been written.
+func (in *upload) rejectIDConflicts(b *tabular.Batch, res *ingest.Result) {
+	track, isTrack := res.Part.(*change.Track)
+	if !isTrack || len(in.idConflicts) == 0 {
+		return
+	}
+	if !in.hasQueued { // else they may be those of an earlier batch
+		var reasons map[int]string
+		reasons, in.idConflicts = track.IDConflicts(in.idConflicts)
+		kept := res.Kept(b)
+		for _, row := range slices.Sorted(maps.Keys(reasons)) {
+			in.askOfEventID(b.Row[kept[row]])
+		}
+		res.Reject(b, reasons)
+	}
+	in.countUnplacedIDConflicts()
+}
+
+// countUnplacedIDConflicts counts those whose batch is no longer at hand. The contact takes the place of the row's number.
+func (in *upload) countUnplacedIDConflicts() {
+	for i := range in.idConflicts {
+		r := &in.idConflicts[i]
+		r.Reason = "contact " + phrase.Text(r.Contact) + ": " + r.Reason
+		in.askOfEventID(0)
+	}
+	in.wrote(change.Result{}, len(in.idConflicts))
+	in.countRefused(in.idConflicts)
+	in.idConflicts = nil
+}
+
+// askOfEventID adds a row to the answer's question. Its number is 0 if it is not known.
+func (in *upload) askOfEventID(row int64) {
+	at := slices.IndexFunc(in.total.Questions, func(q *diag.Question) bool { return q.Code == write.QuestionOfEventID })
+	if at < 0 {
+		at = len(in.total.Questions)
+		in.total.Questions = append(in.total.Questions, write.IDConflict(in.rows.Plan().Event).Question)
+	}
+	question := in.total.Questions[at]
+	question.RowCount++
+	if row > 0 && len(question.Rows) < diag.MaxQuestionRows {
+		question.Rows = append(question.Rows, row)
+	}
+}

@@ -1,0 +1,122 @@
+package node
+
+import (
+	"context"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Every way in gives the events of its users a change.IDCheck, which knows only what the rows say. This file fits it to the event type:
+//
+//   - A type that keeps every row gets no check.
+//   - With a declared ID no time is compared: the id is known to name one event, however its retries are dated.
+//
+// Events that Muster copies or makes itself have no check. Of those only a type with an ID drops any.
+
+// ChecksIDs says whether the shards look up the ids of a type's new events.
+func (n *Node) ChecksIDs(ctx context.Context, sch *schema.Schema, event schema.EventID) (bool, error) {
+	ev, exists := n.newest(sch).EventByID(event)
+	switch {
+	case !exists, n.cat.ClusterVersion() < catalog.VersionOfSafeDefaults:
+		return false, nil
+	case !ev.HasID && ev.Repeats == schema.RepeatsUnexamined:
+		rule, err := n.examineRepeats(ctx, sch, event)
+		return rule == schema.RepeatsChecked, err
+	}
+	return ev.ChecksIDs(), nil
+}
+
+// withFittingIDChecks returns the change itself if all its checks fit.
+func (n *Node) withFittingIDChecks(ctx context.Context, sch *schema.Schema, ch *change.Change) (*change.Change, error) {
+	return fitIDChecks(sch, ch, func(event schema.EventID) (bool, error) { return n.ChecksIDs(ctx, sch, event) })
+}
+
+func fitIDChecks(sch *schema.Schema, ch *change.Change, checksIDs func(schema.EventID) (bool, error)) (*change.Change, error) {
+	out := ch
+	for i, part := range ch.Parts {
+		track, isTrack := part.(*change.Track)
+		if !isTrack || track.IDCheck == nil {
+			continue
+		}
+		check, err := fittingIDCheck(sch, track, checksIDs)
+		if err != nil {
+			return nil, err
+		}
+		if check == track.IDCheck {
+			continue
+		}
+		if out == ch {
+			out = &change.Change{Header: ch.Header, Parts: slices.Clone(ch.Parts)}
+		}
+		fitted := *track
+		fitted.IDCheck = check
+		out.Parts[i] = &fitted
+	}
+	return out, nil
+}
+
+func fittingIDCheck(sch *schema.Schema, track *change.Track, checksIDs func(schema.EventID) (bool, error)) (*change.IDCheck, error) {
+	if !slices.ContainsFunc(track.EventIDs, func(id uint64) bool { return id != 0 }) {
+		return nil, nil
+	}
+	isChecked, err := checksIDs(track.Event)
+	if err != nil || !isChecked {
+		return nil, err
+	}
+	if ev, exists := sch.EventByID(track.Event); exists && ev.HasID && track.IDCheck.ComparesTimes {
+		return &change.IDCheck{Ignored: track.IDCheck.Ignored}, nil
+	}
+	return track.IDCheck, nil
+}
+
+// findEarlierIDConflicts completes the result of a batch that was sent again. A group forgets which rows it has rejected, and the first
+// answer may have been lost, so without this a sender would take those rows for stored.
+func (n *Node) findEarlierIDConflicts(ctx context.Context, sch *schema.Schema, ch *change.Change, done *Written) error {
+	probe := &change.Change{}
+	for _, part := range ch.Parts {
+		if t, isTrack := part.(*change.Track); isTrack && t.IDCheck != nil {
+			check := *t.IDCheck
+			check.ReportsOnly = true
+			probe.Parts = append(probe.Parts, &change.Track{
+				Event: t.Event, IDs: t.IDs, Codes: t.Codes, Times: t.Times, EventIDs: t.EventIDs, Props: t.Props, Existing: true, IDCheck: &check,
+			})
+		}
+	}
+	if len(probe.Parts) == 0 {
+		return nil
+	}
+	found, err := writeAllGroups(ctx, n, sch, probe, Batch{})
+	if err != nil {
+		return err
+	}
+	known := len(done.Rejected)
+	done.Rejected = slices.DeleteFunc(done.Rejected, change.Rejection.IsIDConflict)
+	for _, r := range found.Rejected {
+		if r.IsIDConflict() {
+			done.Rejected = append(done.Rejected, r)
+		}
+	}
+	done.Repeated -= min(done.Repeated, uint64(max(0, len(done.Rejected)-known)))
+	return nil
+}
+
+// explainIDConflicts adds to the reasons of such rows what can be done.
+func explainIDConflicts(sch *schema.Schema, rejected []change.Rejection) {
+	reasons := map[schema.EventID]string{}
+	for i, r := range rejected {
+		if !r.IsIDConflict() {
+			continue
+		}
+		if ev, exists := sch.EventByID(r.Event); exists && reasons[r.Event] == "" {
+			conflict := write.IDConflict(ev)
+			reasons[r.Event] = conflict.Msg + "; " + conflict.Hint
+		}
+		if reason := reasons[r.Event]; reason != "" {
+			rejected[i].Reason = reason
+		}
+	}
+}
