@@ -303,7 +303,7 @@ func TestStatementsBelongToTheirPrincipal(t *testing.T) {
 
 func TestManagingPrincipals(t *testing.T) {
 	t.Parallel()
-	root := openService(t)
+	root := New(openService(t).node, Config{RequireLogin: true}).Local()
 	page, _ := os.ReadFile("../../docs/reference/access.md")
 	_, example, _ := strings.Cut(string(page), "```sql")
 	example, _, _ = strings.Cut(example, "```")

@@ -20,11 +20,17 @@ import (
 var errNoCredentials = diag.New(diag.Unauthenticated, diag.Span{}, "the server requires a login, and the request has none").
 	WithHint("send a token, or a user and a password")
 
+// turningLoginOn says how a server comes to require a login.
+const turningLoginOn = "start the server with --login, which shows the token of a first administrator"
+
+var errForwarded = diag.New(diag.Unauthenticated, diag.Span{}, "the request came through a proxy, and has no token or password that this server knows").
+	WithHint("%s, and send a token; --insecure lets everybody who reaches the proxy do everything", turningLoginOn)
+
 // Login returns the session of whoever has the credentials. A frontend calls it for every request, which counts against the principal's
 // rate limit; client is the request's address.
 //
 // Unless Config.RequireLogin is set, a request without credentials may do everything. So may one with any credentials, as long as no token
-// or user was ever created: proxies pass on their own, and some drivers insist on a user.
+// or user was ever created, because some drivers insist on a user. Neither holds for a forwarded request, unless Config.TrustForwarded is set.
 func (s *Service) Login(ctx context.Context, c auth.Credentials, client string) (*Session, error) {
 	session, err := s.Identify(ctx, c, client)
 	if err == nil {
@@ -43,15 +49,16 @@ func (s *Service) Identify(ctx context.Context, c auth.Credentials, client strin
 		return session, nil
 	}
 	session := s.As(Caller{Client: client})
-	none := c == auth.Credentials{}
+	none := c.IsEmpty()
 	// The credentials may just have been created through another node. A failure to synchronise is ignored, since an operator must get in
 	// without a quorum.
 	if !none {
 		s.node.TrySyncCatalog(ctx)
 	}
-	// It matters whether there ever were principals, not whether there are any now. Dropping the last one must not make its token valid
-	// for everything.
-	if !s.cfg.RequireLogin && (none || !s.node.Catalog().HadPrincipals()) {
+	if !s.cfg.RequireLogin && (none || !s.checksCredentials()) {
+		if c.Forwarded && !s.cfg.TrustForwarded {
+			return nil, session.refuseLogin(errForwarded)
+		}
 		return session, nil
 	}
 	var err error = errNoCredentials
@@ -62,6 +69,20 @@ func (s *Service) Identify(ctx context.Context, c auth.Credentials, client strin
 		return nil, session.refuseLogin(err)
 	}
 	return session, nil
+}
+
+// checksCredentials says whether credentials that are given decide what a caller may do. It matters whether there ever were principals,
+// not whether there are any now: dropping the last one must not make its token valid for everything.
+func (s *Service) checksCredentials() bool {
+	return s.cfg.RequireLogin || s.node.Catalog().HadPrincipals()
+}
+
+// WantsCredentials says whether a protocol whose clients give credentials only on request must ask for them.
+func (s *Service) WantsCredentials(ctx context.Context) bool {
+	if !s.checksCredentials() {
+		s.node.TrySyncCatalog(ctx) // the first token may just have been created through another node
+	}
+	return s.checksCredentials()
 }
 
 // CountRequest counts a request against the caller's rate, or refuses it.

@@ -28,6 +28,11 @@ func (x *execution) createPrincipal(ctx context.Context, stmt *ast.CreatePrincip
 	if name == "" || len(name) > maxPrincipalName || strings.ContainsFunc(name, func(r rune) bool { return r == ':' || !unicode.IsPrint(r) }) {
 		return diag.New(diag.Invalid, stmt.Name.At, "the name of a token or user has 1 to %d bytes, and neither a colon nor a control character", maxPrincipalName)
 	}
+	// The process itself may prepare a folder for a server that will require a login.
+	if stmt.Kind == ast.User && !x.cfg.RequireLogin && x.caller.Client != "" {
+		return diag.New(diag.Invalid, stmt.Name.At, "this server requires no login, so a user could do everything by leaving the password out").
+			WithHint("%s, and create the user then", turningLoginOn)
+	}
 	p := &auth.Principal{Name: name, Created: now.UnixMilli()}
 	p.Limits, err = p.Limits.With(stmt.Options, now)
 	if err != nil {
@@ -45,6 +50,9 @@ func (x *execution) createPrincipal(ctx context.Context, stmt *ast.CreatePrincip
 		token := auth.NewToken()
 		p.TokenHash = auth.HashToken(token)
 		shown = "; its secret" + protocol.SecretFollows + token
+		if !x.checksCredentials() {
+			shown = "; from now on, PostgreSQL connections need a token as their password" + shown
+		}
 	} else {
 		p.Password, err = x.hashPassword(ctx, stmt, stmt.Password)
 		if err != nil {

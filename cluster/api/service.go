@@ -44,6 +44,8 @@ type Config struct {
 	LogLevel *slog.LevelVar
 	// RequireLogin makes Login refuse a request without credentials.
 	RequireLogin bool
+	// TrustForwarded lets a request that a proxy has passed on do what a direct one may. Without it, such a request must log in.
+	TrustForwarded bool
 	// AuditDir is the folder of the audit log; empty keeps its newest entries in memory.
 	AuditDir string
 	// AuditRetention bounds the files in AuditDir; by default all are kept.

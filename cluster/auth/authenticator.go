@@ -20,7 +20,14 @@ import (
 
 // Credentials are a token or ticket, or a user with a password. A token may also stand as the password of any user's name, for
 // clients that know nothing else.
-type Credentials struct{ Token, User, Password string }
+type Credentials struct {
+	Token, User, Password string
+	// Forwarded says that a proxy has passed the request on, so that its sender may be on any machine.
+	Forwarded bool
+}
+
+// IsEmpty says that there is neither a token nor a user or password.
+func (c Credentials) IsEmpty() bool { return c.Token == "" && c.User == "" && c.Password == "" }
 
 // LogValue keeps credentials out of logs.
 func (Credentials) LogValue() slog.Value { return slog.StringValue("…") }

@@ -31,6 +31,7 @@ func (c *call) login() error {
 		ctx = consistency.BeforeStatement(ctx)
 	}
 	given, err := credentialsOf(c.header("authorization"))
+	given.Forwarded = listener.IsForwarded(func(header string) []string { return metadata.ValueFromIncomingContext(c.ctx, strings.ToLower(header)) })
 	if err == nil {
 		c.session, err = svc.Identify(ctx, given, c.client())
 	}

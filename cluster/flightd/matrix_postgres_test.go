@@ -17,7 +17,7 @@ import (
 func (m *matrix) servePostgres(logger *slog.Logger) *pgd.Server {
 	socket, err := net.Listen("tcp", "127.0.0.1:0")
 	m.must(err)
-	port, server := listener.Guard(socket, listener.Config{Postgres: true}), pgd.New(pgd.Config{Login: true, Logger: logger, Slow: 1})
+	port, server := listener.Guard(socket, listener.Config{Postgres: true}), pgd.New(pgd.Config{Logger: logger, Slow: 1})
 	m.Cleanup(func() { port.Close() })
 	m.postgres = socket.Addr().String()
 	server.Open(m.svc)

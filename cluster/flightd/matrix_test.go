@@ -148,17 +148,25 @@ type matrix struct {
 	postgres string // its address
 	token    string
 	checked  int
+
+	requireLogin bool
 }
 
 func TestMatrix(t *testing.T) {
+	t.Run("with login", func(t *testing.T) { checkMatrix(t, true) })
+	t.Run("without login", func(t *testing.T) { checkMatrix(t, false) })
+}
+
+func checkMatrix(t *testing.T, requireLogin bool) {
 	dir := t.TempDir()
 	logFile, _ := os.Create(filepath.Join(dir, "log"))
 	defer logFile.Close()
 	logger := slog.New(slog.NewTextHandler(logFile, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	loopback, _ := webhook.NewGuard([]string{"127.0.0.1"})
 	n := fixture.Node(t, node.Config{Logger: logger, TriggerGuard: loopback})
-	svc := api.New(n, api.Config{RequireLogin: true, Logger: logger, AuditDir: dir})
+	svc := api.New(n, api.Config{RequireLogin: requireLogin, Logger: logger, AuditDir: dir})
 	m := &matrix{frontend: frontendTo(t, svc, Config{Logger: logger}), web: httptest.NewServer(httpd.New(svc, httpd.Config{Logger: logger, Slow: time.Nanosecond}))}
+	m.requireLogin = requireLogin
 	defer m.web.Close()
 	defer m.servePostgres(logger).Stop(0)
 	m.local("CREATE BASE elsewhere")
@@ -236,11 +244,16 @@ func (m *matrix) check(h holder, w way, rights []right) {
 		}
 	}
 	if h.may("admin on *") {
-		ask("CREATE USER u PASSWORD 'canary horse'", func(r reply) bool { return r.outcome == done })
+		ask("CREATE USER u PASSWORD 'canary horse'", func(r reply) bool {
+			if !m.requireLogin {
+				return r.outcome == failed && strings.Contains(r.text, "--login")
+			}
+			return r.outcome == done
+		})
 		ask("CREATE USER u PASWORD 'canary horse'", anything)
 		ask("COUNT email = 'canary1@x.pl' OR salary = 918273645546", anything)
 		ask(`COUNT email = "canary1@x.pl"`, anything)
-		m.local("DROP USER u")
+		m.local("DROP USER IF EXISTS u")
 	}
 	for _, request := range probesFor(h) {
 		ask(request, func(r reply) bool { return (r.outcome == forbidden) != h.may("personal") })

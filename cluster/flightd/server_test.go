@@ -19,6 +19,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/flight/flightsql"
 	"github.com/apache/arrow/go/v17/arrow/memory"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/health/grpc_health_v1"
 	"google.golang.org/grpc/metadata"
@@ -180,6 +181,17 @@ func (d *frontend) open(text string) (*flight.FlightInfo, *flight.Reader) {
 
 func (d *frontend) token(statement string) *frontend {
 	return d.with("authorization", "Bearer "+regexp.MustCompile(`mst_\w+`).FindString(d.local(statement)))
+}
+
+func TestForwardedCallsMustLogIn(t *testing.T) {
+	d := newFrontend(t, false, Config{})
+	for _, header := range []string{"x-forwarded-for", "forwarded", "x-real-ip"} {
+		_, err := d.Execute(d.with(header, "192.0.2.1").ctx, "COUNT")
+		if status.Code(err) != codes.Unauthenticated || !strings.Contains(err.Error(), "--login") {
+			t.Errorf("with %s: %v", header, err)
+		}
+	}
+	d.want("2", d.token("CREATE TOKEN counter ROLES count ON shop").with("x-forwarded-for", "192.0.2.1").ask("COUNT"))
 }
 
 func TestLogin(t *testing.T) {

@@ -16,11 +16,17 @@ type Lobby struct {
 	// Login says that only the holder of AdminToken may initialise the node or learn where it looks. Without a token nobody may.
 	Login      bool
 	AdminToken string
+	// TrustForwarded is that of api.Config. Without it a forwarded request needs AdminToken in any case.
+	TrustForwarded bool
 }
 
 func (l *Lobby) trusts(r *http.Request) bool {
-	given, wanted := sha256.Sum256([]byte(credentialsOf(r).Token)), sha256.Sum256([]byte(l.AdminToken))
-	return !l.Login || l.AdminToken != "" && subtle.ConstantTimeCompare(given[:], wanted[:]) == 1
+	sent := credentialsOf(r)
+	if !l.Login && (!sent.Forwarded || l.TrustForwarded) {
+		return true
+	}
+	given, wanted := sha256.Sum256([]byte(sent.Token)), sha256.Sum256([]byte(l.AdminToken))
+	return l.AdminToken != "" && subtle.ConstantTimeCompare(given[:], wanted[:]) == 1
 }
 
 // whyWaiting returns nil unless the node waits for a cluster.

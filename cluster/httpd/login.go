@@ -104,8 +104,15 @@ func (*server) session(r *http.Request) *api.Session {
 	return callerOf(r).session
 }
 
-// credentialsOf reads Authorization. What is neither Basic nor Bearer counts as a wrong token, not as none.
+// credentialsOf returns what decides who the sender of a request is.
 func credentialsOf(r *http.Request) auth.Credentials {
+	given := authorizationOf(r)
+	given.Forwarded = listener.IsForwarded(func(header string) []string { return r.Header[header] })
+	return given
+}
+
+// authorizationOf reads Authorization. What is neither Basic nor Bearer counts as a wrong token, not as none.
+func authorizationOf(r *http.Request) auth.Credentials {
 	if user, password, ok := r.BasicAuth(); ok && user+password != "" {
 		return auth.Credentials{User: user, Password: password}
 	}

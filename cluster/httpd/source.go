@@ -47,7 +47,7 @@ func keyOf(r *http.Request) string {
 	if user, password, ok := r.BasicAuth(); ok {
 		return cmp.Or(password, user)
 	}
-	return credentialsOf(r).Token
+	return authorizationOf(r).Token
 }
 
 // sourceContext bounds the wait for the server. It outlasts a sender that leaves, so that a merge which was begun ends.

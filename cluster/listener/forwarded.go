@@ -33,3 +33,14 @@ func parseHop(text string) netip.Addr {
 	addr, _ := netip.ParseAddr(strings.Trim(text, "[]"))
 	return addr.Unmap().WithZone("")
 }
+
+// proxyHeaders are those that reverse proxies, load balancers and tunnels add to a request, spelled as the keys of an http.Header.
+var proxyHeaders = []string{
+	"Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Forwarded-Port", "X-Forwarded-Server", "X-Real-Ip",
+	"Cf-Connecting-Ip", "True-Client-Ip",
+}
+
+// IsForwarded says whether a proxy has passed a request on. valuesOf returns the values of one of the request's headers.
+func IsForwarded(valuesOf func(header string) []string) bool {
+	return slices.ContainsFunc(proxyHeaders, func(header string) bool { return len(valuesOf(header)) > 0 })
+}

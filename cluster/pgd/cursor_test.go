@@ -87,7 +87,7 @@ func TestCursorsInTheExtendedProtocol(t *testing.T) {
 }
 
 func TestCursorsFollowAccess(t *testing.T) {
-	s := withFiveContacts(t, Config{Login: true})
+	s := withFiveContacts(t, Config{})
 	s.connect(s.token("counter ROLES count ON shop")).script("BEGIN; "+declareIDs, "BEGIN ERROR:42501… Z:E")
 	for _, before := range []string{"MOVE 0 c", "MOVE 1 c"} {
 		c := s.connect(s.token("reader ROLES read, count ON shop"))

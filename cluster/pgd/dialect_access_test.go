@@ -16,7 +16,7 @@ import (
 
 // callerOf returns the connection of a token to a base with random rows, after some statements of its administrator.
 func callerOf(t *testing.T, seed uint64, token string, statements ...string) *pgx.Conn {
-	s := emptyShop(t, Config{Login: true}, "spread = 1, timezone = '"+recordedZone+"'")
+	s := emptyShop(t, Config{}, "spread = 1, timezone = '"+recordedZone+"'")
 	load(t, s.inDialect(t, s.token("loader ROLES admin ON shop")), seed)
 	for _, text := range statements {
 		s.local(text)
@@ -74,7 +74,7 @@ func TestTheDialectTellsNothingBelowTheMinimum(t *testing.T) {
 }
 
 func TestInnerPiecesOfTheDialectPassThePolicy(t *testing.T) {
-	s := newServer(t, Config{Login: true})
+	s := newLockedServer(t, Config{})
 	s.local("ALTER ATTRIBUTE note PERSONAL")
 	const forbidden = "ERROR:42501… Z:I"
 	s.connect(s.token("reader ROLES read ON shop WITH (dialect = postgresql)")).script(

@@ -97,7 +97,7 @@ func TestWritesNameTheirTableAsORMsDo(t *testing.T) {
 }
 
 func TestQualifiedIncrementIsMasked(t *testing.T) {
-	s := newServer(t, Config{Login: true})
+	s := newLockedServer(t, Config{})
 	s.local("CREATE ATTRIBUTE salary INT PERSONAL")
 	s.connect(s.token("app ROLES ingest, read ON shop")).script(
 		"UPDATE contacts SET salary = contacts.salary + 1 WHERE TRUE", "ERROR:42501… Z:I",

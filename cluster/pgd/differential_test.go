@@ -349,7 +349,7 @@ func load(t *testing.T, conn *pgx.Conn, seed uint64) {
 // emptyShop returns a server whose base has the tables of the random statements, and rows only in its look-up.
 func emptyShop(t *testing.T, cfg Config, options string) *testServer {
 	n := fixture.Node(t, node.Config{})
-	return emptyShopOf(t, cfg, api.New(n, api.Config{RequireLogin: cfg.Login}), options)
+	return emptyShopOf(t, cfg, api.New(n, api.Config{}), options)
 }
 
 func emptyShopOf(t *testing.T, cfg Config, service *api.Service, options string) *testServer {

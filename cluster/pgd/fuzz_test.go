@@ -38,7 +38,7 @@ func encoded(messages ...pgproto3.FrontendMessage) (wire []byte) {
 // fuzzServer returns a function that serves one connection. Its token can change nothing, so each input meets the same server.
 func fuzzServer(f *testing.F) (serve func(*testing.T, []byte), login []byte) {
 	var log bytes.Buffer
-	s := newServer(f, Config{Login: true, Logger: slog.New(slog.NewTextHandler(&log, nil))})
+	s := newLockedServer(f, Config{Logger: slog.New(slog.NewTextHandler(&log, nil))})
 	return func(t *testing.T, sent []byte) {
 		log.Reset()
 		newConn(s.Server, replayedConn{sent: bytes.NewReader(sent)}, 1).serve()

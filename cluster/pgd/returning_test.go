@@ -57,7 +57,7 @@ func TestWritesByKeys(t *testing.T) {
 }
 
 func TestWritesReadOnlyWhatTheCallerMay(t *testing.T) {
-	s := newServer(t, Config{Login: true})
+	s := newLockedServer(t, Config{})
 	s.local("CREATE ATTRIBUTE salary INT PERSONAL")
 	s.local("UPSERT CONTACT 'a' SET salary = 9")
 	s.local("CREATE SEGMENT rich AS salary > 5")

@@ -26,8 +26,6 @@ import (
 // Config describes the server of the protocol.
 type Config struct {
 	Version string
-	// Login asks each client for a password. It must be set if the service requires a login. Without it the user's name means nothing.
-	Login bool
 	// Exposed says that other machines may reach the port, so that answers to clients without a valid login are paced.
 	Exposed bool
 	// Dialect is the one with which a connection begins, unless it or its token or user chooses one.

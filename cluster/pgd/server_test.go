@@ -31,9 +31,18 @@ func newServer(t testing.TB, cfg Config) *testServer {
 	return newServerWith(t, cfg, func() int64 { return 0 })
 }
 
+// newLockedServer requires a login.
+func newLockedServer(t testing.TB, cfg Config) *testServer {
+	n := fixture.Node(t, node.Config{Memory: testMemory, Resident: func() int64 { return 0 }})
+	return withShop(serve(t, cfg, api.New(n, api.Config{RequireLogin: true})))
+}
+
 func newServerWith(t testing.TB, cfg Config, resident func() int64) *testServer {
 	n := fixture.Node(t, node.Config{Memory: testMemory, Resident: resident})
-	s := serve(t, cfg, api.New(n, api.Config{RequireLogin: cfg.Login}))
+	return withShop(serve(t, cfg, api.New(n, api.Config{})))
+}
+
+func withShop(s *testServer) *testServer {
 	s.local("CREATE BASE shop WITH (spread = 1, timezone = 'Europe/Warsaw')")
 	s.local("CREATE ATTRIBUTE ltv DECIMAL(2)")
 	s.local("UPSERT CONTACT 'a' SET age = 31, ltv = 19.99, born = '1990-05-01', tags = ('x', 'y z'), note = 'tab\there'")
@@ -213,7 +222,6 @@ var flushAll = &pgproto3.Sync{}
 
 func TestStartup(t *testing.T) {
 	s := newServer(t, Config{})
-	s.token("ann") // a name that exists is still no login
 	s.dial().expect("AuthenticationOk …TimeZone=Europe/Warsaw Z:I", startup())
 	s.dial().expect("… FATAL:3D000… closed", startup("database", "shops"))
 	s.dial().expect("… WARNING(days and hours are those of the base's time zone Europe/Warsaw, not of UTC) … Z:I", startup("TimeZone", "UTC"))
@@ -234,7 +242,7 @@ func TestStartup(t *testing.T) {
 }
 
 func TestLogin(t *testing.T) {
-	s := newServer(t, Config{Login: true})
+	s := newLockedServer(t, Config{})
 	s.local("CREATE USER ann PASSWORD 'correct horse' ROLES count ON shop")
 	s.dial().expect("AuthenticationCleartextPassword FATAL:28P01… closed", startup(), &pgproto3.PasswordMessage{Password: "wrong"})
 	s.dial().expect("AuthenticationCleartextPassword FATAL:08P01… closed", startup(), query("COUNT"))
@@ -270,7 +278,7 @@ func (s *testServer) wakeUntil(holds func(*conn) bool) {
 func noneIsLeft(*conn) bool { return false }
 
 func TestIdleConnectionEndsWithItsLogin(t *testing.T) {
-	s := newServer(t, Config{Login: true})
+	s := newLockedServer(t, Config{})
 	c := s.connect(s.token("app ROLES count, read ON shop"))
 	var first *api.Session
 	s.wakeUntil(func(c *conn) bool {
@@ -291,7 +299,7 @@ func TestOldPasswordOfAPoolIsNoGuess(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it hashes four passwords")
 	}
-	s := newServer(t, Config{Login: true})
+	s := newLockedServer(t, Config{})
 	s.local("CREATE USER ann PASSWORD 'correct horse' ROLES count ON shop")
 	for range 30 {
 		s.connect("correct horse")
@@ -314,7 +322,7 @@ func TestBaseIsReplaced(t *testing.T) {
 
 func TestMemoryComesFromThePool(t *testing.T) {
 	long := "COUNT" + strings.Repeat(" ", 1<<20)
-	s := newServer(t, Config{Login: true})
+	s := newLockedServer(t, Config{})
 	token := s.token("app ROLES count, ingest ON shop")
 	c := s.connect(token)
 	c.expect("Z:I", &pgproto3.Parse{Name: "s", Query: long}, flushAll)
@@ -333,7 +341,7 @@ func TestMemoryComesFromThePool(t *testing.T) {
 }
 
 func TestRateIsCounted(t *testing.T) {
-	s := newServer(t, Config{Login: true})
+	s := newLockedServer(t, Config{})
 	for name, messages := range map[string][]pgproto3.FrontendMessage{
 		"simple": {query("COUNT")}, "parse": {&pgproto3.Parse{Query: "COUNT"}, flushAll}, "bind": {&pgproto3.Bind{}, flushAll},
 		"describe": {&pgproto3.Describe{ObjectType: 'S'}, flushAll},

@@ -52,7 +52,7 @@ func (c *conn) startUp() error {
 		return errRecovering
 	}
 	c.user = parameters["user"]
-	if c.server.cfg.Login {
+	if c.service.WantsCredentials(c.ctx) {
 		if err := c.askPassword(); err != nil { // psql leaves here to ask its user
 			return err
 		}
@@ -122,6 +122,9 @@ func (c *conn) askPassword() error {
 	var m pgproto3.PasswordMessage
 	err = c.decode("PasswordMessage", &m)
 	c.credentials = auth.Credentials{User: c.user, Password: m.Password}
+	if err == nil && c.credentials.IsEmpty() { // which a server without login would take for a caller who was not asked
+		return auth.ErrWrongCredentials
+	}
 	return err
 }
 

@@ -94,7 +94,7 @@ func TestChoiceOfDialect(t *testing.T) {
 	c.expect(`["15" "15.5"] SELECT 1 Z:I`, &pgproto3.Bind{PreparedStatement: "p", Parameters: [][]byte{[]byte("2"), []byte("2"), []byte("19.99")}}, &pgproto3.Execute{}, flushAll)
 
 	// The connection's own choice comes first, then that of its token, then the server's.
-	s = newServer(t, Config{Login: true, Dialect: ast.PostgreSQL})
+	s = newLockedServer(t, Config{Dialect: ast.PostgreSQL})
 	s.connect(s.token("plain ROLES read ON shop")).script(halved, theirs)
 	token := s.token("old ROLES read ON shop WITH (dialect = muster)")
 	s.connect(token).script(halved, ours)
@@ -333,7 +333,7 @@ func TestWaitingPortalsCountWhatTheyReserve(t *testing.T) {
 }
 
 func TestSelectWithoutATable(t *testing.T) {
-	s := newServer(t, Config{Login: true})
+	s := newLockedServer(t, Config{})
 	s.connect(s.token("loader ROLES ingest ON shop")).script(
 		"SELECT 1, 7 / 2", `<?column?:23,?column?:23> ["1" "3"] SELECT 1 Z:I`,
 		"SELECT round(2.5), 7.0 / 2 AS half", `<round:1700,half:1700> ["3" "3.5"] SELECT 1 Z:I`,

@@ -30,7 +30,7 @@ func newHTTP(cfg *Config) *httpFrontend {
 		Hosts: cfg.Hosts, Remote: cfg.Remote, Origins: cfg.Origins, Proxies: cfg.Proxies,
 	}}
 	if c := cfg.Node.Cluster; c != nil {
-		f.cfg.Lobby = &httpd.Lobby{Lobby: c.Lobby, Login: cfg.Service.RequireLogin, AdminToken: cfg.AdminToken}
+		f.cfg.Lobby = &httpd.Lobby{Lobby: c.Lobby, Login: cfg.Service.RequireLogin, AdminToken: cfg.AdminToken, TrustForwarded: cfg.Service.TrustForwarded}
 	}
 	scheme, speaks := cfg.HTTPScheme(), "HTTP/1.1 without TLS"
 	if cfg.Certificate != nil {

@@ -18,7 +18,7 @@ func (c *Config) postgresSharesPort() bool { return c.Postgres == nil && !c.NoPo
 
 func newPostgres(cfg *Config, httpPort *listener.Listener) *postgresFrontend {
 	f := &postgresFrontend{port: httpPort, ownPort: cfg.Postgres != nil, Server: pgd.New(pgd.Config{
-		Version: cfg.Version, Stall: cfg.Stall, Login: cfg.Service.RequireLogin, Exposed: cfg.exposed(), Slow: cfg.Slow, CurrentSlow: cfg.CurrentSlow,
+		Version: cfg.Version, Stall: cfg.Stall, Exposed: cfg.exposed(), Slow: cfg.Slow, CurrentSlow: cfg.CurrentSlow,
 		Dialect: cfg.Dialect, Logger: cfg.Logger,
 	})}
 	if f.ownPort {

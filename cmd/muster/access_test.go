@@ -25,7 +25,8 @@ func TestAccessOutlivesARestart(t *testing.T) {
 		return muster(t, code, "query", "--url", p.URL, "--token="+token, "--base", "shop", "--format", "csv", "-c", text)
 	}
 	tokens := regexp.MustCompile(`mst_\w+`).FindAllString(run(exitOK, "", `CREATE BASE shop;
-		CREATE TOKEN loader ROLES ingest ON shop; CREATE TOKEN reader ROLES read ON shop; CREATE USER u PASSWORD 'correct horse'`), -1)
+		CREATE TOKEN loader ROLES ingest ON shop; CREATE TOKEN reader ROLES read ON shop`), -1)
+	mustSay(t, run(exitFailed, "", "CREATE USER u PASSWORD 'correct horse'"), "--login")
 	loader, reader := tokens[0], tokens[1]
 	mustSay(t, run(exitFailed, reader, "COPY contacts FROM '"+file+"'"), "GRANT ingest ON shop TO reader")
 	run(exitOK, loader, "COPY contacts FROM '"+file+"'")

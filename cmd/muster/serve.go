@@ -193,7 +193,7 @@ func (c *serveCmd) openSecurity(_ context.Context, s *serving) (err error) {
 // configureServer describes the service and the protocols.
 func (c *serveCmd) configureServer(_ context.Context, s *serving) error {
 	s.cfg = server.Config{
-		Service:         api.Config{Logger: s.logger, LogLevel: &s.adjustable.level, RequireLogin: s.security.login},
+		Service:         api.Config{Logger: s.logger, LogLevel: &s.adjustable.level, RequireLogin: s.security.login, TrustForwarded: c.Security.Insecure},
 		DroppedLogLines: s.log.dropped.Load,
 		Version:         version, Revision: revision(), Logger: s.logger, Stall: c.Stall, CurrentSlow: s.adjustable.currentSlow, AnswerEarly: true, NoFlight: c.Flight.Flight == "off",
 		Certificate: s.security.server, Remote: s.security.remote, Hosts: c.Security.Hosts, Origins: c.Security.CORS,

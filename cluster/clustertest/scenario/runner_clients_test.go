@@ -13,10 +13,12 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/client"
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/intake/load"
 	"github.com/musterdb/muster/cluster/pgd"
+	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/parse"
@@ -220,12 +222,19 @@ func (c *call) psql() error {
 	listener, err := network.Listen()
 	c.check(err)
 	server := pgd.New(pgd.Config{Dialect: ast.PostgreSQL})
-	server.Open(c.servers.cluster.Service(c.nodeIndex()))
+	service := c.servers.cluster.Service(c.nodeIndex())
+	server.Open(service)
 	go server.Serve(listener)
 	defer server.Stop(0)
 	cfg, err := pgconn.ParseConfig(fmt.Sprintf("postgres://script@%s/%s?sslmode=disable", listener.Addr(), c.base()))
 	c.check(err)
 	cfg.DialFunc = network.DialContext
+	cfg.Password = c.secret(c.options["token"])
+	if cfg.Password == "" && service.WantsCredentials(c.t.Context()) {
+		name := fmt.Sprint("psql_", c.line)
+		cfg.Password = protocol.SecretOf(c.administer(service, "CREATE TOKEN "+name+" ROLES admin ON *"))
+		defer c.administer(service, "DROP TOKEN "+name)
+	}
 	conn, err := pgconn.ConnectConfig(c.t.Context(), cfg)
 	if err != nil {
 		return err
@@ -244,6 +253,25 @@ func (c *call) psql() error {
 			c.printError(result.Err)
 		}
 	}
+	return nil
+}
+
+// administer runs a statement past the protocols, and returns its message.
+func (c *call) administer(service *api.Service, statement string) string {
+	var answer messageSink
+	_, err := service.Local().Query(c.t.Context(), api.Request{Text: statement}, &answer)
+	c.check(err)
+	return answer.message
+}
+
+// messageSink keeps the message of a statement without rows.
+type messageSink struct {
+	api.Sink
+	message string
+}
+
+func (s *messageSink) Message(text string) error {
+	s.message = text
 	return nil
 }
 

@@ -79,14 +79,14 @@ test('erasing asks first', async ({ page }) => {
 });
 
 test('a user without personal finds contacts, sees no address and cannot erase', async ({ page }) => {
-  await dropIfThere('USER people_reader');
-  await client.query("CREATE USER people_reader PASSWORD 'a long phrase' ROLES read ON people");
+  await dropIfThere('TOKEN people_reader');
+  const { message = '' } = await client.query('CREATE TOKEN people_reader ROLES read ON people');
   await page.goto('/#/contacts?base=people&q=bob');
   await expect(page.getByRole('link', { name: 'bob.lee@example.com' })).toBeVisible();
   await page.getByRole('button', { name: 'Log in' }).click();
-  await page.getByRole('textbox', { name: 'User' }).fill('people_reader');
-  await page.getByLabel('Password').fill('a long phrase');
-  await page.getByLabel('Password').press('Enter');
+  await page.getByRole('button', { name: 'Use a token' }).click();
+  await page.getByLabel('Token').fill(/mst_[\w-]+/.exec(message)?.[0] ?? '');
+  await page.getByLabel('Token').press('Enter');
   await expect(page.getByRole('button', { name: 'ID Look in' })).toBeVisible();
   await page.getByRole('link', { name: 'bob' }).click();
   await expect(page.getByText('Personal attributes are hidden from your roles.')).toBeVisible();

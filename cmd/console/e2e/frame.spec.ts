@@ -123,14 +123,14 @@ test('a user without personal sees no personal value', async ({ page }) => {
     'CREATE ATTRIBUTE email TEXT PERSONAL',
     "UPSERT CONTACT 'c1' SET email = 'secret@example.com', city = 'Oslo'",
   );
-  await dropIfThere('USER frame_reader');
-  await clientOf('').query("CREATE USER frame_reader PASSWORD 'a password' ROLES read ON frame_masked");
+  await dropIfThere('TOKEN frame_reader');
+  const { message = '' } = await clientOf('').query('CREATE TOKEN frame_reader ROLES read ON frame_masked');
   await page.goto('/#/data/attributes/email?base=frame_masked');
   await expect(page.getByText('secret@example.com')).toBeVisible();
   await button(page, 'Log in').click();
-  await page.getByRole('textbox', { name: 'User' }).fill('frame_reader');
-  await page.getByLabel('Password').fill('a password');
-  await page.getByLabel('Password').press('Enter');
+  await button(page, 'Use a token').click();
+  await page.getByLabel('Token').fill(/mst_[\w-]+/.exec(message)?.[0] ?? '');
+  await page.getByLabel('Token').press('Enter');
   await expect(page.getByText('To see these values you need the role personal.')).toBeVisible();
   await settled(page);
   await expect(page.locator('body')).not.toContainText('secret@');
