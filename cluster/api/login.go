@@ -125,6 +125,14 @@ func (s *Session) Principal() string {
 	return s.who.Name + "#" + strconv.FormatUint(s.who.ID, 10)
 }
 
+// Limits returns the options of the caller's token or user. Without a login there are none.
+func (s *Session) Limits() auth.Limits {
+	if s.anonymous() {
+		return auth.Limits{}
+	}
+	return s.who.Limits
+}
+
 // name returns the name of the token or user. It is empty without a login.
 func (s *Session) name() string {
 	if s.anonymous() {

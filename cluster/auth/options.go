@@ -38,34 +38,49 @@ func (l Limits) With(options []ast.Option, now time.Time) (Limits, error) {
 			return l, diag.New(diag.Invalid, o.At, "the option %s is given twice", o.Key.Name).WithHint("leave one out")
 		}
 		seen[o.Key.Name] = true
-		if o.Key.Name == "dialect" {
-			var err error
-			l.Dialect, err = dialectOf(o)
-			if err != nil {
-				return l, err
-			}
-			continue
-		}
-		n, err := amount(o)
-		if err != nil {
+		if err := l.set(o, now); err != nil {
 			return l, err
-		}
-		switch o.Key.Name {
-		case "expires":
-			if l.Expires = n; n != 0 {
-				l.Expires += now.UnixMilli()
-			}
-		case "minimum":
-			l.Minimum = n
-		case "rate":
-			l.Rate = n
-		case "memory":
-			l.Memory = n
-		case "time":
-			l.Time = time.Duration(n) * time.Millisecond
 		}
 	}
 	return l, nil
+}
+
+func (l *Limits) set(o ast.Option, now time.Time) (err error) {
+	switch o.Key.Name {
+	case "dialect":
+		l.Dialect, err = dialectOf(o)
+	case "commit_each_write":
+		l.CommitEachWrite, err = switchOf(o)
+	case "ignore_locks":
+		l.IgnoreLocks, err = switchOf(o)
+	case "expires":
+		l.Expires, err = amount(o)
+		if l.Expires != 0 {
+			l.Expires += now.UnixMilli()
+		}
+	case "minimum":
+		l.Minimum, err = amount(o)
+	case "rate":
+		l.Rate, err = amount(o)
+	case "memory":
+		l.Memory, err = amount(o)
+	case "time":
+		var ms int64
+		ms, err = amount(o)
+		l.Time = time.Duration(ms) * time.Millisecond
+	}
+	return err
+}
+
+// switchOf returns the value of an option that is on or off. It takes the words of the connection's setting too.
+func switchOf(o ast.Option) (bool, error) {
+	switch strings.ToLower(o.Value) {
+	case "true", "on":
+		return true, nil
+	case "false", "off", "none":
+		return false, nil
+	}
+	return false, diag.New(diag.Invalid, o.At, "%s takes true or false", o.Key.Name)
 }
 
 // amount returns an option's value in its smallest unit, 0 for none.

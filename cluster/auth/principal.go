@@ -42,6 +42,10 @@ type Limits struct {
 
 	// Dialect names the ast.Dialect with which its connections over PostgreSQL's protocol begin; empty: the server's.
 	Dialect string `json:"dialect,omitempty"`
+	// CommitEachWrite lets those connections write inside BEGIN, although no ROLLBACK undoes a write.
+	CommitEachWrite bool `json:"commit_each_write,omitempty"`
+	// IgnoreLocks lets them send FOR UPDATE, although it locks nothing.
+	IgnoreLocks bool `json:"ignore_locks,omitempty"`
 }
 
 // lease is what one node knows of a principal beside the replicated state. Revisions that only add roles share it.

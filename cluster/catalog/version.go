@@ -229,6 +229,8 @@ func (c *Command) NeedsVersion() uint64 {
 	switch {
 	case c.Schema != nil && slices.ContainsFunc(c.Schema.Events, hasRepeatRule):
 		return VersionOfSafeDefaults
+	case c.Principal != nil && c.Principal.Put != nil && (c.Principal.Put.Limits.CommitEachWrite || c.Principal.Put.Limits.IgnoreLocks):
+		return VersionOfSafeDefaults
 	case c.Change != nil && c.Change.Channel != nil && c.Change.Channel.Rules().CapOf != "":
 		return versionOfSharedCaps
 	case c.Campaign != nil && len(c.Campaign.Revised) > 0:

@@ -80,7 +80,7 @@ func (c *conn) copyIn(ctx context.Context, p *portal) (tag string, _ error) {
 		return "", stateError{result.Rejection().WithHint("send the fixed rows alone"), stateBadCopy}
 	}
 	if stored {
-		c.wrote()
+		c.tx.writes++
 	}
 	return "COPY " + strconv.FormatInt(result.Taken(&req), 10), nil
 }

@@ -109,7 +109,7 @@ func TestCopyOfATableInParts(t *testing.T) {
 	c.copyIn(into+"CSV", "a,2025-01-01 10:00,,q\n", "NOTICE(1 row has the contact and the minute of another event… COPY 1 Z:I")
 
 	// The table has three equal rows now, of which one was stored before the transaction.
-	c.script("BEGIN", "BEGIN Z:T")
+	c.script("SET muster.commit_each_write = on", "SET Z:I", "BEGIN", "BEGIN Z:T")
 	c.copyIn(into+"CSV", "a,2025-01-01 10:00,,p\n", "NOTICE(0 new, 1 already in) … COPY 0 Z:T")
 	for range 2 {
 		c.copyIn(into+"(FORMAT csv, ROWS overlap)", "a,2025-01-01 10:00,,p\n", "COPY 1 Z:T")

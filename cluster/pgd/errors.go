@@ -26,6 +26,7 @@ const (
 	stateProtocolViolation = "08P01"
 	stateBadValue          = "22P02"
 	stateBadCopy           = "22P04"
+	stateActiveTransaction = "25001"
 	stateReadOnly          = "25006"
 	stateNoTransaction     = "25P01"
 	stateFailedTransaction = "25P02"

@@ -4,16 +4,13 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/cluster/pgd/internal/pglex"
-	"github.com/musterdb/muster/query/diag"
 )
 
-// ORMs end a SELECT with FOR UPDATE before they save its rows, as in Django's update_or_create. Like BEGIN, the clause is accepted with a
-// warning.
+// ORMs end a SELECT with FOR UPDATE before they save its rows, as in Django's update_or_create. Nothing can be locked, so the clause is
+// accepted only from a client that has declared that it needs no lock.
 
-var warningOfNoLocks = diag.Warning{
-	Msg:  "Muster has no locks: other connections can change these rows at any time",
-	Hint: "SET n = n + 1 and INSERT … ON CONFLICT need no lock",
-}
+var errNoLocks = unsupported("FOR UPDATE and FOR SHARE are refused, because Muster has no locks; do without, or declare %s", ignoreLocksSetting).
+	WithHint("SET n = n + 1 and INSERT … ON CONFLICT need no lock. Or, if other connections may change the rows meanwhile, %s", declaring(ignoreLocksSetting))
 
 // withoutLockingClause returns a query without the FOR UPDATE or FOR SHARE that ends it.
 func withoutLockingClause(text string) (string, error) {

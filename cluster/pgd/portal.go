@@ -55,12 +55,13 @@ func (c *conn) execute(p *portal, limit int64) error {
 		return invalid("the portal has been executed already")
 	case p.changes() && c.settings.readOnly():
 		return errReadOnly
+	case p.changes() && c.tx.open && !c.settings.isOn(commitEachWriteSetting):
+		return errWriteInTransaction
+	case p.locks && !p.begun && !c.settings.isOn(ignoreLocksSetting):
+		return errNoLocks
 	}
 	again := p.begun
 	p.begun, p.sent = true, 0
-	if p.locks && !again {
-		c.warn("", warningOfNoLocks)
-	}
 	switch {
 	case p.command != nil:
 		return c.complete(p.command.run(c))
@@ -113,7 +114,7 @@ func (c *conn) answerWhole(ctx context.Context, p *portal, emit func(event) erro
 	case err != nil:
 		c.tx.brokenOff = p.changes() && (stats.ChangedRows() > 0 || outcomeUnknown(err))
 	case p.changes():
-		c.wrote()
+		c.tx.writes++
 	}
 	return stats, err
 }

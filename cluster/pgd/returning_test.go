@@ -27,6 +27,7 @@ func TestReturning(t *testing.T) {
 		"DELETE FROM buy USING contacts c WHERE c.id = buy.contact AND c.age = 40 RETURNING buy.n", `… ["3"] DELETE 1 Z:I`,
 		"DELETE FROM contacts USING buy WHERE buy.contact = contacts.id RETURNING id, age", `… ["a" "37"] DELETE 1 Z:I`,
 		"BEGIN READ ONLY", "BEGIN Z:T", "DELETE FROM contacts WHERE TRUE RETURNING id", "ERROR:25006… Z:E", "ROLLBACK", "ROLLBACK Z:I",
+		"SET muster.commit_each_write = on", "SET Z:I",
 		"BEGIN", "BEGIN Z:T", "DELETE FROM contacts WHERE id = 'z' RETURNING id", "… DELETE 1 Z:T", "ROLLBACK", "ERROR:…nothing was rolled back… Z:I",
 	)
 }
@@ -125,7 +126,8 @@ func TestParametersOfWritesGetTheirTypes(t *testing.T) {
 
 func TestLockingClauses(t *testing.T) {
 	newServer(t, Config{}).connectInDialect().script(
-		`SELECT id FROM contacts WHERE id = 'a' LIMIT 21 FOR NO KEY UPDATE OF "contacts";`, `WARNING(Muster has no locks…) … ["a"] SELECT 1 Z:I`,
+		"SET muster.ignore_locks = on", "SET Z:I",
+		`SELECT id FROM contacts WHERE id = 'a' LIMIT 21 FOR NO KEY UPDATE OF "contacts";`, `<id:25> ["a"] SELECT 1 Z:I`,
 		"SELECT id FROM contacts FOR UPDATE SKIP LOCKED", "ERROR:0A000… Z:I",
 		"SELECT id FROM contacts WHERE id <> ' for update' AND id = 'a' -- for update", `<id:25> ["a"] SELECT 1 Z:I`,
 	)

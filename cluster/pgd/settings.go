@@ -46,6 +46,27 @@ const sessionToken = "muster.session"
 
 const dialectSetting = "muster.dialect"
 
+// By these settings a client declares that it can do without what Muster lacks. A token or user has options of the same names.
+const (
+	commitEachWriteSetting = "muster.commit_each_write"
+	ignoreLocksSetting     = "muster.ignore_locks"
+)
+
+// declaring returns how a client makes one of the declarations.
+func declaring(setting string) string {
+	option := strings.TrimPrefix(setting, "muster.")
+	return "SET " + setting + " = on, or connect with options='-c " + setting + "=on', or with a token or user that has WITH (" + option + " = true)"
+}
+
+func (s settings) isOn(name string) bool { return s.values[name] == "on" }
+
+func switchText(on bool) string {
+	if on {
+		return "on"
+	}
+	return "off"
+}
+
 func (s settings) readOnly() bool {
 	return cmp.Or(s.values["transaction_read_only"], s.values["default_transaction_read_only"]) == "on"
 }
@@ -88,6 +109,7 @@ func init() {
 		"default_transaction_isolation": {"read committed", acceptIsolation}, "transaction_isolation": {"read committed", acceptIsolation},
 		"role": {"none", refuseRole}, "session_authorization": {"", refuseRole},
 		"muster.consistency": {"linearizable", acceptConsistency}, sessionToken: {"", acceptToken}, dialectSetting: {"", acceptDialect},
+		commitEachWriteSetting: {"off", acceptSwitch}, ignoreLocksSetting: {"off", acceptSwitch},
 
 		"server_version": {}, "server_version_num": {initial: "150000"}, "server_encoding": {initial: "UTF8"},
 		"standard_conforming_strings": {initial: "on"}, "integer_datetimes": {initial: "on"}, "is_superuser": {initial: "off"}, "in_hot_standby": {initial: "off"},
@@ -127,6 +149,9 @@ func (c *conn) firstSettings(parameters map[string]string) error {
 		dialect = c.server.cfg.Dialect
 	}
 	values[dialectSetting] = dialect.String()
+	login := c.session.Limits()
+	values[commitEachWriteSetting] = switchText(login.CommitEachWrite)
+	values[ignoreLocksSetting] = switchText(login.IgnoreLocks)
 	c.settings = settings{values: values}.with("timezone", c.baseZone.Name())
 	c.lasting = c.settings
 	if err := readOptions(parameters); err != nil {
@@ -309,7 +334,7 @@ func acceptSwitch(_ *conn, value string) (string, error) {
 	if err != nil {
 		return "", invalid("the setting is on or off, not %.64q", value)
 	}
-	return map[bool]string{true: "on", false: "off"}[on], nil
+	return switchText(on), nil
 }
 
 func acceptIsolation(c *conn, value string) (string, error) {

@@ -152,7 +152,8 @@ func TestEachDifferenceNamesTheSwitch(t *testing.T) {
 func TestTransactions(t *testing.T) {
 	newServer(t, Config{}).connect().script(
 		"BEGIN; COUNT; ROLLBACK", "… ROLLBACK Z:I",
-		"BEGIN; UPSERT CONTACT 'c'", "BEGIN … WARNING(Muster has no transactions… UPDATE 1 Z:T",
+		"SET muster.commit_each_write = on", "SET Z:I",
+		"BEGIN; UPSERT CONTACT 'c'", "BEGIN NOTICE(…) UPDATE 1 Z:T",
 		"SAVEPOINT s; ROLLBACK TO s; RELEASE s", "SAVEPOINT ROLLBACK RELEASE Z:T",
 		"ROLLBACK", "ERROR:0A000@0(nothing was rolled back… Z:I",
 		"BEGIN; SAVEPOINT s; UPSERT CONTACT 'c'; ROLLBACK TO SAVEPOINT s", "… ERROR:0A000… Z:E",

@@ -10,8 +10,8 @@ import (
 )
 
 // transaction is what a client takes for one: the statements from BEGIN on, or else those up to a Sync. Each statement takes effect at once.
-// What can be kept of PostgreSQL's behaviour is: an error stops all that follows, and settings go back. A write cannot, and to ask for
-// that is an error.
+// What can be kept of PostgreSQL's behaviour is: an error stops all that follows, and settings go back. A write cannot. So one after
+// BEGIN is refused, unless the client has declared that it knows, and to roll it back is an error even then.
 type transaction struct {
 	open, failed bool
 	writes       int
@@ -34,6 +34,12 @@ var (
 	errFailedTransaction = stateError{invalid("a statement of the transaction has failed, so no more are run").WithHint("send ROLLBACK"), stateFailedTransaction}
 	errReadOnly          = stateError{invalid("the statement changes something, and the transaction is read-only"), stateReadOnly}
 	errNoTransaction     = stateError{invalid("a savepoint needs a transaction").WithHint("send BEGIN first"), stateNoTransaction}
+
+	errWriteInTransaction = stateError{
+		invalid("a write inside BEGIN is refused, because it could not be rolled back; use autocommit, or declare %s", commitEachWriteSetting).
+			WithHint("nothing was changed. Turn on the driver's autocommit. Or, if each write may commit at once, %s", declaring(commitEachWriteSetting)),
+		stateActiveTransaction,
+	}
 )
 
 func (t *transaction) status() byte {
@@ -44,13 +50,6 @@ func (t *transaction) status() byte {
 		return 'T'
 	}
 	return 'I'
-}
-
-// wrote notes a statement that has changed something.
-func (c *conn) wrote() {
-	if c.tx.writes++; c.tx.open && c.tx.writes == 1 {
-		c.warn("", diag.Warning{Msg: "Muster has no transactions: each write takes effect at once, and stays without COMMIT"})
-	}
 }
 
 // failTransaction follows the report of an error. Without BEGIN, the error is the transaction's end.

@@ -4,7 +4,7 @@ package ast
 var Roles = []string{"count", "read", "export", "ingest", "define", "erase", "personal", "admin", "monitor"}
 
 // PrincipalOptions are the options of tokens and users, in lower case.
-var PrincipalOptions = []string{"expires", "minimum", "rate", "memory", "time", "dialect"}
+var PrincipalOptions = []string{"expires", "minimum", "rate", "memory", "time", "dialect", "commit_each_write", "ignore_locks"}
 
 // PrincipalKind says how somebody logs in.
 type PrincipalKind uint8

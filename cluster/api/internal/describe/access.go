@@ -31,12 +31,13 @@ func (x *Statement) showPrincipals(kind ast.PrincipalKind) error {
 		}
 		rows = append(rows, []any{
 			p.Name, arrow.Timestamp(p.Created), limit(arrow.Timestamp(p.Limits.Expires)), limit(p.Limits.Minimum), limit(p.Limits.Rate), limit(p.Limits.Memory), timeLimit,
-			orNil(p.Limits.Dialect),
+			orNil(p.Limits.Dialect), p.Limits.CommitEachWrite, p.Limits.IgnoreLocks,
 		})
 	}
 	return x.table([]column{
 		{strings.ToLower(kind.String()), textColumn}, {"created", timeColumn}, {"expires", timeColumn},
 		{"minimum", intColumn}, {"rate", intColumn}, {"memory", intColumn}, {"time", textColumn}, {"dialect", textColumn},
+		{"commit_each_write", boolColumn}, {"ignore_locks", boolColumn},
 	}, rows...)
 }
 
