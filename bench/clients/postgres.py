@@ -34,8 +34,9 @@ Settings = dict[str, str]
 # What PostgreSQL does otherwise, or cannot be asked.
 ONLY_MUSTER = {
     "own language": r"^250$",
+    "write in a transaction": r"inside BEGIN is refused",
     "rollback": r"nothing was rolled back",
-    "division": r"keeps its decimals",
+    "division in a count": r"div\(age, 10\)",
     "wrong password": r"are wrong",
     "without tls": r"requires TLS",
 }
@@ -111,7 +112,7 @@ def muster() -> Iterator[Settings]:
         password = secrets.token_hex(12)
         users = [
             f"CREATE USER ann PASSWORD '{password}' ROLES export, ingest, erase ON shop",
-            f"CREATE USER tool PASSWORD '{password}' ROLES export, ingest, erase ON shop WITH (dialect = postgresql)",
+            f"CREATE USER orm PASSWORD '{password}' ROLES export, ingest, erase ON shop WITH (commit_each_write = true, ignore_locks = true)",
         ]
         for statement in [*MUSTER_SCHEMA, *users]:
             server.ask(statement)
@@ -166,13 +167,14 @@ def check_psql(settings: Settings) -> str:
         "copy out": psql(settings, f"COPY ({every_type}) TO STDOUT", f"\\copy ({every_type}) TO STDOUT CSV HEADER"),
         "segment": psql(settings, "SELECT country, count(*), sum(ltv) FROM segments.big GROUP BY 1 ORDER BY 1"),
         "other zone": psql(settings, "SET TIME ZONE 'Asia/Tokyo'", "SELECT time, time::date FROM purchase ORDER BY contact LIMIT 2"),
+        "division": psql(settings, "SELECT age / 10 * 10, count(*) FROM contacts GROUP BY 1 ORDER BY 1"),
         "fetch count": psql(settings, r"\set FETCH_COUNT 4", every_type),
         "caret": psql(settings, "SELECT 'ż'; SELECT nothing FROM contacts").partition("LINE")[2].partition("^")[0],
     }
     if "IS_MUSTER" in settings:
         checks |= {
             "own language": psql(settings, "COUNT DID purchase SINCE '2025-01-01'::date"),
-            "division": psql(settings, "SELECT age / 10 FROM contacts LIMIT 1"),
+            "division in a count": psql(settings, "COUNT age / 10 = 3"),
             "wrong password": psql(settings | {"PGPASSWORD": "not the one"}, "COUNT"),
             "without tls": psql(settings | {"PGSSLMODE": "disable"}, "COUNT"),
         }
@@ -223,16 +225,16 @@ def check_python(driver: str, settings: Settings) -> str:
 
 
 def check_writes(library: str, settings: Settings) -> str:
-    return run(settings, python("python-postgres"), "orms.py", *library.split())
+    return run(as_orm(settings), python("python-postgres"), "orms.py", *library.split())
 
 
-def as_tool(settings: Settings) -> Settings:
-    """Returns the settings of a user who has the dialect postgresql."""
-    return settings | {"PGUSER": "tool"} if "IS_MUSTER" in settings else settings
+def as_orm(settings: Settings) -> Settings:
+    """Returns the settings of a user who may write inside BEGIN."""
+    return settings | {"PGUSER": "orm"} if "IS_MUSTER" in settings else settings
 
 
 def check_frames(library: str, settings: Settings) -> str:
-    return run(as_tool(settings), python("python-frames"), "frames.py", library)
+    return run(settings, python("python-frames"), "frames.py", library)
 
 
 @cache
@@ -248,13 +250,13 @@ def node_orms() -> Settings:
 
 
 def check_node_orm(library: str, settings: Settings) -> str:
-    return run(as_tool(settings) | node_orms() | {"NODE_EXTRA_CA_CERTS": settings.get("PGSSLROOTCERT", "")}, tool("node"), "orms.cjs", library)
+    return run(as_orm(settings) | node_orms() | {"NODE_EXTRA_CA_CERTS": settings.get("PGSSLROOTCERT", "")}, tool("node"), "orms.cjs", library)
 
 
 def check_dbt(settings: Settings) -> str:
     with TemporaryDirectory(prefix="muster-dbt-") as folder:
         shutil.copytree(CLIENTS / "dbt", folder, dirs_exist_ok=True)
-        own = as_tool(settings) | {"DBT_PROJECT_DIR": folder, "DBT_PROFILES_DIR": folder, "DO_NOT_TRACK": "1"}
+        own = settings | {"DBT_PROJECT_DIR": folder, "DBT_PROFILES_DIR": folder, "DO_NOT_TRACK": "1"}
         dbt = partial(run, own, str(Path(python("dbt")).with_name("dbt")), "--quiet")
         said = dbt("test")
         report = Path(folder, "target", "run_results.json")
@@ -288,7 +290,7 @@ COMPUTED_THERE = {
 
 def check_fdw(host: Settings, settings: Settings) -> str:
     """Lets the PostgreSQL of host read the server of settings through foreign tables."""
-    remote = as_tool(settings)
+    remote = as_orm(settings)
     with TemporaryDirectory(prefix="muster-fdw-") as folder:
         os.chmod(folder, 0o755)  # PostgreSQL may run as another user
         options = {"host": remote["PGHOST"], "port": remote["PGPORT"], "dbname": "shop", "sslmode": remote["PGSSLMODE"], "sslcert": f"{folder}/none"}

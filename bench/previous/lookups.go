@@ -61,7 +61,7 @@ func pageOverPostgres(in *instance, query, cursor string) (outcome, error) {
 		values = [][]byte{[]byte(cursor)}
 		types = []uint32{textOID}
 	}
-	return in.postgres("", func(conn *pgconn.PgConn) (keys string, _ error) {
+	return in.postgres("muster", func(conn *pgconn.PgConn) (keys string, _ error) {
 		result := conn.ExecParams(in.ctx, strings.Replace(query, "%s", "$1", 1), values, types, nil, nil).Read()
 		for _, row := range result.Rows {
 			keys += string(row[0]) + "\n"

@@ -3,9 +3,7 @@ package api
 import (
 	"errors"
 	"slices"
-	"strings"
 
-	"github.com/musterdb/muster/cluster/internal/telemetry"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/lint"
@@ -31,23 +29,15 @@ func (x *execution) warnOfDifference(w diag.Warning) {
 	if x.req.DialectIsFixed && isRatio(x.tree.stmt, w.Span) {
 		return
 	}
-	x.countDialectWarning()
 	w = x.namingDialect(w)
 	x.warnings = append(slices.Clip(x.warnings), w)
 	x.sendWarnings([]diag.Warning{w})
 }
 
 // isRatio says whether a place of a statement divides by an aggregate, as sum(amount) / count(*) does.
-func isRatio(stmt ast.Stmt, at diag.Span) (found bool) {
-	for _, root := range ast.Expressions(stmt) {
-		ast.Walk(root, func(x ast.Expr) bool {
-			if b, ok := x.(*ast.Binary); ok && b.Op == ast.OpDiv && b.Span() == at {
-				found = aggregatesRows(b.Y)
-			}
-			return !found
-		})
-	}
-	return found
+func isRatio(stmt ast.Stmt, at diag.Span) bool {
+	division := divisionAt(stmt, at)
+	return division != nil && aggregatesRows(division.Y)
 }
 
 func aggregatesRows(x ast.Expr) (found bool) {
@@ -81,17 +71,6 @@ func (x *execution) namingDialect(w diag.Warning) diag.Warning {
 	return w
 }
 
-// countDialectWarning shows the operator who gets such warnings, since most tools drop them. A statement counts once, and
-// not at all if a person has seen the warning.
-func (x *execution) countDialectWarning() {
-	const maxCallers = 1000
-	if x.warnedOfDialect || x.req.Interactive {
-		return
-	}
-	x.warnedOfDialect = true
-	x.traffic.DialectWarnings.AddUpTo(maxCallers, telemetry.Caller{Base: strings.Clone(x.req.Base), Name: x.name()})
-}
-
 // namingAcceptingDialect adds a hint to the refusal, which may be nil, of a statement that only the dialect postgresql accepts.
 func (x *execution) namingAcceptingDialect(err error) error {
 	known, ok := errors.AsType[*diag.Error](err)
@@ -102,15 +81,8 @@ func (x *execution) namingAcceptingDialect(err error) error {
 	if !isOfText || !x.bindsIn(ast.PostgreSQL) || x.bindsIn(ast.Muster) {
 		return err
 	}
-	advice := DialectAdvice
-	if canSetDialect := x.req.WarnOfDifferences && !x.req.DialectIsFixed; !canSetDialect {
-		advice = "use the dialect postgresql, which accepts this form: " + diag.SettingDialect
-	}
-	return new(*known).WithHint("%s", phrase.JoinHints(known.Hint, advice))
+	return new(*known).WithHint("%s", phrase.JoinHints(known.Hint, "use the dialect postgresql, which accepts this form: "+diag.SettingDialect))
 }
-
-// DialectAdvice ends the hint of a refusal that the dialect postgresql would not give.
-const DialectAdvice = "after SET muster.dialect = 'postgresql' this form is accepted"
 
 // bindsIn says whether the caller could run the statement in a dialect. It runs nothing.
 func (x *execution) bindsIn(dialect ast.Dialect) bool {
@@ -155,9 +127,6 @@ func (x *execution) inDialect(found lint.Found) []diag.Warning {
 	var out []diag.Warning
 	for _, w := range found.Warnings {
 		differs := slices.Contains(found.Differences, w)
-		if differs && x.tree.dialect == ast.Muster && x.req.WarnOfDifferences {
-			x.countDialectWarning()
-		}
 		switch {
 		case differs && x.tree.dialect == ast.PostgreSQL:
 		case differs && x.req.WarnOfDifferences && x.req.setsDialect():

@@ -155,6 +155,9 @@ type Request struct {
 	// Dialect says whose meaning a query, an UPDATE or a DELETE FROM has. All others have Muster's, and a prepared statement
 	// keeps its own.
 	Dialect ast.Dialect
+	// DialectIsDefault says that Dialect is postgresql although nobody chose it. Where the caller may as well mean Muster's, a division of
+	// integers is then refused.
+	DialectIsDefault bool
 	// Zone is the time zone in which those same statements are asked; nil: the base's.
 	Zone *calendar.Zone
 	// WarnOfDifferences is for a caller who may expect what PostgreSQL computes. It turns on a warning wherever Muster's dialect computes
@@ -323,8 +326,7 @@ type execution struct {
 	boundSchema *schema.Schema // the schema under which the statement was last bound
 	change      *rowChange     // of an UPDATE or a DELETE FROM that is running
 
-	warnedOfDialect bool
-	onDifference    func(diag.Warning) // if it is not nil, it gets the warnings of bind.Options.Differs in place of the caller
+	onDifference func(diag.Warning) // if it is not nil, it gets the warnings of bind.Options.Differs in place of the caller
 
 	admitted     ast.Stmt // the statement that admit has checked against rule
 	rule         policy.Rule

@@ -22,6 +22,9 @@ import (
 // settleMeaning gives the execution of such a statement a tree with one meaning, or returns its refusal.
 func (x *execution) settleMeaning() error {
 	t := x.tree
+	if err := x.refuseDivisionInDefinition(); err != nil {
+		return err
+	}
 	if x.req.Dialect != ast.PostgreSQL || !definesOrSends(t.stmt) {
 		return nil
 	}

@@ -33,6 +33,9 @@ func (x *execution) bindOptions(sch *schema.Schema) bind.Options {
 	if x.req.Zone != nil && x.tree != nil && takesDialect(x.tree.stmt) {
 		opt.Zone = x.req.Zone
 	}
+	if x.req.DialectIsDefault && x.tree != nil && choosesByCondition(x.tree.stmt) {
+		opt.OnIntegerDivision = x.refuseDivisionInCondition
+	}
 	opt.Warn = x.addWarning
 	opt.Differs = x.onDifference
 	if x.req.WarnOfDifferences && opt.Differs == nil {

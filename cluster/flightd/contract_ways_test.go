@@ -199,7 +199,7 @@ func protocols() []manner {
 			})
 		}},
 		{"statement over PostgreSQL", nil, func(c *contract, statement string) string {
-			return c.askPostgres("shop", simpleQuery, statement).told()
+			return c.askPostgres("shop", simpleQuery, "SET muster.dialect = muster; "+statement).told() // the other rounds what it assigns
 		}},
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestDifferencesFromPostgreSQLAreWarnedOfAndCounted(t *testing.T) {
+func TestDifferencesFromPostgreSQLAreWarnedOf(t *testing.T) {
 	s := openObserved(t, false)
 	s.run("CREATE BASE shop WITH (spread = 1)")
 	s.send("POST /v1/bases/shop/contacts", "id,email,age\nc1,test_1,31\n", http.StatusOK)
@@ -15,5 +15,4 @@ func TestDifferencesFromPostgreSQLAreWarnedOfAndCounted(t *testing.T) {
 	s.send(query+"&dialect=postgresql", count, http.StatusOK)
 	s.send(query+"&dialect=mysql", count, http.StatusBadRequest)
 	wantAll(t, s.send(query, "SELECT Email FROM contacts", http.StatusNotFound), "dialect=postgresql")
-	wantAll(t, s.metrics(), `muster_dialect_warnings_total{base="shop",user=""} 1`+"\n")
 }

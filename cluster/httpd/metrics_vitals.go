@@ -16,7 +16,6 @@ var (
 	nodeInfo       = prometheus.NewDesc("muster_node_info", "1, with who this node is.", []string{"node", "node_id", "cluster_id", "zone"}, nil)
 	requestsTotal  = prometheus.NewDesc("muster_requests_total", "Requests that have ended.", []string{"protocol", "route", "status"}, nil)
 	requestsFailed = prometheus.NewDesc("muster_requests_failed_total", "Requests of all protocols that have ended with an error.", []string{"code", "reason"}, nil)
-	dialectWarned  = prometheus.NewDesc("muster_dialect_warnings_total", "Statements that were warned of a difference from PostgreSQL.", []string{"base", "user"}, nil)
 	batchDuration  = prometheus.NewDesc("muster_batch_duration_seconds", "How long batches of rows and the blocks of loads took.", []string{"kind"}, nil)
 	syncDuration   = prometheus.NewDesc("muster_log_sync_duration_seconds", "How long writes to the logs took, with their sync.", nil, nil)
 	commitDuration = prometheus.NewDesc("muster_commit_duration_seconds", "Time from a proposal in a group that this node leads until it is durable on a majority, and applied.", nil, nil)
@@ -28,7 +27,7 @@ var (
 
 // Describe names the metrics.
 func (vitalMetrics) Describe(to chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{nodeInfo, requestsTotal, requestsFailed, dialectWarned, batchDuration, syncDuration, commitDuration, peerRoundTrip, logBytes, imageBytes, certificateEnd} {
+	for _, d := range []*prometheus.Desc{nodeInfo, requestsTotal, requestsFailed, batchDuration, syncDuration, commitDuration, peerRoundTrip, logBytes, imageBytes, certificateEnd} {
 		to <- d
 	}
 }
@@ -45,9 +44,6 @@ func (m vitalMetrics) Collect(to chan<- prometheus.Metric) {
 	}
 	for f, count := range traffic.Failures.All() {
 		to <- prometheus.MustNewConstMetric(requestsFailed, prometheus.CounterValue, float64(count), string(f.Code), string(f.Reason))
-	}
-	for c, count := range traffic.DialectWarnings.All() {
-		to <- prometheus.MustNewConstMetric(dialectWarned, prometheus.CounterValue, float64(count), c.Base, c.Name)
 	}
 	to <- histogram(batchDuration, &m.svc.Metrics().Batches, "rows")
 	to <- histogram(batchDuration, &m.svc.Metrics().Blocks, "load")

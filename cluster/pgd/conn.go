@@ -242,7 +242,7 @@ func (c *conn) fail(err error, untilSync bool) error {
 	if hasCode(err, diag.RateLimited) {
 		c.holdBack()
 	}
-	c.sendError("ERROR", c.namingDialect(err))
+	c.sendError("ERROR", err)
 	c.skips = untilSync
 	c.failTransaction()
 	return c.flush()

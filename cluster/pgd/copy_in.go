@@ -47,7 +47,7 @@ func (c *conn) copyIn(ctx context.Context, p *portal) (tag string, _ error) {
 		return "", missing.WithHint("%s", phrase.JoinHints(missing.Hint, "CREATE EVENT makes one for events"))
 	}
 	stream := &copyStream{c: c, ctx: ctx}
-	rows, err := newCopyReader(stream, p.copy, tableColumns(p.session, sch, p.copy.table), c.baseZone)
+	rows, err := newCopyReader(stream, p.copy, tableColumns(p.session, sch, p.copy.table), c.settings.zone)
 	if err != nil {
 		return "", err
 	}
@@ -57,6 +57,9 @@ func (c *conn) copyIn(ctx context.Context, p *portal) (tag string, _ error) {
 	defer c.release(copyInSize)
 	stream.request, req.Body = rows.request(), &csvBody{rows: rows}
 	exact := tabular.Dialect{Delimiter: ',', Decimal: '.', Empty: tabular.EmptyText, ExactIDs: true, NullsKnown: true, Multiline: tabular.MultilineAlways}
+	if c.settings.zone.Name() != c.baseZone.Name() {
+		exact.Zone = c.settings.zone
+	}
 	req.Options = tabular.Options{Format: tabular.CSV, MaxMemory: maxBatchMemory, Dialect: exact}
 	req.FindsPlainIDs = !p.copy.exactIDs
 	loading := p.copy.loading

@@ -40,7 +40,7 @@ func TestCursorsRefuse(t *testing.T) {
 	for text, state := range map[string]string{
 		"FETCH PRIOR FROM c": "55000", "FETCH -1 FROM c": "55000", "FETCH BACKWARD ALL FROM c": "55000", "FETCH FIRST FROM c": "55000", "FETCH 0 FROM c": "55000",
 		"DECLARE d SCROLL CURSOR FOR COUNT": "55000", declareIDs: "42P03", "FETCH 1.5 FROM c": "42601", "FETCH FORWARD 1 c d": "42601", "FETCH": "42601",
-		"DECLARE d CURSOR FOR SELECT nothing FROM contacts": "42704", "DECLARE d CURSOR FOR DELETE CONTACT 'a'": "22023", "DECLARE d CURSOR FOR": "22023",
+		"DECLARE d CURSOR FOR SELECT nothing FROM contacts": "42703", "DECLARE d CURSOR FOR DELETE CONTACT 'a'": "22023", "DECLARE d CURSOR FOR": "22023",
 		"DECLARE d CURSOR FOR FETCH c": "22023", "DECLARE d CURSOR FOR " + declareIDs: "22023", "COPY (FETCH c) TO STDOUT": "22023", "DECLARE d FOR COUNT": "42601",
 	} {
 		c.script("BEGIN; "+declareIDs+"; MOVE c", "… MOVE 1 Z:T", text, "ERROR:"+state+"… Z:E", "ROLLBACK", "ROLLBACK Z:I")

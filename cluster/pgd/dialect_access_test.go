@@ -77,7 +77,7 @@ func TestInnerPiecesOfTheDialectPassThePolicy(t *testing.T) {
 	s := newLockedServer(t, Config{})
 	s.local("ALTER ATTRIBUTE note PERSONAL")
 	const forbidden = "ERROR:42501… Z:I"
-	s.connect(s.token("reader ROLES read ON shop WITH (dialect = postgresql)")).script(
+	s.connect(s.token("reader ROLES read ON shop")).script(
 		"SELECT t.note FROM (SELECT * FROM contacts ORDER BY id LIMIT 1) t CROSS JOIN contacts c LIMIT 1", `WARNING(PERSONAL columns are null…) <note:25> [""] SELECT 1 Z:I`,
 		"SELECT md5(note) FROM (SELECT * FROM contacts LIMIT 1) t", forbidden,
 		"SELECT last_value(id) OVER w FROM contacts WINDOW w AS (ORDER BY note)", forbidden,
@@ -89,7 +89,7 @@ func TestInnerPiecesOfTheDialectPassThePolicy(t *testing.T) {
 		"WITH RECURSIVE r AS (SELECT note FROM contacts UNION SELECT note FROM r) SELECT count(*) FROM r", forbidden,
 		"DECLARE c CURSOR WITH HOLD FOR SELECT id FROM contacts WHERE note ~~ 't%'", forbidden,
 	)
-	s.connect(s.token("counter ROLES count, personal ON shop WITH (minimum = 2, dialect = postgresql)")).script(
+	s.connect(s.token("counter ROLES count, personal ON shop WITH (minimum = 2)")).script(
 		"SELECT sum(n) FROM (SELECT age, count(*) AS n FROM contacts GROUP BY 1) t", `WARNING(each subselect leaves out…) <sum:1700> [""] SELECT 1 Z:I`,
 		"SELECT count(*) FROM (SELECT age FROM contacts LIMIT 9) t", forbidden,
 		"SELECT count(*) FROM (SELECT age FROM contacts GROUP BY ROLLUP (age)) t", `WARNING(each subselect leaves out…) <count:20> ["1"] SELECT 1 Z:I`,

@@ -11,7 +11,7 @@ import (
 // connectInDialect returns a connection in the dialect postgresql that gets no notices.
 func (s *testServer) connectInDialect() *client {
 	c := s.dial()
-	c.expect("… Z:I", startup("options", "-c muster.dialect=postgresql -c client_min_messages=warning"))
+	c.expect("… Z:I", startup("options", "-c client_min_messages=warning"))
 	return c
 }
 
@@ -31,13 +31,14 @@ func TestUpdateMeansWhatItDoesInPostgreSQL(t *testing.T) {
 		"UPDATE contacts SET tags = '{a,NULL}' WHERE id = 'a'", "ERROR:…without nulls… Z:I",
 	)
 	s.connect().script(
-		"UPDATE contacts SET tags = '{x}', n = n - 1, fresh = 1 WHERE id = 'b'", "WARNING(a text in braces…) … UPDATE 1 Z:I",
+		"SET muster.dialect = muster", "SET Z:I",
+		"UPDATE contacts SET tags = '{x}', n = n - 1, fresh = 1 WHERE id = 'b'", "NOTICE(…) UPDATE 1 Z:I",
 		"SELECT n, fresh, tags HAS '{x}' FROM contacts WHERE id = 'b'", `… ["-1" "1" "t"] …`,
 	)
 }
 
 func TestAudienceIsThatOfTheCountOrIsRefused(t *testing.T) {
-	s := newServer(t, Config{})
+	s := newServer(t, Config{Dialect: "postgresql"})
 	s.local("UPSERT CONTACT 'a' SET email = 'test_1', optIn = TRUE, optin = FALSE, isNew = TRUE")
 	s.local("CREATE EVENT planned (n INT) ID event_id")
 	c := s.connectInDialect()
@@ -55,13 +56,12 @@ func TestAudienceIsThatOfTheCountOrIsRefused(t *testing.T) {
 		}
 	}
 	c.script("SELECT contact FROM planned", `… ["a"] SELECT 1 Z:I`)
-	s.connect().script("CREATE STATIC SEGMENT warned AS age / 10 = 3", "WARNING(an INT divided…) … CREATE Z:I")
 }
 
 func TestRefusalNamesTheDialectThatAccepts(t *testing.T) {
-	c := newServer(t, Config{}).connect()
+	c := newServer(t, Config{Dialect: "muster"}).connect()
 	for text, want := range map[string]bool{
-		"SELECT Age FROM contacts": true, "COUNT TRUE AND TRUE OR TRUE": true,
+		"SELECT Age FROM contacts": true, "SELECT id FROM contacts WHERE TRUE AND TRUE OR TRUE": true,
 		"UPDATE contacts SET age = '3' WHERE TRUE": true,
 		"SELECT nothing FROM contacts":             false, "SELECT note::int FROM contacts": false,
 	} {

@@ -130,7 +130,7 @@ func TestForeignTablesOfPostgreSQL(t *testing.T) {
 	foreign := connectTo(t, "postgres://ann@"+address+"/postgres?sslmode=disable")
 	execAll(t, foreign, "CREATE EXTENSION postgres_fdw", "SET timezone = '"+recordedZone+"'", "SET jit = off",
 		fmt.Sprintf("CREATE SERVER muster FOREIGN DATA WRAPPER postgres_fdw OPTIONS (host '%s', port '%d', dbname 'shop', sslmode 'disable', "+
-			"options '-c muster.dialect=postgresql', fetch_size '25')", muster.Host, muster.Port),
+			"fetch_size '25')", muster.Host, muster.Port),
 		"CREATE USER MAPPING FOR ann SERVER muster", "IMPORT FOREIGN SCHEMA public FROM SERVER muster INTO public",
 		"ALTER FOREIGN TABLE contacts DROP COLUMN created_at")
 	c := newComparison(t, seed)
@@ -374,9 +374,9 @@ func emptyShopOf(t *testing.T, cfg Config, service *api.Service, options string)
 	return s
 }
 
-// inDialect connects in the dialect postgresql; the password may be empty.
+// inDialect connects in the default dialect, postgresql; the password may be empty.
 func (s *testServer) inDialect(t *testing.T, password string) *pgx.Conn {
-	return connectTo(t, "postgres://ann:"+password+"@"+s.addr+"/shop?sslmode=disable&options=-cmuster.dialect%3Dpostgresql")
+	return connectTo(t, "postgres://ann:"+password+"@"+s.addr+"/shop?sslmode=disable")
 }
 
 func loadedMuster(t *testing.T, zone string, seed uint64) *pgx.Conn {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"runtime/debug"
-	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -13,10 +12,8 @@ import (
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/internal/telemetry"
 	"github.com/musterdb/muster/cluster/internal/usererror"
-	"github.com/musterdb/muster/cluster/pgd/internal/pglex"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
-	"github.com/musterdb/muster/query/phrase"
 )
 
 // The SQLSTATEs that only this protocol has. diag.StatusOf has all others.
@@ -94,31 +91,6 @@ func (c *conn) classify(err error) (_ *diag.Error, state string) {
 		return known, known.SQLState
 	}
 	return known, diag.StatusOf(known.Code, known.Reason).SQLState
-}
-
-// namingDialect adds a hint to the refusal of a statement that the dialect postgresql accepts. The service does so only for one
-// that it has run.
-func (c *conn) namingDialect(err error) error {
-	known, state := c.classify(err)
-	if strings.HasSuffix(known.Hint, api.DialectAdvice) {
-		return err
-	}
-	isOfText := slices.Contains([]diag.Code{diag.Syntax, diag.Name, diag.Type, diag.Invalid}, known.Code)
-	hasDialect := slices.ContainsFunc([]string{"select", "with", "(", "count", "insert", "update", "delete"}, pglex.New(known.Text).Token.Is)
-	if c.settings.dialect == ast.PostgreSQL || !isOfText || !hasDialect || !c.accepts(known.Text, ast.PostgreSQL) || c.accepts(known.Text, ast.Muster) {
-		return err
-	}
-	return stateError{new(*known).WithHint("%s", phrase.JoinHints(known.Hint, api.DialectAdvice)), state}
-}
-
-func (c *conn) accepts(text string, dialect ast.Dialect) (accepted bool) {
-	err := c.describing(func(ctx context.Context) (err error) {
-		defer c.server.survive(&err)
-		sig, err := c.session.SignatureAssuming(ctx, api.Request{Base: c.base, Text: text, Dialect: dialect}, nil)
-		accepted = !sig.Partial
-		return err
-	})
-	return accepted && err == nil
 }
 
 // field returns a text as a message can hold it.

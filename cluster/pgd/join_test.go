@@ -4,12 +4,10 @@ import (
 	"testing"
 
 	"github.com/jackc/pgx/v5/pgproto3"
-
-	"github.com/musterdb/muster/query/ast"
 )
 
 func TestJoinsAndSubselects(t *testing.T) {
-	c := newServer(t, Config{}).connect()
+	c := newServer(t, Config{Dialect: "muster"}).connect()
 	c.script(
 		"WITH contacts AS (SELECT * FROM contacts WHERE id = 'a') SELECT sum(age) AS n FROM contacts", `<n:20> ["31"] SELECT 1 Z:I`,
 		"SELECT count(*) AS n FROM (SELECT * FROM contacts LIMIT 10) t", `<n:20> ["2"] SELECT 1 Z:I`,
@@ -31,7 +29,7 @@ func TestTypesOfTheDialectPassThroughSubselects(t *testing.T) {
 }
 
 func TestOperatorsOfArraysTestSets(t *testing.T) {
-	c := newServer(t, Config{Dialect: ast.PostgreSQL}).connect()
+	c := newServer(t, Config{}).connect()
 	c.script(
 		`SELECT tags @> '{x,"y z"}'::text[], tags @> ARRAY['x', 'w'], '{x}' <@ tags, tags <@ '{x,w}', tags <@ '{x,"y z",w}', tags && '{w,x}', '{w}' && tags, tags @> tags `+
 			"FROM contacts ORDER BY id", `… ["t" "f" "t" "f" "t" "t" "f" "t"] ["" "" "" "" "" "" "" ""] SELECT 2 Z:I`,

@@ -173,7 +173,9 @@ func badParam(i int, why error) error {
 
 // request returns a statement with its values as the service takes them. Numbers with decimals need to know their places.
 func (c *conn) request(ctx context.Context, session *api.Session, st *statement, values []pgvalue.Value) (req api.Request, err error) {
-	req = api.Request{Base: c.base, Text: st.text, Dialect: st.dialect, Zone: c.settings.zone, WarnOfDifferences: true}
+	req = api.Request{Base: c.base, Text: st.text, Dialect: st.dialect, DialectIsDefault: st.dialectIsDefault, Zone: c.settings.zone}
+	// Some statements have Muster's meaning in both dialects. Whoever has chosen that dialect needs no warning.
+	req.WarnOfDifferences = st.dialect == ast.PostgreSQL
 	if req.Params, err = st.params(values); err != nil || st.atFloat != nil || !slices.ContainsFunc(st.paramTypes, hasDecimals) {
 		return req, err
 	}

@@ -52,6 +52,7 @@ func TestWritesByKeys(t *testing.T) {
 		"INSERT INTO contacts (id) SELECT n FROM generate_series(0, 100000) n RETURNING id", "ERROR:54000…nothing was changed… Z:I",
 	)
 	s.connect().script(
+		"SET muster.dialect = muster", "SET Z:I",
 		"UPDATE contacts SET age = contacts.age + 1 FROM product WHERE sku = id RETURNING age", `… ["1"] UPDATE 1 Z:I`,
 		"UPDATE pet SET age = age * 2 WHERE kind = 'cat' RETURNING id, age", `… ["2" "10"] UPDATE 1 Z:I`,
 	)

@@ -20,7 +20,6 @@ import (
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/internal/telemetry"
 	"github.com/musterdb/muster/cluster/listener"
-	"github.com/musterdb/muster/query/ast"
 )
 
 // Config describes the server of the protocol.
@@ -28,8 +27,8 @@ type Config struct {
 	Version string
 	// Exposed says that other machines may reach the port, so that answers to clients without a valid login are paced.
 	Exposed bool
-	// Dialect is the one with which a connection begins, unless it or its token or user chooses one.
-	Dialect ast.Dialect
+	// Dialect names the ast.Dialect with which a connection begins, unless it or its token or user chooses one. Empty chooses none.
+	Dialect string
 	// Stall is how long a client may send next to nothing of a message, or take nothing of an answer; default 1 minute.
 	Stall time.Duration
 	// Slow is the time from which a statement is logged; 0 logs none.

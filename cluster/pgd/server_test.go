@@ -224,7 +224,7 @@ func TestStartup(t *testing.T) {
 	s := newServer(t, Config{})
 	s.dial().expect("AuthenticationOk …TimeZone=Europe/Warsaw Z:I", startup())
 	s.dial().expect("… FATAL:3D000… closed", startup("database", "shops"))
-	s.dial().expect("… WARNING(days and hours are those of the base's time zone Europe/Warsaw, not of UTC) … Z:I", startup("TimeZone", "UTC"))
+	s.dial().expect("AuthenticationOk …TimeZone=UTC Z:I", startup("TimeZone", "UTC"))
 	s.dial().expect("… FATAL:0A000… closed", startup("options", "-c role=admin"))
 	s.dial().expect("… FATAL:0A000… closed", startup("client_encoding", "LATIN2"))
 	s.dial().expect("… FATAL:42704… closed", startup("replication", "database"))

@@ -44,6 +44,7 @@ type layers struct{ settings, lasting settings }
 // sessionToken is shown as a setting. It is no part of settings, as nothing that was read or written can be taken back.
 const sessionToken = "muster.session"
 
+// dialectSetting is empty until the connection, its token or user, or the server chooses a dialect. The connection speaks postgresql then.
 const dialectSetting = "muster.dialect"
 
 // By these settings a client declares that it can do without what Muster lacks. A token or user has options of the same names.
@@ -77,7 +78,7 @@ func (s settings) with(name, value string) settings {
 	s.values[strings.Clone(name)] = value // the name is a part of a text that may be long
 	s.timeout, _ = parseTimeout(s.values["statement_timeout"])
 	s.demand, _ = consistency.Parse(s.values["muster.consistency"], "")
-	s.dialect, _ = ast.DialectNamed(s.values[dialectSetting])
+	s.dialect, _ = ast.DialectNamed(cmp.Or(s.values[dialectSetting], ast.PostgreSQL.String()))
 	s.zone = calendar.Find(s.values["timezone"])
 	s.quiet = map[string]int{"warning": quietNotices, "error": quietWarnings}[s.values["client_min_messages"]]
 	return s
@@ -144,12 +145,8 @@ func (c *conn) firstSettings(parameters map[string]string) error {
 	}
 	// Tools choose their catalog queries by the version.
 	values["server_version"], values["session_authorization"] = strings.TrimSpace("15.0 (Muster "+c.server.cfg.Version)+")", field(c.user)
-	dialect, chosen := c.session.Dialect()
-	if !chosen {
-		dialect = c.server.cfg.Dialect
-	}
-	values[dialectSetting] = dialect.String()
 	login := c.session.Limits()
+	values[dialectSetting] = cmp.Or(login.Dialect, c.server.cfg.Dialect)
 	values[commitEachWriteSetting] = switchText(login.CommitEachWrite)
 	values[ignoreLocksSetting] = switchText(login.IgnoreLocks)
 	c.settings = settings{values: values}.with("timezone", c.baseZone.Name())
@@ -197,6 +194,7 @@ func readOptions(parameters map[string]string) error {
 
 func (c *conn) allSettings() map[string]string {
 	all := maps.Clone(c.settings.values)
+	all[dialectSetting] = c.settings.dialect.String()
 	all[sessionToken], all["transaction_read_only"] = c.seen.String(), cmp.Or(all["transaction_read_only"], all["default_transaction_read_only"])
 	return all
 }

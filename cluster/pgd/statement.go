@@ -20,7 +20,8 @@ type statement struct {
 	text string // of a COPY TO or a DECLARE, that of its query
 	verb string // its first word in lower case, or that of the write which follows WITH
 	// dialect is that of the connection when the text came. A prepared statement keeps it, as the client knows its columns.
-	dialect ast.Dialect
+	dialect          ast.Dialect
+	dialectIsDefault bool
 
 	command *command
 	show    string // the name of a setting, or all
@@ -53,7 +54,7 @@ var refused = map[string]string{
 // read finds out what a statement is. Unless thorough is set, a query is left for the service to parse, which may know it by its text.
 func (c *conn) read(text string, thorough bool) (_ *statement, err error) {
 	s := pglex.New(text)
-	st := &statement{text: text, verb: s.Token.Text, dialect: c.settings.dialect}
+	st := &statement{text: text, verb: s.Token.Text, dialect: c.settings.dialect, dialectIsDefault: c.settings.values[dialectSetting] == ""}
 	if s.Token.Kind != pglex.Word {
 		st.verb = ""
 	}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/internal/telemetry"
-	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 )
 
@@ -17,14 +16,13 @@ func TestSimpleQueries(t *testing.T) {
 	s := newServer(t, Config{})
 	s.connect().script(
 		"-- ping", "EmptyQueryResponse Z:I",
-		"SELECT age, ltv, born, tags, NULL FROM contacts WHERE id = 'a';", `<age:20,ltv:1700,born:1082,tags:1009,NULL:25> ["31" "19.99" "1990-05-01" "{x,\"y z\"}" ""] SELECT 1 Z:I`,
+		"SELECT age, ltv, born, tags, NULL FROM contacts WHERE id = 'a';", `<age:20,ltv:1700,born:1082,tags:1009,?column?:25> ["31" "19.99" "1990-05-01" "{x,\"y z\"}" ""] SELECT 1 Z:I`,
 		`COUNT note = E'tab\there'; SELECT id FROM segments.old`, `<count:20> ["1"] SELECT 1 <id:25> ["b"] SELECT 1 Z:I`,
-		"SELECT 'ż'; COUNT agee > 1", "… ERROR:42704@19… Z:I",
+		"SELECT 'ż'; COUNT agee > 1", "… ERROR:42703@19… Z:I",
 		"UPSERT CONTACT 'c'; COUNT (", "ERROR:42601… Z:I", "COUNT", `… ["2"] …`,
-		"UPSERT CONTACT 'c'; COUNT agee > 1", "NOTICE(1 contact created) UPDATE 1 ERROR:42704…1 write before this took effect.) Z:I",
-		"SELECT age / 10 FROM contacts WHERE id = 'a'", `WARNING(an INT divided by an INT keeps its decimals…["3.100000"] …`,
-		"SELECT contacts.age / 10 FROM contacts WHERE id = 'a'", "WARNING(an INT divided by an INT…",
-		"UPDATE contacts SET tags = tags + 'q', band = age / 10 WHERE id = 'c'", "WARNING(an INT divided by an INT… UPDATE 1 Z:I",
+		"UPSERT CONTACT 'c'; COUNT agee > 1", "NOTICE(1 contact created) UPDATE 1 ERROR:42703…1 write before this took effect.) Z:I",
+		"SELECT age / 10 FROM contacts WHERE id = 'a'", `<?column?:20> ["3"] SELECT 1 Z:I`,
+		"UPSERT CONTACT 'c' SET band = 31 / 10", "WARNING(an INT divided by an INT keeps its decimals… UPDATE 1 Z:I",
 		"SELECT floor(age / 10), ltv / 10 FROM contacts WHERE id = 'a'", "<…",
 		"SELECT TO_TIMESTAMP('2025-06-05 01:02:03.250000', 'YYYY-MM-DD HH24:MI:SS.US') FROM contacts LIMIT 1", `… ["2025-06-05 01:02:03.25+02"] …`,
 		"CREATE TOKEN app", `<message:25,secret:25> ["…mst_…" "mst_…"] SELECT 1 Z:I`,
@@ -35,7 +33,7 @@ func TestSimpleQueries(t *testing.T) {
 		"SHOW BASES", `… ["shop" …`,
 	)
 	for request, count := range s.svc.Traffic().Requests.All() {
-		if request == (telemetry.Request{Protocol: "postgres", Route: "Query", Status: "42704"}) && count == 2 {
+		if request == (telemetry.Request{Protocol: "postgres", Route: "Query", Status: "42703"}) && count == 2 {
 			return
 		}
 	}
@@ -72,9 +70,10 @@ func TestDecimalsBesideFloats(t *testing.T) {
 }
 
 func TestChoiceOfDialect(t *testing.T) {
-	const halved, ours, theirs = "SELECT age / 2 AS n FROM contacts WHERE id = 'a'", `WARNING(…) <n:1700> ["15.500000"] SELECT 1 Z:I`, `<n:20> ["15"] SELECT 1 Z:I`
+	const halved, ours, theirs = "SELECT age / 2 AS n FROM contacts WHERE id = 'a'", `<n:1700> ["15.500000"] SELECT 1 Z:I`, `<n:20> ["15"] SELECT 1 Z:I`
 	const byID = "SELECT AGE FROM contacts WHERE id = 'a'"
-	s := newServer(t, Config{})
+	newServer(t, Config{}).connect().script(halved, theirs, "SHOW muster.dialect", `… ["postgresql"] … Z:I`)
+	s := newServer(t, Config{Dialect: "muster"})
 	c := s.connect()
 	for range 3 { // by then the trees and plans are cached
 		c.script("SET muster.dialect = 'PostgreSQL'", "SET Z:I", halved, theirs, byID, `<age:20> ["31"] SELECT 1 Z:I`,
@@ -94,7 +93,7 @@ func TestChoiceOfDialect(t *testing.T) {
 	c.expect(`["15" "15.5"] SELECT 1 Z:I`, &pgproto3.Bind{PreparedStatement: "p", Parameters: [][]byte{[]byte("2"), []byte("2"), []byte("19.99")}}, &pgproto3.Execute{}, flushAll)
 
 	// The connection's own choice comes first, then that of its token, then the server's.
-	s = newLockedServer(t, Config{Dialect: ast.PostgreSQL})
+	s = newLockedServer(t, Config{Dialect: "postgresql"})
 	s.connect(s.token("plain ROLES read ON shop")).script(halved, theirs)
 	token := s.token("old ROLES read ON shop WITH (dialect = muster)")
 	s.connect(token).script(halved, ours)
@@ -106,8 +105,8 @@ func TestChoiceOfDialect(t *testing.T) {
 }
 
 func TestWritesAndSegmentsInTheDialect(t *testing.T) {
-	c := newServer(t, Config{}).connect()
-	c.script("CREATE SEGMENT fraction AS age / 2 = 15.5", "WARNING(an INT divided by an INT…) NOTICE(…) CREATE Z:I",
+	c := newServer(t, Config{Dialect: "muster"}).connect()
+	c.script("CREATE SEGMENT fraction AS age / 2 = 15.5", "NOTICE(…) CREATE Z:I",
 		"SET muster.dialect = postgresql", "SET Z:I",
 		"COUNT IN SEGMENT fraction AND age / 2 = 15", `<count:20> ["1"] SELECT 1 Z:I`,
 		"UPDATE contacts SET age = age / 2 WHERE age / 10 = 3", "NOTICE(…) UPDATE 1 Z:I",
@@ -173,7 +172,7 @@ func TestSettings(t *testing.T) {
 		"SET application_name = 'a'", "SET application_name=a Z:I",
 		"BEGIN; SET application_name TO b; ROLLBACK; SHOW application_name", `… ["a"] SELECT 1 Z:I`,
 		"BEGIN; SET LOCAL application_name = b; SHOW application_name; COMMIT; SHOW application_name", `… ["b"] … ["a"] SELECT 1 Z:I`,
-		"SET application_name = b; COUNT agee > 1", "SET ERROR:42704…) Z:I", "SHOW application_name", `… ["a"] SELECT 1 Z:I`,
+		"SET application_name = b; COUNT agee > 1", "SET ERROR:42703…) Z:I", "SHOW application_name", `… ["a"] SELECT 1 Z:I`,
 		"SELECT set_config('application_name', 'c', false)", "… application_name=c Z:I",
 		"SET TIME ZONE 'Europe/Warsaw'", "SET Z:I", "SET TIME ZONE 'Mars'", "ERROR:22023…", "SELECT set_config('TimeZone', 'Mars', true)", "ERROR:22023…",
 		"SET ROLE admin", "ERROR:0A000…", "SET SESSION AUTHORIZATION bob", "ERROR:0A000…", "SET app.tenant = 7", "ERROR:42704…",
@@ -220,7 +219,7 @@ func TestExtendedQueries(t *testing.T) {
 	prepare("$[1186 1186 1186] <count:20> Z:I", "COUNT created_at > now() - $1::interval AND DID visit WITHIN $2 AND DID NOT visit WITHIN CAST($3 AS interval)")
 	execute(`["1"] SELECT 1 Z:I`, nil, "30 days", "1 mon", "1d")
 	prepare("$[1186 20] <count:20> Z:I", "COUNT created_at > now() - $1::interval AND age > $2")
-	prepare("ERROR:42704@45… Z:I", "COUNT created_at > now() - $1::interval AND agee > 1")
+	prepare("ERROR:42703@45… Z:I", "COUNT created_at > now() - $1::interval AND agee > 1")
 	prepare("… <interval:1186> Z:I", "SELECT $1::interval")
 	prepare("ERROR:0A000@0(the columns of the statement are not known before it runs… Z:I", "SELECT date_trunc($1, created_at) FROM contacts")
 	prepare("ERROR:42601@25… Z:I", "SET statement_timeout = $1")

@@ -15,7 +15,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// The setting TimeZone. Queries, INSERT, UPDATE and DELETE FROM are asked in it, and instants are written in it. All else keeps the base's zone.
+// The setting TimeZone. Queries, INSERT, UPDATE, DELETE FROM and COPY are read in it, and instants are written in it. All else keeps
+// the base's zone.
 
 var namesOfUTC = []string{"UTC", "GMT", "ETC/UTC", "ETC/GMT", "Z", "0", "+00", "+00:00", "GMT+00:00", "GMT-00:00"}
 
@@ -107,14 +108,14 @@ var dayOrParameter = regexp.MustCompile(`'\d{4}-\d\d|\$\w`)
 
 // warnOfZone tells the client if a statement may have times that are not read in the connection's zone.
 func (c *conn) warnOfZone(p *portal) {
-	if c.settings.zone.Name() == c.baseZone.Name() || !p.changes() || p.verb == "insert" || p.verb == "update" || p.verb == "delete" {
+	if c.settings.zone.Name() == c.baseZone.Name() || !p.changes() || p.copiesIn() || p.verb == "insert" || p.verb == "update" || p.verb == "delete" {
 		return
 	}
 	exception := ""
 	if c.settings.dialect == ast.PostgreSQL && (p.verb == "create" || p.verb == "alter" || p.verb == "track") {
 		exception = ", except in a saved condition or an audience"
 	}
-	if p.copiesIn() || dayOrParameter.MatchString(p.text) {
+	if dayOrParameter.MatchString(p.text) {
 		c.warn("", diag.Warning{
 			Msg:  "this statement reads a time without a zone in the base's time zone " + c.baseZone.Name() + ", not in the connection's" + exception,
 			Hint: "write times with their offset, as in '2026-04-01 10:00+02'",

@@ -35,12 +35,26 @@ func TestSpellingsOfZones(t *testing.T) {
 
 func TestTheZoneOfTheStartCountsInTheDialect(t *testing.T) {
 	s := newServer(t, Config{})
-	s.dial().expect("AuthenticationOk …TimeZone=Asia/Tokyo Z:I", startup("TimeZone", "Asia/Tokyo", "options", "-c muster.dialect=postgresql"))
-	s.dial().expect("… WARNING(days and hours are those of the base's…) …TimeZone=Europe/Warsaw Z:I", startup("TimeZone", "Asia/Tokyo"))
+	s.dial().expect("AuthenticationOk …TimeZone=Asia/Tokyo Z:I", startup("TimeZone", "Asia/Tokyo"))
+	s.dial().expect("… WARNING(days and hours are those of the base's…) …TimeZone=Europe/Warsaw Z:I", startup("TimeZone", "Asia/Tokyo", "options", "-c muster.dialect=muster"))
+}
+
+func TestCopyReadsTimesAsInsertDoes(t *testing.T) {
+	s := newServer(t, Config{})
+	s.local("CREATE ATTRIBUTE seen TIMESTAMP")
+	s.local("CREATE EVENT buy (no INT)")
+	c := s.connect()
+	c.script("SET TIME ZONE 'Asia/Tokyo'", "… Z:I", "INSERT INTO contacts (id, seen, born) VALUES ('i', '2025-07-01 01:00', '2025-07-01')", "… Z:I")
+	c.copyIn("COPY contacts (id, seen, born) FROM STDIN CSV", "c,2025-07-01 01:00,2025-07-01\n", "COPY 1 Z:I")
+	c.copyIn("COPY buy (contact, time, no) FROM STDIN CSV", "c,2025-07-01,1\nc,2025-07-02 00:00+02,2\n", "COPY 2 Z:I")
+	c.script("RESET timezone", "… Z:I")
+	c.copyIn("COPY contacts (id, seen, born) FROM STDIN CSV", "d,2025-06-30 18:00,2025-07-01\n", "COPY 1 Z:I")
+	c.script("SELECT seen, born, count(*) FROM contacts WHERE seen IS NOT NULL GROUP BY 1, 2", `…> ["2025-06-30 18:00:00+02" "2025-07-01" "3"] SELECT 1 Z:I`,
+		"SELECT time FROM buy ORDER BY no", `<…> ["2025-06-30 17:00:00+02"] ["2025-07-02 00:00:00+02"] SELECT 2 Z:I`)
 }
 
 func TestSegmentsKeepTheBasesZone(t *testing.T) {
-	s := newServer(t, Config{})
+	s := newServer(t, Config{Dialect: "muster"})
 	s.local("UPSERT CONTACT 'a' SET seen = '2025-04-01 00:30'")
 	s.local("UPSERT CONTACT 'b' SET seen = '2025-04-01 05:00'")
 	s.local("CREATE SEGMENT april AS seen >= '2025-04-01'")

@@ -22,7 +22,6 @@ import (
 	"github.com/musterdb/muster/cluster/intake/source/kafka"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/transport/certs"
-	"github.com/musterdb/muster/query/ast"
 )
 
 // Config describes a server. Only HTTP must be set.
@@ -40,8 +39,8 @@ type Config struct {
 	Postgres net.Listener
 	// NoPostgres keeps PostgreSQL's protocol off the socket of HTTP.
 	NoPostgres bool
-	// Dialect is the one with which connections over PostgreSQL's protocol begin.
-	Dialect ast.Dialect
+	// Dialect names the one with which connections over PostgreSQL's protocol begin. Empty chooses none.
+	Dialect string
 	// Sources is a further socket for the routes of sources alone. It also accepts TLS 1.2.
 	Sources net.Listener
 	// AnswerEarly has clients told that the server recovers. Without it their connections wait for Open.

@@ -198,7 +198,7 @@ func (c *serveCmd) configureServer(_ context.Context, s *serving) error {
 		Version:         version, Revision: revision(), Logger: s.logger, Stall: c.Stall, CurrentSlow: s.adjustable.currentSlow, AnswerEarly: true, NoFlight: c.Flight.Flight == "off",
 		Certificate: s.security.server, Remote: s.security.remote, Hosts: c.Security.Hosts, Origins: c.Security.CORS,
 		Proxies: c.Frontend.Proxies, MaxConnections: int(c.Frontend.MaxConnections), NoPostgres: c.Postgres.Postgres == "off",
-		Dialect: c.Postgres.dialect(),
+		Dialect: c.Postgres.Dialect,
 	}
 	if c.Data != "" {
 		s.cfg.Service.AuditDir, s.cfg.Service.AuditRetention = filepath.Join(c.Data, auditFolder), c.Audit.retention()
@@ -221,7 +221,7 @@ func (c *serveCmd) openSockets(_ context.Context, s *serving) (err error) {
 		if s.cfg.Postgres, err = listenOn("--postgres", address); err != nil {
 			return err
 		}
-		announce(s.io, "PostgreSQL's protocol is at postgresql://%s/BASE?options=-cmuster.dialect%%3Dpostgresql", s.cfg.Postgres.Addr())
+		announce(s.io, "PostgreSQL's protocol is at postgresql://%s/BASE", s.cfg.Postgres.Addr())
 	}
 	if c.Sources != "" {
 		if s.cfg.Sources, err = listenOn("--sources", c.Sources); err != nil {

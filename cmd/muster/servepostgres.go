@@ -1,11 +1,9 @@
 package main
 
-import "github.com/musterdb/muster/query/ast"
-
 // postgresFlags say where PostgreSQL's protocol is served.
 type postgresFlags struct {
 	Postgres string `help:"Address of a port for PostgreSQL's protocol alone, or off. Without it that protocol shares the port of --http." placeholder:"HOST:PORT" env:"MUSTER_POSTGRES"`
-	Dialect  string `help:"Default SQL dialect of PostgreSQL connections: muster, or postgresql for compatible results." enum:"muster,postgresql" default:"muster" env:"MUSTER_DIALECT"`
+	Dialect  string `help:"SQL dialect of PostgreSQL connections that choose none: muster or postgresql. Without it they speak postgresql, and a division of integers in COUNT, a definition or a DELETE is refused." enum:"muster,postgresql," default:"" placeholder:"NAME" env:"MUSTER_DIALECT"`
 }
 
 // address returns that of the protocol's own port, or "".
@@ -14,9 +12,4 @@ func (f *postgresFlags) address() string {
 		return ""
 	}
 	return f.Postgres
-}
-
-func (f *postgresFlags) dialect() ast.Dialect {
-	dialect, _ := ast.DialectNamed(f.Dialect) // the flag takes no other name
-	return dialect
 }

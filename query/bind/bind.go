@@ -38,6 +38,9 @@ type Options struct {
 	// Differs is optional. It is called where PostgreSQL would compute a different result than Muster's dialect. It may be
 	// called repeatedly for one place.
 	Differs func(diag.Warning)
+	// OnIntegerDivision is optional. It is called where the statement itself divides two integers in the dialect postgresql, which drops
+	// the fraction. Its error ends the binding.
+	OnIntegerDivision func(*ast.Binary) error
 	// Warn is optional. It gets the warnings that also concern a caller who means Muster's dialect, perhaps repeatedly.
 	Warn func(diag.Warning)
 	// Segment is the stored segment whose condition is bound from its own text, if there is one.
@@ -139,8 +142,10 @@ type binder struct {
 	sqlTypes   map[plan.Expr]plan.SQLType // see sqlType
 	arrayTexts bool                       // see Options
 	differs    func(diag.Warning)
-	lent       map[ast.Expr]bool // see lentFormula
-	floored    ast.Expr          // the argument of the last floor; an integer division there needs no warning
+
+	onIntegerDivision func(*ast.Binary) error
+	lent              map[ast.Expr]bool // see lentFormula
+	floored           ast.Expr          // the argument of the last floor; an integer division there needs no warning
 
 	refs      references
 	rels      relatives
@@ -185,6 +190,8 @@ func newBinder(sch *schema.Schema, opt Options, sc names.Scope) (*binder, error)
 		storedKeysOnly: opt.StoredKeysOnly,
 		unnamed:        opt.Unnamed,
 		size:           planSize{budget: opt.Budget},
+
+		onIntegerDivision: opt.OnIntegerDivision,
 	}, nil
 }
 

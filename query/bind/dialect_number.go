@@ -84,6 +84,11 @@ func (b *binder) postgresArith(x *ast.Binary) (plan.Expr, error) {
 	noteFloat(b, l)
 	noteFloat(b, r)
 	if b.isInteger(l.E) && b.isInteger(r.E) {
+		if b.onIntegerDivision != nil && len(b.refs.path) == 0 {
+			if err := b.onIntegerDivision(x); err != nil {
+				return nil, err
+			}
+		}
 		notePortable(b, x, portableQuotient)
 		out = b.wholeQuotient(l.E, r.E)
 		own = b.commonType(intType, l.E, r.E)

@@ -14,10 +14,10 @@ const dialectWords = "dialect dialects muster.dialect postgresql postgres psql"
 
 const aboutDialects = `Dialects
   A few expressions have two meanings: 7 / 2 is 3.5 in the dialect muster,
-  which is the default, and 3 in the dialect postgresql. Choose that for SQL
-  that was written for PostgreSQL:
-    in the shell, the console or psql:  SET muster.dialect = 'postgresql'
-    over HTTP:                          /v1/query?dialect=postgresql
+  and 3 in the dialect postgresql. That one is the default only in psql and
+  PostgreSQL's drivers. Elsewhere, choose it for SQL written for PostgreSQL:
+    in the shell or the console:  SET muster.dialect = 'postgresql'
+    over HTTP:                    /v1/query?dialect=postgresql
   SHOW muster.dialect names the current one, and RESET muster.dialect goes
   back. Segments and other definitions always have Muster's meaning.
 `

@@ -159,8 +159,6 @@ def with_pandas(driver: str) -> None:
 
 
 if __name__ == "__main__":
-    if "IS_MUSTER" in os.environ:
-        os.environ["PGOPTIONS"] = "-c muster.dialect=postgresql"
     libraries: dict[str, Callable[..., None]] = {"Django": with_django, "ORM": with_sqlalchemy, "to_sql": with_pandas}
     with psycopg.connect(autocommit=True) as observer:
         if "IS_MUSTER" not in os.environ:

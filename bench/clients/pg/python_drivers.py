@@ -60,8 +60,12 @@ def with_psycopg() -> None:
             cursor.scroll(3)
             return first, cursor.fetchone(), len(list(cursor))
 
-    def rolled_back() -> object:
+    def without_autocommit() -> object:
         with psycopg.connect() as other:
+            return refusal(lambda: other.execute("DELETE FROM contacts WHERE TRUE"))
+
+    def rolled_back() -> object:
+        with psycopg.connect(options="-c muster.commit_each_write=on") as other:
             other.execute("UPSERT CONTACT 'c000' SET vip = %s", [True])
             return refusal(other.rollback)
 
@@ -80,6 +84,7 @@ def with_psycopg() -> None:
     check("binary copy", lambda: copied("(FORMAT binary)"))
     if IS_MUSTER:
         check("own language", lambda: db.execute("COUNT DID purchase WITHIN %s", [timedelta(days=36500)]).fetchall()[0][0])
+        check("write in a transaction", without_autocommit)
         check("rollback", rolled_back)
 
 

@@ -216,12 +216,12 @@ func (c *call) printRow(cells []string) {
 	c.println(strings.Join(cells, " | "))
 }
 
-// psql sends statements over PostgreSQL's protocol, in the dialect postgresql.
+// psql sends statements over PostgreSQL's protocol.
 func (c *call) psql() error {
 	network := fixture.NetworkOf(c.t)
 	listener, err := network.Listen()
 	c.check(err)
-	server := pgd.New(pgd.Config{Dialect: ast.PostgreSQL})
+	server := pgd.New(pgd.Config{Dialect: c.options["dialect"]})
 	service := c.servers.cluster.Service(c.nodeIndex())
 	server.Open(service)
 	go server.Serve(listener)

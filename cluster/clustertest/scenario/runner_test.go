@@ -104,7 +104,7 @@ var commands = map[string]command{
 	"start":    {run: (*call).start, options: "nodes spread timezone"},
 	"sql":      {run: (*call).sql, options: clientOptions + "show columns"},
 	"cut":      {run: (*call).cutOff, options: "node base"},
-	"psql":     {run: (*call).psql, options: "node base token job"},
+	"psql":     {run: (*call).psql, options: "node base token job dialect"},
 	"http":     {run: (*call).request, words: 2, options: clientOptions + "type key"},
 	"webhook":  {run: (*call).webhook, words: 1, options: clientOptions + "topic at path"},
 	"file":     {run: (*call).writeFile, words: 1},

@@ -26,16 +26,6 @@ func (c *Counts[K]) Add(key K, n uint64) {
 	counter.Add(n)
 }
 
-// AddUpTo counts one. Beyond a number of keys, new ones are counted under the zero key.
-func (c *Counts[K]) AddUpTo(keys int, key K) {
-	c.mu.RLock()
-	if len(c.of) >= keys && c.of[key] == nil {
-		key = *new(K)
-	}
-	c.mu.RUnlock()
-	c.Add(key, 1)
-}
-
 func (c *Counts[K]) create(key K) *atomic.Uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -71,15 +61,10 @@ type Failure struct {
 // OfServer says whether the server is at fault, or is short of something, rather than the request.
 func (f Failure) OfServer() bool { return f.Code == diag.Unavailable || f.Code == diag.Internal }
 
-// Caller is a token or a user at a base. Without a login it has no name.
-type Caller struct{ Base, Name string }
-
 // Traffic counts the requests of all protocols.
 type Traffic struct {
 	Requests Counts[Request]
 	Failures Counts[Failure]
-	// DialectWarnings counts the statements for which PostgreSQL would compute something else.
-	DialectWarnings Counts[Caller]
 }
 
 // ListServerFailures has the failures of the server listed before they occur: Prometheus sees no rise in a counter that begins above 0.

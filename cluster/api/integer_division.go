@@ -1,0 +1,103 @@
+package api
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/parse"
+)
+
+// opens / sends < 0.1 is about a ratio in Muster's dialect. In PostgreSQL's the quotient is whole, so the condition holds for nearly
+// everybody. A SELECT over PostgreSQL's protocol surely means the latter. A COUNT or a definition may mean either, and a DELETE must not
+// guess. So while nobody has chosen a dialect, these refuse a division of integers.
+
+// choosesByCondition says whether a statement is a DELETE FROM, or a query that only Muster's language has.
+func choosesByCondition(stmt ast.Stmt) bool {
+	if explain, ok := stmt.(*ast.Explain); ok {
+		stmt = explain.Stmt
+	}
+	switch stmt.(type) {
+	case *ast.Count, *ast.Overlap, *ast.Funnel, *ast.Affinity, *ast.DeleteContacts, *ast.DeleteEvents:
+		return true
+	}
+	return false
+}
+
+// refuseDivisionInCondition is the bind.Options.OnIntegerDivision of such a statement. RETURNING chooses no rows, and may divide.
+func (x *execution) refuseDivisionInCondition(division *ast.Binary) error {
+	holdsIt := func(item ast.Item) bool { return item.X != nil && isAbout(item.X)(diag.Warning{Span: division.OpAt}) }
+	if returning := ast.ReturningOf(x.tree.stmt); returning != nil && slices.ContainsFunc(returning.Items, holdsIt) {
+		return nil
+	}
+	return ambiguousDivision(x.req.Text, division)
+}
+
+// refuseDivisionInDefinition is for the statements that are bound in Muster's dialect, whatever the request's is.
+func (x *execution) refuseDivisionInDefinition() error {
+	stmt := x.tree.stmt
+	subscription, _ := stmt.(*ast.Subscription)
+	hasAudience := subscription != nil && subscription.Where != nil
+	if !x.req.DialectIsDefault || !definesOrSends(stmt) && !hasAudience {
+		return nil
+	}
+	sch, err := x.schema()
+	if _, satisfied := x.satisfied(stmt); err != nil || satisfied {
+		return err
+	}
+	var refusal error
+	// What is converted must be refused exactly where COUNT refuses it. A sum, for one, is no integer in the dialect postgresql.
+	if meant, err := parse.AsPostgreSQL(x.req.Text, x.tree.trees); err == nil {
+		opt := x.bindOptions(sch)
+		opt.Differs = nil
+		opt.OnIntegerDivision = func(division *ast.Binary) error {
+			refusal = ambiguousDivision(x.req.Text, division)
+			return refusal
+		}
+		for _, root := range convertible(meant) {
+			bind.Portable(root, nil, sch, opt)
+			if refusal != nil {
+				return refusal
+			}
+		}
+	}
+	converted := convertible(stmt)
+	if len(converted) == len(ast.Expressions(stmt)) {
+		return nil
+	}
+	for _, w := range x.differencesOf(x.tree, sch) {
+		isConverted := slices.ContainsFunc(converted, func(root ast.Expr) bool { return isAbout(root)(w) })
+		if division := divisionAt(stmt, w.Span); division != nil && bind.IsOfIntegerDivision(w) && !isConverted {
+			return ambiguousDivision(x.req.Text, division)
+		}
+	}
+	return nil
+}
+
+// divisionAt returns the division that a statement has at a place, or nil.
+func divisionAt(stmt ast.Stmt, at diag.Span) (found *ast.Binary) {
+	for _, root := range ast.Expressions(stmt) {
+		ast.Walk(root, func(x ast.Expr) bool {
+			if b, ok := x.(*ast.Binary); ok && b.Op == ast.OpDiv && b.Span() == at {
+				found = b
+			}
+			return found == nil
+		})
+	}
+	return found
+}
+
+// ambiguousDivision returns the refusal of a division in a text, with a spelling for each meaning. Both spellings mean the same in both
+// dialects, even if the divisor is zero.
+func ambiguousDivision(text string, division *ast.Binary) error {
+	written := func(x ast.Expr) string { return text[min(x.Span().Start, len(text)):min(x.Span().End, len(text))] }
+	dividend, divisor := written(division.X), written(division.Y)
+	if _, isLiteral := ast.Bare(division.Y).(*ast.Literal); !isLiteral {
+		divisor = fmt.Sprintf("nullif(%s, 0)", divisor)
+	}
+	return diag.New(diag.Invalid, division.Span(), "a division of integers drops its fraction in PostgreSQL and keeps it in Muster: "+
+		"write %[1]s * 1.0 / %[2]s to keep it, or div(%[1]s, %[2]s) to drop it", dividend, divisor).
+		WithHint("or choose for the whole connection: SET muster.dialect = 'muster' keeps the fraction, and 'postgresql' drops it")
+}
