@@ -102,7 +102,7 @@ func TestUploadCountsAndListsAllRejectedRows(t *testing.T) {
 		if len(reasons) != 2 || reasons[0].Rows != tabular.BatchRows || len(reasons[0].Examples) != 3 {
 			t.Fatal(reasons)
 		}
-		if got := fmt.Sprint(reasons[1]); got != `{column age: … is not a number 2 [{8194 age "many" is not a number} {8195 age "few" is not a number}] false}` {
+		if got := fmt.Sprint(reasons[1]); got != `{column age: … is not a number 2 [{8194 age "many" is not a number} {8195 age "few" is not a number}] false false <nil>}` {
 			t.Error(got)
 		}
 		listed := 0

@@ -259,7 +259,6 @@ func (c *comparison) totals(ctx context.Context) (*diff.Answer, error) {
 	answers, err := c.askShards(ctx, func(int) *match.Question { return q })
 	all := &diff.Answer{CutOff: c.newestLoadIsCutOff()}
 	all.Detailed = allDetailed(answers)
-	all.CanDeclare = c.node.NeedVersion(catalog.VersionOfDeclaredLabels) == nil
 	all.TakesChecks = c.node.NeedVersion(catalog.VersionOfEventChecks) == nil
 	for i := range answers {
 		all.Found = all.Found || answers[i].Found
@@ -270,7 +269,17 @@ func (c *comparison) totals(ctx context.Context) (*diff.Answer, error) {
 		all.Extent = all.Extent.Union(answers[i].Extent)
 		all.Count += answers[i].Count
 	}
+	if err == nil && c.question.AsksOfIDs {
+		all.ChecksIDs, err = c.checksIDs(ctx)
+	}
 	return all, err
+}
+
+func (c *comparison) checksIDs(ctx context.Context) (bool, error) {
+	if event, exists := c.sch.Event(c.question.Target); exists {
+		return c.node.ChecksIDs(ctx, c.sch, event.ID)
+	}
+	return c.node.NeedVersion(catalog.VersionOfSafeDefaults) == nil, nil
 }
 
 // page returns the next page of a listing that scans the shards in order.

@@ -6,7 +6,6 @@ import (
 	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/ast"
-	"github.com/musterdb/muster/query/print"
 	"github.com/musterdb/muster/storage/change"
 )
 
@@ -19,8 +18,6 @@ type Copy struct {
 
 	Where ast.Expr    // over the columns of the rows; may be nil
 	Parts *diff.Parts // makes one load of several COPYs; may be nil
-	// Reworded returns the statement with some options more, for an error that names the choices. It may be nil.
-	Reworded func([]ast.Option) string
 }
 
 // beginCopy prepares the comparison if the request is a COPY. On success the caller must call done.
@@ -48,14 +45,11 @@ func (in *upload) beginCopy(ctx context.Context, req *Request) (done func(), _ e
 		in.compared.Close()
 		memory.Close()
 	}
-	cfg := diff.Config{Stmt: in.stmt, Options: options, Ask: in.oldIDs.Asking(c.Ask), DryRun: req.Effects.DryRun, Memory: memory, Parts: c.Parts, Reworded: c.Reworded}
+	cfg := diff.Config{Stmt: in.stmt, Options: options, Ask: in.oldIDs.Asking(c.Ask), DryRun: req.Effects.DryRun, Memory: memory, Parts: c.Parts}
 	cfg.ExactIDs = in.spellings == nil
 	cfg.SkipsBadRows = true
 	cfg.Flush = func(context.Context) (diff.Overtaken, error) {
 		return diff.Overtaken{New: in.total.Skipped, Replacements: in.total.Outdated, Unknown: in.total.Repeated}, nil
-	}
-	if cfg.Reworded == nil {
-		cfg.Reworded = print.Options
 	}
 	in.compared, err = diff.Begin(ctx, cfg, sch)
 	if err != nil {

@@ -2,8 +2,6 @@ package pgd
 
 import (
 	"cmp"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/musterdb/muster/cluster/intake"
@@ -13,7 +11,6 @@ import (
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/lex"
 	"github.com/musterdb/muster/query/parse"
-	"github.com/musterdb/muster/query/print"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -40,7 +37,7 @@ type copyStatement struct {
 // loadingOptions are the options of Muster's own COPY that COPY FROM STDIN takes too.
 var loadingOptions = []string{
 	ast.OptionRows, ast.OptionKey, ast.OptionReplaceByID, ast.OptionReplaceSince, ast.OptionReplaceBefore, ast.OptionAllowEmpty, ast.OptionAllowRemoval,
-	ast.OptionOnlyNew, ast.OptionOnlyEmpty, ast.OptionOnlyExisting, ast.OptionDryRun, ast.OptionReuseIDs,
+	ast.OptionOnlyNew, ast.OptionOnlyEmpty, ast.OptionOnlyExisting, ast.OptionDryRun, ast.OptionReuseIDs, ast.OptionAccept,
 }
 
 // The binary form begins with a signature, flags and the length of an extension, and ends with a row of −1 columns.
@@ -87,14 +84,11 @@ func readCopy(text string) (*copyStatement, error) {
 	case !st.in && st.table != "":
 		st.query = st.selectFrom(namespace)
 	}
-	head := strings.TrimSpace(text[:s.Token.At.Start])
 	options, err := readCopyOptions(&s, text)
 	if err != nil {
 		return nil, err
 	}
-	where := ""
 	if st.in && s.Token.Is("where") {
-		where = " " + text[s.Token.At.Start:]
 		// Blanks keep the places of errors.
 		condition := strings.Repeat(" ", s.Token.At.End) + text[s.Token.At.End:]
 		if st.loading.Where, err = parse.Condition(condition); err != nil {
@@ -103,7 +97,6 @@ func readCopy(text string) (*copyStatement, error) {
 	} else if s.Token.Kind != pglex.End {
 		return nil, s.Unexpected("an option of COPY")
 	}
-	st.loading.Reworded = func(more []ast.Option) string { return head + " (" + writeCopyOptions(options, more) + ")" + where }
 	return st, cmp.Or(st.setOptions(options), st.setLoading(options))
 }
 
@@ -122,30 +115,6 @@ func parseOption(name, written string) (ast.Option, error) {
 	}
 	return ast.Option{}, invalid("the value of %s cannot be read: %.80s", strings.ToUpper(name), written).
 		WithHint("write it like KEY (order_no, line), REPLACE_SINCE '2026-01-31' or REPLACE_SINCE today() - 7d")
-}
-
-// writeCopyOptions returns the list of a statement's options with some more.
-func writeCopyOptions(options map[string]string, more []ast.Option) string {
-	options = maps.Clone(options)
-	for _, o := range more {
-		options[o.Key.Name] = o.Value
-		if o.List != nil {
-			var names []string
-			for _, name := range o.List.Values {
-				names = append(names, print.Expr(name))
-			}
-			options[o.Key.Name] = "(" + strings.Join(names, ", ") + ")"
-		}
-	}
-	var list []string
-	for _, name := range slices.Sorted(maps.Keys(options)) {
-		value := options[name]
-		if !isInMustersWords(name) {
-			value = lex.Quote(value, '\'')
-		}
-		list = append(list, strings.ToUpper(name)+" "+value)
-	}
-	return strings.Join(list, ", ")
 }
 
 // readExpression returns the text up to the next comma or closing parenthesis of a list. Outside a list it takes one value.

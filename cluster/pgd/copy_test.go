@@ -5,8 +5,6 @@ import (
 	"testing"
 
 	"github.com/jackc/pgx/v5/pgproto3"
-
-	"github.com/musterdb/muster/query/ast"
 )
 
 func TestCopyOut(t *testing.T) {
@@ -87,7 +85,7 @@ func TestCopyComparesWithWhatIsStored(t *testing.T) {
 func copyNights(c *client) {
 	const into, rows = "COPY buy (contact, time, n) FROM STDIN ", "a\t2026-01-01\t1\na\t2026-01-01\t1\nb\t2026-01-02\t2\n"
 	c.copyIn(into, rows, "COPY 3 Z:I")
-	c.copyIn(into, "c\t2026-01-03\t3\n"+rows, "NOTICE(1 new, 3 already in) NOTICE(what the rows are… COPY 1 Z:I")
+	c.copyIn(into, "c\t2026-01-03\t3\n"+rows, "NOTICE(1 new, 3 already in) COPY 1 Z:I")
 	c.copyIn(into+"(ROWS repeat)", "b\t2026-01-02\t9\n", "NOTICE(0 new, 0 already in, 1 differs) NOTICE(line 1 differs… COPY 0 Z:I")
 	c.copyIn(into+"(REPLACE_SINCE '2026-01-02', DRY_RUN, ALLOW_REMOVAL)", "b\t2026-01-02\t9\nb\t2026-01-02\tx\n",
 		"NOTICE(0 new, 0 already in, 1 replaced, 1 stored event removed) NOTICE(column n: … NOTICE(nothing was written; 1 of 2 rows would be rejected) COPY 0 Z:I")
@@ -95,7 +93,8 @@ func copyNights(c *client) {
 	c.copyIn(into+"(AGAIN)", "b\t2026-01-02\t9\n", "COPY 1 Z:I")
 	c.copyIn(into, "c\t2026-01-01\t5\nshort\n", "ERROR:22023@0(row 2 of the COPY has 1 value for 3 columns… Z:I")
 	c.script("SELECT count(*), sum(n) FROM buy", `… ["4" "20"] SELECT 1 Z:I`)
-	c.script(into+"(REPLACE_BY_ID)", "ERROR:22023@0(buy has no ID… Z:I", "COPY buy TO STDOUT (AGAIN)", "ERROR:22023… Z:I")
+	c.copyIn(into+"(REPLACE_BY_ID)", "b\t2026-01-02\t9\n", "ERROR:22023@0(buy has no ID… Z:I")
+	c.script("COPY buy TO STDOUT (AGAIN)", "ERROR:22023… Z:I")
 	c.copyIn("COPY contacts (id) FROM STDIN (ONLY_NEW)", "a\nfresh\n", "NOTICE(1 row named a contact that exists… COPY 1 Z:I")
 	c.copyIn("COPY contacts (id) FROM STDIN", "a\n", "NOTICE(0 updated, 1 unchanged) COPY 1 Z:I")
 }
@@ -106,20 +105,20 @@ func TestCopyOfATableInParts(t *testing.T) {
 	c := s.connect()
 	const into = "COPY buy (contact, time, no, sku) FROM STDIN "
 	c.copyIn(into+"CSV", "a,2025-01-01 10:00,,p\n", "COPY 1 Z:I")
-	c.copyIn(into+"CSV", "a,2025-01-01 10:00,,q\n", "NOTICE(1 row has the contact and the minute of another event… COPY 1 Z:I")
+	c.copyIn(into+"(FORMAT csv, ROWS overlap)", "a,2025-01-01 10:00,,q\n", "COPY 1 Z:I")
 
 	// The table has three equal rows now, of which one was stored before the transaction.
 	c.script("SET muster.commit_each_write = on", "SET Z:I", "BEGIN", "BEGIN Z:T")
-	c.copyIn(into+"CSV", "a,2025-01-01 10:00,,p\n", "NOTICE(0 new, 1 already in) … COPY 0 Z:T")
+	c.copyIn(into+"CSV", "a,2025-01-01 10:00,,p\n", "NOTICE(0 new, 1 already in) COPY 0 Z:T")
 	for range 2 {
 		c.copyIn(into+"(FORMAT csv, ROWS overlap)", "a,2025-01-01 10:00,,p\n", "COPY 1 Z:T")
 		c.copyIn(into+"CSV", "b,2025-02-01,7,p\n", "COPY 1 Z:T")
 	}
 	c.script("COMMIT", "COMMIT Z:I")
-	c.copyIn(into+"CSV", "b,2025-02-01,7,p\n", "NOTICE(0 new, 1 already in) NOTICE(what the rows are… COPY 0 Z:I")
+	c.copyIn(into+"CSV", "b,2025-02-01,7,p\n", "NOTICE(0 new, 1 already in) COPY 0 Z:I")
 
 	c.copyIn(into+"CSV WHERE no > 7", "c,2025-03-01,8,p\nd,2025-03-01,1,p\n", "NOTICE(1 row left out by WHERE) COPY 1 Z:I")
-	c.copyIn(into+"CSV", "c,2025-03-01,8,q\n", "ERROR:22023@0(it is not clear… Z:I")
+	c.copyIn(into+"CSV", "c,2025-03-01,8,q\n", "ERROR:22023@0(1 row has the contact and the time of a stored event… Z:I")
 	c.copyIn(into+"(FORMAT csv, KEY (no), ROWS 'corrected')", "c,2025-03-02,8,q\n", "NOTICE(0 new, 0 already in, 1 replaced) COPY 1 Z:I")
 	c.copyIn(into+"(REPLACE_SINCE today() - 7d, ALLOW_EMPTY)", "", "NOTICE(0 new, 0 already in) COPY 0 Z:I")
 	c.script("SELECT count(*) FROM buy", `… ["7"] SELECT 1 Z:I`)
@@ -127,18 +126,6 @@ func TestCopyOfATableInParts(t *testing.T) {
 	c.script("BEGIN", "BEGIN Z:T")
 	c.copyIn(into+"CSV REPLACE_SINCE '2025-06-01'", "a,2025-06-01,9,p\n", "… COPY 1 Z:T")
 	c.copyIn(into+"CSV REPLACE_SINCE '2025-06-01'", "b,2025-06-01,10,p\n", "ERROR:22023@0(…an earlier COPY of the transaction… Z:E")
-}
-
-func TestCopyIsRewordedWithItsOptions(t *testing.T) {
-	st, err := readCopy("COPY buy (a) FROM STDIN WITH CSV HEADER NULL 'it''s' WHERE a > 1")
-	if err != nil {
-		t.Fatal(err)
-	}
-	got := st.loading.Reworded([]ast.Option{{Key: ast.Ident{Name: "rows"}, Value: "repeat"}, ast.KeyOption("a")})
-	const want = "COPY buy (a) FROM STDIN (FORMAT 'csv', HEADER 'true', KEY ('a'), NULL 'it''s', ROWS 'repeat') WHERE a > 1"
-	if _, err := readCopy(got); got != want || err != nil {
-		t.Errorf("got %s, %v", got, err)
-	}
 }
 
 func TestCopyFindsThePlainFormOfAnID(t *testing.T) {

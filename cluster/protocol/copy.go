@@ -1,5 +1,7 @@
 package protocol
 
+import "github.com/musterdb/muster/query/diag"
+
 // CopyProgress is how far the COPY of an uploaded file has come.
 type CopyProgress struct {
 	Rows int64 `json:"rows"`
@@ -25,8 +27,8 @@ type Copied struct {
 	Triggers *Triggers      `json:"triggers,omitempty"`
 	Sample   [][]string     `json:"sample,omitempty"` // the first rows as the file has them, if only these were asked for
 	Choices  []CopyChoice   `json:"choices,omitempty"`
-	// Rows is the value of the option rows that declares what a dry run has inferred.
-	Rows string `json:"rows,omitempty"`
+	// HeaderLine is the line with the names of the columns, if that was sought below a heading.
+	HeaderLine int `json:"header_line,omitempty"`
 }
 
 // CopyChoice is an option of COPY that a message proposes.
@@ -43,6 +45,10 @@ type RejectedRows struct {
 	Examples []Rejection `json:"examples,omitempty"` // the first ones whose lines are known
 	// NoContact says that no contact has the value by which these rows name theirs.
 	NoContact bool `json:"no_contact,omitempty"`
+	// SeveralContacts says that more than one has it.
+	SeveralContacts bool `json:"several_contacts,omitempty"`
+	// Question is set if an answer would let these rows in.
+	Question *diag.Question `json:"question,omitempty"`
 }
 
 // Compared counts the rows that fit by how they relate to what was stored.

@@ -52,7 +52,13 @@ func (m *Mapper) lookupKeys(b *tabular.Batch) []string {
 	return values
 }
 
-const noContactHas = "no contact has "
+const (
+	noContactHas        = "no contact has "
+	severalContactsHave = "several contacts have "
+)
+
+// FoundSeveralContacts reports whether reason is that of a row whose value of BY more than one contact has.
+func FoundSeveralContacts(reason string) bool { return strings.Contains(reason, severalContactsHave) }
 
 // FoundNoContact reports whether reason is that of a row whose value of BY no contact has.
 func FoundNoContact(reason string) bool { return strings.Contains(reason, noContactHas) }
@@ -67,7 +73,7 @@ func (t *mappedBatch) takeMatches() {
 		}
 		who := noContactHas
 		if m.Several {
-			who = "several contacts have "
+			who = severalContactsHave
 		}
 		reason := who + t.keyLabel(t.m.id) + " " + scalar.Quote(string(t.ids.Text(i)))
 		if t.m.plan.CreateMissing && !m.Several {

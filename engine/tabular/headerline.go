@@ -152,5 +152,7 @@ func soughtHeaderNotice(line int) Notice {
 		Topic:    TopicSkippedLines,
 		Text:     fmt.Sprintf("left out: the lines above line %d, which has the names of the columns", line),
 		Remedies: []string{fmt.Sprintf("WITH (header = %d)", line)},
+
+		HeaderLine: line,
 	}
 }

@@ -9,6 +9,8 @@ type Notice struct {
 	Remedies []string
 	// Silent marks a guess that only a strict COPY mentions.
 	Silent bool
+	// HeaderLine is set if the notice says that the names of the columns were found in that line.
+	HeaderLine int
 }
 
 // Topic is a kind of notices, as the option accept of COPY names it.

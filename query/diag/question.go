@@ -25,9 +25,9 @@ type Answer struct {
 	Name string `json:"name"`
 	// Meaning says when this answer is the right one, in one sentence without a full stop.
 	Meaning string `json:"meaning"`
-	// Statement stores the answer. Run it, and then repeat the load.
+	// Statement stores the answer. Run it, and then repeat the load. It may be several statements, with a semicolon between them.
 	Statement string `json:"statement,omitempty"`
-	// Options are added to the WITH list of the repeated load, as in "dates = 'dmy'".
+	// Options join the WITH list of the repeated load, where rows and key replace those that it has, as in "dates = 'dmy'".
 	Options string `json:"options,omitempty"`
 }
 
@@ -46,7 +46,7 @@ func (q *Question) Render() string {
 	for _, a := range q.Answers {
 		lines = append(lines, "  -- "+a.Meaning)
 		if a.Statement != "" {
-			lines = append(lines, "  "+strings.TrimSuffix(a.Statement, ";")+";")
+			lines = append(lines, "  "+strings.ReplaceAll(strings.TrimSuffix(a.Statement, ";"), ";\n", ";\n  ")+";")
 		}
 		if a.Options != "" {
 			lines = append(lines, "  add to the load: WITH ("+a.Options+")")

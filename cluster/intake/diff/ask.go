@@ -33,7 +33,6 @@ type candidateFetch struct {
 
 	// The query stage owns these.
 	hasDecimals bool  // see match.Answer
-	undetailed  bool  // a node of an earlier release has answered
 	outOfScope  int64 // rows whose candidates all have another value for a constant of the statement
 
 	// The spill stage owns these.
@@ -42,9 +41,8 @@ type candidateFetch struct {
 	decoded     change.Memory
 	cells       []uint64
 	sourceCells []uint64
+	valueCells  []uint64
 	unfound     map[int][]uint64 // by held block, a bit for each row whose id or key no event has
-	// added counts for each column the rows that have a value where their most similar event has none, less those that differ otherwise.
-	added [match.LastBit + 1]int64
 }
 
 // wait drains the pipeline.
@@ -69,7 +67,7 @@ func (a *candidateFetch) close() {
 func (e *events) question() *Question {
 	q := &Question{
 		Kind: match.AskEvents, Target: e.Stmt.Target.Name, Columns: slices.Clone(e.columns), Ignored: slices.Clone(e.ignored),
-		ByID: e.hasID && e.hasIDs, CompareIDs: e.hasIDs || e.Options.Replaces(), Hashes: e.Options.Replaces(),
+		ByID: e.findsByID(), CompareIDs: e.hasIDs || e.Options.Replaces(), Hashes: e.Options.Replaces(),
 	}
 	if key := e.Options.key; len(key) > 0 {
 		q.Lookup = match.Lookup{ByKey: true, TimeInKey: slices.Contains(key, "time"), Within: match.Always}
@@ -140,16 +138,13 @@ func (p *pass) fetchUpTo(ctx context.Context, end int) error {
 	q.Lead = p.lead
 	q.CompletesAnswers = !p.DryRun
 	for c := range q.Columns {
-		q.Columns[c].Aside = p.aside.Has(c) || p.ignoresLabel(c)
-		if p.search != nil && p.search.candidates.Has(c) && p.isUndeclaredConstant(q.Columns[c]) {
-			q.Columns[c].Scope = false
+		if column := &q.Columns[c]; slices.Contains(p.triedLabels, column.Name) {
+			column.Scope = false
+			column.Aside = true
 		}
 	}
 	if p.comparesFolders {
 		q.Columns = append(q.Columns, p.folders...)
-	}
-	if p.triedSource != "" {
-		q.Columns = p.withTriedSource(q.Columns)
 	}
 	var numbers []int // of the question's blocks among the held ones
 	var span match.Span
@@ -228,7 +223,6 @@ func (p *pass) findCandidates(ctx context.Context, q *Question, rows int) (*matc
 		if q.ByKey {
 			return nil, errOlderNode
 		}
-		p.undetailed = true
 		answer.Details = match.Details{}
 	}
 	p.outOfScope += answer.Count
@@ -257,13 +251,18 @@ func (p *pass) spillAnswer(q *Question, numbers []int, found *match.Answer) erro
 		}
 		identityOf := p.identitiesOf(&spec, track, block.Columns)
 		sourceOf := p.sourcesOf(&spec, track, block.Columns)
+		contentOf := p.contentsOf(&spec, track, block.Columns)
 		for i, ms := range track.Times {
 			next := entry{contact: xxh3.Hash(track.Contact(i)), at: identityOf(i), time: ms, position: positionOf(numbers[b], i), answer: p.answers, kind: rowByID}
+			next.content = contentOf(i)
 			if spec.ByKey { // each source has keys of its own, while IDs are common to all
 				next.at += sourceOf(i)
 			}
 			if differing := found.Details.Differing; differing != nil && differing[row] != 0 {
 				next.emptied = uint8((differing[row] & emptyCells(track, block.Columns, i)).Len())
+				if hasOtherID(&spec, track, i, differing[row]&^found.Details.Added[row]) {
+					next.flags = otherID
+				}
 			}
 			if err := p.spillRow(&next, sourceOf(i), found, row, spilled); err != nil {
 				return err
@@ -292,7 +291,7 @@ func (p *pass) spillRow(next *entry, source uint64, answer *match.Answer, row in
 		next.at = match.Lookup{Lead: p.lead}.MinuteOf(next.time) + source
 	}
 	if found.Twin[row] {
-		next.flags = twin
+		next.flags |= twin
 	}
 	next.class = found.Class[row]
 	next.distance = found.Distance[row]
@@ -301,7 +300,6 @@ func (p *pass) spillRow(next *entry, source uint64, answer *match.Answer, row in
 		next.differing = match.SetOf(int(next.column)) // all that an earlier release tells
 		if details.Differing != nil {
 			next.differing = details.Differing[row]
-			p.countAdded(next.differing, details.Added[row])
 		}
 	}
 	if err := p.entries.addByKey(next); err != nil || spilled[group] {
@@ -320,14 +318,4 @@ func (p *pass) spillRow(next *entry, source uint64, answer *match.Answer, row in
 		}
 	}
 	return nil
-}
-
-func (a *candidateFetch) countAdded(differing, added match.ColumnSet) {
-	for c := range differing.All() {
-		if added.Has(c) {
-			a.added[c]++
-		} else {
-			a.added[c]--
-		}
-	}
 }

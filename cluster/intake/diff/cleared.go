@@ -15,7 +15,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A row replaces its whole event, so an export that has lost a column clears that property. This file warns of that.
+// A row replaces its whole event, so an export that has lost a column clears that property. The load asks before it does.
 
 // absentColumns returns the compared columns that are null because the file of a batch lacks what other files of the COPY have. An
 // omitted key of JSON is only an empty cell. columns is as in a Block.
@@ -67,9 +67,9 @@ func (d *differences) namesAmong(columns []Column) (names []string) {
 	return names
 }
 
-// noteCleared names the properties in which a replaced event has a value, and its row has no column. It fails for those of
+// checkCleared asks about the properties in which a replaced event has a value, and its row has no column. It fails for those of
 // Config.Lost.
-func (p *pass) noteCleared(ctx context.Context) (err error) {
+func (p *pass) checkCleared(ctx context.Context) (err error) {
 	if p.tally.Replaced == 0 {
 		return nil
 	}
@@ -99,15 +99,29 @@ func (p *pass) noteCleared(ctx context.Context) (err error) {
 			return diag.New(diag.Invalid, diag.Span{}, problem, phrase.Name(column.Name)).
 				WithHint("if the key was renamed, write its new name in the mapping; if it is optional, add accept = 'empty_columns'")
 		}
-		if isCleared {
+		if isCleared && !p.isDeclaredLabel(column.Name) {
 			cleared = append(cleared, column.Name)
 		}
 	}
-	if len(cleared) > 0 {
-		p.tally.noteOn(tabular.TopicMissingColumns, "a file has no column for "+phrase.List(cleared)+
-			", so the events that it replaces lose these values; to keep them, load an export that has them")
+	if len(cleared) == 0 {
+		return nil
 	}
-	return nil
+	problem := "a file has no column for " + phrase.List(cleared) + ", so the events that it replaces "
+	if p.Options.accepts(tabular.TopicMissingColumns) {
+		p.tally.noteOn(tabular.Outcome, problem+"lose these values")
+		return nil
+	}
+	d := doubt{
+		code: QuestionMissingColumns, problem: problem + "would lose these values", columns: cleared,
+		hint:    "to keep them, load an export that has them, or map a renamed column with (*, old = new)",
+		answers: []diag.Answer{acceptAnswer("clear", "these values are to be cleared", tabular.TopicMissingColumns)},
+	}
+	for block := range p.held.blocks {
+		for _, row := range p.verdicts.rowsWith(block, replaces) {
+			d.rows.add(positionOf(block, int(row)))
+		}
+	}
+	return p.stop(ctx, d)
 }
 
 // withUnsetProperties returns the columns that the server compares for a replacement, in its order.

@@ -9,21 +9,19 @@
 //   - A pair is a row matched with one candidate. A conflict is a pair whose values differ.
 //   - The scope is the statement's constants, such as store = 'Paris'. It restricts which stored events are compared.
 //   - A source is a constant or a folder that is in the scope, and a batch label is one that is not (meaning.go).
-//   - A repeat is a file that exports stored events again, as opposed to another part of the same table.
 //
 // # Events
 //
-// A first load passes its rows straight through. Any other is a partitioned hash join with the stored events, in four steps.
+// A first load without ids or keys passes its rows straight through. Any other is a partitioned hash join with the stored events, in four steps.
 //
 //  1. While the file is read, [Load.Add] holds its rows back in a temporary file (held.go).
 //  2. A pass asks the shards for the candidates of the rows (ask.go), and pairs rows with stored events, each at most once
 //     (pair.go). Equal rows of one file may lie far apart, so both go through a hash partitioning on disk (spill.go).
-//  3. A pair by an ID or a key is one event. A pair by contact and time may be chance, so it counts only if the statement says
-//     so, or if the whole file is clear evidence (guess.go). If the evidence is unclear, the load asks (doubt.go).
+//  3. An equal pair is one event. What a conflict is, only a declaration can say (ruling.go). Without one the load stops with a
+//     diag.Question (questions.go), as it does if the result depends on what a constant or a folder means (meaning.go).
 //  4. [Load.Finish] hands out the changes: new rows and replacements, then removals (outcome.go, replace.go).
 //
-// What a load infers is in guess*.go, behind interpreterOf. A strict load has declarations.go in its place. The checks that only refuse
-// or warn apply to both (removals.go, shifted.go, identity.go).
+// Statistics of the file may make a load ask (removals.go, shifted.go), but never stand in for an answer.
 //
 // Invariants:
 //   - No row is written before all are compared. So a load never takes its own rows for stored ones, and one that asks has

@@ -2,12 +2,9 @@ package diff
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
-
-	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/engine/ingest"
@@ -23,16 +20,19 @@ import (
 type events struct {
 	Config
 	memory *reserve.Budget
+	schema *schema.Schema // as the load began
 
 	// These are known before the first row.
 	stored      match.Span          // the extent of the stored events
 	afterCutOff bool                // an interrupted load may have stored any subset of this file
-	hasID       bool                // the type has an ID
+	hasID       bool                // the type declares an ID
+	checksIDs   bool                // it declares none, and the load no key, but an event_id names one event of a contact
+	storedNow   match.Span          // the extent with the events of earlier parts
 	idName      string              // of that ID
 	keptSince   int64               // ms: KEEP removes the events before; 0 without it
-	knownLabels []string            // the batch labels that the type remembers
 	declared    schema.CopyDefaults // by the type
-	sources     []string            // those that the type declares, and later the folders that turn out to be some
+	sources     []string            // those that the type declares, and the folders that are no batch labels
+	undeclared  []string            // the constants and folders that count as sources only for lack of a declaration
 	storedProps []schema.Property
 	takesChecks bool          // see Answer; of a new type it is known only after the last row
 	part        *earlierParts // nil unless the COPY is one of several
@@ -47,22 +47,19 @@ type events struct {
 	passed      int64      // rows that were not held
 	heldRows    int64
 	inExtent    int64                    // held rows that may share a minute with a stored event
-	overlapping int64                    // those that do so by their own time, whatever their id or key
 	nearExtent  int64                    // held rows within probeReach of one
 	inRange     int64                    // rows in the range that is replaced
 	expired     int64                    // rows before keptSince
 	rejected    rejectedRows             // only if a range is replaced
 	propIDs     map[string]schema.PropID // as the last rows had them
 	held        held
-	repeats     repeatFinder
 	overlap     fileOverlap
 
-	passes         []*pass         // the first begins while the file is read
-	profiled       *profile        // nil until it is needed
-	labels         match.ColumnSet // the compared columns that are batch labels
-	possibleLabels match.ColumnSet // those for which the evidence falls short
-	byFolder       folderPairs
-	rowSources     []scope // see collectSources
+	passes     []*pass         // the first begins while the file is read
+	profiled   *profile        // nil until it is needed
+	labels     match.ColumnSet // the compared columns that are batch labels
+	byFolder   folderPairs
+	rowSources []scope // see collectSources
 	listing
 	tally Tally
 }
@@ -72,36 +69,34 @@ func (e *events) begin(ctx context.Context, sch *schema.Schema) error {
 	e.rowSources = []scope{{}}
 	e.propIDs = map[string]schema.PropID{}
 	e.newPass()
+	e.schema = sch
 	event, exists := sch.Event(e.Stmt.Target.Name)
 	if !exists {
-		return nil
+		event = &schema.EventType{}
 	}
 	e.hasID = event.HasID
 	e.idName = "event_id"
 	if id, ok := event.PropByID(event.IDProp); ok {
 		e.idName = id.Name
 	}
-	for _, prop := range event.Props {
-		if prop.Form.BatchLabel {
-			e.knownLabels = append(e.knownLabels, prop.Name)
-		}
-	}
+	e.applyDeclarations(event)
 	if event.Keep > 0 {
 		e.keptSince = time.Now().Add(-event.Keep).UnixMilli()
-	}
-	e.applyDeclarations(event)
-	if err := e.scopePartitions(ctx, event); err != nil {
-		return err
 	}
 	if e.Extent != nil {
 		e.stored = *e.Extent
 		return nil
 	}
-	answer, err := e.Ask(ctx, &Question{Kind: match.AskExtent, Target: event.Name})
+	answer, err := e.Ask(ctx, &Question{Kind: match.AskExtent, Target: e.Stmt.Target.Name, AsksOfIDs: !e.hasID && !e.Options.HasKey()})
 	if err != nil {
 		return err
 	}
+	e.checksIDs = answer.ChecksIDs
+	if !exists {
+		return nil
+	}
 	e.stored = answer.Extent
+	e.storedNow = answer.Extent
 	e.takesChecks = answer.TakesChecks
 	e.afterCutOff = answer.CutOff && !e.InsideRun || e.AfterCutOff
 	e.part = e.Parts.into(typeOfBase{sch.Base, event.ID}, e.stored)
@@ -135,19 +130,20 @@ func (e *events) add(ctx context.Context, batch *tabular.Batch, mapped *ingest.R
 	block := heldBlock{firstRow: batch.First, columns: e.columnsOf(track, plan)}
 	block.folders = e.foldersOf(track, plan)
 
-	// Only the comparison finds the rows that repeat a key. In a dry run no shard tells which repeat an id either.
-	byID := e.hasID && track.EventIDs != nil
+	// Even the last row may contradict an earlier one with its id or key, so none of them may be written yet.
+	byID := (e.hasID || e.checksIDs) && track.EventIDs != nil
+	if byID && e.checksIDs {
+		track.IDCheck = plan.IDCheck // for a write that comes between the comparison and the rows
+		if e.heldRows == 0 {
+			e.stored = e.storedNow
+		}
+	}
 	byKey := len(e.Options.key) > 0
 	if e.FileOf != nil && !byID && !byKey {
 		e.sampleFile(track, &block)
 	}
-	mustHold := !e.stored.Empty() || e.Options.Replaces() || byKey || byID && e.DryRun
+	mustHold := !e.stored.Empty() || e.Options.Replaces() || byKey || byID
 	if e.Options.AllNew() || !mustHold {
-		if byID && e.tally.firstRepeat == "" {
-			if row, found := e.repeats.search(track); found {
-				e.tally.firstRepeat = e.lineOf(batch.First, e.linesOf(batch, mapped)[row])
-			}
-		}
 		e.passed += int64(track.Rows())
 		if e.part != nil {
 			return track, e.remember(track, block.columns)
@@ -231,9 +227,6 @@ func (e *events) hold(block heldBlock, track *change.Track, lines []int64, anyTi
 		if near.Has(ms) {
 			e.nearExtent++
 		}
-		if extent.Has(ms) {
-			e.overlapping++
-		}
 		if anyTime || extent.Has(ms) {
 			inside = append(inside, uint32(row))
 		} else {
@@ -303,6 +296,9 @@ func (e *events) finish(ctx context.Context, write Write, leftOut LeftOut) error
 		return diag.New(diag.Invalid, diag.Span{}, "no row of the file that fits lies in the range, so all events of the range would be removed; nothing was changed").
 			WithHint("if that is meant, add the option allow_empty")
 	}
+	if o.replaceByID && !e.hasID && !e.findsByID() && e.heldRows > 0 {
+		return unclear{noIDToReplaceBy(diag.Span{}, e.Stmt)}
+	}
 	if err := e.respell(ctx); err != nil {
 		return err
 	}
@@ -329,7 +325,7 @@ func (e *events) finish(ctx context.Context, write Write, leftOut LeftOut) error
 			return err
 		}
 	}
-	if err := p.noteCleared(ctx); err != nil {
+	if err := p.checkCleared(ctx); err != nil {
 		return err
 	}
 	if err := p.noteSharedIDs(ctx); err != nil {
@@ -348,7 +344,7 @@ func (e *events) finish(ctx context.Context, write Write, leftOut LeftOut) error
 	}
 	// Every check that can refuse the load is above, so a refusal leaves the held rows unwritten.
 	isAllNew := e.heldRows > 0 && e.tally.New == e.heldRows && !o.Replaces()
-	if isAllNew && e.CanRestart && (p.pairs > 0 && !o.isDeclared() || e.Stmt.By != nil) {
+	if isAllNew && e.CanRestart && e.Stmt.By != nil {
 		return ErrAllNew
 	}
 	if err := p.writeRows(ctx, write, leftOut); err != nil {
@@ -371,37 +367,5 @@ func (e *events) compare(ctx context.Context) (*pass, error) {
 	if err := e.passes[0].run(ctx); err != nil {
 		return nil, err
 	}
-	p, err := interpreterOf(e).finalPass(ctx, e.passes[0])
-	if d, isUnclear := errors.AsType[*ambiguity](err); isUnclear {
-		return nil, e.askUser(ctx, d)
-	}
-	return p, err
-}
-
-// repeatFinder looks for the first row whose id an earlier row of its block has, among rows that pass without a comparison. The
-// shards count all such rows, also across blocks, but know no lines.
-type repeatFinder struct {
-	slots []uint16 // a hash table of row + 1
-}
-
-func (f *repeatFinder) search(track *change.Track) (row int, found bool) {
-	const slots = 4 * tabular.BatchRows
-	if f.slots == nil {
-		f.slots = make([]uint16, slots)
-	}
-	clear(f.slots)
-	for row, id := range track.EventIDs {
-		if id == 0 {
-			continue
-		}
-		at := (id ^ xxh3.Hash(track.Contact(row))) % slots
-		for ; f.slots[at] != 0; at = (at + 1) % slots {
-			earlier := int(f.slots[at] - 1)
-			if track.EventIDs[earlier] == id && string(track.Contact(earlier)) == string(track.Contact(row)) {
-				return row, true
-			}
-		}
-		f.slots[at] = uint16(row + 1)
-	}
-	return 0, false
+	return e.passes[0].finalPass(ctx)
 }

@@ -9,23 +9,20 @@ import (
 type evidence struct {
 	identified int64 // pairs by an id or a key, which nothing below counts
 
-	pairs   int64
-	moments int64 // the (contact, minute) groups that contain a pair
+	pairs int64
 
-	equal   occurrences // pairs with the same instant and the same values
-	crowded int64       // equal pairs whose group also has a stored event that the file lacks
+	equal int64 // pairs with the same instant and the same values
 
 	equalRounded occurrences // pairs with the same values, and a time that one of the two has rounded
 	delays       match.Span  // the range of row time minus event time over equalRounded
 
-	patterns     map[pattern]*occurrences // pairs with other values, which are called conflicts
-	lastConflict int64                    // the latest time of their rows, in ms
-	// rivalsAgree has the columns in which an unpaired row, in a group with a conflict, agrees with its most similar event.
-	rivalsAgree match.ColumnSet
+	patterns map[pattern]*occurrences // pairs with other values, which are called conflicts
 	// rivalRows are the unpaired rows at the instant of a conflict whose row is left out. Either may be the new one.
-	rivalRows occurrences
-	// rivalEvents counts the unpaired events at the instant of a conflict, outside a range. The row may belong to one of them.
-	rivalEvents int64
+	rivalRows rowSample
+	// rowsWithRivalEvents are the rows of conflicts, outside a range, at whose instant an event stays unpaired. They may belong to it.
+	rowsWithRivalEvents rowSample
+	// contradicting are the rows that give way to another row with their id or key, and have other values.
+	contradicting rowSample
 }
 
 // pattern is how a row and its stored event differ.
@@ -67,12 +64,11 @@ func (v *evidence) recordPair(pair *entry, rowTime int64, memory *reserve.Budget
 			v.patterns[how] = &occurrences{}
 		}
 		v.patterns[how].add(1, pair)
-		v.lastConflict = max(v.lastConflict, rowTime)
 	case how.flags.has(rounded):
 		v.equalRounded.add(1, pair)
 		v.delays = v.delays.Union(match.Span{From: rowTime - pair.time, To: rowTime - pair.time + 1})
 	default:
-		v.equal.add(1, pair)
+		v.equal++
 	}
 	return nil
 }
@@ -87,9 +83,7 @@ func (v *evidence) conflicts(wanted func(pattern) bool) (found occurrences) {
 	return found
 }
 
-func anyPattern(pattern) bool { return true }
-
 // sameValues returns the number of pairs with equal values.
-func (v *evidence) sameValues() int64 { return v.equal.count + v.equalRounded.count }
+func (v *evidence) sameValues() int64 { return v.equal + v.equalRounded.count }
 
 func nearlyAll(part, whole int64) bool { return part > 0 && 10*part >= 9*whole }

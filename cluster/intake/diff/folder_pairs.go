@@ -8,7 +8,7 @@ import (
 	"github.com/musterdb/muster/storage/change"
 )
 
-// Where a partition column is not compared, rows of several folders may equal one stored event. The event must go to the row of its own
+// Where a folder is a batch label, and so is not compared, rows of several folders may equal one stored event. The event must go to the row of its own
 // folder, or that row would be stored again and the other one lost. A preliminary pass that does compare the column finds that row.
 
 // folderPairs is the result of that pass. It is zero if there was none.
@@ -38,7 +38,7 @@ func (f *folderPairs) pointToOwnEvents(rows []entry) {
 
 func (e *events) pairByFolder(ctx context.Context) error {
 	hasSeveral := slices.ContainsFunc(e.Partitions, func(p Partition) bool { return p.Value == "" })
-	if len(e.folders) == 0 || e.inExtent == 0 || len(e.Options.key) > 0 || e.hasID && e.hasIDs || !hasSeveral && !e.Options.Replaces() {
+	if len(e.folders) == 0 || e.inExtent == 0 || e.isIdentified() || !hasSeveral && !e.Options.Replaces() {
 		return nil
 	}
 	// Only one pass may ask at a time.
@@ -85,7 +85,7 @@ func (e *events) foldersOf(track *change.Track, plan *write.MappingPlan) []int {
 
 // comparedColumns returns Block.Columns for a held block.
 func (p *pass) comparedColumns(block *heldBlock) []int {
-	if !p.comparesFolders && p.triedSource == "" {
+	if !p.comparesFolders {
 		return block.columns
 	}
 	columns := slices.Clone(block.columns)
@@ -93,18 +93,6 @@ func (p *pass) comparedColumns(block *heldBlock) []int {
 		if folder != NotCompared {
 			columns[i] = len(p.columns) + folder
 		}
-	}
-	return columns
-}
-
-// withTriedSource returns the columns of a question with triedSource in the scope. No further column is compared by that.
-func (p *pass) withTriedSource(columns []Column) []Column {
-	for _, folder := range p.folders {
-		folder.Aside = true
-		columns = append(columns, folder)
-	}
-	for c := range columns {
-		columns[c].Scope = columns[c].Scope || columns[c].Name == p.triedSource
 	}
 	return columns
 }

@@ -21,7 +21,9 @@ import (
 // A load of corrections rejects such a row, and does not store the order twice (moved.go).
 
 // isIdentified says whether the held rows find their events by an ID or a key.
-func (e *events) isIdentified() bool { return len(e.Options.key) > 0 || e.hasID && e.hasIDs }
+func (e *events) isIdentified() bool { return len(e.Options.key) > 0 || e.findsByID() }
+
+func (e *events) findsByID() bool { return (e.hasID || e.checksIDs) && e.hasIDs }
 
 // identitiesOf returns the identity of each row, or 0. columns is as in a Block.
 func (p *pass) identitiesOf(spec *match.Spec, track *change.Track, columns []int) func(row int) uint64 {
@@ -31,6 +33,31 @@ func (p *pass) identitiesOf(spec *match.Spec, track *change.Track, columns []int
 		p.cells = cellsOf(p.cells, spec, comparedRows(track, columns), p.Options.zone)
 	}
 	return func(row int) uint64 { return spec.IdentityOf(track, row, p.cells[row*width:]) }
+}
+
+// contentsOf returns entry.content for each row. columns is as in a Block.
+func (p *pass) contentsOf(spec *match.Spec, track *change.Track, columns []int) func(row int) uint32 {
+	if !spec.ByID && !spec.ByKey || p.Options.choosesAmongRepeats() {
+		return func(int) uint32 { return 0 }
+	}
+	width := spec.Width()
+	p.valueCells = cellsOf(p.valueCells, spec, comparedRows(track, columns), p.Options.zone)
+	return func(row int) uint32 {
+		digest := match.Fold(0, uint64(track.Times[row]))
+		for c, cell := range p.valueCells[row*width:][:width] {
+			if !p.labels.Has(c) {
+				digest = match.Fold(digest, cell)
+			}
+		}
+		return uint32(digest ^ digest>>32)
+	}
+}
+
+// hasOtherID says whether a row and its most similar event both have an event id, and these differ. changed has the columns in
+// which that event has another value. With hashes, the server adds columns before that of the id.
+func hasOtherID(spec *match.Spec, track *change.Track, row int, changed match.ColumnSet) bool {
+	id := len(spec.Columns)
+	return spec.CompareIDs && !spec.Hashes && id < match.LastBit && changed.Has(id) && track.EventIDs != nil && track.EventIDs[row] != 0
 }
 
 // checkKeys refuses rows that the key cannot identify. All such rows of a contact would be taken for one event.
@@ -59,9 +86,9 @@ const maxSharedIDs = 1 << 16
 
 // noteSharedIDs counts the new rows whose ids are stored under other contacts.
 func (p *pass) noteSharedIDs(ctx context.Context) error {
-	// A key with the time, such as that of daily totals, is meant to be shared.
+	// A key with the time, such as that of daily totals, is meant to be shared, and an undeclared event_id may name a concert.
 	spec := p.question().Spec()
-	if !p.isIdentified() || spec.TimeInKey || p.stored.Empty() {
+	if !p.isIdentified() || spec.TimeInKey || p.checksIDs || p.stored.Empty() {
 		return nil
 	}
 	for c, column := range p.columns {

@@ -45,10 +45,6 @@ type Config struct {
 	CanRestart bool
 	// Flush waits until the changes of Finish so far are applied. It may be nil in a dry run.
 	Flush func(context.Context) (Overtaken, error)
-	// Reworded returns the statement's text with additional options.
-	Reworded func([]ast.Option) string
-	// Strict keeps the load from guessing. The caller must have checked Options.Undeclared.
-	Strict bool
 	// Approve, unless nil, may refuse a load of events for its notices, before a held row is written.
 	Approve func([]tabular.Notice) error
 	// Lost, unless nil, is called after the last row. It names the properties whose keys of JSON no row has had, and which a
@@ -109,13 +105,13 @@ func (l *Load) Extent() match.Span { return l.events.stored }
 // KeyCheck returns what the rows need that are stored after ErrAllNew. It is nil without a key.
 func (l *Load) KeyCheck() *change.EventCheck { return l.events.keyCheck() }
 
-// MayRefuse says whether the stored events could make Finish refuse the load. l may be nil.
-func (l *Load) MayRefuse() bool {
-	if l == nil || l.events == nil || l.events.stored.Empty() {
+// MayRefuse says whether Finish could refuse the load, given whether the rows have an event_id. l may be nil.
+func (l *Load) MayRefuse(hasEventIDs bool) bool {
+	if l == nil || l.events == nil {
 		return false
 	}
 	e := l.events
-	return e.Options.rows == "" || e.Options.Replaces() || len(e.Options.scope.columns)+len(e.Partitions)+len(e.sources) > 0
+	return !e.stored.Empty() || (e.hasID || e.checksIDs && hasEventIDs || e.Options.HasKey()) && !e.Options.choosesAmongRepeats()
 }
 
 // FollowsCutOff says whether an earlier load into the type was cut off. The rows must be events.

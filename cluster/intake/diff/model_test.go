@@ -104,14 +104,14 @@ func TestDeclaredLoadsAgainstModel(t *testing.T) {
 		{options: "rows = 'new'", model: allNew},
 		{options: "rows = 'overlap'", model: overlap},
 		{options: "rows = 'overlap'", model: overlap, inParts: true},
-		{options: "key = (no)", model: firstWins},
+		{options: "key = (no), rows = 'repeat'", model: firstWins},
 		{options: "key = (no), rows = 'corrected'", model: lastWins},
 		{options: "key = (no), rows = 'corrected'", model: lastWins, inParts: true},
 		{create: "WITH (key = (time, no), rows = 'corrected')", options: "triggers", model: lastWinsEachDay},
-		{create: "ID no", options: "triggers", model: firstWins},
+		{create: "ID no", options: "rows = 'repeat'", model: firstWins},
 		{create: "ID no", options: "replace_by_id", model: lastWins},
 		{options: replaces + ", rows = 'overlap'", model: rangeAndOverlap},
-		{create: "ID no", options: replaces, model: rangeByID, uniqueIDs: true},
+		{create: "ID no", options: replaces + ", rows = 'repeat'", model: rangeByID, uniqueIDs: true},
 	} {
 		stmt, err := parse.Statement("COPY buy FROM 'f' WITH (" + c.options + ")")
 		if err != nil {

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/musterdb/muster/engine/exec/match"
+	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/calendar"
@@ -27,6 +28,8 @@ type Options struct {
 	allowEmpty   bool       // a file without rows may empty the range
 	allowRemoval bool       // a file that looks incomplete may replace it
 	reuseIDs     bool       // rows create contacts again that were merged away or erased
+
+	accepted []tabular.Topic
 
 	scope scope
 	zone  *calendar.Zone // of the base
@@ -67,11 +70,12 @@ func (o *Options) IdentifiesByValues() bool { return o.rows == ast.RowsOverlap &
 // correctsIdentified says whether a row replaces the event that has its id or its key.
 func (o *Options) correctsIdentified() bool { return o.replaceByID || o.rows == ast.RowsCorrected }
 
-// isDeclared says whether the options define what a shared contact and time means.
-func (o *Options) isDeclared() bool { return o.rows != "" || !o.replaceRange.Empty() }
+// choosesAmongRepeats says whether the load was told which of several rows with one id or key counts.
+func (o *Options) choosesAmongRepeats() bool {
+	return o.correctsIdentified() || o.rows == ast.RowsRepeat || o.accepts(tabular.TopicRepeatedRows)
+}
 
-// saysNothing says whether the load has no rows option, range or key.
-func (o *Options) saysNothing() bool { return !o.isDeclared() && !o.HasKey() }
+func (o *Options) accepts(topic tabular.Topic) bool { return slices.Contains(o.accepted, topic) }
 
 // OptionsOf reads the options of a statement, and refuses those that do not fit its target. Times without a zone are in the
 // file's, or if that is nil in the base's.
@@ -103,6 +107,11 @@ func OptionsOf(stmt *ast.CopyFrom, sch *schema.Schema, fileZone *calendar.Zone, 
 		case ast.OptionReplaceBefore:
 			ofRange = option
 			span.To, err = values.instant(option)
+		case ast.OptionAccept:
+			o.accepted = append(o.accepted, tabular.Topic(option.Value))
+			if topics := tabular.Topics(); !slices.Contains(topics, tabular.Topic(option.Value)) {
+				err = diag.New(diag.Invalid, option.At, "accept names one of the topics %v, not %s", topics, phrase.Text(option.Value))
+			}
 		case ast.OptionRows, ast.OptionKey:
 			err = checkOfEvents(option, stmt, sch)
 		}
@@ -198,7 +207,6 @@ func checkOfEvents(option *ast.Option, stmt *ast.CopyFrom, sch *schema.Schema) e
 // checkReplaces refuses an option that replaces events where the statement cannot.
 func checkReplaces(option *ast.Option, stmt *ast.CopyFrom, sch *schema.Schema) error {
 	name := option.Key.Name
-	target := phrase.Name(stmt.Target.Name)
 	event, exists := sch.Event(stmt.Target.Name)
 	if err := checkOfEvents(option, stmt, sch); err != nil {
 		return err
@@ -207,11 +215,16 @@ func checkReplaces(option *ast.Option, stmt *ast.CopyFrom, sch *schema.Schema) e
 	case stmt.Again:
 		return diag.New(diag.Invalid, option.At, "AGAIN stores all rows without looking at the stored events, so it cannot replace any").
 			WithHint("leave out AGAIN or %s", name)
-	case name == ast.OptionReplaceByID && (!exists || !event.HasID):
-		return diag.New(diag.Invalid, option.At, "%s has no ID by which its events could be replaced", target).
-			WithHint("give it one with ALTER EVENT %s ID property, or replace a range of time with replace_since and replace_before", target)
+	case name == ast.OptionReplaceByID && (!exists || !event.HasID && event.Repeats == schema.RepeatsKept):
+		return noIDToReplaceBy(option.At, stmt)
 	}
 	return nil
+}
+
+func noIDToReplaceBy(at diag.Span, stmt *ast.CopyFrom) error {
+	target := phrase.Name(stmt.Target.Name)
+	return diag.New(diag.Invalid, at, "%s has no ID by which its events could be replaced", target).
+		WithHint("give it one with ALTER EVENT %s ID property, or replace a range of time with replace_since and replace_before", target)
 }
 
 // HasEvents says whether the rows of a target are events. A name that the base does not have becomes an event type.

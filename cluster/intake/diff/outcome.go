@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/phrase"
@@ -13,24 +14,26 @@ import (
 
 // This file turns a pass and its ruling into counts, notes and changes.
 
-// ruling says which pairs by contact and time are one event. The zero ruling takes all rows for new events.
-type ruling struct {
-	equal       bool // those with the same instant and values
-	rounded     bool // those with a rounded time count as if it were the same
-	corrections map[pattern]bool
+// changedRows are the rows that differ from their events, and do not replace them.
+type changedRows struct {
+	rows  rowSample
+	first entry // a pair
+	differences
+	inTime bool // some differ only in their time
 }
 
-// settle makes the verdicts final: it unpairs what the ruling rejects, and fills the tally.
-func (p *pass) settle(r ruling) (err error) {
-	var otherEvents, leftOut occurrences
-	if !r.equal {
-		p.verdicts.unpairEqual()
-		otherEvents = p.equal
+func (c *changedRows) add(pair *entry) {
+	if c.rows.count == 0 || pair.position < c.first.position {
+		c.first = *pair
 	}
+	c.rows.add(pair.position)
+	c.differences.add(pair)
+	c.inTime = c.inTime || !patternOf(pair).isConflict()
+}
+
+// unpairRejected makes new rows of the unequal pairs that a ruling takes for two events. visit, unless nil, gets each pair afterwards.
+func (p *pass) unpairRejected(r ruling, visit func(pair *entry) error) (err error) {
 	var pairs []entry
-	var roundedPairs int64
-	var distinguishing differences
-	p.overwritten = make([]differences, len(p.held.blocks))
 	for block := range p.held.blocks {
 		pairs, err = p.unequal.read(pairs[:0], block)
 		if err != nil {
@@ -40,23 +43,54 @@ func (p *pass) settle(r ruling) (err error) {
 			pair := &pairs[i]
 			if !r.accepts(pair) {
 				p.verdicts.set(pair.position, unpaired)
-				otherEvents.add(1, pair)
-				distinguishing.add(pair)
+			}
+			if visit == nil {
 				continue
 			}
-			if pair.flags.has(rounded) {
-				roundedPairs++
-			}
-			if p.verdicts.of(pair.position) == differs {
-				leftOut.add(1, pair)
-			}
-			if p.verdicts.of(pair.position) == replaces {
-				p.overwritten[block].add(pair)
-			}
-			if err := p.claim(pair); err != nil {
+			if err := visit(pair); err != nil {
 				return err
 			}
 		}
+	}
+	return nil
+}
+
+// settle makes the verdicts final, and fills the tally.
+func (p *pass) settle(r ruling) error {
+	var otherEvents occurrences
+	var distinguishing differences
+	p.ruling = r
+	p.overwritten = make([]differences, len(p.held.blocks))
+	p.leftOutByColumns = map[match.ColumnSet]*rowSample{}
+	scoped := p.scopeColumns()
+	err := p.unpairRejected(r, func(pair *entry) error {
+		v := p.verdicts.of(pair.position)
+		if v == unpaired {
+			otherEvents.add(1, pair)
+			distinguishing.add(pair)
+			return nil
+		}
+		if pair.flags.has(rounded) {
+			p.roundedRows.add(pair.position)
+		}
+		// A range alone does not say whether events without its constants are of its source.
+		isDoubtful := v == replaces && pair.kind == rowByMinute && pair.flags.has(unlabelled) && p.Options.rows == ""
+		if v == differs || isDoubtful {
+			p.leftOut.add(pair)
+		}
+		if v == differs && pair.differing != 0 && pair.differing&^scoped == 0 {
+			if p.leftOutByColumns[pair.differing] == nil {
+				p.leftOutByColumns[pair.differing] = &rowSample{}
+			}
+			p.leftOutByColumns[pair.differing].add(pair.position)
+		}
+		if v == replaces {
+			p.overwritten[pair.position.block()].add(pair)
+		}
+		return p.claim(pair)
+	})
+	if err != nil {
+		return err
 	}
 
 	t := &p.tally
@@ -68,80 +102,37 @@ func (p *pass) settle(r ruling) (err error) {
 	t.RepeatedIDs = repeats
 	t.Distinguishing = distinguishing.namesAmong(p.columns)
 	t.Counted = p.DryRun || p.Options.Replaces() || t.AlreadyIn+t.Differing+t.RepeatedIDs > 0
-	if roundedPairs > 0 {
-		t.note(counted(roundedPairs, "row was paired", "rows were paired") + " with stored events whose times differ only by seconds that one of the two has lost")
-	}
-	if p.outOfScope > 0 {
-		t.noteOn(tabular.Outcome, counted(p.outOfScope, "row has", "rows have")+" the contact and the minute of a stored event with another value for a constant of the statement; counted as new")
+	if rows := p.roundedRows.count; rows > 0 {
+		t.noteOn(tabular.Outcome, counted(rows, "row was paired", "rows were paired")+" with stored events whose times differ only by seconds that one of the two has lost")
 	}
 	if p.expired > 0 {
 		t.noteOn(tabular.Outcome, counted(p.expired, "row is", "rows are")+" older than KEEP allows; no statement sees such events, and every load finds them new")
 	}
-	p.otherEvents = otherEvents.count
-	return cmp.Or(p.noteOtherEvents(otherEvents, r), p.noteLeftOut(leftOut), p.noteTies())
+	return cmp.Or(p.noteOtherEvents(otherEvents), p.noteLeftOut())
 }
 
-// accepts says whether an unequal pair is one event.
-func (r ruling) accepts(pair *entry) bool {
-	how := patternOf(pair)
-	switch {
-	case pair.kind == rowByID:
-		return true
-	case how.flags.has(rounded) && !r.rounded:
-		return false
-	case how.isConflict():
-		return r.corrections[how]
-	}
-	return r.equal
-}
-
-func (p *pass) noteOtherEvents(rows occurrences, r ruling) error {
+func (p *pass) noteOtherEvents(rows occurrences) error {
 	if rows.count == 0 || p.Options.rows == ast.RowsOverlap {
 		return nil
 	}
 	where, err := p.where(rows.first.position)
-	equal := ""
-	if !r.equal {
-		equal = fmt.Sprintf(", and %s also its values, as other rows of the file share theirs", phrase.Thousands(p.equal.count))
-	}
-	p.tally.noteOn(tabular.TopicSimilarEvents, fmt.Sprintf("%s the contact and the minute of another event%s; counted as new, first %s", counted(rows.count, "row has", "rows have"), equal, where))
+	p.tally.noteOn(tabular.Outcome, fmt.Sprintf("%s the contact and the minute of another event; counted as new, first %s", counted(rows.count, "row has", "rows have"), where))
 	return err
 }
 
-func (p *pass) noteLeftOut(rows occurrences) error {
-	if rows.count == 0 {
+func (p *pass) noteLeftOut() error {
+	if p.leftOut.rows.count == 0 {
 		return nil
 	}
-	first := &rows.first
+	first := &p.leftOut.first
 	lines, err := p.held.linesOf(first.position.block())
 	if err != nil {
 		return err
 	}
 	p.tally.FirstDiffering = lines[first.position.row()]
-	way := "WITH (rows = 'corrected') replaces such events, and WITH (rows = 'overlap') stores such rows as further events"
-	switch {
-	case p.Options.HasKey(), p.Options.rows == ast.RowsOverlap && first.kind != rowByID:
-		way = "WITH (rows = 'corrected') replaces such events"
-	case first.kind == rowByID:
-		way = "WITH (replace_by_id) replaces such events"
-	}
 	where := p.lineOf(p.held.blocks[first.position.block()].firstRow, p.tally.FirstDiffering)
-	topic := tabular.Outcome
-	if p.Options.rows == "" {
-		topic = tabular.Undeclared
-	}
-	p.tally.noteOn(topic, fmt.Sprintf("%s differs from its stored event in %s, and the stored event stays; %s", where, p.columnName(first), way))
+	p.tally.noteOn(tabular.Outcome, fmt.Sprintf("%s differs from its stored event in %s, and the stored event stays, as rows = 'repeat' says", where, p.columnName(first)))
 	return nil
-}
-
-func (p *pass) noteTies() error {
-	if p.rivalRows.count == 0 || p.tally.Differing == 0 || !p.Options.isDeclared() || p.Options.rows == ast.RowsOverlap {
-		return nil
-	}
-	where, err := p.where(p.rivalRows.first.position)
-	p.tally.noteOn(tabular.TopicSimilarEvents, counted(p.rivalRows.count, "new row has", "new rows have")+" the contact and the time of a row that was left out, first "+where+
-		"; similarity broke the tie, so the wrong one may be stored; declare a key, or write rows = 'corrected'")
-	return err
 }
 
 // columnName names the first column in which a pair differs.

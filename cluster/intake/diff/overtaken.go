@@ -198,8 +198,6 @@ func (p *pass) writeOvertaken(ctx context.Context, write Write) error {
 func (p *pass) writeAgain(ctx context.Context, write Write) (_ *pass, err error) {
 	next := p.newPass()
 	next.lead = p.lead
-	next.aside = p.aside
-	next.whole = p.whole
 	if err := next.run(ctx); err != nil {
 		return nil, err
 	}

@@ -1,8 +1,8 @@
 package diff
 
 import (
+	"cmp"
 	"context"
-	"math/bits"
 	"slices"
 
 	"github.com/musterdb/muster/engine/exec/match"
@@ -14,15 +14,11 @@ import (
 // pass is one comparison of all held rows with the stored events. Most loads need only the first.
 type pass struct {
 	*events
-	lead  int64           // see match.Lookup
-	aside match.ColumnSet // the columns that are not compared
-	whole verdictTable    // with aside, the verdicts of the pass that compared all columns
-	// search is nil unless the pass looks for batch labels. It then only counts its pairs.
-	search *pairCounter
+	lead int64 // see match.Lookup
 	// comparesFolders marks the pass that fills events.byFolder.
 	comparesFolders bool
-	// triedSource names a folder that only this pass takes for a source. It is empty in all others.
-	triedSource string
+	// triedLabels names the undeclared constants and folders that only this pass takes for batch labels.
+	triedLabels []string
 
 	candidateFetch
 	evidence
@@ -34,21 +30,20 @@ type pass struct {
 	claims  *spill // see listing; nil unless a range is replaced
 
 	pairedSpan     match.Span // of the paired events
-	otherEvents    int64      // pairs that were settled as two events
 	keptUnlabelled int64      // pairs whose event lacks a value of the scope, and is not replaced
 
-	overwritten []differences // by held block, once the pass is settled
+	// These are known once the pass is settled.
+	ruling      ruling
+	overwritten []differences // by held block
+	leftOut     changedRows
+	roundedRows rowSample // those whose pairs count although one side has lost its seconds
+	// leftOutByColumns has the rows that are left out although they differ only in columns of the scope, by these columns.
+	leftOutByColumns map[match.ColumnSet]*rowSample
 
 	knowsMerges bool // the server has answered checkMerges
 
-	conflictTimes []int64 // of the rows of one group that differ from their events
-	ofGroup       []entry // scratch space for one group's stored events
-}
-
-// pairCounter receives the pairs of a pass that has some constants out of its scope.
-type pairCounter struct {
-	candidates match.ColumnSet // those constants
-	add        func(row, event *entry)
+	conflicting []entry // the rows of one group that differ from their events
+	ofGroup     []entry // scratch space for one group's stored events
 }
 
 func (e *events) newPass() *pass {
@@ -82,17 +77,10 @@ func (p *pass) run(ctx context.Context) (err error) {
 
 // pairGroup pairs the rows of one contact and minute, or of one id, with their stored events.
 func (p *pass) pairGroup(group []entry) error {
-	pairsBefore := p.pairs
-	var err error
 	if slices.ContainsFunc(group, func(row entry) bool { return !row.flags.has(twin) || row.answer != group[0].answer }) {
-		err = p.pairByRules(group)
-	} else {
-		err = p.pairTwins(group)
+		return p.pairByRules(group)
 	}
-	if p.pairs > pairsBefore {
-		p.moments++
-	}
-	return err
+	return p.pairTwins(group)
 }
 
 // pairTwins is the fast path for a group in which each row has its own identical stored event.
@@ -132,41 +120,35 @@ func (p *pass) pairByRules(group []entry) (err error) {
 	if oneInstant || p.Options.replaceRange.Has(rows[0].time) { // the range is to have the file's own times
 		rules = rulesByInstant
 	}
-	p.conflictTimes = p.conflictTimes[:0]
-	equalBefore := p.equal.count
-	conflictsBefore := p.pairs - p.sameValues()
+	p.conflicting = p.conflicting[:0]
 	// The rules run from strict to loose, so an approximate match never takes an event that has an exact one.
 	for _, r := range rules {
-		rows, stored, err = r.apply(rows, stored, precedence{p.whole, p.byFolder.verdicts}, p.pair)
+		rows, stored, err = r.apply(rows, stored, precedence{p.byFolder.verdicts}, p.pair)
 		if err != nil {
 			return err
 		}
 	}
-	for _, row := range rows {
-		if row.distance > 0 && p.pairs-p.sameValues() > conflictsBefore {
-			p.rivalsAgree |= ^row.differing
-		}
-	}
 	p.countRivals(rows, stored)
-	// An event just before the file begins is not one that it lacks.
-	if slices.ContainsFunc(stored, func(event entry) bool { return p.span.Has(event.time) && !event.flags.has(unlabelled) }) {
-		p.crowded += p.equal.count - equalBefore
-	}
 	return nil
 }
 
 // countRivals takes what the rules have left of a group.
 func (p *pass) countRivals(rows, stored []entry) {
-	slices.Sort(p.conflictTimes)
-	for _, event := range stored {
-		if _, isRival := slices.BinarySearch(p.conflictTimes, event.time); isRival && !p.Options.replaceRange.Has(event.time) {
-			p.rivalEvents++
-		}
+	if len(p.conflicting) == 0 {
+		return
 	}
+	byTime := func(a, b entry) int { return cmp.Compare(a.time, b.time) }
+	slices.SortFunc(p.conflicting, byTime)
 	for i := range rows {
 		row := &rows[i]
-		if _, isRival := slices.BinarySearch(p.conflictTimes, row.time); isRival && !p.wouldReplace(row, row) {
-			p.rivalRows.add(1, row)
+		if _, isRival := slices.BinarySearchFunc(p.conflicting, *row, byTime); isRival && !p.wouldReplace(row, row) && !row.flags.has(otherID) {
+			p.rivalRows.add(row.position)
+		}
+	}
+	slices.SortFunc(stored, byTime)
+	for _, row := range p.conflicting {
+		if _, hasRival := slices.BinarySearchFunc(stored, row, byTime); hasRival && !p.Options.replaceRange.Has(row.time) {
+			p.rowsWithRivalEvents.add(row.position)
 		}
 	}
 }
@@ -181,21 +163,39 @@ func (p *pass) pairIdentified(rows, stored []entry) (err error) {
 		rows = rows[last:]
 	}
 	if sharing == 0 {
-		p.verdicts.markRepeats(rows[1:])
+		p.leaveOutRepeats(rows[1:], func(content uint32) bool { return content == rows[0].content })
 		return nil
 	}
-	rows, stored, err = exactRule.apply(rows, stored, precedence{}, p.pair)
+	var paired map[uint32]bool // the contents of the rows that have found their events
+	if len(rows) > 1 {
+		paired = map[uint32]bool{}
+	}
+	pair := func(r rule, row, event *entry) error {
+		if r != exactRule && sharing > 1 && p.triedLabels == nil && p.wouldReplace(row, event) {
+			return p.ambiguousID(row, sharing)
+		}
+		if paired != nil {
+			paired[row.content] = true
+		}
+		return p.pair(r, row, event)
+	}
+	rows, stored, err = exactRule.apply(rows, stored, precedence{}, pair)
 	if err != nil {
 		return err
 	}
-	rows, _, err = anyTimeRule.apply(rows, stored, precedence{}, func(r rule, row, event *entry) error {
-		if sharing > 1 && p.search == nil && p.wouldReplace(row, event) {
-			return p.ambiguousID(row, sharing)
-		}
-		return p.pair(r, row, event)
-	})
-	p.verdicts.markRepeats(rows)
+	rows, _, err = anyTimeRule.apply(rows, stored, precedence{}, pair)
+	p.leaveOutRepeats(rows, func(content uint32) bool { return paired[content] })
 	return err
+}
+
+// leaveOutRepeats marks rows that give way to others with their id or key, and counts those that are no copy of one.
+func (p *pass) leaveOutRepeats(rows []entry, isCopy func(content uint32) bool) {
+	p.verdicts.markRepeats(rows)
+	for _, row := range rows {
+		if !isCopy(row.content) {
+			p.contradicting.add(row.position)
+		}
+	}
 }
 
 // storedAndRows splits a group. Each answer repeats the group's stored events, so it takes them from the first only, including
@@ -219,8 +219,7 @@ func (p *pass) wouldReplace(row, event *entry) bool {
 
 // pair records that a rule has found a counterpart for a row.
 func (p *pass) pair(r rule, row, event *entry) error {
-	if p.search != nil {
-		p.search.add(row, event)
+	if row.kind == rowByMinute && row.flags.has(otherID) {
 		return nil
 	}
 	pair := *row
@@ -234,17 +233,14 @@ func (p *pass) pair(r rule, row, event *entry) error {
 	switch {
 	case r.values != equalValues && p.wouldReplace(row, event):
 		v = replaces
+	case row.differing != 0 && row.differing&^p.labels == 0 && !pair.flags.has(loose) && row.time == event.time:
+		pair.differing = 0 // labels are compared only so that a replaced event gets the new ones
 	case r.values != equalValues:
 		v = differs
-	case p.whole != nil && p.whole.of(row.position) != alreadyIn:
-		v = differs
-		pair.flags |= onlyAside
-		pair.distance = 1
-		pair.column = uint16(bits.TrailingZeros64(uint64(p.aside)))
 	}
 	p.verdicts.set(row.position, v)
 	if row.kind == rowByMinute && (pair.flags.has(loose) || row.differing&^p.labels != 0) {
-		p.conflictTimes = append(p.conflictTimes, row.time)
+		p.conflicting = append(p.conflicting, *row)
 	}
 	p.pairedSpan = p.pairedSpan.Union(match.Span{From: event.time, To: event.time + 1})
 	if event.flags.has(unlabelled) && v != replaces {

@@ -1,7 +1,6 @@
 package diff
 
 import (
-	"context"
 	"slices"
 	"strconv"
 
@@ -10,18 +9,13 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A folder may name a source, as campaign=spring does, or an export, as dt=2026-01-05 does. Earlier releases stored events without
-// partition columns, and these columns must not cause duplicates. So an undeclared folder is first compared as an export. If the outcome
-// depends on that, guess_folders.go has it decided.
-
 // Partition is a property that is filled from the paths of the files.
 type Partition struct {
 	Name   string
 	Value  string   // empty unless all files have the same
 	Values []string // of all files, also of those without rows
-	// Chosen has the values of the files if the load may be of only some partitions, and is empty if it is of the whole table.
-	Chosen  []string
-	IsDated bool // each value contains a date
+	// IsWhole says that the paths of the statement choose no values, so that the load is of the whole table.
+	IsWhole bool
 }
 
 func (e *events) isPartition(name string) bool {
@@ -50,45 +44,9 @@ func partitionValue(text string, typ schema.Type) schema.Value {
 	return schema.Value{}
 }
 
-// chosenValues returns the values of Partition.Chosen for a column.
-func (e *events) chosenValues(column Column) (values []schema.Value) {
-	for _, p := range e.Partitions {
-		if p.Name != column.Name {
-			continue
-		}
-		for _, text := range p.Chosen {
-			if value := partitionValue(text, column.Type); !value.Null() {
-				values = append(values, value)
-			}
-		}
-	}
-	return values
-}
-
-// scopePartitions makes a constant of each folder that names a source.
-func (e *events) scopePartitions(ctx context.Context, event *schema.EventType) error {
-	for _, p := range e.Partitions {
-		prop, _ := event.Prop(p.Name)
-		value := partitionValue(p.Value, prop.Type)
-		if e.isSource(p.Name) && !value.Null() {
-			e.Options.scope = e.Options.scope.with(p.Name, value)
-			continue
-		}
-		if err := interpreterOf(e).scopeFolder(ctx, p.Name, value); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// originOfPartition classifies a partition column. Outside the scope, it is compared only where a difference cannot duplicate an
-// event.
-func (e *events) originOfPartition(name string) origin {
-	o := &e.Options
-	switch {
-	case o.scope.has(name):
-		return fromConstant
-	case slices.Contains(o.key, name), o.Replaces() && o.rows != ast.RowsOverlap:
+// originOfLabelFolder classifies a partition column that is no source. It is compared only where a difference cannot duplicate an event.
+func (e *events) originOfLabelFolder(name string) origin {
+	if o := &e.Options; name == e.idName || o.Replaces() && o.rows != ast.RowsOverlap {
 		return fromFile
 	}
 	return fromLoad

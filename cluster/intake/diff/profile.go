@@ -15,20 +15,17 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// profile holds statistics on the selectivity of a file's columns. Agreement on an order number is evidence of a duplicate;
-// agreement on a country or currency is not. It uses only values, never column names.
+// profile holds statistics on the selectivity of a file's columns. An order number singles out a row, and a
+// country does not. It uses only values, never column names.
 type profile struct {
 	// These cover all rows.
 	filled      match.ColumnSet // some row has a value
 	varying     match.ColumnSet // the rows do not all have the same
-	counters    match.ColumnSet // whole numbers that rise or fall by one from line to line
-	nearOne     match.ColumnSet // whole numbers of which one is 0, 1 or 2, as a row number has
 	firstValues []schema.Value  // by column
 
 	// These come from the sample.
-	sample       []sampledRow // all different
-	hasEqualRows bool
-	unique       match.ColumnSet // texts, whole numbers and ids that are different in each row
+	sample []sampledRow    // all different
+	unique match.ColumnSet // texts, whole numbers and ids that are different in each row
 
 	identifying map[match.ColumnSet]bool // memoises identifies
 }
@@ -52,7 +49,7 @@ func (e *events) profile(ctx context.Context) (*profile, error) {
 		return e.profiled, nil
 	}
 	spec := e.question().Spec()
-	b := profiler{spec: &spec, zone: e.Options.zone, bound: math.MaxUint64, counted: make([]int64, len(e.columns))}
+	b := profiler{spec: &spec, zone: e.Options.zone, bound: math.MaxUint64}
 	b.room = min(sampleRows, sampleCells/max(1, spec.Width()))
 	b.firstValues = make([]schema.Value, len(e.columns))
 	rowsInMemory := int(min(e.heldRows, tabular.BatchRows) + min(e.heldRows, 2*int64(b.room)))
@@ -67,12 +64,10 @@ func (e *events) profile(ctx context.Context) (*profile, error) {
 		if err != nil {
 			return nil, err
 		}
-		lines, err := e.held.linesOf(number)
-		err = cmp.Or(err, ctx.Err())
-		if err != nil {
+		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		b.add(comparedRows(track, block.columns), lines)
+		b.add(comparedRows(track, block.columns))
 	}
 	e.profiled = b.finish()
 	return e.profiled, nil
@@ -86,13 +81,11 @@ type profiler struct {
 
 	cells      []uint64 // of one block
 	firstCells []uint64
-	steps      int64   // pairs of adjacent rows
-	counted    []int64 // per column: ascending steps minus descending ones
-	room       int     // the target sample size
-	bound      uint64  // only time hashes below this are sampled
+	room       int    // the target sample size
+	bound      uint64 // only time hashes below this are sampled
 }
 
-func (b *profiler) add(track *change.Track, lines []int64) {
+func (b *profiler) add(track *change.Track) {
 	width := b.spec.Width()
 	b.cells = cellsOf(b.cells, b.spec, track, b.zone)
 	if b.firstCells == nil {
@@ -123,23 +116,6 @@ func (b *profiler) add(track *change.Track, lines []int64) {
 			b.sample = b.sample[:b.room]
 		}
 	}
-
-	b.steps += int64(len(lines) - 1)
-	for _, column := range track.Props {
-		if column.Type.Kind != schema.KindInt {
-			continue
-		}
-		if least := slices.Min(column.Ints); least >= 0 && least <= 2 {
-			b.nearOne |= match.SetOf(int(column.ID))
-		}
-		for row := 1; row < len(lines); row++ {
-			// Rows in between may be elsewhere, and a row may have several lines.
-			step := column.Ints[row] - column.Ints[row-1]
-			if max(step, -step) <= lines[row]-lines[row-1] {
-				b.counted[column.ID] += int64(cmp.Compare(step, 0))
-			}
-		}
-	}
 }
 
 func (b *profiler) finish() *profile {
@@ -152,15 +128,11 @@ func (b *profiler) finish() *profile {
 		seen[digest] = true
 		return isRepeated
 	})
-	p.hasEqualRows = len(p.sample) < len(b.sample)
 
 	for c := range (p.varying &^ match.SetOf(match.LastBit)).All() {
 		kind := schema.KindKey // of the event id
 		if c < len(b.spec.Columns) {
 			kind = b.spec.Columns[c].Type.Kind
-		}
-		if kind == schema.KindInt && nearlyAll(max(b.counted[c], -b.counted[c]), b.steps) {
-			p.counters |= match.SetOf(c)
 		}
 		canName := kind == schema.KindInt || kind == schema.KindText || kind == schema.KindKey
 		if canName && p.distinct(func(row *sampledRow) uint64 { return row.cells[c] }) == len(p.sample) {
@@ -187,36 +159,18 @@ func (p *profile) distinct(hash func(*sampledRow) uint64) int {
 	return len(seen)
 }
 
-// chanceOfEqual returns how likely two different rows are to have the same values in some columns.
-func (p *profile) chanceOfEqual(columns match.ColumnSet) float64 {
-	seen := make(map[uint64]int, len(p.sample))
-	equalPairs := 0
-	for i := range p.sample {
-		digest := p.sample[i].digest(0, columns)
-		equalPairs += seen[digest]
-		seen[digest]++
-	}
-	return float64(equalPairs) / float64(max(1, len(p.sample)*(len(p.sample)-1)/2))
-}
-
 // identifies says whether time and columns, without the contact, are nearly a key: at least 95% distinct in the sample.
 func (p *profile) identifies(columns match.ColumnSet) bool {
 	if columns&p.unique != 0 {
 		return true
 	}
-	// A wide file may have as many patterns as rows. Past this limit new column sets count as not identifying, and the load asks the
-	// user.
+	// A wide file may have as many patterns as rows. Past this limit new column sets count as not identifying.
 	const mostSets = 1024
 	if _, known := p.identifying[columns]; !known && len(p.identifying) < mostSets {
 		told := p.distinct(func(row *sampledRow) uint64 { return row.digest(row.instant, columns) })
 		p.identifying[columns] = p.areMostRows(told)
 	}
 	return p.identifying[columns]
-}
-
-// identifiesOfContact is identifies among the rows of each contact.
-func (p *profile) identifiesOfContact(columns match.ColumnSet) bool {
-	return p.areMostRows(p.distinct(func(row *sampledRow) uint64 { return row.digest(match.Fold(row.contact, row.instant), columns) }))
 }
 
 func (p *profile) areMostRows(rows int) bool { return 20*rows >= 19*len(p.sample) }

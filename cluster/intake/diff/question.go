@@ -53,6 +53,9 @@ type Question struct {
 	EventIDs  []uint64 `json:"event_ids,omitempty"`
 	Claimants []byte   `json:"claimants,omitempty"`
 
+	// AsksOfIDs has AskExtent fill Answer.ChecksIDs.
+	AsksOfIDs bool `json:"asks_of_ids,omitempty"`
+
 	// ExactIDs says that the rows of AskContacts create contacts under their ids as they are written.
 	ExactIDs bool `json:"exact_ids,omitempty"`
 	// LastEvents has, by former ids, the time in ms of the newest event that the COPY gives to the merge target.
@@ -76,15 +79,14 @@ type Column struct {
 	Key   bool        `json:"key,omitempty"`
 	Aside bool        `json:"aside,omitempty"`
 
-	Surveyed bool `json:"surveyed,omitempty"`
-	IsID     bool `json:"is_id,omitempty"`
+	IsID bool `json:"is_id,omitempty"`
 }
 
 // Spec returns how the rows are compared, without the ids of the type and the columns.
 func (q *Question) Spec() match.Spec {
 	spec := match.Spec{ByID: q.ByID, CompareIDs: q.CompareIDs, Hashes: q.Hashes, Lookup: q.Lookup}
 	for _, c := range q.Columns {
-		spec.Columns = append(spec.Columns, match.Column{Type: c.Type, Scope: c.Scope, Key: c.Key, Aside: c.Aside, Surveyed: c.Surveyed, IsID: c.IsID})
+		spec.Columns = append(spec.Columns, match.Column{Type: c.Type, Scope: c.Scope, Key: c.Key, Aside: c.Aside, IsID: c.IsID})
 	}
 	return spec
 }
@@ -123,8 +125,8 @@ type Answer struct {
 	NextShard int  // of Next
 	CutOff    bool // with the extent and the effects on contacts: the newest load into the target has not finished
 	Withheld  bool // with effects or Show: the caller may not read, so there are none. With pasts: the server keeps none
-	// CanDeclare comes with a count. It says that all nodes know declared labels and sources, and scope each row by its own values.
-	CanDeclare bool
+	// ChecksIDs says that the shards store an event id once for each contact, or will once the type exists.
+	ChecksIDs bool
 	// TakesChecks comes with the extent. It says that all nodes know change.EventCheck.
 	TakesChecks bool
 	Warnings    []string

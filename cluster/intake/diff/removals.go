@@ -2,9 +2,10 @@ package diff
 
 import (
 	"context"
-	"slices"
+	"fmt"
 
 	"github.com/musterdb/muster/engine/exec/match"
+	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
@@ -43,9 +44,13 @@ func (p *pass) checkRemovals(ctx context.Context) error {
 		return nil
 	}
 	refuse := func(why, way string) error {
-		return unclear{diag.New(diag.Invalid, diag.Span{}, "%s of %s in the range would be removed and %s replaced, but %s; nothing was changed",
-			phrase.Thousands(removed), counted(listed, "stored event", "stored events"), phrase.Thousands(p.tally.Replaced), why).
-			WithHint("%s; if they are to go, add the option allow_removal", way)}
+		return p.stop(ctx, doubt{
+			code: QuestionRemoval, hint: way,
+			problem: fmt.Sprintf("%s of %s in the range would be removed and %s replaced, but %s",
+				phrase.Thousands(removed), counted(listed, "stored event", "stored events"), phrase.Thousands(p.tally.Replaced), why),
+			// It is never stored, since it would switch the check off for the night on which the file is cut short.
+			answers: []diag.Answer{{Name: ast.OptionAllowRemoval, Meaning: "the file is right, and these events are to go", Options: ast.OptionAllowRemoval}},
+		})
 	}
 	switch {
 	case p.part.overlaps(p.Options.replaceRange):
@@ -60,9 +65,6 @@ func (p *pass) checkRemovals(ctx context.Context) error {
 	switch {
 	case err != nil:
 		return err
-	case slices.ContainsFunc(p.Partitions, func(folder Partition) bool { return folder.Name == source && len(folder.Chosen) > 1 }):
-		return refuse("the paths name only some values of "+column+", and the range also has others",
-			"load the folder above them, or each partition in its own COPY with a constant: (*, "+column+" = '…')")
 	case source != "":
 		return refuse("all rows have one value of "+column+", and the range also has others", "to replace one source, name it by a constant: (*, "+column+" = '…')")
 	case 2*removed > listed && removed > 1, 5*removed > listed && removed > fewEvents:
@@ -105,7 +107,7 @@ func (p *pass) columnOfSource(ctx context.Context, listed int64) (string, error)
 			return column.Name, nil
 		}
 	}
-	return interpreterOf(p.events).lostFolder(ctx, p, listed, own.Unlabelled)
+	return "", nil
 }
 
 // losesSource judges how many of the listed events with another value than the file's are lost and kept.

@@ -68,26 +68,18 @@ func (r rule) flags() entryFlags {
 }
 
 // precedence orders rows that compete for an event: the most similar wins, then the one from the event's folder, then the one that
-// contradicts it in the fewest values, and then the first in the file. Either table may be nil.
+// contradicts it in the fewest values, and then the first in the file.
 type precedence struct {
-	whole    verdictTable // see pass.whole
-	byFolder verdictTable // see folderPairs
+	byFolder verdictTable // see folderPairs; may be nil
 }
 
 func (p precedence) compare(a, b *entry) int {
 	return cmp.Or(
-		cmp.Compare(p.distance(a), p.distance(b)),
+		cmp.Compare(a.distance, b.distance),
 		cmp.Compare(p.folderRank(a), p.folderRank(b)),
 		cmp.Compare(b.emptied, a.emptied),
 		cmp.Compare(a.position, b.position),
 	)
-}
-
-func (p precedence) distance(row *entry) int {
-	if p.whole != nil && p.whole.of(row.position) == alreadyIn {
-		return -1
-	}
-	return int(row.distance)
 }
 
 func (p precedence) folderRank(row *entry) int {

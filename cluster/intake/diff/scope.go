@@ -173,7 +173,7 @@ func (e *events) originOfColumn(name string) origin {
 	case e.isSource(name):
 		return fromConstant
 	case e.isPartition(name):
-		return e.originOfPartition(name)
+		return e.originOfLabelFolder(name)
 	case e.isDeclaredLabel(name) && e.Options.Replaces(): // the event gets the new label
 		return fromFile
 	case e.isDeclaredLabel(name):

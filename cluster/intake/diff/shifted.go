@@ -3,10 +3,13 @@ package diff
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
 )
 
@@ -26,7 +29,7 @@ type shift int64
 
 const lostPrecision shift = 1
 
-// checkShiftedTimes reports an ambiguity, or adds a note, if many rows equal stored events except for their times.
+// checkShiftedTimes asks, or adds a note, if many rows equal stored events except for their times.
 func (p *pass) checkShiftedTimes(ctx context.Context) error {
 	unexplained := p.nearExtent - p.sameValues()
 	// A later part would find the rows of the earlier ones.
@@ -53,11 +56,65 @@ func (p *pass) checkShiftedTimes(ctx context.Context) error {
 	}
 	finding := fmt.Sprintf("%d of %s equal a stored event but for the time: %s", shifted.count, counted(int64(len(probes)), "row tried", "rows tried"), why)
 	// A file of one instant may be the next of an hourly series.
-	if p.Options.isDeclared() || shifted.count == 1 || by != lostPrecision && !p.spansTime() {
-		p.tally.noteOn(tabular.TopicSimilarEvents, finding+"; counted as new")
+	mayBeSeries := shifted.count == 1 || by != lostPrecision && !p.spansTime()
+	if mayBeSeries || p.Options.rows == ast.RowsOverlap || p.Options.accepts(tabular.TopicSimilarEvents) {
+		p.tally.noteOn(tabular.Outcome, finding+"; counted as new")
 		return nil
 	}
-	return &ambiguity{finding: finding, example: shifted.first, shifted: true}
+	d := doubt{
+		code: QuestionShiftedTimes, problem: finding, example: &shifted.first, columns: []string{"time"},
+		hint: "if they are the stored events, write or read the times as before, for example with timezone = '…'",
+	}
+	d.rows.add(shifted.first.position)
+	key, err := p.uniqueColumn(ctx)
+	if err != nil {
+		return err
+	}
+	if key != "" {
+		byKey := listOption(ast.OptionKey, []string{key})
+		d.answers = []diag.Answer{
+			p.declaring(ast.RowsCorrected, "they are the stored events, which get the times of the file", rowsOption(ast.RowsCorrected), byKey),
+			p.declaring(ast.RowsRepeat, "they are the stored events, which keep their times", rowsOption(ast.RowsRepeat), byKey),
+		}
+	}
+	further := acceptAnswer(ast.RowsOverlap, furtherEvents, tabular.TopicSimilarEvents)
+	if p.Options.rows == "" {
+		further = p.rowsAnswer(ast.RowsOverlap, furtherEvents)
+	}
+	d.answers = slices.Concat(d.answers, []diag.Answer{further}, p.allNewAnswers())
+	return p.stop(ctx, d)
+}
+
+const furtherEvents = "they are further events; only rows with the same time are in already"
+
+// askAboutLostSeconds stops a load that would take rows for stored events at other times, unless it is declared to export them again.
+func (p *pass) askAboutLostSeconds(ctx context.Context) error {
+	if rows := p.Options.rows; !p.ruling.rounded || p.equalRounded.count == 0 || rows == ast.RowsRepeat || rows == ast.RowsCorrected {
+		return nil
+	}
+	return p.stop(ctx, doubt{
+		code: QuestionShiftedTimes, rows: p.roundedRows, example: &p.equalRounded.first, columns: []string{"time"},
+		problem: counted(p.equalRounded.count, "row equals", "rows equal") + " a stored event but for seconds that one of the two may have lost",
+		answers: append([]diag.Answer{
+			p.rowsAnswer(ast.RowsCorrected, "they are the stored events, and rows with other values replace theirs"),
+			p.rowsAnswer(ast.RowsRepeat, "they are the stored events, and rows with other values are left out"),
+			acceptAnswer(ast.RowsOverlap, furtherEvents, tabular.TopicSimilarEvents),
+		}, p.allNewAnswers()...),
+	})
+}
+
+// uniqueColumn returns the name of a column that could serve as a key, or "".
+func (e *events) uniqueColumn(ctx context.Context) (string, error) {
+	file, err := e.profile(ctx)
+	if err != nil {
+		return "", err
+	}
+	for c, column := range e.columns {
+		if file.unique.Has(c) && !e.hasID {
+			return column.Name, nil
+		}
+	}
+	return "", nil
 }
 
 // probe samples the unpaired rows evenly. It returns a request for them, and their positions and times.

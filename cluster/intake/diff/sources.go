@@ -1,10 +1,12 @@
 package diff
 
 import (
+	"context"
 	"reflect"
 	"slices"
 
 	"github.com/musterdb/muster/engine/exec/match"
+	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/change"
@@ -20,7 +22,9 @@ func (e *events) collectSources() (err error) {
 	var names []string
 	for _, name := range e.sources {
 		isFilled := e.isPartition(name) || slices.ContainsFunc(e.columns, func(c Column) bool { return c.Name == name })
-		if isFilled && !e.Options.scope.has(name) {
+		// A whole table replaces all of its range, whatever folders it has today.
+		isWhole := !e.isDeclaredSource(name) && slices.ContainsFunc(e.Partitions, func(p Partition) bool { return p.Name == name && p.IsWhole })
+		if isFilled && !isWhole && !e.Options.scope.has(name) {
 			names = append(names, name)
 		}
 	}
@@ -123,7 +127,7 @@ func scopeOfRow(names []string, track *change.Track, row int) (s scope) {
 
 // sourcesOf returns for each row a hash that keeps it out of the groups of other sources. columns is as in a Block.
 func (p *pass) sourcesOf(spec *match.Spec, track *change.Track, columns []int) func(row int) uint64 {
-	if len(p.sources) == 0 && p.triedSource == "" {
+	if len(p.sources) == 0 {
 		return func(int) uint64 { return 0 }
 	}
 	scoped := comparedRows(track, columns)
@@ -134,12 +138,14 @@ func (p *pass) sourcesOf(spec *match.Spec, track *change.Track, columns []int) f
 
 // checkEventsWithoutSource refuses to leave rows of several sources out for events that have none. Such an event is a candidate in
 // each source, so it could stand for several rows.
-func (p *pass) checkEventsWithoutSource() error {
+func (p *pass) checkEventsWithoutSource(context.Context) error {
 	rows := p.keptUnlabelled
 	if len(p.rowSources) < 2 || rows == 0 {
 		return nil
 	}
 	return unclear{diag.New(diag.Invalid, diag.Span{}, "the rows are of several sources, and %s stored events that have no %s; nothing was changed",
 		counted(rows, "row matches", "rows match"), phrase.List(p.sources)).
-		WithHint("load the rows once with rows = 'corrected', which gives these events their source")}
+		Asking(&diag.Question{Code: QuestionChangedRows, RowCount: rows, Columns: p.sources, Answers: append([]diag.Answer{
+			{Name: ast.RowsCorrected, Meaning: "they are these events, which get their source", Options: rowsOption(ast.RowsCorrected)},
+		}, p.allNewAnswers()...)})}
 }

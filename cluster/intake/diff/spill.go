@@ -20,6 +20,7 @@ type entry struct {
 	differing match.ColumnSet // from the most similar event
 	// answer numbers the answer that produced the entry. An answer with any row of a group has all the group's stored events.
 	answer   uint32
+	content  uint32 // a hash of the time and the values of a row with an id or a key; 0 if the load has no use for it
 	column   uint16 // the first that differs
 	distance uint8
 	emptied  uint8 // how many of the differing cells are empty in the row
@@ -37,7 +38,8 @@ const (
 	rowRounded   // the row's time is the event's without seconds or milliseconds
 	eventRounded // the other way round
 	loose        // the event is not the one that is most similar to the row, so they may differ in more columns than is known
-	onlyAside    // the two differ only in columns that the pass does not compare
+	// This is of rows.
+	otherID // the most similar event has another event id
 
 	rounded  = rowRounded | eventRounded
 	kindBits = 3
@@ -63,7 +65,7 @@ func (p rowPosition) row() int              { return int(uint32(p)) }
 
 // entrySize is the bytes of an entry in a spill, and entryMemory those in a slice.
 const (
-	entrySize   = 57
+	entrySize   = 61
 	entryMemory = 64
 )
 
@@ -81,6 +83,7 @@ func (e *entry) append(dst []byte) []byte {
 	b[47] = byte(e.kind) | byte(e.flags)
 	le.PutUint64(b[48:], uint64(e.differing))
 	b[56] = e.emptied
+	le.PutUint32(b[57:], e.content)
 	return append(dst, b[:]...)
 }
 
@@ -98,6 +101,7 @@ func (e *entry) read(b *[entrySize]byte) {
 	e.flags = entryFlags(b[47] &^ kindBits)
 	e.differing = match.ColumnSet(le.Uint64(b[48:]))
 	e.emptied = b[56]
+	e.content = le.Uint32(b[57:])
 }
 
 // spillMemory is how many bytes of entries a spill buffers before it moves them to its spool.

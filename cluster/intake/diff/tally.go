@@ -14,10 +14,6 @@ type Tally struct {
 	protocol.Compared
 	// Counted says that the counts are worth reporting. It is false after a first load, whose rows are all new.
 	Counted bool
-	// Rows is the value of that option under which an undeclared load has the same outcome; empty if there is none.
-	Rows string
-	// NewLabels are the batch labels that the event type should remember.
-	NewLabels []string
 	// Distinguishing names the properties in which a new row differs from a stored event of its contact and minute.
 	Distinguishing []string
 	// Rejected has the rows that only the comparison could reject. Their Row field only identifies the file.
@@ -92,8 +88,8 @@ func (t *Tally) Notices() []tabular.Notice {
 	if t.firstRepeat != "" {
 		which = t.firstRepeat + " repeats"
 	}
-	const consequence = "a contact has one event with each id, so such rows are left out; if they are events of their own, such as the lines of an order, the ID or the key must tell them apart"
-	return slices.Concat(t.notes, tabular.TopicRepeatedRows.Notices(which+" the id of another row of the file; "+consequence))
+	const consequence = "a contact has one event with each id, so such rows are left out"
+	return slices.Concat(t.notes, tabular.Outcome.Notices(which+" the id of another row of the file; "+consequence))
 }
 
 func counted(n int64, one, many string) string {

@@ -55,18 +55,6 @@ func (t verdictTable) markRepeats(rows []entry) {
 	}
 }
 
-// anyWith says whether a condition holds for the verdicts that some row has in two tables.
-func (t verdictTable) anyWith(other verdictTable, holds func(here, there verdict) bool) bool {
-	for block := range t {
-		for row := range t[block] {
-			if at := positionOf(block, row); holds(t.of(at), other.of(at)) {
-				return true
-			}
-		}
-	}
-	return false
-}
-
 // rowsWith returns the rows of a block that have one of some verdicts.
 func (t verdictTable) rowsWith(block int, wanted ...verdict) (rows []uint32) {
 	for row, v := range t[block] {
@@ -89,15 +77,4 @@ func (t verdictTable) count() (counts [verdicts]int64, repeats int64) {
 		}
 	}
 	return counts, repeats
-}
-
-// unpairEqual makes new rows of those that equal a stored event.
-func (t verdictTable) unpairEqual() {
-	for _, block := range t {
-		for row, v := range block {
-			if v&^repeatsID == alreadyIn {
-				block[row] = v & repeatsID
-			}
-		}
-	}
 }

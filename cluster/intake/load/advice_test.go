@@ -3,12 +3,15 @@ package load
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/musterdb/muster/query/diag"
 )
 
 // These tests take statements from what a load prints, run them, and compare the base with later files.
@@ -68,7 +71,7 @@ var scheduledJobs = []scheduledJob{
 	{name: "look-up", statement: "COPY product FROM FILE WITH (strict, lookup_key = sku)", key: "sku"},
 	{name: "events", statement: "COPY sale FROM FILE WITH (strict, rows = 'corrected', key = (code))", key: "code", fixed: ofOneDay},
 	{name: "events of JSON", statement: "COPY sale FROM FILE WITH (strict, replace_since = '2026-01-01')", key: "code", fixed: ofOneDay, isJSON: true},
-	{name: "partitions", statement: "COPY sale FROM FILE WITH (strict, rows = 'corrected', key = (code))", key: "code", fixed: ofOneDay, inFolders: true},
+	{name: "partitions", setup: "CREATE EVENT sale (code TEXT, dt DATE) WITH (batch_labels = (dt))", statement: "COPY sale FROM FILE WITH (strict, rows = 'corrected', key = (code))", key: "code", fixed: ofOneDay, inFolders: true},
 }
 
 var ofOneDay = tableOf("contact,time a,2026-01-05T10:00:07Z")
@@ -133,7 +136,7 @@ func (j *scheduledJob) run(s *shop, file string, renamed map[string]string) (ref
 		}
 		return definitions + s.ask("SELECT * FROM "+j.target()+" ORDER BY "+j.key)
 	}
-	for range 3 {
+	for range 4 {
 		j.statement = fileOfCopy.ReplaceAllLiteralString(j.statement, file)
 		before := state()
 		_, err := s.copy(s.t.Context(), j.statement)
@@ -146,6 +149,8 @@ func (j *scheduledJob) run(s *shop, file string, renamed map[string]string) (ref
 		}
 		if lost := lostColumn.FindStringSubmatch(err.Error()); lost != nil {
 			j.replaceColumn(lost[1]+lost[2], renamed)
+		} else if known, ok := errors.AsType[*diag.Error](err); ok && known.Question != nil {
+			j.statement = s.give(j.statement, known.Question.Answers[0])
 		} else {
 			j.statement = s.follow(j.statement, err.Error())
 		}
@@ -329,45 +334,6 @@ func TestAdviceOfPlainLoadsHoldsForLaterFiles(t *testing.T) {
 			s.says("COPY contacts FROM '@/zip=10115/' " + mapping)
 			s.says("COPY contacts FROM '@/zip=01067/' " + mapping)
 			s.is("SELECT zip FROM contacts ORDER BY id", "10115\n01067")
-		},
-		"inferred rows": func(s *shop) {
-			s.file("f.csv", orders)
-			s.says("COPY buy FROM '@/f.csv'")
-			s.obey("COPY buy FROM '@/f.csv'", `to declare it, run (.*)`)
-			s.file("f.csv", corrected)
-			option := s.printed("COPY buy FROM '@/f.csv'", `(WITH \([^)]*\)) replaces such events`)
-			s.is(stored, "1,20\n2,5")
-			s.says("COPY buy FROM '@/f.csv' " + option)
-			s.is(stored, "1,0\n2,5")
-		},
-		"unclear rows": func(s *shop) {
-			s.file("f.csv", orders)
-			s.says("COPY buy FROM '@/f.csv'")
-			s.file("f.csv", "contact,time,no,amount\na,2026-01-05T09:00:07,1,-3\n")
-			load := s.printed("COPY buy FROM '@/f.csv'", `replace their events\s+(COPY .*);`)
-			s.says(load)
-			s.is(stored, "1,-3\n2,5")
-			s.file("f.csv", corrected)
-			s.says(load)
-			s.is(stored, "1,0\n2,5")
-		},
-		"batch or source": func(s *shop) {
-			const load = "COPY buy FROM '@/f.csv' (*, run = '%s') WITH (rows = 'corrected', key = (no))"
-			s.file("f.csv", orders)
-			s.says(fmt.Sprintf(load, "mon"))
-			s.obey(fmt.Sprintf(load, "tue"), `such as a date.*\s+(ALTER .*);`)
-			s.file("f.csv", corrected)
-			s.says(fmt.Sprintf(load, "wed"))
-			s.is(stored, "1,0\n2,5")
-		},
-		"constant that may be a source": func(s *shop) {
-			const load = "COPY buy FROM '@/f.csv' (*, store = '%s')"
-			s.file("f.csv", orders)
-			s.says(fmt.Sprintf(load, "Rome"))
-			s.obey(fmt.Sprintf(load, "Oslo"), `if it names a source, run (.*)`)
-			s.file("f.csv", corrected)
-			s.says(fmt.Sprintf(load, "Oslo") + " WITH (rows = 'corrected')")
-			s.is("SELECT store, sum(amount) FROM buy GROUP BY 1 ORDER BY 1", "Oslo,5\nRome,25")
 		},
 		"ID that repeats": func(s *shop) {
 			const secondLine = "a,2026-01-06T09:00:07,1,7\n"

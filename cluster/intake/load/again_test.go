@@ -95,18 +95,23 @@ func TestDeletedEventsAreNotCalledStored(t *testing.T) {
 func TestOtherEventsFromTheSameRows(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
-	for i, when := range []string{"now()", "today()", "'2026-01-01'", "day"} {
+	for _, when := range []string{"now()", "'2026-01-01'", "day"} {
+		s.ask("DROP EVENT IF EXISTS buy")
 		send := func(campaign string) string {
-			return fmt.Sprintf("COPY sent%d FROM '@/r.csv' (contact = contact, time = %s, campaign = '%s', loaded = now())", i, when, campaign)
+			return fmt.Sprintf("COPY buy FROM '@/r.csv' (contact = contact, time = %s, campaign = '%s', loaded = now())", when, campaign)
 		}
 		s.file("r.csv", "contact,day\na,2026-01-01\nb,2026-01-01\n")
 		s.says(send("one"), "2 rows in")
 		s.file("r.csv", "contact,day\na,2026-01-01\nb,2026-01-01\nc,2026-01-01\n")
-		s.says(send("two"), "3 rows in")
-		if when != "now()" && when != "today()" { // which may be another day by now
+		if when == "now()" { // such rows are never compared
+			s.says(send("two"), "3 rows in")
+		} else {
+			s.declares(send("two"), asSource, "3 rows in")
+		}
+		if when != "now()" {
 			s.says(send("two"), "0 new, 3 already in")
 		}
-		s.is(fmt.Sprintf("SELECT campaign, count(*) FROM sent%d GROUP BY 1 ORDER BY 1", i), "one,2\ntwo,3")
+		s.is("SELECT campaign, count(*) FROM buy GROUP BY 1 ORDER BY 1", "one,2\ntwo,3")
 	}
 }
 
@@ -122,7 +127,7 @@ func TestOverlaps(t *testing.T) {
 		}
 		return "contact;time;n\n" + b.String()
 	}
-	s := newShop(t, createBuy)
+	s := newShop(t, createBuy, "ALTER EVENT buy WITH (rows = 'repeat')")
 	for _, c := range []struct {
 		name, text, says string
 		events           int
@@ -172,7 +177,8 @@ func TestWhatTheStatementAdds(t *testing.T) {
 	s.file("o.csv", head+"b,2026-01-05,3\na,2026-01-01,1\na,2026-01-01,2\n")
 	load("Berlin", "", "1 new, 2 already in")
 	load("Berlin", " WITH (replace_since = '2026-01-01')", "0 new, 3 already in")
-	load("Paris", " WITH (replace_since = '2026-01-05')", "3 new, 0 already in\n", "another value for a constant")
+	s.ask("ALTER EVENT buy WITH (sources = (store))")
+	load("Paris", " WITH (replace_since = '2026-01-05')", "3 new, 0 already in")
 	s.is("SELECT store, count(*) FROM buy GROUP BY 1 ORDER BY 1", "Berlin,3\nParis,3")
 }
 
@@ -185,7 +191,7 @@ func TestLongInvoiceWithARowNumber(t *testing.T) {
 	slices.Reverse(rows)
 	s.file("o.csv", "contact,time,n,note\n"+strings.Join(rows, ""))
 	s.asks(copyBuy)
-	s.says(copyBuy+" WITH (rows = 'repeat')", "5 new, 0 already in, 100 differ")
+	s.answers(copyBuy+" WITH (rows = 'repeat')", diff.QuestionSimilarEvents, "most_similar", "5 new, 0 already in, 100 differ")
 	s.has(105)
 }
 
@@ -257,7 +263,8 @@ func TestMatchesByChance(t *testing.T) {
 	load("z,2025-12-31,0\n")
 	load("z,2025-12-31,0\n"+days("c", 200), "200 new, 1 already in")
 	load("y1,2025-12-01,0\ny2,2025-12-02,0\ny3,2025-12-03,0\n")
-	load("y1,2025-12-01,1\ny2,2025-12-02,1\ny3,2025-12-03,1\n"+days("e", 200), "203 rows in")
+	s.file("o.csv", head+"y1,2025-12-01,1\ny2,2025-12-02,1\ny3,2025-12-03,1\n"+days("e", 200))
+	s.answers(copyBuy, diff.QuestionChangedRows, "overlap", "203 rows in")
 
 	t.Log("a load that was cut off has left a few of its rows")
 	s.file("first.csv", head+"d5,2026-01-06,5\n")
@@ -270,10 +277,10 @@ func TestEventsWithAnID(t *testing.T) {
 	const head = "contact,time,no,amount\n"
 	s := newShop(t, "CREATE EVENT buy (no INT, amount INT) ID no")
 	s.file("o.csv", head+"a,2026-01-01,1,10\nc,2026-01-01,3,1\nc,2026-01-01,3,2\n")
-	s.says(copyBuy+" WITH (dry_run)", "2 new, 0 already in, 1 repeats an id", "line 4 repeats")
+	s.answers(copyBuy+" WITH (dry_run)", diff.QuestionRepeatedIDs, "repeat", "2 new, 0 already in, 1 repeats an id", "line 4 repeats")
 	s.says(copyBuy, "2 rows in", "2 new, 0 already in, 1 repeats an id", "line 4 repeats")
 	s.file("o.csv", head+"b,2026-01-02,2,5\nb,2026-01-02,2,7\na,2026-01-01,1,0\nc,2025-06-01,3,1\n")
-	s.says(copyBuy, "1 new, 0 already in, 2 differ, 1 repeats an id", "line 4 differs from its stored event in amount", "replace_by_id", "line 3 repeats")
+	s.says(copyBuy, "1 new, 0 already in, 2 differ, 1 repeats an id", "line 4 differs from its stored event in amount", "line 3 repeats")
 	s.is("SELECT sum(amount) FROM buy", "16")
 	s.says(copyBuy+" WITH (replace_by_id, dry_run)", "0 new, 0 already in, 3 replaced, 1 repeats an id")
 	s.says(copyBuy+" WITH (replace_by_id)", "3 rows in", "0 new, 0 already in, 3 replaced, 1 repeats an id")
@@ -288,7 +295,7 @@ func TestIDThatCameLater(t *testing.T) {
 	s.says(copyBuy)
 	s.ask("ALTER EVENT buy ID no")
 	s.file("o.csv", "contact,time,no,amount\na,2026-01-01,1,10\nb,2026-01-02,2,5\nb,2026-01-02,2,7\n")
-	s.says(copyBuy, "0 new, 2 already in, 1 differs")
+	s.answers(copyBuy, diff.QuestionChangedRows, "repeat", "0 new, 2 already in, 1 differs")
 	s.file("o.csv", "contact,time,no,amount\nb,2026-01-02,2,0\n")
 	s.says(copyBuy+" WITH (replace_by_id)", "error:", "line 2", "2 stored events", "nothing was changed", "DROP ID no")
 	s.is("SELECT sum(amount) FROM buy", "22")
@@ -297,12 +304,12 @@ func TestIDThatCameLater(t *testing.T) {
 func TestReplaceARange(t *testing.T) {
 	t.Parallel()
 	s := newShop(t, createBuy, "CREATE LIVE SEGMENT buyers AS DID buy", "CREATE LIVE SEGMENT big AS sum(buy.n) > 10")
-	const replace = copyBuy + " WITH (replace_since = '2026-01-02', replace_before = '2026-01-04'"
+	const replace = copyBuy + " WITH (replace_since = '2026-01-02', replace_before = '2026-01-04', accept = 'missing_columns'"
 	s.file("o.csv", "contact,time,n,note\nold,2026-01-01,1,\nsame,2026-01-02,2,\nfixed,2026-01-02,6,\ngone,2026-01-03,4,\nnoted,2026-01-03,1,x\nlate,2026-01-04,5,\n")
 	s.says(copyBuy)
 	s.file("o.csv", head+"new,2026-01-03,7\nfixed,2026-01-02,8\nsame,2026-01-02,2\nnoted,2026-01-03,1\nlate,2026-01-04,9\n")
 	const counts = "1 new, 1 already in, 1 differs, 2 replaced, 1 stored event removed"
-	s.says(replace+", dry_run)", counts)
+	s.answers(replace+", dry_run)", diff.QuestionChangedRows, "repeat", counts) // about the row after the range
 	s.says(replace+")", "3 rows in", counts)
 	s.says(replace+")", "0 new, 4 already in, 1 differs\n")
 	const all, want = "SELECT contact, n, note FROM buy ORDER BY 1", "fixed,8,\nlate,5,\nnew,7,\nnoted,1,\nold,1,\nsame,2,"

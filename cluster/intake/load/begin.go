@@ -35,11 +35,9 @@ import (
 // the file may change. Such a load is positional. It sends all rows, and a later run skips the committed blocks, provided that
 // they still have their announced hashes and the base has not changed underneath.
 //
-// A new part of a table may share contacts, times and even whole rows with the stored events. Once half loaded, it would look like
-// a repeat. So after a comparison finds all its rows new, a second run stores them by position.
-//
-// The same holds for events that look up their contacts by attribute, because the lookup may give other contacts in the next run.
-// Their first load buffers no rows and can resume by position directly: its record keeps the extent that it saw, as its trace.
+// Events that look up their contacts by attribute are positional too, because the lookup may give other contacts in the next run. After
+// a comparison finds all their rows new, a second run stores them by position. Their first load buffers no rows and can resume by
+// position directly: its record keeps the extent that it saw, as its trace.
 
 // isPositional says whether the statement begins a positional load.
 func (l *loader) isPositional() bool {
@@ -223,25 +221,15 @@ func (l *loader) beginComparison(ctx context.Context, sch *schema.Schema, extent
 	}
 	l.comparison, err = diff.Begin(ctx, diff.Config{
 		Stmt: l.Stmt, Options: l.replace, Ask: l.oldIDs.Asking(l.ask), DryRun: l.dryRun, AfterCutOff: l.afterCutOff, Extent: extent, Memory: l.file.limits.Account,
-		CanRestart: !l.dryRun && !l.file.isStream() && extent == nil, Reworded: l.reworded, FileOf: fileOf(l.reader),
+		CanRestart: !l.dryRun && !l.file.isStream() && extent == nil, FileOf: fileOf(l.reader),
 		Flush: l.flush, SkipsBadRows: l.Stmt.SkipBad, ExactIDs: l.spellings == nil,
 		InsideRun: l.isPreflight, Partitions: l.partitions, StartsLoosely: l.startsLoosely(), SharesBounds: l.file.database.HasBounds,
-		Strict: l.strict != nil, Approve: l.approve, Lost: l.lostFields,
+		Approve: l.approve, Lost: l.lostFields,
 	}, sch)
 	if err == nil && l.findsContactsOfEvents() && !l.dryRun && l.session.Traceable {
 		l.trace, err = json.Marshal(l.comparison.Extent())
 	}
 	return err
-}
-
-// reworded prints the statement with the given options added or replaced.
-func (l *loader) reworded(options []ast.Option) string {
-	stmt := *l.Stmt
-	stmt.Options = slices.DeleteFunc(slices.Clone(stmt.Options), func(had ast.Option) bool {
-		return slices.ContainsFunc(options, func(o ast.Option) bool { return o.Key.Name == had.Key.Name })
-	})
-	stmt.Options = append(stmt.Options, options...)
-	return l.asAdvice(&stmt)
 }
 
 // ask is the diff.Ask of a client.

@@ -13,7 +13,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/musterdb/muster/cluster/intake/diff"
-	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
@@ -113,7 +112,7 @@ func (l *loader) placePartitions(ctx context.Context, sch *schema.Schema) {
 		}
 		name, why := l.tryPartition(ctx, sch, p)
 		if why == "" {
-			l.partitions = append(l.partitions, diff.Partition{Name: name, Value: l.commonValue(p), Values: distinctValues(p), Chosen: l.chosenValues(p), IsDated: isDated(p)})
+			l.partitions = append(l.partitions, diff.Partition{Name: name, Value: l.commonValue(p), Values: distinctValues(p), IsWhole: l.isWholeTable(p)})
 			continue
 		}
 		l.mapping.unplaced = append(l.mapping.unplaced, p.Name)
@@ -130,27 +129,10 @@ func (l *loader) commonValue(p tabular.Partition) string {
 	return values[0]
 }
 
-// isDated says whether a partition has values, and each contains a date.
-func isDated(p tabular.Partition) (dated bool) {
-	for _, text := range p.Values {
-		if text == "" {
-			continue
-		}
-		if !match.ContainsDate(schema.Value{Kind: schema.KindText, S: text}) {
-			return false
-		}
-		dated = true
-	}
-	return dated
-}
-
-// chosenValues computes diff.Partition.Chosen.
-func (l *loader) chosenValues(p tabular.Partition) []string {
+// isWholeTable computes diff.Partition.IsWhole.
+func (l *loader) isWholeTable(p tabular.Partition) bool {
 	takesAll := func(file *ast.Literal) bool { return !choosesPartition(file.Text, p.Name) }
-	if l.commonValue(p) == "" && slices.ContainsFunc(l.Stmt.Files(), takesAll) {
-		return nil
-	}
-	return distinctValues(p)
+	return l.commonValue(p) == "" && slices.ContainsFunc(l.Stmt.Files(), takesAll)
 }
 
 func distinctValues(p tabular.Partition) []string {

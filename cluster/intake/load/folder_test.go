@@ -39,13 +39,16 @@ func TestPathsDoubleNoEvent(t *testing.T) {
 	s.file("e/dt=2026-01-06/p.csv", head+orders(0, 30))
 	for options, labelled := range map[string]string{"triggers": "10", "rows = 'overlap'": "10", "rows = 'corrected', key = (n)": "30", replacesAll: "30"} {
 		s.ask("DROP EVENT IF EXISTS buy")
+		s.ask("CREATE EVENT buy (dt DATE) WITH (batch_labels = (dt))")
 		for _, source := range []string{"plain.csv", "d/dt=2026-01-05", "d", "e"} {
 			s.says("COPY buy FROM '@/" + source + "' WITH (" + options + ")")
 		}
 		s.is("SELECT count(*), count(dt) FROM buy", "30,"+labelled)
 	}
 	s.says("COPY twice FROM '@/d', '@/e' WITH (rows = 'overlap')", "50 rows in", "20 rows equal rows of an earlier file")
-	s.says("COPY once FROM '@/d', '@/e' WITH (key = (n))", "30 rows in")
+	s.ask("DROP EVENT buy")
+	s.ask("CREATE EVENT buy")
+	s.declares("COPY buy FROM '@/d', '@/e' WITH (key = (n))", asLabel, "30 rows in")
 }
 
 func TestFolderNamesASourceOrAnExport(t *testing.T) {
@@ -58,14 +61,15 @@ func TestFolderNamesASourceOrAnExport(t *testing.T) {
 	for _, rows := range []string{"auto", "overlap", "corrected"} {
 		load := func(folder string) string { return "COPY buy FROM '@/" + folder + "' WITH (rows = '" + rows + "')" }
 		s.ask("DROP EVENT IF EXISTS buy")
-		for _, folder := range []string{"a", "b", "b", "c"} {
-			s.says(load(folder))
-		}
+		s.says(load("a"))
+		s.declares(load("b"), asSource)
+		s.says(load("b"), "0 new")
+		s.says(load("c"))
 		s.asks(load("d"), "batch_labels = (export)")
 		s.is("SELECT count(*) FROM buy GROUP BY campaign ORDER BY 1", "2\n2\n20")
 		s.ask("DELETE FROM buy WHERE export IS NULL")
 		s.says(load("c"), "0 new")
-		s.answers(load("d"), asLabel, "0 new")
+		s.declares(load("d"), asLabel, "0 new")
 	}
 }
 
@@ -104,6 +108,7 @@ func TestGrowingFolderKeepsEachPartition(t *testing.T) {
 	for i, options := range []string{"triggers", "rows = 'overlap'", "rows = 'repeat'", "rows = 'corrected'", replacesAll, "rows = 'overlap', " + replacesAll} {
 		for _, order := range []string{"cba", "acb", "213"} {
 			folder := fmt.Sprint("f", i, order)
+			s.ask("CREATE EVENT " + folder + " (campaign TEXT) WITH (sources = (campaign))")
 			var want []string
 			for _, campaign := range order {
 				s.file(fmt.Sprintf("%s/campaign=%c/p.csv", folder, campaign), "contact,time\nx,2026-01-05\ny,2026-01-05\n")
@@ -169,7 +174,8 @@ func TestRangeOfSeveralPartitionsSparesTheRest(t *testing.T) {
 	s.says("COPY buy FROM '@/h'")
 	for _, source := range []string{"'@/h/store=a', '@/h/store=b'", "'@/h/store=[ab]/*'"} {
 		s.asks("COPY buy FROM "+source+" WITH ("+replacesAll+")", "sources = (store)")
-		s.asks("COPY buy FROM "+source+" WITH ("+replacesAll+", key = (store, n))", "only some values of store")
+		s.says("COPY buy FROM " + source + " WITH (" + replacesAll + ", key = (store, n))")
+		s.has(40)
 	}
 	// A partition that the whole table has lost is to go.
 	if err := os.RemoveAll(filepath.Join(s.dir, "h/store=c")); err != nil {
@@ -192,15 +198,14 @@ func TestRangeOfANewPartitionSparesALoneEvent(t *testing.T) {
 		return "COPY buy FROM '@/" + next + "'"
 	}
 	load := prepare("a/store=x", "a/store=y", orders(11, 20))
-	s.asks(load+fromOrder10, "sources = (store)")
-	s.says(load + " (*, store = 'y')" + fromOrder10)
+	s.declares(load+fromOrder10, asSource)
 	s.has(20)
 
 	// These folders may name exports, from which a cancelled order has gone.
 	load = prepare("b/run=20260105", "b/run=20260106", orders(11, 20))
-	s.says(load+fromOrder10, "1 stored event removed", "another value of run")
+	s.declares(load+fromOrder10, asLabel, "1 stored event removed")
 	load = prepare("c/export=full", "c/export=delta", orders(5, 10)+orders(11, 20))
-	s.answers(load+fromOrder10, asLabel, "1 stored event removed")
+	s.declares(load+fromOrder10, asLabel, "1 stored event removed")
 }
 
 func TestRangeOfADatedPartitionSparesTheOthers(t *testing.T) {
@@ -209,6 +214,6 @@ func TestRangeOfADatedPartitionSparesTheOthers(t *testing.T) {
 	s.file("d/run=20260105/p.csv", head+orders(0, 40))
 	s.file("d/run=20260106/p.csv", head+orders(40, 42))
 	s.says("COPY buy FROM '@/d'")
-	s.asks("COPY buy FROM '@/d/run=20260105' WITH ("+replacesAll+")", "all rows have one value of run")
-	s.says("COPY buy FROM '@/d/run=20260105'", "0 new", "whatever their run")
+	s.asks("COPY buy FROM '@/d/run=20260105' WITH ("+replacesAll+")", "sources = (run)")
+	s.says("COPY buy FROM '@/d/run=20260105'", "0 new")
 }

@@ -48,7 +48,7 @@ func TestLargeFileIsCompared(t *testing.T) {
 	for i := range 5 {
 		rows = append(rows, row("guest", start.Add(time.Hour), i))
 	}
-	load("", "5 new, 140,190 already in, 10 differ")
+	load(" WITH (rows = 'repeat')", "5 new, 140,190 already in, 10 differ")
 	load(" WITH (replace_since = '2025-01-01')", "0 new, 140,195 already in, 10 replaced, 100 stored events removed")
 
 	stored := strings.SplitAfter(s.ask("SELECT contact, time, n, note FROM buy")+"\n", "\n")

@@ -43,8 +43,6 @@ import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
-	"github.com/musterdb/muster/query/phrase"
-	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -238,6 +236,7 @@ type loader struct {
 	comparison    *diff.Load       // nil if the rows are not compared
 	tally         *diff.Tally      // once the comparison has handed out its last block
 	allNewNotes   []tabular.Notice // of a comparison that has ended in diff.ErrAllNew
+	checksIDs     *bool            // see diff.Answer; nil until it is asked
 	preflightDone bool             // see preflight
 	content       uint64           // a hash of the batches so far
 	doubtful      []doubtfulCells  // by column; empty unless the load is strict
@@ -342,9 +341,7 @@ func (l *loader) open(ctx context.Context) (err error) {
 	}
 	l.hasEvents = diff.HasEvents(sch, l.Stmt.Target.Name)
 	event, exists := sch.Event(l.Stmt.Target.Name)
-	if err := l.addNamedFolders(ctx, sch); err != nil {
-		return err
-	}
+	l.addNamedFolders(sch)
 	opt.Needs = l.neededColumns(sch)
 	l.replace, err = diff.OptionsOf(l.Stmt, sch, opt.Dialect.Zone, l.optionsAtStart())
 	if err != nil {
@@ -394,11 +391,6 @@ func (l *loader) open(ctx context.Context) (err error) {
 		l.mapping.fit = l.createLookup
 	}
 	l.placePartitions(ctx, sch)
-	if undeclared := l.undeclaredMeanings(sch); len(undeclared) > 0 && l.isPreflight {
-		return nil // no comparison is possible, but the rows may show more to declare
-	} else if len(undeclared) > 0 {
-		return l.strict.check(undeclared)
-	}
 	if l.dryRun && l.dryRunSpool == nil {
 		return l.beginComparison(ctx, sch, nil)
 	}
@@ -568,7 +560,6 @@ func (l *loader) run(ctx context.Context) error {
 	}
 	if failed == nil {
 		l.addWarnings()
-		l.rememberLabels(ctx)
 		l.rememberFolders(ctx)
 		l.notePaddedKeys(ctx)
 		if l.step != nil {
@@ -594,20 +585,6 @@ func (l *loader) run(ctx context.Context) error {
 		l.report.noteOn(tabular.Outcome, fmt.Sprintf("how far the load came could not be recorded: %v", err))
 	}
 	return l.interrupted(failed)
-}
-
-// rememberLabels stores the batch labels that the comparison has found. The rows are in, so a failure is only reported.
-func (l *loader) rememberLabels(ctx context.Context) {
-	if l.tally == nil || l.dryRun {
-		return
-	}
-	for _, name := range l.tally.NewLabels {
-		label := write.Field{Name: name, Form: schema.Form{BatchLabel: true}}
-		_, err := l.Client.Fit(ctx, l.Base, l.Stmt.Target.Name, []write.Field{label})
-		if err != nil {
-			l.report.note(fmt.Sprintf("%s could not be remembered as the label of a batch: %v", phrase.Name(name), err))
-		}
-	}
 }
 
 // addWarnings adds warnings about input that may have been misinterpreted.

@@ -5,12 +5,14 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/musterdb/muster/cluster/intake/diff"
 )
 
-// The indexes of the statements that a refused load prints.
+// The answers to the question what a property means.
 const (
-	asLabel = iota
-	asSource
+	asLabel  = "batch_label"
+	asSource = "source"
 )
 
 const (
@@ -30,15 +32,10 @@ func numberedOrders(from, to int) string {
 	return text
 }
 
-// answers runs a COPY that must ask what a property means, then the statement for one meaning, and the COPY again.
-func (s *shop) answers(text string, meaning int, words ...string) {
+// declares runs a COPY that must ask what a property means, then the statement for one meaning, and the COPY again.
+func (s *shop) declares(text, meaning string, words ...string) {
 	s.t.Helper()
-	choices := s.asks(text, "may label a batch or name a source")
-	if len(choices) != 2 {
-		s.t.Fatalf("%s offers %q", text, choices)
-	}
-	s.ask(choices[meaning])
-	s.says(text, words...)
+	s.answers(text, diff.QuestionLabelOrSource, meaning, words...)
 }
 
 // A tagger writes a file, and returns the COPY that loads it with a value of the property tag.
@@ -78,7 +75,7 @@ func eachTagging(t *testing.T, test func(s *shop, load func(tag string, from, to
 func TestLoadAsksAndTakesASource(t *testing.T) {
 	eachTagging(t, func(s *shop, load func(string, int, int) string) {
 		s.says(load("shipped", 0, 8))
-		s.answers(load("ordered", 0, 10), asSource)
+		s.declares(load("ordered", 0, 10), asSource)
 		s.says(load("shipped", 0, 9))
 		s.is(countByTag, "10\n9")
 	})
@@ -87,45 +84,49 @@ func TestLoadAsksAndTakesASource(t *testing.T) {
 func TestLoadAsksAndTakesALabel(t *testing.T) {
 	eachTagging(t, func(s *shop, load func(string, int, int) string) {
 		s.says(load("run1", 0, 8))
-		s.answers(load("run2", 0, 10), asLabel)
+		s.declares(load("run2", 0, 10), asLabel)
 		s.says(load("run3", 0, 10))
 		s.is(countEvents, "10")
 	})
 }
 
-func TestDatedValuesAreLabels(t *testing.T) {
+func TestDatesDeclareNothing(t *testing.T) {
 	eachTagging(t, func(s *shop, load func(string, int, int) string) {
-		s.says(load("of-2026-01-05", 0, 8))
-		s.asks(load("paid", 0, 10))
-		s.says(load("of-20260106", 0, 10))
-		s.is(countEvents, "10")
-
-		s.recreate("(tag TEXT)")
-		s.says(load("paid", 0, 8))
-		s.asks(load("of-2026-01-05", 0, 10))
+		s.says(load("ordered-2026-01-05", 0, 10))
+		s.declares(load("paid-2026-01-05", 0, 8), asSource)
+		s.is(countByTag, "10\n8")
 	})
 }
 
-func TestRowsUnderTwoValuesShowASource(t *testing.T) {
+func TestOneValueNeedsNoDeclaration(t *testing.T) {
 	eachTagging(t, func(s *shop, load func(string, int, int) string) {
-		// These lie before the time of the files and the range.
-		for _, tag := range []string{"step1", "step2"} {
-			s.says(tagByConstant(s, tag, numberedHead+"old,2019-01-05,99\n", "rows = 'new'"))
+		s.says(load("paris", 0, 8))
+		s.says(load("paris", 0, 10), "2 new, 8 already in")
+	})
+}
+
+func TestValuesThatShareNoRowNeedNoDeclaration(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	for _, tagged := range []tagger{tagByConstant, tagByFolder} {
+		for _, options := range []string{"triggers", byKey} {
+			s.recreate("(tag TEXT)")
+			s.says(tagged(s, "paris", numberedOrders(0, 4)+"c9,2026-01-05T10:30:07,30\n", options))
+			s.says(tagged(s, "lyon", numberedOrders(4, 8), options))
+			s.is(countByTag, "4\n5")
 		}
-		s.says(load("step2", 0, 8))
-		s.says(load("step1", 0, 10))
-		s.is(countByTag, "11\n9")
-	})
+	}
 }
 
-func TestDeclarationOutweighsDates(t *testing.T) {
-	eachTagging(t, func(s *shop, load func(string, int, int) string) {
-		s.says(load("2026-01-05", 0, 8))
-		s.says(load("2026-01-06", 0, 10))
-		s.ask("ALTER EVENT buy WITH (sources = (tag))")
-		s.says(load("2026-01-07", 0, 12))
-		s.is(countEvents, "22")
-	})
+func TestAnswerAddsTheProperty(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	for _, tagged := range []tagger{tagByConstant, tagByFolder} {
+		s.recreate("(no INT)")
+		s.file("o.csv", numberedOrders(0, 8))
+		s.says(copyBuy)
+		s.declares(tagged(s, "tue", numberedOrders(0, 10), "triggers"), asLabel, "2 new, 8 already in")
+	}
 }
 
 func TestDeclaredLabelNeedsNoNewRows(t *testing.T) {
@@ -144,7 +145,7 @@ func TestRangeDeletesNoOtherConstantsEvents(t *testing.T) {
 		for _, options := range []string{replacesAll, replacesAll + ", allow_removal"} {
 			s.recreate("(tag TEXT)")
 			s.says(tagByConstant(s, "a", numberedOrders(0, c.first), options))
-			s.answers(tagByConstant(s, "b", numberedOrders(0, c.second), options), asSource)
+			s.declares(tagByConstant(s, "b", numberedOrders(0, c.second), options), asSource)
 			s.is(countByTag, fmt.Sprintf("%d\n%d", c.first, c.second))
 		}
 	}
@@ -157,7 +158,7 @@ func TestIDNeedsADeclarationOnlyForARange(t *testing.T) {
 		s.recreate("(no INT, tag TEXT) ID no")
 		s.says(tagged(s, "mon", numberedOrders(0, 8), "replace_by_id"))
 		s.says(tagged(s, "tue", numberedOrders(0, 10), "replace_by_id"))
-		s.answers(tagged(s, "wed", numberedOrders(1, 12), replacesAll), asLabel)
+		s.declares(tagged(s, "wed", numberedOrders(1, 12), replacesAll), asLabel)
 		s.is(countEvents, "11")
 	}
 }
@@ -172,7 +173,10 @@ func TestLabelDoesNotCoverTheConstantBesideIt(t *testing.T) {
 			return fmt.Sprintf(`%s (*, run = '%s', "the.step's" = '%s') WITH (%s)`, copyBuy, day, step, replacesAll)
 		}
 		s.says(load("2026-01-05", "shipped", 8))
-		s.answers(load("2026-01-06", "ordered", 10), asSource)
+		if declared == "" {
+			s.answered(load("2026-01-06", "ordered", 10), diff.QuestionLabelOrSource, asLabel)
+		}
+		s.declares(load("2026-01-06", "ordered", 10), asSource)
 		s.says(load("2026-01-07", "ordered", 12))
 		s.is(countEvents, "20")
 		if defined := s.ask("SHOW DEFINITIONS"); !strings.Contains(defined, `sources = (""order"", ""the.step's"")`) {
@@ -207,7 +211,7 @@ func TestFoldersOfAnyTypeAreSources(t *testing.T) {
 		for _, options := range []string{"triggers", byKey, replacesAll} {
 			s.recreate("(tag " + typ + ")")
 			s.says(tagByFolder(s, values[0], row, options))
-			s.answers(tagByFolder(s, values[1], row, options), asSource)
+			s.declares(tagByFolder(s, values[1], row, options), asSource)
 			s.says(tagByFolder(s, values[0], row, options), "1 already in")
 			s.is(countByTag, "1\n1")
 		}
@@ -223,7 +227,7 @@ func TestOneLoadOfSeveralSources(t *testing.T) {
 		tagByFolder(s, "2", numberedOrders(0, 10), options)
 		tagByFolder(s, "3", numberedOrders(0, 9), options)
 		load := "COPY buy FROM '@/tag=[23]' WITH (" + options + ")"
-		s.answers(load, asSource)
+		s.declares(load, asSource)
 		s.is(countByTag, "10\n10\n9")
 
 		tagByFolder(s, "2", numberedOrders(0, 9), options)
@@ -240,8 +244,7 @@ func TestOneLoadOfSeveralSources(t *testing.T) {
 	s.recreate("(tag INT) WITH (sources = (tag))")
 	s.file("o.csv", numberedOrders(0, 9))
 	s.says(copyBuy)
-	s.asks("COPY buy FROM '@/tag=[23]' WITH (rows = 'repeat')", "have no tag")
-	s.says("COPY buy FROM '@/tag=[23]' WITH (rows = 'corrected')")
+	s.answers("COPY buy FROM '@/tag=[23]' WITH (rows = 'repeat')", diff.QuestionChangedRows, "corrected")
 	s.is(countByTag, "9\n10")
 }
 
@@ -252,7 +255,7 @@ func TestCorrectionStaysInItsFolder(t *testing.T) {
 		s.recreate("(tag INT)")
 		s.says(tagByFolder(s, "1", numberedHead+"a,2026-01-05,1\n", "rows = 'new'"))
 		s.says(tagByFolder(s, "2", numberedHead+"a,2026-01-05,2\n", "rows = 'new'"))
-		s.answers(tagByFolder(s, "2", numberedHead+"a,2026-01-05,1\n", "rows = '"+rows+"'"), asSource)
+		s.declares(tagByFolder(s, "2", numberedHead+"a,2026-01-05,1\n", "rows = '"+rows+"'"), asSource)
 		s.is("SELECT tag FROM buy WHERE no = 1 ORDER BY 1", "1\n2")
 	}
 }

@@ -9,8 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/musterdb/muster/cluster/intake/diff"
-	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
@@ -25,13 +23,13 @@ import (
 //
 //   - the mapping or WHERE reads it;
 //   - the events have such a property, or folders have filled such a field of other rows; or
-//   - the rows are the first events of their type, so that a later folder's equal rows are not taken for these.
+//   - the rows are events, so that another folder's equal rows are not taken for these.
 
 // addNamedFolders makes partitions of those folders.
-func (l *loader) addNamedFolders(ctx context.Context, sch *schema.Schema) error {
+func (l *loader) addNamedFolders(sch *schema.Schema) {
 	in := l.file
 	if !in.hasFolders() || !slices.ContainsFunc(in.paths(), func(part string) bool { return strings.Contains(path.Dir(part), "=") }) {
-		return nil
+		return
 	}
 	var fields []string
 	for name, form := range formsOf(sch, l.Stmt.Target.Name) {
@@ -39,10 +37,7 @@ func (l *loader) addNamedFolders(ctx context.Context, sch *schema.Schema) error 
 			fields = append(fields, name)
 		}
 	}
-	makesProperties, err := l.bringsFirstEvents(ctx, sch)
-	if err != nil {
-		return err
-	}
+	makesProperties := l.hasEvents && l.takesAllColumns()
 	read := columnsRead(l.Stmt)
 	for _, part := range in.paths() {
 		for name, value := range partitionsIn(path.Dir(part)) {
@@ -59,21 +54,9 @@ func (l *loader) addNamedFolders(ctx context.Context, sch *schema.Schema) error 
 			in.parts = in.paths() // only a chain adds columns, even to a single file
 		}
 	}
-	return nil
 }
 
 func (l *loader) takesAllColumns() bool { return len(l.Stmt.Map) == 0 || l.Stmt.Star }
-
-func (l *loader) bringsFirstEvents(ctx context.Context, sch *schema.Schema) (bool, error) {
-	if !l.hasEvents || !l.takesAllColumns() {
-		return false, nil
-	}
-	if _, exists := sch.Event(l.Stmt.Target.Name); !exists || l.strict != nil { // a strict load then asks for the property
-		return true, nil
-	}
-	stored, err := l.ask(ctx, &diff.Question{Kind: match.AskExtent, Target: l.Stmt.Target.Name})
-	return err == nil && stored.Extent.Empty(), err
-}
 
 // endsInPartition says whether only partitions lie between a file and its folder of some name.
 func endsInPartition(file, name string) bool {

@@ -83,6 +83,9 @@ type chain struct {
 func (c *chain) run(unit time.Duration, mostLines int) {
 	c.ask("DROP EVENT IF EXISTS buy")
 	c.ask("CREATE EVENT buy (no INT, sku INT, cents INT, store TEXT)")
+	if c.label == "constant" {
+		c.ask("ALTER EVENT buy WITH (sources = (store))")
+	}
 	c.truth = map[sale]bool{}
 	c.columns = pickOne(c.r, []string{"cents"}, []string{"no", "cents"}, []string{"no", "sku", "cents"})
 	if c.label == "column" {
@@ -146,7 +149,7 @@ func (c *chain) load(what string, files ...[]sale) {
 	if errors.Is(err, diff.ErrUnclear) && !c.neverAsks {
 		c.asked++
 		c.check(what, err)
-		report, err = c.copy(c.t.Context(), statement+" WITH (rows = 'overlap')")
+		report, err = c.copy(c.t.Context(), statement+" WITH (rows = 'overlap', accept = 'similar_events')")
 	}
 	if err != nil {
 		c.t.Fatalf("%s: %v", what, err)

@@ -50,8 +50,9 @@ func TestNights(t *testing.T) {
 		t.Run(fmt.Sprint(kind), func(t *testing.T) {
 			t.Parallel()
 			n := &nightly{
-				shop: newShop(t, "DROP BASE shop", "CREATE BASE shop WITH (spread = 4)", create, "CREATE LIVE SEGMENT regulars AS count(buy) = 1 AND id = '0'"),
-				r:    rand.New(rand.NewPCG(seed, uint64(kind))), hasID: kind == 2, unit: time.Second, today: time.Date(2025, 1, 13, 0, 0, 0, 0, time.UTC),
+				shop: newShop(t, "DROP BASE shop", "CREATE BASE shop WITH (spread = 4)", create, "CREATE LIVE SEGMENT regulars AS count(buy) = 1 AND id = '0'",
+					"ALTER EVENT buy ADD (line INT, exported INT)", "ALTER EVENT buy WITH (batch_labels = (line, exported))"),
+				r: rand.New(rand.NewPCG(seed, uint64(kind))), hasID: kind == 2, unit: time.Second, today: time.Date(2025, 1, 13, 0, 0, 0, 0, time.UTC),
 			}
 			if kind == 1 {
 				n.unit = 24 * time.Hour

@@ -17,6 +17,7 @@ import (
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -67,7 +68,8 @@ func (l *loader) preview(ctx context.Context) error {
 // preflight performs a dry run before the first schema change, so that a load refused as ambiguous leaves no new columns or wider
 // types.
 func (l *loader) preflight(ctx context.Context) error {
-	if l.preflightDone || l.strict != nil || !l.comparison.MayRefuse() || l.file.isStream() {
+	hasEventIDs := assigned("event_id", l.Stmt) != nil || write.FieldFor("event_id", l.report.fileColumns) != ""
+	if l.preflightDone || l.strict != nil || !l.comparison.MayRefuse(hasEventIDs) || l.file.isStream() {
 		return nil
 	}
 	l.preflightDone = true

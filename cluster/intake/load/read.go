@@ -13,6 +13,7 @@ import (
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/cluster/intake/rowhash"
+	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/diag"
@@ -137,6 +138,9 @@ func (l *loader) prepare(ctx context.Context, batch *tabular.Batch) (next block,
 	if track, isTrack := part.(*change.Track); isTrack && l.comparedBy != nil {
 		track.Check = l.comparedBy.comparison.KeyCheck()
 	}
+	if err := l.addIDCheck(ctx, part); err != nil {
+		return next, false, err
+	}
 	if staged.Held > 0 { // the block lacks the buffered rows, so spoil its hash to prevent a positional resume
 		next.hash = ^next.hash
 	}
@@ -152,6 +156,25 @@ func (l *loader) prepare(ctx context.Context, batch *tabular.Batch) (next block,
 		next.parts = l.mapping.partition(&change.Change{Parts: []change.Part{part}})
 	}
 	return next, false, nil
+}
+
+// addIDCheck has the shards look up the event ids of rows that are not compared, so that each is stored once or rejected.
+func (l *loader) addIDCheck(ctx context.Context, part change.Part) error {
+	track, isTrack := part.(*change.Track)
+	if !isTrack || track.EventIDs == nil || l.comparison != nil {
+		return nil
+	}
+	if l.checksIDs == nil {
+		answer, err := l.ask(ctx, &diff.Question{Kind: match.AskExtent, Target: l.Stmt.Target.Name, AsksOfIDs: true})
+		if err != nil {
+			return err
+		}
+		l.checksIDs = &answer.ChecksIDs
+	}
+	if *l.checksIDs {
+		track.IDCheck = l.mapping.rows.Plan().IDCheck
+	}
+	return nil
 }
 
 // stage takes a mapped batch of a load or a dry run through diff.Stages, and counts its rows in a block.

@@ -12,6 +12,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -24,7 +25,9 @@ import (
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/parse"
+	"github.com/musterdb/muster/query/print"
 )
 
 // NewHandler returns the HTTP routes of a node.
@@ -193,8 +196,8 @@ func (s *shop) says(text string, words ...string) {
 	}
 }
 
-// asks runs a COPY that must ask and change nothing. It returns the statements that it offers.
-func (s *shop) asks(text string, words ...string) (choices []string) {
+// asks runs a COPY that must ask and change nothing. It returns the question, or nil if the refusal has none.
+func (s *shop) asks(text string, words ...string) *diag.Question {
 	s.t.Helper()
 	state := func() string {
 		return s.ask("SHOW DEFINITIONS") + s.ask("COUNT") + s.ask("SELECT * FROM buy ORDER BY contact, time")
@@ -213,12 +216,46 @@ func (s *shop) asks(text string, words ...string) (choices []string) {
 			s.t.Errorf("%s does not say %q:\n%v", text, w, err)
 		}
 	}
-	for line := range strings.Lines(err.Error()) {
-		if strings.HasPrefix(line, "    COPY ") || strings.HasPrefix(line, "    ALTER ") {
-			choices = append(choices, strings.Trim(line, " ;\n"))
+	known, _ := errors.AsType[*diag.Error](err)
+	return known.Question
+}
+
+// answers runs a COPY that must ask a question, gives one of its answers, and runs the COPY again.
+func (s *shop) answers(text string, code diag.QuestionCode, name string, words ...string) {
+	s.t.Helper()
+	s.says(s.answered(text, code, name), words...)
+}
+
+// answered is answers without the second run. It returns the COPY with the answer's options.
+func (s *shop) answered(text string, code diag.QuestionCode, name string) string {
+	s.t.Helper()
+	q := s.asks(text)
+	if q == nil || q.Code != code {
+		s.t.Fatalf("%s asks %+v, want %s", text, q, code)
+	}
+	i := slices.IndexFunc(q.Answers, func(a diag.Answer) bool { return a.Name == name })
+	if i < 0 {
+		s.t.Fatalf("%s offers no answer %s: %+v", text, name, q.Answers)
+	}
+	return s.give(text, q.Answers[i])
+}
+
+// give runs the statements of an answer, and returns a COPY with its options.
+func (s *shop) give(text string, answer diag.Answer) string {
+	s.t.Helper()
+	for statement := range strings.SplitSeq(answer.Statement, ";\n") {
+		if statement != "" {
+			s.ask(statement)
 		}
 	}
-	return choices
+	if answer.Options == "" {
+		return text
+	}
+	stmt := s.statement(text).(*ast.CopyFrom)
+	for _, added := range s.statement(copyBuy + " WITH (" + answer.Options + ")").(*ast.CopyFrom).Options {
+		stmt.Options = append(slices.DeleteFunc(stmt.Options, func(o ast.Option) bool { return o.Key.Name == added.Key.Name }), added)
+	}
+	return print.Stmt(stmt)
 }
 
 // killed runs a COPY that ends in its first request of blocks.

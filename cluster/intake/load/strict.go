@@ -45,7 +45,7 @@ func checkStrictly(ctx context.Context, cfg Config, file *input) (*strictLoad, e
 	}
 	dry.noteChangedFile()
 	// Columns come first, because the other declarations name them.
-	notices := slices.Concat(dry.undeclaredColumns(), dry.undeclaredMeanings(dry.mapping.rows.Schema()), dry.report.notices())
+	notices := slices.Concat(dry.undeclaredColumns(), dry.report.notices())
 	if slices.ContainsFunc(notices, cfg.strict.stopsAt) {
 		// This alone stops nothing, since a job that takes its columns by * is valid.
 		return cfg.strict, cfg.strict.check(append(notices, dry.wholeMapping()...))

@@ -56,13 +56,7 @@ func TestStrictLoadPassesAfterItsAdvice(t *testing.T) {
 		{"CREATE LOOKUP product (name TEXT) KEY sku WITH (inferred);", "product", "", "sku,name\nx,hat", "", ", lookup_key = sku"},
 		{"key of an earlier row", "product", "", "sku,name\nx,hat\nx,belt", "", ""},
 		{"CREATE EVENT visit;", "visit", "", "contact,time\na,2026-01-05", "", ""},
-		{"batch_labels = (store, batch)", "visit", "store=1/f.csv", "contact,time\na,2026-01-09", ", batch = '2026-01-05'", ""},
-		{"but for seconds", "sale", "", sales + "a,2026-01-05T10:00,1,hat,open", "", ", rows = 'overlap'"},
-		{"another time zone", "sale", "", sales + "a,2026-01-05T12:00:07,1,hat,open", "", ", rows = 'overlap'"},
-		{"broke the tie", "sale", "", sales + "c,2026-01-07,3,belt,open\nc,2026-01-07,3,hat,paid", "", ", rows = 'repeat'"},
-		{"which event is replaced", "sale", "", sales + "b,2026-01-06,2,sock,open", "", ", rows = 'corrected'"},
-		{"repeats the id", "sale", "", sales + "d,2026-01-06,4,hat,open\nd,2026-01-06,4,belt,open", "", ", " + byKey},
-		{"another contact has", "sale", "", sales + "e,2026-01-06,4,hat,open", "", ", " + byKey},
+		{"another contact has", "sale", "", sales + "e,2026-01-06,3,hat,open", "", ", " + byKey},
 		{"of an earlier file", "sale", "parts/*", sales + "p,2026-02-05,9,hat,open", "", ", rows = 'overlap'"},
 	} {
 		t.Run(c.want, func(t *testing.T) {

@@ -22,18 +22,6 @@ const inMapping = "in the mapping (*, …): "
 
 func quotedName(name string) string { return print.Name(ast.Ident{Name: name, Quoted: true}) }
 
-// undeclaredMeanings is diff.Options.Undeclared for a strict load of events, and otherwise nil.
-func (l *loader) undeclaredMeanings(sch *schema.Schema) []tabular.Notice {
-	if l.strict == nil || !l.hasEvents {
-		return nil
-	}
-	var declared schema.CopyDefaults
-	if event, exists := sch.Event(l.Stmt.Target.Name); exists {
-		declared = event.Copy
-	}
-	return l.replace.Undeclared(l.Stmt, declared, l.folderFields())
-}
-
 // undeclaredColumns returns what a dry run has inferred of the names and types of the columns.
 func (l *loader) undeclaredColumns() (notices []tabular.Notice) {
 	rows := l.mapping.rows

@@ -86,8 +86,8 @@ func (u *Upload) Copy(ctx context.Context, cfg Config, limits tabular.Options) (
 		Notes: slices.Concat(r.outcomes(), r.lines(), r.foreseen), Rejections: listed(r.rejections), Triggers: cmp.Or(r.triggers, r.wouldGet),
 		Lifted: r.written.Lifted + r.wouldLift,
 	}
-	if r.tally != nil && r.preview != "" {
-		out.Rows = r.tally.Rows
+	for _, n := range r.notices() {
+		out.HeaderLine = cmp.Or(out.HeaderLine, n.HeaderLine)
 	}
 	if r.tally != nil && r.tally.Counted {
 		out.Compared = &r.tally.Compared
@@ -100,6 +100,7 @@ func (u *Upload) Copy(ctx context.Context, cfg Config, limits tabular.Options) (
 	for _, reason := range r.sortedReasons() {
 		out.Reasons = append(out.Reasons, protocol.RejectedRows{
 			Reason: reason, Rows: r.reasons[reason], Examples: listed(r.examples[reason]), NoContact: ingest.FoundNoContact(reason),
+			SeveralContacts: ingest.FoundSeveralContacts(reason),
 		})
 	}
 	return out, err

@@ -27,8 +27,6 @@ type Column struct {
 	Key bool
 	// Aside says that the column is not compared among the events of a minute. It still limits the scope.
 	Aside bool
-	// Surveyed marks the columns that a Survey is about.
-	Surveyed bool
 	// IsID marks the text of the event id, by which Answer.HasDecimals is found under Spec.ByID.
 	IsID bool
 }

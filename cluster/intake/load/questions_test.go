@@ -4,14 +4,17 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/zeebo/xxh3"
 
+	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -29,10 +32,10 @@ func instant(i int) time.Time { return time.Unix(1.7e9+int64(i)*4007, 0).UTC() }
 
 func stamp(at time.Time) string { return at.Format("2006-01-02 15:04:05.000") }
 
-// TestWhatAFileIs loads some files without saying what they are. The last one leaves so many events, or asks.
+// TestWhatAFileIs loads some files without saying what they are. The last one gets a question, unless
+// the case has no answer, and leaves so many events.
 func TestWhatAFileIs(t *testing.T) {
 	t.Parallel()
-	const asks = -1
 	f := fmt.Sprintf
 	numberedAt := func(n int, at func(i int) time.Time) string {
 		return rowsOf("contact,time,no,amount", n, func(i int) string { return f("c%d,%s,%d,%d", i%40, stamp(at(i)), 100+i, i*37%90) })
@@ -71,74 +74,41 @@ func TestWhatAFileIs(t *testing.T) {
 	dlt := func(run int) func(int) any {
 		return func(i int) any { return f("%s,176700000%d.123456", drawn(run, i), run) }
 	}
-	invoice := func(run int) func(int) any {
-		return func(i int) any { return f("INV-%d,%s", 100*run+i, stamp(instant(1000*run))) }
-	}
-	extracted := func(from int, event func(i int) string) string {
-		return rowsOf("contact,time,value,raw_id,extracted_at,meta", 60, func(i int) string {
-			return f("%s,%s,%s,sync %d", event(from+i), drawn(from, i), stamp(instant(1000+from+i/7)), from)
-		})
-	}
-	view := func(i int) string { return f("c%d,%s,/home", i%9, stamp(instant(i))) }
-	total := func(i int) string { return f("c%d,2023-11-%02d,%d", i%20, 1+i/20, i%7) }
-	otherTotal := func(i int) string { return total(i) + "1" }
 
+	const changed, shifted = diff.QuestionChangedRows, diff.QuestionShiftedTimes
 	s := newShop(t)
 	for _, c := range []struct {
 		name   string
 		files  []string // each may have the rest of its statement after a |
+		code   diag.QuestionCode
+		answer string
 		events int
 	}{
-		{"one row of another campaign", []string{"contact,time,campaign\na,2026-01-05,one", "contact,time,campaign\na,2026-01-05,two"}, 2},
-		{"two campaigns of one day", []string{campaign("one", 0), campaign("two", 40)}, 160},
-		{"two campaigns with numbers", []string{campaign("1", 0), campaign("2", 40)}, 160},
-		{"two stores", []string{store(1000), store(5000)}, 400},
-		{"only the second store is named", []string{store(1000), store(5000) + "|(*, store = 'B')"}, 400},
-		{"other event ids", []string{withID("a"), withID("b")}, 60},
-		{"sends and deliveries", []string{mails(",status", ",sent", 0), mails(",status", ",delivered", 1)}, 100},
-		{"an hourly series", []string{hourly(1), hourly(2)}, 144},
+		{"other event ids", []string{withID("a"), withID("b")}, "", "", 60},
+		{"sends and deliveries", []string{mails(",status", ",sent", 0), mails(",status", ",delivered", 1)}, changed, "overlap", 100},
+		{"deliveries with a new column", []string{mails("", "", 0), mails(",status", ",delivered", 1)}, changed, "overlap", 100},
+		{"an hourly series", []string{hourly(1), hourly(2)}, "", "", 144},
+		{"a few rows were tried", []string{store(1000), rowsOf("contact,time", 500, func(i int) string { return f("x%d,%s", i, stamp(instant(i/3))) }), numberedAt(5, instant), orders}, "", "", 900},
+		{"nothing but contacts and days", []string{"contact,time\na,2026-01-05\nb,2026-01-05", "contact,time\nb,2026-01-05\nc,2026-01-05"}, "", "", 3},
+		{"an order gains a line", []string{"contact,time,sku\na,2026-01-05,x", "contact,time,sku\na,2026-01-05,y\na,2026-01-05,x"}, "", "", 2},
 
-		{"a few rows were tried", []string{store(1000), rowsOf("contact,time", 500, func(i int) string { return f("x%d,%s", i, stamp(instant(i/3))) }), numberedAt(5, instant), orders}, 900},
-		{"one row of a named store", []string{
-			"contact,time,no\n" + numbered("p%d,2026-01-05,1\n", 20) + "|(*, store = 'P')", "contact,time,no\nb1,2026-01-05,7|(*, store = 'B')",
-			"contact,time,no\n" + numbered("b%d,2026-01-05,7\n", 20) + "|(*, store = 'B')",
-		}, 40},
-		{"a row number", []string{window(0, "line", lineNumber), window(20, "line", lineNumber)}, 80},
-		{"the day of the export", []string{window(0, "day", always("2026-01-01")), window(20, "day", always("2026-01-02"))}, 80},
-		{"a job that gains a constant", []string{numberedAt(100, instant), orders + "|(*, store = 'B')"}, 200},
-		{"statuses that move on", []string{window(0, "status", status), window(30, "status", status)}, 90},
-		{"the name of the run", []string{window(0, "run", always("run-1")), window(20, "run", always("run-2"))}, 80},
-		{"a loader's columns", []string{window(0, "row,load", dlt(1)), window(20, "row,load", dlt(2)), window(20, "row,load", dlt(3))}, 80},
-		{"a loader's cursor repeats one row", []string{window(0, "row,load", dlt(1)), window(59, "row,load", dlt(2))}, 119},
-		{"extracted views", []string{extracted(0, view), extracted(20, view)}, 80},
-		{"extracted totals", []string{extracted(0, total), extracted(20, total)}, 80},
-		{"extracted totals of another meter", []string{extracted(0, total), extracted(20, otherTotal)}, 120},
-		{"an age", []string{window(0, "age", func(i int) any { return i / 7 }), window(20, "age", func(i int) any { return 50 + i/7 })}, 80},
-		{"rounded seconds", []string{numberedAt(500, precise), numberedAt(510, func(i int) time.Time { return precise(i).Round(time.Second) })}, 510},
-		{"rounded minutes first", []string{numberedAt(190, func(i int) time.Time { return instant(i).Round(time.Minute) }), orders}, 200},
+		{"two campaigns of one day", []string{campaign("one", 0), campaign("two", 40)}, changed, "overlap", 160},
+		{"two stores", []string{store(1000), store(5000)}, changed, "new", 400},
+		{"a row number", []string{window(0, "line", lineNumber), window(20, "line", lineNumber)}, changed, "repeat", 80},
+		{"the day of the export", []string{window(0, "day", always("2026-01-01")), window(20, "day", always("2026-01-02"))}, changed, "repeat", 80},
+		{"statuses that move on", []string{window(0, "status", status), window(30, "status", status)}, changed, "corrected", 90},
+		{"a loader's columns", []string{window(0, "row,load", dlt(1)), window(20, "row,load", dlt(2))}, changed, "corrected", 80},
+		{"one refund among many", []string{orders, strings.Replace(orders, ",101,37", ",101,0", 1)}, changed, "corrected", 200},
+		{"credit notes", []string{orders, creditNotes(20)}, changed, "overlap", 220},
+		{"a job that gains a constant", []string{numberedAt(100, instant), orders + "|(*, store = 'B')"}, diff.QuestionLabelOrSource, asLabel, 200},
 
-		{"invoices with numbers of their own", []string{window(0, "doc", lineNumber), window(0, "doc", func(i int) any { return 5001 + i })}, asks},
-		{"invoices with a time of issue", []string{window(0, "doc,issued", invoice(1)), window(0, "doc,issued", invoice(2))}, asks},
-		{"invoices that go on", []string{window(0, "doc,issued", invoice(1)), window(20, "doc,issued", invoice(2))}, asks},
-		{"a second instalment", []string{window(0, "due", always("2024-02-01")), window(0, "due", always("2024-03-01"))}, asks},
-		{"every amount has changed", []string{
-			"contact,time,eur\na,2026-01-05,10.10\nb,2026-01-06,17.10", "contact,time,eur\na,2026-01-05,10.35\nb,2026-01-06,17.35\nc,2026-01-07,1.00",
-		}, asks},
-		{"another order of the same product", []string{
-			"contact,time,no,sku,cents\n" + numbered("c%d,2026-01-05,1%[1]d,p%[1]d,9%[1]d\n", 9),
-			"contact,time,no,sku,cents\nc7,2026-01-05,55,p7,3\n" + numbered("c%d,2026-01-05,1%[1]d,p%[1]d,9%[1]d\n", 4),
-		}, asks},
-		{"credit notes", []string{orders, creditNotes(20)}, asks},
-		{"credit notes that overlap", []string{orders, creditNotes(30) + "|AGAIN", creditNotes(32)}, asks},
-		{"one order with another amount", []string{orders, creditNotes(1)}, asks},
-		{"another status for all", []string{window(0, "status", always("ordered")), window(20, "status", always("paid"))}, asks},
-		{"deliveries with a new column", []string{mails("", "", 0), mails(",status", ",delivered", 1)}, asks},
-		{"nothing but contacts and days", []string{"contact,time\na,2026-01-05\nb,2026-01-05", "contact,time\nb,2026-01-05\nc,2026-01-05"}, asks},
-		{"a page begins with a line that its order has twice", []string{
-			"contact,time,sku\na,2026-01-05,x\na,2026-01-05,y", "contact,time,sku\na,2026-01-05,y\nb,2026-01-06,z",
-		}, asks},
-		{"a forgotten zone", []string{orders, orders + "|WITH (timezone = 'Asia/Kolkata')"}, asks},
-		{"days in the place of times", []string{orders, numberedAt(210, func(i int) time.Time { return instant(i).Truncate(24 * time.Hour) })}, asks},
+		{"rounded seconds", []string{numberedAt(500, precise), numberedAt(510, func(i int) time.Time { return precise(i).Round(time.Second) })}, shifted, "repeat", 510},
+		{"rounded minutes first", []string{numberedAt(190, func(i int) time.Time { return instant(i).Round(time.Minute) }), orders}, shifted, "corrected", 200},
+		{"rounded minutes, as an overlap", []string{orders, numberedAt(210, func(i int) time.Time { return instant(i).Truncate(time.Minute) }) + "|WITH (rows = 'overlap')"}, shifted, "repeat", 210},
+		{"deliveries without a status", []string{mails("", "", 0), mails("", "", 1)}, shifted, "overlap", 100},
+		{"a forgotten zone", []string{orders, orders + "|WITH (timezone = 'Asia/Kolkata')"}, shifted, "repeat", 200},
+		{"a forgotten zone in corrections", []string{orders, orders + "|WITH (timezone = 'Asia/Kolkata', rows = 'corrected')"}, shifted, "corrected", 200},
+		{"days in the place of times", []string{orders, numberedAt(210, func(i int) time.Time { return instant(i).Truncate(24 * time.Hour) })}, shifted, "repeat", 210},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s.t = t
@@ -146,38 +116,57 @@ func TestWhatAFileIs(t *testing.T) {
 			for i, file := range c.files {
 				text, rest, _ := strings.Cut(file, "|")
 				s.file("o.csv", text)
-				if i == len(c.files)-1 && c.events == asks {
-					s.asks(copyBuy + " " + rest)
-					return
+				if i == len(c.files)-1 && c.code != "" {
+					s.answers(copyBuy+" "+rest, c.code, c.answer)
+				} else {
+					s.says(copyBuy + " " + rest)
 				}
-				s.says(copyBuy + " " + rest)
 			}
 			s.is("SELECT count(*) FROM buy", fmt.Sprint(c.events))
 		})
 	}
 }
 
-func TestEachOfferedStatementDoesWhatItSays(t *testing.T) {
+func TestEachAnswerDoesWhatItSays(t *testing.T) {
 	t.Parallel()
 	const head = "contact,time,no,amount\n"
+	const refund, moved = "a,2026-01-01 10:00,1,-10.5\nc,2026-01-09 10:00,3,0\n", "a,2026-01-01 12:00,1,10\nb,2026-01-02 12:00,2,20\n"
+	const lines = "c,2026-01-09 10:00,3,20\nc,2026-01-09 10:00,3,5\n"
 	s := newShop(t)
 	s.file("first.csv", head+"a,2026-01-01 10:00,1,10\nb,2026-01-02 10:00,2,20\n")
-	for file, answers := range map[string][]string{
-		"a,2026-01-01 10:00,1,-10.5\nc,2026-01-09 10:00,3,0\n": {"4,19.50,40", "4,19.50,40", "3,30.00,30", "3,9.50,30"},
-		"a,2026-01-01 12:00,1,10\nb,2026-01-02 12:00,2,20\n":   {"4,60,44", "2,30,20", "2,30,24"},
+	for _, c := range []struct {
+		identity, file string
+		code           diag.QuestionCode
+		results        map[string]string
+	}{
+		{"", refund, diff.QuestionChangedRows, map[string]string{"new": "4,19.50,40", "overlap": "4,19.50,40", "repeat": "3,30.00,30", "corrected": "3,9.50,30"}},
+		{"", moved, diff.QuestionShiftedTimes, map[string]string{"new": "4,60.00,44", "overlap": "4,60.00,44", "repeat": "2,30.00,20", "corrected": "2,30.00,24"}},
+		{"ID no", lines, diff.QuestionRepeatedIDs, map[string]string{"separate": "4,55.00,40", "repeat": "3,50.00,30", "corrected": "3,35.00,30"}},
+		{"WITH (key = (no))", lines, diff.QuestionRepeatedIDs, map[string]string{"separate": "4,55.00,40", "repeat": "3,50.00,30", "corrected": "3,35.00,30"}},
+		{"ID no", moved, diff.QuestionChangedRows, map[string]string{"repeat": "2,30.00,20", "corrected": "2,30.00,24"}},
 	} {
-		s.file("o.csv", head+file)
-		for choice, want := range answers {
-			s.ask("DROP EVENT IF EXISTS buy")
+		s.file("o.csv", head+c.file)
+		for name, want := range c.results {
+			s.recreate("(no INT, amount DECIMAL(2)) " + c.identity)
 			s.says("COPY buy FROM '@/first.csv'")
-			offered := s.asks(copyBuy, `line 2: contact "a"`, `stored: contact "a", 2026-01-01T10:00:00Z, no 1, amount 10`)
-			if len(offered) != len(answers) {
-				t.Fatalf("the choices are %q", offered)
-			}
-			s.says(offered[choice])
+			s.answers(copyBuy, c.code, name)
+			s.says(copyBuy, "0 new") // the question comes once
 			s.is("SELECT count(*), sum(amount), sum(hour(time)) FROM buy", want)
 		}
 	}
+}
+
+func TestFirstLoadAsksAboutItsLastRow(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, "CREATE EVENT buy (no INT) ID no")
+	rows := rowsOf("contact,time,no,amount", tabular.BatchRows+1, func(i int) string { return fmt.Sprintf("c%d,2026-01-05,%[1]d,1", i) })
+	s.file("o.csv", rows+"c0,2026-01-05,0,2\n")
+	q := s.asks(copyBuy, `with no "0"`)
+	if want := []int64{tabular.BatchRows + 3}; q == nil || !slices.Equal(q.Rows, want) || q.RowCount != 1 || !slices.Equal(q.Columns, []string{"no"}) {
+		t.Errorf("the question is %+v", q)
+	}
+	s.file("o.csv", rows+"c0,2026-01-05,0,1\n")
+	s.says(copyBuy, "1 repeats an id")
 }
 
 // TestPartWithEqualRowsGoesOnAfterAKill has a part that no comparison could finish: some of its rows equal those of the first.
@@ -196,8 +185,9 @@ func TestPartWithEqualRowsGoesOnAfterAKill(t *testing.T) {
 	s.file("o.csv", part(0))
 	s.says(copyBuy)
 	s.file("o.csv", part(1))
-	s.killed(copyBuy)
-	s.says(copyBuy, "had arrived before the cut")
+	load := s.answered(copyBuy, diff.QuestionChangedRows, "new")
+	s.killed(load)
+	s.says(load, "had arrived before the cut")
 	s.says(copyBuy, "0 new, 300 already in")
 	s.is(totals, "600,589")
 }
@@ -246,7 +236,7 @@ func TestRepeatedFileAtNowIsNamed(t *testing.T) {
 
 func TestReplacementRemovesNothingByAccident(t *testing.T) {
 	t.Parallel()
-	s := newShop(t, createBuy)
+	s := newShop(t, createBuy, "ALTER EVENT buy WITH (sources = (note))")
 	const since = " WITH (replace_since = '2020-01-01'"
 	const replace = copyBuy + " (*, note = 'B')" + since
 	const stores = "SELECT note, count(*) FROM buy GROUP BY 1 ORDER BY 2"
@@ -265,13 +255,15 @@ func TestReplacementRemovesNothingByAccident(t *testing.T) {
 		s.file("o.csv", head+file)
 		s.asks(replace+") ON ERROR SKIP", why, "allow_removal")
 	}
+	s.ask("ALTER EVENT buy WITH (sources = ())")
 	s.file("o.csv", "contact,time,n,note\n"+strings.ReplaceAll(orders(0, 100), "\n", ",B\n"))
 	s.asks(copyBuy+since+")", "(*, note = '…')")
 	s.file("o.csv", "contact,time,n,note\n"+strings.ReplaceAll(orders(50, 100), "\n", "00,C\n"))
 	s.asks(copyBuy+" WITH (replace_since = '2023-11-14 23:04', replace_before = '2023-11-15')", "0 of 50", "(*, note = '…')")
 
+	s.ask("ALTER EVENT buy WITH (sources = (note))")
 	s.file("o.csv", head+orders(0, 10))
-	s.says(replace+", allow_removal)", "90 stored events removed")
+	s.answers(replace+")", diff.QuestionRemoval, "allow_removal", "90 stored events removed")
 	s.is(stores, ",3\nP,7\nB,10")
 	s.file("o.csv", head)
 	s.says(replace+", allow_empty)", "10 stored events removed")
@@ -375,25 +367,13 @@ func TestPartThatWidensATypeLoads(t *testing.T) {
 			}
 			return fmt.Sprintf("c%d,%s,%s", i/10, stamp(instant(i/10)), n)
 		}))
-		s.says(copyBuy)
+		if part == 0 {
+			s.says(copyBuy)
+		} else {
+			s.answers(copyBuy, diff.QuestionChangedRows, "new")
+		}
 	}
 	s.is("SELECT count(*) FROM buy", fmt.Sprint(2*rows))
-}
-
-func TestUndeclaredLoadProposesItsDeclaration(t *testing.T) {
-	t.Parallel()
-	s := newShop(t, createBuy)
-	const declaration = "ALTER EVENT buy WITH (rows = 'repeat')"
-	s.file("o.csv", head+orders(0, 20))
-	s.says(copyBuy)
-	s.says(copyBuy, declaration)
-	if got := s.upload(copyBuy+" WITH (dry_run)", head+orders(10, 30)).Rows; got != ast.RowsRepeat {
-		t.Errorf("a dry run proposes %q", got)
-	}
-	s.ask(declaration)
-	if report, err := s.copy(t.Context(), copyBuy); err != nil || strings.Contains(report.String(), "ALTER") {
-		t.Errorf("%v, %v", report, err)
-	}
 }
 
 func TestOrderThatHasMovedIsNotDoubled(t *testing.T) {
