@@ -161,10 +161,22 @@ test('a file that may repeat stored events is asked about', async ({ page }) => 
   await page.goto('/#/data/load?base=data_unclear');
   await pickFile(page, 'buy.csv', 'contact,time,number,amount\na,2026-01-05,7,-10\n');
   await expect(page.getByText(/stored: contact "a".*amount 10/)).toBeVisible();
-  await button(page, 'All rows are new events').click();
+  await button(page, 'All rows of this file are new events, even equal ones').click();
   await button(page, 'Load 1 row').click();
   await expect(page.getByText('1 row loaded')).toBeVisible();
   expect((await base.query('SELECT count(*) FROM buy')).rows).toEqual([['2']]);
+});
+
+test('the answer about a refund is stored, so the next file is not asked about', async ({ page }) => {
+  const base = await createBase('data_refund', "TRACK buy FOR 'a' AT '2026-01-05' (number = 7, amount = 10)");
+  await page.goto('/#/data/load?base=data_refund');
+  await pickFile(page, 'buy.csv', 'contact,time,number,amount\na,2026-01-05,7,4\n');
+  await button(page, 'They are corrections, and replace their events').click();
+  await button(page, 'Load 1 row').click();
+  await button(page, 'Load another file').click();
+  await pickFile(page, 'buy.csv', 'contact,time,number,amount\na,2026-01-05,7,0\n');
+  await expect(figure(page, 'Events replaced')).toHaveText('1');
+  expect((await base.query('SELECT amount FROM buy')).rows).toEqual([['4']]);
 });
 
 test('columns are renamed, typed, computed, left out and marked as personal', { tag: '@slow' }, async ({ page }) => {

@@ -4,7 +4,8 @@ import type { Channel } from '../../mail/channels';
 import { storeOf } from '../../mail/consent';
 import { numberGrouping, roundWidth } from './fields/distribution';
 import { expressionOf, kinds, measureOf, type Measure } from './fields/measure';
-import { withOption } from './load/options';
+import { offersOf } from './load/answers';
+import { optionText, optionsIn, withOption } from './load/options';
 import { fieldsOf, type Answer, type Plan } from './load/plan';
 import { copyStatement } from './load/statement';
 import { definitionOf, originsOf, sourceStatement } from './sources/definition';
@@ -27,9 +28,9 @@ test('a plan becomes a statement in which every name and value is quoted', () =>
     `COPY "a b" FROM 'it''s.csv' (*, contact BY email = "E""mail", time = "when") ` +
       `WITH (null = 'n''a', header = false, triggers = 'false) AGAIN', dry_run) ON ERROR SKIP`,
   );
-  const events = { ...contacts, event: 'buy' };
-  expect(copyStatement('a.csv', events, empty, { rows: 'repeat' })).toContain("WITH (rows = 'repeat')");
-  expect(copyStatement('a.csv', events, empty, { rows: 'repeat', again: true })).not.toContain('rows');
+  const events = { ...contacts, event: 'buy', options: [{ name: 'rows', value: 'repeat' }] };
+  expect(copyStatement('a.csv', events, empty, {})).toContain("WITH (rows = 'repeat')");
+  expect(copyStatement('a.csv', events, empty, { again: true })).not.toContain('rows');
   expect(copyStatement('a.csv', { ...contacts, time: 'left over' }, empty, {})).toBe(`COPY contacts FROM 'a.csv' (*, id = nr)`);
 });
 
@@ -122,4 +123,20 @@ test('a column with a usual name in another language fills the attribute, unless
   expect(targets(['Vorname', 'Nombre', 'Land', 'Country'])).toEqual(['Vorname', 'Nombre', 'Land', 'country']);
   expect(targets(['Land', 'a'], { edits: [{ column: 'a', name: 'country' }] })).toEqual(['Land', 'country']);
   expect(copyStatement('a.csv', { ...contacts, columns: ['nr', 'Vorname'] }, schema, {})).toContain('(*, id = nr, first_name = "Vorname")');
+});
+
+test('the options of an answer are written back as they came', () => {
+  const written = [`decimal = 'a''s=,'`, `decimal = 'net=,'`, 'key = ("no)", line)', 'key = ()', `accept = 'ids'`];
+  expect(optionsIn(written.join(', ')).map(optionText)).toEqual(written);
+  expect(optionsIn('allow_removal').map(optionText)).toEqual(['allow_removal = true']);
+  expect(optionsIn(written.join(', ')).reduce(withOption, []).map(optionText)).toEqual(written.toSpliced(2, 1));
+  expect(optionText({ name: 'key', value: '(a), strict, key = (b)' })).toBe(`key = '(a), strict, key = (b)'`);
+});
+
+test('a user who may not store what the rows are says it for one file', () => {
+  const statement = "ALTER EVENT buy WITH (rows = 'corrected')";
+  const question = { code: 'changed_rows', answers: [{ name: 'corrected', meaning: 'they are corrections', statement }] };
+  const label = 'They are corrections';
+  expect(offersOf(question, true)).toEqual([{ label, statements: [statement], options: [] }]);
+  expect(offersOf(question, false)).toEqual([{ label, statements: [], options: [{ name: 'rows', value: 'corrected' }] }]);
 });

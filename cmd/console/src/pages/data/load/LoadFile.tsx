@@ -181,8 +181,8 @@ function ChosenFile({ file, plan: given, schema, onChoose }: Chosen & { schema: 
           channels={planning.channels}
           lacksAnswer={planning.asking.isOpen}
           needsRepair={faults.data !== undefined && harms(faults.data, previewed.plan)}
-          statementOf={(manner) => copyStatement(file.name, previewed.plan, schema, { ...manner, rows: previewed.result.rows })}
-          onLoad={(manner) => begin(previewed.plan, { ...manner, rows: previewed.result.rows })}
+          statementOf={(manner) => copyStatement(file.name, previewed.plan, schema, manner)}
+          onLoad={(manner) => begin(previewed.plan, manner)}
           onChange={planning.setPlan}
           onAnswer={planning.answer}
         />

@@ -28,7 +28,7 @@ interface PreviewProps {
   needsRepair: boolean;
   statementOf: (manner: Manner) => string;
   onChange: (plan: Plan) => void;
-  onAnswer: (option: Option) => void;
+  onAnswer: (...options: Option[]) => void;
   onLoad: (manner: Manner) => void;
 }
 

@@ -1,51 +1,70 @@
-import type { RequestError } from '../../../api';
+import { useAccess, useAction, useClient, useRefresh, type RequestError } from '../../../api';
 import { Button, Card, ErrorNote, Notice, Plain, sentence, useShowCode } from '../../../ui';
+import { offerOf, offersOf, type Offer } from './answers';
 import { CopyError, choicesAbout, type Copied } from './copy';
 import { optionInWords, optionText, type Option } from './options';
 import { isWorthSaying, withoutAdvice } from './words';
 
 interface Answering {
-  onAnswer: (option: Option) => void;
+  /** Adds options to the plan, and tries it again even without any. */
+  onAnswer: (...options: Option[]) => void;
 }
 
 /** Why a file cannot be loaded as planned: a question if the server proposes answers, and otherwise its error. */
 export function Obstacle({ error, onAnswer, onRetry }: Answering & { error: RequestError; onRetry?: () => void }) {
-  if (error.problem.reason === 'NO_TIME') {
+  const mayDefine = useAccess().can('define');
+  const { reason, question } = error.problem;
+  if (reason === 'NO_TIME') {
     return <Notice tone="warning">Which column says when it happened? Choose it above.</Notice>;
   }
-  if (!(error instanceof CopyError) || error.choices.length === 0) return <ErrorNote error={error} onRetry={onRetry} />;
-  const [text = '', ...example] = error.message.split('\n');
-  return <Question text={text} example={example} options={error.choices} onAnswer={onAnswer} />;
+  const offers = question ? offersOf(question, mayDefine) : error instanceof CopyError ? error.choices.map(offerOf) : [];
+  if (offers.length === 0) return <ErrorNote error={error} onRetry={onRetry} />;
+  return <Question text={error.message} offers={offers} onAnswer={onAnswer} />;
 }
 
 const mostDoubts = 3;
 
 /** Rows in doubt are rejected one by one where their attribute exists already. Each question is asked once. */
 export function Doubts({ result, onAnswer }: Answering & { result: Copied }) {
-  const reasons = (result.reasons ?? []).flatMap(({ examples }) => examples?.[0]?.reason ?? []);
-  const doubts = new Map(reasons.map((reason) => [choicesAbout(reason, result).map(optionText).join(), reason]));
-  doubts.delete('');
-  return [...doubts.values()]
-    .slice(0, mostDoubts)
-    .map((reason) => <Question key={reason} text={reason} options={choicesAbout(reason, result)} onAnswer={onAnswer} />);
+  const mayDefine = useAccess().can('define');
+  const doubts = new Map<string, { text: string; offers: Offer[] }>();
+  for (const { examples, question } of result.reasons ?? []) {
+    const text = examples?.[0]?.reason ?? '';
+    const offers = question ? offersOf(question, mayDefine) : choicesAbout(text, result).map(offerOf);
+    if (offers.length > 0) doubts.set(JSON.stringify(offers), { text, offers });
+  }
+  return [...doubts].slice(0, mostDoubts).map(([key, doubt]) => <Question key={key} {...doubt} onAnswer={onAnswer} />);
 }
 
-function Question({ text, example = [], options, onAnswer }: Answering & { text: string; example?: string[]; options: Option[] }) {
+function Question({ text, offers, onAnswer }: Answering & { text: string; offers: Offer[] }) {
+  const client = useClient();
+  const refresh = useRefresh();
+  const mayDefine = useAccess().can('define');
+  const answering = useAction(async ({ statements, options }: Offer) => {
+    for (const statement of statements) await client.query(statement);
+    if (statements.length > 0) refresh();
+    onAnswer(...options);
+  });
+  const [first = '', ...example] = text.split('\n');
   return (
     <Card title="How is this meant?" className="data-question">
-      <p className="wrap">{withoutAdvice(text)}</p>
+      <p className="wrap">{withoutAdvice(first)}</p>
       {example.map((line) => (
         <p key={line} className="wrap muted">
           <Plain>{line}</Plain>
         </p>
       ))}
-      <div className="row">
-        {options.map((option) => (
-          <Button key={optionText(option)} onPress={() => onAnswer(option)}>
-            <Plain>{optionInWords(option)}</Plain>
+      {offers.map((offer) => (
+        <div key={offer.label} className="row">
+          <Button isDisabled={answering.pending || (offer.statements.length > 0 && !mayDefine)} onPress={() => answering.run(offer)}>
+            <Plain>{offer.label}</Plain>
           </Button>
-        ))}
-      </div>
+          {offer.statements.length > 0 && (
+            <span className="muted small">{mayDefine ? 'Holds for all later loads too.' : 'Needs the right to change definitions.'}</span>
+          )}
+        </div>
+      ))}
+      {answering.error && <ErrorNote error={answering.error} />}
     </Card>
   );
 }

@@ -94,7 +94,7 @@ async function byIdsOrAddress(plan: Plan, setting: Setting): Promise<Previewed> 
   const byAddress = withCreated(await dryRun({ ...plan, contact: address.column, by: stored.name }, setting));
   if (byAddress.error) return byIds;
   if (plan.isContactGuessed && (await isKnownByAddress(byIds, byAddress, setting))) return byAddress;
-  const ambiguous = byAddress.result.reasons?.find(({ reason }) => reason.includes('several contacts have'))?.rows ?? 0;
+  const ambiguous = byAddress.result.reasons?.find(({ several_contacts }) => several_contacts)?.rows ?? 0;
   return { ...byIds, sharesAddresses: plan.event === null && !byIds.plan.by && foundRows(byAddress) + ambiguous > foundRows(byIds) };
 }
 

@@ -43,6 +43,7 @@ export const replacingOptions: Record<string, Meaning> = {
   replace_by_id: { label: 'Replace events with the same id', hint: 'Write true.' },
   replace_since: { label: 'Replace stored events from', hint: 'A day, such as 2026-01-31. Stored events that the file lacks are deleted.' },
   replace_before: { label: 'Replace stored events before', hint: 'A day. Stored events that the file lacks are deleted.' },
+  accept: { label: 'Go on despite', hint: 'Write missing_columns or similar_events.' },
   allow_removal: { label: 'Delete even if the file looks incomplete', hint: 'Write true.' },
 };
 
@@ -60,25 +61,32 @@ const switches = [
   'allow_removal',
   'reuse_ids',
 ];
-const repeatable = ['null', 'json'];
+const repeatable = ['null', 'json', 'accept'];
 
 export const isOfReading = ({ name }: Option): boolean => name in readingOptions;
 export const isSetting = ({ name }: Option): boolean => name in meanings;
 export const isOfLayout = ({ name }: Option): boolean => readingOptions[name]?.isLayout === true;
 
 export function optionText({ name, value }: Option): string {
-  return `${name} = ${switches.includes(name) && /^(true|false)$/.test(value) ? value : quoteText(value)}`;
+  const isBare = switches.includes(name) ? /^(true|false)$/.test(value) : name === 'key' && nameList.test(value);
+  return `${name} = ${isBare ? value : quoteText(value)}`;
 }
 
-const rowsInWords: Record<string, string> = {
-  new: 'All rows are new events',
-  overlap: 'Equal rows are stored already, the others are new',
-  repeat: 'Rows that differ are corrections: leave them out',
-  corrected: 'Rows that differ are corrections: apply them',
-};
+const nameList = /^\((?:"(?:[^"]|"")*"|[\p{L}\p{N}_, ])*\)$/u;
+const writtenOption = /(\w+)(?: = (?:'((?:[^']|'')*)'|(\((?:"(?:[^"]|"")*"|[^)])*\)|\w+)))?/g;
+
+/** Reads a list of options as a statement writes it. */
+export function optionsIn(list: string): Option[] {
+  return [...list.matchAll(writtenOption)].map(([, name = '', text, bare]) => ({
+    name,
+    value: text?.replaceAll("''", "'") ?? bare ?? 'true',
+  }));
+}
+
+/** The column to which an option such as decimal = 'amount=,' is limited. */
+const columnOf = ({ name, value }: Option) => (['dates', 'decimal', 'sets'].includes(name) ? /^(.+)=./s.exec(value)?.[1] : undefined);
 
 const phrases: Record<string, (value: string) => string | undefined> = {
-  rows: (value) => rowsInWords[value],
   dates: (value) => (/^D/.test(value) ? `Day first: ${value}` : /^M/.test(value) ? `Month first: ${value}` : undefined),
   decimal: (value) => ({ ',': 'Decimal comma: 1.234,50', '.': 'Decimal point: 1,234.50' })[value],
   null: (value) => `“${value}” means no value`,
@@ -89,11 +97,17 @@ const phrases: Record<string, (value: string) => string | undefined> = {
   ids: (value) => (value === 'exact' ? 'Keep ids exactly as written' : undefined),
 };
 
-export function optionInWords({ name, value }: Option): string {
-  return phrases[name]?.(value) ?? `${meanings[name]?.label ?? name}: ${value}`;
+/** The usual words for an option, if it has any. */
+export function phraseOf(option: Option): string | undefined {
+  return columnOf(option) === undefined ? phrases[option.name]?.(option.value) : undefined;
+}
+
+export function optionInWords(option: Option): string {
+  return phraseOf(option) ?? `${meanings[option.name]?.label ?? option.name}: ${option.value}`;
 }
 
 export function withOption(options: Option[], added: Option): Option[] {
-  const replaced = ({ name, value }: Option) => name === added.name && (!repeatable.includes(name) || value === added.value);
+  const replaced = (option: Option) =>
+    option.name === added.name && (repeatable.includes(option.name) ? option.value === added.value : columnOf(option) === columnOf(added));
   return [...options.filter((option) => !replaced(option)), added];
 }

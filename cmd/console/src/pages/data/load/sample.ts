@@ -14,9 +14,7 @@ export const isHeader = ({ name }: Option): boolean => name === 'header';
 
 const namesContact = (name: string) => isEmailName(name) || isIdName(name);
 
-function headerLineIn({ notes = [] }: Copied): string | undefined {
-  return notes.map((note) => /^left out: the lines above line (\d+), which has the names/.exec(note)?.[1]).find(Boolean);
-}
+const headerLineIn = ({ header_line }: Copied) => header_line?.toString();
 
 export async function readSample(client: Client, file: File, layout: Option[], signal: AbortSignal): Promise<Sampled> {
   const read = async (options: Option[]): Promise<Sample> => {

@@ -118,14 +118,11 @@ export interface Manner {
   again?: boolean;
   /** No trigger sends what the rows cause. */
   silent?: boolean;
-  /** What the preview has found the rows to be to the stored events. */
-  rows?: string;
 }
 
 function statementOf(target: string, fileName: string, mapping: string[], given: Option[], manner: Manner, where = ''): string {
-  const declared = manner.rows ? withOption(given, { name: 'rows', value: manner.rows }) : given;
   // AGAIN compares nothing, whatever was said of the rows before.
-  const kept = declared.filter(({ name }) => !(manner.again && name in comparingOptions));
+  const kept = given.filter(({ name }) => !(manner.again && name in comparingOptions));
   const options = [...kept.map(optionText), ...(manner.silent ? ['triggers = false'] : []), ...(manner.dryRun ? ['dry_run'] : [])];
   return [
     `COPY ${quoteName(target)} FROM ${quoteText(fileName)}`,

@@ -53,7 +53,7 @@ async function storeOrders(client: Client, { file, plan, number }: OrdersFile, m
   const run = (manner: Manner) => runCopy(client, copyStatement(file.name, plan, schema, manner), file, { signal });
   const { result, error } = await run(trial);
   const needsLook = error !== undefined || result.rejected > 0 || result.compared?.differing || result.triggers?.length;
-  return needsLook ? undefined : resultOf(await run({ rows: result.rows }));
+  return needsLook ? undefined : resultOf(await run({}));
 }
 
 async function giveTag(client: Client, file: File, job: Job, signal: AbortSignal): Promise<Load['second']> {

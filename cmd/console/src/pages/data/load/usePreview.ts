@@ -32,7 +32,7 @@ export interface Planning {
   asking: Asking;
   options: Option[];
   setOptions: (options: Option[]) => void;
-  answer: (option: Option) => void;
+  answer: (...options: Option[]) => void;
   /** The dry run of exactly this plan. Null if the plan lacks its contact. */
   previewed?: Previewed | null;
   /** The newest one, which stays in sight while the next is under way. */
@@ -49,6 +49,8 @@ export function usePreview(file: File, schema: Schema, given: Plan | undefined, 
   const [edited, setEdited] = useState(given);
   const [chosenOptions, setChosenOptions] = useState(given?.options ?? []);
   const [isAfresh, setAfresh] = useState(given !== undefined);
+  // An answer that the server stores changes nothing in the plan.
+  const [answers, setAnswers] = useState(0);
   const { base } = useClient();
   const [progress, setProgress] = useState<Progress>();
   const mayFindBy = useMayFindBy();
@@ -86,7 +88,8 @@ export function usePreview(file: File, schema: Schema, given: Plan | undefined, 
     choose(changed);
   };
 
-  const tried = useRemote(plan ? JSON.stringify([plan, schema.attributes, schema.event_types]) : null, async (client, signal) => {
+  const inputs = plan ? JSON.stringify([plan, schema.attributes, schema.event_types, answers]) : null;
+  const tried = useRemote(inputs, async (client, signal) => {
     const runs = new Map<string, Promise<Outcome>>();
     const run = (statement: string) => {
       setProgress(undefined);
@@ -115,7 +118,10 @@ export function usePreview(file: File, schema: Schema, given: Plan | undefined, 
     asking,
     options,
     setOptions,
-    answer: (option) => setOptions(withOption(options, option)),
+    answer: (...added) => {
+      setOptions(added.reduce(withOption, options));
+      setAnswers(answers + 1);
+    },
     previewed,
     last: tried.data,
     pending: sampled.pending || known.pending || tried.pending,

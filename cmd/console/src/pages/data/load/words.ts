@@ -5,7 +5,7 @@ import type { Formula, Operand } from './plan';
 
 /** What the page shows as figures, in the table of columns, or among the rows that are left out. */
 const shownElsewhere =
-  /^([\d,]+ (new|updated)\b|new( of .*?)?: |columns in other letters: |what the rows are |trigger .* (would get|gets) |\d+ transitions? |the transitions of trigger )|: [\d,]+ rows?$/;
+  /^([\d,]+ (new|updated)\b|new( of .*?)?: |columns in other letters: |trigger .* (would get|gets) |\d+ transitions? |the transitions of trigger )|: [\d,]+ rows?$/;
 const instruction = /\bWITH \(|\(\*, |\b(AGAIN|COPY|CREATE|ALTER|ON ERROR)\b|\breplace_(since|by_id)|\b[a-z]+ = ('|true|false)/;
 
 /** A message without its advice on what to write into a statement. */
