@@ -10,7 +10,6 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
-	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/consent"
 	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/node"
@@ -40,8 +39,14 @@ func (x *execution) deleteContact(ctx context.Context, stmt *ast.DeleteContact) 
 	if err != nil {
 		return err
 	}
-	if err := x.warnOfFormerIDs(ctx, sch, ids); err != nil {
+	former, err := x.findFormerIDs(ctx, sch, ids)
+	if err != nil {
 		return err
+	}
+	if !stmt.Now {
+		x.warnOfFormerIDs(former, len(ids))
+	} else if former.count() > 0 {
+		return x.eraseAllBut(ctx, sch, ids, attrs, former)
 	}
 	done, suppressed, err := x.suppressAndDelete(ctx, sch, ids, attrs, stmt.Now, x.idempotentBatch(sch))
 	if err != nil {
@@ -107,6 +112,9 @@ func (x *execution) eraseContacts(ctx context.Context, stmt *ast.DeleteContacts,
 	if unerased != nil {
 		return unerased
 	}
+	if err := x.refuseFormerIDs(ctx, sch, stmt); err != nil {
+		return err
+	}
 	x.change.suppressed = suppressed
 	x.change.message = phrase.Counted(x.written.Deleted, "contact") + " deleted"
 	if len(suppressed) > 0 {
@@ -165,38 +173,6 @@ func (x *execution) warnOfStores(ctx context.Context, what string) {
 	if len(x.node.StoresWithoutErasures(ctx)) > 0 {
 		x.warnOf("the erasure has not reached every store of backups, and until it does a restore brings the " + what + " back; muster admin status says why")
 	}
-}
-
-// warnOfFormerIDs says where the data of merged ids is. Deleting such an id may be a mere clean-up, so it never deletes the merge target.
-func (x *execution) warnOfFormerIDs(ctx context.Context, sch *schema.Schema, ids []string) error {
-	const mostNamed = 20
-	current, err := identity.Of(x.node, sch).Current(ctx, ids)
-	if err != nil {
-		return err
-	}
-	merged := 0
-	for i, id := range ids {
-		if current[i] == id {
-			continue
-		}
-		merged++
-		if merged > mostNamed {
-			continue
-		}
-		subject := "this id"
-		if len(ids) > 1 {
-			subject = phrase.Text(id)
-		}
-		target := "another contact"
-		if x.policy(sch).Roles.Has(auth.Read) {
-			target = phrase.Text(current[i])
-		}
-		x.warnOf(subject + " was merged into " + target + ", which has its data and stays; to remove the person, delete that contact")
-	}
-	if merged > mostNamed {
-		x.warnOf(fmt.Sprintf("%d more of the ids were merged into contacts that stay", merged-mostNamed))
-	}
-	return nil
 }
 
 // suppressAndDelete is deleteAndErase that first suppresses the contacts' values of some attributes. It returns the names of those that

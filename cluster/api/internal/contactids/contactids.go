@@ -280,3 +280,32 @@ func (f *finder) compared(operand ast.Expr, tables []table, values ...ast.Expr) 
 		f.values(values...)
 	}
 }
+
+// Selected returns the ids by which a deletion picks its contacts. Those that it only excludes or looks up in a subquery do not count.
+func Selected(stmt *ast.DeleteContacts, sch *schema.Schema, params map[string]schema.Value) []string {
+	f := finder{sch: sch}
+	tables := []table{f.table(ast.Ident{Name: bind.ContactsTable}, stmt.As)}
+	var visit func(x ast.Expr)
+	visit = func(x ast.Expr) {
+		switch x := ast.Bare(x).(type) {
+		case *ast.Binary:
+			if x.Op == ast.OpEq {
+				f.compared(x.X, tables, x.Y)
+				f.compared(x.Y, tables, x.X)
+			}
+			if x.Op == ast.OpAnd || x.Op == ast.OpOr {
+				visit(x.X)
+				visit(x.Y)
+			}
+		case *ast.In:
+			if !x.Not {
+				f.condition(x, tables)
+			}
+		case *ast.Has:
+			f.condition(x, tables)
+		}
+	}
+	visit(stmt.Where)
+	ids, _ := All(f.places, params)
+	return ids
+}
