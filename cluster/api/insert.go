@@ -11,6 +11,7 @@ import (
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/identity"
+	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
@@ -40,6 +41,10 @@ type insertion struct {
 	rows   []keyedRow       // one for each of values
 	// areKeysChecked says that checkPages has found no key that would fail the statement.
 	areKeysChecked bool
+
+	horizon  node.Horizon
+	followed uint64 // rows that have gone to a merge target
+	places   []int  // where each of rows was before followOldIDs took some out; empty if it has not
 
 	hasEventWithoutID bool // among the rows so far
 
@@ -83,8 +88,11 @@ func (x *execution) insert(ctx context.Context, stmt *ast.Insert) error {
 		return err
 	}
 	var stored []keyedRow
+	if in.bound.Lookup == nil {
+		in.horizon = node.RecentHorizon(ctx, x.node, sch)
+		ctx = identity.Of(x.node, sch).ResolvedAt(ctx, in.horizon, identity.FillGaps)
+	}
 	if in.query != nil {
-		ctx = identity.Of(x.node, sch).Resolving(ctx, identity.FillGaps)
 		stored, err = in.storeSelected(ctx)
 	} else if err = in.evaluate(); err == nil {
 		stored, err = in.storeValues(ctx)
@@ -152,6 +160,7 @@ func (in *insertion) respell(ctx context.Context) error {
 
 func (in *insertion) makeRows() error {
 	in.rows = slices.Grow(in.rows[:0], len(in.values))
+	in.places = in.places[:0]
 	for i, values := range in.values {
 		row, err := in.newRow(in.bound.RowSpan(i), values)
 		if err != nil {
@@ -164,6 +173,9 @@ func (in *insertion) makeRows() error {
 
 // store writes the rows, and returns those that RETURNING shows.
 func (in *insertion) store(ctx context.Context) ([]keyedRow, error) {
+	if err := in.followOldIDs(ctx); err != nil {
+		return nil, err
+	}
 	switch {
 	case in.keepsEvents():
 		return in.createOrKeep(ctx)
@@ -268,7 +280,15 @@ func (in *insertion) create(ctx context.Context) (created []keyedRow, err error)
 func (in *insertion) hasKey(row keyedRow) bool { return !in.bound.HasEvents() || row.key[1] != "" }
 
 func (in *insertion) takenKey(row int) error {
-	return in.namingKey(row, duplicateKey(in.bound.RowSpan(row), "a stored or an earlier row has this key; nothing was stored"))
+	return in.namingKey(row, duplicateKey(in.rowSpan(row), "a stored or an earlier row has this key; nothing was stored"))
+}
+
+// rowSpan returns where one of rows is written.
+func (in *insertion) rowSpan(row int) diag.Span {
+	if len(in.places) > 0 {
+		row = in.places[row]
+	}
+	return in.bound.RowSpan(row)
 }
 
 func keyTwice(at diag.Span) error {
@@ -309,7 +329,7 @@ func (in *insertion) checkDistinctKeys() error {
 	seen := make(map[rowKey]bool, len(in.rows))
 	for i, row := range in.rows {
 		if seen[row.key] && in.hasKey(row) {
-			return keyTwice(in.bound.RowSpan(i))
+			return keyTwice(in.rowSpan(i))
 		}
 		seen[row.key] = true
 	}
@@ -480,6 +500,7 @@ func (in *insertion) computeUpdates(ctx context.Context, values [][]schema.Value
 }
 
 func (in *insertion) answer(ctx context.Context, stored []keyedRow) (err error) {
+	in.warnOfOldIDs()
 	message := phrase.Counted(uint64(rowsChanged(&in.written)), "row") + " stored"
 	if n := in.written.Duplicates; n > 0 {
 		message += "; " + phrase.Counted(n, "event") + " had an id that was stored already"

@@ -251,9 +251,13 @@ func (x *execution) writeRows(ctx context.Context, t *write.Target, w rowWrites)
 		err = conflict
 	}
 	if err == nil && len(done.Rejected) > 0 {
-		err = diag.New(diag.Invalid, diag.Span{}, "a row was rejected: %s", done.Rejected[0].Reason).WithHint("leave such rows out")
+		err = rejectedRow(done.Rejected[0])
 	}
 	return done, cmp.Or(err, checkOutcome(done, isChecked))
+}
+
+func rejectedRow(r change.Rejection) error {
+	return diag.New(diag.Invalid, diag.Span{}, "a row was rejected: %s", r.Reason).WithHint("leave such rows out")
 }
 
 // rowBatch is rows of any table that are written under one condition.

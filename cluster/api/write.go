@@ -148,6 +148,8 @@ func (x *execution) track(ctx context.Context, stmt *ast.Track) error {
 				return err
 			}
 			warnOfPaddedKeys(x, sch)
+		case p.Time < x.clock:
+			return x.writeOldEvent(ctx, sch, part)
 		default:
 			return x.writeAndAnswer(ctx, sch, part)
 		}
@@ -195,6 +197,11 @@ func (x *execution) writeAndAnswer(ctx context.Context, sch *schema.Schema, part
 	if err != nil {
 		return err
 	}
+	return x.answerTracked(sch, res)
+}
+
+// answerTracked is answerWrite for a row that may be an event.
+func (x *execution) answerTracked(sch *schema.Schema, res node.Written) error {
 	if conflict := idConflictAmong(sch, res.Rejected); conflict != nil {
 		x.countWrite(res, len(res.Rejected))
 		return conflict

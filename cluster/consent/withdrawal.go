@@ -3,6 +3,7 @@ package consent
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"strconv"
 
@@ -186,16 +187,21 @@ func (ch *channel) noteFormerConsent(e *edit, former contact, person int64) {
 	}
 }
 
-// StoreFormerRows records the consents in rows under the ids of merged contacts, which only fill the gaps of their targets.
-func (r Record) StoreFormerRows(ctx context.Context, rows *change.Upsert) error {
+// StoreFormerRows records the opt-outs in rows under the ids of merged contacts, which only fill the gaps of their targets. It returns
+// the cells that are opt-ins, which must fill none.
+func (r Record) StoreFormerRows(ctx context.Context, rows *change.Upsert) ([]Cell, error) {
 	if err := r.node.SyncCatalog(ctx); err != nil {
-		return err
+		return nil, err
 	}
 	channels, err := r.channels()
 	for _, ch := range channels {
 		err = cmp.Or(err, ch.storeFormerRows(ctx, rowsThatWrite([]change.Part{rows}, channelplan.Attributes(ch.consent.No))))
 	}
-	return err
+	if err != nil {
+		return nil, err
+	}
+	optIns, err := cellsThatSay(channels, rows, yes)
+	return slices.Collect(maps.Keys(optIns)), err
 }
 
 func (ch *channel) storeFormerRows(ctx context.Context, rows []writtenRow) error {
@@ -231,8 +237,6 @@ func (ch *channel) storeFormerRows(ctx context.Context, rows []writtenRow) error
 					c.Topic = ch.consentTopic()
 					e.record(c, target.Recipient)
 				}
-			case written.answer == yes && recorded == no:
-				e.consentAs(written.Person, target.Person, "")
 			default:
 				ch.noteFormerConsent(e, written, target.Person)
 			}

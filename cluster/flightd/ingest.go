@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"encoding/json"
 	"io"
+	"slices"
+	"strings"
 
 	"github.com/apache/arrow/go/v17/arrow/flight/flightsql"
 	pb "github.com/apache/arrow/go/v17/arrow/flight/gen/flight"
@@ -44,7 +46,7 @@ func (c *call) ingestCommand(cmd *pb.CommandStatementIngest, body io.Reader) (in
 	if err != nil {
 		return 0, err
 	}
-	return result.Rows - result.Rejected, nil
+	return result.Rows - result.Rejected - result.Erased, nil
 }
 
 // ingestAtPath takes the rows of a plain Flight client, and returns the result in JSON as HTTP has it.
@@ -77,11 +79,14 @@ func (c *call) target(base, table string) (req intake.Request, exists bool, err 
 	return req, exists, nil
 }
 
+// ingestOptions may also be headers of the call.
+var ingestOptions = []string{"muster-batch", "muster-on-error", "muster-triggers", "muster-reuse-ids", "muster-time"}
+
 // ingest fails for rejected rows unless it is told not to, because few programs look at the count.
 func (c *call) ingest(req intake.Request, options map[string]string, body io.Reader) (*intake.Result, error) {
 	for name := range options {
-		if name != "muster-batch" && name != "muster-on-error" && name != "muster-triggers" {
-			return nil, invalid("there is no option %.40q of an ingest", name).WithHint("there are muster-batch, muster-on-error and muster-triggers")
+		if !slices.Contains(ingestOptions, name) {
+			return nil, invalid("there is no option %.40q of an ingest", name).WithHint("there are %s", strings.Join(ingestOptions, ", "))
 		}
 	}
 	option := func(name string) string { return cmp.Or(options[name], c.header(name)) }
@@ -95,6 +100,13 @@ func (c *call) ingest(req intake.Request, options map[string]string, body io.Rea
 	default:
 		return nil, invalid("muster-triggers is true or false, not %.20q", triggers)
 	}
+	switch reuse := option("muster-reuse-ids"); reuse {
+	case "", "true", "false":
+		req.ReusesIDs = reuse == "true"
+	default:
+		return nil, invalid("muster-reuse-ids is true or false, not %.20q", reuse)
+	}
+	req.Time = option("muster-time")
 	if !c.server.uploads.reserve(ingestWeight) {
 		return nil, busy("uploads")
 	}

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/query/diag"
 )
 
 func init() {
@@ -36,7 +35,7 @@ type backupRequest struct {
 // backup writes a data folder of this moment on the server's machine and answers once it is durable.
 func (s *server) backup(w http.ResponseWriter, r *http.Request) {
 	var in backupRequest
-	if !readBackupRequest(w, r, &in) {
+	if !readJSON(w, r, &in) {
 		return
 	}
 	begin := time.Now()
@@ -67,7 +66,7 @@ type storeBackupResult struct {
 // backupToStore answers once the store has the backup's manifest.
 func (s *server) backupToStore(w http.ResponseWriter, r *http.Request) {
 	var in storeBackupRequest
-	if !readBackupRequest(w, r, &in) {
+	if !readJSON(w, r, &in) {
 		return
 	}
 	begin := time.Now()
@@ -101,7 +100,7 @@ type restoreResult struct {
 // restoreBase answers once the base serves.
 func (s *server) restoreBase(w http.ResponseWriter, r *http.Request) {
 	var in restoreRequest
-	if !readBackupRequest(w, r, &in) {
+	if !readJSON(w, r, &in) {
 		return
 	}
 	done, err := s.session(r).RestoreOnline(r.Context(), node.OnlineRestore(in))
@@ -133,13 +132,4 @@ func (s *server) forgetStore(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	writeJSON(w, http.StatusOK, in)
-}
-
-// readBackupRequest is readJSON that also refuses a base in the URL, where other routes take it.
-func readBackupRequest(w http.ResponseWriter, r *http.Request, into any) bool {
-	if r.URL.Query().Has("base") {
-		fail(w, diag.New(diag.Invalid, diag.Span{}, "this route takes no base in its URL").WithHint("POST /v1/backups and /v1/backups/restore take one in the field base"))
-		return false
-	}
-	return readJSON(w, r, into)
 }

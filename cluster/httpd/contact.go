@@ -140,6 +140,7 @@ func (s *server) patchContact(w http.ResponseWriter, r *http.Request, id string)
 	req.Size = int64(len(row))
 	req.Options.Dialect.ExactIDs = true // as the other methods of this path take it
 	req.FindsPlainIDs = true
+	req.ReusesIDs = true // it names one contact on purpose, as UPSERT does
 	if key := idempotencyKey(r); key != "" {
 		req.BatchKey, req.KeyOfBody = fmt.Sprintf("%s\x00%x", key, sha256.Sum256(row)), true
 	}

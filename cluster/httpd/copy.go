@@ -34,7 +34,7 @@ func init() {
 	parameters["sample"] = "true: answer the file's columns and first rows, and run nothing."
 	parameters["rejections"] = "all: the answer has lines with all rejected rows."
 	register(route{pattern: "POST /v1/bases/{base}/copy", name: "copyFile", summary: "Run COPY … FROM with the body as its file", handle: (*server).copyFile,
-		params: []string{"statement", "sample", "rejections"}, body: content{"application/octet-stream": nil}, answer: content{"application/x-ndjson": copyLine{}}})
+		params: []string{"statement", "sample", "rejections", paramPrefix}, body: content{"application/octet-stream": nil}, answer: content{"application/x-ndjson": copyLine{}}})
 }
 
 // copyLine is a line of the answer. The last one has a result, and an error if one ended the COPY.

@@ -15,7 +15,7 @@ func init() {
 	register(
 		route{
 			pattern: "GET /debug/pprof/{profile}", name: "profile", summary: "Return a profile of the process for go tool pprof", handle: (*server).profile,
-			params: []string{"seconds", "debug"}, answer: content{profileMedia: nil, "text/plain": ""},
+			probe: true, params: []string{"seconds", "debug"}, answer: content{profileMedia: nil, "text/plain": ""},
 		},
 		route{pattern: "POST /v1/log", name: "setLogLevel", summary: "Change how much this server logs", handle: (*server).setLogLevel, body: logLevel{}, answer: message{}},
 	)

@@ -27,7 +27,7 @@ func TestUnknownFieldsAreRefused(t *testing.T) {
 	} {
 		d.says("POST "+c.path, fmt.Sprintf(`{%s, %q: true}`, c.known, c.unknown), 400, `unknown field \"`+c.unknown)
 	}
-	d.says("POST /v1/backups?base=shop", "{"+to+"}", 400, "no base in its URL")
+	d.says("POST /v1/backups?base=shop", "{"+to+"}", 400, "no URL parameter")
 	d.is("SELECT id FROM contacts", "a")
 	if written, err := os.ReadDir(store); err != nil || len(written) > 0 {
 		t.Errorf("the store has %v, %v", written, err)

@@ -148,7 +148,7 @@ func headersOf(r *route) (names []string) {
 	if slices.Contains(r.params, "int64") { // it answers what a statement answers
 		names = append(names, "Muster-Warning", exportWarningHeader)
 	}
-	if slices.Contains(r.params, paramPrefix) {
+	if slices.Contains(r.params, "excel") { // it runs any statement
 		names = append(names, rowsHeader, elapsedHeader, "Muster-Message")
 	}
 	return names

@@ -24,7 +24,8 @@ type route struct {
 	// body and answer are values of the types that the JSON has, or a content.
 	body, answer any
 	others       map[int]any // answers with a status other than 200 that are no errors
-	public       bool        // needs no login
+	public       bool        // needs no login, and ignores unknown parameters, since the senders of sources discard a refused request
+	probe        bool        // ignores unknown parameters, which monitoring tools add
 	optionalBody bool        // the request may have none
 	statement    bool        // does nothing but run a statement, which confirms its login
 	bulk         bool        // its body counts against Config.BulkBytes
@@ -154,7 +155,7 @@ func init() {
 		route{pattern: "POST /v1/complete", name: "complete", summary: "List what can stand at the cursor", handle: (*server).complete,
 			params: []string{"base"}, body: completeRequest{}, answer: complete.Result{}},
 		route{pattern: "POST /v1/check", name: "check", summary: "Check a statement or a condition without running it", handle: (*server).check,
-			params: []string{"base", "dialect"}, body: content{"text/plain": "", jsonMedia: anyOf{asked{}, checkRequest{}}}, answer: checked{}},
+			params: []string{"base", "dialect", "interactive", paramPrefix}, body: content{"text/plain": "", jsonMedia: anyOf{asked{}, checkRequest{}}}, answer: checked{}},
 		batchRoute("contacts", "storeContacts", "contacts", (*server).contacts),
 		batchRoute("events/{type}", "storeEvents", "events", (*server).events),
 		batchRoute("objects/{type}", "storeObjects", "objects", (*server).objects),
@@ -177,7 +178,7 @@ func init() {
 			answer: health{}},
 		route{pattern: "GET /readyz", name: "ready", summary: "Say whether the server serves", handle: (*server).ready, public: true,
 			answer: health{}, others: map[int]any{http.StatusServiceUnavailable: health{}}},
-		route{pattern: "GET /metrics", name: "metrics", summary: "Return metrics for Prometheus", handle: (*server).metrics,
+		route{pattern: "GET /metrics", name: "metrics", summary: "Return metrics for Prometheus", handle: (*server).metrics, probe: true,
 			answer: content{"text/plain": ""}},
 	)
 }

@@ -42,9 +42,6 @@ type filling struct {
 // fill has a thing made of the body and answers with what came of it.
 func fill[T any](log requestLog, w http.ResponseWriter, r *http.Request, from func(filling) (T, error)) {
 	opt, err := bodyOptions(r)
-	if err == nil {
-		err = noContactOptions(r)
-	}
 	var effects write.Effects
 	if err == nil {
 		effects, err = readEffects(r)

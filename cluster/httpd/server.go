@@ -78,6 +78,9 @@ func New(svc *api.Service, cfg Config) http.Handler {
 	mux, paths := http.NewServeMux(), map[string]methods{}
 	for _, route := range routes {
 		handle := func(w http.ResponseWriter, r *http.Request) { route.handle(s, w, r) }
+		if !route.public && !route.probe {
+			handle = withKnownParameters(&route, handle)
+		}
 		if !slices.Contains(route.params, ast.OptionTriggers) {
 			handle = withoutEffects(handle)
 		}

@@ -8,13 +8,16 @@ import (
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
-	"github.com/musterdb/muster/query/write"
 )
 
-const rejectUndeclaredParam = "reject_undeclared"
+const (
+	rejectUndeclaredParam = "reject_undeclared"
+	timeParam             = "time"
+)
 
 func init() {
-	parameters[ast.OptionReuseIDs] = "false: rows follow earlier merges and erasures, as those of COPY do. By default they create such a contact again."
+	parameters[ast.OptionReuseIDs] = "true: a row creates its contact again, even if that was merged away or erased."
+	parameters[timeParam] = "The column that says when a row of contacts or objects was made. An older row overwrites no newer value."
 	parameters[rejectUndeclaredParam] = "true: a key of JSON that a strict base or a declared look-up lacks rejects its row, and not the batch."
 	parameters[ast.OptionOnlyEmpty] = "true: a row of contacts sets only the attributes that are null."
 	parameters[ast.OptionOnlyExisting] = "true: a row of contacts creates none; the answer counts such rows as missing."
@@ -43,8 +46,8 @@ func readWhose(r *http.Request, req *intake.Request) (err error) {
 	return err
 }
 
-// rowRuleParams say what becomes of rows with an old id or an undeclared key.
-var rowRuleParams = []string{ast.OptionReuseIDs, rejectUndeclaredParam}
+// rowRuleParams say what becomes of rows with an old id, an old time or an undeclared key.
+var rowRuleParams = []string{ast.OptionReuseIDs, timeParam, rejectUndeclaredParam}
 
 // readRowRules puts them into a request.
 func readRowRules(r *http.Request, req *intake.Request) error {
@@ -52,7 +55,13 @@ func readRowRules(r *http.Request, req *intake.Request) error {
 	if err != nil {
 		return err
 	}
-	req.FollowsIDs = !reuses && queryOf(r).Has(ast.OptionReuseIDs)
+	given := queryOf(r)
+	req.ReusesIDs = reuses
+	req.ConfirmsFollowing = given.Has(ast.OptionReuseIDs)
+	req.Time = given.Get(timeParam)
+	if req.Time == "" && given.Has(timeParam) {
+		return diag.New(diag.Invalid, diag.Span{}, "time names no column; no row is in").WithHint("write for example time=updated_at")
+	}
 	req.RejectsUndeclared, err = switchParam(r, rejectUndeclaredParam)
 	return err
 }
@@ -68,16 +77,6 @@ func switchParam(r *http.Request, name string) (bool, error) {
 		return false, diag.New(diag.Invalid, diag.Span{}, "%s is true or false, not %q", name, given.Get(name))
 	}
 	return on, nil
-}
-
-// noContactOptions refuses the options of rows of contacts where a segment or a list is made.
-func noContactOptions(r *http.Request) error {
-	for _, name := range []string{ast.OptionOnlyEmpty, ast.OptionOnlyExisting, ast.OptionOnlyNew} {
-		if r.URL.Query().Has(name) {
-			return write.OnlyForContacts(ast.Option{Key: ast.Ident{Name: name}}, "a segment or a list")
-		}
-	}
-	return nil
 }
 
 func (s *server) findContacts(w http.ResponseWriter, r *http.Request) {

@@ -89,7 +89,7 @@ func TestOnlyEmptyAndOnlyExisting(t *testing.T) {
 	d.post("/v1/bases/shop/events/visit?only_existing=true", jsonMedia, event).wants(t, http.StatusBadRequest, "INVALID", "rows of contacts", "?by=id")
 	d.post("/v1/bases/shop/events/visit?only_empty=true", jsonMedia, event).wants(t, http.StatusBadRequest, "INVALID", "rows of contacts")
 	d.post("/v1/bases/shop/contacts?only_empty=perhaps", jsonMedia, []byte(`{"id": "a"}`)).wants(t, http.StatusBadRequest, "INVALID", "true or false")
-	d.post("/v1/bases/shop/segments/s?only_empty=true", jsonMedia, []byte(`{"id": "a"}`)).wants(t, http.StatusBadRequest, "INVALID", "rows of contacts")
+	d.post("/v1/bases/shop/segments/s?only_empty=true", jsonMedia, []byte(`{"id": "a"}`)).wants(t, http.StatusBadRequest, "INVALID", "no URL parameter")
 }
 
 // TestOnlyEmptyAgainstTheOracle sends random rows with and without only_empty. The oracle gets each cell as an UPDATE, and has

@@ -11,7 +11,7 @@ import (
 	"github.com/musterdb/muster/storage/change"
 )
 
-// An export keeps the rows of people who have since been merged or erased here. These are the rules by which a COPY gives them to the right
+// An export keeps the rows of people who have since been merged or erased here. These are the rules by which a load gives them to the right
 // contact, or to none. A plain deletion does not count for files: deleting and loading again is how a mistake is undone.
 
 // Pasts returns the past of those ids that were merged away or erased, without what only sources need.
@@ -42,6 +42,18 @@ func (r Registry) Pasts(ctx context.Context, ids []string) (map[string]Past, err
 		}
 	}
 	return pasts, nil
+}
+
+// RecentPasts is Pasts for a write under a horizon from node.RecentHorizon. It asks no leader about ids without a trace.
+func (r Registry) RecentPasts(ctx context.Context, h node.Horizon, ids *change.Strings) (map[string]Past, error) {
+	if !r.Complete() || !node.MayHavePasts(r.node, r.base, h) {
+		return nil, nil
+	}
+	traced := node.IDsWithTraces(r.node, r.base, h, ids)
+	if traced == nil {
+		return nil, nil
+	}
+	return r.Pasts(ctx, distinct(traced))
 }
 
 // erasures returns the tombstones of those ids that were erased, and not readmitted since.
@@ -92,16 +104,19 @@ func (p Past) ContactOfEvent(id string, ms int64) string {
 	if p.ExtendsMerge(id, ms) {
 		return p.Merges[0].Into
 	}
-	return p.holderAt(id, ms)
+	return p.HolderAt(id, ms)
 }
 
 // ExtendsMerge says whether an event follows a merge only because no contact has the id yet.
 func (p Past) ExtendsMerge(id string, ms int64) bool {
-	return p.holderAt(id, ms) == id && !p.Exists && len(p.Merges) > 0 && p.Deletion.At < p.Merges[0].At
+	return p.HolderAt(id, ms) == id && !p.Exists && len(p.Merges) > 0 && p.Deletion.At < p.Merges[0].At
 }
 
 // ExtendMerges raises Merge.LastEvent of some former ids, unless a contact has such an id again.
 func (r Registry) ExtendMerges(ctx context.Context, lastEvents map[string]int64) error {
+	if len(lastEvents) == 0 {
+		return nil
+	}
 	pasts, err := r.Merged(ctx, slices.Collect(maps.Keys(lastEvents)))
 	if err != nil {
 		return err
@@ -130,8 +145,8 @@ func (r Registry) ExtendMerges(ctx context.Context, lastEvents map[string]int64)
 	return r.write(ctx, system, node.Batch{}, part)
 }
 
-// holderAt returns the contact of the person who had the id at a time in ms, or "" if that person was erased.
-func (p Past) holderAt(id string, ms int64) string {
+// HolderAt returns the contact of the person who had the id at a time in ms, or "" if that person was erased.
+func (p Past) HolderAt(id string, ms int64) string {
 	if p.Deletion.Lasting && ms <= p.Deletion.At {
 		return ""
 	}
@@ -148,7 +163,7 @@ func (p Past) ContactOfRecord(id string, createdAt int64) string {
 	case p.Exists:
 		return id
 	case createdAt != 0:
-		return p.holderAt(id, createdAt)
+		return p.HolderAt(id, createdAt)
 	case len(p.Merges) > 0:
 		return cmp.Or(p.Owner, p.Merges[0].Into)
 	case p.Deletion.Lasting:

@@ -30,7 +30,7 @@ func (w *Writer) Compare(ctx context.Context, base string, q *diff.Question) (*d
 	c := &comparison{node: w.node, sch: sch, question: q, allow: blockBudget(memory)}
 	defer c.close()
 	switch q.Kind {
-	case diff.AskHorizon, diff.AskFilter, diff.AskPasts, diff.AskTargets, diff.AskMerging, diff.AskContacts, diff.AskExtend, diff.AskConsent:
+	case diff.AskHorizon, diff.AskFilter, diff.AskPasts, diff.AskTargets, diff.AskMerging, diff.AskContacts, diff.AskExtend, diff.AskConsent, diff.AskOptOuts:
 		return c.identities(ctx)
 	case diff.AskPaddedKeys:
 		isNew := func(name string) bool {

@@ -9,6 +9,7 @@ import (
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/storage/change"
 )
 
@@ -35,7 +36,11 @@ func (c *comparison) identities(ctx context.Context) (_ *diff.Answer, err error)
 		return nil, err
 	}
 	if rows, ok := part.(*change.Upsert); ok && q.Kind == diff.AskConsent {
-		return &diff.Answer{}, consent.Of(c.node, c.sch).StoreFormerRows(ctx, rows)
+		optIns, err := consent.Of(c.node, c.sch).StoreFormerRows(ctx, rows)
+		return &diff.Answer{Cells: optIns}, err
+	}
+	if q.Kind == diff.AskOptOuts {
+		return c.optOuts(ctx, part)
 	}
 	list, ok := part.(*change.Delete)
 	if !ok || list.IDs.Len() > tabular.BatchRows {
@@ -131,4 +136,17 @@ func (c *comparison) spareMerged(ctx context.Context, page *change.DeleteEvents)
 	}
 	*page = *change.Pick(page, rows).(*change.DeleteEvents)
 	return nil
+}
+
+// optOuts answers diff.AskOptOuts.
+func (c *comparison) optOuts(ctx context.Context, unstored change.Part) (*diff.Answer, error) {
+	if rows, isContacts := unstored.(*change.Upsert); isContacts && rows.IntegerIDs != nil || change.PartRowCount(unstored) > tabular.BatchRows {
+		return nil, badQuestion("its block is no batch of rows")
+	}
+	// The caller's roles were checked for the question's target. An event type that is only drafted has no opt-outs.
+	if _, isEvents := unstored.(*change.Track); isEvents == (c.question.Target == bind.ContactsTable) || tableOf(c.sch, &change.Change{Parts: []change.Part{unstored}}) != c.question.Target {
+		return &diff.Answer{}, nil
+	}
+	optOuts, err := consent.Of(c.node, c.sch).StoreOptOuts(ctx, unstored)
+	return &diff.Answer{Cells: optOuts}, err
 }

@@ -8,9 +8,12 @@ import (
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/intake/diff"
+	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // spellings answers match.AskSpellings, or the survey that tells whether that is worth asking.
@@ -85,4 +88,22 @@ func (c *comparison) contacts(ctx context.Context, registry identity.Registry, i
 	hasPasts, err := registry.HasPasts(ctx)
 	answer.OnlyPlainIDs = !hasPasts
 	return answer, err
+}
+
+// mayHaveDecimals is diff.Spellings.MayHaveDecimals. It looks into the dictionaries of this node's replicas.
+func (in *upload) mayHaveDecimals(rows change.Part, event *schema.EventType, ids *change.Column) bool {
+	var contacts, texts change.Strings
+	var text []byte
+	for row, contact := range change.Contacts(rows) {
+		digits, spelling := match.SpellingOf(ids.Text(row))
+		if spelling != match.PlainDigits {
+			continue
+		}
+		for _, ending := range plan.IntegerEndings[match.PlainDigits:] {
+			text = append(append(text[:0], digits...), ending...)
+			contacts.Append(contact)
+			texts.Append(text)
+		}
+	}
+	return texts.Len() > 0 && node.MayHoldAny(in.node, in.sch, event.ID, schema.PropID(ids.ID), &contacts, &texts)
 }

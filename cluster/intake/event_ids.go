@@ -1,6 +1,7 @@
 package intake
 
 import (
+	"context"
 	"maps"
 	"slices"
 
@@ -68,4 +69,19 @@ func (in *upload) askOfEventID(row int64) {
 	if row > 0 && len(question.Rows) < diag.MaxQuestionRows {
 		question.Rows = append(question.Rows, row)
 	}
+}
+
+// examineForElements settles the rule of a type from an earlier release before the mapping, which numbers the elements of an array by it.
+func (in *upload) examineForElements(ctx context.Context, req *Request) error {
+	if req.Options.Dialect.Each == "" || !req.Event || req.Effects.DryRun {
+		return nil
+	}
+	sch, err := in.node.Schema(req.Base)
+	if err != nil {
+		return err
+	}
+	if ev, exists := sch.Event(req.Target); exists {
+		_, err = in.node.ChecksIDs(ctx, sch, ev.ID)
+	}
+	return err
 }

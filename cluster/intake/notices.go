@@ -4,7 +4,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/query/phrase"
 )
 
@@ -26,9 +25,6 @@ func (r *Result) Notices() []string {
 		notices = append(notices, "the column "+phrase.Name(column)+" went to "+phrase.Name(r.Renamed[column]))
 	}
 	notices = append(notices, r.Notes...) // they name the columns that were left out
-	if r.Erased > 0 {
-		notices = append(notices, r.noticeOfErased())
-	}
 	if r.Filtered > 0 {
 		notices = append(notices, phrase.Counted(uint64(r.Filtered), "row")+" left out by WHERE")
 	}
@@ -38,12 +34,11 @@ func (r *Result) Notices() []string {
 	if r.Missing > 0 {
 		notices = append(notices, phrase.Counted(r.Missing, "row")+" named a contact that does not exist, and changed nothing")
 	}
+	if r.Outdated > 0 {
+		notices = append(notices, phrase.Counted(r.Outdated, "row")+" left newer values as they were")
+	}
 	if r.Duplicates > 0 {
 		notices = append(notices, phrase.Counted(r.Duplicates, "event")+" had an id that was stored already")
 	}
 	return notices
-}
-
-func (r *Result) noticeOfErased() string {
-	return phrase.Counted(uint64(r.Erased), "row") + " left out: " + diff.ReasonErased
 }

@@ -6,20 +6,27 @@ import (
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/intake/diff"
+	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/storage/change"
 )
 
-// beginFollowing gives a batch that asks for it the rule of COPY for merged and erased ids.
+// beginFollowing has the rows of a request that is no COPY follow merges and erasures, by the same rule.
 func (in *upload) beginFollowing(ctx context.Context, req *Request) error {
-	if !req.FollowsIDs || req.Copy != nil || in.node.Catalog().ClusterVersion() < catalog.VersionOfRedirectedBatches {
+	if req.ReusesIDs || req.Lookup || req.Copy != nil || in.node.Catalog().ClusterVersion() < catalog.VersionOfRedirectedBatches {
 		return nil
 	}
-	sch, err := in.store.Schema(in.base)
+	sch, err := in.node.Schema(in.base)
 	if err != nil {
 		return err
 	}
-	in.total.ReuseIDs = new(false)
-	in.oldIDs, err = diff.BeginOldIDs(ctx, in.stmt, sch, &diff.Options{}, in.ask, req.Effects.DryRun)
-	return err
+	if req.ConfirmsFollowing {
+		in.total.ReuseIDs = new(false)
+	}
+	horizon := node.RecentHorizon(ctx, in.node, sch)
+	in.oldIDs = diff.FollowOldIDs(req.Target, horizon, in.ask, req.Effects.DryRun, func(ctx context.Context, ids *change.Strings) (map[string]identity.Past, error) {
+		return identity.Of(in.node, sch).RecentPasts(ctx, horizon, ids)
+	})
+	return nil
 }
 
 // resolving returns the context under which the rows of a request follow the merges and erasures that happen while it runs.

@@ -24,6 +24,7 @@ import (
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -57,8 +58,12 @@ type Request struct {
 	OnlyExisting bool          // a row of contacts creates none
 	OnlyNew      bool          // a row of contacts changes none that exists
 
-	// FollowsIDs applies earlier merges and erasures to the rows, as a COPY does. Otherwise a row creates such a contact again.
-	FollowsIDs bool
+	// ReusesIDs has a row create its contact again, even if that was merged away or erased. A COPY has an option for it.
+	ReusesIDs bool
+	// ConfirmsFollowing asks for Result.ReuseIDs.
+	ConfirmsFollowing bool
+	// Time is the column that says when a row of contacts or objects was made, so that an older one overwrites nothing. It may be empty.
+	Time string
 	// RejectsUndeclared rejects the rows with a key of JSON that the table lacks and cannot get. Otherwise such a key fails the batch.
 	RejectsUndeclared bool
 
@@ -88,7 +93,7 @@ type Result struct {
 	Repeated   uint64 `json:"repeated,omitempty"` // rows that an earlier attempt already stored
 	Missing    uint64 `json:"missing,omitempty"`  // rows of contacts that do not exist and were not to be created
 	Skipped    uint64 `json:"skipped,omitempty"`  // rows of contacts that exist and were only to be created
-	Outdated   uint64 `json:"outdated,omitempty"` // rows of a block whose events another write has replaced
+	Outdated   uint64 `json:"outdated,omitempty"` // rows that a later write has overtaken, in whole or in part
 	Removed    uint64 `json:"removed,omitempty"`  // events that a COPY has replaced or removed
 	Filtered   int64  `json:"filtered,omitempty"` // rows that the WHERE of a COPY has left out
 	Erased     int64  `json:"erased,omitempty"`   // rows of erased contacts that were left out
@@ -125,9 +130,10 @@ func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
 	}
 	in := &upload{Writer: w, base: req.Base, step: req.Step, stmt: stmt, key: req.BatchKey, ownKey: req.KeyOfBody, dialect: req.Options.Dialect, total: &Result{}}
 	in.rejectsUndeclared = req.RejectsUndeclared
+	in.dryRun = req.Effects.DryRun
 	if !in.dialect.ExactIDs || req.FindsPlainIDs {
 		in.findIDs = diff.FindIDs(in.ask, req.Target, in.dialect.ExactIDs)
-		in.spellings = &diff.Spellings{Ask: in.ask, SeeksDecimals: req.Copy != nil || req.Bulk}
+		in.spellings = &diff.Spellings{Ask: in.ask, SeeksDecimals: req.Copy != nil || req.Bulk, MayHaveDecimals: in.mayHaveDecimals}
 	}
 	endCopy, err := in.beginCopy(ctx, &req) // first, so that a wrong option is refused before the client sends rows
 	if err != nil {
@@ -139,6 +145,12 @@ func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
 	}
 	ctx, err = in.resolving(ctx, &req)
 	if err != nil {
+		return nil, err
+	}
+	if err := in.beginOrdering(ctx, &req); err != nil {
+		return nil, err
+	}
+	if err := in.examineForElements(ctx, &req); err != nil {
 		return nil, err
 	}
 	ctx, lifts := consent.CountLifts(ctx)
@@ -169,8 +181,8 @@ func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
 		return in.total, in.partialWriteError(err)
 	}
 	in.report()
-	if req.FollowsIDs && in.total.Erased > 0 {
-		in.total.Notes = append(in.total.Notes, in.total.noticeOfErased())
+	if in.total.Erased > 0 {
+		in.total.Notes = append(in.total.Notes, phrase.Counted(uint64(in.total.Erased), "row")+" left out: "+diff.ReasonErased)
 	}
 	if in.total.Lifted > 0 {
 		in.total.Notes = append(in.total.Notes, protocol.LiftedConsents(in.total.Lifted, req.Effects.DryRun))
@@ -310,6 +322,7 @@ type upload struct {
 	torn  bool    // the failed batch may be partly stored
 
 	rejectsUndeclared bool // as in Request
+	dryRun            bool
 
 	ownKey bool     // Request.KeyOfBody
 	hashes []uint64 // scratch space for row hashes
@@ -329,15 +342,24 @@ type upload struct {
 	reader  *tabular.Reader
 	dialect tabular.Dialect
 	rows    *ingest.Import // nil before the first batch
+	times   *ingest.Import // reads Request.Time; nil without that
 	sch     *schema.Schema // under which the last batch was mapped
 }
 
 func (in *upload) batch(ctx context.Context, b *tabular.Batch, number uint64) error {
+	times, err := in.readTimes(ctx, b) // first, so that a mistaken column changes no schema
+	if err != nil {
+		return err
+	}
 	res, err := in.mapBatch(ctx, b)
 	if err != nil {
 		return err
 	}
+	times.attach(b, &res)
 	stages := diff.Stages{OldIDs: in.oldIDs, Spellings: in.spellings, Suppressed: in.findSuppressed, Comparison: in.compared}
+	if !in.dryRun {
+		stages.OptOuts = in.ask
+	}
 	staged, err := stages.Run(ctx, b, &res, in.rows.Plan())
 	if err != nil {
 		return err
@@ -386,6 +408,9 @@ func (in *upload) write(ctx context.Context, b *tabular.Batch, res *ingest.Resul
 	for _, s := range again {
 		if err == nil {
 			err = in.writeRound(ctx, s, formerIDs)
+		}
+		if err == nil && in.stmt.By != nil { // the value that has found a contact may move to another
+			err = node.NoteBatchElsewhere(ctx, in.node, in.sch, s.part, s.as)
 		}
 	}
 	return err

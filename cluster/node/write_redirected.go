@@ -49,10 +49,25 @@ func WriteRedirected(ctx context.Context, n *Node, sch *schema.Schema, rest *cha
 	}
 	// The empty commands come last, or a group would take its part of rest for a repetition.
 	maps.DeleteFunc(hasBatch, func(_ groupID, has bool) bool { return has })
+	return sum(results), n.noteBatch(ctx, sch, slices.Sorted(maps.Keys(hasBatch)), batch)
+}
+
+// NoteBatchElsewhere follows the write of a batch whose rows may belong to other contacts when it is sent again. The groups that have
+// got none of its rows take it for stored too, so they store no row a second time.
+func NoteBatchElsewhere(ctx context.Context, n *Node, sch *schema.Schema, written change.Part, batch Batch) error {
+	var hasRows [schema.Groups]bool
+	for _, id := range change.Contacts(written) {
+		hasRows[groupOfContact(id, sch)] = true
+	}
+	others := slices.DeleteFunc(slices.Clone(groupsOfBase(sch)), func(group groupID) bool { return hasRows[group] })
+	return n.noteBatch(ctx, sch, others, batch)
+}
+
+// noteBatch gives some groups a batch without rows, after the others have got theirs.
+func (n *Node) noteBatch(ctx context.Context, sch *schema.Schema, groups []groupID, batch Batch) error {
 	batch.Content = 0 // the claim is written
-	err = forGroups(slices.Sorted(maps.Keys(hasBatch)), func(_ int, group groupID) error {
+	return forGroups(groups, func(_ int, group groupID) error {
 		_, err := n.writeGroup(ctx, group, sch, &change.Change{}, batch)
 		return err
 	})
-	return sum(results), err
 }

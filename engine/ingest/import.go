@@ -233,7 +233,7 @@ func (im *Import) Map(ctx context.Context, b *tabular.Batch) (Result, error) {
 	for round := 0; err == nil && im.decision != nil && im.decision.changes(); round++ {
 		// A batch that writes nothing must not alter the schema.
 		if res.Rows == 0 || len(res.Rejected) > 0 && !im.cfg.Skips {
-			return Result{Rejected: res.Rejected, Filtered: res.Filtered}, nil
+			return Result{Rejected: res.Rejected, Filtered: res.Filtered, Unstored: res.Unstored}, nil
 		}
 		if round == maxRounds {
 			return Result{}, errSchemaUnstable

@@ -165,6 +165,7 @@ type Result struct {
 	Filtered []int64            // the numbers of the rows that WHERE has left out
 	Refused  int                // how many of Rejected were valid, but removed by Reject
 	Remnants []Remnant          // what is known of the rejected events
+	Unstored []Unstored         // what may be opt-outs in the rejected rows
 	Rounded  int                // numbers that were rounded, under Config.Rounds
 
 	misfits   []misfit // failed conversions, one for each wider type that is needed
@@ -203,6 +204,7 @@ func (m *Mapper) Map(b *tabular.Batch) Result {
 	}
 	t.checkIDs(m.id, t.ids)
 	if m.plan.By != "" {
+		t.sought = *t.ids
 		t.takeMatches()
 	}
 	t.checkIDs(m.key, t.keys)
@@ -236,6 +238,7 @@ type mappedBatch struct {
 	bad map[int]badCell // by row index in the batch; the first error wins
 
 	ids, keys, times, eventIDs *change.Column // nil where the mapping has none
+	sought                     change.Column  // under By, the values by which the rows have found ids
 
 	misfits       []misfit
 	mended        repairCounts
@@ -362,6 +365,7 @@ func (t *mappedBatch) result(cols []change.Column) Result {
 	res.Rounded = t.roundedValues
 	res.Filtered = t.filtered
 	res.Remnants = t.remnants()
+	res.Unstored = t.unstored(cols)
 	if res.Rows == 0 {
 		return res
 	}
@@ -419,6 +423,7 @@ func (t *mappedBatch) part(cols []change.Column) change.Part {
 				part.EventIDs[i] = uint64(t.eventIDs.Ints[i])
 			}
 		}
+		t.distinguishElements(part.EventIDs)
 	}
 	return part
 }

@@ -146,6 +146,11 @@ type Batch struct {
 	RowErrors []RowError
 	Hash      uint64 // of the decoded content: independent of compression, row groups and encodings
 
+	// Each is the array whose elements the rows are (Dialect.Each), and Element has each row's position in it, from 0. Otherwise both
+	// are empty.
+	Each    string
+	Element []int
+
 	names        map[string]int
 	halved       map[uint64]bool // the hashes of the texts in which half of a surrogate pair was replaced
 	rejectedHash xxh3.Hasher     // content of rows with errors
@@ -184,6 +189,8 @@ func (b *Batch) reset(first int64) {
 	b.Hash = 0
 	b.Row = slices.Grow(b.Row[:0], fewRows)
 	b.Line = slices.Grow(b.Line[:0], fewRows)
+	b.Each = ""
+	b.Element = b.Element[:0]
 	b.RowErrors = nil
 	b.halved = nil
 	b.rejectedHash.Reset()

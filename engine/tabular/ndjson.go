@@ -35,6 +35,14 @@ type jsonReader struct {
 	left   []span // elements of the last value that are still to become rows (Dialect.Each)
 	at     int64  // the line of that value
 	shared shared
+
+	elements  int    // of the last value, in all
+	childless uint64 // values whose array was empty or null
+}
+
+// NoArray is why a record is rejected that lacks the array of the option each.
+func NoArray(each string) string {
+	return fmt.Sprintf("the record has no array %s, which the option each names", each)
 }
 
 // shared is what the elements of a value have in common: so many of the parser's cells and unescaped bytes.
@@ -329,10 +337,18 @@ func (r *jsonReader) malformed(reason string) error {
 // add makes a row of the value that was read, or begins with those of its elements.
 func (r *jsonReader) add(b *Batch, line int64) {
 	p := &r.row
-	if len(p.elements) == 0 {
+	switch {
+	case p.each == "":
 		b.addCells(p, line)
 		return
+	case !p.hasList:
+		b.addError(line, "", NoArray(p.each), p.text[:p.at])
+		return
+	case len(p.elements) == 0:
+		r.childless++
+		return
 	}
+	r.elements = len(p.elements)
 	r.left, r.at = p.elements, line
 	r.shared.cells = len(p.cells)
 	r.shared.spare = len(p.spare)
@@ -348,8 +364,11 @@ const maxRepeated = 64 << 20
 
 // element makes a row of the next element: what it holds, dotted onto the array's name, beside what all share.
 func (r *jsonReader) element(b *Batch) {
-	next := r.left[0]
+	next, position := r.left[0], r.elements-len(r.left)
 	r.left = r.left[1:]
+	if bytes.Equal(r.row.text[next.from:next.to], jsonNull) {
+		return
+	}
 	r.shared.repeated += r.shared.size
 	if r.shared.repeated > maxRepeated {
 		b.addError(r.at, r.row.each, fmt.Sprintf("the elements of %s repeat more than %d MiB of what stands beside them", r.row.each, maxRepeated>>20), nil)
@@ -369,6 +388,10 @@ func (r *jsonReader) element(b *Batch) {
 		return
 	}
 	b.addCells(p, r.at)
+	if len(b.Element) < b.Rows {
+		b.Each = p.each
+		b.Element = append(b.Element, position)
+	}
 }
 
 // addCells adds a row of the cells that were read.

@@ -206,9 +206,7 @@ func TestEach(t *testing.T) {
 	const want = `1/1: contact=0"c\n1" total=1"5" items.sku=0"a" items.n=1"1" ~ ~
 2/1: contact=0"c\n1" total=1"5" items.sku=0"b\t" ~ items.x.y=2"true" ~
 3/1: contact=0"c\n1" total=1"5" ~ ~ ~ items=1"7"
-4/1: contact=0"c\n1" total=1"5" items.sku=null items.n=null items.x.y=null items=null
-5/2: contact=0"d" ~ ~ ~ ~ ~
-6/3: contact=0"e" ~ ~ ~ ~ ~
+4/3! the record has no array items, which the option each names
 `
 	in := order + "\n" + `{"contact":"d","items":[]}` + "\n" + `{"contact":"e"}` + "\n"
 	got, err := dump(strings.NewReader(in), Options{Format: NDJSON, Dialect: Dialect{Each: "items"}})

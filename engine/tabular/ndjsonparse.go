@@ -72,6 +72,7 @@ type jsonParser struct {
 
 	cells    []cell
 	elements []span // of that array
+	hasList  bool   // the value has that array, or null in its place
 	spare    []byte // unescaped strings
 	path     []byte
 	halved   map[uint64]bool // Batch.halved, if this object has added to it
@@ -98,6 +99,8 @@ type cell struct {
 	text   []byte
 }
 
+var jsonNull = []byte("null")
+
 // span is a part of the text.
 type span struct{ from, to int }
 
@@ -119,6 +122,7 @@ func (p *jsonParser) begin(text []byte, b *Batch) {
 	p.guess = 0
 	p.cells = p.cells[:0]
 	p.elements = p.elements[:0]
+	p.hasList = false
 	p.spare = p.spare[:0]
 	p.path = p.path[:0]
 }
@@ -238,8 +242,12 @@ func (p *jsonParser) member(depth int) error {
 	if p.at < len(p.text) && p.text[p.at] == '{' {
 		return p.object(depth + 1)
 	}
-	if p.each != "" && len(p.elements) == 0 && p.at < len(p.text) && p.text[p.at] == '[' && string(p.path) == p.each {
-		return p.list(depth + 1)
+	if p.each != "" && !p.hasList && string(p.path) == p.each {
+		if p.at < len(p.text) && p.text[p.at] == '[' {
+			p.hasList = true
+			return p.list(depth + 1)
+		}
+		p.hasList = bytes.HasPrefix(p.text[p.at:], jsonNull)
 	}
 	from := p.at
 	kind, text, null, err := p.value(depth)

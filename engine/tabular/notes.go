@@ -16,6 +16,9 @@ func (r *Reader) Notices() (notes []Notice) {
 	if c, ok := r.src.(*csvReader); ok {
 		notes = c.notes()
 	}
+	if n := r.json.childless; n > 0 {
+		notes = append(notes, Notice{Topic: Outcome, Text: fmt.Sprintf("objects that gave no row, because their array %s is empty: %d", r.json.row.each, n)})
+	}
 	if word := r.Apart(); word != "" {
 		text := fmt.Sprintf("the accents of %q and others stand behind their letters, as Macs write them, so they do not equal what is typed elsewhere; to join them write WITH (encoding = 'utf-8-mac')", word)
 		notes = append(notes, Notice{Topic: Outcome, Text: text})

@@ -15,11 +15,12 @@ import (
 
 // Whose says which contacts the rows of a mapping are about, and what of them they may change.
 type Whose struct {
-	By           string // the attribute of which MappingPlan.Contact is a value; empty: it is the id
-	ByText       bool   // that attribute has texts, which are compared as they are written and not mended as ids are
-	OnlyEmpty    bool   // a row sets only the attributes that are null
-	OnlyExisting bool   // a row creates no contact
-	OnlyNew      bool   // a row changes no contact that exists
+	By           string           // the attribute of which MappingPlan.Contact is a value; empty: it is the id
+	ByText       bool             // that attribute has texts, which are compared as they are written and not mended as ids are
+	ByAttr       schema.Attribute // the one that By names
+	OnlyEmpty    bool             // a row sets only the attributes that are null
+	OnlyExisting bool             // a row creates no contact
+	OnlyNew      bool             // a row changes no contact that exists
 
 	CreateMissing bool // under By, an address that nobody has becomes a contact
 	FillsBy       bool // the mapping has an assignment to By only for the sake of such contacts
@@ -86,6 +87,7 @@ func (m *mapper) whose() error {
 			WithHint("they are named by their %s", phrase.Name(m.out.Table.Key))
 	}
 	attr, err := FoundBy(m.sch, m.stmt.By)
+	m.out.ByAttr = attr
 	m.out.By, m.out.ByText = attr.Name, attr.ID != schema.AttrIDOf && attr.Type.Kind != schema.KindInt
 	if err == nil && m.out.CreateMissing {
 		err = CheckCreatesBy(attr, m.stmt.By)

@@ -316,9 +316,12 @@ func (h *eventHistory) step() {
 	known := h.find(contact, id)
 	switch h.random.IntN(14) {
 	case 0, 1, 2:
-		h.do(fmt.Sprintf("TRACK planned FOR '%s' ID '%s' (campaign = '%s', hour = 1)", contact, id, campaign))
+		track := fmt.Sprintf("TRACK planned FOR '%s' ID '%s' (campaign = '%s', hour = 1)", contact, id, campaign)
 		if known == nil {
+			h.do(track)
 			h.add(modelEvent{contact: contact, id: id, campaign: campaign})
+		} else if _, err := do(h.s, track); err == nil || !strings.Contains(err.Error(), "other values") {
+			h.Fatalf("%s: %v, want a refusal", track, err)
 		}
 	case 3, 4:
 		h.do(fmt.Sprintf("TRACK planned FOR '%s' (campaign = '%s', hour = 2)", contact, campaign))

@@ -4,6 +4,7 @@ import (
 	"context"
 	"math"
 
+	"github.com/musterdb/muster/cluster/consent"
 	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/exec/match"
@@ -22,7 +23,8 @@ const (
 	AskMerging  match.Kind = "merging"  // Targets: those of them that are being merged now
 	AskContacts match.Kind = "contacts" // Contacts and OnlyPlainIDs: for the ids of such a block
 	AskExtend   match.Kind = "extend"   // nothing; the server records the question's LastEvents
-	AskConsent  match.Kind = "consent"  // nothing; the server records the consents in the question's block of contacts with merged ids
+	AskConsent  match.Kind = "consent"  // Cells: the opt-ins in the question's block of contacts with merged ids. The server records its opt-outs
+	AskOptOuts  match.Kind = "opt-outs" // Cells: the opt-outs in the question's block of rejected rows, which the server records
 	AskFilter   match.Kind = "filter"   // Filter; only clients before data format 16 ask it
 )
 
@@ -36,6 +38,7 @@ const BadQuestion = "the comparison cannot be made: "
 // The shards handle later merges and erasures. For that, every block and request of the COPY carries its Horizon.
 type OldIDs struct {
 	ask      Ask
+	find     FindPasts // nil if ask finds them
 	target   string
 	horizon  node.Horizon
 	began    int64 // by the server's clock, ms; 0 if it has not told
@@ -58,6 +61,14 @@ func BeginOldIDs(ctx context.Context, stmt *ast.CopyFrom, sch *schema.Schema, op
 		return nil, err
 	}
 	return &OldIDs{ask: ask, target: stmt.Target.Name, horizon: answer.Horizon, began: answer.Clock, asOf: math.MaxInt64, off: answer.NoPasts, dryRun: dryRun}, nil
+}
+
+// FindPasts returns the past of those ids that were merged away or erased.
+type FindPasts func(context.Context, *change.Strings) (map[string]identity.Past, error)
+
+// FollowOldIDs is BeginOldIDs for a batch, which runs on the server and has a cheaper way to find pasts.
+func FollowOldIDs(target string, horizon node.Horizon, ask Ask, dryRun bool, find FindPasts) *OldIDs {
+	return &OldIDs{ask: ask, find: find, target: target, horizon: horizon, asOf: math.MaxInt64, dryRun: dryRun}
 }
 
 // Horizon returns the horizon of the COPY, which is zero if o is nil.
@@ -193,7 +204,8 @@ func (o *OldIDs) FormerIDs(batch *tabular.Batch, mapped *ingest.Result) []string
 	return ids
 }
 
-// tellConsents sends some rows under the ids that the file has for them. They overwrite nothing, but can withdraw a consent.
+// tellConsents sends some rows under the ids that the file has for them. They overwrite nothing, but can withdraw a consent. Their
+// opt-ins are taken out.
 func (o *OldIDs) tellConsents(ctx context.Context, contacts *change.Upsert, followed []int, formerIDs change.Strings) error {
 	if len(followed) == 0 || o.dryRun || o.horizon == (node.Horizon{}) {
 		return nil
@@ -204,8 +216,18 @@ func (o *OldIDs) tellConsents(ctx context.Context, contacts *change.Upsert, foll
 	}
 	former := *change.Pick(contacts, rows).(*change.Upsert)
 	former.IDs = formerIDs
-	_, err := o.ask(ctx, &Question{Kind: AskConsent, Target: o.target, Blocks: []Block{{Change: encode(nil, &former)}}})
-	return err
+	answer, err := o.ask(ctx, &Question{Kind: AskConsent, Target: o.target, Blocks: []Block{{Change: encode(nil, &former)}}})
+	if err != nil {
+		return err
+	}
+	var optIns []consent.Cell
+	for _, cell := range answer.Cells {
+		if cell.Row >= 0 && cell.Row < len(followed) {
+			optIns = append(optIns, consent.Cell{Row: followed[cell.Row], Attr: cell.Attr})
+		}
+	}
+	consent.SkipCells(contacts, optIns)
+	return nil
 }
 
 // extendMerges records that events which are newer than a merge go to its target. The next load must find them there, even if a
@@ -245,6 +267,9 @@ func contactOfRow(past identity.Past, part change.Part, row int, id string) stri
 }
 
 func (o *OldIDs) pastsOf(ctx context.Context, part change.Part) (map[string]identity.Past, error) {
+	if o.find != nil {
+		return o.find(ctx, change.ContactIDs(part))
+	}
 	ids := *change.ContactIDs(part)
 	if change.ContactCodes(part) != nil { // a dictionary may have ids that no row has
 		ids = change.Strings{}

@@ -11,6 +11,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/musterdb/muster/cluster/consent"
 	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/exec/match"
@@ -26,7 +27,7 @@ const AskPaddedKeys match.Kind = "padded keys"
 
 // IsOptional says whether a load goes on if an older server does not know the question.
 func (q *Question) IsOptional() bool {
-	return slices.Contains([]match.Kind{AskPasts, AskHorizon, AskContacts, AskPaddedKeys, match.AskSpellings}, q.Kind)
+	return slices.Contains([]match.Kind{AskPasts, AskHorizon, AskContacts, AskOptOuts, AskPaddedKeys, match.AskSpellings}, q.Kind)
 }
 
 // Question is a match.Question for all shards. It has names in the place of ids, because a dry run compares columns that the base
@@ -137,6 +138,7 @@ type Answer struct {
 	NoPasts bool  // no id had a past at Horizon
 	Targets map[string]bool
 	Filter  Filter
+	Cells   []consent.Cell // of the question's block
 
 	Contacts     []identity.Spelling
 	OnlyPlainIDs bool // the base is known to have no others, so a long load need not ask again

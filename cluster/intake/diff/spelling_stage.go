@@ -17,6 +17,8 @@ type Spellings struct {
 	Ask Ask
 	// SeeksDecimals has an object's 11 find 11.0 too. That takes a read for every numbered row, which a small request cannot afford.
 	SeeksDecimals bool
+	// MayHaveDecimals says without such a read whether a property may hold one of some ids with decimals. It may be nil.
+	MayHaveDecimals func(rows change.Part, event *schema.EventType, ids *change.Column) bool
 
 	surveyed  map[match.Survey]bool // what a long load has found among the stored ids
 	fractions bool                  // some id so far has been one
@@ -37,11 +39,11 @@ func (s *Spellings) run(ctx context.Context, batch *tabular.Batch, mapped *inges
 	}
 	switch part := mapped.Part.(type) {
 	case *change.Objects:
-		isWanted := withDecimals
-		if s.SeeksDecimals {
-			isWanted = anySpelling
+		texts := change.Column{ID: uint32(plan.Event.Props[0].ID), Type: textType, Texts: part.Objects}
+		ids := stagedIDs{target: plan.Event.Name, name: schema.ObjectID, texts: texts, isWanted: withDecimals}
+		if s.SeeksDecimals || s.MayHaveDecimals != nil && s.MayHaveDecimals(part, plan.Event, &texts) {
+			ids.isWanted = anySpelling
 		}
-		ids := stagedIDs{target: plan.Event.Name, name: schema.ObjectID, texts: change.Column{Type: textType, Texts: part.Objects}, isWanted: isWanted}
 		_, err := s.respell(ctx, batch, mapped, &ids)
 		part.Objects = ids.texts.Texts
 		return err
@@ -70,6 +72,9 @@ func (s *Spellings) respellEvents(ctx context.Context, batch *tabular.Batch, map
 	if texts != nil && texts.Type == textType {
 		prop, _ := plan.Event.PropByID(plan.Event.IDProp)
 		ids.name = prop.Name
+		if s.MayHaveDecimals != nil && s.MayHaveDecimals(track, plan.Event, texts) {
+			ids.isWanted = anySpelling
+		}
 	} else {
 		texts = hashedTexts(batch, mapped, plan, withDecimals)
 	}

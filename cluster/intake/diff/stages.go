@@ -3,10 +3,13 @@ package diff
 import (
 	"context"
 
+	"github.com/musterdb/muster/cluster/consent"
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // Stages is the pipeline between mapping a batch and writing it. Files, queries, uploads, dry runs, requests and PostgreSQL's COPY
@@ -20,6 +23,8 @@ type Stages struct {
 	// Suppressed returns the reason of each suppressed row, by its index in the part.
 	Suppressed func(context.Context, change.Part) (map[int]string, error)
 	Comparison *Load // may be nil
+	// OptOuts records those of rejected rows. It is nil in a dry run.
+	OptOuts Ask
 }
 
 // Staged is the pipeline's output for one batch.
@@ -48,8 +53,11 @@ func (s Stages) Run(ctx context.Context, batch *tabular.Batch, mapped *ingest.Re
 		if err != nil {
 			return out, err
 		}
-		mapped.Reject(batch, reasons)
+		mapped.RejectKeepingOptOuts(batch, reasons)
 		out.Suppressed = len(reasons)
+	}
+	if err := s.recordOptOuts(ctx, batch, mapped, plan); err != nil {
+		return out, err
 	}
 	out.Write = mapped.Part
 	if s.Comparison != nil {
@@ -58,4 +66,47 @@ func (s Stages) Run(ctx context.Context, batch *tabular.Batch, mapped *ingest.Re
 		out.Held = s.Comparison.Held() - heldBefore
 	}
 	return out, err
+}
+
+// recordOptOuts precedes the write of the other rows. So the earlier ones of a contact that has opted out must not undo that.
+func (s Stages) recordOptOuts(ctx context.Context, batch *tabular.Batch, mapped *ingest.Result, plan *write.MappingPlan) error {
+	if s.OptOuts == nil || mapped.Unstored == nil {
+		return nil
+	}
+	target := bind.ContactsTable
+	if plan.Event != nil {
+		target = plan.Event.Name
+	}
+	type optOut struct {
+		attr schema.AttrID
+		row  int64
+	}
+	byContact := map[string][]optOut{}
+	for _, unstored := range mapped.Unstored {
+		answer, err := s.OptOuts(ctx, &Question{Kind: AskOptOuts, Target: target, Blocks: []Block{{Change: encode(nil, unstored.Part)}}})
+		if err != nil {
+			return err
+		}
+		for _, cell := range answer.Cells {
+			if cell.Row < 0 || cell.Row >= len(unstored.Rows) {
+				return errOtherRows
+			}
+			id := string(change.ContactIDs(unstored.Part).At(cell.Row))
+			byContact[id] = append(byContact[id], optOut{cell.Attr, unstored.Rows[cell.Row]})
+		}
+	}
+	contacts, isContacts := mapped.Part.(*change.Upsert)
+	if !isContacts || len(byContact) == 0 || contacts.Messages.Times != nil { // with times, the shard decides
+		return nil
+	}
+	var overruled []consent.Cell
+	for row, i := range mapped.Kept(batch) {
+		for _, o := range byContact[string(contacts.IDs.At(row))] {
+			if batch.Row[i] < o.row {
+				overruled = append(overruled, consent.Cell{Row: row, Attr: o.attr})
+			}
+		}
+	}
+	consent.SkipCells(contacts, overruled)
+	return nil
 }

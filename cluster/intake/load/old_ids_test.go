@@ -100,7 +100,7 @@ func TestARowUnderAMergedIDCanWithdrawConsent(t *testing.T) {
 	s.ask("MERGE CONTACT '3' INTO '1'")
 	night("", "1")
 	night("false", "0")
-	night("true", "1")
+	night("true", "0") // a redirected row never opts in
 	night("false", "0")
 	s.ask("SUBSCRIBE CONTACT '1' TO mail")
 	night("false", "1")

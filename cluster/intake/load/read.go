@@ -182,6 +182,9 @@ func (l *loader) stage(ctx context.Context, batch *tabular.Batch, mapped *ingest
 	l.missing.clearAbsentKeys(mapped, l.mapping.rows)
 	unread := len(mapped.Rejected)
 	stages := diff.Stages{OldIDs: l.oldIDs, Spellings: l.spellings, Suppressed: l.findSuppressed, Comparison: l.comparison}
+	if !l.dryRun {
+		stages.OptOuts = l.ask
+	}
 	staged, err := stages.Run(ctx, batch, mapped, l.mapping.rows.Plan())
 	l.missing.note(&staged.Resolved, unread, l.oldIDs)
 	l.repeated.add(mapped.Lookup)

@@ -3,11 +3,9 @@ package source
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/musterdb/muster/engine/ingest"
-	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/plan"
@@ -169,15 +167,4 @@ func hasFallback(x plan.Expr) bool {
 		return x.Fn == plan.FnCoalesce
 	}
 	return false
-}
-
-// numberElements makes event ids distinct under the option each. If an id reads nothing from the element, all elements of a record share
-// it, and all but the first would be dropped as duplicates. Such an id is hashed with the element's index. accepted is as for silentLosses.
-func (s *Spec) numberElements(part *change.Track, batch *tabular.Batch, p *write.MappingPlan, accepted []int, rows []row) {
-	own := slices.DeleteFunc(columnsUnder(batch, p.EventID), func(c *tabular.Column) bool { return !s.isOfElement(c.Name) })
-	for k, id := range part.EventIDs {
-		if i := accepted[k]; id != 0 && !hasValue(own, i) {
-			part.EventIDs[k] = scalar.HashKey(strconv.FormatUint(id, 16) + "/" + strconv.Itoa(rows[batch.Row[i]-1].element))
-		}
-	}
 }

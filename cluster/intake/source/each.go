@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/cluster/identity"
+	"github.com/musterdb/muster/engine/tabular"
 )
 
 // Limits of the option each, which makes a row of each element of an array in a record, like UNNEST. Every such row repeats the rest of the
@@ -70,7 +71,7 @@ func (s *Spec) elements(record []byte, whole row) (rows []row, size int, reason 
 	case found && string(array.of(record)) == "null":
 		return nil, 0, ""
 	case !found || record[array.from] != '[':
-		return nil, 0, fmt.Sprintf("the record has no array %s, which the option each names", s.each)
+		return nil, 0, tabular.NoArray(s.each)
 	}
 	next := whole
 	next.array = array

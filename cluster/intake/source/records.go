@@ -407,7 +407,8 @@ func (m *mapping) mapBatch(ctx context.Context, rows []row, only bool) error {
 func (m *mapping) finishPart(res ingest.Result, batch *tabular.Batch, p *write.MappingPlan, rows []row) mappedPart {
 	accepted := acceptedRows(batch, res.Rejected)
 	if events, ok := res.Part.(*change.Track); ok && m.spec.each != "" {
-		m.spec.numberElements(events, batch, p, accepted, rows)
+		elements := ingest.Elements{Batch: batch, Array: m.spec.each, Position: func(i int) int { return rows[batch.Row[i]-1].element }}
+		elements.Distinguish(events.EventIDs, p, func(row int) int { return accepted[row] })
 	}
 	losses := m.spec.silentLosses(res.Part, batch, p, accepted)
 	part := mappedPart{res.Part, make([]row, 0, len(accepted)), m.block.Records}

@@ -161,7 +161,8 @@ export function Review({
   const write = {
     route: ['contacts'],
     rows: [{ ...Object.fromEntries(values), id }],
-    options: { [isNew ? 'only_new' : 'only_existing']: 'true' },
+    // Whoever types an id in means that contact, even if it was erased or merged away before.
+    options: { [isNew ? 'only_new' : 'only_existing']: 'true', reuse_ids: 'true' },
   };
   return (
     <ConfirmWrite title={title} write={write} onClose={onClose} onDone={() => onSaved(id)}>

@@ -1,0 +1,97 @@
+package ingest
+
+import (
+	"maps"
+	"slices"
+	"unicode/utf8"
+
+	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// Nobody stands in Unstored for the contact of a row that names none, or that finds none or several by an attribute.
+const Nobody = "\x00"
+
+// maxUnstoredText bounds the texts in Unstored, in bytes. No address and no consent is longer.
+const maxUnstoredText = 1 << 10
+
+// Unstored is what can be read of the rejected rows of contacts or events. They may have opt-outs, which count all the same.
+type Unstored struct {
+	Part change.Part // an Upsert or a Track with only the cells that fit
+	Rows []int64     // the number of each of its rows in the source
+}
+
+// unstored must precede mappedBatch.part, which changes the columns.
+func (t *mappedBatch) unstored(cols []change.Column) []Unstored {
+	p := t.m.plan
+	if len(t.bad) == 0 || p.Table != nil || p.Event != nil && p.Event.Object || p.Event == nil && (p.OnlyEmpty || p.OnlyNew) {
+		return nil
+	}
+	var u Unstored
+	var ids change.Strings
+	var values change.Rows
+	var times []int64
+	for _, i := range slices.Sorted(maps.Keys(t.bad)) {
+		id := t.ids.Text(i)
+		isValid := t.ids.Op(i) == change.OpSet && len(id) > 0 && len(id) <= schema.MaxIDBytes && utf8.Valid(id)
+		if t.bad[i].filtered || !isValid && p.Event != nil {
+			continue
+		}
+		if !isValid {
+			id = []byte(Nobody)
+		}
+		u.Rows = append(u.Rows, t.b.Row[i])
+		ids.Append(id)
+		values.Begin()
+		for k := range cols {
+			putReadable(&values, cols[k].ID, cols[k].Type, cols[k].Stored(i))
+		}
+		// Without a contact, the value that was sought is all that tells the row's address.
+		if by := p.ByAttr; !isValid && by.Type.Kind == schema.KindText && by.ID != schema.AttrIDOf {
+			putReadable(&values, uint32(by.ID), by.Type, t.sought.Stored(i))
+		}
+		time := t.m.env.Clock
+		if p.Event != nil && t.times.Op(i) == change.OpSet && t.times.Ints[i] >= 0 {
+			time = min(time, t.times.Ints[i])
+		}
+		times = append(times, time)
+	}
+	switch {
+	case u.Rows == nil:
+		return nil
+	case p.Event == nil:
+		u.Part = &change.Upsert{IDs: ids, Cols: values.Columns()}
+	default:
+		u.Part = &change.Track{Event: p.Event.ID, IDs: ids, Times: times, Props: values.Columns()}
+	}
+	return []Unstored{u}
+}
+
+// RejectKeepingOptOuts is Reject that adds the rows to Unstored.
+func (r *Result) RejectKeepingOptOuts(b *tabular.Batch, reasons map[int]string) {
+	if contacts, isContacts := r.Part.(*change.Upsert); isContacts && len(reasons) > 0 && !contacts.OnlyNew {
+		var u Unstored
+		var rows []uint32
+		for row, i := range r.Kept(b) {
+			if reasons[row] != "" {
+				rows = append(rows, uint32(row))
+				u.Rows = append(u.Rows, b.Row[i])
+			}
+		}
+		u.Part = change.Pick(contacts, rows)
+		r.Unstored = append(r.Unstored, u)
+	}
+	r.Reject(b, reasons)
+}
+
+// putReadable adds a value to the last row, unless it is null or unfit for a write.
+func putReadable(values *change.Rows, id uint32, t schema.Type, v schema.Value) {
+	size := len(v.S)
+	for _, element := range v.Set {
+		size += len(element) + 1
+	}
+	if !v.Null() && size <= maxUnstoredText && utf8.ValidString(v.S) {
+		values.Put(id, t, change.OpSet, v)
+	}
+}
