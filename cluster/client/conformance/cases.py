@@ -728,12 +728,6 @@ class Writer(Case):
         self.do("add", rows=events(1))
         self.assertEqual((self.do("close")["notes"], self.ask("COUNT id = 'a'")), ([], [[1]]))
 
-    def test_server_that_does_not_follow_ids_is_reported_once(self) -> None:
-        self.proxy.otherwise = refuse(200, '{"rejected": 0}')
-        self.writer(batch_rows=1, callback=True)
-        self.do("add", rows=events(2))
-        self.assertEqual(["does not follow merges" in note["message"] for note in self.do("close")["notes"]], [True])
-
     def test_undeclared_key_rejects_its_row_only_for_a_callback(self) -> None:
         self.ask(f"DROP BASE {self.base}", f"CREATE BASE {self.base} WITH (schema = strict)", "CREATE EVENT tick (n INT)")
         rows = [*events(3), events(1)[0] | {"coupon": "x"}]

@@ -5,8 +5,6 @@ import (
 	"slices"
 )
 
-const idsNotFollowed = "the server does not follow merges and erasures, so a late row can bring an old id back; upgrade it, or finish the upgrade of its cluster"
-
 // Totals are the sums over the batches that the server has answered.
 type Totals struct {
 	Rows       int64 // rejected ones included
@@ -37,7 +35,6 @@ type batchReport struct {
 	Renamed      map[string]string
 	LeftOut      []string `json:"left_out"`
 	Notes        []string
-	ReuseIDs     *bool `json:"reuse_ids"`
 }
 
 type typedColumn struct{ Name, Type, Reason string }

@@ -86,7 +86,7 @@ func (c *Client) Writer(table string, options WriterOptions) (*Writer, error) {
 		table = parts[1] + "/" + url.PathEscape(parts[2])
 	}
 	options.BatchRows, options.Linger = cmp.Or(options.BatchRows, 1000), cmp.Or(options.Linger, time.Second)
-	params := url.Values{"reuse_ids": {"false"}, "reject_undeclared": {strconv.FormatBool(options.OnRejected != nil)}}
+	params := url.Values{"reject_undeclared": {strconv.FormatBool(options.OnRejected != nil)}}
 	maps.Copy(params, options.Params)
 	options.Params = params
 	return &Writer{client: c, path: base + "/" + table + "?" + options.Params.Encode(), options: options, noted: map[Note]bool{}, changed: make(chan struct{})}, nil
@@ -267,9 +267,6 @@ func (w *Writer) send(ctx context.Context, b batch) (_ batchReport, rejected []R
 	})
 	if err == nil {
 		rejected, err = rejectionsOf(whole, b.rows)
-		if err == nil && w.options.Params.Get("reuse_ids") == "false" && whole.ReuseIDs == nil { // an older server ignores the parameter
-			whole.Notes = append(whole.Notes, idsNotFollowed)
-		}
 		return whole.batchReport, rejected, err
 	}
 	said, ok := errors.AsType[*Error](err)

@@ -97,9 +97,9 @@ class Client:
         if not (parts := TABLE.fullmatch(table)):
             raise ValueError(f"{table!r} is no table; write contacts, events/TYPE, objects/TYPE or lookups/NAME")
         path = f"{parts[1]}/{quote(parts[2], safe='')}" if parts[1] else table
-        query = {"reuse_ids": "false", "reject_undeclared": "true" if on_rejected else "false", **(params or {})}
+        query = {"reject_undeclared": "true" if on_rejected else "false", **(params or {})}
         path = f"{self._base_path()}/{path}?{urlencode(query)}"
-        return Writer(self._transport, path, self._silence, batch_rows, linger, on_rejected, on_note, follows_ids=query["reuse_ids"] == "false")
+        return Writer(self._transport, path, self._silence, batch_rows, linger, on_rejected, on_note)
 
     def watch(self, segments: str | Sequence[str], position: str | None = None, *, fields: Sequence[str] = ()) -> Generator[WatchLine, None, None]:
         """Yields who enters and leaves live segments, and progress marks. It connects when the first line is asked for.

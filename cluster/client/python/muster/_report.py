@@ -4,8 +4,6 @@ from collections.abc import Iterator, Mapping
 from dataclasses import asdict, dataclass
 from typing import Any
 
-IDS_NOT_FOLLOWED = "the server does not follow merges and erasures, so a late row can bring an old id back; upgrade it, or finish the upgrade of its cluster"
-
 
 @dataclass(frozen=True)
 class Totals:

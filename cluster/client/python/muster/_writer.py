@@ -10,7 +10,7 @@ from typing import Any
 
 from ._errors import MusterError, Rejection, WriteError
 from ._fork import reset_after_fork
-from ._report import IDS_NOT_FOLLOWED, Note, Totals, notes_of
+from ._report import Note, Totals, notes_of
 from ._transport import NDJSON, Request, Transport
 from ._values import encode
 
@@ -49,15 +49,12 @@ class Writer:
         linger: float,
         on_rejected: Callable[[Rejection], None] | None,
         on_note: Callable[[Note], None] | None = None,
-        *,
-        follows_ids: bool = False,
     ) -> None:
         if batch_rows < 1:
             raise ValueError(f"batch_rows is {batch_rows}; it must be at least 1")
         self._transport, self._path, self._silence = transport, path, silence
         self._batch_rows, self._linger, self._on_rejected = batch_rows, linger, on_rejected
         self._on_note = on_note or log_note
-        self._follows_ids = follows_ids
         self._closed = False  # guarded by _changed
         self._start_empty()
         reset_after_fork(self)
@@ -192,8 +189,6 @@ class Writer:
         body = ("\n".join(batch.rows) + "\n").encode()
         try:
             answer = self._transport.call(Request(self._path, self._silence, body, NDJSON, writes=True, key=batch.key))
-            if self._follows_ids and "reuse_ids" not in answer:  # an older server ignores the parameter
-                answer["notes"] = [*answer.get("notes", []), IDS_NOT_FOLLOWED]
             return answer, rejections_of(answer, batch.rows)
         except MusterError as error:
             if error.status not in STATUSES_OF_BAD_ROWS or error.code in ("BAD_ANSWER", "INCOMPLETE"):

@@ -82,7 +82,7 @@ export class Client {
     const [known, kind, name = ""] = /^(?:contacts|(events|objects|lookups)\/(.+))$/.exec(table) ?? [];
     if (!known) throw new TypeError(`${JSON.stringify(table)} is no table; write contacts, events/TYPE, objects/TYPE or lookups/NAME`);
     const path = kind ? `${kind}/${encodeURIComponent(name)}` : table;
-    const params = { reuse_ids: "false", reject_undeclared: String(options.onRejected !== undefined), ...options.params };
+    const params = { reject_undeclared: String(options.onRejected !== undefined), ...options.params };
     return new Writer(this.#transport, `${this.#basePath()}/${path}?${new URLSearchParams(params).toString()}`, this.#silenceMs, { ...options, params });
   }
 

@@ -42,10 +42,7 @@ export interface BatchAnswer extends Partial<Totals> {
   renamed?: Record<string, string>;
   left_out?: string[];
   notes?: string[];
-  reuse_ids?: boolean;
 }
-
-export const idsNotFollowed = "the server does not follow merges and erasures, so a late row can bring an old id back; upgrade it, or finish the upgrade of its cluster";
 
 export const noTotals: Totals = { rows: 0, created: 0, updated: 0, events: 0, duplicates: 0, objects: 0, repeated: 0, missing: 0, skipped: 0, rejected: 0, erased: 0 };
 

@@ -1,7 +1,7 @@
 // The writer: rows into batches, and one batch at a time to the server.
 
 import { MusterError, WriteError, type Rejection } from "./errors.js";
-import { idsNotFollowed, notesOf, noTotals, plus, type BatchAnswer, type Note, type Totals } from "./report.js";
+import { notesOf, noTotals, plus, type BatchAnswer, type Note, type Totals } from "./report.js";
 import { after } from "./timers.js";
 import { ndjson, newKey, type Transport } from "./transport.js";
 import { encode } from "./values.js";
@@ -191,7 +191,6 @@ export class Writer {
     try {
       const answer: BatchAnswer = await this.transport.call({ path, silenceMs, body: rows.join("\n") + "\n", contentType: ndjson, writes: true, repeatable: true, key });
       // An older server ignores the parameter.
-      if (this.options.params?.reuse_ids === "false" && answer.reuse_ids === undefined) answer.notes = [...(answer.notes ?? []), idsNotFollowed];
       return [answer, rejectionsOf(answer, rows)];
     } catch (error) {
       if (!(error instanceof MusterError) || !statusesOfBadRows.includes(error.status) || ["BAD_ANSWER", "INCOMPLETE"].includes(error.code)) throw error;
