@@ -38,6 +38,16 @@ func (v *View) AppendErasedKeys(keys []uint64) []uint64 {
 	return keys
 }
 
+// LatestErasure returns the time of the latest lasting tombstone in ms, or 0.
+func (v *View) LatestErasure() (time int64) {
+	for _, m := range v.watermarks.log {
+		if m.expires == forever && m.time < forever {
+			time = max(time, m.time)
+		}
+	}
+	return time
+}
+
 // HasWatermarks says whether any message can be Erased.
 func (v *View) HasWatermarks() bool { return len(v.watermarks.log) > 0 }
 

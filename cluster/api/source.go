@@ -25,7 +25,7 @@ func (s *Service) Sources() *source.Writer { return s.sources }
 
 func (s *Service) newSources() *source.Writer {
 	return source.New(s.node, source.Config{
-		Intake: s.intake, Bind: s.Local().plan, Wrote: s.metrics.wrote, Logger: s.cfg.Logger, Memory: s.node.MemoryLimit(),
+		Intake: s.intake, Resend: webhook.Resend, Bind: s.Local().plan, Wrote: s.metrics.wrote, Logger: s.cfg.Logger, Memory: s.node.MemoryLimit(),
 		Merging: func(sch *schema.Schema, from string) bool { return merge.Unfinished(s.node.Catalog(), sch, from) },
 		Merge: func(ctx context.Context, sch *schema.Schema, from, into string) error {
 			_, err := merge.Visitor(ctx, s.node, identity.Of(s.node, sch), sch, from, into)

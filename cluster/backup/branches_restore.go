@@ -163,15 +163,22 @@ func (s *Store) surveyRuns(ctx context.Context, salt Salt, all []branch.History)
 }
 
 func countEntries(ledger Ledger) (counts runEntries) {
+	// An id is erased in its system base too, which gets no tombstones. Addresses get only a tombstone.
+	hasTombstones := map[uint32]bool{}
+	for e := range ledger.All() {
+		hasTombstones[e.Base()] = hasTombstones[e.Base()] || e.Kind() == Tombstone
+	}
 	for e := range ledger.All() {
 		switch e.Kind() {
-		case Tombstone: // each id has one, while it may be erased in two bases
-			counts.contacts++
+		case ErasedContact, ErasedEarlier:
+			if hasTombstones[e.Base()] {
+				counts.contacts++
+			}
 		case ErasedBase:
 			counts.bases++
 		case Suppressed, Unsuppressed:
 			counts.hasOthers = true
-		case ErasedContact, ErasedEarlier:
+		case Tombstone:
 		}
 	}
 	if len(ledger) > 0 && counts == (runEntries{}) {

@@ -23,6 +23,7 @@ var (
 	sourceStored     = sourceDesc("stored_total", "Events, objects and changes of contacts that they became.")
 	sourceDuplicates = sourceDesc("duplicates_total", "Events that their contact had already.")
 	sourceParked     = sourceDesc("parked_total", "Messages and records that were parked, whole or for one of their values.")
+	sourceExpired    = sourceDesc("expired_total", "Records that were removed while they waited for their contacts.")
 	sourceLost       = sourceDesc("lost_total", "Messages and records that were not parked, because too many are.")
 	sourceRefused    = sourceDesc("refused_total", "Requests that were answered with 4xx, which their senders drop.")
 	sourceFailures   = sourceDesc("failures_total", "Requests that were answered with 503, and attempts that failed.")
@@ -34,7 +35,7 @@ var (
 // Describe names the metrics.
 func (sourceMetrics) Describe(to chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
-		sourceState, sourceReceived, sourceStored, sourceDuplicates, sourceParked, sourceLost, sourceRefused, sourceFailures,
+		sourceState, sourceReceived, sourceStored, sourceDuplicates, sourceParked, sourceExpired, sourceLost, sourceRefused, sourceFailures,
 		sourceLag, sourceBehind, sourceUnknown,
 	} {
 		to <- d
@@ -50,7 +51,7 @@ func (m sourceMetrics) Collect(to chan<- prometheus.Metric) {
 		}
 		for d, count := range map[*prometheus.Desc]uint64{
 			sourceReceived: s.Received, sourceStored: s.Stored, sourceDuplicates: s.Duplicates, sourceParked: s.Parked,
-			sourceLost: s.Lost, sourceRefused: s.Refused, sourceFailures: s.Failures,
+			sourceExpired: s.Expired, sourceLost: s.Lost, sourceRefused: s.Refused, sourceFailures: s.Failures,
 		} {
 			to <- prometheus.MustNewConstMetric(d, prometheus.CounterValue, float64(count), s.Base, s.Source)
 		}

@@ -20,7 +20,7 @@ func withAddresses(t *testing.T) *sourceFrontend {
 func TestRecordsFindTheirContactsByAnAttribute(t *testing.T) {
 	d := withAddresses(t)
 	d.must("shop", "CREATE EVENT mail (n INT) ID event_id")
-	key := d.key("CREATE SOURCE web WEBHOOK INTO mail (*, contact BY email = to, time = now(), event_id = id)")
+	key := d.key("CREATE SOURCE web WEBHOOK INTO mail (*, contact BY email = to, time = now(), event_id = id) WITH (unmatched = skip)")
 	records := []string{
 		`{"to":" ANN@example.com","id":"1","n":1}`, `{"to":"ann@example.com","id":"2","n":"x"}`, `{"to":"b@example.com","id":"3","n":3}`,
 		`{"to":"nobody@example.com","id":"4","n":4,"stray":1}`, `{"id":"5","n":5}`,
@@ -90,7 +90,7 @@ func TestOtherAttributesFindContacts(t *testing.T) {
 		key := d.key(fmt.Sprintf("CREATE SOURCE %s WEBHOOK INTO %[1]s (contact BY %s = who, time = now(), event_id = n)", name, c.by))
 		d.post(name, key, `{"n":1,"who":`+c.value+`}`, `{"n":2,"who":"4711"}`)
 		d.is("SELECT contact FROM "+name, "bob")
-		d.wantParked(name, 0)
+		d.wantParked(name, 1, "4711")
 	}
 	for statement, want := range map[string]string{
 		"WEBHOOK INTO mail (contact BY mial = to, time = now())":                 "no attribute",
@@ -113,6 +113,10 @@ func TestMailPresetFallsBackOnTheAddress(t *testing.T) {
 			`{"event":"bounce","timestamp":1767258002,"sg_event_id":"3","email":"gone@example.com"}`)
 	}
 	d.is("SELECT contact, kind FROM mail ORDER BY time", "bob,delivered\nann,bounced")
+	d.wantParked("web", 1, "gone@example.com")
+	d.must("shop", "UPSERT CONTACT 'cy' SET email = 'gone@example.com'")
+	d.tend(0)
+	d.is("SELECT kind FROM mail WHERE contact = 'cy'", "bounced")
 	d.wantParked("web", 0)
 }
 
@@ -132,4 +136,15 @@ func TestResentRecordsKeepTheirTimes(t *testing.T) {
 	d.must("shop", "RESEND PARKED OF SOURCE lines")
 	d.is("SELECT opt_in, size, count(line), count(line WITHIN 30m) FROM contacts", "false,L,2,0")
 	d.wantParked("lines", 0)
+}
+
+func TestAWaitingRecordExpiresAndIsCounted(t *testing.T) {
+	d := withAddresses(t)
+	key := d.key("CREATE SOURCE web WEBHOOK INTO contacts (id BY email = email, tier = tier)")
+	d.post("web", key, `{"email":"cy@example.com","tier":"blue"}`)
+	d.tend(6 * 24 * time.Hour)
+	d.figure("waiting", "1")
+	d.tend(24*time.Hour - time.Minute)
+	d.figure("waiting", "0")
+	d.figure("expired", "1")
 }

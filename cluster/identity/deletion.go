@@ -23,24 +23,32 @@ type Forgotten struct {
 	aliases  aliasSet
 	// wereAliases says that one of the contacts' own ids stood for another contact.
 	wereAliases bool
+	// bare has the ids of leaveBareTombstones, with their times in ms.
+	bare map[string]int64
 }
 
-// Forget retires the aliases of some contacts, and deletes their visitors and parked messages. The aliases get the given kind of
-// tombstone, which should be the contacts' own. addresses has the keys of further addresses that need one, by contact. After an error it
-// may be called again.
+// Forget retires the aliases of some contacts, and deletes their visitors and parked messages. The aliases and the addresses get the given
+// kind of tombstone, which should be the contacts' own. After an error it may be called again.
 //
 // It must be called before the contacts themselves are deleted. Otherwise the pending merge of a visitor could create them again.
-func (r Registry) Forget(ctx context.Context, contacts []string, addresses map[string][]Key, tombstone change.Tombstone) (f Forgotten, err error) {
-	f.contacts = contacts
-	if system, err := r.systemBase(ctx); err != nil || system == nil {
-		return f, err
+func (r Registry) Forget(ctx context.Context, contacts []string, addresses Addresses, tombstone change.Tombstone) (f Forgotten, err error) {
+	f = Forgotten{contacts: contacts, bare: map[string]int64{}}
+	system, err := r.systemBase(ctx)
+	if err == nil && system != nil {
+		f.system, err = r.writableSystemBase(ctx)
 	}
-	f.system, err = r.writableSystemBase(ctx)
-	if err != nil {
-		return f, err
+	if err == nil && system != nil {
+		f.aliases, err = r.search(ctx, f.system, contacts)
 	}
-	f.aliases, err = r.search(ctx, f.system, contacts)
-	if err != nil {
+	if err == nil && tombstone == change.LastingTombstone {
+		err = r.noteUnaddressed(ctx, &f, addresses.Lacking)
+	}
+	// Without sources, no row and no parked message has ever been stored under an address.
+	if err == nil && tombstone == change.LastingTombstone && !r.node.Catalog().HadSource(r.base.Base) {
+		err = r.leaveBareTombstones(ctx, &f, addresses.tombstones(), r.node.Clock(r.base))
+		addresses.Keys = nil
+	}
+	if err != nil || system == nil {
 		return f, err
 	}
 	own, err := r.readRows(ctx, f.system, contactIDs(contacts))
@@ -53,7 +61,7 @@ func (r Registry) Forget(ctx context.Context, contacts []string, addresses map[s
 	// 1. Retire whatever the last step deletes.
 	now := r.node.Clock(r.base)
 	retired := retiredRows(slices.Concat(active, sortedRows(own)), now)
-	for contact, keys := range addresses {
+	for contact, keys := range addresses.Keys {
 		for _, key := range keys {
 			a := retiredRow(contact, string(key), now)
 			retired = append(retired, a)
@@ -70,8 +78,8 @@ func (r Registry) Forget(ctx context.Context, contacts []string, addresses map[s
 		return f, err
 	}
 
-	// 3. Delete the rows. The parked messages are their events, and go with them.
-	ids := slices.Clone(contacts)
+	// 3. Delete the rows. The parked messages are their events, and go with them. Those that wait for an address are under its tombstone's id.
+	ids := slices.Concat(contacts, addresses.tombstones())
 	for _, a := range active {
 		ids = append(ids, a.id)
 	}

@@ -13,7 +13,7 @@ import (
 // that the contacts were there until this statement, which therefore repeats no erasure that was cut off.
 func (r Registry) Erase(ctx context.Context, f Forgotten, existed bool) error {
 	ids := slices.Concat(f.contacts, f.unusedAliases())
-	person := node.Person{Reused: f.reusedAliases(r.node.Clock(r.base))}
+	person := node.Person{Reused: f.reusedAliases(r.node.Clock(r.base)), Tombstones: f.bare}
 	for _, id := range ids {
 		person.IDs = append(person.IDs, []byte(Key(id).Tombstone()))
 	}

@@ -60,10 +60,11 @@ func (er *eraser) serve() {
 type erasure struct {
 	Schema schemaRef
 	IDs    [][]byte
-	// These three are those of Person.
+	// These four are those of Person.
 	Reused       map[string]int64
 	InSystemBase bool
 	SystemRows   []string
+	Tombstones   map[string]int64
 	// Replayed marks an erasure that a restore repeats. IDs then lacks the contacts that were already deleted in the backup, so
 	// any group may have bytes of theirs.
 	Replayed bool
@@ -84,6 +85,8 @@ type Person struct {
 	Reused       map[string]int64
 	InSystemBase bool     // the system base may have had some of the ids
 	SystemRows   []string // the ids of its rows that still do
+	// Tombstones has further ids that have got one, with their times in ms. Nothing was stored under them, so only backups need to know.
+	Tombstones map[string]int64
 }
 
 // ErasePerson is EraseNow for a person who has had several ids.
@@ -93,7 +96,7 @@ func (n *Node) ErasePerson(ctx context.Context, sch *schema.Schema, p Person) er
 			return err
 		}
 	}
-	e := erasure{Schema: refOf(sch), IDs: p.IDs, Reused: p.Reused, InSystemBase: p.InSystemBase, SystemRows: p.SystemRows}
+	e := erasure{Schema: refOf(sch), IDs: p.IDs, Reused: p.Reused, InSystemBase: p.InSystemBase, SystemRows: p.SystemRows, Tombstones: p.Tombstones}
 	if _, err := eraseCall.Call(ctx, n.router, e); err != nil {
 		return n.explainReplaced(ctx, sch, refusal(err))
 	}
@@ -136,7 +139,8 @@ func (er *eraser) eraseHere(ctx context.Context, e erasure) error {
 	// From here on a step that fails does not keep the others from erasing what they can.
 	unrecorded := cmp.Or(er.node.delivery.EraseFromGuards(ctx, sch, e.IDs, held), er.node.keyTombstones(ctx, sch))
 	if !e.Replayed {
-		unrecorded = cmp.Or(unrecorded, er.node.backups.RecordErasure(ctx, sch, e.IDs), er.eraseReused(ctx, sch, e.Reused))
+		unrecorded = cmp.Or(unrecorded, er.node.backups.RecordErasure(ctx, sch, e.IDs), er.eraseReused(ctx, sch, e.Reused),
+			er.node.backups.RecordTombstones(ctx, sch, e.Tombstones))
 	}
 	// The catalog comes after the feeds: until they are clean, a sender could save the ids there again.
 	inCatalog := cmp.Or(er.eraseFromVersions(ctx, sch, e.IDs), er.node.delivery.EraseFromTriggers(ctx, sch, e.IDs))

@@ -30,6 +30,7 @@ func (n *Node) serveReads() {
 	hashesInspection.serve(n)
 	deletionsInspection.serve(n)
 	erasedKeysInspection.serve(n)
+	latestErasureInspection.serve(n)
 	erasedInspection.serve(n)
 	marksInspection.serve(n)
 	recentIDsInspection.serve(n)

@@ -108,3 +108,28 @@ func (n *Node) ErasedKeys(ctx context.Context, sch *schema.Schema) ([]ErasedKeys
 	fragments, err := erasedKeysInspection.read(ctx, n, groupsOfBase(sch), sch, none{})
 	return slices.Concat(fragments...), err
 }
+
+var latestErasureInspection = inspection[none, int64]{"latest erasure", readLatestErasure}
+
+func readLatestErasure(_ context.Context, in inspected, _ none) (latest int64, _ error) {
+	for _, g := range in.groups {
+		shard := g.sm.Shard(in.schema.Base)
+		if shard == nil {
+			continue
+		}
+		err := shard.Read(func(view *storage.View) error {
+			latest = max(latest, view.LatestErasure())
+			return nil
+		})
+		if err != nil {
+			return 0, err
+		}
+	}
+	return latest, nil
+}
+
+// LatestErasure returns the time of the latest lasting tombstone in a base, in ms, or 0. It needs catalog.VersionOfSafeDefaults.
+func (n *Node) LatestErasure(ctx context.Context, sch *schema.Schema) (int64, error) {
+	fragments, err := latestErasureInspection.read(ctx, n, groupsOfBase(sch), sch, none{})
+	return slices.Max(append(fragments, 0)), err
+}

@@ -12,7 +12,6 @@ import (
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
-	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -38,51 +37,6 @@ func checkAddress(d *catalog.SourceDefinition, sch *schema.Schema) error {
 	}
 	return diag.New(diag.Type, diag.Span{}, "the option address needs an attribute of type TEXT, and %s is %s", phrase.Name(a.Name), a.Type).
 		WithHint("name another one, or ALTER ATTRIBUTE %s TYPE TEXT", phrase.Name(a.Name))
-}
-
-// addressAttributes returns the attributes that the sources of a base name in the option address, or make contacts of.
-func (w *Writer) addressAttributes(base schema.BaseID) (names []string) {
-	for _, src := range w.node.Catalog().Sources(base) {
-		name := src.Options[OptionAddress]
-		if src.Options[optionUnmatched] == unmatchedCreate {
-			name = src.FindsBy
-		}
-		if name != "" && !slices.Contains(names, name) {
-			names = append(names, name)
-		}
-	}
-	return names
-}
-
-// Forget is identity.Registry.Forget, with the addresses by which sources would bring the contacts back under other ids.
-func (w *Writer) Forget(ctx context.Context, sch *schema.Schema, ids []string, tombstone change.Tombstone) (identity.Forgotten, error) {
-	addresses, err := w.addressesOf(ctx, sch, ids)
-	if err != nil {
-		return identity.Forgotten{}, err
-	}
-	return identity.Of(w.node, sch).Forget(ctx, ids, addresses, tombstone)
-}
-
-// addressesOf returns the keys of the addresses of some contacts. It ignores visitors, since anybody can give any address to one.
-func (w *Writer) addressesOf(ctx context.Context, sch *schema.Schema, ids []string) (map[string][]identity.Key, error) {
-	var attrs []schema.AttrID
-	for _, name := range w.addressAttributes(sch.Base) {
-		if a, _ := sch.Attr(name); a.Type == textType {
-			attrs = append(attrs, a.ID)
-		}
-	}
-	if len(attrs) == 0 {
-		return nil, nil
-	}
-	keys := map[string][]identity.Key{}
-	err := w.node.Scalars(ctx, sch, ids, attrs, func(i int, values []node.Scalar) {
-		for _, v := range values {
-			if address := finder.Folded(v.S); finder.IsAddress(address) && !catalog.IsVisitor(ids[i]) {
-				keys[ids[i]] = append(keys[ids[i]], identity.Address(sch.Base, address))
-			}
-		}
-	})
-	return keys, err
 }
 
 // holders are the users and the leads that have one address. Visitors do not count.
@@ -189,7 +143,8 @@ func (l *addressLinks) contactOf(ctx context.Context, v *visitorState, s Sender,
 	// person back. It is routed to the id that has the tombstone, where the shard drops it.
 	refs := []identity.Ref{
 		{ID: s.Visitor, Earliest: s.Earliest},
-		{ID: identity.Address(l.base.Base, address).Tombstone(), Earliest: s.Earliest},
+		{ID: identity.AddressOf(l.base, address).Tombstone(), Earliest: s.Earliest},
+		{ID: identity.Address(l.base.Base, address).Tombstone(), Earliest: s.Earliest}, // see AddressesErased
 		{ID: contact, Earliest: s.Earliest},
 	}
 	erased, err := identity.Of(l.node, l.base).WereErased(ctx, refs)

@@ -24,10 +24,10 @@ func (l *addressLinks) claimLeads(ctx context.Context, visitors []string, states
 		address := finder.Folded(s.Address)
 		if h := l.holdersOf[address]; h != nil && len(h.users)+len(h.leads) == 0 && !loggedIn[s.Visitor] {
 			addresses = append(addresses, address)
-			refs = append(refs, identity.Ref{ID: identity.Address(l.base.Base, address).Tombstone(), Earliest: s.Earliest})
+			refs = append(refs, identity.Ref{ID: address, Earliest: s.Earliest})
 		}
 	}
-	erased, err := identity.Of(l.node, l.base).WereErased(ctx, refs)
+	erased, err := identity.Of(l.node, l.base).AddressesErased(ctx, refs)
 	if err != nil {
 		return err
 	}

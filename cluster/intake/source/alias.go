@@ -140,7 +140,7 @@ func (w *Writer) Identify(ctx context.Context, src *catalog.Source, senders []Se
 		return who, err
 	}
 	// The rest concerns leads. It runs if any source of the base has the option address, since the login may come by another source.
-	if len(w.addressAttributes(src.Base)) == 0 {
+	if len(w.creatingAttributes(src.Base)) == 0 {
 		return who, nil
 	}
 	// Read after writing, so that of two racing requests at least one sees the other's link (rule 4).

@@ -23,7 +23,7 @@ import (
 type stranger struct {
 	at      int // its index among the rows
 	address string
-	id      string // that it should get; nameStrangers sets the one that it gets, which is empty if its value is no address
+	id      string // that it should get; nameStrangers sets the one that it gets, which is empty if it may create nobody
 	time    int64  // of its message, ms
 	erased  bool   // its message is older than the deletion of whoever had the address
 }
@@ -33,7 +33,11 @@ func (m *mapping) createContacts(ctx context.Context, rows []row, strangers []st
 	if len(strangers) == 0 {
 		return rows, nil
 	}
-	times, err := m.timesOf(ctx, rows, strangers)
+	own := make([]row, len(strangers))
+	for i, s := range strangers {
+		own[i] = rows[s.at]
+	}
+	times, err := m.timesOf(ctx, own)
 	if err != nil {
 		return nil, err
 	}
@@ -51,7 +55,7 @@ func (m *mapping) createContacts(ctx context.Context, rows []row, strangers []st
 			dropped[s.at] = true
 		case s.id == "":
 			m.counts.Unmatched++
-			m.reject(rows[s.at], m.reasonUnmatched())
+			m.rejectUnmatched(rows[s.at], s.address)
 			dropped[s.at] = true
 		default:
 			rows[s.at].contact = s.id
@@ -80,9 +84,13 @@ func (m *mapping) nameStrangers(ctx context.Context, strangers []stranger) error
 	registry := identity.Of(m.node, m.sch)
 	refs := make([]identity.Ref, len(strangers))
 	for i, s := range strangers {
-		refs[i] = identity.Ref{ID: identity.Address(m.sch.Base, finder.Folded(s.address)).Tombstone(), Earliest: s.time}
+		refs[i] = identity.Ref{ID: finder.Folded(s.address), Earliest: s.time}
 	}
-	erased, err := registry.WereErased(ctx, refs)
+	erased, err := registry.AddressesErased(ctx, refs)
+	if err != nil {
+		return err
+	}
+	unaddressed, err := registry.LatestUnaddressedErasure(ctx)
 	if err != nil {
 		return err
 	}
@@ -90,10 +98,11 @@ func (m *mapping) nameStrangers(ctx context.Context, strangers []stranger) error
 	for i := range strangers {
 		s := &strangers[i]
 		s.erased = erased[i]
-		if !ValidID(s.id) {
+		mayBeErased := s.erased || s.time <= unaddressed
+		if !ValidID(s.id) || mayBeErased {
 			s.id = ""
 		}
-		if address := finder.Folded(s.address); finder.IsAddress(address) && !s.erased {
+		if address := finder.Folded(s.address); finder.IsAddress(address) && !mayBeErased {
 			wished[address] = cmp.Or(wished[address], s.id)
 		}
 	}
@@ -118,12 +127,10 @@ func (m *mapping) nameStrangers(ctx context.Context, strangers []stranger) error
 	return err
 }
 
-// timesOf returns when the message of each stranger was made, or 0. One without a time of its own has that of its event.
-func (m *mapping) timesOf(ctx context.Context, rows []row, strangers []stranger) ([]int64, error) {
-	own := make([]row, len(strangers))
-	times := make([]int64, len(strangers))
-	for i, s := range strangers {
-		own[i] = rows[s.at]
+// timesOf returns when the message of each row was made, or 0. It is no newer than its event.
+func (m *mapping) timesOf(ctx context.Context, own []row) ([]int64, error) {
+	times := make([]int64, len(own))
+	for i := range own {
 		times[i] = own[i].time
 	}
 	ofEvent := m.spec.assigned("time")
@@ -132,7 +139,9 @@ func (m *mapping) timesOf(ctx context.Context, rows []row, strangers []stranger)
 	}
 	outcomes, err := m.evaluate(ctx, asInstant(ofEvent), own)
 	for i, o := range outcomes {
-		times[i] = cmp.Or(times[i], max(0, o.instant))
+		if o.instant > 0 {
+			times[i] = min(cmp.Or(times[i], o.instant), o.instant)
+		}
 	}
 	return times, err
 }

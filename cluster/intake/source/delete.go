@@ -63,6 +63,9 @@ func (w *Writer) DeleteRecords(ctx context.Context, src *catalog.Source, b Block
 	if err == nil {
 		rows, err = m.findContacts(ctx, rows)
 	}
+	if err == nil {
+		err = m.deleteWaiting(ctx)
+	}
 	if err != nil {
 		return err
 	}
@@ -92,6 +95,16 @@ func (w *Writer) DeleteRecords(ctx context.Context, src *catalog.Source, b Block
 	}
 	m.reportCounts()
 	return nil
+}
+
+// deleteWaiting handles the deletions that have found no contact. They wait for nothing, and end the wait of their rows' earlier records.
+func (m *mapping) deleteWaiting(ctx context.Context) error {
+	unmatched := slices.DeleteFunc(slices.Clone(m.rejected), func(r rejection) bool { return r.awaited == "" })
+	m.rejected = slices.DeleteFunc(m.rejected, func(r rejection) bool { return r.awaited != "" })
+	if m.src.Target != bind.ContactsTable { // the value may have other objects
+		return nil
+	}
+	return m.dropWaitingFor(ctx, unmatched)
 }
 
 // deletionsWithinFilter drops the deletions that WHERE certainly excludes. A deletion has only its key and its headers, so if WHERE reads

@@ -4,7 +4,7 @@
 // Terms:
 //
 //   - A parked message is a dead letter: a message that could not be stored, or only in part. It is kept for a week with the reason, and
-//     can be sent again (park.go, resend.go).
+//     can be sent again (park.go, resend.go). A waiting record is one that is parked until its contact appears (waiting.go).
 //   - A visitor is a contact that is known only by a device id. A lead is known only by an e-mail address or a telephone number. Any other
 //     contact is a user. An alias says which contact a visitor or a lead belongs to (alias.go, address.go).
 //   - A base is one tenant's database. Its system base is a hidden second base with the same contact ids, which stores the aliases and the

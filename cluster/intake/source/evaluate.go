@@ -56,7 +56,7 @@ func (m *mapping) evaluate(ctx context.Context, stmt *ast.CopyFrom, rows []row) 
 		outcomes = append(outcomes, found...)
 		return err
 	}
-	err := m.inBatches(rows, attempt, func(_ row, reason string) { outcomes = append(outcomes, outcome{reason: reason}) })
+	err := m.inBatches(rows, attempt, func(r rejection) { outcomes = append(outcomes, outcome{reason: r.reason}) })
 	return outcomes, err
 }
 

@@ -8,6 +8,8 @@ import (
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/clustertest"
 	"github.com/musterdb/muster/cluster/intake/source"
+	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/storage/change"
 )
 
 // fixture is a node with the base shop, whose source s is written to without any protocol.
@@ -86,4 +88,11 @@ func (f *fixture) wantOutcomes(want outcomes) {
 	if got := (outcomes{c.Stored, c.Duplicates, c.Outdated, c.Erased, c.Parked, c.Skipped, c.Unmatched}); got != want {
 		f.Errorf("the source counts %+v, want %+v", got, want)
 	}
+}
+
+// apply writes a part to the base, as no statement would.
+func (f *fixture) apply(part change.Part) {
+	f.Helper()
+	_, err := f.cluster.Node(0).Write(f.Context(), f.cluster.Schema(0, "shop"), &change.Change{Parts: []change.Part{part}}, node.Batch{})
+	f.must(err)
 }

@@ -1,8 +1,10 @@
 package source
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"strings"
 
 	"github.com/musterdb/muster/cluster/catalog"
@@ -12,20 +14,46 @@ import (
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // A mapping with "contact BY attribute = …" names contacts by a value, such as an e-mail address. They are looked up once, before the
 // mapping is applied. So a row without a contact adds no columns to the schema, and a rejected row is parked under its contact, where an
 // erasure finds it.
 
-// The option unmatched, and its values. The default is to skip: the address may be that of an erased person, and no erasure reaches a
-// parked record without a contact.
+// The option unmatched, and its values.
 const (
 	optionUnmatched = "unmatched"
 	unmatchedSkip   = "skip"
 	unmatchedPark   = "park"
 	unmatchedCreate = "create"
 )
+
+// unmatchedOf returns the option unmatched. Define always sets it, so a definition without it is from when the default was to skip.
+func unmatchedOf(d *catalog.SourceDefinition) string {
+	return cmp.Or(d.Options[optionUnmatched], unmatchedSkip)
+}
+
+// defaultUnmatched returns the option unmatched of a source with BY that does not give it. A shop creates its customers, as it does without
+// BY. sch has the targets of the preset.
+func (s *Spec) defaultUnmatched(sch *schema.Schema) string {
+	attr, _ := sch.Attr(ast.Dotted(s.stmt.By.Parts))
+	if s.provider != nil && s.provider.HasCustomers() && s.provider.options.ByEmail && write.CheckCreatesBy(attr, s.stmt.By) == nil {
+		return unmatchedCreate
+	}
+	return unmatchedPark
+}
+
+// explicitOptions returns a copy of the options of a definition, with those that a new source would get otherwise.
+func explicitOptions(d *catalog.SourceDefinition) map[string]string {
+	options := map[string]string{}
+	maps.Copy(options, d.Options)
+	if d.FindsBy != "" {
+		options[optionUnmatched] = unmatchedOf(d)
+	}
+	return options
+}
 
 // holder is the result of looking up one value.
 type holder struct {
@@ -146,17 +174,14 @@ func (m *mapping) findContacts(ctx context.Context, rows []row) (kept []row, _ e
 		case o.text != "" || o.lookupValue == "":
 			kept = append(kept, r)
 		case m.isSuppressed(o.lookupValue):
-			// This comes before unmatched = park, which would store the address of an erased person.
 			m.counts.Suppressed++
-		case m.src.Options[optionUnmatched] == unmatchedCreate:
+		case m.src.CreatesByAddress():
 			strangers = append(strangers, stranger{at: len(kept), address: strings.TrimSpace(o.lookupValue)})
 			kept = append(kept, r)
-		case m.src.Options[optionUnmatched] == unmatchedPark:
-			m.counts.Unmatched++
-			m.reject(r, m.reasonUnmatched())
 		default:
 			m.counts.Unmatched++
 			m.unmatched = append(m.unmatched, r)
+			m.rejectUnmatched(r, o.lookupValue)
 		}
 	}
 	return m.createContacts(ctx, kept, strangers)
@@ -170,16 +195,23 @@ func (m *mapping) reasonSeveral() string {
 	return fmt.Sprintf("several contacts have the %s of the record; MERGE CONTACT joins them", phrase.Name(m.src.FindsBy))
 }
 
-// reasonUnmatched is empty if such records are dropped.
-func (m *mapping) reasonUnmatched() string {
-	reason := fmt.Sprintf("no contact has the %s of the record", phrase.Name(m.src.FindsBy))
-	switch m.src.Options[optionUnmatched] {
-	case unmatchedPark:
-		return reason
-	case unmatchedCreate:
-		return reason + ", and none can be made of it"
+// waitsFor says whether a record waits for a contact with a value that nobody has, and of which none was made.
+func (m *mapping) waitsFor(value string) bool {
+	return mayHaveWaiting(m.src) && finder.Folded(value) != "" && (!m.src.CreatesByAddress() || finder.IsAddress(finder.Folded(value)))
+}
+
+// rejectUnmatched parks a row with such a value, unless the source skips it.
+func (m *mapping) rejectUnmatched(r row, value string) {
+	switch {
+	case m.waitsFor(value):
+		m.rejected = append(m.rejected, rejection{row: r, awaited: value})
+	case mayHaveWaiting(m.src):
+		m.reject(r, m.reasonNoAddress())
 	}
-	return ""
+}
+
+func (m *mapping) reasonNoAddress() string {
+	return fmt.Sprintf("no contact has the %s of the record, and none can be made of it", phrase.Name(m.src.FindsBy))
 }
 
 // foundContacts lists the rows whose contact was looked up or redirected, each with that contact, for cutsDigest.

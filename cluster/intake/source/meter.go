@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
@@ -23,7 +24,7 @@ type Counts struct {
 	Outdated   uint64 // messages that lost against a newer write
 	Erased     uint64 // rows that were dropped because their contact was deleted later
 	Suppressed uint64 // rows with an id or a value that is suppressed
-	Parked     uint64 // messages that were parked, whole or for one of their values
+	Parked     uint64 // messages that were parked, whole or for one of their values, except to wait for their contacts
 	Lost       uint64 // messages that could not be parked because the quota was full
 	Refused    uint64 // requests that were refused for good
 	Failures   uint64 // requests and attempts that failed, and will be retried
@@ -34,6 +35,7 @@ type Counts struct {
 	Widened uint64 // attributes and properties that got a wider type
 
 	Unmatched uint64 // rows whose value of BY no contact has
+	Expired   uint64 // records that were removed while they waited for their contacts
 
 	PerSecond float64 // of Received, in the last minute
 	LastAt    int64   // when the last was received, ms
@@ -61,6 +63,7 @@ func (c *Counts) add(o Counts) {
 	c.Rounded += o.Rounded
 	c.Widened += o.Widened
 	c.Unmatched += o.Unmatched
+	c.Expired += o.Expired
 	c.PerSecond += o.PerSecond
 	c.Lag += o.Lag
 	c.LastAt = max(c.LastAt, o.LastAt)
@@ -78,13 +81,15 @@ type Meter struct {
 	now  func() int64
 	rate rate.Bucket
 
+	waiting, parked usage        // of the waiting records, and of the other parked messages
+	nextSearch      atomic.Int64 // when the upkeep looks for the contacts of waiting records again, ms
+	resending       sync.Mutex   // keeps the upkeep and RESEND PARKED from storing the same records at once
+
 	mu      sync.Mutex
 	counts  Counts
 	oldest  int64                                     // the time of the record that Behind is about, ms; 0 if there is none
 	seconds [rateSeconds]struct{ at, received int64 } // a ring with one bucket for each second
 	denied  map[widening]int64                        // when each was last refused, ms
-	// parkedBytes is the size of the source's parked messages as measured at parkedAt (ms), plus what this node has parked since.
-	parkedBytes, parkedAt int64
 }
 
 // Meter returns the meter of a source.
@@ -175,13 +180,6 @@ func isUpsert(p change.Part) bool {
 func isDeletion(p change.Part) bool {
 	objects, isObjects := p.(*change.Objects)
 	return change.MessagesOf(p) == nil || isObjects && objects.Delete
-}
-
-func (m *Meter) parked(n uint64, bytes int64) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.counts.Parked += n
-	m.parkedBytes += bytes
 }
 
 // Counts returns the figures of this node.

@@ -150,6 +150,9 @@ func Define(stmt *ast.CreateSource, sch *schema.Schema, opt bind.Options) (*cata
 			return nil, err
 		}
 	}
+	if d.FindsBy != "" && d.Options[optionUnmatched] == "" {
+		d.Options[optionUnmatched] = spec.defaultUnmatched(sch)
+	}
 	return d, cmp.Or(spec.check(sch, opt), spec.checkOrigin(d.Kind), checkTarget(stmt, d, sch))
 }
 
@@ -204,11 +207,10 @@ func FollowTable(d *catalog.SourceDefinition, old *catalog.Source, sch *schema.S
 	}
 }
 
-// OptionsToRecreate returns the options with which a new source does what a stored one does. They differ for one from before FollowTable.
+// OptionsToRecreate returns the options with which a new source does what a stored one does. They differ if a default has changed.
 func OptionsToRecreate(d *catalog.SourceDefinition, sch *schema.Schema) map[string]string {
 	recreated := *d
-	recreated.Options = map[string]string{}
-	maps.Copy(recreated.Options, d.Options)
+	recreated.Options = explicitOptions(d)
 	FollowTable(&recreated, nil, sch)
 	if OnDelete(&recreated) != OnDelete(d) {
 		recreated.Options[optionOnDelete] = OnDelete(d)
@@ -326,7 +328,7 @@ func seenRefreshInterval(src *catalog.Source) int64 {
 // ShownOptions returns the options of a source as WITH has them, without the values of secrets.
 func ShownOptions(src *catalog.Source) string {
 	shown := map[string]string{}
-	for name, value := range src.Options {
+	for name, value := range explicitOptions(&src.SourceDefinition) {
 		shown[name] = value
 		isWord := strings.Trim(value, "0123456789abcdefghijklmnopqrstuvwxyz") == "" && name != "ca" && !slices.Contains(ast.QuotedSettings, name)
 		if !isWord && name != ast.SettingTime {

@@ -43,6 +43,16 @@ func (w *Writer) attachMessageInfo(src *catalog.Source, part change.Part, messag
 	*change.MessagesOf(part) = messages
 }
 
+// attachRecordInfo is attachMessageInfo for a mapped part.
+func (m *mapping) attachRecordInfo(p mappedPart) {
+	messages := m.messagesOf(p)
+	m.attachMessageInfo(m.src, p.Part, messages)
+	// Even under order = arrival, a record that has waited must not overwrite those that arrived after it.
+	if _, isEvents := p.Part.(*change.Track); !isEvents && m.block.Resending != nil && m.block.Resending.isAutomatic {
+		change.MessagesOf(p.Part).Times = messages.Times
+	}
+}
+
 // messagesOf computes the times and ids for the rows of a mapped part.
 func (m *mapping) messagesOf(p mappedPart) change.Messages {
 	events, isEvents := p.Part.(*change.Track)
@@ -69,9 +79,10 @@ func (m *mapping) messagesOf(p mappedPart) change.Messages {
 	if _, isContacts := p.Part.(*change.Upsert); isContacts && m.spec.provider != nil && m.node.NeedVersion(catalog.VersionOfIdentity) == nil {
 		messages.Positions = m.authorships(messages.Times)
 	}
-	// A write time for each object costs memory, so it is kept only with the option time or a preset. A topic delivers objects in order
-	// anyway.
-	if _, isObjects := p.Part.(*change.Objects); isObjects && m.spec.time == nil && m.spec.provider == nil {
+	// A write time for each object costs memory, so it is kept only with the option time or a preset, or if a record that waits for its
+	// contact can be overtaken. A topic delivers objects in order anyway.
+	mayBeOvertaken := m.src.Kind == catalog.Webhook && mayHaveWaiting(m.src)
+	if _, isObjects := p.Part.(*change.Objects); isObjects && m.spec.time == nil && m.spec.provider == nil && !mayBeOvertaken {
 		messages.Times = nil
 	}
 	return messages

@@ -3,9 +3,11 @@ package source
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
@@ -27,13 +29,16 @@ type Parked struct {
 	Contact string // empty if it names none; erasing the contact erases the message
 	Reason  string
 	Message string
+	// Question has the ways to let it be stored, if there is a choice.
+	Question *diag.Question
 	// Key deduplicates the parked messages of a contact, so that a retry is parked once. If it is empty, the text is used.
 	Key string
-	At  int64 // when it was parked, ms; only ShowParked sets it
+	At  int64 // when it was first parked, ms; 0 is now
 	// Earliest is the earliest time at which it can have been made, ms; 0 if unknown. A message from before the deletion of its contact is
 	// not parked.
 	Earliest int64
 
+	waits     bool   // for its contact (waiting.go)
 	awaits    bool   // its reason names another record that it waits for
 	rowID     uint64 // the deduplication id of one of its rows, which a tombstone may remember; 0 if there is none
 	position  int64  // as row.position
@@ -46,7 +51,8 @@ const (
 	maxReasonBytes = 1 << 10
 	// parkedOverhead is about what a parked message takes beside its texts.
 	parkedOverhead = 128
-	// defaultParkedMiB is the quota of one source. It is checked before a write, so the write that exceeds it is still parked whole.
+	// defaultParkedMiB is the allowance of one source, for its waiting records and again for its other parked messages. For the latter it is
+	// checked before a write, so the write that exceeds it is still parked whole.
 	defaultParkedMiB = 64
 	// measureParkedEvery is how often a node queries the real size. In between it adds only what it has parked itself.
 	measureParkedEvery = time.Second
@@ -71,20 +77,48 @@ func (w *Writer) park(ctx context.Context, src *catalog.Source, parked []Parked)
 	if err != nil {
 		return err
 	}
+	parked, err = w.dropWaitingOfErased(ctx, src, base, parked)
+	if err != nil {
+		return err
+	}
 	parked, err = w.dropErased(ctx, base, parked)
 	if err != nil {
 		return err
 	}
 	// Drop retries before checking the quota: a message that is parked already must not fail, or count as lost.
 	fresh, err := w.dropAlreadyParked(ctx, src, systemBase, parked)
-	if err != nil || len(fresh) == 0 {
+	if err != nil {
 		return err
 	}
+	waiting := slices.DeleteFunc(slices.Clone(fresh), func(p Parked) bool { return !p.waits })
+	if err := w.parkWithinAllowance(ctx, src, systemBase, slices.DeleteFunc(fresh, func(p Parked) bool { return p.waits })); err != nil || len(waiting) == 0 {
+		return err
+	}
+	usage := &w.Meter(src).waiting
+	if _, err := w.storeParked(ctx, src, systemBase, waiting, usage); err != nil {
+		return err
+	}
+	if w.usedBytes(ctx, src, systemBase, usage, isWaiting) > allowanceOf(src) {
+		// A tenth more is freed, so that the next request need not do it again.
+		return w.expireWaiting(ctx, src, systemBase, allowanceOf(src)*9/10)
+	}
+	return nil
+}
+
+// allowanceOf returns the option parked_mib in bytes.
+func allowanceOf(src *catalog.Source) int64 {
+	return int64(intOption(src, optionParked, defaultParkedMiB)) << 20
+}
+
+// parkWithinAllowance parks messages that do not wait for their contacts.
+func (w *Writer) parkWithinAllowance(ctx context.Context, src *catalog.Source, systemBase *schema.Schema, fresh []Parked) error {
+	if len(fresh) == 0 {
+		return nil
+	}
 	meter := w.Meter(src)
-	limit := intOption(src, optionParked, defaultParkedMiB)
-	if w.parkedBytes(ctx, src, systemBase) >= int64(limit)<<20 {
+	if w.usedBytes(ctx, src, systemBase, &meter.parked, "NOT ("+isWaiting+")") >= allowanceOf(src) {
 		full := diag.New(diag.Unavailable, diag.Span{},
-			"the parked messages take the %d MiB of the option %s, and no more are parked until DROP PARKED", limit, optionParked)
+			"the parked messages take the %d MiB of the option %s, and no more are parked until DROP PARKED", allowanceOf(src)>>20, optionParked)
 		// Kafka keeps its records, so the consumer can wait until there is space.
 		if src.Kind == catalog.Kafka {
 			return full
@@ -93,6 +127,13 @@ func (w *Writer) park(ctx context.Context, src *catalog.Source, parked []Parked)
 		meter.note(full, &meter.counts.Lost, len(fresh))
 		return nil
 	}
+	stored, err := w.storeParked(ctx, src, systemBase, fresh, &meter.parked)
+	meter.add(Counts{Parked: stored})
+	return err
+}
+
+// storeParked writes messages to the system base, and returns how many were new there.
+func (w *Writer) storeParked(ctx context.Context, src *catalog.Source, systemBase *schema.Schema, fresh []Parked, u *usage) (uint64, error) {
 	var total int64
 	part := &change.Track{Event: eventParked}
 	now := w.node.Clock(systemBase)
@@ -100,11 +141,11 @@ func (w *Writer) park(ctx context.Context, src *catalog.Source, parked []Parked)
 	for _, p := range fresh {
 		key := p.storageKey(src)
 		part.IDs.AppendString(key.contact)
-		part.Times = append(part.Times, now)
+		part.Times = append(part.Times, cmp.Or(p.At, now))
 		part.EventIDs = append(part.EventIDs, key.id)
-		reason := truncate(p.Reason, maxReasonBytes)
+		reason := withQuestion(truncate(p.Reason, maxReasonBytes), p.Question)
 		// Hide write keys before truncating, or a key that is cut in two would not be recognised.
-		message := truncate(withoutKeys(p.Message), maxParkedBytes)
+		message := truncate(withoutKeys(p.Message), p.maxBytes())
 		size := parkedOverhead + len(key.contact) + len(reason) + len(message)
 		total += int64(size)
 		rows.Begin()
@@ -115,8 +156,38 @@ func (w *Writer) park(ctx context.Context, src *catalog.Source, parked []Parked)
 	}
 	part.Props = rows.Columns()
 	done, err := w.apply(ctx, systemBase, part)
-	meter.parked(done.Events, total)
-	return err
+	u.add(total)
+	return done.Events, err
+}
+
+// maxBytes returns how much of the message is kept.
+func (p *Parked) maxBytes() int {
+	if p.waits {
+		return maxWaitingBytes
+	}
+	return maxParkedBytes
+}
+
+// questionMark separates a stored reason from its question, which is JSON. It is stored, and must not change.
+const questionMark = "\x1e"
+
+// withQuestion returns a reason as it is stored. The rows of a question are those of a request, and mean nothing later.
+func withQuestion(reason string, q *diag.Question) string {
+	reason = strings.ReplaceAll(reason, questionMark, "\uFFFD")
+	if q == nil {
+		return reason
+	}
+	text, _ := json.Marshal(diag.Question{Code: q.Code, Columns: q.Columns, Answers: q.Answers}) // cannot fail for these types
+	return reason + questionMark + string(text)
+}
+
+// cutQuestion reverses withQuestion.
+func cutQuestion(stored string) (reason string, q *diag.Question) {
+	reason, text, found := strings.Cut(stored, questionMark)
+	if !found || json.Unmarshal([]byte(text), &q) != nil {
+		return stored, nil
+	}
+	return reason, q
 }
 
 // dropErased removes the messages that would bring back data of an erased contact.
@@ -163,7 +234,11 @@ type parkedKey struct {
 }
 
 func (p *Parked) storageKey(src *catalog.Source) parkedKey {
-	key := parkedKey{p.Contact, scalar.HashKey(strconv.FormatUint(src.ID, 10) + "/" + cmp.Or(p.Key, p.Message, p.Reason))}
+	text := strconv.FormatUint(src.ID, 10) + "/" + cmp.Or(p.Key, p.Message, p.Reason)
+	if p.waits { // it may be parked again for another reason, before it is removed
+		text = p.Contact + "/" + text
+	}
+	key := parkedKey{p.Contact, scalar.HashKey(text)}
 	if !ValidID(key.contact) {
 		key.contact = noContact
 	}
@@ -201,40 +276,34 @@ func (w *Writer) dropAlreadyParked(ctx context.Context, src *catalog.Source, sys
 	return fresh, nil
 }
 
-// parkedBytes estimates the size of a source's parked messages. If the query fails, it returns this node's last estimate.
-func (w *Writer) parkedBytes(ctx context.Context, src *catalog.Source, systemBase *schema.Schema) int64 {
-	m := w.Meter(src)
-	known, due := m.knownParkedBytes()
-	if !due {
+// usage is a node's estimate of the size of some of a source's parked messages: what it has last measured, plus what it has parked since.
+type usage struct {
+	bytes      atomic.Int64
+	measuredAt atomic.Int64 // ms; 0 if the next write must measure
+}
+
+func (u *usage) add(bytes int64) { u.bytes.Add(bytes) }
+
+// usedBytes estimates the size of a source's parked messages that match a condition. If the query fails, it returns the last estimate.
+func (w *Writer) usedBytes(ctx context.Context, src *catalog.Source, systemBase *schema.Schema, u *usage, where string) int64 {
+	known, last, now := u.bytes.Load(), u.measuredAt.Load(), w.Now()
+	if max(now-last, last-now) < measureParkedEvery.Milliseconds() {
+		return known
+	}
+	isOurTurn := u.measuredAt.CompareAndSwap(last, now)
+	if !isOurTurn {
 		return known
 	}
 	// The query reads all groups. One that is down must not use up the time of a request that writes to others.
 	ctx, cancel := context.WithTimeout(ctx, Patience/2)
 	defer cancel()
-	rows, err := w.query(ctx, systemBase, "SELECT sum(bytes) FROM parked WHERE source = $1", intValue(src.ID))
+	rows, err := w.query(ctx, systemBase, "SELECT sum(bytes) FROM parked WHERE source = $1 AND "+where, intValue(src.ID))
 	if err != nil {
 		return known
 	}
 	// Correct the estimate by the difference, which keeps what other requests have added meanwhile.
-	m.parked(0, rows[0][0].I-known)
+	u.add(rows[0][0].I - known)
 	return rows[0][0].I
-}
-
-// knownParkedBytes returns this node's estimate. due is true for one caller in each measureParkedEvery, who should refresh it.
-func (m *Meter) knownParkedBytes() (bytes int64, due bool) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if now := m.now(); max(now-m.parkedAt, m.parkedAt-now) >= measureParkedEvery.Milliseconds() {
-		m.parkedAt = now
-		due = true
-	}
-	return m.parkedBytes, due
-}
-
-func (m *Meter) outdateParkedBytes() {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.parkedAt = 0
 }
 
 // truncationMark ends a truncated text. Resend skips the messages that end with it.
@@ -256,20 +325,31 @@ func (w *Writer) ShowParked(ctx context.Context, src *catalog.Source, each func(
 	}
 	const text = "SELECT time, contact, reason, message FROM parked WHERE source = $1 ORDER BY time DESC"
 	return systembase.QueryEach(ctx, w.node, systemBase, text, []schema.Value{intValue(src.ID)}, func(r []schema.Value) error {
-		return each(Parked{At: r[0].I, Contact: strings.TrimPrefix(r[1].S, noContact), Reason: r[2].S, Message: r[3].S})
+		p := Parked{At: r[0].I, Contact: strings.TrimPrefix(r[1].S, noContact), Message: r[3].S}
+		p.Reason, p.Question = cutQuestion(r[2].S)
+		if awaitedValue(p.Reason) != "" {
+			p.Contact = ""
+		}
+		return each(p)
 	})
 }
 
-// CountParked returns how many parked messages the sources of a base have, by their ids.
-func (w *Writer) CountParked(ctx context.Context, base schema.BaseID) (map[uint64]int64, error) {
-	counts := map[uint64]int64{}
+// ParkedCount is how many messages of a source are parked now.
+type ParkedCount struct {
+	All     int64
+	Waiting int64 // for their contacts
+}
+
+// CountParked returns the counts of the sources of a base, by their ids.
+func (w *Writer) CountParked(ctx context.Context, base schema.BaseID) (map[uint64]ParkedCount, error) {
+	counts := map[uint64]ParkedCount{}
 	systemBase := w.systemBaseOf(base)
 	if systemBase == nil {
 		return counts, nil
 	}
-	rows, err := w.query(ctx, systemBase, "SELECT source, count(*) FROM parked GROUP BY source")
+	rows, err := w.query(ctx, systemBase, "SELECT source, count(*), sum(CASE WHEN "+isWaiting+" THEN 1 ELSE 0 END) FROM parked GROUP BY source")
 	for _, r := range rows {
-		counts[uint64(r[0].I)] = r[1].I
+		counts[uint64(r[0].I)] = ParkedCount{All: r[1].I, Waiting: r[2].I}
 	}
 	return counts, err
 }
@@ -295,6 +375,7 @@ func (w *Writer) dropParked(ctx context.Context, src *catalog.Source, systemBase
 	}
 	done, err := w.node.DeleteEvents(ctx, q, systemBase)
 	// Even a failed deletion may have freed space, so the next write measures again.
-	w.Meter(src).outdateParkedBytes()
+	w.Meter(src).parked.measuredAt.Store(0)
+	w.Meter(src).waiting.measuredAt.Store(0)
 	return done.Removed, err
 }

@@ -48,7 +48,7 @@ func (w *Writer) dropSuppressed(ctx context.Context, src *catalog.Source, base *
 		var messages []int
 		var contacts, values []string
 		for i, p := range parked {
-			found := slices.DeleteFunc(scalarsIn(truncate(p.Message, maxParkedBytes)), func(v string) bool { return !suppressions.Has(attr.Name, []byte(v)) })
+			found := slices.DeleteFunc(scalarsIn(truncate(p.Message, p.maxBytes())), func(v string) bool { return !suppressions.Has(attr.Name, []byte(v)) })
 			for _, value := range slices.Compact(found) {
 				messages = append(messages, i)
 				contacts = append(contacts, p.storageKey(src).contact)

@@ -15,7 +15,7 @@ import (
 )
 
 // What providers say about addresses and people goes into the record of choices. A refusal is recorded even if the rest of its message
-// is skipped, parked or dropped.
+// is skipped, parked or dropped. An opt-in is not recorded while its message is skipped or parked.
 
 // checkChannel validates the option channel.
 func checkChannel(stmt *ast.CreateSource, d *catalog.SourceDefinition, sch *schema.Schema) error {
@@ -49,20 +49,46 @@ func (w *presetWrite) collectSubscriptions(context.Context) error {
 	return nil
 }
 
-// storeChoices comes once the contacts are found, and before any row is written.
-func (w *presetWrite) storeChoices(ctx context.Context) error {
-	var reports []consent.Report
+// storeRefusals comes once the contacts are found, and before any row is written.
+func (w *presetWrite) storeRefusals(ctx context.Context) error {
 	for _, msg := range w.choosing {
 		for _, choice := range msg.Choices {
 			choice.Time = cmp.Or(choice.Time, w.block.Clock)
-			reports = append(reports, w.reportOf(msg, choice))
+			msg.recorded = append(msg.recorded, w.reportOf(msg, choice))
 			msg.choiceIsStored = choice.Address != "" && len(w.sch.Channels) > 0
 		}
 	}
-	_, err := consent.Of(w.node, w.sch).Store(ctx, reports)
+	return w.storeChoices(ctx, true)
+}
+
+// storeOptIns comes once it is known which messages are parked. Their opt-ins count only when they are stored.
+func (w *presetWrite) storeOptIns(ctx context.Context) error {
 	for _, msg := range w.choosing {
-		msg.recorded = reports[:len(msg.Choices)]
-		reports = reports[len(msg.Choices):]
+		for i := len(msg.Choices) - 1; i >= 0 && (msg.isParked || msg.Partial); i-- {
+			if !msg.Choices[i].Refuses() {
+				msg.Choices = slices.Delete(msg.Choices, i, i+1)
+				msg.recorded = slices.Delete(msg.recorded, i, i+1)
+			}
+		}
+	}
+	return w.storeChoices(ctx, false)
+}
+
+// storeChoices stores the refusals or the opt-ins of all messages, and keeps their reports as the record has completed them.
+func (w *presetWrite) storeChoices(ctx context.Context, refusals bool) error {
+	var places []*consent.Report
+	var reports []consent.Report
+	for _, msg := range w.choosing {
+		for i, choice := range msg.Choices {
+			if choice.Refuses() == refusals {
+				places = append(places, &msg.recorded[i])
+				reports = append(reports, msg.recorded[i])
+			}
+		}
+	}
+	_, err := consent.Of(w.node, w.sch).Store(ctx, reports)
+	for i, place := range places {
+		*place = reports[i]
 	}
 	return err
 }

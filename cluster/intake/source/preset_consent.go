@@ -276,7 +276,7 @@ func (j *joining) replacement(entries []string) string {
 		text += " WHERE " + src.Where
 	}
 	var options []string
-	for name, value := range src.Options {
+	for name, value := range explicitOptions(&src.SourceDefinition) {
 		options = append(options, name+" = "+lex.Quote(value, '\''))
 	}
 	for name := range src.Secrets {

@@ -329,7 +329,7 @@ func ownersOf(messages []*providerMessage) []string {
 // parkHomeless parks the notices, and ends the messages that can get no contact.
 func (w *presetWrite) parkHomeless(context.Context) error {
 	for _, msg := range w.messages {
-		isDisputed := msg.lookup.several || msg.lookup.lookupValue != "" && w.src.Options[optionUnmatched] == unmatchedPark
+		isDisputed := msg.lookup.several || msg.lookup.lookupValue != "" && unmatchedOf(&w.src.SourceDefinition) == unmatchedPark
 		switch {
 		case msg.Notice != "":
 			w.parkNotice(msg)
@@ -370,15 +370,24 @@ func (w *presetWrite) giveUp(msg *providerMessage) {
 	case w.isSuppressed(msg.lookup.lookupValue):
 		msg.drop(&w.counts.Suppressed)
 	case msg.lookup.lookupValue != "":
-		msg.drop(&w.counts.Unmatched)
-		if reason := w.reasonUnmatched(); reason != "" {
-			w.parkMessage(msg, "", reason)
-		}
+		w.parkUnmatched(msg)
 	case !w.namesNobody(msg) && msg.lookup.reason != "":
 		w.parkMessage(msg, "", "the contact has no value: "+msg.lookup.reason)
 	case msg.Incidental && msg.Customer != "", w.cannotNameContact(msg):
 		w.await(msg, awaitsCustomer(msg.Customer))
 	default:
 		w.parkMessage(msg, "", "the contact is empty")
+	}
+}
+
+// parkUnmatched ends a message whose value of BY no contact has.
+func (w *presetWrite) parkUnmatched(msg *providerMessage) {
+	msg.drop(&w.counts.Unmatched)
+	if !mayHaveWaiting(w.src) {
+		return
+	}
+	w.parkMessage(msg, "", w.reasonNoAddress())
+	if value := msg.lookup.lookupValue; w.waitsFor(value) {
+		w.waitFor(value, &w.parked[len(w.parked)-1])
 	}
 }

@@ -45,6 +45,7 @@ type providerMessage struct {
 	recorded           []consent.Report // one for each of its choices
 	choiceIsStored     bool             // a channel has its choices
 	isDone             bool             // it was parked or dropped
+	isParked           bool
 }
 
 // earliest returns the time by which a tombstone judges a message. All of an order is as old as the order.
@@ -70,8 +71,8 @@ func (m *mapping) writePreset(ctx context.Context) error {
 	ctx = consent.WrittenBy(ctx, consent.Provider)
 	steps := []func(context.Context) error{
 		w.followMoves, w.collectRefusals, w.applyWhere, w.collectSubscriptions, w.recall, w.lookUp, w.lookUpMovers, w.followCustomers,
-		w.spreadRefusals, w.createStrangers, w.reportSplits, w.mergeCustomers, w.noteProfiles, w.storeChoices, w.carryNewChoices,
-		w.parkHomeless, w.mapMessages,
+		w.spreadRefusals, w.createStrangers, w.reportSplits, w.mergeCustomers, w.noteProfiles, w.storeRefusals, w.parkHomeless,
+		w.mapMessages, w.storeOptIns, w.carryNewChoices,
 	}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {
@@ -128,6 +129,7 @@ func (w *presetWrite) parkMessage(msg *providerMessage, contact, reason string) 
 	}
 	w.parked = append(w.parked, parked)
 	msg.isDone = true
+	msg.isParked = true
 }
 
 // drop counts the rows of a message that is not stored.
@@ -187,11 +189,11 @@ func (w *presetWrite) mapTarget(ctx context.Context, target int, block *Block, r
 	m.block = block
 	m.spec = w.specOf(target, m.sch, m.src.Options[optionProperties] == "")
 	m.checked = false
-	err := m.inBatches(rows, func(subset []row) error { return m.mapBatch(ctx, subset, len(subset) == len(rows)) }, m.reject)
+	err := m.inBatches(rows, func(subset []row) error { return m.mapBatch(ctx, subset, len(subset) == len(rows)) }, m.refuse)
 	for _, r := range m.rejected {
 		msg := r.provided.message
 		if !msg.Partial {
-			m.parked = append(m.parked, Parked{Contact: r.contact, Reason: r.reason, Message: string(block.asSent(r.record)), Earliest: r.time})
+			m.parked = append(m.parked, Parked{Contact: r.contact, Reason: r.reason, Question: r.question, Message: string(block.asSent(r.record)), Earliest: r.time})
 		}
 		msg.Partial = true
 	}

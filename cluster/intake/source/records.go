@@ -103,7 +103,7 @@ type mapping struct {
 	checked   bool        // the mapping is known to fit the schema
 	stale     bool        // the schema has changed after some of the parts were built
 	rejected  []rejection // the rows to be parked
-	unmatched []row       // the rows that are dropped because BY finds no contact for them
+	unmatched []row       // the rows for which BY finds no contact
 	created   newContacts
 	parked    []Parked
 	counts    Counts   // reported to the meter once the block is written, so that a retry does not count twice
@@ -123,7 +123,9 @@ type mappedPart struct {
 // rejection is a row with the reason for parking it.
 type rejection struct {
 	row
-	reason string
+	reason   string
+	question *diag.Question // nil unless an answer would let the row be stored
+	awaited  string         // the value of BY, if the row waits for its contact; it has no reason then
 }
 
 func (w *Writer) newMapping(src *catalog.Source, b *Block) (*mapping, error) {
@@ -138,7 +140,9 @@ func (w *Writer) newMapping(src *catalog.Source, b *Block) (*mapping, error) {
 	return &mapping{Writer: w, src: src, spec: spec, block: b, sch: sch, parked: slices.Clone(b.Parked)}, nil
 }
 
-func (m *mapping) reject(r row, reason string) { m.rejected = append(m.rejected, rejection{r, reason}) }
+func (m *mapping) reject(r row, reason string) { m.refuse(rejection{row: r, reason: reason}) }
+
+func (m *mapping) refuse(r rejection) { m.rejected = append(m.rejected, r) }
 
 func (m *mapping) release() {
 	for _, done := range m.releases {
@@ -149,7 +153,9 @@ func (m *mapping) release() {
 // reportCounts adds a block to the source's counters, once it is written.
 func (m *mapping) reportCounts() {
 	meter := m.Meter(m.src)
-	meter.Receive(len(m.block.Records) + len(m.block.Parked) + m.block.Skipped)
+	if m.block.Resending == nil || !m.block.Resending.isAutomatic {
+		meter.Receive(len(m.block.Records) + len(m.block.Parked) + m.block.Skipped)
+	}
 	m.counts.Skipped += uint64(m.block.Skipped)
 	meter.add(m.counts)
 }
@@ -168,7 +174,7 @@ func (m *mapping) write(ctx context.Context) error {
 	var parts []change.Part
 	for _, p := range m.parts {
 		m.keepTimes(p)
-		m.attachMessageInfo(m.src, p.Part, m.messagesOf(p))
+		m.attachRecordInfo(p)
 		identity.KeepMergedValues(m.sch, p.Part, func(i int) *identity.Merge { return p.rows[i].merge })
 		parts = append(parts, p.Part)
 	}
@@ -271,7 +277,7 @@ func (m *mapping) mapRows(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	err = m.inBatches(rows, func(subset []row) error { return m.mapBatch(ctx, subset, len(subset) == len(rows)) }, m.reject)
+	err = m.inBatches(rows, func(subset []row) error { return m.mapBatch(ctx, subset, len(subset) == len(rows)) }, m.refuse)
 	if err != nil {
 		return err
 	}
@@ -314,7 +320,7 @@ const maxBatchBytes = 16 << 20
 // inBatches calls attempt for batches of rows, in order. COPY refuses a whole batch for some faults, such as a column that a strict base
 // lacks. Such a batch is bisected until the guilty rows stand alone, and those are passed to refuse. So one bad record does not cost its
 // neighbours. attempt must keep nothing of a batch that fails.
-func (m *mapping) inBatches(rows []row, attempt func([]row) error, refuse func(r row, reason string)) error {
+func (m *mapping) inBatches(rows []row, attempt func([]row) error, refuse func(rejection)) error {
 	if len(rows) == 0 {
 		return nil
 	}
@@ -330,7 +336,7 @@ func (m *mapping) inBatches(rows []row, attempt func([]row) error, refuse func(r
 			return err
 		}
 		if len(rows) == 1 {
-			refuse(rows[0], reason)
+			refuse(rejection{row: rows[0], reason: reason, question: questionOf(err)})
 			return nil
 		}
 	}
@@ -518,25 +524,75 @@ func (m *mapping) parkRejected(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	made, err := m.timesOfWaiting(ctx)
+	if err != nil {
+		return err
+	}
 	for i, r := range m.rejected {
-		if i > 0 && contacts[i] == contacts[i-1] && m.sameMessage(r.row, rows[i-1]) {
+		if i > 0 && contacts[i] == contacts[i-1] && r.awaited == m.rejected[i-1].awaited && m.sameMessage(r.row, rows[i-1]) {
 			continue
 		}
-		p := Parked{Contact: contacts[i], Reason: r.reason, Message: r.alone(m.block.Records[r.record]), Earliest: r.time, position: r.position}
-		// Park the whole message if it has an envelope. A resend needs it too, since it recognises its failures by their text.
-		if m.block.Sent != nil || m.block.Resending != nil {
-			p.Message = string(m.block.asSent(r.record))
-		}
-		if m.src.Kind == catalog.Kafka {
-			p.Reason = withOrderOfRow(p.Reason, cmp.Or(r.time, m.block.Clock), r.position)
-		}
-		// Two equal records of a topic are two messages. So they are deduplicated by their position, and not by their text.
-		if m.block.As != (node.Batch{}) {
-			p.Key = fmt.Sprintf("%x/%d/%d", m.block.As.Producer, m.block.As.Seq, r.record+r.element*len(m.block.Records))
+		p := m.parkedOf(r, contacts[i])
+		if r.awaited != "" {
+			p.Earliest = made[i]
 		}
 		m.parked = append(m.parked, p)
 	}
 	return nil
+}
+
+// parkedOf returns a rejected row in the form in which it is parked.
+func (m *mapping) parkedOf(r rejection, contact string) Parked {
+	p := Parked{Contact: contact, Reason: r.reason, Question: r.question, Message: r.alone(m.block.Records[r.record]), Earliest: r.time, position: r.position}
+	// Park the whole message if it has an envelope. A resend needs it too, since it recognises its failures by their text.
+	if m.block.Sent != nil || m.block.Resending != nil {
+		p.Message = string(m.block.asSent(r.record))
+	}
+	place := r.record + r.element*len(m.block.Records)
+	if r.awaited != "" {
+		m.waitFor(r.awaited, &p)
+	}
+	// Where nothing tells a retry, an equal record that waits is another one, as it would be if its contact existed: off, on, off.
+	if p.waits && !m.recognisesRetries() {
+		p.Key = fmt.Sprintf("%d/%d/%s", m.block.Clock, place, p.Message)
+	}
+	if m.src.Kind == catalog.Kafka {
+		p.Reason = withOrderOfRow(p.Reason, cmp.Or(r.time, m.block.Clock), r.position)
+	}
+	// Two equal records of a topic are two messages. So they are deduplicated by their position, and not by their text.
+	if m.block.As != (node.Batch{}) {
+		p.Key = fmt.Sprintf("%x/%d/%d", m.block.As.Producer, m.block.As.Seq, place)
+	}
+	return p
+}
+
+// recognisesRetries says whether storing a record twice has the same result as storing it once, whatever came between.
+func (m *mapping) recognisesRetries() bool {
+	ev, isEvents := m.sch.Event(m.src.Target)
+	if isEvents && !ev.Object {
+		return ev.IDProp != 0 || givesIDs(m.spec.stmt)
+	}
+	return m.spec.time != nil
+}
+
+// timesOfWaiting returns when each rejected row that waits was made, by its index. One that says only when it arrived has 0.
+func (m *mapping) timesOfWaiting(ctx context.Context) (map[int]int64, error) {
+	var indexes []int
+	var rows []row
+	for i, r := range m.rejected {
+		if r.awaited != "" {
+			indexes = append(indexes, i)
+			rows = append(rows, r.row)
+		}
+	}
+	times, err := m.timesOf(ctx, rows)
+	made := map[int]int64{}
+	for k, at := range times {
+		if at != m.block.Clock {
+			made[indexes[k]] = at
+		}
+	}
+	return made, err
 }
 
 // sameMessage says whether two rows come from the same received message. The option each makes several rows of one, which is parked once.

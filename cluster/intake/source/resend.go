@@ -34,13 +34,49 @@ type Resending struct {
 	// contactOf has the contact with which each text was parked.
 	contactOf map[string]string
 	parkedAs  map[parkedKey]bool
+	// waiting has the messages that have waited for their contacts. The value says whether one still does.
+	waiting map[waiter]bool
+	waited  map[string]bool
+	// moved has the messages that were parked again under another key, and are removed under their old one.
+	moved       map[string]bool
+	isAutomatic bool // the upkeep has found the contacts of waiting records
+}
+
+// waiter is a waiting message with the id under which it is parked. A message about several people waits for each.
+type waiter struct{ text, contact string }
+
+// noteFailures takes the messages that the write path would park. It returns those that must be parked again, because they are found by
+// their reason or their contact, and these have changed. The others stay as they are.
+func (as *Resending) noteFailures(src *catalog.Source, parked []Parked) (again []Parked) {
+	for _, p := range parked {
+		_, waitsAsBefore := as.waiting[waiter{p.Message, p.Contact}]
+		switch {
+		case p.waits && waitsAsBefore:
+			as.waiting[waiter{p.Message, p.Contact}] = true
+		case p.waits || as.waited[p.Message] || as.isAutomatic:
+			as.moved[p.Message] = true
+			if src.Kind == catalog.Webhook { // the time of its arrival still orders it
+				p.At = as.madeAt[p.Message]
+			}
+			again = append(again, p)
+		default:
+			as.failed[p.Message] = true
+			if p.awaits && !as.parkedAs[p.storageKey(src)] {
+				again = append(again, p)
+			}
+		}
+	}
+	return again
 }
 
 // Resender decodes parked messages in the protocol of their source, and writes them. It must pass the Resending on to the write.
 type Resender func(ctx context.Context, w *Writer, src *catalog.Source, messages []string, as *Resending) error
 
-// resendPageSize is how many parked messages are written together: 8 MiB at most.
-const resendPageSize = 256
+// How many parked messages are written together.
+const (
+	resendPageSize  = 256
+	resendPageBytes = 8 << 20
+)
 
 // parkedMessage is a parked message as Resend reads it from the system base.
 type parkedMessage struct {
@@ -48,12 +84,22 @@ type parkedMessage struct {
 	text     string
 	madeAt   int64 // ms
 	position int64
+	waits    bool // for its contact
 }
 
 // Resend writes the parked messages of a source again, the oldest first, and removes those that now fit. Each is removed only after it is
 // stored, so an interrupted call loses none.
 func (w *Writer) Resend(ctx context.Context, src *catalog.Source, send Resender) (Resent, error) {
+	meter := w.Meter(src)
+	meter.resending.Lock()
+	defer meter.resending.Unlock()
 	return w.resendWhere(ctx, src, send, "TRUE", nil)
+}
+
+// readsObjectsOfTopic is true of the sources whose parked records cannot be sent again, since they could undo a later change.
+func readsObjectsOfTopic(src *catalog.Source, base *schema.Schema) bool {
+	ev, exists := base.Event(src.Target)
+	return exists && ev.Object && src.Kind == catalog.Kafka
 }
 
 // resendWhere is Resend for the messages that match a condition, whose parameters begin with $2.
@@ -66,17 +112,19 @@ func (w *Writer) resendWhere(ctx context.Context, src *catalog.Source, send Rese
 	if err := w.node.NeedVersion(catalog.VersionOfOrder); err != nil {
 		return done, err
 	}
-	if ev, ok := base.Event(src.Target); ok && ev.Object && src.Kind == catalog.Kafka {
+	if readsObjectsOfTopic(src, base) {
 		return done, diag.New(diag.Invalid, diag.Span{}, "the source %q reads objects from a topic, and a parked record may be older than its object or its deletion", src.Name).
 			WithHint("write the rows to the topic again, or DROP PARKED and RESUME SOURCE … FROM START")
 	}
 	var page []parkedMessage
+	pageBytes := 0
 	text := "SELECT contact, event_id, message, reason, time FROM parked WHERE source = $1 AND " + where + " ORDER BY time"
 	err = systembase.QueryEach(ctx, w.node, systemBase, text, append([]schema.Value{intValue(src.ID)}, values...), func(r []schema.Value) error {
-		m := parkedMessage{key: parkedKey{r[0].S, uint64(r[1].I)}, text: r[2].S, madeAt: r[4].I}
+		m := parkedMessage{key: parkedKey{r[0].S, uint64(r[1].I)}, text: r[2].S, madeAt: r[4].I, waits: awaitedValue(r[3].S) != ""}
 		if src.Kind == catalog.Kafka {
-			m.madeAt = timeOfRow(r[3].S)
-			m.position = positionOfRow(r[3].S)
+			reason, _ := cutQuestion(r[3].S)
+			m.madeAt = timeOfRow(reason)
+			m.position = positionOfRow(reason)
 		}
 		// Skip what cannot be replayed: a shard's rejection has no text, a truncated message is incomplete, and a Kafka record without a
 		// time was no row.
@@ -85,10 +133,11 @@ func (w *Writer) resendWhere(ctx context.Context, src *catalog.Source, send Rese
 			return nil
 		}
 		page = append(page, m)
-		if len(page) < resendPageSize {
+		pageBytes += len(m.text)
+		if len(page) < resendPageSize && pageBytes < resendPageBytes {
 			return nil
 		}
-		defer func() { page = nil }()
+		defer func() { page, pageBytes = nil, 0 }()
 		return w.resendPage(ctx, src, systemBase, send, page, &done)
 	})
 	if err == nil && len(page) > 0 {
@@ -102,7 +151,14 @@ func (w *Writer) resendPage(ctx context.Context, src *catalog.Source, systemBase
 	texts := make([]string, len(page))
 	as := &Resending{failed: map[string]bool{}, madeAt: map[string]int64{}, positionOf: map[string]int64{}, contactOf: map[string]string{}}
 	as.parkedAs = map[parkedKey]bool{}
+	as.waiting = map[waiter]bool{}
+	as.waited = map[string]bool{}
+	as.moved = map[string]bool{}
 	for i, m := range page {
+		if m.waits {
+			as.waiting[waiter{m.text, m.key.contact}] = false
+			as.waited[m.text] = true
+		}
 		as.parkedAs[m.key] = true
 		texts[i] = m.text
 		as.madeAt[m.text] = m.madeAt
@@ -113,24 +169,32 @@ func (w *Writer) resendPage(ctx context.Context, src *catalog.Source, systemBase
 	if err := send(ctx, w, src, texts, as); err != nil {
 		return err
 	}
-	var stored []parkedKey
-	for _, m := range page {
-		if !as.failed[m.text] {
-			stored = append(stored, m.key)
-		}
-	}
 	// A failure that matches no message, such as a shard's rejection, may be that of any. Then all must stay parked.
 	for text := range as.failed {
 		if !slices.Contains(texts, text) {
-			stored = nil
+			done.Parked += uint64(len(page))
+			return nil
 		}
 	}
-	done.Stored += uint64(len(stored))
-	done.Parked += uint64(len(page) - len(stored))
-	if len(stored) == 0 {
+	var gone []parkedKey
+	for _, m := range page {
+		stays := as.failed[m.text] || as.waiting[waiter{m.text, m.key.contact}]
+		if stays || as.moved[m.text] {
+			done.Parked++
+		} else {
+			done.Stored++
+		}
+		if !stays {
+			gone = append(gone, m.key)
+		}
+	}
+	if len(gone) == 0 {
 		return nil
 	}
-	where, values := keysCondition(stored)
+	// Events without ids would be stored twice if the caller's deadline came between the write and this.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), Patience)
+	defer cancel()
+	where, values := keysCondition(gone)
 	_, err := w.dropParked(ctx, src, systemBase, where, values)
 	return err
 }

@@ -62,7 +62,7 @@ func (w *Writer) tendDue(ctx context.Context) (err error) {
 		return w.Tend(ctx)
 	}
 	w.node.VisitDueSources(func(base *schema.Schema) int64 {
-		pending, failed := w.tendBase(ctx, base, false)
+		pending, failed := w.tendBase(ctx, base, false, false)
 		err = errors.Join(err, failed)
 		if pending || failed != nil {
 			return deadline.Now
@@ -83,23 +83,23 @@ func (w *Writer) nextExpiry(base *schema.Schema) int64 {
 	return next
 }
 
-// Tend does one round of maintenance for all bases: it finishes the merges of pending aliases, and deletes expired visitors. Several nodes
-// may run it at once.
+// Tend does one round of maintenance for all bases: it finishes the merges of pending aliases, stores the records whose contacts have
+// appeared, and deletes expired visitors. Several nodes may run it at once.
 func (w *Writer) Tend(ctx context.Context) (err error) {
 	cat := w.node.Catalog()
 	period := w.Now() / purgeTextsEvery.Milliseconds()
 	purgeTexts := w.lastPurgePeriod.Swap(period) != period
 	for _, base := range cat.Bases() {
 		if catalog.IsActive(base) && cat.HadSource(base.Base) {
-			_, failed := w.tendBase(ctx, base, purgeTexts)
+			_, failed := w.tendBase(ctx, base, purgeTexts, true)
 			err = errors.Join(err, failed)
 		}
 	}
 	return errors.Join(err, w.finishRequests(ctx))
 }
 
-// tendBase says whether the base has had pending aliases, which need another round.
-func (w *Writer) tendBase(ctx context.Context, base *schema.Schema, purgeTexts bool) (pending bool, _ error) {
+// tendBase says whether the base has had pending aliases or waiting records, which need another round. allWaiting is as in tendWaiting.
+func (w *Writer) tendBase(ctx context.Context, base *schema.Schema, purgeTexts, allWaiting bool) (pending bool, _ error) {
 	systemBase := w.node.Catalog().Annex(base.Base)
 	if systemBase == nil { // dropped meanwhile
 		return false, nil
@@ -108,7 +108,9 @@ func (w *Writer) tendBase(ctx context.Context, base *schema.Schema, purgeTexts b
 	defer cancel()
 	unordered := w.keepOrderOfAll(ctx, base)
 	pending, unmerged := w.finishMerges(ctx, base, systemBase)
-	failed := errors.Join(unordered, unmerged, w.expire(ctx, base, systemBase))
+	waits, unstored := w.tendWaiting(ctx, base, systemBase, allWaiting)
+	pending = pending || waits
+	failed := errors.Join(unordered, unmerged, unstored, w.expire(ctx, base, systemBase))
 	if purgeTexts {
 		failed = errors.Join(failed, w.node.ForgetTexts(ctx, systemBase))
 	}

@@ -32,6 +32,8 @@ type Config struct {
 	Merge func(ctx context.Context, sch *schema.Schema, from, into string) error
 	// Merging says whether a merge of a contact has begun and not finished. The contact itself may be gone already.
 	Merging func(sch *schema.Schema, from string) bool
+	// Resend decodes the parked records of webhook and Kafka sources.
+	Resend Resender
 	// Wrote is told what each write did to a base, for the metrics.
 	Wrote  func(done change.Result, rejected int)
 	Logger *slog.Logger
@@ -137,19 +139,12 @@ func (w *Writer) deliver(ctx context.Context, src *catalog.Source, d delivery) e
 	return d.park(ctx, w, src, refused)
 }
 
-// park parks messages. During a resend they are parked already, so it only marks them as failed, which keeps them parked.
+// park parks messages. During a resend most are parked already.
 func (d *delivery) park(ctx context.Context, w *Writer, src *catalog.Source, parked []Parked) error {
-	if d.resending == nil {
-		return w.park(ctx, src, parked)
+	if d.resending != nil {
+		parked = d.resending.noteFailures(src, parked)
 	}
-	var waiting []Parked
-	for _, p := range parked {
-		d.resending.failed[p.Message] = true
-		if p.awaits && !d.resending.parkedAs[p.storageKey(src)] { // it waits for something else now, and is found only by that reason
-			waiting = append(waiting, p)
-		}
-	}
-	return w.park(ctx, src, waiting)
+	return w.park(ctx, src, parked)
 }
 
 // Patience is how long a request to a source retries before it fails.
@@ -198,4 +193,12 @@ func dataErrorReason(err error) string {
 		return known.Msg
 	}
 	return ""
+}
+
+// questionOf returns the question that an error asks, or nil.
+func questionOf(err error) *diag.Question {
+	if known, ok := errors.AsType[*diag.Error](err); ok {
+		return known.Question
+	}
+	return nil
 }

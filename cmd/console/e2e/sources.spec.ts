@@ -33,7 +33,7 @@ test('a mail provider is set up from its preset, and its first message is shown'
   const opened = (email: string) => ({ event: 'open', email, timestamp, sg_event_id: email, sg_message_id: 'm1', campaign: 'spring' });
   expect(await post(address, JSON.stringify(['ann@mail.example', 'nobody@mail.example'].map(opened)))).toBe(200);
   await expect(page.getByText('It works: 2 messages have arrived')).toBeVisible();
-  await expect(page.getByText('1 message was dropped, because no contact has the address')).toBeVisible();
+  await expect(page.getByText('1 message was not stored, because no contact has the address yet')).toBeVisible();
   await expect(page.getByRole('region', { name: 'The newest Mail' })).toContainText(/c1.*opened.*spring/);
   expect((await base.query('SELECT contact, kind FROM mail')).rows).toEqual([['c1', 'opened']]);
   await expectAccessible(page);

@@ -3,6 +3,7 @@ package describe
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"math"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -35,6 +36,7 @@ var sourceColumns = []column{
 	{"options", textColumn}, {"topic", textColumn}, {"mapping", textColumn},
 	{"where", textColumn}, {"skipped", intColumn}, {"deleted", intColumn}, {"rounded", intColumn},
 	{"outdated", intColumn}, {"erased", intColumn}, {"suppressed", intColumn}, {"widened", intColumn}, {"unmatched", intColumn},
+	{"waiting", intColumn}, {"expired", intColumn},
 }
 
 // showSources runs SHOW SOURCES. The counts are summed over all nodes.
@@ -45,27 +47,31 @@ func (x *Statement) showSources(ctx context.Context, sch *schema.Schema) error {
 	var rows [][]any
 	for _, src := range x.Node.Catalog().Sources(sch.Base) {
 		c := counts[src.ID]
-		var waiting, lag any
+		var all, waiting, lag any
 		if uncounted == nil {
-			waiting = parked[src.ID]
+			all, waiting = parked[src.ID].All, parked[src.ID].Waiting
 		}
 		if src.Kind == catalog.Kafka {
 			lag = c.Lag
 		}
 		rows = append(rows, []any{
 			src.Name, string(src.Kind), orNil(src.Target), source.StateOf(src, c, x.Node.Wall()), math.Round(c.PerSecond*100) / 100,
-			int64(c.Received), int64(c.Stored), int64(c.Duplicates), waiting, int64(c.Refused), int64(c.Lost),
+			int64(c.Received), int64(c.Stored), int64(c.Duplicates), all, int64(c.Refused), int64(c.Lost),
 			lag, float64(c.Behind.Milliseconds()) / 1000, instantOrNil(c.LastAt), orNil(cmp.Or(src.Reason, c.Error)), instantOrNil(c.ErrorAt),
 			orNil(source.ShownOptions(src)), orNil(src.URL), orNil(src.Mapping),
 			orNil(src.Where), int64(c.Skipped), int64(c.Deleted), int64(c.Rounded),
 			int64(c.Outdated), int64(c.Erased), int64(c.Suppressed), int64(c.Widened), int64(c.Unmatched),
+			waiting, int64(c.Expired),
 		})
 	}
 	return x.table(sourceColumns, rows...)
 }
 
-// parkedAtOnce is how many parked messages one record has: 8 MiB at most.
-const parkedAtOnce = 256
+// How many parked messages one record has.
+const (
+	parkedAtOnce      = 256
+	parkedBytesAtOnce = 8 << 20
+)
 
 // showSourceParked lists the messages that a source could not store, in several records if there are many.
 func (x *Statement) showSourceParked(ctx context.Context, stmt *ast.ShowSourceParked) error {
@@ -77,16 +83,22 @@ func (x *Statement) showSourceParked(ctx context.Context, stmt *ast.ShowSourcePa
 	if err != nil {
 		return err
 	}
-	columns := schemaOf([]column{{"at", timeColumn}, {"contact", textColumn}, {"reason", textColumn}, {"message", textColumn}})
+	columns := schemaOf([]column{{"at", timeColumn}, {"contact", textColumn}, {"reason", textColumn}, {"message", textColumn}, {"question", textColumn}})
 	if err := x.beginBeforeRead(ctx, sch, columns); err != nil {
 		return err
 	}
 	var rows [][]any
+	size := 0
 	err = x.Sources.ShowParked(ctx, src, func(p source.Parked) (err error) {
-		rows = append(rows, []any{arrow.Timestamp(p.At), orNil(p.Contact), p.Reason, orNil(p.Message)})
-		if len(rows) == parkedAtOnce {
+		var question []byte
+		if p.Question != nil {
+			question, _ = json.Marshal(p.Question) // cannot fail for these types
+		}
+		rows = append(rows, []any{arrow.Timestamp(p.At), orNil(p.Contact), p.Reason, orNil(p.Message), orNil(string(question))})
+		size += len(p.Message)
+		if len(rows) == parkedAtOnce || size >= parkedBytesAtOnce {
 			err = x.record(columns, rows)
-			rows = nil
+			rows, size = nil, 0
 		}
 		return err
 	})

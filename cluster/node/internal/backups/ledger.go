@@ -61,6 +61,20 @@ func (k *Keeper) RecordReused(ctx context.Context, sch *schema.Schema, heldUntil
 	})
 }
 
+// RecordTombstones enters the tombstones of ids that no contact has had, with their times in ms.
+func (k *Keeper) RecordTombstones(ctx context.Context, sch *schema.Schema, times map[string]int64) error {
+	if len(times) == 0 {
+		return nil
+	}
+	return k.Record(ctx, func(salt backup.Salt) (entries backup.Ledger) {
+		for id, at := range times {
+			tombstone := salt.NewTombstone(uint32(sch.LedgerID()), change.TombstoneKey([]byte(id)), at)
+			entries = append(entries, tombstone[:]...)
+		}
+		return entries
+	})
+}
+
 // DropErased drops a base in the catalog and enters it into the ledger, in one step: a repetition could not name the base after the drop,
 // and an entry without the drop would erase a living base from its backups. dropped is false if nothing is known to have changed.
 func (k *Keeper) DropErased(ctx context.Context, sch *schema.Schema) (dropped bool, _ error) {

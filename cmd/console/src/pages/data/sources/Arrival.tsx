@@ -7,7 +7,7 @@ import { showSources } from './sources';
 
 /** What else may have become of a message, by the columns of SHOW SOURCES. */
 const fates: [column: string, one: string, many: string, why: string][] = [
-  ['unmatched', 'message was', 'messages were', 'dropped, because no contact has the address'],
+  ['unmatched', 'message was', 'messages were', 'not stored, because no contact has the address yet'],
   ['skipped', 'message was', 'messages were', 'of a kind that this source does not store'],
   ['duplicates', 'message was', 'messages were', 'stored before, and not counted again'],
   ['outdated', 'message was', 'messages were', 'older than the stored values'],

@@ -139,7 +139,7 @@ function Creating({ definition, onChange }: FieldsProps) {
       <Checkbox isSelected={creates} onChange={(isOn) => onChange(withCreating(definition, isOn))}>
         An address that nobody has becomes a new contact
       </Checkbox>
-      {!creates && <p className="muted small">Without this, the messages of such an address are not stored.</p>}
+      {!creates && <p className="muted small">Without this, the messages of such an address are not stored until a contact has it.</p>}
     </div>
   );
 }

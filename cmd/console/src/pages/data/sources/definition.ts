@@ -131,7 +131,7 @@ export const createsUnmatched = ({ options }: Definition): boolean => options.un
 /** Says whether an address that nobody has becomes a contact. Another way of the source with such messages stays. */
 export function withCreating(definition: Definition, creates: boolean): Definition {
   if (creates === createsUnmatched(definition)) return definition;
-  return { ...definition, options: { ...definition.options, unmatched: creates ? 'create' : undefined } };
+  return { ...definition, options: { ...definition.options, unmatched: creates ? 'create' : 'park' } };
 }
 
 /** Gives a new webhook another target. Contacts and events have other parts. */
