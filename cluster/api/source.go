@@ -36,7 +36,8 @@ func (s *Service) newSources() *source.Writer {
 
 // boundSource checks CREATE SOURCE. It returns the change, and the source that it replaces or nil.
 func (x *execution) boundSource(stmt *ast.CreateSource, sch *schema.Schema, opt bind.Options) (*catalog.SourceChange, *catalog.Source, error) {
-	d, err := source.Define(stmt, sch, opt)
+	old := x.node.Catalog().Source(sch.Base, stmt.Name.Name)
+	d, err := source.Define(stmt, old, sch, opt)
 	if err == nil && d.Kind == catalog.Kafka {
 		err = x.checkTopic(d.URL, d.Options, d.Secrets, stmt.URL, stmt.Settings)
 	}
@@ -56,7 +57,6 @@ func (x *execution) boundSource(stmt *ast.CreateSource, sch *schema.Schema, opt 
 			return nil, nil, err
 		}
 	}
-	old := x.node.Catalog().Source(sch.Base, stmt.Name.Name)
 	// This sets an option that older nodes do not know, so it waits for the cluster's version.
 	if x.node.NeedVersion(catalog.VersionOfSourceOptions) == nil {
 		source.FollowTable(d, old, sch)
@@ -83,6 +83,10 @@ func checkCreateSource(x *execution, stmt *ast.CreateSource, sch *schema.Schema,
 func (x *execution) createSource(ctx context.Context, stmt *ast.CreateSource) error {
 	sch, err := x.schema()
 	if err != nil {
+		return err
+	}
+	// A replacement keeps the secret, which may just have been set through another node.
+	if err := x.node.SyncCatalog(ctx); err != nil {
 		return err
 	}
 	ch, old, err := x.boundSource(stmt, sch, x.bindOptions(sch))

@@ -97,12 +97,12 @@ func TestJoiningStatements(t *testing.T) {
 	} {
 		p.must("shop", "CREATE OR REPLACE CHANNEL c ADDRESS "+channel)
 		got := slices.DeleteFunc(p.proposed(source), func(proposal string) bool { return strings.Contains(proposal, "ALTER CHANNEL") })
-		want := "CREATE OR REPLACE SOURCE shop WEBHOOK INTO purchase (" + list + ") WITH (preset = 'shopify', secret = $secret, signature = 'shopify')"
+		want := "CREATE OR REPLACE SOURCE shop WEBHOOK INTO purchase (" + list + ") WITH (preset = 'shopify', signature = 'shopify')"
 		switch {
 		case list == "" && len(got) == 0:
 		case !slices.Contains(got, want):
 			t.Errorf("%s proposes %q; want the list %q", channel, got, list)
-		case !strings.HasPrefix(list, "the_consent") && p.proposed(strings.Replace(want, "$secret", "'hidden'", 1)) != nil:
+		case !strings.HasPrefix(list, "the_consent") && p.proposed(want) != nil:
 			t.Errorf("%s is still apart", channel)
 		}
 	}

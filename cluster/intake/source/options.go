@@ -95,8 +95,8 @@ var listOptions = []string{OptionOrigins, OptionContext, optionNull}
 var envelopeOf = map[catalog.SourceKind]string{catalog.Webhook: "sns", catalog.Kafka: "debezium"}
 
 // Define validates CREATE SOURCE against a schema, and returns the definition to store. Of a topic's URL and the options for its brokers
-// and its registry, it checks only that they are texts.
-func Define(stmt *ast.CreateSource, sch *schema.Schema, opt bind.Options) (*catalog.SourceDefinition, error) {
+// and its registry, it checks only that they are texts. old is the source of that name, or nil.
+func Define(stmt *ast.CreateSource, old *catalog.Source, sch *schema.Schema, opt bind.Options) (*catalog.SourceDefinition, error) {
 	d := &catalog.SourceDefinition{Kind: kinds[stmt.Kind], Options: map[string]string{}, Lists: map[string][]string{}, Secrets: map[string]string{}}
 	var err error
 	d.URL, err = write.CreateSource(stmt, sch, opt)
@@ -130,7 +130,7 @@ func Define(stmt *ast.CreateSource, sch *schema.Schema, opt bind.Options) (*cata
 	if err != nil || stmt.Into == nil {
 		return d, cmp.Or(err, checkAddress(d, sch))
 	}
-	if err := cmp.Or(checkProvider(stmt, d), checkChannel(stmt, d, sch), checkCopyOptOuts(stmt, d)); err != nil {
+	if err := cmp.Or(keepSecrets(stmt, d, old), checkProvider(stmt, d), checkChannel(stmt, d, sch), checkCopyOptOuts(stmt, d)); err != nil {
 		return nil, err
 	}
 	spec, err := newSpec(stmt, d)
@@ -247,7 +247,7 @@ func checkSetting(kind catalog.SourceKind, s write.Setting) (expected string) {
 	case optionPreset:
 		return oneOf(preset.Names()...)
 	case optionSignature:
-		return oneOf(signature.Names()...)
+		return oneOf(append(signature.Names(), none)...)
 	case optionContactKey:
 		return unless(s.Values[0] != "", "the key of the metadata that has the contact's id, like 'user_id'")
 	case optionOnDelete:

@@ -265,7 +265,7 @@ func comparedWith(attribute, value ast.Expr, meansYes bool) consentTest {
 	return test
 }
 
-// replacement returns the statement that adds entries to the source's list. A secret is a parameter.
+// replacement returns the statement that adds entries to the source's list. It keeps the secret by leaving it out.
 func (j *joining) replacement(entries []string) string {
 	src := j.src
 	if src.Mapping != "" {
@@ -278,9 +278,6 @@ func (j *joining) replacement(entries []string) string {
 	var options []string
 	for name, value := range explicitOptions(&src.SourceDefinition) {
 		options = append(options, name+" = "+lex.Quote(value, '\''))
-	}
-	for name := range src.Secrets {
-		options = append(options, name+" = $"+name)
 	}
 	slices.Sort(options)
 	return text + " WITH (" + strings.Join(options, ", ") + ")"

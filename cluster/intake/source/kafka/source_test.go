@@ -250,3 +250,18 @@ func TestStatementsAboutTopics(t *testing.T) {
 		f.wantAll(fmt.Sprint(err), want)
 	}
 }
+
+func TestAPasswordIsKeptOnlyForItsBrokers(t *testing.T) {
+	f := start(t, alone)
+	const replace = "CREATE OR REPLACE SOURCE s FROM URL INTO visit WITH (sasl = 'plain', user = 'me'"
+	f.ask(replace + ", password = 'hush')")
+	f.ask(replace + ", parked_mib = 1)")
+	for _, elsewhere := range []string{strings.Replace(f.withURL(replace), "/t'", "/u'", 1), strings.Replace(f.withURL(replace), "'me'", "'you'", 1)} {
+		if _, err := f.Try(0, "shop", elsewhere+")"); err == nil || !strings.Contains(err.Error(), "password") {
+			t.Errorf("%s: %v", elsewhere, err)
+		}
+	}
+	if got := f.source().Secrets["password"]; got != "hush" {
+		t.Errorf("the password is %q", got)
+	}
+}
