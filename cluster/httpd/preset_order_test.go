@@ -72,11 +72,13 @@ func TestOrdersBesideMerges(t *testing.T) {
 	}
 }
 
-func TestTestOrdersCanBeLeftOut(t *testing.T) {
+func TestTestOrdersAreSkippedUnlessWhereReadsThem(t *testing.T) {
 	p := withProviders(t, "shop WEBHOOK INTO purchase WITH (preset = shopify)")
-	p.shopify(1, "orders/create", orderOf(7, "", 1, 10)+`,"test":true`)
-	p.must("shop", "CREATE OR REPLACE SOURCE shop WEBHOOK INTO purchase WHERE test = FALSE WITH (preset = shopify)")
 	p.shopify(1, "orders/create", orderOf(7, "", 2, 10)+`,"test":true`)
+	p.is("SELECT id, count(purchase) FROM contacts", "u1,0")
+	p.must("shop", "CREATE OR REPLACE SOURCE shop WEBHOOK INTO purchase WHERE test IS NOT NULL WITH (preset = shopify)")
+	p.shopify(1, "orders/create", orderOf(7, "", 1, 10)+`,"test":true`)
 	p.shopify(1, "orders/create", orderOf(7, "", 3, 10))
+	p.is("SELECT CAST(sum(purchase.total) - coalesce(sum(purchase_refunds.amount), 0) AS INT) FROM contacts", "20")
 	p.is("SELECT order_id, test FROM purchase_items ORDER BY 1", "1,true\n3,false")
 }

@@ -34,7 +34,15 @@ func (w *presetWrite) evaluateFor(ctx context.Context, stmt *ast.CopyFrom, messa
 	return m.evaluate(ctx, stmt, rows)
 }
 
+// applyWhere skips the messages that the source does not want. Those of tests are among them, unless its WHERE decides about them.
 func (w *presetWrite) applyWhere(ctx context.Context) error {
+	if !slices.Contains(keysIn(w.spec.where), preset.KeyTest) {
+		for _, msg := range w.those(func(msg *providerMessage) bool { return msg.Test }) {
+			w.counts.Skipped++
+			msg.isDone = true
+		}
+		w.messages = slices.DeleteFunc(w.messages, func(msg *providerMessage) bool { return msg.isDone })
+	}
 	if w.spec.where == nil {
 		return nil
 	}

@@ -176,7 +176,7 @@ func checkListOfPreset(stmt *ast.CreateSource, p *preset.Preset) error {
 		known = append(known, keysOfTarget(&p.Targets[0])...)
 	case filtersRows:
 		return diag.New(diag.Invalid, list.Target.At, "this preset writes into several targets, so it has no WHERE except on test").
-			WithHint("write WHERE test = FALSE, or a source without a preset")
+			WithHint("leave it out, or write a source without a preset")
 	default:
 		if err := checkListedAttributes(list, p.Customers()); err != nil {
 			return err
