@@ -167,7 +167,7 @@ func (c Choice) lifts(refusal Choice, inRowOfPerson bool) bool {
 	case !isOwn && (refusal.Person != 0 || c.Stay != 0):
 		return false
 	}
-	return c.Topic == "" || isSameTopic
+	return c.Topic == "" || isSameTopic || refusal.Topic == SomeTopic && c.Origin == refusal.Origin
 }
 
 // replaces says whether a choice makes another needless.
@@ -383,3 +383,7 @@ func (s Standing) Deciding(consents bool) Choice {
 	}
 	return latest
 }
+
+// SomeTopic is the Topic of a refusal that a provider infers from an earlier one, without saying which topic was left. The person's opt-in
+// to any topic of that provider lifts it. It is stored.
+const SomeTopic = "*"

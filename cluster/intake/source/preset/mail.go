@@ -54,6 +54,7 @@ type mailEvent struct {
 	reason         string // the provider's own word for a failure. Its free texts are left out, since they repeat the address
 	machine        bool
 	permanent      bool
+	notice         string // as Message.Notice
 
 	// These are for the choice alone, and are not stored with the event.
 	impliedTopic string // stands in for an empty topic
@@ -64,7 +65,7 @@ func (t *translation) addMail(e *mailEvent, id ...string) {
 	if e.kind == "" {
 		return
 	}
-	m := t.begin(Message{Person: Person{Contact: e.contact, Email: e.email}})
+	m := t.begin(Message{Person: Person{Contact: e.contact, Email: e.email}, Notice: e.notice})
 	row := t.addEvent(0, e.time, keys{
 		KeyContact: e.contact, KeyEmail: e.email, "kind": e.kind, "message": e.message, "campaign": e.campaign, "url": e.url,
 		"topic": e.topic, "reason": e.reason, "machine": e.machine, "permanent": e.permanent,
@@ -112,7 +113,7 @@ func ReasonOfMail(kind, reason string, permanent bool) string {
 // suppressionCause returns the kind of event for which a provider has listed an address, by its own word for that, or "".
 func suppressionCause(reason string) string {
 	switch strings.ToLower(reason) {
-	case "unsubscribed address", "group unsubscribe", "suppress-unsubscribe":
+	case "unsubscribed address", "group unsubscribe", "suppress-unsubscribe", "unsubscribedrecipient":
 		return unsubscribed
 	case "spam reporting address", "suppress-complaint", "spamcomplaint":
 		return complained

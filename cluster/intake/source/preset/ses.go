@@ -2,9 +2,13 @@ package preset
 
 import (
 	"cmp"
+	"fmt"
 	"net/mail"
 	"regexp"
+	"slices"
 	"strings"
+
+	"github.com/musterdb/muster/cluster/catalog/tables"
 )
 
 // sesTypes has the kind of each type of event, the key of its details, and the key there of the recipients that it is about.
@@ -20,6 +24,12 @@ var sesTypes = map[string]struct{ kind, details, recipients string }{
 	"Complaint":         {complained, "complaint", "complainedRecipients"},
 	"Subscription":      {"", "subscription", ""},
 }
+
+// sesDeadAddress has the subtypes of the permanent bounces that find fault with the address.
+var sesDeadAddress = []string{"General", "NoEmail", ""}
+
+// sesUnsubscribed is the subtype of a mail that SES has withheld from someone who has left its topic, or all of them.
+const sesUnsubscribed = "UnsubscribedRecipient"
 
 // ses reads an event of Amazon SES, which has the MessageId of its notification among its keys.
 func ses(t *translation, r value) error {
@@ -38,10 +48,17 @@ func ses(t *translation, r value) error {
 		machine: details.at("isBotEvent").text() == "Likely", permanent: details.at("bounceType").text() == "Permanent",
 	}
 	// SES reports a mail that it has withheld as a bounce or a complaint.
-	if list := firstText(details.at("bounceSubType"), details.at("complaintSubType")); strings.Contains(list, "Suppress") {
+	if list := firstText(details.at("bounceSubType"), details.at("complaintSubType")); strings.Contains(list, "Suppress") || list == sesUnsubscribed {
 		e.kind = suppressed
 		e.reason = list
 		e.permanent = false
+	}
+	if e.reason == sesUnsubscribed {
+		e.impliedTopic = tables.SomeTopic
+	}
+	if e.permanent && !slices.Contains(sesDeadAddress, e.reason) {
+		e.permanent = false
+		e.notice = fmt.Sprintf("the permanent bounce has the unknown subtype %.100q; if the address is dead or its owner has left, UNSUBSCRIBE it", e.reason)
 	}
 	id := r.at("MessageId").text()
 	if id == "" {

@@ -43,6 +43,9 @@ func stripe(t *translation, r value) error {
 	if eventType == "" {
 		return notOf("Stripe", "type")
 	}
+	if r.at("object").text() == "v2.core.event" {
+		return errors.New("the record is a thin event, which lacks its object; choose the payload style Snapshot for this destination at Stripe")
+	}
 	at := r.at("created").instant()
 	// Stripe's times are whole seconds, and an object is often created and changed within one. Add milliseconds, so that the writes are
 	// ordered created, updated, deleted, whichever arrives first.
