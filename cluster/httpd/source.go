@@ -159,7 +159,7 @@ func (s *server) webhook(w http.ResponseWriter, r *http.Request) {
 	defer end()
 	var block source.Block
 	err = s.authenticate(r, src, body)
-	if err == nil && source.TakesForms(src) {
+	if err == nil && source.TakesForms(src, webhook.IsForm(body)) {
 		block, err = webhook.ReadForm(body)
 	} else if err == nil {
 		block, err = webhook.Read(body, src.Options[source.OptionEnvelope])

@@ -196,10 +196,12 @@ func presetWritesAttributes(d *catalog.SourceDefinition) bool {
 	return p != nil && p.HasCustomers()
 }
 
-// TakesForms says whether the provider of a source posts forms.
-func TakesForms(src *catalog.Source) bool {
-	p := preset.Named(src.Options[optionPreset])
-	return p != nil && p.PostsForms
+// TakesForms says whether the body of a request to a source is read as a form. isForm says that it looks like one.
+func TakesForms(src *catalog.Source, isForm bool) bool {
+	if p := preset.Named(src.Options[optionPreset]); p != nil {
+		return p.PostsForms
+	}
+	return isForm && src.Options[OptionEnvelope] == ""
 }
 
 // SignatureOf returns how the requests to a source must be signed, or nil.
