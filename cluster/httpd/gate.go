@@ -40,14 +40,16 @@ func NewGate(cfg Config) *Gate {
 }
 
 func (g *Gate) refuse(w http.ResponseWriter, r *http.Request) {
-	if isOfSource(r.URL.Path) {
-		w.Header().Set("Retry-After", sourceRetryAfter)
-	}
+	var err error = diag.New(diag.Unavailable, diag.Span{}, "%s", g.why()).WithHint("try again in a moment; GET /readyz says when it serves").Because(diag.Recovering)
 	if waits := g.whyWaiting(r); waits != nil {
-		fail(w, waits)
+		err = waits
+	}
+	if !isOfSource(r.URL.Path) {
+		fail(w, err)
 		return
 	}
-	fail(w, diag.New(diag.Unavailable, diag.Span{}, "%s", g.why()).WithHint("try again in a moment; GET /readyz says when it serves").Because(diag.Recovering))
+	w.Header().Set("Retry-After", sourceRetryAfter)
+	writeProblem(w, statusForRetry(r), ProblemOf(err))
 }
 
 // Drain has /readyz fail from now on, so that a load balancer sends requests elsewhere. All others are still served.

@@ -26,7 +26,7 @@ var (
 	sourceExpired    = sourceDesc("expired_total", "Records that were removed while they waited for their contacts.")
 	sourceLost       = sourceDesc("lost_total", "Messages and records that were not parked, because too many are.")
 	sourceRefused    = sourceDesc("refused_total", "Requests that were answered with 4xx, which their senders drop.")
-	sourceFailures   = sourceDesc("failures_total", "Requests that were answered with 503, and attempts that failed.")
+	sourceFailures   = sourceDesc("failures_total", "Requests that were answered with 429 or 503, and attempts that failed.")
 	sourceLag        = sourceDesc("lag_records", "Records of a topic that are yet to be read.")
 	sourceBehind     = sourceDesc("lag_seconds", "How far the reading of a topic is behind.")
 	sourceUnknown    = prometheus.NewDesc("muster_source_unknown_keys_total", "Requests whose key opened no source.", nil, nil)

@@ -95,7 +95,7 @@ func TestAWriteWithoutAPlaceIsRefusedWhole(t *testing.T) {
 			{"POST /v1/statements/" + prepared.ID, "{}", asJSON, 429},
 			{queryLine, "/* a comment */ insert into contacts (id) values ('inserted')", csv, 429},
 			{queryLine, "UPDATE contacts SET email = NULL WHERE id = 'c'", csv, 429},
-			{"POST /v1/track", `{"userId": "tracked", "event": "seen"}`, web, 503},
+			{"POST /v1/track", `{"userId": "tracked", "event": "seen"}`, web, 429},
 			{"POST /v1/sources/hook", `{"id": "hooked"}`, hook, 503},
 		}
 		state := func() string {

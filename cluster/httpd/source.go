@@ -17,11 +17,21 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
-// The routes of sources take a key and no login. Their senders drop a request that is answered with 4xx, and some give up within
-// seconds if Retry-After is short.
+// The routes of sources take a key and no login. Their senders drop a request that is refused, and some give up within seconds if
+// Retry-After is short.
 
-// sourceRetryAfter is the Retry-After of every 503 of a source, in seconds.
+// sourceRetryAfter is the Retry-After of every request that a source puts off, in seconds.
 const sourceRetryAfter = "30"
+
+// statusForRetry returns the status after which the sender of a request tries again for longest. Tracking SDKs obey Retry-After only with
+// 429, and Brevo discards a webhook after a 5xx. Other senders of webhooks may discard one after any 4xx.
+func statusForRetry(r *http.Request) int {
+	agent := strings.ToLower(r.UserAgent())
+	if isOfTracking(r.URL.Path) || strings.Contains(agent, "brevo") || strings.Contains(agent, "sendinblue") {
+		return http.StatusTooManyRequests
+	}
+	return http.StatusServiceUnavailable
+}
 
 const webhookPath = "/v1/sources/"
 
@@ -64,7 +74,7 @@ func (s *server) openSource(w http.ResponseWriter, r *http.Request, key string, 
 	case errors.Is(err, source.ErrUnknownKey):
 		challenge(w, err)
 	case err != nil:
-		putOff(w, err)
+		putOff(w, r, err)
 	default:
 		callerOf(r).keyed = true
 		listener.ProbationIn(r.Context()).Lift()
@@ -85,25 +95,25 @@ func (s *server) readSourceBody(w http.ResponseWriter, r *http.Request, src *cat
 }
 
 // putOff answers a failure of the server. Its words may name bases and nodes, and whoever has a key is a stranger.
-func putOff(w http.ResponseWriter, err error) {
+func putOff(w http.ResponseWriter, r *http.Request, err error) {
 	w.Header().Set("Retry-After", sourceRetryAfter)
 	if errors.Is(err, context.DeadlineExceeded) { // no internal error, for which an alert would fire
 		err = diag.New(diag.Unavailable, diag.Span{}, "the request took too long").Because(diag.Busy)
 	}
 	outcomeOf(w).failure = ProblemOf(err).failure()
 	p := ProblemOf(diag.New(diag.Unavailable, diag.Span{}, "the source takes nothing now").WithHint("send the request again later; SHOW SOURCES says why"))
-	writeJSON(w, http.StatusServiceUnavailable, plainError{p})
+	writeJSON(w, statusForRetry(r), plainError{p})
 }
 
 // refuseBody answers a body that could not be read. The source is nil if the header had no key.
-func (s *server) refuseBody(w http.ResponseWriter, src *catalog.Source, err error) {
+func (s *server) refuseBody(w http.ResponseWriter, r *http.Request, src *catalog.Source, err error) {
 	p := ProblemOf(err)
 	passes := p.status() >= http.StatusInternalServerError || p.status() == http.StatusTooManyRequests
 	switch {
 	case passes && src == nil:
-		putOff(w, err)
+		putOff(w, r, err)
 	case passes:
-		s.answerSource(w, src, err)
+		s.answerSource(w, r, src, err)
 	case src == nil:
 		challenge(w, errors.New("the request has no key, and "+p.Message))
 	case p.Code == diag.Limit:
@@ -124,10 +134,10 @@ func challenge(w http.ResponseWriter, why error) {
 }
 
 // answerSource answers a request that was read.
-func (s *server) answerSource(w http.ResponseWriter, src *catalog.Source, err error) {
+func (s *server) answerSource(w http.ResponseWriter, r *http.Request, src *catalog.Source, err error) {
 	if err != nil {
 		s.svc.Sources().Meter(src).Fail(err)
-		putOff(w, err)
+		putOff(w, r, err)
 		return
 	}
 	writeJSON(w, http.StatusOK, taken{true})
@@ -146,14 +156,14 @@ func (s *server) webhook(w http.ResponseWriter, r *http.Request) {
 	}
 	body, release, err := s.readSourceBody(w, r, src, webhook.MaxBodyBytes)
 	if err != nil {
-		s.refuseBody(w, src, err)
+		s.refuseBody(w, r, src, err)
 		return
 	}
 	defer release()
 	sources := s.svc.Sources()
 	src, end, err := sources.BeginWrite(src)
 	if err != nil {
-		putOff(w, err)
+		putOff(w, r, err)
 		return
 	}
 	defer end()
@@ -165,7 +175,7 @@ func (s *server) webhook(w http.ResponseWriter, r *http.Request) {
 		block, err = webhook.Read(body, src.Options[source.OptionEnvelope])
 	}
 	if err != nil {
-		s.refuseBody(w, src, err)
+		s.refuseBody(w, r, src, err)
 		return
 	}
 	ctx, cancel := sourceContext(r)
@@ -173,7 +183,7 @@ func (s *server) webhook(w http.ResponseWriter, r *http.Request) {
 	block.Clock = sources.Now()
 	spec, err := source.SpecOf(src)
 	if err != nil {
-		s.answerSource(w, src, err)
+		s.answerSource(w, r, src, err)
 		return
 	}
 	origin := source.Origin{Time: block.Clock, Header: func(name string) ([]byte, bool) {
@@ -186,7 +196,7 @@ func (s *server) webhook(w http.ResponseWriter, r *http.Request) {
 	if err = sources.Admit(src, len(block.Records)+len(block.Parked)); err == nil {
 		err = source.Patiently(ctx, func() error { return sources.WriteRecords(ctx, src, block) })
 	}
-	s.answerSource(w, src, err)
+	s.answerSource(w, r, src, err)
 }
 
 // authenticate checks the signature of a request, if its source has a secret. Proxies log URLs, so a key may stand there only if

@@ -384,17 +384,18 @@ func TestAnswersOfSources(t *testing.T) {
 	d.answers(http.StatusOK, "/v1/t", "", `{"writeKey":"`+key+`",`+ann+`,"event":"Viewed"}`)
 	d.is(allContacts, "ann,2")
 
-	putOff := func(path, key string) {
+	putOff := func(status int, path, key string, headers ...string) {
 		t.Helper()
-		if r := d.answers(http.StatusServiceUnavailable, path, key, one); r.head.Get("Retry-After") != "30" {
+		if r := d.answers(status, path, key, one, headers...); r.head.Get("Retry-After") != "30" {
 			t.Errorf("Retry-After is %q", r.head.Get("Retry-After"))
 		}
 	}
 	d.answers(http.StatusOK, "/v1/batch", key, `{"batch":[`+strings.Repeat("1,", 3000)+`1]}`)
-	putOff("/v1/batch", key)
+	putOff(http.StatusTooManyRequests, "/v1/batch", key)
 	d.has("SHOW SOURCES", "used up its rate")
 	d.must("shop", "PAUSE SOURCE hook")
-	putOff("/v1/sources/hook", hook)
+	putOff(http.StatusServiceUnavailable, "/v1/sources/hook", hook)
+	putOff(http.StatusTooManyRequests, "/v1/sources/hook", hook, "User-Agent", "Brevo-webhook/2.0")
 	d.must("shop", "RESUME SOURCE hook")
 
 	second := d.key("ROTATE KEY OF SOURCE hook OVERLAP 1h")
@@ -531,7 +532,7 @@ func TestPublishedKeyLeavesTheLastMemory(t *testing.T) {
 	for !d.node.MemoryIsLow() { // until the next sample
 		time.Sleep(time.Millisecond)
 	}
-	d.answers(http.StatusServiceUnavailable, "/v1/t", published, event(ann, "1", ""))
+	d.answers(http.StatusTooManyRequests, "/v1/t", published, event(ann, "1", ""))
 	d.track(secret, event(ann, "2", ""))
 	d.is(allContacts, "ann,1")
 }

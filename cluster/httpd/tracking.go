@@ -123,13 +123,13 @@ func (s *server) track(w http.ResponseWriter, r *http.Request) {
 	}
 	body, release, err := s.readSourceBody(w, r, src, tracking.MaxBodyBytes)
 	if err != nil {
-		s.refuseBody(w, src, err)
+		s.refuseBody(w, r, src, err)
 		return
 	}
 	defer release()
 	req, err := tracking.Read(string(body), trackingTypes[r.URL.Path])
 	if err != nil {
-		s.refuseBody(w, src, err)
+		s.refuseBody(w, r, src, err)
 		return
 	}
 	if src == nil {
@@ -139,7 +139,7 @@ func (s *server) track(w http.ResponseWriter, r *http.Request) {
 	}
 	src, end, err := sources.BeginWrite(src)
 	if err != nil {
-		putOff(w, err)
+		putOff(w, r, err)
 		return
 	}
 	defer end()
@@ -148,7 +148,7 @@ func (s *server) track(w http.ResponseWriter, r *http.Request) {
 	if err = sources.Admit(src, req.Len()); err == nil {
 		err = tracking.Store(ctx, sources, src, req, arrival)
 	}
-	s.answerSource(w, src, err)
+	s.answerSource(w, r, src, err)
 }
 
 // trackingSettings answers what Segment's SDK for browsers asks before it sends anything.

@@ -31,7 +31,7 @@ func (s *sdk) send(ctx context.Context, body string) {
 		if nodes := s.c.serving(); len(nodes) > 0 {
 			_, err = nodes[rand.N(len(nodes))].request(ctx, http.MethodPost, "/v1/batch", http.Header{"Authorization": {"Bearer " + s.key}}, body)
 		}
-		if r, ok := errors.AsType[*refusal](err); ok && (r.status != http.StatusServiceUnavailable || r.retryAfter != "30") {
+		if r, ok := errors.AsType[*refusal](err); ok && (r.status != http.StatusTooManyRequests || r.retryAfter != "30") {
 			s.c.t.Errorf("an SDK would drop its batch, or give up too soon: %v, Retry-After %q", err, r.retryAfter)
 			return
 		}
