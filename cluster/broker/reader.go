@@ -75,8 +75,8 @@ func (r *Reader) Locate(ctx context.Context) (*Layout, error) {
 // Record is one record of a partition. Its bytes belong to the caller.
 type Record struct {
 	Offset     int64
-	Time       int64 // ms
-	Key, Value []byte
+	Time       int64  // ms
+	Key, Value []byte // nil if they are null, which an empty one is not
 	Headers    []Header
 }
 

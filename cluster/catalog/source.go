@@ -80,6 +80,9 @@ var firstOptions = []string{
 
 // NeedsVersion returns the first version of the cluster whose programs read all of the definition. Older ones would ignore the rest.
 func (d *SourceDefinition) NeedsVersion() uint64 {
+	if d.Options[OptionKeyFormat] != "" {
+		return VersionOfSafeDefaults
+	}
 	if d.Options[OptionCopyOptOuts] != "" {
 		return VersionOfUncopiedOptOuts
 	}
@@ -93,6 +96,9 @@ func (d *SourceDefinition) NeedsVersion() uint64 {
 	}
 	return VersionOfSources
 }
+
+// OptionKeyFormat says how the keys of a topic are written.
+const OptionKeyFormat = "key_format"
 
 // OptionCopyOptOuts says whether a shop's opt-out is copied to the other contacts at its address. It is stored only if it is false.
 const OptionCopyOptOuts = "copy_opt_outs"

@@ -33,6 +33,12 @@ const (
 	OptionBegin    = "begin"
 )
 
+// The values of catalog.OptionKeyFormat.
+const (
+	keyFormatText    = "text"    // also JSON and Avro
+	KeyFormatInteger = "integer" // four or eight bytes, the most significant first
+)
+
 // OptionPaused makes a source paused, so that it reads nothing of its topic before a RESUME. It is no part of the stored definition.
 const OptionPaused = "paused"
 
@@ -86,7 +92,7 @@ var secretOptions = []string{optionPassword, optionSecret, broker.OptionRegistry
 var optionsOf = map[catalog.SourceKind][]string{
 	catalog.Tracking: {OptionOrigins, optionAnonymous, OptionContext, optionRate, optionAttributes, optionEvents, optionProperties, optionParked, optionOrder, OptionAddress, optionIDs},
 	catalog.Webhook:  slices.Concat(recordOptions, []string{optionRate, optionPreset, optionContactKey, optionChannel, optionCopyOptOuts, optionSignature, optionSecret}),
-	catalog.Kafka:    slices.Concat(recordOptions, []string{OptionBegin, OptionPaused, optionOnDelete, optionOnKeyChange}, ast.BrokerOptions, registryOptions),
+	catalog.Kafka:    slices.Concat(recordOptions, []string{OptionBegin, OptionPaused, optionOnDelete, optionOnKeyChange, catalog.OptionKeyFormat}, ast.BrokerOptions, registryOptions),
 }
 
 var listOptions = []string{OptionOrigins, OptionContext, optionNull}
@@ -169,6 +175,8 @@ func checkTarget(stmt *ast.CreateSource, d *catalog.SourceDefinition, sch *schem
 			wrong, hint = "the option time is for contacts and objects", "write time = … in the list"
 		case name == optionOnKeyChange && (!contacts || !debezium):
 			wrong, hint = "on_key_change is for Debezium's changes into contacts", "leave it out"
+		case name == catalog.OptionKeyFormat && debezium:
+			wrong, hint = "Debezium's keys have the format of its values", "leave key_format out"
 		case name == optionUnmatched && d.FindsBy == "":
 			wrong, hint = "unmatched is for a list that finds contacts BY an attribute", "leave it out"
 		case name == optionUnmatched && value == unmatchedCreate && d.Kind != catalog.Webhook:
@@ -254,6 +262,8 @@ func checkSetting(kind catalog.SourceKind, s write.Setting) (expected string) {
 		return oneOf(OnDeleteDelete, OnDeleteClear, OnDeleteIgnore, OnDeletePark)
 	case optionUnmatched:
 		return oneOf(unmatchedSkip, unmatchedPark, unmatchedCreate)
+	case catalog.OptionKeyFormat:
+		return oneOf(keyFormatText, KeyFormatInteger)
 	case optionOnKeyChange:
 		return oneOf(onKeyMerge, onKeyDelete)
 	case OptionOrigins:
@@ -356,7 +366,7 @@ func ShownOptions(src *catalog.Source) string {
 // a block in flight, also across an upgrade. So the text of an existing definition must never change: an option is added only if it is set.
 func HowMapped(d *catalog.SourceDefinition) string {
 	text := fmt.Sprintf("%q %q %q", d.Target, d.Mapping, d.Options[OptionEnvelope])
-	for _, name := range slices.Concat([]string{optionEach, ast.SettingTime, optionOnDelete, optionOnKeyChange, broker.OptionRegistry}, dialectOptions) {
+	for _, name := range slices.Concat([]string{optionEach, ast.SettingTime, optionOnDelete, optionOnKeyChange, broker.OptionRegistry, catalog.OptionKeyFormat}, dialectOptions) {
 		if value, given := d.Options[name]; given {
 			text += fmt.Sprintf(" %s=%q", name, value)
 		}

@@ -4,10 +4,12 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"unicode/utf8"
 
 	"github.com/musterdb/muster/cluster/broker"
@@ -32,6 +34,7 @@ type decoder struct {
 	contacts, objects bool              // the kind of the target; if neither, it is an event type
 	onDelete          string
 	mergesKeys        bool
+	hasIntegerKeys    bool
 }
 
 func newDecoder(src *catalog.Source, sch *schema.Schema, guard webhook.Guard) (*decoder, error) {
@@ -43,6 +46,7 @@ func newDecoder(src *catalog.Source, sch *schema.Schema, guard webhook.Guard) (*
 	d := &decoder{
 		spec: spec, contacts: src.Target == bind.ContactsTable, objects: ok && ev.Object,
 		onDelete: source.OnDelete(&src.SourceDefinition), mergesKeys: source.MergesKeys(&src.SourceDefinition),
+		hasIntegerKeys: src.Options[catalog.OptionKeyFormat] == source.KeyFormatInteger,
 	}
 	if src.Options[source.OptionEnvelope] != "" {
 		d.envelope = &debezium.Decoder{}
@@ -89,8 +93,10 @@ func (d *decoder) decode(ctx context.Context, r broker.Record) (decoded, error) 
 		r.Value = value.schema.WithConnectSchema(r.Value)
 	}
 	// A binary key may look like a frame, so the registry is consulted only for a key that is needed. An unreadable key counts as missing.
-	needsKey := d.envelope != nil || d.spec.NamesKey() || d.movesObjects() || len(r.Value) == 0 && d.onDelete != source.OnDeleteIgnore
-	if needsKey {
+	needsKey := d.envelope != nil || d.spec.NamesKey() || d.movesObjects() || r.Value == nil && d.onDelete != source.OnDeleteIgnore
+	if d.hasIntegerKeys {
+		r.Key = integerKey(r.Key)
+	} else if needsKey {
 		key, err := d.frames.unwrap(ctx, r.Key)
 		if err != nil {
 			return decoded{}, err
@@ -108,13 +114,13 @@ func (d *decoder) decode(ctx context.Context, r broker.Record) (decoded, error) 
 	return d.interpret(r), nil
 }
 
-// interpret classifies a record whose key and value are unwrapped. An empty value is a Kafka tombstone.
+// interpret classifies a record whose key and value are unwrapped. Only a null value is a tombstone; an empty one is a record that is no JSON.
 func (d *decoder) interpret(r broker.Record) decoded {
 	origin := source.Origin{Time: r.Time, Header: r.Header}
 	switch {
-	case len(r.Value) == 0 && d.envelope != nil: // Debezium sends a delete event before each tombstone, and that has been handled
+	case r.Value == nil && d.envelope != nil: // Debezium sends a delete event before each tombstone, and that has been handled
 		return decoded{}
-	case len(r.Value) == 0:
+	case r.Value == nil:
 		origin.Key = keyAsJSON(r.Key)
 		return d.deleted(origin, decoded{time: r.Time})
 	case d.envelope == nil:
@@ -153,7 +159,7 @@ func (d *decoder) deleted(origin source.Origin, out decoded) decoded {
 	case d.onDelete == source.OnDeletePark:
 		out.problem = "the row was deleted, and a source deletes no events"
 	case origin.Key == nil:
-		out.problem = "it has no value, and no key in text or JSON that says what to delete"
+		out.problem = "it has no value, and no key in text or JSON that says what to delete; for Java's Long or Integer, give the option key_format = integer"
 	default:
 		out.deletes = true
 	}
@@ -211,4 +217,15 @@ func keyAsJSON(key []byte) []byte {
 		return connect["payload"]
 	}
 	return key
+}
+
+// integerKey returns the digits of a key that Java's LongSerializer or IntegerSerializer has written, or nil if it has another length.
+func integerKey(key []byte) []byte {
+	switch len(key) {
+	case 8:
+		return strconv.AppendInt(nil, int64(binary.BigEndian.Uint64(key)), 10)
+	case 4:
+		return strconv.AppendInt(nil, int64(int32(binary.BigEndian.Uint32(key))), 10)
+	}
+	return nil
 }

@@ -3,6 +3,7 @@ package kafka
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -150,4 +151,28 @@ func hinted(err error) string {
 		return known.Msg + "; " + known.Hint
 	}
 	return fmt.Sprint(err)
+}
+
+func TestOnlyANullValueDeletes(t *testing.T) {
+	f := start(t, alone)
+	f.ask("CREATE SOURCE s FROM URL INTO contacts (id = id) WITH (on_delete = delete)")
+	f.produce(`{"id":"a"}`, `{"id":"b"}`, `{"id":"c"}`)
+	f.transact(true, &kgo.Record{Key: []byte("a"), Value: []byte{}}, &kgo.Record{Key: []byte("b"), Value: []byte("\uFEFF")}, tombstone("c"))
+	f.read(0)
+	f.awaitEnd()
+	f.await("SELECT id FROM contacts ORDER BY id", "a\nb")
+	if parked := f.ask("SHOW PARKED OF SOURCE s"); strings.Count(parked, "no JSON object") != 2 {
+		t.Errorf("parked: %s", parked)
+	}
+}
+
+func TestIntegerKeysSayWhatToDelete(t *testing.T) {
+	f := start(t, alone)
+	f.ask("CREATE SOURCE s FROM URL INTO contacts (id = no) WITH (on_delete = delete, key_format = integer)")
+	f.produce(`{"no":7}`, `{"no":-2}`, `{"no":9}`, `{"no":1633837924}`)
+	f.transact(true, tombstone("\x00\x00\x00\x00\x00\x00\x00\x07"), tombstone("\xff\xff\xff\xfe"), tombstone("abcd"), tombstone("9"))
+	f.read(0)
+	f.awaitEnd()
+	f.await("SELECT id FROM contacts", "9")
+	f.wantAll(f.ask("SHOW PARKED OF SOURCE s"), "no key")
 }

@@ -62,7 +62,7 @@ func (f *frameDecoder) unwrap(ctx context.Context, data []byte) (unwrapped, erro
 		return unwrapped{}, err
 	case schema.unusable != "":
 		return unwrapped{data: data, wrongFormat: true, problem: fmt.Sprintf("it has the schema id %d, and %s", id, schema.unusable)}, nil
-	case schema.avro == nil && len(body) == 0: // else it would be taken for a tombstone
+	case schema.avro == nil && len(body) == 0:
 		return unwrapped{data: data, problem: "it has no data after its frame"}, nil
 	case schema.avro == nil:
 		return unwrapped{data: body}, nil
