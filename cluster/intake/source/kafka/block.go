@@ -20,6 +20,8 @@ const (
 type block struct {
 	ends []int64 // by partition: the offset after the block
 	lag  int64   // how many offsets the topic has after the block
+	// caughtUp is position.CaughtUp once the block is stored, or 0.
+	caughtUp int64
 
 	records, bytes int
 	oldest         int64  // ms: the earliest time of a record, 0 if none has one

@@ -136,6 +136,9 @@ func (c *consumer) consume(ctx, graceCtx context.Context) error {
 		reader: c.reader, layout: c.layout, decoder: c.decoder, meter: c.meter, locateEvery: c.locateEvery,
 		start: c.position, size: c.firstSize, blocks: blocks,
 	}
+	if followsDeletions(c.source) {
+		f.progress = &progress{now: c.node.Wall, caughtUp: c.position.CaughtUp, sent: c.position.CaughtUp}
+	}
 	var fetchErr error
 	reading.Go(func() {
 		defer close(blocks)
@@ -178,6 +181,7 @@ func (c *consumer) store(ctx context.Context, b *block) error {
 	}
 	next := c.position.withAnnouncement(b.ends, c.node.Clock(sch), c.digestOf(b))
 	next.Open.Ordered = c.node.Catalog().ClusterVersion() >= catalog.VersionOfPositions
+	next.Open.CaughtUp = b.caughtUp
 	mapped := false
 	c.meter.SetLag(lagOf(next.Stored, b.ends)+b.lag, b.oldest)
 	// The announcement is saved between mapping and writing. Earlier, the cuts would not be known. Later, a crash would leave rows that the

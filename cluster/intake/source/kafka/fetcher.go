@@ -27,6 +27,7 @@ type fetcher struct {
 	start       position
 	blocks      chan<- *block
 	locateEvery time.Duration
+	progress    *progress // nil if the source ignores deletions
 
 	offsets []int64 // by partition: the next offset to read
 	ends    []int64 // by partition: the end offset, as last reported by the broker
@@ -43,6 +44,9 @@ func (f *fetcher) run(ctx context.Context) error {
 	failures := 0
 	var maxWait time.Duration
 	for {
+		if err := f.checkProgress(ctx); err != nil {
+			return err
+		}
 		begin := time.Now()
 		before := slices.Clone(f.offsets)
 		found, readErr := f.reader.Read(ctx, f.offsets, maxWait)
@@ -88,6 +92,17 @@ func (f *fetcher) run(ctx context.Context) error {
 	}
 }
 
+// checkProgress fails if the next read may lack tombstones. All records before f.offsets must have been sent.
+func (f *fetcher) checkProgress(ctx context.Context) error {
+	if f.progress == nil {
+		return nil
+	}
+	if err := f.progress.advance(ctx, f.reader, f.offsets); err != nil || !f.progress.isWorthSaving() {
+		return err
+	}
+	return f.emit(ctx)
+}
+
 // checkLayout refreshes the topic's metadata, and fails if the topic was recreated or has another number of partitions.
 func (f *fetcher) checkLayout(ctx context.Context) error {
 	now, err := f.reader.Locate(ctx)
@@ -106,7 +121,7 @@ func (f *fetcher) cutBlocks(ctx context.Context, found []broker.Fetched) error {
 	moved := false // the offsets have advanced since the last block was sent
 	for _, got := range found {
 		for _, r := range got.Records {
-			d, err := f.decoder.decode(ctx, r)
+			d, err := f.decoder.decodeAfter(ctx, f.offsets[got.Partition], r)
 			if err == nil {
 				err = f.checkFormat(got.Partition, r, d)
 			}
@@ -153,6 +168,10 @@ func (f *fetcher) emit(ctx context.Context) error {
 	b := f.next
 	b.ends = slices.Clone(f.offsets)
 	b.lag = lagOf(f.offsets, f.ends)
+	if f.progress != nil {
+		b.caughtUp = f.progress.caughtUp
+		f.progress.sent = b.caughtUp
+	}
 	f.next = &block{}
 	// Grow back slowly after a consumer has had to shrink its blocks.
 	f.size = min(f.size+f.size/8+1, blockRecords)

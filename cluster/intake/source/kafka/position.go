@@ -20,6 +20,8 @@ type position struct {
 	// Warned is the id of the obstacle at which the source last paused itself. If the source runs and meets that obstacle again, an
 	// operator has resumed it, and so accepted the consequence.
 	Warned string `json:"warned,omitempty"`
+	// CaughtUp is a time in ms before which all committed records are stored. It is 0 unless the source has followed deletions.
+	CaughtUp int64 `json:"caught_up,omitempty"`
 }
 
 // announcement is the write-ahead intent of a block: all that is needed to replay it exactly.
@@ -30,6 +32,8 @@ type announcement struct {
 	Cuts   uint64  `json:"cuts,omitempty"` // see source.Block.Ready
 	// Ordered says that the rows carry their offsets. That moves the cuts, so a replay after an upgrade must not add them.
 	Ordered bool `json:"ordered,omitempty"`
+	// CaughtUp is that of the position once the block is stored.
+	CaughtUp int64 `json:"caught_up,omitempty"`
 }
 
 func positionOf(src *catalog.Source) (p position, err error) {
@@ -61,6 +65,7 @@ func (p position) withAnnouncement(ends []int64, clock int64, digest uint64) pos
 func (p position) withBlockStored() position {
 	if p.Open != nil {
 		p.Stored = p.Open.Ends
+		p.CaughtUp = max(p.CaughtUp, p.Open.CaughtUp)
 		p.Open = nil
 	}
 	return p

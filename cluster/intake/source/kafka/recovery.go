@@ -52,6 +52,9 @@ func (c *consumer) recoverPosition(ctx, graceCtx context.Context) error {
 		}
 	}
 	// Only now are the offsets final, and can be checked against retention.
+	if err := c.acceptMissedTombstones(ctx); err != nil {
+		return err
+	}
 	if err := c.clampToTopic(ctx, b); err != nil {
 		return err
 	}
@@ -88,6 +91,9 @@ func (c *consumer) resetIfNeeded(ctx context.Context, b bounds) error {
 	}
 	// Keep the sequence number. It must only rise, since the groups drop a block with a number that they have passed.
 	fresh := position{Topic: c.reader.Topic(), TopicID: id, Stored: b.first, Seq: p.Seq}
+	if from == catalog.FromStart && p.Topic == fresh.Topic && p.Warned != missedTombstones { // reading it again brings back no tombstone
+		fresh.CaughtUp = p.CaughtUp
+	}
 	if from == catalog.FromNow {
 		fresh.Stored = b.committed
 	}
@@ -239,11 +245,12 @@ func (c *consumer) rereadOpenBlock(ctx context.Context) (*block, error) {
 					// Copy, or the block would keep the whole buffer of each read alive.
 					r.Key = bytes.Clone(r.Key)
 					r.Value = bytes.Clone(r.Value)
-					d, err := c.decoder.decode(ctx, r)
+					d, err := c.decoder.decodeAfter(ctx, offsets[partition], r)
 					if err != nil {
 						return nil, err
 					}
 					b.add(partition, r, d)
+					offsets[partition] = r.Offset + 1
 				}
 			}
 			offsets[partition] = found[0].Next
