@@ -10,17 +10,52 @@ import (
 	"io/fs"
 	"net/url"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/minio/minio-go/v7"
 )
 
 // bucket keeps objects below a prefix of an S3 bucket.
 type bucket struct {
-	client       *minio.Client
+	connect      func(region string) (*minio.Client, error)
+	regional     atomic.Pointer[regionalClient]
 	name, prefix string
 	pace
+}
+
+// regionalClient signs for one region. If that is empty, it asks the bucket.
+type regionalClient struct {
+	*minio.Client
+	region string
+}
+
+func (b *bucket) client() *minio.Client { return b.regional.Load().Client }
+
+func (b *bucket) useRegion(region string) error {
+	client, err := b.connect(region)
+	if err == nil {
+		b.regional.Store(&regionalClient{client, region})
+	}
+	return err
+}
+
+var regionName = regexp.MustCompile(`^[a-z0-9-]{1,63}$`)
+
+// try is pace.try, and follows a refusal that names another region. The library does that only if it was given none.
+func (b *bucket) try(ctx context.Context, what string, request func(ctx context.Context, allow func(bytes int)) error) error {
+	used := b.regional.Load().region
+	err := b.pace.try(ctx, what, request)
+	named := minio.ToErrorResponse(err).Region
+	if used == "" || named == used || !regionName.MatchString(named) {
+		return err
+	}
+	if err := b.useRegion(named); err != nil {
+		return err
+	}
+	return b.pace.try(ctx, what, request)
 }
 
 // CheckURL says what is wrong with the location of a bucket. One that passes holds no key, and may be logged.
@@ -56,21 +91,28 @@ func openBucket(location string) (*bucket, error) {
 	if err != nil || endpoint.Scheme != "http" && endpoint.Scheme != "https" || strings.Trim(endpoint.Path, "/") != "" {
 		return nil, errors.New(variable + " must be a scheme and a host, such as https://s3.example.com")
 	}
-	client, err := minio.New(endpoint.Host, &minio.Options{Creds: keys, Secure: endpoint.Scheme == "https", Region: os.Getenv("AWS_REGION"), MaxRetries: 3})
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", variable, err)
+	b := &bucket{name: u.Host, prefix: strings.TrimPrefix(strings.Trim(u.Path, "/")+"/", "/"), pace: usualPace}
+	b.connect = func(region string) (*minio.Client, error) {
+		client, err := minio.New(endpoint.Host, &minio.Options{Creds: keys, Secure: endpoint.Scheme == "https", Region: region, MaxRetries: 3})
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", variable, err)
+		}
+		if os.Getenv(variable) != "" { // else the library calls another host of Amazon's than the one that was named
+			client.SetS3EnableDualstack(strings.Contains(endpoint.Host, ".dualstack."))
+		}
+		return client, nil
 	}
-	if os.Getenv(variable) != "" { // else the library calls another host of Amazon's than the one that was named
-		client.SetS3EnableDualstack(strings.Contains(endpoint.Host, ".dualstack."))
+	if err := b.useRegion(os.Getenv("AWS_REGION")); err != nil {
+		return nil, err
 	}
-	return &bucket{client, u.Host, strings.TrimPrefix(strings.Trim(u.Path, "/")+"/", "/"), usualPace}, nil
+	return b, nil
 }
 
 func (b *bucket) put(ctx context.Context, name string, content []byte) error {
 	opt := minio.PutObjectOptions{DisableMultipart: true, SendContentMd5: true, DisableContentSha256: true}
 	return b.try(ctx, "writing "+name, func(ctx context.Context, allow func(int)) error {
 		allow(len(content))
-		_, err := b.client.PutObject(ctx, b.name, b.prefix+name, bytes.NewReader(content), int64(len(content)), opt)
+		_, err := b.client().PutObject(ctx, b.name, b.prefix+name, bytes.NewReader(content), int64(len(content)), opt)
 		return err
 	})
 }
@@ -78,7 +120,7 @@ func (b *bucket) put(ctx context.Context, name string, content []byte) error {
 func (b *bucket) read(ctx context.Context, name string) ([]byte, error) {
 	var content bytes.Buffer
 	err := b.try(ctx, "reading "+name, func(ctx context.Context, allow func(int)) error {
-		body, _, _, err := minio.Core{Client: b.client}.GetObject(ctx, b.name, b.prefix+name, minio.GetObjectOptions{})
+		body, _, _, err := minio.Core{Client: b.client()}.GetObject(ctx, b.name, b.prefix+name, minio.GetObjectOptions{})
 		if minio.ToErrorResponse(err).Code == minio.NoSuchKey {
 			return fs.ErrNotExist
 		} else if err != nil {
@@ -98,14 +140,14 @@ func (b *bucket) read(ctx context.Context, name string) ([]byte, error) {
 
 func (b *bucket) remove(ctx context.Context, name string) error {
 	return b.try(ctx, "deleting "+name, func(ctx context.Context, _ func(int)) error {
-		return b.client.RemoveObject(ctx, b.name, b.prefix+name, minio.RemoveObjectOptions{})
+		return b.client().RemoveObject(ctx, b.name, b.prefix+name, minio.RemoveObjectOptions{})
 	})
 }
 
 func (b *bucket) list(ctx context.Context, prefix string) (names []string, err error) {
 	err = b.try(ctx, "listing "+prefix, func(ctx context.Context, allow func(int)) error {
 		names = nil
-		for o := range b.client.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: b.prefix + prefix, Recursive: true}) {
+		for o := range b.client().ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: b.prefix + prefix, Recursive: true}) {
 			if o.Err != nil {
 				return o.Err
 			}
@@ -124,7 +166,7 @@ func (b *bucket) list(ctx context.Context, prefix string) (names []string, err e
 
 func (b *bucket) anyName(ctx context.Context) (name string, err error) {
 	err = b.try(ctx, "listing the store", func(ctx context.Context, _ func(int)) error {
-		for o := range b.client.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: b.prefix, Recursive: true}) {
+		for o := range b.client().ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: b.prefix, Recursive: true}) {
 			if o.Err != nil || o.Key != b.prefix {
 				name = strings.TrimPrefix(o.Key, b.prefix)
 				return o.Err

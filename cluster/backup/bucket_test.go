@@ -194,3 +194,31 @@ func TestChainOfCredentials(t *testing.T) {
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "s")
 	signs("fixed", false)
 }
+
+func TestABucketInAnotherRegionIsFollowed(t *testing.T) {
+	for code, status := range map[string]int{"AuthorizationHeaderMalformed": http.StatusBadRequest, "PermanentRedirect": http.StatusMovedPermanently} {
+		var refusals atomic.Int64
+		location := bucketBehind(t, func(w http.ResponseWriter, r *http.Request, bucket http.Handler) {
+			if strings.Contains(r.Header.Get("Authorization"), "/eu-north-1/") {
+				bucket.ServeHTTP(w, r)
+				return
+			}
+			refusals.Add(1)
+			w.Header().Set("X-Amz-Bucket-Region", "eu-north-1")
+			w.WriteHeader(status)
+			fmt.Fprintf(w, "<Error><Code>%s</Code></Error>", code)
+		})
+		t.Setenv("AWS_REGION", "us-west-2")
+		b, err := openBucket(location)
+		check(t, err)
+		check(t, b.put(t.Context(), "rows.csv", []byte("id")))
+		check(t, b.put(t.Context(), "more.csv", []byte("id")))
+		file, err := os.Create(filepath.Join(t.TempDir(), "download"))
+		check(t, err)
+		defer file.Close()
+		objects, err := Download(t.Context(), "backups", "muster/", func(string) bool { return true }, file)
+		if err != nil || len(objects) != 2 || refusals.Load() != 2 {
+			t.Errorf("%s: %v and %v, after %d refusals", code, objects, err, refusals.Load())
+		}
+	}
+}

@@ -30,7 +30,7 @@ func Download(ctx context.Context, bucketName, prefix string, wanted func(key st
 	err = b.try(ctx, "listing "+prefix, func(ctx context.Context, allow func(int)) error {
 		objects = nil
 		var offset int64
-		for o := range b.client.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: prefix, Recursive: true}) {
+		for o := range b.client().ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: prefix, Recursive: true}) {
 			if o.Err != nil {
 				return o.Err
 			}
@@ -51,7 +51,7 @@ func Download(ctx context.Context, bucketName, prefix string, wanted func(key st
 
 func (b *bucket) download(ctx context.Context, o Downloaded, etag string, to io.WriterAt) error {
 	return b.try(ctx, "reading "+o.Key, func(ctx context.Context, allow func(int)) error {
-		body, info, _, err := minio.Core{Client: b.client}.GetObject(ctx, b.name, o.Key, minio.GetObjectOptions{})
+		body, info, _, err := minio.Core{Client: b.client()}.GetObject(ctx, b.name, o.Key, minio.GetObjectOptions{})
 		if err != nil {
 			return err
 		}
