@@ -84,6 +84,19 @@ func (w *presetWrite) recall(ctx context.Context) error {
 	return w.dropErasedMessages(ctx, w.messages, w.customerRef, w.entityRef)
 }
 
+// chooseRowsOfUpdates calls entity.ChooseRows for each entity.
+func (w *presetWrite) chooseRowsOfUpdates() {
+	messages := map[preset.Entity][]*preset.Message{}
+	entries := map[preset.Entity]identity.Entry{}
+	for _, msg := range w.those(func(msg *providerMessage) bool { return msg.Step != preset.Step{} }) {
+		messages[msg.Entity] = append(messages[msg.Entity], msg.Message)
+		entries[msg.Entity] = msg.ofEntity
+	}
+	for e, entry := range entries {
+		entity.ChooseRows(entry, messages[e])
+	}
+}
+
 func (w *presetWrite) customerRef(msg *providerMessage) identity.Ref {
 	if len(msg.Rows) == 0 && msg.customer.Owner == "" { // it cannot be a customer's return
 		return identity.Ref{ID: w.customerKey(msg).Tombstone()}

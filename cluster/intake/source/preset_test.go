@@ -2,6 +2,8 @@ package source_test
 
 import (
 	"fmt"
+	"math/rand/v2"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -12,6 +14,7 @@ import (
 	"github.com/musterdb/muster/cluster/intake/source"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 const (
@@ -91,4 +94,26 @@ func TestLoadAndShopCreateOneContact(t *testing.T) {
 	find("c8@example.com", true)
 	f.order(0, 8, 2)
 	f.want("SELECT contact FROM purchase", "8")
+}
+
+// TestUpdatesOfOneSecondInAnyOrder walks through states that may recur, but does not end where it began.
+func TestUpdatesOfOneSecondInAnyOrder(t *testing.T) {
+	f := start(t, "CREATE SOURCE s WEBHOOK INTO payment WITH (preset = stripe)")
+	r := rand.New(rand.NewPCG(testseed.Draw(t), 1))
+	for i := range 60 {
+		var updates []string
+		state := 0
+		for step := 0; step < 2+i%4 || state == 0; step++ {
+			next := r.IntN(5)
+			updates = append(updates, fmt.Sprintf(`{"id":"evt_%d_%d","created":%d,"type":"customer.subscription.updated","data":{`+
+				`"object":{"id":"sub_%[1]d","customer":"cus_1","status":"s%[4]d"},"previous_attributes":{"status":"s%d"}}}`, i, step, early/1000, next, state))
+			state = next
+		}
+		updates = append(updates, updates[r.IntN(len(updates))])
+		r.Shuffle(len(updates), func(i, j int) { updates[i], updates[j] = updates[j], updates[i] })
+		for batch := range slices.Chunk(updates, 1+i%3) {
+			f.write(untimed, batch...)
+		}
+		f.want(fmt.Sprintf("SELECT status FROM subscription WHERE id = 'sub_%d'", i), fmt.Sprint("s", state))
+	}
 }

@@ -144,6 +144,7 @@ func (w *presetWrite) isOfEntity(msg *providerMessage) bool {
 
 // mapMessages maps the rows of the messages, each with the mapping of its target.
 func (w *presetWrite) mapMessages(ctx context.Context) error {
+	w.chooseRowsOfUpdates()
 	blocks := make([]Block, len(w.Targets))
 	rows := make([][]row, len(w.Targets))
 	add := func(msg *providerMessage, r *preset.Row, contact string) {

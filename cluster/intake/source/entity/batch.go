@@ -84,9 +84,10 @@ type note struct {
 	Guest   string           `json:"guest,omitempty"`   // a hash of how the newest report has named an owner who is no customer
 	Aspects map[string]int64 `json:"aspects,omitempty"` // their versions
 	Lock    lock             `json:"lock,omitzero"`
-	// Subversion and Step belong to the version in the entry's Time.
-	Subversion int64       `json:"sub,omitempty"`
-	Step       preset.Step `json:"step,omitzero"`
+	// The following belong to the version in the entry's Time. Step is the update that arrived last.
+	Subversion   int64         `json:"sub,omitempty"`
+	Step         preset.Step   `json:"step,omitzero"`
+	EarlierSteps []preset.Step `json:"steps,omitempty"`
 }
 
 func noteOf(entry identity.Entry) (n note) {
@@ -130,7 +131,11 @@ func (b *Batch) Apply(ctx context.Context) error {
 		return err
 	}
 	for _, s := range b.states {
+		if err := s.orderSteps(); err != nil {
+			return err
+		}
 		s.applyReports(b.Preset.Targets)
+		s.noteSteps()
 		b.Duplicates += s.duplicates
 	}
 	return b.checkMerges(ctx)

@@ -24,6 +24,9 @@ type state struct {
 	events      []*event
 	copies      map[eventKey][]*event // of the events with an id; there are several if several contacts have one
 	duplicates  uint64
+
+	steps      map[int64][]preset.Step  // by version; see steps.go
+	superseded map[*preset.Message]bool // the updates that a stored one follows
 }
 
 type eventKey struct {
@@ -100,8 +103,7 @@ func (s *state) apply(r *Report, targets []preset.Target) {
 }
 
 func (s *state) hasNewerThan(r *Report) bool {
-	order := compareVersion(r.Message, s.entry.Time, s.note.Subversion)
-	return order < 0 || order == 0 && r.Step.Precedes(s.note.Step)
+	return compareVersion(r.Message, s.entry.Time, s.note.Subversion) < 0 || s.superseded[r.Message]
 }
 
 func (s *state) noteVersion(r *Report) {
@@ -116,7 +118,7 @@ func (s *state) noteVersion(r *Report) {
 	}
 	s.entry.Time = r.Version
 	s.note.Subversion = r.Subversion
-	s.note.Step = r.Step
+	s.note.EarlierSteps, s.note.Step = nil, preset.Step{}
 	if r.Owner != "" {
 		s.entry.Owner = r.Owner
 		s.note.Guest = guestOf(r.Message)

@@ -55,14 +55,14 @@ type Entity struct {
 	ID     string // empty if there is none
 }
 
-// Step is a change of an entity, as hashes of its values before and after.
+// Step is a change of an object. It is stored as JSON.
 type Step struct {
-	From uint64 `json:"from"`
-	To   uint64 `json:"to"`
+	ID   uint64 `json:"id,omitempty"` // a hash of the provider's id of the change; 0 if it has none
+	From uint64 `json:"from"`         // a hash of the object's values before
+	To   uint64 `json:"to"`           // and after
+	// Row is the JSON of the row that it writes. Programs before data format 19 did not store it.
+	Row string `json:"row,omitempty"`
 }
-
-// Precedes says whether another step begins where this one ends. A change and its reversal have no order.
-func (s Step) Precedes(other Step) bool { return s.To == other.From && s.From != other.To }
 
 // Row is one record for a target.
 type Row struct {

@@ -69,11 +69,10 @@ func stripe(t *translation, r value) error {
 		m.Person = stripePayer(t, object)
 		m.OmitsEmail = m.Email == "" // only an expanded customer has one
 		m.Entity = Entity{stripeSubscriptions, object.at("id").text()}
-		m.Step = stripeStep(t, object, r.at("data", "previous_attributes"))
-		t.begin(m)
+		update := t.begin(m)
 		row := stripeSubscriptionFields(object)
 		row[KeyTest] = m.Test
-		t.add(stripeSubscriptions, at, row)
+		update.Step = stripeStep(t, r, t.add(stripeSubscriptions, at, row))
 	case "customer":
 		stripeCustomer(t, r, m, at)
 	}
@@ -92,10 +91,10 @@ func stripeSubscriptionFields(object value) keys {
 	}
 }
 
-// stripeStep returns what an update has done to a subscription. previous has the former values of the fields that it has changed.
-func stripeStep(t *translation, subscription, previous value) Step {
-	changed, _ := previous.raw.(map[string]any)
-	current, _ := subscription.raw.(map[string]any)
+// stripeStep returns what an update has done to a subscription. It lists the former values of the fields that it has changed.
+func stripeStep(t *translation, r value, row *Row) Step {
+	changed, _ := r.at("data", "previous_attributes").raw.(map[string]any)
+	current, _ := r.at("data", "object").raw.(map[string]any)
 	if changed == nil || current == nil {
 		return Step{}
 	}
@@ -104,7 +103,11 @@ func stripeStep(t *translation, subscription, previous value) Step {
 	hash := func(object map[string]any) uint64 {
 		return xxh3.Hash(t.encode(stripeSubscriptions, time.Time{}, stripeSubscriptionFields(value{object})).JSON)
 	}
-	return Step{From: hash(former), To: hash(current)}
+	step := Step{From: hash(former), To: hash(current), Row: string(row.JSON)}
+	if id := r.at("id").text(); id != "" {
+		step.ID = xxh3.HashString(id)
+	}
+	return step
 }
 
 // stripeID returns the id of an object that may be expanded.
