@@ -4,6 +4,8 @@ import (
 	"math"
 	"slices"
 
+	"github.com/zeebo/xxh3"
+
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
@@ -174,8 +176,25 @@ func (p *Prepared) orderRows(part *change.Upsert, rows []uint32) *orderedRows {
 	if part.Messages.Groups != nil {
 		o.decideGroups(part.Messages.Groups)
 	}
+	if part.Messages.Times != nil && part.Messages.Nulls.Len() > 0 {
+		o.dateNulls()
+	}
 	return o
 }
+
+// dateNulls notes when the rows have cleared attributes that do not exist yet. These have no hidden columns, so watermarks stand in.
+func (o *orderedRows) dateNulls() {
+	for i := range o.rows {
+		for name := range o.part.Messages.NullsAt(i) {
+			if !o.isRepeated(i) {
+				o.raised.raise(watermark{nullKey(o.part.IDs.At(i), name), o.timeOf(i), expiryAfter(o.part.Stamp)})
+			}
+		}
+	}
+}
+
+// nullKey returns the key of the watermark of dateNulls. name is a change.NullKey.
+func nullKey(contact []byte, name uint64) uint64 { return xxh3.HashSeed(contact, name) }
 
 func (o *orderedRows) isRepeated(i int) bool { return o.repeated != nil && o.repeated[i] }
 
@@ -249,6 +268,10 @@ func (o *orderedRows) decide(c *change.Column) *change.Column {
 		o.order.times = make(map[cell]int64, len(o.rows))
 	}
 	values, written := o.s.AttrChunks(attr), o.s.AttrChunks(attr|hiddenColumn)
+	var name uint64 // 0 if no null can be older than the attribute
+	if a, _ := o.schema.AttrByID(attr); o.outdated != nil && len(o.s.watermarks.log) > 0 {
+		name = change.NullKey(a.Name)
+	}
 	for i, row := range o.rows {
 		var group groupRow
 		if isTrait {
@@ -260,6 +283,11 @@ func (o *orderedRows) decide(c *change.Column) *change.Column {
 		}
 		time := o.timeOf(i)
 		last := writeOrder{o.lastWrite(cell{row, attr}, values, written), positions.last(i)}
+		if last.time == never && name != 0 {
+			if cleared, ok := o.s.watermarks.get(nullKey(o.part.IDs.At(i), name)); ok {
+				last.time = cleared
+			}
+		}
 		position := change.PositionAt(o.part, i)
 		if group.clears(op) {
 			op = change.OpNull

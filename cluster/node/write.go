@@ -110,6 +110,8 @@ func versionOfPart(part change.Part) uint64 {
 	t, isTrack := part.(*change.Track)
 	o, isObjects := part.(*change.Objects)
 	switch {
+	case isUpsert && u.Messages.Nulls.Len() > 0:
+		return catalog.VersionOfSafeDefaults
 	case change.PreconditionOf(part) != nil:
 		return catalog.VersionOfPreconditions
 	case isObjects && o.If != change.Always:

@@ -1,7 +1,9 @@
 package change
 
 import (
+	"encoding/binary"
 	"fmt"
+	"iter"
 
 	"github.com/zeebo/xxh3"
 )
@@ -27,11 +29,39 @@ type Messages struct {
 	MayRepeat bool
 	// Groups is nil unless rows of an Upsert join groups.
 	Groups *Groups
+	// Nulls is empty, or has for each row of an Upsert the attributes that its message clears and that the schema lacks, as AppendNull
+	// writes them. If such an attribute is created, the row keeps older values out of it. It counts only with Times.
+	Nulls Strings
+}
+
+// MaxNulls is how many attributes a row of Messages.Nulls may have.
+const MaxNulls = 256
+
+// nullBytes is the length of each hash in Messages.Nulls.
+const nullBytes = 8
+
+// NullKey returns the hash of the name of an attribute. Logs and images hold it, so the way to compute it must never change.
+func NullKey(attribute string) uint64 { return xxh3.HashStringSeed(attribute, 0x6e756c6c) }
+
+// AppendNull adds an attribute to a row of Messages.Nulls.
+func AppendNull(nulls []byte, attribute string) []byte {
+	return binary.LittleEndian.AppendUint64(nulls, NullKey(attribute))
+}
+
+// NullsAt yields the NullKey of each attribute in a row of Nulls, which must not be empty.
+func (m *Messages) NullsAt(row int) iter.Seq[uint64] {
+	return func(yield func(uint64) bool) {
+		for rest := m.Nulls.At(row); len(rest) >= nullBytes; rest = rest[nullBytes:] {
+			if !yield(binary.LittleEndian.Uint64(rest)) {
+				return
+			}
+		}
+	}
 }
 
 // Any says whether the rows come from messages.
 func (m *Messages) Any() bool {
-	return m.Times != nil || m.Earliest != nil || m.IDs != nil || m.Positions != nil || m.Resent || m.Groups != nil
+	return m.Times != nil || m.Earliest != nil || m.IDs != nil || m.Positions != nil || m.Resent || m.Groups != nil || m.Nulls.Len() > 0
 }
 
 // MessagesOf returns the messages of a part, or nil for a kind of part that has none.
@@ -103,14 +133,18 @@ func NeedsOrder(p Part) bool {
 }
 
 func (m *Messages) pick(mem *Memory, rows []uint32) Messages {
-	return Messages{
+	picked := Messages{
 		Times: pickSlice(mem, m.Times, rows), Earliest: pickSlice(mem, m.Earliest, rows), IDs: pickSlice(mem, m.IDs, rows),
 		Positions: pickSlice(mem, m.Positions, rows), Resent: m.Resent, MayRepeat: m.MayRepeat, Groups: m.Groups.pick(mem, rows),
 	}
+	if m.Nulls.Len() > 0 {
+		picked.Nulls = pickStrings(mem, &m.Nulls, rows)
+	}
+	return picked
 }
 
 func (m *Messages) size() int {
-	return 8*(len(m.Times)+len(m.Earliest)+len(m.IDs)+len(m.Positions)) + m.Groups.size()
+	return 8*(len(m.Times)+len(m.Earliest)+len(m.IDs)+len(m.Positions)) + m.Groups.size() + 4*m.Nulls.Len() + len(m.Nulls.Bytes)
 }
 
 func (m *Messages) check(rows int) error {
@@ -119,6 +153,12 @@ func (m *Messages) check(rows int) error {
 	}
 	if m.Positions != nil && len(m.Positions) != rows {
 		return fmt.Errorf("%d positions of messages for %d rows", len(m.Positions), rows)
+	}
+	if m.Nulls.Len() != 0 && m.Nulls.Len() != rows {
+		return fmt.Errorf("the nulls of %d messages for %d rows", m.Nulls.Len(), rows)
+	}
+	if err := m.Nulls.check(MaxNulls * nullBytes); err != nil {
+		return err
 	}
 	return m.Groups.check(rows)
 }
@@ -130,6 +170,7 @@ const repeatableIDs = 2
 const (
 	resentFlag = 1 << iota
 	groupsFlag // needs data format 17
+	nullsFlag  // needs data format 19
 	messageFlagsEnd
 )
 
@@ -150,12 +191,19 @@ func (e *encoder) messages(m *Messages, rows int) {
 	if m.Resent {
 		flags = resentFlag
 	}
-	if m.Groups == nil {
-		e.byte(flags)
-		return
+	if m.Groups != nil {
+		flags |= groupsFlag
 	}
-	e.byte(flags | groupsFlag)
-	e.groups(m.Groups)
+	if m.Nulls.Len() > 0 {
+		flags |= nullsFlag
+	}
+	e.byte(flags)
+	if m.Groups != nil {
+		e.groups(m.Groups)
+	}
+	if m.Nulls.Len() > 0 {
+		e.strings(&m.Nulls)
+	}
 }
 
 // optionalInts writes an array that may be nil. The reader knows how long it is otherwise.
@@ -179,6 +227,9 @@ func (d *decoder) partOfMessages() Part {
 	m.Resent = flags&resentFlag != 0
 	if flags&groupsFlag != 0 {
 		m.Groups = d.groups(rows)
+	}
+	if flags&nullsFlag != 0 {
+		m.Nulls = d.strings(rows)
 	}
 	if len(d.b) > 0 && (d.b[0] == kindMessages || d.b[0] == kindPositions) { // or a few bytes could nest without end
 		d.fail("messages follow messages")

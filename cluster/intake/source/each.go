@@ -27,6 +27,8 @@ type row struct {
 	merge    *identity.Merge // of its own contact, if the row follows that to the merge target
 	provided *providedRow    // nil without a preset
 	isGuess  bool            // any other write of its attributes wins
+	// absentNulls are the attributes that it clears, and that the schema lacks.
+	absentNulls []string
 	// Under the option each: the index of the element, and where the array and the element lie in the record. Else they are zero.
 	element      int
 	array, value span

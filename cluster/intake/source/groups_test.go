@@ -34,7 +34,7 @@ func groupStory(r *rand.Rand, contact string, traits []string) (messages []strin
 			case draw < 2:
 				members = append(members, fmt.Sprintf("%q:%d", trait, step))
 				tests[trait] = fmt.Sprint("= ", step)
-			case draw == 2 && trait == "declared": // see null_before_its_attribute among the open scripts
+			case draw == 2:
 				members = append(members, fmt.Sprintf("%q:null", trait))
 				tests[trait] = "IS NULL"
 			}

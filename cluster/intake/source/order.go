@@ -75,6 +75,7 @@ func (m *mapping) messagesOf(p mappedPart) change.Messages {
 	}
 	messages.IDs, messages.MayRepeat = m.recordIDs(p)
 	messages.Positions = positionsOf(p.rows)
+	messages.Nulls = m.nullsOf(len(p.rows), func(i int) []string { return p.rows[i].absentNulls })
 	messages.Resent = messages.Positions != nil && m.block.Resending != nil
 	if _, isContacts := p.Part.(*change.Upsert); isContacts && m.spec.provider != nil && m.node.NeedVersion(catalog.VersionOfIdentity) == nil {
 		messages.Positions = m.authorships(messages.Times)

@@ -389,6 +389,7 @@ func (m *mapping) mapBatch(ctx context.Context, rows []row, only bool) error {
 	var part mappedPart
 	if res.Part != nil {
 		m.counts.Rounded += uint64(res.Rounded)
+		m.noteAbsentNulls(rows, batch)
 		part = m.finishPart(res, batch, im.Plan(), rows)
 	}
 	switch {

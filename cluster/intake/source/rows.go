@@ -423,6 +423,7 @@ func (p *rowPlanner) part(ev *schema.EventType, rows []*Row) change.Part {
 		part := &change.Upsert{IDs: ids, Cols: values.Columns()}
 		messages := change.Messages{Times: times, Earliest: earliest, IDs: hashes, Groups: p.groupsOf(rows)}
 		messages.Resent = p.resent && messages.Groups != nil
+		messages.Nulls = p.nullsOf(len(rows), func(i int) []string { return absentNulls(rows[i]) })
 		p.attachMessageInfo(p.src, part, messages)
 		identity.KeepMergedValues(p.sch, part, func(i int) *identity.Merge { return rows[i].merge })
 		return part
