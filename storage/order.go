@@ -21,7 +21,8 @@ const (
 	// positionsColumn is set instead in the id of the column with the position (change.Position) of the message that last wrote the
 	// attribute. A cell is null if its last writer had none.
 	positionsColumn = hiddenColumn | 1<<30
-	// formerGroupColumn is set instead in the id of the column with membership.former, beside the attribute that names the group.
+	// formerGroupColumn is set instead in the id of the column with membership.former, beside the attribute that names the group,
+	// and in that with the bound of a trait.
 	formerGroupColumn = hiddenColumn | 1<<29
 	// messageIDsColumn is a TEXT of ids of messageIDBytes each, the oldest first.
 	messageIDsColumn = hiddenColumn
@@ -130,6 +131,7 @@ type pendingOrder struct {
 	messageIDs map[uint32][]byte // by row
 
 	memberships map[cell]membership // by the cell that names the group
+	bounds      map[cell]int64      // by the cell of a trait, ms
 }
 
 // cell is an attribute of the contact in a row.
@@ -268,6 +270,7 @@ func (o *orderedRows) decide(c *change.Column) *change.Column {
 		o.order.times = make(map[cell]int64, len(o.rows))
 	}
 	values, written := o.s.AttrChunks(attr), o.s.AttrChunks(attr|hiddenColumn)
+	bounds := traitBounds{orderedRows: o, attr: attr}
 	var name uint64 // 0 if no null can be older than the attribute
 	if a, _ := o.schema.AttrByID(attr); o.outdated != nil && len(o.s.watermarks.log) > 0 {
 		name = change.NullKey(a.Name)
@@ -289,11 +292,15 @@ func (o *orderedRows) decide(c *change.Column) *change.Column {
 			}
 		}
 		position := change.PositionAt(o.part, i)
+		needsBound := false
 		if group.clears(op) {
 			op = change.OpNull
-			position = group.positionOfClearing(last)
+			position, needsBound = group.positionOfClearing(last)
 		}
-		newest := o.outdated == nil || group.refills(last) || o.supersedes(writeOrder{time, position}, last)
+		newest := o.outdated == nil || group.refills(last) && bounds.admits(i) || o.supersedes(writeOrder{time, position}, last)
+		if needsBound && newest {
+			bounds.set(i, last.time)
+		}
 		switch {
 		case op == change.OpFill && hasValue(values, row):
 			continue

@@ -9,11 +9,12 @@ import (
 )
 
 // The rows of change.Groups leave what they would in the order of their times: the group of the newest, with the traits that were
-// written since the newest row for any other group. That takes no history, only two notes:
+// written since the newest row for any other group. That takes no history, only three notes:
 //
 //   - The key's formerGroupColumn has the time of that row for another group. No trait from before it counts.
 //   - A trait that a change of group has cleared has clearedPosition. Its write time keeps out the older values of other writers, but
 //     not a late row for the present group, which shows that the change was earlier.
+//   - If the value that was cleared was another writer's, the trait's formerGroupColumn has its time. No older row fills the trait.
 
 // clearedPosition is in no stream, since change.Position never returns it. Logs and images hold it.
 const clearedPosition = 1
@@ -39,6 +40,7 @@ const (
 type groupRow struct {
 	role   groupRole
 	former int64 // as in membership, after the row
+	bounds bool  // it has change.JoinsWithBounds
 }
 
 // join returns the role of a row that joins a group at a time, and advances m.former.
@@ -85,7 +87,7 @@ func (o *orderedRows) decideGroups(groups *change.Groups) {
 		isNewest := o.outdated == nil || time >= m.written
 		if groups.Joins[i] != 0 {
 			role := m.join(group, time, isNewest, o.part.Messages.Resent)
-			o.groupRows[i] = groupRow{role, m.former}
+			o.groupRows[i] = groupRow{role, m.former, groups.Joins[i] == change.JoinsWithBounds}
 			if role != staysInGroup && m.former != never {
 				former.Ops[i] = change.OpSet
 				former.Ints[i] = m.former
@@ -136,7 +138,19 @@ func (o *orderedRows) membershipOf(key cell) membership {
 	return m
 }
 
-// hasFormerGroup says whether the contact in a row is known to have been in another group.
+// FormerGroupTime returns, for the attribute that names a group, the last time in ms at which the contact in a row was in another one. For
+// a trait it returns its bound.
+func (v *View) FormerGroupTime(attr schema.AttrID, row uint32) (time int64, ok bool) {
+	return intAt(v.AttrChunks(attr|formerGroupColumn), row)
+}
+
+// ClearedByGroup says whether an attribute of the contact in a row is null only because the contact has joined a group.
+func (v *View) ClearedByGroup(attr schema.AttrID, row uint32) bool {
+	position, _ := intAt(v.AttrChunks(attr|positionsColumn), row)
+	return position == clearedPosition
+}
+
+// hasFormerGroup says whether the contact in a row is known to have been in another group, or has a trait with a bound.
 func (v *View) hasFormerGroup(row uint32) bool {
 	for _, attr := range v.Schema().Attrs {
 		if hasValue(v.AttrChunks(attr.ID|formerGroupColumn), row) {
@@ -152,15 +166,46 @@ func (r groupRow) clears(op change.Op) bool {
 }
 
 // positionOfClearing returns the position with which the row clears a trait. If another writer has written that since the former
-// group, the null is an ordinary one, because a late row might be older than that write.
-func (r groupRow) positionOfClearing(last writeOrder) int64 {
-	if last.time > r.former && last.position != clearedPosition {
-		return 0
+// group, a late row might be older than that write. The trait then needs a bound, or else the null is an ordinary one.
+func (r groupRow) positionOfClearing(last writeOrder) (position int64, needsBound bool) {
+	isOfOtherWriter := last.time > r.former && last.position != clearedPosition
+	if isOfOtherWriter && !r.bounds {
+		return 0, false
 	}
-	return clearedPosition
+	return clearedPosition, isOfOtherWriter
 }
 
-// refills says whether the row writes a trait whatever its write time is.
+// traitBounds reads and writes the formerGroupColumn of one trait, for the rows of one upsert.
+type traitBounds struct {
+	*orderedRows
+	attr   schema.AttrID
+	column *change.Column // nil until one is set
+}
+
+// admits says whether row i is no older than the bound of its contact.
+func (b *traitBounds) admits(i int) bool {
+	bound, exists := b.order.bounds[cell{b.rows[i], b.attr}]
+	if !exists {
+		bound, exists = b.s.FormerGroupTime(b.attr, b.rows[i])
+	}
+	return !exists || b.timeOf(i) >= bound
+}
+
+func (b *traitBounds) set(i int, time int64) {
+	if b.column == nil {
+		id := b.attr | formerGroupColumn
+		b.column = &change.Column{ID: uint32(id), Type: instantType, Ops: make([]change.Op, len(b.rows)), Ints: make([]int64, len(b.rows))}
+		b.hidden = append(b.hidden, upsertColumn{src: b.column, attr: id})
+	}
+	if b.order.bounds == nil {
+		b.order.bounds = map[cell]int64{}
+	}
+	b.column.Ops[i] = change.OpSet
+	b.column.Ints[i] = time
+	b.order.bounds[cell{b.rows[i], b.attr}] = time
+}
+
+// refills says whether the row writes a trait whatever its write time is, unless its bound is later.
 func (r groupRow) refills(last writeOrder) bool {
 	return r.role == staysInGroup && last.position == clearedPosition
 }

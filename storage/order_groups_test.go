@@ -14,9 +14,9 @@ import (
 )
 
 // joinsOf returns messages that join the groups in their attribute key. All other attributes are traits.
-func joinsOf(messages []orderMessage, key schema.AttrID) *change.Upsert {
+func joinsOf(messages []orderMessage, key schema.AttrID, joins int64) *change.Upsert {
 	part := upsertOf(messages, 10_000, false)
-	groups := &change.Groups{Key: uint32(key), Joins: slices.Repeat([]int64{1}, len(messages))}
+	groups := &change.Groups{Key: uint32(key), Joins: slices.Repeat([]int64{joins}, len(messages))}
 	part.Messages.Groups = groups
 	for _, kind := range orderedKinds {
 		attr := attrOf(kind)
@@ -64,7 +64,7 @@ func TestGroupsAgainstTheirTimeOrder(t *testing.T) {
 		for batch := range slices.Chunk(sent, 1+round*round) {
 			var parts []change.Part
 			for messages := range slices.Chunk(batch, 1+r.IntN(len(batch))) {
-				parts = append(parts, joinsOf(messages, key))
+				parts = append(parts, joinsOf(messages, key, []int64{change.Joins, change.JoinsWithBounds}[round/2%2]))
 			}
 			logged, err := change.Decode(change.Encode(nil, &change.Change{Parts: parts}))
 			if err != nil {

@@ -13,8 +13,16 @@ import (
 type Groups struct {
 	Key    uint32   // the attribute that names a contact's group
 	Traits []uint32 // the attributes that describe it; only those with a column in the part count
-	Joins  []int64  // for each row: 1 if it joins the group that it sets as Key, and 0 if it is an ordinary row
+	Joins  []int64  // for each row: Joins or JoinsWithBounds if it joins the group that it sets as Key, and 0 if it is an ordinary row
 }
+
+// The ways in which a row joins a group. They are stored.
+const (
+	// Joins keeps late rows from filling a trait that it clears, if another writer had set that.
+	Joins = 1
+	// JoinsWithBounds keeps out only those that are older than that writer's value. It needs data format 19.
+	JoinsWithBounds = 2
+)
 
 // MayClear says whether a row can clear an attribute even if it skips it. g may be nil.
 func (g *Groups) MayClear(row int, attr uint32) bool {

@@ -43,12 +43,16 @@ func (p *rowPlanner) groupsOf(rows []*Row) *change.Groups {
 	if p.groupKey == 0 {
 		return nil
 	}
+	joins := int64(change.Joins)
+	if p.node.Catalog().ClusterVersion() >= catalog.VersionOfSafeDefaults {
+		joins = change.JoinsWithBounds
+	}
 	groups := &change.Groups{Key: p.groupKey, Joins: make([]int64, len(rows))}
 	for i, r := range rows {
 		if p.groupKeyOf(r) == 0 {
 			continue
 		}
-		groups.Joins[i] = 1
+		groups.Joins[i] = joins
 		for k := range r.Cells {
 			c := &r.Cells[k]
 			isTrait := k < r.KnownTraits || c.Kind != CellNull // a sender's null alone makes no trait of an attribute
