@@ -19,6 +19,12 @@ type NestedTrait struct {
 	Object    string `json:"object"` // named as an attribute would be
 }
 
+// The traits of a group message are stored as if they were nested in GroupObject. The attribute GroupID says which group they describe.
+const (
+	GroupObject = "group"
+	GroupID     = "group_id"
+)
+
 // noteNested adds those of some traits that the source lacks, as far as it has room.
 func (s *Source) noteNested(traits []NestedTrait) {
 	s.Nested = slices.Clone(s.Nested)

@@ -32,7 +32,8 @@ func (m *merger) attributes(source, target *eval.Contact, outdated map[slot]bool
 	// has one time and one position, so the values are grouped by them.
 	var untimed []assignment
 	byWrite := map[lastWrite][]assignment{}
-	for _, a := range replaceOutdated(m.assignments(source, target), target, outdated) {
+	ofGroup, others := m.joinGroup(source, replaceOutdated(m.assignments(source, target), target, outdated))
+	for _, a := range others {
 		if time, noted := source.Written[a.attr]; noted && a.attr != schema.AttrCreatedAt {
 			// Of two messages with the same time, the visitor's came before the login, and so must lose.
 			if m.newestWins {
@@ -45,7 +46,7 @@ func (m *merger) attributes(source, target *eval.Contact, outdated map[slot]bool
 		}
 	}
 	// The first part is written even if it has no value, since it creates the target.
-	parts := []change.Part{m.upsert(untimed)}
+	parts := append([]change.Part{m.upsert(untimed)}, ofGroup...)
 	for _, written := range slices.SortedFunc(maps.Keys(byWrite), lastWrite.compare) {
 		part := m.upsert(byWrite[written])
 		part.Messages.Times = slices.Repeat([]int64{written.time}, part.IDs.Len())

@@ -78,6 +78,28 @@ func TestGroupMessagesInAnyOrder(t *testing.T) {
 	}
 }
 
+// TestGroupMessagesBeforeALogin has a visitor send the later part of a story, or the earlier part.
+func TestGroupMessagesBeforeALogin(t *testing.T) {
+	f := start(t, "CREATE SOURCE s TRACKING")
+	f.trackThrough(0, `{"type":"group","userId":"first","groupId":"g1","traits":{"plan":1,"seats":1}}`)
+	r := rand.New(rand.NewPCG(testseed.Draw(t), 1))
+	for i := range 80 {
+		contact := fmt.Sprint("c", i)
+		messages, outcome := groupStory(r, contact, []string{"plan", "seats"})
+		cut := r.IntN(len(messages))
+		for k := range messages {
+			if (k < cut) == (i%2 == 0) {
+				messages[k] = strings.Replace(messages[k], "userId", "anonymousId", 1)
+			}
+		}
+		r.Shuffle(len(messages), func(i, j int) { messages[i], messages[j] = messages[j], messages[i] })
+		late := len(messages) - i/2%2
+		f.trackThrough(0, messages[:late]...)
+		f.trackThrough(0, append(messages[late:], fmt.Sprintf(`{"type":"identify","userId":%q,"anonymousId":%[1]q}`, contact))...)
+		f.want("COUNT "+outcome, "1")
+	}
+}
+
 func TestGroupMessagesThroughAllNodesAtOnce(t *testing.T) {
 	const nodes = 3
 	f := startNodes(t, nodes, "CREATE SOURCE s TRACKING")

@@ -19,12 +19,19 @@ type Contact struct {
 	Events  []ContactEvent // the newest first
 	More    int            // older events that were left out
 
-	Written    map[schema.AttrID]int64 // when each attribute was last written or cleared, in ms, where the shard tracks that
-	Positions  map[schema.AttrID]int64 // the source positions of those writes, if they had any
-	MessageIDs []uint64                // of its last messages, the oldest first
+	Written    map[schema.AttrID]int64     // when each attribute was last written or cleared, in ms, where the shard tracks that
+	Positions  map[schema.AttrID]int64     // the source positions of those writes, if they had any
+	Groups     map[schema.AttrID]GroupNote // for the attributes that a change of group has touched
+	MessageIDs []uint64                    // of its last messages, the oldest first
 
 	Hash          uint64 // covers everything that the shard stores for the contact; for change.Delete
 	SchemaVersion uint64 // the shard's version; reading with an older schema may omit data
+}
+
+// GroupNote is what a shard has noted about the attribute that names a contact's group, or about a trait of that group.
+type GroupNote struct {
+	Former    int64 // as storage.View.FormerGroupTime; 0 if there is none
+	IsCleared bool  // as storage.View.ClearedByGroup
 }
 
 // ContactAttr is an attribute's value.
@@ -80,6 +87,13 @@ func ReadContact(v *storage.View, sch *schema.Schema, id []byte, clock int64, li
 				c.Positions = map[schema.AttrID]int64{}
 			}
 			c.Positions[a.ID] = position
+		}
+		former, _ := v.FormerGroupTime(a.ID, row)
+		if note := (GroupNote{former, v.ClearedByGroup(a.ID, row)}); note != (GroupNote{}) {
+			if c.Groups == nil {
+				c.Groups = map[schema.AttrID]GroupNote{}
+			}
+			c.Groups[a.ID] = note
 		}
 	}
 	c.MessageIDs = v.MessageIDs(row)

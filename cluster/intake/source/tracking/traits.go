@@ -11,12 +11,6 @@ import (
 	"github.com/musterdb/muster/query/bind"
 )
 
-// The traits of a group message are stored as if they were nested in groupObject. The attribute groupID says which group they describe.
-const (
-	groupObject = "group"
-	groupID     = "group_id"
-)
-
 // nestedTraits tracks which attributes were flattened from which object of traits, so that a null for the object can clear them.
 type nestedTraits struct {
 	load     func() []catalog.NestedTrait // reads what the catalog has recorded; it is called on first use
@@ -100,11 +94,11 @@ func (m *mapper) group(when messageTime) {
 		return
 	}
 	from := len(m.cells)
-	m.cells = m.nested.clear(m.cells, groupObject)
+	m.cells = m.nested.clear(m.cells, catalog.GroupObject)
 	own := len(m.cells)
-	m.members(m.tree, m.top("traits"), groupObject, ofTraits)
-	m.nested.note(groupObject, m.cells[own:])
-	m.cells = append(m.cells, source.Cell{Name: groupID, Kind: source.CellText, Text: id, Hint: source.HoldsText})
+	m.members(m.tree, m.top("traits"), catalog.GroupObject, ofTraits)
+	m.nested.note(catalog.GroupObject, m.cells[own:])
+	m.cells = append(m.cells, source.Cell{Name: catalog.GroupID, Kind: source.CellText, Text: id, Hint: source.HoldsText})
 	m.traitsRow(when, from)
 	m.joins = append(m.joins, groupJoin{row: len(m.rows) - 1, group: id, cells: m.rows[len(m.rows)-1].Cells, nulls: own - from})
 }
@@ -149,7 +143,7 @@ func (b *batch) trimNullsByArrival(ctx context.Context, w *source.Writer, src *c
 	for i, j := range b.joins {
 		contacts[i] = b.rows[j.row].Contact
 	}
-	groupOf, err := w.Texts(ctx, src, groupID, contacts)
+	groupOf, err := w.Texts(ctx, src, catalog.GroupID, contacts)
 	if err != nil {
 		return err
 	}
