@@ -316,10 +316,6 @@ func TestNoValueFailsABatch(t *testing.T) {
 		messages = append(messages, event(ann, fmt.Sprint(i), fmt.Sprintf(`"sparse%d":%d`, i%150, i)))
 	}
 	d.track(key, messages...)
-	r := d.ask("shop", "CREATE SOURCE app TRACKING", "json")
-	if !strings.Contains(r.body+fmt.Sprint(r.head), "stored twice in viewed; ALTER EVENT viewed ID event_id") {
-		t.Errorf("there is no warning: %s", r.body)
-	}
 	d.is("SELECT count(*), sum(sparse0), sum(sparse149) FROM viewed", "553,150,448")
 	if got := d.must("shop", "SELECT * FROM contacts"); strings.Count(got, "/") != 253 {
 		t.Errorf("the contacts are\n%s", got)

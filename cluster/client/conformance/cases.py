@@ -232,7 +232,7 @@ class Query(Case):
 
     def test_warnings_of_statements_without_rows_are_passed_on(self) -> None:
         for statement, warning in (
-            ("CREATE SOURCE esp WEBHOOK INTO tick (contact = c, time = t, event_id = e)", "stored twice"),
+            ("CREATE SOURCE esp WEBHOOK INTO tick (contact = c, time = t)", "stored twice"),
             ("CREATE SEGMENT nobody AS n = NULL", "never true"),
         ):
             self.assertIn(warning, " ".join(self.query(statement)["warnings"]))

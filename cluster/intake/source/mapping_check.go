@@ -2,13 +2,11 @@ package source
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
-	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -79,14 +77,11 @@ func checkMapping(stmt *ast.CopyFrom, sch *schema.Schema, opt bind.Options) erro
 // Prepare creates the event type that a new source writes into, unless it exists. It returns a warning if retried events would be stored
 // twice.
 func (w *Writer) Prepare(ctx context.Context, stmt *ast.CreateSource, d *catalog.SourceDefinition, sch *schema.Schema) (warning string, err error) {
-	if stmt.Into == nil {
-		return warnOfEventsWithoutIDs(sch), nil
-	}
-	if stmt.Into.Name == bind.ContactsTable {
+	if stmt.Into == nil || stmt.Into.Name == bind.ContactsTable {
 		return "", nil
 	}
 	if d.Options[optionPreset] != "" {
-		return w.prepareTargets(ctx, stmt, d, sch)
+		return "", w.prepareTargets(ctx, stmt, d, sch)
 	}
 	sch, err = w.fit(ctx, sch, stmt.Into.Name, nil, givesIDs(stmt.Copy()))
 	if err != nil {
@@ -98,26 +93,6 @@ func (w *Writer) Prepare(ctx context.Context, stmt *ast.CreateSource, d *catalog
 		return "", nil
 	case !givesIDs(stmt.Copy()) && ev.IDProp == 0:
 		return "the list has no event_id, so an event that its sender repeats is stored twice", nil
-	case !ev.HasID:
-		return duplicateWarning(ev.Name), nil
 	}
 	return "", nil
-}
-
-func duplicateWarning(event string) string {
-	return fmt.Sprintf("an event that its sender repeats is stored twice, until ALTER EVENT %s ID event_id", phrase.Name(event))
-}
-
-// warnOfEventsWithoutIDs returns a warning about the event types that would store a retried message twice, or "".
-func warnOfEventsWithoutIDs(sch *schema.Schema) string {
-	var names []string
-	for i := range sch.Events {
-		if ev := &sch.Events[i]; !ev.HasID && !ev.Object {
-			names = append(names, ev.Name)
-		}
-	}
-	if len(names) == 0 {
-		return ""
-	}
-	return fmt.Sprintf("an event that an SDK repeats is stored twice in %s; ALTER EVENT %s ID event_id ends that", phrase.List(names), phrase.Name(names[0]))
 }

@@ -289,23 +289,16 @@ func (p *provider) otherTargets(sch *schema.Schema) (names []string) {
 }
 
 // prepareTargets is Prepare for a source with a preset.
-func (w *Writer) prepareTargets(ctx context.Context, stmt *ast.CreateSource, d *catalog.SourceDefinition, sch *schema.Schema) (warning string, _ error) {
+func (w *Writer) prepareTargets(ctx context.Context, stmt *ast.CreateSource, d *catalog.SourceDefinition, sch *schema.Schema) error {
 	spec, err := newSpec(stmt, d)
 	if err != nil {
-		return "", err
+		return err
 	}
-	tooOld := w.node.NeedVersion(catalog.VersionOfIdentity)
-	if stmt.Where != nil && spec.provider.HasCustomers() && tooOld != nil {
-		return "", tooOld
-	}
-	sch, err = w.node.ChangeSchema(ctx, sch.Name, spec.provider.withTargets)
-	if err != nil || spec.provider.HasCustomers() && tooOld == nil { // package entity finds repetitions in any type
-		return "", err
-	}
-	for _, name := range append([]string{d.Target}, d.Others...) {
-		if ev, ok := sch.Event(name); ok && !ev.Object && !ev.HasID {
-			return duplicateWarning(name), nil
+	if stmt.Where != nil && spec.provider.HasCustomers() {
+		if err := w.node.NeedVersion(catalog.VersionOfIdentity); err != nil {
+			return err
 		}
 	}
-	return "", nil
+	_, err = w.node.ChangeSchema(ctx, sch.Name, spec.provider.withTargets)
+	return err
 }

@@ -199,7 +199,21 @@ func (m *mapping) write(ctx context.Context) error {
 	}
 	return m.deliver(ctx, m.src, delivery{
 		sch: m.sch, parts: parts, parked: m.parked, batch: m.block.As, resending: m.block.Resending, needsContacts: needsContacts,
+		parkedAt: m.parkedAt,
 	})
+}
+
+// parkedAt is delivery.parkedAt.
+func (m *mapping) parkedAt(part, row int, why rejection) Parked {
+	why.row = m.parts[part].rows[row]
+	contact := string(m.parts[part].Part.(*change.Track).Contact(row))
+	if why.provided != nil {
+		message := string(m.block.asSent(why.provided.message.record))
+		return Parked{Contact: contact, Reason: why.reason, Question: why.question, Message: message, Earliest: why.time}
+	}
+	p := m.parkedOf(why, contact)
+	p.Earliest = cmp.Or(p.Earliest, Untimed) // the shard has checked the tombstone
+	return p
 }
 
 // cutsDigest computes the argument of Block.Ready. Raft groups deduplicate a retry command by command, which is correct only if each
@@ -416,6 +430,9 @@ func (m *mapping) finishPart(res ingest.Result, batch *tabular.Batch, p *write.M
 	if events, ok := res.Part.(*change.Track); ok && m.spec.each != "" {
 		elements := ingest.Elements{Batch: batch, Array: m.spec.each, Position: func(i int) int { return rows[batch.Row[i]-1].element }}
 		elements.Distinguish(events.EventIDs, p, func(row int) int { return accepted[row] })
+	}
+	if events, ok := res.Part.(*change.Track); ok {
+		events.IDCheck = p.IDCheck
 	}
 	losses := m.spec.silentLosses(res.Part, batch, p, accepted)
 	part := mappedPart{res.Part, make([]row, 0, len(accepted)), m.block.Records}

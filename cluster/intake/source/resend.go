@@ -13,6 +13,7 @@ import (
 	"github.com/musterdb/muster/cluster/internal/systembase"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -40,6 +41,8 @@ type Resending struct {
 	// moved has the messages that were parked again under another key, and are removed under their old one.
 	moved       map[string]bool
 	isAutomatic bool // the upkeep has found the contacts of waiting records
+	// hasIDConflicts says that the events of all messages were rejected for their ids. They must not replace the stored ones.
+	hasIDConflicts bool
 }
 
 // waiter is a waiting message with the id under which it is parked. A message about several people waits for each.
@@ -80,11 +83,12 @@ const (
 
 // parkedMessage is a parked message as Resend reads it from the system base.
 type parkedMessage struct {
-	key      parkedKey
-	text     string
-	madeAt   int64 // ms
-	position int64
-	waits    bool // for its contact
+	key           parkedKey
+	text          string
+	madeAt        int64 // ms
+	position      int64
+	waits         bool // for its contact
+	hasIDConflict bool
 }
 
 // Resend writes the parked messages of a source again, the oldest first, and removes those that now fit. Each is removed only after it is
@@ -121,8 +125,9 @@ func (w *Writer) resendWhere(ctx context.Context, src *catalog.Source, send Rese
 	text := "SELECT contact, event_id, message, reason, time FROM parked WHERE source = $1 AND " + where + " ORDER BY time"
 	err = systembase.QueryEach(ctx, w.node, systemBase, text, append([]schema.Value{intValue(src.ID)}, values...), func(r []schema.Value) error {
 		m := parkedMessage{key: parkedKey{r[0].S, uint64(r[1].I)}, text: r[2].S, madeAt: r[4].I, waits: awaitedValue(r[3].S) != ""}
+		reason, question := cutQuestion(r[3].S)
+		m.hasIDConflict = question != nil && question.Code == write.QuestionOfEventID
 		if src.Kind == catalog.Kafka {
-			reason, _ := cutQuestion(r[3].S)
 			m.madeAt = timeOfRow(reason)
 			m.position = positionOfRow(reason)
 		}
@@ -132,13 +137,15 @@ func (w *Writer) resendWhere(ctx context.Context, src *catalog.Source, send Rese
 			done.Parked++
 			return nil
 		}
+		if len(page) == resendPageSize || pageBytes >= resendPageBytes || len(page) > 0 && page[0].hasIDConflict != m.hasIDConflict {
+			if err := w.resendPage(ctx, src, systemBase, send, page, &done); err != nil {
+				return err
+			}
+			page, pageBytes = nil, 0
+		}
 		page = append(page, m)
 		pageBytes += len(m.text)
-		if len(page) < resendPageSize && pageBytes < resendPageBytes {
-			return nil
-		}
-		defer func() { page, pageBytes = nil, 0 }()
-		return w.resendPage(ctx, src, systemBase, send, page, &done)
+		return nil
 	})
 	if err == nil && len(page) > 0 {
 		err = w.resendPage(ctx, src, systemBase, send, page, &done)
@@ -154,6 +161,7 @@ func (w *Writer) resendPage(ctx context.Context, src *catalog.Source, systemBase
 	as.waiting = map[waiter]bool{}
 	as.waited = map[string]bool{}
 	as.moved = map[string]bool{}
+	as.hasIDConflicts = page[0].hasIDConflict
 	for i, m := range page {
 		if m.waits {
 			as.waiting[waiter{m.text, m.key.contact}] = false

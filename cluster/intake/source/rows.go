@@ -74,7 +74,7 @@ func (w *Writer) WriteRows(ctx context.Context, src *catalog.Source, m Messages)
 		tables:  tablesOf(sch, m.Rows),
 		refused: map[catalog.SchemaName]string{},
 		reasons: map[int]string{},
-		resent:  m.Resending != nil,
+		resent:  m.Resending != nil && !m.Resending.hasIDConflicts,
 	}
 	// All schema changes come first, so that every part is built for one version of the schema.
 	for _, t := range p.tables {
@@ -103,6 +103,13 @@ func (w *Writer) WriteRows(ctx context.Context, src *catalog.Source, m Messages)
 	}
 	for _, t := range p.tables {
 		d.parts = append(d.parts, p.parts(t)...)
+	}
+	d.parkedAt = func(part, row int, why rejection) Parked {
+		parked := m.Parked(p.rowsOfParts[part][row].Message)
+		parked.Reason, parked.Question = why.reason, why.question
+		// Another message with its id may be parked already. A retry has the same values.
+		parked.Key = fmt.Sprintf("%s/%x", parked.Key, hashOfCells(p.rowsOfParts[part][row].Cells))
+		return parked
 	}
 	// Only now is it known which messages have lost a value.
 	for _, i := range slices.Sorted(maps.Keys(p.reasons)) {
@@ -176,16 +183,17 @@ func tablesOf(sch *schema.Schema, rows []Row) []*table {
 // rowPlanner is the state of one WriteRows call. It evolves the schema for the rows, and then converts them into the parts of a change.
 type rowPlanner struct {
 	*Writer
-	src       *catalog.Source
-	sch       *schema.Schema
-	zone      *calendar.Zone
-	tables    []*table
-	refused   map[catalog.SchemaName]string // why a name was not added to the schema; "" means that it is over the budget
-	reasons   map[int]string                // why a message is parked
-	written   map[int]writtenRow            // by message: the first row of one that is both written and parked
-	resent    bool
-	roundings uint64 // how many numbers were rounded
-	groupKey  uint32 // as change.Groups.Key; 0 if no row joins a group
+	src         *catalog.Source
+	sch         *schema.Schema
+	zone        *calendar.Zone
+	tables      []*table
+	refused     map[catalog.SchemaName]string // why a name was not added to the schema; "" means that it is over the budget
+	reasons     map[int]string                // why a message is parked
+	written     map[int]writtenRow            // by message: the first row of one that is both written and parked
+	rowsOfParts [][]*Row                      // of each part that was made
+	resent      bool                          // the messages may have been stored in part
+	roundings   uint64                        // how many numbers were rounded
+	groupKey    uint32                        // as change.Groups.Key; 0 if no row joins a group
 }
 
 // evolveSchema adds the event type and the columns that a table needs, and widens inferred types, within the source's budget. What it may
@@ -369,6 +377,7 @@ func (p *rowPlanner) parts(t *table) (parts []change.Part) {
 	for rest := t.rows; len(rest) > 0; {
 		n := densePrefix(rest)
 		parts = append(parts, p.part(ev, rest[:n]))
+		p.rowsOfParts = append(p.rowsOfParts, rest[:n])
 		rest = rest[n:]
 	}
 	return parts
@@ -430,7 +439,19 @@ func (p *rowPlanner) part(ev *schema.EventType, rows []*Row) change.Part {
 	}
 	part := &change.Track{Event: ev.ID, IDs: ids, Props: values.Columns(), Times: times, EventIDs: hashes}
 	p.attachMessageInfo(p.src, part, change.Messages{Earliest: earliest, Resent: p.resent})
+	// Times are not compared, since they are corrected by the arrival.
+	if !p.resent {
+		part.IDCheck = &change.IDCheck{}
+	}
 	return part
+}
+
+// hashOfCells does not depend on their order.
+func hashOfCells(cells []Cell) (sum uint64) {
+	for _, c := range cells {
+		sum += xxh3.HashStringSeed(fmt.Sprint(c.Text, c.Set), xxh3.HashString(c.Name))
+	}
+	return sum
 }
 
 // identifyEvents sets the deduplication id of events whose type declares an ID property. The id is derived from that property, as on every

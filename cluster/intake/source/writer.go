@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -19,6 +21,7 @@ import (
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -106,6 +109,8 @@ type delivery struct {
 	resending *Resending // nil unless these are parked messages that are sent again
 	// needsContacts has the batch repeated if the contact of a row has gone since it was found.
 	needsContacts bool
+	// parkedAt returns the message of a row of a part, as it is parked for a reason. It is needed if a part has an IDCheck.
+	parkedAt func(part, row int, why rejection) Parked
 }
 
 // deliver parks and writes a batch. Both write paths end here.
@@ -128,15 +133,33 @@ func (w *Writer) deliver(ctx context.Context, src *catalog.Source, d delivery) e
 	if d.needsContacts && done.Missing > 0 {
 		return diag.New(diag.Conflict, diag.Span{}, "a contact of the request was merged or deleted just now").WithHint("send it again")
 	}
-	// Some rows are rejected only by the shard, such as one object too many. It does not say which message they came from, so only the
-	// reason can be parked. A suppressed row is dropped on purpose, and is not parked.
-	var refused []Parked
-	for _, r := range done.Rejected {
+	// Some rows are rejected only by the shard. Except for a repeated id, it does not say which message they came from, so only the reason
+	// can be parked, as for one object too many. A suppressed row is dropped on purpose, and is not parked.
+	refused, others := d.idConflicts(done.Rejected)
+	for _, r := range others {
 		if !r.Suppressed {
 			refused = append(refused, Parked{Reason: r.Reason})
 		}
 	}
 	return d.park(ctx, w, src, refused)
+}
+
+// idConflicts returns the messages whose events repeat an id with other values, and the other rejections.
+func (d *delivery) idConflicts(rejected []change.Rejection) (conflicts []Parked, others []change.Rejection) {
+	for i, part := range d.parts {
+		events, isEvents := part.(*change.Track)
+		if !isEvents || events.IDCheck == nil {
+			continue
+		}
+		var reasons map[int]string
+		reasons, rejected = events.IDConflicts(rejected)
+		for _, row := range slices.Sorted(maps.Keys(reasons)) {
+			ev, _ := d.sch.EventByID(events.Event)
+			why := write.IDConflict(ev)
+			conflicts = append(conflicts, d.parkedAt(i, row, rejection{reason: dataErrorReason(why), question: why.Question}))
+		}
+	}
+	return conflicts, rejected
 }
 
 // park parks messages. During a resend most are parked already.
