@@ -1,7 +1,6 @@
 package tabular
 
-// Notice is one thing that a load has to say beside its numbers. It stops a strict COPY, unless its topic is Outcome or the statement
-// accepts that topic.
+// Notice is one thing that a load has to say beside its numbers.
 type Notice struct {
 	Topic Topic
 	Text  string

@@ -39,8 +39,8 @@ const (
 	OptionQuery         = "query"          // the SELECT that a database is asked
 	OptionDeleteMissing = "delete_missing" // how many contacts that the source lacks may be deleted
 
-	OptionStrict = "strict" // the load uses only what is declared, and fails where it would guess or warn
-	OptionAccept = "accept" // a topic of warnings that do not stop a strict load; it may be given several times
+	OptionStrict = "strict" // the load fails where it would create or widen a column
+	OptionAccept = "accept" // a doubt at which the load does not stop; it may be given several times
 
 	OptionRows = "rows" // what the rows are to the stored events: one of RowsValues
 	OptionKey  = "key"  // the columns that identify an event among those of its contact; its List has their names as texts

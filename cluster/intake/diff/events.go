@@ -334,11 +334,6 @@ func (e *events) finish(ctx context.Context, write Write, leftOut LeftOut) error
 	if err := p.checkMerges(ctx); err != nil {
 		return err
 	}
-	if e.Approve != nil {
-		if err := e.Approve(e.tally.Notices()); err != nil {
-			return err
-		}
-	}
 	if err := e.learnOfChecks(ctx); err != nil {
 		return err
 	}

@@ -45,8 +45,6 @@ type Config struct {
 	CanRestart bool
 	// Flush waits until the changes of Finish so far are applied. It may be nil in a dry run.
 	Flush func(context.Context) (Overtaken, error)
-	// Approve, unless nil, may refuse a load of events for its notices, before a held row is written.
-	Approve func([]tabular.Notice) error
 	// Lost, unless nil, is called after the last row. It names the properties whose keys of JSON no row has had, and which a
 	// correction therefore must not clear.
 	Lost func() []string

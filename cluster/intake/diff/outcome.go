@@ -58,7 +58,6 @@ func (p *pass) unpairRejected(r ruling, visit func(pair *entry) error) (err erro
 // settle makes the verdicts final, and fills the tally.
 func (p *pass) settle(r ruling) error {
 	var otherEvents occurrences
-	var distinguishing differences
 	p.ruling = r
 	p.overwritten = make([]differences, len(p.held.blocks))
 	p.leftOutByColumns = map[match.ColumnSet]*rowSample{}
@@ -67,7 +66,6 @@ func (p *pass) settle(r ruling) error {
 		v := p.verdicts.of(pair.position)
 		if v == unpaired {
 			otherEvents.add(1, pair)
-			distinguishing.add(pair)
 			return nil
 		}
 		if pair.flags.has(rounded) {
@@ -100,7 +98,6 @@ func (p *pass) settle(r ruling) error {
 	t.Differing = counts[differs]
 	t.Replaced = counts[replaces]
 	t.RepeatedIDs = repeats
-	t.Distinguishing = distinguishing.namesAmong(p.columns)
 	t.Counted = p.DryRun || p.Options.Replaces() || t.AlreadyIn+t.Differing+t.RepeatedIDs > 0
 	if rows := p.roundedRows.count; rows > 0 {
 		t.noteOn(tabular.Outcome, counted(rows, "row was paired", "rows were paired")+" with stored events whose times differ only by seconds that one of the two has lost")

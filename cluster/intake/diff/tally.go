@@ -14,8 +14,6 @@ type Tally struct {
 	protocol.Compared
 	// Counted says that the counts are worth reporting. It is false after a first load, whose rows are all new.
 	Counted bool
-	// Distinguishing names the properties in which a new row differs from a stored event of its contact and minute.
-	Distinguishing []string
 	// Rejected has the rows that only the comparison could reject. Their Row field only identifies the file.
 	Rejected []tabular.RowError
 
@@ -25,7 +23,6 @@ type Tally struct {
 	notes       []tabular.Notice
 }
 
-// note adds a warning that only a declaration ends. Its text must say which.
 func (t *Tally) note(text string) { t.noteOn(tabular.Undeclared, text) }
 
 func (t *Tally) noteOn(topic tabular.Topic, text string) {

@@ -3,7 +3,6 @@ package load
 import (
 	"slices"
 
-	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -19,48 +18,4 @@ func (l *loader) eventIdentifiers(sch *schema.Schema) (names []string) {
 		}
 	}
 	return names
-}
-
-// fieldsOfChannels returns the fields of a target on which the address or the consent of a channel depends.
-func fieldsOfChannels(sch *schema.Schema, target string) (names []string) {
-	event, isEvent := sch.Event(target)
-	lookup, isLookup := sch.Table(target, false)
-	for _, definition := range channelsAndTheirDefinitions(sch) {
-		switch {
-		case target == bind.ContactsTable:
-			names = append(names, definition.Address)
-			for _, id := range definition.Attrs {
-				attr, _ := sch.AttrByID(id)
-				names = append(names, attr.Name)
-			}
-		case isEvent:
-			for _, prop := range event.Props {
-				if slices.Contains(definition.Props, prop.ID) {
-					names = append(names, prop.Name)
-				}
-			}
-		case isLookup && slices.Contains(definition.Tables, lookup.ID):
-			for _, column := range lookup.Columns {
-				names = append(names, column.Name)
-			}
-		}
-	}
-	return names
-}
-
-// channelsAndTheirDefinitions returns the channels, and the segments and named values that they use, directly or not.
-func channelsAndTheirDefinitions(sch *schema.Schema) (found []*schema.Segment) {
-	for i := range sch.Channels {
-		found = append(found, &sch.Channels[i])
-	}
-	seen := map[schema.SegmentID]bool{}
-	for i := 0; i < len(found); i++ { // found grows
-		for _, id := range found[i].Uses {
-			if used, exists := sch.Definition(id); exists && !seen[id] {
-				seen[id] = true
-				found = append(found, used)
-			}
-		}
-	}
-	return found
 }

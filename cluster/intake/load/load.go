@@ -167,7 +167,7 @@ func copyInput(ctx context.Context, cfg Config, file *input, report *Report) err
 		op.endAfter(ctx, err, report)
 		return l.withStatementText(err)
 	}
-	return cfg.strict.checkReport(report)
+	return nil
 }
 
 // errFileChanged stops a positional resume at the first block whose hash differs from the announced one.
@@ -239,7 +239,6 @@ type loader struct {
 	checksIDs     *bool            // see diff.Answer; nil until it is asked
 	preflightDone bool             // see preflight
 	content       uint64           // a hash of the batches so far
-	doubtful      []doubtfulCells  // by column; empty unless the load is strict
 	presence      columnPresence
 
 	keptOptOuts string // see client.Block.KeepOptOuts
@@ -595,7 +594,6 @@ func (l *loader) addWarnings() {
 	l.noteNamedFolders()
 	l.noteUnfilled()
 	l.noteLackingParts()
-	l.noteDoubtfulIdentities()
 	l.noteEmptyFiles()
 	if l.isPositional() && l.lastContent != 0 && l.lastContent == l.content {
 		l.report.noteOn(tabular.TopicRepeatedRows, "this statement has loaded the same file before; its rows are not compared, so they were stored once more")

@@ -33,7 +33,7 @@ func (l *loader) addNamedFolders(sch *schema.Schema) {
 	}
 	var fields []string
 	for name, form := range formsOf(sch, l.Stmt.Target.Name) {
-		if l.hasEvents || form.FromFolder && l.strict == nil {
+		if l.hasEvents || form.FromFolder {
 			fields = append(fields, name)
 		}
 	}

@@ -3,7 +3,6 @@ package load
 import (
 	"slices"
 
-	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/schema"
@@ -65,11 +64,14 @@ func (l *loader) lostFields() (fields []string) {
 func (l *loader) noteUnfilled() {
 	absent := l.absentKeys()
 	for _, name := range l.reader.Unfilled(l.mapping.options.Keys) {
-		notice := tabular.Notice{Topic: tabular.Outcome, Text: "no row of the file has a value for " + phrase.Name(name)}
 		if slices.Contains(absent, name) {
-			notice.Topic = tabular.TopicEmptyColumns
-			notice.Text += ", or even that key; it may be optional, or have been renamed or dropped"
+			l.report.note(absentKeyNote(name))
+		} else {
+			l.report.note("no row of the file has a value for " + phrase.Name(name))
 		}
-		l.report.notes = append(l.report.notes, notice)
 	}
+}
+
+func absentKeyNote(key string) string {
+	return "no row of the file has a value for " + phrase.Name(key) + ", or even that key; it may be optional, or have been renamed or dropped"
 }

@@ -18,11 +18,11 @@ type options struct {
 	write.Effects
 	allowEmpty bool
 	strict     bool
-	accepted   []tabular.Topic // by a strict load
-	isSnapshot bool            // the rows are the whole table, as delete_missing says
-	ofContacts *ast.Option     // an option that is valid only for contacts, if there is one
-	ofEvents   *ast.Option     // likewise for events
-	ofCopy     *ast.Option     // likewise for Copy
+	accepted   []tabular.Topic
+	isSnapshot bool        // the rows are the whole table, as delete_missing says
+	ofContacts *ast.Option // an option that is valid only for contacts, if there is one
+	ofEvents   *ast.Option // likewise for events
+	ofCopy     *ast.Option // likewise for Copy
 	lookupKey  *ast.Option
 }
 

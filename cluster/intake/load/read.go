@@ -60,7 +60,6 @@ func (l *loader) nextBatch() (*tabular.Batch, error) {
 	}
 	l.report.noteColumns(batch)
 	l.watchPresence(batch)
-	l.watchDoubtfulCells(batch)
 	l.noteFileOf(batch)
 	return batch, nil
 }

@@ -6,19 +6,17 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/musterdb/muster/cluster/intake/rowhash"
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/diag"
 )
 
-// A strict load begins with a dry run over all its rows, and fails at any notice that is no outcome and is not accepted. So a
-// new warning stops it without being known here. The real run checks again, since the base or the file may have changed in between.
+// A strict load changes no column. It begins with a dry run over all its rows, and stops if the file has another shape than the base
+// and the mapping: a column that is new or needs a wider type, or a key of JSON that the mapping names and no row has.
 
 // strictLoad is what the runs of a strict COPY share.
 type strictLoad struct {
-	accepted []tabular.Topic
-	hashes   []uint64 // of the batches that the dry run has read
+	hashes []uint64 // of the batches that the dry run has read
 }
 
 var errChangedSinceCheck = diag.New(diag.Conflict, diag.Span{}, "the file or the schema has changed since the strict COPY checked them").
@@ -33,7 +31,7 @@ func checkStrictly(ctx context.Context, cfg Config, file *input) (*strictLoad, e
 	if err := file.makeRereadable(); err != nil {
 		return nil, err
 	}
-	cfg.strict = &strictLoad{accepted: opt.accepted}
+	cfg.strict = &strictLoad{}
 	cfg.Draw = nil
 	if cfg.missing != nil { // the real run collects the keys again
 		cfg.missing = new(*cfg.missing)
@@ -43,12 +41,24 @@ func checkStrictly(ctx context.Context, cfg Config, file *input) (*strictLoad, e
 	if err := dry.load(ctx); err != nil {
 		return nil, withAdviceOnLostColumn(err, cfg.Stmt)
 	}
-	dry.noteChangedFile()
-	// Columns come first, because the other declarations name them.
-	notices := slices.Concat(dry.undeclaredColumns(), dry.report.notices())
-	if slices.ContainsFunc(notices, cfg.strict.stopsAt) {
-		// This alone stops nothing, since a job that takes its columns by * is valid.
-		return cfg.strict, cfg.strict.check(append(notices, dry.wholeMapping()...))
+	notices := dry.undeclaredColumns()
+	if !slices.Contains(opt.accepted, tabular.TopicEmptyColumns) {
+		for _, key := range dry.absentKeys() {
+			notices = append(notices, tabular.Notice{
+				Text:     absentKeyNote(key),
+				Remedies: []string{fmt.Sprintf("WITH (accept = '%s') -- if it is optional", tabular.TopicEmptyColumns)},
+			})
+		}
+	}
+	// The only line of a file may be a row, whose values would be taken for unknown columns.
+	if reader, isOne := dry.reader.(*tabular.Reader); isOne && reader.OnlyHeader() {
+		if n := reader.HeaderNotice(onlyTop); n.Topic != tabular.Outcome {
+			notices = append(notices, n)
+		}
+	}
+	if len(notices) > 0 {
+		// The whole mapping alone stops nothing, since a job that takes its columns by * is valid.
+		return cfg.strict, strictRefusal(append(notices, dry.wholeMapping()...))
 	}
 	if cfg.missing != nil {
 		_, err = cfg.missing.count(ctx)
@@ -65,19 +75,7 @@ func (l *loader) checkBatch(batch *tabular.Batch, mapped *ingest.Result) error {
 		return l.badRow(mapped.Rejected[0], 1)
 	}
 	l.strict.hashes = append(l.strict.hashes, batch.Hash)
-	l.content = rowhash.Pair(l.content, batch.Hash)
 	return nil
-}
-
-// noteChangedFile foresees that an interrupted load would store its rows again.
-func (l *loader) noteChangedFile() {
-	if l.cutOff == nil || l.restarts || l.traced || !l.isPositional() {
-		return
-	}
-	announced, read := l.cutOff.Hashes, l.strict.hashes
-	if !slices.Equal(announced, read[:min(len(read), len(announced))]) {
-		l.report.noteOn(tabular.TopicRepeatedRows, "the file has changed since a load of it was cut off, whose rows stay; it would be read from its first row")
-	}
 }
 
 // hasChanged says whether a batch is not the one that was checked. batch is nil after the last, and s may be nil.
@@ -91,46 +89,11 @@ func (s *strictLoad) hasChanged(number uint64, batch *tabular.Batch) bool {
 	return batch == nil || batch.Hash != s.hashes[number]
 }
 
-// approve is diff.Config.Approve. The dry run goes on, to report all its notices together.
-func (l *loader) approve(notices []tabular.Notice) error {
-	if l.isPreflight {
-		return nil
-	}
-	return l.strict.check(notices)
-}
-
-// check returns the refusal for some notices, or nil. s may be nil.
-func (s *strictLoad) check(notices []tabular.Notice) error {
-	return s.refusal("a strict COPY neither guesses nor warns, so nothing was changed", notices)
-}
-
-// checkReport fails a finished load for a warning that no dry run could foresee. s may be nil.
-func (s *strictLoad) checkReport(report *Report) error {
-	return s.refusal("the rows are stored, but the strict COPY got a warning while it wrote them", report.notices())
-}
-
-func (s *strictLoad) stopsAt(n tabular.Notice) bool {
-	return s != nil && n.Topic != tabular.Outcome && !slices.Contains(s.accepted, n.Topic)
-}
-
-func (s *strictLoad) refusal(problem string, notices []tabular.Notice) error {
+func strictRefusal(notices []tabular.Notice) error {
 	var advice strings.Builder
 	for _, n := range notices {
-		if !s.stopsAt(n) {
-			continue
-		}
-		advice.WriteString("\n    -- " + n.Text)
-		remedies := slices.Clone(n.Remedies)
-		if n.Topic != tabular.Undeclared {
-			remedies = append(remedies, fmt.Sprintf("WITH (accept = '%s') -- if that is expected", n.Topic))
-		}
-		if len(remedies) > 0 {
-			advice.WriteString("\n    " + strings.Join(remedies, "\n    or "))
-		}
+		advice.WriteString("\n    -- " + n.Text + "\n    " + strings.Join(n.Remedies, "\n    or "))
 	}
-	if advice.Len() == 0 {
-		return nil
-	}
-	return diag.New(diag.Invalid, diag.Span{}, "%s", problem).
+	return diag.New(diag.Invalid, diag.Span{}, "the columns of the file are not those that a strict COPY expects, so nothing was changed").
 		WithHint("settle each point, by running its statement or by adding to the COPY, and run that again:%s", advice.String())
 }

@@ -30,34 +30,14 @@ func (s *shop) refusesStrictly(text, want string) string {
 
 func TestStrictLoadPassesAfterItsAdvice(t *testing.T) {
 	t.Parallel()
-	s := newShop(t, "CREATE OBJECT card", "UPSERT CONTACT 'z' SET grows = 1, count = 1, city = 'Rome'", "CREATE ATTRIBUTE price DECIMAL(2)",
-		"CREATE ATTRIBUTE tags SET", "CREATE EVENT sale (no INT, item TEXT, state TEXT)")
-	const sales = "contact,time,no,item,state\n"
-	s.file("stored.csv", sales+"a,2026-01-05T10:00:07,1,hat,open\nb,2026-01-06,2,hat,open\nb,2026-01-06,2,belt,open\nc,2026-01-07,3,hat,open\n")
-	s.says("COPY sale FROM '@/stored.csv'")
-	s.file("parts/0.csv", sales+"p,2026-02-05,9,hat,open\n")
+	s := newShop(t, "CREATE OBJECT card", "UPSERT CONTACT 'z' SET grows = 1, city = 'Rome'")
 	for _, c := range []struct{ want, target, path, rows, mapping, options string }{
 		{"CREATE ATTRIBUTE age INT WITH (inferred);", "contacts", "", "id,age,First Name,select\na,1,Al,x", "", ""},
 		{"ALTER ATTRIBUTE grows TYPE DECIMAL", "contacts", "", "id,grows\na,1.25", "", ""},
-		{"city = CITY", "contacts", "", "ID,CITY\na,Oslo", "", ""},
-		{"dates = 'DD/MM/YYYY'", "contacts", "", "id,seen\na,01/02/2026 10:30\nb,13/02/2026 9:05", "", ""},
-		{"dates = 'MM/DD/YY'", "contacts", "", "id,day\na,1/2/26\nb,2/13/26", "", ""},
-		{"decimal = ','", "contacts", "", "id;price\na;1.200\nb;3,50", "", ""},
-		{"sets = '|'", "contacts", "", "id,tags\na,x|y", "", ""},
-		{"null = 'n/a', null = '-'", "contacts", "", "id,count\na,n/a\nb,-\nc,3", "", ""},
-		{"null = 'none'", "contacts", "f.json", `{"id":"a","count":"none"}`, "", ""},
-		{"of totals", "contacts", "", "id,count\na,1\nTotal,1", "", ""},
 		{"or even that key", "contacts", "f.json", `{"id":"a"}`, ", city = town", ""},
-		{"mixes the currencies", "contacts", "", "id,price\na,$1\nb,€2", "", ""},
-		{"accept = 'ids'", "contacts", "", "id\n17.0", "", ""},
-		{"header = true", "contacts", "", "no,city", "", ""},
-		{"city = city", "contacts", "city=Bern/f.csv", "id\na", "", ""},
 		{"ALTER OBJECT card ADD (points INT);", "card", "", "contact,id,points\na,1,5", "", ""},
 		{"CREATE LOOKUP product (name TEXT) KEY sku WITH (inferred);", "product", "", "sku,name\nx,hat", "", ", lookup_key = sku"},
-		{"key of an earlier row", "product", "", "sku,name\nx,hat\nx,belt", "", ""},
 		{"CREATE EVENT visit;", "visit", "", "contact,time\na,2026-01-05", "", ""},
-		{"another contact has", "sale", "", sales + "e,2026-01-06,3,hat,open", "", ", " + byKey},
-		{"of an earlier file", "sale", "parts/*", sales + "p,2026-02-05,9,hat,open", "", ", rows = 'overlap'"},
 	} {
 		t.Run(c.want, func(t *testing.T) {
 			s.t = t
@@ -85,7 +65,7 @@ func TestStrictLoadWritesNothingBeforeItsLastRow(t *testing.T) {
 	if err := syscall.Mkfifo(pipe, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for last, want := range map[string]string{"x,many": "would become TEXT", "x,1,2": "no row is in", "Total,9": "of totals"} {
+	for last, want := range map[string]string{"x,1.5": "would become DECIMAL", "x,1,2": "no row is in"} {
 		s.file("f.csv", manyPeople()+last)
 		s.refusesStrictly("COPY contacts FROM '@/f.csv' WITH (strict)", want)
 		go os.WriteFile(pipe, []byte(manyPeople()+last), 0o600)
@@ -102,13 +82,13 @@ func TestStrictLoadWritesNothingBeforeItsLastRow(t *testing.T) {
 	s.says("COPY contacts FROM '@/f.csv' WITH (strict, header, delete_missing = 1, allow_empty)", "1 contact deleted")
 }
 
-func TestStrictLoadRefusesTheSameNewRowsTwice(t *testing.T) {
+func TestStrictLoadAddsOnlyTheStopAtColumns(t *testing.T) {
 	t.Parallel()
-	s := newShop(t, "CREATE EVENT visit")
-	s.file("f.csv", "contact,time\na,2026-01-05\n")
-	s.says("COPY visit FROM '@/f.csv' WITH (rows = 'new')")
-	s.refusesStrictly("COPY visit FROM '@/f.csv' WITH (rows = 'new', strict)", "the same file before")
-	s.says("COPY visit FROM '@/f.csv' WITH (strict) AGAIN", "1 row in")
+	s := newShop(t, "CREATE EVENT buy (no INT, amount INT, store TEXT)")
+	s.file("o.csv", "contact,time,No,amount\na,2026-01-05,1,7\nb,2026-01-05,2,5\n")
+	const load = copyBuy + " (*, store = 'Paris') WITH (strict)"
+	s.says(load, "2 rows in")
+	s.says(load, "0 new, 2 already in")
 }
 
 func TestStrictLoadNoticesChangesAfterItsCheck(t *testing.T) {
@@ -134,13 +114,5 @@ func TestStrictLoadNoticesChangesAfterItsCheck(t *testing.T) {
 		})
 		s.says("COPY visit FROM '@/f.csv' WITH (strict, rows = 'overlap')", "error:", c.want)
 		s.is("SELECT count(*) FROM visit WHERE time < '2026-01-05T10:00:01'", "0")
-	}
-}
-
-func TestUnclassifiedWarningStopsAStrictLoad(t *testing.T) {
-	report := newReport()
-	report.note("something new")
-	if err := (&strictLoad{accepted: tabular.Topics()}).checkReport(report); err == nil {
-		t.Error("the warning was let through")
 	}
 }

@@ -22,7 +22,7 @@ const inMapping = "in the mapping (*, …): "
 
 func quotedName(name string) string { return print.Name(ast.Ident{Name: name, Quoted: true}) }
 
-// undeclaredColumns returns what a dry run has inferred of the names and types of the columns.
+// undeclaredColumns returns what a dry run has inferred of the columns and their types.
 func (l *loader) undeclaredColumns() (notices []tabular.Notice) {
 	rows := l.mapping.rows
 	created, widened := rows.Drafted()
@@ -39,12 +39,6 @@ func (l *loader) undeclaredColumns() (notices []tabular.Notice) {
 			remedy = l.remedyForLookup()
 		}
 		notices = append(notices, tabular.Notice{Text: text, Remedies: []string{remedy}})
-	}
-	for _, to := range rows.Report().Renamed {
-		notices = append(notices, tabular.Notice{
-			Text:     "the column " + phrase.Name(to.Column) + " would be taken for " + phrase.Name(to.Name),
-			Remedies: []string{inMapping + quotedName(to.Name) + " = " + quotedName(to.Column)},
-		})
 	}
 	return notices
 }
