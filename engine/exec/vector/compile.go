@@ -13,7 +13,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// maxNodes bounds an expression, and with it the scratch of a batch and the depth of the recursion.
+// maxNodes bounds the nodes of an expression that are evaluated together, and with them the scratch of a batch and the depth of the
+// recursion. It also bounds the inputs.
 const maxNodes = 2048
 
 // IsInput says whether a part of an expression is read from the rows, and not computed from other parts: a column, an
@@ -149,7 +150,7 @@ const (
 // findInputs collects the inputs of x, and sets and returns c.reads[x].
 func (c *compiler) findInputs(x plan.Expr) int {
 	c.nodes++
-	if c.nodes > maxNodes {
+	if c.nodes > maxNodes || len(c.expr.Inputs) > maxNodes {
 		c.failed = true
 		return manyInputs
 	}
@@ -171,17 +172,32 @@ func (c *compiler) findInputs(x plan.Expr) int {
 			read, c.expr.Inputs = len(c.expr.Inputs), append(c.expr.Inputs, x)
 		}
 	default:
+		before, most := c.nodes, c.nodes
 		plan.Parts(x, func(part *plan.Expr) {
+			if releasesParts(x) && !c.failed {
+				c.nodes = before
+			}
 			if r := c.findInputs(*part); read == noInput {
 				read = r
 			} else if r != noInput && r != read {
 				read = manyInputs
 			}
+			most = max(most, c.nodes)
 		})
+		c.nodes = most
 		c.noteLookup(x)
 	}
 	c.reads[x] = read
 	return read
+}
+
+// releasesParts says whether an expression frees the scratch of each of its branches before it evaluates the next.
+func releasesParts(x plan.Expr) bool {
+	switch x.(type) {
+	case *plan.Case, *plan.And, *plan.Or:
+		return true
+	}
+	return false
 }
 
 // derive returns an aggregate as arithmetic over simpler ones, or nil if it is one of those.
