@@ -86,7 +86,7 @@ func wrongSecond(p *parser, first string, seconds []string) error {
 	}
 	switch {
 	case first == "WATCH" && p.nameHere():
-		return f.hint("write WATCH SEGMENT %s", shorten(p.tok.Value, maxShown))
+		return f.hint("write WATCH SEGMENT and the names of live segments, which SHOW SEGMENTS lists")
 	case first == "ROTATE":
 		return f.hint("write ROTATE SECRET OF TRIGGER name")
 	case first == "RESEND":
