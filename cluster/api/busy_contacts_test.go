@@ -18,11 +18,11 @@ func TestLiveSegmentNamesItsBusiestContact(t *testing.T) {
 		t.Fatal(err)
 	}
 	for condition, warns := range map[string]bool{
-		"mode(v.sku WITHIN 30d) = 'a'":                   true,
-		"mode(hour(v.time) WITHIN 30d) = 1":              true,
-		"DID v PER sku [sum(price) > 100000] WITHIN 30d": true,
-		"sum(v.price WITHIN 30d) > 1":                    false,
-		"mode(v.sku BEFORE 1d AGO) = 'a'":                false,
+		"mode(v.sku WITHIN 30d) = 'a'":                                  true,
+		"mode(hour(v.time) WITHIN 30d) = 1":                             true,
+		"DID v[time <= now()] PER sku [sum(price) > 100000] WITHIN 30d": true,
+		"sum(v.price WITHIN 30d) > 1":                                   false,
+		"mode(v.sku BEFORE 1d AGO) = 'a'":                               false,
 	} {
 		stats, err := s.Query(t.Context(), Request{Base: "shop", Text: "CREATE OR REPLACE LIVE SEGMENT s AS " + condition}, &answers{})
 		if got := fmt.Sprint(stats.Warnings); err != nil || strings.Contains(got, "count(v WITHIN 30d) is 10000 for the contact 'bot'") != warns {

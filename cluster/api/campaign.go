@@ -132,5 +132,3 @@ func (x campaignCaller) Preview(groups []*campaign.Group, version uint64) error 
 func (x campaignCaller) Warn(text string) { x.warnOf(text) }
 
 func (x campaignCaller) WarnWithHint(w diag.Warning) { x.addWarning(w) }
-
-func (x campaignCaller) WarnOfPassiveEvent(event string) { warnOfPassiveEvents(x.execution, "", event) }

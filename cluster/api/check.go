@@ -83,12 +83,18 @@ func (s *Session) check(ctx context.Context, req Request, t *parsed, isCondition
 		stmt = t.stmt
 	}
 	if err == nil {
+		err = x.refuseAmbiguous()
+	}
+	if err == nil {
+		err = x.checkUnstoredParts()
+	}
+	if err == nil {
 		err = x.checkBinding(stmt)
 	}
 	c := Checked{Err: s.userError(ctx, req, err), Stmt: stmt, Flat: stmt, Dialect: t.dialect}
 	// Only a statement that passed the access checks is linted, since warnings name parts of the schema.
 	if c.Err == nil {
-		c.Warnings = slices.Concat(x.inDialect(x.lint(t)), x.unverified, x.foreseen)
+		c.Warnings = slices.Concat(x.lint(t).Warnings, x.unverified, x.foreseen)
 		if t.dialect == ast.Muster {
 			c.Stmt = withStoredCondition(x, stmt)
 		}
@@ -330,7 +336,7 @@ var literalKinds = map[schema.Kind]ast.LitKind{
 // lintAndWarn finds the statement's warnings, and sends them before the answer begins.
 func (x *execution) lintAndWarn(ctx context.Context, t *parsed) {
 	found := lintWithValues(x, t)
-	x.warnings = append(slices.Clip(x.inDialect(found)), x.unverified...)
+	x.warnings = append(slices.Clip(found.Warnings), x.unverified...)
 	// These are looked up later, and only if the result is empty.
 	x.equals = found.Equals
 	if len(found.Ordered) > 0 {

@@ -18,9 +18,9 @@ func TestFurthestAttemptAndSplitByAStep(t *testing.T) {
 		TRACK visit FOR 'a' AT '2026-01-20 10:00' (source = 'later')
 		TRACK buy FOR 'a' AT '2026-01-20 10:01' (amount = 9)
 		TRACK visit FOR 'b' AT '2026-01-03 10:00' (source = 'ad')
-		FUNNEL (visit THEN buy WITHIN 1h) => 1 | 2 | null | 1 | null; 2 | 0 | null | 0 | 0
-		FUNNEL FURTHEST (visit THEN buy WITHIN 1h) => 1 | 2 | null | 1 | null; 2 | 1 | 300000ms | 0.5 | 0.5
-		FUNNEL (visit THEN buy WITHIN 1h) GROUP BY visit.source => ad | 1 | 2 | null | 1 | null; ad | 2 | 0 | null | 0 | 0
+		FUNNEL FIRST (visit THEN buy WITHIN 1h) => 1 | 2 | null | 1 | null; 2 | 0 | null | 0 | 0
+		FUNNEL (visit THEN buy WITHIN 1h) => 1 | 2 | null | 1 | null; 2 | 1 | 300000ms | 0.5 | 0.5
+		FUNNEL FIRST (visit THEN buy WITHIN 1h) GROUP BY visit.source => ad | 1 | 2 | null | 1 | null; ad | 2 | 0 | null | 0 | 0
 		FUNNEL FURTHEST (visit THEN buy WITHIN 1h) GROUP BY upper(visit.source) => AD | 1 | 1 | null | 1 | null; AD | 2 | 0 | null | 0 | 0; MAIL | 1 | 1 | null | 1 | null; MAIL | 2 | 1 | 300000ms | 1 | 1
 		FUNNEL FURTHEST (visit THEN buy AS b WITHIN 1h) GROUP BY b.amount => 1.5 | 1 | 1 | null | 1 | null; 1.5 | 2 | 1 | 300000ms | 1 | 1; null | 1 | 1 | null | 1 | null; null | 2 | 0 | null | 0 | 0
 		FUNNEL (visit) GROUP BY visit.paid, day(visit.time) => true | 2 | 1 | 1 | null | 1 | null; null | 3 | 1 | 1 | null | 1 | null
@@ -67,7 +67,7 @@ func TestFurthestCountsAsSequencesDo(t *testing.T) {
 	for range 80 {
 		prefixes := randomSteps(rng, events[:3], "x")
 		spanning := []string{"", "", " SPANNING 4m"}[rng.IntN(3)]
-		funnel := "FUNNEL FURTHEST (" + prefixes[len(prefixes)-1] + ")" + spanning
+		funnel := "FUNNEL (" + prefixes[len(prefixes)-1] + ")" + spanning
 		for i, row := range rowsOf(t, s, funnel) {
 			want := mustDo(t, s, "COUNT DID SEQUENCE ("+prefixes[i]+")"+spanning)
 			if got := strings.Split(row, " | ")[1]; got != want {

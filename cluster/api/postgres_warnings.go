@@ -6,7 +6,6 @@ import (
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
-	"github.com/musterdb/muster/query/lint"
 	"github.com/musterdb/muster/query/phrase"
 )
 
@@ -117,23 +116,4 @@ func takesDialect(stmt ast.Stmt) bool {
 		return true
 	}
 	return false
-}
-
-// inDialect returns the linter's warnings as they hold for the request. They are cached, and are not changed.
-func (x *execution) inDialect(found lint.Found) []diag.Warning {
-	if len(found.Differences) == 0 {
-		return found.Warnings
-	}
-	var out []diag.Warning
-	for _, w := range found.Warnings {
-		differs := slices.Contains(found.Differences, w)
-		switch {
-		case differs && x.tree.dialect == ast.PostgreSQL:
-		case differs && x.req.WarnOfDifferences && x.req.setsDialect():
-			out = append(out, x.namingDialect(w))
-		default:
-			out = append(out, w)
-		}
-	}
-	return out
 }

@@ -26,15 +26,3 @@ func addMailProperties(ctx context.Context, x *execution, sch *schema.Schema, d 
 	}
 	return next
 }
-
-// warnOfPassiveEvents follows a statement that has stored a definition, or has begun to record an event type. The other name is empty.
-func warnOfPassiveEvents(x *execution, definition, event string) {
-	sch, err := x.schema()
-	if err != nil || definition == "" && event == "" {
-		return
-	}
-	base := campaign.Base{Node: x.node, Schema: sch}
-	if warning := base.PassiveWarning(definition, event); warning != "" {
-		x.warnOf(warning)
-	}
-}

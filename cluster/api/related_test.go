@@ -52,7 +52,7 @@ func TestLiveSegmentsCalculateWithEvents(t *testing.T) {
 	converse(t, s, `CREATE BASE shop
 		CREATE EVENT open (campaign TEXT)
 		CREATE LIVE SEGMENT due AS hour(now()) = mode(hour(open.time))
-		CREATE LIVE SEGMENT twice AS DID open PER campaign [count(*) > 1] WITHIN 7d
+		CREATE LIVE SEGMENT twice AS DID open[time <= now()] PER campaign [count(*) > 1] WITHIN 7d
 		TRACK open FOR 'ann' AT '2030-07-02 10:10' (campaign = 'a')
 		TRACK open FOR 'ann' AT '2030-07-03 09:10' (campaign = 'a')
 		TRACK open FOR 'ann' AT '2030-07-04 09:50' (campaign = 'b')
@@ -120,7 +120,7 @@ func TestOtherEventsAreExplained(t *testing.T) {
 		AFFINITY buy PER n.sku => INVALID
 		COUNT DID buy PER sku [variance(n) > 0] => INVALID
 		COUNT DID buy PER sku [rank() OVER (ORDER BY sum(n)) = 1] => INVALID`)
-	for _, cond := range []string{"DID buy PER sku [sum(n) > 2] WITHIN 1d", "sum(buy.n * buy.n WITHIN 1d) = 5", "mode(buy.n, 2 BY max(time)) > 0", "tags HAS mode(buy.sku)"} {
+	for _, cond := range []string{"DID buy[time <= now()] PER sku [sum(n) > 2] WITHIN 1d", "sum(buy.n * buy.n WITHIN 1d) = 5", "mode(buy.n, 2 BY max(time)) > 0", "tags HAS mode(buy.sku)"} {
 		mustDo(t, s, "EXPLAIN CONTACT 'a' WHERE "+cond)
 		for _, mode := range []string{"ANALYZE", "ENGLISH", "FORMAT JSON"} {
 			mustDo(t, s, "EXPLAIN "+mode+" SELECT count(*) FROM buy AS b WHERE DID buy[n > b.n] AND contact IN ("+cond+")")

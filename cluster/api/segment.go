@@ -99,9 +99,6 @@ func (x *execution) putSegment(ctx context.Context, name string, options []ast.O
 	})
 	got, err := op.end(ctx, err)
 	x.told.Triggers = got
-	if err == nil && !op.effects.DryRun {
-		warnOfPassiveEvents(x, name, "")
-	}
 	return protocol.Defined(replaced, op.effects.DryRun), got.Text(op.effects.DryRun) + note, err
 }
 

@@ -290,6 +290,12 @@ func (x *execution) execute(ctx context.Context, t *parsed) (err error) {
 	if err := x.settleMeaning(); err != nil {
 		return err
 	}
+	if err := x.refuseAmbiguous(); err != nil {
+		return err
+	}
+	if err := x.checkUnstoredParts(); err != nil {
+		return err
+	}
 	t = x.tree
 	x.lintAndWarn(ctx, t)
 	if err := x.checkIdempotencyKey(t.stmt); err != nil {

@@ -109,6 +109,9 @@ func (x *execution) createSource(ctx context.Context, stmt *ast.CreateSource) er
 	if warning != "" {
 		x.warnOf(warning)
 	}
+	if err := noteMailProvider(ctx, x, sch, ch.Definition); err != nil {
+		return err
+	}
 	for _, apart := range channelsApartFrom(ch, old, sch, x.policy(sch).Mask) {
 		x.addWarning(apart)
 	}

@@ -173,6 +173,10 @@ func (x *execution) putTrigger(ctx context.Context, stmt *ast.CreateTrigger, sch
 		did += "; its secret" + protocol.SecretFollows + ch.Definition.Secret
 	}
 	sch = addMailProperties(ctx, x, sch, ch.Definition)
+	sch, err = noteWriter(ctx, x, sch, schema.WrittenByTrigger, ch.Definition.Rules().Record, ch.Definition.Rules().RecordHoldout)
+	if err != nil {
+		return err
+	}
 	sch, err = x.beginEventFeed(ctx, sch, ch.Definition)
 	if err != nil {
 		return err
@@ -190,7 +194,6 @@ func (x *execution) putTrigger(ctx context.Context, stmt *ast.CreateTrigger, sch
 	if err != nil || old != nil {
 		x.endUnusedEventFeeds(ctx, sch)
 	}
-	warnOfPassiveEvents(x, "", ch.Definition.Rules().Record)
 	return x.confirm(err, "trigger %s %s", ch.Name, did)
 }
 

@@ -170,8 +170,7 @@ func (x *execution) differencesOf(t *parsed, sch *schema.Schema) (found []diag.W
 		}
 	}
 	counted := countedInDays(t.stmt)
-	found = slices.DeleteFunc(found, func(w diag.Warning) bool { return bind.IsOfDateDifference(w) && counted[w.Span] })
-	return append(found, x.lint(t).Differences...)
+	return slices.DeleteFunc(found, func(w diag.Warning) bool { return bind.IsOfDateDifference(w) && counted[w.Span] })
 }
 
 // countedInDays returns the places of the subtractions at which a difference of DATEs is a number of days in both dialects.

@@ -85,9 +85,7 @@ func (e Events) NamesNoCampaign(prefix string) string {
 }
 
 // IsPlan says whether the events are the recipients of campaigns: those of SEND CAMPAIGN, or of a TRACK planned with the same properties.
-func (e Events) IsPlan() bool {
-	return (e.Type.Name == PlanEvent || e.Type.Name == names.OwnPlanEvent) && e.Has("campaign", schema.KindText) && e.Has("held", schema.KindBool)
-}
+func (e Events) IsPlan() bool { return names.IsPlan(e.Type) }
 
 // Roles has at least one entry for each event type of a base.
 type Roles []Events
@@ -160,7 +158,7 @@ func (b Base) impliedMeanings() map[string]schema.Meaning {
 func rolesOf(ev *schema.EventType, implied schema.Meaning) (all []Events) {
 	m := meaningOf(ev, implied)
 	common := Events{Type: ev}
-	common.Passive = m.Passive || common.IsPlan()
+	common.Passive = names.PassiveOf(ev).All
 	if p, _ := ev.Prop(cmp.Or(m.CampaignBy, "campaign")); p.Type.Kind == schema.KindText || p.Type.Kind == schema.KindInt {
 		common.CampaignBy = p
 	}

@@ -43,7 +43,6 @@ type Caller interface {
 	Preview(groups []*Group, version uint64) error
 	Warn(text string)
 	WarnWithHint(diag.Warning)
-	WarnOfPassiveEvent(event string)
 	// WarnOfIgnoredConsent warns of the sources whose customers a channel reaches although they have not subscribed.
 	WarnOfIgnoredConsent(sch *schema.Schema, channel string)
 }

@@ -120,7 +120,6 @@ func (r Runner) plan(ctx context.Context, c Stored, ch *catalog.CampaignChange, 
 	if err != nil {
 		return err
 	}
-	r.Caller.WarnOfPassiveEvent(p.Record())
 	if len(ch.Triggers) == 0 {
 		r.Caller.Warn(fmt.Sprintf("the channel %s has no receiver, so nothing is handed over; the events %s have the recipients", c.Channels[0], PlanEvent))
 	}

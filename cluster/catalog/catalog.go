@@ -28,6 +28,7 @@ import (
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/upgrade"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -331,6 +332,9 @@ func (c *Catalog) read(cmd *command.Command) (*Command, error) {
 		return nil, fmt.Errorf("the operation %q of the catalog", in.Op)
 	case in.Cluster > c.newest:
 		return nil, fmt.Errorf("version %d of the cluster, this program knows up to %d", in.Cluster, c.newest)
+	}
+	if c.ClusterVersion() < VersionOfSafeDefaults {
+		in.rewriteTexts(upgrade.Form.Text)
 	}
 	return in, nil
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/replica/command"
+	"github.com/musterdb/muster/query/upgrade"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -156,6 +157,9 @@ func (c *Catalog) Restore(r io.Reader) error {
 	}
 	if _, err := io.Copy(io.Discard, rest); err != nil {
 		return err
+	}
+	if fresh.st.Cluster < VersionOfSafeDefaults {
+		fresh.st.rewriteTexts(upgrade.Form.Text)
 	}
 	for _, l := range fresh.st.Loads {
 		fresh.byProducer[l.Producer] = l

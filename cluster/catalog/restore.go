@@ -113,6 +113,9 @@ func (c *Catalog) installRestore(index uint64, r Restoring) error {
 	if c.st.Cluster >= VersionOfKeyTypes { // the upgrade may have become final during the restore
 		s.Schema = staged.withMigratedKeys(s.Schema)
 	}
+	if c.st.Cluster >= VersionOfSafeDefaults {
+		s.Schema = staged.withMigratedWriters(s.Schema)
+	}
 	c.addShare(s)
 	c.addShare(staged.shareOf(r.systemBase()))
 	r.Staged = nil

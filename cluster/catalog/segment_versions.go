@@ -133,7 +133,9 @@ func (c *Catalog) dropVersions(in *Command) error {
 	}
 	versions.Dropped = true
 	for id, dropped := range in.Versions.Drop {
-		kept := slices.DeleteFunc(slices.Clone(versions.Earlier[id]), func(g schema.Segment) bool { return slices.Contains(dropped, g.VersionID()) })
+		kept := slices.DeleteFunc(slices.Clone(versions.Earlier[id]), func(g schema.Segment) bool {
+			return slices.Contains(dropped, g.VersionID()) || c.dropsRewrittenVersion(&g, versions.Earlier[id], dropped)
+		})
 		if len(kept) == 0 {
 			delete(versions.Earlier, id)
 		} else {

@@ -34,6 +34,7 @@ type Tables struct {
 	onlyPlainIntegers bool
 	roundsAddends     bool
 	lacksSortKeys     bool
+	hasOlderDefaults  bool
 }
 
 // Tables returns the rows of a base's look-ups and lists as they are now.
@@ -56,6 +57,7 @@ func (c *Catalog) tablesOf(sch *schema.Schema) Tables {
 		onlyPlainIntegers: v < VersionOfSpellings,
 		roundsAddends:     v < VersionOfQuotients,
 		lacksSortKeys:     v < versionOfSortKeys,
+		hasOlderDefaults:  v < VersionOfSafeDefaults,
 	}
 }
 
@@ -108,6 +110,15 @@ func (t Tables) AnyEventHasMails() bool { return t.anyEventHasMails }
 // BeforeMailProperties returns the same tables as of a moment before VersionOfMailProperties.
 func (t Tables) BeforeMailProperties() Tables {
 	t.anyEventHasMails = true
+	return t
+}
+
+// HasOlderDefaults says that the tables are of a moment before VersionOfSafeDefaults (bind.HasOlderDefaults).
+func (t Tables) HasOlderDefaults() bool { return t.hasOlderDefaults }
+
+// BeforeSafeDefaults returns the same tables as of a moment before VersionOfSafeDefaults.
+func (t Tables) BeforeSafeDefaults() Tables {
+	t.hasOlderDefaults = true
 	return t
 }
 

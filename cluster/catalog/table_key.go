@@ -88,6 +88,9 @@ func (c *Catalog) raiseCluster(version uint64) {
 	if version >= versionOfSpentTokens {
 		c.migrateSpentTokens()
 	}
+	if version >= VersionOfSafeDefaults {
+		c.migrateWriters()
+	}
 	c.st.Cluster = max(c.st.Cluster, version)
 }
 

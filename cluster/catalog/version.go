@@ -227,7 +227,7 @@ const VersionOfCopyDefaults = 9
 // NeedsVersion returns the first version of the cluster whose programs know the command.
 func (c *Command) NeedsVersion() uint64 {
 	switch {
-	case c.Schema != nil && slices.ContainsFunc(c.Schema.Events, hasRepeatRule):
+	case c.Schema != nil && slices.ContainsFunc(c.Schema.Events, hasRepeatRule), c.hasNewTexts():
 		return VersionOfSafeDefaults
 	case c.Principal != nil && c.Principal.Put != nil && (c.Principal.Put.Limits.CommitEachWrite || c.Principal.Put.Limits.IgnoreLocks):
 		return VersionOfSafeDefaults

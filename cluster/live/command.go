@@ -37,7 +37,7 @@ const (
 
 // NewestDerivation is the newest version of how transitions are derived. A program that would derive others from the same log needs a new one,
 // and derives by the old one until an update says otherwise.
-const NewestDerivation = DerivationOfSpellings
+const NewestDerivation = DerivationOfSafeDefaults
 
 const pieceBytes = 1 << 20
 

@@ -28,7 +28,11 @@ const DerivationOfMails = 6
 // without rounding them.
 const DerivationOfSpellings = 7
 
-var corrections = [...]int{DerivationOfRounding, DerivationOfMails, DerivationOfSpellings}
+// DerivationOfSafeDefaults is the first derivation under which ANY EVENT leaves out all passive events, and a birthday without a year
+// has no age.
+const DerivationOfSafeDefaults = 8
+
+var corrections = [...]int{DerivationOfRounding, DerivationOfMails, DerivationOfSpellings, DerivationOfSafeDefaults}
 
 // Corrections is how many there have been.
 const Corrections = len(corrections)
@@ -66,10 +70,25 @@ func changesRules(from, to *Definitions) bool {
 	if from.nextCorrection() != to.nextCorrection() {
 		return true
 	}
+	if to.Derivation() >= DerivationOfSafeDefaults {
+		return before != after && changesPassiveEvents(before, after)
+	}
 	// A base's first campaign takes the mails that triggers have recorded out of ANY EVENT.
 	was, existed := before.Event(names.MailEvent)
 	is, exists := after.Event(names.MailEvent)
 	return to.Derivation() >= DerivationOfMails && existed && exists && names.IsOfCampaigns(was, before) != names.IsOfCampaigns(is, after)
+}
+
+// changesPassiveEvents says whether ANY EVENT has other stored events under one schema than under another.
+func changesPassiveEvents(before, after *schema.Schema) bool {
+	for i := range after.Events {
+		is := &after.Events[i]
+		was, existed := before.EventByID(is.ID)
+		if existed && was.Meaning != is.Meaning && !names.PassiveOf(was).Equal(names.PassiveOf(is)) {
+			return true
+		}
+	}
+	return false
 }
 
 // Correct prepares the correction of Uncorrected definitions, which Cache.With installs unless they have changed meanwhile. It finds
@@ -135,4 +154,10 @@ func (p *ruleProbe) OnlyPlainIntegers() bool {
 func (p *ruleProbe) RoundsAddends() bool {
 	p.asked = true
 	return p.Tables.RoundsAddends()
+}
+
+// HasOlderDefaults is asked by the binder too.
+func (p *ruleProbe) HasOlderDefaults() bool {
+	p.asked = true
+	return p.Tables.HasOlderDefaults()
 }

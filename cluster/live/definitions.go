@@ -139,6 +139,9 @@ func (all items) schema() (*schema.Schema, catalog.Tables) {
 	if all.derivation() < DerivationOfSpellings {
 		found = found.BeforeSpellings().BeforeQuotients()
 	}
+	if all.derivation() < DerivationOfSafeDefaults {
+		found = found.BeforeSafeDefaults()
+	}
 	return &sch, found
 }
 

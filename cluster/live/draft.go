@@ -131,7 +131,7 @@ func collect(src *Source, older items, derivation int) (all items, err error) {
 		if old := older[k]; old != nil && reflect.DeepEqual(old.segment, &seg) {
 			all[k] = old
 		} else {
-			all[k], err = itemOf(segmentKind, &seg, older[k])
+			all[k], err = itemOf(segmentKind, storedSegmentOf(&seg), older[k])
 			if err != nil {
 				return nil, err
 			}

@@ -27,7 +27,7 @@ type kind uint8
 // The kinds of items, as they are written: append only.
 const (
 	namesKind      kind = iota + 1 // the base's options, attributes and events: a schema.Schema as JSON
-	segmentKind                    // a live segment, or a segment or named value that such refers to: a schema.Segment as JSON
+	segmentKind                    // a live segment, or a segment or named value that such refers to: a storedSegment
 	tableKind                      // a look-up or list: a schema.Table as JSON, a line break, its rows
 	boundariesKind                 // of a live segment with ranks or populations: a boundary.Set
 	derivationKind                 // one byte, the version of the derivation; without this item it is 1
@@ -60,7 +60,7 @@ func decodeItem(of kind, encoded []byte) (it *item, err error) {
 		it.names, err = fromJSON[schema.Schema](encoded)
 		it.names = it.names.Interned()
 	case segmentKind:
-		it.segment, err = fromJSON[schema.Segment](encoded)
+		it.segment, err = decodeSegment(encoded)
 	case tableKind:
 		head, rows, _ := bytes.Cut(encoded, []byte("\n"))
 		it.table, err = fromJSON[schema.Table](head)

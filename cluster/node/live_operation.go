@@ -53,6 +53,8 @@ func (ls *liveSegments) derivation() int {
 		return live.DerivationOfMails - 1
 	case version < catalog.VersionOfSpellings:
 		return live.DerivationOfMails
+	case version < catalog.VersionOfSafeDefaults:
+		return live.DerivationOfSpellings
 	}
 	return live.NewestDerivation
 }

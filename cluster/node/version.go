@@ -29,8 +29,12 @@ func (n *Node) needVersion(version uint64) error {
 func (n *Node) raiseCatalog(ctx context.Context, version uint64) error {
 	// The folder's format is raised first, so that an older program refuses the folder instead of meeting a command that it lacks.
 	err := n.raiseFormat(version)
-	if err == nil && version > n.cat.ClusterVersion() {
+	before := n.cat.ClusterVersion()
+	if err == nil && version > before {
 		_, err = n.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpRaiseCluster, Cluster: version})
+	}
+	if err == nil && before < catalog.VersionOfSafeDefaults && version >= catalog.VersionOfSafeDefaults {
+		n.logChangedDefinitions()
 	}
 	return err
 }

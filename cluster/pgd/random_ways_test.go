@@ -134,7 +134,7 @@ var largeForms = []sqlForm{
 		"SELECT id FROM contacts{where} ORDER BY {sortable}{direction} LIMIT 6",
 		"SELECT vip, count(*) FILTER (WHERE age > {small}), sum(ltv) FROM contacts GROUP BY 1",
 		"COUNT {behaviour}",
-		"FUNNEL (visit THEN {buys} WITHIN {span} THEN {buys})",
+		"FUNNEL (visit THEN {buys} WITHIN {span} THEN {buys})", "FUNNEL FIRST (visit THEN {buys} WITHIN {span} THEN {buys})",
 	}},
 	{"events", []sqlTable{eventsTable}, []string{
 		"SELECT sku, {tally} AS v FROM buy{some} GROUP BY 1 ORDER BY v DESC LIMIT 5",

@@ -24,7 +24,7 @@ func TestHelpOnTopics(t *testing.T) {
 		"shell":               {"--url", `\export file`, "DURING THIS QUARTER"},
 		`\export`:             {"the last answer to x.csv"},
 		"watch":               {`\watch [seconds]`, "WATCH SEGMENT"},
-		"FUNNEL":              {"example: FUNNEL FURTHEST (visit THEN purchase"},
+		"FUNNEL":              {"example: FUNNEL (visit THEN purchase"},
 		"create live segment": {"example: CREATE SEGMENT poles"},
 		"within":              {"x WITHIN 30d", "x WITHIN NEXT 7d"},
 		"join":                {"JOIN b ON condition"},

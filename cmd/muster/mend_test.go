@@ -18,7 +18,7 @@ func TestCopyMends(t *testing.T) {
 	}
 	s.run(exitOK, "CREATE ATTRIBUTE name TEXT; CREATE ATTRIBUTE born DATE; CREATE ATTRIBUTE spent DECIMAL(2); CREATE ATTRIBUTE colours SET; CREATE ATTRIBUTE phone TEXT")
 	said := s.run(exitOK, "COPY contacts FROM '"+file+"' (id = id, name = concat(trim(first), ' ', last), born = parse_date(born, 'DD.MM.YYYY'), "+
-		"spent = parse_number(spent, ','), colours = split(tags, ','), phone = regexp_replace(phone, '[^0-9]', '')) ON ERROR SKIP")
+		"spent = parse_number(spent, ','), colours = split(tags, ','), phone = regexp_replace(phone, '[^0-9]', '', 'g')) ON ERROR SKIP")
 	if !strings.Contains(said, "2 rows in, 2 rejected") || !strings.Contains(said, "born: … is no date") {
 		t.Error(said)
 	}

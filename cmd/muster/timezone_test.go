@@ -108,18 +108,18 @@ func TestWarningsReachThePersonOnce(t *testing.T) {
 	t.Parallel()
 	s := berlinShop(t)
 	const (
-		latest = "COUNT greatest(last(buy).time, created_at) < '2026-06-01'"
-		spread = "SELECT stddev(a.amount) FROM buy a JOIN buy b USING (contact)"
+		latest = "SELECT substring(id, -1) FROM contacts"
+		spread = "SELECT a.amount / 2 FROM buy a JOIN buy b USING (contact)"
 	)
 	for _, c := range []struct {
 		lines []string
 		note  string
 		times int
 	}{
-		{[]string{latest, latest}, "least and greatest are null", 1},
+		{[]string{latest, latest}, "counts a negative position", 1},
 		{[]string{latest}, "SET muster.dialect = 'postgresql' gives", 1},
 		{[]string{"CREATE SEGMENT thirties AS age / 10 = 3"}, "keeps its decimals", 1},
-		{[]string{spread, spread}, "stddev is that of a whole population", 1},
+		{[]string{spread, spread}, "keeps its decimals", 1},
 		{[]string{"SELECT sum(amount) / count(*) FROM buy"}, "note:", 0},
 		{[]string{"SELECT sum(amount) / count(*), sum(amount) / 10 FROM buy"}, "keeps its decimals", 1},
 		{[]string{"SET muster.dialect = 'muster'", latest}, "note:", 0},
@@ -134,13 +134,17 @@ func TestWarningsReachThePersonOnce(t *testing.T) {
 	mustSay(t, s.run(exitFailed, setPostgreSQL+"COUNT age(created_at) > INTERVAL '40 years'"), "age(…) cannot be used as a value", "years_since")
 }
 
-func TestTheFormInTheWarningOfPERCountsInTheWindow(t *testing.T) {
+func TestBothFormsInTheRefusalOfPERRun(t *testing.T) {
 	t.Parallel()
 	s := berlinShop(t)
 	s.run(exitOK, "TRACK buy FOR 'b' AT '2026-01-10' (amount = 30); TRACK buy FOR 'b' AT '2026-01-11' (amount = 30)")
-	said := s.run(exitOK, "COUNT DID buy PER amount [count(*) >= 2] SINCE '2026-01-01'")
-	mustSay(t, said, "the first event of each amount", "\n0")
-	_, rest, _ := strings.Cut(said, ", write ")
-	other, _, _ := strings.Cut(rest, "\n")
-	s.is("COUNT "+other, "1")
+	said := s.run(exitFailed, "COUNT DID buy PER amount [count(*) >= 2] SINCE '2026-01-01'")
+	forms := strings.Split(said, ", write ")
+	if len(forms) != 3 {
+		t.Fatal(said)
+	}
+	ofEvents, _, _ := strings.Cut(forms[1], ". Or")
+	ofGroups, _, _ := strings.Cut(forms[2], "\n")
+	s.is("COUNT "+ofEvents, "1")
+	s.is("COUNT "+ofGroups, "0")
 }

@@ -26,7 +26,7 @@ var textStatements = []string{
 	"COUNT DID view WITHOUT cart[key = view.key]",
 	"COUNT DID SEQUENCE (view THEN rare[key = view.key] WITHIN 1d)",
 	"COUNT DID cart PER key [count(*) > 1]",
-	"COUNT DID (view, rare) PER key [count(*) > 1 AND sum(length(page)) < 100] WITHIN 30h",
+	"COUNT DID (view, rare)[time <= now()] PER key [count(*) > 1 AND sum(length(page)) < 100] WITHIN 30h",
 	"SELECT id, distinct(view.key), distinct(view.page WITHIN 1d), distinct((view, rare).key) FROM contacts",
 	"SELECT count(*), count(*) FILTER (WHERE DID cart[key = v.key]) FROM view AS v WHERE time WITHIN 30h",
 	"SELECT count(*) FROM view WHERE time WITHIN 9h AND (page CONTAINS 'żółty' OR page ILIKE '%%KIDS%%' OR key CONTAINS '%[2]s')",

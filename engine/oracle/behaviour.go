@@ -12,12 +12,12 @@ import (
 
 // selector is a compiled selector: which events of a contact it names.
 type selector struct {
-	skipped []schema.EventID // those of the types that ANY EVENT leaves out
-	types   []*schema.EventType
-	filter  node
-	now     int64 // the statement's own clock, by which KEEP is measured
-	object  bool  // the types are of objects
-	per     *bundling
+	isAny  bool // it leaves passive events out
+	types  []*schema.EventType
+	filter node
+	now    int64 // the statement's own clock, by which KEEP is measured
+	object bool  // the types are of objects
+	per    *bundling
 }
 
 func (c *compiler) selector(s *ast.Selector, sc scope) (selector, error) {
@@ -36,7 +36,7 @@ func (c *compiler) selector(s *ast.Selector, sc scope) (selector, error) {
 				out.types = append(out.types, et)
 			}
 		}
-		out.skipped = typesOfCampaigns(c.s())
+		out.isAny = true
 	}
 	for _, id := range s.Events {
 		et, ok := c.s().Event(id.Name)
@@ -58,15 +58,28 @@ func (c *compiler) selector(s *ast.Selector, sc scope) (selector, error) {
 	return c.withPer(out, s.Per)
 }
 
-func typesOfCampaigns(s *schema.Schema) []schema.EventID {
-	plans, ok := s.Event("campaign_plan")
-	if !ok {
-		return nil
+// isPassive says whether an event is not its contact's own doing.
+func isPassive(e *event, t *schema.EventType) bool {
+	value := func(name string) val {
+		if p, ok := t.Prop(name); ok {
+			return fromStored(e.props[p.ID])
+		}
+		return null
 	}
-	if sent, ok := s.Event("sent"); ok && strings.EqualFold(sent.Meaning.Role, "sent") {
-		return []schema.EventID{plans.ID, sent.ID}
+	m := t.Meaning
+	_, hasCampaign := t.Prop("campaign")
+	_, hasHeld := t.Prop("held")
+	if m.Passive || t.Name == "campaign_plan" || t.Name == "planned" && hasCampaign && hasHeld || m.Writer == schema.WrittenByTrigger && m.Role == "" {
+		return true
 	}
-	return []schema.EventID{plans.ID}
+	reports := strings.Fields("sent deferred delivered bounced dropped suppressed auto_replied")
+	if m.Writer == schema.WrittenByProvider && (slices.Contains(reports, value("kind").s) || value("machine").isTrue()) {
+		return true
+	}
+	return slices.ContainsFunc(m.ByRole(), func(r schema.RoleValues) bool {
+		hasRole := m.RoleBy == "" || value(m.RoleBy).ok && slices.Contains(r.Values, value(m.RoleBy).s)
+		return hasRole && (r.Role == schema.RoleSent || r.Role == schema.RoleHeldOut)
+	})
 }
 
 // events returns the contact's events that the selector names, no later than the clock, in total order.
@@ -95,10 +108,9 @@ func (s selector) events(en *env) []*event {
 
 // holds says whether the event is of a type named and has not outlived it.
 func (s selector) holds(e *event) bool {
-	if slices.Contains(s.skipped, e.typ) {
-		return false
-	}
-	return slices.ContainsFunc(s.types, func(t *schema.EventType) bool { return t.ID == e.typ && !outlived(t, e.ms, s.now) })
+	return slices.ContainsFunc(s.types, func(t *schema.EventType) bool {
+		return t.ID == e.typ && !outlived(t, e.ms, s.now) && (!s.isAny || !isPassive(e, t))
+	})
 }
 
 // outlived says whether an event is past its type's KEEP, so that it counts no more, swept or not.
@@ -118,6 +130,9 @@ func (c *compiler) did(d *ast.Did, sc scope) (node, error) {
 	}
 	if f := d.Freq; f != nil && (f.Bound == ast.BoundFewerThan && f.N == 0 || f.Bound == ast.BoundBetween && f.M < f.N) {
 		return node{}, diag.New(diag.Invalid, f.At, "no number is meant")
+	}
+	if d.Window != nil && d.Sel.LeavesGroupsOpen() {
+		return node{}, diag.New(diag.Invalid, d.Window.At, "a window after the filter of PER needs a test of time before PER")
 	}
 	sel, err := c.selector(d.Sel, sc)
 	if err != nil {

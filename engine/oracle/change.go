@@ -1,6 +1,7 @@
 package oracle
 
 import (
+	"math"
 	"math/big"
 	"slices"
 	"strings"
@@ -78,6 +79,15 @@ func (c *compiler) deleteEvents(s *ast.DeleteEvents) (int, error) {
 	}
 	if err != nil {
 		return 0, err
+	}
+	if untilClock := src.rows; s.TakesFuture() {
+		src.rows = func(clock int64) []*env {
+			all := untilClock(math.MaxInt64)
+			for _, en := range all {
+				en.clock = clock
+			}
+			return all
+		}
 	}
 	found, err := c.match(s.Where, src, c.clock)
 	if err != nil {

@@ -464,6 +464,10 @@ func (c *compiler) arithmetic(b *ast.Binary, x, y node) (node, error) {
 		return c.numberArithmetic(b, x, y)
 	case b.Op == ast.OpSub && instants(x) && instants(y):
 		return c.difference(x, y), nil
+	case (b.Op == ast.OpAdd || b.Op == ast.OpSub) && x.t.kind == kTimestamp && intervalDays(b.Y) > 0:
+		return c.byDays(b.Op, x, intervalDays(b.Y)), nil
+	case b.Op == ast.OpAdd && y.t.kind == kTimestamp && intervalDays(b.X) > 0:
+		return c.byDays(b.Op, y, intervalDays(b.X)), nil
 	case (b.Op == ast.OpAdd || b.Op == ast.OpSub) && instants(x) && length(y):
 		return c.shifted(b.Op, x, y), nil
 	case b.Op == ast.OpAdd && length(x) && instants(y):
@@ -474,6 +478,30 @@ func (c *compiler) arithmetic(b *ast.Binary, x, y node) (node, error) {
 		}
 	}
 	return node{}, diag.New(diag.Type, b.OpAt, "%s %s %s makes no sense", x.t, b.Op, y.t)
+}
+
+// intervalDays returns the days of an INTERVAL of whole days or weeks, and 0 for anything else.
+func intervalDays(x ast.Expr) int64 {
+	l, ok := ast.Bare(x).(*ast.Literal)
+	if !ok || !l.Calendar {
+		return 0
+	}
+	n, _ := strconv.ParseInt(l.Text[:len(l.Text)-1], 10, 64)
+	if strings.HasSuffix(l.Text, "w") {
+		return 7 * n
+	}
+	return n
+}
+
+// byDays is the same time of day, so many days later or earlier.
+func (c *compiler) byDays(op ast.Op, x node, days int64) node {
+	if op == ast.OpSub {
+		days = -days
+	}
+	return mapped(x, x.t, func(_ *env, v val) val {
+		day, ofDay := c.db.zone.local(v.i)
+		return instant(c.db.zone.laterInstant(day+days, ofDay))
+	})
 }
 
 // datesOfDifference lets a text literal stand for an instant opposite to one: signup_at - '2026-01-01'.

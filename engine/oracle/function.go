@@ -126,7 +126,7 @@ func (c *compiler) toTimestamp(e *ast.Call, sc scope) (node, error) {
 	}), nil
 }
 
-// choice is COALESCE, least and greatest; the latter two are null if any argument is.
+// choice is COALESCE, least and greatest; each is null only if all its arguments are.
 func (c *compiler) choice(fn string, e *ast.Call, sc scope) (node, error) {
 	ns, err := c.exprs(e.Args, sc)
 	if err != nil {
@@ -146,9 +146,11 @@ func (c *compiler) choice(fn string, e *ast.Call, sc scope) (node, error) {
 		best := ns[0].ev(en)
 		for _, n := range ns[1:] {
 			v := n.ev(en)
-			if !v.ok || !best.ok {
-				best = null
+			if !v.ok {
 				continue
+			}
+			if !best.ok {
+				best = v
 			}
 			if cmp := compare(t.kind, v, best); fn == "least" && cmp < 0 || fn == "greatest" && cmp > 0 {
 				best = v
@@ -275,6 +277,9 @@ func (c *compiler) dateFunction(fn string, e *ast.Call, sc scope) (node, error) 
 		day, ofDay := v.i, int64(0)
 		if x.t.kind == kTimestamp {
 			day, ofDay = c.db.zone.local(v.i)
+		}
+		if year, _, _ := civil(day); fn == "years_since" && x.t.kind == kDate && year == 1604 {
+			return null
 		}
 		return integer(c.dateField(fn, en, day, ofDay))
 	}), nil

@@ -121,7 +121,7 @@ func (c *compiler) funnelWalk(s *ast.Funnel) (*funnelWalk, error) {
 		}
 	}
 	walk.taken = func(en *env) []*event {
-		w := &walker{zone: c.db.zone, en: en, steps: list, events: named.events(en), window: win(en), spanning: spanning, furthest: s.Furthest}
+		w := &walker{zone: c.db.zone, en: en, steps: list, events: named.events(en), window: win(en), spanning: spanning, furthest: !s.First}
 		w.chosen = make([]*event, len(list))
 		w.best = make([]*event, len(list))
 		w.extend(-1)

@@ -59,7 +59,7 @@ func alwaysKnown(e ast.Expr) bool {
 }
 
 // sampleArity has the number of arguments of each statistic of a sample.
-var sampleArity = map[string]int{"variance": 1, "stddev_samp": 1, "stderr": 1, "corr": 2, "zscore": 3}
+var sampleArity = map[string]int{"variance": 1, "stddev": 1, "stddev_samp": 1, "stderr": 1, "corr": 2, "zscore": 3}
 
 // ofSample is a statistic by its definition: from the distances to the mean.
 func (c *compiler) ofSample(fn string, e *ast.Call, sc scope) (node, error) {
@@ -111,7 +111,7 @@ func statisticOf(fn string, en *env, args []node) *big.Rat {
 	switch fn {
 	case "variance":
 		return covariance(xs, xs)
-	case "stddev_samp":
+	case "stddev", "stddev_samp":
 		return root(covariance(xs, xs))
 	case "stderr":
 		return root(per(covariance(xs, xs), len(xs)))

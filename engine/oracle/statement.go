@@ -7,6 +7,7 @@ import (
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/print"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -121,6 +122,7 @@ type selection struct {
 }
 
 func (c *compiler) selectRows(s *ast.Select, clock int64) (Answer, error) {
+	s = c.countingAsSQL(s)
 	src, err := c.source(s.From, s.As)
 	if err != nil {
 		return Answer{}, err
@@ -178,6 +180,48 @@ func (sel selection) answer(a Answer, envs []*env) (Answer, error) {
 	var err error
 	a.Rows, err = rows(envs, sel.cols, sel.order, max(sel.offset, 0), sel.limit)
 	return a, err
+}
+
+// countingAsSQL applies rule 19.5 outside of WHERE and of other aggregates: count of the table's name counts its rows, and count of an
+// attribute its values.
+func (c *compiler) countingAsSQL(s *ast.Select) *ast.Select {
+	table := s.From.Name
+	if s.As != nil {
+		table = s.As.Name
+	}
+	et, ofEvents := c.s().Event(s.From.Name)
+	changed := false
+	out := ast.RewriteOwn(s, func(x ast.Expr) ast.Expr {
+		a, ok := x.(*ast.Aggregate)
+		if !ok {
+			return nil
+		}
+		name, isName := a.Argument().(*ast.Name)
+		if !isName || a.Fn.Name != "count" || a.Distinct || len(name.Parts) > 1 {
+			return x
+		}
+		counted := name.Parts[0].Name
+		_, isEvent := c.s().Event(counted)
+		switch {
+		case ofEvents && counted == table && !hasProperty([]*schema.EventType{et}, counted):
+			changed = true
+			return &ast.Aggregate{Fn: a.Fn, Star: true, At: a.At}
+		case !ofEvents && isEvent && c.s().Readable(counted):
+			changed = true
+			return &ast.Aggregate{Fn: a.Fn, Arg: &ast.Paren{X: name}, At: a.At}
+		}
+		return x
+	})
+	if !changed {
+		return s
+	}
+	out.Where = s.Where
+	for i, item := range s.Items {
+		if !item.Star && item.Alias == nil && print.Expr(item.X) != print.Expr(out.Items[i].X) {
+			out.Items[i].Alias = &ast.Ident{Name: print.Expr(item.X)}
+		}
+	}
+	return out
 }
 
 func limitOf(l *ast.Literal) (int, error) {

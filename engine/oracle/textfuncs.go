@@ -12,7 +12,8 @@ import (
 
 // mends are the functions that mend texts, with how many arguments they take.
 var mends = map[string][2]int{
-	"trim": {1, 2}, "concat": {1, 1 << 20}, "replace": {3, 3}, "substring": {2, 3}, "regexp_replace": {3, 3}, "split": {2, 3},
+	"trim": {1, 2}, "concat": {1, 1 << 20}, "replace": {3, 3}, "substring": {2, 3}, "regexp_replace": {3, 4}, "split": {2, 3},
+	"textcat": {2, 1 << 20}, "regexp_extract": {2, 3},
 	"parse_date": {2, 2}, "parse_number": {1, 2}, "set": {0, schema.MaxSetValues},
 }
 
@@ -25,10 +26,10 @@ func (c *compiler) mend(fn string, e *ast.Call, sc scope) (node, error) {
 			return n, err
 		}
 		want := kText
-		if fn == "substring" && i > 0 || fn == "split" && i == 2 {
+		if fn == "substring" && i > 0 || (fn == "split" || fn == "regexp_extract") && i == 2 {
 			want = kInt
 		}
-		if fn != "concat" && n.t.kind != kNull && n.t.kind != want || n.t.kind == kKey || n.t.kind == kindVersion || n.calendar() {
+		if fn != "concat" && fn != "textcat" && n.t.kind != kNull && n.t.kind != want || n.t.kind == kKey || n.t.kind == kindVersion || n.calendar() {
 			return n, diag.New(diag.Type, n.at, "%s takes %s here, not %s", fn, typ{kind: want}, n.t)
 		}
 		args = append(args, n)
@@ -62,7 +63,7 @@ func (c *compiler) mender(fn string, args []node) (typ, func([]val) val, error) 
 			}
 			return text(strings.Trim(a[0].s, a[1].s))
 		}, nil
-	case "concat":
+	case "concat", "textcat":
 		return t, func(a []val) val {
 			out := ""
 			for i, v := range a {
@@ -93,6 +94,8 @@ func (c *compiler) mender(fn string, args []node) (typ, func([]val) val, error) 
 		return t, substringOf, nil
 	case "regexp_replace":
 		return regexpReplaceOf(args)
+	case "regexp_extract":
+		return regexpExtractOf(args)
 	case "split":
 		if len(args) == 2 {
 			return typ{kind: kSet}, splitAll, nil
@@ -160,6 +163,27 @@ func splitOne(a []val) val {
 }
 
 // regexpReplaceOf puts the replacement together match by match.
+func regexpExtractOf(args []node) (typ, func([]val) val, error) {
+	t := typ{kind: kText}
+	if args[1].lit == nil {
+		return t, nil, diag.New(diag.Type, args[1].at, "regexp_extract takes a text literal")
+	}
+	re, err := regexp.Compile(*args[1].lit)
+	if err != nil {
+		return t, nil, diag.New(diag.Invalid, args[1].at, "%v", err)
+	}
+	return t, func(a []val) val {
+		group := 0
+		if len(a) == 3 {
+			group = int(a[2].r.Num().Int64())
+		}
+		if groups := re.FindStringSubmatch(a[0].s); group < len(groups) {
+			return text(groups[group])
+		}
+		return text("")
+	}, nil
+}
+
 func regexpReplaceOf(args []node) (typ, func([]val) val, error) {
 	t := typ{kind: kText}
 	if args[1].lit == nil || args[2].lit == nil {
@@ -171,7 +195,11 @@ func regexpReplaceOf(args []node) (typ, func([]val) val, error) {
 	}
 	return t, func(a []val) val {
 		s, out, last := a[0].s, "", 0
-		for _, m := range re.FindAllStringSubmatchIndex(s, -1) {
+		matches := 1
+		if len(a) == 4 && a[3].s == "g" {
+			matches = -1
+		}
+		for _, m := range re.FindAllStringSubmatchIndex(s, matches) {
 			out += s[last:m[0]]
 			for i := 0; i < len(a[2].s); i++ {
 				ch := a[2].s[i]

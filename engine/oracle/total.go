@@ -69,13 +69,13 @@ func (c *compiler) total(a *ast.Aggregate, fn string, sc scope) (node, error) {
 	return node{t: t, ev: func(en *env) val { return f(en, knownOf(en, x)) }}, nil
 }
 
-// ofRows says whether a function is a total that is over rows alone: stddev and p1 to p99.
+// ofRows says whether a function is a total that is over rows alone: stddev_pop and p1 to p99.
 func ofRows(fn string) bool {
 	_, ok := percentileOf(fn)
-	return fn == "stddev" || ok && fn != "median"
+	return fn == "stddev_pop" || ok && fn != "median"
 }
 
-// ranked is stddev(x) or p95(x).
+// ranked is stddev_pop(x) or p95(x).
 func (c *compiler) ranked(fn string, x node, at diag.Span) (typ, func(*env, []val) val, error) {
 	p, percentile := percentileOf(fn)
 	if t := x.t; percentile && (t.kind == kKey || t.kind == kSet || t.kind == kindVersion) || !percentile && !t.numeric() {

@@ -151,3 +151,13 @@ func floorDiv(a, b int64) int64 {
 }
 
 func floorMod(a, b int64) int64 { return a - floorDiv(a, b)*b }
+
+// laterInstant is instant, but of a time that occurs twice it is the second.
+func (z zone) laterInstant(day, ofDay int64) int64 {
+	first := z.instant(day, ofDay)
+	second := first + z.offset(first) - z.offset(first+12*time.Hour.Milliseconds())
+	if d, t := z.local(second); d == day && t == ofDay {
+		return max(first, second)
+	}
+	return first
+}

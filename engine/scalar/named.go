@@ -76,7 +76,11 @@ func (c *compiler) namedFunction(name plan.Named, x *plan.Call) (function, error
 	case plan.NamedNumberText:
 		return numberText(constText(x, 1))
 	case plan.NamedRegexpSubstring:
-		return regexpSubstring(x)
+		return extractMatch(substringExtractor(x))
+	case plan.NamedRegexpExtract:
+		return extractMatch(groupExtractor(x))
+	case plan.NamedRegexpReplaceFirst:
+		return replaceMatches(firstReplacer(x))
 	case plan.NamedRegexpReplace:
 		return replaceMatches(postgresReplacer(x))
 	}

@@ -1,6 +1,7 @@
 package scalar
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/musterdb/muster/engine/scalar/text"
@@ -13,11 +14,11 @@ type RegexpFunction struct {
 	Args []plan.Expr // the first is the text, and the others are constants
 
 	// One of these is set.
-	Replacer  *text.Replacer
-	Extractor *text.Regexp
+	Replacer *text.Replacer
+	Extract  func(s []byte) (part []byte, known bool)
 }
 
-// RegexpFunctionOf compiles a call of regexp_replace, or of PostgreSQL's substring by a pattern. It returns false for another call,
+// RegexpFunctionOf compiles a call of regexp_replace, of regexp_extract, or of PostgreSQL's substring by a pattern. It returns false for another call,
 // and for one that Compile refuses.
 func RegexpFunctionOf(x *plan.Call) (f RegexpFunction, ok bool) {
 	var name plan.Named
@@ -33,8 +34,12 @@ func RegexpFunctionOf(x *plan.Call) (f RegexpFunction, ok bool) {
 		return f, false
 	case name == plan.NamedRegexpReplace:
 		f.Replacer, err = postgresReplacer(call)
+	case name == plan.NamedRegexpReplaceFirst:
+		f.Replacer, err = firstReplacer(call)
 	case name == plan.NamedRegexpSubstring:
-		f.Extractor, err = extractor(call)
+		f.Extract, err = substringExtractor(call)
+	case name == plan.NamedRegexpExtract:
+		f.Extract, err = groupExtractor(call)
 	default:
 		return f, false
 	}
@@ -42,6 +47,8 @@ func RegexpFunctionOf(x *plan.Call) (f RegexpFunction, ok bool) {
 }
 
 func ownReplacer(x *plan.Call) (*text.Replacer, error) { return replacer(x, true, false) }
+
+func firstReplacer(x *plan.Call) (*text.Replacer, error) { return replacer(x, false, false) }
 
 func postgresReplacer(x *plan.Call) (*text.Replacer, error) {
 	return replacer(x, constTruth(x, 3), true)
@@ -55,12 +62,27 @@ func replacer(x *plan.Call, all, longest bool) (*text.Replacer, error) {
 	return re.Replacer(constText(x, 2), all), nil
 }
 
-func extractor(x *plan.Call) (*text.Regexp, error) {
+func substringExtractor(x *plan.Call) (func([]byte) ([]byte, bool), error) {
 	re, err := text.NewRegexp(constText(x, 1), true)
 	if err != nil {
 		return nil, fmt.Errorf("substring: %w", err)
 	}
-	return re, nil
+	return re.Extract, nil
+}
+
+func groupExtractor(x *plan.Call) (func([]byte) ([]byte, bool), error) {
+	re, err := text.NewRegexp(constText(x, 1), false)
+	if err != nil {
+		return nil, fmt.Errorf("regexp_extract: %w", err)
+	}
+	group, ok := plan.AsConst(x.Args[len(x.Args)-1])
+	if !ok || group.Value.I < 0 || group.Value.I > 9 {
+		return nil, errors.New("regexp_extract takes a constant group from 0 to 9")
+	}
+	return func(s []byte) ([]byte, bool) {
+		part, _ := re.Group(s, int(group.Value.I))
+		return part, true
+	}, nil
 }
 
 // replaceMatches returns the function of a replacer, or the error of making that.
@@ -74,7 +96,7 @@ func replaceMatches(r *text.Replacer, err error) (function, error) {
 	}, err
 }
 
-func regexpSubstring(x *plan.Call) (function, error) {
-	re, err := extractor(x)
-	return func(a []Value) (Value, error) { return textOrNull(re.Extract(text.Bytes(a[0].S))), nil }, err
+// extractMatch returns the function of an extractor, or the error of making that.
+func extractMatch(extract func([]byte) ([]byte, bool), err error) (function, error) {
+	return func(a []Value) (Value, error) { return textOrNull(extract(text.Bytes(a[0].S))), nil }, err
 }

@@ -57,3 +57,41 @@ func Selectors(x Expr) []*Selector {
 	}
 	return nil
 }
+
+// LeavesGroupsOpen says whether a window after this selector could mean two things: that only the events in it are grouped by PER, or that
+// it tests the time of groups of all events. A test of time before PER says which events are grouped.
+func (s *Selector) LeavesGroupsOpen() bool {
+	return s != nil && s.Per != nil && s.Per.Filter != nil && !boundsTime(s.Filter)
+}
+
+// boundsTime says whether one term of a conjunction compares an event's time, or tests it with a window.
+func boundsTime(filter Expr) bool {
+	isTime := func(x Expr) bool {
+		name, ok := Bare(x).(*Name)
+		return ok && len(name.Parts) == 1 && name.Parts[0].Name == "time"
+	}
+	switch x := Bare(filter).(type) {
+	case *InWindow:
+		return isTime(x.X)
+	case *Between:
+		return isTime(x.X)
+	case *Binary:
+		if x.Op == OpAnd {
+			return boundsTime(x.Y) || boundsTime(x.X)
+		}
+		return OpEq <= x.Op && x.Op <= OpGe && (isTime(x.X) || isTime(x.Y))
+	}
+	return false
+}
+
+// TakesFuture says whether a deletion also removes matching events that are later than the clock. It does not if its condition has a
+// window or reads other events: these end at the clock, so NOT time WITHIN 30d would hold for all that is yet to come.
+func (s *DeleteEvents) TakesFuture() bool {
+	takes := true
+	Walk(s.Where, func(x Expr) bool {
+		_, isWindow := x.(*InWindow)
+		takes = takes && !isWindow && Selectors(x) == nil && QueryOf(x) == nil
+		return takes
+	})
+	return takes
+}

@@ -46,8 +46,10 @@ const (
 // Literal is a constant. Numbers keep their text, so that no digit is lost before the type is known.
 type Literal struct {
 	Kind LitKind
-	Text string
-	At   Span
+	// Calendar marks a duration that was written as an INTERVAL of days or weeks. A TIMESTAMP moves by those on the calendar.
+	Calendar bool
+	Text     string
+	At       Span
 }
 
 // Param is $1 or $name.

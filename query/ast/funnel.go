@@ -1,13 +1,14 @@
 package ast
 
-// Funnel is FUNNEL [FURTHEST] (step THEN …) [SPANNING duration] [window] [AMONG condition] [GROUP BY terms] [AS OF x]: how many
+// Funnel is FUNNEL [FIRST | FURTHEST] (step THEN …) [SPANNING duration] [window] [AMONG condition] [GROUP BY terms] [AS OF x]: how many
 // contacts come how far, and how long each step takes.
 type Funnel struct {
 	Sequence *Sequence // neither Not nor Never
 	Among    Expr      `ast:"optional"` // nil: everybody
 	Group    []Expr    `ast:"optional"`
 	AsOf     Expr      `ast:"optional"`
-	Furthest bool      // every choice of events is tried, and not only the earliest
+	First    bool      // only the earliest events are tried, and not every choice of them
+	Furthest bool      // the default was spelled out
 }
 
 // Affinity is AFFINITY selector.property [PER property] [window] [AMONG condition] [LIMIT n] [AS OF x]: for each value

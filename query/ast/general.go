@@ -70,3 +70,19 @@ func GeneralForm(x Expr) string {
 	}
 	return ""
 }
+
+// OpeningDistinct returns the aggregate distinct(…) if its name directly follows the word SELECT, where SQL has the keyword.
+func (s *Select) OpeningDistinct() (first *Aggregate) {
+	if s.Distinct || len(s.DistinctOn) > 0 || len(s.Items) == 0 {
+		return nil
+	}
+	start := s.Items[0].At.Start
+	Walk(s.Items[0].X, func(x Expr) bool {
+		if a, ok := x.(*Aggregate); ok && a.Fn.Name == "distinct" && a.At.Start == start && a.Fn.At.End < a.At.End {
+			first = a
+		}
+		_, isFiltered := x.(*Filtered)
+		return first == nil && !isFiltered && x.Span().Start == start
+	})
+	return first
+}

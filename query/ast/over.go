@@ -130,7 +130,7 @@ func ReplaceColumns[T any](tree T, replace func(n *Name, inAggregate bool) Expr)
 // IsRowsFunction says whether a function that is written as a Call is an aggregate over the rows of a group.
 func IsRowsFunction(name string) bool {
 	switch name {
-	case "stddev", "stddev_samp", "variance", "stderr", "corr", "zscore", "var_pop", "count_if", "bool_or", "bool_and", "approx_count_distinct":
+	case "stddev", "stddev_pop", "stddev_samp", "variance", "stderr", "corr", "zscore", "var_pop", "count_if", "bool_or", "bool_and", "approx_count_distinct":
 		return true
 	}
 	if IsOrderedFunction(name) {

@@ -52,6 +52,28 @@ type InTop struct {
 	At      Span
 }
 
+// OpenRank returns the rank that ends directly before an AND or OR, if the condition of its AMONG is not in parentheses.
+func (x *Binary) OpenRank() *InTop {
+	if x.Op != OpAnd && x.Op != OpOr {
+		return nil
+	}
+	last := x.X
+	if chain, ok := last.(*Binary); ok && chain.Op == x.Op {
+		last = chain.Y
+	}
+	for not, ok := last.(*Unary); ok && not.Op == OpNot; not, ok = last.(*Unary) {
+		last = not.X
+	}
+	rank, ok := last.(*InTop)
+	if !ok || rank.Among == nil {
+		return nil
+	}
+	if _, isClosed := rank.Among.(*Paren); isClosed {
+		return nil
+	}
+	return rank
+}
+
 // Ntile is ntile(n, expression [ASC|DESC] [AMONG condition]).
 type Ntile struct {
 	N     uint64

@@ -188,7 +188,7 @@ func (b *binder) misplacedAggregateError(x *ast.Aggregate) error {
 	}
 	value := phrase.Expr(rowAggregateArgument(x))
 	if _, ranked := typing.Percentile(x.Fn.Name); ranked && !b.scope.Table {
-		return e.WithHint("the value of one row is %s; the %s of all contacts is POPULATION(%[2]s, %[1]s)", value, x.Fn.Name)
+		return e.WithHint("the value of one row is %s; the %s of all contacts is POPULATION(%[2]s, %[1]s)", value, strings.TrimSuffix(x.Fn.Name, "_pop"))
 	}
 	return e.WithHint("the value of one row is %s", value)
 }
@@ -243,6 +243,9 @@ func (b *binder) aggregateOf(x *ast.Aggregate, fn plan.AggFn, sel *ast.Selector)
 	if err != nil {
 		return nil, err
 	}
+	if err := checkWindowOfAggregate(x, sel); err != nil {
+		return nil, err
+	}
 	if err := b.aggregateArgument(x, sel, types, out); err != nil {
 		return nil, err
 	}
@@ -260,6 +263,9 @@ func (b *binder) aggregateOf(x *ast.Aggregate, fn plan.AggFn, sel *ast.Selector)
 		return out, b.modeRank(x, sel, types, out)
 	case fn == plan.AggShare && sel.Per != nil:
 		return shareOfPer(out), b.size.countCopies(x.At, 1, out)
+	case fn == plan.AggShare && activeEvents(b, sel, types) != nil: // passive events are no part of the whole either
+		all := &plan.Selector{Events: out.Sel.Events, Keep: out.Sel.Keep, Filter: activeEvents(b, sel, types)}
+		return shareOf(out, all, func(count *plan.Agg) plan.Expr { return count }), nil
 	case fn == plan.AggShare && out.Sel.Filter == nil: // the filter was [TRUE], but a share must have one
 		out.Sel.Filter = plan.IntConst(schema.KindBool, 1)
 	case out.Arg != nil:

@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"fmt"
 	"math"
 
 	"github.com/musterdb/muster/query/ast"
@@ -60,8 +61,63 @@ func (b *binder) arith(x *ast.Binary) (plan.Expr, error) {
 	if sum := l.E.Type(); sum.Aggregated && x.WasAverage() {
 		t.Scale = sum.Scale
 	}
+	if t.Kind == schema.KindTimestamp && !b.zone.Fixed() {
+		if e, ok, err := b.plusCalendarDays(x, l, r); ok {
+			return e, err
+		}
+	}
 	out := &plan.Arith{Op: arithOp(x.Op), X: l.E, Y: r.E, T: t}
 	return backToMidnight(b, x, b.fold(out), restored), nil
+}
+
+// plusCalendarDays binds a time ± a duration that has an INTERVAL of days or weeks. ok is false for any other duration.
+func (b *binder) plusCalendarDays(x *ast.Binary, when, duration operand) (e plan.Expr, ok bool, err error) {
+	if !typing.IsTime(when.E) {
+		when, duration = duration, when
+	}
+	if !hasCalendarDays(duration.X) {
+		return nil, false, nil
+	}
+	written := ast.Rewrite(duration.X, asIntervalText)
+	if !isInterval(written, intervalLevels) {
+		return nil, true, diag.New(diag.Invalid, duration.X.Span(), "this duration does not tell days of the calendar from 24 hours").
+			WithHint("write n * INTERVAL '1 day' for days of the calendar, or 1d in the place of INTERVAL '1 day' for 24 hours")
+	}
+	length, err := b.writtenInterval(written)
+	if err != nil {
+		return nil, true, err
+	}
+	if x.Op == ast.OpSub {
+		length = b.intervalTimes(length, intConst(-1))
+	}
+	return b.addInterval(b.instantOf(when.E), b.zone, length), true, nil
+}
+
+// hasCalendarDays reports whether a duration is made of an INTERVAL of days or weeks.
+func hasCalendarDays(x ast.Expr) (found bool) {
+	ast.Walk(x, func(x ast.Expr) bool {
+		switch x := x.(type) {
+		case *ast.Literal:
+			found = found || x.Calendar
+		case *ast.Paren, *ast.Unary, *ast.Binary, *ast.Case, *ast.Call:
+			return !found
+		}
+		return false
+	})
+	return found
+}
+
+// asIntervalText returns a duration literal as the cast of a text that isInterval. For anything else it returns nil.
+func asIntervalText(x ast.Expr) ast.Expr {
+	l, ok := x.(*ast.Literal)
+	if !ok || l.Kind != ast.LitDuration {
+		return nil
+	}
+	text := l.Text
+	if d, err := calendar.ParseDuration(text); err == nil && d.Months == 0 && !l.Calendar {
+		text = fmt.Sprintf("%ds %dms", d.MS/calendar.Second, d.MS%calendar.Second)
+	}
+	return &ast.TryCast{Strict: true, X: textSyntax(text, l.At), Type: ast.TypeName{Name: ast.TypeInterval, At: l.At}, At: l.At}
 }
 
 // monthArith binds a date ± months. ok is false if the expression is something else.

@@ -57,6 +57,8 @@ func isBorrowedCall(x *ast.Call) bool {
 		return false
 	case isFormula:
 		return formula.Of(x) == nil
+	case name == "regexp_replace":
+		return n == 4 && !replacesAll(x)
 	case name == "substring" && n == 2:
 		pattern, ok := ast.Bare(x.Args[1]).(*ast.Literal)
 		return ok && pattern.Kind == ast.LitText && !typing.IsNumber(pattern.Text)

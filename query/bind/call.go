@@ -32,6 +32,12 @@ func (b *binder) call(x *ast.Call) (plan.Expr, error) {
 	if x.Distinct || len(x.Order) > 0 {
 		return nil, diag.New(diag.Invalid, x.At, "%s takes neither DISTINCT nor ORDER BY", phrase.Name(x.Fn.Name)).WithHint("leave them out")
 	}
+	if strictExtremes[x.Fn.Name] != "" && len(x.Args) > 0 {
+		return b.strictExtreme(x)
+	}
+	if x.Fn.Name == "regexp_extract" {
+		return b.regexpExtract(x)
+	}
 	if f, ok := postgresFunctions[x.Fn.Name]; ok && (b.postgres() || isBorrowedCall(x) || comparedAsBorrowed(b, x)) {
 		return b.postgresCall(x, f)
 	}
@@ -76,6 +82,12 @@ func (b *binder) call(x *ast.Call) (plan.Expr, error) {
 		return nil, err
 	}
 	b.warnOfCall(x, f.Fn, args)
+	switch f.Fn {
+	case plan.FnLeast, plan.FnGreatest:
+		return b.extreme(x, args)
+	case plan.FnRegexpReplace:
+		return b.regexpReplace(x, args)
+	}
 	return b.musterCall(x, args)
 }
 
@@ -119,7 +131,25 @@ func (b *binder) musterCall(x *ast.Call, args []operand) (plan.Expr, error) {
 	if f.Fn == plan.FnLocalHour {
 		return b.localHour(out, x.Args[0].Span())
 	}
+	if f.Fn == plan.FnYearsSince && out.Args[0].Type().Kind == schema.KindDate && !dependsOnAge(x.Args[0]) && !HasOlderDefaults(b.tables) {
+		hasYear := &plan.Cmp{Op: plan.Ne, X: callOf(plan.FnYear, intType, out.Args[0]), Y: intConst(calendar.PlaceholderYear)}
+		years, err := b.yearsSinceAsOf(out, x.At)
+		if err != nil {
+			return nil, err
+		}
+		return nullUnless(hasYear, years), b.size.countCopies(x.At, 1, out.Args...)
+	}
 	return b.yearsSinceAsOf(out, x.At)
+}
+
+// dependsOnAge reports whether a date is computed from years_since. Such a date is not tested for the placeholder year, since the plan
+// would double with each level.
+func dependsOnAge(date ast.Expr) (found bool) {
+	ast.Walk(date, func(x ast.Expr) bool {
+		found = found || ast.CallOf(x, "years_since") != nil
+		return !found
+	})
+	return found
 }
 
 // wholeDaysOf returns the whole days of a duration, towards zero.

@@ -241,7 +241,7 @@ func (b *binder) typedAggregate(result plan.Expr, name string, distinct bool, ar
 		return asNumeric(result)
 	case own == plan.SQLReal && name == "sum":
 		return b.asReal(result)
-	case own == plan.SQLReal && (name == "avg" || name == "stddev"):
+	case own == plan.SQLReal && (name == "avg" || name == "stddev" || name == "stddev_pop"):
 	case name == "sum" && kind == schema.KindInt:
 		if own != plan.SQLInt4 && own != plan.SQLInt2 {
 			b.noteType(result, plan.SQLNumeric)
@@ -281,6 +281,9 @@ func (b *binder) neverNull(e plan.Expr) bool {
 	case *plan.Cast:
 		return typing.IsTime(e) && typing.IsTime(e.X) && b.neverNull(e.X)
 	case *plan.Call:
+		if e.Fn == plan.FnLeast || e.Fn == plan.FnGreatest {
+			return !slices.ContainsFunc(e.Args, func(arg plan.Expr) bool { return !b.neverNull(arg) })
+		}
 		return e.Fn == plan.FnCoalesce && slices.ContainsFunc(e.Args, b.neverNull) || e.Fn == plan.FnDateTrunc && b.neverNull(e.Args[1])
 	}
 	return false

@@ -1,8 +1,6 @@
 package bind
 
 import (
-	"slices"
-
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
@@ -41,9 +39,7 @@ func init() {
 
 		"width_bucket": {4, 4, 0, (*binder).postgresWidthBucket},
 
-		"least":    {1, plan.ManyArguments, 0, (*binder).postgresExtreme},
-		"greatest": {1, plan.ManyArguments, 0, (*binder).postgresExtreme},
-		"nullif":   {2, 2, 0, (*binder).postgresNullIf},
+		"nullif": {2, 2, 0, (*binder).postgresNullIf},
 
 		"extract":    {2, 2, 0, nil}, // see postgresCall
 		"date_part":  {2, 2, 0, nil},
@@ -141,31 +137,6 @@ func (b *binder) postgresCall(x *ast.Call, f postgresFunction) (plan.Expr, error
 		return nil, err
 	}
 	return f.bind(b, x, args)
-}
-
-// postgresExtreme binds least and greatest, which ignore nulls. Each nullable argument is coalesced with a non-null one.
-func (b *binder) postgresExtreme(x *ast.Call, args []operand) (plan.Expr, error) {
-	e, err := b.musterCall(x, args)
-	if err != nil {
-		return nil, err
-	}
-	out := e.(*plan.Call)
-	own := b.sqlType(out)
-	var nonNull plan.Expr = callOf(plan.FnCoalesce, out.T, slices.Clone(out.Args)...)
-	if i := slices.IndexFunc(out.Args, b.neverNull); i >= 0 {
-		nonNull = out.Args[i]
-	}
-	if err := b.size.countCopies(x.At, len(args), nonNull); err != nil {
-		return nil, err
-	}
-	noteExtreme(b, x, out.Args)
-	for i, arg := range out.Args {
-		if !b.neverNull(arg) {
-			out.Args[i] = callOf(plan.FnCoalesce, out.T, arg, nonNull)
-		}
-	}
-	b.noteType(out, own)
-	return out, nil
 }
 
 // postgresNullIf binds nullif, whose result has the type in which its arguments are compared.

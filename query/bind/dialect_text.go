@@ -66,6 +66,10 @@ func (b *binder) postgresConcat(x *ast.Call, args []operand) (plan.Expr, error) 
 	constants := 0
 	for _, o := range args {
 		e, err := b.postgresText(o)
+		if err != nil && !b.postgres() { // Muster has texts for more values, such as quotients
+			err = b.concatArgument(x, &o)
+			e = o.E
+		}
 		if err != nil {
 			return nil, err
 		}

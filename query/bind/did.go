@@ -83,12 +83,18 @@ func (b *binder) selectorOfTypes(s *ast.Selector, events []*schema.EventType, st
 	sc.Steps = steps
 	err := b.withScope(sc, func() (err error) {
 		// Unnesting adds [TRUE] to mark a contact's events, which must not cost a filter.
-		l, ok := s.Filter.(*ast.Literal)
-		if s.Filter != nil && (!ok || l.Kind != ast.LitBool || l.Text != "TRUE") {
-			out.Filter, err = b.condition(s.Filter)
+		filter := filterBeforePer(s)
+		l, ok := filter.(*ast.Literal)
+		if filter != nil && (!ok || l.Kind != ast.LitBool || l.Text != "TRUE") {
+			out.Filter, err = b.condition(filter)
 		}
 		return err
 	})
+	if active := activeEvents(b, s, counted); active != nil && out.Filter != nil {
+		out.Filter = &plan.And{Terms: []plan.Expr{out.Filter, active}}
+	} else if active != nil {
+		out.Filter = active
+	}
 	if len(counted) == 0 { // a plan needs one type
 		out.Events = []schema.EventID{events[0].ID}
 		out.Filter = plan.IntConst(schema.KindBool, 0)
@@ -103,6 +109,9 @@ func (b *binder) selectorOfTypes(s *ast.Selector, events []*schema.EventType, st
 func (b *binder) did(x *ast.Did) (plan.Expr, error) {
 	sel, events, err := b.selector(x.Sel)
 	if err != nil {
+		return nil, err
+	}
+	if err := checkWindowsOfDid(x); err != nil {
 		return nil, err
 	}
 	out := &plan.Did{Sel: sel, Min: 1, Max: unbounded}

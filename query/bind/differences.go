@@ -19,12 +19,8 @@ type difference struct{ what, instead string }
 var (
 	wholeDivision  = difference{"an INT divided by an INT keeps its decimals: 31 / 10 is 3.1", "write floor(a / b) for a whole number"}
 	likeBackslash  = difference{"a backslash in the pattern of LIKE stands for itself", `write ESCAPE '\' after the pattern`}
-	fixedDays      = difference{"a day of an INTERVAL has 24 hours, also where the clocks change", "for days of the calendar, write make_interval(days => n)"}
 	datesApart     = difference{"one DATE minus another is a duration, not a whole number", "write floor((a - b) / 1d) for that"}
-	joinedNull     = difference{"|| leaves out a null, and does not become null", "write concat(a, b) if that is meant"}
-	extremeOfNull  = difference{"least and greatest are null if an argument is", "write coalesce(x, …) in the place of x"}
 	nullsLast      = difference{"nulls come last, also with DESC", "write NULLS LAST or NULLS FIRST"}
-	everyMatch     = difference{"regexp_replace replaces every match, not the first", "add the argument 'g' if that is meant"}
 	halvesAway     = difference{"a FLOAT is rounded half away from zero, not to the even number", "write round(x, 0) if that is meant"}
 	fromTheEnd     = difference{"substring counts a negative position from the end", "write right(x, n) if that is meant"}
 	bracesInSet    = difference{"a text in braces is one value of the SET, not an array", "write ARRAY['a', 'b']"}
@@ -69,24 +65,7 @@ func (b *binder) warnOfArith(x *ast.Binary, l, r operand) {
 		b.warn(x.Span(), wholeDivision)
 	case x.Op == ast.OpSub && left == schema.KindDate && right == schema.KindDate:
 		b.warn(x.Span(), datesApart)
-	case b.zone.Fixed():
-	case left == schema.KindTimestamp && hasIntervalOfDays(r.X), right == schema.KindTimestamp && hasIntervalOfDays(l.X):
-		b.warn(x.Span(), fixedDays)
 	}
-}
-
-// hasIntervalOfDays reports whether x has an INTERVAL literal of days or weeks. The tree stores it like 30d, so only its
-// longer span identifies it.
-func hasIntervalOfDays(x ast.Expr) (found bool) {
-	ast.Walk(x, func(x ast.Expr) bool {
-		l, ok := x.(*ast.Literal)
-		if ok && l.Kind == ast.LitDuration && width(l.At) > len("INTERVAL")+len(l.Text) {
-			d, err := calendar.ParseDuration(l.Text)
-			found = found || err == nil && d.MS >= calendar.Day && l.Text[len(l.Text)-1] != 'h'
-		}
-		return !found
-	})
-	return found
 }
 
 // AddsFixedDays reports whether a sum moves an instant by a duration that may be meant as days, in a zone whose clocks change.
@@ -117,20 +96,12 @@ func (b *binder) warnOfCall(x *ast.Call, fn plan.Fn, args []operand) {
 	if !b.warns() || x.Fn.At == x.At {
 		return
 	}
-	mayBeNull := false
 	for _, arg := range args {
-		mayBeNull = mayBeNull || !b.neverNull(arg.E)
 		if fn == plan.FnConcat && arg.E.Type().Kind == schema.KindTimestamp {
 			b.warn(arg.X.Span(), isoText)
 		}
 	}
 	switch {
-	case fn == plan.FnConcat && width(x.Fn.At) == len("||") && mayBeNull:
-		b.warn(x.At, joinedNull)
-	case (fn == plan.FnLeast || fn == plan.FnGreatest) && mayBeNull:
-		b.warn(x.At, extremeOfNull)
-	case fn == plan.FnRegexpReplace:
-		b.warn(x.At, everyMatch)
 	case fn == plan.FnRound && len(args) == 1 && args[0].E.Type().Kind == schema.KindFloat:
 		b.warn(x.At, halvesAway)
 	case fn == plan.FnSubstring:

@@ -289,6 +289,9 @@ func chained(x *ast.Binary, to []ast.Expr) []ast.Expr {
 
 // caseOf binds CASE; its values are brought to one type.
 func (b *binder) caseOf(x *ast.Case) (plan.Expr, error) {
+	if strict := b.asStrictExtreme(x); strict != nil {
+		return b.expr(strict)
+	}
 	out := &plan.Case{}
 	var values []operand
 	for _, w := range x.Whens {

@@ -38,7 +38,7 @@ func (b *binder) funnel(q *plan.Query, s *ast.Funnel) error {
 		if step.Not {
 			continue
 		}
-		elapsed := &plan.FunnelStep{Of: sequence, Step: i, Furthest: s.Furthest}
+		elapsed := &plan.FunnelStep{Of: sequence, Step: i, Furthest: triesEveryAttempt(s)}
 		counts = append(counts, appendAggregate(q, plan.Total{Fn: plan.TotalCount, X: elapsed, T: plan.Of(schema.KindInt)}))
 		q.Items = append(append(q.Items, terms...), funnelRow(q, elapsed, counts)...)
 	}
@@ -98,7 +98,7 @@ func (b *binder) funnelTerms(q *plan.Query, s *ast.Funnel, sequence *plan.Sequen
 		}
 	}
 	b.scope.Steps = steps
-	b.scope.Funnel = &plan.FunnelStep{Of: sequence, Furthest: s.Furthest}
+	b.scope.Funnel = &plan.FunnelStep{Of: sequence, Furthest: triesEveryAttempt(s)}
 
 	g := newGrouping(q, b.scope, nil)
 	for i, x := range s.Group {
@@ -130,4 +130,23 @@ func (b *binder) funnelTerm(g *grouping, x ast.Expr) plan.Item {
 	}
 	last := len(g.q.Group) - 1
 	return plan.Item{Name: itemName(ast.Item{X: x}), X: b.asDay(x, &plan.GroupRef{Index: last, T: g.q.Group[last].Type()})}
+}
+
+// triesEveryAttempt reports whether a funnel must search for each contact's furthest attempt. Unless a step can fail with an early event
+// and succeed with a later one, the first attempt is the furthest, and is cheaper to follow.
+func triesEveryAttempt(s *ast.Funnel) bool {
+	canFail := func(step ast.Step) bool {
+		return step.Window != nil || step.Not || step.Next || mayNameAnotherStep(step.Sel)
+	}
+	return !s.First && (s.Sequence.Spanning != nil || slices.ContainsFunc(s.Sequence.Steps, canFail))
+}
+
+// mayNameAnotherStep reports whether a filter has a qualified name. A column of a look-up has the same form.
+func mayNameAnotherStep(sel *ast.Selector) (found bool) {
+	ast.Walk(sel.Filter, func(x ast.Expr) bool {
+		name, ok := x.(*ast.Name)
+		found = found || ok && len(name.Parts) > 1
+		return !found
+	})
+	return found
 }

@@ -31,8 +31,8 @@ var overForms = map[string]overForm{
 	"sum": {plan.OverSum, 1, 1, "sum(count(*))"}, "avg": {plan.OverAvg, 1, 1, "avg(count(*))"},
 	"min": {plan.OverMin, 1, 1, "min(count(*))"}, "max": {plan.OverMax, 1, 1, "max(count(*))"},
 	"last_value": {plan.OverLast, 1, 1, "last_value(x)"}, "nth_value": {plan.OverNth, 2, 2, "nth_value(x, 2)"},
-	"stddev_samp": {plan.OverDeviation, 1, 1, "stddev(x)"}, "stddev": {plan.OverDeviation, 1, 1, "stddev_pop(x)"},
-	"variance": {plan.OverVariance, 1, 1, "variance(x)"},
+	"stddev_samp": {plan.OverDeviation, 1, 1, "stddev(x)"}, "stddev_pop": {plan.OverDeviation, 1, 1, "stddev_pop(x)"},
+	"stddev": {plan.OverDeviation, 1, 1, "stddev(x)"}, "variance": {plan.OverVariance, 1, 1, "variance(x)"},
 }
 
 // picksRow reports whether a window function returns the value of one row.
@@ -159,7 +159,7 @@ func varianceArgument(x *ast.Over, o *plan.Over, arg operand) error {
 	if arg.E.Type().Quotient {
 		o.X = asFloat(arg.E)
 	}
-	if x.Fn.Name != "stddev" { // in the tree, stddev is the population form
+	if x.Fn.Name != "stddev_pop" {
 		o.N = 1
 	}
 	return nil

@@ -84,7 +84,7 @@ func MayBeConverted(x ast.Expr) bool {
 	if call := ast.CallOf(x, "trim", "round"); call != nil {
 		return len(call.Args) == 1
 	}
-	return ast.CallOf(x, "least", "greatest", "regexp_replace", "stddev", "concat", "concat_ws") != nil
+	return ast.CallOf(x, "regexp_replace", "concat", "concat_ws") != nil
 }
 
 func operatorMayBeConverted(op *ast.Binary) bool {

@@ -1,12 +1,10 @@
 package bind
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/plan"
-	"github.com/musterdb/muster/query/print"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -96,51 +94,6 @@ func noteCutDate(b *binder, text ast.Expr, day int64) {
 	if literal, ok := text.(*ast.Literal); ok {
 		notePortable(b, literal, func(x *ast.Literal) ast.Expr { return literalOf(schema.Value{Kind: schema.KindDate, I: day}, x.At) })
 	}
-}
-
-// noteExtreme notes the plan of postgresExtreme for least or greatest.
-func noteExtreme(b *binder, x *ast.Call, args []plan.Expr) {
-	neverNull := make([]bool, len(args))
-	for i, arg := range args {
-		neverNull[i] = b.neverNull(arg)
-	}
-	notePortable(b, x, func(x *ast.Call) ast.Expr {
-		if !fitsDefinition(x) { // Portable refuses it, and coalesceSyntax must not print it
-			return x
-		}
-		fallbacks := x.Args
-		if i := slices.Index(neverNull, true); i >= 0 {
-			fallbacks = x.Args[i : i+1]
-		}
-		filled := slices.Clone(x.Args)
-		for i := range filled {
-			if !neverNull[i] {
-				filled[i] = coalesceSyntax(slices.Concat(x.Args[i:i+1], fallbacks), x.At)
-			}
-		}
-		return callSyntax(x.Fn.Name, x.At, filled...)
-	})
-}
-
-// coalesceSyntax returns a flat coalesce without repeated values, so that converting it again changes nothing.
-func coalesceSyntax(values []ast.Expr, at ast.Span) ast.Expr {
-	values = distinctBy(alternatives(values), print.Expr)
-	if len(values) == 1 {
-		return values[0]
-	}
-	return callSyntax("coalesce", at, values...)
-}
-
-// alternatives replaces each coalesce among some values by its arguments.
-func alternatives(values []ast.Expr) (flat []ast.Expr) {
-	for _, x := range values {
-		if inner := ast.CallOf(ast.Bare(x), "coalesce"); inner != nil {
-			flat = append(flat, alternatives(inner.Args)...)
-		} else {
-			flat = append(flat, x)
-		}
-	}
-	return flat
 }
 
 func callSyntax(name string, at ast.Span, args ...ast.Expr) ast.Expr {

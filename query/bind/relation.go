@@ -354,6 +354,11 @@ func (b *binder) isRelationAggregate(x *ast.Aggregate) bool {
 		return false
 	}
 	_, isEvent := b.sch.Event(name.Parts[0].Name)
+	if isEvent && isWrittenCount(x) { // SQL counts the rows of a table in FROM, so this must not count a contact's events
+		if _, noTable := b.relation.Star(ast.Item{Star: true, Of: &name.Parts[0]}); noTable == nil {
+			return true
+		}
+	}
 	return !isEvent || b.relation.Has(name)
 }
 

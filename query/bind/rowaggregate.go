@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/musterdb/muster/query/ast"
@@ -19,7 +20,7 @@ var rowAggregateFns = map[string]plan.TotalFn{
 }
 
 // rowAggregateNames lists the aggregates over rows, for messages.
-const rowAggregateNames = "count, count(DISTINCT …), sum, avg, median, p1 to p99, min, max, stddev, stddev_samp, variance, stderr, corr and zscore"
+const rowAggregateNames = "count, count(DISTINCT …), sum, avg, median, p1 to p99, min, max, stddev, stddev_pop, variance, stderr, corr and zscore"
 
 // isRowAggregate reports whether x aggregates the statement's rows, as count(*) and sum(ltv) do, rather than one contact's
 // events, as sum(purchase.amount) does. The syntax is the same, so the schema decides.
@@ -64,20 +65,64 @@ func isWrittenCount(x *ast.Aggregate) bool {
 	return ok && x.Fn.Name == "count" && len(name.Parts) == 1 && x.Fn.At.Start == x.At.Start && x.Fn.At.End < name.Span().Start && name.Span().End < x.At.End
 }
 
-// countingRows returns a SELECT over an event type with count(*) for each count(table), which in SQL counts whole rows.
+// countingRows returns a SELECT in which count(name) means what it does in SQL: the rows if that is the name of the table, and the values
+// if it is that of an attribute. Elsewhere it counts a contact's events: in WHERE, and in the lists that triggers and writes select.
 func (b *binder) countingRows(s *ast.Select) *ast.Select {
-	if !b.postgres() || !b.scope.Table || b.isColumn(b.scope.Row.Name) {
+	if len(s.Items) == 0 || s.From.At.Start < s.Items[0].At.End || b.scope.Table && b.isColumn(b.scope.Row.Name) {
 		return s
 	}
-	out := ast.RewriteOwn(s, func(x ast.Expr) ast.Expr {
+	asInSQL := func(x ast.Expr) ast.Expr {
 		a, ok := x.(*ast.Aggregate)
-		if ok && !a.Distinct && isWrittenCount(a) && a.Argument().(*ast.Name).Parts[0].Name == b.scope.Row.Name {
+		if !ok || a.Distinct || !isWrittenCount(a) {
+			return nil
+		}
+		name := a.Argument().(*ast.Name).Parts[0].Name
+		if _, isEvent := b.sch.Event(name); !b.scope.Table && isEvent && b.sch.Readable(name) {
+			return &ast.Aggregate{Fn: a.Fn, Arg: &ast.Paren{X: a.Argument(), At: a.At}, At: a.At}
+		}
+		if b.scope.Table && name == b.scope.Row.Name {
 			return &ast.Aggregate{Fn: a.Fn, Star: true, At: a.At}
 		}
 		return nil
-	})
-	out.Where = s.Where // SQL has no aggregates in WHERE, so there it counts the contact's events
+	}
+	// Inside another aggregate SQL has no count, and this one is Muster's.
+	outermost := func(x ast.Expr) ast.Expr {
+		if _, ok := x.(*ast.Aggregate); ok {
+			return cmp.Or(asInSQL(x), x)
+		}
+		return nil
+	}
+	found := false
+	for _, clause := range s.Clauses() {
+		ast.WalkOwn(clause, func(x ast.Expr) bool {
+			found = found || clause != s.Where && asInSQL(x) != nil
+			return !found
+		})
+	}
+	if !found {
+		return s
+	}
+	out := ast.RewriteOwn(s, outermost)
+	out.Where = s.Where
+	for i, item := range s.Items {
+		if !item.Star && item.X.Span().End > s.From.At.Start { // it stands after the table, so a write has added it
+			return s
+		}
+		if !item.Star && itemName(out.Items[i]) != itemName(item) {
+			out.Items[i].Alias = &ast.Ident{Name: itemName(item), At: item.At}
+		}
+	}
 	return out
+}
+
+// checkOpeningDistinct refuses SELECT DISTINCT(a.b) of a column. The parser cannot tell that from a property of a contact's events.
+func (b *binder) checkOpeningDistinct(s *ast.Select) error {
+	first := s.OpeningDistinct()
+	if first == nil || first.At.End > s.From.At.Start || first.Argument() == nil || !b.isRowAggregate(first) {
+		return nil
+	}
+	return diag.New(diag.Invalid, first.At, "this may mean the different values, or their number").
+		WithHint("write SELECT DISTINCT %s for the values, or count(DISTINCT %[1]s) for their number", phrase.Expr(first.Argument()))
 }
 
 // mistyped reports whether an unknown name resembles an attribute and no event type.
@@ -142,7 +187,7 @@ func (b *binder) rowAggregate(x *ast.Aggregate) (plan.Expr, error) {
 	if err := checkCountOfCondition(x, t); err != nil && !b.postgres() {
 		return nil, err
 	}
-	if t.Fn == plan.TotalSum || t.Fn == plan.TotalAvg || x.Fn.Name == "stddev" {
+	if t.Fn == plan.TotalSum || t.Fn == plan.TotalAvg || x.Fn.Name == "stddev_pop" {
 		addend := operand{X: arg, E: t.X}
 		b.keys.toNumber(&addend)
 		t.X = addend.E
@@ -164,7 +209,7 @@ func (b *binder) rowAggregate(x *ast.Aggregate) (plan.Expr, error) {
 	return b.typedAggregate(b.addAggregate(t), typeRule(x.Fn.Name, x.At, arg), x.Distinct, written), nil
 }
 
-// callAsAggregate converts stddev(x), p95(x) and the like, which are parsed as calls, to aggregates.
+// callAsAggregate converts stddev_pop(x), p95(x) and the like, which are parsed as calls, to aggregates.
 func callAsAggregate(x *ast.Call) (*ast.Aggregate, bool) {
 	if _, ok := typing.Percentile(x.Fn.Name); !ok || len(x.Args) != 1 {
 		return nil, false

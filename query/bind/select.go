@@ -26,6 +26,9 @@ func (b *binder) selectQuery(q *plan.Query, s *ast.Select) error {
 	if err := b.nameRow(s.As); err != nil {
 		return err
 	}
+	if err := b.checkOpeningDistinct(s); err != nil {
+		return err
+	}
 	s, err := b.desugar(b.countingRows(s))
 	if err != nil {
 		return err

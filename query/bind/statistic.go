@@ -20,7 +20,7 @@ type statisticForm struct {
 
 var statisticForms = map[string]statisticForm{
 	"variance": {plan.Variance, 1, "variance(ltv)"}, "stddev_samp": {plan.Deviation, 1, "stddev_samp(ltv)"}, "stderr": {plan.StandardErr, 1, "stderr(ltv)"},
-	"corr": {plan.Correlation, 2, "corr(age, ltv)"}, "zscore": {plan.WelchZ, 3, "zscore(ltv, variant = 'b', variant = 'a')"},
+	"stddev": {plan.Deviation, 1, "stddev(ltv)"}, "corr": {plan.Correlation, 2, "corr(age, ltv)"}, "zscore": {plan.WelchZ, 3, "zscore(ltv, variant = 'b', variant = 'a')"},
 }
 
 // filtered binds aggregate FILTER (WHERE condition).
@@ -112,7 +112,7 @@ func neverUnknown(x ast.Expr) bool {
 	return false
 }
 
-// statistic binds variance, stddev_samp, stderr, corr and zscore.
+// statistic binds variance, stddev, stderr, corr and zscore.
 func (b *binder) statistic(x *ast.Call, form statisticForm) (plan.Expr, error) {
 	if len(x.Args) != form.arguments {
 		return nil, diag.New(diag.Invalid, x.At, "these are not the arguments of %s", x.Fn.Name).WithHint("write %s", form.usage)

@@ -20,9 +20,9 @@ type Pattern struct {
 	yearless bool // it names month and day alone, as birthdays are often written
 }
 
-// placeholderYear is the year of dates that are written without one. It has a 29 February, and no age that follows from it can be
+// PlaceholderYear is the year of dates that are written without one. It has a 29 February, and no age that follows from it can be
 // mistaken for a real one.
-const placeholderYear = 1604
+const PlaceholderYear = 1604
 
 // patternPart is a letter that stands for a part of the date, repeated width times, or a character that stands for itself.
 type patternPart struct {
@@ -229,7 +229,7 @@ func (p *Pattern) read(text string) (w written, err error) {
 	}
 	switch {
 	case p.yearless:
-		w.year = placeholderYear
+		w.year = PlaceholderYear
 	case p.timed:
 		w.ofDay = clock.ofDay()
 	case !w.zoned && s.s != "" && !s.failed:

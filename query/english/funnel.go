@@ -12,7 +12,7 @@ func funnel(s *ast.Funnel) string {
 		out += ", for each " + list(values(s.Group), "and")
 	}
 	out += ": " + clause(s.Sequence)
-	if s.Furthest {
+	if !s.First {
 		return out + ". Each contact counts with the attempt that came furthest."
 	}
 	return out + ". Each step takes the earliest event that fits."

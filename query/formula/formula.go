@@ -19,6 +19,12 @@ import (
 // Row is the name of the call that (a, b) is in count(DISTINCT (a, b)). It cannot be written as a call.
 const Row = "row"
 
+// StrictLeast and StrictGreatest are least and greatest that are null if an argument is. They cannot be written as calls.
+const (
+	StrictLeast    = "strict least"
+	StrictGreatest = "strict greatest"
+)
+
 // Of returns the formula of a call, a window function or a cast. It is nil for what has none, also with these arguments.
 func Of(x ast.Expr) ast.Expr {
 	switch x := x.(type) {
@@ -143,7 +149,7 @@ func (f builder) ofOne(name string, x ast.Expr) ast.Expr {
 	case "approx_count_distinct":
 		return (&ast.Aggregate{Fn: f.ident("count"), Distinct: true, At: f.at}).WithArgument(x)
 	case "var_pop":
-		return f.call("power", f.call("stddev", x), f.number(2))
+		return f.call("power", f.call("stddev_pop", x), f.number(2))
 	case "trunc":
 		return f.choice(f.binary(x, ast.OpLt, zero), f.call("ceil", x), f.call("floor", x))
 	case "sign":
@@ -192,7 +198,7 @@ func (f builder) ofTwo(name string, x, y ast.Expr) ast.Expr {
 
 func (f builder) widthBucket(x, low, high, buckets ast.Expr) ast.Expr {
 	before := f.call("floor", f.over(f.times(f.minus(x, low), buckets), f.minus(high, low)))
-	within := f.call("greatest", f.number(0), f.call("least", f.plus(buckets, f.number(1)), f.plus(before, f.number(1))))
+	within := f.call(StrictGreatest, f.number(0), f.call(StrictLeast, f.plus(buckets, f.number(1)), f.plus(before, f.number(1))))
 	return f.choice(f.binary(low, ast.OpNe, high), within)
 }
 
@@ -213,7 +219,7 @@ func (f builder) ofWindow(x *ast.Over, inFloats bool) ast.Expr {
 		whole = window("count", nil)
 	case name == "percent_rank" && len(x.Args) == 0:
 		part = f.minus(window("rank", x.Order), f.number(1))
-		whole = f.call("greatest", f.minus(window("count", nil), f.number(1)), f.number(1))
+		whole = f.call(StrictGreatest, f.minus(window("count", nil), f.number(1)), f.number(1))
 	default:
 		return nil
 	}

@@ -20,7 +20,7 @@ func (f builder) position(text, part ast.Expr) ast.Expr {
 func (f builder) left(text, n ast.Expr) ast.Expr {
 	if literalOf(n, ast.LitInt) == nil {
 		zero := f.number(0)
-		n = f.choice(f.binary(n, ast.OpLt, zero), f.call("greatest", f.plus(f.call("length", text), n), zero), n)
+		n = f.choice(f.binary(n, ast.OpLt, zero), f.call(StrictGreatest, f.plus(f.call("length", text), n), zero), n)
 	}
 	return f.call("substring", text, f.number(1), n)
 }
@@ -29,9 +29,9 @@ func (f builder) left(text, n ast.Expr) ast.Expr {
 func (f builder) right(text, n ast.Expr) ast.Expr {
 	zero, length := f.number(0), f.call("length", text)
 	if l := literalOf(n, ast.LitInt); l != nil && strings.Trim(l.Text, "0") != "" {
-		return f.call("substring", text, f.negative(f.call("least", n, length)))
+		return f.call("substring", text, f.negative(f.call(StrictLeast, n, length)))
 	}
-	skipped := f.choice(f.binary(n, ast.OpLt, zero), f.negative(n), f.call("greatest", f.minus(length, n), zero))
+	skipped := f.choice(f.binary(n, ast.OpLt, zero), f.negative(n), f.call(StrictGreatest, f.minus(length, n), zero))
 	return f.call("substring", text, f.plus(skipped, f.number(1)))
 }
 

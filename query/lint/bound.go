@@ -34,9 +34,6 @@ func (f Found) WithValues(stmt ast.Stmt, sch *schema.Schema, literal func(*ast.P
 			continue
 		}
 		all = append(all, w)
-		if slices.Contains(c.differences, w) {
-			f.Differences = append(slices.Clip(f.Differences), w)
-		}
 	}
 	f.Warnings = firstInText(all)
 	return f

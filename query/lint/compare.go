@@ -125,10 +125,8 @@ func (u *unit) part(x ast.Expr, f *facts) {
 	case *ast.Did:
 		u.newcomers(x, f)
 		u.frequency(x)
-		u.didGroups(x)
 	case *ast.Aggregate:
 		u.nested(x)
-		u.aggregateOfGroups(x)
 	case *ast.Sequence:
 		u.sequence(x)
 	case *ast.InTop:

@@ -69,7 +69,6 @@ func (u *unit) chain(x *ast.Binary, outer *facts) {
 	}
 	u.reach(x)
 	u.twice(terms, x.Op)
-	eachLink(x, u.among)
 	if x.Op == ast.OpAnd {
 		u.contradictions(terms)
 	} else {
@@ -94,18 +93,6 @@ func flatten(x *ast.Binary) []ast.Expr {
 		out = append(out, y)
 	}
 	return out
-}
-
-// eachLink calls f for each operator of a chain that is written without brackets.
-func eachLink(x *ast.Binary, f func(*ast.Binary)) {
-	for {
-		f(x)
-		left, ok := x.X.(*ast.Binary)
-		if !ok || left.Op != x.Op {
-			return
-		}
-		x = left
-	}
 }
 
 // knowsContact says whether a term leaves newcomers out, or shows that somebody has thought of time and

@@ -22,8 +22,8 @@ type Found struct {
 	Warnings []diag.Warning
 	Equals   []Equal
 	Ordered  []Ordered
-	// Differences are those of Warnings that tell where PostgreSQL computes another result.
-	Differences []diag.Warning
+	// Refusal is set if the statement must not run in Muster's dialect, because its author almost surely means PostgreSQL's result.
+	Refusal *diag.Error
 
 	readsParams bool // a condition or a value that was checked has a parameter
 }
@@ -39,7 +39,7 @@ func Look(stmt ast.Stmt, sch *schema.Schema) Found {
 	}
 	c := &checker{sch: sch}
 	c.nested(stmt)
-	return Found{firstInText(c.found), c.equals, c.ordered, c.differences, c.readsParams}
+	return Found{firstInText(c.found), c.equals, c.ordered, c.refusal, c.readsParams}
 }
 
 // firstInText sorts warnings, and returns the first of them. A place that was checked twice counts once.
@@ -63,28 +63,21 @@ func tooLarge(stmt ast.Stmt) bool {
 
 // checker collects the warnings of one statement.
 type checker struct {
-	sch         *schema.Schema
-	found       []diag.Warning
-	equals      []Equal
-	differences []diag.Warning
-	ordered     []Ordered
-	own         ownClock       // whether the statement has an AS OF
-	reached     *ast.InSegment // the reference whose AS OF was warned of last
+	sch     *schema.Schema
+	found   []diag.Warning
+	equals  []Equal
+	refusal *diag.Error
+	ordered []Ordered
+	own     ownClock       // whether the statement has an AS OF
+	reached *ast.InSegment // the reference whose AS OF was warned of last
 
-	readsParams  bool
-	isBound      bool // literals have taken the place of parameters
-	hasDeviation bool // stddev has been warned of
-	hasMedian    bool // and so has median
+	readsParams bool
+	isBound     bool // literals have taken the place of parameters
+	hasMedian   bool // median has been warned of
 }
 
 func (c *checker) warn(at diag.Span, msg, hint string) {
 	c.found = append(c.found, diag.Warning{Span: at, Msg: msg, Hint: hint})
-}
-
-// differs warns where PostgreSQL computes another result.
-func (c *checker) differs(at diag.Span, msg, hint string) {
-	c.warn(at, msg, hint)
-	c.differences = append(c.differences, c.found[len(c.found)-1])
 }
 
 func (c *checker) stmt(s ast.Stmt) {
@@ -99,7 +92,6 @@ func (c *checker) stmt(s ast.Stmt) {
 		c.query(s)
 	case *ast.Funnel:
 		c.own = clockOf(s.AsOf)
-		c.firstAttemptOnly(s)
 		c.where(ofContacts, s.Sequence)
 		c.where(ofContacts, s.Among)
 	case *ast.Affinity:

@@ -56,17 +56,9 @@ func TestCheck(t *testing.T) {
 		{"CREATE LOOKUP store (vat_no KEY) KEY store_id", "a hash of vat_no"},
 		{"CREATE EVENT sale (order_no TEXT) ID order_no", ""},
 		// a window after PER
-		{"COUNT DID purchase PER category [count(*) >= 3] WITHIN 120d", "the first event of each category | DID purchase[time WITHIN 120d] PER category [count(*) >= 3]"},
-		{"COUNT DID purchase[amount > 5 OR amount < 1] PER category [count(*) >= 3] WITHIN 9d", "the first event | [(amount > 5 OR amount < 1) AND time WITHIN 9d]"},
-		{"COUNT count(purchase PER category [count(*) >= 3] WITHIN 9d) > 4", "the first event | count(purchase[time WITHIN 9d] PER category [count(*) >= 3])"},
-		{"COUNT DID purchase PER category [count(*) >= 3] SINCE signup_at", "the first event | in a filter before PER"},
 		{"COUNT DID purchase[time WITHIN 120d] PER category [count(*) >= 3]", ""},
-		{"COUNT DID purchase PER order_no [sum(amount) > 50] WITHIN 30d", ""},
-		{"COUNT DID purchase PER ordered_product [count(*) >= 3] WITHIN 30d", "the first event of each ordered_product | PER ordered_product"},
 		// whatever the plan
-		{"SELECT stddev(a.amount) FROM purchase a JOIN purchase b USING (contact)", "stddev is that of a whole population"},
 		{"SELECT median(a.amount) FROM purchase a JOIN purchase b USING (contact)", "median is the lower"},
-		{"WITH w AS (SELECT stddev(amount) AS s FROM purchase) SELECT stddev(s) FROM w, open", "stddev is that of a whole population"},
 		{"SELECT count(a.amount > 5) FROM purchase a JOIN open b ON a.category = b.campaign", "counts the rows for which this is true or false"},
 		{"SELECT 1 FROM contacts c JOIN open o ON o.campaign = c.city WHERE c.country <> 'PL'", "contacts whose c.country is not known"},
 		{"SELECT 1 FROM contacts c JOIN open o ON o.campaign = c.city AND signup_at <= '2026-01-01'", "signup_at is an instant"},
@@ -101,8 +93,6 @@ func TestCheck(t *testing.T) {
 		{"COUNT DID open WITHOUT purchase[category <> 'a'] OR DID open FOR ANY OF LAST 3 purchase[category <> 'b'] ON id", ""},
 		{"COUNT IN TOP 100 PERCENT BY ltv", "are all contacts who have a value | ltv IS NOT NULL"},
 		{"COUNT IN TOP 100 BY ltv", ""},
-		{"COUNT IN TOP 5 BY ltv AMONG opt_in AND age > 3", "ranked among opt_in alone | AMONG (opt_in AND age > 3)"},
-		{"COUNT age > 3 AND IN TOP 5 BY ltv AMONG opt_in AND age < 9", "ranked among opt_in alone"},
 		{"COUNT IN TOP 5 BY ltv AMONG (opt_in) AND age > 3", ""},
 		{"COUNT age > 3 AND IN TOP 5 BY ltv AMONG opt_in", ""},
 		{"COUNT IN TOP 5 BY ltv AMONG country <> 'PL'", "whose country is not known"},
@@ -126,7 +116,6 @@ func TestCheck(t *testing.T) {
 		{"COUNT NOT values(open.campaign) HAS 'a'", ""},
 
 		// deviations
-		{"SELECT round(stddev(age), 1) FROM contacts", "of a sample in PostgreSQL | stddev_samp(age) for a sample, or stddev_pop(age)"},
 		{"SELECT country, median(age) FROM contacts GROUP BY 1", "the lower of two | percentile_cont(0.5) WITHIN GROUP (ORDER BY age) for the mean, or p50(age)"},
 		{"SELECT p50(age), max(median(purchase.amount)) FROM contacts", ""},
 		{"SELECT stddev_pop(age), stddev_samp(age) FROM contacts", ""},

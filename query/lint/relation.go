@@ -65,25 +65,3 @@ func (u *unit) top(x *ast.InTop) {
 		u.warn(x.At, "100 PERCENT are all contacts who have a value", "write "+print.Expr(all))
 	}
 }
-
-// among warns of IN TOP … AMONG a AND b, which ranks among a alone.
-func (u *unit) among(x *ast.Binary) {
-	left := x.X
-	if b, ok := left.(*ast.Binary); ok && b.Op == x.Op {
-		left = b.Y
-	}
-	if n, ok := left.(*ast.Unary); ok && n.Op == ast.OpNot {
-		left = n.X
-	}
-	top, ok := left.(*ast.InTop)
-	if !ok || top.Among == nil {
-		return
-	}
-	if _, brackets := top.Among.(*ast.Paren); brackets {
-		return
-	}
-	both := *top
-	both.Among = &ast.Paren{X: &ast.Binary{Op: x.Op, X: top.Among, Y: x.Y}}
-	u.warn(x.OpAt, fmt.Sprintf("%s ends AMONG: the contacts are ranked among %s alone", x.Op, short(top.Among)),
-		fmt.Sprintf("write %s if they are ranked among both, AMONG (%s) if not", print.Expr(&both), short(top.Among)))
-}

@@ -2,8 +2,10 @@ package lint
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -12,9 +14,7 @@ import (
 // functions checks the aggregates of a SELECT, whatever their arguments name.
 func (c *checker) functions(s *ast.Select) {
 	c.countsCondition(s)
-	c.deviations(s)
 	c.medians(s)
-	c.distinctInBrackets(s)
 }
 
 // countsCondition warns of count(condition), which counts false as well as true.
@@ -25,25 +25,6 @@ func (c *checker) countsCondition(s *ast.Select) {
 				c.warn(a.At, "count(…) counts the rows for which this is true or false", fmt.Sprintf("write count(*) FILTER (WHERE %s) for those for which it is true", short(a.Arg)))
 			}
 			return true
-		})
-	}
-}
-
-// deviations warns of stddev(x), which other databases take for that of a sample. The tree has that name for stddev_pop too, so the length
-// of what was written tells them apart.
-func (c *checker) deviations(s *ast.Select) {
-	const name = "stddev"
-	for _, x := range ast.Expressions(s) {
-		ast.Walk(x, func(x ast.Expr) bool {
-			if over, ok := x.(*ast.Over); ok {
-				x = &ast.Call{Fn: over.Fn, Args: over.Args, At: over.At}
-			}
-			if f, ok := x.(*ast.Call); ok && !c.hasDeviation && f.Fn.Name == name && f.Fn.At.End-f.Fn.At.Start == len(name) && len(f.Args) == 1 {
-				c.hasDeviation = true
-				c.differs(f.At, "stddev is that of a whole population here, and of a sample in PostgreSQL",
-					fmt.Sprintf("write stddev_samp(%s) for a sample, or stddev_pop(%[1]s) for this", short(f.Args[0])))
-			}
-			return !c.hasDeviation
 		})
 	}
 }
@@ -64,23 +45,6 @@ func (c *checker) medians(s *ast.Select) {
 			return !c.hasMedian
 		})
 	}
-}
-
-// distinctInBrackets warns of SELECT DISTINCT(x), which other databases read as SELECT DISTINCT x.
-func (c *checker) distinctInBrackets(s *ast.Select) {
-	if len(s.Items) != 1 || len(s.Group) > 0 {
-		return
-	}
-	a, ok := s.Items[0].X.(*ast.Aggregate)
-	if !ok || a.Fn.Name != "distinct" || a.Argument() == nil {
-		return
-	}
-	if a.Sel != nil {
-		if _, ofEvents := c.sch.Event(a.Sel.Events[0].Name); ofEvents {
-			return
-		}
-	}
-	c.differs(a.At, "distinct(…) is the number of different values", fmt.Sprintf("write count(DISTINCT %s) for that, or SELECT DISTINCT %[1]s without brackets for the values", short(a.Argument())))
 }
 
 func hasOver(s *ast.Select) (found bool) {
@@ -184,17 +148,47 @@ func mentions(cond ast.Expr, text string) (found bool) {
 	return found
 }
 
-// dividesWhole warns of GROUP BY age / 10, which other databases round down.
+// dividesWhole refuses GROUP BY age / 10 * 10, which other databases round down to bands.
 func (u *unit) dividesWhole(term ast.Expr) {
-	x, _ := ast.Bare(term).(*ast.Binary)
-	if x != nil && x.Op == ast.OpMul {
-		x, _ = ast.Bare(x.X).(*ast.Binary)
+	ast.Walk(term, func(x ast.Expr) bool {
+		switch x := x.(type) {
+		case *ast.Paren:
+			return true
+		case *ast.TryCast:
+			return x.Type.Name == "TEXT"
+		case *ast.Call:
+			return x.Fn.Name == "concat" || x.Fn.Name == "textcat"
+		case *ast.Binary:
+			by, fixed := ast.Bare(x.Y).(*ast.Literal)
+			if u.refusal == nil && x.Op == ast.OpDiv && fixed && by.Kind == ast.LitInt && u.isWhole(x.X) {
+				u.refusal = diag.New(diag.Invalid, x.Span(), "a division keeps its fraction, so this would have as many groups as %s", short(x.X)).
+					WithHint("write floor(%s) for bands, or %[1]s.0 for the fraction", short(&ast.Binary{Op: x.Op, X: x.X, Y: by}))
+			}
+			return x.Op >= ast.OpAdd
+		}
+		return false
+	})
+}
+
+// isWhole says whether a value is known to be an INT.
+func (u *unit) isWhole(x ast.Expr) bool {
+	switch x := ast.Bare(x).(type) {
+	case *ast.Literal:
+		return x.Kind == ast.LitInt
+	case *ast.Binary:
+		return x.Op >= ast.OpAdd && x.Op != ast.OpDiv && u.isWhole(x.X) && u.isWhole(x.Y)
+	case *ast.Aggregate:
+		if x.Fn.Name == "count" {
+			return true
+		}
+	case *ast.Call:
+		if x.Fn.Name == "coalesce" {
+			return !slices.ContainsFunc(x.Args, func(arg ast.Expr) bool { return !u.isWhole(arg) })
+		}
+		if slices.Contains([]string{"year", "month", "day", "hour", "minute", "years_since", "length", "size", "datediff"}, x.Fn.Name) {
+			return true
+		}
 	}
-	if x == nil || x.Op != ast.OpDiv {
-		return
-	}
-	by, fixed := x.Y.(*ast.Literal)
-	if t, ok := u.typeOf(x.X); ok && t.Kind == schema.KindInt && fixed && by.Kind == ast.LitInt {
-		u.differs(x.Span(), "a division keeps its fraction, so this has as many groups as "+short(x.X), fmt.Sprintf("write floor(%s) for bands", short(x)))
-	}
+	t, ok := u.typeOf(x)
+	return ok && t.Kind == schema.KindInt
 }

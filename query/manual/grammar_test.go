@@ -169,6 +169,7 @@ func (d *deriver) item(toks, out []string) []string {
 
 // beyondGrammar are parts of the messages for rules that are checked after a production has matched. The language page lists them.
 var beyondGrammar = []string{
+	"may belong to AMONG",
 	"this clause has a window already", "this clause has a number of times already", "this event has a name already",
 	"means zero times and takes no number of times", "AS names the event of a DID clause for the WITHOUT after it",
 	"the first step has no step before it", "the window of a step counts from the step before it",

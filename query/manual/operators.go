@@ -62,7 +62,7 @@ var OperatorSections = []Section{
 				"Searches for an RE2 regular expression (regex) anywhere in the string.",
 				"email MATCHES '^[A-Z]'", "true",
 			),
-			entry("||", "x || y", "Concatenates strings, skipping NULLs.", "country || ' ' || age", "PL 34"),
+			entry("||", "x || y", "Concatenates strings. NULL if either is NULL; concat skips NULLs.", "country || ' ' || age", "PL 34"),
 		},
 	},
 	{

@@ -10,7 +10,7 @@ var Examples = map[string][]string{
 	"CREATE SEGMENT":          {"CREATE SEGMENT poles AS country = 'PL'", "CREATE STATIC SEGMENT december AS IN SEGMENT poles", "CREATE STATIC SEGMENT friends ('anna', 'ben')", "CREATE OR REPLACE SEGMENT poles AS country = 'PL' AND vip"},
 	"CREATE WATERFALL":        {"CREATE WATERFALL rfm AS champion: IN TOP 10 PERCENT BY ltv, buyer: DID purchase, rest"},
 	"OVERLAP":                 {"OVERLAP poles, friends, rich"},
-	"FUNNEL":                  {"FUNNEL FURTHEST (visit THEN purchase WITHIN 7d) WITHIN 90d AMONG age > 18 GROUP BY country"},
+	"FUNNEL":                  {"FUNNEL (visit THEN purchase WITHIN 7d) WITHIN 90d AMONG age > 18 GROUP BY country"},
 	"AFFINITY":                {"AFFINITY purchase.category LIMIT 2"},
 	"ALTER SEGMENT":           {"ALTER SEGMENT friends ADD 'cleo'", "ALTER SEGMENT poles WITH (description = 'Customers in Poland', labels = ('region', 'weekly'))"},
 	"ALTER WATERFALL":         {"ALTER WATERFALL rfm WITH (labels = ('scores'))"},

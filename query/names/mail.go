@@ -22,8 +22,8 @@ const (
 	MailChannel  = "channel"
 )
 
-// IsOfCampaigns says whether a type has the plans or the mails that campaigns record by default, which ANY EVENT leaves out. In a base
-// that has never sent a campaign, a type called sent is the user's own.
+// IsOfCampaigns says whether a type has the plans or the mails that campaigns record by default, the only ones that ANY EVENT has
+// left out up to data format 18. In a base that has never sent a campaign, a type called sent is the user's own.
 func IsOfCampaigns(ev *schema.EventType, sch *schema.Schema) bool {
 	if ev.Name != MailEvent {
 		return ev.Name == PlanEvent

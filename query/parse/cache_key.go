@@ -17,11 +17,12 @@ import (
 
 // scannedText is a text with its tokens, the last of which is EOF, or with those of one term and what ends it.
 type scannedText struct {
-	text   string
-	tokens []lex.Token
-	terms  *shapeCache       // for the terms of its conditions, or nil
-	trees  map[string]string // see WithTrees
-	asked  ast.Dialect       // by the caller, whichever the statement has
+	text    string
+	tokens  []lex.Token
+	terms   *shapeCache       // for the terms of its conditions, or nil
+	trees   map[string]string // see WithTrees
+	asked   ast.Dialect       // by the caller, whichever the statement has
+	isOlder bool              // see OlderStatement
 }
 
 func (s scannedText) spelling(token int) string {

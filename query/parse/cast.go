@@ -198,7 +198,7 @@ func intervalOf(text string, at diag.Span) (ast.Expr, error) {
 		unit := intervalUnit(word)
 		if _, err := strconv.ParseFloat(value, 64); err != nil || unit == "" || n == mostParts || n > 0 && negative {
 			return nil, syntax(at, "%s is no interval", shorten(lex.Quote(text, '\''), maxShown)).
-				hint("write a number and its unit, as in INTERVAL '30 days', which is 30d")
+				hint("write a number and its unit, as in INTERVAL '30 days'")
 		}
 		canonical, err := canonicalDuration(value, unit, text, at)
 		if err != nil {
@@ -207,7 +207,7 @@ func intervalOf(text string, at diag.Span) (ast.Expr, error) {
 		if months = months || millis[unit] == 0; months && n > 0 {
 			return nil, syntax(at, "months have no fixed length, so an interval has them alone").hint("add the parts one after the other, as in x + 1mo + 2d")
 		}
-		var part ast.Expr = &ast.Literal{Kind: ast.LitDuration, Text: canonical, At: at}
+		var part ast.Expr = &ast.Literal{Kind: ast.LitDuration, Calendar: unit == "d" || unit == "w", Text: canonical, At: at}
 		if sum != nil {
 			part = &ast.Binary{Op: ast.OpAdd, X: sum, Y: part, OpAt: at}
 		}

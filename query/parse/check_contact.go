@@ -68,6 +68,16 @@ func (r *reachableRule) check(c checker) error {
 	return c.name(r.Channel, "the name of a channel after REACHABLE BY")
 }
 
+// openAmong refuses an AND or OR after the condition of AMONG, unless that is in parentheses.
+func (p *parser) openAmong(among ast.Expr) error {
+	_, isClosed := among.(*ast.Paren)
+	if among == nil || isClosed || p.word != lex.And && p.word != lex.Or || p.buffer.source.isOlder {
+		return nil
+	}
+	return syntax(spanOf(p.tok), "this %s may belong to AMONG, or end it", p.word).
+		hint("write AMONG (%s %s …) to rank among both, or AMONG (%[1]s) %[2]s … to rank among the first", shorten(print.Expr(among), maxHint), p.word)
+}
+
 func (r *rankRule) check(c checker) error {
 	p := c.atStop()
 	switch {
@@ -76,7 +86,10 @@ func (r *rankRule) check(c checker) error {
 	case r.By == nil:
 		return p.noBy(r.head())
 	case r.Among != nil:
-		return r.Among.check(c)
+		if err := r.Among.check(c); err != nil {
+			return err
+		}
+		return c.atStop().openAmong(r.Among.value)
 	case !p.inItem && (p.is("DESC") || p.is("ASC")): // in ORDER BY, the direction belongs to the order
 		return p.expected("AMONG, AND, OR or the end").hint("TOP ranks from the largest value down, BOTTOM from the smallest up")
 	}

@@ -121,7 +121,7 @@ func lowerASCII(c rune) rune {
 func (p *parser) postgres() bool { return len(p.toks) > 0 && p.toks[len(p.toks)-1].Pos.Filename != "" }
 
 // postgresNames take precedence over otherNames in the dialect.
-var postgresNames = map[string]string{"stddev": "stddev_samp", "strpos": "strpos", "regexp_like": "regexp_like"}
+var postgresNames = map[string]string{"strpos": "strpos", "regexp_like": "regexp_like"}
 
 // postgresType is one of PostgreSQL's types: its name in the tree, and in pg_type.
 type postgresType struct{ tree, catalog string }

@@ -9,6 +9,26 @@ import (
 // sum(DISTINCT (x)) is first read as the sum of Muster's aggregate distinct(x), which it is if x belongs to a contact's events. Only the
 // tables after FROM tell that x is a column.
 
+// withSelectDistinct returns a SELECT in which DISTINCT is a keyword if it is the first word of the list, before its own columns.
+func withSelectDistinct(q *ast.Select) *ast.Select {
+	first := q.OpeningDistinct()
+	if first == nil {
+		return q
+	}
+	value := afterDistinct(first, q.Input())
+	if value == nil {
+		return q
+	}
+	out := ast.Rewrite(q, func(x ast.Expr) ast.Expr {
+		if x == first {
+			return value
+		}
+		return nil
+	})
+	out.Distinct = true
+	return out
+}
+
 // withDistinctKeywords returns a SELECT in which that DISTINCT is a keyword before its own columns.
 func withDistinctKeywords(q *ast.Select) *ast.Select {
 	meant := map[ast.Expr]ast.Expr{}

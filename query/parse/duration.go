@@ -49,8 +49,12 @@ func (p *parser) duration(what string) (*ast.Literal, error) {
 	}
 	if at := p.at; p.intervalAhead() {
 		x, err := p.interval()
-		if l := literalOf(x, ast.LitDuration); l != nil || err != nil {
-			return l, err
+		if err != nil {
+			return nil, err
+		}
+		if l := literalOf(x, ast.LitDuration); l != nil {
+			l.Calendar = false // the length of a window is fixed
+			return l, nil
 		}
 		p.back(at)
 	}

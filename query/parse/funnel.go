@@ -10,7 +10,7 @@ import (
 // The statements FUNNEL and AFFINITY.
 
 const (
-	funnelShape   = "FUNNEL [FURTHEST] (step THEN step …) [SPANNING duration] [window] [AMONG condition] [GROUP BY columns] [AS OF instant]"
+	funnelShape   = "FUNNEL [FIRST | FURTHEST] (step THEN step …) [SPANNING duration] [window] [AMONG condition] [GROUP BY columns] [AS OF instant]"
 	affinityShape = "AFFINITY event.property [PER property] [window] [AMONG condition] [LIMIT n] [AS OF instant]"
 )
 
@@ -33,7 +33,8 @@ var (
 )
 
 type funnelStmt struct {
-	Furthest bool      `parser:"'FUNNEL' @'FURTHEST'?"`
+	First    bool      `parser:"'FUNNEL' ( @'FIRST'"`
+	Furthest bool      `parser:"| @'FURTHEST' )?"`
 	Steps    stepsHook `parser:"@@"`
 	Among    needHook  `parser:"( 'AMONG' @@ )?"`
 	Group    groupHook `parser:"( 'GROUP' 'BY' @@ )?"`
@@ -41,7 +42,7 @@ type funnelStmt struct {
 }
 
 func (s *funnelStmt) node() (ast.Stmt, error) {
-	return &ast.Funnel{Sequence: s.Steps.X, Among: s.Among.X, Group: s.Group.L, AsOf: s.AsOf.X, Furthest: s.Furthest}, nil
+	return &ast.Funnel{Sequence: s.Steps.X, Among: s.Among.X, Group: s.Group.L, AsOf: s.AsOf.X, First: s.First, Furthest: s.Furthest}, nil
 }
 
 // stepsHook reads "(" step { THEN step } ")" [ SPANNING duration ] [ window ].

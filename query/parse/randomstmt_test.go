@@ -534,7 +534,7 @@ func (g *generator) source() ast.Stmt {
 func (g *generator) funnelOrAffinity() ast.Stmt {
 	if g.one(2) {
 		steps := &ast.Sequence{Steps: []ast.Step{{Sel: g.selector(2)}, {Sel: g.selector(2), Next: g.one(2)}}}
-		return &ast.Funnel{Sequence: steps, Among: g.maybe(), Group: several(g, 0, 2, g.groupTerm), AsOf: g.maybe(), Furthest: g.one(2)}
+		return &ast.Funnel{Sequence: steps, Among: g.maybe(), Group: several(g, 0, 2, g.groupTerm), AsOf: g.maybe(), First: g.one(2)}
 	}
 	s := &ast.Affinity{Sel: g.selector(2), Item: *g.name(), Among: g.maybe(), AsOf: g.maybe()}
 	if g.one(2) {

@@ -166,10 +166,7 @@ func (p *parser) oneSelect(f *form) (*ast.Select, error) {
 		p.back(start)
 		return nil, f.explain(err, p)
 	}
-	if p.postgres() {
-		q = withDistinctKeywords(q)
-	}
-	return q, nil
+	return withDistinctKeywords(withSelectDistinct(q)), nil
 }
 
 // isOfConstants says whether a SELECT computes with nothing but constants, parameters and the clock.

@@ -17,7 +17,7 @@ import (
 var otherNames = map[string]string{
 	"ifnull": "coalesce", "nvl": "coalesce", "len": "length", "char_length": "length", "character_length": "length", "substr": "substring",
 	"ceiling": "ceil", "pow": "power", "btrim": "trim", "cardinality": "size", "getdate": "now", "curdate": "today", "lcase": "lower", "ucase": "upper",
-	"stddev_pop": "stddev", "var_samp": "variance", "isodow": "weekday", "dayofmonth": "day", "strpos": "instr", "list_has": "list_contains",
+	"var_samp": "variance", "isodow": "weekday", "dayofmonth": "day", "strpos": "instr", "list_has": "list_contains",
 	"array_contains": "list_contains", "regexp_like": "regexp_matches", "current_date": "today", "current_timestamp": "now",
 	"iif": "if", "iff": "if", "countif": "count_if", "weekofyear": "week", "date_diff": "datediff",
 	"every": "bool_and", "transaction_timestamp": "now", "statement_timestamp": "now",
@@ -39,13 +39,11 @@ func (p *parser) canonical(c *ast.Call) (ast.Expr, error) {
 	if len(c.Args) < 2 {
 		return c, nil
 	}
-	first, last := literalOf(c.Args[0], ast.LitText), literalOf(c.Args[len(c.Args)-1], ast.LitText)
+	first := literalOf(c.Args[0], ast.LitText)
 	switch name := c.Fn.Name; {
 	case name == "date_trunc" && first != nil:
 		first.Text = strings.ToLower(first.Text)
 	case p.postgres() && name != "datediff":
-	case name == "regexp_replace" && len(c.Args) == 4 && last != nil && last.Text == "g": // every match is replaced anyway
-		return &ast.Call{Fn: ast.Ident{Name: name, At: c.At}, Args: c.Args[:3], At: c.At}, nil
 	case name == "date_part" && len(c.Args) == 2 && first != nil:
 		return timePart(c, first)
 	case name == "datediff" && len(c.Args) == 3:

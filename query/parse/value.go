@@ -13,7 +13,7 @@ import (
 // The binding powers of the operators between values. Comparisons, NOT, AND and OR bind more loosely
 // and are read by condition; the unary minus and .name bind more tightly and are read by factor.
 const (
-	powerJoin  = 1 // of || in the dialect postgresql
+	powerJoin  = 1 // of ||
 	powerSum   = 2
 	powerTerm  = 3
 	powerRaise = 4 // of ^
@@ -38,15 +38,12 @@ func (p *parser) operator() (ast.Op, int) {
 	case "^":
 		return raises, powerRaise
 	case "||":
-		if p.postgres() {
-			return joins, powerJoin
-		}
-		return joins, powerSum
+		return joins, powerJoin
 	}
 	return 0, 0
 }
 
-// joins is || here; in the tree it is a call of concat, so that it is printed and means the same.
+// joins is || here; in the tree it is a call of textcat, so that it is printed and means the same.
 const joins ast.Op = 255
 
 // remainder is % here; in the tree it is a call of mod.
@@ -55,12 +52,9 @@ const remainder ast.Op = 254
 // raises is ^ here; in the tree it is a call of power.
 const raises ast.Op = 253
 
-// joined returns x || y, and x || y || z as one call.
-func (p *parser) joined(x, y ast.Expr, at diag.Span) ast.Expr {
-	c := &ast.Call{Fn: ast.Ident{Name: "concat", At: at}, At: x.Span().To(y.Span())}
-	if p.postgres() {
-		c.Fn.Name = "textcat" // which is null if an argument is
-	}
+// concatenation returns x || y, and x || y || z as one call.
+func concatenation(x, y ast.Expr, at diag.Span) ast.Expr {
+	c := &ast.Call{Fn: ast.Ident{Name: "textcat", At: at}, At: x.Span().To(y.Span())}
 	if before, ok := x.(*ast.Call); ok && before.Fn.Name == c.Fn.Name {
 		c.Args = before.Args // which is dropped, so a chain grows in place
 	} else {
@@ -114,7 +108,7 @@ func (p *parser) infixAfter(left ast.Expr, min int) (ast.Expr, error) {
 		}
 		if op == joins {
 			p.joins = true
-			left = p.joined(left, right, at)
+			left = concatenation(left, right, at)
 			continue
 		}
 		if op == remainder || op == raises {

@@ -215,8 +215,13 @@ var Functions = append([]Function{
 	},
 	{
 		Name: "stddev", Class: OwnBinding, Result: schema.KindFloat,
-		Syntax: "stddev(x)", Help: "standard deviation over rows",
-		Types: "FLOAT, of the whole population; over the rows of a statement", Nulls: "null over no rows", Example: "round(stddev(age), 1)", Answer: "12.3",
+		Syntax: "stddev(x)", Help: "standard deviation of a sample",
+		Types: "FLOAT, of a sample; over the rows of a statement", Nulls: "null over fewer than two values", Example: "round(stddev(age), 2)", Answer: "15.01",
+	},
+	{
+		Name: "stddev_pop", Class: OwnBinding, Result: schema.KindFloat,
+		Syntax: "stddev_pop(x)", Help: "standard deviation of a whole population",
+		Types: "FLOAT, of the whole population; over the rows of a statement", Nulls: "null over no rows", Example: "round(stddev_pop(age), 1)", Answer: "12.3",
 	},
 	{
 		Name: "stddev_samp", Class: OwnBinding, Result: schema.KindFloat,
@@ -369,9 +374,14 @@ var Functions = append([]Function{
 		Types: "TEXT, empty if there is no n-th; from the end if n < 0", Nulls: anyNull, Example: "split_part(email, '@', 1)", Answer: "Anna",
 	},
 	{
-		Name: "regexp_replace", Fn: FnRegexpReplace, Takes: ATextToMend, Min: 3, Max: 3, Result: schema.KindText,
-		Syntax: "regexp_replace(text, 'RE2', 'new')", Usage: "regexp_replace(phone, '[^0-9]', '')", Help: "every match",
-		Types: "TEXT; every match, \\1 is its first group", Nulls: anyNull, Example: "regexp_replace(app, '[.].*', '')", Answer: "2",
+		Name: "regexp_replace", Fn: FnRegexpReplace, Takes: ATextToMend, Min: 3, Max: 4, Result: schema.KindText,
+		Syntax: "regexp_replace(text, 'RE2', 'new' [, 'g'])", Usage: "regexp_replace(phone, '[^0-9]', '', 'g')", Help: "the first match, or with 'g' all",
+		Types: "TEXT; \\1 is the match's first group", Nulls: anyNull, Example: "regexp_replace(app, '[.][0-9]+', '', 'g')", Answer: "2",
+	},
+	{
+		Name: "regexp_extract", Class: OwnBinding, Result: schema.KindText,
+		Syntax: "regexp_extract(text, 'RE2' [, group])", Help: "the first match, or a group of it",
+		Types: "TEXT; empty if nothing matches", Nulls: anyNull, Example: "regexp_extract(email, '@([^.]+)', 1)", Answer: "Shop",
 	},
 	{
 		Name: "parse_date", Fn: FnParseDate, Takes: ATextToMend, Min: 2, Max: 2, Result: schema.KindDate,
@@ -456,12 +466,12 @@ var Functions = append([]Function{
 	{
 		Name: "least", Fn: FnLeast, Takes: AnyValues, Min: 1, Max: ManyArguments,
 		Syntax: "least(a, b, …)", Usage: "least(a, b)", Help: "the smallest",
-		Types: "as coalesce", Nulls: anyNull, Example: "least(age, 40)", Answer: "34",
+		Types: "as coalesce", Nulls: "null if all are", Example: "least(age, 40)", Answer: "34",
 	},
 	{
 		Name: "greatest", Fn: FnGreatest, Takes: AnyValues, Min: 1, Max: ManyArguments,
 		Syntax: "greatest(a, b, …)", Usage: "greatest(a, b)", Help: "the largest",
-		Types: "as coalesce", Nulls: anyNull, Example: "greatest(age, 40)", Answer: "40",
+		Types: "as coalesce", Nulls: "null if all are", Example: "greatest(age, 40)", Answer: "40",
 	},
 	{
 		Name: "size", Fn: FnSize, Takes: ASet, Min: 1, Max: 1, Result: schema.KindInt,

@@ -50,6 +50,10 @@ const (
 	// NamedRegexpReplace (text, expression, replacement, all) is FnRegexpReplace of the first match or of all. Of the matches that
 	// begin at one place, the longest counts.
 	NamedRegexpReplace Named = "regexp_replace"
+	// NamedRegexpReplaceFirst (text, expression, replacement) is FnRegexpReplace of the first match.
+	NamedRegexpReplaceFirst Named = "regexp_replace_first"
+	// NamedRegexpExtract (text, expression, group) is a constant group of the first match, or empty if there is none. Group 0 is the match.
+	NamedRegexpExtract Named = "regexp_extract"
 	// NamedRegexpSubstring (text, expression) is the first group of the first match, or the match if there is no group.
 	NamedRegexpSubstring Named = "regexp_substring"
 	// NamedLike (text, pattern, ignoresCase) is LIKE with a pattern of the row, in which a backslash escapes.

@@ -405,7 +405,9 @@ type Query struct {
 	From   schema.EventID // 0: contacts
 	// KeepFrom is the retention cutoff of From in ms, or 0 if it has none. See Selector.Keep.
 	KeepFrom int64
-	Where    Expr // nil: all
+	// WithFuture says that the rows include the events later than the clock. Only a deletion has it.
+	WithFuture bool
+	Where      Expr // nil: all
 	// Relatives are evaluated in order over all contacts, on the same snapshot as the rest of the query.
 	Relatives []Relative
 	Count     bool // answer with the number of rows; Items is empty

@@ -198,6 +198,9 @@ func (p *printer) binary(x *ast.Binary) {
 	case levelCompare:
 		left, right = levelSum, levelSum
 	}
+	if rank := x.OpenRank(); rank != nil {
+		p.closedRanks = append(p.closedRanks, rank)
+	}
 	p.expr(x.X, left)
 	p.WriteByte(' ')
 	if x.Not {

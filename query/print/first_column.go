@@ -16,6 +16,21 @@ func (p *printer) guardSelected(items []ast.Item) {
 	}
 }
 
+// withoutOpeningDistinct returns the columns of a SELECT, with parentheses around a first one that begins with the aggregate distinct.
+func withoutOpeningDistinct(s *ast.Select) []ast.Item {
+	if s.Distinct || len(s.DistinctOn) > 0 || len(s.Items) == 0 {
+		return s.Items
+	}
+	for x := s.Items[0].X; x != nil; x, _ = leftOperand(x) {
+		if a, ok := x.(*ast.Aggregate); ok && a.Fn.Name == "distinct" {
+			items := slices.Clone(s.Items)
+			items[0].X = &ast.Paren{X: items[0].X}
+			return items
+		}
+	}
+	return s.Items
+}
+
 // guardReturned quotes the column in WHERE first RETURNING since, which would be read as the first event called returning, and its window.
 // It is called before RETURNING is written.
 func (p *printer) guardReturned(items []ast.Item) {

@@ -4,9 +4,8 @@ import "github.com/musterdb/muster/query/ast"
 
 func (p *printer) funnel(s *ast.Funnel) {
 	p.WriteString("FUNNEL ")
-	if s.Furthest {
-		p.WriteString("FURTHEST ")
-	}
+	p.flag(s.First, "FIRST ")
+	p.flag(s.Furthest, "FURTHEST ")
 	p.steps(s.Sequence)
 	if len(s.Group) == 0 {
 		p.beforeAsOf(" AMONG ", s.Among, s.AsOf)

@@ -58,6 +58,8 @@ func Name(n ast.Ident) string {
 type printer struct {
 	strings.Builder
 	quoted *ast.Name // is written in quotes; see guarded
+
+	closedRanks []*ast.InTop // those whose AMONG needs parentheses, because AND or OR follows
 }
 
 // words writes its arguments one after the other.
@@ -115,8 +117,22 @@ func (p *printer) literal(l *ast.Literal) {
 	case ast.LitPercent:
 		p.words(l.Text, " PERCENT")
 	default:
-		p.WriteString(l.Text)
+		p.WriteString(numberOrDuration(l))
 	}
+}
+
+func numberOrDuration(l *ast.Literal) string {
+	if !l.Calendar {
+		return l.Text
+	}
+	number, unit := l.Text[:len(l.Text)-1], " day"
+	if strings.HasSuffix(l.Text, "w") {
+		unit = " week"
+	}
+	if number != "1" {
+		unit += "s"
+	}
+	return "INTERVAL '" + number + unit + "'"
 }
 
 func (p *printer) selector(s *ast.Selector) {

@@ -1,6 +1,7 @@
 package print
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/musterdb/muster/query/ast"
@@ -45,7 +46,11 @@ func (p *printer) inTop(x *ast.InTop) {
 	p.flag(x.Percent, " PERCENT")
 	p.WriteString(" BY ")
 	p.expr(x.By, levelSum)
-	p.optional(" AMONG ", x.Among, levelNot)
+	among := x.Among
+	if slices.Contains(p.closedRanks, x) {
+		among = &ast.Paren{X: among}
+	}
+	p.optional(" AMONG ", among, levelNot)
 }
 
 func (p *printer) ntile(x *ast.Ntile) {

@@ -47,7 +47,7 @@ func (p *printer) rowsAndGroups(s *ast.Select) {
 	} else {
 		p.guardSelected(s.Items)
 	}
-	list(p, s.Items, p.item)
+	list(p, withoutOpeningDistinct(s), p.item)
 	asOf := s.AsOf
 	if s.Having != nil || len(s.Group) > 0 || len(s.Order) > 0 || s.Limit != nil {
 		asOf = nil // it does not stand behind WHERE

@@ -19,11 +19,7 @@ func CheckDropped(ctx context.Context, stmt, flat ast.Stmt, sch *schema.Schema, 
 	if !oneplan.IsRewritten(stmt) {
 		return nil
 	}
-	s, _ := stmt.(*ast.Select)
-	if count, ok := stmt.(*ast.Count); ok {
-		one := ast.Item{X: &ast.Literal{Kind: ast.LitInt, Text: "1"}}
-		s = &ast.Select{Items: []ast.Item{one}, From: ast.Ident{Name: bind.ContactsTable}, Where: count.Where, AsOf: count.AsOf}
-	}
+	s := selectToCheck(stmt)
 	if flat == stmt {
 		flat, _ = bind.Flatten(stmt, sch) // what cannot be flattened loses nothing
 	}
@@ -34,17 +30,59 @@ func CheckDropped(ctx context.Context, stmt, flat ast.Stmt, sch *schema.Schema, 
 	if len(dropped) == 0 {
 		return nil
 	}
-	opt.Differs, opt.Sources, opt.Types = nil, nil, nil
-	opt.Warn = nil
-	p := newPlanner(ctx, sch, opt.ForOperators())
-	p.asWritten = true
-	_, err := p.translateStatement(s)
+	_, err := checkingPlanner(ctx, sch, opt).translateStatement(s)
 	// The binder has accepted all the rest, whatever the operators make of it.
 	mistake, _ := errors.AsType[*diag.Error](err)
 	if oneplan.IsMistake(err) && slices.ContainsFunc(dropped, func(at ast.Span) bool { return at.Start <= mistake.Span.Start && mistake.Span.Start < at.End }) {
 		return err
 	}
 	return nil
+}
+
+// CheckUnread returns the mistake in a name of WITH that nothing reads, which neither flattening nor the planner looks at.
+func CheckUnread(ctx context.Context, stmt ast.Stmt, sch *schema.Schema, opt bind.Options) (mistake error) {
+	s := selectToCheck(stmt)
+	if s == nil || !oneplan.IsRewritten(stmt) {
+		return nil
+	}
+	readers := countTableNames(s)
+	hasUnread := func(q *ast.Select) bool {
+		return slices.ContainsFunc(q.With, func(named ast.NamedSelect) bool { return readers[named.Name.Name] == 0 })
+	}
+	if slices.ContainsFunc(ast.Selects(s), hasUnread) {
+		p := checkingPlanner(ctx, sch, opt)
+		p.unread = &mistake
+		_, _ = p.translateStatement(s) // the rest is checked when it is planned
+	}
+	return mistake
+}
+
+func (p *planner) bindIfUnread(named *namedSelect) {
+	if p.unread == nil || *p.unread != nil || p.tableNames[named.Name.Name] > 0 {
+		return
+	}
+	if _, err := p.namedTable(named); oneplan.IsMistake(err) {
+		*p.unread = err
+	}
+}
+
+// selectToCheck returns a SELECT with the expressions of a SELECT or a COUNT, and nil for any other statement.
+func selectToCheck(stmt ast.Stmt) *ast.Select {
+	if count, ok := stmt.(*ast.Count); ok {
+		one := ast.Item{X: &ast.Literal{Kind: ast.LitInt, Text: "1"}}
+		return &ast.Select{Items: []ast.Item{one}, From: ast.Ident{Name: bind.ContactsTable}, Where: count.Where, AsOf: count.AsOf}
+	}
+	s, _ := stmt.(*ast.Select)
+	return s
+}
+
+// checkingPlanner returns a planner that binds a statement as it was written, and whose plan is not run.
+func checkingPlanner(ctx context.Context, sch *schema.Schema, opt bind.Options) *planner {
+	opt.Differs, opt.Sources, opt.Types = nil, nil, nil
+	opt.Warn = nil
+	p := newPlanner(ctx, sch, opt.ForOperators())
+	p.asWritten = true
+	return p
 }
 
 // droppedPlaces returns where a statement has expressions that may be wrong, and that its flat form lacks. Most have none, and so are

@@ -37,6 +37,7 @@ type planner struct {
 	boundNodes int            // see maxBoundNodes
 	countsRows bool           // the statement has a count(t.*)
 	asWritten  bool           // no subselect is flattened; see CheckDropped
+	unread     *error         // if not nil, it gets the first mistake in a name of WITH that nothing reads
 
 	tableNames     map[string]int         // see countTableNames
 	shared         []*sharedSelect        // each after those that it reads

@@ -107,6 +107,7 @@ func (p *planner) translate(s *ast.Select, env environment) (r relation, err err
 	}
 	for _, named := range s.With {
 		env.with = &namedSelect{NamedSelect: named, sees: env}
+		p.bindIfUnread(env.with)
 	}
 	b, err := p.bindClauses(s, env)
 	if err != nil {

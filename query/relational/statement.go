@@ -18,6 +18,14 @@ type Statement struct {
 
 // PlanStatement plans any query. flat is what bind.Flatten has made of it, or the query itself. Errors are those of PlanSelect.
 func PlanStatement(ctx context.Context, stmt, flat ast.Stmt, sch *schema.Schema, opt bind.Options) (Statement, error) {
+	planned, err := planWhatIsRead(ctx, stmt, flat, sch, opt)
+	if err == nil {
+		err = CheckUnread(ctx, stmt, sch, opt)
+	}
+	return planned, err
+}
+
+func planWhatIsRead(ctx context.Context, stmt, flat ast.Stmt, sch *schema.Schema, opt bind.Options) (Statement, error) {
 	bindOnePlan := func() (*plan.Query, error) { return bind.Query(flat, sch, opt) }
 	s, isSelect := stmt.(*ast.Select)
 	if !isSelect {

@@ -184,6 +184,9 @@ func (d *decoder) wrapped(o map[string]any) (*ast.Literal, error) {
 			return &ast.Literal{Kind: kind, Text: text}, nil
 		}
 	}
+	if text, ok := o["interval"].(string); ok && len(o) == 1 {
+		return &ast.Literal{Kind: ast.LitDuration, Calendar: strings.HasSuffix(text, "d") || strings.HasSuffix(text, "w"), Text: text}, nil
+	}
 	if text, ok := o["number"].(string); ok && len(o) == 1 {
 		return d.number(text)
 	}

@@ -67,6 +67,7 @@ func literalForms() []any {
 	return []any{
 		object{"type": []any{"null", "boolean", "string"}}, object{"type": "number"},
 		closed(object{"duration": object{"type": "string"}}, "duration"),
+		closed(object{"interval": object{"type": "string"}}, "interval"),
 		closed(object{"percent": object{"type": "string"}}, "percent"),
 		closed(object{"number": object{"type": "string"}}, "number"),
 		ref("param"),

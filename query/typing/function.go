@@ -136,7 +136,7 @@ var foreign = map[string]string{
 	"mid":                                 "substring(x, 1, 2)",
 	"position contains":                   "x CONTAINS 'part', or position('part' IN x)",
 	"regexp_matches":                      "x MATCHES 'pattern', with (?i) before the pattern if the case does not count",
-	"regexp_substr regexp_extract":        "CASE WHEN x MATCHES 'pattern' THEN regexp_replace(x, '^.*?(pattern).*$', '\\1') END",
+	"regexp_substr":                       "regexp_extract(x, 'pattern')",
 	"string_split string_to_array":        "split(x, ',')",
 	"array_length array_size":             "size(x)",
 }

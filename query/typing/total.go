@@ -101,12 +101,12 @@ func sizeTotal(x *ast.Aggregate) string {
 	return x.Fn.Name
 }
 
-// Percentile returns which of the values in their order median and p1 to p99 are, and 0 for stddev.
+// Percentile returns which of the values in their order median and p1 to p99 are, and 0 for stddev_pop.
 func Percentile(name string) (percent uint8, ok bool) {
 	switch {
 	case name == "median":
 		return 50, true
-	case name == "stddev":
+	case name == "stddev_pop":
 		return 0, true
 	case len(name) < 2 || len(name) > 3 || name[0] != 'p' || name[1] == '0':
 		return 0, false

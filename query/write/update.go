@@ -269,7 +269,12 @@ func DeleteEvents(s *ast.DeleteEvents, sch *schema.Schema, opt bind.Options) (*p
 	if err != nil {
 		return nil, err
 	}
-	return bind.Rows(n.Name, flat.(*ast.DeleteEvents).Where, sch, opt)
+	q, err := bind.Rows(n.Name, flat.(*ast.DeleteEvents).Where, sch, opt)
+	if err != nil {
+		return nil, err
+	}
+	q.WithFuture = s.TakesFuture() && !bind.HasOlderDefaults(opt.Tables)
+	return q, nil
 }
 
 // DeleteContacts binds DELETE FROM contacts WHERE condition: a query for the ids of the contacts.

@@ -31,6 +31,30 @@ type Meaning struct {
 	AmountBy   string `json:",omitempty"`
 	IgnoreIf   string `json:",omitempty"` // events in which it is true have no role
 	Passive    bool   `json:",omitempty"` // they are not the contact's own doing
+	// Writer is set by the server, and stays when the trigger or the source is dropped, as its events do.
+	Writer Writer `json:",omitempty"`
+}
+
+// Writer says what has been set up to write the events of a type, if that makes some of them passive.
+type Writer string
+
+// The writers. They need version 15 of the cluster.
+const (
+	WrittenByTrigger  Writer = "trigger"       // it records its mails or its hold-out
+	WrittenByProvider Writer = "mail provider" // a preset translates its reports
+)
+
+// WithWriter returns a schema in which an event type has a writer. That is s itself if the type has it already, or does not exist.
+// A provider's reports stay what they are if a trigger records into their type too.
+func (s *Schema) WithWriter(event string, w Writer) *Schema {
+	ev, exists := s.Event(event)
+	if !exists || ev.Meaning.Writer == w || ev.Meaning.Writer == WrittenByProvider {
+		return s
+	}
+	next := s.Clone()
+	ev, _ = next.Event(event)
+	ev.Meaning.Writer = w
+	return next
 }
 
 // RoleValues is a role, with the values of Meaning.RoleBy that have it.

@@ -22,8 +22,8 @@ func TestCampaignMakesNobodyActive(t *testing.T) {
 	f.gets(1, "c2:left")
 
 	f.do("CREATE CAMPAIGN d FOR FALSE WITH (channel = mail, record = letter)")
-	f.warns("SEND CAMPAIGN d", "passive events letter")
-	f.warns("CREATE SEGMENT active AS DID ANY EVENT", "in active also counts the passive events letter,")
+	f.do("SEND CAMPAIGN d; TRACK letter FOR 'c3'")
+	f.answers("COUNT DID ANY EVENT", "1")
 }
 
 func TestAnyEventWithoutOtherTypes(t *testing.T) {
@@ -55,5 +55,21 @@ func TestAnyEventChangesSilentlyAtTheUpgrade(t *testing.T) {
 	f.restart()
 	f.answers("COUNT IN SEGMENT adult AND NEVER DID ANY EVENT", "1")
 	f.do("TRACK visit FOR 'a'")
+	f.gets(1, "a:left")
+}
+
+func TestDeliveriesBecomePassiveAtTheUpgrade(t *testing.T) {
+	t.Parallel()
+	f := &mailing{clocked: newClockedAtVersion6(t)}
+	f.do("CREATE SOURCE provider WEBHOOK INTO mail WITH (preset = sendgrid)")
+	f.do("TRACK mail FOR 'a' (kind = 'delivered'); TRACK mail FOR 'b' (kind = 'opened')")
+	f.do("CREATE OR REPLACE LIVE SEGMENT adult AS NEVER DID ANY EVENT; CREATE TRIGGER t" + f.post)
+	f.answers("COUNT IN SEGMENT adult OR NEVER DID ANY EVENT", "0")
+	if _, err := f.node.Operate(t.Context(), node.Operation{Op: "finalize"}); err != nil {
+		t.Fatal(err)
+	}
+	f.restart()
+	f.answers("COUNT IN SEGMENT adult AND NEVER DID ANY EVENT", "1")
+	f.do("TRACK mail FOR 'a' (kind = 'clicked')")
 	f.gets(1, "a:left")
 }

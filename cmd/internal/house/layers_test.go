@@ -97,7 +97,7 @@ var layers = []layer{
 	}},
 	{"Language", "turns text into a checked plan", []floor{
 		{"query/manual"},
-		{"query/write", "query/relational"},
+		{"query/write", "query/relational", "query/upgrade"},
 		{"query/internal/oneplan"},
 		{"query/bind", "query/complete", "query/lint", "query/parse"},
 		{"query/internal/unnest"},

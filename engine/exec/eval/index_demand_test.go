@@ -131,13 +131,13 @@ func TestKeysWithinWindows(t *testing.T) {
 			repeatedEarlier += int(kernel.Bit(inLong && !inShort))
 			unmatched += int(kernel.Bit(lacksView))
 		}
-		const per = "DID buy PER cat [count(*) > 1] WITHIN "
+		const per = "DID buy[time <= now()] PER cat [count(*) > 1] WITHIN "
 		for statement, want := range map[string]int{
-			fmt.Sprintf("COUNT %s%dd", per, short):                                     repeated,
-			fmt.Sprintf("COUNT DID buy PER qty [count(*) > 1] WITHIN %dd", short):      repeated,
-			fmt.Sprintf("COUNT NOT %s%dd AND %s%dd", per, short, per, long):            repeatedEarlier, // the second asks for more than the first
-			fmt.Sprintf("COUNT DID buy WITHIN %dd WITHOUT view[qty = buy.qty]", short): unmatched,
-			fmt.Sprintf("COUNT DID buy WITHIN %dd WITHOUT view[cat = buy.cat]", short): unmatched,
+			fmt.Sprintf("COUNT %s%dd", per, short):                                               repeated,
+			fmt.Sprintf("COUNT DID buy[time <= now()] PER qty [count(*) > 1] WITHIN %dd", short): repeated,
+			fmt.Sprintf("COUNT NOT %s%dd AND %s%dd", per, short, per, long):                      repeatedEarlier, // the second asks for more than the first
+			fmt.Sprintf("COUNT DID buy WITHIN %dd WITHOUT view[qty = buy.qty]", short):           unmatched,
+			fmt.Sprintf("COUNT DID buy WITHIN %dd WITHOUT view[cat = buy.cat]", short):           unmatched,
 		} {
 			if got := countOf(t, s, statement); got != want {
 				t.Errorf("%s: %d contacts, want %d", statement, got, want)

@@ -86,7 +86,7 @@ func TestFewTextsAreCountedUnderTheLatch(t *testing.T) {
 func TestKeyRangeSkipsBlocks(t *testing.T) {
 	s := pagesShard(t)
 	evaltest.Apply(t, s, &change.Maintain{Stamp: evaltest.Clock + 3*evaltest.Day, Settling: change.Settling{PackFrom: 1}})
-	w := programOf(t, s, "COUNT DID view PER cat [sum(qty) > 100] BETWEEN 52d AND 50d AGO").Worker()
+	w := programOf(t, s, "COUNT DID view[time <= now()] PER cat [sum(qty) > 100] BETWEEN 52d AND 50d AGO").Worker()
 	defer w.Close()
 	did := w.prog.where.(*didNode)
 	per := did.sel.filter.(*leadsNode)

@@ -1,6 +1,7 @@
 package eval
 
 import (
+	"math"
 	"slices"
 
 	"github.com/musterdb/muster/engine/internal/scan"
@@ -24,6 +25,9 @@ func (c *compiler) pushDown(q *plan.Query) (rest plan.Expr, ids []node, r scanRa
 	r.win = plan.Window{From: plan.MinTime, To: q.Clock}
 	if ev, ok := c.view.Schema().EventByID(q.From); ok && ev.Object {
 		r.win.To = max(r.win.To, 0) // objects are stored at time 0, and AS OF does not apply to them
+	}
+	if q.WithFuture {
+		r.win.To = math.MaxInt64
 	}
 	if q.KeepFrom != 0 {
 		r.win.From = q.KeepFrom

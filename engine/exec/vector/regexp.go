@@ -13,7 +13,7 @@ func (c *compiler) regexpCall(x *plan.Call) operation {
 		return nil
 	}
 	loop := func(dst []byte, args []argument) ([]byte, outcome) {
-		part, ok := f.Extractor.Extract(args[0].text)
+		part, ok := f.Extract(args[0].text)
 		return append(dst, part...), madeIf(ok)
 	}
 	if f.Replacer != nil {

@@ -207,7 +207,8 @@ func (run *Run) anyText(pl place, depth int) string {
 		return pick(run, []string{"lower(", "upper(", "domain(", "trim("}) + f.text + ")"
 	case 2:
 		return fmt.Sprintf(pick(run, []string{"concat(%s, '-')", "replace(%s, 'a', 'xy')", "substring(%s, 2)", "substring(%s, -2, 1)", "substring(%s, 0, 2)",
-			"split(%s, 'a', 1)", "split(%s, 'a', -1)", "regexp_replace(%s, '([a-c])', '\\1\\0')", "concat(%s, NULL)"}), f.text)
+			"split(%s, 'a', 1)", "split(%s, 'a', -1)", "regexp_replace(%s, '([a-c])', '\\1\\0')", "concat(%s, NULL)",
+			"regexp_replace(%s, '[a-c]', '', 'g')", "regexp_extract(%s, '[a-c](.)', 1)", "(%s || 'x')"}), f.text)
 	case 1:
 		if depth > 1 {
 			return "COALESCE(" + f.text + ", " + run.anyText(pl, depth-1) + ")"

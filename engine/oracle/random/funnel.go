@@ -14,7 +14,7 @@ func (run *Run) Funnel() string {
 	var properties []field // of the positive steps
 	plain := run.chance(0.5)
 	steps := 1 + run.r.IntN(4)
-	text := pick(run, []string{"FUNNEL (", "FUNNEL FURTHEST ("})
+	text := pick(run, []string{"FUNNEL (", "FUNNEL FIRST ("})
 	for i := range steps {
 		form := ""
 		switch {

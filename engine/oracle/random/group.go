@@ -179,13 +179,13 @@ func (run *Run) total(pl place) string {
 		if run.whole && len(pl.events) == 0 && run.chance(0.3) {
 			return pick(run, []string{"avg(", "sum(", "min(", "max(", "median("}) + pick(run, []string{"recency(", "gap("}) + run.selector(1, true) + "))"
 		}
-		return pick(run, []string{"min(", "max(", "median(", "stddev(", "p90("}) + "(" + x + ") * 1)"
+		return pick(run, []string{"min(", "max(", "median(", "stddev_pop(", "p90("}) + "(" + x + ") * 1)"
 	case 7:
 		if f, ok := run.field(pl, schema.KindInt, schema.KindDecimal, schema.KindFloat); ok {
-			return pick(run, []string{"sum(", "avg(", "median(", "stddev(", "p90("}) + f.totalled() + ")"
+			return pick(run, []string{"sum(", "avg(", "median(", "stddev_pop(", "p90("}) + f.totalled() + ")"
 		}
 	}
-	return pick(run, []string{"sum(", "sum(", "avg(", "median(", "stddev(", "p90(", "count(DISTINCT "}) + "(" + x + ") * 1)"
+	return pick(run, []string{"sum(", "sum(", "avg(", "median(", "stddev_pop(", "p90(", "count(DISTINCT "}) + "(" + x + ") * 1)"
 }
 
 // value1 is one value of a row that has an order, written so that no selector can be meant.

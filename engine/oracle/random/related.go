@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -116,6 +117,13 @@ func (run *Run) nthMode(et *schema.EventType, sel, win string) field {
 // per is a selector with PER.
 func (run *Run) per(et *schema.EventType, sel string) string {
 	keys := slices.DeleteFunc(run.ownFields(et, "", singleKinds...), func(f field) bool { return f.look })
+	// A window after the filter of PER needs a test of time before it.
+	test := pick(run, []string{"time <= now()", "time <= now()", "time WITHIN 60d"})
+	if events, filter, isFiltered := strings.Cut(sel, "["); isFiltered {
+		sel = events + "[(" + strings.TrimSuffix(filter, "]") + ") AND " + test + "]"
+	} else {
+		sel += "[" + test + "]"
+	}
 	key, sel := pick(run, keys), sel+" PER "
 	switch run.r.IntN(6) {
 	case 0, 1:

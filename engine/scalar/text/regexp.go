@@ -51,8 +51,10 @@ func (r *Regexp) locatorIfDue() *locator {
 func budgetFor(text []byte) int { return 32 * (len(text) + 1) }
 
 // Extract returns the first group of the first match, or that match if the pattern has no group; false if there is none.
-func (r *Regexp) Extract(s []byte) ([]byte, bool) {
-	group := min(r.direct.NumSubexp(), 1)
+func (r *Regexp) Extract(s []byte) ([]byte, bool) { return r.Group(s, min(r.direct.NumSubexp(), 1)) }
+
+// Group returns one of the groups 0 to 9 of the first match; false if there is no match, or the group has no part in it.
+func (r *Regexp) Group(s []byte, group int) ([]byte, bool) {
 	if l := r.locatorIfDue(); l != nil {
 		budget := budgetFor(s)
 		switch from, to := l.find(s, 0, &budget); {

@@ -28,6 +28,7 @@ const (
 // mailMeaning counts a delivery as sent, since not every provider reports both.
 var mailMeaning = schema.Meaning{
 	RoleBy: "kind", IgnoreIf: "machine", Role: "sent: sent, delivered; opened: opened; clicked: clicked; unsubscribed: unsubscribed, complained",
+	Writer: schema.WrittenByProvider,
 }
 
 var mailTargets = []Target{{Meaning: mailMeaning, Fields: slices.Concat(

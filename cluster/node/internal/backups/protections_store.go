@@ -109,18 +109,24 @@ func (k *Keeper) lacksProtections(s catalog.BackupStore) bool {
 }
 
 func encodeProtections(all []catalog.Protection) []byte {
-	text, _ := json.Marshal(all) // they are plain data
+	var stored []storedProtection
+	for _, p := range all {
+		stored = append(stored, storedProtectionOf(p))
+	}
+	text, _ := json.Marshal(stored) // they are plain data
 	return text
 }
 
 // decodeProtections returns those of several objects in their order. Some may stand twice.
 func decodeProtections(objects ...[]byte) (all []catalog.Protection, _ error) {
 	for _, text := range objects {
-		var some []catalog.Protection
+		var some []storedProtection
 		if err := json.Unmarshal(text, &some); err != nil {
 			return nil, fmt.Errorf("the ledger of unsubscribes cannot be read: %w", err)
 		}
-		all = append(all, some...)
+		for _, p := range some {
+			all = append(all, p.upgraded())
+		}
 	}
 	slices.SortStableFunc(all, func(a, b catalog.Protection) int { return cmp.Compare(a.Sequence, b.Sequence) })
 	return all, nil

@@ -117,7 +117,8 @@ var operators = map[string][]string{
 	"text": {
 		"lower({text})", "upper({text})", "domain({text})", "trim({text})", "trim({text}, 'bs')", "substring({text}, 2, 3)", "substring({text}, -3)",
 		"split({text}, 'o', 1)", "replace({text}, 'o', {text})", "concat({text}, '-', {text})", "coalesce({text}, {text})",
-		"CASE WHEN {bool} THEN 'a' WHEN {bool} THEN 'b' ELSE {text} END", "regexp_replace({text}, '[aeiou]', '_')",
+		"CASE WHEN {bool} THEN 'a' WHEN {bool} THEN 'b' ELSE {text} END", "regexp_replace({text}, '[aeiou]', '_', 'g')",
+		"regexp_replace({text}, '[aeiou]', '_')", "regexp_extract({text}, '[aeiou](.)', 1)",
 		"TRY_CAST({exact} AS TEXT)", "greatest({text}, {text})",
 	},
 	"time": {

@@ -69,9 +69,8 @@ function statementOf(design: Design): string {
   if (design.instants) {
     const ofStarts = (fn: string) => [control, variant].map(({ start, counted }) => `${fn}(epoch(${start})) FILTER (WHERE ${counted})`);
     // Where contacts start all through the year, the means differ by days by chance alone.
-    columns.push(
-      `abs(${ofStarts('avg').join(' - ')}) > greatest(${maxSecondsApart}, 2 * (${ofStarts('stderr').join(' + ')})) AS started_apart`,
-    );
+    const apart = `abs(${ofStarts('avg').join(' - ')})`;
+    columns.push(`(${apart} > ${maxSecondsApart} AND ${apart} > 2 * (${ofStarts('stderr').join(' + ')})) AS started_apart`);
   }
   return `SELECT\n  ${columns.join(',\n  ')}\nFROM contacts${where(design.among.ofContact)}`;
 }

@@ -1,0 +1,34 @@
+package api
+
+import (
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/write"
+)
+
+// refuseAmbiguous refuses the forms that could run, but whose author may well mean another result. It looks only at
+// what a caller has written: a stored definition that a write reads has its meaning already.
+func (x *execution) refuseAmbiguous() (err error) {
+	t := x.tree
+	if sch, exists := x.node.FindSchema(x.req.Base); exists && ast.TraitsOf(t.stmt).Kind == ast.StmtWrite {
+		err = write.CheckPassiveDeletion(t.stmt, sch, x.node.Catalog().Tables(sch))
+	}
+	if err != nil || t.dialect != ast.Muster {
+		return err
+	}
+	if refusal := x.lint(t).Refusal; refusal != nil {
+		return new(*refusal) // the linter's result is shared between executions
+	}
+	if ast.TraitsOf(t.stmt).Kind != ast.StmtWrite {
+		return nil
+	}
+	for _, root := range ast.Expressions(t.stmt) {
+		ast.Walk(root, func(x ast.Expr) bool {
+			if bind.LacksFlags(x) {
+				err = bind.MissingFlagsError(x)
+			}
+			return err == nil
+		})
+	}
+	return err
+}
