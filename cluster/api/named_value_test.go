@@ -35,7 +35,7 @@ func TestANamedValueAnswersAsItsExpression(t *testing.T) {
 		"SELECT b.contact, b.amount, c.v FROM (SELECT * FROM contacts) c, buy b WHERE c.id || '' = b.contact ORDER BY 1, 2",
 	}
 	for _, expression := range []string{
-		"n * 2", "n / 3", "best_hour + 1", "sum(buy.amount)", "recency(open)", "DID open WITHIN 1d", "last(open).time", "ntile(2, n)", "n - POPULATION(avg, n)",
+		"n * 2", "n / 3.0", "best_hour + 1", "sum(buy.amount)", "recency(open)", "DID open WITHIN 1d", "last(open).time", "ntile(2, n)", "n - POPULATION(avg, n)",
 		"IN SEGMENT odd", "waterfall(size)", "company[firm].plan", "firm IN LIST codes",
 	} {
 		s.run("CREATE OR REPLACE ATTRIBUTE v AS " + expression)
