@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // This file evaluates the expressions of a source outside its mapping: WHERE, the option time, and the contact alone. Each is wrapped in a
@@ -18,9 +20,10 @@ import (
 // outcome is the result of an expression for one row.
 type outcome struct {
 	text       string
-	instant    int64  // ms; 0 for null
-	reason     string // why the evaluation failed; empty if it did not
-	missingKey bool   // one of the keys that the expression reads is null or missing
+	instant    int64        // ms; 0 for null
+	value      schema.Value // of asAttribute
+	reason     string       // why the evaluation failed; empty if it did not
+	missingKey bool         // one of the keys that the expression reads is null or missing
 
 	lookupValue string // under BY: the value that was looked up; text is then the contact that has it
 	several     bool   // under BY: several contacts have the value
@@ -34,9 +37,12 @@ func asText(x ast.Expr) *ast.CopyFrom {
 }
 
 // asInstant returns the COPY that computes an instant.
-func asInstant(x ast.Expr) *ast.CopyFrom {
+func asInstant(x ast.Expr) *ast.CopyFrom { return asAttribute("created_at", x) }
+
+// asAttribute returns the COPY that computes a value for an attribute.
+func asAttribute(name string, x ast.Expr) *ast.CopyFrom {
 	stmt := asText(textLiteral("any"))
-	stmt.Map = append(stmt.Map, ast.Assign{Name: nameOf("created_at"), X: x})
+	stmt.Map = append(stmt.Map, ast.Assign{Name: nameOf(name), X: x})
 	return stmt
 }
 
@@ -47,7 +53,7 @@ func asCondition(x ast.Expr) *ast.CopyFrom {
 	return asText(&ast.Case{Whens: []ast.When{{Cond: x, Then: textLiteral(conditionTrue)}}, Else: textLiteral("no")})
 }
 
-// evaluate runs a statement made by asText, asInstant or asCondition, and returns one outcome for each row. A fault of a row is in its
+// evaluate runs a statement made by asText, asAttribute or asCondition, and returns one outcome for each row. A fault of a row is in its
 // outcome; an error is a failure of the server.
 func (m *mapping) evaluate(ctx context.Context, stmt *ast.CopyFrom, rows []row) ([]outcome, error) {
 	outcomes := make([]outcome, 0, len(rows))
@@ -89,7 +95,9 @@ func (m *mapping) evaluateBatch(ctx context.Context, stmt *ast.CopyFrom, rows []
 		o := &outcomes[batch.Row[i]-1]
 		o.text = string(part.IDs.At(k))
 		if len(part.Cols) > 0 {
-			o.instant = part.Cols[0].Stored(k).I
+			o.value = part.Cols[0].Stored(k)
+			o.value.S = strings.Clone(o.value.S) // the batch is released
+			o.instant = o.value.I
 		}
 	}
 	// A result that was computed from a misread key is wrong, so this overrides it.
@@ -153,11 +161,15 @@ func (m *mapping) applyTimeOption(ctx context.Context, rows []row) (stamped []ro
 // contactsOf returns the contact of each row, or an empty text.
 func (m *mapping) contactsOf(ctx context.Context, rows []row) ([]string, error) {
 	outcomes, err := m.evaluate(ctx, m.spec.contactCopy(), rows)
+	return contactsIn(outcomes, rows), err
+}
+
+func contactsIn(outcomes []outcome, rows []row) []string {
 	contacts := make([]string, len(outcomes))
 	for i, o := range outcomes {
 		contacts[i] = cmp.Or(o.text, rows[i].contact) // BY does not find one that is about to be made
 	}
-	return contacts, err
+	return contacts
 }
 
 // forRecords returns a mapping like m for other records, and a row for each. It serves to evaluate expressions on them.

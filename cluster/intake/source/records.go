@@ -104,6 +104,7 @@ type mapping struct {
 	stale     bool        // the schema has changed after some of the parts were built
 	rejected  []rejection // the rows to be parked
 	unmatched []row       // the rows for which BY finds no contact
+	refusers  []refuser   // those of rejected whose opt-outs count
 	created   newContacts
 	parked    []Parked
 	counts    Counts   // reported to the meter once the block is written, so that a retry does not count twice
@@ -282,7 +283,10 @@ func (m *mapping) mapAndWrite(ctx context.Context) error {
 	if err := m.mapRows(ctx); err != nil || m.stale {
 		return err
 	}
-	return m.write(ctx)
+	if err := m.write(ctx); err != nil {
+		return err
+	}
+	return m.keepOptOuts(ctx)
 }
 
 // mapRows applies the mapping m.spec to the block.
@@ -538,10 +542,12 @@ func (m *mapping) parkRejected(ctx context.Context) error {
 	for i, r := range m.rejected {
 		rows[i] = r.row
 	}
-	contacts, err := m.contactsOf(ctx, rows)
+	whose, err := m.evaluate(ctx, m.spec.contactCopy(), rows)
 	if err != nil {
 		return err
 	}
+	m.noteRefusers(whose)
+	contacts := contactsIn(whose, rows)
 	made, err := m.timesOfWaiting(ctx)
 	if err != nil {
 		return err

@@ -1,0 +1,157 @@
+package source
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/consent"
+	"github.com/musterdb/muster/cluster/intake/finder"
+	"github.com/musterdb/muster/engine/ingest"
+	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// A mapped record is parked whole, but its opt-out must not wait for an operator. So the values that can say no are evaluated one by one,
+// whatever is wrong with the others. Presets and tracking need none of this: the former report their refusals first, and the latter stores
+// every value that fits.
+
+// refuser is a rejected row with its person.
+type refuser struct {
+	row
+	id      string // of its contact; empty if it names none, or several
+	address string // its value of BY, then
+}
+
+// noteRefusers sets m.refusers. whose has the outcome of the contact's expression for each rejected row.
+func (m *mapping) noteRefusers(whose []outcome) {
+	if m.block.Resending != nil && !m.block.Resending.isAutomatic { // their opt-outs were recorded when they were parked
+		return
+	}
+	for i, r := range m.rejected {
+		who := refuser{row: r.row, id: cmp.Or(whose[i].text, r.contact)}
+		// A contact that is computed from missing keys may be the same for all such rows.
+		if whose[i].several || !ValidID(who.id) || whose[i].missingKey && !isFallback(m.spec.contact()) {
+			who.id, who.address = "", finder.Folded(whose[i].lookupValue)
+		}
+		m.refusers = append(m.refusers, who)
+	}
+	slices.SortStableFunc(m.refusers, func(a, b refuser) int { return a.record - b.record })
+}
+
+// keepOptOuts records the opt-outs of the rejected rows. It comes after the write, which may create their contacts.
+func (m *mapping) keepOptOuts(ctx context.Context) error {
+	rows := make([]row, len(m.refusers))
+	for i, who := range m.refusers {
+		rows[i] = who.row
+	}
+	ev, isEvent := m.sch.Event(m.src.Target)
+	switch {
+	case len(rows) == 0:
+		return nil
+	case m.src.Target == bind.ContactsTable:
+		return m.keepOptOutsInAttributes(ctx, rows)
+	case isEvent && !ev.Object:
+		return m.keepOptOutsInEvents(ctx, ev, rows)
+	}
+	return nil
+}
+
+// maps says whether the mapping can give a column a value.
+func (s *Spec) maps(name string) bool { return takesAll(s.stmt) || assigns(s.stmt, name) }
+
+func (m *mapping) keepOptOutsInAttributes(ctx context.Context, rows []row) error {
+	record := consent.Of(m.node, m.sch)
+	attrs, err := record.OptOutAttributes()
+	if err != nil || len(attrs) == 0 {
+		return err
+	}
+	values := make([][]outcome, len(attrs))
+	for k, a := range attrs {
+		if m.spec.maps(a.Name) {
+			values[k], err = m.evaluate(ctx, asAttribute(a.Name, m.spec.assigned(a.Name)), rows)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	latest := m.latestWrites()
+	var unstored upsertBuilder
+	var times []int64
+	for i, who := range m.refusers {
+		unstored.begin(cmp.Or(who.id, ingest.Nobody))
+		times = append(times, cmp.Or(who.time, Untimed))
+		for k, a := range attrs {
+			other, isWritten := latest[contactAttr{who.id, a.ID}]
+			switch {
+			case a.Name == m.src.FindsBy && a.Type == textType && who.address != "":
+				unstored.set(a.ID, textValue(who.address))
+			case isWritten && other.record > who.record && other.time >= who.time: // a later record of the block has decided
+			case values[k] != nil && values[k][i].reason == "" && !values[k][i].value.Null() && values[k][i].value.Type() == a.Type:
+				unstored.set(a.ID, values[k][i].value)
+			}
+		}
+	}
+	part := &change.Upsert{IDs: unstored.ids, Cols: unstored.rows.Columns()}
+	m.attachMessageInfo(m.src, part, change.Messages{Times: times})
+	_, err = record.StoreOptOuts(ctx, part)
+	return err
+}
+
+type contactAttr struct {
+	contact string
+	attr    schema.AttrID
+}
+
+// latestWrites returns the last row of the mapped parts that writes each attribute of each contact.
+func (m *mapping) latestWrites() map[contactAttr]row {
+	latest := map[contactAttr]row{}
+	for _, p := range m.parts {
+		contacts := p.Part.(*change.Upsert)
+		for k := range contacts.Cols {
+			for i, r := range p.rows {
+				if c := &contacts.Cols[k]; c.Op(i) != change.OpSkip {
+					latest[contactAttr{string(contacts.IDs.At(i)), schema.AttrID(c.ID)}] = r
+				}
+			}
+		}
+	}
+	return latest
+}
+
+func (m *mapping) keepOptOutsInEvents(ctx context.Context, ev *schema.EventType, rows []row) error {
+	record := consent.Of(m.node, m.sch)
+	names, canOptOut := record.OptOutProperties(ev)
+	if !canOptOut {
+		return nil
+	}
+	texts := map[string][]outcome{}
+	for _, name := range slices.DeleteFunc(names, func(name string) bool { return !m.spec.maps(name) }) {
+		text := &ast.Call{Fn: ast.Ident{Name: "concat"}, Args: []ast.Expr{m.spec.assigned(name), textLiteral("")}}
+		outcomes, err := m.evaluate(ctx, asText(text), rows)
+		if err != nil {
+			return err
+		}
+		texts[name] = outcomes
+	}
+	times, err := m.timesOf(ctx, rows)
+	if err != nil {
+		return err
+	}
+	var reports []consent.Report
+	for i, who := range m.refusers {
+		if who.id == "" && !finder.IsAddress(who.address) {
+			continue
+		}
+		reports = append(reports, record.OptOutsOfEvent(ev, who.id, who.address, cmp.Or(times[i], m.block.Clock), func(name string) string {
+			if texts[name] == nil {
+				return ""
+			}
+			return texts[name][i].text
+		})...)
+	}
+	_, err = record.Store(ctx, reports)
+	return err
+}
