@@ -155,7 +155,9 @@ func (w *Writer) tendWaiting(ctx context.Context, base, systemBase *schema.Schem
 		values, err := w.storeAppeared(ctx, src, base, systemBase)
 		meter.nextSearch.Store(w.Now() + int64(values/valuesPerRound)*upkeepEvery.Milliseconds())
 		waits = waits || values > 0
-		failed = errors.Join(failed, err)
+		if err != nil {
+			failed = errors.Join(failed, fmt.Errorf("store the waiting records of the source %q: %w", src.Name, err))
+		}
 	}
 	return waits, failed
 }
