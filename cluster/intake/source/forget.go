@@ -25,6 +25,15 @@ import (
 
 // Forget is identity.Registry.Forget, with the values by which sources would bring the contacts back under other ids.
 func (w *Writer) Forget(ctx context.Context, sch *schema.Schema, ids []string, tombstone change.Tombstone) (identity.Forgotten, error) {
+	addresses, err := w.AddressesToForget(ctx, sch, ids, tombstone)
+	if err != nil {
+		return identity.Forgotten{}, err
+	}
+	return identity.Of(w.node, sch).Forget(ctx, ids, addresses, tombstone)
+}
+
+// AddressesToForget reads those values, which is possible only while the contacts exist.
+func (w *Writer) AddressesToForget(ctx context.Context, sch *schema.Schema, ids []string, tombstone change.Tombstone) (identity.Addresses, error) {
 	addresses := identity.Addresses{Keys: map[string][]identity.Key{}}
 	hasAddress := map[string]bool{}
 	// Anybody can give any address to a visitor.
@@ -41,11 +50,11 @@ func (w *Writer) Forget(ctx context.Context, sch *schema.Schema, ids []string, t
 			hasAddress[id] = hasAddress[id] || isAddress && (strings.Contains(value, "@") || slices.Contains(creating, attr.Name))
 		})
 		if err != nil {
-			return identity.Forgotten{}, err
+			return addresses, err
 		}
 	}
 	addresses.Lacking = slices.DeleteFunc(people, func(id string) bool { return hasAddress[id] })
-	return identity.Of(w.node, sch).Forget(ctx, ids, addresses, tombstone)
+	return addresses, nil
 }
 
 // creatingAttributes returns the attributes that the sources of a base name in the option address, or make contacts of.
