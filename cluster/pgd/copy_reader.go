@@ -10,12 +10,12 @@ import (
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
-	"github.com/musterdb/muster/cluster/pgd/internal/pglex"
 	"github.com/musterdb/muster/cluster/pgd/internal/pgvalue"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/lex"
 	"github.com/musterdb/muster/query/phrase"
 )
 
@@ -216,7 +216,7 @@ func appendUnescaped(dst []byte, written string) []byte {
 	for written != "" {
 		n := 1
 		if written[0] == '\\' {
-			dst, n = pglex.AppendEscape(dst, written, false)
+			dst, n = lex.AppendEscape(dst, written, false)
 		} else {
 			dst = append(dst, written[0])
 		}

@@ -129,6 +129,9 @@ func completable(w word) bool {
 func (p *place) take(text string, w word, cursor int) {
 	p.start, p.end = w.Start, w.End
 	p.prefix = text[w.Start:cursor]
+	if w.Kind == lex.Text && text[w.Start] != '\'' { // a completion replaces an escape string, with its E, by a plain text
+		w.Start++
+	}
 	if w.Kind == lex.Text || w.Kind == lex.Quoted {
 		p.quote = text[w.Start]
 		p.prefix = strings.ReplaceAll(strings.TrimSuffix(text[w.Start+1:max(cursor, w.Start+1)], closed(w, cursor, p.quote)), string(p.quote)+string(p.quote), string(p.quote))

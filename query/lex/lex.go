@@ -32,7 +32,7 @@ const (
 	Decimal      // digits with a point
 	Float        // with an exponent
 	Measure      // digits directly followed by letters: 30d, 0.25h, 2ND
-	Text         // a text in single quotes
+	Text         // a text in single quotes, or an escape string
 	Param        // $1 or $name
 	Punct        // an operator or a bracket
 )
@@ -119,6 +119,9 @@ func (s *Scanner) Next() (Token, error) {
 	}
 	switch c := s.text[s.pos]; class[c] {
 	case classLetter:
+		if beginsEscapeString(s.text, s.pos) {
+			return s.escapeString()
+		}
 		return s.ident()
 	case classDigit:
 		return s.number(), nil
@@ -259,13 +262,17 @@ func (s *Scanner) quoted(kind Kind, quote byte) (Token, error) {
 	s.pos = end
 	switch n := end - start - 2; {
 	case kind == Text && n > MaxText:
-		return Token{}, s.fail(diag.Limit, start, start+1, "the text has %d bytes; a text may have %d (1 MiB)", n, MaxText)
+		return Token{}, s.longText(start, n)
 	case kind == Quoted && n > MaxIdent:
 		return Token{}, s.longName(start, n)
 	case kind == Quoted && n == 0:
 		return Token{}, s.fail(diag.Syntax, start, end, "a name may not be empty").WithHint("an empty text is written ''")
 	}
 	return Token{kind, start, end}, nil
+}
+
+func (s *Scanner) longText(start, n int) error {
+	return s.fail(diag.Limit, start, start+1, "the text has %d bytes; a text may have %d (1 MiB)", n, MaxText)
 }
 
 // closing returns the offset after the quote that closes the one at start, or -1.

@@ -36,10 +36,10 @@ func Split(text string, from int) (span diag.Span, next int, terminated bool) {
 func step(text string, i, depth int) (int, int) {
 	switch c := text[i]; c {
 	case '\'', '"':
-		if end := closing(text, i, c); end >= 0 {
-			return end, depth
+		if opensEscapeString(text, i) {
+			i--
 		}
-		return len(text), depth
+		return LexemeAt(text, i).End, depth
 	case '(', '[':
 		return i + 1, depth + 1
 	case ')', ']':

@@ -33,6 +33,8 @@ func LexemeAt(text string, at int) Lexeme {
 	switch c := text[at]; {
 	case class[c] == classSpace:
 		return Lexeme{Token: Token{EOF, at, at}}
+	case beginsEscapeString(text, at):
+		return Lexeme{Token: Token{Text, at, escapeStringEnd(text, at)}}.orUnclosed(text)
 	case class[c] == classLetter:
 		return Lexeme{Token: Token{Ident, at, WordEnd(text, at)}}
 	case class[c] == classDigit, c == '.' && class[s.at(1)] == classDigit:

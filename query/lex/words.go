@@ -179,6 +179,9 @@ func IsPlain(name string) bool {
 
 // Unquote returns the value of a text or a quoted name as it stands in a statement, quotes included.
 func Unquote(raw string) string {
+	if beginsEscapeString(raw, 0) {
+		return unescape(raw[len("E'") : len(raw)-1])
+	}
 	inner := raw[1 : len(raw)-1]
 	if strings.IndexByte(inner, raw[0]) < 0 {
 		return inner

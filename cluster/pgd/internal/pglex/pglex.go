@@ -3,7 +3,6 @@
 package pglex
 
 import (
-	"strconv"
 	"strings"
 	"unicode/utf8"
 
@@ -194,68 +193,14 @@ func PlainStrings(text string) string {
 		if _, i = tokenAt(text, i); i != start+1 || text[start]|0x20 != 'e' || !strings.HasPrefix(text[i:], "'") {
 			continue
 		}
-		value, end, closed := escapeString(text, i+1)
-		if !closed {
+		written := lex.LexemeAt(text, start)
+		if written.Unclosed {
 			break
 		}
-		plain := " " + lex.Quote(value, '\'') // the blank keeps it apart from a string before it
+		end := written.End
+		plain := " " + lex.Quote(lex.Unquote(text[start:end]), '\'') // the blank keeps it apart from a string before it
 		copy(out[start:], plain+strings.Repeat(" ", end-start-len(plain)))
 		i = end
 	}
 	return string(out)
-}
-
-func escapeString(text string, i int) (value string, end int, closed bool) {
-	var out []byte
-	for i < len(text) {
-		n := 1
-		switch rest := text[i:]; {
-		case strings.HasPrefix(rest, "''"):
-			out, n = append(out, '\''), 2
-		case rest[0] == '\'':
-			return string(out), i + 1, true
-		case rest[0] == '\\':
-			out, n = AppendEscape(out, rest, true)
-		default:
-			out = append(out, rest[0])
-		}
-		i += n
-	}
-	return "", i, false
-}
-
-// AppendEscape appends what the backslash sequence at the start of a text stands for, and returns its length. COPY has the same
-// sequences as strings, but none for Unicode.
-func AppendEscape(dst []byte, text string, unicode bool) (_ []byte, length int) {
-	if len(text) < 2 {
-		return append(dst, text...), len(text)
-	}
-	digits := func(from, most, base int) (code uint64, end int) {
-		for end = from; end < min(from+most, len(text)); end++ {
-			next, err := strconv.ParseUint(text[from:end+1], base, 32)
-			if err != nil {
-				break
-			}
-			code = next
-		}
-		return code, end
-	}
-	c := text[1]
-	if i := strings.IndexByte("bfnrtv", c); i >= 0 {
-		return append(dst, "\b\f\n\r\t\v"[i]), 2
-	}
-	if code, end := digits(1, 3, 8); end > 1 {
-		return append(dst, byte(code)), end
-	}
-	if code, end := digits(2, 2, 16); c == 'x' && end > 2 {
-		return append(dst, byte(code)), end
-	}
-	if unicode && c|0x20 == 'u' {
-		width := map[byte]int{'u': 4, 'U': 8}[c]
-		if code, end := digits(2, width, 16); end == 2+width && utf8.ValidRune(rune(code)) {
-			return utf8.AppendRune(dst, rune(code)), end
-		}
-		return append(dst, 0xff), 2 // which is no UTF-8, so the statement is refused
-	}
-	return append(dst, c), 2
 }

@@ -17,7 +17,7 @@ const keywordsInAnyCase = new Set(
 
 // A text, a quoted name or a comment that is not closed runs to the end.
 const pattern =
-  /(?<comment>--.*|\/\*[^]*?(?:\*\/|$))|(?<text>'[^']*'?)|"[^"]*"?|(?<parameter>\$\w+)|(?<number>\d[\w.]*)|(?<word>[\p{L}_][\p{L}\w]*)/gu;
+  /(?<comment>--.*|\/\*[^]*?(?:\*\/|$))|(?<text>[Ee]'(?:[^'\\]|\\[^]?|'')*'?|'[^']*'?)|"[^"]*"?|(?<parameter>\$\w+)|(?<number>\d[\w.]*)|(?<word>[\p{L}_][\p{L}\w]*)/gu;
 
 function kindOfWord(word: string, before: string | undefined, after: string | undefined): TokenKind | undefined {
   if (before === '.') return undefined;
