@@ -64,7 +64,7 @@ func (x *execution) boundInsert(stmt *ast.Insert, sch *schema.Schema, opt bind.O
 	if err != nil || stmt.Query == nil {
 		return in, err
 	}
-	written, err := x.planStoredQuery(stmt.Query, sch, opt)
+	written, err := x.planStoredQuery(p.WrittenQuery(), sch, opt)
 	if err == nil {
 		err = p.CheckWidth(stmt.Table.At, len(written.items))
 	}

@@ -7,7 +7,6 @@ import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
-	"github.com/musterdb/muster/query/parse"
 )
 
 // opens / sends < 0.1 is about a ratio in Muster's dialect. In PostgreSQL's the quotient is whole, so the condition holds for nearly
@@ -49,7 +48,7 @@ func (x *execution) refuseDivisionInDefinition() error {
 	}
 	var refusal error
 	// What is converted must be refused exactly where COUNT refuses it. A sum, for one, is no integer in the dialect postgresql.
-	if meant, err := parse.AsPostgreSQL(x.req.Text, x.tree.trees); err == nil {
+	if meant, err := asPostgreSQL(x); err == nil {
 		opt := x.bindOptions(sch)
 		opt.Differs = nil
 		opt.OnIntegerDivision = func(division *ast.Binary) error {

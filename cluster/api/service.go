@@ -149,6 +149,9 @@ type Request struct {
 	Resume string
 	// Series, if there is one, makes a write one step with those of other requests.
 	Series *Series
+	// Literals has the text of a literal for those of Params whose values do not say it all, such as an interval with months. The
+	// statement runs as if it stood in the place of the parameter.
+	Literals map[string]string
 	// Interrupt, if not nil, is called from another goroutine when the statement is killed or times out. It must end a blocked call of the
 	// sink.
 	Interrupt func()
@@ -255,6 +258,9 @@ func (x *execution) execute(ctx context.Context, t *parsed) (err error) {
 	}
 	x.tree = t
 	if err := insertTrees(x, memory); err != nil {
+		return err
+	}
+	if err := insertLiterals(x); err != nil {
 		return err
 	}
 	t = x.tree

@@ -156,6 +156,9 @@ func (s *Session) Signature(ctx context.Context, req Request) (Signature, error)
 	if err := insertTrees(x, memory); err != nil {
 		return Signature{}, s.userError(ctx, req, err)
 	}
+	if err := insertLiterals(x); err != nil {
+		return Signature{}, s.userError(ctx, req, err)
+	}
 	sig, err := x.admittedSignature(ctx, x.tree.stmt, nil)
 	return sig, s.userError(ctx, req, err)
 }

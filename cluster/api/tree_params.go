@@ -65,5 +65,17 @@ func parseAgain(x *execution, trees map[string]string) (*parsed, error) {
 		return &parsed{stmt: x.tree.stmt, trees: trees, converted: true}, nil
 	}
 	stmt, dialect, err := parse.WithTrees(x.req.Text, x.req.Dialect, trees)
+	if err == nil {
+		stmt, err = withLiterals(stmt, dialect, x.req.Literals)
+	}
 	return &parsed{stmt: stmt, dialect: dialect, trees: trees}, err
+}
+
+// asPostgreSQL returns what the expressions of a definition would be in a query of the dialect postgresql. The result must not be run.
+func asPostgreSQL(x *execution) (ast.Stmt, error) {
+	stmt, err := parse.AsPostgreSQL(x.req.Text, x.tree.trees)
+	if err != nil {
+		return nil, err
+	}
+	return withLiterals(stmt, ast.PostgreSQL, x.req.Literals)
 }

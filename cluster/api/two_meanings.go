@@ -79,7 +79,7 @@ func definesOrSends(stmt ast.Stmt) bool {
 // that have no portable form.
 func portableForms(x *execution, sch *schema.Schema, differences []diag.Warning) map[ast.Expr]ast.Expr {
 	written := convertible(x.tree.stmt)
-	reread, err := parse.AsPostgreSQL(x.req.Text, x.tree.trees)
+	reread, err := asPostgreSQL(x)
 	meant := convertible(reread)
 	if err != nil || len(meant) != len(written) {
 		return nil

@@ -115,7 +115,7 @@ func (c *conn) bind(m *pgproto3.Bind) error {
 	if err := c.hold(size); err != nil {
 		return err
 	}
-	if p.values, err = c.decodeParams(st.paramTypes, m); err != nil {
+	if p.values, err = c.decodeParams(st, m); err != nil {
 		c.release(size)
 		return err
 	}

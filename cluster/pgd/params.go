@@ -18,6 +18,7 @@ import (
 	"github.com/musterdb/muster/cluster/pgd/internal/pgvalue"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -149,7 +150,8 @@ func decodedSize(types []pgvalue.OID, params [][]byte) (size int64) {
 	return size
 }
 
-func (c *conn) decodeParams(types []pgvalue.OID, m *pgproto3.Bind) ([]pgvalue.Value, error) {
+func (c *conn) decodeParams(st *statement, m *pgproto3.Bind) ([]pgvalue.Value, error) {
+	types := st.paramTypes
 	formats := formatCodes(m.ParameterFormatCodes)
 	if len(m.Parameters) != len(types) || !formats.fit(len(types)) {
 		return nil, violation("the statement has %d parameters, and got %d values in %d formats", len(types), len(m.Parameters), len(formats))
@@ -159,12 +161,45 @@ func (c *conn) decodeParams(types []pgvalue.OID, m *pgproto3.Bind) ([]pgvalue.Va
 		if data == nil {
 			continue
 		}
+		format := pgvalue.Format{Type: types[i], Binary: formats.binary(i), Zone: c.settings.zone}
 		var err error
-		if values[i], err = (pgvalue.Format{Type: types[i], Binary: formats.binary(i), Zone: c.settings.zone}).Decode(data); err != nil {
+		if st.ofService() {
+			values[i], err = decodeForService(format, data)
+		} else {
+			values[i], err = format.Decode(data)
+		}
+		if err != nil {
 			return nil, badParam(i, err)
 		}
 	}
 	return values, nil
+}
+
+// decodeForService also takes the intervals and numerics that only a literal can express.
+func decodeForService(format pgvalue.Format, data []byte) (pgvalue.Value, error) {
+	if format.Type == pgvalue.Interval {
+		length, err := format.DecodeInterval(data)
+		return intervalParam(length), err
+	}
+	format.KeepsLongNumbers = true
+	v, err := format.Decode(data)
+	if format.Type == pgvalue.Numeric && v.Kind == schema.KindText {
+		v.Literal = v.S
+	}
+	return v, err
+}
+
+// intervalParam has a literal unless a duration says it all. The binder takes each full 24 hours of that for a day of the calendar.
+func intervalParam(length calendar.Interval) (v pgvalue.Value) {
+	var fits bool
+	v.Value, fits = pgvalue.ValueOfInterval(length)
+	if v.Kind != schema.KindDuration || v.I/calendar.Day != length.Days {
+		v.Literal = "INTERVAL '" + length.String() + "'"
+	}
+	if !fits {
+		v.S = length.String() // which a place that takes no literal, such as WITHIN $1, refuses
+	}
+	return v
 }
 
 func badParam(i int, why error) error {
@@ -176,6 +211,7 @@ func (c *conn) request(ctx context.Context, session *api.Session, st *statement,
 	req = api.Request{Base: c.base, Text: st.text, Dialect: st.dialect, DialectIsDefault: st.dialectIsDefault, Zone: c.settings.zone}
 	// Some statements have Muster's meaning in both dialects. Whoever has chosen that dialect needs no warning.
 	req.WarnOfDifferences = st.dialect == ast.PostgreSQL
+	req.Literals = st.literals(values)
 	if req.Params, err = st.params(values); err != nil || st.atFloat != nil || !slices.ContainsFunc(st.paramTypes, hasDecimals) {
 		return req, err
 	}
@@ -213,49 +249,85 @@ func (st *statement) params(values []pgvalue.Value) (params map[string]schema.Va
 		if name == "" {
 			continue
 		}
-		if values[i].Elements != nil && slices.Contains(st.outline.Unnested, name) {
-			params[name] = columnParam(values[i].Elements)
+		if values[i].Elements == nil {
+			params[name] = st.single(i, values[i].Value)
 			continue
 		}
-		if st.dialect == ast.PostgreSQL && values[i].Elements == nil {
-			params[name] = ofOwnType(values[i].Value, st.paramTypes[i])
-			continue
-		}
-		if params[name], err = paramOf(values[i], st.atFloat != nil && st.atFloat[i]); err != nil {
+		if params[name], err = st.list(i, values[i].Elements); err != nil {
 			return nil, badParam(i, err)
 		}
 	}
 	return params, nil
 }
 
+// single returns a value as the service takes it for a parameter, or for one element of it.
+func (st *statement) single(position int, v schema.Value) schema.Value {
+	if st.dialect == ast.PostgreSQL {
+		return ofOwnType(v, st.paramTypes[position])
+	}
+	return forPlace(v, st.atFloat != nil && st.atFloat[position])
+}
+
+// literals returns api.Request.Literals.
+func (st *statement) literals(values []pgvalue.Value) (literals map[string]string) {
+	for i, name := range st.paramNames {
+		if values[i].Literal == "" {
+			continue
+		}
+		if literals == nil {
+			literals = map[string]string{}
+		}
+		literals[name] = values[i].Literal
+	}
+	return literals
+}
+
 var errElement = errors.New("has an element that is null, or longer than a value of a SET may be")
 
-// paramOf makes a SET of an array. Where the binder looks a number or a date up in one, it reads the texts as such.
-func paramOf(v pgvalue.Value, atFloat bool) (schema.Value, error) {
-	if v.Elements == nil {
-		return forPlace(v.Value, atFloat), nil
+// list returns an array as the service takes it.
+func (st *statement) list(position int, sent []schema.Value) (list schema.Value, err error) {
+	kind := schema.KindNull
+	elements := make([]schema.Value, len(sent))
+	for i, v := range sent {
+		elements[i] = st.single(position, v)
+		kind = cmp.Or(kind, v.Kind)
 	}
-	texts := make([]string, len(v.Elements))
-	for i, element := range v.Elements {
+	if st.paramTypes[position].Type().Element == pgvalue.Numeric { // whose elements are of several kinds
+		kind = schema.KindDecimal
+	}
+	if slices.Contains(st.outline.Unnested, st.paramNames[position]) {
+		list = columnParam(elements, kind)
+	} else {
+		list, err = setParam(elements)
+	}
+	return bind.WithElementKind(list, kind), err
+}
+
+// setParam makes a SET of an array. Where the binder looks a number or a date up in one, it reads the texts as such.
+func setParam(elements []schema.Value) (schema.Value, error) {
+	texts := make([]string, len(elements))
+	for i, element := range elements {
 		if element.Null() || len(element.S) > schema.MaxSetValueBytes {
 			return schema.Value{}, errElement
 		}
-		texts[i] = bind.ValueText(forPlace(element, atFloat))
+		texts[i] = bind.ValueText(element)
 	}
 	slices.Sort(texts)
 	return schema.Value{Kind: schema.KindSet, Set: slices.Compact(texts)}, nil
 }
 
 // columnParam returns an array that has a value for each row of an INSERT. Only its JSON is read; see bind.Options.Params.
-func columnParam(elements []schema.Value) schema.Value {
+func columnParam(elements []schema.Value, kind schema.Kind) schema.Value {
 	cells := make([]any, len(elements))
 	for i, element := range elements {
-		switch text := bind.ValueText(forPlace(element, false)); {
+		switch {
 		case element.Null():
-		case element.Type().Numeric(), element.Kind == schema.KindBool:
-			cells[i] = json.RawMessage(text)
+		case element.Kind == schema.KindDate, element.Kind == schema.KindTimestamp, element.Kind == schema.KindDuration:
+			cells[i] = element.I
+		case element.Kind == schema.KindText && kind != schema.KindDecimal: // among numerics, it is a long one
+			cells[i] = element.S
 		default:
-			cells[i] = text
+			cells[i] = json.RawMessage(bind.ValueText(element))
 		}
 	}
 	text, _ := json.Marshal(cells) // they are texts, booleans and finite numbers

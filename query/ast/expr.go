@@ -55,7 +55,9 @@ type Literal struct {
 // Param is $1 or $name.
 type Param struct {
 	Name string // without $
-	At   Span
+	// Elements is the type to which $1::type[] casts each element of a list.
+	Elements *TypeName `ast:"optional"`
+	At       Span
 }
 
 // Name is a possibly dotted name: an attribute, a property, contact.city, alias.x, stack.languages.

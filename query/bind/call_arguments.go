@@ -205,8 +205,7 @@ func (b *binder) expandListParams(values []ast.Expr, of plan.Type) ([]ast.Expr, 
 // maxListedValues limits the expansion of a statement that uses a long list repeatedly.
 const maxListedValues = 10 * schema.MaxListValues
 
-// Listed returns values with literals instead of each parameter that is a list: numbers if the values are compared with
-// a number, texts otherwise.
+// Listed returns values with constants instead of each parameter that is a list. of is the type that they are compared with.
 func Listed(values []ast.Expr, of plan.Type, params map[string]schema.Value) ([]ast.Expr, error) {
 	out := make([]ast.Expr, 0, len(values))
 	for _, v := range values {
@@ -219,12 +218,7 @@ func Listed(values []ast.Expr, of plan.Type, params map[string]schema.Value) ([]
 			return nil, diag.New(diag.Limit, p.At, "with $%s the list has more than %d values", phrase.Short(p.Name), schema.MaxListValues)
 		}
 		for _, s := range params[p.Name].Set {
-			l := &ast.Literal{Kind: ast.LitText, Text: s, At: p.At}
-			if of.Numeric() && typing.IsNumber(s) {
-				l.Kind = numberKind(s)
-				l.Text = lexableNumber(s)
-			}
-			out = append(out, signed(l))
+			out = append(out, listedValue(p, s, ElementKind(params[p.Name]), of))
 		}
 	}
 	return out, nil

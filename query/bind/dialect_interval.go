@@ -1,8 +1,6 @@
 package bind
 
 import (
-	"math/big"
-	"regexp"
 	"strings"
 
 	"github.com/musterdb/muster/query/ast"
@@ -23,71 +21,14 @@ func isZero(e plan.Expr) bool {
 	return ok && c.Value.Kind == schema.KindInt && c.Value.I == 0
 }
 
-// intervalUnit is the length of a unit, in the parts of an interval.
-type intervalUnit struct{ months, days, ms int64 }
-
-var intervalUnits = func() map[string]intervalUnit {
-	byName := map[string]intervalUnit{}
-	for names, unit := range map[string]intervalUnit{
-		"y yr yrs year years": {months: 12}, "mon mons month months": {months: 1}, "w week weeks": {days: 7}, "d day days": {days: 1},
-		"h hr hrs hour hours": {ms: calendar.Hour}, "m min mins minute minutes": {ms: calendar.Minute},
-		"s sec secs second seconds": {ms: calendar.Second}, "ms msec msecs millisecond milliseconds": {ms: 1},
-	} {
-		for name := range strings.FieldsSeq(names) {
-			byName[name] = unit
-		}
-	}
-	return byName
-}()
-
-var (
-	intervalAmount = regexp.MustCompile(`^([+-]?) ?(\d{1,9}(?:\.\d{1,6})?) *([a-z]+) *`)
-	intervalClock  = regexp.MustCompile(`^([+-]?)(\d{1,6}):([0-5]\d)(?::([0-5]\d(?:\.\d{1,6})?))?$`)
-)
-
-// readInterval reads a text such as '1 month -2 days 03:00' or '1.5 hours ago'. Each number has a sign of its own.
+// readInterval reads the text of an interval literal.
 func readInterval(text string, at ast.Span) (interval, error) {
-	const maxBytes = 200
-	rest, ago := strings.CutSuffix(strings.ToLower(strings.TrimSpace(text)), " ago")
-	if clock := rest[strings.LastIndexByte(rest, ' ')+1:]; intervalClock.MatchString(clock) {
-		rest = strings.TrimSuffix(rest, clock) + intervalClock.ReplaceAllString(clock, "${1}${2}h ${1}${3}m ${1}0${4}s")
-	}
-	var sum intervalUnit
-	ok := rest != "" && len(rest) <= maxBytes
-	for ok && rest != "" {
-		match := intervalAmount.FindStringSubmatch(rest)
-		ok = match != nil && sum.add(match[1]+match[2], intervalUnits[match[3]])
-		if ok {
-			rest = rest[len(match[0]):]
-		}
-	}
-	if !ok {
+	length, rounded, ok := calendar.ParseInterval(text)
+	if !ok || rounded {
 		return interval{}, diag.New(diag.Invalid, at, "%s is no interval of whole months and milliseconds", phrase.Text(text)).
 			WithHint("write numbers with their units, as in INTERVAL '1 month 2 days 03:00'")
 	}
-	if ago {
-		sum = intervalUnit{-sum.months, -sum.days, -sum.ms}
-	}
-	return interval{intConst(sum.months), intConst(sum.days), intConst(sum.ms)}, nil
-}
-
-// add adds number × unit. A fraction of a day becomes ms. It returns false for an unknown unit, or a fraction of a month or
-// ms.
-func (sum *intervalUnit) add(number string, unit intervalUnit) bool {
-	n, _ := new(big.Rat).SetString(number) // intervalAmount has matched it
-	months := new(big.Rat).Mul(n, big.NewRat(unit.months, 1))
-	ms := new(big.Rat).Mul(n, big.NewRat(unit.days*calendar.Day+unit.ms, 1))
-	if unit == (intervalUnit{}) || !months.IsInt() || !ms.IsInt() {
-		return false
-	}
-	days := int64(0)
-	if unit.days != 0 {
-		days = ms.Num().Int64() / calendar.Day
-	}
-	sum.months += months.Num().Int64()
-	sum.days += days
-	sum.ms += ms.Num().Int64() - days*calendar.Day
-	return true
+	return interval{intConst(length.Months), intConst(length.Days), intConst(length.MS)}, nil
 }
 
 // isInterval reports whether x consists of interval literals with signs, sums and factors, nested at most levels deep.
@@ -119,7 +60,7 @@ func asMultiple(x *ast.TryCast) *ast.Binary {
 		return nil
 	}
 	unit, ok := ast.Bare(joined.Args[1]).(*ast.Literal)
-	if !ok || unit.Kind != ast.LitText || intervalUnits[strings.ToLower(strings.TrimSpace(unit.Text))] == (intervalUnit{}) {
+	if !ok || unit.Kind != ast.LitText || !calendar.IsIntervalUnit(strings.TrimSpace(unit.Text)) {
 		return nil
 	}
 	one := &ast.TryCast{Strict: true, X: &ast.Literal{Kind: ast.LitText, Text: "1 " + unit.Text, At: unit.At}, Type: x.Type, At: unit.At}

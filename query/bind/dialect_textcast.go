@@ -24,7 +24,7 @@ import (
 
 // canonicalTexts has for each of these types the function that checks a value and returns its text.
 var canonicalTexts = map[string]func(string) (string, bool){
-	ast.TypeUUID:  canonicalUUID,
+	ast.TypeUUID:  CanonicalUUID,
 	ast.TypeJSON:  func(text string) (string, bool) { return text, json.Valid([]byte(text)) },
 	ast.TypeJSONB: canonicalJSONB,
 }
@@ -61,7 +61,8 @@ func isCastAlready(x ast.Expr, typeName string) bool {
 	return false
 }
 
-func canonicalUUID(text string) (string, bool) {
+// CanonicalUUID returns a UUID as PostgreSQL writes it, and whether the text is one.
+func CanonicalUUID(text string) (string, bool) {
 	if strings.HasPrefix(text, "{") && strings.HasSuffix(text, "}") {
 		text = text[1 : len(text)-1]
 	}

@@ -203,6 +203,9 @@ func (b *binder) param(x *ast.Param) (plan.Expr, error) {
 	if v.Kind != schema.KindText {
 		v.S = "" // how it was sent is no part of its value
 	}
+	if v.Kind == schema.KindSet {
+		v = WithElementKind(v, schema.KindNull)
+	}
 	out := &plan.Const{Value: v, T: plan.Type{Type: v.Type()}}
 	switch v.Kind {
 	case schema.KindInt: // its type must not depend on its size
@@ -329,6 +332,9 @@ func (b *binder) caseOf(x *ast.Case) (plan.Expr, error) {
 }
 
 func (b *binder) tryCast(x *ast.TryCast) (plan.Expr, error) {
+	if x.Strict && b.postgres() {
+		x = withFittingOperand(x)
+	}
 	o, err := b.operand(x.X)
 	if err != nil {
 		return nil, err

@@ -65,7 +65,7 @@ func readBesideColumns(b *binder, operands []operand, ordered bool) {
 // listAsCells returns the value of a list parameter, with its elements written as values of the type that is looked for in it.
 func listAsCells(b *binder, p *ast.Param, of schema.Type) schema.Value {
 	list := b.params[p.Name]
-	if of.Kind == schema.KindText {
+	if of.Kind == schema.KindText || keepsOwnType(p, ElementKind(list), of) {
 		return list
 	}
 	list.Set = slices.Clone(list.Set)

@@ -1,6 +1,7 @@
 package parse
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/musterdb/muster/query/ast"
@@ -8,11 +9,14 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// quotedArray reads "(" '{a,b}' [ "::" type "[" "]" ] ")" after = ANY or <> ALL. The elements are texts, which take the type of the left side.
+// quotedArray reads "(" '{a,b}' [ "::" type "[" "]" ] ")" after = ANY or <> ALL. The elements are texts, which take the type of the left
+// side. They get the array's cast where that would not give the same value.
 func (p *parser) quotedArray() ([]ast.Expr, error) {
 	open := spanOf(p.advance())
 	array := p.advance()
+	var elementType postgresType
 	if p.takePunct("::") {
+		elementType, _ = p.postgresTypeAhead()
 		for p.tok.Type == tokIdent {
 			p.advance()
 		}
@@ -29,6 +33,12 @@ func (p *parser) quotedArray() ([]ast.Expr, error) {
 		return nil, syntax(spanOf(array), "%s is no array of one dimension", shorten(array.Value, maxShown)).hint(`write '{a,"b c"}', or IN ('a', 'b c')`)
 	case len(values) > schema.MaxListValues:
 		return nil, tooManyValues(spanOf(array))
+	}
+	name := elementType.tree
+	if name == ast.TypeUUID || p.postgres() && slices.Contains([]string{"DATE", "TIMESTAMP", ast.TypeLocalTimestamp, ast.TypeReal}, name) {
+		for i, x := range values {
+			values[i] = &ast.TryCast{Strict: true, X: x, Type: ast.TypeName{Name: name, At: x.Span()}, At: x.Span()}
+		}
 	}
 	return values, nil
 }

@@ -57,11 +57,16 @@ func AsPostgreSQL(text string, trees map[string]string) (ast.Stmt, error) {
 
 // ConditionAt is Condition for a text that replaces a part of a statement. Each node gets the span of that part.
 func ConditionAt(text string, at ast.Span) (ast.Expr, error) {
+	return ConditionAtIn(text, at, ast.Muster)
+}
+
+// ConditionAtIn is ConditionAt in a dialect.
+func ConditionAtIn(text string, at ast.Span, d ast.Dialect) (ast.Expr, error) {
 	s, err := scanText(text)
 	if err != nil {
 		return nil, err
 	}
-	x, err := s.condition(ast.Muster)
+	x, err := s.condition(d)
 	if err == nil {
 		setSpans(reflect.ValueOf(x), at)
 	}

@@ -63,8 +63,8 @@ func textLiteral(x ast.Expr) *ast.Literal {
 	return literalOf(x, ast.LitText)
 }
 
-// arrayCast reads the [] after the type of a cast. An array of texts is left as it is, and so is a parameter, whose elements take
-// the type of their place. The elements of another array are cast one by one.
+// arrayCast reads the [] after the type of a cast. An array of texts is left as it is. The elements of another are cast one by one,
+// and those of a parameter once they are known.
 func (p *parser) arrayCast(x *ast.TryCast) (ast.Expr, error) {
 	open := spanOf(p.advance())
 	if err := p.close("]", open); err != nil {
@@ -75,16 +75,22 @@ func (p *parser) arrayCast(x *ast.TryCast) (ast.Expr, error) {
 	if ofTexts && (array == nil || p.postgres()) {
 		return x.X, nil
 	}
-	if isParameter(x.X) && len(x.Type.Args) == 0 {
+	if !p.postgres() { // there the types have other names
+		name, _, _ := strings.Cut(x.Type.Name, " ")
+		x.Type.Name = cmp.Or(sqlTypes[name], name)
+	}
+	if param, ok := ast.Bare(x.X).(*ast.Param); ok {
+		if param.Elements != nil {
+			return nil, syntax(p.spanFrom(x.X), "an array parameter takes one cast").hint("leave one out")
+		}
+		param.Elements = &x.Type
 		return x.X, nil
 	}
 	if array == nil {
 		return nil, syntax(p.spanFrom(x.X), "only ARRAY[…] and '{…}' can be cast to an array of this type").hint("leave the cast out")
 	}
-	if !p.postgres() { // there '{a,b}' alone is one text, and the types have other names
+	if !p.postgres() { // there '{a,b}' alone is one text
 		array.Fn.Name = "set"
-		name, _, _ := strings.Cut(x.Type.Name, " ")
-		x.Type.Name = cmp.Or(sqlTypes[name], name)
 	}
 	if ofTexts {
 		return array, nil

@@ -78,7 +78,7 @@ func (p *printer) expr(x ast.Expr, min level) {
 	case *ast.Literal:
 		p.literal(x)
 	case *ast.Param:
-		p.words("$", x.Name)
+		p.param(x)
 	case *ast.Name:
 		p.fullName(x)
 	case *ast.Call:
@@ -377,6 +377,21 @@ func (p *printer) caseOf(x *ast.Case) {
 		p.expr(x.Else, levelSum)
 	}
 	p.WriteString(" END")
+}
+
+func (p *printer) param(x *ast.Param) {
+	p.words("$", x.Name)
+	if x.Elements == nil {
+		return
+	}
+	elements := *x.Elements
+	if len(elements.Args) == 1 { // before [], as in PostgreSQL, the first argument counts digits
+		const anyDigits = 38
+		elements.Args = []int{anyDigits, elements.Args[0]}
+	}
+	p.WriteString("::")
+	p.typeName(elements)
+	p.WriteString("[]")
 }
 
 func (p *printer) typeName(t ast.TypeName) {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/typing"
@@ -23,6 +24,7 @@ func (b *binder) operandFor(to schema.Type, isStamp bool, x ast.Expr) (typing.Op
 	case to.Kind == schema.KindSet:
 		return b.Operand(arraysAsSets(x))
 	}
+	x = bind.FitLongNumbers(x, to)
 	o, err := b.Operand(x)
 	if err != nil || !needsCast(o.E, to) {
 		return o, err

@@ -145,12 +145,26 @@ func (p *InsertPlan) inserted(column TargetColumn, x ast.Expr) (plan.Expr, error
 	return p.constant(column, x)
 }
 
+// WrittenQuery returns the statement's query before the casts of its assignments. In the dialect postgresql, the long numbers in its
+// select list are rounded for their columns already, since no query can hold them.
+func (p *InsertPlan) WrittenQuery() *ast.Select {
+	q := *p.stmt.Query
+	if p.binder.dialect != ast.PostgreSQL || len(q.Items) != len(p.Columns) || slices.ContainsFunc(q.Items, func(item ast.Item) bool { return item.Star }) {
+		return p.stmt.Query
+	}
+	q.Items = slices.Clone(q.Items)
+	for i, column := range p.Columns {
+		q.Items[i].X = bind.FitLongNumbers(q.Items[i].X, p.castType(column))
+	}
+	return &q
+}
+
 // castQuery returns the statement's query with the casts of its assignments.
 func (p *InsertPlan) castQuery() *ast.Select {
 	if p.binder.dialect != ast.PostgreSQL {
 		return p.stmt.Query
 	}
-	rows := &ast.Source{Query: p.stmt.Query, Alias: &ast.Ident{Name: "inserted rows", Quoted: true, At: p.name.At}, At: p.name.At}
+	rows := &ast.Source{Query: p.WrittenQuery(), Alias: &ast.Ident{Name: "inserted rows", Quoted: true, At: p.name.At}, At: p.name.At}
 	q := &ast.Select{Source: rows}
 	for i, column := range p.Columns {
 		name := nameAt(column.At, "inserted column "+strconv.Itoa(i+1))

@@ -87,18 +87,20 @@ func elementsOf(array ast.Expr, opt bind.Options) ([]ast.Expr, error) {
 	}
 	out := make([]ast.Expr, len(elements))
 	for i, element := range elements {
-		value, err := elementValue(element, p.At)
-		if err != nil {
-			return nil, err
-		}
 		name := p.Name + "[" + strconv.Itoa(i+1) + "]"
+		value, err := elementValue(element, bind.ElementKind(v), p.At)
+		if number, isNumber := element.(json.Number); isNumber && err != nil { // as a literal, it may still be rounded for its column
+			out[i] = bind.CastAsElement(p, numberSyntax(number.String(), p.At))
+			continue
+		}
 		opt.Params[name] = value
-		out[i] = &ast.Param{Name: name, At: p.At}
+		out[i] = bind.CastAsElement(p, &ast.Param{Name: name, At: p.At})
 	}
 	return out, nil
 }
 
-func elementValue(element any, at ast.Span) (schema.Value, error) {
+// elementValue reads an element of a list's JSON. There, one that was sent as a time or a duration is its count of days or ms.
+func elementValue(element any, sent schema.Kind, at ast.Span) (schema.Value, error) {
 	switch element := element.(type) {
 	case string:
 		return schema.Value{Kind: schema.KindText, S: element}, nil
@@ -108,20 +110,36 @@ func elementValue(element any, at ast.Span) (schema.Value, error) {
 		}
 		return schema.Value{Kind: schema.KindBool}, nil
 	case json.Number:
-		return numberValue(element.String(), at)
+		v, err := numberValue(element.String(), at)
+		if sent == schema.KindDate || sent == schema.KindTimestamp || sent == schema.KindDuration {
+			v.Kind = sent
+		}
+		return v, err
 	}
 	return schema.Value{}, nil
 }
 
-func numberValue(text string, at ast.Span) (schema.Value, error) {
-	digits := strings.TrimPrefix(text, "-")
+func numberSyntax(text string, at ast.Span) ast.Expr {
+	digits, negative := strings.CutPrefix(text, "-")
+	if negative {
+		return &ast.Unary{Op: ast.OpNeg, X: numberLiteral(digits, at), At: at}
+	}
+	return numberLiteral(digits, at)
+}
+
+func numberLiteral(digits string, at ast.Span) *ast.Literal {
 	literal := &ast.Literal{Kind: ast.LitInt, Text: digits, At: at}
 	if strings.ContainsAny(digits, "eE") {
 		literal.Kind = ast.LitFloat
 	} else if strings.Contains(digits, ".") {
 		literal.Kind = ast.LitDecimal
 	}
-	e, err := typing.Literal(literal, strings.TrimSuffix(text, digits))
+	return literal
+}
+
+func numberValue(text string, at ast.Span) (schema.Value, error) {
+	digits := strings.TrimPrefix(text, "-")
+	e, err := typing.Literal(numberLiteral(digits, at), strings.TrimSuffix(text, digits))
 	if err != nil {
 		return schema.Value{}, err
 	}

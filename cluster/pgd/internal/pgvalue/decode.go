@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/musterdb/muster/engine/scalar"
-	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -17,6 +17,8 @@ import (
 type Value struct {
 	schema.Value
 	Elements []schema.Value // not nil for an array
+	// Literal, if it is not empty, is the value as a statement writes it. It says more than Value can hold. Decode does not set it.
+	Literal string
 }
 
 var errLength = errors.New("has a length that its binary form cannot have")
@@ -105,13 +107,18 @@ func (f Format) text(data []byte) (schema.Value, error) {
 	case Float4, Float8:
 		return textFloat(text)
 	case Numeric:
-		return textNumeric(text)
+		return f.keepingLong(textNumeric(text))
 	case Date:
 		return textDate(text)
 	case Timestamp, Timestamptz:
 		return f.textInstant(text)
 	case Interval:
-		return textInterval(text)
+		return f.interval(data)
+	case UUID:
+		if canonical, ok := bind.CanonicalUUID(text); ok {
+			return textOf([]byte(canonical))
+		}
+		return schema.Value{}, errors.New("is not a UUID")
 	}
 	return textOf(data)
 }
@@ -132,14 +139,13 @@ func (f Format) binary(data []byte) (schema.Value, error) {
 	case Float8:
 		return floatOf(math.Float64frombits(be.Uint64(data)))
 	case Numeric:
-		return binaryNumeric(data)
+		return f.keepingLong(binaryNumeric(data))
 	case Date:
 		return dateOf(int64(int32(be.Uint32(data))) + epochDay)
 	case Timestamp, Timestamptz:
 		return f.binaryInstant(int64(be.Uint64(data)))
 	case Interval:
-		microseconds, days, months := int64(be.Uint64(data)), int32(be.Uint32(data[8:])), int32(be.Uint32(data[12:]))
-		return intervalOf(float64(months), float64(days)*calendar.Day+float64(microseconds/1000))
+		return f.interval(data)
 	case UUID:
 		return textOf(fmt.Appendf(nil, "%x-%x-%x-%x-%x", data[:4], data[4:6], data[6:8], data[8:10], data[10:]))
 	}

@@ -25,6 +25,8 @@ type Format struct {
 	Zone   *calendar.Zone // in which instants are written, and read if they have none
 
 	ISOIntervals bool // intervals are written as P1DT2H
+	// KeepsLongNumbers decodes a numeric that has more digits than a DECIMAL holds as the TEXT of these digits, instead of refusing it.
+	KeepsLongNumbers bool
 }
 
 // Encoder appends the value of a row, which is not null.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"math/big"
 	"strconv"
 	"strings"
 
@@ -100,6 +101,28 @@ func textNumeric(text string) (schema.Value, error) {
 	}
 }
 
+// longNumberError is errDigits with the number.
+type longNumberError struct {
+	error
+	text string
+}
+
+func longNumber(digits string, scale int) error {
+	n, isNumber := new(big.Rat).SetString(fmt.Sprintf("%se%d", digits, -min(scale, maxDigits)))
+	if !isNumber || scale > maxDigits {
+		return errDigits
+	}
+	return longNumberError{errDigits, n.FloatString(scale)}
+}
+
+// keepingLong passes on the result of reading a numeric, as Format.KeepsLongNumbers says.
+func (f Format) keepingLong(v schema.Value, err error) (schema.Value, error) {
+	if long, ok := errors.AsType[longNumberError](err); ok && f.KeepsLongNumbers {
+		return schema.Value{Kind: schema.KindText, S: long.text}, nil
+	}
+	return v, err
+}
+
 // decimalOf returns digits, of which scale are decimals. It keeps as many decimals as were written, but for zeros that do not fit.
 func decimalOf(digits string, scale, written int) (schema.Value, error) {
 	if len(digits) > maxDigits || scale < -maxDigits {
@@ -120,7 +143,7 @@ func decimalOf(digits string, scale, written int) (schema.Value, error) {
 		case spare && (err != nil || scale > wanted):
 			digits, scale = digits[:len(digits)-1], scale-1
 		case err != nil, scale > schema.MaxScale:
-			return schema.Value{}, errDigits
+			return schema.Value{}, longNumber(digits, scale)
 		default:
 			return schema.Value{Kind: pick(scale == 0, schema.KindInt, schema.KindDecimal), I: n, Scale: uint8(scale)}, nil
 		}

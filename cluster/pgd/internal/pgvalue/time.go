@@ -3,8 +3,6 @@ package pgvalue
 import (
 	"errors"
 	"fmt"
-	"math"
-	"regexp"
 	"strconv"
 	"strings"
 
@@ -111,73 +109,48 @@ func (f Format) textInstant(text string) (schema.Value, error) {
 	return instantOf(ms)
 }
 
-// intervalOf returns months as the text that stands for them in a parameter: a value has milliseconds only.
-func intervalOf(months, ms float64) (schema.Value, error) {
-	switch {
-	case math.Abs(ms) > calendar.MaxMS || math.Abs(months) > calendar.MaxMonths:
-		return schema.Value{}, errors.New("is longer than 10,000 years")
-	case months == 0:
-		return schema.Value{Kind: schema.KindDuration, I: int64(math.Round(ms))}, nil
-	case ms != 0 || months < 0 || months != math.Trunc(months):
-		return schema.Value{}, errors.New("has months that are negative, not whole, or beside days or a time")
+// DecodeInterval reads a value of the type interval that is not null. Its text may also be one of Muster's durations, such as 3mo.
+func (f Format) DecodeInterval(data []byte) (calendar.Interval, error) {
+	if f.Binary {
+		return binaryInterval(data)
 	}
-	return schema.Value{Kind: schema.KindText, S: fmt.Sprintf("%.0fmo", months)}, nil
+	text := strings.TrimSpace(string(data))
+	if length, _, ok := calendar.ParseInterval(text); ok {
+		return length, nil
+	}
+	d, err := calendar.ParseDuration(text)
+	if err != nil {
+		return calendar.Interval{}, errors.New("is not an interval such as '30 days' or '1 day 12:00:00', with whole months and at most 10,000 years")
+	}
+	return calendar.Interval{Months: int64(d.Months), Days: d.MS / calendar.Day, MS: d.MS % calendar.Day}, nil
 }
 
-type span struct{ months, ms float64 }
-
-var intervalUnits = map[string]span{
-	"year": {12, 0}, "month": {1, 0}, "mon": {1, 0}, "week": {0, 7 * calendar.Day}, "day": {0, calendar.Day}, "hour": {0, calendar.Hour},
-	"minute": {0, calendar.Minute}, "min": {0, calendar.Minute}, "second": {0, calendar.Second}, "sec": {0, calendar.Second},
-	"millisecond": {0, 1}, "microsecond": {0, 0.001},
+func binaryInterval(data []byte) (calendar.Interval, error) {
+	if len(data) != int(Interval.Type().Size) {
+		return calendar.Interval{}, errLength
+	}
+	length := calendar.Interval{MS: int64(be.Uint64(data)) / 1000, Days: int64(int32(be.Uint32(data[8:]))), Months: int64(int32(be.Uint32(data[12:])))}
+	longest := func(n int64) int64 { return max(n, -n) }
+	if longest(length.MS) > calendar.MaxMS || longest(length.Days) > calendar.MaxMS/calendar.Day || longest(length.Months) > calendar.MaxMonths {
+		return calendar.Interval{}, errors.New("is longer than 10,000 years")
+	}
+	return length, nil
 }
 
-var intervalPart = regexp.MustCompile(`^(?:([+-]?)(\d{1,9}):(\d\d)(?::(\d\d(?:\.\d+)?))?|([+-]?\d{1,18}(?:\.\d+)?) *([a-z]+)),? *`)
-
-var isoInterval = regexp.MustCompile(strings.ReplaceAll(`^P(?:#Y)?(?:#M)?(?:#W)?(?:#D)?(?:T(?:#H)?(?:#M)?(?:#S)?)?$`, "#", `(-?\d{1,18}(?:\.\d+)?)`))
-
-// inWords returns P1DT2H as 1 day 2 hour, and any other text as it is.
-func inWords(text string) string {
-	parts := isoInterval.FindStringSubmatch(text)
-	if parts == nil {
-		return text
+// ValueOfInterval returns a duration, in which a day has 24 hours. It has no months, so these alone become the text that stands for them
+// in a parameter. ok is false if they are negative, or not alone.
+func ValueOfInterval(length calendar.Interval) (_ schema.Value, ok bool) {
+	if length.Months == 0 {
+		return schema.Value{Kind: schema.KindDuration, I: length.Days*calendar.Day + length.MS}, true
 	}
-	var words []string
-	for i, unit := range []string{"year", "month", "week", "day", "hour", "minute", "second"} {
-		if parts[i+1] != "" {
-			words = append(words, parts[i+1], unit)
-		}
-	}
-	return strings.Join(words, " ")
+	return schema.Value{Kind: schema.KindText, S: fmt.Sprint(length.Months, "mo")}, length.Months > 0 && length.Days == 0 && length.MS == 0
 }
 
-// textInterval reads '1 day 02:03:04', '2 mons', 'P1DT2H', and Muster's own '30d'.
-func textInterval(text string) (schema.Value, error) {
-	if d, err := calendar.ParseDuration(text); err == nil {
-		return intervalOf(float64(d.Months), float64(d.MS))
+func (f Format) interval(data []byte) (schema.Value, error) {
+	length, err := f.DecodeInterval(data)
+	v, ok := ValueOfInterval(length)
+	if err == nil && !ok {
+		return schema.Value{}, errors.New("has months that are negative, or beside days or a time")
 	}
-	number := func(digits string) float64 {
-		f, _ := strconv.ParseFloat(digits, 64) // what is left out is 0
-		return f
-	}
-	var sum span
-	wrong := errors.New("is not an interval such as '30 days' or '1 day 12:00:00'")
-	text = inWords(text)
-	if text == "" || len(text) > maxDigits {
-		return schema.Value{}, wrong
-	}
-	for text = strings.ToLower(text); text != ""; {
-		m := intervalPart.FindStringSubmatch(text)
-		if m == nil {
-			return schema.Value{}, wrong
-		}
-		unit, known := intervalUnits[strings.TrimSuffix(m[6], "s")]
-		if !known && m[6] != "" {
-			return schema.Value{}, wrong
-		}
-		clock := number(m[2])*calendar.Hour + number(m[3])*calendar.Minute + number(m[4])*calendar.Second
-		sum = span{sum.months + number(m[5])*unit.months, sum.ms + number(m[5])*unit.ms + pick(m[1] == "-", -clock, clock)}
-		text = text[len(m[0]):]
-	}
-	return intervalOf(sum.months, sum.ms)
+	return v, err
 }
