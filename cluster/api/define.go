@@ -31,9 +31,14 @@ func changeSchema[S ast.Stmt](ctx context.Context, x *execution, stmt S, edit fu
 	// ChangeSchema repeats the edit if another statement changes the schema first, so it must use now and not sch.
 	next, err := x.node.ChangeSchema(ctx, sch.Name, func(now *schema.Schema) (*schema.Schema, error) {
 		x.clock = x.node.Clock(now)
-		return edit(stmt, now)
+		edited, err := edit(stmt, now)
+		if edited != nil && !x.tracksPersonalValues() {
+			forgetPersonalTracks(edited)
+		}
+		return edited, err
 	})
 	if err == nil {
+		x.warnOfInheritedNames(sch, next)
 		warnOfPaddedKeys(x, sch)
 	}
 	return next, err

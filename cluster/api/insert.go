@@ -71,6 +71,9 @@ func (x *execution) boundInsert(stmt *ast.Insert, sch *schema.Schema, opt bind.O
 	if err == nil {
 		in.query, err = x.planStoredQuery(p.Query, sch, opt)
 	}
+	if err == nil {
+		err = in.checkPersonalInsert()
+	}
 	return in, err
 }
 
@@ -480,6 +483,9 @@ func (in *insertion) computeUpdates(ctx context.Context, values [][]schema.Value
 	checked := checkedColumns(in.execution, t, in.bound.ConflictClause(), update.ShardEdits(), opt)
 	t.SelectChecked(update.Rows, checked)
 	q, err := in.planStoredQuery(update.Rows, t.Schema, opt)
+	if err == nil {
+		err = in.checkPersonalSets(t, q, update.Sets)
+	}
 	if err != nil {
 		return nil, nil, err
 	}

@@ -197,6 +197,9 @@ func (x *execution) boundKeyedChange(stmt ast.Stmt, sch *schema.Schema, opt bind
 	c.checked = checkedColumns(x, t, decidedBy, edits, opt)
 	t.SelectChecked(find, c.checked)
 	c.find, err = x.planStoredQuery(find, sch, opt)
+	if err == nil {
+		err = x.checkPersonalSets(t, c.find, c.sets)
+	}
 	if err == nil && c.sets != nil {
 		c.dropJoinWithContacts(update, find, opt)
 	}

@@ -10,7 +10,6 @@ import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/phrase"
-	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -57,9 +56,7 @@ func (x *execution) boundSend(stmt *ast.TrackContacts, sch *schema.Schema, opt b
 func (x *execution) warnOfPersonalProps(sch *schema.Schema, p *write.SendPlan) {
 	mask := policy.MaskOf(sch)
 	for _, prop := range p.RowProps {
-		one := &plan.Query{Items: []plan.Item{p.Rows.Items[prop.Item]}, Relatives: p.Rows.Relatives}
-		one.DropUnusedRelatives()
-		if mask.CheckPlan(one) != nil {
+		if mask.CheckPlan(p.Rows.InputsOf(p.Rows.Items[prop.Item])) != nil {
 			x.warnOf(fmt.Sprintf("%s.%s gets a PERSONAL value, and everybody who may read events sees it", phrase.Name(p.Event.Name), phrase.Name(prop.Prop.Name)))
 		}
 	}

@@ -46,6 +46,7 @@ func (x *execution) update(ctx context.Context, stmt *ast.Update) error {
 		if err := x.addAttributes(ctx, sch.Name, p.NewAttrs); err != nil {
 			return err
 		}
+		x.warnOfInheritedValues(p.NewAttrs)
 	}
 }
 
@@ -55,7 +56,10 @@ func (x *execution) boundUpdate(stmt *ast.Update, sch *schema.Schema, opt bind.O
 	if err != nil {
 		return nil, err
 	}
-	return p, x.policy(sch).Permit(p.Rows)
+	if err := x.policy(sch).Permit(p.Rows); err != nil {
+		return nil, err
+	}
+	return p, x.followPersonalValues(p, sch)
 }
 
 // boundDeletion is boundUpdate for DELETE FROM.

@@ -90,8 +90,7 @@ func (c *Catalog) keepMask(now *schema.Schema, a schema.Attribute) {
 	next.Version++
 	switch i := slices.IndexFunc(next.Attrs, func(old schema.Attribute) bool { return old.Name == a.Name }); {
 	case i >= 0:
-		next.Attrs[i].Personal = true
-		next.Attrs[i].Inferred = false
+		next.Attrs[i].SetPersonal()
 	case len(next.Attrs) >= schema.MaxAttributes:
 		return // no write can add it either
 	default:

@@ -17,6 +17,9 @@ func (c *Catalog) inherit(index uint64, old, sch *schema.Schema) error {
 	if c.st.Cluster >= VersionOfProtections {
 		sch.NextAttr = max(sch.NextAttr, old.NextAttr) // masks know attributes by their ids
 	}
+	for _, name := range old.PersonalNames {
+		sch.ReleaseName(schema.Attribute{Name: name, Personal: true})
+	}
 	sch.Options.Quota = old.Options.Quota
 	c.st.Principals.MoveGrants(index, old.Base, sch.Base)
 	c.inheritSourceCredentials(old.Base, sch.Base)

@@ -231,6 +231,8 @@ func (c *Command) NeedsVersion() uint64 {
 		return VersionOfSafeDefaults
 	case c.Principal != nil && c.Principal.Put != nil && (c.Principal.Put.Limits.CommitEachWrite || c.Principal.Put.Limits.IgnoreLocks):
 		return VersionOfSafeDefaults
+	case c.Schema != nil && c.Schema.TracksPersonalValues():
+		return VersionOfSafeDefaults
 	case c.Change != nil && c.Change.Channel != nil && c.Change.Channel.Rules().CapOf != "":
 		return versionOfSharedCaps
 	case c.Campaign != nil && len(c.Campaign.Revised) > 0:

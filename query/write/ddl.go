@@ -181,7 +181,7 @@ func AddAttributes(sch *schema.Schema, attrs []schema.Attribute) (*schema.Schema
 		if _, ok := out.Attr(a.Name); ok {
 			continue
 		}
-		a.Inferred = true
+		a.Inferred = !a.Personal
 		if err := addAttribute(out, diag.Span{}, a); err != nil {
 			return nil, err
 		}
@@ -263,6 +263,7 @@ func addAttribute(s *schema.Schema, at diag.Span, a schema.Attribute) error {
 	if len(s.Attrs) >= schema.MaxAttributes {
 		return diag.New(diag.Limit, at, "a base has at most %d attributes", schema.MaxAttributes)
 	}
+	s.TakeName(&a)
 	a.ID = s.NextAttr
 	s.NextAttr++
 	s.Attrs = append(s.Attrs, a)
@@ -556,6 +557,7 @@ func Drop(s *ast.Drop, sch *schema.Schema) (*schema.Schema, error) {
 		if err := unused(s.Name, "attribute", "dropped", attributeUsers(sch, out.Attrs[i].ID)); err != nil {
 			return nil, err
 		}
+		out.ReleaseName(out.Attrs[i])
 		out.Attrs = slices.Delete(out.Attrs, i, i+1)
 		return out, nil
 	}
@@ -604,7 +606,9 @@ func Rename(s *ast.Rename, sch *schema.Schema) (*schema.Schema, error) {
 		if err := unused(s.Name, "attribute", "renamed", attributeUsers(sch, out.Attrs[i].ID)); err != nil {
 			return nil, err
 		}
+		out.ReleaseName(out.Attrs[i])
 		out.Attrs[i].Name = s.To.Name
+		out.TakeName(&out.Attrs[i])
 		return edited(out, checkName(s.To.At, "an attribute", s.To.Name, reservedAttributes))
 	}
 	return renameEvent(s, out, sch)
@@ -643,8 +647,11 @@ func MarkPersonal(s *ast.MarkPersonal, sch *schema.Schema) (*schema.Schema, erro
 		return nil, noAttribute(s.Name, sch)
 	}
 	out := edit(sch)
-	if out.Attrs[i].Personal = !s.Not; !s.Not {
-		out.Attrs[i].Inferred = false // or any write could change its type
+	if s.Not {
+		out.Attrs[i].Personal = false
+		out.Attrs[i].Published = true
+	} else {
+		out.Attrs[i].SetPersonal()
 	}
 	return out, nil
 }

@@ -36,6 +36,17 @@ func storesInserted(a ast.Assign) bool {
 	return n != nil && ast.Dotted(n.Parts) == ast.Dotted(a.Name.Parts)
 }
 
+// InsertedInputs returns the positions of the inserted columns that an assignment of DO UPDATE reads.
+func (p *InsertPlan) InsertedInputs(a ast.Assign) (positions []int) {
+	ast.Walk(a.X, func(x ast.Expr) bool {
+		if n := excludedColumn(x); n != nil && p.Position(ast.Dotted(n.Parts)) >= 0 {
+			positions = append(positions, p.Position(ast.Dotted(n.Parts)))
+		}
+		return true
+	})
+	return positions
+}
+
 // conflictSets returns the assignments of DO UPDATE without id = excluded.id, which changes nothing.
 func (p *InsertPlan) conflictSets() []ast.Assign {
 	return slices.DeleteFunc(slices.Clone(p.stmt.OnConflict.Set), func(a ast.Assign) bool {

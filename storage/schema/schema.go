@@ -141,7 +141,9 @@ type Attribute struct {
 	Type     Type
 	Personal bool // PERSONAL: erased first, masked where roles say so
 	Inferred bool `json:",omitempty"` // made by an open schema: the type widens when a value needs it (Widen)
-	Form     Form `json:",omitzero"`
+	// Published says that an administrator has declared it NOT PERSONAL, so that it may be computed from attributes that are.
+	Published bool `json:",omitempty"`
+	Form      Form `json:",omitzero"`
 	// DisplayName is what people are shown in place of Name. Statements do not know it, and shards are not told.
 	DisplayName string `json:",omitempty"`
 }
@@ -408,6 +410,9 @@ type Schema struct {
 	NextTable TableID `json:",omitempty"`
 	// Conversions are changes of types, in their order.
 	Conversions []Conversion `json:",omitempty"`
+	// PersonalNames are those that a PERSONAL attribute had until it was renamed or dropped, oldest first. Programs go on sending its
+	// values under that name, so the next attribute that takes it is PERSONAL too. The slice is never changed in place.
+	PersonalNames []string `json:",omitempty"`
 	// NextAttr, NextEvent and NextProp are the ids to be given next; they only rise.
 	NextAttr  AttrID
 	NextEvent EventID

@@ -35,6 +35,9 @@ func (s *script) attributes() {
 	for _, a := range s.Schema.Attrs {
 		with := fieldOptions(a.DisplayName, a.Inferred)
 		s.statement("CREATE ATTRIBUTE ", name(a.Name), " ", a.Type.String(), when(a.Personal, " PERSONAL"), with.clause())
+		if a.Published {
+			s.statement("ALTER ATTRIBUTE ", name(a.Name), " NOT PERSONAL")
+		}
 	}
 }
 
