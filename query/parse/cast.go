@@ -4,6 +4,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/alecthomas/participle/v2/lexer"
+
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/lex"
@@ -176,10 +178,18 @@ func (p *parser) intervalAhead() bool {
 	return p.is("INTERVAL") && (next.Type == tokText || next.Type == tokInt && unitNamed(p.ahead(2).Value) != "")
 }
 
+// unquotedIfText returns the value of a token that is a text, and the spelling of any other.
+func unquotedIfText(t *lexer.Token) string {
+	if t.Type == tokText {
+		return lex.Unquote(t.Value)
+	}
+	return t.Value
+}
+
 // interval reads INTERVAL '30 days', INTERVAL '30' DAY or INTERVAL 30 DAY.
 func (p *parser) interval() (ast.Expr, error) {
 	start := spanOf(p.advance())
-	text := strings.Trim(p.advance().Value, "'")
+	text := unquotedIfText(p.advance())
 	if _, err := strconv.ParseFloat(text, 64); err == nil && p.tok.Type == tokIdent && unitNamed(p.tok.Value) != "" {
 		text += " " + p.advance().Value
 	}

@@ -111,7 +111,7 @@ func (p *parser) extract(fn ast.Ident) (ast.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	part := &ast.Literal{Kind: ast.LitText, Text: strings.Trim(field.Value, "'"), At: spanOf(field)}
+	part := &ast.Literal{Kind: ast.LitText, Text: unquotedIfText(field), At: spanOf(field)}
 	c := &ast.Call{Fn: fn, Args: []ast.Expr{part, x}, At: p.spanSince(fn.At)}
 	if p.postgres() {
 		return c, nil
