@@ -50,6 +50,9 @@ func (x *execution) settleMeaning() error {
 			found = slices.DeleteFunc(found, isAbout(form))
 		}
 	}
+	if x.req.DialectIsDefault && len(x.unverified) > 0 {
+		found = append(found, castsToReal(x)...)
+	}
 	// Stored texts are printed without quotes, so a name that fits two attributes may mean either.
 	for _, root := range ast.Expressions(x.flat(t)) {
 		found = append(found, foldedNames(root, sch)...)
@@ -64,6 +67,23 @@ func (x *execution) settleMeaning() error {
 	}
 	return diag.New(diag.Invalid, found[0].Span, "this would not mean what it does in a query on this connection: here, %s", found[0].Msg).
 		WithHint("%s", phrase.JoinHints(found[0].Hint, "SET muster.dialect = 'muster' for both"))
+}
+
+// castsToReal finds a difference that the binder cannot warn of, since real is only another name for FLOAT in Muster's dialect.
+func castsToReal(x *execution) (found []diag.Warning) {
+	meant, err := asPostgreSQL(x)
+	if err != nil {
+		return nil
+	}
+	for _, root := range convertible(meant) {
+		ast.Walk(root, func(x ast.Expr) bool {
+			if cast, ok := x.(*ast.TryCast); ok && cast.Type.Name == ast.TypeReal {
+				found = append(found, diag.Warning{Span: cast.At, Msg: "a cast to real keeps all 64 bits", Hint: "cast to double precision"})
+			}
+			return true
+		})
+	}
+	return found
 }
 
 func definesOrSends(stmt ast.Stmt) bool {
@@ -142,6 +162,10 @@ func convertible(stmt ast.Stmt) (roots []ast.Expr) {
 		roots = append(roots, s.Where)
 	case *ast.CreateValue:
 		roots = append(roots, s.X)
+	case *ast.CreateChannel:
+		roots = append(roots, s.Consent)
+	case *ast.AlterChannel:
+		roots = append(roots, s.Consent)
 	case *ast.CreateWaterfall:
 		for _, part := range s.Parts {
 			roots = append(roots, part.Where)

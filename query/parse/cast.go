@@ -79,7 +79,7 @@ func (p *parser) castTo(x *ast.TryCast) (_ ast.Expr, err error) {
 	}
 	if l := literalOf(x.X, ast.LitText); l != nil && p.is("INTERVAL") {
 		p.advance()
-		return intervalOf(l.Text, p.spanSince(l.At))
+		return p.intervalOfCaller(l.Text, p.spanSince(l.At))
 	}
 	t, tokens := p.postgresTypeAhead()
 	isArray := tokens > 0 && isPunct(p.ahead(tokens), "[")
@@ -193,7 +193,18 @@ func (p *parser) interval() (ast.Expr, error) {
 	if _, err := strconv.ParseFloat(text, 64); err == nil && p.tok.Type == tokIdent && unitNamed(p.tok.Value) != "" {
 		text += " " + p.advance().Value
 	}
-	return intervalOf(text, p.spanSince(start))
+	return p.intervalOfCaller(text, p.spanSince(start))
+}
+
+// intervalOfCaller is intervalOf. A caller in the dialect postgresql may also write an interval that only PostgreSQL has, such as
+// '1 month 2 days'. It stays a cast, so that a definition that has it can be converted.
+func (p *parser) intervalOfCaller(text string, at diag.Span) (ast.Expr, error) {
+	x, err := intervalOf(text, at)
+	if err == nil || p.buffer.source.asked != ast.PostgreSQL {
+		return x, err
+	}
+	written := &ast.Literal{Kind: ast.LitText, Text: text, At: at}
+	return &ast.TryCast{Strict: true, X: written, Type: ast.TypeName{Name: ast.TypeInterval, At: at}, At: at}, nil
 }
 
 // intervalOf returns the duration of a text of numbers and units, with a minus before it if it is negative.
