@@ -70,9 +70,16 @@ func (c *queryCmd) rows(s *session.Session, out io.Writer) func(context.Context,
 		if err != nil {
 			return err
 		}
-		if err := c.write(w, answer.Body, format, func() *calendar.Zone { return s.Zone(ctx) }); err != nil {
+		var guard *tabular.Guard
+		to := io.Writer(w)
+		if c.Output != "" && c.Format == "csv" {
+			guard = tabular.NewGuard(w, ',')
+			to = guard
+		}
+		if err := c.write(to, answer.Body, format, func() *calendar.Zone { return s.Zone(ctx) }); err != nil {
 			return err
 		}
+		s.Warn(guard.Warnings())
 		return w.Close()
 	}
 }

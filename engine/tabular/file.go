@@ -18,6 +18,7 @@ import (
 // File is a file that is written atomically. It appears under its name only once Commit has written all of it.
 type File struct {
 	Writer
+	Guard *Guard // nil unless the file is a CSV that has one
 	path  string
 	temp  *Replacement
 	chain []io.Closer // compressor, ended before the file
@@ -26,7 +27,7 @@ type File struct {
 }
 
 // Create begins a file. Its extension says the format and compression; f overrides the format unless Auto.
-// An existing file is replaced by Commit.
+// An existing file is replaced by Commit. A CSV has a Guard.
 func Create(path string, f Format, s *arrow.Schema) (*File, error) {
 	named, compression := FormatOf(path)
 	if f == Auto {
@@ -36,9 +37,13 @@ func Create(path string, f Format, s *arrow.Schema) (*File, error) {
 		return nil, unnamed(path)
 	}
 	if f == CSV && Tabbed(path) {
-		return CreateSheet(path, &rowtext.Sheet{Delimiter: '\t'}, s)
+		return CreateSheet(path, &rowtext.Sheet{Delimiter: '\t'}, false, s)
 	}
-	return create(path, compression, func(w io.Writer) (Writer, error) { return NewWriter(w, f, s) })
+	guardedBy := byte(0)
+	if f == CSV {
+		guardedBy = ','
+	}
+	return create(path, compression, guardedBy, func(w io.Writer) (Writer, error) { return NewWriter(w, f, s) })
 }
 
 // Tabbed says whether a file's name promises that its fields are separated by tabs.
@@ -47,16 +52,25 @@ func Tabbed(path string) bool {
 	return strings.Contains(name, ".tsv") || strings.Contains(name, ".tab")
 }
 
-// CreateSheet is Create for a CSV that is written for spreadsheets.
-func CreateSheet(path string, sheet *rowtext.Sheet, s *arrow.Schema) (*File, error) {
+// CreateSheet is Create for a CSV with options. It has no Guard if it is to be exact, or has the marks for Excel.
+func CreateSheet(path string, sheet *rowtext.Sheet, isExact bool, s *arrow.Schema) (*File, error) {
 	_, compression := FormatOf(path)
-	return create(path, compression, func(w io.Writer) (Writer, error) { return NewSheetWriter(w, sheet, s) })
+	guardedBy := sheet.Separator()
+	if isExact || sheet.Excel {
+		guardedBy = 0
+	}
+	return create(path, compression, guardedBy, func(w io.Writer) (Writer, error) { return NewSheetWriter(w, sheet, s) })
 }
 
-func create(path, compression string, writer func(io.Writer) (Writer, error)) (*File, error) {
+// create begins a file. guardedBy is the delimiter of a CSV that has a Guard, or 0.
+func create(path, compression string, guardedBy byte, writer func(io.Writer) (Writer, error)) (*File, error) {
 	out, w, err := begin(path, compression)
 	if err != nil {
 		return nil, err
+	}
+	if guardedBy != 0 {
+		out.Guard = NewGuard(w, guardedBy)
+		w = out.Guard
 	}
 	out.Writer, err = writer(w)
 	if err != nil {

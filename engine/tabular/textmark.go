@@ -17,8 +17,12 @@ func mayBeMarked(text []byte) bool { return len(text) > 1 && (text[0] == '\'' ||
 func (c *csvReader) unmark() {
 	for i := range c.fields {
 		f := &c.fields[i]
-		switch {
-		case !mayBeMarked(f.text):
+		if !mayBeMarked(f.text) {
+			continue
+		}
+		switch formula, isGuarded := withoutApostrophe(f); {
+		case isGuarded:
+			f.text, f.marked = formula, true
 		case f.text[0] == '=':
 			if text, ok := inFormula(f.text); ok && (!f.quoted || c.ofSheets || !c.quotesMatter()) {
 				f.text, f.marked = text, true

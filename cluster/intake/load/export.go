@@ -53,8 +53,8 @@ func Export(ctx context.Context, c *client.Client, written client.Statement, stm
 		return 0, nil, err
 	}
 	defer answer.Body.Close()
-	rows, err = exportAnswer(answer, stmt, format, sheet)
-	warnings = slices.Concat(answer.Warnings(), answer.ExportWarnings())
+	rows, guard, err := exportAnswer(answer, stmt, format, sheet)
+	warnings = slices.Concat(answer.Warnings(), answer.ExportWarnings(), guard.Warnings())
 	if sheet != nil && sheet.Excel {
 		warnings = WithoutUTCWarning(warnings)
 	}
@@ -101,16 +101,32 @@ func copiedQuery(text string, stmt *ast.CopyTo) (string, error) {
 	return text[query[0].Start:query[len(query)-1].End], nil
 }
 
-func exportAnswer(answer *client.Answer, stmt *ast.CopyTo, format tabular.Format, sheet *rowtext.Sheet) (rows int64, _ error) {
+// exportAnswer writes the file. A CSV has a guard against formulas unless the option excel is given.
+func exportAnswer(answer *client.Answer, stmt *ast.CopyTo, format tabular.Format, sheet *rowtext.Sheet) (rows int64, guard *tabular.Guard, err error) {
+	isExact := slices.ContainsFunc(stmt.Options, func(o ast.Option) bool { return o.Key.Name == ast.OptionExcel })
 	switch {
 	case sheet != nil:
-		return exportRecords(answer, stmt.File, func(s *arrow.Schema) (*tabular.File, error) { return tabular.CreateSheet(stmt.File.Text, sheet, s) })
+		rows, err = exportRecords(answer, stmt.File, func(s *arrow.Schema) (*tabular.File, error) {
+			f, err := tabular.CreateSheet(stmt.File.Text, sheet, isExact, s)
+			if err == nil {
+				guard = f.Guard
+			}
+			return f, err
+		})
 	case format == tabular.CSV:
-		return exportText(stmt.File, func(w io.Writer) (int64, error) { return copyCSV(w, answer) })
+		rows, err = exportText(stmt.File, func(w io.Writer) (int64, error) {
+			if isExact {
+				return copyCSV(w, answer)
+			}
+			guard = tabular.NewGuard(w, ',')
+			return copyCSV(guard, answer)
+		})
 	case format == tabular.NDJSON:
-		return exportText(stmt.File, func(w io.Writer) (int64, error) { return CopyLines(w, answer.Body) })
+		rows, err = exportText(stmt.File, func(w io.Writer) (int64, error) { return CopyLines(w, answer.Body) })
+	default:
+		rows, err = exportRecords(answer, stmt.File, func(s *arrow.Schema) (*tabular.File, error) { return tabular.Create(stmt.File.Text, tabular.Auto, s) })
 	}
-	return exportRecords(answer, stmt.File, func(s *arrow.Schema) (*tabular.File, error) { return tabular.Create(stmt.File.Text, tabular.Auto, s) })
+	return rows, guard, err
 }
 
 // sheetOf returns the CSV dialect that the options and file name select. It returns nil for default CSV and for other formats.

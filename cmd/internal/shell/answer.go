@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 	"time"
@@ -180,7 +179,7 @@ func (s *Shell) stream(sch *arrow.Schema) (tabular.Writer, error) {
 	if s.set.expanded {
 		return nil, nil
 	}
-	return writerOf(s.set.format, s.out, sch)
+	return s.writerOf(s.set.format, sch)
 }
 
 // The formats that are drawn.
@@ -196,7 +195,13 @@ var fileFormats = map[string]tabular.Format{"csv": tabular.CSV, "ndjson": tabula
 var formatNames = []string{formatTable, formatLine, "csv", "json", "ndjson", "markdown"}
 
 // writerOf returns what writes records in a format, nil for one that is drawn.
-func writerOf(format string, out io.Writer, sch *arrow.Schema) (tabular.Writer, error) {
+func (s *Shell) writerOf(format string, sch *arrow.Schema) (tabular.Writer, error) {
+	out := s.out
+	if format == "csv" && s.file != nil {
+		guard := tabular.NewGuard(out, ',')
+		w, err := tabular.NewWriter(guard, tabular.CSV, sch)
+		return guardedCSV{w, func() { s.session.Warn(guard.Warnings()) }}, err
+	}
 	if f, ok := fileFormats[format]; ok {
 		return tabular.NewWriter(out, f, sch)
 	}
@@ -206,12 +211,24 @@ func writerOf(format string, out io.Writer, sch *arrow.Schema) (tabular.Writer, 
 	return nil, nil
 }
 
+// guardedCSV is a CSV in the file of \o, which reports its guarded cells when it ends.
+type guardedCSV struct {
+	tabular.Writer
+	report func()
+}
+
+// Close is part of tabular.Writer.
+func (g guardedCSV) Close() error {
+	defer g.report()
+	return g.Writer.Close()
+}
+
 // again shows the last answer once more in a form of its own.
 func (s *Shell) again(format string) error {
 	if s.last == nil {
 		return errNothing
 	}
-	w, err := writerOf(format, s.out, s.last.table.Schema())
+	w, err := s.writerOf(format, s.last.table.Schema())
 	if err != nil {
 		return err
 	}

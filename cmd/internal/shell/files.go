@@ -65,6 +65,7 @@ func (s *Shell) export(ctx context.Context, args []string) error {
 		warnings = load.WithoutUTCWarning(warnings)
 	}
 	s.session.Warn(warnings)
+	s.session.Warn(f.Guard.Warnings())
 	s.note("%s written to %s", render.Counted(s.last.table.Rows(), "row"), args[0])
 	return nil
 }

@@ -29,7 +29,8 @@ type Sheet struct {
 // ByteOrderMark tells Excel that a file is UTF-8.
 const ByteOrderMark = "\uFEFF"
 
-func (s *Sheet) delimiter() byte {
+// Separator returns the character between the fields.
+func (s *Sheet) Separator() byte {
 	switch {
 	case s.Delimiter != 0:
 		return s.Delimiter
@@ -49,7 +50,7 @@ func (s *Sheet) Head(of *arrow.Schema) (head []byte, err error) {
 			return nil, fmt.Errorf("column %s: %w", f.Name, err)
 		}
 		if i > 0 {
-			head = append(head, s.delimiter())
+			head = append(head, s.Separator())
 		}
 		from := len(head)
 		head = s.appendText(head, []byte(f.Name))
@@ -78,7 +79,7 @@ func (s *Sheet) Append(dst []byte, rec arrow.Record) ([]byte, error) {
 	for row := range int(rec.NumRows()) {
 		for i := range cols {
 			if i > 0 {
-				dst = append(dst, s.delimiter())
+				dst = append(dst, s.Separator())
 			}
 			if cols[i].null(row) {
 				continue
@@ -220,7 +221,7 @@ func mistaken(text []byte) bool {
 
 // appendField appends a field, in quotes where it needs them.
 func (s *Sheet) appendField(dst, text []byte) []byte {
-	if bytes.IndexByte(text, s.delimiter()) < 0 && !bytes.ContainsAny(text, "\"\r\n") && (len(text) == 0 || text[0] != ' ' && text[len(text)-1] != ' ') {
+	if bytes.IndexByte(text, s.Separator()) < 0 && !bytes.ContainsAny(text, "\"\r\n") && (len(text) == 0 || text[0] != ' ' && text[len(text)-1] != ' ') {
 		return append(dst, text...)
 	}
 	return quoted(dst, text)

@@ -2,6 +2,7 @@ import { parseAnswer, type Answer } from './answer';
 import type { Dialect } from './dialect';
 import { errorOf, unreachable } from './error';
 import { parseExact, stringifyExact, type Exact } from './exact';
+import { guardFormulas } from './formulas';
 import type { Checked, Completions, Schema, Warning } from './types';
 
 /** Sends a request to a server and adds the login. The path begins with /v1/. */
@@ -87,9 +88,15 @@ export class Client {
     return this.request(path, posting({ statement, params }, signal));
   }
 
-  /** Returns the whole answer as a file's content. An answer that breaks off is an error. */
+  /** Returns the whole answer as a file's content. An answer that breaks off is an error. No CSV runs a formula. */
   async export(statement: string, format: string, options: QueryOptions = {}): Promise<Blob> {
-    return overNetwork((await this.stream(statement, format, options)).blob(), options.signal);
+    const file = await overNetwork((await this.stream(statement, format, options)).blob(), options.signal);
+    if (format !== 'csv' || options.excel) return file;
+    const { csv, cells } = guardFormulas(await file.text());
+    if (cells === 0) return file;
+    const counted = cells === 1 ? '1 cell' : `${cells} cells`;
+    this.onWarnings?.([{ message: `${counted} that a spreadsheet would run as a formula got an apostrophe in front` }]);
+    return new Blob([csv], { type: file.type });
   }
 
   check(statement: string, signal?: AbortSignal): Promise<Checked> {

@@ -1,5 +1,5 @@
 import { useState } from 'react';
-import { useAction, useClient, useZone } from '../../api';
+import { useAction, useClient, useZone, type Warning } from '../../api';
 import {
   AnswerTable,
   Card,
@@ -29,7 +29,7 @@ interface AnswerFile {
 
 const files: AnswerFile[] = [
   { label: 'CSV for spreadsheets', description: 'No text is run as a formula', format: 'csv', excel: true },
-  { label: 'CSV', description: 'Every value as it is', format: 'csv', excel: false },
+  { label: 'CSV', description: 'Every value as it is, but a formula gets an apostrophe', format: 'csv', excel: false },
   { label: 'JSON', format: 'json', excel: false },
   { label: 'Parquet', format: 'parquet', excel: false },
 ];
@@ -54,8 +54,10 @@ function Rows({ answer }: { answer: Shown }) {
   const zone = useZone();
   const hasLocalTimes = zone !== 'UTC' && answer.columns.some(({ type }) => type === 'TIMESTAMP');
   const offered = hasLocalTimes ? files.flatMap((file) => inBothZones(file, zone)) : files;
+  const [ofFile, setOfFile] = useState<Warning[]>([]);
   const save = useAction(async ({ format, excel, timezone }: AnswerFile) => {
-    download(await client.export(answer.statement, format, { excel, timezone }), `answer.${format}`);
+    setOfFile([]);
+    download(await client.reportingTo(setOfFile).export(answer.statement, format, { excel, timezone }), `answer.${format}`);
   });
   const rows = formatCount(answer.rows.length, 'row');
   const aside = (
@@ -72,7 +74,7 @@ function Rows({ answer }: { answer: Shown }) {
   return (
     <Card title="Answer" aside={aside} statement={answer.statement}>
       {save.error && <ErrorNote error={save.error} />}
-      <Warnings warnings={answer.warnings} />
+      <Warnings warnings={[...answer.warnings, ...ofFile]} />
       {answer.isCut && <Notice>The answer is longer than a page can show. A download has all of it.</Notice>}
       <Tabs label="Form of the answer" tabs={views} value={view} onChange={setView}>
         {view === 'table' ? <AnswerTable label="Answer" answer={answer} /> : <Chart answer={answer} />}

@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from 'react';
-import { quoteName, useAccess, useAction, useClient, useRemote, useSchema, useZone } from '../../api';
+import { quoteName, useAccess, useAction, useClient, useRemote, useSchema, useZone, type Warning } from '../../api';
 import { countOf } from '../../builder/counting';
 import { useReadableAttributes } from '../../builder/panels/MemberTable';
 import { useChannelNames } from '../../builder/rows/relations';
@@ -15,6 +15,7 @@ import {
   Plain,
   Select,
   Statement,
+  Warnings,
   download,
   formatCount,
   formatNumber,
@@ -63,15 +64,19 @@ export function Export({ name, where: ofSegment, onClose }: { name: string; wher
   const hasUtcTimes = zone !== 'UTC' && !('excel' in formats[format].options) && chosen.some(({ type }) => type === 'TIMESTAMP');
   const statement = `SELECT ${columns} FROM contacts WHERE ${where}${cut ? ` ORDER BY id LIMIT ${rowsWithoutExport}` : ''}`;
 
+  const [ofFile, setOfFile] = useState<Warning[]>([]);
   const running = useRef<AbortController>(undefined);
   useEffect(() => () => running.current?.abort(), []);
   const action = useAction(async () => {
     const { ending, options } = formats[format];
     const timezone = hasUtcTimes && inLocalTime ? zone : undefined;
     running.current = new AbortController();
-    const file = await client.export(statement, ending, { ...options, timezone, signal: running.current.signal });
+    const warnings: Warning[] = [];
+    const reporting = client.reportingTo((more) => warnings.push(...more));
+    const file = await reporting.export(statement, ending, { ...options, timezone, signal: running.current.signal });
     download(file, `${name}${cut ? `-first-${rowsWithoutExport}` : ''}.${ending}`);
-    onClose();
+    setOfFile(warnings);
+    if (warnings.length === 0) onClose();
   });
   const omitsSome = omitted.length + omittedChannels.length > 0;
   const chooseAllOrNone = () => {
@@ -87,6 +92,7 @@ export function Export({ name, where: ofSegment, onClose }: { name: string; wher
       action={action}
       onClose={onClose}
     >
+      <Warnings warnings={ofFile} />
       <Loaded remote={count}>
         {(members) =>
           cut ? (
@@ -115,7 +121,7 @@ export function Export({ name, where: ofSegment, onClose }: { name: string; wher
       )}
       <Select
         label="Format"
-        description={format === 'csv' && 'Exact, but a spreadsheet may run a value that begins with = as a formula.'}
+        description={format === 'csv' && 'Exact, except that a value that is a formula gets an apostrophe in front.'}
         options={Object.entries(formats).map(([id, { label }]) => ({ id: id as Format, label }))}
         value={format}
         onChange={setFormat}
