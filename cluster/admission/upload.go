@@ -32,6 +32,10 @@ func (u *Upload) Reserve(bytes int64) error {
 	defer u.mu.Unlock()
 	needed := pooled(u.bytes + bytes)
 	if more := needed - pooled(u.bytes); more > 0 && u.reservation != nil && u.reservation.Reserve(more) != nil {
+		if u.reservation.Outgrown() {
+			return diag.New(diag.Limit, diag.Span{}, "the rows need at least %d MiB of memory when they are unpacked, which is more than the server has for them", needed>>20).
+				WithHint("write smaller row groups or record batches, or give the server more memory (serve --memory)")
+		}
 		return diag.New(diag.Unavailable, diag.Span{}, "the rows need at least %d MiB of memory when they are unpacked, and the server does not have that free", needed>>20).
 			WithHint("send them again after a second, or in smaller batches").Because(diag.Busy)
 	}
