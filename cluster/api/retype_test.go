@@ -149,7 +149,7 @@ func TestStatementsWiden(t *testing.T) {
 		"UPSERT CONTACT 'b' SET price = 12.50, age = 7":    "; price is DECIMAL(6) now",
 		"UPSERT CONTACT 'b' SET day = '2026-04-01 10:00'":  "; day is TIMESTAMP now",
 		"TRACK buy FOR 'b' AT '2026-04-01' (amount = 0.5)": "; amount is DECIMAL(6) now",
-		"UPSERT OBJECT pet 'q' FOR 'a' (age = 'old')":      "; age is TEXT now",
+		"UPSERT OBJECT pet 'q' FOR 'a' (age = '007')":      "; age is TEXT now",
 	} {
 		if got := must(t, s, "shop", statement); !strings.HasSuffix(got, want) {
 			t.Errorf("%s: %q does not end in %q", statement, got, want)

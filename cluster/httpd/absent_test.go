@@ -127,7 +127,7 @@ func TestJSONAsSaved(t *testing.T) {
 	for _, u := range utf16.Encode([]rune(text)) {
 		wide = append(wide, byte(u), byte(u>>8))
 	}
-	for i, body := range [][]byte{[]byte(text), []byte("\xef\xbb\xbf" + text), wide, wide[2:], gzipped(wide)} {
+	for i, body := range [][]byte{[]byte(text), []byte("\xef\xbb\xbf" + text), wide, gzipped(wide)} {
 		d.must("shop", "CREATE BASE s"+fmt.Sprint(i))
 		if res := d.post(fmt.Sprintf("/v1/bases/s%d/contacts", i), jsonType, body).result(t); res.Created != 2 {
 			t.Errorf("body %d: %+v", i, res)

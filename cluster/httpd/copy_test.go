@@ -140,7 +140,7 @@ func TestUploadAsksAndCountsOnce(t *testing.T) {
 	t.Parallel()
 	d := openFrontend(t)
 	const file, statement = "who,time\nc1,01/02/2026\n", "COPY opened FROM 'a.csv' (*, contact = who)"
-	if last := d.upload(statement, file).lastLine(t); last.Error == nil || !strings.Contains(last.Error.Hint, "dates = 'DD/MM/YYYY'") || len(last.Result.FileColumns) != 2 {
+	if last := d.upload(statement, file).lastLine(t); last.Error == nil || !strings.Contains(last.Error.Question.Render(), "dates = 'DD/MM/YYYY'") || len(last.Result.FileColumns) != 2 {
 		t.Errorf("%+v %+v", last.Error, last.Result)
 	}
 	d.upload(statement+" WITH (dates = 'DD/MM/YYYY')", file).holds(t, `"stored":1`)
@@ -266,7 +266,7 @@ func TestUploadAnswersItsChoices(t *testing.T) {
 	d.must("shop", "CREATE ATTRIBUTE age INT")
 	for file, want := range map[string]string{
 		"id,day\na,01/02/2026\n": "dates DD/MM/YYYY;dates MM/DD/YYYY;",
-		"id;sum\na;1,234\n":      "decimal .;decimal ,;",
+		"id;sum\na;1,234\n":      "decimal sum=,;decimal sum=.;sets sum=,;",
 		"id,age\n 7 ,1\n":        "ids exact;",
 		"id,age\na,1\n":          "",
 	} {

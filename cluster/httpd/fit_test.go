@@ -87,7 +87,7 @@ func TestFitWidens(t *testing.T) {
 	d.must("shop", "CREATE SEGMENT many AS n > 10")
 	d.is("COUNT DID visit[amount = 12]", "1")
 	sch := d.fit("contacts", field("n", schema.KindDecimal, 2), field("day", schema.KindTimestamp, 0), field("big", schema.KindDecimal, 2), field("new", schema.KindInt, 0)).schema(t)
-	for name, want := range map[string]string{"n": "DECIMAL(2)", "day": "TIMESTAMP", "big": "TEXT", "new": "INT"} {
+	for name, want := range map[string]string{"n": "DECIMAL(2)", "day": "TIMESTAMP", "big": "INT", "new": "INT"} {
 		if a, ok := sch.Attr(name); !ok || a.Type.String() != want || !a.Inferred {
 			t.Errorf("%s: %+v, want %s", name, a, want)
 		}

@@ -99,6 +99,6 @@ func TestChunkedBodyTooLarge(t *testing.T) {
 	d.must("shop", "CREATE EVENT visit (note TEXT)")
 	body := "contact,time,note\n" + strings.Repeat("c,2026-01-01,\n", 9000) + strings.Repeat("c,2026-01-01,"+strings.Repeat("x", 1<<19)+"\n", 129)
 	r := d.send("POST", visitsPath, io.MultiReader(strings.NewReader(body)), "Content-Type", csvType)
-	r.wants(t, http.StatusRequestEntityTooLarge, "LIMIT", "64 MiB", "the first 8192 rows are in", "only the rows behind the first 8192")
-	d.is("SELECT count(*) FROM visit", "8192")
+	r.wants(t, http.StatusRequestEntityTooLarge, "LIMIT", "64 MiB", "the first 9096 rows are in", "only the rows behind the first 9096") // three blocks of 32 long rows
+	d.is("SELECT count(*) FROM visit", "9096")
 }

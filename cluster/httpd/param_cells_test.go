@@ -71,7 +71,7 @@ func TestParameterWidensATypeAsACellDoes(t *testing.T) {
 	t.Parallel()
 	d := openFrontend(t)
 	for i, c := range []struct{ first, value, want string }{
-		{"1", `"31"`, "31"}, {"1", `"1.5"`, "1.500000"}, {"1", `"007"`, "'007'"}, {"1", `true`, "'true'"}, {"TRUE", `"yes"`, "TRUE"}, {"'a'", `5`, "'5'"},
+		{"1", `"31"`, "31"}, {"1", `"1.5"`, "1.500000"}, {"1", `"007"`, "'007'"}, {"TRUE", `"yes"`, "TRUE"}, {"'a'", `5`, "'5'"},
 		{"DATE '2020-01-01'", `"1990-05-01T00:00:00.000Z"`, "'1990-05-01'"},
 	} {
 		name := fmt.Sprint("a", i)

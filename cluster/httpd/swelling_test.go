@@ -48,10 +48,10 @@ func sameText(t *testing.T, column, text string, rows int) []byte {
 
 func TestRowsReserveWhatTheyUnpackTo(t *testing.T) {
 	testseed.SkipIfQuick(t)
-	d := frontendWithMemory(t, 64<<20)
+	d := frontendWithMemory(t, 32<<20)
 	const stream = "application/vnd.apache.arrow.stream"
 	for path, column := range map[string]string{contactsPath: "id", "/v1/bases/shop/lists/some": "value", "/v1/bases/shop/segments/some": "id"} {
-		d.post(path, stream, sameText(t, column, strings.Repeat("a", 8<<10), 8192)).wants(t, http.StatusServiceUnavailable, "UNAVAILABLE", "when they are unpacked")
+		d.post(path, stream, sameText(t, column, strings.Repeat("a", 8<<10), 8192)).wants(t, http.StatusRequestEntityTooLarge, "LIMIT", "when they are unpacked")
 	}
 	for range 8 { // each gives back what it has reserved
 		if r := d.post(contactsPath, stream, sameText(t, "id", strings.Repeat("a", 1000), 8192)); r.status != http.StatusOK {
@@ -84,7 +84,7 @@ func TestBlocksReserveWhatTheyUnpackTo(t *testing.T) {
 		d.sendBlocks(1).wants(t, http.StatusConflict, "CONFLICT", "was dropped")
 	}
 	d.must("shop", "CREATE EVENT visit")
-	d.sendBlocks(3).wants(t, http.StatusServiceUnavailable, "UNAVAILABLE", "when they are unpacked")
+	d.sendBlocks(3).wants(t, http.StatusRequestEntityTooLarge, "LIMIT", "when they are unpacked")
 }
 
 func TestBlocksOfOneRequestShareOneLimit(t *testing.T) {

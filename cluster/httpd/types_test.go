@@ -24,7 +24,9 @@ func TestTypesOfRows(t *testing.T) {
 		t.Errorf("columns without a value made attributes:%s", shown)
 	}
 	d.is("SELECT id, total, note, tags FROM contacts WHERE id IN ('a', 'b') ORDER BY id", "a,12.000000,2026-01-01,\"[\"\"vip\"\"]\"\nb,12.500000,call back,\"[\"\"vip\"\",\"\"x\"\"]\"")
-	d.post(contactsPath, csvType, []byte("id,since\na,01/02/2026\n")).wants(t, 400, "INVALID", "since", "dates = 'DD/MM/YYYY'")
+	if res := d.post(contactsPath, csvType, []byte("id,since\na,01/02/2026\n")).result(t); res.Rejected != 1 || res.Errors[0].Question.Code != "date_order" {
+		t.Errorf("%+v", res)
+	}
 	d.post(contactsPath+"?dates=DD/MM/YYYY", csvType, []byte("id,since\na,01/02/2026\n")).result(t)
 	d.is("SELECT since FROM contacts WHERE id = 'a'", "2026-02-01")
 }
@@ -74,14 +76,17 @@ func TestTypesWiden(t *testing.T) {
 	t.Parallel()
 	d := openFrontend(t)
 	for _, amount := range []string{"12", "12.5", "12.505", "true", `"about 9"`} {
-		if res := d.post(visitsPath, jsonType, []byte(`{"contact":"a","time":"2026-01-01","amount":`+amount+`}`)).result(t); res.Events != 1 {
+		if res := d.post(visitsPath, jsonType, []byte(`{"contact":"a","time":"2026-01-01","amount":`+amount+`}`)).result(t); (res.Events == 1) != (amount[0] == '1') {
 			t.Errorf("%s: %+v", amount, res)
 		}
 	}
-	d.is("COUNT count(visit) = 5", "1")
+	d.is("COUNT count(visit) = 3", "1")
 	d.post(contactsPath, jsonType, []byte(`{"id":"a","zip":10001,"tags":"vip"}`)).result(t)
-	d.post(contactsPath, jsonType, []byte(`{"id":"b","zip":"00501","tags":["a","b"]}`)).result(t)
-	d.is("SELECT id, zip, size(tags) FROM contacts ORDER BY id", "a,10001,1\nb,00501,2")
+	d.post(contactsPath, jsonType, []byte(`{"id":"b","zip":"00501"}`)).result(t)
+	if res := d.post(contactsPath, jsonType, []byte(`{"id":"b","tags":["a","b"]}`)).result(t); res.Rejected != 1 {
+		t.Errorf("an array for a TEXT: %+v", res)
+	}
+	d.is("SELECT id, zip, tags FROM contacts ORDER BY id", "a,10001,vip\nb,00501,")
 }
 
 // TestRowsInOtherLetters: a column goes to the declared name that differs in capitals alone, and the answer says so.

@@ -12,16 +12,13 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// fitRounds is the number of attempts that Fit makes: with the requested types, with TEXT for those that proved too narrow, and
-// without changing those.
+// fitRounds is the number of attempts that Fit makes: with the requested types, and without those that the stored values do not fit.
 const fitRounds = 3
 
 // Fit evolves the schema so that target can store fields, and returns the new schema. target is contacts, an event type, an object
 // type or a look-up. In one change, Fit creates the missing fields as inferred, remembers their formats, and widens inferred types
 // without loss. Declared types and those that write.Stays protects are unchanged, so values that do not fit them are rejected per
 // row.
-//
-// A number may still have too many digits for its type. The caller can then call Fit again with TEXT for that field.
 func (w *Writer) Fit(ctx context.Context, base, target string, fields []write.Field) (*schema.Schema, error) {
 	wanted := append([]write.Field(nil), fields...)
 	version := w.node.Catalog().ClusterVersion()
@@ -34,6 +31,9 @@ func (w *Writer) Fit(ctx context.Context, base, target string, fields []write.Fi
 		}
 		if version < catalog.VersionOfFolderColumns {
 			wanted[i].Form.FromFolder = false
+		}
+		if version < catalog.VersionOfSafeDefaults {
+			wanted[i].Form = wanted[i].Form.WithoutAnswers()
 		}
 	}
 	for round := 1; ; round++ {
@@ -53,7 +53,7 @@ func (w *Writer) Fit(ctx context.Context, base, target string, fields []write.Fi
 			return sch, err
 		}
 		for _, m := range misfit.Misfits {
-			wanted = fallBackToText(wanted, misfit.Schema, m)
+			wanted = withoutConversion(wanted, misfit.Schema, m)
 		}
 	}
 }
@@ -72,21 +72,16 @@ func withoutForms(sch *schema.Schema) *schema.Schema {
 	return sch
 }
 
-// fallBackToText retargets a failed conversion to TEXT, which holds every value. If the conversion was to TEXT or SET, the field keeps
-// its type.
-func fallBackToText(wanted []write.Field, sch *schema.Schema, m change.Misfits) []write.Field {
+// withoutConversion lets a field keep its type after its conversion has failed.
+func withoutConversion(wanted []write.Field, sch *schema.Schema, m change.Misfits) []write.Field {
 	for _, c := range sch.Conversions {
 		if c.Event != m.Event || c.To != m.To {
 			continue
 		}
 		name := nameOf(sch, c)
-		next := schema.Type{Kind: schema.KindText}
-		if c.Type == next || c.Type.Kind == schema.KindSet {
-			next = schema.Type{}
-		}
 		for i := range wanted {
 			if wanted[i].Name == name {
-				wanted[i].Type = next
+				wanted[i].Type = schema.Type{}
 			}
 		}
 	}

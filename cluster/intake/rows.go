@@ -80,6 +80,8 @@ type RowError struct {
 	Line   int64  `json:"line,omitempty"` // in formats with lines
 	Column string `json:"column,omitempty"`
 	Reason string `json:"reason"`
+	// Question is set if the row has several readings. It is shared by the rows that one answer lets in.
+	Question *diag.Question `json:"question,omitempty"`
 }
 
 // Result is the outcome of a batch.
@@ -154,6 +156,9 @@ func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
 		return nil, err
 	}
 	ctx, lifts := consent.CountLifts(ctx)
+	if sch, err := w.store.Schema(req.Base); err == nil && req.Options.Format == tabular.CSV { // else the first batch reports the error
+		req.Options = ingest.ReadInto(req.Options, sch, stmt)
+	}
 	r, done, err := w.ReadRows(req.Body, req.Options)
 	if err != nil {
 		return nil, Unreadable(err)
@@ -395,7 +400,7 @@ func (in *upload) write(ctx context.Context, b *tabular.Batch, res *ingest.Resul
 		return in.writeLookup(in.step.Context(ctx), res.Lookup)
 	case res.Part == nil:
 		return nil
-	case in.key == "" && in.backlog != nil && (number > 0 || b.Source == tabular.BatchRows): // the only batch is one write, and so one step
+	case in.key == "" && in.backlog != nil && (number > 0 || b.Full): // the only batch is one write, and so one step
 		return in.enqueue(in.step.Context(ctx), res.Part)
 	case in.key == "":
 		return in.writePart(ctx, res.Part, node.Batch{})
@@ -463,7 +468,7 @@ func (in *upload) count(rows int64, rejected []tabular.RowError) {
 	in.wrote(change.Result{}, len(rejected))
 	for _, r := range rejected {
 		if len(in.total.Errors) < maxReported {
-			in.total.Errors = append(in.total.Errors, RowError{r.Row, r.Line, r.Column, r.Reason})
+			in.total.Errors = append(in.total.Errors, RowError{r.Row, r.Line, r.Column, r.Reason, r.Question})
 		}
 	}
 }

@@ -24,7 +24,7 @@ func (in *upload) mapBatch(ctx context.Context, b *tabular.Batch) (ingest.Result
 	if err != nil {
 		return ingest.Result{}, err
 	}
-	if b.Source == tabular.BatchRows { // more may follow
+	if b.Full { // more may follow
 		in.step.Hold(now)
 	}
 	if in.rows == nil {

@@ -79,7 +79,7 @@ func TestJSONThatIsNone(t *testing.T) {
 		{"```json\n[\n{\"id\":\"a\"}\n]\n```", "the fence of a text in Markdown", ""},
 		{`[{"id":"a","ltv":NaN}]`, "WITH (null = '…')", "null = 'NaN'"},
 		{`[{"id":"a","ltv":"n/a"}]`, "WITH (null = '…')", "null = 'n/a'"},
-		{"[{\"id\":\"a\",\"ltv\":null,\"city\":\"K\xf6ln\"}]", `it reads "Köln" with encoding = 'windows-1252'`, "encoding = 'windows-1252'"},
+		{"[{\"id\":\"a\",\"ltv\":null,\"city\":\"K\xf6ln\"}]", "the text is not UTF-8", "encoding = 'windows-1252'"},
 		{`{"id":"a","ltv":null,"day":"01/02/2026"}`, "WITH (dates = 'DD/MM/YYYY')", "dates = 'DD/MM/YYYY'"},
 	} {
 		copying := "COPY contacts FROM '" + s.file(fmt.Sprintf("%d.json", i), c.text) + "'"

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
-	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
@@ -29,6 +29,12 @@ type decision struct {
 }
 
 func (d *decision) changes() bool { return d.createsTable || len(d.fields) > 0 }
+
+// isDeniedWords says whether the cells for a field need a TEXT or a SET, which it may not become.
+func (d *decision) isDeniedWords(name string) bool {
+	kind := d.deniedTypes[name].Kind
+	return kind == schema.KindText || kind == schema.KindSet
+}
 
 // decide drafts the schema that the survey's findings require, and compiles the mapping against it. It does not change the base.
 func (im *Import) decide() (*decision, error) {
@@ -65,7 +71,10 @@ func (im *Import) decide() (*decision, error) {
 		return nil, err
 	}
 	way := func(name string, holds schema.Type) string { return im.retypeHint(d, name, holds) }
-	settings := rules{forms, im.cfg.Dialect.ExactIDs, im.hasIntegerKeys(d.plan), im.hasUndecidedKeys(d.plan), im.joinsIntegers(d.plan), im.cfg.Rounds, way}
+	settings := rules{
+		forms: forms, exactIDs: im.cfg.Dialect.ExactIDs, rounds: im.cfg.Rounds, retypeHint: way, question: im.rowQuestions(d, found),
+		integerKeys: im.hasIntegerKeys(d.plan), undecidedKeys: im.hasUndecidedKeys(d.plan), joinsIntegers: im.joinsIntegers(d.plan),
+	}
 	d.mapper, err = newMapper(d.plan, im.cfg.Options(im.sch).Clock, zone, settings, im.decideDays(d))
 	if err != nil {
 		return d, err
@@ -151,7 +160,10 @@ func (im *Import) uses(p *write.MappingPlan, d *decision) []tabular.Use {
 			u := &uses[column]
 			u.Known = u.Known.With(t.form)
 			u.New = u.New || isNew
-			u.Faithful = u.Faithful || d != nil && d.deniedTypes[t.name].Kind == schema.KindText
+			u.AnyCurrency = im.cfg.AnyCurrency
+			if d != nil && d.isDeniedWords(t.name) {
+				u.Keeps = t.typ
+			}
 			return u
 		}
 		for _, r := range t.readings {
@@ -159,6 +171,8 @@ func (im *Import) uses(p *write.MappingPlan, d *decision) []tabular.Use {
 		}
 		if i, direct := directColumn(t.x); direct && t.typ.Kind == schema.KindText {
 			read(i).AsFormer(t.form.Was, t.name)
+		} else if direct && t.typ.Numeric() && !t.inferred && !isNew && !im.isConverted(t.name) {
+			uses[i].DeclaredNumber = true
 		}
 	}
 	required := []plan.Expr{p.Contact, p.Key}
@@ -176,16 +190,25 @@ func (im *Import) uses(p *write.MappingPlan, d *decision) []tabular.Use {
 	return uses
 }
 
+// isConverted says whether the mapping gives a field an expression, such as a CAST, and not a bare column.
+func (im *Import) isConverted(name string) bool {
+	return slices.ContainsFunc(im.cfg.Stmt.Map, func(a ast.Assign) bool {
+		_, isCopied := a.X.(*ast.Name)
+		return !isCopied && strings.EqualFold(ast.Dotted(a.Name.Parts), name)
+	})
+}
+
 // draftTypes adds to the decision the formats to remember and the type widenings that the cells need.
 func (im *Import) draftTypes(d *decision, found []tabular.Finding) error {
 	var more []write.Field
 	for _, t := range im.allTargets(d.plan) {
-		f := write.Field{Name: t.name, Type: im.wider(d, &t, found)}
+		f := im.wider(d, &t, found)
 		if shown := im.observedForm(d, &t, found); !im.denied[write.Field{Name: t.name, Form: shown}] {
 			f.Form = shown
 		}
 		if i := slices.IndexFunc(d.fields, func(made write.Field) bool { return made.Name == t.name }); i >= 0 {
 			d.fields[i].Form = f.Form
+			d.fields[i].Codes, d.fields[i].Declared = f.Codes, f.Declared
 			d.fields[i].Type = schema.Widen(d.fields[i].Type, f.Type)
 		} else if f.Type.Storable() || f.Form != (schema.Form{}) {
 			d.fields = append(d.fields, f)
@@ -221,23 +244,24 @@ func (im *Import) observedForm(d *decision, t *target, found []tabular.Finding) 
 			shown = shown.With(found[r.column].Shown(r.as))
 		}
 	}
-	if !mayWiden {
-		shown.Words = schema.Words{}
-	}
+	shown = shown.With(im.layoutAnswer(d.plan, t))
 	if t.form.With(shown) == t.form {
 		return schema.Form{}
 	}
 	return shown
 }
 
-// wider returns the type to which a target should widen, or the zero Type if it need not or may not widen.
-func (im *Import) wider(d *decision, t *target, found []tabular.Finding) schema.Type {
+// wider returns the field with the type to which a target should widen, or with the zero Type if it need not or may not widen.
+func (im *Import) wider(d *decision, t *target, found []tabular.Finding) write.Field {
+	stays := write.Field{Name: t.name}
 	if !t.inferred {
-		return schema.Type{}
+		return stays
 	}
+	asked := stays
 	column, grown := t.typ, im.grown[t.name]
 	if i, direct := directColumn(t.x); direct {
 		column = found[i].Beside(t.typ)
+		asked.Codes, asked.Declared = found[i].HasCodes(), found[i].DeclaredType().Storable()
 	}
 	// A cast would cut off the time of day.
 	if i, direct := directColumn(t.x); direct && d.columns[i].Type.Kind == schema.KindTimestamp && (t.typ.Kind != schema.KindDate || !im.takesDays(t, i)) {
@@ -246,11 +270,12 @@ func (im *Import) wider(d *decision, t *target, found []tabular.Finding) schema.
 	// Numbers and times widen only after a conversion has failed, because 12.00 fits an INT. They then widen enough for the whole
 	// column.
 	if k := column.Kind; k != schema.KindText && k != schema.KindSet && schema.Widen(t.typ, grown) == t.typ {
-		return schema.Type{}
+		return stays
 	}
 	for _, want := range []schema.Type{schema.Widen(column, grown), schema.Widen(t.typ, grown)} {
-		if want != t.typ && im.mayWiden(t.name, want) {
-			return want
+		asked.Type = want
+		if want != t.typ && im.mayWiden(asked) {
+			return asked
 		}
 		if want != t.typ && !d.deniedTypes[t.name].Storable() {
 			if d.deniedTypes == nil {
@@ -259,12 +284,11 @@ func (im *Import) wider(d *decision, t *target, found []tabular.Finding) schema.
 			d.deniedTypes[t.name] = want
 		}
 	}
-	return schema.Type{}
+	return stays
 }
 
-func (im *Import) mayWiden(name string, to schema.Type) bool {
-	f := write.Field{Name: name, Type: to}
-	return !im.denied[f] && write.Stays(im.sch, im.cfg.Stmt.Target.Name, f, im.cfg.Options(im.sch)) == ""
+func (im *Import) mayWiden(f write.Field) bool {
+	return !im.denied[write.Field{Name: f.Name, Type: f.Type}] && write.Stays(im.sch, im.cfg.Stmt.Target.Name, f, im.cfg.Options(im.sch)) == ""
 }
 
 // requestWidening records the wider types that failed conversions need. It says whether any inferred field may widen further.
@@ -275,7 +299,7 @@ func (im *Import) requestWidening(misfits []misfit) (grew bool) {
 	for _, t := range targetsOf(im.decision.plan) {
 		for _, f := range misfits {
 			want := schema.Widen(schema.Widen(t.typ, im.grown[t.name]), f.Type)
-			if f.Name != t.name || !t.inferred || want == im.grown[t.name] || !im.mayWiden(t.name, want) {
+			if f.Name != t.name || !t.inferred || want == im.grown[t.name] || !im.mayWiden(write.Field{Name: t.name, Type: want}) {
 				continue
 			}
 			if im.grown == nil {
@@ -305,33 +329,4 @@ func (im *Import) retypeHint(d *decision, name string, holds schema.Type) string
 		return "; " + why + alter
 	}
 	return alter
-}
-
-// checkAmbiguity returns an error if the findings are ambiguous, or contradict how earlier batches were read. If bad rows are skipped
-// and no new field's type depends on the ambiguity, each affected row reports it instead.
-func (im *Import) checkAmbiguity(d *decision, found []tabular.Finding) error {
-	for i := range min(len(im.found), len(found)) {
-		if doubt := found[i].Contradicts(&im.found[i]); doubt != nil && !im.surveyed {
-			return im.ambiguityError(doubt)
-		}
-	}
-	for _, t := range im.allTargets(d.plan) {
-		if im.cfg.Skips && !im.lacks(d.plan, t.name) {
-			continue
-		}
-		for _, r := range t.readings {
-			if doubt := found[r.column].Doubt(r.as); doubt != nil {
-				return im.ambiguityError(doubt)
-			}
-		}
-	}
-	return nil
-}
-
-func (im *Import) ambiguityError(doubt *tabular.Doubt) error {
-	if file := im.cfg.Stmt.File; file != nil {
-		return diag.New(diag.Invalid, file.At, "%s", doubt.Error()).
-			WithHint("say how it is written: WITH (%s)", strings.ReplaceAll(doubt.Write, " or ", ") or WITH ("))
-	}
-	return diag.New(diag.Invalid, diag.Span{}, "%s", doubt.Error()).WithHint("say how it is written with a parameter of the URL: %s", doubt.Write)
 }

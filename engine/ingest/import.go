@@ -23,6 +23,8 @@ type Config struct {
 	Skips     bool // skip bad rows instead of failing at the first
 	// Rounds rounds a number whose scale exceeds that of a type that cannot widen. Otherwise its row is rejected.
 	Rounds bool
+	// AnyCurrency stores prices in several currencies without a question.
+	AnyCurrency bool
 	// Snapshot says that each row is complete, so a key of JSON that it lacks is null. Otherwise the stored value stays.
 	Snapshot bool
 	// RejectsUndeclared rejects the rows with a key of JSON that the table lacks and cannot get. Otherwise such a key fails the import.
@@ -64,6 +66,7 @@ type Import struct {
 	grown    map[string]schema.Type // per field: the type that failed conversions need
 	grownBy  map[string]string      // per field: the last such value, with its line
 	denied   map[write.Field]bool   // schema changes that must not be requested again
+	answered string                 // see tabular.Batch.Answered
 	report   reportState
 	matches  []Match // for the current batch; nil until resolved
 	ids      idFinder
@@ -98,7 +101,9 @@ func (im *Import) NeedsSurvey(first *tabular.Batch) (bool, error) {
 		return true, nil
 	}
 	err := im.outlineOf(first)
-	return err == nil && im.needsSurvey(), err
+	// Any later line of a CSV may raise a question, which must come before the first write.
+	mayAskLater := first.Full && slices.ContainsFunc(im.columns, func(c bind.Column) bool { return c.Text })
+	return err == nil && (mayAskLater || im.needsSurvey()), err
 }
 
 // Survey runs the inference pass over the whole file. next must use a separate reader from the one that feeds Map.
@@ -108,6 +113,9 @@ func (im *Import) Survey(ctx context.Context, next func() (*tabular.Batch, error
 		if errors.Is(err, io.EOF) {
 			im.surveyed = im.outline != nil
 			return nil
+		}
+		if err == nil {
+			err = im.checkLines(b)
 		}
 		if err == nil && !im.nothingParsed(b) {
 			err = im.surveyBatch(b)
@@ -163,6 +171,9 @@ func (im *Import) expect() {
 func (im *Import) outlineOf(b *tabular.Batch) error {
 	refusalsChanged := im.overflow.add(b, im.sch, im.cfg.Stmt.Target.Name)
 	if refusalsChanged || im.columns == nil || im.shape != b.Shape() {
+		if err := im.cfg.Dialect.CheckColumns(b.Columns); err != nil {
+			return diag.New(diag.Invalid, im.fileSpan(), "%v", err).WithHint("write the column's name as its header has it, as in decimal = 'amount=,'")
+		}
 		im.columns = make([]bind.Column, len(b.Columns))
 		im.shape = b.Shape()
 		im.outline = nil
@@ -260,6 +271,9 @@ func (im *Import) Draft(ctx context.Context, b *tabular.Batch) (Result, error) {
 
 func (im *Import) draft(ctx context.Context, b *tabular.Batch) (Result, error) {
 	im.matches = nil
+	if err := im.checkLines(b); err != nil {
+		return Result{}, err
+	}
 	if im.nothingParsed(b) {
 		return Result{Rejected: Unread(b)}, nil
 	}

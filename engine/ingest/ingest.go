@@ -25,6 +25,7 @@ import (
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/write"
@@ -58,7 +59,9 @@ type rules struct {
 	undecidedKeys bool // of a look-up
 	joinsIntegers bool // an INT may point to its keys
 	rounds        bool // see Config.Rounds
-	// way, if set, returns a hint for a value that the field rejects but that the type holds could store.
+	// question, if set, returns the question of a code that the cells of a target raise, or nil.
+	question func(*projection, diag.QuestionCode) *diag.Question
+	// retypeHint, if set, returns a hint for a value that the field rejects but that the type holds could store.
 	retypeHint func(name string, holds schema.Type) string
 }
 
@@ -67,7 +70,6 @@ type projection struct {
 	id      uint32
 	name    string
 	typ     schema.Type
-	form    schema.Form  // the field's remembered format
 	column  int          // the input column to convert directly, or −1
 	expr    *scalar.Expr // set if column is −1
 	sources []int        // the input columns that it reads
@@ -112,7 +114,6 @@ func newMapper(p *write.MappingPlan, clock int64, zone *calendar.Zone, r rules, 
 		if err != nil {
 			return nil, err
 		}
-		c.form = t.form
 		m.projections = append(m.projections, c)
 	}
 	return m, nil
@@ -240,6 +241,7 @@ type mappedBatch struct {
 	ids, keys, times, eventIDs *change.Column // nil where the mapping has none
 	sought                     change.Column  // under By, the values by which the rows have found ids
 
+	questions     map[askedQuestion]*diag.Question
 	misfits       []misfit
 	mended        repairCounts
 	nullWords     nullWords
@@ -250,6 +252,7 @@ type mappedBatch struct {
 // badCell is the reason for rejecting a row, with the offending input column if there is one.
 type badCell struct {
 	column, reason string
+	question       *diag.Question
 	filtered       bool // the row is not rejected, but left out by WHERE
 }
 
@@ -431,7 +434,7 @@ func (t *mappedBatch) part(cols []change.Column) change.Part {
 // dictionaryEncode dictionary-encodes a text column whose values repeat. It reuses the file's dictionary if conversion left the texts
 // unchanged.
 func (t *mappedBatch) dictionaryEncode(col *change.Column, c *projection) {
-	if c.column >= 0 && c.column < len(t.b.Columns) && c.form.Was.Kind == schema.KindNull {
+	if c.column >= 0 && c.column < len(t.b.Columns) {
 		if from := &t.b.Columns[c.column]; from.Type == c.typ && from.Coded() && len(from.Codes) == col.Texts.Len() {
 			col.Codes = from.Codes
 			col.Texts = from.Dict
@@ -464,7 +467,7 @@ func (t *mappedBatch) rejected() []tabular.RowError {
 	out := Unread(t.b)
 	for i := range t.b.Rows {
 		if bad, ok := t.bad[i]; ok && !bad.filtered {
-			out = append(out, tabular.RowError{Row: t.b.Row[i], Line: t.b.Line[i], Column: bad.column, Reason: bad.reason})
+			out = append(out, tabular.RowError{Row: t.b.Row[i], Line: t.b.Line[i], Column: bad.column, Reason: bad.reason, Question: bad.question})
 		}
 	}
 	sortByRow(out)

@@ -15,7 +15,7 @@ type plainDecision struct {
 
 // mayBePlain says whether the batch is the import's entire input, and no option affects how its cells are read.
 func (im *Import) mayBePlain(b *tabular.Batch) bool {
-	return im.cached != nil && im.outline.Table == nil && b.First == 1 && b.Source < tabular.BatchRows && im.cfg.Dialect.LeavesCellsOpen()
+	return im.cached != nil && im.outline.Table == nil && b.First == 1 && !b.Full && b.Answered == "" && im.cfg.Dialect.LeavesCellsOpen()
 }
 
 func allPlain(uses []tabular.Use, b *tabular.Batch) bool {

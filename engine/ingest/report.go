@@ -71,7 +71,7 @@ func (im *Import) Report() Report {
 		r.Notices,
 		tabular.TopicFormats.Notices(im.notesOnTextComparisons()...),
 		tabular.TopicFormats.Notices(im.notesOnMidnights()...),
-		im.report.mended.notices(p.Table == nil),
+		im.report.mended.notices(),
 		im.report.nullWords.notices(im.cfg.Dialect.Nulls),
 	)
 	r.Notes = tabular.TextsOf(r.Notices)
@@ -119,13 +119,7 @@ func (im *Import) causeOf(name string, is schema.Type) string {
 	if is.Kind != schema.KindText && is.Kind != schema.KindSet {
 		return ""
 	}
-	if cause := im.decision.causes[name]; cause != "" {
-		return cause
-	}
-	if cell := im.grownBy[name]; cell != "" { // the base has found stored values that the wider number would round
-		return fmt.Sprintf("%s needs a %s, which does not hold all stored values", cell, im.grown[name])
-	}
-	return ""
+	return im.decision.causes[name]
 }
 
 func (im *Import) reasonOf(p *write.MappingPlan, name string) string {
@@ -146,7 +140,6 @@ const (
 	integerKeys
 	paddedKeys
 	unmendedKeys
-	respeltTexts
 )
 
 var repairNotes = [...]struct{ noun, says string }{
@@ -158,7 +151,6 @@ var repairNotes = [...]struct{ noun, says string }{
 	integerKeys:  {"key", "the spelling of %s such as %s became that of a plain integer; ids = 'exact' takes them as they are written"},
 	paddedKeys:   {"key", "the leading zeros of %s such as %s were kept, so no INT finds these rows; to join them, map the key with CAST(… AS INT)"},
 	unmendedKeys: {"key", "the decimals or blanks of %s such as %s were kept, so no INT finds these rows; to join them, map the key with CAST(… AS INT)"},
-	respeltTexts: {"text", "the spelling of %s such as %s became that of the values from before the column was a TEXT"},
 }
 
 type repairCounts [len(repairNotes)]repairCount
@@ -181,19 +173,10 @@ func (t *repairCounts) add(more repairCounts) {
 	}
 }
 
-func (t *repairCounts) notices(canAlterType bool) (out []tabular.Notice) {
+func (t *repairCounts) notices() (out []tabular.Notice) {
 	for i, note := range repairNotes {
-		if i == respeltTexts && canAlterType {
-			note.says += "; ALTER … TYPE TEXT ends that"
-		} else if i == respeltTexts {
-			note.says += "; to keep the file's spelling, drop the look-up and load it again"
-		}
-		topic := tabular.TopicIDs
-		if i == respeltTexts {
-			topic = tabular.TopicFormats
-		}
 		if t[i].n > 0 {
-			out = append(out, tabular.Notice{Topic: topic, Text: fmt.Sprintf(note.says, phrase.Counted(t[i].n, note.noun), t[i].example)})
+			out = append(out, tabular.Notice{Topic: tabular.TopicIDs, Text: fmt.Sprintf(note.says, phrase.Counted(t[i].n, note.noun), t[i].example)})
 		}
 	}
 	return out

@@ -10,7 +10,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A declared type converts whatever it can, so a declared INT stores 01067 as 1067. The statements that a load advises therefore
+// A declared type never widens, and converts whatever it can: it stores TRY10 as 10. The statements that a load advises therefore
 // leave a type inferred unless the user has chosen it.
 
 // Retype returns the statements that give a target's field a wider type.

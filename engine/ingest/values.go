@@ -17,18 +17,13 @@ import (
 // column computes a target for every row. Rows that fail are rejected and hold nothing.
 func (t *mappedBatch) column(c *projection) change.Column {
 	var col change.Column
-	form := computed
 	switch {
 	case c.column >= len(t.b.Columns): // a key of JSON that only later rows have
 		return t.buildColumn(c, func(int) (schema.Value, change.Op) { return schema.Value{}, c.opOfAbsent() })
 	case c.column >= 0:
 		col = t.converted(c)
-		form = t.b.Columns[c.column].Form
 	default:
 		col = t.evaluated(c)
-	}
-	if c.form.Was.Kind != schema.KindNull && c.typ.Kind == schema.KindText {
-		t.respell(&col, c, form)
 	}
 	for row := 0; c.clearsAbsent && row < len(col.Ops); row++ {
 		if col.Ops[row] == change.OpSkip {
@@ -52,6 +47,14 @@ func (t *mappedBatch) converted(c *projection) change.Column {
 	from := &t.b.Columns[c.column]
 	col, errs := tabular.Convert(from, t.b.Rows, c.id, c.typ, t.m.env.Zone)
 	for _, e := range errs {
+		_, wasRejected := t.bad[e.Row]
+		if e.Asks != "" { // no type widens for a value that is in doubt
+			t.reject(e.Row, from.Name, e.Reason)
+			if !wasRejected {
+				t.ask(e.Row, c, e.Asks)
+			}
+			continue
+		}
 		holds := c.typ
 		v := from.Value(e.Row, t.m.env.Zone)
 		if v.Kind == schema.KindText && from.Form != nil {
@@ -63,6 +66,9 @@ func (t *mappedBatch) converted(c *projection) change.Column {
 		wasRounded := t.roundCell(c, from, e.Row, &col)
 		if !wasRounded {
 			t.reject(e.Row, from.Name, reason)
+		}
+		if !wasRounded && !wasRejected && holds == c.typ {
+			t.ask(e.Row, c, QuestionOtherType)
 		}
 	}
 	return col
@@ -108,7 +114,11 @@ func (t *mappedBatch) evaluated(c *projection) change.Column {
 					return nearest, change.OpSet
 				}
 			}
+			_, wasRejected := t.bad[i]
 			t.reject(i, "", reason)
+			if !wasRejected {
+				t.ask(i, c, tabular.QuestionOf(err))
+			}
 		}
 		if err != nil || v.Null() && r.lacks {
 			return schema.Value{}, change.OpSkip
@@ -137,29 +147,4 @@ func (t *mappedBatch) buildColumn(c *projection, value func(row int) (schema.Val
 		return cols[0]
 	}
 	return change.Column{ID: c.id, Type: c.typ}
-}
-
-// respell normalises the texts of a field that was widened to TEXT, so that they match the values that were converted then.
-func (t *mappedBatch) respell(col *change.Column, c *projection, form *tabular.Form) {
-	var texts change.Strings
-	for i := range t.b.Rows {
-		text := string(col.Text(i))
-		if !c.form.Was.Numeric() || !t.isString(c, i) {
-			text = form.Respelt(text, c.form, t.m.env.Zone)
-		}
-		texts.AppendString(text)
-		if text != string(col.Text(i)) {
-			t.mended[respeltTexts].add(col.Text(i))
-		}
-	}
-	col.Texts = texts
-}
-
-// isString says whether a target's cell is a text in a format that has numbers too, so that its sender meant a text.
-func (t *mappedBatch) isString(c *projection, row int) bool {
-	if c.column < 0 {
-		return false
-	}
-	from := &t.b.Columns[c.column]
-	return from.Kinds != nil && from.Kinds[row] == tabular.CellText || !from.Untyped && from.Type.Kind == schema.KindText
 }

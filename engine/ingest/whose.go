@@ -25,7 +25,7 @@ type Find func(ctx context.Context, values []string, more bool) ([]Match, error)
 func (im *Import) match(ctx context.Context, b *tabular.Batch) (err error) {
 	m := im.decision.mapper
 	if m.plan.By != "" && im.matches == nil {
-		im.matches, err = im.cfg.Find(ctx, m.lookupKeys(b), b.Source == tabular.BatchRows)
+		im.matches, err = im.cfg.Find(ctx, m.lookupKeys(b), b.Full)
 		if err == nil && len(im.matches) != b.Rows {
 			err = fmt.Errorf("contacts were sought for %d rows, and the answer is about %d", b.Rows, len(im.matches))
 		}

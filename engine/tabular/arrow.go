@@ -185,6 +185,7 @@ func (r *arrowReader) add(b *Batch) error {
 			continue
 		}
 		reason := r.cols[i].read(c, b.Rows, plain(a), r.at)
+		b.bytes += c.uncounted
 		if err := r.memory.addTexts(c); err != nil {
 			return fmt.Errorf("row %d, column %s: %w", r.row, c.Name, err)
 		}

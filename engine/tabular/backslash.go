@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"regexp"
+	"strings"
 
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/storage/schema"
@@ -19,15 +20,20 @@ const (
 	backslashUnknown backslashMode = iota // it is a character, and a note tells if it may be an escape
 	backslashEscapes
 	backslashLiteral
+	backslashBeforeQuotes // it protects only a quote or another backslash, in a quoted field
 )
 
 // controlCharacters are the escapes that do not stand for their own second character.
 var controlCharacters = map[byte]byte{'0': 0, 'b': '\b', 'f': '\f', 'n': '\n', 'r': '\r', 't': '\t', 'v': '\v', 'Z': 0x1a}
 
 func (d *Dialect) setEscapes(value string) error {
+	if strings.EqualFold(value, "quotes") {
+		d.backslash = backslashBeforeQuotes
+		return nil
+	}
 	on, err := scalar.ParseBool(value)
 	if err != nil {
-		return fmt.Errorf("escapes is true or false, not %q", value)
+		return fmt.Errorf("escapes is true, false or 'quotes', not %q", value)
 	}
 	d.backslash = backslashLiteral
 	if on {
@@ -38,7 +44,7 @@ func (d *Dialect) setEscapes(value string) error {
 
 // parseEscaped is parse under backslashEscapes. Between tabs a quote is a character like any other.
 func (c *csvReader) parseEscaped(data []byte, eof bool) (row csvRow, n int, ok bool) {
-	c.fields = c.fields[:0]
+	c.clearFields()
 	c.spare = c.spare[:0]
 	start := 0
 	inQuotes := false
@@ -116,6 +122,7 @@ func (c *csvReader) addEscaped(raw []byte, enclosed bool) {
 		c.spare = append(c.spare, char)
 	}
 	c.fields = append(c.fields, field{text: c.spare[kept:], quoted: quoted, empty: empty})
+	c.limitFields()
 }
 
 var commonEscape = regexp.MustCompile(`\\[\\nt]`)

@@ -6,14 +6,19 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/zeebo/xxh3"
 )
 
-// BatchRows is the number of source rows in a batch, and so in a block of a load. All batches of a file but
-// the last have exactly as many, rows with errors included, whatever the file's own blocks are.
+// BatchRows is the most source rows in a batch, and so in a block of a load. Rows with errors count, and the file's own blocks do not
+// matter.
 const BatchRows = 8192
+
+// BatchBytes ends a batch before it has BatchRows, so that long rows need no more memory than short ones. The row that reaches it is the
+// last. The same file is always cut in the same places, which a resumed load relies on.
+const BatchBytes = 16 << 20
 
 // fewRows is the capacity with which the arrays of a batch begin, so that those of a small request need not grow.
 const fewRows = 16
@@ -104,10 +109,11 @@ func (c *Column) Missing(i int) bool { return i>>6 < len(c.Absent) && c.Absent[i
 
 // RowError is a row that is not in its batch because it could not be read.
 type RowError struct {
-	Row    int64 // number of the source row, from 1
-	Line   int64 // line in the file, or the row's number in formats without lines
-	Column string
-	Reason string
+	Row      int64 // number of the source row, from 1
+	Line     int64 // line in the file, or the row's number in formats without lines
+	Column   string
+	Reason   string
+	Question *diag.Question // if the row has several readings, and an answer would let it in
 }
 
 // Where names the place of the row: its line where the file has lines, else its number.
@@ -145,12 +151,17 @@ type Batch struct {
 	Line      []int64 // source line per row
 	RowErrors []RowError
 	Hash      uint64 // of the decoded content: independent of compression, row groups and encodings
+	Full      bool   // it has ended at BatchRows or BatchBytes, so more rows may follow
+	// Answered is what an option has declared about a line of this batch or an earlier one, as a line of schema.Form.Answers.
+	Answered string
 
 	// Each is the array whose elements the rows are (Dialect.Each), and Element has each row's position in it, from 0. Otherwise both
 	// are empty.
 	Each    string
 	Element []int
 
+	bytes        int // of the rows, as the source has them
+	absent       int // cells of keys that rows of JSON lack, which take memory too
 	names        map[string]int
 	halved       map[uint64]bool // the hashes of the texts in which half of a surrogate pair was replaced
 	rejectedHash xxh3.Hasher     // content of rows with errors
@@ -187,6 +198,8 @@ func (b *Batch) reset(first int64) {
 	b.Source = 0
 	b.Rows = 0
 	b.Hash = 0
+	b.bytes = 0
+	b.absent = 0
 	b.Row = slices.Grow(b.Row[:0], fewRows)
 	b.Line = slices.Grow(b.Line[:0], fewRows)
 	b.Each = ""
@@ -223,6 +236,7 @@ func (b *Batch) addColumn(c Column) int {
 	i := len(b.Columns)
 	b.names[c.Name] = i
 	b.Columns = append(b.Columns, c)
+	b.absent += b.Rows
 	for row := range b.Rows {
 		b.Columns[i].absent(row)
 	}
@@ -239,13 +253,15 @@ func (b *Batch) addRow(line int64) {
 
 // addError records a rejected row. raw goes into the batch's hash.
 func (b *Batch) addError(line int64, column, reason string, raw []byte) {
-	b.RowErrors = append(b.RowErrors, RowError{b.First + int64(b.Source), line, column, reason})
+	b.RowErrors = append(b.RowErrors, RowError{Row: b.First + int64(b.Source), Line: line, Column: column, Reason: reason})
 	_, _ = b.rejectedHash.Write(raw)
 	b.Source++
 }
 
 // full says whether the batch has all the source rows it may have.
-func (b *Batch) full() bool { return b.Source >= BatchRows }
+func (b *Batch) full() bool {
+	return b.Source >= BatchRows || b.Source > 0 && b.bytes+cellBytes*b.absent >= BatchBytes
+}
 
 // The appenders below add row's cell; rows come in order, one cell each.
 

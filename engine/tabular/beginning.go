@@ -2,6 +2,8 @@ package tabular
 
 import (
 	"bytes"
+	"cmp"
+	"regexp"
 	"slices"
 
 	"github.com/musterdb/muster/engine/tabular/rowtext"
@@ -14,30 +16,34 @@ type sample struct {
 	filled   int     // fields that hold something
 	title    bool    // a row of nothing follows
 	bad      bool    // its quotes are wrong
-	escaped  bool    // a row so far has a backslash before a quote
 }
 
 // beginning is the prefix of a file from which its layout is detected.
 type beginning struct {
-	text  []byte
-	whole bool // there is no more of it
-	quote byte
+	text    []byte
+	whole   bool // there is no more of it
+	quote   byte
+	escaped bool // see csvReader
+}
+
+func (d *Dialect) beginning(text []byte, whole bool) beginning {
+	return beginning{text: text, whole: whole, quote: cmp.Or(d.quote, '"'), escaped: d.backslash == backslashBeforeQuotes}
 }
 
 // rows parses the first rows with the given delimiter, and skips blank ones.
 func (b beginning) rows(comma byte) []sample {
-	c := csvReader{comma: comma, quote: b.quote}
+	c := csvReader{comma: comma, quote: b.quote, escaped: b.escaped}
 	head := b.text
 	var rows []sample
 	for at, line := 0, 0; at < len(head) && len(rows) < layoutRows; {
-		row, n, ok := c.parseAny(head[at:], b.whole)
+		row, n, ok := c.parse(head[at:], b.whole)
 		if !ok || n == 0 {
 			break
 		}
 		if row.bad != "" && len(firstLine(head[at:])) < n { // a stray quote must not hide the rows below it
 			n, _ = c.parseLine(head[at:], true)
 		}
-		s := sample{at: at, line: line, bad: row.bad != "", escaped: c.escaped}
+		s := sample{at: at, line: line, bad: row.bad != ""}
 		for _, f := range c.fields {
 			if len(bytes.TrimSpace(f.text)) > 0 {
 				s.filled++
@@ -55,8 +61,14 @@ func (b beginning) rows(comma byte) []sample {
 	return withoutFooter(rows)
 }
 
+// rowCount matches the line with which psql and sqlcmd end a table.
+var rowCount = regexp.MustCompile(`^\(\d+ rows?( affected)?\)$`)
+
 // withoutFooter leaves out the lines of one field that follow a table and a blank line: they may be more than its rows.
 func withoutFooter(rows []sample) []sample {
+	if last := len(rows) - 1; last > 0 && len(rows[last].fields) == 1 && rowCount.Match(rows[last].fields[0].text) {
+		rows = rows[:last]
+	}
 	end := len(rows)
 	for end > 0 && len(rows[end-1].fields) == 1 && (rows[end-1].fields[0].quoted || !bytes.ContainsAny(rows[end-1].fields[0].text, ",;\t|")) {
 		end--

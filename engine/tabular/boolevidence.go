@@ -3,14 +3,11 @@ package tabular
 import (
 	"slices"
 	"strings"
-
-	"github.com/musterdb/muster/storage/schema"
 )
 
 // boolEvidence tells by which words a column says true and false.
 type boolEvidence struct {
-	seen  uint32       // a bit for each word of boolWords
-	words schema.Words // of several spellings of a word, the first in the order of bytes
+	seen uint32 // a bit for each word of boolWords
 }
 
 // boolWords are pairs for true and false. Digits are read as such, but make no BOOL.
@@ -33,13 +30,6 @@ func (t *boolEvidence) cell(text string) bool {
 		return false
 	}
 	t.seen |= 1 << i
-	spelt := &t.words.True
-	if i%2 == 1 {
-		spelt = &t.words.False
-	}
-	if *spelt == "" || text < *spelt {
-		*spelt = strings.Clone(text)
-	}
 	return true
 }
 

@@ -37,12 +37,13 @@ func (o *cellObjects) fill(b *Batch) error {
 	if err := o.addColumns(b); err != nil {
 		return err
 	}
-	b.halved = o.in.halved
+	b.halved, b.bytes, b.absent, b.Answered = o.in.halved, o.in.bytes, o.in.absent, o.in.Answered
 	_, _ = b.rejectedHash.Write(o.in.rejectedHash.Sum(nil))
 	// Rows and errors are replayed in source order, so that both keep their row numbers.
 	for row, bad := 0, o.in.RowErrors; b.Source < o.in.Source; {
 		if len(bad) > 0 && bad[0].Row == b.First+int64(b.Source) {
 			b.addError(bad[0].Line, bad[0].Column, bad[0].Reason, nil)
+			b.RowErrors[len(b.RowErrors)-1].Question = bad[0].Question
 			bad = bad[1:]
 			continue
 		}

@@ -100,7 +100,7 @@ func (c *Chain) peek(path string) error {
 			continue
 		}
 		// The files disagree, as when pandas has made floats of one part. The survey then finds one type for the texts of all.
-		*head = Column{Name: head.Name, Untyped: true, Form: c.opt.Dialect.form(), inFiles: true}
+		*head = Column{Name: head.Name, Untyped: true, Form: c.opt.Dialect.form().of(head.Name), inFiles: true}
 	}
 	return nil
 }
@@ -225,6 +225,8 @@ func (c *Chain) align(b *Batch) error {
 	out.Source = b.Source
 	out.Rows = b.Rows
 	out.Hash = b.Hash
+	out.Full = b.Full
+	out.Answered = b.Answered
 	out.Line = b.Line
 	out.halved = b.halved
 	out.Row = out.Row[:0]

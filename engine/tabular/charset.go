@@ -1,123 +1,122 @@
 package tabular
 
 import (
+	"bufio"
 	"bytes"
-	"fmt"
-	"strings"
-	"unicode"
+	"cmp"
+	"errors"
 	"unicode/utf8"
 
-	"golang.org/x/text/encoding/htmlindex"
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/charmap"
+	"golang.org/x/text/transform"
 )
 
-// notUTF8 is misencoded for a field of a CSV, which spreadsheets can save again.
-func notUTF8(text []byte) string { return misencoded(text, "save the file as \"CSV UTF-8\"") }
+// A declared encoding may be wrong, for a whole file or for some of its lines. Nothing is repaired. The text that is concerned gets one
+// of these sequences, which are no UTF-8, so that its row is rejected if its column is read.
+var (
+	markUndefined = []byte("\xff\xfe\xff") // for bytes that the encoding does not have
+	markUTF8      = []byte("\xff\xfd\xff") // for a character of a line that is in UTF-8 instead
+)
 
-// misencoded builds the message for invalid UTF-8. It shows the text in likely Windows encodings, so that the user can recognise
-// the right one. save is an optional alternative remedy.
-func misencoded(text []byte, save string) string {
-	const shown = 48
-	at, wrong, foreign := -1, 0, 0 // bytes that are not UTF-8 and where they begin; letters that it writes with several
-	for i := 0; i < len(text); {
-		r, n := utf8.DecodeRune(text[i:])
-		switch {
-		case r == utf8.RuneError && n < 2:
-			wrong++
-			if at < 0 {
-				at = i
-			}
-		case n > 1:
-			foreign++
-		}
-		i += n
+// misencoded says what is wrong with a text that is no valid UTF-8.
+func misencoded(text []byte) string {
+	switch {
+	case bytes.Contains(text, markUTF8):
+		return "the text is UTF-8 and not in the declared encoding; leave the option out, or if other lines need it, export all rows in one encoding"
+	case bytes.Contains(text, markUndefined):
+		return "the text has bytes that the declared encoding does not have; declare the right one, or save the file as UTF-8"
 	}
-	if wrong == 1 && foreign > 0 {
-		return fmt.Sprintf("a letter in %q is damaged: it is not UTF-8, though the others are", bytes.ToValidUTF8(text[:min(len(text), shown)], []byte("\uFFFD")))
-	}
-	part := text[:min(len(text), shown)]
-	if at >= shown/2 {
-		part = text[at-shown/2+1 : min(len(text), at+shown/2)]
-	}
-	var ways []string
-	seen := map[string]bool{}
-	for _, name := range guesses(part) {
-		e, err := htmlindex.Get(name)
-		if err != nil {
-			continue
-		}
-		read, err := e.NewDecoder().Bytes(part)
-		s := string(read)
-		if len(part) < len(text) {
-			s = strings.TrimRight(s, "\uFFFD") // of a letter that was cut
-		}
-		if err != nil || !readable(s) || mixesScripts(s) || seen[s] {
-			continue
-		}
-		seen[s] = true
-		ways = append(ways, fmt.Sprintf("%q with encoding = '%s'", s, name))
-		if len(ways) == 3 {
-			break
-		}
-	}
-	out := "the text is not UTF-8"
-	if len(ways) > 0 {
-		out += "; it reads " + strings.Join(ways, ", ")
-		if save != "" {
-			save = "or " + save
-		}
-	}
-	if save != "" {
-		out += "; " + save
-	}
-	return out
+	return "the text is not UTF-8; save the file as UTF-8, or say its encoding, as in encoding = 'windows-1252'"
 }
 
-// guesses returns the encodings to try, the likeliest first: in texts of Latin letters single bytes are foreign, in
-// Cyrillic ones nearly all, in East Asian ones pairs.
-func guesses(text []byte) []string {
-	high, runs := 0, 0
-	for i, c := range text {
-		if c < utf8.RuneSelf {
-			continue
-		}
-		high++
-		if i == 0 || text[i-1] < utf8.RuneSelf {
-			runs++
-		}
-	}
-	if high < 2*runs {
-		return []string{"windows-1252", "windows-1250", "windows-1251", "shift_jis"} // whose second bytes are often ASCII
-	}
-	return []string{"windows-1251", "gbk", "shift_jis", "euc-kr", "big5", "windows-1252", "windows-1250"}
+// decoder converts a stream in a declared encoding to UTF-8, line by line.
+type decoder struct {
+	in      *bufio.Reader
+	charset encoding.Encoding
+	decode  *encoding.Decoder
+	// confirmed says that some line is no UTF-8, so that the encoding is right for at least a part of the stream.
+	confirmed bool
+
+	raw     []byte // read and not decoded yet
+	decoded bytes.Reader
+	memory  []byte // of decoded
+	err     error
 }
 
-func readable(s string) bool {
-	return !strings.ContainsFunc(s, func(r rune) bool { return r == utf8.RuneError || unicode.Is(unicode.C, r) && r != '\t' })
+func newDecoder(in *bufio.Reader, charset encoding.Encoding) *decoder {
+	head, err := in.Peek(layoutBytes)
+	if err == nil {
+		head = head[:wholeCharacters(head)]
+	}
+	return &decoder{in: in, charset: charset, decode: charset.NewDecoder(), confirmed: !utf8.Valid(head)}
 }
 
-// mixesScripts says whether a text has a word that nobody writes, as Mьller: the sign of a wrong encoding.
-func mixesScripts(text string) bool {
-	const firstEastAsian = 0x2E80
-	for word := range strings.FieldsFuncSeq(text, func(r rune) bool { return !unicode.IsLetter(r) }) {
-		latin, cyrillic := 0, 0
-		run, longestRun := 0, 0 // of East Asian letters
-		for _, r := range word {
-			switch {
-			case unicode.Is(unicode.Latin, r):
-				latin++
-				run = 0
-			case unicode.Is(unicode.Cyrillic, r):
-				cyrillic++
-			case r >= firstEastAsian:
-				run++
-				longestRun = max(longestRun, run)
+// wholeCharacters returns the length of a part of a text that ends between two characters. No encoding that comes here has a byte
+// below the digits within a character.
+func wholeCharacters(text []byte) int {
+	n := len(text)
+	for n > 0 && text[n-1] >= '0' {
+		n--
+	}
+	return n
+}
+
+// Read is part of io.Reader.
+func (d *decoder) Read(p []byte) (int, error) {
+	for d.decoded.Len() == 0 {
+		if d.err != nil {
+			return 0, d.err
+		}
+		d.decodeLine()
+	}
+	return d.decoded.Read(p)
+}
+
+func (d *decoder) decodeLine() {
+	more, err := d.in.ReadSlice('\n')
+	d.raw = append(d.raw, more...)
+	end := len(d.raw)
+	if !errors.Is(err, bufio.ErrBufferFull) {
+		d.err = err
+	} else if whole := wholeCharacters(d.raw); whole > 0 || end < MaxLineBytes {
+		end = whole
+	}
+	line := d.raw[:end]
+	d.memory = d.memory[:0]
+	if d.isUTF8(line) {
+		for _, r := range string(line) {
+			if r < utf8.RuneSelf {
+				d.memory = append(d.memory, byte(r))
+			} else {
+				d.memory = append(d.memory, markUTF8...)
 			}
 		}
-		// East Asian texts have no blanks, so Latin letters may stand beside them, as in iPhone手机 and T恤. A wrong encoding
-		// makes single letters of the accents in a Latin word.
-		if latin > 0 && cyrillic > 0 || latin > 1 && longestRun == 1 {
-			return true
+	} else {
+		d.memory, _, err = transform.Append(d.decode, d.memory, line)
+		d.err = cmp.Or(err, d.err)
+		replacement := []byte("\uFFFD")
+		if bytes.Contains(d.memory, replacement) {
+			d.memory = bytes.ReplaceAll(d.memory, replacement, markUndefined)
 		}
 	}
-	return false
+	d.decoded.Reset(d.memory)
+	d.raw = append(d.raw[:0], d.raw[end:]...)
+}
+
+// isUTF8 says whether a line is in UTF-8 rather than in the declared encoding. A few words are valid in both, as RÓŻA of windows-1250
+// is, but then they give letters that the encoding lacks.
+func (d *decoder) isUTF8(line []byte) bool {
+	if !bytes.ContainsFunc(line, func(r rune) bool { return r >= utf8.RuneSelf }) {
+		return false
+	}
+	if !utf8.Valid(line) {
+		d.confirmed = true
+		return false
+	}
+	singleBytes, isSingleByte := d.charset.(*charmap.Charmap)
+	return !d.confirmed || isSingleByte && bytes.ContainsFunc(line, func(r rune) bool {
+		_, has := singleBytes.EncodeRune(r)
+		return has && r >= utf8.RuneSelf
+	})
 }

@@ -3,30 +3,38 @@ package tabular
 import (
 	"strings"
 	"testing"
-
-	"golang.org/x/text/encoding/htmlindex"
 )
 
-// TestMessagesOfEncodings saves words as Windows does in some countries: the message must show the word beside the
-// encoding that reads it.
-func TestMessagesOfEncodings(t *testing.T) {
-	for name, word := range map[string]string{
-		"windows-1252": "Müller", "windows-1250": "Łódź", "windows-1251": "Москва", "shift_jis": "猟伎表ォエガジ", "gbk": "北京市", "euc-kr": "서울특별시",
+// TestDeclaredEncodingMayBeWrong: a row is rejected, and never garbled, if its bytes contradict the option.
+func TestDeclaredEncodingMayBeWrong(t *testing.T) {
+	const isUTF8, undefined = "! column name: the text is UTF-8 and not", "! column name: the text has bytes that"
+	for _, c := range []struct {
+		encoding, rows string
+		want           []string
+	}{
+		{"windows-1252", "M\xfcller\nBob", []string{`"Müller"`, `"Bob"`}},
+		{"windows-1252", "Müller\nŁukasz\nBob", []string{"1/2" + isUTF8, "2/3" + isUTF8, `"Bob"`}},
+		{"windows-1252", "M\xfcller\nMüller", []string{`1/2: "Müller"`, "2/3" + isUTF8}},
+		{"windows-1252", "Müller\nM\xfcller", []string{"1/2" + isUTF8, `2/3: "Müller"`}},
+		{"windows-1252", "a\x81b", []string{undefined}},
+		{"windows-1250", "\xa3\xf3d\x9f\nR\xd3\xafA", []string{`"Łódź"`, `"RÓŻA"`}},
+		{"windows-1251", "Москва", []string{isUTF8}},
+		{"gbk", "\xb1\xb1\xbe\xa9\n\xc2\xac", []string{`"北京"`, `"卢"`}},
+		{"gbk", "北京", []string{isUTF8}},
+		{"shift_jis", "\x95\x5c\x83", []string{undefined}},
+		{"gbk", strings.Repeat("a \xb1\xb1", bufferBytes/2), []string{strings.Repeat("a 北", bufferBytes/2)}},
+		{"utf-8", "M\xfcller", []string{"not UTF-8; save the file as UTF-8, or say its encoding"}},
 	} {
-		e, err := htmlindex.Get(name)
-		if err != nil {
+		opt := Options{Format: CSV}
+		if err := opt.Dialect.Set("encoding", c.encoding); err != nil {
 			t.Fatal(err)
 		}
-		saved, err := e.NewEncoder().Bytes([]byte(word))
-		if err != nil {
-			t.Fatal(err)
+		got, err := dump(strings.NewReader("name\n"+c.rows), opt)
+		for _, want := range c.want {
+			if err != nil || !strings.Contains(got, want) {
+				t.Errorf("%s, %.40q: %.200s, %v; want %.40s", c.encoding, c.rows, got, err, want)
+			}
 		}
-		if got, want := notUTF8(saved), `"`+word+`" with encoding = '`+name+`'`; !strings.Contains(got, want) {
-			t.Errorf("%s: %s, want %s", name, got, want)
-		}
-	}
-	if got := notUTF8([]byte("M\xebi Łódź")); !strings.Contains(got, "damaged") {
-		t.Errorf("one letter of another encoding: %s", got)
 	}
 }
 
@@ -65,36 +73,5 @@ func accentsApartIn(t *testing.T, in string, format Format, encoding string, wan
 	city, _ := b.Column("city")
 	if got := [2]string{r.Apart(), string(city.Texts.At(0))}; got != want {
 		t.Errorf("%s: %q, want %q", encoding, got, want)
-	}
-}
-
-// TestMixedScriptsAreNoCandidates: a word of Latin letters is not offered with a Cyrillic or Chinese one in it.
-func TestMixedScriptsAreNoCandidates(t *testing.T) {
-	for _, c := range []struct{ encoding, text, offered string }{
-		{"windows-1252", "Müller", "windows-1252"},
-		{"windows-1252", "Größe", "windows-1252"},
-		{"windows-1252", "Jürgen Weiß", "windows-1252"},
-		{"windows-1252", "Öztürk, Straße 5", "windows-1252"},
-		{"windows-1252", "José", "windows-1252"},
-		{"windows-1252", "Muñoz", "windows-1252 windows-1250"},
-		{"windows-1251", "ООО Ромашка Ltd", "windows-1251"},
-		{"gbk", "iPhone手机", "gbk"},
-		{"shift_jis", "Tシャツ", "shift_jis"},
-	} {
-		e, err := htmlindex.Get(c.encoding)
-		if err != nil {
-			t.Fatal(err)
-		}
-		saved, err := e.NewEncoder().Bytes([]byte(c.text))
-		if err != nil {
-			t.Fatal(err)
-		}
-		got := notUTF8(saved)
-		if want := `"` + c.text + `" with encoding = '` + c.encoding + `'`; !strings.Contains(got, want) {
-			t.Errorf("%s, want %s", got, want)
-		}
-		if isLatin := c.encoding == "windows-1252"; isLatin && strings.Count(got, "encoding = ") != len(strings.Fields(c.offered)) {
-			t.Errorf("%s, want only %s", got, c.offered)
-		}
 	}
 }

@@ -3,6 +3,7 @@ package tabular
 import (
 	"bytes"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -31,6 +32,7 @@ func namesDays(name string) bool { return hasWord(name, dayWords) || hasWord(nam
 // namesBirth says whether a column is called like one of days of birth, which are past.
 func namesBirth(name string) bool { return hasWord(name, birthWords) && !hasWord(name, laterWords) }
 
+// namesPercent says whether a column is called like one of percentages. It only leads to a question.
 func namesPercent(name string) bool {
 	name = strings.ToLower(name)
 	return strings.Contains(name, "percent") || strings.Contains(name, "%") || strings.HasSuffix(name, "pct")
@@ -75,11 +77,60 @@ func appendWords(out []byte, name string) []byte {
 
 var offsetInName = regexp.MustCompile(`(?i)(?:utc|gmt) ?([+-])(\d\d?)(?::?(\d\d))?`)
 
-// ZoneInName returns the zone that a name such as "Created date (UTC)", createdUtc or "Time (GMT+2)" gives its times, or nil.
+// ZoneInName returns the zone that a name such as "Date (PST)", createdUtc or "Time (Europe/Paris)" gives its times, or nil.
 func ZoneInName(name string) *calendar.Zone {
-	if !hasWord(name, []string{"utc", "gmt"}) {
-		return nil
+	zone, _ := zoneInName(name)
+	return zone
+}
+
+// regions are what Americans call their zones in any season.
+var regions = map[string]string{
+	"pt": "America/Los_Angeles", "mt": "America/Denver", "ct": "America/Chicago", "et": "America/New_York",
+	"pacific": "America/Los_Angeles", "mountain": "America/Denver", "central": "America/Chicago", "eastern": "America/New_York",
+}
+
+// wordsAndZones are the abbreviations of zones that are words too, as in delivery_est.
+var wordsAndZones = []string{"EST", "CAT", "EAT", "WET", "WEST", "WAT"}
+
+// zoneInName returns the zone at the end of a name. If the name is ambiguous, it returns the zones that may be meant instead.
+func zoneInName(name string) (_ *calendar.Zone, candidates []string) {
+	if hasWord(name, []string{"utc", "gmt"}) {
+		return offsetIn(name), nil
 	}
+	label := strings.TrimRight(name, ")] ")
+	open := strings.LastIndexAny(label, "([")
+	label = strings.TrimSpace(label[max(open, strings.LastIndexByte(label, ' '))+1:])
+	if strings.Contains(label, "/") || open >= 0 && strings.Contains(label, ":") {
+		return calendar.FindSpelled(label), nil
+	}
+	if open >= 0 {
+		first, _, _ := strings.Cut(strings.ToLower(strings.Trim(name[open+1:], ")] ")), " ")
+		if zone := regions[first]; zone != "" {
+			return nil, []string{zone}
+		}
+	}
+	var buf [64]byte
+	words := bytes.TrimRight(appendWords(buf[:0], name), " ")
+	last := words[bytes.LastIndexByte(words, ' ')+1:]
+	if len(last) < 3 || len(last) > 4 || len(last) == len(name) {
+		return nil, nil
+	}
+	for i := range last {
+		last[i] &^= 'a' - 'A'
+	}
+	abbreviation := string(last)
+	zone, candidates := calendar.ZoneAbbreviated(abbreviation)
+	if zone == nil || !slices.Contains(wordsAndZones, abbreviation) {
+		return zone, candidates
+	}
+	if standsOut := strings.HasSuffix(label, abbreviation) && (open >= 0 || name != strings.ToUpper(name)); standsOut {
+		return zone, nil
+	}
+	return nil, []string{zone.Name()}
+}
+
+// offsetIn returns the zone of a name that has the word UTC or GMT, with the offset that may follow it.
+func offsetIn(name string) *calendar.Zone {
 	m := offsetInName.FindStringSubmatch(name)
 	if m == nil {
 		return calendar.UTC

@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"unsafe"
 
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/typing"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -16,8 +18,9 @@ import (
 
 // CellError is a cell that does not fit its column's type.
 type CellError struct {
-	Row    int    // index in the batch
-	Reason string // such as `column amount: "12,5" is not a number`
+	Row    int               // index in the batch
+	Reason string            // such as `column amount: "12,5" is not a number`
+	Asks   diag.QuestionCode // if the cell has several readings
 }
 
 // Convert returns the first rows cells of a column as values of a type, with OpNull for nulls and OpSkip for cells with an
@@ -42,7 +45,7 @@ func Convert(c *Column, rows int, id uint32, t schema.Type, zone *calendar.Zone)
 		var e Evidence
 		e.use.As(t, "")
 		e.add(c, rows, nil, nil)
-		cv.form = e.findingIn(fileConventions{delimiter: ','}).Form
+		cv.form = e.findingIn(',').Form
 	}
 	switch t.Kind {
 	case schema.KindSet:
@@ -137,7 +140,7 @@ func (cv *converter) row(i int) {
 	}
 	if err != nil {
 		op = change.OpSkip
-		cv.errs = append(cv.errs, CellError{i, "column " + cv.in.Name + ": " + err.Error()})
+		cv.errs = append(cv.errs, CellError{i, "column " + cv.in.Name + ": " + err.Error(), QuestionOf(err)})
 	}
 	if op != change.OpSet {
 		cv.empty()
@@ -185,6 +188,8 @@ func (cv *converter) cell(i int) (change.Op, error) {
 		return cv.fromText(i)
 	case cv.in.Type == cv.out.Type && cv.in.Type.Kind == schema.KindFloat:
 		return cv.putFloat(cv.in.Floats[i])
+	case cv.in.Local && cv.form.zone != nil:
+		return change.OpSkip, cv.form.zone.of(strings.TrimSuffix(calendar.FormatTimestamp(cv.in.Ints[i]), "Z"))
 	}
 	v, err := cv.form.Cast(scalar.Of(cv.in.value(i, cv.zone)), cv.out.Type, cv.zone)
 	if err != nil {
@@ -284,7 +289,7 @@ func (cv *converter) read(text string, json bool) error {
 	switch cv.out.Type.Kind {
 	case schema.KindSet:
 		var err error
-		cv.values, err = cv.form.set(cv.values[:0], text)
+		cv.values, err = cv.form.valuesOf(cv.values[:0], text)
 		if err == nil {
 			cv.putSet(cv.values)
 		}

@@ -16,7 +16,7 @@ func (cv *converter) convertWhole() bool {
 	}
 	var cells []int64
 	switch isExact := in.Type.Kind == schema.KindInt || in.Type.Kind == schema.KindDecimal; {
-	case in.Local && in.Type == to && to.Kind == schema.KindTimestamp:
+	case in.Local && in.Type == to && to.Kind == schema.KindTimestamp && (in.Form == nil || in.Form.zone == nil):
 		cells = instantsOf(in.Ints[:cv.rows], in.Form.zoneOr(cv.zone))
 	case isExact && to.Kind == schema.KindDecimal && to.Scale >= in.Type.Scale:
 		cells = withDecimals(in.Ints[:cv.rows], to.Scale-in.Type.Scale)

@@ -27,7 +27,7 @@ type csvReader struct {
 	lines       lineBuffer
 	comma       byte
 	quote       byte
-	escaped     bool // a quote within a quoted field has a backslash before it, as MySQL writes it
+	escaped     bool // a quote within a quoted field has a backslash before it, as the option escapes has said
 	comments    bool // lines that begin with # are comments
 	dialect     Dialect
 	form        *Form // of every column
@@ -50,6 +50,7 @@ type csvReader struct {
 	soughtHeader int // the line of a header that was found by its names; 0: it was not
 
 	fields []field
+	excess int       // fields of the row beyond those that are kept; see limitFields
 	spare  []byte    // unescaped quoted fields of the row
 	open   bool      // the data ended within a quoted field
 	ahead  []heldRow // to be read before the next record
@@ -57,20 +58,21 @@ type csvReader struct {
 	places        []extent // of a run of plain rows
 	doubled       []bool   // by column: some field of the run has doubled quotes
 	quotedMarker  []bool   // by column: some field of the run is NULL or its like in quotes
-	ids           []string // Options.IDs
-	slowPathOnly  bool     // no rows are read as plain ones
-	slowPathUntil int64    // nor those before this line
+	totals        totalsRule
+	slowPathOnly  bool  // no rows are read as plain ones
+	slowPathUntil int64 // nor those before this line
 
 	record func() (csvRow, error) // reads the next row into fields: scan, or what a workbook has
 }
 
 // field is one field of a row; text aliases the line buffer or spare.
 type field struct {
-	text   []byte
-	quoted bool
-	empty  bool // the empty text of a file that has \N for null
-	marked bool // as a text, for spreadsheets; the mark is gone
-	number bool // of a workbook, with a decimal point
+	text         []byte
+	quoted       bool
+	empty        bool // the empty text of a file that has \N for null
+	marked       bool // as a text, for spreadsheets; the mark is gone
+	number       bool // of a workbook, with a decimal point
+	uncalculated bool // a workbook's formula without a result
 }
 
 func newCSV(r *bufio.Reader, opt Options) (source, error) {
@@ -79,10 +81,13 @@ func newCSV(r *bufio.Reader, opt Options) (source, error) {
 	if err != nil {
 		return nil, err
 	}
+	if l.singleQuoted && opt.Dialect.quote == 0 && opt.Dialect.backslash != backslashEscapes {
+		return nil, askQuote()
+	}
 	head, _ := r.Peek(layoutBytes)
 	c := &csvReader{
-		lines: lineBuffer{r: r, line: int64(l.lines) + 1}, comma: l.comma, quote: l.quote, escaped: l.escaped, comments: l.commented, dialect: opt.Dialect, form: opt.Dialect.form(),
-		quoting: newQuoting(head, l, opt), padded: l.padded, headerIsRow: l.headerIsRow, ids: opt.IDs, wanted: opt.wanted(), listed: opt.listed(),
+		lines: lineBuffer{r: r, line: int64(l.lines) + 1}, comma: l.comma, quote: l.quote, escaped: opt.Dialect.backslash == backslashBeforeQuotes, comments: l.commented, dialect: opt.Dialect, form: opt.Dialect.form(),
+		quoting: newQuoting(head, l, opt), padded: l.padded, headerIsRow: l.headerIsRow, totals: opt.totalsRule(), wanted: opt.wanted(), listed: opt.listed(),
 		slowPathOnly: l.comma >= utf8.RuneSelf || strings.IndexByte(" \r'=", l.comma) >= 0, // these have a meaning of their own beside a field
 	}
 	_, _ = r.Discard(l.above)
@@ -100,7 +105,7 @@ func newCSV(r *bufio.Reader, opt Options) (source, error) {
 // numberColumns names the columns of a file without a header by the first row, which stays to be read.
 func (c *csvReader) numberColumns(r *bufio.Reader) error {
 	head, err := r.Peek(layoutBytes)
-	rows := withoutComments(beginning{head, err != nil, c.quote}.rows(c.comma))
+	rows := withoutComments(c.dialect.beginning(head, err != nil).rows(c.comma))
 	if len(rows) == 0 && errors.Is(err, io.EOF) { // it has only separators or comments
 		return errEmpty
 	}
@@ -111,8 +116,8 @@ func (c *csvReader) numberColumns(r *bufio.Reader) error {
 		c.parseEscaped(head[rows[0].at:], true)
 		rows[0].fields = c.fields
 	}
-	if n := len(rows[0].fields); n > maxColumns {
-		return fmt.Errorf("line 1: %d columns; the most is %d", n, maxColumns)
+	if len(rows[0].fields) > maxColumns {
+		return fmt.Errorf("line 1: more than %d columns, which is the most", maxColumns)
 	}
 	c.number(len(rows[0].fields))
 	return nil
@@ -137,7 +142,7 @@ func (c *csvReader) readHeader() error {
 		return &Problem{fmt.Sprintf("line %d, the header: %s", row.line, row.bad), "fix the line"}
 	}
 	if len(c.fields) > maxColumns {
-		return fmt.Errorf("line %d, the header: %d columns; the most is %d", row.line, len(c.fields), maxColumns)
+		return fmt.Errorf("line %d, the header: %d columns; the most is %d", row.line, len(c.fields)+c.excess, maxColumns)
 	}
 	if err := c.nameColumns(row.line); err != nil {
 		return err
@@ -166,7 +171,7 @@ func (c *csvReader) nameColumns(line int64) error {
 				"give one of them another name there; if the line is a row and names nothing say header = false",
 			}
 		case !utf8.ValidString(name):
-			return fmt.Errorf("line %d, the header: %s", line, notUTF8(f.text))
+			return fmt.Errorf("line %d, the header: %s", line, misencoded(f.text))
 		}
 		seen[name] = true
 		c.header = append(c.header, name)
@@ -200,6 +205,7 @@ func (c *csvReader) fill(b *Batch) error {
 		}
 	}
 	defer c.countEscapes(b)
+	defer func() { b.Answered = c.totals.answered }()
 	for !b.full() {
 		if c.addPlain(b) {
 			continue
@@ -214,12 +220,19 @@ func (c *csvReader) fill(b *Batch) error {
 }
 
 func (c *csvReader) add(b *Batch, row csvRow) {
+	b.bytes += len(row.raw)
 	column, reason := "", row.bad
 	if reason == "" {
 		column, reason = c.check(row.line)
 	}
 	if reason != "" {
 		b.addError(row.line, column, reason, row.raw)
+		switch rejected := &b.RowErrors[len(b.RowErrors)-1]; reason {
+		case totalsOrRow:
+			rejected.Question = askTotals(row.line)
+		case backslashBeforeQuote:
+			rejected.Question = askQuoteEscape(row.line)
+		}
 		return
 	}
 	at := 0
@@ -267,19 +280,21 @@ func (c *csvReader) noteSkipped(column int, text []byte) {
 
 // check validates a row's fields. An invalid field in an unused column is emptied instead of rejecting the row.
 func (c *csvReader) check(line int64) (column, reason string) {
-	if n := len(c.fields); n != len(c.header) && !c.cutEmpty() && !c.cutComment(line) {
+	if n := len(c.fields) + c.excess; len(c.fields) != len(c.header) && !c.cutEmpty() && !c.cutComment(line) {
 		return "", fmt.Sprintf("the row has %d field%s, the header has %d", n, plural(n), len(c.header))
 	}
 	lead := slices.Index(c.nameless, false) // the column that is the batch's first
 	for i, f := range c.fields {
 		switch long := len(f.text) > schema.MaxTextBytes; {
-		case !long && utf8.Valid(f.text), c.nameless != nil && c.nameless[i]:
+		case !long && !f.uncalculated && utf8.Valid(f.text), c.nameless != nil && c.nameless[i]:
 		case !c.wanted.has(c.header[i], i-max(lead, 0)):
 			c.fields[i] = field{}
+		case f.uncalculated:
+			return c.header[i], fmt.Sprintf("column %s: the formula has no stored result; open the workbook in a spreadsheet and save it", c.header[i])
 		case long:
 			return c.header[i], fmt.Sprintf("column %s: the field has %d bytes; the longest is %d", c.header[i], len(f.text), schema.MaxTextBytes)
 		default:
-			return c.header[i], fmt.Sprintf("column %s: %s", c.header[i], notUTF8(f.text))
+			return c.header[i], fmt.Sprintf("column %s: %s", c.header[i], misencoded(f.text))
 		}
 	}
 	return "", ""
@@ -373,7 +388,7 @@ func (c *csvReader) skipLong() (csvRow, error) {
 	return csvRow{line: at, bad: fmt.Sprintf("the line has %d bytes; the longest is %d", n, MaxLineBytes)}, nil
 }
 
-// parseAny is parse with detection of backslash escapes. Once a record parses only with them, they apply to all later records.
+// parseAny splits a record as the options escapes and multiline say.
 func (c *csvReader) parseAny(data []byte, eof bool) (row csvRow, n int, ok bool) {
 	if c.dialect.backslash == backslashEscapes {
 		return c.parseEscaped(data, eof)
@@ -382,22 +397,28 @@ func (c *csvReader) parseAny(data []byte, eof bool) (row csvRow, n int, ok bool)
 		n, ok = c.parseLine(data, eof)
 		return row, n, ok
 	}
-	row, n, ok = c.parse(data, eof)
-	if row.bad == "" || c.escaped {
-		return row, n, ok
-	}
-	c.escaped = true
-	if again, m, _ := c.parse(data[:n], true); again.bad == "" {
-		return again, m, true
-	}
-	c.escaped = false
 	return c.parse(data, eof)
+}
+
+func (c *csvReader) clearFields() { c.fields, c.excess = c.fields[:0], 0 }
+
+// limitFields keeps a line of separators from taking many times its size. Of the fields beyond the most that a table has, one stays,
+// which holds something if any of them does. The others are only counted.
+func (c *csvReader) limitFields() {
+	if len(c.fields) <= maxColumns+1 {
+		return
+	}
+	if last := c.fields[maxColumns+1]; len(last.text) > 0 {
+		c.fields[maxColumns] = last
+	}
+	c.fields = c.fields[:maxColumns+1]
+	c.excess++
 }
 
 // parse splits the record at the beginning of data into fields. n is its length with its line break; ok is
 // false if data ends within it and there may be more.
 func (c *csvReader) parse(data []byte, eof bool) (row csvRow, n int, ok bool) {
-	c.fields = c.fields[:0]
+	c.clearFields()
 	c.spare = c.spare[:0]
 	c.open = false
 	if len(data) == 0 {
@@ -414,6 +435,7 @@ func (c *csvReader) parse(data []byte, eof bool) (row csvRow, n int, ok bool) {
 		} else {
 			n, end, ok = c.plain(data, n, eof)
 		}
+		c.limitFields()
 		if !ok || end || row.bad != "" {
 			return row, n, ok
 		}
@@ -502,7 +524,11 @@ func (c *csvReader) quoted(data []byte, n int, eof bool) (next int, end, ok bool
 		}
 		break
 	}
-	return c.afterQuote(data, n, eof)
+	next, end, ok, bad = c.afterQuote(data, n, eof)
+	if bad != "" && data[n-2] == '\\' && c.dialect.backslash == backslashUnknown {
+		bad = backslashBeforeQuote
+	}
+	return next, end, ok, bad
 }
 
 // unescaped returns a quoted text without the backslashes before quotes and other backslashes.

@@ -184,10 +184,16 @@ func TestStreamsAsTheyCome(t *testing.T) {
 	for _, u := range utf16.Encode([]rune(text)) {
 		little, big = binary.LittleEndian.AppendUint16(little, u), binary.BigEndian.AppendUint16(big, u)
 	}
-	for name, in := range map[string]string{"zstd": z.String(), "little end first": string(little), "big end first": string(big)} {
+	for name, in := range map[string]string{"zstd": z.String(), "little end first": "\xff\xfe" + string(little), "big end first": "\xfe\xff" + string(big)} {
 		if got := dumped(t, in, Options{Format: CSV}); got != want {
 			t.Errorf("%s: %s, want %s", name, got, want)
 		}
+	}
+	if got, _ := told(t, string(little), Options{Format: CSV}); got != errNoText.Says {
+		t.Errorf("UTF-16 without a mark: %s", got)
+	}
+	if got, _ := told(t, string(little), Options{Format: CSV}, "encoding", "utf-16le"); got != "c1 Łódź" {
+		t.Errorf("declared UTF-16: %s", got)
 	}
 	opt := Options{Format: CSV}
 	if err := opt.Dialect.Set("encoding", "windows-1250"); err != nil {

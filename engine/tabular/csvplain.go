@@ -31,7 +31,7 @@ func (c *csvReader) addPlain(b *Batch) bool {
 	}
 	// So much is searched that all that is copied at once lies in the buffer, and no field is too long.
 	data := c.lines.data()
-	searched := min(len(data)-copyBytes, schema.MaxTextBytes)
+	searched := min(len(data)-copyBytes, schema.MaxTextBytes, BatchBytes-b.bytes)
 	if searched < scanBytes {
 		return false
 	}
@@ -68,6 +68,7 @@ func (c *csvReader) addPlain(b *Batch) bool {
 	for i := range rows {
 		b.addRow(c.lines.line + int64(i))
 	}
+	b.bytes += n
 	c.lines.pos += n
 	c.lines.line += int64(rows)
 	return true

@@ -2,6 +2,7 @@ package tabular
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"strings"
@@ -23,7 +24,8 @@ func batchesOf(file []byte, opt Options, slowPathOnly bool) (out []string) {
 		if err != nil {
 			return append(append(out, err.Error()), r.Notes()...)
 		}
-		out = append(out, fmt.Sprint(b.Hash, b.Row, b.Line, b.RowErrors))
+		rejected, _ := json.Marshal(b.RowErrors)
+		out = append(out, fmt.Sprint(b.Hash, b.Row, b.Line, string(rejected)))
 	}
 }
 

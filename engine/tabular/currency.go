@@ -9,9 +9,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A price is stored as a number without its currency. The answer says so where one name gets prices in several.
+// A price is stored as a number without its currency. So a load asks before one field gets prices in several.
 
-// currencyCodes are the codes of the signs that mostly stand for one currency. They only keep an answer from calling € and
+// currencyCodes are the codes of the signs that mostly stand for one currency. They only keep a load from calling € and
 // EUR two currencies.
 var currencyCodes = map[string]string{
 	"$": "USD", "US$": "USD", "€": "EUR", "£": "GBP", "¥": "JPY", "₹": "INR", "₩": "KRW", "₽": "RUB", "руб.": "RUB", "₺": "TRY", "₴": "UAH",
@@ -46,19 +46,24 @@ func (c currencies) lines() string {
 	return text.String()
 }
 
-// noteCurrencies tells of a column of prices that has several currencies, or another than earlier rows had.
-func (f *Finding) noteCurrencies() {
+// knownCurrencies returns those of earlier loads.
+func (e *Evidence) knownCurrencies() (known currencies) {
+	for _, currency := range e.use.Known.CurrencyNames() {
+		known.add(currency, 0)
+	}
+	return known
+}
+
+// decideCurrencies asks about a column of prices that has several currencies, or another than earlier rows had. Once that is accepted,
+// the report only mentions it.
+func (f *Finding) decideCurrencies() {
 	e := f.evidence
 	own := e.numbers.currencies
-	if len(own) == 0 || e.use.typed&asNumber == 0 {
+	if len(own) == 0 || !e.use.stored {
 		return
 	}
-	var earlier currencies
-	for _, currency := range e.use.Known.CurrencyNames() {
-		if !own.has(currency) {
-			earlier.add(currency, 0)
-		}
-	}
+	known := e.knownCurrencies()
+	earlier := slices.DeleteFunc(slices.Clone(known), func(c exampleCell) bool { return own.has(c.text) })
 	if len(own)+len(earlier) < 2 {
 		return
 	}
@@ -66,7 +71,24 @@ func (f *Finding) noteCurrencies() {
 	if len(earlier) > 0 {
 		beside = " beside earlier ones in " + earlier.String()
 	}
-	f.currencies = fmt.Sprintf("column %s: prices in %s were loaded as plain numbers%s, so a sum mixes the currencies", f.Name, own, beside)
+	accepted := f.answer(optionCurrencies, e.form.declared.currencies) == currenciesAreMixed
+	if accepted || e.use.AnyCurrency {
+		if e.form.declared.currencies == "" {
+			f.currencies = fmt.Sprintf("column %s: prices in %s were loaded as plain numbers%s, so a sum mixes the currencies", f.Name, own, beside)
+		}
+		return
+	}
+	at := e.numbers.priced
+	if len(known) == 1 {
+		f.Form.numbers.currency = known[0].text
+	}
+	if len(own) > 1 && (len(known) != 1 || known.has(own[0].text)) {
+		at = e.numbers.otherPriced
+	}
+	f.Form.numbers.currencies = e.doubt(QuestionCurrencies, asNumber, at, fmt.Sprintf("would lose its currency, and the column has prices in %s%s", own, beside),
+		Answer{Name: currenciesAreMixed, Meaning: "the amounts are stored without their currencies, which a sum then mixes", Option: optionCurrencies, Value: currenciesAreMixed},
+		textAnswer)
+	f.ask(f.Form.numbers.currencies)
 }
 
 // String lists the currencies, each with its line if it has one.

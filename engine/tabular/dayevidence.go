@@ -1,6 +1,7 @@
 package tabular
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -10,24 +11,30 @@ import (
 // dayEvidence infers a column's date format. Some cells are ambiguous: 46024 may be a spreadsheet's serial date, and 19.07.26 a
 // version. For these the column's name is the better evidence.
 type dayEvidence struct {
-	named       bool           // the column is called like one of days or times
-	orders      calendar.Order // each of which is the only one of day first and month first by which some cell is a date
-	open        exampleCell    // the first date that is another day by the other order
-	joint       byte           // between the numbers of dates whose year is not first
-	clock       bool           // some date has a time of day
-	offMidnight bool           // one of those times is not 00:00; only known of columns that are computed with
+	named       bool                         // the column is called like one of days or times
+	excluded    calendar.Order               // those of localOrders by which some cell is no date
+	open        [len(dateOrders)]exampleCell // for each order, the first date on which the two others disagree
+	joint       byte                         // between the numbers of dates whose year is not first
+	clock       bool                         // some date has a time of day
+	offMidnight bool                         // one of those times is not 00:00; only known of columns that are computed with
 
 	counted bool        // some cell is digits alone, which no option makes a date: 20260719, or seconds since 1970
 	vague   exampleCell // the first date whose year has two digits, and that is no date for certain
 
-	shortYears bool        // some year has two digits
-	future     int64       // such dates that lie ahead
-	ahead      exampleCell // the first of them
+	shortYears bool                         // some year has two digits
+	ahead      [len(dateOrders)]exampleCell // for each order, the first such date that lies beyond plausibleFuture
+
+	zones []string    // that the column's name may stand for
+	local exampleCell // the first time without a zone; only known if there are such zones
 
 	serial   exampleCell // the first number that may be a spreadsheet's day
 	noSerial bool        // some cell is no such number
 	others   bool        // some cell is neither such a number nor a date
 }
+
+// plausibleFuture is how far ahead a date with a year of two digits may lie without a question, in ms. A renewal next month is
+// common, and a column with dates of 99 years ago has later ones too.
+const plausibleFuture = 366 * calendar.Day
 
 // earliestCount is the first instant that a number in a new column is taken for by the option dates, in ms: smaller numbers
 // are likelier to be durations.
@@ -40,6 +47,9 @@ func yearFirst(text string) bool { return len(text) >= 10 && text[4] == '-' && t
 func (d *dayEvidence) cell(e *Evidence, text string) bool {
 	if e.use.Computed && !d.offMidnight {
 		d.offMidnight = isOffMidnight(text)
+	}
+	if d.zones != nil && d.local.text == "" && isLocalTime(text) {
+		d.local.keep(text, e.line)
 	}
 	if yearFirst(text) && e.form.Dates == nil {
 		if e.use.Declared && !e.use.Computed {
@@ -72,6 +82,12 @@ func (d *dayEvidence) cell(e *Evidence, text string) bool {
 	}
 	d.spelt(e, text, how)
 	return true
+}
+
+// isLocalTime says whether a text is a date with a time of day and without a zone.
+func isLocalTime(text string) bool {
+	how, ok := calendar.Spell(text)
+	return ok && how.Precision > calendar.ToDay && !how.Zoned
 }
 
 // isOffMidnight says whether the first clock in a text, such as 09:30:00, has a digit other than 0. 12:00 AM is a midnight too.
@@ -107,11 +123,11 @@ func (d *dayEvidence) byPattern(e *Evidence, p *calendar.Pattern, text string) b
 	}
 	d.clock = d.clock || precision > calendar.ToDay
 	if how, ok := calendar.Spell(text); ok && how.Orders&calendar.YearFirst == 0 {
-		d.orders |= orderOfPattern(p)
+		d.excluded |= localOrders &^ cmp.Or(orderOfPattern(p.String()), localOrders)
 		d.joint = max(d.joint, how.Separator)
 	}
 	if hasShortYear(p, text) {
-		d.shortYear(e, text, at)
+		d.shortYear(e, text, localOrders, at)
 	}
 	return true
 }
@@ -119,14 +135,9 @@ func (d *dayEvidence) byPattern(e *Evidence, p *calendar.Pattern, text string) b
 func (d *dayEvidence) spelt(e *Evidence, text string, how calendar.Spelling) {
 	d.counted = d.counted || how.Compact && !how.Zoned
 	d.clock = d.clock || how.Precision > calendar.ToDay
-	if how.Orders == calendar.DayFirst || how.Orders == calendar.MonthFirst {
-		d.orders |= how.Orders
-	}
-	if how.Differ {
-		d.open.keep(text, e.line)
-	}
 	if how.Orders&calendar.YearFirst == 0 {
 		d.joint = max(d.joint, how.Separator)
+		d.ordered(e, text, &how)
 	}
 	if !how.ShortYear {
 		return
@@ -134,27 +145,70 @@ func (d *dayEvidence) spelt(e *Evidence, text string, how calendar.Spelling) {
 	if how.Separator != '/' && how.Separator != 0 {
 		d.vague.keep(text, e.line)
 	}
-	at, _, _ := calendar.UTC.ReadInstant(text, how.Orders&-how.Orders)
-	d.shortYear(e, text, at)
-}
-
-func (d *dayEvidence) shortYear(e *Evidence, text string, at int64) {
-	d.shortYears = true
-	if e.now != 0 && at > e.now {
-		d.future++
-		d.ahead.keep(text, e.line)
+	for _, o := range dateOrders {
+		if how.Orders&o.order != 0 {
+			d.shortYear(e, text, o.order, how.Day(o.order)*calendar.Day)
+		}
 	}
 }
 
-// orderOfPattern returns which of day and month a pattern has first.
-func orderOfPattern(p *calendar.Pattern) calendar.Order {
-	for _, c := range []byte(p.String()) {
-		switch c | 0x20 {
-		case 'd':
-			return calendar.DayFirst
-		case 'm':
-			return calendar.MonthFirst
+// ordered observes which orders a date of three numbers allows, and on which of them it depends.
+func (d *dayEvidence) ordered(e *Evidence, text string, how *calendar.Spelling) {
+	allowed := how.Orders
+	if allowed == calendar.ShortYearFirst && text >= "01" && text < "32" {
+		allowed |= calendar.DayFirst // 31/04/26 may be a typing error, which must not decide for the whole column
+	}
+	d.excluded |= localOrders &^ allowed
+	for i, o := range dateOrders {
+		pair := localOrders &^ o.order
+		first := pair & -pair
+		if allowed&pair == pair && how.Day(first) != how.Day(pair&^first) {
+			d.open[i].keep(text, e.line)
 		}
+	}
+}
+
+// openAmong returns the first date on which some orders disagree.
+func (d *dayEvidence) openAmong(orders calendar.Order) (first exampleCell) {
+	for i, o := range dateOrders {
+		if orders|o.order == localOrders {
+			first = first.orEarlier(d.open[i])
+		}
+	}
+	return first
+}
+
+// shortYear observes a date with a year of two digits, which is an instant by some orders.
+func (d *dayEvidence) shortYear(e *Evidence, text string, orders calendar.Order, at int64) {
+	d.shortYears = true
+	for i, o := range dateOrders {
+		if orders&o.order != 0 && e.now != 0 && at > e.now+plausibleFuture {
+			d.ahead[i].keep(text, e.line)
+		}
+	}
+}
+
+// aheadBy returns the first date that one of some orders puts beyond plausibleFuture.
+func (d *dayEvidence) aheadBy(orders calendar.Order) (first exampleCell) {
+	for i, o := range dateOrders {
+		if orders&o.order != 0 {
+			first = first.orEarlier(d.ahead[i])
+		}
+	}
+	return first
+}
+
+// orderOfPattern returns the order of a pattern that begins with a number of the date, or 0 if it is none of localOrders.
+func orderOfPattern(pattern string) calendar.Order {
+	pattern = strings.ToUpper(pattern)
+	rest := strings.TrimLeft(pattern, "DMY")
+	switch pattern[:len(pattern)-len(rest)] {
+	case "D", "DD":
+		return calendar.DayFirst
+	case "M", "MM":
+		return calendar.MonthFirst
+	case "YY":
+		return calendar.ShortYearFirst
 	}
 	return 0
 }
@@ -164,27 +218,32 @@ func (d *dayEvidence) serialDoubt(e *Evidence) *Doubt {
 	if !d.named || d.serial.text == "" || d.noSerial || e.all&asDate == 0 || e.json || e.inPath || e.form.Dates != nil {
 		return nil
 	}
-	return d.askSerial(e, "declare "+e.name+" as one first")
+	return d.askSerial(e, asNumber, Answer{Name: "number", Meaning: "the cells are numbers", Type: e.numbers.typeBy(&e.form)})
 }
 
-// askSerial returns the question whether the first such number is a day. Otherwise is what to do if it is none.
-func (d *dayEvidence) askSerial(e *Evidence, otherwise string) *Doubt {
+// askSerial returns the question whether the first such number is a day, or what the other answer says.
+func (d *dayEvidence) askSerial(e *Evidence, arises family, otherwise Answer) *Doubt {
 	day, _, _ := calendar.ReadSerial(d.serial.text)
-	return e.doubt(d.serial,
-		fmt.Sprintf("may be a number or %s as spreadsheets count days; if it is a number, %s", calendar.FormatDate(day), otherwise),
-		"dates = '"+calendar.Serial+"'")
+	return e.doubt(QuestionSerialDate, arises, d.serial, fmt.Sprintf("may be a number or %s as spreadsheets count days", calendar.FormatDate(day)),
+		Answer{Name: calendar.Serial, Meaning: "the cells are days as spreadsheets count them", Option: optionDates, Value: calendar.Serial}, otherwise)
 }
 
 // unsettled says whether a column of dates with short years may hold something else: neither its name, nor a time of day, nor
 // a number over 12 among dates with - between them says that they are dates.
-func (d *dayEvidence) unsettled(order calendar.Order) bool {
-	return d.vague.text != "" && !d.named && !d.clock && (d.joint != '-' || order == 0)
+func (d *dayEvidence) unsettled(orders calendar.Order) bool {
+	return d.vague.text != "" && !d.named && !d.clock && (d.joint != '-' || !isOneOrder(orders&dayOrMonthFirst))
 }
 
-// pattern writes an order as the option dates has it.
-func (d *dayEvidence) pattern(order calendar.Order, year string) string {
-	if order == calendar.MonthFirst {
-		return fmt.Sprintf("MM%cDD%[1]c%s", d.joint, year)
+// pattern writes the first of some orders as the option dates has it.
+func (d *dayEvidence) pattern(orders calendar.Order) string {
+	pattern := dateOrders[0].pattern
+	for _, o := range dateOrders {
+		if o.order == orders&-orders {
+			pattern = o.pattern
+		}
 	}
-	return fmt.Sprintf("DD%cMM%[1]c%s", d.joint, year)
+	if d.shortYears {
+		pattern = strings.Replace(pattern, "YYYY", "YY", 1)
+	}
+	return strings.ReplaceAll(pattern, "/", string(cmp.Or(d.joint, '/')))
 }

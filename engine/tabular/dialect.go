@@ -31,6 +31,11 @@ type Dialect struct {
 	JSON       []string // columns whose cells are JSON objects, of which each key becomes a dotted column
 	Format     Format   // of a file whose name does not say it, or says another
 
+	separator  string // see Form
+	declared   declared
+	columns    []columnOption
+	quote      byte              // 0: the double one, unless that is in doubt
+	totals     string            // totalsAreSkipped, totalsAreRows or ""
 	charset    encoding.Encoding // nil: UTF-8, or what a byte-order mark says
 	encoding   string
 	backslash  backslashMode
@@ -49,21 +54,18 @@ const (
 
 // DialectOptions are the names that Set takes, but for format: a request has its Content-Type for that.
 func DialectOptions() []string {
-	return []string{"dates", "decimal", "timezone", "encoding", "null", "delimiter", "header", "sets", "sheet", "each", "ids", "json", "empty", "multiline", "escapes"}
+	return []string{
+		"dates", "decimal", "timezone", "encoding", "null", "delimiter", "header", "sets", "sheet", "each", "ids", "json", "empty", "multiline", "escapes",
+		"quote", optionTotals, optionShortYears, optionPercent, optionZeros, optionCurrencies, optionTypes,
+	}
 }
 
-// Set sets one option by the name and the text that COPY … WITH has for it. null and json may be set several times.
+// Set sets one option by the name and the text that COPY … WITH has for it. null, json and the options for one column may be set several times.
 func (d *Dialect) Set(name, value string) (err error) {
+	if isCellOption(name) {
+		return d.setCellOption(name, value)
+	}
 	switch name {
-	case "dates":
-		d.Dates, err = calendar.ParsePattern(value)
-	case "decimal":
-		if value != "." && value != "," {
-			return fmt.Errorf("the decimal mark is '.' or ',', not %q", value)
-		}
-		d.Decimal = value[0]
-	case "timezone":
-		d.Zone, err = calendar.Load(value)
 	case "encoding":
 		err = d.setEncoding(value)
 	case "null":
@@ -72,13 +74,6 @@ func (d *Dialect) Set(name, value string) (err error) {
 		d.Delimiter, err = separatorByte("delimiter", value)
 	case "header":
 		err = d.setHeader(value)
-	case "sets":
-		d.Sets = wholeCell
-		if value == `\n` || value == "\n" {
-			d.Sets = '\n'
-		} else if value != "whole" {
-			d.Sets, err = separatorByte("what separates the values of a set", value)
-		}
 	case "sheet":
 		d.Sheet = value
 	case "each":
@@ -99,6 +94,13 @@ func (d *Dialect) Set(name, value string) (err error) {
 		err = d.setMultiline(value)
 	case "escapes":
 		err = d.setEscapes(value)
+	case "quote":
+		if value != `"` && value != "'" {
+			return fmt.Errorf(`the quote is '"' or '''', not %q`, value)
+		}
+		d.quote = value[0]
+	case optionTotals:
+		d.totals, err = oneOf(name, value, totalsAreSkipped, totalsAreRows)
 	case "format":
 		err = d.setFormat(value)
 	default:

@@ -23,7 +23,7 @@ func (p *jsonParser) escaped(start int) ([]byte, error) {
 		case c == '"':
 			s := p.spare[from:]
 			if !utf8.Valid(s) && !p.anyBytes {
-				return nil, rowFault(misencoded(s, ""))
+				return nil, rowFault(misencoded(s))
 			}
 			if p.halves > halves {
 				p.batch.noteHalved(s)
@@ -49,7 +49,7 @@ func (p *jsonParser) orMisencoded(start int, err error) error {
 	if before, _, _ := bytes.Cut(text, []byte{'\\'}); utf8.Valid(before) {
 		return err
 	}
-	return rowFault(misencoded(text, ""))
+	return rowFault(misencoded(text))
 }
 
 // escape reads what follows a backslash.

@@ -56,6 +56,14 @@ func (c *exampleCell) keep(text string, line int64) {
 	}
 }
 
+// orEarlier returns the one of two cells that comes first in the file, of those that were kept.
+func (c exampleCell) orEarlier(other exampleCell) exampleCell {
+	if other.text != "" && (c.text == "" || other.line < c.line) {
+		return other
+	}
+	return c
+}
+
 // family is a set of kinds of values that texts may stand for.
 type family uint8
 
@@ -96,6 +104,9 @@ func (e *Evidence) add(c *Column, rows int, lines []int64, rejected []bool) {
 	}
 	if !c.Untyped && c.Type.Kind != schema.KindText {
 		e.misfits.noteTyped(c, rows, lines)
+		if c.Local {
+			e.days.local = e.misfits.typed
+		}
 		if c.OpenScale() {
 			e.addScales(c, rows)
 		}
@@ -160,7 +171,7 @@ func (e *Evidence) begin(c *Column) {
 		e.form = *c.Form
 	}
 	e.form = *e.form.of(c.Name)
-	e.form.percent = namesPercent(c.Name)
+	_, e.days.zones = zoneInName(c.Name)
 	e.days.named = namesDays(c.Name)
 }
 
@@ -175,8 +186,8 @@ func (e *Evidence) wanted() family {
 // watched returns the families that the column may be read as, whatever its type is. Where nobody has said its use, that is a
 // SET: numbers and dates show themselves.
 func (e *Evidence) watched() family {
-	if u := &e.use; u.reads == 0 && !u.Declared && !u.Inferred {
-		return asSet
+	if u := &e.use; u.reads == 0 && !u.Declared && !u.Inferred || e.form.declared.types != "" {
+		return asSet | u.reads
 	}
 	return e.use.reads
 }

@@ -28,7 +28,7 @@ func findings(t *testing.T, text string, opt Options) string {
 		f := e.Finding()
 		s := strings.TrimSuffix(fmt.Sprintf("%s %s: %s", f.Name, f.Type, f.Reason), ": ")
 		if d := f.Doubt(f.Type); d != nil {
-			s += "? " + d.Error() + "; " + d.Write
+			s += "? " + d.Error() + "; " + d.Options()
 		}
 		out = append(out, s)
 	}
@@ -49,7 +49,13 @@ func TestEvidence(t *testing.T) {
 		{"1.234 2.500", "DECIMAL(3)? column x, line 2: \"1.234\" may have decimals or thousands behind its mark; decimal = '.' or decimal = ','"},
 		{"$95.30 $1,234.00", "DECIMAL(2): in $"},
 		{"95,30_€ 12,00_€", "DECIMAL(2): in €, decimal comma"},
-		{"12_EUR 13_USD", "TEXT: \"13 USD\" in line 3 has another unit than EUR"},
+		{"12_EUR 13_USD", "INT"},
+		{"12_EUR 13%", "TEXT: some numbers are percentages and some are not"},
+		{"TRY10 TRY20", "TEXT: \"TRY10\" in line 2 may be a code and not a price"},
+		{"12.50EUR", "TEXT: \"12.50EUR\" in line 2 may be a code and not a price"},
+		{"R$12 R$13", "INT: in R$"},
+		{"(212) (415)", "TEXT: every number is in parentheses"},
+		{"1,25,000.00", "DECIMAL(2)"},
 		{"12_PCS", "TEXT"},
 		{"01234 12345", "TEXT: leading zeros"},
 		{"12345 01234", "TEXT: leading zeros"},
@@ -112,15 +118,18 @@ func TestEvidence(t *testing.T) {
 // TestDaysByName: where the name of a column promises days, short years are read, and numbers that may be days are asked.
 func TestDaysByName(t *testing.T) {
 	for _, c := range []struct{ name, cells, dates, want string }{
-		{"signup_date", "46024 46025", "", "INT? column signup_date, line 2: \"46024\" may be a number or 2026-01-02 as spreadsheets count days; if it is a number, declare signup_date as one first; dates = 'serial'"},
-		{"Created At", "46024.5 46025", "", "DECIMAL(2)? column Created At, line 2: \"46024.5\" may be a number or 2026-01-02 as spreadsheets count days; if it is a number, declare Created At as one first; dates = 'serial'"},
+		{"signup_date", "46024 46025", "", "INT? column signup_date, line 2: \"46024\" may be a number or 2026-01-02 as spreadsheets count days; dates = 'serial'"},
+		{"Created At", "46024.5 46025", "", "DECIMAL(2)? column Created At, line 2: \"46024.5\" may be a number or 2026-01-02 as spreadsheets count days; dates = 'serial'"},
 		{"signup_date", "46024 2026-01-03", "serial", "DATE"},
 		{"signupDate", "46024.5 46025", "serial", "TIMESTAMP"},
 		{"visitors", "46024 46025", "serial", "INT"},
 		{"visitors", "46024 46025", "", "INT"},
 		{"updated", "46024 12", "", "INT"},
-		{"joined", "10.4.11 10.5.12", "", "DATE: DD.MM.YY"},
-		{"joined", "01-02-03 02-03-04", "", "DATE? column joined, line 2: \"01-02-03\" may have its day or its month first; dates = 'DD-MM-YYYY' or dates = 'MM-DD-YYYY'"},
+		{"joined", "10.4.11 10.5.12", "", "DATE? column joined, line 2: \"10.4.11\" may have its day or its year first; dates = 'DD.MM.YY' or dates = 'YY.MM.DD'"},
+		{"joined", "10.4.11 10.5.85", "", "DATE: DD.MM.YY"},
+		{"joined", "11.04.10 85.05.10", "", "DATE: YY.MM.DD"},
+		{"joined", "25.03.26 31.04.26", "", "DATE? column joined, line 2: \"25.03.26\" may have its day or its year first; dates = 'DD.MM.YY' or dates = 'YY.MM.DD'"},
+		{"joined", "01-02-03 02-03-04", "", "DATE? column joined, line 2: \"01-02-03\" may have its day or its month or its year first; dates = 'DD-MM-YY' or dates = 'MM-DD-YY' or dates = 'YY-MM-DD'"},
 	} {
 		opt := Options{Format: CSV}
 		if c.dates != "" {

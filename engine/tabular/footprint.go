@@ -39,7 +39,7 @@ type batchTooLargeError int64
 
 // Error implements error.
 func (limit batchTooLargeError) Error() string {
-	return fmt.Sprintf("%v: reading %d rows of it takes more than %d MiB of memory", ErrTooLarge, BatchRows, int64(limit)>>20)
+	return fmt.Sprintf("%v: reading a block of its rows takes more than %d MiB of memory", ErrTooLarge, int64(limit)>>20)
 }
 
 // Unwrap returns ErrTooLarge.

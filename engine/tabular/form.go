@@ -1,6 +1,8 @@
 package tabular
 
 import (
+	"cmp"
+
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/calendar"
 )
@@ -21,44 +23,68 @@ type Form struct {
 	nullsInText bool      // they do so in a TEXT too
 	file        fileNulls // what the file's columns read as null
 	nullsKnown  bool      // Dialect.NullsKnown
-	percent     bool      // the column's name has the unit, so 12% is 12
-	latest      int64     // ms; a year of two digits that would name a later day is of the century before. 0: no such rule
 	fractions   bool      // some cells are numbers such as 1.5
 	inferred    bool      // of a type that widens: an empty array of JSON is not a text
-	faithful    bool      // of a type that cannot widen any more: 00501 is refused and not read as 501
+
+	percentPoints bool   // 12% is 12
+	separator     string // between the values of a SET, if Sets is longSeparator
+	declared      declared
+	columns       *[]columnOption // for of to apply
+
+	// A year of two digits that would name a day after latest (ms; 0: no such rule) is of the century before, unless that is in doubt.
+	latest        int64
+	century, zone *Doubt // the cells that they concern are refused
+	numbers       numberGuard
 }
 
-// wholeCell is the separator of sets whose cells hold one value each.
-const wholeCell = 0xff
+// The values of Form.Sets that are no character.
+const (
+	wholeCell     = 0xff // each cell holds one value
+	longSeparator = 0xfe // Form.separator has several characters
+)
 
-// of returns the form of a column of that name.
+// of returns the form of a column of that name: with the options that name the column, and the zone that its name gives.
 func (f *Form) of(name string) *Form {
 	zone := ZoneInName(name)
-	if zone == nil || f != nil && f.Zone != nil {
+	if zone == nil && (f == nil || f.columns == nil) {
 		return f
 	}
 	out := Form{}
 	if f != nil {
 		out = *f
 	}
-	out.Zone = zone
+	if out.columns != nil {
+		for _, o := range *out.columns {
+			if o.isFor(name) {
+				_ = out.set(o.option, o.value) // Dialect.Set has checked it
+			}
+		}
+	}
+	out.Zone = cmp.Or(out.Zone, zone)
 	return &out
 }
 
 // form returns the form that the dialect gives to all columns, nil if it says nothing of it.
 func (d *Dialect) form() *Form {
-	f := Form{Dates: d.Dates, Zone: d.Zone, Sets: d.Sets, nullsKnown: d.NullsKnown}
-	switch d.Decimal {
-	case '.':
-		f.Mark = scalar.Point
-	case ',':
-		f.Mark = scalar.Comma
+	f := Form{Dates: d.Dates, Mark: markOf(d.Decimal), Zone: d.Zone, Sets: d.Sets, separator: d.separator, declared: d.declared, nullsKnown: d.NullsKnown}
+	if d.columns != nil {
+		f.columns = new(d.columns)
 	}
 	f.addNulls(d.Nulls)
 	if f == (Form{}) {
 		return nil
 	}
 	return new(f)
+}
+
+func markOf(character byte) scalar.Mark {
+	switch character {
+	case '.':
+		return scalar.Point
+	case ',':
+		return scalar.Comma
+	}
+	return 0
 }
 
 func (f *Form) addNulls(words []string) { f.nulls = f.nulls.with(words...) }
@@ -79,7 +105,8 @@ func Joined(forms []*Form, rewritten bool) *Form {
 			continue
 		}
 		out.Mark, out.Order, out.latest = out.Mark|f.Mark, out.Order|f.Order, max(out.latest, f.latest)
-		out.percent, out.Canonical = out.percent || f.percent, out.Canonical || f.Canonical
+		out.percentPoints, out.Canonical = out.percentPoints || f.percentPoints, out.Canonical || f.Canonical
+		out.century, out.zone, out.numbers = cmp.Or(out.century, f.century), cmp.Or(out.zone, f.zone), cmp.Or(out.numbers, f.numbers.ofExpression())
 		if f.Dates != nil {
 			out.Dates = f.Dates
 		}
@@ -87,7 +114,7 @@ func Joined(forms []*Form, rewritten bool) *Form {
 			out.Zone, zones = f.Zone, zones+1
 		}
 		if f.Sets != 0 && f.Sets != out.Sets {
-			out.Sets, separators = f.Sets, separators+1
+			out.Sets, out.separator, separators = f.Sets, f.separator, separators+1
 		}
 	}
 	if out.Mark == scalar.AnyMark {

@@ -13,13 +13,13 @@ type layout struct {
 	above        int  // bytes above the header: a title, notes, comments
 	lines        int  // of them
 	padded       bool // blanks stand between separators and names, and so around every field
-	escaped      bool // quotes within quoted fields have a backslash before them
 	commented    bool // some lines are comments, which begin with #
 	headerIsRow  bool // what should be the header looks like a row
 
-	declared byte   // the delimiter, if the dialect or the file's first line gives it
-	top      sample // the header, or else the first row
-	sought   bool   // the header was found by its names
+	declared     byte   // the delimiter, if the dialect or the file's first line gives it
+	top          sample // the header, or else the first row
+	singleQuoted bool   // the texts seem to stand in single quotes
+	sought       bool   // the header was found by its names
 }
 
 const (
@@ -37,7 +37,7 @@ func findLayout(r *bufio.Reader, opt Options) (layout, error) {
 			delimiters = []byte{l.declared}
 		}
 		head, err := r.Peek(layoutBytes)
-		line = needed.headerLine(beginning{text: head, whole: err != nil, quote: l.quote}, delimiters)
+		line = needed.headerLine(opt.Dialect.beginning(head, err != nil), delimiters)
 	}
 	if line == 0 {
 		return l, nil
@@ -47,7 +47,7 @@ func findLayout(r *bufio.Reader, opt Options) (layout, error) {
 		return l, err
 	}
 	head, err := r.Peek(layoutBytes)
-	rows := l.marks(beginning{text: head, whole: err != nil, quote: '"'}, opt.named)
+	rows := l.marks(opt.Dialect.beginning(head, err != nil), opt.named)
 	if len(rows) == 0 && err != nil || len(rows) > 0 && rows[0].line > 0 {
 		return l, noHeaderIn(line)
 	}
@@ -69,7 +69,7 @@ func layoutOf(r *bufio.Reader, dialect Dialect, named byte) layout {
 		}
 	}
 	l.declared = l.comma
-	rows := l.marks(beginning{text: head[l.above:], whole: err != nil, quote: '"'}, named)
+	rows := l.marks(dialect.beginning(head[l.above:], err != nil), named)
 	l.noteSigns(rows)
 	i := belowNotes(rows, widthOf(rows))
 	if dialect.Header == HeaderFirst {
@@ -89,33 +89,19 @@ func layoutOf(r *bufio.Reader, dialect Dialect, named byte) layout {
 	return l
 }
 
-// noteSigns records whether the rows have comments and escaped quotes.
+// noteSigns records whether the rows have comments and single quotes.
 func (l *layout) noteSigns(rows []sample) {
 	l.commented = widthOf(rows) > 1 && slices.ContainsFunc(rows, isComment)
-	l.escaped = len(rows) > 0 && rows[len(rows)-1].escaped
+	l.singleQuoted = singleQuoted(withoutComments(rows[headerOf(rows):]))
 }
 
-// marks detects the quote character and, unless it was given, the delimiter. It returns the sample rows parsed with them.
+// marks detects the delimiter unless it was given, and returns the sample rows.
 func (l *layout) marks(head beginning, named byte) []sample {
-	said := l.comma
 	l.quote = head.quote
-	if said == 0 {
+	if l.comma == 0 {
 		l.comma = head.separator(named)
 	}
-	rows := head.rows(l.comma)
-	if bytes.IndexByte(head.text, '"') >= 0 || bytes.IndexByte(head.text, '\'') < 0 {
-		return rows
-	}
-	head.quote = '\''
-	comma := said
-	if comma == 0 {
-		comma = head.separator(named)
-	}
-	if other := head.rows(comma); singleQuoted(other) {
-		l.comma, l.quote = comma, head.quote
-		return other
-	}
-	return rows
+	return head.rows(l.comma)
 }
 
 // isComment says whether a row of one field is a comment if the file has several columns.

@@ -85,7 +85,7 @@ func TestWhatIsNoNote(t *testing.T) {
 		"time\n10:05\n11:05\n":                "time\n1/2: \"10:05\"\n2/3: \"11:05\"\n",
 		"note\nBerlin: closed\nOslo: x\n":     "note\n1/2: \"Berlin: closed\"\n2/3: \"Oslo: x\"\n",
 		"a,b\n,\"\"\n\"\",x\n":                "a b\n1/2: ~ \"\"\n2/3: \"\" \"x\"\n",
-		"id,n,city\nTotal,5,\nTotal,5,Oslo\n": "id n city\n1/3: \"Total\" \"5\" \"Oslo\"\n",
+		"id,n,city\nTotal,5,\nTotal,5,Oslo\n": "id n city\n2/3: \"Total\" \"5\" \"Oslo\"\n1/2! " + totalsOrRow + "\n",
 		"\"a,b\"\n\"\"\n\"x,y\"\n":            "a,b\n1/2: \"\"\n2/3: \"x,y\"\n",
 	} {
 		if got := dumped(t, in, Options{Format: CSV}); got != want {

@@ -14,9 +14,7 @@ func TestOtherMarks(t *testing.T) {
 		"a brace that is a text":    {"{a},b\n1,2\n", "{a} b\n1/2: \"1\" \"2\"\n"},
 		"comments behind values":    {"# all\na;b\n1;3#5;7\n6;7 # more; and more\n8;#9\n5;5\n", "a b\n1/3: \"1\" \"3\"\n2/4: \"6\" \"7\"\n3/5: \"8\" \"#9\"\n4/6: \"5\" \"5\"\n"},
 		"a # without comments":      {"a;b\n1;3#5;7\n6;7\n6;8\n", "a b\n2/3: \"6\" \"7\"\n3/4: \"6\" \"8\"\n1/2! the row has 3 fields, the header has 2\n"},
-		"single quotes":             {"id\tname\n1\t'a\tb'\n'2'\t'it''s'\n", "id name\n1/2: \"1\" \"a\\tb\"\n2/3: \"2\" \"it's\"\n"},
 		"quotes that are letters":   {"id,name\n1,'t Hooft\n2,'n Sync'\n3,rock 'n' roll\n", "id name\n1/2: \"1\" \"'t Hooft\"\n2/3: \"2\" \"'n Sync'\"\n3/4: \"3\" \"rock 'n' roll\"\n"},
-		"backslashes before quotes": {"id,name\n1,\"a \\\"b\\\", c\"\n2,\"d\"\n3,\"C:\\\\\"\n", "id name\n1/2: \"1\" \"a \\\"b\\\", c\"\n2/3: \"2\" \"d\"\n3/4: \"3\" \"C:\\\\\"\n"},
 		"a path":                    {"id,path\n1,\"C:\\\"\n2,\"D:\\\"\n", "id path\n1/2: \"1\" \"C:\\\\\"\n2/3: \"2\" \"D:\\\\\"\n"},
 		"apostrophes of spreadsheets": {
 			"id,zip,note\n1,'00501,'=1+1\n2,=\"01234\",'t Hooft\n3,\"'7\",'\n",
@@ -39,6 +37,17 @@ func TestOtherMarks(t *testing.T) {
 	if got := dumped(t, "some text\nabout\n\nAnn,Oslo,031\nBen,Rome,042\n", opt); !strings.HasPrefix(got, "column1 column2 column3\n1/4: \"Ann\"") {
 		t.Errorf("without a header: %s", got)
 	}
+}
+
+func TestOtherQuotesAreDeclared(t *testing.T) {
+	const single, escaped = "id\tname\n1\t'a\tb'\n'2'\t'it''s'\n", "id,name\n1,\"a \\\"b\\\", c\"\n2,\"C:\\\\x\"\n"
+	if got, _ := told(t, single, Options{}); !strings.Contains(got, "single quotes of the file may stand around") {
+		t.Error(got)
+	}
+	toldCase{single, `1 a\tb | 2 it's`, ""}.check(t, Options{}, "quote", "'")
+	toldCase{"id,name\n1,'a'\n", `1 'a'`, ""}.check(t, Options{}, "quote", `"`)
+	toldCase{escaped, `2 C:\\\\x | 1/2! ` + backslashBeforeQuote, ""}.check(t, Options{})
+	toldCase{escaped, `1 a "b", c | 2 C:\\x`, ""}.check(t, Options{}, "escapes", "quotes")
 }
 
 // TestHeaderProblems: what is wrong with a header as a whole says what to do about it.

@@ -68,7 +68,7 @@ func (c exampleCell) cited(says string) string {
 func (f *Finding) Misfit(have schema.Type) string {
 	e, family := f.evidence, familyOf(have)
 	switch wide := f.Beside(have); {
-	case familyOf(wide) == family:
+	case familyOf(wide) == family, f.DeclaredType().Storable():
 		return ""
 	case e.arrays:
 		return e.misfits.array.cited("is an array")
@@ -81,6 +81,6 @@ func (f *Finding) Misfit(have schema.Type) string {
 		at, says := e.misfits.of(family)
 		return at.cited(says)
 	}
-	lost := e.numbers.loss(have.Kind == schema.KindInt && e.numbers.whole(f.Form.Mark))
+	lost := f.lossesBeside(have)[0]
 	return lost.at.cited(lost.says)
 }

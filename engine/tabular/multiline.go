@@ -50,13 +50,13 @@ func firstLine(text []byte) []byte {
 // parseLine is parse for a record that ends with its line. A field whose quotes are wrong is a text with these quotes.
 func (c *csvReader) parseLine(data []byte, eof bool) (n int, ok bool) {
 	line := firstLine(data)
-	c.fields = c.fields[:0]
+	c.clearFields()
 	c.spare = c.spare[:0]
 	c.open = false
 	if !eof && !bytes.HasSuffix(line, []byte{'\n'}) {
 		return 0, false
 	}
-	for end := len(line) == 0; !end; {
+	for end := len(line) == 0; !end; c.limitFields() {
 		if at := c.beforeQuote(line, n); at < len(line) && line[at] == c.quote {
 			next, last, _, bad := c.quoted(line, at, true)
 			if bad == "" {

@@ -9,9 +9,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 )
 
 // maxColumns bounds the columns of a file: names that differ from row to row would make a batch of
@@ -65,16 +62,7 @@ const (
 
 // begin has an empty reader read NDJSON, or JSON that need not be lines.
 func (r *jsonReader) begin(stream *bufio.Reader, opt Options) error {
-	head, _ := stream.Peek(2)
-	var in io.Reader = stream
-	if len(head) == 2 && (head[0] == 0) != (head[1] == 0) { // an ASCII character of UTF-16 without a mark
-		order := unicode.LittleEndian
-		if head[0] == 0 {
-			order = unicode.BigEndian
-		}
-		in = transform.NewReader(stream, unicode.UTF16(order, unicode.IgnoreBOM).NewDecoder())
-	}
-	r.lines.r = in
+	r.lines.r = stream
 	r.lines.line = 1
 	// A short request has arrived whole. One byte more tells its end from a full buffer.
 	r.lines.buf = slices.Grow(r.lines.buf, stream.Buffered()+1)
@@ -337,6 +325,7 @@ func (r *jsonReader) malformed(reason string) error {
 // add makes a row of the value that was read, or begins with those of its elements.
 func (r *jsonReader) add(b *Batch, line int64) {
 	p := &r.row
+	b.bytes += p.at
 	switch {
 	case p.each == "":
 		b.addCells(p, line)
@@ -410,6 +399,7 @@ func (b *Batch) addCells(p *jsonParser, line int64) {
 			col.absent(b.Rows)
 		}
 	}
+	b.absent += len(b.Columns) - len(p.cells)
 	b.addRow(line)
 }
 

@@ -81,8 +81,8 @@ func TestForeignJSON(t *testing.T) {
 		`{"a":1,}`:                    "not JSON: a comma with nothing behind it at byte 8",
 		"// people\n{\"a\":1}":        "not JSON: a comment, which JSON has not, at byte 1",
 		"```json\n{\"a\":1}":          "not JSON: the fence of a text in Markdown at byte 1",
-		`{"a":"M` + "\xfc" + `ller"}`: `the text is not UTF-8; it reads "Müller" with encoding = 'windows-1252'`,
-		`{"a":"` + "\x95\x5c\x8e\xa6\x89\xbf\x8a\x69" + `"}`: `"表示価格" with encoding = 'shift_jis'`, // its second byte is a backslash
+		`{"a":"M` + "\xfc" + `ller"}`: "the text is not UTF-8",
+		`{"a":"` + "\x95\x5c\x8e\xa6\x89\xbf\x8a\x69" + `"}`: "the text is not UTF-8", // its second byte is a backslash
 	} {
 		if got, err := dump(strings.NewReader(in), Options{Format: NDJSON}); err != nil || !strings.Contains(got, want) || !strings.HasPrefix(got, "1/1! ") && !strings.Contains(got, "\n1/1! ") {
 			t.Errorf("%s: %v, %s; want %s", in, err, got, want)
@@ -151,9 +151,12 @@ func TestJSONForms(t *testing.T) {
 			t.Fatal(err)
 		}
 		want = numbers.ReplaceAllString(want, "$1")
+		if _, err := dump(bytes.NewReader(utf16Of(string(compact), false, false)), Options{Format: JSON}); !errors.Is(err, errNoText) {
+			t.Fatalf("UTF-16 without a mark: %v", err)
+		}
 		for name, text := range map[string][]byte{
 			"array": compact, "indented array": indented, "objects over lines": append([]byte("{\n}\n"), pretty.Bytes()...), "byte-order mark": append([]byte("\xef\xbb\xbf"), compact...),
-			"UTF-16": utf16Of(string(indented), true, false), "UTF-16 big": utf16Of(string(compact), true, true), "UTF-16 without a mark": utf16Of(string(compact), false, false),
+			"UTF-16": utf16Of(string(indented), true, false), "UTF-16 big": utf16Of(string(compact), true, true),
 		} {
 			got, err := dump(bytes.NewReader(text), Options{Format: JSON})
 			got = numbers.ReplaceAllString(got, "$1")

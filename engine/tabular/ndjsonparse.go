@@ -17,6 +17,23 @@ import (
 // maxDepth is how deep JSON objects and arrays may nest.
 const maxDepth = 64
 
+// maxElements bounds the rows that one array of Dialect.Each makes.
+const maxElements = 1 << 20
+
+// maxUnreadKeys is the number of columns from which a key that nobody reads gets none. The first few show what a misspelt name may
+// have meant. Objects that use ids as keys have any number.
+const maxUnreadKeys = 256
+
+// skipsKey says whether the key at the path is left out.
+func (p *jsonParser) skipsKey() bool {
+	columns := len(p.batch.Columns)
+	if p.wanted == nil || columns < maxUnreadKeys {
+		return false
+	}
+	_, has := p.batch.names[string(p.path)]
+	return !has && !p.wanted.has(string(p.path), columns)
+}
+
 // columnAt returns the column of the key path, which it may have to add.
 func (p *jsonParser) columnAt(b *Batch) (int, error) {
 	if p.guess < len(b.Columns) && b.Columns[p.guess].Name == string(p.path) {
@@ -266,6 +283,12 @@ func (p *jsonParser) member(depth int) error {
 	if p.isNull != nil && kind == CellText && !null && p.isNull(text) {
 		null = true
 	}
+	if p.skipsKey() {
+		return nil
+	}
+	if len(p.cells) > maxColumns {
+		return rowFault("a key occurs twice")
+	}
 	i, err := p.columnAt(p.batch)
 	p.cells = append(p.cells, cell{i, kind, null, text})
 	return err
@@ -486,6 +509,9 @@ func (p *jsonParser) list(depth int) error {
 		if err != nil {
 			return err
 		}
+		if len(p.elements) == maxElements {
+			return faultf("%s has more than %d elements", p.each, maxElements)
+		}
 		p.spare = p.spare[:spare]
 		p.elements = append(p.elements, span{from, p.at})
 	}
@@ -556,7 +582,7 @@ func (p *jsonParser) string() ([]byte, error) {
 			s := p.text[start:p.at]
 			p.at++
 			if ascii < p.at-1 && !utf8.Valid(s) && !p.anyBytes {
-				return nil, rowFault(misencoded(s, ""))
+				return nil, rowFault(misencoded(s))
 			}
 			return s, nil
 		case c == '\\':

@@ -33,7 +33,7 @@ const nullMarkerStarts = `Nn\(<`
 // mayBeValue says whether a null word is a text of its own too, as NA is Namibia and none is a plan.
 func mayBeValue(word string) bool {
 	certain := []string{"NULL", "null", `\N`, "n/a", "N/A", "#N/A", "NaN", "NaT", "<NA>", "undefined", emptyArray}
-	return !slices.Contains(certain, word) && !strings.HasPrefix(word, "0000-")
+	return !slices.Contains(certain, word) && !strings.HasPrefix(word, "00")
 }
 
 // wordList is a set of words, each between two line breaks. It is a string so that forms can be compared.

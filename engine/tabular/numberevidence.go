@@ -1,10 +1,12 @@
 package tabular
 
 import (
-	"cmp"
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scalar/exact"
@@ -38,7 +40,14 @@ type numberEvidence struct {
 	negative, short bool // some number is; short ones have fewer digits than a telephone number
 
 	// The first cells whose spelling may say more than their value.
-	zeros, long, phone, plus, exponent, firstUnit, otherUnit, twin exampleCell
+	zeros, long, phone, plus, exponent, percent, code, twin exampleCell
+
+	padded              exampleCell // the first of digits alone that begins with a zero
+	priced, otherPriced exampleCell // the first with a currency, and with a second one
+	list                exampleCell // the first that may be a list of ids
+	noLists             bool        // some cell has a sign, a unit or decimals that no list has
+	touchesLetters      bool        // some code has nothing between its letters and its digits, or a hyphen
+	parenthesised       int64       // cells
 
 	tenths *[2][maxVersion * 10 / 64]uint64 // numbers that were written like 1.1 and like 1.10, a bit for each
 }
@@ -106,6 +115,7 @@ func (n *numberEvidence) plain(text string, digits, decimals int, json bool, lin
 	n.short = n.short || digits < phoneDigits
 	n.negative = n.negative || text[0] == '-'
 	n.bare = n.bare || text != "0"
+	n.noLists = n.noLists || decimals > 0 || text[0] == '-'
 	switch {
 	case decimals == 0:
 		return
@@ -165,14 +175,19 @@ func (n *numberEvidence) written(text string, json bool, line int64) bool {
 		n.byValue(text, typing.InferredScale)
 		return true
 	}
-	text = narrow(text)
-	w, ok := scalar.TakeApart(text)
+	if mayBeList(text) {
+		n.list.keep(text, line)
+	} else {
+		n.noLists = n.noLists || !isDigits(text)
+	}
+	w, ok := scalar.TakeApart(usualDigits(text))
 	if !ok {
-		if looksLikePhone(text) {
+		if looksLikePhone(narrow(text)) {
 			n.phone.keep(text, line)
 		}
 		return false
 	}
+	text = narrow(text)
 	n.spelling(&w, text, line)
 	switch {
 	case w.Marks != scalar.AnyMark:
@@ -212,14 +227,64 @@ func (n *numberEvidence) spelling(w *scalar.Written, text string, line int64) {
 	}
 	n.short = n.short || w.Digits < phoneDigits || !whole
 	n.negative = n.negative || strings.ContainsAny(text, "-−(") && w.Exponent == ""
-	n.currencies.add(w.Unit, line)
-	n.bare = n.bare || w.Unit == ""
-	if w.Unit != "" && n.unit == "" {
-		n.unit = strings.Clone(w.Unit)
-		n.firstUnit.keep(text, line)
-	} else if w.Unit != "" && w.Unit != n.unit {
-		n.otherUnit.keep(text, line)
+	if w.Zeros && isDigits(text) {
+		n.padded.keep(text, line)
 	}
+	if text[0] == '(' {
+		n.parenthesised++
+	}
+	n.bare = n.bare || w.Unit == ""
+	if w.Unit != "" {
+		n.withUnit(w.Unit, text, line)
+	}
+}
+
+// withUnit observes a price or a percentage.
+func (n *numberEvidence) withUnit(unit, text string, line int64) {
+	if n.unit == "" {
+		n.unit = strings.Clone(unit)
+	}
+	if unit == "%" {
+		n.percent.keep(text, line)
+		return
+	}
+	n.currencies.add(unit, line)
+	n.priced.keep(text, line)
+	if len(n.currencies) > 1 {
+		n.otherPriced.keep(text, line)
+	}
+	touches := touchesDigits(unit, text)
+	n.touchesLetters = n.touchesLetters || touches
+	if touches || strings.HasPrefix(text, unit) && slices.Contains(wordsAndCurrencies, unit) {
+		n.code.keep(text, line)
+	}
+}
+
+// wordsAndCurrencies are the currencies that are also words in front of whole numbers, as in TOP 10.
+var wordsAndCurrencies = []string{"ALL", "AMD", "BOB", "CUP", "GEL", "MAD", "MOP", "PEN", "PHP", "RM", "SOS", "TOP", "TRY"}
+
+// touchesDigits says whether a letter of a currency stands directly at the digits or their hyphen, as in TRY10 and SOS-1001.
+func touchesDigits(unit, text string) bool {
+	const digitsAndHyphen = "0123456789-"
+	before, after, _ := strings.Cut(text, unit)
+	first, _ := utf8.DecodeRuneInString(unit)
+	last, _ := utf8.DecodeLastRuneInString(unit)
+	if strings.ContainsAny(after, digitsAndHyphen[:10]) {
+		return unicode.IsLetter(last) && strings.TrimLeft(after, digitsAndHyphen) != after
+	}
+	return unicode.IsLetter(first) && strings.TrimRight(before, digitsAndHyphen) != before
+}
+
+func isDigits(text string) bool { return text != "" && strings.Trim(text, "0123456789") == "" }
+
+// mayBeList says whether a text may be whole numbers with commas between them. In 7,05 and 1,000 the zero shows that it is one number.
+func mayBeList(text string) bool {
+	for item := range strings.SplitSeq(text, ",") {
+		if !isDigits(item) || len(item) > 1 && item[0] == '0' {
+			return false
+		}
+	}
+	return strings.Contains(text, ",")
 }
 
 // byValue observes a number whose scale must be derived from its value. If it has decimals, its scale counts as least or more.
@@ -270,7 +335,7 @@ func (n *numberEvidence) scale(mark scalar.Mark) int {
 // typeBy returns the narrowest type of the numbers, read by a form.
 func (n *numberEvidence) typeBy(f *Form) schema.Type {
 	decimals := n.scale(f.Mark)
-	if n.unit == "%" && !f.percent {
+	if n.unit == "%" && !f.percentPoints {
 		decimals += 2
 	}
 	if n.inexact {
@@ -278,39 +343,4 @@ func (n *numberEvidence) typeBy(f *Form) schema.Type {
 	}
 	// Numbers of JSON count as having the most decimals, which gives them the one scale of typing.ValueScales.
 	return typing.NumberType(n.digits, decimals, typing.TextScales)
-}
-
-// numberLoss is what the cells of a column would lose as numbers. The zero numberLoss is nothing.
-type numberLoss struct {
-	at   exampleCell // the first cell that shows it
-	says string      // of that cell
-	kind string      // of the column as a whole; empty if only the cell can tell it
-}
-
-// loss says what the cells would lose as numbers. Whole says that no number with decimals is among them, nor stored beside
-// them.
-func (n *numberEvidence) loss(whole bool) numberLoss {
-	switch {
-	case n.zeros.text != "":
-		return numberLoss{n.zeros, "would lose its leading zeros", "leading zeros"}
-	case n.phone.text != "" && (!n.short || n.phone.text[0] == '+'):
-		return numberLoss{n.phone, "is written like a telephone number", "telephone numbers"}
-	case n.long.text != "" && !n.inexact:
-		return numberLoss{n.long, "is as long as an id", "long ids"}
-	case n.otherUnit.text != "":
-		return numberLoss{at: n.otherUnit, says: "has another unit than " + n.unit}
-	case n.unit == "%" && n.bare:
-		return numberLoss{n.firstUnit, "is a percentage, and other numbers are not", "some numbers are percentages and some are not"}
-	case n.exponent.text != "" && whole:
-		return numberLoss{at: n.exponent, says: "may be a code, or a number that a spreadsheet has rounded"}
-	case n.plus.text != "" && whole && !n.negative:
-		return numberLoss{at: n.plus, says: "would lose its plus"}
-	}
-	return numberLoss{}
-}
-
-// whyText is loss in words; nothing if the cells lose nothing.
-func (n *numberEvidence) whyText(whole bool) string {
-	lost := n.loss(whole)
-	return cmp.Or(lost.kind, lost.at.cited(lost.says))
 }

@@ -89,6 +89,10 @@ type Options struct {
 	Needs []string
 	// IDs names the columns that identify a row's contact; nil means id and contact. A line with an id is never skipped as totals.
 	IDs []string
+	// Times names the columns that give an event its time. A line of totals without one cannot be a row.
+	Times []string
+	// Remembered, if not nil, returns what an earlier load has declared under the name of a Batch.Answered.
+	Remembered func(name string) string
 	// Only names the columns that are used; nil means all. In other columns an invalid cell becomes null instead of rejecting its
 	// row. OnlyAndFirst says that the rows are a list of values: the first column may be used too, whatever its name, and a JSON
 	// array may hold bare values, which form the column Only[0].
@@ -227,10 +231,13 @@ func (r *Reader) open(in io.Reader, plain *bufio.Reader, opt Options) (source, e
 			return &r.json, r.json.begin(plain, opt)
 		}
 		if isBinary(plain) {
-			return nil, &Problem{"the file is no text: there are bytes of 0 in its first line", "save or export it as CSV; if it is of another format, give its name that ending"}
+			return nil, errNoText
 		}
 		return newCSV(plain, opt)
 	case NDJSON, JSON:
+		if len(head) > 1 && (head[0] == 0) != (head[1] == 0) {
+			return nil, errNoText
+		}
 		return &r.json, r.json.begin(plain, opt)
 	case Parquet:
 		return newParquet(in, plain, len(r.closers) > 0, opt, &r.memory)
@@ -241,7 +248,7 @@ func (r *Reader) open(in io.Reader, plain *bufio.Reader, opt Options) (source, e
 	case Markdown:
 		return nil, errors.New("a Markdown table is written, not read; read the rows as .csv, .ndjson, .parquet or .arrow")
 	}
-	return nil, &Problem{"cannot tell the format: it is no text, no workbook, and neither Parquet nor Arrow", "save or export it as one of these; if it is a text say format = 'csv'"}
+	return nil, &Problem{"cannot tell the format: it is no text, no workbook, and neither Parquet nor Arrow", "save or export it as one of these; if it is a text say format = 'csv', and for UTF-16 encoding = 'utf-16le'"}
 }
 
 // wholeFile returns the input if it supports random access.
@@ -313,7 +320,7 @@ func (r *Reader) decompress(opt Options) (*bufio.Reader, error) {
 	default:
 		plain = raw
 	}
-	r.limit = limited{r: plain, in: &r.counter, maxBytes: opt.MaxBytes, maxRatio: opt.MaxRatio, memory: &r.memory}
+	r.limit = limited{r: plain, in: &r.counter, maxBytes: opt.MaxBytes, maxRatio: opt.MaxRatio, freeBytes: opt.MaxMemory, memory: &r.memory}
 	return r.buffered(&r.limit), nil
 }
 
@@ -356,6 +363,10 @@ func (r *Reader) Next() (b *Batch, err error) {
 		err = damaged(err)
 	}
 	if err != nil {
+		return nil, err
+	}
+	r.batch.Full = r.batch.full()
+	if err := r.limit.countLongRows(&r.batch, r.size); err != nil {
 		return nil, err
 	}
 	r.batch.seal(r.hashed)
@@ -467,12 +478,13 @@ func (c *counter) Read(p []byte) (int, error) {
 
 // limited bounds what comes out of a decompressor.
 type limited struct {
-	r                  io.Reader
-	in                 *counter
-	maxBytes, maxRatio int64 // as in Options
-	n                  int64
-	memory             *footprint // what is read for a batch may all be in memory at once
-	refused            error      // for good: the bytes are gone, and who peeks may pass an error over
+	r                   io.Reader
+	in                  *counter
+	maxBytes, maxRatio  int64 // as in Options
+	n                   int64
+	longRows, freeBytes int64      // see countLongRows
+	memory              *footprint // what is read for a batch may all be in memory at once
+	refused             error      // for good: the bytes are gone, and who peeks may pass an error over
 }
 
 func (g *limited) Read(p []byte) (int, error) {
@@ -485,6 +497,18 @@ func (g *limited) Read(p []byte) (int, error) {
 		return 0, g.refused
 	}
 	return n, err
+}
+
+// countLongRows applies maxRatio to the batches that BatchBytes has ended, once they have more than freeBytes. A dictionary or the
+// shared texts of a workbook make any number of long rows of a few bytes, without a decompressor.
+func (g *limited) countLongRows(b *Batch, size int64) error {
+	if b.bytes >= BatchBytes {
+		g.longRows += int64(b.bytes)
+	}
+	if g.maxRatio > 0 && g.longRows > g.freeBytes && g.longRows > g.maxRatio*max(size, g.in.n) {
+		return fmt.Errorf("%w: more than %d times what was sent", ErrTooLarge, g.maxRatio)
+	}
+	return nil
 }
 
 func (g *limited) count(bytes int) error {

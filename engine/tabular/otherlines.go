@@ -4,15 +4,78 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 	"strings"
+
+	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/engine/tabular/rowtext"
 )
 
 // A table has lines that are not data: blank ones, comments, totals, repeated headers, and notes below it. What might
-// have been a row is counted, for the answer to say.
+// have been a row is counted, for the answer to say. No list of words tells the company Total from a line of totals, so a line that
+// could be stored is left out only if an option says so.
+
+// The option for such lines, and its values.
+const (
+	optionTotals     = "totals"
+	totalsAreSkipped = "skip"
+	totalsAreRows    = "load"
+)
+
+// totalsRule has what decides about a line that looks like totals or a note.
+type totalsRule struct {
+	ids, times []string // see Options
+	remembered func(name string) string
+	answered   string // see Batch.Answered
+}
+
+func (o *Options) totalsRule() totalsRule {
+	rule := totalsRule{ids: o.IDs, times: o.Times, remembered: o.Remembered}
+	if rule.ids == nil {
+		rule.ids = []string{"id", "contact"}
+	}
+	return rule
+}
+
+// totalsAnswer returns what the option or an earlier load has said of such lines, or "". An earlier load counts only if its file had
+// the same header, since another export has other lines.
+func (c *csvReader) totalsAnswer() string {
+	name := fmt.Sprintf("%s %08x", optionTotals, uint32(xxh3.HashString(strings.ToLower(strings.Join(c.header, "\n")))))
+	switch {
+	case c.dialect.totals != "":
+		c.totals.answered = name + "=" + c.dialect.totals
+	case c.totals.remembered != nil:
+		return c.totals.remembered(name)
+	}
+	return c.dialect.totals
+}
+
+// couldBeRow says whether a line has a field for each column, and a value in some column of its id and of its time, if there is any.
+func (c *csvReader) couldBeRow(fields []field) bool {
+	if len(fields) < len(c.header) || firstNonEmpty(fields[len(c.header):]) >= 0 {
+		return false
+	}
+	hasColumn, hasValue := c.cellsOf(c.totals.ids, fields, func([]byte) bool { return true })
+	if hasColumn && !hasValue {
+		return false
+	}
+	hasColumn, hasValue = c.cellsOf(c.totals.times, fields, func(text []byte) bool { return valueKind(string(text)) != 0 })
+	return !hasColumn || hasValue
+}
+
+// cellsOf says whether the header has one of some columns, and whether a line has a value there that counts.
+func (c *csvReader) cellsOf(names []string, fields []field, counts func(text []byte) bool) (hasColumn, hasValue bool) {
+	for i, f := range fields[:min(len(fields), len(c.header))] {
+		if slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, c.header[i]) }) {
+			hasColumn = true
+			hasValue = hasValue || len(f.text) > 0 && counts(f.text)
+		}
+	}
+	return hasColumn, hasValue
+}
 
 // leftOut counts those lines.
 type leftOut struct {
@@ -33,10 +96,10 @@ func (c *csvReader) row() (csvRow, error) {
 			apart = true
 			continue
 		}
-		if c.isTotals(row.line) || c.isHeader(&row) {
+		if c.isTotals(&row) || c.isHeader(&row) {
 			continue
 		}
-		if (apart || row.apart) && !row.held && c.isAlone() {
+		if (apart || row.apart) && !row.held && row.bad == "" && c.isAlone() {
 			if err := c.skipFooter(row); err != nil {
 				return row, err
 			}
@@ -77,7 +140,9 @@ func firstNonEmpty(fields []field) int {
 }
 
 // blank says whether the row holds no value at all.
-func (c *csvReader) blank() bool { return c.areNull(c.fields) }
+func (c *csvReader) blank() bool {
+	return c.areNull(c.fields) && !slices.ContainsFunc(c.fields, func(f field) bool { return f.uncalculated })
+}
 
 // areNull says whether no field holds a value, not even the empty text.
 func (c *csvReader) areNull(fields []field) bool {
@@ -91,6 +156,10 @@ func (c *csvReader) comment(line int64) bool {
 		return false
 	}
 	text := bytes.TrimLeft(c.fields[0].text, " \t")
+	if rowCount.Match(text) {
+		c.left.footer.add(line)
+		return true
+	}
 	if len(text) > 1 && text[0] == '#' && text[1] != ' ' && text[1] != '#' { // #1001 may be what is left of a row
 		c.left.comments.add(line)
 	}
@@ -127,9 +196,10 @@ func (c *csvReader) misleads(lead []byte) bool {
 	return len(c.header) > 1 && rowtext.IsTotal(lead) || c.names.Has(lead)
 }
 
-// isTotals says whether the row is a line of totals: a word for them, and nothing else but numbers. Read as a row it would be a contact
-// called Total.
-func (c *csvReader) isTotals(line int64) bool {
+// isTotals says whether the row is a line of totals: a word for them, and nothing else but numbers. If it may as well be a contact
+// called Total, and nobody has said which, it marks the row as bad.
+func (c *csvReader) isTotals(row *csvRow) bool {
+	line := row.line
 	i := firstNonEmpty(c.fields)
 	if last := len(c.fields) - 1; last == len(c.header) && i > 0 && rowtext.IsTotal(c.fields[last].text) {
 		c.left.totals.add(line) // Google Analytics names the line in a field of its own
@@ -143,26 +213,27 @@ func (c *csvReader) isTotals(line int64) bool {
 			return false
 		}
 	}
-	if c.fields[i].quoted && c.quotesMatter() {
+	if c.fields[i].quoted && c.quotesMatter() && c.dialect.totals != totalsAreSkipped {
 		c.left.keptTotals.add(line)
 		return false
 	}
-	c.left.totals.add(line)
-	return true
+	answer := totalsAreSkipped
+	if c.couldBeRow(c.fields) {
+		answer = c.totalsAnswer()
+	}
+	switch answer {
+	case totalsAreSkipped:
+		c.left.totals.add(line)
+	case "":
+		row.bad = totalsOrRow
+	}
+	return answer == totalsAreSkipped
 }
 
 // hasID says whether the row names somebody, as that of a person called Suma does.
 func (c *csvReader) hasID() bool {
-	ids := c.ids
-	if ids == nil {
-		ids = []string{"id", "contact"}
-	}
-	for i, f := range c.fields[:min(len(c.fields), len(c.header))] {
-		if len(f.text) > 0 && !rowtext.IsTotal(f.text) && slices.ContainsFunc(ids, func(name string) bool { return strings.EqualFold(name, c.header[i]) }) {
-			return true
-		}
-	}
-	return false
+	_, has := c.cellsOf(c.totals.ids, c.fields, func(text []byte) bool { return !rowtext.IsTotal(text) })
+	return has
 }
 
 // isHeader says whether the row repeats the header. If the names are in another order it marks the row as bad, because the rows
@@ -205,7 +276,7 @@ func (c *csvReader) isAlone() bool {
 const maxFooterLines = 16
 
 // skipFooter reads ahead from a lone field below a blank line. If only such lines follow, up to the end or a repeated header,
-// and they are prose, it skips them as a footer like that of Salesforce reports. Otherwise they are replayed as rows.
+// and they are prose, they are a footer like that of Salesforce reports. Otherwise they are replayed as rows.
 func (c *csvReader) skipFooter(row csvRow) error {
 	var lines occurrences
 	prose, value := false, false
@@ -237,9 +308,21 @@ func (c *csvReader) skipFooter(row csvRow) error {
 			return err
 		}
 	}
-	if prose && !value {
+	if !prose || value {
+		return nil
+	}
+	answer := totalsAreSkipped
+	if slices.ContainsFunc(c.ahead, func(h heldRow) bool { return firstNonEmpty(h.fields) == 0 && c.couldBeRow(h.fields) }) {
+		answer = c.totalsAnswer()
+	}
+	if answer == totalsAreSkipped {
 		c.ahead = nil
 		c.left.footer = occurrences{c.left.footer.n + lines.n, cmp.Or(c.left.footer.first, lines.first)}
+	}
+	for i := 0; answer == "" && i < len(c.ahead); i++ {
+		if h := &c.ahead[i]; firstNonEmpty(h.fields) == 0 {
+			h.bad = totalsOrRow
+		}
 	}
 	return nil
 }

@@ -16,20 +16,21 @@ import (
 // parquetReader reads the leaf columns of a Parquet file a page at a time. It avoids pqarrow, which decodes in its own
 // goroutines, where a panic on a hostile file cannot be recovered.
 type parquetReader struct {
-	in     io.ReaderAt
-	size   int64
-	limit  int64
-	mem    *guard.Memory // of the library
-	memory *footprint
-	pages  []*pages // of the row group
-	file   *file.Reader
-	cols   []parquetColumn
-	wanted *wanted
-	unread []bool // by column
-	group  int    // next row group
-	left   int64  // rows left in the current one
-	row    int64
-	total  int64
+	rowBytes int // of the texts in each of the rows that were added last
+	in       io.ReaderAt
+	size     int64
+	limit    int64
+	mem      *guard.Memory // of the library
+	memory   *footprint
+	pages    []*pages // of the row group
+	file     *file.Reader
+	cols     []parquetColumn
+	wanted   *wanted
+	unread   []bool // by column
+	group    int    // next row group
+	left     int64  // rows left in the current one
+	row      int64
+	total    int64
 
 	packed  []byte    // room for a page as it is stored
 	scratch sync.Pool // of the library, which uses it to skip values
@@ -108,11 +109,19 @@ func (r *parquetReader) fill(b *Batch) error {
 			}
 			continue
 		}
-		if err := r.add(b, int(min(r.left, int64(BatchRows-b.Source)))); err != nil {
+		if err := r.add(b, int(min(r.left, int64(r.step(b))))); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// step returns how many rows to add at once. Their size is known only afterwards, so it follows from the rows before them, and at
+// most doubles their number.
+func (r *parquetReader) step(b *Batch) int {
+	const firstRows = 16
+	rows := min(BatchRows-b.Source, int(max(firstRows, min(r.row, BatchRows))))
+	return min(rows, (BatchBytes-b.bytes)/(r.rowBytes+1)+1)
 }
 
 // add adds the next n rows, column by column. Those with an error in some column are taken out again.
@@ -135,6 +144,12 @@ func (r *parquetReader) add(b *Batch, n int) error {
 		}
 	}
 	r.left -= int64(n)
+	before := b.bytes
+	b.bytes = 0
+	for i := range b.Columns {
+		b.bytes += len(b.Columns[i].Texts.Bytes)
+	}
+	r.rowBytes = max(0, b.bytes-before) / n
 	// An invalid cell was stored as null to keep the columns aligned. Its row can go only now that all are filled.
 	if len(bad) > 0 {
 		b.removeRows(b.Rows, n, bad)

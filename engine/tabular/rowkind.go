@@ -122,15 +122,28 @@ func blankBeside(names []field, has func(text, blank []byte) bool) bool {
 	return found
 }
 
-// singleQuoted says whether the fields that begin with a single quote end with one too, so that it stands around texts and
-// not in them.
+// singleQuoted says whether a table without double quotes has a name in single ones, or a column in which every value begins with one
+// and some value ends with one too.
 func singleQuoted(rows []sample) bool {
-	found := false
-	for _, r := range rows {
-		if r.bad {
-			return false
-		}
-		found = found || slices.ContainsFunc(r.fields, func(f field) bool { return f.quoted })
+	if len(rows) == 0 || slices.ContainsFunc(rows, func(r sample) bool { return slices.ContainsFunc(r.fields, func(f field) bool { return f.quoted }) }) {
+		return false
 	}
-	return found
+	for i, name := range rows[0].fields {
+		allBegin, someEnd := true, false
+		for _, r := range rows[1:] {
+			if i < len(r.fields) {
+				text := bytes.TrimSpace(r.fields[i].text)
+				allBegin = allBegin && (len(text) == 0 || text[0] == '\'' || isNullMarker(text))
+				someEnd = someEnd || inApostrophes(text)
+			}
+		}
+		if allBegin && someEnd || inApostrophes(bytes.TrimSpace(name.text)) {
+			return true
+		}
+	}
+	return false
+}
+
+func inApostrophes(text []byte) bool {
+	return len(text) > 1 && text[0] == '\'' && text[len(text)-1] == '\'' && !isFormula(text[1:])
 }

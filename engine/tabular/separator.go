@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"io"
 	"slices"
+	"strings"
 
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
@@ -12,26 +13,27 @@ import (
 
 // Spreadsheets save text in a few ways that say themselves what they are: this file reads the signs.
 
-// asUTF8 returns a text stream without its byte-order mark, decoded if the mark says UTF-16, as Excel's "Unicode
-// text" is. Columnar files have no such beginning.
+// asUTF8 returns a text stream in UTF-8 without its byte-order mark. The mark overrides the declared encoding. Columnar files have no
+// encoding.
 func asUTF8(r *bufio.Reader, d *Dialect) *bufio.Reader {
-	head, _ := r.Peek(4) // what fails here fails again where the stream is read
+	head, _ := r.Peek(3) // what fails here fails again where the stream is read
 	switch {
-	case bytes.HasPrefix(head, []byte("\xef\xbb\xbf")):
-		_, _ = r.Discard(3)
-	case bytes.HasPrefix(head, []byte("\xff\xfe")) && !bytes.HasPrefix(head, []byte("\xff\xfe\xff")), bytes.HasPrefix(head, []byte("\xfe\xff")):
-		decode := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewDecoder()
-		return bufio.NewReaderSize(transform.NewReader(r, decode), bufferBytes)
-	case len(head) == 4 && head[1] == 0 && head[3] == 0 && head[0] != 0 && head[2] != 0: // no text has a NUL at every other byte
-		decode := unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM).NewDecoder()
-		return bufio.NewReaderSize(transform.NewReader(r, decode), bufferBytes)
-	case len(head) == 4 && head[0] == 0 && head[2] == 0 && head[1] != 0 && head[3] != 0:
-		decode := unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM).NewDecoder()
-		return bufio.NewReaderSize(transform.NewReader(r, decode), bufferBytes)
-	case d.charset != nil && !columnar(r):
+	case beginsFile(head):
+		_, _ = r.Discard(len(head))
+	case bytes.HasPrefix(head, []byte("\xff\xfe")) && !bytes.Equal(head, []byte("\xff\xfe\xff")), bytes.HasPrefix(head, []byte("\xfe\xff")):
+		return bufio.NewReaderSize(transform.NewReader(r, unicode.BOMOverride(transform.Nop)), bufferBytes)
+	case d.charset == nil || columnar(r):
+	case strings.HasPrefix(d.encoding, "utf-16"):
 		return bufio.NewReaderSize(transform.NewReader(r, d.charset.NewDecoder()), bufferBytes)
+	default:
+		return bufio.NewReaderSize(newDecoder(r, d.charset), bufferBytes)
 	}
 	return r
+}
+
+var errNoText = &Problem{
+	Says: "the file is no text in UTF-8: there are bytes of 0 in its first line",
+	Do:   "save or export it as CSV in UTF-8; if it is UTF-16 without a byte-order mark, say encoding = 'utf-16le'; if it has another format, give its name that ending",
 }
 
 // columnar says whether the stream has a binary format, to which no character encoding applies.

@@ -126,16 +126,30 @@ func (s *setEvidence) doubt(e *Evidence) *Doubt {
 		return nil
 	}
 	last := s.holds[strings.IndexByte(separators, held[len(held)-1])]
-	if len(held) == 1 {
-		return e.doubt(last, "may be one value of a set or several", setOptions(held))
+	says := "may be one value of a set or several"
+	if len(held) > 1 {
+		says += fmt.Sprintf(", for the column has both %q and %q", held[0], held[len(held)-1])
 	}
-	return e.doubt(last, fmt.Sprintf("may be one value of a set or several, for the column has both %q and %q", held[0], held[len(held)-1]), setOptions(held))
+	return e.doubt(QuestionSetSeparator, asSet, last, says, setAnswers(held)...)
 }
 
-// setOptions lists the options that say which of some separators counts.
-func setOptions(held string) (out string) {
+// setAnswers lists the answers that say which of some separators counts.
+func setAnswers(held string) (answers []Answer) {
+	names := map[byte]string{',': "comma", ';': "semicolon", '|': "bar", '\n': "line_break"}
 	for _, c := range []byte(held) {
-		out += fmt.Sprintf("sets = '%s' or ", strings.ReplaceAll(string(c), "\n", `\n`))
+		meaning := "a " + strings.ReplaceAll(names[c], "_", " ") + " separates the values"
+		answers = append(answers, Answer{Name: names[c], Meaning: meaning, Option: optionSets, Value: setsValue(c)})
 	}
-	return out + "sets = 'whole'"
+	return append(answers, Answer{Name: "whole", Meaning: "each cell is one value", Option: optionSets, Value: setsValue(wholeCell)})
+}
+
+// setsValue writes a separator as the option sets has it.
+func setsValue(separator byte) string {
+	switch separator {
+	case wholeCell:
+		return "whole"
+	case '\n':
+		return `\n`
+	}
+	return string(separator)
 }

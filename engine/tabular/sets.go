@@ -14,9 +14,9 @@ import (
 // emptyArray is the empty set, and in a column of another type a null word.
 const emptyArray = "[]"
 
-// set returns the values that one cell holds: those of an array, else what the column's separator separates, else the
+// valuesOf returns the values that one cell holds: those of an array, else what the column's separator separates, else the
 // text itself. It appends them to values, which is empty.
-func (f *Form) set(values []string, text string) ([]string, error) {
+func (f *Form) valuesOf(values []string, text string) ([]string, error) {
 	style := arrayOf(text, func(value string) { values = append(values, value) })
 	if style != noArray && (style != bareStyle || f.Sets != wholeCell) {
 		if slices.Contains(values, ellipsis) && readNumPyArray(text, func(string) {}) {
@@ -26,12 +26,14 @@ func (f *Form) set(values []string, text string) ([]string, error) {
 	}
 	if f.Sets == 0 {
 		if held := heldSeparators(text); held != "" {
-			return nil, twoReadings(scalar.Quote(text) + " may be one value or several; say " + setOptions(held))
+			return nil, (&Doubt{Code: QuestionSetSeparator, Says: "may be one value or several", Answers: setAnswers(held)}).of(text)
 		}
 	}
 	for values = values[:0]; text != ""; {
 		value := text
-		if i := indexSeparator(text, f.Sets); i >= 0 {
+		if f.Sets == longSeparator {
+			value, text, _ = strings.Cut(text, f.separator)
+		} else if i := indexSeparator(text, f.Sets); i >= 0 {
 			value, text = text[:i], text[i+1:]
 		} else {
 			text = ""

@@ -67,9 +67,9 @@ func TestSetsInCells(t *testing.T) {
 // TestSurvey settles what one column leaves open by the others.
 func TestSurvey(t *testing.T) {
 	for _, c := range []struct{ file, want string }{
-		{"a;b;c\n1.234;95,30;01.02.2026\n", "a INT decimal comma; b DECIMAL(2) decimal comma; c DATE DD.MM.YYYY"},
-		{"a;b\n1.234;95.3\n", "a DECIMAL(3); b DECIMAL(2)"},
-		{"a,b\n01/02/2026,19/07/2026\n", "a DATE DD/MM/YYYY; b DATE DD/MM/YYYY"},
+		{"a;b;c\n1.234;95,30;01.02.2026\n", "a DECIMAL(3) ?; b DECIMAL(2) decimal comma; c DATE DD.MM.YYYY"},
+		{"a;b\n1.234;95.3\n", "a DECIMAL(3) ?; b DECIMAL(2)"},
+		{"a,b\n01/02/2026,19/07/2026\n", "a DATE ?; b DATE DD/MM/YYYY"},
 		{"a,b,c\n01/02/2026,19/07/2026,7/19/2026\n", "a DATE ?; b DATE DD/MM/YYYY; c DATE MM/DD/YYYY"},
 		{"a;b\n1.234;x\n", "a DECIMAL(3) ?; b TEXT"},
 	} {

@@ -23,21 +23,28 @@ type Use struct {
 	Known    schema.Form // what is remembered of the names that it goes to
 	New      bool        // one of these is made for the column, whose null words are then null
 	Inferred bool        // the type of one of them widens
-	Faithful bool        // it should widen and cannot: a number that would lose its spelling is refused
+	Keeps    schema.Type // an inferred type that may not become TEXT: a number that would lose its spelling is refused
 	Required bool        // a row is rejected if its cell is empty, or no time where one is read: its other cells say nothing
 	Declared bool        // no type is asked of the column, only its form
 	Computed bool        // an expression reads it, and needs its type even if it is Declared
 
-	reads  family      // all that it is read as
-	typed  family      // those of them that are the type of a value, and not only its former type
-	former schema.Type // of a TEXT that it goes to, before that widened by itself
-	fine   bool        // it is read as a type with three decimals or more
-	birth  bool
+	DeclaredNumber bool // it is copied to a declared number, and the mapping does not ask for that conversion
+	AnyCurrency    bool // prices in several currencies raise no question
+
+	stored     bool        // it is read as a number for a field
+	fractional bool        // it is read as a type with decimals
+	reads      family      // all that it is read as
+	typed      family      // those of them that are the type of a value, and not only its former type
+	former     schema.Type // of a TEXT that it goes to, before that widened by itself
+	fine       bool        // it is read as a type with three decimals or more
+	birth      bool
 }
 
 // As adds that the column is read as a type for a name.
 func (u *Use) As(t schema.Type, name string) {
 	u.typed |= familyOf(t)
+	u.stored = u.stored || name != "" && t.Numeric()
+	u.fractional = u.fractional || t.Kind == schema.KindFloat || t.Scale > 0
 	u.read(t, name)
 }
 
@@ -101,26 +108,12 @@ func (s *Survey) Enough() bool {
 	return true
 }
 
-// Findings returns what the columns show, in their order in the file. A file is written by one program in one way: what
-// one column leaves open, the others decide if they agree.
+// Findings returns what the columns show, in their order in the file.
 func (s *Survey) Findings() []Finding {
-	file := fileConventions{delimiter: s.Delimiter}
-	for _, e := range s.columns {
-		if e.inPath {
-			continue
-		}
-		is := e.all | e.use.reads
-		if n := &e.numbers; is&asNumber != 0 && (e.use.reads&asNumber != 0 || n.zeros.text == "" && n.twin.text == "") {
-			file.marks |= n.marks
-		}
-		if is&asDate != 0 && (e.use.reads&asDate != 0 || !e.days.unsettled(e.days.orders)) {
-			file.orders |= e.days.orders
-		}
-	}
 	out := make([]Finding, 0, len(s.columns))
 	for _, e := range s.columns {
 		if e.begun {
-			out = append(out, e.findingIn(file))
+			out = append(out, e.findingIn(s.Delimiter))
 		}
 	}
 	shareNulls(out)

@@ -29,7 +29,7 @@ func newWorkbook(r *bufio.Reader, opt Options, footprint *footprint) (source, er
 	}
 	dialect := opt.Dialect
 	s := &sheet{rows: rows, others: rows.Others(), footprint: footprint}
-	c := &csvReader{ids: opt.IDs, dialect: dialect, form: dialect.form(), record: s.record, wanted: opt.wanted(), listed: opt.listed(), slowPathOnly: true}
+	c := &csvReader{totals: opt.totalsRule(), dialect: dialect, form: dialect.form(), record: s.record, wanted: opt.wanted(), listed: opt.listed(), slowPathOnly: true}
 	if len(s.others) > 0 {
 		c.sheet = rows.Name()
 		c.note = fmt.Sprintf("only the sheet %q was read; %s", rows.Name(), s.orOther())
@@ -190,6 +190,11 @@ func (s *sheet) next() (sample, bool, error) {
 			_, decimals, _ := plainNumber(text) // a date is a fraction in the file too
 			r.fields[i].number = (decimals > 0 || strings.Contains(text, "E")) && s.rows.IsFraction(s.line, i+1)
 		}
+	}
+	for column := range s.rows.Uncalculated(s.line) {
+		r.fields = append(r.fields, make([]field, max(0, column-len(r.fields)))...)
+		r.fields[column-1] = field{uncalculated: true}
+		r.filled++
 	}
 	return r, true, nil
 }

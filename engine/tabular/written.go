@@ -3,7 +3,7 @@ package tabular
 import (
 	"errors"
 	"fmt"
-	"slices"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -16,14 +16,6 @@ import (
 
 // A text that is no value as Muster writes it may be one as people, spreadsheets and shops do: 95,30 · $1,234.50 ·
 // 19.07.2026 9:05. It is read by the form of its column, and without one if it has a single reading.
-
-// ErrTwoReadings is wrapped by the error of a text that has two values, of which the form does not choose one.
-var ErrTwoReadings = errors.New("two readings")
-
-type twoReadings string
-
-func (e twoReadings) Error() string { return string(e) }
-func (twoReadings) Unwrap() error   { return ErrTwoReadings }
 
 // Read returns a cell's text as a value of a type, null if it stands for none. A DECIMAL may have plan.AnyScale. Times
 // without a zone are of the form's, else of zone. Json says that the cell is a number of JSON.
@@ -40,11 +32,14 @@ func (f *Form) Read(text string, json bool, t schema.Type, zone *calendar.Zone) 
 	var err error
 	switch {
 	case family == asSet:
-		values, err := f.set(nil, text)
+		values, err := f.valuesOf(nil, text)
 		return scalar.NewSet(values), err
 	case t.Kind == schema.KindFloat:
 		v.F, err = f.float(text, json)
 	case t.Scale > schema.MaxScale:
+		if err := f.checkNumber(text, json); err != nil {
+			return scalar.Value{}, err
+		}
 		x, err := f.number(text, json)
 		return scalar.Number(x), err
 	default:
@@ -94,13 +89,24 @@ func orNull(text string, err error) error {
 
 // byPoint says whether a text has the value that Muster's own parser gives it, if that reads it at all.
 func (f *Form) byPoint(text string, json bool) bool {
-	return json || !f.faithful && (f.Mark == scalar.Point || f.Mark == 0 && (f.Canonical || !mayBeThousands(text)))
+	return json || f.Mark == scalar.Point || f.Mark == 0 && (f.Canonical || !mayBeThousands(text))
+}
+
+// checkNumber returns the error of a text that the form's numberGuard refuses.
+func (f *Form) checkNumber(text string, json bool) error {
+	if json || !f.numbers.isSet() {
+		return nil
+	}
+	return f.numbers.check(text)
 }
 
 // fixed reads an INT or a DECIMAL.
 func (f *Form) fixed(text string, json bool, scale uint8) (int64, error) {
 	if scale == 0 && !json && len(text) > 5 && text[len(text)-3] == '+' && rounded(text) {
 		return 0, fmt.Errorf("%s is a long number as a spreadsheet shows it, without its last digits; export the column as text", scalar.Quote(text))
+	}
+	if err := f.checkNumber(text, json); err != nil {
+		return 0, err
 	}
 	if f.byPoint(text, json) {
 		if v, err := scalar.ParseFixed(text, scale); err == nil {
@@ -153,10 +159,6 @@ func (f *Form) number(text string, json bool) (exact.Number, error) {
 		if x, err := exact.Parse(text); err == nil {
 			return x, nil
 		}
-	} else if f.faithful {
-		if why := lostAsNumber(text); why != "" {
-			return exact.Number{}, fmt.Errorf("%s is no plain number (%s)", scalar.Quote(text), why)
-		}
 	}
 	if mark == 0 {
 		mark = scalar.AnyMark
@@ -167,22 +169,16 @@ func (f *Form) number(text string, json bool) (exact.Number, error) {
 	}
 	_, says := scalar.ReadFloat(f.digits(text), mark)
 	if errors.Is(err, scalar.ErrMark) {
-		return x, twoReadings(says.Error())
+		return x, twoReadings{QuestionDecimalMark, says.Error()}
 	}
 	return x, orNull(text, says)
 }
 
-// lostAsNumber says what a text would lose as a number.
-func lostAsNumber(text string) string {
-	var n numberEvidence
-	if !n.cell(text, false, 0) {
-		return ""
-	}
-	return n.whyText(false)
-}
-
 // float reads a FLOAT, with all digits that were written.
 func (f *Form) float(text string, json bool) (float64, error) {
+	if err := f.checkNumber(text, json); err != nil {
+		return 0, err
+	}
 	if f.byPoint(text, json) {
 		if x, err := scalar.ParseFloat(text); err == nil {
 			return x, nil
@@ -205,10 +201,28 @@ func narrow(text string) string {
 	}, text)
 }
 
-// digits returns the text of a number. 12% is 0.12, but 12 where the column is called discount_percent.
-func (f *Form) digits(text string) string {
+// lakhs matches digits that are grouped as in India: 1,25,000.
+var lakhs = regexp.MustCompile(`^[^\d,]*\d\d?(,\d\d)+,\d\d\d([^\d,]|$)`)
+
+// usualDigits returns a number in ASCII, with groups of three digits if it has any.
+func usualDigits(text string) string {
+	const longestNumber = 64 // bytes
 	text = narrow(text)
-	if cut, ok := strings.CutSuffix(strings.TrimSpace(text), "%"); ok && f.percent {
+	if len(text) > longestNumber || strings.Count(text, ",") < 2 || !lakhs.MatchString(text) {
+		return text
+	}
+	from, to := strings.IndexAny(text, "0123456789"), strings.LastIndexByte(text, ',')+len(",000")
+	digits := strings.ReplaceAll(text[from:to], ",", "")
+	for at := len(digits) - 3; at > 0; at -= 3 {
+		digits = digits[:at] + "," + digits[at:]
+	}
+	return text[:from] + digits + text[to:]
+}
+
+// digits returns the text of a number for package scalar, which reads 12% as 0.12.
+func (f *Form) digits(text string) string {
+	text = usualDigits(text)
+	if cut, ok := strings.CutSuffix(strings.TrimSpace(text), "%"); ok && f.percentPoints {
 		return cut
 	}
 	return text
@@ -218,7 +232,7 @@ func (f *Form) digits(text string) string {
 func (f *Form) day(text string, zone *calendar.Zone) (int64, error) {
 	if f.Dates != nil {
 		if day, err := f.Dates.Day(text); err == nil {
-			return f.past(text, day), nil
+			return f.past(text, day)
 		}
 	}
 	day, err := scalar.ParseDay(text, zone)
@@ -232,11 +246,17 @@ func (f *Form) day(text string, zone *calendar.Zone) (int64, error) {
 		return 0, fmt.Errorf("%s is %s: it has a time of day, which a DATE does not", scalar.Quote(text), calendar.FormatTimestamp(at))
 	}
 	day, written := calendar.ReadDay(text, f.order())
-	return f.past(text, day), f.dateError(text, err, written)
+	if written != nil {
+		return 0, f.dateError(text, err, written)
+	}
+	return f.past(text, day)
 }
 
 // instant reads a TIMESTAMP.
 func (f *Form) instant(text string, zone *calendar.Zone) (int64, error) {
+	if f.zone != nil && isLocalTime(text) {
+		return 0, f.zone.of(text)
+	}
 	if at, ok := plainInstant(text, zone); ok && f.Dates == nil {
 		return at, nil
 	}
@@ -246,7 +266,7 @@ func (f *Form) instant(text string, zone *calendar.Zone) (int64, error) {
 			return 0, fmt.Errorf("%s has no year, which only a DATE can do without", scalar.Quote(text))
 		}
 		if err == nil {
-			return f.pastInstant(text, at, zone), nil
+			return f.pastInstant(text, at, zone)
 		}
 	}
 	if !yearFirst(text) && (f.Dates == nil || !f.Dates.Counts()) {
@@ -259,7 +279,10 @@ func (f *Form) instant(text string, zone *calendar.Zone) (int64, error) {
 		return at, nil
 	}
 	at, _, written := zone.ReadInstant(text, f.order())
-	return f.pastInstant(text, at, zone), f.dateError(text, err, written)
+	if written != nil {
+		return 0, f.dateError(text, err, written)
+	}
+	return f.pastInstant(text, at, zone)
 }
 
 // plainInstant reads the times of nearly all files, 2026-07-19T09:05:00 with or without a Z, faster than Zone.ParseInstant.
@@ -301,18 +324,24 @@ func sinceEpoch(text string) (ms int64, ok bool) {
 const monthsOfCentury = 1200
 
 // past returns a day, or the one a hundred years before if its year has two digits and it must not lie ahead.
-func (f *Form) past(text string, day int64) int64 {
-	if f.latest == 0 || day*calendar.Day <= f.latest || !hasShortYear(f.Dates, text) {
-		return day
+func (f *Form) past(text string, day int64) (int64, error) {
+	switch {
+	case f.latest == 0 || day*calendar.Day <= f.latest || !hasShortYear(f.Dates, text):
+		return day, nil
+	case f.century != nil:
+		return 0, f.century.of(text)
 	}
-	return calendar.AddMonthsToDay(day, -monthsOfCentury)
+	return calendar.AddMonthsToDay(day, -monthsOfCentury), nil
 }
 
-func (f *Form) pastInstant(text string, at int64, zone *calendar.Zone) int64 {
-	if f.latest == 0 || at <= f.latest || !hasShortYear(f.Dates, text) {
-		return at
+func (f *Form) pastInstant(text string, at int64, zone *calendar.Zone) (int64, error) {
+	switch {
+	case f.latest == 0 || at <= f.latest || !hasShortYear(f.Dates, text):
+		return at, nil
+	case f.century != nil:
+		return 0, f.century.of(text)
 	}
-	return zone.AddMonths(at, -monthsOfCentury)
+	return zone.AddMonths(at, -monthsOfCentury), nil
 }
 
 // hasShortYear says whether the year of a date, which a pattern or none has read, has two digits.
@@ -339,10 +368,10 @@ func (f *Form) order() calendar.Order {
 // lenient one.
 func (f *Form) dateError(text string, strict, written error) error {
 	switch {
-	case written == nil:
-		return nil
 	case errors.Is(written, calendar.ErrOrder):
-		return twoReadings(scalar.Quote(text) + " may have its day or its month first; say dates = 'DD/MM/YYYY' or dates = 'MM/DD/YYYY'")
+		var e Evidence
+		e.days.cell(&e, text)
+		return e.orderDoubt(f.order() & localOrders).of(text)
 	case typing.MeansNoValue(text):
 		return orNull(text, strict)
 	case f.Dates != nil:
@@ -360,38 +389,6 @@ func (f *Form) dateError(text string, strict, written error) error {
 	return fmt.Errorf("%s: %w", scalar.Quote(text), written)
 }
 
-// Respelt normalises a text for a TEXT that widened from another type, so that it matches the stored values: 25.01.2026 becomes
-// 2026-01-25. A text stays unchanged if it is invalid for that type, or if information may be lost.
-func (f *Form) Respelt(text string, known schema.Form, zone *calendar.Zone) string {
-	if !onlyValue(text, known) {
-		return text
-	}
-	plain := *f
-	plain.faithful = false
-	plain.nulls = ""
-	plain.Canonical = true
-	v, err := plain.Read(text, false, known.Was, zone)
-	switch {
-	case err != nil || v.Null():
-		return text
-	case v.Kind == schema.KindBool:
-		return known.Words.Of(v.I != 0)
-	}
-	return string(v.Append(nil))
-}
-
-// onlyValue says whether a text says no more than its value of a former type would: no unit, no code, no third answer.
-func onlyValue(text string, known schema.Form) bool {
-	switch familyOf(known.Was) {
-	case asNumber:
-		return text != "" && strings.Trim(strings.TrimPrefix(text, "-"), "0123456789.,") == "" && lostAsNumber(text) == ""
-	case asDate:
-		how, ok := calendar.Spell(text)
-		return ok && !how.Compact && (!how.ShortYear || how.Separator == '/')
-	}
-	return slices.ContainsFunc([]string{"true", "false", "yes", "no", known.Words.True, known.Words.False}, func(word string) bool { return strings.EqualFold(word, text) })
-}
-
 // Beside returns the narrowest type that holds a number or a time, and the values of a type of its family. It is that type
 // for any other text.
 func (f *Form) Beside(text string, json bool, have schema.Type) schema.Type {
@@ -403,7 +400,9 @@ func (f *Form) Beside(text string, json bool, have schema.Type) schema.Type {
 	var e Evidence
 	e.use.As(have, "")
 	e.add(&column, 1, nil, nil)
-	e.form.percent = f.percent
+	if f.percentPoints {
+		e.form.declared.percent = percentAsPoints
+	}
 	found := e.Finding()
 	if wide := found.Beside(have); familyOf(wide) == familyOf(have) && found.Doubt(have) == nil {
 		return wide

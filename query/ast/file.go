@@ -80,8 +80,11 @@ var FileOptions = []string{
 	"format", "json", "empty", optionMultiline, OptionOnlyEmpty, OptionOnlyExisting, OptionOnlyNew, OptionAllowEmpty, OptionDryRun, OptionTriggers,
 	OptionReplaceByID, OptionReplaceSince, OptionReplaceBefore, OptionCreateMissing, OptionSkipEmpty, OptionAddToSets,
 	OptionAllowRemoval, OptionRows, OptionKey, OptionLookupKey, OptionReuseIDs, OptionQuery, OptionDeleteMissing, optionEscapes, OptionStrict, OptionAccept,
-	OptionKeepOptOuts,
+	OptionKeepOptOuts, "quote", "totals", "short_years", "percent", "zeros", "currencies", "types",
 }
+
+// CellOptions are those of FileOptions that say how cells are written. They may be repeated for single columns: decimal = 'amount=,'.
+var CellOptions = []string{"dates", "decimal", "timezone", "sets", "short_years", "percent", "zeros", "currencies", "types"}
 
 // DefinitionOptions are the options that WITH has behind a segment, a waterfall or a list that is not read from a file.
 var DefinitionOptions = []string{OptionDryRun, OptionTriggers}
@@ -100,7 +103,7 @@ func IsSwitch(option string) bool {
 	switch option {
 	case optionHeader, optionMultiline, OptionDryRun, OptionTriggers, OptionExcel, OptionOnlyEmpty, OptionOnlyExisting, OptionOnlyNew, OptionAllowEmpty, OptionReplaceByID,
 		OptionInferred, OptionCreateMissing, OptionSkipEmpty, OptionAddToSets, OptionAllowRemoval, OptionReuseIDs, OptionPassive, optionEscapes, OptionStrict,
-		"widen_to_text", "frozen", "paused", "once", "park_errors", "tls", "best_hour", "next_day", "conditions", "running":
+		"frozen", "paused", "once", "park_errors", "tls", "best_hour", "next_day", "conditions", "running":
 		return true
 	}
 	return false

@@ -18,6 +18,7 @@ type Pattern struct {
 	order Order // not 0: it names day, month and year alone, each apart from the next, and is read by their order
 
 	yearless bool // it names month and day alone, as birthdays are often written
+	ofFile   bool // see OfFile
 }
 
 // PlaceholderYear is the year of dates that are written without one. It has a 29 February, and no age that follows from it can be
@@ -159,6 +160,13 @@ func (p *Pattern) orderOfParts() Order {
 	return 0
 }
 
+// OfFile returns the pattern for the cells of a file, in which the time after a date may also be an hour alone, as in 3pm.
+func (p *Pattern) OfFile() *Pattern {
+	lenient := *p
+	lenient.ofFile = true
+	return &lenient
+}
+
 // String returns the pattern as it was written.
 func (p *Pattern) String() string { return p.text }
 
@@ -206,13 +214,13 @@ func (p *Pattern) read(text string) (w written, err error) {
 		return w, nil
 	}
 	if p.order != 0 {
-		w, ok := readWritten(text)
+		w, ok := readWritten(text, p.ofFile)
 		if !ok {
 			return w, p.mismatch()
 		}
 		// A pattern with slashes may be said of dates with points, and the other way round.
 		if !w.named && w.orders&(DayFirst|MonthFirst) != 0 {
-			w.orders = DayFirst | MonthFirst
+			w.orders |= DayFirst | MonthFirst
 		}
 		err := w.resolve(p.order)
 		if errors.Is(err, ErrForm) {
@@ -221,7 +229,7 @@ func (p *Pattern) read(text string) (w written, err error) {
 		return w, err
 	}
 	s := scanner{s: strings.Trim(text, margins)}
-	w.precision, w.orders = ToDay, MonthFirst
+	w.precision, w.orders, w.ofFile = ToDay, MonthFirst, p.ofFile
 	var clock clockParts
 	for i := range p.parts {
 		tight := i+1 < len(p.parts) && p.parts[i+1].what != partChar // the next number follows at once

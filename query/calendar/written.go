@@ -3,6 +3,7 @@ package calendar
 import (
 	"errors"
 	"fmt"
+	"math/bits"
 	"strings"
 	"unicode/utf8"
 )
@@ -12,12 +13,15 @@ type Order uint8
 
 // The orders. Which of them a text allows, its numbers say: 19/7/2026 has no month 19.
 const (
-	YearFirst  Order = 1 << iota // 2026-07-19, 2026/7/19
-	DayFirst                     // 19.07.2026, 19/7/26
-	MonthFirst                   // 7/19/2026
+	YearFirst      Order = 1 << iota // 2026-07-19, 2026/7/19
+	DayFirst                         // 19.07.2026, 19/7/26
+	MonthFirst                       // 7/19/2026
+	ShortYearFirst                   // 26/07/19
 
-	AnyOrder = YearFirst | DayFirst | MonthFirst
+	AnyOrder = YearFirst | DayFirst | MonthFirst | ShortYearFirst
 )
+
+var allOrders = [...]Order{YearFirst, DayFirst, MonthFirst, ShortYearFirst}
 
 // pivot is the last year that two digits name in this century: 49 is 2049, 50 is 1950, as spreadsheets read them.
 const pivot = 49
@@ -42,6 +46,7 @@ type written struct {
 	midnight  bool   // no time of day but 00:00 is written
 
 	offsetAfterUTC bool // as in GMT+1
+	ofFile         bool // the hour may stand alone, as in 3pm. Functions do not read that, since stored segments keep their members
 }
 
 // Spelling is how a date is written.
@@ -53,22 +58,28 @@ type Spelling struct {
 	ShortYear bool // the year has two digits
 	Compact   bool // 20260115: digits alone, as numbers have
 	Zoned     bool
+
+	days [len(allOrders)]int64
 }
 
-// Spell says how a text is written as a date, if it is one. A date with points is written with its day first everywhere;
+// Day returns the day by one of the spelling's Orders.
+func (s *Spelling) Day(o Order) int64 { return s.days[bits.TrailingZeros8(uint8(o))] }
+
+// Spell says how a text is written as a date, if it is one. A date with points never has its month first;
 // one whose month is a word has every order.
 func Spell(s string) (Spelling, bool) {
-	w, ok := readWritten(s)
+	w, ok := readWritten(s, true)
 	if !ok || w.ofDay >= Day || w.shared != "" {
 		return Spelling{}, false
 	}
 	out := Spelling{Precision: w.precision, Separator: w.separator, ShortYear: w.short, Compact: w.compacted, Zoned: w.zoned || w.zone != nil}
 	first := int64(0)
-	for _, o := range []Order{YearFirst, DayFirst, MonthFirst} {
+	for i, o := range allOrders {
 		day, err := w.dayBy(o)
 		if err != nil {
 			continue
 		}
+		out.days[i] = day
 		if out.Differ = out.Differ || out.Orders != 0 && day != first; out.Orders == 0 {
 			first = day
 		}
@@ -80,7 +91,7 @@ func Spell(s string) (Spelling, bool) {
 // resolve sets the day by the orders that the reader allows.
 func (w *written) resolve(allowed Order) error {
 	found, err := false, ErrForm
-	for _, o := range []Order{YearFirst, DayFirst, MonthFirst} {
+	for _, o := range allOrders {
 		if allowed&o == 0 || w.orders&o == 0 {
 			continue
 		}
@@ -110,23 +121,28 @@ func (w *written) dayBy(o Order) (int64, error) {
 	if w.orders&o == 0 {
 		return 0, ErrForm
 	}
-	month, day := w.a, w.b
-	if o == DayFirst && !w.named {
+	year, month, day := w.year, w.a, w.b
+	switch {
+	case w.named:
+	case o == DayFirst:
 		month, day = day, month
+	case o == ShortYearFirst:
+		year, month, day = century(w.a), w.b, w.year%100
 	}
 	if month < 1 || month > 12 {
 		return 0, fmt.Errorf("there is no month %d", month)
 	}
-	if w.year < 1 || day < 1 || int(day) > DaysIn(w.year, int(month)) {
-		return 0, noSuchDate(w.year, month, day)
+	if year < 1 || day < 1 || int(day) > DaysIn(year, int(month)) {
+		return 0, noSuchDate(year, month, day)
 	}
-	return DayOfDate(w.year, int(month), int(day)), nil
+	return DayOfDate(year, int(month), int(day)), nil
 }
 
 // readWritten takes a text apart. It knows the forms of spreadsheets and of the usual exports:
 // 2026-1-5, 20260115, 19.07.2026 9:05, 7/19/26 2:00 PM, 15 Jan 2026, Jan 15, 2026, 20260115T140011 and
 // Thu Jan 15 14:00:11 2026, each with seconds, and with a zone behind the time, with or without a blank before it.
-func readWritten(s string) (w written, ok bool) {
+func readWritten(s string, ofFile bool) (w written, ok bool) {
+	w.ofFile = ofFile
 	p := scanner{s: strings.Trim(s, margins)}
 	w.precision = ToDay
 	if p.s == "" {
@@ -189,6 +205,9 @@ func (w *written) numbers(p *scanner) {
 	}
 	p.skip(sep)
 	w.yearOf(p)
+	if n == 2 && w.short {
+		w.orders |= ShortYearFirst
+	}
 }
 
 // compact reads 20260115, 202601151400 and 20260115140011.
@@ -282,13 +301,17 @@ func (w *written) clock(p *scanner) {
 func (w *written) timeOfDay(p *scanner) {
 	var t clockParts
 	t.hour, _ = p.short()
-	p.skip(':')
-	t.minute = p.digits(2)
+	hourAlone := w.ofFile && !strings.HasPrefix(p.s, ":")
+	if !hourAlone {
+		p.skip(':')
+		t.minute = p.digits(2)
+	}
 	if w.precision = ToMinute; p.take(':') {
 		w.seconds(p, &t)
 	}
 	p.blanks()
 	t.half = p.half()
+	p.failed = p.failed || hourAlone && t.half == 0
 	w.ofDay = t.ofDay()
 	w.afterClock(p)
 }
@@ -412,7 +435,7 @@ func (p *scanner) word(names []string) int {
 // ReadDay returns the day that a text names as people write it, by one of the orders allowed. ErrOrder means that two of
 // them name different days. A time of day other than midnight is an error.
 func ReadDay(s string, allowed Order) (int64, error) {
-	w, ok := readWritten(s)
+	w, ok := readWritten(s, true)
 	if !ok {
 		return 0, ErrForm
 	}
@@ -428,7 +451,7 @@ func ReadDay(s string, allowed Order) (int64, error) {
 // ReadInstant returns the instant that a text names as people write it, by one of the orders allowed: with a zone
 // of its own that one, else by the zone's local clock; a day is its first midnight.
 func (z *Zone) ReadInstant(s string, allowed Order) (ms int64, p Precision, err error) {
-	w, ok := readWritten(s)
+	w, ok := readWritten(s, true)
 	if !ok {
 		return 0, 0, ErrForm
 	}

@@ -30,6 +30,22 @@ var sharedAbbreviations = map[string]string{
 	"AMT": "America/Manaus and Asia/Yerevan",
 }
 
+// ZoneAbbreviated returns the offset that an abbreviation in capitals, such as PST, gives a time. If several zones share it, it returns
+// their names instead. Both are nil for any other word.
+func ZoneAbbreviated(word string) (zone *Zone, sharedBy []string) {
+	if offset, known := abbreviations[word]; known {
+		sign := '+'
+		if offset < 0 {
+			sign, offset = '-', -offset
+		}
+		return Find(fmt.Sprintf("%c%02d:%02d", sign, offset/Hour, offset%Hour/Minute)), nil
+	}
+	if names := sharedAbbreviations[word]; names != "" {
+		return nil, strings.Split(strings.Replace(names, " and ", ", ", 1), ", ")
+	}
+	return nil, nil
+}
+
 // zoneBehind reads what says of a time where it is: Z, UTC, -0500, -05:00, +02, GMT+1, PST, Europe/Paris or [Europe/Paris].
 func (w *written) zoneBehind(p *scanner) {
 	if p.failed || p.s == "" {

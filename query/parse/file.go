@@ -114,7 +114,7 @@ func (p *parser) fileOptions(known []string) (out []ast.Option, err error) {
 		if err != nil {
 			return o, err
 		}
-		twice := slices.ContainsFunc(out, func(was ast.Option) bool { return was.Key.Name == o.Key.Name })
+		twice := slices.ContainsFunc(out, func(was ast.Option) bool { return was.Key.Name == o.Key.Name && optionColumn(was) == optionColumn(o) })
 		mayRepeat := slices.Contains([]string{ast.OptionNull, ast.OptionAccept, ast.OptionKeepOptOuts}, o.Key.Name)
 		if twice && !mayRepeat {
 			return o, fail(diag.Invalid, o.At, "the option %s is there twice", o.Key.Name).WithHint("leave one of them out").failure()
@@ -122,6 +122,14 @@ func (p *parser) fileOptions(known []string) (out []ast.Option, err error) {
 		out = append(out, o)
 		return o, nil
 	})(p)
+}
+
+// optionColumn returns the column for which one of ast.CellOptions is given, or "" if the option holds for the whole file.
+func optionColumn(o ast.Option) string {
+	if !slices.Contains(ast.CellOptions, o.Key.Name) {
+		return ""
+	}
+	return o.Value[:max(0, strings.LastIndexByte(o.Value, '='))]
 }
 
 // fileOption reads name = value, or the name alone of one that is true or false.

@@ -50,6 +50,7 @@ func InferExpr(e plan.Expr) (schema.Type, bool) {
 var noValue = []string{
 	"n/a", "na", "n.a.", "nan", "nat", "<na>", "null", "none", "nil", "undefined", "unknown", "-", "--", "–", "—", "?", "#n/a", "#div/0!", "#value!", "#ref!", "#num!", "#name?", `\n`, "[]",
 	"(null)", "<null>", "(blank)", "(none)", "(not set)", "0000-00-00", "0000-00-00 00:00:00",
+	"00-00-0000", "00/00/0000", "00.00.0000", "0000/00/00", "00/00/00",
 }
 
 // MeansNoValue says whether a text is one that programs write where there is no value, such as NULL or n/a. Such a text

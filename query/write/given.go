@@ -1,6 +1,8 @@
 package write
 
 import (
+	"strings"
+
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/plan"
@@ -36,5 +38,8 @@ func GivenTo(target string, a ast.Assign, sch *schema.Schema, opt bind.Options) 
 	}
 	t, ok := typing.InferExpr(o.E)
 	f.Type = t
+	if c, isConst := plan.AsConst(o.E); isConst {
+		f.Codes = len(c.Value.S) > 1 && c.Value.S[0] == '0' && strings.Trim(c.Value.S, "0123456789") == ""
+	}
 	return f, ok
 }

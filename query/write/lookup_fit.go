@@ -81,7 +81,11 @@ func widerLookup(sch *schema.Schema, t schema.Table, f Field, opt bind.Options) 
 	wider.Columns = slices.Clone(t.Columns)
 	wider.Columns[i] = t.Columns[i].Widened(want)
 	after := func() *schema.Schema { return DraftLookup(sch, wider) }
-	if why := whyTypeStays(sch, want, columnUsers(sch, t.ID, f.Name), after, opt); why != "" {
+	why := whyTypeStays(sch, want, columnUsers(sch, t.ID, f.Name), after, opt)
+	if why == "" && !f.Declared {
+		why = whyKindStays(sch, have, want, f.Codes)
+	}
+	if why != "" {
 		return t, fmt.Sprintf("%s stays %s, because %s", phrase.Name(f.Name), have, why)
 	}
 	return wider, ""

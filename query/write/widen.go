@@ -1,6 +1,7 @@
 package write
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -18,12 +19,14 @@ func Widen(sch *schema.Schema, target string, fields []Field, opt bind.Options) 
 		return widenLookup(sch, *t, fields, opt)
 	}
 	seen := make(map[string]schema.Type, len(fields)) // a name that occurs twice has the type that holds both
+	codes := map[string]bool{}
 	for _, f := range fields {
 		seen[f.Name] = schema.Widen(seen[f.Name], f.Type)
+		codes[f.Name] = codes[f.Name] || f.Codes
 	}
 	out := sch
 	for _, f := range fields {
-		w, ok := widening(sch, target, f.Name, seen[f.Name])
+		w, ok := widening(sch, target, Field{Name: f.Name, Type: seen[f.Name], Codes: codes[f.Name]})
 		if delete(seen, f.Name); ok && w.stays(sch, opt) == "" {
 			if out == sch {
 				out = edit(sch)
@@ -41,7 +44,7 @@ func Stays(sch *schema.Schema, target string, f Field, opt bind.Options) string 
 		_, why := widerLookup(sch, *t, f, opt)
 		return why
 	}
-	if w, ok := widening(sch, target, f.Name, f.Type); ok {
+	if w, ok := widening(sch, target, f); ok {
 		if why := w.stays(sch, opt); why != "" {
 			return fmt.Sprintf("%s stays %s, because %s", phrase.Name(f.Name), w.have, why)
 		}
@@ -66,37 +69,43 @@ func Retype(sch *schema.Schema, target, name string, t schema.Type) string {
 // wider is a change of an inferred type that values ask for.
 type wider struct {
 	schema.Conversion
-	have schema.Type
+	have  schema.Type
+	codes bool // see Field
 }
 
-func widening(sch *schema.Schema, target, name string, seen schema.Type) (w wider, ok bool) {
-	var form schema.Form
+func widening(sch *schema.Schema, target string, f Field) (w wider, ok bool) {
 	if ev, isEvent := sch.Event(target); isEvent {
-		p, _ := ev.Prop(name)
-		w.Event, w.From, w.have, form, ok = ev.ID, uint32(p.ID), p.Type, p.Form, p.Inferred
+		p, _ := ev.Prop(f.Name)
+		w.Event, w.From, w.have, ok = ev.ID, uint32(p.ID), p.Type, p.Inferred
 	} else if target == bind.ContactsTable {
-		a, _ := sch.Attr(name)
-		w.From, w.have, form, ok = uint32(a.ID), a.Type, a.Form, a.Inferred
+		a, _ := sch.Attr(f.Name)
+		w.From, w.have, ok = uint32(a.ID), a.Type, a.Inferred
 	}
-	w.Type = schema.Widen(w.have, seen)
-	if w.Spells = isWords(w.Type); w.Spells && w.have.Kind == schema.KindBool {
-		w.Words = form.Words
-	}
+	w.Type = schema.Widen(w.have, f.Type)
+	w.Spells = isWords(w.Type)
+	w.codes = f.Codes
 	return w, ok && w.Type != w.have && w.Type.Storable()
 }
 
 func isWords(t schema.Type) bool { return t.Kind == schema.KindText || t.Kind == schema.KindSet }
 
 func (w *wider) stays(sch *schema.Schema, opt bind.Options) string {
-	return whyTypeStays(sch, w.Type, usersOf(sch, w.Conversion), func() *schema.Schema { return converted(sch, w.Conversion) }, opt)
+	after := func() *schema.Schema { return converted(sch, w.Conversion) }
+	return cmp.Or(whyTypeStays(sch, w.Type, usersOf(sch, w.Conversion), after, opt), whyKindStays(sch, w.have, w.Type, w.codes))
+}
+
+// whyKindStays says why a type does not become TEXT or SET. One stray word would change how all stored values compare and sort.
+func whyKindStays(sch *schema.Schema, have, to schema.Type, codes bool) string {
+	wereCodes := codes && have.Kind == schema.KindInt && to.Kind == schema.KindText && !sch.Options.KeepKinds
+	if isWords(to) && !wereCodes {
+		return "its values would compare differently as a " + to.String()
+	}
+	return ""
 }
 
 // whyTypeStays says why a column with some users does not get a wider type. No write changes what a segment means: only more decimals
 // leave every comparison and every sum as it was.
 func whyTypeStays(sch *schema.Schema, to schema.Type, users []*schema.Segment, after func() *schema.Schema, opt bind.Options) string {
-	if sch.Options.KeepKinds && isWords(to) {
-		return "the base has widen_to_text = false"
-	}
 	after = sync.OnceValue(after)
 	for _, g := range users {
 		if to.Kind != schema.KindDecimal || printsNumbers(g) || bind.Valid(g, after(), opt) != nil && bind.Valid(g, sch, opt) == nil {

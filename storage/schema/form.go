@@ -11,15 +11,17 @@ import (
 type Form struct {
 	// Marks, Orders and Separators have a character for each form that was seen. One that has several decides nothing.
 	Marks      string `json:",omitempty"` // before decimals: . and ,
-	Orders     string `json:",omitempty"` // of dates: d for the day first, m for the month first
+	Orders     string `json:",omitempty"` // of dates: d for the day first, m for the month first, y for a year of two digits first
 	Separators string `json:",omitempty"` // between the values of a SET; w for cells that hold one value each. Beside Orders: between the numbers of those dates
 
 	Nulls      string `json:",omitempty"` // the texts that stand for no value, one a line
 	Currencies string `json:",omitempty"` // the signs and codes that prices had, one a line; since version 5 of the cluster
 	Words      Words  `json:",omitzero"`  // for the values of a BOOL
 
-	// Was is the type that a TEXT had before it widened by itself. A text that is a value of that type is stored as
-	// the values of that time were printed, so that one value has one spelling.
+	// Answers has what loads have declared that no cell can show, as sorted lines of name=value; since version 15 of the cluster.
+	Answers string `json:",omitempty"`
+
+	// Was is the type that a TEXT had before it widened by itself. Its words for no value are still null.
 	Was Type `json:",omitzero"`
 
 	// BatchLabel says that a COPY has found the property to label its batches; since version 12 of the cluster.
@@ -42,9 +44,11 @@ func (w Words) Of(value bool) string {
 
 // Limits of a Form.
 const (
-	MaxNullWords  = 16
-	MaxCurrencies = 16
-	MaxWordBytes  = 32
+	MaxNullWords   = 16
+	MaxCurrencies  = 16
+	MaxWordBytes   = 32
+	maxAnswers     = 32
+	maxAnswerBytes = 64
 )
 
 // OrdersOf returns the orders that are known of dates with a separator. Those that were remembered without one hold for all.
@@ -77,14 +81,51 @@ func withWords(lines, more string, limit int) string {
 	return strings.Join(words, "\n")
 }
 
+// Answer returns the value that was last declared under a name, or "".
+func (f Form) Answer(name string) string {
+	for line := range strings.SplitSeq(f.Answers, "\n") {
+		if key, value, _ := strings.Cut(line, "="); key == name {
+			return value
+		}
+	}
+	return ""
+}
+
+// withAnswers returns some answers after later ones have replaced those of their names. Answers beyond the limits are left out.
+func withAnswers(lines, later string) string {
+	if later == "" {
+		return lines
+	}
+	answers := wordsOf(lines)
+	for _, answer := range wordsOf(later) {
+		name, _, _ := strings.Cut(answer, "=")
+		answers = slices.DeleteFunc(answers, func(old string) bool { return strings.HasPrefix(old, name+"=") })
+		if len(answers) < maxAnswers && len(answer) <= maxAnswerBytes {
+			answers = append(answers, answer)
+		}
+	}
+	slices.Sort(answers)
+	return strings.Join(answers, "\n")
+}
+
+// WithoutAnswers returns the form without what programs before version 15 of the cluster do not know.
+func (f Form) WithoutAnswers() Form {
+	f.Answers = ""
+	if strings.Contains(f.Orders, "y") {
+		f.Orders, f.Separators = "", ""
+	}
+	return f
+}
+
 // With returns the form after values that were written in another have joined. Was stays, and so do the first Words.
 // What is no part of a form is left out, for the other form may come from a client.
 func (f Form) With(other Form) Form {
 	f.Marks = union(f.Marks, other.Marks, ",.")
-	f.Orders = union(f.Orders, other.Orders, "dm")
+	f.Orders = union(f.Orders, other.Orders, "dmy")
 	f.Separators = union(f.Separators, other.Separators, "\t\n !#$%&'*+,-./:;=?@\\^_|~w")
 	f.Nulls = withWords(f.Nulls, other.Nulls, MaxNullWords)
 	f.Currencies = withWords(f.Currencies, other.Currencies, MaxCurrencies)
+	f.Answers = withAnswers(f.Answers, other.Answers)
 	f.BatchLabel = f.BatchLabel || other.BatchLabel
 	f.FromFolder = f.FromFolder || other.FromFolder
 	if f.Words == (Words{}) && other.Words.valid() {

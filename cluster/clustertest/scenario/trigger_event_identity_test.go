@@ -128,9 +128,9 @@ func TestMailsKeepTheirValuesWhenATypeWidens(t *testing.T) {
 	f := newMailing(t)
 	f.ingest(intake.Request{Target: "line"}, `{"contact": "first", "sku": 1}`)
 	f.do("CREATE TRIGGER t ON EVENT line AFTER 1h" + f.to + "; TRACK line FOR 'a' (sku = 11); TRACK line FOR 'a' (sku = 12)")
-	f.ingest(intake.Request{Target: "line"}, `{"contact": "b", "sku": "A-7"}`)
+	f.ingest(intake.Request{Target: "line"}, `{"contact": "b", "sku": "007"}`)
 	f.pass(time.Hour)
-	f.gets(3, `a:event{"sku":"11"}`, `a:event{"sku":"12"}`, `b:event{"sku":"A-7"}`)
+	f.gets(3, `a:event{"sku":"11"}`, `a:event{"sku":"12"}`, `b:event{"sku":"007"}`)
 }
 
 func TestMailIsRecordedWithWhatWasSent(t *testing.T) {

@@ -107,7 +107,7 @@ func (s *Spellings) respell(ctx context.Context, batch *tabular.Batch, mapped *i
 	if s.fractions || !mayHaveDecimals && !ids.isWanted(match.PlainDigits) || !hasSpelling(texts, ids.isWanted) {
 		return nil, nil
 	}
-	if isLong := batch.Source == tabular.BatchRows || batch.First > 1; isLong && ids.name != "" {
+	if isLong := batch.Full || batch.First > 1; isLong && ids.name != "" {
 		if mayFind, err := s.mayFind(ctx, ids); !mayFind {
 			return nil, err
 		}

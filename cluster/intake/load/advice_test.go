@@ -22,7 +22,7 @@ func (s *shop) follow(job, refusal string) string {
 	var assignments []string
 	for line := range strings.Lines(refusal) {
 		remedy, comment, _ := strings.Cut(strings.TrimSpace(line), " -- ")
-		remedy = strings.TrimSuffix(remedy, ";")
+		remedy = strings.TrimPrefix(strings.TrimSuffix(remedy, ";"), "add to the load: ")
 		switch {
 		case strings.HasPrefix(remedy, "WITH ("):
 			options += remedy[len("WITH ("):len(remedy)-1] + ", "
@@ -194,9 +194,9 @@ func TestAdvisedJobStoresLaterFiles(t *testing.T) {
 		renamed map[string]string
 	}{
 		{name: "leading zero", nights: []string{first + " k3,01067,1,true,"}, stopsAt: "zip would become TEXT"},
-		{name: "plus sign", nights: []string{first + " k3,+4930123456,1,true,"}, stopsAt: "zip would become TEXT"},
+		{name: "plus sign", nights: []string{first + " k3,+4930123456,1,true,"}, stopsAt: "zip stays INT"},
 		{name: "wider number", nights: []string{first + " k3,1,1.75,true,"}, stopsAt: "amount would become DECIMAL"},
-		{name: "wider twice", nights: []string{first + " k3,1,1.75,true,", first + " k3,1,007,true,"}, stopsAt: "amount would become TEXT"},
+		{name: "wider twice", nights: []string{first + " k3,1,1.75,true,", first + " k3,1,007,true,"}, stopsAt: "amount stays DECIMAL"},
 		{name: "text in an empty column", nights: []string{first + " k3,1,1,true,hello"}, stopsAt: "new columns"},
 		{name: "emptied column", nights: []string{header + "k1,,20,true, k2,,5,true,"}},
 		{name: "corrected day", nights: []string{header + "k1,10115,0,false, k2,80331,5,true,"}},
@@ -298,7 +298,7 @@ func TestAdviceOfPlainLoadsHoldsForLaterFiles(t *testing.T) {
 			s.obey("COPY contacts FROM '@/1.csv'", `(ALTER .*) would take it`)
 			s.says("COPY contacts FROM '@/1.csv'")
 			s.file("2.csv", "id,n\nb,007\n")
-			s.says("COPY contacts FROM '@/2.csv'")
+			s.says("COPY contacts FROM '@/2.csv' " + s.printed("COPY contacts FROM '@/2.csv'", `WITH \(zeros[^)]*\)`))
 			s.is("SELECT n FROM contacts ORDER BY id", "1.50\n7.00") // the user has chosen numbers
 		},
 		"computed column": func(s *shop) {

@@ -39,6 +39,7 @@ import (
 	"github.com/musterdb/muster/cluster/client"
 	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/cluster/protocol"
+	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
@@ -342,6 +343,7 @@ func (l *loader) open(ctx context.Context) (err error) {
 	event, exists := sch.Event(l.Stmt.Target.Name)
 	l.addNamedFolders(sch)
 	opt.Needs = l.neededColumns(sch)
+	opt.Options = ingest.ReadInto(opt.Options, sch, l.Stmt)
 	l.replace, err = diff.OptionsOf(l.Stmt, sch, opt.Dialect.Zone, l.optionsAtStart())
 	if err != nil {
 		return err
@@ -493,6 +495,9 @@ func unopened(name *ast.Literal, err error) error {
 func unreadable(name *ast.Literal, err error) *diag.Error {
 	if part, ok := errors.AsType[*tabular.FileError](err); ok {
 		name = &ast.Literal{Text: part.Path, At: name.At}
+	}
+	if asked, ok := errors.AsType[*diag.Error](err); ok && asked.Question != nil {
+		return diag.New(asked.Code, name.At, "%s cannot be read: %s", name.Text, asked.Msg).Asking(asked.Question)
 	}
 	if errors.Is(err, io.ErrUnexpectedEOF) {
 		return diag.New(diag.Invalid, name.At, "the file %s is cut off: it ends in the middle", name.Text).

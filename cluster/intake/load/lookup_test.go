@@ -75,8 +75,9 @@ func TestAnInferredLookupWidens(t *testing.T) {
 	s.says("COPY p FROM '@/first.csv' WITH (lookup_key = sku)", "1 row in")
 	s.ask("CREATE LIVE SEGMENT dear AS DID buy[p.price >= 10]")
 	before, _ := s.node.Schema("shop")
-	s.says("COPY p FROM '@/second.csv' WITH (dry_run)", "0 rejected")
-	s.says("COPY p FROM '@/second.csv' WITH (lookup_key = sku)", "1 row in", "brand")
+	s.says("COPY p FROM '@/second.csv'", "error:", "WITH (types = 'size=text')")
+	s.says("COPY p FROM '@/second.csv' WITH (dry_run, types = 'size=text')", "0 rejected")
+	s.says("COPY p FROM '@/second.csv' WITH (lookup_key = sku, types = 'size=text')", "1 row in", "brand")
 	s.is("SELECT sku, round(price, 2), size, brand FROM p ORDER BY sku", "x,10.00,40,\ny,9.99,XL,acme")
 	s.is("SELECT id FROM contacts WHERE IN SEGMENT dear", "a")
 	s.says("COPY p FROM '@/words.csv'", "error:", "dear uses it")
@@ -105,12 +106,12 @@ func TestLookupWidensAsContactsDo(t *testing.T) {
 		"7;true;22.01.2026;2,50;n/a;No\n",
 	} {
 		s.file("p.csv", "sku;stock;since;price;weight;late\n"+rows)
-		s.says("COPY p FROM '@/p.csv' WITH (lookup_key = sku)")
-		s.says("COPY contacts FROM '@/p.csv' (*, id = sku)")
+		s.says("COPY p FROM '@/p.csv' WITH (lookup_key = sku, decimal = ',') ON ERROR SKIP")
+		s.says("COPY contacts FROM '@/p.csv' (*, id = sku) WITH (decimal = ',') ON ERROR SKIP")
 	}
 	const values = "SELECT stock, since, price, weight, late FROM "
 	s.is(values+"p ORDER BY sku", s.ask(values+"contacts ORDER BY id"))
-	s.is("SELECT count(*) FROM p WHERE stock = 'yes'", "3")
+	s.is("SELECT sku FROM p WHERE stock ORDER BY sku", "1\n7")
 }
 
 func TestKeysThatStayTexts(t *testing.T) {

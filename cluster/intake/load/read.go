@@ -249,7 +249,7 @@ func (l *loader) badRow(bad tabular.RowError, first int64) error {
 	if l.file.parts == nil {
 		where += " of " + l.Stmt.File.Text
 	}
-	e := diag.New(diag.Invalid, l.Stmt.File.At, "%s does not fit: %s; %s", where, reason(bad), in)
+	e := diag.New(diag.Invalid, l.Stmt.File.At, "%s does not fit: %s; %s", where, reason(bad), in).Asking(bad.Question)
 	if how, ok := optionHint(bad.Reason); ok {
 		return e.WithHint("%s", how)
 	}

@@ -192,7 +192,9 @@ func TestTypedColumnWidensAnInferredType(t *testing.T) {
 	s.says(load, "x is TIMESTAMP now")
 	s.is(all, "2026-01-05T00:00:00Z\n2026-01-06T10:00:00Z")
 	s.typedFile("d.arrows", arrow.FixedWidthTypes.Boolean, `{"id":"a","x":true}`)
-	s.says(load, "x is TEXT now")
+	s.says(load, "error:", "x is TIMESTAMP")
+	s.ask("ALTER ATTRIBUTE x TYPE TEXT")
+	s.says(load + " (id = id, x = CAST(x AS TEXT))")
 	s.is(all, "true\n2026-01-06T10:00:00Z")
 }
 

@@ -98,9 +98,13 @@ func (u *Upload) Copy(ctx context.Context, cfg Config, limits tabular.Options) (
 		out.Notes = append(out.Notes, reason+": "+counted(r.refusals[reason], "row"))
 	}
 	for _, reason := range r.sortedReasons() {
+		var question *diag.Question
+		if examples := r.examples[reason]; len(examples) > 0 {
+			question = examples[0].Question
+		}
 		out.Reasons = append(out.Reasons, protocol.RejectedRows{
 			Reason: reason, Rows: r.reasons[reason], Examples: listed(r.examples[reason]), NoContact: ingest.FoundNoContact(reason),
-			SeveralContacts: ingest.FoundSeveralContacts(reason),
+			SeveralContacts: ingest.FoundSeveralContacts(reason), Question: question,
 		})
 	}
 	return out, err

@@ -47,10 +47,14 @@ func prefixHash(text []byte) uint16 {
 // longestTotal is more bytes than any cell has that names totals.
 const longestTotal = 64
 
-// IsTotal says whether a cell names a line of totals: Total, SUMME:, Grand Totals (3 records).
+// IsTotal says whether a cell names a line of totals: Total, SUMME:, Grand Totals (3 records), Total customers. So do the
+// dashes with which sqlcmd underlines a header.
 func IsTotal(cell []byte) bool {
 	for len(cell) > 0 && cell[0] == ' ' {
 		cell = cell[1:]
+	}
+	if len(cell) > 1 && cell[0] == '-' && cell[1] == '-' {
+		return len(bytes.Trim(cell, "- ")) == 0
 	}
 	if len(cell) < 3 || len(cell) > longestTotal {
 		return false
@@ -61,7 +65,13 @@ func IsTotal(cell []byte) bool {
 	if end := bytes.IndexAny(cell, ":("); end >= 0 {
 		cell = cell[:end]
 	}
-	return isTotalWord[strings.ToLower(string(bytes.TrimSpace(cell)))]
+	words := strings.ToLower(string(bytes.TrimSpace(cell)))
+	for end, letter := range words {
+		if letter == ' ' && isTotalWord[words[:end]] {
+			return true
+		}
+	}
+	return isTotalWord[words]
 }
 
 // FitsTotals says whether a cell may stand behind that word: it is a number, a dash, nothing, or such a word again.
@@ -93,7 +103,7 @@ func NewNames(names []string) *Names {
 		}
 	}
 	for c := range n.mayMislead {
-		n.mayMislead[c] = c >= utf8.RuneSelf || c == ' ' || n.first[classOf(byte(c))] != 0
+		n.mayMislead[c] = c >= utf8.RuneSelf || c == ' ' || c == '-' || n.first[classOf(byte(c))] != 0
 	}
 	for _, word := range totalWords {
 		n.mayMislead[word[0]] = true

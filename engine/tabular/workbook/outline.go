@@ -3,6 +3,7 @@ package workbook
 import (
 	"cmp"
 	"encoding/xml"
+	"iter"
 	"slices"
 	"strings"
 
@@ -11,11 +12,12 @@ import (
 
 // outline is the sheet metadata that the library's row iterator omits. Each entry takes about as much memory as its XML, or less.
 type outline struct {
-	hasRows   bool    // the part is a sheet
-	numbers   []cell  // as the file has them, since the library tells only what cells show
-	hidden    []int32 // rows
-	fractions []place // numbers that may have decimals
-	merged    []int   // the first row of each range of merged cells
+	hasRows      bool    // the part is a sheet
+	numbers      []cell  // as the file has them, since the library tells only what cells show
+	hidden       []int32 // rows
+	fractions    []place // numbers that may have decimals
+	uncalculated []place // formulas without a result
+	merged       []int   // the first row of each range of merged cells
 }
 
 // place is where a cell is. Both numbers count from 1.
@@ -40,11 +42,12 @@ func (o *outline) sort() {
 	slices.SortStableFunc(o.numbers, func(a, b cell) int { return a.compare(b.place) })
 	slices.Sort(o.hidden)
 	slices.SortFunc(o.fractions, place.compare)
+	slices.SortFunc(o.uncalculated, place.compare)
 	slices.Sort(o.merged)
 }
 
 // readMerges reads what follows the rows of a sheet. Damage there costs no cell.
-func (o *outline) readMerges(d *xml.Decoder) {
+func (o *outline) readMerges(d *decoder) {
 	for {
 		token, err := d.Token()
 		if err != nil {
@@ -84,3 +87,15 @@ func (s *Sheet) IsFraction(row, column int) bool {
 
 // MergedRows returns the first row of each range of merged cells, from the top.
 func (s *Sheet) MergedRows() []int { return s.outline.merged }
+
+// Uncalculated yields the columns in which a row has a formula whose result the file lacks. Libraries that write workbooks do not
+// calculate. Both count from 1.
+func (s *Sheet) Uncalculated(row int) iter.Seq[int] {
+	return func(yield func(int) bool) {
+		all := s.outline.uncalculated
+		i, _ := slices.BinarySearchFunc(all, place{int32(row), 1}, place.compare)
+		for i < len(all) && int(all[i].row) == row && yield(int(all[i].column)) {
+			i++
+		}
+	}
+}

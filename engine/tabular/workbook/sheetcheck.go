@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/xml"
+	"errors"
 	"fmt"
 	"path"
 	"slices"
@@ -21,9 +22,11 @@ const sharedTextsPart = "xl/sharedStrings.xml"
 // checkSheet refuses a sheet that is damaged, or of which one row may take more than so many bytes. It keeps the outline.
 func (b *book) checkSheet(most int64) error {
 	maxCells := most / (b.longestSharedText() + 1)
+	calculation := b.file.WorkBook.CalcPr
+	awaitsCalculation := calculation != nil && calculation.FullCalcOnLoad != nil && *calculation.FullCalcOnLoad
 	for _, part := range b.partsOf(b.sheet) {
 		var found outline
-		if err := found.readRows(b.decoder(part), maxCells); err != nil {
+		if err := found.readRows(b.decoder(part), maxCells, awaitsCalculation); err != nil {
 			return fmt.Errorf("the sheet %q %w", b.sheet, err)
 		}
 		if found.hasRows && !b.outline.hasRows {
@@ -34,10 +37,10 @@ func (b *book) checkSheet(most int64) error {
 	return nil
 }
 
-func (b *book) decoder(part string) *xml.Decoder {
+func (b *book) decoder(part string) *decoder {
 	stored, _ := b.file.Pkg.Load(part)
 	content, _ := stored.([]byte)
-	d := xml.NewDecoder(bytes.NewReader(content))
+	d := newDecoder(bytes.NewReader(content))
 	d.CharsetReader = b.file.CharsetReader
 	return d
 }
@@ -110,14 +113,19 @@ func (b *book) longestSharedText() (longest int64) {
 }
 
 // readRows reads the rows of a part, if it has any. Rows whose numbers do not rise are one row for the library.
-func (o *outline) readRows(d *xml.Decoder, maxCells int64) error {
+// awaitsCalculation says that the workbook asks to be calculated when it is opened: its writer may then have put 0 for each result.
+func (o *outline) readRows(d *decoder, maxCells int64, awaitsCalculation bool) error {
 	row, highest, cells := 0, 0, int64(0)
 	column, numeric, inNumber := 0, false, false
 	var number []byte
+	hasFormula, hasResult := false, false
 	for {
 		token, err := d.Token()
 		switch t := token.(type) {
 		case nil:
+			if errors.Is(err, errBeyondLimits) {
+				return err
+			}
 			if !o.hasRows {
 				return nil
 			}
@@ -129,7 +137,11 @@ func (o *outline) readRows(d *xml.Decoder, maxCells int64) error {
 		case xml.EndElement:
 			if inNumber {
 				o.addNumber(place{int32(highest), int32(column)}, string(number))
+				hasResult = len(number) > 0 && !(awaitsCalculation && string(number) == "0")
 				inNumber, numeric = false, false
+			}
+			if t.Name.Local == "c" && hasFormula && !hasResult && column <= excelize.MaxColumns {
+				o.uncalculated = append(o.uncalculated, place{int32(highest), int32(column)})
 			}
 			if t.Name.Local == "sheetData" {
 				o.readMerges(d)
@@ -147,12 +159,17 @@ func (o *outline) readRows(d *xml.Decoder, maxCells int64) error {
 				if hidden, _ := strconv.ParseBool(attribute(t, "hidden")); hidden || attribute(t, "ht") == "0" {
 					o.hidden = append(o.hidden, int32(highest))
 				}
+			case "f":
+				hasFormula = true
+			case "is":
+				hasResult = true
 			case "v":
-				inNumber = numeric
+				inNumber, hasResult = numeric, true // the result of a text may be empty
 				number = number[:0]
 			case "c":
 				column = columnOf(t, column+1)
 				numeric = cmp.Or(attribute(t, "t"), "n") == "n"
+				hasFormula, hasResult = false, false
 				cells++
 				if cells > maxCells {
 					return fmt.Errorf("has too many cells in row %d for texts as long as its longest; save the sheet as CSV", highest)

@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -75,7 +76,12 @@ func TestSharedTextsCountForEachCell(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if _, err := read(withRows(t, text, strings.Repeat("<row>"+sharedCell+"</row>", 5000))); !errors.Is(err, tabular.ErrTooLarge) {
+	data := withRows(t, text, strings.Repeat("<row>"+sharedCell+"</row>", 5000))
+	r, err := tabular.NewReader(bytes.NewReader(data), tabular.Options{MaxMemory: 32 << 20, MaxRatio: 200})
+	for err == nil {
+		_, err = r.Next()
+	}
+	if !errors.Is(err, tabular.ErrTooLarge) {
 		t.Errorf("many rows: %v", err)
 	}
 }
@@ -91,5 +97,37 @@ func TestUnpackedPartsAreReserved(t *testing.T) {
 	data := withRows(t, "c1", strings.Repeat(" ", 1<<20))
 	if _, err := tabular.NewReader(bytes.NewReader(data), tabular.Options{Account: noMemory{}}); !errors.Is(err, errNoMemory) {
 		t.Errorf("%v", err)
+	}
+}
+
+func TestFormulaWithoutAResult(t *testing.T) {
+	const refused = "3! column id: the formula has no stored result"
+	for cell, want := range map[string]string{
+		`<c r="A3"><f>1+1</f><v></v></c>`:        refused,
+		`<c r="A3"><f>1+1</f><v/></c>`:           refused,
+		`<c r="A3" t="str"><f>1+1</f></c>`:       refused,
+		`<c r="A3"><f>1+1</f><v>2</v></c>`:       "3: 2",
+		`<c r="A3"><f>1-1</f><v>0</v></c>`:       "3: 0",
+		`<c r="A3" t="str"><f>""</f><v></v></c>`: "4: c1\nonly the sheet",
+	} {
+		got, err := read(withRows(t, "c1", `<row r="3">`+cell+`</row><row r="4">`+sharedCell+`</row>`))
+		if err != nil || !strings.Contains(got, want) {
+			t.Errorf("%s: %s, %v", cell, got, err)
+		}
+	}
+}
+
+// TestMemoryPerByteOfXML: package xml would take over 20 bytes for each of these.
+func TestMemoryPerByteOfXML(t *testing.T) {
+	const size, mostPerByte = 16 << 20, 14
+	for name, more := range map[string]string{"depth": strings.Repeat("<a>", size/3), "attributes": "<a" + strings.Repeat(` b=""`, size/5) + "/>"} {
+		data := withRows(t, "c1", more)
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		_, err := read(data)
+		runtime.ReadMemStats(&after)
+		if bytes := after.TotalAlloc - before.TotalAlloc; err == nil || !strings.Contains(err.Error(), "nests deeper") || bytes > mostPerByte*size {
+			t.Errorf("%s: %d bytes for each of the input; %v", name, bytes/size, err)
+		}
 	}
 }

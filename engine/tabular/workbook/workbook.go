@@ -11,6 +11,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 
@@ -115,7 +116,20 @@ func check(data []byte, most int64, allow func(bytes int) error) error {
 	if !isWorkbook {
 		return errors.New("the file is a ZIP archive, but no .xlsx workbook; save the table as .xlsx or CSV")
 	}
-	return allow(int(total))
+	if err := allow(int(total)); err != nil {
+		return err
+	}
+	for _, part := range z.File {
+		// Sheets are checked when they are read, and pictures are not parsed.
+		folder, name := path.Split(strings.ToLower(strings.ReplaceAll(part.Name, "\\", "/")))
+		if folder == "xl/worksheets/" || folder == "xl/media/" || path.Ext(name) == ".bin" {
+			continue
+		}
+		if err := checkLimits(part); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // choose returns the sheet to read.

@@ -193,7 +193,7 @@ func TestSheets(t *testing.T) {
 		{"notes behind", sheets(t, map[string][][]any{"Data": table, "Read me": notes}, "Data", "Empty", "Read me"), nil, want + "\nonly the sheet \"Data\" was read; to read another that has rows say sheet = 'Read me'"},
 		{"nothing first", sheets(t, map[string][][]any{"Data": table}, "Empty", "Data"), nil, "the first sheet, \"Empty\", is empty; say which to read: sheet = 'Data'"},
 		{"lines in one column", sheets(t, map[string][][]any{"Raw": {{"id;city"}, {"c1;Oslo"}}}, "Raw"), nil, "the sheet \"Raw\" has whole lines of a table in one column"},
-		{"totals and notes", sheets(t, map[string][][]any{"Data": {{"id", "n"}, {"c1", 5}, {"Grand Total", 5}, {}, {"Made by a report"}}}, "Data"), nil,
+		{"totals and notes", sheets(t, map[string][][]any{"Data": {{"id", "n"}, {"c1", 5}, {"Grand Total", 5}, {}, {"Made by a report"}}}, "Data"), []string{"totals", "skip"},
 			"id TEXT; n INT; \n2: c1 5\nleft out: 1 line of totals (line 3)\nleft out: 1 line of notes below the table (line 5)"},
 		{"notes first", sheets(t, map[string][][]any{"Data": table, "Read me": notes}, "Read me", "Data"), nil, "the first sheet, \"Read me\", has notes and no table; say which to read: sheet = 'Data'"},
 		{"a sheet by name", sheets(t, map[string][][]any{"Data": table, "Read me": notes}, "Read me", "Data"), []string{"sheet", "data"}, want},

@@ -22,7 +22,6 @@ func (s *script) base() {
 	with.add("timezone", text(s.Schema.ZoneName()))
 	with.add("schema", base.Mode.String())
 	with.add("spread", strconv.Itoa(base.Spread))
-	with.add("widen_to_text", strconv.FormatBool(!base.KeepKinds))
 	if base.Quota != 0 {
 		with.add("quota", fmt.Sprintf("%dMB", base.Quota>>20))
 	}
