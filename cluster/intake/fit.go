@@ -35,6 +35,9 @@ func (w *Writer) Fit(ctx context.Context, base, target string, fields []write.Fi
 		if version < catalog.VersionOfSafeDefaults {
 			wanted[i].Form = wanted[i].Form.WithoutAnswers()
 		}
+		if version < catalog.VersionOfSafeDefaults && target == bind.ContactsTable && wanted[i].Name == "created_at" {
+			wanted[i].Form = schema.Form{}
+		}
 	}
 	for round := 1; ; round++ {
 		sch, err := w.store.ChangeSchema(ctx, base, func(now *schema.Schema) (*schema.Schema, error) {

@@ -158,7 +158,7 @@ func (im *Import) uses(p *write.MappingPlan, d *decision) []tabular.Use {
 		}
 		read := func(column int) *tabular.Use {
 			u := &uses[column]
-			u.Known = u.Known.With(t.form)
+			u.Known = u.Known.With(im.formOf(&t))
 			u.New = u.New || isNew
 			u.AnyCurrency = im.cfg.AnyCurrency
 			if d != nil && d.isDeniedWords(t.name) {
@@ -188,6 +188,14 @@ func (im *Import) uses(p *write.MappingPlan, d *decision) []tabular.Use {
 		uses[i].Declared = !uses[i].Inferred
 	}
 	return uses
+}
+
+// formOf returns what is remembered of a target.
+func (im *Import) formOf(t *target) schema.Form {
+	if t.name == "created_at" && im.cfg.Stmt.Target.Name == bind.ContactsTable {
+		return im.sch.CreatedForm
+	}
+	return t.form
 }
 
 // isConverted says whether the mapping gives a field an expression, such as a CAST, and not a bare column.
@@ -236,7 +244,7 @@ func (im *Import) draftTypes(d *decision, found []tabular.Finding) error {
 func (im *Import) observedForm(d *decision, t *target, found []tabular.Finding) (shown schema.Form) {
 	isLookup := d.plan.Table != nil
 	mayWiden := t.inferred || isLookup && d.createsTable
-	if isLookup && !mayWiden || t.name == "" || t.name == "created_at" && d.plan.Event == nil && !isLookup {
+	if isLookup && !mayWiden || t.name == "" {
 		return shown
 	}
 	for _, r := range t.readings {
@@ -245,7 +253,7 @@ func (im *Import) observedForm(d *decision, t *target, found []tabular.Finding) 
 		}
 	}
 	shown = shown.With(im.layoutAnswer(d.plan, t))
-	if t.form.With(shown) == t.form {
+	if known := im.formOf(t); known.With(shown) == known {
 		return schema.Form{}
 	}
 	return shown

@@ -220,7 +220,7 @@ func (im *Import) checkLines(b *tabular.Batch) error {
 // the mapping keeps the answer, and any field that has an earlier one.
 func (im *Import) layoutAnswer(p *write.MappingPlan, t *target) schema.Form {
 	name, _, _ := strings.Cut(im.answered, "=")
-	if im.answered == "" || t.name != im.allTargets(p)[0].name && t.form.Answer(name) == "" {
+	if im.answered == "" || t.name != im.allTargets(p)[0].name && im.formOf(t).Answer(name) == "" {
 		return schema.Form{}
 	}
 	return schema.Form{Answers: im.answered}
@@ -259,6 +259,7 @@ func storedAnswer(sch *schema.Schema, table, name string) (answer string) {
 			answer = cmp.Or(answer, c.Form.Answer(name))
 		}
 	} else if table == bind.ContactsTable {
+		answer = sch.CreatedForm.Answer(name)
 		for _, a := range sch.Attrs {
 			answer = cmp.Or(answer, a.Form.Answer(name))
 		}

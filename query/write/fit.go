@@ -58,6 +58,8 @@ func formOf(sch *schema.Schema, target, name string) *schema.Form {
 		}
 	} else if i := attributeAt(sch, name); i >= 0 && target == bind.ContactsTable {
 		return &sch.Attrs[i].Form
+	} else if name == "created_at" && target == bind.ContactsTable {
+		return &sch.CreatedForm
 	}
 	return nil
 }

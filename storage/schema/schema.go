@@ -397,6 +397,8 @@ type Schema struct {
 	Version uint64 // rises by one with every change
 	Attrs   []Attribute
 	Events  []EventType
+	// CreatedForm is the Form of the contacts' created_at; since version 15 of the cluster.
+	CreatedForm Form `json:",omitzero"`
 	// Segments are in creation order. The catalog holds them whole; a shard is told of the static ones only,
 	// by their Attr, since it stores their members.
 	Segments []Segment `json:",omitempty"`
