@@ -26,7 +26,6 @@ type Finding struct {
 	answered      string // the lines of schema.Form.Answers that are to be remembered
 	daysOrNumbers bool   // the numbers in a column of dates are days, or that is asked
 	guessed       bool   // Form.Mark is what programs mean, which no cell shows
-	keepsDecimals bool   // numbers such as 1.250 are read as written, with decimals, and nothing speaks for thousands
 	reliesOnForm  family // some cell has its value by the form alone
 }
 
@@ -99,29 +98,11 @@ func (f *Finding) Opposes(a Answer) bool {
 // Notes returns what an answer should say of how the cells were read.
 func (f *Finding) Notes() []string { return TextsOf(f.Notices()) }
 
-// Notices is Notes with their topics, and with the forms that no option has given.
+// Notices is Notes with their topics.
 func (f *Finding) Notices() []Notice {
 	notices := TopicFormats.Notices(f.notes...)
 	if f.currencies != "" {
 		notices = append(notices, Notice{Topic: TopicCurrencies, Text: f.currencies})
-	}
-	if f.reliesOnForm == 0 {
-		return notices
-	}
-	e := f.evidence
-	guessed := func(doubt *Doubt, option, value string) {
-		remedy := fmt.Sprintf("WITH (%s = '%s')", option, value)
-		notices = append(notices, Notice{Topic: TopicFormats, Text: doubt.Error(), Remedies: []string{remedy}, Silent: true})
-	}
-	read := f.reliesOnForm & e.use.reads
-	if read&asNumber != 0 && e.form.Mark == 0 && !e.form.Canonical && !f.keepsDecimals {
-		guessed(e.markDoubt(), optionDecimal, markLetters[f.Form.Mark])
-	}
-	if read&asDate != 0 && e.form.Dates == nil {
-		guessed(e.orderDoubt(localOrders), optionDates, e.days.pattern(f.Form.Order))
-	}
-	if doubt := e.sets.doubt(e); read&asSet != 0 && doubt != nil {
-		guessed(doubt, optionSets, setsValue(f.Form.Sets))
 	}
 	return notices
 }

@@ -105,8 +105,6 @@ func (f *Finding) decideMark(delimiter byte) {
 		return
 	}
 	f.reliesOnForm |= asNumber
-	followsType := f.guessed && marksOf(e.use.Known.Marks)&scalar.Comma == 0
-	f.keepsDecimals = n.opened == f.Form.Mark && (shown != 0 || followsType)
 }
 
 // markOfTarget chooses the decimal mark by the target's type and history, or returns 0. The remembered mark may come from another
