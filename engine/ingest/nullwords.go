@@ -111,15 +111,6 @@ func (n *nullWords) notices(declared []string) (notes []tabular.Notice) {
 	return notes
 }
 
-// KeptNullWord returns the first word such as NULL that was stored from a column as a text, or "".
-func (im *Import) KeptNullWord(column string) string {
-	kept := im.report.nullWords.kept
-	if i := kept.index(column); i >= 0 {
-		return kept[i].word
-	}
-	return ""
-}
-
 // countNullWords counts the null markers in a target's source columns, given its output values. Rejected rows do not count.
 func (t *mappedBatch) countNullWords(target *projection, values *change.Column) {
 	if target == nil {

@@ -52,17 +52,6 @@ func Sets(p *write.MappingPlan, name string) bool {
 	return slices.ContainsFunc(targetsOf(p), func(t target) bool { return t.name == name })
 }
 
-// IdentifyingColumns returns the columns from which a mapping takes contacts, ids, keys and the named fields, and those that WHERE reads.
-func IdentifyingColumns(p *write.MappingPlan, fields []string) (columns []int) {
-	for _, t := range allTargets(p) {
-		if t.name == "" || slices.Contains(fields, t.name) {
-			columns = append(columns, t.columns...)
-		}
-	}
-	slices.Sort(columns)
-	return slices.Compact(columns)
-}
-
 // numKeyTargets is how many targets allTargets adds at most.
 const numKeyTargets = 5
 
