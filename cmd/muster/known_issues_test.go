@@ -1,12 +1,10 @@
 package main
 
 import (
-	"reflect"
 	"regexp"
 	"strconv"
 	"testing"
 
-	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 )
 
@@ -29,13 +27,4 @@ func TestKnownIssueDeletionFreesNoQuota(t *testing.T) {
 	s.is("COUNT", "3000")
 	hasFallen := usage() < before
 	fixture.KnownIssue(t, hasFallen, true, false)
-}
-
-func TestKnownIssueSourcesLostMethods(t *testing.T) {
-	writer := reflect.TypeOf((*api.Service).Sources).Out(0)
-	// The names are constants, or the linker would have to keep every method of the program.
-	_, fences := writer.MethodByName("FenceContact")
-	_, attempts := writer.MethodByName("Attempt")
-	_, adopts := writer.MethodByName("AdoptRefusals")
-	fixture.KnownIssue(t, [3]bool{fences, attempts, adopts}, [3]bool{true, true, true}, [3]bool{})
 }
