@@ -83,7 +83,7 @@ func (p *Plan) WithEventTypes(sch *schema.Schema) (*schema.Schema, error) {
 	plans, _ := next.Event(PlanEvent)
 	record, _ := next.Event(p.Record())
 	record.Meaning.Role = cmp.Or(record.Meaning.Role, string(schema.RoleSent))
-	if err := cmp.Or(needProperties(plans, planned...), needProperties(record, trigger)); err != nil {
+	if err := cmp.Or(needProperties(plans, planned...), needProperties(record, trigger), catalog.CheckMailRecord(record)); err != nil {
 		return nil, err
 	}
 	if record.Meaning.RoleBy != "" || !strings.EqualFold(record.Meaning.Role, string(schema.RoleSent)) {

@@ -419,6 +419,9 @@ func (c *Catalog) keepTriggers(now, next *schema.Schema) error {
 		if err := t.keepEvents(next); err != nil {
 			return err
 		}
+		if err := t.keepMailRecord(now, next); err != nil && c.st.Cluster >= VersionOfSafeDefaults {
+			return err
+		}
 		name := t.SegmentName(now)
 		replaces := func(g schema.Segment) bool { return g.Building && g.Name == name && segmentAt(now, g.ID) < 0 }
 		if !t.segmentIsLive(next) || slices.ContainsFunc(next.Segments, replaces) {

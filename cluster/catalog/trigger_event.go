@@ -7,6 +7,7 @@ import (
 	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -97,6 +98,29 @@ func (t *Trigger) keepEvents(next *schema.Schema) error {
 		return diag.New(diag.Conflict, diag.Span{}, "the trigger %q was created just now", t.Name).WithHint("try again")
 	}
 	return nil
+}
+
+// CheckMailRecord refuses an event type, which may be nil, as the record of mails if its ID cannot hold a mail's key. A mail that is
+// reported twice, as after a merge, would be recorded twice.
+func CheckMailRecord(ev *schema.EventType) error {
+	if ev == nil {
+		return nil
+	}
+	if id, _ := ev.PropByID(ev.IDProp); id.Type.Kind == schema.KindInt {
+		return diag.New(diag.Conflict, diag.Span{}, "mails are recorded as %s, so its ID must hold a mail's key, and %s is an INT", phrase.Name(ev.Name), phrase.Name(id.Name)).
+			WithHint("give the type a TEXT as its ID, or no ID, or name another type with the option record")
+	}
+	return nil
+}
+
+// keepMailRecord refuses a schema that makes the record of a trigger's mails fail CheckMailRecord.
+func (t *Trigger) keepMailRecord(now, next *schema.Schema) error {
+	before, _ := now.Event(t.Rules().Record)
+	after, _ := next.Event(t.Rules().Record)
+	if CheckMailRecord(before) != nil { // the trigger is older than this rule
+		return nil
+	}
+	return CheckMailRecord(after)
 }
 
 // WithEventFeed returns a schema under which the events of a trigger are recorded, s itself if it is one. A new feed begins at the
