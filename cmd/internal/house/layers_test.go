@@ -19,7 +19,7 @@ var layers = []layer{
 		{"cmd/internal/session"},
 		{"cmd/internal"},
 		{"bench"},
-		{"cluster/clustertest/readtest", "cluster/clustertest/scenario", "cluster/clustertest/world"},
+		{"cluster/clustertest/readtest", "cluster/clustertest/scenario", "cluster/clustertest/waystest", "cluster/clustertest/world"},
 		{"cluster/clustertest", "cluster/internal/apitest"},
 	}},
 	{"Frontends", "start-up, protocols, and the client of COPY", []floor{

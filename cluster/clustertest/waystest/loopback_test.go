@@ -1,0 +1,3 @@
+package waystest
+
+import _ "github.com/musterdb/muster/storage/testnet"
