@@ -402,7 +402,7 @@ func (m *mapping) mapBatch(ctx context.Context, rows []row, only bool) error {
 		return err
 	}
 	for _, r := range res.Rejected {
-		m.reject(rows[r.Row-1], r.Reason)
+		m.refuse(rejection{row: rows[r.Row-1], reason: r.Reason, question: r.Question})
 	}
 	var part mappedPart
 	if res.Part != nil {
