@@ -28,6 +28,10 @@ func (x *execution) bindEvents(ch *catalog.TriggerChange, on *bind.StoredEventTr
 		return diag.New(diag.Forbidden, diag.Span{}, "a trigger with the option record writes events, which needs the role ingest").
 			WithHint("leave the option out, or ask an administrator for the role")
 	}
+	record, _ := sch.Event(d.Rules().Record)
+	if err := catalog.CheckMailRecord(record); err != nil {
+		return err
+	}
 	return x.node.Catalog().CheckLoop(sch, ch)
 }
 

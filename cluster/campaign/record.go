@@ -4,7 +4,6 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/guardrules"
 	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/write"
@@ -13,10 +12,6 @@ import (
 
 // WithMailProperties returns a schema whose event types can say what the mails of a trigger were, sch itself if it is one.
 func WithMailProperties(sch *schema.Schema, rules *guardrules.Rules) (next *schema.Schema, err error) {
-	record, _ := sch.Event(rules.Record)
-	if err := catalog.CheckMailRecord(record); err != nil {
-		return nil, err
-	}
 	text := schema.Type{Kind: schema.KindText}
 	props := []schema.Property{{Name: names.MailTrigger, Type: text}}
 	if len(rules.Steps) > 0 {
