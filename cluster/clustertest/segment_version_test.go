@@ -19,9 +19,10 @@ func TestOneReplacementOfAVersionWins(t *testing.T) {
 		c := Start(t, Options{Nodes: 3})
 		c.Ask(0, "", "CREATE BASE shop WITH (spread = 1)")
 		c.Ask(0, "shop", "UPSERT CONTACT 'a' SET n = 1")
-		c.Ask(0, "shop", "CREATE SEGMENT s AS n > 0")
 		kinds := []string{"", "LIVE", "STATIC"}
 		for round := range len(kinds) {
+			c.Ask(round, "shop", "DROP SEGMENT IF EXISTS s") // only a plain segment can become one of any kind
+			c.Ask(round, "shop", "CREATE SEGMENT s AS n > 0")
 			version := regexp.MustCompile(`v[0-9a-f]{16}`).FindString(c.Ask(round, "shop", "SHOW SEGMENTS"))
 			condition := func(node int) string { return fmt.Sprintf("n > %d%d", round+1, node) }
 			outcomes := make([]error, len(kinds))
@@ -45,7 +46,7 @@ func TestOneReplacementOfAVersionWins(t *testing.T) {
 				t.Fatalf("round %d: the nodes %v have succeeded, and the segment is %s", round, winners, stored)
 			}
 			for node := range kinds {
-				if versions := strings.TrimSpace(c.Ask(node, "shop", "SHOW VERSIONS OF SEGMENT s")); strings.Count(versions, "\n") != round+1 || !strings.Contains(versions, version) {
+				if versions := strings.TrimSpace(c.Ask(node, "shop", "SHOW VERSIONS OF SEGMENT s")); strings.Count(versions, "\n") != 1 || !strings.Contains(versions, version) {
 					t.Fatalf("round %d: node %d has the versions\n%s", round, node, versions)
 				}
 			}

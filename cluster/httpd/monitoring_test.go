@@ -37,7 +37,7 @@ func submatches(pattern, text string) (all []string) {
 
 // describedMetrics returns the labels of every metric that a server can have, by its name.
 func describedMetrics(t *testing.T) map[string][]string {
-	cfg := Config{CertificateExpires: time.Now, Connections: func() listener.Stats { return listener.Stats{} }}
+	cfg := Config{CertificateExpires: time.Now, Connections: func() listener.Stats { return listener.Stats{} }, DroppedLogLines: func() uint64 { return 0 }}
 	descs, all := make(chan *prometheus.Desc, 1000), map[string][]string{}
 	newRegistry(openObserved(t, false).svc, cfg).Describe(descs)
 	close(descs)
