@@ -38,8 +38,9 @@ func (c *Cluster) erase(through int, id string, warned bool) {
 	}
 }
 
-// erasureBytes is what the ledger has of one erasure: the entries for the contact and for its tombstone.
-const erasureBytes = 2 * len(backup.Erasure{})
+// erasureBytes is what the ledger has of the erasure of a contact without an address: the entries for the contact, for its tombstone, and
+// for the time of the latest such erasure.
+const erasureBytes = 3 * len(backup.Erasure{})
 
 func TestErasuresOutliveTheWriterOfBackups(t *testing.T) {
 	t.Parallel()
