@@ -37,7 +37,7 @@ func Create(path string, f Format, s *arrow.Schema) (*File, error) {
 		return nil, unnamed(path)
 	}
 	if f == CSV && Tabbed(path) {
-		return CreateSheet(path, &rowtext.Sheet{Delimiter: '\t'}, false, s)
+		return CreateSheet(path, &rowtext.Sheet{Delimiter: '\t'}, s)
 	}
 	guardedBy := byte(0)
 	if f == CSV {
@@ -53,10 +53,10 @@ func Tabbed(path string) bool {
 }
 
 // CreateSheet is Create for a CSV with options. It has no Guard if it is to be exact, or has the marks for Excel.
-func CreateSheet(path string, sheet *rowtext.Sheet, isExact bool, s *arrow.Schema) (*File, error) {
+func CreateSheet(path string, sheet *rowtext.Sheet, s *arrow.Schema) (*File, error) {
 	_, compression := FormatOf(path)
 	guardedBy := sheet.Separator()
-	if isExact || sheet.Excel {
+	if sheet.Exact || sheet.Excel {
 		guardedBy = 0
 	}
 	return create(path, compression, guardedBy, func(w io.Writer) (Writer, error) { return NewSheetWriter(w, sheet, s) })

@@ -106,8 +106,9 @@ func exportAnswer(answer *client.Answer, stmt *ast.CopyTo, format tabular.Format
 	isExact := slices.ContainsFunc(stmt.Options, func(o ast.Option) bool { return o.Key.Name == ast.OptionExcel })
 	switch {
 	case sheet != nil:
+		sheet.Exact = isExact
 		rows, err = exportRecords(answer, stmt.File, func(s *arrow.Schema) (*tabular.File, error) {
-			f, err := tabular.CreateSheet(stmt.File.Text, sheet, isExact, s)
+			f, err := tabular.CreateSheet(stmt.File.Text, sheet, s)
 			if err == nil {
 				guard = f.Guard
 			}

@@ -24,6 +24,9 @@ type Sheet struct {
 	// clock shows them in Zone, and texts that stay texts, whatever they look like.
 	Excel bool
 	Zone  *calendar.Zone // nil: UTC
+
+	// Exact leaves formulas in a file as they are. Without it and without Excel, they get a mark that keeps them from running.
+	Exact bool
 }
 
 // ByteOrderMark tells Excel that a file is UTF-8.
