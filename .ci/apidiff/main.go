@@ -34,6 +34,18 @@ var accepted = []string{
 	"cluster/source: (*Writer).Merged: removed",
 	"cluster/source: (*Writer).NoteMerge: removed",
 	"cluster/source: Forgotten.DeletedIDs: removed",
+
+	// These served the guesses, warnings and options that data format 19 has removed.
+	"cluster/api: DialectAdvice: removed",
+	"cluster/intake: Copy.Reworded: removed",
+	"cluster/intake: Request.FollowsIDs: removed",
+	"engine/tabular: (*Form).Respelt: removed",
+	"engine/tabular: Doubt.Write: removed",
+	"engine/tabular: Doubt: old is comparable, new is not",
+	"engine/tabular: Finding: old is comparable, new is not",
+	"engine/tabular: Use.Faithful: removed",
+	"query/calendar: AnyOrder: value changed from 7 to 15",
+	"query/lint: Found.Differences: removed",
 }
 
 func main() {
