@@ -150,6 +150,10 @@ func (p *pass) rangeHasOtherValues(ctx context.Context, names []string) (bool, e
 	if err != nil {
 		return false, err
 	}
+	// A constant whose own events are loaded again, beside others that no row matches, replaces only these and loses nothing.
+	if own.Count > 0 && !slices.ContainsFunc(names, p.isPartition) {
+		return false, nil
+	}
 	isTried := func(name string) bool { return slices.Contains(names, name) }
 	wider := o.scope.without(isTried)
 	var all *Answer

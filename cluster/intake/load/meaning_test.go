@@ -118,6 +118,16 @@ func TestValuesThatShareNoRowNeedNoDeclaration(t *testing.T) {
 	}
 }
 
+func TestConstantReplacesItsOwnRangeWithoutADeclaration(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, "CREATE EVENT buy (tag TEXT)")
+	s.says(tagByConstant(s, "paris", numberedOrders(0, 5), "triggers"))
+	s.says(tagByConstant(s, "lyon", numberedOrders(5, 8), "triggers"))
+	s.says(tagByConstant(s, "paris", numberedOrders(1, 5), replacesAll), "1 stored event removed")
+	s.is(countByTag, "3\n4")
+	s.asks(tagByConstant(s, "nice", numberedOrders(8, 9), replacesAll), "the range to replace has events")
+}
+
 func TestAnswerAddsTheProperty(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
