@@ -16,7 +16,7 @@ func insertLiterals(x *execution) error {
 	if len(x.req.Literals) == 0 {
 		return nil
 	}
-	if x.tree.dialect == ast.Muster { // which has no days of the calendar, so a duration says it all
+	if x.tree.dialect == ast.Muster { // there a parameter without months is a duration, as 1d is
 		x.req.Literals = maps.Clone(x.req.Literals)
 		maps.DeleteFunc(x.req.Literals, func(name, _ string) bool { return x.req.Params[name].Kind == schema.KindDuration })
 	}
