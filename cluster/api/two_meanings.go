@@ -17,7 +17,8 @@ import (
 
 // Definitions and sends always have Muster's meaning and the base's time zone. A caller in the dialect postgresql counts an audience with
 // one text and then sends to it with the same, so where the two would choose different contacts, the condition is converted. If that fails, a
-// known difference refuses the statement, and any other difference of the plans gives a warning.
+// known difference refuses the statement. So does any other difference of the plans, unless the caller has chosen the dialect: then it
+// gives a warning.
 
 // settleMeaning gives the execution of such a statement a tree with one meaning, or returns its refusal.
 func (x *execution) settleMeaning() error {
@@ -50,9 +51,6 @@ func (x *execution) settleMeaning() error {
 			found = slices.DeleteFunc(found, isAbout(form))
 		}
 	}
-	if x.req.DialectIsDefault && len(x.unverified) > 0 {
-		found = append(found, castsToReal(x)...)
-	}
 	// Stored texts are printed without quotes, so a name that fits two attributes may mean either.
 	for _, root := range ast.Expressions(x.flat(t)) {
 		found = append(found, foldedNames(root, sch)...)
@@ -62,28 +60,15 @@ func (x *execution) settleMeaning() error {
 			found = append(found, diag.Warning{Span: root.Span(), Msg: "days and hours are those of the base's time zone", Hint: "SET TIME ZONE to the base's"})
 		}
 	}
+	if len(found) == 0 && x.req.DialectIsDefault && len(x.unverified) > 0 {
+		return diag.New(diag.Invalid, x.unverified[0].Span, "this would be saved with Muster's rules, which may give another result than a query on this connection").
+			WithHint("SET muster.dialect = 'muster' gives both Muster's meaning. After SET muster.dialect = 'postgresql' it is saved with a warning")
+	}
 	if len(found) == 0 {
 		return nil
 	}
 	return diag.New(diag.Invalid, found[0].Span, "this would not mean what it does in a query on this connection: here, %s", found[0].Msg).
 		WithHint("%s", phrase.JoinHints(found[0].Hint, "SET muster.dialect = 'muster' for both"))
-}
-
-// castsToReal finds a difference that the binder cannot warn of, since real is only another name for FLOAT in Muster's dialect.
-func castsToReal(x *execution) (found []diag.Warning) {
-	meant, err := asPostgreSQL(x)
-	if err != nil {
-		return nil
-	}
-	for _, root := range convertible(meant) {
-		ast.Walk(root, func(x ast.Expr) bool {
-			if cast, ok := x.(*ast.TryCast); ok && cast.Type.Name == ast.TypeReal {
-				found = append(found, diag.Warning{Span: cast.At, Msg: "a cast to real keeps all 64 bits", Hint: "cast to double precision"})
-			}
-			return true
-		})
-	}
-	return found
 }
 
 func definesOrSends(stmt ast.Stmt) bool {
