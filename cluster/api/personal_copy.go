@@ -15,7 +15,8 @@ import (
 
 // PERSONAL follows its values. An attribute that a write creates for values that are computed from PERSONAL ones is PERSONAL too. One that
 // exists must be PERSONAL already, or have been published by an administrator's NOT PERSONAL. As in a named value, any computation counts.
-// The condition that chooses the rows does not.
+// The condition that chooses the rows does not. Events and objects have no masks, so they take such values only by way of a published
+// attribute. Look-ups take them, since a caller without the role personal cannot list their rows.
 
 // tracksPersonalValues says whether all nodes know schema.Attribute.Published and schema.Schema.PersonalNames.
 func (x *execution) tracksPersonalValues() bool {
@@ -46,6 +47,18 @@ func (x *execution) checkPersonalCopy(sch *schema.Schema, name string) error {
 	return refusal.WithHint("an administrator masks it with ALTER ATTRIBUTE %s PERSONAL, or publishes the values with ALTER ATTRIBUTE %[1]s NOT PERSONAL", phrase.Name(name))
 }
 
+// checkPersonalColumn is checkPersonalCopy for a column of any table.
+func (x *execution) checkPersonalColumn(t *write.Target, name string) error {
+	if t.IsContacts() {
+		return x.checkPersonalCopy(t.Schema, name)
+	}
+	if t.Event == nil || !x.tracksPersonalValues() {
+		return nil
+	}
+	return diag.New(diag.Invalid, diag.Span{}, "%s would get values of a PERSONAL attribute, and no property is masked", phrase.Name(name)).
+		WithHint("to publish the values, store them in an attribute that is declared NOT PERSONAL, and copy that")
+}
+
 // followPersonalValues checks the assignments of an UPDATE that runs as a scan, and marks the attributes that it is to create.
 func (x *execution) followPersonalValues(p *write.UpdatePlan, sch *schema.Schema) error {
 	mask := x.masks.of(sch)
@@ -66,11 +79,10 @@ func (x *execution) followPersonalValues(p *write.UpdatePlan, sch *schema.Schema
 	return nil
 }
 
-// personalColumns says for each column of a query whether it is computed from PERSONAL values. It is nil if the table that gets them has
-// no masks, or if the base has no such values.
+// personalColumns says for each column of a query whether it is computed from PERSONAL values. It is nil if the base has none.
 func (x *execution) personalColumns(t *write.Target, q *writeQuery) []bool {
 	mask := x.masks.of(t.Schema)
-	if mask == nil || !t.IsContacts() {
+	if mask == nil {
 		return nil
 	}
 	return q.ComputedFrom(func(inputs *plan.Query) bool { return mask.CheckPlan(inputs) != nil })
@@ -86,7 +98,7 @@ func (x *execution) checkPersonalSets(t *write.Target, q *writeQuery, sets []wri
 		if personal == nil || set.Constant != nil || !personal[set.Item] {
 			continue
 		}
-		if err := x.checkPersonalCopy(t.Schema, set.Column.Name); err != nil {
+		if err := x.checkPersonalColumn(t, set.Column.Name); err != nil {
 			return err
 		}
 	}
@@ -111,7 +123,7 @@ func (in *insertion) checkPersonalInsert() error {
 		}
 	}
 	for _, name := range receivers {
-		if err := in.checkPersonalCopy(p.Schema, name); err != nil {
+		if err := in.checkPersonalColumn(p.Target, name); err != nil {
 			return err
 		}
 	}
