@@ -22,7 +22,7 @@ var needNoRole = map[string]string{
 	"StillValid": "about the caller", "LoginHolds": "about the caller", "ConnectionAccount": "the caller's own memory",
 	"PreparedStatements": "the caller's own", "Unprepare": "the caller's own", "Execute": "the caller's own, and then as Query",
 	"NewCursor": "the caller's own memory; its query runs as Query",
-	"Dialect":   "about the caller", "ConnectionQuota": "the caller's own memory",
+	"Dialect":   "about the caller", "Limits": "about the caller", "ConnectionQuota": "the caller's own memory",
 	"OutlineOf": "tells only of the caller's text", "NoteShed": "answers nothing, and without a role reaches no queue of the base",
 	"Complete": "offers only keywords without a role; TestMatrix searches its answers",
 }

@@ -23,6 +23,7 @@ func TestCheckAndCompletionKnowWhatIsHidden(t *testing.T) {
 		CREATE LIVE SEGMENT idle AS country = 'x'
 		CREATE TRIGGER mailing ON SEGMENT nobody POST '`+receiver.URL+`'
 		CREATE TRIGGER welcome ON SEGMENT idle POST '`+receiver.URL+`'
+		ALTER ATTRIBUTE country NOT PERSONAL
 		ALTER ATTRIBUTE email PERSONAL => attribute email changed; triggers that depend on it go on sending until PAUSE or DROP TRIGGER: mailing`)
 	s, admin := withToken(t, root, "k ROLES export, ingest, define, erase ON shop"), withToken(t, root, "a ROLES admin ON shop")
 	for _, text := range []string{

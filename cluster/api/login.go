@@ -23,7 +23,8 @@ var errNoCredentials = diag.New(diag.Unauthenticated, diag.Span{}, "the server r
 // turningLoginOn says how a server comes to require a login.
 const turningLoginOn = "start the server with --login, which shows the token of a first administrator"
 
-var errForwarded = diag.New(diag.Unauthenticated, diag.Span{}, "the request came through a proxy, and has no token or password that this server knows").
+var errForwarded = diag.New(diag.Unauthenticated, diag.Span{},
+	"the request came through a proxy, so it must log in, although this server runs without --login").
 	WithHint("%s, and send a token; --insecure lets everybody who reaches the proxy do everything", turningLoginOn)
 
 // Login returns the session of whoever has the credentials. A frontend calls it for every request, which counts against the principal's

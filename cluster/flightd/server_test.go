@@ -268,6 +268,6 @@ func TestRights(t *testing.T) {
 func TestBehindProxy(t *testing.T) {
 	d := newFrontend(t, false, Config{Proxies: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}})
 	d.local("CREATE LIVE SEGMENT s AS age > 1")
-	d.with("x-forwarded-for", "192.0.2.1").open("WATCH SEGMENT s")
+	d.token("CREATE TOKEN watcher ROLES export ON shop").with("x-forwarded-for", "192.0.2.1").open("WATCH SEGMENT s")
 	d.want("…192.0.2.1…", d.ask("SHOW QUERIES"))
 }

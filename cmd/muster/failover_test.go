@@ -19,7 +19,7 @@ import (
 
 func proxyTo(server string) *httputil.ReverseProxy {
 	target, _ := url.Parse(server)
-	proxy := httputil.NewSingleHostReverseProxy(target)
+	proxy := unmarkedProxy(target)
 	proxy.ErrorLog = log.New(io.Discard, "", 0)
 	return proxy
 }
@@ -73,4 +73,9 @@ func TestWatchGoesToTheNextServer(t *testing.T) {
 	if c.URL() != server {
 		t.Error("the watch stayed with the first server")
 	}
+}
+
+// unmarkedProxy stands for a faulty network, so it adds no X-Forwarded-For. A server without login would refuse that.
+func unmarkedProxy(target *url.URL) *httputil.ReverseProxy {
+	return &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(target) }}
 }

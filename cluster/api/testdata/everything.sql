@@ -5,6 +5,7 @@ USE "a shop's ""base""";
 
 CREATE ATTRIBUTE email TEXT PERSONAL WITH (display_name = 'E-mail; it''s -- $x');
 CREATE ATTRIBUTE ltv DECIMAL(2);
+ALTER ATTRIBUTE ltv NOT PERSONAL;
 CREATE ATTRIBUTE age INT WITH (inferred);
 CREATE ATTRIBUTE "select" BOOL;
 CREATE ATTRIBUTE "if" FLOAT;
