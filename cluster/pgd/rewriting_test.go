@@ -250,8 +250,8 @@ func TestGroupsOfQuotientsFitTheirMemory(t *testing.T) {
 	how.budget = 4
 	w.must(how.deployment, "CREATE EVENT cell (x INT, y INT)")
 	w.must(how.deployment, "INSERT INTO cell (contact, time, x, y) SELECT 'a', '2025-01-01', x, y FROM generate_series(1, 150) g(x), generate_series(1, 150) h(y)")
-	got := w.run(how, queryCase{text: "SELECT x / 7, y / 7, count(*) FROM cell GROUP BY 1, 2 LIMIT 1"})
-	if want := []string{"|0.142857|0.142857|1"}; got.err != nil || !slices.Equal(got.rows, want) {
+	got := w.run(how, queryCase{text: "SELECT x / 7.0, y / 7.0, count(*) FROM cell GROUP BY 1, 2 LIMIT 1"})
+	if want := []string{"|0.1428571|0.1428571|1"}; got.err != nil || !slices.Equal(got.rows, want) {
 		t.Errorf("got %v, want %q", got, want)
 	}
 }

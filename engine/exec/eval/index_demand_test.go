@@ -175,7 +175,7 @@ func TestIndexHoldsWhatRowsReach(t *testing.T) {
 func TestPerSortsTheKeysOfItsWindow(t *testing.T) {
 	s, _, _ := keyedShard(t, evaltest.Rand(t))
 	for _, key := range []string{"qty", "cat"} {
-		q, err := bound("COUNT DID buy PER " + key + " [count(*) > 1] WITHIN 3d")
+		q, err := bound("COUNT DID buy[time <= now()] PER " + key + " [count(*) > 1] WITHIN 3d")
 		if err != nil {
 			t.Fatal(err)
 		}
