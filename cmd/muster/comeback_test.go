@@ -179,8 +179,8 @@ func TestWhatTheReaderIsTold(t *testing.T) {
 	}
 	people := file("people.dat", "id,street,more,code\n\"'-42\",Stra\xdfe,\"{\"\"size\"\": 42}\",\"\"\nTotal,,,1\n")
 	s.run(exitOK, "CREATE ATTRIBUTE code TEXT")
-	mustSay(t, s.run(exitOK, "COPY contacts FROM "+people+" (id = id, size = more.size, code = code) WITH (format = 'csv', json = 'more', empty = 'null')"), "1 line of totals (line 3)")
-	mustSay(t, s.run(exitOK, "CREATE STATIC SEGMENT listed FROM "+people), "1 line of totals (line 3)")
+	mustSay(t, s.run(exitOK, "COPY contacts FROM "+people+" (id = id, size = more.size, code = code) WITH (format = 'csv', json = 'more', empty = 'null', totals = 'skip')"), "1 line of totals (line 3)")
+	mustSay(t, s.run(exitOK, "CREATE STATIC SEGMENT listed FROM "+people+" WITH (totals = 'skip')"), "1 line of totals (line 3)")
 	s.run(exitOK, "CREATE STATIC SEGMENT named FROM "+file("ids.json", `["'-42"]`))
 	s.is("COUNT size = 42 AND code IS NULL AND IN SEGMENT listed AND IN SEGMENT named", "1")
 }

@@ -80,17 +80,23 @@ func TestBinaryForms(t *testing.T) {
 	}
 }
 
-// TestExcel writes CSV for spreadsheets, and the plain one beside it, which stays exact.
+// TestExcel writes CSV for spreadsheets, and the plain one beside it, which only guards formulas.
 func TestExcel(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	s.run(exitOK, "CREATE ATTRIBUTE spend DECIMAL(2); CREATE ATTRIBUTE code TEXT; UPSERT CONTACT 'Jürgen' SET spend = 95.30, code = '=1+2'")
 	query := "COPY (SELECT id, spend, code FROM contacts) TO '" + s.dir + "/"
+	mustSay(t, muster(t, exitOK, "query", "--url", s.url, "--base", "shop", "-o", s.dir+"/o.csv", "-c", "SELECT code FROM contacts"), "1 cell that a spreadsheet")
+	if got := s.read("o.csv"); got != "code\n'=1+2\n" {
+		t.Errorf("-o has written %q", got)
+	}
 	for _, c := range []struct{ to, want string }{
-		{"a.csv'", "id,spend,code\nJürgen,95.30,=1+2\n"},
+		{"a.csv'", "id,spend,code\nJürgen,95.30,'=1+2\n"},
+		{"x.csv' WITH (excel = false)", "id,spend,code\nJürgen,95.30,=1+2\n"},
+		{"y.tsv' WITH (excel = false)", "id\tspend\tcode\nJürgen\t95.30\t=1+2\n"},
 		{"b.csv' WITH (excel, decimal = ',')", "\uFEFFid;spend;code\r\nJürgen;95,30;\"=\"\"=1+2\"\"\"\r\n"},
-		{"c.csv' WITH (delimiter = '|')", "id|spend|code\nJürgen|95.30|=1+2\n"},
-		{"d.tsv'", "id\tspend\tcode\nJürgen\t95.30\t=1+2\n"},
+		{"c.csv' WITH (delimiter = '|')", "id|spend|code\nJürgen|95.30|'=1+2\n"},
+		{"d.tsv'", "id\tspend\tcode\nJürgen\t95.30\t'=1+2\n"},
 	} {
 		s.run(exitOK, query+c.to)
 		if got := s.read(c.to[:5]); got != c.want {

@@ -104,13 +104,13 @@ func TestCopyAsks(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	path := s.file("days.csv", "id,day\n1,01/02/2026\n2,03/04/2026\n")
-	mustSay(t, s.run(exitFailed, fmt.Sprintf("COPY contacts FROM '%s'", path)), `"01/02/2026" may have its day or its month first`, "WITH (dates = 'DD/MM/YYYY') or WITH (dates = 'MM/DD/YYYY')")
+	mustSay(t, s.run(exitFailed, fmt.Sprintf("COPY contacts FROM '%s'", path)), `"01/02/2026" may have its day or its month first`, "WITH (dates = 'DD/MM/YYYY')", "WITH (dates = 'MM/DD/YYYY')")
 	s.run(exitFailed, "COUNT day IS NULL")
 	s.run(exitOK, fmt.Sprintf("COPY contacts FROM '%s' WITH (dates = 'DD/MM/YYYY')", path))
 	s.is("SELECT day FROM contacts ORDER BY id", "2026-02-01\n2026-04-03")
 
 	serial := s.file("serial.csv", "id,signup_date\n7,46024\n8,46025\n")
-	mustSay(t, s.run(exitFailed, fmt.Sprintf("COPY contacts FROM '%s'", serial)), "may be a number or 2026-01-02 as spreadsheets count days", "WITH (dates = 'serial')")
+	mustSay(t, s.run(exitFailed, fmt.Sprintf("COPY contacts FROM '%s'", serial)), "may be a number or 2026-01-02 as spreadsheets count days", "WITH (dates = 'signup_date=serial')")
 	s.run(exitOK, fmt.Sprintf("COPY contacts FROM '%s' WITH (dates = 'serial')", serial))
 	s.is("SELECT signup_date FROM contacts WHERE id IN ('7', '8') ORDER BY id", "2026-01-02\n2026-01-03")
 }

@@ -184,12 +184,12 @@ func (f *Finding) inferNumbers() (t schema.Type, reason string) {
 		return textType, n.code.cited(mayBeCode)
 	case n.parenthesised == e.seen:
 		return textType, "every number is in parentheses"
-	case f.Asks(QuestionNumberOrList) != nil: // the rows without commas may be stored meanwhile
-		return schema.Type{Kind: schema.KindInt}, ""
 	case e.inPath && f.Asks(QuestionDecimalMark) != nil: // no program groups the digits of a path
 		return textType, ""
 	case n.marks == scalar.AnyMark || e.form.Mark != 0 && n.marks&^f.Form.Mark != 0:
 		return textType, "the numbers have a decimal point and a decimal comma"
+	case f.Asks(QuestionNumberOrList) != nil, e.use.Inferred && f.Asks(QuestionDecimalMark) != nil:
+		return schema.Type{Kind: schema.KindInt}, "" // for the rows without a mark, which a batch stores meanwhile
 	case n.twin.text != "" && !n.negative && n.unit == "" && n.decimals[0] == 2 && !hasWord(e.name, moneyWords):
 		return textType, fmt.Sprintf("%s and %[1]s0 would be one number", n.twin.text)
 	}
