@@ -22,7 +22,7 @@ type decision struct {
 	createsTable bool               // the table itself is new
 	// deniedTypes holds, per field, a wider type that its cells need but that it may not get.
 	deniedTypes map[string]schema.Type
-	// causes holds, per field, the cell that forces it to TEXT or SET.
+	// causes holds, per field, the cell that forces it to TEXT.
 	causes map[string]string
 	// castToDate lists the columns that the mapping casts to their days in the base's zone.
 	castToDate []int
@@ -224,8 +224,8 @@ func (im *Import) draftTypes(d *decision, found []tabular.Finding) error {
 		if f.Type.Storable() {
 			more = append(more, f)
 		}
-		if i, direct := directColumn(t.x); direct && f.Type.Storable() {
-			d.causes[t.name] = found[i].Misfit(t.typ)
+		if i, direct := directColumn(t.x); direct && f.Type.Kind == schema.KindText {
+			d.causes[t.name] = found[i].Code()
 		}
 	}
 	if len(more) == 0 {
@@ -269,7 +269,7 @@ func (im *Import) wider(d *decision, t *target, found []tabular.Finding) write.F
 	column, grown := t.typ, im.grown[t.name]
 	if i, direct := directColumn(t.x); direct {
 		column = found[i].Beside(t.typ)
-		asked.Codes, asked.Declared = found[i].HasCodes(), found[i].DeclaredType().Storable()
+		asked.Codes, asked.Declared = found[i].Code() != "", found[i].DeclaredType().Storable()
 	}
 	// A cast would cut off the time of day.
 	if i, direct := directColumn(t.x); direct && d.columns[i].Type.Kind == schema.KindTimestamp && (t.typ.Kind != schema.KindDate || !im.takesDays(t, i)) {

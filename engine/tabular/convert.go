@@ -189,7 +189,7 @@ func (cv *converter) cell(i int) (change.Op, error) {
 	case cv.in.Type == cv.out.Type && cv.in.Type.Kind == schema.KindFloat:
 		return cv.putFloat(cv.in.Floats[i])
 	case cv.in.Local && cv.form.zone != nil:
-		return change.OpSkip, cv.form.zone.of(strings.TrimSuffix(calendar.FormatTimestamp(cv.in.Ints[i]), "Z"))
+		return change.OpSkip, cv.form.zone.of(localText(cv.in.Ints[i]))
 	}
 	v, err := cv.form.Cast(scalar.Of(cv.in.value(i, cv.zone)), cv.out.Type, cv.zone)
 	if err != nil {
@@ -197,6 +197,9 @@ func (cv *converter) cell(i int) (change.Op, error) {
 	}
 	return cv.put(v)
 }
+
+// localText writes the milliseconds of a local clock.
+func localText(ms int64) string { return strings.TrimSuffix(calendar.FormatTimestamp(ms), "Z") }
 
 // Cast returns a value that is not null as one of a type, as a cell of the form's column would become it: a text is read, a
 // number where a time is needed counts from 1970, and a FLOAT is the short decimal that it was meant to be.

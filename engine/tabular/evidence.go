@@ -1,6 +1,7 @@
 package tabular
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"unsafe"
@@ -33,8 +34,7 @@ type Evidence struct {
 	arrays  bool     // JSON has an array with values
 	objects bool     // JSON has an array of objects
 
-	quotedMarkers bool // a CSV has a null marker in quotes
-	misfits       misfits
+	quotedMarkers bool  // a CSV has a null marker in quotes
 	longestScale  uint8 // of a column with an open scale
 
 	numbers numberEvidence
@@ -54,6 +54,22 @@ func (c *exampleCell) keep(text string, line int64) {
 	if c.text == "" {
 		*c = exampleCell{line, strings.ToValidUTF8(strings.Clone(text[:min(len(text), 60)]), "")}
 	}
+}
+
+// cited returns a cell with its line and what is said of it; nothing if no cell was kept.
+func (c exampleCell) cited(says string) string {
+	if c.text == "" {
+		return ""
+	}
+	return fmt.Sprintf("%q in line %d %s", c.text, c.line, says)
+}
+
+// lineOf returns the line of a row, or its number if lines is nil.
+func lineOf(lines []int64, row int) int64 {
+	if lines == nil {
+		return int64(row + 1)
+	}
+	return lines[row]
 }
 
 // orEarlier returns the one of two cells that comes first in the file, of those that were kept.
@@ -103,9 +119,8 @@ func (e *Evidence) add(c *Column, rows int, lines []int64, rejected []bool) {
 		rejected[i] = rejected[i] || c.Null(i)
 	}
 	if !c.Untyped && c.Type.Kind != schema.KindText {
-		e.misfits.noteTyped(c, rows, lines)
-		if c.Local {
-			e.days.local = e.misfits.typed
+		if c.Local && rows > 0 {
+			e.days.local.keep(localText(c.Ints[0]), lineOf(lines, 0))
 		}
 		if c.OpenScale() {
 			e.addScales(c, rows)
@@ -143,7 +158,6 @@ func (e *Evidence) add(c *Column, rows int, lines []int64, rejected []bool) {
 			e.noteNull(emptyArray)
 		} else if kind == CellSet {
 			e.arrays = true
-			e.misfits.array.keep(c.borrowedText(i), lineOf(lines, i))
 		}
 	}
 }
@@ -198,11 +212,7 @@ func (e *Evidence) cell(text string, kind CellKind) family {
 		e.noteNull(text)
 		return 0
 	}
-	wanted := e.wanted()
-	is := e.families(text, kind, wanted)
-	if first := wanted &^ is &^ e.misfits.noted; first != 0 {
-		e.misfits.note(first, text, e.line)
-	}
+	is := e.families(text, kind, e.wanted())
 	e.quoted = e.quoted || e.json && kind == CellText && (is&asDate == 0 || !yearFirst(text))
 	if e.all != 0 && e.all&is == 0 && e.seen > 0 {
 		e.odd.keep(text, e.line)

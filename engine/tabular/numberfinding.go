@@ -169,10 +169,13 @@ func (f *Finding) lossesBeside(have schema.Type) []numberLoss {
 	})
 }
 
-// HasCodes says whether the column has whole numbers with leading zeros, which show that its digits are codes.
-func (f *Finding) HasCodes() bool {
+// Code names the first whole number with leading zeros, which shows that the column's digits are codes. It is empty if there is none.
+func (f *Finding) Code() string {
 	n := &f.evidence.numbers
-	return n.padded.text != "" && n.whole(f.Form.Mark)
+	if !n.whole(f.Form.Mark) {
+		return ""
+	}
+	return n.padded.cited("would lose its leading zeros")
 }
 
 func (f *Finding) inferNumbers() (t schema.Type, reason string) {
