@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
+	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/engine/tabular/workbook"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -216,6 +217,12 @@ func (s *sheet) record() (csvRow, error) {
 	}
 	c := s.to
 	c.fields = append(c.fields[:0], r.fields...)
+	for i := range min(len(c.fields), len(c.header)) {
+		// Such a column may be stored in points, so it gets the cells that its CSV would have.
+		if s.rows.IsPercentage(r.line, i+1) && namesPercent(c.header[i]) {
+			c.fields[i] = asPercentage(c.fields[i])
+		}
+	}
 	for len(c.fields) < len(c.header) {
 		c.fields = append(c.fields, field{})
 	}
@@ -226,4 +233,17 @@ func (s *sheet) record() (csvRow, error) {
 	row := csvRow{line: int64(r.line), raw: s.memory, apart: s.apart, hidden: s.rows.Hidden(r.line)}
 	s.apart = r.title
 	return row, nil
+}
+
+// asPercentage writes the number 0.125 as 12.5%.
+func asPercentage(f field) field {
+	points, err := exact.Parse(string(f.text) + "e2")
+	if err != nil {
+		return f
+	}
+	text := points.String()
+	if mayBeThousands(text) {
+		text += "0"
+	}
+	return field{text: []byte(text + "%")}
 }

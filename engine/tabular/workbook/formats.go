@@ -3,6 +3,7 @@ package workbook
 import (
 	"cmp"
 	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/xuri/excelize/v2"
@@ -69,6 +70,29 @@ func (b *book) plainFormats() error {
 		}
 	}
 	return nil
+}
+
+// percentStyles returns the styles that show a number as a percentage. plainFormats must not have changed them yet.
+func (b *book) percentStyles() map[string]bool {
+	styles := b.file.Styles
+	if styles == nil || styles.CellXfs == nil {
+		return nil
+	}
+	isPercent := map[int]bool{9: true, 10: true} // 0% and 0.00%
+	if styles.NumFmts != nil {
+		for _, f := range styles.NumFmts.NumFmt {
+			if f != nil {
+				isPercent[f.NumFmtID] = strings.Contains(withoutLiterals(f.FormatCode), "%")
+			}
+		}
+	}
+	found := map[string]bool{}
+	for i, xf := range styles.CellXfs.Xf {
+		if xf.NumFmtID != nil && isPercent[*xf.NumFmtID] {
+			found[strconv.Itoa(i)] = true
+		}
+	}
+	return found
 }
 
 type formatKind uint8

@@ -12,10 +12,13 @@ import (
 
 // outline is the sheet metadata that the library's row iterator omits. Each entry takes about as much memory as its XML, or less.
 type outline struct {
+	percentStyles map[string]bool // by their numbers, as cells have them
+
 	hasRows      bool    // the part is a sheet
 	numbers      []cell  // as the file has them, since the library tells only what cells show
 	hidden       []int32 // rows
 	fractions    []place // numbers that may have decimals
+	percentages  []place // numbers whose format has a percent sign
 	uncalculated []place // formulas without a result
 	merged       []int   // the first row of each range of merged cells
 }
@@ -42,6 +45,7 @@ func (o *outline) sort() {
 	slices.SortStableFunc(o.numbers, func(a, b cell) int { return a.compare(b.place) })
 	slices.Sort(o.hidden)
 	slices.SortFunc(o.fractions, place.compare)
+	slices.SortFunc(o.percentages, place.compare)
 	slices.SortFunc(o.uncalculated, place.compare)
 	slices.Sort(o.merged)
 }
@@ -82,6 +86,12 @@ func (s *Sheet) Hidden(row int) bool {
 // IsFraction says whether a cell holds a number with a point or an exponent, and not a text that looks like one. Both count from 1.
 func (s *Sheet) IsFraction(row, column int) bool {
 	_, found := slices.BinarySearchFunc(s.outline.fractions, place{int32(row), int32(column)}, place.compare)
+	return found
+}
+
+// IsPercentage says whether a cell shows its number as a percentage. Both count from 1.
+func (s *Sheet) IsPercentage(row, column int) bool {
+	_, found := slices.BinarySearchFunc(s.outline.percentages, place{int32(row), int32(column)}, place.compare)
 	return found
 }
 

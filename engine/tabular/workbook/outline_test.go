@@ -84,3 +84,20 @@ func TestMillisecondsThatAreShownAreKept(t *testing.T) {
 		}
 	}
 }
+
+// TestPercentagesAreThoseOfTheCSV: a column that may be stored in points must not get fractions from a workbook.
+func TestPercentagesAreThoseOfTheCSV(t *testing.T) {
+	f := excelize.NewFile()
+	percent, err := f.NewStyle(&excelize.Style{NumFmt: 9})
+	must(t, err)
+	for i, row := range [][]any{{"discount %", "share"}, {0.12, 0.12}, {0.125, 0.125}, {1, 1}} {
+		must(t, f.SetSheetRow("Sheet1", fmt.Sprint("A", i+1), &row))
+	}
+	must(t, f.SetCellStyle("Sheet1", "A2", "B4", percent))
+	data, err := f.WriteToBuffer()
+	must(t, err)
+	const want = "discount % DECIMAL(3); share DECIMAL(3); \n2: 12% 0.12\n3: 12.5% 0.125\n4: 100% 1"
+	if got, err := read(data.Bytes()); got != want || err != nil {
+		t.Errorf("%s, %v", got, err)
+	}
+}

@@ -25,7 +25,7 @@ func (b *book) checkSheet(most int64) error {
 	calculation := b.file.WorkBook.CalcPr
 	awaitsCalculation := calculation != nil && calculation.FullCalcOnLoad != nil && *calculation.FullCalcOnLoad
 	for _, part := range b.partsOf(b.sheet) {
-		var found outline
+		found := outline{percentStyles: b.percentStyles()}
 		if err := found.readRows(b.decoder(part), maxCells, awaitsCalculation); err != nil {
 			return fmt.Errorf("the sheet %q %w", b.sheet, err)
 		}
@@ -170,6 +170,9 @@ func (o *outline) readRows(d *decoder, maxCells int64, awaitsCalculation bool) e
 				column = columnOf(t, column+1)
 				numeric = cmp.Or(attribute(t, "t"), "n") == "n"
 				hasFormula, hasResult = false, false
+				if numeric && o.percentStyles[attribute(t, "s")] {
+					o.percentages = append(o.percentages, place{int32(highest), int32(column)})
+				}
 				cells++
 				if cells > maxCells {
 					return fmt.Errorf("has too many cells in row %d for texts as long as its longest; save the sheet as CSV", highest)
