@@ -190,7 +190,9 @@ func (f *Finding) Shown(t schema.Type) (shown schema.Form) {
 	case 0:
 		return schema.Form{}
 	case asNumber:
-		if f.Asks(QuestionCurrencies) == nil {
+		// A cell that is refused as a code would pass once its letters are remembered as a currency.
+		hasCodes := e.use.Inferred && slices.ContainsFunc(f.lossesBeside(t), func(lost numberLoss) bool { return lost.spelling == likeCode })
+		if f.Asks(QuestionCurrencies) == nil && !hasCodes {
 			shown.Currencies = e.numbers.currencies.lines()
 		}
 		if n := &e.numbers; !f.guessed && !e.form.Canonical && (n.marks != 0 || n.open.text != "") && f.Asks(QuestionNumberOrList) == nil {
