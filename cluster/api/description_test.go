@@ -233,7 +233,7 @@ func TestOptionsTakeParameters(t *testing.T) {
 		_, err := s.Query(t.Context(), Request{Base: "shop", Text: statement, Params: params}, &answers{})
 		return err
 	}
-	const create = "CREATE BASE b WITH (timezone = $1, spread = $2, frozen = $3)"
+	const create = "CREATE BASE b WITH (timezone = $1, spread = $2, widen_to_text = $3)"
 	four, no := schema.Value{Kind: schema.KindInt, I: 4}, schema.Value{Kind: schema.KindBool}
 	wantCode(t, ask(create, text("UTC'), spread = (1"), four, no), diag.Invalid)
 	wantCode(t, ask(create, schema.Value{}, four, no), diag.Type)
@@ -241,7 +241,7 @@ func TestOptionsTakeParameters(t *testing.T) {
 	if err := ask(create, text("Asia/Tokyo"), four, no); err != nil {
 		t.Fatal(err)
 	}
-	if got := dumpOf(t, s, "b"); !strings.Contains(got, "(timezone = 'Asia/Tokyo', schema = open, spread = 4)") {
+	if got := dumpOf(t, s, "b"); !strings.Contains(got, "(timezone = 'Asia/Tokyo', schema = open, spread = 4, widen_to_text = false)") {
 		t.Errorf("the base is %s", got)
 	}
 	for _, kind := range []string{"SEGMENT s AS", "STATIC SEGMENT t AS", "WATERFALL w AS a:"} {

@@ -283,7 +283,7 @@ func TestQuotaOfABase(t *testing.T) {
 	p.run("", "ALTER BASE a WITH (quota = none)")
 	p.check(p.upload("a", p.bulkyRows()))
 
-	for text, scope := range map[string]policy.Rule{"quota = none": policy.Server(""), "spread = 1": policy.Base("", auth.Define)} {
+	for text, scope := range map[string]policy.Rule{"quota = none": policy.Server(""), "widen_to_text = true": policy.Base("", auth.Define)} {
 		stmt, err := parse.Statement("ALTER BASE a WITH (" + text + ")")
 		if err != nil || ruleOf(stmt).Scope != scope.Scope {
 			t.Errorf("%s: %+v, %v", text, ruleOf(stmt), err)

@@ -21,6 +21,7 @@ type schemaInWords struct {
 	Lists       []string    `json:"lists,omitempty"`
 	TimeZone    string      `json:"timezone"`
 	Mode        string      `json:"mode"`
+	WidenToText bool        `json:"widen_to_text"`
 }
 
 // lookupOf is a look-up.
@@ -66,7 +67,7 @@ type condition struct {
 
 func described(sch *schema.Schema) describedSchema {
 	d := schemaInWords{Attributes: []namedType{}, EventTypes: []fieldsOf{}, ObjectTypes: []fieldsOf{}, Conditions: []condition{}}
-	d.TimeZone, d.Mode = sch.Options.TimeZone, sch.Options.Mode.String()
+	d.TimeZone, d.Mode, d.WidenToText = sch.Options.TimeZone, sch.Options.Mode.String(), !sch.Options.KeepKinds
 	for _, a := range sch.Attrs {
 		d.Attributes = append(d.Attributes, namedType{Name: a.Name, Type: a.Type.String(), Personal: a.Personal, Inferred: a.Inferred, DisplayName: a.DisplayName})
 	}

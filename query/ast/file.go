@@ -103,7 +103,7 @@ func IsSwitch(option string) bool {
 	switch option {
 	case optionHeader, optionMultiline, OptionDryRun, OptionTriggers, OptionExcel, OptionOnlyEmpty, OptionOnlyExisting, OptionOnlyNew, OptionAllowEmpty, OptionReplaceByID,
 		OptionInferred, OptionCreateMissing, OptionSkipEmpty, OptionAddToSets, OptionAllowRemoval, OptionReuseIDs, OptionPassive, optionEscapes, OptionStrict,
-		"frozen", "paused", "once", "park_errors", "tls", "best_hour", "next_day", "conditions", "running":
+		"widen_to_text", "frozen", "paused", "once", "park_errors", "tls", "best_hour", "next_day", "conditions", "running":
 		return true
 	}
 	return false

@@ -87,7 +87,7 @@ func TestComplete(t *testing.T) {
 		{"TRACK open FOR contacts WHERE opt_in |", "AND · ID !AT"},
 		{"TRACK open FOR contacts WHERE opt_in ID 'w' (|", "campaign"},
 		{"TRACK open FOR contacts WHERE opt_in ID 'w' (campaign = cou|", "[cou] country"},
-		{"ALTER BASE b WITH (|", "frozen = true !spread = 16"},
+		{"ALTER BASE b WITH (|", "widen_to_text = false !spread = 16"},
 		{"COPY purchase FROM 'a.csv' (contact |", "BY"},
 		{"COPY purchase FROM 'a.csv' (contact BY |", "country !amount"},
 		{"COPY purchase FROM 'a.csv' (contact BY country = c, |", "amount !country"},

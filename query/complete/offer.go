@@ -442,7 +442,7 @@ func (o *offers) names(f *frame) {
 		if o.shape[0].words == "CREATE BASE" {
 			o.keywords("timezone = ,schema = open,schema = strict,spread = 16")
 		}
-		o.keywords("frozen = true")
+		o.keywords("widen_to_text = false")
 	case pOptionValue:
 		o.option(f)
 	case pDone, pSorted, pFieldsOpen:
@@ -465,7 +465,7 @@ func (o *offers) option(f *frame) {
 	switch strings.Join(f.path, "") {
 	case "schema":
 		o.keywords("open,strict")
-	case "frozen":
+	case "widen_to_text":
 		o.keywords("true,false")
 	case "spread":
 		o.keywords("1,4,16")

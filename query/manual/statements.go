@@ -33,7 +33,7 @@ var Examples = map[string][]string{
 	"SHOW SEGMENTS":           {"SHOW SEGMENTS", "SHOW SEGMENTS OF CONTACT 'anna'", "SHOW SEGMENTS OF CONTACTS 'anna', 'ben' REFRESH EVERY 5m"},
 	"SHOW":                    {"SHOW EVENTS", "SHOW LISTS", "SHOW STORAGE", "SHOW DEFINITIONS"},
 	"CREATE BASE":             {"CREATE BASE store WITH (timezone = 'Europe/Warsaw', spread = 4)"},
-	"ALTER BASE":              {"ALTER BASE store WITH (frozen = false)"},
+	"ALTER BASE":              {"ALTER BASE store WITH (widen_to_text = false)"},
 	"MERGE CONTACT":           {"MERGE CONTACT 'visitor-7' INTO 'anna'"},
 	"CREATE ATTRIBUTE":        {"CREATE ATTRIBUTE phone TEXT PERSONAL", "CREATE ATTRIBUTE IF NOT EXISTS phone TEXT PERSONAL"},
 	"CREATE ATTRIBUTE AS":     {"CREATE ATTRIBUTE best_hour AS mode(hour(visit.time) WITHIN 90d)", "CREATE OR REPLACE ATTRIBUTE best_hour AS coalesce(mode(hour(visit.time) WITHIN 90d), 10)"},

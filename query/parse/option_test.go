@@ -10,8 +10,8 @@ import (
 
 func TestBooleanOptionAloneIsTrue(t *testing.T) {
 	for form, options := range map[string]string{
-		"ALTER BASE b WITH (%s, quota = 1GB)":                            "frozen",
-		"CREATE BASE b WITH (%s)":                                        "FROZEN",
+		"ALTER BASE b WITH (%s, quota = 1GB)":                            "frozen widen_to_text",
+		"CREATE BASE b WITH (%s)":                                        "WIDEN_TO_TEXT",
 		"ALTER EVENT e WITH (%s)":                                        "passive",
 		"ALTER ATTRIBUTE a WITH (%s)":                                    "inferred",
 		"COPY e FROM 'f' WITH (%s)":                                      "header dry_run only_new",

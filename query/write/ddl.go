@@ -55,7 +55,7 @@ func AlterBase(s *ast.AlterBase, sch *schema.Schema) (*schema.Schema, error) {
 				how = "freeze the base, back it up, and run muster admin backup restore --spread … --replace"
 			}
 			return nil, diag.New(diag.Invalid, o.Key.At, "the option %s of a base cannot be changed: %s", key, why).
-				WithHint("ALTER BASE sets quota and frozen; for another %s %s", key, how)
+				WithHint("ALTER BASE sets widen_to_text, quota and frozen; for another %s %s", key, how)
 		}
 	}
 	out := edit(sch)
@@ -81,7 +81,7 @@ func setBaseOptions(opt *schema.BaseOptions, given []ast.Option) error {
 	return nil
 }
 
-var baseOptions = []string{"timezone", "schema", "spread", "quota", "frozen"}
+var baseOptions = []string{"timezone", "schema", "spread", "widen_to_text", "quota", "frozen"}
 
 func baseOption(opt *schema.BaseOptions, key string, o ast.Option) error {
 	switch key {
@@ -103,13 +103,16 @@ func baseOption(opt *schema.BaseOptions, key string, o ast.Option) error {
 		}
 		opt.Spread = n
 		return nil
+	case "widen_to_text":
+		opt.KeepKinds = strings.EqualFold(o.Value, "false")
+		return checkBoolOption(key, o)
 	case "frozen":
 		opt.Frozen = strings.EqualFold(o.Value, "true")
 		return checkBoolOption(key, o)
 	}
 	e := phrase.Unknown(o.Key.At, "option", o.Key.Name, baseOptions)
 	if e.Hint == "" {
-		e = e.WithHint("the options are timezone, schema, spread, quota and frozen")
+		e = e.WithHint("the options are timezone, schema, spread, widen_to_text, quota and frozen")
 	}
 	return e
 }

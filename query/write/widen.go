@@ -96,9 +96,11 @@ func (w *wider) stays(sch *schema.Schema, opt bind.Options) string {
 
 // whyKindStays says why a type does not become TEXT or SET. One stray word would change how all stored values compare and sort.
 func whyKindStays(sch *schema.Schema, have, to schema.Type, codes bool) string {
-	wereCodes := codes && have.Kind == schema.KindInt && to.Kind == schema.KindText && !sch.Options.KeepKinds
-	if isWords(to) && !wereCodes {
+	switch wereCodes := codes && have.Kind == schema.KindInt && to.Kind == schema.KindText; {
+	case isWords(to) && !wereCodes:
 		return "its values would compare differently as a " + to.String()
+	case isWords(to) && sch.Options.KeepKinds:
+		return "the base has widen_to_text = false"
 	}
 	return ""
 }

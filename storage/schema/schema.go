@@ -377,8 +377,8 @@ type BaseOptions struct {
 	Spread   int    // groups that hold the base: 1, 4 or 16; default 16
 	// First is the first of these groups, a multiple of Spread. The node that makes the base chooses it.
 	First int `json:",omitempty"`
-	// KeepKinds keeps even leading zeros from making a TEXT of an inferred INT. Sources set it for their writes, and bases of
-	// data format 18 may have it. Shards are not told.
+	// KeepKinds keeps even leading zeros from making a TEXT of an inferred INT. It is widen_to_text = false.
+	// Shards are not told.
 	KeepKinds bool `json:",omitempty"`
 	// Quota is how many bytes of memory the base's data may take; 0 is no limit. Shards are not told.
 	Quota int64 `json:",omitempty"`

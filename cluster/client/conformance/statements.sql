@@ -1,7 +1,7 @@
 -- One statement of every kind that succeeds in a script. cases.py compares the kinds with the schema of trees.
 CREATE BASE every_kind;
 USE every_kind;
-ALTER BASE every_kind WITH (frozen = false);
+ALTER BASE every_kind WITH (widen_to_text = false);
 CREATE ATTRIBUTE email TEXT;
 CREATE ATTRIBUTE age INT;
 CREATE ATTRIBUTE spare INT;

@@ -24,22 +24,22 @@ func TestMergeContactStatement(t *testing.T) {
 func TestAlterBase(t *testing.T) {
 	t.Parallel()
 	s := openService(t)
-	isFrozen := func(want bool) {
+	widens := func(want string) {
 		t.Helper()
-		if got := mustDo(t, s, "SHOW USAGE"); strings.Contains(got, "true") != want {
-			t.Errorf("frozen is not %v:\n%s", want, got)
+		if got := mustDo(t, s, "DESCRIBE BASE other"); !strings.Contains(got, "widen_to_text | "+want) {
+			t.Errorf("widen_to_text is not %s:\n%s", want, got)
 		}
 	}
-	mustDo(t, s, "CREATE BASE other WITH (spread = 1)")
-	isFrozen(false)
+	mustDo(t, s, "CREATE BASE other WITH (widen_to_text = false, spread = 1)")
+	widens("false")
 	says(t, s,
-		"ALTER BASE other WITH (frozen = true, spread = 4)", "INVALID: the option spread of a base cannot be changed: it says which group holds which contact",
-		"ALTER BASE other WITH (frozen = never)", "INVALID: frozen is true or false, not 'never'",
-		"ALTER BASE nothing WITH (frozen = true)", `UNKNOWN_NAME: there is no base "nothing"`,
+		"ALTER BASE other WITH (widen_to_text = true, spread = 4)", "INVALID: the option spread of a base cannot be changed: it says which group holds which contact",
+		"ALTER BASE other WITH (widen_to_text = never)", "INVALID: widen_to_text is true or false, not 'never'",
+		"ALTER BASE nothing WITH (widen_to_text = true)", `UNKNOWN_NAME: there is no base "nothing"`,
 	)
-	isFrozen(false)
+	widens("false")
 	for _, value := range []string{"true", "true", "false"} {
-		says(t, s, "ALTER BASE other WITH (frozen = "+value+")", "base other changed")
-		isFrozen(value == "true")
+		says(t, s, "ALTER BASE other WITH (widen_to_text = "+value+")", "base other changed")
+		widens(value)
 	}
 }

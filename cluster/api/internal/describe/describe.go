@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -424,7 +425,7 @@ func (x *Statement) describeBase(ctx context.Context, n ast.Name) error {
 		return err
 	}
 	rows := [][]any{
-		fact("timezone", sch.ZoneName()), fact("schema", sch.Options.Mode.String()),
+		fact("timezone", sch.ZoneName()), fact("schema", sch.Options.Mode.String()), fact("widen_to_text", strconv.FormatBool(!sch.Options.KeepKinds)),
 		{"spread", nil, int64(sch.Options.Spread), nil}, {"contacts", nil, int64(contacts), nil},
 		{"attributes", nil, int64(len(sch.Attrs)), nil},
 	}

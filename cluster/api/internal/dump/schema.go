@@ -22,6 +22,9 @@ func (s *script) base() {
 	with.add("timezone", text(s.Schema.ZoneName()))
 	with.add("schema", base.Mode.String())
 	with.add("spread", strconv.Itoa(base.Spread))
+	if base.KeepKinds {
+		with.add("widen_to_text", "false")
+	}
 	if base.Quota != 0 {
 		with.add("quota", fmt.Sprintf("%dMB", base.Quota>>20))
 	}
