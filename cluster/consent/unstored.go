@@ -2,6 +2,7 @@ package consent
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog/tables"
@@ -63,33 +64,38 @@ func (r Record) storeOptOutsOfContacts(ctx context.Context, part *change.Upsert)
 			return nil, err
 		}
 	}
-	if len(written) == 0 {
-		return nil, nil
+	optOuts, err := cellsThatSay(channels, part, no)
+	if err == nil && len(written) > 0 {
+		err = r.writeCells(ctx, part, written)
 	}
-	var cells []Cell
+	return slices.Collect(maps.Keys(optOuts)), err
+}
+
+// writeCells writes some cells of a part into the contacts that exist.
+func (r Record) writeCells(ctx context.Context, part *change.Upsert, written map[Cell]bool) error {
 	noes := &change.Upsert{Existing: true}
 	var values change.Rows
 	for row := range part.Rows() {
-		before := len(cells)
+		hasBegun := false
 		for i := range part.Cols {
 			c := &part.Cols[i]
 			if !written[Cell{row, schema.AttrID(c.ID)}] {
 				continue
 			}
-			if len(cells) == before {
+			if !hasBegun {
+				hasBegun = true
 				noes.IDs.Append(part.IDs.At(row))
 				values.Begin()
 			}
 			values.Put(c.ID, c.Type, change.OpSet, c.Value(row))
-			cells = append(cells, Cell{row, schema.AttrID(c.ID)})
 		}
-		if len(cells) > before && part.Messages.Times != nil {
+		if hasBegun && part.Messages.Times != nil {
 			noes.Messages.Times = append(noes.Messages.Times, part.Messages.Times[row])
 		}
 	}
 	noes.Cols = values.Columns()
-	_, err = r.node.Write(ctx, r.schema(), &change.Change{Parts: []change.Part{noes}}, node.Batch{})
-	return cells, err
+	_, err := r.node.Write(ctx, r.schema(), &change.Change{Parts: []change.Part{noes}}, node.Batch{})
+	return err
 }
 
 // cellsThatSay returns the cells by which rows give an answer to some channel. A cell counts if it gives that answer by itself, or if its

@@ -364,6 +364,7 @@ func (in *upload) batch(ctx context.Context, b *tabular.Batch, number uint64) er
 	stages := diff.Stages{OldIDs: in.oldIDs, Spellings: in.spellings, Suppressed: in.findSuppressed, Comparison: in.compared}
 	if !in.dryRun {
 		stages.OptOuts = in.ask
+		stages.Flush = func(context.Context) error { return in.drain() }
 	}
 	staged, err := stages.Run(ctx, b, &res, in.rows.Plan())
 	if err != nil {

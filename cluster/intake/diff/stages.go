@@ -25,6 +25,8 @@ type Stages struct {
 	Comparison *Load // may be nil
 	// OptOuts records those of rejected rows. It is nil in a dry run.
 	OptOuts Ask
+	// Flush waits until the rows of earlier batches are stored. It is needed with OptOuts.
+	Flush func(context.Context) error
 }
 
 // Staged is the pipeline's output for one batch.
@@ -68,7 +70,8 @@ func (s Stages) Run(ctx context.Context, batch *tabular.Batch, mapped *ingest.Re
 	return out, err
 }
 
-// recordOptOuts precedes the write of the other rows. So the earlier ones of a contact that has opted out must not undo that.
+// recordOptOuts follows the writes of earlier batches, and precedes that of the other rows of its own. Among those, the earlier ones of a
+// contact that has opted out must not undo that.
 func (s Stages) recordOptOuts(ctx context.Context, batch *tabular.Batch, mapped *ingest.Result, plan *write.MappingPlan) error {
 	if s.OptOuts == nil || mapped.Unstored == nil {
 		return nil
@@ -76,6 +79,8 @@ func (s Stages) recordOptOuts(ctx context.Context, batch *tabular.Batch, mapped 
 	target := bind.ContactsTable
 	if plan.Event != nil {
 		target = plan.Event.Name
+	} else if err := s.Flush(ctx); err != nil {
+		return err
 	}
 	type optOut struct {
 		attr schema.AttrID

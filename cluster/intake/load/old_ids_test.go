@@ -116,3 +116,15 @@ func TestARedirectedObjectYieldsToTheTargetsRow(t *testing.T) {
 		s.is("SELECT n, name FROM pet WHERE contact = 'b' ORDER BY id", fmt.Sprintf("2,Rex\n%d,Kit", night))
 	}
 }
+
+// The block with the yes is still on its way when the rejected no is read.
+func TestRejectedOptOutFollowsEarlierBlocks(t *testing.T) {
+	s := newShop(t)
+	s.ask("CREATE ATTRIBUTE email TEXT")
+	s.ask("CREATE ATTRIBUTE ok BOOL")
+	s.ask("CREATE ATTRIBUTE age INT")
+	s.ask("CREATE CHANNEL mail ADDRESS email CONSENT (ok)")
+	s.file("c.csv", "id,email,ok,age\n"+strings.Repeat("a,a@example.com,true,1\n", tabular.BatchRows)+"a,a@example.com,false,many\n")
+	s.says("COPY contacts FROM '@/c.csv' ON ERROR SKIP")
+	s.is("COUNT REACHABLE BY mail", "0")
+}

@@ -183,6 +183,12 @@ func (l *loader) stage(ctx context.Context, batch *tabular.Batch, mapped *ingest
 	stages := diff.Stages{OldIDs: l.oldIDs, Spellings: l.spellings, Suppressed: l.findSuppressed, Comparison: l.comparison}
 	if !l.dryRun {
 		stages.OptOuts = l.ask
+		stages.Flush = func(ctx context.Context) error {
+			if len(l.mapping.rows.Schema().Channels) == 0 { // no row is an opt-out, so the blocks may stay in flight
+				return nil
+			}
+			return l.awaitCommitted(ctx)
+		}
 	}
 	staged, err := stages.Run(ctx, batch, mapped, l.mapping.rows.Plan())
 	l.missing.note(&staged.Resolved, unread, l.oldIDs)
