@@ -25,7 +25,7 @@ func schemaOfAllKinds() *schema.Schema {
 
 // randomRepeats returns rows of which many share an id, and some also their values. contents has a text for each row, which is equal for
 // two rows if the check takes them for equal.
-func randomRepeats(rng *rand.Rand, props []schema.Property, check *change.IDCheck, n int) (_ *change.Track, contents []string) {
+func randomRepeats(rng *rand.Rand, props []schema.Property, check *schema.IDCheck, n int) (_ *change.Track, contents []string) {
 	track := &change.Track{Event: 1, IDCheck: check}
 	var values change.Rows
 	for range n {
@@ -70,7 +70,7 @@ func randomRepeats(rng *rand.Rand, props []schema.Property, check *change.IDChec
 // TestIDCheckAgainstModel also mixes in parts without a check, as merges write them, and has blocks packed in between.
 func TestIDCheckAgainstModel(t *testing.T) {
 	rng := rand.New(rand.NewPCG(testseed.Draw(t), 0))
-	for _, check := range []*change.IDCheck{{}, {ComparesTimes: true}, {Ignored: []schema.PropID{schema.FirstPropID}}} {
+	for _, check := range []*schema.IDCheck{{}, {ComparesTimes: true}, {Ignored: []schema.PropID{schema.FirstPropID}}} {
 		sch := schemaOfAllKinds()
 		s := New(slab.New(), sch)
 		stored := map[string][]string{} // contents, by contact and id

@@ -197,7 +197,7 @@ type rowWrites struct {
 	updated, created, deleted []keyedRow
 	isChecked                 bool // once the cluster has preconditions
 
-	idCheck          *change.IDCheck // of created events; may be nil
+	idCheck          *schema.IDCheck // of created events; may be nil
 	skipsIDConflicts bool            // the events that it rejects count as duplicates
 }
 
@@ -265,7 +265,7 @@ type rowBatch struct {
 	rows    []keyedRow
 	onlyIf  change.Condition
 	deletes bool
-	idCheck *change.IDCheck
+	idCheck *schema.IDCheck
 }
 
 func (b rowBatch) part(t *write.Target, isChecked bool) change.Part {
@@ -310,7 +310,7 @@ func columnsOf(rows []keyedRow, cellsOf func(*keyedRow) []cell) []change.Column 
 	return values.Columns()
 }
 
-func trackOf(event *schema.EventType, rows []keyedRow, check *change.IDCheck) *change.Track {
+func trackOf(event *schema.EventType, rows []keyedRow, check *schema.IDCheck) *change.Track {
 	part := &change.Track{Event: event.ID, IDs: keyColumn(rows, 0), Props: cellColumns(rows), IDCheck: check}
 	hasIDs := slices.ContainsFunc(rows, func(row keyedRow) bool { return !row.eventID.Null() })
 	for _, row := range rows {

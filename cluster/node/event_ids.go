@@ -10,7 +10,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Every way in gives the events of its users a change.IDCheck, which knows only what the rows say. This file fits it to the event type:
+// Every way in gives the events of its users a schema.IDCheck, which knows only what the rows say. This file fits it to the event type:
 //
 //   - A type that keeps every row gets no check.
 //   - With a declared ID no time is compared: the id is known to name one event, however its retries are dated.
@@ -59,7 +59,7 @@ func fitIDChecks(sch *schema.Schema, ch *change.Change, checksIDs func(schema.Ev
 	return out, nil
 }
 
-func fittingIDCheck(sch *schema.Schema, track *change.Track, checksIDs func(schema.EventID) (bool, error)) (*change.IDCheck, error) {
+func fittingIDCheck(sch *schema.Schema, track *change.Track, checksIDs func(schema.EventID) (bool, error)) (*schema.IDCheck, error) {
 	if !slices.ContainsFunc(track.EventIDs, func(id uint64) bool { return id != 0 }) {
 		return nil, nil
 	}
@@ -68,7 +68,7 @@ func fittingIDCheck(sch *schema.Schema, track *change.Track, checksIDs func(sche
 		return nil, err
 	}
 	if ev, exists := sch.EventByID(track.Event); exists && ev.HasID && track.IDCheck.ComparesTimes {
-		return &change.IDCheck{Ignored: track.IDCheck.Ignored}, nil
+		return &schema.IDCheck{Ignored: track.IDCheck.Ignored}, nil
 	}
 	return track.IDCheck, nil
 }

@@ -50,8 +50,8 @@ func TestCopyEach(t *testing.T) {
   {"contact": "a", "time": "2026-01-01", "no": "O-1", "items": [{"sku": "x", "n": 2}, {"sku": "y", "n": 1}]},
   {"contact": "b", "time": "2026-01-02", "no": "O-2", "items": []}
 ]`)
-	mustSay(t, s.run(exitOK, "COPY line FROM '"+orders+"' WITH (each = 'items')"), "3 rows in")
-	s.is(`SELECT contact, no, "items.sku", "items.n" FROM line ORDER BY no, "items.sku"`, "a,O-1,x,2\na,O-1,y,1\nb,O-2,,")
+	mustSay(t, s.run(exitOK, "COPY line FROM '"+orders+"' WITH (each = 'items')"), "2 rows in", "their array items is empty: 1")
+	s.is(`SELECT contact, no, "items.sku", "items.n" FROM line ORDER BY no, "items.sku"`, "a,O-1,x,2\na,O-1,y,1")
 }
 
 // TestCopyLateKeys names a key that first occurs behind the first block: JSON has no header that would lack it.

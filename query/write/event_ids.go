@@ -6,7 +6,6 @@ import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
-	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -42,8 +41,8 @@ func dependsOnArrival(x ast.Expr) (depends bool) {
 }
 
 // idCheckOf returns how the events that some assignments make are compared with stored ones. time is nil if they are dated on arrival.
-func idCheckOf(ev *schema.EventType, time ast.Expr, assigns []ast.Assign) *change.IDCheck {
-	check := &change.IDCheck{ComparesTimes: time != nil && !dependsOnArrival(time)}
+func idCheckOf(ev *schema.EventType, time ast.Expr, assigns []ast.Assign) *schema.IDCheck {
+	check := &schema.IDCheck{ComparesTimes: time != nil && !dependsOnArrival(time)}
 	for _, a := range assigns {
 		if p, exists := ev.Prop(ast.Dotted(a.Name.Parts)); exists && dependsOnArrival(a.X) {
 			check.Ignored = append(check.Ignored, p.ID)
@@ -53,11 +52,11 @@ func idCheckOf(ev *schema.EventType, time ast.Expr, assigns []ast.Assign) *chang
 }
 
 // IDCheck returns how the inserted events are compared with stored ones. It is nil for a type with an ID, which to INSERT is a unique key.
-func (p *InsertPlan) IDCheck() *change.IDCheck {
+func (p *InsertPlan) IDCheck() *schema.IDCheck {
 	if !p.HasEvents() || p.Event.HasID {
 		return nil
 	}
-	check := &change.IDCheck{}
+	check := &schema.IDCheck{}
 	for i, column := range p.Columns {
 		switch ofArrival := p.dependsOnArrival(i); {
 		case column.ID == uint32(schema.PropTime):

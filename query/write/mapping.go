@@ -14,7 +14,6 @@ import (
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/typing"
-	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -36,7 +35,7 @@ type MappingPlan struct {
 	Time    plan.Expr
 	EventID plan.Expr // KEY, or nil
 	// IDCheck is what the events need to be compared with stored ones of their ids. It is nil without EventID.
-	IDCheck *change.IDCheck
+	IDCheck *schema.IDCheck
 	// Key is the TEXT that names the row: an object's id, a look-up's key; null or empty rejects the row; else nil.
 	Key     plan.Expr
 	Attrs   []MappedAttr

@@ -13,7 +13,6 @@ import (
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/typing"
-	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -31,7 +30,7 @@ type TrackPlan struct {
 	Contact  string
 	Time     int64     // ms
 	EventID  plan.Expr // a KEY, or nil
-	IDCheck  *change.IDCheck
+	IDCheck  *schema.IDCheck
 	Props    []PropValue
 	NewProps []schema.Property
 }

@@ -226,7 +226,7 @@ type Track struct {
 	// Check may be nil. It excludes Existing, Corrects and Messages.
 	Check *EventCheck
 	// IDCheck may be nil. With it, a row whose id its contact holds is dropped only if it has the same values, whatever the type declares.
-	IDCheck *IDCheck
+	IDCheck *schema.IDCheck
 }
 
 // Rows returns the number of events.

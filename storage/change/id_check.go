@@ -10,26 +10,6 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// IDCheck has a shard compare each row of a Track with the events that its contact holds under the row's id, including those of earlier
-// rows. The row is a duplicate if one of them has its values, and is rejected if they all differ. The type need not have an ID.
-// Programs before data format 19 do not know it. It is never changed, so parts may share one.
-type IDCheck struct {
-	// ComparesTimes counts the time among the values.
-	ComparesTimes bool
-	// Ignored has the properties that are not compared, because they say when a row arrived.
-	Ignored []schema.PropID
-	// ReportsOnly stores no row. It finds the rows that an earlier write of the same part has rejected, and needs Track.Existing.
-	ReportsOnly bool
-}
-
-// Equal says whether two checks are the same. Either may be nil.
-func (c *IDCheck) Equal(other *IDCheck) bool {
-	if c == nil || other == nil {
-		return c == other
-	}
-	return c.ComparesTimes == other.ComparesTimes && c.ReportsOnly == other.ReportsOnly && slices.Equal(c.Ignored, other.Ignored)
-}
-
 // IDConflict returns the rejection of a row whose id belongs to an event with other values.
 func (t *Track) IDConflict(part, row int) Rejection {
 	const reason = "the contact has an event with this id and other values"
@@ -104,7 +84,7 @@ func idCheckSize(t *Track) int {
 	return bytesPerID * len(t.IDCheck.Ignored)
 }
 
-func (e *encoder) idCheck(c *IDCheck) {
+func (e *encoder) idCheck(c *schema.IDCheck) {
 	e.byte(kindIDCheck)
 	e.bool(c.ComparesTimes)
 	e.bool(c.ReportsOnly)
@@ -116,7 +96,7 @@ func (e *encoder) idCheck(c *IDCheck) {
 
 // trackWithIDCheck reads what follows kindIDCheck.
 func (d *decoder) trackWithIDCheck() Part {
-	check := &IDCheck{ComparesTimes: d.bool(), ReportsOnly: d.bool()}
+	check := &schema.IDCheck{ComparesTimes: d.bool(), ReportsOnly: d.bool()}
 	for n := d.count(schema.MaxProps, "properties that are not compared"); n > 0 && d.take(4); n-- {
 		check.Ignored = append(check.Ignored, schema.PropID(d.uint32()))
 	}

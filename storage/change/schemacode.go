@@ -170,15 +170,21 @@ func (d *decoder) conversions(s *schema.Schema) {
 // idAdded stands in the place of the flag HasID, since format 8.
 const idAdded = 2
 
+// repeatRuleStep times a type's schema.RepeatRule is added to that flag, since format 19. No shard reads the rule, but with it their
+// lists of types equal the catalog's, and are held once.
+const repeatRuleStep = idAdded + 1
+
 func (e *encoder) event(v *schema.EventType) {
 	e.uint(uint64(v.ID))
 	e.string(v.Name)
 	e.uint(uint64(v.IDProp))
+	flag := byte(v.Repeats) * repeatRuleStep
 	if v.IDAdded {
-		e.byte(idAdded)
-	} else {
-		e.bool(v.HasID)
+		flag += idAdded
+	} else if v.HasID {
+		flag++
 	}
+	e.byte(flag)
 	e.int(int64(v.Keep))
 	e.uint(uint64(len(v.Props)))
 	for _, p := range v.Props {
@@ -212,7 +218,9 @@ func (d *decoder) schema() *schema.Schema {
 func (d *decoder) event() schema.EventType {
 	v := schema.EventType{ID: schema.EventID(d.uint32()), Name: d.string(schema.MaxNameBytes)}
 	v.IDProp = schema.PropID(d.uint32())
-	id := d.byteBelow(idAdded+1, "flag")
+	flag := d.byteBelow(repeatRuleStep*byte(schema.RepeatsKept+1), "flag")
+	v.Repeats = schema.RepeatRule(flag / repeatRuleStep)
+	id := flag % repeatRuleStep
 	v.HasID, v.IDAdded = id != 0, id == idAdded
 	v.Keep = time.Duration(d.int())
 	for n := d.count(schema.MaxProps, "properties"); n > 0 && d.err == nil; n-- {

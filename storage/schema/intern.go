@@ -39,6 +39,7 @@ func hashEvent(h *maphash.Hash, e EventType) {
 	maphash.WriteComparable(h, e.Name)
 	maphash.WriteComparable(h, unsafe.SliceData(e.Props))
 	maphash.WriteComparable(h, e.Keep)
+	maphash.WriteComparable(h, e.Repeats)
 	maphash.WriteComparable(h, e.Feed)
 	maphash.WriteComparable(h, e.TimeForm)
 	maphash.WriteComparable(h, e.DisplayName)

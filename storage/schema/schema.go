@@ -175,7 +175,7 @@ type EventType struct {
 	// IDAdded says that IDProp became the ID when the type existed already. Shards then take each id from the property
 	// themselves, because events that are stored or on their way were made without one.
 	IDAdded bool `json:",omitempty"`
-	// Repeats matters only without HasID. Shards are not told.
+	// Repeats matters only without HasID.
 	Repeats RepeatRule `json:",omitempty"`
 	// Feed is given while the type has triggers. Shards learn of it with the definitions of live segments.
 	Feed EventFeed `json:",omitzero"`

@@ -28,7 +28,7 @@ type Batch struct {
 	Lineage []Lineage
 
 	// IDCheck may be nil. That of the first batch counts.
-	IDCheck *change.IDCheck
+	IDCheck *schema.IDCheck
 
 	Dropped   int      // set by Append: how many were not stored, including Conflicts
 	Conflicts []uint32 // set by Append: the events that IDCheck has rejected

@@ -4,14 +4,13 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// comparer carries out the change.IDCheck of one Append. It runs only for rows whose id was found, so new events do not pay for it. Events
+// comparer carries out the schema.IDCheck of one Append. It runs only for rows whose id was found, so new events do not pay for it. Events
 // are named by their place in the joined batch.
 type comparer struct {
-	check  *change.IDCheck
+	check  *schema.IDCheck
 	info   *typeInfo
 	list   []*Batch
 	starts []int // the place of the first event of each batch; nil until it is needed

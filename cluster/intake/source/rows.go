@@ -441,7 +441,7 @@ func (p *rowPlanner) part(ev *schema.EventType, rows []*Row) change.Part {
 	p.attachMessageInfo(p.src, part, change.Messages{Earliest: earliest, Resent: p.resent})
 	// Times are not compared, since they are corrected by the arrival.
 	if !p.resent {
-		part.IDCheck = &change.IDCheck{}
+		part.IDCheck = &schema.IDCheck{}
 	}
 	return part
 }
