@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
@@ -74,7 +75,8 @@ type Import struct {
 
 // NewImport begins an import into a base with a schema.
 func NewImport(cfg Config, sch *schema.Schema) *Import {
-	return &Import{cfg: cfg, sch: sch, survey: tabular.Survey{Dialect: cfg.Dialect, Delimiter: cfg.Delimiter, Now: cfg.Options(sch).Clock}}
+	zone := calendar.Find(sch.ZoneName())
+	return &Import{cfg: cfg, sch: sch, survey: tabular.Survey{Dialect: cfg.Dialect, Delimiter: cfg.Delimiter, Now: cfg.Options(sch).Clock, Zone: zone}}
 }
 
 // Schema returns the base's schema as the import knows it. The changes that Map returns are made under it.

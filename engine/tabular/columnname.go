@@ -77,9 +77,9 @@ func appendWords(out []byte, name string) []byte {
 
 var offsetInName = regexp.MustCompile(`(?i)(?:utc|gmt) ?([+-])(\d\d?)(?::?(\d\d))?`)
 
-// ZoneInName returns the zone that a name such as "Date (PST)", createdUtc or "Time (Europe/Paris)" gives its times, or nil.
+// ZoneInName returns the zone that a name such as "Date (JST)", createdUtc or "Time (Europe/Paris)" gives all its times, or nil.
 func ZoneInName(name string) *calendar.Zone {
-	zone, _ := zoneInName(name)
+	zone, _, _ := zoneInName(name)
 	return zone
 }
 
@@ -90,43 +90,57 @@ var regions = map[string]string{
 }
 
 // wordsAndZones are the abbreviations of zones that are words too, as in delivery_est.
-var wordsAndZones = []string{"EST", "CAT", "EAT", "WET", "WEST", "WAT"}
+var wordsAndZones = []string{"EST", "CAT", "EAT", "WET", "WEST", "WAT", "IST"}
+
+// seasonalZones are the abbreviations that hold for half a year, each with a zone that uses it. A header stays the same all year, so it
+// may mean that zone as well as the offset.
+var seasonalZones = map[string]string{
+	"AKST": "America/Anchorage", "AKDT": "America/Anchorage", "PST": "America/Los_Angeles", "PDT": "America/Los_Angeles",
+	"MST": "America/Denver", "MDT": "America/Denver", "EST": "America/New_York", "EDT": "America/New_York",
+	"NST": "America/St_Johns", "NDT": "America/St_Johns", "WET": "Europe/Lisbon", "WEST": "Europe/Lisbon",
+	"CET": "Europe/Berlin", "CEST": "Europe/Berlin", "MEZ": "Europe/Berlin", "MESZ": "Europe/Berlin", "EET": "Europe/Athens", "EEST": "Europe/Athens",
+	"ACST": "Australia/Adelaide", "ACDT": "Australia/Adelaide", "AEST": "Australia/Sydney", "AEDT": "Australia/Sydney",
+	"NZST": "Pacific/Auckland", "NZDT": "Pacific/Auckland",
+}
 
 // zoneInName returns the zone at the end of a name. If the name is ambiguous, it returns the zones that may be meant instead.
-func zoneInName(name string) (_ *calendar.Zone, candidates []string) {
+// isSeasonal says that it surely means one of two: a zone with summer time, and one of its offsets.
+func zoneInName(name string) (_ *calendar.Zone, candidates []string, isSeasonal bool) {
 	if hasWord(name, []string{"utc", "gmt"}) {
-		return offsetIn(name), nil
+		return offsetIn(name), nil, false
 	}
 	label := strings.TrimRight(name, ")] ")
 	open := strings.LastIndexAny(label, "([")
 	label = strings.TrimSpace(label[max(open, strings.LastIndexByte(label, ' '))+1:])
 	if strings.Contains(label, "/") || open >= 0 && strings.Contains(label, ":") {
-		return calendar.FindSpelled(label), nil
+		return calendar.FindSpelled(label), nil, false
 	}
 	if open >= 0 {
 		first, _, _ := strings.Cut(strings.ToLower(strings.Trim(name[open+1:], ")] ")), " ")
 		if zone := regions[first]; zone != "" {
-			return nil, []string{zone}
+			return nil, []string{zone}, false
 		}
 	}
 	var buf [64]byte
 	words := bytes.TrimRight(appendWords(buf[:0], name), " ")
 	last := words[bytes.LastIndexByte(words, ' ')+1:]
 	if len(last) < 3 || len(last) > 4 || len(last) == len(name) {
-		return nil, nil
+		return nil, nil, false
 	}
 	for i := range last {
 		last[i] &^= 'a' - 'A'
 	}
 	abbreviation := string(last)
+	standsOut := strings.HasSuffix(label, abbreviation) && (open >= 0 || name != strings.ToUpper(name))
+	mayBeWord := !standsOut && slices.Contains(wordsAndZones, abbreviation)
+	if mayBeWord && abbreviation != "EST" { // only that one is as common as its word
+		return nil, nil, false
+	}
 	zone, candidates := calendar.ZoneAbbreviated(abbreviation)
-	if zone == nil || !slices.Contains(wordsAndZones, abbreviation) {
-		return zone, candidates
+	if region := seasonalZones[abbreviation]; region != "" {
+		return nil, []string{region, zone.Name()}, !mayBeWord
 	}
-	if standsOut := strings.HasSuffix(label, abbreviation) && (open >= 0 || name != strings.ToUpper(name)); standsOut {
-		return zone, nil
-	}
-	return nil, []string{zone.Name()}
+	return zone, candidates, false
 }
 
 // offsetIn returns the zone of a name that has the word UTC or GMT, with the offset that may follow it.

@@ -162,7 +162,14 @@ func (f *Finding) decideZone() {
 	if name := f.answer(optionTimezone, given); name != "" {
 		f.Form.Zone = cmp.Or(e.form.Zone, calendar.Find(name))
 	}
-	if f.Form.Zone != nil || d.local.text == "" {
+	region := calendar.Find(d.zones[0])
+	switch {
+	case f.Form.Zone != nil, d.seasonal && e.base != nil && haveSameClocks(e.base, region, e.now):
+		return
+	case d.local.text == "" && d.seasonal:
+		f.Form.Zone = region
+		return
+	case d.local.text == "":
 		return
 	}
 	var answers []Answer
@@ -172,6 +179,16 @@ func (f *Finding) decideZone() {
 	answers = append(answers, Answer{Name: "base", Meaning: "the times are in the zone of the base", Option: optionTimezone})
 	f.Form.zone = e.doubt(QuestionTimeZone, asDate, d.local, "has no time zone, and the name of its column is ambiguous", answers...)
 	f.ask(f.Form.zone)
+}
+
+// haveSameClocks says whether two zones have the same offset in each month of the year before an instant.
+func haveSameClocks(a, b *calendar.Zone, before int64) bool {
+	for months := range int64(12) {
+		if at := before - months*30*calendar.Day; a.Offset(at) != b.Offset(at) {
+			return false
+		}
+	}
+	return true
 }
 
 func (f *Finding) inferDates() (t schema.Type, reason string) {

@@ -24,8 +24,9 @@ type dayEvidence struct {
 	shortYears bool                         // some year has two digits
 	ahead      [len(dateOrders)]exampleCell // for each order, the first such date that lies beyond plausibleFuture
 
-	zones []string    // that the column's name may stand for
-	local exampleCell // the first time without a zone; only known if there are such zones
+	zones    []string    // that the column's name may stand for
+	seasonal bool        // see zoneInName
+	local    exampleCell // the first time that depends on which of these zones is meant
 
 	serial   exampleCell // the first number that may be a spreadsheet's day
 	noSerial bool        // some cell is no such number
@@ -48,7 +49,7 @@ func (d *dayEvidence) cell(e *Evidence, text string) bool {
 	if e.use.Computed && !d.offMidnight {
 		d.offMidnight = isOffMidnight(text)
 	}
-	if d.zones != nil && d.local.text == "" && isLocalTime(text) {
+	if d.zones != nil && d.local.text == "" && isLocalTime(text) && (!d.seasonal || d.zonesDisagree(text)) {
 		d.local.keep(text, e.line)
 	}
 	if yearFirst(text) && e.form.Dates == nil {
@@ -82,6 +83,18 @@ func (d *dayEvidence) cell(e *Evidence, text string) bool {
 	}
 	d.spelt(e, text, how)
 	return true
+}
+
+// zonesDisagree says whether the two zones of a seasonal name have different offsets at a local time, by any order of its date.
+func (d *dayEvidence) zonesDisagree(text string) bool {
+	region, offset := calendar.Find(d.zones[0]), calendar.Find(d.zones[1])
+	for _, order := range []calendar.Order{calendar.YearFirst, calendar.DayFirst, calendar.MonthFirst, calendar.ShortYearFirst} {
+		local, _, err := calendar.UTC.ReadInstant(text, order)
+		if err == nil && region.Instant(local) != offset.Instant(local) {
+			return true
+		}
+	}
+	return false
 }
 
 // isLocalTime says whether a text is a date with a time of day and without a zone.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"unsafe"
 
+	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/typing"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -19,7 +20,8 @@ type Evidence struct {
 	use    Use         // that the Survey was told
 	typed  schema.Type // of a file that has types
 	json   bool
-	now    int64 // ms; 0 is not known
+	base   *calendar.Zone // nil is not known
+	now    int64          // ms; 0 is not known
 	begun  bool
 	inPath bool // its spelling says nothing of that of the files
 
@@ -185,7 +187,7 @@ func (e *Evidence) begin(c *Column) {
 		e.form = *c.Form
 	}
 	e.form = *e.form.of(c.Name)
-	_, e.days.zones = zoneInName(c.Name)
+	_, e.days.zones, e.days.seasonal = zoneInName(c.Name)
 	e.days.named = namesDays(c.Name)
 }
 

@@ -17,6 +17,11 @@ func (u *Use) AllPlain(c *Column, rows int) bool {
 	if !c.Untyped || u.New {
 		return false
 	}
+	if u.reads&asDate != 0 { // the times then decide whether a question is asked
+		if _, candidates, _ := zoneInName(c.Name); candidates != nil {
+			return false
+		}
+	}
 	for row := range rows {
 		if c.Null(row) {
 			continue

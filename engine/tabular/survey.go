@@ -1,6 +1,7 @@
 package tabular
 
 import (
+	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -9,9 +10,10 @@ const SurveyRows = 32 * BatchRows
 
 // Survey collects the evidence of all columns of a file. The zero Survey knows neither options nor a clock.
 type Survey struct {
-	Dialect   Dialect // for columns that have types; the others bring their Form
-	Delimiter byte    // between the fields of a CSV
-	Now       int64   // ms; it tells which years of two digits lie ahead
+	Dialect   Dialect        // for columns that have types; the others bring their Form
+	Delimiter byte           // between the fields of a CSV
+	Now       int64          // ms; it tells which years of two digits lie ahead
+	Zone      *calendar.Zone // of the base; may be nil
 
 	columns  []*Evidence
 	rows     int64
@@ -72,7 +74,7 @@ func (s *Survey) Expect(uses []Use) {
 
 func (s *Survey) column(i int) *Evidence {
 	for len(s.columns) <= i {
-		e := &Evidence{now: s.Now}
+		e := &Evidence{now: s.Now, base: s.Zone}
 		if f := s.Dialect.form(); f != nil {
 			e.form = *f
 		}
