@@ -66,6 +66,7 @@ type Column struct {
 	Dict  change.Strings
 
 	quotedMarkers rowSet // of a CSV column: NULL or its like in quotes
+	markedDigits  bool   // of a CSV column: a cell of digits has had the mark of a text, as in '10115
 	fractions     rowSet // of a workbook: numbers with decimals, as opposed to texts that look so
 
 	unscaled bool      // a DECIMAL whose file declares no usable scale

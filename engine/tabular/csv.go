@@ -253,6 +253,7 @@ func (c *csvReader) add(b *Batch, row csvRow) {
 			if (f.quoted || f.marked) && isNullMarker(f.text) {
 				col.quotedMarkers.add(b.Rows)
 			}
+			col.markedDigits = col.markedDigits || f.marked && isDigits(string(f.text))
 			if f.number {
 				col.fractions.add(b.Rows)
 			}

@@ -37,6 +37,7 @@ type Evidence struct {
 	objects bool     // JSON has an array of objects
 
 	quotedMarkers bool  // a CSV has a null marker in quotes
+	markedDigits  bool  // see Column
 	longestScale  uint8 // of a column with an open scale
 
 	numbers numberEvidence
@@ -129,6 +130,7 @@ func (e *Evidence) add(c *Column, rows int, lines []int64, rejected []bool) {
 		}
 		return
 	}
+	e.markedDigits = e.markedDigits || c.markedDigits
 	e.quotedMarkers = e.quotedMarkers || len(c.quotedMarkers) > 0
 	for i := 0; i < rows && (e.use.reads != 0 || e.wanted() != 0); i++ {
 		text := trimBlanks(c.Texts.At(i))

@@ -46,7 +46,7 @@ type numberEvidence struct {
 	priced, otherPriced exampleCell // the first with a currency, and with a second one
 	list                exampleCell // the first that may be a list of ids
 	noLists             bool        // some cell has a sign, a unit or decimals that no list has
-	touchesLetters      bool        // some code has nothing between its letters and its digits, or a hyphen
+	touchesLetters      bool        // some code begins with letters that touch its digits or their hyphen
 	parenthesised       int64       // cells
 
 	tenths *[2][maxVersion * 10 / 64]uint64 // numbers that were written like 1.1 and like 1.10, a bit for each
@@ -254,7 +254,7 @@ func (n *numberEvidence) withUnit(unit, text string, line int64) {
 		n.otherPriced.keep(text, line)
 	}
 	touches := touchesDigits(unit, text)
-	n.touchesLetters = n.touchesLetters || touches
+	n.touchesLetters = n.touchesLetters || touches && strings.HasPrefix(text, unit)
 	if touches || strings.HasPrefix(text, unit) && slices.Contains(wordsAndCurrencies, unit) {
 		n.code.keep(text, line)
 	}

@@ -183,6 +183,8 @@ func (f *Finding) inferNumbers() (t schema.Type, reason string) {
 	switch losses := n.losses(n.whole(f.Form.Mark)); {
 	case len(losses) > 0:
 		return textType, losses[0].String()
+	case e.markedDigits:
+		return textType, "marked as texts for spreadsheets"
 	case n.touchesLetters:
 		return textType, n.code.cited(mayBeCode)
 	case n.parenthesised == e.seen:
