@@ -74,6 +74,7 @@ func TestOlderTypeIsExamined(t *testing.T) {
 	for _, c := range []struct{ event, second, want string }{
 		{"retried", "(sku = 'a', n = 1)", dropped},
 		{"lines", "(sku = 'b', n = 1)", stored},
+		{"visits", "(sku = 'a', n = 1)", stored},
 		{"gaps", "(sku = 'a')", stored},
 	} {
 		s := openService(t)
@@ -81,7 +82,11 @@ func TestOlderTypeIsExamined(t *testing.T) {
 		mustDo(t, s, "CREATE EVENT "+c.event+" (sku TEXT, n INT, f FLOAT, b BOOL, k KEY, d DATE, at TIMESTAMP, x DECIMAL(2))")
 		mustDo(t, s, "ALTER EVENT "+c.event+" DROP ID event_id")
 		mustDo(t, s, track+"(sku = 'a', n = 1)")
-		mustDo(t, s, track+c.second)
+		if c.event == "visits" { // only the time differs
+			mustDo(t, s, "TRACK visits FOR 'a' AT now() - 1d ID 'o1' "+c.second)
+		} else {
+			mustDo(t, s, track+c.second)
+		}
 		_, err := s.node.ChangeSchema(t.Context(), "shop", func(now *schema.Schema) (*schema.Schema, error) {
 			next := now.Clone()
 			next.Events[0].Repeats = schema.RepeatsUnexamined

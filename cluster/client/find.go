@@ -19,6 +19,8 @@ type Sought struct {
 type Match struct {
 	ID      string `json:"id"`
 	Several bool   `json:"several"`
+	// ErasedAt is when somebody with the address of a new contact was erased, in ms, or 0.
+	ErasedAt int64 `json:"erased_at"`
 }
 
 // FindContacts returns whom each value names. The blocks before must be recorded as in.

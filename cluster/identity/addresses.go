@@ -120,3 +120,19 @@ func (a Addresses) tombstones() (ids []string) {
 	}
 	return distinct(ids)
 }
+
+// ErasuresOfAddresses returns when some folded addresses were last erased with their contacts, in ms. It omits those that never were.
+func (r Registry) ErasuresOfAddresses(ctx context.Context, addresses []string) (map[string]int64, error) {
+	tombstones := make([]string, len(addresses))
+	for i, address := range addresses {
+		tombstones[i] = AddressOf(r.base, address).Tombstone()
+	}
+	deletions, err := r.node.Deletions(ctx, r.base, tombstones)
+	erased := map[string]int64{}
+	for i, address := range addresses {
+		if d := deletions[tombstones[i]]; d.Lasting {
+			erased[address] = d.At
+		}
+	}
+	return erased, err
+}

@@ -70,8 +70,8 @@ func (n *Node) examineRepeats(ctx context.Context, sch *schema.Schema, event sch
 // propsPerExamination keeps one condition far below the limits of a statement.
 const propsPerExamination = 16
 
-// holdsDifferingEvents says whether a contact has events with one id and different properties. Times are not compared, since a stored
-// time may be that of a retry's arrival.
+// holdsDifferingEvents says whether a contact has events with one id and different values. A stored time may be that of a retry's
+// arrival, so times differ only if they are more than schema.NearIDs apart.
 func (n *Node) holdsDifferingEvents(ctx context.Context, sch *schema.Schema, ev *schema.EventType) (bool, error) {
 	hasGroup := func(condition string) (bool, error) {
 		stmt, err := parse.Statement(fmt.Sprintf("COUNT DID %s[event_id IS NOT NULL] PER event_id [%s]", lex.Quote(ev.Name, '"'), condition))
@@ -88,6 +88,10 @@ func (n *Node) holdsDifferingEvents(ctx context.Context, sch *schema.Schema, ev 
 	hasRepeats, err := hasGroup("count(*) > 1")
 	if err != nil || !hasRepeats {
 		return false, err
+	}
+	areFarApart, err := hasGroup(fmt.Sprintf("max(time) - min(time) > %dh", int(schema.NearIDs.Hours())))
+	if err != nil || areFarApart {
+		return areFarApart, err
 	}
 	for props := range slices.Chunk(ev.Props, propsPerExamination) {
 		var tests []string

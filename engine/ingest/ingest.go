@@ -169,6 +169,9 @@ type Result struct {
 	Unstored []Unstored         // what may be opt-outs in the rejected rows
 	Rounded  int                // numbers that were rounded, under Config.Rounds
 
+	// ErasedAddresses has Match.ErasedAt by the ids of the contacts that rows would create.
+	ErasedAddresses map[string]int64
+
 	misfits   []misfit // failed conversions, one for each wider type that is needed
 	mended    repairCounts
 	nullWords nullWords
@@ -369,6 +372,7 @@ func (t *mappedBatch) result(cols []change.Column) Result {
 	res.Filtered = t.filtered
 	res.Remnants = t.remnants()
 	res.Unstored = t.unstored(cols)
+	res.ErasedAddresses = t.erasedAddresses()
 	if res.Rows == 0 {
 		return res
 	}

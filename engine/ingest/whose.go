@@ -15,6 +15,8 @@ import (
 type Match struct {
 	ID      string `json:"id,omitempty"`
 	Several bool   `json:"several,omitempty"` // contacts have the value; ID is empty
+	// ErasedAt is set if ID is that of a new contact, and somebody with this address was erased. It is that time, in ms.
+	ErasedAt int64 `json:"erased_at,omitempty"`
 }
 
 // Find looks up a contact for each value of the BY attribute. An empty value matches none. more hints that further batches will
@@ -122,4 +124,18 @@ func (t *mappedBatch) skipEmptyCells(c *change.Column) {
 
 func isEmpty(v schema.Value) bool {
 	return v.Kind == schema.KindText && strings.TrimSpace(v.S) == "" || v.Kind == schema.KindSet && len(v.Set) == 0
+}
+
+// erasedAddresses returns Result.ErasedAddresses.
+func (t *mappedBatch) erasedAddresses() (byID map[string]int64) {
+	for _, m := range t.m.matches {
+		if m.ErasedAt == 0 {
+			continue
+		}
+		if byID == nil {
+			byID = map[string]int64{}
+		}
+		byID[m.ID] = m.ErasedAt
+	}
+	return byID
 }

@@ -135,6 +135,15 @@ func (o *OldIDs) Follow(ctx context.Context, batch *tabular.Batch, mapped *inges
 	if err != nil {
 		return 0, err
 	}
+	// A contact that is made of an erased person's address has another id, but is that person.
+	for id, erasedAt := range mapped.ErasedAddresses {
+		if pasts == nil {
+			pasts = map[string]identity.Past{}
+		}
+		past := pasts[id]
+		past.Deletion = node.Deletion{At: max(past.Deletion.At, erasedAt), Lasting: true}
+		pasts[id] = past
+	}
 	if len(pasts) == 0 {
 		o.objects.prefer(mapped.Part, nil)
 		return 0, nil

@@ -134,13 +134,19 @@ func (f *Finder) nameNewContacts(ctx context.Context, s *search, found []ingest.
 			rowsOf[address] = append(rowsOf[address], i)
 		}
 	}
-	ids, err := NewIDs(ctx, f.node, s.sch, s.attr.ID, slices.Collect(maps.Keys(rowsOf)))
+	addresses := slices.Collect(maps.Keys(rowsOf))
+	erased, err := identity.Of(f.node, s.sch).ErasuresOfAddresses(ctx, addresses)
+	if err != nil {
+		return err
+	}
+	ids, err := NewIDs(ctx, f.node, s.sch, s.attr.ID, addresses)
 	if err == nil && !s.DryRun {
 		err = Claim(ctx, f.node, s.sch, s.attr.ID, ids)
 	}
 	for address, id := range ids {
 		for _, i := range rowsOf[address] {
 			found[i].ID = id
+			found[i].ErasedAt = erased[address]
 		}
 	}
 	return err
