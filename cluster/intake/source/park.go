@@ -334,22 +334,25 @@ func (w *Writer) ShowParked(ctx context.Context, src *catalog.Source, each func(
 	})
 }
 
-// ParkedCount is how many messages of a source are parked now.
-type ParkedCount struct {
-	All     int64
-	Waiting int64 // for their contacts
+// CountParked returns how many parked messages the sources of a base have, by their ids.
+func (w *Writer) CountParked(ctx context.Context, base schema.BaseID) (map[uint64]int64, error) {
+	return w.countParked(ctx, base, "TRUE")
 }
 
-// CountParked returns the counts of the sources of a base, by their ids.
-func (w *Writer) CountParked(ctx context.Context, base schema.BaseID) (map[uint64]ParkedCount, error) {
-	counts := map[uint64]ParkedCount{}
+// CountWaiting is CountParked for the records that wait for their contacts.
+func (w *Writer) CountWaiting(ctx context.Context, base schema.BaseID) (map[uint64]int64, error) {
+	return w.countParked(ctx, base, isWaiting)
+}
+
+func (w *Writer) countParked(ctx context.Context, base schema.BaseID, where string) (map[uint64]int64, error) {
+	counts := map[uint64]int64{}
 	systemBase := w.systemBaseOf(base)
 	if systemBase == nil {
 		return counts, nil
 	}
-	rows, err := w.query(ctx, systemBase, "SELECT source, count(*), sum(CASE WHEN "+isWaiting+" THEN 1 ELSE 0 END) FROM parked GROUP BY source")
+	rows, err := w.query(ctx, systemBase, "SELECT source, count(*) FROM parked WHERE "+where+" GROUP BY source")
 	for _, r := range rows {
-		counts[uint64(r[0].I)] = ParkedCount{All: r[1].I, Waiting: r[2].I}
+		counts[uint64(r[0].I)] = r[1].I
 	}
 	return counts, err
 }

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/intake/source"
 	"github.com/musterdb/muster/storage/change"
 )
 
@@ -30,8 +29,10 @@ func (f *fixture) wantParked(all, waiting int64) {
 	src := f.source()
 	counts, err := f.writer.CountParked(f.Context(), src.Base)
 	f.must(err)
-	if want := (source.ParkedCount{All: all, Waiting: waiting}); counts[src.ID] != want {
-		f.Errorf("%+v are parked, want %+v:\n%.2000s", counts[src.ID], want, f.ask("SHOW PARKED OF SOURCE s"))
+	unmatched, err := f.writer.CountWaiting(f.Context(), src.Base)
+	f.must(err)
+	if counts[src.ID] != all || unmatched[src.ID] != waiting {
+		f.Errorf("%d are parked and %d wait, want %d and %d:\n%.2000s", counts[src.ID], unmatched[src.ID], all, waiting, f.ask("SHOW PARKED OF SOURCE s"))
 	}
 }
 

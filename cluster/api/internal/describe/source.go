@@ -44,12 +44,16 @@ func (x *Statement) showSources(ctx context.Context, sch *schema.Schema) error {
 	counts := x.Sources.Counts(ctx, sch.Base, func(node string, err error) { x.Missing(node, "figures", err) })
 	// A failure only makes the column null. A group without a leader must not hide the sources' errors.
 	parked, uncounted := x.Sources.CountParked(ctx, sch.Base)
+	var unmatched map[uint64]int64
+	if uncounted == nil {
+		unmatched, uncounted = x.Sources.CountWaiting(ctx, sch.Base)
+	}
 	var rows [][]any
 	for _, src := range x.Node.Catalog().Sources(sch.Base) {
 		c := counts[src.ID]
 		var all, waiting, lag any
 		if uncounted == nil {
-			all, waiting = parked[src.ID].All, parked[src.ID].Waiting
+			all, waiting = parked[src.ID], unmatched[src.ID]
 		}
 		if src.Kind == catalog.Kafka {
 			lag = c.Lag
