@@ -1,9 +1,11 @@
 package consent
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -45,4 +47,23 @@ func (r Record) OptOutsOfEvent(ev *schema.EventType, contact, address string, ti
 		}
 	}
 	return slices.DeleteFunc(reports, func(report Report) bool { return !report.Refuses() })
+}
+
+// SkipOptIns takes the opt-ins out of those rows of a part that are parked, although their other cells are written. A cell stays if it is
+// an opt-out on another channel.
+func (r Record) SkipOptIns(part *change.Upsert, isParked func(row int) bool) error {
+	channels, err := r.channels()
+	if err != nil {
+		return err
+	}
+	optIns, err := cellsThatSay(channels, part, yes)
+	if err != nil {
+		return err
+	}
+	optOuts, err := cellsThatSay(channels, part, no)
+	if err != nil {
+		return err
+	}
+	SkipCells(part, slices.DeleteFunc(slices.Collect(maps.Keys(optIns)), func(c Cell) bool { return !isParked(c.Row) || optOuts[c] }))
+	return nil
 }

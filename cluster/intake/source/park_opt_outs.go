@@ -16,7 +16,7 @@ import (
 
 // A mapped record is parked whole, but its opt-out must not wait for an operator. So the values that can say no are evaluated one by one,
 // whatever is wrong with the others. Presets and tracking need none of this: the former report their refusals first, and the latter stores
-// every value that fits.
+// every value that fits, except an opt-in.
 
 // refuser is a rejected row with its person.
 type refuser struct {
@@ -154,4 +154,19 @@ func (m *mapping) keepOptOutsInEvents(ctx context.Context, ev *schema.EventType,
 	}
 	_, err = record.Store(ctx, reports)
 	return err
+}
+
+// skipOptInsOfParked keeps a tracking message from giving a consent while it is parked.
+func (p *rowPlanner) skipOptInsOfParked(parts []change.Part) error {
+	for i, part := range parts {
+		contacts, isContacts := part.(*change.Upsert)
+		isParked := func(r *Row) bool { return p.reasons[r.Message] != "" }
+		if !isContacts || len(p.reasons) == 0 || !slices.ContainsFunc(p.rowsOfParts[i], isParked) {
+			continue
+		}
+		if err := consent.Of(p.node, p.sch).SkipOptIns(contacts, func(row int) bool { return isParked(p.rowsOfParts[i][row]) }); err != nil {
+			return err
+		}
+	}
+	return nil
 }
