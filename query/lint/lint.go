@@ -24,10 +24,6 @@ type Found struct {
 	Ordered  []Ordered
 	// Refusal is set if the statement must not run in Muster's dialect, because its author almost surely means PostgreSQL's result.
 	Refusal *diag.Error
-	// Differences is always empty.
-	//
-	// Deprecated: such statements are computed as in PostgreSQL, or have a Refusal, or one of Warnings.
-	Differences []diag.Warning
 
 	readsParams bool // a condition or a value that was checked has a parameter
 }
@@ -43,7 +39,7 @@ func Look(stmt ast.Stmt, sch *schema.Schema) Found {
 	}
 	c := &checker{sch: sch}
 	c.nested(stmt)
-	return Found{Warnings: firstInText(c.found), Equals: c.equals, Ordered: c.ordered, Refusal: c.refusal, readsParams: c.readsParams}
+	return Found{firstInText(c.found), c.equals, c.ordered, c.refusal, c.readsParams}
 }
 
 // firstInText sorts warnings, and returns the first of them. A place that was checked twice counts once.
