@@ -356,7 +356,7 @@ test('an order with a known customer number and another address makes no second 
   expect(await column(client, buyers)).toEqual(['ann 2', 'ben 3']);
 });
 
-test('an opt-out in a row that is left out is pointed out, and can be applied to its address', async ({ page }) => {
+test('an opt-out in a row that is left out counts, and can be applied to a shared address', async ({ page }) => {
   const family = ['1', '2'].map((id) => `UPSERT CONTACT '${id}' SET email = 'home@example.com', opt_in = TRUE`);
   const client = await createBase('month', 'CREATE ATTRIBUTE age INT', ...family, ...people('ann'), mailChannel());
   await drop(page, 'sheet.csv', 'Email,opt_in,age', 'Home@example.com,no,', 'ben@example.com,yes,', 'ann@mail.example,no,old');
@@ -365,13 +365,13 @@ test('an opt-out in a row that is left out is pointed out, and can be applied to
   await answer(page, 'A column says who').check();
   await choose(page, '“yes” means', 'agreed');
   await choose(page, '“no” means', 'said no');
-  await expect(page.getByText('The load leaves out the opt-out in line 4')).toBeVisible();
   await screenshots(page, 'left-out-opt-outs');
   await load(page, 'Load 1 row, leave out 2');
   await button(page, 'Unsubscribe 1 address…').click();
   await submit(page, 'Unsubscribe');
   await expect(button(page, 'Unsubscribe 1 address…')).toHaveCount(0);
-  expect(await reached(client, 'email')).toEqual(['ann', 'ben']);
+  await expect(page.getByText('The load leaves out the opt-out in line 4')).toHaveCount(0);
+  expect(await reached(client, 'email')).toEqual(['ben']);
 });
 
 test('the names of the columns are found below a heading', async ({ page }) => {

@@ -19,7 +19,7 @@ interface Props {
 
 const mostShown = 5;
 
-/** Points out the opt-outs in rows that a load leaves out, because these people would go on getting mail. */
+/** Points out the opt-outs in rows that a load leaves out. The server records these only if a channel reads the consent. */
 export function LeftOutOptOuts(props: Props) {
   return agreementsOf(props.plan).map((agreement) => <OfOneConsent key={agreement.attribute} agreement={agreement} {...props} />);
 }
@@ -66,7 +66,7 @@ function OfOneConsent({ agreement, file, plan, schema, applied, onApplied }: Pro
           </Button>
         </Notice>
       )}
-      {lines.length > 0 && (
+      {lines.length > 0 && readers?.length === 0 && (
         <Notice tone="warning">
           The load leaves out the {lines.length === 1 ? 'opt-out in line' : 'opt-outs in lines'} {firstOf(lines)}, so these people may still
           get mail. Correct the rows and load the file again, or load their addresses as “someone who unsubscribed”.
