@@ -142,7 +142,7 @@ func (e *events) add(ctx context.Context, batch *tabular.Batch, mapped *ingest.R
 	if e.FileOf != nil && !byID && !byKey {
 		e.sampleFile(track, &block)
 	}
-	mustHold := !e.stored.Empty() || e.Options.Replaces() || byKey || byID
+	mustHold := !e.stored.Empty() || e.Options.Replaces() || byKey || byID || e.FileOf != nil // and the last file may overlap the first
 	if e.Options.AllNew() || !mustHold {
 		e.passed += int64(track.Rows())
 		if e.part != nil {
@@ -309,9 +309,11 @@ func (e *events) finish(ctx context.Context, write Write, leftOut LeftOut) error
 		return err
 	}
 	edges := e.spareZoneEdges()
-	e.noteOverlappingFiles()
 	p, err := e.compare(ctx)
 	if err != nil {
+		return err
+	}
+	if err := e.checkOverlappingFiles(ctx); err != nil {
 		return err
 	}
 	if !o.replaceRange.Empty() {

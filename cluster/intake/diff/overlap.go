@@ -2,6 +2,7 @@ package diff
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"maps"
 
@@ -9,11 +10,12 @@ import (
 
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
 )
 
 // The files of one COPY are parts of one table, so equal rows in two of them are two events. If they are overlapping exports instead,
-// only the user can know, and is told.
+// only the user can know, and is asked.
 
 // overlapSample bounds the rows that are remembered.
 const overlapSample = 1 << 12
@@ -45,7 +47,7 @@ func (e *events) sampleFile(track *change.Track, block *heldBlock) {
 			continue
 		}
 		for i := range columns {
-			if c := &columns[i]; c.Op(row).Sets() && !e.isPartition(e.columns[c.ID].Name) {
+			if c := &columns[i]; c.Op(row).Sets() && e.tellsFilesApart(e.columns[c.ID].Name) {
 				text = scalar.AppendText(text[:0], c.Value(row))
 				key.values += xxh3.HashSeed(text, uint64(c.ID))
 			}
@@ -70,15 +72,28 @@ func (o *fileOverlap) add(key sampleKey, file string) {
 	}
 }
 
-func (e *events) noteOverlappingFiles() {
+// tellsFilesApart is false of a folder that may only name an export.
+func (e *events) tellsFilesApart(name string) bool {
+	return !e.isPartition(name) || e.isDeclaredSource(name)
+}
+
+func (e *events) checkOverlappingFiles(ctx context.Context) error {
 	o := &e.overlap
 	if o.repeats == 0 {
-		return
+		return nil
 	}
 	rows := counted(o.repeats, "row equals a row", "rows equal rows")
 	if o.rarity > 0 {
 		rows = "at least " + rows
 	}
-	e.tally.noteOn(tabular.TopicRepeatedRows, fmt.Sprintf("%s of an earlier file, first in %s and %s; each is an event of its own, so if the files overlap, "+
-		"declare a key or load them one by one", rows, o.earlier, o.later))
+	finding := fmt.Sprintf("%s of an earlier file, first in %s and %s", rows, o.earlier, o.later)
+	if e.Options.AllNew() || e.Options.accepts(tabular.TopicRepeatedRows) {
+		e.tally.noteOn(tabular.Outcome, finding+"; each is an event of its own")
+		return nil
+	}
+	return e.stop(ctx, doubt{
+		code: QuestionOverlappingFiles, problem: finding, rows: rowSample{count: o.repeats},
+		hint:    "if the files are exports that overlap, load them one by one or declare a key; if their folders name stores or the like, declare these as sources",
+		answers: []diag.Answer{acceptAnswer("parts", "the files are parts of one table, and each row is an event of its own", tabular.TopicRepeatedRows)},
+	})
 }

@@ -15,13 +15,14 @@ import (
 
 // The codes of the questions with which a load of events stops.
 const (
-	QuestionChangedRows    diag.QuestionCode = "changed_rows"    // rows differ from their stored events
-	QuestionRepeatedIDs    diag.QuestionCode = "repeated_ids"    // rows of the file share an id or a key, and differ
-	QuestionLabelOrSource  diag.QuestionCode = "label_or_source" // the result depends on what a constant or a folder means
-	QuestionShiftedTimes   diag.QuestionCode = "shifted_times"   // rows equal stored events but for their times
-	QuestionSimilarEvents  diag.QuestionCode = "similar_events"  // a changed row may belong to one of several events
-	QuestionMissingColumns diag.QuestionCode = "missing_columns" // replacements would clear properties that the file lacks
-	QuestionRemoval        diag.QuestionCode = "removal"         // a file that looks incomplete would remove events
+	QuestionChangedRows      diag.QuestionCode = "changed_rows"      // rows differ from their stored events
+	QuestionRepeatedIDs      diag.QuestionCode = "repeated_ids"      // rows of the file share an id or a key, and differ
+	QuestionLabelOrSource    diag.QuestionCode = "label_or_source"   // the result depends on what a constant or a folder means
+	QuestionShiftedTimes     diag.QuestionCode = "shifted_times"     // rows equal stored events but for their times
+	QuestionSimilarEvents    diag.QuestionCode = "similar_events"    // a changed row may belong to one of several events
+	QuestionMissingColumns   diag.QuestionCode = "missing_columns"   // replacements would clear properties that the file lacks
+	QuestionOverlappingFiles diag.QuestionCode = "overlapping_files" // two files of the load have equal rows
+	QuestionRemoval          diag.QuestionCode = "removal"           // a file that looks incomplete would remove events
 )
 
 // ErrUnclear marks a load that was refused as ambiguous. It has changed nothing, and the user must say what is meant.

@@ -57,7 +57,7 @@ func (p *pass) checkShiftedTimes(ctx context.Context) error {
 	finding := fmt.Sprintf("%d of %s equal a stored event but for the time: %s", shifted.count, counted(int64(len(probes)), "row tried", "rows tried"), why)
 	// A file of one instant may be the next of an hourly series.
 	mayBeSeries := shifted.count == 1 || by != lostPrecision && !p.spansTime()
-	if mayBeSeries || p.Options.rows == ast.RowsOverlap || p.Options.accepts(tabular.TopicSimilarEvents) {
+	if mayBeSeries || p.Options.accepts(tabular.TopicSimilarEvents) {
 		p.tally.noteOn(tabular.Outcome, finding+"; counted as new")
 		return nil
 	}
@@ -78,9 +78,6 @@ func (p *pass) checkShiftedTimes(ctx context.Context) error {
 		}
 	}
 	further := acceptAnswer(ast.RowsOverlap, furtherEvents, tabular.TopicSimilarEvents)
-	if p.Options.rows == "" {
-		further = p.rowsAnswer(ast.RowsOverlap, furtherEvents)
-	}
 	d.answers = slices.Concat(d.answers, []diag.Answer{further}, p.allNewAnswers())
 	return p.stop(ctx, d)
 }

@@ -23,7 +23,7 @@ func TestSeveralFilesAreOneLoad(t *testing.T) {
 	s.file("later[1]/b.csv", "contact,time,zip,note\nb,13/02/2026,01067,x\n")
 	s.file("_SUCCESS", "done")
 	s.file("empty.csv", "")
-	const skipping = " ON ERROR SKIP REJECTS TO '@/bad.csv'"
+	const skipping = " WITH (accept = 'repeated_rows') ON ERROR SKIP REJECTS TO '@/bad.csv'"
 	s.says("COPY buy FROM '@/'"+skipping, "3 rows in from 4 files, 1 rejected")
 	s.lists("line,column,reason,file\n3,contact,the contact is empty,@/a-2.csv.gz\n")
 	s.is("SELECT month(time), zip, note FROM buy ORDER BY 2", "2,01067,x\n2,10115,\n2,10115,")

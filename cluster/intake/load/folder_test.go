@@ -45,7 +45,7 @@ func TestPathsDoubleNoEvent(t *testing.T) {
 		}
 		s.is("SELECT count(*), count(dt) FROM buy", "30,"+labelled)
 	}
-	s.says("COPY twice FROM '@/d', '@/e' WITH (rows = 'overlap')", "50 rows in", "20 rows equal rows of an earlier file")
+	s.says("COPY twice FROM '@/d', '@/e' WITH (accept = 'repeated_rows')", "50 rows in", "20 rows equal rows of an earlier file")
 	s.ask("DROP EVENT buy")
 	s.ask("CREATE EVENT buy")
 	s.declares("COPY buy FROM '@/d', '@/e' WITH (key = (n))", asLabel, "30 rows in")

@@ -108,6 +108,7 @@ func TestWhatAFileIs(t *testing.T) {
 		{"deliveries without a status", []string{mails("", "", 0), mails("", "", 1)}, shifted, "overlap", 100},
 		{"a forgotten zone", []string{orders, orders + "|WITH (timezone = 'Asia/Kolkata')"}, shifted, "repeat", 200},
 		{"a forgotten zone in corrections", []string{orders, orders + "|WITH (timezone = 'Asia/Kolkata', rows = 'corrected')"}, shifted, "corrected", 200},
+		{"a forgotten zone in an overlap", []string{orders, orders + "|WITH (timezone = 'Asia/Kolkata', rows = 'overlap')"}, shifted, "repeat", 200},
 		{"days in the place of times", []string{orders, numberedAt(210, func(i int) time.Time { return instant(i).Truncate(24 * time.Hour) })}, shifted, "repeat", 210},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -153,6 +154,17 @@ func TestEachAnswerDoesWhatItSays(t *testing.T) {
 			s.says(copyBuy, "0 new") // the question comes once
 			s.is("SELECT count(*), sum(amount), sum(hour(time)) FROM buy", want)
 		}
+	}
+}
+
+func TestOverlappingFilesAreAskedAbout(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.file("p/1.csv", head+"a,2026-01-01,5\na,2026-01-02,6\n")
+	s.file("p/2.csv", head+"a,2026-01-02,6\na,2026-01-03,7\n")
+	for _, options := range []string{"triggers", "strict, rows = 'overlap'"} {
+		s.recreate("(n INT)")
+		s.answers("COPY buy FROM '@/p' WITH ("+options+")", diff.QuestionOverlappingFiles, "parts", "4 rows in")
 	}
 }
 
