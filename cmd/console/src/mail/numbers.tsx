@@ -17,9 +17,7 @@ export const money = (cell: Cell | undefined): string => (cell ? formatNumber(Nu
 function ByCurrency({ cell }: { cell: Cell | undefined }) {
   const amounts = Object.entries(JSON.parse(textOf(cell) || '{}') as Record<string, number>);
   if (amounts.length === 0) return '–';
-  return amounts.map(([currency, amount]) => (
-    <p key={currency} className="nowrap">{`${money(String(amount))} ${currency}`}</p>
-  ));
+  return amounts.map(([currency, amount]) => <p key={currency} className="nowrap">{`${money(String(amount))} ${currency}`}</p>);
 }
 
 /** A count is null if no event type has its role. */
