@@ -188,7 +188,7 @@ func (cv *converter) cell(i int) (change.Op, error) {
 		return cv.fromText(i)
 	case cv.in.Type == cv.out.Type && cv.in.Type.Kind == schema.KindFloat:
 		return cv.putFloat(cv.in.Floats[i])
-	case cv.in.Local && cv.form.zone != nil:
+	case cv.in.hasLocalTimes() && cv.form.zone != nil:
 		return change.OpSkip, cv.form.zone.of(localText(cv.in.Ints[i]))
 	}
 	v, err := cv.form.Cast(scalar.Of(cv.in.value(i, cv.zone)), cv.out.Type, cv.zone)
@@ -197,6 +197,9 @@ func (cv *converter) cell(i int) (change.Op, error) {
 	}
 	return cv.put(v)
 }
+
+// hasLocalTimes says whether Ints has times without a zone. A list of such times is Local too, but has texts.
+func (c *Column) hasLocalTimes() bool { return c.Local && c.Type.Kind == schema.KindTimestamp }
 
 // localText writes the milliseconds of a local clock.
 func localText(ms int64) string { return strings.TrimSuffix(calendar.FormatTimestamp(ms), "Z") }

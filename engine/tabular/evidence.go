@@ -122,8 +122,10 @@ func (e *Evidence) add(c *Column, rows int, lines []int64, rejected []bool) {
 		rejected[i] = rejected[i] || c.Null(i)
 	}
 	if !c.Untyped && c.Type.Kind != schema.KindText {
-		if c.Local && rows > 0 {
-			e.days.local.keep(localText(c.Ints[0]), lineOf(lines, 0))
+		for i := 0; c.hasLocalTimes() && e.days.zones != nil && e.days.local.text == "" && i < rows; i++ {
+			if !c.Null(i) {
+				e.days.local.keep(localText(c.Ints[i]), lineOf(lines, i))
+			}
 		}
 		if c.OpenScale() {
 			e.addScales(c, rows)
