@@ -156,7 +156,7 @@ func hinted(err error) string {
 func TestOnlyANullValueDeletes(t *testing.T) {
 	f := start(t, alone)
 	f.ask("CREATE SOURCE s FROM URL INTO contacts (id = id) WITH (on_delete = delete)")
-	f.produce(`{"id":"a"}`, `{"id":"b"}`, `{"id":"c"}`)
+	f.transact(true, kgo.KeyStringRecord("a", `{"id":"a"}`), kgo.KeyStringRecord("b", `{"id":"b"}`), kgo.KeyStringRecord("c", `{"id":"c"}`))
 	f.transact(true, &kgo.Record{Key: []byte("a"), Value: []byte{}}, &kgo.Record{Key: []byte("b"), Value: []byte("\uFEFF")}, tombstone("c"))
 	f.read(0)
 	f.awaitEnd()
@@ -169,8 +169,11 @@ func TestOnlyANullValueDeletes(t *testing.T) {
 func TestIntegerKeysSayWhatToDelete(t *testing.T) {
 	f := start(t, alone)
 	f.ask("CREATE SOURCE s FROM URL INTO contacts (id = no) WITH (on_delete = delete, key_format = integer)")
-	f.produce(`{"no":7}`, `{"no":-2}`, `{"no":9}`, `{"no":1633837924}`)
-	f.transact(true, tombstone("\x00\x00\x00\x00\x00\x00\x00\x07"), tombstone("\xff\xff\xff\xfe"), tombstone("abcd"), tombstone("9"))
+	for no, key := range map[int]string{7: "\x00\x00\x00\x00\x00\x00\x00\x07", -2: "\xff\xff\xff\xfe", 1633837924: "abcd"} {
+		f.ask(fmt.Sprintf("UPSERT CONTACT '%d' SET n = 1", no))
+		f.transact(true, tombstone(key))
+	}
+	f.transact(true, kgo.KeyStringRecord("\x00\x00\x00\x09", `{"no":9}`), tombstone("9"))
 	f.read(0)
 	f.awaitEnd()
 	f.await("SELECT id FROM contacts", "9")
