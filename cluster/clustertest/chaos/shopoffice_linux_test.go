@@ -215,10 +215,13 @@ func (o *office) correctInvoices(week int) {
 }
 
 // ship posts the lines of a parcel, which have no ids and differ only in their articles. Each month has its own property for these,
-// which is an INT in the first week, and widens in the second and the third.
+// which is an INT in the first week, widens in the second, and is made a TEXT in the third.
 func (o *office) ship(week int) {
 	client, at := o.anyClient(), iso(time.Now())
 	form := [weeksInAMonth]string{"%d", "%d.5", "A-%d", "%d"}[week%weeksInAMonth]
+	if strings.HasPrefix(form, "A") {
+		o.shop.run(fmt.Sprintf("ALTER EVENT parcel sku%d TYPE TEXT", week/weeksInAMonth))
+	}
 	rows := fmt.Sprintf("contact,time,sku%d\n", week/weeksInAMonth)
 	for line := range 3 {
 		article := fmt.Sprintf(form, 10*(week+1)+line)
