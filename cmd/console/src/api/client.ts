@@ -95,7 +95,8 @@ export class Client {
     const { csv, cells } = guardFormulas(await file.text());
     if (cells === 0) return file;
     const counted = cells === 1 ? '1 cell' : `${cells} cells`;
-    this.onWarnings?.([{ message: `${counted} that a spreadsheet would run as a formula got an apostrophe in front` }]);
+    const message = `${counted} that a spreadsheet would run as a formula got an apostrophe in front`;
+    this.onWarnings?.([{ message, start: 0, end: 0 }]);
     return new Blob([csv], { type: file.type });
   }
 
