@@ -43,7 +43,7 @@ func (st *state) rewriteTexts(r upgrade.Rewriter) {
 	}
 	for _, triggers := range st.Triggers {
 		for _, t := range triggers {
-			t.TriggerDefinition.rewriteTexts(r)
+			t.rewriteTexts(r)
 		}
 	}
 	for _, campaigns := range st.Campaigns {
@@ -53,7 +53,7 @@ func (st *state) rewriteTexts(r upgrade.Rewriter) {
 	}
 	for _, sources := range st.Sources {
 		for _, s := range sources {
-			s.SourceDefinition.rewriteTexts(r)
+			s.rewriteTexts(r)
 		}
 	}
 	for i := range st.Protections.Pending {

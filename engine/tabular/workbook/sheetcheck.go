@@ -137,7 +137,7 @@ func (o *outline) readRows(d *decoder, maxCells int64, awaitsCalculation bool) e
 		case xml.EndElement:
 			if inNumber {
 				o.addNumber(place{int32(highest), int32(column)}, string(number))
-				hasResult = len(number) > 0 && !(awaitsCalculation && string(number) == "0")
+				hasResult = len(number) > 0 && (!awaitsCalculation || string(number) != "0")
 				inNumber, numeric = false, false
 			}
 			if t.Name.Local == "c" && hasFormula && !hasResult && column <= excelize.MaxColumns {
