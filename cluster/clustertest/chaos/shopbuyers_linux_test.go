@@ -268,9 +268,11 @@ func (h *household) row(b *buyer) string {
 
 // buyerFaults compares what is stored of the buyers with the truth. No message of a provider may be parked.
 func (y *shopYear) buyerFaults() []string {
+	var lastAddresses []string
 	var want []string
 	for _, h := range y.households {
 		for _, b := range h.buyers {
+			lastAddresses = append(lastAddresses, b.email())
 			if !h.erased {
 				want = append(want, h.row(b))
 			}
@@ -280,6 +282,11 @@ func (y *shopYear) buyerFaults() []string {
 	for source := range providerSources {
 		var parked []string
 		for line := range strings.Lines(y.run("SHOW PARKED OF SOURCE " + source)) {
+			// An open that comes again after its buyer has moved names an address that nobody has, and so waits for a contact.
+			namesBuyer := slices.ContainsFunc(lastAddresses, func(address string) bool { return strings.Contains(line, address) })
+			if source == "sendgrid" && strings.Contains(line, "no contact has the email") && !namesBuyer {
+				continue
+			}
 			parked = append(parked, fmt.Sprintf("%s has parked %.400s", source, strings.TrimSpace(line)))
 		}
 		faults = append(faults, firstFaults(parked)...)

@@ -281,14 +281,13 @@ func (y *shopYear) loseEverything() {
 	y.awaitMails() // the cap of the copy knows those letters only when they have gone out again
 }
 
-// resumeRestored lets all triggers and campaigns go on, which a restored folder has paused.
+// resumeRestored resumes the triggers and campaigns that the restore has paused. Those that the shop had paused stay so.
 func (y *shopYear) resumeRestored() {
-	for name := range y.triggerCounts() {
-		y.run("RESUME TRIGGER " + phrase.WholeName(name))
-	}
-	for _, row := range y.rows("SHOW CAMPAIGNS") {
-		if row[1] == "paused" {
-			y.run("RESUME CAMPAIGN " + row[0])
+	for _, kind := range []string{"TRIGGER", "CAMPAIGN"} {
+		for _, row := range y.rows("SHOW " + kind + "S") {
+			if strings.Contains(strings.Join(row, ","), "restored from a backup") {
+				y.run("RESUME " + kind + " " + phrase.WholeName(row[0]))
+			}
 		}
 	}
 }
