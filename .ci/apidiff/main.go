@@ -39,6 +39,7 @@ var accepted = []string{
 	"cluster/api: DialectAdvice: removed",
 	"cluster/intake: Copy.Reworded: removed",
 	"cluster/intake: Request.FollowsIDs: removed",
+	"engine/tabular: (*Finding).Misfit: removed",
 	"engine/tabular: (*Form).Respelt: removed",
 	"engine/tabular: Doubt.Write: removed",
 	"engine/tabular: Doubt: old is comparable, new is not",
