@@ -10,14 +10,11 @@ import (
 	"github.com/musterdb/muster/query/diag"
 )
 
-const (
-	rejectUndeclaredParam = "reject_undeclared"
-	timeParam             = "time"
-)
+const rejectUndeclaredParam = "reject_undeclared"
 
 func init() {
 	parameters[ast.OptionReuseIDs] = "true: a row creates its contact again, even if that was merged away or erased."
-	parameters[timeParam] = "The column that says when a row of contacts or objects was made. An older row overwrites no newer value."
+	parameters[ast.OptionTime] = "The column that says when a row of contacts or objects was made. An older row overwrites no newer value."
 	parameters[rejectUndeclaredParam] = "true: a key of JSON that a strict base or a declared look-up lacks rejects its row, and not the batch."
 	parameters[ast.OptionOnlyEmpty] = "true: a row of contacts sets only the attributes that are null."
 	parameters[ast.OptionOnlyExisting] = "true: a row of contacts creates none; the answer counts such rows as missing."
@@ -47,7 +44,7 @@ func readWhose(r *http.Request, req *intake.Request) (err error) {
 }
 
 // rowRuleParams say what becomes of rows with an old id, an old time or an undeclared key.
-var rowRuleParams = []string{ast.OptionReuseIDs, timeParam, rejectUndeclaredParam}
+var rowRuleParams = []string{ast.OptionReuseIDs, ast.OptionTime, rejectUndeclaredParam}
 
 // readRowRules puts them into a request.
 func readRowRules(r *http.Request, req *intake.Request) error {
@@ -58,8 +55,8 @@ func readRowRules(r *http.Request, req *intake.Request) error {
 	given := queryOf(r)
 	req.ReusesIDs = reuses
 	req.ConfirmsFollowing = given.Has(ast.OptionReuseIDs)
-	req.Time = given.Get(timeParam)
-	if req.Time == "" && given.Has(timeParam) {
+	req.Time = given.Get(ast.OptionTime)
+	if req.Time == "" && given.Has(ast.OptionTime) {
 		return diag.New(diag.Invalid, diag.Span{}, "time names no column; no row is in").WithHint("write for example time=updated_at")
 	}
 	req.RejectsUndeclared, err = switchParam(r, rejectUndeclaredParam)

@@ -174,6 +174,9 @@ func (w *Writer) LoadBlocks(ctx context.Context, base string, blocks []Block) ([
 	}
 	kept := make([]uint64, len(blocks))
 	for i, b := range blocks {
+		if err := w.keepOrder(ctx, sch, all[i].Change.Parts...); err != nil {
+			return nil, err
+		}
 		kept[i], err = w.keepOptOuts(ctx, sch, b, all[i].Change)
 		if err != nil {
 			return nil, err
@@ -335,7 +338,7 @@ func hasProps(sch *schema.Schema, ev *schema.EventType, cols []change.Column) bo
 func (w *Writer) checkBlock(sch *schema.Schema, ch *change.Change, replaces bool) error {
 	latest := w.node.Clock(sch) + schema.MaxAheadOfClock.Milliseconds()
 	for _, p := range ch.Parts {
-		if change.NeedsOrder(p) {
+		if isMessage(p) {
 			return errors.New("a block holds the rows of a file, not messages")
 		}
 		switch p := p.(type) {
@@ -374,6 +377,17 @@ func (w *Writer) checkBlock(sch *schema.Schema, ch *change.Change, replaces bool
 		}
 	}
 	return nil
+}
+
+// isMessage says whether a part has what only sources write. The times of contacts and objects may come from the option time.
+func isMessage(p change.Part) bool {
+	messages := change.MessagesOf(p)
+	if _, isEvents := p.(*change.Track); isEvents || messages == nil {
+		return change.NeedsOrder(p)
+	}
+	undated := *messages
+	undated.Times = nil
+	return undated.Any()
 }
 
 // increments says whether a column computes with stored values, which a row error could leak. A set union leaks nothing.

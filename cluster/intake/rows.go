@@ -149,9 +149,6 @@ func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := in.beginOrdering(ctx, &req); err != nil {
-		return nil, err
-	}
 	if err := in.examineForElements(ctx, &req); err != nil {
 		return nil, err
 	}
@@ -347,22 +344,19 @@ type upload struct {
 	reader  *tabular.Reader
 	dialect tabular.Dialect
 	rows    *ingest.Import // nil before the first batch
-	times   *ingest.Import // reads Request.Time; nil without that
 	sch     *schema.Schema // under which the last batch was mapped
 }
 
 func (in *upload) batch(ctx context.Context, b *tabular.Batch, number uint64) error {
-	times, err := in.readTimes(ctx, b) // first, so that a mistaken column changes no schema
-	if err != nil {
-		return err
-	}
 	res, err := in.mapBatch(ctx, b)
 	if err != nil {
 		return err
 	}
-	times.attach(b, &res)
 	stages := diff.Stages{OldIDs: in.oldIDs, Spellings: in.spellings, Suppressed: in.findSuppressed, Comparison: in.compared}
 	if !in.dryRun {
+		if err := in.keepOrder(ctx, in.sch, res.Part); err != nil {
+			return err
+		}
 		stages.OptOuts = in.ask
 		stages.Flush = func(context.Context) error { return in.drain() }
 	}

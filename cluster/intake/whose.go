@@ -25,6 +25,9 @@ func (req *Request) statement() *ast.CopyFrom {
 	if req.OnlyNew {
 		stmt.Options = append(stmt.Options, ast.Option{Key: ast.Ident{Name: ast.OptionOnlyNew}, Value: "true"})
 	}
+	if req.Time != "" {
+		stmt.Options = append(stmt.Options, ast.Option{Key: ast.Ident{Name: ast.OptionTime}, Value: req.Time})
+	}
 	if req.Copy != nil {
 		stmt.Options = append(stmt.Options, req.Copy.Options...)
 		stmt.Again = req.Copy.Again

@@ -37,7 +37,7 @@ type copyStatement struct {
 // loadingOptions are the options of Muster's own COPY that COPY FROM STDIN takes too.
 var loadingOptions = []string{
 	ast.OptionRows, ast.OptionKey, ast.OptionReplaceByID, ast.OptionReplaceSince, ast.OptionReplaceBefore, ast.OptionAllowEmpty, ast.OptionAllowRemoval,
-	ast.OptionOnlyNew, ast.OptionOnlyEmpty, ast.OptionOnlyExisting, ast.OptionDryRun, ast.OptionReuseIDs, ast.OptionAccept,
+	ast.OptionOnlyNew, ast.OptionOnlyEmpty, ast.OptionOnlyExisting, ast.OptionDryRun, ast.OptionReuseIDs, ast.OptionAccept, ast.OptionTime,
 }
 
 // The binary form begins with a signature, flags and the length of an extension, and ends with a row of −1 columns.
@@ -239,7 +239,7 @@ func readCopyOptions(s *pglex.Scanner, text string) (map[string]string, error) {
 			}
 		case ast.OptionKey, ast.OptionReplaceSince, ast.OptionReplaceBefore:
 			value = readExpression(s, text, bracketed)
-		case "format", "delimiter", "null", "quote", "escape", "encoding", "ids", ast.OptionRows:
+		case "format", "delimiter", "null", "quote", "escape", "encoding", "ids", ast.OptionRows, ast.OptionAccept, ast.OptionTime:
 			if !s.Token.IsValue() {
 				return nil, s.Unexpected("the value of " + strings.ToUpper(name))
 			}

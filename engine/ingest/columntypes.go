@@ -25,7 +25,7 @@ func (im *Import) typeColumns(d *decision) error {
 	for _, t := range targets {
 		i, direct := directColumn(t.x)
 		switch {
-		case !direct, t.x == im.outline.Where, t.x == im.outline.EventID, im.lacks(im.outline, t.name):
+		case !direct, t.x == im.outline.Where, t.x == im.outline.EventID, t.x == im.outline.VersionTime, im.lacks(im.outline, t.name):
 		case t.x == im.outline.Key && im.hasIntegerKeys(im.outline):
 		case t.inferred:
 			d.columns[i].Reads = found[i].Beside(t.typ)

@@ -42,6 +42,7 @@ type Mapper struct {
 	key         *projection  // of an object or a look-up's row; else nil
 	time        *projection
 	event       *projection
+	version     *projection  // of the option time, or nil
 	where       *scalar.Expr // nil takes all rows
 	pool        change.Pooler
 	ofDays      []*plan.Cast // see decideDays
@@ -100,6 +101,10 @@ func newMapper(p *write.MappingPlan, clock int64, zone *calendar.Zone, r rules, 
 		return nil, err
 	}
 	m.event, err = m.optional("event_id", schema.Type{Kind: schema.KindKey}, p.EventID)
+	if err != nil {
+		return nil, err
+	}
+	m.version, err = m.optional("time", instant, p.VersionTime)
 	if err != nil {
 		return nil, err
 	}
@@ -199,6 +204,7 @@ func (m *Mapper) Map(b *tabular.Batch) Result {
 	}
 	t.times = t.optional(m.time)
 	t.eventIDs = t.optional(m.event)
+	t.versions = t.versionTimes()
 	// A row keeps its first error, so the order of these checks determines what the user sees.
 	t.checkObjects()
 	if m.exactIDs {
@@ -243,6 +249,7 @@ type mappedBatch struct {
 
 	ids, keys, times, eventIDs *change.Column // nil where the mapping has none
 	sought                     change.Column  // under By, the values by which the rows have found ids
+	versions                   []int64        // see versionTimes
 
 	questions     map[askedQuestion]*diag.Question
 	misfits       []misfit
@@ -418,9 +425,9 @@ func (t *mappedBatch) part(cols []change.Column) change.Part {
 				t.skipEmptyCells(&cols[i])
 			}
 		}
-		return &change.Upsert{Existing: !t.m.plan.CreatesContacts(), OnlyNew: t.m.plan.OnlyNew, IDs: t.ids.Texts, Cols: cols}
+		return &change.Upsert{Existing: !t.m.plan.CreatesContacts(), OnlyNew: t.m.plan.OnlyNew, IDs: t.ids.Texts, Cols: cols, Messages: change.Messages{Times: t.versions}}
 	case ev.Object:
-		return &change.Objects{Event: ev.ID, IDs: t.ids.Texts, Objects: t.keys.Texts, Props: cols}
+		return &change.Objects{Event: ev.ID, IDs: t.ids.Texts, Objects: t.keys.Texts, Props: cols, Messages: change.Messages{Times: t.versions}}
 	}
 	part := &change.Track{Event: ev.ID, IDs: t.ids.Texts, Times: t.times.Ints, Props: cols}
 	if t.eventIDs != nil {

@@ -53,16 +53,16 @@ func Sets(p *write.MappingPlan, name string) bool {
 }
 
 // numKeyTargets is how many targets allTargets adds at most.
-const numKeyTargets = 5
+const numKeyTargets = 6
 
-// allTargets is targetsOf with the ids, the time and WHERE.
+// allTargets is targetsOf with the ids, the times and WHERE.
 func allTargets(p *write.MappingPlan) []target {
 	time := target{name: "created_at", typ: schema.Type{Kind: schema.KindTimestamp}, x: p.Time}
 	if p.Event != nil {
 		time.name = "time"
 		time.form = p.Event.TimeForm
 	}
-	all := append(targetsOf(p), time, target{x: p.Contact}, target{x: p.Key}, target{x: p.EventID}, target{x: p.Where})
+	all := append(targetsOf(p), time, target{x: p.Contact}, target{x: p.Key}, target{x: p.EventID}, target{x: p.Where}, target{x: p.VersionTime})
 	all = slices.DeleteFunc(all, func(t target) bool { return t.x == nil })
 	for i := range all {
 		all[i].columns = columnsUnder(all[i].x)

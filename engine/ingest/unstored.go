@@ -31,7 +31,7 @@ func (t *mappedBatch) unstored(cols []change.Column) []Unstored {
 	var u Unstored
 	var ids change.Strings
 	var values change.Rows
-	var times []int64
+	var times, versions []int64
 	for _, i := range slices.Sorted(maps.Keys(t.bad)) {
 		id := t.ids.Text(i)
 		isValid := t.ids.Op(i) == change.OpSet && len(id) > 0 && len(id) <= schema.MaxIDBytes && utf8.Valid(id)
@@ -56,12 +56,15 @@ func (t *mappedBatch) unstored(cols []change.Column) []Unstored {
 			time = min(time, t.times.Ints[i])
 		}
 		times = append(times, time)
+		if t.versions != nil {
+			versions = append(versions, t.versions[i])
+		}
 	}
 	switch {
 	case u.Rows == nil:
 		return nil
 	case p.Event == nil:
-		u.Part = &change.Upsert{IDs: ids, Cols: values.Columns()}
+		u.Part = &change.Upsert{IDs: ids, Cols: values.Columns(), Messages: change.Messages{Times: versions}}
 	default:
 		u.Part = &change.Track{Event: p.Event.ID, IDs: ids, Times: times, Props: values.Columns()}
 	}

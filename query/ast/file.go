@@ -35,6 +35,7 @@ const (
 
 	OptionLookupKey = "lookup_key" // the target is a look-up with this key, which is created if the base lacks it
 	OptionReuseIDs  = "reuse_ids"  // a row creates its contact again, even if that was merged away or erased
+	OptionTime      = "time"       // the column that dates a row of contacts or objects, so that it overwrites no newer value
 
 	OptionQuery         = "query"          // the SELECT that a database is asked
 	OptionDeleteMissing = "delete_missing" // how many contacts that the source lacks may be deleted
@@ -80,7 +81,7 @@ var FileOptions = []string{
 	"format", "json", "empty", optionMultiline, OptionOnlyEmpty, OptionOnlyExisting, OptionOnlyNew, OptionAllowEmpty, OptionDryRun, OptionTriggers,
 	OptionReplaceByID, OptionReplaceSince, OptionReplaceBefore, OptionCreateMissing, OptionSkipEmpty, OptionAddToSets,
 	OptionAllowRemoval, OptionRows, OptionKey, OptionLookupKey, OptionReuseIDs, OptionQuery, OptionDeleteMissing, optionEscapes, OptionStrict, OptionAccept,
-	OptionKeepOptOuts, "quote", "totals", "short_years", "percent", "zeros", "currencies", "types",
+	OptionKeepOptOuts, OptionTime, "quote", "totals", "short_years", "percent", "zeros", "currencies", "types",
 }
 
 // CellOptions are those of FileOptions that say how cells are written. They may be repeated for single columns: decimal = 'amount=,'.
@@ -121,6 +122,16 @@ func (o Option) Replaces() bool {
 		return on || err != nil
 	}
 	return false
+}
+
+// TimeColumn returns the column that OptionTime names, or nil without that option.
+func (s *CopyFrom) TimeColumn() *Name {
+	for _, o := range s.Options {
+		if o.Key.Name == OptionTime {
+			return &Name{Parts: []Ident{{Name: o.Value, Quoted: true, At: o.At}}}
+		}
+	}
+	return nil
 }
 
 // FileNames returns the names of the files that a statement reads or writes. Each is a text or a parameter.

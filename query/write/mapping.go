@@ -42,6 +42,9 @@ type MappingPlan struct {
 	Props   []MappedProp   // of an object without "id"; null stores null
 	Columns []MappedColumn // of a look-up; null stores null
 
+	// VersionTime is the TIMESTAMP that dates a row of contacts or objects, by the option time. It is nil without that option.
+	VersionTime plan.Expr
+
 	Where plan.Expr // a row is left out unless this is true; nil takes all
 
 	Whose
@@ -132,6 +135,9 @@ func mapping(m *mapper, sch *schema.Schema) (*MappingPlan, error) {
 		if err := m.assign(a); err != nil {
 			return nil, err
 		}
+	}
+	if err := m.versionTime(); err != nil {
+		return nil, err
 	}
 	m.settleEventID()
 	if i := slices.IndexFunc(assigns, func(a ast.Assign) bool { return ast.Dotted(a.Name.Parts) == "time" }); i >= 0 && m.out.EventID != nil {

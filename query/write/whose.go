@@ -117,6 +117,24 @@ func (m *mapper) keepOptOuts(assigns []ast.Assign) error {
 	return nil
 }
 
+// versionTime binds the option time. Its column need not be stored.
+func (m *mapper) versionTime() error {
+	column := m.stmt.TimeColumn()
+	if column == nil {
+		return nil
+	}
+	if m.out.Table != nil || m.out.Event != nil && !m.out.Event.Object {
+		return diag.New(diag.Invalid, column.Span(), "time orders the versions of a contact or an object, and %s has neither", phrase.Name(m.stmt.Target.Name)).
+			WithHint("leave it out; an event takes its time from the column time")
+	}
+	o, err := m.Operand(column)
+	if err != nil {
+		return err
+	}
+	m.out.VersionTime, err = m.Assigned(ast.Dotted(column.Parts), schema.Type{Kind: schema.KindTimestamp}, o)
+	return err
+}
+
 // CheckCreatesBy fails unless contacts can be made of the values of an attribute that nobody has.
 func CheckCreatesBy(attr schema.Attribute, by *ast.Name) error {
 	if attr.ID != schema.AttrIDOf && attr.Type.Kind == schema.KindText {

@@ -44,6 +44,11 @@ type night struct {
 	afterward []string
 }
 
+// withLateVersions returns the profiles, followed by half of their earlier versions.
+func (n night) withLateVersions() []profile {
+	return slices.Concat(n.profiles, n.outdated[:len(n.outdated)/2])
+}
+
 // shop draws a history, and keeps its truth.
 type shop struct {
 	*rand.Rand

@@ -2,7 +2,6 @@ package waystest
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -102,7 +101,8 @@ func byCopy(b *base) func(night) {
 		return err
 	}
 	return func(n night) {
-		b.check(copyFile("contacts", "profiles.csv", profileTable(n.profiles).csv(), ""))
+		b.check(copyFile("contacts", "profiles.csv", profileTable(n.withLateVersions()).csv(), "WITH (time = 'updated_at')"))
+		b.check(copyFile("contacts", "outdated.csv", profileTable(n.outdated).csv(), "WITH (time = 'updated_at')"))
 		b.check(copyFile("line", "orders.ndjson", jsonLines(n.orders), "WITH (each = 'items')"))
 		before := b.content()
 		err := copyFile("purchase", "purchases.csv", purchaseTable(n.purchases).csv(), "")
@@ -223,12 +223,15 @@ func byPostgreSQL(b *base) func(night) {
 	conn, err := pgconn.Connect(b.t.Context(), fmt.Sprintf("postgres://test@%s/%s?sslmode=disable", b.postgres, b.name))
 	b.check(err)
 	b.t.Cleanup(func() { conn.Conn().Close() })
-	copyIn := func(t table) error {
-		_, err := conn.CopyFrom(b.t.Context(), bytes.NewReader(t.csv()), "COPY "+t.name+" FROM STDIN (FORMAT csv, HEADER)")
+	copyIn := func(t table, options ...string) error {
+		text := fmt.Sprintf("COPY %s FROM STDIN (%s)", t.name, strings.Join(append(options, "FORMAT csv", "HEADER"), ", "))
+		_, err := conn.CopyFrom(b.t.Context(), bytes.NewReader(t.csv()), text)
 		return err
 	}
 	return func(n night) {
-		b.check(cmp.Or(copyIn(profileTable(n.profiles)), copyIn(lineTable(n.orders))))
+		b.check(copyIn(profileTable(n.withLateVersions()), "TIME 'updated_at'"))
+		b.check(copyIn(profileTable(n.outdated), "TIME 'updated_at'"))
+		b.check(copyIn(lineTable(n.orders)))
 		err := copyIn(purchaseTable(n.purchases))
 		const corrected = "ALTER EVENT purchase WITH (rows = 'corrected')"
 		if refusal, ok := errors.AsType[*pgconn.PgError](err); ok && strings.Contains(refusal.Hint, corrected) && len(n.corrected) > 0 {

@@ -40,7 +40,8 @@ type records struct {
 const sentBits = 1 << 24
 
 func (r *records) add(ctx context.Context, mapped *ingest.Result, plan *write.MappingPlan) (change.Part, error) {
-	if r.off {
+	// A dated row is written even if it has the stored values, because its time keeps older rows out. Only the shard counts it.
+	if r.off || plan.VersionTime != nil && !r.DryRun {
 		return mapped.Part, nil
 	}
 	part := mapped.Part
@@ -165,6 +166,9 @@ func recordOf(part change.Part, row int) uint64 {
 
 func (r *records) finish(ctx context.Context) (Tally, error) {
 	r.tally.dryRun = r.DryRun
+	if r.tally.Updated > 0 && r.Stmt.TimeColumn() != nil {
+		r.tally.noteOn(tabular.Outcome, "a dry run does not compare times, so outdated rows count as updated")
+	}
 	if r.created == nil || r.off {
 		return r.tally, nil
 	}

@@ -87,13 +87,17 @@ func replacedColumns(stmt *ast.CopyFrom) (names []string) {
 	return names
 }
 
-// columnsRead returns the columns that the list and the WHERE of a COPY name.
+// columnsRead returns the columns that a COPY names.
 func columnsRead(stmt *ast.CopyFrom) []string { return columnsIn(expressionsOf(stmt)) }
 
-// expressionsOf returns the list of a COPY, with its WHERE as an assignment to nothing.
+// expressionsOf returns the list of a COPY, with its WHERE and the column of its option time as assignments to nothing.
 func expressionsOf(stmt *ast.CopyFrom) []ast.Assign {
-	if stmt.Where == nil {
-		return stmt.Map
+	list := slices.Clip(stmt.Map)
+	if stmt.Where != nil {
+		list = append(list, ast.Assign{X: stmt.Where})
 	}
-	return append(slices.Clip(stmt.Map), ast.Assign{X: stmt.Where})
+	if column := stmt.TimeColumn(); column != nil {
+		list = append(list, ast.Assign{X: column})
+	}
+	return list
 }

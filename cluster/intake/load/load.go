@@ -298,6 +298,7 @@ func (l *loader) countOvertaken(w *client.Written) {
 		l.report.stored -= int64(w.Skipped + w.Outdated)
 	}
 	w.Skipped = 0
+	w.Outdated = 0
 	w.Missing = 0 // events to remove that are gone already
 }
 

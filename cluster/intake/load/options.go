@@ -46,7 +46,7 @@ func readOptions(list []ast.Option) (o options, err error) {
 			o.ofEvents = &x
 		case ast.OptionLookupKey:
 			o.lookupKey = &x
-		case ast.OptionQuery, ast.OptionDeleteMissing:
+		case ast.OptionQuery, ast.OptionDeleteMissing, ast.OptionTime:
 			o.ofCopy = &x
 			o.isSnapshot = o.isSnapshot || x.Key.Name == ast.OptionDeleteMissing
 		case ast.OptionStrict:

@@ -80,6 +80,7 @@ func (r *Report) add(w *client.Written) {
 	r.written.Repeated += w.Repeated
 	r.written.Missing += w.Missing
 	r.written.Skipped += w.Skipped
+	r.written.Outdated += w.Outdated
 	r.written.Erased += w.Erased
 	r.written.Lifted += w.Lifted
 	r.written.KeptOptOuts += w.KeptOptOuts
@@ -204,6 +205,9 @@ func (r *Report) outcomes() (said []string) {
 	}
 	if n := r.written.Missing; n > 0 {
 		said = append(said, counted(int64(n), "row")+" named no contact and changed nothing")
+	}
+	if n := r.written.Outdated; n > 0 {
+		said = append(said, counted(int64(n), "row")+" left newer values as they were")
 	}
 	if n := r.written.Erased; n > 0 {
 		said = append(said, counted(int64(n), "row")+" left out for an erasure during the load")
