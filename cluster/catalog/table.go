@@ -228,6 +228,10 @@ func putTable(s *schema.Schema, rows map[schema.TableID]*tables.Table, t *schema
 		rows[t.ID] = converted
 		return nil
 	}
+	if !slices.Equal(old.Columns, t.Columns) && slices.EqualFunc(old.Columns, t.Columns, differOnlyInForm) { // a load has left an answer
+		old.Columns = t.Columns
+		return nil
+	}
 	if old.Key != t.Key || !slices.Equal(old.Columns, t.Columns) || old.Building != t.Building {
 		return diag.New(diag.Internal, diag.Span{}, "the %s %q is changed in more than its name", tableKind(old), old.Name)
 	}
@@ -238,6 +242,11 @@ func putTable(s *schema.Schema, rows map[schema.TableID]*tables.Table, t *schema
 	inheritKeyKind(&renamed, old)
 	s.Tables[i] = renamed
 	return nil
+}
+
+func differOnlyInForm(a, b schema.Column) bool {
+	a.Form = b.Form
+	return a == b
 }
 
 func addTable(s *schema.Schema, rows map[schema.TableID]*tables.Table, t *schema.Table, index uint64) error {

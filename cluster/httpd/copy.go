@@ -152,7 +152,11 @@ func (s *server) runCopy(w http.ResponseWriter, r *http.Request, file *load.Uplo
 		last.Error = new(copyProblem(err))
 		outcomeOf(w).failure = last.Error.failure()
 	}
-	result.Choices = copyChoices(&result, last.Error)
+	for i := range result.Choices {
+		if c := &result.Choices[i]; c.About == "" && last.Error != nil {
+			c.About = last.Error.Message
+		}
+	}
 	lines.write(last)
 }
 

@@ -269,6 +269,9 @@ func TestUploadAnswersItsChoices(t *testing.T) {
 		"id;sum\na;1,234\n":      "decimal sum=,;decimal sum=.;sets sum=,;",
 		"id,age\n 7 ,1\n":        "ids exact;",
 		"id,age\na,1\n":          "",
+		"id,age\na,n/a\n":        "null n/a;",
+		"id,city\na,K\xf6ln\n":   "encoding windows-1252;",
+		"x,x\n1,2\n":             "header false;",
 	} {
 		last := d.upload("COPY contacts FROM 'a.csv' WITH (dry_run) ON ERROR SKIP", file).lastLine(t)
 		var got strings.Builder
@@ -278,5 +281,27 @@ func TestUploadAnswersItsChoices(t *testing.T) {
 		if got.String() != want {
 			t.Errorf("%q has the choices %q; want %q", file, last.Result.Choices, want)
 		}
+	}
+}
+
+func TestUploadTellsRejectionsAndNotesAsData(t *testing.T) {
+	t.Parallel()
+	d := openFrontend(t)
+	d.must("shop", "CREATE ATTRIBUTE age INT")
+	d.must("shop", "UPSERT CONTACT 'a' SET email = 'o''x@example.com'")
+	d.must("shop", "UPSERT CONTACT 'b' SET email = 'o''x@example.com'")
+	d.must("shop", "UPSERT CONTACT 'c' SET email = 'c@example.com'")
+	const file = "mail,age,city\no'x@example.com,1,\nc@example.com,n/a,\nd@example.com,1,\n,1,\nc@example.com,2,NULL\n"
+	result := d.upload("COPY contacts FROM 'a.csv' (*, id BY email = mail) ON ERROR SKIP", file).lastLine(t).Result
+	var got strings.Builder
+	for _, row := range result.Rejections {
+		fmt.Fprintf(&got, "%s %s %s;", row.Code, row.Value, row.Type)
+	}
+	for _, remark := range result.Remarks {
+		fmt.Fprintf(&got, "%s %d;", remark.Code, len(remark.Choices))
+	}
+	const want = "several_contacts o'x@example.com ;wrong_type n/a INT;no_contact d@example.com ;no_id  ;new_columns 0; 1;"
+	if got.String() != want {
+		t.Errorf("the answer has %q; want %q", got.String(), want)
 	}
 }

@@ -81,6 +81,11 @@ func (in *upload) finishCopy(ctx context.Context) error {
 		tally.Rejected[i].Row = tally.Rejected[i].Line
 	}
 	in.count(0, tally.Rejected)
+	if tally.Answered != "" && in.rows != nil {
+		if _, err := in.fit(ctx, in.rows.FieldsOfAnswers(tally.Answered)); err != nil {
+			in.total.Notes = append(in.total.Notes, "the answer of accept could not be stored: "+err.Error())
+		}
+	}
 	tally.Dropped(in.total.Duplicates)
 	in.total.Duplicates = 0
 	if diff.HasEvents(sch, in.stmt.Target.Name) { // the tally has these

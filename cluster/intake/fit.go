@@ -35,6 +35,9 @@ func (w *Writer) Fit(ctx context.Context, base, target string, fields []write.Fi
 		if version < catalog.VersionOfSafeDefaults {
 			wanted[i].Form = wanted[i].Form.WithoutAnswers()
 		}
+		if version < catalog.VersionOfSafeDefaults && w.isDeclaredLookup(base, target) {
+			wanted[i].Form = schema.Form{}
+		}
 		if version < catalog.VersionOfSafeDefaults && target == bind.ContactsTable && wanted[i].Name == "created_at" {
 			wanted[i].Form = schema.Form{}
 		}
@@ -59,6 +62,15 @@ func (w *Writer) Fit(ctx context.Context, base, target string, fields []write.Fi
 			wanted = withoutConversion(wanted, misfit.Schema, m)
 		}
 	}
+}
+
+func (w *Writer) isDeclaredLookup(base, target string) bool {
+	sch, err := w.store.Schema(base)
+	if err != nil { // the change of the schema reports that
+		return false
+	}
+	lookup, isLookup := sch.Table(target, false)
+	return isLookup && !lookup.Inferred
 }
 
 func (w *Writer) options(sch *schema.Schema) bind.Options {

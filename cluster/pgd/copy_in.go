@@ -15,6 +15,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/intake"
+	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/cluster/pgd/internal/pgvalue"
 	"github.com/musterdb/muster/cluster/protocol/consistency"
 	"github.com/musterdb/muster/engine/tabular"
@@ -47,7 +48,8 @@ func (c *conn) copyIn(ctx context.Context, p *portal) (tag string, _ error) {
 		return "", missing.WithHint("%s", phrase.JoinHints(missing.Hint, "CREATE EVENT makes one for events"))
 	}
 	stream := &copyStream{c: c, ctx: ctx}
-	rows, err := newCopyReader(stream, p.copy, tableColumns(p.session, sch, p.copy.table), c.settings.zone)
+	table := tableColumns(p.session, sch, p.copy.table)
+	rows, err := newCopyReader(stream, p.copy, table, c.settings.zone)
 	if err != nil {
 		return "", err
 	}
@@ -55,7 +57,9 @@ func (c *conn) copyIn(ctx context.Context, p *portal) (tag string, _ error) {
 		return "", err
 	}
 	defer c.release(copyInSize)
-	stream.request, req.Body = rows.request(), &csvBody{rows: rows}
+	body := newCheckedBody(&csvBody{rows: rows}, table)
+	defer body.spool.Close()
+	stream.request, req.Body = rows.request(), body
 	exact := tabular.Dialect{Delimiter: ',', Decimal: '.', Empty: tabular.EmptyText, ExactIDs: true, NullsKnown: true, Multiline: tabular.MultilineAlways}
 	if c.settings.zone.Name() != c.baseZone.Name() {
 		exact.Zone = c.settings.zone
@@ -65,6 +69,12 @@ func (c *conn) copyIn(ctx context.Context, p *portal) (tag string, _ error) {
 	loading := p.copy.loading
 	loading.Parts = c.partsOfTransaction()
 	req.Copy, req.Effects = &loading, p.copy.effects
+	// A later part of a transaction is compared with the earlier ones, which a dry run does not know.
+	if diff.HasEvents(sch, p.copy.table) && !req.Effects.DryRun && !loading.Again && c.tx.writes == 0 {
+		if err := body.check(ctx, p, req); err != nil {
+			return "", err
+		}
+	}
 	result, err := p.session.Ingest(ctx, req)
 	stored := result != nil && result.Rows > result.Rejected
 	if err != nil {

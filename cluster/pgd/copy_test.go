@@ -137,3 +137,14 @@ func TestCopyFindsThePlainFormOfAnID(t *testing.T) {
 	const ids = "COPY (SELECT id FROM contacts ORDER BY id) TO STDOUT"
 	c.script(ids, `CopyOutResponse "7\n" "8\n" "8.0\n" "a\n" "b\n" "b \n" "new \n" CopyDone COPY 7 Z:I`)
 }
+
+func TestCopyThatAsksCreatesNoColumn(t *testing.T) {
+	s := newServer(t, Config{})
+	s.local("TRACK sale FOR 'a' AT '2026-01-01' (amount = 5)")
+	c := s.connect()
+	const row = "a,2026-01-01,6,X\n"
+	c.copyIn("COPY sale FROM STDIN CSV HEADER", "contact,time,amount,coupon\n"+row, "ERROR:… Z:I")
+	c.copyIn("COPY sale (contact, time, amount, coupon) FROM STDIN CSV", row, "ERROR:… Z:I")
+	c.script("SELECT coupon FROM sale", "ERROR:… Z:I")
+	c.copyIn("COPY sale FROM STDIN CSV HEADER", "contact,time,amount,coupon\nb,2026-01-01,6,X\n", "… COPY 1 Z:I")
+}

@@ -22,6 +22,8 @@ type Copied struct {
 	Rejections  []Rejection    `json:"rejections,omitempty"` // the first ones
 	Compared    *Compared      `json:"compared,omitempty"`   // absent after a first load, and if AGAIN has stored all rows
 	Notes       []string       `json:"notes,omitempty"`
+	// Remarks has as data those Notes that repeat no other field.
+	Remarks []Remark `json:"remarks,omitempty"`
 
 	Reasons  []RejectedRows `json:"reasons,omitempty"` // of all rejected rows, the most frequent first
 	Triggers *Triggers      `json:"triggers,omitempty"`
@@ -29,6 +31,13 @@ type Copied struct {
 	Choices  []CopyChoice   `json:"choices,omitempty"`
 	// HeaderLine is the line with the names of the columns, if that was sought below a heading.
 	HeaderLine int `json:"header_line,omitempty"`
+}
+
+// Remark is a note without its advice on what to write into the statement.
+type Remark struct {
+	Code    string       `json:"code,omitempty"` // new_columns and renamed_columns tell what a dry run has in Columns
+	Text    string       `json:"text"`
+	Choices []CopyChoice `json:"choices,omitempty"`
 }
 
 // CopyChoice is an option of COPY that a message proposes.
@@ -91,4 +100,10 @@ type Rejection struct {
 	Line   int64  `json:"line"` // or the row's number in a format without lines
 	Column string `json:"column,omitempty"`
 	Reason string `json:"reason"`
+
+	// These are the reason as data, as far as it is known so; see tabular.Cause.
+	Code    string `json:"code,omitempty"`
+	Value   string `json:"value,omitempty"`
+	Type    string `json:"type,omitempty"`
+	Problem string `json:"problem,omitempty"`
 }

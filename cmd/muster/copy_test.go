@@ -305,7 +305,7 @@ func TestCopyCutOffTogether(t *testing.T) {
 }
 
 // TestCopyChangedFile holds that a positional load notices a file which changed after it was cut off, also in a block whose answer
-// was lost, and then reads it from its first row.
+// was lost, and asks before it reads it from its first row.
 func TestCopyChangedFile(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
@@ -321,7 +321,8 @@ func TestCopyChangedFile(t *testing.T) {
 		load := fmt.Sprintf("COPY seen FROM '%s' (contact = id, time = now(), n = n)", s.file(c.name+".csv", whole))
 		s.cutOff(load, 2)
 		s.file(c.name+".csv", c.text)
-		mustSay(t, s.run(exitOK, load), c.want, "has changed since a load of it was cut off")
+		mustSay(t, s.run(exitFailed, load), "has changed since a load of it was cut off", "accept = 'repeated_rows'")
+		mustSay(t, s.run(exitOK, load+" WITH (accept = 'repeated_rows')"), c.want, "has changed since a load of it was cut off")
 	}
 	// What the server was never told of may change: four blocks are announced at first at most.
 	long := contactsCSV(200_000)

@@ -38,7 +38,7 @@ func TestCopyThings(t *testing.T) {
 	}
 
 	stores := s.file("stores.ndjson", `{"store_id": "s1", "type": "outlet", "n": 1}`+"\n"+`{"store_id": "s2", "type": "mall"}`+"\n"+`{"store_id": "s1", "n": 2}`+"\n"+`{"store_id": "s3", "n": "x"}`)
-	if out := s.run(exitOK, fmt.Sprintf("COPY store FROM '%s' ON ERROR SKIP", stores)); !strings.Contains(out, "2 rows created") || !strings.Contains(out, "1 rejected") {
+	if out := s.run(exitOK, fmt.Sprintf("COPY store FROM '%s' WITH (accept = 'repeated_rows') ON ERROR SKIP", stores)); !strings.Contains(out, "2 rows created") || !strings.Contains(out, "1 rejected") {
 		t.Errorf("%s", out)
 	}
 	s.run(exitOK, "CREATE EVENT sale (store_id TEXT); TRACK sale FOR 'c1' (store_id = 's1')")

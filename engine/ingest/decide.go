@@ -152,6 +152,9 @@ func (im *Import) uses(p *write.MappingPlan, d *decision) []tabular.Use {
 		for _, i := range t.columns {
 			uses[i].Inferred = uses[i].Inferred || t.inferred || isNew
 			uses[i].Computed = uses[i].Computed || isComputed(t)
+			uses[i].GivesType = uses[i].GivesType || isNew && !isComputed(t) && !im.isConverted(t.name)
+			uses[i].Identifies = uses[i].Identifies || im.identifies(p, &t)
+			uses[i].JoinsIntegers = uses[i].JoinsIntegers || t.x == p.Key && im.joinsIntegers(p)
 		}
 		if d == nil && im.lacks(p, t.name) {
 			continue // its type is not known yet
@@ -188,6 +191,12 @@ func (im *Import) uses(p *write.MappingPlan, d *decision) []tabular.Use {
 		uses[i].Declared = !uses[i].Inferred
 	}
 	return uses
+}
+
+// identifies says whether a load asks about cells that a target would take for different ids, or for one.
+func (im *Import) identifies(p *write.MappingPlan, t *target) bool {
+	isID := t.x == p.Contact || t.x == p.Key || t.x == p.EventID || slices.Contains(im.cfg.Identifiers, t.name)
+	return im.cfg.Accepted != nil && isID
 }
 
 // formOf returns what is remembered of a target.
@@ -242,9 +251,7 @@ func (im *Import) draftTypes(d *decision, found []tabular.Finding) error {
 
 // observedForm returns the format that a target's columns reveal, or the zero Form if it adds nothing to the remembered one.
 func (im *Import) observedForm(d *decision, t *target, found []tabular.Finding) (shown schema.Form) {
-	isLookup := d.plan.Table != nil
-	mayWiden := t.inferred || isLookup && d.createsTable
-	if isLookup && !mayWiden || t.name == "" {
+	if t.name == "" {
 		return shown
 	}
 	for _, r := range t.readings {
@@ -252,7 +259,7 @@ func (im *Import) observedForm(d *decision, t *target, found []tabular.Finding) 
 			shown = shown.With(found[r.column].Shown(r.as))
 		}
 	}
-	shown = shown.With(im.layoutAnswer(d.plan, t))
+	shown = shown.With(im.answersFor(d.plan, t, im.answered))
 	if known := im.formOf(t); known.With(shown) == known {
 		return schema.Form{}
 	}

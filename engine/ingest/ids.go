@@ -30,7 +30,7 @@ func (t *mappedBatch) normaliseIDs() {
 		t.normaliseKeys()
 	}
 	if t.m.joinsIntegers {
-		t.countPaddedKeys()
+		t.settlePaddedKeys()
 	}
 	if t.ids == nil || t.m.plan.ByText || !t.needsNormalising() {
 		return
@@ -46,7 +46,7 @@ func (t *mappedBatch) normaliseIDs() {
 		}
 		id, mend, err := tabular.PlainID(cell)
 		if err != nil {
-			t.reject(i, t.columnOf(t.m.id), err.Error())
+			t.rejectFor(new(tabular.CauseOf(err)), i, t.columnOf(t.m.id), err.Error())
 		}
 		// If the column has real fractions, 12.0 may be a different id from 12.
 		if mend&tabular.MendDecimals != 0 && fractions {
@@ -107,11 +107,24 @@ var spelledInteger = regexp.MustCompile(`^ *-?(0|[1-9]\d*)([., ]\d+)* *$`)
 // paddedInteger matches such a code. It stays a text, because texts may point to it.
 var paddedInteger = regexp.MustCompile(`^0\d+$`)
 
-func (t *mappedBatch) countPaddedKeys() {
+// settlePaddedKeys takes the zeros away if they are declared to be padding, and otherwise counts these keys.
+func (t *mappedBatch) settlePaddedKeys() {
+	isPadding := t.b.Columns[t.m.key.column].Form.HasPadding()
+	var plain change.Strings
 	for i := range t.b.Rows {
-		if key := t.keys.Text(i); bytes.HasPrefix(key, []byte("0")) && paddedInteger.Match(key) {
+		key := t.keys.Text(i)
+		switch isPadded := bytes.HasPrefix(key, []byte("0")) && paddedInteger.Match(key); {
+		case isPadded && isPadding:
+			key = key[min(len(key)-len(bytes.TrimLeft(key, "0")), len(key)-1):]
+		case isPadded:
 			t.mended[paddedKeys].add(key)
 		}
+		if isPadding {
+			plain.Append(key)
+		}
+	}
+	if isPadding {
+		t.keys.Texts = plain
 	}
 }
 
@@ -162,7 +175,7 @@ func (t *mappedBatch) checkUnrounded(c *projection) {
 		from := &t.b.Columns[column]
 		for i := 0; (from.Untyped || from.Type.Kind == schema.KindText) && i < t.b.Rows; i++ {
 			if err := tabular.CheckUnrounded(from.Texts.At(i)); err != nil {
-				t.reject(i, from.Name, err.Error())
+				t.rejectFor(new(tabular.CauseOf(err)), i, from.Name, err.Error())
 			}
 		}
 	}
@@ -206,10 +219,14 @@ func (t *mappedBatch) checkIDs(c *projection, ids *change.Column) {
 		return
 	}
 	column, what := t.columnOf(c), t.keyLabel(c)
+	var ofEmpty *tabular.Cause
+	if c == t.m.id {
+		ofEmpty = &tabular.Cause{Code: tabular.CauseNoID}
+	}
 	for i := range t.b.Rows {
 		switch {
 		case ids.Op(i) != change.OpSet || len(ids.Text(i)) == 0:
-			t.reject(i, column, what+" is empty")
+			t.rejectFor(ofEmpty, i, column, what+" is empty")
 		case len(ids.Text(i)) > schema.MaxIDBytes:
 			t.reject(i, column, fmt.Sprintf("%s is longer than the %d bytes allowed", what, schema.MaxIDBytes))
 		case !utf8.Valid(ids.Text(i)):
@@ -230,4 +247,34 @@ func allValidIDs(ids *change.Column) bool {
 		}
 	}
 	return true
+}
+
+// IDColumn returns the column whose cells are the event ids as they are, once NeedsSurvey has seen a batch. isInteger says that they are
+// read as numbers on the way.
+func (im *Import) IDColumn() (column int, isInteger, ok bool) {
+	if im.outline == nil {
+		return 0, false, false
+	}
+	for x := im.outline.EventID; ; {
+		switch at := x.(type) {
+		case *plan.Prop:
+			return ColumnOf(at), isInteger, true
+		case *plan.Cast:
+			if kind := at.T.Kind; kind != schema.KindInt && kind != schema.KindText && kind != schema.KindKey {
+				return 0, false, false
+			}
+			isInteger = isInteger || at.T.Kind == schema.KindInt
+			x = at.X
+		default:
+			return 0, false, false
+		}
+	}
+}
+
+// MomentColumns returns the columns that give an event its contact and time, once NeedsSurvey has seen a batch.
+func (im *Import) MomentColumns() []int {
+	if im.outline == nil {
+		return nil
+	}
+	return slices.Concat(columnsUnder(im.outline.Contact), columnsUnder(im.outline.Time))
 }

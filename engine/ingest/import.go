@@ -32,7 +32,11 @@ type Config struct {
 	RejectsUndeclared bool
 	// OnlyNamed, unless nil, says which columns * leaves out.
 	OnlyNamed func(column string) bool
-	Options   func(*schema.Schema) bind.Options
+	// Accepted, unless nil, says that the caller can answer questions about the cells of identifying columns.
+	Accepted *tabular.Acceptance
+	// Identifiers are the properties that tell events apart, beside their contact and event_id.
+	Identifiers []string
+	Options     func(*schema.Schema) bind.Options
 	// Fit applies schema changes and returns the new schema. It must first wait until all previously mapped rows are written.
 	Fit  func(context.Context, []write.Field) (*schema.Schema, error)
 	Find Find // needed where the statement has BY
@@ -67,7 +71,7 @@ type Import struct {
 	grown    map[string]schema.Type // per field: the type that failed conversions need
 	grownBy  map[string]string      // per field: the last such value, with its line
 	denied   map[write.Field]bool   // schema changes that must not be requested again
-	answered string                 // see tabular.Batch.Answered
+	answered string                 // the tabular.Batch.Answered of all batches
 	report   reportState
 	matches  []Match // for the current batch; nil until resolved
 	ids      idFinder
@@ -298,7 +302,7 @@ func (im *Import) draftOfStream(ctx context.Context, b *tabular.Batch) (Result, 
 		return res, nil
 	}
 	im.addToSurvey(b)
-	if im.needsSurvey() {
+	if im.needsSurvey() || im.survey.HasDoubtfulIDs() {
 		im.decision = nil
 	}
 	res, err := im.mapWithWidening(ctx, b)

@@ -263,12 +263,15 @@ type mappedBatch struct {
 type badCell struct {
 	column, reason string
 	question       *diag.Question
-	filtered       bool // the row is not rejected, but left out by WHERE
+	cause          *tabular.Cause // may be nil
+	filtered       bool           // the row is not rejected, but left out by WHERE
 }
 
-func (t *mappedBatch) reject(row int, column, reason string) {
+func (t *mappedBatch) reject(row int, column, reason string) { t.rejectFor(nil, row, column, reason) }
+
+func (t *mappedBatch) rejectFor(cause *tabular.Cause, row int, column, reason string) {
 	if _, ok := t.bad[row]; !ok {
-		t.bad[row] = badCell{column: column, reason: plainReason(column, reason)}
+		t.bad[row] = badCell{column: column, reason: plainReason(column, reason), cause: cause}
 	}
 }
 
@@ -325,7 +328,9 @@ func (t *mappedBatch) checkObjects() {
 		}
 		for row, kind := range c.Kinds {
 			if kind == tabular.CellObjects {
-				t.reject(row, c.Name, "an array of objects has no place in a column; "+tabular.WayOfObjects(c.Name))
+				const problem = "an array of objects has no place in a column"
+				cause := &tabular.Cause{Problem: problem, Choices: []tabular.Choice{{Name: "each", Value: c.Name}}}
+				t.rejectFor(cause, row, c.Name, problem+"; "+tabular.WayOfObjects(c.Name))
 			}
 		}
 	}
@@ -478,7 +483,7 @@ func (t *mappedBatch) rejected() []tabular.RowError {
 	out := Unread(t.b)
 	for i := range t.b.Rows {
 		if bad, ok := t.bad[i]; ok && !bad.filtered {
-			out = append(out, tabular.RowError{Row: t.b.Row[i], Line: t.b.Line[i], Column: bad.column, Reason: bad.reason, Question: bad.question})
+			out = append(out, tabular.RowError{Row: t.b.Row[i], Line: t.b.Line[i], Column: bad.column, Reason: bad.reason, Question: bad.question, Cause: bad.cause})
 		}
 	}
 	sortByRow(out)

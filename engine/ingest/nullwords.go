@@ -18,17 +18,8 @@ const maxCountedColumns = 12
 type wordCount struct {
 	column string
 	cells  uint64
-	word   string   // of the first cell
-	line   int64    // of the first cell
-	words  []string // of all cells, each once; a form has only a few
-}
-
-func (c *wordCount) addWords(words ...string) {
-	for _, word := range words {
-		if !slices.Contains(c.words, word) {
-			c.words = append(c.words, strings.Clone(word))
-		}
-	}
+	word   string // of the first cell
+	line   int64  // of the first cell
 }
 
 // wordCounts has the columns in the order in which they were first counted.
@@ -43,7 +34,6 @@ func (w *wordCounts) add(more wordCounts) {
 	for _, c := range more {
 		if i := w.index(c.column); i >= 0 {
 			(*w)[i].cells += c.cells
-			(*w)[i].addWords(c.words...)
 		} else {
 			*w = append(*w, c)
 		}
@@ -68,21 +58,6 @@ func (w wordCounts) String() string {
 	return strings.Join(parts, ", ")
 }
 
-// options returns the options that would declare the words which are not declared yet.
-func (w wordCounts) options(declared []string) string {
-	var options []string
-	for _, c := range w {
-		for _, word := range c.words {
-			option := "null = " + phrase.Text(word)
-			// Several columns may have the same word.
-			if !slices.Contains(declared, word) && !slices.Contains(options, option) {
-				options = append(options, option)
-			}
-		}
-	}
-	return strings.Join(options, ", ")
-}
-
 // nullWords records how null markers were interpreted.
 type nullWords struct {
 	nulled wordCounts
@@ -94,19 +69,16 @@ func (n *nullWords) add(more nullWords) {
 	n.kept.add(more.kept)
 }
 
-// notices takes the words that the option null has named.
-func (n *nullWords) notices(declared []string) (notes []tabular.Notice) {
+func (n *nullWords) notices() (notes []tabular.Notice) {
 	if len(n.nulled) > 0 {
-		note := tabular.Notice{Topic: tabular.Outcome, Text: "read as null: " + n.nulled.String()}
-		if options := n.nulled.options(declared); options != "" {
-			note.Topic = tabular.TopicNulls
-			note.Remedies = []string{"WITH (" + options + ")"}
-		}
-		notes = append(notes, note)
+		notes = append(notes, tabular.Notice{Text: "read as null: " + n.nulled.String()})
 	}
 	if len(n.kept) > 0 {
-		text := fmt.Sprintf("taken as texts: %s; if that stands for no value, say null = '%s'", n.kept, n.kept[0].word)
-		notes = append(notes, tabular.Notice{Topic: tabular.Outcome, Text: text})
+		word := n.kept[0].word
+		notes = append(notes, tabular.Notice{
+			Text: "taken as texts: " + n.kept.String(), Advice: "if that stands for no value, say null = " + phrase.Text(word),
+			Choices: []tabular.Choice{{Name: "null", Value: word}},
+		})
 	}
 	return notes
 }
@@ -142,7 +114,6 @@ func (t *mappedBatch) countNullWords(target *projection, values *change.Column) 
 
 func (c *wordCount) count(from *tabular.Column, row int, line int64) {
 	word := strings.Trim(string(from.Texts.At(row)), " ")
-	c.addWords(word)
 	if c.cells == 0 {
 		c.column = from.Name
 		c.word = strings.Clone(word)

@@ -3,6 +3,7 @@ package ingest
 import (
 	"cmp"
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 
@@ -26,12 +27,18 @@ func (im *Import) checkAmbiguity(d *decision, found []tabular.Finding) error {
 			return im.ambiguityError(doubt, im.questionOf(d, "", doubt, found))
 		}
 	}
+	for i := 0; im.cfg.Accepted != nil && i < len(found); i++ {
+		if doubt := found[i].SettleIDs(im.cfg.Accepted); doubt != nil {
+			return im.ambiguityError(doubt, im.questionOf(d, "", doubt, found))
+		}
+	}
 	for _, t := range im.allTargets(d.plan) {
 		if im.cfg.Skips && (im.cfg.Stmt.File == nil || !im.lacks(d.plan, t.name)) {
 			continue
 		}
 		for _, r := range t.readings {
-			if doubt := found[r.column].Doubt(r.as); doubt != nil {
+			// Once the field exists, a stray cell only rejects its row.
+			if doubt := found[r.column].Doubt(r.as); doubt != nil && (doubt.Code != tabular.QuestionStrayCells || im.lacks(d.plan, t.name)) {
 				return im.ambiguityError(doubt, im.questionOf(d, t.name, doubt, found))
 			}
 		}
@@ -79,6 +86,9 @@ func (im *Import) questionOf(d *decision, field string, doubt *tabular.Doubt, fo
 			a.Value = cmp.Or(a.Value, im.sch.ZoneName())
 			answer.Options = optionsOf(a, q.Columns, found, isShared || doubt.Code == tabular.QuestionSetSeparator)
 		}
+		if has, _ := im.sch.TypeOf(im.cfg.Stmt.Target.Name, field); a.Type.Storable() && a.Option == "" && has == a.Type {
+			continue // it would change nothing
+		}
 		if a.Type.Storable() {
 			answer = im.declaring(answer, d.plan, field, doubt.Column, a.Type)
 		}
@@ -110,7 +120,7 @@ func (im *Import) declaring(answer diag.Answer, p *write.MappingPlan, field, col
 		return diag.Answer{}
 	case p.Table == nil:
 		answer.Statement = im.declaration(p, field, t)
-	case t.Numeric(), !p.Table.Inferred && !im.outline.NewTable:
+	case t.Kind != schema.KindText && t.Kind != schema.KindSet, !p.Table.Inferred && !im.outline.NewTable:
 		return diag.Answer{}
 	default:
 		answer.Options = strings.TrimSuffix(tabular.TypeOption(column, t)+", "+answer.Options, ", ")
@@ -141,6 +151,9 @@ func (im *Import) rowQuestions(d *decision, found []tabular.Finding) func(*proje
 		for _, column := range c.sources {
 			if column >= len(found) {
 				continue
+			}
+			if strays := found[column].Asks(tabular.QuestionStrayCells); strays != nil && code == QuestionOtherType {
+				return im.questionOf(d, c.name, strays, found)
 			}
 			if code == QuestionOtherType {
 				return im.questionOfType(d, c.name, found[column].Name)
@@ -201,11 +214,11 @@ type askedQuestion struct {
 	code diag.QuestionCode
 }
 
-// checkLines records what a batch has declared about lines of totals. Unless bad rows are skipped, it returns the first question
+// checkLines records what a batch has declared about its lines and quotes. Unless bad rows are skipped, it returns the first question
 // about such a line as an error, so that a survey raises it before any row is written.
 func (im *Import) checkLines(b *tabular.Batch) error {
-	if b.Answered != "" && b.Answered != im.answered {
-		im.answered = b.Answered
+	if all := (schema.Form{Answers: im.answered}).With(schema.Form{Answers: b.Answered}).Answers; all != im.answered {
+		im.answered = all
 		im.decision = nil
 	}
 	for _, bad := range b.RowErrors {
@@ -216,20 +229,51 @@ func (im *Import) checkLines(b *tabular.Batch) error {
 	return nil
 }
 
-// layoutAnswer returns what a target is to remember about the file's lines. A table has no form of its own, so the first field of
-// the mapping keeps the answer, and any field that has an earlier one.
-func (im *Import) layoutAnswer(p *write.MappingPlan, t *target) schema.Form {
-	name, _, _ := strings.Cut(im.answered, "=")
-	if im.answered == "" || t.name != im.allTargets(p)[0].name && im.formOf(t).Answer(name) == "" {
-		return schema.Form{}
+// answersFor returns those of some answers about a whole table that a target is to keep. A table has no form of its own, so the first field
+// of the mapping keeps them, and any field that has an earlier answer of the same name.
+func (im *Import) answersFor(p *write.MappingPlan, t *target, answers string) (kept schema.Form) {
+	if answers == "" {
+		return kept
 	}
-	return schema.Form{Answers: im.answered}
+	for line := range strings.SplitSeq(answers, "\n") {
+		name, _, _ := strings.Cut(line, "=")
+		if t.name == im.allTargets(p)[0].name || im.formOf(t).Answer(name) != "" {
+			kept = kept.With(schema.Form{Answers: line})
+		}
+	}
+	return kept
+}
+
+// FieldsOfAnswers returns the changes that store some lines of schema.Form.Answers with the table of the last batch.
+func (im *Import) FieldsOfAnswers(answers string) []write.Field {
+	p := im.Plan()
+	if p == nil || answers == "" {
+		return nil
+	}
+	var fields []write.Field
+	for _, t := range im.allTargets(p) {
+		if form := im.answersFor(p, &t, answers); t.name != "" && form.Answers != "" {
+			fields = append(fields, write.Field{Name: t.name, Form: form})
+		}
+	}
+	if len(fields) == 0 && im.cfg.Stmt.Target.Name == bind.ContactsTable { // the rows have only ids
+		fields = append(fields, write.Field{Name: "created_at", Form: schema.Form{Answers: answers}})
+	}
+	// The mapping may lack the field that holds an earlier answer, which would then still count.
+	for name, form := range FormsOf(im.sch, im.cfg.Stmt.Target.Name) {
+		for line := range strings.SplitSeq(answers, "\n") {
+			if key, _, _ := strings.Cut(line, "="); form.Answer(key) != "" && !Sets(p, name) {
+				fields = append(fields, write.Field{Name: name, Form: schema.Form{Answers: line}})
+			}
+		}
+	}
+	return fields
 }
 
 // ReadInto adds to the options of a reader what it must know of a statement's target to tell rows from totals.
 func ReadInto(opt tabular.Options, sch *schema.Schema, stmt *ast.CopyFrom) tabular.Options {
 	table := stmt.Target.Name
-	opt.Remembered = func(name string) string { return storedAnswer(sch, table, name) }
+	opt.Remembered = StoredAnswers(sch, table)
 	event, exists := sch.Event(table)
 	if _, isLookup := sch.Table(table, false); isLookup || table == bind.ContactsTable || exists && event.Object {
 		return opt
@@ -247,22 +291,45 @@ func ReadInto(opt tabular.Options, sch *schema.Schema, stmt *ast.CopyFrom) tabul
 	return opt
 }
 
-// storedAnswer returns what an earlier load into a table has declared under a name, or "".
-func storedAnswer(sch *schema.Schema, table, name string) (answer string) {
-	if event, ok := sch.Event(table); ok {
-		answer = event.TimeForm.Answer(name)
-		for _, p := range event.Props {
-			answer = cmp.Or(answer, p.Form.Answer(name))
-		}
-	} else if lookup, ok := sch.Table(table, false); ok {
-		for _, c := range lookup.Columns {
-			answer = cmp.Or(answer, c.Form.Answer(name))
-		}
-	} else if table == bind.ContactsTable {
-		answer = sch.CreatedForm.Answer(name)
-		for _, a := range sch.Attrs {
-			answer = cmp.Or(answer, a.Form.Answer(name))
+// FormsOf yields the fields of a table, each with its form. The time of events and created_at are not among them.
+func FormsOf(sch *schema.Schema, table string) iter.Seq2[string, schema.Form] {
+	return func(yield func(string, schema.Form) bool) {
+		event, isEvent := sch.Event(table)
+		lookup, isLookup := sch.Table(table, false)
+		switch {
+		case table == bind.ContactsTable:
+			for i := range sch.Attrs {
+				if !yield(sch.Attrs[i].Name, sch.Attrs[i].Form) {
+					return
+				}
+			}
+		case isEvent:
+			for i := range event.Props {
+				if !yield(event.Props[i].Name, event.Props[i].Form) {
+					return
+				}
+			}
+		case isLookup:
+			for i := range lookup.Columns {
+				if !yield(lookup.Columns[i].Name, lookup.Columns[i].Form) {
+					return
+				}
+			}
 		}
 	}
-	return answer
+}
+
+// StoredAnswers returns the lines of schema.Form.Answers that earlier loads have left anywhere in a table.
+func StoredAnswers(sch *schema.Schema, table string) (lines string) {
+	if event, isEvent := sch.Event(table); isEvent {
+		lines = event.TimeForm.Answers
+	} else if table == bind.ContactsTable {
+		lines = sch.CreatedForm.Answers
+	}
+	for _, form := range FormsOf(sch, table) {
+		if form.Answers != "" {
+			lines += "\n" + form.Answers
+		}
+	}
+	return lines
 }

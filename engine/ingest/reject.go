@@ -9,14 +9,16 @@ import (
 )
 
 // Reject moves rows from r.Part to r.Rejected. reasons is keyed by the row's index in the part.
-func (r *Result) Reject(b *tabular.Batch, reasons map[int]string) {
+func (r *Result) Reject(b *tabular.Batch, reasons map[int]string) { r.rejectFor(nil, b, reasons) }
+
+func (r *Result) rejectFor(cause *tabular.Cause, b *tabular.Batch, reasons map[int]string) {
 	if len(reasons) == 0 {
 		return
 	}
 	rejected := slices.Clone(r.Rejected)
 	for inPart, i := range r.Kept(b) {
 		if reason := reasons[inPart]; reason != "" {
-			rejected = append(rejected, tabular.RowError{Row: b.Row[i], Line: b.Line[i], Reason: reason})
+			rejected = append(rejected, tabular.RowError{Row: b.Row[i], Line: b.Line[i], Reason: reason, Cause: cause})
 			r.Refused++
 		}
 	}

@@ -26,7 +26,7 @@ type Report struct {
 	Renamed []write.Renamed
 	LeftOut []string // Notes say why
 	Notes   []string
-	Notices []tabular.Notice // the Notes with their topics, and the silent guesses
+	Notices []tabular.Notice // the Notes as data
 }
 
 // reportState accumulates what the report needs across decisions and batches.
@@ -57,9 +57,7 @@ func (im *Import) Report() Report {
 	p := im.decision.plan
 	r.Renamed = slices.Clone(p.Renamed)
 	r.LeftOut = slices.Clone(p.LeftOut)
-	for _, note := range p.Notes {
-		r.Notices = append(r.Notices, tabular.Notice{Topic: topicOfMappingNote(p, note), Text: note})
-	}
+	r.Notices = tabular.NoticesOf(p.Notes...)
 	if im.report.beside != "" {
 		text := fmt.Sprintf("%s is a new event type; the base also has %s", phrase.Name(im.cfg.Stmt.Target.Name), phrase.Name(im.report.beside))
 		r.Notices = append(r.Notices, tabular.Notice{Text: text})
@@ -69,21 +67,13 @@ func (im *Import) Report() Report {
 	}
 	r.Notices = slices.Concat(
 		r.Notices,
-		tabular.TopicFormats.Notices(im.notesOnTextComparisons()...),
-		tabular.TopicFormats.Notices(im.notesOnMidnights()...),
+		tabular.NoticesOf(im.notesOnTextComparisons()...),
+		tabular.NoticesOf(im.notesOnMidnights()...),
 		im.report.mended.notices(),
-		im.report.nullWords.notices(im.cfg.Dialect.Nulls),
+		im.report.nullWords.notices(),
 	)
 	r.Notes = tabular.TextsOf(r.Notices)
 	return r
-}
-
-// topicOfMappingNote classifies one of write.MappingPlan.Notes. Nothing is lost by leaving out an empty column.
-func topicOfMappingNote(p *write.MappingPlan, note string) tabular.Topic {
-	if slices.Contains(p.NotesOnEmpty, note) {
-		return tabular.Outcome
-	}
-	return tabular.TopicUnusedColumns
 }
 
 // Drafted returns the fields that the batches of Draft would create, and those that they would widen.
@@ -142,15 +132,17 @@ const (
 	unmendedKeys
 )
 
-var repairNotes = [...]struct{ noun, says string }{
-	blankIDs:   {"id", "the blanks round %s such as %s were left out; ids = 'exact' takes them as they are written"},
-	decimalIDs: {"id", "the decimals of %s such as %s were left out; ids = 'exact' takes them as they are written"},
-	groupedIDs: {"id", "the marks in %s such as %s were kept; if they stand between thousands, these are other contacts than those without them"},
-	unmendedIDs: {"id", "the decimals or blanks of %s such as %s were kept, unless the contact has that number without decimals; " +
+const keepExact = "ids = 'exact' takes them as they are written"
+
+var repairNotes = [...]struct{ noun, says, advice string }{
+	blankIDs:   {"id", "the blanks round %s such as %s were left out", keepExact},
+	decimalIDs: {"id", "the decimals of %s such as %s were left out", keepExact},
+	groupedIDs: {"id", "the marks in %s such as %s were kept; if they stand between thousands, these are other contacts than those without them", ""},
+	unmendedIDs: {"id", "the decimals or blanks of %s such as %s were kept, unless the contact has that number without decimals",
 		"to leave them out, map the id with CAST(CAST(… AS INT) AS TEXT) or trim(…)"},
-	integerKeys:  {"key", "the spelling of %s such as %s became that of a plain integer; ids = 'exact' takes them as they are written"},
-	paddedKeys:   {"key", "the leading zeros of %s such as %s were kept, so no INT finds these rows; to join them, map the key with CAST(… AS INT)"},
-	unmendedKeys: {"key", "the decimals or blanks of %s such as %s were kept, so no INT finds these rows; to join them, map the key with CAST(… AS INT)"},
+	integerKeys:  {"key", "the spelling of %s such as %s became that of a plain integer", keepExact},
+	paddedKeys:   {"key", "the leading zeros of %s such as %s were kept, so no INT finds these rows", "to join them, map the key with CAST(… AS INT)"},
+	unmendedKeys: {"key", "the decimals or blanks of %s such as %s were kept, so no INT finds these rows", "to join them, map the key with CAST(… AS INT)"},
 }
 
 type repairCounts [len(repairNotes)]repairCount
@@ -175,9 +167,14 @@ func (t *repairCounts) add(more repairCounts) {
 
 func (t *repairCounts) notices() (out []tabular.Notice) {
 	for i, note := range repairNotes {
-		if t[i].n > 0 {
-			out = append(out, tabular.Notice{Topic: tabular.TopicIDs, Text: fmt.Sprintf(note.says, phrase.Counted(t[i].n, note.noun), t[i].example)})
+		if t[i].n == 0 {
+			continue
 		}
+		n := tabular.Notice{Text: fmt.Sprintf(note.says, phrase.Counted(t[i].n, note.noun), t[i].example), Advice: note.advice}
+		if note.advice == keepExact {
+			n.Choices = []tabular.Choice{{Name: "ids", Value: "exact"}}
+		}
+		out = append(out, n)
 	}
 	return out
 }

@@ -71,7 +71,7 @@ func (t *mappedBatch) unstored(cols []change.Column) []Unstored {
 	return []Unstored{u}
 }
 
-// RejectKeepingOptOuts is Reject that adds the rows to Unstored.
+// RejectKeepingOptOuts is Reject for suppressed rows. It adds them to Unstored.
 func (r *Result) RejectKeepingOptOuts(b *tabular.Batch, reasons map[int]string) {
 	if contacts, isContacts := r.Part.(*change.Upsert); isContacts && len(reasons) > 0 && !contacts.OnlyNew {
 		var u Unstored
@@ -85,7 +85,7 @@ func (r *Result) RejectKeepingOptOuts(b *tabular.Batch, reasons map[int]string) 
 		u.Part = change.Pick(contacts, rows)
 		r.Unstored = append(r.Unstored, u)
 	}
-	r.Reject(b, reasons)
+	r.rejectFor(&tabular.Cause{Code: tabular.CauseSuppressed}, b, reasons)
 }
 
 // putReadable adds a value to the last row, unless it is null or unfit for a write.

@@ -1,6 +1,7 @@
 package ingest
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -49,7 +50,7 @@ func (t *mappedBatch) converted(c *projection) change.Column {
 	for _, e := range errs {
 		_, wasRejected := t.bad[e.Row]
 		if e.Asks != "" { // no type widens for a value that is in doubt
-			t.reject(e.Row, from.Name, e.Reason)
+			t.rejectFor(t.causeOf(tabular.CauseTwoReadings, c, e), e.Row, from.Name, e.Reason)
 			if !wasRejected {
 				t.ask(e.Row, c, e.Asks)
 			}
@@ -65,13 +66,25 @@ func (t *mappedBatch) converted(c *projection) change.Column {
 		reason := t.recordMisfit(c, holds, e.Reason, e.Row, scalar.Of(v))
 		wasRounded := t.roundCell(c, from, e.Row, &col)
 		if !wasRounded {
-			t.reject(e.Row, from.Name, reason)
+			t.rejectFor(t.causeOf(tabular.CauseWrongType, c, e), e.Row, from.Name, reason)
 		}
 		if !wasRounded && !wasRejected && holds == c.typ {
 			t.ask(e.Row, c, QuestionOtherType)
 		}
 	}
 	return col
+}
+
+// causeOf describes a cell that could not be converted.
+func (t *mappedBatch) causeOf(code tabular.CauseCode, c *projection, e tabular.CellError) *tabular.Cause {
+	const mostRunes = 100
+	cause := tabular.CauseOf(e.Err)
+	cause.Code, cause.Type = code, c.typ
+	cause.Problem = cmp.Or(cause.Problem, e.Err.Error())
+	if v := t.b.Columns[c.column].Value(e.Row, t.m.env.Zone); !v.Null() {
+		cause.Value = fmt.Sprintf("%.*s", mostRunes, scalar.AppendText(nil, v))
+	}
+	return &cause
 }
 
 // widenedFor returns the narrowest type in the family of have that holds both v and the values of have.

@@ -73,15 +73,15 @@ func (t *mappedBatch) takeMatches() {
 		if _, bad := t.bad[i]; bad || m.ID != "" {
 			continue
 		}
-		who := noContactHas
+		who, cause := noContactHas, &tabular.Cause{Code: tabular.CauseNoContact, Value: string(t.ids.Text(i))}
 		if m.Several {
-			who = severalContactsHave
+			who, cause.Code = severalContactsHave, tabular.CauseSeveralContacts
 		}
 		reason := who + t.keyLabel(t.m.id) + " " + scalar.Quote(string(t.ids.Text(i)))
 		if t.m.plan.CreateMissing && !m.Several {
 			reason += ", and none can be made of it: it is no address"
 		}
-		t.reject(i, t.columnOf(t.m.id), reason)
+		t.rejectFor(cause, i, t.columnOf(t.m.id), reason)
 	}
 	t.ids.Texts = ids
 }

@@ -65,9 +65,10 @@ type Column struct {
 	Codes []uint32
 	Dict  change.Strings
 
-	quotedMarkers rowSet // of a CSV column: NULL or its like in quotes
-	markedDigits  bool   // of a CSV column: a cell of digits has had the mark of a text, as in '10115
-	fractions     rowSet // of a workbook: numbers with decimals, as opposed to texts that look so
+	quotedMarkers  rowSet // of a CSV column: NULL or its like in quotes
+	markedDigits   bool   // of a CSV column: a cell of digits has had the mark of a text, as in '10115
+	emptyIsGuessed bool   // of a CSV column: no option says what "" is
+	fractions      rowSet // of a workbook: numbers with decimals, as opposed to texts that look so
 
 	unscaled bool      // a DECIMAL whose file declares no usable scale
 	own      []ownCell // by row, up to the last that has one; see OpenScale
@@ -115,6 +116,7 @@ type RowError struct {
 	Column   string
 	Reason   string
 	Question *diag.Question // if the row has several readings, and an answer would let it in
+	Cause    *Cause         // may be nil
 }
 
 // Where names the place of the row: its line where the file has lines, else its number.
@@ -153,7 +155,7 @@ type Batch struct {
 	RowErrors []RowError
 	Hash      uint64 // of the decoded content: independent of compression, row groups and encodings
 	Full      bool   // it has ended at BatchRows or BatchBytes, so more rows may follow
-	// Answered is what an option has declared about a line of this batch or an earlier one, as a line of schema.Form.Answers.
+	// Answered is what options have declared about the lines and quotes of the file so far, as lines of schema.Form.Answers.
 	Answered string
 
 	// Each is the array whose elements the rows are (Dialect.Each), and Element has each row's position in it, from 0. Otherwise both
@@ -254,7 +256,7 @@ func (b *Batch) addRow(line int64) {
 
 // addError records a rejected row. raw goes into the batch's hash.
 func (b *Batch) addError(line int64, column, reason string, raw []byte) {
-	b.RowErrors = append(b.RowErrors, RowError{Row: b.First + int64(b.Source), Line: line, Column: column, Reason: reason})
+	b.RowErrors = append(b.RowErrors, RowError{Row: b.First + int64(b.Source), Line: line, Column: column, Reason: reason, Cause: causeOfFault(reason)})
 	_, _ = b.rejectedHash.Write(raw)
 	b.Source++
 }

@@ -24,6 +24,9 @@ const (
 	optionTypes      = "types"
 )
 
+// optionNull may name a column as these do.
+const optionNull = "null"
+
 // The values of the options in declared.
 const (
 	yearsArePast       = "past"
@@ -47,7 +50,7 @@ func (o columnOption) isFor(column string) bool {
 // setCellOption is Set for one of these options.
 func (d *Dialect) setCellOption(option, value string) error {
 	var f Form
-	if i := strings.LastIndexByte(value, '='); i > 0 && i < len(value)-1 && strings.ContainsFunc(value[:i], isLetterOrDigit) {
+	if i := endOfColumn(value); i > 0 {
 		o := columnOption{strings.TrimSpace(value[:i]), option, value[i+1:]}
 		if option != optionSets { // a blank may separate values
 			o.value = strings.TrimSpace(o.value)
@@ -68,6 +71,14 @@ func (d *Dialect) setCellOption(option, value string) error {
 	return nil
 }
 
+// endOfColumn returns where the name of a column ends in the value of an option, or 0 if it names none.
+func endOfColumn(value string) int {
+	if i := strings.LastIndexByte(value, '='); i > 0 && i < len(value)-1 && strings.ContainsFunc(value[:i], isLetterOrDigit) {
+		return i
+	}
+	return 0
+}
+
 func isLetterOrDigit(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }
 
 // set applies one of these options.
@@ -83,6 +94,8 @@ func (f *Form) set(option, value string) (err error) {
 			return fmt.Errorf("the decimal mark is '.' or ',', not %q", value)
 		}
 		f.Mark = markOf(value[0])
+	case optionNull:
+		f.readAsNull(value)
 	case optionTimezone:
 		f.Zone, err = calendar.Load(value)
 	case optionSets:

@@ -202,15 +202,21 @@ func (c *Chain) endFile() {
 		notes = append(notes, c.current.HeaderNotice("its only line was taken for the names of the columns"))
 	}
 	for _, note := range notes {
-		if len(c.notes) >= mostNotes {
+		// A load must learn of each guess, however many notes came before.
+		isNewGuess := note.Guess != nil && !slices.ContainsFunc(c.notes, func(n Notice) bool {
+			return n.Guess != nil && n.Guess.Question.Code == note.Guess.Question.Code && n.Guess.Subject == note.Guess.Subject
+		})
+		if len(c.notes) >= mostNotes && !isNewGuess {
 			c.moreNotes++
-			note.Silent = true
+			continue
 		}
-		// A strict load must learn of each topic, however many notes came before.
-		if !note.Silent || !slices.ContainsFunc(c.notes, func(n Notice) bool { return n.Topic == note.Topic }) {
-			note.Text = c.paths[len(c.firstRows)-1] + ": " + note.Text
-			c.notes = append(c.notes, note)
+		file := c.paths[len(c.firstRows)-1] + ": "
+		note.Text = file + note.Text
+		if note.Guess != nil {
+			note.Guess = new(*note.Guess)
+			note.Guess.Problem = file + note.Guess.Problem
 		}
+		c.notes = append(c.notes, note)
 	}
 	c.doneSize += c.current.size
 	_ = c.Close() // it was only read
@@ -339,10 +345,10 @@ func (c *Chain) Unfilled(names []string) []string {
 // Notes returns those of the files that were read to their ends.
 func (c *Chain) Notes() []string { return TextsOf(c.Notices()) }
 
-// Notices is Notes with their topics.
+// Notices is Notes as data.
 func (c *Chain) Notices() []Notice {
 	if c.moreNotes > 0 {
-		return append(slices.Clip(c.notes), Notice{Topic: Outcome, Text: fmt.Sprintf("and %d notes on further files", c.moreNotes)})
+		return append(slices.Clip(c.notes), Notice{Text: fmt.Sprintf("and %d notes on further files", c.moreNotes)})
 	}
 	return c.notes
 }

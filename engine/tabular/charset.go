@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
+	"unicode/utf16"
 	"unicode/utf8"
 
 	"golang.org/x/text/encoding"
@@ -16,6 +17,7 @@ import (
 // of these sequences, which are no UTF-8, so that its row is rejected if its column is read.
 var (
 	markUndefined = []byte("\xff\xfe\xff") // for bytes that the encoding does not have
+	markDamaged   = []byte("\xff\xfc\xff") // for half of a character of UTF-16
 	markUTF8      = []byte("\xff\xfd\xff") // for a character of a line that is in UTF-8 instead
 )
 
@@ -24,11 +26,20 @@ func misencoded(text []byte) string {
 	switch {
 	case bytes.Contains(text, markUTF8):
 		return "the text is UTF-8 and not in the declared encoding; leave the option out, or if other lines need it, export all rows in one encoding"
+	case bytes.Contains(text, markDamaged):
+		return "the text is damaged UTF-16: half of a character is missing; export the file again"
 	case bytes.Contains(text, markUndefined):
 		return "the text has bytes that the declared encoding does not have; declare the right one, or save the file as UTF-8"
 	}
-	return "the text is not UTF-8; save the file as UTF-8, or say its encoding, as in encoding = 'windows-1252'"
+	return notUTF8 + "; " + sayEncoding
 }
+
+const (
+	notUTF8     = "the text is not UTF-8"
+	sayEncoding = "save the file as UTF-8, or say its encoding, as in encoding = 'windows-1252'"
+)
+
+var commonEncoding = Choice{"encoding", "windows-1252"}
 
 // decoder converts a stream in a declared encoding to UTF-8, line by line.
 type decoder struct {
@@ -119,4 +130,53 @@ func (d *decoder) isUTF8(line []byte) bool {
 		_, has := singleBytes.EncodeRune(r)
 		return has && r >= utf8.RuneSelf
 	})
+}
+
+// utf16Decoder converts UTF-16 to UTF-8. That of the library writes U+FFFD for damage, which a file may have as a character too.
+type utf16Decoder struct {
+	transform.NopResetter
+	isBigEndian bool
+}
+
+// Transform is part of transform.Transformer.
+func (d utf16Decoder) Transform(dst, src []byte, atEOF bool) (written, read int, _ error) {
+	for read < len(src) {
+		if len(dst)-written < utf8.UTFMax {
+			return written, read, transform.ErrShortDst
+		}
+		rest := src[read:]
+		if len(rest) < 4 && !atEOF && (len(rest) < 2 || utf16.IsSurrogate(d.unit(rest))) {
+			return written, read, transform.ErrShortSrc
+		}
+		r, size := d.first(rest)
+		if r < 0 {
+			written += copy(dst[written:], markDamaged)
+		} else {
+			written += utf8.EncodeRune(dst[written:], r)
+		}
+		read += size
+	}
+	return written, read, nil
+}
+
+// first returns the first character of a text and its bytes. The character is -1 if it is damaged.
+func (d utf16Decoder) first(text []byte) (r rune, size int) {
+	switch {
+	case len(text) < 2:
+		return -1, len(text)
+	case !utf16.IsSurrogate(d.unit(text)):
+		return d.unit(text), 2
+	case len(text) >= 4:
+		if pair := utf16.DecodeRune(d.unit(text), d.unit(text[2:])); pair != utf8.RuneError {
+			return pair, 4
+		}
+	}
+	return -1, 2
+}
+
+func (d utf16Decoder) unit(text []byte) rune {
+	if d.isBigEndian {
+		return rune(text[0])<<8 | rune(text[1])
+	}
+	return rune(text[1])<<8 | rune(text[0])
 }

@@ -3,6 +3,7 @@ package tabular
 import (
 	"strings"
 	"testing"
+	"testing/iotest"
 )
 
 // TestDeclaredEncodingMayBeWrong: a row is rejected, and never garbled, if its bytes contradict the option.
@@ -73,5 +74,21 @@ func accentsApartIn(t *testing.T, in string, format Format, encoding string, wan
 	city, _ := b.Column("city")
 	if got := [2]string{r.Apart(), string(city.Texts.At(0))}; got != want {
 		t.Errorf("%s: %q, want %q", encoding, got, want)
+	}
+}
+
+func TestDamagedUTF16IsRejected(t *testing.T) {
+	const header, damaged = "\xff\xfen\x00\n\x00", "damaged UTF-16"
+	for rows, want := range map[string]string{
+		"a\x00\x3d\xd8\x00\xde\n\x00": `"a😀"`,
+		"a\x00\xfd\xff\n\x00":         "\"a\uFFFD\"", // the file has that character
+		"a\x00\x3d\xd8\n\x00":         damaged,
+		"a\x00\x00\xdeb\x00\n\x00":    damaged,
+		"a\x00b":                      damaged,
+	} {
+		got, err := dump(iotest.OneByteReader(strings.NewReader(header+rows)), Options{Format: CSV})
+		if err != nil || !strings.Contains(got, want) {
+			t.Errorf("%q is read as %s, %v; want %s", rows, got, err, want)
+		}
 	}
 }

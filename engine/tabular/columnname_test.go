@@ -11,7 +11,7 @@ func TestZonesInNames(t *testing.T) {
 		"Date (PST)": pacific, "date (pst)": pacific, "created_pst": pacific, "orderedJst": "+09:00", "Time EST": eastern, "DATE [EST]": eastern,
 		"Lieferung (Ist)": "", "Visit (cat)": "", "Visit (CAT)": "+02:00",
 		"Date (America/New_York)": "America/New_York", "Time Europe/Paris": "Europe/Paris", "Time (+05:30)": "+05:30", "Time (GMT+2)": "+02:00",
-		"Date (CST)": "?America/Chicago Asia/Shanghai America/Havana", "delivery_est": "?America/New_York -05:00", "Sent (Pacific Time)": "?America/Los_Angeles", "Sent (ET)": "?America/New_York",
+		"Date (CST)": "?America/Chicago Asia/Shanghai America/Havana", "delivery_est": "", "Delivery (est)": "", "created_at_est": "?America/New_York -05:00", "Sent (Pacific Time)": "?America/Los_Angeles", "Sent (ET)": "?America/New_York",
 		"est_delivery": "", "cat": "", "Date (dd/mm/yyyy)": "", "Date/Time": "", "name_pt": "", "time": "", "()": "", "": "",
 	} {
 		zone, candidates, isSeasonal := zoneInName(name)

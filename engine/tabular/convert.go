@@ -21,6 +21,7 @@ type CellError struct {
 	Row    int               // index in the batch
 	Reason string            // such as `column amount: "12,5" is not a number`
 	Asks   diag.QuestionCode // if the cell has several readings
+	Err    error             // of which Reason tells
 }
 
 // Convert returns the first rows cells of a column as values of a type, with OpNull for nulls and OpSkip for cells with an
@@ -140,7 +141,7 @@ func (cv *converter) row(i int) {
 	}
 	if err != nil {
 		op = change.OpSkip
-		cv.errs = append(cv.errs, CellError{i, "column " + cv.in.Name + ": " + err.Error(), QuestionOf(err)})
+		cv.errs = append(cv.errs, CellError{i, "column " + cv.in.Name + ": " + err.Error(), QuestionOf(err), err})
 	}
 	if op != change.OpSet {
 		cv.empty()

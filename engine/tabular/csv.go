@@ -44,8 +44,11 @@ type csvReader struct {
 	hidden      occurrences // rows that a workbook does not show
 	merged      occurrences // cells of a workbook
 	keptEscapes occurrences // cells
-	note        string      // on the other sheets of a workbook
-	sheet       string      // the one that is read, if there are others
+	sheets      *Notice     // on the other sheets of a workbook; nil without any
+	subheaders  [][]string  // the cells of the lines that may be labels
+	answers     fileAnswers
+	readsAll    bool // the caller takes every column
+	lostColumn  int  // like unnamed, but never the first column, in which pandas and R number the rows
 
 	soughtHeader int // the line of a header that was found by its names; 0: it was not
 
@@ -77,6 +80,8 @@ type field struct {
 
 func newCSV(r *bufio.Reader, opt Options) (source, error) {
 	r = withLineFeeds(r)
+	answers := fileAnswers{stored: schema.Form{Answers: opt.Remembered}}
+	answers.settleQuoting(r, &opt)
 	l, err := findLayout(r, opt)
 	if err != nil {
 		return nil, err
@@ -88,6 +93,7 @@ func newCSV(r *bufio.Reader, opt Options) (source, error) {
 	c := &csvReader{
 		lines: lineBuffer{r: r, line: int64(l.lines) + 1}, comma: l.comma, quote: l.quote, escaped: opt.Dialect.backslash == backslashBeforeQuotes, comments: l.commented, dialect: opt.Dialect, form: opt.Dialect.form(),
 		quoting: newQuoting(head, l, opt), padded: l.padded, headerIsRow: l.headerIsRow, totals: opt.totalsRule(), wanted: opt.wanted(), listed: opt.listed(),
+		answers: answers, readsAll: opt.Only == nil,
 		slowPathOnly: l.comma >= utf8.RuneSelf || strings.IndexByte(" \r'=", l.comma) >= 0, // these have a meaning of their own beside a field
 	}
 	_, _ = r.Discard(l.above)
@@ -99,7 +105,11 @@ func newCSV(r *bufio.Reader, opt Options) (source, error) {
 	if opt.Dialect.Header == HeaderNone {
 		return c, c.numberColumns(r)
 	}
-	return c, c.readHeader()
+	if err := c.readHeader(); err != nil {
+		return c, err
+	}
+	c.findSubheaders(l.below)
+	return c, nil
 }
 
 // numberColumns names the columns of a file without a header by the first row, which stays to be read.
@@ -166,18 +176,18 @@ func (c *csvReader) nameColumns(line int64) error {
 			}
 			c.nameless[i] = true
 		case seen[name]:
-			return &Problem{
+			return advise(&Problem{
 				fmt.Sprintf("line %d, the header: two columns are called %q", line, name),
 				"give one of them another name there; if the line is a row and names nothing say header = false",
-			}
+			}, "", noHeader)
 		case !utf8.ValidString(name):
-			return fmt.Errorf("line %d, the header: %s", line, misencoded(f.text))
+			return advise(fmt.Errorf("line %d, the header: %s", line, misencoded(f.text)), "", commonEncoding)
 		}
 		seen[name] = true
 		c.header = append(c.header, name)
 	}
 	if len(seen) == 1 && seen[""] {
-		return &Problem{fmt.Sprintf("line %d, the header: no column has a name", line), "name the columns in that line, or say header = false"}
+		return advise(&Problem{fmt.Sprintf("line %d, the header: no column has a name", line), "name the columns in that line, or say header = false"}, "", noHeader)
 	}
 	return nil
 }
@@ -201,11 +211,11 @@ func (c *csvReader) fill(b *Batch) error {
 			if c.nameless != nil && c.nameless[i] {
 				continue
 			}
-			b.addColumn(Column{Name: name, Type: schema.Type{Kind: schema.KindText}, Untyped: true, Form: c.form.of(name)})
+			b.addColumn(Column{Name: name, Type: schema.Type{Kind: schema.KindText}, Untyped: true, Form: c.form.of(name), emptyIsGuessed: c.dialect.Empty == EmptyByFile})
 		}
 	}
 	defer c.countEscapes(b)
-	defer func() { b.Answered = c.totals.answered }()
+	defer func() { b.Answered = strings.Join(c.answers.given, "\n") }()
 	for !b.full() {
 		if c.addPlain(b) {
 			continue
@@ -230,6 +240,8 @@ func (c *csvReader) add(b *Batch, row csvRow) {
 		switch rejected := &b.RowErrors[len(b.RowErrors)-1]; reason {
 		case totalsOrRow:
 			rejected.Question = askTotals(row.line)
+		case subheaderOrRow:
+			rejected.Question = askSubheader(row.line)
 		case backslashBeforeQuote:
 			rejected.Question = askQuoteEscape(row.line)
 		}
@@ -274,8 +286,14 @@ func (c *csvReader) add(b *Batch, row csvRow) {
 
 // noteSkipped notes a value of a column that is left out.
 func (c *csvReader) noteSkipped(column int, text []byte) {
-	if (c.unnamed == 0 || column+1 < c.unnamed) && c.header[column] == "" && len(bytes.TrimSpace(text)) > 0 {
+	if c.header[column] != "" || len(bytes.TrimSpace(text)) == 0 {
+		return
+	}
+	if c.unnamed == 0 || column+1 < c.unnamed {
 		c.unnamed = column + 1
+	}
+	if column > 0 && (c.lostColumn == 0 || column+1 < c.lostColumn) {
+		c.lostColumn = column + 1
 	}
 }
 

@@ -189,7 +189,7 @@ func TestStreamsAsTheyCome(t *testing.T) {
 			t.Errorf("%s: %s, want %s", name, got, want)
 		}
 	}
-	if got, _ := told(t, string(little), Options{Format: CSV}); got != errNoText.Says {
+	if got, _ := told(t, string(little), Options{Format: CSV}); got != errNoText.Error() {
 		t.Errorf("UTF-16 without a mark: %s", got)
 	}
 	if got, _ := told(t, string(little), Options{Format: CSV}, "encoding", "utf-16le"); got != "c1 Łódź" {

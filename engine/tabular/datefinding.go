@@ -68,7 +68,7 @@ func (f *Finding) decideOrder() {
 			return
 		}
 		f.Form.Order = known
-		f.note("%q was read with dates = '%s', as earlier rows were", open.text, d.pattern(known))
+		f.noteRemembered(open.text, optionDates, d.pattern(known))
 	}
 	if d.openAmong(localOrders).text != "" {
 		f.reliesOnForm |= asDate

@@ -35,7 +35,8 @@ type Dialect struct {
 	declared   declared
 	columns    []columnOption
 	quote      byte              // 0: the double one, unless that is in doubt
-	totals     string            // totalsAreSkipped, totalsAreRows or ""
+	totals     string            // linesAreSkipped, linesAreRows or ""
+	subheader  string            // likewise
 	charset    encoding.Encoding // nil: UTF-8, or what a byte-order mark says
 	encoding   string
 	backslash  backslashMode
@@ -56,19 +57,19 @@ const (
 func DialectOptions() []string {
 	return []string{
 		"dates", "decimal", "timezone", "encoding", "null", "delimiter", "header", "sets", "sheet", "each", "ids", "json", "empty", "multiline", "escapes",
-		"quote", optionTotals, optionShortYears, optionPercent, optionZeros, optionCurrencies, optionTypes,
+		"quote", optionTotals, optionSubheader, optionShortYears, optionPercent, optionZeros, optionCurrencies, optionTypes,
 	}
 }
 
 // Set sets one option by the name and the text that COPY … WITH has for it. null, json and the options for one column may be set several times.
 func (d *Dialect) Set(name, value string) (err error) {
-	if isCellOption(name) {
+	if isCellOption(name) || name == optionNull && endOfColumn(value) > 0 {
 		return d.setCellOption(name, value)
 	}
 	switch name {
 	case "encoding":
 		err = d.setEncoding(value)
-	case "null":
+	case optionNull:
 		d.Nulls = append(d.Nulls, value)
 	case "delimiter":
 		d.Delimiter, err = separatorByte("delimiter", value)
@@ -100,7 +101,9 @@ func (d *Dialect) Set(name, value string) (err error) {
 		}
 		d.quote = value[0]
 	case optionTotals:
-		d.totals, err = oneOf(name, value, totalsAreSkipped, totalsAreRows)
+		d.totals, err = oneOf(name, value, linesAreSkipped, linesAreRows)
+	case optionSubheader:
+		d.subheader, err = oneOf(name, value, linesAreSkipped, linesAreRows)
 	case "format":
 		err = d.setFormat(value)
 	default:
@@ -178,10 +181,12 @@ func (d *Dialect) ofTable() string {
 // HeaderNotice returns the notice that the first line was taken for a header, which is a guess unless the option says so.
 func (d *Dialect) HeaderNotice(text string) Notice {
 	if d.headerSet {
-		return Notice{Topic: Outcome, Text: text}
+		return Notice{Text: text}
 	}
-	return Notice{Text: text, Remedies: []string{"WITH (header = true)", "WITH (header = false)"}}
+	return Notice{Text: text, Choices: []Choice{noHeader}}
 }
+
+var noHeader = Choice{"header", "false"}
 
 // Encoding returns the name of the encoding that was set, or nothing.
 func (d *Dialect) Encoding() string { return d.encoding }

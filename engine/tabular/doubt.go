@@ -22,6 +22,10 @@ const (
 	QuestionCentury      diag.QuestionCode = "century"
 	QuestionTimeZone     diag.QuestionCode = "time_zone"
 	QuestionSetSeparator diag.QuestionCode = "set_separator"
+	QuestionStrayCells   diag.QuestionCode = "stray_cells"
+	QuestionNullID       diag.QuestionCode = "null_or_id"
+	QuestionEmptyID      diag.QuestionCode = "empty_or_id"
+	QuestionAccents      diag.QuestionCode = "decomposed_accents"
 )
 
 // Doubt is a question to the person who loads a file: a column whose cells can be read in several ways.
@@ -41,6 +45,9 @@ type Answer struct {
 	Name, Meaning string
 	Option, Value string // the option timezone without a value stands for the zone of the base
 	Type          schema.Type
+
+	further  string // values for which the option is repeated, one a line
+	isOfFile bool   // the option cannot name a column
 }
 
 // Error returns the question in one line.
@@ -61,11 +68,17 @@ func (d *Doubt) Options() string {
 
 // For writes the answer's option for one column, or for all if column is empty.
 func (a Answer) For(column string) string {
-	value := a.Value
-	if column != "" {
-		value = column + "=" + value
+	values := []string{a.Value}
+	if a.further != "" {
+		values = append(values, strings.Split(a.further, "\n")...)
 	}
-	return a.Option + " = '" + strings.ReplaceAll(value, "'", "''") + "'"
+	for i, value := range values {
+		if column != "" && !a.isOfFile {
+			value = column + "=" + value
+		}
+		values[i] = a.Option + " = '" + strings.ReplaceAll(value, "'", "''") + "'"
+	}
+	return strings.Join(values, ", ")
 }
 
 func (e *Evidence) doubt(code diag.QuestionCode, arises family, at exampleCell, says string, answers ...Answer) *Doubt {
@@ -109,7 +122,13 @@ func (twoReadings) Unwrap() error   { return ErrTwoReadings }
 
 // of returns the error of another cell that the doubt concerns.
 func (d *Doubt) of(cell string) error {
-	return twoReadings{d.Code, fmt.Sprintf("%.60q %s; say %s", cell, d.Says, d.Options())}
+	var choices []Choice
+	for _, a := range d.Answers {
+		if a.Value != "" && !a.Type.Storable() {
+			choices = append(choices, Choice{a.Option, a.Value})
+		}
+	}
+	return advise(twoReadings{d.Code, fmt.Sprintf("%.60q %s", cell, d.Says)}, "say "+d.Options(), choices...)
 }
 
 // QuestionOf returns the code of the question that the error of a cell raises, or "".

@@ -44,6 +44,8 @@ type Evidence struct {
 	days    dayEvidence
 	truth   boolEvidence
 	sets    setEvidence
+	mixes   [2]strayEvidence // among numbers, and among dates
+	ids     idEvidence
 }
 
 // exampleCell is one cell, kept for a message.
@@ -117,6 +119,9 @@ func (e *Evidence) Add(b *Batch, c *Column) { e.add(c, b.Rows, b.Line, nil) }
 func (e *Evidence) add(c *Column, rows int, lines []int64, rejected []bool) {
 	if !e.begun {
 		e.begin(c)
+	}
+	if e.use.Identifies {
+		e.ids.add(c, rows, lines, e.use.JoinsIntegers)
 	}
 	for i := 0; e.use.Required && c.Valid != nil && i < len(rejected); i++ {
 		rejected[i] = rejected[i] || c.Null(i)
@@ -193,6 +198,7 @@ func (e *Evidence) begin(c *Column) {
 	e.form = *e.form.of(c.Name)
 	_, e.days.zones, e.days.seasonal = zoneInName(c.Name)
 	e.days.named = namesDays(c.Name)
+	e.watchStrays()
 }
 
 // wanted returns the families that are still looked for.
@@ -200,7 +206,7 @@ func (e *Evidence) wanted() family {
 	if e.typed.Kind != schema.KindNull {
 		return e.use.reads
 	}
-	return e.all | e.watched()
+	return e.all | e.watched() | e.mixes[0].among | e.mixes[1].among
 }
 
 // watched returns the families that the column may be read as, whatever its type is. Where nobody has said its use, that is a
@@ -219,7 +225,16 @@ func (e *Evidence) cell(text string, kind CellKind) family {
 		return 0
 	}
 	is := e.families(text, kind, e.wanted())
-	e.quoted = e.quoted || e.json && kind == CellText && (is&asDate == 0 || !yearFirst(text))
+	isString := e.json && kind == CellText && (is&asDate == 0 || !yearFirst(text))
+	e.quoted = e.quoted || isString
+	if e.use.GivesType {
+		shown := is
+		if isString {
+			shown = 0
+		}
+		e.mixes[0].cell(text, shown, e.line)
+		e.mixes[1].cell(text, shown, e.line)
+	}
 	if e.all != 0 && e.all&is == 0 && e.seen > 0 {
 		e.odd.keep(text, e.line)
 	}

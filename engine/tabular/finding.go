@@ -21,7 +21,7 @@ type Finding struct {
 
 	evidence      *Evidence
 	doubts        []*Doubt // in the order in which they are asked
-	notes         []string
+	notes         []Notice
 	currencies    string // the note on a mix of them
 	answered      string // the lines of schema.Form.Answers that are to be remembered
 	daysOrNumbers bool   // the numbers in a column of dates are days, or that is asked
@@ -34,6 +34,9 @@ func (e *Evidence) Finding() Finding { return e.findingIn(0) }
 
 // findingIn is Finding for a column of a CSV with a delimiter.
 func (e *Evidence) findingIn(delimiter byte) Finding {
+	if f, hasStrays := e.findingWithoutStrays(delimiter); hasStrays {
+		return f
+	}
 	form := e.form
 	form.decided = true
 	form.inferred = e.use.Inferred
@@ -98,18 +101,20 @@ func (f *Finding) Opposes(a Answer) bool {
 // Notes returns what an answer should say of how the cells were read.
 func (f *Finding) Notes() []string { return TextsOf(f.Notices()) }
 
-// Notices is Notes with their topics.
+// Notices is Notes as data.
 func (f *Finding) Notices() []Notice {
-	notices := TopicFormats.Notices(f.notes...)
+	notices := slices.Clone(f.notes)
 	if f.currencies != "" {
-		notices = append(notices, Notice{Topic: TopicCurrencies, Text: f.currencies})
+		notices = append(notices, Notice{Text: f.currencies})
 	}
 	return notices
 }
 
-func (f *Finding) note(format string, args ...any) {
+// noteRemembered reports that a cell was read by the option that earlier loads have shown.
+func (f *Finding) noteRemembered(cell, option, value string) {
 	if f.evidence.use.reads != 0 {
-		f.notes = append(f.notes, "column "+f.Name+": "+fmt.Sprintf(format, args...))
+		text := fmt.Sprintf("column %s: %q was read with %s = '%s', as earlier rows were", f.Name, cell, option, value)
+		f.notes = append(f.notes, Notice{Text: text, Choices: []Choice{{option, value}}})
 	}
 }
 

@@ -89,8 +89,17 @@ func markOf(character byte) scalar.Mark {
 
 func (f *Form) addNulls(words []string) { f.nulls = f.nulls.with(words...) }
 
+// readAsNull makes a word null in the column, whatever type that is read as.
+func (f *Form) readAsNull(word string) {
+	f.addNulls([]string{word})
+	f.nullsInText = true
+}
+
 // IsNull says whether a text stands for null.
 func (f *Form) IsNull(text string) bool { return f != nil && f.nulls != "" && f.nulls.has(text) }
+
+// HasPadding says whether the leading zeros of the column are declared to mean nothing.
+func (f *Form) HasPadding() bool { return f != nil && f.declared.zeros == zerosArePadding }
 
 // HasFractions says whether the column has numbers such as 1.5, beside which 1.0 is no whole number that pandas has written.
 func (f *Form) HasFractions() bool { return f != nil && f.fractions }

@@ -148,11 +148,5 @@ func (n neededNames) headerLine(head beginning, delimiters []byte) int {
 
 // soughtHeaderNotice reports the lines above a header that was found by its names, since they may be the rows of another table.
 func soughtHeaderNotice(line int) Notice {
-	return Notice{
-		Topic:    TopicSkippedLines,
-		Text:     fmt.Sprintf("left out: the lines above line %d, which has the names of the columns", line),
-		Remedies: []string{fmt.Sprintf("WITH (header = %d)", line)},
-
-		HeaderLine: line,
-	}
+	return Notice{Text: fmt.Sprintf("left out: the lines above line %d, which has the names of the columns", line), HeaderLine: line}
 }

@@ -78,7 +78,8 @@ func CheckUnrounded(id []byte) error {
 	if n := len(exponent); !marked && !signed || n == 0 || n > 3 || leadingDigits(exponent) < n { // 1e23 may be a hexadecimal code
 		return nil
 	}
-	return fmt.Errorf("%s has an exponent, as a spreadsheet shows a long number whose last digits it has lost; export the column as text, or say ids = 'exact' if that is the id", scalar.Quote(string(id)))
+	return advise(fmt.Errorf("%s has an exponent, as a spreadsheet shows a long number whose last digits it has lost", scalar.Quote(string(id))),
+		"export the column as text, or say ids = 'exact' if that is the id", Choice{"ids", "exact"})
 }
 
 func isBlank(r rune) bool {

@@ -16,10 +16,11 @@ type layout struct {
 	commented    bool // some lines are comments, which begin with #
 	headerIsRow  bool // what should be the header looks like a row
 
-	declared     byte   // the delimiter, if the dialect or the file's first line gives it
-	top          sample // the header, or else the first row
-	singleQuoted bool   // the texts seem to stand in single quotes
-	sought       bool   // the header was found by its names
+	declared     byte     // the delimiter, if the dialect or the file's first line gives it
+	top          sample   // the header, or else the first row
+	below        []sample // the sampled rows after the header
+	singleQuoted bool     // the texts seem to stand in single quotes
+	sought       bool     // the header was found by its names
 }
 
 const (
@@ -53,6 +54,7 @@ func findLayout(r *bufio.Reader, opt Options) (layout, error) {
 	}
 	l.noteSigns(rows)
 	l.padded = padded(rows)
+	l.below = rows[min(1, len(rows)):]
 	return l, nil
 }
 
@@ -83,7 +85,7 @@ func layoutOf(r *bufio.Reader, dialect Dialect, named byte) layout {
 		l.headerIsRow = looksLikeRow(rows)
 	}
 	if len(rows) > 0 {
-		l.top = rows[0]
+		l.top, l.below = rows[0], rows[1:]
 	}
 	l.padded = padded(rows)
 	return l

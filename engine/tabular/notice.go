@@ -2,54 +2,41 @@ package tabular
 
 // Notice is one thing that a load has to say beside its numbers.
 type Notice struct {
-	Topic Topic
-	Text  string
-	// Remedies are statements or clauses, any one of which ends the notice. They may be left to the Text.
-	Remedies []string
-	// Silent marks a guess that only a strict COPY mentions.
-	Silent bool
+	Code   NoticeCode // mostly empty
+	Text   string
+	Advice string // what to write for another result; may be empty
+	// Choices are options, each of which settles what the notice tells of.
+	Choices []Choice
 	// HeaderLine is set if the notice says that the names of the columns were found in that line.
 	HeaderLine int
+	// Guess is set if the reading may lose rows or values. Whoever can answer is asked first.
+	Guess *Guess
 }
 
-// Topic is a kind of notices, as the option accept of COPY names it.
-type Topic string
+// NoticeCode marks the notices that a client may show in another form.
+type NoticeCode string
 
-// The topics that no statement names.
+// The codes of notices.
 const (
-	Undeclared Topic = ""        // only a declaration ends it
-	Outcome    Topic = "outcome" // it follows from what is declared, or no value is changed or lost
+	NoticeNewColumns     NoticeCode = "new_columns"
+	NoticeRenamedColumns NoticeCode = "renamed_columns"
 )
 
-// The topics that a statement may accept.
-const (
-	TopicSkippedLines  Topic = "skipped_lines"
-	TopicUnusedColumns Topic = "unused_columns"
-	TopicEmptyColumns  Topic = "empty_columns"
-	TopicHiddenCells   Topic = "hidden_cells"
-	TopicFormats       Topic = "formats"
-	TopicNulls         Topic = "nulls"
-	TopicCurrencies    Topic = "currencies"
-	TopicIDs           Topic = "ids"
-	TopicRepeatedRows  Topic = "repeated_rows"
-	TopicSharedKeys    Topic = "shared_keys"
-	TopicSimilarEvents Topic = "similar_events"
-	// TopicMissingColumns is separate from empty columns, which a job accepts for optional keys of JSON.
-	TopicMissingColumns Topic = "missing_columns"
-)
+// Choice is an option for reading a file, with its value as Dialect.Set takes it.
+type Choice struct{ Name, Value string }
 
-// Topics returns those that a statement may accept.
-func Topics() []Topic {
-	return []Topic{
-		TopicSkippedLines, TopicUnusedColumns, TopicEmptyColumns, TopicHiddenCells, TopicFormats, TopicNulls, TopicCurrencies, TopicIDs,
-		TopicRepeatedRows, TopicSharedKeys, TopicSimilarEvents, TopicMissingColumns,
+// String returns the notice as a report prints it.
+func (n Notice) String() string {
+	if n.Advice == "" {
+		return n.Text
 	}
+	return n.Text + "; " + n.Advice
 }
 
-// Notices returns a notice of the topic for each text.
-func (t Topic) Notices(texts ...string) (notices []Notice) {
+// NoticesOf returns a notice for each text.
+func NoticesOf(texts ...string) (notices []Notice) {
 	for _, text := range texts {
-		notices = append(notices, Notice{Topic: t, Text: text})
+		notices = append(notices, Notice{Text: text})
 	}
 	return notices
 }
@@ -57,9 +44,7 @@ func (t Topic) Notices(texts ...string) (notices []Notice) {
 // TextsOf returns what the report of a load says of some notices.
 func TextsOf(notices []Notice) (texts []string) {
 	for _, n := range notices {
-		if !n.Silent {
-			texts = append(texts, n.Text)
-		}
+		texts = append(texts, n.String())
 	}
 	return texts
 }

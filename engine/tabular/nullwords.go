@@ -81,7 +81,7 @@ type fileNulls struct {
 // add observes the words that a column reads as null.
 func (n *fileNulls) add(f *Finding) {
 	e := f.evidence
-	if e.use.typed == 0 && !f.Form.nullsInText {
+	if e.use.typed == 0 && (!f.Form.nullsInText || e.form.nullsInText) { // an option for one column says nothing of the others
 		return
 	}
 	for _, word := range e.nulls {
@@ -149,7 +149,7 @@ func (f *Finding) decideNullsOfExisting() {
 
 	// A TEXT that had another type reads a column that would have fitted that type as it did then.
 	if was := e.use.former; was.Storable() && familyOf(f.Beside(was)) == familyOf(was) {
-		f.Form.nullsInText = e.isPlainText() || e.json && e.seen > 0 && !e.quoted
+		f.Form.nullsInText = f.Form.nullsInText || e.isPlainText() || e.json && e.seen > 0 && !e.quoted
 	}
 	showsType := e.seen > 0 && f.Type.Kind != schema.KindText
 	isSet := e.use.typed&asSet != 0 || showsType && f.Type.Kind == schema.KindSet

@@ -91,8 +91,8 @@ type Options struct {
 	IDs []string
 	// Times names the columns that give an event its time. A line of totals without one cannot be a row.
 	Times []string
-	// Remembered, if not nil, returns what an earlier load has declared under the name of a Batch.Answered.
-	Remembered func(name string) string
+	// Remembered has the Batch.Answered of earlier loads into the same table.
+	Remembered string
 	// Only names the columns that are used; nil means all. In other columns an invalid cell becomes null instead of rejecting its
 	// row. OnlyAndFirst says that the rows are a list of values: the first column may be used too, whatever its name, and a JSON
 	// array may hold bare values, which form the column Only[0].
@@ -248,7 +248,10 @@ func (r *Reader) open(in io.Reader, plain *bufio.Reader, opt Options) (source, e
 	case Markdown:
 		return nil, errors.New("a Markdown table is written, not read; read the rows as .csv, .ndjson, .parquet or .arrow")
 	}
-	return nil, &Problem{"cannot tell the format: it is no text, no workbook, and neither Parquet nor Arrow", "save or export it as one of these; if it is a text say format = 'csv', and for UTF-16 encoding = 'utf-16le'"}
+	return nil, advise(&Problem{
+		"cannot tell the format: it is no text, no workbook, and neither Parquet nor Arrow",
+		"save or export it as one of these; if it is a text say format = 'csv', and for UTF-16 encoding = 'utf-16le'",
+	}, "", Choice{"format", "csv"}, Choice{"encoding", "utf-16le"})
 }
 
 // wholeFile returns the input if it supports random access.

@@ -4,12 +4,9 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
-	"fmt"
 	"io"
 	"slices"
 	"strings"
-
-	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/engine/tabular/rowtext"
 )
@@ -20,37 +17,27 @@ import (
 
 // The option for such lines, and its values.
 const (
-	optionTotals     = "totals"
-	totalsAreSkipped = "skip"
-	totalsAreRows    = "load"
+	optionTotals    = "totals"
+	linesAreSkipped = "skip"
+	linesAreRows    = "load"
 )
 
 // totalsRule has what decides about a line that looks like totals or a note.
 type totalsRule struct {
 	ids, times []string // see Options
-	remembered func(name string) string
-	answered   string // see Batch.Answered
 }
 
 func (o *Options) totalsRule() totalsRule {
-	rule := totalsRule{ids: o.IDs, times: o.Times, remembered: o.Remembered}
+	rule := totalsRule{ids: o.IDs, times: o.Times}
 	if rule.ids == nil {
 		rule.ids = []string{"id", "contact"}
 	}
 	return rule
 }
 
-// totalsAnswer returns what the option or an earlier load has said of such lines, or "". An earlier load counts only if its file had
-// the same header, since another export has other lines.
+// totalsAnswer returns what the option or an earlier load has said of such lines, or "".
 func (c *csvReader) totalsAnswer() string {
-	name := fmt.Sprintf("%s %08x", optionTotals, uint32(xxh3.HashString(strings.ToLower(strings.Join(c.header, "\n")))))
-	switch {
-	case c.dialect.totals != "":
-		c.totals.answered = name + "=" + c.dialect.totals
-	case c.totals.remembered != nil:
-		return c.totals.remembered(name)
-	}
-	return c.dialect.totals
+	return c.answers.settle(optionTotals, c.headerText(), c.dialect.totals)
 }
 
 // couldBeRow says whether a line has a field for each column, and a value in some column of its id and of its time, if there is any.
@@ -79,9 +66,9 @@ func (c *csvReader) cellsOf(names []string, fields []field, counts func(text []b
 
 // leftOut counts those lines.
 type leftOut struct {
-	totals, headers, footer, comments occurrences
-	ends                              occurrences // comments after a value
-	keptTotals                        occurrences // rows that look like totals
+	totals, headers, subheaders, footer, comments occurrences
+	ends                                          occurrences // comments after a value
+	keptTotals                                    occurrences // rows that look like totals
 }
 
 // row reads the next record that is data.
@@ -96,7 +83,7 @@ func (c *csvReader) row() (csvRow, error) {
 			apart = true
 			continue
 		}
-		if c.isTotals(&row) || c.isHeader(&row) {
+		if c.isSubheader(&row) || c.isTotals(&row) || c.isHeader(&row) {
 			continue
 		}
 		if (apart || row.apart) && !row.held && row.bad == "" && c.isAlone() {
@@ -213,21 +200,21 @@ func (c *csvReader) isTotals(row *csvRow) bool {
 			return false
 		}
 	}
-	if c.fields[i].quoted && c.quotesMatter() && c.dialect.totals != totalsAreSkipped {
+	if c.fields[i].quoted && c.quotesMatter() && c.dialect.totals != linesAreSkipped {
 		c.left.keptTotals.add(line)
 		return false
 	}
-	answer := totalsAreSkipped
+	answer := linesAreSkipped
 	if c.couldBeRow(c.fields) {
 		answer = c.totalsAnswer()
 	}
 	switch answer {
-	case totalsAreSkipped:
+	case linesAreSkipped:
 		c.left.totals.add(line)
 	case "":
 		row.bad = totalsOrRow
 	}
-	return answer == totalsAreSkipped
+	return answer == linesAreSkipped
 }
 
 // hasID says whether the row names somebody, as that of a person called Suma does.
@@ -261,6 +248,7 @@ func (c *csvReader) isHeader(row *csvRow) bool {
 		return false
 	case same:
 		c.left.headers.add(row.line)
+		c.expectSubheaders(row.line)
 	default:
 		row.bad = "the line names the columns once more, in another order, as if another file began here; load that one by itself"
 	}
@@ -311,11 +299,11 @@ func (c *csvReader) skipFooter(row csvRow) error {
 	if !prose || value {
 		return nil
 	}
-	answer := totalsAreSkipped
+	answer := linesAreSkipped
 	if slices.ContainsFunc(c.ahead, func(h heldRow) bool { return firstNonEmpty(h.fields) == 0 && c.couldBeRow(h.fields) }) {
 		answer = c.totalsAnswer()
 	}
-	if answer == totalsAreSkipped {
+	if answer == linesAreSkipped {
 		c.ahead = nil
 		c.left.footer = occurrences{c.left.footer.n + lines.n, cmp.Or(c.left.footer.first, lines.first)}
 	}

@@ -10,9 +10,14 @@ func (p *Problem) Error() string { return p.Says }
 
 // The questions about the layout of a table.
 const (
-	QuestionQuote       diag.QuestionCode = "quote_character"
-	QuestionQuoteEscape diag.QuestionCode = "quote_escape"
-	QuestionTotals      diag.QuestionCode = "totals_or_row"
+	QuestionQuote         diag.QuestionCode = "quote_character"
+	QuestionQuoteEscape   diag.QuestionCode = "quote_escape"
+	QuestionTotals        diag.QuestionCode = "totals_or_row"
+	QuestionSubheader     diag.QuestionCode = "subheader_or_row"
+	QuestionJoinedLines   diag.QuestionCode = "joined_lines"
+	QuestionUnnamedColumn diag.QuestionCode = "unnamed_column"
+	QuestionMergedCells   diag.QuestionCode = "merged_cells"
+	QuestionOtherSheets   diag.QuestionCode = "other_sheets"
 )
 
 // askQuote returns the error of a file whose texts seem to stand in single quotes.
@@ -43,8 +48,21 @@ func askTotals(line int64) *diag.Question {
 	return &diag.Question{
 		Code: QuestionTotals, Rows: []int64{line},
 		Answers: []diag.Answer{
-			{Name: totalsAreSkipped, Meaning: "such lines are totals or notes, and are left out", Options: "totals = 'skip'"},
-			{Name: totalsAreRows, Meaning: "such lines are rows", Options: "totals = 'load'"},
+			{Name: linesAreSkipped, Meaning: "such lines are totals or notes, and are left out", Options: "totals = 'skip'"},
+			{Name: linesAreRows, Meaning: "such lines are rows", Options: "totals = 'load'"},
+		},
+	}
+}
+
+// subheaderOrRow is why a line below the header is not read.
+const subheaderOrRow = "the line may be a row, or a second header with labels for the columns; say subheader = 'skip' or subheader = 'load'"
+
+func askSubheader(line int64) *diag.Question {
+	return &diag.Question{
+		Code: QuestionSubheader, Rows: []int64{line},
+		Answers: []diag.Answer{
+			{Name: linesAreSkipped, Meaning: "the line has labels, and is left out", Options: "subheader = 'skip'"},
+			{Name: linesAreRows, Meaning: "the line is a row", Options: "subheader = 'load'"},
 		},
 	}
 }

@@ -100,10 +100,10 @@ func (c *csvReader) watchQuotes(line int64) error {
 		}
 		c.needless = true
 		if c.empty.n > 0 && !c.foreign {
-			return &Problem{
+			return advise(&Problem{
 				fmt.Sprintf(`line %d has quotes that it does not need, so "" may stand for no value, but from line %d on it was read as the empty text`, line, c.empty.first),
 				"say which it is: empty = 'null' or empty = 'text'",
-			}
+			}, "", Choice{"empty", "null"}, Choice{"empty", "text"})
 		}
 		c.empty = occurrences{} // there is no doubt any more
 		break

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 )
 
@@ -21,20 +20,22 @@ func asUTF8(r *bufio.Reader, d *Dialect) *bufio.Reader {
 	case beginsFile(head):
 		_, _ = r.Discard(len(head))
 	case bytes.HasPrefix(head, []byte("\xff\xfe")) && !bytes.Equal(head, []byte("\xff\xfe\xff")), bytes.HasPrefix(head, []byte("\xfe\xff")):
-		return bufio.NewReaderSize(transform.NewReader(r, unicode.BOMOverride(transform.Nop)), bufferBytes)
+		isBigEndian := head[0] == 0xfe
+		_, _ = r.Discard(2)
+		return bufio.NewReaderSize(transform.NewReader(r, utf16Decoder{isBigEndian: isBigEndian}), bufferBytes)
 	case d.charset == nil || columnar(r):
 	case strings.HasPrefix(d.encoding, "utf-16"):
-		return bufio.NewReaderSize(transform.NewReader(r, d.charset.NewDecoder()), bufferBytes)
+		return bufio.NewReaderSize(transform.NewReader(r, utf16Decoder{isBigEndian: d.encoding == "utf-16be"}), bufferBytes)
 	default:
 		return bufio.NewReaderSize(newDecoder(r, d.charset), bufferBytes)
 	}
 	return r
 }
 
-var errNoText = &Problem{
+var errNoText = advise(&Problem{
 	Says: "the file is no text in UTF-8: there are bytes of 0 in its first line",
 	Do:   "save or export it as CSV in UTF-8; if it is UTF-16 without a byte-order mark, say encoding = 'utf-16le'; if it has another format, give its name that ending",
-}
+}, "", Choice{"encoding", "utf-16le"})
 
 // columnar says whether the stream has a binary format, to which no character encoding applies.
 func columnar(r *bufio.Reader) bool {

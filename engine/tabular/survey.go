@@ -30,6 +30,10 @@ type Use struct {
 	Declared bool        // no type is asked of the column, only its form
 	Computed bool        // an expression reads it, and needs its type even if it is Declared
 
+	GivesType     bool // it is copied to a name that gets its type from it
+	Identifies    bool // its cells say which contact, event or row is meant
+	JoinsIntegers bool // they are the keys of a look-up, to which an INT may point
+
 	DeclaredNumber bool // it is copied to a declared number, and the mapping does not ask for that conversion
 	AnyCurrency    bool // prices in several currencies raise no question
 

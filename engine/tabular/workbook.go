@@ -31,16 +31,32 @@ func newWorkbook(r *bufio.Reader, opt Options, footprint *footprint) (source, er
 	dialect := opt.Dialect
 	s := &sheet{rows: rows, others: rows.Others(), footprint: footprint}
 	c := &csvReader{totals: opt.totalsRule(), dialect: dialect, form: dialect.form(), record: s.record, wanted: opt.wanted(), listed: opt.listed(), slowPathOnly: true}
-	if len(s.others) > 0 {
-		c.sheet = rows.Name()
-		c.note = fmt.Sprintf("only the sheet %q was read; %s", rows.Name(), s.orOther())
-	}
+	c.answers.stored.Answers = opt.Remembered
+	c.readsAll = opt.Only == nil
 	s.to = c
 	err = s.begin(opt.needed())
 	if err == nil && dialect.Header == HeaderFirst {
 		err = c.readHeader()
 	}
+	if err == nil && dialect.Header == HeaderFirst {
+		c.findSubheaders(s.ahead)
+	}
+	if err == nil && len(s.others) > 0 {
+		c.sheets = s.noticeOfOthers(opt.Workbooks.sheetWithHeader(data, opt, s.others, c.header))
+	}
 	return c, err
+}
+
+// noticeOfOthers reports the sheets that are not read. twin, unless empty, is one of them that may have further rows of the table.
+func (s *sheet) noticeOfOthers(twin string) *Notice {
+	n := &Notice{Text: fmt.Sprintf("only the sheet %q was read", s.rows.Name()), Advice: s.orOther(), Choices: s.otherSheets()}
+	if twin != "" {
+		problem := fmt.Sprintf("a COPY reads only the sheet %q, but %q has the same columns", s.rows.Name(), twin)
+		n.Guess = s.to.guess(QuestionOtherSheets, 0, problem, TopicOtherSheets,
+			TopicOtherSheets.Answer("first", "the other sheets are not wanted, or each has a COPY of its own"))
+		n.Guess.Subject += "\n" + strings.Join(s.others, "\n")
+	}
+	return n
 }
 
 // sheet hands the rows of a workbook to a csvReader.
@@ -130,7 +146,7 @@ func (s *sheet) countMerges(header int) {
 func (s *sheet) checkTable(width int) error {
 	switch {
 	case width == 0 && len(s.others) > 0:
-		return fmt.Errorf("the first sheet, %q, is empty; say which to read: %s", s.rows.Name(), s.choices())
+		return advise(fmt.Errorf("the first sheet, %q, is empty", s.rows.Name()), "say which to read: "+s.choices(), s.otherSheets()...)
 	case width != 1:
 		return nil
 	}
@@ -140,10 +156,10 @@ func (s *sheet) checkTable(width int) error {
 		if len(s.others) > 0 {
 			do += "; " + s.orOther()
 		}
-		return &Problem{fmt.Sprintf("the sheet %q has whole lines of a table in one column: %.60q", s.rows.Name(), top), do}
+		return advise(&Problem{fmt.Sprintf("the sheet %q has whole lines of a table in one column: %.60q", s.rows.Name(), top), do}, "", s.otherSheets()...)
 	}
 	if len(s.others) > 0 && (strings.Contains(top, " ") || len(top) > schema.MaxNameBytes) {
-		return fmt.Errorf("the first sheet, %q, has notes and no table; say which to read: %s", s.rows.Name(), s.choices())
+		return advise(fmt.Errorf("the first sheet, %q, has notes and no table", s.rows.Name()), "say which to read: "+s.choices(), s.otherSheets()...)
 	}
 	return nil
 }
@@ -157,6 +173,13 @@ func isWholeLine(text string) bool {
 		}
 	}
 	return false
+}
+
+func (s *sheet) otherSheets() (choices []Choice) {
+	for _, name := range s.others {
+		choices = append(choices, Choice{"sheet", name})
+	}
+	return choices
 }
 
 func (s *sheet) choices() string {

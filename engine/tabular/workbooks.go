@@ -1,6 +1,8 @@
 package tabular
 
 import (
+	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -14,7 +16,8 @@ import (
 type Workbooks struct {
 	mu     sync.Mutex
 	sheets map[sheetKey]*workbook.Sheet
-	bytes  atomic.Int64 // reserved for them
+	twins  map[xxh3.Uint128]string // see sheetWithHeader
+	bytes  atomic.Int64            // reserved for them
 }
 
 // sheetKey has the content and not the path, so that a file that changes between two readings is read again.
@@ -53,4 +56,47 @@ func (w *Workbooks) sheetOf(data []byte, opt Options, ofReader *footprint) (*wor
 	}
 	w.sheets[key] = sheet
 	return sheet, nil
+}
+
+// sheetWithHeader returns the first of some sheets that has all names of a header in one of its first rows, or "". It looks only for a
+// load, so w may be nil. A sheet that cannot be read counts as such a one.
+func (w *Workbooks) sheetWithHeader(data []byte, opt Options, sheets, header []string) string {
+	if w == nil {
+		return ""
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	key := xxh3.Hash128(data)
+	if twin, isKnown := w.twins[key]; isKnown {
+		return twin
+	}
+	if w.twins == nil {
+		w.twins = map[xxh3.Uint128]string{}
+	}
+	w.twins[key] = ""
+	for _, name := range sheets {
+		// The account has paid for the whole archive with the sheet that is read, and this one is dropped at once.
+		sheet, err := workbook.Open(data, name, opt.MaxMemory, func(int) error { return nil })
+		if err != nil || hasHeader(sheet, header) {
+			w.twins[key] = name
+			break
+		}
+	}
+	return w.twins[key]
+}
+
+func hasHeader(sheet *workbook.Sheet, header []string) bool {
+	for line := 1; line <= layoutRows; line++ {
+		cells, err := sheet.Row(line)
+		if err != nil {
+			return false
+		}
+		isMissing := func(name string) bool {
+			return name != "" && !slices.ContainsFunc(cells, func(cell string) bool { return strings.EqualFold(strings.TrimSpace(cell), name) })
+		}
+		if !slices.ContainsFunc(header, isMissing) {
+			return true
+		}
+	}
+	return false
 }

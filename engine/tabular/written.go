@@ -84,7 +84,8 @@ func orNull(text string, err error) error {
 	if err == nil || !typing.MeansNoValue(text) {
 		return err
 	}
-	return fmt.Errorf("%w; if it stands for no value, say null = '%s'", err, strings.TrimSpace(text))
+	word := strings.Clone(strings.TrimSpace(text))
+	return advise(err, "if it stands for no value, say null = '"+word+"'", Choice{optionNull, word})
 }
 
 // byPoint says whether a text has the value that Muster's own parser gives it, if that reads it at all.
@@ -378,10 +379,12 @@ func (f *Form) dateError(text string, strict, written error) error {
 		return fmt.Errorf("%s is not a date written like %s", scalar.Quote(text), f.Dates)
 	}
 	if day, _, ok := calendar.ReadSerial(text); ok {
-		return fmt.Errorf("%s is no date; if it is a spreadsheet's number of a day, %s, say dates = 'serial'", scalar.Quote(text), calendar.FormatDate(day))
+		return advise(fmt.Errorf("%s is no date", scalar.Quote(text)),
+			"if it is a spreadsheet's number of a day, "+calendar.FormatDate(day)+", say dates = 'serial'", Choice{optionDates, calendar.Serial})
 	}
 	if _, _, number := plainNumber(text); number {
-		return fmt.Errorf("%s is no date; if it counts from 1970, say dates = 'seconds' or dates = 'milliseconds'", scalar.Quote(text))
+		return advise(fmt.Errorf("%s is no date", scalar.Quote(text)),
+			"if it counts from 1970, say dates = 'seconds' or dates = 'milliseconds'", Choice{optionDates, "seconds"}, Choice{optionDates, "milliseconds"})
 	}
 	if _, plain := calendar.PlainForm(text); plain || errors.Is(written, calendar.ErrForm) {
 		return strict

@@ -81,7 +81,7 @@ var FileOptions = []string{
 	"format", "json", "empty", optionMultiline, OptionOnlyEmpty, OptionOnlyExisting, OptionOnlyNew, OptionAllowEmpty, OptionDryRun, OptionTriggers,
 	OptionReplaceByID, OptionReplaceSince, OptionReplaceBefore, OptionCreateMissing, OptionSkipEmpty, OptionAddToSets,
 	OptionAllowRemoval, OptionRows, OptionKey, OptionLookupKey, OptionReuseIDs, OptionQuery, OptionDeleteMissing, optionEscapes, OptionStrict, OptionAccept,
-	OptionKeepOptOuts, OptionTime, "quote", "totals", "short_years", "percent", "zeros", "currencies", "types",
+	OptionKeepOptOuts, OptionTime, "quote", "totals", "subheader", "short_years", "percent", "zeros", "currencies", "types",
 }
 
 // CellOptions are those of FileOptions that say how cells are written. They may be repeated for single columns: decimal = 'amount=,'.

@@ -33,7 +33,7 @@ func Fit(sch *schema.Schema, target string, fields []Field) (*schema.Schema, err
 
 // Remember returns the schema with the forms of fields added to those of their attributes, properties or columns.
 func Remember(sch *schema.Schema, target string, fields []Field) *schema.Schema {
-	if t, ok := inferredLookup(sch, target); ok {
+	if t, ok := lookupOf(sch, target); ok {
 		return rememberInLookup(sch, *t, fields)
 	}
 	out := sch

@@ -15,9 +15,14 @@ import (
 // The open schema of an inferred look-up. Its rows are in the catalog, which converts them in the command that changes the columns.
 
 func inferredLookup(sch *schema.Schema, target string) (*schema.Table, bool) {
+	t, isLookup := lookupOf(sch, target)
+	return t, isLookup && t.Inferred
+}
+
+func lookupOf(sch *schema.Schema, target string) (*schema.Table, bool) {
 	t, isLookup := sch.Table(target, false)
 	_, isEvent := sch.Event(target)
-	return t, isLookup && t.Inferred && !isEvent && target != bind.ContactsTable
+	return t, isLookup && !isEvent && target != bind.ContactsTable
 }
 
 func takesColumns(sch *schema.Schema, t *schema.Table) bool {

@@ -60,7 +60,6 @@ type MappingPlan struct {
 	Refused []Refused // keys of JSON that can have no place: a row that has one is rejected
 	Notes   []string  // what an answer should say of the mapping
 
-	NotesOnEmpty []string // those of Notes that tell of a column which is left out because it has no values
 }
 
 // Refused is a column by its index, and why rows that have a value in it are rejected.
@@ -458,7 +457,6 @@ func (m *mapper) inferMapped(n ast.Name, o typing.Operand) (t schema.Type, known
 // leaveOutEmpty makes nothing for a column of nulls.
 func (m *mapper) leaveOutEmpty(name string) {
 	m.leaveOut(name, "which has no values")
-	m.out.NotesOnEmpty = append(m.out.NotesOnEmpty, m.out.Notes[len(m.out.Notes)-1])
 }
 
 // typed binds an operand anew over columns that have the types of their values, so that price * quantity has one too. One

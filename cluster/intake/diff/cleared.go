@@ -107,14 +107,14 @@ func (p *pass) checkCleared(ctx context.Context) (err error) {
 		return nil
 	}
 	problem := "a file has no column for " + phrase.List(cleared) + ", so the events that it replaces "
-	if p.Options.accepts(tabular.TopicMissingColumns) {
-		p.tally.noteOn(tabular.Outcome, problem+"lose these values")
+	if p.Options.Accepted.Settles(QuestionMissingColumns, phrase.List(cleared), tabular.TopicMissingColumns) {
+		p.tally.note(problem + "lose these values")
 		return nil
 	}
 	d := doubt{
 		code: QuestionMissingColumns, problem: problem + "would lose these values", columns: cleared,
 		hint:    "to keep them, load an export that has them, or map a renamed column with (*, old = new)",
-		answers: []diag.Answer{acceptAnswer("clear", "these values are to be cleared", tabular.TopicMissingColumns)},
+		answers: []diag.Answer{tabular.TopicMissingColumns.Answer("clear", "these values are to be cleared")},
 	}
 	for block := range p.held.blocks {
 		for _, row := range p.verdicts.rowsWith(block, replaces) {

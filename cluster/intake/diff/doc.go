@@ -12,8 +12,8 @@
 //
 // # Events
 //
-// A first load of one file without ids or keys passes its rows straight through. Any other is a partitioned hash join with the stored
-// events, in four steps.
+// A first load without keys passes its rows straight through, if it has one file without ids, or the caller has seen that no id is
+// repeated. Any other is a partitioned hash join with the stored events, in four steps.
 //
 //  1. While the file is read, [Load.Add] holds its rows back in a temporary file (held.go).
 //  2. A pass asks the shards for the candidates of the rows (ask.go), and pairs rows with stored events, each at most once

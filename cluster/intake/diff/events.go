@@ -23,19 +23,20 @@ type events struct {
 	schema *schema.Schema // as the load began
 
 	// These are known before the first row.
-	stored      match.Span          // the extent of the stored events
-	afterCutOff bool                // an interrupted load may have stored any subset of this file
-	hasID       bool                // the type declares an ID
-	checksIDs   bool                // it declares none, and the load no key, but an event_id names one event of a contact
-	storedNow   match.Span          // the extent with the events of earlier parts
-	idName      string              // of that ID
-	keptSince   int64               // ms: KEEP removes the events before; 0 without it
-	declared    schema.CopyDefaults // by the type
-	sources     []string            // those that the type declares, and the folders that are no batch labels
-	undeclared  []string            // the constants and folders that count as sources only for lack of a declaration
-	storedProps []schema.Property
-	takesChecks bool          // see Answer; of a new type it is known only after the last row
-	part        *earlierParts // nil unless the COPY is one of several
+	stored         match.Span          // the extent of the stored events
+	afterCutOff    bool                // an interrupted load may have stored any subset of this file
+	hasID          bool                // the type declares an ID
+	checksIDs      bool                // it declares none, and the load no key, but an event_id names one event of a contact
+	storedNow      match.Span          // the extent with the events of earlier parts
+	idName         string              // of that ID
+	keptSince      int64               // ms: KEEP removes the events before; 0 without it
+	declared       schema.CopyDefaults // by the type
+	sources        []string            // those that the type declares, and the folders that are no batch labels
+	undeclared     []string            // the constants and folders that count as sources only for lack of a declaration
+	storedProps    []schema.Property
+	takesChecks    bool          // see Answer; of a new type it is known only after the last row
+	hasDistinctIDs bool          // see Load.AssumeDistinctIDs
+	part           *earlierParts // nil unless the COPY is one of several
 
 	// These grow while the file is read.
 	columns     []Column   // of all held rows, each with the type that it had last
@@ -143,7 +144,7 @@ func (e *events) add(ctx context.Context, batch *tabular.Batch, mapped *ingest.R
 		e.sampleFile(track, &block)
 	}
 	mustHold := !e.stored.Empty() || e.Options.Replaces() || byKey || byID || e.FileOf != nil // and the last file may overlap the first
-	if e.Options.AllNew() || !mustHold {
+	if e.Options.AllNew() || !mustHold || byID && e.hasDistinctIDs {
 		e.passed += int64(track.Rows())
 		if e.part != nil {
 			return track, e.remember(track, block.columns)
@@ -305,10 +306,10 @@ func (e *events) finish(ctx context.Context, write Write, leftOut LeftOut) error
 	if err := e.collectSources(); err != nil {
 		return err
 	}
-	if err := e.spareLooseStart(ctx); err != nil {
+	edges, err := e.spareEdges(ctx)
+	if err != nil {
 		return err
 	}
-	edges := e.spareZoneEdges()
 	p, err := e.compare(ctx)
 	if err != nil {
 		return err
@@ -317,7 +318,7 @@ func (e *events) finish(ctx context.Context, write Write, leftOut LeftOut) error
 		return err
 	}
 	if !o.replaceRange.Empty() {
-		if err := e.noteZoneEdges(ctx, edges); err != nil {
+		if err := e.checkZoneEdges(ctx, edges); err != nil {
 			return err
 		}
 		if err := p.pairRange(ctx); err != nil {
@@ -330,7 +331,10 @@ func (e *events) finish(ctx context.Context, write Write, leftOut LeftOut) error
 	if err := p.checkCleared(ctx); err != nil {
 		return err
 	}
-	if err := p.noteSharedIDs(ctx); err != nil {
+	if err := p.checkLeftOutFolders(ctx); err != nil {
+		return err
+	}
+	if err := p.checkSharedIDs(ctx); err != nil {
 		return err
 	}
 	if err := p.checkMerges(ctx); err != nil {

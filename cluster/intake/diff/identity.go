@@ -17,7 +17,8 @@ import (
 // later steps treat them alike.
 //
 // An identity counts within its contact, since many contacts may have an event of one campaign. So an order that has moved to another
-// customer looks new. Only the user can tell the two cases apart, and is told of them.
+// customer looks new. Only the user can tell the two cases apart, and is asked unless the file or the base shows that contacts
+// share identities.
 // A load of corrections rejects such a row, and does not store the order twice (moved.go).
 
 // isIdentified says whether the held rows find their events by an ID or a key.
@@ -84,8 +85,8 @@ func (e *events) checkKeys(track *change.Track, block *heldBlock, lines []int64)
 // maxSharedIDs bounds the rows that are looked for, which takes one scan of the stored ids.
 const maxSharedIDs = 1 << 16
 
-// noteSharedIDs counts the new rows whose ids are stored under other contacts.
-func (p *pass) noteSharedIDs(ctx context.Context) error {
+// checkSharedIDs asks about the new rows whose ids are stored under other contacts.
+func (p *pass) checkSharedIDs(ctx context.Context) error {
 	// A key with the time, such as that of daily totals, is meant to be shared, and an undeclared event_id may name a concert.
 	spec := p.question().Spec()
 	if !p.isIdentified() || spec.TimeInKey || p.checksIDs || p.stored.Empty() {
@@ -104,17 +105,25 @@ func (p *pass) noteSharedIDs(ctx context.Context) error {
 	if err != nil || len(answer.StoredIDs) == 0 {
 		return err
 	}
-	if err := p.rejectMovedEvents(&spec, answer); err != nil {
+	moved, areShared, err := p.findMovedEvents(&spec, answer)
+	if err != nil || areShared {
+		return err
+	}
+	if err := p.rejectMoved(moved); err != nil {
 		return err
 	}
 	slices.Sort(answer.StoredIDs)
-	var shared []rowPosition
+	var shared rowSample
 	for i, id := range ids {
 		if _, found := slices.BinarySearch(answer.StoredIDs, id); found && p.verdicts.of(places[i]) == unpaired {
-			shared = append(shared, places[i])
+			shared.add(places[i])
 		}
 	}
-	if len(shared) == 0 {
+	columns := p.Options.key
+	if !spec.ByKey {
+		columns = []string{p.idName}
+	}
+	if shared.count == 0 || p.Options.Accepted.Settles(QuestionSharedKeys, phrase.List(columns), tabular.TopicSharedKeys) {
 		return nil
 	}
 	one, many := "an id", "ids"
@@ -122,14 +131,19 @@ func (p *pass) noteSharedIDs(ctx context.Context) error {
 		one = "a key"
 		many = "keys"
 	}
-	text := counted(int64(len(shared)), "new row has "+one, "new rows have "+many)
+	text := counted(shared.count, "new row has "+one, "new rows have "+many)
 	if len(ids) == maxSharedIDs {
 		text = "at least " + text
 	}
-	where, err := p.where(shared[0])
-	p.tally.noteOn(tabular.TopicSharedKeys, text+" that another contact has, first "+where+
-		"; "+many+" count within a contact, so if these events have changed their owner, remove the old ones by loading the file with replace_since")
-	return err
+	where, err := p.where(shared.first[0])
+	if err != nil {
+		return err
+	}
+	return p.stop(ctx, doubt{
+		code: QuestionSharedKeys, problem: text + " that another contact has, first " + where, rows: shared, columns: columns,
+		hint:    many + " count within a contact, so if these events have changed their owner, remove the old ones by loading the file with replace_since",
+		answers: []diag.Answer{tabular.TopicSharedKeys.Answer("separate", "they are events of their own, as when several contacts get one campaign")},
+	})
 }
 
 // identifiesAcrossContacts says whether a column is in the key, or tells the sources of the rows apart, which one scope cannot.
@@ -185,24 +199,25 @@ func (p *pass) idsOfNewRows(spec *match.Spec) (ids []uint64, claimants []byte, p
 	return ids, claimants, places, nil
 }
 
-// rejectMovedEvents rejects a new row that has the identity and the time of another contact's event, unless the file or the base
-// shows that contacts share identities. A date or a round time is no evidence: two people may take one course on one day.
-func (p *pass) rejectMovedEvents(spec *match.Spec, stored *Answer) error {
+// findMovedEvents returns the new rows that have the identity and the time of another contact's event, unless the file or the base shows
+// that contacts share identities. A date or a round time is no evidence: two people may take one course on one day. Only a load of
+// corrections learns the times.
+func (p *pass) findMovedEvents(spec *match.Spec, stored *Answer) (moved []movedRow, areShared bool, _ error) {
 	sampled := int64(len(stored.SampledIDs))
 	distinct := int64(len(slices.Compact(slices.Sorted(slices.Values(stored.SampledIDs)))))
-	if len(stored.StoredTimes) != len(stored.StoredIDs) || !nearlyAll(distinct, sampled) {
-		return nil
+	hasTimes := len(stored.StoredTimes) == len(stored.StoredIDs)
+	if hasTimes && !nearlyAll(distinct, sampled) {
+		return nil, true, nil
 	}
 	timesOf := map[uint64][]int64{}
-	for i, id := range stored.StoredIDs {
-		timesOf[id] = append(timesOf[id], stored.StoredTimes[i])
+	for i := 0; hasTimes && i < len(stored.StoredIDs); i++ {
+		timesOf[stored.StoredIDs[i]] = append(timesOf[stored.StoredIDs[i]], stored.StoredTimes[i])
 	}
-	var moved []movedRow
 	owners := map[uint64]uint64{}
 	for block := range p.held.blocks {
 		track, err := p.held.track(block)
 		if err != nil {
-			return err
+			return nil, false, err
 		}
 		identityOf := p.identitiesOf(spec, track, p.held.blocks[block].columns)
 		for row, ms := range track.Times {
@@ -210,7 +225,7 @@ func (p *pass) rejectMovedEvents(spec *match.Spec, stored *Answer) error {
 			contact := xxh3.Hash(track.Contact(row))
 			times := timesOf[id]
 			if owner, isKnown := owners[id]; isKnown && owner != contact || len(times) > 1 {
-				return nil
+				return nil, true, nil
 			}
 			if id != 0 && len(owners) < maxSharedIDs || times != nil {
 				owners[id] = contact
@@ -221,5 +236,5 @@ func (p *pass) rejectMovedEvents(spec *match.Spec, stored *Answer) error {
 			}
 		}
 	}
-	return p.rejectMoved(moved)
+	return moved, false, nil
 }

@@ -32,6 +32,8 @@ type Config struct {
 	InsideRun bool
 	// Partitions are the properties that are filled from the paths of the files.
 	Partitions []Partition
+	// LeftOutFolders are the folders that the statement names, and for which the type has no place.
+	LeftOutFolders []string
 	// StartsLoosely says that the source has computed the start of the range to replace by its own clock and zone.
 	StartsLoosely bool
 	// SharesBounds says that the source was given the exact bounds of that range.
@@ -109,8 +111,22 @@ func (l *Load) MayRefuse(hasEventIDs bool) bool {
 		return false
 	}
 	e := l.events
-	return !e.stored.Empty() || (e.hasID || e.checksIDs && hasEventIDs || e.Options.HasKey()) && !e.Options.choosesAmongRepeats()
+	hasIDs := (e.hasID || e.checksIDs && hasEventIDs) && !e.hasDistinctIDs
+	return !e.stored.Empty() || (hasIDs || e.Options.HasKey()) && !e.Options.choosesAmongRepeats()
 }
+
+// IsFirst says whether the rows are events that only add to an empty type, and have no key. Their ids and their files can then conflict
+// only with each other. l may be nil.
+func (l *Load) IsFirst() bool {
+	if l == nil || l.events == nil {
+		return false
+	}
+	e := l.events
+	return e.stored.Empty() && e.Parts == nil && !e.Options.Replaces() && !e.Options.HasKey() && e.Stmt.By == nil
+}
+
+// AssumeDistinctIDs tells a first load that no two of its rows have one id, so that it need not hold them.
+func (l *Load) AssumeDistinctIDs() { l.events.hasDistinctIDs = true }
 
 // FollowsCutOff says whether an earlier load into the type was cut off. The rows must be events.
 func (l *Load) FollowsCutOff() bool { return l.events.afterCutOff }
@@ -142,6 +158,7 @@ func (l *Load) Finish(ctx context.Context, write Write, leftOut LeftOut) (Tally,
 	}
 	if l.events != nil {
 		err := l.events.finish(ctx, write, leftOut)
+		l.events.tally.Answered = l.events.Options.Accepted.Given()
 		return l.events.tally, err
 	}
 	return l.records.finish(ctx)

@@ -113,7 +113,7 @@ func TestDeclaredLoadsAgainstModel(t *testing.T) {
 		{options: replaces + ", rows = 'overlap'", model: rangeAndOverlap},
 		{create: "ID no", options: replaces + ", rows = 'repeat'", model: rangeByID, uniqueIDs: true},
 	} {
-		stmt, err := parse.Statement("COPY buy FROM 'f' WITH (" + c.options + ")")
+		stmt, err := parse.Statement("COPY buy FROM 'f' WITH (" + c.options + ", accept = 'shared_keys')") // the contacts draw their numbers alike
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -20,7 +20,7 @@ type movedRow struct {
 }
 
 const adviceForMoved = "if such an event has changed its owner, delete the old one, merge the two contacts, or replace its time with replace_since; " +
-	"if it is another event, load the file once with rows = 'repeat' and without replace_by_id"
+	"if it is another event, load the file once with rows = 'repeat' and accept = 'shared_keys', and without replace_by_id"
 
 // nameOfRow shows the key or the ID of a held row. If only a hash of that is kept, it shows the contact and the time.
 func (e *events) nameOfRow(block int, track *change.Track, row int) string {
@@ -70,6 +70,6 @@ func (p *pass) rejectMoved(moved []movedRow) error {
 	for _, row := range moved[1:min(len(moved), mostNamed)] {
 		problem += ", then " + row.name
 	}
-	p.tally.noteOn(tabular.Outcome, problem+"; such rows are rejected; "+adviceForMoved)
+	p.tally.note(problem + "; such rows are rejected; " + adviceForMoved)
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/musterdb/muster/engine/exec/match"
+	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
@@ -29,7 +30,8 @@ type Options struct {
 	allowRemoval bool       // a file that looks incomplete may replace it
 	reuseIDs     bool       // rows create contacts again that were merged away or erased
 
-	accepted []tabular.Topic
+	// Accepted has the answers of the option accept, in this load and earlier ones.
+	Accepted *tabular.Acceptance
 
 	scope scope
 	zone  *calendar.Zone // of the base
@@ -72,10 +74,8 @@ func (o *Options) correctsIdentified() bool { return o.replaceByID || o.rows == 
 
 // choosesAmongRepeats says whether the load was told which of several rows with one id or key counts.
 func (o *Options) choosesAmongRepeats() bool {
-	return o.correctsIdentified() || o.rows == ast.RowsRepeat || o.accepts(tabular.TopicRepeatedRows)
+	return o.correctsIdentified() || o.rows == ast.RowsRepeat || o.Accepted.Has(tabular.TopicRepeatedRows)
 }
-
-func (o *Options) accepts(topic tabular.Topic) bool { return slices.Contains(o.accepted, topic) }
 
 // OptionsOf reads the options of a statement, and refuses those that do not fit its target. Times without a zone are in the
 // file's, or if that is nil in the base's.
@@ -86,6 +86,7 @@ func OptionsOf(stmt *ast.CopyFrom, sch *schema.Schema, fileZone *calendar.Zone, 
 	}
 	values := constants{sch: sch, with: with, zone: cmp.Or(fileZone, o.zone)}
 	span := match.Always
+	var accepted []tabular.Topic
 	var ofRange, ofID, ofAllow *ast.Option
 	for i := range stmt.Options {
 		option := &stmt.Options[i]
@@ -108,7 +109,7 @@ func OptionsOf(stmt *ast.CopyFrom, sch *schema.Schema, fileZone *calendar.Zone, 
 			ofRange = option
 			span.To, err = values.instant(option)
 		case ast.OptionAccept:
-			o.accepted = append(o.accepted, tabular.Topic(option.Value))
+			accepted = append(accepted, tabular.Topic(option.Value))
 			if topics := tabular.Topics(); !slices.Contains(topics, tabular.Topic(option.Value)) {
 				err = diag.New(diag.Invalid, option.At, "accept names one of the topics %v, not %s", topics, phrase.Text(option.Value))
 			}
@@ -120,6 +121,7 @@ func OptionsOf(stmt *ast.CopyFrom, sch *schema.Schema, fileZone *calendar.Zone, 
 		}
 	}
 
+	o.Accepted = tabular.NewAcceptance(accepted, ingest.StoredAnswers(sch, stmt.Target.Name))
 	deletesMissing := slices.ContainsFunc(stmt.Options, func(o ast.Option) bool { return o.Key.Name == ast.OptionDeleteMissing })
 	if (o.allowEmpty && !deletesMissing || o.allowRemoval) && ofRange == nil {
 		return o, diag.New(diag.Invalid, ofAllow.At, "%s is for a segment, a list or a range that is replaced; this COPY removes nothing", ofAllow.Key.Name).

@@ -100,10 +100,10 @@ func (p *pass) settle(r ruling) error {
 	t.RepeatedIDs = repeats
 	t.Counted = p.DryRun || p.Options.Replaces() || t.AlreadyIn+t.Differing+t.RepeatedIDs > 0
 	if rows := p.roundedRows.count; rows > 0 {
-		t.noteOn(tabular.Outcome, counted(rows, "row was paired", "rows were paired")+" with stored events whose times differ only by seconds that one of the two has lost")
+		t.note(counted(rows, "row was paired", "rows were paired") + " with stored events whose times differ only by seconds that one of the two has lost")
 	}
 	if p.expired > 0 {
-		t.noteOn(tabular.Outcome, counted(p.expired, "row is", "rows are")+" older than KEEP allows; no statement sees such events, and every load finds them new")
+		t.note(counted(p.expired, "row is", "rows are") + " older than KEEP allows; no statement sees such events, and every load finds them new")
 	}
 	return cmp.Or(p.noteOtherEvents(otherEvents), p.noteLeftOut())
 }
@@ -113,7 +113,7 @@ func (p *pass) noteOtherEvents(rows occurrences) error {
 		return nil
 	}
 	where, err := p.where(rows.first.position)
-	p.tally.noteOn(tabular.Outcome, fmt.Sprintf("%s the contact and the minute of another event; counted as new, first %s", counted(rows.count, "row has", "rows have"), where))
+	p.tally.note(fmt.Sprintf("%s the contact and the minute of another event; counted as new, first %s", counted(rows.count, "row has", "rows have"), where))
 	return err
 }
 
@@ -128,7 +128,7 @@ func (p *pass) noteLeftOut() error {
 	}
 	p.tally.FirstDiffering = lines[first.position.row()]
 	where := p.lineOf(p.held.blocks[first.position.block()].firstRow, p.tally.FirstDiffering)
-	p.tally.noteOn(tabular.Outcome, fmt.Sprintf("%s differs from its stored event in %s, and the stored event stays, as rows = 'repeat' says", where, p.columnName(first)))
+	p.tally.note(fmt.Sprintf("%s differs from its stored event in %s, and the stored event stays, as rows = 'repeat' says", where, p.columnName(first)))
 	return nil
 }
 

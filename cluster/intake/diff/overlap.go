@@ -87,13 +87,13 @@ func (e *events) checkOverlappingFiles(ctx context.Context) error {
 		rows = "at least " + rows
 	}
 	finding := fmt.Sprintf("%s of an earlier file, first in %s and %s", rows, o.earlier, o.later)
-	if e.Options.AllNew() || e.Options.accepts(tabular.TopicRepeatedRows) {
-		e.tally.noteOn(tabular.Outcome, finding+"; each is an event of its own")
+	if e.Options.AllNew() || e.Options.Accepted.Settles(QuestionOverlappingFiles, "", tabular.TopicRepeatedRows) {
+		e.tally.note(finding + "; each is an event of its own")
 		return nil
 	}
 	return e.stop(ctx, doubt{
 		code: QuestionOverlappingFiles, problem: finding, rows: rowSample{count: o.repeats},
 		hint:    "if the files are exports that overlap, load them one by one or declare a key; if their folders name stores or the like, declare these as sources",
-		answers: []diag.Answer{acceptAnswer("parts", "the files are parts of one table, and each row is an event of its own", tabular.TopicRepeatedRows)},
+		answers: []diag.Answer{tabular.TopicRepeatedRows.Answer("parts", "the files are parts of one table, and each row is an event of its own")},
 	})
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/engine/exec/match"
-	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
 )
@@ -253,5 +252,5 @@ func (t *Tally) overtaken(rows Overtaken, resent uint64) {
 	t.New -= total - replacements
 	t.AlreadyIn += total
 	t.Counted = true
-	t.noteOn(tabular.Outcome, "another write has stored the events of "+counted(total, "row", "rows")+" during the load; counted as already in")
+	t.note("another write has stored the events of " + counted(total, "row", "rows") + " during the load; counted as already in")
 }

@@ -1,11 +1,15 @@
 package diff
 
 import (
+	"context"
 	"slices"
 	"strconv"
 
 	"github.com/musterdb/muster/engine/exec/match"
+	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -50,4 +54,19 @@ func (e *events) originOfLabelFolder(name string) origin {
 		return fromFile
 	}
 	return fromLoad
+}
+
+// checkLeftOutFolders asks before rows are taken for stored events that may be those of another folder.
+func (e *events) checkLeftOutFolders(ctx context.Context) error {
+	met := e.tally.AlreadyIn + e.tally.Differing + e.tally.Replaced + e.tally.Removed
+	folders := phrase.List(e.LeftOutFolders)
+	if met == 0 || len(e.LeftOutFolders) == 0 || e.Options.Accepted.Settles(QuestionLeftOutFolder, folders, tabular.TopicUnusedColumns) {
+		return nil
+	}
+	return e.stop(ctx, doubt{
+		code: QuestionLeftOutFolder, rows: rowSample{count: met}, columns: e.LeftOutFolders,
+		problem: "the rows meet " + counted(met, "stored event", "stored events") + " that may be of another folder, since " + folders + " cannot be stored",
+		hint:    "if the folders name stores or the like, add a property for them, and declare it in sources",
+		answers: []diag.Answer{tabular.TopicUnusedColumns.Answer("label", "the folder only names an export, and does not tell events apart")},
+	})
 }

@@ -22,6 +22,9 @@ const (
 	QuestionSimilarEvents    diag.QuestionCode = "similar_events"    // a changed row may belong to one of several events
 	QuestionMissingColumns   diag.QuestionCode = "missing_columns"   // replacements would clear properties that the file lacks
 	QuestionOverlappingFiles diag.QuestionCode = "overlapping_files" // two files of the load have equal rows
+	QuestionSharedKeys       diag.QuestionCode = "shared_keys"       // new rows have the id or key of another contact's event
+	QuestionRangeEdge        diag.QuestionCode = "range_edge"        // the export may not cover the hours at an end of the range
+	QuestionLeftOutFolder    diag.QuestionCode = "left_out_folder"   // rows match events, but a folder that may tell them apart is not stored
 	QuestionRemoval          diag.QuestionCode = "removal"           // a file that looks incomplete would remove events
 )
 
@@ -148,8 +151,6 @@ func (p *pass) askAboutTies(ctx context.Context) error {
 		hint: "declare the columns that identify an event, as in " + p.alterStatement("key = (order_no, line)"),
 	}
 	switch o := &p.Options; {
-	case o.accepts(tabular.TopicSimilarEvents):
-		return nil
 	case o.rows == ast.RowsRepeat && p.rivalRows.count > 0 && p.tally.Differing > 0:
 		d.rows = p.rivalRows
 		d.problem = counted(d.rows.count, "row has", "rows have") + " the contact and the time of a changed row, so it is not clear which of them is new"
@@ -161,7 +162,10 @@ func (p *pass) askAboutTies(ctx context.Context) error {
 	default:
 		return nil
 	}
-	d.answers = append(d.answers, acceptAnswer("most_similar", "a changed row belongs to the most similar event", tabular.TopicSimilarEvents))
+	if p.Options.Accepted.Settles(d.code, p.Options.rows, tabular.TopicSimilarEvents) {
+		return nil
+	}
+	d.answers = append(d.answers, tabular.TopicSimilarEvents.Answer("most_similar", "a changed row belongs to the most similar event"))
 	return p.stop(ctx, d)
 }
 
@@ -212,10 +216,6 @@ func (e *events) separateAnswer() diag.Answer {
 	}
 	drop := fmt.Sprintf("ALTER EVENT %s DROP ID %s", quotedName(e.Stmt.Target.Name), quotedName(e.idName))
 	return diag.Answer{Name: name, Meaning: meaning, Statement: e.afterCreation(drop)}
-}
-
-func acceptAnswer(name, meaning string, topic tabular.Topic) diag.Answer {
-	return diag.Answer{Name: name, Meaning: meaning, Options: ast.OptionAccept + " = " + phrase.Text(string(topic))}
 }
 
 // isYetToCreate says whether the type is still missing when the load stops. A real run has created it by then.

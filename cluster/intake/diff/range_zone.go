@@ -9,6 +9,7 @@ import (
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
@@ -121,8 +122,8 @@ func isWrittenInUTC(time plan.Expr, batch *tabular.Batch, row int) (found bool) 
 	return found
 }
 
-// noteZoneEdges reports the events that were spared. It must follow the comparison, which takes batch labels out of the scope.
-func (e *events) noteZoneEdges(ctx context.Context, edges []match.Span) error {
+// checkZoneEdges asks about the events that were spared. It must follow the comparison, which takes batch labels out of the scope.
+func (e *events) checkZoneEdges(ctx context.Context, edges []match.Span) error {
 	var kept int64
 	for _, edge := range edges {
 		if !edge.Overlaps(e.stored) {
@@ -137,10 +138,40 @@ func (e *events) noteZoneEdges(ctx context.Context, edges []match.Span) error {
 	if kept == 0 {
 		return nil
 	}
-	why := "the file's days and the base's begin at different times; for an exact bound, write it like '2026-01-31T00:00:00Z'"
+	why, advice := "the file's days and the base's begin at different times", "for an exact bound, write it like '2026-01-31T00:00:00Z'"
 	if e.mayHaveUTCDays() {
-		why = "the export may be of days in UTC; if it is, add timezone = 'UTC', and otherwise timezone = " + phrase.Text(e.Options.zone.Name())
+		why, advice = "the export may be of days in UTC", "if it is, add timezone = 'UTC', and otherwise timezone = "+phrase.Text(e.Options.zone.Name())
 	}
-	e.tally.note(counted(kept, "stored event at the edge of the range was", "stored events at the edge of the range were") + " kept, because " + why)
-	return nil
+	return e.keepEdge(ctx, counted(kept, "stored event at the edge of the range", "stored events at the edge of the range"), why, advice)
+}
+
+// edgeAnswer says whether the export is declared to cover the whole range, or less of it. It is empty if nobody has said.
+func (e *events) edgeAnswer() tabular.Topic {
+	return e.Options.Accepted.Answer(QuestionRangeEdge, "", tabular.TopicShortRange, tabular.TopicWholeRange)
+}
+
+// spareEdges narrows the range to what the export surely covers. It returns the spans for checkZoneEdges.
+func (e *events) spareEdges(ctx context.Context) ([]match.Span, error) {
+	if e.Options.replaceRange.Empty() || e.edgeAnswer() == tabular.TopicWholeRange {
+		return nil, nil
+	}
+	if err := e.spareLooseStart(ctx); err != nil {
+		return nil, err
+	}
+	return e.spareZoneEdges(), nil
+}
+
+// keepEdge asks about some events that the file lacks, and may not have been asked for. They were cancelled, or are still right.
+func (e *events) keepEdge(ctx context.Context, events, why, advice string) error {
+	if e.edgeAnswer() == tabular.TopicShortRange {
+		e.tally.note("kept, as accept = 'short_range' says: " + events)
+		return nil
+	}
+	return e.stop(ctx, doubt{
+		code: QuestionRangeEdge, problem: "the file lacks " + events + ", but " + why, hint: advice,
+		answers: []diag.Answer{
+			tabular.TopicShortRange.Answer("keep", "the export does not cover these hours, so their events stay"),
+			tabular.TopicWholeRange.Answer("remove", "the export covers the range as it is written, so these events are removed"),
+		},
+	})
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/reserve"
-	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -56,7 +55,7 @@ func (r *records) add(ctx context.Context, mapped *ingest.Result, plan *write.Ma
 		r.off = true
 		r.tally = Tally{}
 		if r.DryRun {
-			r.tally.noteOn(tabular.Outcome, "new and updated rows were not counted, because that needs the role read, and personal for PERSONAL attributes")
+			r.tally.note("new and updated rows were not counted, because that needs the role read, and personal for PERSONAL attributes")
 		}
 		return mapped.Part, nil
 	case len(answer.Effects) != mapped.Rows:
@@ -167,7 +166,7 @@ func recordOf(part change.Part, row int) uint64 {
 func (r *records) finish(ctx context.Context) (Tally, error) {
 	r.tally.dryRun = r.DryRun
 	if r.tally.Updated > 0 && r.Stmt.TimeColumn() != nil {
-		r.tally.noteOn(tabular.Outcome, "a dry run does not compare times, so outdated rows count as updated")
+		r.tally.note("a dry run does not compare times, so outdated rows count as updated")
 	}
 	if r.created == nil || r.off {
 		return r.tally, nil

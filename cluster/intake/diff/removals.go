@@ -26,11 +26,11 @@ func (e *events) spareLooseStart(ctx context.Context) error {
 	spared := match.Span{From: replaced.From, To: min(e.span.From, replaced.From+mostSkew)}
 	replaced.From = spared.To
 	stored, err := e.count(ctx, e.Options.scope, spared)
-	if err == nil && stored.Count > 0 {
-		e.tally.note(counted(stored.Count, "stored event before the first row was", "stored events before the first row were") +
-			" kept, because the query may begin later than replace_since; write $1 for its bound")
+	if err != nil || stored.Count == 0 {
+		return err
 	}
-	return err
+	return e.keepEdge(ctx, counted(stored.Count, "stored event before the first row", "stored events before the first row"),
+		"the query may begin later than replace_since", "write $1 for its bound")
 }
 
 // checkRemovals counts the events that the file lacks, and refuses to remove them if it may lack them by accident.

@@ -38,6 +38,7 @@ func (p *pass) finalPass(ctx context.Context) (*pass, error) {
 	if err != nil {
 		return nil, err
 	}
+	lostSeconds = lostSeconds && !p.Options.Accepted.Settles(QuestionShiftedTimes, "seconds", tabular.TopicSimilarEvents)
 	if err := p.settle(ruling{rounded: lostSeconds, corrections: p.corrections()}); err != nil {
 		return nil, err
 	}
@@ -99,8 +100,6 @@ func (p *pass) withBestRounding(ctx context.Context) (*pass, error) {
 // follow their events at one delay are further events, unless they have numbers of their own.
 func (p *pass) hasLostSeconds(ctx context.Context) (bool, error) {
 	switch {
-	case p.Options.accepts(tabular.TopicSimilarEvents):
-		return false, nil
 	case p.equalRounded.count == 0: // the export may also have gained a column
 		return p.hasMostlyRoundedConflicts() && nearlyAll(p.pairs, p.inExtent), nil
 	case p.delays.From <= 0 || p.delays.To > p.delays.From+1:

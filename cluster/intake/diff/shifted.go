@@ -57,8 +57,8 @@ func (p *pass) checkShiftedTimes(ctx context.Context) error {
 	finding := fmt.Sprintf("%d of %s equal a stored event but for the time: %s", shifted.count, counted(int64(len(probes)), "row tried", "rows tried"), why)
 	// A file of one instant may be the next of an hourly series.
 	mayBeSeries := shifted.count == 1 || by != lostPrecision && !p.spansTime()
-	if mayBeSeries || p.Options.accepts(tabular.TopicSimilarEvents) {
-		p.tally.noteOn(tabular.Outcome, finding+"; counted as new")
+	if mayBeSeries || p.Options.Accepted.Settles(QuestionShiftedTimes, why, tabular.TopicSimilarEvents) {
+		p.tally.note(finding + "; counted as new")
 		return nil
 	}
 	d := doubt{
@@ -77,7 +77,7 @@ func (p *pass) checkShiftedTimes(ctx context.Context) error {
 			p.declaring(ast.RowsRepeat, "they are the stored events, which keep their times", rowsOption(ast.RowsRepeat), byKey),
 		}
 	}
-	further := acceptAnswer(ast.RowsOverlap, furtherEvents, tabular.TopicSimilarEvents)
+	further := tabular.TopicSimilarEvents.Answer(ast.RowsOverlap, furtherEvents)
 	d.answers = slices.Concat(d.answers, []diag.Answer{further}, p.allNewAnswers())
 	return p.stop(ctx, d)
 }
@@ -95,7 +95,7 @@ func (p *pass) askAboutLostSeconds(ctx context.Context) error {
 		answers: append([]diag.Answer{
 			p.rowsAnswer(ast.RowsCorrected, "they are the stored events, and rows with other values replace theirs"),
 			p.rowsAnswer(ast.RowsRepeat, "they are the stored events, and rows with other values are left out"),
-			acceptAnswer(ast.RowsOverlap, furtherEvents, tabular.TopicSimilarEvents),
+			tabular.TopicSimilarEvents.Answer(ast.RowsOverlap, furtherEvents),
 		}, p.allNewAnswers()...),
 	})
 }

@@ -145,7 +145,7 @@ func (e *events) applySpellings(r *respelling, blocks []int) error {
 	}
 	if rows > 0 {
 		e.passes[0].firstQuestion = nil
-		e.tally.noteOn(tabular.Outcome, noteOfSpellings(rows))
+		e.tally.note(noteOfSpellings(rows))
 	}
 	return nil
 }

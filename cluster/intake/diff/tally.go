@@ -16,6 +16,8 @@ type Tally struct {
 	Counted bool
 	// Rejected has the rows that only the comparison could reject. Their Row field only identifies the file.
 	Rejected []tabular.RowError
+	// Answered has the lines of schema.Form.Answers that the load is to store once its rows are in.
+	Answered string
 
 	events      bool
 	dryRun      bool
@@ -23,11 +25,7 @@ type Tally struct {
 	notes       []tabular.Notice
 }
 
-func (t *Tally) note(text string) { t.noteOn(tabular.Undeclared, text) }
-
-func (t *Tally) noteOn(topic tabular.Topic, text string) {
-	t.notes = append(t.notes, tabular.Notice{Topic: topic, Text: text})
-}
+func (t *Tally) note(text string) { t.notes = append(t.notes, tabular.Notice{Text: text}) }
 
 // Dropped reclassifies new rows that the shards dropped as duplicate ids.
 func (t *Tally) Dropped(rows uint64) {
@@ -76,7 +74,7 @@ func (t *Tally) ofDryRun(n int64) int64 {
 // Notes returns what the answer says beside the numbers.
 func (t *Tally) Notes() []string { return tabular.TextsOf(t.Notices()) }
 
-// Notices is Notes with their topics.
+// Notices is Notes as data.
 func (t *Tally) Notices() []tabular.Notice {
 	if t.RepeatedIDs == 0 {
 		return t.notes
@@ -86,7 +84,7 @@ func (t *Tally) Notices() []tabular.Notice {
 		which = t.firstRepeat + " repeats"
 	}
 	const consequence = "a contact has one event with each id, so such rows are left out"
-	return slices.Concat(t.notes, tabular.Outcome.Notices(which+" the id of another row of the file; "+consequence))
+	return slices.Concat(t.notes, tabular.NoticesOf(which+" the id of another row of the file; "+consequence))
 }
 
 func counted(n int64, one, many string) string {

@@ -19,26 +19,18 @@ import (
 // follow applies the first remedy of each point of a refusal, and returns the job's statement from then on.
 func (s *shop) follow(job, refusal string) string {
 	var options string
-	var assignments []string
 	for line := range strings.Lines(refusal) {
 		remedy, comment, _ := strings.Cut(strings.TrimSpace(line), " -- ")
 		remedy = strings.TrimPrefix(strings.TrimSuffix(remedy, ";"), "add to the load: ")
 		switch {
 		case strings.HasPrefix(remedy, "WITH ("):
 			options += remedy[len("WITH ("):len(remedy)-1] + ", "
-		case strings.HasPrefix(remedy, inMapping):
-			assignments = append(assignments, remedy[len(inMapping):])
 		case strings.HasPrefix(remedy, "CREATE "), strings.HasPrefix(remedy, "ALTER "):
 			s.ask(remedy)
 		case strings.HasPrefix(remedy, "COPY ") && strings.HasPrefix(comment, "once"):
 			s.says(remedy)
 		case strings.HasPrefix(remedy, "COPY "):
 			job = remedy
-		}
-	}
-	for _, assignment := range assignments {
-		if !strings.Contains(job, assignment) { // the printed COPY may have it
-			job = strings.Replace(job, "(*", "(*, "+assignment, 1)
 		}
 	}
 	return strings.Replace(job, "WITH (", "WITH ("+options, 1)

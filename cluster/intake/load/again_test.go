@@ -475,9 +475,10 @@ func TestPositionalLoadsGoOn(t *testing.T) {
 	s.killed(atNow)
 	s.says(atNow)
 	s.is("SELECT count(*) FROM sent", "200")
-	s.killed(atNow)
+	s.killed(atNow + " WITH (accept = 'repeated_rows')")
 	s.file("o.csv", head+orders(200, 210))
-	s.says(atNow, "10 rows in", "has changed since a load of it was cut off")
+	s.says(atNow, "error:", "has changed since a load of it was cut off")
+	s.says(atNow+" WITH (accept = 'repeated_rows')", "10 rows in", "has changed since a load of it was cut off")
 }
 
 // TestBlocksOfAKilledRunAreFencedOff holds a block back inside the server until the next run has stored its rows.

@@ -224,8 +224,9 @@ func (l *loader) beginComparison(ctx context.Context, sch *schema.Schema, extent
 		CanRestart: !l.dryRun && !l.file.isStream() && extent == nil, FileOf: fileOf(l.reader),
 		Flush: l.flush, SkipsBadRows: l.Stmt.SkipBad, ExactIDs: l.spellings == nil,
 		InsideRun: l.isPreflight, Partitions: l.partitions, StartsLoosely: l.startsLoosely(), SharesBounds: l.file.database.HasBounds,
-		Lost: l.lostFields,
+		Lost: l.lostFields, LeftOutFolders: l.leftOutFolders,
 	}, sch)
+	l.mapping.repeats = newRepeatFinder(l.comparison, l.file.limits.Account)
 	if err == nil && l.findsContactsOfEvents() && !l.dryRun && l.session.Traceable {
 		l.trace, err = json.Marshal(l.comparison.Extent())
 	}

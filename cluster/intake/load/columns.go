@@ -15,26 +15,26 @@ import (
 
 // schemaNotes returns the report's lines about renamed, new and widened columns.
 func (m *mapping) schemaNotes() []tabular.Notice {
-	var lines []string
+	var lines []tabular.Notice
 	r := m.rows.Report()
 	if len(r.Renamed) > 0 {
 		into := make([]string, len(r.Renamed))
 		for i, to := range r.Renamed {
 			into[i] = phrase.Name(to.Column) + " into " + phrase.Name(to.Name)
 		}
-		lines = append(lines, "columns in other letters: "+strings.Join(into, ", "))
+		lines = append(lines, tabular.Notice{Code: tabular.NoticeRenamedColumns, Text: "columns in other letters: " + strings.Join(into, ", ")})
 	}
 	if len(r.New) > 0 {
-		lines = append(lines, "new"+m.owner()+": "+m.describeFields(r.New))
+		lines = append(lines, tabular.Notice{Code: tabular.NoticeNewColumns, Text: "new" + m.owner() + ": " + m.describeFields(r.New)})
 	}
 	for _, w := range r.Widened {
 		line := fmt.Sprintf("%s%s is %s now, which its values need", phrase.Name(w.Name), m.owner(), w.Type)
 		if w.Reason != "" {
 			line += ": " + w.Reason
 		}
-		lines = append(lines, line)
+		lines = append(lines, tabular.Notice{Text: line})
 	}
-	return append(tabular.Undeclared.Notices(lines...), r.Notices...)
+	return append(lines, r.Notices...)
 }
 
 // describeFields lists fields with their types, and the reasons for surprising ones.

@@ -27,7 +27,7 @@ func (l *loader) noteFileOf(batch *tabular.Batch) {
 	l.file.hasRows[pathOf(batch.First)] = true
 }
 
-func (l *loader) noteEmptyFiles() { l.report.noteOn(tabular.Outcome, l.file.emptyFilesNote(l.Stmt)...) }
+func (l *loader) noteEmptyFiles() { l.report.note(l.file.emptyFilesNote(l.Stmt)...) }
 
 // emptyFilesNote returns one note, or none if the statement deletes nothing or no file is known to be empty.
 func (in *input) emptyFilesNote(stmt *ast.CopyFrom) []string {

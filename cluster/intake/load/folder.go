@@ -100,23 +100,34 @@ func (in *input) partition(name string) tabular.Partition {
 	return added
 }
 
-// placePartitions decides which partition columns * includes. It omits those that the target cannot store, so that a folder name
-// never fails a load.
+// placePartitions decides which partition columns are stored although the mapping does not name them: all with *, and otherwise those
+// by which the path chooses among events. It omits those that the target cannot store, so that a folder name never fails a load.
 func (l *loader) placePartitions(ctx context.Context, sch *schema.Schema) {
-	if !l.takesAllColumns() {
-		return
-	}
 	for _, p := range l.file.onlyInPaths {
+		tellsEventsApart := l.hasEvents && !l.storesAll() &&
+			slices.ContainsFunc(l.Stmt.Files(), func(file *ast.Literal) bool { return choosesPartition(file.Text, p.Name) })
+		if !l.takesAllColumns() && !tellsEventsApart {
+			continue
+		}
 		if assigned(p.Name, l.Stmt) != nil || slices.Contains(columnsIn(l.Stmt.Map), p.Name) {
 			continue
 		}
 		name, why := l.tryPartition(ctx, sch, p)
+		if why == "" && !l.takesAllColumns() {
+			if assigns(l.Stmt, name) {
+				continue
+			}
+			l.mapping.assign(name, p.Name)
+		}
 		if why == "" {
 			l.partitions = append(l.partitions, diff.Partition{Name: name, Value: l.commonValue(p), Values: distinctValues(p), IsWhole: l.isWholeTable(p)})
 			continue
 		}
+		if tellsEventsApart {
+			l.leftOutFolders = append(l.leftOutFolders, p.Name)
+		}
 		l.mapping.unplaced = append(l.mapping.unplaced, p.Name)
-		l.report.noteOn(tabular.TopicUnusedColumns, "left out: "+phrase.Name(p.Name)+" of the paths; "+why)
+		l.report.note("left out: " + phrase.Name(p.Name) + " of the paths; " + why)
 	}
 }
 

@@ -14,10 +14,17 @@ import (
 // Hints for a file that may have no header, or one in another line.
 const (
 	orRow       = "if it is a row write WITH (header = false)"
-	onlyTop     = "the file has one line, which was taken for the names of the columns; " + orRow
-	topTaken    = "the first line was taken for the names of the columns; " + orRow
+	onlyLine    = "the file has one line, which was taken for the names of the columns"
+	onlyTop     = onlyLine + "; " + orRow
+	topTaken    = "the first line was taken for the names of the columns"
 	orOtherLine = "If another line names the columns, give its number: WITH (header = N)"
 )
+
+// withOrRow adds to a notice about the header how to read that line as a row.
+func withOrRow(n tabular.Notice) tabular.Notice {
+	n.Advice = orRow
+	return n
+}
 
 // keyFields returns the fields that each row of a target must have.
 func keyFields(sch *schema.Schema, target string) []string {
@@ -53,6 +60,7 @@ func (m *mapping) withHeaderHint(err error, first *tabular.Batch) error {
 	}
 	if file, isOne := m.reader.(*tabular.Reader); isOne && file.HeaderIsRow() {
 		known.Hint += "; they are from the first line: " + orRow
+		m.file.proposed = []tabular.Choice{{Name: "header", Value: "false"}}
 	}
 	if m.options.Dialect.Header == tabular.HeaderFirst && lacksAllOf(m.options.Needs, first) {
 		known.Hint += ". " + orOtherLine

@@ -26,8 +26,9 @@ type input struct {
 	hasRows   map[string]bool // by part
 	wasRead   bool            // a run has reached the end of the last part
 
-	stream     *stream // nil unless it is a pipe that was opened early
-	firstBlock string  // see identify; empty if the name suffices
+	stream       *stream  // nil unless it is a pipe that was opened early
+	firstBlock   string   // see identify; empty if the name suffices
+	firstColumns []string // of that block
 
 	query    string                       // if set, copy holds its result as an Arrow stream
 	database pgsource.Result              // of query
@@ -38,8 +39,9 @@ type input struct {
 
 	workbooks *tabular.Workbooks // nil until a file is opened
 
-	uploaded bool            // copy came from a client, and name is no path on this machine
-	limits   tabular.Options // of reading copy
+	uploaded bool             // copy came from a client, and name is no path on this machine
+	limits   tabular.Options  // of reading copy
+	proposed []tabular.Choice // the options that the last error of reading it has named
 }
 
 // isStream says whether the input can be read only once.
@@ -187,9 +189,15 @@ func (in *input) open(opt tabular.Options) (*tabular.Reader, error) {
 	opt.Account = in.limits.Account
 	r, err := tabular.NewReader(io.NewSectionReader(in.copy, 0, in.size), opt.Named(in.name.Text))
 	if err != nil {
-		return nil, unreadable(in.name, err)
+		return nil, in.unreadable(err)
 	}
 	return r, nil
+}
+
+// unreadable returns the error for a malformed input, and keeps the options that it proposes.
+func (in *input) unreadable(err error) *diag.Error {
+	in.proposed = tabular.CauseOf(err).Choices
+	return unreadable(in.name, err)
 }
 
 // withWorkbooks lets all readers of the input share the workbooks that they parse.

@@ -147,10 +147,13 @@ func copyInput(ctx context.Context, cfg Config, file *input, report *Report) err
 	err = l.load(ctx)
 	// A changed file invalidates the checkpoint, so the load starts over.
 	if errors.Is(err, errFileChanged) {
+		err = cmp.Or(l.checkChangedFile(), err)
+	}
+	if errors.Is(err, errFileChanged) {
 		report.restart()
 		report.streamedTo = 0
 		if l.isPositional() { // otherwise the comparison reports what was stored
-			report.noteOn(tabular.TopicRepeatedRows, fmt.Sprintf("the file has changed since a load of it was cut off after %s, which stay; it was read from its first row", counted(int64(l.committed.rows), "row")))
+			report.note(fmt.Sprintf("the file has changed since a load of it was cut off after %s, which stay; it was read from its first row", counted(int64(l.committed.rows), "row")))
 		}
 		l = newLoader(cfg, file, report, op)
 		l.restarts = true
@@ -216,11 +219,12 @@ type loader struct {
 	uncounted   string       // a note on why it cannot, if any
 	dryRunSpool *dryRunSpool // set only in the run that counts them
 
-	file       *input
-	partitions []diff.Partition // the names that * fills from the paths
-	hasEvents  bool             // the rows are events
-	replace    diff.Options     // what the statement says of stored events
-	hasSought  bool             // the run has looked up contacts at least once
+	file           *input
+	partitions     []diff.Partition // the names that * fills from the paths
+	leftOutFolders []string         // see diff.Config
+	hasEvents      bool             // the rows are events
+	replace        diff.Options     // what the statement says of stored events
+	hasSought      bool             // the run has looked up contacts at least once
 
 	// These say how the run relates to earlier ones (begin.go).
 	cutOff      *client.Load // an interrupted positional load of this file, if any
@@ -373,7 +377,22 @@ func (l *loader) open(ctx context.Context) (err error) {
 			return err
 		}
 	}
+	if err := l.spoolIfRefusable(ctx, event, exists); err != nil {
+		return err
+	}
 	opt.OptionalKeys = l.optionalKeys(sch)
+	opt.acceptance, opt.identifiers = l.replace.Accepted, l.eventIdentifiers(sch)
+	if err := l.checkSameFile(ctx, sch, opt.Options); err != nil {
+		return err
+	}
+	if l.mayAskAboutKeys(sch) && !l.dryRun && l.strict == nil {
+		if err := l.file.makeRereadable(); err != nil {
+			return err
+		}
+		if err := l.seekQuestion(ctx); err != nil {
+			return err
+		}
+	}
 	l.reader, err = l.file.openAll(opt.Options)
 	if err != nil {
 		return err
@@ -442,11 +461,14 @@ func (l *loader) start(ctx context.Context, sch *schema.Schema) (err error) {
 
 func (l *loader) close() {
 	l.comparison.Close()
+	if l.mapping != nil {
+		l.mapping.repeats.close()
+	}
 	if l.reader != nil {
 		_ = l.reader.Close()
 	}
 	if err := l.rejects.close(); err != nil {
-		l.report.noteOn(tabular.Outcome, fmt.Sprintf("the list of rejected rows is not whole: %v", err))
+		l.report.note(fmt.Sprintf("the list of rejected rows is not whole: %v", err))
 	}
 }
 
@@ -564,7 +586,9 @@ func (l *loader) run(ctx context.Context) error {
 		l.report.compared(l.tally)
 	}
 	if failed == nil {
+		_ = l.checkRepeatedKeys() // the dry run has asked already
 		l.addWarnings()
+		l.storeAnswers(ctx)
 		l.rememberFolders(ctx)
 		l.notePaddedKeys(ctx)
 		if l.step != nil {
@@ -587,30 +611,42 @@ func (l *loader) run(ctx context.Context) error {
 	last, stop := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 	defer stop()
 	if err := l.advance(last, nil, isDone); err != nil && !isUnreachable(err) {
-		l.report.noteOn(tabular.Outcome, fmt.Sprintf("how far the load came could not be recorded: %v", err))
+		l.report.note(fmt.Sprintf("how far the load came could not be recorded: %v", err))
 	}
 	return l.interrupted(failed)
 }
 
+// storeAnswers keeps what the option accept has settled, so that the next load is not asked again.
+func (l *loader) storeAnswers(ctx context.Context) {
+	answers := l.replace.Accepted.Given()
+	if l.comparedBy != nil {
+		answers = l.comparedBy.replace.Accepted.Given()
+	}
+	fields := l.mapping.rows.FieldsOfAnswers(answers)
+	if len(fields) == 0 {
+		return
+	}
+	if _, err := l.Client.Fit(ctx, l.Base, l.Stmt.Target.Name, fields); err != nil {
+		l.report.note("the answer of accept could not be stored: " + messageOf(err))
+	}
+}
+
 // addWarnings adds warnings about input that may have been misinterpreted.
 func (l *loader) addWarnings() {
-	l.repeated.tell(l.report)
 	l.widening.tell(l.report)
 	l.noteZones()
 	l.noteNamedFolders()
 	l.noteUnfilled()
 	l.noteLackingParts()
 	l.noteEmptyFiles()
-	if l.isPositional() && l.lastContent != 0 && l.lastContent == l.content {
-		l.report.noteOn(tabular.TopicRepeatedRows, "this statement has loaded the same file before; its rows are not compared, so they were stored once more")
-	}
+	l.noteSameFile()
 	if file, isOne := l.reader.(*tabular.Reader); isOne && file.OnlyHeader() {
-		l.report.notes = append(l.report.notes, file.HeaderNotice(onlyTop))
+		l.report.notes = append(l.report.notes, withOrRow(file.HeaderNotice(onlyLine)))
 	} else if isOne && file.HeaderIsRow() {
-		l.report.notes = append(l.report.notes, l.mapping.options.Dialect.HeaderNotice(topTaken))
+		l.report.notes = append(l.report.notes, withOrRow(l.mapping.options.Dialect.HeaderNotice(topTaken)))
 	}
 	ofIDs := slices.Concat(l.oldIDs.Notes(), l.spellings.Notes())
-	l.report.notes = slices.Concat(l.report.notes, tabular.Outcome.Notices(ofIDs...), l.reader.Notices())
+	l.report.notes = slices.Concat(l.report.notes, tabular.NoticesOf(ofIDs...), l.reader.Notices())
 }
 
 // sendAll sends the uncommitted blocks. All pipeline goroutines have exited when it returns.
@@ -650,7 +686,7 @@ func (l *loader) interrupted(err error) error {
 	if errors.Is(err, context.Canceled) {
 		return diag.New(diag.Canceled, diag.Span{}, "the load was interrupted; %d rows of the file are in", l.report.before+l.report.stored).WithHint("%s", how)
 	}
-	l.report.noteOn(tabular.Outcome, how+": no row counts twice")
+	l.report.note(how + ": no row counts twice")
 	return err
 }
 
@@ -723,7 +759,7 @@ func (l *loader) advance(ctx context.Context, hashes []uint64, done bool) (err e
 	l.mu.Unlock()
 	var content uint64
 	if done && l.hasEvents && l.isPositional() && l.comparedBy == nil {
-		content = l.content
+		content = l.contentInType(l.content, l.mapping.rows.Schema())
 	}
 	err = l.Client.AdvanceLoad(ctx, l.Base, &client.Advance{
 		Key: l.session.Key, Producer: l.session.Producer, From: l.announced, Hashes: hashes,

@@ -1,13 +1,16 @@
 package load
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"strings"
 
-	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/zeebo/xxh3"
+
 	"github.com/musterdb/muster/engine/ingest"
+	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
@@ -69,37 +72,75 @@ func (l *loader) createLookup(ctx context.Context, fields []write.Field) (*schem
 	return l.Client.Schema(ctx, l.Base)
 }
 
-// repeatedKeys counts the rows of a file that overwrite an earlier one in a look-up. The zero value is ready.
+// QuestionRepeatedKeys is asked if rows of a file have one key of a look-up, and different values.
+const QuestionRepeatedKeys diag.QuestionCode = "repeated_keys"
+
+// repeatedKeys counts the rows of a file that overwrite other values of an earlier one in a look-up. The zero value is ready.
 type repeatedKeys struct {
-	seen    map[uint64]struct{} // hashes of at most as many keys as a look-up can have
+	seen    map[uint64]uint64 // the hash of the values by that of the key, for at most as many keys as a look-up can have
 	rows    int64
-	example string
+	lines   []int64 // of the first of them
+	example string  // the key of the first
 }
 
-// add takes the rows of a block, which are nil unless they are those of a look-up.
-func (r *repeatedKeys) add(rows *ingest.LookupRows) {
+// add takes the mapped rows of a batch, unless they are not those of a look-up.
+func (r *repeatedKeys) add(batch *tabular.Batch, mapped *ingest.Result) {
+	rows := mapped.Lookup
 	if rows == nil {
 		return
 	}
 	if r.seen == nil {
-		r.seen = map[uint64]struct{}{}
+		r.seen = map[uint64]uint64{}
 	}
-	for i := range rows.Keys.Len() {
-		key := string(rows.Keys.At(i))
-		hash := tables.Hash(key)
-		if _, repeats := r.seen[hash]; repeats {
+	var text []byte
+	for i, row := range mapped.Kept(batch) {
+		var values uint64
+		for c := range rows.Columns {
+			if column := &rows.Columns[c]; column.Op(i).Sets() {
+				text = scalar.AppendText(text[:0], column.Value(i))
+				values += xxh3.HashSeed(text, uint64(column.ID))
+			}
+		}
+		key := xxh3.Hash(rows.Keys.At(i))
+		earlier, repeats := r.seen[key]
+		if repeats && earlier != values {
 			r.rows++
-			r.example = key
-		} else if len(r.seen) < schema.MaxTableRows {
-			r.seen[hash] = struct{}{}
+			r.example = cmp.Or(r.example, string(rows.Keys.At(i)))
+			if len(r.lines) < diag.MaxQuestionRows {
+				r.lines = append(r.lines, batch.Line[row])
+			}
+		}
+		if repeats || len(r.seen) < schema.MaxTableRows {
+			r.seen[key] = values
 		}
 	}
 }
 
-func (r *repeatedKeys) tell(report *Report) {
-	if r.rows > 0 {
-		report.noteOn(tabular.TopicRepeatedRows, fmt.Sprintf("%s had the key of an earlier row, such as %s; a look-up keeps only the last row of each key", counted(r.rows, "row"), phrase.Text(r.example)))
+// mayAskAboutKeys says whether the rows are those of a look-up, and nobody has said which of several with one key counts.
+func (l *loader) mayAskAboutKeys(sch *schema.Schema) bool {
+	_, isLookup := sch.Table(l.Stmt.Target.Name, false)
+	_, isEvent := sch.Event(l.Stmt.Target.Name)
+	accepted := l.replace.Accepted
+	return isLookup && !isEvent && !accepted.Has(tabular.TopicRepeatedRows) && accepted.Stored(QuestionRepeatedKeys, "") == ""
+}
+
+// checkRepeatedKeys follows the last row.
+func (l *loader) checkRepeatedKeys() error {
+	r := &l.repeated
+	if r.rows == 0 {
+		return nil
 	}
+	problem := fmt.Sprintf("%s had the key of an earlier row and other values, such as %s", counted(r.rows, "row"), phrase.Text(r.example))
+	if l.replace.Accepted.Settles(QuestionRepeatedKeys, "", tabular.TopicRepeatedRows) {
+		l.report.note(problem + "; the last row of each key counts")
+		return nil
+	}
+	return diag.New(diag.Invalid, diag.Span{}, "%s; nothing was changed", problem).
+		WithHint("a look-up has one row for each key; to keep all rows, choose a key that tells them apart").
+		Asking(&diag.Question{
+			Code: QuestionRepeatedKeys, Rows: r.lines, RowCount: r.rows, Columns: []string{l.mapping.rows.Plan().Table.Key},
+			Answers: []diag.Answer{tabular.TopicRepeatedRows.Answer("last", "they are versions of one row, and the last one counts")},
+		})
 }
 
 // keyWidening finds the first key of a file that changes the type of an existing look-up's key.
@@ -116,6 +157,6 @@ func (w *keyWidening) add(rows *ingest.LookupRows) {
 
 func (w *keyWidening) tell(report *Report) {
 	if w.warning != "" {
-		report.noteOn(tabular.TopicIDs, w.warning)
+		report.note(w.warning)
 	}
 }

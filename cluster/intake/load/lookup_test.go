@@ -30,11 +30,12 @@ func TestCopyCreatesLookup(t *testing.T) {
 	refuses("COPY product FROM '@/p.csv' WITH (lookup_key = ean)", "nothing is mapped to ean")
 	refuses("COPY product FROM '@/keys.csv' WITH (lookup_key = sku)", "needs a column")
 	refuses("COPY line FROM '@/p.csv' WITH (lookup_key = sku)", "line is none")
-	s.says("COPY product FROM '@/p.csv' WITH (lookup_key = sku, dry_run)", "9,002 to be stored", "1 row had the key of an earlier row")
+	refuses("COPY product FROM '@/p.csv' WITH (lookup_key = sku)", "1 row had the key of an earlier row and other values, such as '9000'")
+	s.says("COPY product FROM '@/p.csv' WITH (lookup_key = sku, accept = 'repeated_rows', dry_run)", "9,002 to be stored", "1 row had the key of an earlier row")
 	s.is("SHOW LOOKUPS", "")
 
-	const load = "COPY product FROM '@/p.csv' WITH (lookup_key = sku)"
-	s.says(load, "9,001 rows created", "id TEXT", "created_at DATE", "1 row had the key of an earlier row, such as '9000'")
+	const load = "COPY product FROM '@/p.csv' WITH (lookup_key = sku, accept = 'repeated_rows')"
+	s.says(load, "9,001 rows created", "id TEXT", "created_at DATE", "the last row of each key counts")
 	s.is(`SELECT product.id, product."Net Price" FROM line`, "y,1.99")
 	s.says(load, "9,002 rows in")
 	refuses("COPY product FROM '@/p.csv' WITH (lookup_key = id)", "the key of the look-up product is sku")
@@ -51,7 +52,7 @@ func TestCopyKeepsEveryKey(t *testing.T) {
 	s.says("COPY product FROM '@/p.csv' WITH (lookup_key = sku)", "2 rows created")
 	s.says("COPY line FROM '@/lines.csv'", "sku INT")
 	s.is("SELECT max(sku) FROM product", "10")
-	s.says("COPY product FROM '@/more.csv'", "from INT to TEXT, because '09'")
+	s.says("COPY product FROM '@/more.csv' WITH (accept = 'ids')", "from INT to TEXT, because '09'")
 	s.is("SELECT count(*), max(sku) FROM product", "3,9")
 }
 
@@ -120,7 +121,7 @@ func TestKeysThatStayTexts(t *testing.T) {
 	s.file("p.csv", "sku,n\n2,1\n2.0,2\n")
 	s.says("COPY declared FROM '@/p.csv'", "2 rows created")
 	s.file("p.csv", "sku,n\n000123,1\n")
-	s.says("COPY padded FROM '@/p.csv' WITH (lookup_key = sku)", "no INT finds these rows")
+	s.says("COPY padded FROM '@/p.csv' WITH (lookup_key = sku, accept = 'ids')", "no INT finds these rows")
 	s.says("COPY p FROM '@/p.csv' (*, sku = CAST(sku AS INT)) WITH (lookup_key = sku)")
 	s.is("SELECT p.n FROM buy", "1")
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -19,7 +20,7 @@ import (
 
 // mapping turns the blocks of a file into changes under the base's schema.
 type mapping struct {
-	stmt    *ast.CopyFrom
+	stmt    *ast.CopyFrom // a copy, to which folders are added
 	options options
 	file    *input
 	reader  rowReader
@@ -28,6 +29,7 @@ type mapping struct {
 	memory  change.Memory   // of a group's rows, until they are encoded
 
 	unplaced       []string                    // partition columns that * omits
+	repeats        *repeatFinder               // nil unless the survey is to look for repeated rows
 	surveyed       bool                        // the inference pass has run or was unnecessary
 	awaitCommitted func(context.Context) error // waits until all earlier blocks are committed
 	find           ingest.Find
@@ -36,9 +38,11 @@ type mapping struct {
 }
 
 func newMapping(sch *schema.Schema, stmt *ast.CopyFrom, opt options, file *input, r rowReader, with func() bind.Options) *mapping {
+	stmt = new(*stmt)
 	m := &mapping{stmt: stmt, options: opt, file: file, reader: r}
 	m.rows = ingest.NewImport(ingest.Config{
 		Stmt: stmt, Dialect: opt.Dialect, Delimiter: r.Delimiter(), Skips: stmt.SkipBad, Snapshot: opt.isSnapshot,
+		Accepted: opt.acceptance, Identifiers: opt.identifiers,
 		OnlyNamed: func(column string) bool { return slices.Contains(m.unplaced, column) },
 		Options:   func(*schema.Schema) bind.Options { return with() },
 		Fit: func(ctx context.Context, fields []write.Field) (*schema.Schema, error) {
@@ -60,14 +64,26 @@ func newMapping(sch *schema.Schema, stmt *ast.CopyFrom, opt options, file *input
 	return m
 }
 
+// assign adds a column to the mapping. It must precede the first batch.
+func (m *mapping) assign(field, column string) {
+	m.stmt.Map = append(slices.Clip(m.stmt.Map), ast.Assign{Name: exactName(field), X: new(exactName(column))})
+}
+
 // survey infers column types from the whole file before the first block is mapped. A pipe is inferred incrementally instead.
 func (m *mapping) survey(ctx context.Context, first *tabular.Batch) error {
 	if m.surveyed || m.file.isStream() {
 		return nil
 	}
 	m.surveyed = true
-	if needed, err := m.rows.NeedsSurvey(first); !needed || err != nil {
+	needed, err := m.rows.NeedsSurvey(first)
+	if err != nil {
 		return err
+	}
+	m.repeats.begin(m.rows, first, m.file)
+	// A later file may raise a question of its own.
+	hasTextFiles := m.file.parts != nil && slices.ContainsFunc(first.Columns, func(c tabular.Column) bool { return c.Untyped })
+	if !needed && !hasTextFiles && !m.repeats.isLooking() {
+		return nil
 	}
 	opt := m.options.Options
 	opt.Unhashed = true
@@ -76,15 +92,45 @@ func (m *mapping) survey(ctx context.Context, first *tabular.Batch) error {
 		return err
 	}
 	defer func() { _ = again.Close() }()
-	return m.rows.Survey(ctx, func() (*tabular.Batch, error) {
+	err = m.rows.Survey(ctx, func() (*tabular.Batch, error) {
 		b, err := again.Next()
 		if err != nil && !errors.Is(err, io.EOF) {
-			known := unreadable(m.stmt.File, err)
+			known := m.file.unreadable(err)
 			known.Msg += "; nothing was written"
 			return nil, known
 		}
+		if err == nil {
+			m.repeats.add(b, fileOf(again))
+		}
 		return b, err
 	})
+	if err != nil {
+		return err
+	}
+	m.repeats.end()
+	return m.checkGuesses(again)
+}
+
+// checkGuesses asks about the first doubtful reading that a reader has met so far.
+func (m *mapping) checkGuesses(r rowReader) error {
+	accepted := m.options.acceptance
+	if accepted == nil {
+		return nil
+	}
+	for _, n := range r.Notices() {
+		if g := n.Guess; g != nil && !accepted.Settles(g.Question.Code, g.Subject, g.Topic) {
+			return diag.New(diag.Invalid, m.stmt.File.At, "%s", g.Problem).WithHint("%s", n.Advice).Asking(&g.Question)
+		}
+	}
+	return nil
+}
+
+// prepare surveys the file before its first batch, and checks what the reader had to guess for any batch.
+func (m *mapping) prepare(ctx context.Context, b *tabular.Batch) error {
+	if err := m.survey(ctx, b); err != nil {
+		return m.withHeaderHint(err, b)
+	}
+	return m.checkGuesses(m.reader)
 }
 
 // targetOf returns where the blocks of a mapping go.
@@ -102,8 +148,8 @@ func targetOf(p *write.MappingPlan) string {
 
 // batch maps the next batch of the file.
 func (m *mapping) batch(ctx context.Context, b *tabular.Batch) (ingest.Result, error) {
-	if err := m.survey(ctx, b); err != nil {
-		return ingest.Result{}, m.withHeaderHint(err, b)
+	if err := m.prepare(ctx, b); err != nil {
+		return ingest.Result{}, err
 	}
 	res, err := m.rows.Map(ctx, b)
 	if b.First == 1 {

@@ -15,7 +15,6 @@ import (
 	"github.com/musterdb/muster/cluster/client"
 	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/engine/ingest"
-	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
@@ -226,7 +225,7 @@ func (m *missingRows) finish(ctx context.Context, report *Report) error {
 		deleted += int64(len(keys))
 		return answer.Body.Close()
 	})
-	report.noteOn(tabular.Outcome, counted(deleted, m.table.noun)+" deleted that the source lacks")
+	report.note(counted(deleted, m.table.noun) + " deleted that the source lacks")
 	return err
 }
 

@@ -12,7 +12,6 @@ import (
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
-	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
@@ -23,7 +22,7 @@ import (
 //
 //   - the mapping or WHERE reads it;
 //   - the events have such a property, or folders have filled such a field of other rows; or
-//   - the rows are events, so that another folder's equal rows are not taken for these.
+//   - the rows are events, so that another folder's equal rows are not taken for these. That holds for a mapping without * too.
 
 // addNamedFolders makes partitions of those folders.
 func (l *loader) addNamedFolders(sch *schema.Schema) {
@@ -37,7 +36,6 @@ func (l *loader) addNamedFolders(sch *schema.Schema) {
 			fields = append(fields, name)
 		}
 	}
-	makesProperties := l.hasEvents && l.takesAllColumns()
 	read := columnsRead(l.Stmt)
 	for _, part := range in.paths() {
 		for name, value := range partitionsIn(path.Dir(part)) {
@@ -47,7 +45,7 @@ func (l *loader) addNamedFolders(sch *schema.Schema) {
 			case slices.Contains(read, name), field != "" && in.hasPartition(name):
 			case field != "":
 				name = field
-			case !makesProperties || isBuiltIn || !endsInPartition(part, name):
+			case !l.hasEvents || isBuiltIn || !endsInPartition(part, name):
 				continue
 			}
 			in.partition(name).Values[part] = value
@@ -70,24 +68,7 @@ func endsInPartition(file, name string) bool {
 
 // formsOf returns the fields of a target, each with its form.
 func formsOf(sch *schema.Schema, target string) map[string]schema.Form {
-	forms := map[string]schema.Form{}
-	event, isEvent := sch.Event(target)
-	lookup, isLookup := sch.Table(target, false)
-	switch {
-	case target == bind.ContactsTable:
-		for _, attr := range sch.Attrs {
-			forms[attr.Name] = attr.Form
-		}
-	case isEvent:
-		for _, prop := range event.Props {
-			forms[prop.Name] = prop.Form
-		}
-	case isLookup:
-		for _, column := range lookup.Columns {
-			forms[column.Name] = column.Form
-		}
-	}
-	return forms
+	return maps.Collect(ingest.FormsOf(sch, target))
 }
 
 // folderFields names the fields that take a folder's value under its name, by * or by the mapping.
@@ -125,18 +106,10 @@ func (l *loader) rememberFolders(ctx context.Context) {
 }
 
 func (l *loader) noticeOfFolder(name, field string) tabular.Notice {
-	const leftOut = "left out: %s of the path, because the statement names that folder; to store it, %s"
-	assignment := quotedName(field) + " = " + quotedName(name)
-	n := tabular.Notice{Topic: tabular.TopicUnusedColumns, Remedies: []string{inMapping + assignment}}
-	switch {
-	case !l.takesAllColumns():
-		n.Text = "the mapping lacks the folder " + phrase.Name(name) + ", so equal rows of two folders are one event"
-		met := l.report.tally
-		n.Silent = met == nil || met.AlreadyIn+met.Differing+met.Replaced+met.Removed == 0
-	case l.hasEvents:
-		n.Text = fmt.Sprintf(leftOut, phrase.Name(name), "add that property, and declare it in sources or batch_labels")
-	default:
-		n.Text = fmt.Sprintf(leftOut, phrase.Name(name), "load the folder above, or write (*, "+assignment+")")
+	n := tabular.Notice{Text: "left out: " + phrase.Name(name) + " of the path, because the statement names that folder"}
+	n.Advice = fmt.Sprintf("to store it, load the folder above, or write (*, %s = %s)", quotedName(field), quotedName(name))
+	if l.hasEvents {
+		n.Advice = "to store it, add that property, and declare it in sources or batch_labels"
 	}
 	return n
 }
@@ -144,14 +117,11 @@ func (l *loader) noticeOfFolder(name, field string) tabular.Notice {
 // noteNamedFolders reports the folders that may be partitions, and were no columns.
 func (l *loader) noteNamedFolders() {
 	plan := l.mapping.rows.Plan()
-	if plan == nil || !l.file.hasFolders() || !l.takesAllColumns() && (!l.hasEvents || l.storesAll()) {
+	if plan == nil || !l.file.hasFolders() || !l.takesAllColumns() {
 		return
 	}
 	fields := slices.Collect(maps.Keys(formsOf(l.mapping.rows.Schema(), l.Stmt.Target.Name)))
 	settled := slices.Clone(l.report.fileColumns)
-	if !l.takesAllColumns() { // the rows have the folders, but the list may pass them over
-		settled = slices.Concat(slices.DeleteFunc(settled, l.file.hasPartition), columnsIn(l.Stmt.Map))
-	}
 	for _, part := range l.file.paths() {
 		for name := range partitionsIn(path.Dir(part)) {
 			field := write.FieldFor(name, fields)

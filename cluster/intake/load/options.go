@@ -16,14 +16,16 @@ import (
 type options struct {
 	tabular.Options
 	write.Effects
-	allowEmpty bool
-	strict     bool
-	accepted   []tabular.Topic
-	isSnapshot bool        // the rows are the whole table, as delete_missing says
-	ofContacts *ast.Option // an option that is valid only for contacts, if there is one
-	ofEvents   *ast.Option // likewise for events
-	ofCopy     *ast.Option // likewise for Copy
-	lookupKey  *ast.Option
+	allowEmpty  bool
+	strict      bool
+	accepted    []tabular.Topic
+	acceptance  *tabular.Acceptance // nil unless the rows go to a table
+	identifiers []string            // see ingest.Config
+	isSnapshot  bool                // the rows are the whole table, as delete_missing says
+	ofContacts  *ast.Option         // an option that is valid only for contacts, if there is one
+	ofEvents    *ast.Option         // likewise for events
+	ofCopy      *ast.Option         // likewise for Copy
+	lookupKey   *ast.Option
 }
 
 // readOptions reads the options of a statement, whose names the parser has checked.

@@ -27,8 +27,8 @@ func (l *loader) notePaddedKeys(ctx context.Context) {
 	}
 	answer, err := l.ask(ctx, q)
 	if err != nil {
-		l.report.noteOn(tabular.Outcome, fmt.Sprintf("the new properties could not be compared with the keys of the look-ups: %v", err))
+		l.report.note(fmt.Sprintf("the new properties could not be compared with the keys of the look-ups: %v", err))
 		return
 	}
-	l.report.notes = append(l.report.notes, tabular.TopicIDs.Notices(answer.Warnings...)...)
+	l.report.notes = append(l.report.notes, tabular.NoticesOf(answer.Warnings...)...)
 }

@@ -72,7 +72,7 @@ func (l *loader) noteLackingParts() {
 		}
 		if len(paths) > 0 && l.presence.isInSomeRow(column) {
 			const text = "the statement names the column %s, which is not in %s: %s"
-			l.report.noteOn(tabular.Outcome, fmt.Sprintf(text, phrase.Name(column), counted(int64(len(paths)), "file"), listOfFiles(paths)))
+			l.report.note(fmt.Sprintf(text, phrase.Name(column), counted(int64(len(paths)), "file"), listOfFiles(paths)))
 		}
 	}
 }

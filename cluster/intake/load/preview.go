@@ -1,6 +1,7 @@
 package load
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/cluster/protocol"
+	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/tabular"
@@ -40,10 +42,10 @@ func (l *loader) preview(ctx context.Context) error {
 		return l.previewNoRows(ctx)
 	}
 	if err != nil {
-		return unreadable(l.Stmt.File, err)
+		return l.file.unreadable(err)
 	}
-	if err := l.mapping.survey(ctx, b); err != nil {
-		return l.mapping.withHeaderHint(err, b)
+	if err := l.mapping.prepare(ctx, b); err != nil {
+		return err
 	}
 	res, err := l.mapping.rows.Draft(ctx, b)
 	if err != nil {
@@ -68,21 +70,52 @@ func (l *loader) preview(ctx context.Context) error {
 // preflight performs a dry run before the first schema change, so that a load refused as ambiguous leaves no new columns or wider
 // types.
 func (l *loader) preflight(ctx context.Context) error {
-	hasEventIDs := assigned("event_id", l.Stmt) != nil || write.FieldFor("event_id", l.report.fileColumns) != ""
-	if l.preflightDone || l.strict != nil || !l.comparison.MayRefuse(hasEventIDs) || l.file.isStream() {
+	mayRefuse := l.comparison.MayRefuse(l.hasEventIDs(l.report.fileColumns)) || l.mapping.repeats.filesMayOverlap()
+	if l.preflightDone || l.strict != nil || !mayRefuse || l.file.isStream() {
 		return nil
 	}
 	l.preflightDone = true
-	dry := newLoader(l.Config, l.file, newReport(), l.operation)
+	return l.seekQuestion(ctx)
+}
+
+// hasEventIDs says whether a file with some columns fills event_id.
+func (l *loader) hasEventIDs(columns []string) bool {
+	return assigned("event_id", l.Stmt) != nil || write.FieldFor("event_id", columns) != ""
+}
+
+// seekQuestion performs a dry run within a real load, and returns the question at which that load would stop.
+func (l *loader) seekQuestion(ctx context.Context) error {
+	cfg := l.Config
+	cfg.Progress, cfg.Draw, cfg.missing = silent{}, nil, nil
+	dry := newLoader(cfg, l.file, newReport(), l.operation)
 	dry.isPreflight = true
-	dry.Progress = silent{}
-	dry.afterCutOff = l.comparison.FollowsCutOff()
+	dry.afterCutOff = l.hasEvents && l.comparison.FollowsCutOff()
 	err := dry.load(ctx)
 	stopsAtRow := dry.report.rejected() > dry.report.suppressed && !l.Stmt.SkipBad
-	if errors.Is(err, diff.ErrUnclear) && !stopsAtRow {
+	if (errors.Is(err, diff.ErrUnclear) || questionOf(err) == QuestionRepeatedKeys) && !stopsAtRow {
 		return err
 	}
 	return nil // the real run reports any other error itself
+}
+
+// spoolIfRefusable makes a pipe rereadable if the load may stop to ask after its last row, so that preflight can precede a new column. The
+// comparison would spool its rows anyway.
+func (l *loader) spoolIfRefusable(ctx context.Context, event *schema.EventType, exists bool) error {
+	if !l.file.isStream() || !l.hasEvents || l.storesAll() || l.dryRun {
+		return nil
+	}
+	isRefusable := exists && event.HasID || l.replace.HasKey() || l.hasEventIDs(l.file.firstColumns)
+	if exists && !isRefusable {
+		stored, err := l.ask(ctx, &diff.Question{Kind: match.AskExtent, Target: l.Stmt.Target.Name})
+		if err != nil {
+			return err
+		}
+		isRefusable = !stored.Extent.Empty()
+	}
+	if !isRefusable {
+		return nil
+	}
+	return l.file.makeRereadable()
 }
 
 func (l *loader) previewNoRows(ctx context.Context) error {
@@ -96,7 +129,7 @@ func (l *loader) previewNoRows(ctx context.Context) error {
 	if err := l.countHeld(ctx); err != nil {
 		return err
 	}
-	l.report.noteOn(tabular.Outcome, text)
+	l.report.note(text)
 	l.report.preview = strings.Join(slices.Concat([]string{text}, l.report.outcomes(), l.file.emptyFilesNote(l.Stmt)), "; ")
 	return nil
 }
@@ -119,10 +152,13 @@ func (l *loader) draftRest(ctx context.Context, b *tabular.Batch, res ingest.Res
 
 		b, err = l.nextBatch()
 		if errors.Is(err, io.EOF) {
-			return l.countHeld(ctx)
+			return cmp.Or(l.checkRepeatedKeys(), l.countHeld(ctx))
 		}
 		if err != nil {
-			return unreadable(l.Stmt.File, err)
+			return l.file.unreadable(err)
+		}
+		if err := l.mapping.prepare(ctx, b); err != nil {
+			return err
 		}
 		res, err = l.mapping.rows.Draft(ctx, b)
 		if err != nil {

@@ -226,7 +226,8 @@ func TestTypeRemembersWhatItsRowsAre(t *testing.T) {
 
 	s.ask("ALTER EVENT buy WITH (rows = 'new', key = ())")
 	s.says(copyBuy, "2 rows in")
-	s.says(copyBuy, "2 rows in", "has loaded the same file before")
+	s.says(copyBuy, "error:", "has loaded the same file before")
+	s.says(copyBuy+" WITH (accept = 'repeated_rows')", "2 rows in")
 	s.says(copyBuy+" WITH (rows = 'auto')", "0 new, 2 already in")
 }
 
@@ -238,12 +239,15 @@ func (s *shop) lists(want string) {
 	}
 }
 
-func TestRepeatedFileAtNowIsNamed(t *testing.T) {
+func TestRepeatedFileAtNowIsAskedAboutOnce(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	s.file("o.csv", "contact\na\n")
 	s.says(copyBuy + " (*, time = now())")
-	s.says(copyBuy+" (*, time = now())", "has loaded the same file before")
+	s.says(copyBuy+" (*, time = now())", "error:", "has loaded the same file before")
+	s.says(copyBuy + " (*, time = now()) WITH (accept = 'repeated_rows')")
+	s.says(copyBuy + " (*, time = now())")
+	s.is("SELECT count(*) FROM buy", "3")
 }
 
 func TestReplacementRemovesNothingByAccident(t *testing.T) {
@@ -399,7 +403,8 @@ func TestOrderThatHasMovedIsNotDoubled(t *testing.T) {
 		s.says(load)
 		s.file("o.csv", "contact,time,no\nann,2026-01-05T09:00:07,2\nann,2026-01-05T09:00:07,1\n")
 		s.asks(load, "1 new row has", "that another contact has, first line 3")
-		s.says(strings.Replace(load, "corrected", "repeat", 1), "2 rows in", "that another contact has, first line 3")
+		s.asks(strings.Replace(load, "corrected", "repeat", 1), "that another contact has, first line 3")
+		s.says(strings.Replace(load, "'corrected'", "'repeat', accept = 'shared_keys'", 1), "2 rows in")
 
 		// Now the base shows that these numbers count within a contact.
 		s.file("o.csv", "contact,time,no\nbob,2026-01-05T09:00:07,2\n")
@@ -410,9 +415,11 @@ func TestOrderThatHasMovedIsNotDoubled(t *testing.T) {
 func TestPeopleMayShareAKeyOnOneDay(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
-	for _, contact := range []string{"ann", "bob"} {
-		s.file("o.csv", "contact,time,course\n"+contact+",2026-01-05,go\n")
-		s.says(copyBuy + " WITH (rows = 'corrected', key = (course))")
+	for _, night := range []struct{ row, answer string }{
+		{"ann,2026-01-05,go", ""}, {"bob,2026-01-05,go", ", accept = 'shared_keys'"}, {"cy,2026-01-05,go", ""},
+	} {
+		s.file("o.csv", "contact,time,course\n"+night.row+"\n")
+		s.says(copyBuy + " WITH (rows = 'corrected', key = (course)" + night.answer + ")")
 	}
-	s.is("COUNT DID buy", "2")
+	s.is("COUNT DID buy", "3")
 }

@@ -76,7 +76,7 @@ func (l *loader) readFile(ctx context.Context, emit func(block) error) error {
 		case errors.Is(err, io.EOF):
 			return nil
 		case err != nil:
-			return l.withRowsIn(unreadable(l.Stmt.File, err), first)
+			return l.withRowsIn(l.file.unreadable(err), first)
 		}
 		pacer.Yield() // reading runs seconds ahead, and the answers of the senders must not wait for it
 		first += int64(batch.Source)
@@ -192,7 +192,7 @@ func (l *loader) stage(ctx context.Context, batch *tabular.Batch, mapped *ingest
 	}
 	staged, err := stages.Run(ctx, batch, mapped, l.mapping.rows.Plan())
 	l.missing.note(&staged.Resolved, unread, l.oldIDs)
-	l.repeated.add(mapped.Lookup)
+	l.repeated.add(batch, mapped)
 	l.widening.add(mapped.Lookup)
 	counts.good = int64(mapped.Rows)
 	counts.stored = counts.good - staged.Held
@@ -250,6 +250,9 @@ func (l *loader) badRow(bad tabular.RowError, first int64) error {
 	in := "no row is in"
 	if first > 1 && !l.replace.Replaces() {
 		in = fmt.Sprintf("the %d rows before row %d are in", first-1, first)
+	}
+	if bad.Cause != nil {
+		l.file.proposed = bad.Cause.Choices
 	}
 	where := l.where(bad)
 	if l.file.parts == nil {

@@ -136,12 +136,7 @@ func (r *Report) noteColumns(b *tabular.Batch) {
 	}
 }
 
-// note adds a warning that only a declaration ends. Its text must say which.
-func (r *Report) note(text string) { r.noteOn(tabular.Undeclared, text) }
-
-func (r *Report) noteOn(topic tabular.Topic, texts ...string) {
-	r.notes = append(r.notes, topic.Notices(texts...)...)
-}
+func (r *Report) note(texts ...string) { r.notes = append(r.notes, tabular.NoticesOf(texts...)...) }
 
 // maxReasons bounds the number of distinct reasons, since a reason may quote a value.
 const maxReasons = 1000
@@ -197,6 +192,11 @@ func (r *Report) outcomes() (said []string) {
 	if r.tally != nil && r.tally.Summary() != "" {
 		said = append(said, r.tally.Summary())
 	}
+	return append(said, r.otherOutcomes()...)
+}
+
+// otherOutcomes are those that the comparison does not count.
+func (r *Report) otherOutcomes() (said []string) {
 	if r.filtered > 0 {
 		said = append(said, phrase.Thousands(r.filtered)+" left out by WHERE")
 	}
@@ -229,7 +229,7 @@ func (r *Report) lines() []string {
 	return slices.Concat(tabular.TextsOf(r.notices()), r.triggers.Lines(false))
 }
 
-// notices is the one list from which a report prints its warnings, and by which a strict load fails.
+// notices is the one list from which a report prints its warnings.
 func (r *Report) notices() (said []tabular.Notice) {
 	if r.tally != nil {
 		said = r.tally.Notices()

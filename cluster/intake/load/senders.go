@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/client"
-	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
 )
@@ -233,7 +232,7 @@ func (l *loader) sendAlone(ctx context.Context, b block) error {
 	}
 	w, err := l.sendPatiently(ctx, l.wire(b, bytes))
 	if isRefusal(err) && b.source > 0 && b.stored == b.good {
-		l.report.noteOn(tabular.Outcome, fmt.Sprintf("the server refused the rows %d to %d of the file, for the reason below; the %d rows before are in",
+		l.report.note(fmt.Sprintf("the server refused the rows %d to %d of the file, for the reason below; the %d rows before are in",
 			b.first, b.first+b.source-1, l.committed.rows))
 	}
 	if err != nil {

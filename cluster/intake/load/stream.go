@@ -69,6 +69,7 @@ func (in *input) identify(opt tabular.Options) (err error) {
 	var hash uint64
 	if first, err := reader.Next(); err == nil { // the load meets an error again
 		hash = first.Hash
+		in.firstColumns = columnNames(first)
 	}
 	in.firstBlock = fmt.Sprintf("-%016x", hash)
 	return nil
@@ -80,4 +81,12 @@ func (in *input) readStream(from io.Reader, opt tabular.Options) (*tabular.Reade
 		return nil, unreadable(in.name, fmt.Errorf("%s: %w", in.name.Text, err))
 	}
 	return reader, nil
+}
+
+func columnNames(b *tabular.Batch) []string {
+	names := make([]string, len(b.Columns))
+	for i := range b.Columns {
+		names[i] = b.Columns[i].Name
+	}
+	return names
 }

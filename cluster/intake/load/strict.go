@@ -41,24 +41,21 @@ func checkStrictly(ctx context.Context, cfg Config, file *input) (*strictLoad, e
 	if err := dry.load(ctx); err != nil {
 		return nil, withAdviceOnLostColumn(err, cfg.Stmt)
 	}
-	notices := dry.undeclaredColumns()
+	points := dry.undeclaredColumns()
 	if !slices.Contains(opt.accepted, tabular.TopicEmptyColumns) {
 		for _, key := range dry.absentKeys() {
-			notices = append(notices, tabular.Notice{
-				Text:     absentKeyNote(key),
-				Remedies: []string{fmt.Sprintf("WITH (accept = '%s') -- if it is optional", tabular.TopicEmptyColumns)},
-			})
+			points = append(points, strictPoint{absentKeyNote(key), fmt.Sprintf("WITH (accept = '%s') -- if it is optional", tabular.TopicEmptyColumns)})
 		}
 	}
 	// The only line of a file may be a row, whose values would be taken for unknown columns.
 	if reader, isOne := dry.reader.(*tabular.Reader); isOne && reader.OnlyHeader() {
-		if n := reader.HeaderNotice(onlyTop); n.Topic != tabular.Outcome {
-			notices = append(notices, n)
+		if n := reader.HeaderNotice(onlyTop); n.Choices != nil {
+			points = append(points, strictPoint{n.Text, "WITH (header = true)\n    or WITH (header = false)"})
 		}
 	}
-	if len(notices) > 0 {
+	if len(points) > 0 {
 		// The whole mapping alone stops nothing, since a job that takes its columns by * is valid.
-		return cfg.strict, strictRefusal(append(notices, dry.wholeMapping()...))
+		return cfg.strict, strictRefusal(append(points, dry.wholeMapping()...))
 	}
 	if cfg.missing != nil {
 		_, err = cfg.missing.count(ctx)
@@ -89,10 +86,13 @@ func (s *strictLoad) hasChanged(number uint64, batch *tabular.Batch) bool {
 	return batch == nil || batch.Hash != s.hashes[number]
 }
 
-func strictRefusal(notices []tabular.Notice) error {
+// strictPoint is a reason to stop a strict load, with the statement or clause that ends it.
+type strictPoint struct{ text, remedy string }
+
+func strictRefusal(points []strictPoint) error {
 	var advice strings.Builder
-	for _, n := range notices {
-		advice.WriteString("\n    -- " + n.Text + "\n    " + strings.Join(n.Remedies, "\n    or "))
+	for _, p := range points {
+		advice.WriteString("\n    -- " + p.text + "\n    " + p.remedy)
 	}
 	return diag.New(diag.Invalid, diag.Span{}, "the columns of the file are not those that a strict COPY expects, so nothing was changed").
 		WithHint("settle each point, by running its statement or by adding to the COPY, and run that again:%s", advice.String())

@@ -211,7 +211,7 @@ func TestLookupKeyIsReadAsItsProperty(t *testing.T) {
 	s.says("COPY contacts FROM '@/p.csv' (id = 'c', found = p[sku].id)")
 	s.is("COUNT found = 'x'", "1")
 	s.file("p.csv", "sku,id\n007,x\n 123,y\n")
-	s.says("COPY p FROM '@/p.csv'")
+	s.says("COPY p FROM '@/p.csv' WITH (accept = 'ids')")
 	s.is("SELECT sku FROM p ORDER BY 1", "007\n1001\n123")
 
 	s.file("v.csv", "version,name\n1.0,first\n")
@@ -297,7 +297,7 @@ func TestFilterAndRangeShareTheirBounds(t *testing.T) {
 		s.ask("DROP BASE shop")
 		s.ask("CREATE BASE shop WITH (timezone = '" + zone + "')")
 		s.says(load)
-		s.says(load + " WHERE at_utc >= '2026-03-10' AND at_utc < '2026-03-12' WITH (replace_since = '2026-03-10', replace_before = '2026-03-12')")
+		s.says(load + " WHERE at_utc >= '2026-03-10' AND at_utc < '2026-03-12' WITH (replace_since = '2026-03-10', replace_before = '2026-03-12', accept = 'short_range')")
 		s.is("SELECT count(*) FROM buy", "96")
 	}
 }
@@ -340,8 +340,11 @@ func TestRangeKeepsWhatAnotherZoneLeavesOut(t *testing.T) {
 		export(0, 96)
 		s.says(load)
 		export(c.from, c.to)
-		s.says(load+c.rest, c.want)
-		if !strings.Contains(c.want, "removed") {
+		if strings.Contains(c.want, "removed") {
+			s.says(load+c.rest, c.want)
+		} else {
+			s.asks(load+c.rest, c.want)
+			s.says(load+strings.TrimSuffix(c.rest, ")")+", accept = 'short_range')", c.want)
 			s.is("SELECT count(*) FROM buy", "96")
 		}
 	}
@@ -399,7 +402,7 @@ func TestEventsBetweenTwoMidnightsAreKept(t *testing.T) {
 		zone, offset string
 		from, to     int
 		options      string
-		warns        bool
+		asks         bool
 		events       int
 	}{
 		{"Europe/Berlin", "Z", 24, 96, since, true, 96},
@@ -413,13 +416,21 @@ func TestEventsBetweenTwoMidnightsAreKept(t *testing.T) {
 	} {
 		begin(c.zone, c.offset)
 		export(c.offset, c.from, c.to)
-		s.warns(copyBuy+" WITH ("+c.options+")", "timezone = 'UTC'", c.warns)
+		if c.asks {
+			s.asks(copyBuy+" WITH ("+c.options+")", "timezone = 'UTC'")
+		} else {
+			s.warns(copyBuy+" WITH ("+c.options+")", "at the edge", false)
+		}
 		s.has(c.events)
 	}
 	begin("Asia/Tokyo", "Z")
 	export("Z", 24, 96)
+	s.says(copyBuy+" WITH ("+since+", accept = 'short_range')", "9 stored events at the edge")
 	s.says(copyBuy+" WITH ("+since+")", "9 stored events at the edge")
 	s.has(96)
+	begin("Europe/Berlin", "Z")
+	export("Z", 24, 96)
+	s.says(copyBuy+" WITH ("+since+", accept = 'whole_range')", "2 stored events removed")
 }
 
 func TestTypedMidnightsOnTheDayBeforeAreReported(t *testing.T) {
@@ -450,7 +461,7 @@ func TestPaddedKeysBesideAnIntegerAttributeAreReported(t *testing.T) {
 	s := newShop(t, "UPSERT CONTACT 'a' SET firm = 7, zip = '00501'")
 	s.file("l.csv", "firm,zip,plan\n007,00501,pro\n")
 	s.warns("COPY town FROM '@/l.csv' WITH (lookup_key = 'zip')", "no INT", false)
-	s.warns("COPY company FROM '@/l.csv' WITH (lookup_key = 'firm')", "no INT", true)
+	s.warns("COPY company FROM '@/l.csv' WITH (lookup_key = 'firm', accept = 'ids')", "no INT", true)
 	s.warns("COPY company FROM '@/l.csv' (*, firm = CAST(firm AS INT))", "no INT", false)
 	s.is("COUNT company[firm].plan = 'pro' AND town[zip].plan = 'pro'", "1")
 }

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/engine/ingest"
-	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/phrase"
@@ -17,17 +16,14 @@ import (
 
 // This file writes the declarations that a strict load lacks.
 
-// inMapping begins a remedy that belongs in the list after the file's name.
-const inMapping = "in the mapping (*, …): "
-
 func quotedName(name string) string { return print.Name(ast.Ident{Name: name, Quoted: true}) }
 
 // undeclaredColumns returns what a dry run has inferred of the columns and their types.
-func (l *loader) undeclaredColumns() (notices []tabular.Notice) {
+func (l *loader) undeclaredColumns() (points []strictPoint) {
 	rows := l.mapping.rows
 	created, widened := rows.Drafted()
-	if n := l.noticeOfNewFields(created); n != nil {
-		notices = append(notices, *n)
+	if n := l.pointOfNewFields(created); n != nil {
+		points = append(points, *n)
 	}
 	for _, field := range widened {
 		text := fmt.Sprintf("%s would become %s", phrase.Name(field.Name), field.Type)
@@ -38,9 +34,9 @@ func (l *loader) undeclaredColumns() (notices []tabular.Notice) {
 		if rows.Plan().Table != nil {
 			remedy = l.remedyForLookup()
 		}
-		notices = append(notices, tabular.Notice{Text: text, Remedies: []string{remedy}})
+		points = append(points, strictPoint{text, remedy})
 	}
-	return notices
+	return points
 }
 
 // script joins statements that are one remedy.
@@ -52,9 +48,9 @@ func (l *loader) remedyForLookup() string {
 	return l.asAdvice(&stmt) + "; -- once, because only a load without strict changes the columns of a look-up"
 }
 
-// noticeOfNewFields returns nil if the base has the target and all its fields. The types stay inferred, since one file cannot show
+// pointOfNewFields returns nil if the base has the target and all its fields. The types stay inferred, since one file cannot show
 // what later ones need: a value that would change in them then stops the load.
-func (l *loader) noticeOfNewFields(created []ingest.Typed) *tabular.Notice {
+func (l *loader) pointOfNewFields(created []ingest.Typed) *strictPoint {
 	sch := l.mapping.rows.Schema()
 	var fields, attributes, markings []string
 	for _, field := range created {
@@ -93,7 +89,7 @@ func (l *loader) noticeOfNewFields(created []ingest.Typed) *tabular.Notice {
 	default:
 		remedy = l.remedyForLookup()
 	}
-	return &tabular.Notice{Text: text, Remedies: []string{remedy}}
+	return &strictPoint{text, remedy}
 }
 
 // noteOnLackingFields names the target's fields for which the rows have no column, since a new column may be one of them renamed. It

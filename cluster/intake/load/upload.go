@@ -77,14 +77,15 @@ func (u *Upload) Copy(ctx context.Context, cfg Config, limits tabular.Options) (
 	if u.OnRejected != nil {
 		r.onRejected = func(rows []tabular.RowError) { u.OnRejected(listed(rows)) }
 	}
-	err := copyInput(ctx, cfg, u.input(cfg.Stmt, limits), r)
+	in := u.input(cfg.Stmt, limits)
+	err := copyInput(ctx, cfg, in, r)
 	if r.before > 0 {
-		r.noteOn(tabular.Outcome, counted(r.before, "row")+" of the file had been read by an earlier load")
+		r.note(counted(r.before, "row") + " of the file had been read by an earlier load")
 	}
 	out := protocol.Copied{
 		FileColumns: r.fileColumns, Columns: r.columns, Stored: r.stored, Created: r.written.Created, Rejected: r.rejected(), Filtered: r.filtered,
 		Notes: slices.Concat(r.outcomes(), r.lines(), r.foreseen), Rejections: listed(r.rejections), Triggers: cmp.Or(r.triggers, r.wouldGet),
-		Lifted: r.written.Lifted + r.wouldLift,
+		Lifted: r.written.Lifted + r.wouldLift, Remarks: r.remarks(), Choices: slices.Concat(in.choicesOfFailure(err), r.choices()),
 	}
 	for _, n := range r.notices() {
 		out.HeaderLine = cmp.Or(out.HeaderLine, n.HeaderLine)
@@ -116,7 +117,14 @@ func (u *Upload) input(stmt *ast.CopyFrom, limits tabular.Options) *input {
 
 func listed(rows []tabular.RowError) (out []protocol.Rejection) {
 	for _, bad := range rows {
-		out = append(out, protocol.Rejection{Line: bad.Line, Column: bad.Column, Reason: bad.Reason})
+		row := protocol.Rejection{Line: bad.Line, Column: bad.Column, Reason: bad.Reason}
+		if c := bad.Cause; c != nil {
+			row.Code, row.Value, row.Problem = string(c.Code), c.Value, c.Problem
+			if c.Type.Storable() {
+				row.Type = c.Type.String()
+			}
+		}
+		out = append(out, row)
 	}
 	return out
 }
@@ -132,7 +140,7 @@ func (u *Upload) Sample(cfg Config, limits tabular.Options) (protocol.Copied, er
 	opt.Needs = l.neededColumns(&schema.Schema{})
 	reader, err := l.file.open(opt.Options)
 	if err != nil {
-		return protocol.Copied{}, l.withStatementText(err)
+		return protocol.Copied{Choices: l.file.choicesOfFailure(err)}, l.withStatementText(err)
 	}
 	defer func() { _ = reader.Close() }()
 	b, err := reader.Next()
@@ -140,7 +148,8 @@ func (u *Upload) Sample(cfg Config, limits tabular.Options) (protocol.Copied, er
 		return protocol.Copied{FileColumns: reader.Columns()}, nil
 	}
 	if err != nil {
-		return protocol.Copied{}, l.withStatementText(unreadable(cfg.Stmt.File, err))
+		failure := l.file.unreadable(err)
+		return protocol.Copied{Choices: l.file.choicesOfFailure(failure)}, l.withStatementText(failure)
 	}
 	l.report.noteColumns(b)
 	return protocol.Copied{FileColumns: l.report.fileColumns, Sample: firstRows(b)}, nil

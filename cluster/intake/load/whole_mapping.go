@@ -19,7 +19,7 @@ import (
 
 // wholeMapping returns the advice to name the columns that a dry run has taken by *, or nil if there are none. A key that some
 // row lacks is optional, and stays with *.
-func (l *loader) wholeMapping() []tabular.Notice {
+func (l *loader) wholeMapping() []strictPoint {
 	plan := l.mapping.rows.Plan()
 	if plan == nil || !l.takesAllColumns() {
 		return nil
@@ -41,7 +41,7 @@ func (l *loader) wholeMapping() []tabular.Notice {
 		return nil
 	}
 	const text = "name the columns, so that the job stops if a later file lacks one"
-	return []tabular.Notice{{Text: text, Remedies: []string{l.asAdvice(&stmt) + ";"}}}
+	return []strictPoint{{text, l.asAdvice(&stmt) + ";"}}
 }
 
 // withAdviceOnLostColumn says how a job goes on after its mapping has stopped it.
