@@ -15,7 +15,7 @@ import (
 //   - A type that keeps every row gets no check.
 //   - With a declared ID no time is compared: the id is known to name one event, however its retries are dated.
 //
-// Events that Muster copies or makes itself have no check. Of those only a type with an ID drops any.
+// Events that Muster makes itself have no check. Of those only a type with an ID drops any.
 
 // ChecksIDs says whether the shards look up the ids of a type's new events.
 func (n *Node) ChecksIDs(ctx context.Context, sch *schema.Schema, event schema.EventID) (bool, error) {
@@ -78,7 +78,7 @@ func fittingIDCheck(sch *schema.Schema, track *change.Track, checksIDs func(sche
 func (n *Node) findEarlierIDConflicts(ctx context.Context, sch *schema.Schema, ch *change.Change, done *Written) error {
 	probe := &change.Change{}
 	for _, part := range ch.Parts {
-		if t, isTrack := part.(*change.Track); isTrack && t.IDCheck != nil {
+		if t, isTrack := part.(*change.Track); isTrack && t.IDCheck != nil && !t.IDCheck.KeepsConflicts {
 			check := *t.IDCheck
 			check.ReportsOnly = true
 			probe.Parts = append(probe.Parts, &change.Track{

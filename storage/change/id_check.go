@@ -84,10 +84,24 @@ func idCheckSize(t *Track) int {
 	return bytesPerID * len(t.IDCheck.Ignored)
 }
 
+// What becomes of the rows that conflict, as it is encoded.
+const (
+	rejectsConflicts byte = iota
+	reportsConflicts
+	keepsConflicts
+)
+
 func (e *encoder) idCheck(c *schema.IDCheck) {
 	e.byte(kindIDCheck)
 	e.bool(c.ComparesTimes)
-	e.bool(c.ReportsOnly)
+	switch {
+	case c.ReportsOnly:
+		e.byte(reportsConflicts)
+	case c.KeepsConflicts:
+		e.byte(keepsConflicts)
+	default:
+		e.byte(rejectsConflicts)
+	}
 	e.uint(uint64(len(c.Ignored)))
 	for _, id := range c.Ignored {
 		e.uint(uint64(id))
@@ -96,7 +110,10 @@ func (e *encoder) idCheck(c *schema.IDCheck) {
 
 // trackWithIDCheck reads what follows kindIDCheck.
 func (d *decoder) trackWithIDCheck() Part {
-	check := &schema.IDCheck{ComparesTimes: d.bool(), ReportsOnly: d.bool()}
+	check := &schema.IDCheck{ComparesTimes: d.bool()}
+	conflicts := d.byteBelow(keepsConflicts+1, "treatment of conflicts")
+	check.ReportsOnly = conflicts == reportsConflicts
+	check.KeepsConflicts = conflicts == keepsConflicts
 	for n := d.count(schema.MaxProps, "properties that are not compared"); n > 0 && d.take(4); n-- {
 		check.Ignored = append(check.Ignored, schema.PropID(d.uint32()))
 	}

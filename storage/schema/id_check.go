@@ -12,6 +12,8 @@ type IDCheck struct {
 	Ignored []PropID
 	// ReportsOnly stores no row. It finds the rows that an earlier write of the same part has rejected, and needs change.Track.Existing.
 	ReportsOnly bool
+	// KeepsConflicts stores the rows that would be rejected, so that only duplicates are left out. It excludes ReportsOnly.
+	KeepsConflicts bool
 }
 
 // Equal says whether two checks are the same. Either may be nil.
@@ -19,5 +21,6 @@ func (c *IDCheck) Equal(other *IDCheck) bool {
 	if c == nil || other == nil {
 		return c == other
 	}
-	return c.ComparesTimes == other.ComparesTimes && c.ReportsOnly == other.ReportsOnly && slices.Equal(c.Ignored, other.Ignored)
+	return c.ComparesTimes == other.ComparesTimes && c.ReportsOnly == other.ReportsOnly && c.KeepsConflicts == other.KeepsConflicts &&
+		slices.Equal(c.Ignored, other.Ignored)
 }

@@ -204,7 +204,7 @@ func (tx *Tx) unique(d *draft, b *Batch, events []uint32, compare *comparer) []u
 			if seen(scr.batch, b, e, w) || l.holds(w) {
 				continue
 			}
-			if compare != nil && compare.foundID {
+			if compare != nil && compare.foundID && !compare.check.KeepsConflicts {
 				compare.reject()
 				continue
 			}

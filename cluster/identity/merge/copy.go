@@ -105,12 +105,24 @@ func (m *merger) writeRound(ctx context.Context, events []eval.ContactEvent, res
 			return staleIfConflict(err)
 		}
 	}
-	parts = append(parts, m.parts(events)...)
+	parts = append(parts, m.withIDChecks(m.parts(events))...)
 	if len(parts) == 0 { // the round still takes its number, so that an earlier attempt cannot arrive late
 		parts = append(parts, &change.Upsert{IDs: oneID(m.target), Existing: true})
 	}
 	_, err := m.write(ctx, m.lastRound(), parts...)
 	return err
+}
+
+// withIDChecks has the target's shard leave out the events that it holds under the same id, with the same time and values. A stored time
+// does not tell whether it is that of an arrival, so it always counts. A declared ID needs no check.
+func (m *merger) withIDChecks(parts []change.Part) []change.Part {
+	for _, part := range parts {
+		events := part.(*change.Track)
+		if typ, _ := m.sch.EventByID(events.Event); !typ.HasID && events.EventIDs != nil {
+			events.IDCheck = &schema.IDCheck{ComparesTimes: true, KeepsConflicts: true}
+		}
+	}
+	return parts
 }
 
 func (m *merger) lastRound() node.Batch { return m.batch("events", len(m.journal.Rounds)) }
