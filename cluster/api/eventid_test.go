@@ -72,21 +72,17 @@ func TestOlderTypeIsExamined(t *testing.T) {
 	t.Parallel()
 	const stored, dropped = "1 event stored", "1 duplicate dropped"
 	for _, c := range []struct{ event, second, want string }{
-		{"retried", "(sku = 'a', n = 1)", dropped},
-		{"lines", "(sku = 'b', n = 1)", stored},
-		{"visits", "(sku = 'a', n = 1)", stored},
-		{"gaps", "(sku = 'a')", stored},
+		{"retried", "AT '2026-01-01' ID 'o1' (sku = 'a', n = 1)", dropped},
+		{"lines", "AT '2026-01-01' ID 'o1' (sku = 'b', n = 1)", stored},
+		{"visits", "AT '2026-01-01 00:00:01' ID 'o1' (sku = 'a', n = 1)", stored},
+		{"gaps", "AT '2026-01-01' ID 'o1' (sku = 'a')", stored},
 	} {
 		s := openService(t)
-		track := "TRACK " + c.event + " FOR 'a' ID 'o1' "
+		track := "TRACK " + c.event + " FOR 'a' AT '2026-01-01' ID 'o1' "
 		mustDo(t, s, "CREATE EVENT "+c.event+" (sku TEXT, n INT, f FLOAT, b BOOL, k KEY, d DATE, at TIMESTAMP, x DECIMAL(2))")
 		mustDo(t, s, "ALTER EVENT "+c.event+" DROP ID event_id")
 		mustDo(t, s, track+"(sku = 'a', n = 1)")
-		if c.event == "visits" { // only the time differs
-			mustDo(t, s, "TRACK visits FOR 'a' AT now() - 1d ID 'o1' "+c.second)
-		} else {
-			mustDo(t, s, track+c.second)
-		}
+		mustDo(t, s, "TRACK "+c.event+" FOR 'a' "+c.second)
 		_, err := s.node.ChangeSchema(t.Context(), "shop", func(now *schema.Schema) (*schema.Schema, error) {
 			next := now.Clone()
 			next.Events[0].Repeats = schema.RepeatsUnexamined

@@ -70,8 +70,8 @@ func (n *Node) examineRepeats(ctx context.Context, sch *schema.Schema, event sch
 // propsPerExamination keeps one condition far below the limits of a statement.
 const propsPerExamination = 16
 
-// holdsDifferingEvents says whether a contact has events with one id and different values. A stored time may be that of a retry's
-// arrival, so times differ only if they are more than schema.NearIDs apart.
+// holdsDifferingEvents says whether a contact has events with one id and different times or values. Nothing tells whether a stored
+// time is that of a retry's arrival, and keeping every row loses nothing.
 func (n *Node) holdsDifferingEvents(ctx context.Context, sch *schema.Schema, ev *schema.EventType) (bool, error) {
 	hasGroup := func(condition string) (bool, error) {
 		stmt, err := parse.Statement(fmt.Sprintf("COUNT DID %s[event_id IS NOT NULL] PER event_id [%s]", lex.Quote(ev.Name, '"'), condition))
@@ -89,9 +89,9 @@ func (n *Node) holdsDifferingEvents(ctx context.Context, sch *schema.Schema, ev 
 	if err != nil || !hasRepeats {
 		return false, err
 	}
-	areFarApart, err := hasGroup(fmt.Sprintf("max(time) - min(time) > %dh", int(schema.NearIDs.Hours())))
-	if err != nil || areFarApart {
-		return areFarApart, err
+	timesDiffer, err := hasGroup("max(time) > min(time)")
+	if err != nil || timesDiffer {
+		return timesDiffer, err
 	}
 	for props := range slices.Chunk(ev.Props, propsPerExamination) {
 		var tests []string
