@@ -24,7 +24,8 @@ import (
 const sourceRetryAfter = "30"
 
 // statusForRetry returns the status after which the sender of a request tries again for longest. Tracking SDKs obey Retry-After only with
-// 429, and Brevo discards a webhook after a 5xx. Other senders of webhooks may discard one after any 4xx.
+// 429, and Brevo discards a webhook after a 5xx. Other senders of webhooks may discard one after any 4xx. Brevo has no preset, so no
+// declaration names it, and an option that its user forgot would lose opt-outs.
 func statusForRetry(r *http.Request) int {
 	agent := strings.ToLower(r.UserAgent())
 	if isOfTracking(r.URL.Path) || strings.Contains(agent, "brevo") || strings.Contains(agent, "sendinblue") {

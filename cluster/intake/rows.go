@@ -60,7 +60,8 @@ type Request struct {
 
 	// ReusesIDs has a row create its contact again, even if that was merged away or erased. A COPY has an option for it.
 	ReusesIDs bool
-	// ConfirmsFollowing asks for Result.ReuseIDs.
+	// ConfirmsFollowing asks for Result.ReuseIDs. The manual of release 0.3.0 tells programs to look for that, and its client libraries
+	// warn of every batch without it.
 	ConfirmsFollowing bool
 	// Time is the column that says when a row of contacts or objects was made, so that an older one overwrites nothing. It may be empty.
 	Time string
