@@ -29,11 +29,10 @@ type jsonReader struct {
 	listed string // the column of values that stand in the array by themselves, if they may
 	keys   namedKeys
 
-	left   []span // elements of the last value that are still to become rows (Dialect.Each)
-	at     int64  // the line of that value
+	left   []Element // elements of the last value that are still to become rows (Dialect.Each)
+	at     int64     // the line of that value
 	shared shared
 
-	elements  int    // of the last value, in all
 	childless uint64 // values whose array was empty or null
 }
 
@@ -337,7 +336,6 @@ func (r *jsonReader) add(b *Batch, line int64) {
 		r.childless++
 		return
 	}
-	r.elements = len(p.elements)
 	r.left, r.at = p.elements, line
 	r.shared.cells = len(p.cells)
 	r.shared.spare = len(p.spare)
@@ -353,11 +351,8 @@ const maxRepeated = 64 << 20
 
 // element makes a row of the next element: what it holds, dotted onto the array's name, beside what all share.
 func (r *jsonReader) element(b *Batch) {
-	next, position := r.left[0], r.elements-len(r.left)
+	next := r.left[0]
 	r.left = r.left[1:]
-	if bytes.Equal(r.row.text[next.from:next.to], jsonNull) {
-		return
-	}
 	r.shared.repeated += r.shared.size
 	if r.shared.repeated > maxRepeated {
 		b.addError(r.at, r.row.each, fmt.Sprintf("the elements of %s repeat more than %d MiB of what stands beside them", r.row.each, maxRepeated>>20), nil)
@@ -365,7 +360,7 @@ func (r *jsonReader) element(b *Batch) {
 	}
 	p := &r.row
 	p.cells, p.spare = p.cells[:r.shared.cells], p.spare[:r.shared.spare]
-	p.at = next.from
+	p.at = next.From
 	p.batch = b
 	if b.halved == nil { // the cells that the elements share may have been read for an earlier batch
 		b.halved = maps.Clone(p.halved)
@@ -373,13 +368,13 @@ func (r *jsonReader) element(b *Batch) {
 	p.guess = 0
 	p.path = append(p.path[:0], p.each...)
 	if err := p.member(1); err != nil {
-		b.addError(r.at, p.column, err.Error(), p.text[next.from:next.to])
+		b.addError(r.at, p.column, err.Error(), p.text[next.From:next.To])
 		return
 	}
 	b.addCells(p, r.at)
 	if len(b.Element) < b.Rows {
 		b.Each = p.each
-		b.Element = append(b.Element, position)
+		b.Element = append(b.Element, next.Position)
 	}
 }
 

@@ -26,6 +26,9 @@ const maxUnreadKeys = 256
 
 // skipsKey says whether the key at the path is left out.
 func (p *jsonParser) skipsKey() bool {
+	if p.onlyElements {
+		return true
+	}
 	columns := len(p.batch.Columns)
 	if p.wanted == nil || columns < maxUnreadKeys {
 		return false
@@ -87,10 +90,13 @@ type jsonParser struct {
 	anyKeys  bool   // keys need not be, because no such key is read
 	spread   bool   // the text may have line breaks and blanks that say nothing
 
+	onlyElements bool // no key gets a cell
+
 	cells    []cell
-	elements []span // of that array
-	hasList  bool   // the value has that array, or null in its place
-	spare    []byte // unescaped strings
+	listAt   Span      // where the array of each lies
+	elements []Element // of that array
+	hasList  bool      // the value has that array, or null in its place
+	spare    []byte    // unescaped strings
 	path     []byte
 	halved   map[uint64]bool // Batch.halved, if this object has added to it
 	halves   int             // of surrogate pairs, replaced so far
@@ -117,9 +123,6 @@ type cell struct {
 }
 
 var jsonNull = []byte("null")
-
-// span is a part of the text.
-type span struct{ from, to int }
 
 // rowFault is why a row cannot be taken although it is JSON.
 type rowFault string
@@ -495,26 +498,30 @@ func (p *jsonParser) compact(text []byte) []byte {
 
 // list notes where the elements of the array are that become rows.
 func (p *jsonParser) list(depth int) error {
+	p.listAt.From = p.at
 	p.at++
-	for first := true; !p.take(']'); first = false {
-		if !first && !p.take(',') {
+	for position := 0; !p.take(']'); position++ {
+		if position > 0 && !p.take(',') {
 			return p.errorf("neither comma nor ] in an array")
 		}
 		p.space()
 		from, spare := p.at, len(p.spare)
 		// The texts of an element are checked when it becomes a row, as far as they are read then.
 		p.anyBytes = p.wanted != nil
-		_, _, _, err := p.element(depth)
+		_, _, isNull, err := p.element(depth)
 		p.anyBytes = false
 		if err != nil {
 			return err
 		}
-		if len(p.elements) == maxElements {
+		if position == maxElements {
 			return faultf("%s has more than %d elements", p.each, maxElements)
 		}
 		p.spare = p.spare[:spare]
-		p.elements = append(p.elements, span{from, p.at})
+		if !isNull {
+			p.elements = append(p.elements, Element{Span{from, p.at}, position})
+		}
 	}
+	p.listAt.To = p.at
 	return nil
 }
 

@@ -1,7 +1,6 @@
 package source
 
 import (
-	"encoding/json"
 	"fmt"
 	"strings"
 
@@ -63,29 +62,23 @@ func (s *Spec) isOfElement(key string) bool {
 	return s.each != "" && (key == s.each || strings.HasPrefix(key, s.each+"."))
 }
 
-// elements splits a record into a row for each element that is not null, and returns their total size. reason is set if the record is to be
+// elements makes a row of each of a record's tabular.Elements, and returns their total size. reason is set if the record is to be
 // parked.
 func (s *Spec) elements(record []byte, whole row) (rows []row, size int, reason string) {
-	array, found := memberAt(record, s.each)
-	switch {
-	case !json.Valid(record):
-		return nil, 0, "the record is not JSON"
-	case found && string(array.of(record)) == "null":
-		return nil, 0, ""
-	case !found || record[array.from] != '[':
-		return nil, 0, tabular.NoArray(s.each)
+	array, elements, err := tabular.Elements(record, s.each)
+	if err != nil {
+		return nil, 0, err.Error()
 	}
 	next := whole
-	next.array = array
-	for _, next.value = range children(record, array) {
-		if next.element == maxElements {
+	next.array = span{array.From, array.To}
+	for _, e := range elements {
+		if e.Position >= maxElements {
 			return nil, 0, fmt.Sprintf("%s has more than %d elements", s.each, maxElements)
 		}
-		if string(next.value.of(record)) != "null" {
-			rows = append(rows, next)
-			size += next.size(record) + next.element*len(placeholder) // as it would be parked
-		}
-		next.element++
+		next.element = e.Position
+		next.value = span{e.From, e.To}
+		rows = append(rows, next)
+		size += next.size(record) + next.element*len(placeholder) // as it would be parked
 	}
 	if size > maxRecordRowBytes {
 		return nil, 0, fmt.Sprintf("the elements of %s repeat more than %d MiB of what stands beside them", s.each, maxRecordRowBytes>>20)
