@@ -262,6 +262,11 @@ func (in *insertion) create(ctx context.Context) (created []keyedRow, err error)
 			in.written.Duplicates++
 		}
 	}
+	if !countSuffices {
+		if err := in.checkEventIDs(ctx, nil); err != nil {
+			return nil, err
+		}
+	}
 	idCheck := in.bound.IDCheck()
 	done, err := in.writeRows(ctx, t, rowWrites{created: created, idCheck: idCheck, skipsIDConflicts: in.conflict != nil})
 	switch skipped := done.Duplicates + done.Skipped; {

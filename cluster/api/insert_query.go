@@ -103,8 +103,9 @@ func (in *insertion) checkPages(ctx context.Context, selected *rowspool.Rows, sp
 		return err
 	}
 	mustDiffer := in.bound.UniqueKey() != nil && (in.conflict == nil || len(in.conflict.Set) > 0)
-	var keys rowspool.Keys
+	var keys, eventIDs rowspool.Keys
 	defer keys.Close()
+	defer eventIDs.Close()
 	var key []byte
 	err := selected.EachPage(0, func(p rowspool.Page) error {
 		in.readValues(p)
@@ -125,13 +126,13 @@ func (in *insertion) checkPages(ctx context.Context, selected *rowspool.Rows, sp
 					return err
 				}
 			}
-			return in.checkKeysAreFree(ctx)
+			return cmp.Or(in.checkKeysAreFree(ctx), in.checkEventIDs(ctx, &eventIDs))
 		})
 	})
 	if err != nil {
 		return err
 	}
-	return in.checkKeysDiffer(&keys, checked)
+	return cmp.Or(in.checkKeysDiffer(&keys, checked), in.checkEventIDsAgree(&eventIDs))
 }
 
 // checkKeysAreFree fails a statement without ON CONFLICT if the table has the key of one of the rows at hand.

@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -23,7 +24,7 @@ type backlog struct {
 	queue   []queued
 	bytes   int            // of queue
 	writing bool           // a goroutine runs writeQueued
-	written []node.Written // and not yet counted
+	written []writtenBatch // and not yet counted
 	err     error
 	failed  queued // the first batch of the write that gave err
 }
@@ -32,13 +33,19 @@ type backlog struct {
 type queued struct {
 	change                     []byte
 	rowsBefore, rejectedBefore int64
+	places                     []place // of its rows, if a shard may reject some for their ids
+}
+
+// writtenBatch is the result of a queued batch.
+type writtenBatch struct {
+	node.Written                    // without idConflicts
+	idConflicts  []tabular.RowError // in row order
 }
 
 // enqueue adds a batch that was mapped under in.sch, blocking while the queue is full. Drain the backlog before changing in.sch.
-func (in *upload) enqueue(ctx context.Context, part change.Part) error {
+func (in *upload) enqueue(ctx context.Context, part change.Part, places []place) error {
 	ch := &change.Change{Parts: []change.Part{part}}
-	next := queued{change.Encode(make([]byte, 0, change.Size(ch)), ch), in.total.Rows, in.total.Rejected}
-	in.hasQueued = true
+	next := queued{change.Encode(make([]byte, 0, change.Size(ch)), ch), in.total.Rows, in.total.Rejected, places}
 	b := in.backlog
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -75,7 +82,9 @@ func (in *upload) drain() error {
 func (in *upload) collect() error {
 	b := in.backlog
 	for _, done := range b.written {
-		in.countWritten(done)
+		in.countWritten(done.Written)
+		in.askOfEventIDs(done.idConflicts)
+		in.count(0, done.idConflicts)
 	}
 	b.written = nil
 	if b.err != nil {
@@ -106,7 +115,7 @@ func (b *backlog) writeQueued(ctx context.Context, to *node.Node, sch *schema.Sc
 	b.changed.Signal()
 }
 
-func writeBatches(ctx context.Context, to *node.Node, sch *schema.Schema, batches []queued) (_ []node.Written, err error) {
+func writeBatches(ctx context.Context, to *node.Node, sch *schema.Schema, batches []queued) (written []writtenBatch, err error) {
 	blocks := make([]node.Block, len(batches))
 	for i := range blocks {
 		block := &blocks[i]
@@ -118,5 +127,13 @@ func writeBatches(ctx context.Context, to *node.Node, sch *schema.Schema, batche
 			return nil, err
 		}
 	}
-	return to.WriteBlocks(ctx, sch, blocks)
+	done, err := to.WriteBlocks(ctx, sch, blocks)
+	for i := range done {
+		batch := writtenBatch{Written: done[i]}
+		if places := batches[i].places; places != nil {
+			batch.idConflicts, batch.Rejected = placeIDConflicts(blocks[i].Change.Parts[0].(*change.Track), places, done[i].Rejected)
+		}
+		written = append(written, batch)
+	}
+	return written, err
 }

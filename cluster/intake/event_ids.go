@@ -1,6 +1,7 @@
 package intake
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -27,25 +28,51 @@ func (in *upload) takeIDConflicts(rejected []change.Rejection) (others []change.
 	return others
 }
 
+// place is where a row stands in its request.
+type place struct{ row, line int64 }
+
+// placesOfCheckedEvents returns the place of each row of a mapped part, or nil unless a shard may reject some for their ids.
+func placesOfCheckedEvents(b *tabular.Batch, res *ingest.Result) []place {
+	if events, isEvents := res.Part.(*change.Track); !isEvents || events.IDCheck == nil {
+		return nil
+	}
+	places := make([]place, 0, res.Rows)
+	for _, i := range res.Kept(b) {
+		places = append(places, place{b.Row[i], b.Line[i]})
+	}
+	return places
+}
+
+// placeIDConflicts returns the rows of a part that are rejected for their ids, in their order, and the other rejections.
+func placeIDConflicts(events *change.Track, places []place, rejected []change.Rejection) (rows []tabular.RowError, others []change.Rejection) {
+	reasons, others := events.IDConflicts(rejected)
+	for _, row := range slices.Sorted(maps.Keys(reasons)) {
+		rows = append(rows, tabular.RowError{Row: places[row].row, Line: places[row].line, Reason: reasons[row]})
+	}
+	return rows, others
+}
+
 // rejectIDConflicts adds them to the rejected rows of the batch that has just been written.
 func (in *upload) rejectIDConflicts(b *tabular.Batch, res *ingest.Result) {
-	track, isTrack := res.Part.(*change.Track)
-	if !isTrack || len(in.idConflicts) == 0 {
+	events, isEvents := res.Part.(*change.Track)
+	if !isEvents || events.IDCheck == nil || len(in.idConflicts) == 0 {
 		return
 	}
-	if !in.hasQueued { // else they may be those of an earlier batch
-		var reasons map[int]string
-		reasons, in.idConflicts = track.IDConflicts(in.idConflicts)
-		kept := res.Kept(b)
-		for _, row := range slices.Sorted(maps.Keys(reasons)) {
-			in.askOfEventID(b.Row[kept[row]])
-		}
-		res.Reject(b, reasons)
-	}
+	var rows []tabular.RowError
+	rows, in.idConflicts = placeIDConflicts(events, placesOfCheckedEvents(b, res), in.idConflicts)
+	in.askOfEventIDs(rows)
+	res.Rejected = append(res.Rejected, rows...)
+	slices.SortFunc(res.Rejected, func(a, b tabular.RowError) int { return cmp.Compare(a.Row, b.Row) })
 	in.countUnplacedIDConflicts()
 }
 
-// countUnplacedIDConflicts counts those whose batch is no longer at hand. The contact takes the place of the row's number.
+func (in *upload) askOfEventIDs(rows []tabular.RowError) {
+	for _, r := range rows {
+		in.askOfEventID(r.Row)
+	}
+}
+
+// countUnplacedIDConflicts counts those whose row is not known, as after a comparison. The contact takes the place of the row's number.
 func (in *upload) countUnplacedIDConflicts() {
 	for i := range in.idConflicts {
 		r := &in.idConflicts[i]

@@ -335,7 +335,6 @@ type upload struct {
 	compared  *diff.Load      // nil unless the rows are compared with the stored ones
 	storesAll bool            // compared only remembers them for later parts
 
-	hasQueued   bool               // a batch has gone through the backlog
 	idConflicts []change.Rejection // of writes, until they are counted
 
 	backlog *backlog // for a bulk upload; until it is drained, total includes queued rows
@@ -397,7 +396,7 @@ func (in *upload) write(ctx context.Context, b *tabular.Batch, res *ingest.Resul
 	case res.Part == nil:
 		return nil
 	case in.key == "" && in.backlog != nil && (number > 0 || b.Full): // the only batch is one write, and so one step
-		return in.enqueue(in.step.Context(ctx), res.Part)
+		return in.enqueue(in.step.Context(ctx), res.Part, placesOfCheckedEvents(b, res))
 	case in.key == "":
 		return in.writePart(ctx, res.Part, node.Batch{})
 	}

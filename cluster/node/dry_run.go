@@ -130,21 +130,27 @@ func (r *Rehearsal) replace(now, next *schema.Schema) (*schema.Schema, error) {
 	return res.Schema, err
 }
 
-// Write implements Store. Its result has only the rows of contacts that are Missing, and the suppressed rows.
+// Write implements Store. Its result has only the rows of contacts that are Missing, the suppressed rows and the conflicts of ids.
 func (r *Rehearsal) Write(ctx context.Context, sch *schema.Schema, ch *change.Change, _ Batch) (done Written, err error) {
 	ch, done.Rejected, err = r.n.withoutSuppressed(ctx, sch, ch)
 	if err != nil {
 		return done, err
 	}
-	// A dry run must not store the rule of an older type, so it assumes the usual one.
-	ch, err = fitIDChecks(sch, ch, func(event schema.EventID) (bool, error) {
-		ev, exists := sch.EventByID(event)
-		return exists && (ev.HasID || ev.Repeats != schema.RepeatsKept), nil
-	})
+	ch, err = fitIDChecks(sch, ch, func(event schema.EventID) (bool, error) { return r.checksIDs(ctx, sch, event) })
 	if err != nil {
 		return done, err
 	}
-	for _, part := range ch.Parts {
+	for i, part := range ch.Parts {
+		if events, ok := part.(*change.Track); ok && events.IDCheck != nil {
+			typ, _ := sch.EventByID(events.Event) // fitIDChecks has found it
+			rows, err := r.n.ForeseeIDConflicts(ctx, r.real, typ, events)
+			if err != nil {
+				return done, err
+			}
+			for _, row := range rows {
+				done.Rejected = append(done.Rejected, events.IDConflict(i, row))
+			}
+		}
 		if u, ok := part.(*change.Upsert); ok && u.Existing {
 			missing, err := r.findExisting(ctx, u)
 			if err != nil {
@@ -153,7 +159,22 @@ func (r *Rehearsal) Write(ctx context.Context, sch *schema.Schema, ch *change.Ch
 			done.Missing += missing
 		}
 	}
+	explainIDConflicts(sch, done.Rejected)
 	return done, r.recordWrite(ch)
+}
+
+// checksIDs is Node.ChecksIDs, but does not store the rule of an older type.
+func (r *Rehearsal) checksIDs(ctx context.Context, sch *schema.Schema, event schema.EventID) (bool, error) {
+	ev, exists := sch.EventByID(event)
+	if !exists || r.n.needVersion(catalog.VersionOfSafeDefaults) != nil {
+		return false, nil
+	}
+	stored, isStored := r.real.EventByID(event)
+	if isStored && !ev.HasID && ev.Repeats == schema.RepeatsUnexamined {
+		rule, err := r.n.findRepeatRule(ctx, r.real, stored)
+		return rule == schema.RepeatsChecked, err
+	}
+	return ev.HasID || ev.Repeats != schema.RepeatsKept, nil
 }
 
 // findExisting counts the rows of contacts that do not exist. It remembers the other contacts if the rows add them to a static segment.

@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog"
@@ -79,11 +80,7 @@ func (n *Node) findEarlierIDConflicts(ctx context.Context, sch *schema.Schema, c
 	probe := &change.Change{}
 	for _, part := range ch.Parts {
 		if t, isTrack := part.(*change.Track); isTrack && t.IDCheck != nil && !t.IDCheck.KeepsConflicts {
-			check := *t.IDCheck
-			check.ReportsOnly = true
-			probe.Parts = append(probe.Parts, &change.Track{
-				Event: t.Event, IDs: t.IDs, Codes: t.Codes, Times: t.Times, EventIDs: t.EventIDs, Props: t.Props, Existing: true, IDCheck: &check,
-			})
+			probe.Parts = append(probe.Parts, probeOf(t))
 		}
 	}
 	if len(probe.Parts) == 0 {
@@ -102,6 +99,52 @@ func (n *Node) findEarlierIDConflicts(ctx context.Context, sch *schema.Schema, c
 	}
 	done.Repeated -= min(done.Repeated, uint64(max(0, len(done.Rejected)-known)))
 	return nil
+}
+
+// probeOf returns a part that stores nothing, and has the shards report the conflicts of some events.
+func probeOf(t *change.Track) *change.Track {
+	check := *t.IDCheck
+	check.ReportsOnly = true
+	return &change.Track{Event: t.Event, IDs: t.IDs, Codes: t.Codes, Times: t.Times, EventIDs: t.EventIDs, Props: t.Props, Existing: true, IDCheck: &check}
+}
+
+// ForeseeIDConflicts returns the rising rows that the IDCheck of some events would reject, and stores none. The check must fit the type.
+// The type and its properties may be those of a dry run. Only the properties that sch has too are then compared with stored events.
+func (n *Node) ForeseeIDConflicts(ctx context.Context, sch *schema.Schema, typ *schema.EventType, events *change.Track) ([]int, error) {
+	within := events.ConflictsWithin()
+	stored, exists := sch.EventByID(typ.ID)
+	if !exists || sch.Options.Frozen {
+		return within, nil
+	}
+	probe := probeOf(events)
+	probe.Props = slices.DeleteFunc(slices.Clone(probe.Props), func(c change.Column) bool {
+		p, exists := stored.PropByID(schema.PropID(c.ID))
+		return !exists || p.Type != c.Type
+	})
+	for _, p := range stored.Props {
+		if drafted, exists := typ.PropByID(p.ID); !exists || drafted.Type != p.Type {
+			probe.IDCheck.Ignored = append(slices.Clip(probe.IDCheck.Ignored), p.ID)
+		}
+	}
+	found, err := writeAllGroups(ctx, n, sch, &change.Change{Parts: []change.Part{probe}}, Batch{})
+	if err != nil {
+		return nil, err
+	}
+	reasons, _ := probe.IDConflicts(found.Rejected)
+	rows := slices.Collect(maps.Keys(reasons))
+	// A shard skips the rows of a contact that it lacks.
+	contacts := make([]string, len(within))
+	for i, row := range within {
+		contacts[i] = string(events.Contact(row))
+	}
+	known, err := n.Known(ctx, sch, contacts)
+	for i, isKnown := range known {
+		if !isKnown {
+			rows = append(rows, within[i])
+		}
+	}
+	slices.Sort(rows)
+	return slices.Compact(rows), err
 }
 
 // explainIDConflicts adds to the reasons of such rows what can be done.

@@ -48,16 +48,10 @@ func (n *Node) examineRepeats(ctx context.Context, sch *schema.Schema, event sch
 		if rule != schema.RepeatsUnexamined {
 			return now, nil
 		}
-		differ, err := n.holdsDifferingEvents(ctx, now, ev)
-		// A type that is too large to examine must stay writable, and keeping every row loses nothing.
-		refusal, isKnown := errors.AsType[*diag.Error](err)
-		isTooLarge := isKnown && refusal.Code == diag.Limit
-		if err != nil && !isTooLarge {
+		var err error
+		rule, err = n.findRepeatRule(ctx, now, ev)
+		if err != nil {
 			return nil, err
-		}
-		rule = schema.RepeatsChecked
-		if differ || isTooLarge {
-			rule = schema.RepeatsKept
 		}
 		next := now.Clone()
 		ev, _ = next.EventByID(event)
@@ -65,6 +59,16 @@ func (n *Node) examineRepeats(ctx context.Context, sch *schema.Schema, event sch
 		return next, nil
 	})
 	return rule, err
+}
+
+// findRepeatRule is examineRepeats that stores nothing.
+func (n *Node) findRepeatRule(ctx context.Context, sch *schema.Schema, ev *schema.EventType) (schema.RepeatRule, error) {
+	differ, err := n.holdsDifferingEvents(internalRead(ctx, consistency.Demand{}), sch, ev)
+	// A type that is too large to examine must stay writable, and keeping every row loses nothing.
+	if refusal, isKnown := errors.AsType[*diag.Error](err); differ || isKnown && refusal.Code == diag.Limit {
+		return schema.RepeatsKept, nil
+	}
+	return schema.RepeatsChecked, err
 }
 
 // propsPerExamination keeps one condition far below the limits of a statement.

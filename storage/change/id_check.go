@@ -52,16 +52,47 @@ func (t *Track) IDConflicts(rejected []Rejection) (reasons map[int]string, other
 	return reasons, others
 }
 
-// rowHash returns a hash of a row's id, time and values. It is never 0, and does not depend on the order or the encoding of the columns.
+// rowHash returns a hash of a row's id, time and values.
 func (t *Track) rowHash(row int) uint64 {
-	bytes := binary.LittleEndian.AppendUint64(nil, uint64(t.Times[row]))
+	return t.hashUnder(&schema.IDCheck{ComparesTimes: true}, row)
+}
+
+// ComparedHash returns a hash of a row's id and of what the part's IDCheck compares.
+func (t *Track) ComparedHash(row int) uint64 { return t.hashUnder(t.IDCheck, row) }
+
+// ConflictsWithin returns the rows that the part's IDCheck would reject if their contacts had no events.
+func (t *Track) ConflictsWithin() (rows []int) {
+	type event struct {
+		contact string
+		id      uint64
+	}
+	firstRows := make(map[event]int, len(t.EventIDs))
+	for row, id := range t.EventIDs {
+		e := event{string(t.Contact(row)), id}
+		first, isRepeated := firstRows[e]
+		if !isRepeated {
+			firstRows[e] = row
+		} else if id != 0 && t.ComparedHash(row) != t.ComparedHash(first) {
+			rows = append(rows, row)
+		}
+	}
+	return rows
+}
+
+// hashUnder is never 0, and does not depend on the order or the encoding of the columns.
+func (t *Track) hashUnder(check *schema.IDCheck, row int) uint64 {
+	var time int64
+	if check.ComparesTimes {
+		time = t.Times[row]
+	}
+	bytes := binary.LittleEndian.AppendUint64(nil, uint64(time))
 	if t.EventIDs != nil {
 		bytes = binary.LittleEndian.AppendUint64(bytes, t.EventIDs[row])
 	}
 	sum := xxh3.Hash(bytes)
 	for i := range t.Props {
 		v := t.Props[i].Stored(row)
-		if v.Null() || IsHidden(t.Props[i]) {
+		if v.Null() || IsHidden(t.Props[i]) || slices.Contains(check.Ignored, schema.PropID(t.Props[i].ID)) {
 			continue
 		}
 		bytes = binary.LittleEndian.AppendUint32(bytes[:0], t.Props[i].ID)
