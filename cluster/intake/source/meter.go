@@ -84,6 +84,7 @@ type Meter struct {
 	waiting, parked usage        // of the waiting records, and of the other parked messages
 	nextSearch      atomic.Int64 // when the upkeep looks for the contacts of waiting records again, ms
 	resending       sync.Mutex   // keeps the upkeep and RESEND PARKED from storing the same records at once
+	claimsResend    atomic.Bool  // see awaitResendTurn
 
 	mu      sync.Mutex
 	counts  Counts

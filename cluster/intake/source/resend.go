@@ -94,9 +94,11 @@ type parkedMessage struct {
 // Resend writes the parked messages of a source again, the oldest first, and removes those that now fit. Each is removed only after it is
 // stored, so an interrupted call loses none.
 func (w *Writer) Resend(ctx context.Context, src *catalog.Source, send Resender) (Resent, error) {
-	meter := w.Meter(src)
-	meter.resending.Lock()
-	defer meter.resending.Unlock()
+	end, err := w.awaitResendTurn(ctx, src)
+	if err != nil {
+		return Resent{}, err
+	}
+	defer end()
 	return w.resendWhere(ctx, src, send, "TRUE", nil)
 }
 

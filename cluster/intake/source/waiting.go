@@ -205,9 +205,11 @@ func (m *mapping) resendIfFound(ctx context.Context, rows [][]schema.Value) erro
 		as.isAutomatic = true
 		return w.cfg.Resend(ctx, w, src, messages, as)
 	}
-	meter := m.Meter(m.src)
-	meter.resending.Lock()
-	defer meter.resending.Unlock()
+	end, err := m.awaitResendTurn(ctx, m.src)
+	if err != nil {
+		return err
+	}
+	defer end()
 	_, err = m.resendWhere(ctx, m.src, send, isWaiting+" AND contact IN "+systembase.Placeholders(1, len(found)), found)
 	return err
 }

@@ -63,6 +63,7 @@ func New(n *node.Node, cfg Config) *Writer {
 	w := &Writer{node: n, cfg: cfg, memory: newRequestMemory(cfg.Memory)}
 	w.lastPurgePeriod.Store(w.Now() / purgeTextsEvery.Milliseconds())
 	countsBroadcast.Serve(n, func(_ context.Context, base schema.BaseID) (map[uint64]Counts, error) { return w.ownCounts(base), nil })
+	resendClaimBroadcast.Serve(n, w.claimsResend)
 	replacedBroadcast.Serve(n, w.awaitReplacedHere)
 	return w
 }
