@@ -73,6 +73,13 @@ func (in *upload) splitByRound(ctx context.Context, b *tabular.Batch, res *inges
 
 // writeRound writes the rows of a round. formerIDs is as diff.OldIDs.FormerIDs returns it.
 func (in *upload) writeRound(ctx context.Context, s roundWrite, formerIDs []string) error {
+	// The claim must outlast a failure that spares only some groups. For contacts and objects, a row that comes twice is not worth the wait.
+	if _, isEvents := s.part.(*change.Track); isEvents && in.claimsRoutes() && s.as.Content != 0 && in.sch.Options.Spread > 1 {
+		if err := in.writeChange(ctx, &change.Change{}, s.as); err != nil {
+			return err
+		}
+		s.as.Content = 0
+	}
 	if formerIDs == nil {
 		return in.writePart(ctx, s.part, s.as)
 	}
@@ -105,6 +112,12 @@ func (in *upload) producer(round int) command.ProducerID {
 func (in *upload) claim(ctx context.Context, s *attempt, res *ingest.Result, number uint64) (out []roundWrite, err error) {
 	for i, r := range s.rounds {
 		as := node.Batch{Producer: in.producer(i), Seq: number, Content: r.content, Purpose: command.ForKey}
+		var ignored uint64 // the bits of a claim that say nothing about the rows
+		if in.claimsRoutes() {
+			as.Content = in.withRoutes(r, res.Part)
+			ignored = routeBits
+		}
+		own := as.Content
 		if in.ownKey {
 			as.Content = 0
 		} else {
@@ -114,8 +127,12 @@ func (in *upload) claim(ctx context.Context, s *attempt, res *ingest.Result, num
 			}
 		}
 		switch {
-		case as.Content == 0, as.Content == r.content:
-		case i == len(s.rounds)-1 && as.Content == r.content+s.leftContent: // rows that are invalid now were stored by the earlier attempt
+		case as.Content == 0, as.Content == own, as.Content == r.content:
+		case as.Content|ignored == r.content|ignored:
+			if err := in.checkRerouted(ctx, as); err != nil {
+				return nil, err
+			}
+		case i == len(s.rounds)-1 && as.Content|ignored == (r.content+s.leftContent)|ignored: // rows that are invalid now were stored by the earlier attempt
 			s.left = rowBits{}
 		default:
 			return nil, diag.New(diag.Invalid, diag.Span{}, "the key of this batch came with other rows before, so these were not stored").Because(KeyReused).

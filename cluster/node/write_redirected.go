@@ -26,11 +26,11 @@ func WriteRedirected(ctx context.Context, n *Node, sch *schema.Schema, rest *cha
 	for _, id := range slices.Sorted(maps.Keys(redirected)) {
 		group := groupsOfBase(sch)[change.GroupOf([]byte(id), sch.Options.Spread)]
 		if _, asked := hasBatch[group]; !asked {
-			highest, err := claimCall.Call(ctx, n.router, group, command.Producer{ID: first.ID}) // without a Seq it claims nothing
+			has, err := n.groupHasBatch(ctx, group, batch)
 			if err != nil {
-				return sum(results), refusal(err)
+				return sum(results), err
 			}
-			hasBatch[group] = highest >= first.Seq
+			hasBatch[group] = has
 		}
 		if hasBatch[group] {
 			results = append(results, Written{Repeated: uint64(change.RowCount(redirected[id]))})
@@ -50,6 +50,29 @@ func WriteRedirected(ctx context.Context, n *Node, sch *schema.Schema, rest *cha
 	// The empty commands come last, or a group would take its part of rest for a repetition.
 	maps.DeleteFunc(hasBatch, func(_ groupID, has bool) bool { return has })
 	return sum(results), n.noteBatch(ctx, sch, slices.Sorted(maps.Keys(hasBatch)), batch)
+}
+
+func (n *Node) groupHasBatch(ctx context.Context, group groupID, batch Batch) (bool, error) {
+	first := batch.part(0)
+	highest, err := claimCall.Call(ctx, n.router, group, command.Producer{ID: first.ID}) // without a Seq it claims nothing
+	if err != nil {
+		return false, refusal(err)
+	}
+	return highest >= first.Seq, nil
+}
+
+// CountGroupsWithBatch returns how many of a base's groups would take a batch for a repetition.
+func CountGroupsWithBatch(ctx context.Context, n *Node, sch *schema.Schema, batch Batch) (count int, _ error) {
+	for _, group := range groupsOfBase(sch) {
+		has, err := n.groupHasBatch(ctx, group, batch)
+		if err != nil {
+			return 0, err
+		}
+		if has {
+			count++
+		}
+	}
+	return count, nil
 }
 
 // NoteBatchElsewhere follows the write of a batch whose rows may belong to other contacts when it is sent again. The groups that have
