@@ -11,7 +11,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Observer records the choices in all writes of a node. It implements node.WriteObserver.
+// Observer records the choices in all writes of a node. It implements node.WriteObserver and node.RowObserver.
 type Observer struct{ Node *node.Node }
 
 // NewObserver is for node.Config.RestoreObserver.
@@ -46,7 +46,8 @@ func (o Observer) BeforeWrite(ctx context.Context, sch *schema.Schema, parts []c
 		return nil, err
 	}
 	endChoices, err := r.beginChoices(ctx, parts, isLoad)
-	if err != nil || answers == nil {
+	lifts := r.liftsByEvents(parts)
+	if err != nil || answers == nil && lifts == nil {
 		return endChoices, err
 	}
 	return func() (err error) {
@@ -55,6 +56,9 @@ func (o Observer) BeforeWrite(ctx context.Context, sch *schema.Schema, parts []c
 		}
 		for _, w := range answers {
 			err = cmp.Or(err, w.end(ctx))
+		}
+		for _, l := range lifts {
+			err = cmp.Or(err, r.liftByEvents(ctx, l))
 		}
 		return err
 	}, nil
@@ -89,6 +93,19 @@ func (r Record) beginChoices(ctx context.Context, parts []change.Part, isLoad bo
 		}
 		return err
 	}, nil
+}
+
+// BeforeFilling implements node.RowObserver.
+func (o Observer) BeforeFilling(ctx context.Context, sch *schema.Schema, rows *change.Upsert) error {
+	optIns, err := Of(o.Node, sch).StoreFormerRows(ctx, rows)
+	SkipCells(rows, optIns)
+	return err
+}
+
+// AfterRejection implements node.RowObserver. BeforeWrite has recorded the events that are opt-outs by their role.
+func (o Observer) AfterRejection(ctx context.Context, sch *schema.Schema, rows *change.Track) error {
+	_, err := Of(o.Node, sch).StoreComputedOptOuts(ctx, rows)
+	return err
 }
 
 // BeforeErasure implements node.WriteObserver.

@@ -22,14 +22,15 @@ import (
 //   - A former id withdraws for its merge target, as a redirected row does.
 //   - Without a contact, the withdrawal is recorded at the row's address. The next new consent at that address ends it.
 //   - An event that is an opt-out is recorded, although the event is not stored.
+//   - For events and objects from which a consent is computed, see unstored_computed.go.
 
 // Cell names a cell of a part.
 type Cell struct {
 	Row  int
-	Attr schema.AttrID
+	Attr schema.AttrID // of an object, the id of the property
 }
 
-// StoreOptOuts records the opt-outs in rows of contacts or events that are not stored. It returns the cells that it has found to be
+// StoreOptOuts records the opt-outs in rows of contacts, events or objects that are not stored. It returns the cells that it has found to be
 // opt-outs. A repetition changes nothing more.
 func (r Record) StoreOptOuts(ctx context.Context, unstored change.Part) ([]Cell, error) {
 	switch rows := unstored.(type) {
@@ -40,7 +41,12 @@ func (r Record) StoreOptOuts(ctx context.Context, unstored change.Part) ([]Cell,
 		if err == nil {
 			_, err = r.Store(ctx, slices.DeleteFunc(reports, func(report Report) bool { return !report.Refuses() }))
 		}
-		return nil, err
+		if err != nil {
+			return nil, err
+		}
+		return r.StoreComputedOptOuts(ctx, rows)
+	case *change.Objects:
+		return r.StoreComputedOptOuts(ctx, rows)
 	}
 	return nil, nil
 }
@@ -196,15 +202,20 @@ func (ch *channel) storeOptOuts(ctx context.Context, part *change.Upsert, optIns
 	})
 }
 
-// SkipCells has some cells of a part leave their attributes as they are.
-func SkipCells(part *change.Upsert, cells []Cell) {
-	for i := 0; i < len(part.Cols) && len(cells) > 0; i++ {
-		c := &part.Cols[i]
+// SkipCells has some cells of contacts or objects leave the stored values as they are.
+func SkipCells(part change.Part, cells []Cell) {
+	columns := change.Columns(part)
+	for i := 0; i < len(columns) && len(cells) > 0; i++ {
+		c := &columns[i]
 		c.Ops = slices.Clone(c.Ops) // columns may share them
 		for _, cell := range cells {
-			if uint32(cell.Attr) == c.ID {
-				part.SetOp(i, cell.Row, change.OpSkip)
+			if uint32(cell.Attr) != c.ID {
+				continue
 			}
+			if c.Ops == nil {
+				c.Ops = slices.Repeat([]change.Op{change.OpSet}, change.PartRowCount(part))
+			}
+			c.Ops[cell.Row] = change.OpSkip
 		}
 	}
 }

@@ -66,8 +66,14 @@ func (r resolver) redirect(ctx context.Context, id string, rows *change.Change, 
 	sch := cmp.Or(r.node.Catalog().BaseByID(r.base.Base), r.base)
 	merge := &pasts[id].Merges[0]
 	for _, part := range rows.Parts {
+		contacts, isContacts := part.(*change.Upsert)
+		if isContacts && r.policy == FillGaps {
+			if err := node.BeforeFilling(ctx, r.node, sch, contacts); err != nil {
+				return done, false, err
+			}
+		}
 		change.Reassign(part, func(int, []byte) []byte { return []byte(merge.Into) })
-		if contacts, ok := part.(*change.Upsert); ok {
+		if isContacts {
 			r.policy.apply(sch, contacts, merge)
 		}
 	}

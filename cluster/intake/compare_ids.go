@@ -144,7 +144,7 @@ func (c *comparison) optOuts(ctx context.Context, unstored change.Part) (*diff.A
 		return nil, badQuestion("its block is no batch of rows")
 	}
 	// The caller's roles were checked for the question's target. An event type that is only drafted has no opt-outs.
-	if _, isEvents := unstored.(*change.Track); isEvents == (c.question.Target == bind.ContactsTable) || tableOf(c.sch, &change.Change{Parts: []change.Part{unstored}}) != c.question.Target {
+	if _, isContacts := unstored.(*change.Upsert); isContacts != (c.question.Target == bind.ContactsTable) || tableOf(c.sch, &change.Change{Parts: []change.Part{unstored}}) != c.question.Target {
 		return &diff.Answer{}, nil
 	}
 	optOuts, err := consent.Of(c.node, c.sch).StoreOptOuts(ctx, unstored)

@@ -358,6 +358,7 @@ func (in *upload) batch(ctx context.Context, b *tabular.Batch, number uint64) er
 			return err
 		}
 		stages.OptOuts = in.ask
+		stages.Target = in.stmt.Target.Name
 		stages.Flush = func(context.Context) error { return in.drain() }
 	}
 	staged, err := stages.Run(ctx, b, &res, in.rows.Plan())

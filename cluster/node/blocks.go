@@ -47,6 +47,9 @@ func (n *Node) WriteBlocks(ctx context.Context, sch *schema.Schema, blocks []Blo
 	}
 	done, err := observed(ctx, n, sch, parts, true, func() ([]Written, error) { return writeBlocks(ctx, n, sch, blocks) })
 	for b := range done {
+		if err == nil {
+			err = n.observeIDConflicts(ctx, sch, blocks[b].Change, done[b].Rejected)
+		}
 		explainIDConflicts(sch, done[b].Rejected)
 	}
 	return done, err

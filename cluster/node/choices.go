@@ -83,12 +83,16 @@ func observed[T any](ctx context.Context, n *Node, sch *schema.Schema, parts []c
 	if err != nil || after == nil {
 		return done, err
 	}
-	err = after()
-	if err != nil && ctx.Err() == nil {
-		err = diag.New(diag.Unavailable, diag.Span{}, "the rows are written, but what they say about consent could not be recorded (%s)", refusal(err).Msg).
-			WithHint("send the write again, under the same idempotency key if it has one").Because(diag.OutcomeUnknown)
+	return done, unrecordedConsent(ctx, after())
+}
+
+// unrecordedConsent explains a failure of an observer after a write. err may be nil.
+func unrecordedConsent(ctx context.Context, err error) error {
+	if err == nil || ctx.Err() != nil {
+		return err
 	}
-	return done, err
+	return diag.New(diag.Unavailable, diag.Span{}, "the rows are written, but what they say about consent could not be recorded (%s)", refusal(err).Msg).
+		WithHint("send the write again, under the same idempotency key if it has one").Because(diag.OutcomeUnknown)
 }
 
 // OutsideOperation returns a context whose changes take effect at once. They keep the cause of the operation, and stay silent if that is.

@@ -60,6 +60,9 @@ func (n *Node) Write(ctx context.Context, sch *schema.Schema, ch *change.Change,
 	if err == nil && done.Repeated > 0 {
 		err = n.findEarlierIDConflicts(ctx, sch, ch, &done)
 	}
+	if err == nil {
+		err = n.observeIDConflicts(ctx, sch, ch, done.Rejected)
+	}
 	explainIDConflicts(sch, done.Rejected)
 	return done, err
 }

@@ -16,27 +16,30 @@ const Nobody = "\x00"
 // maxUnstoredText bounds the texts in Unstored, in bytes. No address and no consent is longer.
 const maxUnstoredText = 1 << 10
 
-// Unstored is what can be read of the rejected rows of contacts or events. They may have opt-outs, which count all the same.
+// Unstored is what can be read of the rejected rows of contacts, events or objects. They may have opt-outs, which count all the same.
 type Unstored struct {
-	Part change.Part // an Upsert or a Track with only the cells that fit
+	Part change.Part // with only the cells that fit
 	Rows []int64     // the number of each of its rows in the source
 }
 
 // unstored must precede mappedBatch.part, which changes the columns.
 func (t *mappedBatch) unstored(cols []change.Column) []Unstored {
 	p := t.m.plan
-	if len(t.bad) == 0 || p.Table != nil || p.Event != nil && p.Event.Object || p.Event == nil && (p.OnlyEmpty || p.OnlyNew) {
+	if len(t.bad) == 0 || p.Table != nil || p.Event == nil && (p.OnlyEmpty || p.OnlyNew) {
 		return nil
 	}
 	var u Unstored
-	var ids change.Strings
+	var ids, objects change.Strings
 	var values change.Rows
 	var times, versions []int64
 	for _, i := range slices.Sorted(maps.Keys(t.bad)) {
 		id := t.ids.Text(i)
-		isValid := t.ids.Op(i) == change.OpSet && len(id) > 0 && len(id) <= schema.MaxIDBytes && utf8.Valid(id)
-		if t.bad[i].filtered || !isValid && p.Event != nil {
+		isValid := hasValidID(t.ids, i)
+		if t.bad[i].filtered || !isValid && p.Event != nil || t.keys != nil && !hasValidID(t.keys, i) {
 			continue
+		}
+		if t.keys != nil {
+			objects.Append(t.keys.Text(i))
 		}
 		if !isValid {
 			id = []byte(Nobody)
@@ -52,7 +55,7 @@ func (t *mappedBatch) unstored(cols []change.Column) []Unstored {
 			putReadable(&values, uint32(by.ID), by.Type, t.sought.Stored(i))
 		}
 		time := t.m.env.Clock
-		if p.Event != nil && t.times.Op(i) == change.OpSet && t.times.Ints[i] >= 0 {
+		if p.Event != nil && !p.Event.Object && t.times.Op(i) == change.OpSet && t.times.Ints[i] >= 0 {
 			time = min(time, t.times.Ints[i])
 		}
 		times = append(times, time)
@@ -65,10 +68,17 @@ func (t *mappedBatch) unstored(cols []change.Column) []Unstored {
 		return nil
 	case p.Event == nil:
 		u.Part = &change.Upsert{IDs: ids, Cols: values.Columns(), Messages: change.Messages{Times: versions}}
+	case p.Event.Object:
+		u.Part = &change.Objects{Event: p.Event.ID, IDs: ids, Objects: objects, Props: values.Columns(), Messages: change.Messages{Times: versions}}
 	default:
 		u.Part = &change.Track{Event: p.Event.ID, IDs: ids, Times: times, Props: values.Columns()}
 	}
 	return []Unstored{u}
+}
+
+func hasValidID(ids *change.Column, row int) bool {
+	id := ids.Text(row)
+	return ids.Op(row) == change.OpSet && len(id) > 0 && len(id) <= schema.MaxIDBytes && utf8.Valid(id)
 }
 
 // RejectKeepingOptOuts is Reject for suppressed rows. It adds them to Unstored.

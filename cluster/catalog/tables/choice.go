@@ -45,6 +45,8 @@ const (
 	ReasonUnconfirmed = "unconfirmed"
 	// ReasonKeptByRestore is that of a no in events, objects or lists that a restore has discarded. Its time is that of the restore.
 	ReasonKeptByRestore = "kept by restore"
+	// ReasonRejectedRow is that of a no in an event that a consent reads, and that was not stored.
+	ReasonRejectedRow = "rejected row"
 	// reasonSeveral is that of choices with different reasons which a full row has folded.
 	reasonSeveral = "several"
 )

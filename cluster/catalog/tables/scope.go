@@ -16,7 +16,7 @@ func (c Choice) isOfOtherContact(inRowOfPerson bool) bool {
 	if inRowOfPerson {
 		return c.IsDeclined() || c.Kind == Withdrawal && c.Topic == ""
 	}
-	return c.Kind == Withdrawal || c.Kind == Unsubscribe && c.Reason == ReasonKeptByRestore
+	return c.Kind == Withdrawal || c.Kind == Unsubscribe && (c.Reason == ReasonKeptByRestore || c.isOfRejectedRow())
 }
 
 func (cs Choices) inContactScope() Choices {
@@ -56,3 +56,6 @@ func (t *Table) standingBy(column int, r scalar.Recipient) Standing {
 func (t *Table) RefusesBy(column int, r scalar.Recipient) bool {
 	return len(t.standingBy(column, r).Refusals()) > 0
 }
+
+// isOfRejectedRow tells such a choice by its topic too, since a statement may give any reason.
+func (c Choice) isOfRejectedRow() bool { return c.Reason == ReasonRejectedRow && c.Topic != "" }

@@ -6,7 +6,6 @@ import (
 	"github.com/musterdb/muster/cluster/consent"
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/tabular"
-	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -25,6 +24,7 @@ type Stages struct {
 	Comparison *Load // may be nil
 	// OptOuts records those of rejected rows. It is nil in a dry run.
 	OptOuts Ask
+	Target  string // of the rows; needed with OptOuts
 	// Flush waits until the rows of earlier batches are stored. It is needed with OptOuts.
 	Flush func(context.Context) error
 }
@@ -58,7 +58,7 @@ func (s Stages) Run(ctx context.Context, batch *tabular.Batch, mapped *ingest.Re
 		mapped.RejectKeepingOptOuts(batch, reasons)
 		out.Suppressed = len(reasons)
 	}
-	if err := s.recordOptOuts(ctx, batch, mapped, plan); err != nil {
+	if err := s.recordOptOuts(ctx, batch, mapped); err != nil {
 		return out, err
 	}
 	out.Write = mapped.Part
@@ -72,23 +72,22 @@ func (s Stages) Run(ctx context.Context, batch *tabular.Batch, mapped *ingest.Re
 
 // recordOptOuts follows the writes of earlier batches, and precedes that of the other rows of its own. Among those, the earlier ones of a
 // contact that has opted out must not undo that.
-func (s Stages) recordOptOuts(ctx context.Context, batch *tabular.Batch, mapped *ingest.Result, plan *write.MappingPlan) error {
+func (s Stages) recordOptOuts(ctx context.Context, batch *tabular.Batch, mapped *ingest.Result) error {
 	if s.OptOuts == nil || mapped.Unstored == nil {
 		return nil
 	}
-	target := bind.ContactsTable
-	if plan.Event != nil {
-		target = plan.Event.Name
-	} else if err := s.Flush(ctx); err != nil {
-		return err
+	if _, isEvents := mapped.Unstored[0].Part.(*change.Track); !isEvents {
+		if err := s.Flush(ctx); err != nil {
+			return err
+		}
 	}
 	type optOut struct {
 		attr schema.AttrID
 		row  int64
 	}
-	byContact := map[string][]optOut{}
+	byRecord := map[uint64][]optOut{}
 	for _, unstored := range mapped.Unstored {
-		answer, err := s.OptOuts(ctx, &Question{Kind: AskOptOuts, Target: target, Blocks: []Block{{Change: encode(nil, unstored.Part)}}})
+		answer, err := s.OptOuts(ctx, &Question{Kind: AskOptOuts, Target: s.Target, Blocks: []Block{{Change: encode(nil, unstored.Part)}}})
 		if err != nil {
 			return err
 		}
@@ -96,22 +95,21 @@ func (s Stages) recordOptOuts(ctx context.Context, batch *tabular.Batch, mapped 
 			if cell.Row < 0 || cell.Row >= len(unstored.Rows) {
 				return errOtherRows
 			}
-			id := string(change.ContactIDs(unstored.Part).At(cell.Row))
-			byContact[id] = append(byContact[id], optOut{cell.Attr, unstored.Rows[cell.Row]})
+			record := recordOf(unstored.Part, cell.Row)
+			byRecord[record] = append(byRecord[record], optOut{cell.Attr, unstored.Rows[cell.Row]})
 		}
 	}
-	contacts, isContacts := mapped.Part.(*change.Upsert)
-	if !isContacts || len(byContact) == 0 || contacts.Messages.Times != nil { // with times, the shard decides
+	if mapped.Part == nil || len(byRecord) == 0 || change.MessagesOf(mapped.Part).Times != nil { // with times, the shard decides
 		return nil
 	}
 	var overruled []consent.Cell
 	for row, i := range mapped.Kept(batch) {
-		for _, o := range byContact[string(contacts.IDs.At(row))] {
+		for _, o := range byRecord[recordOf(mapped.Part, row)] {
 			if batch.Row[i] < o.row {
 				overruled = append(overruled, consent.Cell{Row: row, Attr: o.attr})
 			}
 		}
 	}
-	consent.SkipCells(contacts, overruled)
+	consent.SkipCells(mapped.Part, overruled)
 	return nil
 }

@@ -183,6 +183,7 @@ func (l *loader) stage(ctx context.Context, batch *tabular.Batch, mapped *ingest
 	stages := diff.Stages{OldIDs: l.oldIDs, Spellings: l.spellings, Suppressed: l.findSuppressed, Comparison: l.comparison}
 	if !l.dryRun {
 		stages.OptOuts = l.ask
+		stages.Target = l.Stmt.Target.Name
 		stages.Flush = func(ctx context.Context) error {
 			if len(l.mapping.rows.Schema().Channels) == 0 { // no row is an opt-out, so the blocks may stay in flight
 				return nil

@@ -21,7 +21,8 @@ import (
 type outcome struct {
 	text       string
 	instant    int64        // ms; 0 for null
-	value      schema.Value // of asAttribute
+	value      schema.Value // of asAttribute and asProperty
+	object     string       // of asProperty for objects
 	reason     string       // why the evaluation failed; empty if it did not
 	missingKey bool         // one of the keys that the expression reads is null or missing
 
@@ -46,6 +47,19 @@ func asAttribute(name string, x ast.Expr) *ast.CopyFrom {
 	return stmt
 }
 
+// asProperty returns the COPY that computes a value for a property, or none if name is empty. For objects it also computes their id.
+func (s *Spec) asProperty(typ *schema.EventType, name string) *ast.CopyFrom {
+	key := ast.Assign{Name: nameOf("time"), X: &ast.Call{Fn: ast.Ident{Name: "now"}}}
+	if typ.Object {
+		key = ast.Assign{Name: nameOf(schema.ObjectID), X: s.assigned(schema.ObjectID)}
+	}
+	stmt := &ast.CopyFrom{Target: ast.Ident{Name: typ.Name}, Map: []ast.Assign{{Name: nameOf("contact"), X: textLiteral("any")}, key}}
+	if name != "" {
+		stmt.Map = append(stmt.Map, ast.Assign{Name: nameOf(name), X: s.assigned(name)})
+	}
+	return stmt
+}
+
 // conditionTrue is the text that asCondition computes where its condition is true.
 const conditionTrue = "yes"
 
@@ -53,7 +67,7 @@ func asCondition(x ast.Expr) *ast.CopyFrom {
 	return asText(&ast.Case{Whens: []ast.When{{Cond: x, Then: textLiteral(conditionTrue)}}, Else: textLiteral("no")})
 }
 
-// evaluate runs a statement made by asText, asAttribute or asCondition, and returns one outcome for each row. A fault of a row is in its
+// evaluate runs a statement made by one of the functions above, and returns one outcome for each row. A fault of a row is in its
 // outcome; an error is a failure of the server.
 func (m *mapping) evaluate(ctx context.Context, stmt *ast.CopyFrom, rows []row) ([]outcome, error) {
 	outcomes := make([]outcome, 0, len(rows))
@@ -90,12 +104,17 @@ func (m *mapping) evaluateBatch(ctx context.Context, stmt *ast.CopyFrom, rows []
 		}
 	}
 	// The part has only the accepted rows. The id holds a text result, and the one column, if any, an instant.
-	part, _ := res.Part.(*change.Upsert)
+	columns := change.Columns(res.Part)
 	for k, i := range acceptedRows(batch, res.Rejected) {
 		o := &outcomes[batch.Row[i]-1]
-		o.text = string(part.IDs.At(k))
-		if len(part.Cols) > 0 {
-			o.value = part.Cols[0].Stored(k)
+		switch part := res.Part.(type) {
+		case *change.Upsert:
+			o.text = string(part.IDs.At(k))
+		case *change.Objects:
+			o.object = string(part.Objects.At(k))
+		}
+		if len(columns) > 0 {
+			o.value = columns[0].Stored(k)
 			o.value.S = strings.Clone(o.value.S) // the batch is released
 			o.instant = o.value.I
 		}

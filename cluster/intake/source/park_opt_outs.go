@@ -54,9 +54,66 @@ func (m *mapping) keepOptOuts(ctx context.Context) error {
 	case m.src.Target == bind.ContactsTable:
 		return m.keepOptOutsInAttributes(ctx, rows)
 	case isEvent && !ev.Object:
-		return m.keepOptOutsInEvents(ctx, ev, rows)
+		return cmp.Or(m.keepOptOutsInEvents(ctx, ev, rows), m.keepComputedOptOuts(ctx, ev, rows))
+	case isEvent:
+		return m.keepComputedOptOuts(ctx, ev, rows)
 	}
 	return nil
+}
+
+// keepComputedOptOuts is for events or objects from which a consent is computed.
+func (m *mapping) keepComputedOptOuts(ctx context.Context, typ *schema.EventType, rows []row) error {
+	record := consent.Of(m.node, m.sch)
+	props, canOptOut, err := record.ConsentProperties(typ)
+	if err != nil || !canOptOut {
+		return err
+	}
+	props = slices.DeleteFunc(props, func(p schema.Property) bool { return !m.spec.maps(p.Name) || typ.Object && p.Name == schema.ObjectID })
+	cells := make([][]outcome, len(props))
+	for k, p := range props {
+		cells[k], err = m.evaluate(ctx, m.spec.asProperty(typ, p.Name), rows)
+		if err != nil {
+			return err
+		}
+	}
+	var keys []outcome
+	var times []int64
+	if typ.Object {
+		keys, err = m.evaluate(ctx, m.spec.asProperty(typ, ""), rows)
+	} else {
+		times, err = m.timesOf(ctx, rows)
+	}
+	if err != nil {
+		return err
+	}
+	var contacts, objects change.Strings
+	var values change.Rows
+	var madeAt []int64
+	for i, who := range m.refusers {
+		switch {
+		case who.id == "", typ.Object && keys[i].object == "":
+			continue
+		case typ.Object:
+			objects.AppendString(keys[i].object)
+			madeAt = append(madeAt, cmp.Or(who.time, Untimed))
+		default:
+			madeAt = append(madeAt, cmp.Or(times[i], m.block.Clock))
+		}
+		contacts.AppendString(who.id)
+		values.Begin()
+		for k, p := range props {
+			if cell := cells[k][i]; cell.reason == "" && cell.value.Type() == p.Type {
+				values.Put(uint32(p.ID), p.Type, change.OpSet, cell.value)
+			}
+		}
+	}
+	var part change.Part = &change.Track{Event: typ.ID, IDs: contacts, Times: madeAt, Props: values.Columns()}
+	if typ.Object {
+		part = &change.Objects{Event: typ.ID, IDs: contacts, Objects: objects, Props: change.Columns(part)}
+		m.attachMessageInfo(m.src, part, change.Messages{Times: madeAt})
+	}
+	_, err = record.StoreComputedOptOuts(ctx, part)
+	return err
 }
 
 // maps says whether the mapping can give a column a value.
@@ -156,17 +213,41 @@ func (m *mapping) keepOptOutsInEvents(ctx context.Context, ev *schema.EventType,
 	return err
 }
 
-// skipOptInsOfParked keeps a tracking message from giving a consent while it is parked.
-func (p *rowPlanner) skipOptInsOfParked(parts []change.Part) error {
+// skipOptInsOfParked keeps a tracking message from giving a consent while it is parked. An event without its answer would hide the one
+// before it, so it is left out whole.
+func (p *rowPlanner) skipOptInsOfParked(parts []change.Part) (kept []change.Part, _ error) {
+	if len(p.reasons) == 0 {
+		return parts, nil
+	}
+	record := consent.Of(p.node, p.sch)
+	var rowsOfKept [][]*Row
 	for i, part := range parts {
-		contacts, isContacts := part.(*change.Upsert)
-		isParked := func(r *Row) bool { return p.reasons[r.Message] != "" }
-		if !isContacts || len(p.reasons) == 0 || !slices.ContainsFunc(p.rowsOfParts[i], isParked) {
-			continue
+		rows := p.rowsOfParts[i]
+		isParked := func(row int) bool { return p.reasons[p.rowsOfParts[i][row].Message] != "" }
+		switch all := part.(type) {
+		case *change.Upsert:
+			if err := record.SkipOptIns(all, isParked); err != nil {
+				return nil, err
+			}
+		case *change.Track:
+			isYes, err := record.AnswersYes(all)
+			if err != nil {
+				return nil, err
+			}
+			rows = nil
+			part = change.Filter(all, func(row int) bool {
+				stays := !isParked(row) || !isYes(row)
+				if stays {
+					rows = append(rows, p.rowsOfParts[i][row])
+				}
+				return stays
+			})
 		}
-		if err := consent.Of(p.node, p.sch).SkipOptIns(contacts, func(row int) bool { return isParked(p.rowsOfParts[i][row]) }); err != nil {
-			return err
+		if part != nil {
+			kept = append(kept, part)
+			rowsOfKept = append(rowsOfKept, rows)
 		}
 	}
-	return nil
+	p.rowsOfParts = rowsOfKept
+	return kept, nil
 }

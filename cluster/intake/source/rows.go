@@ -112,7 +112,8 @@ func (w *Writer) WriteRows(ctx context.Context, src *catalog.Source, m Messages)
 		return parked
 	}
 	// Only now is it known which messages have lost a value.
-	if err := p.skipOptInsOfParked(d.parts); err != nil {
+	d.parts, err = p.skipOptInsOfParked(d.parts)
+	if err != nil {
 		return err
 	}
 	for _, i := range slices.Sorted(maps.Keys(p.reasons)) {
