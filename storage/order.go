@@ -195,6 +195,17 @@ func (o *orderedRows) dateNulls() {
 	}
 }
 
+// lastNull returns the latest time that dateNulls has noted for the contact of row i under one of some names, or never.
+func (o *orderedRows) lastNull(i int, names []uint64) int64 {
+	last := int64(never)
+	for _, name := range names {
+		if cleared, ok := o.s.watermarks.get(nullKey(o.part.IDs.At(i), name)); ok {
+			last = max(last, cleared)
+		}
+	}
+	return last
+}
+
 // nullKey returns the key of the watermark of dateNulls. name is a change.NullKey.
 func nullKey(contact []byte, name uint64) uint64 { return xxh3.HashSeed(contact, name) }
 
@@ -271,9 +282,9 @@ func (o *orderedRows) decide(c *change.Column) *change.Column {
 	}
 	values, written := o.s.AttrChunks(attr), o.s.AttrChunks(attr|hiddenColumn)
 	bounds := traitBounds{orderedRows: o, attr: attr}
-	var name uint64 // 0 if no null can be older than the attribute
+	var names []uint64 // nil if no null can be older than the attribute
 	if a, _ := o.schema.AttrByID(attr); o.outdated != nil && len(o.s.watermarks.log) > 0 {
-		name = change.NullKey(a.Name)
+		names = o.part.Messages.NullKeysOf(c.ID, a.Name)
 	}
 	for i, row := range o.rows {
 		var group groupRow
@@ -286,10 +297,8 @@ func (o *orderedRows) decide(c *change.Column) *change.Column {
 		}
 		time := o.timeOf(i)
 		last := writeOrder{o.lastWrite(cell{row, attr}, values, written), positions.last(i)}
-		if last.time == never && name != 0 {
-			if cleared, ok := o.s.watermarks.get(nullKey(o.part.IDs.At(i), name)); ok {
-				last.time = cleared
-			}
+		if last.time == never {
+			last.time = o.lastNull(i, names)
 		}
 		position := change.PositionAt(o.part, i)
 		needsBound := false

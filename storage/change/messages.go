@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"iter"
+	"slices"
 
 	"github.com/zeebo/xxh3"
 )
@@ -32,10 +33,30 @@ type Messages struct {
 	// Nulls is empty, or has for each row of an Upsert the attributes that its message clears and that the schema lacks, as AppendNull
 	// writes them. If such an attribute is created, the row keeps older values out of it. It counts only with Times.
 	Nulls Strings
+	// Nested has those attributes of an Upsert that were flattened from objects without a dot in their names. An entry of Nulls for such an
+	// object keeps their older values out too. It is for the whole part, and counts only with Times.
+	Nested []NestedAttr
+}
+
+// NestedAttr says that an attribute lies within the object that has the first ObjectBytes of its name.
+type NestedAttr struct{ Attr, ObjectBytes uint32 }
+
+// NullKeysOf returns the NullKey of an attribute, and of each object that it lies within.
+func (m *Messages) NullKeysOf(id uint32, name string) []uint64 {
+	keys := []uint64{NullKey(name)}
+	for i := range len(name) {
+		if name[i] == '.' || slices.Contains(m.Nested, NestedAttr{id, uint32(i)}) {
+			keys = append(keys, NullKey(name[:i]))
+		}
+	}
+	return keys
 }
 
 // MaxNulls is how many attributes a row of Messages.Nulls may have.
 const MaxNulls = 256
+
+// MaxNested bounds Messages.Nested.
+const MaxNested = 1024
 
 // nullBytes is the length of each hash in Messages.Nulls.
 const nullBytes = 8
@@ -61,7 +82,7 @@ func (m *Messages) NullsAt(row int) iter.Seq[uint64] {
 
 // Any says whether the rows come from messages.
 func (m *Messages) Any() bool {
-	return m.Times != nil || m.Earliest != nil || m.IDs != nil || m.Positions != nil || m.Resent || m.Groups != nil || m.Nulls.Len() > 0
+	return m.Times != nil || m.Earliest != nil || m.IDs != nil || m.Positions != nil || m.Resent || m.Groups != nil || m.Nulls.Len() > 0 || m.Nested != nil
 }
 
 // MessagesOf returns the messages of a part, or nil for a kind of part that has none.
@@ -135,7 +156,7 @@ func NeedsOrder(p Part) bool {
 func (m *Messages) pick(mem *Memory, rows []uint32) Messages {
 	picked := Messages{
 		Times: pickSlice(mem, m.Times, rows), Earliest: pickSlice(mem, m.Earliest, rows), IDs: pickSlice(mem, m.IDs, rows),
-		Positions: pickSlice(mem, m.Positions, rows), Resent: m.Resent, MayRepeat: m.MayRepeat, Groups: m.Groups.pick(mem, rows),
+		Positions: pickSlice(mem, m.Positions, rows), Resent: m.Resent, MayRepeat: m.MayRepeat, Groups: m.Groups.pick(mem, rows), Nested: m.Nested,
 	}
 	if m.Nulls.Len() > 0 {
 		picked.Nulls = pickStrings(mem, &m.Nulls, rows)
@@ -144,7 +165,7 @@ func (m *Messages) pick(mem *Memory, rows []uint32) Messages {
 }
 
 func (m *Messages) size() int {
-	return 8*(len(m.Times)+len(m.Earliest)+len(m.IDs)+len(m.Positions)) + m.Groups.size() + 4*m.Nulls.Len() + len(m.Nulls.Bytes)
+	return 8*(len(m.Times)+len(m.Earliest)+len(m.IDs)+len(m.Positions)) + m.Groups.size() + 4*m.Nulls.Len() + len(m.Nulls.Bytes) + 8*len(m.Nested)
 }
 
 func (m *Messages) check(rows int) error {
@@ -171,6 +192,7 @@ const (
 	resentFlag = 1 << iota
 	groupsFlag // needs data format 17
 	nullsFlag  // needs data format 19
+	nestedFlag // needs data format 19
 	messageFlagsEnd
 )
 
@@ -197,12 +219,22 @@ func (e *encoder) messages(m *Messages, rows int) {
 	if m.Nulls.Len() > 0 {
 		flags |= nullsFlag
 	}
+	if m.Nested != nil {
+		flags |= nestedFlag
+	}
 	e.byte(flags)
 	if m.Groups != nil {
 		e.groups(m.Groups)
 	}
 	if m.Nulls.Len() > 0 {
 		e.strings(&m.Nulls)
+	}
+	if m.Nested != nil {
+		e.uint(uint64(len(m.Nested)))
+		for _, n := range m.Nested {
+			e.uint(uint64(n.Attr))
+			e.uint(uint64(n.ObjectBytes))
+		}
 	}
 }
 
@@ -230,6 +262,11 @@ func (d *decoder) partOfMessages() Part {
 	}
 	if flags&nullsFlag != 0 {
 		m.Nulls = d.strings(rows)
+	}
+	if flags&nestedFlag != 0 {
+		for n := d.count(MaxNested, "nested attributes"); n > 0 && d.take(8); n-- {
+			m.Nested = append(m.Nested, NestedAttr{d.uint32(), d.uint32()})
+		}
 	}
 	if len(d.b) > 0 && (d.b[0] == kindMessages || d.b[0] == kindPositions) { // or a few bytes could nest without end
 		d.fail("messages follow messages")

@@ -42,6 +42,8 @@ type Cell struct {
 	Hint Hint
 	Text string   // UTF-8: a text, true or false, or a number as JSON has it
 	Set  []string // UTF-8
+	// Objects has bit i if the value was flattened from an object whose name is the first i bytes of Name.
+	Objects uint64
 
 	field *field // its column; set by tablesOf
 }

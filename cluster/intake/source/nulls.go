@@ -1,6 +1,7 @@
 package source
 
 import (
+	"math/bits"
 	"slices"
 	"strings"
 
@@ -35,6 +36,20 @@ func (w *Writer) nullsOf(rows int, namesAt func(row int) []string) (nulls change
 		nulls.Append(hashes)
 	}
 	return nulls
+}
+
+// nestedOf returns change.Messages.Nested for the rows of contacts.
+func (w *Writer) nestedOf(contacts *table) (nested []change.NestedAttr) {
+	if w.node.Catalog().ClusterVersion() < catalog.VersionOfSafeDefaults {
+		return nil
+	}
+	for _, name := range contacts.names {
+		f := contacts.fields[name]
+		for rest := f.objects; rest != 0 && f.id != 0 && len(nested) < change.MaxNested; rest &= rest - 1 {
+			nested = append(nested, change.NestedAttr{Attr: f.id, ObjectBytes: uint32(bits.TrailingZeros64(rest))})
+		}
+	}
+	return nested
 }
 
 // absentNulls returns the attributes that a row clears, and that the schema lacks.

@@ -144,9 +144,10 @@ type field struct {
 	existed  bool        // the schema had it before this batch
 	id       uint32      // 0 if the schema lacks it
 	typ      schema.Type
-	inferred bool // its type was inferred from values, not declared, and so may be widened
-	fixed    bool // it has the hint FixedName
-	lastPart *Row // for densePrefix: the first row of the last part in which it was counted
+	inferred bool   // its type was inferred from values, not declared, and so may be widened
+	fixed    bool   // it has the hint FixedName
+	objects  uint64 // those of all its cells
+	lastPart *Row   // for densePrefix: the first row of the last part in which it was counted
 }
 
 // tablesOf groups rows by target, and infers a type for each column. The contacts come first: an event creates its contact if that is
@@ -178,6 +179,7 @@ func tablesOf(sch *schema.Schema, rows []Row) []*table {
 			}
 			f.wanted = next
 			c.field = f
+			f.objects |= c.Objects
 			f.fixed = f.fixed || c.Hint&FixedName != 0
 		}
 	}
@@ -437,6 +439,7 @@ func (p *rowPlanner) part(ev *schema.EventType, rows []*Row) change.Part {
 		messages := change.Messages{Times: times, Earliest: earliest, IDs: hashes, Groups: p.groupsOf(rows)}
 		messages.Resent = p.resent && messages.Groups != nil
 		messages.Nulls = p.nullsOf(len(rows), func(i int) []string { return absentNulls(rows[i]) })
+		messages.Nested = p.nestedOf(p.tables[0])
 		p.attachMessageInfo(p.src, part, messages)
 		identity.KeepMergedValues(p.sch, part, func(i int) *identity.Merge { return rows[i].merge })
 		return part

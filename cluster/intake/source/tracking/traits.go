@@ -45,6 +45,7 @@ func (n *nestedTraits) add(t catalog.NestedTrait) bool {
 func (n *nestedTraits) note(object string, cells []source.Cell) {
 	n.loadOnce()
 	for i := range cells {
+		cells[i].Objects |= 1 << len(object)
 		t := catalog.NestedTrait{Attribute: cells[i].Name, Object: object}
 		if cells[i].Kind != source.CellNull && len(n.fresh) < catalog.MaxNestedTraits && n.add(t) {
 			n.fresh = append(n.fresh, t)
