@@ -29,7 +29,7 @@ func (in *upload) mapBatch(ctx context.Context, b *tabular.Batch) (ingest.Result
 	}
 	if in.rows == nil {
 		in.rows = ingest.NewImport(ingest.Config{
-			Stmt: in.stmt, Dialect: in.dialect, Delimiter: in.reader.Delimiter(), Skips: true, Options: in.options, Fit: in.fit, Find: in.find,
+			Stmt: in.stmt, Dialect: in.dialect, Delimiter: in.reader.Delimiter(), Skips: true, Options: in.options, Fit: in.fit, Find: in.find, Peek: in.find,
 			Outlines: in.outlines, FindIDs: in.findIDs, RejectsUndeclared: in.rejectsUndeclared,
 		}, now)
 	} else if now.Base != in.sch.Base || now.Version > in.sch.Version {

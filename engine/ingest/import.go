@@ -40,6 +40,8 @@ type Config struct {
 	// Fit applies schema changes and returns the new schema. It must first wait until all previously mapped rows are written.
 	Fit  func(context.Context, []write.Field) (*schema.Schema, error)
 	Find Find // needed where the statement has BY
+	// Peek is a Find that leaves no trace, for values that may be no row's. It may be nil.
+	Peek Find
 	// FindIDs may be nil.
 	FindIDs FindIDs
 	// Outlines, unless nil, is shared with other imports.
@@ -246,6 +248,14 @@ const maxRounds = 10
 
 // Map converts a batch to a change under Schema, first altering the schema if needed. The result shares memory with the batch.
 func (im *Import) Map(ctx context.Context, b *tabular.Batch) (Result, error) {
+	res, err := im.mapAndFit(ctx, b)
+	if err == nil {
+		im.addUnsplit(ctx, b, &res)
+	}
+	return res, err
+}
+
+func (im *Import) mapAndFit(ctx context.Context, b *tabular.Batch) (Result, error) {
 	res, err := im.draft(ctx, b)
 	for round := 0; err == nil && im.decision != nil && im.decision.changes(); round++ {
 		// A batch that writes nothing must not alter the schema.
@@ -271,6 +281,9 @@ var errSchemaUnstable = diag.New(diag.Conflict, diag.Span{}, "others change the 
 // Draft is a dry run of Map. It builds the change against the draft schema and leaves the base unchanged.
 func (im *Import) Draft(ctx context.Context, b *tabular.Batch) (Result, error) {
 	res, err := im.draft(ctx, b)
+	if err == nil {
+		im.addUnsplit(ctx, b, &res)
+	}
 	im.report.count(b, &res)
 	return res, err
 }

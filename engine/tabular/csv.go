@@ -237,6 +237,9 @@ func (c *csvReader) add(b *Batch, row csvRow) {
 	}
 	if reason != "" {
 		b.addError(row.line, column, reason, row.raw)
+		if row.bad == "" {
+			c.keepOverlong(b)
+		}
 		switch rejected := &b.RowErrors[len(b.RowErrors)-1]; reason {
 		case totalsOrRow:
 			rejected.Question = askTotals(row.line)

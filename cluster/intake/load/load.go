@@ -404,6 +404,7 @@ func (l *loader) open(ctx context.Context) (err error) {
 	l.mapping = newMapping(sch, l.Stmt, opt, l.file, l.reader, with)
 	l.mapping.awaitCommitted = l.awaitCommitted
 	l.mapping.find = l.findContacts
+	l.mapping.peek = l.peekContacts
 	if !opt.Dialect.ExactIDs {
 		l.mapping.findIDs = diff.FindIDs(l.ask, l.Stmt.Target.Name, false)
 	}

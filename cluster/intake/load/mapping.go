@@ -32,7 +32,7 @@ type mapping struct {
 	repeats        *repeatFinder               // nil unless the survey is to look for repeated rows
 	surveyed       bool                        // the inference pass has run or was unnecessary
 	awaitCommitted func(context.Context) error // waits until all earlier blocks are committed
-	find           ingest.Find
+	find, peek     ingest.Find
 	findIDs        ingest.FindIDs // nil with ids = 'exact'
 	fit            func(context.Context, []write.Field) (*schema.Schema, error)
 }
@@ -59,6 +59,9 @@ func newMapping(sch *schema.Schema, stmt *ast.CopyFrom, opt options, file *input
 		},
 		Find: func(ctx context.Context, values []string, more bool) ([]ingest.Match, error) {
 			return m.find(ctx, values, more)
+		},
+		Peek: func(ctx context.Context, values []string, more bool) ([]ingest.Match, error) {
+			return m.peek(ctx, values, more)
 		},
 	}, sch)
 	return m

@@ -14,7 +14,7 @@ import (
 // to replay it after an interruption. So all earlier blocks must be committed and checkpointed first, and such a load has at most
 // one block in flight.
 func (l *loader) findContacts(ctx context.Context, values []string, more bool) ([]ingest.Match, error) {
-	sought := client.Sought{By: ast.Dotted(l.Stmt.By.Parts), Values: values, More: more, Creates: slices.ContainsFunc(l.Stmt.Options, createsMissing)}
+	sought := l.soughtOf(values, more)
 	if !l.dryRun {
 		if err := l.awaitCommitted(ctx); err != nil {
 			return nil, err
@@ -28,6 +28,19 @@ func (l *loader) findContacts(ctx context.Context, values []string, more bool) (
 		sought.First = !l.hasSought
 		l.hasSought = true
 	}
+	return l.seek(ctx, sought)
+}
+
+// peekContacts is ingest.Config.Peek.
+func (l *loader) peekContacts(ctx context.Context, values []string, _ bool) ([]ingest.Match, error) {
+	return l.seek(ctx, l.soughtOf(values, false))
+}
+
+func (l *loader) soughtOf(values []string, more bool) client.Sought {
+	return client.Sought{By: ast.Dotted(l.Stmt.By.Parts), Values: values, More: more, Creates: slices.ContainsFunc(l.Stmt.Options, createsMissing)}
+}
+
+func (l *loader) seek(ctx context.Context, sought client.Sought) ([]ingest.Match, error) {
 	found, err := l.Client.FindContacts(ctx, l.Base, sought)
 	matches := make([]ingest.Match, len(found))
 	for i, m := range found {
