@@ -92,7 +92,7 @@ func (w *Writer) Prepare(ctx context.Context, stmt *ast.CreateSource, d *catalog
 	case !ok || ev.Object || stmt.Kind != ast.SourceWebhook: // objects are overwritten, and Kafka is deduplicated by offsets
 		return "", nil
 	case !givesIDs(stmt.Copy()) && ev.IDProp == 0:
-		return "the list has no event_id, so an event that its sender repeats is stored twice", nil
+		return "the list has no event_id, so an event that its sender repeats is stored twice, unless its record has a key of that name", nil
 	}
 	return "", nil
 }

@@ -138,6 +138,9 @@ func (w *Writer) newMapping(src *catalog.Source, b *Block) (*mapping, error) {
 	if err != nil {
 		return nil, err
 	}
+	if src.Kind == catalog.Webhook {
+		spec.takeOwnEventID(sch)
+	}
 	return &mapping{Writer: w, src: src, spec: spec, block: b, sch: sch, parked: slices.Clone(b.Parked)}, nil
 }
 
@@ -594,7 +597,7 @@ func (m *mapping) parkedOf(r rejection, contact string) Parked {
 func (m *mapping) recognisesRetries() bool {
 	ev, isEvents := m.sch.Event(m.src.Target)
 	if isEvents && !ev.Object {
-		return ev.IDProp != 0 || givesIDs(m.spec.stmt)
+		return ev.IDProp != 0 || givesIDs(m.spec.stmt) && !m.spec.impliesEventID
 	}
 	return m.spec.time != nil
 }
