@@ -12,6 +12,7 @@ import (
 type (
 	profile struct {
 		ID        string    `json:"id"`
+		Email     string    `json:"email"`
 		Plan      string    `json:"plan"`
 		UpdatedAt time.Time `json:"updated_at"`
 	}
@@ -27,6 +28,14 @@ type (
 		ID      string    `json:"event_id"`
 		Items   []item    `json:"items"`
 	}
+	// visit is exported in one night only, when its contact is not merged yet.
+	visit struct {
+		Contact string    `json:"-"`
+		Email   string    `json:"email"`
+		Time    time.Time `json:"time"`
+		ID      string    `json:"event_id"`
+		Pages   int       `json:"pages"`
+	}
 	item struct {
 		SKU   string `json:"sku"`
 		Price int    `json:"price"`
@@ -40,7 +49,11 @@ type night struct {
 	purchases []purchase
 	corrected []purchase // those of purchases whose amount an earlier night had otherwise
 	orders    []order
-	isRetried bool // the sender saw no answer, and sends everything again
+	visits    []visit
+	blocked   []string // ids that opt out by an attribute
+	unblocked []string // ids that opt in again, in rows that never fit
+	goodbyes  []string // ids that opt out by an event
+	isRetried bool     // the sender saw no answer, and sends everything again
 	afterward []string
 }
 
@@ -56,6 +69,8 @@ type shop struct {
 	people    []profile
 	purchases []purchase
 	orders    []order
+	visits    []visit
+	optedOut  []string          // ids
 	owner     map[string]string // by the shop's id: the contact that it belongs to, or "" after an erasure
 }
 
@@ -87,6 +102,7 @@ func (s *shop) nextNight() (n night) {
 		id := fmt.Sprint("c", len(s.people))
 		s.people = append(s.people, s.version(id))
 		s.owner[id] = id
+		n.visits = append(n.visits, s.newVisit(id))
 	}
 	n.profiles = slices.Clone(s.people)
 
@@ -104,12 +120,33 @@ func (s *shop) nextNight() (n night) {
 	n.purchases = slices.Clone(s.purchases[firstPurchase:])
 	n.orders = slices.Clone(s.orders[firstOrder:])
 	n.isRetried = s.IntN(3) == 0
-	n.afterward = s.mergeAndErase()
+	s.drawChoices(&n)
+	s.mergeAndErase(&n)
+	s.visits = append(s.visits, n.visits...)
 	return n
 }
 
 func (s *shop) version(id string) profile {
-	return profile{id, fmt.Sprint("plan", s.IntN(100)), s.tick()}
+	return profile{id, addressOf(id), fmt.Sprint("plan", s.IntN(100)), s.tick()}
+}
+
+func addressOf(id string) string { return id + "@example.com" }
+
+func (s *shop) newVisit(id string) visit {
+	return visit{id, addressOf(id), s.tick(), fmt.Sprint("v", s.now.Unix()), 1}
+}
+
+// drawChoices leaves out erased people, whom a message without a time would bring back.
+func (s *shop) drawChoices(n *night) {
+	if len(s.optedOut) > 0 {
+		n.unblocked = []string{s.optedOut[s.IntN(len(s.optedOut))]}
+	}
+	for _, ids := range []*[]string{&n.blocked, &n.goodbyes} {
+		if id := s.somebody(); s.owner[id] != "" && s.IntN(3) > 0 {
+			*ids = []string{id}
+			s.optedOut = append(s.optedOut, id)
+		}
+	}
 }
 
 func (s *shop) somebody() string { return s.people[s.IntN(len(s.people))].ID }
@@ -123,16 +160,19 @@ func (s *shop) items() []item {
 	return items
 }
 
-func (s *shop) mergeAndErase() (statements []string) {
+func (s *shop) mergeAndErase(n *night) {
 	if from, into := s.owner[s.somebody()], s.owner[s.somebody()]; from != "" && into != "" && from != into {
+		// The shop has booked one visit to both, equally or not.
+		first := s.newVisit(from)
+		second := visit{into, addressOf(into), first.Time, first.ID, 1 + s.IntN(2)}
+		n.visits = append(n.visits, first, second)
 		s.reassign(from, into)
-		statements = append(statements, fmt.Sprintf("MERGE CONTACT '%s' INTO '%s'", from, into))
+		n.afterward = append(n.afterward, fmt.Sprintf("MERGE CONTACT '%s' INTO '%s'", from, into))
 	}
 	if erased := s.owner[s.somebody()]; erased != "" && s.IntN(2) == 0 {
 		s.reassign(erased, "")
-		statements = append(statements, fmt.Sprintf("DELETE CONTACT '%s' NOW", erased))
+		n.afterward = append(n.afterward, fmt.Sprintf("DELETE CONTACT '%s' NOW", erased))
 	}
-	return statements
 }
 
 func (s *shop) reassign(from, to string) {
@@ -145,7 +185,8 @@ func (s *shop) reassign(from, to string) {
 
 // contentQueries read all that a history stores, as truth has it.
 var contentQueries = []string{
-	"SELECT 'contact', id, plan FROM contacts",
+	"SELECT 'contact', id, plan, REACHABLE BY mail FROM contacts",
+	"SELECT 'visit', contact, time, pages FROM visit",
 	"SELECT 'purchase', contact, time, amount FROM purchase",
 	"SELECT 'line', contact, time, items.sku, items.price FROM line",
 }
@@ -154,7 +195,14 @@ var contentQueries = []string{
 func (s *shop) truth() (rows []string) {
 	for _, p := range s.people {
 		if s.owner[p.ID] == p.ID {
-			rows = append(rows, fmt.Sprintf("contact,%s,%s", p.ID, p.Plan))
+			hasOptedOut := slices.ContainsFunc(s.optedOut, func(id string) bool { return s.owner[id] == p.ID })
+			rows = append(rows, fmt.Sprintf("contact,%s,%s,%t", p.ID, p.Plan, !hasOptedOut))
+		}
+	}
+	for _, v := range s.visits {
+		row := fmt.Sprintf("visit,%s,%s,%d", s.owner[v.Contact], instant(v.Time), v.Pages)
+		if s.owner[v.Contact] != "" && !slices.Contains(rows, row) { // only visits with one id have the same time
+			rows = append(rows, row)
 		}
 	}
 	for _, p := range s.purchases {
@@ -183,9 +231,9 @@ type table struct {
 }
 
 func profileTable(profiles []profile) table {
-	t := table{name: "contacts", columns: []string{"id", "plan", "updated_at"}}
+	t := table{name: "contacts", columns: []string{"id", "email", "plan", "updated_at"}}
 	for _, p := range profiles {
-		t.rows = append(t.rows, []any{p.ID, p.Plan, instant(p.UpdatedAt)})
+		t.rows = append(t.rows, []any{p.ID, p.Email, p.Plan, instant(p.UpdatedAt)})
 	}
 	return t
 }
@@ -196,6 +244,36 @@ func purchaseTable(purchases []purchase) table {
 		t.rows = append(t.rows, []any{p.Contact, instant(p.Time), p.ID, p.Amount})
 	}
 	return t
+}
+
+func visitTable(visits []visit) table {
+	t := table{name: "visit", columns: []string{"contact", "time", "event_id", "pages"}}
+	for _, v := range visits {
+		t.rows = append(t.rows, []any{v.Contact, instant(v.Time), v.ID, v.Pages})
+	}
+	return t
+}
+
+// choiceTables has the choices of a night. A way that goes on after a bad row gets them all with an age that does not fit. The others get
+// the opt-outs as valid rows. Empty tables are left out.
+func (n night) choiceTables(fit bool) []table {
+	var age any = "unknown"
+	if fit {
+		age, n.unblocked = 30, nil
+	}
+	contacts := table{name: "contacts", columns: []string{"id", "blocked", "age"}}
+	for _, id := range n.blocked {
+		contacts.rows = append(contacts.rows, []any{id, true, age})
+	}
+	for _, id := range n.unblocked {
+		contacts.rows = append(contacts.rows, []any{id, false, age})
+	}
+	events := table{name: "goodbye", columns: []string{"contact", "time", "event_id", "age"}}
+	for _, id := range n.goodbyes {
+		at := instant(n.visits[0].Time)
+		events.rows = append(events.rows, []any{id, at, at, age})
+	}
+	return slices.DeleteFunc([]table{contacts, events}, func(t table) bool { return t.rows == nil })
 }
 
 // lineTable unnests orders as a program must that has no option each.

@@ -59,7 +59,11 @@ func newBase(t *testing.T, at ports, name string) *base {
 	b.check(err)
 	b.do("CREATE BASE " + name + " WITH (spread = 4)")
 	b.name = name
-	for _, definition := range []string{"ATTRIBUTE plan TEXT", "ATTRIBUTE updated_at TIMESTAMP", "EVENT purchase (amount INT)", `EVENT line ("items.sku" TEXT, "items.price" INT)`} {
+	for _, definition := range []string{
+		"ATTRIBUTE email TEXT", "ATTRIBUTE plan TEXT", "ATTRIBUTE updated_at TIMESTAMP", "ATTRIBUTE blocked BOOL", "ATTRIBUTE age INT",
+		"EVENT purchase (amount INT)", `EVENT line ("items.sku" TEXT, "items.price" INT)`, "EVENT visit (pages INT)", "EVENT goodbye (age INT)",
+		"CHANNEL mail ADDRESS email CONSENT (blocked IS NOT TRUE AND NOT DID goodbye)",
+	} {
 		b.do("CREATE " + definition)
 	}
 	return b

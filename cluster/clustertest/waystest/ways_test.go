@@ -75,6 +75,17 @@ func (t table) csv() []byte {
 	return text
 }
 
+func (t table) jsonLines() []byte {
+	objects := make([]map[string]any, len(t.rows))
+	for i, row := range t.rows {
+		objects[i] = map[string]any{}
+		for k, column := range t.columns {
+			objects[i][column] = row[k]
+		}
+	}
+	return jsonLines(objects)
+}
+
 type noProgress struct{}
 
 func (noProgress) Update(_, _, _ int64) {}
@@ -104,6 +115,10 @@ func byCopy(b *base) func(night) {
 		b.check(copyFile("contacts", "profiles.csv", profileTable(n.withLateVersions()).csv(), "WITH (time = 'updated_at')"))
 		b.check(copyFile("contacts", "outdated.csv", profileTable(n.outdated).csv(), "WITH (time = 'updated_at')"))
 		b.check(copyFile("line", "orders.ndjson", jsonLines(n.orders), "WITH (each = 'items')"))
+		b.check(copyFile("visit", "visits.csv", visitTable(n.visits).csv(), ""))
+		for _, t := range n.choiceTables(false) {
+			b.check(copyFile(t.name, "choices.csv", t.csv(), "ON ERROR SKIP"))
+		}
 		before := b.content()
 		err := copyFile("purchase", "purchases.csv", purchaseTable(n.purchases).csv(), "")
 		if q := questionOf(err); q != nil {
@@ -153,6 +168,13 @@ func byBatch(b *base) func(night) {
 		mustSend("/contacts?time=updated_at", jsonLines(n.profiles))
 		mustSend("/contacts?time=updated_at", jsonLines(n.outdated))
 		mustSend("/events/line?each=items", jsonLines(n.orders))
+		mustSend("/events/visit", visitTable(n.visits).jsonLines())
+		for _, t := range n.choiceTables(false) {
+			path := map[string]string{"contacts": "/contacts", "goodbye": "/events/goodbye"}[t.name]
+			if status, answer := b.post("/v1/bases/"+b.name+path, "", t.jsonLines()); status != http.StatusUnprocessableEntity {
+				b.t.Fatalf("%s: %d %s", path, status, answer)
+			}
+		}
 		if send("/events/purchase", jsonLines(n.purchases)) {
 			b.deleteCorrected(n)
 			mustSend("/events/purchase", jsonLines(n.purchases))
@@ -163,9 +185,12 @@ func byBatch(b *base) func(night) {
 func bySource(b *base) func(night) {
 	keys := map[string]string{}
 	for _, s := range [][2]string{
-		{"profiles", "contacts (id = id, plan = plan, updated_at = updated_at) WITH (time = updated_at)"},
+		{"profiles", "contacts (id = id, email = email, plan = plan, updated_at = updated_at) WITH (time = updated_at)"},
 		{"orders", `line (contact = contact, time = time, event_id = event_id, "items.sku" = items.sku, "items.price" = items.price) WITH (each = 'items')`},
 		{"purchases", "purchase (contact = contact, time = time, event_id = event_id, amount = amount)"},
+		{"visits", "visit (contact BY email = email, time = time, pages = pages)"},
+		{"bad_contacts", "contacts (id = id, blocked = blocked, age = age)"},
+		{"bad_goodbye", "goodbye (contact = contact, time = time, age = age)"},
 	} {
 		keys[s[0]] = regexp.MustCompile(`msk_\w+`).FindString(b.do("CREATE SOURCE " + s[0] + " WEBHOOK INTO " + s[1]))
 	}
@@ -178,7 +203,12 @@ func bySource(b *base) func(night) {
 		}
 	}
 	return func(n night) {
+		send("visits", jsonLines(n.visits)) // those of new people wait for them
 		send("profiles", jsonLines(n.profiles))
+		b.do("RESEND PARKED OF SOURCE visits")
+		for _, t := range n.choiceTables(false) {
+			send("bad_"+t.name, t.jsonLines())
+		}
 		send("profiles", jsonLines(n.outdated))
 		send("orders", jsonLines(n.orders))
 		send("purchases", jsonLines(n.purchases))
@@ -187,7 +217,7 @@ func bySource(b *base) func(night) {
 			b.do("RESEND PARKED OF SOURCE purchases")
 		}
 		for source := range keys {
-			if parked := b.do("SHOW PARKED OF SOURCE " + source); parked != "" {
+			if parked := b.do("SHOW PARKED OF SOURCE " + source); parked != "" && !strings.HasPrefix(source, "bad_") {
 				b.t.Fatalf("the source %s has parked %s", source, parked)
 			}
 		}
@@ -208,8 +238,12 @@ func byInsert(b *base) func(night) {
 		return err
 	}
 	return func(n night) {
-		b.check(insert(profileTable(n.profiles), "ON CONFLICT (id) DO UPDATE SET plan = excluded.plan, updated_at = excluded.updated_at"))
+		b.check(insert(profileTable(n.profiles), "ON CONFLICT (id) DO UPDATE SET email = excluded.email, plan = excluded.plan, updated_at = excluded.updated_at"))
 		b.check(insert(lineTable(n.orders), ""))
+		b.check(insert(visitTable(n.visits), ""))
+		for _, t := range n.choiceTables(true) {
+			b.check(insert(t, map[string]string{"contacts": "ON CONFLICT (id) DO UPDATE SET blocked = excluded.blocked"}[t.name]))
+		}
 		err := insert(purchaseTable(n.purchases), "")
 		if questionOf(err) != nil {
 			b.deleteCorrected(n)
@@ -231,7 +265,9 @@ func byPostgreSQL(b *base) func(night) {
 	return func(n night) {
 		b.check(copyIn(profileTable(n.withLateVersions()), "TIME 'updated_at'"))
 		b.check(copyIn(profileTable(n.outdated), "TIME 'updated_at'"))
-		b.check(copyIn(lineTable(n.orders)))
+		for _, t := range append(n.choiceTables(true), lineTable(n.orders), visitTable(n.visits)) {
+			b.check(copyIn(t))
+		}
 		err := copyIn(purchaseTable(n.purchases))
 		const corrected = "ALTER EVENT purchase WITH (rows = 'corrected')"
 		if refusal, ok := errors.AsType[*pgconn.PgError](err); ok && strings.Contains(refusal.Hint, corrected) && len(n.corrected) > 0 {
@@ -281,6 +317,10 @@ func byFlight(b *base) func(night) {
 		b.check(ingest(profileTable(n.profiles), "muster-time", "updated_at"))
 		b.check(ingest(profileTable(n.outdated), "muster-time", "updated_at"))
 		b.check(ingest(lineTable(n.orders)))
+		b.check(ingest(visitTable(n.visits)))
+		for _, t := range n.choiceTables(false) {
+			b.check(ingest(t, "muster-on-error", "skip"))
+		}
 		err := ingest(purchaseTable(n.purchases))
 		if err != nil && strings.Contains(err.Error(), "DROP ID event_id") {
 			b.deleteCorrected(n)
