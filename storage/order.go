@@ -4,8 +4,6 @@ import (
 	"math"
 	"slices"
 
-	"github.com/zeebo/xxh3"
-
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
@@ -26,6 +24,8 @@ const (
 	formerGroupColumn = hiddenColumn | 1<<29
 	// messageIDsColumn is a TEXT of ids of messageIDBytes each, the oldest first.
 	messageIDsColumn = hiddenColumn
+	// nullsColumn is a TEXT of the nulls for attributes that did not exist (order_nulls.go).
+	nullsColumn = formerGroupColumn
 )
 
 // RememberedMessages is how many ids of messages a contact remembers. Older repetitions are known by their times alone.
@@ -48,7 +48,7 @@ var (
 
 // hiddenType returns the type of a hidden column.
 func hiddenType(id schema.AttrID) schema.Type {
-	if id == messageIDsColumn {
+	if id == messageIDsColumn || id == nullsColumn {
 		return textType
 	}
 	if id&positionsColumn == positionsColumn {
@@ -57,9 +57,9 @@ func hiddenType(id schema.AttrID) schema.Type {
 	return instantType
 }
 
-// ownerOf returns the attribute that a column goes with when it is dropped. The ids of messages go with no declared one.
+// ownerOf returns the attribute that a column goes with when it is dropped. The ids and the nulls of messages go with no declared one.
 func ownerOf(id schema.AttrID) schema.AttrID {
-	if id == messageIDsColumn {
+	if id == messageIDsColumn || id == nullsColumn {
 		return schema.AttrCreatedAt
 	}
 	return id &^ (positionsColumn | formerGroupColumn)
@@ -85,13 +85,17 @@ func (v *View) MessageIDs(row uint32) []uint64 {
 	var buf column.TextBuffer
 	var ids []uint64
 	for text := range slices.Chunk(textAt(v.AttrChunks(messageIDsColumn), &buf, row), messageIDBytes) {
-		id := uint64(0)
-		for _, b := range text {
-			id = id<<7 | uint64(b)
-		}
-		ids = append(ids, id)
+		ids = append(ids, messageIDIn(text))
 	}
 	return ids
+}
+
+// messageIDIn is the inverse of messageIDText.
+func messageIDIn(text []byte) (id uint64) {
+	for _, b := range text {
+		id = id<<7 | uint64(b)
+	}
+	return id
 }
 
 // messageIDText returns an id as messageIDsColumn has it.
@@ -129,6 +133,7 @@ type pendingOrder struct {
 	times      map[cell]int64
 	positions  map[cell]int64
 	messageIDs map[uint32][]byte // by row
+	nulls      map[uint32][]byte // by row
 
 	memberships map[cell]membership // by the cell that names the group
 	bounds      map[cell]int64      // by the cell of a trait, ms
@@ -183,31 +188,6 @@ func (p *Prepared) orderRows(part *change.Upsert, rows []uint32) *orderedRows {
 	}
 	return o
 }
-
-// dateNulls notes when the rows have cleared attributes that do not exist yet. These have no hidden columns, so watermarks stand in.
-func (o *orderedRows) dateNulls() {
-	for i := range o.rows {
-		for name := range o.part.Messages.NullsAt(i) {
-			if !o.isRepeated(i) {
-				o.raised.raise(watermark{nullKey(o.part.IDs.At(i), name), o.timeOf(i), expiryAfter(o.part.Stamp)})
-			}
-		}
-	}
-}
-
-// lastNull returns the latest time that dateNulls has noted for the contact of row i under one of some names, or never.
-func (o *orderedRows) lastNull(i int, names []uint64) int64 {
-	last := int64(never)
-	for _, name := range names {
-		if cleared, ok := o.s.watermarks.get(nullKey(o.part.IDs.At(i), name)); ok {
-			last = max(last, cleared)
-		}
-	}
-	return last
-}
-
-// nullKey returns the key of the watermark of dateNulls. name is a change.NullKey.
-func nullKey(contact []byte, name uint64) uint64 { return xxh3.HashSeed(contact, name) }
 
 func (o *orderedRows) isRepeated(i int) bool { return o.repeated != nil && o.repeated[i] }
 
@@ -283,7 +263,7 @@ func (o *orderedRows) decide(c *change.Column) *change.Column {
 	values, written := o.s.AttrChunks(attr), o.s.AttrChunks(attr|hiddenColumn)
 	bounds := traitBounds{orderedRows: o, attr: attr}
 	var names []uint64 // nil if no null can be older than the attribute
-	if a, _ := o.schema.AttrByID(attr); o.outdated != nil && len(o.s.watermarks.log) > 0 {
+	if a, _ := o.schema.AttrByID(attr); o.outdated != nil && (len(o.s.AttrChunks(nullsColumn)) > 0 || o.order.nulls != nil) {
 		names = o.part.Messages.NullKeysOf(c.ID, a.Name)
 	}
 	for i, row := range o.rows {
@@ -297,7 +277,7 @@ func (o *orderedRows) decide(c *change.Column) *change.Column {
 		}
 		time := o.timeOf(i)
 		last := writeOrder{o.lastWrite(cell{row, attr}, values, written), positions.last(i)}
-		if last.time == never {
+		if last.time == never && names != nil {
 			last.time = o.lastNull(i, names)
 		}
 		position := change.PositionAt(o.part, i)

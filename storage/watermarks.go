@@ -19,7 +19,7 @@ const expirySlack = int64(24 * time.Hour / time.Millisecond)
 const forever = math.MaxInt64
 
 // watermark says up to which instant messages about something are out of date. Its key is a hash: of a deleted contact (a
-// tombstone), of a message that an erased contact had, of an object, or of a null for an attribute that did not exist.
+// tombstone), of a message that an erased contact had, or of an object.
 type watermark struct {
 	key     uint64
 	time    int64 // ms

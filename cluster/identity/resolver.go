@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strconv"
 
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/storage/change"
@@ -117,6 +118,9 @@ func FillOnly(contacts *change.Upsert, rows []int) {
 // OldestWriteTime loses against every other write, so a row with it only fills attributes that its contact never had.
 const OldestWriteTime = 1
 
+// NameOfNull returns what stands in Merge.Overruled for an attribute that did not exist, given its change.NullKey.
+func NameOfNull(key uint64) string { return "#" + strconv.FormatUint(key, 36) }
+
 // KeepMergedValues keeps redirected rows from undoing what their merge has decided. A redirected value counts only if it is newer than
 // those of both contacts. The shard compares it with the target's, and this compares it with the source's.
 func KeepMergedValues(sch *schema.Schema, part change.Part, mergeOf func(row int) *Merge) {
@@ -134,7 +138,11 @@ func KeepMergedValues(sch *schema.Schema, part change.Part, mergeOf func(row int
 		}
 		for i := range upsert.Cols {
 			attr, _ := sch.AttrByID(schema.AttrID(upsert.Cols[i].ID))
-			if time <= merge.Overruled[attr.Name] {
+			overruled := merge.Overruled[attr.Name]
+			for _, key := range upsert.Messages.NullKeysOf(upsert.Cols[i].ID, attr.Name) {
+				overruled = max(overruled, merge.Overruled[NameOfNull(key)])
+			}
+			if time <= overruled {
 				upsert.SetOp(i, row, change.OpSkip)
 			}
 		}

@@ -61,12 +61,19 @@ const MaxNested = 1024
 // nullBytes is the length of each hash in Messages.Nulls.
 const nullBytes = 8
 
-// NullKey returns the hash of the name of an attribute. Logs and images hold it, so the way to compute it must never change.
-func NullKey(attribute string) uint64 { return xxh3.HashStringSeed(attribute, 0x6e756c6c) }
+// NullKey returns a hash of 49 bits of the name of an attribute. Logs and images hold it, so the way to compute it must never change.
+func NullKey(attribute string) uint64 {
+	return xxh3.HashStringSeed(attribute, 0x6e756c6c) & (1<<49 - 1)
+}
 
 // AppendNull adds an attribute to a row of Messages.Nulls.
 func AppendNull(nulls []byte, attribute string) []byte {
-	return binary.LittleEndian.AppendUint64(nulls, NullKey(attribute))
+	return AppendNullKey(nulls, NullKey(attribute))
+}
+
+// AppendNullKey is AppendNull for the NullKey of an attribute.
+func AppendNullKey(nulls []byte, key uint64) []byte {
+	return binary.LittleEndian.AppendUint64(nulls, key)
 }
 
 // NullsAt yields the NullKey of each attribute in a row of Nulls, which must not be empty.

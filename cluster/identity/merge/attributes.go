@@ -55,6 +55,15 @@ func (m *merger) attributes(source, target *eval.Contact, outdated map[slot]bool
 		}
 		parts = append(parts, part)
 	}
+	if m.newestWins && len(source.Nulls) > 0 {
+		part := &change.Upsert{}
+		for _, null := range source.Nulls {
+			part.IDs.AppendString(m.target)
+			part.Messages.Times = append(part.Messages.Times, null.Time)
+			part.Messages.Nulls.Append(change.AppendNullKey(nil, null.Key))
+		}
+		parts = append(parts, part)
+	}
 	// Retries of the source's messages will go to the target, so it needs their ids to drop them.
 	if len(source.MessageIDs) > 0 {
 		part := &change.Upsert{Messages: change.Messages{IDs: source.MessageIDs}}

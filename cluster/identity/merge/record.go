@@ -28,6 +28,9 @@ func (m *merger) recordIdentity(ctx context.Context, source *eval.Contact) error
 	for i := range source.Events {
 		record.LastEvent = max(record.LastEvent, source.Events[i].Time)
 	}
+	for _, null := range source.Nulls {
+		record.Overruled[identity.NameOfNull(null.Key)] = null.Time
+	}
 	if len(source.Written) > 0 {
 		target, _, err := m.read(ctx, m.target, 0)
 		if err != nil {

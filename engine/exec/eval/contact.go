@@ -23,6 +23,7 @@ type Contact struct {
 	Positions  map[schema.AttrID]int64     // the source positions of those writes, if they had any
 	Groups     map[schema.AttrID]GroupNote // for the attributes that a change of group has touched
 	MessageIDs []uint64                    // of its last messages, the oldest first
+	Nulls      []storage.DatedNull
 
 	Hash          uint64 // covers everything that the shard stores for the contact; for change.Delete
 	SchemaVersion uint64 // the shard's version; reading with an older schema may omit data
@@ -97,6 +98,7 @@ func ReadContact(v *storage.View, sch *schema.Schema, id []byte, clock int64, li
 		}
 	}
 	c.MessageIDs = v.MessageIDs(row)
+	c.Nulls = v.Nulls(row)
 
 	// Membership of a static segment is stored as an attribute.
 	for i := range sch.Segments {
