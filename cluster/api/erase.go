@@ -209,7 +209,7 @@ func (x *execution) deleteAndErase(ctx context.Context, sch *schema.Schema, ids 
 		return done, err
 	}
 	// Erasing rewrites the files without what is deleted, so it comes last.
-	err = identity.Of(x.node, sch).Erase(ctx, forgotten, done.Deleted == uint64(len(ids)))
+	err = x.sources.Erase(ctx, sch, forgotten, done.Deleted == uint64(len(ids)))
 	if err == nil {
 		x.warnOfStores(ctx, "contact")
 	}

@@ -57,6 +57,7 @@ func adopted(now, seen *schema.Schema) *schema.Schema {
 	next.Tables, next.NextTable, next.NextSegment = now.Tables, now.NextTable, now.NextSegment
 	next.Segments = slices.Clone(now.Segments)
 	next.Channels = slices.Clone(now.Channels)
+	next.Originals = now.Originals
 	// An attribute that the groups have under the name of a named value was made after that was dropped.
 	next.Values = slices.DeleteFunc(slices.Clone(now.Values), func(v schema.Segment) bool { return seen.Readable(v.Name) })
 	for i := range next.Events {
@@ -70,6 +71,9 @@ func adopted(now, seen *schema.Schema) *schema.Schema {
 	}
 	for _, g := range seen.Segments { // the static ones, without their names
 		next.NextSegment = max(next.NextSegment, g.ID+1)
+		if slices.ContainsFunc(next.Originals, func(o schema.Original) bool { return o.Segment == g.ID }) {
+			continue
+		}
 		if i := segmentAt(next, g.ID); i >= 0 {
 			next.Segments[i].Attr = g.Attr // of a list that was made anew
 			continue

@@ -110,7 +110,7 @@ func textSize(seg *schema.Segment) int {
 
 func addSegment(s *schema.Schema, seg *schema.Segment) error {
 	switch {
-	case len(s.Segments) >= schema.MaxSegments:
+	case len(s.Segments)+len(s.Originals) >= schema.MaxSegments:
 		return diag.New(diag.Limit, diag.Span{}, "a base has at most %d segments", schema.MaxSegments)
 	case seg.ID != NextSegment(s):
 		return diag.New(diag.Internal, diag.Span{}, "the segment %q has id %d; the next is %d", seg.Name, seg.ID, NextSegment(s))
@@ -232,6 +232,7 @@ func keepSegments(now, next *schema.Schema) error {
 	next.Segments, next.NextSegment = now.Segments, now.NextSegment
 	next.Values = now.Values
 	next.Channels = now.Channels
+	next.Originals = now.Originals
 	next.NextAttr = max(next.NextAttr, now.NextAttr)
 	var ids newIDs
 	if now.Converting() {

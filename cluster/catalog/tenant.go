@@ -63,6 +63,28 @@ func (c *Catalog) BaseOfTenant(id TenantID) *schema.Schema {
 	return nil
 }
 
+// Copy is a base that was restored from a backup of another tenant.
+type Copy struct {
+	Base     *schema.Schema
+	Original schema.Original
+}
+
+// CopiesOf returns the copies of a base's tenant, in the order of their ids.
+func (c *Catalog) CopiesOf(sch *schema.Schema) (copies []Copy) {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	tenant := string(c.tenant(sch))
+	for _, other := range c.st.Bases {
+		for _, o := range other.Originals {
+			if o.Tenant == tenant && !IsHidden(other.Name) {
+				copies = append(copies, Copy{other, o})
+			}
+		}
+	}
+	slices.SortFunc(copies, func(a, b Copy) int { return cmp.Compare(a.Base.Base, b.Base.Base) })
+	return copies
+}
+
 // KeyScope says which tenant's id is in the idempotency keys of the transitions that were recorded from an instant on.
 type KeyScope struct {
 	Tenant TenantID `json:"tenant"`

@@ -201,7 +201,8 @@ func (s *server) fit(w http.ResponseWriter, r *http.Request) {
 
 // lean returns a schema to be sent.
 func lean(sch *schema.Schema) *schema.Schema {
-	lean := *sch // conditions may be many megabytes together
+	lean := *sch         // conditions may be many megabytes together
+	lean.Originals = nil // they name other tenants
 	lean.Segments = slices.Clone(sch.Segments)
 	lean.Values = slices.Clone(sch.Values)
 	lean.Channels = slices.Clone(sch.Channels)

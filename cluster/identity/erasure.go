@@ -35,6 +35,17 @@ func (r Registry) Erase(ctx context.Context, f Forgotten, existed bool) error {
 	return r.node.ErasePerson(ctx, r.base, person)
 }
 
+// IDsInBackup returns the ids under which a backup that was taken at an instant may have the forgotten people. Both times are in ms.
+func (f *Forgotten) IDsInBackup(taken, now int64) []string {
+	ids := slices.Concat(f.contacts, f.unusedAliases())
+	for id, heldUntil := range f.reusedAliases(now) {
+		if taken <= heldUntil {
+			ids = append(ids, id)
+		}
+	}
+	return distinct(ids)
+}
+
 // reusedAliases returns the aliases that are somebody else's by now, each with until when it was the forgotten person's.
 func (f *Forgotten) reusedAliases(now int64) map[string]int64 {
 	until := map[string]int64{}

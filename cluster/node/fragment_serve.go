@@ -28,6 +28,7 @@ func (n *Node) serveReads() {
 	knownInspection.serve(n)
 	scalarsInspection.serve(n)
 	hashesInspection.serve(n)
+	markedInspection.serve(n)
 	deletionsInspection.serve(n)
 	erasedKeysInspection.serve(n)
 	latestErasureInspection.serve(n)

@@ -106,6 +106,10 @@ func (h host) Write(ctx context.Context, sch *schema.Schema, part change.Part) e
 	})
 }
 
+func (h host) MarkContacts(ctx context.Context, sch *schema.Schema, attr schema.AttrID) error {
+	return h.n.markContacts(ctx, h.n.newest(sch), attr)
+}
+
 func (h host) EraseAgain(ctx context.Context, sch *schema.Schema, ids [][]byte) error {
 	_, err := eraseCall.Call(ctx, h.n.router, erasure{Schema: refOf(sch), IDs: ids, Replayed: true})
 	return err

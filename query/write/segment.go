@@ -194,7 +194,7 @@ func replaces(n ast.Ident, old *schema.Segment, replace, waterfall bool, kind st
 }
 
 func roomForSegment(n ast.Ident, sch *schema.Schema) error {
-	if len(sch.Segments) >= schema.MaxSegments {
+	if len(sch.Segments)+len(sch.Originals) >= schema.MaxSegments {
 		return diag.New(diag.Limit, n.At, "a base has at most %d segments", schema.MaxSegments).WithHint("drop those that nobody uses; SHOW SEGMENTS lists them")
 	}
 	return nil

@@ -72,20 +72,16 @@ func (e *encoder) schema(s *schema.Schema) {
 	}
 }
 
-// segments writes the static segments: their ids and attributes, which is all that a shard needs.
+// segments writes the sets of members: their ids and attributes, which is all that a shard needs. It reads each as a static segment.
 func (e *encoder) segments(s *schema.Schema) {
 	n := uint64(0)
-	for i := range s.Segments {
-		if s.Segments[i].Static() {
-			n++
-		}
+	for range s.MemberSets() {
+		n++
 	}
 	e.uint(n)
-	for i := range s.Segments {
-		if g := &s.Segments[i]; g.Static() {
-			e.uint(uint64(g.ID))
-			e.uint(uint64(g.Attr))
-		}
+	for id, attr := range s.MemberSets() {
+		e.uint(uint64(id))
+		e.uint(uint64(attr))
 	}
 }
 

@@ -41,10 +41,8 @@ func (s *Schema) Conversion(event EventID, from uint32) (Conversion, bool) {
 // static segments and those that conversions under way make.
 func (s *Schema) StoredAttributes() []Attribute {
 	all := slices.Clone(s.Attrs)
-	for i := range s.Segments {
-		if g := &s.Segments[i]; g.Static() {
-			all = append(all, Attribute{ID: g.Attr, Type: MemberType})
-		}
+	for _, attr := range s.MemberSets() {
+		all = append(all, Attribute{ID: attr, Type: MemberType})
 	}
 	for _, c := range s.Conversions {
 		if c.Pending && c.Event == 0 {

@@ -3,6 +3,7 @@ package schema
 import (
 	"cmp"
 	"encoding/binary"
+	"iter"
 )
 
 // Lineage has the earlier ids of a base. A restore into a running cluster gives a base a new id, but hashes of the old one live on.
@@ -29,4 +30,39 @@ func (s *Schema) Scoped(hash [16]byte) [16]byte {
 		binary.LittleEndian.PutUint32(last, binary.LittleEndian.Uint32(last)^uint32(s.Base))
 	}
 	return hash
+}
+
+// Original is a tenant of whose backup a base is a copy, perhaps through other copies. The copy may give the same ids to other people, so
+// the contacts that came from the backup are marked. Shards store the marks as the members of a static segment.
+type Original struct {
+	Tenant string
+	Taken  int64 // when the backup was made, ms
+	// Segment and Attr are taken from the counters of the copy's schema, as those of a static segment are.
+	Segment SegmentID
+	Attr    AttrID
+}
+
+// AddOriginal takes the ids for the marks of a copy, and returns their attribute.
+func (s *Schema) AddOriginal(tenant string, taken int64) AttrID {
+	added := Original{Tenant: tenant, Taken: taken, Segment: max(s.NextSegment, 1), Attr: s.NextAttr}
+	s.NextSegment = added.Segment + 1
+	s.NextAttr++
+	s.Originals = append(s.Originals[:len(s.Originals):len(s.Originals)], added)
+	return added.Attr
+}
+
+// MemberSets yields the sets of contacts that shards store under a hidden attribute: static segments, and the marks of Originals.
+func (s *Schema) MemberSets() iter.Seq2[SegmentID, AttrID] {
+	return func(yield func(SegmentID, AttrID) bool) {
+		for i := range s.Segments {
+			if g := &s.Segments[i]; g.Static() && !yield(g.ID, g.Attr) {
+				return
+			}
+		}
+		for _, o := range s.Originals {
+			if !yield(o.Segment, o.Attr) {
+				return
+			}
+		}
+	}
 }

@@ -415,6 +415,8 @@ type Schema struct {
 	// PersonalNames are those that a PERSONAL attribute had until it was renamed or dropped, oldest first. Programs go on sending its
 	// values under that name, so the next attribute that takes it is PERSONAL too. The slice is never changed in place.
 	PersonalNames []string `json:",omitempty"`
+	// Originals need version 15 of the cluster. The slice is never changed in place.
+	Originals []Original `json:",omitempty"`
 	// NextAttr, NextEvent and NextProp are the ids to be given next; they only rise.
 	NextAttr  AttrID
 	NextEvent EventID
@@ -483,10 +485,8 @@ func (s *Schema) AttrByID(id AttrID) (Attribute, bool) {
 			return a, true
 		}
 	}
-	for i := range s.Segments {
-		if s.Segments[i].Attr == id && id != 0 {
-			return Attribute{ID: id, Type: MemberType}, true
-		}
+	if s.HidesMembers(id) {
+		return Attribute{ID: id, Type: MemberType}, true
 	}
 	return Attribute{}, false
 }
@@ -516,9 +516,14 @@ func (s *Schema) EventByID(id EventID) (*EventType, bool) {
 	return nil, false
 }
 
-// HidesMembers says whether an attribute is the hidden one of a static segment.
+// HidesMembers says whether an attribute is the hidden one of one of the MemberSets.
 func (s *Schema) HidesMembers(id AttrID) bool {
-	return id != 0 && slices.ContainsFunc(s.Segments, func(g Segment) bool { return g.Attr == id })
+	for _, attr := range s.MemberSets() {
+		if attr == id {
+			return true
+		}
+	}
+	return false
 }
 
 // ParseType reads a type as CREATE ATTRIBUTE writes it: BOOL, INT, FLOAT, DECIMAL(2), DECIMAL(18,2),

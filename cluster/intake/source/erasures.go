@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
@@ -44,7 +43,7 @@ func (w *Writer) eraseDeleted(ctx context.Context, sch *schema.Schema, ids []str
 		if err != nil {
 			return err
 		}
-		if err := identity.Of(w.node, sch).Erase(ctx, forgotten, false); err != nil {
+		if err := w.Erase(ctx, sch, forgotten, false); err != nil {
 			return err
 		}
 	}

@@ -52,6 +52,8 @@ type Host interface {
 
 	// Write applies one part of a change to a base, and returns when it is durable.
 	Write(ctx context.Context, sch *schema.Schema, part change.Part) error
+	// MarkContacts adds all contacts of a base to the set of members with a hidden attribute.
+	MarkContacts(ctx context.Context, sch *schema.Schema, attr schema.AttrID) error
 	// EraseAgain removes deleted contacts from all disks, and adds nothing to the ledger.
 	EraseAgain(ctx context.Context, sch *schema.Schema, ids [][]byte) error
 	// PurgeDropped removes the dropped bases from all disks.

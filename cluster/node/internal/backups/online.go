@@ -18,7 +18,7 @@ import (
 //
 //  1. Check that the base fits into memory (online_memory.go), and reserve new ids in the catalog.
 //  2. Read the base's shards one by one, and fill new ones through the logs of their groups (online_shards.go).
-//  3. Install its definitions under a hidden name.
+//  3. Install its definitions under a hidden name. In a copy, mark the contacts (online_persons.go).
 //  4. Repeat the erasures and the protections since the backup (replay.go, protections_replay.go).
 //  5. Publish it under its name, in the place of the base that it replaces. If more have come meanwhile, go back to step 4.
 //
@@ -129,8 +129,14 @@ func (o *onlineRestore) run(ctx context.Context) error {
 	if err := o.copyShards(ctx); err != nil {
 		return err
 	}
+	marks := o.addOriginal()
 	if err := o.install(ctx); err != nil {
 		return err
+	}
+	if marks != 0 {
+		if err := o.host.MarkContacts(ctx, o.target, marks); err != nil {
+			return err
+		}
 	}
 	if err := o.publish(ctx); err != nil {
 		return err

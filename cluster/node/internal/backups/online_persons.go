@@ -8,10 +8,19 @@ import (
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // A copy is a new tenant, which may give an unused id to somebody else. So it keeps the choices of a person only with the contact.
-// Those about addresses all stay.
+// Those about addresses all stay. For the same reason, the original's later erasures reach only the contacts that are marked as its own.
+
+// addOriginal records in the target of which tenant it is a copy. It returns the attribute of the marks, or 0 if none are needed.
+func (o *onlineRestore) addOriginal() schema.AttrID {
+	if len(o.persons) == 0 || !o.idHoldsHere() || o.cat.ClusterVersion() < catalog.VersionOfSafeDefaults {
+		return 0
+	}
+	return o.target.AddOriginal(string(o.sourceTenant()), o.source.from.Time.UnixMilli())
+}
 
 // collectPersons takes nil for a group that has no shard of the base.
 func (o *onlineRestore) collectPersons(shard *engine.Shard) error {

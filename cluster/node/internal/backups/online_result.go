@@ -20,7 +20,7 @@ func (o *onlineRestore) result() RestoredBase {
 	o.describeConsents(&done)
 	done.Warnings = slices.Concat(done.Warnings, o.protector.notes, o.source.selected.Warnings)
 	if o.original != nil && o.replaces == 0 {
-		done.warn("this is a copy of %s: erasures and unsubscribes there do not reach it, and its triggers would mail the same people", phrase.Name(o.original.Name))
+		done.warn("this is a copy of %s: unsubscribes there do not reach it, and its triggers would mail the same people", phrase.Name(o.original.Name))
 	}
 	if o.sameDatabase && o.job.asksForCopy() {
 		done.warn("erasures in this copy do not reach the backups of %s, even if it is renamed; --replace restores the base itself", phrase.Name(o.job.Base))
