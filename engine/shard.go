@@ -396,6 +396,16 @@ func (s *Shard) Totals() storage.Totals {
 	return s.st.Totals()
 }
 
+// Vacant returns those of the bytes of Totals that no contact uses.
+func (s *Shard) Vacant() int64 {
+	s.latch.RLock()
+	defer s.latch.RUnlock()
+	if s.closed {
+		return 0
+	}
+	return s.st.Vacant()
+}
+
 // NeedsMaintain says whether a Maintain at this stamp (ms) would remove something or give memory back.
 func (s *Shard) NeedsMaintain(stamp int64) bool {
 	s.latch.RLock()

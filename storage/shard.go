@@ -29,6 +29,8 @@ type Shard struct {
 
 	lastMark atomic.Int64 // derived from the watermarks (marks.go)
 
+	unusedTexts atomic.Pointer[textCount] // see Vacant
+
 	pinnedCols atomic.Pointer[weak.Pointer[[]attrColumn]] // see pinColumns; Settle, which ends each change, clears it
 }
 

@@ -291,6 +291,43 @@ func TestQuotaOfABase(t *testing.T) {
 	}
 }
 
+func TestDeletionFreesItsShareOfTheQuota(t *testing.T) {
+	p := newPlatform(t)
+	p.run("", "ALTER BASE a WITH (quota = 2MB)")
+	usage := func() (contacts, bytes float64) {
+		_, err := fmt.Sscanf(p.run("", "SHOW USAGE"), "a | %f | 0 | %f", &contacts, &bytes)
+		p.check(err)
+		return contacts, bytes
+	}
+	fill := func() (uploads int) {
+		for ; p.upload("a", p.bulkyRows()) == nil; uploads++ {
+			if uploads == 100 {
+				t.Fatal("the quota refuses nothing")
+			}
+		}
+		return uploads
+	}
+	first := fill()
+	contacts, bytes := usage()
+	p.run("a", "DELETE FROM contacts WHERE id < 'E'")
+	fewer, less := usage()
+	if deleted, freed := 1-fewer/contacts, 1-less/bytes; deleted < 0.2 || deleted > 0.4 || freed < 0.7*deleted || freed > 1.1*deleted {
+		t.Errorf("deleting %.2f of the contacts frees %.2f of the bytes", deleted, freed)
+	}
+	if fill() == 0 {
+		t.Error("the base takes nothing after the deletion")
+	}
+	// Dictionaries keep these texts, so loading and deleting in turns must come to an end.
+	uploads := 0
+	for range 6 {
+		p.run("a", "DELETE FROM contacts WHERE TRUE")
+		uploads += fill()
+	}
+	if uploads > 2*first {
+		t.Errorf("after %d uploads, deletions made room for %d more", first, uploads)
+	}
+}
+
 func TestRefusalsCountForTheQuotaButStopNoOptOut(t *testing.T) {
 	testseed.SkipIfQuick(t)
 	p := newPlatform(t)

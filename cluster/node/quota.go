@@ -1,8 +1,10 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -16,7 +18,7 @@ import (
 )
 
 // A quota keeps one tenant from filling the server. It counts the memory of a base's shards, of its system base, and of its look-ups,
-// lists and refusals. Leaders check it before they propose, since replicas need not agree on bytes. Deletes and opt-outs always pass.
+// lists and refusals, less what deletions have left vacant. Leaders check it before they propose, since replicas need not agree on bytes. Deletes and opt-outs always pass.
 //
 // Small writes have a grace beyond the quota, and a reserve when another tenant has filled the server. No mail depends on these: a
 // base without room sends none (room.go).
@@ -102,6 +104,9 @@ func (n *Node) checkQuota(req *writeRequest) error {
 		// Refusals grow beyond any quota. They must not use up the grace, in which a withdrawn consent or a provider's event arrives.
 		limit += limit/graceDivisor + refusalBytes(n.Tables(sch), sch)
 	}
+	if n.estimatedUsage(sch, 0) < sch.Options.Quota { // what is vacant takes longer to count
+		return nil
+	}
 	used := n.EstimatedUsage(sch)
 	if used >= sch.Options.Quota {
 		n.maintenance.hurry() // late events unpack their blocks
@@ -129,20 +134,29 @@ func (n *Node) checkQuotaOfRows(ctx context.Context, sch *schema.Schema, id sche
 
 func quotaError(sch *schema.Schema, used int64) error {
 	return diag.New(diag.Unavailable, diag.Span{}, "the base holds %.1f MiB and has a quota of %d MiB, so writes are refused", float64(used)/(1<<20), sch.Options.Quota>>20).
-		WithHint("reads, deletes and UNSUBSCRIBE still work; have an administrator run ALTER BASE … WITH (quota = …), " +
-			"or delete much of the data: a small deletion may free nothing").Because(diag.QuotaExceeded)
+		WithHint("reads, deletes and UNSUBSCRIBE still work; have an administrator run ALTER BASE … WITH (quota = …), or delete data").Because(diag.QuotaExceeded)
 }
 
 // EstimatedUsage returns the bytes that count towards a base's quota, without a call. Contacts are spread by a hash, so the shards that
 // this node lacks are taken to be like those that it has.
 func (n *Node) EstimatedUsage(sch *schema.Schema) int64 {
+	return n.estimatedUsage(sch, mostVacant(sch))
+}
+
+// mostVacant returns how many vacant bytes of each shard are not counted. Dictionaries keep deleted texts, so without a bound a tenant
+// could fill the server by loading and deleting. With it, a base takes at most twice its quota.
+func mostVacant(sch *schema.Schema) int64 {
+	return cmp.Or(sch.Options.Quota, math.MaxInt64) / int64(sch.Options.Spread)
+}
+
+func (n *Node) estimatedUsage(sch *schema.Schema, mostVacant int64) int64 {
 	groups := n.ownFragment(sch).groups
-	own := usageIn(groups, sch.Base, n.systemBaseOf(sch))
+	own := usageIn(groups, sch.Base, n.systemBaseOf(sch), mostVacant)
 	return own.Bytes*int64(sch.Options.Spread)/int64(max(1, len(groups))) + n.tableBytes(sch)
 }
 
 var usageInspection = inspection[schema.BaseID, storage.Totals]{"usage", func(_ context.Context, in inspected, system schema.BaseID) (storage.Totals, error) {
-	return usageIn(in.groups, in.schema.Base, system), nil
+	return usageIn(in.groups, in.schema.Base, system, mostVacant(in.schema)), nil
 }}
 
 // UsageOf returns what a base holds in all its groups. Its bytes are those that count towards the quota.
@@ -168,13 +182,16 @@ func (n *Node) systemBaseOf(sch *schema.Schema) schema.BaseID {
 	return 0
 }
 
-func usageIn(groups []*dataGroup, base, system schema.BaseID) (total storage.Totals) {
+func usageIn(groups []*dataGroup, base, system schema.BaseID, mostVacant int64) (total storage.Totals) {
 	for _, g := range groups {
 		if s := g.sm.Shard(base); s != nil {
 			t := s.Totals()
 			total.Contacts += t.Contacts
 			total.Events += t.Events
 			total.Bytes += t.Bytes - t.Pinned
+			if mostVacant > 0 {
+				total.Bytes -= min(s.Vacant(), mostVacant, t.Bytes-t.Pinned)
+			}
 		}
 		if s := g.sm.Shard(system); s != nil {
 			t := s.Totals()
