@@ -45,15 +45,12 @@ func (c *Chunk) SetCodes(i int, codes []uint32) {
 	if c.enc != Sets {
 		c.startSets()
 	}
+	var old codeList
 	if c.place(i) {
-		c.unpost(i)
+		old = c.setAt(i)
 	}
+	c.repost(i, old, codes)
 	c.store.set(c.alloc, c.data, i, codes)
-	if c.index {
-		for _, code := range codes {
-			c.post.of(code).add(c.alloc, uint32(i))
-		}
-	}
 }
 
 // AppendSets adds sets; that of element i is codes[off[i]:off[i+1]].
@@ -135,23 +132,34 @@ func appendEntry(dst []byte, codes []uint32) []byte {
 }
 
 func (c *Chunk) dropSet(i int) {
-	c.unpost(i)
+	c.repost(i, c.setAt(i), nil)
 	c.store.set(c.alloc, c.data, i, nil)
 }
 
-// unpost takes row i out of its values' postings.
-func (c *Chunk) unpost(i int) {
+// repost moves row i from the postings of its old codes to those of its new ones. Both ascend. The postings of the codes that stay are
+// not touched, so adding one value to a large set costs little.
+func (c *Chunk) repost(i int, old codeList, codes []uint32) {
 	if !c.index {
 		return
 	}
-	codes := c.setAt(i)
-	for j := range codes.len() {
-		code := codes.at(j)
+	for j := range old.len() {
+		code := old.at(j)
+		for ; len(codes) > 0 && codes[0] < code; codes = codes[1:] {
+			c.post.of(codes[0]).add(c.alloc, uint32(i))
+		}
+		if len(codes) > 0 && codes[0] == code {
+			codes = codes[1:]
+			continue
+		}
 		p := c.post.find(code)
-		if p.remove(c.alloc, uint32(i)); p.n == 0 {
+		p.remove(c.alloc, uint32(i))
+		if p.n == 0 {
 			p.free(c.alloc)
 			c.post.forget(code)
 		}
+	}
+	for _, code := range codes {
+		c.post.of(code).add(c.alloc, uint32(i))
 	}
 }
 
