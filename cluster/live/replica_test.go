@@ -76,7 +76,7 @@ func (r *replica) apply(e entry) {
 		must(r.t, err)
 		list = append(list, ch)
 	}
-	if len(list) > 1 && e.under == (live.Operation{}) && r.ApplyEvents(list, e.stamp) != nil {
+	if len(list) > 1 && !e.under.Ends && r.ApplyEvents(e.under, list, e.stamp) != nil {
 		return
 	}
 	for _, ch := range list {

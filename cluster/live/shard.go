@@ -171,9 +171,9 @@ func (s *Shard) ApplyUnder(op Operation, ch *change.Change, stamp int64) (res ch
 	return res, err
 }
 
-// ApplyEvents is engine.Shard.ApplyEvents.
-func (s *Shard) ApplyEvents(list []*change.Change, stamp int64) (res []change.Result) {
-	s.step(stamp, Operation{}, func() { res = s.data.ApplyEvents(list, stamp) })
+// ApplyEvents is engine.Shard.ApplyEvents. op may be zero, and must not end with these changes.
+func (s *Shard) ApplyEvents(op Operation, list []*change.Change, stamp int64) (res []change.Result) {
+	s.step(stamp, op, func() { res = s.data.ApplyEvents(list, stamp) })
 	return res
 }
 

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"bytes"
 	"context"
 	"encoding/binary"
 	"runtime"
@@ -103,6 +104,8 @@ type blockWriter struct {
 	of   []piece            // for each of list
 	size int                // upper bound of the entry's bytes
 	buf  []byte             // the payloads of all entries
+
+	contacts [][]byte // of the next entry, if it is paced; they alias the blocks
 }
 
 // payloads is memory for the payloads of a request, which the log copies.
@@ -141,7 +144,7 @@ func (w *blockWriter) writeAll(ctx context.Context, blocks []Block, part func(bl
 			from := len(w.buf)
 			w.buf = blocks[b].appendPayload(w.buf, w.sch.Base, headerOf(ctx, w.n, w.group, w.sch, p, blocks[b].Batch), p)
 			next := w.n.proposal(w.sch, p, w.buf[from:], blocks[b].Batch.part(i))
-			if err := w.add(ctx, asPart(op, next), piece{b, change.RowCount(p)}); err != nil {
+			if err := w.add(ctx, asPart(op, next), b, p); err != nil {
 				return err
 			}
 		}
@@ -162,20 +165,50 @@ func (b *Block) appendPayload(dst []byte, base schema.BaseID, header change.Head
 }
 
 // add puts a piece into the next entry. If it does not fit, that entry is written first.
-func (w *blockWriter) add(ctx context.Context, p replica.Proposal, of piece) error {
+func (w *blockWriter) add(ctx context.Context, p replica.Proposal, block int, ch *change.Change) error {
 	size := len(p.Payload) + command.ListOverhead
-	if w.size+size > command.MaxPayload || w.paced() {
+	staysFew := !w.paced() || w.noteContacts(ch)
+	if len(w.list) > 0 && (w.size+size > command.MaxPayload || !staysFew) {
 		if err := w.flush(ctx); err != nil {
 			return err
 		}
+		staysFew = !w.paced() || w.noteContacts(ch)
 	}
 	w.list = append(w.list, p)
-	w.of = append(w.of, of)
+	w.of = append(w.of, piece{block, change.RowCount(ch)})
 	w.size = w.size + size
+	if !staysFew {
+		return w.flush(ctx)
+	}
 	return nil
 }
 
-// paced says whether each piece is an entry of its own, and only a few are in flight on the node. Live segments make a row cost many
+// fewContacts is how many contacts the events of a paced entry with several pieces may have. Live segments read all events of a contact for
+// each entry, so one contact with a long history would otherwise cost the square of its length.
+const fewContacts = 32
+
+// noteContacts adds the contacts of a piece to those of the next entry, and says whether these are still few and get only events.
+func (w *blockWriter) noteContacts(ch *change.Change) bool {
+	for _, part := range ch.Parts {
+		events, ok := part.(*change.Track)
+		if !ok {
+			return false
+		}
+		for i := range events.Rows() {
+			id := events.Contact(i)
+			if slices.ContainsFunc(w.contacts, func(known []byte) bool { return bytes.Equal(known, id) }) {
+				continue
+			}
+			if len(w.contacts) == fewContacts {
+				return false
+			}
+			w.contacts = append(w.contacts, id)
+		}
+	}
+	return true
+}
+
+// paced says whether each piece of many contacts is an entry of its own, and only a few are in flight on the node. Live segments make a row cost many
 // times as much, so a large entry would keep other writers waiting for the log and for a core.
 func (w *blockWriter) paced() bool { return live.Any(w.sch) }
 
@@ -209,6 +242,7 @@ func (w *blockWriter) flush(ctx context.Context) error {
 	}
 	w.list = w.list[:0]
 	w.of = w.of[:0]
+	w.contacts = w.contacts[:0]
 	w.size = 0
 	return nil
 }

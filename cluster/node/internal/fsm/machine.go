@@ -312,29 +312,33 @@ func (m *Machine) ApplyTogether(index uint64, cmds []command.Command) []any {
 	mem.Reset()
 	// All commands are decoded and checked before any is applied, so that giving up changes nothing.
 	list := make([]*change.Change, len(cmds))
-	var base schema.BaseID
+	var first data
 	for i := range cmds {
-		if !OnlyEvents(cmds[i].Kind, cmds[i].Payload) {
+		if !mayApplyTogether(&cmds[i]) {
 			return nil
 		}
 		d, err := decodeData(mem, &cmds[i])
 		if err != nil {
 			return nil
 		}
-		if i > 0 && (d.base != base || eventOf(d.change) != eventOf(list[0])) {
+		if i == 0 {
+			first = d
+		}
+		if d.base != first.base || d.op != first.op || eventOf(d.change) != eventOf(first.change) {
 			return nil
 		}
-		base, list[i] = d.base, d.change
+		list[i] = d.change
 	}
-	s := m.Shard(base)
+	s := m.Shard(first.base)
 	if s == nil || isFrozen(s) {
 		return nil
 	}
-	apply := s.ApplyEvents
-	if l := m.Live(base); l != nil {
-		apply = l.ApplyEvents
+	var done []change.Result
+	if l := m.Live(first.base); l != nil {
+		done = l.ApplyEvents(first.op, list, cmds[0].Stamp)
+	} else {
+		done = s.ApplyEvents(list, cmds[0].Stamp)
 	}
-	done := apply(list, cmds[0].Stamp)
 	m.noteChange(index, &cmds[0])
 	if done == nil {
 		return nil
@@ -344,6 +348,15 @@ func (m *Machine) ApplyTogether(index uint64, cmds []command.Command) []any {
 		out[i] = m.cfg.Recent.Add(cmds[i].Producer, done[i])
 	}
 	return out
+}
+
+// mayApplyTogether is OnlyEvents that also holds for a part of an operation, if that goes on afterwards.
+func mayApplyTogether(cmd *command.Command) bool {
+	if cmd.Kind != KindPart || cmd.Cluster < catalog.VersionOfSafeDefaults || len(cmd.Payload) < 4 {
+		return OnlyEvents(cmd.Kind, cmd.Payload)
+	}
+	op, rest, err := live.ReadOperation(cmd.Payload[4:])
+	return err == nil && !op.Ends && change.OnlyEvents(rest)
 }
 
 // areOwnSteps says whether commands come from several clients to a shard with live segments. Those must evaluate each client's write by

@@ -151,6 +151,9 @@ func (h *History) sort() {
 func (h *History) decode(layout Layout, record []byte) {
 	h.Clear()
 	h.grow(layout)
+	if len(record) > keptCells*headBytes { // Shrink has given its memory up, and growing by steps would copy it five times
+		h.reserve(layout, record)
+	}
 	for at := 0; at < len(record); {
 		slot, time := head(record[at:])
 		e := Event{Time: time, Slot: int32(slot), Ref: int32(len(h.cells))}
@@ -166,6 +169,23 @@ func (h *History) decode(layout Layout, record []byte) {
 		}
 	}
 	h.sort()
+}
+
+// reserve makes room for the events of a record, and for an eighth more that a change may add.
+func (h *History) reserve(layout Layout, record []byte) {
+	events := make([]int, len(layout))
+	for len(record) > 0 {
+		slot, _, size := skim(layout, record)
+		events[slot]++
+		record = record[size:]
+	}
+	cells := 0
+	for slot, n := range events {
+		n += n / 8
+		h.bySlot[slot].events = slices.Grow(h.bySlot[slot].events, n)
+		cells += n * max(1, len(layout[slot].Props))
+	}
+	h.cells = slices.Grow(h.cells, cells)
 }
 
 func (h *History) decodeCells(record []byte, cells int) []byte {
