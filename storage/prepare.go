@@ -402,7 +402,7 @@ func (p *Prepared) setSchema(c *change.Schema) error {
 		}
 	}
 	p.identify(was)
-	p.steps = append(p.steps, schemaStep{c.To.Interned(), p.types})
+	p.steps = append(p.steps, schemaStep{c.To.InternedAfter(was), p.types})
 	return nil
 }
 

@@ -52,6 +52,9 @@ func warnOfPaddedKeys(x *execution, before *schema.Schema) {
 	}
 	for i := range now.Events {
 		event := &now.Events[i]
+		if !slices.ContainsFunc(event.Props, func(p schema.Property) bool { return p.ID >= before.NextProp }) {
+			continue
+		}
 		isNew := func(name string) bool {
 			prop, _ := event.Prop(name)
 			return prop.ID >= before.NextProp

@@ -1,6 +1,8 @@
 package catalog
 
 import (
+	"cmp"
+
 	"github.com/musterdb/muster/cluster/internal/drops"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -28,8 +30,9 @@ func (c *Catalog) addBase(sch *schema.Schema) {
 
 // replaceSchema stores the next version of a base's schema, and returns what it has stored.
 func (c *Catalog) replaceSchema(next *schema.Schema) *schema.Schema {
-	next = c.withResolvedKeys(next).Interned()
-	if old := c.st.Bases[next.Name]; old != nil {
+	old := c.st.Bases[next.Name]
+	next = c.withResolvedKeys(next).InternedAfter(cmp.Or(old, &schema.Schema{}))
+	if old != nil {
 		c.noteLeftovers(next.Base, drops.Between(old, next))
 	}
 	c.st.Bases[next.Name] = next

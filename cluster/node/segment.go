@@ -50,17 +50,32 @@ func schemaCommand(now, next *schema.Schema) (*catalogCommand, error) {
 
 // segmentDiff returns the segments and named values of next that are new or differ, and the ids of those that it lacks.
 func segmentDiff(now, next *schema.Schema) (changed []*schema.Segment, dropped []schema.SegmentID) {
-	old := make(map[schema.SegmentID]*schema.Segment, len(now.Segments))
-	for seg := range now.Definitions() {
+	var before, after []*schema.Segment
+	for _, lists := range [...][2][]schema.Segment{{now.Segments, next.Segments}, {now.Values, next.Values}, {now.Channels, next.Channels}} {
+		for i := range max(len(lists[0]), len(lists[1])) {
+			inBefore, inAfter := i < len(lists[0]), i < len(lists[1])
+			if inBefore && inAfter && lists[0][i].IsCopyOf(&lists[1][i]) { // nearly all of thousands are
+				continue
+			}
+			if inBefore {
+				before = append(before, &lists[0][i])
+			}
+			if inAfter {
+				after = append(after, &lists[1][i])
+			}
+		}
+	}
+	old := make(map[schema.SegmentID]*schema.Segment, len(before))
+	for _, seg := range before {
 		old[seg.ID] = seg
 	}
-	for seg := range next.Definitions() {
-		if was := old[seg.ID]; was == nil || !reflect.DeepEqual(was, seg) {
+	for _, seg := range after {
+		if was := old[seg.ID]; was == nil || !was.IsCopyOf(seg) && !reflect.DeepEqual(was, seg) {
 			changed = append(changed, seg)
 		}
 		delete(old, seg.ID)
 	}
-	for seg := range now.Definitions() {
+	for _, seg := range before {
 		if old[seg.ID] != nil {
 			dropped = append(dropped, seg.ID)
 		}

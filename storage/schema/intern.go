@@ -16,15 +16,28 @@ import (
 
 // Interned returns an equal schema whose lists of attributes, event types and properties are shared with all other interned schemas
 // that have the same. It is for a schema that will be kept for long. The result must not be edited: Clone it first.
-func (s *Schema) Interned() *Schema {
+func (s *Schema) Interned() *Schema { return s.InternedAfter(&Schema{}) }
+
+// InternedAfter is Interned for the successor of an interned schema. It looks up only the lists of properties that have changed.
+func (s *Schema) InternedAfter(previous *Schema) *Schema {
 	events := slices.Clone(s.Events)
 	for i := range events {
-		events[i].Props = propertyLists.intern(events[i].Props)
+		if i < len(previous.Events) && len(events[i].Props) > 0 && slices.Equal(previous.Events[i].Props, events[i].Props) {
+			events[i].Props = slices.Clip(previous.Events[i].Props)
+		} else {
+			events[i].Props = propertyLists.intern(events[i].Props)
+		}
 	}
 	interned := *s
 	interned.Attrs = attributeLists.intern(s.Attrs)
 	interned.Events = eventLists.intern(events)
 	return &interned
+}
+
+// IsCopyOf says whether a segment has the very bytes of another, as after Clone. Equal segments that were made apart have not.
+func (s *Segment) IsCopyOf(other *Segment) bool {
+	type bytes = [unsafe.Sizeof(Segment{})]byte
+	return *(*bytes)(unsafe.Pointer(s)) == *(*bytes)(unsafe.Pointer(other))
 }
 
 var (

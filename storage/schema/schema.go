@@ -480,9 +480,13 @@ func (s *Schema) AttrByID(id AttrID) (Attribute, bool) {
 			return a, true
 		}
 	}
-	for _, a := range s.Attrs {
-		if a.ID == id {
-			return a, true
+	// Ids rise in creation order, except after a change of type. A change of a schema looks each of them up.
+	if i := sort.Search(len(s.Attrs), func(i int) bool { return s.Attrs[i].ID >= id }); i < len(s.Attrs) && s.Attrs[i].ID == id {
+		return s.Attrs[i], true
+	}
+	for i := range s.Attrs {
+		if s.Attrs[i].ID == id {
+			return s.Attrs[i], true
 		}
 	}
 	if s.HidesMembers(id) {
@@ -504,7 +508,10 @@ func (s *Schema) Event(name string) (*EventType, bool) {
 // EventByID returns the event type with that id. The pointer is into the schema and is read only.
 func (s *Schema) EventByID(id EventID) (*EventType, bool) {
 	// Ids rise in creation order, which is the order here: a base may have thousands of types, and changes of a schema
-	// look each of them up.
+	// look each of them up. Until one is dropped, an id is its position plus one.
+	if i := int(id) - 1; i >= 0 && i < len(s.Events) && s.Events[i].ID == id {
+		return &s.Events[i], true
+	}
 	if i := sort.Search(len(s.Events), func(i int) bool { return s.Events[i].ID >= id }); i < len(s.Events) && s.Events[i].ID == id {
 		return &s.Events[i], true
 	}

@@ -43,19 +43,24 @@ func dropsValues(old, next *schema.Schema) bool {
 	if old.Converting() && !next.Converting() || EventID(old, next) {
 		return true
 	}
-	for _, a := range old.Attrs {
-		if _, ok := next.AttrByID(a.ID); !ok {
-			return true
+	for i := range old.Attrs {
+		if id := old.Attrs[i].ID; i >= len(next.Attrs) || next.Attrs[i].ID != id { // nearly all keep their places
+			if _, ok := next.AttrByID(id); !ok {
+				return true
+			}
 		}
 	}
-	for _, e := range old.Events {
+	for i := range old.Events {
+		e := &old.Events[i]
 		kept, ok := next.EventByID(e.ID)
 		if !ok || kept.Keep != e.Keep || kept.IDAdded != e.IDAdded {
 			return true
 		}
-		for _, p := range e.Props {
-			if _, ok := kept.PropByID(p.ID); !ok {
-				return true
+		for k := range e.Props {
+			if id := e.Props[k].ID; k >= len(kept.Props) || kept.Props[k].ID != id {
+				if _, ok := kept.PropByID(id); !ok {
+					return true
+				}
 			}
 		}
 	}
