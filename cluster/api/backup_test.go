@@ -150,3 +150,30 @@ func scanRow(t *testing.T, row string, into ...*int64) {
 		}
 	}
 }
+
+func TestErasuresReachTheFolderOfABackup(t *testing.T) {
+	p := newPlatform(t)
+	folders := []string{filepath.Join(t.TempDir(), "kept"), filepath.Join(t.TempDir(), "deleted")}
+	for _, dir := range folders {
+		p.check(p.session.Backup(t.Context(), dir))
+	}
+	p.check(os.RemoveAll(folders[1]))
+	p.run("a", "DELETE CONTACT 'a-id-01' NOW SUPPRESS (email)")
+	p.restart()
+	p.run("a", "DELETE FROM contacts WHERE n = 2 NOW")
+	p.run("a", "DELETE CONTACT 'a-id-03'")
+	p.run("", "DROP BASE b NOW")
+	if _, err := os.Stat(folders[1]); err == nil {
+		t.Error("an erasure has made a deleted folder again")
+	}
+	restored := openPlatform(t, folders[0])
+	restored.want("a", "SELECT min(n), count(*) FROM contacts WHERE n BETWEEN 1 AND 4", "3 | 2")
+	restored.wantOnDisk(false, "a-id-01", "a-id-02", "b-id-01")
+	if _, err := ask(restored.session, "a", "UPSERT CONTACT 'x' SET email = '01@a.example'"); err == nil {
+		t.Error("the suppression is lost")
+	}
+	// The folder is a server's now.
+	p.run("a", "DELETE CONTACT 'a-id-04' NOW")
+	restored.restart()
+	restored.want("a", "COUNT n = 4", "1")
+}

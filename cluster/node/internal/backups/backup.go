@@ -2,6 +2,7 @@ package backups
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"path/filepath"
 	"slices"
@@ -30,6 +31,8 @@ type Keeper struct {
 
 	sending wait.Mutex // held while protections go to the stores that are well
 
+	folders writtenFolders
+
 	watch  branchWatch
 	marked sync.Map // by location: the cluster whose id this node has left there
 	parts  sync.Map // by location: the *backup.Parts of this node's last backup
@@ -43,6 +46,7 @@ type Keeper struct {
 func NewKeeper(cfg Config, host Host) *Keeper {
 	k := &Keeper{localNode: newLocalNode(cfg, host)}
 	k.serveStores()
+	k.serveFolders()
 	scheduleStatusCall.Handle(k.router, k.scheduleStatusHere)
 	if network := k.member.Network(); network != nil {
 		network.Handle(pointStream, k.servePoint)
@@ -64,7 +68,15 @@ func (k *Keeper) Backup(ctx context.Context, dir string) (err error) {
 		return err
 	}
 	folder.paced, folder.limits = true, k.cfg.Limits
-	_, format, err := k.copyPoint(ctx, "", folder.add)
+	folder.mark = rand.Text()
+	// The ledger begins before the backup point. Every erasure is then either in the backup, or in the ledger after these bytes.
+	erasures := len(k.cat.Backups().Ledger)
+	if k.cat.Backups().Salt == "" {
+		if err := k.addToBackups(ctx, catalog.Backups{Salt: string(backup.NewSalt())}); err != nil {
+			return err
+		}
+	}
+	at, format, err := k.copyPoint(ctx, "", folder.add)
 	if err == nil {
 		// The marker comes last, so that no node starts on a backup that was cut short.
 		err = folder.finish(format)
@@ -73,6 +85,9 @@ func (k *Keeper) Backup(ctx context.Context, dir string) (err error) {
 		return notWritten(dir, err).WithHint("delete the folder, see to what is wrong, and begin again; the server's own data is as it was")
 	}
 	k.acceptLosses(dir)
+	if err := k.updateFolders(writtenFolder{Path: dir, Mark: folder.mark, Time: at, From: erasures, To: erasures}); err != nil {
+		k.cfg.Logger.Warn("the backup is whole, but later erasures may not reach it", "folder", dir, "err", err)
+	}
 	return nil
 }
 

@@ -10,7 +10,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Backups are never rewritten, so an erased contact stays in the older ones. From the first backup to a store on, the catalog therefore
+// Backups are never rewritten, so an erased contact stays in the older ones. From the first backup on, the catalog therefore
 // has a ledger of erased contacts, as salted hashes, and each store has a copy beside its backups. Whatever the store's ledger has beyond
 // the one in a backup's own catalog was erased after that backup, and a restore erases it again (replay.go). A contact that was created
 // anew after its erasure stays in the backups that have it.
@@ -84,6 +84,7 @@ func (k *Keeper) DropErased(ctx context.Context, sch *schema.Schema) (dropped bo
 		return false, err
 	}
 	k.sendProtections(ctx, isWell)
+	k.sendErasuresToFolders(ctx)
 	return true, k.sendErasures(ctx, ledgerTimeout, func(catalog.BackupStore) bool { return true })
 }
 
@@ -103,5 +104,6 @@ func (k *Keeper) Record(ctx context.Context, entries func(backup.Salt) backup.Le
 			return err
 		}
 	}
+	k.sendErasuresToFolders(ctx)
 	return k.sendErasures(ctx, ledgerTimeout, func(catalog.BackupStore) bool { return true })
 }

@@ -236,6 +236,7 @@ type folderWriter struct {
 	limits     replica.Limits
 	assignment assignment
 	reached    map[string]uint64 // by datadir.ReachedKey
+	mark       string            // see writtenFolder
 }
 
 // newFolderWriter makes the folder, or finds it empty.
@@ -292,7 +293,7 @@ func (w *folderWriter) finish(format int) error {
 		}
 	}
 	// This file has the first start complete the restore.
-	if err := durable.ReplaceFile(filepath.Join(w.dir, restoredName), nil); err != nil {
+	if err := durable.ReplaceFile(filepath.Join(w.dir, restoredName), []byte(w.mark)); err != nil {
 		return err
 	}
 	m := datadir.Marker{Product: "muster", Format: format}

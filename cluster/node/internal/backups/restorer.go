@@ -38,7 +38,7 @@ const (
 	findHeirsCall    rpc.GroupCall[erasedQuery, [][]byte] = "find-heirs"
 )
 
-// restoredName is an empty file in a folder that was made of a backup, until the restore is complete.
+// restoredName is a file in a folder that was made of a backup, until the restore is complete.
 const restoredName = "restored"
 
 const (
@@ -242,7 +242,7 @@ type storedLedger struct {
 	History     branch.History
 }
 
-// readLedger returns nothing of a folder that `muster backup` wrote, which has no ledger.
+// readLedger returns nothing of a folder that `muster backup` wrote and that no erasure has reached.
 func (rs *Restorer) readLedger() (stored storedLedger, _ error) {
 	entries, err := os.ReadFile(rs.path(ledgerName))
 	if errors.Is(err, fs.ErrNotExist) && !rs.marker.InCluster() {

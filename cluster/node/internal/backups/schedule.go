@@ -96,6 +96,7 @@ func (k *Keeper) Start() {
 	k.startWatching()
 	k.host.Every(sendProtectionsEvery, k.sendLeftProtections)
 	k.host.Every(maintainEvery, func() { k.maintainStores(k.cfg.Running) })
+	k.host.Every(maintainEvery, k.updateOwnFolders)
 	if s := k.cfg.Schedule; s.Location != "" {
 		k.cfg.Logger.Info("backups are scheduled", "store", s.Location, "every", s.Every, "encrypted", !k.cfg.Recipients.IsZero())
 		k.host.Every(min(s.Every/10, longestScheduleTick), func() { k.runSchedule(k.cfg.Running) })
