@@ -269,8 +269,21 @@ func (c *conn) ready() error {
 func (c *conn) simpleQuery(m *pgproto3.Query) error {
 	c.text = pglex.PlainStrings(m.String)
 	c.closePortal("")
-	count := 0
-	_ = c.eachStatement(func(string) error { count++; return nil })
+	var rolledBack []bool // by statement
+	began := 0            // the first statement of the transaction
+	_ = c.eachStatement(func(text string) error {
+		rolledBack = append(rolledBack, false)
+		switch pglex.New(text).Token.Text {
+		case "rollback", "abort":
+			for ; began < len(rolledBack); began++ {
+				rolledBack[began] = true
+			}
+		case "commit", "end":
+			began = len(rolledBack)
+		}
+		return nil
+	})
+	count := len(rolledBack)
 	if count == 0 {
 		c.send(&pgproto3.EmptyQueryResponse{})
 	} else if count > 1 {
@@ -283,7 +296,8 @@ func (c *conn) simpleQuery(m *pgproto3.Query) error {
 		if err != nil {
 			return err
 		}
-		p := &portal{statement: st, describes: true, isSimple: true, amongOthers: count > 1}
+		p := &portal{statement: st, describes: true, isSimple: true, amongOthers: count > 1, precedesRollback: rolledBack[0]}
+		rolledBack = rolledBack[1:]
 		if p.session, err = c.admit(st); err != nil {
 			return err
 		}

@@ -28,6 +28,8 @@ type portal struct {
 
 	isSimple    bool // it is a statement of a simple query
 	amongOthers bool // that query has several, which are one transaction
+	// precedesRollback says that a later statement of that query ends the transaction with ROLLBACK.
+	precedesRollback bool
 
 	columns     []pgvalue.Column // that the client reads the rows by; nil if it does not know them
 	isDescribed bool             // they are those of the portal, not of its statement
@@ -55,8 +57,10 @@ func (c *conn) execute(p *portal, limit int64) error {
 		return invalid("the portal has been executed already")
 	case p.changes() && c.settings.readOnly():
 		return errReadOnly
-	case p.changes() && c.tx.open && !c.settings.isOn(commitEachWriteSetting):
+	case p.changes() && (c.tx.open || p.precedesRollback) && !c.settings.isOn(commitEachWriteSetting):
 		return errWriteInTransaction
+	case p.changes() && c.tx.open && c.settings.asksForIsolation() && !c.settings.isOn(ignoreLocksSetting):
+		return errNoIsolation
 	case p.locks && !p.begun && !c.settings.isOn(ignoreLocksSetting):
 		return errNoLocks
 	}

@@ -72,6 +72,13 @@ func (s settings) readOnly() bool {
 	return cmp.Or(s.values["transaction_read_only"], s.values["default_transaction_read_only"]) == "on"
 }
 
+const readCommitted = "read committed"
+
+// asksForIsolation says whether the client counts on repeatable reads, and so on an error if another has changed what it writes.
+func (s settings) asksForIsolation() bool {
+	return !strings.HasPrefix(cmp.Or(s.values["transaction_isolation"], s.values["default_transaction_isolation"]), "read")
+}
+
 // with returns the settings with a value that has been checked.
 func (s settings) with(name, value string) settings {
 	s.values = maps.Clone(s.values)
@@ -107,7 +114,7 @@ func init() {
 		"timezone":                            {"UTC", acceptZone},
 		"search_path":                         {`"$user", public`, acceptSearchPath},
 		"default_transaction_read_only":       {"off", acceptSwitch}, "transaction_read_only": {"", acceptSwitch},
-		"default_transaction_isolation": {"read committed", acceptIsolation}, "transaction_isolation": {"read committed", acceptIsolation},
+		"default_transaction_isolation": {readCommitted, acceptIsolation}, "transaction_isolation": {"", acceptIsolation},
 		"role": {"none", refuseRole}, "session_authorization": {"", refuseRole},
 		"muster.consistency": {"linearizable", acceptConsistency}, sessionToken: {"", acceptToken}, dialectSetting: {"", acceptDialect},
 		commitEachWriteSetting: {"off", acceptSwitch}, ignoreLocksSetting: {"off", acceptSwitch},
@@ -195,6 +202,8 @@ func readOptions(parameters map[string]string) error {
 func (c *conn) allSettings() map[string]string {
 	all := maps.Clone(c.settings.values)
 	all[dialectSetting] = c.settings.dialect.String()
+	all["transaction_isolation"] = readCommitted // whatever was asked for
+	all["default_transaction_isolation"] = readCommitted
 	all[sessionToken], all["transaction_read_only"] = c.seen.String(), cmp.Or(all["transaction_read_only"], all["default_transaction_read_only"])
 	return all
 }
@@ -218,7 +227,7 @@ func (c *conn) set(name, value string, local bool) (err error) {
 		return unsupported("%s is always %s", name, c.settings.values[name])
 	}
 	if value, err = s.accept(c, strings.Clone(value)); err == nil {
-		c.store(name, value, local || name == "transaction_read_only")
+		c.store(name, value, local || name == "transaction_read_only" || name == "transaction_isolation")
 	}
 	return err
 }
@@ -342,7 +351,7 @@ func acceptIsolation(c *conn, value string) (string, error) {
 	if !strings.HasPrefix(value, "read") {
 		c.warn("", diag.Warning{Msg: "the isolation level stays read committed: each statement sees the writes that were made before it began"})
 	}
-	return "read committed", nil
+	return value, nil
 }
 
 func refuseRole(*conn, string) (string, error) {

@@ -40,6 +40,8 @@ var (
 			WithHint("nothing was changed. Turn on the driver's autocommit. Or, if each write may commit at once, %s", declaring(commitEachWriteSetting)),
 		stateActiveTransaction,
 	}
+	errNoIsolation = unsupported("a write under REPEATABLE READ or SERIALIZABLE is refused, because Muster has no such isolation; use READ COMMITTED, or declare %s", ignoreLocksSetting).
+			WithHint("nothing was changed. If other connections may change the rows meanwhile, %s", declaring(ignoreLocksSetting))
 )
 
 func (t *transaction) status() byte {

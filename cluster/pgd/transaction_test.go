@@ -54,3 +54,28 @@ func TestDeclarationsOfConnectionsAndTokens(t *testing.T) {
 	s.local("ALTER TOKEN orm WITH (ignore_locks = false)")
 	s.connect(token).script("SHOW muster.commit_each_write", `… ["on"] …`, save, "BEGIN "+refusedLock+"E")
 }
+
+func TestWriteBeforeRollbackInOneQueryIsRefused(t *testing.T) {
+	const refused = "ERROR:25001@0(…muster.commit_each_write|) Z:I"
+	newServer(t, Config{}).connect().script(
+		"DELETE CONTACT 'a'; ROLLBACK", refused,
+		"DELETE CONTACT 'a'; BEGIN; ABORT", refused,
+		"COUNT", `… ["2"] … Z:I`,
+		"DELETE CONTACT 'a'; COMMIT; ROLLBACK; DELETE CONTACT 'b'", "… Z:I",
+		"COUNT", `… ["0"] … Z:I`,
+	)
+}
+
+func TestWriteUnderIsolationNeedsItsDeclaration(t *testing.T) {
+	const refused = "… ERROR:0A000@0(…muster.ignore_locks|) Z:E"
+	newServer(t, Config{}).connect().script(
+		"SET muster.commit_each_write = on", "SET Z:I",
+		"BEGIN ISOLATION LEVEL REPEATABLE READ; SHOW transaction_isolation; COUNT", `… ["read committed"] … ["2"] … Z:T`,
+		"COUNT; DELETE CONTACT 'a'", refused,
+		"ROLLBACK; BEGIN; DELETE CONTACT 'b'; COMMIT", "… COMMIT Z:I",
+		"SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL SERIALIZABLE", "… Z:I",
+		"BEGIN; DELETE CONTACT 'a'", refused,
+		"ROLLBACK; COUNT", `… ["1"] … Z:I`,
+		"SET muster.ignore_locks = on; BEGIN; DELETE CONTACT 'a'; COMMIT; COUNT", `… ["0"] … Z:I`,
+	)
+}
