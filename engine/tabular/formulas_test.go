@@ -17,7 +17,7 @@ import (
 
 var (
 	formulas = []string{
-		"=1+1", "=", " =1", "\t=1", "=1 ", `=HYPERLINK("http://example.com","a")`, "=a\nb", "=f(a;b)", `="007"`, "='a'", "+SUM(1)", "@SUM(A1:A2)", "-1+LOG10(2)",
+		"=1+1", "=", " =1", "\t=1", "=1 ", `=HYPERLINK("http://example.com","a")`, "=a\nb", "=f(a;b)", `="007"`, "='a'", "+SUM(1)", "@SUM(A1:A2)", "@SUM (A1:A2)", "-1+LOG10(2)",
 		"-2+3+cmd|' /C calc'!A0", `+HYPERLINK ("a")`, "-'file:///a'#$A1", markInQuotes + "=1",
 	}
 	noFormulas = []string{"+49 (0)30 1234", "+1(555)123-4567", "@bob", "@bob (work)", "-5", "- it's great!", "a=b", "f(x)", "'=1+1", "'=f(a,b)", markInQuotes + "a", "'a", "'", "", "a\n=b", `"=`}
