@@ -37,7 +37,7 @@ func parseHop(text string) netip.Addr {
 // proxyHeaders are those that reverse proxies, load balancers and tunnels add to a request, spelled as the keys of an http.Header.
 var proxyHeaders = []string{
 	"Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Forwarded-Port", "X-Forwarded-Server", "X-Real-Ip",
-	"Cf-Connecting-Ip", "True-Client-Ip",
+	"Cf-Connecting-Ip", "True-Client-Ip", "X-Client-Ip", "X-Envoy-External-Address", "X-Original-Forwarded-For", "Tailscale-User-Login",
 }
 
 // IsForwarded says whether a proxy has passed a request on. valuesOf returns the values of one of the request's headers.
