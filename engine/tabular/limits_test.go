@@ -7,6 +7,7 @@ import (
 	"io"
 	"strings"
 	"testing"
+	"testing/iotest"
 
 	"github.com/musterdb/muster/storage/testseed"
 )
@@ -114,5 +115,21 @@ func TestLongRowsOfADictionaryAreLimited(t *testing.T) {
 	data := streamOf(t, repeated(strings.Repeat("a", 20_000), 4000))
 	if _, err := countRows(data, Options{MaxMemory: 2 * BatchBytes, MaxRatio: 200}); !errors.Is(err, ErrTooLarge) {
 		t.Error(err)
+	}
+}
+
+func TestLongRecordIsParsedFewTimes(t *testing.T) {
+	lines := lineBuffer{r: iotest.OneByteReader(strings.NewReader(strings.Repeat(",", 1<<20)))}
+	parsed := 0
+	for !lines.eof {
+		if _, err := lines.more(); err != nil {
+			t.Fatal(err)
+		}
+		if len(lines.data()) > longRecordBytes {
+			parsed += len(lines.data())
+		}
+	}
+	if len(lines.data()) != 1<<20 || parsed > 8<<20 {
+		t.Errorf("%d bytes are parsed for a record of %d", parsed, len(lines.data()))
 	}
 }

@@ -48,6 +48,9 @@ func (l *lineBuffer) peek() (byte, error) {
 	}
 }
 
+// longRecordBytes is the length from which a record waits for more than one read.
+const longRecordBytes = 64 << 10
+
 // more refills the buffer. long says that the record exceeds MaxLineBytes.
 func (l *lineBuffer) more() (long bool, err error) {
 	if l.eof {
@@ -66,8 +69,15 @@ func (l *lineBuffer) more() (long bool, err error) {
 		copy(grown, l.buf)
 		l.buf = grown
 	}
-	n, err := l.r.Read(l.buf[len(l.buf):cap(l.buf)])
-	l.buf = l.buf[:len(l.buf)+n]
+	// A record is parsed from its beginning after each call. So a long one must grow by a share of its length, however little a read brings.
+	for enough := min(len(l.buf)+len(l.buf)/2, cap(l.buf)); ; {
+		var n int
+		n, err = l.r.Read(l.buf[len(l.buf):cap(l.buf)])
+		l.buf = l.buf[:len(l.buf)+n]
+		if err != nil || len(l.buf) >= enough || enough < longRecordBytes {
+			break
+		}
+	}
 	if err == io.EOF {
 		l.eof, err = true, nil
 	}
