@@ -339,7 +339,7 @@ kill-identity:    ## 20 rounds, or KILLS, of kill -9 on three nodes while visito
 	MUSTER_KILL_IDENTITY=$(or $(KILLS),20) $(GO) test -count=1 -timeout 1h -v -run 'TestFault42IdentitySurvivesKills$$' ./cluster/clustertest/chaos
 
 ##@ Beside other software
-.PHONY: clients differential follow kafka kafka-rate alerts handbook
+.PHONY: clients differential limits follow kafka kafka-rate alerts handbook
 
 clients: build    ## installs real drivers, runs them against a server with TLS and login, and follows the page for developers; needs Python 3.11
 	python3 -B bench/clients/table.py
@@ -351,6 +351,9 @@ clients: build    ## installs real drivers, runs them against a server with TLS 
 differential:     ## 20,000 random STATEMENTS in every way that they can run, and these and 5,000 WRITES against a real PostgreSQL, from Debian's packages if there is none; REWRITE=1 also records the gate's answers
 	test -x "$$(pg_config --bindir)/initdb" || apt-get install -y postgresql
 	$(GO) test -count=1 -timeout 1h -v ./cluster/pgd -run 'PostgreSQL$$|EveryWay' -postgresql "$$(pg_config --bindir)" -statements $(or $(STATEMENTS),20000) -writes $(or $(WRITES),5000) $(if $(REWRITE),-rewrite)
+
+limits: build     ## input just below and ten times past each reader's limit, under --memory 512; needs Python 3.11, psql and GNU time
+	python3 -B bench/clients/limits.py
 
 follow: build     ## keeps a base equal to a real PostgreSQL for ten nights, and compares the cost of a million ROWS with that of a CSV
 	test -x "$$(pg_config --bindir)/initdb" || apt-get install -y postgresql
