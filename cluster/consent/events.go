@@ -153,14 +153,7 @@ func (r Record) reportsOfEvents(ctx context.Context, parts []change.Part) (all [
 			if track.EventIDs != nil {
 				id = track.EventIDs[row]
 			}
-			ofRow := events.appendReport(nil, track.Contact(row), track.Times[row], func(name string) string {
-				p, exists := ev.Prop(name)
-				i := slices.IndexFunc(track.Props, func(c change.Column) bool { return c.ID == uint32(p.ID) })
-				if !exists || i < 0 {
-					return ""
-				}
-				return textOf(track.Props[i].Stored(row))
-			})
+			ofRow := events.appendReport(nil, track.Contact(row), track.Times[row], propertiesOf(ev, track, row))
 			for _, report := range ofRow {
 				reports = append(reports, eventReport{report, id})
 			}
@@ -172,6 +165,18 @@ func (r Record) reportsOfEvents(ctx context.Context, parts []change.Part) (all [
 		all = append(all, unstored...)
 	}
 	return all, nil
+}
+
+// propertiesOf returns the argument property of appendReport for a row.
+func propertiesOf(ev *schema.EventType, track *change.Track, row int) func(name string) string {
+	return func(name string) string {
+		p, exists := ev.Prop(name)
+		i := slices.IndexFunc(track.Props, func(c change.Column) bool { return c.ID == uint32(p.ID) })
+		if !exists || i < 0 {
+			return ""
+		}
+		return textOf(track.Props[i].Stored(row))
+	}
 }
 
 func textOf(v schema.Value) string {

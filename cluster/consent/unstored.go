@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/identity"
@@ -37,11 +38,7 @@ func (r Record) StoreOptOuts(ctx context.Context, unstored change.Part) ([]Cell,
 	case *change.Upsert:
 		return r.storeOptOutsOfContacts(ctx, rows)
 	case *change.Track:
-		reports, err := r.reportsOfEvents(ctx, []change.Part{rows})
-		if err == nil {
-			_, err = r.Store(ctx, slices.DeleteFunc(reports, func(report Report) bool { return !report.Refuses() }))
-		}
-		if err != nil {
+		if err := r.storeOptOutsOfEvents(ctx, rows); err != nil {
 			return nil, err
 		}
 		return r.StoreComputedOptOuts(ctx, rows)
@@ -49,6 +46,37 @@ func (r Record) StoreOptOuts(ctx context.Context, unstored change.Part) ([]Cell,
 		return r.StoreComputedOptOuts(ctx, rows)
 	}
 	return nil, nil
+}
+
+// storeOptOutsOfEvents records the events that are opt-outs by their role or their kind.
+func (r Record) storeOptOutsOfEvents(ctx context.Context, rows *change.Track) error {
+	ev, exists := r.base.EventByID(rows.Event)
+	if !exists || r.choiceEventsOf(ev, sentEvents) == nil {
+		return nil
+	}
+	var reports []Report
+	ofContacts := change.Filter(rows, func(row int) bool {
+		address, namesNobody := soughtAddress(string(rows.Contact(row)))
+		if address != "" {
+			reports = append(reports, r.OptOutsOfEvent(ev, "", address, rows.Times[row], propertiesOf(ev, rows, row))...)
+		}
+		return !namesNobody
+	})
+	more, err := r.reportsOfEvents(ctx, []change.Part{ofContacts})
+	if err != nil {
+		return err
+	}
+	_, err = r.Store(ctx, slices.DeleteFunc(append(reports, more...), func(report Report) bool { return !report.Refuses() }))
+	return err
+}
+
+// soughtAddress returns the address by which an event has found no contact, or several. It is empty if the value is no address.
+func soughtAddress(contact string) (address string, namesNobody bool) {
+	address, namesNobody = strings.CutPrefix(contact, ingest.Nobody)
+	if !namesNobody || scalar.AddressOf([]byte(address)).Medium == scalar.OtherMedium {
+		return "", namesNobody
+	}
+	return address, true
 }
 
 func (r Record) storeOptOutsOfContacts(ctx context.Context, part *change.Upsert) ([]Cell, error) {

@@ -3,6 +3,7 @@ package consent
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,6 +16,7 @@ import (
 	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/internal/channelplan"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/change"
@@ -183,29 +185,53 @@ func (ch termsOfChannel) writeIntoObject(ctx context.Context, rows *change.Objec
 
 // unsubscribe records some of the rows, unless the stored ones have a later answer or the same. ids has the contact of each row.
 func (ch termsOfChannel) unsubscribe(ctx context.Context, rows change.Part, noes []int, ids []string) error {
-	var contacts []string
-	for _, row := range noes {
-		contacts = append(contacts, ids[row])
+	rowsOf, err := ch.rowsByContact(ctx, noes, ids)
+	if err != nil {
+		return err
 	}
+	contacts := slices.Sorted(maps.Keys(rowsOf))
 	stored, err := ch.storedAnswers(ctx, contacts)
 	if err != nil {
 		return err
 	}
 	var reports []Report
-	for _, row := range noes {
+	for _, contact := range contacts {
 		time := ch.address.Env.Clock
 		if events, isEvents := rows.(*change.Track); isEvents {
-			time = min(time, events.Times[row])
+			latest := slices.MaxFunc(rowsOf[contact], func(a, b int) int { return cmp.Compare(events.Times[a], events.Times[b]) })
+			time = min(time, events.Times[latest])
 		}
-		was := stored[ids[row]]
+		was := stored[contact]
 		if was.time > time || was.answer == no && (was.time == time || ch.Times == nil) {
 			continue
 		}
 		refusal := tables.Choice{Kind: tables.Unsubscribe, Reason: tables.ReasonRejectedRow, Topic: topicOfType(typeOf(rows)), Time: time}
-		reports = append(reports, Report{Choice: refusal, Channels: []string{ch.definition.Name}, Contact: ids[row]})
+		reports = append(reports, Report{Choice: refusal, Channels: []string{ch.definition.Name}, Contact: contact})
 	}
 	_, err = ch.Store(ctx, reports)
 	return err
+}
+
+// rowsByContact groups some rows. One that has found several contacts by their address is that of each.
+func (ch *channel) rowsByContact(ctx context.Context, rows []int, ids []string) (map[string][]int, error) {
+	var keys []int64
+	for _, row := range rows {
+		if address, _ := soughtAddress(ids[row]); address != "" {
+			keys = append(keys, scalar.AddressOf([]byte(address)).Key)
+		}
+	}
+	holders, err := ch.holders(ctx, keys)
+	rowsOf := map[string][]int{}
+	for _, row := range rows {
+		contacts := ids[row : row+1]
+		if address, namesNobody := soughtAddress(ids[row]); namesNobody {
+			contacts = holders[scalar.AddressOf([]byte(address)).Key]
+		}
+		for _, contact := range contacts {
+			rowsOf[contact] = append(rowsOf[contact], row)
+		}
+	}
+	return rowsOf, err
 }
 
 // storedAnswer is what the stored rows of a contact say to some terms.

@@ -10,7 +10,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Nobody stands in Unstored for the contact of a row that names none, or that finds none or several by an attribute.
+// Nobody stands in Unstored for the contact of a row that names none, or that finds none or several by an attribute. For an event, the
+// text that was sought follows it.
 const Nobody = "\x00"
 
 // maxUnstoredText bounds the texts in Unstored, in bytes. No address and no consent is longer.
@@ -35,6 +36,10 @@ func (t *mappedBatch) unstored(cols []change.Column) []Unstored {
 	for _, i := range slices.Sorted(maps.Keys(t.bad)) {
 		id := t.ids.Text(i)
 		isValid := hasValidID(t.ids, i)
+		if !isValid && p.Event != nil && !p.Event.Object && p.ByText && hasValidID(&t.sought, i) {
+			id = append([]byte(Nobody), t.sought.Text(i)...)
+			isValid = len(id) <= schema.MaxIDBytes
+		}
 		if t.bad[i].filtered || !isValid && p.Event != nil || t.keys != nil && !hasValidID(t.keys, i) {
 			continue
 		}

@@ -91,7 +91,7 @@ func (m *mapping) keepComputedOptOuts(ctx context.Context, typ *schema.EventType
 	var madeAt []int64
 	for i, who := range m.refusers {
 		switch {
-		case who.id == "", typ.Object && keys[i].object == "":
+		case who.id == "" && (typ.Object || who.address == ""), typ.Object && keys[i].object == "":
 			continue
 		case typ.Object:
 			objects.AppendString(keys[i].object)
@@ -99,7 +99,7 @@ func (m *mapping) keepComputedOptOuts(ctx context.Context, typ *schema.EventType
 		default:
 			madeAt = append(madeAt, cmp.Or(times[i], m.block.Clock))
 		}
-		contacts.AppendString(who.id)
+		contacts.AppendString(cmp.Or(who.id, ingest.Nobody+who.address))
 		values.Begin()
 		for k, p := range props {
 			if cell := cells[k][i]; cell.reason == "" && cell.value.Type() == p.Type {
