@@ -30,7 +30,9 @@ test('a file is asked about, shown and loaded, and the result equals that of COP
   await screenshots(page, 'question');
   await button(page, 'Month first: MM/DD/YYYY').click();
   await expect(page.getByRole('row', { name: 'zip' })).toContainText(/Text.*leading zeros/);
-  expect(await cellsOf(page, 'Rows that are left out')).toEqual([['The value is not a number', 'age', '"many" in line 9,002', '1']]);
+  expect(await cellsOf(page, 'Rows that are left out')).toEqual([
+    ['The value does not fit the type “Whole number”', 'age', '"many" in line 9,002', '1'],
+  ]);
   await expectAccessible(page);
   await screenshots(page, 'preview');
   expect([(await loaded.query('COUNT')).rows, (await loaded.schema()).attributes.length]).toEqual([[['0']], 1]);
@@ -186,9 +188,9 @@ test('columns are renamed, typed, computed, left out and marked as personal', { 
   await pickFile(
     page,
     'people.csv',
-    'id,first,last,email,plz,kids,notes\n1,Ann,Lee,ann@mail.example,10115,2,new\n2,Bo,,bo@mail.example,20095,n/k,\n,Cy,,,,,\n',
+    'id,first,last,email,plz,kids,notes\n1,Ann,Lee,ann@mail.example,10115,2,new\n2,Bo,,bo@mail.example,20095,2b,\n,Cy,,,,,\n',
   );
-  await expect(page.getByRole('row', { name: 'kids' })).toContainText('Kept as text, because "n/k" in line 3 is no number');
+  await expect(page.getByRole('row', { name: 'kids' })).toContainText('Kept as text: "2b" in line 3');
 
   await button(page, 'Change plz').click();
   await field(page, 'Name').fill('first');

@@ -40,7 +40,7 @@ test('from an empty server, a file of order lines becomes contacts, orders and r
     expect(await cellsOf(page, 'Rows that are left out')).toEqual([
       ['The row names no contact', 'CustomerID', expect.any(String), rejected],
     ]);
-    await expect(page.getByRole('table', { name: 'Columns' })).toContainText(/Kept as text, because "C\d+" in line [\d,]+ is no number/);
+    await expect(page.getByRole('table', { name: 'Columns' })).toContainText(/Kept as text: "C\d+" in line [\d,]+/);
     await expectAccessible(page);
     await screenshots(page, 'retail-preview');
     await button(`Load ${lines} rows, leave out ${rejected}`).click();

@@ -97,7 +97,6 @@ for (const isChannelFirst of [true, false]) {
       await expect(page.getByText('are not reached')).toBeVisible();
       await button(page, 'Edit').click();
       await page.getByText('Write the shop’s consent into “Accepts (Email) Marketing”,').click();
-      await page.getByLabel('Signing secret').fill('secret');
       await button(page, 'Save').click();
       await expect(page.getByRole('dialog')).toBeHidden();
       await expect(page.getByText('are not reached')).toBeHidden();

@@ -93,7 +93,7 @@ test('a source keeps what the form has no field for, but never its hidden secret
     options: "preset = mailgun, secret = '***'",
   });
   expect(definition && sourceStatement(definition, false)).toBe(
-    `CREATE OR REPLACE SOURCE s WEBHOOK INTO mail ${mapping} WHERE x > 1 WITH (preset = mailgun, secret = $secret)`,
+    `CREATE OR REPLACE SOURCE s WEBHOOK INTO mail ${mapping} WHERE x > 1 WITH (preset = mailgun)`,
   );
   expect(originsOf('shop.example, http://a.example:81/cart')).toEqual(['https://shop.example', 'http://a.example:81']);
 });

@@ -90,7 +90,7 @@ export function Columns({ result, pending, marks, ...planned }: Props) {
     return (
       <div className="loaded" aria-busy={pending}>
         <TypeName type={copied.type} />
-        {copied.note && <div className="muted small wrap">{remarkInWords(copied.note, copied.type, copied.values ?? [])}</div>}
+        {copied.note && <div className="muted small wrap">{remarkInWords(copied)}</div>}
       </div>
     );
   };

@@ -24,11 +24,6 @@ export function LeftOutOptOuts(props: Props) {
   return agreementsOf(props.plan).map((agreement) => <OfOneConsent key={agreement.attribute} agreement={agreement} {...props} />);
 }
 
-/** Returns the address of a row that is left out because several contacts have it, unless the reason shortens or escapes it. */
-function sharedAddress({ reason }: Rejection): string | undefined {
-  return /^several contacts have .* "([^"\\]+)"$/.exec(reason)?.[1];
-}
-
 function firstOf(all: string[]): string {
   const rest = all.length - mostShown;
   return all.slice(0, mostShown).join(', ') + (rest > 0 ? ` and ${formatNumber(rest)} more` : '');
@@ -46,7 +41,7 @@ function OfOneConsent({ agreement, file, plan, schema, applied, onApplied }: Pro
   if (found.error) return <ErrorNote error={found.error} onRetry={found.reload} />;
   if (statement === undefined || !found.data) return null;
 
-  const addressOf = (row: Rejection) => (isByAddress(plan) ? sharedAddress(row) : undefined);
+  const addressOf = (row: Rejection) => (isByAddress(plan) && row.code === 'several_contacts' ? row.value : undefined);
   const addresses = [...new Set(found.data.flatMap((row) => addressOf(row) ?? []))];
   const lines = found.data.filter((row) => addressOf(row) === undefined).map(({ line }) => formatNumber(line));
   const counted = formatCount(addresses.length, 'address', 'addresses');

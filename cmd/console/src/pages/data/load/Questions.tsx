@@ -3,7 +3,7 @@ import { Button, Card, ErrorNote, Notice, Plain, sentence, useShowCode } from '.
 import { offerOf, offersOf, type Offer } from './answers';
 import { CopyError, choicesAbout, type Copied } from './copy';
 import { optionInWords, optionText, type Option } from './options';
-import { isWorthSaying, withoutAdvice } from './words';
+import { isWorthSaying, messageInWords } from './words';
 
 interface Answering {
   /** Adds options to the plan, and tries it again even without any. */
@@ -29,9 +29,9 @@ export function Doubts({ result, onAnswer }: Answering & { result: Copied }) {
   const mayDefine = useAccess().can('define');
   const doubts = new Map<string, { text: string; offers: Offer[] }>();
   for (const { examples, question } of result.reasons ?? []) {
-    const text = examples?.[0]?.reason ?? '';
-    const offers = question ? offersOf(question, mayDefine) : choicesAbout(text, result).map(offerOf);
-    if (offers.length > 0) doubts.set(JSON.stringify(offers), { text, offers });
+    const { reason = '', problem } = examples?.[0] ?? {};
+    const offers = question ? offersOf(question, mayDefine) : choicesAbout(reason, result).map(offerOf);
+    if (offers.length > 0) doubts.set(JSON.stringify(offers), { text: problem ?? reason, offers });
   }
   return [...doubts].slice(0, mostDoubts).map(([key, doubt]) => <Question key={key} {...doubt} onAnswer={onAnswer} />);
 }
@@ -48,7 +48,7 @@ function Question({ text, offers, onAnswer }: Answering & { text: string; offers
   const [first = '', ...example] = text.split('\n');
   return (
     <Card title="How is this meant?" className="data-question">
-      <p className="wrap">{withoutAdvice(first)}</p>
+      <p className="wrap">{messageInWords(first)}</p>
       {example.map((line) => (
         <p key={line} className="wrap muted">
           <Plain>{line}</Plain>
@@ -71,18 +71,19 @@ function Question({ text, offers, onAnswer }: Answering & { text: string; offers
 
 /** What else the server says of a file. With `onAnswer`, the other readings that it names can be chosen. */
 export function Notes({ result, onAnswer }: Partial<Answering> & { result?: Copied }) {
-  const notes = result?.notes ?? [];
   const showCode = useShowCode();
-  const shown = showCode ? notes : notes.filter(isWorthSaying);
+  const shown = showCode
+    ? (result?.notes ?? []).map((note) => ({ text: sentence(note), choices: choicesAbout(note, result) }))
+    : (result?.remarks ?? []).filter(isWorthSaying).map(({ text, choices = [] }) => ({ text: messageInWords(text), choices }));
   if (shown.length === 0) return null;
   return (
     <ul className="data-notes muted">
-      {shown.map((note, i) => (
+      {shown.map(({ text, choices }, i) => (
         <li key={i} className="wrap">
-          {showCode ? sentence(note) : withoutAdvice(note)}
+          {text}
           {onAnswer &&
-            choicesAbout(note, result).map((option) => (
-              <Button key={optionText(option)} variant="link" onPress={() => onAnswer(option)}>
+            choices.map((option) => (
+              <Button key={optionText(option)} variant="link" onPress={() => onAnswer({ name: option.name, value: option.value })}>
                 <Plain>{optionInWords(option)}</Plain>
               </Button>
             ))}

@@ -12,10 +12,8 @@ interface Props {
   statement: string;
 }
 
-function exampleOf({ line, reason }: Rejection): string {
-  // The name of the attribute that was sought may be in quotes too.
-  const value = /"(?:[^"\\]|\\.)*"/.exec(reason.replace(/^(no contact has|several contacts have) the ("[^"]*")+ /, ''))?.[0];
-  return `${value ? `${value} in ` : ''}line ${formatNumber(line)}`;
+function exampleOf({ line, value }: Rejection): string {
+  return `${value ? `"${value}" in ` : ''}line ${formatNumber(line)}`;
 }
 
 /** The rows that are left out: one line for each reason, and all of them as a file. */
@@ -45,7 +43,7 @@ export function Rejections({ result: { reasons = [] }, file, statement }: Props)
         label="Rows that are left out"
         rows={reasons}
         columns={[
-          { title: 'Why', cell: ({ reason }) => <Plain>{reasonInWords(reason)}</Plain> },
+          { title: 'Why', cell: (rows) => <Plain>{reasonInWords(rows)}</Plain> },
           { title: 'Column', cell: ({ examples }) => <Plain>{examples?.[0]?.column ?? ''}</Plain> },
           { title: 'For example', cell: ({ examples = [] }) => <Plain>{examples.map(exampleOf).join(', ')}</Plain> },
           { title: 'Rows', numeric: true, cell: ({ rows }) => formatNumber(rows) },

@@ -23,6 +23,7 @@ export const readingOptions: Record<string, Meaning> = {
   encoding: { label: 'Encoding', hint: 'Such as windows-1252.', isLayout: true },
   delimiter: { label: 'Separator of columns', hint: 'Such as ; or |.', isLayout: true },
   header: { label: 'Line with the names of the columns', hint: 'Its number, or false if the file has no such line.', isLayout: true },
+  subheader: { label: 'Line of labels below the names', hint: 'Write skip to leave it out, and load if it is a row.' },
   sheet: { label: 'Sheet', hint: 'The name of a sheet of the workbook.', isLayout: true },
   empty: { label: 'Empty quotes', hint: 'Write null if "" means no value, and text if it is an empty text.' },
   ids: { label: 'Ids', hint: 'Write exact to keep the blanks and decimals of ids.' },
@@ -84,7 +85,8 @@ export function optionsIn(list: string): Option[] {
 }
 
 /** The column to which an option such as decimal = 'amount=,' is limited. */
-const columnOf = ({ name, value }: Option) => (['dates', 'decimal', 'sets'].includes(name) ? /^(.+)=./s.exec(value)?.[1] : undefined);
+const columnOf = ({ name, value }: Option) =>
+  ['dates', 'decimal', 'sets', 'null'].includes(name) ? /^(.+)=./s.exec(value)?.[1] : undefined;
 
 const phrases: Record<string, (value: string) => string | undefined> = {
   dates: (value) => (/^D/.test(value) ? `Day first: ${value}` : /^M/.test(value) ? `Month first: ${value}` : undefined),

@@ -1,46 +1,34 @@
-// Says the server's remarks on a file without the words of statements.
+// Says what the server tells of a file without the words of statements.
+import type { Schemas } from '../../../api';
 import { sentence } from '../../../ui/format';
-import { withTypesInWords } from '../types';
+import { typeInWords, withTypesInWords } from '../types';
 import type { Formula, Operand } from './plan';
 
-/** What the page shows as figures, in the table of columns, or among the rows that are left out. */
-const shownElsewhere =
-  /^([\d,]+ (new|updated)\b|new( of .*?)?: |columns in other letters: |trigger .* (would get|gets) |\d+ transitions? |the transitions of trigger )|: [\d,]+ rows?$/;
-const instruction = /\bWITH \(|\(\*, |\b(AGAIN|COPY|CREATE|ALTER|ON ERROR)\b|\breplace_(since|by_id)|\b[a-z]+ = ('|true|false)/;
+export const messageInWords = (message: string): string => sentence(withTypesInWords(message));
 
-/** A message without its advice on what to write into a statement. */
-export function withoutAdvice(message: string): string {
-  const [first = '', ...rest] = message.split('; ');
-  return sentence(withTypesInWords([first, ...rest.filter((part) => !instruction.test(part))].join('; ')));
+/** What the page shows in the table of columns. */
+const shownElsewhere = ['new_columns', 'renamed_columns'];
+
+export const isWorthSaying = ({ code = '' }: Schemas['ProtocolRemark']): boolean => !shownElsewhere.includes(code);
+
+/** Says why a column has its type. */
+export function remarkInWords({ note = '', type, new: isNew }: Schemas['ProtocolCopiedColumn']): string {
+  return messageInWords(isNew && type === 'TEXT' ? `kept as text: ${note}` : note);
 }
 
-export const isWorthSaying = (note: string): boolean => !shownElsewhere.test(note);
-
-const whyText: Record<string, string> = {
-  'leading zeros': 'as numbers they would lose their leading zeros',
-  'telephone numbers': 'they look like telephone numbers',
-  'long ids': 'they are too long for numbers',
+const causes: Record<string, string | undefined> = {
+  two_readings: 'The value can be read in several ways',
+  no_id: 'The row names no contact',
+  no_contact: 'No contact has this value',
+  several_contacts: 'Several contacts have this value',
+  suppressed: 'The row is that of a person who was erased and blocked',
 };
 
-/** Says why a column has its type. `values` are its first ones. */
-export function remarkInWords(note: string, type: string, values: string[]): string {
-  if (type !== 'TEXT' || note.startsWith('was '))
-    return withoutAdvice(note.replace(/^was (\S+); /, 'the stored values change their type from $1, because '));
-  const unlike = /^-?[\d.,]+$/.test(values[0] ?? '') ? 'is no number' : 'is unlike the values above it';
-  const reason = /^".*" in line \d+$/s.test(note) ? `${note} ${unlike}` : (whyText[note] ?? note);
-  return withoutAdvice(`kept as text, because ${reason}`);
-}
-
-/** Says why rows are left out. The server's reason begins with its column, and has … for the value. */
-export function reasonInWords(reason: string): string {
-  const text = reason
-    .replace(/^column .*?: /, '')
-    .replace(/^…:? /, (start) => (start.includes(':') ? '' : 'the value '))
-    .replace(/ the … …/, ' this value')
-    .replace(/; write it like .*/, '')
-    .replace(/was suppressed when a contact was erased.*/, 'is that of a person who was erased and blocked')
-    .replace(/^the (contact|id) is empty$/, 'the row names no contact');
-  return withoutAdvice(text).replace(/\.$/, '');
+/** Says why rows are left out. */
+export function reasonInWords({ reason, examples = [] }: Schemas['ProtocolRejectedRows']): string {
+  const { code = '', type = '', problem, reason: ofFirst } = examples[0] ?? {};
+  if (code === 'wrong_type') return `The value does not fit the type “${typeInWords(type)}”`;
+  return causes[code] ?? messageInWords(problem ?? ofFirst ?? reason).replace(/\.$/, '');
 }
 
 const signs = { '*': '×', '/': '÷', '+': '+', '-': '−' };

@@ -128,7 +128,7 @@ function Secret({ definition }: { definition: Definition }) {
   const { provider, isSigned } = definition;
   const [secret, setSecret] = useState('');
   const save = useAction(async () => {
-    await client.query(sourceStatement({ ...definition, isSigned: true }, false), { params: { secret: secret.trim() } });
+    await client.query(sourceStatement(definition, false, true), { params: { secret: secret.trim() } });
     refresh();
   });
   if (isSigned) return <Notice tone="good">Only messages that {provider.label} has signed are taken.</Notice>;

@@ -28,11 +28,12 @@ export function SourceForm({ initial, isNew, schema, onSaved, onClose }: Props) 
   // Its own ids would make a second contact of everybody who is here under another id, and addresses would miss some of its messages.
   const [isContactOpen, setContactOpen] = useState(hasChoice && provider.lacksAddresses === true);
 
-  const definition = { ...edited, name: edited.name.trim(), into: edited.into.trim(), isSigned: initial.isSigned || secret.trim() !== '' };
+  const definition = { ...edited, name: edited.name.trim(), into: edited.into.trim() };
+  const setsSecret = secret.trim() !== '';
   const [joins, setJoins] = useState(isNew);
   const proposal = useRemote(sourceStatement(definition, false), (asked, signal) => joiningOf(asked, definition, signal));
   const joining = joins ? proposal.data : undefined;
-  const statement = sourceStatement({ ...definition, mapping: joining?.mapping ?? definition.mapping }, isNew);
+  const statement = sourceStatement({ ...definition, mapping: joining?.mapping ?? definition.mapping }, isNew, setsSecret);
   const isLacking = (wanted: string) => !schema.attributes.some(({ name }) => name === wanted);
   // A shop keeps the address in the attribute by which it finds contacts.
   const written = (provider.personal ?? []).filter((name) => name !== 'email' || !takenFor(edited, 'contact')?.by);
@@ -40,7 +41,7 @@ export function SourceForm({ initial, isNew, schema, onSaved, onClose }: Props) 
   const save = useAction(async () => {
     // They are made first, so that the first message finds their masks.
     for (const name of masked) await client.query(`CREATE ATTRIBUTE IF NOT EXISTS ${quoteName(name)} TEXT PERSONAL`);
-    const { message = '' } = await client.query(statement, { params: definition.isSigned ? { secret: secret.trim() } : undefined });
+    const { message = '' } = await client.query(statement, { params: setsSecret ? { secret: secret.trim() } : undefined });
     for (const update of joining?.updates ?? []) await client.query(update);
     onSaved(definition.name, message);
     refresh();
@@ -71,10 +72,9 @@ export function SourceForm({ initial, isNew, schema, onSaved, onClose }: Props) 
       {!isNew && (provider.secret !== undefined || initial.isSigned) && (
         <TextField
           label="Signing secret"
-          description={`Paste ${provider.secret ?? 'the secret with which requests are signed'}.${initial.isSigned ? ' It is never shown, so each change needs it again.' : ''}`}
+          description={`Paste ${provider.secret ?? 'the secret with which requests are signed'}.${initial.isSigned ? ' Leave this empty to keep the stored one.' : ''}`}
           type="password"
           autoComplete="off"
-          isRequired={initial.isSigned}
           value={secret}
           onChange={setSecret}
         />

@@ -13,7 +13,7 @@ export interface Definition {
   where: string;
   /** The values as a statement has them, but for the secret. */
   options: Record<string, string | undefined>;
-  /** Whether the stored source checks signatures. Its secret is never shown, and a replacement needs it again. */
+  /** Whether the stored source checks signatures. Its secret is never shown, and a replacement keeps it. */
   isSigned: boolean;
 }
 
@@ -69,9 +69,9 @@ export function blankDefinition(provider: Provider, name: string): Definition {
   return provider.family === 'webhook' ? { ...blank, mapping: ['*', arrival] } : { ...blank, options: { preset: provider.id } };
 }
 
-/** With `isSigned`, the statement takes the parameter secret. */
-export function sourceStatement({ provider, name, into, mapping, where, options, isSigned }: Definition, isNew: boolean): string {
-  const given = Object.entries({ ...options, secret: isSigned ? '$secret' : undefined });
+/** With `setsSecret`, the statement takes the parameter secret. */
+export function sourceStatement({ provider, name, into, mapping, where, options }: Definition, isNew: boolean, setsSecret = false): string {
+  const given = Object.entries({ ...options, secret: setsSecret ? '$secret' : undefined });
   const settings = given.flatMap(([option, value]) => (value === undefined ? [] : `${option} = ${value}`));
   return [
     `CREATE ${isNew ? '' : 'OR REPLACE '}SOURCE ${quoteName(name)}`,

@@ -17,7 +17,7 @@ export interface Joining {
 export async function joiningOf(client: Client, definition: Definition, signal?: AbortSignal): Promise<Joining | null> {
   if (definition.provider.family !== 'shop') return null;
   // A statement with a parameter is not bound.
-  const unsigned = { ...definition, isSigned: false, options: { ...definition.options, signature: undefined } };
+  const unsigned = { ...definition, options: { ...definition.options, signature: undefined } };
   const { warnings } = await client.check(sourceStatement(unsigned, false), signal);
   const hints = (wanted: string) => [...new Set(warnings.flatMap(({ reason, hint }) => (reason === wanted && hint ? hint : [])))];
   const mapping = [...new Set(hints('CONSENT_APART').flatMap(mappingIn))];
