@@ -52,6 +52,17 @@ func (s *Survey) HasDoubtfulIDs() bool {
 	return false
 }
 
+// SettleAccents stores that a table's files have their accents joined, or gives that to a dialect without an encoding. It precedes
+// the reading, since the names of the columns are joined too.
+func (a *Acceptance) SettleAccents(d *Dialect) {
+	switch {
+	case d.joinsAccents():
+		a.Give(QuestionAccents, "", macUTF8)
+	case d.encoding == "" && !a.Has(TopicFormats) && a.Stored(QuestionAccents, "") == macUTF8:
+		d.encoding = macUTF8
+	}
+}
+
 // SettleIDs applies the answers about the cells of an identifying column. It returns the first doubt that has none, or nil.
 func (f *Finding) SettleIDs(accepted *Acceptance) *Doubt {
 	e, d := f.evidence, &f.evidence.ids

@@ -353,6 +353,7 @@ func (l *loader) open(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	l.replace.Accepted.SettleAccents(&opt.Dialect)
 	// This fixes the merge horizon, so it must precede every request about contacts.
 	l.oldIDs, err = diff.BeginOldIDs(ctx, l.Stmt, sch, &l.replace, l.ask, opt.DryRun || l.isPreflight)
 	if err != nil {
