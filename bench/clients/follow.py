@@ -188,7 +188,7 @@ def guards(setup: Setup) -> None:
     token = setup.create_base("guards")
     psql(setup.database, GUARDED.format(**setup.database), check=True)
     load = f"COPY visit FROM '{setup.url}' WITH (query = 'SELECT * FROM visits"
-    moving = "', replace_since = today() - 30d)"
+    moving = "', replace_since = today() - 30d, accept = 'short_range')"
     for rest in "')", " WHERE time >= $1" + moving, " WHERE time >= now() - interval ''29 days 18 hours''" + moving:
         done = setup.run("guards", token, load + rest)
         assert not done.failed and setup.ask("guards", "SELECT count(*) FROM visit") == ["200"], done.output

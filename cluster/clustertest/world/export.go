@@ -79,7 +79,7 @@ func (w *world) loadExport(e *export) {
 }
 
 func isRefusedLoad(err error) bool {
-	return err != nil && strings.Contains(err.Error(), "has changed its owner")
+	return err != nil && strings.Contains(err.Error(), "that another contact has")
 }
 
 // copyFile runs a COPY again until it succeeds, as a job's scheduler does.
