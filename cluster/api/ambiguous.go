@@ -13,11 +13,11 @@ func (x *execution) refuseAmbiguous() (err error) {
 	if sch, exists := x.node.FindSchema(x.req.Base); exists && ast.TraitsOf(t.stmt).Kind == ast.StmtWrite {
 		err = write.CheckPassiveDeletion(t.stmt, sch, x.node.Catalog().Tables(sch))
 	}
-	if err != nil || t.dialect != ast.Muster {
+	if err != nil || t.dialect != ast.Muster && !x.req.DialectIsDefault {
 		return err
 	}
-	if refusal := x.lint(t).Refusal; refusal != nil {
-		return new(*refusal) // the linter's result is shared between executions
+	if t.dialect == ast.Muster && x.lint(t).Refusal != nil {
+		return new(*x.lint(t).Refusal) // the linter's result is shared between executions
 	}
 	if ast.TraitsOf(t.stmt).Kind != ast.StmtWrite {
 		return nil
