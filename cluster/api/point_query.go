@@ -172,7 +172,7 @@ func (s *Session) runPointQuery(ctx context.Context, req *Request, cached *point
 	}
 	// From here on the sink has been called, so there is no falling back.
 	if zoned, ok := to.(ZoneSink); ok && hasTimestamps(cached.plan.Schema()) {
-		tellZone(zoned, cached.schema, nil)
+		tellZone(zoned, cached.schema)
 	}
 	err = to.Begin(cached.plan.Schema())
 	if err == nil && row != nil {

@@ -103,7 +103,7 @@ func (w checkedSink) Begin(sch *arrow.Schema) error {
 	w.beginAnswer()
 	if to, ok := w.Sink.(ZoneSink); ok && hasTimestamps(sch) {
 		if base, found := w.x.node.FindSchema(w.x.req.Base); found {
-			tellZone(to, base, w.x.tree)
+			tellZone(to, base)
 		}
 	}
 	return w.Sink.Begin(sch)

@@ -131,8 +131,6 @@ type Signature struct {
 	Durations []string
 	// Partial says that the statement did not bind with the values that were assumed, so the types of some places may be missing.
 	Partial bool
-
-	tellZone func(ZoneSink) // may be nil
 }
 
 // Signature binds a request with its values, and runs nothing.
@@ -171,10 +169,6 @@ func (x *execution) admittedSignature(ctx context.Context, stmt ast.Stmt, types 
 	err = x.admit(stmt)
 	if err == nil {
 		sig, err = x.signature(stmt, types)
-	}
-	if base, found := x.node.FindSchema(x.req.Base); found {
-		tree := x.tree
-		sig.tellZone = func(to ZoneSink) { tellZone(to, base, tree) }
 	}
 	// A driver that is refused here never runs the statement, so the refusal is audited now.
 	if accessRefused(err) {

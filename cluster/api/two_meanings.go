@@ -178,52 +178,7 @@ func (x *execution) differencesOf(t *parsed, sch *schema.Schema) (found []diag.W
 			_, _ = bind.Rows(bind.ContactsTable, conditionOn(root), sch, opt)
 		}
 	}
-	counted := countedInDays(t.stmt)
-	return slices.DeleteFunc(found, func(w diag.Warning) bool { return bind.IsOfDateDifference(w) && counted[w.Span] })
-}
-
-// countedInDays returns the places of the subtractions at which a difference of DATEs is a number of days in both dialects.
-func countedInDays(stmt ast.Stmt) map[ast.Span]bool {
-	places := map[ast.Span]bool{}
-	for _, root := range ast.Expressions(stmt) {
-		ast.Walk(root, func(x ast.Expr) bool {
-			for _, operand := range operandsInDays(x) {
-				if difference, ok := ast.Bare(operand).(*ast.Binary); ok && difference.Op == ast.OpSub {
-					places[difference.Span()] = true
-				}
-			}
-			return true
-		})
-	}
-	return places
-}
-
-// operandsInDays returns the operands that a node compares, rounds, casts to a number or divides by a duration.
-func operandsInDays(x ast.Expr) []ast.Expr {
-	switch x := x.(type) {
-	case *ast.Binary:
-		unit, isLiteral := x.Y.(*ast.Literal)
-		if ast.OpEq <= x.Op && x.Op <= ast.OpGe || x.Op == ast.OpDiv && isLiteral && unit.Kind == ast.LitDuration {
-			return []ast.Expr{x.X, x.Y}
-		}
-	case *ast.IsDistinct:
-		return []ast.Expr{x.X, x.Y}
-	case *ast.IsNull:
-		return []ast.Expr{x.X}
-	case *ast.Between:
-		return []ast.Expr{x.X, x.Lo, x.Hi}
-	case *ast.In:
-		return append([]ast.Expr{x.X}, x.Values...)
-	case *ast.TryCast:
-		if slices.Contains([]string{"INT", "DECIMAL", "FLOAT"}, x.Type.Name) {
-			return []ast.Expr{x.X}
-		}
-	case *ast.Call:
-		if ast.CallOf(x, "round", "floor", "ceil") != nil {
-			return x.Args
-		}
-	}
-	return nil
+	return found
 }
 
 // foldedNames finds the names that are those of another attribute in lower case.

@@ -28,9 +28,10 @@ func (x *execution) bindOptions(sch *schema.Schema) bind.Options {
 	opt.ArrayTexts = x.req.Dialect == ast.PostgreSQL
 	if x.tree != nil {
 		opt.Dialect = x.tree.dialect
+		opt.IsSQL = takesDialect(x.tree.stmt)
 		opt.Unnamed = lenient.Unnamed(x.tree.stmt, sch)
 	}
-	if x.req.Zone != nil && x.tree != nil && takesDialect(x.tree.stmt) {
+	if x.req.Zone != nil && x.tree != nil && (takesDialect(x.tree.stmt) || ast.TraitsOf(x.tree.stmt).Kind == ast.StmtWrite) {
 		opt.Zone = x.req.Zone
 	}
 	if x.req.DialectIsDefault && x.tree != nil && choosesByCondition(x.tree.stmt) {

@@ -45,6 +45,7 @@ func (x *execution) planWriteQuery(q *ast.Select, sch *schema.Schema, opt bind.O
 
 // planStoredQuery is planWriteQuery for values that are stored. The nulls of a mask must not take their place.
 func (x *execution) planStoredQuery(q *ast.Select, sch *schema.Schema, opt bind.Options) (*writeQuery, error) {
+	opt.Stores = true
 	planned, err := x.planWriteQuery(q, sch, opt)
 	if err == nil && len(planned.masked) > 0 {
 		return nil, diag.New(diag.Forbidden, diag.Span{}, "the statement reads PERSONAL columns, which needs the role personal").WithHint("leave them out")

@@ -16,8 +16,8 @@ import (
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/tabular/rowtext"
 	"github.com/musterdb/muster/query/bind"
-	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -30,7 +30,7 @@ const maxAnswerMessage = 2 << 20
 type sink struct {
 	secret func() bool // says whether the statement is one that answers a secret; may be nil
 
-	zones    zones
+	zoning   *rowtext.Zoning // nil before Begin
 	call     *call
 	columns  *arrow.Schema
 	options  []ipc.Option
@@ -40,14 +40,10 @@ type sink struct {
 	segments map[schema.SegmentID]string // of watched
 }
 
-// SetZone takes what the timestamps of the answer mean.
-func (s *sink) SetZone(base *calendar.Zone, isShifted func(column int) bool) {
-	s.zones.SetZone(base, isShifted)
-}
-
 // Begin sends the schema. Compression is for those who ask, because JDBC and JavaScript cannot read it.
 func (s *sink) Begin(columns *arrow.Schema) error {
-	columns = s.zones.columns(columns)
+	s.zoning = rowtext.NewZoning(columns, nil)
+	columns = s.zoning.Schema()
 	s.columns, s.options = columns, []ipc.Option{ipc.WithSchema(columns)}
 	switch how := s.call.header("muster-compression"); how {
 	case "lz4":
@@ -75,10 +71,8 @@ func (s *sink) Encode(dst []byte, rec arrow.Record) ([]byte, error) {
 		e = s.newEncoder(ipc.MessageRecordBatch)
 	}
 	defer s.encoders.Put(e)
-	if zoning := s.zones.zoning; zoning != nil {
-		rec = zoning.Convert(rec)
-		defer rec.Release()
-	}
+	rec = s.zoning.Convert(rec)
+	defer rec.Release()
 	e.piece = dst
 	err := e.record(rec)
 	dst, e.piece = e.piece, nil

@@ -15,6 +15,7 @@ import (
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/tabular"
+	"github.com/musterdb/muster/engine/tabular/rowtext"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/schema"
@@ -67,9 +68,10 @@ func columnsOf(sig api.Signature) *arrow.Schema {
 	if sig.Watched != nil {
 		return watchSchema(sig.Watched)
 	}
-	var zones zones
-	sig.TellZone(&zones)
-	return zones.columns(sig.Columns)
+	if sig.Columns == nil {
+		return nil
+	}
+	return rowtext.NewZoning(sig.Columns, nil).Schema()
 }
 
 // planStatement fills in the schema and returns the ticket. A query runs when its ticket is fetched. A write runs here, because Python's

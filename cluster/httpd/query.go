@@ -121,7 +121,7 @@ func (s *server) answer(w http.ResponseWriter, r *http.Request, run func(*asked,
 	p := reading(w)
 	defer p.forgive()
 	in.interrupt, in.resume, in.key = p.lose, r.Header.Get(resumeHeader), idempotencyKey(r)
-	a := &answer{w: w, r: r, stall: s.cfg.Stall, format: f, held: &heldWriter{w: w}, baseZone: calendar.UTC, isShifted: neverShifted}
+	a := &answer{w: w, r: r, stall: s.cfg.Stall, format: f, held: &heldWriter{w: w}, baseZone: calendar.UTC}
 	if a.quoted, err = wantsQuotedIntegers(r); err != nil {
 		fail(w, err)
 		return
@@ -156,7 +156,6 @@ type answer struct {
 
 	zone      *calendar.Zone // that the request asks for, or nil
 	baseZone  *calendar.Zone
-	isShifted func(column int) bool // see api.ZoneSink
 	zoning    *rowtext.Zoning
 	ofColumns []diag.Warning // see warnOfColumns
 
@@ -168,7 +167,7 @@ type answer struct {
 // Begin begins the answer.
 func (a *answer) Begin(sch *arrow.Schema) (err error) {
 	a.w.Header().Set("Content-Type", a.format.contentType)
-	a.zoning = rowtext.NewZoning(sch, a.baseZone, a.zone, a.isShifted)
+	a.zoning = rowtext.NewZoning(sch, a.zone)
 	sch = a.zoning.Schema()
 	a.warnOfColumns(sch)
 	var to io.Writer = a.held

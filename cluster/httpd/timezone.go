@@ -20,9 +20,5 @@ func zoneOf(r *http.Request) (*calendar.Zone, error) {
 	return zone, nil
 }
 
-// SetZone takes what the timestamps of the answer mean.
-func (a *answer) SetZone(base *calendar.Zone, isShifted func(column int) bool) {
-	a.baseZone, a.isShifted = base, isShifted
-}
-
-func neverShifted(int) bool { return false }
+// SetZone takes the zone of the base.
+func (a *answer) SetZone(base *calendar.Zone) { a.baseZone = base }

@@ -51,55 +51,65 @@ const (
 func TestRecordedAnswersOfPostgreSQL(t *testing.T) {
 	ours := loadedMuster(t, recordedZone, recordedSeed)
 	if *rewrite {
-		record(t, ours, loadedPostgres(t, startPostgres(t), recordedZone, recordedSeed))
+		theirs := loadedPostgres(t, startPostgres(t), recordedZone, recordedSeed)
+		record(t, recordedFile, recorder{
+			draw:   randomSQL,
+			theirs: func(text string) string { want, _ := answerOf(theirs, text, false); return want },
+			ours:   func(text string) (string, error) { return answerOf(ours, text, false) },
+		})
 	}
-	file, err := os.ReadFile(recordedFile)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for i, entry := range strings.Split(strings.TrimSpace(string(file)), "\n\n") {
-		text, want, _ := strings.Cut(entry, "\n")
-		if text[0] == '#' {
-			continue
-		}
-		if got, err := answerOf(ours, text, i%2 == 0); !sameAnswer(text, got, want) {
-			t.Errorf("%s\n     Muster: %s %v\n PostgreSQL: %s", text, got, err, want)
+	for i, entry := range recordedEntries(t, recordedFile) {
+		if got, err := answerOf(ours, entry.text, i%2 == 0); !sameAnswer(entry.text, got, entry.want) {
+			t.Errorf("%s\n     Muster: %s %v\n PostgreSQL: %s", entry.text, got, err, entry.want)
 		}
 	}
 }
 
-// record keeps the statements that were written into the file, and draws new random ones of those that Muster runs.
-func record(t *testing.T, ours, theirs *pgx.Conn) {
+type recordedEntry struct{ text, want string }
+
+func recordedEntries(t *testing.T, path string) (entries []recordedEntry) {
+	file, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for entry := range strings.SplitSeq(strings.TrimSpace(string(file)), "\n\n") {
+		if text, want, _ := strings.Cut(entry, "\n"); text[0] != '#' {
+			entries = append(entries, recordedEntry{text, want})
+		}
+	}
+	return entries
+}
+
+// recorder draws statements, and answers them. theirs returns failed if it has no answer.
+type recorder struct {
+	draw   func(*rand.Rand) (kind, text string)
+	theirs func(text string) string
+	ours   func(text string) (string, error)
+}
+
+// record keeps the statements that were written into a file, and draws new random ones of those that Muster runs.
+func record(t *testing.T, path string, by recorder) {
 	const randomCount, maxBytes = 300, 600
-	file, _ := os.ReadFile(recordedFile)
+	file, _ := os.ReadFile(path)
 	written, _, _ := strings.Cut(string(file), randomMark)
 	var entries []string
 	for entry := range strings.SplitSeq(strings.TrimSpace(written), "\n\n") {
 		if text, _, _ := strings.Cut(entry, "\n"); text[0] != '#' {
-			want, _ := answerOf(theirs, text, false)
-			entry = text + "\n" + want
+			entry = text + "\n" + by.theirs(text)
 		}
 		entries = append(entries, entry)
 	}
 	entries = append(entries, randomMark)
 	r := rand.New(rand.NewPCG(recordedSeed, 1))
 	for end := len(entries) + randomCount; len(entries) < end; {
-		_, text := randomSQL(r)
-		want, _ := answerOf(theirs, text, false)
-		if _, err := answerOf(ours, text, false); err == nil && want != failed && len(text+want) <= maxBytes {
+		_, text := by.draw(r)
+		want := by.theirs(text)
+		if _, err := by.ours(text); err == nil && want != failed && len(text+want) <= maxBytes {
 			entries = append(entries, text+"\n"+want)
 		}
 	}
-	if err := os.WriteFile(recordedFile, []byte(strings.Join(entries, "\n\n")+"\n"), 0o644); err != nil {
+	if err := os.WriteFile(path, []byte(strings.Join(entries, "\n\n")+"\n"), 0o644); err != nil {
 		t.Fatal(err)
-	}
-}
-
-// Such a text was taken for the instant an hour later, and so chose other rows than in PostgreSQL.
-func TestALocalTimeIsNotComparedWithASkippedOne(t *testing.T) {
-	got, err := answerOf(loadedMuster(t, recordedZone, recordedSeed), "SELECT count(*) FROM buy WHERE time::timestamp <= '2025-03-30 02:30'", false)
-	if err == nil || !strings.Contains(err.Error(), "skip") {
-		t.Error(got, err)
 	}
 }
 
@@ -385,7 +395,8 @@ func loadedMuster(t *testing.T, zone string, seed uint64) *pgx.Conn {
 	return conn
 }
 
-func loadedPostgres(t *testing.T, address, zone string, seed uint64) *pgx.Conn {
+// tablesOfPeers returns the statements that make the tables of emptyShop in PostgreSQL or DuckDB.
+func tablesOfPeers() []string {
 	columns := func(of []sqlColumn) (list string) {
 		for _, c := range of {
 			list += ", " + c.name + " " + c.postgres
@@ -393,15 +404,22 @@ func loadedPostgres(t *testing.T, address, zone string, seed uint64) *pgx.Conn {
 		return list + ")"
 	}
 	const ofEvents = " (contact text, time timestamptz, n bigint"
-	conn := connectTo(t, "postgres://ann@"+address+"/postgres?sslmode=disable")
-	execAll(t, conn, "SET timezone = '"+zone+"'", "SET jit = off", "CREATE TEMP TABLE contacts (id text PRIMARY KEY"+columns(contactColumns),
-		"CREATE TEMP TABLE buy"+ofEvents+columns(eventColumns), "CREATE TEMP TABLE visit"+ofEvents+columns(visitColumns),
-		"CREATE TEMP TABLE products (sku text, category text, cost bigint)")
-	for _, arguments := range []string{"timestamp, timestamp", "timestamptz, timestamptz"} {
-		execAll(t, conn, "CREATE FUNCTION pg_temp.local_age("+arguments+") RETURNS interval STABLE LANGUAGE sql AS 'SELECT age($1::timestamp, $2::timestamp)'")
+	statements := []string{
+		"CREATE TEMP TABLE contacts (id text PRIMARY KEY" + columns(contactColumns), "CREATE TEMP TABLE buy" + ofEvents + columns(eventColumns),
+		"CREATE TEMP TABLE visit" + ofEvents + columns(visitColumns), "CREATE TEMP TABLE products (sku text, category text, cost bigint)",
 	}
 	for _, row := range products {
-		execAll(t, conn, "INSERT INTO products VALUES ("+strings.Join(row[:], ", ")+")")
+		statements = append(statements, "INSERT INTO products VALUES ("+strings.Join(row[:], ", ")+")")
+	}
+	return statements
+}
+
+func loadedPostgres(t *testing.T, address, zone string, seed uint64) *pgx.Conn {
+	conn := connectTo(t, "postgres://ann@"+address+"/postgres?sslmode=disable")
+	execAll(t, conn, "SET timezone = '"+zone+"'", "SET jit = off")
+	execAll(t, conn, tablesOfPeers()...)
+	for _, arguments := range []string{"timestamp, timestamp", "timestamptz, timestamptz"} {
+		execAll(t, conn, "CREATE FUNCTION pg_temp.local_age("+arguments+") RETURNS interval STABLE LANGUAGE sql AS 'SELECT age($1::timestamp, $2::timestamp)'")
 	}
 	load(t, conn, seed)
 	return conn

@@ -142,6 +142,7 @@ var sqlPlaceholder = regexp.MustCompile(`\{[a-zA-Z]+\}|\$[a-z]+`)
 // sqlWriter writes one random statement.
 type sqlWriter struct {
 	*rand.Rand
+	rules map[string][]string
 	table sqlTable
 	kept  map[string]string
 }
@@ -149,8 +150,12 @@ type sqlWriter struct {
 func randomSQL(r *rand.Rand) (kind, text string) { return randomOf(r, sqlForms) }
 
 func randomOf(r *rand.Rand, forms []sqlForm) (kind, text string) {
+	return randomOfRules(r, sqlRules, forms)
+}
+
+func randomOfRules(r *rand.Rand, rules map[string][]string, forms []sqlForm) (kind, text string) {
 	form := oneOf(r, forms)
-	w := sqlWriter{r, oneOf(r, form.tables), map[string]string{}}
+	w := sqlWriter{r, rules, oneOf(r, form.tables), map[string]string{}}
 	return form.kind, w.expand(oneOf(r, form.texts), 3+r.IntN(3))
 }
 
@@ -179,9 +184,9 @@ func (w sqlWriter) expand(text string, depth int) string {
 }
 
 func (w sqlWriter) choose(name string, depth int) string {
-	text := oneOf(w.Rand, sqlRules[name])
+	text := oneOf(w.Rand, w.rules[name])
 	if depth <= 0 && strings.Contains(text, "{") {
-		text = sqlRules[name][0]
+		text = w.rules[name][0]
 	}
 	return w.expand(text, depth-1)
 }

@@ -180,7 +180,7 @@ func checkQuotients(t *testing.T, counts *tally, seed uint64, count int) {
 	for i := range count {
 		parts := oneOf(r, movedForms)
 		for k := range parts {
-			parts[k] = sqlWriter{r, eventsTable, map[string]string{}}.expand(parts[k], 2+r.IntN(2))
+			parts[k] = sqlWriter{r, sqlRules, eventsTable, map[string]string{}}.expand(parts[k], 2+r.IntN(2))
 		}
 		key, expression, rows, statement := parts[0], parts[1], "buy"+parts[2], parts[3]
 		inPlace := queryCase{text: strings.NewReplacer("#", key, "@", expression, "rows", rows).Replace(statement), dialect: ast.PostgreSQL}

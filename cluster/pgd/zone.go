@@ -15,8 +15,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// The setting TimeZone. Queries, INSERT, UPDATE, DELETE FROM and COPY are read in it, and instants are written in it. All else keeps
-// the base's zone.
+// The setting TimeZone. Queries and writes are read in it, and instants are written in it. Definitions keep the base's zone.
 
 var namesOfUTC = []string{"UTC", "GMT", "ETC/UTC", "ETC/GMT", "Z", "0", "+00", "+00:00", "GMT+00:00", "GMT-00:00"}
 
@@ -106,13 +105,13 @@ func (c *conn) firstZone(value string) {
 
 var dayOrParameter = regexp.MustCompile(`'\d{4}-\d\d|\$\w`)
 
-// warnOfZone tells the client if a statement may have times that are not read in the connection's zone.
+// warnOfZone tells the client if a definition may have times that are not read in the connection's zone.
 func (c *conn) warnOfZone(p *portal) {
-	if c.settings.zone.Name() == c.baseZone.Name() || !p.changes() || p.copiesIn() || p.verb == "insert" || p.verb == "update" || p.verb == "delete" {
+	if c.settings.zone.Name() == c.baseZone.Name() || p.verb != "create" && p.verb != "alter" {
 		return
 	}
 	exception := ""
-	if c.settings.dialect == ast.PostgreSQL && (p.verb == "create" || p.verb == "alter" || p.verb == "track") {
+	if c.settings.dialect == ast.PostgreSQL {
 		exception = ", except in a saved condition or an audience"
 	}
 	if dayOrParameter.MatchString(p.text) {

@@ -12,9 +12,9 @@ func TestStatementsAreAskedInTheConnectionsZone(t *testing.T) {
 		"SET timezone = 'GMT'", "SET TimeZone=UTC Z:I",
 		days, `… ["2025-03-31 22:30:00+00" "2025-03-31" "22"] SELECT 1 Z:I`, general, `… ["2025-03-31"] …`,
 		"UPDATE contacts SET born = seen::date, seen = '2025-01-01 10:00' WHERE seen < '2025-04-01'", "NOTICE(…) UPDATE 1 Z:I",
-		"UPSERT CONTACT 'b' SET seen = '2025-01-01 10:00'", "WARNING(this statement reads a time without a zone in the base's …) … Z:I",
+		"UPSERT CONTACT 'b' SET seen = '2025-01-01 10:00'", "NOTICE(…) … Z:I",
 		"RESET timezone", "RESET TimeZone=Europe/Warsaw Z:I",
-		"SELECT seen, born FROM contacts ORDER BY id", `… ["2025-01-01 11:00:00+01" "2025-03-31"] ["2025-01-01 10:00:00+01" ""] …`,
+		"SELECT seen, born FROM contacts ORDER BY id", `… ["2025-01-01 11:00:00+01" "2025-03-31"] ["2025-01-01 11:00:00+01" ""] …`,
 	)
 }
 

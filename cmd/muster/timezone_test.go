@@ -98,9 +98,14 @@ func TestAtTimeZoneIsExportedAsItsClockReads(t *testing.T) {
 	mustSay(t, shellIn(t, s.url, exitOK, newYork, `\export `+filepath.Join(s.dir, "t.csv")), "2026-01-15 06:00:00 ")
 	mustSay(t, s.read("t.csv"), "2026-01-15T06:00:00\n")
 
-	// This one is not shifted, and stays the instant that it is.
+	for column, want := range map[string]string{
+		"min(%s)": "20:00:00", "min(coalesce(%s, NULL))": "20:00:00", "max(CASE WHEN TRUE THEN %s END)": "20:00:00", "min(%s + 1h)": "21:00:00",
+	} {
+		s.is("SELECT "+fmt.Sprintf(column, "time AT TIME ZONE 'Asia/Tokyo'")+" FROM buy WHERE contact = 'a'", "2026-01-15T"+want)
+	}
+
 	const noon = setPostgreSQL + "SELECT time::timestamp, time AT TIME ZONE 'Asia/Tokyo' FROM buy WHERE contact = 'a'"
-	mustSay(t, s.run(exitOK, noon), "2026-01-15T11:00:00Z,2026-01-15T20:00:00\n")
+	mustSay(t, s.run(exitOK, noon), "2026-01-15T12:00:00,2026-01-15T20:00:00\n")
 	mustSay(t, s.run(exitOK, noon, "--timezone", "UTC"), "2026-01-15T12:00:00,2026-01-15T20:00:00\n")
 }
 

@@ -2,6 +2,7 @@ package oracle
 
 import (
 	"encoding/json"
+	"math"
 	"math/big"
 	"regexp"
 	"strconv"
@@ -64,7 +65,21 @@ func (c *compiler) caster(from, to typ) func(val) val {
 	return nil
 }
 
-// textOf returns the TEXT that a cast makes of a value.
+// sqlTextOf returns the TEXT that CAST and concat make of a value.
+func (c *compiler) sqlTextOf(t typ, v val) string {
+	switch t.kind {
+	case kTimestamp:
+		return strings.TrimSuffix(time.UnixMilli(v.i).In(c.db.zone.loc).Format("2006-01-02 15:04:05.999-07:00"), ":00")
+	case kFloat:
+		f, _ := v.r.Float64()
+		if size := math.Abs(f); size != 0 && size < 1e-4 || size >= 1e15 {
+			return strconv.FormatFloat(f, 'e', -1, 64)
+		}
+	}
+	return c.textOf(t, v)
+}
+
+// textOf returns the TEXT that TRY_CAST makes of a value.
 func (c *compiler) textOf(t typ, v val) string {
 	if t.kind == kTimestamp {
 		layout := "2006-01-02T15:04:05.000Z07:00"

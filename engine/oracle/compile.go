@@ -483,7 +483,7 @@ func (c *compiler) arithmetic(b *ast.Binary, x, y node) (node, error) {
 // intervalDays returns the days of an INTERVAL of whole days or weeks, and 0 for anything else.
 func intervalDays(x ast.Expr) int64 {
 	l, ok := ast.Bare(x).(*ast.Literal)
-	if !ok || !l.Calendar {
+	if !ok || !l.Interval || !strings.ContainsAny(l.Text, "dw") {
 		return 0
 	}
 	n, _ := strconv.ParseInt(l.Text[:len(l.Text)-1], 10, 64)

@@ -170,6 +170,16 @@ func (c *compiler) strictCast(e *ast.TryCast, sc scope) (node, error) {
 		}
 		x = asCounted("sum", x)
 	}
+	if e.Type.Name == "INT" && x.t.kind == kFloat {
+		x = mapped(x, x.t, func(_ *env, v val) val {
+			f, _ := v.r.Float64()
+			return number(new(big.Rat).SetFloat64(math.RoundToEven(f)))
+		})
+	}
+	if e.Type.Name == "TEXT" && x.t.kind != kKey && x.t.kind != kindVersion && !x.calendar() {
+		shown := shownInDays(x)
+		return mapped(shown, typ{kind: kText}, func(_ *env, v val) val { return text(c.sqlTextOf(shown.t, v)) }), nil
+	}
 	t, f, err := c.casting(e, x)
 	if err == nil && x.lit != nil && (t.kind == kDate || t.kind == kTimestamp) {
 		return c.adapt(x, t)
@@ -216,4 +226,13 @@ func inDays(x node) node {
 	return mapped(x, typ{kind: kDecimal, scale: 6, exact: true}, func(_ *env, v val) val {
 		return number(new(big.Rat).Quo(v.r, integer(dayMS).r))
 	})
+}
+
+// shownInDays is inDays for a column or a text, which have an INT unless the days were divided.
+func shownInDays(x node) node {
+	days := inDays(x)
+	if x.t.days && !x.t.exact {
+		days.t = typ{kind: kInt}
+	}
+	return days
 }

@@ -263,7 +263,7 @@ func (c *compiler) columns(items []ast.Item, sc scope) ([]column, error) {
 		if it.Alias != nil {
 			name = it.Alias.Name
 		}
-		out = append(out, column{name, n})
+		out = append(out, column{name, shownInDays(n)})
 	}
 	return out, nil
 }

@@ -4,6 +4,7 @@ import (
 	"math/big"
 	"regexp"
 	"strings"
+	"unicode"
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
@@ -32,7 +33,7 @@ func (c *compiler) mend(fn string, e *ast.Call, sc scope) (node, error) {
 		if fn != "concat" && fn != "textcat" && n.t.kind != kNull && n.t.kind != want || n.t.kind == kKey || n.t.kind == kindVersion || n.calendar() {
 			return n, diag.New(diag.Type, n.at, "%s takes %s here, not %s", fn, typ{kind: want}, n.t)
 		}
-		args = append(args, n)
+		args = append(args, shownInDays(n))
 	}
 	t, f, err := c.mender(fn, args)
 	if err != nil {
@@ -59,7 +60,7 @@ func (c *compiler) mender(fn string, args []node) (typ, func([]val) val, error) 
 	case "trim":
 		return t, func(a []val) val {
 			if len(a) == 1 {
-				return text(strings.TrimSpace(a[0].s))
+				return text(strings.TrimFunc(a[0].s, func(c rune) bool { return unicode.Is(unicode.Zs, c) }))
 			}
 			return text(strings.Trim(a[0].s, a[1].s))
 		}, nil
@@ -68,7 +69,7 @@ func (c *compiler) mender(fn string, args []node) (typ, func([]val) val, error) 
 			out := ""
 			for i, v := range a {
 				if v.ok {
-					out += c.textOf(args[i].t, v)
+					out += c.sqlTextOf(args[i].t, v)
 				}
 			}
 			return text(out)
@@ -112,7 +113,7 @@ func substringOf(a []val) val {
 	all := []rune(a[0].s)
 	from := a[1].r.Num().Int64()
 	if from < 0 {
-		from = max(int64(len(all))+from+1, 1)
+		from += int64(len(all)) + 1
 	}
 	out := ""
 	for i, r := range all {

@@ -66,6 +66,8 @@ func (c *compiler) namedFunction(name plan.Named, x *plan.Call) (function, error
 		return func(a []Value) (Value, error) { return Text(string(zone.AppendISO(nil, a[0].I))), nil }, nil
 	case plan.NamedInstantText:
 		return func(a []Value) (Value, error) { return Text(string(zone.AppendSQL(nil, a[0].I, a[1].I != 0))), nil }, nil
+	case plan.NamedInstant:
+		return instantOfText(zone), nil
 	case plan.NamedToChar:
 		format, err := calendar.ParseFormat(constText(x, 1))
 		return func(a []Value) (Value, error) { return Text(string(format.Append(nil, a[0].I))), nil }, err
@@ -109,6 +111,7 @@ var namedFunctions = map[plan.Named]function{
 	plan.NamedAddressKey:  addressKey,
 	plan.NamedRecipient:   recipientKey,
 	plan.NamedAge:         age,
+	plan.NamedClock:       clockOfText,
 	plan.NamedNumeric:     numeric(15), // the digits that a FLOAT always has right
 	plan.NamedReal:        nearestReal,
 	plan.NamedRealText:    func(a []Value) (Value, error) { return Text(string(AppendSQLReal(nil, a[0].Num.Float64()))), nil },
@@ -173,12 +176,38 @@ func rezone(fromName, toName string) (function, error) {
 	}
 	to, err := calendar.OfBase(toName)
 	return func(a []Value) (Value, error) {
-		ms, exists := to.LaterInstant(from.Local(a[0].I))
-		if !exists && a[3].I != 0 {
-			return Value{}, &UndefinedError{"a timestamp without time zone cannot be a time that the clocks of " + toName + " skip"}
-		}
+		ms, _ := to.LaterInstant(from.Local(a[0].I))
 		return whole(schema.KindTimestamp, ms), nil
 	}, err
+}
+
+func clockOfText(a []Value) (Value, error) {
+	day, ofDay, _, err := calendar.ParseWallClock(trim(a[0].S))
+	if err != nil {
+		return Value{}, &MisfitError{To: plan.Of(schema.KindTimestamp), OfText: true}
+	}
+	return whole(schema.KindTimestamp, day*calendar.Day+ofDay), nil
+}
+
+var errRepeatedTime = &UndefinedError{"CAST met a time without an offset that the clocks show twice; " +
+	"TRY_CAST takes the first, and CAST(x AS TIMESTAMP WITHOUT TIME ZONE) AT TIME ZONE the second"}
+
+func instantOfText(zone *calendar.Zone) function {
+	timestamp := plan.Of(schema.KindTimestamp)
+	return func(a []Value) (Value, error) {
+		first, err := Cast(a[0], timestamp.Type, zone)
+		if err != nil {
+			return Value{}, &MisfitError{To: timestamp, OfText: true}
+		}
+		later, err := zone.ParseLaterInstant(trim(a[0].S))
+		switch {
+		case err != nil, later == first.I:
+			return first, nil
+		case a[1].I == 0:
+			return Value{}, errRepeatedTime
+		}
+		return whole(schema.KindTimestamp, later), nil
+	}
 }
 
 func step(zoneName string) (function, error) {

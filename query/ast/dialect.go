@@ -46,3 +46,41 @@ const (
 func IsBorrowedType(name string) bool {
 	return name == TypeInterval || name == TypeUUID || name == TypeJSON || name == TypeJSONB
 }
+
+// CastsBeforeZone returns the casts to TIMESTAMP from which the x of timezone(zone, x) has its type. It is nil for any other expression.
+func CastsBeforeZone(x Expr) []*TryCast {
+	if call := CallOf(x, "timezone"); call != nil && len(call.Args) == 2 {
+		return castsOfTime(call.Args[1], nil)
+	}
+	return nil
+}
+
+func castsOfTime(x Expr, casts []*TryCast) []*TryCast {
+	var times []Expr
+	switch x := Bare(x).(type) {
+	case *TryCast:
+		if x.Strict && x.Type.Name == "TIMESTAMP" {
+			return append(casts, x)
+		}
+	case *Binary:
+		times = append(times, x.X)
+		if x.Op == OpAdd {
+			times = append(times, x.Y)
+		}
+	case *Case:
+		for _, when := range x.Whens {
+			times = append(times, when.Then)
+		}
+		times = append(times, x.Else)
+	case *Aggregate:
+		times = append(times, x.Arg)
+	case *Call:
+		if CallOf(x, "coalesce", "greatest", "least", "nullif") != nil || x.Fn.Name == "date_trunc" && len(x.Args) == 2 {
+			times = x.Args
+		}
+	}
+	for _, time := range times {
+		casts = castsOfTime(time, casts)
+	}
+	return casts
+}

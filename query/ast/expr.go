@@ -46,8 +46,8 @@ const (
 // Literal is a constant. Numbers keep their text, so that no digit is lost before the type is known.
 type Literal struct {
 	Kind LitKind
-	// Calendar marks a duration that was written as an INTERVAL of days or weeks. A TIMESTAMP moves by those on the calendar.
-	Calendar bool
+	// Interval marks a duration that was written as an INTERVAL. A time moves by it as in SQL: on the calendar and the clock.
+	Interval bool
 	Text     string
 	At       Span
 }

@@ -260,7 +260,9 @@ func (b *binder) aggregateOf(x *ast.Aggregate, fn plan.AggFn, sel *ast.Selector)
 	case fn == plan.AggRecency:
 		return b.recencyAsOf(out), nil
 	case fn == plan.AggMode:
-		return out, b.modeRank(x, sel, types, out)
+		if err := b.modeRank(x, sel, types, out); err != nil {
+			return nil, err
+		}
 	case fn == plan.AggShare && sel.Per != nil:
 		return shareOfPer(out), b.size.countCopies(x.At, 1, out)
 	case fn == plan.AggShare && activeEvents(b, sel, types) != nil: // passive events are no part of the whole either
@@ -268,6 +270,8 @@ func (b *binder) aggregateOf(x *ast.Aggregate, fn plan.AggFn, sel *ast.Selector)
 		return shareOf(out, all, func(count *plan.Agg) plan.Expr { return count }), nil
 	case fn == plan.AggShare && out.Sel.Filter == nil: // the filter was [TRUE], but a share must have one
 		out.Sel.Filter = plan.IntConst(schema.KindBool, 1)
+	}
+	switch {
 	case out.Arg != nil:
 		return b.typedAggregate(out, x.Fn.Name, x.Distinct, out.Arg), nil
 	case out.Prop != nil:

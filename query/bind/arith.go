@@ -1,8 +1,10 @@
 package bind
 
 import (
+	"cmp"
 	"fmt"
 	"math"
+	"strings"
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/calendar"
@@ -30,16 +32,14 @@ func (b *binder) arith(x *ast.Binary) (plan.Expr, error) {
 	typeCells(b, &l, isTimeType)
 	typeCells(b, &r, isTimeType)
 	restored := restoreSides(b, &l, &r)
-	// In a subtraction, a quoted literal opposite a time is read as a time.
-	if typing.IsTime(l.E) && typing.IsText(r.E) && x.Op == ast.OpSub {
-		err = b.coerce(&r, l.E.Type())
-	} else if typing.IsTime(r.E) && typing.IsText(l.E) && x.Op == ast.OpSub {
-		err = b.coerce(&l, r.E.Type())
+	if x.Op == ast.OpSub {
+		err = cmp.Or(b.readBesideTime(&r, l), b.readBesideTime(&l, r))
 	}
 	if err != nil {
 		return nil, err
 	}
 	b.unquote(&l, &r)
+	b.daysInArith(x.Op, &l, &r)
 	if !restored {
 		b.warnOfArith(x, l, r)
 	}
@@ -61,13 +61,31 @@ func (b *binder) arith(x *ast.Binary) (plan.Expr, error) {
 	if sum := l.E.Type(); sum.Aggregated && x.WasAverage() {
 		t.Scale = sum.Scale
 	}
+	if e := b.clockArith(arithOp(x.Op), l, r, t); e != nil {
+		return e, nil
+	}
 	if t.Kind == schema.KindTimestamp && !b.zone.Fixed() {
 		if e, ok, err := b.plusCalendarDays(x, l, r); ok {
 			return e, err
 		}
 	}
-	out := &plan.Arith{Op: arithOp(x.Op), X: l.E, Y: r.E, T: t}
-	return backToMidnight(b, x, b.fold(out), restored), nil
+	out := b.fold(&plan.Arith{Op: arithOp(x.Op), X: l.E, Y: r.E, T: t})
+	if !restored && !b.postgres() {
+		b.noteType(out, b.typeOfDays(x, l, r, out))
+	}
+	return backToMidnight(b, x, out, restored), nil
+}
+
+// readBesideTime reads a quoted literal of a subtraction as a time, if the other side is one.
+func (b *binder) readBesideTime(text *operand, other operand) (err error) {
+	switch {
+	case !typing.IsText(text.E) || !typing.IsTime(other.E):
+	case b.isReading(other.E):
+		text.E, err = b.clockOfText(*text)
+	default:
+		err = b.coerce(text, other.E.Type())
+	}
+	return err
 }
 
 // plusCalendarDays binds a time ± a duration that has an INTERVAL of days or weeks. ok is false for any other duration.
@@ -75,7 +93,7 @@ func (b *binder) plusCalendarDays(x *ast.Binary, when, duration operand) (e plan
 	if !typing.IsTime(when.E) {
 		when, duration = duration, when
 	}
-	if !hasCalendarDays(duration.X) {
+	if b.sqlType(duration.E) != intervalOfDays {
 		return nil, false, nil
 	}
 	written := ast.Rewrite(duration.X, asIntervalText)
@@ -93,19 +111,7 @@ func (b *binder) plusCalendarDays(x *ast.Binary, when, duration operand) (e plan
 	return b.addInterval(b.instantOf(when.E), b.zone, length), true, nil
 }
 
-// hasCalendarDays reports whether a duration is made of an INTERVAL of days or weeks.
-func hasCalendarDays(x ast.Expr) (found bool) {
-	ast.Walk(x, func(x ast.Expr) bool {
-		switch x := x.(type) {
-		case *ast.Literal:
-			found = found || x.Calendar
-		case *ast.Paren, *ast.Unary, *ast.Binary, *ast.Case, *ast.Call:
-			return !found
-		}
-		return false
-	})
-	return found
-}
+func isOfDays(l *ast.Literal) bool { return strings.ContainsAny(l.Text, "dw") }
 
 // asIntervalText returns a duration literal as the cast of a text that isInterval. For anything else it returns nil.
 func asIntervalText(x ast.Expr) ast.Expr {
@@ -114,7 +120,7 @@ func asIntervalText(x ast.Expr) ast.Expr {
 		return nil
 	}
 	text := l.Text
-	if d, err := calendar.ParseDuration(text); err == nil && d.Months == 0 && !l.Calendar {
+	if d, err := calendar.ParseDuration(text); err == nil && d.Months == 0 && (!l.Interval || !isOfDays(l)) {
 		text = fmt.Sprintf("%ds %dms", d.MS/calendar.Second, d.MS%calendar.Second)
 	}
 	return &ast.TryCast{Strict: true, X: textSyntax(text, l.At), Type: ast.TypeName{Name: ast.TypeInterval, At: l.At}, At: l.At}
@@ -126,8 +132,8 @@ func (b *binder) monthArith(x *ast.Binary) (e plan.Expr, ok bool, err error) {
 	length := x.Y
 	d, ok := typing.Months(length)
 	if !ok && x.Op == ast.OpAdd {
-		when = x.Y
-		d, ok = typing.Months(x.X)
+		when, length = length, when
+		d, ok = typing.Months(length)
 	}
 	if !ok || x.Op > ast.OpSub {
 		return nil, false, nil
@@ -150,7 +156,19 @@ func (b *binder) monthArith(x *ast.Binary) (e plan.Expr, ok bool, err error) {
 		return nil, true, err
 	}
 	restored := restoreDate(b, &o)
-	return backToMidnight(b, x, plusMonths(o.E, d.Months, b.zone), restored), true, nil
+	byInterval := ast.Bare(length).(*ast.Literal).Interval
+	months := interval{intConst(int64(d.Months)), intConst(0), intConst(0)}
+	switch {
+	case b.isReading(o.E):
+		return b.asClock(b.addInterval(b.held(o.E), calendar.UTC, months)), true, nil
+	case byInterval && o.E.Type().Kind == schema.KindTimestamp && !b.zone.Fixed(): // it takes the second of two equal hours
+		return b.addInterval(o.E, b.zone, months), true, nil
+	}
+	e = plusMonths(o.E, d.Months, b.zone)
+	if e.Type().Kind == schema.KindDate && !restored && !b.postgres() {
+		b.noteType(e, b.movedDayType(o.E, byInterval))
+	}
+	return backToMidnight(b, x, e, restored), true, nil
 }
 
 func plusMonths(when plan.Expr, months int, zone *calendar.Zone) plan.Expr {

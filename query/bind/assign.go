@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/parse"
+	"github.com/musterdb/muster/query/period"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/typing"
@@ -71,6 +72,12 @@ func (b *binder) assignedConst(name string, t schema.Type, o operand, c *plan.Co
 	switch {
 	case c.T.Numeric() && t.Numeric():
 		return b.assignedNumber(name, t, o, c)
+	case v.Kind == schema.KindText && t.Kind == schema.KindTimestamp: // a repeated time is read as in a file, and not refused
+		ms, err := b.readInstant(v.S)
+		if err != nil {
+			return nil, period.NoDate(o.X.Span(), v.S, err)
+		}
+		return plan.IntConst(t.Kind, ms), nil
 	case v.Kind == schema.KindText && typing.Rank(t.Kind) > 0, v.Kind == schema.KindDate && t.Kind == schema.KindTimestamp:
 		err := b.coerce(&o, plan.Type{Type: t})
 		return o.E, err

@@ -60,11 +60,18 @@ type Options struct {
 	ChangedTable string
 	// WholeUpdate is optional. It is the UPDATE as it was written, if the one that is bound has a list of ids in place of its condition.
 	WholeUpdate *ast.Update
+	// IsSQL says that the statement is a caller's query, INSERT, UPDATE or DELETE. Muster's dialect then refuses what PostgreSQL and
+	// DuckDB would read otherwise. A stored text is never refused so.
+	IsSQL bool
+	// Stores says that the columns of the query are stored, or sent as fields. A timestamp without time zone is then an instant, and
+	// one DATE minus another a duration.
+	Stores bool
 	// Budget is optional. It is charged as the plan grows.
 	Budget Budget
 
 	orContact bool                       // lets a name in a statement over events fall back to the contact
 	sqlTypes  map[plan.Expr]plan.SQLType // see SharingTypes
+	clocks    map[plan.Expr]plan.Expr    // see SharingTypes
 	keys      keyExprs                   // see SharingTypes
 	days      map[plan.Expr]bool         // see SharingTypes and noteDays
 	midnights map[plan.Expr]bool         // see SharingTypes and trackDay
@@ -140,11 +147,15 @@ type binder struct {
 
 	dialect    ast.Dialect
 	sqlTypes   map[plan.Expr]plan.SQLType // see sqlType
+	clocks     map[plan.Expr]plan.Expr    // by the instants that stand for them; see hideClock
 	arrayTexts bool                       // see Options
+	isSQL      bool                       // see Options
+	stores     bool                       // see Options
 	differs    func(diag.Warning)
 
 	onIntegerDivision func(*ast.Binary) error
 	lent              map[ast.Expr]bool // see lentFormula
+	comparesRows      bool              // the formula of a row is being bound, whose texts nobody sees
 	floored           ast.Expr          // the argument of the last floor; an integer division there needs no warning
 
 	refs      references
@@ -182,6 +193,9 @@ func newBinder(sch *schema.Schema, opt Options, sc names.Scope) (*binder, error)
 		dialect:        opt.Dialect,
 		arrayTexts:     opt.ArrayTexts,
 		sqlTypes:       opt.sqlTypes,
+		clocks:         opt.clocks,
+		isSQL:          opt.IsSQL,
+		stores:         opt.Stores,
 		forOperators:   opt.forOperators,
 		keys:           opt.keys,
 		days:           opt.days,
@@ -247,6 +261,10 @@ func bindQuery(stmt ast.Stmt, sch *schema.Schema, opt Options) (*plan.Query, err
 	}
 	if err != nil {
 		return nil, err
+	}
+
+	for i := 0; i < len(q.Items) && !b.forOperators; i++ {
+		q.Items[i] = shownDays(b, q.Items[i])
 	}
 
 	// The relatives, the size and the zones in use are known only when all definitions are inlined.

@@ -2,7 +2,6 @@ package bind
 
 import (
 	"errors"
-	"slices"
 	"strings"
 
 	"github.com/musterdb/muster/query/ast"
@@ -21,7 +20,7 @@ import (
 func IsBorrowed(x ast.Expr) bool {
 	switch x := x.(type) {
 	case *ast.TryCast:
-		return ast.IsBorrowedType(x.Type.Name)
+		return ast.IsBorrowedType(x.Type.Name) || x.Type.Name == ast.TypeLocalTimestamp
 	case *ast.Binary:
 		return isLike(x) && !isWrittenOut(x.Y)
 	case *ast.Call:
@@ -68,24 +67,7 @@ func isBorrowedCall(x *ast.Call) bool {
 
 // exceedsFormula reports whether a call has arguments that only PostgreSQL's function of its name can take.
 func exceedsFormula(x *ast.Call) bool {
-	return readsOtherZone(x) || x.Fn.Name == "instr" && len(x.Args) == 2 && !isWrittenOut(x.Args[1])
-}
-
-// readsOtherZone reports whether a call takes a part of x AT TIME ZONE z. PostgreSQL's functions can do that even for a time that the
-// base's zone skips.
-func readsOtherZone(x *ast.Call) bool {
-	takesPart := isExtract(x) || x.Fn.Name == "to_char" || x.Fn.Name == "date_trunc"
-	return takesPart && slices.ContainsFunc(x.Args, func(arg ast.Expr) bool { return ast.CallOf(ast.Bare(arg), "timezone") != nil })
-}
-
-// mayLackZone reports whether PostgreSQL may take a time for a timestamp without time zone.
-func mayLackZone(x ast.Expr) (found bool) {
-	ast.Walk(x, func(x ast.Expr) bool {
-		cast, isCast := x.(*ast.TryCast)
-		found = found || isCast && cast.Type.Name == "TIMESTAMP" || ast.CallOf(x, "timezone") != nil
-		return !found
-	})
-	return found
+	return x.Fn.Name == "instr" && len(x.Args) == 2 && !isWrittenOut(x.Args[1])
 }
 
 // timeFields has the names in extract of Muster's functions.
@@ -108,9 +90,10 @@ func hasFields(b *binder, o operand) bool {
 	return o.E.Type().Kind == schema.KindDuration && (b.relation != nil || formula.IsDifference(o.X))
 }
 
-// trackedType returns an SQL type as the current dialect knows it. Muster's knows only those that borrowed functions return.
+// trackedType returns an SQL type as the current dialect knows it. Muster's knows those that borrowed functions return, and those
+// of days_apart.go.
 func trackedType(b *binder, t plan.SQLType) plan.SQLType {
-	if _, isArray := t.Element(); isArray || t == plan.SQLTimestamp || t == plan.SQLJSON || b.postgres() {
+	if _, isArray := t.Element(); isArray || t == plan.SQLTimestamp || t == plan.SQLJSON || isOwnType(t) || b.postgres() {
 		return t
 	}
 	return plainType

@@ -98,7 +98,7 @@ func (b *binder) musterCall(x *ast.Call, args []operand) (plan.Expr, error) {
 	if f.Fn == plan.FnDay && b.relation != nil && args[0].E.Type().Kind == schema.KindDuration {
 		return b.wholeDaysOf(args[0].E), nil
 	}
-	if field := timeFields[f.Fn]; field != "" && b.isRezoned(args[0].E) {
+	if field := timeFields[f.Fn]; field != "" && b.isReading(args[0].E) {
 		return b.fieldOfTime(field, args[0].E), b.size.countCopies(x.At, fieldUses, args[0].E)
 	}
 	if f.Fn == plan.FnHour && !b.postgres() && hasFields(b, args[0]) {
@@ -111,14 +111,21 @@ func (b *binder) musterCall(x *ast.Call, args []operand) (plan.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
+	if f.Fn == plan.FnDateTrunc && b.isReading(args[1].E) {
+		return b.asClock(b.truncatedClock(args[0].E.(*plan.Const).Value.S, b.held(args[1].E))), nil
+	}
 	if f.Fn == plan.FnDateTrunc {
 		if c, ok := plan.AsConst(args[1].E); ok && !c.Value.Null() {
-			return b.truncated(args[0].E.(*plan.Const).Value.S, c), nil
+			return b.markTruncated(b.truncated(args[0].E.(*plan.Const).Value.S, c)), nil
 		}
+		return b.markTruncated(callOf(f.Fn, t, expressionsOf(args)...)), nil
 	}
 	out := &plan.Call{Fn: f.Fn, T: t}
 	for _, a := range args {
 		out.Args = append(out.Args, a.E)
+	}
+	if f.Fn == plan.FnTrim && len(args) == 1 && !b.inMapping() {
+		out.Args = append(out.Args, plan.TextConst(spaces))
 	}
 	if f.Fn == plan.FnSet {
 		if c, err := constantSet(out); c != nil || err != nil {
@@ -132,24 +139,14 @@ func (b *binder) musterCall(x *ast.Call, args []operand) (plan.Expr, error) {
 		return b.localHour(out, x.Args[0].Span())
 	}
 	if f.Fn == plan.FnYearsSince && out.Args[0].Type().Kind == schema.KindDate && !dependsOnAge(x.Args[0]) && !HasOlderDefaults(b.tables) {
-		hasYear := &plan.Cmp{Op: plan.Ne, X: callOf(plan.FnYear, intType, out.Args[0]), Y: intConst(calendar.PlaceholderYear)}
+		isDated := hasYear(out.Args[0])
 		years, err := b.yearsSinceAsOf(out, x.At)
 		if err != nil {
 			return nil, err
 		}
-		return nullUnless(hasYear, years), b.size.countCopies(x.At, 1, out.Args...)
+		return nullUnless(isDated, years), b.size.countCopies(x.At, 1, out.Args...)
 	}
 	return b.yearsSinceAsOf(out, x.At)
-}
-
-// dependsOnAge reports whether a date is computed from years_since. Such a date is not tested for the placeholder year, since the plan
-// would double with each level.
-func dependsOnAge(date ast.Expr) (found bool) {
-	ast.Walk(date, func(x ast.Expr) bool {
-		found = found || ast.CallOf(x, "years_since") != nil
-		return !found
-	})
-	return found
 }
 
 // wholeDaysOf returns the whole days of a duration, towards zero.
@@ -316,6 +313,8 @@ func (b *binder) numericArguments(x *ast.Call, f typing.Function, args []operand
 		b.coerceToNumber(&args[i])
 		if f.Fn == plan.FnRound || f.Fn == plan.FnFloor || f.Fn == plan.FnCeil {
 			b.inDays(&args[i])
+		} else if f.Fn != plan.FnAbs {
+			b.toDayCount(&args[i])
 		}
 		t := args[i].E.Type()
 		if !t.Numeric() && t.Kind != schema.KindNull && (f.Fn != plan.FnAbs || t.Kind != schema.KindDuration) {

@@ -51,15 +51,15 @@ func (b *binder) textFunctionArguments(x *ast.Call, f typing.Function, args []op
 }
 
 // concatArgument turns an argument of concat into a text.
-func (b *binder) concatArgument(x *ast.Call, o *operand) error {
+func (b *binder) concatArgument(x *ast.Call, o *operand) (err error) {
 	switch t := o.E.Type(); {
 	case t.Kind == schema.KindText, t.Kind == schema.KindNull:
 		return nil
 	case !typing.Castable(t.Kind, schema.KindText):
 		return diag.New(diag.Type, o.X.Span(), "concat joins texts; %s", o.Describe())
 	}
-	o.E = b.asText(o.E)
-	return nil
+	o.E, err = b.sqlText(*o)
+	return err
 }
 
 // textOrIntArgument checks that an argument is an INT if number is set, and otherwise a TEXT.
@@ -67,6 +67,7 @@ func (b *binder) textOrIntArgument(x *ast.Call, o *operand, number bool) error {
 	want := schema.KindText
 	if number {
 		b.coerceToNumber(o)
+		b.toDayCount(o)
 		want = schema.KindInt
 	} else {
 		b.keys.toText(o)

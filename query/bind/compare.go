@@ -77,7 +77,8 @@ func (b *binder) unify(operands []operand, in string) (plan.Type, error) {
 	b.keys.coerceAlternatives(operands)
 	readBesideColumns(b, operands, false)
 	b.coerceToReal(operands)
-	b.coerceToLocalTime(operands)
+	b.alignReadings(operands)
+	b.daysBesideNumbers(operands)
 	t := b.supertype(operands)
 	for i := range operands {
 		if err := b.coerce(&operands[i], t); err != nil {
@@ -105,7 +106,7 @@ func (b *binder) unifyComparison(operands []operand, op ast.Op) (plan.Type, erro
 		}
 	}
 	b.roundBesideFloat(operands)
-	b.coerceToLocalTime(operands)
+	b.alignCompared(operands)
 	t := b.supertype(operands)
 	for i := range operands {
 		if err := b.coerce(&operands[i], t); err != nil {
@@ -197,6 +198,9 @@ func (b *binder) coerceText(o *operand, s string, kind schema.Kind) error {
 			noteCutDate(b, o.X, v)
 		}
 	default:
+		if err := b.refuseRepeatedTime(*o, s); err != nil {
+			return err
+		}
 		v, err = b.readInstant(s)
 		noteInstant(b, o.X, s, v)
 	}

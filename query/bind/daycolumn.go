@@ -21,7 +21,10 @@ func (b *binder) asDay(x ast.Expr, e plan.Expr) plan.Expr {
 	if e.Type().Kind != schema.KindTimestamp || plan.Nothing(e) || !unnest.TruncatesToDays(x) || b.postgres() {
 		return e
 	}
-	return dateOfMidnight(e, b.zone)
+	if b.isReading(e) {
+		return b.typed(b.dayOfClock(b.held(e)), midnightDay)
+	}
+	return b.typed(dateOfMidnight(e, b.zone), truncatedDay)
 }
 
 func dateOfMidnight(e plan.Expr, zone *calendar.Zone) plan.Expr {

@@ -53,7 +53,7 @@ func (b *binder) typed(e plan.Expr, t plan.SQLType) plan.Expr {
 
 // noteType records the SQL type of a new, unshared node.
 func (b *binder) noteType(e plan.Expr, t plan.SQLType) {
-	if !b.postgres() && trackedType(b, t) == plainType {
+	if !b.postgres() && trackedType(b, t) == plainType && !hasInferredType(b, e) {
 		return
 	}
 	if b.sqlTypes == nil {
@@ -64,12 +64,19 @@ func (b *binder) noteType(e plan.Expr, t plan.SQLType) {
 
 // sqlType returns the recorded SQL type of an expression, or infers it from the operands.
 func (b *binder) sqlType(e plan.Expr) plan.SQLType {
-	if !b.postgres() {
-		return trackedType(b, b.sqlTypes[e])
+	t, ok := b.sqlTypes[e]
+	if !ok && (b.postgres() || hasInferredType(b, e)) {
+		t = b.inferredType(e)
 	}
-	if t, ok := b.sqlTypes[e]; ok {
-		return t
-	}
+	return trackedType(b, t)
+}
+
+// hasInferredType reports whether Muster's dialect may give an expression the SQL type of its operands.
+func hasInferredType(b *binder, e plan.Expr) bool {
+	return len(b.sqlTypes) > 0 && (typing.IsTime(e) || e.Type().Kind == schema.KindDuration)
+}
+
+func (b *binder) inferredType(e plan.Expr) plan.SQLType {
 	switch e := e.(type) {
 	case *plan.Const:
 		if e.Value.Kind == schema.KindInt && e.Value.I == int64(int32(e.Value.I)) {
@@ -115,11 +122,18 @@ func (b *binder) commonType(t plan.Type, values ...plan.Expr) plan.SQLType {
 			types = append(types, own)
 		}
 	}
+	for _, own := range contagiousTypes {
+		if t.Kind != schema.KindTimestamp && slices.Contains(types, own) {
+			return own
+		}
+	}
 	switch {
 	case slices.Contains(types, plan.SQLReal) && !slices.Contains(types, plainType):
 		return plan.SQLReal
 	case len(types) == 0, t.Kind == schema.KindFloat, t.Kind == schema.KindDecimal:
 		return plainType
+	case slices.Contains(types, partsOfDays) && !slices.Contains(types, plainType):
+		return partsOfDays
 	case t.Kind == schema.KindText: // text and varchar convert to each other, so the first one stays
 		return types[0]
 	case slices.Contains(types, plan.SQLNumeric):
@@ -144,6 +158,7 @@ func (b *binder) isInteger(e plan.Expr) bool {
 
 // column returns a result column with its SQL type.
 func (b *binder) column(name string, e plan.Expr) plan.Item {
+	e = b.held(e)
 	t := b.sqlType(e)
 	if t == anyType || t == wholeDays || t == mixedScale {
 		t = plainType
@@ -158,6 +173,10 @@ func (b *binder) column(name string, e plan.Expr) plan.Item {
 // printed returns a column as the statement's answer has it. PostgreSQL divides to at least 16 digits. A DECIMAL would keep only six
 // decimals, so in that dialect a FLOAT carries a quotient.
 func printed(b *binder, item plan.Item) plan.Item {
+	if b.stores && item.SQLType == plan.SQLTimestamp {
+		item.X = b.instantOfClock(item.X, b.zone)
+		item.SQLType = plainType
+	}
 	if b.postgres() && item.X.Type().IsFraction() {
 		item.X = asFloat(item.X)
 		item.SQLType = plan.SQLNumeric
@@ -207,6 +226,9 @@ func numericLiteral(b *binder, float *plan.Const) plan.Expr {
 // literal binds a literal; sign is "-" before a number.
 func (b *binder) literal(x *ast.Literal, sign string) (plan.Expr, error) {
 	e, err := typing.Literal(x, sign)
+	if err == nil && x.Interval {
+		b.markInterval(e, isOfDays(x))
+	}
 	if err != nil || x.Kind != ast.LitFloat || !b.postgres() {
 		return e, err
 	}
@@ -236,7 +258,12 @@ func (b *binder) typedAggregate(result plan.Expr, name string, distinct bool, ar
 	own := b.sqlType(arg)
 	kind := arg.Type().Kind
 	switch {
-	case !b.postgres(), distinct, name == "count", name == "distinct":
+	case distinct, name == "count", name == "distinct":
+	case own == daysApart && name == "avg":
+		b.noteType(result, partsOfDays)
+	case (own == plan.SQLTimestamp || isOwnType(own)) && kind == result.Type().Kind:
+		b.noteType(result, own)
+	case !b.postgres():
 	case result.Type().Kind == schema.KindFloat && (kind != schema.KindFloat || own == plan.SQLNumeric):
 		return asNumeric(result)
 	case own == plan.SQLReal && name == "sum":

@@ -28,6 +28,7 @@ func (b *binder) arrayAgg(x *ast.Call) (t plan.OrderedTotal, _ error) {
 	if err != nil {
 		return t, err
 	}
+	b.toDayCount(&value)
 	kind := value.E.Type().Kind
 	if elementTypes[kind] == "" {
 		return t, notInDialect(x.At, "arrays of this type: %s", value.Describe())
@@ -39,8 +40,8 @@ func (b *binder) arrayAgg(x *ast.Call) (t plan.OrderedTotal, _ error) {
 	if kind == schema.KindBool { // t and f
 		text = callOf(plan.FnSubstring, textType, text, intConst(1), intConst(1))
 	}
-	t, err = b.withAggregateOrder(x, plan.OrderedTotal{Fn: plan.ArrayAgg, X: value.E, Argument: intConst(0), Distinct: x.Distinct})
-	element := cmp.Or(string(b.column("", value.E).SQLType), elementTypes[kind])
+	t, err = b.withAggregateOrder(x, plan.OrderedTotal{Fn: plan.ArrayAgg, X: b.held(value.E), Argument: intConst(0), Distinct: x.Distinct})
+	element := cmp.Or(string(b.column("", b.withoutOwnType(value.E)).SQLType), elementTypes[kind])
 	t.X = b.typed(text, plan.SQLArray(element))
 	return t, err
 }

@@ -44,7 +44,7 @@ func init() {
 		"extract":    {2, 2, 0, nil}, // see postgresCall
 		"date_part":  {2, 2, 0, nil},
 		"date_trunc": {2, 3, 0, (*binder).postgresDateTrunc},
-		"timezone":   {2, 2, 0, (*binder).postgresZone},
+		"timezone":   {2, 2, 0, (*binder).atTimeZone},
 		"to_char":    {2, 2, 0, (*binder).postgresToChar},
 		"to_date":    {2, 2, 1, (*binder).postgresToDate},
 		"date_bin":   {3, 3, 1, (*binder).postgresDateBin},
@@ -127,7 +127,11 @@ func (b *binder) postgresCall(x *ast.Call, f postgresFunction) (plan.Expr, error
 		return nil, notInDialect(x.At, "%s with %d arguments", x.Fn.Name, n)
 	}
 	if f.bind == nil { // its argument may be age(…), which is no value by itself
-		return b.postgresExtract(x)
+		e, err := b.postgresExtract(x)
+		if err != nil {
+			return nil, err
+		}
+		return b.withoutPlaceholderAge(x, e)
 	}
 	args, err := b.operands(x.Args)
 	if err == nil {
@@ -182,7 +186,7 @@ func (b *binder) postgresCast(x *ast.TryCast, o operand) (e plan.Expr, err error
 		own = plan.SQLJSON
 		e, err = castToTextType(x, o)
 	case ast.TypeLocalTimestamp:
-		return b.asLocalTimestamp(x, o)
+		return b.castToReading(x, o)
 	case "TEXT":
 		noteText(b, o)
 		e, err = b.postgresText(o)
@@ -197,7 +201,6 @@ func (b *binder) postgresCast(x *ast.TryCast, o operand) (e plan.Expr, err error
 		own = map[string]plan.SQLType{ast.TypeInt2: plan.SQLInt2, ast.TypeInt4: plan.SQLInt4}[x.Type.Name]
 		if o.E.Type().Kind == schema.KindFloat {
 			notePortable(b, x, portableInteger)
-			o.E = plan.NamedRoundEven.Call(floatType, o.E)
 		}
 		e, err = b.strictCast(castAs(x, "INT"), unquoted(o))
 	case "DECIMAL":
@@ -213,9 +216,6 @@ func (b *binder) postgresCast(x *ast.TryCast, o operand) (e plan.Expr, err error
 		}
 		e, err = b.strictCast(x, o)
 	default:
-		if x.Type.Name == "DATE" && b.isRezoned(o.E) {
-			return b.dayOfClock(b.wallClock(o.E)), nil
-		}
 		e, err = b.strictCast(x, o)
 	}
 	if err != nil {

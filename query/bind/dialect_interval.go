@@ -53,6 +53,9 @@ func isInterval(x ast.Expr, levels int) bool {
 
 const intervalLevels = 8
 
+// IsWrittenInterval reports whether an expression consists of make_interval or of casts to INTERVAL, and so is no mere duration.
+func IsWrittenInterval(x ast.Expr) bool { return isInterval(x, intervalLevels) }
+
 // asMultiple returns (n || ' days')::interval as n * INTERVAL '1 days', and nil for any other cast.
 func asMultiple(x *ast.TryCast) *ast.Binary {
 	joined := ast.CallOf(ast.Bare(x.X), "textcat", "concat")
@@ -185,6 +188,9 @@ func (b *binder) intervalAsDuration(text string, at ast.Span) (plan.Expr, error)
 	c, ok := plan.AsConst(out)
 	if ok && c.Value.I/calendar.Day == length.days.(*plan.Const).Value.I {
 		b.noteType(out, wholeDays)
+	}
+	if b.isWrittenNow() { // a stored text may add it to a time as 24 hours
+		b.markInterval(out, !isZero(length.days))
 	}
 	return out, nil
 }

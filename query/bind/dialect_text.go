@@ -30,8 +30,10 @@ func (b *binder) postgresText(o operand) (plan.Expr, error) {
 		return plan.NamedRealText.Call(textType, o.E), nil
 	case t.Kind == schema.KindFloat:
 		return plan.NamedFloatText.Call(textType, o.E), nil
+	case b.isReading(o.E):
+		return textOfClock(b.held(o.E)), nil
 	case t.Kind == schema.KindTimestamp:
-		return plan.NamedInstantText.Call(textType, o.E, boolConst(!b.isLocal(o.E))), nil
+		return plan.NamedInstantText.Call(textType, o.E, boolConst(true)), nil
 	case t.Kind == schema.KindDecimal && (t.Quotient || b.sqlType(o.E) == mixedScale):
 		return nil, notInDialect(o.X.Span(), "the text of a numeric whose number of decimals varies").WithHint("round it first, as in round(x, 2)")
 	case t.Kind == schema.KindDecimal: // the inner cast gives each value all the decimals of its type
@@ -65,7 +67,17 @@ func (b *binder) postgresConcat(x *ast.Call, args []operand) (plan.Expr, error) 
 	var constant strings.Builder
 	constants := 0
 	for _, o := range args {
+		if b.isWrittenNow() {
+			b.toDayCount(&o)
+		}
+		o.E = b.withRoundedDecimals(o.E)
+		if err := b.refuseMidnightDay(o); err != nil {
+			return nil, err
+		}
 		e, err := b.postgresText(o)
+		if err != nil && !b.postgres() && b.countsDays(o.E) { // of a stored text
+			e, err = b.asText(o.E), nil
+		}
 		if err != nil && !b.postgres() { // Muster has texts for more values, such as quotients
 			err = b.concatArgument(x, &o)
 			e = o.E

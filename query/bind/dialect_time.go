@@ -8,28 +8,18 @@ import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
-	"github.com/musterdb/muster/query/period"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/typing"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// This file binds PostgreSQL's date and time operations.
-//
-// A timestamp without time zone is represented as the instant with that local time in the base's zone, the later one if
-// there are two. It then compares with instants, and yields its day and hour, as they do. Arithmetic uses its wall clock
-// form instead: the TIMESTAMP that reads the same in UTC.
+// This file binds PostgreSQL's date and time operations. reading.go explains how a timestamp without time zone is held.
 
 var (
 	dateType      = plan.Of(schema.KindDate)
 	timestampType = plan.Of(schema.KindTimestamp)
 )
-
-// isLocal reports whether a time is a DATE, or a timestamp without time zone.
-func (b *binder) isLocal(e plan.Expr) bool {
-	return e.Type().Kind == schema.KindDate || b.sqlType(e) == plan.SQLTimestamp
-}
 
 // knownTime returns the value of a time that is a constant.
 func knownTime(e plan.Expr) (int64, bool) {
@@ -53,16 +43,15 @@ func (b *binder) instantOf(e plan.Expr) plan.Expr {
 
 // rezoned returns the instant whose local time in the zone to equals that of t in from. It folds constants and fixed
 // offsets.
-func (b *binder) rezoned(t plan.Expr, from, to *calendar.Zone, mustExist bool) plan.Expr {
+func (b *binder) rezoned(t plan.Expr, from, to *calendar.Zone) plan.Expr {
 	if ms, ok := knownTime(t); ok {
-		if out, exists := to.LaterInstant(from.Local(ms)); exists || !mustExist {
-			return plan.IntConst(schema.KindTimestamp, out)
-		}
+		out, _ := to.LaterInstant(from.Local(ms))
+		return plan.IntConst(schema.KindTimestamp, out)
 	}
 	if from.Fixed() && to.Fixed() {
 		return b.later(t, intConst(from.Offset(0)-to.Offset(0)), 1)
 	}
-	return plan.NamedRezone.Call(timestampType, t, plan.TextConst(from.Name()), plan.TextConst(to.Name()), boolConst(mustExist))
+	return plan.NamedRezone.Call(timestampType, t, plan.TextConst(from.Name()), plan.TextConst(to.Name()), boolConst(false))
 }
 
 func boolConst(truth bool) *plan.Const {
@@ -80,60 +69,9 @@ func (b *binder) later(t, n plan.Expr, unitMS int64) plan.Expr {
 	return b.calculate(t, plan.Add, b.durationOf(n, unitMS))
 }
 
-// wallClock returns a time's wall clock form in the base's zone.
-func (b *binder) wallClock(t plan.Expr) plan.Expr {
-	if t.Type().Kind == schema.KindDate {
-		sinceEpoch := b.calculate(t, plan.Sub, plan.IntConst(schema.KindDate, 0))
-		if day, ok := knownTime(t); ok {
-			sinceEpoch = plan.IntConst(schema.KindDuration, day*calendar.Day)
-		}
-		return b.calculate(plan.IntConst(schema.KindTimestamp, 0), plan.Add, sinceEpoch)
-	}
-	if instant, zone := b.shownAt(t); instant != nil {
-		return b.rezoned(instant, zone, calendar.UTC, false)
-	}
-	return b.rezoned(t, b.zone, calendar.UTC, false)
-}
-
-// shownAt unwraps a result of localTimestamp into its instant and zone, or returns nil. Computing from these avoids failing
-// on a local time that the base's zone skips.
-func (b *binder) shownAt(t plan.Expr) (instant plan.Expr, zone *calendar.Zone) {
-	call, ok := t.(*plan.Call)
-	if !ok || b.sqlType(t) != plan.SQLTimestamp {
-		return nil, nil
-	}
-	name, args := call.Named()
-	if name != plan.NamedRezone || args[3].(*plan.Const).Value.I == 0 {
-		return nil, nil
-	}
-	zone, err := calendar.OfBase(args[1].(*plan.Const).Value.S)
-	if err != nil {
-		return nil, nil
-	}
-	return args[0], zone
-}
-
-// isRezoned reports whether shownAt can unwrap t.
-func (b *binder) isRezoned(t plan.Expr) bool {
-	instant, _ := b.shownAt(t)
-	return instant != nil
-}
-
-// dayOfClock returns the DATE of a wall clock form.
-func (b *binder) dayOfClock(clock plan.Expr) plan.Expr {
-	sinceEpoch := b.calculate(clock, plan.Sub, plan.IntConst(schema.KindTimestamp, 0))
-	days := b.durationOf(callOf(plan.FnFloor, intType, b.unitsOf(sinceEpoch, calendar.Day)), calendar.Day)
-	return &plan.Arith{Op: plan.Add, X: plan.IntConst(schema.KindDate, 0), Y: days, T: dateType}
-}
-
 // isDayOrLonger reports whether the periods of a unit of date_trunc begin at a midnight.
 func isDayOrLonger(unit string) bool {
 	return slices.Contains([]string{"day", "week", "month", "quarter", "year"}, strings.ToLower(unit))
-}
-
-// localTimestamp returns the timestamp without time zone that the clocks of a zone show at an instant.
-func (b *binder) localTimestamp(t plan.Expr, zone *calendar.Zone) plan.Expr {
-	return b.typed(b.rezoned(t, zone, b.zone, true), plan.SQLTimestamp)
 }
 
 // addInterval adds an interval to an instant, using the calendar of a zone.
@@ -157,13 +95,13 @@ func (b *binder) addInterval(t plan.Expr, zone *calendar.Zone, length interval) 
 func (b *binder) byInterval(x *ast.Binary, when operand, length interval) (plan.Expr, error) {
 	noteInterval(b, x, when, length)
 	if day := comparedDay(b, x.Op, when.E, length); day != nil {
-		return b.typed(b.instantOf(day), plan.SQLTimestamp), nil
+		return b.instantOf(day), nil
 	}
 	if x.Op == ast.OpSub {
 		length = b.intervalTimes(length, intConst(-1))
 	}
 	if b.isLocal(when.E) {
-		return b.localTimestamp(b.addInterval(b.wallClock(when.E), calendar.UTC, length), calendar.UTC), nil
+		return b.asClock(b.addInterval(b.wallClock(when.E), calendar.UTC, length)), nil
 	}
 	return b.addInterval(when.E, b.zone, length), nil
 }
@@ -173,9 +111,9 @@ func (b *binder) timeArith(x *ast.Binary, l, r operand) (plan.Expr, error) {
 	if x.Op == ast.OpAdd && !typing.IsTime(l.E) {
 		l, r = r, l
 	}
-	if x.Op == ast.OpSub {
+	if x.Op == ast.OpSub && r.E.Type().Kind != schema.KindDuration {
 		sides := []operand{l, r}
-		b.coerceToLocalTime(sides)
+		b.alignReadings(sides)
 		l, r = sides[0], sides[1]
 	}
 	if x.Op == ast.OpSub && typing.IsText(l.E) {
@@ -225,8 +163,8 @@ func (b *binder) plusDuration(x *ast.Binary, when, duration operand) (plan.Expr,
 	ms := b.millisecondsOf(duration.E)
 	length := interval{intConst(0), intConst(0), ms}
 	switch {
-	case hasDurationLiteral(duration.X): // 30d is Muster's syntax, and keeps its meaning
-		return b.typed(b.calculate(when.E, arithOp(x.Op), duration.E), b.sqlType(when.E)), nil
+	case hasDurationLiteral(duration.X) && !b.isReading(when.E): // 30d is Muster's syntax, and keeps its meaning
+		return b.calculate(when.E, arithOp(x.Op), duration.E), nil
 	case b.isLocal(when.E) || b.zone.Fixed(): // every day has 24 hours
 	case b.sqlType(duration.E) == wholeDays:
 		length.days = b.wholeQuotient(ms, intConst(calendar.Day))
@@ -250,27 +188,6 @@ func hasDurationLiteral(x ast.Expr) (found bool) {
 	return found
 }
 
-// coerceToLocalTime reads text literals as timestamps without time zone, if that is the common type of the values.
-func (b *binder) coerceToLocalTime(values []operand) {
-	hasLocal := false
-	for _, o := range values {
-		own := b.sqlType(o.E)
-		if o.E.Type().Kind == schema.KindTimestamp && own == plainType {
-			return
-		}
-		hasLocal = hasLocal || own == plan.SQLTimestamp
-	}
-	for i, o := range values {
-		if !hasLocal || !typing.IsText(o.E) {
-			continue
-		}
-		// An invalid text is left alone, and reported when it is coerced.
-		if local, err := b.localTimestampOfText(o); err == nil {
-			values[i].E = local
-		}
-	}
-}
-
 // readInstant parses a TIMESTAMP. For an ambiguous local time, PostgreSQL takes the later instant.
 func (b *binder) readInstant(text string) (ms int64, err error) {
 	if b.postgres() {
@@ -278,32 +195,6 @@ func (b *binder) readInstant(text string) (ms int64, err error) {
 	}
 	ms, _, err = b.zone.ParseInstant(text)
 	return ms, err
-}
-
-// localTimestampOfText reads a constant text as a timestamp without time zone, which ignores the zone in it.
-func (b *binder) localTimestampOfText(o operand) (plan.Expr, error) {
-	text := o.E.(*plan.Const).Value.S
-	day, ofDay, _, err := calendar.ParseWallClock(text)
-	if err != nil {
-		return nil, period.NoDate(o.X.Span(), text, err)
-	}
-	return b.localTimestamp(plan.IntConst(schema.KindTimestamp, day*calendar.Day+ofDay), calendar.UTC), nil
-}
-
-// asLocalTimestamp binds a cast to timestamp without time zone.
-func (b *binder) asLocalTimestamp(x *ast.TryCast, o operand) (plan.Expr, error) {
-	if typing.IsText(o.E) {
-		return b.localTimestampOfText(o)
-	}
-	noteLocalTime(b, x, o.E)
-	if b.isLocal(o.E) {
-		return b.typed(b.instantOf(o.E), plan.SQLTimestamp), nil
-	}
-	e, err := b.strictCast(castAs(x, "TIMESTAMP"), o)
-	if err != nil {
-		return nil, err
-	}
-	return b.localTimestamp(e, b.zone), nil
 }
 
 // timeArgument checks that an argument is a time.
@@ -338,45 +229,14 @@ func zoneArgument(x *ast.Call, o operand) (*calendar.Zone, error) {
 	return zone, nil
 }
 
-// postgresZone binds x AT TIME ZONE zone, which makes a timestamp with a zone of one without, and the other way around.
-func (b *binder) postgresZone(x *ast.Call, args []operand) (plan.Expr, error) {
-	zone, err := zoneArgument(x, args[0])
-	if err == nil {
-		err = timeArgument(x, args[1])
-	}
-	if err != nil {
-		return nil, err
-	}
-	if b.isRezoned(args[1].E) {
-		return b.typed(b.rezoned(b.wallClock(args[1].E), calendar.UTC, zone, false), plainType), nil
-	}
-	if b.sqlType(args[1].E) == plan.SQLTimestamp {
-		return b.typed(b.rezoned(args[1].E, b.zone, zone, false), plainType), nil
-	}
-	if mayLackZone(args[1].X) {
-		b.warn(x.At, zonedTimestamp)
-	}
-	return b.localTimestamp(b.instantOf(args[1].E), zone), nil
-}
-
 func (b *binder) postgresDateTrunc(x *ast.Call, args []operand) (plan.Expr, error) {
 	if len(args) == 3 {
 		return b.truncatedInZone(x, args)
 	}
-	own := plainType
-	if b.sqlType(args[1].E) == plan.SQLTimestamp {
-		own = plan.SQLTimestamp
-	} else if typing.IsTime(args[1].E) {
+	if typing.IsTime(args[1].E) {
 		args[1].E = b.instantOf(args[1].E)
 	}
-	if unit, err := fixedText(x, args[0]); err == nil && isDayOrLonger(unit) && b.isRezoned(args[1].E) {
-		args[1].E = b.instantOf(b.dayOfClock(b.wallClock(args[1].E)))
-	}
-	e, err := b.musterCall(x, args)
-	if err != nil {
-		return nil, err
-	}
-	return b.typed(e, own), nil
+	return b.musterCall(x, args)
 }
 
 // truncatedInZone binds date_trunc(unit, x, zone) for days and longer units, whose beginning is a midnight of that zone.
@@ -395,9 +255,9 @@ func (b *binder) truncatedInZone(x *ast.Call, args []operand) (plan.Expr, error)
 	if !isDayOrLonger(unit) {
 		return nil, notInDialect(x.At, "date_trunc to this unit in a zone of its own").WithHint("the units are day, week, month, quarter and year")
 	}
-	day := b.dayOfClock(b.rezoned(b.instantOf(args[1].E), zone, calendar.UTC, false))
+	day := b.dayOfClock(b.rezoned(b.instantOf(args[1].E), zone, calendar.UTC))
 	first := callOf(plan.FnDateTrunc, dateType, plan.TextConst(strings.ToLower(unit)), day)
-	return b.rezoned(b.wallClock(first), calendar.UTC, zone, false), nil
+	return b.instantOfClock(b.wallClock(first), zone), nil
 }
 
 // isoDay is the one form of a text that to_date takes.
@@ -430,7 +290,7 @@ func (b *binder) postgresToChar(x *ast.Call, args []operand) (plan.Expr, error) 
 			WithHint("the fields are YYYY, YY, IYYY, Q, MM, Month, Mon, IW, WW, W, DDD, DD, D, ID, Day, Dy, HH24, HH12, AM, MI, SS, MS and US; other letters stand in double quotes")
 	}
 	t := args[0].E
-	if fields.OfDay() && t.Type().Kind == schema.KindTimestamp && !b.isRezoned(t) { // date_trunc lets GROUP BY format each day only once
+	if fields.OfDay() && !b.isLocal(t) { // date_trunc lets GROUP BY format each day only once
 		t = &plan.Cast{X: callOf(plan.FnDateTrunc, timestampType, plan.TextConst("day"), t), T: dateType}
 	}
 	return plan.NamedToChar.Call(textType, b.wallClock(t), args[1].E), nil
@@ -535,7 +395,7 @@ func (b *binder) fieldOfTime(field string, t plan.Expr) plan.Expr {
 		return b.unitsOf(b.calculate(t, plan.Sub, beginOf(unit, t)), unitMS)
 	}
 	floor := func(e plan.Expr) plan.Expr { return callOf(plan.FnFloor, intType, e) }
-	if b.isRezoned(t) && field != "epoch" {
+	if b.isReading(t) && field != "epoch" {
 		clock := b.wallClock(t)
 		t = b.dayOfClock(clock)
 		if field == "hour" || field == "minute" || field == "second" {

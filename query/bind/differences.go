@@ -17,15 +17,12 @@ import (
 type difference struct{ what, instead string }
 
 var (
-	wholeDivision  = difference{"an INT divided by an INT keeps its decimals: 31 / 10 is 3.1", "write floor(a / b) for a whole number"}
-	likeBackslash  = difference{"a backslash in the pattern of LIKE stands for itself", `write ESCAPE '\' after the pattern`}
-	datesApart     = difference{"one DATE minus another is a duration, not a whole number", "write floor((a - b) / 1d) for that"}
-	nullsLast      = difference{"nulls come last, also with DESC", "write NULLS LAST or NULLS FIRST"}
-	halvesAway     = difference{"a FLOAT is rounded half away from zero, not to the even number", "write round(x, 0) if that is meant"}
-	fromTheEnd     = difference{"substring counts a negative position from the end", "write right(x, n) if that is meant"}
-	bracesInSet    = difference{"a text in braces is one value of the SET, not an array", "write ARRAY['a', 'b']"}
-	zonedTimestamp = difference{"a TIMESTAMP is an instant, so AT TIME ZONE gives its local time in that zone", "write the offset into a text, as in '2026-04-01 10:00+09'"}
-	isoText        = difference{"a TIMESTAMP becomes a text as 2026-04-01T10:00:00+02:00", "write to_char(x, 'YYYY-MM-DD HH24:MI') for another form"}
+	wholeDivision = difference{"an INT divided by an INT keeps its decimals: 31 / 10 is 3.1", "write floor(a / b) for a whole number"}
+	likeBackslash = difference{"a backslash in the pattern of LIKE stands for itself", `write ESCAPE '\' after the pattern`}
+	nullsLast     = difference{"nulls come last, also with DESC", "write NULLS LAST or NULLS FIRST"}
+	halvesAway    = difference{"a FLOAT is rounded half away from zero, not to the even number", "write round(x, 0) if that is meant"}
+	fromTheEnd    = difference{"substring counts a negative position from the end", "write right(x, n) if that is meant"}
+	bracesInSet   = difference{"a text in braces is one value of the SET, not an array", "write ARRAY['a', 'b']"}
 )
 
 // warns reports whether differences should be reported for the current expression.
@@ -45,9 +42,6 @@ func (b *binder) likePostgres(at ast.Span, d difference) bool {
 	return b.postgres()
 }
 
-// IsOfDateDifference reports whether a warning of Options.Differs is that one DATE minus another is a duration.
-func IsOfDateDifference(w diag.Warning) bool { return w.Msg == datesApart.what }
-
 // IsOfIntegerDivision reports whether a warning of Options.Differs is that a quotient of integers keeps its decimals.
 func IsOfIntegerDivision(w diag.Warning) bool { return w.Msg == wholeDivision.what }
 
@@ -60,11 +54,8 @@ func (b *binder) warnOfArith(x *ast.Binary, l, r operand) {
 		return
 	}
 	left, right := l.E.Type().Kind, r.E.Type().Kind
-	switch {
-	case x.Op == ast.OpDiv && left == schema.KindInt && right == schema.KindInt && x != b.floored:
+	if x.Op == ast.OpDiv && left == schema.KindInt && right == schema.KindInt && x != b.floored {
 		b.warn(x.Span(), wholeDivision)
-	case x.Op == ast.OpSub && left == schema.KindDate && right == schema.KindDate:
-		b.warn(x.Span(), datesApart)
 	}
 }
 
@@ -96,11 +87,6 @@ func (b *binder) warnOfCall(x *ast.Call, fn plan.Fn, args []operand) {
 	if !b.warns() || x.Fn.At == x.At {
 		return
 	}
-	for _, arg := range args {
-		if fn == plan.FnConcat && arg.E.Type().Kind == schema.KindTimestamp {
-			b.warn(arg.X.Span(), isoText)
-		}
-	}
 	switch {
 	case fn == plan.FnRound && len(args) == 1 && args[0].E.Type().Kind == schema.KindFloat:
 		b.warn(x.At, halvesAway)
@@ -108,17 +94,6 @@ func (b *binder) warnOfCall(x *ast.Call, fn plan.Fn, args []operand) {
 		if from, ok := plan.AsConst(args[1].E); ok && from.Value.I < 0 {
 			b.warn(x.At, fromTheEnd)
 		}
-	}
-}
-
-// warnOfCast warns of differences in an explicit CAST.
-func (b *binder) warnOfCast(x *ast.TryCast, from schema.Kind) {
-	switch {
-	case x.Type.At == x.At:
-	case from == schema.KindFloat && x.Type.Name == "INT":
-		b.warn(x.At, halvesAway)
-	case from == schema.KindTimestamp && x.Type.Name == "TEXT":
-		b.warn(x.At, isoText)
 	}
 }
 

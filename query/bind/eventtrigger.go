@@ -161,6 +161,7 @@ func (t *EventTrigger) FieldsAndCondition(text string, sch *schema.Schema, opt O
 // bindEventFields binds a statement that has the fields and the WHERE of a trigger.
 func bindEventFields(on *ast.TriggerEvent, text string, sch *schema.Schema, opt Options) (*plan.Query, error) {
 	opt.PastRetention = true
+	opt.Stores = true
 	s := selectOver(on, ast.Item{Star: true})
 	s.Where = on.Where
 	if text != "" {

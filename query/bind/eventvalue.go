@@ -119,6 +119,7 @@ func (b *binder) eventValue(x *ast.Aggregate, sel *ast.Selector, types []*schema
 		if e.Type().Kind == schema.KindNull {
 			return diag.New(diag.Type, x.Arg.Span(), "NULL has no type, so there is no %s of it", x.Fn.Name).WithHint("leave it out")
 		}
+		e = b.held(e)
 		out.Prop, _ = e.(*plan.Prop)
 		if out.Prop == nil {
 			out.Arg = valueOfEvent(b, e)

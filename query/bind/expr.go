@@ -57,8 +57,9 @@ func (b *binder) expr(x ast.Expr) (e plan.Expr, err error) {
 	defer func() {
 		b.depth--
 		if err == nil {
-			e = trackDay(b, x, e)
+			e = trackDay(b, x, hideClock(b, e))
 			b.keys.propagate(e, b.scope.group)
+			followCastNumeric(b, e)
 		} else if b.dialect == ast.Muster {
 			err = withoutDialect(err)
 		}
@@ -348,11 +349,15 @@ func (b *binder) tryCast(x *ast.TryCast) (plan.Expr, error) {
 	if x.Type.Name == "TIMESTAMP" { // the result no longer stands for a day
 		restoreDate(b, &o)
 	}
-	if x.Strict && (b.postgres() || ast.IsBorrowedType(x.Type.Name) || x.Type.Name == "DATE" && b.isRezoned(o.E)) {
+	if b.isReading(o.E) {
+		if e := b.castOfReading(x, b.held(o.E)); e != nil {
+			return e, nil
+		}
+	}
+	if x.Strict && (b.postgres() || IsBorrowed(x)) {
 		return b.postgresCast(x, o)
 	}
 	if x.Strict {
-		b.warnOfCast(x, o.E.Type().Kind)
 		return b.strictCast(x, o)
 	}
 	t, err := typing.TypeOf(x.Type)

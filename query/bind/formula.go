@@ -37,11 +37,17 @@ func (b *binder) byFormula(x, expansion ast.Expr) (plan.Expr, error) {
 		}
 		expansion = rowFormula(row, quotients)
 		b.rewrites.noteRow(x, quotients)
+		outer := b.comparesRows
+		defer func() { b.comparesRows = outer }()
+		b.comparesRows = true
 	}
 	if err := b.size.countRepeats(x, expansion); err != nil {
 		return nil, err
 	}
 	e, err := b.expr(expansion)
+	if err == nil {
+		return b.withoutPlaceholderAge(x, e)
+	}
 	bindErr, ok := errors.AsType[*diag.Error](err)
 	if !ok || bindErr == b.explained || bindErr.Code == diag.Limit || bindErr.Code == diag.Name {
 		return e, err

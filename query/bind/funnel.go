@@ -129,7 +129,8 @@ func (b *binder) funnelTerm(g *grouping, x ast.Expr) plan.Item {
 		return plan.Item{Name: g.sets.aliases[len(g.sets.aliases)-1], X: g.sets.name}
 	}
 	last := len(g.q.Group) - 1
-	return plan.Item{Name: itemName(ast.Item{X: x}), X: b.asDay(x, &plan.GroupRef{Index: last, T: g.q.Group[last].Type()})}
+	term := b.typed(&plan.GroupRef{Index: last, T: g.q.Group[last].Type()}, b.sqlType(g.q.Group[last]))
+	return b.column(itemName(ast.Item{X: x}), b.asDay(x, term))
 }
 
 // triesEveryAttempt reports whether a funnel must search for each contact's furthest attempt. Unless a step can fail with an early event

@@ -235,12 +235,21 @@ func (b *binder) addTerm(g *grouping, written, x ast.Expr) error {
 	if err := checkGroupable(written, x, e); err != nil {
 		return err
 	}
-	if text := plan.String(e); g.terms[text].ref == nil {
+	e = b.held(e)
+	if text := b.termText(e); g.terms[text].ref == nil {
 		g.add(ast.Bare(x), text, &plan.GroupRef{Index: len(g.q.Group), T: e.Type()})
 		g.q.Group = append(g.q.Group, e)
 		return oneUnnest(g.q.Group, written.Span())
 	}
 	return nil
+}
+
+// termText identifies a term. x AT TIME ZONE 'UTC' has the plan of x, and is another term.
+func (b *binder) termText(e plan.Expr) string {
+	if b.isReading(e) {
+		return "clock " + plan.String(e)
+	}
+	return plan.String(e)
 }
 
 // checkGroupable rejects constants and SETs as GROUP BY terms.
@@ -276,7 +285,8 @@ func (b *binder) matchGroupTerm(x ast.Expr) (plan.Expr, bool, error) {
 	e, err := b.asTerm(x, b.inRow)
 	text := ""
 	if err == nil {
-		text = plan.String(e)
+		e = b.held(e)
+		text = b.termText(e)
 	}
 	g.compared += b.steps - before + len(text)
 	if g.compared > maxCompared {

@@ -101,7 +101,7 @@ func (b *binder) indexOfTerm(g *grouping, s *ast.Select, x ast.Expr) (int, error
 	if len(equal) > 1 && slices.ContainsFunc(equal[1:], func(i ast.Item) bool { return alone.bound[ast.Bare(i.X)] }) {
 		return 0, notInDialect(x.Span(), "grouping sets of a column that the select list has twice").WithHint("select it once")
 	}
-	term := g.terms[plan.String(alone.q.Group[0])]
+	term := g.terms[b.termText(alone.q.Group[0])]
 	return term.ref.Index, checkWidth(len(g.q.Group), "GROUP BY", x.Span())
 }
 

@@ -134,7 +134,12 @@ func (b *binder) starOfValues(q *plan.Query, at diag.Span) error {
 		if err != nil {
 			return err
 		}
-		q.Items = append(q.Items, plan.Item{Name: v.Name, X: e, Value: v.ID})
+		item := plan.Item{Name: v.Name, X: e}
+		if b.isReading(e) {
+			item = b.column(v.Name, e)
+		}
+		item.Value = v.ID
+		q.Items = append(q.Items, item)
 		noteDays(b, e)
 	}
 	return nil

@@ -150,7 +150,7 @@ func (b *binder) arrayElement(x *ast.Call) (t plan.OrderedTotal, _ error) {
 	if err != nil {
 		return t, err
 	}
-	return b.withAggregateOrder(x, plan.OrderedTotal{Fn: plan.NthValue, X: args[0].E, Argument: intConst(place), Distinct: x.Distinct})
+	return b.withAggregateOrder(x, plan.OrderedTotal{Fn: plan.NthValue, X: b.held(args[0].E), Argument: intConst(place), Distinct: x.Distinct})
 }
 
 func (b *binder) percentile(x *ast.Call) (t plan.OrderedTotal, _ error) {
@@ -177,6 +177,7 @@ func (b *binder) percentile(x *ast.Call) (t plan.OrderedTotal, _ error) {
 	if strings.HasSuffix(x.Fn.Name, "_cont") {
 		t.Fn = plan.PercentileCont
 		b.keys.toNumber(&value)
+		b.toDayCount(&value)
 		if value.E.Type().Numeric() {
 			t.X = asFloat(value.E)
 		} else if value.E.Type().Kind != schema.KindDuration {
@@ -194,5 +195,6 @@ func (b *binder) sortKey(x *ast.Call, key ast.Expr) (operand, error) {
 	if err == nil && (plan.Nothing(o.E) || !typing.Ordered(o.E.Type().Kind)) {
 		err = diag.New(diag.Type, key.Span(), "%s needs values with an order; %s", x.Fn.Name, o.Describe())
 	}
+	o.E = b.held(o.E)
 	return o, err
 }

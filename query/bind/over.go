@@ -75,6 +75,9 @@ func (b *binder) over(x *ast.Over) (plan.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
+	if len(args) > 0 {
+		args[0].E = b.held(args[0].E)
+	}
 	if o.Fn == plan.OverSum || o.Fn == plan.OverAvg {
 		b.keys.toNumber(&args[0])
 	}
@@ -207,7 +210,7 @@ func (b *binder) overOrder(x *ast.Over, o *plan.Over) error {
 		if e.Type().Kind == schema.KindSet {
 			return diag.New(diag.Type, term.Span(), "a SET cannot be partitioned by").WithHint("write size(%s)", phrase.Expr(term))
 		}
-		o.Partition = append(o.Partition, e)
+		o.Partition = append(o.Partition, b.held(e))
 	}
 	for _, term := range x.Order {
 		if l, ok := term.X.(*ast.Literal); ok && l.Kind == ast.LitInt {
@@ -223,7 +226,7 @@ func (b *binder) overOrder(x *ast.Over, o *plan.Over) error {
 		if b.nullsFirst(term, e) {
 			o.Order = append(o.Order, plan.OverOrder{X: &plan.IsNull{X: e}, Desc: true})
 		}
-		o.Order = append(o.Order, plan.OverOrder{X: e, Desc: term.Desc})
+		o.Order = append(o.Order, plan.OverOrder{X: b.held(e), Desc: term.Desc})
 	}
 	return nil
 }

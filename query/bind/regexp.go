@@ -34,8 +34,10 @@ func replacesAll(x *ast.Call) bool {
 func (b *binder) regexpReplace(x *ast.Call, args []operand) (plan.Expr, error) {
 	e, err := b.musterCall(x, args[:3])
 	switch {
-	case err != nil, replacesAll(x):
-		return e, err
+	case err != nil:
+		return nil, err
+	case replacesAll(x):
+		return asTrim(e.(*plan.Call)), nil
 	case b.scope.Kind == names.OfFile:
 		return nil, MissingFlagsError(x)
 	}

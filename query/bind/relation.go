@@ -94,6 +94,7 @@ func (r *Relation) Unify(values []typing.Operand, in string) (plan.Type, error) 
 // keys of look-ups.
 func (o Options) SharingTypes() Options {
 	o.sqlTypes = map[plan.Expr]plan.SQLType{}
+	o.clocks = map[plan.Expr]plan.Expr{}
 	o.keys = keyExprs{}
 	o.days = map[plan.Expr]bool{}
 	o.midnights = map[plan.Expr]bool{}
@@ -141,7 +142,7 @@ func (r *Relation) TypeLikeAll(column plan.Expr, values []typing.Operand) {
 }
 
 // Printed returns an item of ForOperators as the statement's answer has it.
-func (r *Relation) Printed(item plan.Item) plan.Item { return printed(r.b, item) }
+func (r *Relation) Printed(item plan.Item) plan.Item { return shownDays(r.b, printed(r.b, item)) }
 
 // Item returns a column as one of the statement's answer.
 func (r *Relation) Item(name string, column plan.Expr) plan.Item { return r.b.column(name, column) }

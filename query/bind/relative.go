@@ -153,6 +153,7 @@ func (b *binder) ranked(x, by, among ast.Expr) (r plan.Ranked, err error) {
 	}()
 	err = b.withScope(b.contactScope(), func() error {
 		r.By, err = b.expr(by)
+		r.By = b.held(r.By)
 		if err != nil || among == nil {
 			return err
 		}

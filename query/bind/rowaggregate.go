@@ -176,6 +176,7 @@ func (b *binder) rowAggregate(x *ast.Aggregate) (plan.Expr, error) {
 	}
 	err := b.withScope(sc, func() (err error) {
 		t.X, err = b.expr(arg)
+		t.X = b.held(t.X)
 		return err
 	})
 	if err != nil {

@@ -206,7 +206,7 @@ func (b *binder) item(q *plan.Query, i ast.Item) (plan.Expr, error) {
 	q.Items = append(q.Items, b.column(itemName(i), b.asDay(i.X, e)))
 	b.markValue(q, i.X)
 	noteDays(b, e)
-	return e, nil
+	return b.held(e), nil
 }
 
 // star expands *. For contacts that is id, created_at, the attributes and the named values. For events it is contact, time,

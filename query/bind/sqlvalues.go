@@ -50,7 +50,7 @@ func (b *binder) nullIf(x *ast.Call, args []operand) (plan.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := &plan.Case{Whens: []plan.When{{Cond: equal, Then: &plan.Const{}}}, Else: args[0].E, T: args[0].E.Type()}
+	out := &plan.Case{Whens: []plan.When{{Cond: equal, Then: &plan.Const{}}}, Else: b.held(args[0].E), T: args[0].E.Type()}
 	return out, b.size.countCopies(x.At, 1, args[0].E)
 }
 
@@ -63,7 +63,7 @@ func (b *binder) epoch(o operand) (plan.Expr, error) {
 		if o.E.Type().Kind == schema.KindDate && b.localTimes() { // a day has no zone, so all days since 1970 have 24 hours
 			origin = plan.IntConst(schema.KindDate, 0)
 		}
-		length = &plan.Arith{Op: plan.Sub, X: o.E, Y: origin, T: plan.Of(schema.KindDuration)}
+		length = &plan.Arith{Op: plan.Sub, X: b.held(o.E), Y: origin, T: plan.Of(schema.KindDuration)}
 	} else if o.E.Type().Kind != schema.KindDuration {
 		return nil, diag.New(diag.Type, o.X.Span(), "epoch takes a DATE, a TIMESTAMP or a DURATION; %s", o.Describe())
 	}
@@ -102,13 +102,16 @@ func (b *binder) strictCast(x *ast.TryCast, o operand) (plan.Expr, error) {
 	if name := x.Type.Name; name == "INT" || name == "DECIMAL" || name == "FLOAT" {
 		b.inDays(&o)
 	}
+	if x.Type.Name == "INT" && o.E.Type().Kind == schema.KindFloat && b.sqlType(o.E) != castNumeric && !b.inMapping() {
+		o.E = plan.NamedRoundEven.Call(floatType, o.E)
+	}
 	from := o.E.Type()
 	written := x.Type
 	if written.Name == "DECIMAL" && len(written.Args) == 0 { // DECIMAL without a scale keeps all decimals
 		if c, ok := plan.AsConst(o.E); ok && from.Kind == schema.KindText {
 			return constantAs(o, c.Value.S, typing.AnyNumber)
 		} else if from.Numeric() {
-			return o.E, nil
+			return b.asCastNumeric(o.E), nil
 		} else if from.Kind == schema.KindBool {
 			written.Name = "INT"
 		}
@@ -121,7 +124,7 @@ func (b *binder) strictCast(x *ast.TryCast, o operand) (plan.Expr, error) {
 	c, constant := plan.AsConst(o.E)
 	switch {
 	case from == to && !isFileText(b, o.E):
-		return o.E, nil
+		return b.withoutOwnType(o.E), nil
 	case !typing.Castable(from.Kind, t.Kind) && (from.Kind != schema.KindBool || !to.Numeric()):
 		return nil, castTypeError(x, o, to)
 	case constant && from.Kind == schema.KindText && typing.Rank(t.Kind) > 0:
@@ -134,7 +137,9 @@ func (b *binder) strictCast(x *ast.TryCast, o operand) (plan.Expr, error) {
 	case b.scope.Kind == names.OfFile && from.Kind == schema.KindText:
 		return &plan.Cast{X: o.E, T: to, Must: true}, nil
 	case t.Kind == schema.KindText:
-		return b.asText(o.E), nil
+		return b.sqlText(o)
+	case from.Kind == schema.KindText && t.Kind == schema.KindTimestamp && b.mayRepeatTimes():
+		return plan.NamedInstant.Call(to, o.E, boolConst(b.postgres())), nil
 	}
 	mayFail := from.Kind == schema.KindText || from.Numeric() && to.Numeric() && t.Kind != schema.KindFloat
 	return &plan.Cast{X: o.E, T: to, Strict: mayFail}, nil
@@ -248,6 +253,9 @@ func castToDays(b *binder, o *operand) bool {
 
 // isDays reports whether a duration is one DATE minus another, a part of that, its abs, or its avg, min or max over rows.
 func (b *binder) isDays(e plan.Expr) bool {
+	if b.countsDays(e) {
+		return true
+	}
 	switch e := e.(type) {
 	case *plan.Arith:
 		return e.Op == plan.Sub && e.X.Type().Kind == schema.KindDate && e.Y.Type().Kind == schema.KindDate || e.Op == plan.Div && b.isDays(e.X)

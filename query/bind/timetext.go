@@ -3,8 +3,11 @@ package bind
 import (
 	"slices"
 
+	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/parse"
+	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/typing"
 	"github.com/musterdb/muster/storage/schema"
@@ -32,7 +35,7 @@ func (b *binder) localTimes() bool {
 	return true
 }
 
-// asText returns a value as a TEXT.
+// asText returns the TEXT that TRY_CAST makes of a value.
 func (b *binder) asText(e plan.Expr) plan.Expr {
 	text := plan.Of(schema.KindText)
 	if e.Type().Kind == schema.KindTimestamp && b.localTimes() {
@@ -79,4 +82,24 @@ func HasOlderTimes(seg *schema.Segment, sch *schema.Schema) bool {
 		return err == nil && needs.LocalTimes
 	}
 	return reliesOnLocalTimes(seg.Text) || slices.ContainsFunc(seg.Parts, func(p schema.Part) bool { return reliesOnLocalTimes(p.Text) })
+}
+
+// refuseRepeatedTime fails for a text whose time the clocks show twice. An assignment or a file means the first, and other databases
+// the second.
+func (b *binder) refuseRepeatedTime(o operand, text string) error {
+	if !b.refusesAmbiguity() {
+		return nil
+	}
+	first, precision, err := b.zone.ParseInstant(text)
+	second, _ := b.zone.ParseLaterInstant(text)
+	if err == nil && precision > calendar.ToDay && first != second {
+		return diag.New(diag.Invalid, o.X.Span(), "the clocks show %s twice, as they are put back", phrase.Text(text)).
+			WithHint("write '%s' for the first time, or '%s' for the second", b.zone.AppendSQL(nil, first, true), b.zone.AppendSQL(nil, second, true))
+	}
+	return nil
+}
+
+// mayRepeatTimes reports whether the cast of a text must look out for a time that the clocks show twice.
+func (b *binder) mayRepeatTimes() bool {
+	return b.isSQL && (b.postgres() || b.refusesAmbiguity()) && !b.zone.Fixed() && !HasOlderDefaults(b.tables)
 }

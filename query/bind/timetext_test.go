@@ -12,7 +12,7 @@ import (
 )
 
 func TestStoredSegmentsKeepTheirTimes(t *testing.T) {
-	for _, text := range []string{"concat(created_at) = 'x'", "CAST(created_at AS TEXT) = 'x'", "epoch(CAST(created_at AS DATE)) = 0"} {
+	for _, text := range []string{"TRY_CAST(created_at AS TEXT) = 'x'", "epoch(CAST(created_at AS DATE)) = 0"} {
 		sch := &schema.Schema{Segments: []schema.Segment{{ID: 1, Name: "older", Text: text}, {ID: 2, Name: "newer", Text: text, LocalTimes: true}}}
 		planOf := func(condition string, of *schema.Segment) string {
 			t.Helper()

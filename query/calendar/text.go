@@ -77,6 +77,12 @@ func ParseWallClock(s string) (day, ofDay int64, p Precision, err error) {
 	return m.day, m.ofDay, m.precision, err
 }
 
+// NamesZone says whether a text is a time with Z, an offset or the name of a zone.
+func NamesZone(s string) bool {
+	m, err := parse(s)
+	return err == nil && (m.zoned || m.zone != nil)
+}
+
 var dayWithOffset = regexp.MustCompile(`^(\d{4}-\d\d-\d\d) [+-][\d:]+$`)
 
 // TrimOffsetOfDay returns the day of 2026-04-01 +02, which is how JDBC sends a date, and any other text as it is.

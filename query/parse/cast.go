@@ -228,7 +228,7 @@ func intervalOf(text string, at diag.Span) (ast.Expr, error) {
 		if months = months || millis[unit] == 0; months && n > 0 {
 			return nil, syntax(at, "months have no fixed length, so an interval has them alone").hint("add the parts one after the other, as in x + 1mo + 2d")
 		}
-		var part ast.Expr = &ast.Literal{Kind: ast.LitDuration, Calendar: unit == "d" || unit == "w", Text: canonical, At: at}
+		var part ast.Expr = &ast.Literal{Kind: ast.LitDuration, Interval: true, Text: canonical, At: at}
 		if sum != nil {
 			part = &ast.Binary{Op: ast.OpAdd, X: sum, Y: part, OpAt: at}
 		}

@@ -206,14 +206,6 @@ func (p *parser) postgresConstant() (ast.Expr, error) {
 	return &ast.TryCast{Strict: true, X: text, Type: ast.TypeName{Name: t.tree, At: start}, At: p.spanSince(start)}, nil
 }
 
-// atTimeZone reads AT TIME ZONE zone after x.
-func (p *parser) atTimeZone(x ast.Expr) (ast.Expr, error) {
-	at := spanOf(p.tok)
-	p.takeWords("AT", "TIME", "ZONE")
-	zone, err := p.factor()
-	return &ast.Call{Fn: ast.Ident{Name: "timezone", At: at}, Args: []ast.Expr{zone, x}, At: p.spanFrom(x)}, err
-}
-
 // trimmed reads the brackets of trim([BOTH | LEADING | TRAILING] [characters] FROM x); nil if they have a list of arguments.
 func (p *parser) trimmed(fn ast.Ident) (ast.Expr, error) {
 	name := map[string]string{"both": "trim", "leading": "ltrim", "trailing": "rtrim"}[strings.ToLower(p.ahead(1).Value)]

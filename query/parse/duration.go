@@ -53,7 +53,7 @@ func (p *parser) duration(what string) (*ast.Literal, error) {
 			return nil, err
 		}
 		if l := literalOf(x, ast.LitDuration); l != nil {
-			l.Calendar = false // the length of a window is fixed
+			l.Interval = false // the length of a window is fixed
 			return l, nil
 		}
 		p.back(at)

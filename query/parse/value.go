@@ -366,6 +366,7 @@ func (p *parser) function() (ast.Expr, error) {
 	x, err = p.behindFunction(x)
 	if err == nil {
 		p.noteFunction(x, written)
+		err = p.chooseDirection(x)
 	}
 	return x, err
 }

@@ -31,8 +31,13 @@ const (
 	NamedFloatText   Named = "float_text"
 	// NamedToChar (clock, format) is a TEXT by a constant calendar.Format.
 	NamedToChar Named = "to_char"
-	// NamedRezone (t, from, to, mustExist) is the instant at which the clocks of one zone show what those of another show at t; see
-	// calendar.Zone.LaterInstant. With mustExist, a time that the zone skips fails the statement.
+	// NamedClock (text) is the clock that a text writes, whatever its zone is. A text that is no time fails the statement.
+	NamedClock Named = "clock"
+	// NamedInstant (text, takesLater) is CAST of a text to TIMESTAMP. A time that the clocks show twice is the later one, or else fails
+	// the statement.
+	NamedInstant Named = "instant"
+	// NamedRezone (t, from, to, FALSE) is the instant at which the clocks of one zone show what those of another show at t; see
+	// calendar.Zone.LaterInstant. The nodes of data format 18 read the last argument.
 	NamedRezone Named = "rezone"
 	// NamedStep (t, zone, months, days) is calendar.Zone.Step.
 	NamedStep Named = "step"
@@ -119,7 +124,7 @@ const (
 	SQLVarchar   SQLType = "varchar"   // of a TEXT
 	SQLName      SQLType = "name"      // of a TEXT
 	SQLJSON      SQLType = "json"      // of a TEXT
-	SQLTimestamp SQLType = "timestamp" // of a TIMESTAMP: what the clocks of the base's zone show then, without a zone
+	SQLTimestamp SQLType = "timestamp" // of a TIMESTAMP that is a clock
 )
 
 // SQLArray returns the type of an array of a type of PostgreSQL's. Its values are TEXTs in PostgreSQL's form, such as {1,NULL,3}.

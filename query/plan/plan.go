@@ -383,7 +383,7 @@ type TotalRef struct {
 type Item struct {
 	Name    string
 	X       Expr
-	SQLType SQLType // in the dialect postgresql, the type in which the column is sent
+	SQLType SQLType // the type in which the column is sent, if that is not the one of its kind
 	// Value identifies the named value that the column selects, or is 0. Masking uses it; shards ignore it.
 	Value schema.SegmentID
 }

@@ -20,7 +20,7 @@ func UsesZone(x Expr) bool {
 	case *Cast, *AddCalendar:
 		return hasInstant
 	case *Call:
-		if name, _ := x.Named(); name == NamedRezone || name == NamedStep { // their zones are arguments
+		if name, _ := x.Named(); name == NamedRezone || name == NamedStep || name == NamedClock { // their zones are arguments
 			return false
 		}
 		if x.Fn != FnCoalesce && x.Fn != FnLeast && x.Fn != FnGreatest {

@@ -40,6 +40,8 @@ func (p *printer) call(x *ast.Call) {
 		}
 		p.WriteString(" FROM ")
 		args = args[1:]
+	case x.Fn.Name == "timezone" && len(args) == 2:
+		args = []ast.Expr{args[0], withInstantsNamed(args[1], ast.CastsBeforeZone(x))}
 	case len(args) > 0 && slices.Contains([]string{"if", "count_if", "bool_or", "bool_and"}, x.Fn.Name) && isBracketedComparison(args[0]):
 		// The tree has brackets around a condition that is an argument, written or not.
 		p.expr(args[0].(*ast.Paren).X, levelOr)
@@ -56,6 +58,22 @@ func (p *printer) call(x *ast.Call) {
 		p.orderBy(x.Order)
 	}
 	p.WriteByte(')')
+}
+
+// withInstantsNamed spells some casts in an expression as TIMESTAMPTZ. A mere TIMESTAMP would not say in which direction a zone converts.
+func withInstantsNamed(x ast.Expr, casts []*ast.TryCast) ast.Expr {
+	if len(casts) == 0 {
+		return x
+	}
+	return ast.Rewrite(x, func(part ast.Expr) ast.Expr {
+		cast, ok := part.(*ast.TryCast)
+		if !ok || !slices.Contains(casts, cast) {
+			return nil
+		}
+		named := *cast
+		named.Type.Name = "TIMESTAMPTZ"
+		return &named
+	})
 }
 
 func (p *printer) orderBy(order []ast.OrderItem) {

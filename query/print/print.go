@@ -8,6 +8,7 @@ package print
 import (
 	"strconv"
 	"strings"
+	"unicode"
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/lex"
@@ -121,13 +122,15 @@ func (p *printer) literal(l *ast.Literal) {
 	}
 }
 
+var intervalUnits = map[string]string{
+	"ms": " millisecond", "s": " second", "m": " minute", "h": " hour", "d": " day", "w": " week", "mo": " month", "q": " quarter", "y": " year",
+}
+
 func numberOrDuration(l *ast.Literal) string {
-	if !l.Calendar {
+	number := strings.TrimRightFunc(l.Text, unicode.IsLetter)
+	unit := intervalUnits[l.Text[len(number):]]
+	if !l.Interval || unit == "" {
 		return l.Text
-	}
-	number, unit := l.Text[:len(l.Text)-1], " day"
-	if strings.HasSuffix(l.Text, "w") {
-		unit = " week"
 	}
 	if number != "1" {
 		unit += "s"

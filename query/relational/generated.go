@@ -128,7 +128,7 @@ func (p *planner) tableFunction(s *ast.Source, env environment) (relation, error
 	last := &LastRound{Round: p.ref(round), Columns: []ColumnID{before}}
 	op := &Recursion{
 		First:   filter(&Project{Input: &SingleRow{}, Assignments: []Assignment{{value, start}}}, notBeyondStop),
-		Next:    filter(&Project{Input: last, Assignments: []Assignment{{value, converted(next.E, t)}}}, notBeyondStop),
+		Next:    filter(&Project{Input: last, Assignments: []Assignment{{value, converted(sc.binder.Held(next.E), t)}}}, notBeyondStop),
 		Columns: []ColumnID{value},
 		Round:   round,
 	}
@@ -148,8 +148,9 @@ func (p *planner) boundsOfSeries(start, stop ast.Expr, after func(ast.Expr) ast.
 			return nil, err
 		}
 	}
-	// PostgreSQL has no series of days, and takes two of them for instants.
-	if p.opt.Dialect == ast.PostgreSQL && bounds[0].E.Type().Kind == schema.KindDate && bounds[1].E.Type().Kind == schema.KindDate {
+	bounds[2].E = sc.binder.WithoutOwnType(bounds[2].E)
+	// PostgreSQL has no series of days, and takes two of them for instants. Muster's dialect does so if the step has a time of day.
+	if (p.opt.Dialect == ast.PostgreSQL || sc.binder.IsReading(bounds[2].E)) && bounds[0].E.Type().Kind == schema.KindDate && bounds[1].E.Type().Kind == schema.KindDate {
 		instant := &ast.TryCast{Strict: true, X: start, Type: ast.TypeName{Name: "TIMESTAMP", At: start.Span()}, At: start.Span()}
 		return p.boundsOfSeries(instant, stop, after, env)
 	}

@@ -128,14 +128,15 @@ func (p *planner) translateStatement(s *ast.Select) (relation, error) {
 	return p.translate(s, environment{})
 }
 
-// roundAnswer gives the quotients of the answer their printed types. It comes after listInputs, since a masked column may be printed.
+// roundAnswer gives the columns of the answer, such as quotients, their printed types. It comes after listInputs, since a masked column may be printed.
 func (p *planner) roundAnswer() {
 	project := &Project{Input: p.Root}
 	for i, item := range p.Answer {
-		if !item.X.Type().Quotient {
+		item = p.binder.Printed(item)
+		if !item.X.Type().Quotient && item.X == p.Answer[i].X {
+			p.Answer[i] = item
 			continue
 		}
-		item = p.binder.Printed(item)
 		id := p.newColumn(item.Name, plan.Type{Type: item.X.Type().Type})
 		project.Assignments = append(project.Assignments, Assignment{id, item.X})
 		item.X = p.ref(id)

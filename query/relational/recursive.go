@@ -59,6 +59,10 @@ func (p *planner) recursionFrom(first relation, c *ast.Compound, inside environm
 		if err != nil {
 			return next, err
 		}
+		if p.binder.IsReading(p.ref(id)) && !p.binder.IsReading(values[0].E) {
+			return next, diag.New(diag.Type, c.At, "column %d begins as a timestamp without time zone, and later rounds make it an instant", i+1).
+				WithHint("cast it to TIMESTAMPTZ before UNION")
+		}
 		// The decimals of a quotient only say how it is printed, so later rounds may have more.
 		if common.Type != own.Type && (!own.IsFraction() || !common.IsFraction()) {
 			return next, diag.New(diag.Type, c.At, "column %d begins as %s, and later rounds make it %s", i+1, own, common).

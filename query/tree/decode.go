@@ -185,7 +185,7 @@ func (d *decoder) wrapped(o map[string]any) (*ast.Literal, error) {
 		}
 	}
 	if text, ok := o["interval"].(string); ok && len(o) == 1 {
-		return &ast.Literal{Kind: ast.LitDuration, Calendar: strings.HasSuffix(text, "d") || strings.HasSuffix(text, "w"), Text: text}, nil
+		return &ast.Literal{Kind: ast.LitDuration, Interval: true, Text: text}, nil
 	}
 	if text, ok := o["number"].(string); ok && len(o) == 1 {
 		return d.number(text)

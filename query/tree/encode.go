@@ -136,7 +136,7 @@ func (e *encoder) literal(l *ast.Literal) {
 		e.text(l.Text)
 	case l.Kind == ast.LitParam:
 		e.expr(&ast.Param{Name: l.Text[1:]})
-	case l.Calendar:
+	case l.Interval:
 		e.object("", func() { e.key("interval"); e.text(l.Text) })
 	case literals[l.Kind] != "":
 		e.object("", func() { e.key(literals[l.Kind]); e.text(l.Text) })

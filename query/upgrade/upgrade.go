@@ -4,13 +4,19 @@
 //	regexp_replace(x, a, b)             regexp_replace(x, a, b, 'g')
 //	e PER k [test] WITHIN 30d           e[time <= now()] PER k [test] WITHIN 30d
 //	IN TOP 1 BY x AMONG a AND b         IN TOP 1 BY x AMONG (a) AND b
+//	CAST(x AS TEXT), concat(x, '!')     TRY_CAST(x AS TEXT), concat(TRY_CAST(x AS TEXT), '!')
+//	CAST(x AS INT)                      CAST(CAST(x AS DECIMAL(0)) AS INT)
+//	trim(x)                             regexp_replace(x, bind.OuterWhiteSpace, '', 'g')
+//	substring(x, n, 2)                  substring(x, CASE WHEN -length(x) > n THEN -length(x) ELSE n END, 2)
+//	timezone(z, x) + 1h                 CAST(timezone(z, x) AS TIMESTAMP) + 1h
+//	timezone(z, CAST(x AS TIMESTAMP))   timezone(z, CAST(x AS TIMESTAMPTZ))
 //
 // Stored texts are canonical, so they have no ||, INTERVAL or SELECT, whose meanings have changed too.
 //
 // Invariants:
 //  1. A result means the same to both releases, so the nodes of a rolling upgrade may exchange it.
 //  2. A result is not rewritten again, so a text may be upgraded whenever it is read.
-//  3. A result has the plan that the old text had, so a live segment goes on without a transition.
+//  3. A result has the values that the old text had, so a live segment goes on without a transition.
 //  4. All other bytes of a text stay.
 package upgrade
 
@@ -42,7 +48,7 @@ func CampaignOption(name string) Form {
 	return Form{"CREATE CAMPAIGN c FOR TRUE WITH (" + name + " = ", "\n)"}
 }
 
-var changedWords = regexp.MustCompile(`\b(least|greatest|regexp_replace)\(| PER | AMONG `)
+var changedWords = regexp.MustCompile(`\b(least|greatest|regexp_replace|concat|concat_ws|trim|substring|timezone)\(| PER | AMONG | AS (INT|TEXT|VARCHAR)\b`)
 
 // MayChange is a cheap test that holds for all texts that Text rewrites, and for its results.
 func MayChange(text string) bool { return changedWords.MatchString(text) }
@@ -59,7 +65,7 @@ func (f Form) Text(text string) string {
 		if err != nil { // a rewrite has passed a limit of the parser, so binding reports it and gives no other result
 			break
 		}
-		e := editor{text: whole}
+		e := editor{text: whole, isMapping: f == Mapping}
 		e.statement(stmt)
 		if len(e.insertions) == 0 {
 			break
@@ -72,12 +78,14 @@ func (f Form) Text(text string) string {
 	return whole[len(f.before) : len(whole)-len(f.after)]
 }
 
+var newWords = regexp.MustCompile(`INTERVAL '|regexp_extract\(|WITHOUT TIME ZONE`)
+
 // IsNew says whether a text that was written today is one that data format 18 refuses, or reads with another meaning.
 func (f Form) IsNew(text string) (isNew bool) {
 	if f.Text(text) != text {
 		return true
 	}
-	if !strings.Contains(text, "INTERVAL '") && !strings.Contains(text, "regexp_extract(") {
+	if !newWords.MatchString(text) {
 		return false
 	}
 	stmt, err := parse.Statement(f.before + text + f.after)
@@ -87,7 +95,8 @@ func (f Form) IsNew(text string) (isNew bool) {
 	for _, root := range ast.Expressions(stmt) {
 		ast.Walk(root, func(x ast.Expr) bool {
 			l, isLiteral := x.(*ast.Literal)
-			isNew = isNew || isLiteral && l.Calendar || ast.CallOf(x, "regexp_extract") != nil
+			cast, isCast := x.(*ast.TryCast)
+			isNew = isNew || isLiteral && l.Interval || isCast && cast.Type.Name == ast.TypeLocalTimestamp || ast.CallOf(x, "regexp_extract") != nil
 			return !isNew
 		})
 	}
@@ -127,17 +136,20 @@ func HasNew(walk func(Rewriter)) (found bool) {
 // editor collects what one round inserts into a text.
 type editor struct {
 	text       string
+	isMapping  bool // whose casts and trim have not changed
 	insertions []insertion
+	agreeing   map[ast.Expr]bool // the operands of nodes of which readingsAgree holds
 	guarded    map[ast.Expr]bool // the calls of least and greatest that need no further guard
 }
 
 type insertion struct {
-	at   int
-	text string
+	at       int
+	text     string
+	replaces int // bytes
 }
 
 func (e *editor) insert(at int, text string) {
-	e.insertions = append(e.insertions, insertion{at, text})
+	e.insertions = append(e.insertions, insertion{at: at, text: text})
 }
 
 func (e *editor) spelling(at ast.Span) string { return e.text[at.Start:at.End] }
@@ -150,13 +162,17 @@ func (e *editor) apply() string {
 	for _, in := range e.insertions {
 		out.WriteString(e.text[done:in.at])
 		out.WriteString(in.text)
-		done = in.at
+		done = in.at + in.replaces
 	}
 	return out.String() + e.text[done:]
 }
 
 func (e *editor) statement(stmt ast.Stmt) {
 	e.guarded = map[ast.Expr]bool{}
+	e.agreeing = map[ast.Expr]bool{}
+	for _, field := range fieldsOf(stmt) { // a field is sent as an instant anyway
+		e.agreeing[ast.Bare(field.X)] = true
+	}
 	for _, root := range ast.Expressions(stmt) {
 		ast.Walk(root, e.expression)
 	}
@@ -164,6 +180,9 @@ func (e *editor) statement(stmt ast.Stmt) {
 
 // expression notes the edits of one node. It returns false if the nodes inside must wait for the next round.
 func (e *editor) expression(x ast.Expr) bool {
+	if !e.zone(x) || !e.substring(x) || !e.isMapping && !e.conversion(x) {
+		return false
+	}
 	switch x := x.(type) {
 	case *ast.Case:
 		if call := bind.GuardedExtreme(x); call != nil {

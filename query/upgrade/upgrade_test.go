@@ -40,6 +40,23 @@ func TestTextsKeepTheirMeaning(t *testing.T) {
 		},
 		{Mapping, "(id = regexp_replace(k, ' ', ''))", "(id = regexp_replace(k, ' ', '', 'g'))"},
 		{CampaignOption("fields"), "(least(a, 1))", `(CASE WHEN a IS NOT NULL THEN least(a, 1) END AS "least(a, 1)")`},
+		{Expression, "CAST(seen AS TEXT) = CAST(score AS VARCHAR(3))", "TRY_CAST(seen AS TEXT) = TRY_CAST(score AS VARCHAR(3))"},
+		{Expression, "concat(a, '-', year(b), concat_ws('', c + 1))", "concat(TRY_CAST(a AS TEXT), '-', year(b), concat_ws('', TRY_CAST(c + 1 AS TEXT)))"},
+		{Expression, "CAST(score * 2 AS INT) = CAST(lower(s) AS INT)", "CAST(CAST(score * 2 AS DECIMAL(0)) AS INT) = CAST(lower(s) AS INT)"},
+		{Expression, "trim(trim(s, 'x')) = 'a'", `regexp_replace(trim(s, 'x'), '^[\pZ\t-\r\x85]+|[\pZ\t-\r\x85]+$', '', 'g') = 'a'`},
+		{Expression, "substring(s, 2, 1) = substring(s, -3)", ""},
+		{Mapping, "(id = substring(s, -3, 2))", "(id = substring(s, CASE WHEN -length(s) > -3 THEN -length(s) ELSE -3 END, 2))"},
+		{Mapping, "(id = concat(trim(a), CAST(b AS INT)))", ""},
+		{Expression, "hour(timezone('UTC', t)) = 2 AND timezone('UTC', t) + make_interval(days => 1) > u", ""},
+		{Expression, "epoch(timezone('UTC', t) + 1h) > 0", "epoch(CAST(timezone('UTC', t) AS TIMESTAMP) + 1h) > 0"},
+		{Expression, "timezone('UTC', timezone('Asia/Tokyo', t))", ""},
+		{
+			Expression, "timezone('UTC', coalesce(timezone('Asia/Tokyo', t), u)) > t",
+			"timezone('UTC', coalesce(CAST(timezone('Asia/Tokyo', t) AS TIMESTAMPTZ), u)) > t",
+		},
+		{Expression, "timezone('UTC', t)", "CAST(timezone('UTC', t) AS TIMESTAMP)"},
+		{Fields, "timezone('UTC', t), CAST(t AS TEXT)", `timezone('UTC', t), TRY_CAST(t AS TEXT) AS "CAST(t AS TEXT)"`},
+		{Expression, "hour(timezone('UTC', CAST('2026-04-01' AS TIMESTAMP))) = 1", "hour(timezone('UTC', CAST('2026-04-01' AS TIMESTAMPTZ))) = 1"},
 		{CampaignOption("at"), "greatest(seen, now())", "CASE WHEN seen IS NOT NULL THEN greatest(seen, now()) END"},
 	} {
 		if c.want == "" {

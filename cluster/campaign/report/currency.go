@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/cluster/campaign"
+	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/schema"
@@ -81,7 +82,7 @@ func currencyOf(e campaign.Events) string {
 	for _, name := range []string{"currency", "currency_code"} {
 		for _, p := range e.Type.Props {
 			if strings.EqualFold(p.Name, name) && p.Type.Kind == schema.KindText {
-				return "nullif(upper(trim(this_event." + campaign.Name(p.Name) + ")), '')"
+				return "nullif(upper(regexp_replace(this_event." + campaign.Name(p.Name) + ", '" + bind.OuterWhiteSpace + "', '', 'g')), '')"
 			}
 		}
 	}

@@ -119,7 +119,7 @@ func (a *addressCheck) stored(ctx context.Context, ch *schema.Segment, test stri
 	if ch == nil {
 		return nil, nil
 	}
-	folded := "lower(trim(" + print.Expr(bind.ChannelAddress(ch)) + "))"
+	folded := "lower(" + print.Expr(bind.WithoutOuterWhiteSpace(bind.ChannelAddress(ch))) + ")"
 	answer, err := a.client.Query(ctx, a.base, fmt.Sprintf("SELECT %[1]s FROM contacts WHERE %[1]s %s", folded, test), "csv")
 	if isRefusal(err) {
 		return nil, nil

@@ -42,8 +42,7 @@ func (s *Shell) export(ctx context.Context, args []string) error {
 	if !s.last.table.Whole() {
 		return s.exportAgain(ctx, args[0], zone)
 	}
-	// The server has converted the shifted columns already.
-	zoning := rowtext.NewZoning(s.last.table.Schema(), s.last.table.Zone(), zone, func(int) bool { return false })
+	zoning := rowtext.NewZoning(s.last.table.Schema(), zone)
 	f, err := tabular.Create(args[0], tabular.Auto, zoning.Schema())
 	if err != nil {
 		return cannotWrite(args[0], err)

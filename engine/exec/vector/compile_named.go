@@ -12,6 +12,7 @@ import (
 var namedUnaries = map[plan.Named]func(*batch, *Vector) *Vector{
 	plan.NamedAddressKey:  addressKeys,
 	plan.NamedFraction:    fractionTexts,
+	plan.NamedRoundEven:   roundedToEven,
 	plan.NamedSortKeyHigh: highSortKeys,
 	plan.NamedSortKeyLow:  lowSortKeys,
 }
@@ -44,14 +45,22 @@ func (c *compiler) namedCall(x *plan.Call) operation {
 		if err != nil {
 			return nil
 		}
-		mustExist := constants[3].I != 0
 		m = clockMove{from: zone, to: to}
 		m.move = func(ms int64) (int64, bool) {
-			out, exists := to.LaterInstant(zone.Local(ms))
-			return out, exists || !mustExist
+			out, _ := to.LaterInstant(zone.Local(ms))
+			return out, true
 		}
 	}
 	return &unary{c.compile(args[0]), m.apply}
+}
+
+// roundedToEven is plan.NamedRoundEven.
+func roundedToEven(b *batch, x *Vector) *Vector {
+	out, values := Buffer[float64](b.Scratch, b.n), b.Floats(x)
+	for row := range scan.RowsOf(b.known(x)) {
+		out[row] = math.RoundToEven(values[row])
+	}
+	return b.ofFloats(out, x.Valid)
 }
 
 // clockMove converts an instant to local time in one zone, may add months or days, and converts it back in another zone.

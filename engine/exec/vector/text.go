@@ -161,7 +161,7 @@ func appendTrimmed(dst []byte, args []argument) ([]byte, outcome) {
 
 func appendSubstring(dst []byte, args []argument) ([]byte, outcome) {
 	s := args[0].text
-	length := int64(len(s)) + 1
+	length := int64(text.ToEnd)
 	if len(args) > 2 {
 		length = args[2].int
 	}

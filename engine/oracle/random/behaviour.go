@@ -260,6 +260,11 @@ func (run *Run) instantText() string {
 	}
 	t := time.UnixMilli(max(at, 0)).In(run.zone)
 	form := pick(run, []string{"2006-01-02 15:04:05.000", "2006-01-02 15:04:05.000Z07:00", "2006-01-02 15:04", "2006-01-02", "2006-01"})
+	for _, shift := range []time.Duration{-time.Hour, -time.Hour / 2, time.Hour / 2, time.Hour} {
+		if t.Add(shift).Format(time.DateTime) == t.Format(time.DateTime) { // a server refuses a time that the clocks show twice
+			form = time.RFC3339Nano
+		}
+	}
 	return quote(t.Format(form))
 }
 

@@ -125,7 +125,7 @@ func (c Chain) ignoresHead() bool {
 			return true
 		case s.fn == plan.FnSplit:
 			return string(s.texts[0]) == "@" && (s.ints[0] == 2 || s.ints[0] == -1)
-		case s.fn == plan.FnLower, s.fn == plan.FnUpper, s.fn == plan.FnTrim && len(s.texts) == 0:
+		case s.fn == plan.FnLower, s.fn == plan.FnUpper, s.fn == plan.FnTrim && (len(s.texts) == 0 || !slices.Contains(s.texts[0], '@')):
 		default:
 			return false
 		}

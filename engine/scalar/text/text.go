@@ -124,7 +124,9 @@ func Substring(s []byte, start, length int64) ([]byte, bool) {
 	case start == 0:
 		length--
 	default:
-		start = max(int64(Length(s))+start, 0)
+		start += int64(Length(s))
+		length = max(length+min(start, 0), 0) // places before the first character count too
+		start = max(start, 0)
 	}
 	s = s[sizeOf(s, start):]
 	return s[:sizeOf(s, length)], true

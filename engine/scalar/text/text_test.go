@@ -93,7 +93,7 @@ func slowPart(s, separator string, n int) (string, bool) {
 func slowSubstring(s string, start, length int) (out string) {
 	characters := strings.Split(s, "")
 	if start < 0 {
-		start = max(len(characters)+start+1, 1)
+		start += len(characters) + 1
 	}
 	for i, c := range characters {
 		if i+1 >= start && i+1 < start+length {

@@ -5,13 +5,12 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
-	"github.com/apache/arrow/go/v17/arrow/memory"
 
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/plan"
 )
 
-// The engine answers every TIMESTAMP as an instant in UTC. A Zoning gives a column a zone, or takes it away, and every writer obeys
+// The engine answers every TIMESTAMP in UTC. A Zoning gives a column a zone, or takes it away, and every writer obeys
 // the column. Only columns with Muster's metadata are obeyed, so the other records of a Go program are still written in UTC.
 
 // zoneKey is the field metadata that names the zone in which a column is written.
@@ -41,21 +40,19 @@ func lacksZone(f arrow.Field) bool {
 // Zoning converts the timestamps of an answer for an export. Any number of goroutines may use it at once.
 type Zoning struct {
 	schema  *arrow.Schema
-	base    *calendar.Zone
 	changed []int // columns
 }
 
-// NewZoning writes instants in zone, and timestamps without time zone as their clocks read. The engine holds the latter as the
-// instants at which the clocks of base read so. If zone is nil, all stay in UTC but those for which isShifted is true.
-func NewZoning(s *arrow.Schema, base, zone *calendar.Zone, isShifted func(column int) bool) *Zoning {
-	z := &Zoning{schema: s, base: base}
+// NewZoning writes instants in zone, or in UTC if that is nil. Timestamps without time zone get Arrow's type for them.
+func NewZoning(s *arrow.Schema, zone *calendar.Zone) *Zoning {
+	z := &Zoning{schema: s}
 	var fields []arrow.Field
 	for i := range s.NumFields() {
 		f := s.Field(i)
 		switch {
 		case f.Type.ID() != arrow.TIMESTAMP || IsWallClock(f):
 			continue
-		case lacksZone(f) && (zone != nil || isShifted(i)):
+		case lacksZone(f):
 			f.Type = &arrow.TimestampType{Unit: arrow.Millisecond}
 		case zone != nil && zone.Name() != calendar.UTC.Name():
 			f.Type = &arrow.TimestampType{Unit: arrow.Millisecond, TimeZone: zone.Name()}
@@ -86,32 +83,15 @@ func (z *Zoning) Convert(rec arrow.Record) arrow.Record {
 	}
 	cols := slices.Clone(rec.Columns())
 	for _, i := range z.changed {
-		cols[i] = z.converted(cols[i].(*array.Timestamp), z.schema.Field(i))
+		data := array.NewData(z.schema.Field(i).Type, cols[i].Len(), cols[i].Data().Buffers(), nil, cols[i].NullN(), cols[i].Data().Offset())
+		cols[i] = array.NewTimestampData(data)
+		data.Release()
 	}
 	out := array.NewRecord(z.schema, cols, rec.NumRows())
 	for _, i := range z.changed {
 		cols[i].Release()
 	}
 	return out
-}
-
-func (z *Zoning) converted(col *array.Timestamp, to arrow.Field) arrow.Array {
-	if !IsWallClock(to) {
-		data := array.NewData(to.Type, col.Len(), col.Data().Buffers(), nil, col.NullN(), col.Data().Offset())
-		defer data.Release()
-		return array.NewTimestampData(data)
-	}
-	clocks := array.NewTimestampBuilder(memory.DefaultAllocator, to.Type.(*arrow.TimestampType))
-	defer clocks.Release()
-	clocks.Reserve(col.Len())
-	for i := range col.Len() {
-		if col.IsNull(i) {
-			clocks.AppendNull()
-		} else {
-			clocks.Append(arrow.Timestamp(z.base.Local(int64(col.Value(i)))))
-		}
-	}
-	return clocks.NewArray()
 }
 
 // appendTime appends a cell of a TIMESTAMP column as RFC 3339 has it, or without an offset if the column has no zone.

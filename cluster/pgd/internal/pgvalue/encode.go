@@ -57,8 +57,8 @@ func (f Format) Encoder(values arrow.Array) Encoder {
 	text := f.textEncoder(values)
 	switch a := values.(type) {
 	case *array.Timestamp:
-		if f.Type == Timestamp {
-			return f.wallClock(a)
+		if f.Type == Timestamp && !f.Binary { // the value is the clock itself
+			return textInstants(a, calendar.UTC, false)
 		}
 	case *array.Float64:
 		if f.Type == Float4 {
@@ -112,16 +112,6 @@ func (f Format) reals(numbers *array.Float64) Encoder {
 	}
 	return func(dst []byte, i int) []byte {
 		return be.AppendUint32(dst, math.Float32bits(float32(numbers.Value(i))))
-	}
-}
-
-// wallClock sends instants as timestamps without time zone.
-func (f Format) wallClock(instants *array.Timestamp) Encoder {
-	if !f.Binary {
-		return textInstants(instants, f.Zone, false)
-	}
-	return func(dst []byte, i int) []byte {
-		return be.AppendUint64(dst, uint64((f.Zone.Local(int64(instants.Value(i)))-epochMS)*1000))
 	}
 }
 
