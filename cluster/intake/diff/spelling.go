@@ -143,9 +143,11 @@ func (r *respelling) apply(block int, ids *change.Track) (changed []int) {
 	return changed
 }
 
-func noteOfSpellings(rows int64) string {
-	return counted(rows, "row has", "rows have") + " an id or a key that is stored in another spelling, as 11.0 is for 11, and took the stored one; " +
-		"ids = 'exact' takes them as they are written"
+func noteOfSpellings(rows int64) tabular.Notice {
+	return tabular.Notice{
+		Text:   counted(rows, "row has", "rows have") + " an id or a key that is stored in another spelling, as 11.0 is for 11, and took the stored one",
+		Advice: "ids = 'exact' takes them as they are written", Choices: []tabular.Choice{{Name: "ids", Value: "exact"}},
+	}
 }
 
 // questionByID asks for the spellings of the ids of events or objects, or of a look-up's keys.

@@ -145,7 +145,7 @@ func (e *events) applySpellings(r *respelling, blocks []int) error {
 	}
 	if rows > 0 {
 		e.passes[0].firstQuestion = nil
-		e.tally.note(noteOfSpellings(rows))
+		e.tally.notes = append(e.tally.notes, noteOfSpellings(rows))
 	}
 	return nil
 }

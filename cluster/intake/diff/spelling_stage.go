@@ -26,11 +26,14 @@ type Spellings struct {
 }
 
 // Notes returns what the answer says of the respelt rows.
-func (s *Spellings) Notes() []string {
+func (s *Spellings) Notes() []string { return tabular.TextsOf(s.Notices()) }
+
+// Notices is Notes as data.
+func (s *Spellings) Notices() []tabular.Notice {
 	if s == nil || s.rows == 0 {
 		return nil
 	}
-	return []string{noteOfSpellings(s.rows)}
+	return []tabular.Notice{noteOfSpellings(s.rows)}
 }
 
 func (s *Spellings) run(ctx context.Context, batch *tabular.Batch, mapped *ingest.Result, plan *write.MappingPlan) error {

@@ -647,8 +647,7 @@ func (l *loader) addWarnings() {
 	} else if isOne && file.HeaderIsRow() {
 		l.report.notes = append(l.report.notes, withOrRow(l.mapping.options.Dialect.HeaderNotice(topTaken)))
 	}
-	ofIDs := slices.Concat(l.oldIDs.Notes(), l.spellings.Notes())
-	l.report.notes = slices.Concat(l.report.notes, tabular.NoticesOf(ofIDs...), l.reader.Notices())
+	l.report.notes = slices.Concat(l.report.notes, tabular.NoticesOf(l.oldIDs.Notes()...), l.spellings.Notices(), l.reader.Notices())
 }
 
 // sendAll sends the uncommitted blocks. All pipeline goroutines have exited when it returns.
