@@ -93,7 +93,8 @@ func (f *Finding) SettleIDs(accepted *Acceptance) *Doubt {
 			Answer{Name: optionNull, Meaning: `"" stands for no value`, Option: "empty", Value: "null", isOfFile: true},
 			Answer{Name: "text", Meaning: `"" is the empty text`, Option: "empty", Value: "text", isOfFile: true})
 	}
-	if d.decomposed.text != "" && !accepted.Settles(QuestionAccents, f.Name, TopicFormats) {
+	areAccentsClear := d.decomposed.text == "" || accepted.Settles(QuestionAccents, f.Name, TopicFormats)
+	if !areAccentsClear {
 		return ask(QuestionAccents, d.decomposed, "has its accent behind its letter, as Macs write it, so it does not equal what is typed elsewhere",
 			Answer{Name: "join", Meaning: "the accents are to be joined with their letters", Option: "encoding", Value: macUTF8, isOfFile: true},
 			accept("keep", "the texts are to stay as they are written", TopicFormats))

@@ -62,7 +62,10 @@ func (a *fileAnswers) settleQuoting(r *bufio.Reader, opt *Options) {
 		if o.Name == "quote" && hasDoubleQuotes(l) { // the file itself shows another quote than the earlier ones had
 			continue
 		}
-		if value != o.Value && opt.Dialect.Set(o.Name, value) == nil {
+		if value == o.Value {
+			continue
+		}
+		if err := opt.Dialect.Set(o.Name, value); err == nil { // a client may have stored anything
 			a.recalled = append(a.recalled, Choice{o.Name, value})
 		}
 	}

@@ -107,7 +107,8 @@ func (p *pass) checkCleared(ctx context.Context) (err error) {
 		return nil
 	}
 	problem := "a file has no column for " + phrase.List(cleared) + ", so the events that it replaces "
-	if p.Options.Accepted.Settles(QuestionMissingColumns, phrase.List(cleared), tabular.TopicMissingColumns) {
+	isAnswered := p.Options.Accepted.Settles(QuestionMissingColumns, phrase.List(cleared), tabular.TopicMissingColumns)
+	if isAnswered {
 		p.tally.note(problem + "lose these values")
 		return nil
 	}

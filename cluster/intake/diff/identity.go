@@ -123,7 +123,8 @@ func (p *pass) checkSharedIDs(ctx context.Context) error {
 	if !spec.ByKey {
 		columns = []string{p.idName}
 	}
-	if shared.count == 0 || p.Options.Accepted.Settles(QuestionSharedKeys, phrase.List(columns), tabular.TopicSharedKeys) {
+	isClear := shared.count == 0 || p.Options.Accepted.Settles(QuestionSharedKeys, phrase.List(columns), tabular.TopicSharedKeys)
+	if isClear {
 		return nil
 	}
 	one, many := "an id", "ids"

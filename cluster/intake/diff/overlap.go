@@ -87,7 +87,8 @@ func (e *events) checkOverlappingFiles(ctx context.Context) error {
 		rows = "at least " + rows
 	}
 	finding := fmt.Sprintf("%s of an earlier file, first in %s and %s", rows, o.earlier, o.later)
-	if e.Options.AllNew() || e.Options.Accepted.Settles(QuestionOverlappingFiles, "", tabular.TopicRepeatedRows) {
+	areParts := e.Options.AllNew() || e.Options.Accepted.Settles(QuestionOverlappingFiles, "", tabular.TopicRepeatedRows)
+	if areParts {
 		e.tally.note(finding + "; each is an event of its own")
 		return nil
 	}

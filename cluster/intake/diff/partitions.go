@@ -60,7 +60,8 @@ func (e *events) originOfLabelFolder(name string) origin {
 func (e *events) checkLeftOutFolders(ctx context.Context) error {
 	met := e.tally.AlreadyIn + e.tally.Differing + e.tally.Replaced + e.tally.Removed
 	folders := phrase.List(e.LeftOutFolders)
-	if met == 0 || len(e.LeftOutFolders) == 0 || e.Options.Accepted.Settles(QuestionLeftOutFolder, folders, tabular.TopicUnusedColumns) {
+	isClear := met == 0 || len(e.LeftOutFolders) == 0 || e.Options.Accepted.Settles(QuestionLeftOutFolder, folders, tabular.TopicUnusedColumns)
+	if isClear {
 		return nil
 	}
 	return e.stop(ctx, doubt{

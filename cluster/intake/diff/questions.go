@@ -162,7 +162,8 @@ func (p *pass) askAboutTies(ctx context.Context) error {
 	default:
 		return nil
 	}
-	if p.Options.Accepted.Settles(d.code, p.Options.rows, tabular.TopicSimilarEvents) {
+	isAnswered := p.Options.Accepted.Settles(d.code, p.Options.rows, tabular.TopicSimilarEvents)
+	if isAnswered {
 		return nil
 	}
 	d.answers = append(d.answers, tabular.TopicSimilarEvents.Answer("most_similar", "a changed row belongs to the most similar event"))

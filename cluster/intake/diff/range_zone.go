@@ -152,7 +152,8 @@ func (e *events) edgeAnswer() tabular.Topic {
 
 // spareEdges narrows the range to what the export surely covers. It returns the spans for checkZoneEdges.
 func (e *events) spareEdges(ctx context.Context) ([]match.Span, error) {
-	if e.Options.replaceRange.Empty() || e.edgeAnswer() == tabular.TopicWholeRange {
+	isExact := e.Options.replaceRange.Empty() || e.edgeAnswer() == tabular.TopicWholeRange
+	if isExact {
 		return nil, nil
 	}
 	if err := e.spareLooseStart(ctx); err != nil {
@@ -163,7 +164,8 @@ func (e *events) spareEdges(ctx context.Context) ([]match.Span, error) {
 
 // keepEdge asks about some events that the file lacks, and may not have been asked for. They were cancelled, or are still right.
 func (e *events) keepEdge(ctx context.Context, events, why, advice string) error {
-	if e.edgeAnswer() == tabular.TopicShortRange {
+	answer := e.edgeAnswer()
+	if answer == tabular.TopicShortRange {
 		e.tally.note("kept, as accept = 'short_range' says: " + events)
 		return nil
 	}

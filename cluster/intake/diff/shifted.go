@@ -57,7 +57,8 @@ func (p *pass) checkShiftedTimes(ctx context.Context) error {
 	finding := fmt.Sprintf("%d of %s equal a stored event but for the time: %s", shifted.count, counted(int64(len(probes)), "row tried", "rows tried"), why)
 	// A file of one instant may be the next of an hourly series.
 	mayBeSeries := shifted.count == 1 || by != lostPrecision && !p.spansTime()
-	if mayBeSeries || p.Options.Accepted.Settles(QuestionShiftedTimes, why, tabular.TopicSimilarEvents) {
+	areNew := mayBeSeries || p.Options.Accepted.Settles(QuestionShiftedTimes, why, tabular.TopicSimilarEvents)
+	if areNew {
 		p.tally.note(finding + "; counted as new")
 		return nil
 	}

@@ -131,7 +131,8 @@ func (l *loader) checkRepeatedKeys() error {
 		return nil
 	}
 	problem := fmt.Sprintf("%s had the key of an earlier row and other values, such as %s", counted(r.rows, "row"), phrase.Text(r.example))
-	if l.replace.Accepted.Settles(QuestionRepeatedKeys, "", tabular.TopicRepeatedRows) {
+	isAnswered := l.replace.Accepted.Settles(QuestionRepeatedKeys, "", tabular.TopicRepeatedRows)
+	if isAnswered {
 		l.report.note(problem + "; the last row of each key counts")
 		return nil
 	}

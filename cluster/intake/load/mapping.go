@@ -121,7 +121,9 @@ func (m *mapping) checkGuesses(r rowReader) error {
 		return nil
 	}
 	for _, n := range r.Notices() {
-		if g := n.Guess; g != nil && !accepted.Settles(g.Question.Code, g.Subject, g.Topic) {
+		g := n.Guess
+		isClear := g == nil || accepted.Settles(g.Question.Code, g.Subject, g.Topic)
+		if !isClear {
 			return diag.New(diag.Invalid, m.stmt.File.At, "%s", g.Problem).WithHint("%s", n.Advice).Asking(&g.Question)
 		}
 	}

@@ -69,7 +69,8 @@ func (f *repeatFinder) add(b *tabular.Batch, fileOf func(row int64) string) {
 	if !f.isLooking() {
 		return
 	}
-	if f.memory.Take(2*8*b.Rows) != nil || slices.Max(f.columns) >= len(b.Columns) { // append may double the slices
+	noRoom := f.memory.Take(2 * 8 * b.Rows) // append may double the slices
+	if noRoom != nil || slices.Max(f.columns) >= len(b.Columns) {
 		f.giveUp()
 		return
 	}
