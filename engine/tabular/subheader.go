@@ -4,17 +4,20 @@ import (
 	"bytes"
 	"slices"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/musterdb/muster/query/typing"
 )
 
 // Survey tools write one or two lines of labels below the names of the columns. Such a line could be stored as a row, so the reader asks
 // if the file gives two signs of it. A sign is a text above a column of numbers, dates or addresses, a cell that repeats the name of its
-// column, or an id with a blank.
+// column, or the only id with a blank or a capital. A capitalised word above ids that are all numbers or addresses is enough alone.
 
 const (
 	optionSubheader = "subheader"
 	maxSubheaders   = 2
+	enoughSigns     = 2
 )
 
 // findSubheaders keeps the lines of labels among the sampled rows below the header.
@@ -40,7 +43,7 @@ func (c *csvReader) findSubheaders(rows []sample) {
 		below := slices.DeleteFunc(slices.Clone(rows[max(i+1, min(candidates, len(rows)-1)):]), func(r sample) bool {
 			return slices.ContainsFunc(rows[:candidates], func(top sample) bool { return r.line != top.line && sameTextsIn(r, top) })
 		})
-		if !isKnown && c.signsOfLabels(row, below) < 2 {
+		if !isKnown && c.signsOfLabels(row, below) < enoughSigns {
 			break
 		}
 		c.subheaders = append(c.subheaders, labels)
@@ -99,11 +102,19 @@ func (c *csvReader) signsOfLabels(row sample, below []sample) int {
 		standsOut := func(is func(string) bool) bool {
 			return is(cell) && len(values) > 0 && !slices.ContainsFunc(values, is)
 		}
-		if standsOut(isText) || standsOut(repeatsName) || isID && standsOut(hasBlank) {
+		if isID && len(values) > 1 && standsOut(isText) && isCapitalised(cell) && !hasDigit(cell) {
+			return enoughSigns
+		}
+		if standsOut(isText) || standsOut(repeatsName) || isID && (standsOut(hasBlank) || standsOut(isCapitalised)) {
 			signs = append(signs, cell)
 		}
 	}
 	return len(signs)
+}
+
+func isCapitalised(text string) bool {
+	first, _ := utf8.DecodeRuneInString(text)
+	return unicode.IsUpper(first)
 }
 
 // isLikeID says whether a cell is formed like the id of another row.
