@@ -153,6 +153,7 @@ func (x *execution) runOperators(ctx context.Context, tree *relational.Plan, sch
 		cfg := operator.Config{Source: source, Budget: budget, Account: account, Rows: rows, Joined: x.checkExport}
 		cfg.RoundsQuotients = x.node.Catalog().ClusterVersion() < catalog.VersionOfFractions
 		cfg.LacksSortKeys = source.tables.LacksSortKeys()
+		cfg.LacksSortTails = source.tables.HasOlderDefaults()
 		return operator.Run(ctx, tree, cfg, emit)
 	})
 	// A statement that has outgrown the node by itself would do so again, so its caller must not be told to retry.

@@ -212,13 +212,15 @@ func TestApproximateQuotientsKeepTheirDigitsInEveryWay(t *testing.T) {
 	}
 }
 
-// Only all digits, or only the first 18 decimals, tell these quotients apart.
+// Only all digits, or only the first 21, tell these quotients apart.
 func TestCloseQuotientsAreSortedAndGroupedAlikeInEveryWay(t *testing.T) {
 	testseed.SkipIfQuick(t)
 	w, _ := startShops(t, newTally(), recordedSeed, recordedZone)
 	const approximate = "(SELECT avg(n / nullif(price, 0)) FROM buy)"
 	for _, quotient := range []string{
 		"1762050596 + n / 7000000000.0",
+		"(9000000000000000000 + n * 1.0) / (9000000000000000001 + n * 1.0)",
+		approximate + " / 1000000000.0 / (n + 1) * (n + 1)",
 		"n * " + approximate + " / 7000000000.0 / 7000000000.0 / 100.0",
 		approximate + " + n / 7000000000.0 / 7000000000.0 / 100.0",
 		approximate + " / (n + 1) * (n + 1)",

@@ -441,6 +441,9 @@ func (c *compiler) summary(fn string, t typ, at diag.Span) (typ, func(*env, []va
 	case "sum":
 		t.aggregated = t.exact
 		return t, func(en *env, vs []val) val {
+			if c.onSum != nil {
+				c.onSum(vs)
+			}
 			if len(vs) == 0 {
 				return null
 			}

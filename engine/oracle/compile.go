@@ -2,6 +2,7 @@ package oracle
 
 import (
 	"math/big"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -85,6 +86,8 @@ type compiler struct {
 	relative   bool      // in the expressions of a relative predicate
 	live       bool      // of a live segment, whose windows may reach back beyond KEEP
 	outer      *compiler // of a window with a zone of its own: the one of the base's
+
+	onSum func(terms []val) // if not nil, it gets the terms of each sum that is evaluated
 }
 
 func (c *compiler) s() *schema.Schema { return c.db.schema }
@@ -107,7 +110,13 @@ func (c *compiler) expr(e ast.Expr, sc scope) (node, error) {
 		n, ok, err = c.anniversary(e, sc)
 	}
 	if !ok && err == nil {
+		n, ok, err = c.floatsOfAllEvents(e, sc)
+	}
+	if !ok && err == nil {
 		n, err = c.dispatch(e, sc)
+	}
+	if err == nil && n.t.kind == kTimestamp && ast.WasDayColumn(e) { // rule 21.3
+		n = mapped(n, typ{kind: kDate}, func(_ *env, v val) val { return instant(c.db.zone.dayOf(v.i)) })
 	}
 	if countOfSame(e) && err == nil {
 		n = certain(n)
@@ -116,8 +125,36 @@ func (c *compiler) expr(e ast.Expr, sc scope) (node, error) {
 	return n, err
 }
 
+// exactText is a number as a decimal if it is one, and else as a reduced fraction.
+func exactText(r *big.Rat) string {
+	if decimals, isDecimal := r.FloatPrec(); isDecimal {
+		return r.FloatString(decimals)
+	}
+	return r.RatString()
+}
+
+// withExactQuotients makes the row of count(DISTINCT (a, b)) compare quotients by their values, not as they are shown.
+func (c *compiler) withExactQuotients(e ast.Expr, sc scope) ast.Expr {
+	row := ast.CallOf(e, formula.Row)
+	if row == nil {
+		return e
+	}
+	out := *row
+	out.Args = slices.Clone(row.Args)
+	for i, arg := range row.Args {
+		if x, err := c.expr(arg, sc); err == nil && x.t.exact && x.t.numeric() {
+			out.Args[i] = &ast.Call{Fn: ast.Ident{Name: ast.ExactText}, Args: []ast.Expr{arg}, At: arg.Span()}
+		}
+	}
+	return &out
+}
+
 func (c *compiler) dispatch(e ast.Expr, sc scope) (node, error) {
-	if meant := formula.Of(e); meant != nil { // that is its definition
+	if call := ast.CallOf(e, ast.ExactText); call != nil && len(call.Args) == 1 {
+		x, err := c.expr(call.Args[0], sc)
+		return mapped(x, typ{kind: kText}, func(_ *env, v val) val { return text(exactText(v.r)) }), err
+	}
+	if meant := formula.Of(c.withExactQuotients(e, sc)); meant != nil { // that is its definition
 		return c.expr(meant, sc)
 	}
 	switch e := e.(type) {

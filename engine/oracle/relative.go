@@ -1,6 +1,7 @@
 package oracle
 
 import (
+	"errors"
 	"math/big"
 	"slices"
 	"strconv"
@@ -35,6 +36,18 @@ func (c *compiler) ofPopulation(at diag.Span) (*compiler, error) {
 	return &inner, nil
 }
 
+// failing is a relative whose population has a value that fails. Only a row that reads it fails (rule 4.8).
+func failing(t typ, err error) node {
+	return node{t: t, ev: func(en *env) val { return en.fail(err) }}
+}
+
+// valueError is an error that evaluating has met, not compiling.
+type valueError struct{ error }
+
+func (e valueError) Unwrap() error { return e.error }
+
+func isOfValue(err error) bool { return errors.As(err, &valueError{}) }
+
 // population are the contacts for which among is true and x not null, by value and then by the bytes of their ids;
 // unless ordered x may be of a type without an order.
 func (c *compiler) population(x, among ast.Expr, at diag.Span, ordered bool) (node, []member, error) {
@@ -52,8 +65,14 @@ func (c *compiler) population(x, among ast.Expr, at diag.Span, ordered bool) (no
 	if inner.constant(x) {
 		return n, nil, diag.New(diag.Invalid, n.at, "this is the same for every contact")
 	}
+	if among != nil {
+		if _, err := inner.condition(among, scope{}); err != nil {
+			return n, nil, err
+		}
+	}
 	found, err := inner.match(among, inner.contacts(), c.clock)
 	if err != nil {
+		err = valueError{err}
 		return n, nil, err
 	}
 	var out []member
@@ -62,7 +81,7 @@ func (c *compiler) population(x, among ast.Expr, at diag.Span, ordered bool) (no
 			out = append(out, member{en.c, v})
 		}
 		if en.err != nil {
-			return n, nil, en.err
+			return n, nil, valueError{en.err}
 		}
 	}
 	slices.SortStableFunc(out, func(a, b member) int { return compare(n.t.kind, a.v, b.v) }) // contacts come by id
@@ -89,6 +108,9 @@ func (c *compiler) inTop(t *ast.InTop, sc scope) (node, error) {
 		return node{}, diag.New(diag.Invalid, t.N.At, "write a whole number from 1 on, or a number up to 100 with PERCENT")
 	}
 	n, ms, err := c.population(t.By, t.Among, t.At, true)
+	if isOfValue(err) {
+		return failing(typ{kind: kBool}, err), nil
+	}
 	if err != nil {
 		return node{}, err
 	}
@@ -117,6 +139,9 @@ func (c *compiler) ntile(t *ast.Ntile, sc scope) (node, error) {
 		return node{}, diag.New(diag.Invalid, t.At, "ntile takes a number of parts from 1 on")
 	}
 	n, ms, err := c.population(t.X, t.Among, t.At, true)
+	if isOfValue(err) {
+		return failing(typ{kind: kInt}, err), nil
+	}
 	if err != nil {
 		return node{}, err
 	}
@@ -136,20 +161,60 @@ func (c *compiler) overall(p *ast.Population, sc scope) (node, error) {
 		return node{}, err
 	}
 	fn := strings.ToLower(p.Fn.Name)
-	x, ms, err := c.population(p.X, p.Among, p.At, fn != "count")
-	if err != nil {
-		return node{}, err
+	if fn == ast.SumOfEvents || fn == ast.AvgOfEvents {
+		return c.ofAllEvents(p)
+	}
+	x, ms, failure := c.population(p.X, p.Among, p.At, fn != "count")
+	if failure != nil && !isOfValue(failure) {
+		return node{}, failure
 	}
 	var vs []val
 	for _, m := range ms {
 		vs = append(vs, m.v)
 	}
-	en := &env{db: c.db, clock: c.clock}
+	en := &env{db: c.db, clock: c.clock, err: failure}
 	t, v, err := c.overPopulation(en, fn, x, vs, p)
-	if err == nil {
-		err = en.err
+	if err == nil && en.err != nil {
+		return failing(t, en.err), nil
 	}
 	return constant(t, v, p.At), err
+}
+
+// floatsOfAllEvents compiles a subquery's sum or average of FLOATs, which is rounded once (rule 4.5). ok is false for all else.
+func (c *compiler) floatsOfAllEvents(e ast.Expr, sc scope) (_ node, ok bool, _ error) {
+	all := ast.OfAllEvents(e)
+	if all == nil {
+		return node{}, false, nil
+	}
+	if each, err := c.expr(all.X, scope{}); err != nil || each.t.kind != kFloat {
+		return node{}, false, nil
+	}
+	n, err := c.overall(all, sc)
+	return n, true, err
+}
+
+// ofAllEvents is the sum or the mean of the terms of all contacts' sums.
+func (c *compiler) ofAllEvents(p *ast.Population) (node, error) {
+	var terms []val
+	collecting := *c
+	collecting.onSum = func(vs []val) { terms = append(terms, vs...) }
+	x, _, failure := collecting.population(p.X, p.Among, p.At, true)
+	if failure != nil && !isOfValue(failure) {
+		return node{}, failure
+	}
+	if each, ok := ast.Bare(p.X).(*ast.Aggregate); !ok || each.Fn.Name != "sum" || x.t.kind != kFloat {
+		return node{}, diag.New(diag.Type, p.At, "this takes a sum of FLOATs")
+	}
+	t, total, err := c.summary(strings.TrimSuffix(strings.ToLower(p.Fn.Name), "_of_events"), x.t, p.At)
+	if err != nil {
+		return node{}, err
+	}
+	en := &env{db: c.db, clock: c.clock, err: failure}
+	v := total(en, terms)
+	if en.err != nil {
+		return failing(t, en.err), nil
+	}
+	return constant(t, v, p.At), nil
 }
 
 // overPopulation takes values in ascending order.
@@ -257,8 +322,10 @@ func (c *compiler) same(s *ast.Same, sc scope) (node, error) {
 		t.all++
 		t.held += int64(boolToInt(cond.ev(en).isTrue()))
 		groups[cellText(attr.t, v)] = t
-		if en.err != nil {
-			return node{}, en.err
+		if en.err != nil && s.Mode == ast.SameCount {
+			return failing(typ{kind: kInt}, en.err), nil
+		} else if en.err != nil {
+			return failing(typ{kind: kBool}, en.err), nil
 		}
 	}
 	of := func(en *env) (accountCount, bool) {

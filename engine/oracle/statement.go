@@ -283,7 +283,7 @@ func showsDays(e ast.Expr) bool {
 		return showsDays(a.Arg)
 	}
 	call, ok := e.(*ast.Call)
-	if !ok || !strings.EqualFold(call.Fn.Name, "date_trunc") || len(call.Args) == 0 {
+	if !ok || ast.WasDayColumn(call) || !strings.EqualFold(call.Fn.Name, "date_trunc") || len(call.Args) == 0 {
 		return false
 	}
 	unit, ok := call.Args[0].(*ast.Literal)

@@ -38,6 +38,8 @@ func Share(matching, all uint64) (Value, error) {
 type Aggregator struct {
 	// Statement is asked now and then whether it has ended. It may be nil.
 	Statement Stoppable
+	// OnTerm may be nil. Otherwise it takes the terms of each sum, which is then null.
+	OnTerm func(schema.Value)
 
 	steps uint
 	err   error // with which the statement has ended
@@ -60,7 +62,13 @@ func (g *Aggregator) Of(a *plan.Agg, n int, value func(i int) schema.Value) (Val
 func (g *Aggregator) of(a *plan.Agg, n int, value func(i int) schema.Value) (Value, error) {
 	switch a.Fn {
 	case plan.AggSum, plan.AggAvg:
-		return total(a, n, value)
+		if g.OnTerm == nil {
+			return total(a, n, value)
+		}
+		for i := range n {
+			g.OnTerm(value(i))
+		}
+		return Value{}, nil
 	case plan.AggMin, plan.AggMax:
 		return extremeOf(a, n, value), nil
 	case plan.AggDistinct:

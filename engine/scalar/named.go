@@ -108,6 +108,8 @@ var namedFunctions = map[plan.Named]function{
 	plan.NamedApproximate: func(a []Value) (Value, error) { return orNull(exact.Approximate(a[0].Num)) },
 	plan.NamedSortKeyHigh: func(a []Value) (Value, error) { return Number(exact.FromFloat(a[0].Num.SortKey().High)), nil },
 	plan.NamedSortKeyLow:  func(a []Value) (Value, error) { return Number(exact.FromFloat(a[0].Num.SortKey().Low)), nil },
+	plan.NamedSortTail:    func(a []Value) (Value, error) { return Text(string(a[0].Num.AppendSortTail(nil))), nil },
+	plan.NamedExactText:   func(a []Value) (Value, error) { return Text(string(a[0].Num.AppendExactText(nil))), nil },
 	plan.NamedAddressKey:  addressKey,
 	plan.NamedRecipient:   recipientKey,
 	plan.NamedAge:         age,

@@ -308,6 +308,24 @@ func (q *Select) ContactTerms(ofContacts func(*Name) bool) []Expr {
 // function has the span of the whole call.
 func (x *Aggregate) WasOverRows() bool { return x.Fn.At == x.At && x.At != Span{} }
 
+// DayColumnMark is the width of the span of a function's name by which flattening marks it for WasDayColumn.
+const DayColumnMark = 1
+
+// WasDayColumn says whether a node is the date_trunc of a subquery's column that is a DATE, or a window function that picks its values,
+// after flattening has put it into an expression. No written name of such a function is as short as the mark.
+func WasDayColumn(x Expr) bool {
+	var name Span
+	switch x := x.(type) {
+	case *Call:
+		if x.Fn.Name == "date_trunc" {
+			name = x.Fn.At
+		}
+	case *Over:
+		name = x.Fn.At
+	}
+	return name.End-name.Start == DayColumnMark && name != x.Span()
+}
+
 // WasAverage says whether flattening has made a division of an average over rows, whose type it must keep. It then divides by the sum
 // of the contacts' counts, and all these have the span of the average.
 func (x *Binary) WasAverage() bool {

@@ -73,7 +73,7 @@ func (b *binder) arith(x *ast.Binary) (plan.Expr, error) {
 	if !restored && !b.postgres() {
 		b.noteType(out, b.typeOfDays(x, l, r, out))
 	}
-	return backToMidnight(b, x, out, restored), nil
+	return backToMidnight(b, out, restored), nil
 }
 
 // readBesideTime reads a quoted literal of a subtraction as a time, if the other side is one.
@@ -168,7 +168,7 @@ func (b *binder) monthArith(x *ast.Binary) (e plan.Expr, ok bool, err error) {
 	if e.Type().Kind == schema.KindDate && !restored && !b.postgres() {
 		b.noteType(e, b.movedDayType(o.E, byInterval))
 	}
-	return backToMidnight(b, x, e, restored), true, nil
+	return backToMidnight(b, e, restored), true, nil
 }
 
 func plusMonths(when plan.Expr, months int, zone *calendar.Zone) plan.Expr {

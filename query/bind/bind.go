@@ -266,6 +266,9 @@ func bindQuery(stmt ast.Stmt, sch *schema.Schema, opt Options) (*plan.Query, err
 	for i := 0; i < len(q.Items) && !b.forOperators; i++ {
 		q.Items[i] = shownDays(b, q.Items[i])
 	}
+	if !b.forOperators { // these do it when they send a piece to the shards
+		q.KeepDigitsOfTerms()
+	}
 
 	// The relatives, the size and the zones in use are known only when all definitions are inlined.
 	q.Relatives = b.rels.list

@@ -35,6 +35,9 @@ func (b *binder) call(x *ast.Call) (plan.Expr, error) {
 	if strictExtremes[x.Fn.Name] != "" && len(x.Args) > 0 {
 		return b.strictExtreme(x)
 	}
+	if x.Fn.Name == ast.ExactText && len(x.Args) == 1 {
+		return exactText(b, x)
+	}
 	if x.Fn.Name == "regexp_extract" {
 		return b.regexpExtract(x)
 	}

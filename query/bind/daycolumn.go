@@ -11,8 +11,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A column of date_trunc by a day or longer is a DATE. Where flattening puts one into an expression, it is the TIMESTAMP of its
-// midnight, and programs rely on that type in their results. Such a midnight stands for its day in arithmetic, so that the days
+// A column of date_trunc by a day or longer is a DATE, also where flattening has put it into an expression.
+//
+// The values of a series from a DATE to a TIMESTAMP are midnights. Such a midnight stands for its day in arithmetic, so that the days
 // which are added to it are those of the calendar.
 
 // asDay makes a result column of date_trunc to a day or longer a DATE. As a TIMESTAMP it would be printed in UTC, where 1
@@ -21,6 +22,10 @@ func (b *binder) asDay(x ast.Expr, e plan.Expr) plan.Expr {
 	if e.Type().Kind != schema.KindTimestamp || plan.Nothing(e) || !unnest.TruncatesToDays(x) || b.postgres() {
 		return e
 	}
+	return b.dayOfColumn(e)
+}
+
+func (b *binder) dayOfColumn(e plan.Expr) plan.Expr {
 	if b.isReading(e) {
 		return b.typed(b.dayOfClock(b.held(e)), midnightDay)
 	}
@@ -37,18 +42,24 @@ func dateOfMidnight(e plan.Expr, zone *calendar.Zone) plan.Expr {
 	return &plan.Cast{X: e, T: dateType}
 }
 
-// trackDay notes whether e, which x has just been bound to, stands for a day. It returns the node to use.
+// trackDay returns the node to use for e, which x has just been bound to: a DATE if x was a subquery's column of days. It also notes
+// whether e stands for a day.
 func trackDay(b *binder, x ast.Expr, e plan.Expr) plan.Expr {
-	if e == nil || e.Type().Kind != schema.KindTimestamp || b.postgres() {
-		return e
+	switch {
+	case e == nil || e.Type().Kind != schema.KindTimestamp || b.postgres():
+	case ast.WasDayColumn(x) && b.dialect == ast.Muster:
+		b.rewrites.noteCastTo(x, "DATE")
+		if _, isKnown := knownTime(e); isKnown || b.isReading(e) {
+			return b.dayOfColumn(e)
+		}
+		// dateOfMidnight would give a plan with the text of the instant's, and aggregates are told apart by their texts.
+		return b.typed(&plan.Cast{X: e, T: dateType}, truncatedDay)
+	case picksMidnight(b, e):
+		if term, ok := e.(*plan.GroupRef); ok { // other expressions share it
+			e = new(*term)
+		}
+		noteMidnight(b, e)
 	}
-	if !unnest.WasDayColumn(x) && !picksMidnight(b, e) {
-		return e
-	}
-	if term, ok := e.(*plan.GroupRef); ok { // the subquery's own expressions share it, and read it as an instant
-		e = new(*term)
-	}
-	noteMidnight(b, e)
 	return e
 }
 
@@ -81,14 +92,6 @@ func pickedTimes(b *binder, e plan.Expr) (times []plan.Expr) {
 		}
 		if e.Fn == plan.FnDateTrunc && isDayOrLonger(e.Args[0].(*plan.Const).Value.S) {
 			return e.Args[1:]
-		}
-	case *plan.Agg:
-		if e.Fn == plan.AggMin || e.Fn == plan.AggMax {
-			return []plan.Expr{e.Arg}
-		}
-	case *plan.RelRef:
-		if all, ok := b.rels.list[e.Index].(*plan.Overall); ok && (all.Fn == plan.OverallMin || all.Fn == plan.OverallMax) {
-			return []plan.Expr{all.By}
 		}
 	}
 	if b.scope.group == nil {
@@ -142,7 +145,6 @@ func restoreDate(b *binder, o *operand) (restored bool) {
 		return false
 	}
 	o.E = dateOfMidnight(o.E, b.zone)
-	b.rewrites.noteCastTo(o.X, "DATE")
 	return true
 }
 
@@ -168,18 +170,12 @@ func isInDays(b *binder, e plan.Expr) bool {
 	return isDay(b, e)
 }
 
-// backToMidnight makes e, the result of x, a TIMESTAMP again if it is a DATE only because an operand was restored.
-func backToMidnight(b *binder, x ast.Expr, e plan.Expr, restored bool) plan.Expr {
-	// A difference is hidden from isDays. A statement that takes it as a number would otherwise become one plan, whose columns have
-	// other names and types than programs know from the operators.
-	if restored && e.Type().Kind == schema.KindDuration && b.relation == nil {
-		return callOf(plan.FnCoalesce, e.Type(), e)
-	}
+// backToMidnight makes a result a TIMESTAMP again if it is a DATE only because an operand was restored.
+func backToMidnight(b *binder, e plan.Expr, restored bool) plan.Expr {
 	if !restored || e.Type().Kind != schema.KindDate {
 		return e
 	}
 	e = b.instantOf(e)
 	noteMidnight(b, e)
-	b.rewrites.noteCastTo(x, "TIMESTAMP")
 	return e
 }

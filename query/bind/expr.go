@@ -38,7 +38,10 @@ func (b *binder) sides(x *ast.Binary) (l, r operand, err error) {
 		return l, r, err
 	}
 	r, err = b.operand(x.Y)
-	return l, r, err
+	if err != nil {
+		return l, r, err
+	}
+	return l, r, checkAverageOfFloats(x, l.E)
 }
 
 // expr binds a condition or a value.
@@ -90,6 +93,9 @@ func (b *binder) expr(x ast.Expr) (e plan.Expr, err error) {
 			}
 			return e, err
 		}
+	}
+	if e, ok, err := floatsOfAllEvents(b, x); ok || err != nil {
+		return e, err
 	}
 	switch x := x.(type) {
 	case *ast.Literal:

@@ -35,8 +35,8 @@ func (b *binder) byFormula(x, expansion ast.Expr) (plan.Expr, error) {
 		if err != nil {
 			return nil, err
 		}
-		expansion = rowFormula(row, quotients)
-		b.rewrites.noteRow(x, quotients)
+		expansion = rowFormula(row, quotients, HasOlderDefaults(b.tables))
+		b.rewrites.noteRow(x, quotients, HasOlderDefaults(b.tables))
 		outer := b.comparesRows
 		defer func() { b.comparesRows = outer }()
 		b.comparesRows = true
@@ -77,12 +77,16 @@ func quotientsOf(b *binder, row *ast.Call) (positions []int, err error) {
 	return positions, err
 }
 
-// rowFormula returns the text by which rows are compared. A quotient has no exact text, so it stands twice: its rounded value tells
-// large ones apart, and its FLOAT small ones.
-func rowFormula(row *ast.Call, quotients []int) ast.Expr {
+// rowFormula returns the text by which rows are compared. While some node lacks plan.NamedExactText, a quotient stands twice: its rounded
+// value tells large ones apart, and its FLOAT small ones.
+func rowFormula(row *ast.Call, quotients []int, lacksExactText bool) ast.Expr {
 	wider := *row
 	wider.Args = slices.Clone(row.Args)
 	for _, i := range quotients {
+		if !lacksExactText {
+			wider.Args[i] = callSyntax(ast.ExactText, row.At, row.Args[i])
+			continue
+		}
 		wider.Args[i] = callSyntax("round", row.At, row.Args[i], intSyntax(typing.QuotientDecimals, row.At))
 		wider.Args = append(wider.Args, castSyntax(row.Args[i], "FLOAT"))
 	}

@@ -79,6 +79,9 @@ func (b *binder) over(x *ast.Over) (plan.Expr, error) {
 		args[0].E = b.held(args[0].E)
 	}
 	if o.Fn == plan.OverSum || o.Fn == plan.OverAvg {
+		if err := checkRoundedOnce(b, x.Fn, x.At, args[0]); err != nil {
+			return nil, err
+		}
 		b.keys.toNumber(&args[0])
 	}
 	if err := b.overArguments(x, o, args); err != nil {

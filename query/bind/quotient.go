@@ -2,6 +2,7 @@ package bind
 
 import (
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/typing"
 	"github.com/musterdb/muster/storage/schema"
@@ -95,4 +96,18 @@ func totalledInEventGroup(b *binder, x *ast.Aggregate, arg ast.Expr, t plan.Tota
 	t.T, err = typing.Total(x, arg, ofType)
 	t.T.Quotient = t.T.Quotient || t.Fn == plan.TotalAvg && t.T.Kind == schema.KindDuration
 	return t, err
+}
+
+// exactText binds a call of ast.ExactText. A stored one still works after its columns have become FLOATs, whose usual text is exact.
+func exactText(b *binder, x *ast.Call) (plan.Expr, error) {
+	value, err := b.operand(x.Args[0])
+	switch {
+	case err != nil:
+		return nil, err
+	case !value.E.Type().Numeric():
+		return nil, diag.New(diag.Type, x.At, "%s takes a number; %s", ast.ExactText, value.Describe())
+	case value.E.Type().Kind == schema.KindFloat:
+		return b.asText(value.E), nil
+	}
+	return plan.NamedExactText.Call(plan.Of(schema.KindText), value.E), nil
 }

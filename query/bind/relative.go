@@ -277,6 +277,7 @@ func (b *binder) relativeInGroup(x ast.Expr) error {
 var overallFns = map[string]plan.OverallFn{
 	"count": plan.OverallCount, "sum": plan.OverallSum, "avg": plan.OverallAvg, "min": plan.OverallMin, "max": plan.OverallMax,
 	"median": plan.OverallPercentile, "stddev": plan.OverallStddev,
+	ast.SumOfEvents: plan.OverallSumOfEvents, ast.AvgOfEvents: plan.OverallAvgOfEvents,
 }
 
 // foreignOverall maps other systems' names to these, for hints.
@@ -352,6 +353,9 @@ func overallType(b *binder, out *plan.Overall, x *ast.Population) error {
 		out.By = counted(out.By)
 		out.T = plan.Of(schema.KindInt)
 		return nil
+	case plan.OverallSumOfEvents, plan.OverallAvgOfEvents:
+		out.T = plan.Of(schema.KindFloat)
+		return checkSumOfFloats(b, x, out.By)
 	case plan.OverallMin, plan.OverallMax, plan.OverallPercentile:
 		out.T = t
 		if !typing.Ordered(t.Kind) {

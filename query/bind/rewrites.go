@@ -127,9 +127,9 @@ func (r *rewrites) noteInDays(duration ast.Expr) {
 }
 
 // noteRow notes the (a, b) of a count that was unnested. No text has a row in that place, so its formula is stored.
-func (r *rewrites) noteRow(row ast.Expr, quotients []int) {
+func (r *rewrites) noteRow(row ast.Expr, quotients []int, lacksExactText bool) {
 	if r != nil {
-		r.noteCast(row, func(row ast.Expr) ast.Expr { return rowFormula(row.(*ast.Call), quotients) })
+		r.noteCast(row, func(row ast.Expr) ast.Expr { return rowFormula(row.(*ast.Call), quotients, lacksExactText) })
 	}
 }
 

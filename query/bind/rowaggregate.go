@@ -182,6 +182,9 @@ func (b *binder) rowAggregate(x *ast.Aggregate) (plan.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := checkRoundedOnce(b, x.Fn, x.At, operand{X: arg, E: t.X}); err != nil {
+		return nil, err
+	}
 	if x.Distinct {
 		t.Fn = plan.TotalDistinct
 	}

@@ -109,7 +109,7 @@ func (b *binder) orderBy(q *plan.Query, s *ast.Select) error {
 	case lacksSortKeys(b):
 		q.RefineOrder()
 	default:
-		q.OrderBySortKeys()
+		q.OrderBySortKeys(!HasOlderDefaults(b.tables))
 	}
 	return nil
 }

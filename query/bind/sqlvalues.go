@@ -7,6 +7,7 @@ import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/internal/unnest"
 	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
@@ -83,6 +84,7 @@ func (b *binder) unnest(x *ast.Call) (plan.Expr, error) {
 
 // asTerm calls bind with unnest allowed at the root of x.
 func (b *binder) asTerm(x ast.Expr, bind func(ast.Expr) (plan.Expr, error)) (plan.Expr, error) {
+	x = unnest.WithoutDayMark(x) // the subquery's other columns may read the term as an instant
 	b.unnesting, _ = ast.Bare(x).(*ast.Call)
 	defer func() { b.unnesting = nil }()
 	return bind(x)

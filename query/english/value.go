@@ -228,6 +228,10 @@ func populations(fn string) string {
 	switch strings.ToLower(fn) {
 	case "avg":
 		return "average"
+	case ast.SumOfEvents:
+		return "sum of all terms"
+	case ast.AvgOfEvents:
+		return "average of all terms"
 	case "stddev":
 		return "standard deviation"
 	case "min":

@@ -24,6 +24,10 @@ const (
 	// NamedSortKeyHigh (x) and NamedSortKeyLow (x) are the two FLOATs by which a quotient is sorted.
 	NamedSortKeyHigh Named = "sort_key_high"
 	NamedSortKeyLow  Named = "sort_key_low"
+	// NamedSortTail (x) is the TEXT by which quotients are sorted whose two FLOATs are equal.
+	NamedSortTail Named = "sort_tail"
+	// NamedExactText (x) is a TEXT that only equal exact numbers share, such as 1/3.
+	NamedExactText Named = "exact_text"
 	// NamedISOText (t) is the TEXT of an instant by RFC 3339, with the offset of the base's zone.
 	NamedISOText Named = "iso_text"
 	// NamedInstantText (t, withOffset) and NamedFloatText (x) are the TEXT that PostgreSQL makes of a value.

@@ -6,13 +6,14 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// OrderBySortKeys replaces each quotient in Order by two hidden FLOATs, since the shards order rows by their cells, and the cell of a
-// quotient is rounded. The former slices of Items and Order are not changed.
-func (q *Query) OrderBySortKeys() {
+// OrderBySortKeys replaces each quotient in Order by two hidden FLOATs and a TEXT, since the shards order rows by their cells, and the cell
+// of a quotient is rounded. withTail is false while some node does not know NamedSortTail. The former slices of Items and Order are not
+// changed.
+func (q *Query) OrderBySortKeys(withTail bool) {
 	var order []Order
 	items := slices.Clone(q.Items)
 	for _, key := range q.Order {
-		high, low := items[key.Item], items[key.Item]
+		high, low, tail := items[key.Item], items[key.Item], items[key.Item]
 		if !high.X.Type().IsFraction() {
 			order = append(order, key)
 			continue
@@ -27,6 +28,11 @@ func (q *Query) OrderBySortKeys() {
 		}
 		order = append(order, key, Order{Item: len(items), Desc: key.Desc})
 		items = append(items, low)
+		if withTail {
+			tail.X = NamedSortTail.Call(Of(schema.KindText), tail.X)
+			order = append(order, Order{Item: len(items), Desc: key.Desc})
+			items = append(items, tail)
+		}
 	}
 	q.Items, q.Order = items, order
 }

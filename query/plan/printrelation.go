@@ -126,7 +126,7 @@ func (p *printer) lastOf(x *LastOf) {
 	fmt.Fprintf(p, " %d..%s)", x.Min, upper(x.Max))
 }
 
-var overallText = [...]string{"count", "sum", "avg", "min", "max", "percentile", "stddev"}
+var overallText = [...]string{"count", "sum", "avg", "min", "max", "percentile", "stddev", "sum-of-events", "avg-of-events"}
 var historyText = [...]string{"entered", "left", "stayed"}
 var sameText = [...]string{"any", "none", "all", "count"}
 

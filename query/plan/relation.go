@@ -125,6 +125,9 @@ const (
 	OverallMax
 	OverallPercentile // nearest rank; Overall.P
 	OverallStddev     // of the population, a FLOAT rounded once
+	// For these, By is an Agg that adds up FLOATs. They are the sum and the mean of its terms for all contacts, rounded once.
+	OverallSumOfEvents
+	OverallAvgOfEvents
 )
 
 // Overall is POPULATION(fn, x AMONG …): one value for the statement.

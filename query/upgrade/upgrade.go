@@ -78,7 +78,7 @@ func (f Form) Text(text string) string {
 	return whole[len(f.before) : len(whole)-len(f.after)]
 }
 
-var newWords = regexp.MustCompile(`INTERVAL '|regexp_extract\(|WITHOUT TIME ZONE`)
+var newWords = regexp.MustCompile(`INTERVAL '|regexp_extract\(|WITHOUT TIME ZONE|exact_text\(|_of_events,`)
 
 // IsNew says whether a text that was written today is one that data format 18 refuses, or reads with another meaning.
 func (f Form) IsNew(text string) (isNew bool) {
@@ -96,7 +96,8 @@ func (f Form) IsNew(text string) (isNew bool) {
 		ast.Walk(root, func(x ast.Expr) bool {
 			l, isLiteral := x.(*ast.Literal)
 			cast, isCast := x.(*ast.TryCast)
-			isNew = isNew || isLiteral && l.Interval || isCast && cast.Type.Name == ast.TypeLocalTimestamp || ast.CallOf(x, "regexp_extract") != nil
+			isNew = isNew || isLiteral && l.Interval || isCast && cast.Type.Name == ast.TypeLocalTimestamp || ast.CallOf(x, "regexp_extract") != nil ||
+				ast.IsStoredForm(x)
 			return !isNew
 		})
 	}

@@ -73,8 +73,8 @@ func AppendValue(dst []byte, v scalar.Value, t plan.Type) []byte {
 	return AppendWord(dst, v.I)
 }
 
-// AppendLossless is AppendValue for a value that is stored or sent, and is no key. A key may drop digits of an approximate
-// quotient (exact.Number.GroupKey). This keeps them, so that an answer does not depend on whether its value has travelled.
+// AppendLossless is AppendValue for a value that is stored or sent, and is no key. A key drops digits of an approximate
+// quotient (exact.Number.Compared). This keeps them, so that an answer does not depend on whether its value has travelled.
 func AppendLossless(dst []byte, v scalar.Value, t plan.Type) []byte {
 	if v.IsNumber() && v.Num.IsApproximate() {
 		return v.Num.AppendFraction(append(dst, tagNumber))
@@ -86,7 +86,7 @@ func appendNumber(dst []byte, x exact.Number, t plan.Type) []byte {
 	if t.Kind == schema.KindFloat || x.Float() {
 		return AppendFloat(dst, x.Float64())
 	}
-	x = x.GroupKey(t.Scale)
+	x = x.Compared()
 	if n, ok := wordOf(x, t); ok {
 		return AppendWord(dst, n)
 	}

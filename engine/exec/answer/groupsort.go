@@ -69,24 +69,19 @@ func (s *groupSorter) findColumns() (err error) {
 	for _, t := range OrderTerms(s.query) {
 		s.columns = append(s.columns, sortColumn{s.items[t.Column], t.Desc})
 	}
-	var last []sortColumn // approximate quotients can tie in all other columns, although they are the keys of different groups
 	for term, x := range s.query.Group {
 		if slices.ContainsFunc(s.columns, func(by sortColumn) bool { return by.term == term }) {
 			continue
 		}
 		c := groupColumn{typ: x.Type(), term: term, total: -1}
 		if c.typ.Quotient && c.typ.Numeric() {
-			var byAllDigits groupColumn
-			if c, byAllDigits, err = s.ranks(term); err != nil {
+			c, err = s.ranks(term)
+			if err != nil {
 				return err
-			}
-			if byAllDigits.ranks != nil {
-				last = append(last, sortColumn{groupColumn: byAllDigits})
 			}
 		}
 		s.columns = append(s.columns, sortColumn{groupColumn: c})
 	}
-	s.columns = append(s.columns, last...)
 	return nil
 }
 
@@ -267,63 +262,45 @@ func (s *groupSorter) loadKeys(c *sortColumn, slots []int32) (order.Column, erro
 }
 
 // ranks returns a column that is ordered as the values of a term of quotients are. Their cells would not do, since they are rounded.
-// If different values tie in it, as approximate ones can, byAllDigits tells them apart. Otherwise that has no ranks.
-func (f *finisher) ranks(term int) (byValue, byAllDigits groupColumn, _ error) {
+func (f *finisher) ranks(term int) (groupColumn, error) {
 	type quotient struct {
 		x       exact.Number
-		nearest float64 // to its SortValue
+		nearest float64
 		slot    int32
 	}
 	const quotientBytes, rankBytes = 64, 8
 	t := f.row.Table
 	f.held += (quotientBytes + rankBytes) * int64(t.Len())
+	out := groupColumn{typ: plan.Of(schema.KindInt), term: -1, total: -1}
 	if err := f.hold(0); err != nil {
-		return byValue, byAllDigits, err
+		return out, err
 	}
-	byValue = groupColumn{typ: plan.Of(schema.KindInt), term: -1, total: -1}
-	byAllDigits = byValue
-	byValue.ranks = slices.Repeat([]int64{int64(t.Len())}, t.Len()) // a null keeps this rank, which is above all others
+	out.ranks = slices.Repeat([]int64{int64(t.Len())}, t.Len()) // a null keeps this rank, which is above all others
 	all := make([]quotient, 0, t.Len())
 	for slot := range int32(t.Len()) {
 		v, err := t.Value(term, slot)
 		if err != nil {
-			return byValue, byAllDigits, err
+			return out, err
 		}
 		if !v.Null() {
-			all = append(all, quotient{v.Num, v.Num.SortValue().Float64(), slot})
+			x := v.Num.Compared()
+			all = append(all, quotient{x, x.Float64(), slot})
 		}
 	}
-	compareValues := func(a, b quotient) int {
+	compare := func(a, b quotient) int {
 		if a.nearest != b.nearest {
 			return cmp.Compare(a.nearest, b.nearest)
 		}
-		return exact.Cmp(a.x.SortValue(), b.x.SortValue())
-	}
-	compare := func(a, b quotient) int {
-		if order := compareValues(a, b); order != 0 {
-			return order
-		}
-		return exact.CmpAllDigits(a.x, b.x)
+		return exact.Cmp(a.x, b.x)
 	}
 	if !stoppable.Sort(f.ctx.Done(), all, compare) {
-		return byValue, byAllDigits, f.ctx.Err()
+		return out, f.ctx.Err()
 	}
-	rankBy := func(ranks []int64, compare func(a, b quotient) int) {
-		for i, q := range all {
-			ranks[q.slot] = int64(i)
-			if i > 0 && compare(all[i-1], q) == 0 {
-				ranks[q.slot] = ranks[all[i-1].slot]
-			}
+	for i, q := range all {
+		out.ranks[q.slot] = int64(i)
+		if i > 0 && compare(all[i-1], q) == 0 {
+			out.ranks[q.slot] = out.ranks[all[i-1].slot]
 		}
 	}
-	rankBy(byValue.ranks, compareValues)
-	for i := 1; i < len(all); i++ {
-		if byValue.ranks[all[i-1].slot] == byValue.ranks[all[i].slot] && exact.CmpAllDigits(all[i-1].x, all[i].x) != 0 {
-			f.held += rankBytes * int64(t.Len())
-			byAllDigits.ranks = slices.Clone(byValue.ranks)
-			rankBy(byAllDigits.ranks, compare)
-			break
-		}
-	}
-	return byValue, byAllDigits, f.hold(0)
+	return out, nil
 }

@@ -20,6 +20,7 @@ type Relative struct {
 	Value *scalar.Value // for a plan.Overall; may be null
 	Bits  [][]uint64    // for a BOOL, by chunk: the true rows, or nil for none
 	Codes []scan.Codes  // for an INT, by chunk
+	Err   error         // in the place of all these, if it has failed
 }
 
 // Overall returns the values that are the same for all rows, as scalar.Env takes them.
@@ -42,6 +43,8 @@ func (k Known) Of(i, chunk, row int) (scalar.Value, error) {
 	}
 	r := &k[i]
 	switch {
+	case r.Err != nil:
+		return scalar.Value{}, r.Err
 	case r.Value != nil:
 		return *r.Value, nil
 	case r.Codes != nil:

@@ -96,7 +96,7 @@ func (w *ByWorker) Each(ctx context.Context, chunk int, rows []uint64, f func(ro
 		return nil
 	}
 	var stopped error
-	err = w.each(chunk, rows, func(row int, v scalar.Value) error {
+	err = w.each(chunk, rows, nil, func(row int, v scalar.Value) error {
 		stopped = f(row, v)
 		return stopped
 	})
@@ -106,7 +106,15 @@ func (w *ByWorker) Each(ctx context.Context, chunk int, rows []uint64, f func(ro
 	return answer.Failure(err)
 }
 
-func (w *ByWorker) each(chunk int, rows []uint64, f func(row int, v scalar.Value) error) error {
+// EachTerm calls f with the terms, which may be null, of the given rows of a chunk. The expression must be a contact's sum.
+func (w *ByWorker) EachTerm(ctx context.Context, chunk int, rows []uint64, f func(schema.Value)) error {
+	if err := w.Begin(ctx); err != nil {
+		return err
+	}
+	return answer.Failure(w.each(chunk, rows, f, func(int, scalar.Value) error { return nil }))
+}
+
+func (w *ByWorker) each(chunk int, rows []uint64, onTerm func(schema.Value), f func(row int, v scalar.Value) error) error {
 	s := Source{n: w.view.ChunkLen(chunk), chunk: chunk}
 	timelines, err := w.AppendTimelines(nil, &w.by.expr, &s, rows)
 	if err != nil {
@@ -114,6 +122,7 @@ func (w *ByWorker) each(chunk int, rows []uint64, f func(row int, v scalar.Value
 	}
 	defer w.Free(timelines)
 	r := Row{w: w.Worker, timelines: timelines}
+	r.aggregator.OnTerm = onTerm
 	for i := range scan.RowsOf(rows) {
 		r.MoveTo(&s, i)
 		v, err := w.by.expr.Scalar.Value(&r)

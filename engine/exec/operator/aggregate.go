@@ -281,11 +281,7 @@ func (g *grouper) addGroups(b batch, firstRows []uint32) error {
 	}
 	g.columns = g.columns[:0]
 	for _, place := range g.stored {
-		v := g.e.take(b.columns[place], firstRows)
-		if place < len(g.Terms) && g.Terms[place].X.Type().IsFraction() {
-			v = asGroupKeys(g.e, v, g.Terms[place].X.Type(), len(firstRows))
-		}
-		g.columns = append(g.columns, v)
+		g.columns = append(g.columns, g.e.take(b.columns[place], firstRows))
 	}
 	return cmp.Or(g.firstRows.add(batch{len(firstRows), g.columns}), g.table.Extend(g.keys.len))
 }

@@ -22,10 +22,11 @@ import (
 func (e *execution) withExactItems(q *plan.Query, types []plan.Type) *plan.Query {
 	out := *q
 	out.Items = slices.Clone(q.Items)
+	out.KeepDigitsOfTerms()
 	if e.LacksSortKeys {
 		out.RefineOrder()
 	} else {
-		out.OrderBySortKeys()
+		out.OrderBySortKeys(!e.LacksSortTails)
 	}
 	for i, key := range out.Order {
 		if item := out.Items[key.Item]; key.Item < q.Visible && item.X.Type().IsFraction() { // its bytes have no order

@@ -7,7 +7,6 @@ import (
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scalar/exact"
-	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -79,7 +78,7 @@ func (t *keyCoder) wordsByRow(c *keyColumn, v values, rows int, adds bool) ([]in
 
 // wordOfValue returns the word of a value that is neither null nor a text of a column of texts.
 func (t *keyCoder) wordOfValue(c *keyColumn, value scalar.Value, adds bool) (int64, error) {
-	value.Num = value.Num.GroupKey(c.typ.Scale)
+	value.Num = value.Num.Compared()
 	if word, fits := wordOf(&value, c.typ); fits && word >= firstWordKey {
 		return word, nil
 	}
@@ -108,19 +107,6 @@ func (t *keyCoder) quotientWords(c *keyColumn, v values, rows int) ([]int64, err
 		words[row] = word
 	}
 	return words, nil
-}
-
-// asGroupKeys returns quotients as the keys of their groups. Otherwise a key would be whichever of several values had come first.
-func asGroupKeys(e *execution, v values, t plan.Type, rows int) values {
-	quotients := fractionsOf(e, v)
-	if !slices.ContainsFunc(quotients.Wide, exact.Number.IsApproximate) {
-		return v
-	}
-	keys := e.scratch.NewQuotients(rows)
-	for _, row := range e.knownRows(v, rows) {
-		keys.Set(int(row), quotients.At(row).GroupKey(t.Scale))
-	}
-	return values{vector: keys.Vector(&e.scratch)}
 }
 
 // codeTexts turns the codes of a dictionary into those of a column.

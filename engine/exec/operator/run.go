@@ -39,6 +39,8 @@ type Config struct {
 	RoundsQuotients bool
 	// LacksSortKeys says that some node does not know plan.NamedSortKeyHigh yet.
 	LacksSortKeys bool
+	// LacksSortTails says the same of plan.NamedSortTail.
+	LacksSortTails bool
 	// Rows, if it is not nil, gets how many rows each operator has produced.
 	Rows map[relational.Operator]*int64
 	// Joined, if it is not nil, is told how many texts all string_agg and array_agg have joined so far, before a row is passed on.

@@ -9,24 +9,7 @@ import (
 func (e *execution) sort(op *relational.Sort, wanted []relational.ColumnID) producer {
 	exprs := e.refs(wanted)
 	order := e.newOrdering(op.Keys, &exprs)
-	// Approximate quotients can tie although they are the keys of different groups. The order of groups must still be total (rule 19.2).
-	for _, key := range order.keys {
-		if exprs[key.column].Type().IsFraction() && areGroups(op.Input) {
-			order.keys = append(order.keys, sortKey{column: key.column, digits: allDigits})
-		}
-	}
 	return e.sorted(e.evaluated(op.Input, exprs), typesOf(exprs), len(wanted), order, op.Limit)
-}
-
-// areGroups says whether the rows of an operator are groups in no particular order.
-func areGroups(op relational.Operator) bool {
-	switch op := op.(type) {
-	case *relational.Aggregate:
-		return !op.KeepsFirstRow
-	case *relational.Filter, *relational.Project, *relational.Window, *relational.Shipped:
-		return areGroups(relational.Inputs(op)[0])
-	}
-	return false
 }
 
 // sorted returns a producer of the first wanted columns of the first limit rows of another, or of all rows if that is −1.

@@ -160,16 +160,12 @@ type sortedDigits uint8
 
 const (
 	digitsOfOrder sortedDigits = iota
-	digitsOfPeers
 	allDigits
 )
 
 func (d sortedDigits) of(x exact.Number) exact.Number {
-	switch d {
-	case digitsOfOrder:
-		return x.SortValue()
-	case digitsOfPeers:
-		return x.PeerValue()
+	if d == digitsOfOrder {
+		return x.Compared()
 	}
 	return x
 }

@@ -47,9 +47,6 @@ func (e *execution) window(op *relational.Window, wanted []relational.ColumnID, 
 			order := e.newOrdering(slices.Concat(over.Order, op.Ties), &exprs)
 			order.topRanks = topRanks
 			order.peerKeys = len(over.Order)
-			for k := range over.Order {
-				order.keys[k].digits = digitsOfPeers
-			}
 			w.windows = append(w.windows, &window{over: over, order: order, keys: e.newKeyCoder(typesOf(over.Partition))})
 		}
 		f := w.newFunction(over, op.Ranges[i], w.windows[at].order, &exprs)

@@ -57,6 +57,8 @@ const (
 	topicSum
 	topicCounts
 	topicIDs
+	topicTerms
+	topicFailure // may come in the place of any other; see announce
 )
 
 // allGather has write encode what this share found, and then calls merge with the message of each other share. Where there is
@@ -73,7 +75,11 @@ func (r *run) allGather(about topic, write func(*section.Encoder), merge func(*s
 	}
 	for _, message := range others {
 		d := section.NewDecoder(message)
-		if got := topic(d.Byte()); got != about {
+		got := topic(d.Byte())
+		if got == topicFailure {
+			return readFailure(d)
+		}
+		if got != about {
 			d.Fail("it has topic %d instead of %d", got, about)
 		} else if err := merge(d); err != nil {
 			return err

@@ -112,7 +112,7 @@ func (p *population) loadAll(of *plan.Ranked) (tooWide bool, err error) {
 	if errors.Is(err, errWide) {
 		return p.joinBounds(true)
 	} else if err != nil {
-		return false, err
+		return false, p.announce(err)
 	}
 	for _, s := range p.shards {
 		for i := range s.chunks {

@@ -16,11 +16,7 @@ import (
 
 // overall finds one value of a whole population.
 func (r *run) overall(x *plan.Overall) (int64, error) {
-	p, err := r.load(&x.Ranked)
-	if err != nil {
-		return 0, err
-	}
-	v, err := p.total(x)
+	v, err := r.valueOfAll(x)
 	if err != nil {
 		return 0, err
 	}
@@ -29,6 +25,17 @@ func (r *run) overall(x *plan.Overall) (int64, error) {
 		out[i].Value = &v
 	}
 	return r.know(out), nil
+}
+
+func (r *run) valueOfAll(x *plan.Overall) (scalar.Value, error) {
+	if x.Fn == plan.OverallSumOfEvents || x.Fn == plan.OverallAvgOfEvents {
+		return r.sumOfEvents(x)
+	}
+	p, err := r.load(&x.Ranked)
+	if err != nil {
+		return scalar.Value{}, err
+	}
+	return p.total(x)
 }
 
 func (p *population) total(x *plan.Overall) (scalar.Value, error) {
@@ -187,10 +194,10 @@ func (p *population) wideSum(mean bool, t plan.Type) (scalar.Value, error) {
 		all.Merge(&own)
 		return err
 	})
-	if err == nil {
-		err = joinSum(p.run, &all, exact.ReadSum)
-	}
 	if err != nil {
+		return scalar.Value{}, p.announce(err)
+	}
+	if err := joinSum(p.run, &all, exact.ReadSum); err != nil {
 		return scalar.Value{}, err
 	}
 	if mean {

@@ -2,6 +2,7 @@ package population
 
 import (
 	"context"
+	"slices"
 
 	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/exec/eval"
@@ -28,7 +29,7 @@ type Base struct {
 }
 
 // Resolve finds what the relatives of a statement come to, and returns what is known of them in each shard. Errors are
-// *diag.Error: beyond the budget it is a diag.Limit.
+// *diag.Error: beyond the budget it is a diag.Limit. That of a value is raised only where its relative is read.
 func Resolve(ctx context.Context, base Base, q *plan.Query) ([]eval.Known, error) {
 	r := newRun(ctx, base, q)
 	return r.known, r.all()
@@ -55,7 +56,9 @@ func (r *run) all() error {
 func (r *run) resolve(x plan.Relative) error {
 	took := r.used.Load()
 	kept, err := r.one(x)
-	if err != nil {
+	if cause := failureOfValue(err); cause != nil {
+		kept = r.know(slices.Repeat([]eval.Relative{{Err: valueFailure{cause}}}, len(r.views)))
+	} else if err != nil {
 		return answer.Failure(err)
 	}
 	r.used.Store(took)

@@ -66,7 +66,7 @@ func (r *run) newSame(x *plan.Same) (*same, error) {
 	}
 	g.countTable.take = r.take
 	g.chunks = make([][]sameChunk, len(r.views))
-	return g, r.each(g.findDeciding)
+	return g, r.announce(r.each(g.findDeciding))
 }
 
 // values is the values of the attribute in one chunk.

@@ -38,17 +38,23 @@ type Count struct {
 // ErrTooManyValues says that summaries would have more Counts than they may.
 var ErrTooManyValues = errors.New("too many values")
 
-// Summarise returns a summary of each relative of a statement, with at most maxValues Counts in all.
+// Summarise returns a summary of each relative of a statement, with at most maxValues Counts in all. A relative that fails, but that no
+// contact reads, has the summary of an empty population.
 func Summarise(ctx context.Context, base Base, q *plan.Query, maxValues int) ([]Summary, error) {
 	r := newRun(ctx, base, q)
 	nested := nestedIn(q.Relatives)
 	out := make([]Summary, len(q.Relatives))
+	anyFailed := false
 	for i, x := range q.Relatives {
 		took := r.used.Load()
 		var err error
-		if out[i], err = r.summary(x, maxValues); errors.Is(err, ErrTooManyValues) {
+		out[i], err = r.summary(x, maxValues)
+		switch {
+		case errors.Is(err, ErrTooManyValues):
 			return nil, err
-		} else if err != nil {
+		case failureOfValue(err) != nil:
+			out[i], anyFailed = Summary{Empty: true}, true
+		case err != nil:
 			return nil, answer.Failure(err)
 		}
 		maxValues -= len(out[i].Counts)
@@ -58,6 +64,9 @@ func Summarise(ctx context.Context, base Base, q *plan.Query, maxValues int) ([]
 		} else if err := r.resolve(x); err != nil {
 			return nil, err
 		}
+	}
+	if anyFailed {
+		return out, checkUnread(r, base)
 	}
 	return out, nil
 }
@@ -88,11 +97,7 @@ func (r *run) summary(x plan.Relative, maxValues int) (Summary, error) {
 	case *plan.Ntile:
 		return r.cutAt(&x.Ranked, x.Desc, func(contacts uint64) ([]uint64, error) { return partEnds(contacts, x.N), nil })
 	case *plan.Overall:
-		p, err := r.load(&x.Ranked)
-		if err != nil {
-			return Summary{}, err
-		}
-		v, err := p.total(x)
+		v, err := r.valueOfAll(x)
 		return Summary{Value: v}, err
 	case *plan.Same:
 		return r.decisiveValues(x, maxValues)

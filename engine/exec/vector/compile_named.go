@@ -15,6 +15,7 @@ var namedUnaries = map[plan.Named]func(*batch, *Vector) *Vector{
 	plan.NamedRoundEven:   roundedToEven,
 	plan.NamedSortKeyHigh: highSortKeys,
 	plan.NamedSortKeyLow:  lowSortKeys,
+	plan.NamedSortTail:    sortTails,
 }
 
 // namedCall compiles namedUnaries, and the functions that move an instant by constants, as BI tools do before they group by weeks or in a zone.

@@ -196,7 +196,7 @@ func highSortKeys(b *batch, x *Vector) *Vector {
 	}
 	out, values := Buffer[float64](b.Scratch, b.n), b.Fractions(x)
 	for row := range scan.RowsOf(b.known(x)) {
-		out[row] = values.At(uint32(row)).SortValue().Float64()
+		out[row] = values.At(uint32(row)).Compared().Float64()
 	}
 	return b.ofFloats(out, x.Valid)
 }
@@ -208,6 +208,27 @@ func lowSortKeys(b *batch, x *Vector) *Vector {
 		out[row] = values.SortKey(uint32(row)).Low
 	}
 	return b.ofFloats(out, x.Valid)
+}
+
+// sortTails is plan.NamedSortTail. All short fractions share one text.
+func sortTails(b *batch, x *Vector) *Vector {
+	rows := b.known(x)
+	if !kernel.Any(rows) {
+		return b.Nulls(b.n)
+	}
+	values := b.Fractions(x)
+	texts, codes := b.newTexts(), Buffer[int64](b.Scratch, b.n)
+	texts.bytes = append(texts.bytes, exact.ShortSortTail...)
+	Fill(codes, texts.end())
+	for row := range scan.RowsOf(rows) {
+		if !values.HasShortSortTail(uint32(row)) {
+			texts.bytes = values.At(uint32(row)).AppendSortTail(texts.bytes)
+			codes[row] = texts.end()
+		}
+	}
+	out := b.OfInts(schema.KindText, codes, rows, 0, int64(texts.Len()-1))
+	out.Dict = texts
+	return out
 }
 
 // fractionTexts is plan.NamedFraction.

@@ -8,21 +8,9 @@ import (
 	"github.com/musterdb/muster/query/plan"
 )
 
-// A quotient that cannot stay exact is rounded to 24 decimals, and is approximate from then on, as is all that is calculated from it.
-// Its last six decimals only absorb errors: Cmp, Sign and Round disregard them. So a sum equals the sum of its subtotals.
-// A factor multiplies the error too, so Cmp also disregards what follows the first 21 digits. No column has that many.
-
-const (
-	keptDecimals    = 24
-	trustedDecimals = 18
-	// negligible is just below half of the last trusted decimal, where no difference of two approximate numbers can lie.
-	negligible = 0.4999995e-18
-	// negligibleShare is the part of a number that is negligible, where that is more.
-	negligibleShare = 1e-21
-)
-
-// maxNegligible bounds the difference of two numbers that Cmp finds equal, unless it is their negligibleShare.
-const maxNegligible = 1e-18
+// A quotient that cannot stay exact keeps as many decimals as fit: 37 digits or more, but at most MaxScale decimals. It is approximate from
+// then on, as is all that is calculated from it. Most of these digits only absorb errors. Everything that compares, sorts, groups or
+// hashes such a number rounds it in the same way first (compared.go).
 
 func newApproximate(digits Int128, decimals uint8) Number {
 	return Number{n: digits, d: pow10[decimals], form: quotient, approximate: true, kept: decimals}
@@ -32,99 +20,126 @@ func newApproximate(digits Int128, decimals uint8) Number {
 func (x Number) IsApproximate() bool { return x.approximate }
 
 // Approximate returns a number that is no FLOAT as an approximate one. It restores such a number from its Fraction.
-func Approximate(x Number) (Number, error) { return approximateRat(x.rat()) }
-
-// approximateRat keeps fewer decimals of a number that is too large for all.
-func approximateRat(r *big.Rat) (Number, error) {
-	for decimals := keptDecimals; decimals >= 0; decimals-- {
-		if x, err := roundRat(r, decimals); err == nil {
-			return newApproximate(x.n, x.scale), nil
-		}
-	}
-	return Number{}, ErrOverflow
+func Approximate(x Number) (Number, error) {
+	num, den := x.Fraction()
+	return approximateProduct(num, Int(1), den, Int(1))
 }
 
-// trusted returns an approximate number as a decimal without its doubtful digits, and any other as it is.
+func approximateRat(r *big.Rat) (Number, error) {
+	size, _ := r.Float64()
+	x, err := roundRat(r, int(keptDecimals(size)))
+	if err != nil {
+		return Number{}, err
+	}
+	return newApproximate(x.n, x.scale), nil
+}
+
+// keptDecimals returns the decimals with which a number of about some size stays below 2^126.
+func keptDecimals(size float64) uint8 {
+	const digitsPerMillionBits = 301_029
+	_, exponent := math.Frexp(size)
+	if size == 0 {
+		return MaxScale
+	}
+	return uint8(min(max((126-exponent)*digitsPerMillionBits/1_000_000, 0), MaxScale))
+}
+
+// size returns the magnitude of a number that is no FLOAT, to about 15 digits.
+func (x Number) size() float64 { return x.n.abs().float() / x.den().float() }
+
+// trusted returns an approximate number as a decimal without the digits that may be wrong, and any other as it is. Rounding starts from
+// this, so that a half which has become 0.4999… is still a half.
 func (x Number) trusted() Number {
+	const doubtfulDecimals, mostDecimals = 9, 21
 	if x.approximate {
-		x, _ = Decimal(x.n, x.kept).Round(trustedDecimals) // dropping decimals cannot overflow
+		x, _ = Decimal(x.n, x.kept).Round(min(max(int(x.kept)-doubtfulDecimals, 0), mostDecimals)) // dropping decimals cannot overflow
 	}
 	return x
 }
 
-// Hash returns bits that numbers share if they differ only by an error in their doubtful digits. x must not be a FLOAT.
-func (x Number) Hash() uint64 {
-	// Such an error can tip the last trusted digit, so three more are rounded off, which leaves at most 18.
-	const margin, hashedDigits = 3, 18
-	digits, err := x.Unscaled128(trustedDecimals)
-	if err != nil {
-		return math.Float64bits(x.Float64())
+// approximateResult returns x op y as an approximate number. Neither is a FLOAT, and no divisor is zero.
+func approximateResult(op plan.ArithOp, x, y Number) (Number, error) {
+	num, den := x.Fraction()
+	otherNum, otherDen := y.Fraction()
+	switch op {
+	case plan.Mul:
+		return approximateProduct(num, otherNum, den, otherDen)
+	case plan.Div:
+		return approximateProduct(num, otherDen, den, otherNum)
 	}
-	size := digits.abs()
-	dropped := margin
-	for hashedDigits+dropped <= MaxScale && size.cmp(pow10[hashedDigits+dropped].abs()) >= 0 {
-		dropped++
+	size := x.size() + y.size()
+	decimals := keptDecimals(size)
+	a, b := x.digitsAt(decimals), y.digitsAt(decimals)
+	digits, fits := a.Add(b)
+	if op == plan.Sub {
+		digits, fits = a.Sub(b)
 	}
-	digits, _ = digits.QuoRound(pow10[dropped])
-	// Scaling back gives 999.99… the bits of 1000. The product may wrap.
-	return digits.Lo * pow10[dropped-margin].Lo
+	if !fits {
+		return Number{}, ErrOverflow
+	}
+	// Of two large numbers that cancel, only their errors remain. A later factor must not make a value of these.
+	const errorShare = 1e-30
+	if digits.abs().float() < errorShare*a.abs().float() {
+		return newApproximate(Int128{}, MaxScale), nil
+	}
+	// Both operands were rounded, which in a very large result would reach the decimals that are printed.
+	const fewDecimals = 20
+	if decimals < fewDecimals {
+		return approximateRat(ratOperators[op](new(big.Rat), x.rat(), y.rat()))
+	}
+	return newApproximate(digits, decimals), nil
 }
 
-// areClose says whether the difference of two numbers, which are no FLOATs, is negligible.
-func areClose(x, y Number) bool {
-	limit := negligible * x.den().float() * y.den().float()
-	a, b := x.n.abs().mulWide(y.den()), y.n.abs().mulWide(x.den())
-	if x.n.Hi^y.n.Hi < 0 {
-		return floatOfWide(a)+floatOfWide(b) < limit
-	}
-	if cmpWide(a, b) < 0 {
-		a, b = b, a
-	}
-	limit = max(limit, negligibleShare*floatOfWide(a))
-	var borrow uint64
-	for i := len(a) - 1; i >= 0; i-- {
-		a[i], borrow = bits.Sub64(a[i], b[i], borrow)
-	}
-	return floatOfWide(a) < limit
-}
-
-func floatOfWide(a [4]uint64) float64 {
-	return uint128{a[0], a[1]}.float()*0x1p128 + uint128{a[2], a[3]}.float()
-}
-
-// approximateDigits returns the kept digits of x op y, one of which is approximate. It is false if they need math/big.
-func approximateDigits(op plan.ArithOp, x, y Number) (Int128, bool) {
-	if op == plan.Mul && y.kept == keptDecimals {
-		x, y = y, x
-	}
-	num, den := y.Fraction()
-	switch {
-	case op == plan.Mul && x.kept == keptDecimals:
-		return mulDiv(x.n, num, den)
-	case op == plan.Div && x.kept == keptDecimals:
-		return mulDiv(x.n, den, num)
-	case op == plan.Mul, op == plan.Div:
-		unreduced, fits := unreducedResult(op, x, y)
-		if !fits {
-			return Int128{}, false
-		}
-		return unreduced.keptDigits()
-	}
-	a, aFits := x.keptDigits()
-	b, bFits := y.keptDigits()
-	switch {
-	case !aFits || !bFits:
-		return Int128{}, false
-	case op == plan.Add:
-		return a.Add(b)
-	}
-	return a.Sub(b)
-}
-
-func (x Number) keptDigits() (Int128, bool) {
-	if x.kept == keptDecimals {
-		return x.n, true
+// digitsAt returns x · 10^decimals, rounded. It must fit.
+func (x Number) digitsAt(decimals uint8) Int128 {
+	if x.approximate && x.kept == decimals {
+		return x.n
 	}
 	num, den := x.Fraction()
-	return mulDiv(num, pow10[keptDecimals], den)
+	digits, _ := mulDiv(num, pow10[decimals], den)
+	return digits
+}
+
+// approximateProduct returns a · b / (c · d), rounded half away from zero.
+func approximateProduct(a, b, c, d Int128) (Number, error) {
+	decimals := keptDecimals(a.abs().float() * b.abs().float() / (c.abs().float() * d.abs().float()))
+
+	// Twice the result is computed and halved, which rounds it.
+	var twice longNumber
+	product := a.abs().mulWide(b.abs())
+	copy(twice[2:], product[:])
+	twice.multiply(pow10[decimals].abs().shl(1))
+	twice.divide(c.abs())
+	twice.divide(d.abs())
+	low := uint128{twice[4], twice[5]}
+	digits, fits := low.shr(1).add(uint128{0, low.lo & 1}).signed(a.Hi^b.Hi^c.Hi^d.Hi < 0)
+	if !fits || twice[0]|twice[1]|twice[2]|twice[3] != 0 {
+		return Number{}, ErrOverflow
+	}
+	return newApproximate(digits, decimals), nil
+}
+
+// longNumber holds the product of three magnitudes, with the highest word first.
+type longNumber [6]uint64
+
+// multiply multiplies a number whose two highest words are zero.
+func (n *longNumber) multiply(factor uint128) {
+	high, low := uint128{n[2], n[3]}.mulWide(factor), uint128{n[4], n[5]}.mulWide(factor)
+	var carry uint64
+	n[5], n[4] = low[3], low[2]
+	n[3], carry = bits.Add64(high[3], low[1], 0)
+	n[2], carry = bits.Add64(high[2], low[0], carry)
+	n[1], carry = bits.Add64(high[1], 0, carry)
+	n[0] = high[0] + carry
+}
+
+// divide rounds down.
+func (n *longNumber) divide(divisor uint128) {
+	if divisor == (uint128{0, 1}) {
+		return
+	}
+	var rest uint128
+	for i, word := range n {
+		n[i], rest = nextWord(rest, word, divisor)
+	}
 }

@@ -13,11 +13,25 @@ const (
 	canonApproximate = 'a' // decimals, 16 bytes
 )
 
+// maxCanonDecimals bounds the decimals of canonApproximate, since nodes of data format 18 refuse more. An approximate number with more is
+// written as a quotient, and told by its denominator: an exact number with that denominator is written as a decimal.
+const maxCanonDecimals = 24
+
+// longDecimals returns the exponent of a power of ten that exceeds maxCanonDecimals.
+func longDecimals(den Int128) (_ uint8, found bool) {
+	if den.Hi == 0 {
+		return 0, false
+	}
+	decimals := bits.TrailingZeros64(den.Lo)
+	return uint8(decimals), maxCanonDecimals < decimals && decimals <= MaxScale && den == pow10[decimals]
+}
+
 // AppendCanonical appends bytes that are the same for equal numbers, whatever their forms, and differ for
 // others: a decimal without trailing zeros, or a reduced fraction. x must not be a FLOAT, whose bits do as
-// well. An approximate number keeps all its digits. ReadCanonical reads them.
+// well. An approximate number is written in its Compared form. ReadCanonical reads them.
 func (x Number) AppendCanonical(dst []byte) []byte {
-	if x.form == quotient && !x.approximate {
+	x = x.Compared()
+	if x.form == quotient {
 		x = x.reduced()
 	}
 	if x.form == quotient {
@@ -29,13 +43,30 @@ func (x Number) AppendCanonical(dst []byte) []byte {
 	return appendInt128(append(dst, canonDecimal, x.scale), x.n)
 }
 
-// AppendFraction is AppendCanonical for a value that is no key. It does not reduce, which takes most of the time.
+// AppendFraction is AppendCanonical for a value that is no key. It does not reduce, which takes most of the time, and an approximate
+// number keeps all its digits.
 func (x Number) AppendFraction(dst []byte) []byte {
-	if x.approximate {
+	if x.approximate && x.kept <= maxCanonDecimals {
 		return appendInt128(append(dst, canonApproximate, x.kept), x.n)
 	}
 	num, den := x.Fraction()
+	if decimals, found := longDecimals(den); found && !x.approximate {
+		return appendInt128(append(dst, canonDecimal, decimals), num)
+	}
 	return appendInt128(appendInt128(append(dst, canonQuotient), num), den)
+}
+
+// AppendExactText appends a text that is the same for equal numbers and differs for others, such as 1/3 or 0.25. x must not be a FLOAT.
+func (x Number) AppendExactText(dst []byte) []byte {
+	x = x.Compared()
+	if x.form == quotient {
+		x = x.reduced()
+	}
+	if x.form == quotient {
+		return x.d.appendDigits(append(x.n.appendDigits(dst, 0), '/'), 0)
+	}
+	x = x.trim(0)
+	return x.n.appendDigits(dst, int(x.scale))
 }
 
 // reduced returns a quotient as a decimal if it is one that 128 bits hold, else reduced.
@@ -107,9 +138,12 @@ func ReadCanonical(b []byte) (Number, []byte, error) {
 	switch {
 	case len(b) >= 18 && b[0] == canonDecimal && b[1] <= MaxScale:
 		return Decimal(int128At(b[2:]), b[1]), b[18:], nil
-	case len(b) >= 18 && b[0] == canonApproximate && b[1] <= keptDecimals:
+	case len(b) >= 18 && b[0] == canonApproximate && b[1] <= maxCanonDecimals:
 		return newApproximate(int128At(b[2:]), b[1]), b[18:], nil
 	case len(b) >= 33 && b[0] == canonQuotient && int128At(b[17:]).Sign() > 0:
+		if decimals, found := longDecimals(int128At(b[17:])); found {
+			return newApproximate(int128At(b[1:]), decimals), b[33:], nil
+		}
 		return newQuotient(int128At(b[1:]), int128At(b[17:])), b[33:], nil
 	}
 	return Number{}, nil, errState

@@ -6,8 +6,8 @@ import (
 )
 
 // Cmp returns −1, 0 or 1 as x is less than, equal to or greater than y by exact value, whatever their
-// forms: a DECIMAL 0.1 is less than the FLOAT 0.1, which is 0.1000000000000000055…. An approximate number equals all
-// exact and approximate ones that differ from it only after 18 decimals, or after 21 digits.
+// forms: a DECIMAL 0.1 is less than the FLOAT 0.1, which is 0.1000000000000000055…. Beside an approximate
+// number, only the digits count that compared.go describes.
 func Cmp(x, y Number) int {
 	if x.form == binary || y.form == binary {
 		return cmpFloat(x, y)
@@ -15,8 +15,8 @@ func Cmp(x, y Number) int {
 	if x.form == decimal && y.form == decimal && x.scale == y.scale {
 		return x.n.Cmp(y.n)
 	}
-	if (x.approximate || y.approximate) && areClose(x, y) {
-		return 0
+	if x.approximate || y.approximate {
+		return cmpApproximate(x, y)
 	}
 	return cmpFractions(x, y)
 }

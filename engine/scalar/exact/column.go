@@ -47,7 +47,10 @@ func (f *Fractions) AppendRow(dst []byte, row uint32) []byte {
 		return f.At(row).AppendFraction(dst)
 	}
 	hi, lo := bits.Mul64(uint64(f.Dens[row]), pow10[f.Scale].Lo)
-	return appendInt128(appendInt128(append(dst, canonQuotient), Int(f.Nums[row])), Int128{int64(hi), lo})
+	if hi != 0 { // see maxCanonDecimals
+		return f.At(row).AppendFraction(dst)
+	}
+	return appendInt128(appendInt128(append(dst, canonQuotient), Int(f.Nums[row])), Uint(lo))
 }
 
 // Read is Set of the bytes that ReadCanonical takes.

@@ -51,23 +51,22 @@ func (f *fixedPoint) addProduct(num int64, r *reciprocal) {
 	f[4], _ = bits.Add64(f[4], invert, carry)
 }
 
-// dividedBy returns a sum that is not negative, divided by a count. It uses the sum up.
-func (f *fixedPoint) dividedBy(count uint64) (Number, error) {
-	if part, den, found := simpleFraction(uint128{f[1], f[0]}); found {
+// dividedBy returns a sum that is not negative and is off by at most sumError units, divided by a count. It uses the sum up.
+func (f *fixedPoint) dividedBy(count, sumError uint64) (Number, error) {
+	if part, den, found := simpleFraction(uint128{f[1], f[0]}, sumError); found {
 		if num, fits := f.wholeTimes(Uint(den), Uint(part)); fits {
 			return overProduct(num, den, count), nil
 		}
 	}
-	// A true sum that lies halfway between two results must round up, whichever way its terms were off.
-	f.add(&fixedPoint{sumError}, false)
 	var rest uint128
 	for i := len(f) - 1; i >= 0 && count > 1; i-- {
 		f[i], rest = nextWord(rest, f[i], uint128{0, count})
 	}
-	scaled := uint128{f[1], f[0]}.mulWide(pow10[keptDecimals].abs())
-	decimals, _ := Int128{int64(scaled[0]), scaled[1]}.Add(Uint(scaled[2] >> 63)) // at most 10^24
-	if digits, fits := f.wholeTimes(pow10[keptDecimals], decimals); fits {
-		return newApproximate(digits, keptDecimals), nil
+	kept := keptDecimals(uint128{f[3], f[2]}.float() + uint128{f[1], f[0]}.float()*0x1p-128)
+	scaled := uint128{f[1], f[0]}.mulWide(pow10[kept].abs())
+	decimals, _ := Int128{int64(scaled[0]), scaled[1]}.Add(Uint(scaled[2] >> 63)) // at most 10^38
+	if digits, fits := f.wholeTimes(pow10[kept], decimals); fits {
+		return newApproximate(digits, kept), nil
 	}
 	units := new(big.Int)
 	for _, word := range slices.Backward(f[:]) {
@@ -88,7 +87,7 @@ func (f *fixedPoint) wholeTimes(factor, addend Int128) (Int128, bool) {
 
 // simpleFraction finds the fraction, with a denominator up to MaxSumDenominator, that is within sumError of units / 2^128. One that is so
 // near is a convergent of the continued fraction, and each remainder of Euclid's algorithm is a convergent's error times its denominator.
-func simpleFraction(units uint128) (num, den uint64, found bool) {
+func simpleFraction(units uint128, sumError uint64) (num, den uint64, found bool) {
 	dividend, rest := uint128{1 << 63, 0}, units.shr(1) // both halved, so that 1 fits
 	num, den = 0, 1
 	earlierNum, earlierDen := uint64(1), uint64(0)

@@ -36,10 +36,7 @@ func exactIfItFits(r *big.Rat) (Number, error) {
 // ofFractions returns x op y, where neither is a FLOAT and no divisor is zero. narrow gets an exact result that may not fit.
 func ofFractions(op plan.ArithOp, x, y Number, narrow func(*big.Rat) (Number, error)) (Number, error) {
 	if x.approximate || y.approximate {
-		if digits, fits := approximateDigits(op, x, y); fits {
-			return newApproximate(digits, keptDecimals), nil
-		}
-		narrow = approximateRat
+		return approximateResult(op, x, y)
 	}
 	return narrow(ratOperators[op](new(big.Rat), x.rat(), y.rat()))
 }

@@ -2,36 +2,29 @@ package exact
 
 import (
 	"math"
-	"math/big"
+	"math/bits"
 )
 
-// OrderedWords is the number of words that AppendOrdered appends.
-const OrderedWords = 6
-
-// fractionBits is how many bits behind the point tell two quotients apart: they differ by 1/(d·e) at least, and
-// denominators have 127 bits at most.
-const fractionBits = 256
+// OrderedWords is the number of words that AppendOrdered appends: two before the point, and four after it. Two quotients differ by
+// 1/(d·e) at least, and denominators have 127 bits at most.
+const OrderedWords = len(longNumber{})
 
 // AppendOrdered appends words that compare, the first ones first, as numbers do: those of equal numbers are equal
 // whatever their forms. x must not be a FLOAT.
 func (x Number) AppendOrdered(dst []uint64) []uint64 {
-	n := new(big.Int).Lsh(x.n.Big(), fractionBits)
-	d, _ := x.den().signed(false)
-	n.Div(n, d.Big()) // rounds down, as the divisor is positive
-	n.Add(n, half)    // no number is below −half
-	var b [8 * OrderedWords]byte
-	n.FillBytes(b[:])
-	for i := 0; i < len(b); i += 8 {
-		w := uint64(0)
-		for _, c := range b[i : i+8] {
-			w = w<<8 | uint64(c)
+	x = x.Compared()
+	size := x.n.abs()
+	words := longNumber{size.hi, size.lo}
+	words.divide(x.den())
+	if x.n.Hi < 0 {
+		var borrow uint64
+		for i := len(words) - 1; i >= 0; i-- {
+			words[i], borrow = bits.Sub64(0, words[i], borrow)
 		}
-		dst = append(dst, w)
 	}
-	return dst
+	words[0] ^= 1 << 63
+	return append(dst, words[:]...)
 }
-
-var half = new(big.Int).Lsh(big.NewInt(1), 64*OrderedWords-1)
 
 // RankFloat maps FLOATs, from −Inf to +Inf, to whole numbers of the same order; −0 and 0 have one rank. f must not
 // be NaN.

@@ -25,11 +25,11 @@ type QuotientSum struct {
 // QuotientSumBytes is the size of a QuotientSum, and of what Append writes.
 const QuotientSumBytes = 64
 
-const (
-	mixed = -1
-	// sumError bounds the error of 2^31 terms, in units of 2^-128.
-	sumError = 1 << 32
-)
+const mixed = -1
+
+// maxError bounds the error of the sum, in units of 2^-128. It leaves room for terms that were taken back. A wider bound would take more
+// sums for a simple fraction that they only lie near.
+func (s *QuotientSum) maxError() uint64 { return 1<<22 + 4*uint64(max(s.count, 0)) }
 
 // Count returns the number of terms.
 func (s *QuotientSum) Count() int64 { return s.count }
@@ -180,7 +180,7 @@ func (s *QuotientSum) Value(mean bool) (Number, error) {
 	isNegative := int64(all.fixed[len(all.fixed)-1]) < 0
 	var size fixedPoint
 	size.add(&all.fixed, isNegative)
-	x, err := size.dividedBy(divisor)
+	x, err := size.dividedBy(divisor, s.maxError())
 	if isNegative && err == nil {
 		return Neg(x)
 	}

@@ -126,7 +126,7 @@ func TestDoubtfulDigitsDecideNothing(t *testing.T) {
 	if Cmp(zero, Decimal(Int(1), 18)) >= 0 || Cmp(zero, Decimal(Int(-1), 18)) <= 0 {
 		t.Error("the 18th decimal does not count")
 	}
-	if back, _, err := ReadCanonical(third.AppendCanonical(nil)); err != nil || back != third {
+	if back, _, err := ReadCanonical(third.AppendFraction(nil)); err != nil || back != third {
 		t.Errorf("got %v, %v", back, err)
 	}
 }

@@ -1,17 +1,18 @@
 package exact
 
-import "math"
+import (
+	bin "encoding/binary"
+	"math"
+)
 
-// Cmp cannot sort or group approximate numbers: it may find a equal to b, and b to c, but a less than c. The result would then depend on
-// which rows meet first. Sorts and groups therefore use functions of one number alone, which give every plan the same answer.
+// Shards can only sort columns. Three of them order quotients exactly: the two FLOATs of a SortKey, and then a sort tail.
 
-// SortKey stands for a SortValue where only columns can be sorted. It is the nearest FLOAT, and the nearest FLOAT of what that misses.
-// Together they have about 32 digits.
+// SortKey is the nearest FLOAT of a number, and the nearest FLOAT of what that misses. Together they have about 32 digits.
 type SortKey struct{ High, Low float64 }
 
-// SortKey returns the key of a number that is no FLOAT.
+// SortKey returns the key of the Compared form of a number that is no FLOAT.
 func (x Number) SortKey() SortKey {
-	x = x.SortValue()
+	x = x.Compared()
 	high := x.Float64()
 	return SortKey{high, x.minusNearest(high)}
 }
@@ -27,83 +28,57 @@ func (f *Fractions) SortKey(row uint32) SortKey {
 	return SortKey{high, math.FMA(-high, den, num) / den} // the remainder of a division of FLOATs is a FLOAT
 }
 
-// The share of all approximate numbers that may be taken for a simple fraction although they only lie near one. That does a sort no
-// harm, since the fraction lies between the neighbours. The key of a group takes the place of its values, and loses digits by it.
-const (
-	sortCoincidence  = 1e-2
-	groupCoincidence = 1e-6
-)
+// maxShortTerm bounds both terms of a short fraction. Two such fractions differ within 100 bits, so no SortKey has more than one.
+const maxShortTerm = 1 << 50
 
-// SortValue returns the exact number as which ORDER BY sorts an approximate one, and any other number as it is. At least 15 digits count
-// (rule 18.1). An approximate third ties with an exact one.
-func (x Number) SortValue() Number { return x.sortedBy(15) }
+// ShortSortTail is the sort tail of every short fraction. Nearly all quotients are short, so their tails cost next to nothing.
+const ShortSortTail = "m"
 
-// PeerValue is SortValue for the order of a window, where a small number too ties with those that equal it in 18 decimals.
-func (x Number) PeerValue() Number { return x.sortedBy(0) }
-
-func (x Number) sortedBy(minDigits int) Number {
-	if !x.approximate {
-		return x
-	}
-	x, _ = x.significant(minDigits).simpleFraction(sortCoincidence)
-	return x
+// HasShortSortTail is a quick test of a row that is not null. A row for which it is false may still have ShortSortTail.
+func (f *Fractions) HasShortSortTail(row uint32) bool {
+	return f.Dens[row] != 0 && math.Abs(float64(f.Nums[row])) <= maxShortTerm &&
+		float64(f.Dens[row])*float64(int64(pow10[f.Scale].Lo)) <= maxShortTerm
 }
 
-// GroupKey returns the number that stands for the group of x in a column with so many decimals. For an approximate number that is the
-// simple fraction that it equals, or else the decimal of that column in 64 bits that it equals. Any other number stands for itself.
-func (x Number) GroupKey(scale uint8) Number {
-	if !x.approximate {
-		return x
+// AppendSortTail appends bytes that order the numbers of one SortKey. x must not be a FLOAT.
+func (x Number) AppendSortTail(dst []byte) []byte {
+	const before, after = 'l', 'n' // than ShortSortTail
+	x = x.Compared()
+	short := x.nearestShort()
+	order := cmpFractions(x, short)
+	switch {
+	case order == 0:
+		return append(dst, ShortSortTail...)
+	case order < 0 && short.SortKey() == x.SortKey():
+		dst = append(dst, before)
+	default:
+		dst = append(dst, after)
 	}
-	if fraction, found := x.significant(0).simpleFraction(groupCoincidence); found && Cmp(fraction, x) == 0 {
-		return fraction
+	var room [OrderedWords]uint64
+	for _, word := range x.AppendOrdered(room[:0]) {
+		dst = bin.BigEndian.AppendUint64(dst, word)
 	}
-	if digits, fits := x.Fits(scale); fits {
-		return Decimal(Int(digits), scale)
-	}
-	return x
+	return dst
 }
 
-// significant returns an approximate number as a decimal without the digits that Cmp disregards. A small number keeps minDigits all the
-// same, unless it equals zero.
-func (x Number) significant(minDigits int) Number {
-	const maxDigits = 21
-	if x.Sign() == 0 {
+// nearestShort returns the last short fraction in the continued fraction of an exact number, or zero. If a short fraction has the
+// SortKey of x, it is this one.
+func (x Number) nearestShort() Number {
+	dividend, divisor := x.n.abs(), x.den()
+	num, den, earlierNum, earlierDen := uint64(1), uint64(0), uint64(0), uint64(1)
+	for divisor != (uint128{}) {
+		times, rest := dividend.quoRem(divisor)
+		if times.float()*float64(num)+float64(earlierNum) > maxShortTerm || times.float()*float64(den)+float64(earlierDen) > maxShortTerm {
+			break
+		}
+		num, earlierNum = times.lo*num+earlierNum, num
+		den, earlierDen = times.lo*den+earlierDen, den
+		dividend, divisor = divisor, rest
+	}
+	if den == 0 {
 		return Number{}
 	}
-	size, digits := x.n.abs(), minDigits
-	for digits <= MaxScale && size.cmp(pow10[digits].abs()) >= 0 {
-		digits++
-	}
-	kept := int(x.kept)
-	dropped := min(max(kept-trustedDecimals, digits-maxDigits), digits-minDigits, kept)
-	rounded, _ := Decimal(x.n, x.kept).Round(kept - dropped) // dropping decimals cannot overflow
-	return rounded
-}
-
-// simpleFraction returns a fraction that rounds to the decimal x, and has so small a denominator that only the share coincidence of all
-// decimals have one. If there is none, it returns x and false.
-func (x Number) simpleFraction(coincidence float64) (Number, bool) {
-	// There are fewer than d² fractions with a denominator up to d between two integers.
-	divisor := x.den()
-	maxDen := math.Sqrt(coincidence * divisor.float())
-
-	// Euclid's algorithm yields the denominators of the best approximations. Each is off by rest / den units of the last decimal.
-	_, rest := x.n.abs().quoRem(divisor)
-	earlier, den := uint64(0), uint64(1)
-	for rest.hi != 0 || rest.lo > den/2 {
-		step, next := divisor.quoRem(rest)
-		if step.float()*float64(den)+float64(earlier) > maxDen {
-			return x, false
-		}
-		earlier, den = den, step.lo*den+earlier
-		divisor, rest = rest, next
-	}
-	if maxDen < 1 {
-		return x, false
-	}
-	num, _ := mulDiv(x.n, Uint(den), pow10[x.scale]) // it is no greater than x.n
-	return newQuotient(num, Uint(den)), true
+	return newQuotient(Int(int64(num)*int64(x.n.Sign())), Uint(den))
 }
 
 // minusNearest returns the FLOAT nearest to x − nearest, where x is exact and nearest is x.Float64().

@@ -1,6 +1,8 @@
 package exact
 
 import (
+	"bytes"
+	"cmp"
 	"math/big"
 	"math/rand/v2"
 	"testing"
@@ -28,65 +30,44 @@ func TestSortKeysEqualThoseOfBigNumbers(t *testing.T) {
 	}
 }
 
-// withError returns a number as an approximate one that is off by some units of its last decimal.
-func withError(x Number, units int64) Number {
-	x, _ = Approximate(x)
-	x.n.AddInt64(units)
-	return x
-}
-
-func TestApproximateFractionsAreSortedAndGroupedWithExactOnes(t *testing.T) {
+func TestSortTailsOrderWhatSortKeysCannot(t *testing.T) {
 	r := rand.New(rand.NewPCG(testseed.Draw(t), 2))
-	for range 10_000 {
-		fraction := Ratio64(r.Int64N(2001)-1000, 1+r.Int64N(1000), 0)
-		x := withError(fraction, r.Int64N(201)-100)
-		if x.SortKey() != fraction.SortKey() || Cmp(x.PeerValue(), fraction) != 0 {
-			t.Fatalf("%v is not sorted as %v", x.rat(), fraction.rat())
+	order := func(x, y Number) int {
+		a, b := x.SortKey(), y.SortKey()
+		return cmp.Or(cmp.Compare(a.High, b.High), cmp.Compare(a.Low, b.Low), bytes.Compare(x.AppendSortTail(nil), y.AppendSortTail(nil)))
+	}
+	ties := 0
+	for range 3000 {
+		width := []int{8, 49, 51, 62}[r.IntN(4)]
+		short := anyQuotient(r, width, width)
+		near := []Number{short}
+		for range 3 {
+			// Both terms get the same large factor, and the numerator is then moved by little.
+			factor := Uint(1<<63 + r.Uint64N(1<<62))
+			num, den := short.Fraction()
+			num, _ = num.Mul(factor)
+			den, _ = den.Mul(factor)
+			num.AddInt64(r.Int64N(5) - 2)
+			near = append(near, newQuotient(num, den))
 		}
-		if key := x.GroupKey(6); key.approximate || key.rat().Cmp(fraction.rat()) != 0 {
-			t.Fatalf("%v is not in the group of %v", x.rat(), fraction.rat())
+		for _, x := range near {
+			var column Fractions
+			column.Append(x)
+			if column.HasShortSortTail(0) && string(x.AppendSortTail(nil)) != ShortSortTail {
+				t.Fatalf("%v has another tail in a column", x.rat())
+			}
+			for _, y := range near {
+				want := x.rat().Cmp(y.rat())
+				if got := order(x, y); got != want {
+					t.Fatalf("%v is sorted as %d beside %v", x.rat(), got, y.rat())
+				}
+				if want != 0 && x.SortKey() == y.SortKey() {
+					ties++
+				}
+			}
 		}
 	}
-}
-
-func TestApproximateNumbersKeepTheirOrder(t *testing.T) {
-	r := rand.New(rand.NewPCG(testseed.Draw(t), 3))
-	for range 10_000 {
-		x := newApproximate(anyWidth(r, 125), keptDecimals)
-		units := int64(anyWidth(r, 40).Lo)
-		y := withError(x, units)
-		if CmpAllDigits(x, y) != -1 || CmpAllDigits(y, x) != 1 {
-			t.Fatalf("not all digits of %v and %v count", x.rat(), y.rat())
-		}
-		// Ten times what Cmp disregards lies beyond any rounding.
-		mustDiffer := float64(units) > 10*max(negligible*1e24, negligibleShare*y.n.abs().float())
-		if order := Cmp(x.SortValue(), y.SortValue()); order > 0 || order == 0 && mustDiffer {
-			t.Fatalf("%v is sorted as %d beside %v", x.rat(), order, y.rat())
-		}
-		if key := x.GroupKey(uint8(r.IntN(19))); Cmp(key, x) != 0 {
-			t.Fatalf("%v is in the group of %v", x.rat(), key.rat())
-		}
-	}
-}
-
-func TestSignificantDigitsOfApproximateNumbers(t *testing.T) {
-	for digits, want := range map[string]string{
-		"0.000000000000000000499000":       "0",
-		"0.000000000000000003600001":       "0.000000000000000003600001",
-		"0.000001234567890123456789":       "0.00000123456789012346",
-		"-1.234567890123456789012345":      "-1.234567890123456789",
-		"1234567.890123456789012345678901": "1234567.89012345678901",
-	} {
-		exact, _ := Parse(digits)
-		x := withError(exact, 0)
-		if got := x.significant(15).String(); got != want {
-			t.Errorf("%s: got %s, want %s", digits, got, want)
-		}
-		if key := x.GroupKey(6); key != x && want != "0" {
-			t.Errorf("%s loses digits as a key: %v", digits, key.rat())
-		}
-		if kept := Decimal(x.n, x.kept); CmpAllDigits(kept, x) != -1 || CmpAllDigits(x, kept) != 1 {
-			t.Errorf("%s does not come after the exact number with its digits", digits)
-		}
+	if ties < 1000 {
+		t.Errorf("only %d pairs needed their tails", ties)
 	}
 }

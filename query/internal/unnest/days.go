@@ -6,34 +6,45 @@ import (
 )
 
 // date_trunc by a day or longer is a DATE as a column, and an instant inside an expression. A column that is put into an expression is
-// therefore marked. A cast would not do: it would change the names and types of results, and the dialect postgresql has no such rule.
+// therefore marked, and the binder makes it a DATE. A cast would not do: it would change the names of results, hide aggregates from the
+// rewritings, and the dialect postgresql has no such rule.
 
-// dayColumnMark is the width of the span of a marked call's name. No written name of that function is so short.
-const dayColumnMark = 1
-
-// TruncatesToDays tells whether an expression is date_trunc by a day or longer, or picks one of the values of that.
-func TruncatesToDays(x ast.Expr) bool { return dayTruncation(x) != nil }
-
-// WasDayColumn tells whether an expression TruncatesToDays, and has taken the place of a subselect's column.
-func WasDayColumn(x ast.Expr) bool {
+// TruncatesToDays tells whether an expression is date_trunc by a day or longer, or picks one of the values of that. The date_trunc must
+// not be a subselect's column, which is a DATE already.
+func TruncatesToDays(x ast.Expr) bool {
 	call := dayTruncation(x)
-	return call != nil && call.Fn.At.End-call.Fn.At.Start == dayColumnMark
+	return call != nil && !ast.WasDayColumn(call)
+}
+
+// WithoutDayMark returns the date_trunc of such a column as the instant that it is in its own subselect, and all else as it is.
+func WithoutDayMark(x ast.Expr) ast.Expr {
+	call, ok := ast.Bare(x).(*ast.Call)
+	if !ok || !ast.WasDayColumn(call) {
+		return x
+	}
+	plain := *call
+	plain.Fn.At.End = plain.Fn.At.Start + len(plain.Fn.Name)
+	return &plain
 }
 
 // asColumn returns the expression of a subselect's column as the statement around it takes it in.
 func asColumn(x ast.Expr) ast.Expr {
-	call := dayTruncation(x)
-	if call == nil {
+	if !TruncatesToDays(x) {
 		return x
 	}
+	call := dayTruncation(x)
 	marked := *call
-	marked.Fn.At.End = marked.Fn.At.Start + dayColumnMark
-	return ast.Rewrite(x, func(part ast.Expr) ast.Expr {
+	marked.Fn.At.End = marked.Fn.At.Start + ast.DayColumnMark
+	out := ast.Rewrite(x, func(part ast.Expr) ast.Expr {
 		if part == call {
 			return &marked
 		}
 		return nil
 	})
+	if over, ok := ast.Bare(out).(*ast.Over); ok { // its default may be an instant
+		over.Fn.At.End = over.Fn.At.Start + ast.DayColumnMark
+	}
+	return out
 }
 
 // dayTruncation returns the call for which an expression TruncatesToDays, or nil.

@@ -172,7 +172,8 @@ func usesIDs(q *plan.Query) bool {
 // dropSmallGroups adds to HAVING that a group has at least the minimum of contacts.
 func (p Policy) dropSmallGroups(q *plan.Query) error {
 	// Any other aggregate, such as a maximum or a sum, may be the value of one contact even in a large group.
-	if slices.ContainsFunc(q.Totals, func(t plan.Total) bool { return !onlyCounts(t) }) {
+	isKey := func(t plan.Total) bool { return t.Fn == plan.TotalMin && slices.Contains(q.Group, t.X) } // see plan.Query.KeepDigitsOfTerms
+	if slices.ContainsFunc(q.Totals, func(t plan.Total) bool { return !onlyCounts(t) && !isKey(t) }) {
 		return needsRead("under a minimum, any aggregate other than a count of rows or contacts").WithHint("write count(*) or count(DISTINCT contact)")
 	}
 	// A group of events may have many rows of one contact, so there the distinct contacts are counted.
