@@ -23,11 +23,11 @@ func (x *execution) refuseAmbiguous() (err error) {
 		return nil
 	}
 	for _, root := range ast.Expressions(t.stmt) {
-		ast.Walk(root, func(x ast.Expr) bool {
-			if bind.LacksFlags(x) {
-				err = bind.MissingFlagsError(x)
+		ast.Walk(root, func(part ast.Expr) bool {
+			if bind.LacksFlags(part) {
+				err = bind.MissingFlagsError(part)
 			}
-			return err == nil
+			return err == nil && (x.req.DialectIsDefault || ast.CallOf(part, ast.InPostgreSQL) == nil)
 		})
 	}
 	return err

@@ -27,7 +27,7 @@ type Checked struct {
 	Stmt      ast.Stmt       // nil if it does not parse
 	Flat      ast.Stmt       // Stmt as it is bound, see bind.Flatten; Stmt itself if there is an error
 	// Dialect is that of Stmt. A printed tree has Muster's meaning, so in the other dialect Canonical is the portable form of a
-	// condition or its COUNT (see bind.Portable), and otherwise the text as it came.
+	// condition or its COUNT (see bind.WithMeaning), and otherwise the text as it came.
 	Dialect ast.Dialect
 }
 
@@ -94,7 +94,7 @@ func (s *Session) check(ctx context.Context, req Request, t *parsed, isCondition
 	c := Checked{Err: s.userError(ctx, req, err), Stmt: stmt, Flat: stmt, Dialect: t.dialect}
 	// Only a statement that passed the access checks is linted, since warnings name parts of the schema.
 	if c.Err == nil {
-		c.Warnings = slices.Concat(x.lint(t).Warnings, x.unverified, x.foreseen)
+		c.Warnings = slices.Concat(x.lint(t).Warnings, x.foreseen)
 		if t.dialect == ast.Muster {
 			c.Stmt = withStoredCondition(x, stmt)
 		}
@@ -116,14 +116,19 @@ func canonicalText(x *execution, c Checked, isCondition bool) string {
 	case c.Err != nil || !exists || !isCount || count.Where == nil || count.AsOf != nil:
 		return x.req.Text
 	}
-	form, _ := bind.Portable(count.Where, nil, sch, x.bindOptions(sch))
+	opt := x.bindOptions(sch)
+	form, err := bind.WithMeaning(nil, count.Where, bind.Caller{Zone: x.req.Zone}, sch, opt)
+	if err == nil {
+		opt.Dialect, opt.Zone = ast.Muster, nil
+		form, err = bind.Inline(form, sch, opt)
+	}
 	switch {
-	case !form.InBoth:
+	case err != nil:
 		return x.req.Text
 	case isCondition:
-		return form.Text
+		return print.InBothDialects(form)
 	}
-	return "COUNT " + form.Text
+	return "COUNT " + print.InBothDialects(form)
 }
 
 // withStoredCondition writes out the implicit casts in the condition of a COUNT, a segment or a campaign, as storing it does.
@@ -336,7 +341,7 @@ var literalKinds = map[schema.Kind]ast.LitKind{
 // lintAndWarn finds the statement's warnings, and sends them before the answer begins.
 func (x *execution) lintAndWarn(ctx context.Context, t *parsed) {
 	found := lintWithValues(x, t)
-	x.warnings = append(slices.Clip(found.Warnings), x.unverified...)
+	x.warnings = slices.Clip(found.Warnings)
 	// These are looked up later, and only if the result is empty.
 	x.equals = found.Equals
 	if len(found.Ordered) > 0 {

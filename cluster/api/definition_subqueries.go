@@ -4,12 +4,17 @@ import (
 	"cmp"
 
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/relational"
 )
 
 // checkUnstoredParts returns the mistake in a part of a definition's subquery that nothing reads. The stored form lacks such parts.
 func (x *execution) checkUnstoredParts() error {
-	roots := convertible(x.tree.stmt)
+	switch x.tree.stmt.(type) {
+	case *ast.CreateTrigger, *ast.AlterTrigger, *ast.Watch: // which take no subquery
+		return nil
+	}
+	roots := ast.MeantAsInQueries(x.tree.stmt)
 	if len(roots) == 0 || len(ast.Selects(x.tree.stmt)) == 0 {
 		return nil
 	}
@@ -17,12 +22,29 @@ func (x *execution) checkUnstoredParts() error {
 	if _, satisfied := x.satisfied(x.tree.stmt); err != nil || satisfied {
 		return err
 	}
-	opt := x.bindOptions(sch)
 	for _, root := range roots {
-		count := &ast.Count{Where: conditionOn(root)}
-		if err := cmp.Or(relational.CheckDropped(x.planning, count, count, sch, opt), relational.CheckUnread(x.planning, count, sch, opt)); err != nil {
-			return err
+		for _, part := range partsByDialect(root) {
+			value, opt, err := inItsDialect(part, x.bindOptions(sch))
+			if err != nil {
+				return err
+			}
+			count := &ast.Count{Where: &ast.IsNull{X: &ast.Paren{X: value, At: value.Span()}, At: value.Span()}}
+			if err := cmp.Or(relational.CheckDropped(x.planning, count, count, sch, opt), relational.CheckUnread(x.planning, count, sch, opt)); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
+}
+
+// partsByDialect returns each ast.InPostgreSQL of an expression that has a subquery, and then the expression with NULL in their places.
+func partsByDialect(root ast.Expr) (parts []ast.Expr) {
+	rest := ast.Rewrite(root, func(x ast.Expr) ast.Expr {
+		if ast.CallOf(x, ast.InPostgreSQL) == nil || !bind.HasSubquery(x) {
+			return nil
+		}
+		parts = append(parts, x)
+		return &ast.Literal{Kind: ast.LitNull, At: x.Span()}
+	})
+	return append(parts, rest)
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/query/ast"
-	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 )
 
@@ -32,47 +31,6 @@ func (x *execution) refuseDivisionInCondition(division *ast.Binary) error {
 		return nil
 	}
 	return ambiguousDivision(x.req.Text, division)
-}
-
-// refuseDivisionInDefinition is for the statements that are bound in Muster's dialect, whatever the request's is.
-func (x *execution) refuseDivisionInDefinition() error {
-	stmt := x.tree.stmt
-	subscription, _ := stmt.(*ast.Subscription)
-	hasAudience := subscription != nil && subscription.Where != nil
-	if !x.req.DialectIsDefault || !definesOrSends(stmt) && !hasAudience {
-		return nil
-	}
-	sch, err := x.schema()
-	if _, satisfied := x.satisfied(stmt); err != nil || satisfied {
-		return err
-	}
-	var refusal error
-	// What is converted must be refused exactly where COUNT refuses it. A sum, for one, is no integer in the dialect postgresql.
-	if meant, err := asPostgreSQL(x); err == nil {
-		opt := x.bindOptions(sch)
-		opt.Differs = nil
-		opt.OnIntegerDivision = func(division *ast.Binary) error {
-			refusal = ambiguousDivision(x.req.Text, division)
-			return refusal
-		}
-		for _, root := range convertible(meant) {
-			bind.Portable(root, nil, sch, opt)
-			if refusal != nil {
-				return refusal
-			}
-		}
-	}
-	converted := convertible(stmt)
-	if len(converted) == len(ast.Expressions(stmt)) {
-		return nil
-	}
-	for _, w := range x.differencesOf(x.tree, sch) {
-		isConverted := slices.ContainsFunc(converted, func(root ast.Expr) bool { return isAbout(root)(w) })
-		if division := divisionAt(stmt, w.Span); division != nil && bind.IsOfIntegerDivision(w) && !isConverted {
-			return ambiguousDivision(x.req.Text, division)
-		}
-	}
-	return nil
 }
 
 // divisionAt returns the division that a statement has at a place, or nil.

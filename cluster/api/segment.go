@@ -387,6 +387,10 @@ func (x *execution) fillByCondition(ctx context.Context, b *segmentBuilder, wher
 
 // planMembers checks the condition of a static segment. It returns a query for the ids, or nil if a scan of the shards finds them.
 func (x *execution) planMembers(where ast.Expr, sch *schema.Schema, opt bind.Options) (*writeQuery, error) {
+	where, opt, err := inItsDialect(where, opt)
+	if err != nil {
+		return nil, err
+	}
 	count := &ast.Count{Where: where}
 	opt.Params = bind.UsedParameters(count, opt.Params)
 	_, choice, err := relational.Choose(count, func() (*plan.Query, error) { return x.plan(count, sch, opt) })

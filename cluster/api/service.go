@@ -338,8 +338,6 @@ type execution struct {
 	boundSchema *schema.Schema // the schema under which the statement was last bound
 	change      *rowChange     // of an UPDATE or a DELETE FROM that is running
 
-	onDifference func(diag.Warning) // if it is not nil, it gets the warnings of bind.Options.Differs in place of the caller
-
 	admitted     ast.Stmt // the statement that admit has checked against rule
 	rule         policy.Rule
 	startAudited bool  // its start is in the audit log
@@ -351,12 +349,11 @@ type execution struct {
 	clockCheck       node.ClockCheck  // also keeps its place among the queries
 	timeLimit        *time.Timer      // cancels the statement
 
-	written    change.Result    // what the statement did to contacts, events and objects
-	widened    []string         // notices about widened column types
-	told       protocol.Effects // the numbers in the message
-	warnings   []diag.Warning
-	unverified []diag.Warning // of the conditions that may be saved with another meaning; see settleMeaning
-	foreseen   []diag.Warning // those that a statement would get, found while it is only checked
-	zero       bool           // the answer is a COUNT of 0
-	equals     []lint.Equal   // the texts that the statement compares with, which are looked up if it finds nothing
+	written  change.Result    // what the statement did to contacts, events and objects
+	widened  []string         // notices about widened column types
+	told     protocol.Effects // the numbers in the message
+	warnings []diag.Warning
+	foreseen []diag.Warning // those that a statement would get, found while it is only checked
+	zero     bool           // the answer is a COUNT of 0
+	equals   []lint.Equal   // the texts that the statement compares with, which are looked up if it finds nothing
 }

@@ -38,8 +38,7 @@ func (x *execution) bindOptions(sch *schema.Schema) bind.Options {
 		opt.OnIntegerDivision = x.refuseDivisionInCondition
 	}
 	opt.Warn = x.addWarning
-	opt.Differs = x.onDifference
-	if x.req.WarnOfDifferences && opt.Differs == nil {
+	if x.req.WarnOfDifferences {
 		opt.Differs = x.warnOfDifference
 	}
 	return opt

@@ -37,23 +37,31 @@ func TestUpdateMeansWhatItDoesInPostgreSQL(t *testing.T) {
 	)
 }
 
-func TestAudienceIsThatOfTheCountOrIsRefused(t *testing.T) {
+func TestAudienceIsThatOfTheCount(t *testing.T) {
 	s := newServer(t, Config{Dialect: "postgresql"})
 	s.local("UPSERT CONTACT 'a' SET email = 'test_1', optIn = TRUE, optin = FALSE, isNew = TRUE")
 	s.local("CREATE EVENT planned (n INT) ID event_id")
 	c := s.connectInDialect()
 	c.script("SET TIME ZONE 'UTC'", "… Z:I")
-	for _, form := range []string{
-		"CREATE OR REPLACE STATIC SEGMENT s AS %s", "CREATE OR REPLACE LIVE SEGMENT l AS %s", "CREATE OR REPLACE WATERFALL w AS one: %s, rest",
-		"CREATE OR REPLACE ATTRIBUTE v AS %s", "TRACK planned FOR contacts WHERE %s ID 'w'", "CREATE CHANNEL mail ADDRESS email CONSENT (%s)",
+	for _, condition := range []string{
+		"substring(email, -1) = '1'", "age / 10 = hour(created_at)", "optIn", "hour(created_at) = 1", "DID planned SINCE '2025-01-01'",
 	} {
-		for _, condition := range []string{"substring(email, -1) = '1'", "age / 10 = hour(created_at)", "optIn", "hour(created_at) = 1", "DID planned SINCE '2025-01-01'"} {
-			c.script(fmt.Sprintf(form, condition), "…ERROR:22023…would not mean… Z:I")
+		want := c.hear(query("COUNT " + condition))
+		for form, counted := range map[string]string{
+			"STATIC SEGMENT s AS %s": "IN SEGMENT s", "LIVE SEGMENT l AS %s": "IN SEGMENT l", "WATERFALL w AS one: %s, rest": "IN SEGMENT w.one",
+			"ATTRIBUTE v AS %s AND TRUE": "v",
+		} {
+			if got := c.hear(query("CREATE OR REPLACE " + fmt.Sprintf(form, condition))); strings.Contains(got, "ERROR") {
+				t.Errorf("%s as %s: %s", condition, form, got)
+			}
+			c.script("COUNT "+counted, want)
 		}
-		same := fmt.Sprintf(form, `email LIKE 'test\_%' ESCAPE '\' AND floor(age / 10) = 3 AND "optIn" AND isNew AND DID NOT planned WITHIN 1d`)
-		if got := c.hear(query(same)); strings.Contains(got, "ERROR") {
-			t.Errorf("%s: %s", same, got)
-		}
+	}
+	// A query would not find isNew, so this has Muster's meaning unless that would be a surprise.
+	const send = `TRACK planned FOR contacts WHERE email LIKE 'test\_%%' ESCAPE '\' AND floor(age / 10) = 3 AND "optIn" AND isNew AND %s ID 'w'`
+	c.script(fmt.Sprintf(send, "substring(email, -1) = '1'"), "…ERROR:…isnew… Z:I")
+	if got := c.hear(query(fmt.Sprintf(send, "DID NOT planned WITHIN 1d"))); strings.Contains(got, "ERROR") {
+		t.Error(got)
 	}
 	c.script("SELECT contact FROM planned", `… ["a"] SELECT 1 Z:I`)
 }

@@ -10,7 +10,6 @@ import (
 
 	"github.com/musterdb/muster/cluster/client"
 	"github.com/musterdb/muster/query/ast"
-	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/parse"
 )
 
@@ -58,7 +57,6 @@ func (c *dumpCmd) Run(ctx context.Context, io streams) error {
 	if c.WithoutBase {
 		table.Rows = table.Rows[min(statementsOfBase, len(table.Rows)):]
 	}
-	// Older programs cannot run this line, so only a script that needs it has it.
 	if slices.ContainsFunc(table.Rows, func(row [1]string) bool { return dependsOnDialect(row[0]) }) {
 		table.Rows = slices.Insert(table.Rows, 0, [1]string{"SET muster.dialect = 'muster';"})
 	}
@@ -85,10 +83,8 @@ func dependsOnDialect(script string) (depends bool) {
 			return true
 		}
 		for _, root := range ast.Expressions(part.Stmt) {
-			ast.Walk(root, func(x ast.Expr) bool {
-				depends = depends || bind.MayBeConverted(x)
-				return !depends
-			})
+			_, isLiteral := root.(*ast.Literal)
+			depends = depends || !isLiteral
 		}
 	}
 	return depends

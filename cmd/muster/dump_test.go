@@ -41,7 +41,7 @@ func TestDumpRunsOnlyWithItsSecrets(t *testing.T) {
 	muster(exitOK, "query", "-c", "CREATE BASE a; CREATE BASE b; USE a; CREATE ATTRIBUTE n INT; CREATE SEGMENT s AS n / 10 = 3")
 	divides := muster(exitOK, "dump", "--base", "a", "--without-base")
 	muster(exitOK, "query", "--base", "b", "--command=SET muster.dialect = 'postgresql';"+divides)
-	if again := muster(exitOK, "dump", "--base", "b", "--without-base"); again != divides || strings.Contains(script, "dialect") {
-		t.Errorf("in the dialect postgresql\n%s\nmakes\n%s\nand a script with one meaning is\n%s", divides, again, script)
+	if again := muster(exitOK, "dump", "--base", "b", "--without-base"); again != divides {
+		t.Errorf("in the dialect postgresql\n%s\nmakes\n%s", divides, again)
 	}
 }

@@ -177,6 +177,9 @@ func foldCalendar(x plan.Expr, clock int64, zone *calendar.Zone) plan.Expr {
 func stepwise(x plan.Expr) bool {
 	switch x := x.(type) {
 	case *plan.Call:
+		if node, _, _ := x.Zoned(); node != nil {
+			return stepwise(node)
+		}
 		return plan.FnDateTrunc <= x.Fn && x.Fn <= plan.FnYear
 	case *plan.Cast:
 		return x.T.Kind == schema.KindDate

@@ -31,12 +31,31 @@ func (c *compiler) named(x *plan.Call) (eval, error) {
 	if name == plan.NamedTry && len(args) == 1 {
 		return c.try(args[0])
 	}
+	if node, zone, today := x.Zoned(); node != nil {
+		return c.inZone(node, zone, today)
+	}
 	f, err := c.namedFunction(name, &plan.Call{Args: args})
 	if err != nil {
 		return nil, err
 	}
 	values, err := c.values(args)
 	return strict(f, values), err
+}
+
+// inZone compiles plan.NamedInZone. Its operands have their own zones, if they need any.
+func (c *compiler) inZone(node plan.Expr, name string, today int64) (eval, error) {
+	zone, err := calendar.OfBase(name)
+	if err != nil {
+		return nil, err
+	}
+	inner := *c // compiled functions keep their compiler, and read its zone later
+	inner.env.Zone = zone
+	if call, ok := node.(*plan.Call); ok && call.Fn == plan.FnYearsSince {
+		inner.env.Clock = zone.Midnight(today)
+	}
+	value, err := inner.value(node)
+	c.nodes = inner.nodes
+	return value, err
 }
 
 // try compiles plan.NamedTry.

@@ -1,6 +1,69 @@
 package ast
 
+import "slices"
+
 // The forms in this file are what a definition is stored as, where the words that it was written in would mean something else later.
+
+// InPostgreSQL is the function postgresql(x) or postgresql(x, 'zone'): x in that dialect, and in that time zone.
+const InPostgreSQL = "postgresql"
+
+// WithoutDialect returns an expression with the operand in the place of each InPostgreSQL.
+func WithoutDialect(x Expr) Expr {
+	found := false
+	Walk(x, func(x Expr) bool {
+		found = found || CallOf(x, InPostgreSQL) != nil
+		return !found
+	})
+	if !found {
+		return x
+	}
+	return Rewrite(x, func(x Expr) Expr {
+		if call := CallOf(x, InPostgreSQL); call != nil && len(call.Args) > 0 {
+			return WithoutDialect(call.Args[0])
+		}
+		return nil
+	})
+}
+
+// MeantAsInQueries returns those expressions of a statement without a dialect that a query could have in the same words.
+func MeantAsInQueries(stmt Stmt) (roots []Expr) {
+	var conditions []Expr
+	switch s := stmt.(type) {
+	case *CreateSegment:
+		return withoutAbsent(s.Where)
+	case *Subscription:
+		return withoutAbsent(s.Where)
+	case *ExplainContact:
+		return withoutAbsent(s.Where, s.AsOf)
+	case *CreateWaterfall, *CreateValue:
+		return Expressions(s)
+	case *CreateCampaign:
+		conditions = append(conditions, s.Audience)
+	case *AlterCampaign:
+		conditions = append(conditions, s.Audience)
+	case *TrackContacts:
+		conditions = append(conditions, s.Where)
+	case *CreateChannel:
+		conditions = append(conditions, s.Consent)
+	case *AlterChannel:
+		conditions = append(conditions, s.Consent)
+	case *CreateTrigger, *AlterTrigger, *Watch:
+	default:
+		return nil
+	}
+	// The value of an option may be a word or a length that is no expression.
+	return slices.DeleteFunc(Expressions(stmt), func(root Expr) bool {
+		switch root.(type) {
+		case *Literal, *Param, *Name:
+			return !slices.Contains(conditions, root)
+		}
+		return false
+	})
+}
+
+func withoutAbsent(roots ...Expr) []Expr {
+	return slices.DeleteFunc(roots, func(root Expr) bool { return root == nil })
+}
 
 // ExactText is the function by which count(DISTINCT (a, b)) compares a quotient. Its result is a text such as 1/3.
 const ExactText = "exact_text"
@@ -40,5 +103,5 @@ func IsStoredForm(x Expr) bool {
 	if all, ok := x.(*Population); ok {
 		return all.Fn.Name == SumOfEvents || all.Fn.Name == AvgOfEvents
 	}
-	return CallOf(x, ExactText) != nil
+	return CallOf(x, ExactText, InPostgreSQL) != nil
 }

@@ -145,7 +145,8 @@ type binder struct {
 	baseZone     *calendar.Zone
 	segmentZones segmentZones
 
-	dialect    ast.Dialect
+	dialect ast.Dialect
+	dialectScope
 	sqlTypes   map[plan.Expr]plan.SQLType // see sqlType
 	clocks     map[plan.Expr]plan.Expr    // by the instants that stand for them; see hideClock
 	arrayTexts bool                       // see Options

@@ -41,7 +41,7 @@ func (b *binder) call(x *ast.Call) (plan.Expr, error) {
 	if x.Fn.Name == "regexp_extract" {
 		return b.regexpExtract(x)
 	}
-	if f, ok := postgresFunctions[x.Fn.Name]; ok && (b.postgres() || isBorrowedCall(x) || comparedAsBorrowed(b, x)) {
+	if f, ok := postgresFunctions[x.Fn.Name]; ok && (b.postgres() || isBorrowedCall(x)) {
 		return b.postgresCall(x, f)
 	}
 

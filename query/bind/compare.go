@@ -195,14 +195,12 @@ func (b *binder) coerceText(o *operand, s string, kind schema.Kind) error {
 		// PostgreSQL cuts the time off, whatever its zone is.
 		if err != nil && b.postgres() {
 			v, _, _, err = calendar.ParseWallClock(calendar.TrimOffsetOfDay(s))
-			noteCutDate(b, o.X, v)
 		}
 	default:
 		if err := b.refuseRepeatedTime(*o, s); err != nil {
 			return err
 		}
 		v, err = b.readInstant(s)
-		noteInstant(b, o.X, s, v)
 	}
 	if err != nil {
 		return period.NoDate(o.X.Span(), s, err)

@@ -20,9 +20,9 @@ import (
 // PostgreSQL has more types than plans have kinds: 7 / 2 and sum(x) / 2 both divide INTs, but only the first truncates. So
 // the binder keeps each node's PostgreSQL type in a side table.
 
-// postgres reports whether the current expression has PostgreSQL's semantics. A segment's condition never does.
+// postgres reports whether the current expression has PostgreSQL's semantics. A stored text has them only inside ast.InPostgreSQL.
 func (b *binder) postgres() bool {
-	return b.dialect == ast.PostgreSQL && len(b.refs.path) == 0 && b.lent == nil
+	return b.dialect == ast.PostgreSQL && len(b.refs.path) == b.dialectDepth && b.lent == nil
 }
 
 // These types matter only while a statement is bound.
@@ -232,11 +232,7 @@ func (b *binder) literal(x *ast.Literal, sign string) (plan.Expr, error) {
 	if err != nil || x.Kind != ast.LitFloat || !b.postgres() {
 		return e, err
 	}
-	numeric := numericLiteral(b, e.(*plan.Const))
-	if b.rewrites != nil {
-		b.rewrites.floats[numeric] = e
-	}
-	return numeric, nil
+	return numericLiteral(b, e.(*plan.Const)), nil
 }
 
 // typeRule returns the aggregate whose typing rule applies. Unnesting can split an aggregate into an outer sum over an inner

@@ -161,7 +161,6 @@ func (b *binder) postgresNullIf(x *ast.Call, args []operand) (plan.Expr, error) 
 // postgresTrim binds trim, which without a second argument takes only spaces.
 func (b *binder) postgresTrim(x *ast.Call, args []operand) (plan.Expr, error) {
 	if len(args) == 1 {
-		notePortable(b, x, portableTrim)
 		args = append(args, operand{X: x, E: plan.TextConst(" ")})
 	}
 	return b.musterCall(x, args)
@@ -188,20 +187,15 @@ func (b *binder) postgresCast(x *ast.TryCast, o operand) (e plan.Expr, err error
 	case ast.TypeLocalTimestamp:
 		return b.castToReading(x, o)
 	case "TEXT":
-		noteText(b, o)
 		e, err = b.postgresText(o)
 	case ast.TypeVarchar:
 		own = plan.SQLVarchar
-		noteText(b, o)
 		e, err = b.postgresText(o)
 		if err == nil && len(x.Type.Args) > 0 {
 			e = callOf(plan.FnSubstring, textType, e, intConst(1), intConst(int64(x.Type.Args[0])))
 		}
 	case ast.TypeInt2, ast.TypeInt4, "INT":
 		own = map[string]plan.SQLType{ast.TypeInt2: plan.SQLInt2, ast.TypeInt4: plan.SQLInt4}[x.Type.Name]
-		if o.E.Type().Kind == schema.KindFloat {
-			notePortable(b, x, portableInteger)
-		}
 		e, err = b.strictCast(castAs(x, "INT"), unquoted(o))
 	case "DECIMAL":
 		if b.isReal(o.E) {

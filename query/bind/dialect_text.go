@@ -85,11 +85,7 @@ func (b *binder) postgresConcat(x *ast.Call, args []operand) (plan.Expr, error) 
 		if err != nil {
 			return nil, err
 		}
-		if x.Fn.Name == "concat" {
-			noteText(b, o)
-		}
 		if x.Fn.Name == "concat" && o.E.Type().Kind == schema.KindBool { // t and f
-			notePortable(b, o.X, portableInitial)
 			e = callOf(plan.FnSubstring, textType, e, intConst(1), intConst(1))
 		}
 		out.Args = append(out.Args, e)
@@ -116,9 +112,7 @@ func (b *binder) postgresMatch(test *plan.Match, pattern ast.Expr) (err error) {
 	at := pattern.Span()
 	switch {
 	case test.Op == plan.Matches && b.postgres():
-		written := test.Pattern
-		test.Pattern, err = postgresRegexp(written, at)
-		noteRegexp(b, pattern, written, test.Pattern)
+		test.Pattern, err = postgresRegexp(test.Pattern, at)
 	case test.Op <= plan.ILike && strings.Contains(test.Pattern, `\`) && backslashEscapes(b, pattern):
 		expression, ok := lex.LikeAsRegexp(test.Pattern, '\\', test.Op == plan.ILike)
 		if !ok {
@@ -137,7 +131,6 @@ func backslashEscapes(b *binder, pattern ast.Expr) bool {
 	if ast.CallOf(ast.Bare(pattern), "like_escape") != nil {
 		return true
 	}
-	notePortable(b, pattern, portablePattern)
 	return b.likePostgres(pattern.Span(), likeBackslash)
 }
 
@@ -215,8 +208,6 @@ func (b *binder) postgresRegexpReplace(x *ast.Call, args []operand) (_ plan.Expr
 	flags := ""
 	if len(args) == 4 {
 		flags, err = fixedText(x, args[3])
-	} else {
-		notePortable(b, x, portableReplace)
 	}
 	if err == nil {
 		_, err = b.musterCall(x, args[:3])

@@ -93,10 +93,6 @@ func (b *binder) addInterval(t plan.Expr, zone *calendar.Zone, length interval) 
 
 // byInterval binds x, which is the time when plus or minus the interval length.
 func (b *binder) byInterval(x *ast.Binary, when operand, length interval) (plan.Expr, error) {
-	noteInterval(b, x, when, length)
-	if day := comparedDay(b, x.Op, when.E, length); day != nil {
-		return b.instantOf(day), nil
-	}
 	if x.Op == ast.OpSub {
 		length = b.intervalTimes(length, intConst(-1))
 	}
@@ -139,9 +135,6 @@ func (b *binder) timeArith(x *ast.Binary, l, r operand) (plan.Expr, error) {
 	case right == schema.KindDuration:
 		return b.plusDuration(x, l, r)
 	case x.Op == ast.OpSub && typing.IsTime(r.E):
-		if left == schema.KindDate && right == schema.KindDate {
-			notePortable(b, x, portableDays)
-		}
 		return b.timeDifference(l.E, r.E), nil
 	}
 	return nil, typing.NoArith(x, l, r)

@@ -42,9 +42,6 @@ func (b *binder) likePostgres(at ast.Span, d difference) bool {
 	return b.postgres()
 }
 
-// IsOfIntegerDivision reports whether a warning of Options.Differs is that a quotient of integers keeps its decimals.
-func IsOfIntegerDivision(w diag.Warning) bool { return w.Msg == wholeDivision.what }
-
 func width(at ast.Span) int { return at.End - at.Start }
 
 // warnOfArith warns of differences in x, whose operands are l and r. It skips generated operators, which have the span of a

@@ -80,6 +80,9 @@ func (b *binder) expr(x ast.Expr) (e plan.Expr, err error) {
 			return e, err
 		}
 	}
+	if call := ast.CallOf(x, ast.InPostgreSQL); call != nil {
+		return inPostgreSQL(b, call)
+	}
 	if expansion := b.formulaOf(x); expansion != nil {
 		return b.byFormula(x, expansion)
 	}

@@ -22,7 +22,7 @@ func (b *binder) formulaOf(x ast.Expr) ast.Expr {
 	if b.postgres() {
 		return formula.OfPostgreSQL(x)
 	}
-	if c, ok := x.(*ast.Call); ok && (exceedsFormula(c) || comparedAsBorrowed(b, c)) {
+	if c, ok := x.(*ast.Call); ok && exceedsFormula(c) {
 		return nil
 	}
 	return formula.Of(x)

@@ -14,10 +14,11 @@ import (
 
 // inliner replaces parameters by literals.
 type inliner struct {
-	params     map[string]schema.Value
-	listTypes  map[ast.Expr]plan.Type    // see rewrites
-	cells      map[ast.Expr]schema.Value // likewise
-	castsTimes bool                      // a DATE or TIMESTAMP is written with its type
+	params      map[string]schema.Value
+	listTypes   map[ast.Expr]plan.Type    // see rewrites
+	cells       map[ast.Expr]schema.Value // likewise
+	castsTimes  bool                      // a DATE or TIMESTAMP is written with its type
+	castsFloats bool                      // so is a FLOAT, whose literal PostgreSQL takes for a numeric
 
 	hasTimes bool
 	bytes    int // of the values so far: a long one may be named very often
@@ -37,6 +38,12 @@ func (in *inliner) replace(x ast.Expr) ast.Expr {
 		}
 	case *ast.Param:
 		return in.value(x)
+	case *ast.Call:
+		if x.Fn.Name == ast.InPostgreSQL && !in.castsFloats {
+			in.castsFloats = true
+			defer func() { in.castsFloats = false }()
+			return ast.Rewrite[ast.Expr](x, in.replace)
+		}
 	case *ast.In:
 		if x.List != nil {
 			return nil
@@ -66,7 +73,7 @@ func (in *inliner) value(p *ast.Param) ast.Expr {
 	literal := ast.Rewrite(literalOf(v, p.At), in.replace)
 	isTime := isTimeType(v.Type())
 	in.hasTimes = in.hasTimes || isTime
-	if isTime && in.castsTimes {
+	if isTime && in.castsTimes || v.Kind == schema.KindFloat && in.castsFloats {
 		return castSyntax(literal, v.Kind.String())
 	}
 	return literal

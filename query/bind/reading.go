@@ -194,7 +194,6 @@ func (b *binder) castToReading(x *ast.TryCast, o operand) (plan.Expr, error) {
 		}
 		return b.clockOfText(o)
 	}
-	noteLocalTime(b, x, o.E)
 	if typing.IsTime(o.E) {
 		return b.asClock(b.wallClock(o.E)), nil
 	}

@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 
@@ -32,6 +33,13 @@ type relatives struct {
 
 // relative registers r unless an equal relative exists, and returns a reference to it.
 func (b *binder) relative(x ast.Expr, r plan.Relative, t plan.Type) (plan.Expr, error) {
+	if b.shardsZone != nil {
+		var err error
+		plan.RelativeParts(r, func(part *plan.Expr) { err = cmp.Or(err, pinZone(b, part, b.zone, x.Span())) })
+		if err != nil {
+			return nil, err
+		}
+	}
 	key := plan.RelativeString(r) + strconv.FormatInt(b.clock, 36)
 	if b.rels.asWritten {
 		key += print.Expr(x) + b.rels.asOf
@@ -308,7 +316,12 @@ func (b *binder) population(x *ast.Population) (plan.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	return b.typedAggregate(e, typeRule(name, x.At, x.X), false, written), nil
+	rule := typeRule(name, x.At, x.X)
+	e = b.typedAggregate(e, rule, false, written)
+	if rule != name && b.postgres() && b.isInteger(e) { // in a stored text it would be a sum of sums, which is a numeric
+		b.rewrites.noteCastTo(x, "INT")
+	}
+	return e, nil
 }
 
 func overallFn(out *plan.Overall, n ast.Ident) error {

@@ -21,13 +21,6 @@ type rewrites struct {
 	listTypes map[ast.Expr]plan.Type               // for a list parameter, the type of what is looked for in it
 	cells     map[ast.Expr]schema.Value            // for a parameter, its value as a cell of the column that it meets
 	hasCasts  bool
-
-	// These are for Portable.
-	comparing          bool                    // see normaliser
-	converts           bool                    // notePortable has been called
-	followsWallClock   bool                    // an interval is no duration; see noteInterval
-	hasUnconvertedTime bool                    // and one such interval has no rewrite
-	floats             map[plan.Expr]plan.Expr // for the plan of a literal with an exponent, the FLOAT that it is in Muster's dialect
 }
 
 // newRewrites copies x, so that a node which stands in two places can be edited in one.
@@ -40,7 +33,6 @@ func newRewrites(x ast.Expr) *rewrites {
 		addedDays: map[ast.Expr]bool{},
 		listTypes: map[ast.Expr]plan.Type{},
 		cells:     map[ast.Expr]schema.Value{},
-		floats:    map[plan.Expr]plan.Expr{},
 	}
 	ast.Walk(r.tree, func(x ast.Expr) bool {
 		r.inTree[x] = true

@@ -144,6 +144,13 @@ func (b *binder) member(seg *schema.Segment, since *ast.Literal) (plan.Expr, err
 
 // inlineSegment binds a stored condition at a clock, in the base's zone. Unknown counts as false.
 func (b *binder) inlineSegment(of definition, at diag.Span, clock int64) (plan.Expr, error) {
+	if b.shardsZone != nil {
+		e, err := inZone(b, b.baseZone, at, func() (plan.Expr, error) { return b.bindDefinition(of, at, clock) })
+		if err != nil {
+			return nil, b.wrapSegmentError(of, at, err)
+		}
+		return &plan.IsTrue{X: e}, nil
+	}
 	outerZone := b.zone
 	selectors := b.selectors
 	b.zone = b.baseZone

@@ -227,10 +227,11 @@ func itemName(i ast.Item) string {
 	if i.Alias != nil {
 		return i.Alias.Name
 	}
-	if n, ok := ast.Bare(i.X).(*ast.Name); ok {
+	x := ast.WithoutDialect(i.X) // a trigger's field is named as it was written
+	if n, ok := ast.Bare(x).(*ast.Name); ok {
 		return ast.Dotted(n.Parts)
 	}
-	return print.Expr(i.X)
+	return print.Expr(x)
 }
 
 // orderItem binds one term of ORDER BY: a column number, an alias, or an expression, which becomes a hidden

@@ -50,7 +50,9 @@ type normaliser struct {
 	sch *schema.Schema
 	opt Options
 
-	comparing bool // its plans are only compared with those of the other dialect
+	// These take the place of those in opt, which are about the statement as it was written.
+	types   map[ast.Span]plan.Type
+	differs func(diag.Warning)
 }
 
 // storedForm takes an expression without subqueries. The caller must bind the result, which reports its mistakes.
@@ -78,6 +80,19 @@ func (s normaliser) storedForm(x ast.Expr) (ast.Expr, error) {
 		return nil, cannotStoreError(refusal.Code, x, refusal.Msg)
 	}
 	return x, err
+}
+
+// fitsDefinition bounds the text of a tree in which rewrites have repeated operands.
+func fitsDefinition(x ast.Expr) bool {
+	left := schema.MaxSegmentText
+	ast.Walk(x, func(x ast.Expr) bool {
+		left--
+		if l, ok := x.(*ast.Literal); ok {
+			left -= len(l.Text)
+		}
+		return left >= 0
+	})
+	return left >= 0
 }
 
 func cannotStoreError(code diag.Code, x ast.Expr, why string) error {
@@ -133,9 +148,9 @@ func (p notedPlan) planText() string {
 func (s normaliser) bind(x ast.Expr) (notedPlan, error) {
 	out := notedPlan{rewrites: newRewrites(x)}
 	opt := s.opt
-	opt.Types = nil
+	opt.Types = s.types
 	opt.Sources = nil
-	opt.Differs = nil
+	opt.Differs = s.differs
 	opt.orContact = s.on != nil
 	b, err := newBinder(s.sch, opt, names.Scope{})
 	if err != nil {
@@ -150,7 +165,6 @@ func (s normaliser) bind(x ast.Expr) (notedPlan, error) {
 		}
 	}
 	b.rewrites = out.rewrites
-	b.rewrites.comparing = s.comparing
 	out.binder = b
 	out.expr, err = b.expr(out.tree)
 	if err != nil {

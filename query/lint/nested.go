@@ -18,6 +18,13 @@ func (c *checker) nested(stmt ast.Stmt) {
 		}
 		return
 	}
+	// What these checks know of SQL does not hold in the dialect postgresql.
+	stmt = ast.Rewrite(stmt, func(x ast.Expr) ast.Expr {
+		if call := ast.CallOf(x, ast.InPostgreSQL); call != nil {
+			return &ast.Call{Fn: call.Fn, At: call.At}
+		}
+		return nil
+	})
 	selects, named := ast.Selects(stmt), map[string]bool{}
 	for _, s := range selects {
 		for _, w := range s.With {

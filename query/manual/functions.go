@@ -114,6 +114,7 @@ var FunctionSections = []Section{
 		Entries: []Entry{
 			functionWithExample("cast", "Converts a value to another type, and fails if it cannot. Also written x::type.", "CAST(ltv AS INT)", "1235"),
 			functionWithExample("date_format", "Formats a date as '%Y', '%Y-%m' or '%Y-%m-%d'.", "date_format(birthday, '%Y-%m')", "1991-04"),
+			entry("exact_text", "exact_text(x)", "An exact number as a decimal or a reduced fraction. Only equal numbers have the same text.", "exact_text(2 / 6)", "1/3"),
 			function("parse_date",
 				"Parses a string with a pattern of YYYY, MM, DD, HH, mm and ss. Returns a DATE, or a TIMESTAMP if the pattern has an hour. The"+
 					" patterns 'seconds', 'milliseconds' and 'microseconds' parse Unix time. A pattern without a year, such as 'MM/DD', gives"+
@@ -121,6 +122,9 @@ var FunctionSections = []Section{
 			function("parse_number",
 				"Parses an exact number, which may have a currency and thousands separators. The second argument is the decimal mark, a point "+
 					"by default."),
+			entry("postgresql", "postgresql(x [, 'zone'])",
+				"An expression by the rules of the dialect postgresql, and optionally in a time zone. Definitions from that dialect are stored in this form.",
+				"postgresql(age / 10)", "3"),
 			functionWithExample("strftime", "Formats a date or timestamp with a pattern of %Y, %m, %d, %H, %M, %V, %w, %A, %a, %B and %b.", "strftime(signup_at, '%Y-%m-%d %H:%M')", "2026-01-15 10:00"),
 			functionWithExample(
 				"to_char",

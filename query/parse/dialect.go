@@ -17,8 +17,8 @@ import (
 // binds more tightly. The tree says these in Muster's words. Functions stay calls under PostgreSQL's names, for the binder.
 
 // StatementIn is Statement for a caller who writes a dialect. It also returns the dialect that the statement has, in which it must be
-// bound. Only queries, their COPY, INSERT, UPDATE and DELETE FROM can have PostgreSQL's, so what is stored has one meaning, whoever
-// defines it.
+// bound. Only queries, their COPY, INSERT, UPDATE and DELETE FROM can have PostgreSQL's, since a stored text says its own dialect
+// (ast.InPostgreSQL).
 func StatementIn(text string, d ast.Dialect) (ast.Stmt, ast.Dialect, error) {
 	return WithTrees(text, d, nil)
 }
@@ -37,6 +37,11 @@ func WithTrees(text string, d ast.Dialect, trees map[string]string) (ast.Stmt, a
 	s.trees = trees
 	if !s.isQuery() || trees != nil {
 		stmt, err := s.statement(d)
+		if err != nil && asked != d {
+			if definition := s.definitionInPostgreSQL(); definition != nil {
+				return definition, d, nil
+			}
+		}
 		return stmt, d, err
 	}
 	s.terms = termShapes
@@ -93,6 +98,29 @@ func (s scannedText) statement(d ast.Dialect) (ast.Stmt, error) {
 	return stmt, nil
 }
 
+// definitionInPostgreSQL parses a statement without a dialect whose expressions have syntax that only the dialect postgresql has. Each
+// becomes an ast.InPostgreSQL. It returns nil for any other text.
+func (s scannedText) definitionInPostgreSQL() ast.Stmt {
+	buf := bufferOf(s.text, s.tokens)
+	defer buf.release()
+	buf.source = s
+	toks := buf.tokens()
+	toks[len(toks)-1].Pos.Filename = ast.PostgreSQL.String() // what is defined keeps its capitals
+	stmt, err := parserAt(&buf.start).statement()
+	if err != nil {
+		return nil
+	}
+	wrapped := map[ast.Expr]ast.Expr{}
+	for _, root := range ast.MeantAsInQueries(stmt) {
+		at := root.Span()
+		wrapped[root] = &ast.Call{Fn: ast.Ident{Name: ast.InPostgreSQL, At: at}, Args: []ast.Expr{root}, At: at}
+	}
+	if len(wrapped) == 0 {
+		return nil
+	}
+	return ast.Rewrite(stmt, func(root ast.Expr) ast.Expr { return wrapped[root] })
+}
+
 // takesDialect says whether the first words are those of a statement that has a dialect. EXPLAIN JSON and EXPLAIN ENGLISH have none,
 // since they translate a text for use elsewhere.
 func (s scannedText) takesDialect() bool {
@@ -124,6 +152,28 @@ func lowerASCII(c rune) rune {
 
 // postgres says whether the text is in the dialect postgresql.
 func (p *parser) postgres() bool { return len(p.toks) > 0 && p.toks[len(p.toks)-1].Pos.Filename != "" }
+
+// inPostgreSQL reads "(" condition [ "," sum ] ")" in that dialect. Names are in lower case only if those around them are.
+func (p *parser) inPostgreSQL(fn ast.Ident) (ast.Expr, error) {
+	mark := &p.toks[len(p.toks)-1].Pos.Filename
+	defer func(outer string) { *mark = outer }(*mark)
+	*mark = ast.PostgreSQL.String()
+
+	open := spanOf(p.advance())
+	x, err := p.condition()
+	args := []ast.Expr{x}
+	if err == nil && p.takePunct(",") {
+		x, err = p.sum()
+		args = append(args, x)
+	}
+	if err == nil {
+		err = p.close(")", open)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return &ast.Call{Fn: fn, Args: args, At: p.spanSince(fn.At)}, nil
+}
 
 // postgresNames take precedence over otherNames in the dialect.
 var postgresNames = map[string]string{"strpos": "strpos", "regexp_like": "regexp_like"}

@@ -383,6 +383,8 @@ func (p *parser) arguments(fn ast.Ident) (ast.Expr, error) {
 		return p.orderedCall(fn)
 	case fn.Name == "ntile" && (isPunct(p.ahead(2), ",") || !isWord(p.ahead(3), "OVER")):
 		return p.ntile(fn)
+	case fn.Name == ast.InPostgreSQL:
+		return p.inPostgreSQL(fn)
 	case fn.Name == "population":
 		return p.population(fn)
 	case fn.Name == "trim":

@@ -43,6 +43,8 @@ const (
 	// NamedRezone (t, from, to, FALSE) is the instant at which the clocks of one zone show what those of another show at t; see
 	// calendar.Zone.LaterInstant. The nodes of data format 18 read the last argument.
 	NamedRezone Named = "rezone"
+	// NamedInZone is a node that has its own zone; see InZone. It is as strict as that node.
+	NamedInZone Named = "in_zone"
 	// NamedStep (t, zone, months, days) is calendar.Zone.Step.
 	NamedStep Named = "step"
 	// NamedAge (clock, clock, field) is the year, month or day of the time from the second clock to the first, by the calendar.

@@ -12,6 +12,14 @@ func (p *printer) call(x *ast.Call) {
 	case ast.TreeParam(x) != nil:
 		p.words("JSON $", ast.TreeParam(x).Name)
 		return
+	case x.Fn.Name == ast.InPostgreSQL && len(x.Args) > 0:
+		p.inPostgreSQL(x)
+		return
+	case x.Fn.Name == "array" && p.postgres:
+		p.WriteString("ARRAY[")
+		p.sums(x.Args)
+		p.WriteByte(']')
+		return
 	case x.Fn.Name == ast.ArrayElement && len(x.Args) == 2:
 		array := *x
 		array.Fn.Name = "array_agg"

@@ -104,7 +104,7 @@ func (p *printer) expr(x ast.Expr, min level) {
 		p.WriteString("CAST(")
 		p.expr(x.X, levelSum)
 		p.WriteString(" AS ")
-		p.typeName(x.Type)
+		p.typeOfCast(x)
 		p.WriteByte(')')
 	case *ast.Did:
 		p.did(x)
@@ -386,7 +386,6 @@ func (p *printer) param(x *ast.Param) {
 	}
 	elements := *x.Elements
 	if len(elements.Args) == 1 { // before [], as in PostgreSQL, the first argument counts digits
-		const anyDigits = 38
 		elements.Args = []int{anyDigits, elements.Args[0]}
 	}
 	p.WriteString("::")

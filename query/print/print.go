@@ -60,6 +60,8 @@ type printer struct {
 	strings.Builder
 	quoted *ast.Name // is written in quotes; see guarded
 
+	postgres bool // the text will be read in that dialect, where names lose their capitals and types have other names
+
 	closedRanks []*ast.InTop // those whose AMONG needs parentheses, because AND or OR follows
 }
 
@@ -75,7 +77,7 @@ func (p *printer) number(n uint64) { p.WriteString(strconv.FormatUint(n, 10)) }
 // name writes a name where only a name can stand.
 func (p *printer) name(n ast.Ident) {
 	w := lex.Lookup(n.Name)
-	if !lex.IsPlain(n.Name) || w.Reserved() && !w.Soft() || n.Quoted && w != lex.None {
+	if !lex.IsPlain(n.Name) || w.Reserved() && !w.Soft() || n.Quoted && w != lex.None || p.postgres && n.Name != strings.ToLower(n.Name) {
 		p.WriteString(lex.Quote(n.Name, '"'))
 		return
 	}

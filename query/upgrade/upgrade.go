@@ -78,7 +78,7 @@ func (f Form) Text(text string) string {
 	return whole[len(f.before) : len(whole)-len(f.after)]
 }
 
-var newWords = regexp.MustCompile(`INTERVAL '|regexp_extract\(|WITHOUT TIME ZONE|exact_text\(|_of_events,`)
+var newWords = regexp.MustCompile(`INTERVAL '|regexp_extract\(|WITHOUT TIME ZONE|postgresql\(|exact_text\(|_of_events,`)
 
 // IsNew says whether a text that was written today is one that data format 18 refuses, or reads with another meaning.
 func (f Form) IsNew(text string) (isNew bool) {
@@ -181,6 +181,9 @@ func (e *editor) statement(stmt ast.Stmt) {
 
 // expression notes the edits of one node. It returns false if the nodes inside must wait for the next round.
 func (e *editor) expression(x ast.Expr) bool {
+	if ast.CallOf(x, ast.InPostgreSQL) != nil { // no old text has it
+		return false
+	}
 	if !e.zone(x) || !e.substring(x) || !e.isMapping && !e.conversion(x) {
 		return false
 	}

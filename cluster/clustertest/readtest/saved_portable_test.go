@@ -10,7 +10,7 @@ import (
 	"github.com/musterdb/muster/storage/testseed"
 )
 
-// portableGrammar has the forms that are converted. In each list of values, the first two have no operands.
+// portableGrammar has forms whose meaning depends on the dialect or the zone. In each list of values, the first two have no operands.
 var portableGrammar = map[string][]string{
 	"<condition>": {
 		"<int> / 10 = -3", "<int> / '7' < <int>", "N > <int>", `"camelCase" / 2 < <int>`, "n::numeric / 3 > <int> / 3",
@@ -25,6 +25,11 @@ var portableGrammar = map[string][]string{
 		"trim(<text>) = ''", "concat(n > 0, <text>) LIKE 't%'", "seen::text LIKE '%+01'",
 		"extract(hour FROM seen + INTERVAL '100 days') = 0", "extract(hour FROM d + <int> * INTERVAL '1 week') = 0",
 		"extract(hour FROM d::timestamp + INTERVAL '2400 hours') = 0", "d + <int> * INTERVAL '1 month' > e",
+		"substring(<text>, <int> % 3) = s", "price::real <> price", "(n::real / 3)::numeric(9, 2) > <int>", "sqrt(abs(<int>)) > 2",
+		"extract(isoyear FROM <date>) = integer '2020'", "<int>::smallint / 2 = -1", "s = ANY (ARRAY[p, <text>])", "to_char(seen, 'DD HH24') < '02'",
+		"(SELECT count(*) FROM buy) / 7 = 11", "(SELECT avg(qty::int) FROM buy) > <int> / 10", "IN TOP 5 BY <int> / 7",
+		"seen >= <date>", "seen IN (DATE '2020-01-01', DATE '2020-07-01')", "seen::date = <date>", "hour(seen) > 6", "years_since(seen) > 10",
+		"date_trunc('month', seen) < <date>", "coalesce(seen, <date>) - 1mo < '2019-12-02'", "DID buy DURING TODAY", "seen::timestamp < d",
 	},
 	"<int>": {
 		"n", "m", "(<int> / -3)", "(<int> / nullif(m, 0))", "(<int> % 4)", "(<int> - 7 / 2)", "least(<int>, <int>)",
@@ -68,23 +73,27 @@ func TestPostgreSQLConditionsAreSaved(t *testing.T) {
 		return s.audience()
 	}
 	for _, form := range portableGrammar["<condition>"] {
-		for depth := range 3 {
-			cond := expandPortable(s.rng, form, depth)
+		for round := range 6 {
+			cond := expandPortable(s.rng, form, round%3)
 			expect := func(what, got, want string) {
 				if got != want {
 					t.Errorf("%s: %s gives %.200q, not %.200q", cond, what, got, want)
 				}
 			}
+			s.drawZone()
 			want := values(ast.PostgreSQL, cond)
 			stored := saved(ast.PostgreSQL, cond)
 			expect(stored, values(ast.Muster, stored), want)
+			must(ast.PostgreSQL, "CREATE OR REPLACE LIVE SEGMENT watched AS "+cond)
+			expect("the segment", must(ast.PostgreSQL, "COUNT IN SEGMENT watched"), must(ast.PostgreSQL, "COUNT "+cond))
+			if s.zone != nil { // a check has no zone
+				continue
+			}
 			canonical := s.alone.Local().CheckConditionIn(t.Context(), "shop", cond, ast.PostgreSQL).Canonical
 			for _, dialect := range []ast.Dialect{ast.Muster, ast.PostgreSQL} {
 				expect(canonical, values(dialect, canonical), want)
 				expect("saving it again", saved(dialect, canonical), stored)
 			}
-			must(ast.PostgreSQL, "CREATE OR REPLACE LIVE SEGMENT watched AS "+cond)
-			expect("the segment", must(ast.PostgreSQL, "COUNT IN SEGMENT watched"), must(ast.PostgreSQL, "COUNT "+cond))
 		}
 	}
 }

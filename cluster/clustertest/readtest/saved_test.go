@@ -12,6 +12,7 @@ import (
 	"github.com/musterdb/muster/cluster/clustertest/replay"
 	"github.com/musterdb/muster/engine/oracle/random"
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/query/print"
 	"github.com/musterdb/muster/storage/schema"
@@ -40,13 +41,13 @@ func TestCountedConditionsAreSaved(t *testing.T) {
 		})
 	}
 	t.Logf("%+v", sum)
-	if sum.converted < sum.counted/20 || sum.twoMeanings > sum.counted/10 {
-		t.Error("too few conditions are converted, or too many are refused")
+	if sum.converted < sum.counted/20 {
+		t.Error("too few conditions are converted")
 	}
 }
 
 // savedTally counts conditions. All others are parts of counted.
-type savedTally struct{ counted, converted, twoMeanings int }
+type savedTally struct{ counted, converted int }
 
 type saver struct {
 	*pair
@@ -54,6 +55,8 @@ type saver struct {
 	rng *rand.Rand
 	run *random.Run
 	sum *savedTally
+	// zone is that of the caller in the dialect postgresql, or nil for the base's.
+	zone *calendar.Zone
 }
 
 func newSaver(t *testing.T, seed uint64, sum *savedTally) *saver {
@@ -69,7 +72,15 @@ func newSaver(t *testing.T, seed uint64, sum *savedTally) *saver {
 }
 
 func (s *saver) send(text string, params replay.Params, dialect ast.Dialect) *result {
-	return new(result).of(s.t.Context(), s.alone, api.Request{Base: "shop", Text: text, Params: params, Dialect: dialect})
+	req := api.Request{Base: "shop", Text: text, Params: params, Dialect: dialect}
+	if dialect == ast.PostgreSQL {
+		req.Zone = s.zone
+	}
+	return new(result).of(s.t.Context(), s.alone, req)
+}
+
+func (s *saver) drawZone() {
+	s.zone = []*calendar.Zone{nil, nil, calendar.Find("Asia/Tokyo"), calendar.Find("America/New_York")}[s.rng.IntN(4)]
 }
 
 // condition draws a condition. Some count days as numbers, which the generator never does.
@@ -120,6 +131,7 @@ func (s *saver) asOfForm(cond string, params replay.Params) string {
 func (s *saver) check(cond string, params replay.Params) {
 	cond = "(" + cond + ")"
 	dialect := ast.Dialect(s.rng.IntN(2))
+	s.drawZone()
 	want := s.send("COUNT "+cond, params, dialect)
 	if want.err != nil {
 		return
@@ -141,15 +153,12 @@ func (s *saver) check(cond string, params replay.Params) {
 			expect("the campaign", s.send("COUNT "+s.audience(), nil, ast.Muster))
 		case made.err == nil:
 			expect(form.counted, s.send("COUNT "+form.counted, nil, dialect))
-		case strings.Contains(made.String(), "would not mean what it does in a query"):
-			s.sum.twoMeanings++
-			return
 		default:
 			expect(form.create, made)
 			return
 		}
 	}
-	if len(params) == 0 {
+	if len(params) == 0 && (s.zone == nil || dialect == ast.Muster) { // a check has no zone
 		checked := s.alone.Local().CheckConditionIn(s.t.Context(), "shop", cond, dialect)
 		expect("its canonical text", s.send("COUNT "+checked.Canonical, nil, ast.Muster))
 		expect("its canonical text in that dialect", s.send("COUNT "+checked.Canonical, nil, dialect))
