@@ -42,6 +42,11 @@ func (c *compiler) sequence(q *ast.Sequence, sc scope) (node, error) {
 	if err != nil {
 		return node{}, err
 	}
+	for _, step := range q.Steps {
+		if q.Window != nil && step.Sel.LeavesGroupsOpen() {
+			return node{}, diag.New(diag.Invalid, q.Window.At, "a window after the filter of PER needs a test of time before PER")
+		}
+	}
 	named := c.allOf(list)
 	if q.Window != nil && q.Window.Kind == ast.WinEachOf {
 		return node{}, diag.New(diag.Invalid, q.Window.At, "IN EACH OF follows DID and a selector")

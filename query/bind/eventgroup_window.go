@@ -1,6 +1,8 @@
 package bind
 
 import (
+	"slices"
+
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
@@ -54,6 +56,20 @@ func checkWindowsOfDid(x *ast.Did) error {
 		})
 	}
 	return nil
+}
+
+func checkWindowOfSequence(x *ast.Sequence) error {
+	open := slices.IndexFunc(x.Steps, func(step ast.Step) bool { return step.Sel.LeavesGroupsOpen() })
+	if x.Window == nil || open < 0 {
+		return nil
+	}
+	// The window stays in both forms, since it also bounds the other steps.
+	return windowAfterGroupsError(x.Steps[open].Sel, x.Window, func(sel *ast.Selector, _ *ast.Window) ast.Expr {
+		other := *x
+		other.Steps = slices.Clone(x.Steps)
+		other.Steps[open].Sel = sel
+		return &other
+	})
 }
 
 // checkWindowOfAggregate takes the aggregate's selector, which may be one inside its argument.

@@ -19,6 +19,9 @@ func (b *binder) sequence(x *ast.Sequence) (plan.Expr, error) {
 	if n := len(x.Steps); n == 0 || n > schema.MaxSteps {
 		return nil, diag.New(diag.Limit, x.At, "a sequence has 1 to %d steps, not %d", schema.MaxSteps, n)
 	}
+	if err := checkWindowOfSequence(x); err != nil {
+		return nil, err
+	}
 	steps, all, err := b.stepNames(x)
 	if err != nil {
 		return nil, err

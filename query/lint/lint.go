@@ -94,6 +94,9 @@ func (c *checker) stmt(s ast.Stmt) {
 		c.own = clockOf(s.AsOf)
 		c.where(ofContacts, s.Sequence)
 		c.where(ofContacts, s.Among)
+		for _, term := range s.Group {
+			(&unit{checker: c, scope: ofContacts}).dividesWhole(term)
+		}
 	case *ast.Affinity:
 		c.own = clockOf(s.AsOf)
 		c.where(ofContacts, &ast.Did{Sel: s.Sel, Window: s.Window, At: s.Sel.At})

@@ -205,6 +205,10 @@ func (e *editor) expression(x ast.Expr) bool {
 		if x.Without != nil {
 			e.groups(x.Without.Sel, x.Without.Window)
 		}
+	case *ast.Sequence:
+		for _, step := range x.Steps {
+			e.groups(step.Sel, x.Window)
+		}
 	case *ast.Aggregate:
 		e.groups(x.Sel, x.Window)
 		ast.Walk(x.Arg, func(part ast.Expr) bool {

@@ -27,6 +27,7 @@ func TestTextsKeepTheirMeaning(t *testing.T) {
 		{Expression, "count(v[a OR b] PER sku [count(*) > 1] WITHIN 3d) > 1", "count(v[(a OR b) AND time <= now()] PER sku [count(*) > 1] WITHIN 3d) > 1"},
 		{Expression, "DID a WITHOUT v[x] PER k [count(*) > 1] WITHIN 3d", "DID a WITHOUT v[x AND time <= now()] PER k [count(*) > 1] WITHIN 3d"},
 		{Expression, "max(hour(v PER k [count(*) > 1].time) WITHIN 3d) > 1", "max(hour(v[time <= now()] PER k [count(*) > 1].time) WITHIN 3d) > 1"},
+		{Expression, "DID SEQUENCE (v PER k [count(*) > 1] THEN w) WITHIN 3d", "DID SEQUENCE (v[time <= now()] PER k [count(*) > 1] THEN w) WITHIN 3d"},
 		{Expression, "DID v PER sku WITHIN 3d OR DID v PER sku [count(*) > 1]", ""},
 		{Expression, "a AND NOT IN TOP 1 BY x AMONG b = 1 AND c", "a AND NOT IN TOP 1 BY x AMONG (b = 1) AND c"},
 		{
