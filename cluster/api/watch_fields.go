@@ -15,11 +15,7 @@ import (
 
 // sendComputed evaluates a watch's select list for a batch of transitions, and sends them.
 func (x *execution) sendComputed(ctx context.Context, watched *bind.Watched, batch []node.Transition, to WatchSink) error {
-	contacts := make([]string, len(batch))
-	for i := range batch {
-		contacts[i] = batch[i].Contact
-	}
-	values, err := x.node.ComputeFields(ctx, x.boundSchema.Base, contacts, func(sch *schema.Schema) (*plan.Query, error) { return x.bindWatchFields(watched.Items, sch) })
+	values, err := x.node.ComputeTransitionFields(ctx, x.boundSchema.Base, batch, func(sch *schema.Schema) (*plan.Query, error) { return x.bindWatchFields(watched.Items, sch) })
 	// A batch whose values are too large is sent in halves, in order.
 	if errors.Is(err, fields.ErrTooLarge) {
 		if err := x.sendComputed(ctx, watched, batch[:len(batch)/2], to); err != nil {

@@ -116,6 +116,7 @@ type Transition struct {
 	Event   EventRef         `json:"event,omitempty"` // see guardrules.Transition.Event
 	Step    uint8            `json:"step,omitempty"`  // see guardrules.Transition.Step
 	Row     uint32           `json:"-"`               // see eventref.Owned.Row
+	After   uint64           `json:"-"`               // see feed.Moment.After; not stored, since a restore renumbers the feeds
 }
 
 // EventRef has the bytes of a reference to an event. It is a string so that a Transition can be compared, and base 64 in JSON, whose

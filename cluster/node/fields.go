@@ -7,6 +7,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/cluster/live/eventref"
+	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/cluster/live/fields"
 	"github.com/musterdb/muster/cluster/protocol/consistency"
 	"github.com/musterdb/muster/query/diag"
@@ -20,6 +21,28 @@ func (n *Node) ComputeFields(ctx context.Context, base schema.BaseID, contacts [
 	return n.computeList(ctx, base, list, func(ctx context.Context, _ *schema.Schema, q *plan.Query, run fields.Select) ([]fields.Values, error) {
 		return fields.Of(ctx, q, contacts, nil, run)
 	})
+}
+
+// ComputeTransitionFields is ComputeFields for the contacts of some transitions. A deleted contact has nulls, whoever has its id by now.
+func (n *Node) ComputeTransitionFields(ctx context.Context, base schema.BaseID, transitions []Transition, list func(*schema.Schema) (*plan.Query, error)) ([]fields.Values, error) {
+	contacts := make([]string, len(transitions))
+	moments := make([]feed.Moment, len(transitions))
+	for i := range transitions {
+		contacts[i] = transitions[i].Contact
+		moments[i] = transitions[i].Moment()
+	}
+	all, err := n.ComputeFields(ctx, base, contacts, list)
+	if err != nil {
+		return nil, err
+	}
+	// This comes second, or a contact could be replaced in between.
+	deleted, err := n.delivery.DeletedSince(ctx, base, contacts, moments)
+	for i := range deleted {
+		if deleted[i] {
+			all[i] = fields.Values{Values: make([]schema.Value, len(all[i].Values))}
+		}
+	}
+	return all, err
 }
 
 // ComputeEventFields is ComputeFields for some events of the type that the select list is over.

@@ -51,6 +51,8 @@ type gate struct {
 	fresh   map[string]bool
 	freshAt time.Time
 	deleted map[guard.Key]bool // the transitions of the last offer whose contacts were deleted
+	// deletedUnguarded has, by their keys, the same of the transitions of a request that were parked before the trigger had guards.
+	deletedUnguarded map[string]bool
 }
 
 // offer is a transition that the ledger of a shard has offered.

@@ -70,6 +70,12 @@ func (g *gate) prepareAfresh(ctx context.Context, b *batch, r *request) error {
 	if err != nil {
 		return err
 	}
+	if !g.rules.OnEvent {
+		g.deletedUnguarded, err = g.deletedWithoutGuards(ctx, r.transitions)
+		if err != nil {
+			return err
+		}
+	}
 	cleared, err := g.recheck(ctx, b, r.transitions)
 	if err != nil {
 		return err
@@ -90,12 +96,20 @@ func (g *gate) prepareAfresh(ctx context.Context, b *batch, r *request) error {
 				objects[i] = g.mails[mailIDOf(&cleared[i])].Fields
 			}
 		}
-		r.message, err = g.messageWith(b.from, cleared, objects)
+		err = g.clearFields(ctx, objects, func(i int) bool { return g.lostContact(&cleared[i]) })
+		if err == nil {
+			r.message, err = g.messageWith(b.from, cleared, objects)
+		}
 	}
 	if err != nil && b.resent { // parking settles an offer, but these are parked already
 		return cmp.Or(g.settle(ctx, cleared, errNotPosted), err)
 	}
 	return err
+}
+
+// lostContact says whether the contact of a segment's transition is known to be deleted. Its id may be another person's by now.
+func (g *gate) lostContact(tr *catalog.Transition) bool {
+	return !g.rules.OnEvent && (g.deleted[ledgerKey(tr)] || g.deletedUnguarded[tr.Key])
 }
 
 // fieldsByContact returns the fields of a trigger on a segment, and none of one on events.
@@ -163,6 +177,9 @@ func (g *gate) holdBarred(ctx context.Context, b *batch, part []catalog.Transiti
 	steps := shardSteps{}
 	for i, tr := range part {
 		why := g.whyBarred(recipients[i])
+		if why == 0 && g.trigger.OnDeclaredChannel() && g.lostContact(&tr) {
+			why = guard.NoAddress
+		}
 		if why == 0 {
 			free = append(free, tr)
 			theirs = append(theirs, recipients[i])

@@ -26,6 +26,9 @@ type Host interface {
 	// Fields returns a trigger's attributes of some contacts as JSON objects, nil for each if it sends none. It may answer
 	// ErrTooLarge for several contacts that have more than MaxFieldBytes. The empty id has null for each.
 	Fields(ctx context.Context, t *catalog.Trigger, contacts []string) ([]json.RawMessage, error)
+	// DeletedSince says for each of some transitions whether its contact has been deleted, even if another one has the id by now. It sees
+	// all writes that were acknowledged before the call.
+	DeletedSince(ctx context.Context, t *catalog.Trigger, part []catalog.Transition) ([]bool, error)
 	// Recipients says for each of some transitions whether a trigger may hand it over now, but for the refusals of addresses. It sees
 	// all writes that were acknowledged before the call.
 	Recipients(ctx context.Context, t *catalog.Trigger, part []catalog.Transition) ([]Recipient, error)

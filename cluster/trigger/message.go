@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/musterdb/muster/cluster/broker"
 	"github.com/musterdb/muster/cluster/catalog"
@@ -152,13 +153,54 @@ func (s *sender) messageWith(from string, transitions []catalog.Transition, obje
 // fields returns those of each of some transitions.
 func (s *sender) fields(ctx context.Context, transitions []catalog.Transition, contacts []string) ([]json.RawMessage, error) {
 	if s.trigger.OnEvent == nil {
-		return s.host.Fields(ctx, s.trigger, contacts)
+		objects, err := s.host.Fields(ctx, s.trigger, contacts)
+		if err != nil || objects[0] == nil || s.testing {
+			return objects, err
+		}
+		deleted, err := s.deletedWithoutGuards(ctx, transitions)
+		if err != nil {
+			return nil, err
+		}
+		return objects, s.clearFields(ctx, objects, func(i int) bool { return deleted[transitions[i].Key] })
 	}
 	objects := make([]json.RawMessage, len(transitions))
 	for i := range transitions {
 		objects[i] = s.mails[mailIDOf(&transitions[i])].Fields
 	}
 	return objects, nil
+}
+
+// deletedWithoutGuards returns the keys of the transitions whose contacts have been deleted, among those that no ledger follows. It must
+// come after their fields were read, or a contact could be replaced in between.
+func (s *sender) deletedWithoutGuards(ctx context.Context, transitions []catalog.Transition) (map[string]bool, error) {
+	unguarded := slices.DeleteFunc(slices.Clone(transitions), func(tr catalog.Transition) bool { return tr.Guarded })
+	if len(unguarded) == 0 {
+		return nil, nil
+	}
+	deleted, err := s.host.DeletedSince(ctx, s.trigger, unguarded)
+	keys := map[string]bool{}
+	for i := range deleted {
+		keys[unguarded[i].Key] = deleted[i]
+	}
+	return keys, err
+}
+
+// clearFields makes the fields of deleted contacts null. What was read under their ids may be that of other people.
+func (s *sender) clearFields(ctx context.Context, objects []json.RawMessage, isDeleted func(i int) bool) (err error) {
+	var ofNobody []json.RawMessage
+	for i := range objects {
+		if !isDeleted(i) {
+			continue
+		}
+		if ofNobody == nil {
+			ofNobody, err = s.host.Fields(ctx, s.trigger, []string{""})
+			if err != nil {
+				return err
+			}
+		}
+		objects[i] = ofNobody[0]
+	}
+	return nil
 }
 
 // asPost returns a message whose id depends on the keys of the transitions alone.

@@ -187,6 +187,9 @@ func (s *sender) skips(tr *Transition) bool {
 // toBeSent gives a transition its key, and returns it in the form that requests and the catalog use.
 func (s *sender) toBeSent(tr *Transition) catalog.Transition {
 	out := catalog.Transition{Key: keyOf(s.trigger, tr), Contact: tr.Contact, Entered: tr.Entered, Initial: tr.Initial, At: tr.At, Event: catalog.EventRef(tr.Event.WithoutOrigin())}
+	if !tr.Initial {
+		out.After = tr.Number + 1
+	}
 	// A transition without a cause may be from a cluster whose catalog knows neither field.
 	if tr.Cause != transition.Unknown {
 		out.Cause = tr.Cause

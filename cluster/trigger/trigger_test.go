@@ -219,6 +219,10 @@ func (*fixture) Ledgers(*catalog.Trigger) (Ledgers, error) { return nil, errors.
 
 func (*fixture) Names(*catalog.Trigger) (base, segment string) { return "shop", "s" }
 
+func (*fixture) DeletedSince(_ context.Context, _ *catalog.Trigger, part []catalog.Transition) ([]bool, error) {
+	return make([]bool, len(part)), nil
+}
+
 func (*fixture) Fields(_ context.Context, _ *catalog.Trigger, contacts []string) ([]json.RawMessage, error) {
 	objects := make([]json.RawMessage, len(contacts))
 	for i, contact := range contacts {

@@ -240,6 +240,10 @@ func (*world) Recipients(context.Context, *catalog.Trigger, []catalog.Transition
 
 func (*world) Names(*catalog.Trigger) (base, segment string) { return "shop", "s" }
 
+func (*world) DeletedSince(_ context.Context, _ *catalog.Trigger, part []catalog.Transition) ([]bool, error) {
+	return make([]bool, len(part)), nil
+}
+
 func (*world) Fields(_ context.Context, _ *catalog.Trigger, contacts []string) ([]json.RawMessage, error) {
 	return make([]json.RawMessage, len(contacts)), nil
 }

@@ -66,6 +66,7 @@ type Feed struct {
 	contents
 	counts    counts
 	recent    recentMoves
+	deletions recentDeletions
 	end       cursor // after the last record of tail
 	published cursor // readers go no further in tail
 	synced    int64  // the address before which the files are durable
@@ -112,6 +113,7 @@ func Open(cfg Config, state []byte) (*Feed, error) {
 	}
 	f.published = f.end
 	f.recent.opened = f.end.number
+	f.deletions.lacksOlder = f.erasable
 	// Last, once it is known which blocks and thinned files count, everything else is removed from the directory.
 	f.reconcileFiles()
 	return f, nil
@@ -142,6 +144,9 @@ func (f *Feed) add(c *transition.Contact, counted []transition.Move) (backlog bo
 	f.counts.add(c.Stamp, counted)
 	f.tail.records = f.end.encode(f.tail.records, c)
 	f.recent.note(c.Moves, f.end.number)
+	if c.Deleted {
+		f.deletions.note(c.ID, Moment{At: c.Stamp, After: f.end.number})
+	}
 	f.tail.size = len(f.tail.records)
 	f.tail.newest = max(f.tail.newest, c.Stamp)
 	if int64(f.tail.size) < min(maxBlockBytes, f.fileBytes) {

@@ -3,6 +3,7 @@ package watch
 import (
 	"context"
 	"math"
+	"slices"
 
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/live/feed"
@@ -36,8 +37,17 @@ func (f *localFeed) end() uint64 { return f.feed.Next() }
 
 func (f *localFeed) needsFetch() bool { return false }
 
-func (f *localFeed) fields(id []byte, attrs []schema.AttrID) ([]schema.Value, error) {
-	return AttributesOf(f.group.State.Shard(f.base), id, attrs)
+func (f *localFeed) fields(id []byte, at feed.Moment, attrs []schema.AttrID) ([]schema.Value, error) {
+	values, err := AttributesOf(f.group.State.Shard(f.base), id, attrs)
+	if err != nil || !slices.ContainsFunc(values, func(v schema.Value) bool { return !v.Null() }) {
+		return values, err
+	}
+	// This comes second, or the contact could be replaced in between. The search is short, and needs no deadline.
+	deleted, err := f.feed.DeletedSince(context.Background(), id, at)
+	if deleted {
+		clear(values)
+	}
+	return values, err
 }
 
 // snapshot returns the members in the shard, and the number of the first transition after them.

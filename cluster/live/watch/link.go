@@ -156,7 +156,7 @@ func (f *remoteFeed) needsFetch() bool {
 	return f.fetched.More && len(f.fetched.Records) == 0 && f.Number() < f.source.limit
 }
 
-func (f *remoteFeed) fields([]byte, []schema.AttrID) ([]schema.Value, error) {
+func (f *remoteFeed) fields([]byte, feed.Moment, []schema.AttrID) ([]schema.Value, error) {
 	return f.last.Fields, nil
 }
 

@@ -29,8 +29,8 @@ type groupFeed interface {
 	needsFetch() bool
 	// end returns the number after the feed's last transition.
 	end() uint64
-	// fields returns values of the contact of the last record; on this node, of any contact.
-	fields(id []byte, attrs []schema.AttrID) ([]schema.Value, error)
+	// fields returns values of the contact of the last record; on this node, of the contact that had any id at a moment.
+	fields(id []byte, at feed.Moment, attrs []schema.AttrID) ([]schema.Value, error)
 	page(context.Context, *pageRequest) (*memberPage, error)
 }
 
@@ -145,19 +145,28 @@ func (s *Subscription) advance(src *feedSource, number uint64) {
 }
 
 // readContact sets the contact of the batch's next transition, and reads its fields unless it has them. Consecutive transitions of one
-// contact share both.
+// contact share both. The row tells a deleted contact from the next one with its id: it is not reused within a millisecond.
 func (s *Subscription) readContact(t *Transition, id []byte, b *transitionBatch) (err error) {
-	if n := len(b.transitions); n > 0 && b.transitions[n-1].Contact == string(id) {
+	isSame := func(last *Transition) bool { return last.Contact == string(id) && last.Row == t.Row && last.At == t.At }
+	if n := len(b.transitions); n > 0 && isSame(&b.transitions[n-1]) {
 		t.Contact = b.transitions[n-1].Contact
 		t.Fields = b.transitions[n-1].Fields
 	} else {
 		t.Contact = string(id)
 		if len(s.fields) > len(t.Fields) {
-			t.Fields, err = s.sources[t.Group].reader.fields(id, s.fields)
+			t.Fields, err = s.sources[t.Group].reader.fields(id, t.Moment(), s.fields)
 		}
 	}
 	b.bytes += len(id) + memoryOfValues(t.Fields)
 	return err
+}
+
+// Moment returns when the transition's id meant its contact.
+func (t *Transition) Moment() feed.Moment {
+	if t.Initial {
+		return feed.Moment{At: t.At}
+	}
+	return feed.Moment{At: t.At, After: t.Number + 1}
 }
 
 // memoryOfValues estimates how many bytes some values take.

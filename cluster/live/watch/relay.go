@@ -223,7 +223,7 @@ func (c *relayCursor) read(segments []schema.SegmentID, limit uint64, attrs []sc
 		r.Record.Moves = slices.Clone(r.Record.Moves)
 		r.Record.Due = slices.Clone(r.Record.Due)
 		r.Record.Event = bytes.Clone(r.Record.Event)
-		r.Fields, err = c.fields(r.Record.ID, attrs)
+		r.Fields, err = c.fields(r.Record.ID, feed.Moment{At: r.Record.Stamp, After: r.Record.Number + 1}, attrs)
 		if err != nil {
 			break
 		}
@@ -250,7 +250,7 @@ func (c *relayCursor) pageWithFields(ctx context.Context, q *pageRequest) (*memb
 			page.Last = false
 			break
 		}
-		values, err := c.fields(page.IDs[r.IDBegin:r.IDEnd], q.Fields)
+		values, err := c.fields(page.IDs[r.IDBegin:r.IDEnd], feed.Moment{At: page.Clock}, q.Fields)
 		if err != nil {
 			return nil, err
 		}

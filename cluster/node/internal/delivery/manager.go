@@ -52,6 +52,7 @@ func New(cfg Config, host Host) *Manager {
 	d.serveStatus()
 	awaitSendersCall.Handle(d.router, d.awaitSendersHere)
 	rpc.HandleGroup(d.router, fieldsCall, host.DataReplica, d.fieldsHere)
+	rpc.HandleGroup(d.router, deletedCall, host.DataReplica, d.deletedHere)
 	return d
 }
 

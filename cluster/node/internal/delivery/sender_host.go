@@ -130,12 +130,7 @@ func (h senderHost) Fields(ctx context.Context, t *catalog.Trigger, contacts []s
 		}
 		attrs[i] = a.ID
 	}
-	// Each group's leader is called once, for all of its contacts.
-	places := map[groupID][]int{} // indexes into contacts
-	for i, contact := range contacts {
-		id := rpc.GroupOfContact([]byte(contact), sch)
-		places[id] = append(places[id], i)
-	}
+	places := placesByGroup(sch, contacts)
 	return objects, rpc.ForGroups(slices.Collect(maps.Keys(places)), func(_ int, id groupID) error {
 		q := fieldsRequest{Base: sch.Base, Names: t.Fields, Attrs: attrs}
 		for _, i := range places[id] {
